@@ -239,6 +239,7 @@ enum gpe_ev_type {
 	GPE_EV_GOODBYE,		/* the node ends: tell the others, then stop */
 	GPE_EV_READ,		/* records were read, and the host keeps them */
 	GPE_EV_COPY,		/* how a copy of the state has ended */
+	GPE_EV_PERM,		/* a group gets another owner or mode */
 };
 
 /**
@@ -433,6 +434,30 @@ struct gpe_ev_copy {
 	bool got;
 };
 
+/**
+ * struct gpe_ev_perm - a group gets another owner or mode
+ * @local_at: a member or client of it, where the host keeps its handle
+ * @what: mask of GPE_PERM_*: what changes; 0: the host does not wait for the last
+ *	such event any more
+ * @to: the new values
+ * @uid: user of the process that asks
+ * @who: its further rights, see gpe_may_change()
+ * @ret: result: 0, -ENOTCONN, -ENOMEM, or -EALREADY: the last such event was not
+ *	ended by one with @what 0
+ *
+ * Rank 0 decides, since only there the present owner is known for certain. See
+ * gpe_perm_result(). As with files, members that are in the group already keep their
+ * rights.
+ */
+struct gpe_ev_perm {
+	struct gpe_local *const *local_at;
+	u8 what;
+	struct gpe_perm to;
+	u32 uid;
+	struct gpe_who who;
+	int ret;
+};
+
 /* Policy for a part of the cluster without a quorum; as GSOCK_PARTITION_*. */
 enum gpe_partition {
 	GPE_PART_PRIMARY,	/* it is suspended */
@@ -514,6 +539,7 @@ struct gpe_event {
 		struct gpe_ev_peer peer;
 		struct gpe_ev_read read;
 		struct gpe_ev_copy copy;
+		struct gpe_ev_perm perm;
 		/* GPE_EV_CONSUMED: struct gpe_rec, by link; out: empty */
 		struct list_head *consumed;
 	};
@@ -581,6 +607,7 @@ struct gpe_act {
 		} gone;
 		struct {
 			void *host;
+			bool perm; /* the group has another owner or mode */
 		} wake;
 		struct {
 			u32 path;
@@ -693,6 +720,7 @@ struct gpe_node_info {
 	u32 expected_votes;	/* as decided with the view, 0: none are */
 	u32 votes_here;
 	u32 votes_of;
+	u32 expects;		/* by this node itself, 0: none */
 	u64 late_ns;
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX];
@@ -718,6 +746,13 @@ u64 gpe_slowest(const struct gpe_node *node);
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
 /* May this member or client send? It may decline questions in any case. */
 bool gpe_may_send(const struct gpe_local *loc);
+
+/*
+ * The result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN: @loc is not in the
+ * group, -ECONNRESET: its node was cut off, and the others went on without it, or
+ * -EAGAIN: not known yet. GPE_ACT_WAKE tells when it is.
+ */
+int gpe_perm_result(const struct gpe_local *loc);
 /* This node's own id and incarnation; port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
@@ -736,6 +771,8 @@ struct gpe_peer_info {
 	bool own;		/* the address is this node's own */
 	u32 first;		/* lowest path of the same node */
 	u32 twin;		/* a node there has this id, and so has another one */
+	u32 expects;		/* votes that it expects, 0: none, or it is not up */
+	u64 hold_ns;		/* it is not let into the view before, 0: it is in */
 	const char *why;	/* text for people: what is wrong there, or "" */
 };
 
@@ -752,6 +789,8 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  * @waits_for: a node whose members have to read before members of this node can
  *	send, 0: none
  * @asked_by: a node whose members wait for members of this node to read, 0: none
+ * @slow: a node whose members have held up a sender of any node for a second or more,
+ *	since they do not read, 0: none. Known to the nodes of the group
  * @state_tries: how many members were to give the state to one that still lacks it,
  *	0: no copy has begun lately; if there are several such members, this and
  *	what follows is about the one with most
@@ -768,6 +807,7 @@ struct gpe_group_info {
 	u32 backlog;
 	u32 waits_for;
 	u32 asked_by;
+	u32 slow;
 	u32 state_tries;
 	u32 state_to;
 	u32 state_from;

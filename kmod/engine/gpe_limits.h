@@ -33,7 +33,7 @@
 #endif
 
 /* Version of the wire format; raised with every change of it. */
-#define GPE_VERSION		13
+#define GPE_VERSION		14
 
 enum {
 	/* Nodes of an epoch: as many as struct gpe_set has room for. */
@@ -286,5 +286,16 @@ enum {
  * Room granted for a large message is given back if it is unused for so long.
  */
 #define GPE_CREDIT_IDLE_NS	(1000 * GPE_MS)
+/*
+ * When a message has waited for readers of this node for so long, all nodes of the
+ * group are told, and again each time that it has passed. They forget it after three
+ * times.
+ */
+#define GPE_CREDIT_SLOW_NS	(1000 * GPE_MS)
+/*
+ * Groups of which that is told in a fifth of that time: thousands may stand still. So
+ * the groups take turns if there are more than five times as many.
+ */
+#define GPE_CREDIT_SLOW_MOST	100
 
 #endif /* GPE_LIMITS_H */

@@ -18,6 +18,12 @@
 /* The bits that a mode can have: each of the two, for owner, group and others. */
 #define GPE_MODES	0666
 
+/* A mask of these says which of user, group and mode change. */
+#define GPE_PERM_UID	1
+#define GPE_PERM_GID	2
+#define GPE_PERM_MODE	4
+#define GPE_PERM_ALL	7
+
 /* User and group of a process that is not known. */
 #define GPE_NOBODY	U32_MAX
 
@@ -50,6 +56,37 @@ struct gpe_perm {
 	u32 gid;
 	u16 mode;
 };
+
+/**
+ * gpe_perm_set() - change owner and mode
+ * @perm: those of a group
+ * @to: new values
+ * @what: mask of GPE_PERM_*: which of them count
+ */
+static inline void gpe_perm_set(struct gpe_perm *perm,
+				const struct gpe_perm *to, u8 what)
+{
+	if (what & GPE_PERM_UID)
+		perm->uid = to->uid;
+	if (what & GPE_PERM_GID)
+		perm->gid = to->gid;
+	if (what & GPE_PERM_MODE)
+		perm->mode = to->mode;
+}
+
+/**
+ * gpe_may_change() - may a process give a group another owner or mode?
+ * @is: of the group
+ * @to: new values
+ * @what: mask of GPE_PERM_*: which of them count
+ * @uid: user of the process
+ * @who: its further rights; of @also only @to->gid counts
+ *
+ * As with files: the owner may change the mode, and hand the group to another group
+ * of users that he is in.
+ */
+bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
+		    u8 what, u32 uid, const struct gpe_who *who);
 
 /**
  * gpe_may() - what a process may do with a group

@@ -55,6 +55,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->votes_here = gpe_votes_here(node);
 	info->votes_of = node->run.ep.n ? node->run.ep.expected :
 					  gpe_expected(node);
+	info->expects = gpe_expected(node);
 	info->late_ns = gpe_late_worst(node);
 	info->n_nodes = node->run.ep.n;
 	for (i = 0; i < node->run.ep.n; i++) {
@@ -125,9 +126,11 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->rtt_ns = p->rtt_ns;
 	info->mtu = p->mtu;
 	info->in_view = p->seat < node->run.ep.n;
+	info->hold_ns = info->in_view ? 0 : p->hold_until;
 	info->own = p->own;
 	info->first = __ffs64(gpe_kin_of(node, path));
 	info->twin = gpe_path_has_twin(node, p) ? p->twin_id : 0;
+	info->expects = p->up ? p->expected : 0;
 	info->why = gpe_way_why(node, p);
 	return 0;
 }
@@ -140,13 +143,13 @@ static void gpe_group_waits(const struct gpe_node *node,
 	const struct gpe_credit *cr;
 
 	list_for_each_entry(cr, &grp->credits, list) {
-		u64 limit = gpe_credit_limit_now(cr);
+		bool self = gpe_credit_self(&node->run, cr);
+		u64 limit = self ? gpe_credit_limit_now(cr) : cr->limit;
 
-		if (!gpe_credit_self(&node->run, cr)) {
-			if (cr->their_want && limit < cr->got + cr->their_want)
-				info->asked_by = cr->id;
-			limit = cr->limit;
-		}
+		if (gpe_credit_is_slow(&node->run, cr))
+			info->slow = cr->id;
+		if (!self && gpe_credit_starves(cr))
+			info->asked_by = cr->id;
 		if (!list_empty(&grp->waiting) && cr->want &&
 		    limit < cr->sent + cr->want)
 			info->waits_for = cr->id;

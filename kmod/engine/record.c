@@ -110,9 +110,20 @@ static u8 *gpe_put_submit(u8 *p, const struct gpe_ev_submit *sub)
 	return p;
 }
 
+static u8 *gpe_put_who(u8 *p, const struct gpe_who *who)
+{
+	u32 i;
+
+	*p++ = who->any | who->more << 1;
+	*p++ = who->n;
+	for (i = 0; i < who->n; i++)
+		p = gpe_put32(p, who->also[i]);
+	return p;
+}
+
 static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 {
-	u32 len = strlen(join->name), i;
+	u32 len = strlen(join->name);
 
 	p = gpe_put32(p, join->port);
 	p = gpe_put32(p, join->limit);
@@ -123,10 +134,7 @@ static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 	p = gpe_put32(p, join->props.perm.uid);
 	p = gpe_put32(p, join->props.perm.gid);
 	p = gpe_put32(p, join->props.perm.mode);
-	*p++ = join->who.any | join->who.more << 1;
-	*p++ = join->who.n;
-	for (i = 0; i < join->who.n; i++)
-		p = gpe_put32(p, join->who.also[i]);
+	p = gpe_put_who(p, &join->who);
 	*p++ = join->share | join->client << 7;
 	p = gpe_put64(p, join->had.vid.epoch);
 	p = gpe_put64(p, join->had.vid.seq);
@@ -167,6 +175,14 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 		*p++ = ev->copy.got;
 		p = gpe_put64(p, ev->copy.vid.epoch);
 		return gpe_put64(p, ev->copy.vid.seq);
+	case GPE_EV_PERM:
+		p = gpe_put32(p, gpe_port_at(ev->perm.local_at));
+		*p++ = ev->perm.what;
+		p = gpe_put32(p, ev->perm.to.uid);
+		p = gpe_put32(p, ev->perm.to.gid);
+		p = gpe_put32(p, ev->perm.to.mode);
+		p = gpe_put32(p, ev->perm.uid);
+		return gpe_put_who(p, &ev->perm.who);
 	case GPE_EV_LIMIT:
 		p = gpe_put32(p, gpe_port_at(ev->limit.local_at));
 		return gpe_put32(p, ev->limit.limit);

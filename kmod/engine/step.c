@@ -14,6 +14,7 @@
 #include "stream/send.h"
 #include "detect/beat.h"
 #include "detect/find.h"
+#include "detect/lease.h"
 #include "detect/mtu.h"
 #include "detect/path.h"
 #include "detect/way.h"
@@ -25,6 +26,7 @@
 #include "group/submit.h"
 #include "group/unread.h"
 #include "directory/log.h"
+#include "directory/perm.h"
 #include "directory/reopen.h"
 #include "directory/request.h"
 #include "cluster/node.h"
@@ -174,6 +176,9 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_COPY:
 		gpe_dir_copied(node, &ev->copy);
 		break;
+	case GPE_EV_PERM:
+		gpe_perm_ask(node, &ev->perm);
+		break;
 	case GPE_EV_CONSUMED:
 		gpe_credit_consumed(&node->run, ev->consumed);
 		break;
@@ -254,25 +259,41 @@ static void gpe_cells_end(struct gpe_node *node, bool whole)
 		gpe_dir_retry(node);
 }
 
+/* Does detect/ have anything to send? */
+static bool gpe_paths_due(const struct gpe_node *node)
+{
+	const struct gpe_detect *det = node->detect;
+
+	return det->beat_due | det->probe_due | det->echo_due |
+	       det->refuse_due | det->new_due | node->big_due |
+	       node->trial_due | node->confirm_due | node->hello_due;
+}
+
 /*
  * Turns all that is due into actions. The output may get full. What stands first
  * here gets room first.
  */
 static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 {
-	gpe_view_pump(node);
+	if (node->change->due)
+		gpe_view_pump(node);
 	if (node->run.opening.on && !gpe_epoch_pump(node))
 		gpe_view_fail(node);
 	out->more |= node->run.opening.on && node->run.state != GPE_ST_STOPPED;
 	if (gpe_dir_due(node))
 		gpe_dir_pump(node);
 	gpe_group_pump(&node->run);
-	gpe_detect_pump(node);
-	gpe_find_pump(node);
-	gpe_mtu_pump(node);
-	gpe_way_pump(node);
-	gpe_region_pump(&node->run);
-	gpe_credit_pump(&node->run);
+	gpe_lease_look(node);
+	if (gpe_paths_due(node)) {
+		gpe_detect_pump(node);
+		gpe_find_pump(node);
+		gpe_mtu_pump(node);
+		gpe_way_pump(node);
+	}
+	if (!list_empty(&node->run.work_regions))
+		gpe_region_pump(&node->run);
+	if (gpe_credit_waits(&node->run))
+		gpe_credit_pump(&node->run);
 	gpe_notify_pump(node);
 	gpe_cells_end(node, whole);
 }
@@ -288,7 +309,8 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	node->run.out = out;
 	if (now_ns > node->run.now)
 		node->run.now = now_ns;
-	gpe_detect_ran(node, node->run.now, gpe_view_voted(node));
+	if (!gpe_detect_ran(node))
+		gpe_detect_paused(node, gpe_view_voted(node));
 	gpe_timers_run(node);
 	gpe_event(node, ev);
 	gpe_view_heard(node);
@@ -332,7 +354,6 @@ static void gpe_node_lists(struct gpe_node *node)
 	node->run.ports = RB_ROOT;
 	node->run.dying = RB_ROOT;
 	node->run.unread = RB_ROOT;
-	INIT_LIST_HEAD(&node->run.pool);
 	INIT_LIST_HEAD(&node->run.regions);
 	INIT_LIST_HEAD(&node->run.work_regions);
 	INIT_LIST_HEAD(&node->run.fresh_regions);
@@ -400,6 +421,7 @@ void gpe_node_free(struct gpe_node *node)
 		list_del(&loc->list);
 		gpe_unread_put(&node->run, loc->unread);
 		gpe_ident_put(loc->ident);
+		gpe_free(loc->wish);
 		gpe_free(loc);
 	}
 	while (!list_empty(&node->run.notes)) {
@@ -411,10 +433,10 @@ void gpe_node_free(struct gpe_node *node)
 	}
 	gpe_view_destroy(node);
 	gpe_detect_destroy(node);
-	while (!list_empty(&node->run.pool)) {
-		struct list_head *cell = node->run.pool.next;
+	while (node->run.pool) {
+		struct gpe_cell *cell = node->run.pool;
 
-		list_del(cell);
+		node->run.pool = cell->next;
 		gpe_free(cell);
 	}
 	gpe_free(node->pkt);

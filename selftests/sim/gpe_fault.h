@@ -35,7 +35,7 @@
 	X(CAUSAL_FREE, "causal messages wait for nothing", "V6") \
 	X(VEC_SHORT, "vectors leave out causal messages", "V6") \
 	X(VEC_STREAM, "vectors count messages of other groups", "V9") \
-	X(VEC_KEPT, "a view keeps its vectors in the next epoch", "V6") \
+	X(VEC_KEPT, "a view keeps its vectors in the next epoch", "V11") \
 	X(CLOCK_ALONE, "a delivery does not advance Lamport's clock", "V6") \
 	X(TOTAL_LOCAL, "total messages are delivered as they arrive", "V7") \
 	X(SEQ_STOPS, "the sequencer writes no records for a closing view", \
@@ -63,6 +63,8 @@
 	X(STATE_NONE, "a member gives a state that it does not have", "V12") \
 	X(STATE_ONCE, "the state is not asked for again in a new epoch", \
 	  "V11") \
+	X(OWN_ONCE, "another owner is not asked for again in a new epoch", \
+	  "owner") \
 	X(MARK_EARLY, "a view is installed without the markers", "V2") \
 	X(MARK_UNSTABLE, "a view is installed before all have its markers", \
 	  "V2") \

@@ -288,6 +288,7 @@ enum sim_kind {
 	SIM_SEND,
 	SIM_UNDO,
 	SIM_LUCK,
+	SIM_OWN,
 };
 u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c);
 

@@ -159,6 +159,18 @@ static void check_owners(const struct sim_node *n,
 	}
 }
 
+/* A member that has asked for another owner of its group must get an answer. */
+static void check_wishes(const struct sim_node *n)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_socks; i++)
+		if (n->sock[i].bound && !n->sock[i].closing &&
+		    gpe_perm_result(n->sock[i].local) == -EAGAIN)
+			sim_bad("owner", "n%u-%u has got no answer about its group's owner",
+				n->index + 1, n->sock[i].port);
+}
+
 /* Called when all messages were read and are stable. */
 void sim_bound_quiet(struct sim_node *n)
 {
@@ -167,6 +179,7 @@ void sim_bound_quiet(struct sim_node *n)
 	gpe_node_info(n->engine, &info);
 	check_shares(n, &info);
 	check_owners(n, &info);
+	check_wishes(n);
 	if (n->payload)
 		sim_bad("memory", "node %u holds %llu bytes of messages that all have read",
 			n->index, n->payload);

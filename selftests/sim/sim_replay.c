@@ -173,6 +173,17 @@ static struct gpe_ident *take_ident(const u8 *p, u32 len)
 	return ident;
 }
 
+static void take_who(struct gpe_who *who)
+{
+	u8 flags = *take(1), n = *take(1);
+
+	who->any = flags & 1;
+	who->more = flags & 2;
+	who->n = min_t(u32, n, GPE_ALSO_MAX);
+	for (n = 0; n < who->n; n++)
+		who->also[n] = take32();
+}
+
 static void take_join(struct gpe_event *ev, char *name)
 {
 	struct replay_sock *s = sock_of(take32());
@@ -189,13 +200,7 @@ static void take_join(struct gpe_event *ev, char *name)
 	ev->join.props.perm.uid = take32();
 	ev->join.props.perm.gid = take32();
 	ev->join.props.perm.mode = take32();
-	len = *take(1);
-	ev->join.who.any = len & 1;
-	ev->join.who.more = len & 2;
-	len = *take(1);
-	ev->join.who.n = min_t(u32, len, GPE_ALSO_MAX);
-	for (len = 0; len < ev->join.who.n; len++)
-		ev->join.who.also[len] = take32();
+	take_who(&ev->join.who);
 	ev->join.share = *take(1);
 	ev->join.client = ev->join.share >> 7;
 	ev->join.share &= 0x7f;
@@ -275,6 +280,15 @@ static void take_event(struct gpe_event *ev, struct list_head *list,
 	case GPE_EV_LEAVE:
 		ev->leave.local_at = &sock_of(take32())->local;
 		ev->leave.why = take32();
+		break;
+	case GPE_EV_PERM:
+		ev->perm.local_at = &sock_of(take32())->local;
+		ev->perm.what = *take(1);
+		ev->perm.to.uid = take32();
+		ev->perm.to.gid = take32();
+		ev->perm.to.mode = take32();
+		ev->perm.uid = take32();
+		take_who(&ev->perm.who);
 		break;
 	case GPE_EV_LIMIT:
 		ev->limit.local_at = &sock_of(take32())->local;

@@ -110,6 +110,27 @@ static void leave(struct sim_sock *s)
 	sim_node_step(s->node, &ev);
 }
 
+/* A member or client gives its group another owner. */
+static void own(struct sim_sock *s)
+{
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+
+	if (!s->local || gpe_perm_result(s->local) == -EAGAIN)
+		return;
+	/* The program has the result of its last call. */
+	ev.perm.local_at = &s->local;
+	sim_node_step(s->node, &ev);
+	ev.perm.what = GPE_PERM_UID;
+	ev.perm.to.uid = 1000 + sim_rand(1000);
+	/* Others than root are refused, unless they are the owner. */
+	ev.perm.who.any = sim_rand(4);
+	ev.perm.uid = s->node->index;
+	sim_tell(s->group, "n%u-%u is to give the group to user %u",
+		 s->node->index + 1, s->port, ev.perm.to.uid);
+	if (s->bound)
+		sim_node_step(s->node, &ev);
+}
+
 enum { PERIOD = 8191 };
 
 /*
@@ -363,6 +384,9 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 		leave(s);
 		return;
 	}
+	sim_stream(SIM_OWN, n->index, n->works, i);
+	if (sim_chance(2))
+		own(s);
 	for (burst = sim_rand(4) + 1; burst && s->bound && !s->pending;
 	     burst--) {
 		sim_stream(SIM_SEND, n->index, n->works, i << 8 | burst);

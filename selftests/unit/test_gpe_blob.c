@@ -47,16 +47,22 @@ static void gpe_blob_set__references(void **state)
 	assert_int_equal(gpe_shim_allocs, 0);
 }
 
-/* Sends a packet from node 1 to node 0. */
-static void send_view(struct u_net *net, enum gpe_pkt_type type,
+/* Sends a packet from node @from to node 0. */
+static void send_from(struct u_net *net, u32 from, enum gpe_pkt_type type,
 		      struct gpe_pkt_view v)
 {
 	struct w_pkt w;
 
-	w_node = net->node[1].engine;
+	w_node = net->node[from].engine;
 	w_open(&w, type, 0);
 	w_close(&w, gpe_wirev_view(w.p + GPE_WIRE_HDR, &v), 0);
-	u_inject(net, 0, 1, w.p, w.len);
+	u_inject(net, 0, from, w.p, w.len);
+}
+
+static void send_view(struct u_net *net, enum gpe_pkt_type type,
+		      struct gpe_pkt_view v)
+{
+	send_from(net, 1, type, v);
 }
 
 static void gpe_view_rx__not_asked_for(void **state)
@@ -101,6 +107,49 @@ static void gpe_view_rx__not_asked_for(void **state)
 	u_free(net);
 }
 
+/* The assembly by which node 0 fetches from node @from. */
+static const struct gpe_rx *fetches(struct u_net *net, u32 from)
+{
+	struct gpe_node *node = net->node[0].engine;
+	u32 i;
+
+	for (i = 0; i < GPE_PATHS_MAX; i++)
+		if (node->path[i].used && node->path[i].id == from + 1)
+			return &node->change->path[i].rx;
+	fail();
+	return NULL;
+}
+
+/*
+ * All nodes tell a node what was decided. It fetches that from one of them, and from
+ * others as well only if that takes long.
+ */
+static void gpe_rx_elsewhere__few_copies(void **state)
+{
+	static const u8 bytes[GPE_VIEW_PART];
+	struct u_net *net = u_cluster(7);
+	struct gpe_pkt_view v = { .closing = net->node[0].engine->run.ep.epoch,
+				  .ballot = { 1ULL << 40, 2 },
+				  .kind = GPE_BK_DECISION,
+				  .total = GPE_BLOB_MAX,
+				  .len = GPE_VIEW_PART,
+				  .part = bytes };
+	long before = gpe_shim_bytes;
+	u32 i, k, copies;
+
+	(void)state;
+	for (k = 1; k <= 5; k++) {
+		for (i = 1; i < 7; i++)
+			send_from(net, i, GPE_PK_INSTALL, v);
+		for (copies = 0, i = 1; i < 7; i++)
+			copies += fetches(net, i)->kind == GPE_BK_DECISION;
+		assert_int_equal(copies, min(k, 4U));
+		u_run(net, 500 * U_MS);
+	}
+	assert_true(gpe_shim_bytes - before < 4 * GPE_BLOB_MAX + 65536);
+	u_free(net);
+}
+
 /* Damaged control packets do not break up a cluster. */
 static void gpe_view_rx__damaged(void **state)
 {
@@ -140,6 +189,7 @@ int main(void)
 		cmocka_unit_test(gpe_blob_new__limits),
 		cmocka_unit_test(gpe_blob_set__references),
 		cmocka_unit_test(gpe_view_rx__not_asked_for),
+		cmocka_unit_test(gpe_rx_elsewhere__few_copies),
 		cmocka_unit_test(gpe_view_rx__damaged),
 	};
 

@@ -156,6 +156,67 @@ static void gpe_credit_check__slow_reader_blocks_and_wakes(void **state)
 	u_free(net);
 }
 
+/* Does node @i know that members of node @slow hold up the group? 0: it knows of none */
+static bool knows(struct u_net *net, u32 i, u32 slow)
+{
+	struct gpe_group_info info;
+
+	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
+	return info.slow == slow;
+}
+
+static bool all_know(struct u_net *net, u32 slow)
+{
+	return knows(net, 0, slow) && knows(net, 1, slow) &&
+	       knows(net, 2, slow);
+}
+
+/* The sender tries again and again, until all know that. */
+static void all_learn(struct u_net *net, struct u_sock *from, u32 slow)
+{
+	u32 i;
+
+	for (i = 0; i < 20 && !all_know(net, slow); i++) {
+		assert_int_equal(u_send(net, from, GPE_FIFO, 1000, 1), -EAGAIN);
+		u_run(net, 100 * U_MS);
+	}
+	assert_true(all_know(net, slow));
+}
+
+static void gpe_credit_slow__all_nodes_know(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 n, i;
+
+	(void)state;
+	open_three(net, 100000);
+	net->node[2].hold = true;
+	n = fill(net, s[0], 1000, 1);
+	/* A message that waits for a moment is nothing to tell. */
+	u_run(net, 800 * U_MS);
+	assert_true(all_know(net, 0));
+	all_learn(net, s[0], 3);
+	/* They do not forget it as long as it is so. */
+	for (i = 0; i < 50; i++) {
+		assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, 1), -EAGAIN);
+		u_run(net, 100 * U_MS);
+		assert_true(all_know(net, 3));
+	}
+	u_read(net, 2, U32_MAX);
+	net->node[2].hold = false;
+	u_wait(net, all_know(net, 0), 4000);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), 0);
+
+	/* The sender is on the node of the reader. */
+	net->node[1].hold = true;
+	fill(net, s[1], 1000, 1000);
+	all_learn(net, s[1], 2);
+	u_read(net, 1, U32_MAX);
+	u_wait(net, all_know(net, 0), 4000);
+	u_check(net);
+	u_free(net);
+}
+
 static void gpe_credit_check__own_reader_is_told_apart(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -546,6 +607,42 @@ static void gpe_credit_told__lost_packets_are_asked_for(void **state)
 	u_free(net);
 }
 
+/* One stopped reader holds up so many groups that they take turns: all are told of. */
+static void gpe_credit_slow__many_groups(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_group_info info;
+	struct u_sock *s[GPE_CREDIT_SLOW_MOST + 20], *r;
+	u32 i, k, known = 0;
+	char name[16];
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(s); i++) {
+		snprintf(name, sizeof(name), "g%u", i);
+		u_try_join(net, 0, name, NULL, 100000, &s[i]);
+		u_try_join(net, 1, name, NULL, 100000, &r);
+		u_try_join(net, 2, name, NULL, 100000, &r);
+	}
+	u_run(net, 2000 * U_MS);
+	net->node[2].hold = true;
+	for (i = 0; i < ARRAY_SIZE(s); i++)
+		for (k = 0; k < 2000 && !u_send(net, s[i], GPE_FIFO, 1000, k); k++)
+			u_run(net, U_MS / 10);
+	for (k = 0; k < 50; k++) {
+		for (i = 0; i < ARRAY_SIZE(s); i++)
+			u_send(net, s[i], GPE_FIFO, 1000, 1);
+		u_run(net, 100 * U_MS);
+	}
+	for (i = 0; i < ARRAY_SIZE(s); i++) {
+		snprintf(name, sizeof(name), "g%u", i);
+		assert_int_equal(gpe_group_find(net->node[1].engine, name, &info),
+				 0);
+		known += info.slow == 3;
+	}
+	assert_int_equal(known, ARRAY_SIZE(s));
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -553,6 +650,7 @@ int main(void)
 		cmocka_unit_test(gpe_credit_decode__malformed),
 		cmocka_unit_test(
 			gpe_credit_check__slow_reader_blocks_and_wakes),
+		cmocka_unit_test(gpe_credit_slow__all_nodes_know),
 		cmocka_unit_test(gpe_credit_check__own_reader_is_told_apart),
 		cmocka_unit_test(gpe_credit_check__memory_is_bounded),
 		cmocka_unit_test(gpe_credit_check__joins_and_leaves_pass),
@@ -567,6 +665,7 @@ int main(void)
 		cmocka_unit_test(gpe_credit_limit__higher_one_wakes_senders),
 		cmocka_unit_test(gpe_credit_limit__of_a_member_that_left),
 		cmocka_unit_test(gpe_credit_told__lost_packets_are_asked_for),
+		cmocka_unit_test(gpe_credit_slow__many_groups),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

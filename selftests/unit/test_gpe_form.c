@@ -688,8 +688,9 @@ static void gpe_newcomer_waits__arrivals_are_gathered(void **state)
 static void gpe_flap_account__comes_and_goes(void **state)
 {
 	struct u_net *net = members(3);
-	u32 odd = at_rank(net, 2), i;
-	u64 gap = 0, at;
+	u32 odd = at_rank(net, 2), other = at_rank(net, 0), i;
+	struct gpe_peer_info info;
+	u64 gap = 0, at, until;
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
@@ -697,7 +698,14 @@ static void gpe_flap_account__comes_and_goes(void **state)
 		u_wait(net, u_one_view(net, 7 & ~bit(odd)), 2000);
 		at = net->now;
 		u_start(net, odd);
+		u_run(net, 100 * U_MS);
+		gpe_peer_info(net->node[other].engine, odd, &info);
+		assert_true(info.up && !info.in_view);
+		until = info.hold_ns;
 		u_wait(net, u_one_view(net, 7), 60000);
+		assert_true(net->now >= until && net->now < until + 1000 * U_MS);
+		gpe_peer_info(net->node[other].engine, odd, &info);
+		assert_int_equal(info.hold_ns, 0);
 		if (i > 1)
 			assert_true(net->now - at > gap);
 		gap = net->now - at;
@@ -727,6 +735,42 @@ static void gpe_foreign__fewer_votes_yield(void **state)
 	assert_int_equal(u_recs(s[2], GPE_REC_SUSPENDED), 1);
 	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 0);
 	u_check(net);
+	u_free(net);
+}
+
+/*
+ * A node with most of the votes restarts, and its wall clock has lost an hour, as on
+ * boards without a battery. It does not hear the other node, and begins a new chain,
+ * whose epoch has a lower number. The other node has to see that this chain goes on.
+ */
+static void gpe_begun_anew__wall_clock_is_slow(void **state)
+{
+	struct u_net *net = u_new(2);
+	u64 alone;
+	u32 i;
+
+	(void)state;
+	net->node[1].cfg.votes = 3;
+	for (i = 0; i < 2; i++) {
+		net->node[i].cfg.expected_votes = 4;
+		u_start(net, i);
+	}
+	u_wait(net, u_one_view(net, 3), 5000);
+	/* It goes on alone, and nobody else learns the number of that epoch. */
+	u_isolate(net, 1, true);
+	u_wait(net, u_one_view(net, 2), 5000);
+	alone = net->node[1].engine->run.ep.epoch;
+	u_kill(net, 1);
+	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 3000);
+	u_run(net, 10 * U_MS);
+	net->node[1].slow = 3600000 * U_MS;
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 2), 5000);
+	assert_true(net->node[1].engine->run.ep.epoch <
+		    net->node[0].engine->run.ep.epoch);
+	u_isolate(net, 1, false);
+	u_wait(net, u_one_view(net, 3), 5000);
+	assert_true(net->node[0].engine->run.ep.epoch > alone);
 	u_free(net);
 }
 
@@ -911,6 +955,7 @@ int main(void)
 		cmocka_unit_test(gpe_flap_account__comes_and_goes),
 		cmocka_unit_test(gpe_flush_gone__ballot_goes_on),
 		cmocka_unit_test(gpe_foreign__fewer_votes_yield),
+		cmocka_unit_test(gpe_begun_anew__wall_clock_is_slow),
 		cmocka_unit_test(
 			gpe_view_wants__left_for_a_formation_that_failed),
 	};

@@ -46,7 +46,9 @@ static u32 change(u64 k, u8 op, const char *name, const struct who *who, u32 n)
 		put_unaligned_be32(who->port, at);
 		at[4] = who->rank;
 		at[5] = who->more;
-		at[7] = op == GPE_OP_LEAVE ? GPE_WHY_LEAVE : 0;
+		at[7] = op == GPE_OP_LEAVE ? GPE_WHY_LEAVE :
+			op == GPE_OP_PERM  ? GPE_PERM_UID :
+					     0;
 	}
 	assert_int_equal(gpe_log_replay(w_node, p, at - p, &was), 0);
 	assert_true(was == k);
@@ -57,6 +59,22 @@ static u32 change(u64 k, u8 op, const char *name, const struct who *who, u32 n)
 static const struct gpe_view *latest(void)
 {
 	return gpe_group_by_gid(&w_node->run, 7)->latest;
+}
+
+/* A newcomer fetches the directory, and then the changes since. */
+static void gpe_log_replay__owner(void **state)
+{
+	static const struct who who = { 5, 0, 0 };
+
+	(void)state;
+	two_nodes();
+	assert_int_equal(change(1, GPE_OP_PERM, "g", &who, 1), 0);
+	assert_int_equal(change(2, GPE_OP_JOIN, "g", &who, 1), 1);
+	gpe_group_by_gid(&w_node->run, 7)->props.perm.uid = 4;
+	assert_int_equal(change(3, GPE_OP_PERM, "g", &who, 1), 1);
+	assert_int_equal(gpe_group_by_gid(&w_node->run, 7)->props.perm.uid, 0);
+	assert_int_equal(latest()->id.seq, 2);
+	done();
 }
 
 static void gpe_view_with__several_at_once(void **state)
@@ -396,6 +414,7 @@ static void gpe_view_enter__identities(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_log_replay__owner),
 		cmocka_unit_test(gpe_view_with__several_at_once),
 		cmocka_unit_test(gpe_log_coming__invalid_changes),
 		cmocka_unit_test(gpe_view_without__last_members_leave_together),

@@ -228,6 +228,18 @@ static void gpe_record_event__members(void **state)
 	assert_int_equal(get_unaligned_be64(p + 13), 5);
 
 	ev = (struct gpe_event){
+		.type = GPE_EV_PERM,
+		.perm = { &at, 5, { 100, 50, 0640 }, 1000, { .any = true } },
+	};
+	assert_int_equal(written(buf, &ev, &p), 23);
+	assert_int_equal(get_unaligned_be32(p), 9);
+	assert_int_equal(p[4], 5);
+	assert_int_equal(get_unaligned_be32(p + 5), 100);
+	assert_int_equal(get_unaligned_be32(p + 13), 0640);
+	assert_int_equal(get_unaligned_be32(p + 17), 1000);
+	assert_int_equal(p[21], 1);
+
+	ev = (struct gpe_event){
 		.type = GPE_EV_LIMIT, .limit = { &at, 2000 },
 	};
 	assert_int_equal(written(buf, &ev, &p), 8);

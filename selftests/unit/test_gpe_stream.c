@@ -26,6 +26,7 @@ static void begin(void)
 	stream.next = 1;
 	stream.cut = U64_MAX;
 	rgn.stream = &stream;
+	rgn.own = &stream;
 }
 
 static struct gpe_msg *add(u64 first, u32 n_frags, u64 have)
@@ -48,7 +49,7 @@ static struct gpe_msg *add(u64 first, u32 n_frags, u64 have)
 			msg->blk->frag[i].buf = gpe_shim_buf_new(1);
 		}
 	}
-	gpe_msg_insert(&stream, msg);
+	gpe_msg_insert(&stream, gpe_msg_floor(&stream, first), msg);
 	return msg;
 }
 

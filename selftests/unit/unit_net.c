@@ -542,7 +542,8 @@ void u_start_alone(struct u_net *net, u32 i)
 	assert_null(n->engine);
 	n->inc = (u_random(net, U32_MAX) << 32) + u_random(net, U32_MAX) + 1;
 	n->engine = gpe_node_create(&n->cfg, n->inc, u_random(net, U32_MAX),
-				    net->now + n->skew, net->now + U_WALL);
+				    net->now + n->skew,
+				    net->now + U_WALL - n->slow);
 	assert_non_null(n->engine);
 	n->out = calloc(1, sizeof(*n->out));
 	assert_non_null(n->out);
@@ -555,7 +556,7 @@ void u_start(struct u_net *net, u32 i)
 
 	u_start_alone(net, i);
 	ev.bearers.count = 1;
-	ev.bearers.wall_ns = net->now + U_WALL;
+	ev.bearers.wall_ns = net->now + U_WALL - net->node[i].slow;
 	u_event(net, i, &ev);
 	for (k = 0; k < net->n; k++) {
 		if (k == i)

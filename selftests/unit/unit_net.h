@@ -139,6 +139,7 @@ struct u_node {
 	struct gpe_out *out;
 	u64 inc;
 	u64 skew;		/* this node's clock is so far ahead */
+	u64 slow;		/* its wall clock is so far behind */
 	u64 paused_until;
 	bool hold;		/* programs do not read */
 	bool lazy;		/* what does not fit into a step is left */

@@ -19,3 +19,19 @@ u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
 			return group;
 	return who->more ? group & others : others;
 }
+
+bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
+		    u8 what, u32 uid, const struct gpe_who *who)
+{
+	u32 i = 0;
+
+	if (who->any)
+		return true;
+	if (uid != is->uid || (what & GPE_PERM_UID && to->uid != is->uid))
+		return false;
+	if (!(what & GPE_PERM_GID) || to->gid == is->gid)
+		return true;
+	while (i < who->n && who->also[i] != to->gid)
+		i++;
+	return i < who->n;
+}

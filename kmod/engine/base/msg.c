@@ -18,16 +18,9 @@ struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type)
 	msg->type = type;
 	msg->n_frags = 1;
 	msg->rec.type = GPE_REC_MSG;
-	INIT_LIST_HEAD(&msg->rec.link);
 	INIT_LIST_HEAD(&msg->q);
 	INIT_LIST_HEAD(&msg->tq);
-	INIT_LIST_HEAD(&msg->seq);
 	return msg;
-}
-
-void gpe_msg_get(struct gpe_msg *msg)
-{
-	msg->refs++;
 }
 
 void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg)

@@ -12,7 +12,7 @@
 
 struct gpe_epoch;
 struct gpe_run;
-struct gpe_stage;
+struct gpe_slot;
 struct gpe_unread;
 
 /*
@@ -79,6 +79,7 @@ struct gpe_fragblk {
  *	that wait
  * @tq: entry in the stage's list of total messages, or before that in the
  *	stream's list of messages without a record
+ * @slot: its sender in the stage where it waits, NULL: @q is in another list
  * @buf: payload of an own message, or of one that has a single fragment: @len
  *	bytes from @off. NULL if several fragments were received: they are in
  *	@blk
@@ -119,7 +120,7 @@ struct gpe_msg {
 	struct list_head seq;
 	struct list_head q;
 	struct list_head tq;
-	struct gpe_stage *stage; /* where it waits, NULL: nowhere */
+	struct gpe_slot *slot;
 	void *buf;
 	struct gpe_fragblk *blk;
 	struct gpe_ident *ident;
@@ -174,7 +175,11 @@ static inline u32 gpe_cost(u32 len)
 
 /* A message with one reference; NULL if no cell is left. */
 struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type);
-void gpe_msg_get(struct gpe_msg *msg);
+static inline void gpe_msg_get(struct gpe_msg *msg)
+{
+	msg->refs++;
+}
+
 void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg);
 /* The payload of fragment @idx; false if it is not here. */
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);

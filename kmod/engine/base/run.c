@@ -55,20 +55,22 @@ void gpe_timer_sooner(struct gpe_run *run, struct gpe_timer *tm, u64 at)
 
 void gpe_cell_add(struct gpe_run *run, void *cell)
 {
-	list_add((struct list_head *)cell, &run->pool);
+	struct gpe_cell *first = cell;
+
+	first->next = run->pool;
+	run->pool = first;
 	run->n_pool++;
 }
 
 void *gpe_cell_get(struct gpe_run *run, size_t size)
 {
-	struct list_head *cell;
+	struct gpe_cell *cell = run->pool;
 
-	if (!run->n_pool) {
+	if (!cell) {
 		run->cells_out = true;
 		return NULL;
 	}
-	cell = run->pool.next;
-	list_del(cell);
+	run->pool = cell->next;
 	run->n_pool--;
 	memset(cell, 0, size);
 	return cell;

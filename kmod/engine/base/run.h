@@ -21,6 +21,11 @@ enum gpe_timer_kind {
 
 struct gpe_cut;
 
+/* A free cell of the reserve, see gpe_cell_get(). */
+struct gpe_cell {
+	struct gpe_cell *next;
+};
+
 struct gpe_timer {
 	struct rb_node rb;
 	u64 at;
@@ -71,7 +76,7 @@ struct gpe_run {
 	struct gpe_out *out;
 	struct rb_root timers;
 	u64 rng;
-	struct list_head pool;	/* free cells */
+	struct gpe_cell *pool;	/* free cells */
 	u32 n_pool;
 	bool cells_out;		/* a cell was needed in this step: none was left */
 	u64 counters[GPE_CNT_N];
@@ -136,8 +141,11 @@ struct gpe_run {
 	struct list_head ask_credit;	/* room is to be asked for */
 	u64 ask_ns;		/* when the next question of these is due */
 	struct list_head held_credit;	/* grants that are not used yet */
+	u64 slow_ns;		/* since then nodes were told of slow readers of */
+	u32 n_slow;		/* so many groups, see gpe_credit_slow() */
 	struct gpe_timer credit_timer;
 	u32 credits;		/* number of the last entry made */
+	u32 wishes;		/* number of the last gpe_wish */
 };
 
 static inline void gpe_count(struct gpe_run *run, enum gpe_counter c)

@@ -236,15 +236,40 @@ bool gpe_newcomer_ok(const struct gpe_node *node, u32 path)
 	       node->run.now >= p->hold_until;
 }
 
+/*
+ * Has a node with most of the votes begun a new chain, while this one is suspended? If
+ * that node had lost all, and its wall clock is slow, the new epoch has a lower number
+ * than ours, so it does not count as later: see gpe_view_behind(). A chain with fewer
+ * votes is no reason to give up ours: one that never had anything to do with ours may
+ * have a quorum of its own.
+ */
+static bool gpe_begun_anew(const struct gpe_node *node,
+			   const struct gpe_path *p)
+{
+	return node->run.state == GPE_ST_SUSPENDED && node->run.ep.expected &&
+	       p->beat_epoch < node->run.ep.epoch &&
+	       2 * p->view_votes > node->run.ep.expected;
+}
+
+/*
+ * Is this node in a chain that could have to yield? One that has not run for a while
+ * finds out first whether it still is.
+ */
+static bool gpe_in_chain(const struct gpe_node *node)
+{
+	if (node->run.doubt)
+		return false;
+	return node->run.state == GPE_ST_SUSPENDED ?
+		       !node->run.ep.expected :
+		       node->run.state == GPE_ST_NORMAL && node->quorate;
+}
+
 bool gpe_is_foreign(const struct gpe_node *node, const struct gpe_path *p)
 {
-	bool ours = node->run.state == GPE_ST_NORMAL && node->quorate;
-
-	if (node->run.state == GPE_ST_SUSPENDED)
-		ours = !node->run.ep.expected;
-	return ours && !node->run.doubt && p->seat >= node->run.ep.n &&
-	       p->state == GPE_ST_NORMAL && (p->flags & GPE_BF_QUORATE) &&
-	       p->beat_epoch && p->beat_epoch != node->run.ep.epoch &&
+	return (gpe_in_chain(node) || gpe_begun_anew(node, p)) &&
+	       p->seat >= node->run.ep.n && p->state == GPE_ST_NORMAL &&
+	       (p->flags & GPE_BF_QUORATE) && p->beat_epoch &&
+	       p->beat_epoch != node->run.ep.epoch &&
 	       !gpe_decision(node, p->beat_epoch);
 }
 

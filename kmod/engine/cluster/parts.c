@@ -7,6 +7,9 @@
 
 /* An assembly gives way to another blob after so many waits for an answer. */
 #define GPE_RX_STALL	5
+/* After so many, a decision is fetched from one more node, from so many at most. */
+#define GPE_RX_LATE	5
+#define GPE_RX_COPIES	4
 
 void gpe_rx_drop(struct gpe_rx *rx)
 {
@@ -28,6 +31,7 @@ void gpe_rx_begin(struct gpe_node *node, struct gpe_rx *rx, u8 kind,
 	rx->closing = closing;
 	rx->ballot = *ballot;
 	rx->moved_ns = node->run.now;
+	rx->since_ns = node->run.now;
 }
 
 bool gpe_rx_yields(const struct gpe_node *node, u8 path,
@@ -40,6 +44,26 @@ bool gpe_rx_yields(const struct gpe_node *node, u8 path,
 		       GPE_RX_STALL * gpe_path_wait(node, path) ||
 	       (rx->closing == v->closing &&
 		gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0);
+}
+
+bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
+		      const struct gpe_pkt_view *v)
+{
+	u32 i, copies = 0;
+	bool late = true;
+
+	if (v->kind != GPE_BK_DECISION)
+		return false;
+	for (i = 0; i < GPE_PATHS_MAX; i++) {
+		const struct gpe_rx *rx = &node->change->path[i].rx;
+
+		if (i == path || !gpe_rx_is(rx, v))
+			continue;
+		copies++;
+		late &= node->run.now - rx->since_ns >
+			GPE_RX_LATE * gpe_path_wait(node, i);
+	}
+	return !late || copies >= GPE_RX_COPIES;
 }
 
 u32 gpe_parts(u32 total)

@@ -27,6 +27,13 @@ void gpe_rx_begin(struct gpe_node *node, struct gpe_rx *rx, u8 kind,
 /* May the blob of @v take the place of the one that comes by @path? */
 bool gpe_rx_yields(const struct gpe_node *node, u8 path,
 		   const struct gpe_pkt_view *v);
+/*
+ * Does the decision of @v come from another node already? All nodes of an epoch offer
+ * it to one that lacks it, and each copy may have 5 MB. If a copy takes long, one more
+ * node may send it: the first one may be slow, or broken.
+ */
+bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
+		      const struct gpe_pkt_view *v);
 /* Number of parts of a blob of @total bytes. */
 u32 gpe_parts(u32 total);
 /*

@@ -245,14 +245,15 @@ static int gpe_cut_make(struct gpe_node *node)
 
 /*
  * Without expected votes both halves of a split cluster may pick the same next
- * number. Add a random offset.
+ * number. Add a random offset. The same goes if this node has heard of a later epoch
+ * than its own: others may have counted on from there, and have lost all since.
  */
 static void gpe_number(struct gpe_node *node, u64 epoch)
 {
 	struct gpe_epoch *next = &node->change->val.next;
 
 	next->epoch = epoch;
-	if (!next->expected)
+	if (!next->expected || node->max_epoch > node->run.ep.epoch)
 		next->epoch += gpe_random(&node->run, GPE_EPOCH_SPREAD);
 }
 

@@ -154,6 +154,7 @@ struct gpe_lead {
  * @base: all parts below this are here
  * @asked: parts below this were asked for
  * @moved_ns: when the last part came
+ * @since_ns: when it was begun
  */
 struct gpe_rx {
 	u8 kind;
@@ -165,6 +166,7 @@ struct gpe_rx {
 	struct gpe_ballot ballot;
 	struct gpe_blob *blob;
 	u64 moved_ns;
+	u64 since_ns;
 };
 
 /* Packets that may be due to a path. */

@@ -98,12 +98,12 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		gpe_count(&node->run, GPE_CNT_DROP_STATE);
 		return;
 	}
-	if (!gpe_rx_is(rx, v)) {
-		if (pkt->type == GPE_PK_PART ||
-		    !gpe_rx_yields(node, pkt->path, v))
-			return;
+	if (!gpe_rx_is(rx, v) &&
+	    (pkt->type == GPE_PK_PART || !gpe_rx_yields(node, pkt->path, v) ||
+	     gpe_rx_elsewhere(node, pkt->path, v)))
+		return;
+	if (!gpe_rx_is(rx, v))
 		gpe_rx_begin(node, rx, v->kind, v->closing, &v->ballot);
-	}
 	if (pkt->type != GPE_PK_PART)
 		rx->type = pkt->type;
 	if (!rx->blob)

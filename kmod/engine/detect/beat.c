@@ -467,23 +467,27 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 
 /* ---- pauses of this node ---- */
 
-void gpe_detect_ran(struct gpe_node *node, u64 now_ns, bool voted)
+bool gpe_detect_ran(struct gpe_node *node)
 {
-	struct gpe_detect *det = node->detect;
-	u64 gap = now_ns - node->last_run;
+	u64 gap = node->run.now - node->last_run;
 	/*
 	 * gpe_check() runs at least this often. A longer gap means that we were
 	 * late.
 	 */
 	u64 idle = div_u64(node->run.cfg.heartbeat_ns, 2);
-	u64 half = div_u64(node->run.cfg.detect_ns, 2);
 
-	node->last_run = now_ns;
+	node->last_run = node->run.now;
 	if (gap <= idle || !node->n_bearers)
-		return;
+		return true;
 	gpe_late_note(node, gap - idle);
-	if (gap <= half)
-		return;
+	return gap <= div_u64(node->run.cfg.detect_ns, 2);
+}
+
+void gpe_detect_paused(struct gpe_node *node, bool voted)
+{
+	struct gpe_detect *det = node->detect;
+	u64 half = div_u64(node->run.cfg.detect_ns, 2), now = node->run.now;
+
 	/*
 	 * If nothing can be decided without this node, its epoch has not ended,
 	 * unless it had voted. A node that has voted, or is in no epoch, may
@@ -500,16 +504,16 @@ void gpe_detect_ran(struct gpe_node *node, u64 now_ns, bool voted)
 	 * packets that came meanwhile have yet to be read. Allow half a
 	 * detection time for that.
 	 */
-	det->floor_ns = max(det->floor_ns, now_ns - half);
+	det->floor_ns = max(det->floor_ns, now - half);
 	node->run.doubt = true;
 	if (node->run.state == GPE_ST_NORMAL)
 		node->why = "has not run: asks whether its epoch is open";
 	node->act_node = true;
 	/* Small probes carry even times, and are compared with this. */
-	det->doubt_ns = now_ns & ~1ULL;
+	det->doubt_ns = now & ~1ULL;
 	det->answers = GPE_SET_NONE;
-	gpe_timer_set(&node->run, &det->check_tm, now_ns);
-	gpe_timer_set(&node->run, &det->beat_tm, now_ns);
+	gpe_timer_set(&node->run, &det->check_tm, now);
+	gpe_timer_set(&node->run, &det->beat_tm, now);
 }
 
 /* ---- packets that go out ---- */
@@ -624,7 +628,6 @@ void gpe_detect_pump(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 
-	gpe_lease_look(node);
 	if (!node->n_bearers || node->run.state == GPE_ST_STOPPED) {
 		det->beat_due = 0;
 		det->probe_due = 0;

@@ -27,11 +27,16 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
 /* Sends heartbeats, answers, probes and refusals that are due. */
 void gpe_detect_pump(struct gpe_node *node);
 /*
- * Called first in each step. A node that has not run for half the detection
- * time is in doubt from now on. @voted: it has accepted a value in a ballot, so
- * its epoch may have ended even if it holds a quorum alone.
+ * Called first in each step. False: this node has not run for half the
+ * detection time. Then the caller has to call gpe_detect_paused().
  */
-void gpe_detect_ran(struct gpe_node *node, u64 now_ns, bool voted);
+bool gpe_detect_ran(struct gpe_node *node);
+/*
+ * The node is in doubt from now on, if others may have ended its epoch. @voted:
+ * it has accepted a value in a ballot, so that may be so even if it holds a
+ * quorum alone.
+ */
+void gpe_detect_paused(struct gpe_node *node, bool voted);
 /* A remote address was configured or found, has changed (@add), or is gone. */
 void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		     bool add);

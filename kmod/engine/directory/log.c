@@ -32,6 +32,7 @@
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/take.h"
+#include "directory/perm.h"
 #include "directory/request.h"
 #include "directory/share.h"
 
@@ -317,7 +318,8 @@ static struct gpe_group *gpe_log_group(struct gpe_node *node,
 	*ret = 0;
 	if (grp)
 		return grp->dead ? NULL : grp;
-	if (!*log->name || !gpe_gid_free(&node->run, log->gid) ||
+	if (!*log->name || log->op != GPE_OP_JOIN ||
+	    !gpe_gid_free(&node->run, log->gid) ||
 	    gpe_group_by_name(&node->run, log->name))
 		return NULL;
 	grp = gpe_group_new(&node->run, log->gid, log->name, &log->props);
@@ -425,6 +427,7 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 	gpe_view_put(old);
 	if (!ret && (view || log->op == GPE_OP_GOT))
 		gpe_log_locals(node, grp, log);
+	gpe_perm_apply(node, grp, log);
 	if (!grp->latest->n) {
 		gpe_clients_out(grp);
 		gpe_group_die(&node->run, grp);
@@ -466,18 +469,17 @@ enum gpe_verdict gpe_log_item(struct gpe_node *node, struct gpe_msg *msg)
 
 void gpe_log_stream(struct gpe_node *node, struct gpe_stream *s)
 {
-	struct gpe_msg *msg;
+	struct gpe_msg *msg = NULL;
 
 	if (!gpe_may_take(&node->run))
 		return;
 	s->stalled = false;
-	while ((msg = gpe_stream_next(s))) {
+	while ((msg = gpe_stream_next(s, msg))) {
 		/* Changes are in order. One that stalls lacks memory. */
 		if (gpe_log_item(node, msg) == GPE_STALL) {
 			s->stalled = true;
 			return;
 		}
-		gpe_stream_pass(s, msg);
 	}
 }
 
@@ -486,7 +488,6 @@ void gpe_log_apply_all(struct gpe_node *node)
 	struct gpe_region *dir;
 	u32 i;
 
-	gpe_take_news(&node->run);
 	while (node->run.log_due) {
 		node->run.log_due = false;
 		dir = gpe_region_find(&node->run, gpe_all(&node->run.ep), true);
@@ -515,6 +516,8 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *k)
 	view = grp ? gpe_log_view(node, grp, &log, &ret) : NULL;
 	if (grp && !ret)
 		ret = gpe_log_copies(node, grp, &log);
+	if (grp)
+		gpe_perm_apply(node, grp, &log);
 	if (view) {
 		gpe_copies_left(grp, view);
 		gpe_view_put(grp->latest);

@@ -12,7 +12,7 @@
 
 struct gpe_stream;
 
-/* The part of gpe_log_run() that is not inline. */
+/* Applies the changes of the log that have come. */
 void gpe_log_apply_all(struct gpe_node *node);
 
 /*
@@ -21,7 +21,8 @@ void gpe_log_apply_all(struct gpe_node *node);
  */
 static inline void gpe_log_run(struct gpe_node *node)
 {
-	if (node->run.log_due || !list_empty(&node->run.fresh_regions))
+	gpe_take_news(&node->run);
+	if (node->run.log_due)
 		gpe_log_apply_all(node);
 }
 

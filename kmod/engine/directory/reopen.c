@@ -179,6 +179,9 @@ static void gpe_locals_reset(struct gpe_node *node)
 			continue;
 		loc->again |= !loc->fresh;
 		loc->grp = NULL;
+		/* Another owner was meant for the group that is gone. */
+		if (loc->wish && loc->wish->error == -EAGAIN)
+			loc->wish->error = -ECONNRESET;
 		loc->copy = GPE_LC_NONE;
 		loc->fresh = true;
 		list_del_init(&loc->in_grp);
@@ -349,9 +352,14 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 		gpe_local_work(&node->run, loc);
 		break;
 	case GPE_LS_IN:
-		if (loc->copy != GPE_LC_ASKED && loc->copy != GPE_LC_TOLD)
+		if (loc->wish)
+			loc->wish->sent = false;
+		if (loc->copy == GPE_LC_TOLD)
+			loc->copy = GPE_LC_TELL;
+		else if (loc->copy == GPE_LC_ASKED)
+			loc->copy = GPE_LC_ASK;
+		else if (!loc->wish)
 			break;
-		loc->copy = loc->copy == GPE_LC_TOLD ? GPE_LC_TELL : GPE_LC_ASK;
 		gpe_local_work(&node->run, loc);
 		break;
 	case GPE_LS_LEAVE:

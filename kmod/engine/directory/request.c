@@ -34,6 +34,7 @@
 #include "group/unread.h"
 #include "directory/draft.h"
 #include "directory/log.h"
+#include "directory/perm.h"
 #include "directory/share.h"
 #include "directory/want.h"
 
@@ -125,15 +126,17 @@ void gpe_dir_timer(struct gpe_node *node)
 /* ---- rank 0 decides ---- */
 
 /* Queues a refusal. False: there is no memory for it, so the request stays. */
-static bool gpe_dir_refuse(struct gpe_node *node, u32 rank, u32 port, int err)
+static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
+			   const struct gpe_request *req, int err)
 {
 	struct gpe_msg *msg = gpe_msg_new(&node->run, GPE_IT_REPLY);
 
 	if (!msg)
 		return false;
 	msg->rank = rank;
-	put_unaligned_be32(port, msg->inl);
+	put_unaligned_be32(req->port, msg->inl);
 	put_unaligned_be32(-err, msg->inl + 4);
+	put_unaligned_be32(req->op == GPE_OP_PERM ? req->why : 0, msg->inl + 8);
 	msg->inl_len = GPE_REPLY_LEN;
 	list_add_tail(&msg->q, &node->replies);
 	return true;
@@ -159,14 +162,19 @@ static bool gpe_props_match(const struct gpe_props *want,
 		want->msg_max == (have->msg_max ? have->msg_max : GPE_MSG_MAX));
 }
 
+/* The user of the member that asks. */
+static u32 gpe_request_uid(const struct gpe_request *req)
+{
+	return *req->ident ? get_unaligned_be32(req->ident + 5) : GPE_NOBODY;
+}
+
 /* The rights in @grp of the member that asks: a mask of GPE_MAY_*. */
 static u8 gpe_request_may(const struct gpe_request *req,
 			  const struct gpe_group *grp)
 {
 	const u8 *ident = req->ident;
 
-	return gpe_may(&grp->props.perm,
-		       *ident ? get_unaligned_be32(ident + 5) : GPE_NOBODY,
+	return gpe_may(&grp->props.perm, gpe_request_uid(req),
 		       *ident ? get_unaligned_be32(ident + 9) : GPE_NOBODY,
 		       &req->who);
 }
@@ -187,15 +195,35 @@ static int gpe_join_check(const struct gpe_node *node,
 
 	if (!grp && client)
 		return -ECONNREFUSED;
-	/* A client reads only what is sent to it alone. */
-	if (grp && !(gpe_request_may(req, grp) &
-		     (client ? GPE_MAY_WRITE : GPE_MAY_READ)))
+	/*
+	 * A client reads only what is sent to it alone. The owner may always connect:
+	 * that is how he changes a mode that lets nobody send.
+	 */
+	if (grp &&
+	    !(gpe_request_may(req, grp) &
+	      (client ? GPE_MAY_WRITE : GPE_MAY_READ)) &&
+	    !(client && gpe_request_uid(req) == grp->props.perm.uid))
 		return -EACCES;
 	if (grp && !gpe_props_match(&req->props, &grp->props))
 		return -EPROTOTYPE;
 	if (grp && gpe_group_full(grp, req->op))
 		return client ? -EUSERS : -ENOSPC;
 	return gpe_share_left(node, rank, !grp) ? 0 : -ENOSPC;
+}
+
+/*
+ * Members whose join was accepted under the present mode come in before another one
+ * is written.
+ */
+static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+			const struct gpe_request *req)
+{
+	int err = gpe_perm_check(node, grp, rank, req);
+
+	if (err)
+		return gpe_dir_refuse(node, rank, req, err);
+	return gpe_draft_write(node, grp) &&
+	       (grp->dead || gpe_perm_write(node, grp, rank, req));
 }
 
 /*
@@ -222,6 +250,8 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 		return gpe_want_add(node, grp, rank, req);
 	if (req->op == GPE_OP_GOT)
 		return gpe_want_got(node, grp, rank, req->port);
+	if (req->op == GPE_OP_PERM)
+		return gpe_perm_do(node, grp, rank, req);
 	/* The group is full. Write its drafts: leaves make room. */
 	if (grp && gpe_group_full(grp, req->op)) {
 		if (!gpe_draft_write(node, grp))
@@ -230,7 +260,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	}
 	err = gpe_join_check(node, grp, rank, req);
 	if (err)
-		return gpe_dir_refuse(node, rank, req->port, err);
+		return gpe_dir_refuse(node, rank, req, err);
 	return grp ? gpe_draft_add(node, grp, req->op, &run, req->ident) :
 		     gpe_log_create(node, req, &run);
 }
@@ -261,8 +291,12 @@ static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
 	struct gpe_local *loc =
 		gpe_local_by_port(&node->run, get_unaligned_be32(msg->inl));
 	u32 err = get_unaligned_be32(msg->inl + 4);
+	u32 why = get_unaligned_be32(msg->inl + 8);
 
-	if (!loc || loc->grp)
+	if (why)
+		gpe_wish_end(&node->run, loc, why,
+			     err == ENOTCONN ? -ENOTCONN : -EPERM);
+	if (!loc || loc->grp || why)
 		return;
 	if (loc->state != GPE_LS_ASKED && loc->state != GPE_LS_LEAVE &&
 	    loc->state != GPE_LS_LEFT)
@@ -287,6 +321,13 @@ void gpe_dir_refusals(struct gpe_node *node)
 	}
 }
 
+/* Does a member that has joined have a request to make? */
+static bool gpe_local_due(const struct gpe_local *loc)
+{
+	return loc->copy == GPE_LC_ASK || loc->copy == GPE_LC_TELL ||
+	       gpe_perm_due(loc);
+}
+
 static void gpe_local_request(const struct gpe_local *loc,
 			      struct gpe_request *req)
 {
@@ -297,6 +338,8 @@ static void gpe_local_request(const struct gpe_local *loc,
 	} else if (loc->state != GPE_LS_IN) {
 		req->op = GPE_OP_LEAVE;
 		req->why = loc->why;
+	} else if (gpe_perm_due(loc)) {
+		gpe_perm_request(loc, req);
 	} else if (loc->copy == GPE_LC_TELL) {
 		req->op = GPE_OP_GOT;
 	} else {
@@ -308,7 +351,8 @@ static void gpe_local_request(const struct gpe_local *loc,
 		}
 	}
 	req->port = loc->port;
-	req->props = loc->props;
+	if (req->op != GPE_OP_PERM)
+		req->props = loc->props;
 	memcpy(req->name, loc->name, sizeof(req->name));
 	if (gpe_op_enters(req->op)) {
 		gpe_ident_encode(req->ident, loc->ident);
@@ -333,6 +377,9 @@ static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
 	case GPE_OP_GOT:
 		loc->copy = sent ? GPE_LC_TOLD : GPE_LC_TELL;
 		break;
+	case GPE_OP_PERM:
+		loc->wish->sent = sent;
+		break;
 	}
 }
 
@@ -351,12 +398,15 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
 
+	/* Its process may not want any more what it was to ask for. */
+	if (loc->state == GPE_LS_IN && !gpe_local_due(loc))
+		return true;
 	gpe_local_request(loc, &req);
 	gpe_local_asked(loc, req.op, true);
 	if (!node->run.ep.self) {
-		if (gpe_dir_do(node, 0, &req))
-			return true;
-		goto no_room;
+		if (!gpe_dir_do(node, 0, &req))
+			goto no_room;
+		goto asked;
 	}
 	rgn = gpe_region_pair(node, 0);
 	if (!rgn || !gpe_region_room(rgn, 1, true))
@@ -366,6 +416,9 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 		goto no_room;
 	msg->inl_len = gpe_request_encode(&req, msg->inl);
 	gpe_region_append(&node->run, rgn, msg);
+asked:
+	if (loc->state == GPE_LS_IN && gpe_local_due(loc))
+		gpe_local_work(&node->run, loc);
 	return true;
 
 no_room:

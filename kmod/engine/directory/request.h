@@ -11,7 +11,7 @@
 
 /* Takes the refusals that have come for local members. */
 void gpe_dir_refusals(struct gpe_node *node);
-/* GPE_EV_JOIN, GPE_EV_LEAVE, GPE_EV_COPY; gpe_dir_pump() sends the requests. */
+/* Events of members and clients; gpe_dir_pump() sends the requests. */
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
 void gpe_dir_copied(struct gpe_node *node, const struct gpe_ev_copy *ev);

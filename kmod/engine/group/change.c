@@ -202,6 +202,7 @@ static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
 	st->opens = GPE_SET_NONE;
 	st->open_sent = false;
 	st->safe = false;
+	st->untold = GPE_SET_NONE;
 	st->rec_seq = 0;
 	st->rec_used = 0;
 	st->rec_done = 0;
@@ -210,7 +211,6 @@ static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
 	for (i = 0; i < gpe_set_count(mask); i++) {
 		st->slot[i].done = 0;
 		st->slot[i].seen = 0;
-		st->slot[i].told = 0;
 		st->slot[i].need = 0;
 	}
 	return true;

@@ -37,6 +37,10 @@
  * message that uses it may be on its way. A receiver repeats that a grant is
  * held until it is used. If it was given for a question that came later than
  * the message itself, the sender notices by that, and gives it back.
+ *
+ * A node that does not send learns nothing by this, though its group may stand still
+ * for the sake of one reader. So when a message has waited for readers of a node for
+ * long, that node says so in the limits that it tells to all nodes.
  */
 #include "group/credit.h"
 #include "base/epoch.h"
@@ -48,16 +52,6 @@
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/unread.h"
-
-u64 gpe_credit_old(const struct gpe_group *grp)
-{
-	const struct gpe_unread *u = grp->unread;
-	u32 n = gpe_set_count(grp->mask);
-
-	if (!u || u->bytes <= u->known)
-		return 0;
-	return div_u64(u->bytes - u->known, n ? n : 1) + 1;
-}
 
 /* ---- entries: one for each node of the latest view ---- */
 
@@ -210,10 +204,16 @@ static struct gpe_credit *gpe_credit_rank(const struct gpe_group *grp, u32 rank)
 	return NULL;
 }
 
+/* The highest value of @cr->sent that its node allows. */
+static u64 gpe_credit_most(const struct gpe_run *run,
+			   const struct gpe_credit *cr)
+{
+	return gpe_credit_self(run, cr) ? gpe_credit_limit_now(cr) : cr->limit;
+}
+
 static u64 gpe_credit_room(const struct gpe_run *run, struct gpe_credit *cr)
 {
-	u64 limit = gpe_credit_self(run, cr) ? gpe_credit_limit_now(cr) :
-					       cr->limit;
+	u64 limit = gpe_credit_most(run, cr);
 
 	return limit > cr->sent ? limit - cr->sent : 0;
 }
@@ -224,6 +224,66 @@ u64 gpe_credit_room_at(const struct gpe_run *run, struct gpe_group *grp,
 	struct gpe_credit *cr = gpe_credit_rank(grp, rank);
 
 	return cr ? gpe_credit_room(run, cr) : 0;
+}
+
+/* ---- readers that hold up senders ---- */
+
+bool gpe_credit_starves(const struct gpe_credit *cr)
+{
+	return cr->their_want &&
+	       gpe_credit_limit_now(cr) < cr->got + cr->their_want;
+}
+
+/* Is a limit to say that members of this node hold up senders? */
+static bool gpe_credit_blames(const struct gpe_run *run,
+			      const struct gpe_group *grp)
+{
+	const struct gpe_credit *cr;
+
+	if (!grp->slow_ns || run->now >= grp->slow_ns + 2 * GPE_CREDIT_SLOW_NS)
+		return false;
+	list_for_each_entry(cr, &grp->credits, list)
+		if (gpe_credit_starves(cr))
+			return true;
+	return false;
+}
+
+bool gpe_credit_is_slow(const struct gpe_run *run, const struct gpe_credit *cr)
+{
+	if (gpe_credit_self(run, cr))
+		return gpe_credit_blames(run, cr->grp);
+	return cr->slow_ns && run->now < cr->slow_ns + 3 * GPE_CREDIT_SLOW_NS;
+}
+
+/* If the node of @cr has waited for room for long, all nodes of the group are told. */
+static void gpe_credit_slow(struct gpe_run *run, struct gpe_credit *cr)
+{
+	struct gpe_group *grp = cr->grp;
+
+	if (!gpe_credit_starves(cr) ||
+	    run->now < cr->their_ns + GPE_CREDIT_SLOW_NS ||
+	    run->now < grp->slow_ns + GPE_CREDIT_SLOW_NS)
+		return;
+	if (run->now >= run->slow_ns + GPE_CREDIT_SLOW_NS / 5) {
+		run->slow_ns = run->now;
+		run->n_slow = 0;
+	}
+	if (run->n_slow == GPE_CREDIT_SLOW_MOST)
+		return;
+	run->n_slow++;
+	grp->slow_ns = run->now;
+	list_for_each_entry(cr, &grp->credits, list)
+		gpe_credit_due(run, cr);
+}
+
+/* The node of @cr waits for room for a message of cost @want. */
+static void gpe_credit_wanted(struct gpe_run *run, struct gpe_credit *cr,
+			      u32 want)
+{
+	if (!cr->their_want)
+		cr->their_ns = run->now;
+	if (want > cr->their_want)
+		cr->their_want = want;
 }
 
 /* Asks the node of @cr for room for a message of @cost. */
@@ -239,7 +299,7 @@ static void gpe_credit_ask(struct gpe_run *run, struct gpe_credit *cr, u32 cost)
 		 * No wake-up needed: the caller checks for room again when this
 		 * returns.
 		 */
-		cr->their_want = max_t(u64, cr->their_want, cost);
+		gpe_credit_wanted(run, cr, cost);
 		gpe_grant_give(run, cr->grp);
 	}
 	/* It was asked already: ask at once only for a larger message. */
@@ -341,15 +401,16 @@ static bool gpe_credit_fits(const struct gpe_run *run,
 			    u32 cost)
 {
 	struct gpe_credit *cr;
+	u32 n = 0;
 
 	list_for_each_entry(cr, &grp->credits, list) {
 		if (!gpe_set_has(mask, cr->rank))
 			continue;
-		if (cr->want || gpe_credit_room(run, cr) < cost)
+		if (cr->want || cr->sent + cost > gpe_credit_most(run, cr))
 			return false;
-		gpe_set_del(&mask, cr->rank);
+		n++;
 	}
-	return gpe_set_empty(mask);
+	return n == gpe_set_count(mask);
 }
 
 enum gpe_block gpe_credit_check(struct gpe_run *run, struct gpe_group *grp,
@@ -415,56 +476,18 @@ void gpe_credit_take(struct gpe_run *run, struct gpe_group *grp,
 		if (!gpe_set_has(mask, cr->rank))
 			continue;
 		cr->sent += cost;
-		if (gpe_credit_self(run, cr) && !cr->granted &&
-		    !gpe_one_local(grp) && cost > grp->base)
+		if (cost > grp->base && gpe_credit_self(run, cr) &&
+		    !cr->granted && !gpe_one_local(grp))
 			gpe_grant_seize(grp, cr, cost);
 		/*
-		 * A larger message has asked for room. Keep that until it is
-		 * sent, or until the room is given back.
+		 * If a larger message has asked for room, that is kept until it
+		 * is sent, or until the room is given back.
 		 */
-		if (cost < cr->want)
-			continue;
-		cr->want = 0;
-		list_del_init(&cr->ask);
+		if (cr->want && cost >= cr->want) {
+			cr->want = 0;
+			list_del_init(&cr->ask);
+		}
 	}
-}
-
-/* ---- messages were read ---- */
-
-struct gpe_credit *gpe_credit_back(struct gpe_run *run, struct gpe_group *grp,
-				   const struct gpe_msg *msg,
-				   struct gpe_credit *last)
-{
-	struct gpe_credit *cr = last;
-	u32 cost = gpe_cost(msg->len);
-
-	if (!cr || cr->nr != msg->credit)
-		cr = gpe_credit_of(grp, msg->sender.node, msg->sender.inc);
-	if (cr && cr->nr == msg->credit) {
-		cr->unread -= cost;
-		grp->unread->known -= cost;
-		gpe_grant_check(run, cr);
-		return cr;
-	}
-	/* No entry counts it any more: it took room from all senders. */
-	list_for_each_entry(cr, &grp->credits, list)
-		gpe_credit_tell(run, cr);
-	return last;
-}
-
-void gpe_credit_kept(struct gpe_run *run, const struct gpe_ev_read *ev)
-{
-	struct gpe_credit *last = NULL;
-	u32 i;
-
-	for (i = 0; i < ev->n; i++)
-		if (ev->recs[i]->owed)
-			last = gpe_credit_read(
-				run,
-				container_of(ev->recs[i], struct gpe_msg, rec),
-				last);
-	if (last)
-		gpe_credit_tell(run, last);
 }
 
 /* ---- packets in ---- */
@@ -483,10 +506,10 @@ static void gpe_credit_asked(struct gpe_run *run, struct gpe_credit *cr,
 		cr->giving_back = true;
 		gpe_grant_back(run, cr);
 	}
-	if (want > cr->their_want)
-		cr->their_want = want;
+	gpe_credit_wanted(run, cr, want);
 	if (!cr->giving_back)
 		gpe_grant_next(run, cr->grp);
+	gpe_credit_slow(run, cr);
 	gpe_credit_due(run, cr);
 }
 
@@ -529,6 +552,8 @@ void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt)
 			cr = gpe_credit_of(grp, pkt->src, pkt->src_inc);
 		if (!cr || cr->k != pkt->credit.c[i].k)
 			continue;
+		if (pkt->credit.c[i].ask != GPE_CREDIT_ASK)
+			cr->slow_ns = pkt->credit.c[i].want ? run->now : 0;
 		if (pkt->credit.c[i].ask == GPE_CREDIT_ASK)
 			gpe_credit_asked(run, cr, pkt->credit.c[i].serial,
 					 pkt->credit.c[i].want,
@@ -543,13 +568,15 @@ void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt)
 
 /* ---- packets out ---- */
 
-static void gpe_credit_put(const struct gpe_credit *cr, u8 *p, bool ask)
+static void gpe_credit_put(const struct gpe_run *run,
+			   const struct gpe_credit *cr, u8 *p, bool ask)
 {
 	put_unaligned_be64(cr->grp->gid, p);
 	put_unaligned_be64(cr->k, p + 8);
 	put_unaligned_be64(ask ? cr->sent : gpe_credit_limit_now(cr), p + 16);
 	put_unaligned_be32(ask ? cr->serial : cr->their_serial, p + 24);
-	put_unaligned_be32(ask ? cr->want : 0, p + 28);
+	put_unaligned_be32(ask ? cr->want : gpe_credit_blames(run, cr->grp),
+			   p + 28);
 	if (ask)
 		p[32] = GPE_CREDIT_ASK;
 	else
@@ -609,7 +636,8 @@ static bool gpe_credit_tell_pump(struct gpe_run *run)
 					      struct gpe_credit, work);
 			if (cr->rank != rank)
 				break;
-			gpe_credit_put(cr, pkt + len + 4 + n * GPE_CREDIT_LEN,
+			gpe_credit_put(run, cr,
+				       pkt + len + 4 + n * GPE_CREDIT_LEN,
 				       false);
 			cr->told = gpe_credit_limit_now(cr);
 			list_del_init(&cr->work);
@@ -656,8 +684,10 @@ static bool gpe_credit_ask_pump(struct gpe_run *run)
 		if (gpe_credit_self(run, cr)) {
 			/*
 			 * This entry is for our own node. It is on the list so
-			 * that gpe_credit_idle() sees it; no packet is sent.
+			 * that gpe_credit_idle() sees it; no packet is sent to
+			 * ask.
 			 */
+			gpe_credit_slow(run, cr);
 			if (!cr->want)
 				list_del_init(&cr->ask);
 			else
@@ -670,7 +700,7 @@ static bool gpe_credit_ask_pump(struct gpe_run *run)
 			pkt = gpe_credit_begin(run, cr, &len);
 			if (!pkt)
 				return false;
-			gpe_credit_put(cr, pkt + len + 4, true);
+			gpe_credit_put(run, cr, pkt + len + 4, true);
 			gpe_credit_end(run, pkt, len, 1);
 			cr->asked_at = run->now;
 			cr->ask_gap = min_t(u64, cr->ask_gap * 2,

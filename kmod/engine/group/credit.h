@@ -8,11 +8,10 @@
 #define GPE_GROUP_CREDIT_H
 
 #include "gpe.h"
-#include "base/set.h"
+#include "base/run.h"
 
 struct gpe_group;
 struct gpe_pkt;
-struct gpe_run;
 
 /**
  * struct gpe_credit - credit between this node and one node of a group, both
@@ -38,11 +37,14 @@ struct gpe_run;
  * @told: limit that the other node was told last
  * @their_serial: @serial of the other node, as in its last question
  * @their_want: @want of the other node
+ * @their_ns: when it asked first for the room that it still waits for
  * @their_sent: what it had sent when it gave its grant back
  * @grant: room beyond gpe_group.base, for one large message
  * @granted: the other node has the one grant of this group
  * @grant_used: the message that the grant was for has come
  * @giving_back: the grant ends when @got has reached @their_sent
+ * @slow_ns: when the other node said last that senders wait for its members to read; 0:
+ *	its last limit did not say so
  */
 struct gpe_credit {
 	struct list_head list;
@@ -67,11 +69,13 @@ struct gpe_credit {
 	u64 told;
 	u32 their_serial;
 	u32 their_want;
+	u64 their_ns;
 	u64 their_sent;
 	u64 grant;
 	bool granted;
 	bool grant_used;
 	bool giving_back;
+	u64 slow_ns;
 };
 
 /*
@@ -87,8 +91,6 @@ u64 gpe_credit_room_at(const struct gpe_run *run, struct gpe_group *grp,
 /* Uses up room for a message of @cost at the nodes of @mask. */
 void gpe_credit_take(struct gpe_run *run, struct gpe_group *grp,
 		     struct gpe_set mask, u32 cost);
-/* GPE_EV_READ: returns the credit of messages that the host keeps. */
-void gpe_credit_kept(struct gpe_run *run, const struct gpe_ev_read *ev);
 /*
  * Before the view or the epoch of @grp changes: makes entries for the nodes
  * that are new in @mask. @k: change that makes the view, 0: a new epoch.
@@ -114,16 +116,18 @@ void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt);
 void gpe_credit_timer(struct gpe_run *run);
 /* Sends the limits and questions that are due. */
 void gpe_credit_pump(struct gpe_run *run);
-/* Each sending node's share of the unread bytes that no entry counts. */
-u64 gpe_credit_old(const struct gpe_group *grp);
 /*
- * @msg was read: gives its room back to its entry, and returns that entry.
- * @last is the one that was returned for the message before, or NULL. The
- * caller tells the other node its new limit when the entry changes, so once for
- * each batch.
+ * Is the node of @cr known to hold up senders, since its members do not read? Also nodes
+ * that send nothing are told that.
  */
-struct gpe_credit *gpe_credit_back(struct gpe_run *run, struct gpe_group *grp,
-				   const struct gpe_msg *msg,
-				   struct gpe_credit *last);
+bool gpe_credit_is_slow(const struct gpe_run *run, const struct gpe_credit *cr);
+/* Does the node of @cr, which may be this one, wait for room here? */
+bool gpe_credit_starves(const struct gpe_credit *cr);
+/* Is there anything to do for gpe_credit_pump()? */
+static inline bool gpe_credit_waits(const struct gpe_run *run)
+{
+	return !list_empty(&run->work_credit) ||
+	       !list_empty(&run->ask_credit) || !list_empty(&run->held_credit);
+}
 
 #endif /* GPE_GROUP_CREDIT_H */

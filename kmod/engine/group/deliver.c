@@ -52,25 +52,23 @@ static struct gpe_slot *gpe_slot_of(struct gpe_stage *st, u32 rank)
 static void gpe_note_delivered(struct gpe_run *run, struct gpe_stage *st,
 			       const struct gpe_msg *msg)
 {
-	struct gpe_slot *slot;
+	struct gpe_slot *slot = msg->slot;
 
 	run->lamport = max(run->lamport, msg->lamport);
-	if (msg->type != GPE_IT_DATA)
+	if (!slot)
 		return;
 	if (st->holding == msg)
 		st->holding = NULL;
-	if (msg->level == GPE_NONE)
-		return;
-	slot = gpe_slot_of(st, msg->rank);
 	slot->done = gpe_msg_last_seq(msg);
 	/*
 	 * Vectors name total messages as well. The last record used does not
 	 * say which of its messages had come, and a cut may lack one of them.
 	 */
-	if (msg->level >= GPE_CAUSAL)
+	if (msg->level >= GPE_CAUSAL) {
 		slot->seen = slot->done;
-	if (msg->rec_seq)
-		st->rec_used = max(st->rec_used, msg->rec_seq);
+		gpe_set_add(&st->untold, msg->rank);
+	}
+	st->rec_used = max(st->rec_used, msg->rec_seq);
 }
 
 /*
@@ -132,8 +130,8 @@ static bool gpe_deliver(struct gpe_run *run, struct gpe_stage *st,
 		act->deliver.cookie = loc ? loc->cookie : NULL;
 		act->deliver.rec = &msg->rec;
 	}
-	gpe_stage_take(st, msg);
 	gpe_note_delivered(run, st, msg);
+	gpe_stage_take(st, msg);
 	/* The host is told the view that members have read. */
 	msg->shown = st->shown;
 	if (msg->flags & GPE_MSG_CLIENT)
@@ -159,6 +157,7 @@ static u64 gpe_vec_seq(const struct gpe_vec *vec, u32 i)
 	return (u64)get_unaligned_be16(p) << 32 | get_unaligned_be32(p + 2);
 }
 
+/* Is all delivered that @vec names? */
 static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
 {
 	u32 rank, i = 0;
@@ -195,13 +194,12 @@ static bool gpe_recs_met(struct gpe_run *run, struct gpe_stage *st, u64 rec)
 	return false;
 }
 
+/* Is all delivered that @msg depends on? It has no place in total order. */
 static bool gpe_deps_met(struct gpe_run *run, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
-	if (msg->vec && !gpe_vec_met(st, msg->vec))
-		return false;
-	/* Its own record, if it has one, is later than the one it names. */
-	return msg->ordered || gpe_recs_met(run, st, msg->after);
+	return (!msg->vec || gpe_vec_met(st, msg->vec)) &&
+	       gpe_recs_met(run, st, msg->after);
 }
 
 /* Is the stream of @rank stable up to @seq? If not, @st waits for that. */
@@ -300,38 +298,35 @@ static bool gpe_drain_list(struct gpe_run *run, struct gpe_stage *st,
 	return true;
 }
 
-/* The next message in total order, or NULL if it has to wait. */
-static struct gpe_msg *gpe_total_next(struct gpe_run *run, struct gpe_stage *st)
+/*
+ * @msg is the next one in total order: may it go? It need not wait for the
+ * record that it names, since its own is later.
+ */
+static bool gpe_total_met(struct gpe_run *run, struct gpe_stage *st,
+			  const struct gpe_msg *msg)
 {
-	struct gpe_slot *slot;
-	struct gpe_msg *msg;
-
-	if (list_empty(&st->totals))
-		return NULL;
-	msg = list_first_entry(&st->totals, struct gpe_msg, tq);
-	slot = gpe_slot_of(st, msg->rank);
-	if (list_first_entry(&slot->q, struct gpe_msg, q) != msg ||
-	    !gpe_deps_met(run, st, msg))
-		return NULL;
-	if (msg->level == GPE_SAFE && !gpe_safe_met(run, st, msg))
-		return NULL;
-	return msg;
+	return list_first_entry(&msg->slot->q, struct gpe_msg, q) == msg &&
+	       (!msg->vec || gpe_vec_met(st, msg->vec)) &&
+	       (msg->level != GPE_SAFE || gpe_safe_met(run, st, msg));
 }
 
+/*
+ * Delivers messages in total order, up to one that has to wait. That may be for
+ * an earlier message of its sender: gpe_drain_all() comes back when that is
+ * delivered.
+ */
 static bool gpe_drain_totals(struct gpe_run *run, struct gpe_stage *st,
 			     bool *moved)
 {
-	struct gpe_msg *msg;
+	while (!list_empty(&st->totals)) {
+		struct gpe_msg *msg =
+			list_first_entry(&st->totals, struct gpe_msg, tq);
 
-	while ((msg = gpe_total_next(run, st))) {
-		struct gpe_slot *slot = gpe_slot_of(st, msg->rank);
-
+		if (!gpe_total_met(run, st, msg))
+			break;
 		if (!gpe_deliver(run, st, msg))
 			return false;
 		*moved = true;
-		if (!list_empty(&slot->q) &&
-		    !gpe_drain_slot(run, st, slot, moved))
-			return false;
 	}
 	return true;
 }
@@ -344,11 +339,11 @@ static bool gpe_drain_all(struct gpe_run *run, struct gpe_stage *st)
 
 	do {
 		moved = false;
+		if (!gpe_drain_totals(run, st, &moved))
+			return false;
 		gpe_set_for_each(nr, st->ready)
 			if (!gpe_drain_slot(run, st, &st->slot[nr], &moved))
 				return false;
-		if (!gpe_drain_totals(run, st, &moved))
-			return false;
 	} while (moved && !gpe_set_empty(st->ready));
 	return true;
 }
@@ -435,23 +430,11 @@ bool gpe_stage_deliver(struct gpe_run *run, struct gpe_stage *st)
 
 /* ---- vectors of messages that this node sends ---- */
 
-/* Senders of whom more is delivered than the last vector has named. */
+/* The senders that the next vector has to name. */
 static struct gpe_set gpe_vec_mask(const struct gpe_run *run,
 				   const struct gpe_stage *st)
 {
-	struct gpe_set others =
-		gpe_set_minus(st->mask, gpe_set_of(run->ep.self));
-	struct gpe_set mask = GPE_SET_NONE;
-	u32 rank;
-
-	gpe_set_for_each(rank, others) {
-		const struct gpe_slot *slot =
-			&st->slot[gpe_set_index(st->mask, rank)];
-
-		if (slot->seen > slot->told)
-			gpe_set_add(&mask, rank);
-	}
-	return mask;
+	return gpe_set_minus(st->untold, gpe_set_of(run->ep.self));
 }
 
 u32 gpe_vec_len(const struct gpe_run *run, const struct gpe_stage *st)
@@ -476,6 +459,6 @@ void gpe_vec_make(struct gpe_run *run, struct gpe_stage *st,
 		put_unaligned_be16(slot->seen >> 32, p);
 		put_unaligned_be32(slot->seen, p + 2);
 		p += GPE_VEC_SEQ;
-		slot->told = slot->seen;
 	}
+	st->untold = GPE_SET_NONE;
 }

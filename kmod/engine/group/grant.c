@@ -23,6 +23,18 @@ void gpe_credit_share(struct gpe_group *grp)
 	grp->base = max_t(u32, grp->base, 4 * GPE_RECORD_COST);
 }
 
+/* Each sending node's share of the unread bytes that no entry counts. */
+static u64 gpe_credit_old(const struct gpe_group *grp)
+{
+	const struct gpe_unread *u = grp->unread;
+	u32 n;
+
+	if (!u || u->bytes <= u->known)
+		return 0;
+	n = gpe_set_count(grp->mask);
+	return div_u64(u->bytes - u->known, n ? n : 1) + 1;
+}
+
 u64 gpe_credit_limit_now(const struct gpe_credit *cr)
 {
 	u64 room = cr->grp->base + cr->grant;
@@ -108,13 +120,15 @@ static void gpe_grant_end(struct gpe_run *run, struct gpe_credit *cr)
 	cr->giving_back = false;
 	/* Other nodes repeat what they want; this one does not ask itself. */
 	cr->their_want = gpe_credit_self(run, cr) ? cr->want : 0;
+	cr->their_ns = run->now;
 	list_del_init(&cr->held);
 	if (grp->grant_rank == cr->rank)
 		grp->grant_rank = 0xff;
 	gpe_grant_next(run, grp);
 }
 
-void gpe_grant_check(struct gpe_run *run, struct gpe_credit *cr)
+/* Ends the grant of @cr if its message was read. */
+static void gpe_grant_check(struct gpe_run *run, struct gpe_credit *cr)
 {
 	if (cr->granted && cr->grant_used && cr->unread <= cr->grp->base)
 		gpe_grant_end(run, cr);
@@ -144,12 +158,18 @@ void gpe_grant_forgo(struct gpe_run *run, struct gpe_credit *cr)
 
 void gpe_credit_tell(struct gpe_run *run, struct gpe_credit *cr)
 {
-	u64 now = gpe_credit_limit_now(cr);
-
-	if (now >= cr->told + cr->grp->base / 4)
-		gpe_credit_due(run, cr);
 	if (gpe_credit_self(run, cr))
 		gpe_credit_wake(run, cr->grp);
+	else if (gpe_credit_limit_now(cr) >= cr->told + cr->grp->base / 4)
+		gpe_credit_due(run, cr);
+}
+
+void gpe_credit_locals(struct gpe_run *run, struct gpe_group *grp)
+{
+	struct gpe_credit *cr;
+
+	list_for_each_entry(cr, &grp->credits, list)
+		gpe_credit_tell(run, cr);
 }
 
 void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
@@ -161,7 +181,7 @@ void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
 
 	if (!read) {
 		gpe_unread_add(grp->unread, msg);
-		msg->credit = GPE_CREDIT_NOBODY;
+		msg->credit = cr ? cr->nr : GPE_CREDIT_NOBODY;
 	}
 	if (!cr)
 		return;
@@ -189,7 +209,6 @@ void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
 		cr->unread += cost;
 		if (grp->unread->grp == grp)
 			grp->unread->known += cost;
-		msg->credit = cr->nr;
 	}
 	gpe_grant_back(run, cr);
 	if (!read)
@@ -198,21 +217,45 @@ void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
 	gpe_credit_tell(run, cr);
 }
 
-struct gpe_credit *gpe_credit_read(struct gpe_run *run, struct gpe_msg *msg,
-				   struct gpe_credit *last)
+/*
+ * Messages from the node of @cr were read, so that there is room for more: from
+ * it, or a large one from any node. Called once for each batch of them.
+ */
+static void gpe_credit_freed(struct gpe_run *run, struct gpe_credit *cr)
+{
+	gpe_grant_next(run, cr->grp);
+	gpe_credit_tell(run, cr);
+}
+
+/*
+ * All members that hold back the sender of @msg have read it: gives its room
+ * back to its entry, and returns that entry. @last is the one that was returned
+ * for the message before, or NULL.
+ */
+static struct gpe_credit *gpe_credit_read(struct gpe_run *run,
+					  struct gpe_msg *msg,
+					  struct gpe_credit *last)
 {
 	struct gpe_group *grp = msg->unread->grp;
-	bool was_free = grp && gpe_grant_free(grp);
-	struct gpe_credit *cr;
+	struct gpe_credit *cr = last;
+	u32 cost = gpe_cost(msg->len);
 
 	gpe_unread_take(run, msg);
 	if (!grp)
 		return last;
-	cr = gpe_credit_back(run, grp, msg, last);
-	if (last && cr != last)
-		gpe_credit_tell(run, last);
-	if (!was_free && gpe_grant_free(grp))
+	if (!cr || cr->nr != msg->credit)
+		cr = gpe_credit_of(grp, msg->sender.node, msg->sender.inc);
+	if (!cr || cr->nr != msg->credit) {
+		/* No entry counts it any more: it took room from all senders. */
 		gpe_grant_next(run, grp);
+		gpe_credit_locals(run, grp);
+		return last;
+	}
+	if (last && cr != last)
+		gpe_credit_freed(run, last);
+	cr->unread -= cost;
+	grp->unread->known -= cost;
+	gpe_grant_check(run, cr);
 	return cr;
 }
 
@@ -223,22 +266,33 @@ void gpe_credit_consumed(struct gpe_run *run, struct list_head *recs)
 
 	list_for_each_entry_safe(rec, next, recs, link) {
 		list_del_init(&rec->link);
-		if (rec->owed)
-			last = gpe_credit_read(
-				run, container_of(rec, struct gpe_msg, rec),
-				last);
-		gpe_rec_drop(run, rec);
+		if (rec->owed) {
+			struct gpe_msg *msg =
+				container_of(rec, struct gpe_msg, rec);
+
+			last = gpe_credit_read(run, msg, last);
+			gpe_msg_put(run, msg);
+		} else {
+			gpe_rec_drop(run, rec);
+		}
 	}
 	if (last)
-		gpe_credit_tell(run, last);
+		gpe_credit_freed(run, last);
 }
 
-void gpe_credit_locals(struct gpe_run *run, struct gpe_group *grp)
+void gpe_credit_kept(struct gpe_run *run, const struct gpe_ev_read *ev)
 {
-	struct gpe_credit *cr;
+	struct gpe_credit *last = NULL;
+	u32 i;
 
-	list_for_each_entry(cr, &grp->credits, list)
-		gpe_credit_tell(run, cr);
+	for (i = 0; i < ev->n; i++)
+		if (ev->recs[i]->owed)
+			last = gpe_credit_read(
+				run,
+				container_of(ev->recs[i], struct gpe_msg, rec),
+				last);
+	if (last)
+		gpe_credit_freed(run, last);
 }
 
 void gpe_credit_limit(struct gpe_run *run, struct gpe_ev_limit *ev)

@@ -19,6 +19,8 @@ void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
 			  struct gpe_msg *msg, bool read);
 /* GPE_EV_CONSUMED: frees records, and returns the credit of messages. */
 void gpe_credit_consumed(struct gpe_run *run, struct list_head *recs);
+/* GPE_EV_READ: returns the credit of messages that the host keeps. */
+void gpe_credit_kept(struct gpe_run *run, const struct gpe_ev_read *ev);
 /* GPE_EV_LIMIT: a local member has a new limit. */
 void gpe_credit_limit(struct gpe_run *run, struct gpe_ev_limit *ev);
 /*
@@ -51,8 +53,6 @@ void gpe_credit_wake(struct gpe_run *run, struct gpe_group *grp);
 struct gpe_credit *gpe_grant_give(struct gpe_run *run, struct gpe_group *grp);
 /* The same; wakes local senders if this node itself has more room. */
 void gpe_grant_next(struct gpe_run *run, struct gpe_group *grp);
-/* Ends the grant of @cr if its message was read. */
-void gpe_grant_check(struct gpe_run *run, struct gpe_credit *cr);
 /*
  * The node of @cr has given its grant back. Ends it, if all has come that the
  * node had sent before.
@@ -68,11 +68,5 @@ void gpe_grant_forgo(struct gpe_run *run, struct gpe_credit *cr);
  * since the last time.
  */
 void gpe_credit_tell(struct gpe_run *run, struct gpe_credit *cr);
-/*
- * All members that hold back the sender of @msg have read it: returns its
- * credit. For @last and the result see gpe_credit_back().
- */
-struct gpe_credit *gpe_credit_read(struct gpe_run *run, struct gpe_msg *msg,
-				   struct gpe_credit *last);
 
 #endif /* GPE_GROUP_GRANT_H */

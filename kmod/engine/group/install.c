@@ -288,6 +288,8 @@ static void gpe_wake_pump(struct gpe_run *run)
 		if (!act)
 			return;
 		act->wake.host = grp->host;
+		act->wake.perm = grp->perm_due;
+		grp->perm_due = false;
 		grp->woken_ns = run->now;
 		grp->wake_due = false;
 		list_del_init(&grp->waiting);

@@ -81,6 +81,7 @@ void gpe_local_free(struct gpe_run *run, struct gpe_local *loc)
 	run->n_locals--;
 	gpe_unread_put(run, loc->unread);
 	gpe_ident_put(loc->ident);
+	gpe_free(loc->wish);
 	gpe_free(loc);
 }
 
@@ -116,6 +117,15 @@ struct gpe_local *gpe_local_by_port(const struct gpe_run *run, u32 port)
 	return loc && loc->port == port ? loc : NULL;
 }
 
+/* Tells the host that a wish may have ended, or that the owner or mode is new. */
+static void gpe_perm_news(struct gpe_run *run, struct gpe_group *grp)
+{
+	if (!grp->host)
+		return;
+	grp->perm_due = true;
+	gpe_group_wake(run, grp);
+}
+
 void gpe_local_enter(struct gpe_run *run, struct gpe_local *loc,
 		     struct gpe_group *grp)
 {
@@ -149,6 +159,9 @@ void gpe_local_enter(struct gpe_run *run, struct gpe_local *loc,
 	if (!loc->client)
 		gpe_limit_add(loc);
 	gpe_unread_tie(run, grp, loc->unread);
+	/* Its wish has ended with its last group, which could not tell the host. */
+	if (loc->wish)
+		gpe_perm_news(run, grp);
 }
 
 void gpe_local_out(struct gpe_local *loc, struct gpe_group *grp, u16 why)
@@ -189,4 +202,24 @@ void gpe_local_got(struct gpe_local *loc, const struct gpe_group *grp)
 {
 	if (loc->grp == grp && loc->copy == GPE_LC_TOLD)
 		loc->copy = GPE_LC_HAS;
+}
+
+void gpe_local_perm(struct gpe_run *run, struct gpe_group *grp)
+{
+	struct gpe_local *loc;
+
+	list_for_each_entry(loc, &grp->locals, in_grp)
+		loc->props.perm = grp->props.perm;
+	list_for_each_entry(loc, &grp->clients, in_grp)
+		loc->props.perm = grp->props.perm;
+	gpe_perm_news(run, grp);
+}
+
+void gpe_wish_end(struct gpe_run *run, struct gpe_local *loc, u16 why,
+		  int error)
+{
+	if (!loc || !loc->grp || !loc->wish || loc->wish->why != why)
+		return;
+	loc->wish->error = error;
+	gpe_perm_news(run, loc->grp);
 }

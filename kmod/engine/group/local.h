@@ -34,6 +34,24 @@ enum gpe_local_copy {
 };
 
 /**
+ * struct gpe_wish - a process wants its group to have another owner or mode
+ * @to: the new values
+ * @uid: user of the process
+ * @who: its further rights
+ * @why: names the request: mask of GPE_PERM_* and a serial number, see GPE_PERM_WHAT()
+ * @sent: the request was sent in this epoch
+ * @error: see gpe_perm_result()
+ */
+struct gpe_wish {
+	struct gpe_perm to;
+	u32 uid;
+	struct gpe_who who;
+	u16 why;
+	bool sent;
+	int error;
+};
+
+/**
  * struct gpe_local - a local socket in a group
  * @list: in run->locals, from GPE_EV_JOIN to GPE_ACT_GONE
  * @by_port: in run->ports, for the same time
@@ -60,6 +78,7 @@ enum gpe_local_copy {
  * @out_vid: the view that lists it as left
  * @share: mask of GPE_SHARE_*
  * @copy: enum gpe_local_copy
+ * @wish: owner and mode that its group is to get, or NULL
  * @cut: view of its last copy, see gpe_copy_rec.vid
  * @had: the state that it has kept from before, see gpe_ev_join.had
  * @error: for GPE_ACT_GONE
@@ -92,6 +111,7 @@ struct gpe_local {
 	struct gpe_vid out_vid;
 	u8 share;
 	u8 copy;
+	struct gpe_wish *wish;
 	struct gpe_vid cut;
 	struct gpe_place had;
 	int error;
@@ -134,6 +154,11 @@ void gpe_clients_out(struct gpe_group *grp);
  */
 void gpe_local_cut(struct gpe_local *loc, const struct gpe_group *grp, u16 why);
 void gpe_local_got(struct gpe_local *loc, const struct gpe_group *grp);
+/* @grp has another owner or mode: the host is told, and local members note it. */
+void gpe_local_perm(struct gpe_run *run, struct gpe_group *grp);
+/* The request @why of @loc for that has ended. Nothing happens if it is not the last. */
+void gpe_wish_end(struct gpe_run *run, struct gpe_local *loc, u16 why,
+		  int error);
 /* Adds the limit of @loc to those of its group, or removes it. */
 void gpe_limit_add(struct gpe_local *loc);
 void gpe_limit_del(struct gpe_local *loc);

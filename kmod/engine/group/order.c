@@ -24,21 +24,21 @@
 static void gpe_place(struct gpe_run *run, struct gpe_region *rgn,
 		      struct gpe_msg *msg, u64 seq)
 {
-	struct gpe_stage *st = msg->stage;
+	struct gpe_stage *st = msg->slot ? msg->slot->stage : NULL;
 
 	msg->rec_seq = seq;
-	/*
-	 * Safe messages wait until the record is stable: confirm it at once.
-	 */
-	if (msg->level == GPE_SAFE && !run->draining)
-		gpe_region_hurry(run, rgn,
-				 gpe_stream(rgn, gpe_sequencer(rgn->mask)));
 	if (st) {
 		st->rec_seq = max(st->rec_seq, seq);
 		msg->ordered = true;
 		list_add_tail(&msg->tq, &st->totals);
 		gpe_group_work(run, st->grp);
 	}
+	/*
+	 * Safe messages wait until the record is stable: confirm it at once.
+	 */
+	if (msg->level == GPE_SAFE && !run->draining)
+		gpe_region_hurry(run, rgn,
+				 gpe_stream(rgn, gpe_sequencer(rgn->mask)));
 }
 
 /* The same for a message that is on a list of the region or of its stream. */
@@ -104,17 +104,12 @@ static void gpe_recs_run(struct gpe_run *run, struct gpe_region *rgn)
 
 void gpe_order_run(struct gpe_run *run, struct gpe_region *rgn)
 {
-	u64 was = rgn->rec_done;
-
 	/*
 	 * Streams are drained one after the other, so what is missing may be in
 	 * a later one. gpe_order_finish() is called when all are done.
 	 */
-	if (run->draining)
-		return;
-	gpe_recs_run(run, rgn);
-	if (rgn->rec_done != was)
-		gpe_waits_run(run, rgn);
+	if (!run->draining)
+		gpe_recs_run(run, rgn);
 }
 
 void gpe_order_finish(struct gpe_run *run)
@@ -184,8 +179,6 @@ void gpe_order_add(struct gpe_run *run, struct gpe_region *rgn,
 	if (msg->rank == seqr && list_empty(&rgn->recs) && !run->draining) {
 		rgn->rec_done = msg->first_seq;
 		gpe_place(run, rgn, msg, msg->first_seq);
-		if (!list_empty(&rgn->waits))
-			gpe_waits_run(run, rgn);
 		return;
 	}
 	gpe_msg_get(msg);

@@ -80,8 +80,10 @@ struct gpe_stage *gpe_stage_new(struct gpe_run *run, struct gpe_group *grp,
 	INIT_LIST_HEAD(&st->copies);
 	st->wait_rec = U64_MAX;
 	st->wait_rank = GPE_NO_PATH;
-	for (i = 0; i < n; i++)
+	for (i = 0; i < n; i++) {
+		st->slot[i].stage = st;
 		INIT_LIST_HEAD(&st->slot[i].q);
+	}
 	return st;
 }
 
@@ -100,14 +102,10 @@ void gpe_stage_take(struct gpe_stage *st, struct gpe_msg *msg)
 	list_del_init(&msg->q);
 	if (msg->ordered)
 		list_del_init(&msg->tq);
-	msg->stage = NULL;
+	if (msg->slot && list_empty(&msg->slot->q))
+		gpe_set_del(&st->ready, msg->slot - st->slot);
+	msg->slot = NULL;
 	st->held--;
-	if (msg->type == GPE_IT_DATA && msg->level != GPE_NONE) {
-		u32 slot = gpe_set_index(st->mask, msg->rank);
-
-		if (list_empty(&st->slot[slot].q))
-			gpe_set_del(&st->ready, slot);
-	}
 }
 
 static void gpe_stage_empty(struct gpe_run *run, struct gpe_stage *st,
@@ -189,22 +187,19 @@ void gpe_group_drop(struct gpe_run *run, struct gpe_group *grp)
 		gpe_stage_free(run, st);
 }
 
-void gpe_stage_add(struct gpe_run *run, struct gpe_stage *st,
-		   struct gpe_msg *msg)
+void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 {
 	u32 nr = gpe_set_index(st->mask, msg->rank);
-	struct gpe_slot *slot = &st->slot[nr];
 
 	gpe_msg_get(msg);
-	msg->stage = st;
 	st->held++;
 	if (msg->level == GPE_NONE) {
 		list_add_tail(&msg->q, &st->nones);
 	} else {
-		list_add_tail(&msg->q, &slot->q);
+		msg->slot = &st->slot[nr];
+		list_add_tail(&msg->q, &msg->slot->q);
 		gpe_set_add(&st->ready, nr);
 	}
-	gpe_group_work(run, st->grp);
 }
 
 void gpe_group_stable(struct gpe_run *run, struct gpe_region *rgn)

@@ -18,17 +18,17 @@ struct gpe_tally;
 
 /**
  * struct gpe_slot - a node that sends in a stage
+ * @stage: the stage
  * @q: its messages of order fifo and above that wait, in the order sent
  * @done: item of its stream where the last message delivered from @q ends
  * @seen: the same for messages of order causal and above
- * @told: value of @seen that the last vector from this node has named
  * @need: value of @done when gpe_stage.holding became the next message
  */
 struct gpe_slot {
+	struct gpe_stage *stage;
 	struct list_head q;
 	u64 done;
 	u64 seen;
-	u64 told;
 	u64 need;
 };
 
@@ -55,6 +55,8 @@ struct gpe_slot {
  * @safe: a safe message has come, so every node of the view sends OPEN
  * @installed: members have the view, and its messages may be delivered
  * @ready: indices in @slot of the nodes whose queue is not empty
+ * @untold: ranks of the senders of whom messages of order causal or above were
+ *	delivered since this node has sent its last vector
  * @follows: this node has finished the stage before
  * @rec_seq: item of the last record that ordered a message of this stage
  * @rec_used: item of the last record that ordered a delivered message
@@ -105,6 +107,7 @@ struct gpe_stage {
 	struct gpe_set opens;
 	u64 position;
 	struct gpe_set ready;
+	struct gpe_set untold;
 	u64 rec_seq;
 	u64 rec_used;
 	u64 rec_done;
@@ -157,7 +160,6 @@ struct gpe_stage *gpe_stage_find(const struct gpe_run *run,
 struct gpe_stage *gpe_stage_now(const struct gpe_run *run,
 				const struct gpe_group *grp);
 /* Puts @msg into @st, with a reference of its own. */
-void gpe_stage_add(struct gpe_run *run, struct gpe_stage *st,
-		   struct gpe_msg *msg);
+void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg);
 
 #endif /* GPE_GROUP_STAGE_H */

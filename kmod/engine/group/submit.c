@@ -109,7 +109,7 @@ static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool to_client)
 static struct gpe_msg *gpe_submit_msg(struct gpe_run *run,
 				      struct gpe_group *grp,
 				      const struct gpe_ev_submit *ev,
-				      u32 frag_len, u32 vec_len, u8 flags)
+				      u32 n_frags, u8 flags)
 {
 	struct gpe_msg *msg =
 		gpe_msg_new(run, ev->to_one ? GPE_IT_ONE : GPE_IT_DATA);
@@ -121,15 +121,9 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_run *run,
 	msg->number = ev->number;
 	msg->rec.talk = ev->talk;
 	msg->rec.apart = ev->own;
-	if (!ev->to_one && ev->level >= GPE_CAUSAL &&
-	    !gpe_submit_deps(run, gpe_stage_last(grp), msg, vec_len)) {
-		gpe_msg_put(run, msg);
-		return NULL;
-	}
-	msg->n_frags = ev->len ? DIV_ROUND_UP(ev->len, frag_len) : 1;
-	msg->got = msg->n_frags;
+	msg->n_frags = n_frags;
 	/* All of about the same length, see gpe_wire_pad(). */
-	msg->frag_len = max_t(u32, DIV_ROUND_UP(ev->len, msg->n_frags),
+	msg->frag_len = max_t(u32, DIV_ROUND_UP(ev->len, n_frags),
 			      GPE_FRAG_MIN - GPE_FRAG_VEC);
 	msg->len = ev->len;
 	msg->gid = grp->gid;
@@ -208,25 +202,17 @@ static bool gpe_submit_marked(struct gpe_run *run)
 	return false;
 }
 
-/* How many bytes of a message fit into one item of @rgn. */
-static u32 gpe_submit_frag(const struct gpe_run *run,
-			   const struct gpe_region *rgn,
-			   const struct gpe_ev_submit *ev, u32 vec_len)
+/* How many items of @rgn a message takes. */
+static u32 gpe_submit_frags(const struct gpe_run *run,
+			    const struct gpe_region *rgn,
+			    const struct gpe_ev_submit *ev, u32 vec_len)
 {
-	if (rgn->n == 1)
-		return GPE_MSG_MAX;
-	return run->frag_len - vec_len - (ev->talk ? GPE_ITEM_TALK : 0);
-}
+	u32 room = run->frag_len - vec_len - (ev->talk ? GPE_ITEM_TALK : 0);
 
-/*
- * Has @rgn room for @n copies of the message? @frag_len: what an item holds of
- * it.
- */
-static bool gpe_submit_room(const struct gpe_region *rgn,
-			    const struct gpe_ev_submit *ev, u32 frag_len, u32 n)
-{
-	return gpe_region_room(rgn, n * max(1U, DIV_ROUND_UP(ev->len, frag_len)),
-			       false);
+	/* Nothing is sent if this node is alone. */
+	if (rgn->n == 1 || ev->len <= room)
+		return 1;
+	return DIV_ROUND_UP(ev->len, room);
 }
 
 /* Appends a message, for which there is room, to the stream of @rgn. */
@@ -249,8 +235,9 @@ static int gpe_submit_stream(struct gpe_run *run, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev, int dst, bool client)
 {
 	struct gpe_set mask = grp->readers, region = grp->region;
+	struct gpe_stage *st = NULL;
 	struct gpe_region *rgn;
-	u32 frag_len, vec_len = 0;
+	u32 n_frags, vec_len = 0;
 	enum gpe_block block;
 	struct gpe_msg *msg;
 
@@ -269,18 +256,24 @@ static int gpe_submit_stream(struct gpe_run *run, struct gpe_group *grp,
 	if (ev->level == GPE_TOTAL && !ev->to_one &&
 	    gpe_sequencer(region) == run->ep.self && !gpe_may_order(run, rgn))
 		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_VIEW);
-	if (!ev->to_one && ev->level >= GPE_CAUSAL)
-		vec_len = gpe_vec_len(run, gpe_stage_last(grp));
-	frag_len = gpe_submit_frag(run, rgn, ev, vec_len);
-	if (!gpe_submit_room(rgn, ev, frag_len, 1))
+	if (!ev->to_one && ev->level >= GPE_CAUSAL) {
+		st = gpe_stage_last(grp);
+		vec_len = gpe_vec_len(run, st);
+	}
+	n_frags = gpe_submit_frags(run, rgn, ev, vec_len);
+	if (!gpe_region_room(rgn, n_frags, false))
 		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_WINDOW);
 	block = gpe_credit_check(run, grp, mask, ev);
 	if (block)
 		return gpe_submit_blocked(run, grp, ev, block);
-	msg = gpe_submit_msg(run, grp, ev, frag_len, vec_len,
+	msg = gpe_submit_msg(run, grp, ev, n_frags,
 			     gpe_submit_flags(ev, client));
 	if (!msg)
 		return -ENOMEM;
+	if (st && !gpe_submit_deps(run, st, msg, vec_len)) {
+		gpe_msg_put(run, msg);
+		return -ENOMEM;
+	}
 	ev->vid = grp->latest->id;
 	if (ev->talk == GPE_TALK_ASK && !ev->to_one) {
 		ev->view = grp->latest;
@@ -404,8 +397,10 @@ static int gpe_some_room(struct gpe_run *run, struct gpe_group *grp,
 
 		if (!rgn)
 			return -ENOMEM;
-		if (!gpe_submit_room(rgn, ev, gpe_submit_frag(run, rgn, ev, 0),
-				     some->n[rank]))
+		if (!gpe_region_room(rgn,
+				     some->n[rank] *
+					     gpe_submit_frags(run, rgn, ev, 0),
+				     false))
 			return gpe_submit_blocked(run, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}
@@ -449,7 +444,7 @@ static void gpe_some_put(struct gpe_run *run, struct gpe_group *grp,
 	struct gpe_msg *msg;
 
 	ev->dst = ev->some[i];
-	msg = gpe_submit_msg(run, grp, ev, gpe_submit_frag(run, rgn, ev, 0), 0,
+	msg = gpe_submit_msg(run, grp, ev, gpe_submit_frags(run, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
 	gpe_submit_put(run, grp, rgn,
 		       client ? GPE_SET_NONE : gpe_set_of(some->rank[i]), msg);

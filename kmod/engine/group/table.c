@@ -208,12 +208,6 @@ bool gpe_gid_free(const struct gpe_run *run, u64 gid)
 
 /* ---- work that is due ---- */
 
-void gpe_group_work(struct gpe_run *run, struct gpe_group *grp)
-{
-	if (list_empty(&grp->work))
-		list_add_tail(&grp->work, &run->work_groups);
-}
-
 void gpe_group_wake(struct gpe_run *run, struct gpe_group *grp)
 {
 	grp->wake_due = true;

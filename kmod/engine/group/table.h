@@ -9,11 +9,11 @@
 
 #include "gpe.h"
 #include "base/epoch.h"
+#include "base/run.h"
 #include "wire/item.h"
 
 struct gpe_copies;
 struct gpe_region;
-struct gpe_run;
 struct gpe_unread;
 
 /* Changes that a group remembers in an epoch, for gpe_stage_broken(). */
@@ -81,7 +81,11 @@ struct gpe_group {
 	u32 n_hist;
 	struct list_head waiting; /* in run->waiting: a submit was refused */
 	u64 woken_ns;		/* when its senders were last woken */
+	u64 slow_ns;		/* when others were told last that members here
+				 * do not read; 0: never
+				 */
 	bool wake_due;
+	bool perm_due;		/* GPE_ACT_WAKE has to tell of a new owner or mode */
 	bool dead;		/* has no members; freed after its last stage */
 	bool viewed;		/* the host was given a view */
 	bool suspended;		/* local members were told so */
@@ -114,7 +118,12 @@ static inline bool gpe_none_local(const struct gpe_group *grp)
 }
 
 /* gpe_group_pump() is to look at @grp. */
-void gpe_group_work(struct gpe_run *run, struct gpe_group *grp);
+static inline void gpe_group_work(struct gpe_run *run, struct gpe_group *grp)
+{
+	if (list_empty(&grp->work))
+		list_add_tail(&grp->work, &run->work_groups);
+}
+
 /* Wakes the senders in all groups whose messages were refused. */
 void gpe_group_wake_all(struct gpe_run *run);
 /* The own stream of @rgn has room again: wakes senders that may wait. */

@@ -31,37 +31,53 @@ static void gpe_stage_safe(struct gpe_run *run, struct gpe_region *rgn,
 	gpe_region_hurry(run, rgn, gpe_stream(rgn, msg->rank));
 }
 
+/* The stage that @msg belongs to, or NULL. */
+static struct gpe_stage *gpe_take_stage(struct gpe_run *run,
+					struct gpe_region *rgn,
+					const struct gpe_msg *msg)
+{
+	struct gpe_group *grp = gpe_group_by_gid(run, msg->gid);
+	struct gpe_stage *st = grp ? gpe_stage_find(run, grp, &msg->vid) : NULL;
+
+	if (st && (!gpe_set_same(st->region, rgn->mask) ||
+		   !gpe_set_has(st->mask, msg->rank))) {
+		gpe_count(run, GPE_CNT_DROP_PLACE);
+		return NULL;
+	}
+	return st;
+}
+
 static enum gpe_verdict
 gpe_take_data(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 {
-	struct gpe_group *grp = NULL;
 	struct gpe_stage *st = NULL;
 
-	if (gpe_ahead(run, &msg->vid) && !run->draining)
-		return GPE_STALL;
+	/*
+	 * It may be waiting in gpe_region.early, though the items before it have come
+	 * since: several datagrams are taken in before any item is.
+	 */
+	if (msg->level == GPE_NONE)
+		list_del_init(&msg->q);
 	/*
 	 * At the end of an epoch, the change may be missing in the cut. Then
 	 * the message is void, but it keeps its place in the total order.
 	 */
 	if (!gpe_ahead(run, &msg->vid))
-		grp = gpe_group_by_gid(run, msg->gid);
-	else
+		st = gpe_take_stage(run, rgn, msg);
+	else if (run->draining)
 		gpe_count(run, GPE_CNT_MSG_VOID);
-	if (grp)
-		st = gpe_stage_find(run, grp, &msg->vid);
-	if (st && (!gpe_set_same(st->region, rgn->mask) ||
-		   !gpe_set_has(st->mask, msg->rank))) {
-		gpe_count(run, GPE_CNT_DROP_PLACE);
-		st = NULL;
-	}
+	else
+		return GPE_STALL;
 	if (st) {
-		gpe_stage_add(run, st, msg);
+		gpe_stage_add(st, msg);
 		if (msg->level == GPE_SAFE)
 			gpe_stage_safe(run, rgn, st, msg);
 	}
 	/* A total message has its place even if no member here reads it. */
 	if (msg->level >= GPE_TOTAL)
 		gpe_order_add(run, rgn, msg);
+	else if (st)
+		gpe_group_work(run, st->grp);
 	return GPE_TAKEN;
 }
 
@@ -88,7 +104,8 @@ static void gpe_take_early(struct gpe_run *run, struct gpe_region *rgn,
 	msg->dispatched = true;
 	msg->early = true;
 	s->n_early++;
-	gpe_stage_add(run, st, msg);
+	gpe_stage_add(st, msg);
+	gpe_group_work(run, grp);
 }
 
 static enum gpe_verdict
@@ -111,7 +128,6 @@ gpe_take_one(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 	if (!st)
 		st = list_first_entry(&grp->stages, struct gpe_stage, list);
 	gpe_msg_get(msg);
-	msg->stage = st;
 	list_add_tail(&msg->q, &st->ones);
 	st->held++;
 	gpe_group_work(run, grp);
@@ -172,11 +188,6 @@ static void gpe_take_later(struct gpe_msg *msg, struct list_head *list)
 enum gpe_verdict gpe_take_item(struct gpe_run *run, struct gpe_region *rgn,
 			       struct gpe_msg *msg)
 {
-	/*
-	 * It may be waiting in gpe_region.early, though the items before it have come
-	 * since: several datagrams are taken in before any item is.
-	 */
-	list_del_init(&msg->q);
 	switch (msg->type) {
 	case GPE_IT_DATA:
 		return gpe_take_data(run, rgn, msg);
@@ -219,23 +230,23 @@ bool gpe_may_take(const struct gpe_run *run)
 void gpe_take_stream(struct gpe_run *run, struct gpe_region *rgn,
 		     struct gpe_stream *s)
 {
-	struct gpe_msg *msg;
+	u64 rec = rgn->rec_done;
+	struct gpe_msg *msg = NULL;
 
 	if (!gpe_may_take(run))
 		return;
 	s->stalled = false;
-	while ((msg = gpe_stream_next(s))) {
+	while (!s->stalled && (msg = gpe_stream_next(s, msg))) {
 		/*
 		 * A change that the cut lacks will never come. The item that
 		 * waits for it is void: go on with the items behind it.
 		 */
-		if (gpe_take_item(run, rgn, msg) == GPE_STALL &&
-		    !run->draining) {
-			s->stalled = true;
-			return;
-		}
-		gpe_stream_pass(s, msg);
+		s->stalled = gpe_take_item(run, rgn, msg) == GPE_STALL &&
+			     !run->draining;
 	}
+	/* Groups may wait for a record that is done now. */
+	if (rgn->rec_done != rec && !list_empty(&rgn->waits))
+		gpe_waits_run(run, rgn);
 }
 
 void gpe_take_stalled(struct gpe_run *run)

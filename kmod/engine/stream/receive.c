@@ -18,12 +18,12 @@ static struct gpe_msg *gpe_rx_new(struct gpe_run *run, struct gpe_stream *s,
 				  u32 origin, u64 first,
 				  const struct gpe_item *it)
 {
-	struct gpe_msg *msg = NULL;
+	struct gpe_msg *msg, *before = gpe_msg_last(s);
 
 	/* No other message may overlap with this one. */
 	if (!gpe_msg_beyond(s, first))
-		msg = gpe_msg_floor(s, first + it->n_frags - 1);
-	if (msg && gpe_msg_last_seq(msg) >= first) {
+		before = gpe_msg_floor(s, first + it->n_frags - 1);
+	if (before && gpe_msg_last_seq(before) >= first) {
 		gpe_count(run, GPE_CNT_DROP_PLACE);
 		return NULL;
 	}
@@ -54,7 +54,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_run *run, struct gpe_stream *s,
 		msg->inl_len = it->inl_len;
 		memcpy(msg->inl, it->inl, it->inl_len);
 	}
-	gpe_msg_insert(s, msg);
+	gpe_msg_insert(s, before, msg);
 	return msg;
 }
 

@@ -121,16 +121,15 @@ u64 gpe_rto_base(const struct gpe_region *rgn)
 struct gpe_region *gpe_region_get(struct gpe_run *run, struct gpe_set mask,
 				  bool dir)
 {
-	struct gpe_region *rgn;
-	u32 n = gpe_set_count(mask);
+	struct gpe_region *rgn = gpe_region_find(run, mask, dir);
+	u32 n;
 
+	if (rgn)
+		return rgn;
 	if (!run->ep.n || !gpe_set_subset(mask, gpe_all(&run->ep)) ||
 	    !gpe_set_has(mask, run->ep.self) ||
 	    (dir && !gpe_set_same(mask, gpe_all(&run->ep))))
 		return NULL;
-	rgn = gpe_region_find(run, mask, dir);
-	if (rgn)
-		return rgn;
 	if (run->n_regions >= GPE_REGIONS_MAX) {
 		gpe_count(run, GPE_CNT_DROP_LIMIT);
 		return NULL;
@@ -138,6 +137,7 @@ struct gpe_region *gpe_region_get(struct gpe_run *run, struct gpe_set mask,
 	rgn = gpe_alloc(sizeof(*rgn));
 	if (!rgn)
 		return NULL;
+	n = gpe_set_count(mask);
 	rgn->stream = gpe_alloc(n * sizeof(rgn->stream[0]));
 	rgn->ack = gpe_alloc(n * sizeof(rgn->ack[0]));
 	if (!rgn->stream || !rgn->ack) {
@@ -148,6 +148,7 @@ struct gpe_region *gpe_region_get(struct gpe_run *run, struct gpe_set mask,
 	}
 	gpe_region_init(rgn, mask, dir);
 	rgn->self = run->ep.self;
+	rgn->own = gpe_stream(rgn, rgn->self);
 	rgn->srtt_ns = gpe_ranks_rtt(&run->ep, mask);
 	rgn->rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
 	gpe_region_link(run, rgn);

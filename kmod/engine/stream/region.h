@@ -143,6 +143,7 @@ struct gpe_region {
 	bool dir;
 	u32 n;
 	struct gpe_stream *stream;
+	struct gpe_stream *own; /* of these, the one of this node */
 	struct gpe_peerack *ack;
 
 	/* order and markers: only group/ uses these */
@@ -200,7 +201,7 @@ static inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn, u32 rank)
 /* This node's own stream. */
 static inline struct gpe_stream *gpe_own(struct gpe_region *rgn)
 {
-	return gpe_stream(rgn, rgn->self);
+	return rgn->own;
 }
 
 /* All ranks of the region but this node's. */

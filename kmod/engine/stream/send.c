@@ -35,6 +35,34 @@ static void gpe_tx_numbered(struct gpe_run *run, struct gpe_region *rgn,
 	rgn->sent_at = run->now;
 }
 
+/*
+ * Are new messages to be held, so that many small ones share a datagram? They
+ * are in two cases: if they follow each other too quickly to be answers; or if
+ * so many items are not stable yet that receivers acknowledge without delay,
+ * and that releases the messages (Nagle's rule, RFC 896).
+ *
+ * Control items are sent at once, since views and order depend on them, and so
+ * is all that is in front of them. Large messages are held, too: they fill
+ * datagrams by themselves, but these can then share a packet of the host.
+ */
+static bool gpe_tx_hold(struct gpe_run *run, struct gpe_region *rgn)
+{
+	struct gpe_stream *own = gpe_own(rgn);
+
+	if (rgn->push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
+	    (rgn->streak >= GPE_STREAK ||
+	     rgn->tx_next > own->stable + GPE_ACK_EVERY) &&
+	    own->top - rgn->tx_next + 1 < GPE_BATCH) {
+		if (rgn->hold_at == U64_MAX) {
+			rgn->hold_at = run->now + GPE_HOLD_NS;
+			gpe_region_rearm(run, rgn);
+		}
+		return true;
+	}
+	rgn->hold_at = U64_MAX;
+	return false;
+}
+
 void gpe_region_append(struct gpe_run *run, struct gpe_region *rgn,
 		       struct gpe_msg *msg)
 {
@@ -51,14 +79,15 @@ void gpe_region_append(struct gpe_run *run, struct gpe_region *rgn,
 	else
 		rgn->inflight_data += msg->n_frags;
 	gpe_tx_numbered(run, rgn, msg);
-	gpe_msg_insert(s, msg);
+	gpe_msg_insert(s, gpe_msg_last(s), msg);
 	if (rgn->n == 1) {
 		s->stable = s->top;
 		rgn->tx_next = s->top + 1;
 	}
 	gpe_set_add(&rgn->given, run->ep.self);
 	gpe_region_news(run, rgn, GPE_NEWS_ITEMS);
-	if (rgn->n > 1)
+	/* If it is held, it goes with later ones, or by the region's timer. */
+	if (rgn->n > 1 && !gpe_tx_hold(run, rgn))
 		gpe_region_work(run, rgn);
 }
 
@@ -80,16 +109,17 @@ static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
 			      0;
 	u64 paths = gpe_paths(run, ranks), base = *from;
 	u8 *p = gpe_send_begin(run, paths, room);
+	struct gpe_msg *msg = NULL;
 
 	if (!p)
 		return false;
 	body = gpe_wire_open(run, p, GPE_PK_DATA, dst_inc);
 	len = body + gpe_wire_body(p + body, GPE_SET_NONE, 0, 0, 0, 0, 0, 0);
 	while (*from <= to && n < GPE_ITEMS_MAX) {
-		struct gpe_msg *msg = gpe_msg_at(s, *from);
 		struct gpe_seg seg = { NULL, 0, 0 };
 		u32 idx, item;
 
+		msg = gpe_msg_follow(s, msg, *from);
 		if (!msg) {
 			if (n)
 				break;
@@ -127,34 +157,6 @@ static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
 	run->counters[from == &rgn->tx_next ? GPE_CNT_TX_ITEMS :
 					      GPE_CNT_TX_REPAIRS] += n;
 	return true;
-}
-
-/*
- * Are new messages to be held, so that many small ones share a datagram? They
- * are in two cases: if they follow each other too quickly to be answers; or if
- * so many items are not stable yet that receivers acknowledge without delay,
- * and that releases the messages (Nagle's rule, RFC 896).
- *
- * Control items are sent at once, since views and order depend on them, and so
- * is all that is in front of them. Large messages are held, too: they fill
- * datagrams by themselves, but these can then share a packet of the host.
- */
-static bool gpe_tx_hold(struct gpe_run *run, struct gpe_region *rgn)
-{
-	struct gpe_stream *own = gpe_own(rgn);
-
-	if (rgn->push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
-	    (rgn->streak >= GPE_STREAK ||
-	     rgn->tx_next > own->stable + GPE_ACK_EVERY) &&
-	    own->top - rgn->tx_next + 1 < GPE_BATCH) {
-		if (rgn->hold_at == U64_MAX) {
-			rgn->hold_at = run->now + GPE_HOLD_NS;
-			gpe_region_rearm(run, rgn);
-		}
-		return true;
-	}
-	rgn->hold_at = U64_MAX;
-	return false;
 }
 
 /* Sends new items to all others, as far as the congestion window allows. */

@@ -46,29 +46,15 @@ struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq)
 	return msg;
 }
 
-struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
+struct gpe_msg *gpe_msg_follow(struct gpe_stream *s, struct gpe_msg *msg,
+			       u64 seq)
 {
-	struct gpe_msg *msg;
-
-	if (gpe_msg_beyond(s, seq))
-		return NULL;
-	msg = gpe_msg_floor(s, seq);
-	return msg && gpe_msg_last_seq(msg) >= seq ? msg : NULL;
-}
-
-void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *msg)
-{
-	struct gpe_msg *before;
-
-	if (gpe_msg_beyond(s, msg->first_seq)) {
-		list_add_tail(&msg->seq, &s->msgs);
-	} else {
-		before = gpe_msg_floor(s, msg->first_seq);
-		list_add(&msg->seq, before ? &before->seq : &s->msgs);
-	}
-	/* This message, or the one before it, will be looked up next. */
-	if (!s->hint)
-		s->hint = msg;
+	if (!msg)
+		return gpe_msg_at(s, seq);
+	if (gpe_msg_last_seq(msg) >= seq)
+		return msg;
+	msg = gpe_msg_next(s, msg);
+	return msg && msg->first_seq == seq ? msg : NULL;
 }
 
 void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
@@ -82,7 +68,8 @@ void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
 	gpe_msg_put(run, msg);
 }
 
-void gpe_trim(struct gpe_run *run, struct gpe_region *rgn, struct gpe_stream *s)
+void gpe_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
+		     struct gpe_stream *s)
 {
 	bool own = s == gpe_own(rgn);
 	bool hurry = false;
@@ -113,13 +100,19 @@ void gpe_trim(struct gpe_run *run, struct gpe_region *rgn, struct gpe_stream *s)
 	}
 }
 
-struct gpe_msg *gpe_stream_next(struct gpe_stream *s)
+struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken)
 {
 	u64 end = min(s->cum, s->cut);
+	struct gpe_msg *msg = taken;
 
-	while (s->next <= end) {
-		struct gpe_msg *msg = gpe_msg_at(s, s->next);
-
+	for (;;) {
+		if (msg) {
+			msg->dispatched = true;
+			s->next = gpe_msg_last_seq(msg) + 1;
+			msg = gpe_msg_next(s, msg);
+		} else {
+			msg = gpe_msg_at(s, s->next);
+		}
 		if (!msg || gpe_msg_last_seq(msg) > end)
 			return NULL;
 		if (!msg->early)
@@ -127,15 +120,7 @@ struct gpe_msg *gpe_stream_next(struct gpe_stream *s)
 		/* This one was taken before its turn. */
 		msg->early = false;
 		s->n_early--;
-		gpe_stream_pass(s, msg);
 	}
-	return NULL;
-}
-
-void gpe_stream_pass(struct gpe_stream *s, struct gpe_msg *msg)
-{
-	msg->dispatched = true;
-	s->next = gpe_msg_last_seq(msg) + 1;
 }
 
 bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it)
@@ -150,8 +135,6 @@ bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it)
 static bool gpe_rx_ext(struct gpe_run *run, struct gpe_msg *msg,
 		       const struct gpe_item *it)
 {
-	if (it->idx)
-		return true;
 	if (!gpe_set_empty(it->vec_mask)) {
 		msg->vec = gpe_cell_get(run, sizeof(*msg->vec));
 		if (!msg->vec) {
@@ -167,43 +150,53 @@ static bool gpe_rx_ext(struct gpe_run *run, struct gpe_msg *msg,
 	return true;
 }
 
+/* The block that fragment @idx of @msg belongs to; NULL without memory. */
+static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
+				      u32 idx)
+{
+	struct gpe_fragblk *blk;
+
+	for (blk = msg->blk; blk; blk = blk->next)
+		if (blk->nr == idx / GPE_BLK_FRAGS)
+			return blk;
+	blk = gpe_cell_get(run, sizeof(*blk));
+	if (!blk) {
+		gpe_count(run, GPE_CNT_DROP_NOMEM);
+		return NULL;
+	}
+	blk->nr = idx / GPE_BLK_FRAGS;
+	blk->next = msg->blk;
+	msg->blk = blk;
+	return blk;
+}
+
 bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
 		 const struct gpe_item *it, void *buf)
 {
-	u32 i = it->idx % GPE_BLK_FRAGS, nr = it->idx / GPE_BLK_FRAGS;
-	struct gpe_fragblk *blk;
+	struct gpe_fragblk *blk = NULL;
+	u32 i = 0;
 
-	if (msg->n_frags == 1) {
-		if (msg->got || !gpe_rx_ext(run, msg, it))
+	if (msg->n_frags > 1) {
+		i = it->idx % GPE_BLK_FRAGS;
+		blk = gpe_rx_blk(run, msg, it->idx);
+		if (!blk || (blk->have & BIT(i)))
 			return false;
-		if (it->len) {
-			msg->buf = buf;
-			msg->off = it->off;
-			gpe_buf_get(buf);
-		}
-		msg->got = 1;
-		return true;
-	}
-	for (blk = msg->blk; blk; blk = blk->next)
-		if (blk->nr == nr)
-			break;
-	if (!blk) {
-		blk = gpe_cell_get(run, sizeof(*blk));
-		if (!blk) {
-			gpe_count(run, GPE_CNT_DROP_NOMEM);
-			return false;
-		}
-		blk->nr = nr;
-		blk->next = msg->blk;
-		msg->blk = blk;
-	}
-	if ((blk->have & BIT(i)) || !gpe_rx_ext(run, msg, it))
+	} else if (msg->got) {
 		return false;
-	blk->have |= BIT(i);
-	blk->frag[i].buf = buf;
-	blk->frag[i].off = it->off;
-	blk->frag[i].len = it->len;
-	gpe_buf_get(buf);
+	}
+	if (!it->idx && !gpe_rx_ext(run, msg, it))
+		return false;
+	if (blk) {
+		blk->have |= BIT(i);
+		blk->frag[i].buf = buf;
+		blk->frag[i].off = it->off;
+		blk->frag[i].len = it->len;
+	} else if (it->len) {
+		msg->buf = buf;
+		msg->off = it->off;
+	}
+	if (it->len)
+		gpe_buf_get(buf);
 	msg->got++;
 	return true;
 }

@@ -21,6 +21,13 @@ static inline struct gpe_msg *gpe_msg_first(const struct gpe_stream *s)
 		       list_first_entry(&s->msgs, struct gpe_msg, seq);
 }
 
+static inline struct gpe_msg *gpe_msg_last(const struct gpe_stream *s)
+{
+	return list_empty(&s->msgs) ?
+		       NULL :
+		       list_last_entry(&s->msgs, struct gpe_msg, seq);
+}
+
 static inline struct gpe_msg *gpe_msg_next(const struct gpe_stream *s,
 					   const struct gpe_msg *msg)
 {
@@ -32,9 +39,9 @@ static inline struct gpe_msg *gpe_msg_next(const struct gpe_stream *s,
 /* Is nothing here from item @seq on? So it is if items arrive in order. */
 static inline bool gpe_msg_beyond(const struct gpe_stream *s, u64 seq)
 {
-	return list_empty(&s->msgs) ||
-	       gpe_msg_last_seq(list_last_entry(&s->msgs, struct gpe_msg,
-						seq)) < seq;
+	const struct gpe_msg *last = gpe_msg_last(s);
+
+	return !last || gpe_msg_last_seq(last) < seq;
 }
 
 /*
@@ -43,19 +50,52 @@ static inline bool gpe_msg_beyond(const struct gpe_stream *s, u64 seq)
  */
 struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq);
 /* The message that item @seq belongs to, or NULL. */
-struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq);
-void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *msg);
+static inline struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
+{
+	struct gpe_msg *msg = gpe_msg_beyond(s, seq) ? NULL :
+						       gpe_msg_floor(s, seq);
+
+	return msg && gpe_msg_last_seq(msg) >= seq ? msg : NULL;
+}
+
+/*
+ * The message that item @seq belongs to, or NULL. @msg is the one that the item
+ * before belongs to, or NULL if that is not known.
+ */
+struct gpe_msg *gpe_msg_follow(struct gpe_stream *s, struct gpe_msg *msg,
+			       u64 seq);
+/* Enters @msg behind @before, the last one in front of it, or NULL. */
+static inline void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *before,
+				  struct gpe_msg *msg)
+{
+	list_add(&msg->seq, before ? &before->seq : &s->msgs);
+	/* This message, or the one before it, will be looked up next. */
+	if (!s->hint)
+		s->hint = msg;
+}
+
 void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
 		    struct gpe_msg *msg);
 /*
  * The next message in sequence that is complete and was not taken yet, or NULL.
- * gpe_stream_pass() notes that it was taken.
+ * @taken: the one that this function has returned before, which is taken now;
+ * NULL at the beginning.
  */
-struct gpe_msg *gpe_stream_next(struct gpe_stream *s);
-void gpe_stream_pass(struct gpe_stream *s, struct gpe_msg *msg);
+struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken);
+/* The part of gpe_trim() that is not inline. */
+void gpe_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
+		     struct gpe_stream *s);
+
 /* Drops messages that are both stable and dispatched. */
-void gpe_trim(struct gpe_run *run, struct gpe_region *rgn,
-	      struct gpe_stream *s);
+static inline void gpe_trim(struct gpe_run *run, struct gpe_region *rgn,
+			    struct gpe_stream *s)
+{
+	const struct gpe_msg *first = gpe_msg_first(s);
+
+	if (first && gpe_msg_last_seq(first) <= s->stable)
+		gpe_trim_stable(run, rgn, s);
+}
+
 /* Does @it agree with what other fragments have said about this message? */
 bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it);
 /* Adds a fragment to @msg; false if it was there, or without memory. */

@@ -67,7 +67,15 @@ void gpe_props_decode(struct gpe_props *props, const u8 *p)
 /* Where the name begins in a request for @op. */
 static u32 gpe_req_name(u8 op)
 {
-	return GPE_REQ_FIXED + (op == GPE_OP_COPY ? GPE_REQ_HAD : 0);
+	return GPE_REQ_FIXED + (op == GPE_OP_COPY ? GPE_REQ_HAD :
+				op == GPE_OP_PERM ? GPE_REQ_UID :
+						    0);
+}
+
+/* Does a request for @op say which groups its process is in? */
+static bool gpe_req_who(u8 op)
+{
+	return gpe_op_enters(op) || op == GPE_OP_PERM;
 }
 
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
@@ -87,6 +95,8 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 		put_unaligned_be64(req->had.vid.seq, p + GPE_REQ_FIXED + 8);
 		put_unaligned_be64(req->had.position, p + GPE_REQ_FIXED + 16);
 	}
+	if (req->op == GPE_OP_PERM)
+		put_unaligned_be32(req->uid, p + GPE_REQ_FIXED);
 	memcpy(p + at, req->name, name_len);
 	at += name_len;
 	memcpy(p + at, req->ident, ident_len);
@@ -98,7 +108,8 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 
 void gpe_request_decode(struct gpe_request *req, const u8 *p)
 {
-	const u8 *also = p + GPE_REQ_FIXED + p[1] + p[2];
+	const u8 *also = p + gpe_req_name(p[0]) + p[1] +
+			 (gpe_op_enters(p[0]) ? p[2] : 0);
 	u32 i;
 
 	memset(req, 0, sizeof(*req));
@@ -116,6 +127,8 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 		req->had.vid.seq = get_unaligned_be64(p + GPE_REQ_FIXED + 8);
 		req->had.position = get_unaligned_be64(p + GPE_REQ_FIXED + 16);
 	}
+	if (req->op == GPE_OP_PERM)
+		req->uid = get_unaligned_be32(p + GPE_REQ_FIXED);
 	memcpy(req->name, p + gpe_req_name(req->op), p[1]);
 	if (gpe_op_enters(p[0]))
 		memcpy(req->ident, p + GPE_REQ_FIXED + p[1], p[2]);
@@ -194,6 +207,8 @@ static bool gpe_why_ok(u8 op, u16 why)
 		return !why;
 	if (op == GPE_OP_COPY)
 		return why <= 1;
+	if (op == GPE_OP_PERM)
+		return GPE_PERM_WHAT(why);
 	if (op != GPE_OP_LEAVE)
 		return false;
 	if (GPE_WHY(why) == GPE_WHY_KILLED)
@@ -210,7 +225,7 @@ static bool gpe_request_check(const u8 *p, u32 len)
 		return false;
 	also = p[GPE_REQ_FIXED - 1];
 	if (p[GPE_REQ_FIXED - 2] > 3 || also > GPE_ALSO_MAX ||
-	    (!gpe_op_enters(p[0]) && (p[GPE_REQ_FIXED - 2] || also)))
+	    (!gpe_req_who(p[0]) && (p[GPE_REQ_FIXED - 2] || also)))
 		return false;
 	ident = gpe_op_enters(p[0]) ? p[2] : 0;
 	at = gpe_req_name(p[0]) + p[1];
@@ -340,6 +355,8 @@ static bool gpe_op_ok(const u8 *p)
 		return !p[1] && !p[3];
 	case GPE_OP_COPY:
 		return !p[1] && p[3] == GPE_TOKEN_LEN && !(p[2] % 2);
+	case GPE_OP_PERM:
+		return p[1] && p[2] == 1 && !p[3];
 	}
 	return false;
 }

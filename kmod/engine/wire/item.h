@@ -29,10 +29,12 @@ enum { GPE_CREDIT_TELL, GPE_CREDIT_ASK, GPE_CREDIT_HELD };
  * struct gpe_request - a member asks for a change of the directory
  * @op: enum gpe_dir_op
  * @why: reason, see GPE_WHY(); of those that come: 0 or GPE_WHY_MERGED;
- *	GPE_OP_COPY: 1 if it can give the state to others later, else 0
+ *	GPE_OP_COPY: 1 if it can give the state to others later, else 0;
+ *	GPE_OP_PERM: see GPE_PERM_WHY()
  * @port: the member; it is on the node that sends the request
- * @props: of those that come: properties asked for
- * @who: of those that come: what its process may do
+ * @props: of those that come: properties asked for; GPE_OP_PERM: owner and mode
+ * @who: of those that come, and GPE_OP_PERM: what its process may do
+ * @uid: GPE_OP_PERM: user of that process
  * @had: GPE_OP_COPY: the state that it has kept
  * @name: the group
  * @ident: of those that come: the process, as gpe_ident_encode() writes it
@@ -43,6 +45,7 @@ struct gpe_request {
 	u32 port;
 	struct gpe_props props;
 	struct gpe_who who;
+	u32 uid;
 	struct gpe_place had;
 	char name[GPE_NAME_MAX + 1];
 	u8 ident[GPE_IDENT_LEN];
@@ -52,11 +55,12 @@ struct gpe_request {
 #define GPE_PROPS_LEN	26
 
 /*
- * Bytes of a request without its name and identity, and what GPE_OP_COPY has
- * besides.
+ * Bytes of a request without its name and identity, and what GPE_OP_COPY and
+ * GPE_OP_PERM have besides.
  */
 #define GPE_REQ_FIXED	(10 + GPE_PROPS_LEN)
 #define GPE_REQ_HAD	24
+#define GPE_REQ_UID	4
 #define GPE_REPLY_LEN	12
 
 enum gpe_dir_op {
@@ -65,6 +69,7 @@ enum gpe_dir_op {
 	GPE_OP_LEAVE,		/* members and clients leave */
 	GPE_OP_COPY,		/* members get the state of their group */
 	GPE_OP_GOT,		/* members have got it */
+	GPE_OP_PERM,		/* a group gets another owner or mode */
 };
 
 /* These three are collected in drafts. */
@@ -87,6 +92,10 @@ static inline bool gpe_op_enters(u8 op)
 /* Bytes of gpe_log.ident in GPE_OP_COPY: see gpe_copy_rec.token. */
 #define GPE_TOKEN_LEN	8
 
+/* gpe_ports.why in GPE_OP_PERM: mask of GPE_PERM_*, and a serial number. */
+#define GPE_PERM_WHY(what, nr)	((u16)((what) | (nr) << 3))
+#define GPE_PERM_WHAT(why)	((why) & GPE_PERM_ALL)
+
 /* Rank of a run that is void. */
 #define GPE_NO_RANK	0xff
 
@@ -99,7 +108,8 @@ static inline bool gpe_op_enters(u8 op)
  * struct gpe_ports - a run: members on one node with consecutive ports
  * @port: port of the first
  * @why: reason, see GPE_WHY(); of those that come, its upper half is for
- *	gpe_log_ident(); GPE_OP_COPY: see GPE_COPY_WHY()
+ *	gpe_log_ident(); GPE_OP_COPY: see GPE_COPY_WHY(); GPE_OP_PERM: see
+ *	GPE_PERM_WHY()
  * @rank: their node, in the epoch of the log; GPE_NO_RANK: the run is void
  * @more: how many members follow the first
  */
@@ -112,14 +122,14 @@ struct gpe_ports {
 
 /**
  * struct gpe_log - a change of the directory: members join a group, leave it, or
- *	get its state
+ *	get its state; or it gets another owner or mode
  * @op: enum gpe_dir_op
  * @n: number of runs
  * @members: number of members in them
  * @k: number of the change
  * @gid: the group
- * @props: properties of the group, if it is new
- * @name: name of the group if it is new, else empty
+ * @props: properties of the group, if it is new; GPE_OP_PERM: owner and mode
+ * @name: name of the group if it is new, and in GPE_OP_PERM; else empty
  * @run: the members. GPE_OP_COPY: pairs of a taker and its donor, which is the
  *	taker itself if nobody gives
  * @ident_len: bytes of @ident

@@ -196,16 +196,15 @@ static bool gpe_zero(const u8 *p, u32 n)
 	return true;
 }
 
-/* Checks how the message is divided into fragments, and computes @it->len. */
-static bool gpe_item_frags(struct gpe_item *it)
+/* Decodes which of several fragments of its message this one is. */
+static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
-	if (it->total > GPE_MSG_MAX || !it->n_frags || it->idx >= it->n_frags)
-		return false;
-	if (it->n_frags == 1) {
-		it->len = it->total;
-		return !it->frag_len && it->total <= GPE_FRAG_MAX;
-	}
-	if (it->frag_len < GPE_FRAG_MIN - GPE_FRAG_VEC ||
+	it->idx = get_unaligned_be16(p);
+	it->n_frags = get_unaligned_be16(p + 2);
+	it->frag_len = get_unaligned_be32(p + 4);
+	if (it->total > GPE_MSG_MAX || it->n_frags < 2 ||
+	    it->idx >= it->n_frags ||
+	    it->frag_len < GPE_FRAG_MIN - GPE_FRAG_VEC ||
 	    it->frag_len > GPE_FRAG_MAX ||
 	    it->n_frags != DIV_ROUND_UP(it->total, it->frag_len))
 		return false;
@@ -276,6 +275,7 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->flags = p[1] & GPE_MSG_FLAGS;
 	ext = get_unaligned_be16(p + 2);
 	it->total = get_unaligned_be32(p + 4);
+	it->len = it->total;
 	it->inl = NULL;
 	it->idx = 0;
 	it->n_frags = 1;
@@ -303,14 +303,12 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 		used += GPE_ITEM_TALK;
 	}
 	if (frag) {
-		it->idx = get_unaligned_be16(p + used);
-		it->n_frags = get_unaligned_be16(p + used + 2);
-		it->frag_len = get_unaligned_be32(p + used + 4);
+		if (!gpe_decode_frag(p + used, it))
+			return -GPE_BAD(MALFORMED);
 		used += GPE_ITEM_FRAG;
 	}
 	if (!it->gid || !it->vid.epoch || !it->port || it->level > GPE_SAFE ||
-	    frag != (it->n_frags > 1) || !gpe_item_frags(it) ||
-	    !gpe_decode_ext(p + used, ext, it))
+	    it->len > GPE_FRAG_MAX || !gpe_decode_ext(p + used, ext, it))
 		return -GPE_BAD(MALFORMED);
 	return used + ext;
 }

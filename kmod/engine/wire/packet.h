@@ -128,7 +128,9 @@ struct gpe_pkt_credit {
 		u64 k;		/* since this change both are in the group */
 		u64 limit;	/* of all messages; ASK: sent so far */
 		u32 serial;	/* of the question */
-		u32 want;	/* ASK: of the message that waits, or 0 */
+		u32 want;	/* ASK: of the message that waits, or 0;
+				 * else not 0: senders wait for readers there
+				 */
 		u8 ask;		/* GPE_CREDIT_TELL, ASK or HELD */
 	} c[GPE_CREDITS_MAX];
 };
