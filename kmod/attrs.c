@@ -55,6 +55,7 @@ int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 			i->expected_votes) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VOTES_HERE, i->votes_here) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VOTES_OF, i->votes_of) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTS, i->expects) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_PARTITION, i->cfg.partition) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_HEARTBEAT_MS,
 			div_u64(i->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
@@ -116,9 +117,14 @@ int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_string(skb, GSOCK_A_PEER_WHY, i.why ? i.why : "") ||
 	    nla_put_u32(skb, GSOCK_A_PEER_TWIN, i.twin) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_OF, peer->of) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTS, i.expects) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_HEARD_MS,
 			i.heard_ns ? div_u64(now - i.heard_ns, NSEC_PER_MSEC) :
 				     0) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_HOLD_MS,
+			i.hold_ns > now ?
+				div_u64(i.hold_ns - now, NSEC_PER_MSEC) :
+				0) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_RTT_US,
 			div_u64(i.rtt_ns, NSEC_PER_USEC)) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_MTU, i.mtu) ||
@@ -159,6 +165,7 @@ int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
 	    gsk_put_u64(skb, GSOCK_A_GROUP_QUEUED_BYTES, f.queued_bytes) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_WAITS_FOR, i->waits_for) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_ASKED_BY, i->asked_by) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW, i->slow) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_READER, f.reader) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_IDLE_MS, f.idle_ms) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TRIES, i->state_tries) ||

@@ -37,16 +37,21 @@ u32 gsk_sock_limit(const struct gsk_sock *gsk)
  * Gives nothing back when the limit falls: what senders were granted under the
  * higher one may still come.
  *
- * Return: 0, or -ENOMEM with nothing changed.
+ * Return: 0, -ENOMEM or -EDQUOT; on failure nothing has changed.
  */
 int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
 {
-	int more = PAGE_ALIGN(limit) - gsk->charged;
+	int more = PAGE_ALIGN(limit) - gsk->charged, err;
 
 	if (more <= 0)
 		return 0;
-	if (!__sk_mem_schedule(&gsk->sk, more, SK_MEM_RECV))
+	err = gsk_user_charge(gsk, more);
+	if (err)
+		return err;
+	if (!__sk_mem_schedule(&gsk->sk, more, SK_MEM_RECV)) {
+		gsk_user_charge(gsk, -more);
 		return -ENOMEM;
+	}
 	sk_mem_charge(&gsk->sk, more);
 	gsk->charged += more;
 	return 0;

@@ -20,6 +20,24 @@ static void gsk_group_due(struct gsk_net *gn, struct gsk_group *grp)
 }
 
 /**
+ * gsk_group_perm() - the group has another owner or mode: see GPE_ACT_WAKE
+ * @gn: the node, its lock held
+ * @host: struct gsk_group
+ */
+void gsk_group_perm(struct gsk_net *gn, void *host)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	/* It may be waited for in gsk_perm_set(). */
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		gsk_sock_wake(gsk, GSK_WAKE_STATE);
+	/* Whether sysfs shows the group follows from its mode. */
+	gsk_group_due(gn, grp);
+}
+
+/**
  * gsk_is_self() - is this an address of this very node?
  * @gn: the node, its lock held
  * @addr: a member

@@ -190,6 +190,7 @@ struct gsk_back {
  * @uid: effective user of the process that has called bind
  * @gid: its group
  * @charged: bytes charged for @limit
+ * @counted: KiB of that which count for @user, under gn->lock
  * @own_charged: bytes charged for own messages that are not read, beside their
  *	payload
  * @want: bytes of a send that the send buffer had no room for, 0: none
@@ -314,6 +315,7 @@ struct gsk_sock {
 	kuid_t uid;
 	kgid_t gid;
 	u32 charged;
+	u32 counted;
 	u32 own_charged;
 	u32 want;
 	struct pid *owner;
@@ -464,6 +466,7 @@ u32 gsk_own_node(const struct gsk_sock *gsk);
 struct gsk_user *gsk_user_new(const struct gsk_net *gn);
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
 		  bool any);
+int gsk_user_charge(struct gsk_sock *gsk, int bytes);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
 void gsk_who(struct gsk_net *gn, const char *name, struct gpe_who *who);
@@ -474,6 +477,10 @@ int gsk_look_next(const struct gsk_net *gn, u64 gid,
 		  struct gpe_group_info *info);
 bool gsk_is_public(struct gsk_net *gn, const char *name);
 int gsk_perm_put(struct sk_buff *skb, const struct gpe_perm *perm);
+
+/* ---- perm.c ---- */
+
+int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
 
 /* ---- charge.c ---- */
 

@@ -22,6 +22,7 @@
  *  8  credit                    tells the engine of messages that were read
  *  8  orphan owner              closed sockets; how a socket's process ended
  *  8  ident                     which process a member is
+ *  7  perm                      gives a group another owner or mode
  *  7  udp_receive               sockets of the bearers; datagrams from peers
  *  7  listen                    connections from members that take the state
  *  6  run                       the only caller of the engine
@@ -82,6 +83,7 @@ enum gsk_limit {
 	GSK_MAX_MEMBERS,	/* gsk_net.n_members */
 	GSK_MAX_USER_MEMBERS,	/* gsk_user.members */
 	GSK_MAX_USER_GROUPS,	/* gsk_user.groups */
+	GSK_MAX_USER_KBYTES,	/* gsk_user.kbytes */
 	GSK_LIMITS
 };
 
@@ -388,6 +390,7 @@ void gsk_tx_flush(struct gsk_net *gn);
 void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec);
 void gsk_group_deliver_one(struct gsk_net *gn, void *host, void *cookie,
 			   struct gpe_rec *rec);
+void gsk_group_perm(struct gsk_net *gn, void *host);
 void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
 		    u16 why);
 

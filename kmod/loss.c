@@ -9,6 +9,7 @@
 #include <net/netlink.h>
 #include <linux/group_netlink.h>
 #include "gsk.h"
+#include "bearer.h"
 
 /* So many nodes are remembered. */
 #define GSK_LOSSES 16
@@ -29,6 +30,7 @@ static const char *const gsk_what_name[] = {
  * @inc: its incarnation
  * @at: when
  * @what: what happened
+ * @renamed: it was given another id, so it is not missed by this one
  * @why: the reason
  * @host: name of its host
  */
@@ -37,7 +39,16 @@ struct gsk_loss {
 	u64 inc;
 	u64 at;
 	enum gsk_what what;
+	bool renamed;
 	char why[GSK_WHY_MAX];
+	char host[GPE_HOST_MAX + 1];
+};
+
+/* The node that was heard last at a peer's address, and the name of its host. */
+struct gsk_heard {
+	u32 id;
+	u64 inc;
+	struct gsk_addr addr;
 	char host[GPE_HOST_MAX + 1];
 };
 
@@ -45,11 +56,13 @@ struct gsk_loss {
  * struct gsk_losses - what is remembered
  * @was: the node when the worker looked last, its own
  * @out: the log says that this node is suspended; the worker's own
+ * @heard: for each path; the worker's own
  * @loss: under gn->lock
  */
 struct gsk_losses {
 	struct gpe_node_info *was;
 	bool out;
+	struct gsk_heard heard[GPE_PATHS_MAX];
 	struct gsk_loss loss[GSK_LOSSES];
 };
 
@@ -78,6 +91,7 @@ static void gsk_loss_note(struct gsk_net *gn, u32 id, u64 inc,
 	/* The name of a node whose peer is gone is not known any more. */
 	if (*host || l->inc != inc)
 		strscpy(l->host, host, sizeof(l->host));
+	l->renamed &= l->id == id && l->inc == inc;
 	l->id = id;
 	l->inc = inc;
 	l->at = ktime_get_boottime_ns();
@@ -106,15 +120,51 @@ static bool gsk_loss_peer(struct gsk_net *gn, u32 path, struct gpe_peer_info *i)
 	return !err && i->node;
 }
 
-/* A peer went down. If its node is heard at no other one, it is suspected. */
-static void gsk_loss_silent(struct gsk_net *gn, u32 path)
+/*
+ * A node is heard at a peer's address. If a node on the same host had another id there,
+ * it was given a new one. Then nobody has to look for the old one.
+ */
+static void gsk_loss_heard(struct gsk_net *gn, u32 path,
+			   const struct gpe_peer_info *i)
+{
+	struct gsk_heard *was = &gn->losses->heard[path];
+	struct gsk_heard now = { .id = i->node, .inc = i->inc };
+
+	mutex_lock(&gn->cfg_lock);
+	now.addr = gn->bearers->peer[path].addr;
+	mutex_unlock(&gn->cfg_lock);
+	spin_lock_bh(&gn->lock);
+	if (gn->node)
+		strscpy(now.host, gpe_host_of(gn->node, i->node, i->inc),
+			sizeof(now.host));
+	spin_unlock_bh(&gn->lock);
+	if (was->id && was->id != now.id && *now.host &&
+	    !strcmp(was->host, now.host) &&
+	    gsk_addr_same_ip(&was->addr, &now.addr)) {
+		gsk_loss_note(gn, was->id, was->inc, GSK_LOST,
+			      "it has another id now");
+		spin_lock_bh(&gn->lock);
+		gsk_loss_of(gn, was->id)->renamed = true;
+		spin_unlock_bh(&gn->lock);
+	}
+	*was = now;
+}
+
+/*
+ * A peer went up or down. If its node is heard at no other one, it is suspected.
+ */
+static void gsk_loss_path(struct gsk_net *gn, u32 path)
 {
 	struct gpe_peer_info i, other;
 	char why[GSK_WHY_MAX];
 	u32 p;
 
-	if (!gsk_loss_peer(gn, path, &i) || i.up)
+	if (!gsk_loss_peer(gn, path, &i))
 		return;
+	if (i.up) {
+		gsk_loss_heard(gn, path, &i);
+		return;
+	}
 	for (p = 0; p < GPE_PATHS_MAX; p++)
 		if (gsk_loss_peer(gn, p, &other) && other.up &&
 		    other.node == i.node && other.inc == i.inc)
@@ -257,7 +307,7 @@ void gsk_loss_look(struct gsk_net *gn, bool node, u64 paths)
 	if (!(node || paths) || !gsk_loss_start(gn))
 		return;
 	for (; paths; paths &= paths - 1)
-		gsk_loss_silent(gn, __ffs64(paths));
+		gsk_loss_path(gn, __ffs64(paths));
 	now = node ? kzalloc(sizeof(*now), GFP_KERNEL) : NULL;
 	if (!now)
 		return;
@@ -309,7 +359,7 @@ int gsk_loss_put(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	if (gn->losses)
 		l = gn->losses->loss[i];
 	spin_unlock_bh(&gn->lock);
-	if (!l.id)
+	if (!l.id || l.renamed)
 		return 1;
 	snprintf(text, sizeof(text), "%s: %s", gsk_what_name[l.what], l.why);
 	if (nla_put_u32(skb, GSOCK_A_NODE_ID, l.id) ||

@@ -152,6 +152,41 @@ static int gsk_set_label(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	return 0;
 }
 
+/* U32_MAX stands for what the group has, as in chown(2). */
+static int gsk_set_owner(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
+{
+	struct user_namespace *ns = current_user_ns();
+	struct gpe_perm to = {};
+	struct group_owner owner;
+	u8 what = 0;
+	kuid_t uid;
+	kgid_t gid;
+
+	if (len != sizeof(owner))
+		return -EINVAL;
+	if (copy_from_sockptr(&owner, val, sizeof(owner)))
+		return -EFAULT;
+	uid = make_kuid(ns, owner.uid);
+	gid = make_kgid(ns, owner.gid);
+	if ((owner.uid != U32_MAX && !uid_valid(uid)) ||
+	    (owner.gid != U32_MAX && !gid_valid(gid)) ||
+	    (owner.mode != U32_MAX && owner.mode & ~GPE_MODES))
+		return -EINVAL;
+	if (owner.uid != U32_MAX) {
+		to.uid = from_kuid(&init_user_ns, uid);
+		what |= GPE_PERM_UID;
+	}
+	if (owner.gid != U32_MAX) {
+		to.gid = from_kgid(&init_user_ns, gid);
+		what |= GPE_PERM_GID;
+	}
+	if (owner.mode != U32_MAX) {
+		to.mode = owner.mode;
+		what |= GPE_PERM_MODE;
+	}
+	return gsk_perm_set(gsk, what, &to);
+}
+
 /**
  * gsk_setsockopt() - options of the levels SOL_GROUP and SOL_SOCKET
  * @sock: the socket
@@ -180,6 +215,8 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 			return -EFAULT;
 		return gsk_flush(gsk, num);
 	}
+	if (opt == GROUP_OWNER)
+		return gsk_set_owner(gsk, val, len);
 	lock_sock(sock->sk);
 	if (opt == GROUP_PROPS)
 		err = gsk_set_props(gsk, val, len);
@@ -287,15 +324,17 @@ static int gsk_get_owner(struct gsk_sock *gsk, char __user *val, int len)
 	struct group_owner owner;
 	struct gpe_perm perm;
 
-	if (len < sizeof(owner))
+	/* Programs that do not know the mode ask for less. */
+	if (len < (int)offsetofend(struct group_owner, gid))
 		return -EINVAL;
+	len = min_t(int, len, sizeof(owner));
 	if (gsk_state(gsk) != GROUP_ST_JOINED)
 		return -ENOTCONN;
 	perm = gsk_group_props(gsk).perm;
 	owner.uid = from_kuid_munged(ns, KUIDT_INIT(perm.uid));
 	owner.gid = from_kgid_munged(ns, KGIDT_INIT(perm.gid));
-	return copy_to_user(val, &owner, sizeof(owner)) ? -EFAULT :
-							  sizeof(owner);
+	owner.mode = perm.mode;
+	return copy_to_user(val, &owner, len) ? -EFAULT : len;
 }
 
 static int gsk_put_view(struct gsk_sock *gsk, const struct gpe_view *view,

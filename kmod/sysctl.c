@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The files in /proc/sys/net/group: how many members a namespace may have, and
- * how many members and groups each user. No namespace may have more than the
+ * how many members, groups and how much memory each user. No namespace may have more than the
  * initial one's values say: the owner of a user namespace can set its own limits,
  * but not raise them above those.
  */
+#include <linux/mm.h>
+#include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/sysctl.h>
 #include "gsk.h"
@@ -13,22 +15,28 @@ static const char *const gsk_limit_name[GSK_LIMITS] = {
 	[GSK_MAX_MEMBERS] = "max_members",
 	[GSK_MAX_USER_MEMBERS] = "max_user_members",
 	[GSK_MAX_USER_GROUPS] = "max_user_groups",
+	[GSK_MAX_USER_KBYTES] = "max_user_kbytes",
 };
 
 /*
  * Values of the initial namespace at load. A node may have as many members as
  * the engine takes. A user gets a sixteenth of them, and an eighth of the groups
  * that a cluster may have: what is left is enough for all others, and few
- * programs need as much.
+ * programs need as much. For the memory see gsk_sysctl_init().
  */
-static const unsigned int gsk_limit_first[GSK_LIMITS] = {
+static unsigned int gsk_limit_first[GSK_LIMITS] = {
 	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX / 16,
 	[GSK_MAX_USER_GROUPS] = GPE_GROUPS_MAX / 8,
 };
 
 static unsigned int gsk_limit_least = 1;
-static unsigned int gsk_limit_most = GPE_LOCALS_MAX;
+static unsigned int gsk_limit_most[GSK_LIMITS] = {
+	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
+	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX,
+	[GSK_MAX_USER_GROUPS] = GPE_LOCALS_MAX,
+	[GSK_MAX_USER_KBYTES] = UINT_MAX,
+};
 
 /**
  * gsk_limit() - a limit of this namespace
@@ -55,10 +63,15 @@ int gsk_sysctl_init(struct gsk_net *gn)
 	struct ctl_table *table;
 	u32 i;
 
-	/* One more, since older kernels want an empty entry at the end. */
-	table = kcalloc(GSK_LIMITS + 1, sizeof(*table), GFP_KERNEL_ACCOUNT);
+	table = kcalloc(GSK_LIMITS + GSK_SYSCTL_END, sizeof(*table),
+			GFP_KERNEL_ACCOUNT);
 	if (!table)
 		return -ENOMEM;
+	/* All that a user may leave unread is at most a quarter of the memory. */
+	if (gn == first)
+		gsk_limit_first[GSK_MAX_USER_KBYTES] =
+			clamp_t(u64, (u64)totalram_pages() * PAGE_SIZE / 4,
+				SZ_64M, (u64)UINT_MAX * SZ_1K) / SZ_1K;
 	for (i = 0; i < GSK_LIMITS; i++) {
 		/* The initial namespace is the first that this is called for. */
 		gn->limit[i] = gn == first ? gsk_limit_first[i] :
@@ -69,7 +82,7 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		table[i].mode = 0644;
 		table[i].proc_handler = proc_douintvec_minmax;
 		table[i].extra1 = &gsk_limit_least;
-		table[i].extra2 = gn == first ? &gsk_limit_most :
+		table[i].extra2 = gn == first ? &gsk_limit_most[i] :
 						&first->limit[i];
 	}
 	gn->sysctl = gsk_register_sysctl(gn->net, "net/group", table,

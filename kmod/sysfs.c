@@ -270,34 +270,39 @@ static int gsk_dev_add(struct gsk_net *gn, const char *name)
 	return 0;
 }
 
-/**
- * gsk_sysfs_add() - show a group, and the node if it is the first
- * @gn: the node
- * @name: of the group
- *
- * Context: the worker.
- * Return: 0, or a negative errno: it is not shown. -ENOSPC: there are 1,024. A
- * group that not all users may look at is not shown either.
- */
-int gsk_sysfs_add(struct gsk_net *gn, const char *name)
-{
-	int err = 0;
-
-	mutex_lock(&gn->sysfs_lock);
-	if (!gsk_dev_find(gn, ""))
-		err = gsk_dev_add(gn, "");
-	if (!err && gsk_is_public(gn, name) && !gsk_dev_find(gn, name))
-		err = gn->n_sysfs < GSK_SYSFS_MAX ? gsk_dev_add(gn, name) :
-						    -ENOSPC;
-	mutex_unlock(&gn->sysfs_lock);
-	return err;
-}
-
 static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 {
 	list_del(&gd->list);
 	gn->n_sysfs -= !!*gd->name;
 	device_unregister(&gd->dev);
+}
+
+/**
+ * gsk_sysfs_add() - show a group if all users may look at it, else remove its
+ *	directory; show the node with the first one
+ * @gn: the node
+ * @name: of the group
+ *
+ * Context: the worker.
+ * Return: 0, or a negative errno: it is not shown. -ENOSPC: there are 1,024.
+ */
+int gsk_sysfs_add(struct gsk_net *gn, const char *name)
+{
+	bool shown = gsk_is_public(gn, name);
+	struct gsk_dev *gd;
+	int err = 0;
+
+	mutex_lock(&gn->sysfs_lock);
+	if (!gsk_dev_find(gn, ""))
+		err = gsk_dev_add(gn, "");
+	gd = gsk_dev_find(gn, name);
+	if (gd && !shown)
+		gsk_dev_del(gn, gd);
+	else if (!gd && shown && !err)
+		err = gn->n_sysfs < GSK_SYSFS_MAX ? gsk_dev_add(gn, name) :
+						    -ENOSPC;
+	mutex_unlock(&gn->sysfs_lock);
+	return err;
 }
 
 /**

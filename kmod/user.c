@@ -2,8 +2,8 @@
 /*
  * Users: their rights in a group (engine/gpe_may.h), and their limits.
  *
- * The members and groups of each user in a namespace are counted, so that no user
- * can have all that others need. A group counts for the user of its oldest member on
+ * The members and groups of each user in a namespace are counted, and the memory for
+ * what these members have yet to read, so that no user can have all that others need. A group counts for the user of its oldest member on
  * this node: so nobody can use up what belongs to another user by staying in that
  * user's groups.
  *
@@ -12,6 +12,7 @@
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
+#include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include <net/netlink.h>
@@ -24,6 +25,7 @@
  * @uid: the user
  * @members: sockets that count for it
  * @groups: groups that do
+ * @kbytes: memory that these sockets are charged for
  *
  * All under gn->lock. Freed with its last member.
  */
@@ -32,6 +34,7 @@ struct gsk_user {
 	kuid_t uid;
 	u32 members;
 	u32 groups;
+	u64 kbytes;
 };
 
 /*
@@ -92,6 +95,12 @@ static void gsk_user_put(struct gsk_net *gn, struct gsk_user *user)
 	kfree(user);
 }
 
+static bool gsk_user_room(const struct gsk_net *gn, const struct gsk_user *user,
+			  u32 bytes)
+{
+	return user->kbytes + bytes / SZ_1K <= gsk_limit(gn, GSK_MAX_USER_KBYTES);
+}
+
 /**
  * gsk_user_join() - count a member for its user
  * @gsk: the socket; gn->lock held
@@ -107,16 +116,46 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_user *user = gsk_user_get(gn, *fresh);
 
+	if (!any && (!gsk_user_room(gn, user, gsk->charged) ||
+		     user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
+		     (first &&
+		      user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS)))) {
+		/* It would be the first one of its user. */
+		if (user == *fresh)
+			rb_erase(&user->node, &gn->users);
+		return -EDQUOT;
+	}
 	if (user == *fresh)
 		*fresh = NULL;
-	if (!any && (user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
-		     (first &&
-		      user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS))))
-		return -EDQUOT;
 	user->members++;
 	user->groups += first;
+	gsk->counted = gsk->charged / SZ_1K;
+	user->kbytes += gsk->counted;
 	gsk->user = user;
 	return 0;
+}
+
+/**
+ * gsk_user_charge() - count more memory, or less, for a member's user
+ * @gsk: the socket; nothing happens if it is not a member
+ * @bytes: a multiple of 1,024
+ *
+ * Return: 0, or -EDQUOT with nothing changed.
+ */
+int gsk_user_charge(struct gsk_sock *gsk, int bytes)
+{
+	bool any = bytes <= 0 || gsk_user_privileged(gsk->gn);
+	int err = 0;
+
+	spin_lock_bh(&gsk->gn->lock);
+	if (gsk->user && !any && !gsk_user_room(gsk->gn, gsk->user, bytes)) {
+		err = -EDQUOT;
+	} else if (gsk->user) {
+		gsk->counted += bytes / SZ_1K;
+		gsk->user->kbytes += bytes / SZ_1K;
+	}
+	spin_unlock_bh(&gsk->gn->lock);
+	return err;
 }
 
 /**
@@ -134,6 +173,7 @@ void gsk_user_leave(struct gsk_sock *gsk)
 			list_next_entry(gsk, in_grp)->user->groups++;
 	}
 	user->members--;
+	user->kbytes -= gsk->counted;
 	gsk->user = NULL;
 	gsk_user_put(gsk->gn, user);
 }

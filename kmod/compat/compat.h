@@ -32,12 +32,14 @@
 
 /*
  * Registers a namespace's sysctls. Newer kernels want their number, older ones
- * an empty entry at the end.
+ * an empty entry at the end: GSK_SYSCTL_END is how many.
  */
 #ifdef GSK_HAVE_SYSCTL_SZ
+#define GSK_SYSCTL_END 0
 #define gsk_register_sysctl(net, path, table, n) \
 	register_net_sysctl_sz(net, path, table, n)
 #else
+#define GSK_SYSCTL_END 1
 #define gsk_register_sysctl(net, path, table, n) \
 	register_net_sysctl(net, path, table)
 #endif

@@ -47,7 +47,7 @@ AT(group_identity, label, 104);
 SIZE(group_node, 16);
 SIZE(group_nodes, 16);
 SIZE(group_props, 24);
-SIZE(group_owner, 8);
+SIZE(group_owner, 12);
 SIZE(group_state, 32);
 SIZE(group_ask, 16);
 SIZE(group_answer, 16);

@@ -82,6 +82,51 @@ TEST_F(limit, members_of_a_user)
 	EXPECT_EQ(-EDQUOT, may_join("b"));
 }
 
+/* A member is charged for at least the largest message, which has 1 MiB. */
+TEST_F(limit, memory_of_a_user)
+{
+	int large = 3000000, fd;
+	struct group_status st;
+	socklen_t len = sizeof(st);
+	char c;
+
+	/* Not even one fits. That does not hold for root. */
+	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "1"));
+	be(ALICE);
+	EXPECT_EQ(-EDQUOT, may_join("a"));
+	be(0);
+	fd = may_join("a");
+	EXPECT_LE(0, fd);
+	close(fd);
+	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2500"));
+	be(ALICE);
+	ASSERT_LE(0, fd = may_join("a"));
+	ASSERT_LE(0, may_join("a"));
+	EXPECT_EQ(-EDQUOT, may_join("a"));
+	be(BOB);
+	EXPECT_LE(0, may_join("a"));
+	be(0);
+	EXPECT_LE(0, may_join("a"));
+	/* A higher SO_RCVBUF counts with the next read, if there is room. */
+	ASSERT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &large,
+				sizeof(large)));
+	be(ALICE);
+	ASSERT_EQ(1, send(fd, "m", 1, 0));
+	ASSERT_EQ(1, recv(fd, &c, 1, 0));
+	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
+	EXPECT_GT(1500000, st.limit_bytes);
+	be(0);
+	ASSERT_EQ(1, send(fd, "m", 1, 0));
+	ASSERT_EQ(1, recv(fd, &c, 1, 0));
+	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
+	EXPECT_LT(1500000, st.limit_bytes);
+	/* When a member leaves, its memory no longer counts. */
+	close(fd);
+	be(ALICE);
+	EXPECT_LE(0, join_soon("a"));
+	EXPECT_EQ(-EDQUOT, may_join("a"));
+}
+
 /* A group counts for the user whose member has been there for longest. */
 TEST_F(limit, groups_of_a_user)
 {
@@ -243,6 +288,61 @@ TEST_F(mode, owner_group_and_others)
 		EXPECT_STREQ("rw", rights(name));
 		close(fd);
 	}
+}
+
+static int give(int fd, unsigned int uid, unsigned int gid, unsigned int mode)
+{
+	struct group_owner o = { uid, gid, mode };
+
+	return setsockopt(fd, SOL_GROUP, GROUP_OWNER, &o, sizeof(o)) ? -errno :
+								       0;
+}
+
+TEST_F(mode, owner_and_mode_change)
+{
+	struct group_owner o;
+	socklen_t len = sizeof(o);
+	gid_t in[] = { 50 };
+	int a, b;
+
+	be(ALICE);
+	ASSERT_LE(0, a = join_mode("a", 0666));
+	be(BOB);
+	ASSERT_LE(0, b = may_join("a"));
+	/* Others may change nothing. */
+	EXPECT_EQ(-EPERM, give(b, -1, -1, 0600));
+	EXPECT_EQ(-EPERM, give(b, BOB, -1, -1));
+	EXPECT_EQ(-EPERM, give(b, -1, BOB, -1));
+	/* The owner may change the mode, and the group to one he is in. */
+	be(0);
+	ASSERT_EQ(0, setgroups(1, in));
+	be(ALICE);
+	EXPECT_EQ(0, give(a, -1, -1, 0600));
+	EXPECT_EQ(-EPERM, give(a, -1, 51, 0666));
+	EXPECT_EQ(-EPERM, give(a, BOB, -1, 0666));
+	EXPECT_EQ(-EINVAL, give(a, -1, -1, 0777));
+	EXPECT_EQ(0, give(a, ALICE, 50, 0640));
+	EXPECT_EQ(0, give(a, -1, -1, -1));
+	ASSERT_EQ(0, getsockopt(a, SOL_GROUP, GROUP_OWNER, &o, &len));
+	EXPECT_EQ(ALICE, o.uid);
+	EXPECT_EQ(50, o.gid);
+	EXPECT_EQ(0640, o.mode);
+	be(0);
+	ASSERT_EQ(0, setgroups(0, NULL));
+	be(BOB);
+	/* Those who are in keep their rights, others need the new ones. */
+	EXPECT_EQ(1, send(b, "m", 1, 0));
+	EXPECT_STREQ("--", rights("a"));
+	/* Root may do all. */
+	be(0);
+	EXPECT_EQ(0, give(b, BOB, -1, 0600));
+	be(ALICE);
+	EXPECT_STREQ("--", rights("a"));
+	be(BOB);
+	EXPECT_STREQ("rw", rights("a"));
+	EXPECT_EQ(-ENOTCONN, give(group_socket(), -1, -1, 0600));
+	close(a);
+	close(b);
 }
 
 TEST_F(mode, umask_and_owner_of_a_new_group)

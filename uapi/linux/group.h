@@ -248,7 +248,10 @@ struct group_view_id {
  *		  milliseconds; -1: as long as it takes. Empty messages and those
  *		  of order GROUP_ORDER_LOSSY are not waited for. See also
  *		  GROUP_EV_STABLE and SIOCOUTQ.
- * GROUP_OWNER	  get: struct group_owner. ENOTCONN if the socket is not a member.
+ * GROUP_OWNER	  get, by a member: struct group_owner. Set, also by a client:
+ *		  gives the group another owner or mode, as chown(2) and chmod(2)
+ *		  do with a file. Those who are in the group keep their rights.
+ *		  Waits until the change is made, for SO_SNDTIMEO at most.
  */
 #define GROUP_EVENTS	1
 #define GROUP_ORDER	2
@@ -305,7 +308,8 @@ struct group_view_id {
 
 /**
  * struct group_msg_info - view, position and order of a message
- * @view: the view that it was sent and is delivered in
+ * @view: the view that it is delivered in. It was sent in the same one, or, if it is
+ *	for this member alone, in an earlier one
  * @position: its number among the messages to all members in this view, from 1,
  *	as this member reads them; 0 for a message to this member alone, and for
  *	one of order GROUP_ORDER_LOSSY
@@ -731,13 +735,16 @@ struct group_props {
 };
 
 /**
- * struct group_owner - the owner of a group, as the calling process sees it
- * @uid: its user; 65534 if the caller's user namespace does not have that user
+ * struct group_owner - owner and mode of a group, as the calling process sees them
+ * @uid: its user; 65534 if the caller's user namespace does not have that user.
+ *	Set, here and below: -1 leaves it as it is; EINVAL: no such user there
  * @gid: its group, likewise
+ * @mode: who may join, 0444, and send, 0222; see struct group_props
  */
 struct group_owner {
 	__u32	uid;
 	__u32	gid;
+	__u32	mode;
 };
 
 /* States of a socket. */
@@ -802,9 +809,9 @@ struct group_status {
  *		  free in the cluster. One node can have 8,192 groups and 65,536
  *		  members; all nodes together, an eighth more
  *   EDQUOT	  this user has as many members in the namespace as a user may
- *		  have (net.group.max_user_members); or, if the group has no
- *		  member on this node yet, as many groups
- *		  (net.group.max_user_groups). CAP_NET_ADMIN overrides both
+ *		  have (net.group.max_user_members), or as much memory for them
+ *		  (max_user_kbytes); or, if the group has no member on this node
+ *		  yet, as many groups (max_user_groups). CAP_NET_ADMIN overrides
  *   EACCES	  late: this user may not read the group, see struct group_props
  *   EPROTOTYPE	  late: the group has other properties, or is one of sockets
  *		  of the other type
@@ -975,11 +982,14 @@ struct group_status {
  *		  names another group
  *   ENOTCONN	  GROUP_VIEW, GROUP_NODES, GROUP_IDENTITY, GROUP_OWNER before the
  *		  first view; GROUP_FLUSH before bind
- *   EAGAIN	  GROUP_FLUSH: the time is over
- *   ECONNRESET	  GROUP_FLUSH: the node was cut off, and the others went on
- *		  without it. What was sent before that, and after the last
+ *   EAGAIN	  GROUP_FLUSH, GROUP_OWNER: the time is over; the owner or mode may
+ *		  still change. EALREADY: another thread is changing them
+ *   EPERM	  GROUP_OWNER: the owner may set the mode, and a group of users that
+ *		  he is in. All else needs CAP_NET_ADMIN
+ *   ECONNRESET	  GROUP_FLUSH, GROUP_OWNER: the node was cut off, and the others
+ *		  went on without it. What was sent before that, and after the last
  *		  GROUP_FLUSH or GROUP_EV_STABLE, may be lost. Said once
- *   EINTR	  GROUP_FLUSH
+ *   EINTR	  GROUP_FLUSH, GROUP_OWNER
  *   EOPNOTSUPP	  a socket of type SOCK_DGRAM: GROUP_FLUSH, GROUP_STATE, and the event
  *		  GROUP_EV_STABLE
  *   ENAMETOOLONG GROUP_LABEL: more than GROUP_LABEL_MAX bytes

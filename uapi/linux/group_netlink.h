@@ -280,6 +280,24 @@ enum gsock_attr {
 					 * let in, since another node has the
 					 * same id; 0: none
 					 */
+	GSOCK_A_GROUP_SLOW,		/* u32, node whose members have not read
+					 * for so long that a member of any node
+					 * has waited for a second to send; 0:
+					 * none. Known where the group has
+					 * members
+					 */
+	GSOCK_A_NODE_EXPECTS,		/* u32, votes that this node itself
+					 * expects, as set or as counted from
+					 * its peers; 0: none. The highest
+					 * number of all nodes counts
+					 */
+	GSOCK_A_PEER_EXPECTS,		/* u32, the same of the node there, if
+					 * PEER_UP: as that node says
+					 */
+	GSOCK_A_PEER_HOLD_MS,		/* u64, the node there came and went, so
+					 * it is not let in for so long; 0: it
+					 * may come
+					 */
 	__GSOCK_A_MAX,
 	GSOCK_A_MAX = __GSOCK_A_MAX - 1
 };
