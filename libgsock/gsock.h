@@ -113,7 +113,8 @@ int gsock_set_info(int fd, int on);
 /*
  * Asks for properties of the group, before gsock_join(). A field that is 0 asks
  * for nothing. The first member sets the properties; a later one that asks for
- * others is refused. -EINVAL: the properties contradict each other. -EISCONN:
+ * others is refused. But the mode of a group that exists stays as it is: see
+ * gsock_get_owner(). -EINVAL: the properties contradict each other. -EISCONN:
  * the socket has joined already.
  */
 int gsock_set_props(int fd, const struct group_props *props);
@@ -123,6 +124,18 @@ int gsock_set_props(int fd, const struct group_props *props);
  * not a member, these are the ones that it asks for.
  */
 int gsock_get_props(int fd, struct group_props *props);
+/*
+ * Fills in the owner of the socket's group, and its mode, which says who may join
+ * and send. -ENOTCONN: the socket is not a member.
+ */
+int gsock_get_owner(int fd, struct group_owner *owner);
+/*
+ * Gives the socket's group another owner or mode, as chown() and chmod() do with a
+ * file; -1 leaves a field as it is. Those who are in the group keep their rights.
+ * -EPERM: the owner may change the mode, and a new owner needs CAP_NET_ADMIN.
+ * -EAGAIN: SO_SNDTIMEO is over; it may still change.
+ */
+int gsock_set_owner(int fd, const struct group_owner *owner);
 /*
  * Fills in the state of the socket and its figures. Their units are in
  * <linux/group.h>.

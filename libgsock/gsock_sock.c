@@ -347,6 +347,37 @@ int gsock_get_view(int fd, struct group_view *view,
 }
 
 /**
+ * gsock_get_owner() - owner and mode of the socket's group
+ * @fd: a socket that has joined
+ * @owner: filled in
+ *
+ * Return: 0; -ENOTCONN when it is not a member.
+ */
+int gsock_get_owner(int fd, struct group_owner *owner)
+{
+	int ret = get_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
+
+	return ret < 0 ? ret : 0;
+}
+
+/**
+ * gsock_set_owner() - give the socket's group another owner or mode
+ * @fd: a member or client of the group
+ * @owner: UINT32_MAX in a field: that stays as it is
+ *
+ * Members of the group keep their rights. Waits until the change is made, for
+ * SO_SNDTIMEO at most.
+ *
+ * Return: 0; -EPERM: the owner of the group may change its mode, and hand it to
+ * another group of users that he is in, all else needs CAP_NET_ADMIN; -EINVAL: no
+ * such user, or no such mode; -EAGAIN, -EINTR: it may still change.
+ */
+int gsock_set_owner(int fd, const struct group_owner *owner)
+{
+	return set_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
+}
+
+/**
  * gsock_set_label() - give the socket a label; before gsock_join()
  * @fd: the socket
  * @label: up to 31 bytes in the range 0x21 to 0x7e

@@ -16,12 +16,16 @@ A member of a group reads messages and events, each as an object:
 A program of asyncio reads by ``async for record in group``, and sends by
 ``await group.asend(b"hello")``.
 
+A member that joins later can take the state that the others have built up from
+messages: see the argument state of join(), and State.
+
 man 7 group says what members can rely on, and what to do on each event. All
 functions raise OSError; <linux/group.h> lists the errors of each call. One
 thread at a time may read from a group. Others may send meanwhile.
 """
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import enum
 import errno
@@ -29,7 +33,8 @@ import os
 import weakref
 from ctypes import POINTER, byref, c_int, c_size_t, c_uint, c_void_p
 from ctypes import c_uint8, c_uint16, c_uint32, c_uint64
-from typing import Any, Dict, NamedTuple, Optional, Tuple, Union
+from typing import Any, BinaryIO, Collection, Dict, Iterator, NamedTuple
+from typing import Optional, Tuple, Union
 
 # ---- numbers of <linux/group.h> ----
 
@@ -79,6 +84,16 @@ class How(_Number):
     SAME = 1  # in the same view; nothing was missed
     NEXT = 2  # in a new view, which follows; nothing was missed
     ANEW = 3  # messages were missed: fetch the state again
+
+
+class What(_Number):
+    """What a member does with the state of the group."""
+
+    UNKNOWN = -1
+    NONE = 1  # there is none yet: begin with an empty one, or one kept on disk
+    TAKE = 2  # read it from State.open()
+    WAIT = 3  # nobody can give it now; another event follows
+    GIVE = 4  # another member needs it as it is now: write it to State.open()
 
 
 # ---- what is read ----
@@ -203,7 +218,57 @@ class Evicted(NamedTuple):
     why: Why
 
 
-Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted]
+class State(NamedTuple):
+    """This member takes the state of the group, or gives it to another one.
+
+    Only members that have joined with state read this. With a table as the state:
+
+        try:
+            if record.what == gsock.What.TAKE:
+                with record.open() as file:
+                    table = json.load(file)
+            elif record.what == gsock.What.GIVE:
+                with record.open() as file:
+                    file.write(json.dumps(table).encode())
+            elif record.what == gsock.What.NONE:
+                table = {}
+        except OSError:
+            pass  # the other member is gone: read on
+    """
+
+    what: What
+    group: Group
+
+    @contextlib.contextmanager
+    def open(self) -> Iterator[BinaryIO]:
+        """Opens a file to read or write the state, for a with statement.
+
+        The state is whole when that statement ends without an error. If the giver
+        fails before, or leaves the statement by an exception, the taker gets an
+        OSError. Then it forgets what it has read, and reads on from the group:
+        another State follows. Call this within ten seconds. It waits for the other
+        member, so a program of asyncio calls it in a thread.
+        """
+        # Imported here, since most programs do without it.
+        import socket
+
+        if self.what not in (What.TAKE, What.GIVE):
+            raise ValueError("there is no state to take or give now")
+        fd = _call(_accept, self.group.fileno(), None, None, _SOCK_CLOEXEC)
+        with socket.socket(fileno=fd) as end:
+            if self.what == What.TAKE:
+                with end.makefile("rb") as source:
+                    yield source
+                    # Only the end of the file says that the state was whole.
+                    while source.read(65536):
+                        pass
+            else:
+                with end.makefile("wb") as target:
+                    yield target
+                end.shutdown(socket.SHUT_WR)
+
+
+Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, State]
 
 
 class Props(NamedTuple):
@@ -211,8 +276,10 @@ class Props(NamedTuple):
 
     orders: the sum of 1 << Order for each that is allowed. msg_max: the largest
     message, in bytes. mode: who may use a new group, as for a file: to read means
-    to join, to write means to send. slow_ms: a member that holds up senders for so
-    long, and reads nothing, is evicted.
+    to join, to write means to send. It counts only if the join makes the group;
+    otherwise the group keeps the mode that it has, and its owner: check Group.owner
+    after joining. slow_ms: a member that holds up senders for so long, and reads
+    nothing, is evicted.
     """
 
     order: int = 0
@@ -220,6 +287,14 @@ class Props(NamedTuple):
     msg_max: int = 0
     mode: int = 0
     slow_ms: int = 0
+
+
+class Owner(NamedTuple):
+    """User and group that a group belongs to, and its mode, as those of a file."""
+
+    uid: int
+    gid: int
+    mode: int
 
 
 # ---- the library ----
@@ -299,6 +374,19 @@ class _Props(ctypes.Structure):
     ]
 
 
+class _Owner(ctypes.Structure):
+    _fields_ = [("uid", c_uint32), ("gid", c_uint32), ("mode", c_uint32)]
+
+
+class _State(ctypes.Structure):
+    _fields_ = [
+        ("flags", c_uint32),
+        ("pad", c_uint32),
+        ("view", _ViewId),
+        ("position", c_uint64),
+    ]
+
+
 class _Ask(ctypes.Structure):
     _fields_ = [
         ("number", c_uint32),
@@ -330,6 +418,7 @@ class _Identity(ctypes.Structure):
 
 
 _lib = ctypes.CDLL("libgsock.so.1")
+_libc = ctypes.CDLL(None, use_errno=True)
 
 
 def _function(name: str, result: Any, *args: Any) -> Any:
@@ -339,6 +428,20 @@ def _function(name: str, result: Any, *args: Any) -> Any:
     return function
 
 
+def _system_call(name: str, *args: Any) -> Any:
+    """A function of libc that returns -errno, as those of libgsock do."""
+    function = getattr(_libc, name)
+    function.argtypes = args
+
+    def call(*values: Any) -> int:
+        ret = function(*values)
+        return -ctypes.get_errno() if ret < 0 else ret
+
+    return call
+
+
+_accept = _system_call("accept4", c_int, c_void_p, c_void_p, c_int)
+_setsockopt = _system_call("setsockopt", c_int, c_int, c_int, c_void_p, c_uint)
 _open = _function("gsock_open", c_int, c_int)
 _join = _function("gsock_join", c_int, c_int, ctypes.c_char_p)
 _connect = _function("gsock_connect", c_int, c_int, ctypes.c_char_p)
@@ -353,6 +456,7 @@ _set_info = _function("gsock_set_info", c_int, c_int, c_int)
 _set_loopback = _function("gsock_set_loopback", c_int, c_int, c_int)
 _set_props = _function("gsock_set_props", c_int, c_int, POINTER(_Props))
 _get_props = _function("gsock_get_props", c_int, c_int, POINTER(_Props))
+_get_owner = _function("gsock_get_owner", c_int, c_int, POINTER(_Owner))
 _set_label = _function("gsock_set_label", c_int, c_int, ctypes.c_char_p)
 _get_identity = _function(
     "gsock_get_identity", c_int, c_int, POINTER(_Address), POINTER(_Identity)
@@ -360,6 +464,9 @@ _get_identity = _function(
 _DATA = (c_void_p, c_size_t, c_int, c_int)
 _send = _function("gsock_send", c_int, c_int, *_DATA)
 _send_to = _function("gsock_send_to", c_int, c_int, POINTER(_Address), *_DATA)
+_send_some = _function(
+    "gsock_send_some", c_int, c_int, POINTER(_Member), c_uint, *_DATA
+)
 _send_in = _function("gsock_send_in", c_int, c_int, POINTER(_ViewId), *_DATA)
 _ASKED = (c_void_p, c_size_t, c_int)
 _ask = _function(
@@ -384,12 +491,15 @@ _get_nodes = _function(
 )
 
 _MESSAGE, _EVENT = 1, 2  # what gsock_recv() returns
-_EV_VIEW, _EV_SUSPENDED, _EV_RESUMED, _EV_NODES = 0, 1, 2, 4
+_EV_VIEW, _EV_SUSPENDED, _EV_RESUMED, _EV_NODES, _EV_STATE = 0, 1, 2, 4, 5
 _ALL_EVENTS = 31
 _MAJORITY = 1
 _JOINED = 1
 _ADDR_ANY = 2
 _GAP = 1
+_TO_MAX = 64
+_SOL_GROUP, _STATE = 318, 11
+_STATE_FLAGS = {None: 0, What.TAKE: 1, What.GIVE: 2}
 _SOCK_CLOEXEC = os.O_CLOEXEC
 _MSG_DONTWAIT = 0x40
 
@@ -421,6 +531,18 @@ def _member(of: Union[_Address, _Member]) -> Member:
     return Member(of.node, of.port, of.inc)
 
 
+def _entries(members: Collection[Member]) -> Any:
+    """Members as gsock_send_some() takes them."""
+    if not 0 < len(members) <= _TO_MAX:
+        raise ValueError(f"{len(members)} receivers: not 1 to {_TO_MAX}")
+    for member in members:
+        if not isinstance(member, Member):
+            raise TypeError(f"a receiver is not a Member: {member!r}")
+    return (_Member * len(members))(
+        *(_Member(node=m.node, port=m.port, inc=m.inc) for m in members)
+    )
+
+
 # ---- a member ----
 
 
@@ -435,10 +557,14 @@ class Group:
         props: Props,
         label: str = "",
         client: bool = False,
+        state: Optional[What] = None,
+        kept: Optional[Tuple[ViewId, int]] = None,
     ):
         self._fd = -1
         self._asked = 0
         self._waits: Dict[bool, Any] = {}
+        if state not in _STATE_FLAGS:
+            raise ValueError(f"state is neither What.TAKE nor What.GIVE: {state!r}")
         rx = c_void_p()
         _call(_rx_new, byref(rx), 0)
         self._rx = rx
@@ -449,6 +575,11 @@ class Group:
         _call(_set_loopback, self._fd, loopback)
         _call(_set_props, self._fd, byref(_Props(*props)))
         _call(_set_label, self._fd, label.encode())
+        if state or kept:
+            view, position = kept or ((0, 0), 0)
+            share = _State(_STATE_FLAGS[state], 0, _ViewId(*view), position)
+            size = ctypes.sizeof(share)
+            _call(_setsockopt, self._fd, _SOL_GROUP, _STATE, byref(share), size)
         _call(_connect if client else _join, self._fd, name.encode())
 
     def fileno(self) -> int:
@@ -492,6 +623,13 @@ class Group:
             props.order, props.orders, props.msg_max, props.mode, props.slow_ms
         )
 
+    @property
+    def owner(self) -> Owner:
+        """Whom the group belongs to, and who may use it."""
+        owner = _Owner()
+        _call(_get_owner, self._fd, byref(owner))
+        return Owner(owner.uid, owner.gid, owner.mode)
+
     def identity(self, member: Member) -> Identity:
         """The process of a member that is in the view read last, or left with it."""
         entry = _Member(node=member.node, port=member.port, inc=member.inc)
@@ -515,28 +653,31 @@ class Group:
         self,
         data: Union[bytes, bytearray, memoryview],
         *,
-        to: Optional[Member] = None,
+        to: Union[Member, Collection[Member], None] = None,
         view: Optional[ViewId] = None,
         order: Optional[Order] = None,
         wait: bool = True,
     ) -> None:
         """Sends one message to all members, this one included.
 
-        to: to this member alone. view: only if this is still the current view,
-        else it raises ESTALE. order: instead of the group's. wait: until there is
-        room for it; else it raises BlockingIOError.
+        to: to this member alone, or to those of a list, at most 64: all of them are
+        sent it, or none. view: only if this is still the current view, else it
+        raises ESTALE. order: instead of the group's. wait: until there is room for
+        it; else it raises BlockingIOError.
         """
         if not isinstance(data, bytes):
             data = bytes(memoryview(data))
         level = -1 if order is None else int(order)
         rest = (data, len(data), level, 0 if wait else _MSG_DONTWAIT)
-        if to and view:
+        if to is not None and view:
             raise ValueError("a message has either a receiver or a view")
-        if to:
+        if isinstance(to, Member):
             entry = _Member(node=to.node, port=to.port, inc=to.inc)
             address = _Address()
             _call(_member_addr, self._fd, byref(entry), byref(address))
             _call(_send_to, self._fd, byref(address), *rest)
+        elif to is not None:
+            _call(_send_some, self._fd, _entries(to), len(to), *rest)
         elif view:
             _call(_send_in, self._fd, byref(_ViewId(*view)), *rest)
         else:
@@ -546,7 +687,7 @@ class Group:
         self,
         data: Union[bytes, bytearray, memoryview],
         *,
-        to: Optional[Member] = None,
+        to: Union[Member, Collection[Member], None] = None,
         view: Optional[ViewId] = None,
         order: Optional[Order] = None,
     ) -> None:
@@ -578,7 +719,7 @@ class Group:
         self._asked = self._asked % 0xFFFFFFFF + 1
         ask = _Ask(self._asked, answers, int((timeout or 0) * 1000))
         address = None
-        if to:
+        if to is not None:
             entry = _Member(node=to.node, port=to.port, inc=to.inc)
             address = _Address()
             _call(_member_addr, self._fd, byref(entry), byref(address))
@@ -673,6 +814,8 @@ class Group:
             entries = _rx_nodes(self._rx, byref(n))
             ids = tuple(entries[i].node for i in range(n.value))
             return Nodes(view.epoch, ids, event.reason == _MAJORITY)
+        if event.type == _EV_STATE:
+            return State(What(event.state), self)
         return Evicted(view, Why(event.reason))
 
     def _view(self, view: ViewId, rank: int) -> View:
@@ -730,6 +873,8 @@ def join(
     loopback: bool = True,
     props: Props = Props(),
     label: str = "",
+    state: Optional[What] = None,
+    kept: Optional[Tuple[ViewId, int]] = None,
     timeout: Optional[float] = None,
 ) -> Group:
     """Joins a group, and returns when this socket is a member.
@@ -737,10 +882,16 @@ def join(
     events: also read views and other events, not only messages. loopback: also
     read the messages that this member has sent. props: properties that the group
     must have. label: what others call this member, see Group.identity(); up to
-    31 characters without spaces. timeout: seconds after which it raises TimeoutError; 0: returns at
-    once, and the first view tells that the join is done.
+    31 characters without spaces. timeout: seconds after which it raises
+    TimeoutError; 0: returns at once, and the first view tells that the join is done.
+
+    state: What.GIVE: takes the state of the group from another member, and gives it
+    to others later; What.TAKE: only takes it. Then a State is read before any
+    message to all. kept: the view and position of the last message in the state that
+    this program has on disk; if all members have failed, the one that has kept most
+    of it begins.
     """
-    group = Group(name, events, loopback, props, label)
+    group = Group(name, events, loopback, props, label, state=state, kept=kept)
     if timeout != 0:
         left = -1 if timeout is None else int(timeout * 1000)
         try:

@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 
 import gsock
 
@@ -77,6 +78,15 @@ def test_member_has_an_identity():
     refused(errno.EINVAL, gsock.join, "py", label="two words")
 
 
+def test_mode_counts_for_a_new_group():
+    umask = os.umask(0o022)
+    with gsock.join("py", props=gsock.Props(mode=0o660)) as a:
+        os.umask(umask)
+        assert a.owner == (os.geteuid(), os.getegid(), 0o640)
+        with gsock.join("py", props=gsock.Props(mode=0o600)) as b:
+            assert b.owner == a.owner
+
+
 def test_members_answer_a_client():
     with gsock.join("py") as a, gsock.join("py") as b:
         view_of(a, 2)
@@ -114,6 +124,105 @@ def test_message_goes_to_one_member_or_in_one_view():
         view_of(a, 1)
         refused(errno.ESTALE, a.send, b"late", view=view.id)
         refused(errno.EHOSTUNREACH, a.send, b"late", to=view.members[1])
+
+
+def raises(kind, call, *args, **how):
+    """Checks that a call raises an error of this kind."""
+    try:
+        call(*args, **how)
+    except kind as error:
+        return str(error)
+    raise AssertionError("no error was raised")
+
+
+def test_message_goes_to_some_members():
+    with gsock.join("py") as a, gsock.join("py") as b, gsock.join("py") as c:
+        for group in (a, b, c):
+            members = view_of(group, 3).members
+        a.send(b"some", to=[b.me, c.me])
+        asyncio.run(a.asend(b"set", to=set(members) - {b.me}))
+        a.send(b"all")
+        got = [[next(g).data for _ in range(n)] for g, n in ((a, 2), (b, 2), (c, 3))]
+        # There is no order between messages to some and to all.
+        assert [sorted(g) for g in got] == [
+            [b"all", b"set"],
+            [b"all", b"some"],
+            [b"all", b"set", b"some"],
+        ], got
+        # An empty list must not mean all.
+        assert "0 receivers" in raises(ValueError, a.send, b"", to=[])
+        assert "65" in raises(ValueError, a.send, b"", to=[b.me] * 65)
+        assert "not a Member" in raises(TypeError, a.send, b"", to=[b.me, 7])
+        a.send(b"twice", to=[b.me] * 64)
+        c.close()
+        view_of(a, 2)
+        refused(errno.EHOSTUNREACH, a.send, b"late", to=members)
+        a.send(b"end", to=[b.me])
+        assert next(b).data == b"twice"
+        view_of(b, 2)
+        assert next(b).data == b"end"
+
+
+def state_of(group, what):
+    """Reads up to the next State, which must say this."""
+    state = next(r for r in group if isinstance(r, gsock.State))
+    assert state.what == what, state
+    return state
+
+
+def give(group, data, fail=False):
+    with state_of(group, gsock.What.GIVE).open() as file:
+        file.write(data)
+        if fail:
+            raise KeyError("the giver fails")
+
+
+def take(group, size=-1):
+    with state_of(group, gsock.What.TAKE).open() as file:
+        return file.read(size)
+
+
+def test_new_member_takes_the_state():
+    # More than the buffers of a socket have room for.
+    table = bytes(range(256)) * 8000
+    with gsock.join("py", state=gsock.What.GIVE) as a, ThreadPoolExecutor() as pool:
+        none = state_of(a, gsock.What.NONE)
+        raises(ValueError, none.open().__enter__)
+        a.send(b"before")
+        with gsock.join("py", events=False, state=gsock.What.TAKE) as b:
+            giver = pool.submit(give, a, table)
+            assert take(b) == table
+            giver.result(10)
+            a.send(b"after")
+            assert next(b).data == b"after"
+
+
+def test_half_a_state_is_an_error():
+    with gsock.join("py", state=gsock.What.GIVE) as a, ThreadPoolExecutor() as pool:
+        state_of(a, gsock.What.NONE)
+        with gsock.join("py", state=gsock.What.GIVE) as b:
+            # Also if the taker has read all that it wants.
+            for size in (-1, 2):
+                giver = pool.submit(give, a, b"half", fail=True)
+                refused(errno.ECONNRESET, take, b, size)
+                assert isinstance(giver.exception(10), KeyError)
+            giver = pool.submit(give, a, b"whole")
+            assert take(b, 2) == b"wh"
+            giver.result(10)
+            # Now the second member has it, and can give it.
+            a.close()
+            with gsock.join("py", state=gsock.What.TAKE) as c:
+                giver = pool.submit(give, b, b"")
+                assert take(c) == b""
+                giver.result(10)
+
+
+def test_state_on_disk_is_named():
+    kept = (gsock.ViewId(1, 2), 3)
+    with gsock.join("py", state=gsock.What.GIVE, kept=kept) as group:
+        state_of(group, gsock.What.NONE)
+    refused(errno.EINVAL, gsock.join, "py", kept=kept)
+    assert "True" in raises(ValueError, gsock.join, "py", state=True)
 
 
 def test_refusals_are_errors():
