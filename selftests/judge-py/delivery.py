@@ -138,7 +138,8 @@ def _check_views_of_deliveries(run: Run, findings: Findings) -> None:
                              f"{what} of view {view_text(delivery.view)}"
                              f" comes in view {view_text(segment.view)}")
             members = lists.get((member.group, delivery.view))
-            if members is not None and delivery.source not in members:
+            if members is not None and delivery.source not in members and \
+                    not delivery.to_one:
                 findings.add(4, delivery.line,
                              f"{what} is stamped in view"
                              f" {view_text(delivery.view)}, of which its"
@@ -150,12 +151,14 @@ def _check_stamps(run: Run, findings: Findings) -> None:
     """V4 at the sender: a message has one stamp, and stamps follow its views.
 
     The stamp may name a later view than the program has read, but no earlier
-    one, and no earlier one than the stamp of a message sent before.
+    one, and no earlier one than the stamp of a message sent before. A message to
+    one member that comes in a later view has that one.
     """
     for message in run.messages.values():
         what = f"message {message.id} of member {message.sender.name}"
         for delivery in message.deliveries:
-            if delivery.view != message.stamp:
+            if (message.stamp is not None and delivery.view < message.stamp
+                    if delivery.to_one else delivery.view != message.stamp):
                 findings.add(4, delivery.line,
                              f"{what} has view {view_text(delivery.view)} at"
                              f" member {delivery.member.name}, elsewhere"

@@ -356,6 +356,10 @@ class Stamps(Base):
         story = three("a b").send("a", "m1", to="b")
         self.good(story.view("a b", "1.2", "a b c").deliver("b", "m1"))
 
+    def test_message_to_one_may_have_the_view_it_comes_in(self) -> None:
+        story = three("a b").send("a", "m1", to="b").view("b", "1.2", "b c")
+        self.good(story.deliver("b", "m1", view="1.2"))
+
     def test_message_to_one_too_early_is_found(self) -> None:
         story = three("a b").send("a", "m1", to="b", stamp="1.2")
         self.bad(story.deliver("b", "m1"), 4)
