@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The tests that take too long for `make check`: half an hour of random faults,
-# then ten minutes of full load, on both kernels at the same time. The load runs
+# The tests that take too long for `make check`: half an hour of random faults, ten
+# minutes of full load, then large states, on both kernels at the same time. The load runs
 # on slow processors whose clock counts instructions (VMICOUNT), so other work
 # on this machine does not change the result. Progress is printed as it comes;
 # the last line says how many test cases passed and failed.
@@ -76,6 +76,12 @@ if [ "$load" != 0 ]; then
 	wait
 	for kernel in $kernels; do count "$kernel" load; done
 fi
+for kernel in $kernels; do
+	guest "$kernel" state 900 "STATE_LONG=1 bash /selftests/net/test_state.sh" \
+		VMICOUNT=2 VMSMP=1 &
+done
+wait
+for kernel in $kernels; do count "$kernel" state; done
 echo "# $((SECONDS - start)) s"
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ] && [ "$passed" -gt 0 ]

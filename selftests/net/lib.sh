@@ -200,10 +200,14 @@ link_heal() { printf 'link set v%s up\n' "$@" | ip -batch -; }
 
 # nodes_down: removes all nodes and the bridge; fails if a namespace is left.
 nodes_down() {
-	local i
+	local i pids
+	pids=$(jobs -p)
 	# Kill also the processes that a killed job had started.
-	# shellcheck disable=SC2046
-	kill -9 $(jobs -p) $(ip -all netns pids 2>/dev/null) 2>/dev/null
+	for i in $(ip netns list | awk '{print $1}'); do
+		pids+=" $(ip netns pids "$i")"
+	done
+	# shellcheck disable=SC2086
+	kill -9 $pids 2>/dev/null
 	wait 2>/dev/null
 	for i in $(ip netns list | awk '{print $1}'); do ip netns del "$i"; done
 	ip link del br0 2>/dev/null

@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # State transfer: a member that joins gets what the others have, whole or not at
-# all. Prints TAP.
+# all. Prints TAP. STATE_LONG=1: also large states, on bad links, and a hundred joins
+# under load.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -48,17 +49,18 @@ check 'a member takes the state from another node' far
 check 'all of them stop' stop alone
 check 'they have the same state' same first near far
 
-# Donors take turns: the second one dies in the middle, so the first one gives.
+# half GROUP BYTES SECONDS: donors take turns. The second one dies in the middle, so
+# the first one gives. SECONDS are for each copy.
 half() {
-	with 1 a dies 3000000 5
+	with 1 a "$1" "$2" 5
 	wait_for 10 said a begins || return
-	with 2 b dies 3000000 5 half
-	wait_for 10 said b 'taken 3000000' || return
-	with 1 c dies 3000000 5
-	wait_for 20 said c 'taken 3000000' && said c 'half came' && stop dies
+	with 2 b "$1" "$2" 5 half
+	wait_for "$3" said b "taken $2" || return
+	with 1 c "$1" "$2" 5
+	wait_for $((2 * $3)) said c "taken $2" && said c 'half came' && stop "$1"
 }
 check 'a donor dies half-way: half a state is an error, and another one gives' \
-	half
+	half dies 3000000 10
 check 'the state from the second donor is whole' same a c
 
 # The same on one node, where the state goes through a unix socket.
@@ -105,6 +107,33 @@ closed() {
 	wait_for 40 said k 'taken 1000' && stop closed && same j k
 }
 check 'without TCP, the member is told, and gets the state later' closed
+
+# The first member answers each message with another one, so there is always one under
+# way while the others join.
+crowd() {
+	local i names=()
+	with 1 busy crowd 100000 100000000
+	wait_for 10 said busy begins || return
+	for i in {1..100}; do
+		with $((1 + i % 2)) "crowd$i" crowd 100000 5
+		names+=("crowd$i")
+	done
+	for i in "${names[@]}"; do
+		wait_for 300 said "$i" 'taken 100000' || return
+	done
+	stop crowd && same busy "${names[@]}"
+}
+if [ "${STATE_LONG:-0}" = 1 ]; then
+	check 'the same with 256 MiB' half large $((256 << 20)) 200
+	check 'the state from the second donor is whole, too' same a c
+	for i in 1 2; do
+		in_node "$i" tc qdisc add dev eth0 root netem loss 5%
+	done
+	check 'the same with 16 MiB where 5 % are lost' half lossy $((16 << 20)) 200
+	check 'it is whole, too' same a c
+	for i in 1 2; do in_node "$i" tc qdisc del dev eth0 root; done
+	check 'a hundred members join under load, and end with the same sum' crowd
+fi
 
 check 'all nodes can be removed' nodes_down
 rm -r "$logs"
