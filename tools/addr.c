@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsockctl bearer and gsockctl peer, which both take addresses. */
+#include <errno.h>
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/socket.h>
 #include "gsockctl.h"
 #include "node.h"
 #include "print.h"
 
 typedef int (*addr_fn)(struct gsock_ctx *ctx, int family, const void *addr,
 		       uint16_t port);
+typedef int (*list_fn)(struct gsock_ctx *ctx, struct gsock_rec **recs);
 
 int take_addr(const struct call *call, struct inaddr *addr, bool *discover)
 {
@@ -34,36 +37,73 @@ int take_addr(const struct call *call, struct inaddr *addr, bool *discover)
 	return usage(call, "discover: '%s' is not on or off", words[1].value);
 }
 
-/*
- * @finds: called in place of @fn if "discover on" is given; NULL: the verb does
- * not have that word.
- */
-static int addr_do(struct call *call, addr_fn fn, addr_fn finds)
+/* The port at which @addr is in the list of a noun, though with another one; else 0. */
+static unsigned int other_port(struct gsock_ctx *ctx, list_fn list,
+			       const struct inaddr *addr)
+{
+	struct gsock_rec *recs, *rec;
+	unsigned int port = 0;
+	const void *at;
+	int family;
+
+	if (list(ctx, &recs))
+		return 0;
+	for (rec = recs; rec && !port; rec = gsock_rec_next(rec)) {
+		at = gsock_rec_addr(rec, &family);
+		if (at && family == addr->family &&
+		    !memcmp(at, addr->bytes, family == AF_INET ? 4 : 16))
+			port = gsock_rec_num(rec, GSOCK_A_PORT);
+	}
+	gsock_rec_free(recs);
+	return port;
+}
+
+/* Deletes an address. If it is there with another port only, the error says so. */
+static int addr_del(struct call *call, addr_fn fn, list_fn list)
 {
 	struct gsock_ctx *ctx;
 	struct inaddr addr;
-	bool discover = false;
-	int ret = take_addr(call, &addr, finds ? &discover : NULL);
+	unsigned int port;
+	int ret = take_addr(call, &addr, NULL), err;
 
 	if (!ret)
 		ret = take_ctx(call, &ctx);
 	if (ret)
 		return ret;
-	ret = (discover ? finds : fn)(ctx, addr.family, addr.bytes, addr.port);
-	if (ret)
-		ret = refused(call, ctx, ret);
+	err = fn(ctx, addr.family, addr.bytes, addr.port);
+	if (err) {
+		ret = refused(call, ctx, err);
+		port = err == -ENOENT ? other_port(ctx, list, &addr) : 0;
+		if (port)
+			usage(call, "%s is there with port %u", call->argv[0],
+			      port);
+	}
 	gsock_ctx_free(ctx);
 	return ret;
 }
 
 int bearer_add(struct call *call)
 {
-	return addr_do(call, gsock_bearer_add, gsock_bearer_discover);
+	struct gsock_ctx *ctx;
+	struct inaddr addr;
+	bool discover = false;
+	int ret = take_addr(call, &addr, &discover);
+
+	if (!ret)
+		ret = take_ctx(call, &ctx);
+	if (ret)
+		return ret;
+	ret = (discover ? gsock_bearer_discover : gsock_bearer_add)(
+		ctx, addr.family, addr.bytes, addr.port);
+	if (ret)
+		ret = refused(call, ctx, ret);
+	gsock_ctx_free(ctx);
+	return ret;
 }
 
 int bearer_del(struct call *call)
 {
-	return addr_do(call, gsock_bearer_del, NULL);
+	return addr_del(call, gsock_bearer_del, gsock_bearer_list);
 }
 
 static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
@@ -130,7 +170,7 @@ int peer_add(struct call *call)
 
 int peer_del(struct call *call)
 {
-	return addr_do(call, gsock_peer_del, NULL);
+	return addr_del(call, gsock_peer_del, gsock_peer_list);
 }
 
 /* ---- show ---- */
@@ -157,6 +197,8 @@ const struct field peer_fields[] = {
 	{ "first", GSOCK_A_PEER_FIRST, FIELD_NUM },
 	{ "why", GSOCK_A_PEER_WHY, FIELD_STR },
 	{ "twin", GSOCK_A_PEER_TWIN, FIELD_NUM },
+	{ "expects", GSOCK_A_PEER_EXPECTS, FIELD_NUM },
+	{ "hold_ms", GSOCK_A_PEER_HOLD_MS, FIELD_NUM },
 	{ "heard_ms", GSOCK_A_PEER_HEARD_MS, FIELD_NUM },
 	{ "rtt_us", GSOCK_A_PEER_RTT_US, FIELD_NUM },
 	{ "mtu", GSOCK_A_PEER_MTU, FIELD_NUM },

@@ -16,6 +16,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include "gsockctl.h"
+#include "names.h"
 #include "print.h"
 #include "wait.h"
 
@@ -33,6 +34,7 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_LATE, FD_N };
  * @fd: the socket
  * @rx: the message or event that was read last
  * @view: the view that was read last; epoch 0: none yet
+ * @names: the names of its members
  * @self: this member, as that view lists it
  * @stale: the node has a newer view, which is still to be read
  * @blocked: the next line has to wait for POLLOUT
@@ -51,6 +53,7 @@ struct cat {
 	int fd;
 	struct gsock_rx *rx;
 	struct group_view_id view;
+	struct names names;
 	struct group_member self;
 	bool stale;
 	bool blocked;
@@ -173,15 +176,24 @@ static int send_lines(struct cat *cat)
 
 /* ---- from the group: text ---- */
 
-static void text_left(const struct group_member *m)
+static void text_member(struct cat *cat, const struct group_member *m)
 {
-	printf(" %u/%u (%s", m->node, m->port, gsock_why_name(m->reason));
+	char buf[NAME_TEXT_MAX];
+
+	printf(" %s", name_text(name_of(&cat->names, m->node, m->inc, m->port),
+				buf));
+}
+
+static void text_left(struct cat *cat, const struct group_member *m)
+{
+	text_member(cat, m);
+	printf(" (%s", gsock_why_name(m->reason));
 	if (m->signal)
 		printf(" by signal %u", m->signal);
 	putchar(')');
 }
 
-static void text_view(const struct cat *cat, const struct group_event *ev)
+static void text_view(struct cat *cat, const struct group_event *ev)
 {
 	const struct group_member *m;
 	unsigned int i, n;
@@ -192,22 +204,27 @@ static void text_view(const struct cat *cat, const struct group_event *ev)
 	printf("%" PRIu64 ": %u member%s:", (uint64_t)ev->view.seq,
 	       ev->members, ev->members == 1 ? "" : "s");
 	m = gsock_rx_members(cat->rx, &n);
-	for (i = 0; i < n; i++)
-		printf(" %u/%u%s", m[i].node, m[i].port,
-		       m[i].rank == ev->rank ? "*" : "");
+	for (i = 0; i < n; i++) {
+		text_member(cat, &m[i]);
+		if (m[i].rank == ev->rank)
+			putchar('*');
+	}
 	if (n < ev->members)
 		fputs(" ...", stdout);
 	if (ev->joined)
 		fputs(" joined", stdout);
-	for (i = 0; i < n; i++)
-		if (m[i].change == GROUP_JOINED)
-			printf(" %u/%u%s", m[i].node, m[i].port,
-			       m[i].reason ? " (merged)" : "");
+	for (i = 0; i < n; i++) {
+		if (m[i].change != GROUP_JOINED)
+			continue;
+		text_member(cat, &m[i]);
+		if (m[i].reason)
+			fputs(" (merged)", stdout);
+	}
 	m = gsock_rx_left(cat->rx, &n);
 	if (ev->left)
 		fputs(" left", stdout);
 	for (i = 0; i < n; i++)
-		text_left(&m[i]);
+		text_left(cat, &m[i]);
 	putchar('\n');
 }
 
@@ -227,7 +244,7 @@ static const char *event_name(unsigned int type)
 	}
 }
 
-static void text_event(const struct cat *cat, const struct group_event *ev)
+static void text_event(struct cat *cat, const struct group_event *ev)
 {
 	if (ev->type == GROUP_EV_VIEW) {
 		text_view(cat, ev);
@@ -243,13 +260,15 @@ static void text_event(const struct cat *cat, const struct group_event *ev)
 	putchar('\n');
 }
 
-static void text_message(const struct cat *cat)
+static void text_message(struct cat *cat)
 {
 	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
+	char buf[NAME_TEXT_MAX];
 	size_t len;
 	const void *data = gsock_rx_data(cat->rx, &len);
 
-	printf("%u/%u: ", from->sgr_node, from->sgr_port);
+	printf("%s: ", name_text(name_of(&cat->names, from->sgr_node,
+					 from->sgr_inc, from->sgr_port), buf));
 	print_safe(data, len);
 	putchar('\n');
 }
@@ -271,13 +290,25 @@ static void add_str(struct json_object *obj, const char *key, const char *str)
 	json_object_object_add(obj, key, json_object_new_string(str));
 }
 
-static struct json_object *member_json(const struct group_member *m)
+/* Adds the address and the name of a member. */
+static void add_member(struct cat *cat, struct json_object *obj, uint32_t node,
+		       uint64_t inc, uint32_t port)
+{
+	const struct name *name = name_of(&cat->names, node, inc, port);
+
+	add_num(obj, "node", node);
+	add_str(obj, "host", name->host);
+	add_num(obj, "port", port);
+	add_str(obj, "label", name->label);
+	add_id(obj, "incarnation", inc);
+}
+
+static struct json_object *member_json(struct cat *cat,
+				       const struct group_member *m)
 {
 	struct json_object *obj = json_object_new_object();
 
-	add_num(obj, "node", m->node);
-	add_num(obj, "port", m->port);
-	add_id(obj, "incarnation", m->inc);
+	add_member(cat, obj, m->node, m->inc, m->port);
 	if (m->change == GROUP_LEFT) {
 		add_str(obj, "why", gsock_why_name(m->reason));
 		if (m->signal)
@@ -293,18 +324,19 @@ static struct json_object *member_json(const struct group_member *m)
 	return obj;
 }
 
-static struct json_object *list_json(const struct group_member *m,
+static struct json_object *list_json(struct cat *cat,
+				     const struct group_member *m,
 				     unsigned int n)
 {
 	struct json_object *array = json_object_new_array();
 	unsigned int i;
 
 	for (i = 0; i < n; i++)
-		json_object_array_add(array, member_json(&m[i]));
+		json_object_array_add(array, member_json(cat, &m[i]));
 	return array;
 }
 
-static void json_event(const struct cat *cat, const struct group_event *ev)
+static void json_event(struct cat *cat, const struct group_event *ev)
 {
 	struct json_object *obj = json_object_new_object();
 	const struct group_member *m;
@@ -320,14 +352,14 @@ static void json_event(const struct cat *cat, const struct group_event *ev)
 	if (ev->type == GROUP_EV_VIEW) {
 		add_num(obj, "rank", ev->rank);
 		m = gsock_rx_members(cat->rx, &n);
-		json_object_object_add(obj, "members", list_json(m, n));
+		json_object_object_add(obj, "members", list_json(cat, m, n));
 		m = gsock_rx_left(cat->rx, &n);
-		json_object_object_add(obj, "left", list_json(m, n));
+		json_object_object_add(obj, "left", list_json(cat, m, n));
 	}
 	json_line(obj);
 }
 
-static void json_message(const struct cat *cat)
+static void json_message(struct cat *cat)
 {
 	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
 	const struct group_msg_info *info = gsock_rx_info(cat->rx);
@@ -336,9 +368,7 @@ static void json_message(const struct cat *cat)
 	const void *data = gsock_rx_data(cat->rx, &len);
 
 	add_str(obj, "event", "message");
-	add_num(obj, "node", from->sgr_node);
-	add_num(obj, "port", from->sgr_port);
-	add_id(obj, "incarnation", from->sgr_inc);
+	add_member(cat, obj, from->sgr_node, from->sgr_inc, from->sgr_port);
 	if (info) {
 		add_id(obj, "epoch", info->view.epoch);
 		add_num(obj, "seq", info->view.seq);
@@ -392,6 +422,8 @@ static void take_event(struct cat *cat)
 {
 	const struct group_event *ev = gsock_rx_event(cat->rx);
 
+	if (ev->type == GROUP_EV_VIEW)
+		names_view(&cat->names, cat->rx);
 	if (cat->call->json)
 		json_event(cat, ev);
 	else
@@ -500,6 +532,7 @@ static int start(struct cat *cat, struct pollfd *fds)
 	cat->fd = gsock_open(SOCK_CLOEXEC);
 	if (cat->fd < 0)
 		return cat->fd;
+	cat->names.fd = cat->fd;
 	fds[FD_GROUP].fd = cat->fd;
 	ret = gsock_rx_new(&cat->rx, 0);
 	if (!ret)
@@ -533,6 +566,7 @@ int cat(struct call *call)
 	while (!ret && !cat.ended)
 		ret = turn(&cat, fds);
 	gsock_rx_free(cat.rx);
+	names_free(&cat.names);
 	free(cat.buf);
 	if (cat.fd >= 0)
 		close(cat.fd);

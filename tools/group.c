@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsockctl group, gsockctl member, gsockctl counters */
+#include <errno.h>
+#include <grp.h>
 #include <inttypes.h>
+#include <pwd.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
 #include "gsockctl.h"
 #include "node.h"
 #include "print.h"
@@ -26,6 +33,7 @@ const struct field group_fields[] = {
 	{ "idle_ms", GSOCK_A_GROUP_IDLE_MS, FIELD_NUM },
 	{ "waits_for", GSOCK_A_GROUP_WAITS_FOR, FIELD_NUM },
 	{ "asked_by", GSOCK_A_GROUP_ASKED_BY, FIELD_NUM },
+	{ "slow", GSOCK_A_GROUP_SLOW, FIELD_NUM },
 	{ "state_tries", GSOCK_A_GROUP_STATE_TRIES, FIELD_NUM },
 	{ "state_to", GSOCK_A_GROUP_STATE_TO, FIELD_NUM },
 	{ "state_from", GSOCK_A_GROUP_STATE_FROM, FIELD_NUM },
@@ -34,8 +42,13 @@ const struct field group_fields[] = {
 	{ }
 };
 
-static void show_waits(struct table *t, uint64_t node)
+/* Members of this node wait, or only those of others. */
+static void show_waits(struct table *t, const struct gsock_rec *group)
 {
+	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_WAITS_FOR);
+
+	if (!node)
+		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
 	if (node)
 		table_cell(t, "waits for a reader on node %" PRIu64, node);
 	else
@@ -74,7 +87,7 @@ static void show_groups(const struct gsock_rec *rec)
 					    rec, GSOCK_A_GROUP_ORDER)));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_GROUP_QUEUED));
-		show_waits(t, gsock_rec_num(rec, GSOCK_A_GROUP_WAITS_FOR));
+		show_waits(t, rec);
 	}
 	table_print(t);
 }
@@ -111,6 +124,125 @@ int group_show(struct call *call)
 	if (!ret && call->argc)
 		ret = take_group(call, call->argv[0]);
 	return ret ? ret : show(call, get_groups, say_groups);
+}
+
+/* ---- owner and mode ---- */
+
+/* -1 is no user and no group. */
+static int take_id(const struct call *call, const char *what, const char *text,
+		   const uint32_t *found, uint32_t *id)
+{
+	if (found) {
+		*id = *found;
+		return 0;
+	}
+	if (*text < '0' || *text > '9')
+		return usage(call, "%s: there is no %s '%s' on this host", what,
+			     what, text);
+	return take_num(call, what, text, 0, UINT32_MAX - 1, id);
+}
+
+static int take_mode(const struct call *call, const char *text, uint32_t *mode)
+{
+	char *end;
+	unsigned long num = strtoul(text, &end, 8);
+
+	if (*text < '0' || *text > '7' || *end || num & ~0666UL)
+		return usage(call,
+			     "mode: '%s' is not a mode: three digits, each 0, 2 (send), 4 (join and read) or 6, as 660",
+			     text);
+	*mode = num;
+	return 0;
+}
+
+static int take_owner(const struct call *call, struct group_owner *to)
+{
+	enum { MODE, USER, GROUP, N };
+	struct keyword k[N] = { [MODE] = { .word = "mode" },
+				[USER] = { .word = "user" },
+				[GROUP] = { .word = "group" } };
+	const struct passwd *user;
+	const struct group *group;
+	int ret = take_keywords(call, 1, k, N);
+
+	*to = (struct group_owner){ UINT32_MAX, UINT32_MAX, UINT32_MAX };
+	if (!ret && call->argc < 2)
+		ret = usage(call, "what to set is missing: mode, user or group");
+	if (!ret && k[MODE].given)
+		ret = take_mode(call, k[MODE].value, &to->mode);
+	if (!ret && k[USER].given) {
+		user = getpwnam(k[USER].value);
+		ret = take_id(call, "user", k[USER].value,
+			      user ? &user->pw_uid : NULL, &to->uid);
+	}
+	if (!ret && k[GROUP].given) {
+		group = getgrnam(k[GROUP].value);
+		ret = take_id(call, "group", k[GROUP].value,
+			      group ? &group->gr_gid : NULL, &to->gid);
+	}
+	return ret;
+}
+
+/* Connects to the group as a client, which its members do not see. */
+static int change(const char *name, const struct group_owner *to)
+{
+	const struct timeval wait = { .tv_sec = 10 };
+	int fd = gsock_open(0), ret;
+
+	if (fd < 0)
+		return fd;
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+	ret = gsock_connect(fd, name);
+	if (!ret)
+		ret = gsock_set_owner(fd, to);
+	close(fd);
+	return ret;
+}
+
+static int set_owner(const struct call *call, const char *name,
+		     const struct group_owner *to)
+{
+	int ret = change(name, to);
+
+	switch (ret) {
+	case 0:
+		return 0;
+	case -ECONNREFUSED:
+		usage(call, "there is no group '%s'", name);
+		break;
+	case -EACCES:
+		usage(call, "this user may not change '%s'", name);
+		break;
+	case -EPERM:
+		usage(call, to->uid != UINT32_MAX ?
+				    "'%s': another owner needs CAP_NET_ADMIN" :
+			    to->gid != UINT32_MAX ?
+				    "'%s': this user is not its owner, or not in that group" :
+				    "'%s' belongs to another user",
+		      name);
+		break;
+	case -EAGAIN:
+	case -EINPROGRESS:
+	case -EALREADY:
+	case -ETIMEDOUT:
+		usage(call, "no answer for 10 seconds: see gsockctl status");
+		break;
+	default:
+		failed(call, ret);
+	}
+	return EXIT_REFUSED;
+}
+
+int group_set(struct call *call)
+{
+	struct group_owner to;
+	int ret = take_words(call, 1, 7, "the name of a group");
+
+	if (!ret)
+		ret = take_group(call, call->argv[0]);
+	if (!ret)
+		ret = take_owner(call, &to);
+	return ret ? ret : set_owner(call, call->argv[0], &to);
 }
 
 /* ---- members ---- */

@@ -10,8 +10,8 @@ _gsockctl_words() {
 	'' | help)
 		gsockctl help | awk '/^  gsockctl/ { print $2 }'
 		;;
-	cat | 'group show' | 'member show')
-		gsockctl group show | awk 'NR > 1 && /^[^ ]/ { print $1 }'
+	cat | 'group show' | 'group set' | 'member show')
+		gsockctl group show | awk 'NR > 1 { print $4 }'
 		;;
 	why)
 		gsockctl node show | awk '/^  [0-9]/ { print $2 }'
@@ -58,7 +58,13 @@ _gsockctl() {
 	else
 		w=$(_gsockctl_words "${words[@]}" 2>/dev/null)
 	fi
-	mapfile -t COMPREPLY < <(compgen -W "$w" -- "$word" | sort -u)
+	# Names of groups come from other users, also on other hosts. "compgen -W" would
+	# run what they contain, and so would bash if they were put into the line as they
+	# are.
+	COMPREPLY=()
+	while read -r w; do
+		[[ -z $w || $w != "$word"* ]] || COMPREPLY+=("$(printf %q "$w")")
+	done < <(tr ' ' '\n' <<<"$w" | sort -u)
 	# To bash a colon ends a word, so what is before it is there already.
 	[[ $word != *:* || $COMP_WORDBREAKS != *:* ]] ||
 		COMPREPLY=("${COMPREPLY[@]#"${word%"${word##*:}"}"}")

@@ -7,6 +7,7 @@
  *	args.c      reads the words after the verb; error messages
  *	parse.c     numbers, names, addresses, words with typing errors
  *	print.c     tables and JSON
+ *	names.c     names of members, for cat
  *	wait.c      waiting for descriptors and signals
  *	conf.c      the configuration, with changes that are not made yet
  *	status.c why.c node.c addr.c group.c socket.c monitor.c cat.c batch.c
@@ -165,6 +166,7 @@ int peer_add(struct call *call);
 int peer_del(struct call *call);
 int peer_show(struct call *call);
 int group_show(struct call *call);
+int group_set(struct call *call);
 int member_show(struct call *call);
 int counters_show(struct call *call);
 int socket_show(struct call *call);

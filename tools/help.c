@@ -97,9 +97,19 @@ static const struct verb group_verbs[] = {
 	{ "show", group_show, "", "[NAME]",
 	  "Shows all groups of the cluster, or one: view, members, members\n"
 	  "on this node, order, and how many messages and events the slowest\n"
-	  "reader on this node has not read. Says also if members of this\n"
-	  "node cannot send until others have read.",
+	  "reader on this node has not read. Says also if members cannot\n"
+	  "send until others have read.",
 	  "gsockctl group show" },
+	{ "set", group_set, "", "NAME [mode MODE] [user USER] [group GROUP]",
+	  "Gives a group another owner or mode, as chown and chmod do with a\n"
+	  "file. If one is refused, none changes. Those who are in the group\n"
+	  "keep their rights.\n"
+	  "  mode   three digits, for the owner, the group and all others: the\n"
+	  "         sum of 4 (join and read) and 2 (send)\n"
+	  "  user   name or number. Needs CAP_NET_ADMIN; the owner may set the\n"
+	  "         others\n"
+	  "  group  name or number",
+	  "gsockctl group set chat mode 660 group staff" },
 };
 
 static const struct verb member_verbs[] = {
@@ -137,7 +147,9 @@ static const struct verb cat_verbs[] = {
 	{ NULL, cat, "ko", "GROUP [-k] [-o ORDER]",
 	  "Joins a group and sends it the lines of standard input; prints\n"
 	  "its messages and views. Leaves when the input is at its end and\n"
-	  "all lines have come back. In a view, '*' marks this member.\n"
+	  "all lines have come back. A member is HOST/PORT, or LABEL@HOST/PORT\n"
+	  "if it has a label; HOST#NODE where hosts have the same name. In a\n"
+	  "view, '*' marks this member.\n"
 	  "  -k, --keep         stays in the group at the end of the input\n"
 	  "  -o, --order ORDER  order of the messages; the group's unless\n"
 	  "                     given\n"

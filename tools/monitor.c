@@ -91,7 +91,10 @@ static void show_node(const struct gsock_rec *rec, bool details)
 	if (!seat)
 		fputs(" none", stdout);
 	for (; seat; seat = gsock_rec_next(seat))
-		printf(" %" PRIu64, gsock_rec_num(seat, GSOCK_A_NODE_ID));
+		printf(" %s%s",
+		       node_text(gsock_rec_num(seat, GSOCK_A_NODE_ID),
+				 gsock_rec_str(seat, GSOCK_A_NODE_HOST), text),
+		       gsock_rec_next(seat) ? "," : "");
 }
 
 static void show_peer(const struct gsock_rec *rec)

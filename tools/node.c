@@ -22,6 +22,7 @@ const struct field node_fields[] = {
 	{ "expected_decided", GSOCK_A_NODE_EXPECTED_DECIDED, FIELD_NUM },
 	{ "votes_here", GSOCK_A_NODE_VOTES_HERE, FIELD_NUM },
 	{ "votes_of", GSOCK_A_NODE_VOTES_OF, FIELD_NUM },
+	{ "expects", GSOCK_A_NODE_EXPECTS, FIELD_NUM },
 	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
 	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },

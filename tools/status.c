@@ -23,8 +23,9 @@
 /* An address, with its port if that is not the usual one. */
 #define PLACE_MAX (ADDR_TEXT_MAX + 16)
 
-/* All that the kernel says at one time. */
+/* All that the kernel says at one time, and the connection to ask it for more. */
 struct look {
+	struct gsock_ctx *ctx;
 	struct gsock_rec *node;
 	struct gsock_rec *bearers;
 	struct gsock_rec *peers;
@@ -72,6 +73,7 @@ static int look_take(struct gsock_ctx *ctx, struct look *l)
 {
 	int ret = gsock_node_get(ctx, &l->node);
 
+	l->ctx = ctx;
 	ret = ret ? ret : gsock_bearer_list(ctx, &l->bearers);
 	ret = ret ? ret : gsock_peer_list(ctx, &l->peers);
 	ret = ret ? ret : gsock_stranger_list(ctx, &l->strangers);
@@ -139,7 +141,7 @@ static void judge_node(struct report *r)
 		    *why ? why : "it looks for a cluster");
 	else if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
 		say(r->problems,
-		    "groups are suspended until more nodes are heard");
+		    "groups are suspended until more nodes are heard; if those are gone for good, see gsockctl(8)");
 	else if (*why)
 		say(r->problems, "%s", why);
 }
@@ -263,11 +265,39 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		    r->port, node);
 }
 
+/*
+ * A node that is heard, and is not in the view. Its addresses are held off together, so
+ * one line is enough for them.
+ */
+static void judge_outside(struct report *r, const struct gsock_rec *peer,
+			  const char *at)
+{
+	uint64_t hold = gsock_rec_num(peer, GSOCK_A_PEER_HOLD_MS);
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	const struct gsock_rec *p = r->now->peers;
+	char text[NODE_TEXT_MAX];
+
+	node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST), text);
+	if (!hold) {
+		say(r->problems,
+		    "node %s at %s is heard, but not in the view: see gsockctl status there",
+		    text, at);
+		return;
+	}
+	while (p != peer && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
+			      gsock_rec_num(p, GSOCK_A_PEER_HOLD_MS)))
+		p = gsock_rec_next(p);
+	if (p == peer)
+		say(r->problems,
+		    "node %s came and went: it is let in again in %" PRIu64 " s",
+		    text, (hold + 999) / 1000);
+}
+
 static void judge_peer(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	const char *why = gsock_rec_str(peer, GSOCK_A_PEER_WHY);
-	char at[PLACE_MAX], text[NODE_TEXT_MAX];
+	char at[PLACE_MAX];
 
 	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
@@ -284,12 +314,76 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 		    at, port_of(peer));
 	else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
 		 !find_seat(r->now->node, node))
-		say(r->problems,
-		    "node %s at %s is heard, but not in the view: see gsockctl status there",
-		    node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST),
-			      text),
-		    at);
+		judge_outside(r, peer, at);
 }
+
+/* ---- votes that nodes expect ---- */
+
+/* The node there is heard, and expects other votes than this one. */
+static bool is_other(const struct report *r, const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_TWIN) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS) !=
+		       gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+}
+
+/* Does a peer before this one expect the same? Then one line is enough. */
+static bool is_told(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p != peer && !(is_other(r, p) &&
+			      gsock_rec_num(p, GSOCK_A_PEER_EXPECTS) ==
+				      gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS)))
+		p = gsock_rec_next(p);
+	return p != peer;
+}
+
+static void say_expects(struct report *r, const struct gsock_rec *peer)
+{
+	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS);
+	unsigned int here = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	char text[NODE_TEXT_MAX], votes[2][16] = { "no", "none" };
+	bool told = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES) ||
+		    gsock_rec_num(r->now->node, GSOCK_A_NODE_PARTITION);
+	const char *what = "the same expected-votes";
+
+	if (there)
+		snprintf(votes[0], sizeof(votes[0]), "%u", there);
+	if (here)
+		snprintf(votes[1], sizeof(votes[1]), "%u", here);
+	if (!there || !here)
+		what = told ? "the same partition and expected-votes" :
+			      "the same partition, and peers or expected-votes,";
+	else if (!told)
+		what = "the same peers, or expected-votes,";
+	say(r->problems,
+	    "node %s expects %s vote%s, this one %s: set %s on all nodes",
+	    node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
+		      gsock_rec_str(peer, GSOCK_A_NODE_HOST), text),
+	    votes[0], there == 1 ? "" : "s", votes[1], what);
+}
+
+/*
+ * Nodes that were told different things. A node that was told no number counts its
+ * peers, and nodes get their peers one after the other. So what this one has counted
+ * is compared only if votes are missing, and nothing else says why (@missing).
+ */
+static void judge_expects(struct report *r, bool missing)
+{
+	const struct gsock_rec *node = r->now->node, *p = r->now->peers;
+	bool counts = gsock_rec_num(node, GSOCK_A_NODE_EXPECTS) &&
+		      !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
+
+	for (; p; p = gsock_rec_next(p))
+		if (is_other(r, p) && !is_told(r, p) &&
+		    missing == (counts && gsock_rec_num(p, GSOCK_A_PEER_EXPECTS)))
+			say_expects(r, p);
+}
+
+/* ---- strangers ---- */
 
 /*
  * A node that has another cluster's name. If this one is alone, its own name may
@@ -435,6 +529,47 @@ static void judge_state(struct report *r, const struct gsock_rec *group)
 	    node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor), port);
 }
 
+/*
+ * The process of the only member that a group has on a node; 0: it has several there, and
+ * only that node knows which of them is slow.
+ */
+static unsigned int only_reader(const struct report *r, const char *group,
+				unsigned int node)
+{
+	struct gsock_rec *members, *m;
+	unsigned int pid = 0, n = 0;
+
+	if (gsock_member_list(r->now->ctx, group, &members))
+		return 0;
+	for (m = members; m; m = gsock_rec_next(m)) {
+		if (gsock_rec_num(m, GSOCK_A_MEMBER_NODE) != node ||
+		    gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT))
+			continue;
+		pid = gsock_rec_num(m, GSOCK_A_MEMBER_PID);
+		n++;
+	}
+	gsock_rec_free(members);
+	return n == 1 ? pid : 0;
+}
+
+/* Members of another node do not read. */
+static void judge_reader(struct report *r, const char *group, unsigned int node)
+{
+	const struct gsock_rec *seat = find_seat(r->now->node, node);
+	unsigned int pid = only_reader(r, group, node);
+	char text[NODE_TEXT_MAX];
+
+	node_text(node, seat ? gsock_rec_str(seat, GSOCK_A_NODE_HOST) : "", text);
+	if (pid)
+		say(r->problems,
+		    "group %s waits for a slow reader: process %u of node %s: let it go on, or end it",
+		    group, pid, text);
+	else
+		say(r->problems,
+		    "group %s waits for a slow reader on node %s: gsockctl status there names the process",
+		    group, text);
+}
+
 static void judge_group(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int self = gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
@@ -442,19 +577,16 @@ static void judge_group(struct report *r, const struct gsock_rec *group)
 	unsigned int asked = gsock_rec_num(group, GSOCK_A_GROUP_ASKED_BY);
 	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_READER);
 	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
-	const struct gsock_rec *seat = find_seat(r->now->node, waits);
 	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
-	char text[NODE_TEXT_MAX];
 
 	judge_state(r, group);
+	/* Members of other nodes may wait, and none of this one. */
+	if (!waits)
+		waits = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
 	if (!(waits || asked) || group_moves(r, group))
 		return;
 	if (waits && waits != self)
-		say(r->problems,
-		    "group %s waits for a slow reader on node %s: gsockctl status there names the process",
-		    name,
-		    node_text(waits, seat ? gsock_rec_str(seat, GSOCK_A_NODE_HOST) : "",
-			      text));
+		judge_reader(r, name, waits);
 	if ((asked || waits == self) && pid)
 		say(r->problems,
 		    "group %s waits for a slow reader: process %u (%s) here has not read for %s: let it go on, or end it",
@@ -480,6 +612,7 @@ static void judge_missing(struct report *r)
 			    ago_text(gsock_rec_num(loss, GSOCK_A_LOSS_MS), ago),
 			    gsock_rec_str(loss, GSOCK_A_LOSS_WHY));
 	}
+	judge_expects(r, true);
 	if (!json_object_array_length(r->problems))
 		say(r->problems,
 		    "a node is missing: see gsockctl status there");
@@ -503,6 +636,7 @@ static void judge(struct report *r, const struct look *now,
 	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
 		judge_bearer(r, rec);
 	judge_others(r);
+	judge_expects(r, false);
 	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
 		judge_group(r, rec);
 	if (!json_object_array_length(r->problems) &&

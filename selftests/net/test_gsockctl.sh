@@ -133,21 +133,25 @@ cut_test() {
 	at 3 gsockctl cat chat <"$tmp/in3" >"$tmp/c3" 2>&1 &
 	c3=$!
 	exec 4>"$tmp/in3"
-	within 10 has "$tmp/c1" '2 members: 1/[0-9]+\* 3/[0-9]+ joined 3/'
+	within 10 has "$tmp/c1" '2 members: n1/[0-9]+\* n3/[0-9]+ joined n3/'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows a member of another node' $?
 	out=$(at 2 gsockctl member show chat)
 	grep -qE '^1 +3 +n3 +[0-9]+ +[0-9]+ +0$' <<<"$out"
 	report 'member show: works on a node without members' $?
 	echo before >&4
-	within 10 has "$tmp/c1" '^3/[0-9]+: before$'
+	within 10 has "$tmp/c1" '^n3/[0-9]+: before$'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows a line from another node' $?
+	out=$(at 2 gsockctl -j cat chat </dev/null | head -n 1 | tee "$tmp/c2" |
+		json_check members.1.host)
+	[ "$out" = n3 ] && [ "$(json_check members.1.label <"$tmp/c2")" = '' ]
+	report 'cat -j: names the hosts of members' $?
 
 	ip link set cutv3 down
 	# Sent before the node knows that it is cut off.
 	echo lost >&4
-	within 10 has "$tmp/c1" '1 member: 1/[0-9]+\* left 3/[0-9]+ \(node down\)'
+	within 10 has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows the view without the node that is down' $?
 	within 10 has "$tmp/c3" '^suspended: no quorum$'
@@ -156,8 +160,8 @@ cut_test() {
 	within 10 has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node 3'
 	out=$(cat "$tmp/mon")
 	report 'monitor: says that a peer is down' $?
-	has "$tmp/mon" ' node 1 on n1: normal, quorum yes, nodes 1 2$' ||
-		has "$tmp/mon" ' nodes 2 1$'
+	has "$tmp/mon" ' node 1 on n1: normal, quorum yes, nodes 1 on n1, 2 on n2$' ||
+		has "$tmp/mon" ' nodes 2 on n2, 1 on n1$'
 	report 'monitor: shows the new view of nodes' $?
 	is 3 state suspended && is 3 quorate false
 	report 'node show: says that the node is suspended' $?
@@ -166,17 +170,17 @@ cut_test() {
 	within 20 has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
 	out=$(cat "$tmp/c3")
 	report 'cat: says how many lines were lost' $?
-	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: anew view [0-9.]+: 2 members: .* left .*3/[0-9]+ \(node down\)'
+	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: anew view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
 	report 'cat: says that it is resumed, then shows the view' $?
 	echo after >&4
 	exec 4>&-
-	within 10 has "$tmp/c1" '^3/[0-9]+: after$'
+	within 10 has "$tmp/c1" '^n3/[0-9]+: after$'
 	out=$(cat "$tmp/c1")
 	report 'cat: sends lines again when its node is back' $?
 	wait $c3
 	rc=$?
 	out=$(cat "$tmp/c3")
-	[ $rc = 1 ] && has "$tmp/c3" '^3/[0-9]+: after$'
+	[ $rc = 1 ] && has "$tmp/c3" '^n3/[0-9]+: after$'
 	report 'cat: ends with status 1 when lines were lost' $?
 	exec 3>&-
 	wait $c1
@@ -292,6 +296,7 @@ expect 0 '' bearer add ::1 port 7021 discover on
 json 2.discover true bearer show
 json 0.discover false bearer show
 expect 1 'no such bearer' bearer del 127.0.0.1 port 9
+expect 1 '127.0.0.1 is there with port 70' bearer del 127.0.0.1 port 9
 expect 0 '' bearer del 127.0.0.1 port 7022
 expect 0 '' peer add 127.0.0.1 port 7100
 expect 0 '' peer add ::1 port 7100
@@ -408,6 +413,7 @@ json 0.mode rw-r--r-- group show
 expect 0 '^name room .* epoch [0-9]+ ' -d group show
 json name room group show room
 json 0.members 2 group show
+json 0.slow 0 group show
 json 1.rank 1 member show room
 json 1.local true member show room
 json 1.user 0 member show room

@@ -49,8 +49,8 @@ back() {
 }
 check 'and on a node that comes later' back
 merged() {
-	wait_for 10 grep -qE ' joined 3/[0-9]+ \(merged\)' "$dir/cat" &&
-		! grep -E ' joined [12]/[0-9]+ \(merged\)' "$dir/cat"
+	wait_for 10 grep -qE ' joined web-3@n3/[0-9]+ \(merged\)' "$dir/cat" &&
+		! grep -E ' joined [^ ]*n[12]/[0-9]+ \(merged\)' "$dir/cat"
 }
 check 'a member that was only cut off joins with a reason' merged
 

@@ -43,6 +43,37 @@ check 'a wrong cluster name is named on another node' \
 in_node 3 gsockctl node set cluster test
 check 'all is well with the right name' says 1 0 '^well: 3 of 3'
 
+# ---- settings that differ ----
+
+in_node 3 gsockctl node set expected-votes 5
+check 'a node that expects more votes is named on another node' \
+	says 1 1 '^  node 3 on n3 expects 5 votes, this one 3: set the same '
+check 'a node that expects fewer votes is named on the one that expects more' \
+	says 3 1 '^  node 1 on n1 expects 3 votes, this one 5: set the same '
+no_ghost() { ! grep -q 'is missing' "$dir"/[13]; }
+check 'no node is said to be missing' no_ghost
+in_node 3 gsockctl node set expected-votes 3 partition none
+check 'a node that expects no votes is named on another node' \
+	says 1 1 '^  node 3 on n3 expects no votes, this one 3: .* partition '
+check 'a node that expects votes is named on the one that expects none' \
+	says 3 1 '^  node 1 on n1 expects 3 votes, this one none: .* partition '
+in_node 3 gsockctl node set partition primary
+check 'all is well with the same settings' says 3 0 '^well: 3 of 3'
+
+# Nodes that are told no number count their peers.
+for i in 1 2 3; do in_node $i gsockctl node set expected-votes 0; done
+check 'all is well where nodes count their peers' says 1 0 '^well: 3 of 3'
+in_node 3 gsockctl peer add 10.0.0.4
+check 'a node that counts more peers is named where votes are missing' \
+	says 1 1 '^  node 3 on n3 expects 4 votes, this one 3: set the same peers'
+check 'a node that gets its peers misses the new one' \
+	says 3 1 '10.0.0.4 was never heard'
+no_blame() { ! grep 'expects' "$dir/3"; }
+check 'and does not blame those that do not have it yet' no_blame
+in_node 3 gsockctl peer del 10.0.0.4
+for i in 1 2 3; do in_node $i gsockctl node set expected-votes 3; done
+check 'all is well with a number again' says 1 0 '^well: 3 of 3'
+
 # ---- a firewall drops the port on one node ----
 
 tc -n n3 qdisc add dev eth0 clsact
@@ -79,6 +110,14 @@ check 'why says for how long it was silent, and what is allowed' \
 link_heal 3
 check 'all is well when it is back' says 1 0 '^well: 3 of 3'
 
+# It was cut off twice by now, so it has to wait for some seconds.
+link_cut 3
+wait_for 20 all_in_view 2 1 2
+link_heal 3
+check 'a node that came and went is said to wait until it is let in' \
+	says 1 1 '^  node 3 on n3 came and went: it is let in again in [0-9]+ s$'
+check 'it is let in after that' says 1 0 '^well: 3 of 3'
+
 # ---- a stopped reader ----
 
 # The reader keeps its input open, and stays in the group. The name of its process
@@ -86,18 +125,26 @@ check 'all is well when it is back' says 1 0 '^well: 3 of 3'
 cp "$(command -v gsockctl)" "$dir/"$'clear\ec'
 ip netns exec n2 "$dir/"$'clear\ec' cat -k chat </dev/null >"$dir/reader" &
 pid[reader]=$!
-joined() { in_node 1 gsockctl group show chat; }
-check 'a reader joins a group on node 2' wait_for 20 joined
+ip netns exec n3 gsockctl cat -k chat </dev/null >"$dir/listener" &
+pid[listener]=$!
+joined() { in_node 1 gsockctl -j group show chat | json_check members | grep -qx 2; }
+check 'readers join a group on nodes 2 and 3' wait_for 20 joined
 kill -STOP "${pid[reader]}"
 ip netns exec n1 sh -c 'yes 0123456789 | gsockctl cat chat' >"$dir/sender" &
 pid[sender]=$!
 check 'a stopped reader is named on the node of the sender' \
-	says 1 1 'group chat waits for a slow reader on node 2 on n2'
+	says 1 1 "group chat waits for a slow reader: process ${pid[reader]} of node 2 on n2"
+check 'a stopped reader is named on a node where nobody sends' \
+	says 3 1 "group chat waits for a slow reader: process ${pid[reader]} of node 2 on n2"
+check 'group show says there, too, that the group waits' \
+	prints 'chat .* waits for a reader on node 2$' 3 group show
 check 'a stopped reader is named with its process where it runs' \
 	says 2 1 "chat .* process ${pid[reader]} \(clear\?c\) here has not read .* end it"
 kill -CONT "${pid[reader]}"
 check 'all is well when it reads again' says 2 0 '^well: '
+check 'and on a node where nobody sends' says 3 0 '^well: '
 end reader
+end listener
 # shellcheck disable=SC2046
 kill $(ip netns pids n1)
 wait "${pid[sender]}" 2>/dev/null
@@ -142,6 +189,11 @@ find_up 1 discover on
 find_up 2 discover on
 check 'where no votes are expected, status counts the nodes' \
 	says 1 0 '^well: 2 nodes here, no votes are expected$'
+in_node 1 gsockctl peer add 10.0.0.2
+check 'a node without peers is told of one that counts its own' \
+	says 2 1 '^  node 1 .*expects 2 votes, this one none: .* peers or expected-votes'
+in_node 1 gsockctl peer del 10.0.0.2
+check 'all is well when that has none, either' says 2 0 '^well: 2 nodes here'
 link_cut 2
 check 'a node that was found and is silent is missed by the only other one' \
 	says 1 1 'node 2 .*at 10.0.0.2 has been silent for .* port 7018 open'
@@ -239,6 +291,23 @@ check 'completion knows the peers that there are' \
 	complete_line 'gsockctl peer del 10' 10.0.0.2
 check 'completion knows the nodes that there are' \
 	complete_line 'gsockctl why ' '1 2'
+ip netns exec n1 gsockctl cat -k talk </dev/null >/dev/null &
+pid[talk]=$!
+check 'completion knows the groups that there are' \
+	wait_for 10 complete_line 'gsockctl group set ta' talk
+kill "${pid[talk]}"
+wait "${pid[talk]}"
+# Anybody in the cluster chooses names, and root completes them.
+# shellcheck disable=SC2016
+ip netns exec n2 gsockctl cat -k '$(id>ran);`id>ran`' </dev/null >/dev/null &
+pid[talk]=$!
+# shellcheck disable=SC2016
+check 'a name that is a command is completed' \
+	wait_for 10 complete_line 'gsockctl group show $' '.*ran.*'
+not_run() { [ ! -e ran ]; }
+check 'and not run' not_run
+kill "${pid[talk]}"
+wait "${pid[talk]}"
 check 'all nodes can be removed' nodes_down
 
 # Nothing is left of the third node but that its vote is missing.
@@ -249,6 +318,19 @@ missing() {
 		in_node 1 gsockctl status | grep 'node 3 on n3 is missing; .* ago: lost'
 }
 check 'a node that was lost is named for as long as it is missing' missing
+nodes_down
+
+# Node 3 gets another id, and then node 2 is lost.
+has_seat() { in_node "$1" gsockctl | grep -E "^view .*\\b$2 on n"; }
+renamed() {
+	nodes_up 3 && in_node 3 gsockctl node set id 4 &&
+		wait_for 20 has_seat 1 4 || return
+	link_cut 2
+	wait_for 20 all_in_view 2 1 3 && in_node 1 gsockctl peer del 10.0.0.2 &&
+		says 1 1 'node 2 on n2 is missing; .* ago: lost' &&
+		! grep 'node 3 .*is missing' "$dir/1"
+}
+check 'a node that has another id now is not missed by its old one' renamed
 nodes_down
 rm -r "$dir"
 finish

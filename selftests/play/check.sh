@@ -36,9 +36,9 @@ for i in 1 2 3; do
 	keys Down
 done
 keys 'hello from one' Enter
-shows 'each node reads what is typed on the first' 3 '^1/1: hello from one'
+shows 'each node reads what is typed on the first' 3 '^n1/1: hello from one'
 keys C-c
-shows 'Ctrl-C ends a member, and the others see it leave' 2 'left 1/1'
+shows 'Ctrl-C ends a member, and the others see it leave' 2 'left n1/1'
 keys C-b
 keys d
 shows 'the guest ends with Ctrl-B d' 1 '^\[detached'

@@ -12,7 +12,8 @@ fi
 term=${TERM:-xterm}
 [ -e "/lib/terminfo/${term:0:1}/$term" ] || term=xterm
 size=$(stty size)
-echo "The guest boots. This takes some 10 s."
+[[ $size != '0 '* && $size != *' 0' ]] || size='24 80'
+echo "The guest boots. This takes some 10 s, once all is built."
 exec make -s vm VMIN=/dev/stdin VMTIMEOUT=86400 VMNAME=play \
 	RUN="SIZE='$size' PLAYTERM=$term bash /root/nodes.sh" \
 	VMFILES="selftests/play/nodes.sh $(command -v tmux) /lib/terminfo

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Names of members. The kernel knows the host and the label of a member only as
+ * long as that is in the view, or has just left. So they are asked for when the
+ * member is new, and kept until it has left.
+ *
+ * All members of a group read the same views, so that a member has the same name
+ * on all nodes.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "gsockctl.h"
+#include "names.h"
+
+static int by_address(const void *a, const void *b)
+{
+	const struct name *x = a, *y = b;
+
+	if (x->node != y->node)
+		return x->node < y->node ? -1 : 1;
+	if (x->inc != y->inc)
+		return x->inc < y->inc ? -1 : 1;
+	return x->port < y->port ? -1 : x->port > y->port;
+}
+
+static int by_host(const void *a, const void *b)
+{
+	const struct name *x = a, *y = b;
+	int c = strcmp(x->host, y->host);
+
+	return c ? c : by_address(a, b);
+}
+
+static struct name *find(const struct names *names, const struct name *key)
+{
+	return names->n ? bsearch(key, names->name, names->n, sizeof(*key),
+				  by_address) :
+			  NULL;
+}
+
+/* Asks the kernel for host and label. They stay "" if it does not know the member. */
+static void ask(const struct names *names, struct name *name)
+{
+	struct group_member m = { .node = name->node,
+				  .port = name->port,
+				  .inc = name->inc };
+	struct group_identity id;
+	struct sockaddr_group addr;
+
+	if (gsock_member_addr(names->fd, &m, &addr) ||
+	    gsock_get_identity(names->fd, &addr, &id))
+		return;
+	memcpy(name->host, id.host, sizeof(name->host));
+	memcpy(name->label, id.label, sizeof(name->label));
+}
+
+/*
+ * Can it be taken for nothing but a host's name? A host can have any name, also
+ * one that looks like the id of a node, or like another member.
+ */
+static bool is_plain(const char *host)
+{
+	static const char digits[] = "0123456789";
+
+	return host[strspn(host, digits)] &&
+	       !host[strspn(host, "abcdefghijklmnopqrstuvwxyz"
+				  "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				  "0123456789.-_")];
+}
+
+/* Finds hosts of the same name, and sorts the list. */
+static void find_vague(struct name *name, size_t n)
+{
+	size_t i, from, to;
+
+	if (n)
+		qsort(name, n, sizeof(*name), by_host);
+	for (from = 0; from < n; from = to) {
+		bool vague = !is_plain(name[from].host);
+
+		for (to = from;
+		     to < n && !strcmp(name[to].host, name[from].host); to++)
+			vague |= name[to].node != name[from].node;
+		for (i = from; i < to; i++)
+			name[i].vague = vague;
+	}
+	if (n)
+		qsort(name, n, sizeof(*name), by_address);
+}
+
+static void take(const struct names *names, const struct group_member *m,
+		 struct name *to)
+{
+	const struct name *had;
+
+	memset(to, 0, sizeof(*to));
+	to->node = m->node;
+	to->port = m->port;
+	to->inc = m->inc;
+	had = find(names, to);
+	if (had)
+		*to = *had;
+	/* The name can come late: the node itself was not heard before. */
+	if (!*to->host)
+		ask(names, to);
+}
+
+void names_view(struct names *names, const struct gsock_rx *rx)
+{
+	unsigned int i, n, n_left;
+	const struct group_member *m = gsock_rx_members(rx, &n);
+	const struct group_member *left = gsock_rx_left(rx, &n_left);
+	struct name *name = need(calloc(n + n_left + 1, sizeof(*name)));
+
+	for (i = 0; i < n; i++)
+		take(names, &m[i], &name[i]);
+	for (i = 0; i < n_left; i++)
+		take(names, &left[i], &name[n + i]);
+	find_vague(name, n + n_left);
+	free(names->name);
+	names->name = name;
+	names->n = n + n_left;
+	memset(&names->other, 0, sizeof(names->other));
+}
+
+void names_free(struct names *names)
+{
+	free(names->name);
+	names->name = NULL;
+	names->n = 0;
+}
+
+const struct name *name_of(struct names *names, uint32_t node, uint64_t inc,
+			   uint32_t port)
+{
+	struct name key = { .node = node, .port = port, .inc = inc };
+	const struct name *name = find(names, &key);
+	size_t i;
+
+	if (name)
+		return name;
+	if (!names->other.node || by_address(&names->other, &key)) {
+		/* Views do not list clients. */
+		ask(names, &key);
+		key.vague = !is_plain(key.host);
+		for (i = 0; i < names->n; i++)
+			key.vague |= names->name[i].node != node &&
+				     !strcmp(names->name[i].host, key.host);
+		names->other = key;
+	}
+	return &names->other;
+}
+
+const char *name_text(const struct name *name, char *buf)
+{
+	char node[16] = "";
+
+	if (!*name->host)
+		snprintf(node, sizeof(node), "%u", name->node);
+	else if (name->vague)
+		snprintf(node, sizeof(node), "#%u", name->node);
+	snprintf(buf, NAME_TEXT_MAX, "%s%s%s%s/%u", name->label,
+		 *name->label ? "@" : "", name->host, node, name->port);
+	return buf;
+}
