@@ -22,6 +22,13 @@ BUILD_KERNELS := 6.1-rt 6.12-rt 6.1-i386 6.1-noipv6
 DEBUG_KERNELS := kasan kcsan
 VMKERNEL ?= 6.1
 
+# These targets print no commands, and the first build is long.
+ifneq ($(filter demo play,$(MAKECMDGOALS)),)
+ifeq ($(wildcard $(B)/$(VMKERNEL)/gsock.ko),)
+$(info Builds the module, the tools and a guest first: this takes some minutes.)
+endif
+endif
+
 CFLAGS ?= -O2 -g
 WARN := -Wall -Wextra -Werror -std=gnu11
 ENGINE_INC := -Iselftests/shim -Ikmod/engine -Iuapi
@@ -49,8 +56,9 @@ help:
 	@echo 'make demo                three nodes in one guest, logs compared'
 	@echo 'make play                three nodes in one guest, a prompt on each'
 	@echo 'make check               every test; ends with N passed, N failed'
-	@echo 'make check-long          half an hour of chaos and 10 minutes of full load'
-	@echo '                         on each kernel; SEED= CHAOS_SECONDS= LOAD_SECONDS='
+	@echo 'make check-long          half an hour of chaos, 10 minutes of full load,'
+	@echo '                         and large states, on each kernel; SEED= CHAOS_SECONDS='
+	@echo '                         LOAD_SECONDS='
 	@echo 'make check-debug         the same guest in kernels that look for faults, and'
 	@echo '                         each allocation failed once; builds two kernels'
 	@echo 'make vm RUN=cmd          run a command in a guest; VMKERNEL=6.1|6.12'
