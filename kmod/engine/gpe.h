@@ -460,9 +460,9 @@ struct gpe_ev_perm {
 
 /* Policy for a part of the cluster without a quorum; as GSOCK_PARTITION_*. */
 enum gpe_partition {
-	GPE_PART_PRIMARY,	/* it is suspended */
-	GPE_PART_NONE,		/* it forms a cluster of its own, at once */
-	GPE_PART_N
+	GPE_PARTITION_PRIMARY,	/* it is suspended */
+	GPE_PARTITION_NONE,		/* it forms a cluster of its own, at once */
+	GPE_PARTITION_N
 };
 
 /**
@@ -473,7 +473,7 @@ enum gpe_partition {
  * @expected_votes: votes of the whole cluster. 0: one for this node and one for
  *	each node that was configured as a peer; if there is no such peer and a
  *	bearer finds nodes, no votes are expected
- * @partition: enum gpe_partition; GPE_PART_NONE: no votes are expected
+ * @partition: enum gpe_partition; GPE_PARTITION_NONE: no votes are expected
  * @heartbeat_ns: 10 ms to 10 s
  * @detect_ns: silence before suspicion, at least 3 heartbeats
  * @host: name of the host, which other nodes show to people: printable ASCII

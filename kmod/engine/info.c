@@ -47,7 +47,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->cfg = node->run.cfg;
 	info->inc = node->run.inc;
 	info->epoch = node->run.ep.epoch;
-	info->before = gpe_view_before(node);
+	info->before = gpe_cluster_before(node);
 	info->state = node->run.state;
 	info->left = node->left;
 	info->quorate = node->quorate;

@@ -60,10 +60,10 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 	case GPE_TM_BEAT:
 	case GPE_TM_CHECK:
 		gpe_detect_timer(node, tm);
-		gpe_view_heard(node);
+		gpe_cluster_heard(node);
 		break;
 	case GPE_TM_VIEW:
-		gpe_view_timer(node, tm);
+		gpe_cluster_timer(node, tm);
 		break;
 	}
 }
@@ -117,7 +117,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_run(node);
 	heard = gpe_detect_heard(node, pkt);
-	gpe_view_heard(node);
+	gpe_cluster_heard(node);
 	if (!heard || gpe_way_rx(node, pkt))
 		return;
 	switch (pkt->type) {
@@ -126,7 +126,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	case GPE_PK_GOODBYE:
 	case GPE_PK_REFUSE:
 		gpe_detect_rx(node, pkt);
-		gpe_view_heard(node);
+		gpe_cluster_heard(node);
 		break;
 	case GPE_PK_DATA:
 		gpe_region_rx_data(&node->run, pkt);
@@ -149,7 +149,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_lossy_rx(&node->run, pkt);
 		break;
 	default:
-		gpe_view_rx(node, pkt);
+		gpe_cluster_rx(node, pkt);
 		break;
 	}
 }
@@ -189,19 +189,19 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		gpe_credit_limit(&node->run, &ev->limit);
 		break;
 	case GPE_EV_CONFIG:
-		ev->config.ret = gpe_view_config(node, &ev->config);
+		ev->config.ret = gpe_cluster_config(node, &ev->config);
 		break;
 	case GPE_EV_BEARERS:
-		gpe_view_bearers(node, &ev->bearers);
+		gpe_cluster_bearers(node, &ev->bearers);
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
 		told = node->n_told;
 		gpe_detect_peer(node, &ev->peer, ev->type == GPE_EV_PEER_ADD);
-		gpe_view_peers(node, told);
+		gpe_cluster_peers(node, told);
 		break;
 	case GPE_EV_GOODBYE:
-		gpe_view_goodbye(node);
+		gpe_cluster_goodbye(node);
 		break;
 	}
 }
@@ -275,10 +275,10 @@ static bool gpe_paths_due(const struct gpe_node *node)
  */
 static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 {
-	if (node->change->due)
-		gpe_view_pump(node);
+	if (node->cluster->due)
+		gpe_cluster_pump(node);
 	if (node->run.opening.on && !gpe_epoch_pump(node))
-		gpe_view_fail(node);
+		gpe_cluster_fail(node);
 	out->more |= node->run.opening.on && node->run.state != GPE_ST_STOPPED;
 	if (gpe_dir_due(node))
 		gpe_dir_pump(node);
@@ -310,10 +310,10 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	if (now_ns > node->run.now)
 		node->run.now = now_ns;
 	if (!gpe_detect_ran(node))
-		gpe_detect_paused(node, gpe_view_voted(node));
+		gpe_detect_paused(node, gpe_cluster_voted(node));
 	gpe_timers_run(node);
 	gpe_event(node, ev);
-	gpe_view_heard(node);
+	gpe_cluster_heard(node);
 	if (ev->type != GPE_EV_PACKET || !ev->packet.follows) {
 		gpe_log_run(node);
 		gpe_pump(node, out, whole);
@@ -399,7 +399,7 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	if (!node->pkt || gpe_detect_init(node))
 		goto err_free;
-	if (gpe_view_init(node))
+	if (gpe_cluster_init(node))
 		goto err_detect;
 	return node;
 
@@ -431,7 +431,7 @@ void gpe_node_free(struct gpe_node *node)
 		list_del(&note->rec.link);
 		gpe_free(note);
 	}
-	gpe_view_destroy(node);
+	gpe_cluster_destroy(node);
 	gpe_detect_destroy(node);
 	while (node->run.pool) {
 		struct gpe_cell *cell = node->run.pool;

@@ -582,8 +582,8 @@ static bool engine_new(struct sim_node *n)
 			       .cluster = 7,
 			       .votes = n->votes,
 			       .partition = S.none && !S.find ?
-						    GPE_PART_NONE :
-						    GPE_PART_PRIMARY,
+						    GPE_PARTITION_NONE :
+						    GPE_PARTITION_PRIMARY,
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
 			       .expected_votes = told && !S.none ? S.n_votes :

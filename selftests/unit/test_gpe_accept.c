@@ -4,13 +4,13 @@
 
 /* From node 1 to node 0. */
 static void send_view(struct u_net *net, enum gpe_pkt_type type,
-		      struct gpe_pkt_view v)
+		      struct gpe_pkt_ballot v)
 {
 	struct w_pkt w;
 
 	w_node = net->node[1].engine;
 	w_open(&w, type, 0);
-	w_close(&w, gpe_wirev_view(w.p + GPE_WIRE_HDR, &v), 0);
+	w_close(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
 	u_inject(net, 0, 1, w.p, w.len);
 }
 
@@ -24,7 +24,7 @@ static void gpe_accept_value__that_does_not_fit(void **state)
 	struct gpe_node *e = net->node[0].engine;
 	struct gpe_value val = { .closing = e->run.ep.epoch, .old = U_SET(1) };
 	struct gpe_cut cut = { .region = U_SET(1ULL << 40 | 1), .seq = 5 };
-	struct gpe_pkt_view v = { .closing = e->run.ep.epoch,
+	struct gpe_pkt_ballot v = { .closing = e->run.ep.epoch,
 				  .kind = GPE_BK_VALUE };
 	u8 p[256];
 	u32 i;
@@ -63,7 +63,8 @@ static void gpe_accept_prepare__not_from_its_leader(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u64 epoch = net->node[0].engine->run.ep.epoch;
-	struct gpe_pkt_view v = { .closing = epoch, .ballot = { 1 << 20, 3 } };
+	struct gpe_pkt_ballot v = { .closing = epoch,
+				    .ballot = { 1 << 20, 3 } };
 	u64 was = u_count(net, 0, GPE_CNT_DROP_EPOCH);
 	u64 other = u_count(net, 0, GPE_CNT_DROP_STATE);
 
@@ -84,7 +85,7 @@ static void gpe_accept_prepare__not_from_its_leader(void **state)
 	/* A lower ballot is refused now. */
 	v.ballot.nr--;
 	send_view(net, GPE_PK_PREPARE, v);
-	assert_true(net->node[0].engine->change->acc[1].promised.nr ==
+	assert_true(net->node[0].engine->cluster->acc[1].promised.nr ==
 		    1 << 20);
 	/* The ballot does not go on, so other nodes start one. */
 	u_wait(net, u_one_view(net, 7) &&

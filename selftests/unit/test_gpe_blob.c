@@ -49,32 +49,32 @@ static void gpe_blob_set__references(void **state)
 
 /* Sends a packet from node @from to node 0. */
 static void send_from(struct u_net *net, u32 from, enum gpe_pkt_type type,
-		      struct gpe_pkt_view v)
+		      struct gpe_pkt_ballot v)
 {
 	struct w_pkt w;
 
 	w_node = net->node[from].engine;
 	w_open(&w, type, 0);
-	w_close(&w, gpe_wirev_view(w.p + GPE_WIRE_HDR, &v), 0);
+	w_close(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
 	u_inject(net, 0, from, w.p, w.len);
 }
 
 static void send_view(struct u_net *net, enum gpe_pkt_type type,
-		      struct gpe_pkt_view v)
+		      struct gpe_pkt_ballot v)
 {
 	send_from(net, 1, type, v);
 }
 
-static void gpe_view_rx__not_asked_for(void **state)
+static void gpe_cluster_rx__not_asked_for(void **state)
 {
-	static const u8 bytes[GPE_VIEW_PART];
+	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(3);
 	u64 epoch = net->node[0].engine->run.ep.epoch;
-	struct gpe_pkt_view v = { .closing = epoch, .ballot = { 1ULL << 40,
+	struct gpe_pkt_ballot v = { .closing = epoch, .ballot = { 1ULL << 40,
 								2 },
-				  .total = GPE_BLOB_MAX, .len = GPE_VIEW_PART,
+				  .total = GPE_BLOB_MAX, .len = GPE_BLOB_PART,
 				  .part = bytes };
-	struct gpe_pkt_view small = { .closing = epoch,
+	struct gpe_pkt_ballot small = { .closing = epoch,
 				      .ballot = { 1ULL << 40, 2 } };
 	long allocs = gpe_shim_allocs;
 	u64 was = u_count(net, 0, GPE_CNT_DROP_STATE);
@@ -115,7 +115,7 @@ static const struct gpe_rx *fetches(struct u_net *net, u32 from)
 
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		if (node->path[i].used && node->path[i].id == from + 1)
-			return &node->change->path[i].rx;
+			return &node->cluster->path[i].rx;
 	fail();
 	return NULL;
 }
@@ -126,14 +126,15 @@ static const struct gpe_rx *fetches(struct u_net *net, u32 from)
  */
 static void gpe_rx_elsewhere__few_copies(void **state)
 {
-	static const u8 bytes[GPE_VIEW_PART];
+	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(7);
-	struct gpe_pkt_view v = { .closing = net->node[0].engine->run.ep.epoch,
-				  .ballot = { 1ULL << 40, 2 },
-				  .kind = GPE_BK_DECISION,
-				  .total = GPE_BLOB_MAX,
-				  .len = GPE_VIEW_PART,
-				  .part = bytes };
+	struct gpe_pkt_ballot v = { .closing =
+					    net->node[0].engine->run.ep.epoch,
+				    .ballot = { 1ULL << 40, 2 },
+				    .kind = GPE_BK_DECISION,
+				    .total = GPE_BLOB_MAX,
+				    .len = GPE_BLOB_PART,
+				    .part = bytes };
 	long before = gpe_shim_bytes;
 	u32 i, k, copies;
 
@@ -151,7 +152,7 @@ static void gpe_rx_elsewhere__few_copies(void **state)
 }
 
 /* Damaged control packets do not break up a cluster. */
-static void gpe_view_rx__damaged(void **state)
+static void gpe_cluster_rx__damaged(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct w_pkt w;
@@ -188,9 +189,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_blob_new__limits),
 		cmocka_unit_test(gpe_blob_set__references),
-		cmocka_unit_test(gpe_view_rx__not_asked_for),
+		cmocka_unit_test(gpe_cluster_rx__not_asked_for),
 		cmocka_unit_test(gpe_rx_elsewhere__few_copies),
-		cmocka_unit_test(gpe_view_rx__damaged),
+		cmocka_unit_test(gpe_cluster_rx__damaged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -190,7 +190,7 @@ static int config(struct u_net *net, const struct gpe_cfg *cfg)
 	return ev.config.ret;
 }
 
-static void gpe_view_config__ranges(void **state)
+static void gpe_cluster_config__ranges(void **state)
 {
 	struct u_net *net = alone();
 	struct gpe_cfg good = net->node[0].cfg, cfg;
@@ -268,7 +268,7 @@ int main(void)
 		cmocka_unit_test(gpe_msg_frag__of_blocks),
 		cmocka_unit_test(gpe_counters__named_and_different),
 		cmocka_unit_test(gpe_step__time_never_goes_back),
-		cmocka_unit_test(gpe_view_config__ranges),
+		cmocka_unit_test(gpe_cluster_config__ranges),
 		cmocka_unit_test(gpe_node_info__of_a_cluster),
 	};
 

@@ -42,7 +42,7 @@ static void gpe_credit_decode__round_trip(void **state)
 		assert_int_equal(w_out.credit.n, n);
 		for (i = 0; i < n; i++) {
 			assert_int_equal(w_out.credit.c[i].gid, 1000 + i);
-			assert_int_equal(w_out.credit.c[i].k, 20 + i);
+			assert_int_equal(w_out.credit.c[i].change, 20 + i);
 			assert_true(w_out.credit.c[i].limit ==
 				    0x0102030405060708ULL);
 			assert_int_equal(w_out.credit.c[i].serial, 30 + i);
@@ -437,7 +437,7 @@ static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
 	cr->their_want = GPE_MSG_MAX;
 	assert_null(gpe_grant_give(run, grp));
 	st->installed = true;
-	gpe_credit_installed(run, grp, st->k);
+	gpe_credit_installed(run, grp, st->change);
 	assert_int_equal(cr->grant, GPE_MSG_MAX);
 	/* Nothing is left to deliver, so nothing is waited for. */
 	gpe_credit_sync(run, grp, true);

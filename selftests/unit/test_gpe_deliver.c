@@ -141,7 +141,7 @@ static void gpe_take_early__whole_messages_only(void **state)
  * Only node 2 has a message of order none, without the one before it. Its
  * sender dies.
  */
-static void gpe_single__in_the_cut_without_the_one_before(void **state)
+static void gpe_early_find__in_the_cut_without_the_one_before(void **state)
 {
 	struct u_net *net = members(5);
 	u32 i;
@@ -425,7 +425,7 @@ int main(void)
 		cmocka_unit_test(gpe_take_early__order_none_does_not_wait),
 		cmocka_unit_test(gpe_take_early__whole_messages_only),
 		cmocka_unit_test(gpe_take_item__not_early_any_more),
-		cmocka_unit_test(gpe_single__in_the_cut_without_the_one_before),
+		cmocka_unit_test(gpe_early_find__in_the_cut_without_the_one_before),
 		cmocka_unit_test(gpe_vec_met__effect_waits_for_its_cause),
 		cmocka_unit_test(gpe_recs_met__causal_waits_for_records),
 		cmocka_unit_test(gpe_waits_run__record_of_another_group),

@@ -33,7 +33,7 @@ static struct word word(struct u_net *net, enum gpe_pkt_type type)
 
 	w.len = gpe_wire_open(&node->run, w.p, type, 0);
 	if (type == GPE_PK_PROBE)
-		w.len += gpe_wirev_probe(w.p + w.len, 1, 0);
+		w.len += gpe_control_probe(w.p + w.len, 1, 0);
 	put_unaligned_be32(77, w.p + 16);
 	put_unaligned_be64(777, w.p + 24);
 	gpe_wire_close(w.p, w.len);

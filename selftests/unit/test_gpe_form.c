@@ -272,7 +272,7 @@ static u32 deaf_pair(u32 senior, u32 junior, u32 way)
 	return out == b ? junior : senior;
 }
 
-static void gpe_view_deaf__junior_of_two_is_left_out(void **state)
+static void gpe_cluster_deaf__junior_of_two_is_left_out(void **state)
 {
 	u32 way;
 
@@ -553,7 +553,7 @@ static void gpe_quorum__four_halved(void **state)
 	u_free(net);
 }
 
-static void gpe_view_suspend__minority_is_told_and_comes_back(void **state)
+static void gpe_cluster_suspend__minority_is_told_and_comes_back(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 2), i, other = at_rank(net, 1);
@@ -589,7 +589,7 @@ static void gpe_view_suspend__minority_is_told_and_comes_back(void **state)
  * A node is cut off for less time than the others need to go on. Nothing
  * changes.
  */
-static void gpe_view_suspend__healed_in_time(void **state)
+static void gpe_cluster_suspend__healed_in_time(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 1), i;
@@ -608,7 +608,7 @@ static void gpe_view_suspend__healed_in_time(void **state)
 }
 
 /* All are suspended, and then a quorum hears each other again. */
-static void gpe_view_suspend__all_apart_and_together_again(void **state)
+static void gpe_cluster_suspend__all_apart_and_together_again(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -840,7 +840,7 @@ static void vote_lost(struct u_net *net, u32 from, u32 to,
  * other three meet, and the old chain goes on. The senior has left that chain,
  * and has to come back.
  */
-static void gpe_view_wants__left_for_a_formation_that_failed(void **state)
+static void gpe_cluster_wants__left_for_a_formation_that_failed(void **state)
 {
 	struct u_net *net = members(5);
 	u32 r[5], i, k;
@@ -899,7 +899,7 @@ static void gpe_flush_gone__ballot_goes_on(void **state)
 	u_wait(net, u_one_view(net, 3), 2000);
 	u_run(net, 1000 * U_MS);
 	u_start(net, 2);
-	u_wait(net, net->node[0].engine->change->lead.phase == GPE_PH_FLUSH,
+	u_wait(net, net->node[0].engine->cluster->lead.phase == GPE_PH_FLUSH,
 	       5000);
 	/* The newcomer restarts now, and another node is not ready yet. */
 	net->filter = no_ready;
@@ -907,7 +907,7 @@ static void gpe_flush_gone__ballot_goes_on(void **state)
 	u_start(net, 2);
 	at = net->now;
 	u_run(net, 100 * U_MS);
-	assert_true(gpe_set_empty(net->node[0].engine->change->failed));
+	assert_true(gpe_set_empty(net->node[0].engine->cluster->failed));
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 3), 2000);
 	assert_true(net->now - at < 200 * U_MS);
@@ -927,7 +927,7 @@ int main(void)
 		cmocka_unit_test(gpe_old_enough__table),
 		cmocka_unit_test(gpe_ranks_heard__deaf_node_starts_no_ballot),
 		cmocka_unit_test(gpe_ranks_heard__mute_node_starts_no_ballot),
-		cmocka_unit_test(gpe_view_deaf__junior_of_two_is_left_out),
+		cmocka_unit_test(gpe_cluster_deaf__junior_of_two_is_left_out),
 		cmocka_unit_test(gpe_unheard_leads__not_without_a_quorum),
 		cmocka_unit_test(gpe_pick__next_choice_by_rank),
 		cmocka_unit_test(gpe_pick__most_votes_stay),
@@ -946,10 +946,10 @@ int main(void)
 		cmocka_unit_test(gpe_led_by_other__leader_restarts),
 		cmocka_unit_test(gpe_goodbye_rx__node_left_at_once),
 		cmocka_unit_test(
-			gpe_view_suspend__minority_is_told_and_comes_back),
-		cmocka_unit_test(gpe_view_suspend__healed_in_time),
+			gpe_cluster_suspend__minority_is_told_and_comes_back),
+		cmocka_unit_test(gpe_cluster_suspend__healed_in_time),
 		cmocka_unit_test(
-			gpe_view_suspend__all_apart_and_together_again),
+			gpe_cluster_suspend__all_apart_and_together_again),
 		cmocka_unit_test(gpe_form_enough__half_is_not_enough),
 		cmocka_unit_test(gpe_form_consider__not_before_its_time),
 		cmocka_unit_test(gpe_flap_account__comes_and_goes),
@@ -957,7 +957,7 @@ int main(void)
 		cmocka_unit_test(gpe_foreign__fewer_votes_yield),
 		cmocka_unit_test(gpe_begun_anew__wall_clock_is_slow),
 		cmocka_unit_test(
-			gpe_view_wants__left_for_a_formation_that_failed),
+			gpe_cluster_wants__left_for_a_formation_that_failed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -146,7 +146,7 @@ static void own_probe(struct u_net *net, u64 nonce)
 	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
 	u32 len = gpe_wire_open(&node->run, p, GPE_PK_PROBE, 0);
 
-	len += gpe_wirev_probe(p + len, nonce, 0);
+	len += gpe_control_probe(p + len, nonce, 0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 }

@@ -189,7 +189,7 @@ static void leave_all(struct u_net *net, u32 n, u32 step)
 /* How many changes there were, and so how many views. */
 static u64 views(const struct u_net *net)
 {
-	return net->node[0].engine->run.log_k;
+	return net->node[0].engine->run.last_change;
 }
 
 static void gpe_drafts_pump__a_crowd_shares_views(void **state)

@@ -15,7 +15,7 @@ static struct u_net *members(u32 n)
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		net->node[i].cfg.partition = GPE_PART_NONE;
+		net->node[i].cfg.partition = GPE_PARTITION_NONE;
 		u_start(net, i);
 	}
 	u_wait(net, u_one_view(net, bit(n) - 1), 5000);
@@ -101,7 +101,7 @@ static void gpe_quorum_lost__both_parts_go_on(void **state)
  * No part has a quorum. All count on from the same epoch, and still get other
  * numbers.
  */
-static void gpe_number__chains_differ(void **state)
+static void gpe_next_epoch_number__chains_differ(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i, k;
@@ -154,7 +154,7 @@ static void gpe_expected__primary_wins(void **state)
 	struct u_net *net = members(3);
 
 	(void)state;
-	configure(net, 2, GPE_PART_PRIMARY, 0);
+	configure(net, 2, GPE_PARTITION_PRIMARY, 0);
 	u_wait(net, net->node[0].engine->run.ep.expected == 3, 3000);
 	u_wait(net, u_one_view(net, 7), 1000);
 	u_isolate(net, 2, true);
@@ -162,9 +162,9 @@ static void gpe_expected__primary_wins(void **state)
 	u_run(net, 1000 * U_MS);
 	assert_true(u_state_is(net, 2, GPE_ST_SUSPENDED));
 	/* New settings let the part without a quorum go on. */
-	configure(net, 2, GPE_PART_NONE, 0);
+	configure(net, 2, GPE_PARTITION_NONE, 0);
 	u_wait(net, u_one_view(net, 4), 2000);
-	configure(net, 2, GPE_PART_N, -EINVAL);
+	configure(net, 2, GPE_PARTITION_N, -EINVAL);
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
 	assert_int_equal(net->node[2].engine->run.ep.expected, 0);
@@ -173,14 +173,14 @@ static void gpe_expected__primary_wins(void **state)
 }
 
 /* A cluster of one node does not begin anew when it gets a peer. */
-static void gpe_view_peers__policy_none_goes_on(void **state)
+static void gpe_cluster_peers__policy_none_goes_on(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 	struct u_sock *one;
 
 	(void)state;
-	net->node[0].cfg.partition = GPE_PART_NONE;
+	net->node[0].cfg.partition = GPE_PARTITION_NONE;
 	u_start_alone(net, 0);
 	ev.type = GPE_EV_BEARERS;
 	ev.bearers.count = 1;
@@ -238,10 +238,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_quorum_lost__both_parts_go_on),
-		cmocka_unit_test(gpe_number__chains_differ),
+		cmocka_unit_test(gpe_next_epoch_number__chains_differ),
 		cmocka_unit_test(gpe_is_foreign__only_if_heard_both_ways),
 		cmocka_unit_test(gpe_expected__primary_wins),
-		cmocka_unit_test(gpe_view_peers__policy_none_goes_on),
+		cmocka_unit_test(gpe_cluster_peers__policy_none_goes_on),
 		cmocka_unit_test(gpe_path_elsewhere__table),
 	};
 

@@ -8,7 +8,7 @@ static const struct gpe_record_made made = {
 	.cfg = {
 		.id = 0x01020304, .cluster = 0x1112131415161718ULL,
 		.votes = 3, .expected_votes = 7,
-		.partition = GPE_PART_NONE,
+		.partition = GPE_PARTITION_NONE,
 		.heartbeat_ns = 100 * U_MS, .detect_ns = 300 * U_MS,
 		.host = "db3",
 	},

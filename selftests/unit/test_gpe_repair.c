@@ -134,7 +134,7 @@ static void to_first(struct u_net *n, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void gpe_tx_wants__fetched_from_the_holder_under_loss(void **state)
+static void gpe_fetch_missing__fetched_from_the_holder_under_loss(void **state)
 {
 	u32 i, k;
 
@@ -388,7 +388,7 @@ int main(void)
 		cmocka_unit_test(gpe_rx_gate__late_data_is_not_taken_in),
 		cmocka_unit_test(gpe_stream_drain__log_comes_with_the_cut),
 		cmocka_unit_test(
-			gpe_tx_wants__fetched_from_the_holder_under_loss),
+			gpe_fetch_missing__fetched_from_the_holder_under_loss),
 		cmocka_unit_test(gpe_region_rx_repair__too_large_a_request),
 	};
 

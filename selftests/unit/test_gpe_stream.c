@@ -154,7 +154,7 @@ static void gpe_missing__against_a_table(void **state)
 	}
 }
 
-static void gpe_trim__stable_and_dispatched(void **state)
+static void gpe_stream_trim__stable_and_dispatched(void **state)
 {
 	struct gpe_msg *a, *b, *c;
 	struct gpe_set mask = rgn.mask;
@@ -167,14 +167,14 @@ static void gpe_trim__stable_and_dispatched(void **state)
 	c = add(4, 1, 1);
 	stream.stable = 1;
 	a->dispatched = true;
-	gpe_trim(&w_node->run, &rgn, &stream);
+	gpe_stream_trim(&w_node->run, &rgn, &stream);
 	assert_ptr_equal(gpe_msg_first(&stream), a);
 	stream.stable = 4;
 	c->dispatched = true;
-	gpe_trim(&w_node->run, &rgn, &stream);
+	gpe_stream_trim(&w_node->run, &rgn, &stream);
 	assert_ptr_equal(gpe_msg_first(&stream), b);
 	b->dispatched = true;
-	gpe_trim(&w_node->run, &rgn, &stream);
+	gpe_stream_trim(&w_node->run, &rgn, &stream);
 	assert_null(gpe_msg_first(&stream));
 	w_node->run.ep.self = 0;
 	rgn.mask = mask;
@@ -187,7 +187,7 @@ int main(void)
 		cmocka_unit_test(gpe_msg_at__between_and_beyond),
 		cmocka_unit_test(gpe_missing__ranges),
 		cmocka_unit_test(gpe_missing__against_a_table),
-		cmocka_unit_test(gpe_trim__stable_and_dispatched),
+		cmocka_unit_test(gpe_stream_trim__stable_and_dispatched),
 	};
 
 	return cmocka_run_group_tests(tests, setup, w_teardown);

@@ -26,7 +26,7 @@ static void bearers(struct u_net *net, u32 i, u32 count)
 	u_event(net, i, &ev);
 }
 
-static void gpe_view_init__cluster_of_one_at_once(void **state)
+static void gpe_cluster_init__cluster_of_one_at_once(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *a, *b;
@@ -45,7 +45,7 @@ static void gpe_view_init__cluster_of_one_at_once(void **state)
 	u_free(net);
 }
 
-static void gpe_view_bearers__first_and_last_one(void **state)
+static void gpe_cluster_bearers__first_and_last_one(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *a;
@@ -74,7 +74,7 @@ static void gpe_view_bearers__first_and_last_one(void **state)
 }
 
 /* A node without peers becomes a cluster of one. Its first peer ends that. */
-static void gpe_view_peers__first_peer_ends_the_cluster_of_one(void **state)
+static void gpe_cluster_peers__first_peer_ends_the_cluster_of_one(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -94,7 +94,7 @@ static void gpe_view_peers__first_peer_ends_the_cluster_of_one(void **state)
 	u_free(net);
 }
 
-static void gpe_view_config__another_id_is_another_node(void **state)
+static void gpe_cluster_config__another_id_is_another_node(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
@@ -112,7 +112,7 @@ static void gpe_view_config__another_id_is_another_node(void **state)
 	u_free(net);
 }
 
-static void gpe_view_goodbye__stopped_for_good(void **state)
+static void gpe_cluster_goodbye__stopped_for_good(void **state)
 {
 	struct u_net *net = members(3);
 	struct u_sock *late;
@@ -144,7 +144,7 @@ static void no_install(struct u_net *net, u32 from, u32 to,
  * A view is decided, and one node is not told. It asks, and follows as an old
  * node.
  */
-static void gpe_view_behind__asks_what_was_decided(void **state)
+static void gpe_cluster_behind__asks_what_was_decided(void **state)
 {
 	struct u_net *net = members(4);
 	u64 inc = net->node[2].engine->run.inc;
@@ -196,13 +196,13 @@ static void gpe_install_old__suspended_goes_on_as_a_survivor(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_view_init__cluster_of_one_at_once),
-		cmocka_unit_test(gpe_view_bearers__first_and_last_one),
+		cmocka_unit_test(gpe_cluster_init__cluster_of_one_at_once),
+		cmocka_unit_test(gpe_cluster_bearers__first_and_last_one),
 		cmocka_unit_test(
-			gpe_view_peers__first_peer_ends_the_cluster_of_one),
-		cmocka_unit_test(gpe_view_config__another_id_is_another_node),
-		cmocka_unit_test(gpe_view_goodbye__stopped_for_good),
-		cmocka_unit_test(gpe_view_behind__asks_what_was_decided),
+			gpe_cluster_peers__first_peer_ends_the_cluster_of_one),
+		cmocka_unit_test(gpe_cluster_config__another_id_is_another_node),
+		cmocka_unit_test(gpe_cluster_goodbye__stopped_for_good),
+		cmocka_unit_test(gpe_cluster_behind__asks_what_was_decided),
 		cmocka_unit_test(
 			gpe_install_old__suspended_goes_on_as_a_survivor),
 	};

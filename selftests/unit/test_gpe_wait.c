@@ -310,7 +310,7 @@ static void gpe_blob_tick__no_part_twice(void **state)
 	u_start(net, 3);
 	u_wait(net, u_one_view(net, 15), 30000);
 	/* A group takes 40 bytes, besides its name and members. */
-	parts = 300 * 40 / GPE_VIEW_PART;
+	parts = 300 * 40 / GPE_BLOB_PART;
 	assert_in_range(said[GPE_PK_PART], parts, 4 * parts);
 	assert_true(said[GPE_PK_GET] < 6 * parts);
 	u_free(net);
@@ -363,7 +363,7 @@ static void gpe_nack_list__once_a_round_trip(void **state)
 /*
  * The same if the sender has died, and only one of two nodes has the message.
  */
-static void gpe_tx_wants__once_a_round_trip(void **state)
+static void gpe_fetch_missing__once_a_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
 	struct u_sock *s[3];
@@ -418,7 +418,7 @@ int main(void)
 		cmocka_unit_test(gpe_blob_tick__no_part_twice),
 		cmocka_unit_test(gpe_credit_told__room_comes_late),
 		cmocka_unit_test(gpe_nack_list__once_a_round_trip),
-		cmocka_unit_test(gpe_tx_wants__once_a_round_trip),
+		cmocka_unit_test(gpe_fetch_missing__once_a_round_trip),
 		cmocka_unit_test(
 			gpe_path_proved__answer_takes_longer_than_detection),
 	};

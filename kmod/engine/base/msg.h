@@ -12,7 +12,7 @@
 
 struct gpe_epoch;
 struct gpe_run;
-struct gpe_slot;
+struct gpe_sender;
 struct gpe_unread;
 
 /*
@@ -79,7 +79,7 @@ struct gpe_fragblk {
  *	that wait
  * @tq: entry in the stage's list of total messages, or before that in the
  *	stream's list of messages without a record
- * @slot: its sender in the stage where it waits, NULL: @q is in another list
+ * @from: its sender in the stage where it waits, NULL: @q is in another list
  * @buf: payload of an own message, or of one that has a single fragment: @len
  *	bytes from @off. NULL if several fragments were received: they are in
  *	@blk
@@ -120,7 +120,7 @@ struct gpe_msg {
 	struct list_head seq;
 	struct list_head q;
 	struct list_head tq;
-	struct gpe_slot *slot;
+	struct gpe_sender *from;
 	void *buf;
 	struct gpe_fragblk *blk;
 	struct gpe_ident *ident;

@@ -12,7 +12,7 @@
 #include "base/epoch.h"
 #include "base/run.h"
 
-struct gpe_change;
+struct gpe_cluster;
 struct gpe_cut;
 struct gpe_detect;
 struct gpe_path;
@@ -80,7 +80,7 @@ struct gpe_node {
 	struct gpe_timer dir_timer;
 
 	/* the view of nodes */
-	struct gpe_change *change;
+	struct gpe_cluster *cluster;
 	bool quorate;
 	bool left;		/* accepted a formation: its old chain is over */
 	u64 max_epoch;		/* highest epoch heard of */

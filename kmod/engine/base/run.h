@@ -16,7 +16,7 @@ enum gpe_timer_kind {
 	GPE_TM_DIR,		/* gpe_node.dir_timer */
 	GPE_TM_BEAT,		/* gpe_detect.beat_tm: next heartbeat */
 	GPE_TM_CHECK,		/* gpe_detect.check_tm: who is silent? */
-	GPE_TM_VIEW,		/* gpe_change.tm: ballots */
+	GPE_TM_VIEW,		/* gpe_cluster.tm: ballots */
 };
 
 struct gpe_cut;
@@ -106,8 +106,8 @@ struct gpe_run {
 	struct list_head seq_regions;	/* an order record is to be written */
 	struct list_head mark_regions;	/* a marker is to be written */
 	bool mark_waited;	/* a send was refused: a marker has to go first */
-	u32 n_singles;
-	struct gpe_cut *singles; /* closing epoch: single messages of the cut */
+	u32 n_early;
+	struct gpe_cut *early; /* closing epoch: single messages of the cut */
 
 	/* groups and local members */
 	u64 lamport;		/* clock of messages, one for all groups */
@@ -115,7 +115,7 @@ struct gpe_run {
 	struct rb_root groups_by_gid;
 	u32 n_groups;
 	u64 next_gid;
-	u64 log_k;		/* last change applied in this epoch */
+	u64 last_change;		/* last change applied in this epoch */
 	bool log_due;		/* changes of the directory may have arrived */
 	struct list_head work_groups;
 	struct list_head drafts; /* rank 0: groups with changes to be written */

@@ -121,7 +121,7 @@ static void gpe_wedge(struct gpe_node *node)
 bool gpe_accept_promise(struct gpe_node *node, u64 closing,
 			const struct gpe_ballot *ballot)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_blob *report;
 	int cmp = gpe_ballot_cmp(ballot, &acc->promised);
@@ -133,32 +133,32 @@ bool gpe_accept_promise(struct gpe_node *node, u64 closing,
 	report = gpe_report(node, acc, closing);
 	if (!report)
 		return false;
-	if (ch->lead.phase != GPE_PH_IDLE && ch->lead.closing == closing &&
-	    gpe_ballot_cmp(&ch->lead.ballot, ballot) < 0)
+	if (cl->lead.phase != GPE_PH_IDLE && cl->lead.closing == closing &&
+	    gpe_ballot_cmp(&cl->lead.ballot, ballot) < 0)
 		gpe_ballot_abort(node);
 	/*
 	 * The cut of an earlier proposal is void. Stop fetching for it: items
 	 * that arrive from now on are not in the report.
 	 */
-	if (ch->prop.blob && !ch->prop.joiner)
-		gpe_prop_drop(node);
+	if (cl->prop.blob && !cl->prop.joiner)
+		gpe_proposal_drop(node);
 	if (closing)
 		gpe_region_drop_cut(&node->run);
 	acc->closing = closing;
 	acc->promised = *ballot;
 	gpe_blob_put(acc->report);
 	acc->report = report;
-	ch->max_nr = max(ch->max_nr, ballot->nr);
+	cl->max_nr = max(cl->max_nr, ballot->nr);
 	if (closing)
 		gpe_wedge(node);
-	gpe_view_busy(node);
+	gpe_cluster_look_soon(node);
 	return true;
 }
 
 void gpe_accept_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_view *v = &pkt->view;
-	struct gpe_vpath *vp = &node->change->path[pkt->path];
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
 	if (v->closing && gpe_decision(node, v->closing)) {
@@ -189,7 +189,7 @@ void gpe_accept_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_count(&node->run, GPE_CNT_DROP_NOMEM);
 		return;
 	}
-	node->change->contact_ns = node->run.now;
+	node->cluster->contact_ns = node->run.now;
 	gpe_due(node, pkt->path, GPE_DUE_PROMISE);
 }
 
@@ -204,14 +204,14 @@ bool gpe_accept_overtaken(const struct gpe_acceptor *acc,
 bool gpe_accept_wants(const struct gpe_node *node, u64 closing,
 		      const struct gpe_ballot *ballot)
 {
-	const struct gpe_change *ch = node->change;
-	const struct gpe_acceptor *acc = &ch->acc[closing != 0];
+	const struct gpe_cluster *cl = node->cluster;
+	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
 
 	/* A newcomer has promised nothing, so it takes the latest proposal. */
 	if (closing && node->run.state == GPE_ST_FRESH)
-		return !ch->prop.blob || closing > ch->prop.closing ||
-		       (closing == ch->prop.closing &&
-			gpe_ballot_cmp(ballot, &ch->prop.ballot) >= 0);
+		return !cl->prop.blob || closing > cl->prop.closing ||
+		       (closing == cl->prop.closing &&
+			gpe_ballot_cmp(ballot, &cl->prop.ballot) >= 0);
 	return gpe_instance_open(node, closing) &&
 	       !gpe_accept_overtaken(acc, ballot);
 }
@@ -254,9 +254,10 @@ static bool gpe_value_fits(const struct gpe_node *node,
  * Finds out whether this node is in the proposed view, and as what. An old node
  * begins to fetch what the cut names. False: the value does not fit.
  */
-static bool gpe_prop_enter(struct gpe_node *node, const struct gpe_value *val)
+static bool gpe_proposal_enter(struct gpe_node *node,
+			       const struct gpe_value *val)
 {
-	struct gpe_prop *prop = &node->change->prop;
+	struct gpe_proposal *prop = &node->cluster->prop;
 	int rank = gpe_value_find(val, node->run.cfg.id, node->run.inc);
 
 	prop->in = rank >= 0;
@@ -283,8 +284,8 @@ static bool gpe_prop_enter(struct gpe_node *node, const struct gpe_value *val)
 bool gpe_accept_value(struct gpe_node *node, u8 path, u64 closing,
 		      const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_prop *prop = &ch->prop;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_proposal *prop = &cl->prop;
 	struct gpe_blob *dir = NULL;
 	bool ok;
 
@@ -294,27 +295,27 @@ bool gpe_accept_value(struct gpe_node *node, u8 path, u64 closing,
 	if (closing && node->run.state != GPE_ST_FRESH &&
 	    !gpe_accept_promise(node, closing, ballot))
 		return false;
-	if (gpe_value_get(blob->data, blob->len, &ch->val))
+	if (gpe_value_get(blob->data, blob->len, &cl->val))
 		return false;
 	/* A directory belongs to one cut. Keep it only if the value is the same. */
 	if (prop->dir && gpe_blob_same(prop->blob, blob))
 		dir = gpe_blob_get(prop->dir);
-	gpe_prop_drop(node);
-	ok = ch->val.closing == closing && gpe_prop_enter(node, &ch->val);
+	gpe_proposal_drop(node);
+	ok = cl->val.closing == closing && gpe_proposal_enter(node, &cl->val);
 	if (ok) {
 		prop->closing = closing;
 		prop->ballot = *ballot;
 		prop->blob = gpe_blob_get(blob);
 		prop->dir = dir;
 		prop->path = path;
-		prop->word_ns = gpe_word_until(node, &ch->val.next);
-		ch->contact_ns = node->run.now;
-		gpe_view_busy(node);
+		prop->word_ns = gpe_word_until(node, &cl->val.next);
+		cl->contact_ns = node->run.now;
+		gpe_cluster_look_soon(node);
 	} else {
 		gpe_blob_put(dir);
-		gpe_prop_drop(node);
+		gpe_proposal_drop(node);
 	}
-	gpe_value_free(&ch->val);
+	gpe_value_free(&cl->val);
 	if (ok)
 		gpe_accept_check(node);
 	return ok;
@@ -324,7 +325,7 @@ bool gpe_accept_value(struct gpe_node *node, u8 path, u64 closing,
 
 void gpe_accept_check(struct gpe_node *node)
 {
-	struct gpe_prop *prop = &node->change->prop;
+	struct gpe_proposal *prop = &node->cluster->prop;
 
 	if (!prop->blob || !prop->in || prop->ready)
 		return;
@@ -338,12 +339,12 @@ void gpe_accept_check(struct gpe_node *node)
 	}
 	prop->ready = true;
 	gpe_due(node, prop->path, GPE_DUE_READY);
-	gpe_view_busy(node);
+	gpe_cluster_look_soon(node);
 }
 
 void gpe_accept_dir(struct gpe_node *node, struct gpe_blob *blob)
 {
-	struct gpe_prop *prop = &node->change->prop;
+	struct gpe_proposal *prop = &node->cluster->prop;
 
 	if (!prop->joiner || prop->dir)
 		return;
@@ -353,7 +354,7 @@ void gpe_accept_dir(struct gpe_node *node, struct gpe_blob *blob)
 
 u64 gpe_accept_progress(const struct gpe_node *node)
 {
-	const struct gpe_prop *prop = &node->change->prop;
+	const struct gpe_proposal *prop = &node->cluster->prop;
 	const struct gpe_region *rgn;
 	u64 sum = 0;
 	u32 i;
@@ -369,8 +370,8 @@ u64 gpe_accept_progress(const struct gpe_node *node)
 
 bool gpe_accept_starved(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	const struct gpe_prop *prop = &ch->prop;
+	struct gpe_cluster *cl = node->cluster;
+	const struct gpe_proposal *prop = &cl->prop;
 	u64 at;
 
 	/*
@@ -378,16 +379,16 @@ bool gpe_accept_starved(struct gpe_node *node)
 	 * now. That time does not count.
 	 */
 	if (!node->quorate)
-		ch->lack_ns = 0;
+		cl->lack_ns = 0;
 	if (!node->quorate || !prop->cut_set)
 		return false;
 	at = gpe_accept_progress(node);
-	if (prop->ready || !ch->lack_ns || at != ch->lack_at) {
-		ch->lack_ns = prop->ready ? 0 : node->run.now;
-		ch->lack_at = at;
+	if (prop->ready || !cl->lack_ns || at != cl->lack_at) {
+		cl->lack_ns = prop->ready ? 0 : node->run.now;
+		cl->lack_at = at;
 	}
-	return ch->lack_ns &&
-	       node->run.now - ch->lack_ns > 4 * gpe_ready_wait(node);
+	return cl->lack_ns &&
+	       node->run.now - cl->lack_ns > 4 * gpe_ready_wait(node);
 }
 
 /* ---- votes ---- */
@@ -395,12 +396,12 @@ bool gpe_accept_starved(struct gpe_node *node)
 bool gpe_accept_vote(struct gpe_node *node, u64 closing,
 		     const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 
 	if (!gpe_instance_open(node, closing) ||
 	    gpe_accept_overtaken(acc, ballot) ||
-	    node->run.now < ch->prop.word_ns)
+	    node->run.now < cl->prop.word_ns)
 		return false;
 	acc->closing = closing;
 	acc->promised = *ballot;
@@ -413,7 +414,7 @@ bool gpe_accept_vote(struct gpe_node *node, u64 closing,
 	gpe_blob_set(&acc->report, NULL);
 	if (!closing && node->run.ep.epoch && !node->left) {
 		node->left = true;
-		gpe_acceptor_clear(&ch->acc[1]);
+		gpe_acceptor_clear(&cl->acc[1]);
 		/*
 		 * A quorum of the old chain does not count any more. If this
 		 * formation fails, the node has to be free for another one.
@@ -421,7 +422,7 @@ bool gpe_accept_vote(struct gpe_node *node, u64 closing,
 		node->quorate = false;
 		node->act_node = true;
 	}
-	ch->contact_ns = node->run.now;
-	gpe_view_busy(node);
+	cl->contact_ns = node->run.now;
+	gpe_cluster_look_soon(node);
 	return true;
 }

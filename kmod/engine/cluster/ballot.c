@@ -43,98 +43,100 @@
 /* Gives up for now, and tries again after a random time. */
 static void gpe_ballot_back_off(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	gpe_ballot_abort(node);
-	ch->start_ns = node->run.now + gpe_backoff(node);
+	cl->start_ns = node->run.now + gpe_backoff(node);
 }
 
 bool gpe_ballot_is(const struct gpe_node *node, u64 closing,
 		   const struct gpe_ballot *ballot, enum gpe_phase phase)
 {
-	const struct gpe_lead *lead = &node->change->lead;
+	const struct gpe_lead *lead = &node->cluster->lead;
 
 	return lead->phase == phase && lead->closing == closing &&
 	       !gpe_ballot_cmp(&lead->ballot, ballot);
 }
 
-struct gpe_part *gpe_ballot_part(struct gpe_node *node, u8 path)
+struct gpe_voter *gpe_ballot_voter(struct gpe_node *node, u8 path)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	const struct gpe_path *p = &node->path[path];
 	u32 i;
 
 	if (lead->phase == GPE_PH_IDLE)
 		return NULL;
 	for (i = 0; i < lead->n; i++)
-		if (!lead->part[i].self && lead->part[i].id == p->id &&
-		    lead->part[i].inc == p->inc)
-			return &lead->part[i];
+		if (!lead->voter[i].self && lead->voter[i].id == p->id &&
+		    lead->voter[i].inc == p->inc)
+			return &lead->voter[i];
 	return NULL;
 }
 
-static struct gpe_part *gpe_part_add(struct gpe_lead *lead, u32 id, u64 inc)
+static struct gpe_voter *gpe_voter_add(struct gpe_lead *lead, u32 id, u64 inc)
 {
-	struct gpe_part *part = &lead->part[lead->n++];
+	struct gpe_voter *voter = &lead->voter[lead->n++];
 
-	memset(part, 0, sizeof(*part));
-	part->id = id;
-	part->inc = inc;
-	part->path = GPE_NO_PATH;
-	return part;
+	memset(voter, 0, sizeof(*voter));
+	voter->id = id;
+	voter->inc = inc;
+	voter->path = GPE_NO_PATH;
+	return voter;
 }
 
-static void gpe_parts_regular(struct gpe_node *node)
+static void gpe_voters_regular(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	const struct gpe_epoch *ep = &node->run.ep;
 	u32 i;
 
 	for (i = 0; i < ep->n; i++) {
 		const struct gpe_seat *seat = &ep->seat[i];
-		struct gpe_part *part = gpe_part_add(lead, seat->id, seat->inc);
+		struct gpe_voter *voter =
+			gpe_voter_add(lead, seat->id, seat->inc);
 
-		part->rank = i;
-		part->old = true;
-		part->self = i == ep->self;
-		if (!part->self)
-			part->path = gpe_detect_path(node, seat->id, seat->inc);
+		voter->rank = i;
+		voter->old = true;
+		voter->self = i == ep->self;
+		if (!voter->self)
+			voter->path =
+				gpe_detect_path(node, seat->id, seat->inc);
 	}
 }
 
-static void gpe_parts_formation(struct gpe_node *node)
+static void gpe_voters_formation(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
-	struct gpe_part *part =
-		gpe_part_add(lead, node->run.cfg.id, node->run.inc);
+	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_voter *voter =
+		gpe_voter_add(lead, node->run.cfg.id, node->run.inc);
 	u32 i;
 
-	part->self = true;
-	part->votes = node->run.cfg.votes;
-	part->expected = gpe_expected(node);
-	part->epoch = node->run.ep.epoch;
-	part->rank = node->run.ep.self;
+	voter->self = true;
+	voter->votes = node->run.cfg.votes;
+	voter->expected = gpe_expected(node);
+	voter->epoch = node->run.ep.epoch;
+	voter->rank = node->run.ep.self;
 	for (i = 0; i < GPE_PATHS_MAX && lead->n < GPE_NODES_MAX; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!gpe_form_cand(node, i))
 			continue;
-		part = gpe_part_add(lead, p->id, p->inc);
-		part->path = i;
-		part->votes = p->votes;
-		part->expected = p->expected;
-		part->epoch = p->beat_epoch;
-		part->rank = p->rank;
+		voter = gpe_voter_add(lead, p->id, p->inc);
+		voter->path = i;
+		voter->votes = p->votes;
+		voter->expected = p->expected;
+		voter->epoch = p->beat_epoch;
+		voter->rank = p->rank;
 	}
 }
 
 void gpe_ballot_start(struct gpe_node *node, u64 closing)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
 	const struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_ballot ballot;
-	u64 nr = max(ch->max_nr, acc->promised.nr);
+	u64 nr = max(cl->max_nr, acc->promised.nr);
 	u32 i;
 
 	gpe_ballot_abort(node);
@@ -142,7 +144,7 @@ void gpe_ballot_start(struct gpe_node *node, u64 closing)
 	ballot.id = node->run.cfg.id;
 	if (ballot.nr >= GPE_EPOCH_TOP ||
 	    !gpe_accept_promise(node, closing, &ballot)) {
-		ch->start_ns = node->run.now + gpe_backoff(node);
+		cl->start_ns = node->run.now + gpe_backoff(node);
 		return;
 	}
 	node->ballots++;
@@ -155,13 +157,13 @@ void gpe_ballot_start(struct gpe_node *node, u64 closing)
 	lead->inherited = false;
 	lead->phase = GPE_PH_PREPARE;
 	if (closing)
-		gpe_parts_regular(node);
+		gpe_voters_regular(node);
 	else
-		gpe_parts_formation(node);
+		gpe_voters_formation(node);
 	for (i = 0; i < lead->n; i++)
-		if (!lead->part[i].self)
-			gpe_due(node, lead->part[i].path, GPE_DUE_PREPARE);
-	gpe_view_busy(node);
+		if (!lead->voter[i].self)
+			gpe_due(node, lead->voter[i].path, GPE_DUE_PREPARE);
+	gpe_cluster_look_soon(node);
 	gpe_ballot_promise(node, GPE_NO_PATH, acc->report);
 }
 
@@ -169,16 +171,16 @@ void gpe_ballot_start(struct gpe_node *node, u64 closing)
 
 static bool gpe_decided(const struct gpe_node *node)
 {
-	const struct gpe_lead *lead = &node->change->lead;
+	const struct gpe_lead *lead = &node->cluster->lead;
 	u32 i, votes = 0;
 	struct gpe_set mask = GPE_SET_NONE;
 
 	for (i = 0; i < lead->n; i++) {
-		if (!lead->part[i].accepted)
+		if (!lead->voter[i].accepted)
 			continue;
 		if (lead->closing)
-			gpe_set_add(&mask, lead->part[i].rank);
-		votes += lead->part[i].votes;
+			gpe_set_add(&mask, lead->voter[i].rank);
+		votes += lead->voter[i].votes;
 	}
 	if (lead->closing)
 		return gpe_quorum(&node->run.ep, mask);
@@ -192,13 +194,13 @@ static bool gpe_decided(const struct gpe_node *node)
  */
 static void gpe_formed_tell(struct gpe_node *node, u64 paths)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	for (; paths; paths &= paths - 1) {
-		ch->path[__ffs64(paths)].decision = 0;
+		cl->path[__ffs64(paths)].decision = 0;
 		gpe_due(node, __ffs64(paths), GPE_DUE_DECISION);
 	}
-	ch->start_ns = node->run.now + gpe_backoff(node);
+	cl->start_ns = node->run.now + gpe_backoff(node);
 }
 
 static u64 gpe_lead_paths(const struct gpe_lead *lead)
@@ -207,30 +209,30 @@ static u64 gpe_lead_paths(const struct gpe_lead *lead)
 	u32 i;
 
 	for (i = 0; i < lead->n; i++)
-		if (lead->part[i].path < GPE_PATHS_MAX)
-			paths |= BIT_ULL(lead->part[i].path);
+		if (lead->voter[i].path < GPE_PATHS_MAX)
+			paths |= BIT_ULL(lead->voter[i].path);
 	return paths;
 }
 
 static void gpe_vote_check(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_ballot ballot = ch->lead.ballot;
-	u64 closing = ch->lead.closing, paths;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_ballot ballot = cl->lead.ballot;
+	u64 closing = cl->lead.closing, paths;
 	struct gpe_blob *value;
 	const struct gpe_decision *dec;
 
 	if (!gpe_decided(node))
 		return;
-	value = gpe_blob_get(ch->lead.value);
-	paths = gpe_lead_paths(&ch->lead);
+	value = gpe_blob_get(cl->lead.value);
+	paths = gpe_lead_paths(&cl->lead);
 	gpe_ballot_abort(node);
-	gpe_view_decided(node, closing, &ballot, value);
+	gpe_cluster_decided(node, closing, &ballot, value);
 	gpe_blob_put(value);
 	dec = gpe_decision(node, closing);
 	if (dec && dec->epoch == node->run.ep.epoch) {
-		ch->install = gpe_all(&node->run.ep);
-		gpe_set_del(&ch->install, node->run.ep.self);
+		cl->install = gpe_all(&node->run.ep);
+		gpe_set_del(&cl->install, node->run.ep.self);
 		gpe_install_tell(node);
 	} else if (!closing) {
 		gpe_formed_tell(node, paths);
@@ -239,7 +241,7 @@ static void gpe_vote_check(struct gpe_node *node)
 
 static void gpe_vote_begin(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	struct gpe_ballot ballot = lead->ballot;
 	u32 i;
 
@@ -252,9 +254,9 @@ static void gpe_vote_begin(struct gpe_node *node)
 	 * This node has given its word to a sequencer that is left out. It
 	 * votes when the word has expired: the next tick comes here again.
 	 */
-	if (node->run.now < node->change->prop.word_ns) {
-		gpe_timer_sooner(&node->run, &node->change->tm,
-				 node->change->prop.word_ns);
+	if (node->run.now < node->cluster->prop.word_ns) {
+		gpe_timer_sooner(&node->run, &node->cluster->tm,
+				 node->cluster->prop.word_ns);
 		return;
 	}
 	if (!gpe_accept_vote(node, lead->closing, &ballot, lead->value)) {
@@ -264,29 +266,29 @@ static void gpe_vote_begin(struct gpe_node *node)
 	lead->phase = GPE_PH_ACCEPT;
 	lead->moved_ns = node->run.now;
 	for (i = 0; i < lead->n; i++) {
-		struct gpe_part *part = &lead->part[i];
+		struct gpe_voter *voter = &lead->voter[i];
 
-		if (part->self)
-			part->accepted = true;
-		else if (part->old || !lead->closing)
-			gpe_due(node, part->path, GPE_DUE_ACCEPT);
+		if (voter->self)
+			voter->accepted = true;
+		else if (voter->old || !lead->closing)
+			gpe_due(node, voter->path, GPE_DUE_ACCEPT);
 	}
 	gpe_vote_check(node);
 }
 
 void gpe_ballot_accepted(struct gpe_node *node, u8 path,
-			 const struct gpe_pkt_view *v)
+			 const struct gpe_pkt_ballot *v)
 {
-	struct gpe_part *part = gpe_ballot_part(node, path);
+	struct gpe_voter *voter = gpe_ballot_voter(node, path);
 
-	if (!part ||
+	if (!voter ||
 	    !gpe_ballot_is(node, v->closing, &v->ballot, GPE_PH_ACCEPT))
 		return;
-	if (v->closing && !part->old)
+	if (v->closing && !voter->old)
 		return;
-	if (!part->accepted)
-		node->change->lead.moved_ns = node->run.now;
-	part->accepted = true;
+	if (!voter->accepted)
+		node->cluster->lead.moved_ns = node->run.now;
+	voter->accepted = true;
 	gpe_vote_check(node);
 }
 
@@ -298,7 +300,7 @@ void gpe_ballot_accepted(struct gpe_node *node, u8 path,
  */
 static void gpe_lead_snapshot(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	struct gpe_blob *blob;
 	u32 len = 0, i;
 	u8 *p;
@@ -316,33 +318,34 @@ static void gpe_lead_snapshot(struct gpe_node *node)
 		 * not make them ask again.
 		 */
 		for (i = 0; i < lead->n; i++)
-			if (lead->part[i].in && !lead->part[i].old)
-				gpe_due(node, lead->part[i].path, GPE_DUE_PART);
+			if (lead->voter[i].in && !lead->voter[i].old)
+				gpe_due(node, lead->voter[i].path,
+					GPE_DUE_PART);
 	}
 	gpe_free(p);
 }
 
 static void gpe_flush_check(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	bool all = true, newcomers = false;
 	u32 i;
 
 	if (lead->phase != GPE_PH_FLUSH)
 		return;
 	for (i = 0; i < lead->n; i++) {
-		struct gpe_part *part = &lead->part[i];
+		struct gpe_voter *voter = &lead->voter[i];
 
-		if (!part->in)
+		if (!voter->in)
 			continue;
-		if (part->self && node->change->prop.ready && !part->ready) {
-			part->ready = true;
+		if (voter->self && node->cluster->prop.ready && !voter->ready) {
+			voter->ready = true;
 			lead->moved_ns = node->run.now;
 		}
-		newcomers |= !part->old;
-		all &= part->ready;
+		newcomers |= !voter->old;
+		all &= voter->ready;
 	}
-	if (newcomers && !lead->dir && node->change->prop.ready)
+	if (newcomers && !lead->dir && node->cluster->prop.ready)
 		gpe_lead_snapshot(node);
 	if (all)
 		gpe_vote_begin(node);
@@ -350,7 +353,7 @@ static void gpe_flush_check(struct gpe_node *node)
 
 static void gpe_flush_begin(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	struct gpe_ballot ballot = lead->ballot;
 	u32 i;
 
@@ -362,26 +365,26 @@ static void gpe_flush_begin(struct gpe_node *node)
 		return;
 	}
 	for (i = 0; i < lead->n; i++)
-		if (lead->part[i].in && !lead->part[i].self)
-			gpe_due(node, lead->part[i].path, GPE_DUE_PROPOSE);
+		if (lead->voter[i].in && !lead->voter[i].self)
+			gpe_due(node, lead->voter[i].path, GPE_DUE_PROPOSE);
 	gpe_flush_check(node);
 }
 
 void gpe_ballot_ready(struct gpe_node *node, u8 path,
-		      const struct gpe_pkt_view *v)
+		      const struct gpe_pkt_ballot *v)
 {
-	struct gpe_part *part = gpe_ballot_part(node, path);
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_voter *voter = gpe_ballot_voter(node, path);
+	struct gpe_lead *lead = &node->cluster->lead;
 
-	if (!part || !part->in ||
+	if (!voter || !voter->in ||
 	    !gpe_ballot_is(node, v->closing, &v->ballot, GPE_PH_FLUSH))
 		return;
-	if (!part->ready &&
-	    ((v->flags & GPE_VF_DONE) || part->progress != v->nonce))
+	if (!voter->ready &&
+	    ((v->flags & GPE_VF_DONE) || voter->progress != v->nonce))
 		lead->moved_ns = node->run.now;
-	part->progress = v->nonce;
+	voter->progress = v->nonce;
 	if (v->flags & GPE_VF_DONE)
-		part->ready = true;
+		voter->ready = true;
 	gpe_flush_check(node);
 }
 
@@ -391,11 +394,11 @@ void gpe_ballot_ready(struct gpe_node *node, u8 path,
  * Does the participant say that it does not hear this node? Then it has not got
  * PREPARE either, and there is no promise to wait for.
  */
-static bool gpe_part_deaf(const struct gpe_node *node,
-			  const struct gpe_part *part)
+static bool gpe_voter_deaf(const struct gpe_node *node,
+			   const struct gpe_voter *voter)
 {
-	return part->path < GPE_PATHS_MAX && node->path[part->path].up &&
-	       !node->path[part->path].hears_me;
+	return voter->path < GPE_PATHS_MAX && node->path[voter->path].up &&
+	       !node->path[voter->path].hears_me;
 }
 
 /*
@@ -404,23 +407,23 @@ static bool gpe_part_deaf(const struct gpe_node *node,
  */
 static bool gpe_promised_enough(const struct gpe_node *node, bool *all)
 {
-	const struct gpe_lead *lead = &node->change->lead;
+	const struct gpe_lead *lead = &node->cluster->lead;
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i, votes = 0, expected = 0;
 
 	*all = true;
 	for (i = 0; i < lead->n; i++) {
-		const struct gpe_part *part = &lead->part[i];
+		const struct gpe_voter *voter = &lead->voter[i];
 
-		expected = max(expected, part->expected);
-		if (part->promised) {
-			votes += part->votes;
+		expected = max(expected, voter->expected);
+		if (voter->promised) {
+			votes += voter->votes;
 			if (lead->closing)
-				gpe_set_add(&mask, part->rank);
+				gpe_set_add(&mask, voter->rank);
 		} else if ((!lead->closing ||
-			    !gpe_set_has(suspects, part->rank)) &&
-			   !gpe_part_deaf(node, part)) {
+			    !gpe_set_has(suspects, voter->rank)) &&
+			   !gpe_voter_deaf(node, voter)) {
 			*all = false;
 		}
 	}
@@ -436,11 +439,11 @@ static bool gpe_value_alive(const struct gpe_lead *lead,
 	u32 i, k;
 
 	for (i = 0; i < lead->n; i++) {
-		const struct gpe_part *part = &lead->part[i];
+		const struct gpe_voter *voter = &lead->voter[i];
 
-		for (k = 0; part->promised && k < val->next.n; k++)
-			if (val->next.seat[k].id == part->id &&
-			    val->next.seat[k].inc == part->inc)
+		for (k = 0; voter->promised && k < val->next.n; k++)
+			if (val->next.seat[k].id == voter->id &&
+			    val->next.seat[k].inc == voter->inc)
 				return true;
 	}
 	return false;
@@ -456,36 +459,37 @@ static bool gpe_value_alive(const struct gpe_lead *lead,
  */
 static int gpe_inherit(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
-	const struct gpe_part *best = NULL;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	const struct gpe_voter *best = NULL;
 	struct gpe_promise pr, top = { .epoch = 0 };
 	u64 epoch = 0;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
-		const struct gpe_part *part = &lead->part[i];
+		const struct gpe_voter *voter = &lead->voter[i];
 
-		if (!part->promised || gpe_promise_get(part->promise->data,
-						       part->promise->len, &pr))
+		if (!voter->promised ||
+		    gpe_promise_get(voter->promise->data, voter->promise->len,
+				    &pr))
 			continue;
 		epoch = max(epoch, pr.epoch);
 		if (!pr.value_len)
 			continue;
 		if (!best || gpe_ballot_cmp(&pr.accepted, &top.accepted) > 0) {
-			best = part;
+			best = voter;
 			top = pr;
 		}
 	}
 	if (!best)
 		return 0;
-	if (gpe_value_get(top.value, top.value_len, &ch->val))
+	if (gpe_value_get(top.value, top.value_len, &cl->val))
 		return -EINVAL;
-	lead->expected = gpe_form_votes(&ch->val.next);
-	lead->inherited = ch->val.closing == lead->closing &&
-			  (lead->closing || (ch->val.next.epoch > epoch &&
-					     gpe_value_alive(lead, &ch->val)));
-	gpe_value_free(&ch->val);
+	lead->expected = gpe_form_votes(&cl->val.next);
+	lead->inherited = cl->val.closing == lead->closing &&
+			  (lead->closing || (cl->val.next.epoch > epoch &&
+					     gpe_value_alive(lead, &cl->val)));
+	gpe_value_free(&cl->val);
 	if (!lead->inherited)
 		return 0;
 	gpe_blob_put(lead->value);
@@ -498,7 +502,7 @@ static int gpe_inherit(struct gpe_node *node)
 
 static void gpe_prepare_check(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	bool all;
 
 	if (lead->phase != GPE_PH_PREPARE)
@@ -529,26 +533,26 @@ static void gpe_prepare_check(struct gpe_node *node)
 
 void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob)
 {
-	struct gpe_lead *lead = &node->change->lead;
-	struct gpe_part *part = NULL;
+	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_voter *voter = NULL;
 	struct gpe_promise pr;
 	u32 i;
 
 	if (path != GPE_NO_PATH)
-		part = gpe_ballot_part(node, path);
+		voter = gpe_ballot_voter(node, path);
 	else
 		for (i = 0; i < lead->n; i++)
-			if (lead->part[i].self)
-				part = &lead->part[i];
-	if (!part || part->promised || lead->phase != GPE_PH_PREPARE)
+			if (lead->voter[i].self)
+				voter = &lead->voter[i];
+	if (!voter || voter->promised || lead->phase != GPE_PH_PREPARE)
 		return;
 	if (gpe_promise_get(blob->data, blob->len, &pr)) {
 		gpe_count(&node->run, GPE_CNT_DROP_MALFORMED);
 		return;
 	}
 	node->max_epoch = max(node->max_epoch, pr.max_epoch);
-	part->promised = true;
-	part->promise = gpe_blob_get(blob);
+	voter->promised = true;
+	voter->promise = gpe_blob_get(blob);
 	lead->moved_ns = node->run.now;
 	gpe_prepare_check(node);
 }
@@ -556,12 +560,12 @@ void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob)
 void gpe_ballot_nak(struct gpe_node *node, u64 closing,
 		    const struct gpe_ballot *ballot, u64 nr)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	if (ch->lead.phase == GPE_PH_IDLE || ch->lead.closing != closing ||
-	    gpe_ballot_cmp(&ch->lead.ballot, ballot) || nr >= GPE_EPOCH_TOP)
+	if (cl->lead.phase == GPE_PH_IDLE || cl->lead.closing != closing ||
+	    gpe_ballot_cmp(&cl->lead.ballot, ballot) || nr >= GPE_EPOCH_TOP)
 		return;
-	ch->max_nr = max(ch->max_nr, nr);
+	cl->max_nr = max(cl->max_nr, nr);
 	gpe_ballot_back_off(node);
 }
 
@@ -573,21 +577,21 @@ void gpe_ballot_nak(struct gpe_node *node, u64 closing,
  */
 static void gpe_flush_expired(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
-	bool failed = gpe_set_has(ch->failed, node->run.ep.self);
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	bool failed = gpe_set_has(cl->failed, node->run.ep.self);
 	u64 closing = lead->closing;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
-		const struct gpe_part *part = &lead->part[i];
+		const struct gpe_voter *voter = &lead->voter[i];
 
-		if (!part->in || part->ready)
+		if (!voter->in || voter->ready)
 			continue;
-		if (part->old)
-			gpe_set_add(&ch->failed, part->rank);
+		if (voter->old)
+			gpe_set_add(&cl->failed, voter->rank);
 		else
-			gpe_detect_hold_off(node, &node->path[part->path]);
+			gpe_detect_hold_off(node, &node->path[voter->path]);
 	}
 	/*
 	 * If the leader itself lacks an item, its holder is probably gone, and
@@ -595,8 +599,8 @@ static void gpe_flush_expired(struct gpe_node *node)
 	 * dropped the item: a forged confirmation said that it was here. Then
 	 * this node cannot follow, and others have to lead.
 	 */
-	if (failed && !ch->prop.ready)
-		gpe_view_fresh(node, "lacks what nobody has any more");
+	if (failed && !cl->prop.ready)
+		gpe_cluster_restart(node, "lacks what nobody has any more");
 	else
 		gpe_ballot_start(node, closing);
 }
@@ -608,18 +612,18 @@ static void gpe_flush_expired(struct gpe_node *node)
  */
 static void gpe_flush_gone(struct gpe_node *node)
 {
-	const struct gpe_lead *lead = &node->change->lead;
+	const struct gpe_lead *lead = &node->cluster->lead;
 	bool gone = false;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
-		const struct gpe_part *part = &lead->part[i];
+		const struct gpe_voter *voter = &lead->voter[i];
 		struct gpe_path *p;
 
-		if (!part->in || part->old || part->ready)
+		if (!voter->in || voter->old || voter->ready)
 			continue;
-		p = &node->path[part->path];
-		if (p->id == part->id && p->inc == part->inc &&
+		p = &node->path[voter->path];
+		if (p->id == voter->id && p->inc == voter->inc &&
 		    p->state == GPE_ST_FRESH)
 			continue;
 		gpe_detect_hold_off(node, p);
@@ -631,30 +635,31 @@ static void gpe_flush_gone(struct gpe_node *node)
 
 static void gpe_ballot_repeat(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
-		struct gpe_part *part = &lead->part[i];
+		struct gpe_voter *voter = &lead->voter[i];
 
-		if (part->self)
+		if (voter->self)
 			continue;
-		if (part->old && part->path == GPE_NO_PATH)
-			part->path = gpe_detect_path(node, part->id, part->inc);
-		if (lead->phase == GPE_PH_PREPARE && !part->promised)
-			gpe_due_again(node, part->path, GPE_DUE_PREPARE);
-		if (lead->phase == GPE_PH_FLUSH && part->in && !part->ready)
-			gpe_due_again(node, part->path, GPE_DUE_PROPOSE);
-		if (lead->phase == GPE_PH_ACCEPT && !part->accepted &&
-		    (part->old || !lead->closing))
-			gpe_due_again(node, part->path, GPE_DUE_ACCEPT);
+		if (voter->old && voter->path == GPE_NO_PATH)
+			voter->path =
+				gpe_detect_path(node, voter->id, voter->inc);
+		if (lead->phase == GPE_PH_PREPARE && !voter->promised)
+			gpe_due_again(node, voter->path, GPE_DUE_PREPARE);
+		if (lead->phase == GPE_PH_FLUSH && voter->in && !voter->ready)
+			gpe_due_again(node, voter->path, GPE_DUE_PROPOSE);
+		if (lead->phase == GPE_PH_ACCEPT && !voter->accepted &&
+		    (voter->old || !lead->closing))
+			gpe_due_again(node, voter->path, GPE_DUE_ACCEPT);
 	}
 }
 
 void gpe_ballot_tick(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
 	u64 idle = node->run.now - lead->moved_ns;
 
 	if (lead->phase == GPE_PH_IDLE)
@@ -666,7 +671,7 @@ void gpe_ballot_tick(struct gpe_node *node)
 			return;
 		if (lead->closing &&
 		    idle > 2 * (node->run.cfg.detect_ns + node->slow_ns))
-			gpe_view_suspend(node, "no quorum promises");
+			gpe_cluster_suspend(node, "no quorum promises");
 		else if (!lead->closing && idle > gpe_ready_wait(node))
 			gpe_ballot_back_off(node);
 	} else if (lead->phase == GPE_PH_FLUSH) {

@@ -2,7 +2,7 @@
 /*
  * The leader's side of a ballot. May use all layers below. Instance: the epoch
  * that a ballot is to close, or 0 for a formation, which begins a new chain of
- * epochs. Participant: a node that the leader asks (struct gpe_part).
+ * epochs. Participant: a node that the leader asks (struct gpe_voter).
  */
 #ifndef GPE_CLUSTER_BALLOT_H
 #define GPE_CLUSTER_BALLOT_H
@@ -21,7 +21,7 @@ void gpe_ballot_start(struct gpe_node *node, u64 closing);
  */
 void gpe_ballot_tick(struct gpe_node *node);
 /* The participant behind @path in the ballot led here, or NULL. */
-struct gpe_part *gpe_ballot_part(struct gpe_node *node, u8 path);
+struct gpe_voter *gpe_ballot_voter(struct gpe_node *node, u8 path);
 /* Does this node lead that ballot, and is it in @phase? */
 bool gpe_ballot_is(const struct gpe_node *node, u64 closing,
 		   const struct gpe_ballot *ballot, enum gpe_phase phase);
@@ -35,9 +35,9 @@ void gpe_ballot_nak(struct gpe_node *node, u64 closing,
 		    const struct gpe_ballot *ballot, u64 nr);
 /* READY: a participant has all that the proposal needs, or tells its progress. */
 void gpe_ballot_ready(struct gpe_node *node, u8 path,
-		      const struct gpe_pkt_view *v);
+		      const struct gpe_pkt_ballot *v);
 /* ACCEPTED: the vote of a participant. */
 void gpe_ballot_accepted(struct gpe_node *node, u8 path,
-			 const struct gpe_pkt_view *v);
+			 const struct gpe_pkt_ballot *v);
 
 #endif /* GPE_CLUSTER_BALLOT_H */

@@ -134,7 +134,7 @@ static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
 static struct gpe_set gpe_pick_graph(const struct gpe_node *node,
 				     struct gpe_set cand, bool *whole)
 {
-	struct gpe_pick *pick = &node->change->pick;
+	struct gpe_pick *pick = &node->cluster->pick;
 	struct gpe_set there = GPE_SET_NONE;
 	u32 rank, other;
 
@@ -176,7 +176,7 @@ u32 gpe_pick_weight(const struct gpe_node *node, struct gpe_set set)
 static struct gpe_set gpe_pick_search(const struct gpe_node *node,
 				      struct gpe_set there)
 {
-	struct gpe_pick *pick = &node->change->pick;
+	struct gpe_pick *pick = &node->cluster->pick;
 	u32 n = 1, steps = 0, most = 0;
 	struct gpe_set best = GPE_SET_NONE;
 
@@ -239,7 +239,7 @@ bool gpe_newcomer_ok(const struct gpe_node *node, u32 path)
 /*
  * Has a node with most of the votes begun a new chain, while this one is suspended? If
  * that node had lost all, and its wall clock is slow, the new epoch has a lower number
- * than ours, so it does not count as later: see gpe_view_behind(). A chain with fewer
+ * than ours, so it does not count as later: see gpe_cluster_behind(). A chain with fewer
  * votes is no reason to give up ours: one that never had anything to do with ours may
  * have a quorum of its own.
  */
@@ -304,7 +304,7 @@ bool gpe_yields(const struct gpe_node *node, const struct gpe_path *p)
 	       (p->view_votes == votes && p->beat_epoch > node->run.ep.epoch);
 }
 
-bool gpe_view_yields(const struct gpe_node *node)
+bool gpe_cluster_yields(const struct gpe_node *node)
 {
 	u32 i;
 

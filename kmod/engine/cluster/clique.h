@@ -36,7 +36,7 @@ bool gpe_form_cand(const struct gpe_node *node, u32 path);
  * Is there a foreign chain that this one has to yield to? Then that one takes
  * newcomers in, and not this one. Only where no votes are expected.
  */
-bool gpe_view_yields(const struct gpe_node *node);
+bool gpe_cluster_yields(const struct gpe_node *node);
 /* Is the node at @p heard, and still in the current epoch? */
 bool gpe_path_here(const struct gpe_node *node, const struct gpe_path *p);
 /* Paths to the ranks in @mask, without this node itself. */

@@ -26,7 +26,7 @@
  * Are there two nodes of the view that do not hear each other, neither
  * suspected?
  */
-static bool gpe_view_deaf(const struct gpe_node *node)
+static bool gpe_cluster_deaf(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set heard = gpe_ranks_heard(node);
@@ -62,21 +62,21 @@ static bool gpe_one_deaf(const struct gpe_node *node)
 
 static bool gpe_deaf_long(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	if (gpe_one_deaf(node))
 		return true;
-	if (!gpe_view_deaf(node)) {
-		ch->deaf_ns = 0;
+	if (!gpe_cluster_deaf(node)) {
+		cl->deaf_ns = 0;
 		return false;
 	}
-	if (!ch->deaf_ns)
-		ch->deaf_ns = node->run.now;
+	if (!cl->deaf_ns)
+		cl->deaf_ns = node->run.now;
 	/*
 	 * A peer reports a loss only after the detection time. Wait half of it
 	 * again, so that all nodes have the same reports.
 	 */
-	return 2 * (node->run.now - ch->deaf_ns) >
+	return 2 * (node->run.now - cl->deaf_ns) >
 	       node->run.cfg.detect_ns + 2 * node->slow_ns;
 }
 
@@ -85,7 +85,7 @@ static bool gpe_newcomer_waits(const struct gpe_node *node)
 	u64 paths = gpe_ranks_paths(node, gpe_ranks_heard(node));
 	u32 i;
 
-	if (node->run.ep.n >= GPE_NODES_MAX || gpe_view_yields(node))
+	if (node->run.ep.n >= GPE_NODES_MAX || gpe_cluster_yields(node))
 		return false;
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		if (gpe_newcomer_ok(node, i) && gpe_all_mutual(node, i, paths))
@@ -123,15 +123,15 @@ static bool gpe_settings_differ(const struct gpe_node *node)
 /* Has the leader that this node promised to made no progress for too long? */
 static bool gpe_contact_lost(const struct gpe_node *node)
 {
-	return node->run.now - node->change->contact_ns >
+	return node->run.now - node->cluster->contact_ns >
 	       2 * gpe_ready_wait(node);
 }
 
 /* Does another node make progress with a ballot that this one has promised? */
 static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 {
-	const struct gpe_change *ch = node->change;
-	const struct gpe_acceptor *acc = &ch->acc[closing != 0];
+	const struct gpe_cluster *cl = node->cluster;
+	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
 	u32 i;
 
 	if (!acc->promised.id || acc->promised.id == node->run.cfg.id ||
@@ -173,8 +173,8 @@ static bool gpe_decision_comes(const struct gpe_node *node)
 /* Does the current epoch need a successor, with nobody else at work on it? */
 static bool gpe_ballot_reason(struct gpe_node *node)
 {
-	const struct gpe_change *ch = node->change;
-	bool rested = node->run.now - ch->join_ns >=
+	const struct gpe_cluster *cl = node->cluster;
+	bool rested = node->run.now - cl->join_ns >=
 		      GPE_REJOIN_NS + node->slow_ns;
 
 	/*
@@ -211,26 +211,26 @@ u64 gpe_random_ns(struct gpe_node *node, u64 below)
  * make that seconds for a while. So a deadline that is later than any that could
  * be set now is brought forward.
  */
-static bool gpe_turn(struct gpe_node *node, bool first)
+static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	u64 least = 2 * (node->run.cfg.detect_ns + node->slow_ns);
 	u64 spread = GPE_BACKOFF_MAX_NS / 8 + node->slow_ns;
 
-	ch->start_ns =
-		min(ch->start_ns, node->run.now + gpe_backoff_most(node));
-	if (node->run.now < ch->start_ns)
+	cl->start_ns =
+		min(cl->start_ns, node->run.now + gpe_backoff_most(node));
+	if (node->run.now < cl->start_ns)
 		return false;
 	if (!first &&
-	    (!ch->wait_ns || ch->wait_ns > node->run.now + least + spread)) {
-		ch->wait_ns =
+	    (!cl->wait_ns || cl->wait_ns > node->run.now + least + spread)) {
+		cl->wait_ns =
 			node->run.now + least + gpe_random_ns(node, spread);
 		return false;
 	}
-	if (!first && node->run.now < ch->wait_ns)
+	if (!first && node->run.now < cl->wait_ns)
 		return false;
-	ch->wait_ns = 0;
-	ch->start_ns = 0;
+	cl->wait_ns = 0;
+	cl->start_ns = 0;
 	return true;
 }
 
@@ -340,26 +340,26 @@ static void gpe_quorate_set(struct gpe_node *node, bool quorate)
  */
 static void gpe_quorum_lost(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	bool alone = !node->run.ep.expected && !gpe_expected(node);
 	u64 wait = node->slow_ns + (alone ? node->run.cfg.heartbeat_ns :
 					    2 * node->run.cfg.detect_ns);
 
-	if (!ch->lost_ns)
-		ch->lost_ns = node->run.now;
+	if (!cl->lost_ns)
+		cl->lost_ns = node->run.now;
 	if (node->run.state == GPE_ST_SUSPENDED ||
-	    node->run.now - ch->lost_ns < wait)
+	    node->run.now - cl->lost_ns < wait)
 		return;
-	gpe_view_suspend(node, "no quorum is heard");
+	gpe_cluster_suspend(node, "no quorum is heard");
 	/* Give the others on this side time to find out as well. */
 	if (alone)
-		ch->form_ns = node->run.now + node->run.cfg.heartbeat_ns +
+		cl->form_ns = node->run.now + node->run.cfg.heartbeat_ns +
 			      node->slow_ns;
 }
 
 void gpe_regular_consider(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	bool quorate = gpe_has_quorum(node);
 
 	gpe_quorate_set(node, quorate);
@@ -367,14 +367,14 @@ void gpe_regular_consider(struct gpe_node *node)
 		gpe_quorum_lost(node);
 		return;
 	}
-	ch->lost_ns = 0;
-	if (ch->lead.phase != GPE_PH_IDLE)
+	cl->lost_ns = 0;
+	if (cl->lead.phase != GPE_PH_IDLE)
 		return;
 	if (!gpe_ballot_reason(node)) {
-		ch->wait_ns = 0;
+		cl->wait_ns = 0;
 		return;
 	}
-	if (gpe_turn(node, gpe_first_heard(node)))
+	if (gpe_may_lead_now(node, gpe_first_heard(node)))
 		gpe_ballot_start(node, node->run.ep.epoch);
 }
 
@@ -384,7 +384,7 @@ void gpe_regular_consider(struct gpe_node *node)
  * Is there a cluster that goes on? It takes newcomers in, so no other one is
  * needed.
  */
-static bool gpe_cluster_heard(const struct gpe_node *node)
+static bool gpe_chain_heard(const struct gpe_node *node)
 {
 	u32 i;
 
@@ -405,16 +405,16 @@ static bool gpe_cluster_heard(const struct gpe_node *node)
  */
 static bool gpe_join_comes(const struct gpe_node *node)
 {
-	const struct gpe_change *ch = node->change;
+	const struct gpe_cluster *cl = node->cluster;
 
-	return ch->prop.joiner && ch->prop.ready &&
-	       node->run.now - ch->contact_ns <
+	return cl->prop.joiner && cl->prop.ready &&
+	       node->run.now - cl->contact_ns <
 		       GPE_REJOIN_NS + 2 * node->slow_ns;
 }
 
 /*
  * Does the node at @p come before this one in a formation? As in
- * gpe_part_before().
+ * gpe_voter_before().
  */
 static bool gpe_form_before(const struct gpe_node *node,
 			    const struct gpe_path *p)
@@ -452,16 +452,16 @@ static bool gpe_form_enough(const struct gpe_node *node)
 
 void gpe_form_consider(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	if (node->run.now < ch->form_ns || node->run.now < ch->refused_ns ||
-	    ch->lead.phase != GPE_PH_IDLE)
+	if (node->run.now < cl->form_ns || node->run.now < cl->refused_ns ||
+	    cl->lead.phase != GPE_PH_IDLE)
 		return;
-	if (gpe_cluster_heard(node) || gpe_join_comes(node) ||
+	if (gpe_chain_heard(node) || gpe_join_comes(node) ||
 	    !gpe_form_enough(node) || gpe_led_by_other(node, 0)) {
-		ch->wait_ns = 0;
+		cl->wait_ns = 0;
 		return;
 	}
-	if (gpe_turn(node, gpe_form_first(node)))
+	if (gpe_may_lead_now(node, gpe_form_first(node)))
 		gpe_ballot_start(node, 0);
 }

@@ -52,28 +52,28 @@ static u64 gpe_new_inc(struct gpe_node *node)
 }
 
 /* Forgets all ballots and proposals: their instance has ended, or was left. */
-static void gpe_change_reset(struct gpe_node *node)
+static void gpe_cluster_reset(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	gpe_ballot_abort(node);
-	gpe_prop_drop(node);
+	gpe_proposal_drop(node);
 	gpe_blob_drop_all(node);
-	gpe_acceptor_clear(&ch->acc[0]);
-	gpe_acceptor_clear(&ch->acc[1]);
-	memset(&ch->acc[1].promised, 0, sizeof(ch->acc[1].promised));
-	ch->acc[1].closing = node->run.ep.epoch;
+	gpe_acceptor_clear(&cl->acc[0]);
+	gpe_acceptor_clear(&cl->acc[1]);
+	memset(&cl->acc[1].promised, 0, sizeof(cl->acc[1].promised));
+	cl->acc[1].closing = node->run.ep.epoch;
 	node->left = false;
-	ch->told = false;
-	ch->start_ns = 0;
-	ch->wait_ns = 0;
-	ch->contact_ns = 0;
-	ch->lost_ns = 0;
-	ch->deaf_ns = 0;
-	ch->backoff_ns = 0;
-	ch->failed = GPE_SET_NONE;
-	ch->lack_ns = 0;
-	ch->install = GPE_SET_NONE;
+	cl->told = false;
+	cl->start_ns = 0;
+	cl->wait_ns = 0;
+	cl->contact_ns = 0;
+	cl->lost_ns = 0;
+	cl->deaf_ns = 0;
+	cl->backoff_ns = 0;
+	cl->failed = GPE_SET_NONE;
+	cl->lack_ns = 0;
+	cl->install = GPE_SET_NONE;
 }
 
 /*
@@ -81,8 +81,8 @@ static void gpe_change_reset(struct gpe_node *node)
  * the closing epoch that said goodbye. @resume: members were told that nothing
  * moves.
  */
-static int gpe_view_enter(struct gpe_node *node, struct gpe_set bye,
-			  bool resume)
+static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
+			     bool resume)
 {
 	node->max_epoch = max(node->max_epoch, node->run.ep.epoch);
 	node->whole = node->run.ep.part_of;
@@ -93,12 +93,12 @@ static int gpe_view_enter(struct gpe_node *node, struct gpe_set bye,
 	node->act_node = true;
 	node->view_changes++;
 	gpe_count(&node->run, GPE_CNT_VIEW_CHANGES);
-	gpe_change_reset(node);
+	gpe_cluster_reset(node);
 	gpe_detect_epoch(node);
 	node->why = node->run.doubt ?
 			    "has not run: asks whether its epoch is open" :
 			    "";
-	gpe_view_busy(node);
+	gpe_cluster_look_soon(node);
 	return gpe_epoch_open(node, bye, resume);
 }
 
@@ -114,21 +114,21 @@ static int gpe_alone_form(struct gpe_node *node)
 	node->run.ep.seat[0].inc = node->run.inc;
 	node->run.ep.seat[0].votes = node->run.cfg.votes;
 	node->run.ep.seat[0].path = GPE_NO_PATH;
-	ret = gpe_view_enter(node, GPE_SET_NONE, false);
+	ret = gpe_cluster_enter(node, GPE_SET_NONE, false);
 	if (!ret)
 		return 0;
 	gpe_epoch_drop(node);
 	node->run.state = GPE_ST_FRESH;
 	node->why = "no memory to form a cluster";
-	gpe_view_busy(node);
+	gpe_cluster_look_soon(node);
 	return ret;
 }
 
-void gpe_view_fresh(struct gpe_node *node, const char *why)
+void gpe_cluster_restart(struct gpe_node *node, const char *why)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	if (!ch->told)
+	if (!cl->told)
 		gpe_groups_suspend(&node->run);
 	gpe_epoch_drop(node);
 	node->run.inc = gpe_new_inc(node);
@@ -137,41 +137,41 @@ void gpe_view_fresh(struct gpe_node *node, const char *why)
 	node->quorate = false;
 	node->run.doubt = false;
 	node->act_node = true;
-	gpe_change_reset(node);
-	memset(&ch->acc[0].promised, 0, sizeof(ch->acc[0].promised));
+	gpe_cluster_reset(node);
+	memset(&cl->acc[0].promised, 0, sizeof(cl->acc[0].promised));
 	/*
 	 * First the others have to hear of the new incarnation, and to say so
 	 * in their heartbeats.
 	 */
-	ch->form_ns = node->run.now + GPE_REJOIN_NS + 2 * node->slow_ns;
+	cl->form_ns = node->run.now + GPE_REJOIN_NS + 2 * node->slow_ns;
 	gpe_detect_epoch(node);
-	gpe_view_busy(node);
+	gpe_cluster_look_soon(node);
 	if (!node->n_bearers)
 		gpe_alone_form(node);
 }
 
-void gpe_view_fail(struct gpe_node *node)
+void gpe_cluster_fail(struct gpe_node *node)
 {
-	gpe_view_fresh(node, "ran out of memory in its view");
+	gpe_cluster_restart(node, "ran out of memory in its view");
 }
 
-void gpe_view_suspend(struct gpe_node *node, const char *why)
+void gpe_cluster_suspend(struct gpe_node *node, const char *why)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	gpe_ballot_abort(node);
 	if (node->run.state != GPE_ST_NORMAL &&
 	    node->run.state != GPE_ST_WEDGED)
 		return;
 	node->run.state = GPE_ST_SUSPENDED;
-	ch->lack_ns = 0;
+	cl->lack_ns = 0;
 	node->why = why;
 	node->quorate = false;
 	node->act_node = true;
 	gpe_groups_suspend(&node->run);
-	ch->told = true;
+	cl->told = true;
 	gpe_detect_restart(node);
-	gpe_view_busy(node);
+	gpe_cluster_look_soon(node);
 }
 
 /* ---- entering the next view ---- */
@@ -202,7 +202,7 @@ static void gpe_epoch_take(struct gpe_node *node, const struct gpe_value *val,
 static int gpe_install_old(struct gpe_node *node, struct gpe_value *val,
 			   u32 rank)
 {
-	bool told = node->change->told;
+	bool told = node->cluster->told;
 	int ret;
 
 	if (!gpe_set_has(val->old, rank) ||
@@ -216,14 +216,14 @@ static int gpe_install_old(struct gpe_node *node, struct gpe_value *val,
 	if (ret)
 		return ret;
 	gpe_epoch_take(node, val, rank);
-	return gpe_view_enter(node, val->bye, told);
+	return gpe_cluster_enter(node, val->bye, told);
 }
 
 static int gpe_install_newcomer(struct gpe_node *node,
 				const struct gpe_value *val, u32 rank,
 				const struct gpe_blob *blob)
 {
-	struct gpe_prop *prop = &node->change->prop;
+	struct gpe_proposal *prop = &node->cluster->prop;
 	struct gpe_blob *dir;
 	int ret;
 
@@ -236,17 +236,17 @@ static int gpe_install_newcomer(struct gpe_node *node,
 	if (ret)
 		return ret;
 	gpe_epoch_take(node, val, rank);
-	return gpe_view_enter(node, val->bye, false);
+	return gpe_cluster_enter(node, val->bye, false);
 }
 
 static int gpe_install_formed(struct gpe_node *node,
 			      const struct gpe_value *val, u32 rank)
 {
-	if (!node->change->told)
+	if (!node->cluster->told)
 		gpe_groups_suspend(&node->run);
 	gpe_epoch_drop(node);
 	gpe_epoch_take(node, val, rank);
-	return gpe_view_enter(node, GPE_SET_NONE, false);
+	return gpe_cluster_enter(node, GPE_SET_NONE, false);
 }
 
 static void gpe_install(struct gpe_node *node, struct gpe_value *val,
@@ -260,13 +260,14 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 		 * This node has accepted a formation, and so left the old
 		 * chain. That goes on after all, so begin anew.
 		 */
-		gpe_view_fresh(node, "has left the chain that goes on");
+		gpe_cluster_restart(node, "has left the chain that goes on");
 		return;
 	}
 	if (rank < 0) {
 		/* A node that is in no view ignores the view of others. */
 		if (node->run.state != GPE_ST_FRESH && val->closing)
-			gpe_view_fresh(node, "was left out of the node view");
+			gpe_cluster_restart(node,
+					    "was left out of the node view");
 		return;
 	}
 	if (!val->closing)
@@ -276,16 +277,17 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 	else
 		ret = gpe_install_old(node, val, rank);
 	if (ret == -ENOMEM)
-		gpe_view_fail(node);
+		gpe_cluster_fail(node);
 	else if (ret == -ENODATA && node->run.state != GPE_ST_FRESH)
-		gpe_view_fresh(node, "lacks what its next node view holds");
+		gpe_cluster_restart(node,
+				    "lacks what its next node view holds");
 	else if (ret)
-		gpe_view_fresh(node, "cannot follow into the node view");
+		gpe_cluster_restart(node, "cannot follow into the node view");
 	else if (newcomers)
-		node->change->join_ns = node->run.now;
+		node->cluster->join_ns = node->run.now;
 }
 
-bool gpe_view_wants(const struct gpe_node *node, u64 closing)
+bool gpe_cluster_wants(const struct gpe_node *node, u64 closing)
 {
 	if (node->run.state == GPE_ST_STOPPED || !node->n_bearers)
 		return false;
@@ -306,37 +308,37 @@ static bool gpe_formation_bound(const struct gpe_node *node,
 				const struct gpe_ballot *ballot,
 				const struct gpe_blob *blob)
 {
-	const struct gpe_acceptor *acc = &node->change->acc[0];
+	const struct gpe_acceptor *acc = &node->cluster->acc[0];
 
 	return acc->value && gpe_ballot_cmp(ballot, &acc->accepted) < 0 &&
 	       !gpe_blob_same(acc->value, blob);
 }
 
-void gpe_view_decided(struct gpe_node *node, u64 closing,
-		      const struct gpe_ballot *ballot, struct gpe_blob *blob)
+void gpe_cluster_decided(struct gpe_node *node, u64 closing,
+			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	if (!gpe_view_wants(node, closing) ||
+	if (!gpe_cluster_wants(node, closing) ||
 	    (!closing && gpe_formation_bound(node, ballot, blob)) ||
-	    gpe_value_get(blob->data, blob->len, &ch->val))
+	    gpe_value_get(blob->data, blob->len, &cl->val))
 		return;
 	/*
 	 * Ignore a decision that is already installed: its epoch is not later
 	 * than ours.
 	 */
-	if (ch->val.closing == closing &&
-	    ch->val.next.epoch > node->run.ep.epoch) {
-		gpe_decision_keep(node, closing, ch->val.next.epoch, ballot,
+	if (cl->val.closing == closing &&
+	    cl->val.next.epoch > node->run.ep.epoch) {
+		gpe_decision_keep(node, closing, cl->val.next.epoch, ballot,
 				  blob);
-		gpe_install(node, &ch->val, blob);
+		gpe_install(node, &cl->val, blob);
 	}
-	gpe_value_free(&ch->val);
+	gpe_value_free(&cl->val);
 }
 
 /* ---- nodes that are behind, ahead, or in another chain ---- */
 
-void gpe_view_gone(struct gpe_node *node, u8 path, u64 closing)
+void gpe_cluster_gone(struct gpe_node *node, u8 path, u64 closing)
 {
 	const struct gpe_path *p = &node->path[path];
 
@@ -350,12 +352,12 @@ void gpe_view_gone(struct gpe_node *node, u8 path, u64 closing)
 	if ((node->run.state == GPE_ST_NORMAL || !node->run.ep.expected) &&
 	    node->quorate && !node->run.doubt)
 		return;
-	gpe_view_fresh(node, "the cluster has gone on without this node");
+	gpe_cluster_restart(node, "the cluster has gone on without this node");
 }
 
-void gpe_view_behind(struct gpe_node *node, const struct gpe_pkt *pkt)
+void gpe_cluster_behind(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	struct gpe_vpath *vp = &node->change->path[pkt->path];
+	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
 
 	if (!node->run.ep.epoch || node->run.state == GPE_ST_FRESH ||
 	    node->run.now - vp->asked_ns < gpe_path_wait(node, pkt->path))
@@ -380,74 +382,74 @@ static void gpe_foreign(struct gpe_node *node, struct gpe_path *p)
 	if (node->run.now - p->foreign_ns >=
 		    3 * node->run.cfg.detect_ns + node->slow_ns &&
 	    gpe_yields(node, p))
-		gpe_view_fresh(node, "yields to another cluster");
+		gpe_cluster_restart(node, "yields to another cluster");
 }
 
 /* Sends a decision to the sender of @pkt, which does not know it yet. */
-static void gpe_late(struct gpe_node *node, const struct gpe_pkt *pkt,
-		     const struct gpe_decision *dec)
+static void gpe_offer_decision(struct gpe_node *node, const struct gpe_pkt *pkt,
+			       const struct gpe_decision *dec)
 {
 	if (!dec)
 		return;
-	node->change->path[pkt->path].decision = dec->closing;
+	node->cluster->path[pkt->path].decision = dec->closing;
 	gpe_due_again(node, pkt->path, GPE_DUE_DECISION);
 }
 
-void gpe_view_beat(struct gpe_node *node, const struct gpe_pkt *pkt)
+void gpe_cluster_beat(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	if (pkt->epoch > node->run.ep.epoch) {
-		gpe_view_behind(node, pkt);
+		gpe_cluster_behind(node, pkt);
 	} else if (p->seat < node->run.ep.n) {
 		if (pkt->epoch == node->run.ep.epoch)
-			gpe_set_del(&ch->install, p->seat);
+			gpe_set_del(&cl->install, p->seat);
 		else
-			gpe_late(node, pkt, gpe_opened_by(node));
+			gpe_offer_decision(node, pkt, gpe_opened_by(node));
 	} else if (pkt->epoch && pkt->epoch < node->run.ep.epoch) {
-		gpe_late(node, pkt, gpe_decision(node, pkt->epoch));
+		gpe_offer_decision(node, pkt, gpe_decision(node, pkt->epoch));
 	}
-	if (pkt->src == ch->acc[1].promised.id && p->seat < node->run.ep.n &&
+	if (pkt->src == cl->acc[1].promised.id && p->seat < node->run.ep.n &&
 	    pkt->epoch == node->run.ep.epoch && p->state != GPE_ST_NORMAL &&
 	    (p->flags & GPE_BF_QUORATE))
-		ch->contact_ns = node->run.now;
+		cl->contact_ns = node->run.now;
 	/*
 	 * The leader is still at work: a newcomer waits for other nodes that
 	 * are not ready.
 	 */
-	if (node->run.state == GPE_ST_FRESH && ch->prop.blob &&
-	    pkt->path == ch->prop.path && pkt->epoch == ch->prop.closing)
-		ch->contact_ns = node->run.now;
+	if (node->run.state == GPE_ST_FRESH && cl->prop.blob &&
+	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
+		cl->contact_ns = node->run.now;
 	gpe_foreign(node, p);
 }
 
-void gpe_view_refused(struct gpe_node *node)
+void gpe_cluster_refused(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	ch->refused_ns = node->run.now + GPE_BACKOFF_MAX_NS;
+	cl->refused_ns = node->run.now + GPE_BACKOFF_MAX_NS;
 	if (node->run.state != GPE_ST_FRESH)
 		return;
 	node->why = "its node id is in use by another node";
 	node->act_node = true;
 }
 
-u64 gpe_view_before(const struct gpe_node *node)
+u64 gpe_cluster_before(const struct gpe_node *node)
 {
 	const struct gpe_decision *dec = gpe_opened_by(node);
 
 	return dec ? dec->closing : 0;
 }
 
-bool gpe_view_voted(const struct gpe_node *node)
+bool gpe_cluster_voted(const struct gpe_node *node)
 {
-	return node->change->acc[0].value || node->change->acc[1].value;
+	return node->cluster->acc[0].value || node->cluster->acc[1].value;
 }
 
 /* ---- news, and time ---- */
 
-void gpe_view_consider(struct gpe_node *node)
+void gpe_cluster_consider(struct gpe_node *node)
 {
 	if (!node->n_bearers)
 		return;
@@ -469,13 +471,13 @@ void gpe_view_consider(struct gpe_node *node)
 	}
 }
 
-void gpe_view_repaired(struct gpe_node *node)
+void gpe_cluster_repaired(struct gpe_node *node)
 {
 	gpe_accept_check(node);
-	gpe_timer_sooner(&node->run, &node->change->tm, node->run.now);
+	gpe_timer_sooner(&node->run, &node->cluster->tm, node->run.now);
 }
 
-void gpe_view_fetch(struct gpe_node *node)
+void gpe_cluster_fetch(struct gpe_node *node)
 {
 	u8 heard;
 
@@ -490,54 +492,54 @@ void gpe_view_fetch(struct gpe_node *node)
 	if (heard & GPE_HEARD_AWAKE)
 		gpe_group_wake_all(&node->run);
 	if (heard & GPE_HEARD_REFUSED)
-		gpe_view_refused(node);
+		gpe_cluster_refused(node);
 	if (heard & GPE_HEARD_LATER)
-		gpe_view_behind(node, node->pkt);
+		gpe_cluster_behind(node, node->pkt);
 	if (heard & GPE_HEARD_BEAT)
-		gpe_view_beat(node, node->pkt);
+		gpe_cluster_beat(node, node->pkt);
 	if (heard & GPE_HEARD_CHANGE)
-		gpe_view_consider(node);
+		gpe_cluster_consider(node);
 	if (heard & GPE_HEARD_CUT)
-		gpe_view_repaired(node);
+		gpe_cluster_repaired(node);
 }
 
 void gpe_install_tell(struct gpe_node *node)
 {
 	const struct gpe_decision *dec = gpe_opened_by(node);
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	u32 rank;
 
 	if (!dec)
-		ch->install = GPE_SET_NONE;
-	gpe_set_for_each(rank, ch->install) {
+		cl->install = GPE_SET_NONE;
+	gpe_set_for_each(rank, cl->install) {
 		u8 path = node->run.ep.seat[rank].path;
 
 		if (path >= GPE_PATHS_MAX)
 			continue;
-		ch->path[path].decision = dec->closing;
+		cl->path[path].decision = dec->closing;
 		gpe_due_again(node, path, GPE_DUE_DECISION);
 	}
 }
 
-static bool gpe_view_waits(const struct gpe_node *node)
+static bool gpe_cluster_waits(const struct gpe_node *node)
 {
-	const struct gpe_change *ch = node->change;
+	const struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
-	if (ch->lead.phase != GPE_PH_IDLE || ch->prop.blob ||
-	    !gpe_set_empty(ch->install) || node->run.state == GPE_ST_WEDGED)
+	if (cl->lead.phase != GPE_PH_IDLE || cl->prop.blob ||
+	    !gpe_set_empty(cl->install) || node->run.state == GPE_ST_WEDGED)
 		return true;
 	if (node->run.state == GPE_ST_FRESH && !node->n_bearers)
 		return true;
 	for (i = 0; i < GPE_PATHS_MAX; i++)
-		if (ch->path[i].rx.kind)
+		if (cl->path[i].rx.kind)
 			return true;
 	return false;
 }
 
-void gpe_view_timer(struct gpe_node *node, struct gpe_timer *tm)
+void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
 	(void)tm;
 	if (node->run.state == GPE_ST_STOPPED)
@@ -550,18 +552,18 @@ void gpe_view_timer(struct gpe_node *node, struct gpe_timer *tm)
 	 * A newcomer drops its proposal when it hears nothing more of that
 	 * cluster.
 	 */
-	if (node->run.state == GPE_ST_FRESH && ch->prop.blob &&
-	    node->run.now - ch->contact_ns > 4 * gpe_ready_wait(node))
-		gpe_prop_drop(node);
+	if (node->run.state == GPE_ST_FRESH && cl->prop.blob &&
+	    node->run.now - cl->contact_ns > 4 * gpe_ready_wait(node))
+		gpe_proposal_drop(node);
 	gpe_blob_tick(node);
 	gpe_accept_check(node);
 	if (gpe_accept_starved(node))
-		gpe_view_fresh(node, "lacks what nobody has any more");
+		gpe_cluster_restart(node, "lacks what nobody has any more");
 	gpe_ballot_tick(node);
 	gpe_install_tell(node);
-	gpe_view_consider(node);
-	if (gpe_view_waits(node))
-		gpe_view_busy(node);
+	gpe_cluster_consider(node);
+	if (gpe_cluster_waits(node))
+		gpe_cluster_look_soon(node);
 }
 
 /* ---- settings, start and end ---- */
@@ -593,13 +595,13 @@ static void gpe_goodbye_send(struct gpe_node *node)
  * Begins to look for a cluster. Does not form one at once, since more peers may
  * be about to be configured.
  */
-static void gpe_view_seek(struct gpe_node *node)
+static void gpe_cluster_seek(struct gpe_node *node)
 {
-	gpe_view_fresh(node, "looks for a cluster");
-	node->change->form_ns = node->run.now + GPE_FORMATION_NS;
+	gpe_cluster_restart(node, "looks for a cluster");
+	node->cluster->form_ns = node->run.now + GPE_FORMATION_NS;
 }
 
-void gpe_view_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
+void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
 	u32 was = node->n_bearers;
 
@@ -611,31 +613,31 @@ void gpe_view_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 	if (node->run.state == GPE_ST_STOPPED)
 		return;
 	if (!was && ev->count)
-		gpe_view_seek(node);
+		gpe_cluster_seek(node);
 	else if (was && !ev->count)
-		gpe_view_fresh(node, "");
+		gpe_cluster_restart(node, "");
 }
 
-void gpe_view_peers(struct gpe_node *node, u32 before)
+void gpe_cluster_peers(struct gpe_node *node, u32 before)
 {
 	if (before || !node->n_told || !node->n_bearers ||
 	    !gpe_expected(node) || node->run.cfg.expected_votes ||
 	    node->run.ep.n != 1)
 		return;
-	gpe_view_seek(node);
+	gpe_cluster_seek(node);
 }
 
 static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 {
 	return cfg->id && cfg->votes <= 16 && cfg->expected_votes <= 1024 &&
-	       cfg->partition < GPE_PART_N &&
+	       cfg->partition < GPE_PARTITION_N &&
 	       cfg->heartbeat_ns >= 10 * GPE_MS &&
 	       cfg->heartbeat_ns <= 10000 * GPE_MS &&
 	       cfg->detect_ns >= 3 * cfg->heartbeat_ns &&
 	       cfg->detect_ns <= 60000 * GPE_MS && gpe_host_ok(cfg->host);
 }
 
-int gpe_view_config(struct gpe_node *node, struct gpe_ev_config *ev)
+int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 {
 	const struct gpe_cfg *cfg = &ev->cfg;
 	bool other = cfg->id != node->run.cfg.id ||
@@ -650,7 +652,7 @@ int gpe_view_config(struct gpe_node *node, struct gpe_ev_config *ev)
 	if (node->run.state == GPE_ST_STOPPED)
 		return 0;
 	if (other)
-		gpe_view_seek(node);
+		gpe_cluster_seek(node);
 	else if (!node->n_bearers && node->run.ep.n == 1)
 		node->run.ep.seat[0].votes = cfg->votes;
 	gpe_detect_restart(node);
@@ -658,7 +660,7 @@ int gpe_view_config(struct gpe_node *node, struct gpe_ev_config *ev)
 	return 0;
 }
 
-void gpe_view_goodbye(struct gpe_node *node)
+void gpe_cluster_goodbye(struct gpe_node *node)
 {
 	gpe_goodbye_send(node);
 	node->run.state = GPE_ST_STOPPED;
@@ -666,30 +668,30 @@ void gpe_view_goodbye(struct gpe_node *node)
 	gpe_ballot_abort(node);
 }
 
-int gpe_view_init(struct gpe_node *node)
+int gpe_cluster_init(struct gpe_node *node)
 {
 	int ret;
 
-	node->change = gpe_alloc(sizeof(*node->change));
-	if (!node->change)
+	node->cluster = gpe_alloc(sizeof(*node->cluster));
+	if (!node->cluster)
 		return -ENOMEM;
-	gpe_timer_init(&node->change->tm, GPE_TM_VIEW);
-	node->change->prop.path = GPE_NO_PATH;
+	gpe_timer_init(&node->cluster->tm, GPE_TM_VIEW);
+	node->cluster->prop.path = GPE_NO_PATH;
 	ret = gpe_alone_form(node);
 	if (ret)
-		gpe_view_destroy(node);
+		gpe_cluster_destroy(node);
 	return ret;
 }
 
-void gpe_view_destroy(struct gpe_node *node)
+void gpe_cluster_destroy(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	if (!ch)
+	if (!cl)
 		return;
-	gpe_timer_cancel(&node->run, &ch->tm);
-	gpe_change_reset(node);
-	gpe_decisions_forget(ch);
-	gpe_free(ch);
-	node->change = NULL;
+	gpe_timer_cancel(&node->run, &cl->tm);
+	gpe_cluster_reset(node);
+	gpe_decisions_forget(cl);
+	gpe_free(cl);
+	node->cluster = NULL;
 }

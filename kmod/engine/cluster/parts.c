@@ -17,7 +17,7 @@ void gpe_rx_drop(struct gpe_rx *rx)
 	memset(rx, 0, sizeof(*rx));
 }
 
-bool gpe_rx_is(const struct gpe_rx *rx, const struct gpe_pkt_view *v)
+bool gpe_rx_is(const struct gpe_rx *rx, const struct gpe_pkt_ballot *v)
 {
 	return rx->kind == v->kind && rx->closing == v->closing &&
 	       !gpe_ballot_cmp(&rx->ballot, &v->ballot);
@@ -35,9 +35,9 @@ void gpe_rx_begin(struct gpe_node *node, struct gpe_rx *rx, u8 kind,
 }
 
 bool gpe_rx_yields(const struct gpe_node *node, u8 path,
-		   const struct gpe_pkt_view *v)
+		   const struct gpe_pkt_ballot *v)
 {
-	const struct gpe_rx *rx = &node->change->path[path].rx;
+	const struct gpe_rx *rx = &node->cluster->path[path].rx;
 
 	return !rx->kind || v->kind == GPE_BK_DECISION ||
 	       node->run.now - rx->moved_ns >
@@ -47,7 +47,7 @@ bool gpe_rx_yields(const struct gpe_node *node, u8 path,
 }
 
 bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
-		      const struct gpe_pkt_view *v)
+		      const struct gpe_pkt_ballot *v)
 {
 	u32 i, copies = 0;
 	bool late = true;
@@ -55,7 +55,7 @@ bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
 	if (v->kind != GPE_BK_DECISION)
 		return false;
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		const struct gpe_rx *rx = &node->change->path[i].rx;
+		const struct gpe_rx *rx = &node->cluster->path[i].rx;
 
 		if (i == path || !gpe_rx_is(rx, v))
 			continue;
@@ -66,15 +66,15 @@ bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
 	return !late || copies >= GPE_RX_COPIES;
 }
 
-u32 gpe_parts(u32 total)
+u32 gpe_blob_parts(u32 total)
 {
-	return DIV_ROUND_UP(total, GPE_VIEW_PART);
+	return DIV_ROUND_UP(total, GPE_BLOB_PART);
 }
 
 bool gpe_rx_part(struct gpe_node *node, struct gpe_rx *rx,
-		 const struct gpe_pkt_view *v)
+		 const struct gpe_pkt_ballot *v)
 {
-	u32 nr = v->off / GPE_VIEW_PART;
+	u32 nr = v->off / GPE_BLOB_PART;
 
 	if (nr < rx->base || nr >= rx->base + GPE_BLOB_WINDOW ||
 	    (rx->have & BIT(nr - rx->base)))
@@ -93,8 +93,8 @@ bool gpe_rx_part(struct gpe_node *node, struct gpe_rx *rx,
 
 void gpe_blob_fetch(struct gpe_node *node, u8 path, u8 kind)
 {
-	const struct gpe_prop *prop = &node->change->prop;
-	struct gpe_pkt_view want = {
+	const struct gpe_proposal *prop = &node->cluster->prop;
+	struct gpe_pkt_ballot want = {
 		.kind = kind,
 		.closing = prop->closing,
 		.ballot = prop->ballot,
@@ -103,7 +103,7 @@ void gpe_blob_fetch(struct gpe_node *node, u8 path, u8 kind)
 
 	if (path >= GPE_PATHS_MAX)
 		return;
-	rx = &node->change->path[path].rx;
+	rx = &node->cluster->path[path].rx;
 	if (gpe_rx_is(rx, &want) || !gpe_rx_yields(node, path, &want))
 		return;
 	gpe_rx_begin(node, rx, kind, prop->closing, &prop->ballot);
@@ -117,7 +117,7 @@ u64 gpe_blob_progress(const struct gpe_node *node, u8 path)
 
 	if (path >= GPE_PATHS_MAX)
 		return 0;
-	rx = &node->change->path[path].rx;
+	rx = &node->cluster->path[path].rx;
 	have = rx->have;
 	return rx->base + hweight64(have);
 }
@@ -127,8 +127,8 @@ void gpe_blob_drop_all(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		gpe_rx_drop(&node->change->path[i].rx);
-		node->change->path[i].due = 0;
+		gpe_rx_drop(&node->cluster->path[i].rx);
+		node->cluster->path[i].due = 0;
 	}
-	node->change->due = 0;
+	node->cluster->due = 0;
 }

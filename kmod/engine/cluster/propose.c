@@ -26,36 +26,36 @@
  */
 static struct gpe_set gpe_old_nodes(struct gpe_node *node)
 {
-	const struct gpe_change *ch = node->change;
+	const struct gpe_cluster *cl = node->cluster;
 	struct gpe_set cand = GPE_SET_NONE, set;
 	u32 i;
 
-	for (i = 0; i < ch->lead.n; i++)
-		if (ch->lead.part[i].old && ch->lead.part[i].promised)
-			gpe_set_add(&cand, ch->lead.part[i].rank);
+	for (i = 0; i < cl->lead.n; i++)
+		if (cl->lead.voter[i].old && cl->lead.voter[i].promised)
+			gpe_set_add(&cand, cl->lead.voter[i].rank);
 	cand = gpe_set_minus(cand, gpe_detect_byes(node));
-	set = gpe_pick(node, gpe_set_minus(cand, ch->failed));
+	set = gpe_pick(node, gpe_set_minus(cand, cl->failed));
 	return gpe_set_empty(set) ? gpe_pick(node, cand) : set;
 }
 
 static void gpe_seat_old(struct gpe_node *node, u32 rank)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_part *part = &ch->lead.part[rank];
-	struct gpe_value *val = &ch->val;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_voter *voter = &cl->lead.voter[rank];
+	struct gpe_value *val = &cl->val;
 	struct gpe_seat *seat = &val->next.seat[val->next.n];
 	u32 expected = gpe_expected(node);
 
 	*seat = node->run.ep.seat[rank];
 	seat->votes = node->run.cfg.votes;
-	if (!part->self) {
-		seat->votes = node->path[part->path].votes;
-		expected = node->path[part->path].expected;
+	if (!voter->self) {
+		seat->votes = node->path[voter->path].votes;
+		expected = node->path[voter->path].expected;
 	}
 	val->next.expected = max(val->next.expected, expected);
 	gpe_set_add(&val->old, val->next.n);
 	val->old_rank[val->next.n++] = rank;
-	part->in = true;
+	voter->in = true;
 }
 
 static bool gpe_seated(const struct gpe_value *val, u32 id)
@@ -70,17 +70,17 @@ static bool gpe_seated(const struct gpe_value *val, u32 id)
 
 static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
-	struct gpe_value *val = &ch->val;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	struct gpe_value *val = &cl->val;
 	u32 i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		const struct gpe_path *p = &node->path[i];
 		struct gpe_seat *seat = &val->next.seat[val->next.n];
-		struct gpe_part *part = &lead->part[lead->n];
+		struct gpe_voter *voter = &lead->voter[lead->n];
 
-		if (val->next.n >= GPE_NODES_MAX || lead->n >= GPE_PARTS_MAX)
+		if (val->next.n >= GPE_NODES_MAX || lead->n >= GPE_VOTERS_MAX)
 			return;
 		if (!gpe_newcomer_ok(node, i) || gpe_seated(val, p->id) ||
 		    !gpe_path_fits(node, i, paths))
@@ -90,11 +90,11 @@ static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
 		seat->votes = p->votes;
 		val->next.n++;
 		val->next.expected = max(val->next.expected, p->expected);
-		memset(part, 0, sizeof(*part));
-		part->id = p->id;
-		part->inc = p->inc;
-		part->path = i;
-		part->in = true;
+		memset(voter, 0, sizeof(*voter));
+		voter->id = p->id;
+		voter->inc = p->inc;
+		voter->path = i;
+		voter->in = true;
 		lead->n++;
 		paths |= BIT_ULL(i);
 	}
@@ -106,8 +106,8 @@ static void gpe_newcomers_forget(struct gpe_lead *lead)
 	u32 i, n = 0;
 
 	for (i = 0; i < lead->n; i++) {
-		lead->part[i].in = false;
-		if (lead->part[i].old)
+		lead->voter[i].in = false;
+		if (lead->voter[i].old)
 			n = i + 1;
 	}
 	lead->n = n;
@@ -124,8 +124,8 @@ static int gpe_held_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 		return c;
 	if (a->seq != b->seq)
 		return a->seq > b->seq ? -1 : 1;
-	if (a->mark_k != b->mark_k)
-		return a->mark_k > b->mark_k ? -1 : 1;
+	if (a->marked_change != b->marked_change)
+		return a->marked_change > b->marked_change ? -1 : 1;
 	return (int)a->holder - (int)b->holder;
 }
 
@@ -170,20 +170,20 @@ static void gpe_cuts_sort(struct gpe_cut *cut, u32 n)
  * those of regions that the node is not in.
  */
 static u32 gpe_cuts_collect(const struct gpe_node *node,
-			    const struct gpe_part *part, struct gpe_cut *cut)
+			    const struct gpe_voter *voter, struct gpe_cut *cut)
 {
 	struct gpe_promise pr;
 	u32 i, n = 0;
 
-	if (gpe_promise_get(part->promise->data, part->promise->len, &pr))
+	if (gpe_promise_get(voter->promise->data, voter->promise->len, &pr))
 		return 0;
 	for (i = 0; i < pr.n_cut; i++) {
 		struct gpe_cut *c = &cut[n];
 
 		gpe_cut_get(pr.cuts + i * GPE_CUT_LEN, c);
-		c->holder = part->rank;
+		c->holder = voter->rank;
 		if (gpe_set_subset(c->region, gpe_all(&node->run.ep)) &&
-		    gpe_set_has(c->region, part->rank))
+		    gpe_set_has(c->region, voter->rank))
 			n++;
 	}
 	return n;
@@ -198,17 +198,17 @@ static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 /* Fills the value's cut from the promises of its old nodes. */
 static int gpe_cut_make(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	const struct gpe_lead *lead = &ch->lead;
-	struct gpe_value *val = &ch->val;
+	struct gpe_cluster *cl = node->cluster;
+	const struct gpe_lead *lead = &cl->lead;
+	struct gpe_value *val = &cl->val;
 	const struct gpe_cut *prefix = NULL;
 	struct gpe_promise pr;
 	u32 i, n = 0, kept = 0;
 
 	for (i = 0; i < lead->n; i++)
-		if (lead->part[i].in && lead->part[i].old &&
-		    !gpe_promise_get(lead->part[i].promise->data,
-				     lead->part[i].promise->len, &pr))
+		if (lead->voter[i].in && lead->voter[i].old &&
+		    !gpe_promise_get(lead->voter[i].promise->data,
+				     lead->voter[i].promise->len, &pr))
 			n += pr.n_cut;
 	if (!n)
 		return 0;
@@ -217,8 +217,8 @@ static int gpe_cut_make(struct gpe_node *node)
 		return -ENOMEM;
 	n = 0;
 	for (i = 0; i < lead->n; i++)
-		if (lead->part[i].in && lead->part[i].old)
-			n += gpe_cuts_collect(node, &lead->part[i],
+		if (lead->voter[i].in && lead->voter[i].old)
+			n += gpe_cuts_collect(node, &lead->voter[i],
 					      val->cut + n);
 	gpe_cuts_sort(val->cut, n);
 	/*
@@ -228,12 +228,12 @@ static int gpe_cut_make(struct gpe_node *node)
 	for (i = 0; i < n; i++) {
 		const struct gpe_cut *c = &val->cut[i];
 
-		if ((prefix && gpe_same_stream(prefix, c) && c->one &&
+		if ((prefix && gpe_same_stream(prefix, c) && c->early &&
 		     c->seq <= prefix->seq) ||
 		    (kept && !gpe_cut_cmp(&val->cut[kept - 1], c)))
 			continue;
 		val->cut[kept] = *c;
-		if (!c->one)
+		if (!c->early)
 			prefix = &val->cut[kept];
 		kept++;
 	}
@@ -248,9 +248,9 @@ static int gpe_cut_make(struct gpe_node *node)
  * number. Add a random offset. The same goes if this node has heard of a later epoch
  * than its own: others may have counted on from there, and have lost all since.
  */
-static void gpe_number(struct gpe_node *node, u64 epoch)
+static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
 {
-	struct gpe_epoch *next = &node->change->val.next;
+	struct gpe_epoch *next = &node->cluster->val.next;
 
 	next->epoch = epoch;
 	if (!next->expected || node->max_epoch > node->run.ep.epoch)
@@ -261,7 +261,8 @@ static void gpe_number(struct gpe_node *node, u64 epoch)
  * The order of nodes in a formation: the latest epoch first, in it the lowest
  * rank, then the lowest id.
  */
-static bool gpe_part_before(const struct gpe_part *a, const struct gpe_part *b)
+static bool gpe_voter_before(const struct gpe_voter *a,
+			     const struct gpe_voter *b)
 {
 	if (a->epoch != b->epoch)
 		return a->epoch > b->epoch;
@@ -270,73 +271,74 @@ static bool gpe_part_before(const struct gpe_part *a, const struct gpe_part *b)
 	return a->id < b->id;
 }
 
-static void gpe_parts_sort(struct gpe_lead *lead)
+static void gpe_voters_sort(struct gpe_lead *lead)
 {
 	u32 i, j;
 
 	for (i = 1; i < lead->n; i++) {
-		struct gpe_part part = lead->part[i];
+		struct gpe_voter voter = lead->voter[i];
 
-		for (j = i; j && gpe_part_before(&part, &lead->part[j - 1]);
+		for (j = i; j && gpe_voter_before(&voter, &lead->voter[j - 1]);
 		     j--)
-			lead->part[j] = lead->part[j - 1];
-		lead->part[j] = part;
+			lead->voter[j] = lead->voter[j - 1];
+		lead->voter[j] = voter;
 	}
 }
 
 static int gpe_propose_formation(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
-	struct gpe_value *val = &ch->val;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	struct gpe_value *val = &cl->val;
 	u32 i, votes = 0;
 	u64 paths = 0;
 
-	gpe_parts_sort(lead);
+	gpe_voters_sort(lead);
 	for (i = 0; i < lead->n; i++) {
-		struct gpe_part *part = &lead->part[i];
+		struct gpe_voter *voter = &lead->voter[i];
 		struct gpe_seat *seat = &val->next.seat[val->next.n];
 
-		part->in = part->self ||
-			   (part->promised &&
-			    gpe_path_fits(node, part->path, paths));
-		if (!part->in)
+		voter->in = voter->self ||
+			    (voter->promised &&
+			     gpe_path_fits(node, voter->path, paths));
+		if (!voter->in)
 			continue;
-		if (!part->self)
-			paths |= BIT_ULL(part->path);
-		seat->id = part->id;
-		seat->inc = part->inc;
-		seat->votes = part->votes;
-		votes += part->votes;
+		if (!voter->self)
+			paths |= BIT_ULL(voter->path);
+		seat->id = voter->id;
+		seat->inc = voter->inc;
+		seat->votes = voter->votes;
+		votes += voter->votes;
 		val->next.n++;
-		val->next.expected = max(val->next.expected, part->expected);
+		val->next.expected = max(val->next.expected, voter->expected);
 	}
 	if (!gpe_majority(votes, val->next.expected, false))
 		return -EAGAIN;
-	gpe_number(node, gpe_first_epoch(node));
+	gpe_next_epoch_number(node, gpe_first_epoch(node));
 	return 0;
 }
 
 static int gpe_propose_regular(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	struct gpe_set set;
 	u64 paths = 0;
 	u32 rank;
 
-	gpe_newcomers_forget(&ch->lead);
+	gpe_newcomers_forget(&cl->lead);
 	set = gpe_old_nodes(node);
 	if (gpe_set_empty(set))
 		return -EAGAIN;
 	gpe_set_for_each(rank, set) {
 		if (rank != node->run.ep.self)
-			paths |= BIT_ULL(ch->lead.part[rank].path);
+			paths |= BIT_ULL(cl->lead.voter[rank].path);
 		gpe_seat_old(node, rank);
 	}
 	gpe_seat_newcomers(node, paths);
-	ch->val.closing = node->run.ep.epoch;
-	gpe_number(node, max(node->max_epoch, node->run.ep.epoch) + 1);
-	ch->val.bye = gpe_detect_byes(node);
+	cl->val.closing = node->run.ep.epoch;
+	gpe_next_epoch_number(node,
+			      max(node->max_epoch, node->run.ep.epoch) + 1);
+	cl->val.bye = gpe_detect_byes(node);
 	return gpe_cut_make(node);
 }
 
@@ -356,30 +358,30 @@ static u32 gpe_part_of(const struct gpe_node *node, const struct gpe_value *val)
 
 int gpe_propose(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	struct gpe_lead *lead = &ch->lead;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
 	struct gpe_blob *blob;
 	int ret;
 
-	memset(&ch->val, 0, sizeof(ch->val));
+	memset(&cl->val, 0, sizeof(cl->val));
 	ret = lead->closing ? gpe_propose_regular(node) :
 			      gpe_propose_formation(node);
-	ch->val.next.expected =
-		gpe_expected_least(&ch->val.next, ch->val.next.expected);
-	ch->val.next.part_of = gpe_part_of(node, &ch->val);
-	if (!ret && gpe_value_len(&ch->val) > GPE_BLOB_MAX)
+	cl->val.next.expected =
+		gpe_expected_least(&cl->val.next, cl->val.next.expected);
+	cl->val.next.part_of = gpe_part_of(node, &cl->val);
+	if (!ret && gpe_value_len(&cl->val) > GPE_BLOB_MAX)
 		ret = -E2BIG;
 	if (!ret) {
-		blob = gpe_blob_new(gpe_value_len(&ch->val));
+		blob = gpe_blob_new(gpe_value_len(&cl->val));
 		if (blob) {
-			gpe_value_put(blob->data, &ch->val);
+			gpe_value_put(blob->data, &cl->val);
 			gpe_blob_put(lead->value);
 			lead->value = blob;
-			lead->expected = gpe_form_votes(&ch->val.next);
+			lead->expected = gpe_form_votes(&cl->val.next);
 		} else {
 			ret = -ENOMEM;
 		}
 	}
-	gpe_value_free(&ch->val);
+	gpe_value_free(&cl->val);
 	return ret;
 }

@@ -14,9 +14,9 @@ void gpe_acceptor_clear(struct gpe_acceptor *acc)
 	acc->accepted.id = 0;
 }
 
-void gpe_prop_drop(struct gpe_node *node)
+void gpe_proposal_drop(struct gpe_node *node)
 {
-	struct gpe_prop *prop = &node->change->prop;
+	struct gpe_proposal *prop = &node->cluster->prop;
 
 	gpe_blob_set(&prop->blob, NULL);
 	gpe_blob_set(&prop->dir, NULL);
@@ -26,11 +26,11 @@ void gpe_prop_drop(struct gpe_node *node)
 
 void gpe_ballot_abort(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->change->lead;
+	struct gpe_lead *lead = &node->cluster->lead;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++)
-		gpe_blob_set(&lead->part[i].promise, NULL);
+		gpe_blob_set(&lead->voter[i].promise, NULL);
 	gpe_blob_set(&lead->value, NULL);
 	gpe_blob_set(&lead->dir, NULL);
 	lead->n = 0;
@@ -79,18 +79,18 @@ bool gpe_blob_same(const struct gpe_blob *a, const struct gpe_blob *b)
 
 u64 gpe_backoff(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
-	u64 least = clamp_t(u64, ch->backoff_ns, GPE_BACKOFF_MIN_NS,
+	struct gpe_cluster *cl = node->cluster;
+	u64 least = clamp_t(u64, cl->backoff_ns, GPE_BACKOFF_MIN_NS,
 			    GPE_BACKOFF_MAX_NS / 2);
 
-	ch->backoff_ns = 2 * least;
+	cl->backoff_ns = 2 * least;
 	return least + node->slow_ns +
 	       gpe_random_ns(node, 2 * least + node->slow_ns);
 }
 
 u64 gpe_backoff_most(const struct gpe_node *node)
 {
-	u64 least = node->change->backoff_ns / 2;
+	u64 least = node->cluster->backoff_ns / 2;
 
 	return 3 * least + 2 * node->slow_ns;
 }
@@ -98,31 +98,31 @@ u64 gpe_backoff_most(const struct gpe_node *node)
 const struct gpe_decision *gpe_decision(const struct gpe_node *node,
 					u64 closing)
 {
-	const struct gpe_change *ch = node->change;
+	const struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
 	for (i = 0; i < GPE_DECISIONS; i++)
-		if (ch->decision[i].blob && ch->decision[i].closing == closing)
-			return &ch->decision[i];
+		if (cl->decision[i].blob && cl->decision[i].closing == closing)
+			return &cl->decision[i];
 	return NULL;
 }
 
 const struct gpe_decision *gpe_opened_by(const struct gpe_node *node)
 {
-	const struct gpe_change *ch = node->change;
+	const struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
 	for (i = 0; i < GPE_DECISIONS; i++)
-		if (ch->decision[i].blob && node->run.ep.epoch &&
-		    ch->decision[i].epoch == node->run.ep.epoch)
-			return &ch->decision[i];
+		if (cl->decision[i].blob && node->run.ep.epoch &&
+		    cl->decision[i].epoch == node->run.ep.epoch)
+			return &cl->decision[i];
 	return NULL;
 }
 
 void gpe_decision_keep(struct gpe_node *node, u64 closing, u64 epoch,
 		       const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 	struct gpe_decision *dec = NULL;
 	u32 i;
 
@@ -131,22 +131,22 @@ void gpe_decision_keep(struct gpe_node *node, u64 closing, u64 epoch,
 	 * latest is kept.
 	 */
 	for (i = 0; i < GPE_DECISIONS; i++)
-		if (ch->decision[i].blob && ch->decision[i].closing == closing)
-			dec = &ch->decision[i];
+		if (cl->decision[i].blob && cl->decision[i].closing == closing)
+			dec = &cl->decision[i];
 	if (!dec)
-		dec = &ch->decision[ch->next_decision++ % GPE_DECISIONS];
+		dec = &cl->decision[cl->next_decision++ % GPE_DECISIONS];
 	dec->closing = closing;
 	dec->epoch = epoch;
 	dec->ballot = *ballot;
 	gpe_blob_set(&dec->blob, blob);
 }
 
-void gpe_decisions_forget(struct gpe_change *ch)
+void gpe_decisions_forget(struct gpe_cluster *cl)
 {
 	u32 i;
 
 	for (i = 0; i < GPE_DECISIONS; i++)
-		gpe_blob_set(&ch->decision[i].blob, NULL);
+		gpe_blob_set(&cl->decision[i].blob, NULL);
 }
 
 u64 gpe_first_epoch(struct gpe_node *node)
@@ -158,8 +158,8 @@ u64 gpe_first_epoch(struct gpe_node *node)
 	return next + gpe_random(&node->run, GPE_EPOCH_SPREAD);
 }
 
-void gpe_view_busy(struct gpe_node *node)
+void gpe_cluster_look_soon(struct gpe_node *node)
 {
-	gpe_timer_sooner(&node->run, &node->change->tm,
+	gpe_timer_sooner(&node->run, &node->cluster->tm,
 			 node->run.now + GPE_CTL_REPEAT_NS);
 }

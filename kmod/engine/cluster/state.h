@@ -55,7 +55,7 @@ struct gpe_acceptor {
 };
 
 /**
- * struct gpe_prop - the proposal that this node takes part in
+ * struct gpe_proposal - the proposal that this node takes part in
  * @blob: its value, NULL: there is no proposal
  * @dir: at a newcomer: the directory as of the cut
  * @path: to its leader, GPE_NO_PATH: this node leads
@@ -66,7 +66,7 @@ struct gpe_acceptor {
  * @word_ns: no vote before: this node has given its word to a node that is not
  *	in the proposed view, see detect/lease.h
  */
-struct gpe_prop {
+struct gpe_proposal {
 	u64 closing;
 	struct gpe_ballot ballot;
 	struct gpe_blob *blob;
@@ -87,7 +87,7 @@ enum gpe_phase {
 };
 
 /**
- * struct gpe_part - a participant of a ballot, as its leader sees it
+ * struct gpe_voter - a participant of a ballot, as its leader sees it
  * @epoch: in a formation: the epoch that it comes from
  * @progress: what it last said of its repairs, see gpe_accept_progress()
  * @promise: body of its promise
@@ -97,7 +97,7 @@ enum gpe_phase {
  * @old: it is in the closing epoch; false for newcomers, and in a formation
  * @in: it is in the proposed view
  */
-struct gpe_part {
+struct gpe_voter {
 	u32 id;
 	u32 votes;
 	u32 expected;
@@ -115,7 +115,7 @@ struct gpe_part {
 	bool accepted;
 };
 
-#define GPE_PARTS_MAX (2 * GPE_NODES_MAX)
+#define GPE_VOTERS_MAX (2 * GPE_NODES_MAX)
 
 /**
  * struct gpe_lead - the ballot that this node leads
@@ -126,7 +126,7 @@ struct gpe_part {
  * @dir: directory for newcomers, as of the cut
  * @inherited: @value was accepted in an earlier ballot, and taken over
  * @expected: formation: more than half of this many votes decide
- * @n: entries of @part
+ * @n: entries of @voter
  */
 struct gpe_lead {
 	enum gpe_phase phase;
@@ -140,7 +140,7 @@ struct gpe_lead {
 	bool inherited;
 	u32 expected;
 	u32 n;
-	struct gpe_part part[GPE_PARTS_MAX];
+	struct gpe_voter voter[GPE_VOTERS_MAX];
 };
 
 /* Parts of a blob that are asked for at a time. */
@@ -230,8 +230,8 @@ struct gpe_pick {
 };
 
 /**
- * struct gpe_change - all state of the consensus
- * @tm: next gpe_view_timer()
+ * struct gpe_cluster - all state of the consensus
+ * @tm: next gpe_cluster_timer()
  * @acc: [0] for formations, [1] for the current epoch
  * @decision: the last ones; @next_decision counts them
  * @told: local members were told that nothing moves
@@ -253,10 +253,10 @@ struct gpe_pick {
  * @due: paths to which something is due
  * @val, @pick: scratch
  */
-struct gpe_change {
+struct gpe_cluster {
 	struct gpe_timer tm;
 	struct gpe_acceptor acc[2];
-	struct gpe_prop prop;
+	struct gpe_proposal prop;
 	struct gpe_lead lead;
 	struct gpe_decision decision[GPE_DECISIONS];
 	u32 next_decision;
@@ -284,7 +284,7 @@ struct gpe_change {
 static inline struct gpe_acceptor *gpe_acceptor(struct gpe_node *node,
 						u64 closing)
 {
-	return &node->change->acc[closing != 0];
+	return &node->cluster->acc[closing != 0];
 }
 
 /* Notes that packets (mask of enum gpe_due) are due to a path. */
@@ -292,8 +292,8 @@ static inline void gpe_due(struct gpe_node *node, u8 path, u32 what)
 {
 	if (path >= GPE_PATHS_MAX)
 		return;
-	node->change->path[path].due |= what;
-	node->change->due |= BIT_ULL(path);
+	node->cluster->path[path].due |= what;
+	node->cluster->due |= BIT_ULL(path);
 }
 
 /*
@@ -303,7 +303,7 @@ static inline void gpe_due(struct gpe_node *node, u8 path, u32 what)
 static inline void gpe_due_again(struct gpe_node *node, u8 path, u32 what)
 {
 	if (path < GPE_PATHS_MAX &&
-	    node->run.now - node->change->path[path].said_ns[__ffs64(what)] >=
+	    node->run.now - node->cluster->path[path].said_ns[__ffs64(what)] >=
 		    gpe_path_wait(node, path))
 		gpe_due(node, path, what);
 }
@@ -324,7 +324,7 @@ bool gpe_blob_same(const struct gpe_blob *a, const struct gpe_blob *b);
 /* Ends the ballot led by this node. What others have promised stays promised. */
 void gpe_ballot_abort(struct gpe_node *node);
 /* Forgets the proposal that this node takes part in. */
-void gpe_prop_drop(struct gpe_node *node);
+void gpe_proposal_drop(struct gpe_node *node);
 /* Forgets the value and the report, not the promise. */
 void gpe_acceptor_clear(struct gpe_acceptor *acc);
 /*
@@ -342,13 +342,13 @@ const struct gpe_decision *gpe_decision(const struct gpe_node *node,
  * above all that are known if the clock is behind.
  */
 u64 gpe_first_epoch(struct gpe_node *node);
-/* Something is under way: runs gpe_view_timer() soon. */
-void gpe_view_busy(struct gpe_node *node);
+/* Something is under way: runs gpe_cluster_timer() soon. */
+void gpe_cluster_look_soon(struct gpe_node *node);
 /* The decision that opened the current epoch, NULL: there was none. */
 const struct gpe_decision *gpe_opened_by(const struct gpe_node *node);
 /* Remembers a decision, and forgets the oldest one for it. */
 void gpe_decision_keep(struct gpe_node *node, u64 closing, u64 epoch,
 		       const struct gpe_ballot *ballot, struct gpe_blob *blob);
-void gpe_decisions_forget(struct gpe_change *ch);
+void gpe_decisions_forget(struct gpe_cluster *cl);
 
 #endif /* GPE_CLUSTER_STATE_H */

@@ -37,18 +37,18 @@
 static bool gpe_rx_wanted(struct gpe_node *node, u8 path, u8 kind, u64 closing,
 			  const struct gpe_ballot *ballot)
 {
-	const struct gpe_prop *prop = &node->change->prop;
-	const struct gpe_part *part;
+	const struct gpe_proposal *prop = &node->cluster->prop;
+	const struct gpe_voter *voter;
 
 	switch (kind) {
 	case GPE_BK_PROMISE:
-		part = gpe_ballot_part(node, path);
-		return part && !part->promised &&
+		voter = gpe_ballot_voter(node, path);
+		return voter && !voter->promised &&
 		       gpe_ballot_is(node, closing, ballot, GPE_PH_PREPARE);
 	case GPE_BK_VALUE:
 		return gpe_accept_wants(node, closing, ballot);
 	case GPE_BK_DECISION:
-		return gpe_view_wants(node, closing);
+		return gpe_cluster_wants(node, closing);
 	case GPE_BK_DIR:
 		return prop->joiner && !prop->dir && prop->path == path &&
 		       prop->closing == closing &&
@@ -71,12 +71,12 @@ static void gpe_rx_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
 			break;
 		if (type == GPE_PK_ACCEPT &&
 		    gpe_accept_vote(node, closing, ballot, blob)) {
-			node->change->path[path].formation = !closing;
+			node->cluster->path[path].formation = !closing;
 			gpe_due(node, path, GPE_DUE_ACCEPTED);
 		}
 		break;
 	case GPE_BK_DECISION:
-		gpe_view_decided(node, closing, ballot, blob);
+		gpe_cluster_decided(node, closing, ballot, blob);
 		break;
 	case GPE_BK_DIR:
 		gpe_accept_dir(node, blob);
@@ -87,8 +87,8 @@ static void gpe_rx_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
 /* An announcement or a PART. Keeps the part, and acts when the blob is complete. */
 static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_view *v = &pkt->view;
-	struct gpe_rx *rx = &node->change->path[pkt->path].rx;
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_rx *rx = &node->cluster->path[pkt->path].rx;
 	struct gpe_blob *blob;
 	u8 type;
 
@@ -115,12 +115,12 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	}
 	if (!gpe_rx_part(node, rx, v) && v->off)
 		return;
-	if (rx->base < gpe_parts(v->total)) {
+	if (rx->base < gpe_blob_parts(v->total)) {
 		/* A promise that comes in many parts counts as progress. */
 		if (v->kind == GPE_BK_PROMISE)
-			node->change->lead.moved_ns = node->run.now;
+			node->cluster->lead.moved_ns = node->run.now;
 		gpe_due(node, pkt->path, GPE_DUE_GET);
-		gpe_view_busy(node);
+		gpe_cluster_look_soon(node);
 		return;
 	}
 	blob = gpe_blob_get(rx->blob);
@@ -136,7 +136,7 @@ void gpe_blob_tick(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gpe_rx *rx = &node->change->path[i].rx;
+		struct gpe_rx *rx = &node->cluster->path[i].rx;
 
 		if (!rx->kind)
 			continue;
@@ -154,8 +154,8 @@ void gpe_blob_tick(struct gpe_node *node)
 
 static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_view *v = &pkt->view;
-	struct gpe_vpath *vp = &node->change->path[pkt->path];
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
 
 	/*
 	 * Without a ballot, the question is what was decided for an epoch. The
@@ -176,7 +176,7 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	vp->tx_kind = v->kind;
 	vp->tx_closing = v->closing;
 	vp->tx_ballot = v->ballot;
-	vp->tx_base = v->off / GPE_VIEW_PART;
+	vp->tx_base = v->off / GPE_BLOB_PART;
 	vp->tx_want = v->want;
 	gpe_due(node, pkt->path, GPE_DUE_PART);
 }
@@ -184,22 +184,22 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 /* Handles a PROPOSE or ACCEPT whose value is here already. False: it is not. */
 static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_view *v = &pkt->view;
-	struct gpe_change *ch = node->change;
-	struct gpe_prop *prop = &ch->prop;
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_proposal *prop = &cl->prop;
 
 	if (!prop->blob || prop->closing != v->closing ||
 	    prop->path != pkt->path ||
 	    gpe_ballot_cmp(&prop->ballot, &v->ballot) ||
 	    prop->blob->len != v->total)
 		return false;
-	ch->contact_ns = node->run.now;
+	cl->contact_ns = node->run.now;
 	if (pkt->type == GPE_PK_PROPOSE) {
 		gpe_accept_check(node);
 		if (prop->in)
 			gpe_due(node, pkt->path, GPE_DUE_READY);
 	} else if (gpe_accept_vote(node, v->closing, &v->ballot, prop->blob)) {
-		ch->path[pkt->path].formation = !v->closing;
+		cl->path[pkt->path].formation = !v->closing;
 		gpe_due(node, pkt->path, GPE_DUE_ACCEPTED);
 	}
 	return true;
@@ -211,8 +211,8 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
  */
 static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_view *v = &pkt->view;
-	struct gpe_vpath *vp = &node->change->path[pkt->path];
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
 	if (v->closing && gpe_decision(node, v->closing)) {
@@ -231,9 +231,9 @@ static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
 	return true;
 }
 
-void gpe_view_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+void gpe_cluster_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_view *v = &pkt->view;
+	const struct gpe_pkt_ballot *v = &pkt->view;
 
 	switch (pkt->type) {
 	case GPE_PK_PREPARE:
@@ -264,7 +264,7 @@ void gpe_view_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	case GPE_PK_PART:
 		if (v->flags & GPE_VF_GONE)
-			gpe_view_gone(node, pkt->path, v->closing);
+			gpe_cluster_gone(node, pkt->path, v->closing);
 		else
 			gpe_blob_rx(node, pkt);
 		break;
@@ -276,8 +276,9 @@ void gpe_view_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 /* ---- packets out ---- */
 
-static bool gpe_view_send(struct gpe_node *node, u32 path,
-			  enum gpe_pkt_type type, const struct gpe_pkt_view *v)
+static bool gpe_cluster_send(struct gpe_node *node, u32 path,
+			     enum gpe_pkt_type type,
+			     const struct gpe_pkt_ballot *v)
 {
 	u8 *p = gpe_send_begin(&node->run, BIT_ULL(path), GPE_HDR_MAX);
 	u32 len;
@@ -285,18 +286,18 @@ static bool gpe_view_send(struct gpe_node *node, u32 path,
 	if (!p)
 		return false;
 	len = gpe_wire_open(&node->run, p, type, node->path[path].inc);
-	len += gpe_wirev_view(p + len, v);
+	len += gpe_control_ballot(p + len, v);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->run, len);
 	return true;
 }
 
-static void gpe_part_fill(struct gpe_pkt_view *v, const struct gpe_blob *blob,
+static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
 			  u32 nr)
 {
-	v->off = nr * GPE_VIEW_PART;
+	v->off = nr * GPE_BLOB_PART;
 	v->total = blob->len;
-	v->len = min_t(u32, blob->len - v->off, GPE_VIEW_PART);
+	v->len = min_t(u32, blob->len - v->off, GPE_BLOB_PART);
 	v->part = blob->data + v->off;
 }
 
@@ -304,12 +305,12 @@ static void gpe_part_fill(struct gpe_pkt_view *v, const struct gpe_blob *blob,
 static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 					  const struct gpe_vpath *vp)
 {
-	const struct gpe_change *ch = node->change;
-	const struct gpe_acceptor *acc = &ch->acc[vp->tx_closing != 0];
+	const struct gpe_cluster *cl = node->cluster;
+	const struct gpe_acceptor *acc = &cl->acc[vp->tx_closing != 0];
 	const struct gpe_decision *dec;
-	bool lead = ch->lead.phase != GPE_PH_IDLE &&
-		    ch->lead.closing == vp->tx_closing &&
-		    !gpe_ballot_cmp(&ch->lead.ballot, &vp->tx_ballot);
+	bool lead = cl->lead.phase != GPE_PH_IDLE &&
+		    cl->lead.closing == vp->tx_closing &&
+		    !gpe_ballot_cmp(&cl->lead.ballot, &vp->tx_ballot);
 
 	switch (vp->tx_kind) {
 	case GPE_BK_PROMISE:
@@ -319,23 +320,23 @@ static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 			       acc->report :
 			       NULL;
 	case GPE_BK_VALUE:
-		return lead ? ch->lead.value : NULL;
+		return lead ? cl->lead.value : NULL;
 	case GPE_BK_DECISION:
 		dec = gpe_decision(node, vp->tx_closing);
 		return dec && !gpe_ballot_cmp(&dec->ballot, &vp->tx_ballot) ?
 			       dec->blob :
 			       NULL;
 	case GPE_BK_DIR:
-		return lead ? ch->lead.dir : NULL;
+		return lead ? cl->lead.dir : NULL;
 	}
 	return NULL;
 }
 
 static bool gpe_send_parts(struct gpe_node *node, u32 path)
 {
-	struct gpe_vpath *vp = &node->change->path[path];
+	struct gpe_vpath *vp = &node->cluster->path[path];
 	const struct gpe_blob *blob = gpe_tx_blob(node, vp);
-	struct gpe_pkt_view v = {
+	struct gpe_pkt_ballot v = {
 		.closing = vp->tx_closing,
 		.ballot = vp->tx_ballot,
 		.kind = vp->tx_kind,
@@ -344,9 +345,9 @@ static bool gpe_send_parts(struct gpe_node *node, u32 path)
 	while (blob && vp->tx_want) {
 		u32 nr = vp->tx_base + __ffs64(vp->tx_want);
 
-		if (nr < gpe_parts(blob->len)) {
+		if (nr < gpe_blob_parts(blob->len)) {
 			gpe_part_fill(&v, blob, nr);
-			if (!gpe_view_send(node, path, GPE_PK_PART, &v))
+			if (!gpe_cluster_send(node, path, GPE_PK_PART, &v))
 				return false;
 		}
 		vp->tx_want &= vp->tx_want - 1;
@@ -356,21 +357,21 @@ static bool gpe_send_parts(struct gpe_node *node, u32 path)
 
 static bool gpe_send_get(struct gpe_node *node, u32 path)
 {
-	struct gpe_rx *rx = &node->change->path[path].rx;
+	struct gpe_rx *rx = &node->cluster->path[path].rx;
 	/* Parts that were asked for before are on their way. */
 	u32 way = rx->asked > rx->base ? rx->asked - rx->base : 0;
-	struct gpe_pkt_view v = {
+	struct gpe_pkt_ballot v = {
 		.closing = rx->closing,
 		.ballot = rx->ballot,
 		.kind = rx->kind,
-		.off = rx->base * GPE_VIEW_PART,
+		.off = rx->base * GPE_BLOB_PART,
 		.want = ~rx->have & (U8_MAX << way),
 	};
 	bool sent;
 
 	if (!rx->kind || !v.want)
 		return true;
-	sent = gpe_view_send(node, path, GPE_PK_GET, &v);
+	sent = gpe_cluster_send(node, path, GPE_PK_GET, &v);
 	if (sent)
 		rx->asked = rx->base + GPE_BLOB_WINDOW;
 	return sent;
@@ -378,53 +379,53 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 
 static bool gpe_send_lead(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_lead *lead = &node->change->lead;
-	struct gpe_pkt_view v = {
+	const struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_pkt_ballot v = {
 		.closing = lead->closing,
 		.ballot = lead->ballot,
 	};
 
 	if (what == GPE_DUE_PREPARE)
 		return lead->phase != GPE_PH_PREPARE ||
-		       gpe_view_send(node, path, GPE_PK_PREPARE, &v);
+		       gpe_cluster_send(node, path, GPE_PK_PREPARE, &v);
 	if (!lead->value || lead->phase == GPE_PH_IDLE)
 		return true;
 	v.kind = GPE_BK_VALUE;
 	gpe_part_fill(&v, lead->value, 0);
-	return gpe_view_send(
+	return gpe_cluster_send(
 		node, path,
 		what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT : GPE_PK_PROPOSE, &v);
 }
 
 static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_vpath *vp = &node->change->path[path];
-	const struct gpe_acceptor *acc = &node->change->acc[!vp->formation];
-	struct gpe_pkt_view v = { .closing = acc->closing };
+	const struct gpe_vpath *vp = &node->cluster->path[path];
+	const struct gpe_acceptor *acc = &node->cluster->acc[!vp->formation];
+	struct gpe_pkt_ballot v = { .closing = acc->closing };
 
 	if (what == GPE_DUE_NAK) {
 		v.ballot = vp->nak;
 		v.flags = GPE_VF_NAK;
 		v.nonce = acc->promised.nr;
-		return gpe_view_send(node, path, GPE_PK_PROMISE, &v);
+		return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
 	}
 	if (what == GPE_DUE_ACCEPTED) {
 		v.ballot = acc->accepted;
 		return !v.ballot.id ||
-		       gpe_view_send(node, path, GPE_PK_ACCEPTED, &v);
+		       gpe_cluster_send(node, path, GPE_PK_ACCEPTED, &v);
 	}
 	if (!acc->report)
 		return true;
 	v.ballot = acc->promised;
 	v.kind = GPE_BK_PROMISE;
 	gpe_part_fill(&v, acc->report, 0);
-	return gpe_view_send(node, path, GPE_PK_PROMISE, &v);
+	return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
 }
 
 static bool gpe_send_ready(struct gpe_node *node, u32 path)
 {
-	const struct gpe_prop *prop = &node->change->prop;
-	struct gpe_pkt_view v = {
+	const struct gpe_proposal *prop = &node->cluster->prop;
+	struct gpe_pkt_ballot v = {
 		.closing = prop->closing,
 		.ballot = prop->ballot,
 	};
@@ -435,24 +436,24 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 		v.flags = GPE_VF_DONE;
 	else
 		v.nonce = gpe_accept_progress(node);
-	return gpe_view_send(node, path, GPE_PK_READY, &v);
+	return gpe_cluster_send(node, path, GPE_PK_READY, &v);
 }
 
 static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_vpath *vp = &node->change->path[path];
+	const struct gpe_vpath *vp = &node->cluster->path[path];
 	const struct gpe_decision *dec;
-	struct gpe_pkt_view v = { .kind = GPE_BK_DECISION };
+	struct gpe_pkt_ballot v = { .kind = GPE_BK_DECISION };
 
 	if (what == GPE_DUE_GONE) {
 		v.closing = vp->gone;
 		v.flags = GPE_VF_GONE;
-		return gpe_view_send(node, path, GPE_PK_PART, &v);
+		return gpe_cluster_send(node, path, GPE_PK_PART, &v);
 	}
 	if (what == GPE_DUE_ASK) {
 		v.closing = vp->ask;
 		v.want = 1;
-		return gpe_view_send(node, path, GPE_PK_GET, &v);
+		return gpe_cluster_send(node, path, GPE_PK_GET, &v);
 	}
 	dec = gpe_decision(node, vp->decision);
 	if (!dec)
@@ -460,7 +461,7 @@ static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 	v.closing = dec->closing;
 	v.ballot = dec->ballot;
 	gpe_part_fill(&v, dec->blob, 0);
-	return gpe_view_send(node, path, GPE_PK_INSTALL, &v);
+	return gpe_cluster_send(node, path, GPE_PK_INSTALL, &v);
 }
 
 static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
@@ -485,13 +486,13 @@ static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
 	}
 }
 
-void gpe_view_pump(struct gpe_node *node)
+void gpe_cluster_pump(struct gpe_node *node)
 {
-	struct gpe_change *ch = node->change;
+	struct gpe_cluster *cl = node->cluster;
 
-	while (ch->due) {
-		u32 i = __ffs64(ch->due);
-		struct gpe_vpath *vp = &ch->path[i];
+	while (cl->due) {
+		u32 i = __ffs64(cl->due);
+		struct gpe_vpath *vp = &cl->path[i];
 
 		if (!node->path[i].used || !node->n_bearers ||
 		    node->run.state == GPE_ST_STOPPED || !node->path[i].id)
@@ -504,6 +505,6 @@ void gpe_view_pump(struct gpe_node *node)
 			vp->due &= ~what;
 			vp->said_ns[__ffs64(what)] = node->run.now;
 		}
-		ch->due &= ch->due - 1;
+		cl->due &= cl->due - 1;
 	}
 }

@@ -13,8 +13,8 @@ struct gpe_pkt;
 /* Asks again for parts that did not come. */
 void gpe_blob_tick(struct gpe_node *node);
 /* Handles a packet that has passed gpe_detect_heard(). */
-void gpe_view_rx(struct gpe_node *node, struct gpe_pkt *pkt);
+void gpe_cluster_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Sends what is due. */
-void gpe_view_pump(struct gpe_node *node);
+void gpe_cluster_pump(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_TALK_H */

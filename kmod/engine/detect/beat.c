@@ -562,7 +562,7 @@ static bool gpe_beat_send(struct gpe_node *node, u64 paths, u64 nonce)
 	if (nonce && gpe_word_give(node, &node->path[__ffs64(paths)]))
 		beat->flags |= GPE_BF_WORD;
 	len = gpe_wire_open(&node->run, p, GPE_PK_BEAT, 0);
-	len += gpe_wirev_beat(p + len, beat);
+	len += gpe_control_beat(p + len, beat);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->run, len);
 	return true;
@@ -580,11 +580,11 @@ static bool gpe_small_send(struct gpe_node *node, u32 path,
 		return false;
 	len = gpe_wire_open(&node->run, p, type, dst_inc);
 	if (type == GPE_PK_PROBE)
-		len += gpe_wirev_probe(
+		len += gpe_control_probe(
 			p + len, (node->run.now & ~1ULL) ^ to->salt,
 			gpe_lease_asks(node, to) ? GPE_PROBE_ASK : 0);
 	else
-		len += gpe_wirev_refuse(p + len, to->refuse_why);
+		len += gpe_control_refuse(p + len, to->refuse_why);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->run, len);
 	return true;

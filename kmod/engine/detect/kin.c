@@ -191,7 +191,7 @@ u32 gpe_expected(const struct gpe_node *node)
 {
 	u32 own = node->run.cfg.expected_votes;
 
-	if (node->run.cfg.partition == GPE_PART_NONE)
+	if (node->run.cfg.partition == GPE_PARTITION_NONE)
 		return 0;
 	if (!own && (node->n_told || !node->n_finding))
 		own = 1 + node->n_told;

@@ -100,8 +100,8 @@ static bool gpe_big_send(struct gpe_node *node, u32 path)
 		    GPE_PROBE_LEN;
 	send->len = send->pad;
 	len = gpe_wire_open(&node->run, p, GPE_PK_PROBE, to->inc);
-	len += gpe_wirev_probe(p + len, (node->run.now | 1) ^ to->salt,
-			       send->pad);
+	len += gpe_control_probe(p + len, (node->run.now | 1) ^ to->salt,
+				 send->pad);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->run, len);
 	to->big_ns = node->run.now & ~1ULL;

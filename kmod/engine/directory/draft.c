@@ -19,12 +19,12 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log *log)
 	struct gpe_msg *msg;
 
 	if (!dir || !gpe_region_room(dir, 1, true) ||
-	    node->log_out != node->run.log_k)
+	    node->log_out != node->run.last_change)
 		return false;
 	msg = gpe_msg_new(&node->run, GPE_IT_LOG);
 	if (!msg)
 		return false;
-	log->k = ++node->log_out;
+	log->change = ++node->log_out;
 	msg->inl_len = gpe_log_encode(log, msg->inl);
 	gpe_region_append(&node->run, dir, msg);
 	/* Apply it now: the next change depends on it. */

@@ -293,7 +293,7 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 		view = gpe_view_again(node, grp->latest, log, ret);
 	if (view) {
 		view->stamp.epoch = node->run.ep.epoch;
-		view->stamp.seq = log->k;
+		view->stamp.seq = log->change;
 		/* Members are not told if only clients come or go. */
 		view->id = log->op == GPE_OP_CONNECT ||
 					   (log->op == GPE_OP_LEAVE &&
@@ -391,7 +391,8 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 	if (gpe_log_notes(node, grp, log) &&
 	    !gpe_copies_recs(&node->run, log, &view->id, &recs))
 		ret = gpe_group_change(&node->run, grp, view,
-				       gpe_view_mask(&node->run, view), log->k);
+				       gpe_view_mask(&node->run, view),
+				       log->change);
 	st = gpe_stage_last(grp);
 	if (!ret && st)
 		list_splice_tail_init(&recs, &st->copies);
@@ -442,7 +443,7 @@ static enum gpe_verdict gpe_log_take(struct gpe_node *node, struct gpe_msg *msg)
 	struct gpe_log log;
 
 	gpe_log_decode(&log, msg->inl);
-	if (msg->rank || log.k != node->run.log_k + 1) {
+	if (msg->rank || log.change != node->run.last_change + 1) {
 		gpe_count(&node->run, GPE_CNT_DROP_PLACE);
 		return GPE_TAKEN;
 	}
@@ -451,7 +452,7 @@ static enum gpe_verdict gpe_log_take(struct gpe_node *node, struct gpe_msg *msg)
 		gpe_dir_retry(node);
 		return GPE_STALL;
 	}
-	node->run.log_k = log.k;
+	node->run.last_change = log.change;
 	node->unstall_due = true;
 	return GPE_TAKEN;
 }
@@ -493,13 +494,13 @@ void gpe_log_apply_all(struct gpe_node *node)
 		dir = gpe_region_find(&node->run, gpe_all(&node->run.ep), true);
 		for (i = 0; dir && i < dir->n; i++) {
 			gpe_log_stream(node, &dir->stream[i]);
-			gpe_trim(&node->run, dir, &dir->stream[i]);
+			gpe_stream_trim(&node->run, dir, &dir->stream[i]);
 		}
 		gpe_take_news(&node->run);
 	}
 }
 
-int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *k)
+int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
 {
 	struct gpe_group *grp;
 	struct gpe_view *view;
@@ -509,9 +510,9 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *k)
 	if (!gpe_log_check(inl, len))
 		return -EINVAL;
 	gpe_log_decode(&log, inl);
-	if (log.k != *k + 1)
+	if (log.change != *change + 1)
 		return 0;
-	*k = log.k;
+	*change = log.change;
 	grp = gpe_log_group(node, &log, &ret);
 	view = grp ? gpe_log_view(node, grp, &log, &ret) : NULL;
 	if (grp && !ret)

@@ -58,10 +58,10 @@ void gpe_log_stream(struct gpe_node *node, struct gpe_stream *s);
 /* Takes one item of region 0. GPE_STALL: there is no memory for it. */
 enum gpe_verdict gpe_log_item(struct gpe_node *node, struct gpe_msg *msg);
 /*
- * For a newcomer that has loaded the directory as of change *@k: applies the
- * next change of the closing epoch, which node->run.ep must be, and moves *@k on.
+ * For a newcomer that has loaded the directory as of *@change: applies the
+ * next change of the closing epoch, which node->run.ep must be, and moves *@change on.
  * Returns 0, -EINVAL or -ENOMEM.
  */
-int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *k);
+int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change);
 
 #endif /* GPE_DIRECTORY_LOG_H */

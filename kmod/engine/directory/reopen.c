@@ -50,7 +50,7 @@ static void gpe_epoch_clear(struct gpe_node *node)
 	gpe_drafts_drop(node);
 	gpe_wants_drop(node);
 	gpe_shares_clear(node);
-	node->run.log_k = 0;
+	node->run.last_change = 0;
 	node->log_out = 0;
 	node->run.n_sets = 0;
 	node->run.log_due = false;
@@ -98,7 +98,7 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 	for (msg = gpe_msg_first(s); msg; msg = next) {
 		next = gpe_msg_next(s, msg);
 		if (!msg->dispatched &&
-		    gpe_single(&node->run, rgn, msg->rank, msg->first_seq))
+		    gpe_early_find(&node->run, rgn, msg->rank, msg->first_seq))
 			gpe_take_item(&node->run, rgn, msg);
 		else if (!msg->dispatched)
 			gpe_count(&node->run, GPE_CNT_MSG_VOID);

@@ -240,7 +240,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	int err;
 
 	/* A change that is written but not applied may alter the answer. */
-	if (node->log_out != node->run.log_k)
+	if (node->log_out != node->run.last_change)
 		return false;
 	if (!gpe_op_enters(req->op) && !grp)
 		return true;

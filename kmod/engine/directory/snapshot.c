@@ -216,7 +216,7 @@ u8 *gpe_dir_snapshot(struct gpe_node *node, u32 *len)
 	if (!buf)
 		return NULL;
 	put_unaligned_be64(node->run.next_gid, buf);
-	put_unaligned_be64(node->run.log_k, buf + 8);
+	put_unaligned_be64(node->run.last_change, buf + 8);
 	put_unaligned_be32(n_groups, buf + 16);
 	put_unaligned_be32(n_changes, buf + 20);
 	put_unaligned_be32(node->run.ep.n, buf + 24);
@@ -371,7 +371,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 
 /* Applies the changes behind the groups. Returns 0 or a negative errno. */
 static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
-			    u64 k)
+			    u64 change)
 {
 	u32 off = 0;
 	int ret;
@@ -379,7 +379,7 @@ static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
 	for (; n; n--) {
 		if (off >= len || p[off] > len - off - 1)
 			return -EINVAL;
-		ret = gpe_log_replay(node, p + off + 1, p[off], &k);
+		ret = gpe_log_replay(node, p + off + 1, p[off], &change);
 		if (ret)
 			return ret;
 		off += 1 + p[off];

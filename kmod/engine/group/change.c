@@ -62,8 +62,8 @@ static u32 gpe_hist_spare(const struct gpe_group *grp)
 	return 0;
 }
 
-/* Remembers change @k, and the view that it ends. */
-static void gpe_group_hist(struct gpe_group *grp, u64 k)
+/* Remembers @change, and the view that it ends. */
+static void gpe_group_hist(struct gpe_group *grp, u64 change)
 {
 	if (grp->n_hist == GPE_HIST) {
 		u32 i = gpe_hist_spare(grp);
@@ -72,25 +72,25 @@ static void gpe_group_hist(struct gpe_group *grp, u64 k)
 		memmove(&grp->hist[i], &grp->hist[i + 1],
 			(grp->n_hist - i) * sizeof(grp->hist[0]));
 	}
-	grp->hist[grp->n_hist].k = k;
+	grp->hist[grp->n_hist].change = change;
 	grp->hist[grp->n_hist].prev_mask = grp->mask;
 	grp->hist[grp->n_hist].prev_region = grp->region;
 	grp->n_hist++;
 }
 
 /*
- * Change @k ends the view before it. That view is done when all nodes of
- * gpe_markers() have sent a marker for @k; this node sends its own. @st is the
+ * @change ends the view before it. That view is done when all nodes of
+ * gpe_markers() have sent a marker for @change; this node sends its own. @st is the
  * stage of that view, NULL if this node is not in it.
  */
 static void gpe_stage_close(struct gpe_run *run, struct gpe_stage *st,
-			    struct gpe_region *rgn, u64 k)
+			    struct gpe_region *rgn, u64 change)
 {
 	if (st) {
-		st->close_k = k;
+		st->closing_change = change;
 		list_move_tail(&st->closing, &rgn->closing);
 	}
-	rgn->mark_want = k;
+	rgn->mark_want = change;
 	if (list_empty(&rgn->mark_work))
 		list_add_tail(&rgn->mark_work, &run->mark_regions);
 }
@@ -138,7 +138,7 @@ static bool gpe_view_told(const struct gpe_run *run,
 }
 
 int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
-		     struct gpe_view *view, struct gpe_set mask, u64 k)
+		     struct gpe_view *view, struct gpe_set mask, u64 change)
 {
 	bool was_in = gpe_set_has(grp->mask, run->ep.self);
 	bool is_in = gpe_set_has(mask, run->ep.self);
@@ -152,7 +152,7 @@ int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
 		if (!old || (was_in && GPE_ASSERT(last)))
 			return -ENOMEM;
 	}
-	if (gpe_credit_prepare(run, grp, mask, k))
+	if (gpe_credit_prepare(run, grp, mask, change))
 		return -ENOMEM;
 	if (was_in || is_in) {
 		/*
@@ -166,15 +166,15 @@ int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
 			return -ENOMEM;
 	}
 	if (st) {
-		st->k = k;
+		st->change = change;
 		st->silent = gpe_view_quiet(view);
 		st->prev_mask = grp->mask;
 		st->prev_region = grp->region;
 		list_add_tail(&st->list, &grp->stages);
 	}
 	if (old)
-		gpe_stage_close(run, last, old, k);
-	gpe_group_hist(grp, k);
+		gpe_stage_close(run, last, old, change);
+	gpe_group_hist(grp, change);
 	gpe_group_enter(run, grp, view, mask, region, false);
 	return 0;
 }
@@ -188,12 +188,12 @@ static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
 {
 	u32 i;
 
-	if (!st->installed || st->held || st->close_k || !st->view ||
+	if (!st->installed || st->held || st->closing_change || !st->view ||
 	    st->nrec || !list_empty(&st->open_link) ||
 	    gpe_set_count(mask) != gpe_set_count(st->mask))
 		return false;
 	st->epoch = run->ep.epoch;
-	st->k = 0;
+	st->change = 0;
 	st->mask = mask;
 	st->region = region;
 	st->prev_mask = GPE_SET_NONE;
@@ -209,9 +209,9 @@ static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
 	gpe_free(st->tally);
 	st->tally = NULL;
 	for (i = 0; i < gpe_set_count(mask); i++) {
-		st->slot[i].done = 0;
-		st->slot[i].seen = 0;
-		st->slot[i].need = 0;
+		st->sender[i].done = 0;
+		st->sender[i].seen = 0;
+		st->sender[i].need = 0;
 	}
 	return true;
 }
@@ -282,7 +282,7 @@ void gpe_group_force(struct gpe_run *run, struct gpe_group *grp)
 		st->rec_done = gpe_recs_end(&run->opening, st->region);
 		list_del_init(&st->open_link);
 		list_del_init(&st->closing);
-		if (st->k && st->view) {
+		if (st->change && st->view) {
 			st->broken = gpe_stage_broken(st, &run->opening);
 			gpe_stage_void(run, st, st->broken);
 		}

@@ -13,12 +13,12 @@ struct gpe_group;
 struct gpe_run;
 
 /*
- * Makes @view the latest view of @grp. Its nodes are @mask; change @k of the
+ * Makes @view the latest view of @grp. Its nodes are @mask; @change of the
  * log has made it. Returns 0 and takes over the reference to @view, or -ENOMEM:
  * then the group is as before.
  */
 int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
-		     struct gpe_view *view, struct gpe_set mask, u64 k);
+		     struct gpe_view *view, struct gpe_set mask, u64 change);
 /*
  * Takes @grp into a new epoch, where its nodes are @mask. @view: its members
  * without those that are gone; NULL if nobody is gone. Result as above.

@@ -87,7 +87,7 @@ void gpe_credit_free(struct gpe_run *run, struct gpe_group *grp)
 /* A new epoch: all counts but @unread begin anew. */
 static void gpe_credit_restart(struct gpe_credit *cr)
 {
-	cr->k = 0;
+	cr->change = 0;
 	cr->sent = 0;
 	cr->limit = 0;
 	cr->serial = 0;
@@ -105,7 +105,7 @@ static void gpe_credit_restart(struct gpe_credit *cr)
 }
 
 static int gpe_credit_add(struct gpe_run *run, struct gpe_group *grp, u32 rank,
-			  u64 k)
+			  u64 change)
 {
 	struct gpe_credit *cr = gpe_alloc(sizeof(*cr));
 
@@ -118,7 +118,7 @@ static int gpe_credit_add(struct gpe_run *run, struct gpe_group *grp, u32 rank,
 	cr->rank = rank;
 	cr->id = run->ep.seat[rank].id;
 	cr->inc = run->ep.seat[rank].inc;
-	cr->k = k;
+	cr->change = change;
 	cr->nr = ++run->credits;
 	list_add_tail(&cr->list, &grp->credits);
 	gpe_credit_due(run, cr);
@@ -126,7 +126,7 @@ static int gpe_credit_add(struct gpe_run *run, struct gpe_group *grp, u32 rank,
 }
 
 int gpe_credit_prepare(struct gpe_run *run, struct gpe_group *grp,
-		       struct gpe_set mask, u64 k)
+		       struct gpe_set mask, u64 change)
 {
 	struct gpe_set have = GPE_SET_NONE;
 	struct gpe_credit *cr;
@@ -142,7 +142,7 @@ int gpe_credit_prepare(struct gpe_run *run, struct gpe_group *grp,
 			gpe_set_add(&have, rank);
 	}
 	gpe_set_for_each(seat, gpe_set_minus(mask, have)) {
-		ret = gpe_credit_add(run, grp, seat, k);
+		ret = gpe_credit_add(run, grp, seat, change);
 		if (ret)
 			return ret;
 	}
@@ -161,14 +161,14 @@ void gpe_credit_sync(struct gpe_run *run, struct gpe_group *grp, bool new_epoch)
 		 * Messages of the epoch before may still have to be delivered, and
 		 * one of them may have had the grant.
 		 */
-		grp->left_k = gpe_stage_now(run, grp) ? 0 : GPE_LEFT_EPOCH;
+		grp->left_change = gpe_stage_now(run, grp) ? 0 : GPE_LEFT_EPOCH;
 	}
 	list_for_each_entry_safe(cr, next, &grp->credits, list) {
 		int rank = gpe_rank_of(run, cr->id, cr->inc);
 
 		if (!in || rank < 0 || !gpe_set_has(grp->mask, rank)) {
 			if (cr->granted && !cr->grant_used && !new_epoch)
-				grp->left_k = grp->latest->stamp.seq;
+				grp->left_change = grp->latest->stamp.seq;
 			gpe_credit_del(run, cr);
 			continue;
 		}
@@ -182,11 +182,13 @@ void gpe_credit_sync(struct gpe_run *run, struct gpe_group *grp, bool new_epoch)
 		gpe_credit_wake(run, grp);
 }
 
-void gpe_credit_installed(struct gpe_run *run, struct gpe_group *grp, u64 k)
+void gpe_credit_installed(struct gpe_run *run, struct gpe_group *grp,
+			  u64 change)
 {
-	if (!grp->left_k || (k < grp->left_k && grp->left_k != GPE_LEFT_EPOCH))
+	if (!grp->left_change ||
+	    (change < grp->left_change && grp->left_change != GPE_LEFT_EPOCH))
 		return;
-	grp->left_k = 0;
+	grp->left_change = 0;
 	gpe_grant_next(run, grp);
 	/* A local sender may pass gpe_credit_apart() now. */
 	gpe_credit_wake(run, grp);
@@ -366,7 +368,7 @@ static bool gpe_credit_unread(const struct gpe_group *grp,
 	 * It needs the grant. Reading frees that only if the message that it
 	 * was given for has come.
 	 */
-	return holder ? holder->grant_used : !grp->left_k;
+	return holder ? holder->grant_used : !grp->left_change;
 }
 
 /*
@@ -388,7 +390,8 @@ static bool gpe_credit_apart(const struct gpe_group *grp,
 		return ev->own;
 	if (need <= grp->base)
 		need += grp->limit / 2;
-	else if (grp->left_k || (holder && holder != cr && !holder->grant_used))
+	else if (grp->left_change ||
+		 (holder && holder != cr && !holder->grant_used))
 		return false;
 	if (cr->sent > cr->got)
 		need += cr->sent - cr->got;
@@ -550,7 +553,7 @@ void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt)
 		 */
 		if (grp && !(run->opening.on && grp->gid > run->opening.gid))
 			cr = gpe_credit_of(grp, pkt->src, pkt->src_inc);
-		if (!cr || cr->k != pkt->credit.c[i].k)
+		if (!cr || cr->change != pkt->credit.c[i].change)
 			continue;
 		if (pkt->credit.c[i].ask != GPE_CREDIT_ASK)
 			cr->slow_ns = pkt->credit.c[i].want ? run->now : 0;
@@ -572,7 +575,7 @@ static void gpe_credit_put(const struct gpe_run *run,
 			   const struct gpe_credit *cr, u8 *p, bool ask)
 {
 	put_unaligned_be64(cr->grp->gid, p);
-	put_unaligned_be64(cr->k, p + 8);
+	put_unaligned_be64(cr->change, p + 8);
 	put_unaligned_be64(ask ? cr->sent : gpe_credit_limit_now(cr), p + 16);
 	put_unaligned_be32(ask ? cr->serial : cr->their_serial, p + 24);
 	put_unaligned_be32(ask ? cr->want : gpe_credit_blames(run, cr->grp),

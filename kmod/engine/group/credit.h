@@ -21,7 +21,7 @@ struct gpe_pkt;
  * @inc: its incarnation
  * @nr: number of this entry, never used again on this node
  * @rank: rank of the other node in the current epoch
- * @k: change since which both nodes are in the group, 0: since the epoch began
+ * @change: change since which both nodes are in the group, 0: since the epoch began
  * @sent: cost of what this node has sent to the other one in this epoch
  * @limit: highest value of @sent that the other node allows
  * @serial: goes up when this node gives a grant back: older answers do not
@@ -56,7 +56,7 @@ struct gpe_credit {
 	u32 nr;
 	u8 rank;
 	u64 inc;
-	u64 k;
+	u64 change;
 	u64 sent;
 	u64 limit;
 	u32 serial;
@@ -93,11 +93,11 @@ void gpe_credit_take(struct gpe_run *run, struct gpe_group *grp,
 		     struct gpe_set mask, u32 cost);
 /*
  * Before the view or the epoch of @grp changes: makes entries for the nodes
- * that are new in @mask. @k: change that makes the view, 0: a new epoch.
+ * that are new in @mask. @change: change that makes the view, 0: a new epoch.
  * Returns 0 or -ENOMEM.
  */
 int gpe_credit_prepare(struct gpe_run *run, struct gpe_group *grp,
-		       struct gpe_set mask, u64 k);
+		       struct gpe_set mask, u64 change);
 /*
  * After that: frees the entries of nodes that are not in the latest view any
  * more. @new_epoch: all counts of an epoch begin anew. Otherwise wakes senders
@@ -106,11 +106,11 @@ int gpe_credit_prepare(struct gpe_run *run, struct gpe_group *grp,
 void gpe_credit_sync(struct gpe_run *run, struct gpe_group *grp,
 		     bool new_epoch);
 /*
- * The view that change @k has made is installed, so all messages sent before it
+ * The view that @change has made is installed, so all messages sent before it
  * have come. A grant that was held by a node which left with that change is
  * free again, and so is one of an earlier epoch.
  */
-void gpe_credit_installed(struct gpe_run *run, struct gpe_group *grp, u64 k);
+void gpe_credit_installed(struct gpe_run *run, struct gpe_group *grp, u64 change);
 void gpe_credit_free(struct gpe_run *run, struct gpe_group *grp);
 void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt);
 void gpe_credit_timer(struct gpe_run *run);

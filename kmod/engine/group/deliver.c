@@ -43,29 +43,29 @@
 
 /* ---- deliver a message ---- */
 
-static struct gpe_slot *gpe_slot_of(struct gpe_stage *st, u32 rank)
+static struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 {
-	return &st->slot[gpe_set_index(st->mask, rank)];
+	return &st->sender[gpe_set_index(st->mask, rank)];
 }
 
 /* Notes that @msg is delivered: later messages of this node depend on it. */
 static void gpe_note_delivered(struct gpe_run *run, struct gpe_stage *st,
 			       const struct gpe_msg *msg)
 {
-	struct gpe_slot *slot = msg->slot;
+	struct gpe_sender *sender = msg->from;
 
 	run->lamport = max(run->lamport, msg->lamport);
-	if (!slot)
+	if (!sender)
 		return;
 	if (st->holding == msg)
 		st->holding = NULL;
-	slot->done = gpe_msg_last_seq(msg);
+	sender->done = gpe_msg_last_seq(msg);
 	/*
 	 * Vectors name total messages as well. The last record used does not
 	 * say which of its messages had come, and a cut may lack one of them.
 	 */
 	if (msg->level >= GPE_CAUSAL) {
-		slot->seen = slot->done;
+		sender->seen = sender->done;
 		gpe_set_add(&st->untold, msg->rank);
 	}
 	st->rec_used = max(st->rec_used, msg->rec_seq);
@@ -165,7 +165,7 @@ static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
 	gpe_set_for_each(rank, vec->mask) {
 		/* A node that works names only nodes of the view. */
 		if (!gpe_set_has(st->mask, rank) ||
-		    gpe_slot_of(st, rank)->done < gpe_vec_seq(vec, i++))
+		    gpe_sender_of(st, rank)->done < gpe_vec_seq(vec, i++))
 			return false;
 	}
 	return true;
@@ -227,7 +227,7 @@ static void gpe_hold(struct gpe_stage *st, const struct gpe_msg *msg)
 		return;
 	st->holding = msg;
 	for (i = 0; i < gpe_set_count(st->mask); i++)
-		st->slot[i].need = st->slot[i].done;
+		st->sender[i].need = st->sender[i].done;
 }
 
 static bool gpe_safe_met(struct gpe_run *run, struct gpe_stage *st,
@@ -241,7 +241,7 @@ static bool gpe_safe_met(struct gpe_run *run, struct gpe_stage *st,
 	rgn = gpe_region_find(run, st->region, false);
 	if (!rgn)
 		return false;
-	if (st->k && !gpe_set_subset(st->mask, st->opens))
+	if (st->change && !gpe_set_subset(st->mask, st->opens))
 		return false;
 	gpe_hold(st, msg);
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
@@ -250,7 +250,7 @@ static bool gpe_safe_met(struct gpe_run *run, struct gpe_stage *st,
 		return false;
 	gpe_set_for_each(rank, st->mask)
 		if (!gpe_stable_wait(rgn, st, rank,
-				     gpe_slot_of(st, rank)->need))
+				     gpe_sender_of(st, rank)->need))
 			return false;
 	return true;
 }
@@ -273,11 +273,11 @@ static bool gpe_free_to_go(struct gpe_run *run, struct gpe_stage *st,
  * wait. Sets *@moved if there was any. False: the output is full.
  */
 static bool gpe_drain_slot(struct gpe_run *run, struct gpe_stage *st,
-			   struct gpe_slot *slot, bool *moved)
+			   struct gpe_sender *sender, bool *moved)
 {
 	struct gpe_msg *msg, *next;
 
-	list_for_each_entry_safe(msg, next, &slot->q, q) {
+	list_for_each_entry_safe(msg, next, &sender->q, q) {
 		if (!gpe_free_to_go(run, st, msg))
 			break;
 		if (!gpe_deliver(run, st, msg))
@@ -305,7 +305,7 @@ static bool gpe_drain_list(struct gpe_run *run, struct gpe_stage *st,
 static bool gpe_total_met(struct gpe_run *run, struct gpe_stage *st,
 			  const struct gpe_msg *msg)
 {
-	return list_first_entry(&msg->slot->q, struct gpe_msg, q) == msg &&
+	return list_first_entry(&msg->from->q, struct gpe_msg, q) == msg &&
 	       (!msg->vec || gpe_vec_met(st, msg->vec)) &&
 	       (msg->level != GPE_SAFE || gpe_safe_met(run, st, msg));
 }
@@ -342,7 +342,7 @@ static bool gpe_drain_all(struct gpe_run *run, struct gpe_stage *st)
 		if (!gpe_drain_totals(run, st, &moved))
 			return false;
 		gpe_set_for_each(nr, st->ready)
-			if (!gpe_drain_slot(run, st, &st->slot[nr], &moved))
+			if (!gpe_drain_slot(run, st, &st->sender[nr], &moved))
 				return false;
 	} while (moved && !gpe_set_empty(st->ready));
 	return true;
@@ -372,7 +372,7 @@ static void gpe_void_slots(struct gpe_run *run, struct gpe_stage *st,
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
-		gpe_void_list(run, st, &gpe_slot_of(st, rank)->q, ranks);
+		gpe_void_list(run, st, &gpe_sender_of(st, rank)->q, ranks);
 }
 
 void gpe_stage_void(struct gpe_run *run, struct gpe_stage *st,
@@ -389,9 +389,9 @@ static struct gpe_msg *gpe_unordered_next(struct gpe_run *run,
 	u32 nr;
 
 	gpe_set_for_each(nr, st->ready) {
-		struct gpe_slot *slot = &st->slot[nr];
+		struct gpe_sender *sender = &st->sender[nr];
 		struct gpe_msg *msg =
-			list_first_entry(&slot->q, struct gpe_msg, q);
+			list_first_entry(&sender->q, struct gpe_msg, q);
 
 		if (msg->level >= GPE_TOTAL && gpe_deps_met(run, st, msg))
 			return msg;
@@ -454,10 +454,10 @@ void gpe_vec_make(struct gpe_run *run, struct gpe_stage *st,
 
 	vec->mask = gpe_vec_mask(run, st);
 	gpe_set_for_each(rank, vec->mask) {
-		struct gpe_slot *slot = gpe_slot_of(st, rank);
+		struct gpe_sender *sender = gpe_sender_of(st, rank);
 
-		put_unaligned_be16(slot->seen >> 32, p);
-		put_unaligned_be32(slot->seen, p + 2);
+		put_unaligned_be16(sender->seen >> 32, p);
+		put_unaligned_be32(sender->seen, p + 2);
 		p += GPE_VEC_SEQ;
 	}
 	st->untold = GPE_SET_NONE;

@@ -72,7 +72,7 @@ void gpe_credit_wake(struct gpe_run *run, struct gpe_group *grp)
 /* Can a new grant be given in this group? */
 static bool gpe_grant_free(const struct gpe_group *grp)
 {
-	return grp->grant_rank == 0xff && !grp->left_k &&
+	return grp->grant_rank == 0xff && !grp->left_change &&
 	       (!grp->unread || grp->unread->bytes <= grp->limit / 2);
 }
 
@@ -191,7 +191,8 @@ void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
 	 * group, or before one of them left it and came back.
 	 */
 	if (msg->epoch == run->ep.epoch &&
-	    (!cr->k || (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->k)))
+	    (!cr->change ||
+	     (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->change)))
 		cr->got += cost;
 	/*
 	 * Is this the message that the grant was for? It may cost less than the

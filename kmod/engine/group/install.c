@@ -52,7 +52,7 @@ static bool gpe_stage_done(struct gpe_run *run, struct gpe_stage *st)
 	if (!rgn)
 		return false;
 	gpe_set_for_each(rank, gpe_markers(st->mask, st->region))
-		if (gpe_stream(rgn, rank)->stable_k < st->close_k)
+		if (gpe_stream(rgn, rank)->stable_change < st->closing_change)
 			return false;
 	return gpe_stream(rgn, gpe_sequencer(rgn->mask))->stable >= st->rec_seq;
 }
@@ -144,7 +144,7 @@ static bool gpe_stage_install(struct gpe_run *run, struct gpe_stage *st)
 		return false;
 	st->installed = true;
 	if (st->epoch == run->ep.epoch)
-		gpe_credit_installed(run, grp, st->k);
+		gpe_credit_installed(run, grp, st->change);
 	gpe_stage_locals(run, st);
 	if (st->safe ||
 	    (st->follows && gpe_set_has(st->prev_mask, run->ep.self) &&

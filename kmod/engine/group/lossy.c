@@ -149,7 +149,7 @@ static void gpe_lossy_tx(struct gpe_run *run, struct gpe_set to,
 {
 	struct gpe_seg seg = { l->buf, l->off, l->len };
 	u64 dst_inc = l->dst_port ? run->ep.seat[gpe_set_first(to)].inc : 0;
-	u64 paths = gpe_paths(run, to);
+	u64 paths = gpe_paths_of_ranks(run, to);
 	u8 *p = gpe_send_begin(run, paths, GPE_WIRE_HDR + GPE_LOSSY_LEN);
 	u32 len;
 

@@ -54,7 +54,7 @@ static bool gpe_open_write(struct gpe_run *run, struct gpe_stage *st)
 	if (!msg)
 		return false;
 	put_unaligned_be64(st->grp->gid, msg->inl);
-	put_unaligned_be64(st->k, msg->inl + 8);
+	put_unaligned_be64(st->change, msg->inl + 8);
 	msg->inl_len = 16;
 	list_del_init(&st->open_link);
 	gpe_group_work(run, st->grp);
@@ -86,19 +86,19 @@ bool gpe_marks_flush(struct gpe_run *run)
 }
 
 /*
- * Does the cut lack @rank's marker for change @k? If the cut has no entry for
+ * Does the cut lack @rank's marker for @change? If the cut has no entry for
  * that stream, no old node has received a marker in it in this epoch.
  */
 static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
-			  u32 rank, u64 k)
+			  u32 rank, u64 change)
 {
 	u32 i;
 
 	for (i = 0; i < op->n_cut; i++)
-		if (!op->cut[i].dir && !op->cut[i].one &&
+		if (!op->cut[i].dir && !op->cut[i].early &&
 		    gpe_set_same(op->cut[i].region, region) &&
 		    op->cut[i].rank == rank)
-			return op->cut[i].mark_k < k;
+			return op->cut[i].marked_change < change;
 	return true;
 }
 
@@ -113,7 +113,7 @@ static struct gpe_set gpe_marks_lost(const struct gpe_hist *h,
 	if (!gpe_set_meet(h->prev_mask, op->survivors))
 		return lost;
 	gpe_set_for_each(rank, gpe_set_minus(ranks, op->survivors))
-		if (gpe_mark_lost(op, h->prev_region, rank, h->k))
+		if (gpe_mark_lost(op, h->prev_region, rank, h->change))
 			gpe_set_add(&lost, rank);
 	return lost;
 }
@@ -129,14 +129,14 @@ struct gpe_set gpe_stage_broken(const struct gpe_stage *st,
 				const struct gpe_opening *op)
 {
 	/* grp->hist may have forgotten this change. */
-	const struct gpe_hist own = { .k = st->k,
+	const struct gpe_hist own = { .change = st->change,
 				      .prev_region = st->prev_region,
 				      .prev_mask = st->prev_mask };
 	const struct gpe_group *grp = st->grp;
 	struct gpe_set lost = gpe_marks_lost(&own, op);
 	u32 i;
 
-	for (i = 0; i < grp->n_hist && grp->hist[i].k <= st->k; i++)
+	for (i = 0; i < grp->n_hist && grp->hist[i].change <= st->change; i++)
 		lost = gpe_set_or(lost, gpe_marks_lost(&grp->hist[i], op));
 	return gpe_set_empty(lost) ? lost :
 				     gpe_set_minus(st->mask, op->survivors);

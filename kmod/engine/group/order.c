@@ -21,10 +21,10 @@
  * @msg is the next one in total order; its record is item @seq. Takes no
  * reference.
  */
-static void gpe_place(struct gpe_run *run, struct gpe_region *rgn,
-		      struct gpe_msg *msg, u64 seq)
+static void gpe_order_place(struct gpe_run *run, struct gpe_region *rgn,
+			    struct gpe_msg *msg, u64 seq)
 {
-	struct gpe_stage *st = msg->slot ? msg->slot->stage : NULL;
+	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
 
 	msg->rec_seq = seq;
 	if (st) {
@@ -46,7 +46,7 @@ static void gpe_place_waiting(struct gpe_run *run, struct gpe_region *rgn,
 			      struct gpe_msg *msg, u64 seq)
 {
 	list_del_init(&msg->tq);
-	gpe_place(run, rgn, msg, seq);
+	gpe_order_place(run, rgn, msg, seq);
 	gpe_msg_put(run, msg);
 }
 
@@ -178,7 +178,7 @@ void gpe_order_add(struct gpe_run *run, struct gpe_region *rgn,
 	/* The sequencer's own message needs no record. */
 	if (msg->rank == seqr && list_empty(&rgn->recs) && !run->draining) {
 		rgn->rec_done = msg->first_seq;
-		gpe_place(run, rgn, msg, msg->first_seq);
+		gpe_order_place(run, rgn, msg, msg->first_seq);
 		return;
 	}
 	gpe_msg_get(msg);

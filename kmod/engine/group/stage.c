@@ -43,7 +43,8 @@ struct gpe_stage *gpe_stage_new(struct gpe_run *run, struct gpe_group *grp,
 				struct gpe_set region, bool event)
 {
 	u32 i, n = gpe_set_count(mask);
-	struct gpe_stage *st = gpe_alloc(sizeof(*st) + n * sizeof(st->slot[0]));
+	struct gpe_stage *st =
+		gpe_alloc(sizeof(*st) + n * sizeof(st->sender[0]));
 
 	if (!st)
 		return NULL;
@@ -81,8 +82,8 @@ struct gpe_stage *gpe_stage_new(struct gpe_run *run, struct gpe_group *grp,
 	st->wait_rec = U64_MAX;
 	st->wait_rank = GPE_NO_PATH;
 	for (i = 0; i < n; i++) {
-		st->slot[i].stage = st;
-		INIT_LIST_HEAD(&st->slot[i].q);
+		st->sender[i].stage = st;
+		INIT_LIST_HEAD(&st->sender[i].q);
 	}
 	return st;
 }
@@ -102,9 +103,9 @@ void gpe_stage_take(struct gpe_stage *st, struct gpe_msg *msg)
 	list_del_init(&msg->q);
 	if (msg->ordered)
 		list_del_init(&msg->tq);
-	if (msg->slot && list_empty(&msg->slot->q))
-		gpe_set_del(&st->ready, msg->slot - st->slot);
-	msg->slot = NULL;
+	if (msg->from && list_empty(&msg->from->q))
+		gpe_set_del(&st->ready, msg->from - st->sender);
+	msg->from = NULL;
 	st->held--;
 }
 
@@ -124,7 +125,7 @@ void gpe_stage_free(struct gpe_run *run, struct gpe_stage *st)
 	u32 i;
 
 	for (i = 0; i < gpe_set_count(st->mask); i++)
-		gpe_stage_empty(run, st, &st->slot[i].q);
+		gpe_stage_empty(run, st, &st->sender[i].q);
 	gpe_stage_empty(run, st, &st->ones);
 	gpe_stage_empty(run, st, &st->nones);
 	list_del(&st->list);
@@ -196,8 +197,8 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 	if (msg->level == GPE_NONE) {
 		list_add_tail(&msg->q, &st->nones);
 	} else {
-		msg->slot = &st->slot[nr];
-		list_add_tail(&msg->q, &msg->slot->q);
+		msg->from = &st->sender[nr];
+		list_add_tail(&msg->q, &msg->from->q);
 		gpe_set_add(&st->ready, nr);
 	}
 }
@@ -205,17 +206,17 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 void gpe_group_stable(struct gpe_run *run, struct gpe_region *rgn)
 {
 	struct gpe_stage *st;
-	u64 k = 0;
+	u64 change = 0;
 	u32 i;
 
 	for (i = 0; i < rgn->n; i++)
-		k = max(k, rgn->stream[i].stable_k);
+		change = max(change, rgn->stream[i].stable_change);
 	/*
-	 * The list is sorted by close_k, and may have thousands of entries.
+	 * The list is sorted by closing_change, and may have thousands of entries.
 	 * From here on they wait for markers that are not stable yet.
 	 */
 	list_for_each_entry(st, &rgn->closing, closing) {
-		if (st->close_k > k)
+		if (st->closing_change > change)
 			break;
 		gpe_group_work(run, st->grp);
 	}
@@ -224,7 +225,7 @@ void gpe_group_stable(struct gpe_run *run, struct gpe_region *rgn)
 
 void gpe_stage_open(struct gpe_run *run, struct gpe_stage *st)
 {
-	if (!st->k || !st->installed || st->forced || st->open_sent)
+	if (!st->change || !st->installed || st->forced || st->open_sent)
 		return;
 	st->open_sent = true;
 	list_add_tail(&st->open_link, &run->opens);

@@ -17,14 +17,14 @@ struct gpe_stream;
 struct gpe_tally;
 
 /**
- * struct gpe_slot - a node that sends in a stage
+ * struct gpe_sender - a node that sends in a stage
  * @stage: the stage
  * @q: its messages of order fifo and above that wait, in the order sent
  * @done: item of its stream where the last message delivered from @q ends
  * @seen: the same for messages of order causal and above
  * @need: value of @done when gpe_stage.holding became the next message
  */
-struct gpe_slot {
+struct gpe_sender {
 	struct gpe_stage *stage;
 	struct list_head q;
 	u64 done;
@@ -35,10 +35,10 @@ struct gpe_slot {
 /**
  * struct gpe_stage - a view of a group on this node, within one epoch
  * @list: in gpe_group.stages; the first stage is the one being delivered
- * @closing: in gpe_region.closing while it waits for markers of @close_k
+ * @closing: in gpe_region.closing while it waits for markers of @closing_change
  * @view: NULL in an end stage: this node has left the group
  * @epoch: the epoch whose ranks the sets use
- * @k: change that made the view, 0: the view began with the epoch
+ * @change: change that made the view, 0: the view began with the epoch
  * @mask: nodes with members in the view
  * @region: the nodes of the region that carries its messages
  * @prev_mask: nodes of the view before; empty if that was of an earlier epoch
@@ -49,12 +49,12 @@ struct gpe_slot {
  * @reads: this node has members in the view, not just clients
  * @forced: its epoch has ended: no more messages, markers or OPENs will come
  * @broken: ranks whose messages of this stage are void
- * @close_k: change that ended the view, 0: none has
- * @opens: ranks that have sent OPEN for @k
+ * @closing_change: change that ended the view, 0: none has
+ * @opens: ranks that have sent OPEN for @change
  * @open_sent: this node has sent OPEN, or is about to
  * @safe: a safe message has come, so every node of the view sends OPEN
  * @installed: members have the view, and its messages may be delivered
- * @ready: indices in @slot of the nodes whose queue is not empty
+ * @ready: indices in @sender of the nodes whose queue is not empty
  * @untold: ranks of the senders of whom messages of order causal or above were
  *	delivered since this node has sent its last vector
  * @follows: this node has finished the stage before
@@ -72,7 +72,7 @@ struct gpe_slot {
  * @ones: messages to one member that wait for the view
  * @nones: messages of order none
  * @tally: what lossy.c counts; NULL: no such message yet
- * @slot: one for each node in @mask, by gpe_set_index()
+ * @sender: one for each node in @mask, by gpe_set_index()
  */
 struct gpe_stage {
 	struct list_head list;
@@ -85,7 +85,7 @@ struct gpe_stage {
 	struct gpe_vid vid;
 	struct gpe_vid shown;
 	u64 epoch;
-	u64 k;
+	u64 change;
 	struct gpe_set mask;
 	struct gpe_set region;
 	struct gpe_set prev_mask;
@@ -103,7 +103,7 @@ struct gpe_stage {
 	u64 wait_rec;
 	u64 wait_seq;
 	struct gpe_set broken;
-	u64 close_k;
+	u64 closing_change;
 	struct gpe_set opens;
 	u64 position;
 	struct gpe_set ready;
@@ -117,7 +117,7 @@ struct gpe_stage {
 	struct list_head ones;
 	struct list_head nones;
 	struct gpe_tally *tally;
-	struct gpe_slot slot[];
+	struct gpe_sender sender[];
 };
 
 /* More of a stream of @rgn is stable: looks at groups that waited for it. */

@@ -294,7 +294,7 @@ static int gpe_submit_stream(struct gpe_run *run, struct gpe_group *grp,
  * @clients: mask of the receivers that are clients
  * @n: for each rank, how many receivers are there
  * @rank: of each receiver
- * @slot: hash table of the receivers: index in gpe_ev_submit.some + 1, 0: free
+ * @sender: hash table of the receivers: index in gpe_ev_submit.some + 1, 0: free
  */
 struct gpe_some {
 	struct gpe_set nodes;
@@ -302,7 +302,7 @@ struct gpe_some {
 	u64 clients;
 	u8 n[GPE_NODES_MAX];
 	u8 rank[GPE_SOME_MAX];
-	u8 slot[GPE_SOME_SLOTS];
+	u8 sender[GPE_SOME_SLOTS];
 };
 
 static_assert(GPE_SOME_MAX <= 64);
@@ -321,9 +321,9 @@ static int gpe_some_at(const struct gpe_ev_submit *ev,
 {
 	u32 s = gpe_some_slot(addr);
 
-	for (; some->slot[s]; s = (s + 1) % GPE_SOME_SLOTS)
-		if (gpe_same_addr(addr, &ev->some[some->slot[s] - 1]))
-			return some->slot[s] - 1;
+	for (; some->sender[s]; s = (s + 1) % GPE_SOME_SLOTS)
+		if (gpe_same_addr(addr, &ev->some[some->sender[s] - 1]))
+			return some->sender[s] - 1;
 	return -ENOENT;
 }
 
@@ -333,9 +333,9 @@ static void gpe_some_hash(const struct gpe_ev_submit *ev, struct gpe_some *some)
 
 	for (i = 0; i < ev->n_some; i++) {
 		s = gpe_some_slot(&ev->some[i]);
-		while (some->slot[s])
+		while (some->sender[s])
 			s = (s + 1) % GPE_SOME_SLOTS;
-		some->slot[s] = i + 1;
+		some->sender[s] = i + 1;
 	}
 }
 

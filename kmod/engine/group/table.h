@@ -19,12 +19,12 @@ struct gpe_unread;
 /* Changes that a group remembers in an epoch, for gpe_stage_broken(). */
 #define GPE_HIST 8
 
-/* Value of gpe_group.left_k: no grant before a view of this epoch is installed. */
+/* Value of gpe_group.left_change: no grant before a view of this epoch is installed. */
 #define GPE_LEFT_EPOCH U64_MAX
 
-/* Change @k of a group, and nodes and region of the view that it ended. */
+/* @change of a group, and nodes and region of the view that it ended. */
 struct gpe_hist {
-	u64 k;
+	u64 change;
 	struct gpe_set prev_region;
 	struct gpe_set prev_mask;
 };
@@ -76,7 +76,7 @@ struct gpe_group {
 	struct gpe_unread *unread; /* NULL: it never had local members */
 	struct gpe_copies *copies; /* NULL: no state transfer */
 	u8 grant_rank;		/* rank that has the grant, 0xff: none */
-	u64 left_k;		/* no grant before this change is installed */
+	u64 left_change;		/* no grant before this change is installed */
 	struct gpe_hist hist[GPE_HIST];
 	u32 n_hist;
 	struct list_head waiting; /* in run->waiting: a submit was refused */

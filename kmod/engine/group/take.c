@@ -14,7 +14,7 @@
 /* Was this view made by a change that is not applied here yet? */
 static bool gpe_ahead(const struct gpe_run *run, const struct gpe_vid *vid)
 {
-	return vid->epoch == run->ep.epoch && vid->seq > run->log_k;
+	return vid->epoch == run->ep.epoch && vid->seq > run->last_change;
 }
 
 /*
@@ -137,12 +137,12 @@ gpe_take_one(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 static enum gpe_verdict
 gpe_take_mark(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 {
-	u64 k = gpe_inl_u64(msg->inl);
+	u64 change = gpe_inl_u64(msg->inl);
 	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
 
-	if (k > run->log_k)
+	if (change > run->last_change)
 		return GPE_STALL;
-	s->mark_k = max(s->mark_k, k);
+	s->marked_change = max(s->marked_change, change);
 	gpe_region_hurry(run, rgn, s);
 	return GPE_TAKEN;
 }
@@ -259,7 +259,7 @@ void gpe_take_stalled(struct gpe_run *run)
 			if (!rgn->stream[i].stalled)
 				continue;
 			gpe_take_stream(run, rgn, &rgn->stream[i]);
-			gpe_trim(run, rgn, &rgn->stream[i]);
+			gpe_stream_trim(run, rgn, &rgn->stream[i]);
 		}
 	}
 }
@@ -275,7 +275,7 @@ static void gpe_take_streams(struct gpe_run *run, struct gpe_region *rgn)
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
 		gpe_take_stream(run, rgn, s);
-		gpe_trim(run, rgn, s);
+		gpe_stream_trim(run, rgn, s);
 	}
 	list_for_each_entry_safe(msg, next, &rgn->early, q) {
 		list_del_init(&msg->q);

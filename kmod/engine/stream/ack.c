@@ -27,7 +27,7 @@ static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
 /* The ranks that have not confirmed all items sent, or not the stable mark. */
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own(rgn);
+	struct gpe_stream *own = gpe_own_stream(rgn);
 	struct gpe_set lag = GPE_SET_NONE;
 	u64 sent = rgn->tx_next - 1;
 	u32 rank;
@@ -44,7 +44,7 @@ static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 /* A receiver has confirmed more items: are these stable now? */
 static void gpe_own_stable(struct gpe_run *run, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own(rgn);
+	struct gpe_stream *own = gpe_own_stream(rgn);
 	u64 stable = own->top;
 	u32 rank;
 
@@ -60,7 +60,7 @@ static void gpe_own_stable(struct gpe_run *run, struct gpe_region *rgn)
 	/* A round trip is over when the slowest receiver has answered. */
 	if (rgn->rtt_seq && stable >= rgn->rtt_seq)
 		gpe_rtt_sample(rgn, run->now);
-	gpe_trim(run, rgn, own);
+	gpe_stream_trim(run, rgn, own);
 	gpe_region_news(run, rgn, GPE_NEWS_STABLE | GPE_NEWS_ROOM);
 	if (rgn->tx_next <= own->top)
 		gpe_tx_push(run, rgn);
@@ -134,7 +134,7 @@ void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
 	lag = gpe_lagging(rgn);
 	if (gpe_set_empty(lag))
 		rgn->rto_at = U64_MAX;
-	else if (gpe_own(rgn)->stable == rgn->tx_next - 1)
+	else if (gpe_own_stream(rgn)->stable == rgn->tx_next - 1)
 		rgn->rto_at = min(rgn->rto_at, run->now + GPE_ACK_DELAY_NS);
 	else
 		rgn->rto_at = run->now + rgn->rto_ns;
@@ -151,7 +151,7 @@ static void gpe_ack_timer(struct gpe_run *run, struct gpe_region *rgn)
 	for (i = 0; i < rgn->n; i++) {
 		struct gpe_stream *s = &rgn->stream[i];
 
-		if (s == gpe_own(rgn))
+		if (s == gpe_own_stream(rgn))
 			continue;
 		if (s->unacked || s->top > s->cum)
 			s->ack_due = true;

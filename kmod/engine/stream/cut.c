@@ -17,14 +17,15 @@
 static u64 gpe_held_mark(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
-	u64 mark_k = s->mark_k;
+	u64 marked_change = s->marked_change;
 
 	for (; msg && gpe_msg_last_seq(msg) <= s->cum;
 	     msg = gpe_msg_next(s, msg)) {
 		if (msg->type == GPE_IT_MARK)
-			mark_k = max(mark_k, get_unaligned_be64(msg->inl));
+			marked_change = max(marked_change,
+					    get_unaligned_be64(msg->inl));
 	}
-	return mark_k;
+	return marked_change;
 }
 
 /*
@@ -63,8 +64,8 @@ static u32 gpe_report_early(struct gpe_run *run, struct gpe_region *rgn,
 			continue;
 		if (n < max) {
 			cut[n] = gpe_report_entry(run, rgn, rank);
-			cut[n].one = true;
-			cut[n].mark_k = msg->first_seq;
+			cut[n].early = true;
+			cut[n].marked_change = msg->first_seq;
 			cut[n].seq = gpe_msg_last_seq(msg);
 		}
 		n++;
@@ -87,7 +88,7 @@ u32 gpe_region_report(struct gpe_run *run, struct gpe_cut *cut, u32 max)
 			if (n < max) {
 				cut[n] = gpe_report_entry(run, rgn, rank);
 				cut[n].seq = s->cum;
-				cut[n].mark_k = gpe_held_mark(s);
+				cut[n].marked_change = gpe_held_mark(s);
 			}
 			n++;
 		}
@@ -95,38 +96,37 @@ u32 gpe_region_report(struct gpe_run *run, struct gpe_cut *cut, u32 max)
 	return n;
 }
 
-static void gpe_singles_free(struct gpe_run *run)
+static void gpe_early_free(struct gpe_run *run)
 {
-	gpe_free(run->singles);
-	run->singles = NULL;
-	run->n_singles = 0;
+	gpe_free(run->early);
+	run->early = NULL;
+	run->n_early = 0;
 }
 
 /*
  * Keeps the entries for single messages in regions that this node is in. They
- * stay in their order, which gpe_single() searches by.
+ * stay in their order, which gpe_early_find() searches by.
  */
-static int gpe_singles_set(struct gpe_run *run, const struct gpe_cut *cut,
-			   u32 n)
+static int gpe_early_set(struct gpe_run *run, const struct gpe_cut *cut, u32 n)
 {
 	u32 i, ones = 0;
 
-	gpe_singles_free(run);
+	gpe_early_free(run);
 	for (i = 0; i < n; i++)
-		ones += cut[i].one;
+		ones += cut[i].early;
 	if (!ones)
 		return 0;
-	run->singles = gpe_alloc(ones * sizeof(*cut));
-	if (!run->singles)
+	run->early = gpe_alloc(ones * sizeof(*cut));
+	if (!run->early)
 		return -ENOMEM;
 	for (i = 0; i < n; i++)
-		if (cut[i].one && gpe_set_has(cut[i].region, run->ep.self))
-			run->singles[run->n_singles++] = cut[i];
+		if (cut[i].early && gpe_set_has(cut[i].region, run->ep.self))
+			run->early[run->n_early++] = cut[i];
 	return 0;
 }
 
-static int gpe_single_cmp(const struct gpe_cut *one,
-			  const struct gpe_region *rgn, u32 rank, u64 seq)
+static int gpe_early_cmp(const struct gpe_cut *one,
+			 const struct gpe_region *rgn, u32 rank, u64 seq)
 {
 	int c = gpe_set_cmp(one->region, rgn->mask);
 
@@ -136,21 +136,21 @@ static int gpe_single_cmp(const struct gpe_cut *one,
 		return one->rank < rank ? -1 : 1;
 	if (one->seq < seq)
 		return -1;
-	return one->mark_k > seq;
+	return one->marked_change > seq;
 }
 
-const struct gpe_cut *gpe_single(const struct gpe_run *run,
-				 const struct gpe_region *rgn, u32 rank,
-				 u64 seq)
+const struct gpe_cut *gpe_early_find(const struct gpe_run *run,
+				     const struct gpe_region *rgn, u32 rank,
+				     u64 seq)
 {
-	u32 lo = 0, hi = run->n_singles;
+	u32 lo = 0, hi = run->n_early;
 
 	while (lo < hi && !rgn->dir) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_single_cmp(&run->singles[mid], rgn, rank, seq);
+		int c = gpe_early_cmp(&run->early[mid], rgn, rank, seq);
 
 		if (!c)
-			return &run->singles[mid];
+			return &run->early[mid];
 		if (c < 0)
 			lo = mid + 1;
 		else
@@ -160,7 +160,7 @@ const struct gpe_cut *gpe_single(const struct gpe_run *run,
 }
 
 /* Is this single message here? By now it may be part of what has no gap. */
-static bool gpe_single_here(struct gpe_stream *s, const struct gpe_cut *one)
+static bool gpe_early_here(struct gpe_stream *s, const struct gpe_cut *one)
 {
 	struct gpe_msg *msg;
 
@@ -170,16 +170,16 @@ static bool gpe_single_here(struct gpe_stream *s, const struct gpe_cut *one)
 	return msg && msg->got == msg->n_frags;
 }
 
-static bool gpe_singles_complete(struct gpe_run *run)
+static bool gpe_early_complete(struct gpe_run *run)
 {
 	struct gpe_region *rgn;
 	u32 i;
 
-	for (i = 0; i < run->n_singles; i++) {
-		const struct gpe_cut *one = &run->singles[i];
+	for (i = 0; i < run->n_early; i++) {
+		const struct gpe_cut *one = &run->early[i];
 
 		rgn = gpe_region_find(run, one->region, false);
-		if (!rgn || !gpe_single_here(gpe_stream(rgn, one->rank), one))
+		if (!rgn || !gpe_early_here(gpe_stream(rgn, one->rank), one))
 			return false;
 	}
 	return true;
@@ -213,7 +213,7 @@ int gpe_region_set_cut(struct gpe_run *run, const struct gpe_cut *cut, u32 n)
 	struct gpe_region *rgn;
 	u32 i;
 
-	if (gpe_singles_set(run, cut, n))
+	if (gpe_early_set(run, cut, n))
 		return -ENOMEM;
 	list_for_each_entry(rgn, &run->regions, all)
 		gpe_region_cut_rest(rgn);
@@ -236,8 +236,8 @@ int gpe_region_set_cut(struct gpe_run *run, const struct gpe_cut *cut, u32 n)
 			gpe_region_cut_rest(rgn);
 		}
 		s = gpe_stream(rgn, cut[i].rank);
-		if (cut[i].one) {
-			here = gpe_single_here(s, &cut[i]);
+		if (cut[i].early) {
+			here = gpe_early_here(s, &cut[i]);
 		} else {
 			s->cut = cut[i].seq;
 			s->holder = cut[i].holder;
@@ -256,7 +256,7 @@ void gpe_region_drop_cut(struct gpe_run *run)
 	struct gpe_region *rgn;
 	u32 i;
 
-	gpe_singles_free(run);
+	gpe_early_free(run);
 	list_for_each_entry(rgn, &run->regions, all) {
 		rgn->repair_at = U64_MAX;
 		for (i = 0; i < rgn->n; i++)
@@ -274,14 +274,14 @@ bool gpe_region_complete(struct gpe_run *run)
 			if (rgn->stream[i].cut != U64_MAX &&
 			    rgn->stream[i].cum < rgn->stream[i].cut)
 				return false;
-	return gpe_singles_complete(run);
+	return gpe_early_complete(run);
 }
 
 /* Asks @holder for missing items of a range; false if the output is full. */
-static bool gpe_tx_want(struct gpe_run *run, struct gpe_region *rgn, u32 rank,
-			u32 holder, u64 from, u64 to)
+static bool gpe_fetch_range(struct gpe_run *run, struct gpe_region *rgn,
+			    u32 rank, u32 holder, u64 from, u64 to)
 {
-	u64 paths = gpe_paths(run, gpe_set_of(holder));
+	u64 paths = gpe_paths_of_ranks(run, gpe_set_of(holder));
 	struct gpe_range r[8];
 	u32 i, n;
 
@@ -309,24 +309,24 @@ static void gpe_want_wait(const struct gpe_run *run, struct gpe_region *rgn,
 	rgn->want_ns = max(rgn->want_ns, run->ep.seat[holder].wait_ns);
 }
 
-static bool gpe_tx_want_singles(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_fetch_early(struct gpe_run *run, struct gpe_region *rgn)
 {
-	for (; rgn->n_wanted < run->n_singles && !rgn->dir; rgn->n_wanted++) {
-		const struct gpe_cut *one = &run->singles[rgn->n_wanted];
+	for (; rgn->n_wanted < run->n_early && !rgn->dir; rgn->n_wanted++) {
+		const struct gpe_cut *one = &run->early[rgn->n_wanted];
 
 		if (!gpe_set_same(one->region, rgn->mask) ||
 		    one->holder >= run->ep.n ||
-		    gpe_single_here(gpe_stream(rgn, one->rank), one))
+		    gpe_early_here(gpe_stream(rgn, one->rank), one))
 			continue;
 		gpe_want_wait(run, rgn, one->holder);
-		if (!gpe_tx_want(run, rgn, one->rank, one->holder, one->mark_k,
-				 one->seq))
+		if (!gpe_fetch_range(run, rgn, one->rank, one->holder,
+				     one->marked_change, one->seq))
 			return false;
 	}
 	return true;
 }
 
-static bool gpe_tx_want_streams(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_fetch_streams(struct gpe_run *run, struct gpe_region *rgn)
 {
 	u32 rank;
 
@@ -336,8 +336,8 @@ static bool gpe_tx_want_streams(struct gpe_run *run, struct gpe_region *rgn)
 		if (s->cut != U64_MAX && s->cum < s->cut &&
 		    s->holder < run->ep.n) {
 			gpe_want_wait(run, rgn, s->holder);
-			if (!gpe_tx_want(run, rgn, rank, s->holder, s->cum + 1,
-					 s->cut))
+			if (!gpe_fetch_range(run, rgn, rank, s->holder,
+					     s->cum + 1, s->cut))
 				return false;
 		}
 		gpe_set_add(&rgn->wanted, rank);
@@ -345,11 +345,11 @@ static bool gpe_tx_want_streams(struct gpe_run *run, struct gpe_region *rgn)
 	return true;
 }
 
-bool gpe_tx_wants(struct gpe_run *run, struct gpe_region *rgn)
+bool gpe_fetch_missing(struct gpe_run *run, struct gpe_region *rgn)
 {
 	if (run->now < rgn->repair_at)
 		return true;
-	if (!gpe_tx_want_streams(run, rgn) || !gpe_tx_want_singles(run, rgn))
+	if (!gpe_fetch_streams(run, rgn) || !gpe_fetch_early(run, rgn))
 		return false;
 	rgn->repair_at = rgn->want_ns ? run->now + rgn->want_ns : U64_MAX;
 	gpe_round_begin(rgn);

@@ -30,10 +30,10 @@ bool gpe_region_complete(struct gpe_run *run);
 /* Forgets the cut, since another ballot was promised. */
 void gpe_region_drop_cut(struct gpe_run *run);
 /*
- * If item @seq is of a message that the cut names by itself (gpe_cut.one): its
+ * If item @seq is of a message that the cut names by itself (gpe_cut.early): its
  * entry, else NULL.
  */
-const struct gpe_cut *gpe_single(const struct gpe_run *run,
+const struct gpe_cut *gpe_early_find(const struct gpe_run *run,
 				 const struct gpe_region *rgn, u32 rank,
 				 u64 seq);
 /*
@@ -41,6 +41,6 @@ const struct gpe_cut *gpe_single(const struct gpe_run *run,
  * round. Returns false if the output is full; the next step then goes on with
  * the next stream.
  */
-bool gpe_tx_wants(struct gpe_run *run, struct gpe_region *rgn);
+bool gpe_fetch_missing(struct gpe_run *run, struct gpe_region *rgn);
 
 #endif /* GPE_STREAM_CUT_H */

@@ -143,7 +143,7 @@ static void gpe_told_stable(struct gpe_run *run, struct gpe_region *rgn,
 		stable = s->cum;
 	if (stable > s->stable) {
 		s->stable = stable;
-		gpe_trim(run, rgn, s);
+		gpe_stream_trim(run, rgn, s);
 		gpe_region_news(run, rgn, GPE_NEWS_STABLE);
 	}
 }
@@ -208,7 +208,8 @@ void gpe_region_rx_data(struct gpe_run *run, struct gpe_pkt *pkt)
 	for (i = 0; i < d->n; i++) {
 		u64 seq = d->base + i;
 
-		if ((seq > s->cut && !gpe_single(run, rgn, d->origin, seq)) ||
+		if ((seq > s->cut &&
+		     !gpe_early_find(run, rgn, d->origin, seq)) ||
 		    (d->repair && s->cut == U64_MAX)) {
 			gpe_count(run, GPE_CNT_DROP_WEDGED);
 			break;

@@ -191,13 +191,13 @@ bool gpe_region_room(const struct gpe_region *rgn, u32 n, bool ctl)
 void gpe_region_hurry(struct gpe_run *run, struct gpe_region *rgn,
 		      struct gpe_stream *s)
 {
-	if (rgn->n == 1 || s == gpe_own(rgn))
+	if (rgn->n == 1 || s == gpe_own_stream(rgn))
 		return;
 	s->ack_due = true;
 	gpe_region_work(run, rgn);
 }
 
-u64 gpe_paths(const struct gpe_run *run, struct gpe_set ranks)
+u64 gpe_paths_of_ranks(const struct gpe_run *run, struct gpe_set ranks)
 {
 	u64 paths = 0;
 	u32 rank;

@@ -21,8 +21,8 @@
  * @stable: the stable mark: every node of the region has all items up to it.
  *	The sender knows it from acknowledgements, the others are told
  * @top: the highest item that is known to exist
- * @mark_k: highest change of a marker that was dispatched
- * @stable_k: highest change of a marker that is stable: all nodes have the
+ * @marked_change: highest change of a marker that was dispatched
+ * @stable_change: highest change of a marker that is stable: all nodes have the
  *	marker and all items before it
  * @unordered: total messages that were dispatched and have no record yet, in
  *	sequence
@@ -45,8 +45,8 @@ struct gpe_stream {
 	u64 next;
 	u64 stable;
 	u64 top;
-	u64 mark_k;
-	u64 stable_k;
+	u64 marked_change;
+	u64 stable_change;
 	struct list_head unordered;
 	u32 n_todo;
 	bool todo_safe;
@@ -183,7 +183,7 @@ struct gpe_region {
 	/* closing epoch: fetching what is missing, in rounds */
 	u64 repair_at;		/* when the next round begins, U64_MAX: none */
 	struct gpe_set wanted; /* streams that this round is done with */
-	u32 n_wanted; /* the same: entries of run->singles */
+	u32 n_wanted; /* the same: entries of run->early */
 	u64 want_ns;		/* how long answers may take, 0: none missing */
 };
 
@@ -199,7 +199,7 @@ static inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn, u32 rank)
 }
 
 /* This node's own stream. */
-static inline struct gpe_stream *gpe_own(struct gpe_region *rgn)
+static inline struct gpe_stream *gpe_own_stream(struct gpe_region *rgn)
 {
 	return rgn->own;
 }
@@ -235,7 +235,7 @@ void gpe_region_work(struct gpe_run *run, struct gpe_region *rgn);
 /* Sets the region's timer to the earliest of its times. */
 void gpe_region_rearm(struct gpe_run *run, struct gpe_region *rgn);
 /* The paths to these ranks, as a mask. */
-u64 gpe_paths(const struct gpe_run *run, struct gpe_set ranks);
+u64 gpe_paths_of_ranks(const struct gpe_run *run, struct gpe_set ranks);
 /*
  * The retransmission timeout without back-off, ns: three round trips, or a
  * little more than one if round trips are long.

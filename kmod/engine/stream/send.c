@@ -47,7 +47,7 @@ static void gpe_tx_numbered(struct gpe_run *run, struct gpe_region *rgn,
  */
 static bool gpe_tx_hold(struct gpe_run *run, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own(rgn);
+	struct gpe_stream *own = gpe_own_stream(rgn);
 
 	if (rgn->push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
 	    (rgn->streak >= GPE_STREAK ||
@@ -66,7 +66,7 @@ static bool gpe_tx_hold(struct gpe_run *run, struct gpe_region *rgn)
 void gpe_region_append(struct gpe_run *run, struct gpe_region *rgn,
 		       struct gpe_msg *msg)
 {
-	struct gpe_stream *s = gpe_own(rgn);
+	struct gpe_stream *s = gpe_own_stream(rgn);
 
 	msg->rank = run->ep.self;
 	msg->epoch = run->ep.epoch;
@@ -107,7 +107,7 @@ static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
 	u64 dst_inc = gpe_set_count(ranks) == 1 ?
 			      run->ep.seat[gpe_set_first(ranks)].inc :
 			      0;
-	u64 paths = gpe_paths(run, ranks), base = *from;
+	u64 paths = gpe_paths_of_ranks(run, ranks), base = *from;
 	u8 *p = gpe_send_begin(run, paths, room);
 	struct gpe_msg *msg = NULL;
 
@@ -162,7 +162,7 @@ static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
 /* Sends new items to all others, as far as the congestion window allows. */
 static bool gpe_tx_new(struct gpe_run *run, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own(rgn);
+	struct gpe_stream *own = gpe_own_stream(rgn);
 
 	if (gpe_tx_hold(run, rgn))
 		return true;
@@ -222,7 +222,7 @@ static bool gpe_tx_ack(struct gpe_run *run, struct gpe_region *rgn, u32 rank)
 	struct gpe_stream *s = gpe_stream(rgn, rank);
 	struct gpe_range r[GPE_NACKS_MAX];
 	u32 n, i, len, body;
-	u8 *p = gpe_send_begin(run, gpe_paths(run, gpe_set_of(rank)),
+	u8 *p = gpe_send_begin(run, gpe_paths_of_ranks(run, gpe_set_of(rank)),
 			       GPE_HDR_MAX);
 
 	if (!p)
@@ -235,7 +235,7 @@ static bool gpe_tx_ack(struct gpe_run *run, struct gpe_region *rgn, u32 rank)
 	for (i = 0; i < n; i++)
 		len += gpe_wire_range(p + len, r[i].from, r[i].to);
 	gpe_wire_close(p, len);
-	gpe_send_end(run, gpe_paths(run, gpe_set_of(rank)) ? len : 0);
+	gpe_send_end(run, gpe_paths_of_ranks(run, gpe_set_of(rank)) ? len : 0);
 	s->ack_due = false;
 	s->unacked = 0;
 	return true;
@@ -243,8 +243,8 @@ static bool gpe_tx_ack(struct gpe_run *run, struct gpe_region *rgn, u32 rank)
 
 static bool gpe_tx_status(struct gpe_run *run, struct gpe_region *rgn)
 {
-	struct gpe_stream *own = gpe_own(rgn);
-	u64 paths = gpe_paths(run, rgn->status_to);
+	struct gpe_stream *own = gpe_own_stream(rgn);
+	u64 paths = gpe_paths_of_ranks(run, rgn->status_to);
 	u32 body, len;
 	u8 *p;
 
@@ -278,7 +278,8 @@ static bool gpe_tx_acks(struct gpe_run *run, struct gpe_region *rgn)
 static bool gpe_region_tx(struct gpe_run *run, struct gpe_region *rgn)
 {
 	if (run->state != GPE_ST_NORMAL)
-		return gpe_tx_wants(run, rgn) && gpe_tx_repairs(run, rgn, true);
+		return gpe_fetch_missing(run, rgn) &&
+		       gpe_tx_repairs(run, rgn, true);
 	return gpe_tx_acks(run, rgn) && gpe_tx_status(run, rgn) &&
 	       gpe_tx_repairs(run, rgn, false) && gpe_tx_new(run, rgn);
 }
@@ -300,7 +301,7 @@ void gpe_region_pump(struct gpe_run *run)
 
 void gpe_tx_push(struct gpe_run *run, struct gpe_region *rgn)
 {
-	rgn->push_seq = gpe_own(rgn)->top;
+	rgn->push_seq = gpe_own_stream(rgn)->top;
 	rgn->hold_at = U64_MAX;
 	gpe_region_work(run, rgn);
 }

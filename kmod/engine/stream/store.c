@@ -68,19 +68,19 @@ void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
 	gpe_msg_put(run, msg);
 }
 
-void gpe_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
-		     struct gpe_stream *s)
+void gpe_stream_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
+			    struct gpe_stream *s)
 {
-	bool own = s == gpe_own(rgn);
+	bool own = s == gpe_own_stream(rgn);
 	bool hurry = false;
-	u64 k = s->stable_k;
+	u64 change = s->stable_change;
 	struct gpe_msg *msg;
 
 	while ((msg = gpe_msg_first(s))) {
 		if (gpe_msg_last_seq(msg) > s->stable || !msg->dispatched)
 			break;
 		if (msg->type == GPE_IT_MARK)
-			k = max(k, get_unaligned_be64(msg->inl));
+			change = max(change, get_unaligned_be64(msg->inl));
 		if (own && gpe_item_is_ctl(msg->type))
 			rgn->inflight_ctl--;
 		else if (own)
@@ -88,8 +88,8 @@ void gpe_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
 		hurry |= msg->hurry;
 		gpe_msg_unlink(run, s, msg);
 	}
-	if (k != s->stable_k) {
-		s->stable_k = k;
+	if (change != s->stable_change) {
+		s->stable_change = change;
 		hurry = true;
 		gpe_region_news(run, rgn, GPE_NEWS_STABLE);
 	}

@@ -82,18 +82,18 @@ void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
  * NULL at the beginning.
  */
 struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken);
-/* The part of gpe_trim() that is not inline. */
-void gpe_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
+/* The part of gpe_stream_trim() that is not inline. */
+void gpe_stream_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
 		     struct gpe_stream *s);
 
 /* Drops messages that are both stable and dispatched. */
-static inline void gpe_trim(struct gpe_run *run, struct gpe_region *rgn,
+static inline void gpe_stream_trim(struct gpe_run *run, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
 	const struct gpe_msg *first = gpe_msg_first(s);
 
 	if (first && gpe_msg_last_seq(first) <= s->stable)
-		gpe_trim_stable(run, rgn, s);
+		gpe_stream_trim_stable(run, rgn, s);
 }
 
 /* Does @it agree with what other fragments have said about this message? */

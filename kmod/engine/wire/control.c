@@ -28,7 +28,7 @@
 static_assert(GPE_WIRE_HDR + GPE_BEAT_LEN + GPE_NODES_MAX * GPE_HEARD_LEN +
 		      GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
-static_assert(GPE_WIRE_HDR + GPE_VIEWP_LEN + GPE_VIEW_PART <= GPE_HDR_MAX);
+static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART <= GPE_HDR_MAX);
 
 bool gpe_host_ok(const char *host)
 {
@@ -40,7 +40,7 @@ bool gpe_host_ok(const char *host)
 	return i <= GPE_HOST_MAX;
 }
 
-u32 gpe_wirev_beat(u8 *p, const struct gpe_pkt_beat *beat)
+u32 gpe_control_beat(u8 *p, const struct gpe_pkt_beat *beat)
 {
 	u32 i, host = strlen(beat->host);
 
@@ -65,14 +65,14 @@ u32 gpe_wirev_beat(u8 *p, const struct gpe_pkt_beat *beat)
 	return GPE_BEAT_LEN + beat->n * GPE_HEARD_LEN + host;
 }
 
-u32 gpe_wirev_probe(u8 *p, u64 nonce, u32 pad)
+u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
 {
 	put_unaligned_be64(nonce, p);
 	put_unaligned_be32(pad, p + 8);
 	return GPE_PROBE_LEN;
 }
 
-u32 gpe_wirev_refuse(u8 *p, u8 reason)
+u32 gpe_control_refuse(u8 *p, u8 reason)
 {
 	p[0] = reason;
 	return 1;
@@ -122,7 +122,7 @@ static int gpe_beat_decode(const u8 *p, u32 len, struct gpe_pkt_beat *beat)
 		       0 : GPE_MALFORMED;
 }
 
-u32 gpe_wirev_view(u8 *p, const struct gpe_pkt_view *v)
+u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 {
 	put_unaligned_be64(v->closing, p);
 	put_unaligned_be64(v->ballot.nr, p + 8);
@@ -136,21 +136,22 @@ u32 gpe_wirev_view(u8 *p, const struct gpe_pkt_view *v)
 	put_unaligned_be32(v->off, p + 32);
 	put_unaligned_be64(v->nonce, p + 36);
 	if (v->len)
-		memcpy(p + GPE_VIEWP_LEN, v->part, v->len);
-	return GPE_VIEWP_LEN + v->len;
+		memcpy(p + GPE_BALLOT_LEN, v->part, v->len);
+	return GPE_BALLOT_LEN + v->len;
 }
 
 /* Does the part fit the whole blob? Parts begin at multiples of their size. */
-static bool gpe_part_ok(const struct gpe_pkt_view *v)
+static bool gpe_part_ok(const struct gpe_pkt_ballot *v)
 {
 	if (!v->total || v->total > GPE_BLOB_MAX || v->off >= v->total ||
-	    v->off % GPE_VIEW_PART)
+	    v->off % GPE_BLOB_PART)
 		return false;
-	return v->len == min_t(u32, v->total - v->off, GPE_VIEW_PART);
+	return v->len == min_t(u32, v->total - v->off, GPE_BLOB_PART);
 }
 
 /* Are the fields set that this type of packet uses, and all others 0? */
-static bool gpe_view_ok(enum gpe_pkt_type type, const struct gpe_pkt_view *v)
+static bool gpe_ballot_ok(enum gpe_pkt_type type,
+			  const struct gpe_pkt_ballot *v)
 {
 	switch (type) {
 	case GPE_PK_PROMISE:
@@ -175,7 +176,7 @@ static bool gpe_view_ok(enum gpe_pkt_type type, const struct gpe_pkt_view *v)
 	case GPE_PK_GET:
 		return v->kind && v->kind < GPE_BK_N && !v->flags && v->want &&
 		       !v->len && !v->total && v->off < GPE_BLOB_MAX &&
-		       !(v->off % GPE_VIEW_PART);
+		       !(v->off % GPE_BLOB_PART);
 	case GPE_PK_READY:
 		return !v->kind && !(v->flags & ~GPE_VF_DONE) && !v->len &&
 		       !v->total && !v->off;
@@ -187,11 +188,11 @@ static bool gpe_view_ok(enum gpe_pkt_type type, const struct gpe_pkt_view *v)
 	}
 }
 
-static int gpe_view_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
+static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 {
-	struct gpe_pkt_view *v = &pkt->view;
+	struct gpe_pkt_ballot *v = &pkt->view;
 
-	if (len < GPE_VIEWP_LEN)
+	if (len < GPE_BALLOT_LEN)
 		return GPE_SHORT;
 	v->closing = get_unaligned_be64(p);
 	v->ballot.nr = get_unaligned_be64(p + 8);
@@ -203,13 +204,13 @@ static int gpe_view_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	v->total = get_unaligned_be32(p + 28);
 	v->off = get_unaligned_be32(p + 32);
 	v->nonce = get_unaligned_be64(p + 36);
-	v->part = p + GPE_VIEWP_LEN;
-	if (v->len > len - GPE_VIEWP_LEN)
+	v->part = p + GPE_BALLOT_LEN;
+	if (v->len > len - GPE_BALLOT_LEN)
 		return GPE_SHORT;
-	if (v->len != len - GPE_VIEWP_LEN)
+	if (v->len != len - GPE_BALLOT_LEN)
 		return GPE_MALFORMED;
 	if (v->closing >= GPE_EPOCH_TOP || v->ballot.nr >= GPE_EPOCH_TOP ||
-	    p[25] || p[26] || p[27] || !gpe_view_ok(pkt->type, v))
+	    p[25] || p[26] || p[27] || !gpe_ballot_ok(pkt->type, v))
 		return GPE_MALFORMED;
 	if (v->want && pkt->type != GPE_PK_GET)
 		return GPE_MALFORMED;
@@ -219,7 +220,7 @@ static int gpe_view_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	return 0;
 }
 
-int gpe_wirev_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
+int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 {
 	switch (pkt->type) {
 	case GPE_PK_BEAT:
@@ -241,6 +242,6 @@ int gpe_wirev_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		pkt->beat.reason = p[0];
 		return p[0] == GPE_REFUSE_DUP_ID ? 0 : GPE_MALFORMED;
 	default:
-		return gpe_view_decode(p, len, pkt);
+		return gpe_ballot_decode(p, len, pkt);
 	}
 }

@@ -10,12 +10,12 @@
 
 struct gpe_pkt;
 struct gpe_pkt_beat;
-struct gpe_pkt_view;
+struct gpe_pkt_ballot;
 
 /* Bytes of a BEAT, of each node that it names, and of PREPARE to PART. */
 #define GPE_BEAT_LEN	31
 #define GPE_HEARD_LEN	12
-#define GPE_VIEWP_LEN	44
+#define GPE_BALLOT_LEN	44
 /* Is it a name of a host as struct gpe_cfg has it? */
 bool gpe_host_ok(const char *host);
 
@@ -32,19 +32,19 @@ bool gpe_host_ok(const char *host);
  * Decodes and checks the body of a control packet: @len bytes behind the common
  * head. Returns the same as gpe_wire_decode().
  */
-int gpe_wirev_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
+int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
 /* The other functions write a body at @p, and return its length. */
-u32 gpe_wirev_beat(u8 *p, const struct gpe_pkt_beat *beat);
+u32 gpe_control_beat(u8 *p, const struct gpe_pkt_beat *beat);
 /*
  * @nonce is repeated in the answer, and not 0. @pad is the number of payload
  * bytes, and GPE_PROBE_ASK.
  */
-u32 gpe_wirev_probe(u8 *p, u64 nonce, u32 pad);
-u32 gpe_wirev_refuse(u8 *p, u8 reason);
+u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
+u32 gpe_control_refuse(u8 *p, u8 reason);
 /*
  * At @p is room for GPE_HDR_MAX - GPE_WIRE_HDR bytes; @v->part has @v->len
  * bytes.
  */
-u32 gpe_wirev_view(u8 *p, const struct gpe_pkt_view *v);
+u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v);
 
 #endif /* GPE_WIRE_CONTROL_H */

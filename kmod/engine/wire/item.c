@@ -29,7 +29,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	p += 4;
 	for (i = 0; i < body->n; i++, p += GPE_CREDIT_LEN) {
 		body->c[i].gid = get_unaligned_be64(p);
-		body->c[i].k = get_unaligned_be64(p + 8);
+		body->c[i].change = get_unaligned_be64(p + 8);
 		body->c[i].limit = get_unaligned_be64(p + 16);
 		body->c[i].serial = get_unaligned_be32(p + 24);
 		body->c[i].want = get_unaligned_be32(p + 28);
@@ -270,7 +270,7 @@ u8 gpe_log_encode(const struct gpe_log *log, u8 *p)
 	p[1] = name_len;
 	p[2] = log->n;
 	p[3] = log->ident_len;
-	put_unaligned_be64(log->k, p + 4);
+	put_unaligned_be64(log->change, p + 4);
 	put_unaligned_be64(log->gid, p + 12);
 	if (name_len) {
 		gpe_props_encode(&log->props, at);
@@ -296,7 +296,7 @@ void gpe_log_decode(struct gpe_log *log, const u8 *p)
 	log->op = p[0];
 	log->n = p[2];
 	log->ident_len = p[3];
-	log->k = get_unaligned_be64(p + 4);
+	log->change = get_unaligned_be64(p + 4);
 	log->gid = get_unaligned_be64(p + 12);
 	if (p[1]) {
 		gpe_props_decode(&log->props, at);

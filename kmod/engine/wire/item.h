@@ -126,7 +126,7 @@ struct gpe_ports {
  * @op: enum gpe_dir_op
  * @n: number of runs
  * @members: number of members in them
- * @k: number of the change
+ * @change: number of the change
  * @gid: the group
  * @props: properties of the group, if it is new; GPE_OP_PERM: owner and mode
  * @name: name of the group if it is new, and in GPE_OP_PERM; else empty
@@ -141,7 +141,7 @@ struct gpe_log {
 	u8 n;
 	u8 ident_len;
 	u32 members;
-	u64 k;
+	u64 change;
 	u64 gid;
 	struct gpe_props props;
 	char name[GPE_NAME_MAX + 1];

@@ -466,7 +466,7 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			   struct gpe_pkt *pkt)
 {
 	if (pkt->type == GPE_PK_PROBE) {
-		int bad = gpe_wirev_decode(p, len, pkt);
+		int bad = gpe_control_decode(p, len, pkt);
 
 		return bad || pkt->beat.pad == payload ? bad : GPE_BAD(SHORT);
 	}
@@ -475,7 +475,7 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 	if (pkt->type != GPE_PK_DATA && payload)
 		return GPE_BAD(MALFORMED);
 	if (pkt->type < GPE_PK_DATA)
-		return gpe_wirev_decode(p, len, pkt);
+		return gpe_control_decode(p, len, pkt);
 	if (pkt->type == GPE_PK_CREDIT)
 		return gpe_credit_decode(p, len, pkt);
 	if (len < GPE_BODY_LEN)

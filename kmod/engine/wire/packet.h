@@ -125,7 +125,7 @@ struct gpe_pkt_credit {
 	u8 n;
 	struct {
 		u64 gid;
-		u64 k;		/* since this change both are in the group */
+		u64 change;		/* since this change both are in the group */
 		u64 limit;	/* of all messages; ASK: sent so far */
 		u32 serial;	/* of the question */
 		u32 want;	/* ASK: of the message that waits, or 0;
@@ -215,7 +215,7 @@ enum gpe_blob_kind {
 };
 
 /* Bytes of one part: with both heads it fits into GPE_HDR_MAX. */
-#define GPE_VIEW_PART 928
+#define GPE_BLOB_PART 928
 
 enum gpe_view_flags {
 	GPE_VF_NAK = 1,		/* PROMISE: refused; @nonce is promised */
@@ -224,7 +224,7 @@ enum gpe_view_flags {
 };
 
 /* The body of PREPARE to PART. */
-struct gpe_pkt_view {
+struct gpe_pkt_ballot {
 	u64 closing;		/* the epoch that ends, 0: a formation */
 	struct gpe_ballot ballot;
 	u8 kind;		/* enum gpe_blob_kind */
@@ -253,7 +253,7 @@ struct gpe_pkt {
 		struct gpe_pkt_credit credit;
 		struct gpe_lossy lossy;
 		struct gpe_pkt_beat beat;
-		struct gpe_pkt_view view;
+		struct gpe_pkt_ballot view;
 	};
 };
 

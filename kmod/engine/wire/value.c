@@ -6,7 +6,7 @@
  *   value     closing 8, epoch 8, expected 4, n 1, 0, part_of 2, old 8, bye 8,
  *             n_cut 4, n times: id 4, inc 8, votes 1, old_rank 1, 2 x 0;
  *             n_cut entries
- *   entry     region 8, seq 8, mark_k 8, rank 1, holder 1, flags 1, 0
+ *   entry     region 8, seq 8, marked_change 8, rank 1, holder 1, flags 1, 0
  *   promise   epoch 8, max_epoch 8, accepted 8 + 4, value_len 4, n_cut 4,
  *             n_cut entries, value
  *
@@ -23,16 +23,16 @@
 #define GPE_PROMISE_LEN	36
 /* Flags of an entry. */
 #define GPE_CUT_DIR	1
-#define GPE_CUT_ONE	2
+#define GPE_CUT_EARLY	2
 
 void gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 {
 	gpe_put_set(cut->region, p);
 	put_unaligned_be64(cut->seq, p + 8);
-	put_unaligned_be64(cut->mark_k, p + 16);
+	put_unaligned_be64(cut->marked_change, p + 16);
 	p[24] = cut->rank;
 	p[25] = cut->holder;
-	p[26] = (cut->dir ? GPE_CUT_DIR : 0) | (cut->one ? GPE_CUT_ONE : 0);
+	p[26] = (cut->dir ? GPE_CUT_DIR : 0) | (cut->early ? GPE_CUT_EARLY : 0);
 	p[27] = 0;
 }
 
@@ -40,16 +40,17 @@ bool gpe_cut_get(const u8 *p, struct gpe_cut *cut)
 {
 	cut->region = gpe_get_set(p);
 	cut->seq = get_unaligned_be64(p + 8);
-	cut->mark_k = get_unaligned_be64(p + 16);
+	cut->marked_change = get_unaligned_be64(p + 16);
 	cut->rank = p[24];
 	cut->holder = p[25];
 	cut->dir = p[26] & GPE_CUT_DIR;
-	cut->one = p[26] & GPE_CUT_ONE;
-	if (cut->one && (!cut->mark_k || cut->mark_k > cut->seq))
+	cut->early = p[26] & GPE_CUT_EARLY;
+	if (cut->early &&
+	    (!cut->marked_change || cut->marked_change > cut->seq))
 		return false;
 	return cut->rank < GPE_NODES_MAX && cut->holder < GPE_NODES_MAX &&
-	       p[26] <= GPE_CUT_ONE && !p[27] && cut->seq < GPE_EPOCH_TOP &&
-	       cut->mark_k < GPE_EPOCH_TOP &&
+	       p[26] <= GPE_CUT_EARLY && !p[27] && cut->seq < GPE_EPOCH_TOP &&
+	       cut->marked_change < GPE_EPOCH_TOP &&
 	       gpe_set_has(cut->region, cut->rank) &&
 	       gpe_set_has(cut->region, cut->holder);
 }
@@ -64,9 +65,9 @@ int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 		return c;
 	if (a->rank != b->rank)
 		return (int)a->rank - (int)b->rank;
-	if (a->one != b->one)
-		return a->one ? 1 : -1;
-	if (!a->one || a->seq == b->seq)
+	if (a->early != b->early)
+		return a->early ? 1 : -1;
+	if (!a->early || a->seq == b->seq)
 		return 0;
 	return a->seq < b->seq ? -1 : 1;
 }

@@ -17,9 +17,9 @@
  * @rank: the stream's sender, in the ranks of the closing epoch
  * @holder: a node of the proposal that holds all of it
  * @seq: last item
- * @mark_k: highest change of a marker up to @seq
- * @one: a single message of order none, beyond the end of the stream: its items
- *	are @mark_k to @seq
+ * @marked_change: highest change of a marker up to @seq
+ * @early: a single message of order none, beyond the end of the stream: its items
+ *	are @marked_change to @seq
  *
  * In a promise, an entry says what a node holds of the stream. If a stream has
  * no entry in the cut, it ends at its stable mark: all old nodes have exactly
@@ -28,11 +28,11 @@
 struct gpe_cut {
 	struct gpe_set region;
 	u64 seq;
-	u64 mark_k;
+	u64 marked_change;
 	u8 rank;
 	u8 holder;
 	bool dir;
-	bool one;
+	bool early;
 };
 
 /**

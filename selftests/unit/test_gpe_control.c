@@ -20,22 +20,22 @@ static void beat_fill(struct w_pkt *w, u32 n)
 		beat.heard[i].inc = 100 + i;
 	}
 	w_open(w, GPE_PK_BEAT, 0);
-	w_close(w, gpe_wirev_beat(w->p + BODY, &beat), 0);
+	w_close(w, gpe_control_beat(w->p + BODY, &beat), 0);
 }
 
 static void view_fill(struct w_pkt *w, enum gpe_pkt_type type,
-		      const struct gpe_pkt_view *v)
+		      const struct gpe_pkt_ballot *v)
 {
 	w_open(w, type, 0);
-	w_close(w, gpe_wirev_view(w->p + BODY, v), 0);
+	w_close(w, gpe_control_ballot(w->p + BODY, v), 0);
 }
 
-static const u8 bytes[GPE_VIEW_PART + 1] = { 1, 2, 3 };
+static const u8 bytes[GPE_BLOB_PART + 1] = { 1, 2, 3 };
 
 /* A good packet of each type from PREPARE to PART. */
 static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 {
-	struct gpe_pkt_view v = { .closing = 77, .ballot = { 9, 2 },
+	struct gpe_pkt_ballot v = { .closing = 77, .ballot = { 9, 2 },
 				  .nonce = 0 };
 
 	switch (type) {
@@ -55,7 +55,7 @@ static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 	case GPE_PK_GET:
 		v.kind = GPE_BK_VALUE;
 		v.want = 0x81;
-		v.off = 2 * GPE_VIEW_PART;
+		v.off = 2 * GPE_BLOB_PART;
 		break;
 	default:
 		break;
@@ -68,7 +68,7 @@ static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 	view_fill(w, type, &v);
 }
 
-static void gpe_wirev_beat__round_trip(void **state)
+static void gpe_control_beat__round_trip(void **state)
 {
 	const struct gpe_pkt_beat *b = &w_out.beat;
 	struct w_pkt w;
@@ -95,7 +95,7 @@ static void gpe_wirev_beat__round_trip(void **state)
 	}
 }
 
-static void gpe_wirev_decode__beat_ranges(void **state)
+static void gpe_control_decode__beat_ranges(void **state)
 {
 	static const struct w_case cases[] = {
 		{ BODY, 8, 0, 1 },			/* max_epoch */
@@ -158,7 +158,7 @@ static int host_decode(u32 n)
 	return w_decode(&w);
 }
 
-static void gpe_wirev_decode__host_length(void **state)
+static void gpe_control_decode__host_length(void **state)
 {
 	(void)state;
 	assert_int_equal(host_decode(0), 0);
@@ -174,13 +174,13 @@ static void small_fill(struct w_pkt *w, enum gpe_pkt_type type)
 
 	w_open(w, type, 0);
 	if (type == GPE_PK_PROBE)
-		n = gpe_wirev_probe(w->p + BODY, 0x1234567812345678ULL, 0);
+		n = gpe_control_probe(w->p + BODY, 0x1234567812345678ULL, 0);
 	if (type == GPE_PK_REFUSE)
-		n = gpe_wirev_refuse(w->p + BODY, GPE_REFUSE_DUP_ID);
+		n = gpe_control_refuse(w->p + BODY, GPE_REFUSE_DUP_ID);
 	w_close(w, n, 0);
 }
 
-static void gpe_wirev_probe__round_trip(void **state)
+static void gpe_control_probe__round_trip(void **state)
 {
 	static const struct w_case cases[] = {
 		{ BODY, 8, 0, 0 },
@@ -195,14 +195,14 @@ static void gpe_wirev_probe__round_trip(void **state)
 	assert_int_equal(w_decode(&w), 0);
 	assert_true(w_out.beat.nonce == 0x1234567812345678ULL);
 	/* As much padding as it says. */
-	gpe_wirev_probe(w.p + BODY, 1, 1400);
+	gpe_control_probe(w.p + BODY, 1, 1400);
 	w.len += 1400;
 	assert_int_equal(w_decode(&w), 0);
 	w.len--;
 	assert_int_equal(w_decode(&w), GPE_CNT_DROP_SHORT + 1);
 }
 
-static void gpe_wirev_refuse__round_trip(void **state)
+static void gpe_control_refuse__round_trip(void **state)
 {
 	static const struct w_case cases[] = {
 		{ BODY, 1, 0, 0 },
@@ -218,17 +218,17 @@ static void gpe_wirev_refuse__round_trip(void **state)
 	assert_int_equal(w_out.beat.reason, GPE_REFUSE_DUP_ID);
 }
 
-static void gpe_wirev_view__round_trip(void **state)
+static void gpe_control_ballot__round_trip(void **state)
 {
-	struct gpe_pkt_view v = { .closing = 0x0102030405060708ULL,
+	struct gpe_pkt_ballot v = { .closing = 0x0102030405060708ULL,
 				  .ballot = { 0x1112131415161718ULL, 7 },
 				  .kind = GPE_BK_DIR,
-				  .total = 3 * GPE_VIEW_PART,
-				  .off = 2 * GPE_VIEW_PART,
-				  .len = GPE_VIEW_PART,
+				  .total = 3 * GPE_BLOB_PART,
+				  .off = 2 * GPE_BLOB_PART,
+				  .len = GPE_BLOB_PART,
 				  .nonce = 0x3132333435363738ULL,
 				  .part = bytes };
-	const struct gpe_pkt_view *o = &w_out.view;
+	const struct gpe_pkt_ballot *o = &w_out.view;
 	struct w_pkt w;
 
 	(void)state;
@@ -242,15 +242,15 @@ static void gpe_wirev_view__round_trip(void **state)
 	assert_int_equal(o->want, 0);
 	assert_int_equal(o->total, v.total);
 	assert_int_equal(o->off, v.off);
-	assert_int_equal(o->len, GPE_VIEW_PART);
-	assert_memory_equal(o->part, bytes, GPE_VIEW_PART);
+	assert_int_equal(o->len, GPE_BLOB_PART);
+	assert_memory_equal(o->part, bytes, GPE_BLOB_PART);
 	view_good(&w, GPE_PK_GET);
 	assert_int_equal(w_decode(&w), 0);
 	assert_int_equal(o->want, 0x81);
-	assert_int_equal(o->off, 2 * GPE_VIEW_PART);
+	assert_int_equal(o->off, 2 * GPE_BLOB_PART);
 }
 
-static void gpe_wirev_decode__view_ranges(void **state)
+static void gpe_control_decode__view_ranges(void **state)
 {
 	static const struct w_case cases[] = {
 		{ BODY, 8, 0, 1 },			/* closing */
@@ -273,7 +273,7 @@ static void gpe_wirev_decode__view_ranges(void **state)
 		{ BODY + 28, 4, 11, 0 },
 		{ BODY + 28, 4, GPE_BLOB_MAX + 1, 0 },
 		{ BODY + 32, 4, 1, 0 },			/* off */
-		{ BODY + 32, 4, GPE_VIEW_PART, 0 },
+		{ BODY + 32, 4, GPE_BLOB_PART, 0 },
 		{ BODY + 32, 4, U32_MAX, 0 },
 	};
 	enum gpe_pkt_type type;
@@ -300,7 +300,7 @@ static void gpe_wirev_decode__view_ranges(void **state)
 	}
 }
 
-static void gpe_wirev_decode__fields_of_other_types(void **state)
+static void gpe_control_decode__fields_of_other_types(void **state)
 {
 	enum gpe_pkt_type type;
 	struct w_pkt w;
@@ -324,9 +324,9 @@ static void gpe_wirev_decode__fields_of_other_types(void **state)
 	}
 }
 
-static void gpe_wirev_decode__answers_without_a_part(void **state)
+static void gpe_control_decode__answers_without_a_part(void **state)
 {
-	struct gpe_pkt_view v = { .closing = 5, .ballot = { 1, 1 },
+	struct gpe_pkt_ballot v = { .closing = 5, .ballot = { 1, 1 },
 				  .flags = GPE_VF_NAK, .nonce = 7 };
 	struct w_pkt w;
 
@@ -360,15 +360,15 @@ static void gpe_wirev_decode__answers_without_a_part(void **state)
 	v.want = 1;
 	view_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
-	v.off = GPE_BLOB_MAX / GPE_VIEW_PART * GPE_VIEW_PART;
+	v.off = GPE_BLOB_MAX / GPE_BLOB_PART * GPE_BLOB_PART;
 	view_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
-	v.off += GPE_VIEW_PART;
+	v.off += GPE_BLOB_PART;
 	view_fill(&w, GPE_PK_GET, &v);
 	assert_int_not_equal(w_decode(&w), 0);
 }
 
-static void gpe_wirev_decode__truncated(void **state)
+static void gpe_control_decode__truncated(void **state)
 {
 	enum gpe_pkt_type type;
 	struct w_pkt w;
@@ -388,7 +388,7 @@ static void gpe_wirev_decode__truncated(void **state)
 	}
 }
 
-static void gpe_wirev_decode__random_bytes(void **state)
+static void gpe_control_decode__random_bytes(void **state)
 {
 	enum gpe_pkt_type type;
 	struct w_pkt w;
@@ -426,11 +426,11 @@ static int value_try(const u8 *p, u32 len, struct gpe_value *val)
 }
 
 static struct gpe_cut cuts[] = {
-	{ .region = U_SET(0x7), .seq = 9, .mark_k = 3, .rank = 0, .holder = 2,
+	{ .region = U_SET(0x7), .seq = 9, .marked_change = 3, .rank = 0, .holder = 2,
 	  .dir = true },
-	{ .region = U_SET(0x3), .seq = 8, .mark_k = 2, .rank = 0, .holder = 0 },
-	{ .region = U_SET(0x3), .seq = 7, .mark_k = 1, .rank = 1, .holder = 0 },
-	{ .region = U_SET(0x7), .seq = 6, .mark_k = 0, .rank = 1, .holder = 2 },
+	{ .region = U_SET(0x3), .seq = 8, .marked_change = 2, .rank = 0, .holder = 0 },
+	{ .region = U_SET(0x3), .seq = 7, .marked_change = 1, .rank = 1, .holder = 0 },
+	{ .region = U_SET(0x7), .seq = 6, .marked_change = 0, .rank = 1, .holder = 2 },
 };
 
 /* Of three nodes ranks 0 and 2 stay, and one comes. */
@@ -473,7 +473,8 @@ static void gpe_value_get__round_trip(void **state)
 	for (i = 0; i < 4; i++) {
 		assert_true(gpe_set_same(val.cut[i].region, cuts[i].region));
 		assert_int_equal(val.cut[i].seq, cuts[i].seq);
-		assert_int_equal(val.cut[i].mark_k, cuts[i].mark_k);
+		assert_int_equal(val.cut[i].marked_change,
+				 cuts[i].marked_change);
 		assert_int_equal(val.cut[i].rank, cuts[i].rank);
 		assert_int_equal(val.cut[i].holder, cuts[i].holder);
 		assert_int_equal(val.cut[i].dir, cuts[i].dir);
@@ -574,7 +575,7 @@ static void gpe_value_get__malformed_cuts(void **state)
 		{ CUT, 8, 5, 1 },
 		{ CUT + 8, 8, (1ULL << 62) - 1, 1 },	/* seq */
 		{ CUT + 8, 8, 1ULL << 62, 0 },
-		{ CUT + 16, 8, 1ULL << 62, 0 },	/* mark_k */
+		{ CUT + 16, 8, 1ULL << 62, 0 },	/* marked_change */
 		{ CUT + 24, 1, 64, 0 },		/* rank */
 		{ CUT + 25, 1, 1, 0 },		/* holder that goes */
 		{ CUT + 25, 1, 64, 0 },
@@ -773,17 +774,17 @@ static void gpe_promise_get__random_bytes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_wirev_beat__round_trip),
-		cmocka_unit_test(gpe_wirev_decode__host_length),
-		cmocka_unit_test(gpe_wirev_probe__round_trip),
-		cmocka_unit_test(gpe_wirev_refuse__round_trip),
-		cmocka_unit_test(gpe_wirev_view__round_trip),
-		cmocka_unit_test(gpe_wirev_decode__beat_ranges),
-		cmocka_unit_test(gpe_wirev_decode__view_ranges),
-		cmocka_unit_test(gpe_wirev_decode__fields_of_other_types),
-		cmocka_unit_test(gpe_wirev_decode__answers_without_a_part),
-		cmocka_unit_test(gpe_wirev_decode__truncated),
-		cmocka_unit_test(gpe_wirev_decode__random_bytes),
+		cmocka_unit_test(gpe_control_beat__round_trip),
+		cmocka_unit_test(gpe_control_decode__host_length),
+		cmocka_unit_test(gpe_control_probe__round_trip),
+		cmocka_unit_test(gpe_control_refuse__round_trip),
+		cmocka_unit_test(gpe_control_ballot__round_trip),
+		cmocka_unit_test(gpe_control_decode__beat_ranges),
+		cmocka_unit_test(gpe_control_decode__view_ranges),
+		cmocka_unit_test(gpe_control_decode__fields_of_other_types),
+		cmocka_unit_test(gpe_control_decode__answers_without_a_part),
+		cmocka_unit_test(gpe_control_decode__truncated),
+		cmocka_unit_test(gpe_control_decode__random_bytes),
 		cmocka_unit_test(gpe_cut_cmp__order_of_streams),
 		cmocka_unit_test(gpe_value_get__round_trip),
 		cmocka_unit_test(gpe_value_get__formation),
