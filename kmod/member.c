@@ -24,6 +24,12 @@ static struct gsk_group *gsk_group_new(const char *name)
 	return grp;
 }
 
+static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
+{
+	return strcmp(rb_entry(a, struct gsk_group, node)->name,
+		      rb_entry(b, struct gsk_group, node)->name);
+}
+
 /*
  * Finds the group that has the name of @fresh. If there is none, @fresh becomes
  * it.
@@ -31,21 +37,11 @@ static struct gsk_group *gsk_group_new(const char *name)
 static struct gsk_group *gsk_group_get(struct gsk_net *gn,
 				       struct gsk_group *fresh)
 {
-	struct rb_node **p = &gn->groups.rb_node, *parent = NULL;
+	struct rb_node *old;
 
 	lockdep_assert_held(&gn->lock);
-	while (*p) {
-		struct gsk_group *grp = rb_entry(*p, struct gsk_group, node);
-		int c = strcmp(fresh->name, grp->name);
-
-		if (!c)
-			return grp;
-		parent = *p;
-		p = c < 0 ? &parent->rb_left : &parent->rb_right;
-	}
-	rb_link_node(&fresh->node, parent, p);
-	rb_insert_color(&fresh->node, &gn->groups);
-	return fresh;
+	old = rb_find_add(&fresh->node, &gn->groups, gsk_group_cmp);
+	return old ? rb_entry(old, struct gsk_group, node) : fresh;
 }
 
 /* Under gn->lock: while there are givers, the node listens for takers. */

@@ -67,23 +67,21 @@ struct gsk_user *gsk_user_new(const struct gsk_net *gn)
 	return user;
 }
 
+static int gsk_user_cmp(struct rb_node *a, const struct rb_node *b)
+{
+	kuid_t x = rb_entry(a, struct gsk_user, node)->uid;
+	kuid_t y = rb_entry(b, struct gsk_user, node)->uid;
+
+	return uid_gt(x, y) - uid_lt(x, y);
+}
+
 static struct gsk_user *gsk_user_get(struct gsk_net *gn, struct gsk_user *fresh)
 {
-	struct rb_node **p = &gn->users.rb_node, *parent = NULL;
+	struct rb_node *old;
 
 	lockdep_assert_held(&gn->lock);
-	while (*p) {
-		struct gsk_user *user = rb_entry(*p, struct gsk_user, node);
-
-		if (uid_eq(fresh->uid, user->uid))
-			return user;
-		parent = *p;
-		p = uid_lt(fresh->uid, user->uid) ? &parent->rb_left :
-						    &parent->rb_right;
-	}
-	rb_link_node(&fresh->node, parent, p);
-	rb_insert_color(&fresh->node, &gn->users);
-	return fresh;
+	old = rb_find_add(&fresh->node, &gn->users, gsk_user_cmp);
+	return old ? rb_entry(old, struct gsk_user, node) : fresh;
 }
 
 static void gsk_user_put(struct gsk_net *gn, struct gsk_user *user)

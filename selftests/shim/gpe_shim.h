@@ -263,6 +263,11 @@ struct rb_root {
 #define RB_CLEAR_NODE(n) ((n)->rb_parent = (n))
 #define RB_EMPTY_NODE(n) ((n)->rb_parent == (n))
 #define rb_entry container_of
+#define rb_entry_safe(n, type, m)                  \
+	({                                         \
+		struct rb_node *n_ = (n);          \
+		n_ ? rb_entry(n_, type, m) : NULL; \
+	})
 
 static inline void rb_link_node(struct rb_node *n, struct rb_node *parent,
 				struct rb_node **link)
@@ -278,6 +283,43 @@ struct rb_node *rb_first(const struct rb_root *root);
 struct rb_node *rb_last(const struct rb_root *root);
 struct rb_node *rb_next(const struct rb_node *n);
 struct rb_node *rb_prev(const struct rb_node *n);
+
+typedef int rb_key_cmp(const void *key, const struct rb_node *n);
+
+/* A node goes behind those that are equal to it. */
+static inline void rb_add(struct rb_node *n, struct rb_root *root,
+			  bool (*less)(struct rb_node *, const struct rb_node *))
+{
+	struct rb_node **at = &root->rb_node, *up = NULL;
+
+	for (; *at; at = less(n, up) ? &up->rb_left : &up->rb_right)
+		up = *at;
+	rb_link_node(n, up, at);
+	rb_insert_color(n, root);
+}
+
+static inline struct rb_node *
+rb_find(const void *key, const struct rb_root *root, rb_key_cmp *cmp)
+{
+	struct rb_node *n = root->rb_node;
+	int c;
+
+	while (n && (c = cmp(key, n)))
+		n = c < 0 ? n->rb_left : n->rb_right;
+	return n;
+}
+
+static inline struct rb_node *
+rb_find_first(const void *key, const struct rb_root *root, rb_key_cmp *cmp)
+{
+	struct rb_node *n, *first = NULL;
+	int c;
+
+	for (n = root->rb_node; n; n = c > 0 ? n->rb_right : n->rb_left)
+		if (!(c = cmp(key, n)))
+			first = n;
+	return first;
+}
 
 /* ---- invariants, memory ---- */
 

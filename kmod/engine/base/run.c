@@ -27,24 +27,20 @@ void gpe_timer_cancel(struct gpe_run *run, struct gpe_timer *tm)
 	tm->armed = false;
 }
 
+static bool gpe_timer_less(struct rb_node *a, const struct rb_node *b)
+{
+	return rb_entry(a, struct gpe_timer, rb)->at <
+	       rb_entry(b, struct gpe_timer, rb)->at;
+}
+
 void gpe_timer_set(struct gpe_run *run, struct gpe_timer *tm, u64 at)
 {
-	struct rb_node **p = &run->timers.rb_node, *parent = NULL;
-
 	if (tm->armed && tm->at == at)
 		return;
 	gpe_timer_cancel(run, tm);
-	while (*p) {
-		parent = *p;
-		if (at < rb_entry(parent, struct gpe_timer, rb)->at)
-			p = &parent->rb_left;
-		else
-			p = &parent->rb_right;
-	}
 	tm->at = at;
 	tm->armed = true;
-	rb_link_node(&tm->rb, parent, p);
-	rb_insert_color(&tm->rb, &run->timers);
+	rb_add(&tm->rb, &run->timers, gpe_timer_less);
 }
 
 void gpe_timer_sooner(struct gpe_run *run, struct gpe_timer *tm, u64 at)

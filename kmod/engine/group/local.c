@@ -7,20 +7,15 @@
 #include "group/table.h"
 #include "group/unread.h"
 
+static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
+{
+	return rb_entry(a, struct gpe_local, by_limit)->limit <
+	       rb_entry(b, struct gpe_local, by_limit)->limit;
+}
+
 void gpe_limit_add(struct gpe_local *loc)
 {
-	struct rb_node **p = &loc->grp->limits.rb_node, *parent = NULL;
-
-	while (*p) {
-		parent = *p;
-		if (loc->limit <
-		    rb_entry(parent, struct gpe_local, by_limit)->limit)
-			p = &parent->rb_left;
-		else
-			p = &parent->rb_right;
-	}
-	rb_link_node(&loc->by_limit, parent, p);
-	rb_insert_color(&loc->by_limit, &loc->grp->limits);
+	rb_add(&loc->by_limit, &loc->grp->limits, gpe_limit_less);
 	loc->grp->limit = min(loc->grp->limit, loc->limit);
 	gpe_credit_share(loc->grp);
 }
@@ -49,20 +44,15 @@ void gpe_local_gone(struct gpe_run *run, struct gpe_local *loc)
 	list_move_tail(&loc->work, &run->gone);
 }
 
+static bool gpe_port_less(struct rb_node *a, const struct rb_node *b)
+{
+	return rb_entry(a, struct gpe_local, by_port)->port <
+	       rb_entry(b, struct gpe_local, by_port)->port;
+}
+
 void gpe_local_link(struct gpe_run *run, struct gpe_local *loc)
 {
-	struct rb_node **p = &run->ports.rb_node, *parent = NULL;
-
-	while (*p) {
-		parent = *p;
-		if (loc->port <
-		    rb_entry(parent, struct gpe_local, by_port)->port)
-			p = &parent->rb_left;
-		else
-			p = &parent->rb_right;
-	}
-	rb_link_node(&loc->by_port, parent, p);
-	rb_insert_color(&loc->by_port, &run->ports);
+	rb_add(&loc->by_port, &run->ports, gpe_port_less);
 	list_add_tail(&loc->list, &run->locals);
 	run->n_locals++;
 }
@@ -85,29 +75,22 @@ void gpe_local_free(struct gpe_run *run, struct gpe_local *loc)
 	gpe_free(loc);
 }
 
+/* For rb_find_first(): all members above *@port match. */
+static int gpe_port_above(const void *port, const struct rb_node *at)
+{
+	return rb_entry(at, struct gpe_local, by_port)->port <=
+	       *(const u32 *)port;
+}
+
 struct gpe_local *gpe_local_after(const struct gpe_run *run, u32 port)
 {
-	struct rb_node *p = run->ports.rb_node;
-	struct gpe_local *best = NULL;
-
-	while (p) {
-		struct gpe_local *loc = rb_entry(p, struct gpe_local, by_port);
-
-		if (loc->port > port) {
-			best = loc;
-			p = p->rb_left;
-		} else {
-			p = p->rb_right;
-		}
-	}
-	return best;
+	return rb_entry_safe(rb_find_first(&port, &run->ports, gpe_port_above),
+			     struct gpe_local, by_port);
 }
 
 struct gpe_local *gpe_local_succ(const struct gpe_local *loc)
 {
-	struct rb_node *next = rb_next(&loc->by_port);
-
-	return next ? rb_entry(next, struct gpe_local, by_port) : NULL;
+	return rb_entry_safe(rb_next(&loc->by_port), struct gpe_local, by_port);
 }
 
 struct gpe_local *gpe_local_by_port(const struct gpe_run *run, u32 port)

@@ -14,74 +14,53 @@
 
 /* ---- find ---- */
 
+static int gpe_gid_cmp(const void *key, const struct rb_node *at)
+{
+	u64 a = *(const u64 *)key,
+	    b = rb_entry(at, struct gpe_group, by_gid)->gid;
+
+	return a == b ? 0 : a < b ? -1 : 1;
+}
+
+/* For rb_find_first(): all groups above *@gid match. */
+static int gpe_gid_above(const void *gid, const struct rb_node *at)
+{
+	return gpe_gid_cmp(gid, at) >= 0;
+}
+
+static int gpe_name_cmp(const void *name, const struct rb_node *at)
+{
+	return strcmp(name, rb_entry(at, struct gpe_group, by_name)->name);
+}
+
 struct gpe_group *gpe_group_by_gid(const struct gpe_run *run, u64 gid)
 {
-	struct rb_node *p = run->groups_by_gid.rb_node;
-
-	while (p) {
-		struct gpe_group *grp = rb_entry(p, struct gpe_group, by_gid);
-
-		if (gid == grp->gid)
-			return grp;
-		p = gid < grp->gid ? p->rb_left : p->rb_right;
-	}
-	return NULL;
+	return rb_entry_safe(rb_find(&gid, &run->groups_by_gid, gpe_gid_cmp),
+			     struct gpe_group, by_gid);
 }
 
 struct gpe_group *gpe_group_by_name(const struct gpe_run *run, const char *name)
 {
-	struct rb_node *p = run->groups_by_name.rb_node;
-
-	while (p) {
-		struct gpe_group *grp = rb_entry(p, struct gpe_group, by_name);
-		int c = strcmp(name, grp->name);
-
-		if (!c)
-			return grp;
-		p = c < 0 ? p->rb_left : p->rb_right;
-	}
-	return NULL;
+	return rb_entry_safe(rb_find(name, &run->groups_by_name, gpe_name_cmp),
+			     struct gpe_group, by_name);
 }
 
 struct gpe_group *gpe_group_after(const struct gpe_run *run, u64 gid)
 {
-	struct rb_node *p = run->groups_by_gid.rb_node;
-	struct gpe_group *best = NULL;
-
-	while (p) {
-		struct gpe_group *grp = rb_entry(p, struct gpe_group, by_gid);
-
-		if (grp->gid > gid) {
-			best = grp;
-			p = p->rb_left;
-		} else {
-			p = p->rb_right;
-		}
-	}
-	return best;
+	return rb_entry_safe(rb_find_first(&gid, &run->groups_by_gid,
+					   gpe_gid_above),
+			     struct gpe_group, by_gid);
 }
 
 struct gpe_group *gpe_group_succ(const struct gpe_group *grp)
 {
-	struct rb_node *next = rb_next(&grp->by_gid);
-
-	return next ? rb_entry(next, struct gpe_group, by_gid) : NULL;
+	return rb_entry_safe(rb_next(&grp->by_gid), struct gpe_group, by_gid);
 }
 
 struct gpe_group *gpe_group_dead(const struct gpe_run *run, const char *name)
 {
-	struct rb_node *p = run->dying.rb_node;
-	struct gpe_group *best = NULL;
-
-	while (p) {
-		struct gpe_group *grp = rb_entry(p, struct gpe_group, by_name);
-		int c = strcmp(name, grp->name);
-
-		if (!c)
-			best = grp;
-		p = c <= 0 ? p->rb_left : p->rb_right;
-	}
-	return best;
+	return rb_entry_safe(rb_find_first(name, &run->dying, gpe_name_cmp),
+			     struct gpe_group, by_name);
 }
 
 struct gpe_group *gpe_group_dead_next(const struct gpe_group *grp)
@@ -96,40 +75,25 @@ struct gpe_group *gpe_group_dead_next(const struct gpe_group *grp)
 /* ---- make and free ---- */
 
 /* Groups of one name are sorted by number. Only dead ones can share a name. */
-static void gpe_name_link(struct rb_root *root, struct gpe_group *grp)
+static bool gpe_name_less(struct rb_node *a, const struct rb_node *b)
 {
-	struct rb_node **p = &root->rb_node, *parent = NULL;
+	const struct gpe_group *x = rb_entry(a, struct gpe_group, by_name);
+	const struct gpe_group *y = rb_entry(b, struct gpe_group, by_name);
+	int c = strcmp(x->name, y->name);
 
-	while (*p) {
-		struct gpe_group *at = rb_entry(*p, struct gpe_group, by_name);
-		int c = strcmp(grp->name, at->name);
+	return c ? c < 0 : x->gid < y->gid;
+}
 
-		parent = *p;
-		if (c < 0 || (!c && grp->gid < at->gid))
-			p = &parent->rb_left;
-		else
-			p = &parent->rb_right;
-	}
-	rb_link_node(&grp->by_name, parent, p);
-	rb_insert_color(&grp->by_name, root);
+static bool gpe_gid_less(struct rb_node *a, const struct rb_node *b)
+{
+	return rb_entry(a, struct gpe_group, by_gid)->gid <
+	       rb_entry(b, struct gpe_group, by_gid)->gid;
 }
 
 static void gpe_group_link(struct gpe_run *run, struct gpe_group *grp)
 {
-	struct rb_node **p, *parent;
-
-	gpe_name_link(&run->groups_by_name, grp);
-	p = &run->groups_by_gid.rb_node;
-	parent = NULL;
-	while (*p) {
-		parent = *p;
-		if (grp->gid < rb_entry(parent, struct gpe_group, by_gid)->gid)
-			p = &parent->rb_left;
-		else
-			p = &parent->rb_right;
-	}
-	rb_link_node(&grp->by_gid, parent, p);
-	rb_insert_color(&grp->by_gid, &run->groups_by_gid);
+	rb_add(&grp->by_name, &run->groups_by_name, gpe_name_less);
+	rb_add(&grp->by_gid, &run->groups_by_gid, gpe_gid_less);
 	run->n_groups++;
 }
 
@@ -173,7 +137,7 @@ void gpe_group_die(struct gpe_run *run, struct gpe_group *grp)
 		return;
 	grp->dead = true;
 	rb_erase(&grp->by_name, &run->groups_by_name);
-	gpe_name_link(&run->dying, grp);
+	rb_add(&grp->by_name, &run->dying, gpe_name_less);
 	gpe_group_work(run, grp);
 }
 

@@ -8,30 +8,31 @@
 #include "base/run.h"
 #include "group/table.h"
 
+static int gpe_unread_cmp(const void *name, const struct rb_node *at)
+{
+	return strcmp(name, rb_entry(at, struct gpe_unread, rb)->name);
+}
+
+static bool gpe_unread_less(struct rb_node *a, const struct rb_node *b)
+{
+	return gpe_unread_cmp(rb_entry(a, struct gpe_unread, rb)->name, b) < 0;
+}
+
 struct gpe_unread *gpe_unread_get(struct gpe_run *run, const char *name)
 {
-	struct rb_node **p = &run->unread.rb_node, *parent = NULL;
-	struct gpe_unread *u;
+	struct rb_node *at = rb_find(name, &run->unread, gpe_unread_cmp);
+	struct gpe_unread *u = rb_entry_safe(at, struct gpe_unread, rb);
 
-	while (*p) {
-		int c;
-
-		parent = *p;
-		u = rb_entry(parent, struct gpe_unread, rb);
-		c = strcmp(name, u->name);
-		if (!c) {
-			u->refs++;
-			return u;
-		}
-		p = c < 0 ? &parent->rb_left : &parent->rb_right;
+	if (u) {
+		u->refs++;
+		return u;
 	}
 	u = gpe_alloc(sizeof(*u));
 	if (!u)
 		return NULL;
 	u->refs = 1;
 	memcpy(u->name, name, strlen(name));
-	rb_link_node(&u->rb, parent, p);
-	rb_insert_color(&u->rb, &run->unread);
+	rb_add(&u->rb, &run->unread, gpe_unread_less);
 	return u;
 }
 

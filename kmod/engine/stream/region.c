@@ -31,44 +31,41 @@
 static_assert(GPE_FRAG_MIN * GPE_WINDOW_DATA >= GPE_MSG_MAX);
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_WINDOW_CTL);
 
-static int gpe_region_cmp(const struct gpe_region *rgn, struct gpe_set mask,
-			  bool dir)
+struct gpe_region_key {
+	struct gpe_set mask;
+	bool dir;
+};
+
+static int gpe_region_cmp(const void *by, const struct rb_node *at)
 {
-	if (!gpe_set_same(mask, rgn->mask))
-		return gpe_set_cmp(mask, rgn->mask);
-	return (int)dir - (int)rgn->dir;
+	const struct gpe_region *rgn = rb_entry(at, struct gpe_region, rb);
+	const struct gpe_region_key *key = by;
+
+	if (!gpe_set_same(key->mask, rgn->mask))
+		return gpe_set_cmp(key->mask, rgn->mask);
+	return (int)key->dir - (int)rgn->dir;
+}
+
+static bool gpe_region_less(struct rb_node *a, const struct rb_node *b)
+{
+	const struct gpe_region *rgn = rb_entry(a, struct gpe_region, rb);
+	const struct gpe_region_key key = { rgn->mask, rgn->dir };
+
+	return gpe_region_cmp(&key, b) < 0;
 }
 
 struct gpe_region *gpe_region_find(struct gpe_run *run, struct gpe_set mask,
 				   bool dir)
 {
-	struct rb_node *p = run->region_tree.rb_node;
+	const struct gpe_region_key key = { mask, dir };
 
-	while (p) {
-		struct gpe_region *rgn = rb_entry(p, struct gpe_region, rb);
-		int c = gpe_region_cmp(rgn, mask, dir);
-
-		if (!c)
-			return rgn;
-		p = c < 0 ? p->rb_left : p->rb_right;
-	}
-	return NULL;
+	return rb_entry_safe(rb_find(&key, &run->region_tree, gpe_region_cmp),
+			     struct gpe_region, rb);
 }
 
 static void gpe_region_link(struct gpe_run *run, struct gpe_region *rgn)
 {
-	struct rb_node **p = &run->region_tree.rb_node, *parent = NULL;
-
-	while (*p) {
-		parent = *p;
-		if (gpe_region_cmp(rb_entry(parent, struct gpe_region, rb),
-				   rgn->mask, rgn->dir) < 0)
-			p = &parent->rb_left;
-		else
-			p = &parent->rb_right;
-	}
-	rb_link_node(&rgn->rb, parent, p);
-	rb_insert_color(&rgn->rb, &run->region_tree);
+	rb_add(&rgn->rb, &run->region_tree, gpe_region_less);
 	list_add_tail(&rgn->all, &run->regions);
 	run->n_regions++;
 }
