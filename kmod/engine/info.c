@@ -232,12 +232,14 @@ int gpe_group_next(const struct gpe_node *node, u64 after_gid,
  */
 enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr)
 {
-	if (get_unaligned_be16(hdr) != GPE_MAGIC ||
-	    get_unaligned_be64(hdr + 24) == node->run.inc)
+	const struct gpe_w_head *w = (const void *)hdr;
+
+	if (be16_to_cpu(w->magic) != GPE_MAGIC ||
+	    be64_to_cpu(w->src_inc) == node->run.inc)
 		return GPE_WHOSE_NONE;
-	if (hdr[2] != GPE_VERSION)
+	if (w->version != GPE_VERSION)
 		return GPE_WHOSE_VERSION;
-	return get_unaligned_be64(hdr + 8) == node->run.cfg.cluster ?
+	return be64_to_cpu(w->cluster) == node->run.cfg.cluster ?
 		       GPE_WHOSE_NODE :
 		       GPE_WHOSE_CLUSTER;
 }

@@ -88,6 +88,15 @@ static inline u64 div_u64(u64 a, u32 b)
 	return a / b;
 }
 
+/* The kernel is built without strict aliasing. */
+#define __packed __attribute__((__packed__, __may_alias__))
+#define cpu_to_be16 htobe16
+#define cpu_to_be32 htobe32
+#define cpu_to_be64 htobe64
+#define be16_to_cpu be16toh
+#define be32_to_cpu be32toh
+#define be64_to_cpu be64toh
+
 #define GPE_UNALIGNED(bits)						\
 	static inline u##bits get_unaligned_be##bits(const void *p)	\
 	{								\

@@ -18,7 +18,7 @@ make)
 	rm -rf "$dir"
 	mkdir -p "$dir"
 	cp -r kmod/engine "$dir"
-	patch -s -p2 -d "$dir/engine" --no-backup-if-mismatch <"$patch"
+	patch -s -F0 -p2 -d "$dir/engine" --no-backup-if-mismatch <"$patch"
 	;;
 keep)
 	find "$dir/engine" \( -name '*.rej' -o -name '*.orig' \) -delete

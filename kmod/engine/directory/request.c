@@ -130,13 +130,15 @@ static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 			   const struct gpe_request *req, int err)
 {
 	struct gpe_msg *msg = gpe_msg_new(&node->run, GPE_IT_REPLY);
+	struct gpe_w_reply *w;
 
 	if (!msg)
 		return false;
 	msg->rank = rank;
-	put_unaligned_be32(req->port, msg->inl);
-	put_unaligned_be32(-err, msg->inl + 4);
-	put_unaligned_be32(req->op == GPE_OP_PERM ? req->why : 0, msg->inl + 8);
+	w = (void *)msg->inl;
+	w->port = cpu_to_be32(req->port);
+	w->error = cpu_to_be32(-err);
+	w->why = cpu_to_be32(req->op == GPE_OP_PERM ? req->why : 0);
 	msg->inl_len = GPE_REPLY_LEN;
 	list_add_tail(&msg->q, &node->replies);
 	return true;
@@ -165,17 +167,19 @@ static bool gpe_props_match(const struct gpe_props *want,
 /* The user of the member that asks. */
 static u32 gpe_request_uid(const struct gpe_request *req)
 {
-	return *req->ident ? get_unaligned_be32(req->ident + 5) : GPE_NOBODY;
+	const struct gpe_w_ident *w = (const void *)req->ident;
+
+	return w->len ? be32_to_cpu(w->uid) : GPE_NOBODY;
 }
 
 /* The rights in @grp of the member that asks: a mask of GPE_MAY_*. */
 static u8 gpe_request_may(const struct gpe_request *req,
 			  const struct gpe_group *grp)
 {
-	const u8 *ident = req->ident;
+	const struct gpe_w_ident *w = (const void *)req->ident;
 
 	return gpe_may(&grp->props.perm, gpe_request_uid(req),
-		       *ident ? get_unaligned_be32(ident + 9) : GPE_NOBODY,
+		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY,
 		       &req->who);
 }
 
@@ -288,10 +292,11 @@ static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
 
 static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
 {
+	const struct gpe_w_reply *w = (const void *)msg->inl;
 	struct gpe_local *loc =
-		gpe_local_by_port(&node->run, get_unaligned_be32(msg->inl));
-	u32 err = get_unaligned_be32(msg->inl + 4);
-	u32 why = get_unaligned_be32(msg->inl + 8);
+		gpe_local_by_port(&node->run, be32_to_cpu(w->port));
+	u32 err = be32_to_cpu(w->error);
+	u32 why = be32_to_cpu(w->why);
 
 	if (why)
 		gpe_wish_end(&node->run, loc, why,

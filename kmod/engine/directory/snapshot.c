@@ -12,42 +12,55 @@
 #include "directory/log.h"
 
 /*
- * Format: numbers are big-endian, sizes in bytes.
- *
- *	next gid 8 | last change applied 8 | groups 4 | changes 4 | nodes 4
- *	for each node of the closing epoch: id 4 | incarnation 8
- *	for each group: see gpe_snap_put(), gpe_snap_member() and
- *	gpe_snap_holders_put()
- *	for each change up to the cut that is not applied: length 1 | change
- *
- * The node that writes a snapshot is wedged, so it cannot apply these changes
- * itself.
+ * Behind this head stand the groups, and then each change up to the cut that is not
+ * applied, with its length in a byte before it. The node that writes a snapshot is
+ * wedged, so it cannot apply these changes itself.
  */
-#define GPE_SNAP_HEAD	28
-#define GPE_SNAP_NODE	12
-/* Where a group's properties end, and its bytes without name and users. */
-#define GPE_SNAP_STAMP	(28 + GPE_PROPS_LEN)
-#define GPE_SNAP_GROUP	(GPE_SNAP_STAMP + 20)
-/*
- * Bytes of a member before its identity; and the length of an identity that is
- * that of the member before.
- */
-#define GPE_SNAP_MEMBER	5
-#define GPE_SNAP_SAME	0xff
+struct gpe_w_dir {
+	__be64 next_gid;
+	__be64 last_change;
+	__be32 n_groups;
+	__be32 n_changes;
+	__be32 n_nodes;
+	struct gpe_w_node node[];	/* of the closing epoch */
+} __packed;
 
-/* Bytes of a member that takes part in state transfer: place in the view 2 |
- * flags 1, see struct gpe_holder.
- */
-#define GPE_SNAP_HOLDER	3
+/* Behind it: name, members, clients, the number of holders as __be16, holders. */
+struct gpe_w_group {
+	__be64 gid;
+	struct gpe_w_vid id;
+	u8 name_len;
+	u8 zero;
+	__be16 n;
+	struct gpe_w_props props;
+	struct gpe_w_vid stamp;
+	__be32 n_clients;
+} __packed;
+
+/* An identity follows, or GPE_SNAP_SAME for that of the member before. */
+struct gpe_w_member {
+	u8 rank;
+	__be32 port;
+} __packed;
+
+/* A member that takes part in state transfer, see struct gpe_holder. */
+struct gpe_w_holder {
+	__be16 at;			/* place in the view */
+	u8 flags;
+} __packed;
+
+static_assert(GPE_MEMBERS_MAX <= U16_MAX);
+
+#define GPE_SNAP_SAME	0xff
 #define GPE_SNAP_HAS	1
 #define GPE_SNAP_TAKES	2
 #define GPE_SNAP_GIVES	4
 
 /* A full directory can be sent: else no node could join its cluster. */
-static_assert(GPE_SNAP_HEAD + GPE_NODES_MAX * GPE_SNAP_NODE +
-		      GPE_GROUPS_ALL * (GPE_SNAP_GROUP + GPE_NAME_MAX + 2) +
-		      GPE_MEMBERS_ALL * (GPE_SNAP_MEMBER + GPE_IDENT_LEN +
-					 GPE_SNAP_HOLDER) +
+static_assert(GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
+		      GPE_GROUPS_ALL * (GPE_LEN(group) + GPE_NAME_MAX + 2) +
+		      GPE_MEMBERS_ALL * (GPE_LEN(member) + GPE_IDENT_LEN +
+					 GPE_LEN(holder)) +
 		      GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
 	      GPE_BLOB_MAX);
 
@@ -73,31 +86,29 @@ static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 	return msg;
 }
 
-/*
- * Writes user @i of a view, see gpe_user(): rank of its node in the closing epoch
- * 1 | port 4 | identity. Returns the bytes written.
- */
+/* Writes user @i of a view, see gpe_user(). Returns the bytes written. */
 static u32 gpe_snap_member(const struct gpe_node *node,
 			   const struct gpe_view *view, u32 i,
 			   struct gpe_near *near, u8 *p)
 {
+	struct gpe_w_member *w = (void *)p;
 	const struct gpe_member *m = gpe_user(view, i);
 
-	p[0] = gpe_rank_near(&node->run, &m->addr, near);
-	put_unaligned_be32(m->addr.port, p + 1);
-	p += GPE_SNAP_MEMBER;
+	w->rank = gpe_rank_near(&node->run, &m->addr, near);
+	w->port = cpu_to_be32(m->addr.port);
+	p += GPE_LEN(member);
 	if (i && m->ident && m->ident == gpe_user(view, i - 1)->ident) {
 		*p = GPE_SNAP_SAME;
-		return GPE_SNAP_MEMBER + 1;
+		return GPE_LEN(member) + 1;
 	}
-	return GPE_SNAP_MEMBER + gpe_ident_encode(p, m->ident);
+	return GPE_LEN(member) + gpe_ident_encode(p, m->ident);
 }
 
 static u32 gpe_snap_members(const struct gpe_node *node,
 			    const struct gpe_view *view)
 {
 	struct gpe_near near = { .rank = -ENOENT };
-	u8 p[GPE_SNAP_MEMBER + GPE_IDENT_LEN];
+	u8 p[GPE_LEN(member) + GPE_IDENT_LEN];
 	u32 i, size = 0;
 
 	for (i = 0; i < gpe_users(view); i++)
@@ -119,7 +130,7 @@ static u32 gpe_snap_holders(const struct gpe_group *grp)
 
 static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 {
-	u32 size = GPE_SNAP_HEAD + node->run.ep.n * GPE_SNAP_NODE;
+	u32 size = GPE_LEN(dir) + node->run.ep.n * GPE_LEN(node);
 	struct gpe_group *grp;
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
@@ -131,9 +142,9 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 		gid = grp->gid;
 		if (grp->dead)
 			continue;
-		size += GPE_SNAP_GROUP + strlen(grp->name) +
+		size += GPE_LEN(group) + strlen(grp->name) +
 			gpe_snap_members(node, grp->latest) + 2 +
-			gpe_snap_holders(grp) * GPE_SNAP_HOLDER;
+			gpe_snap_holders(grp) * GPE_LEN(holder);
 		++*n_groups;
 	}
 	msg = gpe_snap_log(node, &s);
@@ -144,7 +155,7 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 	return size;
 }
 
-/* Writes which members have the state of the group: their number 2 | each. */
+/* Writes which members have the state of the group. */
 static u8 *gpe_snap_holders_put(const struct gpe_group *grp, u8 *p)
 {
 	const struct gpe_view *view = grp->latest;
@@ -156,14 +167,16 @@ static u8 *gpe_snap_holders_put(const struct gpe_group *grp, u8 *p)
 	if (!n)
 		return p;
 	list_for_each_entry(h, &grp->copies->holders, list) {
+		struct gpe_w_holder *w = (void *)p;
+
 		for (i = 0; i < view->n; i++)
 			if (gpe_same_addr(&view->m[i].addr, &h->addr))
 				break;
-		put_unaligned_be16(i, p);
-		p[2] = (h->has ? GPE_SNAP_HAS : 0) |
+		w->at = cpu_to_be16(i);
+		w->flags = (h->has ? GPE_SNAP_HAS : 0) |
 		       (h->takes ? GPE_SNAP_TAKES : 0) |
 		       (h->gives ? GPE_SNAP_GIVES : 0);
-		p += GPE_SNAP_HOLDER;
+		p += GPE_LEN(holder);
 	}
 	return p;
 }
@@ -171,19 +184,19 @@ static u8 *gpe_snap_holders_put(const struct gpe_group *grp, u8 *p)
 static u8 *gpe_snap_put(const struct gpe_node *node,
 			const struct gpe_group *grp, u8 *p)
 {
+	struct gpe_w_group *w = (void *)p;
 	struct gpe_near near = { .rank = -ENOENT };
 	const struct gpe_view *view = grp->latest;
 	u32 name_len = strlen(grp->name), i;
 
-	put_unaligned_be64(grp->gid, p);
-	put_unaligned_be64(view->id.epoch, p + 8);
-	put_unaligned_be64(view->id.seq, p + 16);
-	put_unaligned_be32(view->n | name_len << 24, p + 24);
-	gpe_props_encode(&grp->props, p + 28);
-	put_unaligned_be64(view->stamp.epoch, p + GPE_SNAP_STAMP);
-	put_unaligned_be64(view->stamp.seq, p + GPE_SNAP_STAMP + 8);
-	put_unaligned_be32(view->n_clients, p + GPE_SNAP_STAMP + 16);
-	p += GPE_SNAP_GROUP;
+	w->gid = cpu_to_be64(grp->gid);
+	w->id = gpe_vid_to_wire(view->id);
+	w->name_len = name_len;
+	w->n = cpu_to_be16(view->n);
+	gpe_props_encode(&grp->props, &w->props);
+	w->stamp = gpe_vid_to_wire(view->stamp);
+	w->n_clients = cpu_to_be32(view->n_clients);
+	p += GPE_LEN(group);
 	memcpy(p, grp->name, name_len);
 	p += name_len;
 	for (i = 0; i < gpe_users(view); i++)
@@ -191,15 +204,15 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 	return gpe_snap_holders_put(grp, p);
 }
 
-static u8 *gpe_snap_seats(const struct gpe_node *node, u8 *p)
+static u8 *gpe_snap_seats(const struct gpe_node *node, struct gpe_w_node *w)
 {
 	u32 i;
 
-	for (i = 0; i < node->run.ep.n; i++, p += GPE_SNAP_NODE) {
-		put_unaligned_be32(node->run.ep.seat[i].id, p);
-		put_unaligned_be64(node->run.ep.seat[i].inc, p + 4);
+	for (i = 0; i < node->run.ep.n; i++, w++) {
+		w->id = cpu_to_be32(node->run.ep.seat[i].id);
+		w->inc = cpu_to_be64(node->run.ep.seat[i].inc);
 	}
-	return p;
+	return (u8 *)w;
 }
 
 u8 *gpe_dir_snapshot(struct gpe_node *node, u32 *len)
@@ -210,17 +223,19 @@ u8 *gpe_dir_snapshot(struct gpe_node *node, u32 *len)
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
 	u64 gid = 0;
+	struct gpe_w_dir *w;
 	u8 *buf, *p;
 
 	buf = size <= GPE_BLOB_MAX ? gpe_alloc(size) : NULL;
 	if (!buf)
 		return NULL;
-	put_unaligned_be64(node->run.next_gid, buf);
-	put_unaligned_be64(node->run.last_change, buf + 8);
-	put_unaligned_be32(n_groups, buf + 16);
-	put_unaligned_be32(n_changes, buf + 20);
-	put_unaligned_be32(node->run.ep.n, buf + 24);
-	p = gpe_snap_seats(node, buf + GPE_SNAP_HEAD);
+	w = (void *)buf;
+	w->next_gid = cpu_to_be64(node->run.next_gid);
+	w->last_change = cpu_to_be64(node->run.last_change);
+	w->n_groups = cpu_to_be32(n_groups);
+	w->n_changes = cpu_to_be32(n_changes);
+	w->n_nodes = cpu_to_be32(node->run.ep.n);
+	p = gpe_snap_seats(node, w->node);
 	while ((grp = gpe_group_after(&node->run, gid))) {
 		gid = grp->gid;
 		if (!grp->dead)
@@ -246,27 +261,28 @@ static int gpe_snap_member_get(const struct gpe_node *node,
 			       struct gpe_view *view, u32 i, const u8 *p,
 			       u32 len)
 {
+	const struct gpe_w_member *w = (const void *)p;
 	struct gpe_ident *last = i ? view->m[i - 1].ident : NULL;
 	struct gpe_member *m = &view->m[i];
 	u32 n = 1;
 
-	if (len <= GPE_SNAP_MEMBER || p[0] >= node->run.ep.n)
+	if (len <= GPE_LEN(member) || w->rank >= node->run.ep.n)
 		return -EINVAL;
-	m->addr.node = node->run.ep.seat[p[0]].id;
-	m->addr.inc = node->run.ep.seat[p[0]].inc;
-	m->addr.port = get_unaligned_be32(p + 1);
-	p += GPE_SNAP_MEMBER;
+	m->addr.node = node->run.ep.seat[w->rank].id;
+	m->addr.inc = node->run.ep.seat[w->rank].inc;
+	m->addr.port = be32_to_cpu(w->port);
+	p += GPE_LEN(member);
 	if (*p == GPE_SNAP_SAME) {
 		m->ident = gpe_ident_get(last);
 	} else if (*p) {
-		n = gpe_ident_check(p, len - GPE_SNAP_MEMBER);
+		n = gpe_ident_check(p, len - GPE_LEN(member));
 		if (!n)
 			return -EINVAL;
 		m->ident = gpe_ident_decode(p, last);
 		if (!m->ident)
 			return -ENOMEM;
 	}
-	return GPE_SNAP_MEMBER + n;
+	return GPE_LEN(member) + n;
 }
 
 /* Loads all of them. Returns the bytes used, or a negative errno. */
@@ -300,30 +316,32 @@ static int gpe_snap_holders_get(struct gpe_group *grp, const u8 *p, u32 len)
 	if (len < 2)
 		return -EINVAL;
 	n = get_unaligned_be16(p);
-	if (n > view->n || len < 2 + n * GPE_SNAP_HOLDER)
+	if (n > view->n || len < 2 + n * GPE_LEN(holder))
 		return -EINVAL;
 	copies = n ? gpe_copies_get(grp) : NULL;
 	if (n && !copies)
 		return -ENOMEM;
-	for (i = 0, p += 2; i < n; i++, p += GPE_SNAP_HOLDER) {
-		u32 at = get_unaligned_be16(p);
+	for (i = 0, p += 2; i < n; i++, p += GPE_LEN(holder)) {
+		const struct gpe_w_holder *w = (const void *)p;
+		u32 at = be16_to_cpu(w->at);
 
 		if (at >= view->n ||
-		    p[2] > (GPE_SNAP_HAS | GPE_SNAP_TAKES | GPE_SNAP_GIVES))
+		    w->flags > (GPE_SNAP_HAS | GPE_SNAP_TAKES | GPE_SNAP_GIVES))
 			return -EINVAL;
 		h = gpe_holder_get(copies, &view->m[at].addr);
 		if (!h)
 			return -ENOMEM;
-		h->has = p[2] & GPE_SNAP_HAS;
-		h->takes = p[2] & GPE_SNAP_TAKES;
-		h->gives = p[2] & GPE_SNAP_GIVES;
+		h->has = w->flags & GPE_SNAP_HAS;
+		h->takes = w->flags & GPE_SNAP_TAKES;
+		h->gives = w->flags & GPE_SNAP_GIVES;
 	}
-	return 2 + n * GPE_SNAP_HOLDER;
+	return 2 + n * GPE_LEN(holder);
 }
 
 /* Loads one group. Returns the bytes used, or a negative errno. */
 static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 {
+	const struct gpe_w_group *w = (const void *)p;
 	struct gpe_props props;
 	struct gpe_group *grp;
 	struct gpe_view *view;
@@ -331,37 +349,35 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 	char name[GPE_NAME_MAX + 1] = "";
 	int used;
 
-	if (len < GPE_SNAP_GROUP)
+	if (len < GPE_LEN(group))
 		return -EINVAL;
-	n = get_unaligned_be32(p + 24);
-	name_len = n >> 24;
-	n &= 0xffffff;
-	clients = get_unaligned_be32(p + GPE_SNAP_STAMP + 16);
-	head = GPE_SNAP_GROUP + name_len;
-	if (!n || n > GPE_MEMBERS_MAX || clients > GPE_CLIENTS_MAX ||
-	    len < head + (n + clients) * (GPE_SNAP_MEMBER + 1) ||
-	    !gpe_name_ok(p + GPE_SNAP_GROUP, name_len) || !gpe_props_ok(p + 28))
+	n = be16_to_cpu(w->n);
+	name_len = w->name_len;
+	clients = be32_to_cpu(w->n_clients);
+	head = GPE_LEN(group) + name_len;
+	if (w->zero || !n || n > GPE_MEMBERS_MAX || clients > GPE_CLIENTS_MAX ||
+	    len < head + (n + clients) * (GPE_LEN(member) + 1) ||
+	    !gpe_name_ok(p + GPE_LEN(group), name_len) ||
+	    !gpe_props_ok(&w->props))
 		return -EINVAL;
-	memcpy(name, p + GPE_SNAP_GROUP, name_len);
+	memcpy(name, p + GPE_LEN(group), name_len);
 	if (gpe_group_by_name(&node->run, name) ||
-	    !gpe_gid_free(&node->run, get_unaligned_be64(p)))
+	    !gpe_gid_free(&node->run, be64_to_cpu(w->gid)))
 		return -EINVAL;
-	gpe_props_decode(&props, p + 28);
+	gpe_props_decode(&props, &w->props);
 	view = gpe_view_new(n, 0, clients);
 	if (!view)
 		return -ENOMEM;
 	used = gpe_snap_members_get(node, view, p + head, len - head);
 	grp = used < 0 ? NULL :
-			 gpe_group_new(&node->run, get_unaligned_be64(p), name,
+			 gpe_group_new(&node->run, be64_to_cpu(w->gid), name,
 				       &props);
 	if (!grp) {
 		gpe_view_put(view);
 		return used < 0 ? used : -ENOMEM;
 	}
-	view->id.epoch = get_unaligned_be64(p + 8);
-	view->id.seq = get_unaligned_be64(p + 16);
-	view->stamp.epoch = get_unaligned_be64(p + GPE_SNAP_STAMP);
-	view->stamp.seq = get_unaligned_be64(p + GPE_SNAP_STAMP + 8);
+	view->id = gpe_vid_from_wire(w->id);
+	view->stamp = gpe_vid_from_wire(w->stamp);
 	gpe_view_put(grp->latest);
 	grp->latest = view;
 	head += used;
@@ -389,25 +405,27 @@ static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
 
 int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 {
-	u32 n, off = GPE_SNAP_HEAD;
+	const struct gpe_w_dir *w = (const void *)p;
+	u32 n, off = GPE_LEN(dir);
 	u64 next_gid;
 	int ret;
 
-	if (len < GPE_SNAP_HEAD)
+	if (len < GPE_LEN(dir))
 		return -EINVAL;
-	next_gid = get_unaligned_be64(p);
-	n = get_unaligned_be32(p + 24);
-	if (n > GPE_NODES_MAX || len < GPE_SNAP_HEAD + n * GPE_SNAP_NODE)
+	next_gid = be64_to_cpu(w->next_gid);
+	n = be32_to_cpu(w->n_nodes);
+	if (n > GPE_NODES_MAX || len < GPE_LEN(dir) + n * GPE_LEN(node))
 		return -EINVAL;
 	/* Changes name members by ranks of the closing epoch. */
 	node->run.ep.epoch = closing;
-	for (node->run.ep.n = 0; node->run.ep.n < n; off += GPE_SNAP_NODE) {
+	for (node->run.ep.n = 0; node->run.ep.n < n; off += GPE_LEN(node)) {
+		const struct gpe_w_node *from = &w->node[node->run.ep.n];
 		struct gpe_seat *seat = &node->run.ep.seat[node->run.ep.n++];
 
-		seat->id = get_unaligned_be32(p + off);
-		seat->inc = get_unaligned_be64(p + off + 4);
+		seat->id = be32_to_cpu(from->id);
+		seat->inc = be64_to_cpu(from->inc);
 	}
-	n = get_unaligned_be32(p + 16);
+	n = be32_to_cpu(w->n_groups);
 	if (n > GPE_GROUPS_ALL)
 		return -EINVAL;
 	for (; n; n--) {
@@ -419,6 +437,6 @@ int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	/* Loading has moved next_gid beyond all groups: never go back. */
 	node->run.next_gid = max(node->run.next_gid, next_gid);
 	return gpe_snap_changes(node, p + off, len - off,
-				get_unaligned_be32(p + 20),
-				get_unaligned_be64(p + 8));
+				be32_to_cpu(w->n_changes),
+				be64_to_cpu(w->last_change));
 }

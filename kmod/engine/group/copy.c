@@ -112,7 +112,7 @@ int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 		h->takes = GPE_COPY_HOW(ports->why) == GPE_COPY_TAKE;
 		h->tries += h->takes;
 		h->named_ns = run->now;
-		h->token = gpe_inl_u64(log->ident);
+		h->token = get_unaligned_be64(log->ident);
 		gpe_ports_addr(&run->ep, ports + 1, &h->from);
 	}
 	return 0;
@@ -161,7 +161,7 @@ int gpe_copies_recs(struct gpe_run *run, const struct gpe_log *log,
 		rec->rec.type = GPE_REC_COPY;
 		rec->vid = *vid;
 		rec->how = GPE_COPY_HOW(taker->why);
-		rec->token = gpe_inl_u64(log->ident);
+		rec->token = get_unaligned_be64(log->ident);
 		/* Pairs that are void have no rank, so these two are there. */
 		gpe_ports_addr(&run->ep, taker, &rec->taker);
 		gpe_ports_addr(&run->ep, donor, &rec->donor);

@@ -572,20 +572,23 @@ void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt)
 /* ---- packets out ---- */
 
 static void gpe_credit_put(const struct gpe_run *run,
-			   const struct gpe_credit *cr, u8 *p, bool ask)
+			   const struct gpe_credit *cr,
+			   struct gpe_w_credits *body, u32 i, bool ask)
 {
-	put_unaligned_be64(cr->grp->gid, p);
-	put_unaligned_be64(cr->change, p + 8);
-	put_unaligned_be64(ask ? cr->sent : gpe_credit_limit_now(cr), p + 16);
-	put_unaligned_be32(ask ? cr->serial : cr->their_serial, p + 24);
-	put_unaligned_be32(ask ? cr->want : gpe_credit_blames(run, cr->grp),
-			   p + 28);
+	struct gpe_w_credit *w = &body->entry[i];
+
+	w->gid = cpu_to_be64(cr->grp->gid);
+	w->change = cpu_to_be64(cr->change);
+	w->limit = cpu_to_be64(ask ? cr->sent : gpe_credit_limit_now(cr));
+	w->serial = cpu_to_be32(ask ? cr->serial : cr->their_serial);
+	w->want = cpu_to_be32(ask ? cr->want : gpe_credit_blames(run, cr->grp));
 	if (ask)
-		p[32] = GPE_CREDIT_ASK;
+		w->kind = GPE_CREDIT_ASK;
 	else
-		p[32] = list_empty(&cr->held) ? GPE_CREDIT_TELL :
+		w->kind = list_empty(&cr->held) ? GPE_CREDIT_TELL :
 						GPE_CREDIT_HELD;
-	memset(p + 33, 0, 3);
+	w->zero = 0;
+	w->zero2 = 0;
 }
 
 /* Begins a packet to the node of @cr. NULL: the output is full. */
@@ -602,8 +605,8 @@ static u8 *gpe_credit_begin(struct gpe_run *run, const struct gpe_credit *cr,
 
 static void gpe_credit_end(struct gpe_run *run, u8 *pkt, u32 len, u32 n)
 {
-	put_unaligned_be32(n << 24, pkt + len);
-	len += 4 + n * GPE_CREDIT_LEN;
+	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
+	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
 	gpe_wire_close(pkt, len);
 	gpe_send_end(run, len);
 }
@@ -640,7 +643,7 @@ static bool gpe_credit_tell_pump(struct gpe_run *run)
 			if (cr->rank != rank)
 				break;
 			gpe_credit_put(run, cr,
-				       pkt + len + 4 + n * GPE_CREDIT_LEN,
+				       (void *)(pkt + len), n,
 				       false);
 			cr->told = gpe_credit_limit_now(cr);
 			list_del_init(&cr->work);
@@ -703,7 +706,7 @@ static bool gpe_credit_ask_pump(struct gpe_run *run)
 			pkt = gpe_credit_begin(run, cr, &len);
 			if (!pkt)
 				return false;
-			gpe_credit_put(run, cr, pkt + len + 4, true);
+			gpe_credit_put(run, cr, (void *)(pkt + len), 0, true);
 			gpe_credit_end(run, pkt, len, 1);
 			cr->asked_at = run->now;
 			cr->ask_gap = min_t(u64, cr->ask_gap * 2,

@@ -34,7 +34,7 @@
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/run.h"
-#include "wire/set.h"
+#include "wire/format.h"
 #include "stream/region.h"
 #include "group/grant.h"
 #include "group/local.h"
@@ -443,7 +443,7 @@ u32 gpe_vec_len(const struct gpe_run *run, const struct gpe_stage *st)
 
 	return gpe_set_empty(mask) ?
 		       0 :
-		       GPE_SET_LEN + gpe_set_count(mask) * GPE_VEC_SEQ;
+		       GPE_LEN(set) + gpe_set_count(mask) * GPE_VEC_SEQ;
 }
 
 void gpe_vec_make(struct gpe_run *run, struct gpe_stage *st,

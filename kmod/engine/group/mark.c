@@ -37,7 +37,7 @@ static bool gpe_mark_write(struct gpe_run *run, struct gpe_region *rgn)
 	if (!msg)
 		return false;
 	put_unaligned_be64(rgn->mark_want, msg->inl);
-	msg->inl_len = 8;
+	msg->inl_len = sizeof(__be64);
 	list_del_init(&rgn->mark_work);
 	gpe_region_append(run, rgn, msg);
 	return true;
@@ -53,9 +53,11 @@ static bool gpe_open_write(struct gpe_run *run, struct gpe_stage *st)
 	msg = gpe_msg_new(run, GPE_IT_OPEN);
 	if (!msg)
 		return false;
-	put_unaligned_be64(st->grp->gid, msg->inl);
-	put_unaligned_be64(st->change, msg->inl + 8);
-	msg->inl_len = 16;
+	*(struct gpe_w_open *)msg->inl = (struct gpe_w_open){
+		.gid = cpu_to_be64(st->grp->gid),
+		.change = cpu_to_be64(st->change),
+	};
+	msg->inl_len = GPE_LEN(open);
 	list_del_init(&st->open_link);
 	gpe_group_work(run, st->grp);
 	gpe_region_append(run, rgn, msg);

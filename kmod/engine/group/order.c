@@ -54,13 +54,13 @@ static void gpe_place_waiting(struct gpe_run *run, struct gpe_region *rgn,
 static bool gpe_record_run(struct gpe_run *run, struct gpe_region *rgn,
 			   struct gpe_msg *rec)
 {
-	while (rgn->rec_pos + 3 <= rec->inl_len) {
-		u32 rank = rec->inl[rgn->rec_pos];
+	while (rgn->rec_pos + GPE_LEN(order) <= rec->inl_len) {
+		const struct gpe_w_order *w = (void *)(rec->inl + rgn->rec_pos);
+		u32 rank = w->rank;
 		struct gpe_stream *s;
 
 		if (!rgn->rec_left)
-			rgn->rec_left = rec->inl[rgn->rec_pos + 1] << 8 |
-					rec->inl[rgn->rec_pos + 2];
+			rgn->rec_left = be16_to_cpu(w->n);
 		if (rank >= GPE_NODES_MAX || !gpe_set_has(rgn->mask, rank))
 			rgn->rec_left = 0;
 		while (rgn->rec_left) {
@@ -77,7 +77,7 @@ static bool gpe_record_run(struct gpe_run *run, struct gpe_region *rgn,
 					  rec->first_seq);
 			rgn->rec_left--;
 		}
-		rgn->rec_pos += 3;
+		rgn->rec_pos += sizeof(*w);
 	}
 	rgn->rec_pos = 0;
 	return true;
@@ -139,13 +139,14 @@ static bool gpe_record_write(struct gpe_run *run, struct gpe_region *rgn)
 		return false;
 	gpe_set_for_each(rank, rgn->mask) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
+		struct gpe_w_order *w = (void *)(rec->inl + rec->inl_len);
 		u32 n = min_t(u32, s->n_todo, 0xffff);
 
 		if (!n)
 			continue;
-		rec->inl[rec->inl_len++] = rank;
-		rec->inl[rec->inl_len++] = n >> 8;
-		rec->inl[rec->inl_len++] = n;
+		w->rank = rank;
+		w->n = cpu_to_be16(n);
+		rec->inl_len += sizeof(*w);
 		s->n_todo -= n;
 		rec->hurry |= s->todo_safe;
 		if (!s->n_todo)

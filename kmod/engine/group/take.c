@@ -137,7 +137,7 @@ gpe_take_one(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 static enum gpe_verdict
 gpe_take_mark(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 {
-	u64 change = gpe_inl_u64(msg->inl);
+	u64 change = get_unaligned_be64(msg->inl);
 	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
 
 	if (change > run->last_change)
@@ -149,13 +149,14 @@ gpe_take_mark(struct gpe_run *run, struct gpe_region *rgn, struct gpe_msg *msg)
 
 static enum gpe_verdict gpe_take_open(struct gpe_run *run, struct gpe_msg *msg)
 {
-	struct gpe_vid vid = { run->ep.epoch, gpe_inl_u64(msg->inl + 8) };
+	const struct gpe_w_open *w = (const void *)msg->inl;
+	struct gpe_vid vid = { run->ep.epoch, be64_to_cpu(w->change) };
 	struct gpe_group *grp;
 	struct gpe_stage *st;
 
 	if (gpe_ahead(run, &vid))
 		return GPE_STALL;
-	grp = gpe_group_by_gid(run, gpe_inl_u64(msg->inl));
+	grp = gpe_group_by_gid(run, be64_to_cpu(w->gid));
 	st = grp ? gpe_stage_find(run, grp, &vid) : NULL;
 	if (st) {
 		gpe_set_add(&st->opens, msg->rank);

@@ -65,7 +65,7 @@ static u32 gpe_report_early(struct gpe_run *run, struct gpe_region *rgn,
 		if (n < max) {
 			cut[n] = gpe_report_entry(run, rgn, rank);
 			cut[n].early = true;
-			cut[n].marked_change = msg->first_seq;
+			cut[n].first = msg->first_seq;
 			cut[n].seq = gpe_msg_last_seq(msg);
 		}
 		n++;
@@ -136,7 +136,7 @@ static int gpe_early_cmp(const struct gpe_cut *one,
 		return one->rank < rank ? -1 : 1;
 	if (one->seq < seq)
 		return -1;
-	return one->marked_change > seq;
+	return one->first > seq;
 }
 
 const struct gpe_cut *gpe_early_find(const struct gpe_run *run,
@@ -320,7 +320,7 @@ static bool gpe_fetch_early(struct gpe_run *run, struct gpe_region *rgn)
 			continue;
 		gpe_want_wait(run, rgn, one->holder);
 		if (!gpe_fetch_range(run, rgn, one->rank, one->holder,
-				     one->marked_change, one->seq))
+				     one->first, one->seq))
 			return false;
 	}
 	return true;

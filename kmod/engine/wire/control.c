@@ -4,19 +4,6 @@
  * trusted. A packet that passes the checks is within the limits on which other
  * files rely: ranks are below GPE_NODES_MAX, epochs below GPE_EPOCH_TOP, and
  * parts of a blob lie within it.
- *
- * All numbers are big-endian. Fields behind the common head, with their bytes:
- *
- *   BEAT      max_epoch 8, nonce 8, votes 2, expected 2, view_votes 2,
- *             state 1, rank 1, flags 1, n 1, late_ms 2, slow_ms 2,
- *             bytes of the host's name 1, n times: id 4, inc 8, then the name
- *   PROBE     nonce 8, bytes of payload and GPE_PROBE_ASK 4
- *   GOODBYE   -
- *   HELLO     -
- *   REFUSE    reason 1
- *   PREPARE to PART, all alike:
- *             closing 8, ballot 8 + 4, kind 1, flags 1, len 2, want 1, 3 x 0,
- *             total 4, off 4, nonce 8, len bytes of a blob from off
  */
 #include "wire/control.h"
 #include "base/epoch.h"
@@ -42,33 +29,35 @@ bool gpe_host_ok(const char *host)
 
 u32 gpe_control_beat(u8 *p, const struct gpe_pkt_beat *beat)
 {
+	struct gpe_w_beat *w = (void *)p;
 	u32 i, host = strlen(beat->host);
 
-	put_unaligned_be64(beat->max_epoch, p);
-	put_unaligned_be64(beat->nonce, p + 8);
-	put_unaligned_be16(beat->votes, p + 16);
-	put_unaligned_be16(beat->expected, p + 18);
-	put_unaligned_be16(beat->view_votes, p + 20);
-	p[22] = beat->state;
-	p[23] = beat->rank;
-	p[24] = beat->flags;
-	p[25] = beat->n;
-	put_unaligned_be16(beat->late_ms, p + 26);
-	put_unaligned_be16(beat->slow_ms, p + 28);
-	p[30] = host;
-	p += GPE_BEAT_LEN;
-	for (i = 0; i < beat->n; i++, p += GPE_HEARD_LEN) {
-		put_unaligned_be32(beat->heard[i].id, p);
-		put_unaligned_be64(beat->heard[i].inc, p + 4);
+	w->max_epoch = cpu_to_be64(beat->max_epoch);
+	w->nonce = cpu_to_be64(beat->nonce);
+	w->votes = cpu_to_be16(beat->votes);
+	w->expected = cpu_to_be16(beat->expected);
+	w->view_votes = cpu_to_be16(beat->view_votes);
+	w->state = beat->state;
+	w->rank = beat->rank;
+	w->flags = beat->flags;
+	w->n = beat->n;
+	w->late_ms = cpu_to_be16(beat->late_ms);
+	w->slow_ms = cpu_to_be16(beat->slow_ms);
+	w->host_len = host;
+	for (i = 0; i < beat->n; i++) {
+		w->heard[i].id = cpu_to_be32(beat->heard[i].id);
+		w->heard[i].inc = cpu_to_be64(beat->heard[i].inc);
 	}
-	memcpy(p, beat->host, host);
+	memcpy(w->heard + beat->n, beat->host, host);
 	return GPE_BEAT_LEN + beat->n * GPE_HEARD_LEN + host;
 }
 
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
 {
-	put_unaligned_be64(nonce, p);
-	put_unaligned_be32(pad, p + 8);
+	struct gpe_w_probe *w = (void *)p;
+
+	w->nonce = cpu_to_be64(nonce);
+	w->pad = cpu_to_be32(pad);
 	return GPE_PROBE_LEN;
 }
 
@@ -80,22 +69,23 @@ u32 gpe_control_refuse(u8 *p, u8 reason)
 
 static int gpe_beat_decode(const u8 *p, u32 len, struct gpe_pkt_beat *beat)
 {
+	const struct gpe_w_beat *w = (const void *)p;
 	u32 i, host;
 
 	if (len < GPE_BEAT_LEN)
 		return GPE_SHORT;
-	beat->max_epoch = get_unaligned_be64(p);
-	beat->nonce = get_unaligned_be64(p + 8);
-	beat->votes = get_unaligned_be16(p + 16);
-	beat->expected = get_unaligned_be16(p + 18);
-	beat->view_votes = get_unaligned_be16(p + 20);
-	beat->state = p[22];
-	beat->rank = p[23];
-	beat->flags = p[24];
-	beat->n = p[25];
-	beat->late_ms = get_unaligned_be16(p + 26);
-	beat->slow_ms = get_unaligned_be16(p + 28);
-	host = p[30];
+	beat->max_epoch = be64_to_cpu(w->max_epoch);
+	beat->nonce = be64_to_cpu(w->nonce);
+	beat->votes = be16_to_cpu(w->votes);
+	beat->expected = be16_to_cpu(w->expected);
+	beat->view_votes = be16_to_cpu(w->view_votes);
+	beat->state = w->state;
+	beat->rank = w->rank;
+	beat->flags = w->flags;
+	beat->n = w->n;
+	beat->late_ms = be16_to_cpu(w->late_ms);
+	beat->slow_ms = be16_to_cpu(w->slow_ms);
+	host = w->host_len;
 	beat->reason = 0;
 	if (beat->max_epoch >= GPE_EPOCH_TOP || beat->votes > GPE_VOTES_MAX ||
 	    beat->expected > GPE_EXPECTED_MAX ||
@@ -109,34 +99,36 @@ static int gpe_beat_decode(const u8 *p, u32 len, struct gpe_pkt_beat *beat)
 		return len < GPE_BEAT_LEN + beat->n * GPE_HEARD_LEN + host ?
 			       GPE_SHORT :
 			       GPE_MALFORMED;
-	p += GPE_BEAT_LEN;
-	for (i = 0; i < beat->n; i++, p += GPE_HEARD_LEN) {
-		beat->heard[i].id = get_unaligned_be32(p);
-		beat->heard[i].inc = get_unaligned_be64(p + 4);
+	for (i = 0; i < beat->n; i++) {
+		beat->heard[i].id = be32_to_cpu(w->heard[i].id);
+		beat->heard[i].inc = be64_to_cpu(w->heard[i].inc);
 		if (!beat->heard[i].id || !beat->heard[i].inc)
 			return GPE_MALFORMED;
 	}
 	memset(beat->host, 0, sizeof(beat->host));
-	memcpy(beat->host, p, host);
+	memcpy(beat->host, w->heard + beat->n, host);
 	return strlen(beat->host) == host && gpe_host_ok(beat->host) ?
 		       0 : GPE_MALFORMED;
 }
 
 u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 {
-	put_unaligned_be64(v->closing, p);
-	put_unaligned_be64(v->ballot.nr, p + 8);
-	put_unaligned_be32(v->ballot.id, p + 16);
-	p[20] = v->kind;
-	p[21] = v->flags;
-	put_unaligned_be16(v->len, p + 22);
-	p[24] = v->want;
-	memset(p + 25, 0, 3);
-	put_unaligned_be32(v->total, p + 28);
-	put_unaligned_be32(v->off, p + 32);
-	put_unaligned_be64(v->nonce, p + 36);
+	struct gpe_w_ballot *w = (void *)p;
+
+	w->closing = cpu_to_be64(v->closing);
+	w->nr = cpu_to_be64(v->ballot.nr);
+	w->id = cpu_to_be32(v->ballot.id);
+	w->kind = v->kind;
+	w->flags = v->flags;
+	w->len = cpu_to_be16(v->len);
+	w->want = v->want;
+	w->zero = 0;
+	w->zero2 = 0;
+	w->total = cpu_to_be32(v->total);
+	w->off = cpu_to_be32(v->off);
+	w->nonce = cpu_to_be64(v->nonce);
 	if (v->len)
-		memcpy(p + GPE_BALLOT_LEN, v->part, v->len);
+		memcpy(w->part, v->part, v->len);
 	return GPE_BALLOT_LEN + v->len;
 }
 
@@ -190,27 +182,28 @@ static bool gpe_ballot_ok(enum gpe_pkt_type type,
 
 static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 {
+	const struct gpe_w_ballot *w = (const void *)p;
 	struct gpe_pkt_ballot *v = &pkt->view;
 
 	if (len < GPE_BALLOT_LEN)
 		return GPE_SHORT;
-	v->closing = get_unaligned_be64(p);
-	v->ballot.nr = get_unaligned_be64(p + 8);
-	v->ballot.id = get_unaligned_be32(p + 16);
-	v->kind = p[20];
-	v->flags = p[21];
-	v->len = get_unaligned_be16(p + 22);
-	v->want = p[24];
-	v->total = get_unaligned_be32(p + 28);
-	v->off = get_unaligned_be32(p + 32);
-	v->nonce = get_unaligned_be64(p + 36);
-	v->part = p + GPE_BALLOT_LEN;
+	v->closing = be64_to_cpu(w->closing);
+	v->ballot.nr = be64_to_cpu(w->nr);
+	v->ballot.id = be32_to_cpu(w->id);
+	v->kind = w->kind;
+	v->flags = w->flags;
+	v->len = be16_to_cpu(w->len);
+	v->want = w->want;
+	v->total = be32_to_cpu(w->total);
+	v->off = be32_to_cpu(w->off);
+	v->nonce = be64_to_cpu(w->nonce);
+	v->part = w->part;
 	if (v->len > len - GPE_BALLOT_LEN)
 		return GPE_SHORT;
 	if (v->len != len - GPE_BALLOT_LEN)
 		return GPE_MALFORMED;
 	if (v->closing >= GPE_EPOCH_TOP || v->ballot.nr >= GPE_EPOCH_TOP ||
-	    p[25] || p[26] || p[27] || !gpe_ballot_ok(pkt->type, v))
+	    w->zero || w->zero2 || !gpe_ballot_ok(pkt->type, v))
 		return GPE_MALFORMED;
 	if (v->want && pkt->type != GPE_PK_GET)
 		return GPE_MALFORMED;
@@ -222,14 +215,16 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 {
+	const struct gpe_w_probe *probe = (const void *)p;
+
 	switch (pkt->type) {
 	case GPE_PK_BEAT:
 		return gpe_beat_decode(p, len, &pkt->beat);
 	case GPE_PK_PROBE:
 		if (len != GPE_PROBE_LEN)
 			return len < GPE_PROBE_LEN ? GPE_SHORT : GPE_MALFORMED;
-		pkt->beat.nonce = get_unaligned_be64(p);
-		pkt->beat.pad = get_unaligned_be32(p + 8);
+		pkt->beat.nonce = be64_to_cpu(probe->nonce);
+		pkt->beat.pad = be32_to_cpu(probe->pad);
 		pkt->beat.ask = pkt->beat.pad & GPE_PROBE_ASK;
 		pkt->beat.pad &= ~GPE_PROBE_ASK;
 		return pkt->beat.nonce ? 0 : GPE_MALFORMED;

@@ -7,22 +7,23 @@
 #define GPE_WIRE_CONTROL_H
 
 #include "gpe.h"
+#include "wire/format.h"
 
 struct gpe_pkt;
 struct gpe_pkt_beat;
 struct gpe_pkt_ballot;
 
 /* Bytes of a BEAT, of each node that it names, and of PREPARE to PART. */
-#define GPE_BEAT_LEN	31
-#define GPE_HEARD_LEN	12
-#define GPE_BALLOT_LEN	44
+#define GPE_BEAT_LEN	GPE_LEN(beat)
+#define GPE_HEARD_LEN	GPE_LEN(node)
+#define GPE_BALLOT_LEN	GPE_LEN(ballot)
 /* Is it a name of a host as struct gpe_cfg has it? */
 bool gpe_host_ok(const char *host);
 
 /* Votes of a node, and expected votes of a cluster. */
 #define GPE_VOTES_MAX		16
 #define GPE_EXPECTED_MAX	1024
-#define GPE_PROBE_LEN 12
+#define GPE_PROBE_LEN GPE_LEN(probe)
 /*
  * PROBE: asks for GPE_BF_WORD; in one field with the number of payload bytes.
  */

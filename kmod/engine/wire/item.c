@@ -18,50 +18,52 @@ static_assert(GPE_REQ_FIXED + GPE_NAME_MAX + GPE_IDENT_LEN + 4 * GPE_ALSO_MAX <=
 
 int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 {
+	const struct gpe_w_credits *head = (const void *)p;
+	const struct gpe_w_credit *w = head->entry;
 	struct gpe_pkt_credit *body = &pkt->credit;
 	u32 i;
 
-	if (len < 4 || !p[0] || p[0] > GPE_CREDITS_MAX || p[1] || p[2] || p[3])
+	if (len < sizeof(*head) || !head->n || head->n > GPE_CREDITS_MAX ||
+	    head->zero || head->zero2)
 		return GPE_CNT_DROP_MALFORMED + 1;
-	body->n = p[0];
-	if (len != 4u + body->n * GPE_CREDIT_LEN)
+	body->n = head->n;
+	if (len != sizeof(*head) + body->n * sizeof(*w))
 		return GPE_CNT_DROP_SHORT + 1;
-	p += 4;
-	for (i = 0; i < body->n; i++, p += GPE_CREDIT_LEN) {
-		body->c[i].gid = get_unaligned_be64(p);
-		body->c[i].change = get_unaligned_be64(p + 8);
-		body->c[i].limit = get_unaligned_be64(p + 16);
-		body->c[i].serial = get_unaligned_be32(p + 24);
-		body->c[i].want = get_unaligned_be32(p + 28);
-		body->c[i].ask = p[32];
-		if (p[32] > GPE_CREDIT_HELD || p[33] || p[34] || p[35] ||
+	for (i = 0; i < body->n; i++, w++) {
+		body->c[i].gid = be64_to_cpu(w->gid);
+		body->c[i].change = be64_to_cpu(w->change);
+		body->c[i].limit = be64_to_cpu(w->limit);
+		body->c[i].serial = be32_to_cpu(w->serial);
+		body->c[i].want = be32_to_cpu(w->want);
+		body->c[i].ask = w->kind;
+		if (w->kind > GPE_CREDIT_HELD || w->zero || w->zero2 ||
 		    body->c[i].want > GPE_MSG_MAX + GPE_RECORD_COST)
 			return GPE_CNT_DROP_MALFORMED + 1;
 	}
 	return 0;
 }
 
-void gpe_props_encode(const struct gpe_props *props, u8 *p)
+void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
-	put_unaligned_be32(props->order, p);
-	put_unaligned_be32(props->orders, p + 4);
-	put_unaligned_be32(props->msg_max, p + 8);
-	put_unaligned_be32(props->perm.uid, p + 12);
-	put_unaligned_be32(props->perm.gid, p + 16);
-	put_unaligned_be16(props->perm.mode, p + 20);
-	put_unaligned_be32(props->slow_ms, p + 22);
+	w->order = cpu_to_be32(props->order);
+	w->orders = cpu_to_be32(props->orders);
+	w->msg_max = cpu_to_be32(props->msg_max);
+	w->uid = cpu_to_be32(props->perm.uid);
+	w->gid = cpu_to_be32(props->perm.gid);
+	w->mode = cpu_to_be16(props->perm.mode);
+	w->slow_ms = cpu_to_be32(props->slow_ms);
 }
 
-void gpe_props_decode(struct gpe_props *props, const u8 *p)
+void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 {
 	memset(props, 0, sizeof(*props));
-	props->order = get_unaligned_be32(p);
-	props->orders = get_unaligned_be32(p + 4);
-	props->msg_max = get_unaligned_be32(p + 8);
-	props->perm.uid = get_unaligned_be32(p + 12);
-	props->perm.gid = get_unaligned_be32(p + 16);
-	props->perm.mode = get_unaligned_be16(p + 20);
-	props->slow_ms = get_unaligned_be32(p + 22);
+	props->order = be32_to_cpu(w->order);
+	props->orders = be32_to_cpu(w->orders);
+	props->msg_max = be32_to_cpu(w->msg_max);
+	props->perm.uid = be32_to_cpu(w->uid);
+	props->perm.gid = be32_to_cpu(w->gid);
+	props->perm.mode = be16_to_cpu(w->mode);
+	props->slow_ms = be32_to_cpu(w->slow_ms);
 }
 
 /* Where the name begins in a request for @op. */
@@ -72,6 +74,12 @@ static u32 gpe_req_name(u8 op)
 						    0);
 }
 
+/* Bytes of the identity in a request. */
+static u32 gpe_req_ident(const struct gpe_w_request *w)
+{
+	return gpe_op_enters(w->op) ? be16_to_cpu(w->why) >> 8 : 0;
+}
+
 /* Does a request for @op say which groups its process is in? */
 static bool gpe_req_who(u8 op)
 {
@@ -80,20 +88,22 @@ static bool gpe_req_who(u8 op)
 
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 {
+	struct gpe_w_request *w = (void *)p;
 	u32 name_len = strlen(req->name), at = gpe_req_name(req->op), i;
 	u32 ident_len = *req->ident ? 1 + *req->ident : 0;
 
-	p[0] = req->op;
-	p[1] = name_len;
-	put_unaligned_be16(req->why | ident_len << 8, p + 2);
-	put_unaligned_be32(req->port, p + 4);
-	gpe_props_encode(&req->props, p + 8);
-	p[GPE_REQ_FIXED - 2] = req->who.any | req->who.more << 1;
-	p[GPE_REQ_FIXED - 1] = req->who.n;
+	w->op = req->op;
+	w->name_len = name_len;
+	w->why = cpu_to_be16(req->why | ident_len << 8);
+	w->port = cpu_to_be32(req->port);
+	gpe_props_encode(&req->props, &w->props);
+	w->rights = req->who.any | req->who.more << 1;
+	w->n_also = req->who.n;
 	if (req->op == GPE_OP_COPY) {
-		put_unaligned_be64(req->had.vid.epoch, p + GPE_REQ_FIXED);
-		put_unaligned_be64(req->had.vid.seq, p + GPE_REQ_FIXED + 8);
-		put_unaligned_be64(req->had.position, p + GPE_REQ_FIXED + 16);
+		struct gpe_w_place *had = (void *)(w + 1);
+
+		had->vid = gpe_vid_to_wire(req->had.vid);
+		had->position = cpu_to_be64(req->had.position);
 	}
 	if (req->op == GPE_OP_PERM)
 		put_unaligned_be32(req->uid, p + GPE_REQ_FIXED);
@@ -108,43 +118,45 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 
 void gpe_request_decode(struct gpe_request *req, const u8 *p)
 {
-	const u8 *also = p + gpe_req_name(p[0]) + p[1] +
-			 (gpe_op_enters(p[0]) ? p[2] : 0);
+	const struct gpe_w_request *w = (const void *)p;
+	const u8 *also = p + gpe_req_name(w->op) + w->name_len +
+			 gpe_req_ident(w);
 	u32 i;
 
 	memset(req, 0, sizeof(*req));
-	req->op = p[0];
-	req->why = gpe_op_enters(p[0]) ? p[3] : get_unaligned_be16(p + 2);
-	req->port = get_unaligned_be32(p + 4);
-	gpe_props_decode(&req->props, p + 8);
-	req->who.any = p[GPE_REQ_FIXED - 2] & 1;
-	req->who.more = p[GPE_REQ_FIXED - 2] >> 1;
-	req->who.n = p[GPE_REQ_FIXED - 1];
+	req->op = w->op;
+	req->why = be16_to_cpu(w->why) - (gpe_req_ident(w) << 8);
+	req->port = be32_to_cpu(w->port);
+	gpe_props_decode(&req->props, &w->props);
+	req->who.any = w->rights & 1;
+	req->who.more = w->rights >> 1;
+	req->who.n = w->n_also;
 	for (i = 0; i < req->who.n; i++)
 		req->who.also[i] = get_unaligned_be32(also + 4 * i);
 	if (req->op == GPE_OP_COPY) {
-		req->had.vid.epoch = get_unaligned_be64(p + GPE_REQ_FIXED);
-		req->had.vid.seq = get_unaligned_be64(p + GPE_REQ_FIXED + 8);
-		req->had.position = get_unaligned_be64(p + GPE_REQ_FIXED + 16);
+		const struct gpe_w_place *had = (const void *)(w + 1);
+
+		req->had.vid = gpe_vid_from_wire(had->vid);
+		req->had.position = be64_to_cpu(had->position);
 	}
 	if (req->op == GPE_OP_PERM)
 		req->uid = get_unaligned_be32(p + GPE_REQ_FIXED);
-	memcpy(req->name, p + gpe_req_name(req->op), p[1]);
-	if (gpe_op_enters(p[0]))
-		memcpy(req->ident, p + GPE_REQ_FIXED + p[1], p[2]);
+	memcpy(req->name, p + gpe_req_name(req->op), w->name_len);
+	memcpy(req->ident, p + GPE_REQ_FIXED + w->name_len, gpe_req_ident(w));
 }
 
 u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
 {
+	struct gpe_w_ident *w = (void *)p;
 	u32 len = ident ? GPE_IDENT_FIXED + strlen(ident->label) : 0;
 
-	*p++ = len;
+	*p = len;
 	if (!len)
 		return 1;
-	put_unaligned_be32(ident->pid, p);
-	put_unaligned_be32(ident->uid, p + 4);
-	put_unaligned_be32(ident->gid, p + 8);
-	memcpy(p + GPE_IDENT_FIXED, ident->label, len - GPE_IDENT_FIXED);
+	w->pid = cpu_to_be32(ident->pid);
+	w->uid = cpu_to_be32(ident->uid);
+	w->gid = cpu_to_be32(ident->gid);
+	memcpy(w->label, ident->label, len - GPE_IDENT_FIXED);
 	return 1 + len;
 }
 
@@ -162,14 +174,13 @@ u32 gpe_ident_check(const u8 *p, u32 len)
 
 struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 {
+	const struct gpe_w_ident *w = (const void *)p;
 	u8 was[GPE_IDENT_LEN];
 
 	if (gpe_ident_encode(was, last) == 1u + *p && !memcmp(was, p, 1 + *p))
 		return gpe_ident_get(last);
-	return gpe_ident_new(get_unaligned_be32(p + 1),
-			     get_unaligned_be32(p + 5),
-			     get_unaligned_be32(p + 9),
-			     (const char *)p + 1 + GPE_IDENT_FIXED,
+	return gpe_ident_new(be32_to_cpu(w->pid), be32_to_cpu(w->uid),
+			     be32_to_cpu(w->gid), w->label,
 			     *p - GPE_IDENT_FIXED);
 }
 
@@ -185,12 +196,12 @@ bool gpe_name_ok(const u8 *p, u32 len)
 	return true;
 }
 
-bool gpe_props_ok(const u8 *p)
+bool gpe_props_ok(const struct gpe_w_props *w)
 {
-	return get_unaligned_be32(p) <= GPE_LOSSY &&
-	       get_unaligned_be32(p + 4) <= GPE_LEVELS &&
-	       get_unaligned_be32(p + 8) <= GPE_MSG_MAX &&
-	       !(get_unaligned_be16(p + 20) & ~GPE_MODES);
+	return be32_to_cpu(w->order) <= GPE_LOSSY &&
+	       be32_to_cpu(w->orders) <= GPE_LEVELS &&
+	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
+	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }
 
 /*
@@ -219,33 +230,35 @@ static bool gpe_why_ok(u8 op, u16 why)
 
 static bool gpe_request_check(const u8 *p, u32 len)
 {
+	const struct gpe_w_request *w = (const void *)p;
 	u32 ident, also, at;
 
 	if (len <= GPE_REQ_FIXED)
 		return false;
-	also = p[GPE_REQ_FIXED - 1];
-	if (p[GPE_REQ_FIXED - 2] > 3 || also > GPE_ALSO_MAX ||
-	    (!gpe_req_who(p[0]) && (p[GPE_REQ_FIXED - 2] || also)))
+	also = w->n_also;
+	if (w->rights > 3 || also > GPE_ALSO_MAX ||
+	    (!gpe_req_who(w->op) && (w->rights || also)))
 		return false;
-	ident = gpe_op_enters(p[0]) ? p[2] : 0;
-	at = gpe_req_name(p[0]) + p[1];
+	ident = gpe_req_ident(w);
+	at = gpe_req_name(w->op) + w->name_len;
 	if (len != at + ident + 4 * also ||
 	    (ident && gpe_ident_check(p + at, ident) != ident))
 		return false;
-	return gpe_why_ok(p[0], get_unaligned_be16(p + 2) - (ident << 8)) &&
-	       get_unaligned_be32(p + 4) && gpe_props_ok(p + 8) &&
-	       gpe_name_ok(p + gpe_req_name(p[0]), p[1]);
+	return gpe_why_ok(w->op, be16_to_cpu(w->why) - (ident << 8)) &&
+	       w->port && gpe_props_ok(&w->props) &&
+	       gpe_name_ok(p + gpe_req_name(w->op), w->name_len);
 }
 
 bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 {
 	switch (type) {
 	case GPE_IT_ORDER:
-		return len && len <= 3 * GPE_NODES_MAX && !(len % 3);
+		return len && len <= GPE_LEN(order) * GPE_NODES_MAX &&
+		       !(len % GPE_LEN(order));
 	case GPE_IT_MARK:
-		return len == 8;
+		return len == sizeof(__be64);
 	case GPE_IT_OPEN:
-		return len == 16;
+		return len == GPE_LEN(open);
 	case GPE_IT_LOG:
 		return gpe_log_check(inl, len);
 	case GPE_IT_REQ:
@@ -256,32 +269,30 @@ bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 	return false;
 }
 
-u64 gpe_inl_u64(const u8 *p)
-{
-	return get_unaligned_be64(p);
-}
-
 u8 gpe_log_encode(const struct gpe_log *log, u8 *p)
 {
+	struct gpe_w_log *w = (void *)p;
 	u32 name_len = strlen(log->name), i;
 	u8 *at = p + GPE_LOG_HEAD;
 
-	p[0] = log->op;
-	p[1] = name_len;
-	p[2] = log->n;
-	p[3] = log->ident_len;
-	put_unaligned_be64(log->change, p + 4);
-	put_unaligned_be64(log->gid, p + 12);
+	w->op = log->op;
+	w->name_len = name_len;
+	w->n = log->n;
+	w->ident_len = log->ident_len;
+	w->change = cpu_to_be64(log->change);
+	w->gid = cpu_to_be64(log->gid);
 	if (name_len) {
-		gpe_props_encode(&log->props, at);
+		gpe_props_encode(&log->props, (void *)at);
 		memcpy(at + GPE_PROPS_LEN, log->name, name_len);
 		at += GPE_PROPS_LEN + name_len;
 	}
 	for (i = 0; i < log->n; i++, at += GPE_LOG_RUN) {
-		put_unaligned_be32(log->run[i].port, at);
-		at[4] = log->run[i].rank;
-		at[5] = log->run[i].more;
-		put_unaligned_be16(log->run[i].why, at + 6);
+		struct gpe_w_run *run = (void *)at;
+
+		run->port = cpu_to_be32(log->run[i].port);
+		run->rank = log->run[i].rank;
+		run->more = log->run[i].more;
+		run->why = cpu_to_be16(log->run[i].why);
 	}
 	memcpy(at, log->ident, log->ident_len);
 	return at - p + log->ident_len;
@@ -289,33 +300,36 @@ u8 gpe_log_encode(const struct gpe_log *log, u8 *p)
 
 void gpe_log_decode(struct gpe_log *log, const u8 *p)
 {
+	const struct gpe_w_log *w = (const void *)p;
 	const u8 *at = p + GPE_LOG_HEAD;
 	u32 i;
 
 	memset(log, 0, sizeof(*log));
-	log->op = p[0];
-	log->n = p[2];
-	log->ident_len = p[3];
-	log->change = get_unaligned_be64(p + 4);
-	log->gid = get_unaligned_be64(p + 12);
-	if (p[1]) {
-		gpe_props_decode(&log->props, at);
-		memcpy(log->name, at + GPE_PROPS_LEN, p[1]);
-		at += GPE_PROPS_LEN + p[1];
+	log->op = w->op;
+	log->n = w->n;
+	log->ident_len = w->ident_len;
+	log->change = be64_to_cpu(w->change);
+	log->gid = be64_to_cpu(w->gid);
+	if (w->name_len) {
+		gpe_props_decode(&log->props, (const void *)at);
+		memcpy(log->name, at + GPE_PROPS_LEN, w->name_len);
+		at += GPE_PROPS_LEN + w->name_len;
 	}
 	for (i = 0; i < log->n; i++, at += GPE_LOG_RUN) {
-		log->run[i].port = get_unaligned_be32(at);
-		log->run[i].rank = at[4];
-		log->run[i].more = at[5];
-		log->run[i].why = get_unaligned_be16(at + 6);
+		const struct gpe_w_run *run = (const void *)at;
+
+		log->run[i].port = be32_to_cpu(run->port);
+		log->run[i].rank = run->rank;
+		log->run[i].more = run->more;
+		log->run[i].why = be16_to_cpu(run->why);
 		log->members += log->run[i].more + 1;
 	}
 	memcpy(log->ident, at, log->ident_len);
 }
 
 /*
- * Are the @len bytes at @p identities, one after the other, and does one begin
- * @want is? See gpe_log_ident().
+ * Are the @len bytes at @p identities, one after the other, and does one begin at
+ * @want? See gpe_log_ident().
  */
 static bool gpe_idents_ok(const u8 *p, u32 len, u8 want)
 {
@@ -343,54 +357,58 @@ static bool gpe_run_ok(u8 op, u32 i, u8 more, u16 why)
 	return how && how < GPE_COPY_N && why < GPE_COPY_WHY(0, 2);
 }
 
-static bool gpe_op_ok(const u8 *p)
+static bool gpe_op_ok(const struct gpe_w_log *w)
 {
-	switch (p[0]) {
+	switch (w->op) {
 	case GPE_OP_JOIN:
 		return true;
 	case GPE_OP_CONNECT:
-		return !p[1];
+		return !w->name_len;
 	case GPE_OP_LEAVE:
 	case GPE_OP_GOT:
-		return !p[1] && !p[3];
+		return !w->name_len && !w->ident_len;
 	case GPE_OP_COPY:
-		return !p[1] && p[3] == GPE_TOKEN_LEN && !(p[2] % 2);
+		return !w->name_len && w->ident_len == GPE_TOKEN_LEN &&
+		       !(w->n % 2);
 	case GPE_OP_PERM:
-		return p[1] && p[2] == 1 && !p[3];
+		return w->name_len && w->n == 1 && !w->ident_len;
 	}
 	return false;
 }
 
 bool gpe_log_check(const u8 *p, u32 len)
 {
+	const struct gpe_w_log *w = (const void *)p;
 	u32 at = GPE_LOG_HEAD, i;
 
-	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !p[2] ||
-	    p[2] > GPE_RUNS_MAX)
+	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
+	    w->n > GPE_RUNS_MAX)
 		return false;
-	if (!gpe_op_ok(p))
+	if (!gpe_op_ok(w))
 		return false;
-	if (p[1]) {
-		at += GPE_PROPS_LEN + p[1];
-		if (len < at || !gpe_props_ok(p + GPE_LOG_HEAD) ||
-		    !gpe_name_ok(p + at - p[1], p[1]))
+	if (w->name_len) {
+		at += GPE_PROPS_LEN + w->name_len;
+		if (len < at || !gpe_props_ok((const void *)(w + 1)) ||
+		    !gpe_name_ok(p + at - w->name_len, w->name_len))
 			return false;
 	}
-	if (len != at + p[2] * GPE_LOG_RUN + p[3])
+	if (len != at + w->n * GPE_LOG_RUN + w->ident_len)
 		return false;
-	for (i = 0; i < p[2]; i++, at += GPE_LOG_RUN) {
-		u32 port = get_unaligned_be32(p + at);
-		u16 why = get_unaligned_be16(p + at + 6);
+	for (i = 0; i < w->n; i++, at += GPE_LOG_RUN) {
+		const struct gpe_w_run *run = (const void *)(p + at);
+		u32 port = be32_to_cpu(run->port);
+		u16 why = be16_to_cpu(run->why);
 
-		if (!port || port > U32_MAX - p[at + 5] ||
-		    p[at + 4] >= GPE_NODES_MAX)
+		if (!port || port > U32_MAX - run->more ||
+		    run->rank >= GPE_NODES_MAX)
 			return false;
-		if (gpe_op_enters(p[0])) {
-			if (!gpe_idents_ok(p + len - p[3], p[3], why >> 8))
+		if (gpe_op_enters(w->op)) {
+			if (!gpe_idents_ok(p + len - w->ident_len, w->ident_len,
+					   why >> 8))
 				return false;
 			why = GPE_WHY(why);
 		}
-		if (!gpe_run_ok(p[0], i, p[at + 5], why))
+		if (!gpe_run_ok(w->op, i, run->more, why))
 			return false;
 	}
 	return true;

@@ -8,6 +8,7 @@
 #define GPE_WIRE_ITEM_H
 
 #include "gpe.h"
+#include "wire/format.h"
 
 struct gpe_epoch;
 struct gpe_pkt;
@@ -19,10 +20,10 @@ struct gpe_pkt;
 enum { GPE_CREDIT_TELL, GPE_CREDIT_ASK, GPE_CREDIT_HELD };
 
 /* Bytes of such an entry. */
-#define GPE_CREDIT_LEN	36
+#define GPE_CREDIT_LEN	GPE_LEN(credit)
 
 /* Bytes of an identity without its length and its label; and at most. */
-#define GPE_IDENT_FIXED	12
+#define GPE_IDENT_FIXED	(GPE_LEN(ident) - 1)
 #define GPE_IDENT_LEN	(1 + GPE_IDENT_FIXED + GPE_LABEL_MAX)
 
 /**
@@ -52,16 +53,16 @@ struct gpe_request {
 };
 
 /* Bytes of the properties of a group. */
-#define GPE_PROPS_LEN	26
+#define GPE_PROPS_LEN	GPE_LEN(props)
 
 /*
  * Bytes of a request without its name and identity, and what GPE_OP_COPY and
  * GPE_OP_PERM have besides.
  */
-#define GPE_REQ_FIXED	(10 + GPE_PROPS_LEN)
-#define GPE_REQ_HAD	24
+#define GPE_REQ_FIXED	GPE_LEN(request)
+#define GPE_REQ_HAD	GPE_LEN(place)
 #define GPE_REQ_UID	4
-#define GPE_REPLY_LEN	12
+#define GPE_REPLY_LEN	GPE_LEN(reply)
 
 enum gpe_dir_op {
 	GPE_OP_JOIN = 1,
@@ -81,12 +82,9 @@ static inline bool gpe_op_enters(u8 op)
 	return op == GPE_OP_JOIN || op == GPE_OP_CONNECT;
 }
 
-/*
- * Bytes of a change: its head, the properties of a new group, one run of
- * members.
- */
-#define GPE_LOG_HEAD	20
-#define GPE_LOG_RUN	8
+/* Bytes of the head of a change, and of one run of members. */
+#define GPE_LOG_HEAD	GPE_LEN(log)
+#define GPE_LOG_RUN	GPE_LEN(run)
 #define GPE_RUNS_MAX	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_LOG_RUN)
 
 /* Bytes of gpe_log.ident in GPE_OP_COPY: see gpe_copy_rec.token. */
@@ -166,13 +164,10 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
 /* Is the content of a control item well formed? */
 bool gpe_item_check(u8 type, const u8 *inl, u32 len);
 bool gpe_name_ok(const u8 *p, u32 len);
-/*
- * Properties as GPE_PROPS_LEN bytes. Check them by gpe_props_ok() before they are
- * decoded.
- */
-bool gpe_props_ok(const u8 *p);
-void gpe_props_encode(const struct gpe_props *props, u8 *p);
-void gpe_props_decode(struct gpe_props *props, const u8 *p);
+/* Check properties by gpe_props_ok() before they are decoded. */
+bool gpe_props_ok(const struct gpe_w_props *w);
+void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w);
+void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w);
 /*
  * Is a change well formed? Whether it fits the directory shows only when it is
  * applied.
@@ -181,7 +176,6 @@ bool gpe_log_check(const u8 *p, u32 len);
 /* Encoding returns the bytes written. Decoding is for what has been checked. */
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p);
 void gpe_request_decode(struct gpe_request *req, const u8 *p);
-u64 gpe_inl_u64(const u8 *p);
 u8 gpe_log_encode(const struct gpe_log *log, u8 *p);
 void gpe_log_decode(struct gpe_log *log, const u8 *p);
 /* The first member of @run. False: the run is void, or its node is not in @ep. */

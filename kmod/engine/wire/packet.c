@@ -3,13 +3,6 @@
  * Packets as bytes: their common head, and packets about streams. Packets from
  * the network are checked byte by byte, here and in the decoders of control.c
  * and item.c, before any state is read. The result is a struct gpe_pkt.
- *
- * A datagram is a header part of hdr_len bytes, followed by payload. All
- * numbers are big-endian. Offset, field and bytes of the common head:
- *
- *	 0 magic 2 | 2 version 1 | 3 type 1 | 4 hdr_len 2 | 6 zero 2
- *	 8 cluster 8 | 16 source id 4 | 20 zero 4 | 24 source incarnation 8
- *	32 destination incarnation 8, 0: any | 40 epoch 8
  */
 #include "wire/packet.h"
 #include "base/epoch.h"
@@ -17,97 +10,66 @@
 #include "base/run.h"
 #include "wire/control.h"
 #include "wire/item.h"
-#include "wire/set.h"
 
-/*
- * Bodies, field by field with their bytes:
- *
- *	DATA	region 8 | base 8 | stable 8 | origin 1 | flags 1 | items 1 |
- *		zero 1, then the heads of the items
- *	ACK, STATUS
- *		region 8 | cum 8 | stable 8 | ranges 1 | flags 1 | zero 2,
- *		then the ranges
- *	REPAIR	region 8 | from 8 | to 8 | origin 1 | flags 1 | zero 2
- *	LOSSY	gid 8 | view epoch 8 | view seq 8 | number 8 | lamport 8 | port 4 |
- *		its port 4, 0: to all | flags 1 | zero 3, then the payload
- *	trial and its confirmation: DATA and ACK without a region
- *		zero 8 | number 8 | zero 8 | GPE_TRIAL 1 | zero 3
- */
-#define GPE_BODY_LEN	28
 #define GPE_FLAG_DIR	1
 #define GPE_FLAG_REPAIR	2
-#define GPE_RANGE_LEN	16
-/*
- * Heads of items:
- *
- *	control item
- *		type 1 | zero 1 | length 1 | zero 1, then its content
- *	message	type 1 | level 1 | length of the extension 2 | length 4 |
- *		gid 8 | view epoch 8 | view seq 8 | port 4
- *		to one member: its port 4
- *		question or answer (the level has GPE_MSG_TALK): enum gpe_talk
- *		1 | its number 4
- *		one of several fragments (the level has GPE_LEVEL_FRAG):
- *		index 2 | fragments 2 | fragment length 4
- *	extension, in the first or only fragment
- *		lamport 8
- *		to all members, causal or above: order record 8
- *		if it has a vector as well: ranks 8 | for each a number 6
- */
-#define GPE_ITEM_LEN	4
-#define GPE_ITEM_MSG	36
 #define GPE_ITEM_TO	4
-#define GPE_ITEM_FRAG	8
 #define GPE_LEVEL_FRAG	0x80
 /* The other bits are GPE_MSG_FLAGS. */
 #define GPE_LEVEL	0x07
-#define GPE_EXT_LAMPORT	8
-#define GPE_EXT_REC	16
-#define GPE_EXT_VEC	24
+/* Bytes of an extension up to the end of each of its fields. */
+#define GPE_EXT_LAMPORT	offsetof(struct gpe_w_ext, rec)
+#define GPE_EXT_REC	offsetof(struct gpe_w_ext, ranks)
+#define GPE_EXT_VEC	offsetof(struct gpe_w_ext, vec)
 #define GPE_BAD(reason) (GPE_CNT_DROP_##reason + 1)
-
-static_assert(GPE_WIRE_HDR + GPE_BODY_LEN + GPE_ITEM_MSG + GPE_ITEM_FRAG +
-		      GPE_EXT_REC == GPE_FRAG_HDR);
 
 u32 gpe_wire_open(struct gpe_run *run, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc)
 {
-	put_unaligned_be16(GPE_MAGIC, p);
-	p[2] = GPE_VERSION;
-	p[3] = type;
-	put_unaligned_be32(0, p + 4);
-	put_unaligned_be64(run->cfg.cluster, p + 8);
-	put_unaligned_be32(run->cfg.id, p + 16);
-	put_unaligned_be32(0, p + 20);
-	put_unaligned_be64(run->inc, p + 24);
-	put_unaligned_be64(dst_inc, p + 32);
-	put_unaligned_be64(run->ep.epoch, p + 40);
+	struct gpe_w_head *w = (void *)p;
+
+	w->magic = cpu_to_be16(GPE_MAGIC);
+	w->version = GPE_VERSION;
+	w->type = type;
+	w->zero = 0;
+	w->cluster = cpu_to_be64(run->cfg.cluster);
+	w->src = cpu_to_be32(run->cfg.id);
+	w->zero2 = 0;
+	w->src_inc = cpu_to_be64(run->inc);
+	w->dst_inc = cpu_to_be64(dst_inc);
+	w->epoch = cpu_to_be64(run->ep.epoch);
 	return GPE_WIRE_HDR;
 }
 
 void gpe_wire_close(u8 *p, u32 hdr_len)
 {
-	put_unaligned_be16(hdr_len, p + 4);
+	struct gpe_w_head *w = (void *)p;
+
+	w->hdr_len = cpu_to_be16(hdr_len);
 }
 
-u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 a, u64 b, u8 nr, bool dir,
-		  bool repair, u8 n)
+u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
+		  bool dir, bool repair, u8 n)
 {
-	gpe_put_set(region, p);
-	put_unaligned_be64(a, p + 8);
-	put_unaligned_be64(b, p + 16);
-	p[24] = nr;
-	p[25] = (dir ? GPE_FLAG_DIR : 0) | (repair ? GPE_FLAG_REPAIR : 0);
-	p[26] = n;
-	p[27] = 0;
-	return GPE_BODY_LEN;
+	struct gpe_w_stream *w = (void *)p;
+
+	w->region = gpe_set_to_wire(region);
+	w->seq = cpu_to_be64(seq);
+	w->upto = cpu_to_be64(upto);
+	w->nr = nr;
+	w->flags = (dir ? GPE_FLAG_DIR : 0) | (repair ? GPE_FLAG_REPAIR : 0);
+	w->items = n;
+	w->zero = 0;
+	return GPE_LEN(stream);
 }
 
 u32 gpe_wire_range(u8 *p, u64 from, u64 to)
 {
-	put_unaligned_be64(from, p);
-	put_unaligned_be64(to, p + 8);
-	return GPE_RANGE_LEN;
+	struct gpe_w_range *w = (void *)p;
+
+	w->from = cpu_to_be64(from);
+	w->to = cpu_to_be64(to);
+	return GPE_LEN(range);
 }
 
 static bool gpe_ordered_level(u8 type, u8 level)
@@ -131,59 +93,69 @@ static u32 gpe_ext_len(const struct gpe_msg *msg)
 u32 gpe_wire_item_len(const struct gpe_msg *msg)
 {
 	if (gpe_item_is_ctl(msg->type))
-		return GPE_ITEM_LEN + msg->inl_len;
-	return GPE_ITEM_MSG + (msg->type == GPE_IT_ONE ? GPE_ITEM_TO : 0) +
+		return GPE_LEN(ctl) + msg->inl_len;
+	return GPE_LEN(msg) + (msg->type == GPE_IT_ONE ? GPE_ITEM_TO : 0) +
 	       (msg->flags & GPE_MSG_TALK ? GPE_ITEM_TALK : 0) +
-	       (msg->n_frags > 1 ? GPE_ITEM_FRAG : 0) + gpe_ext_len(msg);
+	       (msg->n_frags > 1 ? GPE_LEN(frag) : 0) + gpe_ext_len(msg);
 }
 
 static u8 *gpe_ext_put(u8 *p, const struct gpe_msg *msg, u32 len)
 {
-	put_unaligned_be64(msg->lamport, p);
+	struct gpe_w_ext *w = (void *)p;
+
+	w->lamport = cpu_to_be64(msg->lamport);
 	if (len >= GPE_EXT_REC)
-		put_unaligned_be64(msg->after, p + GPE_EXT_LAMPORT);
+		w->rec = cpu_to_be64(msg->after);
 	if (len >= GPE_EXT_VEC) {
-		gpe_put_set(msg->vec->mask, p + GPE_EXT_REC);
-		memcpy(p + GPE_EXT_VEC, msg->vec->seq, len - GPE_EXT_VEC);
+		w->ranks = gpe_set_to_wire(msg->vec->mask);
+		memcpy(w->vec, msg->vec->seq, len - GPE_EXT_VEC);
 	}
 	return p + len;
+}
+
+static u32 gpe_ctl_put(u8 *p, const struct gpe_msg *msg)
+{
+	struct gpe_w_ctl *w = (void *)p;
+
+	*w = (struct gpe_w_ctl){ .type = msg->type, .len = msg->inl_len };
+	memcpy(w->content, msg->inl, msg->inl_len);
+	return sizeof(*w) + msg->inl_len;
 }
 
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 {
 	u32 ext = gpe_ext_len(msg);
-	u8 *q = p;
+	struct gpe_w_msg *w = (void *)p;
+	u8 *q = p + sizeof(*w);
 
-	q[0] = msg->type;
-	if (gpe_item_is_ctl(msg->type)) {
-		q[1] = 0;
-		q[2] = msg->inl_len;
-		q[3] = 0;
-		memcpy(q + GPE_ITEM_LEN, msg->inl, msg->inl_len);
-		return GPE_ITEM_LEN + msg->inl_len;
-	}
-	q[1] = msg->level | msg->flags | (msg->n_frags > 1 ? GPE_LEVEL_FRAG : 0);
-	put_unaligned_be16(ext, q + 2);
-	put_unaligned_be32(msg->len, q + 4);
-	put_unaligned_be64(msg->gid, q + 8);
-	put_unaligned_be64(msg->vid.epoch, q + 16);
-	put_unaligned_be64(msg->vid.seq, q + 24);
-	put_unaligned_be32(msg->sender.port, q + 32);
-	q += GPE_ITEM_MSG;
+	if (gpe_item_is_ctl(msg->type))
+		return gpe_ctl_put(p, msg);
+	w->type = msg->type;
+	w->level = msg->level | msg->flags |
+		   (msg->n_frags > 1 ? GPE_LEVEL_FRAG : 0);
+	w->ext_len = cpu_to_be16(ext);
+	w->len = cpu_to_be32(msg->len);
+	w->gid = cpu_to_be64(msg->gid);
+	w->vid = gpe_vid_to_wire(msg->vid);
+	w->port = cpu_to_be32(msg->sender.port);
 	if (msg->type == GPE_IT_ONE) {
 		put_unaligned_be32(msg->dst_port, q);
 		q += GPE_ITEM_TO;
 	}
 	if (msg->flags & GPE_MSG_TALK) {
-		*q = msg->rec.talk;
-		put_unaligned_be32(msg->number, q + 1);
-		q += GPE_ITEM_TALK;
+		struct gpe_w_talk *talk = (void *)q;
+
+		talk->kind = msg->rec.talk;
+		talk->number = cpu_to_be32(msg->number);
+		q += sizeof(*talk);
 	}
 	if (msg->n_frags > 1) {
-		put_unaligned_be16(idx, q);
-		put_unaligned_be16(msg->n_frags, q + 2);
-		put_unaligned_be32(msg->frag_len, q + 4);
-		q += GPE_ITEM_FRAG;
+		struct gpe_w_frag *frag = (void *)q;
+
+		frag->idx = cpu_to_be16(idx);
+		frag->n = cpu_to_be16(msg->n_frags);
+		frag->len = cpu_to_be32(msg->frag_len);
+		q += sizeof(*frag);
 	}
 	return gpe_ext_put(q, msg, ext) - p;
 }
@@ -199,9 +171,11 @@ static bool gpe_zero(const u8 *p, u32 n)
 /* Decodes which of several fragments of its message this one is. */
 static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
-	it->idx = get_unaligned_be16(p);
-	it->n_frags = get_unaligned_be16(p + 2);
-	it->frag_len = get_unaligned_be32(p + 4);
+	const struct gpe_w_frag *w = (const void *)p;
+
+	it->idx = be16_to_cpu(w->idx);
+	it->n_frags = be16_to_cpu(w->n);
+	it->frag_len = be32_to_cpu(w->len);
 	if (it->total > GPE_MSG_MAX || it->n_frags < 2 ||
 	    it->idx >= it->n_frags ||
 	    it->frag_len < GPE_FRAG_MIN - GPE_FRAG_VEC ||
@@ -217,11 +191,12 @@ static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 /* Decodes the extension, @len bytes, of a message whose head is in @it. */
 static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 {
+	const struct gpe_w_ext *w = (const void *)p;
 	u32 i;
 
 	if (len < GPE_EXT_LAMPORT)
 		return false;
-	it->lamport = get_unaligned_be64(p);
+	it->lamport = be64_to_cpu(w->lamport);
 	if (it->lamport >= GPE_EPOCH_TOP)
 		return false;
 	it->rec = 0;
@@ -230,13 +205,13 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 		return len == GPE_EXT_LAMPORT;
 	if (len < GPE_EXT_REC)
 		return false;
-	it->rec = get_unaligned_be64(p + GPE_EXT_LAMPORT);
+	it->rec = be64_to_cpu(w->rec);
 	if (len == GPE_EXT_REC)
 		return true;
 	if (len < GPE_EXT_VEC)
 		return false;
-	it->vec_mask = gpe_get_set(p + GPE_EXT_REC);
-	it->vec = p + GPE_EXT_VEC;
+	it->vec_mask = gpe_set_from_wire(w->ranks);
+	it->vec = w->vec;
 	len -= GPE_EXT_VEC;
 	if (gpe_set_empty(it->vec_mask) ||
 	    gpe_set_count(it->vec_mask) >= GPE_NODES_MAX ||
@@ -251,8 +226,10 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 /* Decodes the kind and number of a question or an answer. */
 static bool gpe_decode_talk(const u8 *p, struct gpe_item *it)
 {
-	it->talk = p[0];
-	it->number = get_unaligned_be32(p + 1);
+	const struct gpe_w_talk *w = (const void *)p;
+
+	it->talk = w->kind;
+	it->number = be32_to_cpu(w->number);
 	/* Answers go to one member. */
 	return it->number && (it->talk == GPE_TALK_ASK ||
 			      (it->type == GPE_IT_ONE && it->talk &&
@@ -265,29 +242,29 @@ static bool gpe_decode_talk(const u8 *p, struct gpe_item *it)
  */
 static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 {
-	u32 ext, used = GPE_ITEM_MSG;
+	const struct gpe_w_msg *w = (const void *)p;
+	u32 ext, used = GPE_LEN(msg);
 	bool frag;
 
-	if (len < GPE_ITEM_MSG)
+	if (len < GPE_LEN(msg))
 		return -GPE_BAD(SHORT);
-	frag = p[1] & GPE_LEVEL_FRAG;
-	it->level = p[1] & GPE_LEVEL;
-	it->flags = p[1] & GPE_MSG_FLAGS;
-	ext = get_unaligned_be16(p + 2);
-	it->total = get_unaligned_be32(p + 4);
+	frag = w->level & GPE_LEVEL_FRAG;
+	it->level = w->level & GPE_LEVEL;
+	it->flags = w->level & GPE_MSG_FLAGS;
+	ext = be16_to_cpu(w->ext_len);
+	it->total = be32_to_cpu(w->len);
 	it->len = it->total;
 	it->inl = NULL;
 	it->idx = 0;
 	it->n_frags = 1;
 	it->frag_len = 0;
 	it->dst_port = 0;
-	it->gid = get_unaligned_be64(p + 8);
-	it->vid.epoch = get_unaligned_be64(p + 16);
-	it->vid.seq = get_unaligned_be64(p + 24);
-	it->port = get_unaligned_be32(p + 32);
+	it->gid = be64_to_cpu(w->gid);
+	it->vid = gpe_vid_from_wire(w->vid);
+	it->port = be32_to_cpu(w->port);
 	if (len < used + (it->type == GPE_IT_ONE ? GPE_ITEM_TO : 0) +
 			  (it->flags & GPE_MSG_TALK ? GPE_ITEM_TALK : 0) +
-			  (frag ? GPE_ITEM_FRAG : 0) + ext)
+			  (frag ? GPE_LEN(frag) : 0) + ext)
 		return -GPE_BAD(SHORT);
 	if (it->type == GPE_IT_ONE) {
 		it->dst_port = get_unaligned_be32(p + used);
@@ -305,7 +282,7 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	if (frag) {
 		if (!gpe_decode_frag(p + used, it))
 			return -GPE_BAD(MALFORMED);
-		used += GPE_ITEM_FRAG;
+		used += GPE_LEN(frag);
 	}
 	if (!it->gid || !it->vid.epoch || !it->port || it->level > GPE_SAFE ||
 	    it->len > GPE_FRAG_MAX || !gpe_decode_ext(p + used, ext, it))
@@ -316,50 +293,56 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 /* The same for the head of any item. */
 static int gpe_decode_item(const u8 *p, u32 len, struct gpe_item *it)
 {
-	if (len < GPE_ITEM_LEN)
+	const struct gpe_w_ctl *w = (const void *)p;
+
+	if (len < GPE_LEN(ctl))
 		return -GPE_BAD(SHORT);
-	it->type = p[0];
+	it->type = w->type;
 	if (!it->type || it->type >= GPE_IT_N)
 		return -GPE_BAD(MALFORMED);
 	if (!gpe_item_is_ctl(it->type))
 		return gpe_decode_msg(p, len, it);
 	memset(it, 0, sizeof(*it));
-	it->type = p[0];
-	it->inl_len = p[2];
-	if (len < GPE_ITEM_LEN + (u32)it->inl_len)
+	it->type = w->type;
+	it->inl_len = w->len;
+	if (len < GPE_LEN(ctl) + (u32)it->inl_len)
 		return -GPE_BAD(SHORT);
-	it->inl = p + GPE_ITEM_LEN;
+	it->inl = w->content;
 	it->n_frags = 1;
-	if (p[1] || p[3] || it->inl_len > GPE_INLINE_MAX ||
+	if (w->zero || w->zero2 || it->inl_len > GPE_INLINE_MAX ||
 	    !gpe_item_check(it->type, it->inl, it->inl_len))
 		return -GPE_BAD(MALFORMED);
-	return GPE_ITEM_LEN + it->inl_len;
+	return GPE_LEN(ctl) + it->inl_len;
 }
 
 /* Checks a trial, or its confirmation. A trial may have any payload. */
 static int gpe_decode_trial(const u8 *p, u32 len)
 {
-	if (!gpe_zero(p + 16, 8) || p[24] != GPE_TRIAL ||
-	    !gpe_zero(p + 25, 3) || gpe_zero(p + 8, 8))
+	const struct gpe_w_stream *w = (const void *)p;
+
+	if (!w->seq || w->upto || w->nr != GPE_TRIAL || w->flags || w->items ||
+	    w->zero)
 		return GPE_BAD(MALFORMED);
-	return len == GPE_BODY_LEN ? 0 : GPE_BAD(SHORT);
+	return len == GPE_LEN(stream) ? 0 : GPE_BAD(SHORT);
 }
 
 static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 			   struct gpe_pkt_data *data)
 {
-	u32 i, used = GPE_BODY_LEN, sum = 0;
+	const struct gpe_w_stream *w = (const void *)p;
+	u32 i, used = GPE_LEN(stream), sum = 0;
 
-	data->region = gpe_get_set(p);
-	data->base = get_unaligned_be64(p + 8);
-	data->stable = get_unaligned_be64(p + 16);
-	data->origin = p[24];
-	data->dir = p[25] & GPE_FLAG_DIR;
-	data->repair = p[25] & GPE_FLAG_REPAIR;
-	data->n = p[26];
+	data->region = gpe_set_from_wire(w->region);
+	data->base = be64_to_cpu(w->seq);
+	data->stable = be64_to_cpu(w->upto);
+	data->origin = w->nr;
+	data->dir = w->flags & GPE_FLAG_DIR;
+	data->repair = w->flags & GPE_FLAG_REPAIR;
+	data->n = w->items;
 	if (gpe_set_empty(data->region))
 		return gpe_decode_trial(p, len);
-	if (p[25] > 3 || p[27] || !data->n || data->n > GPE_ITEMS_MAX ||
+	if (w->flags > (GPE_FLAG_DIR | GPE_FLAG_REPAIR) || w->zero ||
+	    !data->n || data->n > GPE_ITEMS_MAX ||
 	    data->origin >= GPE_NODES_MAX || !data->base ||
 	    data->base > U64_MAX - 2 * GPE_WINDOW_RX)
 		return GPE_BAD(MALFORMED);
@@ -384,23 +367,24 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 
 static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack)
 {
+	const struct gpe_w_stream *w = (const void *)p;
+	const struct gpe_w_range *range = (const void *)(w + 1);
 	u32 i;
 
-	ack->region = gpe_get_set(p);
-	ack->cum = get_unaligned_be64(p + 8);
-	ack->stable = get_unaligned_be64(p + 16);
-	ack->n = p[24];
-	ack->dir = p[25] & GPE_FLAG_DIR;
-	if (p[25] > 1 || get_unaligned_be16(p + 26) ||
+	ack->region = gpe_set_from_wire(w->region);
+	ack->cum = be64_to_cpu(w->seq);
+	ack->stable = be64_to_cpu(w->upto);
+	ack->n = w->nr;
+	ack->dir = w->flags & GPE_FLAG_DIR;
+	if (w->flags > GPE_FLAG_DIR || w->items || w->zero ||
 	    gpe_set_empty(ack->region) || ack->n > GPE_NACKS_MAX ||
 	    ack->stable > ack->cum)
 		return GPE_BAD(MALFORMED);
-	if (len != GPE_BODY_LEN + (u32)ack->n * GPE_RANGE_LEN)
+	if (len != GPE_LEN(stream) + (u32)ack->n * GPE_LEN(range))
 		return GPE_BAD(SHORT);
-	p += GPE_BODY_LEN;
-	for (i = 0; i < ack->n; i++, p += GPE_RANGE_LEN) {
-		ack->nack[i].from = get_unaligned_be64(p);
-		ack->nack[i].to = get_unaligned_be64(p + 8);
+	for (i = 0; i < ack->n; i++) {
+		ack->nack[i].from = be64_to_cpu(range[i].from);
+		ack->nack[i].to = be64_to_cpu(range[i].to);
 		if (!ack->nack[i].from || ack->nack[i].to < ack->nack[i].from)
 			return GPE_BAD(MALFORMED);
 	}
@@ -409,14 +393,16 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack)
 
 static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
 {
-	r->region = gpe_get_set(p);
-	r->from = get_unaligned_be64(p + 8);
-	r->to = get_unaligned_be64(p + 16);
-	r->origin = p[24];
-	r->dir = p[25] & GPE_FLAG_DIR;
-	if (len != GPE_BODY_LEN)
+	const struct gpe_w_stream *w = (const void *)p;
+
+	r->region = gpe_set_from_wire(w->region);
+	r->from = be64_to_cpu(w->seq);
+	r->to = be64_to_cpu(w->upto);
+	r->origin = w->nr;
+	r->dir = w->flags & GPE_FLAG_DIR;
+	if (len != GPE_LEN(stream))
 		return GPE_BAD(SHORT);
-	if (p[25] > 1 || get_unaligned_be16(p + 26) ||
+	if (w->flags > GPE_FLAG_DIR || w->items || w->zero ||
 	    gpe_set_empty(r->region) || !r->from || r->to < r->from ||
 	    r->origin >= GPE_NODES_MAX)
 		return GPE_BAD(MALFORMED);
@@ -425,46 +411,54 @@ static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
 
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l)
 {
-	put_unaligned_be64(l->gid, p);
-	put_unaligned_be64(l->vid.epoch, p + 8);
-	put_unaligned_be64(l->vid.seq, p + 16);
-	put_unaligned_be64(l->nr, p + 24);
-	put_unaligned_be64(l->lamport, p + 32);
-	put_unaligned_be32(l->port, p + 40);
-	put_unaligned_be32(l->dst_port, p + 44);
-	put_unaligned_be32((u32)l->flags << 24, p + 48);
+	struct gpe_w_lossy *w = (void *)p;
+
+	w->gid = cpu_to_be64(l->gid);
+	w->vid = gpe_vid_to_wire(l->vid);
+	w->nr = cpu_to_be64(l->nr);
+	w->lamport = cpu_to_be64(l->lamport);
+	w->port = cpu_to_be32(l->port);
+	w->dst_port = cpu_to_be32(l->dst_port);
+	w->flags = l->flags;
+	w->zero = 0;
+	w->zero2 = 0;
 	return GPE_LOSSY_LEN;
 }
 
 static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 			    struct gpe_pkt *pkt)
 {
+	const struct gpe_w_lossy *w = (const void *)p;
 	struct gpe_lossy *l = &pkt->lossy;
 
 	if (len != GPE_LOSSY_LEN)
 		return GPE_BAD(SHORT);
-	l->gid = get_unaligned_be64(p);
-	l->vid.epoch = get_unaligned_be64(p + 8);
-	l->vid.seq = get_unaligned_be64(p + 16);
-	l->nr = get_unaligned_be64(p + 24);
-	l->lamport = get_unaligned_be64(p + 32);
-	l->port = get_unaligned_be32(p + 40);
-	l->dst_port = get_unaligned_be32(p + 44);
-	l->flags = p[48];
+	l->gid = be64_to_cpu(w->gid);
+	l->vid = gpe_vid_from_wire(w->vid);
+	l->nr = be64_to_cpu(w->nr);
+	l->lamport = be64_to_cpu(w->lamport);
+	l->port = be32_to_cpu(w->port);
+	l->dst_port = be32_to_cpu(w->dst_port);
+	l->flags = w->flags;
 	l->own = false;
 	l->len = payload;
 	l->off = off;
 	l->buf = pkt->buf;
 	return l->gid && l->vid.epoch && l->nr && l->port &&
 			       l->lamport < GPE_EPOCH_TOP &&
-			       !(l->flags & ~(GPE_MSG_OTHER | GPE_MSG_CLIENT)) &&
-			       gpe_zero(p + 49, 3) && payload <= GPE_LOSSY_MAX ?
-		       0 : GPE_BAD(MALFORMED);
+			       !(l->flags &
+				 ~(GPE_MSG_OTHER | GPE_MSG_CLIENT)) &&
+			       !w->zero && !w->zero2 &&
+			       payload <= GPE_LOSSY_MAX ?
+		       0 :
+		       GPE_BAD(MALFORMED);
 }
 
 static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			   struct gpe_pkt *pkt)
 {
+	const struct gpe_w_stream *w = (const void *)p;
+
 	if (pkt->type == GPE_PK_PROBE) {
 		int bad = gpe_control_decode(p, len, pkt);
 
@@ -478,15 +472,15 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 		return gpe_control_decode(p, len, pkt);
 	if (pkt->type == GPE_PK_CREDIT)
 		return gpe_credit_decode(p, len, pkt);
-	if (len < GPE_BODY_LEN)
+	if (len < GPE_LEN(stream))
 		return GPE_BAD(SHORT);
 	switch (pkt->type) {
 	case GPE_PK_DATA:
 		return gpe_decode_data(p, len, payload, off, &pkt->data);
 	case GPE_PK_ACK:
-		if (gpe_set_empty(gpe_get_set(p))) {
+		if (gpe_set_empty(gpe_set_from_wire(w->region))) {
 			memset(&pkt->ack, 0, sizeof(pkt->ack));
-			pkt->ack.cum = get_unaligned_be64(p + 8);
+			pkt->ack.cum = be64_to_cpu(w->seq);
 			return gpe_decode_trial(p, len);
 		}
 		fallthrough;
@@ -502,35 +496,35 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 int gpe_wire_decode(struct gpe_run *run, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt)
 {
-	const u8 *p = ev->hdr;
+	const struct gpe_w_head *w = (const void *)ev->hdr;
 	u32 hdr_len;
 
 	if (ev->len < GPE_WIRE_HDR || ev->hdr_len < GPE_WIRE_HDR ||
 	    ev->hdr_len > ev->len)
 		return GPE_BAD(SHORT);
-	if (get_unaligned_be16(p) != GPE_MAGIC || p[2] != GPE_VERSION)
+	if (be16_to_cpu(w->magic) != GPE_MAGIC || w->version != GPE_VERSION)
 		return GPE_BAD(VERSION);
-	if (get_unaligned_be64(p + 8) != run->cfg.cluster)
+	if (be64_to_cpu(w->cluster) != run->cfg.cluster)
 		return GPE_BAD(CLUSTER);
-	if (!p[3] || p[3] >= GPE_PK_N)
+	if (!w->type || w->type >= GPE_PK_N)
 		return GPE_BAD(TYPE);
-	hdr_len = get_unaligned_be16(p + 4);
+	hdr_len = be16_to_cpu(w->hdr_len);
 	if (hdr_len < GPE_WIRE_HDR || hdr_len > GPE_HDR_MAX ||
 	    hdr_len > ev->hdr_len)
 		return GPE_BAD(SHORT);
-	if (p[6] || p[7] || get_unaligned_be32(p + 20))
+	if (w->zero || w->zero2)
 		return GPE_BAD(MALFORMED);
-	pkt->type = p[3];
+	pkt->type = w->type;
 	pkt->path = ev->path;
-	pkt->src = get_unaligned_be32(p + 16);
-	pkt->src_inc = get_unaligned_be64(p + 24);
-	pkt->dst_inc = get_unaligned_be64(p + 32);
-	pkt->epoch = get_unaligned_be64(p + 40);
+	pkt->src = be32_to_cpu(w->src);
+	pkt->src_inc = be64_to_cpu(w->src_inc);
+	pkt->dst_inc = be64_to_cpu(w->dst_inc);
+	pkt->epoch = be64_to_cpu(w->epoch);
 	pkt->len = ev->len;
 	pkt->buf = ev->buf;
 	if (!pkt->src || !pkt->src_inc)
 		return GPE_BAD(MALFORMED);
-	return gpe_decode_body(p + GPE_WIRE_HDR, hdr_len - GPE_WIRE_HDR,
+	return gpe_decode_body(ev->hdr + GPE_WIRE_HDR, hdr_len - GPE_WIRE_HDR,
 			       ev->len - hdr_len, ev->off + hdr_len, pkt);
 }
 

@@ -9,20 +9,22 @@
 
 #include "gpe.h"
 #include "base/set.h"
+#include "wire/format.h"
 
 struct gpe_run;
 
 /* The first two bytes of every packet. */
 #define GPE_MAGIC	0x4753
 /* Common head of every packet, bytes. */
-#define GPE_WIRE_HDR	48
+#define GPE_WIRE_HDR	GPE_LEN(head)
 /*
  * Header bytes of a datagram with one fragment of a message to all members. A
  * vector needs room besides, see gpe_vec_len().
  */
-#define GPE_FRAG_HDR	136
+#define GPE_FRAG_HDR	(GPE_LEN(head) + GPE_LEN(stream) + GPE_LEN(msg) + \
+			 GPE_LEN(frag) + GPE_LEN(ext) - GPE_LEN(set))
 /* So does a question or an answer. */
-#define GPE_ITEM_TALK	5
+#define GPE_ITEM_TALK	GPE_LEN(talk)
 /*
  * A DATA packet without a region is a trial: it belongs to no stream, and shows
  * whether packets of this type arrive. An ACK without a region confirms it. The
@@ -159,7 +161,7 @@ struct gpe_lossy {
 };
 
 /* Its bytes on the wire, without the payload. */
-#define GPE_LOSSY_LEN	52
+#define GPE_LOSSY_LEN	GPE_LEN(lossy)
 
 enum gpe_beat_flags {
 	GPE_BF_QUORATE = 1,	/* hears a quorum of its epoch */
@@ -305,11 +307,10 @@ int gpe_wire_decode(struct gpe_run *run, const struct gpe_ev_packet *ev,
 /*
  * Parts of packets about streams; each function returns the bytes that it has
  * written. gpe_wire_body() writes what DATA, ACK, STATUS and REPAIR have in
- * common, in the order of the fields in packets.rst. @idx is a fragment of
- * @msg.
+ * common, see struct gpe_w_stream. @idx is a fragment of @msg.
  */
-u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 a, u64 b, u8 nr, bool dir,
-		  bool repair, u8 n);
+u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
+		  bool dir, bool repair, u8 n);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_item_len(const struct gpe_msg *msg);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);

@@ -10,19 +10,18 @@
 #include "gpe.h"
 #include "base/set.h"
 
-/* Bytes of a set. */
-#define GPE_SET_LEN 8
+struct gpe_w_set {
+	__be64 bits;
+} __packed;
 
-/* Writes @set at @p. */
-static inline void gpe_put_set(struct gpe_set set, u8 *p)
+static inline struct gpe_w_set gpe_set_to_wire(struct gpe_set set)
 {
-	put_unaligned_be64(set.bits, p);
+	return (struct gpe_w_set){ cpu_to_be64(set.bits) };
 }
 
-/* The set that is written at @p. */
-static inline struct gpe_set gpe_get_set(const u8 *p)
+static inline struct gpe_set gpe_set_from_wire(struct gpe_w_set w)
 {
-	return (struct gpe_set){ get_unaligned_be64(p) };
+	return (struct gpe_set){ be64_to_cpu(w.bits) };
 }
 
 #endif /* GPE_WIRE_SET_H */

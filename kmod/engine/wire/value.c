@@ -1,14 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Values, entries of the cut, and promises as bytes. All numbers are
- * big-endian. Fields with their bytes:
- *
- *   value     closing 8, epoch 8, expected 4, n 1, 0, part_of 2, old 8, bye 8,
- *             n_cut 4, n times: id 4, inc 8, votes 1, old_rank 1, 2 x 0;
- *             n_cut entries
- *   entry     region 8, seq 8, marked_change 8, rank 1, holder 1, flags 1, 0
- *   promise   epoch 8, max_epoch 8, accepted 8 + 4, value_len 4, n_cut 4,
- *             n_cut entries, value
+ * Values, entries of the cut, and promises as bytes.
  *
  * Bytes from the network are not trusted. In a value that passes the checks,
  * sets of nodes lie within their view, and node ids are unique.
@@ -16,41 +8,42 @@
 #include "wire/value.h"
 #include "base/epoch.h"
 #include "wire/control.h"
-#include "wire/set.h"
 
-#define GPE_VALUE_LEN	44
-#define GPE_SEAT_LEN	16
-#define GPE_PROMISE_LEN	36
 /* Flags of an entry. */
 #define GPE_CUT_DIR	1
 #define GPE_CUT_EARLY	2
 
 void gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 {
-	gpe_put_set(cut->region, p);
-	put_unaligned_be64(cut->seq, p + 8);
-	put_unaligned_be64(cut->marked_change, p + 16);
-	p[24] = cut->rank;
-	p[25] = cut->holder;
-	p[26] = (cut->dir ? GPE_CUT_DIR : 0) | (cut->early ? GPE_CUT_EARLY : 0);
-	p[27] = 0;
+	struct gpe_w_cut *w = (void *)p;
+
+	w->region = gpe_set_to_wire(cut->region);
+	w->seq = cpu_to_be64(cut->seq);
+	w->marked_change = cpu_to_be64(cut->marked_change);
+	w->rank = cut->rank;
+	w->holder = cut->holder;
+	w->flags = (cut->dir ? GPE_CUT_DIR : 0) |
+		   (cut->early ? GPE_CUT_EARLY : 0);
+	w->zero = 0;
 }
 
 bool gpe_cut_get(const u8 *p, struct gpe_cut *cut)
 {
-	cut->region = gpe_get_set(p);
-	cut->seq = get_unaligned_be64(p + 8);
-	cut->marked_change = get_unaligned_be64(p + 16);
-	cut->rank = p[24];
-	cut->holder = p[25];
-	cut->dir = p[26] & GPE_CUT_DIR;
-	cut->early = p[26] & GPE_CUT_EARLY;
+	const struct gpe_w_cut *w = (const void *)p;
+
+	cut->region = gpe_set_from_wire(w->region);
+	cut->seq = be64_to_cpu(w->seq);
+	cut->marked_change = be64_to_cpu(w->marked_change);
+	cut->rank = w->rank;
+	cut->holder = w->holder;
+	cut->dir = w->flags & GPE_CUT_DIR;
+	cut->early = w->flags & GPE_CUT_EARLY;
 	if (cut->early &&
-	    (!cut->marked_change || cut->marked_change > cut->seq))
+	    (!cut->first || cut->first > cut->seq))
 		return false;
 	return cut->rank < GPE_NODES_MAX && cut->holder < GPE_NODES_MAX &&
-	       p[26] <= GPE_CUT_EARLY && !p[27] && cut->seq < GPE_EPOCH_TOP &&
-	       cut->marked_change < GPE_EPOCH_TOP &&
+	       w->flags <= GPE_CUT_EARLY && !w->zero &&
+	       cut->seq < GPE_EPOCH_TOP && cut->marked_change < GPE_EPOCH_TOP &&
 	       gpe_set_has(cut->region, cut->rank) &&
 	       gpe_set_has(cut->region, cut->holder);
 }
@@ -74,32 +67,32 @@ int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 
 u32 gpe_value_len(const struct gpe_value *val)
 {
-	return GPE_VALUE_LEN + val->next.n * GPE_SEAT_LEN +
+	return GPE_LEN(value) + val->next.n * GPE_LEN(seat) +
 	       val->n_cut * GPE_CUT_LEN;
 }
 
 void gpe_value_put(u8 *p, const struct gpe_value *val)
 {
+	struct gpe_w_value *w = (void *)p;
 	u32 i;
 
-	put_unaligned_be64(val->closing, p);
-	put_unaligned_be64(val->next.epoch, p + 8);
-	put_unaligned_be32(val->next.expected, p + 16);
-	p[20] = val->next.n;
-	p[21] = 0;
-	put_unaligned_be16(val->next.part_of, p + 22);
-	gpe_put_set(val->old, p + 24);
-	gpe_put_set(val->bye, p + 32);
-	put_unaligned_be32(val->n_cut, p + 40);
-	p += GPE_VALUE_LEN;
-	for (i = 0; i < val->next.n; i++, p += GPE_SEAT_LEN) {
-		put_unaligned_be32(val->next.seat[i].id, p);
-		put_unaligned_be64(val->next.seat[i].inc, p + 4);
-		p[12] = val->next.seat[i].votes;
-		p[13] = val->old_rank[i];
-		p[14] = 0;
-		p[15] = 0;
-	}
+	w->closing = cpu_to_be64(val->closing);
+	w->epoch = cpu_to_be64(val->next.epoch);
+	w->expected = cpu_to_be32(val->next.expected);
+	w->n = val->next.n;
+	w->zero = 0;
+	w->part_of = cpu_to_be16(val->next.part_of);
+	w->old = gpe_set_to_wire(val->old);
+	w->bye = gpe_set_to_wire(val->bye);
+	w->n_cut = cpu_to_be32(val->n_cut);
+	for (i = 0; i < val->next.n; i++)
+		w->seat[i] = (struct gpe_w_seat){
+			.node.id = cpu_to_be32(val->next.seat[i].id),
+			.node.inc = cpu_to_be64(val->next.seat[i].inc),
+			.votes = val->next.seat[i].votes,
+			.old_rank = val->old_rank[i],
+		};
+	p = (u8 *)(w->seat + val->next.n);
 	for (i = 0; i < val->n_cut; i++, p += GPE_CUT_LEN)
 		gpe_cut_put(p, &val->cut[i]);
 }
@@ -118,18 +111,19 @@ static struct gpe_set gpe_value_stay(const struct gpe_value *val)
 
 static bool gpe_seats_ok(const u8 *p, struct gpe_value *val)
 {
+	const struct gpe_w_seat *w = (const void *)p;
 	u32 i, j;
 
-	for (i = 0; i < val->next.n; i++, p += GPE_SEAT_LEN) {
+	for (i = 0; i < val->next.n; i++, w++) {
 		struct gpe_seat *seat = &val->next.seat[i];
 
-		seat->id = get_unaligned_be32(p);
-		seat->inc = get_unaligned_be64(p + 4);
-		seat->votes = p[12];
+		seat->id = be32_to_cpu(w->node.id);
+		seat->inc = be64_to_cpu(w->node.inc);
+		seat->votes = w->votes;
 		seat->path = GPE_NO_PATH;
-		val->old_rank[i] = p[13];
-		if (!seat->id || !seat->inc || p[12] > GPE_VOTES_MAX ||
-		    p[13] >= GPE_NODES_MAX || p[14] || p[15])
+		val->old_rank[i] = w->old_rank;
+		if (!seat->id || !seat->inc || w->votes > GPE_VOTES_MAX ||
+		    w->old_rank >= GPE_NODES_MAX || w->zero)
 			return false;
 		for (j = 0; j < i; j++)
 			if (val->next.seat[j].id == seat->id)
@@ -162,17 +156,19 @@ static bool gpe_cuts_ok(const u8 *p, const struct gpe_value *val)
 
 static bool gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 {
-	if (len < GPE_VALUE_LEN || len > GPE_BLOB_MAX)
+	const struct gpe_w_value *w = (const void *)p;
+
+	if (len < GPE_LEN(value) || len > GPE_BLOB_MAX)
 		return false;
-	val->closing = get_unaligned_be64(p);
-	val->next.epoch = get_unaligned_be64(p + 8);
-	val->next.expected = get_unaligned_be32(p + 16);
-	val->next.n = p[20];
-	val->next.part_of = get_unaligned_be16(p + 22);
-	val->old = gpe_get_set(p + 24);
-	val->bye = gpe_get_set(p + 32);
-	val->n_cut = get_unaligned_be32(p + 40);
-	if (!val->next.n || val->next.n > GPE_NODES_MAX || p[21] ||
+	val->closing = be64_to_cpu(w->closing);
+	val->next.epoch = be64_to_cpu(w->epoch);
+	val->next.expected = be32_to_cpu(w->expected);
+	val->next.n = w->n;
+	val->next.part_of = be16_to_cpu(w->part_of);
+	val->old = gpe_set_from_wire(w->old);
+	val->bye = gpe_set_from_wire(w->bye);
+	val->n_cut = be32_to_cpu(w->n_cut);
+	if (!val->next.n || val->next.n > GPE_NODES_MAX || w->zero ||
 	    val->next.part_of > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    val->next.epoch <= val->closing ||
 	    val->next.epoch >= GPE_EPOCH_TOP ||
@@ -197,8 +193,8 @@ int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 	memset(val, 0, sizeof(*val));
 	if (!gpe_value_head(p, len, val))
 		return -EINVAL;
-	cuts = p + GPE_VALUE_LEN + val->next.n * GPE_SEAT_LEN;
-	if (!gpe_seats_ok(p + GPE_VALUE_LEN, val) || !gpe_cuts_ok(cuts, val) ||
+	cuts = p + GPE_LEN(value) + val->next.n * GPE_LEN(seat);
+	if (!gpe_seats_ok(p + GPE_LEN(value), val) || !gpe_cuts_ok(cuts, val) ||
 	    gpe_set_meet(gpe_value_stay(val), val->bye))
 		return -EINVAL;
 	if (!val->n_cut)
@@ -220,37 +216,40 @@ void gpe_value_free(struct gpe_value *val)
 
 u32 gpe_promise_len(const struct gpe_promise *pr)
 {
-	return GPE_PROMISE_LEN + pr->n_cut * GPE_CUT_LEN + pr->value_len;
+	return GPE_LEN(promise) + pr->n_cut * GPE_CUT_LEN + pr->value_len;
 }
 
 u8 *gpe_promise_put(u8 *p, const struct gpe_promise *pr)
 {
-	put_unaligned_be64(pr->epoch, p);
-	put_unaligned_be64(pr->max_epoch, p + 8);
-	put_unaligned_be64(pr->accepted.nr, p + 16);
-	put_unaligned_be32(pr->accepted.id, p + 24);
-	put_unaligned_be32(pr->value_len, p + 28);
-	put_unaligned_be32(pr->n_cut, p + 32);
+	struct gpe_w_promise *w = (void *)p;
+
+	w->epoch = cpu_to_be64(pr->epoch);
+	w->max_epoch = cpu_to_be64(pr->max_epoch);
+	w->accepted_nr = cpu_to_be64(pr->accepted.nr);
+	w->accepted_id = cpu_to_be32(pr->accepted.id);
+	w->value_len = cpu_to_be32(pr->value_len);
+	w->n_cut = cpu_to_be32(pr->n_cut);
 	if (pr->value_len)
-		memcpy(p + GPE_PROMISE_LEN + pr->n_cut * GPE_CUT_LEN, pr->value,
-		       pr->value_len);
-	return p + GPE_PROMISE_LEN;
+		memcpy(p + GPE_LEN(promise) + pr->n_cut * GPE_CUT_LEN,
+		       pr->value, pr->value_len);
+	return p + GPE_LEN(promise);
 }
 
 int gpe_promise_get(const u8 *p, u32 len, struct gpe_promise *pr)
 {
+	const struct gpe_w_promise *w = (const void *)p;
 	struct gpe_cut cut;
 	u32 i;
 
-	if (len < GPE_PROMISE_LEN || len > GPE_BLOB_MAX)
+	if (len < GPE_LEN(promise) || len > GPE_BLOB_MAX)
 		return -EINVAL;
-	pr->epoch = get_unaligned_be64(p);
-	pr->max_epoch = get_unaligned_be64(p + 8);
-	pr->accepted.nr = get_unaligned_be64(p + 16);
-	pr->accepted.id = get_unaligned_be32(p + 24);
-	pr->value_len = get_unaligned_be32(p + 28);
-	pr->n_cut = get_unaligned_be32(p + 32);
-	pr->cuts = p + GPE_PROMISE_LEN;
+	pr->epoch = be64_to_cpu(w->epoch);
+	pr->max_epoch = be64_to_cpu(w->max_epoch);
+	pr->accepted.nr = be64_to_cpu(w->accepted_nr);
+	pr->accepted.id = be32_to_cpu(w->accepted_id);
+	pr->value_len = be32_to_cpu(w->value_len);
+	pr->n_cut = be32_to_cpu(w->n_cut);
+	pr->cuts = p + GPE_LEN(promise);
 	if (pr->epoch >= GPE_EPOCH_TOP || pr->max_epoch >= GPE_EPOCH_TOP ||
 	    pr->accepted.nr >= GPE_EPOCH_TOP ||
 	    pr->n_cut > GPE_BLOB_MAX / GPE_CUT_LEN ||

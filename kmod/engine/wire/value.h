@@ -19,7 +19,7 @@
  * @seq: last item
  * @marked_change: highest change of a marker up to @seq
  * @early: a single message of order none, beyond the end of the stream: its items
- *	are @marked_change to @seq
+ *	are @first to @seq
  *
  * In a promise, an entry says what a node holds of the stream. If a stream has
  * no entry in the cut, it ends at its stable mark: all old nodes have exactly
@@ -28,7 +28,10 @@
 struct gpe_cut {
 	struct gpe_set region;
 	u64 seq;
-	u64 marked_change;
+	union {
+		u64 marked_change;
+		u64 first;
+	};
 	u8 rank;
 	u8 holder;
 	bool dir;
@@ -65,7 +68,7 @@ struct gpe_promise {
 	const u8 *value;
 };
 
-#define GPE_CUT_LEN 28
+#define GPE_CUT_LEN GPE_LEN(cut)
 
 void gpe_cut_put(u8 *p, const struct gpe_cut *cut);
 /* Decodes GPE_CUT_LEN bytes; false if a field is out of its range. */

@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
+/*
+ * The layout of packets. kmod/docs/packets.rst says what the fields mean, and which
+ * values they may have. Fields named zero must be 0. Each change here raises
+ * GPE_VERSION.
+ */
+#ifndef GPE_WIRE_FORMAT_H
+#define GPE_WIRE_FORMAT_H
+
+#include "gpe.h"
+#include "wire/set.h"
+
+/* Bytes of struct gpe_w_@name, as an int: a size_t would widen each sum. */
+#define GPE_LEN(name) ((int)sizeof(struct gpe_w_##name))
+
+struct gpe_w_vid {
+	__be64 epoch;
+	__be64 seq;
+} __packed;
+
+static inline struct gpe_w_vid gpe_vid_to_wire(struct gpe_vid vid)
+{
+	return (struct gpe_w_vid){ cpu_to_be64(vid.epoch), cpu_to_be64(vid.seq) };
+}
+
+static inline struct gpe_vid gpe_vid_from_wire(struct gpe_w_vid w)
+{
+	return (struct gpe_vid){ be64_to_cpu(w.epoch), be64_to_cpu(w.seq) };
+}
+
+struct gpe_w_node {
+	__be32 id;
+	__be64 inc;
+} __packed;
+
+/* A datagram is this head and a body, @hdr_len bytes together, and then payload. */
+struct gpe_w_head {
+	__be16 magic;
+	u8 version;
+	u8 type;
+	__be16 hdr_len;
+	__be16 zero;
+	__be64 cluster;
+	__be32 src;
+	__be32 zero2;
+	__be64 src_inc;
+	__be64 dst_inc;
+	__be64 epoch;
+} __packed;
+
+/* ---- bodies ---- */
+
+/* The name of the host follows. */
+struct gpe_w_beat {
+	__be64 max_epoch;
+	__be64 nonce;
+	__be16 votes;
+	__be16 expected;
+	__be16 view_votes;
+	u8 state;
+	u8 rank;
+	u8 flags;
+	u8 n;
+	__be16 late_ms;
+	__be16 slow_ms;
+	u8 host_len;
+	struct gpe_w_node heard[];
+} __packed;
+
+struct gpe_w_probe {
+	__be64 nonce;
+	__be32 pad;		/* and GPE_PROBE_ASK */
+} __packed;
+
+/* PREPARE to PART. */
+struct gpe_w_ballot {
+	__be64 closing;
+	__be64 nr;
+	__be32 id;
+	u8 kind;
+	u8 flags;
+	__be16 len;
+	u8 want;
+	u8 zero;
+	__be16 zero2;
+	__be32 total;
+	__be32 off;
+	__be64 nonce;
+	u8 part[];
+} __packed;
+
+struct gpe_w_range {
+	__be64 from;
+	__be64 to;
+} __packed;
+
+/* DATA, with the heads of its items behind; ACK and STATUS, with ranges; REPAIR. */
+struct gpe_w_stream {
+	struct gpe_w_set region;
+	__be64 seq;		/* first item; ACK, STATUS: last one */
+	__be64 upto;		/* last stable item; REPAIR: last one wanted */
+	u8 nr;			/* rank of the origin; ACK, STATUS: ranges */
+	u8 flags;
+	u8 items;		/* 0 but in DATA */
+	u8 zero;
+} __packed;
+
+struct gpe_w_credit {
+	__be64 gid;
+	__be64 change;
+	__be64 limit;
+	__be32 serial;
+	__be32 want;
+	u8 kind;
+	u8 zero;
+	__be16 zero2;
+} __packed;
+
+struct gpe_w_credits {
+	u8 n;
+	u8 zero;
+	__be16 zero2;
+	struct gpe_w_credit entry[];
+} __packed;
+
+struct gpe_w_lossy {
+	__be64 gid;
+	struct gpe_w_vid vid;
+	__be64 nr;
+	__be64 lamport;
+	__be32 port;
+	__be32 dst_port;
+	u8 flags;
+	u8 zero;
+	__be16 zero2;
+} __packed;
+
+/* ---- items of DATA ---- */
+
+/*
+ * A message. Behind it stand, as far as it has them: the port of the one member that
+ * it goes to, struct gpe_w_talk, struct gpe_w_frag. Last is struct gpe_w_ext.
+ */
+struct gpe_w_msg {
+	u8 type;
+	u8 level;		/* and flags */
+	__be16 ext_len;
+	__be32 len;
+	__be64 gid;
+	struct gpe_w_vid vid;
+	__be32 port;
+} __packed;
+
+struct gpe_w_talk {
+	u8 kind;
+	__be32 number;
+} __packed;
+
+struct gpe_w_frag {
+	__be16 idx;
+	__be16 n;
+	__be32 len;
+} __packed;
+
+/* Ends before @rec or before @ranks if the message has no use for them. */
+struct gpe_w_ext {
+	__be64 lamport;
+	__be64 rec;
+	struct gpe_w_set ranks;
+	u8 vec[];
+} __packed;
+
+/* Any other item. The content of MARK is a __be64, that of the others follows. */
+struct gpe_w_ctl {
+	u8 type;
+	u8 zero;
+	u8 len;
+	u8 zero2;
+	u8 content[];
+} __packed;
+
+/* ORDER is a list of these: the next @n messages of @rank. */
+struct gpe_w_order {
+	u8 rank;
+	__be16 n;
+} __packed;
+
+struct gpe_w_open {
+	__be64 gid;
+	__be64 change;
+} __packed;
+
+struct gpe_w_props {
+	__be32 order;
+	__be32 orders;
+	__be32 msg_max;
+	__be32 uid;
+	__be32 gid;
+	__be16 mode;
+	__be32 slow_ms;
+} __packed;
+
+struct gpe_w_ident {
+	u8 len;			/* bytes that follow; 0: there is no identity */
+	__be32 pid;
+	__be32 uid;
+	__be32 gid;
+	char label[];
+} __packed;
+
+struct gpe_w_place {
+	struct gpe_w_vid vid;
+	__be64 position;
+} __packed;
+
+/*
+ * Behind REQ stand: struct gpe_w_place for GPE_OP_COPY, or a user for GPE_OP_PERM; the
+ * name; an identity; groups of users.
+ */
+struct gpe_w_request {
+	u8 op;
+	u8 name_len;
+	__be16 why;		/* of a join, upper half: bytes of the identity */
+	__be32 port;
+	struct gpe_w_props props;
+	u8 rights;
+	u8 n_also;
+} __packed;
+
+struct gpe_w_reply {
+	__be32 port;
+	__be32 error;
+	__be32 why;
+} __packed;
+
+/* Behind LOG stand: properties and name, if it has a name; @n runs; identities. */
+struct gpe_w_log {
+	u8 op;
+	u8 name_len;
+	u8 n;
+	u8 ident_len;
+	__be64 change;
+	__be64 gid;
+} __packed;
+
+struct gpe_w_run {
+	__be32 port;
+	u8 rank;
+	u8 more;
+	__be16 why;
+} __packed;
+
+/* ---- blobs; the directory's is in directory/snapshot.c ---- */
+
+struct gpe_w_cut {
+	struct gpe_w_set region;
+	__be64 seq;
+	__be64 marked_change;
+	u8 rank;
+	u8 holder;
+	u8 flags;
+	u8 zero;
+} __packed;
+
+struct gpe_w_seat {
+	struct gpe_w_node node;
+	u8 votes;
+	u8 old_rank;
+	__be16 zero;
+} __packed;
+
+/* The entries of the cut follow. */
+struct gpe_w_value {
+	__be64 closing;
+	__be64 epoch;
+	__be32 expected;
+	u8 n;
+	u8 zero;
+	__be16 part_of;
+	struct gpe_w_set old;
+	struct gpe_w_set bye;
+	__be32 n_cut;
+	struct gpe_w_seat seat[];
+} __packed;
+
+/* Entries as those of a cut follow, and then the value that was accepted. */
+struct gpe_w_promise {
+	__be64 epoch;
+	__be64 max_epoch;
+	__be64 accepted_nr;
+	__be32 accepted_id;
+	__be32 value_len;
+	__be32 n_cut;
+} __packed;
+
+#endif /* GPE_WIRE_FORMAT_H */
