@@ -379,14 +379,29 @@ static int gpe_log_copies(struct gpe_node *node, struct gpe_group *grp,
 	return gpe_copies_note(&node->run, grp, log);
 }
 
+/* Is this node loading the directory of an epoch that it is not in? */
+static bool gpe_is_newcomer(const struct gpe_node *node)
+{
+	return node->run.ep.self == GPE_NODES_MAX;
+}
+
 /* Gives @grp its next view. Returns 0, or -ENOMEM: then it has the old one. */
 static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 			  const struct gpe_log *log, struct gpe_view *view)
 {
+	struct gpe_view *old = grp->latest;
 	struct list_head recs;
 	struct gpe_stage *st;
 	int ret = -ENOMEM;
 
+	/* A newcomer is not in the closing epoch: it delivers nothing of it. */
+	if (gpe_is_newcomer(node)) {
+		gpe_copies_left(grp, view);
+		grp->latest = view;
+		gpe_view_put(old);
+		return 0;
+	}
+	gpe_view_get(old);
 	INIT_LIST_HEAD(&recs);
 	if (gpe_log_notes(node, grp, log) &&
 	    !gpe_copies_recs(&node->run, log, &view->id, &recs))
@@ -396,7 +411,10 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 	st = gpe_stage_last(grp);
 	if (!ret && st)
 		list_splice_tail_init(&recs, &st->copies);
+	if (!ret)
+		gpe_share_change(node, old, view);
 	gpe_copies_drop(&recs);
+	gpe_view_put(old);
 	return ret;
 }
 
@@ -404,7 +422,7 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 {
 	struct gpe_group *grp;
-	struct gpe_view *view, *old;
+	struct gpe_view *view;
 	bool made;
 	int ret;
 
@@ -414,8 +432,6 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 		return ret;
 	}
 	made = !grp->latest->n;
-	old = grp->latest;
-	gpe_view_get(old);
 	view = gpe_log_view(node, grp, log, &ret);
 	if (!ret)
 		ret = gpe_log_copies(node, grp, log);
@@ -423,9 +439,6 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 		ret = gpe_log_change(node, grp, log, view);
 	if (view && ret)
 		gpe_view_put(view);
-	else if (view)
-		gpe_share_change(node, old, view);
-	gpe_view_put(old);
 	if (!ret && (view || log->op == GPE_OP_GOT))
 		gpe_log_locals(node, grp, log);
 	gpe_perm_apply(node, grp, log);
@@ -433,7 +446,7 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 		gpe_clients_out(grp);
 		gpe_group_die(&node->run, grp);
 	}
-	if (made && grp->dead)
+	if (grp->dead && (made || gpe_is_newcomer(node)))
 		gpe_group_reap(&node->run, grp);
 	return ret;
 }
@@ -502,8 +515,7 @@ void gpe_log_apply_all(struct gpe_node *node)
 
 int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
 {
-	struct gpe_group *grp;
-	struct gpe_view *view;
+	u32 self = node->run.ep.self;
 	struct gpe_log log;
 	int ret;
 
@@ -513,20 +525,9 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
 	if (log.change != *change + 1)
 		return 0;
 	*change = log.change;
-	grp = gpe_log_group(node, &log, &ret);
-	view = grp ? gpe_log_view(node, grp, &log, &ret) : NULL;
-	if (grp && !ret)
-		ret = gpe_log_copies(node, grp, &log);
-	if (grp)
-		gpe_perm_apply(node, grp, &log);
-	if (view) {
-		gpe_copies_left(grp, view);
-		gpe_view_put(grp->latest);
-		grp->latest = view;
-	}
-	if (grp && !grp->latest->n) {
-		gpe_group_die(&node->run, grp);
-		gpe_group_reap(&node->run, grp);
-	}
+	/* No run has this rank, so no change is taken for one of a local member. */
+	node->run.ep.self = GPE_NODES_MAX;
+	ret = gpe_log_apply(node, &log);
+	node->run.ep.self = self;
 	return ret;
 }
