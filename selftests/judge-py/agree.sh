@@ -110,14 +110,13 @@ has() {
 	[[ " $1 " == *" $2 "* ]]
 }
 
-# same PROPERTY: both judges find this property broken. Histories do not have the
-# state of programs (V12). If the simulator finds
+# same PROPERTY: both judges find this property broken. If the simulator finds
 # that something takes too long (V11), a history shows only what is missing at
 # the end: then it is enough that both find the same property broken.
 same() {
 	local property=$1 each
 	has "$c" "$property" && has "$p" "$property" && return
-	[[ $property = V1[12] ]] || return
+	[[ $property = V11 ]] || return
 	for each in $c; do
 		has "$p" "$each" && return
 	done

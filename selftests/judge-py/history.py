@@ -42,7 +42,7 @@ class Reader:
             "view": self._view, "suspended": self._suspended,
             "resumed": self._resumed, "evicted": self._out,
             "left": self._out, "crash": self._close, "end": self._close,
-            "epoch": self._epoch,
+            "epoch": self._epoch, "state": self._state, "gives": self._gives,
         }
 
     def read(self, name: str) -> None:
@@ -225,6 +225,15 @@ class Reader:
         member.segment = segment
         member.segments.append(segment)
         member.addresses.add(own)
+
+    def _state(self, line: Line, at: int) -> None:
+        member = self._member(line)
+        key = (member.group, self._view_id(line))
+        self.run.states.setdefault(key, []).append(
+            (member, _count(line, "sum"), at))
+
+    def _gives(self, line: Line, at: int) -> None:
+        self.run.donors.append((self._member(line), self._view_id(line), at))
 
     def _suspended(self, line: Line, at: int) -> None:
         member = self._member(line)

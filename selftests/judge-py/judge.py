@@ -4,8 +4,7 @@
 
 This is the second of two judges. It was written from the text of the
 properties alone, and shares no code with the one in C. Of V11 it checks only
-that there is one view at the end; V12 (state transfer) cannot be seen in a
-history yet.
+that there is one view at the end.
 """
 
 from __future__ import annotations
@@ -22,6 +21,7 @@ import delivery  # noqa: E402
 import history  # noqa: E402
 import order  # noqa: E402
 import stamps  # noqa: E402
+import state  # noqa: E402
 import views  # noqa: E402
 from finding import Findings, Malformed  # noqa: E402
 from run import Run  # noqa: E402
@@ -35,6 +35,7 @@ def judge(run: Run) -> Findings:
     delivery.check(run, findings)
     agreement.check(run, findings)
     order.check(run, findings)
+    state.check(run, findings)
     findings.all.sort()
     return findings
 

@@ -225,6 +225,9 @@ class Run:
         self.members: dict[str, Member] = {}
         self.messages: dict[str, Message] = {}
         self.node_views: list[NodeView] = []
+        # By group and view: member, the sum of its state, and the line.
+        self.states: dict[tuple[str, ViewId], list[tuple[Member, int, int]]] = {}
+        self.donors: list[tuple[Member, ViewId, int]] = []
 
     def has_quorums(self) -> bool:
         """Says whether node views need a quorum, so that there is one

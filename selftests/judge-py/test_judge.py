@@ -911,5 +911,25 @@ class Loss(Base):
         self.good(story.view("a b", "2.1").end("a b"))
 
 
+class States(Base):
+    """V12: state transfer."""
+
+    def test_states_of_a_view_are_equal(self) -> None:
+        story = three()
+        story.add("state", "a", view="1.1", sum=5)
+        story.add("state", "b", view="1.1", sum=5)
+        self.good(story)
+        story.add("state", "c", view="1.1", sum=6)
+        self.bad(story, 12)
+
+    def test_donor_has_the_state(self) -> None:
+        story = three()
+        story.add("state", "a", view="1.1", sum=5)
+        story.add("gives", "a", view="1.1")
+        self.good(story)
+        story.add("gives", "b", view="1.1")
+        self.bad(story, 12)
+
+
 if __name__ == "__main__":
     unittest.main()

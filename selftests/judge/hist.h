@@ -11,6 +11,8 @@
  *   refused    m id errno                      "UNKNOWN": it may be sent
  *   deliver    m g id from view order pos len ok to_one? lamport?
  *   view       m g view self members joined? left?   members in rank order
+ *   state      m view sum                      its program's state as the view begins
+ *   gives      m view                          it is told to give that state
  *   suspended  resumed  m view?
  *   left  evicted  m view?                     by own wish, or not
  *   crash      m                               nothing more comes of it
@@ -32,6 +34,8 @@ enum hist_event {
 	HIST_REFUSED,
 	HIST_DELIVER,
 	HIST_VIEW,
+	HIST_STATE,
+	HIST_GIVES,
 	HIST_SUSPENDED,
 	HIST_RESUMED,
 	HIST_LEFT,
@@ -90,6 +94,10 @@ struct hist_line {
 		struct judge_send send;
 		struct judge_deliver deliver;
 		struct judge_vid sent;
+		struct {
+			struct judge_vid vid;
+			u64 sum;
+		} state;
 		struct hist_view *view;
 		struct hist_epoch *epoch;
 	};

@@ -107,6 +107,12 @@ static void play_line(struct player *p, u32 at, bool early)
 	case HIST_VIEW:
 		play_view(p, line);
 		break;
+	case HIST_STATE:
+		judge_state(p->j, pl->m, line->state.vid, line->state.sum);
+		break;
+	case HIST_GIVES:
+		judge_gives(p->j, pl->m, line->state.vid);
+		break;
 	case HIST_SUSPENDED:
 		judge_suspended(p->j, pl->m);
 		break;

@@ -302,6 +302,13 @@ static void read_view(struct reader *r)
 	read_addrs(r, "left", left, v->m + n + joined);
 }
 
+static void read_state(struct reader *r)
+{
+	r->line->state.vid = vid(r, "view");
+	if (r->line->event == HIST_STATE)
+		r->line->state.sum = count(r, "sum", INT64_MAX);
+}
+
 static void read_note(struct reader *r)
 {
 	if (has(r, "view"))
@@ -366,6 +373,8 @@ static const struct {
 	[HIST_REFUSED] = { "refused", read_refused },
 	[HIST_DELIVER] = { "deliver", read_deliver },
 	[HIST_VIEW] = { "view", read_view },
+	[HIST_STATE] = { "state", read_state },
+	[HIST_GIVES] = { "gives", read_state },
 	[HIST_SUSPENDED] = { "suspended", read_note },
 	[HIST_RESUMED] = { "resumed", read_note },
 	[HIST_LEFT] = { "left", read_out },

@@ -61,6 +61,9 @@ void judge_free(struct judge *j)
 	free(j->by_vid.slot);
 	free(j->by_addr.slot);
 	free(j->by_epoch.slot);
+	for (i = 0; i < j->states.size; i++)
+		free(j->states.slot[i].thing);
+	free(j->states.slot);
 	free(j);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The judge checks the properties V1 to V11 and V13 (kmod/docs/protocol.rst) by
+ * The judge checks the properties V1 to V13 (kmod/docs/protocol.rst) by
  * what programs have seen; of V11 only what has to be true at the end, when all
  * is quiet. It shares no code with the engine, and knows neither the simulator
  * nor the kernel: its caller has a history, and calls the functions below line
@@ -233,6 +233,14 @@ void judge_resumed(struct judge *j, struct judge_member *m);
 void judge_out(struct judge *j, struct judge_member *m, enum judge_out why);
 /* The member is still in when the run is over and all is quiet. */
 void judge_stays(struct judge *j, struct judge_member *m);
+
+/*
+ * V12. judge_state(): @sum stands for the state that the member's program has as view
+ * @vid begins. judge_gives(): the member is told to give the state of that view.
+ */
+void judge_state(struct judge *j, struct judge_member *m, struct judge_vid vid,
+		 u64 sum);
+void judge_gives(struct judge *j, struct judge_member *m, struct judge_vid vid);
 
 void judge_epoch(struct judge *j, const struct judge_epoch_line *e);
 

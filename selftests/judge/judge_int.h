@@ -146,6 +146,7 @@ struct judge_member {
 	struct judge_addr self;
 	struct judge_vid first;
 	struct judge_vid since;
+	struct judge_vid stated;	/* last view in which it had the state */
 	struct judge_view *view;
 	u32 n_list;
 	u32 size_list;
@@ -243,6 +244,7 @@ struct judge {
 	struct judge_table by_vid;
 	struct judge_table by_addr;	/* of members */
 	struct judge_table by_epoch;
+	struct judge_table states;	/* by group and view */
 	u64 top;	/* highest epoch of those that were agreed on */
 	char name[4][32];
 	u32 next_name;
