@@ -24,3 +24,4 @@ ccflags-y += $(call gsock-has,net_passive_inc,net/net_namespace.h,GSK_HAVE_NET_P
 ccflags-y += $(call gsock-has,SOCK_CUSTOM_SOCKOPT,linux/net.h,GSK_HAVE_CUSTOM_SOCKOPT)
 ccflags-y += $(call gsock-has,struct proto_accept_arg;,linux/net.h,GSK_HAVE_ACCEPT_ARG)
 ccflags-y += $(call gsock-has,sk_net_refcnt_upgrade,net/sock.h,GSK_HAVE_REFCNT_UPGRADE)
+ccflags-y += $(call gsock-has,kernel_sendpage,linux/net.h,GSK_HAVE_SENDPAGE)

@@ -218,6 +218,8 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 	if (!err && (gsk->n_asks == GROUP_ASKS_MAX ||
 		     (!one && gsk->grp->n_asks == GSK_GROUP_ASKS)))
 		err = -ENOBUFS;
+	if (err == -ENOBUFS)
+		gsk_tally(gsk->gn, GPE_CNT_LIMIT_ASKS);
 	if (!err) {
 		ask->inc = gsk->self.inc;
 		gsk->ask_nr = gsk->ask_nr % U32_MAX + 1;
@@ -454,8 +456,12 @@ void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 	lockdep_assert_held(&gn->lock);
 	if (rec->talk != GPE_TALK_ASK || gsk_tag(rec)->from == gsk->port ||
-	    gsk->gone || gn->n_declines == GSK_DECLINES)
+	    gsk->gone)
 		return;
+	if (gn->n_declines >= GSK_DECLINES) {
+		gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+		return;
+	}
 	decline = kmalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
 	if (!decline)
 		return;

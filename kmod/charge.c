@@ -19,13 +19,16 @@
  * gsk_sock_limit() - how much a member's queue may hold before senders wait
  * @gsk: the socket
  *
- * Return: bytes: SO_RCVBUF, but never less than the largest message.
+ * Return: bytes: SO_RCVBUF, but never less than the largest message, nor than the
+ * room that its group has during a state transfer.
  */
 u32 gsk_sock_limit(const struct gsk_sock *gsk)
 {
 	u32 msg_max = gsk->props.msg_max ? gsk->props.msg_max : GPE_MSG_MAX;
 	u32 rcvbuf = min_t(u32, READ_ONCE(gsk->sk.sk_rcvbuf), SZ_1G);
 
+	if (gsk->grp && !gsk->client)
+		rcvbuf = max(rcvbuf, READ_ONCE(gsk->grp->state_room));
 	return max_t(u32, rcvbuf, msg_max + GPE_LIMIT_SLACK);
 }
 

@@ -5,8 +5,8 @@
  * (listen.c). Within one node, the first of the two makes a pair of sockets.
  *
  * A copy that fails is asked for anew when the program learns of that: when
- * accept() says so, or when it closes a descriptor that it has not read to the
- * end.
+ * accept() or read() says so, or when it closes a descriptor that it has not read to
+ * the end.
  */
 #include <linux/slab.h>
 #include <net/tcp.h>
@@ -142,6 +142,10 @@ int gsk_copy_read(struct gsk_sock *gsk, const struct gpe_copy_rec *rec)
 	copy->cut.token = rec->token;
 	copy->until = jiffies + GSK_CALL_TIME;
 	spin_lock_bh(&gsk->gn->lock);
+	if (!copy->takes) {
+		gsk->give_to = rec->taker;
+		gsk->give_token = rec->token;
+	}
 	if (gsk->n_copies >= GSK_COPIES_MAX) {
 		old = list_first_entry(&gsk->copies, struct gsk_copy, list);
 		list_del(&old->list);
@@ -267,6 +271,28 @@ static struct socket *gsk_copy_dialled(struct gsk_sock *gsk,
 	return ERR_PTR(err);
 }
 
+/*
+ * The worker has accepted @sk, so it belongs to no memory cgroup: gives it that of the
+ * donor. False: it holds memory, which that cgroup would get back without having paid
+ * for it. A taker sends nothing behind its first bytes, so that is no taker.
+ */
+static bool gsk_copy_charge(struct gsk_sock *gsk, struct sock *sk)
+{
+	bool empty;
+
+	lock_sock(sk);
+	sk_mem_reclaim(sk);
+	empty = !sk->sk_forward_alloc && !sk_rmem_alloc_get(sk);
+#ifdef CONFIG_MEMCG
+	if (empty && !sk->sk_memcg && gsk->sk.sk_memcg) {
+		css_get(&gsk->sk.sk_memcg->css);
+		sk->sk_memcg = gsk->sk.sk_memcg;
+	}
+#endif
+	release_sock(sk);
+	return empty;
+}
+
 /* The connection that a taker has made. -EAGAIN: none has come yet. */
 static struct socket *gsk_copy_called(struct gsk_sock *gsk,
 				      const struct gsk_copy *copy)
@@ -282,7 +308,7 @@ static struct socket *gsk_copy_called(struct gsk_sock *gsk,
 	}
 	/* If this end is closed before all is said, that is an error. */
 	sock_no_linger(conn->sk);
-	if (!gsk_call_answer(conn))
+	if (gsk_copy_charge(gsk, conn->sk) && !gsk_call_answer(conn))
 		return conn;
 	sock_release(conn);
 	return ERR_PTR(-ECONNABORTED);

@@ -17,7 +17,7 @@
 /* Connections that wait for a program, in a namespace. */
 #define GSK_CALLS_MAX	64
 /* Copies that one socket was told of and has not accepted. */
-#define GSK_COPIES_MAX	64
+#define GSK_COPIES_MAX	GROUP_TAKERS_MAX
 
 /**
  * struct gsk_cut - names one copy: no other one has the same token and taker
@@ -60,11 +60,15 @@ struct gsk_copy {
 
 /* ---- end.c ---- */
 
-/* The member has read all of the state, if @got; else it gets another copy. */
-void gsk_copy_end(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got);
+/*
+ * The member has read all of the state, if @got; else it gets another copy. Returns
+ * whether it has the state: not if the copy was given up before.
+ */
+bool gsk_copy_end(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got);
 /*
  * Makes @newsock, which accept() is about to return, the owner of the connection
- * @conn. Takes over @conn if it succeeds. Returns 0 or -ENOMEM.
+ * @conn. Takes over @conn if it succeeds. Returns 0, -ENOMEM, or -ECONNABORTED:
+ * the copy was given up.
  */
 int gsk_end_graft(struct gsk_sock *gsk, const struct gsk_copy *copy,
 		  struct socket *newsock, struct socket *conn);

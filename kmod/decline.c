@@ -6,7 +6,8 @@
 #include <linux/slab.h>
 #include "ask.h"
 
-static void gsk_decline_send(struct gsk_sock *gsk,
+/* False: it cannot be sent now, and GPE_ACT_WAKE tells when to try again. */
+static bool gsk_decline_send(struct gsk_sock *gsk,
 			     const struct gsk_decline *decline)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -18,8 +19,8 @@ static void gsk_decline_send(struct gsk_sock *gsk,
 	ev.submit.talk = GPE_TALK_DECLINE;
 	ev.submit.number = decline->number;
 	ev.submit.level = GPE_GROUPS_OWN;
-	/* If it cannot be sent now, the question ends with its time-out. */
 	gsk_run_task(gsk->gn, &ev);
+	return ev.submit.ret != -EAGAIN;
 }
 
 /**
@@ -30,28 +31,30 @@ static void gsk_decline_send(struct gsk_sock *gsk,
  */
 void gsk_declines_send(struct gsk_net *gn)
 {
-	struct gsk_decline *decline;
+	struct gsk_decline *decline, *next;
 	struct gsk_sock *gsk;
+	LIST_HEAD(due);
 
-	for (;;) {
-		spin_lock_bh(&gn->lock);
-		decline = list_first_entry_or_null(&gn->declines,
-						   struct gsk_decline, list);
-		gsk = NULL;
-		if (decline) {
-			list_del(&decline->list);
-			gn->n_declines--;
-			gsk = xa_load(&gn->socks, decline->port);
-		}
-		if (gsk)
-			sock_hold(&gsk->sk);
-		spin_unlock_bh(&gn->lock);
-		if (!decline)
-			return;
+	spin_lock_bh(&gn->lock);
+	list_splice_init(&gn->declines, &due);
+	list_for_each_entry_safe(decline, next, &due, list) {
+		bool over = true;
+
+		gsk = xa_load(&gn->socks, decline->port);
 		if (gsk) {
-			gsk_decline_send(gsk, decline);
+			sock_hold(&gsk->sk);
+			spin_unlock_bh(&gn->lock);
+			over = gsk_decline_send(gsk, decline);
 			sock_put(&gsk->sk);
+			cond_resched();
+			spin_lock_bh(&gn->lock);
 		}
+		if (!over)
+			continue;
+		list_del(&decline->list);
+		gn->n_declines--;
 		kfree(decline);
 	}
+	list_splice(&due, &gn->declines);
+	spin_unlock_bh(&gn->lock);
 }

@@ -55,8 +55,11 @@ static void gsk_group_props(struct gsk_net *gn, struct gsk_group *grp)
 {
 	struct gpe_group_info info;
 
-	grp->slow = gpe_group_find(gn->node, grp->name, &info) ?
-			    0 : msecs_to_jiffies(info.props.slow_ms);
+	if (gpe_group_find(gn->node, grp->name, &info))
+		memset(&info.props, 0, sizeof(info.props));
+	grp->slow = msecs_to_jiffies(info.props.slow_ms);
+	grp->resync = info.props.resync;
+	grp->state_bytes = info.props.state_bytes;
 }
 
 /*
@@ -165,6 +168,10 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	list_add_tail(&rec->link, &grp->log);
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view(gn, grp, rec);
+	else if (rec->type == GPE_REC_COPY)
+		WRITE_ONCE(grp->state_room,
+			   min_t(u32, grp->state_bytes,
+				 gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K));
 	list_for_each_entry(gsk, &grp->members, in_grp) {
 		if (!gsk->attached)
 			continue;

@@ -48,6 +48,11 @@
  * @view_gen: counts views, see gsk_group_view()
  * @n_asks: questions to all of its local members that are not over yet
  * @slow: how long a member may hold up senders, in jiffies; 0: without limit
+ * @resync: after that it loses its queue, and is given the state again
+ * @state_bytes: the property of that name
+ * @state_room: least limit of its local members, while one of them takes or gives the
+ *	state; else 0. Readers look at it without the lock
+ * @state_at: jiffies when it was checked last whether one does
  * @name: of the group
  *
  * All under gn->lock. A group is made by the first bind. It is freed when the
@@ -66,6 +71,10 @@ struct gsk_group {
 	u64 view_gen;
 	u32 n_asks;
 	unsigned long slow;
+	bool resync;
+	u32 state_bytes;
+	u32 state_room;
+	unsigned long state_at;
 	char name[GROUP_NAME_MAX + 1];
 };
 
@@ -171,6 +180,17 @@ struct gsk_back {
 	bool resumed;
 };
 
+/* How far a member is with the last copy that it was to take. */
+enum gsk_take {
+	GSK_TAKE_VOID,		/* there is none, or it has failed */
+	GSK_TAKE_OFFERED,	/* the program has yet to accept it */
+	GSK_TAKE_RUNS,
+	GSK_TAKE_DONE,
+};
+
+/* A program has this time to read that it is to take the state, and to accept it. */
+#define GSK_TAKE_TIME	(2 * GROUP_STATE_MS * HZ / 1000)
+
 /**
  * struct gsk_sock - a socket, and the member or client that it is
  * @sk: first; its lock guards @bound, @props, @charged and changes of @limit
@@ -266,6 +286,13 @@ struct gsk_back {
  * @stateless: it is to be given the state, and reads no messages to all before
  *	that
  * @cut: the view at which it was last given the state, or is to be
+ * @take: the view of the last copy that was delivered for it to take
+ * @taking: enum gsk_take, of that copy
+ * @take_timer: ends when that copy should have been accepted; holds @sk
+ * @give_to: the taker of the last copy that it has read of as a donor
+ * @give_token: the token of that copy
+ * @lagging: all its records are dropped until it reads GROUP_STATE_LOST
+ * @lose: the worker has to tell the engine that the state of this view is lost
  * @copies: struct gsk_copy, see copy.c
  * @n_copies: how many they are
  * @accept_lock: one accept at a time; not under gn->lock
@@ -378,6 +405,13 @@ struct gsk_sock {
 	u64 received;
 	bool stateless;
 	struct gpe_vid cut;
+	struct gpe_vid take;
+	u8 taking;
+	struct timer_list take_timer;
+	struct gpe_addr give_to;
+	u64 give_token;
+	bool lagging;
+	struct gpe_vid lose;
 	struct list_head copies;
 	u32 n_copies;
 	struct mutex accept_lock;
@@ -404,6 +438,18 @@ struct gsk_sock {
 static inline struct gsk_sock *gsk_sk(const struct sock *sk)
 {
 	return (struct gsk_sock *)sk;
+}
+
+static inline bool gsk_same_vid(const struct gpe_vid *a, const struct gpe_vid *b)
+{
+	return a->epoch == b->epoch && a->seq == b->seq;
+}
+
+/* Under gn->lock: how far the member is with the copy that is cut at @vid. */
+static inline enum gsk_take gsk_taking(const struct gsk_sock *gsk,
+				       const struct gpe_vid *vid)
+{
+	return gsk_same_vid(&gsk->take, vid) ? gsk->taking : GSK_TAKE_VOID;
 }
 
 /* Are all messages of its group best effort? */
@@ -545,6 +591,12 @@ void gsk_sock_unlink(struct gsk_sock *gsk);
 bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last);
 void gsk_group_abandon(struct gsk_net *gn);
 
+/* ---- slow.c ---- */
+
+void gsk_slow_reader(struct timer_list *t);
+void gsk_slow_taker(struct timer_list *t);
+void gsk_slow_copy(struct gsk_sock *gsk);
+
 /* ---- queue.c ---- */
 
 struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk);
@@ -566,7 +618,11 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass);
 void gsk_queue_read(struct gsk_sock *gsk);
 u32 gsk_queue_spare(const struct gsk_sock *gsk);
-void gsk_queue_slow(struct timer_list *t);
+void gsk_queue_overrun(struct gsk_sock *gsk);
+void gsk_queue_watch(struct gsk_sock *gsk);
+void gsk_queue_lose(struct gsk_sock *gsk, const struct gpe_vid *vid);
+bool gsk_queue_shed(struct gsk_sock *gsk);
+void gsk_queue_caught_up(struct gsk_sock *gsk);
 void gsk_queue_due(struct gsk_sock *gsk);
 bool gsk_queue_options(struct gsk_sock *gsk);
 void gsk_queue_over(struct gsk_sock *gsk);

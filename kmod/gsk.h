@@ -28,6 +28,7 @@
  *  6  run                       the only caller of the engine
  *  5  transmit                  queues of datagrams to peers
  *  5  group                     delivery to the members of a group on this node
+ *  5  slow                      members that hold up senders, or take no state
  *  5  record                    recordings of what the engine was given
  *  4  queue                     the records that a member has yet to read
  *  4  way                       which bearer sends to which peer
@@ -84,6 +85,8 @@ enum gsk_limit {
 	GSK_MAX_USER_MEMBERS,	/* gsk_user.members */
 	GSK_MAX_USER_GROUPS,	/* gsk_user.groups */
 	GSK_MAX_USER_KBYTES,	/* gsk_user.kbytes */
+	GSK_MAX_STATE_KBYTES,	/* gsk_group.state_room */
+	GSK_MAX_STATE_IDLE_MS,	/* a copy that does not move, see end.c */
 	GSK_LIMITS
 };
 
@@ -154,6 +157,7 @@ enum gsk_limit {
  * @packet: what socket filters look at, see filter.c; made and freed with @node,
  *	under @lock
  * @packet_of: the message that is in it
+ * @tally: counters of the glue, see gsk_tally()
  * @filtered: messages that filters have dropped, under @lock
  * @losses: nodes that were lost, and why: see loss.c; NULL until a view has
  *	changed. Set under @lock
@@ -210,6 +214,7 @@ struct gsk_net {
 	struct sk_buff *packet;
 	struct gpe_rec *packet_of;
 	u64 filtered;
+	u32 tally[GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS];
 	struct gsk_losses *losses;
 	bool dead;
 };
@@ -288,6 +293,13 @@ void gsk_node_cfg(struct gsk_net *gn, struct gpe_cfg *cfg);
  * process sees it.
  */
 void gsk_node_host(struct gsk_net *gn);
+/* Counts an event that the engine does not see: LIMIT_MEMBERS to SLOW_RESYNCED. */
+static inline void gsk_tally(struct gsk_net *gn, enum gpe_counter nr)
+{
+	lockdep_assert_held(&gn->lock);
+	gn->tally[nr - GPE_CNT_LIMIT_MEMBERS]++;
+}
+
 /* All counters, GPE_CNT_N of them; zero without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val);
 /* The number that identifies a cluster on the wire. */

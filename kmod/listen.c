@@ -349,6 +349,9 @@ static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
 	}
 	if (kept)
 		return;
+	spin_lock_bh(&gn->lock);
+	gsk_tally(gn, GPE_CNT_STATE_REFUSED);
+	spin_unlock_bh(&gn->lock);
 	kfree(call);
 	/* Closed with an error, so that the taker asks for another donor. */
 	sock_no_linger(sk);

@@ -109,6 +109,12 @@ static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 		if (err == -EDQUOT && gsk_user_privileged(gsk->gn))
 			err = gsk_member_enter(gsk, fresh, &user, true);
 	}
+	if (err && err != -ENOMEM) {
+		spin_lock_bh(&gsk->gn->lock);
+		gsk_tally(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
+						    GPE_CNT_LIMIT_MEMBERS);
+		spin_unlock_bh(&gsk->gn->lock);
+	}
 	kfree(user);
 	if (fresh && gsk->grp != fresh) {
 		kfree(fresh);
@@ -274,50 +280,53 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 /* ---- from the worker ---- */
 
 /*
- * The next member that is to be evicted, with a reference. Members that are
- * gone already only have to stop holding senders back: that is done here.
+ * Under gn->lock: makes the event that the engine has to get about a member of
+ * gn->evict. False: there is none.
  */
-static struct gsk_sock *gsk_member_next_evict(struct gsk_net *gn, bool *more)
+static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
 {
-	struct gsk_sock *gsk;
-
-	spin_lock_bh(&gn->lock);
-	gsk = list_first_entry_or_null(&gn->evict, struct gsk_sock, evict);
-	*more = gsk;
-	if (gsk && gsk->gone && !gsk_queue_release(gsk)) {
-		gsk = NULL;
-	} else if (gsk) {
-		list_del_init(&gsk->evict);
-		if (gsk->gone) {
-			__sock_put(&gsk->sk);
-			gsk = NULL;
-		}
+	if (gsk->overrun) {
+		ev->type = GPE_EV_LEAVE;
+		ev->leave.local_at = &gsk->local;
+		ev->leave.why = GPE_WHY_OVERRUN;
+	} else {
+		ev->type = GPE_EV_COPY;
+		ev->copy.local_at = &gsk->local;
+		ev->copy.vid = gsk->lose;
+		ev->copy.result = GPE_COPY_LOST;
 	}
-	spin_unlock_bh(&gn->lock);
-	return gsk;
+	return !gsk->gone;
 }
 
 /**
  * gsk_members_evict() - evict members that have too much unread; end the hold
- *	on senders of members that are gone
+ *	on senders of members that are gone, or have lost the state
  * @gn: the node
  *
  * Context: the worker.
  */
 void gsk_members_evict(struct gsk_net *gn)
 {
-	bool more;
+	struct gsk_sock *gsk;
 
 	do {
-		struct gpe_event ev = { .type = GPE_EV_LEAVE };
-		struct gsk_sock *gsk = gsk_member_next_evict(gn, &more);
+		struct gpe_event ev = {};
+		bool done, tell;
 
-		if (gsk) {
-			ev.leave.local_at = &gsk->local;
-			ev.leave.why = GPE_WHY_OVERRUN;
+		spin_lock_bh(&gn->lock);
+		gsk = list_first_entry_or_null(&gn->evict, struct gsk_sock,
+					       evict);
+		done = gsk && (!gsk->stateless || gsk_queue_shed(gsk)) &&
+		       (!gsk->gone || gsk_queue_release(gsk));
+		if (done)
+			list_del_init(&gsk->evict);
+		tell = done && gsk_member_event(gsk, &ev);
+		spin_unlock_bh(&gn->lock);
+		gsk_wake_flush(gn);
+		if (tell)
 			gsk_run_task(gn, &ev);
+		if (done)
 			sock_put(&gsk->sk);
-		}
 		cond_resched();
-	} while (more);
+	} while (gsk);
 }

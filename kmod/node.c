@@ -26,12 +26,15 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	const struct gsk_bearers *b = gsk_bearers(gn);
 	u64 unknown = b ? atomic64_read(&b->rx_unknown) : 0;
 	u64 empty = b ? atomic64_read(&b->rx_empty) : 0;
+	u32 i;
 
 	memset(val, 0, GPE_CNT_N * sizeof(*val));
 	spin_lock_bh(&gn->lock);
 	if (gn->node)
 		memcpy(val, gpe_counters(gn->node), GPE_CNT_N * sizeof(*val));
 	val[GPE_CNT_MSG_FILTERED] = gn->filtered;
+	for (i = 0; i < ARRAY_SIZE(gn->tally); i++)
+		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->tally[i];
 	spin_unlock_bh(&gn->lock);
 	/* The engine does not see datagrams that the bearers drop. */
 	val[GPE_CNT_RX_PACKETS] += unknown + empty;

@@ -127,12 +127,16 @@ static bool gsk_wants_views(const struct gsk_sock *gsk)
 /* Do the socket's options exclude this record? */
 static bool gsk_unwanted(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
+	if (unlikely(gsk->lagging))
+		return true;
 	switch ((enum gpe_rec_type)rec->type) {
 	case GPE_REC_MSG:
 		return gsk->stateless || (!gsk->loopback && gsk_own(gsk, rec));
 	case GPE_REC_COPY:
+		/* A donor may have lost the state since it was chosen. */
 		return !gsk_addressed(gsk, &gsk_rec_copy(rec)->taker) &&
-		       !gsk_addressed(gsk, &gsk_rec_copy(rec)->donor);
+		       (gsk->stateless ||
+			!gsk_addressed(gsk, &gsk_rec_copy(rec)->donor));
 	case GPE_REC_VIEW:
 		if (gsk_resumes_at(gsk, rec) &&
 		    (gsk->events & BIT(GROUP_EV_RESUMED)))
@@ -266,8 +270,11 @@ static void gsk_queue_copied(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 	if (copy->how == GPE_COPY_WAIT || !gsk_addressed(gsk, &copy->taker))
 		return;
-	gsk->stateless = false;
 	gsk->cut = copy->vid;
+	gsk->stateless = copy->how == GPE_COPY_TAKE &&
+			 gsk_taking(gsk, &copy->vid) == GSK_TAKE_VOID;
+	if (gsk->lagging)
+		gsk_queue_lose(gsk, &copy->vid);
 }
 
 /* Moves the cursor past its record, which may free the record. */
@@ -285,7 +292,7 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 		gsk_queue_viewed(gsk, rec);
 		gsk->away = gsk_queue_away(gsk, rec);
 		/* Others went on without it: it is given the state again. */
-		if (gsk->away && gsk->share)
+		if (gsk->share && gsk_back_at(gsk, rec) < gsk->n_backs)
 			gsk->stateless = true;
 		gsk_backs_drop(gsk, gsk_pos(rec));
 	} else if (rec->type == GPE_REC_COPY) {
@@ -598,62 +605,87 @@ void gsk_queue_due(struct gsk_sock *gsk)
 }
 
 /* The member has too much unread: the worker evicts it. */
-static void gsk_queue_overrun(struct gsk_sock *gsk)
+void gsk_queue_overrun(struct gsk_sock *gsk)
 {
 	if (gsk->overrun || !gsk->local)
 		return;
 	gsk->overrun = true;
+	gsk_tally(gsk->gn, GPE_CNT_SLOW_EVICTED);
 	gsk_queue_due(gsk);
-}
-
-/* Has it messages to read, and does a sender wait for members of this node? */
-static bool gsk_holds_up(const struct gsk_sock *gsk)
-{
-	const struct gpe_node *node = gsk->gn->node;
-	struct gpe_group_info info;
-
-	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->n_others || !node ||
-	    gpe_group_find(node, gsk->grp->name, &info))
-		return false;
-	return info.asked_by || info.waits_for == gsk->self.node ||
-	       gsk->grp->n_blocked;
 }
 
 /*
  * Looks four times in gsk_group.slow whether the member holds up senders, but not so
  * often that a user's many members could keep a processor busy.
  */
-static void gsk_queue_watch(struct gsk_sock *gsk)
+void gsk_queue_watch(struct gsk_sock *gsk)
 {
 	sk_reset_timer(&gsk->sk, &gsk->slow_timer,
 		       jiffies + max(gsk->grp->slow / 4, (unsigned long)HZ / 10) + 1);
 }
 
 /**
- * gsk_queue_slow() - a member may have held up senders for too long
- * @t: its @slow_timer
+ * gsk_queue_lose() - the member loses its state, or the copy that it was to take
+ * @gsk: the socket; gn->lock held
+ * @vid: the view that this is cut at
+ *
+ * The worker passes over its messages, and tells the engine.
  */
-void gsk_queue_slow(struct timer_list *t)
+void gsk_queue_lose(struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
-	struct gsk_sock *gsk = from_timer(gsk, t, slow_timer);
-	struct gsk_net *gn = gsk->gn;
-	bool held;
+	lockdep_assert_held(&gsk->gn->lock);
+	if (gsk_same_vid(&gsk->take, vid))
+		gsk->taking = GSK_TAKE_VOID;
+	if (gsk_same_vid(&gsk->cut, vid))
+		gsk->stateless = true;
+	if (gsk->closed)
+		return;
+	gsk->lose = *vid;
+	gsk_queue_due(gsk);
+}
 
-	spin_lock_bh(&gn->lock);
-	held = gsk->slow;
-	gsk->slow = gsk->attached && !gsk->closed && gsk->grp->slow &&
-		    gsk_holds_up(gsk);
-	if (gsk->slow && !held)
-		gsk->slow_from = jiffies;
-	if (gsk->slow && time_after_eq(jiffies, gsk->slow_from + gsk->grp->slow) &&
-	    time_after_eq(jiffies, gsk->next_at + gsk->grp->slow))
-		gsk_queue_overrun(gsk);
-	else if (gsk->attached && !gsk->closed && gsk->grp->slow &&
-		 gsk->n_others)
-		gsk_queue_watch(gsk);
-	spin_unlock_bh(&gn->lock);
-	sock_put(&gsk->sk);
+/**
+ * gsk_queue_shed() - pass over what a member without the state does not read
+ * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
+ *
+ * Answers stay, since a question ends only when they are read.
+ *
+ * Return: false if there is more: drop the lock and call again.
+ */
+bool gsk_queue_shed(struct gsk_sock *gsk)
+{
+	struct gpe_rec *rec, *next;
+	u32 budget = GSK_BATCH;
+
+	list_for_each_entry_safe(rec, next, &gsk->ones, link) {
+		if (!gsk->lagging || rec->talk > GPE_TALK_ASK ||
+		    rec == gsk->reading || !--budget)
+			break;
+		gsk_ask_decline(gsk, rec);
+		gsk_queue_pass_one(gsk, rec);
+	}
+	return gsk_queue_options(gsk) && budget;
+}
+
+/**
+ * gsk_queue_caught_up() - the member has read that its queue was dropped
+ * @gsk: the socket; gn->lock held
+ */
+void gsk_queue_caught_up(struct gsk_sock *gsk)
+{
+	gsk->lagging = false;
+	gsk_hole_add(gsk, gsk->grp->next_pos - 1);
+}
+
+/* The record says that this member is to take the state: its time begins. */
+static void gsk_queue_offered(struct gsk_sock *gsk,
+			      const struct gpe_copy_rec *copy)
+{
+	if (copy->how != GPE_COPY_TAKE || !gsk_addressed(gsk, &copy->taker))
+		return;
+	gsk->take = copy->vid;
+	gsk->taking = GSK_TAKE_OFFERED;
+	sk_reset_timer(&gsk->sk, &gsk->take_timer, jiffies + GSK_TAKE_TIME);
 }
 
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
@@ -735,6 +767,8 @@ void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec)
 	}
 	if (unlikely(rec->lossy) && gsk_lossy_drops(gsk, rec, false))
 		return;
+	if (rec->type == GPE_REC_COPY)
+		gsk_queue_offered(gsk, gsk_rec_copy(rec));
 	gsk_ask_asked(gsk, rec);
 	tag->readers++;
 	tag->holders += gsk_holds(gsk, rec);
@@ -781,7 +815,8 @@ void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (rec->talk > GPE_TALK_ASK) {
 		if (!gsk_ask_answered(gsk, rec))
 			return;
-	} else if (gsk_filter_there(gsk) && !gsk_filter_takes(gsk, rec)) {
+	} else if (gsk->lagging ||
+		   (gsk_filter_there(gsk) && !gsk_filter_takes(gsk, rec))) {
 		gsk_ask_decline(gsk, rec);
 		return;
 	}

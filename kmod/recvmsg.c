@@ -16,6 +16,7 @@ enum gsk_found {
 	GSK_RESUME,	/* a resumed event that precedes a view */
 	GSK_REASON,	/* why an answer does not come */
 	GSK_STABLE,	/* the event GROUP_EV_STABLE */
+	GSK_LOST,	/* the event GROUP_STATE_LOST */
 	GSK_EVICTED,	/* the last record of a member that was evicted */
 	GSK_END,
 };
@@ -29,6 +30,8 @@ static enum gsk_found gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (gsk_asks(gsk) &&
 	    gsk_ask_reason(gsk, rec ? gsk_pos(rec) : U64_MAX, NULL, false))
 		return GSK_REASON;
+	if (unlikely(gsk->lagging) && !gsk->skipping)
+		return GSK_LOST;
 	if (rec)
 		return gsk_resumes_at(gsk, rec) &&
 				       (gsk->events & BIT(GROUP_EV_RESUMED)) ?
@@ -454,6 +457,38 @@ static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	return ret;
 }
 
+/* The member's queue was dropped. Its program runs again, so it can take the state. */
+static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			 bool pass)
+{
+	struct group_event ev = { .type = GROUP_EV_STATE,
+				  .state = GROUP_STATE_LOST };
+	int ret = gsk_recv_plain(msg, len, NULL, &ev);
+	struct gpe_vid cut;
+
+	if (ret < 0 || !pass)
+		return ret;
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_queue_caught_up(gsk);
+	cut = gsk->cut;
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk_copy_end(gsk, &cut, false);
+	return ret;
+}
+
+/* Under gn->lock: ends the room for state transfer, when none is left on this node. */
+static void gsk_recv_room(struct gsk_sock *gsk)
+{
+	struct gsk_group *grp = gsk->grp;
+
+	/* Once a tick, since the engine looks at all members for the answer. */
+	if (grp->state_at == jiffies || !gsk->local)
+		return;
+	grp->state_at = jiffies;
+	if (!gpe_copy_here(gsk->gn->node, gsk->local))
+		WRITE_ONCE(grp->state_room, 0);
+}
+
 /* Done with the record that gsk_find() pinned. */
 static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_found found,
 			  const struct gpe_rec *rec, bool pass)
@@ -478,6 +513,8 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_found found,
 		spin_lock_bh(&gn->lock);
 		done = gsk_queue_skip(gsk);
 	}
+	if (unlikely(gsk->grp->state_room))
+		gsk_recv_room(gsk);
 	if (unlikely(gsk->gone) && pass)
 		gsk_queue_over(gsk);
 	spin_unlock_bh(&gn->lock);
@@ -505,6 +542,8 @@ static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		return gsk_recv_reason(gsk, msg, !(flags & MSG_PEEK));
 	case GSK_STABLE:
 		return gsk_recv_stable(gsk, msg, len, !(flags & MSG_PEEK));
+	case GSK_LOST:
+		return gsk_recv_lost(gsk, msg, len, !(flags & MSG_PEEK));
 	case GSK_EVICTED:
 		ev.reason = gsk->why;
 		ret = gsk_recv_plain(msg, len,
@@ -592,8 +631,9 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 }
 
 /*
- * SO_RCVBUF was changed: the new limit counts for what senders are granted from
- * now on. If a higher limit cannot be charged, the old one stays.
+ * The limit has changed, by SO_RCVBUF or for a state transfer. It counts for what
+ * senders are granted from now on.
+ * If a higher limit cannot be charged, the old one stays.
  */
 static void gsk_recv_relimit(struct gsk_sock *gsk)
 {

@@ -309,8 +309,9 @@ static int gsk_release(struct socket *sock)
 	if (gsk_sk(sk)->bound) {
 		gsk_calls_leave(gsk_sk(sk));
 		gsk_member_leave(gsk_sk(sk), true);
-		/* It is closed, so the timer is not started again. */
+		/* It is closed, so the timers are not started again. */
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow_timer);
+		sk_stop_timer_sync(sk, &gsk_sk(sk)->take_timer);
 		gsk_sock_uncharge(gsk_sk(sk));
 	}
 	/* Also gives back what SO_RESERVE_MEM has charged. */
@@ -384,7 +385,8 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	timer_setup(&sk->sk_timer, gsk_copy_timeout, 0);
 	INIT_LIST_HEAD(&gsk->asks);
 	timer_setup(&gsk->ask_timer, gsk_ask_timeout, 0);
-	timer_setup(&gsk->slow_timer, gsk_queue_slow, 0);
+	timer_setup(&gsk->slow_timer, gsk_slow_reader, 0);
+	timer_setup(&gsk->take_timer, gsk_slow_taker, 0);
 	gsk_count_created(GSK_OBJ_SOCK);
 	return 0;
 }

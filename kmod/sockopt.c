@@ -86,12 +86,16 @@ static int gsk_set_props(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return -EFAULT;
 	if (p.pad || p.mode & ~GPE_MODES || p.order > GROUP_ORDER_LOSSY ||
 	    p.msg_max > GROUP_MSG_MAX || p.slow_ms > S32_MAX ||
-	    (p.orders & ~GPE_LEVELS))
+	    (p.orders & ~GPE_LEVELS) || p.state_takers > GROUP_TAKERS_MAX ||
+	    p.slow > GROUP_SLOW_RESYNC || (p.slow && !p.slow_ms))
 		return -EINVAL;
 	props.order = p.order;
 	props.orders = p.orders;
 	props.msg_max = p.msg_max;
 	props.slow_ms = p.slow_ms;
+	props.resync = p.slow == GROUP_SLOW_RESYNC;
+	props.state_bytes = p.state_bytes;
+	props.state_takers = p.state_takers;
 	props.perm.mode = p.mode;
 	if (gsk_is_dgram(gsk))
 		err = gsk_props_dgram(&props);
@@ -289,14 +293,14 @@ static struct gpe_props gsk_group_props(struct gsk_sock *gsk)
 	spin_lock_bh(&gn->lock);
 	if (gsk->joined && gsk->local &&
 	    !gpe_group_find(gn->node, gsk->grp->name, &info)) {
+		props = info.props;
 		props.order = gpe_props_level(&info.props);
 		props.orders = info.props.orders ? info.props.orders :
 						   GPE_LEVELS;
 		props.msg_max = info.props.msg_max ? info.props.msg_max :
 				gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
 						    GROUP_MSG_MAX;
-		props.slow_ms = info.props.slow_ms;
-		props.perm = info.props.perm;
+		props.state_takers = gpe_props_takers(&info.props);
 	}
 	spin_unlock_bh(&gn->lock);
 	return props;
@@ -311,6 +315,9 @@ static int gsk_get_props(struct gsk_sock *gsk, char __user *val, int len)
 		.msg_max = props.msg_max,
 		.mode = props.perm.mode,
 		.slow_ms = props.slow_ms,
+		.slow = props.resync ? GROUP_SLOW_RESYNC : GROUP_SLOW_EVICT,
+		.state_bytes = props.state_bytes,
+		.state_takers = props.state_takers,
 	};
 
 	if (len < sizeof(p))

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The files in /proc/sys/net/group: how many members a namespace may have, and
- * how many members, groups and how much memory each user. No namespace may have more than the
- * initial one's values say: the owner of a user namespace can set its own limits,
- * but not raise them above those.
+ * The files in /proc/sys/net/group: limits of a namespace, of each user, and of state
+ * transfer. The owner of a user namespace can set its own limits, but not raise them
+ * above those of the initial namespace.
  */
 #include <linux/mm.h>
 #include <linux/sizes.h>
@@ -16,6 +15,8 @@ static const char *const gsk_limit_name[GSK_LIMITS] = {
 	[GSK_MAX_USER_MEMBERS] = "max_user_members",
 	[GSK_MAX_USER_GROUPS] = "max_user_groups",
 	[GSK_MAX_USER_KBYTES] = "max_user_kbytes",
+	[GSK_MAX_STATE_KBYTES] = "max_state_kbytes",
+	[GSK_MAX_STATE_IDLE_MS] = "max_state_idle_ms",
 };
 
 /*
@@ -28,6 +29,8 @@ static unsigned int gsk_limit_first[GSK_LIMITS] = {
 	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX / 16,
 	[GSK_MAX_USER_GROUPS] = GPE_GROUPS_MAX / 8,
+	[GSK_MAX_STATE_KBYTES] = SZ_64M / SZ_1K,
+	[GSK_MAX_STATE_IDLE_MS] = 3 * GROUP_STATE_MS,
 };
 
 static unsigned int gsk_limit_least = 1;
@@ -36,6 +39,8 @@ static unsigned int gsk_limit_most[GSK_LIMITS] = {
 	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_GROUPS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_KBYTES] = UINT_MAX,
+	[GSK_MAX_STATE_KBYTES] = SZ_1G / SZ_1K,
+	[GSK_MAX_STATE_IDLE_MS] = INT_MAX,
 };
 
 /**

@@ -3,9 +3,9 @@
  * Users: their rights in a group (engine/gpe_may.h), and their limits.
  *
  * The members and groups of each user in a namespace are counted, and the memory for
- * what these members have yet to read, so that no user can have all that others need. A group counts for the user of its oldest member on
- * this node: so nobody can use up what belongs to another user by staying in that
- * user's groups.
+ * what these members have yet to read, so that no user can have all that others need.
+ * A group counts for the user of its oldest member on this node: so nobody can use up
+ * what belongs to another user by staying in that user's groups.
  *
  * A privileged process is counted, and not refused: it could raise the limits
  * itself.

@@ -37,7 +37,7 @@ pair sim-faults 900 make -s sim-faults
 pair judge 300 make -s judge
 pair judge-py 300 make -s judge-py
 pair judges 300 make -s judges GOOD=20 \
-	MUTANTS='VIEW_RANKS STAMP_OLD CAUSAL_FREE TOTAL_LOCAL MARK_EARLY'
+	MUTANTS='VIEW_RANKS STAMP_OLD CAUSAL_FREE TOTAL_LOCAL MARK_EARLY STATE_TWO STATE_NONE'
 settle 0
 
 for kernel in 6.1 6.12; do

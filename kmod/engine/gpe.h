@@ -62,6 +62,11 @@ enum gpe_why {
  * @orders: mask of 1 << level that may be used
  * @msg_max: bytes
  * @slow_ms: for the host: how long a member may hold up senders
+ * @state_bytes: for the host: room for messages while the state is transferred
+ * @state_takers: members that one donor gives the state at once; GPE_TAKERS
+ * @resync: for the host: a member that holds up senders loses its queue, and stays
+ * @founding: set by the engine: the first member takes part in state transfer, and no
+ *	state has begun yet. Messages to all wait, since they would be in no state
  * @perm: who may use it. Only the one who makes the group says that, and then
  *	zero means zero
  */
@@ -70,8 +75,17 @@ struct gpe_props {
 	u32 orders;
 	u32 msg_max;
 	u32 slow_ms;
+	u32 state_bytes;
+	u8 state_takers;
+	bool resync;
+	bool founding;
 	struct gpe_perm perm;
 };
+
+static inline u32 gpe_props_takers(const struct gpe_props *props)
+{
+	return props->state_takers ? props->state_takers : GPE_TAKERS;
+}
 
 /* All levels that a message can have, as a mask. */
 #define GPE_LEVELS		(2 * BIT(GPE_LOSSY) - 1)
@@ -420,18 +434,25 @@ struct gpe_ev_limit {
 	u32 limit;
 };
 
+enum gpe_copy_result {
+	GPE_COPY_AGAIN,		/* the member lacks the state, and wants a copy */
+	GPE_COPY_GOT,		/* it has read all of the state */
+	GPE_COPY_LOST,		/* it lacks the state, and its program is not ready
+				 * for a copy: GPE_COPY_AGAIN follows when it is
+				 */
+};
+
 /**
- * struct gpe_ev_copy - a member has read the state that it was to take, or it
- *	cannot be had from that donor
+ * struct gpe_ev_copy - a member has the state that it was to take, or lacks it
  * @local_at: where the host keeps its handle
  * @vid: view of the copy, see gpe_copy_rec.vid. If another one was begun since,
  *	the event has no effect
- * @got: it has read all of it; else it gets another copy
+ * @result: enum gpe_copy_result
  */
 struct gpe_ev_copy {
 	struct gpe_local *const *local_at;
 	struct gpe_vid vid;
-	bool got;
+	u8 result;
 };
 
 /**
@@ -753,6 +774,10 @@ bool gpe_may_send(const struct gpe_local *loc);
  * -EAGAIN: not known yet. GPE_ACT_WAKE tells when it is.
  */
 int gpe_perm_result(const struct gpe_local *loc);
+/* Does a member of this node take or give the state of the group of @loc? */
+bool gpe_copy_here(const struct gpe_node *node, const struct gpe_local *loc);
+/* Does @loc have the state of its group, while no other member can give it? */
+bool gpe_copy_last(const struct gpe_node *node, const struct gpe_local *loc);
 /* This node's own id and incarnation; port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
@@ -884,6 +909,15 @@ enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr);
 	X(BEAT_LATER, "beat_late_more", "heartbeats late by more")	\
 	X(BLOCKED_CREDIT, "blocked_credit", "sends held for a receiver")	\
 	X(BLOCKED_WINDOW, "blocked_window", "sends held for the window")	\
+	X(STATE_QUEUED, "state_queued", "takers that found all donors busy")	\
+	X(LIMIT_DIR, "limit_directory", "joins refused: no place is left")	\
+	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")	\
+	X(LIMIT_USER, "limit_user", "joins refused: a user's limit")	\
+	X(LIMIT_ASKS, "limit_questions", "questions beyond a limit")	\
+	X(STATE_REFUSED, "state_refused", "connections for no copy")	\
+	X(STATE_STALLED, "state_stalled", "copies that did not move")	\
+	X(SLOW_EVICTED, "slow_evicted", "slow readers evicted")		\
+	X(SLOW_RESYNCED, "slow_resynced", "slow readers' queues dropped")	\
 	X(DROP_SHORT, "drop_short", "datagram or field cut off")	\
 	X(DROP_VERSION, "drop_version", "other wire version or magic")	\
 	X(DROP_CLUSTER, "drop_cluster", "other cluster name")		\

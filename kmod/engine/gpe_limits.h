@@ -33,7 +33,7 @@
 #endif
 
 /* Version of the wire format; raised with every change of it. */
-#define GPE_VERSION		14
+#define GPE_VERSION		15
 
 enum {
 	/* Nodes of an epoch: as many as struct gpe_set has room for. */
@@ -197,6 +197,8 @@ enum {
  */
 #define GPE_COPY_AGAIN_NS	(250 * GPE_MS)
 #define GPE_COPY_WAITS		20
+/* Members that one donor gives the state at once, unless its group says otherwise. */
+#define GPE_TAKERS		10
 /* A copy that still goes on after this moves: a try that fails takes less. */
 #define GPE_COPY_MOVES_NS	(20000 * GPE_MS)
 

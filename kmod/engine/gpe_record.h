@@ -21,7 +21,7 @@
 
 #include "gpe.h"
 
-#define GPE_RECORD_VERSION	13
+#define GPE_RECORD_VERSION	14
 #define GPE_RECORD_HEAD		(80 + GPE_HOST_MAX + 1)
 /* Bytes of a step before the event's fields, and after them. */
 #define GPE_RECORD_EVENT	15

@@ -166,7 +166,7 @@ static void gpe_group_lacks(const struct gpe_node *node,
 	if (!grp->copies)
 		return;
 	list_for_each_entry(h, &grp->copies->holders, list) {
-		if (!h->takes || h->tries <= info->state_tries ||
+		if (h->has || h->tries <= info->state_tries ||
 		    node->run.now - h->named_ns > GPE_COPY_MOVES_NS)
 			continue;
 		info->state_tries = h->tries;
@@ -252,4 +252,29 @@ bool gpe_copy_stands(const struct gpe_node *node, const char *name,
 		grp && grp->copies ? gpe_holder_find(grp->copies, taker) : NULL;
 
 	return h && h->takes && h->token == token;
+}
+
+bool gpe_copy_here(const struct gpe_node *node, const struct gpe_local *loc)
+{
+	const struct gpe_holder *h;
+
+	if (loc->grp && loc->grp->copies)
+		list_for_each_entry(h, &loc->grp->copies->holders, list)
+			if (h->takes && (gpe_is_self(node, &h->addr) ||
+					 gpe_is_self(node, &h->from)))
+				return true;
+	return false;
+}
+
+bool gpe_copy_last(const struct gpe_node *node, const struct gpe_local *loc)
+{
+	const struct gpe_holder *h;
+
+	if (!loc->grp || !loc->grp->copies || loc->copy < GPE_LC_TELL)
+		return false;
+	list_for_each_entry(h, &loc->grp->copies->holders, list)
+		if (h->has && h->gives &&
+		    !(h->addr.port == loc->port && gpe_is_self(node, &h->addr)))
+			return false;
+	return true;
 }

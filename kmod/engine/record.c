@@ -131,6 +131,9 @@ static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 	p = gpe_put32(p, join->props.orders);
 	p = gpe_put32(p, join->props.msg_max);
 	p = gpe_put32(p, join->props.slow_ms);
+	p = gpe_put32(p, join->props.state_bytes);
+	*p++ = join->props.state_takers;
+	*p++ = join->props.resync;
 	p = gpe_put32(p, join->props.perm.uid);
 	p = gpe_put32(p, join->props.perm.gid);
 	p = gpe_put32(p, join->props.perm.mode);
@@ -172,7 +175,7 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 		return gpe_put32(p, ev->leave.why);
 	case GPE_EV_COPY:
 		p = gpe_put32(p, gpe_port_at(ev->copy.local_at));
-		*p++ = ev->copy.got;
+		*p++ = ev->copy.result;
 		p = gpe_put64(p, ev->copy.vid.epoch);
 		return gpe_put64(p, ev->copy.vid.seq);
 	case GPE_EV_PERM:

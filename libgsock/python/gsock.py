@@ -94,6 +94,7 @@ class What(_Number):
     TAKE = 2  # read it from State.open()
     WAIT = 3  # nobody can give it now; another event follows
     GIVE = 4  # another member needs it as it is now: write it to State.open()
+    LOST = 5  # this member was too slow and has missed messages; another event follows
 
 
 # ---- what is read ----
@@ -279,7 +280,9 @@ class Props(NamedTuple):
     to join, to write means to send. It counts only if the join makes the group;
     otherwise the group keeps the mode that it has, and its owner: check Group.owner
     after joining. slow_ms: a member that holds up senders for so long, and reads
-    nothing, is evicted.
+    nothing, is evicted; with resync it reads What.LOST instead, and takes the state
+    again. state_bytes: room for messages while the state is transferred.
+    state_takers: members that one member gives the state at once.
     """
 
     order: int = 0
@@ -287,6 +290,9 @@ class Props(NamedTuple):
     msg_max: int = 0
     mode: int = 0
     slow_ms: int = 0
+    resync: bool = False
+    state_bytes: int = 0
+    state_takers: int = 0
 
 
 class Owner(NamedTuple):
@@ -370,6 +376,9 @@ class _Props(ctypes.Structure):
         ("msg_max", c_uint32),
         ("mode", c_uint32),
         ("slow_ms", c_uint32),
+        ("slow", c_uint32),
+        ("state_bytes", c_uint32),
+        ("state_takers", c_uint32),
         ("pad", c_uint32),
     ]
 
@@ -620,7 +629,8 @@ class Group:
         props = _Props()
         _call(_get_props, self._fd, byref(props))
         return Props(
-            props.order, props.orders, props.msg_max, props.mode, props.slow_ms
+            props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
+            bool(props.slow), props.state_bytes, props.state_takers,
         )
 
     @property

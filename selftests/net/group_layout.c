@@ -46,7 +46,7 @@ AT(group_identity, pid, 88);
 AT(group_identity, label, 104);
 SIZE(group_node, 16);
 SIZE(group_nodes, 16);
-SIZE(group_props, 24);
+SIZE(group_props, 36);
 SIZE(group_owner, 12);
 SIZE(group_state, 32);
 SIZE(group_ask, 16);

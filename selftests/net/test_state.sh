@@ -23,9 +23,9 @@ over() { ! kill -0 "${pid[$1]}"; }
 same() {
 	local name
 	for name; do
-		wait_for 20 over "$name" || return
-		grep '^sum' "$logs/$name" || return
-	done | sort -u | { read -r _ && ! read -r _; }
+		wait_for 20 over "$name" && said "$name" '^sum' || return
+	done
+	[ "$(cd "$logs" && grep -h '^sum' "$@" | sort -u | wc -l)" = 1 ]
 }
 stop() { in_node 1 group_state "$1" 0 0 stop; }
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Deliberate faults of the engine (faults.patch) for GPE_BROKEN(), each of which breaks one rule of the
- * protocol: X(name, what goes wrong, the property that the simulator then has
- * to find broken). kmod/docs/protocol.rst names them beside the rules, and
- * explains the properties.
+ * Deliberate faults of the engine (faults.patch) for GPE_BROKEN(), each of which
+ * breaks one rule of the protocol: X(name, what goes wrong, the property that the
+ * simulator then has to find broken). kmod/docs/protocol.rst names them beside the
+ * rules, and explains the properties.
  */
 #ifndef GPE_FAULT_H
 #define GPE_FAULT_H
@@ -61,6 +61,12 @@
 	X(STATE_TWO, "a second state begins while the first one is under way", \
 	  "V12") \
 	X(STATE_NONE, "a member gives a state that it does not have", "V12") \
+	X(STATE_CROWD, "a donor gets any number of takers at once", "table") \
+	X(STATE_BUSY, "a copy that has failed keeps its donor busy", "V11") \
+	X(STATE_KEPT, "a member that has lost the state counts as having it", \
+	  "V12") \
+	X(STATE_LATE, "messages are sent before the first state has begun", \
+	  "founding") \
 	X(STATE_ONCE, "the state is not asked for again in a new epoch", \
 	  "V11") \
 	X(OWN_ONCE, "another owner is not asked for again in a new epoch", \

@@ -37,6 +37,9 @@ struct sim_copy {
 	bool has;
 	bool takes;		/* a copy is under way since @since */
 	bool waits;		/* was told that nobody can give it */
+	bool first;		/* has made its group, which has no state yet */
+	bool lost;		/* has given up its state, and not asked again */
+	bool stale;		/* may be named as a donor of the state it gave up */
 	u64 sum;		/* of what it has read since the cut */
 	u64 since;
 	struct gpe_vid vid;
@@ -441,6 +444,8 @@ void check_suspended(struct sim_member *m);
 void check_stayed(const struct sim_member *m, const struct gpe_note *note);
 void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes);
 void check_resumed(struct sim_member *m);
+void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum);
+void check_gives(struct sim_member *m, const struct gpe_vid *vid);
 bool check_away(const struct sim_member *m);
 /* The view that it has read last; not for clients. */
 const struct gpe_vid *check_vid(const struct sim_member *m);

@@ -374,6 +374,22 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	free(list);
 }
 
+/* The state of the member's program, as view @vid begins. */
+void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum)
+{
+	/* JSON has no larger numbers. */
+	sum &= BIT_ULL(53) - 1;
+	note(m, "state", ",\"view\":\"%llu.%llu\",\"sum\":%llu", vid->epoch,
+	     vid->seq, sum);
+	judge_state(S.check->judge, m->m, vid_of(vid), sum);
+}
+
+void check_gives(struct sim_member *m, const struct gpe_vid *vid)
+{
+	note(m, "gives", ",\"view\":\"%llu.%llu\"", vid->epoch, vid->seq);
+	judge_gives(S.check->judge, m->m, vid_of(vid));
+}
+
 /*
  * A client is connected, or connected again, or the members have changed: @v is
  * what its node knows then.

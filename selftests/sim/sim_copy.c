@@ -3,9 +3,10 @@
  * V12: state transfer. The state of a program is the sum of all messages to all
  * members that it has read. A member that joins begins with the sum that its
  * donor had at the cut. Then all members that have the state must have the same
- * sum whenever they read the same view.
+ * sum whenever they read the same view: the judge checks that.
  *
- * Programs of some groups take part. Copies take time, and some of them fail.
+ * Programs of some groups take part. Copies take time, and some of them fail. Now and
+ * then a member loses its state, as a slow reader does.
  */
 #include "sim.h"
 
@@ -13,21 +14,14 @@
 struct gift {
 	struct gpe_vid vid;
 	struct gpe_addr taker;
-	u64 sum;
-};
-
-/* The sum of the first member that has read this view. */
-struct mark {
-	struct gpe_vid vid;
-	u32 group;
+	struct gpe_addr donor;
+	u64 token;
 	u64 sum;
 };
 
 static struct {
 	struct gift *gift;
 	u32 n_gifts;
-	struct mark *mark;
-	u32 n_marks;
 } all;
 
 /*
@@ -39,7 +33,6 @@ static struct {
 void copy_reset(void)
 {
 	free(all.gift);
-	free(all.mark);
 	memset(&all, 0, sizeof(all));
 }
 
@@ -63,6 +56,12 @@ bool copy_group(u32 group)
 	return S.copies && !((S.seed + group) % 3);
 }
 
+/* Members that a donor of this group gives the state at once. */
+static u32 takers(u32 group)
+{
+	return (S.seed + group) % 2 ? 1 : GPE_TAKERS;
+}
+
 void copy_join(struct sim_sock *s, struct gpe_ev_join *join)
 {
 	if (!copy_group(s->group))
@@ -70,42 +69,34 @@ void copy_join(struct sim_sock *s, struct gpe_ev_join *join)
 	s->copy.share = s->port % 4 == 3 ? GPE_SHARE_TAKE :
 					   GPE_SHARE_TAKE | GPE_SHARE_GIVE;
 	join->share = s->copy.share;
+	join->props.state_takers = takers(s->group);
 }
 
 void copy_message(struct sim_sock *s, u64 id)
 {
 	u64 x = (id + 1) * 0x9e3779b97f4a7c15ULL;
 
+	if (s->copy.first)
+		sim_bad("founding",
+			"n%u-%u reads a message before there is a state",
+			s->node->index + 1, s->port);
 	s->copy.sum += x ^ x >> 29;
 }
 
 /* @anew: the node was out of the cluster, and others went on without it. */
 void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew)
 {
-	u32 i;
-
+	if (view->n == 1 && view->n_joined)
+		s->copy.first = s->copy.share;
+	else if (anew || (!view->n_joined && !view->n_left))
+		s->copy.first = false;
 	if (anew) {
 		s->copy.has = false;
 		s->copy.takes = false;
 		s->copy.waits = false;
 	}
-	if (!s->copy.has || !s->attached)
-		return;
-	for (i = all.n_marks; i--;) {
-		const struct mark *m = &all.mark[i];
-
-		if (m->group != s->group || m->vid.seq != view->id.seq ||
-		    m->vid.epoch != view->id.epoch)
-			continue;
-		if (m->sum != s->copy.sum)
-			sim_bad("V12", "n%u-%u has another state than others in view %llu.%llu",
-				s->node->index + 1, s->port, view->id.epoch,
-				view->id.seq);
-		return;
-	}
-	all.mark = grow(all.mark, all.n_marks, sizeof(*all.mark));
-	all.mark[all.n_marks++] = (struct mark){ view->id, s->group,
-						 s->copy.sum };
+	if (s->copy.has && s->attached)
+		check_state(s->member, &view->id, s->copy.sum);
 }
 
 static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
@@ -115,17 +106,30 @@ static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
 
 static void give_state(struct sim_sock *s, const struct gpe_copy_rec *rec)
 {
-	if (!s->copy.has)
-		sim_bad("V12", "n%u-%u is to give a state that it does not have",
-			s->node->index + 1, s->port);
+	char name[GPE_NAME_MAX + 1];
+	u32 i, n = 0;
+
+	check_gives(s->member, &rec->vid);
 	all.gift = grow(all.gift, all.n_gifts, sizeof(*all.gift));
-	all.gift[all.n_gifts++] = (struct gift){ rec->vid, rec->taker,
-						 s->copy.sum };
+	all.gift[all.n_gifts++] = (struct gift){
+		rec->vid, rec->taker, rec->donor, rec->token, s->copy.sum
+	};
+	snprintf(name, sizeof(name), "group%u", s->group);
+	for (i = 0; i < all.n_gifts; i++)
+		n += gpe_same_addr(&all.gift[i].donor, &rec->donor) &&
+		     gpe_copy_stands(s->node->engine, name, &all.gift[i].taker,
+				     all.gift[i].token);
+	if (n > takers(s->group))
+		sim_bad("table", "n%u-%u gives the state to %u members at once",
+			s->node->index + 1, s->port, n);
 }
 
 void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec)
 {
-	if (rec->how == GPE_COPY_TAKE && is_sock(s, &rec->donor))
+	if (is_sock(s, &rec->taker))
+		s->copy.stale = false;
+	if (rec->how == GPE_COPY_TAKE && is_sock(s, &rec->donor) &&
+	    !s->copy.stale)
 		give_state(s, rec);
 	if (!is_sock(s, &rec->taker))
 		return;
@@ -137,11 +141,12 @@ void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec)
 	s->copy.waits = rec->how == GPE_COPY_WAIT;
 	s->copy.takes = rec->how == GPE_COPY_TAKE;
 	s->copy.has = rec->how == GPE_COPY_FOUND;
+	s->copy.lost = false;
+	s->copy.vid = rec->vid;
 	if (!s->copy.takes)
 		return;
 	/* Messages that it has read before the cut are in the donor's state. */
 	s->copy.sum = 0;
-	s->copy.vid = rec->vid;
 	s->copy.taker = rec->taker;
 	s->copy.since = S.now;
 }
@@ -161,31 +166,52 @@ static const struct gift *gift_for(const struct sim_sock *s)
 	return NULL;
 }
 
+static void tell_engine(struct sim_sock *s, enum gpe_copy_result result)
+{
+	struct gpe_event ev = { .type = GPE_EV_COPY };
+
+	ev.copy.local_at = &s->local;
+	ev.copy.vid = s->copy.vid;
+	ev.copy.result = result;
+	s->copy.stale |= s->copy.has;
+	s->copy.takes = false;
+	s->copy.has = result == GPE_COPY_GOT;
+	s->copy.lost = result == GPE_COPY_LOST;
+	sim_node_step(s->node, &ev);
+}
+
+static void take_state(struct sim_sock *s)
+{
+	const struct gift *g = gift_for(s);
+
+	if ((!g && S.now < s->copy.since + PATIENCE_NS) ||
+	    sim_luck(s->node, 950))
+		return;
+	if (!g || (S.faults && sim_luck(s->node, 200))) {
+		tell_engine(s, GPE_COPY_AGAIN);
+		return;
+	}
+	s->copy.sum += g->sum;
+	tell_engine(s, GPE_COPY_GOT);
+}
+
 /* Some of the node's copies end now. */
 void copy_work(struct sim_node *n)
 {
 	u32 i;
 
 	for (i = 0; i < S.n_socks && !S.bad; i++) {
-		struct gpe_event ev = { .type = GPE_EV_COPY };
 		struct sim_sock *s = &n->sock[i];
-		const struct gift *g;
 
-		if (!s->bound || !s->copy.takes || s->closing)
+		if (!s->bound || s->closing)
 			continue;
-		g = gift_for(s);
-		if ((!g && S.now < s->copy.since + PATIENCE_NS) ||
-		    sim_luck(n, 950))
-			continue;
-		ev.copy.local_at = &s->local;
-		ev.copy.vid = s->copy.vid;
-		ev.copy.got = g && !(S.faults && sim_luck(n, 200));
-		s->copy.takes = false;
-		if (ev.copy.got) {
-			s->copy.sum += g->sum;
-			s->copy.has = true;
-		}
-		sim_node_step(n, &ev);
+		if ((s->copy.has || s->copy.takes) && S.faults &&
+		    sim_luck(n, 2))
+			tell_engine(s, GPE_COPY_LOST);
+		else if (s->copy.lost && sim_luck(n, 100))
+			tell_engine(s, GPE_COPY_AGAIN);
+		else if (s->copy.takes)
+			take_state(s);
 	}
 }
 

@@ -197,6 +197,9 @@ static void take_join(struct gpe_event *ev, char *name)
 	ev->join.props.orders = take32();
 	ev->join.props.msg_max = take32();
 	ev->join.props.slow_ms = take32();
+	ev->join.props.state_bytes = take32();
+	ev->join.props.state_takers = *take(1);
+	ev->join.props.resync = *take(1);
 	ev->join.props.perm.uid = take32();
 	ev->join.props.perm.gid = take32();
 	ev->join.props.perm.mode = take32();
@@ -273,7 +276,7 @@ static void take_event(struct gpe_event *ev, struct list_head *list,
 		break;
 	case GPE_EV_COPY:
 		ev->copy.local_at = &sock_of(take32())->local;
-		ev->copy.got = *take(1);
+		ev->copy.result = *take(1);
 		ev->copy.vid.epoch = take64();
 		ev->copy.vid.seq = take64();
 		break;

@@ -21,13 +21,13 @@ static bool is_told(const struct u_sock *s, enum gpe_copy how)
 }
 
 /* The copy of @s has ended. */
-static void copied(struct u_net *net, struct u_sock *s, bool got)
+static void copied(struct u_net *net, struct u_sock *s, u8 result)
 {
 	struct gpe_event ev = { .type = GPE_EV_COPY };
 
 	ev.copy.local_at = &s->local;
 	ev.copy.vid = told(s)->vid;
-	ev.copy.got = got;
+	ev.copy.result = result;
 	u_event(net, s->node->index, &ev);
 }
 
@@ -58,7 +58,7 @@ static void gpe_want__the_first_begins_and_others_take(void **state)
 	/* Another copy comes at once, but with the same donor: there is none
 	 * else.
 	 */
-	copied(net, b, false);
+	copied(net, b, GPE_COPY_AGAIN);
 	u_wait(net, u_recs(b, GPE_REC_COPY) == 2, 1000);
 	assert_int_equal(told(b)->donor.port, a->port);
 	/* All nodes know who lacks the state. */
@@ -66,7 +66,7 @@ static void gpe_want__the_first_begins_and_others_take(void **state)
 	assert_int_equal(info.state_tries, 2);
 	assert_int_equal(info.state_to, b->node->cfg.id);
 	assert_int_equal(info.state_from, a->node->cfg.id);
-	copied(net, b, true);
+	copied(net, b, GPE_COPY_GOT);
 	u_wait(net, !stands(net, 1, b), 1000);
 	assert_int_equal(gpe_group_find(net->node[0].engine, "g", &info), 0);
 	assert_int_equal(info.state_tries + info.state_to, 0);
@@ -74,7 +74,7 @@ static void gpe_want__the_first_begins_and_others_take(void **state)
 	c = sharer(net, 0, GPE_SHARE_TAKE);
 	u_wait(net, is_told(c, GPE_COPY_TAKE), 1000);
 	a = told(c)->donor.node == a->node->cfg.id ? b : a;
-	copied(net, c, false);
+	copied(net, c, GPE_COPY_AGAIN);
 	u_wait(net, told(c)->donor.node == a->node->cfg.id, 1000);
 	assert_false(gpe_copy_stands(net->node[0].engine, "other",
 				     &told(c)->taker, told(c)->token));
@@ -191,10 +191,59 @@ static void gpe_host_of__each_node(void **state)
 	u_free(net);
 }
 
+static void gpe_donor_free__takers_wait_their_turn(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = sharer(net, 1, GPE_SHARE_GIVE), *b, *last;
+	u32 i;
+
+	(void)state;
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
+	for (i = 0; i < GPE_TAKERS; i++) {
+		b = sharer(net, 1 + i % 2, GPE_SHARE_TAKE);
+		u_wait(net, is_told(b, GPE_COPY_TAKE), 1000);
+	}
+	last = sharer(net, 0, GPE_SHARE_TAKE);
+	u_wait(net, gpe_counters(net->node[0].engine)[GPE_CNT_STATE_QUEUED],
+	       1000);
+	assert_null(told(last));
+	assert_true(gpe_copy_here(a->node->engine, a->local));
+	assert_false(gpe_copy_here(last->node->engine, last->local));
+	copied(net, b, GPE_COPY_LOST);
+	u_wait(net, is_told(last, GPE_COPY_TAKE), 1000);
+	u_net_free(net);
+}
+
+static void gpe_dir_copied__state_is_lost(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = sharer(net, 0, GPE_SHARE_GIVE), *b;
+
+	(void)state;
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
+	b = sharer(net, 1, GPE_SHARE_GIVE);
+	u_wait(net, is_told(b, GPE_COPY_TAKE), 1000);
+	assert_true(gpe_copy_last(a->node->engine, a->local));
+	assert_false(gpe_copy_last(b->node->engine, b->local));
+	copied(net, b, GPE_COPY_GOT);
+	u_wait(net, !gpe_copy_last(a->node->engine, a->local), 1000);
+	copied(net, a, GPE_COPY_LOST);
+	/* The state that it has given up cannot come back. */
+	copied(net, a, GPE_COPY_GOT);
+	u_wait(net, gpe_copy_last(b->node->engine, b->local), 1000);
+	assert_true(is_told(a, GPE_COPY_FOUND));
+	copied(net, a, GPE_COPY_AGAIN);
+	u_wait(net, is_told(a, GPE_COPY_TAKE), 1000);
+	assert_int_equal(told(a)->donor.node, b->node->cfg.id);
+	u_net_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_want__the_first_begins_and_others_take),
+		cmocka_unit_test(gpe_donor_free__takers_wait_their_turn),
+		cmocka_unit_test(gpe_dir_copied__state_is_lost),
 		cmocka_unit_test(gpe_want__nobody_can_give),
 		cmocka_unit_test(gpe_founder__has_kept_most),
 		cmocka_unit_test(gpe_dir_load__holders),

@@ -200,7 +200,7 @@ static void gpe_dir_leave__before_there_is_a_view(void **state)
 
 static int join_with(struct u_net *net, u32 i, u32 order, u32 orders, u32 max)
 {
-	struct gpe_props props = { order, orders, max, 0, {} };
+	struct gpe_props props = { order, orders, .msg_max = max };
 	struct u_sock *s;
 
 	assert_int_equal(u_try_join(net, i, "g", &props, 0, &s), 0);
@@ -239,9 +239,10 @@ static void gpe_join_check__other_properties_are_refused(void **state)
 static void gpe_props_match__defaults_may_be_named(void **state)
 {
 	static const struct gpe_props all[] = {
-		{ GPE_TOTAL, 0, 0, 0, {} },
-		{ 0, GPE_LEVELS, 0, 0, {} },
-		{ 0, 0, GPE_MSG_MAX, 0, {} },
+		{ .order = GPE_TOTAL },
+		{ .orders = GPE_LEVELS },
+		{ .msg_max = GPE_MSG_MAX },
+		{ .state_takers = GPE_TAKERS },
 	};
 	u32 made, i;
 
@@ -559,10 +560,12 @@ static void gpe_item_check__requests(void **state)
 		{ 2, 2, GPE_WHY_LEAVE, 0 },
 		{ 4, 4, 0, 0 },		/* port */
 		{ 4, 4, U32_MAX, 1 },
-		{ 8, 4, GPE_LOSSY, 1 },	/* order */
-		{ 8, 4, GPE_LOSSY + 1, 0 },
-		{ 12, 4, GPE_LEVELS, 1 },	/* orders */
-		{ 12, 4, GPE_LEVELS + 1, 0 },
+		{ 8, 1, GPE_LOSSY, 1 },	/* order */
+		{ 8, 1, GPE_LOSSY + 1, 0 },
+		{ 9, 1, GPE_LEVELS, 1 },	/* orders */
+		{ 9, 1, GPE_LEVELS + 1, 0 },
+		{ 10, 1, 3, 1 },	/* flags */
+		{ 10, 1, 4, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },
 		{ 16, 4, GPE_MSG_MAX + 1, 0 },
 		{ 28, 2, 0666, 1 },	/* mode */
@@ -661,7 +664,7 @@ static void gpe_log_check__malformed(void **state)
 		{ 2, 1, 2, 0 },
 		{ 2, 1, GPE_RUNS_MAX + 1, 0 },
 		{ 3, 1, 1, 0 },
-		{ 20, 4, GPE_LOSSY + 1, 0 },
+		{ 20, 1, GPE_LOSSY + 1, 0 },
 		{ 40, 2, 1, 0 },	/* mode */
 		{ 46, 1, '/', 0 },
 		{ 49, 4, 0, 0 },	/* port */

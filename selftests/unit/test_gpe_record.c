@@ -176,7 +176,7 @@ static void gpe_record_event__members(void **state)
 		.join = {
 			.name = "name", .port = 9, .limit = 1000,
 			.props = { .order = 1, .orders = 2,
-				   .msg_max = 3, .slow_ms = 4,
+				   .msg_max = 3, .slow_ms = 4, .state_bytes = 5,
 				   .perm = { 21, 22, 0644 } },
 			.who = { .more = true, .n = 1, .also = { 23 } },
 			.share = GPE_SHARE_GIVE,
@@ -186,29 +186,30 @@ static void gpe_record_event__members(void **state)
 	const u8 *p;
 
 	(void)state;
-	assert_int_equal(written(buf, &ev, &p), 72);
+	assert_int_equal(written(buf, &ev, &p), 78);
 	assert_int_equal(get_unaligned_be32(p), 9);
 	assert_int_equal(get_unaligned_be32(p + 4), 1000);
 	assert_int_equal(get_unaligned_be32(p + 8), 1);
 	assert_int_equal(get_unaligned_be32(p + 12), 2);
 	assert_int_equal(get_unaligned_be32(p + 16), 3);
 	assert_int_equal(get_unaligned_be32(p + 20), 4);
-	assert_int_equal(get_unaligned_be32(p + 24), 21);
-	assert_int_equal(get_unaligned_be32(p + 28), 22);
-	assert_int_equal(get_unaligned_be32(p + 32), 0644);
-	assert_int_equal(p[36], 2);
-	assert_int_equal(p[37], 1);
-	assert_int_equal(get_unaligned_be32(p + 38), 23);
-	assert_int_equal(p[42], GPE_SHARE_GIVE);
-	assert_int_equal(get_unaligned_be64(p + 59), 6);
-	assert_memory_equal(p + 67, "\0name", 5);
+	assert_int_equal(get_unaligned_be32(p + 24), 5);
+	assert_int_equal(get_unaligned_be32(p + 30), 21);
+	assert_int_equal(get_unaligned_be32(p + 34), 22);
+	assert_int_equal(get_unaligned_be32(p + 38), 0644);
+	assert_int_equal(p[42], 2);
+	assert_int_equal(p[43], 1);
+	assert_int_equal(get_unaligned_be32(p + 44), 23);
+	assert_int_equal(p[48], GPE_SHARE_GIVE);
+	assert_int_equal(get_unaligned_be64(p + 65), 6);
+	assert_memory_equal(p + 73, "\0name", 5);
 	ev.join.ident = gpe_ident_new(1, 2, 3, "web-3", 5);
 	assert_non_null(ev.join.ident);
-	assert_int_equal(written(buf, &ev, &p), 89);
-	assert_int_equal(get_unaligned_be32(p + 68), 1);
-	assert_int_equal(get_unaligned_be32(p + 72), 2);
-	assert_int_equal(get_unaligned_be32(p + 76), 3);
-	assert_memory_equal(p + 80, "web-3name", 9);
+	assert_int_equal(written(buf, &ev, &p), 95);
+	assert_int_equal(get_unaligned_be32(p + 74), 1);
+	assert_int_equal(get_unaligned_be32(p + 78), 2);
+	assert_int_equal(get_unaligned_be32(p + 82), 3);
+	assert_memory_equal(p + 86, "web-3name", 9);
 	gpe_ident_put(ev.join.ident);
 
 	ev = (struct gpe_event){

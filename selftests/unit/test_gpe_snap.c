@@ -36,7 +36,7 @@ static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 	u_start_alone(net, 0);
 	for (i = 0; i < groups; i++) {
 		struct gpe_props props = { GPE_TOTAL, 1 << GPE_TOTAL,
-					   1000 + i, 0, {} };
+					   .msg_max = 1000 + i };
 		struct u_sock *s;
 
 		snprintf(name, sizeof(name), "group%u", i);
@@ -126,8 +126,8 @@ static void gpe_dir_load__malformed(void **state)
 		{ GROUP + 25, 3, 0, 0 },	/* members */
 		{ GROUP + 25, 3, 2, 0 },
 		{ GROUP + 25, 3, 0xffffff, 0 },
-		{ GROUP + 28, 4, GPE_LOSSY + 1, 0 },
-		{ GROUP + 32, 4, GPE_LEVELS + 1, 0 },
+		{ GROUP + 28, 1, GPE_LOSSY + 1, 0 },
+		{ GROUP + 29, 1, GPE_LEVELS + 1, 0 },
 		{ GROUP + 36, 4, GPE_MSG_MAX + 1, 0 },
 		{ GROUP + 36, 4, GPE_MSG_MAX, 1 },
 		{ GROUP + 48, 2, 0777, 0 },	/* mode */

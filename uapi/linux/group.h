@@ -5,16 +5,7 @@
  * This header is the manual of the socket interface. Every structure has a
  * fixed layout without holes, the same for 32-bit and 64-bit programs. Programs
  * must set fields called pad to zero; the kernel does so, too.
- *
- * A first program:
- *
- *	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
- *	struct sockaddr_group a = {
- *		.sgr_family = AF_GROUP, .sgr_name = "chat"
- *	};
- *	bind(fd, (struct sockaddr *)&a, sizeof(a));	// join
- *	send(fd, "hello", 5, 0);	// to every member, this one included
- *	recv(fd, buf, sizeof(buf), 0);	// what every other member sees too
+ * group(7) explains how to use it, with programs.
  */
 #ifndef _UAPI_LINUX_GROUP_H
 #define _UAPI_LINUX_GROUP_H
@@ -91,7 +82,7 @@
  * Clients. A program can use a group without being a member: it calls connect
  * with the name of the group instead of bind.
  *
- * - What a client sends goes to all members, in the order that it asks for, or to
+ * - A client's message goes to all members, in the order that it asks for, or to
  *   one of them. It is virtually synchronous as if a member had sent it: members
  *   that go on get it all, once and in order, whatever other node dies.
  * - It reads only messages that are sent to it alone: a member answers with
@@ -108,11 +99,6 @@
  *
  * A client can be on any node, also on one without members. A group has room for
  * GROUP_CLIENTS_MAX clients.
- *
- *	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
- *	connect(fd, (struct sockaddr *)&a, sizeof(a));
- *	send(fd, "get x", 5, 0);	// to every member
- *	recv(fd, buf, sizeof(buf), 0);	// the answer of one of them
  */
 #define GROUP_CLIENTS_MAX	4096
 
@@ -209,49 +195,44 @@ struct group_view_id {
 /*
  * Socket options of level SOL_GROUP. "int" is 4 bytes.
  *
- * GROUP_EVENTS	  get/set, int: mask of 1 << GROUP_EV_*; events whose bit is
- *		  set are read from the socket, each at its place between the
- *		  messages. Default 0: only messages. A change also applies to
- *		  what is in the queue already. Clients read no view events,
- *		  whatever it says.
- * GROUP_ORDER	  get/set, int: order of messages that are sent without
- *		  GROUP_CMSG_ORDER. Until it is set, messages have the
- *		  default order of GROUP_PROPS, and get returns that.
+ * GROUP_EVENTS	  get/set, int: mask of 1 << GROUP_EV_*; events whose bit is set are read
+ *		  from the socket, each at its place between the messages. Default 0: only
+ *		  messages. A change also applies to what is in the queue already. Clients
+ *		  read no view events, whatever it says.
+ * GROUP_ORDER	  get/set, int: order of messages that are sent without GROUP_CMSG_ORDER.
+ *		  Until it is set, messages have the default order of GROUP_PROPS, and get
+ *		  returns that.
  * GROUP_LOOPBACK get/set, int 0 or 1: the socket reads its own messages.
  *		  Default 1.
  * GROUP_INFO	  get/set, int 0 or 1: recvmsg adds GROUP_CMSG_INFO. Default 0.
- * GROUP_VIEW	  get: the view that this socket has read last, or passed over
- *		  if it does not ask for view events: struct group_view, then
- *		  as many struct group_member as fit, in rank order. Members
- *		  that joined with this very view are marked. ENOTCONN until
- *		  the socket has got past its first view. A client gets the
- *		  latest view that its node knows, with @rank 0.
- * GROUP_PROPS	  get/set: struct group_props. Set, only before bind: what
- *		  this socket asks for. Get: what its group has, from the
- *		  first view until the socket leaves; before and after that,
- *		  what it has asked for.
+ * GROUP_VIEW	  get: the view that this socket has read last, or passed over if it does
+ *		  not ask for view events: struct group_view, then as many struct
+ *		  group_member as fit, in rank order. Members that joined with this very
+ *		  view are marked. ENOTCONN until the socket has got past its first view.
+ *		  A client gets the latest view that its node knows, with @rank 0.
+ * GROUP_PROPS	  get/set: struct group_props. Set, only before bind: what this socket
+ *		  asks for. Get: what its group has, from the first view until the socket
+ *		  leaves; before and after that, what it has asked for.
  * GROUP_STATUS	  get: struct group_status.
- * GROUP_LABEL	  get/set, string of up to GROUP_LABEL_MAX bytes in the range
- *		  0x21 to 0x7e: what people call this member, "web-3". Set only
- *		  before bind. All members can read it; the kernel gives it no
- *		  meaning, and several members may have the same. Default "".
+ * GROUP_LABEL	  get/set, string of up to GROUP_LABEL_MAX bytes in the range 0x21 to
+ *		  0x7e: what people call this member, "web-3". Set only before bind. All
+ *		  members can read it; the kernel gives it no meaning, and several members
+ *		  may have the same. Default "".
  * GROUP_IDENTITY get: struct group_identity, of which the program fills in
  *		  @member before the call.
- * GROUP_NODES	  get: the node view at the place that this socket has read up
- *		  to: struct group_nodes, then as many struct group_node as fit,
- *		  in rank order. ENOTCONN until the socket has got past its
- *		  first view.
+ * GROUP_NODES	  get: the node view at the place that this socket has read up to: struct
+ *		  group_nodes, then as many struct group_node as fit, in rank order.
+ *		  ENOTCONN until the socket has got past its first view.
  * GROUP_STATE	  set, only before bind: struct group_state, see there.
- * GROUP_FLUSH	  set, int: wait until all that this socket has sent is stable:
- *		  every node of the group has it then, so it is not lost if this
- *		  node crashes. The value is the longest time to wait, in
- *		  milliseconds; -1: as long as it takes. Empty messages and those
- *		  of order GROUP_ORDER_LOSSY are not waited for. See also
- *		  GROUP_EV_STABLE and SIOCOUTQ.
- * GROUP_OWNER	  get, by a member: struct group_owner. Set, also by a client:
- *		  gives the group another owner or mode, as chown(2) and chmod(2)
- *		  do with a file. Those who are in the group keep their rights.
- *		  Waits until the change is made, for SO_SNDTIMEO at most.
+ * GROUP_FLUSH	  set, int: wait until all that this socket has sent is stable: every node
+ *		  of the group has it then, so it is not lost if this node crashes. The
+ *		  value is the longest time to wait, in milliseconds; -1: as long as it
+ *		  takes. Empty messages and those of order GROUP_ORDER_LOSSY are not
+ *		  waited for. See also GROUP_EV_STABLE and SIOCOUTQ.
+ * GROUP_OWNER	  get, by a member: struct group_owner. Set, also by a client: gives the
+ *		  group another owner or mode, as chown(2) and chmod(2) do with a file.
+ *		  Those who are in the group keep their rights. Waits until the change is
+ *		  made, for SO_SNDTIMEO at most.
  */
 #define GROUP_EVENTS	1
 #define GROUP_ORDER	2
@@ -596,7 +577,7 @@ struct group_event {
 /*
  * State transfer
  *
- * A member that joins has not read the messages before. What they have led to is
+ * A member that joins has not read the messages before. Their result is
  * the state of the group, and another member can give it: a number, a table, a
  * database. The kernel decides who gives, and cuts the state at one place between
  * messages, so that the newcomer misses none and gets none twice.
@@ -607,9 +588,8 @@ struct group_event {
  * GROUP_STATE_NONE  There is no state yet. This member begins with its own.
  * GROUP_STATE_TAKE  accept() on the socket of the group returns a descriptor.
  *		     Read from that until read() returns 0: these bytes are the
- *		     whole state. Close it then: that tells the others that this
- *		     member has the state. The messages that it reads next are
- *		     those which follow the state.
+ *		     whole state. The messages that this member reads next are those
+ *		     which follow the state.
  * GROUP_STATE_GIVE  Another member waits for the state as it is now, with all
  *		     messages that this member has read before this event, and
  *		     none behind it. accept() returns a descriptor. Write the
@@ -617,27 +597,34 @@ struct group_event {
  *		     child process can do that, while this one goes on.
  * GROUP_STATE_WAIT  Members have the state, but none of them can give it. Another
  *		     event comes when one can.
+ * GROUP_STATE_LOST  This member was too slow (GROUP_SLOW_RESYNC). Its unread messages
+ *		     and events were dropped, so its state is old. Another event comes.
  *
- * With TAKE and GIVE, the event names the other member: one struct group_member
- * follows it.
+ * The event's @view is the number of the transfer. With TAKE and GIVE, one struct
+ * group_member follows it: the other member.
  *
- * If the donor dies, or closes its descriptor without shutdown(), read() fails
- * with ECONNRESET, or with ETIMEDOUT if its node is gone. Then forget what was
- * read, and close the descriptor; the same holds if accept() fails with
- * ECONNABORTED. The member reads no messages until the next GROUP_EV_STATE, with
- * another donor. That event can also come to a member whose node was cut off
- * (GROUP_RESUMED_ANEW): what it had before is void.
+ * read() fails with ECONNRESET, each time, if the donor or its node dies, if it closes
+ * its descriptor without shutdown(), or if no byte moves for 30 s
+ * (net.group.max_state_idle_ms). Then forget what was read, and close the descriptor;
+ * the same holds if accept() fails with ECONNABORTED. The member reads no messages
+ * until the next GROUP_EV_STATE, with another donor. That event also comes to a member
+ * whose node was cut off (GROUP_RESUMED_ANEW): its state from before is void. If the
+ * taker fails, the donor's write() gives EPIPE or ECONNRESET, and no signal. Bytes go
+ * one way only; the other gives EOPNOTSUPP.
  *
- * Between nodes, the descriptor is a TCP connection to the UDP port of the
- * donor's bearer; within a node it is a unix socket. Each program has GROUP_STATE_MS
- * milliseconds to call accept().
+ * Between nodes, the descriptor is a TCP connection to the port number of the donor's
+ * bearer; within a node it is a unix socket. Each program has GROUP_STATE_MS
+ * milliseconds to call accept(). A taker that does not has declined: it gets no other
+ * event until it calls accept(), which fails then.
  */
 #define GROUP_STATE_NONE	1
 #define GROUP_STATE_TAKE	2
 #define GROUP_STATE_WAIT	3
 #define GROUP_STATE_GIVE	4
+#define GROUP_STATE_LOST	5
 
 #define GROUP_STATE_MS		10000
+#define GROUP_TAKERS_MAX	64
 
 #define GROUP_TAKE_STATE	1	/* wants the state when it has joined */
 #define GROUP_GIVE_STATE	2	/* the same, and gives it to others later */
@@ -652,7 +639,8 @@ struct group_event {
  *
  * After a failure of the whole group nobody has the state. Then the member that
  * has kept most of it reads GROUP_STATE_NONE and begins with that, and all others
- * take it from there. Members have a quarter of a second to join together.
+ * take it from there. Members have a quarter of a second to join together. If the
+ * first one has set this option, messages to all wait until then.
  */
 struct group_state {
 	__u32	flags;
@@ -697,6 +685,9 @@ struct group_nodes {
 	__u32	part;
 };
 
+#define GROUP_SLOW_EVICT	0
+#define GROUP_SLOW_RESYNC	1
+
 /**
  * struct group_props - properties of a group
  * @order: default order of the group, GROUP_ORDER_*; 0 stands for
@@ -710,9 +701,16 @@ struct group_nodes {
  *	0666
  * @slow_ms: how long a member may hold up senders. It does so while it has messages
  *	of others to read, and a sender waits until members of its node have room.
- *	If it reads nothing for this time, it is evicted (GROUP_EV_EVICTED), up to
- *	half of the time later. It can join again by another socket, and take the
- *	state of the group. 0: senders wait for as long as it takes
+ *	If it reads nothing for this time, @slow applies, up to half of the time or 0.2 s
+ *	later. Time in which it takes or gives the state does not count. 0: senders
+ *	wait for as long as it takes
+ * @slow: GROUP_SLOW_EVICT: it is evicted (GROUP_EV_EVICTED). GROUP_SLOW_RESYNC, which
+ *	needs @slow_ms: if it has set GROUP_STATE it stays, and reads GROUP_STATE_LOST;
+ *	but senders wait on if no other member can give the state
+ * @state_bytes: SO_RCVBUF of the members of a node while one of them takes or gives the
+ *	state, if that is more; net.group.max_state_kbytes at most
+ * @state_takers: members that one donor gives the state at once, up to
+ *	GROUP_TAKERS_MAX; further ones wait their turn. 0: 10
  * @pad: 0
  *
  * The first member of a group sets its properties. A socket that joins later
@@ -721,7 +719,7 @@ struct group_nodes {
  *
  * As with open(2), @mode counts only for a new group, which has it less the umask
  * of the process. The group belongs to that process's effective user and group,
- * for as long as it has members. What a member may do is decided when it joins,
+ * for as long as it has members. A member's rights are decided when it joins,
  * and again if its node was cut off and comes back. A process with CAP_NET_ADMIN
  * in the user namespace that owns its network namespace may do all.
  */
@@ -731,6 +729,9 @@ struct group_props {
 	__u32	msg_max;
 	__u32	mode;
 	__u32	slow_ms;
+	__u32	slow;
+	__u32	state_bytes;
+	__u32	state_takers;
 	__u32	pad;
 };
 
@@ -797,26 +798,25 @@ struct group_status {
  * comes, or when poll reports POLLOUT. It may still be refused until then: poll
  * reports that by POLLERR, and every later call fails with the errno. "Late"
  * below means such a refusal.
- *   EINVAL	  wrong address length; a kind other than GROUP_ADDR_NAME;
- *		  pad, node, inc or port not 0; an empty name; a byte that
- *		  names must not have; bytes other than 0 after the name; or
- *		  the socket is bound already
+ *   EINVAL	  wrong address length; a kind other than GROUP_ADDR_NAME; pad, node, inc
+ *		  or port not 0; an empty name; a byte that names must not have; bytes
+ *		  other than 0 after the name; or the socket is bound already
  *   EAFNOSUPPORT a family other than AF_GROUP
  *   ENAMETOOLONG no zero byte within the field
  *   ENOSPC	  the namespace has as many members as it may have
- *		  (net.group.max_members); or, late: the group is full, or this
- *		  node has eight times as many groups, or members, as are left
- *		  free in the cluster. One node can have 8,192 groups and 65,536
- *		  members; all nodes together, an eighth more
- *   EDQUOT	  this user has as many members in the namespace as a user may
- *		  have (net.group.max_user_members), or as much memory for them
- *		  (max_user_kbytes); or, if the group has no member on this node
- *		  yet, as many groups (max_user_groups). CAP_NET_ADMIN overrides
+ *		  (net.group.max_members); or, late: the group is full, or this node has
+ *		  eight times as many groups, or members, as are left free in the cluster.
+ *		  One node can have 8,192 groups and 65,536 members; all nodes together,
+ *		  an eighth more
+ *   EDQUOT	  this user has as many members in the namespace as a user may have
+ *		  (net.group.max_user_members), or as much memory for them
+ *		  (max_user_kbytes); or, if the group has no member on this node yet, as
+ *		  many groups (max_user_groups). CAP_NET_ADMIN overrides
  *   EACCES	  late: this user may not read the group, see struct group_props
- *   EPROTOTYPE	  late: the group has other properties, or is one of sockets
- *		  of the other type
- *   ENOMEM	  also if the memory cgroup has no room for the socket's queue,
- *		  see SO_RCVBUF
+ *   EPROTOTYPE	  late: the group has other properties, or is one of sockets of the other
+ *		  type
+ *   ENOMEM	  also if the memory cgroup has no room for the socket's queue, see
+ *		  SO_RCVBUF
  *
  * connect. Waits until the socket is a client of the group, for as long as
  * SO_SNDTIMEO says. After a refusal, make a new socket to try again.
@@ -836,8 +836,8 @@ struct group_status {
  *
  * accept. Returns the descriptor of a state transfer, see above; its address is
  * that of the other member. poll reports POLLPRI when it does not have to wait.
- *   EINVAL	  no event says that this member is to take or give the state, or
- *		  all of these were accepted
+ *   EINVAL	  no event says that this member is to take or give the state, or all of
+ *		  these were accepted
  *   EAGAIN	  non-blocking, and the other side has not connected yet
  *   ECONNABORTED the other side cannot be reached, or has not called accept. A
  *		  member that wants the state reads another event
@@ -848,32 +848,28 @@ struct group_status {
  * it may be lost (GROUP_RESUMED_ANEW).
  *   ENOTCONN	  bind has not been called
  *   EACCES	  this user may not write to the group, see struct group_props
- *   EMSGSIZE	  longer than the largest message of the group, or than a message
- *		  of order GROUP_ORDER_LOSSY can be, or one with GROUP_CMSG_TO
- *   EAGAIN	  the message cannot be sent now, and the call is non-blocking
- *		  or the time of SO_SNDTIMEO is over. A receiver has no room,
- *		  GROUP_OWN_MAX is reached, too much that was sent before is
- *		  not stable yet, the join is not done, or the node is
- *		  suspended or changing its view. poll reports POLLOUT when a
- *		  message of this size can be sent.
+ *   EMSGSIZE	  longer than the largest message of the group, or than a message of order
+ *		  GROUP_ORDER_LOSSY can be, or one with GROUP_CMSG_TO
+ *   EAGAIN	  the message cannot be sent now, and the call is non-blocking or the time
+ *		  of SO_SNDTIMEO is over. A receiver has no room, GROUP_OWN_MAX is
+ *		  reached, too much that was sent before is not stable yet, the join is
+ *		  not done, or the node is suspended or changing its view. poll reports
+ *		  POLLOUT when a message of this size can be sent.
  *   EDEADLK	  read first. A blocking call has waited for readers for
- *		  GROUP_READ_FIRST_MS, and in that time nobody has read from
- *		  this very socket, although it has messages to be read: so
- *		  many of its own that GROUP_OWN_MAX is reached, or messages of
- *		  others, who may be waiting for this socket to read them.
- *		  Until somebody reads from it, the next send that would have
- *		  to wait fails at once. If there is nothing like that to be
- *		  read, a send waits for the slowest receiver as long as it
- *		  takes.
+ *		  GROUP_READ_FIRST_MS, and in that time nobody has read from this very
+ *		  socket, although it has messages to be read: so many of its own that
+ *		  GROUP_OWN_MAX is reached, or messages of others, who may be waiting for
+ *		  this socket to read them. Until somebody reads from it, the next send
+ *		  that would have to wait fails at once. If there is nothing like that to
+ *		  be read, a send waits for the slowest receiver as long as it takes.
  *   ESTALE	  GROUP_CMSG_VIEW is not the current view
- *   EOPNOTSUPP	  MSG_OOB; SCM_RIGHTS: descriptors cannot be sent, not even to
- *		  members of this node; a question or answer of order
- *		  GROUP_ORDER_LOSSY; a question with GROUP_CMSG_TO
- *   EINVAL	  a control message is malformed, unknown or of another level
- *		  than SOL_GROUP; there is no such order, or the group does not
- *		  allow it; wrong address length; an answer that is not sent to
- *		  one member; GROUP_CMSG_TO with no entry, with too many, or
- *		  besides the address of a member
+ *   EOPNOTSUPP	  MSG_OOB; SCM_RIGHTS: descriptors cannot be sent, not even to members of
+ *		  this node; a question or answer of order GROUP_ORDER_LOSSY; a question
+ *		  with GROUP_CMSG_TO
+ *   EINVAL	  a control message is malformed, unknown or of another level than
+ *		  SOL_GROUP; there is no such order, or the group does not allow it; wrong
+ *		  address length; an answer that is not sent to one member; GROUP_CMSG_TO
+ *		  with no entry, with too many, or besides the address of a member
  *   EAFNOSUPPORT the address is of another family
  *   EISCONN	  the address names another group than the one joined
  *   EHOSTUNREACH an address names no member of the current view, and no client;
@@ -898,8 +894,8 @@ struct group_status {
  *   ENOTCONN	  bind has not been called
  *   EAGAIN	  non-blocking, or the time of SO_RCVTIMEO is over
  *   EMSGSIZE	  an event, and the buffer is smaller than its head
- *   ECONNRESET	  evicted, once everything queued has been read; or a client, and
- *		  the last member has left
+ *   ECONNRESET	  evicted, once everything queued has been read; or a client, and the last
+ *		  member has left
  *   EINTR
  *   EOPNOTSUPP	  MSG_OOB, MSG_ERRQUEUE
  *   any errno of a refused join
@@ -909,40 +905,39 @@ struct group_status {
  *
  * shutdown
  *   SHUT_WR and SHUT_RDWR leave the group. Messages sent before are still
- *   delivered. What is in the queue can still be read, and after that the view
+ *   delivered. The queue can still be read, and after that the view
  *   that lists this member among those who left. SHUT_RD alone: EOPNOTSUPP.
  *   ENOTCONN before bind.
  *
- * close	  The member leaves when the last descriptor of its socket is
- *		  closed. It stays as long as there is a copy: in a child after
- *		  fork, on its way through a unix socket (SCM_RIGHTS), or in an
- *		  io_uring ring. It also stays while a core dump of its process
- *		  is written, or a thread of it cannot be killed.
+ * close	  The member leaves when the last descriptor of its socket is closed. It
+ *		  stays as long as there is a copy: in a child after fork, on its way
+ *		  through a unix socket (SCM_RIGHTS), or in an io_uring ring. It also
+ *		  stays while a core dump of its process is written, or a thread of it
+ *		  cannot be killed.
  *
  * poll
  *   POLLIN	  a record can be read, or the member is out
- *   POLLOUT	  a message can be sent; after EAGAIN: one of the size that was
- *		  refused. Never while joining or suspended, nor after shutdown
+ *   POLLOUT	  a message can be sent; after EAGAIN: one of the size that was refused.
+ *		  Never while joining or suspended, nor after shutdown
+ *   POLLPRI	  accept does not have to wait
  *   POLLHUP	  not a member: not bound, or out
- *   POLLERR	  with POLLHUP: the join was refused, the member was evicted, or
- *		  the group of a client has ended
+ *   POLLERR	  with POLLHUP: the join was refused, the member was evicted, or the group
+ *		  of a client has ended
  *
  * ioctl
  *   SIOCINQ	  int: bytes of the record that is read next
- *   SIOCOUTQ	  int: bytes sent and not yet stable, which means that some
- *		  node of the group may not have them yet. It does not matter
- *		  whether they were read
+ *   SIOCOUTQ	  int: bytes sent and not yet stable, which means that some node of the
+ *		  group may not have them yet. It does not matter whether they were read
  *   ENOTTY	  any other request
  *
  * setsockopt of level SOL_SOCKET
- *   SO_RCVBUF	  bytes that may wait in this member's queue before senders
- *		  have to wait. At least 4 KiB more than the largest message:
- *		  what GROUP_PROPS has set before bind, or GROUP_MSG_MAX. Bind
- *		  charges it to the memory cgroup. A change after bind takes
- *		  effect with the next read, for room that senders get from
- *		  then on.
- *   SO_SNDBUF	  bytes that this socket may have sent and that are not stable
- *		  yet. If there are none, a message may be larger than that.
+ *   SO_RCVBUF	  bytes that may wait in this member's queue before senders have to wait.
+ *		  At least 4 KiB more than the largest message: what GROUP_PROPS has set
+ *		  before bind, or GROUP_MSG_MAX. Bind charges it to the memory cgroup. A
+ *		  change after bind takes effect with the next read, for room that senders
+ *		  get from then on.
+ *   SO_SNDBUF	  bytes that this socket may have sent and that are not stable yet. If
+ *		  there are none, a message may be larger than that.
  *   SO_RCVTIMEO, SO_SNDTIMEO  as for every socket
  *   SO_TIMESTAMP, SO_TIMESTAMPNS, and SO_TIMESTAMPING with no other flags than
  *		  SOF_TIMESTAMPING_RX_SOFTWARE and SOF_TIMESTAMPING_SOFTWARE:
@@ -962,33 +957,31 @@ struct group_status {
  *		  sender's socket last; 0 on other nodes, and where the reader
  *		  cannot see it. Between nodes all this is as trustworthy as the
  *		  nodes of the cluster
- *   EOPNOTSUPP	  an option that would have no effect in this family:
- *		  other time stamps, SO_PASSSEC, SO_BINDTODEVICE,
- *		  SO_MARK, SO_PRIORITY, SO_LINGER, SO_PEEK_OFF and others.
- *		  The value 0, which turns an option off, is accepted. Linux
- *		  6.1 accepts all of them but SO_PEEK_OFF without asking the
- *		  family, and they have no effect.
+ *   EOPNOTSUPP	  an option that would have no effect in this family: other time stamps,
+ *		  SO_PASSSEC, SO_BINDTODEVICE, SO_MARK, SO_PRIORITY, SO_LINGER,
+ *		  SO_PEEK_OFF and others. The value 0, which turns an option off, is
+ *		  accepted. Linux 6.1 accepts all of them but SO_PEEK_OFF without asking
+ *		  the family, and they have no effect.
  *
  * getsockopt of level SOL_SOCKET
- *   SO_ERROR	  after POLLERR: the errno of the refused join; or ECONNRESET
- *		  if the member was evicted, once everything queued has been
- *		  read. A second call returns 0
+ *   SO_ERROR	  after POLLERR: the errno of the refused join; or ECONNRESET if the
+ *		  member was evicted, once everything queued has been read. A second call
+ *		  returns 0
  *
  * setsockopt, getsockopt of level SOL_GROUP
  *   ENOPROTOOPT  no such option
- *   EINVAL	  wrong length, value out of range, properties that contradict
- *		  each other
- *   EISCONN	  GROUP_PROPS, GROUP_LABEL after bind; GROUP_IDENTITY: the address
- *		  names another group
- *   ENOTCONN	  GROUP_VIEW, GROUP_NODES, GROUP_IDENTITY, GROUP_OWNER before the
- *		  first view; GROUP_FLUSH before bind
- *   EAGAIN	  GROUP_FLUSH, GROUP_OWNER: the time is over; the owner or mode may
- *		  still change. EALREADY: another thread is changing them
- *   EPERM	  GROUP_OWNER: the owner may set the mode, and a group of users that
- *		  he is in. All else needs CAP_NET_ADMIN
- *   ECONNRESET	  GROUP_FLUSH, GROUP_OWNER: the node was cut off, and the others
- *		  went on without it. What was sent before that, and after the last
- *		  GROUP_FLUSH or GROUP_EV_STABLE, may be lost. Said once
+ *   EINVAL	  wrong length, value out of range, properties that contradict each other
+ *   EISCONN	  GROUP_PROPS, GROUP_LABEL after bind; GROUP_IDENTITY: the address names
+ *		  another group
+ *   ENOTCONN	  GROUP_VIEW, GROUP_NODES, GROUP_IDENTITY, GROUP_OWNER before the first
+ *		  view; GROUP_FLUSH before bind
+ *   EAGAIN	  GROUP_FLUSH, GROUP_OWNER: the time is over; the owner or mode may still
+ *		  change. EALREADY: another thread is changing them
+ *   EPERM	  GROUP_OWNER: the owner may set the mode, and a group of users that he is
+ *		  in. All else needs CAP_NET_ADMIN
+ *   ECONNRESET	  GROUP_FLUSH, GROUP_OWNER: the node was cut off, and the others went on
+ *		  without it. Messages sent before that, and after the last GROUP_FLUSH or
+ *		  GROUP_EV_STABLE, may be lost. Said once
  *   EINTR	  GROUP_FLUSH, GROUP_OWNER
  *   EOPNOTSUPP	  a socket of type SOCK_DGRAM: GROUP_FLUSH, GROUP_STATE, and the event
  *		  GROUP_EV_STABLE

@@ -396,7 +396,7 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 
 	/* A newcomer is not in the closing epoch: it delivers nothing of it. */
 	if (gpe_is_newcomer(node)) {
-		gpe_copies_left(grp, view);
+		gpe_copies_view(grp, view);
 		grp->latest = view;
 		gpe_view_put(old);
 		return 0;

@@ -358,6 +358,8 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 			loc->copy = GPE_LC_TELL;
 		else if (loc->copy == GPE_LC_ASKED)
 			loc->copy = GPE_LC_ASK;
+		else if (loc->copy == GPE_LC_LOST)
+			loc->copy = GPE_LC_LOSE;
 		else if (!loc->wish)
 			break;
 		gpe_local_work(&node->run, loc);

@@ -16,6 +16,9 @@
  *	 +---new epoch-----+      +--failed-----+                v
  *	 +------------------------+       HAS <------log------- TOLD
  *
+ * From TAKES on, the host can take the state from it: LOSE --request--> LOST. It
+ * goes back to ASK when its program is ready.
+ *
  * Requests go to rank 0 in the stream of the two nodes, so each one arrives
  * once, and in order. If the epoch ends before a request has become a change,
  * the member's node asks again in the next epoch.
@@ -63,6 +66,7 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	loc->host = ev->host;
 	loc->cookie = ev->cookie;
 	loc->props = ev->props;
+	loc->props.founding = ev->share;
 	loc->port = ev->port;
 	loc->limit = ev->limit;
 	loc->client = ev->client;
@@ -103,10 +107,20 @@ void gpe_dir_copied(struct gpe_node *node, const struct gpe_ev_copy *ev)
 {
 	struct gpe_local *loc = *ev->local_at;
 
-	if (!loc || loc->state != GPE_LS_IN || loc->copy != GPE_LC_TAKES ||
+	if (!loc || loc->state != GPE_LS_IN || loc->copy < GPE_LC_LOSE ||
 	    gpe_vid_cmp(&loc->cut, &ev->vid))
 		return;
-	loc->copy = ev->got ? GPE_LC_TELL : GPE_LC_ASK;
+	if (ev->result == GPE_COPY_GOT) {
+		if (loc->copy != GPE_LC_TAKES)
+			return;
+		loc->copy = GPE_LC_TELL;
+	} else {
+		/* Its program keeps a state that is at least as new as its cut. */
+		if (loc->copy > GPE_LC_TAKES)
+			loc->had = (struct gpe_place){ .vid = loc->cut };
+		loc->copy = ev->result == GPE_COPY_LOST ? GPE_LC_LOSE :
+							  GPE_LC_ASK;
+	}
 	gpe_local_work(&node->run, loc);
 }
 
@@ -134,6 +148,8 @@ static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 
 	if (!msg)
 		return false;
+	if (err == -ENOSPC || err == -EUSERS)
+		gpe_count(&node->run, GPE_CNT_LIMIT_DIR);
 	msg->rank = rank;
 	w = (void *)msg->inl;
 	w->port = cpu_to_be32(req->port);
@@ -160,6 +176,10 @@ static bool gpe_props_match(const struct gpe_props *want,
 	return (!want->order || want->order == gpe_props_level(have)) &&
 	       (!want->orders || want->orders == orders) &&
 	       (!want->slow_ms || want->slow_ms == have->slow_ms) &&
+	       (!want->resync || have->resync) &&
+	       (!want->state_bytes || want->state_bytes == have->state_bytes) &&
+	       (!want->state_takers ||
+		want->state_takers == gpe_props_takers(have)) &&
 	       (!want->msg_max ||
 		want->msg_max == (have->msg_max ? have->msg_max : GPE_MSG_MAX));
 }
@@ -253,7 +273,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	if (req->op == GPE_OP_COPY)
 		return gpe_want_add(node, grp, rank, req);
 	if (req->op == GPE_OP_GOT)
-		return gpe_want_got(node, grp, rank, req->port);
+		return gpe_want_got(node, grp, rank, req->port, req->why);
 	if (req->op == GPE_OP_PERM)
 		return gpe_perm_do(node, grp, rank, req);
 	/* The group is full. Write its drafts: leaves make room. */
@@ -330,7 +350,7 @@ void gpe_dir_refusals(struct gpe_node *node)
 static bool gpe_local_due(const struct gpe_local *loc)
 {
 	return loc->copy == GPE_LC_ASK || loc->copy == GPE_LC_TELL ||
-	       gpe_perm_due(loc);
+	       loc->copy == GPE_LC_LOSE || gpe_perm_due(loc);
 }
 
 static void gpe_local_request(const struct gpe_local *loc,
@@ -345,8 +365,9 @@ static void gpe_local_request(const struct gpe_local *loc,
 		req->why = loc->why;
 	} else if (gpe_perm_due(loc)) {
 		gpe_perm_request(loc, req);
-	} else if (loc->copy == GPE_LC_TELL) {
+	} else if (loc->copy != GPE_LC_ASK) {
 		req->op = GPE_OP_GOT;
+		req->why = loc->copy == GPE_LC_LOSE;
 	} else {
 		req->op = GPE_OP_COPY;
 		/* To give others the state is to write. */
@@ -380,7 +401,10 @@ static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
 		loc->copy = sent ? GPE_LC_ASKED : GPE_LC_ASK;
 		break;
 	case GPE_OP_GOT:
-		loc->copy = sent ? GPE_LC_TOLD : GPE_LC_TELL;
+		if (loc->copy < GPE_LC_TAKES)
+			loc->copy = sent ? GPE_LC_LOST : GPE_LC_LOSE;
+		else
+			loc->copy = sent ? GPE_LC_TOLD : GPE_LC_TELL;
 		break;
 	case GPE_OP_PERM:
 		loc->wish->sent = sent;

@@ -5,6 +5,7 @@
  *
  *	some members have the state, and can give it: they take turns. A member
  *	    whose copy has failed gets another donor, if there is one
+ *	each of them serves as many takers as it may: the others wait their turn
  *	some have it, and none of them can give it: those that want it are told,
  *	    and wait
  *	nobody has it, but some are about to get it from a member that has left:
@@ -56,9 +57,15 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 {
 	struct gpe_addr addr = gpe_want_addr(node, rank, req->port);
 	struct gpe_copies *copies = gpe_copies_get(grp);
+	const struct gpe_holder *h;
 	struct gpe_want *w, *next;
 
 	if (!copies)
+		return false;
+	/* A member that asks again is no donor, and keeps none busy. */
+	h = gpe_holder_find(copies, &addr);
+	if (h && (h->has || h->takes) &&
+	    !gpe_want_got(node, grp, rank, req->port, true))
 		return false;
 	list_for_each_entry_safe(w, next, &copies->wants, list)
 		if (w->port == req->port && w->rank == rank)
@@ -79,12 +86,13 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 }
 
 bool gpe_want_got(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  u32 port)
+		  u32 port, bool lost)
 {
 	struct gpe_log log = { .op = GPE_OP_GOT, .n = 1, .gid = grp->gid };
 
 	log.run[0].port = port;
 	log.run[0].rank = rank;
+	log.run[0].why = lost;
 	return gpe_log_write(node, &log);
 }
 
@@ -102,7 +110,33 @@ void gpe_wants_drop(struct gpe_node *node)
 
 /* ---- the choice ---- */
 
-/* Of the members that can give the state, how many are there, but for @not? */
+/* Counts the takers of each donor. Returns whether any member can give the state. */
+static bool gpe_donors_count(struct gpe_copies *copies)
+{
+	struct gpe_holder *h, *donor;
+	bool any = false;
+
+	list_for_each_entry(h, &copies->holders, list)
+		h->serves = 0;
+	list_for_each_entry(h, &copies->holders, list) {
+		donor = h->takes ? gpe_holder_find(copies, &h->from) : NULL;
+		if (donor)
+			donor->serves++;
+		any |= h->has && h->gives;
+	}
+	return any;
+}
+
+/* Can @h give the state to one more member, and is it another one than @not? */
+static bool gpe_donor_free(const struct gpe_copies *copies,
+			   const struct gpe_holder *h,
+			   const struct gpe_addr * not )
+{
+	return h->has && h->gives &&
+	       h->serves < gpe_props_takers(&copies->grp->props) &&
+	       !(not && gpe_same_addr(&h->addr, not));
+}
+
 static u32 gpe_donors(const struct gpe_copies *copies,
 		      const struct gpe_addr *not)
 {
@@ -110,7 +144,7 @@ static u32 gpe_donors(const struct gpe_copies *copies,
 	u32 n = 0;
 
 	list_for_each_entry(h, &copies->holders, list)
-		n += h->has && h->gives && !(not && gpe_same_addr(&h->addr, not));
+		n += gpe_donor_free(copies, h, not);
 	return n;
 }
 
@@ -121,7 +155,7 @@ static u32 gpe_donors(const struct gpe_copies *copies,
 static const struct gpe_holder *gpe_donor(struct gpe_copies *copies,
 					  const struct gpe_addr *taker)
 {
-	const struct gpe_holder *h = gpe_holder_find(copies, taker);
+	struct gpe_holder *h = gpe_holder_find(copies, taker);
 	const struct gpe_addr *not = h ? &h->from : NULL;
 	u32 n = gpe_donors(copies, not);
 
@@ -133,9 +167,9 @@ static const struct gpe_holder *gpe_donor(struct gpe_copies *copies,
 		return NULL;
 	n = copies->turn++ % n;
 	list_for_each_entry(h, &copies->holders, list)
-		if (h->has && h->gives &&
-		    !(not && gpe_same_addr(&h->addr, not)) && !n--)
+		if (gpe_donor_free(copies, h, not) && !n--)
 			break;
+	h->serves++;
 	return h;
 }
 
@@ -149,22 +183,13 @@ static bool gpe_anyone_has(const struct gpe_copies *copies)
 	return false;
 }
 
-/* Is there a member that takes the state, and has not asked again since? */
-static bool gpe_anyone_takes(const struct gpe_node *node,
-			     const struct gpe_copies *copies)
+static bool gpe_anyone_takes(const struct gpe_copies *copies)
 {
 	const struct gpe_holder *h;
-	const struct gpe_want *w;
 
-	list_for_each_entry(h, &copies->holders, list) {
-		bool again = !h->takes;
-
-		list_for_each_entry(w, &copies->wants, list)
-			again |= w->port == h->addr.port &&
-				 node->run.ep.seat[w->rank].id == h->addr.node;
-		if (!again)
+	list_for_each_entry(h, &copies->holders, list)
+		if (h->takes)
 			return true;
-	}
 	return false;
 }
 
@@ -240,10 +265,11 @@ static u64 gpe_wants_log(struct gpe_node *node, struct gpe_copies *copies,
 	struct gpe_want *w = list_first_entry(&copies->wants, struct gpe_want,
 					      list);
 	const struct gpe_holder *donor;
+	bool any = gpe_donors_count(copies), busy = false;
 	u64 later = 0;
 
 	if (!gpe_anyone_has(copies)) {
-		if (gpe_anyone_takes(node, copies))
+		if (gpe_anyone_takes(copies))
 			return 0;
 		if (node->run.now < w->at + GPE_COPY_GATHER_NS)
 			return w->at + GPE_COPY_GATHER_NS;
@@ -260,12 +286,17 @@ static u64 gpe_wants_log(struct gpe_node *node, struct gpe_copies *copies,
 			later = later ? min(later, w->due) : w->due;
 			continue;
 		}
-		donor = gpe_donor(copies, &addr);
-		if (donor)
+		donor = busy ? NULL : gpe_donor(copies, &addr);
+		busy = !donor;
+		if (donor) {
 			gpe_taker_put(node, log, w, GPE_COPY_TAKE,
 				      &donor->addr);
-		else if (!w->told)
+		} else if (!any && !w->told) {
 			gpe_taker_put(node, log, w, GPE_COPY_WAIT, NULL);
+		} else if (any && !w->queued) {
+			w->queued = true;
+			gpe_count(&node->run, GPE_CNT_STATE_QUEUED);
+		}
 	}
 	return later;
 }

@@ -104,7 +104,9 @@ static void gpe_group_enter(struct gpe_run *run, struct gpe_group *grp,
 			    struct gpe_set region, bool new_epoch)
 {
 	if (view) {
-		gpe_copies_left(grp, view);
+		if (grp->props.founding && !list_empty(&grp->waiting))
+			gpe_group_wake(run, grp);
+		gpe_copies_view(grp, view);
 		view->prev = gpe_view_quiet(view) ? grp->latest->prev :
 						    grp->latest->id;
 		gpe_view_put(grp->latest);

@@ -19,6 +19,7 @@
  */
 #include "group/copy.h"
 #include "base/epoch.h"
+#include "base/msg.h"
 #include "base/run.h"
 #include "wire/item.h"
 #include "group/table.h"
@@ -102,9 +103,10 @@ int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 		if (!h)
 			return -ENOMEM;
 		if (log->op == GPE_OP_GOT) {
-			h->has = true;
+			h->has = !ports->why;
 			h->takes = false;
-			h->tries = 0;
+			if (h->has)
+				h->tries = 0;
 			continue;
 		}
 		h->gives = GPE_COPY_GIVES(ports->why);
@@ -118,11 +120,18 @@ int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 	return 0;
 }
 
-void gpe_copies_left(struct gpe_group *grp, const struct gpe_view *view)
+void gpe_copies_view(struct gpe_group *grp, const struct gpe_view *view)
 {
 	struct gpe_holder *h;
 	u32 i;
 
+	/* The state begins with a view in which nobody comes or goes. Without the
+	 * first member there may never be one.
+	 */
+	if (view->n_left ? gpe_same_addr(&view->m[view->n].addr,
+					 &grp->latest->m[0].addr) :
+			   !view->n_joined && !gpe_view_quiet(view))
+		grp->props.founding = false;
 	for (i = view->n; grp->copies && i < view->n + view->n_left; i++) {
 		h = gpe_holder_find(grp->copies, &view->m[i].addr);
 		if (!h)

@@ -19,10 +19,11 @@ struct gpe_run;
  * @from: the donor that was named to it last
  * @token: see gpe_copy_rec.token
  * @has: it has the whole state
- * @takes: it is about to get it from @from, or has asked again since
+ * @takes: it is about to get it from @from
  * @gives: it can give it to others
  * @named_ns: when @from was named, 0: before this node was there
  * @tries: donors that were named to it since it joined, or last had the state
+ * @serves: scratch of rank 0: members that take the state from it
  */
 struct gpe_holder {
 	struct list_head list;
@@ -34,6 +35,7 @@ struct gpe_holder {
 	bool takes;
 	bool gives;
 	u32 tries;
+	u32 serves;
 };
 
 /**
@@ -42,6 +44,7 @@ struct gpe_holder {
  * @port: the member, on the node @rank
  * @gives: it can give the state to others, once it has it
  * @told: it was told that nobody can give it now
+ * @queued: it has found all donors busy
  * @at: when it asked
  * @due: when it may get another donor
  * @had: up to where it has an older state, see gpe_ev_join.had
@@ -52,6 +55,7 @@ struct gpe_want {
 	u8 rank;
 	bool gives;
 	bool told;
+	bool queued;
 	u64 at;
 	u64 due;
 	struct gpe_place had;
@@ -89,8 +93,8 @@ struct gpe_holder *gpe_holder_get(struct gpe_copies *copies,
  */
 int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 		    const struct gpe_log *log);
-/* Forgets the members that have left with @view. */
-void gpe_copies_left(struct gpe_group *grp, const struct gpe_view *view);
+/* @view is the next one: forgets the members that leave; ends gpe_props.founding. */
+void gpe_copies_view(struct gpe_group *grp, const struct gpe_view *view);
 /*
  * Makes the records for local members that @log names. They follow its view,
  * @vid. Returns 0 or -ENOMEM: then @recs is empty.

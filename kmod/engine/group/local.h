@@ -27,6 +27,8 @@ enum gpe_local_copy {
 	GPE_LC_NONE,	/* it does not take part, or has not joined yet */
 	GPE_LC_ASK,	/* a request for the state is to be sent */
 	GPE_LC_ASKED,	/* it was sent in this epoch */
+	GPE_LC_LOSE,	/* see GPE_COPY_LOST: a request has to say so */
+	GPE_LC_LOST,	/* it was sent in this epoch */
 	GPE_LC_TAKES,	/* a donor was named: the host says how that ends */
 	GPE_LC_TELL,	/* it has the state: a request has to say so */
 	GPE_LC_TOLD,	/* it was sent in this epoch */

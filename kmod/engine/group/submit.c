@@ -294,7 +294,7 @@ static int gpe_submit_stream(struct gpe_run *run, struct gpe_group *grp,
  * @clients: mask of the receivers that are clients
  * @n: for each rank, how many receivers are there
  * @rank: of each receiver
- * @sender: hash table of the receivers: index in gpe_ev_submit.some + 1, 0: free
+ * @slot: hash table of the receivers: index in gpe_ev_submit.some + 1, 0: free
  */
 struct gpe_some {
 	struct gpe_set nodes;
@@ -302,7 +302,7 @@ struct gpe_some {
 	u64 clients;
 	u8 n[GPE_NODES_MAX];
 	u8 rank[GPE_SOME_MAX];
-	u8 sender[GPE_SOME_SLOTS];
+	u8 slot[GPE_SOME_SLOTS];
 };
 
 static_assert(GPE_SOME_MAX <= 64);
@@ -321,9 +321,9 @@ static int gpe_some_at(const struct gpe_ev_submit *ev,
 {
 	u32 s = gpe_some_slot(addr);
 
-	for (; some->sender[s]; s = (s + 1) % GPE_SOME_SLOTS)
-		if (gpe_same_addr(addr, &ev->some[some->sender[s] - 1]))
-			return some->sender[s] - 1;
+	for (; some->slot[s]; s = (s + 1) % GPE_SOME_SLOTS)
+		if (gpe_same_addr(addr, &ev->some[some->slot[s] - 1]))
+			return some->slot[s] - 1;
 	return -ENOENT;
 }
 
@@ -333,9 +333,9 @@ static void gpe_some_hash(const struct gpe_ev_submit *ev, struct gpe_some *some)
 
 	for (i = 0; i < ev->n_some; i++) {
 		s = gpe_some_slot(&ev->some[i]);
-		while (some->sender[s])
+		while (some->slot[s])
 			s = (s + 1) % GPE_SOME_SLOTS;
-		some->sender[s] = i + 1;
+		some->slot[s] = i + 1;
 	}
 }
 
@@ -505,6 +505,8 @@ static int gpe_submit_do(struct gpe_run *run, struct gpe_ev_submit *ev)
 		dst = gpe_submit_dst(run, grp, &ev->dst, &client);
 		if (dst < 0)
 			return dst;
+	} else if (grp->props.founding) {
+		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_VIEW);
 	}
 	if (ev->level == GPE_LOSSY)
 		return gpe_lossy_submit(run, grp, ev,

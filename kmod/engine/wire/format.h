@@ -191,8 +191,11 @@ struct gpe_w_open {
 } __packed;
 
 struct gpe_w_props {
-	__be32 order;
-	__be32 orders;
+	u8 order;
+	u8 orders;
+	u8 flags;		/* 1: resync, 2: founding */
+	u8 state_takers;
+	__be32 state_bytes;
 	__be32 msg_max;
 	__be32 uid;
 	__be32 gid;

@@ -45,8 +45,11 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 
 void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
-	w->order = cpu_to_be32(props->order);
-	w->orders = cpu_to_be32(props->orders);
+	w->order = props->order;
+	w->orders = props->orders;
+	w->flags = props->resync | props->founding << 1;
+	w->state_takers = props->state_takers;
+	w->state_bytes = cpu_to_be32(props->state_bytes);
 	w->msg_max = cpu_to_be32(props->msg_max);
 	w->uid = cpu_to_be32(props->perm.uid);
 	w->gid = cpu_to_be32(props->perm.gid);
@@ -57,8 +60,12 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 {
 	memset(props, 0, sizeof(*props));
-	props->order = be32_to_cpu(w->order);
-	props->orders = be32_to_cpu(w->orders);
+	props->order = w->order;
+	props->orders = w->orders;
+	props->resync = w->flags & 1;
+	props->founding = w->flags & 2;
+	props->state_takers = w->state_takers;
+	props->state_bytes = be32_to_cpu(w->state_bytes);
 	props->msg_max = be32_to_cpu(w->msg_max);
 	props->perm.uid = be32_to_cpu(w->uid);
 	props->perm.gid = be32_to_cpu(w->gid);
@@ -198,9 +205,8 @@ bool gpe_name_ok(const u8 *p, u32 len)
 
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
-	return be32_to_cpu(w->order) <= GPE_LOSSY &&
-	       be32_to_cpu(w->orders) <= GPE_LEVELS &&
-	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
+	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
+	       w->flags <= 3 && be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
 	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }
 
@@ -214,9 +220,7 @@ static bool gpe_why_ok(u8 op, u16 why)
 
 	if (gpe_op_enters(op))
 		return !why || why == GPE_WHY_MERGED;
-	if (op == GPE_OP_GOT)
-		return !why;
-	if (op == GPE_OP_COPY)
+	if (op == GPE_OP_GOT || op == GPE_OP_COPY)
 		return why <= 1;
 	if (op == GPE_OP_PERM)
 		return GPE_PERM_WHAT(why);

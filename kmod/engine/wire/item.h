@@ -69,7 +69,7 @@ enum gpe_dir_op {
 	GPE_OP_CONNECT,		/* the same for clients */
 	GPE_OP_LEAVE,		/* members and clients leave */
 	GPE_OP_COPY,		/* members get the state of their group */
-	GPE_OP_GOT,		/* members have got it */
+	GPE_OP_GOT,		/* members have got it; with reason 1: lost it */
 	GPE_OP_PERM,		/* a group gets another owner or mode */
 };
 
