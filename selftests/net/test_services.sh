@@ -75,7 +75,37 @@ lives() {
 		end m2 && [ "$(map 2 get color)" = blue ]
 }
 check 'map: it is there as long as one member lives' lives
-end m3
+
+# client NODE: sets and gets a key until told to stop; prints lines for linear.py.
+client() {
+	local began n=$(($1 * 100000)) value
+	until [ -e "$dir/enough" ]; do
+		n=$((n + 1)) began=${EPOCHREALTIME/./}
+		[ "$(map "$1" set 1 $n)" = 'done' ] || return
+		echo "$began ${EPOCHREALTIME/./} w 1 $n"
+		began=${EPOCHREALTIME/./}
+		value=$(map "$1" get 1) || return
+		echo "$began ${EPOCHREALTIME/./} r 1 $value"
+	done
+}
+lines_over() { [ "$(wc -l <"$dir/c1.log")" -gt "$1" ]; }
+goes_on() { wait_for 30 lines_over $(($(wc -l <"$dir/c1.log") + 4)); }
+# Each member is replaced by a new one, while two clients use the map.
+replaced() {
+	local i
+	for i in 1 2; do
+		: >"$dir/c$i.log"
+		client $i >>"$dir/c$i.log" &
+		pid[c$i]=$!
+	done
+	with 1 m1 map values && goes_on && end m3 &&
+		with 2 m2 map values && goes_on && end m1 && goes_on || return
+	touch "$dir/enough"
+	wait "${pid[c1]}" && wait "${pid[c2]}" &&
+		python3 /selftests/net/linear.py "$dir"/c[12].log
+}
+check 'map: the histories of its clients are linearizable' replaced
+end m2
 
 # ---- jobs ----
 
@@ -101,7 +131,7 @@ queue() {
 		[ "$(grep -o 'is [0-9]*$' "$dir/client.log" | sort -u | wc -l)" = 100 ]
 }
 check 'jobs: all are done, though one worker dies and one is cut off' queue
-again() { has_line client '.*: again, worker: .*'; }
+again() { has_line client '.*: again, its worker is gone'; }
 check 'jobs: those of the dead worker are given to another one' again
 
 kill "${pid[w1]}" "${pid[w3]}"

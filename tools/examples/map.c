@@ -1,149 +1,106 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A map that all members have: it is there as long as one of them lives. To use it:
+ * A map that all members have: it is there as long as one of them lives.
  *
- *	cc map.c -o map $(pkg-config --cflags --libs gsock)
- *	./map NAME
- *	./map NAME set KEY VALUE
- *	./map NAME get KEY
+ *	map NAME (a member)	map NAME set KEY VALUE		map NAME get KEY
  *
- * All members read the same changes in the same order, so they have the same map.
- * A get takes its place in that order, too. So it never returns an old value,
- * whichever member answers.
+ * All members read the same commands in the same order, so they have the same map. A
+ * get takes its place in that order, too, so no member answers with an old value.
  */
-#include <errno.h>
+#include <err.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <gsock.h>
+#include <linux/group.h>
 
 #define PAIRS 10000
-static struct map {
-	unsigned int n;
-	struct pair {
-		char key[32];
-		char value[96];
-	} pair[PAIRS];
-} map;
+static struct pair { char key[32], value[96]; } map[PAIRS + 1];
+static size_t pairs;
+static union { char text[160]; struct group_event ev; } in;
 
-static struct pair *find(const char *key)
+/* Carries out a command, and returns the answer to it. */
+static const char *apply(const char *command)
 {
-	struct pair *p = map.pair, *end = p + map.n;
+	struct pair new = { 0 }, *p = map;
+	int set = sscanf(command, "set %31s %95[^\n]", new.key, new.value) == 2;
 
-	while (p < end && strcmp(p->key, key))
-		p++;
-	return p < end ? p : NULL;
-}
-
-/* Does what a command says, and returns the answer to it. */
-static const char *apply(const char *text, int len)
-{
-	struct pair new, *p;
-	char command[160];
-
-	snprintf(command, sizeof(command), "%.*s", len, text);
-	if (sscanf(command, "set %31s %95[^\n]", new.key, new.value) == 2) {
-		p = find(new.key);
-		if (!p && map.n == PAIRS)
-			return "the map is full";
-		if (!p)
-			p = &map.pair[map.n++];
-		*p = new;
-		return "done";
-	}
-	if (sscanf(command, "get %31s", new.key) != 1)
+	if (!set && sscanf(command, "get %31s", new.key) != 1)
 		return "this is neither 'set KEY VALUE' nor 'get KEY'";
-	p = find(new.key);
-	return p ? p->value : "there is no such key";
+	while (p < map + pairs && strcmp(p->key, new.key))
+		p++;
+	if (p == map + pairs && (!set || pairs == PAIRS))
+		return set ? "the map is full" : "there is no such key";
+	pairs += p == map + pairs;
+	if (set)
+		*p = new;
+	return set ? "done" : p->value;
 }
 
-/* A new member gets the map as it is now. */
-static void give(int fd)
+/* Gives the map to a new member, or takes it. If that fails, another event follows. */
+static void transfer(int end, int give)
 {
-	ssize_t len = offsetof(struct map, pair[map.n]);
-	int to = accept(fd, NULL, NULL);
+	ssize_t len = pairs * sizeof(*map);
 
-	/* All is written, unless the new member is gone. */
-	if (send(to, &map, len, MSG_NOSIGNAL) == len)
-		shutdown(to, SHUT_WR);
-	close(to);
-}
-
-/* If this fails, the next event says where the map comes from instead. */
-static void take(int fd)
-{
-	int from = accept(fd, NULL, NULL);
-	char *at = (char *)&map;
-	ssize_t n;
-
-	while ((n = read(from, at, (char *)(&map + 1) - at)) > 0)
-		at += n;
-	if (n < 0)
-		map.n = 0;
-	close(from);
-}
-
-static int serve(int fd, struct gsock_rx *rx)
-{
-	int ret;
-
-	while ((ret = gsock_recv(fd, rx, 0)) > 0) {
-		const struct group_event *ev = gsock_rx_event(rx);
-		const char *text;
-		size_t len;
-
-		if (ev && ev->state == GROUP_STATE_GIVE)
-			give(fd);
-		else if (ev && ev->state == GROUP_STATE_TAKE)
-			take(fd);
-		if (ev)
-			continue;
-		text = gsock_rx_data(rx, &len);
-		text = apply(text, len);
-		gsock_answer(fd, rx, text, strlen(text), 0);
+	if (give && write(end, map, len) == len)
+		shutdown(end, SHUT_WR);
+	if (!give) {
+		len = recv(end, map, PAIRS * sizeof(*map), MSG_WAITALL);
+		pairs = len > 0 && !read(end, map + PAIRS, 1) ?
+				len / sizeof(*map) :
+				0;
 	}
-	return ret;
+	close(end);
 }
 
-/* Asks all members, and is content with the first answer. */
-static int use(int fd, struct gsock_rx *rx, char **words)
+static void serve(int fd)
 {
-	struct group_ask ask = { .number = 1, .answers = 1 };
-	char command[160];
-	const char *text;
-	size_t len;
-	int ret;
+	struct sockaddr_group from;
+	struct iovec iov = { memset(&in, 0, sizeof(in)), sizeof(in) - 1 };
+	struct msghdr msg = { &from, sizeof(from), &iov, .msg_iovlen = 1 };
+	const char *answer;
 
-	snprintf(command, sizeof(command), "%s %s %s", words[0], words[1],
-		 words[2] ? words[2] : "");
-	ret = gsock_ask(fd, NULL, &ask, command, strlen(command), 0);
-	while (!ret && !gsock_rx_answer(rx))
-		ret = gsock_recv(fd, rx, 0) > 0 ? 0 : -EPIPE;
-	if (ret || gsock_rx_answer(rx)->why)
-		return ret ? ret : -EAGAIN;
-	text = gsock_rx_data(rx, &len);
-	printf("%.*s\n", (int)len, text);
-	return 0;
+	if (recvmsg(fd, &msg, 0) < 0)
+		err(1, "recv");
+	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
+		answer = apply(in.text);
+		sendto(fd, answer, strlen(answer), 0, (void *)&from,
+		       sizeof(from));
+	} else if (in.ev.state == GROUP_STATE_GIVE ||
+		   in.ev.state == GROUP_STATE_TAKE) {
+		transfer(accept(fd, NULL, NULL),
+			 in.ev.state == GROUP_STATE_GIVE);
+	}
 }
 
 int main(int argc, char **argv)
 {
+	struct sockaddr_group group = { .sgr_family = AF_GROUP };
 	struct group_state state = { .flags = GROUP_GIVE_STATE };
-	struct gsock_rx *rx;
-	int fd = gsock_open(0), ret = fd < 0 ? fd : gsock_rx_new(&rx, 0);
+	struct timeval patience = { .tv_sec = 15 };
+	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
 
 	if (argc != 2 && argc != 4 && argc != 5)
-		return 2;
-	if (!ret)
-		ret = argc == 2 ? setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
-					     sizeof(state)) :
-				  gsock_set_order(fd, GROUP_ORDER_SAFE);
-	if (!ret)
-		ret = argc == 2 ? gsock_join(fd, argv[1]) : gsock_connect(fd, argv[1]);
-	if (!ret)
-		ret = argc == 2 ? serve(fd, rx) : use(fd, rx, argv + 2);
-	if (ret)
-		fprintf(stderr, "map: %s\n", strerror(-ret));
-	return !!ret;
+		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
+	strncpy(group.sgr_name, argv[1], GROUP_NAME_MAX);
+	if (argc == 2) {
+		if (fd < 0 ||
+		    setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+			       sizeof(state)) ||
+		    bind(fd, (void *)&group, sizeof(group)))
+			err(1, "%s", argv[1]);
+		for (;;)
+			serve(fd);
+	}
+	/* A client. Each member answers once all nodes have the command: one will do. */
+	if (fd < 0 ||
+	    setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
+		       sizeof(patience)) ||
+	    connect(fd, (void *)&group, sizeof(group)) ||
+	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3],
+		    argc > 4 ? argv[4] : "") < 0 ||
+	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
+		err(1, "%s", argv[1]);
+	return puts(in.text) < 0;
 }
