@@ -41,7 +41,7 @@ PACKAGES := gcc make libc6-dev pkg-config libnl-3-dev libnl-genl-3-dev libjson-c
 PACKAGES_DKMS := dkms openssl
 PACKAGES_TEST := gcc-multilib libelf-dev bc flex bison kmod cpio xz-utils \
 	qemu-system-x86 busybox-static iproute2 tmux sparse shellcheck libcmocka-dev valgrind \
-	clang-format patch spin python3 pyflakes3 perl groff-base linux-headers-cloud-amd64 \
+	libbpf-dev clang-format patch spin python3 pyflakes3 perl groff-base linux-headers-cloud-amd64 \
 	linux-source-6.1
 
 .PHONY: all help deps deps-build deps-test dkms-install uninstall dkms-test module \
@@ -375,7 +375,8 @@ $(B)/bin/%: selftests/net/%.c $(B)/linux/stamp $(wildcard uapi/linux/*.h selftes
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(WARN) -Wno-unused-parameter -Wno-sign-compare -Iuapi -Ilibgsock \
 		$(NL_CFLAGS) -I$(B)/linux/tools/testing/selftests $< -o $@ \
-		$(if $(lib_src),$(B)/lib/libgsock.a $(NL_LIBS)) -lpthread
+		$(if $(lib_src),$(B)/lib/libgsock.a $(NL_LIBS)) -lpthread $(libs-$*)
+libs-group_lsm := -lbpf
 
 bench_src := $(wildcard selftests/bench/*.c)
 bench: $(bench_src:selftests/bench/%.c=$(B)/bin/%)

@@ -83,4 +83,6 @@ alone() {
 }
 check 'without a quorum it says so, and does not wait for ever' alone
 check 'all nodes can be removed' nodes_down
+group_lsm
+ok 'a security module can refuse each call' $?
 finish

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A security module can refuse each call of a group socket, and the call then has no
+ * effect. The module here is a BPF program at one hook, which refuses this process.
+ */
+#include <bpf/bpf.h>
+#include <bpf/btf.h>
+#include <stdio.h>
+#include "harness.h"
+#include "sockets.h"
+
+/* No call of the family gives this errno by itself. */
+#define REFUSED EKEYREJECTED
+
+static struct btf *btf;
+
+/* Refuses calls at @hook, until the descriptor that it returns is closed. */
+static int refuse(const char *hook)
+{
+	const struct bpf_insn code[] = {
+		{ BPF_JMP | BPF_CALL, .imm = BPF_FUNC_get_current_pid_tgid },
+		{ BPF_JMP32 | BPF_JEQ | BPF_K, .off = 2, .imm = getpid() },
+		{ BPF_ALU64 | BPF_MOV | BPF_K, .imm = 0 },
+		{ .code = BPF_JMP | BPF_EXIT },
+		{ BPF_ALU64 | BPF_MOV | BPF_K, .imm = -REFUSED },
+		{ .code = BPF_JMP | BPF_EXIT },
+	};
+	LIBBPF_OPTS(bpf_prog_load_opts, opts,
+		    .expected_attach_type = BPF_LSM_MAC);
+	char func[64];
+	int prog, link;
+
+	snprintf(func, sizeof(func), "bpf_lsm_socket_%s", hook);
+	opts.attach_btf_id = btf__find_by_name_kind(btf, func, BTF_KIND_FUNC);
+	prog = bpf_prog_load(BPF_PROG_TYPE_LSM, NULL, "GPL", code,
+			     ARRAY_SIZE(code), &opts);
+	link = prog < 0 ? prog : bpf_raw_tracepoint_open(NULL, prog);
+	close(prog);
+	return link;
+}
+
+#define IS_REFUSED(hook, call) do {			\
+	int link = refuse(hook);			\
+							\
+	ASSERT_LE(0, link);				\
+	EXPECT_EQ(REFUSED, (call) < 0 ? errno : 0);	\
+	close(link);					\
+} while (0)
+
+/* The same, and without the program the call succeeds. */
+#define HOOKED(hook, call) do {		\
+	IS_REFUSED(hook, call);		\
+	EXPECT_LE(0, call);		\
+} while (0)
+
+TEST(each_hook_can_refuse)
+{
+	struct group_state st = { .flags = GROUP_GIVE_STATE };
+	struct sockaddr_group addr = addr_of("lsm");
+	int a, b = group_socket(), client = group_socket(), end;
+	socklen_t len = sizeof(addr);
+	struct group_status status;
+	struct group_event ev;
+
+	if (access("/sys/kernel/btf/vmlinux", F_OK))
+		SKIP(return, "this kernel has no BTF");
+	btf = btf__load_vmlinux_btf();
+	ASSERT_NE(NULL, btf);
+	HOOKED("create", a = group_socket());
+	HOOKED("setsockopt",
+	       setsockopt(a, SOL_GROUP, GROUP_STATE, &st, sizeof(st)));
+	HOOKED("getsockopt", status_of(a, &status));
+	HOOKED("bind", try_join(a, "lsm"));
+	HOOKED("recvmsg", recv(a, &ev, sizeof(ev), 0));
+	HOOKED("connect", connect(client, (void *)&addr, len));
+	HOOKED("getpeername", getpeername(client, (void *)&addr, &len));
+	HOOKED("getsockname", getsockname(a, (void *)&addr, &len));
+	HOOKED("sendmsg", send(a, "x", 1, 0));
+	EXPECT_EQ(1, next(a, &ev, sizeof(ev), NULL));
+	EXPECT_EQ(0, drain(a));
+
+	/* The sockets of a state transfer are made for the program, too. */
+	setsockopt(b, SOL_GROUP, GROUP_STATE, &st, sizeof(st));
+	ASSERT_EQ(0, try_join(b, "lsm"));
+	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
+	IS_REFUSED("socketpair", accept(b, NULL, NULL));
+	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
+	HOOKED("accept", end = accept(b, NULL, NULL));
+	IS_REFUSED("recvmsg", recv(end, &ev, 1, MSG_DONTWAIT));
+	HOOKED("shutdown", shutdown(a, SHUT_WR));
+}
+
+TEST_HARNESS_MAIN
