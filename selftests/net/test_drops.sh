@@ -8,8 +8,12 @@ set -u
 . "$(dirname "$0")/lib.sh"
 trace=/sys/kernel/tracing
 
-check 'two nodes form a cluster' nodes_up 2
 mount -t tracefs tracefs $trace 2>/dev/null
+if [ ! -e $trace/events/skb ]; then
+	echo '1..0 # SKIP this kernel has no tracepoints'
+	exit 0
+fi
+check 'two nodes form a cluster' nodes_up 2
 ip netns exec n2 gsockctl cat -k drops </dev/null >/tmp/drops.out &
 in_node 1 sh -c 'seq 1 | gsockctl cat drops' >/dev/null
 was=$(counter 2 rx_packets)
