@@ -51,8 +51,8 @@ struct sk_buff *gsk_filter_packet(void)
 }
 
 /*
- * The packet has the length of the whole message, but only its beginning. What
- * is missing is counted as data in fragments: so the core refuses to load it, as
+ * The packet has the length of the whole message, but only its beginning. The
+ * rest is counted as data in fragments: so the core refuses to load it, as
  * it does behind the end of a packet.
  *
  * The last byte is in a fragment of its own. The core searches a packet without

@@ -253,7 +253,7 @@ const struct group_answer *gsock_rx_answer(const struct gsock_rx *rx);
 
 /* ---- Reading ---- */
 
-/* What gsock_recv() read. */
+/* The kind of record that gsock_recv() has read. */
 enum gsock_kind {
 	GSOCK_END,	/* the member has left; nothing more comes */
 	GSOCK_MESSAGE,

@@ -141,7 +141,7 @@ int gsock_connect(int fd, const char *name)
  * gsock_leave() - leave the group
  * @fd: a socket that has joined
  *
- * Messages sent before are still delivered. What is in the socket's queue can
+ * Messages sent before are still delivered. The socket's queue can
  * still be read; after that gsock_recv() returns GSOCK_END. To close the socket
  * leaves the group as well.
  *

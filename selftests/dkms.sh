@@ -5,7 +5,7 @@
 # Takes some minutes; needs root and a Debian mirror (MIRROR). Prints TAP.
 set -u
 cd "$(dirname "$0")/.." || exit
-# What is mounted here is seen only by this script, and gone when it ends.
+# The mounts are seen only by this script, and gone when it ends.
 [ "${1-}" = inside ] || exec unshare -m --propagation private "$0" inside
 top=$PWD/build/dkms
 root=$top/root
@@ -61,7 +61,7 @@ install_all() { in_root make -s -C /gsock install dkms-install; }
 version() { in_root dkms status gsock | cut -d , -f 1 | sort -u; }
 
 ok 'there is a fresh Debian with the headers of 6.1' fresh
-# What a new user sees first has no warning of make's in it.
+# The first output that a new user sees has no warning of make.
 quietly() { install_all && ! grep -q 'make.*: warning:' "$log"; }
 ok 'make install dkms-install succeeds, without a warning' quietly
 ok 'it needs no package of the tests' \

@@ -175,7 +175,7 @@ static const struct verb restore_verbs[] = {
 	{ NULL, restore, "", "[FILE]",
 	  "Makes the configuration that FILE describes, /etc/gsock.conf unless\n"
 	  "given: runs its commands, and deletes bearers and peers that it does\n"
-	  "not name. What is there already stays untouched, and so do settings\n"
+	  "not name. Those that are there stay untouched, and so do settings\n"
 	  "of the node that FILE does not name. If a line is wrong or refused,\n"
 	  "nothing changes.",
 	  "gsockctl restore" },

@@ -16,7 +16,7 @@ static const struct field loss_fields[] = {
 	{ }
 };
 
-/* What the kernel knows about nodes. */
+/* The kernel's records about nodes. */
 struct known {
 	struct gsock_rec *node;
 	struct gsock_rec *losses;

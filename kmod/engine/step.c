@@ -270,8 +270,8 @@ static bool gpe_paths_due(const struct gpe_node *node)
 }
 
 /*
- * Turns all that is due into actions. The output may get full. What stands first
- * here gets room first.
+ * Turns all that is due into actions. The output may get full. The parts that
+ * are called first get room first.
  */
 static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 {

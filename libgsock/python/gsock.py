@@ -596,7 +596,7 @@ class Group:
         return self._fd
 
     def leave(self) -> None:
-        """Leaves the group. What was received before can still be read."""
+        """Leaves the group. Records received before can still be read."""
         _call(_leave, self._fd)
 
     def close(self) -> None:

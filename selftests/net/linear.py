@@ -26,7 +26,7 @@ def first_wrong(ops: list[Op]) -> Op | None:
     events = sorted([(op.begin, 0, i) for i, op in enumerate(ops)] +
                     [(op.end, 1, i) for i, op in enumerate(ops)])
     under_way: set[int] = set()
-    # What the key may hold, and which operations under way have taken place.
+    # Possible values of the key, each with the open operations that have taken place.
     states = {(frozenset[int](), 0)}
     for _, ends, i in events:
         if not ends:

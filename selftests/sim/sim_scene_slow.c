@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Scenes of networks on which packets take long and are not lost: satellites,
- * mobile phones, a slow line whose queue is full. Whatever waits for an answer
- * has to wait as long as an answer takes, and no longer.
+ * mobile phones, a slow line whose queue is full. Each wait for an answer
+ * has to last as long as an answer takes, and no longer.
  */
 #include "sim_play.h"
 #include "sim_scene.h"

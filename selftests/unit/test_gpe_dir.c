@@ -430,7 +430,7 @@ static void gpe_join_check__groups_limit(void **state)
 	u_free(net);
 }
 
-/* Who may join and send: node i is user i, and group 7. */
+/* The rights to join and send: node i is user i, and group 7. */
 static void gpe_may__owner_group_others(void **state)
 {
 	struct u_net *net = u_cluster(3);

@@ -167,7 +167,7 @@ static void gpe_perm_due__asked_again(void **state)
 }
 
 /*
- * The owner's node is cut off, and the others go on without it. What he asked for there
+ * The owner's node is cut off, and the others go on without it. The request made there
  * is void, since the group may have another owner now.
  */
 static void gpe_locals_reset__wish_is_void(void **state)

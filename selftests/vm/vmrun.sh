@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # Boots a packaged kernel under QEMU and runs a command in it as root; see
 # `make help`. Prints the command's output, ends with its exit status; 124 when
-# the time is over, 92 when the kernel's log shows trouble. What the command
-# writes to /dev/ttyS3 is in build/vm/NAME.out afterwards, byte for byte.
+# the time is over, 92 when the kernel's log shows trouble. The command's
+# output to /dev/ttyS3 is in build/vm/NAME.out afterwards, byte for byte.
 #
 # Guests are emulated (TCG): some machines have /dev/kvm, and guests hang on it
 # all the same.

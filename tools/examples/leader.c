@@ -20,7 +20,7 @@
 #include <unistd.h>
 #include <gsock.h>
 
-/* What the disk has: the view of the last writer, and its name. */
+/* The content of the disk: the view of the last writer, and its name. */
 struct block {
 	struct group_view_id view;
 	char name[32];

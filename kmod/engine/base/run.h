@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * What streams and groups know of their node: its clock, timers, output and
+ * The part of a node that streams and groups know: its clock, timers, output and
  * counters, its memory, its epoch, and the tables of regions, groups and local
  * members. Part of base/, which uses no other part of the engine.
  */

@@ -321,7 +321,7 @@ void gpe_blob_put(struct gpe_blob *blob);
 void gpe_blob_set(struct gpe_blob **to, struct gpe_blob *blob);
 /* Are both there, with the same bytes? */
 bool gpe_blob_same(const struct gpe_blob *a, const struct gpe_blob *b);
-/* Ends the ballot led by this node. What others have promised stays promised. */
+/* Ends the ballot led by this node. The promises of others stay valid. */
 void gpe_ballot_abort(struct gpe_node *node);
 /* Forgets the proposal that this node takes part in. */
 void gpe_proposal_drop(struct gpe_node *node);

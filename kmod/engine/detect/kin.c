@@ -5,7 +5,7 @@
  * node's own address among its peers does not count.
  *
  * Two addresses belong to one node if the host was told so, or if one
- * incarnation was heard at both. What was heard stays valid while the node is
+ * incarnation was heard at both. That stays valid while the node is
  * silent, until another node is heard at one of the two. The same node id alone
  * is not enough: a node may come back at an address that was another node's,
  * and that other node would not be counted any more.

@@ -140,7 +140,7 @@ void gpe_slow_look(struct gpe_node *node)
 		const struct gpe_path *p = &node->path[i];
 
 		/*
-		 * A silent node is not waited for. What was measured last may be
+		 * A silent node is not waited for. Its last round trip may be
 		 * wrong, and nothing would correct it.
 		 */
 		if (!p->used || !p->id || p->bye || !p->up)

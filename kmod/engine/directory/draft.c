@@ -159,8 +159,8 @@ bool gpe_draft_write(struct gpe_node *node, struct gpe_group *grp)
 }
 
 /*
- * Called in the step after a large group's change was written. What the host
- * did with the view in between took until now. If that is longer than expected,
+ * Called in the step after a large group's change was written. The host has
+ * worked on that view until now. If that is longer than expected,
  * wait longer before the next such change: otherwise a slow host would have no
  * time for anything else.
  */

@@ -216,7 +216,7 @@ static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 
 /*
  * @msg is the next one in total order. Notes what was delivered before it,
- * which must become stable as well. What is delivered from now on does not
+ * which must become stable as well. Later deliveries do not
  * count: otherwise causal messages could hold @msg up for ever.
  */
 static void gpe_hold(struct gpe_stage *st, const struct gpe_msg *msg)

@@ -107,7 +107,7 @@ bool gpe_rx_gate(struct gpe_run *run, const struct gpe_pkt *pkt, bool repair)
 	}
 	/*
 	 * A node in doubt still accepts repairs: it is wedged, so it delivers
-	 * none of them yet. What arrives before all groups are open is dropped,
+	 * none of them yet. A packet that comes before all groups are open is dropped,
 	 * and will be sent again.
 	 */
 	if ((run->doubt && !repair) || run->opening.on ||
