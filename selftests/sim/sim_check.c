@@ -60,13 +60,14 @@ static void note(const struct sim_member *m, const char *event,
 	char more[400];
 	va_list ap;
 
-	if (!sim_hist_on())
-		return;
 	va_start(ap, fmt);
 	vsnprintf(more, sizeof(more), fmt, ap);
 	va_end(ap);
 	sim_hist("{\"e\":\"%s\",\"m\":\"%s\"%s}", event, m->name, more);
 }
+
+/* Without a history the arguments are not even made: that takes much time. */
+#define note(...) (sim_hist_on() ? note(__VA_ARGS__) : (void)0)
 
 static const char *addr_text(const struct gpe_addr *addr)
 {
