@@ -86,7 +86,8 @@ help:
 	@echo 'make sim-scenes          named faults in the simulator; SCENE=name: one of them'
 	@echo 'make module lib tools    builds them, the module for the running kernel. Other'
 	@echo '                         targets: unit sparse static bench'
-	@echo 'make module-tests        the module for the kernels of the tests, 6.1 and 6.12'
+	@echo 'make module-tests        the module for the kernels of the tests, 6.1 and 6.12;'
+	@echo '                         KDEBUG=-g: with debug information'
 	@echo 'make module-others       the module for real-time kernels, for i386 and for'
 	@echo '                         a kernel without IPv6'
 	@echo 'make figures             messages a second beside TIPC and UDP, and latencies,'
@@ -208,6 +209,8 @@ kdir = $$(readlink -e $(B)/kernels/$(1)/build || \
 # allocates memory.
 cflags-6.1-noipv6 := -include $(top)/selftests/vm/noipv6.h
 cflags-kasan := -fno-optimize-sibling-calls
+# Debug information takes two fifths of the time of a build. KDEBUG=-g has it.
+KDEBUG ?= -g0
 # strict KERNEL,WORDS: the words, but not for the running kernel, where a warning
 # of another compiler is no error.
 strict = $(if $(filter $(HOST),$(1)),,$(2))
@@ -221,7 +224,7 @@ $(B)/$(1)/gsock.ko: $$(kmod_files) $(B)/kernels/$(1)/release
 		while read f; do [ -e $(top)/$$$$f ] || rm $$$$f; done
 	+@$$(MAKE) --no-print-directory -C $$(call kdir,$(1)) \
 		M=$(top)/$(B)/$(1) \
-		$(call strict,$(1),W=1 GSOCK_CFLAGS='$$(strip -Werror $$(cflags-$(1)))') modules \
+		$(call strict,$(1),W=1 GSOCK_CFLAGS='$$(strip -Werror $(KDEBUG) $$(cflags-$(1)))') modules \
 		>$(B)/$(1).log 2>&1 || { cat $(B)/$(1).log; exit 1; }
 	@$(call strict,$(1),! grep -i 'warning' $(B)/$(1).log)
 endef
@@ -243,7 +246,7 @@ sparse: module-tests
 	@for k in $(KERNELS); do \
 		$(MAKE) --no-print-directory \
 			-C /lib/modules/$$(cat $(B)/kernels/$$k/release)/build \
-			M=$(top)/$(B)/$$k W=1 GSOCK_CFLAGS=-Werror C=2 \
+			M=$(top)/$(B)/$$k W=1 GSOCK_CFLAGS='-Werror $(KDEBUG)' C=2 \
 			CF='-D__CHECK_ENDIAN__' modules \
 			>$(B)/sparse-$$k.log 2>&1 || { cat $(B)/sparse-$$k.log; exit 1; }; \
 		if grep -E 'kmod/.*(warning|error):' $(B)/sparse-$$k.log; then exit 1; fi; \

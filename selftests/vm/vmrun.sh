@@ -28,14 +28,21 @@ modules="veth bridge dummy sch_netem sch_tbf sch_ingress cls_flower act_gact
 
 # put FILE ROOT [DIR]: copies a program and the libraries it needs.
 put() {
-	local f=$1 root=$2 to=${3:-usr/bin} l
+	local f=$1 root=$2 to=${3:-usr/bin}
 	mkdir -p "$root/$to"
 	cp -L "$f" "$root/$to/"
+	put_libraries "$root" "$f"
+}
+
+# put_libraries ROOT PROGRAM...
+put_libraries() {
+	local root=$1 l
+	shift
 	while read -r l; do
 		[ -e "$root$l" ] && continue
 		mkdir -p "$root$(dirname "$l")"
 		cp -L "$l" "$root$l"
-	done < <(LD_LIBRARY_PATH=$build/lib ldd "$f" 2>/dev/null |
+	done < <(LD_LIBRARY_PATH=$build/lib ldd "$@" 2>/dev/null | grep -v ':$' |
 		grep -o '/[^ ]*' | grep -v "^$build" || true)
 }
 
@@ -80,9 +87,8 @@ make_ours() {
 	mkdir -p "$root"/{lib,root,usr/bin,usr/lib}
 	[ "${VMLOAD:-1}" = 0 ] || cp "$build/$ver/gsock.ko" "$root/lib/gsock.ko"
 	if [ -d "$build/bin" ]; then
-		for f in "$build"/bin/*; do
-			if [ -f "$f" ]; then put "$f" "$root"; fi
-		done
+		cp -L "$build"/bin/* "$root/usr/bin/"
+		put_libraries "$root" "$build"/bin/*
 	fi
 	if compgen -G "$build/lib/*.so*" >/dev/null; then
 		mkdir -p "$root/lib/x86_64-linux-gnu"
@@ -182,6 +188,10 @@ esac
 [ -z "$icount" ] ||
 	accel=tcg,thread=single clock=(-icount "shift=$icount,sleep=off")
 
+# QEMU translates code anew for each address that it runs at, so programs start much
+# faster at fixed addresses. Clearing pages and testing ciphers is slow there, too.
+quick='mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests'
+
 # With a terminal as VMIN the keys are the guest's, Ctrl-C too.
 boot() {
 	timeout --foreground -k 5 "${VMTIMEOUT:-300}" qemu-system-x86_64 \
@@ -192,7 +202,7 @@ boot() {
 		-serial "file:$vmdir/$name.out" \
 		-chardev stdio,id=tty,signal=off \
 		-monitor none -kernel "$kdir/vmlinuz" -initrd "$tmp/initrd" \
-		-append "$console quiet loglevel=7 panic=-1 mitigations=off no_timer_check ${VMAPPEND:-}" \
+		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check ${VMAPPEND:-}" \
 		<"${VMIN:-/dev/null}"
 }
 
