@@ -124,6 +124,19 @@ ask() {
 	done
 }
 
+# Members take the state on their donor's node, and on another one. They stay during
+# the faults, so that nodes which come back are told who has it.
+states() {
+	local i
+	for i in 1 2 3; do
+		ip netns exec "n$((1 + i / 3))" group_state state 1000 0 \
+			>"$dir/state$i" 2>&1 &
+		wait_for 120 grep -E 'begins|taken 1000' "$dir/state$i" ||
+			{ tail "$dir"/state?; return 1; }
+		disown
+	done
+}
+
 # Makes all paths narrow and wide again while packets wait that no longer fit.
 # At 600 bytes datagrams are sent in fragments.
 narrow() {
@@ -215,6 +228,8 @@ round() {
 	check "$1: the module is loaded" load
 	check "$1: three nodes form a cluster" nodes_up $nodes
 	check "$1: gsockctl shows all that there is" ask
+	check "$1: questions, filters and other options work" group_tour
+	check "$1: new members get the state" states
 	weather
 	check "$1: after the faults all nodes are in one view" \
 		wait_for 60 one_view

@@ -145,13 +145,18 @@ static void joined(const char *name)
 	struct sockaddr_group addr = { .sgr_family = AF_GROUP };
 
 	snprintf(addr.sgr_name, sizeof(addr.sgr_name), "%s", name);
-	sock = socket(AF_GROUP, SOCK_SEQPACKET |
-		      (strcmp(how, "poll") ? 0 : SOCK_NONBLOCK), 0);
+	/* selftests/debug/walk.sh lets allocations fail. */
+	do {
+		sock = socket(AF_GROUP, SOCK_SEQPACKET |
+			      (strcmp(how, "poll") ? 0 : SOCK_NONBLOCK), 0);
+	} while (sock < 0 && errno == ENOMEM);
 	if (sock < 0 ||
 	    (strcmp(how, "stop") &&
-	     setsockopt(sock, SOL_GROUP, GROUP_STATE, &st, sizeof(st))) ||
-	    bind(sock, (struct sockaddr *)&addr, sizeof(addr)))
-		die("bind");
+	     setsockopt(sock, SOL_GROUP, GROUP_STATE, &st, sizeof(st))))
+		die("socket");
+	while (bind(sock, (struct sockaddr *)&addr, sizeof(addr)))
+		if (errno != ENOMEM)
+			die("bind");
 }
 
 int main(int argc, char **argv)
@@ -179,6 +184,8 @@ int main(int argc, char **argv)
 		if (poll(&p, 1, -1) != 1)
 			die("poll");
 		n = recvmsg(sock, &msg, 0);
+		if (n < 0 && errno == ENOMEM)
+			continue;
 		if (n < 0)
 			die("recv");
 		if (msg.msg_flags & MSG_NOTIFICATION) {

@@ -5,7 +5,6 @@
  * and on two. test_transfer.sh makes the nodes n1 to n3.
  */
 #define _GNU_SOURCE
-#include <sched.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
@@ -13,6 +12,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include "harness.h"
+#include "nodes.h"
 #include "sockets.h"
 
 #define SYSCTL "/proc/sys/net/group/"
@@ -23,18 +23,6 @@ static struct group_props props;
 static struct group_state state = { .flags = GROUP_GIVE_STATE };
 static struct group_event event;
 static int home;
-
-static void enter(int node)
-{
-	char path[32];
-	int fd;
-
-	snprintf(path, sizeof(path), "/run/netns/n%d", node);
-	fd = open(path, O_RDONLY);
-	if (setns(fd, CLONE_NEWNET))
-		abort();
-	close(fd);
-}
 
 static int shell(const char *command)
 {
