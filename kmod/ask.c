@@ -462,7 +462,7 @@ void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
 		return;
 	}
-	decline = kmalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
+	decline = kzalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
 	if (!decline)
 		return;
 	gpe_msg_info(rec, &info);

@@ -21,12 +21,16 @@ struct gsk_reason {
  * @port: of the member
  * @to: who has asked
  * @number: of the question
+ * @refused: it could not be sent, when gsk_sock.wake_gen was @gen
+ * @gen: see there
  */
 struct gsk_decline {
 	struct list_head list;
 	u32 port;
 	struct gpe_addr to;
 	u32 number;
+	bool refused;
+	u32 gen;
 };
 
 /* Has the socket questions that are not over? */

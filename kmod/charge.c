@@ -57,7 +57,26 @@ int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
 	}
 	sk_mem_charge(&gsk->sk, more);
 	gsk->charged += more;
+	if (gsk->grp && limit == READ_ONCE(gsk->grp->state_room))
+		WRITE_ONCE(gsk->lent, gsk->lent + more);
 	return 0;
+}
+
+/**
+ * gsk_sock_uncharge_lent() - give back the room of a state transfer that is over
+ * @gsk: the socket, not locked, with an empty queue; gn->lock not held
+ */
+void gsk_sock_uncharge_lent(struct gsk_sock *gsk)
+{
+	int less;
+
+	lock_sock(&gsk->sk);
+	less = min_t(u32, gsk->lent, gsk->charged - PAGE_ALIGN(gsk->limit));
+	gsk_user_charge(gsk, -less);
+	sk_mem_uncharge(&gsk->sk, less);
+	gsk->charged -= less;
+	WRITE_ONCE(gsk->lent, 0);
+	release_sock(&gsk->sk);
 }
 
 /**

@@ -20,7 +20,7 @@ static void gsk_dial_changed(struct sock *sk)
 	struct gsk_sock *gsk;
 
 	read_lock_bh(&sk->sk_callback_lock);
-	gsk = rcu_dereference_sk_user_data(sk);
+	gsk = __locked_read_sk_user_data_with_flags(sk, 0);
 	if (gsk)
 		gsk->sk.sk_state_change(&gsk->sk);
 	read_unlock_bh(&sk->sk_callback_lock);
@@ -127,7 +127,8 @@ static void gsk_copy_free(struct gsk_copy *copy)
 
 int gsk_copy_read(struct gsk_sock *gsk, const struct gpe_copy_rec *rec)
 {
-	struct gsk_copy *copy, *old = NULL;
+	struct gsk_copy *copy, *next;
+	LIST_HEAD(old);
 
 	if (rec->how != GPE_COPY_TAKE)
 		return 0;
@@ -142,13 +143,9 @@ int gsk_copy_read(struct gsk_sock *gsk, const struct gpe_copy_rec *rec)
 	copy->cut.token = rec->token;
 	copy->until = jiffies + GSK_CALL_TIME;
 	spin_lock_bh(&gsk->gn->lock);
-	if (!copy->takes) {
-		gsk->give_to = rec->taker;
-		gsk->give_token = rec->token;
-	}
-	if (gsk->n_copies >= GSK_COPIES_MAX) {
-		old = list_first_entry(&gsk->copies, struct gsk_copy, list);
-		list_del(&old->list);
+	/* A member that takes the state has none to give, whatever it was told. */
+	while (gsk->n_copies >= (copy->takes ? 1 : GSK_COPIES_MAX)) {
+		list_move(gsk->copies.next, &old);
 		gsk->n_copies--;
 	}
 	list_add_tail(&copy->list, &gsk->copies);
@@ -156,9 +153,10 @@ int gsk_copy_read(struct gsk_sock *gsk, const struct gpe_copy_rec *rec)
 	gsk_sock_wake(gsk, GSK_WAKE_STATE);
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_wake_flush(gsk->gn);
-	sk_reset_timer(&gsk->sk, &gsk->sk.sk_timer, copy->until + 1);
-	if (old)
-		gsk_copy_free(old);
+	sk_reset_timer(&gsk->sk, &gsk->sk.sk_timer,
+		       jiffies + GSK_CALL_TIME + 1);
+	list_for_each_entry_safe(copy, next, &old, list)
+		gsk_copy_free(copy);
 	return 0;
 }
 

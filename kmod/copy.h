@@ -18,6 +18,7 @@
 #define GSK_CALLS_MAX	64
 /* Copies that one socket was told of and has not accepted. */
 #define GSK_COPIES_MAX	GROUP_TAKERS_MAX
+static_assert(GROUP_TAKERS_MAX == GPE_TAKERS_MOST);
 
 /**
  * struct gsk_cut - names one copy: no other one has the same token and taker

@@ -6,6 +6,9 @@
 #include <linux/slab.h>
 #include "ask.h"
 
+/* So many may wait for room at the asker: the other places stay free for all groups. */
+#define GSK_DECLINES_KEPT 256
+
 /* False: it cannot be sent now, and GPE_ACT_WAKE tells when to try again. */
 static bool gsk_decline_send(struct gsk_sock *gsk,
 			     const struct gsk_decline *decline)
@@ -34,23 +37,27 @@ void gsk_declines_send(struct gsk_net *gn)
 	struct gsk_decline *decline, *next;
 	struct gsk_sock *gsk;
 	LIST_HEAD(due);
+	u32 kept = 0;
 
 	spin_lock_bh(&gn->lock);
 	list_splice_init(&gn->declines, &due);
 	list_for_each_entry_safe(decline, next, &due, list) {
-		bool over = true;
-
 		gsk = xa_load(&gn->socks, decline->port);
-		if (gsk) {
+		if (gsk &&
+		    (!decline->refused || decline->gen != gsk->wake_gen)) {
+			decline->gen = gsk->wake_gen;
 			sock_hold(&gsk->sk);
 			spin_unlock_bh(&gn->lock);
-			over = gsk_decline_send(gsk, decline);
+			decline->refused = !gsk_decline_send(gsk, decline);
 			sock_put(&gsk->sk);
 			cond_resched();
 			spin_lock_bh(&gn->lock);
 		}
-		if (!over)
-			continue;
+		if (gsk && decline->refused) {
+			if (kept++ < GSK_DECLINES_KEPT)
+				continue;
+			gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+		}
 		list_del(&decline->list);
 		gn->n_declines--;
 		kfree(decline);

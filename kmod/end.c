@@ -131,7 +131,7 @@ static bool gsk_end_finish(struct gsk_end *end)
  * Makes the result of a taker's read out of that of its socket. A socket reports an
  * error once, and 0 from then on; here 0 always means that the state is whole.
  */
-static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret)
+static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret, bool peek)
 {
 	switch (ret) {
 	case 0:
@@ -144,7 +144,7 @@ static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret)
 	case -EPIPE:
 		return gsk_end_finish(end) ? 0 : -ECONNRESET;
 	}
-	if (ret > 0)
+	if (ret > 0 && !peek)
 		WRITE_ONCE(end->moved, jiffies);
 	return ret;
 }
@@ -154,7 +154,10 @@ static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret)
 static int gsk_end_woken(struct wait_queue_entry *entry, unsigned int mode,
 			 int flags, void *key)
 {
-	WRITE_ONCE(container_of(entry, struct gsk_end, woken)->moved, jiffies);
+	struct gsk_end *end = container_of(entry, struct gsk_end, woken);
+
+	if (key_to_poll(key) & EPOLLIN)
+		WRITE_ONCE(end->moved, jiffies);
 	return 0;
 }
 
@@ -210,6 +213,8 @@ static int gsk_end_release(struct socket *sock)
 		cancel_delayed_work_sync(&end->watch);
 		remove_wait_queue(&sock->wq.wait, &end->woken);
 		gsk_end_finish(end);
+	} else {
+		atomic_dec(&end->gsk->n_gifts);
 	}
 	lock_sock(sk);
 	sk->sk_user_data = NULL;
@@ -279,8 +284,8 @@ static int gsk_end_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
 		return -EOPNOTSUPP;
 	if (!len)
 		return 0;
-	return gsk_end_read(end,
-			    end->conn->ops->recvmsg(sock, msg, len, flags));
+	return gsk_end_read(end, end->conn->ops->recvmsg(sock, msg, len, flags),
+			    flags & MSG_PEEK);
 }
 
 static ssize_t gsk_end_splice_read(struct socket *sock, loff_t *pos,
@@ -293,8 +298,9 @@ static ssize_t gsk_end_splice_read(struct socket *sock, loff_t *pos,
 		return -EOPNOTSUPP;
 	if (!len)
 		return 0;
-	return gsk_end_read(end, end->conn->ops->splice_read(sock, pos, pipe,
-							     len, flags));
+	return gsk_end_read(
+		end, end->conn->ops->splice_read(sock, pos, pipe, len, flags),
+		false);
 }
 
 /* No SIGPIPE: any member could kill a donor by closing its end. */
@@ -431,6 +437,8 @@ int gsk_end_graft(struct gsk_sock *gsk, const struct gsk_copy *copy,
 	release_sock(sk);
 	if (end->takes)
 		gsk_end_watch(end);
+	else
+		atomic_inc(&gsk->n_gifts);
 	return 0;
 }
 

@@ -152,6 +152,15 @@ static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 	}
 }
 
+/* A state transfer begins on this node: members get more room with their next read. */
+static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
+{
+	u32 most = gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K;
+
+	WRITE_ONCE(grp->state_room, min(grp->state_bytes, most));
+	grp->room_max = max(grp->room_max, grp->state_room);
+}
+
 /**
  * gsk_group_deliver() - a record for all local members: GPE_ACT_DELIVER
  * @gn: the node, its lock held
@@ -169,9 +178,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view(gn, grp, rec);
 	else if (rec->type == GPE_REC_COPY)
-		WRITE_ONCE(grp->state_room,
-			   min_t(u32, grp->state_bytes,
-				 gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K));
+		gsk_group_room(gn, grp);
 	list_for_each_entry(gsk, &grp->members, in_grp) {
 		if (!gsk->attached)
 			continue;

@@ -52,6 +52,8 @@
  * @state_bytes: the property of that name
  * @state_room: least limit of its local members, while one of them takes or gives the
  *	state; else 0. Readers look at it without the lock
+ * @room_max: highest @state_room so far. Senders may still have credit for it, so no
+ *	member is evicted for less
  * @state_at: jiffies when it was checked last whether one does
  * @name: of the group
  *
@@ -74,6 +76,7 @@ struct gsk_group {
 	bool resync;
 	u32 state_bytes;
 	u32 state_room;
+	u32 room_max;
 	unsigned long state_at;
 	char name[GROUP_NAME_MAX + 1];
 };
@@ -210,6 +213,7 @@ enum gsk_take {
  * @uid: effective user of the process that has called bind
  * @gid: its group
  * @charged: bytes charged for @limit
+ * @lent: bytes of that for gsk_group.state_room only
  * @counted: KiB of that which count for @user, under gn->lock
  * @own_charged: bytes charged for own messages that are not read, beside their
  *	payload
@@ -289,10 +293,10 @@ enum gsk_take {
  * @take: the view of the last copy that was delivered for it to take
  * @taking: enum gsk_take, of that copy
  * @take_timer: ends when that copy should have been accepted; holds @sk
- * @give_to: the taker of the last copy that it has read of as a donor
- * @give_token: the token of that copy
+ * @n_gifts: open descriptors by which it gives the state; not under the lock
  * @lagging: all its records are dropped until it reads GROUP_STATE_LOST
- * @lose: the worker has to tell the engine that the state of this view is lost
+ * @lose_due: the worker has to tell the engine that the state is lost
+ * @lose: the view that this state was cut at
  * @copies: struct gsk_copy, see copy.c
  * @n_copies: how many they are
  * @accept_lock: one accept at a time; not under gn->lock
@@ -342,6 +346,7 @@ struct gsk_sock {
 	kuid_t uid;
 	kgid_t gid;
 	u32 charged;
+	u32 lent;
 	u32 counted;
 	u32 own_charged;
 	u32 want;
@@ -408,9 +413,9 @@ struct gsk_sock {
 	struct gpe_vid take;
 	u8 taking;
 	struct timer_list take_timer;
-	struct gpe_addr give_to;
-	u64 give_token;
+	atomic_t n_gifts;
 	bool lagging;
+	bool lose_due;
 	struct gpe_vid lose;
 	struct list_head copies;
 	u32 n_copies;
@@ -532,6 +537,7 @@ int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
 
 u32 gsk_sock_limit(const struct gsk_sock *gsk);
 int gsk_sock_charge(struct gsk_sock *gsk, u32 limit);
+void gsk_sock_uncharge_lent(struct gsk_sock *gsk);
 void gsk_sock_uncharge(struct gsk_sock *gsk);
 int gsk_sock_charge_own(struct gsk_sock *gsk);
 void gsk_sock_uncharge_own(struct gsk_sock *gsk);

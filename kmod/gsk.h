@@ -402,6 +402,7 @@ void gsk_tx_flush(struct gsk_net *gn);
 void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec);
 void gsk_group_deliver_one(struct gsk_net *gn, void *host, void *cookie,
 			   struct gpe_rec *rec);
+void gsk_slow_agreed(struct gsk_net *gn, void *host);
 void gsk_group_perm(struct gsk_net *gn, void *host);
 void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
 		    u16 why);

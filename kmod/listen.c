@@ -248,7 +248,7 @@ static void gsk_listen_ready(struct sock *sk)
 	struct gsk_net *gn;
 
 	read_lock_bh(&sk->sk_callback_lock);
-	gn = rcu_dereference_sk_user_data(sk);
+	gn = __locked_read_sk_user_data_with_flags(sk, 0);
 	/* A new connection has this callback too, and no user data. */
 	if (gn)
 		mod_delayed_work(gsk_wq, &gn->call_work, 0);

@@ -293,7 +293,8 @@ static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
 		ev->type = GPE_EV_COPY;
 		ev->copy.local_at = &gsk->local;
 		ev->copy.vid = gsk->lose;
-		ev->copy.result = GPE_COPY_LOST;
+		ev->copy.result = gsk->lose_due ? GPE_COPY_LOST : GPE_COPY_SHED;
+		gsk->lose_due = false;
 	}
 	return !gsk->gone;
 }

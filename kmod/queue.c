@@ -641,6 +641,7 @@ void gsk_queue_lose(struct gsk_sock *gsk, const struct gpe_vid *vid)
 	if (gsk->closed)
 		return;
 	gsk->lose = *vid;
+	gsk->lose_due = true;
 	gsk_queue_due(gsk);
 }
 
@@ -658,9 +659,11 @@ bool gsk_queue_shed(struct gsk_sock *gsk)
 	u32 budget = GSK_BATCH;
 
 	list_for_each_entry_safe(rec, next, &gsk->ones, link) {
-		if (!gsk->lagging || rec->talk > GPE_TALK_ASK ||
-		    rec == gsk->reading || !--budget)
+		if (!gsk->lagging || !budget)
 			break;
+		if (rec->talk > GPE_TALK_ASK || rec == gsk->reading)
+			continue;
+		budget--;
 		gsk_ask_decline(gsk, rec);
 		gsk_queue_pass_one(gsk, rec);
 	}
@@ -701,7 +704,8 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk->queued_bytes += gsk_tag(rec)->cost;
 	gsk->n_others += rec->type == GPE_REC_MSG && !rec->lossy;
 	gsk->view_bytes += gsk_view_bytes(rec);
-	if (gsk->queued_bytes > 2ULL * gsk->limit_max ||
+	if (gsk->queued_bytes >
+		    2ULL * max(gsk->limit_max, gsk->grp->room_max) ||
 	    gsk->view_bytes > GSK_VIEWS_MAX)
 		gsk_queue_overrun(gsk);
 	if (gsk->grp->slow && gsk->n_others && !gsk->closed &&

@@ -485,7 +485,7 @@ static void gsk_recv_room(struct gsk_sock *gsk)
 	if (grp->state_at == jiffies || !gsk->local)
 		return;
 	grp->state_at = jiffies;
-	if (!gpe_copy_here(gsk->gn->node, gsk->local))
+	if (!gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_HERE))
 		WRITE_ONCE(grp->state_room, 0);
 }
 
@@ -685,6 +685,9 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (gsk_sock_limit(gsk) != READ_ONCE(gsk->limit))
 		gsk_recv_relimit(gsk);
 	gsk_credit_settle(gsk);
+	if (unlikely(READ_ONCE(gsk->lent)) && !READ_ONCE(gsk->queued) &&
+	    !READ_ONCE(gsk->grp->state_room))
+		gsk_sock_uncharge_lent(gsk);
 	if (READ_ONCE(gsk->own_charged) && !READ_ONCE(gsk->n_own))
 		gsk_sock_uncharge_own(gsk);
 	return ret;

@@ -35,6 +35,7 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		break;
 	case GPE_ACT_WAKE:
 		gsk_group_wake(gn, act->wake.host);
+		gsk_slow_agreed(gn, act->wake.host);
 		if (gn->n_declines)
 			gsk_net_work_due(gn);
 		if (act->wake.perm)

@@ -28,31 +28,64 @@ static bool gsk_holds_up(const struct gsk_sock *gsk)
  * Is its program busy with a copy of the state? Such a copy moves, or the taker's node
  * ends it soon: gsk_slow_copy().
  */
-static bool gsk_transfers(const struct gsk_sock *gsk)
+static bool gsk_transfers(struct gsk_sock *gsk)
 {
 	enum gsk_take take = gsk_taking(gsk, &gsk->cut);
 
 	return take == GSK_TAKE_OFFERED || take == GSK_TAKE_RUNS ||
-	       gpe_copy_stands(gsk->gn->node, gsk->grp->name, &gsk->give_to,
-			       gsk->give_token);
+	       ((gsk->n_copies || atomic_read(&gsk->n_gifts) ||
+		 mutex_is_locked(&gsk->accept_lock)) &&
+		gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_GIVEN));
+}
+
+/* The member's queue is dropped. */
+static void gsk_slow_lag(struct gsk_sock *gsk)
+{
+	gsk_tally(gsk->gn, GPE_CNT_SLOW_RESYNCED);
+	gsk->lagging = true;
+	gsk->skipping = true;
+	gsk_queue_lose(gsk, &gsk->cut);
+}
+
+/**
+ * gsk_slow_agreed() - drop the queues of members that may give up the state now
+ * @gn: the node, its lock held
+ * @host: struct gsk_group, of GPE_ACT_WAKE. That follows each GPE_ACT_GONE of its step,
+ *	so the members' handles are valid
+ */
+void gsk_slow_agreed(struct gsk_net *gn, void *host)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	if (!grp->resync)
+		return;
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		if (gsk->local && !gsk->closed && !gsk->lagging &&
+		    gpe_copy_facts(gn->node, gsk->local, GPE_COPY_IS_SHED))
+			gsk_slow_lag(gsk);
 }
 
 /* The member has held up senders for too long. */
 static void gsk_slow_act(struct gsk_sock *gsk)
 {
-	/* If it lags already, answers fill its queue, and these are not dropped. */
-	if (!gsk->grp->resync || !gsk->share ||
-	    (gsk->lagging && list_empty(&gsk->evict))) {
+	u32 facts = gpe_copy_facts(gsk->gn->node, gsk->local,
+				   GPE_COPY_IS_HELD | GPE_COPY_IS_SPARE);
+
+	if (!gsk->grp->resync || !gsk->share) {
 		gsk_queue_overrun(gsk);
-		return;
+	} else if (gsk->lagging) {
+		/* Answers are not dropped. They may use up a sender's share. */
+		if (list_empty(&gsk->evict) &&
+		    gsk->queued_bytes > gsk->limit / (4 * GPE_NODES_MAX))
+			gsk_queue_overrun(gsk);
+	} else if (facts == GPE_COPY_IS_SPARE) {
+		gsk_slow_lag(gsk);
+	} else if (facts & GPE_COPY_IS_SPARE) {
+		/* The worker asks rank 0, see gsk_slow_agreed(). */
+		gsk_queue_due(gsk);
 	}
-	/* The state would be lost for good, so senders go on waiting. */
-	if (gsk->lagging || gpe_copy_last(gsk->gn->node, gsk->local))
-		return;
-	gsk_tally(gsk->gn, GPE_CNT_SLOW_RESYNCED);
-	gsk->lagging = true;
-	gsk->skipping = true;
-	gsk_queue_lose(gsk, &gsk->cut);
 }
 
 /**
@@ -67,7 +100,7 @@ void gsk_slow_reader(struct timer_list *t)
 	bool held;
 
 	spin_lock_bh(&gn->lock);
-	most = gsk->attached && !gsk->closed ? gsk->grp->slow : 0;
+	most = gsk->attached && gsk->local && !gsk->closed ? gsk->grp->slow : 0;
 	held = gsk->slow;
 	gsk->slow = most && gsk_holds_up(gsk) && !gsk_transfers(gsk);
 	if (gsk->slow && !held)

@@ -440,6 +440,10 @@ enum gpe_copy_result {
 	GPE_COPY_LOST,		/* it lacks the state, and its program is not ready
 				 * for a copy: GPE_COPY_AGAIN follows when it is
 				 */
+	GPE_COPY_SHED,		/* it wants to give up its state. Rank 0 agrees if
+				 * another member can give it: GPE_COPY_IS_SHED. A
+				 * refusal is not told
+				 */
 };
 
 /**
@@ -774,10 +778,18 @@ bool gpe_may_send(const struct gpe_local *loc);
  * -EAGAIN: not known yet. GPE_ACT_WAKE tells when it is.
  */
 int gpe_perm_result(const struct gpe_local *loc);
-/* Does a member of this node take or give the state of the group of @loc? */
-bool gpe_copy_here(const struct gpe_node *node, const struct gpe_local *loc);
-/* Does @loc have the state of its group, while no other member can give it? */
-bool gpe_copy_last(const struct gpe_node *node, const struct gpe_local *loc);
+
+enum gpe_copy_fact {
+	GPE_COPY_IS_HELD = 1,	/* the member has the state of its group */
+	GPE_COPY_IS_SHED = 2,	/* it has to give it up; GPE_ACT_WAKE tells of that */
+	GPE_COPY_IS_GIVEN = 4,	/* another member takes it from this one */
+	GPE_COPY_IS_SPARE = 8,	/* another member can give it */
+	GPE_COPY_IS_HERE = 16,	/* any member of this node takes or gives it */
+};
+
+/* Those facts of the mask @ask that hold for @loc. The last three look at all members. */
+u32 gpe_copy_facts(const struct gpe_node *node, const struct gpe_local *loc,
+		   u32 ask);
 /* This node's own id and incarnation; port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 

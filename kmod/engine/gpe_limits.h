@@ -199,6 +199,7 @@ enum {
 #define GPE_COPY_WAITS		20
 /* Members that one donor gives the state at once, unless its group says otherwise. */
 #define GPE_TAKERS		10
+#define GPE_TAKERS_MOST		64
 /* A copy that still goes on after this moves: a try that fails takes less. */
 #define GPE_COPY_MOVES_NS	(20000 * GPE_MS)
 

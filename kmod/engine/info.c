@@ -254,27 +254,25 @@ bool gpe_copy_stands(const struct gpe_node *node, const char *name,
 	return h && h->takes && h->token == token;
 }
 
-bool gpe_copy_here(const struct gpe_node *node, const struct gpe_local *loc)
+u32 gpe_copy_facts(const struct gpe_node *node, const struct gpe_local *loc,
+		   u32 ask)
 {
+	u32 facts = (loc->copy > GPE_LC_TAKES ? GPE_COPY_IS_HELD : 0) |
+		    (loc->copy == GPE_LC_SHED ? GPE_COPY_IS_SHED : 0);
 	const struct gpe_holder *h;
 
-	if (loc->grp && loc->grp->copies)
-		list_for_each_entry(h, &loc->grp->copies->holders, list)
-			if (h->takes && (gpe_is_self(node, &h->addr) ||
-					 gpe_is_self(node, &h->from)))
-				return true;
-	return false;
-}
+	if (ask < GPE_COPY_IS_GIVEN || !loc->grp || !loc->grp->copies)
+		return facts & ask;
+	list_for_each_entry(h, &loc->grp->copies->holders, list) {
+		bool here = gpe_is_self(node, &h->addr);
+		bool from_here = h->takes && gpe_is_self(node, &h->from);
 
-bool gpe_copy_last(const struct gpe_node *node, const struct gpe_local *loc)
-{
-	const struct gpe_holder *h;
-
-	if (!loc->grp || !loc->grp->copies || loc->copy < GPE_LC_TELL)
-		return false;
-	list_for_each_entry(h, &loc->grp->copies->holders, list)
-		if (h->has && h->gives &&
-		    !(h->addr.port == loc->port && gpe_is_self(node, &h->addr)))
-			return false;
-	return true;
+		if (from_here && h->from.port == loc->port)
+			facts |= GPE_COPY_IS_GIVEN;
+		if (h->has && h->gives && !(here && h->addr.port == loc->port))
+			facts |= GPE_COPY_IS_SPARE;
+		if (from_here || (h->takes && here))
+			facts |= GPE_COPY_IS_HERE;
+	}
+	return facts & ask;
 }

@@ -390,6 +390,16 @@ TEST_F(copy, slow_reader_takes_the_state_again)
 	EXPECT_EQ(4, next(self->b, block, sizeof(block), NULL));
 }
 
+TEST_F(copy, one_of_two_slow_readers_keeps_the_state)
+{
+	props.slow_ms = 300;
+	props.slow = GROUP_SLOW_RESYNC;
+	BEGIN();
+	ASSERT_TRUE(finish(self->to, self->from));
+	EXPECT_GT(3 * MIB, flood(sender(3), -1, 3 * MIB, 2000));
+	EXPECT_EQ(1, !status(self->a).queued + !status(self->b).queued);
+}
+
 /* The kernel declines for a member without the state, though the asker has no room. */
 TEST_F(copy, question_is_declined_later)
 {

@@ -166,6 +166,12 @@ static const struct gift *gift_for(const struct sim_sock *s)
 	return NULL;
 }
 
+static bool is_shed(const struct sim_sock *s)
+{
+	return s->local &&
+	       gpe_copy_facts(s->node->engine, s->local, GPE_COPY_IS_SHED);
+}
+
 static void tell_engine(struct sim_sock *s, enum gpe_copy_result result)
 {
 	struct gpe_event ev = { .type = GPE_EV_COPY };
@@ -173,10 +179,12 @@ static void tell_engine(struct sim_sock *s, enum gpe_copy_result result)
 	ev.copy.local_at = &s->local;
 	ev.copy.vid = s->copy.vid;
 	ev.copy.result = result;
-	s->copy.stale |= s->copy.has;
-	s->copy.takes = false;
-	s->copy.has = result == GPE_COPY_GOT;
-	s->copy.lost = result == GPE_COPY_LOST;
+	if (result != GPE_COPY_SHED) {
+		s->copy.stale |= s->copy.has;
+		s->copy.takes = false;
+		s->copy.has = result == GPE_COPY_GOT;
+		s->copy.lost = result == GPE_COPY_LOST;
+	}
 	sim_node_step(s->node, &ev);
 }
 
@@ -205,9 +213,13 @@ void copy_work(struct sim_node *n)
 
 		if (!s->bound || s->closing)
 			continue;
-		if ((s->copy.has || s->copy.takes) && S.faults &&
-		    sim_luck(n, 2))
+		if (s->copy.has && is_shed(s))
 			tell_engine(s, GPE_COPY_LOST);
+		else if ((s->copy.has || s->copy.takes) && S.faults &&
+			 sim_luck(n, 2))
+			tell_engine(s, GPE_COPY_LOST);
+		else if (s->copy.has && S.faults && sim_luck(n, 5))
+			tell_engine(s, GPE_COPY_SHED);
 		else if (s->copy.lost && sim_luck(n, 100))
 			tell_engine(s, GPE_COPY_AGAIN);
 		else if (s->copy.takes)

@@ -191,6 +191,11 @@ static void gpe_host_of__each_node(void **state)
 	u_free(net);
 }
 
+static bool fact(const struct u_sock *s, u32 which)
+{
+	return gpe_copy_facts(s->node->engine, s->local, which);
+}
+
 static void gpe_donor_free__takers_wait_their_turn(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -207,14 +212,14 @@ static void gpe_donor_free__takers_wait_their_turn(void **state)
 	u_wait(net, gpe_counters(net->node[0].engine)[GPE_CNT_STATE_QUEUED],
 	       1000);
 	assert_null(told(last));
-	assert_true(gpe_copy_here(a->node->engine, a->local));
-	assert_false(gpe_copy_here(last->node->engine, last->local));
+	assert_true(fact(a, GPE_COPY_IS_HERE));
+	assert_false(fact(last, GPE_COPY_IS_HERE));
 	copied(net, b, GPE_COPY_LOST);
 	u_wait(net, is_told(last, GPE_COPY_TAKE), 1000);
-	u_net_free(net);
+	u_free(net);
 }
 
-static void gpe_dir_copied__state_is_lost(void **state)
+static void gpe_may_shed__one_of_two_keeps_the_state(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = sharer(net, 0, GPE_SHARE_GIVE), *b;
@@ -223,19 +228,24 @@ static void gpe_dir_copied__state_is_lost(void **state)
 	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
 	b = sharer(net, 1, GPE_SHARE_GIVE);
 	u_wait(net, is_told(b, GPE_COPY_TAKE), 1000);
-	assert_true(gpe_copy_last(a->node->engine, a->local));
-	assert_false(gpe_copy_last(b->node->engine, b->local));
+	assert_true(fact(a, GPE_COPY_IS_GIVEN));
+	assert_false(fact(a, GPE_COPY_IS_SPARE));
 	copied(net, b, GPE_COPY_GOT);
-	u_wait(net, !gpe_copy_last(a->node->engine, a->local), 1000);
-	copied(net, a, GPE_COPY_LOST);
+	u_wait(net, b->local->copy == GPE_LC_HAS, 1000);
+	copied(net, b, GPE_COPY_SHED);
+	copied(net, a, GPE_COPY_SHED);
+	u_run(net, 100);
+	assert_int_equal(fact(a, GPE_COPY_IS_SHED) + fact(b, GPE_COPY_IS_SHED),
+			 1);
+	if (fact(b, GPE_COPY_IS_SHED))
+		swap(a, b);
 	/* The state that it has given up cannot come back. */
 	copied(net, a, GPE_COPY_GOT);
-	u_wait(net, gpe_copy_last(b->node->engine, b->local), 1000);
-	assert_true(is_told(a, GPE_COPY_FOUND));
+	assert_false(fact(a, GPE_COPY_IS_HELD));
 	copied(net, a, GPE_COPY_AGAIN);
-	u_wait(net, is_told(a, GPE_COPY_TAKE), 1000);
+	u_wait(net, stands(net, 0, a), 1000);
 	assert_int_equal(told(a)->donor.node, b->node->cfg.id);
-	u_net_free(net);
+	u_free(net);
 }
 
 int main(void)
@@ -243,7 +253,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_want__the_first_begins_and_others_take),
 		cmocka_unit_test(gpe_donor_free__takers_wait_their_turn),
-		cmocka_unit_test(gpe_dir_copied__state_is_lost),
+		cmocka_unit_test(gpe_may_shed__one_of_two_keeps_the_state),
 		cmocka_unit_test(gpe_want__nobody_can_give),
 		cmocka_unit_test(gpe_founder__has_kept_most),
 		cmocka_unit_test(gpe_dir_load__holders),

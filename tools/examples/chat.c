@@ -23,29 +23,23 @@ static const char *name(__u32 node, __u64 inc, __u32 port)
 	who.member.sgr_node = node;
 	who.member.sgr_inc = inc;
 	who.member.sgr_port = port;
-	return getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &who, &len) ?
-		       "?" :
-		       who.label;
+	return getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &who, &len) ? "?" : who.label;
 }
 
 static void show_event(const struct group_event *ev, const void *end)
 {
-	for (const struct group_member *m = (void *)(ev + 1); (void *)m < end;
-	     m++)
+	for (const struct group_member *m = (void *)(ev + 1); (void *)m < end; m++)
 		if (m->change == GROUP_LEFT)
-			printf("* %s has left: %s\n",
-			       name(m->node, m->inc, m->port),
+			printf("* %s has left: %s\n", name(m->node, m->inc, m->port),
 			       why[m->reason % 16] ?: "gone");
 		else if (m->change == GROUP_JOINED || !views)
-			printf("* %s is here\n",
-			       name(m->node, m->inc, m->port));
+			printf("* %s is here\n", name(m->node, m->inc, m->port));
 	views += ev->type == GROUP_EV_VIEW;
 	if (ev->type == GROUP_EV_SUSPENDED)
 		puts("* cut off from the others: please wait");
 	if (ev->type == GROUP_EV_RESUMED)
 		printf("* back again; you have missed %s\n",
-		       ev->resumed == GROUP_RESUMED_ANEW ? "what was said" :
-							   "nothing");
+		       ev->resumed == GROUP_RESUMED_ANEW ? "what was said" : "nothing");
 }
 
 /* Shows a message or an event. Returns 0 when this member has left. */
@@ -64,30 +58,24 @@ static int show(void)
 	} else if (len) {
 		/* Control characters of others must not reach the terminal. */
 		for (int i = 0; i < len; i++)
-			in.text[i] = iscntrl((unsigned char)in.text[i]) ?
-					     '?' :
-					     in.text[i];
-		printf("%s: %.*s\n",
-		       name(from.sgr_node, from.sgr_inc, from.sgr_port), len,
-		       in.text);
+			in.text[i] = iscntrl((unsigned char)in.text[i]) ? '?' : in.text[i];
+		printf("%s: %.*s\n", name(from.sgr_node, from.sgr_inc, from.sgr_port),
+		       len, in.text);
 	}
 	return !fflush(stdout) && msg.msg_flags & MSG_EOR;
 }
 
 int main(int argc, char **argv)
 {
-	int events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
-		     1 << GROUP_EV_RESUMED;
-	struct pollfd p[2] = { { .fd = 0, .events = POLLIN },
-			       { .events = POLLIN } };
+	int events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED | 1 << GROUP_EV_RESUMED;
+	struct pollfd p[2] = { { .fd = 0, .events = POLLIN }, { .events = POLLIN } };
 	char line[1000];
 
 	if (argc != 3)
 		errx(2, "usage: chat GROUP NAME");
 	strncpy(who.member.sgr_name, argv[1], GROUP_NAME_MAX);
 	p[1].fd = fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
-	if (fd < 0 ||
-	    setsockopt(fd, SOL_GROUP, GROUP_LABEL, argv[2], strlen(argv[2])) ||
+	if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_LABEL, argv[2], strlen(argv[2])) ||
 	    setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &events, sizeof(events)) ||
 	    bind(fd, (void *)&who.member, sizeof(who.member)))
 		err(1, "%s", argv[1]);

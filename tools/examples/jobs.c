@@ -14,8 +14,7 @@
 #include <linux/group.h>
 
 #define AT_ONCE 16
-static char text[256],
-	job[AT_ONCE + 1][256]; /* by the number of its question */
+static char text[256], job[AT_ONCE + 1][256]; /* by the number of its question */
 static struct sockaddr_group peer = { .sgr_family = AF_GROUP };
 /* Questions and answers both begin with their number, and have the same size. */
 struct talk { struct cmsghdr head; struct group_answer body; };
@@ -24,11 +23,9 @@ static int fd;
 /* Sends @line to @peer, as a question or as an answer. */
 static int say(int type, unsigned int number, char *line)
 {
-	struct talk talk = { { sizeof(talk), SOL_GROUP, type },
-			     { .number = number } };
+	struct talk talk = { { sizeof(talk), SOL_GROUP, type }, { .number = number } };
 	struct iovec iov = { line, strcspn(line, "\n") };
-	struct msghdr msg = { &peer, sizeof(peer), &iov, 1,
-			      &talk, sizeof(talk), 0 };
+	struct msghdr msg = { &peer, sizeof(peer), &iov, 1, &talk, sizeof(talk), 0 };
 
 	line[iov.iov_len] = 0;
 	return sendmsg(fd, &msg, 0);
@@ -39,10 +36,8 @@ static struct group_answer hear(int type)
 {
 	for (;;) {
 		struct talk talk = { 0 };
-		struct iovec iov = { memset(text, 0, sizeof(text)),
-				     sizeof(text) - 1 };
-		struct msghdr msg = { &peer, sizeof(peer), &iov, 1,
-				      &talk, sizeof(talk), 0 };
+		struct iovec iov = { memset(text, 0, sizeof(text)), sizeof(text) - 1 };
+		struct msghdr msg = { &peer, sizeof(peer), &iov, 1, &talk, sizeof(talk), 0 };
 
 		if (recvmsg(fd, &msg, 0) < 0)
 			err(1, "recv");
@@ -61,8 +56,7 @@ static void work(const char *command)
 	result = popen("$COMMAND \"$JOB\"", "r");
 	if (!result)
 		err(1, "%s", command);
-	say(GROUP_CMSG_ANSWER, number,
-	    fgets(text, sizeof(text), result) ?: strcpy(text, ""));
+	say(GROUP_CMSG_ANSWER, number, fgets(text, sizeof(text), result) ?: strcpy(text, ""));
 	pclose(result);
 }
 
@@ -71,8 +65,9 @@ static int give(unsigned int number, int again)
 {
 	if (!again && !fgets(job[number], sizeof(job[0]), stdin))
 		return 0;
-	peer = (struct sockaddr_group){ .sgr_family = AF_GROUP,
-					.sgr_kind = GROUP_ADDR_ANY };
+	if (strcspn(job[number], "\n") == sizeof(job[0]) - 1)
+		errx(1, "a line is too long");
+	peer = (struct sockaddr_group){ .sgr_family = AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
 	if (say(GROUP_CMSG_ASK, number, job[number]) < 0)
 		err(1, "%s", job[number]);
 	return 1;
@@ -86,8 +81,7 @@ int main(int argc, char **argv)
 		errx(2, "usage: jobs QUEUE COMMAND, or jobs QUEUE <FILE");
 	strncpy(peer.sgr_name, argv[1], GROUP_NAME_MAX);
 	fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-	if (fd < 0 ||
-	    (argc == 3 ? bind : connect)(fd, (void *)&peer, sizeof(peer)))
+	if (fd < 0 || (argc == 3 ? bind : connect)(fd, (void *)&peer, sizeof(peer)))
 		err(1, "%s", argv[1]);
 	while (argc == 3)
 		work(argv[2]);

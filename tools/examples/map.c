@@ -46,9 +46,7 @@ static void transfer(int end, int give)
 		shutdown(end, SHUT_WR);
 	if (!give) {
 		len = recv(end, map, PAIRS * sizeof(*map), MSG_WAITALL);
-		pairs = len > 0 && !read(end, map + PAIRS, 1) ?
-				len / sizeof(*map) :
-				0;
+		pairs = len > 0 && !read(end, map + PAIRS, 1) ? len / sizeof(*map) : 0;
 	}
 	close(end);
 }
@@ -64,12 +62,9 @@ static void serve(int fd)
 		err(1, "recv");
 	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
 		answer = apply(in.text);
-		sendto(fd, answer, strlen(answer), 0, (void *)&from,
-		       sizeof(from));
-	} else if (in.ev.state == GROUP_STATE_GIVE ||
-		   in.ev.state == GROUP_STATE_TAKE) {
-		transfer(accept(fd, NULL, NULL),
-			 in.ev.state == GROUP_STATE_GIVE);
+		sendto(fd, answer, strlen(answer), 0, (void *)&from, sizeof(from));
+	} else if (in.ev.state == GROUP_STATE_GIVE || in.ev.state == GROUP_STATE_TAKE) {
+		transfer(accept(fd, NULL, NULL), in.ev.state == GROUP_STATE_GIVE);
 	}
 }
 
@@ -84,22 +79,17 @@ int main(int argc, char **argv)
 		errx(2, "usage: map NAME [set KEY VALUE | get KEY]");
 	strncpy(group.sgr_name, argv[1], GROUP_NAME_MAX);
 	if (argc == 2) {
-		if (fd < 0 ||
-		    setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
-			       sizeof(state)) ||
+		if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)) ||
 		    bind(fd, (void *)&group, sizeof(group)))
 			err(1, "%s", argv[1]);
 		for (;;)
 			serve(fd);
 	}
 	/* A client. Each member answers once all nodes have the command: one will do. */
-	if (fd < 0 ||
-	    setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
-		       sizeof(patience)) ||
+	if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) ||
 	    connect(fd, (void *)&group, sizeof(group)) ||
-	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3],
-		    argc > 4 ? argv[4] : "") < 0 ||
+	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3], argc > 4 ? argv[4] : "") < 0 ||
 	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
 		err(1, "%s", argv[1]);
 	return puts(in.text) < 0;

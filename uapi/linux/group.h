@@ -614,7 +614,9 @@ struct group_event {
  *
  * Between nodes, the descriptor is a TCP connection to the port number of the donor's
  * bearer; within a node it is a unix socket. Each program has GROUP_STATE_MS
- * milliseconds to call accept(). A taker that does not has declined: it gets no other
+ * milliseconds to call accept(), once for each event and in their order; TAKE voids
+ * the events before it.
+ * A taker that does not has declined: it gets no other
  * event until it calls accept(), which fails then.
  */
 #define GROUP_STATE_NONE	1
@@ -640,7 +642,7 @@ struct group_event {
  * After a failure of the whole group nobody has the state. Then the member that
  * has kept most of it reads GROUP_STATE_NONE and begins with that, and all others
  * take it from there. Members have a quarter of a second to join together. If the
- * first one has set this option, messages to all wait until then.
+ * first one has set this option, messages to all wait until then, or until it leaves.
  */
 struct group_state {
 	__u32	flags;

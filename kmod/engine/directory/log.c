@@ -351,7 +351,7 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 			else if (log->op == GPE_OP_LEAVE)
 				gpe_local_out(loc, grp, run->why);
 			else if (log->op == GPE_OP_GOT)
-				gpe_local_got(loc, grp);
+				gpe_local_got(&node->run, loc, grp, run->why);
 			else if (!(i % 2))
 				gpe_local_cut(loc, grp, run->why);
 		}

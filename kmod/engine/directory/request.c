@@ -17,7 +17,8 @@
  *	 +------------------------+       HAS <------log------- TOLD
  *
  * From TAKES on, the host can take the state from it: LOSE --request--> LOST. It
- * goes back to ASK when its program is ready.
+ * goes back to ASK when its program is ready. A slow reader asks first:
+ * OFFER --request--> HAS --log, if rank 0 agrees--> SHED.
  *
  * Requests go to rank 0 in the stream of the two nodes, so each one arrives
  * once, and in order. If the epoch ends before a request has become a change,
@@ -108,19 +109,16 @@ void gpe_dir_copied(struct gpe_node *node, const struct gpe_ev_copy *ev)
 	struct gpe_local *loc = *ev->local_at;
 
 	if (!loc || loc->state != GPE_LS_IN || loc->copy < GPE_LC_LOSE ||
-	    gpe_vid_cmp(&loc->cut, &ev->vid))
+	    (ev->result != GPE_COPY_SHED && gpe_vid_cmp(&loc->cut, &ev->vid)))
 		return;
-	if (ev->result == GPE_COPY_GOT) {
-		if (loc->copy != GPE_LC_TAKES)
-			return;
+	if (ev->result == GPE_COPY_AGAIN)
+		loc->copy = GPE_LC_ASK;
+	else if (ev->result == GPE_COPY_LOST)
+		loc->copy = GPE_LC_LOSE;
+	else if (ev->result == GPE_COPY_GOT && loc->copy == GPE_LC_TAKES)
 		loc->copy = GPE_LC_TELL;
-	} else {
-		/* Its program keeps a state that is at least as new as its cut. */
-		if (loc->copy > GPE_LC_TAKES)
-			loc->had = (struct gpe_place){ .vid = loc->cut };
-		loc->copy = ev->result == GPE_COPY_LOST ? GPE_LC_LOSE :
-							  GPE_LC_ASK;
-	}
+	else if (ev->result == GPE_COPY_SHED && loc->copy == GPE_LC_HAS)
+		loc->copy = GPE_LC_OFFER;
 	gpe_local_work(&node->run, loc);
 }
 
@@ -350,7 +348,8 @@ void gpe_dir_refusals(struct gpe_node *node)
 static bool gpe_local_due(const struct gpe_local *loc)
 {
 	return loc->copy == GPE_LC_ASK || loc->copy == GPE_LC_TELL ||
-	       loc->copy == GPE_LC_LOSE || gpe_perm_due(loc);
+	       loc->copy == GPE_LC_LOSE || loc->copy == GPE_LC_OFFER ||
+	       gpe_perm_due(loc);
 }
 
 static void gpe_local_request(const struct gpe_local *loc,
@@ -367,7 +366,9 @@ static void gpe_local_request(const struct gpe_local *loc,
 		gpe_perm_request(loc, req);
 	} else if (loc->copy != GPE_LC_ASK) {
 		req->op = GPE_OP_GOT;
-		req->why = loc->copy == GPE_LC_LOSE;
+		req->why = loc->copy == GPE_LC_TELL ? GPE_GOT_ALL :
+			   loc->copy == GPE_LC_LOSE ? GPE_GOT_NONE :
+						      GPE_GOT_SHED;
 	} else {
 		req->op = GPE_OP_COPY;
 		/* To give others the state is to write. */
@@ -403,6 +404,8 @@ static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
 	case GPE_OP_GOT:
 		if (loc->copy < GPE_LC_TAKES)
 			loc->copy = sent ? GPE_LC_LOST : GPE_LC_LOSE;
+		else if (loc->copy >= GPE_LC_HAS)
+			loc->copy = sent ? GPE_LC_HAS : GPE_LC_OFFER;
 		else
 			loc->copy = sent ? GPE_LC_TOLD : GPE_LC_TELL;
 		break;

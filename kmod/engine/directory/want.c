@@ -65,7 +65,7 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	/* A member that asks again is no donor, and keeps none busy. */
 	h = gpe_holder_find(copies, &addr);
 	if (h && (h->has || h->takes) &&
-	    !gpe_want_got(node, grp, rank, req->port, true))
+	    !gpe_want_got(node, grp, rank, req->port, GPE_GOT_NONE))
 		return false;
 	list_for_each_entry_safe(w, next, &copies->wants, list)
 		if (w->port == req->port && w->rank == rank)
@@ -85,14 +85,34 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	return true;
 }
 
+/*
+ * Can another member give the state? Only rank 0 knows: two members that stand still
+ * together would each count on the other one.
+ */
+static bool gpe_may_shed(const struct gpe_copies *copies,
+			 const struct gpe_addr *addr)
+{
+	const struct gpe_holder *h;
+
+	if (copies)
+		list_for_each_entry(h, &copies->holders, list)
+			if (h->has && h->gives &&
+			    !gpe_same_addr(&h->addr, addr))
+				return true;
+	return false;
+}
+
 bool gpe_want_got(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  u32 port, bool lost)
+		  u32 port, u16 why)
 {
 	struct gpe_log log = { .op = GPE_OP_GOT, .n = 1, .gid = grp->gid };
+	struct gpe_addr addr = gpe_want_addr(node, rank, port);
 
+	if (why == GPE_GOT_SHED && !gpe_may_shed(grp->copies, &addr))
+		return true;
 	log.run[0].port = port;
 	log.run[0].rank = rank;
-	log.run[0].why = lost;
+	log.run[0].why = why;
 	return gpe_log_write(node, &log);
 }
 

@@ -15,9 +15,9 @@ struct gpe_request;
 /* A member of @grp on node @rank asks for the state. False: no memory now. */
 bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		  const struct gpe_request *req);
-/* A member of @grp has got it, or @lost it. False: that cannot be written now. */
+/* A member of @grp has got it, or lost it: GPE_GOT_*. False: no room in the log. */
 bool gpe_want_got(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  u32 port, bool lost);
+		  u32 port, u16 why);
 /* The epoch is over: the members that wait ask again. */
 void gpe_wants_drop(struct gpe_node *node);
 /* Writes which members get the state, and from whom. */

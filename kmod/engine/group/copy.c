@@ -97,7 +97,9 @@ int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 		struct gpe_holder *h;
 		struct gpe_addr addr;
 
-		if (!gpe_ports_addr(&run->ep, ports, &addr))
+		/* GOT is not compared with the view, so it must add no holder. */
+		if (!gpe_ports_addr(&run->ep, ports, &addr) ||
+		    (log->op == GPE_OP_GOT && !gpe_holder_find(copies, &addr)))
 			continue;
 		h = gpe_holder_get(copies, &addr);
 		if (!h)

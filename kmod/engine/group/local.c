@@ -181,10 +181,19 @@ void gpe_local_cut(struct gpe_local *loc, const struct gpe_group *grp, u16 why)
 		loc->copy = GPE_LC_TAKES;
 }
 
-void gpe_local_got(struct gpe_local *loc, const struct gpe_group *grp)
+void gpe_local_got(struct gpe_run *run, struct gpe_local *loc,
+		   struct gpe_group *grp, u16 why)
 {
-	if (loc->grp == grp && loc->copy == GPE_LC_TOLD)
+	if (loc->grp != grp)
+		return;
+	if (why == GPE_GOT_ALL && loc->copy == GPE_LC_TOLD)
 		loc->copy = GPE_LC_HAS;
+	if (why == GPE_GOT_SHED && loc->copy >= GPE_LC_HAS) {
+		/* Its program keeps a state that is at least as new as its cut. */
+		loc->had = (struct gpe_place){ .vid = loc->cut };
+		loc->copy = GPE_LC_SHED;
+		gpe_group_wake(run, grp);
+	}
 }
 
 void gpe_local_perm(struct gpe_run *run, struct gpe_group *grp)

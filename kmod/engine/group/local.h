@@ -29,10 +29,12 @@ enum gpe_local_copy {
 	GPE_LC_ASKED,	/* it was sent in this epoch */
 	GPE_LC_LOSE,	/* see GPE_COPY_LOST: a request has to say so */
 	GPE_LC_LOST,	/* it was sent in this epoch */
+	GPE_LC_SHED,	/* rank 0 has agreed that it gives up the state */
 	GPE_LC_TAKES,	/* a donor was named: the host says how that ends */
 	GPE_LC_TELL,	/* it has the state: a request has to say so */
 	GPE_LC_TOLD,	/* it was sent in this epoch */
 	GPE_LC_HAS,	/* all nodes know that it has the state */
+	GPE_LC_OFFER,	/* the same, and a request for GPE_COPY_SHED is to be sent */
 };
 
 /**
@@ -155,7 +157,8 @@ void gpe_clients_out(struct gpe_group *grp);
  * change, see GPE_COPY_WHY(). gpe_local_got(): all nodes know that it has it.
  */
 void gpe_local_cut(struct gpe_local *loc, const struct gpe_group *grp, u16 why);
-void gpe_local_got(struct gpe_local *loc, const struct gpe_group *grp);
+void gpe_local_got(struct gpe_run *run, struct gpe_local *loc,
+		   struct gpe_group *grp, u16 why);
 /* @grp has another owner or mode: the host is told, and local members note it. */
 void gpe_local_perm(struct gpe_run *run, struct gpe_group *grp);
 /* The request @why of @loc for that has ended. Nothing happens if it is not the last. */

@@ -206,7 +206,8 @@ bool gpe_name_ok(const u8 *p, u32 len)
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
 	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
-	       w->flags <= 3 && be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
+	       w->flags <= 3 && w->state_takers <= GPE_TAKERS_MOST &&
+	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
 	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }
 
@@ -220,7 +221,9 @@ static bool gpe_why_ok(u8 op, u16 why)
 
 	if (gpe_op_enters(op))
 		return !why || why == GPE_WHY_MERGED;
-	if (op == GPE_OP_GOT || op == GPE_OP_COPY)
+	if (op == GPE_OP_GOT)
+		return why <= GPE_GOT_SHED;
+	if (op == GPE_OP_COPY)
 		return why <= 1;
 	if (op == GPE_OP_PERM)
 		return GPE_PERM_WHAT(why);

@@ -69,9 +69,12 @@ enum gpe_dir_op {
 	GPE_OP_CONNECT,		/* the same for clients */
 	GPE_OP_LEAVE,		/* members and clients leave */
 	GPE_OP_COPY,		/* members get the state of their group */
-	GPE_OP_GOT,		/* members have got it; with reason 1: lost it */
+	GPE_OP_GOT,		/* members have got it, or lost it */
 	GPE_OP_PERM,		/* a group gets another owner or mode */
 };
+
+/* Reasons of GPE_OP_GOT: the member has the state, lacks it, or gives it up. */
+enum { GPE_GOT_ALL, GPE_GOT_NONE, GPE_GOT_SHED };
 
 /* These three are collected in drafts. */
 #define GPE_OPS		3
