@@ -80,8 +80,8 @@ void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec);
 /* The same if its member may not answer, since it may not write to the group. */
 static inline void gsk_ask_asked(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	if (unlikely(rec->talk == GPE_TALK_ASK) && gsk->local &&
-	    !gpe_may_send(gsk->local))
+	if (unlikely(rec->talk == GPE_TALK_ASK) &&
+	    !gpe_may_send(gsk->gn->node, gsk->port))
 		gsk_ask_decline(gsk, rec);
 }
 

@@ -769,8 +769,11 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc);
 u64 gpe_slowest(const struct gpe_node *node);
 /* Is @addr of this node, in its present incarnation? */
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
-/* May this member or client send? It may decline questions in any case. */
-bool gpe_may_send(const struct gpe_local *loc);
+/*
+ * May the member or client at @port send? It may decline questions in any case. This
+ * takes no handle, since a later action of the same step may have ended that already.
+ */
+bool gpe_may_send(const struct gpe_node *node, u32 port);
 
 /*
  * The result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN: @loc is not in the

@@ -101,9 +101,11 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 	return "";
 }
 
-bool gpe_may_send(const struct gpe_local *loc)
+bool gpe_may_send(const struct gpe_node *node, u32 port)
 {
-	return loc->may & GPE_MAY_WRITE;
+	const struct gpe_local *loc = gpe_local_by_port(&node->run, port);
+
+	return loc && loc->may & GPE_MAY_WRITE;
 }
 
 int gpe_peer_info(const struct gpe_node *node, u32 path,

@@ -444,8 +444,8 @@ static void gpe_may__owner_group_others(void **state)
 	assert_int_equal(u_send(net, own, GPE_TOTAL, 10, 1), 0);
 	s = u_member(net, 2, "g");
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 2), -EACCES);
-	assert_true(gpe_may_send(own->local));
-	assert_false(gpe_may_send(s->local));
+	assert_true(gpe_may_send(own->node->engine, own->port));
+	assert_false(gpe_may_send(s->node->engine, s->port));
 	/* It may say that it will not answer, and no more. */
 	addr = u_addr(own);
 	assert_int_equal(u_decline(net, s, &addr, 0), 0);
