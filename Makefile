@@ -301,6 +301,13 @@ $(B)/bin/gsockctl: $(tools_src:%.c=$(B)/obj/%.o) $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $^ -o $@ $(NL_LIBS) $(shell pkg-config --libs json-c)
 
+# The same for guests, whose tests start it thousands of times: there, loading
+# libraries takes two thirds of its time. The linker warns of getpwnam() and others.
+$(B)/guest/gsockctl: $(tools_src:%.c=$(B)/obj/%.o) $(B)/lib/libgsock.a
+	@mkdir -p $(@D)
+	@$(CC) -static -s $^ -o $@ $(shell pkg-config --static --libs libnl-genl-3.0 json-c) \
+		2>$@.log || { cat $@.log; exit 1; }
+
 install: lib tools
 	install -d $(DESTDIR)$(PREFIX)/{bin,lib/pkgconfig,lib/systemd/system,include/linux,share/man/man3,share/man/man7,share/man/man8}
 	install $(B)/bin/gsockctl $(DESTDIR)$(PREFIX)/bin
@@ -352,7 +359,8 @@ dkms-test: $(B)/deps-build.stamp
 # ---- tests that run in the guest ----
 
 net_src := $(wildcard selftests/net/*.c)
-selftests: tools $(net_src:selftests/net/%.c=$(B)/bin/%) $(B)/bin/group_layout32 \
+selftests: tools $(B)/guest/gsockctl \
+	$(net_src:selftests/net/%.c=$(B)/bin/%) $(B)/bin/group_layout32 \
 	$(B)/bin/readme $(B)/bin/sim $(B)/bin/judge $(B)/bin/gsockctl.bash \
 	$(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
 # The guest replays its recordings and judges its histories itself.

@@ -58,8 +58,8 @@ persist() {
 in_node() {
 	local i=$1
 	shift
-	if [ "$1" = gsockctl ]; then
-		persist ip netns exec "n$i" "$@"
+	if [[ " $* " = *" gsockctl "* ]]; then
+		persist /bin/nsenter "-n/run/netns/n$i" "$@"
 	else
 		ip netns exec "n$i" "$@"
 	fi

@@ -61,13 +61,18 @@ wait_for() {
 in_node() {
 	local n=$1
 	shift
-	ip netns exec "n$n" "$@"
+	# gsockctl does without the node's /sys, which takes long to mount.
+	if [ "$1" = gsockctl ]; then
+		/bin/nsenter "-n/run/netns/n$n" "$@"
+	else
+		ip netns exec "n$n" "$@"
+	fi
 }
 
 # on_host N COMMAND...: in node N, on a host that is called nN.
 on_host() {
 	# shellcheck disable=SC2016 # The inner shell has the arguments.
-	in_node "$1" unshare -u sh -c \
+	in_node "$1" /bin/unshare -u sh -c \
 		'echo "n$0" >/proc/sys/kernel/hostname; exec "$@"' "$@"
 }
 
@@ -79,14 +84,17 @@ no_link() { ! ip link show "$1"; }
 link_up() {
 	local i=$1 mtu=${2:-1500}
 	wait_for 20 no_link "v$i" || return
-	ip netns add "n$i"
-	ip link add "v$i" mtu "$mtu" type veth peer name eth0 mtu "$mtu" \
-		netns "n$i"
-	ip link set "v$i" master br0 up
-	ip -n "n$i" link set lo up
-	ip -n "n$i" addr add "10.0.0.$i/24" dev eth0
-	ip -n "n$i" addr add "fd00::$i/64" dev eth0 nodad
-	ip -n "n$i" link set eth0 up
+	ip -batch - <<-END || return
+		netns add n$i
+		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
+		link set v$i master br0 up
+	END
+	ip -n "n$i" -batch - <<-END
+		link set lo up
+		addr add 10.0.0.$i/24 dev eth0
+		addr add fd00::$i/64 dev eth0 nodad
+		link set eth0 up
+	END
 }
 
 bridge_up() {

@@ -90,6 +90,10 @@ make_ours() {
 		cp -L "$build"/bin/* "$root/usr/bin/"
 		put_libraries "$root" "$build"/bin/*
 	fi
+	if [ -e "$build/guest/gsockctl" ] &&
+		[ -z "$(find "$build"/obj/{tools,lib} -newer "$build/guest/gsockctl")" ]; then
+		cp "$build/guest/gsockctl" "$root/usr/bin/"
+	fi
 	if compgen -G "$build/lib/*.so*" >/dev/null; then
 		mkdir -p "$root/lib/x86_64-linux-gnu"
 		cp -a "$build"/lib/*.so* "$root/lib/x86_64-linux-gnu/"
