@@ -466,6 +466,7 @@ $(B)/faults/stamp: $(engine_src) $(engine_hdr) selftests/sim/faults.patch selfte
 	@selftests/sim/faults.sh make $(B)/faults
 	@touch $@
 $(faults_src): $(B)/faults/stamp ;
+$(patsubst %.c,$(B)/obj/sim-faults/%.o,$(sim_src) $(shim_src)): $(B)/faults/stamp
 $(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_FAULTS -include selftests/sim/gpe_fault.h \
 	-I$(B)/faults/engine,$(sim_src) $(faults_src) $(shim_src)))
 
@@ -510,8 +511,8 @@ sim-asan: $(B)/sim-asan
 sim-faults: $(B)/sim-faults
 	@$(B)/sim-faults --faults --seeds 1500
 # MUTANTS="NAME ...": only these.
-sim-mutants: $(sim_dep)
-	@selftests/sim/mutants.sh $(B)/mutants $(MUTANTS)
+sim-mutants: $(B)/sim $(B)/sim-faults
+	@selftests/sim/mutants.sh $^ $(MUTANTS)
 
 # ---- the second judge of histories ----
 

@@ -10,7 +10,7 @@
 
 /*
  * The simulator finds these within some hundred seeds: make sim-faults. make
- * sim-mutants builds them in, one at a time, and those below as well.
+ * sim-mutants tries those below as well.
  */
 #define GPE_FAULT_OFTEN(X) \
 	X(FRAG_SWAP, "the first two fragments of a message are swapped", "V3") \
@@ -182,10 +182,8 @@ enum gpe_fault_nr {
 	GPE_FAULT_N
 };
 
-/* GPE_MUTANT builds one in; with GPE_FAULTS all are there, and a variable selects. */
-#if defined(GPE_MUTANT)
-#define GPE_BROKEN(nr) ((nr) == GPE_MUTANT)
-#elif defined(GPE_FAULTS)
+/* With GPE_FAULTS all are built in, and a variable selects one. */
+#ifdef GPE_FAULTS
 extern int gpe_fault;
 #define GPE_BROKEN(nr) (gpe_fault == (nr))
 #else

@@ -344,11 +344,8 @@ static u32 run_seeds(struct tally *t, u64 first, u64 end, bool trace)
 	return died;
 }
 
-#if defined(GPE_FAULTS) || defined(GPE_MUTANT)
+#ifdef GPE_FAULTS
 #include "gpe_fault.h"
-#ifdef GPE_MUTANT
-static int gpe_fault;	/* the one that is built in */
-#endif
 
 static const struct {
 	const char *name;
