@@ -142,10 +142,10 @@
 	X(FLAP_FREE, "a node that comes and goes is let in at once", "duel") \
 	X(INC_KEPT, "a node comes back under its old incarnation", "V11") \
 	X(WAIT_FIXED, "waits are as short as in a fast network", "V11") \
-	X(PAUSE_TIMED, "the pause of a node counts as a round trip", "V11") \
+	X(PAUSE_TIMED, "the pause of a node counts as a round trip", "duel") \
 	X(PATIENCE_NONE, "a node that was late is given no more time", "duel") \
-	X(HOLE_UNSEEN, "a path that loses large datagrams is not noticed", \
-	  "V11") \
+	X(HOLE_UNSEEN, "a path that loses large datagrams is not probed", \
+	  "repairs") \
 	X(STILL_UNSEEN, "a path that loses data, not heartbeats, is unnoticed", \
 	  "V11") \
 	X(STABLE_MUTE, "receivers are not told what is stable", "memory") \

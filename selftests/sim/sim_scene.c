@@ -882,6 +882,7 @@ static const struct {
 	{ "ID_TWICE", "same-id" },
 	{ "PATIENCE_NONE", "busy" },
 	{ "WAIT_FIXED", "slow-death" },
+	{ "PAUSE_TIMED", "slow-seeming" },
 	{ "HOLE_UNSEEN", "black-hole" },
 	{ "GAP_LOST", "black-hole" },
 	{ "MARK_CREDIT", "stopped-reader" },

@@ -115,6 +115,18 @@ static void slow_queue(void)
 	goes_on(all(), "all should stay one view");
 }
 
+/* A machine is suspended while a probe is under way. The network is as fast as ever. */
+static void slow_seeming(void)
+{
+	cluster();
+	await_said(0, 1, GPE_PK_PROBE, 5000);
+	sim_clock_jump(&S.node[0], 7 * SIM_S);
+	pass(200);
+	if (!S.bad && gpe_slowest(S.node[0].engine) > SIM_S)
+		failed("duel", "a pause should not make all waits longer");
+	healed(0);
+}
+
 const struct sim_scene sim_scenes_slow[] = {
 	{ "slow-form", "packets take seconds, a cluster forms", 2, 7,
 	  slow_form },
@@ -124,5 +136,7 @@ const struct sim_scene sim_scenes_slow[] = {
 	  slow_woken },
 	{ "slow-queue", "lines are full, nothing is lost, a node dies", 3, 5,
 	  slow_queue },
+	{ "slow-seeming", "a clock jumps while a probe is under way", 3, 5,
+	  slow_seeming },
 	{ 0 }
 };
