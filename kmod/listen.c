@@ -288,14 +288,14 @@ static int gsk_listen_bind(struct socket *sock, const struct gsk_addr *addr)
 	return err ? err : kernel_listen(sock, GSK_LISTEN_BACKLOG);
 }
 
-static void gsk_listen_open(struct gsk_bearer *brr)
+static bool gsk_listen_open(struct gsk_bearer *brr)
 {
 	struct socket *sock;
 	struct sock *sk;
 
 	if (sock_create_kern(brr->gn->net, brr->addr.family, SOCK_STREAM,
 			     IPPROTO_TCP, &sock))
-		return;
+		return false;
 	sk = sock->sk;
 	write_lock_bh(&sk->sk_callback_lock);
 	brr->listener_ready = sk->sk_data_ready;
@@ -306,9 +306,10 @@ static void gsk_listen_open(struct gsk_bearer *brr)
 	write_unlock_bh(&sk->sk_callback_lock);
 	brr->listener = sock;
 	if (!gsk_listen_bind(sock, &brr->addr))
-		return;
+		return true;
 	pr_warn_once("gsock: no TCP port for state transfer: another program has it, or the address is not ready\n");
 	gsk_listen_close(brr);
+	return false;
 }
 
 void gsk_listen_sync(struct gsk_net *gn)
@@ -322,8 +323,10 @@ void gsk_listen_sync(struct gsk_net *gn)
 
 		if (!gives || !gsk_bearer_used(brr))
 			gsk_listen_close(brr);
-		else if (!brr->listener && brr->state == GSOCK_BEARER_READY)
-			gsk_listen_open(brr);
+		else if (!brr->listener && brr->state == GSOCK_BEARER_READY &&
+			 !gsk_listen_open(brr))
+			/* The port may be free then, or there may be memory. */
+			queue_delayed_work(gsk_wq, &gn->call_work, HZ);
 	}
 }
 
@@ -411,6 +414,7 @@ static void gsk_calls_work(struct work_struct *work)
 	int i, n;
 
 	mutex_lock(&gn->cfg_lock);
+	gsk_listen_sync(gn);
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		struct gsk_bearer *brr = &gn->bearers->bearer[i];
 

@@ -108,6 +108,20 @@ closed() {
 }
 check 'without TCP, the member is told, and gets the state later' closed
 
+# Another program has the TCP port when the first donor joins, and ends later.
+taken() {
+	wait_for 10 eval '! in_node 1 netstat -ltn | grep :7018' || return
+	ip netns exec n1 nc -ll -p 7018 -e true &
+	pid[nc]=$!
+	wait_for 10 eval 'in_node 1 netstat -ltn | grep :7018' || return
+	with 1 o taken 1000 5
+	wait_for 10 said o begins || return
+	end nc
+	with 2 p taken 1000 5
+	wait_for 20 said p 'taken 1000' && stop taken && same o p
+}
+check 'a TCP port that was in use is opened when it is free' taken
+
 # The first member answers each message with another one, so there is always one under
 # way while the others join.
 crowd() {
