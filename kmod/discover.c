@@ -67,7 +67,7 @@ void gsk_discover_note(struct gsk_bearer *brr, const struct gsk_addr *from)
 	if (i < GSK_FOUND_MAX && READ_ONCE(brr->discover)) {
 		b->found[i].addr = *from;
 		b->found[i].brr = brr;
-		b->n_found = max(b->n_found, i + 1);
+		WRITE_ONCE(b->n_found, max(b->n_found, i + 1));
 		gsk_net_work_due(gn);
 	}
 	spin_unlock_bh(&gn->lock);
@@ -82,6 +82,6 @@ void gsk_discover_forget(struct gsk_bearer *brr)
 	for (i = 0; i < b->n_found; i++)
 		if (b->found[i].brr != brr)
 			b->found[n++] = b->found[i];
-	b->n_found = n;
+	WRITE_ONCE(b->n_found, n);
 	spin_unlock_bh(&brr->gn->lock);
 }

@@ -54,7 +54,7 @@ static void gsk_givers_changed(struct gsk_sock *gsk, int by)
 	WRITE_ONCE(gn->n_givers, gn->n_givers + by);
 	if (gn->n_givers > (by > 0))
 		return;
-	gn->givers_due = 1;
+	WRITE_ONCE(gn->givers_due, 1);
 	gsk_net_work_due(gn);
 }
 

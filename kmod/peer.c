@@ -101,7 +101,7 @@ static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 	}
 	/* The next peers in these slots are not lost. */
 	spin_lock_bh(&gn->lock);
-	gn->peers_lost &= ~paths;
+	WRITE_ONCE(gn->peers_lost, gn->peers_lost & ~paths);
 	spin_unlock_bh(&gn->lock);
 }
 

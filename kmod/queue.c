@@ -251,9 +251,9 @@ static void gsk_queue_viewed(struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* Subtracts @rec from the queue's figures. */
 static void gsk_queue_shrunk(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	gsk->queued--;
+	WRITE_ONCE(gsk->queued, gsk->queued - 1);
 	if (rec->type == GPE_REC_MSG && gsk_own(gsk, rec)) {
-		gsk->n_own--;
+		WRITE_ONCE(gsk->n_own, gsk->n_own - 1);
 		WRITE_ONCE(gsk->own_bytes, gsk->own_bytes -
 			   gsk_tag(rec)->cost - GSK_OWN_MORE);
 		return;
@@ -693,10 +693,12 @@ static void gsk_queue_offered(struct gsk_sock *gsk,
 
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	if (!gsk->queued++)
+	if (!gsk->queued)
 		gsk->next_at = jiffies;
+	/* Readers and senders look at @queued and @n_own without the lock. */
+	WRITE_ONCE(gsk->queued, gsk->queued + 1);
 	if (rec->type == GPE_REC_MSG && gsk_own(gsk, rec)) {
-		gsk->n_own++;
+		WRITE_ONCE(gsk->n_own, gsk->n_own + 1);
 		WRITE_ONCE(gsk->own_bytes, gsk->own_bytes +
 			   gsk_tag(rec)->cost + GSK_OWN_MORE);
 		return;

@@ -54,7 +54,8 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_peer_narrow(gn, act->narrow.path, act->narrow.mtu);
 		break;
 	case GPE_ACT_LOST:
-		gn->peers_lost |= BIT_ULL(act->peer.path);
+		WRITE_ONCE(gn->peers_lost,
+			   gn->peers_lost | BIT_ULL(act->peer.path));
 		queue_work(gsk_wq, &gn->work);
 		break;
 	}

@@ -37,7 +37,7 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 		else if (gsk_is_dgram(gsk) && val & BIT(GROUP_EV_STABLE))
 			err = -EOPNOTSUPP;
 		else
-			gsk->events = val;
+			WRITE_ONCE(gsk->events, val);
 		break;
 	case GROUP_LOOPBACK:
 	case GROUP_INFO:
