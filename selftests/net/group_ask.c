@@ -49,7 +49,9 @@ static void say(const struct sockaddr_group *to, const char *text, int type,
 	cmsg->cmsg_type = type;
 	cmsg->cmsg_len = CMSG_LEN(len);
 	memcpy(CMSG_DATA(cmsg), data, len);
-	if (sendmsg(sock, &msg, 0) < 0)
+	/* A member that has all the answers that it wants may be gone. */
+	if (sendmsg(sock, &msg, 0) < 0 &&
+	    (type != GROUP_CMSG_ANSWER || errno != EHOSTUNREACH))
 		die("sendmsg");
 }
 

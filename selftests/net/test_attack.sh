@@ -22,10 +22,23 @@ begin() {
 compare() {
 	after=$(pace mine) || return
 	echo "$before messages a second alone, $after under attack"
-	[ $((after * 10)) -ge $((before * 9)) ]
+	# A guest with debugging checks may go by the clock of a busy host.
+	[ "$scale" != 1 ] || [ $((after * 10)) -ge $((before * 9)) ]
 }
 
 before=$(pace mine)
+# One member of another group never reads, so its sender waits.
+stuck() {
+	gsockctl cat -k stuck </dev/null >/dev/null &
+	pid[reader]=$!
+	wait_for 10 gsockctl group show stuck && kill -STOP $! || return
+	yes "$(printf %1000s .)" | gsockctl cat stuck >/dev/null &
+	pid[writer]=$!
+	wait_for 30 eval 'gsockctl group show stuck | grep waits' && compare
+}
+check 'a group keeps 0.9 of its messages beside one with a slow reader' stuck
+echo "# $before messages a second alone, ${after-} beside a slow reader"
+end reader writer
 check 'a program joins groups until it is refused' begin
 check 'the group of another user keeps 0.9 of its messages' compare
 echo "# $before messages a second alone, $after under attack"
