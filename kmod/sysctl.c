@@ -2,7 +2,7 @@
 /*
  * The files in /proc/sys/net/group: limits of a namespace, of each user, and of state
  * transfer. The owner of a user namespace can set its own limits, but not raise them
- * above those of the initial namespace.
+ * above those of the initial namespace. Those of state transfer are only there.
  */
 #include <linux/mm.h>
 #include <linux/sizes.h>
@@ -66,9 +66,10 @@ int gsk_sysctl_init(struct gsk_net *gn)
 {
 	struct gsk_net *first = gsk_net(&init_net);
 	struct ctl_table *table;
-	u32 i;
+	/* Each file takes memory, also in namespaces that never use the family. */
+	u32 n = gn == first ? GSK_LIMITS : GSK_MAX_STATE_KBYTES, i;
 
-	table = kcalloc(GSK_LIMITS + GSK_SYSCTL_END, sizeof(*table),
+	table = kcalloc(n + GSK_SYSCTL_END, sizeof(*table),
 			GFP_KERNEL_ACCOUNT);
 	if (!table)
 		return -ENOMEM;
@@ -77,7 +78,9 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		gsk_limit_first[GSK_MAX_USER_KBYTES] =
 			clamp_t(u64, (u64)totalram_pages() * PAGE_SIZE / 4,
 				SZ_64M, (u64)UINT_MAX * SZ_1K) / SZ_1K;
-	for (i = 0; i < GSK_LIMITS; i++) {
+	for (i = n; i < GSK_LIMITS; i++)
+		gn->limit[i] = gsk_limit_most[i];
+	for (i = 0; i < n; i++) {
 		/* The initial namespace is the first that this is called for. */
 		gn->limit[i] = gn == first ? gsk_limit_first[i] :
 					     READ_ONCE(first->limit[i]);
@@ -90,8 +93,7 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		table[i].extra2 = gn == first ? &gsk_limit_most[i] :
 						&first->limit[i];
 	}
-	gn->sysctl = gsk_register_sysctl(gn->net, "net/group", table,
-					 GSK_LIMITS);
+	gn->sysctl = gsk_register_sysctl(gn->net, "net/group", table, n);
 	if (gn->sysctl)
 		return 0;
 	kfree(table);

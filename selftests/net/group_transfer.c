@@ -170,7 +170,7 @@ FIXTURE_SETUP(copy) { prepare(); }
 
 FIXTURE_TEARDOWN(copy)
 {
-	enter(variant->node);
+	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "30000");
 	put_file(SYSCTL "max_state_kbytes", "65536");
 }
@@ -248,7 +248,7 @@ TEST_F(copy, taker_can_give_before_it_has_closed)
 
 TEST_F(copy, donor_stalls)
 {
-	enter(variant->node);
+	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "2000");
 	BEGIN();
 	EXPECT_EQ(-ECONNRESET, slurp(self->from));
@@ -260,7 +260,7 @@ TEST_F(copy, taker_stalls)
 {
 	int file = memfd_create("state", 0);
 
-	enter(variant->node);
+	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "2000");
 	BEGIN();
 	while (write(self->to, block, sizeof(block)) > 0)
@@ -327,7 +327,7 @@ TEST_F(copy, messages_wait_within_a_bound_of_their_own)
 	int c;
 
 	props.state_bytes = 16 * MIB;
-	enter(variant->node);
+	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_kbytes", "8192");
 	BEGIN();
 	c = sender(3);
@@ -350,7 +350,7 @@ TEST_F(copy, nobody_is_evicted_for_a_transfer_that_moves)
 	int c, i;
 
 	props.slow_ms = 100;
-	enter(variant->node);
+	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "3000");
 	BEGIN();
 	c = sender(3);
