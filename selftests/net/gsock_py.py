@@ -58,8 +58,8 @@ def test_killed_process_is_named():
     with gsock.join("py") as group:
         child = os.fork()
         if not child:
-            gsock.join("py")
-            signal.pause()
+            with gsock.join("py"):
+                signal.pause()
         view_of(group, 2)
         os.kill(child, signal.SIGKILL)
         os.waitpid(child, 0)

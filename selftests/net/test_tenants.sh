@@ -142,7 +142,11 @@ check 'other requests to netlink do not wait for that' requests_pass
 # shellcheck disable=SC2046
 kill -9 $(jobs -p)
 wait 2>/dev/null
-check 'a namespace that does not use the family takes less than 4 KiB' cheap
+if [ -e $trace/events/kmem/kmalloc/hist ]; then
+	check 'a namespace that does not use the family takes less than 4 KiB' cheap
+else
+	echo '# this kernel cannot add up allocations'
+fi
 check 'all nodes can be removed' nodes_down
 rm -rf "$tmp"
 finish

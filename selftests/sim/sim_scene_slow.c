@@ -115,16 +115,35 @@ static void slow_queue(void)
 	goes_on(all(), "all should stay one view");
 }
 
+/* The longest round trip that node @i has measured. */
+static u64 info_rtt(u32 i)
+{
+	struct gpe_peer_info peer;
+	u64 most = 0;
+	u32 path;
+
+	for (path = 0; path < GPE_PATHS_MAX; path++)
+		if (!gpe_peer_info(S.node[i].engine, path, &peer))
+			most = max(most, peer.rtt_ns);
+	return most;
+}
+
 /* A machine is suspended while a probe is under way. The network is as fast as ever. */
 static void slow_seeming(void)
 {
+	u32 i, ms;
+
 	cluster();
-	await_said(0, 1, GPE_PK_PROBE, 5000);
-	sim_clock_jump(&S.node[0], 7 * SIM_S);
-	pass(200);
-	if (!S.bad && gpe_slowest(S.node[0].engine) > SIM_S)
-		failed("duel", "a pause should not make all waits longer");
-	healed(0);
+	for (i = 0; i < S.n_nodes && !S.bad; i++) {
+		await_said(i, (i + 1) % S.n_nodes, GPE_PK_PROBE, 5000);
+		sim_clock_jump(&S.node[i], 7 * SIM_S);
+		for (ms = 0; ms < 100 && !S.bad; ms++) {
+			pass(1);
+			if (info_rtt(i) > SIM_S / 2)
+				failed("duel", "a pause should not count as a round trip");
+		}
+		healed(0);
+	}
 }
 
 const struct sim_scene sim_scenes_slow[] = {
