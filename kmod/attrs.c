@@ -170,6 +170,7 @@ int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
 	    gsk_put_u64(skb, GSOCK_A_GROUP_IDLE_MS, f.idle_ms) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TRIES, i->state_tries) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TO, i->state_to) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_LOST, i->state_lost) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_FROM, i->state_from) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||

@@ -197,11 +197,13 @@ struct gsk_found {
  * struct gsk_stranger - a node whose datagrams are not taken
  * @addr: where it is
  * @what: enum gsock_stranger
+ * @cluster: see gsk_cluster_hash()
  * @seen: when its last datagram was looked at, 0: the entry is empty
  */
 struct gsk_stranger {
 	struct gsk_addr addr;
 	u32 what;
+	u64 cluster;
 	u64 seen;
 };
 

@@ -170,7 +170,9 @@ static void gsk_loss_path(struct gsk_net *gn, u32 path)
 		    other.node == i.node && other.inc == i.inc)
 			return;
 	if (i.bye)
-		strscpy(why, "it left: it was shut down, or has other settings", sizeof(why));
+		strscpy(why,
+			"it left, since it was shut down or got other settings",
+			sizeof(why));
 	else
 		snprintf(why, sizeof(why),
 			 "silent for %llu ms, and %llu ms are allowed%s%s",

@@ -157,7 +157,7 @@ static int gsk_node_read(struct genl_info *info, struct gpe_cfg *cfg)
 				    a[GSOCK_A_NODE_DETECT_MS] ?
 					    a[GSOCK_A_NODE_DETECT_MS] :
 					    a[GSOCK_A_NODE_HEARTBEAT_MS],
-				    "detection time is 3 heartbeats to 60 s");
+				    "detection time is 3 heartbeats to 60 s: for less, lower the heartbeat");
 		return -ERANGE;
 	}
 	return 0;

@@ -42,12 +42,19 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	val[GPE_CNT_DROP_SHORT] += empty;
 }
 
+/* Other nodes can show a short name, and the first three bytes of a long one. */
 u64 gsk_cluster_hash(const char *name)
 {
 	/* The key is no secret: all nodes have to compute the same number. */
 	static const siphash_key_t key = { { 0x6772, 0x6f7570 } };
+	size_t len = strlen(name);
+	__be64 head = 0;
 
-	return siphash(name, strlen(name), &key);
+	memcpy(&head, name, len > sizeof(head) ? 3 : len);
+	if (len <= sizeof(head))
+		return be64_to_cpu(head);
+	/* Bit 39 makes the fourth byte one that no name has. */
+	return be64_to_cpu(head) | BIT_ULL(39) | siphash(name, len, &key) >> 24;
 }
 
 static u64 gsk_random_inc(void)

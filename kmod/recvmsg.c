@@ -481,8 +481,8 @@ static void gsk_recv_room(struct gsk_sock *gsk)
 {
 	struct gsk_group *grp = gsk->grp;
 
-	/* Once a tick, since the engine looks at all members for the answer. */
-	if (grp->state_at == jiffies || !gsk->local)
+	/* Not with each read, since the engine looks at all members for the answer. */
+	if (time_in_range(jiffies, grp->state_at, grp->state_at + 1) || !gsk->local)
 		return;
 	grp->state_at = jiffies;
 	if (!gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_HERE))

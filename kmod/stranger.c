@@ -18,7 +18,8 @@ static_assert((int)GPE_WHOSE_VERSION == (int)GSOCK_STRANGER_VERSION);
 
 /* Puts it into its entry, or into the oldest one. */
 static void gsk_stranger_keep(struct gsk_bearers *b,
-			      const struct gsk_addr *from, u32 what)
+			      const struct gsk_addr *from, u32 what,
+			      u64 cluster)
 {
 	struct gsk_stranger *to = b->stranger;
 	int i;
@@ -35,6 +36,7 @@ static void gsk_stranger_keep(struct gsk_bearers *b,
 	}
 	to->addr = *from;
 	to->what = what;
+	to->cluster = cluster;
 	to->seen = b->stranger_at;
 }
 
@@ -44,7 +46,7 @@ void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
 	struct gsk_bearers *b = gn->bearers;
 	u8 copy[GPE_WHOSE_LEN];
 	const u8 *hdr = skb_header_pointer(skb, 0, sizeof(copy), copy);
-	u64 now = ktime_get_boottime_ns();
+	u64 now = ktime_get_boottime_ns(), cluster = 0;
 	u32 what = GPE_WHOSE_NONE;
 
 	/* Anybody can send such datagrams, and many of them. So only one in
@@ -55,10 +57,23 @@ void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
 		return;
 	WRITE_ONCE(b->stranger_at, now);
 	if (gn->node)
-		what = gpe_whose(gn->node, hdr);
+		what = gpe_whose(gn->node, hdr, &cluster);
 	if (what != GPE_WHOSE_NONE && !(peer && what == GPE_WHOSE_NODE))
-		gsk_stranger_keep(b, from, what);
+		gsk_stranger_keep(b, from, what, cluster);
 	spin_unlock(&gn->lock);
+}
+
+/* Adds as much of the name as its number has. The bytes may be forged. */
+static int gsk_stranger_name(struct sk_buff *skb, u64 cluster)
+{
+	char name[sizeof(cluster) + sizeof("...")] = "";
+	u32 n = 0;
+
+	for (; cluster >> 56 >= ' ' && cluster >> 56 <= '~'; cluster <<= 8)
+		name[n++] = cluster >> 56;
+	if (cluster)
+		strscpy(name + n, "...", sizeof(name) - n);
+	return nla_put_string(skb, GSOCK_A_NODE_CLUSTER, name);
 }
 
 int gsk_stranger_put(struct sk_buff *skb, struct gsk_net *gn, u32 i)
@@ -76,7 +91,9 @@ int gsk_stranger_put(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	if (nla_put(skb, GSOCK_A_ADDR, s.addr.family == AF_INET ? 4 : 16,
 		    &s.addr.v6) ||
 	    nla_put_u32(skb, GSOCK_A_PORT, ntohs(s.addr.port)) ||
-	    nla_put_u32(skb, GSOCK_A_STRANGER, s.what))
+	    nla_put_u32(skb, GSOCK_A_STRANGER, s.what) ||
+	    (s.what == GSOCK_STRANGER_CLUSTER &&
+	     gsk_stranger_name(skb, s.cluster)))
 		return -EMSGSIZE;
 	return 0;
 }

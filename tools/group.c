@@ -36,6 +36,7 @@ const struct field group_fields[] = {
 	{ "slow", GSOCK_A_GROUP_SLOW, FIELD_NUM },
 	{ "state_tries", GSOCK_A_GROUP_STATE_TRIES, FIELD_NUM },
 	{ "state_to", GSOCK_A_GROUP_STATE_TO, FIELD_NUM },
+	{ "state_lost", GSOCK_A_GROUP_STATE_LOST, FIELD_NUM },
 	{ "state_from", GSOCK_A_GROUP_STATE_FROM, FIELD_NUM },
 	{ "delivered", GSOCK_A_GROUP_DELIVERED, FIELD_NUM },
 	{ "sent", GSOCK_A_GROUP_SENT, FIELD_NUM },

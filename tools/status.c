@@ -179,6 +179,10 @@ static void judge_alone(struct report *r)
 	if (!r->now->bearers)
 		say(r->notes,
 		    "a cluster of its own: to join others, gsockctl bearer add ADDRESS discover on");
+	else if (!discovers && r->now->peers)
+		say(r->problems,
+		    "alone: all peers count as addresses of this node: delete "
+		    "them, and use one gsockctl peer add for each node");
 	else if (!discovers)
 		say(r->problems,
 		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS; or gsockctl bearer del ADDRESS, and add it again with discover on");
@@ -234,9 +238,19 @@ static void judge_twin(struct report *r, const struct gsock_rec *peer,
 			      text));
 }
 
+/* Has the node said goodbye? */
+static bool has_left(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *loss = r->now->losses;
+
+	while (loss && gsock_rec_num(loss, GSOCK_A_NODE_ID) != node)
+		loss = gsock_rec_next(loss);
+	return loss && strstr(gsock_rec_str(loss, GSOCK_A_LOSS_WHY), "it left");
+}
+
 /*
- * A peer that is not heard. One that was found may be gone for good, so it is
- * missed only if no other node is there.
+ * A peer that is not heard. One that was found and has left is missed only if no
+ * other node is there.
  */
 static void judge_silent(struct report *r, const struct gsock_rec *peer,
 			 const char *at)
@@ -256,8 +270,10 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		    "%s was never heard: does a node run there, with this one as a peer, and is UDP port %u open?",
 		    at, port_of(peer));
 	else
-		say(found && !r->alone ? r->notes : r->problems,
-		    "node %s at %s has been silent for %s: does it run, and is UDP port %u open on this host? See gsockctl why %u",
+		say(found && !r->alone && has_left(r, node) ? r->notes :
+							      r->problems,
+		    "node %s at %s has been silent for %s: does it run, and is "
+		    "UDP port %u open here and there? See gsockctl why %u",
 		    node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST),
 			      text),
 		    at,
@@ -390,18 +406,18 @@ static void judge_expects(struct report *r, bool missing)
  * be the wrong one.
  */
 static void judge_name(const struct report *r, struct json_object *list,
-		       const char *at)
+		       const char *at, const char *theirs)
 {
 	const char *name = gsock_rec_str(r->now->node, GSOCK_A_NODE_CLUSTER);
 
 	if (r->alone)
 		say(list,
-		    "another cluster's name at %s, and %s here: if both belong together, gsockctl node set cluster NAME where it is wrong",
-		    at, name);
+		    "another cluster's name at %s: %s, and %s here: if both belong together, gsockctl node set cluster NAME where it is wrong",
+		    at, theirs, name);
 	else
 		say(list,
-		    "another cluster's name at %s: if it belongs here, gsockctl node set cluster %s there",
-		    at, name);
+		    "another cluster's name at %s: %s: if it belongs here, gsockctl node set cluster %s there",
+		    at, theirs, name);
 }
 
 /* A node whose datagrams are not taken. */
@@ -422,7 +438,8 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 	place(rec, at);
 	switch (gsock_rec_num(rec, GSOCK_A_STRANGER)) {
 	case GSOCK_STRANGER_CLUSTER:
-		judge_name(r, list, at);
+		judge_name(r, list, at,
+			   gsock_rec_str(rec, GSOCK_A_NODE_CLUSTER));
 		break;
 	case GSOCK_STRANGER_VERSION:
 		say(list,
@@ -529,6 +546,22 @@ static void judge_state(struct report *r, const struct gsock_rec *group)
 	    node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor), port);
 }
 
+/* A slow reader's queue was dropped: the group has one copy of its state less. */
+static void judge_dropped(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_STATE_LOST);
+	const struct gsock_rec *seat = find_seat(r->now->node, node);
+	char text[NODE_TEXT_MAX];
+
+	if (seat)
+		say(r->problems,
+		    "group %s: a member of node %s does not read, and has lost "
+		    "the state: let it go on, or end it",
+		    gsock_rec_str(group, GSOCK_A_GROUP_NAME),
+		    node_text(node, gsock_rec_str(seat, GSOCK_A_NODE_HOST),
+			      text));
+}
+
 /*
  * The process of the only member that a group has on a node; 0: it has several there, and
  * only that node knows which of them is slow.
@@ -580,6 +613,7 @@ static void judge_group(struct report *r, const struct gsock_rec *group)
 	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
 
 	judge_state(r, group);
+	judge_dropped(r, group);
 	/* Members of other nodes may wait, and none of this one. */
 	if (!waits)
 		waits = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
@@ -615,7 +649,8 @@ static void judge_missing(struct report *r)
 	judge_expects(r, true);
 	if (!json_object_array_length(r->problems))
 		say(r->problems,
-		    "a node is missing: see gsockctl status there");
+		    "a node is missing that was never heard: does it run, at UDP port %u, with discovery or with this one as a peer?",
+		    r->port);
 }
 
 /* ---- all together ---- */

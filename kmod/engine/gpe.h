@@ -830,7 +830,8 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  *	send, 0: none
  * @asked_by: a node whose members wait for members of this node to read, 0: none
  * @slow: a node whose members have held up a sender of any node for a second or more,
- *	since they do not read, 0: none. Known to the nodes of the group
+ *	since they do not read, 0: none
+ * @state_lost: a node with a member that has given up its state, 0: none
  * @state_tries: how many members were to give the state to one that still lacks it,
  *	0: no copy has begun lately; if there are several such members, this and
  *	what follows is about the one with most
@@ -848,6 +849,7 @@ struct gpe_group_info {
 	u32 waits_for;
 	u32 asked_by;
 	u32 slow;
+	u32 state_lost;
 	u32 state_tries;
 	u32 state_to;
 	u32 state_from;
@@ -878,7 +880,8 @@ enum gpe_whose {
 };
 
 #define GPE_WHOSE_LEN 32
-enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr);
+enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
+			 u64 *cluster);
 
 /*
  * Counters. Their names are those in sysfs and netlink.

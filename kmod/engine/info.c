@@ -144,6 +144,8 @@ static void gpe_group_waits(const struct gpe_node *node,
 {
 	const struct gpe_credit *cr;
 
+	if (node->run.now < grp->slow_ns + 3 * GPE_CREDIT_SLOW_NS)
+		info->slow = grp->slow_node;
 	list_for_each_entry(cr, &grp->credits, list) {
 		bool self = gpe_credit_self(&node->run, cr);
 		u64 limit = self ? gpe_credit_limit_now(cr) : cr->limit;
@@ -168,6 +170,8 @@ static void gpe_group_lacks(const struct gpe_node *node,
 	if (!grp->copies)
 		return;
 	list_for_each_entry(h, &grp->copies->holders, list) {
+		if (h->shed)
+			info->state_lost = h->addr.node;
 		if (h->has || h->tries <= info->state_tries ||
 		    node->run.now - h->named_ns > GPE_COPY_MOVES_NS)
 			continue;
@@ -227,21 +231,24 @@ int gpe_group_next(const struct gpe_node *node, u64 after_gid,
  * gpe_whose() - who has sent a datagram?
  * @node: the node that it came to
  * @hdr: its first GPE_WHOSE_LEN bytes
+ * @cluster: out: gpe_cfg.cluster of its sender
  *
  * This is for people who look for a fault. The bytes may be forged.
  *
  * Return: enum gpe_whose.
  */
-enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr)
+enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
+			 u64 *cluster)
 {
 	const struct gpe_w_head *w = (const void *)hdr;
 
+	*cluster = be64_to_cpu(w->cluster);
 	if (be16_to_cpu(w->magic) != GPE_MAGIC ||
 	    be64_to_cpu(w->src_inc) == node->run.inc)
 		return GPE_WHOSE_NONE;
 	if (w->version != GPE_VERSION)
 		return GPE_WHOSE_VERSION;
-	return be64_to_cpu(w->cluster) == node->run.cfg.cluster ?
+	return *cluster == node->run.cfg.cluster ?
 		       GPE_WHOSE_NODE :
 		       GPE_WHOSE_CLUSTER;
 }

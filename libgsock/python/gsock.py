@@ -38,6 +38,12 @@ from typing import Optional, Tuple, Union
 
 # ---- numbers of <linux/group.h> ----
 
+__all__ = [
+    "join", "connect", "Group", "Props", "Owner", "Order", "Why", "How", "What",
+    "Member", "ViewId", "Answer", "Message", "Left", "Identity", "View",
+    "Suspended", "Resumed", "Nodes", "Evicted", "State", "Record",
+]
+
 
 class _Number(enum.IntEnum):
     """A number that has a name. One without a name becomes UNKNOWN."""

@@ -378,6 +378,8 @@ TEST_F(copy, slow_reader_takes_the_state_again)
 	c = sender(3);
 	EXPECT_EQ(3 * MIB, flood(c, self->a, 3 * MIB, 5000));
 	EXPECT_EQ(0, status(self->b).queued);
+	enter(3);
+	EXPECT_EQ(0, system("gsockctl status | grep -q 'has lost the state'"));
 	/* The last member that has the state is waited for. */
 	EXPECT_GT(3 * MIB, flood(c, -1, 3 * MIB, 1500));
 	drain(self->a);

@@ -306,11 +306,11 @@ expect 0 '^127.0.0.1 +7018 +7 +[^ ]+ +self +- ' peer show
 expect 1 'peer exists already' peer add 127.0.0.1
 expect 0 '' peer del 127.0.0.1
 expect 0 '' peer add 192.0.2.7 port 7100 192.0.2.8 2001:db8::7
-expect 0 '^ +with 192.0.2.7: no way' peer show
+expect 0 '^ +with 192.0.2.7: unreachable' peer show
 expect 1 'peer exists already' peer add 2001:db8::7 192.0.2.8
 expect 1 'no such peer' peer del 192.0.2.7
 expect 0 '' peer del 192.0.2.7 port 7100
-expect 0 '^ +with 192.0.2.8: no way' peer show
+expect 0 '^ +with 192.0.2.8: unreachable' peer show
 expect 0 '' peer del 192.0.2.8
 expect 0 '' peer del 2001:db8::7
 expect 2 "'1.1.1.9' is one address too many: 8 at once" \

@@ -37,9 +37,11 @@ check 'three nodes are well' well
 
 in_node 3 gsockctl node set cluster tset
 check 'a wrong cluster name is named on the node that has it' \
-	says 3 2 "another cluster's name at 10.0.0.1, and tset here: "
+	says 3 2 "another cluster's name at 10.0.0.1: test, and tset here: "
 check 'a wrong cluster name is named on another node' \
-	says 1 1 "another cluster's name at 10.0.0.3: .* cluster test there"
+	says 1 1 "another cluster's name at 10.0.0.3: tset: .* cluster test there"
+in_node 3 gsockctl node set cluster production
+check 'of a long name the beginning is shown' says 1 1 '10.0.0.3: pro[.]{3}: '
 in_node 3 gsockctl node set cluster test
 check 'all is well with the right name' says 1 0 '^well: 3 of 3'
 
@@ -140,6 +142,11 @@ check 'group show says there, too, that the group waits' \
 	prints 'chat .* waits for a reader on node 2$' 3 group show
 check 'a stopped reader is named with its process where it runs' \
 	says 2 1 "chat .* process ${pid[reader]} \(clear\?c\) here has not read .* end it"
+end listener
+outside() {
+	wait_for 10 joined && says 3 1 "slow reader: process ${pid[reader]} of node 2"
+}
+check 'a stopped reader is named on a node without members' outside
 kill -CONT "${pid[reader]}"
 check 'all is well when it reads again' says 2 0 '^well: '
 check 'and on a node where nobody sends' says 3 0 '^well: '

@@ -223,6 +223,7 @@ static void gpe_may_shed__one_of_two_keeps_the_state(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = sharer(net, 0, GPE_SHARE_GIVE), *b;
+	struct gpe_group_info info;
 
 	(void)state;
 	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
@@ -239,6 +240,8 @@ static void gpe_may_shed__one_of_two_keeps_the_state(void **state)
 			 1);
 	if (fact(b, GPE_COPY_IS_SHED))
 		swap(a, b);
+	assert_int_equal(gpe_group_find(b->node->engine, "g", &info), 0);
+	assert_int_equal(info.state_lost, a->node->cfg.id);
 	/* The state that it has given up cannot come back. */
 	copied(net, a, GPE_COPY_GOT);
 	assert_false(fact(a, GPE_COPY_IS_HELD));

@@ -113,7 +113,7 @@ static void gpe_detect_peer__cut(void **state)
 	u_event(net, 0, &ev);
 	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
 	assert_string_equal(why(net, 0, 1),
-			    "no way there: route or link is down");
+			    "unreachable: the route or the link is down");
 	ev.peer.cut = false;
 	u_event(net, 0, &ev);
 	assert_int_equal(taken(net, 0, 1), 1);

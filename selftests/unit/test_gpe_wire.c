@@ -495,15 +495,17 @@ static void gpe_whose__told_apart(void **state)
 
 	(void)state;
 	ack_fill(&w, GPE_PK_ACK);
-	assert_int_equal(gpe_whose(w_node, w.p), GPE_WHOSE_NONE);
+	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NONE);
 	w_put(w.p + 24, 8, 77);		/* incarnation */
-	assert_int_equal(gpe_whose(w_node, w.p), GPE_WHOSE_NODE);
+	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NODE);
 	w_put(w.p + 8, 8, 1);		/* cluster */
-	assert_int_equal(gpe_whose(w_node, w.p), GPE_WHOSE_CLUSTER);
+	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }),
+			 GPE_WHOSE_CLUSTER);
 	w_put(w.p + 2, 1, GPE_VERSION + 1);
-	assert_int_equal(gpe_whose(w_node, w.p), GPE_WHOSE_VERSION);
+	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }),
+			 GPE_WHOSE_VERSION);
 	w_put(w.p, 2, 0);
-	assert_int_equal(gpe_whose(w_node, w.p), GPE_WHOSE_NONE);
+	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NONE);
 }
 
 static void gpe_wire_range__ack_round_trip(void **state)

@@ -243,7 +243,10 @@ enum gsock_attr {
 					 * of this node; 0: all is read
 					 */
 	GSOCK_A_GROUP_IDLE_MS,		/* u64, time since that one has read */
-	GSOCK_A_STRANGER,		/* u32, enum gsock_stranger */
+	GSOCK_A_STRANGER,		/* u32, enum gsock_stranger. One of
+					 * another cluster has NODE_CLUSTER: up to
+					 * 8 bytes, else 3 and "..."
+					 */
 	GSOCK_A_LOSS_MS,		/* u64, time since it happened */
 	GSOCK_A_LOSS_WHY,		/* string: what, and why */
 	GSOCK_A_PEER_OF,		/* u32: peers with the same number were
@@ -283,8 +286,7 @@ enum gsock_attr {
 	GSOCK_A_GROUP_SLOW,		/* u32, node whose members have not read
 					 * for so long that a member of any node
 					 * has waited for a second to send; 0:
-					 * none. Known where the group has
-					 * members
+					 * none
 					 */
 	GSOCK_A_NODE_EXPECTS,		/* u32, votes that this node itself
 					 * expects, as set or as counted from
@@ -297,6 +299,10 @@ enum gsock_attr {
 	GSOCK_A_PEER_HOLD_MS,		/* u64, the node there came and went, so
 					 * it is not let in for so long; 0: it
 					 * may come
+					 */
+	GSOCK_A_GROUP_STATE_LOST,	/* u32, node of a member whose queue was
+					 * dropped, and which has not read since;
+					 * 0: none
 					 */
 	__GSOCK_A_MAX,
 	GSOCK_A_MAX = __GSOCK_A_MAX - 1

@@ -310,7 +310,7 @@ void gpe_way_pump(struct gpe_node *node)
 const char *gpe_way_why(const struct gpe_node *node, const struct gpe_path *p)
 {
 	if (p->cut)
-		return "no way there: route or link is down";
+		return "unreachable: the route or the link is down";
 	if (!p->up)
 		return "";
 	if (p->lame)

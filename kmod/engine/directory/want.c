@@ -150,7 +150,7 @@ static bool gpe_donors_count(struct gpe_copies *copies)
 /* Can @h give the state to one more member, and is it another one than @not? */
 static bool gpe_donor_free(const struct gpe_copies *copies,
 			   const struct gpe_holder *h,
-			   const struct gpe_addr * not )
+			   const struct gpe_addr *not)
 {
 	return h->has && h->gives &&
 	       h->serves < gpe_props_takers(&copies->grp->props) &&

@@ -109,12 +109,14 @@ int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 			h->takes = false;
 			if (h->has)
 				h->tries = 0;
+			h->shed |= ports->why == GPE_GOT_SHED;
 			continue;
 		}
 		h->gives = GPE_COPY_GIVES(ports->why);
 		h->has = GPE_COPY_HOW(ports->why) == GPE_COPY_FOUND;
 		h->takes = GPE_COPY_HOW(ports->why) == GPE_COPY_TAKE;
 		h->tries += h->takes;
+		h->shed = false;
 		h->named_ns = run->now;
 		h->token = get_unaligned_be64(log->ident);
 		gpe_ports_addr(&run->ep, ports + 1, &h->from);

@@ -19,6 +19,8 @@ struct gpe_run;
  * @from: the donor that was named to it last
  * @token: see gpe_copy_rec.token
  * @has: it has the whole state
+ * @shed: it has given it up as a slow reader, and was not given it since. For people
+ *	only: a node that has come later does not know
  * @takes: it is about to get it from @from
  * @gives: it can give it to others
  * @named_ns: when @from was named, 0: before this node was there
@@ -32,6 +34,7 @@ struct gpe_holder {
 	u64 token;
 	u64 named_ns;
 	bool has;
+	bool shed;
 	bool takes;
 	bool gives;
 	u32 tries;

@@ -48,6 +48,7 @@
 #include "base/run.h"
 #include "wire/item.h"
 #include "wire/packet.h"
+#include "stream/region.h"
 #include "group/grant.h"
 #include "group/stage.h"
 #include "group/table.h"
@@ -257,6 +258,36 @@ bool gpe_credit_is_slow(const struct gpe_run *run, const struct gpe_credit *cr)
 	return cr->slow_ns && run->now < cr->slow_ns + 3 * GPE_CREDIT_SLOW_NS;
 }
 
+static void gpe_credit_end(struct gpe_run *run, u8 *pkt, u32 len, u32 n)
+{
+	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
+	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
+	gpe_wire_close(pkt, len);
+	gpe_send_end(run, len);
+}
+
+/* Tells the nodes outside of @grp that members here do not read, if the output has room. */
+static void gpe_credit_announce(struct gpe_run *run,
+				const struct gpe_group *grp)
+{
+	u64 paths = gpe_paths_of_ranks(run, gpe_set_minus(gpe_all(&run->ep),
+							  grp->mask));
+	u8 *pkt = paths ? gpe_send_begin(run, paths, GPE_HDR_MAX) : NULL;
+	struct gpe_w_credits *body;
+	u32 len;
+
+	if (!pkt)
+		return;
+	len = gpe_wire_open(run, pkt, GPE_PK_CREDIT, 0);
+	body = (void *)(pkt + len);
+	/* No entry has this change, so no node takes it for a limit. */
+	body->entry[0] = (struct gpe_w_credit){
+		.gid = cpu_to_be64(grp->gid),
+		.change = cpu_to_be64(U64_MAX),
+	};
+	gpe_credit_end(run, pkt, len, 1);
+}
+
 /* If the node of @cr has waited for room for long, all nodes of the group are told. */
 static void gpe_credit_slow(struct gpe_run *run, struct gpe_credit *cr)
 {
@@ -274,6 +305,8 @@ static void gpe_credit_slow(struct gpe_run *run, struct gpe_credit *cr)
 		return;
 	run->n_slow++;
 	grp->slow_ns = run->now;
+	grp->slow_node = 0;
+	gpe_credit_announce(run, grp);
 	list_for_each_entry(cr, &grp->credits, list)
 		gpe_credit_due(run, cr);
 }
@@ -547,6 +580,10 @@ void gpe_credit_rx(struct gpe_run *run, struct gpe_pkt *pkt)
 			gpe_group_by_gid(run, pkt->credit.c[i].gid);
 		struct gpe_credit *cr = NULL;
 
+		if (grp && pkt->credit.c[i].change == U64_MAX) {
+			grp->slow_node = pkt->src;
+			grp->slow_ns = run->now;
+		}
 		/*
 		 * A group that is not open yet in this epoch would forget it.
 		 * The other node repeats it if it needs an answer.
@@ -601,14 +638,6 @@ static u8 *gpe_credit_begin(struct gpe_run *run, const struct gpe_credit *cr,
 	if (pkt)
 		*len = gpe_wire_open(run, pkt, GPE_PK_CREDIT, seat->inc);
 	return pkt;
-}
-
-static void gpe_credit_end(struct gpe_run *run, u8 *pkt, u32 len, u32 n)
-{
-	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
-	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
-	gpe_wire_close(pkt, len);
-	gpe_send_end(run, len);
 }
 
 static bool gpe_credit_reachable(const struct gpe_run *run,

@@ -84,6 +84,9 @@ struct gpe_group {
 	u64 slow_ns;		/* when others were told last that members here
 				 * do not read; 0: never
 				 */
+	u32 slow_node;		/* without members here: the node that has said so
+				 * at @slow_ns
+				 */
 	bool wake_due;
 	bool perm_due;		/* GPE_ACT_WAKE has to tell of a new owner or mode */
 	bool dead;		/* has no members; freed after its last stage */
