@@ -54,7 +54,7 @@ static void gpe_accept_value__that_does_not_fit(void **state)
 	}
 	/* It has promised these ballots, and has accepted nothing. */
 	assert_true(u_state_is(net, 0, GPE_ST_WEDGED));
-	assert_int_equal(e->change->acc[1].accepted.id, 0);
+	assert_int_equal(e->cluster->acc[1].accepted.id, 0);
 	u_wait(net, u_one_view(net, 7) && net->node[0].engine == e, 10000);
 	u_free(net);
 }

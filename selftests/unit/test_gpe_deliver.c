@@ -397,10 +397,11 @@ static void gpe_props_level__default_of_the_group(void **state)
 		struct gpe_props props;
 		u8 level;
 	} c[] = {
-		{ { 0, 0, 0, 0, {} }, GPE_TOTAL },
-		{ { GPE_SAFE, 0, 0, 0, {} }, GPE_SAFE },
-		{ { 0, 1 << GPE_NONE, 0, 0, {} }, GPE_NONE },
-		{ { GPE_CAUSAL, 1 << GPE_CAUSAL | 1 << GPE_NONE, 0, 0, {} },
+		{ {}, GPE_TOTAL },
+		{ { .order = GPE_SAFE }, GPE_SAFE },
+		{ { .orders = 1 << GPE_NONE }, GPE_NONE },
+		{ { .order = GPE_CAUSAL,
+		    .orders = 1 << GPE_CAUSAL | 1 << GPE_NONE },
 		  GPE_CAUSAL },
 	};
 	u32 i;

@@ -268,7 +268,7 @@ static void gpe_detect_ran__a_decision_that_waited(void **state)
 		u_start(net, i);
 	lead = net->node[0].engine;
 	s[0] = u_join(net, 0, "g");
-	u_wait(net, lead->change->lead.phase == GPE_PH_ACCEPT, 2000);
+	u_wait(net, lead->cluster->lead.phase == GPE_PH_ACCEPT, 2000);
 	net->node[0].paused_until = net->now + 2000 * U_MS;
 	u_run(net, 1900 * U_MS);
 	assert_int_equal(lead->run.ep.n, 0);
