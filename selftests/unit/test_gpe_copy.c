@@ -235,7 +235,7 @@ static void gpe_may_shed__one_of_two_keeps_the_state(void **state)
 	u_wait(net, b->local->copy == GPE_LC_HAS, 1000);
 	copied(net, b, GPE_COPY_SHED);
 	copied(net, a, GPE_COPY_SHED);
-	u_run(net, 100);
+	u_run(net, 100 * U_MS);
 	assert_int_equal(fact(a, GPE_COPY_IS_SHED) + fact(b, GPE_COPY_IS_SHED),
 			 1);
 	if (fact(b, GPE_COPY_IS_SHED))
