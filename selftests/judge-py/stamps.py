@@ -35,7 +35,9 @@ def _bound_from_below(member: Member) -> None:
     for message in member.sends:
         while answered[at].answered < message.asked:
             before: Message = answered[at]
-            floor = max(floor, before.stamp or before.low)
+            # A message to one member may show a later view than its stamp.
+            stamp = before.stamp if before.to is None else before.told
+            floor = max(floor, stamp or before.low)
             at += 1
         message.low = max(floor, message.low)
 

@@ -360,6 +360,12 @@ class Stamps(Base):
         story = three("a b").send("a", "m1", to="b").view("b", "1.2", "b c")
         self.good(story.deliver("b", "m1", view="1.2"))
 
+    def test_late_message_to_one_does_not_bound_later_stamps(self) -> None:
+        story = three("a b").send("a", "m1", to="b", answer="silent")
+        story.send("a", "m2")
+        story.deliver("a b", "m2").view("a b", "1.2", "a b c")
+        self.good(story.deliver("b", "m1", view="1.2"))
+
     def test_message_to_one_too_early_is_found(self) -> None:
         story = three("a b").send("a", "m1", to="b", stamp="1.2")
         self.bad(story.deliver("b", "m1"), 4)
