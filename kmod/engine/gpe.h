@@ -748,7 +748,7 @@ struct gpe_node_info {
 	u32 expects;		/* by this node itself, 0: none */
 	u64 late_ns;
 	u32 n_nodes;
-	struct gpe_node_entry nodes[GPE_NODES_MAX];
+	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;
 	u32 members;
 	u32 regions;

@@ -28,7 +28,7 @@ static u32 gpe_votes_here(const struct gpe_node *node)
 
 	if (node->quorate)
 		return gpe_votes(&node->run.ep, gpe_all(&node->run.ep));
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		/* A node counts once, at the best of its paths. */
@@ -43,7 +43,6 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 {
 	u32 i;
 
-	memset(info, 0, sizeof(*info));
 	info->cfg = node->run.cfg;
 	info->inc = node->run.inc;
 	info->epoch = node->run.ep.epoch;
@@ -94,7 +93,7 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 
 	if (id == node->run.cfg.id && inc == node->run.inc)
 		return node->run.cfg.host;
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == id &&
 		    node->path[i].inc == inc)
 			return node->path[i].host;

@@ -63,6 +63,14 @@ typedef u64 __be64;
 #define GPE_SA2(c, text, ...) _Static_assert(c, text)
 #define static_assert(c, ...) GPE_SA2(c, ##__VA_ARGS__, #c)
 
+static inline void strscpy(char *to, const char *from, size_t size)
+{
+	size_t len = strnlen(from, size - 1);
+
+	memcpy(to, from, len);
+	to[len] = 0;
+}
+
 static inline u32 hweight64(u64 x)
 {
 	return __builtin_popcountll(x);

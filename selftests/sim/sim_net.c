@@ -27,7 +27,8 @@ static u64 heap_nr;
 
 static bool before(const struct sim_event *a, const struct sim_event *b)
 {
-	return a->when != b->when ? a->when < b->when : a->nr < b->nr;
+	/* No branch: a processor cannot predict the outcome. */
+	return a->when < b->when + (a->nr < b->nr);
 }
 
 void sim_at(u64 when, enum sim_ev_type type, u32 node, u32 path,
@@ -55,8 +56,8 @@ static struct sim_event pop(void)
 	u32 i = 0, c;
 
 	while ((c = 2 * i + 1) < heap_n) {
-		if (c + 1 < heap_n && before(&heap[c + 1], &heap[c]))
-			c++;
+		if (c + 1 < heap_n)
+			c += before(&heap[c + 1], &heap[c]);
 		if (!before(&heap[c], &last))
 			break;
 		heap[i] = heap[c];

@@ -48,6 +48,7 @@ struct gpe_node {
 
 	/* paths and the detector */
 	struct gpe_path *path;	/* GPE_PATHS_MAX of them */
+	u32 paths_end;		/* no path from this index on was ever used */
 	struct gpe_detect *detect;
 	u32 n_bearers;
 	u32 n_finding;		/* of these: bearers that find nodes */

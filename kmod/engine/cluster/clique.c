@@ -51,7 +51,7 @@ struct gpe_set gpe_ranks_heard(const struct gpe_node *node)
 	struct gpe_set heard = GPE_SET_NONE;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (gpe_path_here(node, &node->path[i]) &&
 		    node->path[i].hears_me)
 			gpe_set_add(&heard, node->path[i].seat);
@@ -283,7 +283,7 @@ static bool gpe_hears_chain(const struct gpe_node *node,
 {
 	u32 i, votes = 0;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *q = &node->path[i];
 
 		if (q->used && q->up && q->hears_me &&

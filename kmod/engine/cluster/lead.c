@@ -87,7 +87,7 @@ static bool gpe_newcomer_waits(const struct gpe_node *node)
 
 	if (node->run.ep.n >= GPE_NODES_MAX || gpe_cluster_yields(node))
 		return false;
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (gpe_newcomer_ok(node, i) && gpe_all_mutual(node, i, paths))
 			return true;
 	return false;
@@ -137,7 +137,7 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 	if (!acc->promised.id || acc->promised.id == node->run.cfg.id ||
 	    acc->closing != closing || gpe_contact_lost(node))
 		return false;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->id == acc->promised.id && p->up && !p->bye &&
@@ -159,7 +159,7 @@ static bool gpe_decision_comes(const struct gpe_node *node)
 
 	if (gpe_contact_lost(node))
 		return false;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->up && p->hears_me &&
@@ -253,7 +253,7 @@ static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
 	if (node->path[path].up)
 		return node->path[path].beat_epoch == node->run.ep.epoch &&
 		       (node->path[path].flags & GPE_BF_QUORATE);
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!p->used || p->seat >= node->run.ep.n ||
@@ -305,7 +305,7 @@ static bool gpe_first_heard(const struct gpe_node *node)
 	for (i = 0; i < node->run.ep.self; i++)
 		if (!gpe_set_has(heard, i) && gpe_unheard_leads(node, i, heard))
 			return false;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 		u32 theirs;
 
@@ -388,7 +388,7 @@ static bool gpe_chain_heard(const struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->up && !p->bye && p->hears_me &&
@@ -430,7 +430,7 @@ static bool gpe_form_first(const struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (gpe_form_cand(node, i) &&
 		    gpe_form_before(node, &node->path[i]))
 			return false;
@@ -441,7 +441,7 @@ static bool gpe_form_enough(const struct gpe_node *node)
 {
 	u32 votes = node->run.cfg.votes, expected = gpe_expected(node), i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		if (!gpe_form_cand(node, i))
 			continue;
 		votes += node->path[i].votes;

@@ -531,7 +531,7 @@ static bool gpe_cluster_waits(const struct gpe_node *node)
 		return true;
 	if (node->run.state == GPE_ST_FRESH && !node->n_bearers)
 		return true;
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (cl->path[i].rx.kind)
 			return true;
 	return false;
@@ -578,7 +578,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
 	u32 i, len;
 	u8 *p;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].up)
 			paths |= BIT_ULL(i);
 	p = paths && node->n_bearers ?

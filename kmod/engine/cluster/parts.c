@@ -54,7 +54,7 @@ bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
 
 	if (v->kind != GPE_BK_DECISION)
 		return false;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_rx *rx = &node->cluster->path[i].rx;
 
 		if (i == path || !gpe_rx_is(rx, v))
@@ -126,7 +126,7 @@ void gpe_blob_drop_all(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		gpe_rx_drop(&node->cluster->path[i].rx);
 		node->cluster->path[i].due = 0;
 	}

@@ -75,7 +75,7 @@ static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
 	struct gpe_value *val = &cl->val;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 		struct gpe_seat *seat = &val->next.seat[val->next.n];
 		struct gpe_voter *voter = &lead->voter[lead->n];

@@ -135,7 +135,7 @@ void gpe_blob_tick(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_rx *rx = &node->cluster->path[i].rx;
 
 		if (!rx->kind)

@@ -77,7 +77,7 @@ void gpe_detect_epoch(struct gpe_node *node)
 	/* These sets hold ranks of the epoch before. */
 	node->turned = GPE_SET_NONE;
 	node->run.still = GPE_SET_NONE;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 
 		if (p->used && node->run.ep.epoch)
@@ -112,7 +112,7 @@ void gpe_detect_tell(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].up)
 			node->detect->beat_due |= BIT_ULL(i);
 }
@@ -190,7 +190,7 @@ static void gpe_beat_heard(struct gpe_node *node, struct gpe_path *p,
 
 		if (id == node->run.cfg.id && inc == node->run.inc)
 			p->hears_me = !p->lame;
-		for (j = 0; j < GPE_PATHS_MAX; j++)
+		for (j = 0; j < node->paths_end; j++)
 			if (node->path[j].used && node->path[j].id == id &&
 			    node->path[j].inc == inc)
 				p->hears |= BIT_ULL(j);
@@ -376,7 +376,7 @@ static void gpe_ranks_check(struct gpe_node *node)
 	struct gpe_set alive = gpe_set_of(node->run.ep.self), silent;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->seat < node->run.ep.n && !p->bye &&
@@ -403,7 +403,7 @@ static void gpe_check(struct gpe_node *node)
 	bool busy = node->run.doubt;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 		u64 silence = gpe_path_silence(node, p);
 
@@ -455,7 +455,7 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	 * answered, the path drops large datagrams.
 	 */
 	det->probe_due |= node->big_due;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		if (!node->path[i].used)
 			continue;
 		det->beat_due |= BIT_ULL(i);
@@ -538,7 +538,7 @@ static void gpe_beat_fill(struct gpe_node *node)
 	beat->slow_ms = div_u64(node->slow_own_ns, GPE_MS);
 	memcpy(beat->host, node->run.cfg.host, sizeof(beat->host));
 	beat->n = 0;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!p->used || !p->up || p->lame ||
@@ -683,7 +683,7 @@ void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		node->big_due &= keep;
 		node->trial_due &= keep;
 		node->confirm_due &= keep;
-		for (i = 0; i < GPE_PATHS_MAX; i++)
+		for (i = 0; i < node->paths_end; i++)
 			node->path[i].hears &= keep;
 	}
 	if (add && !p->used) {
@@ -692,6 +692,7 @@ void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		p->seat = GPE_NO_PATH;
 		p->salt = gpe_random64(&node->run);
 		p->added_ns = node->run.now;
+		node->paths_end = max_t(u32, node->paths_end, ev->path + 1);
 	}
 	if (add) {
 		p->mtu = ev->mtu;

@@ -54,7 +54,7 @@ void gpe_find_check(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 		u64 keep = p->id ? GPE_FOUND_KEEP_NS : GPE_FOUND_MUTE_NS;
 

@@ -30,7 +30,7 @@ static u64 gpe_kin_near(const struct gpe_node *node, u32 path)
 	u64 near = node->path[path].kin | BIT_ULL(path);
 	u32 of = node->path[path].of, i;
 
-	for (i = 0; of && i < GPE_PATHS_MAX; i++)
+	for (i = 0; of && i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].of == of)
 			near |= BIT_ULL(i);
 	return near;
@@ -82,7 +82,7 @@ void gpe_kin_count(struct gpe_node *node)
 	u64 seen = 0;
 
 	node->n_told = 0;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		u64 paths = BIT_ULL(i);
 
 		if (!node->path[i].used || node->path[i].found ||
@@ -122,7 +122,7 @@ void gpe_kin_learn(struct gpe_node *node, u32 path)
 	left = p->kin & ~kin;
 	if (left && node->path[__ffs64(left)].id != p->id)
 		gpe_kin_part(node, path);
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == p->id &&
 		    node->path[i].inc == p->inc)
 			kin |= node->path[i].kin | BIT_ULL(i);
@@ -172,7 +172,7 @@ enum gpe_id_use gpe_id_free(const struct gpe_node *node,
 
 	if (node->run.now - here->new_ns > gpe_silence_most(node, here))
 		kin = 0;
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (i == pkt->path || !p->used || p->id != pkt->src ||

@@ -74,13 +74,13 @@ static u64 gpe_stood_by(const struct gpe_node *node)
 	struct gpe_set mask;
 	u32 i, k;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		at[i] = gpe_backed_at(node, &node->path[i]);
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		if (at[i] <= best)
 			continue;
 		mask = gpe_set_of(node->run.ep.self);
-		for (k = 0; k < GPE_PATHS_MAX; k++)
+		for (k = 0; k < node->paths_end; k++)
 			if (at[k] >= at[i])
 				gpe_set_add(&mask, node->path[k].seat);
 		if (gpe_epoch_held(&node->run.ep, mask))
@@ -118,7 +118,7 @@ void gpe_lease_reset(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		node->path[i].backed_ns = 0;
 	node->run.orders = false;
 	node->detect->orders = false;
@@ -145,7 +145,7 @@ u64 gpe_lease_check(struct gpe_node *node, bool *soon)
 	if (3 * left > 2 * len)
 		return 0;
 	*soon = true;
-	for (i = 0; i < GPE_PATHS_MAX; i++)
+	for (i = 0; i < node->paths_end; i++)
 		if (gpe_lease_asks(node, &node->path[i]))
 			paths |= BIT_ULL(i);
 	return paths;
@@ -172,7 +172,7 @@ u64 gpe_word_until(const struct gpe_node *node, const struct gpe_epoch *next)
 	u64 until = 0;
 	u32 i, k;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!p->used || !p->word_ns || p->bye ||

@@ -64,7 +64,7 @@ void gpe_mtu_beat(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 		u32 size = gpe_mtu_size(p);
 		bool still = p->still_ns &&
@@ -120,7 +120,7 @@ void gpe_mtu_frag(struct gpe_node *node)
 {
 	u32 i, mtu, frag = GPE_FRAG_MAX;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		if (!node->path[i].used)
 			continue;
 		mtu = node->path[i].mtu;

@@ -17,7 +17,7 @@ u8 gpe_detect_path(const struct gpe_node *node, u32 id, u64 inc)
 	u8 found = GPE_NO_PATH;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!p->used || p->id != id || p->inc != inc)
@@ -45,7 +45,7 @@ void gpe_seats_refresh(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 		int rank = -1;
 

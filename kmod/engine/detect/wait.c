@@ -120,7 +120,7 @@ static const struct gpe_path *gpe_path_far(const struct gpe_node *node)
 	const struct gpe_path *far = NULL;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->up && p->seat < node->run.ep.n &&
@@ -136,7 +136,7 @@ void gpe_slow_look(struct gpe_node *node)
 	bool far;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		/*
@@ -161,7 +161,7 @@ void gpe_why(const struct gpe_node *node, char *text, size_t size)
 	const struct gpe_path *far = node->why[0] ? NULL : gpe_path_far(node);
 
 	if (!far)
-		snprintf(text, size, "%s", node->why);
+		strscpy(text, node->why, size);
 	else
 		snprintf(text, size,
 			 "the time of detection (%llu ms) is shorter than the "

@@ -86,7 +86,7 @@ static bool gpe_way_other(const struct gpe_node *node, const struct gpe_path *p)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *q = &node->path[i];
 
 		if (q != p && q->used && q->id == p->id && q->inc == p->inc &&
@@ -118,14 +118,14 @@ bool gpe_ways_late(struct gpe_node *node)
 	bool turn = false;
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->seat < node->run.ep.n && !p->bye)
 			heard[p->seat] = max(heard[p->seat], p->heard_ns);
 	}
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->seat < node->run.ep.n && !p->bye)
@@ -223,7 +223,7 @@ void gpe_way_beat(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX; i++) {
+	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 
 		if (!p->used || !p->up || !p->trying)
