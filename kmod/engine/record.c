@@ -7,48 +7,98 @@
 
 static const u8 gpe_record_magic[4] = { 'G', 'P', 'E', 'R' };
 
+/* The parts of a recording that have a fixed size. */
+struct gpe_record_cfg {
+	__be32 id;
+	__be64 cluster;
+	__be32 votes;
+	__be32 expected_votes;
+	__be32 partition;
+	__be64 heartbeat_ns;
+	__be64 detect_ns;
+} __packed;
+
+struct gpe_record_head {
+	u8 magic[4];
+	__be16 version;
+	__be16 wire;
+	struct gpe_record_cfg cfg;
+	__be64 inc;
+	__be64 seed;
+	__be64 now;
+	__be64 wall;
+	char host[GPE_HOST_MAX + 1];
+} __packed;
+
+struct gpe_record_step {
+	__be32 len;
+	u8 type;
+	__be64 now;
+	__be16 lack;
+} __packed;
+
+struct gpe_record_result {
+	__be16 actions;
+	u8 more;
+	__be64 hash;
+} __packed;
+
+static_assert(sizeof(struct gpe_record_head) == GPE_RECORD_HEAD);
+static_assert(sizeof(struct gpe_record_step) == GPE_RECORD_EVENT);
+static_assert(sizeof(struct gpe_record_result) == GPE_RECORD_RESULT);
+
+static void gpe_put_cfg(struct gpe_record_cfg *to, const struct gpe_cfg *cfg)
+{
+	to->id = cpu_to_be32(cfg->id);
+	to->cluster = cpu_to_be64(cfg->cluster);
+	to->votes = cpu_to_be32(cfg->votes);
+	to->expected_votes = cpu_to_be32(cfg->expected_votes);
+	to->partition = cpu_to_be32(cfg->partition);
+	to->heartbeat_ns = cpu_to_be64(cfg->heartbeat_ns);
+	to->detect_ns = cpu_to_be64(cfg->detect_ns);
+}
+
 void gpe_record_head(u8 *p, const struct gpe_record_made *made)
 {
-	memcpy(p, gpe_record_magic, 4);
-	put_unaligned_be16(GPE_RECORD_VERSION, p + 4);
-	put_unaligned_be16(GPE_VERSION, p + 6);
-	put_unaligned_be32(made->cfg.id, p + 8);
-	put_unaligned_be64(made->cfg.cluster, p + 12);
-	put_unaligned_be32(made->cfg.votes, p + 20);
-	put_unaligned_be32(made->cfg.expected_votes, p + 24);
-	put_unaligned_be32(made->cfg.partition, p + 28);
-	put_unaligned_be64(made->cfg.heartbeat_ns, p + 32);
-	put_unaligned_be64(made->cfg.detect_ns, p + 40);
-	put_unaligned_be64(made->inc, p + 48);
-	put_unaligned_be64(made->seed, p + 56);
-	put_unaligned_be64(made->now, p + 64);
-	put_unaligned_be64(made->wall, p + 72);
-	memcpy(p + 80, made->cfg.host, sizeof(made->cfg.host));
+	struct gpe_record_head *head = (void *)p;
+
+	memcpy(head->magic, gpe_record_magic, sizeof(head->magic));
+	head->version = cpu_to_be16(GPE_RECORD_VERSION);
+	head->wire = cpu_to_be16(GPE_VERSION);
+	gpe_put_cfg(&head->cfg, &made->cfg);
+	head->inc = cpu_to_be64(made->inc);
+	head->seed = cpu_to_be64(made->seed);
+	head->now = cpu_to_be64(made->now);
+	head->wall = cpu_to_be64(made->wall);
+	memcpy(head->host, made->cfg.host, sizeof(head->host));
 }
 
 int gpe_record_head_get(const u8 *p, u32 len, struct gpe_record_made *made,
 			u16 *wire)
 {
-	if (len < 8 || memcmp(p, gpe_record_magic, 4))
+	const struct gpe_record_head *head = (const void *)p;
+
+	if (len < offsetof(struct gpe_record_head, cfg) ||
+	    memcmp(head->magic, gpe_record_magic, sizeof(head->magic)))
 		return -EINVAL;
-	*wire = get_unaligned_be16(p + 6);
-	if (get_unaligned_be16(p + 4) != GPE_RECORD_VERSION ||
+	*wire = be16_to_cpu(head->wire);
+	if (be16_to_cpu(head->version) != GPE_RECORD_VERSION ||
 	    *wire != GPE_VERSION)
 		return -EPROTO;
 	if (len < GPE_RECORD_HEAD)
 		return -EINVAL;
-	made->cfg.id = get_unaligned_be32(p + 8);
-	made->cfg.cluster = get_unaligned_be64(p + 12);
-	made->cfg.votes = get_unaligned_be32(p + 20);
-	made->cfg.expected_votes = get_unaligned_be32(p + 24);
-	made->cfg.partition = get_unaligned_be32(p + 28);
-	made->cfg.heartbeat_ns = get_unaligned_be64(p + 32);
-	made->cfg.detect_ns = get_unaligned_be64(p + 40);
-	made->inc = get_unaligned_be64(p + 48);
-	made->seed = get_unaligned_be64(p + 56);
-	made->now = get_unaligned_be64(p + 64);
-	made->wall = get_unaligned_be64(p + 72);
-	memcpy(made->cfg.host, p + 80, sizeof(made->cfg.host));
+	made->cfg.id = be32_to_cpu(head->cfg.id);
+	made->cfg.cluster = be64_to_cpu(head->cfg.cluster);
+	made->cfg.votes = be32_to_cpu(head->cfg.votes);
+	made->cfg.expected_votes = be32_to_cpu(head->cfg.expected_votes);
+	made->cfg.partition = be32_to_cpu(head->cfg.partition);
+	made->cfg.heartbeat_ns = be64_to_cpu(head->cfg.heartbeat_ns);
+	made->cfg.detect_ns = be64_to_cpu(head->cfg.detect_ns);
+	made->inc = be64_to_cpu(head->inc);
+	made->seed = be64_to_cpu(head->seed);
+	made->now = be64_to_cpu(head->now);
+	made->wall = be64_to_cpu(head->wall);
+	memcpy(made->cfg.host, head->host, sizeof(made->cfg.host));
 	return gpe_host_ok(made->cfg.host) ? 0 : -EINVAL;
 }
 
@@ -149,14 +199,8 @@ static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 
 static u8 *gpe_put_config(u8 *p, const struct gpe_ev_config *config)
 {
-	p = gpe_put32(p, config->cfg.id);
-	p = gpe_put64(p, config->cfg.cluster);
-	p = gpe_put32(p, config->cfg.votes);
-	p = gpe_put32(p, config->cfg.expected_votes);
-	p = gpe_put32(p, config->cfg.partition);
-	p = gpe_put64(p, config->cfg.heartbeat_ns);
-	p = gpe_put64(p, config->cfg.detect_ns);
-	p = gpe_put64(p, config->wall_ns);
+	gpe_put_cfg((void *)p, &config->cfg);
+	p = gpe_put64(p + sizeof(struct gpe_record_cfg), config->wall_ns);
 	memcpy(p, config->cfg.host, sizeof(config->cfg.host));
 	return p + sizeof(config->cfg.host);
 }
@@ -212,13 +256,13 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 
 u32 gpe_record_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev)
 {
-	u32 len;
+	struct gpe_record_step *step = (void *)p;
+	u32 len = gpe_put_fields(p + sizeof(*step), ev) - p;
 
-	p[4] = ev->type;
-	put_unaligned_be64(now, p + 5);
-	put_unaligned_be16(lack, p + 13);
-	len = gpe_put_fields(p + GPE_RECORD_EVENT, ev) - p;
-	put_unaligned_be32(len, p);
+	step->len = cpu_to_be32(len);
+	step->type = ev->type;
+	step->now = cpu_to_be64(now);
+	step->lack = cpu_to_be16(lack);
 	return len;
 }
 
@@ -382,6 +426,7 @@ void gpe_record_result(u8 *p, const struct gpe_event *ev,
 		       const struct gpe_out *out,
 		       const struct gpe_record_names *names)
 {
+	struct gpe_record_result *result = (void *)p;
 	u64 h = 0xcbf29ce484222325ULL;
 	u32 i;
 
@@ -396,7 +441,7 @@ void gpe_record_result(u8 *p, const struct gpe_event *ev,
 		h = gpe_hash(h, (u32)ev->config.ret);
 	for (i = 0; i < out->n; i++)
 		h = gpe_hash_act(h, &out->act[i], names);
-	put_unaligned_be16(out->n, p);
-	p[2] = out->more;
-	put_unaligned_be64(h, p + 3);
+	result->actions = cpu_to_be16(out->n);
+	result->more = out->more;
+	result->hash = cpu_to_be64(h);
 }
