@@ -137,6 +137,8 @@ enum gsk_limit {
  * @calls: connections that wait for a program to accept them, oldest first; see
  *	listen.c. Under @lock
  * @n_calls: how many they are
+ * @unproven: connections that have not shown a token yet, oldest first; only
+ *	@call_work uses them
  * @call_work: accepts new ones, and closes old ones
  * @n_givers: sockets that can give the state of their group; under @lock
  * @givers_due: @n_givers was 0, or is 0 now: @work opens or closes listeners
@@ -198,6 +200,7 @@ struct gsk_net {
 	struct delayed_work orphan_work;
 	struct list_head calls;
 	u32 n_calls;
+	struct list_head unproven;
 	struct delayed_work call_work;
 	u32 n_givers;
 	int givers_due;

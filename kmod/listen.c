@@ -8,6 +8,11 @@
  * bytes are there (TCP_DEFER_ACCEPT). These have to name a copy that a member of
  * this node is to give now, by its token: a random number that went through the
  * log, which only the nodes know.
+ *
+ * A connection may be handed over without them: they come in parts, or strangers
+ * have filled the kernel's queue, so that it uses SYN cookies. Such a connection is
+ * unproven, and gets some more time. An address has few of them, so that a stranger
+ * pushes out its own connections and not those of takers.
  */
 #include <linux/slab.h>
 #include <linux/tcp.h>
@@ -22,6 +27,11 @@
 #define GSK_LISTEN_BACKLOG	1024
 /* Seconds in which a new connection has to say what it is for. */
 #define GSK_LISTEN_DEFER	3
+/* Unproven connections of one address, and of all. One more closes the oldest. */
+#define GSK_UNPROVEN_EACH	8
+#define GSK_UNPROVEN_MAX	256
+/* Jiffies between two looks at them. */
+#define GSK_UNPROVEN_LOOK	(HZ / 20)
 
 /* New connections that are accepted before others have their turn. */
 #define GSK_LISTEN_TURN		16
@@ -39,7 +49,7 @@ struct gsk_hello {
 
 /**
  * struct gsk_call - a connection that waits for a program of this node
- * @list: in gn->calls, oldest first; under gn->lock
+ * @list: in gn->calls, oldest first, under gn->lock; before that in gn->unproven
  * @cut: the copy that it is for
  * @taker: it is for the taker, else for the donor
  * @until: jiffies when it is closed
@@ -332,19 +342,34 @@ void gsk_listen_sync(struct gsk_net *gn)
 
 /* ---- new connections ---- */
 
-/* A taker has connected: keeps the connection for the donor that it names. */
-static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
+/* Closes @conn with an error, so that a taker asks for another donor. */
+static void gsk_listen_refuse(struct gsk_net *gn, struct socket *conn)
 {
-	struct gsk_call *call = kzalloc(sizeof(*call), GFP_KERNEL_ACCOUNT);
-	struct gsk_net *gn = brr->gn;
-	struct sock *sk = conn->sk;
+	spin_lock_bh(&gn->lock);
+	gsk_tally(gn, GPE_CNT_STATE_REFUSED);
+	spin_unlock_bh(&gn->lock);
+	sock_no_linger(conn->sk);
+	sock_release(conn);
+}
+
+static bool gsk_call_has_hello(const struct gsk_call *call)
+{
+	struct sock *sk = call->conn->sk;
+	int bytes;
+
+	lock_sock(sk);
+	bytes = tcp_inq(sk);
+	release_sock(sk);
+	return bytes >= (int)sizeof(struct gsk_hello);
+}
+
+/* Keeps an unproven connection for the donor that it names, or refuses it. */
+static void gsk_unproven_end(struct gsk_net *gn, struct gsk_call *call)
+{
 	bool kept = false;
 
-	write_lock_bh(&sk->sk_callback_lock);
-	sk->sk_data_ready = brr->listener_ready;
-	write_unlock_bh(&sk->sk_callback_lock);
-	if (call && gsk_call_hear(conn, &call->cut)) {
-		call->conn = conn;
+	list_del(&call->list);
+	if (gsk_call_hear(call->conn, &call->cut)) {
 		spin_lock_bh(&gn->lock);
 		kept = gsk_call_keep(gn, call);
 		spin_unlock_bh(&gn->lock);
@@ -352,13 +377,66 @@ static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
 	}
 	if (kept)
 		return;
-	spin_lock_bh(&gn->lock);
-	gsk_tally(gn, GPE_CNT_STATE_REFUSED);
-	spin_unlock_bh(&gn->lock);
+	gsk_listen_refuse(gn, call->conn);
 	kfree(call);
-	/* Closed with an error, so that the taker asks for another donor. */
-	sock_no_linger(sk);
-	sock_release(conn);
+}
+
+static bool gsk_same_caller(const struct sock *a, const struct sock *b)
+{
+	if (a->sk_family != b->sk_family)
+		return false;
+#if IS_ENABLED(CONFIG_IPV6)
+	if (a->sk_family == AF_INET6)
+		return ipv6_addr_equal(&a->sk_v6_daddr, &b->sk_v6_daddr);
+#endif
+	return a->sk_daddr == b->sk_daddr;
+}
+
+/* Ends the connection that is beyond a limit since @sk was added, if there is one. */
+static void gsk_unproven_limit(struct gsk_net *gn, const struct sock *sk)
+{
+	u32 all = 0, same = 0;
+	struct gsk_call *call;
+
+	list_for_each_entry_reverse(call, &gn->unproven, list) {
+		same += gsk_same_caller(call->conn->sk, sk);
+		if (same > GSK_UNPROVEN_EACH || ++all > GSK_UNPROVEN_MAX) {
+			gsk_unproven_end(gn, call);
+			return;
+		}
+	}
+}
+
+static void gsk_unproven_look(struct gsk_net *gn)
+{
+	struct gsk_call *call, *next;
+
+	list_for_each_entry_safe(call, next, &gn->unproven, list)
+		if (time_after(jiffies, call->until) ||
+		    gsk_call_has_hello(call))
+			gsk_unproven_end(gn, call);
+}
+
+static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
+{
+	struct gsk_call *call = kzalloc(sizeof(*call), GFP_KERNEL_ACCOUNT);
+	struct gsk_net *gn = brr->gn;
+	struct sock *sk = conn->sk;
+
+	write_lock_bh(&sk->sk_callback_lock);
+	sk->sk_data_ready = brr->listener_ready;
+	write_unlock_bh(&sk->sk_callback_lock);
+	if (!call) {
+		gsk_listen_refuse(gn, conn);
+		return;
+	}
+	call->conn = conn;
+	call->until = jiffies + GSK_LISTEN_DEFER * HZ;
+	list_add_tail(&call->list, &gn->unproven);
+	if (gsk_call_has_hello(call))
+		gsk_unproven_end(gn, call);
+	else
+		gsk_unproven_limit(gn, sk);
 }
 
 /* Closes connections that no program has accepted in time. */
@@ -425,19 +503,28 @@ static void gsk_calls_work(struct work_struct *work)
 		more |= n == GSK_LISTEN_TURN;
 	}
 	mutex_unlock(&gn->cfg_lock);
+	gsk_unproven_look(gn);
 	gsk_calls_expire(gn, false);
-	if (more)
-		mod_delayed_work(gsk_wq, &gn->call_work, 1);
+	if (more || !list_empty(&gn->unproven))
+		mod_delayed_work(gsk_wq, &gn->call_work,
+				 more ? 1 : GSK_UNPROVEN_LOOK);
 }
 
 void gsk_calls_init(struct gsk_net *gn)
 {
 	INIT_LIST_HEAD(&gn->calls);
+	INIT_LIST_HEAD(&gn->unproven);
 	INIT_DELAYED_WORK(&gn->call_work, gsk_calls_work);
 }
 
 void gsk_calls_exit(struct gsk_net *gn)
 {
+	struct gsk_call *call, *next;
+
 	cancel_delayed_work_sync(&gn->call_work);
+	list_for_each_entry_safe(call, next, &gn->unproven, list) {
+		list_del(&call->list);
+		gsk_call_free(call);
+	}
 	gsk_calls_expire(gn, true);
 }

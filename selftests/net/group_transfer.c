@@ -480,6 +480,53 @@ TEST_F(tcp, strangers_get_nothing_and_hold_up_nobody)
 	EXPECT_TRUE(wait_for(fd - 1, POLLIN) || wait_for(fd - 1, POLLIN));
 }
 
+/* Connects from @node to the port of the donor's end @to, and sends @len bytes. */
+static int stranger(int node, int to, int len)
+{
+	struct sockaddr_storage port;
+	socklen_t size = sizeof(port);
+	int fd;
+
+	getsockname(to, (void *)&port, &size);
+	enter(node);
+	fd = socket(port.ss_family, SOCK_STREAM, 0);
+	return connect(fd, (void *)&port, size) || write(fd, block, len) != len ? -1 : fd;
+}
+
+TEST_F(tcp, stranger_pushes_out_only_its_own_connections)
+{
+	struct pollfd other = { .events = POLLIN };
+	int i, first;
+
+	BEGIN();
+	other.fd = stranger(2, self->to, 1);
+	ASSERT_LE(0, other.fd);
+	first = stranger(3, self->to, 1);
+	for (i = 0; i < 8; i++)
+		ASSERT_LE(0, stranger(3, self->to, 1));
+	EXPECT_EQ(-ECONNRESET, slurp(first));
+	EXPECT_EQ(0, poll(&other, 1, 0));
+	EXPECT_EQ(-ECONNRESET, slurp(other.fd));
+}
+
+/* With SYN cookies the listener gets a connection before its first bytes. */
+TEST_F(tcp, taker_is_served_while_strangers_fill_the_queue)
+{
+	static const char cookies[] = "/proc/sys/net/ipv4/tcp_syncookies";
+	int c;
+
+	BEGIN();
+	enter(1);
+	if (put_file(cookies, "2"))
+		SKIP(return, "this kernel has no SYN cookies");
+	ASSERT_EQ(0, shell("/usr/bin/tc qdisc add dev v1 root netem rate 200kbit"));
+	c = sharer(3);
+	EXPECT_TRUE(meet(self->a, c, &self->to, &self->from));
+	shell("/usr/bin/tc qdisc del dev v1 root");
+	enter(1);
+	put_file(cookies, "1");
+}
+
 /* It reads no views, and used to lose its state with each view after its return. */
 TEST_F(tcp, node_is_cut_off_and_comes_back)
 {
