@@ -6,6 +6,7 @@
  * another task.
  */
 #include <linux/ktime.h>
+#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include "gsk.h"
 #include "buf.h"
@@ -227,10 +228,12 @@ static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
 
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead) {
-		gsk_spare_use(gn);
+		struct mem_cgroup *old = gsk_spare_use(gn);
+
 		gsk_run_fill(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
 		gsk_run_settle(gn);
+		set_active_memcg(old);
 		more = gn->more;
 	}
 	spin_unlock_bh(&gn->lock);
@@ -339,7 +342,8 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	}
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead && gen == gn->peers_gen) {
-		gsk_spare_use(gn);
+		struct mem_cgroup *old = gsk_spare_use(gn);
+
 		now = ktime_get_boottime_ns();
 		for (off = 0; off < skb->len; off += seg) {
 			ev.packet.follows = off + seg < skb->len;
@@ -348,6 +352,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 						 whole);
 		}
 		gsk_run_settle(gn);
+		set_active_memcg(old);
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_run_after(gn);

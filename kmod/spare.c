@@ -136,11 +136,22 @@ void gpe_free(void *mem)
  * gsk_spare_use() - from here on the engine's requests for memory are this
  *	node's
  * @gn: the node, its lock held
+ *
+ * Views and directory also grow by what other nodes do, outside of any system call.
+ * The owner of a user namespace can make such nodes at will, so the cgroup that
+ * made its node pays for that. Other nodes have only peers that the administrator
+ * trusts, and the program that happened to use them first must not pay for all.
+ *
+ * Return: the argument for set_active_memcg() before the lock is released.
  */
-void gsk_spare_use(struct gsk_net *gn)
+struct mem_cgroup *gsk_spare_use(struct gsk_net *gn)
 {
+	bool maker_pays = gn->net->user_ns != &init_user_ns &&
+			  (!in_task() || !current->mm);
+
 	lockdep_assert_held(&gn->lock);
 	this_cpu_write(gsk_spares_now, gn->spares);
+	return set_active_memcg(maker_pays ? gn->spares->memcg : NULL);
 }
 
 /**

@@ -80,12 +80,14 @@ no_link() { ! ip link show "$1"; }
 
 # link_up N [MTU]: makes the namespace nN and joins it to the bridge; it gets no
 # bearer. An older link of that name may be there still, since the kernel
-# removes namespaces in the background.
+# removes namespaces in the background. With OWNER=PID it takes that process's
+# namespace.
 link_up() {
-	local i=$1 mtu=${2:-1500}
+	local i=$1 mtu=${2:-1500} make="add n$1"
+	[ -z "${OWNER-}" ] || make="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
 	ip -batch - <<-END || return
-		netns add n$i
+		netns $make
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
 		link set v$i master br0 up
 	END

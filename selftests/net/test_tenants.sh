@@ -127,6 +127,31 @@ cheap() {
 	[ "$many" -gt "$few" ] && [ $((many - few)) -lt $((60 * 4096)) ]
 }
 
+# ---- memory that other nodes cause ----
+
+cgroup=/tmp/cg2/tenant
+
+has_paid() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
+
+# Node 2 is a tenant's, and has no members. A program of node 1 makes 1,024 groups.
+tenant_pays() {
+	local before
+	mkdir -p /tmp/cg2
+	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
+	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir $cgroup || return
+	bash -c "echo 0 >$cgroup/cgroup.procs; exec $nobody sh -c \
+		'gsockctl node set id 2 && echo made && exec sleep 9999'" >"$tmp/tenant" &
+	wait_for 20 grep made "$tmp/tenant" && bridge_up && link_up 1 &&
+		OWNER=$! link_up 2 && node_config 1 2 && node_config 2 2 &&
+		wait_for 20 all_in_view 2 1 2 || return
+	before=$(cat $cgroup/memory.current)
+	in_node 1 setpriv --reuid 1002 group_attack 0 >/dev/null 2>&1 &
+	wait_for 30 has_paid $((before + 512 * 1024))
+}
+
+check "a tenant's cgroup pays for the groups that other nodes make" tenant_pays
+nodes_down
+wait_for 10 rmdir $cgroup
 bridge_up
 link_up 1
 if watch_waits 2>"$tmp/err"; then
