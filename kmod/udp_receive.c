@@ -72,12 +72,10 @@ static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		gsk_udp_stranger(udp, &from, skb);
 		return;
 	}
+	/* The announcements of a peer that is up tell this node nothing new. */
 	if (unlikely(!READ_ONCE(peer->up)))
 		gsk_stranger_look(gn, &from, skb, true);
-	/* A peer's announcements to the group are for nodes that it is no peer
-	 * of yet.
-	 */
-	if (udp == &udp->brr->ear)
+	else if (udp == &udp->brr->ear)
 		return;
 	/* With UFO, as from a tap, gso_size is the size of fragments of one
 	 * datagram.

@@ -212,7 +212,10 @@ static bool is_status(char **argv)
 		++argv;
 	} while (*argv && is_option(*argv));
 	k = *argv ? first_word(&list, *argv) : 0;
-	return k >= 0 && nouns[k].verb->run == status;
+	/* A monitor must not take a typing error for "no quorum". */
+	if (k < 0)
+		k = closest_word(&list, *argv);
+	return nouns[k].verb->run == status;
 }
 
 static int find_noun(struct call *call, const char *word,

@@ -721,14 +721,30 @@ static const char *status_name(const struct report *r)
 
 /* ---- output ---- */
 
+/* On a terminal a long text is broken between words. Programs get one line. */
+static void print_item(const char *before, const char *text)
+{
+	size_t room = COLUMNS - printf("  %s", before);
+	const char *end;
+
+	while (strlen(text) > room && isatty(STDOUT_FILENO)) {
+		end = memrchr(text, ' ', room + 1);
+		if (!end)
+			break;
+		printf("%.*s\n", (int)(end - text), text);
+		room = COLUMNS - printf("      ");
+		text = end + 1;
+	}
+	puts(text);
+}
+
 static void print_list(const struct json_object *list, const char *before)
 {
 	size_t i, n = json_object_array_length(list);
 
 	for (i = 0; i < n && i < PROBLEMS_MAX; i++)
-		printf("  %s%s\n", before,
-		       json_object_get_string(
-			       json_object_array_get_idx(list, i)));
+		print_item(before, json_object_get_string(
+			json_object_array_get_idx(list, i)));
 	if (n > PROBLEMS_MAX)
 		printf("  %s%zu more\n", before, n - PROBLEMS_MAX);
 }
@@ -860,13 +876,34 @@ static int look_once(const struct call *call, struct gsock_ctx *ctx)
 	return ret;
 }
 
-/* One text for all that is wrong, to see whether it has changed. */
+/* Removes each time, such as "12 s" or "300 ms", from @text. */
+static void drop_times(char *text)
+{
+	char *to = text, unit[4];
+	int len;
+
+	while (*text) {
+		if (sscanf(text, "%*[0-9] %3[a-z]%n", unit, &len) == 1 &&
+		    (!strcmp(unit, "s") || !strcmp(unit, "ms")))
+			text += len;
+		else
+			*to++ = *text++;
+	}
+	*to = 0;
+}
+
+/*
+ * One text for all that is wrong, to see whether it has changed. A log gets no new
+ * report only because time has passed.
+ */
 static char *report_text(const struct report *r)
 {
 	struct json_object *obj = report_json(r);
 	char *text = need(strdup(json_object_to_json_string(obj)));
 
 	json_object_put(obj);
+	if (!isatty(STDOUT_FILENO))
+		drop_times(text);
 	return text;
 }
 

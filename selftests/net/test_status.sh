@@ -229,6 +229,12 @@ in_node 3 gsockctl node set id 3 cluster find
 in_node 3 gsockctl bearer add 10.0.0.3 discover on
 check 'a closed port is named on others before the node was ever heard' \
 	says 1 1 '10.0.0.3 was found, but does not answer: is UDP port 7018 open'
+# A path that does not answer used to be forgotten after 10 s, and found again.
+said_once() {
+	in_node 1 timeout 25 gsockctl -j status --watch | tee "$dir/watch"
+	[ "$(wc -l <"$dir/watch")" = 1 ]
+}
+check 'it stays named, and --watch says so once' said_once
 tc -n n3 qdisc del dev eth0 clsact
 check 'all is well when it is open' says 3 0 '^well: 3 nodes here'
 

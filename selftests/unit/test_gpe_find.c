@@ -161,6 +161,24 @@ static void gpe_find_check__silent_paths_are_dropped(void **state)
 	u_free(net);
 }
 
+static void gpe_find_again__keeps_a_path_while_there_is_room(void **state)
+{
+	struct u_net *net = alone(1);
+	struct word w = word(net, GPE_PK_HELLO);
+	u32 i;
+
+	(void)state;
+	add(net, 3, true);
+	assert_false(lost(net, 3, 9000));
+	u_inject(net, 0, 3, w.p, w.len);
+	assert_false(lost(net, 3, 9000));
+	for (i = 0; i < GPE_PATHS_MAX / 2; i++)
+		add(net, 4 + i, true);
+	u_inject(net, 0, 3, w.p, w.len);
+	assert_true(lost(net, 3, 2000));
+	u_free(net);
+}
+
 static void gpe_expected__none_where_nodes_are_found(void **state)
 {
 	struct u_net *net = alone(1);
@@ -198,6 +216,7 @@ int main(void)
 		cmocka_unit_test(gpe_find_rx__bearer_does_not_find_nodes),
 		cmocka_unit_test(gpe_find_rx__hello_of_a_known_path),
 		cmocka_unit_test(gpe_find_check__silent_paths_are_dropped),
+		cmocka_unit_test(gpe_find_again__keeps_a_path_while_there_is_room),
 		cmocka_unit_test(gpe_expected__none_where_nodes_are_found),
 	};
 

@@ -157,8 +157,10 @@ bool gpe_detect_heard(struct gpe_node *node, struct gpe_pkt *pkt)
 	 * HELLO is sent by multicast. It does not prove that packets to this
 	 * node alone arrive.
 	 */
-	if (pkt->type == GPE_PK_HELLO)
+	if (pkt->type == GPE_PK_HELLO) {
+		gpe_find_again(node, pkt->path);
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
+	}
 	if (known)
 		p->heard_ns = node->run.now;
 	if (known && gpe_pkt_is_trial(pkt))
@@ -692,6 +694,7 @@ void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		p->seat = GPE_NO_PATH;
 		p->salt = gpe_random64(&node->run);
 		p->added_ns = node->run.now;
+		p->hello_ns = node->run.now;
 		node->paths_end = max_t(u32, node->paths_end, ev->path + 1);
 	}
 	if (add) {

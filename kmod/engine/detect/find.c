@@ -4,11 +4,13 @@
  * node says HELLO: with each heartbeat while it looks for a cluster, every
  * second later. If a HELLO of the same cluster comes from an address that is
  * not a path, the host makes it one. All else the two nodes tell each other by
- * heartbeats, so a HELLO proves nothing and changes nothing.
+ * heartbeats, so a HELLO proves nothing.
  *
  * A found path is removed when it was silent for long and its node is in no
  * view, and sooner if no node ever answered there. So strangers and forged
- * addresses fill the table for a short time only.
+ * addresses fill the table for a short time only. While half of the table is
+ * free, each HELLO keeps its path: the operator has to see a node that is found
+ * and does not answer.
  */
 #include "detect/find.h"
 #include "base/epoch.h"
@@ -30,6 +32,16 @@ void gpe_find_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		ev->found = true;
 	else
 		gpe_count(&node->run, GPE_CNT_DROP_PATH);
+}
+
+void gpe_find_again(struct gpe_node *node, u8 path)
+{
+	u32 i, used = 0;
+
+	for (i = 0; i < node->paths_end; i++)
+		used += node->path[i].used;
+	if (used <= GPE_PATHS_MAX / 2)
+		node->path[path].hello_ns = node->run.now;
 }
 
 void gpe_find_beat(struct gpe_node *node)
@@ -59,7 +71,7 @@ void gpe_find_check(struct gpe_node *node)
 		u64 keep = p->id ? GPE_FOUND_KEEP_NS : GPE_FOUND_MUTE_NS;
 
 		if (p->used && p->found && !gpe_find_needed(node, i) &&
-		    node->run.now - max(p->heard_ns, p->added_ns) > keep)
+		    node->run.now - max(p->heard_ns, p->hello_ns) > keep)
 			node->act_lost |= BIT_ULL(i);
 	}
 }

@@ -14,6 +14,8 @@
  * HELLO of this cluster: then the host makes the address a path.
  */
 void gpe_find_rx(struct gpe_node *node, struct gpe_ev_packet *ev);
+/* A HELLO from an address that is a path. */
+void gpe_find_again(struct gpe_node *node, u8 path);
 /* Called with each heartbeat. Decides whether to send a HELLO as well. */
 void gpe_find_beat(struct gpe_node *node);
 /* Tells the host to remove found paths that were silent for too long. */

@@ -165,8 +165,9 @@ void gpe_why(const struct gpe_node *node, char *text, size_t size)
 	else
 		snprintf(text, size,
 			 "the time of detection (%llu ms) is shorter than the "
-			 "round trip to node %u (%llu ms)",
+			 "round trip to node %u on %.20s (%llu ms)",
 			 div_u64(node->run.cfg.detect_ns, GPE_MS), far->id,
+			 far->host[0] ? far->host : "another host",
 			 div_u64(far->rtt_ns, GPE_MS));
 }
 
