@@ -133,6 +133,8 @@ static void slow_seeming(void)
 {
 	u32 i, ms;
 
+	/* No answer is back before the clock has jumped. */
+	sim_delays(2 * SIM_MS);
 	cluster();
 	for (i = 0; i < S.n_nodes && !S.bad; i++) {
 		await_said(i, (i + 1) % S.n_nodes, GPE_PK_PROBE, 5000);
