@@ -13,6 +13,7 @@
  * what it reads: s sends a message, e waits for an event, f waits until all nodes
  * have all that it has sent, t does so for 50 ms.
  */
+#include <err.h>
 #include <errno.h>
 #include <linux/group.h>
 #include <poll.h>
@@ -22,6 +23,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "deadline.h"
 
 static struct sockaddr_group group = { .sgr_family = AF_GROUP };
 static int sock;
@@ -109,9 +111,13 @@ static void answer(const char *label, const char *how)
 static void await(unsigned int members)
 {
 	struct group_view view = {};
+	int left = 10 * DEADLINE_MS;
 	socklen_t len;
 
 	do {
+		left -= 10;
+		if (left < 0)
+			errx(1, "%u of %u members came", view.members, members);
 		usleep(10000);
 		len = sizeof(view);
 		getsockopt(sock, SOL_GROUP, GROUP_VIEW, &view, &len);

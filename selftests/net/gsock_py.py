@@ -55,10 +55,11 @@ def test_view_says_who_joined_and_left():
 
 
 def test_killed_process_is_named():
-    with gsock.join("py") as group:
+    # Members of earlier tests may still be in the first view of "py".
+    with gsock.join("py-killed") as group:
         child = os.fork()
         if not child:
-            with gsock.join("py"):
+            with gsock.join("py-killed"):
                 signal.pause()
         view_of(group, 2)
         os.kill(child, signal.SIGKILL)

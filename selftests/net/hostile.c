@@ -534,7 +534,7 @@ static void learn(void)
 
 	capture_for(1000);
 	link_set(2, false);
-	capture_for(2000);
+	capture_for(2000 * time_scale());
 	link_set(2, true);
 	say(wait_for(settled, 60), "all are in one view after a link was cut");
 	memcpy(w.corpus.since, w.corpus.seen, sizeof(w.corpus.seen));

@@ -599,7 +599,6 @@ static void gpe_item_check__requests(void **state)
 		{ 53, 8, U64_MAX, 1 },
 	};
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 0, 0, 0, 0, 0, 1 };
-	u32 i;
 
 	(void)state;
 	memcpy(p + 36, "abc", 3);
@@ -611,8 +610,15 @@ static void gpe_item_check__requests(void **state)
 	/* With two further groups, which a leave does not have. */
 	p[35] = 2;
 	check_cases(GPE_IT_REQ, p, 61, also, ARRAY_SIZE(also));
-	p[35] = 0;
-	p[0] = GPE_OP_LEAVE;
+}
+
+static void gpe_item_check__reasons_of_a_leave(void **state)
+{
+	u8 p[GPE_INLINE_MAX] = { GPE_OP_LEAVE, 3, 0, 0, 0, 0, 0, 1 };
+	u32 i;
+
+	(void)state;
+	memcpy(p + 36, "abc", 3);
 	for (i = 0; i < 1 << 16; i++) {
 		/* Reasons that a member can have; a signal only if one killed
 		 * it.
@@ -764,6 +770,7 @@ int main(void)
 		cmocka_unit_test(gpe_dir_refuse__many_at_once),
 		cmocka_unit_test(gpe_name_ok__allowed_characters),
 		cmocka_unit_test(gpe_item_check__requests),
+		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
 		cmocka_unit_test(gpe_request_encode__further_groups),
 		cmocka_unit_test(gpe_log_check__malformed),
 		cmocka_unit_test(gpe_group_die__name_is_free_again),
