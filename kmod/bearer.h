@@ -98,6 +98,8 @@ static inline struct gsk_super *gsk_super(const struct sk_buff *skb)
  *	cfg_lock, read when packets are sent
  * @way: the bearer that sends to it, where several have its address family
  *	(way.c); chosen anew at @way_until; under @tx_lock
+ * @heard_by: mask of the bearers that the peer has sent to since @way was chosen;
+ *	atomic
  * @way_turn: counts the choices of @way while no node is heard there, so that
  *	each bearer has its turn
  * @up: a node is heard there; written under gn->lock, read when packets are
@@ -129,6 +131,7 @@ struct gsk_peer {
 	struct gsk_bearer *brr;
 	struct gsk_bearer *way;
 	unsigned long way_until;
+	unsigned long heard_by;
 	u32 way_turn;
 	bool up;
 	bool cut;

@@ -56,6 +56,7 @@ static void gsk_udp_stranger(struct gsk_udp *udp, const struct gsk_addr *from,
 static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
+	int nr = udp->brr - gn->bearers->bearer;
 	struct gsk_addr from;
 	u32 seg = skb->len, gen;
 	struct gsk_peer *peer;
@@ -77,6 +78,8 @@ static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		gsk_stranger_look(gn, &from, skb, true);
 	else if (udp == &udp->brr->ear)
 		return;
+	if (udp == &udp->brr->own && !test_bit(nr, &peer->heard_by))
+		set_bit(nr, &peer->heard_by);
 	/* With UFO, as from a tap, gso_size is the size of fragments of one
 	 * datagram.
 	 */

@@ -18,13 +18,16 @@ static bool gsk_way_fits(struct gsk_bearer *brr, const struct gsk_peer *peer)
 }
 
 /*
- * Of the bearers that reach the peer best, takes the one in use, or the first.
- * While no node is heard there, takes each in turn.
+ * Takes one of the bearers that reach the peer best; while no node is heard there,
+ * each in turn. That node drops datagrams from addresses that it was not told. So a
+ * bearer that it sends to comes first, and then the one in use.
  */
 static struct gsk_bearer *gsk_way_choose(struct gsk_bearers *b,
 					 struct gsk_peer *peer)
 {
 	struct gsk_bearer *best[GSK_BEARERS_MAX];
+	unsigned long known = xchg(&peer->heard_by, 0);
+	struct gsk_bearer *way = NULL;
 	u32 most = 0, n = 0;
 	int i;
 
@@ -45,10 +48,16 @@ static struct gsk_bearer *gsk_way_choose(struct gsk_bearers *b,
 		return NULL;
 	if (!READ_ONCE(peer->up))
 		return best[peer->way_turn++ % n];
-	for (i = 0; i < n; i++)
-		if (best[i] == peer->way)
-			return best[i];
-	return best[0];
+	for (i = 0; i < n; i++) {
+		u32 score = 2 * !!(known & BIT(best[i] - b->bearer)) +
+			    (best[i] == peer->way);
+
+		if (!way || score > most) {
+			way = best[i];
+			most = score;
+		}
+	}
+	return way;
 }
 
 struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer)

@@ -158,10 +158,27 @@ test_two() {
 	ip link del br1
 }
 
+# Node 1 gets a further bearer in the same network, of which node 2 is not told. It
+# takes the place of the first one in the list of bearers.
+test_unknown() {
+	bridge_up && link_up 1 && link_up 2 &&
+		in_node 1 gsockctl bearer add fd00::1 &&
+		node_config 1 2 && node_config 2 2 &&
+		wait_for 20 all_in_view 2 1 2 && listeners unknown 1 2 &&
+		ip -n n1 addr add 10.0.0.101/24 dev eth0 &&
+		in_node 1 gsockctl bearer del fd00::1 &&
+		in_node 1 gsockctl bearer add 10.0.0.101
+	ok 'a node gets a second address in one network' $?
+	check 'it sends from the address that its peer knows' talk 1 2 unknown
+	end 1 2
+	nodes_down
+}
+
 if [ $# -gt 0 ]; then
 	"test_$1" "${@:2}"
 else
 	test_unread
+	test_unknown
 	test_two 10.1.0.
 	test_two fd01::
 fi
