@@ -119,6 +119,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		NL_SET_ERR_MSG(extack, "no memory for the node");
 		return err;
 	}
+	gsk_spare_tenant(gn);
 	b = gn->bearers;
 	if (gsk_bearer_find(b, addr)) {
 		NL_SET_ERR_MSG(extack, "this bearer exists already");

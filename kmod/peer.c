@@ -233,6 +233,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		NL_SET_ERR_MSG(extack, "no memory for the node");
 		return err;
 	}
+	gsk_spare_tenant(gn);
 	b = gn->bearers;
 	of = b->n_nodes + 1;
 	if (gsk_peers_together(b, addr, n)) {

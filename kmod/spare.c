@@ -25,6 +25,7 @@
  * struct gsk_spares - memory got beforehand for one node, zeroed
  * @gn: the node, whose lock guards the rest
  * @memcg: the memory cgroup that is charged
+ * @tenant: see gsk_spare_tenant(); or NULL
  * @asked: jiffies of when the engine asked last
  * @size: bytes wanted, 0: a free place
  * @mem: the memory, NULL until @work has got it
@@ -33,6 +34,7 @@
 struct gsk_spares {
 	struct gsk_net *gn;
 	struct mem_cgroup *memcg;
+	struct mem_cgroup *tenant;
 	unsigned long asked;
 	size_t size[GSK_SPARES];
 	void *mem[GSK_SPARES];
@@ -137,21 +139,38 @@ void gpe_free(void *mem)
  *	node's
  * @gn: the node, its lock held
  *
- * Views and directory also grow by what other nodes do, outside of any system call.
- * The owner of a user namespace can make such nodes at will, so the cgroup that
- * made its node pays for that. Other nodes have only peers that the administrator
- * trusts, and the program that happened to use them first must not pay for all.
- *
  * Return: the argument for set_active_memcg() before the lock is released.
  */
 struct mem_cgroup *gsk_spare_use(struct gsk_net *gn)
 {
-	bool maker_pays = gn->net->user_ns != &init_user_ns &&
-			  (!in_task() || !current->mm);
+	struct gsk_spares *s = gn->spares;
 
 	lockdep_assert_held(&gn->lock);
-	this_cpu_write(gsk_spares_now, gn->spares);
-	return set_active_memcg(maker_pays ? gn->spares->memcg : NULL);
+	this_cpu_write(gsk_spares_now, s);
+	return set_active_memcg(in_task() && current->mm ? NULL : s->tenant);
+}
+
+/**
+ * gsk_spare_tenant() - the calling task adds a bearer or a peer
+ * @gn: the node, cfg_lock held
+ *
+ * Views and directory also grow by what other nodes do, outside of any system call.
+ * The owner of a user namespace can connect nodes at will, so its cgroup is charged
+ * for that. The host's administrator is not: the cgroup of a short command would pay
+ * for the whole cluster.
+ */
+void gsk_spare_tenant(struct gsk_net *gn)
+{
+	struct mem_cgroup *memcg;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (gn->spares->tenant ||
+	    ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN))
+		return;
+	memcg = get_mem_cgroup_from_mm(current->mm);
+	spin_lock_bh(&gn->lock);
+	gn->spares->tenant = memcg;
+	spin_unlock_bh(&gn->lock);
 }
 
 /**
@@ -189,5 +208,6 @@ void gsk_spare_free(struct gsk_spares *s)
 	for (i = 0; i < GSK_SPARES; i++)
 		kvfree(s->mem[i]);
 	mem_cgroup_put(s->memcg);
+	mem_cgroup_put(s->tenant);
 	kfree(s);
 }

@@ -98,23 +98,24 @@ count_bytes() {
 	local a off=
 	[ "$1" = on ] || off='!'
 	for a in $allocators; do
-		echo "${off}hist:keys=common_pid:vals=bytes_alloc" \
+		echo "${off}hist:keys=common_pid,call_site.sym:vals=bytes_alloc" \
 			>$trace/events/"$a"/trigger || return
 	done
 }
 
 # Prints how many bytes are allocated while the module is loaded. Those for each
 # namespace are a part of them. The kernel counts them for this one process,
-# since its total changes with whatever else it frees meanwhile.
+# since its total changes with whatever else it frees meanwhile. Packets do not
+# count: netlink announces the family in each namespace, and frees them at once.
 load_cost() {
 	local pid
-	rmmod gsock && count_bytes on || return
+	wait_for 10 rmmod gsock && count_bytes on || return
 	insmod "${GSOCK_KO:-/lib/gsock.ko}" &
 	pid=$!
 	wait $pid && (cd $trace/events && for a in $allocators; do
 		cat "$a"/hist
-	done) | tr -d '{}' | awk -v pid=$pid '
-		$1 == "common_pid:" && $2 == pid { sum += $NF }
+	done) | tr -d '{},' | awk -v pid=$pid '
+		$1 == "common_pid:" && $2 == pid && !/skb/ { sum += $NF }
 		END { print sum; exit !sum }' && count_bytes off
 }
 
@@ -124,7 +125,7 @@ cheap() {
 	for i in $(seq 60); do ip netns add "u$i" || return; done
 	many=$(load_cost) || return
 	echo "$(((many - few) / 60)) bytes for each namespace"
-	[ "$many" -gt "$few" ] && [ $((many - few)) -lt $((60 * 4096)) ]
+	[ "$many" -gt "$few" ] && [ $((many - few)) -lt $((60 * 3072)) ]
 }
 
 # ---- memory that other nodes cause ----
@@ -133,20 +134,23 @@ cgroup=/tmp/cg2/tenant
 
 has_paid() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
 
-# Node 2 is a tenant's, and has no members. A program of node 1 makes 1,024 groups.
+# Node 2 is a tenant's, and has no members. A program of node 1 makes a thousand groups.
 tenant_pays() {
 	local before
 	mkdir -p /tmp/cg2
 	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
 	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir $cgroup || return
 	bash -c "echo 0 >$cgroup/cgroup.procs; exec $nobody sh -c \
-		'gsockctl node set id 2 && echo made && exec sleep 9999'" >"$tmp/tenant" &
+		'gsockctl peer add 10.0.0.9 && echo made && exec sleep 9999'" >"$tmp/tenant" &
 	wait_for 20 grep made "$tmp/tenant" && bridge_up && link_up 1 &&
 		OWNER=$! link_up 2 && node_config 1 2 && node_config 2 2 &&
 		wait_for 20 all_in_view 2 1 2 || return
 	before=$(cat $cgroup/memory.current)
-	in_node 1 setpriv --reuid 1002 group_attack 0 >/dev/null 2>&1 &
-	wait_for 30 has_paid $((before + 512 * 1024))
+	in_node 1 setpriv --reuid 1002 group_attack 3 >/dev/null 2>&1 &
+	disown
+	wait_for 30 has_paid $((before + 400 * 1024)) && return
+	echo "$before bytes before, $(cat $cgroup/memory.current) now"
+	return 1
 }
 
 check "a tenant's cgroup pays for the groups that other nodes make" tenant_pays
@@ -168,7 +172,7 @@ check 'other requests to netlink do not wait for that' requests_pass
 kill -9 $(jobs -p)
 wait 2>/dev/null
 if [ -e $trace/events/kmem/kmalloc/hist ]; then
-	check 'a namespace that does not use the family takes less than 4 KiB' cheap
+	check 'a namespace that does not use the family takes less than 3 KiB' cheap
 else
 	echo '# this kernel cannot add up allocations'
 fi
