@@ -9,10 +9,10 @@
  * this node is to give now, by its token: a random number that went through the
  * log, which only the nodes know.
  *
- * A connection may be handed over without them: they come in parts, or strangers
- * have filled the kernel's queue, so that it uses SYN cookies. Such a connection is
- * unproven, and gets some more time. An address has few of them, so that a stranger
- * pushes out its own connections and not those of takers.
+ * A connection may be accepted before this hello is complete: the hello comes in
+ * parts, or strangers have filled the kernel's queue, so that it uses SYN cookies.
+ * Such a connection is unproven, and gets some more time. The number of these is
+ * limited for each address, so that a stranger pushes out only its own.
  */
 #include <linux/slab.h>
 #include <linux/tcp.h>
@@ -30,7 +30,7 @@
 /* Unproven connections of one address, and of all. One more closes the oldest. */
 #define GSK_UNPROVEN_EACH	8
 #define GSK_UNPROVEN_MAX	256
-/* Jiffies between two looks at them. */
+/* Jiffies between two checks of the unproven connections. */
 #define GSK_UNPROVEN_LOOK	(HZ / 20)
 
 /* New connections that are accepted before others have their turn. */
@@ -352,15 +352,21 @@ static void gsk_listen_refuse(struct gsk_net *gn, struct socket *conn)
 	sock_release(conn);
 }
 
-static bool gsk_call_has_hello(const struct gsk_call *call)
+/*
+ * Is it worth waiting for the rest of the hello? Not if the caller has hung up, or
+ * sends bytes out of order: these would hold memory that no cgroup is charged for.
+ */
+static bool gsk_unproven_waits(const struct gsk_call *call)
 {
 	struct sock *sk = call->conn->sk;
-	int bytes;
+	bool waits;
 
 	lock_sock(sk);
-	bytes = tcp_inq(sk);
+	waits = sk->sk_state == TCP_ESTABLISHED &&
+		tcp_inq(sk) < (int)sizeof(struct gsk_hello) &&
+		RB_EMPTY_ROOT(&tcp_sk(sk)->out_of_order_queue);
 	release_sock(sk);
-	return bytes >= (int)sizeof(struct gsk_hello);
+	return waits && time_before(jiffies, call->until);
 }
 
 /* Keeps an unproven connection for the donor that it names, or refuses it. */
@@ -392,7 +398,7 @@ static bool gsk_same_caller(const struct sock *a, const struct sock *b)
 	return a->sk_daddr == b->sk_daddr;
 }
 
-/* Ends the connection that is beyond a limit since @sk was added, if there is one. */
+/* Ends the oldest connection of @sk's address, or of all, if there are too many. */
 static void gsk_unproven_limit(struct gsk_net *gn, const struct sock *sk)
 {
 	u32 all = 0, same = 0;
@@ -412,8 +418,7 @@ static void gsk_unproven_look(struct gsk_net *gn)
 	struct gsk_call *call, *next;
 
 	list_for_each_entry_safe(call, next, &gn->unproven, list)
-		if (time_after(jiffies, call->until) ||
-		    gsk_call_has_hello(call))
+		if (!gsk_unproven_waits(call))
 			gsk_unproven_end(gn, call);
 }
 
@@ -433,10 +438,10 @@ static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
 	call->conn = conn;
 	call->until = jiffies + GSK_LISTEN_DEFER * HZ;
 	list_add_tail(&call->list, &gn->unproven);
-	if (gsk_call_has_hello(call))
-		gsk_unproven_end(gn, call);
-	else
+	if (gsk_unproven_waits(call))
 		gsk_unproven_limit(gn, sk);
+	else
+		gsk_unproven_end(gn, call);
 }
 
 /* Closes connections that no program has accepted in time. */
