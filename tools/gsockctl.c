@@ -208,14 +208,15 @@ static bool is_status(char **argv)
 	const struct words list = { n_nouns, noun_at, nouns };
 	int k;
 
-	do {
-		++argv;
-	} while (*argv && is_option(*argv));
+	/* After "-b" and "-o" comes a value; status has neither option. */
+	for (argv++; *argv && is_option(*argv); argv++)
+		if ((*argv)[1] == '-' ? strspn(*argv + 2, "bo") :
+					!!strpbrk(*argv, "bo"))
+			return false;
 	k = *argv ? first_word(&list, *argv) : 0;
 	/* A monitor must not take a typing error for "no quorum". */
-	if (k < 0)
-		k = closest_word(&list, *argv);
-	return nouns[k].verb->run == status;
+	return k < 0 ? edit_distance(*argv, "status") <= 2 :
+		       nouns[k].verb->run == status;
 }
 
 static int find_noun(struct call *call, const char *word,

@@ -219,6 +219,7 @@ expect 2 'member show: the name of a group is missing' m
 expect 2 'takes no option -a' node show -a
 expect 2 'unknown option' -z node show
 expect 3 "did you mean 'status'" stauts
+expect 2 'takes a file and nothing else' -b status node
 expect 2 'too many words' node show now
 expect 0 'gsockctl 0' --version
 
