@@ -19,10 +19,10 @@ struct gsk_reason {
  * struct gsk_decline - a member of this node has not read a question
  * @list: in gn->declines, under gn->lock
  * @port: of the member
- * @to: who has asked
+ * @to: the sender of the question
  * @number: of the question
  * @refused: it could not be sent, when gsk_sock.wake_gen was @gen
- * @gen: see there
+ * @gen: the socket's wake_gen at the last attempt to send
  */
 struct gsk_decline {
 	struct list_head list;

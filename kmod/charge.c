@@ -120,7 +120,7 @@ int gsk_sock_charge_own(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_sock_uncharge_own() - give that memory back, once they have been read
+ * gsk_sock_uncharge_own() - uncharge own messages that were read
  * @gsk: the socket, not locked; gn->lock not held
  */
 void gsk_sock_uncharge_own(struct gsk_sock *gsk)

@@ -41,7 +41,7 @@ struct gsk_cut {
  * @takes: this member is the taker
  * @until: jiffies when it is given up
  * @conn: the taker's connection to the donor's node, NULL: none is under way
- * @changed: what @conn calls when its state changes; until it is accepted, the
+ * @changed: the original sk_state_change of @conn; until it is accepted, the
  *	group's socket is called instead
  * @ready: the same when there is something to read
  * @said: the donor's node was told which copy @conn is for, and has to answer

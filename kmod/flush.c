@@ -14,7 +14,7 @@ static bool gsk_stable(const struct gsk_sock *gsk)
 	return !gsk->suspended && !atomic_read(&gsk->acct->bytes);
 }
 
-/* The same. If they do not, the socket is woken when they do. */
+/* Like gsk_stable(). If false, the socket is woken once its messages are stable. */
 static bool gsk_stable_await(struct gsk_sock *gsk)
 {
 	if (gsk_stable(gsk))
@@ -30,7 +30,7 @@ static bool gsk_stable_await(struct gsk_sock *gsk)
  *
  * If not yet, the socket is woken when it is.
  *
- * Return: whether it is.
+ * Return: true if the event is due.
  */
 bool gsk_stable_due(struct gsk_sock *gsk, bool pass)
 {

@@ -10,7 +10,7 @@
  */
 #include "group.h"
 
-/* Has it messages to read, and does a sender wait for members of this node? */
+/* Does the member have unread messages, and does a sender wait for members of this node? */
 static bool gsk_holds_up(const struct gsk_sock *gsk)
 {
 	const struct gpe_node *node = gsk->gn->node;

@@ -144,7 +144,7 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 
 /**
  * gsock_rx_truncated() - was the record longer than the room?
- * @rx: what was read
+ * @rx: the message or event that was read
  *
  * Return: 1 if so: the rest of the message, or of the list of members, is
  * lost; else 0.
@@ -156,7 +156,7 @@ int gsock_rx_truncated(const struct gsock_rx *rx)
 
 /**
  * gsock_rx_data() - the bytes of a message
- * @rx: what was read
+ * @rx: the message or event that was read
  * @len: set to their number
  *
  * Return: the bytes, without a zero at the end; NULL if no message was read.
@@ -169,7 +169,7 @@ const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len)
 
 /**
  * gsock_rx_sender() - who sent a message
- * @rx: what was read
+ * @rx: the message or event that was read
  *
  * Return: the member's address; NULL if no message was read.
  */
@@ -180,7 +180,7 @@ const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx)
 
 /**
  * gsock_rx_info() - view, position and order of a message
- * @rx: what was read
+ * @rx: the message or event that was read
  *
  * Return: the information; NULL if no message was read, or if gsock_set_info()
  * has not asked for it.
@@ -192,7 +192,7 @@ const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx)
 
 /**
  * gsock_rx_question() - is it a question?
- * @rx: what was read
+ * @rx: the message or event that was read
  *
  * Return: its number; 0 if it is none.
  */
@@ -203,7 +203,7 @@ unsigned int gsock_rx_question(const struct gsock_rx *rx)
 
 /**
  * gsock_rx_answer() - is it an answer?
- * @rx: what was read
+ * @rx: the message or event that was read
  *
  * Return: number of the question, reason if there is no answer, and how many are
  * to come; NULL if it is none.
@@ -215,7 +215,7 @@ const struct group_answer *gsock_rx_answer(const struct gsock_rx *rx)
 
 /**
  * gsock_rx_event() - the head of an event
- * @rx: what was read
+ * @rx: the message or event that was read
  *
  * Return: the head; NULL if no event was read.
  */
@@ -246,7 +246,7 @@ static const struct group_member *rx_list(const struct gsock_rx *rx,
 
 /**
  * gsock_rx_members() - the members of a view, in rank order
- * @rx: what was read
+ * @rx: the message or event that was read
  * @n: set to how many entries there are: fewer than the event says if
  *	gsock_rx_truncated()
  *
@@ -260,7 +260,7 @@ const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 
 /**
  * gsock_rx_left() - who left since the view event read before, and why
- * @rx: what was read
+ * @rx: the message or event that was read
  * @n: set to how many entries there are
  *
  * Return: the entries; NULL if no view was read.
@@ -275,7 +275,7 @@ const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 
 /**
  * gsock_rx_nodes() - the nodes of a node view, in rank order
- * @rx: what was read
+ * @rx: the message or event that was read
  * @n: set to how many entries there are: fewer than the event says if
  *	gsock_rx_truncated()
  *

@@ -93,7 +93,7 @@ class How(_Number):
 
 
 class What(_Number):
-    """What a member does with the state of the group."""
+    """A member's part in a transfer of the group's state."""
 
     UNKNOWN = -1
     NONE = 1  # there is none yet: begin with an empty one, or one kept on disk
@@ -125,7 +125,7 @@ class ViewId(NamedTuple):
 
 
 class Answer(NamedTuple):
-    """What a message answers.
+    """The question that a message answers.
 
     question: the number that ask() has returned. why: NONE, or the reason why the
     sender gives no answer. left: how many answers are still to come.
@@ -641,7 +641,7 @@ class Group:
 
     @property
     def owner(self) -> Owner:
-        """Whom the group belongs to, and who may use it."""
+        """The group's owner and permissions."""
         owner = _Owner()
         _call(_get_owner, self._fd, byref(owner))
         return Owner(owner.uid, owner.gid, owner.mode)

@@ -57,7 +57,7 @@ struct gpe_pkt;
  * @word_ns: when this node last gave its word there
  * @backed_ns: when the last probe was sent that was answered with a word
  * @added_ns: when the path was made
- * @hello_ns: the same, or when a HELLO has last kept it; see find.c
+ * @hello_ns: when it was made, or a HELLO has last renewed it; see find.c
  * @big_ok_ns: when a probe of full size was last answered, or the path came up
  * @big_ns: when the last probe of full size was sent
  * @big_lost: how many of them were lost since @big_ok_ns, while the small probe

@@ -213,7 +213,7 @@ static void gpe_locals_place(struct gpe_node *node)
 	list_for_each_entry(loc, &node->run.locals, list) {
 		if (!loc->grp || loc->copy < GPE_LC_TAKES)
 			continue;
-		/* It has begun to take another one: what it had is void. */
+		/* The member takes a new state, so its old one is void. */
 		memset(&loc->had, 0, sizeof(loc->had));
 		if (loc->copy == GPE_LC_TAKES || list_empty(&loc->grp->stages))
 			continue;

@@ -321,7 +321,7 @@ static u64 gpe_wants_log(struct gpe_node *node, struct gpe_copies *copies,
 	return later;
 }
 
-/* @log is written: those in it wait no more, unless they were told to wait. */
+/* @log is written: its members stop waiting, unless they were told to wait. */
 static void gpe_wants_done(struct gpe_node *node, struct gpe_copies *copies,
 			   const struct gpe_log *log)
 {

@@ -76,7 +76,7 @@ struct gpe_wish {
  * @again: has had a view since it was bound, and then lost its group: it was in
  *	another part of the cluster
  * @ident: its process, NULL: not known
- * @who: what that may do, besides what its user and group may
+ * @who: rights of the process, besides those of its user and group
  * @may: mask of GPE_MAY_*: what it may do in @grp, as it was when it joined
  * @in_vid: its first view
  * @out_vid: the view that lists it as left

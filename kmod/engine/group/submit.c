@@ -414,7 +414,7 @@ static int gpe_some_room(struct gpe_run *run, struct gpe_group *grp,
 	return 0;
 }
 
-/* Best-effort copies need no room: what finds none is lost. */
+/* Best-effort copies need no room: a copy that does not fit is lost. */
 static int gpe_some_lossy(struct gpe_run *run, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_some *some)
 {

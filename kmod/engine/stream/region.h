@@ -119,7 +119,7 @@ enum gpe_news {
  * @given: ranks whose streams have items in sequence that were not taken yet
  * @early: complete messages of order none that have items missing before them,
  *	by gpe_msg.q
- * @recs: what gives total order and is not done yet, in sequence: the
+ * @recs: items of the total order, not applied yet, in sequence: the
  *	sequencer's records, and its own total messages, which need none
  * @rec_pos: offset of the next entry in the first record of @recs
  * @rec_left: messages that this entry still orders, 0: it was not begun

@@ -34,7 +34,7 @@ enum { GPE_CREDIT_TELL, GPE_CREDIT_ASK, GPE_CREDIT_HELD };
  *	GPE_OP_PERM: see GPE_PERM_WHY()
  * @port: the member; it is on the node that sends the request
  * @props: of those that come: properties asked for; GPE_OP_PERM: owner and mode
- * @who: of those that come, and GPE_OP_PERM: what its process may do
+ * @who: for joins and GPE_OP_PERM: the rights of the process
  * @uid: GPE_OP_PERM: user of that process
  * @had: GPE_OP_COPY: the state that it has kept
  * @name: the group
