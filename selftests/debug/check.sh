@@ -38,7 +38,7 @@ for kernel in kasan kcsan; do
 done
 step build 600 make -s build/kasan/failsite/failsite.ko build/kasan/sites \
 	lib tools selftests bench
-guest kasan 5400 kasan "$run ${others[*]}"
+guest kasan 5400 kasan "$run ${others[*]}" build/kasan/failsite/nolockdep.ko
 VMSCARCE=1 guest walk 3600 kasan \
 	'bash /root/debug/walk.sh /lib/gsock.ko /root/failsite.ko /root/sites' \
 	'build/kasan/failsite/failsite.ko build/kasan/sites'

@@ -25,6 +25,7 @@ no_leak() {
 
 # An emulated processor may have to wait for the host. That is no stall.
 echo 300 >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
+[ ! -e /root/nolockdep.ko ] || insmod /root/nolockdep.ko
 "$@" || status=1
 ! grep -q '^gsock ' /proc/modules || check 'the module can be unloaded' goes
 [ ! -e $leaks ] || check 'kmemleak finds no lost memory' no_leak

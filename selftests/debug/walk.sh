@@ -95,6 +95,17 @@ node_config() {
 	esac
 }
 
+# The function of chaos.sh. It also ends the other processes of the node, which would
+# keep a deleted namespace alive.
+declare -A others=()
+eval "$(declare -f members_kill | sed '1s/members_kill/members_kill_only/')"
+members_kill() {
+	members_kill_only "$1"
+	# shellcheck disable=SC2086
+	quietly kill -9 ${others[$1]-}
+	others[$1]=
+}
+
 # ---- one round ----
 
 # Loads the module, with recordings of its nodes. If there is no memory for the
@@ -116,7 +127,9 @@ load() {
 # miss notifications, since memory for them may be refused.
 ask() {
 	local what
-	quietly ip netns exec n1 timeout $((seconds * 3)) gsockctl monitor &
+	ip netns exec n1 gsockctl monitor >/dev/null 2>&1 &
+	others[1]+=" $!"
+	disown
 	for what in 'node show' 'peer show' 'bearer show' 'group show' \
 		'counters show' 'why 2'; do
 		# shellcheck disable=SC2086
@@ -131,57 +144,50 @@ states() {
 	for i in 1 2 3; do
 		ip netns exec "n$((1 + i / 3))" group_state state 1000 0 \
 			>"$dir/state$i" 2>&1 &
+		others[$((1 + i / 3))]+=" $!"
 		wait_for 120 grep -E 'begins|taken 1000' "$dir/state$i" ||
 			{ tail "$dir"/state?; return 1; }
 		disown
 	done
 }
 
-# Makes all paths narrow and wide again while packets wait that no longer fit.
+# Makes the paths of node 1 narrow and wide again while packets wait that no longer fit.
 # At 600 bytes datagrams are sent in fragments.
 narrow() {
-	local i mtu
-	while [ ! -e "$dir/calm" ]; do
-		for mtu in 600 1500 1300 1500; do
-			for i in $(seq $nodes); do
-				quietly ip -n "n$i" route replace 10.0.0.0/24 \
-					dev eth0 src "10.0.0.$i" mtu lock $mtu
-			done
-			pause 0.5
-		done
-	done
-}
-
-# Starts a member on each node that sends as fast as it can, and waits for
-# nothing.
-babble() {
-	local i
-	babblers=()
-	for i in $(seq $nodes); do
-		ip netns exec "n$i" member -g babble -l /dev/null -o none -p \
-			-z '1 10 100' -r 1000000 >/dev/null 2>&1 &
-		babblers+=($!)
-	done
-}
-
-# Lets messages of order none overtake others of their sender, and then cuts its
-# node off. Such a message has to be named by itself when the view ends, and
-# that takes memory, but only if its sender is gone. Most packets are late by 2
-# s. That is longer than it takes to notice that the node is silent, so those
-# that are late when its link is cut never come.
-gaps() {
-	local i
+	local mtu
 	babble
-	for i in $(seq $nodes); do
-		tc_side out "$i" replace netem delay 2s reorder 20%
-		pause 3
-		link_cut "$i"
-		wait_for 5 view_is $((i % nodes + 1)) $((nodes - 1))
-		links_whole
-		wait_for 20 one_view
+	for mtu in 600 1500 1300 1500 600 1500 1300 1500; do
+		pause 1
+		quietly ip -n n1 route replace 10.0.0.0/24 dev eth0 \
+			src 10.0.0.1 mtu lock $mtu
 	done
-	kill "${babblers[@]}"
-	wait "${babblers[@]}"
+	kill $!
+}
+
+# Starts a member of node 1 that sends as fast as it can, and waits for nothing.
+babble() {
+	ip netns exec n1 member -g babble -l /dev/null -o none -p \
+		-z 20000 -r 1000000 >/dev/null 2>&1 &
+}
+
+# Lets a message of order none overtake one that is too large for the link, and then
+# cuts its node off. Such a message has to be named by itself when the view ends, and
+# that takes memory, but only if its sender is gone.
+gaps() {
+	{
+		echo first
+		wait_for 5 grep first "$dir/read2"
+		ip link set v1 mtu 500
+		printf '%1000s\n' lost
+		pause 0.5
+		echo overtakes
+		wait_for 2 grep overtakes "$dir/read2"
+		link_cut 1
+		wait_for 5 view_is 2 $((nodes - 1))
+		ip link set v1 mtu 1500 up
+	} | quietly ip netns exec n1 timeout 200 gsockctl cat -o none babble
+	ip link set v1 mtu 1500 up
+	wait_for 20 one_view
 }
 
 narrowed() { in_node 1 gsockctl counters show | grep -q '^narrowed '; }
@@ -191,19 +197,36 @@ narrowed() { in_node 1 gsockctl counters show | grep -q '^narrowed '; }
 hole() {
 	ip -n n1 route replace 10.0.0.0/24 dev eth0 src 10.0.0.1
 	ip link set v1 mtu 1300
-	wait_for 20 narrowed
+	babble
+	wait_for 5 narrowed
+	kill $!
 	ip link set v1 mtu 1500
 }
 
+# Has an allocation of the function $1 never failed?
+is_left() { grep -q "^$1+" "$work/left"; }
+
+# Scenes for the allocations that random faults seldom come to. They are slow, so each
+# is played only until it has done its work.
+scenes() {
+	local i
+	reckon >/dev/null
+	[ -s "$work/left" ] || return
+	links_whole
+	wait_for 60 one_view
+	for i in $(seq $nodes); do
+		ip netns exec "n$i" gsockctl cat -k babble </dev/null >"$dir/read$i" 2>&1 &
+		disown
+	done
+	! is_left gpe_region_set_cut || gaps
+	! is_left gsk_udp_send || { narrow; hole; }
+	! is_left gsk_spare_work || group_tour crowd
+}
+
 weather() {
-	local narrowing
-	narrow &
-	narrowing=$!
 	storm "$seconds"
-	if [ ! -e "$work/left" ] || [ -s "$work/left" ]; then gaps; fi
 	touch "$dir/calm"
-	wait $narrowing
-	hole
+	scenes
 }
 
 no_errors() {
@@ -222,7 +245,7 @@ round() {
 	local was=$fails
 	dir=$(mktemp -d)
 	: >"$dir/errors"
-	ends=() count=()
+	ends=() count=() others=()
 	seed=$((seed + 1))
 	RANDOM=$seed
 	check "$1: the module is loaded" load

@@ -56,6 +56,8 @@ member_start() { # member_start NODE
 	name=n$i-$made
 	ip netns exec "n$i" chaos_member -n "$name" -d "$dir" -g "$groups" \
 		-o "$orders" -s $((seed * 1000 + made)) 2>>"$dir/errors" &
+	# In a slow guest the members must leave time for the faults.
+	[ "${scale-1}" = 1 ] || renice 10 -p $!
 	pid[$name]=$!
 	node_of[$name]=$i
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Uses the parts of the socket that the members of chaos.sh do not, once each, on the
- * nodes n1 and n2. selftests/debug/walk.sh runs it while allocations fail. So each call
+ * nodes n1 and n2; with an argument it makes a large group instead.
+ * selftests/debug/walk.sh runs it while allocations fail. So each call
  * may fail with ENOMEM, and has to succeed when it is tried again.
  */
 #define _GNU_SOURCE
@@ -40,7 +41,21 @@ static int send_with(int fd, int kind, int type, const void *data, size_t len)
 	return sendmsg(fd, &msg, 0);
 }
 
-int main(void)
+/* So many members that their view takes several pages. */
+static int crowd(void)
+{
+	int i, fd;
+
+	enter(1);
+	for (i = 0; i < 400; i++) {
+		MUST(fd = group_socket());
+		MUST(try_join(fd, "crowd"));
+	}
+	MUST(join("crowd"));
+	return 0;
+}
+
+static int tour(void)
 {
 	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
 	struct sock_fprog filter = { 1, &drop };
@@ -72,4 +87,9 @@ int main(void)
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
 	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	return argc > 1 ? crowd() : tour();
 }

@@ -84,7 +84,7 @@ static struct dentry *site_dir;
 
 /*
  * Functions of the kernel whose allocations do not fail. Debugging tools turn
- * themselves off when they get no memory. __do_softirq runs other work on the
+ * themselves off when they get no memory. Softirqs run other work on the
  * stack of the module. The last two, of Linux 6.1, lose a name when there is no
  * memory for the directory of that name.
  */
@@ -92,7 +92,7 @@ static const char *const site_tools[] = {
 	"kmemleak", "__kmemleak", "kasan", "__kasan", "stack_depot",
 	"__stack_depot", "debug_object", "__debug_object", "fill_pool",
 	"ref_tracker", "lockdep", "__do_softirq", "save_stack",
-	"kset_register", "sysfs_slab_add",
+	"handle_softirqs", "kset_register", "sysfs_slab_add",
 };
 
 /* The offset of an address in the module, plus 1; 0: it is not in it. */
@@ -255,6 +255,12 @@ static int site_page(struct kprobe *kp, struct pt_regs *regs)
 	return site_refuse(regs) ? site_return(regs, true) : 0;
 }
 
+/* Per-CPU memory has no such hook, so the allocator itself returns NULL. */
+static int site_percpu(struct kprobe *kp, struct pt_regs *regs)
+{
+	return site_refuse(regs) ? site_return(regs, 0) : 0;
+}
+
 /*
  * Does nothing, but a probe that has such a handler is not optimised into a
  * jump. Only from one that is not can site_return() return.
@@ -273,6 +279,11 @@ static struct kprobe site_probes[] = {
 	{
 		.symbol_name = "should_fail_alloc_page",
 		.pre_handler = site_page,
+		.post_handler = site_after,
+	},
+	{
+		.symbol_name = "pcpu_alloc",
+		.pre_handler = site_percpu,
 		.post_handler = site_after,
 	},
 };
