@@ -480,6 +480,19 @@ TEST_F(tcp, strangers_get_nothing_and_hold_up_nobody)
 	EXPECT_TRUE(wait_for(fd - 1, POLLIN) || wait_for(fd - 1, POLLIN));
 }
 
+TEST_F(tcp, message_to_any_avoids_a_member_that_takes_the_state)
+{
+	struct sockaddr_group any = { AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
+	int i, d;
+
+	BEGIN();
+	d = sender(2);
+	for (i = 0; i < 4; i++) {
+		ASSERT_EQ(1, sendto(d, "?", 1, 0, (void *)&any, sizeof(any)));
+		ASSERT_EQ(1, next(self->a, block, 9, NULL));
+	}
+}
+
 /* Connects from @node to the port of the donor's end @to, and sends @len bytes. */
 static int stranger(int node, int to, int len)
 {

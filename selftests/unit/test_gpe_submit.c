@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Every answer that a send can get. */
 #include "unit_net.h"
+#include "group/copy.h"
 
 static struct u_sock *a, *b;
 
@@ -323,6 +324,27 @@ static void gpe_submit_any__most_room(void **state)
 	u_free(net);
 }
 
+static void gpe_submit_any__member_without_state_comes_last(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct u_sock *c = u_member(net, 0, "g");
+	struct gpe_addr near = u_addr(c);
+	struct gpe_group *grp;
+
+	(void)state;
+	u_wait(net, u_members(a) == 3, 1000);
+	grp = gpe_group_by_name(&net->node[0].engine->run, "g");
+	gpe_holder_get(gpe_copies_get(grp), &near);
+	assert_int_equal(u_ask(net, a, true, 7, 8, 1), 0);
+	assert_int_equal(u_ask(net, a, true, 7, 8, 2), 0);
+	u_wait(net, u_got(b, 1) && u_got(b, 2), 1000);
+	u_leave(net, b);
+	u_wait(net, u_members(a) == 2, 1000);
+	assert_int_equal(u_ask(net, a, true, 7, 8, 3), 0);
+	u_wait(net, u_got(c, 3), 1000);
+	u_free(net);
+}
+
 /*
  * The receiver has left before the message comes. It is dropped, and nothing
  * waits for it.
@@ -419,6 +441,7 @@ int main(void)
 		cmocka_unit_test(gpe_submit_some__all_or_none),
 		cmocka_unit_test(gpe_submit_some__no_cell),
 		cmocka_unit_test(gpe_submit_any__most_room),
+		cmocka_unit_test(gpe_submit_any__member_without_state_comes_last),
 		cmocka_unit_test(gpe_take_one__receiver_has_left),
 		cmocka_unit_test(gpe_submit_msg__no_cell),
 	};

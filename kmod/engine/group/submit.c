@@ -11,6 +11,7 @@
 #include "wire/packet.h"
 #include "stream/region.h"
 #include "stream/send.h"
+#include "group/copy.h"
 #include "group/credit.h"
 #include "group/deliver.h"
 #include "group/local.h"
@@ -153,6 +154,16 @@ static int gpe_submit_blocked(struct gpe_run *run, struct gpe_group *grp,
 	return -EAGAIN;
 }
 
+/* A member that waits for the state reads no message for a long time. */
+static bool gpe_awaits_state(const struct gpe_group *grp,
+			     const struct gpe_addr *addr)
+{
+	const struct gpe_holder *holder =
+		grp->copies ? gpe_holder_find(grp->copies, addr) : NULL;
+
+	return holder && !holder->has;
+}
+
 /*
  * Chooses a member for @ev->to_any. It looks at some members at a time, since a
  * view may have thousands, from the one behind the last receiver on.
@@ -174,8 +185,10 @@ static int gpe_submit_any(struct gpe_run *run, struct gpe_group *grp,
 		if (rank < 0 || ((u32)rank == run->ep.self &&
 				 addr->port == (*ev->local_at)->port))
 			continue;
-		room = 2 * gpe_credit_room_at(run, grp, rank) +
+		room = 1 + 2 * gpe_credit_room_at(run, grp, rank) +
 		       ((u32)rank == run->ep.self);
+		if (room > most && gpe_awaits_state(grp, addr))
+			room = 0;
 		if (best && room <= most)
 			continue;
 		best = addr;
