@@ -265,6 +265,10 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		say(r->problems,
 		    "%s was found, but does not answer: is UDP port %u open there?",
 		    at, port_of(peer));
+	else if (!node && find_addr(r->now->bearers, peer, 0))
+		say(r->problems,
+		    "peer %s is this host at another port, and counts as a vote: gsockctl peer del %s",
+		    at, at);
 	else if (!node)
 		say(r->problems,
 		    "%s was never heard: does a node run there, with this one as a peer, and is UDP port %u open?",
@@ -451,7 +455,7 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 			break;
 		if (peer && !gsock_rec_num(peer, GSOCK_A_PEER_NODE)) {
 			say(r->problems,
-			    "%s: a node answers from there, but the peer was added with port %u: gsockctl peer add %s, and peer del the other",
+			    "%s: a node answers from there, but the peer was added with port %u: gsockctl peer add %s, and peer del the other, on all nodes and on that one, too",
 			    at, port_of(peer), at);
 			break;
 		}
@@ -471,7 +475,9 @@ static void judge_others(struct report *r)
 		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
 			continue;
 		peers++;
-		up += gsock_rec_num(p, GSOCK_A_PEER_UP);
+		/* A known reason, such as a link that is down, beats a guess. */
+		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
+		      strstr(gsock_rec_str(p, GSOCK_A_PEER_WHY), "link is down");
 		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_TWIN) ==
 			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 	}
@@ -629,8 +635,8 @@ static void judge_group(struct report *r, const struct gsock_rec *group)
 			     ago));
 }
 
-/* Votes are missing, and nothing else says why: names the nodes that were lost. */
-static void judge_missing(struct report *r)
+/* Names the nodes that were lost. Those that said goodbye are worth no note. */
+static void say_lost(const struct report *r, struct json_object *list)
 {
 	const struct gsock_rec *loss = r->now->losses;
 	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX];
@@ -638,14 +644,21 @@ static void judge_missing(struct report *r)
 	for (; loss; loss = gsock_rec_next(loss)) {
 		uint64_t id = gsock_rec_num(loss, GSOCK_A_NODE_ID);
 
-		if (!find_seat(r->now->node, id))
-			say(r->problems,
+		if (!find_seat(r->now->node, id) &&
+		    (list == r->problems || !has_left(r, id)))
+			say(list,
 			    "node %s is missing; %s ago: %s. If it runs, see gsockctl status there",
 			    node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
 				      text),
 			    ago_text(gsock_rec_num(loss, GSOCK_A_LOSS_MS), ago),
 			    gsock_rec_str(loss, GSOCK_A_LOSS_WHY));
 	}
+}
+
+/* Votes are missing, and nothing else says why. */
+static void judge_missing(struct report *r)
+{
+	say_lost(r, r->problems);
 	judge_expects(r, true);
 	if (!json_object_array_length(r->problems))
 		say(r->problems,
@@ -678,6 +691,10 @@ static void judge(struct report *r, const struct look *now,
 	    gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_HERE) <
 		    gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_OF))
 		judge_missing(r);
+	/* Where no votes are expected, a lost node may go on by itself. */
+	if (!json_object_array_length(r->problems) &&
+	    !gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_OF))
+		say_lost(r, r->notes);
 }
 
 static void report_free(struct report *r)

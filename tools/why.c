@@ -24,7 +24,7 @@ struct known {
 };
 
 /* The record of the node, or NULL. */
-static const struct gsock_rec *loss_of(const struct gsock_rec *rec, uint32_t id)
+static const struct gsock_rec *node_in(const struct gsock_rec *rec, uint32_t id)
 {
 	while (rec && gsock_rec_num(rec, GSOCK_A_NODE_ID) != id)
 		rec = gsock_rec_next(rec);
@@ -39,7 +39,19 @@ static uint32_t id_on(const struct gsock_rec *rec, int attr, const char *host)
 	return rec ? gsock_rec_num(rec, attr) : 0;
 }
 
-/* Reads a node's id, or the name of its host. */
+/* The id of the node that was heard at an address; 0: there is none. */
+static uint32_t id_at(const struct gsock_rec *peer, const char *word)
+{
+	char addr[ADDR_TEXT_MAX];
+
+	for (; peer; peer = gsock_rec_next(peer))
+		if (gsock_rec_num(peer, GSOCK_A_PEER_NODE) &&
+		    !strcmp(addr_text(peer, addr), word))
+			return gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	return 0;
+}
+
+/* Reads a node's id, or the name or address of its host. */
 static int take_node(const struct call *call, const struct known *k,
 		     uint32_t *id)
 {
@@ -51,6 +63,8 @@ static int take_node(const struct call *call, const struct known *k,
 			*id = id_on(k->peers, GSOCK_A_PEER_NODE, word);
 		if (!*id)
 			*id = id_on(k->losses, GSOCK_A_NODE_ID, word);
+		if (!*id)
+			*id = id_at(k->peers, word);
 		return *id ? 0 : usage(call, "no node is known on a host '%s'",
 				       word);
 	}
@@ -81,7 +95,7 @@ static int say_why(const struct call *call, const struct known *k)
 
 	if (ret)
 		return ret;
-	loss = loss_of(k->losses, id);
+	loss = node_in(k->losses, id);
 	if (call->json) {
 		json_show(loss ? rec_json(loss, loss_fields) :
 				 json_object_new_object());
@@ -95,6 +109,9 @@ static int say_why(const struct call *call, const struct known *k)
 		       gsock_rec_str(loss, GSOCK_A_LOSS_WHY));
 	else
 		printf("node %u: this node has not suspected or lost it\n", id);
+	if (loss && node_in(gsock_rec_nested(k->node), id) &&
+	    gsock_rec_num(k->node, GSOCK_A_NODE_QUORATE))
+		puts("it is in the view now");
 	show_now(k->peers, id);
 	return EXIT_OK;
 }

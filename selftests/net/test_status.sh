@@ -111,6 +111,12 @@ check 'why says for how long it was silent, and what is allowed' \
 	prints 'lost: silent for [0-9]+ ms, and [0-9]+ ms are allowed' 1 why 3
 link_heal 3
 check 'all is well when it is back' says 1 0 '^well: 3 of 3'
+check 'why takes an address, and says that the node is back' \
+	prints 'it is in the view now' 1 why 10.0.0.3
+in_node 1 gsockctl peer add 10.0.0.1 port 7019
+check 'a peer that is this host at another port is named' \
+	says 1 1 'peer 10.0.0.1 port 7019 is this host at another port'
+in_node 1 gsockctl peer del 10.0.0.1 port 7019
 
 # It was cut off twice by now, so it has to wait for some seconds.
 link_cut 3
@@ -237,6 +243,11 @@ said_once() {
 check 'it stays named, and --watch says so once' said_once
 tc -n n3 qdisc del dev eth0 clsact
 check 'all is well when it is open' says 3 0 '^well: 3 nodes here'
+link_cut 3
+check 'a lost node is still mentioned when its address is forgotten' \
+	wait_for 60 says 1 0 'note: node 3 .*is missing'
+link_heal 3
+wait_for 60 all_in_view 3 1 2 3
 
 # ---- the same node id twice ----
 
