@@ -96,7 +96,7 @@ class What(_Number):
     """A member's part in a transfer of the group's state."""
 
     UNKNOWN = -1
-    NONE = 1  # there is none yet: begin with an empty one, or one kept on disk
+    NONE = 1  # no other member has it: go on with your own, and do not clear it
     TAKE = 2  # read it from State.open()
     WAIT = 3  # nobody can give it now; another event follows
     GIVE = 4  # another member needs it as it is now: write it to State.open()

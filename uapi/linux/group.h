@@ -106,7 +106,8 @@
 #define GROUP_ADDR_NAME		0	/* a group: name only */
 #define GROUP_ADDR_MEMBER	1	/* one member: name, node, inc, port */
 #define GROUP_ADDR_ANY		2	/* to send to: one other member, on a node that
-					 * has room for messages. The name may be
+					 * has room for messages; members that wait for
+					 * the state come last. The name may be
 					 * empty, all else is 0
 					 */
 
@@ -335,8 +336,8 @@ struct group_msg_info {
  * and so is one that comes when the question is over.
  *
  * The kernel declines for a member that does not read the question, since it has
- * yet to get the state of the group or since its filter drops it, and for one whose
- * user may not write to the group.
+ * yet to read GROUP_STATE_TAKE or since its filter drops it, and for one whose
+ * user may not write to the group. Questions behind that event wait for the member.
  *
  * If @why is GROUP_WHY_LEAVE, _EXIT, _KILLED or another reason to leave, that
  * member may have done what it was asked to do, or not.
@@ -585,7 +586,9 @@ struct group_event {
  * Members set GROUP_STATE before bind. Then each of them reads an event
  * GROUP_EV_STATE, whatever GROUP_EVENTS says, and no message to all before that:
  *
- * GROUP_STATE_NONE  There is no state yet. This member begins with its own.
+ * GROUP_STATE_NONE  No other member has the state: this one goes on with its own.
+ *		     The event can come again, after its node was cut off. Do not
+ *		     clear the state then: it is the only copy.
  * GROUP_STATE_TAKE  accept() on the socket of the group returns a descriptor.
  *		     Read from that until read() returns 0: these bytes are the
  *		     whole state. The messages that this member reads next are those
@@ -608,7 +611,7 @@ struct group_event {
  * (net.group.max_state_idle_ms). Then forget what was read, and close the descriptor;
  * the same holds if accept() fails with ECONNABORTED. The member reads no messages
  * until the next GROUP_EV_STATE, with another donor. That event also comes to a member
- * whose node was cut off (GROUP_RESUMED_ANEW): its state from before is void. If the
+ * whose node was cut off (GROUP_RESUMED_ANEW): with TAKE its old state is void. If the
  * taker fails, the donor's write() gives EPIPE or ECONNRESET, and no signal. Bytes go
  * one way only; the other gives EOPNOTSUPP.
  *
