@@ -27,7 +27,8 @@ guest() {
 		RUN="export TIMESCALE=5 POLL_MS=$poll CHAOS_KEEP=1; bash /root/debug/guest.sh $command"
 }
 
-# The tests of the bearer take so long that they have a guest of their own.
+# The tests of the bearer take so long that they have a guest of their own. It has
+# lockdep, and so also runs test_pieces.sh, which the KCSAN kernel cannot.
 mapfile -t others < <(cd selftests/net && ls test_*.sh)
 others=("${others[@]/test_bearer.sh/}")
 run=/selftests/net/run.sh
@@ -43,7 +44,7 @@ VMSCARCE=1 guest walk 3600 kasan \
 	'bash /root/debug/walk.sh /lib/gsock.ko /root/failsite.ko /root/sites' \
 	'build/kasan/failsite/failsite.ko build/kasan/sites'
 guest kcsan 5400 kcsan "$run"
-guest kasan-bearer 3600 kasan "$run group_api test_bearer.sh"
+guest kasan-bearer 3600 kasan "$run group_api test_bearer.sh test_pieces.sh"
 settle 0
 for name in kasan kcsan; do
 	[ ! -e "$logs/$name.log" ] || step "judges-$name" 600 \

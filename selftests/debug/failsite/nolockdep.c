@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Turns lockdep off until the next boot; the kernel has no switch for that. Under
- * KASAN it takes half of a guest's time, and the KCSAN guest runs the same tests
- * with it.
+ * KASAN it takes much of a guest's time. Each test runs with it in another guest,
+ * mostly in that of KCSAN, whose kernel does not check the nesting of raw locks.
  */
 #include <linux/debug_locks.h>
 #include <linux/module.h>
