@@ -459,18 +459,27 @@ TEST_F(tcp, donor_pays_for_its_end)
 	rmdir("/tmp/cg2/donor");
 }
 
-TEST_F(tcp, strangers_get_nothing_and_hold_up_nobody)
+/* Connects from @node to the port of the donor's end @to, and sends @len bytes. */
+static int stranger(int node, int to, int len)
 {
 	struct sockaddr_storage port;
-	socklen_t len = sizeof(port);
+	socklen_t size = sizeof(port);
+	int fd;
+
+	getsockname(to, (void *)&port, &size);
+	enter(node);
+	fd = socket(port.ss_family, SOCK_STREAM, 0);
+	return connect(fd, (void *)&port, size) || write(fd, block, len) != len ? -1 : fd;
+}
+
+TEST_F(tcp, strangers_get_nothing_and_hold_up_nobody)
+{
 	int i, fd = -1;
 
 	BEGIN();
-	ASSERT_EQ(0, getsockname(self->to, (void *)&port, &len));
-	enter(3);
 	for (i = 0; i < 100; i++) {
-		fd = socket(port.ss_family, SOCK_STREAM, 0);
-		ASSERT_EQ(0, connect(fd, (void *)&port, len));
+		fd = stranger(3, self->to, 0);
+		ASSERT_LE(0, fd);
 	}
 	/* The last one begins as a taker does, and has no token. */
 	strcpy(block, "gsock_st");
@@ -491,19 +500,6 @@ TEST_F(tcp, message_to_any_avoids_a_member_that_takes_the_state)
 		ASSERT_EQ(1, sendto(d, "?", 1, 0, (void *)&any, sizeof(any)));
 		ASSERT_EQ(1, next(self->a, block, 9, NULL));
 	}
-}
-
-/* Connects from @node to the port of the donor's end @to, and sends @len bytes. */
-static int stranger(int node, int to, int len)
-{
-	struct sockaddr_storage port;
-	socklen_t size = sizeof(port);
-	int fd;
-
-	getsockname(to, (void *)&port, &size);
-	enter(node);
-	fd = socket(port.ss_family, SOCK_STREAM, 0);
-	return connect(fd, (void *)&port, size) || write(fd, block, len) != len ? -1 : fd;
 }
 
 TEST_F(tcp, stranger_pushes_out_only_its_own_connections)
