@@ -6,7 +6,10 @@
 #include <linux/slab.h>
 #include "ask.h"
 
-/* At most this many declines wait for room at the asker: the other places stay free for all groups. */
+/*
+ * At most this many declines wait for room at the asker: the other places stay
+ * free for all groups.
+ */
 #define GSK_DECLINES_KEPT 256
 
 /* False: it cannot be sent now, and GPE_ACT_WAKE tells when to try again. */

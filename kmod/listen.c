@@ -12,7 +12,8 @@
  * A connection may be accepted before this hello is complete: the hello comes in
  * parts, or strangers have filled the kernel's queue, so that it uses SYN cookies.
  * Such a connection is unproven, and gets some more time. The number of these is
- * limited for each address, so that a stranger pushes out only its own.
+ * limited for each address, so that a stranger with few addresses pushes out only
+ * its own.
  */
 #include <linux/slab.h>
 #include <linux/tcp.h>

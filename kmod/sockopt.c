@@ -282,7 +282,8 @@ static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
 
 /*
  * The properties of the socket's group, with the values that zeros stand for.
- * A socket that is no member yet gets the properties that it asks for. The socket is locked.
+ * A socket that is no member yet gets the properties that it asks for. The
+ * socket is locked.
  */
 static struct gpe_props gsk_group_props(struct gsk_sock *gsk)
 {
