@@ -210,7 +210,11 @@ enum gpe_verdict gpe_take_item(struct gpe_run *run, struct gpe_region *rgn,
 			gpe_take_later(msg, &run->reqs);
 		return GPE_TAKEN;
 	case GPE_IT_REPLY:
-		if (!msg->rank)
+		/*
+		 * Rank 0 also takes the refusals that it sends to others. The
+		 * ports that these name are not its own.
+		 */
+		if (!msg->rank && (run->ep.self || rgn->n == 1))
 			gpe_take_later(msg, &run->refused);
 		return GPE_TAKEN;
 	}
