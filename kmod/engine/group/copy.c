@@ -115,7 +115,9 @@ int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
 		h->gives = GPE_COPY_GIVES(ports->why);
 		h->has = GPE_COPY_HOW(ports->why) == GPE_COPY_FOUND;
 		h->takes = GPE_COPY_HOW(ports->why) == GPE_COPY_TAKE;
-		h->tries += h->takes;
+		/* A change that found no memory is applied again. */
+		if (h->token != get_unaligned_be64(log->ident))
+			h->tries += h->takes;
 		h->shed = false;
 		h->named_ns = run->now;
 		h->token = get_unaligned_be64(log->ident);
