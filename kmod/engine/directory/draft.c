@@ -136,6 +136,8 @@ bool gpe_draft_write(struct gpe_node *node, struct gpe_group *grp)
 	u64 worth = 0;
 	u32 i;
 
+	if (list_empty(&grp->drafts))
+		return true;
 	for (i = 0; i < GPE_OPS; i++) {
 		struct gpe_log **log = &grp->draft[i];
 
