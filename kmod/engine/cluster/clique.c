@@ -253,15 +253,15 @@ static bool gpe_begun_anew(const struct gpe_node *node,
 
 /*
  * Is this node in a chain that could have to yield? One that has not run for a while
- * finds out first whether it still is.
+ * finds out first whether it still is, unless it is suspended: the nodes that could
+ * tell it may be dead.
  */
 static bool gpe_in_chain(const struct gpe_node *node)
 {
-	if (node->run.doubt)
-		return false;
-	return node->run.state == GPE_ST_SUSPENDED ?
-		       !node->run.ep.expected :
-		       node->run.state == GPE_ST_NORMAL && node->quorate;
+	if (node->run.state == GPE_ST_SUSPENDED)
+		return !node->run.ep.expected;
+	return node->run.state == GPE_ST_NORMAL && node->quorate &&
+	       !node->run.doubt;
 }
 
 bool gpe_is_foreign(const struct gpe_node *node, const struct gpe_path *p)
