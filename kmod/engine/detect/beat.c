@@ -673,6 +673,7 @@ void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		 * to suspect its node: only silence is.
 		 */
 		gpe_kin_part(node, ev->path);
+		det->word_ns = max(det->word_ns, p->word_ns);
 		memset(p, 0, sizeof(*p));
 		det->beat_due &= keep;
 		det->probe_due &= keep;

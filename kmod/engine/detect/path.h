@@ -152,6 +152,7 @@ struct gpe_path {
  * @new_due: paths where a new incarnation has to answer a probe
  * @floor_ns: silence before this does not count: a new epoch, or a pause
  * @doubt_ns: when the doubt began; only answers to later probes count
+ * @word_ns: the latest gpe_path.word_ns of the paths that were removed
  * @silent: ranks that were silent for too long
  * @gone: ranks whose node has restarted: another incarnation is there
  * @bye: ranks that said goodbye
@@ -172,6 +173,7 @@ struct gpe_detect {
 	u64 new_due;
 	u64 floor_ns;
 	u64 doubt_ns;
+	u64 word_ns;
 	struct gpe_set silent;
 	struct gpe_set gone;
 	struct gpe_set bye;
