@@ -83,6 +83,16 @@ void copy_message(struct sim_sock *s, u64 id)
 	s->copy.sum += x ^ x >> 29;
 }
 
+/*
+ * Has rank 0 agreed that the member gives up its state? The kernel drops its queue in
+ * that step, however much later the program runs. A member that is gone may have.
+ */
+static bool is_shed(const struct sim_sock *s)
+{
+	return !s->local ||
+	       gpe_copy_facts(s->node->engine, s->local, GPE_COPY_IS_SHED);
+}
+
 /* @anew: the node was out of the cluster, and others went on without it. */
 void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew)
 {
@@ -95,7 +105,7 @@ void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew)
 		s->copy.takes = false;
 		s->copy.waits = false;
 	}
-	if (s->copy.has && s->attached)
+	if (s->copy.has && s->attached && !is_shed(s))
 		check_state(s->member, &view->id, s->copy.sum);
 }
 
@@ -129,7 +139,7 @@ void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec)
 	if (is_sock(s, &rec->taker))
 		s->copy.stale = false;
 	if (rec->how == GPE_COPY_TAKE && is_sock(s, &rec->donor) &&
-	    !s->copy.stale)
+	    !s->copy.stale && !is_shed(s))
 		give_state(s, rec);
 	if (!is_sock(s, &rec->taker))
 		return;
@@ -164,12 +174,6 @@ static const struct gift *gift_for(const struct sim_sock *s)
 			return g;
 	}
 	return NULL;
-}
-
-static bool is_shed(const struct sim_sock *s)
-{
-	return s->local &&
-	       gpe_copy_facts(s->node->engine, s->local, GPE_COPY_IS_SHED);
 }
 
 static void tell_engine(struct sim_sock *s, enum gpe_copy_result result)

@@ -383,6 +383,10 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	if (S.hashed)
 		sim_hash(n, ev, &out);
 	n->more = out.more;
+	/* These handles are freed already, while records for them still come. */
+	for (i = 0; i < out.n; i++)
+		if (out.act[i].type == GPE_ACT_GONE)
+			((struct sim_sock *)out.act[i].gone.cookie)->local = NULL;
 	for (i = 0; i < out.n; i++)
 		act(n, &out.act[i]);
 	look(n);
