@@ -259,6 +259,11 @@ struct sim {
 	u64 healed;		/* when faults ended; 0: not yet */
 	u64 hold_until;		/* until then nodes may be held off */
 	struct sim_check *check;
+	struct sim_began {	/* when each epoch was first entered */
+		u64 epoch;
+		u64 at;
+	} *began;
+	u32 n_began;
 };
 
 extern struct sim S;
@@ -395,6 +400,7 @@ int sim_pauses(void);
 int sim_replay(const char *path);
 
 /* sim_pause.c */
+void pause_epoch(u64 epoch);
 void pause_ran(struct sim_node *n);
 void pause_heard(struct sim_node *n, u32 path, u64 sent);
 void pause_acts(struct sim_node *n, const char *what);

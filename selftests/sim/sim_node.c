@@ -336,6 +336,7 @@ static void look(struct sim_node *n)
 	check_epoch(&info);
 	n->last_epoch = info.epoch;
 	lease_epoch(&info);
+	pause_epoch(info.epoch);
 }
 
 /* ---- memory ---- */

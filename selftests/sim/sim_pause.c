@@ -7,6 +7,28 @@
  */
 #include "sim.h"
 
+/* When the first node entered @epoch; 0: none has before this step. */
+static u64 began_at(u64 epoch)
+{
+	u32 i;
+
+	for (i = S.n_began; i--;)
+		if (S.began[i].epoch == epoch)
+			return S.began[i].at;
+	return 0;
+}
+
+/* Called after the step in which a node has entered @epoch. */
+void pause_epoch(u64 epoch)
+{
+	if (began_at(epoch))
+		return;
+	S.began = realloc(S.began, (S.n_began + 1) * sizeof(*S.began));
+	if (!S.began)
+		abort();
+	S.began[S.n_began++] = (struct sim_began){ epoch, S.now };
+}
+
 /*
  * Called when a step begins. If the node's clock stood still as well, the node
  * cannot know that it was paused, and need not doubt.
@@ -32,7 +54,8 @@ void pause_heard(struct sim_node *n, u32 path, u64 sent)
 }
 
 /*
- * Could the nodes that it has not heard since it woke have gone on without it?
+ * Could the nodes that it has not heard since it woke have gone on without it? Not
+ * from an epoch that began after it woke.
  */
 static bool others_go_on(const struct sim_node *n)
 {
@@ -41,6 +64,8 @@ static bool others_go_on(const struct sim_node *n)
 	u32 i;
 
 	gpe_node_info(n->engine, &info);
+	if (!began_at(info.epoch) || began_at(info.epoch) >= n->woke_at)
+		return false;
 	for (i = 0; i < info.n_nodes; i++) {
 		u32 id = info.nodes[i].id;
 

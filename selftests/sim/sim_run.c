@@ -326,6 +326,7 @@ static void teardown(void)
 	sim_net_clear();
 	check_free();
 	copy_reset();
+	free(S.began);
 	if (!S.bad && (gpe_shim_allocs || gpe_shim_bufs))
 		sim_bad("memory", "%ld objects, %ld buffers left over",
 			gpe_shim_allocs, gpe_shim_bufs);
