@@ -47,6 +47,11 @@ enum {
 	 * the directory's log, for all nodes, and for pairs of nodes.
 	 */
 	GPE_SETS_USUAL = GPE_REGIONS_MAX - 2 * GPE_NODES_MAX,
+	/*
+	 * Node sets that the views of a group can go through while an earlier view
+	 * waits for its markers. With more of them, senders wait as well.
+	 */
+	GPE_HIST_USUAL = 8,
 	/* Groups and members of one node. */
 	GPE_GROUPS_MAX = 8192,
 	GPE_LOCALS_MAX = 65536,
@@ -141,9 +146,10 @@ enum {
 	GPE_BLOB_MAX = 5 * 1048576,
 };
 
-/* The tests have a variable for it, since no test has so many node sets. */
+/* The tests have variables for these, since few tests have so many node sets. */
 #ifndef GPE_SETS_MAX
 #define GPE_SETS_MAX		GPE_SETS_USUAL
+#define GPE_HIST		GPE_HIST_USUAL
 #endif
 
 /* All times are in nanoseconds. */

@@ -364,6 +364,10 @@ extern long gpe_shim_fail_in;
 #define GPE_SETS_MAX gpe_shim_sets
 extern u32 gpe_shim_sets;
 
+/* How many changes a group remembers: 1 to GPE_HIST_USUAL. */
+#define GPE_HIST gpe_shim_hist
+extern u32 gpe_shim_hist;
+
 /*
  * From how many members on the changes of a group wait for each other, and how
  * long.

@@ -11,6 +11,7 @@ bool (*gpe_shim_fail)(void);
 long gpe_shim_bufs;
 long gpe_shim_fail_in;
 u32 gpe_shim_sets = GPE_SETS_USUAL;
+u32 gpe_shim_hist = GPE_HIST_USUAL;
 u32 gpe_shim_crowd = GPE_CROWD_USUAL;
 u32 gpe_shim_crowd_ns = GPE_CROWD_NS_USUAL;
 u32 gpe_shim_holder;

@@ -110,6 +110,7 @@
 	X(MARK_MEMBERS, "no marker is needed of a sequencer without members", \
 	  "V5") \
 	X(MARK_OWN, "a lost marker counts for its own sender only", "V5") \
+	X(MARK_FORGOT, "a node sends behind a marker that is forgotten", "V5") \
 	X(OPEN_SKIP, "a newcomer does not wait until the view is open", "V2") \
 	X(NO_WEDGE, "data is accepted after the promise", "V2") \
 	X(CUT_SHORTEST, "the cut has the shortest prefix, not the longest", \
@@ -163,6 +164,9 @@
 	X(ORDER_ANY, "a node that is cut off goes on writing the order", \
 	  "lease") \
 	X(WORD_BROKEN, "a node votes against one that has its word", "lease") \
+	X(WORD_REMOVED, "a word ends when its peer is removed", "lease") \
+	X(DOUBT_STAYS, "a suspended node does not yield while in doubt", \
+	  "V11") \
 	X(LEFT_QUORATE, "a node that accepts a formation keeps its old quorum", \
 	  "V11") \
 	X(WANT_ANEW, "missing items are asked for from the first one again", \

@@ -232,7 +232,8 @@ static void p7_drop(void)
 	b = spend(rest);
 	cut(bit(i), rest & ~bit(k), true);
 	never_out(rest, 10000, "the others should keep their quorum");
-	at_most(&b, 4, 8, "one node that is heard by one other only");
+	settle(rest, 1, "only that node should be left out");
+	at_most(&b, 1, 6, "one node that is heard by one other only");
 	healed(4000);
 }
 
@@ -872,6 +873,7 @@ static const struct {
 	{ "MARK_UNSTABLE", "mark-alone" },
 	{ "MARK_OWN", "mark-alone" },
 	{ "MARK_MEMBERS", "record-alone" },
+	{ "MARK_FORGOT", "mark-far" },
 	{ "AHEAD_LOST", "log-behind" },
 	{ "ASKED_ONCE", "p5-merge" },
 	{ "LINKS_UNSEEN", "asymmetric" },
@@ -909,6 +911,8 @@ static const struct {
 	{ "WANT_ANEW", "much-lacking" },
 	{ "ORDER_ANY", "orderer-cut" },
 	{ "WORD_BROKEN", "orderer-dropped" },
+	{ "WORD_REMOVED", "orderer-removed" },
+	{ "DOUBT_STAYS", "doubt-left" },
 	{ "VOTE_EACH", "kin-votes" },
 	{ "STILL_UNSEEN", "data-lost" },
 };

@@ -76,6 +76,21 @@ static void orderer_dropped(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
+/* A node that has most of the votes by itself removes the sequencer's address. */
+static void orderer_removed(void)
+{
+	S.node[1].votes = 2;
+	S.n_votes = 3;
+	total_talk();
+	S.mix.send = 1000;
+	sim_node_peer(&S.node[1], 0, false);
+	settle(bit(1), BOUND, "the node should go on alone");
+	pass(200);
+	S.mix.send = 50;
+	sim_node_peer(&S.node[1], 0, true);
+	healed(GPE_FLAP_MIN_NS / SIM_MS);
+}
+
 /* Lost packets alone do not hold up the total order. */
 static void orderer_lossy(void)
 {
@@ -107,6 +122,8 @@ const struct sim_scene sim_scenes_lease[] = {
 	  7, orderer_cut },
 	{ "orderer-dropped", "the node that writes the total order is left out",
 	  5, 7, orderer_dropped },
+	{ "orderer-removed", "a node removes the address of the sequencer", 2,
+	  2, orderer_removed },
 	{ "orderer-lossy", "total order on a network with losses", 3, 5,
 	  orderer_lossy },
 	{ 0 }

@@ -321,6 +321,32 @@ static void mark_lost(void)
 }
 
 /*
+ * The same, but the group goes through more sets of nodes than it can remember,
+ * while the marker is missing.
+ */
+static void mark_far(void)
+{
+	u32 a, i, there = 0;
+
+	talk(2);
+	levels(0, 1, 0, 0, 0);
+	gpe_shim_hist = between(1, 3);
+	silent_cluster();
+	for (i = 0; i < 3; i++)
+		there |= bit(at_rank(i, 0));
+	a = at_rank(sim_rand(3), 0);
+	members(there);
+	if (!has_members(there))
+		return;
+	for (i = 0; i < S.n_nodes; i++)
+		tap_region(a, i, BIT_ULL(3) - 1, SIM_DROP);
+	pass(between(20, 60));
+	S.spans[0] = all();
+	pass(between(300, 600));
+	die(bit(a), "the rest should go on without the marker");
+}
+
+/*
  * Only one node has all messages of a view. It dies at a time when it could
  * already be in the next one.
  */
@@ -475,6 +501,8 @@ const struct sim_scene sim_scenes_lost[] = {
 	  safe_lost },
 	{ "mark-lost", "the end of a view is lost, and not what follows", 4, 4,
 	  mark_lost },
+	{ "mark-far", "many nodes join while the end of a view is lost", 7, 7,
+	  mark_far },
 	{ "mark-alone", "only a dead node had all messages of a view", 5, 5,
 	  mark_alone },
 	{ "record-alone", "only dead nodes had an order record", 7, 7,

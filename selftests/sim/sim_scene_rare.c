@@ -69,6 +69,30 @@ static void formation_lost(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
+/*
+ * Policy none. The junior one of two nodes stands still, and the senior dies, so
+ * nobody can tell it whether its epoch is open. Then it meets an older cluster.
+ */
+static void doubt_left(void)
+{
+	const u32 older = bit(0), senior = bit(1), junior = bit(2);
+
+	S.none = true;
+	split(older, true);
+	start(older);
+	settle(older, FORM + BOUND, "the first node should form a cluster");
+	start(senior);
+	settle(senior, FORM + BOUND, "the second node should form another");
+	start(junior);
+	settle(senior | junior, FORM + BOUND, "the third should be let in");
+	stand_still(junior, between(500, 1000));
+	crash(senior);
+	split(older, false);
+	settle(older | junior, 1000 + BOUND, "the two should be one cluster");
+	start(senior);
+	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+}
+
 static u32 deaf_one, deaf_heard;
 
 /*
@@ -120,6 +144,8 @@ const struct sim_scene sim_scenes_rare[] = {
 	  voted_paused },
 	{ "formation-lost", "the leader of a formation dies", 3, 7,
 	  formation_lost },
+	{ "doubt-left", "policy none, no node can end a doubt", 3, 3,
+	  doubt_left },
 	{ "much-lacking", "a node lacks many items when another dies", 10, 10,
 	  much_lacking },
 	{ 0 }

@@ -376,11 +376,46 @@ static void gpe_marks_lost__more_changes_than_remembered(void **state)
 	u_free(net);
 }
 
+/*
+ * The same while the nodes change: the first change is forgotten. A message that was
+ * sent before that is void, and no later one is accepted until the view is installed.
+ */
+static void gpe_past_add__senders_wait(void **state)
+{
+	struct u_sock *old, *answers;
+	u32 dies, i;
+
+	(void)state;
+	gpe_shim_hist = 2;
+	for (dies = 0; dies < 2; dies++) {
+		ask(&old, &answers);
+		for (i = 0; i < 3; i++) {
+			u_push(net, answers, GPE_CAUSAL, 50, 2 + i);
+			u_join(net, r[i ? 0 : 2], "h");
+			u_wait(net, latest(3, "h")->n == 4 + i, 100);
+		}
+		assert_int_equal(u_send(net, answers, GPE_CAUSAL, 50, 5),
+				 -EAGAIN);
+		assert_int_equal(answers->block, GPE_BLOCK_VIEW);
+		if (dies) {
+			nobody_has_it(old, 4);
+		} else {
+			net->filter = NULL;
+			u_push(net, answers, GPE_CAUSAL, 50, 5);
+			u_wait(net, u_msgs(old) == 5, 1000);
+		}
+		u_check(net);
+		u_free(net);
+	}
+	gpe_shim_hist = GPE_HIST_USUAL;
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_marks_lost__answer_without_its_question),
 		cmocka_unit_test(gpe_marks_lost__more_changes_than_remembered),
+		cmocka_unit_test(gpe_past_add__senders_wait),
 		cmocka_unit_test(
 			gpe_mark_lost__unknown_to_a_node_that_is_behind),
 		cmocka_unit_test(

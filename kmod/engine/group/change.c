@@ -44,38 +44,18 @@ static struct gpe_set gpe_region_for(struct gpe_run *run, struct gpe_set mask)
 	return mask;
 }
 
-/*
- * Which change can be forgotten? One whose next change has the same nodes and
- * region before it: both markers are in the same streams, so if the first
- * marker is lost, the second one is lost as well. Otherwise the oldest change.
- */
-static u32 gpe_hist_spare(const struct gpe_group *grp)
-{
-	u32 i;
-
-	for (i = 0; i + 1 < grp->n_hist; i++)
-		if (gpe_set_same(grp->hist[i].prev_mask,
-				 grp->hist[i + 1].prev_mask) &&
-		    gpe_set_same(grp->hist[i].prev_region,
-				 grp->hist[i + 1].prev_region))
-			return i;
-	return 0;
-}
-
 /* Remembers @change, and the view that it ends. */
-static void gpe_group_hist(struct gpe_group *grp, u64 change)
+static void gpe_group_hist(struct gpe_run *run, struct gpe_group *grp,
+			   u64 change)
 {
-	if (grp->n_hist == GPE_HIST) {
-		u32 i = gpe_hist_spare(grp);
+	const struct gpe_hist h = { .change = change,
+				    .prev_region = grp->region,
+				    .prev_mask = grp->mask };
+	const struct gpe_stage *now = gpe_stage_now(run, grp);
+	u64 forgotten = gpe_past_add(&grp->past, &h);
 
-		grp->n_hist--;
-		memmove(&grp->hist[i], &grp->hist[i + 1],
-			(grp->n_hist - i) * sizeof(grp->hist[0]));
-	}
-	grp->hist[grp->n_hist].change = change;
-	grp->hist[grp->n_hist].prev_mask = grp->mask;
-	grp->hist[grp->n_hist].prev_region = grp->region;
-	grp->n_hist++;
+	if (forgotten > (now ? now->change : 0))
+		grp->forgotten = forgotten;
 }
 
 /*
@@ -167,16 +147,16 @@ int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
 		if (!st)
 			return -ENOMEM;
 	}
+	gpe_group_hist(run, grp, change);
 	if (st) {
 		st->change = change;
 		st->silent = gpe_view_quiet(view);
 		st->prev_mask = grp->mask;
-		st->prev_region = grp->region;
+		st->past = grp->past;
 		list_add_tail(&st->list, &grp->stages);
 	}
 	if (old)
 		gpe_stage_close(run, last, old, change);
-	gpe_group_hist(grp, change);
 	gpe_group_enter(run, grp, view, mask, region, false);
 	return 0;
 }
@@ -200,7 +180,6 @@ static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
 	st->region = region;
 	st->prev_mask = GPE_SET_NONE;
 	st->forced = false;
-	st->broken = GPE_SET_NONE;
 	st->opens = GPE_SET_NONE;
 	st->open_sent = false;
 	st->safe = false;
@@ -230,7 +209,8 @@ int gpe_group_reopen(struct gpe_run *run, struct gpe_group *grp,
 		region = gpe_region_for(run, mask);
 	if (gpe_credit_prepare(run, grp, mask, 0))
 		return -ENOMEM;
-	grp->n_hist = 0;
+	grp->past.n = 0;
+	grp->forgotten = 0;
 	/*
 	 * If the last member is gone, its clients are out: for them there is an
 	 * end stage.
@@ -284,10 +264,9 @@ void gpe_group_force(struct gpe_run *run, struct gpe_group *grp)
 		st->rec_done = gpe_recs_end(&run->opening, st->region);
 		list_del_init(&st->open_link);
 		list_del_init(&st->closing);
-		if (st->change && st->view) {
-			st->broken = gpe_stage_broken(st, &run->opening);
-			gpe_stage_void(run, st, st->broken);
-		}
+		if (st->change && st->view)
+			gpe_stage_void(run, st,
+				       gpe_stage_broken(st, &run->opening));
 	}
 	gpe_group_work(run, grp);
 }

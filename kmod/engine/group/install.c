@@ -25,6 +25,7 @@
 #include "stream/region.h"
 #include "group/credit.h"
 #include "group/deliver.h"
+#include "group/grant.h"
 #include "group/local.h"
 #include "group/mark.h"
 #include "group/order.h"
@@ -145,6 +146,11 @@ static bool gpe_stage_install(struct gpe_run *run, struct gpe_stage *st)
 	st->installed = true;
 	if (st->epoch == run->ep.epoch)
 		gpe_credit_installed(run, grp, st->change);
+	if (st->epoch == run->ep.epoch && grp->forgotten &&
+	    st->change >= grp->forgotten) {
+		grp->forgotten = 0;
+		gpe_credit_wake(run, grp);
+	}
 	gpe_stage_locals(run, st);
 	if (st->safe ||
 	    (st->follows && gpe_set_has(st->prev_mask, run->ep.self) &&

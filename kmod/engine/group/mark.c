@@ -88,6 +88,32 @@ bool gpe_marks_flush(struct gpe_run *run)
 }
 
 /*
+ * An earlier change with the same nodes and region is not needed any more: its markers
+ * are in the same streams, so if one of them is lost, that of @h is lost as well.
+ */
+u64 gpe_past_add(struct gpe_past *past, const struct gpe_hist *h)
+{
+	u64 forgotten = 0;
+	u32 i;
+
+	for (i = 0; i < past->n; i++)
+		if (gpe_set_same(past->hist[i].prev_mask, h->prev_mask) &&
+		    gpe_set_same(past->hist[i].prev_region, h->prev_region))
+			break;
+	if (i == GPE_HIST) {
+		i = 0;
+		forgotten = past->hist[0].change;
+	}
+	if (i < past->n) {
+		past->n--;
+		memmove(&past->hist[i], &past->hist[i + 1],
+			(past->n - i) * sizeof(*h));
+	}
+	past->hist[past->n++] = *h;
+	return forgotten;
+}
+
+/*
  * Does the cut lack @rank's marker for @change? If the cut has no entry for
  * that stream, no old node has received a marker in it in this epoch.
  */
@@ -126,20 +152,18 @@ static struct gpe_set gpe_marks_lost(const struct gpe_hist *h,
  * of dead nodes in @st are then void: they may depend on others that are lost
  * too, and a member that is new in the view could not notice that. All nodes
  * find the same result, since the cut tells them which markers are there.
+ *
+ * Changes that @st has forgotten do not matter: a node that has sent in @st had
+ * installed their views, so their markers are not lost.
  */
 struct gpe_set gpe_stage_broken(const struct gpe_stage *st,
 				const struct gpe_opening *op)
 {
-	/* grp->hist may have forgotten this change. */
-	const struct gpe_hist own = { .change = st->change,
-				      .prev_region = st->prev_region,
-				      .prev_mask = st->prev_mask };
-	const struct gpe_group *grp = st->grp;
-	struct gpe_set lost = gpe_marks_lost(&own, op);
+	struct gpe_set lost = GPE_SET_NONE;
 	u32 i;
 
-	for (i = 0; i < grp->n_hist && grp->hist[i].change <= st->change; i++)
-		lost = gpe_set_or(lost, gpe_marks_lost(&grp->hist[i], op));
+	for (i = 0; i < st->past.n; i++)
+		lost = gpe_set_or(lost, gpe_marks_lost(&st->past.hist[i], op));
 	return gpe_set_empty(lost) ? lost :
 				     gpe_set_minus(st->mask, op->survivors);
 }

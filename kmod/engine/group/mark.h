@@ -13,6 +13,21 @@
 struct gpe_opening;
 struct gpe_stage;
 
+/* @change of a group, and nodes and region of the view that it ended. */
+struct gpe_hist {
+	u64 change;
+	struct gpe_set prev_region;
+	struct gpe_set prev_mask;
+};
+
+/* The @n changes whose markers a view depends on, the oldest first. */
+struct gpe_past {
+	struct gpe_hist hist[GPE_HIST_USUAL];
+	u32 n;
+};
+
+/* Adds @h to @past. Returns the change that there is no room for any more, or 0. */
+u64 gpe_past_add(struct gpe_past *past, const struct gpe_hist *h);
 /* Is there anything to do for gpe_marks_flush()? */
 static inline bool gpe_marks_due(const struct gpe_run *run)
 {

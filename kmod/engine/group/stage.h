@@ -9,6 +9,7 @@
 
 #include "gpe.h"
 #include "base/set.h"
+#include "group/mark.h"
 
 struct gpe_group;
 struct gpe_region;
@@ -48,7 +49,6 @@ struct gpe_sender {
  *	begun, or clients have come or gone
  * @reads: this node has members in the view, not just clients
  * @forced: its epoch has ended: no more messages, markers or OPENs will come
- * @broken: ranks whose messages of this stage are void
  * @closing_change: change that ended the view, 0: none has
  * @opens: ranks that have sent OPEN for @change
  * @open_sent: this node has sent OPEN, or is about to
@@ -72,6 +72,7 @@ struct gpe_sender {
  * @ones: messages to one member that wait for the view
  * @nones: messages of order none
  * @tally: what lossy.c counts; NULL: no such message yet
+ * @past: gpe_group.past as of @change
  * @sender: one for each node in @mask, by gpe_set_index()
  */
 struct gpe_stage {
@@ -89,7 +90,6 @@ struct gpe_stage {
 	struct gpe_set mask;
 	struct gpe_set region;
 	struct gpe_set prev_mask;
-	struct gpe_set prev_region;
 	bool silent;
 	bool reads;
 	bool forced;
@@ -102,7 +102,6 @@ struct gpe_stage {
 	struct list_head wait;
 	u64 wait_rec;
 	u64 wait_seq;
-	struct gpe_set broken;
 	u64 closing_change;
 	struct gpe_set opens;
 	u64 position;
@@ -117,6 +116,7 @@ struct gpe_stage {
 	struct list_head ones;
 	struct list_head nones;
 	struct gpe_tally *tally;
+	struct gpe_past past;
 	struct gpe_sender sender[];
 };
 

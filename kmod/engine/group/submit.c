@@ -518,7 +518,7 @@ static int gpe_submit_do(struct gpe_run *run, struct gpe_ev_submit *ev)
 		dst = gpe_submit_dst(run, grp, &ev->dst, &client);
 		if (dst < 0)
 			return dst;
-	} else if (grp->props.founding) {
+	} else if (grp->props.founding || grp->forgotten) {
 		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_VIEW);
 	}
 	if (ev->level == GPE_LOSSY)

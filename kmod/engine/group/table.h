@@ -11,23 +11,14 @@
 #include "base/epoch.h"
 #include "base/run.h"
 #include "wire/item.h"
+#include "group/mark.h"
 
 struct gpe_copies;
 struct gpe_region;
 struct gpe_unread;
 
-/* Changes that a group remembers in an epoch, for gpe_stage_broken(). */
-#define GPE_HIST 8
-
 /* Value of gpe_group.left_change: no grant before a view of this epoch is installed. */
 #define GPE_LEFT_EPOCH U64_MAX
-
-/* @change of a group, and nodes and region of the view that it ended. */
-struct gpe_hist {
-	u64 change;
-	struct gpe_set prev_region;
-	struct gpe_set prev_mask;
-};
 
 /**
  * struct gpe_group - a group of the directory
@@ -49,6 +40,9 @@ struct gpe_hist {
  *	clients
  * @credits: struct gpe_credit for each node of @latest; empty without local
  *	members and clients
+ * @past: the changes of this epoch that led to @latest
+ * @forgotten: a change that @past has no room for, and whose view is not installed
+ *	here yet; 0: none. Until then this node sends no message to all
  */
 struct gpe_group {
 	struct rb_node by_name; /* in run->groups_by_name; dead: run->dying */
@@ -77,8 +71,8 @@ struct gpe_group {
 	struct gpe_copies *copies; /* NULL: no state transfer */
 	u8 grant_rank;		/* rank that has the grant, 0xff: none */
 	u64 left_change;		/* no grant before this change is installed */
-	struct gpe_hist hist[GPE_HIST];
-	u32 n_hist;
+	struct gpe_past past;
+	u64 forgotten;
 	struct list_head waiting; /* in run->waiting: a submit was refused */
 	u64 woken_ns;		/* when its senders were last woken */
 	u64 slow_ns;		/* when others were told last that members here
