@@ -82,6 +82,27 @@ static void gpe_want__the_first_begins_and_others_take(void **state)
 	u_free(net);
 }
 
+/* A change is applied again if any of its allocations fails. It is one copy still. */
+static void gpe_copies_note__applied_again(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = sharer(net, 0, GPE_SHARE_GIVE), *b;
+	struct gpe_group_info info;
+	u32 i;
+
+	(void)state;
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
+	b = sharer(net, 1, GPE_SHARE_GIVE);
+	for (i = 1; i < 10; i++) {
+		u_wait(net, u_recs(b, GPE_REC_COPY) == i, 5000);
+		gpe_group_find(net->node[0].engine, "g", &info);
+		assert_int_equal(info.state_tries, i);
+		net->node[0].fail_in = i;
+		copied(net, b, GPE_COPY_AGAIN);
+	}
+	u_free(net);
+}
+
 /* A member that has the state, and cannot give it, is asked for nothing. */
 static void gpe_want__nobody_can_give(void **state)
 {
@@ -257,6 +278,7 @@ int main(void)
 		cmocka_unit_test(gpe_want__the_first_begins_and_others_take),
 		cmocka_unit_test(gpe_donor_free__takers_wait_their_turn),
 		cmocka_unit_test(gpe_may_shed__one_of_two_keeps_the_state),
+		cmocka_unit_test(gpe_copies_note__applied_again),
 		cmocka_unit_test(gpe_want__nobody_can_give),
 		cmocka_unit_test(gpe_founder__has_kept_most),
 		cmocka_unit_test(gpe_dir_load__holders),

@@ -298,6 +298,30 @@ static void gpe_dir_refuse__many_at_once(void **state)
 	}
 }
 
+/* Rank 0 refuses a port of another node, while its own of that number waits. */
+static void gpe_dir_refuse__same_port_on_rank_0(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	u32 senior = net->node[0].engine->run.ep.self;
+	struct u_sock *waits, *refused;
+
+	(void)state;
+	u_member(net, senior, "g");
+	u_member(net, !senior, "g");
+	gpe_shim_crowd = 1;
+	net->node[senior].engine->crowd_at = U64_MAX / 2;
+	waits = u_join(net, senior, "g");
+	gpe_shim_crowd = GPE_CROWD_USUAL;
+	refused = u_connect(net, !senior, "none");
+	assert_int_equal(waits->port, refused->port);
+	u_wait(net, !refused->bound, 1000);
+	assert_true(waits->bound && !waits->attached);
+	net->node[senior].engine->crowd_at = 0;
+	u_member(net, senior, "g");
+	assert_true(waits->attached);
+	u_free(net);
+}
+
 /* ---- names ---- */
 
 static void gpe_name_ok__allowed_characters(void **state)
@@ -752,6 +776,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_dir_join__views_list_new_members),
+		cmocka_unit_test(gpe_dir_refuse__same_port_on_rank_0),
 		cmocka_unit_test(gpe_dir_join__longest_name),
 		cmocka_unit_test(gpe_dir_leave__last_view_then_gone),
 		cmocka_unit_test(

@@ -90,6 +90,24 @@ static void gpe_lease_update__heard_again_in_time(void **state)
 	u_free(net);
 }
 
+/* The others remove the sequencer from their peers. Their word holds all the same. */
+static void gpe_word_until__peer_removed(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s = group_on_all(net);
+	struct gpe_event ev = { .type = GPE_EV_PEER_DEL };
+	u32 i = s->node->index;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	ev.peer.path = i;
+	u_event(net, (i + 1) % 3, &ev);
+	u_event(net, (i + 2) % 3, &ev);
+	u_wait(net, u_one_view(net, 7 & ~(1U << i)), 2000);
+	assert_false(may_send(net, s, GPE_TOTAL));
+	u_free(net);
+}
+
 /*
  * The senior of two can decide the next view alone, so it needs no word of the
  * other.
@@ -143,6 +161,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_lease_update__ends_before_the_others_go_on),
 		cmocka_unit_test(gpe_lease_update__heard_again_in_time),
+		cmocka_unit_test(gpe_word_until__peer_removed),
 		cmocka_unit_test(gpe_lease_update__senior_of_two),
 		cmocka_unit_test(gpe_backed_at__answers_take_longer),
 	};
