@@ -43,7 +43,9 @@ finish() {
 		echo "ok - $name: $ok passed ($((SECONDS - start)) s)"
 	else
 		echo "not ok - $name: $ok passed, $bad failed ($((SECONDS - start)) s)"
-		tr -d '\r' <"$log" | grep -E '^ *not ok|violated|rror' | head -n 10
+		tr -d '\r' <"$log" | grep -B 20 -m 3 '^ *not ok' | grep -v '^ *ok '
+		tr -d '\r' <"$log" | grep -E 'violated|rror' |
+			grep -vE '^ *(ok |# Totals)' | head -n 10
 		tail -n 20 "$log" | sed 's/^/    /'
 	fi
 }

@@ -131,12 +131,14 @@ node_config() {
 	on_host "$i" gsockctl bearer add "$(addr "$i")"
 }
 
-# view_is N HOW_MANY: the view of node N has so many nodes.
+# view_is N HOW_MANY: the view of node N has so many nodes. A suspended node
+# still shows the view that it was in; that does not count.
 view_is() {
 	in_node "$1" gsockctl -j node show | awk -v want="$2" '
+		/"state": *"suspended"/ { out = 1 }
 		/"nodes"/ { in_view = 1 }
 		/"votes"/ && in_view { n++ }
-		END { exit n + 0 != want }'
+		END { exit out || n + 0 != want }'
 }
 
 # last_view LOG HOW_MANY: the last view in a member's log has so many members.

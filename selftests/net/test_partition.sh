@@ -177,8 +177,13 @@ left_out() {
 		[ "$(epoch "${rest%%$'\n'*}")" = "$e" ] &&
 		[ $(($(ballots $rest) - was)) -le 6 ]
 }
+# No member has been suspended since it was last resumed.
+all_resumed() {
+	awk '/^(suspended|resumed)/ { last[FILENAME] = $1 }
+		END { for (f in last) if (last[f] ~ /^suspended/) exit 1 }' "$dir"/m?
+}
 all_back() {
-	wait_for 60 all_in_view 5 1 2 3 4 5 &&
+	wait_for 60 all_in_view 5 1 2 3 4 5 && wait_for 20 all_resumed &&
 		wait_for 20 views 5 1 2 3 4 5
 }
 
