@@ -25,7 +25,7 @@ trap 'rm -rf "$tmp"' EXIT
 unseen() {
 	case $1 in
 	NO_DOUBT) echo 'a history does not say when a node acts' ;;
-	CREDIT_ANY | GRANT_BUSY)
+	CREDIT_ANY | GRANT_BUSY | UNREAD_FORGOT)
 		echo 'a history does not say what is unread'
 		;;
 	LAST_UNSAID) echo 'a member that left need not read its last view' ;;
@@ -36,9 +36,24 @@ unseen() {
 		;;
 	DECISION_MUTE | FLUSH_WAITS | READY_BLIND | JOIN_BLIND | INC_ANY | \
 		INC_KEPT | FORM_FRESH | EPOCH_WALL | LEAD_ANY | \
-		MARK_CREDIT)
+		MARK_CREDIT | WAIT_FIXED | STILL_UNSEEN | LEFT_QUORATE | DOUBT_STAYS)
 		echo 'a history does not say how long something takes'
 		;;
+	STATE_BUSY | STATE_ONCE)
+		echo 'a history does not say that a member waits for the state'
+		;;
+	VOTE_EACH) echo 'a history does not say how many votes are expected' ;;
+	*) return 1 ;;
+	esac
+}
+
+# unrecorded MUTANT: prints which part of the engine this fault is in, if histories
+# have no lines about that part; else fails.
+unrecorded() {
+	case $1 in
+	CLIENT_CREDIT | CLIENT_PLACE | CLIENT_SEEN) echo clients ;;
+	LOSSY_TWICE | LOSSY_ANY) echo 'best-effort messages' ;;
+	OWN_ONCE) echo owners ;;
 	*) return 1 ;;
 	esac
 }
@@ -161,6 +176,10 @@ judge_bad() {
 	property=${line%%,*} seed=${line##* }
 	[[ $line == *", scene "* ]] && scene=${line#*, scene } &&
 		scene=${scene%,*}
+	if why=$(unrecorded "$name"); then
+		result "$name" "$property" '' '' "not seen: a history has no $why"
+		return 3
+	fi
 	why=$(unseen "$name")
 	[[ $property == V* ]] ||
 		why='a history does not show time and numbers of views'
