@@ -197,6 +197,7 @@ void gsk_peer_reset(struct gsk_peer *peer)
 	peer->narrow = 0;
 	peer->way = NULL;
 	peer->way_turn = 0;
+	peer->heard_by = 0;
 	peer->up = false;
 	peer->cut = false;
 	peer->cut_told = false;
