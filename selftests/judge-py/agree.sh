@@ -83,8 +83,11 @@ agreed=0 judged=0 large=0
 judge_good() {
 	local file
 	"$judge" --each "$tmp"/h/*.jsonl >"$tmp/c" 2>&1
-	printf '%s\n' "$tmp"/h/*.jsonl |
-		xargs -P 2 -n 5 python3 "$second" --each >"$tmp/p" 2>&1
+	# Each process has a file of its own, or their lines could be mixed.
+	# shellcheck disable=SC2016 # The inner shell has the arguments.
+	printf '%s\n' "$tmp"/h/*.jsonl | xargs -P 2 -n 5 \
+		sh -c 'python3 "$0" --each "$@" >"$1.said" 2>&1' "$second"
+	cat "$tmp"/h/*.said >"$tmp/p"
 	for file in "$tmp"/h/*.jsonl; do
 		judged=$((judged + 1))
 		if grep -q "^judge: $file: .* 0 violations$" "$tmp/c" &&
