@@ -108,6 +108,25 @@ static void gpe_word_until__peer_removed(void **state)
 	u_free(net);
 }
 
+/* Another node answers at the sequencer's address. The others wait for its lease. */
+static void gpe_word_until__address_taken(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 i = group_on_all(net)->node->index;
+	u64 lease;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	lease = net->node[i].engine->run.lease_ns - net->node[i].skew;
+	u_kill(net, i);
+	net->node[i].cfg.id += 100;
+	u_start(net, i);
+	u_wait(net, net->node[(i + 1) % 3].engine->run.ep.seat[0].id != i + 1,
+	       2000);
+	assert_true(net->now >= lease);
+	u_free(net);
+}
+
 /*
  * The senior of two can decide the next view alone, so it needs no word of the
  * other.
@@ -162,6 +181,7 @@ int main(void)
 		cmocka_unit_test(gpe_lease_update__ends_before_the_others_go_on),
 		cmocka_unit_test(gpe_lease_update__heard_again_in_time),
 		cmocka_unit_test(gpe_word_until__peer_removed),
+		cmocka_unit_test(gpe_word_until__address_taken),
 		cmocka_unit_test(gpe_lease_update__senior_of_two),
 		cmocka_unit_test(gpe_backed_at__answers_take_longer),
 	};

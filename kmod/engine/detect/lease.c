@@ -172,7 +172,7 @@ u64 gpe_word_until(const struct gpe_node *node, const struct gpe_epoch *next)
 	u64 until = 0;
 	u32 i, k;
 
-	/* It is not known any more which node was behind a removed path. */
+	/* It is not known any more which node has got this word. */
 	if (node->detect->word_ns)
 		until = node->detect->word_ns + gpe_word_len(node);
 	for (i = 0; i < node->paths_end; i++) {

@@ -213,6 +213,9 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 	if (!gpe_path_free(node, p, pkt))
 		return false;
+	/* A node whose address was taken by another one may still run. */
+	if (p->id != pkt->src)
+		node->detect->word_ns = max(node->detect->word_ns, p->word_ns);
 	if (p->id)
 		gpe_path_leave(node, p);
 	gpe_path_reset(node, p);

@@ -152,7 +152,8 @@ struct gpe_path {
  * @new_due: paths where a new incarnation has to answer a probe
  * @floor_ns: silence before this does not count: a new epoch, or a pause
  * @doubt_ns: when the doubt began; only answers to later probes count
- * @word_ns: the latest gpe_path.word_ns of the paths that were removed
+ * @word_ns: the latest gpe_path.word_ns of the paths that were removed, or that
+ *	lead to another node now
  * @silent: ranks that were silent for too long
  * @gone: ranks whose node has restarted: another incarnation is there
  * @bye: ranks that said goodbye
