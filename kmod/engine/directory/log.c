@@ -428,7 +428,8 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 
 	grp = gpe_log_group(node, log, &ret);
 	if (!grp) {
-		gpe_count(&node->run, GPE_CNT_DROP_PLACE);
+		if (!ret)
+			gpe_count(&node->run, GPE_CNT_DROP_PLACE);
 		return ret;
 	}
 	made = !grp->latest->n;
