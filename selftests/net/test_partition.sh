@@ -43,6 +43,13 @@ outs() {
 	local i
 	for i in "$@"; do cat "$dir/m$i"; done | grep -c '^suspended'
 }
+# away NODE...: a member on one of these nodes is suspended, and not resumed since.
+away() {
+	awk '/^(suspended|resumed)/ { last[FILENAME] = $1 }
+		END { for (f in last) n += last[f] ~ /^suspended/; exit !n }' \
+		"${@/#/$dir/m}"
+}
+all_resumed() { ! away 1 2 3 4 5; }
 quorum() { in_node "$1" gsockctl node show | grep -q "^quorum *$2"; }
 state() { in_node "$1" gsockctl node show | grep -q "^state *$2"; }
 states() {
@@ -149,7 +156,7 @@ scene() {
 		tc filter del dev "v$i" ingress 2>/dev/null
 		link_heal "$i"
 	done
-	wait_for 60 all_in_view 5 1 2 3 4 5
+	wait_for 60 all_in_view 5 1 2 3 4 5 && wait_for 20 all_resumed
 }
 
 # ---- five nodes: links ----
@@ -169,21 +176,16 @@ left_out() {
 	local out=$1 was=$2 rest e
 	rest=$(others "$out")
 	# shellcheck disable=SC2086
-	wait_for 6 views 4 $rest && wait_for 10 has "$out" '^suspended' ||
-		return
+	wait_for 6 views 4 $rest && wait_for 10 away "$out" || return
 	e=$(epoch "${rest%%$'\n'*}")
 	# shellcheck disable=SC2086
 	stays 2 all_in_view 4 $rest &&
 		[ "$(epoch "${rest%%$'\n'*}")" = "$e" ] &&
 		[ $(($(ballots $rest) - was)) -le 6 ]
 }
-# No member has been suspended since it was last resumed.
-all_resumed() {
-	awk '/^(suspended|resumed)/ { last[FILENAME] = $1 }
-		END { for (f in last) if (last[f] ~ /^suspended/) exit 1 }' "$dir"/m?
-}
 all_back() {
-	wait_for 60 all_in_view 5 1 2 3 4 5 && wait_for 20 all_resumed &&
+	wait_for 60 all_in_view 5 1 2 3 4 5 &&
+		wait_for 20 states normal 1 2 3 4 5 && wait_for 20 all_resumed &&
 		wait_for 20 views 5 1 2 3 4 5
 }
 
@@ -224,7 +226,7 @@ p3_one_way() {
 	lose 1 2 2 3 3 4 4 5 5 1 || return
 	for i in 1 2 3 4 5; do
 		wait_for 10 state "$i" "$out" &&
-			wait_for 5 has "$i" '^suspended' || return
+			wait_for 5 away "$i" || return
 	done
 	was=$(ballots 1 2 3 4 5)
 	stays 3 states "$out" 1 2 3 4 5 &&
@@ -526,11 +528,14 @@ two_tie() {
 check 'two-tie: of two nodes the senior goes on, the junior is suspended' \
 	two_tie
 senior_reboots() {
+	local n
+	n=$(count 2 '^resumed')
 	end m1
 	reboot 1 2 || return
 	wait_for 20 all_in_view 2 1 2 || return
 	member 1 m1 two
-	wait_for 10 views 2 1 2 && has 2 '^resumed' && flows 1 1 2
+	wait_for 10 views 2 1 2 && [ "$(count 2 '^resumed')" -gt "$n" ] &&
+		flows 1 1 2
 }
 check 'senior-reboots: both form a new cluster when the senior has restarted' \
 	senior_reboots
