@@ -134,6 +134,11 @@ check 'jobs: all are done, though one worker dies and one is cut off' queue
 again() { has_line client '.*: again, its worker is gone'; }
 check 'jobs: those of the dead worker are given to another one' again
 
+gives_up() {
+	in_node 3 timeout $((40 * scale)) map values get color 2>&1 | grep '^map: values: '
+}
+check 'map: a client on a node that is cut off gives up' gives_up
+
 kill "${pid[w1]}" "${pid[w3]}"
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

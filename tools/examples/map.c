@@ -88,6 +88,7 @@ int main(int argc, char **argv)
 	/* A client. Each member answers once all nodes have the command: one will do. */
 	if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
 	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) ||
 	    connect(fd, (void *)&group, sizeof(group)) ||
 	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3], argc > 4 ? argv[4] : "") < 0 ||
 	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
