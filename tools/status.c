@@ -185,7 +185,7 @@ static void judge_alone(struct report *r)
 		    "them, and use one gsockctl peer add for each node");
 	else if (!discovers)
 		say(r->problems,
-		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS; or gsockctl bearer del ADDRESS, and add it again with discover on");
+		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS, here and there; or gsockctl bearer del ADDRESS, and add it again with discover on");
 	else
 		say(r->problems,
 		    "alone: no other node of cluster %s is found: do others discover, too, and is UDP port %u used and open on all hosts?",
@@ -484,7 +484,7 @@ static void judge_others(struct report *r)
 	r->deaf = peers > 1 && !up && !r->now->strangers;
 	if (r->deaf)
 		say(r->problems,
-		    "none of %u peers is heard: do they run, and is UDP port %u open on this host?",
+		    "none of %u peers is heard: do they run, with this node as a peer, and is UDP port %u open on this host?",
 		    peers, r->port);
 	for (p = r->now->strangers; p; p = gsock_rec_next(p))
 		judge_stranger(r, p);
