@@ -186,7 +186,8 @@ judge_bad() {
 	why=$(unseen "$name")
 	[[ $property == V* ]] ||
 		why='a history does not show time and numbers of views'
-	for last in "$seed" $((seed + 40)); do
+	# A run with a history has no clients, so the same seed may not show the fault.
+	for last in "$seed" $((seed + 40)) $((seed + 200)); do
 		condemned "$name" "$seed" "$last" "$property" "$scene"
 		ret=$?
 		if [ $ret = 1 ] && [ -n "$why" ] && [ "$c" = "$p" ]; then
