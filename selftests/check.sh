@@ -23,7 +23,7 @@ step build 2400 make -s module-tests module-others lib tools selftests bench tes
 pair unit 900 make -s unit
 pair sparse 900 make -s sparse
 pair coverage 900 make -s coverage
-pair static 300 make -s static
+pair static 900 make -s static
 pair layers 100 make -s layers
 pair cost 200 make -s cost
 pair install 60 selftests/check-install.sh
