@@ -351,6 +351,20 @@ static void storm(void)
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
 }
 
+/*
+ * Packets that are under way still arrive. A large message takes a round trip for each
+ * window, so it gets the 40 round trips of V11 if it needs them.
+ */
+static void drain(void)
+{
+	u32 i, trips = 4;
+
+	sim_run(S.now + (big() ? 1000 : 3000) * SIM_MS + trips * S.rtt_ns);
+	for (i = 0; i < S.n_nodes; i++)
+		for (; S.node[i].payload && trips < 40; trips++)
+			sim_run(S.now + S.rtt_ns);
+}
+
 void sim_seed(const struct sim_case *c)
 {
 	u32 i;
@@ -365,9 +379,7 @@ void sim_seed(const struct sim_case *c)
 		sim_run(S.now + 100 * SIM_MS);
 	if (!S.bad && !settled())
 		why_not();
-	/* Packets that are under way still arrive. */
-	if (!S.bad)
-		sim_run(S.now + (big() ? 1000 : 3000) * SIM_MS + 4 * S.rtt_ns);
+	drain();
 	for (i = 0; i < S.n_nodes && !S.bad; i++)
 		if (S.node[i].engine)
 			sim_read(&S.node[i], true);
