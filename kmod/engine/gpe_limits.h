@@ -88,6 +88,8 @@ enum {
 	GPE_LOSSY_MAX = 1024,
 	/* Members among which one is chosen for a message to any. */
 	GPE_ANY_LOOKS = 32,
+	/* A member with room for so many such messages has its turn. */
+	GPE_ANY_PLENTY = 8,
 	/* Receivers of a message to some members. */
 	GPE_SOME_MAX = 64,
 

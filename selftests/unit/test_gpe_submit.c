@@ -324,6 +324,50 @@ static void gpe_submit_any__most_room(void **state)
 	u_free(net);
 }
 
+/* Nodes that were in the group earlier have granted more. That earns them no more. */
+static void gpe_submit_any__members_take_turns(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3], *client;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	client = u_connect(net, 0, "g");
+	u_run(net, 100 * U_MS);
+	for (i = 0; i < 3000; i++) {
+		assert_int_equal(u_ask(net, client, true, 7, 8, i + 1), 0);
+		u_run(net, U_MS);
+	}
+	for (i = 0; i < 3; i++)
+		assert_int_equal(questions(s[i]), 1000);
+	u_free(net);
+}
+
+/* No member has plenty of room for such messages, so the one with the most gets them. */
+static void gpe_submit_any__room_is_short(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3];
+	struct gpe_addr slow;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	u_run(net, 100 * U_MS);
+	net->node[2].hold = true;
+	slow = u_addr(s[2]);
+	assert_int_equal(u_send_to(net, s[0], &slow, 150000, 100), 0);
+	for (i = 0; i < 6; i++) {
+		u_run(net, 100 * U_MS);
+		assert_int_equal(u_ask(net, s[0], true, 7, 100000, i + 1), 0);
+	}
+	u_wait(net, questions(s[1]) == 6, 1000);
+	u_free(net);
+}
+
 static void gpe_submit_any__member_without_state_comes_last(void **state)
 {
 	struct u_net *net = pair(NULL);
@@ -441,6 +485,8 @@ int main(void)
 		cmocka_unit_test(gpe_submit_some__all_or_none),
 		cmocka_unit_test(gpe_submit_some__no_cell),
 		cmocka_unit_test(gpe_submit_any__most_room),
+		cmocka_unit_test(gpe_submit_any__members_take_turns),
+		cmocka_unit_test(gpe_submit_any__room_is_short),
 		cmocka_unit_test(gpe_submit_any__member_without_state_comes_last),
 		cmocka_unit_test(gpe_take_one__receiver_has_left),
 		cmocka_unit_test(gpe_submit_msg__no_cell),

@@ -167,17 +167,21 @@ static bool gpe_awaits_state(const struct gpe_group *grp,
 /*
  * Chooses a member for @ev->to_any. It looks at some members at a time, since a
  * view may have thousands, from the one behind the last receiver on.
+ * Members with plenty of room take turns. More room than that does not tell who reads
+ * faster: nodes say their limits seldom, and never take back what they have granted.
+ * Otherwise the one with the most room is chosen, near ones first.
  * -EHOSTUNREACH: the sender is alone.
  */
 static int gpe_submit_any(struct gpe_run *run, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 left = min_t(u32, view->n, GPE_ANY_LOOKS), i = grp->dst_at;
+	u32 left = min_t(u32, view->n, GPE_ANY_LOOKS), i = grp->any_at;
+	u64 plenty = (u64)GPE_ANY_PLENTY * gpe_cost(ev->len);
 	const struct gpe_addr *best = NULL;
 	u64 most = 0;
 
-	while (left--) {
+	while (left-- && most <= 2 * plenty) {
 		const struct gpe_addr *addr = &view->m[++i % view->n].addr;
 		int rank = gpe_rank_of(run, addr->node, addr->inc);
 		u64 room;
@@ -193,11 +197,12 @@ static int gpe_submit_any(struct gpe_run *run, struct gpe_group *grp,
 			continue;
 		best = addr;
 		most = room;
-		/* gpe_submit_dst() looks there first. */
-		grp->dst_at = i % view->n;
+		grp->any_at = i % view->n;
 	}
 	if (!best)
 		return -EHOSTUNREACH;
+	/* gpe_submit_dst() looks there first. */
+	grp->dst_at = grp->any_at;
 	ev->dst = *best;
 	ev->to_one = true;
 	return 0;

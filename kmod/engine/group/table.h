@@ -55,6 +55,7 @@ struct gpe_group {
 	struct gpe_set readers;
 	struct gpe_set region;
 	u32 dst_at;		/* where gpe_submit_dst() begins to search */
+	u32 any_at;		/* the last choice of gpe_submit_any() */
 	void *host;
 	struct list_head locals;
 	struct list_head clients;
