@@ -57,6 +57,8 @@ back() {
 		wait_for 10 wrote eve && end eve && wait_for 10 last ann leads
 }
 check 'leader: when it is killed, the next one leads' back
+led_twice() { [ "$(uniq "$dir/ann.log" | grep -cx leads)" = 2 ]; }
+check 'leader: it did not claim to lead when it came back' led_twice
 end ann
 
 # ---- map ----

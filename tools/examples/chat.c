@@ -26,9 +26,12 @@ static const char *name(__u32 node, __u64 inc, __u32 port)
 	return getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &who, &len) ? "?" : who.label;
 }
 
-static void show_event(const struct group_event *ev, const void *end)
+static void show_event(const struct group_event *ev, size_t len)
 {
-	for (const struct group_member *m = (void *)(ev + 1); (void *)m < end; m++)
+	const struct group_member *list = (void *)(ev + 1), *m;
+
+	/* Backwards: a member that was cut off leaves first, and then joins again. */
+	for (m = list + (len - sizeof(*ev)) / sizeof(*m); m-- > list;)
 		if (m->change == GROUP_LEFT)
 			printf("* %s has left: %s\n", name(m->node, m->inc, m->port),
 			       why[m->reason % 16] ?: "gone");
@@ -54,7 +57,7 @@ static int show(void)
 	if (len < 0)
 		err(1, "recv");
 	if (msg.msg_flags & MSG_NOTIFICATION) {
-		show_event(&in.ev, in.text + len);
+		show_event(&in.ev, len);
 	} else if (len) {
 		/* Control characters of others must not reach the terminal. */
 		for (int i = 0; i < len; i++)

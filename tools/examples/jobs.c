@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A queue of jobs.	jobs QUEUE COMMAND (a worker)		jobs QUEUE <FILE
+ * A queue of jobs.	./jobs QUEUE COMMAND (a worker)		./jobs QUEUE <FILE
  *
  * For each line of FILE a worker runs "COMMAND LINE", and answers with the first line
  * that this prints. The job of a worker that dies is given to another one. So a job is
@@ -78,7 +78,7 @@ int main(int argc, char **argv)
 	int busy = 0;
 
 	if (argc != 2 && argc != 3)
-		errx(2, "usage: jobs QUEUE COMMAND, or jobs QUEUE <FILE");
+		errx(2, "usage: ./jobs QUEUE COMMAND, or ./jobs QUEUE <FILE");
 	strncpy(peer.sgr_name, argv[1], GROUP_NAME_MAX);
 	fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (fd < 0 || (argc == 3 ? bind : connect)(fd, (void *)&peer, sizeof(peer)))

@@ -85,6 +85,9 @@ int main(int argc, char **argv)
 			block.view = ev->view;
 			first = ev->rank == 0;
 		}
+		/* The others went on without this member: its rank is void. */
+		if (ev->type == GROUP_EV_RESUMED && ev->resumed == GROUP_RESUMED_ANEW)
+			first = 0;
 		leads = first && ev->type != GROUP_EV_SUSPENDED;
 		printf(leads ? "leads\n" : "follows\n");
 	}

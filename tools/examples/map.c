@@ -92,6 +92,6 @@ int main(int argc, char **argv)
 	    connect(fd, (void *)&group, sizeof(group)) ||
 	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3], argc > 4 ? argv[4] : "") < 0 ||
 	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
-		err(1, "%s", argv[1]);
+		err(1, "%s: no answer", argv[1]);
 	return puts(in.text) < 0;
 }
