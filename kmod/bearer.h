@@ -223,7 +223,7 @@ struct gsk_stranger {
  * @found: nodes that are to become peers, under gn->lock
  * @n_found: how many
  * @stranger: nodes whose datagrams are not taken, under gn->lock
- * @stranger_at: when such a datagram was looked at last
+ * @stranger_at: limits the rate of such datagrams: each look moves it on by 1 ms
  * @tx_pending: mask of peers with a queue that is not empty
  * @all_pending: packets wait for the multicast groups; an int, since not every
  *	processor can exchange a byte

@@ -19,7 +19,7 @@ static_assert((int)GPE_WHOSE_VERSION == (int)GSOCK_STRANGER_VERSION);
 /* Puts it into its entry, or into the oldest one. */
 static void gsk_stranger_keep(struct gsk_bearers *b,
 			      const struct gsk_addr *from, u32 what,
-			      u64 cluster)
+			      u64 cluster, u64 now)
 {
 	struct gsk_stranger *to = b->stranger;
 	int i;
@@ -37,7 +37,7 @@ static void gsk_stranger_keep(struct gsk_bearers *b,
 	to->addr = *from;
 	to->what = what;
 	to->cluster = cluster;
-	to->seen = b->stranger_at;
+	to->seen = now;
 }
 
 void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
@@ -47,19 +47,21 @@ void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
 	u8 copy[GPE_WHOSE_LEN];
 	const u8 *hdr = skb_header_pointer(skb, 0, sizeof(copy), copy);
 	u64 now = ktime_get_boottime_ns(), cluster = 0;
+	const u64 burst = GSK_STRANGERS_MAX * NSEC_PER_MSEC;
 	u32 what = GPE_WHOSE_NONE;
 
 	/* Anybody can send such datagrams, and many of them. So only one in
-	 * each millisecond is looked at, and none while the lock is taken.
+	 * each millisecond is looked at, and none while the lock is taken. A few
+	 * may come at once, as the heartbeats of a cluster do.
 	 */
-	if (!hdr || now - READ_ONCE(b->stranger_at) < NSEC_PER_MSEC ||
+	if (!hdr || now + burst < READ_ONCE(b->stranger_at) ||
 	    !spin_trylock(&gn->lock))
 		return;
-	WRITE_ONCE(b->stranger_at, now);
+	WRITE_ONCE(b->stranger_at, max(b->stranger_at, now) + NSEC_PER_MSEC);
 	if (gn->node)
 		what = gpe_whose(gn->node, hdr, &cluster);
 	if (what != GPE_WHOSE_NONE && !(peer && what == GPE_WHOSE_NODE))
-		gsk_stranger_keep(b, from, what, cluster);
+		gsk_stranger_keep(b, from, what, cluster, now);
 	spin_unlock(&gn->lock);
 }
 

@@ -238,6 +238,16 @@ static void judge_twin(struct report *r, const struct gsock_rec *peer,
 			      text));
 }
 
+static bool is_heard(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
+		      gsock_rec_num(p, GSOCK_A_PEER_UP)))
+		p = gsock_rec_next(p);
+	return p;
+}
+
 /* Has the node said goodbye? */
 static bool has_left(const struct report *r, unsigned int node)
 {
@@ -273,6 +283,10 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		say(r->problems,
 		    "%s was never heard: does a node run there, with this one as a peer, and is UDP port %u open?",
 		    at, port_of(peer));
+	else if (!found && is_heard(r, node))
+		say(r->problems,
+		    "%s is silent, but its node is heard at another address or port: if it has moved, gsockctl peer del %s",
+		    at, at);
 	else
 		say(found && !r->alone && has_left(r, node) ? r->notes :
 							      r->problems,
@@ -282,7 +296,7 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 			      text),
 		    at,
 		    ago_text(gsock_rec_num(peer, GSOCK_A_PEER_HEARD_MS), ago),
-		    r->port, node);
+		    port_of(peer), node);
 }
 
 /*
@@ -453,7 +467,7 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 	default:
 		if (same)
 			break;
-		if (peer && !gsock_rec_num(peer, GSOCK_A_PEER_NODE)) {
+		if (peer && !gsock_rec_num(peer, GSOCK_A_PEER_UP)) {
 			say(r->problems,
 			    "%s: a node answers from there, but the peer was added with port %u: gsockctl peer add %s, and peer del the other, on all nodes and on that one, too",
 			    at, port_of(peer), at);

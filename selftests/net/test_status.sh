@@ -38,6 +38,8 @@ check 'three nodes are well' well
 in_node 3 gsockctl node set cluster tset
 check 'a wrong cluster name is named on the node that has it' \
 	says 3 2 "another cluster's name at 10.0.0.1: test, and tset here: "
+check 'it is told of each node with the other name' \
+	says 3 2 "another cluster's name at 10.0.0.2: test"
 check 'a wrong cluster name is named on another node' \
 	says 1 1 "another cluster's name at 10.0.0.3: tset: .* cluster test there"
 in_node 3 gsockctl node set cluster production
@@ -187,6 +189,14 @@ end map1
 end map2
 
 # ---- no discovery, or another port ----
+
+in_node 3 gsockctl bearer del 10.0.0.3
+in_node 3 gsockctl bearer add 10.0.0.3 port 7019
+check 'the old port of a node that has moved is to be deleted' \
+	says 1 1 'peer add 10.0.0.3 port 7019, and peer del the other'
+in_node 1 gsockctl peer add 10.0.0.3 port 7019
+check 'that is said again if only the new port was added' \
+	says 1 1 'if it has moved, gsockctl peer del 10.0.0.3$'
 
 # find_up N WORDS...: starts a node with a bearer and without peers.
 find_up() {
