@@ -327,8 +327,8 @@ enum gpe_block {
  * @len: bytes, 0 to the group's msg_max
  * @level: enum gpe_level; out: the level that the message has
  * @to_one: send to @dst only
- * @to_any: send to one other member: one on the node with most room for messages,
- *	and rather on this node. Out: @dst
+ * @to_any: send to one other member: they take turns, and where room is short the
+ *	one with the most is chosen. Out: @dst
  * @dst: a member of the current view
  * @some: send to these only, each listed once; NULL: see @to_one
  * @n_some: how many they are, 1 to GPE_SOME_MAX

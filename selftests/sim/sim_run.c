@@ -158,7 +158,7 @@ static void draw_rest(bool plain)
 	S.mix.lossy = sim_chance(500) ? 0 : sim_rand(300);
 	gpe_shim_hist = plain || sim_chance(800) ? GPE_HIST_USUAL :
 						   1 + sim_rand(3);
-	/* Histories have neither of them. */
+	/* Histories have neither clients nor best-effort messages. */
 	if (plain || sim_hist_wanted()) {
 		S.mix.client = 0;
 		S.mix.lossy = 0;
