@@ -1,0 +1,649 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Finds the faults in the kernel's records, and says what to do about each. */
+#define _GNU_SOURCE
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "print.h"
+#include "report.h"
+
+/* An address, with its port if that is not the usual one. */
+#define PLACE_MAX (ADDR_TEXT_MAX + 16)
+
+__attribute__((format(printf, 2, 3)))
+static void say(struct json_object *list, const char *fmt, ...)
+{
+	va_list args;
+	char *text;
+	int n;
+
+	va_start(args, fmt);
+	n = vasprintf(&text, fmt, args);
+	va_end(args);
+	need(n < 0 ? NULL : text);
+	json_object_array_add(list, json_object_new_string(text));
+	free(text);
+}
+
+/* ---- addresses ---- */
+
+static unsigned int port_of(const struct gsock_rec *rec)
+{
+	return gsock_rec_num(rec, GSOCK_A_PORT);
+}
+
+static const char *place(const struct gsock_rec *rec, char *buf)
+{
+	addr_text(rec, buf);
+	if (port_of(rec) != GSOCK_PORT_DEFAULT)
+		sprintf(buf + strlen(buf), " port %u", port_of(rec));
+	return buf;
+}
+
+/* The record of a list with the same address, and @port if that is not 0. */
+static const struct gsock_rec *find_addr(const struct gsock_rec *list,
+					 const struct gsock_rec *rec,
+					 unsigned int port)
+{
+	int family = 0, other = 0;
+	const void *addr = gsock_rec_addr(rec, &family), *at;
+
+	for (; list; list = gsock_rec_next(list)) {
+		at = gsock_rec_addr(list, &other);
+		if (addr && at && family == other &&
+		    !memcmp(addr, at, family == AF_INET ? 4 : 16) &&
+		    (!port || port_of(list) == port))
+			return list;
+	}
+	return NULL;
+}
+
+/* ---- the node itself ---- */
+
+static void judge_node(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+	const char *why = gsock_rec_str(node, GSOCK_A_NODE_WHY);
+
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
+		say(r->problems, "this node is in no view: %s",
+		    *why ? why : "it looks for a cluster");
+	else if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+		say(r->problems,
+		    "groups are suspended until more nodes are heard; if those are gone for good, see gsockctl(8)");
+	else if (*why)
+		say(r->problems, "%s", why);
+}
+
+static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
+{
+	char at[PLACE_MAX];
+
+	place(bearer, at);
+	switch (gsock_rec_num(bearer, GSOCK_A_BEARER_STATE)) {
+	case GSOCK_BEARER_READY:
+		break;
+	case GSOCK_BEARER_DUPLICATE:
+		say(r->problems, "another host has the address %s, too", at);
+		break;
+	case GSOCK_BEARER_GONE:
+		say(r->problems,
+		    "this host does not have the address %s any more: add it, or gsockctl bearer del %s",
+		    at, at);
+		break;
+	default:
+		say(r->notes, "this host still checks the address %s", at);
+		break;
+	}
+}
+
+/* The node is alone, and no peer is configured that might be the reason. */
+static void judge_alone(struct report *r)
+{
+	const struct gsock_rec *b = r->now->bearers;
+	bool discovers = false;
+
+	for (; b; b = gsock_rec_next(b))
+		discovers |= gsock_rec_num(b, GSOCK_A_BEARER_DISCOVER);
+	if (!r->now->bearers)
+		say(r->notes,
+		    "a cluster of its own: to join others, gsockctl bearer add ADDRESS discover on");
+	else if (!discovers && r->now->peers)
+		say(r->problems,
+		    "alone: all peers count as addresses of this node: delete "
+		    "them, and use one gsockctl peer add for each node");
+	else if (!discovers)
+		say(r->problems,
+		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS, here and there; or gsockctl bearer del ADDRESS, and add it again with discover on");
+	else
+		say(r->problems,
+		    "alone: no other node of cluster %s is found: do others discover, too, and is UDP port %u used and open on all hosts?",
+		    gsock_rec_str(r->now->node, GSOCK_A_NODE_CLUSTER), r->port);
+}
+
+/* ---- other nodes ---- */
+
+/* The node in the view, or NULL. */
+static const struct gsock_rec *find_seat(const struct gsock_rec *node,
+					 uint64_t id)
+{
+	const struct gsock_rec *seat = gsock_rec_nested(node);
+
+	while (seat && gsock_rec_num(seat, GSOCK_A_NODE_ID) != id)
+		seat = gsock_rec_next(seat);
+	return seat;
+}
+
+/* Does judge_stranger() say why nothing is heard from the peer? */
+static bool is_strange(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *rec = find_addr(r->now->strangers, peer, 0);
+
+	return rec && (port_of(rec) != port_of(peer) ||
+		       gsock_rec_num(rec, GSOCK_A_STRANGER) !=
+			       GSOCK_STRANGER_NODE);
+}
+
+/*
+ * Two nodes have the same id, and one of them is at @at. Only the one that came first
+ * is let in.
+ */
+static void judge_twin(struct report *r, const struct gsock_rec *peer,
+		       const char *at)
+{
+	unsigned int id = gsock_rec_num(peer, GSOCK_A_PEER_TWIN);
+	const struct gsock_rec *seat = find_seat(r->now->node, id);
+	char text[NODE_TEXT_MAX];
+
+	if (id == gsock_rec_num(r->now->node, GSOCK_A_NODE_ID))
+		say(r->problems,
+		    "%s has node id %u, as this node: on one of the two, gsockctl node set id NUMBER",
+		    at, id);
+	else
+		say(r->problems,
+		    "%s has the id of node %s: on one of the two, gsockctl node set id NUMBER",
+		    at,
+		    node_text(id, seat ? gsock_rec_str(seat, GSOCK_A_NODE_HOST) : "",
+			      text));
+}
+
+static bool is_heard(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
+		      gsock_rec_num(p, GSOCK_A_PEER_UP)))
+		p = gsock_rec_next(p);
+	return p;
+}
+
+/* Has the node said goodbye? */
+static bool has_left(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *loss = r->now->losses;
+
+	while (loss && gsock_rec_num(loss, GSOCK_A_NODE_ID) != node)
+		loss = gsock_rec_next(loss);
+	return loss && strstr(gsock_rec_str(loss, GSOCK_A_LOSS_WHY), "it left");
+}
+
+/*
+ * A peer that is not heard. One that was found and has left is missed only if no
+ * other node is there.
+ */
+static void judge_silent(struct report *r, const struct gsock_rec *peer,
+			 const char *at)
+{
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	bool found = gsock_rec_num(peer, GSOCK_A_PEER_FOUND);
+	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX];
+
+	if (r->deaf || is_strange(r, peer))
+		return;
+	if (!node && found)
+		say(r->problems,
+		    "%s was found, but does not answer: is UDP port %u open there?",
+		    at, port_of(peer));
+	else if (!node && find_addr(r->now->bearers, peer, 0))
+		say(r->problems,
+		    "peer %s is this host at another port, and counts as a vote: gsockctl peer del %s",
+		    at, at);
+	else if (!node)
+		say(r->problems,
+		    "%s was never heard: does a node run there, with this one as a peer, and is UDP port %u open?",
+		    at, port_of(peer));
+	else if (!found && is_heard(r, node))
+		say(r->problems,
+		    "%s is silent, but its node is heard at another address or port: if it has moved, gsockctl peer del %s",
+		    at, at);
+	else
+		say(found && !r->alone && has_left(r, node) ? r->notes :
+							      r->problems,
+		    "node %s at %s has been silent for %s: does it run, and is "
+		    "UDP port %u open here and there? See gsockctl why %u",
+		    node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST),
+			      text),
+		    at,
+		    ago_text(gsock_rec_num(peer, GSOCK_A_PEER_HEARD_MS), ago),
+		    port_of(peer), node);
+}
+
+/*
+ * A node that is heard, and is not in the view. Its addresses are held off together, so
+ * one line is enough for them.
+ */
+static void judge_outside(struct report *r, const struct gsock_rec *peer,
+			  const char *at)
+{
+	uint64_t hold = gsock_rec_num(peer, GSOCK_A_PEER_HOLD_MS);
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	const struct gsock_rec *p = r->now->peers;
+	char text[NODE_TEXT_MAX];
+
+	node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST), text);
+	if (!hold) {
+		say(r->problems,
+		    "node %s at %s is heard, but not in the view: see gsockctl status there",
+		    text, at);
+		return;
+	}
+	while (p != peer && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
+			      gsock_rec_num(p, GSOCK_A_PEER_HOLD_MS)))
+		p = gsock_rec_next(p);
+	if (p == peer)
+		say(r->problems,
+		    "node %s came and went: it is let in again in %" PRIu64 " s",
+		    text, (hold + 999) / 1000);
+}
+
+static void judge_peer(struct report *r, const struct gsock_rec *peer)
+{
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	const char *why = gsock_rec_str(peer, GSOCK_A_PEER_WHY);
+	char at[PLACE_MAX];
+
+	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
+		return;
+	place(peer, at);
+	if (gsock_rec_num(peer, GSOCK_A_PEER_TWIN))
+		judge_twin(r, peer, at);
+	else if (*why)
+		say(r->problems, "%s: %s", at, why);
+	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
+		judge_silent(r, peer, at);
+	else if (!gsock_rec_num(peer, GSOCK_A_PEER_HEARS) && !r->twin)
+		say(r->problems,
+		    "%s does not hear this node: is UDP port %u open there?",
+		    at, port_of(peer));
+	else if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
+		 !find_seat(r->now->node, node))
+		judge_outside(r, peer, at);
+}
+
+/* ---- votes that nodes expect ---- */
+
+/* The node there is heard, and expects other votes than this one. */
+static bool is_other(const struct report *r, const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_TWIN) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS) !=
+		       gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+}
+
+/* Does a peer before this one expect the same? Then one line is enough. */
+static bool is_told(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p != peer && !(is_other(r, p) &&
+			      gsock_rec_num(p, GSOCK_A_PEER_EXPECTS) ==
+				      gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS)))
+		p = gsock_rec_next(p);
+	return p != peer;
+}
+
+static void say_expects(struct report *r, const struct gsock_rec *peer)
+{
+	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS);
+	unsigned int here = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	char text[NODE_TEXT_MAX], votes[2][16] = { "no", "none" };
+	bool told = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES) ||
+		    gsock_rec_num(r->now->node, GSOCK_A_NODE_PARTITION);
+	const char *what = "the same expected-votes";
+
+	if (there)
+		snprintf(votes[0], sizeof(votes[0]), "%u", there);
+	if (here)
+		snprintf(votes[1], sizeof(votes[1]), "%u", here);
+	if (!there || !here)
+		what = told ? "the same partition and expected-votes" :
+			      "the same partition, and peers or expected-votes,";
+	else if (!told)
+		what = "the same peers, or expected-votes,";
+	say(r->problems,
+	    "node %s expects %s vote%s, this one %s: set %s on all nodes",
+	    node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
+		      gsock_rec_str(peer, GSOCK_A_NODE_HOST), text),
+	    votes[0], there == 1 ? "" : "s", votes[1], what);
+}
+
+/*
+ * Nodes that were told different things. A node that was told no number counts its
+ * peers, and nodes get their peers one after the other. So what this one has counted
+ * is compared only if votes are missing, and nothing else says why (@missing).
+ */
+static void judge_expects(struct report *r, bool missing)
+{
+	const struct gsock_rec *node = r->now->node, *p = r->now->peers;
+	bool counts = gsock_rec_num(node, GSOCK_A_NODE_EXPECTS) &&
+		      !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
+
+	for (; p; p = gsock_rec_next(p))
+		if (is_other(r, p) && !is_told(r, p) &&
+		    missing == (counts && gsock_rec_num(p, GSOCK_A_PEER_EXPECTS)))
+			say_expects(r, p);
+}
+
+/* ---- strangers ---- */
+
+/*
+ * A node that has another cluster's name. If this one is alone, its own name may
+ * be the wrong one.
+ */
+static void judge_name(const struct report *r, struct json_object *list,
+		       const char *at, const char *theirs)
+{
+	const char *name = gsock_rec_str(r->now->node, GSOCK_A_NODE_CLUSTER);
+
+	if (r->alone)
+		say(list,
+		    "another cluster's name at %s: %s, and %s here: if both belong together, gsockctl node set cluster NAME where it is wrong",
+		    at, theirs, name);
+	else
+		say(list,
+		    "another cluster's name at %s: %s: if it belongs here, gsockctl node set cluster %s there",
+		    at, theirs, name);
+}
+
+/* A node whose datagrams are not taken. */
+static void judge_stranger(struct report *r, const struct gsock_rec *rec)
+{
+	const struct gsock_rec *peer = find_addr(r->now->peers, rec, 0);
+	const struct gsock_rec *node = r->now->node;
+	bool missed = r->alone || peer ||
+		      gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE) <
+			      gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF);
+	/* Several clusters may share a network. */
+	struct json_object *list = missed ? r->problems : r->notes;
+	const struct gsock_rec *same = find_addr(peer, rec, port_of(rec));
+	char at[PLACE_MAX];
+
+	if (same && gsock_rec_num(same, GSOCK_A_PEER_UP))
+		return;
+	place(rec, at);
+	switch (gsock_rec_num(rec, GSOCK_A_STRANGER)) {
+	case GSOCK_STRANGER_CLUSTER:
+		judge_name(r, list, at,
+			   gsock_rec_str(rec, GSOCK_A_NODE_CLUSTER));
+		break;
+	case GSOCK_STRANGER_VERSION:
+		say(list,
+		    "another version of gsock at %s: install the same on all nodes",
+		    at);
+		break;
+	default:
+		if (same)
+			break;
+		if (peer && !gsock_rec_num(peer, GSOCK_A_PEER_UP)) {
+			say(r->problems,
+			    "%s: a node answers from there, but the peer was added with port %u: gsockctl peer add %s, and peer del the other, on all nodes and on that one, too",
+			    at, port_of(peer), at);
+			break;
+		}
+		say(r->problems,
+		    "a node of this cluster sends from %s, which is no peer here: gsockctl peer add %s",
+		    at, at);
+		break;
+	}
+}
+
+static void judge_others(struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+	unsigned int peers = 0, up = 0;
+
+	for (; p; p = gsock_rec_next(p)) {
+		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
+			continue;
+		peers++;
+		/* A known reason, such as a link that is down, beats a guess. */
+		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
+		      strstr(gsock_rec_str(p, GSOCK_A_PEER_WHY), "link is down");
+		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_TWIN) ==
+			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
+	}
+	r->deaf = peers > 1 && !up && !r->now->strangers;
+	if (r->deaf)
+		say(r->problems,
+		    "none of %u peers is heard: do they run, with this node as a peer, and is UDP port %u open on this host?",
+		    peers, r->port);
+	for (p = r->now->strangers; p; p = gsock_rec_next(p))
+		judge_stranger(r, p);
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		judge_peer(r, p);
+	if (r->alone && !peers)
+		judge_alone(r);
+}
+
+/* ---- groups ---- */
+
+/* Has the group moved since the look before? */
+static bool group_moves(struct report *r, const struct gsock_rec *group)
+{
+	static const int attrs[] = { GSOCK_A_GROUP_SENT,
+				     GSOCK_A_GROUP_DELIVERED };
+	uint64_t id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
+	const struct gsock_rec *was = r->before ? r->before->groups : NULL;
+	size_t i;
+
+	while (was && gsock_rec_num(was, GSOCK_A_GROUP_ID) != id)
+		was = gsock_rec_next(was);
+	if (!was)
+		r->again = true;
+	for (i = 0; was && i < 2; i++)
+		if (gsock_rec_num(was, attrs[i]) !=
+		    gsock_rec_num(group, attrs[i]))
+			return true;
+	return !was;
+}
+
+/* Copies may fail once, but not again and again. */
+#define STATE_TRIES 3
+
+/* The port of a bearer of the node. State is copied by TCP at the same number. */
+static unsigned int port_at(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && gsock_rec_num(p, GSOCK_A_PEER_NODE) != node)
+		p = gsock_rec_next(p);
+	return p ? port_of(p) : r->port;
+}
+
+/* A member does not get the group's state, though others have it. */
+static void judge_state(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int tries = gsock_rec_num(group, GSOCK_A_GROUP_STATE_TRIES);
+	unsigned int to = gsock_rec_num(group, GSOCK_A_GROUP_STATE_TO);
+	unsigned int from = gsock_rec_num(group, GSOCK_A_GROUP_STATE_FROM);
+	const struct gsock_rec *a = find_seat(r->now->node, to);
+	const struct gsock_rec *b = find_seat(r->now->node, from);
+	char taker[NODE_TEXT_MAX], donor[NODE_TEXT_MAX];
+	char port[64] = "";
+
+	if (tries < STATE_TRIES || !a || !b)
+		return;
+	if (to != from)
+		snprintf(port, sizeof(port), "is TCP port %u open there, and ",
+			 port_at(r, from));
+	say(r->problems,
+	    "group %s: node %s has tried %u times to fetch the state, now from node %s: %sdoes the program there give it?",
+	    gsock_rec_str(group, GSOCK_A_GROUP_NAME),
+	    node_text(to, gsock_rec_str(a, GSOCK_A_NODE_HOST), taker), tries,
+	    node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor), port);
+}
+
+/* A slow reader's queue was dropped: the group has one copy of its state less. */
+static void judge_dropped(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_STATE_LOST);
+	const struct gsock_rec *seat = find_seat(r->now->node, node);
+	char text[NODE_TEXT_MAX];
+
+	if (seat)
+		say(r->problems,
+		    "group %s: a member of node %s does not read, and has lost "
+		    "the state: let it go on, or end it",
+		    gsock_rec_str(group, GSOCK_A_GROUP_NAME),
+		    node_text(node, gsock_rec_str(seat, GSOCK_A_NODE_HOST),
+			      text));
+}
+
+/*
+ * The process of the only member that a group has on a node; 0: it has several there, and
+ * only that node knows which of them is slow.
+ */
+static unsigned int only_reader(const struct report *r, const char *group,
+				unsigned int node)
+{
+	struct gsock_rec *members, *m;
+	unsigned int pid = 0, n = 0;
+
+	if (gsock_member_list(r->now->ctx, group, &members))
+		return 0;
+	for (m = members; m; m = gsock_rec_next(m)) {
+		if (gsock_rec_num(m, GSOCK_A_MEMBER_NODE) != node ||
+		    gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT))
+			continue;
+		pid = gsock_rec_num(m, GSOCK_A_MEMBER_PID);
+		n++;
+	}
+	gsock_rec_free(members);
+	return n == 1 ? pid : 0;
+}
+
+/* Members of another node do not read. */
+static void judge_reader(struct report *r, const char *group, unsigned int node)
+{
+	const struct gsock_rec *seat = find_seat(r->now->node, node);
+	unsigned int pid = only_reader(r, group, node);
+	char text[NODE_TEXT_MAX];
+
+	node_text(node, seat ? gsock_rec_str(seat, GSOCK_A_NODE_HOST) : "", text);
+	if (pid)
+		say(r->problems,
+		    "group %s waits for a slow reader: process %u of node %s: let it go on, or end it",
+		    group, pid, text);
+	else
+		say(r->problems,
+		    "group %s waits for a slow reader on node %s: gsockctl status there names the process",
+		    group, text);
+}
+
+static void judge_group(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int self = gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
+	unsigned int waits = gsock_rec_num(group, GSOCK_A_GROUP_WAITS_FOR);
+	unsigned int asked = gsock_rec_num(group, GSOCK_A_GROUP_ASKED_BY);
+	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_READER);
+	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
+	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	judge_state(r, group);
+	judge_dropped(r, group);
+	/* Members of other nodes may wait, and none of this one. */
+	if (!waits)
+		waits = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
+	if (!(waits || asked) || group_moves(r, group))
+		return;
+	if (waits && waits != self)
+		judge_reader(r, name, waits);
+	if ((asked || waits == self) && pid)
+		say(r->problems,
+		    "group %s waits for a slow reader: process %u (%s) here has not read for %s: let it go on, or end it",
+		    name, pid, process_text(pid, process),
+		    ago_text(gsock_rec_num(group, GSOCK_A_GROUP_IDLE_MS),
+			     ago));
+}
+
+/* Names the nodes that were lost. Those that said goodbye are worth no note. */
+static void say_lost(const struct report *r, struct json_object *list)
+{
+	const struct gsock_rec *loss = r->now->losses;
+	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	for (; loss; loss = gsock_rec_next(loss)) {
+		uint64_t id = gsock_rec_num(loss, GSOCK_A_NODE_ID);
+
+		if (!find_seat(r->now->node, id) &&
+		    (list == r->problems || !has_left(r, id)))
+			say(list,
+			    "node %s is missing; %s ago: %s. If it runs, see gsockctl status there",
+			    node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
+				      text),
+			    ago_text(gsock_rec_num(loss, GSOCK_A_LOSS_MS), ago),
+			    gsock_rec_str(loss, GSOCK_A_LOSS_WHY));
+	}
+}
+
+/* Votes are missing, and nothing else says why. */
+static void judge_missing(struct report *r)
+{
+	say_lost(r, r->problems);
+	judge_expects(r, true);
+	if (!json_object_array_length(r->problems))
+		say(r->problems,
+		    "a node is missing that was never heard: does it run, at UDP port %u, with discovery or with this one as a peer?",
+		    r->port);
+}
+
+/* ---- all together ---- */
+
+void report_make(struct report *r, const struct look *now,
+		 const struct look *before)
+{
+	const struct gsock_rec *seat = gsock_rec_nested(now->node), *rec;
+
+	memset(r, 0, sizeof(*r));
+	r->now = now;
+	r->before = before;
+	r->problems = json_object_new_array();
+	r->notes = json_object_new_array();
+	r->port = now->bearers ? port_of(now->bearers) : GSOCK_PORT_DEFAULT;
+	r->alone = !seat || !gsock_rec_next(seat);
+	judge_node(r);
+	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
+		judge_bearer(r, rec);
+	judge_others(r);
+	judge_expects(r, false);
+	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
+		judge_group(r, rec);
+	if (!json_object_array_length(r->problems) &&
+	    gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_HERE) <
+		    gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_OF))
+		judge_missing(r);
+	/* Where no votes are expected, a lost node may go on by itself. */
+	if (!json_object_array_length(r->problems) &&
+	    !gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_OF))
+		say_lost(r, r->notes);
+}
+
+void report_free(struct report *r)
+{
+	json_object_put(r->problems);
+	json_object_put(r->notes);
+}
