@@ -139,6 +139,7 @@
 	X(FORM_HALF, "half of the expected votes form a chain", "V10") \
 	X(FORM_FRESH, "suspended nodes form no chain", "V11") \
 	X(EPOCH_WALL, "the wall clock alone numbers a first epoch", "V11") \
+	X(EPOCH_LOW, "the last epoch of a newcomer does not count", "V1") \
 	X(LEAD_ANY, "any node with a reason starts a ballot at once", "V11") \
 	X(FLAP_FREE, "a node that comes and goes is let in at once", "duel") \
 	X(INC_KEPT, "a node comes back under its old incarnation", "V11") \

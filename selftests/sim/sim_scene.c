@@ -857,6 +857,7 @@ static const struct {
 	{ "VALUE_LOWEST", "two-values" },
 	{ "VOTE_TWICE", "said-twice" },
 	{ "EPOCH_WALL", "clocks-back" },
+	{ "EPOCH_LOW", "clock-ahead" },
 	{ "EPOCH_ANY", "late-data" },
 	{ "ACK_ANY", "late-acks" },
 	{ "NO_WEDGE", "late-wedged" },

@@ -139,6 +139,23 @@ static void much_lacking(void)
 	settle(all() & ~bit(dies), BOUND, "the others should go on");
 }
 
+/*
+ * A node is a cluster of its own while its clock is decades ahead. When it comes
+ * back, the ids of the views that its members read still grow.
+ */
+static void clock_ahead(void)
+{
+	u32 a = sim_rand(S.n_nodes);
+
+	cluster();
+	wall_set(a, 30 * 365 * 86400000LL);
+	sim_node_bearer(&S.node[a], false);
+	settle(all() & ~bit(a), BOUND, "the others should go on");
+	pass(between(300, 600));
+	sim_node_bearer(&S.node[a], true);
+	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+}
+
 const struct sim_scene sim_scenes_rare[] = {
 	{ "voted-paused", "a node votes for a view, and stands still", 3, 3,
 	  voted_paused },
@@ -148,5 +165,7 @@ const struct sim_scene sim_scenes_rare[] = {
 	  doubt_left },
 	{ "much-lacking", "a node lacks many items when another dies", 10, 10,
 	  much_lacking },
+	{ "clock-ahead", "a node joins whose clock is decades ahead", 3, 5,
+	  clock_ahead },
 	{ 0 }
 };

@@ -68,6 +68,18 @@ static bool gpe_seated(const struct gpe_value *val, u32 id)
 	return false;
 }
 
+/*
+ * The next epoch must follow the last one of each newcomer, even if a wrong
+ * clock gave that a number which gpe_epoch_heard() ignores. Newcomers send no
+ * promise, so take the number from the heartbeat, unless it is higher than
+ * gpe_wall() lets any clock make it.
+ */
+static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
+{
+	if (p->max_epoch < GPE_EPOCH_TOP - GPE_EPOCH_AHEAD)
+		node->max_epoch = max(node->max_epoch, p->max_epoch);
+}
+
 static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -90,6 +102,7 @@ static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
 		seat->votes = p->votes;
 		val->next.n++;
 		val->next.expected = max(val->next.expected, p->expected);
+		gpe_newcomer_epoch(node, p);
 		memset(voter, 0, sizeof(*voter));
 		voter->id = p->id;
 		voter->inc = p->inc;

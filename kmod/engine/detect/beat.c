@@ -251,7 +251,8 @@ static void gpe_beat_answer(struct gpe_node *node, struct gpe_pkt *pkt)
  * Epoch numbers follow the wall clock, so a number from far in the future is
  * damaged or forged. If one node believed it, it would spread to all, and use
  * up the numbers that later epochs need. If clocks really are wrong by years,
- * the leader of a ballot learns the highest number from the promises.
+ * the leader of a ballot learns the highest number from the promises, and from
+ * the newcomers that it admits.
  */
 static void gpe_epoch_heard(struct gpe_node *node, u64 epoch)
 {
