@@ -137,7 +137,8 @@ again() { has_line client '.*: again, its worker is gone'; }
 check 'jobs: those of the dead worker are given to another one' again
 
 gives_up() {
-	in_node 3 timeout $((40 * scale)) map values get color 2>&1 | grep '^map: values: '
+	in_node 3 timeout $((40 * scale)) map values get color 2>&1 |
+		grep '^map: values: no answer in time'
 }
 check 'map: a client on a node that is cut off gives up' gives_up
 

@@ -8,6 +8,7 @@
  * get takes its place in that order, too, so no member answers with an old value.
  */
 #include <err.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -92,6 +93,7 @@ int main(int argc, char **argv)
 	    connect(fd, (void *)&group, sizeof(group)) ||
 	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3], argc > 4 ? argv[4] : "") < 0 ||
 	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
-		err(1, "%s: no answer", argv[1]);
+		errx(1, "%s: %s", argv[1], errno != EAGAIN && errno != EINPROGRESS ?
+		     strerror(errno) : "no answer in time: see gsockctl status");
 	return puts(in.text) < 0;
 }
