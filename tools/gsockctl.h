@@ -10,6 +10,7 @@
  *	names.c     names of members, for cat
  *	wait.c      waiting for descriptors and signals
  *	conf.c      the configuration, with changes that are not made yet
+ *	report.c    the diagnosis of status
  *	status.c why.c node.c addr.c group.c socket.c monitor.c cat.c batch.c
  *	            the verbs
  */

@@ -72,7 +72,7 @@ static void judge_node(struct report *r)
 		    *why ? why : "it looks for a cluster");
 	else if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
 		say(r->problems,
-		    "groups are suspended until more nodes are heard; if those are gone for good, see gsockctl(8)");
+		    "groups stand still until more nodes are heard; if those are gone for good, see gsockctl(8)");
 	else if (*why)
 		say(r->problems, "%s", why);
 }
@@ -216,7 +216,7 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		    at, port_of(peer));
 	else if (!found && is_heard(r, node))
 		say(r->problems,
-		    "%s is silent, but its node is heard at another address or port: if it has moved, gsockctl peer del %s",
+		    "%s is silent, but its node is heard elsewhere: is this network down? If the node has moved, gsockctl peer del %s",
 		    at, at);
 	else
 		say(found && !r->alone && has_left(r, node) ? r->notes :
@@ -461,6 +461,29 @@ static bool group_moves(struct report *r, const struct gsock_rec *group)
 	return !was;
 }
 
+/*
+ * The process of the only member that a group has on a node; 0: it has several there, and
+ * only that node knows which of them is meant.
+ */
+static unsigned int only_member(const struct report *r, const char *group,
+				unsigned int node)
+{
+	struct gsock_rec *members, *m;
+	unsigned int pid = 0, n = 0;
+
+	if (gsock_member_list(r->now->ctx, group, &members))
+		return 0;
+	for (m = members; m; m = gsock_rec_next(m)) {
+		if (gsock_rec_num(m, GSOCK_A_MEMBER_NODE) != node ||
+		    gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT))
+			continue;
+		pid = gsock_rec_num(m, GSOCK_A_MEMBER_PID);
+		n++;
+	}
+	gsock_rec_free(members);
+	return n == 1 ? pid : 0;
+}
+
 /* Copies may fail once, but not again and again. */
 #define STATE_TRIES 3
 
@@ -483,18 +506,29 @@ static void judge_state(struct report *r, const struct gsock_rec *group)
 	const struct gsock_rec *a = find_seat(r->now->node, to);
 	const struct gsock_rec *b = find_seat(r->now->node, from);
 	char taker[NODE_TEXT_MAX], donor[NODE_TEXT_MAX];
-	char port[64] = "";
+	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
+	char port[64] = "", process[32] = "the program";
+	unsigned int pid;
 
-	if (tries < STATE_TRIES || !a || !b)
+	if (!tries || !a || !b)
 		return;
+	node_text(to, gsock_rec_str(a, GSOCK_A_NODE_HOST), taker);
+	node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor);
+	pid = only_member(r, name, from);
+	if (pid)
+		snprintf(process, sizeof(process), "process %u", pid);
+	if (tries < STATE_TRIES) {
+		say(r->notes,
+		    "group %s: node %s waits for the state from %s of node %s",
+		    name, taker, process, donor);
+		return;
+	}
 	if (to != from)
 		snprintf(port, sizeof(port), "is TCP port %u open there, and ",
 			 port_at(r, from));
 	say(r->problems,
-	    "group %s: node %s has tried %u times to fetch the state, now from node %s: %sdoes the program there give it?",
-	    gsock_rec_str(group, GSOCK_A_GROUP_NAME),
-	    node_text(to, gsock_rec_str(a, GSOCK_A_NODE_HOST), taker), tries,
-	    node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor), port);
+	    "group %s: node %s has tried %u times to fetch the state, now from node %s: %sdoes %s there give it?",
+	    name, taker, tries, donor, port, process);
 }
 
 /* A slow reader's queue was dropped: the group has one copy of its state less. */
@@ -513,34 +547,11 @@ static void judge_dropped(struct report *r, const struct gsock_rec *group)
 			      text));
 }
 
-/*
- * The process of the only member that a group has on a node; 0: it has several there, and
- * only that node knows which of them is slow.
- */
-static unsigned int only_reader(const struct report *r, const char *group,
-				unsigned int node)
-{
-	struct gsock_rec *members, *m;
-	unsigned int pid = 0, n = 0;
-
-	if (gsock_member_list(r->now->ctx, group, &members))
-		return 0;
-	for (m = members; m; m = gsock_rec_next(m)) {
-		if (gsock_rec_num(m, GSOCK_A_MEMBER_NODE) != node ||
-		    gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT))
-			continue;
-		pid = gsock_rec_num(m, GSOCK_A_MEMBER_PID);
-		n++;
-	}
-	gsock_rec_free(members);
-	return n == 1 ? pid : 0;
-}
-
 /* Members of another node do not read. */
 static void judge_reader(struct report *r, const char *group, unsigned int node)
 {
 	const struct gsock_rec *seat = find_seat(r->now->node, node);
-	unsigned int pid = only_reader(r, group, node);
+	unsigned int pid = only_member(r, group, node);
 	char text[NODE_TEXT_MAX];
 
 	node_text(node, seat ? gsock_rec_str(seat, GSOCK_A_NODE_HOST) : "", text);

@@ -185,6 +185,12 @@ check 'the log names the address and the port' \
 	logged 'node 2: cannot fetch .* from node 1 at 10.0.0.1: is TCP port 7018'
 tc -n n1 qdisc del dev eth0 clsact
 check 'all is well when the state has come' says 2 0 '^well: '
+end map2
+kill -STOP "${pid[map1]}"
+follow 2
+check 'a stopped member that should give the state is named at once' \
+	says 3 0 "note: .* node 2 on n2 waits for the state from process ${pid[map1]} of node 1"
+kill -CONT "${pid[map1]}"
 end map1
 end map2
 
@@ -196,7 +202,7 @@ check 'the old port of a node that has moved is to be deleted' \
 	says 1 1 'peer add 10.0.0.3 port 7019, and peer del the other'
 in_node 1 gsockctl peer add 10.0.0.3 port 7019
 check 'that is said again if only the new port was added' \
-	says 1 1 'if it has moved, gsockctl peer del 10.0.0.3$'
+	says 1 1 'network down. If the node has moved, gsockctl peer del 10.0.0.3$'
 
 # find_up N WORDS...: starts a node with a bearer and without peers.
 find_up() {
