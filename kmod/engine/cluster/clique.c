@@ -92,6 +92,19 @@ bool gpe_all_mutual(const struct gpe_node *node, u32 path, u64 paths)
 	return true;
 }
 
+bool gpe_paths_clique(const struct gpe_node *node, u64 paths)
+{
+	u64 left;
+
+	for (left = paths; left; left &= left - 1) {
+		u32 path = __ffs64(left);
+
+		if (paths & ~(node->path[path].hears | BIT_ULL(path)))
+			return false;
+	}
+	return true;
+}
+
 bool gpe_form_cand(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
@@ -106,12 +119,7 @@ bool gpe_path_fits(const struct gpe_node *node, u32 path, u64 paths)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	if (!p->up || !p->hears_me)
-		return false;
-	for (; paths; paths &= paths - 1)
-		if (!gpe_paths_mutual(node, path, __ffs64(paths)))
-			return false;
-	return true;
+	return p->up && p->hears_me && gpe_all_mutual(node, path, paths);
 }
 
 /* ---- the best clique ---- */
@@ -127,22 +135,12 @@ static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
 	return path;
 }
 
-/*
- * Returns those of @cand that this node hears both ways, and notes for each
- * which of the others it hears both ways. @whole: all of them hear each other.
- */
-static struct gpe_set gpe_pick_graph(const struct gpe_node *node,
-				     struct gpe_set cand, bool *whole)
+/* Notes for each rank of @there which of the others it hears both ways. */
+static void gpe_pick_graph(const struct gpe_node *node, struct gpe_set there)
 {
 	struct gpe_pick *pick = &node->cluster->pick;
-	struct gpe_set there = GPE_SET_NONE;
 	u32 rank, other;
 
-	gpe_set_del(&cand, node->run.ep.self);
-	gpe_set_for_each(rank, cand)
-		if (gpe_rank_path(node, rank) != GPE_NO_PATH)
-			gpe_set_add(&there, rank);
-	*whole = true;
 	gpe_set_for_each(rank, there) {
 		u32 path = node->run.ep.seat[rank].path;
 
@@ -151,9 +149,7 @@ static struct gpe_set gpe_pick_graph(const struct gpe_node *node,
 			if (gpe_paths_mutual(node, path,
 					     node->run.ep.seat[other].path))
 				gpe_set_add(&pick->with[rank], other);
-		*whole &= gpe_set_same(pick->with[rank], there);
 	}
-	return there;
 }
 
 static bool gpe_pick_ok(const struct gpe_node *node, struct gpe_set set)
@@ -188,8 +184,8 @@ static struct gpe_set gpe_pick_search(const struct gpe_node *node,
 		struct gpe_set all = gpe_set_or(set, left);
 		u32 first;
 
-		if (!gpe_pick_ok(node, all) ||
-		    gpe_pick_weight(node, all) <= most) {
+		if (gpe_pick_weight(node, all) <= most ||
+		    !gpe_pick_ok(node, all)) {
 			n--;
 			continue;
 		}
@@ -212,15 +208,21 @@ static struct gpe_set gpe_pick_search(const struct gpe_node *node,
 
 struct gpe_set gpe_pick(const struct gpe_node *node, struct gpe_set cand)
 {
-	struct gpe_set there, set;
-	bool whole;
+	struct gpe_set there = GPE_SET_NONE, set;
+	u32 rank;
 
-	there = gpe_pick_graph(node, cand, &whole);
+	gpe_set_del(&cand, node->run.ep.self);
+	gpe_set_for_each(rank, cand)
+		if (gpe_rank_path(node, rank) != GPE_NO_PATH)
+			gpe_set_add(&there, rank);
 	set = there;
 	gpe_set_add(&set, node->run.ep.self);
 	if (!gpe_pick_ok(node, set))
 		return GPE_SET_NONE;
-	return whole ? set : gpe_pick_search(node, there);
+	if (gpe_paths_clique(node, gpe_ranks_paths(node, there)))
+		return set;
+	gpe_pick_graph(node, there);
+	return gpe_pick_search(node, there);
 }
 
 /* ---- newcomers, and foreign chains ---- */

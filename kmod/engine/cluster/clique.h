@@ -41,6 +41,8 @@ bool gpe_cluster_yields(const struct gpe_node *node);
 bool gpe_path_here(const struct gpe_node *node, const struct gpe_path *p);
 /* Paths to the ranks in @mask, without this node itself. */
 u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask);
+/* Do all nodes at @paths hear each other? */
+bool gpe_paths_clique(const struct gpe_node *node, u64 paths);
 /* Do the node at @path and all those at @paths hear each other? */
 bool gpe_all_mutual(const struct gpe_node *node, u32 path, u64 paths);
 /*

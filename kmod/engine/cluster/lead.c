@@ -30,15 +30,11 @@ static bool gpe_cluster_deaf(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set heard = gpe_ranks_heard(node);
-	u64 paths = gpe_ranks_paths(node, heard), left;
 
 	if (!gpe_set_subset(gpe_all(&node->run.ep),
 			    gpe_set_or(heard, suspects)))
 		return true;
-	for (left = paths; left; left &= left - 1)
-		if (!gpe_all_mutual(node, __ffs64(left), paths))
-			return true;
-	return false;
+	return !gpe_paths_clique(node, gpe_ranks_paths(node, heard));
 }
 
 /*

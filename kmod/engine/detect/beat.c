@@ -182,7 +182,7 @@ bool gpe_detect_heard(struct gpe_node *node, struct gpe_pkt *pkt)
 static void gpe_beat_heard(struct gpe_node *node, struct gpe_path *p,
 			   const struct gpe_pkt_beat *beat)
 {
-	u32 i, j;
+	u32 i;
 
 	p->hears = 0;
 	p->hears_me = false;
@@ -192,10 +192,7 @@ static void gpe_beat_heard(struct gpe_node *node, struct gpe_path *p,
 
 		if (id == node->run.cfg.id && inc == node->run.inc)
 			p->hears_me = !p->lame;
-		for (j = 0; j < node->paths_end; j++)
-			if (node->path[j].used && node->path[j].id == id &&
-			    node->path[j].inc == inc)
-				p->hears |= BIT_ULL(j);
+		p->hears |= gpe_paths_to(node, id, inc);
 	}
 }
 

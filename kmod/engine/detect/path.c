@@ -12,21 +12,44 @@
 
 /* ---- which path leads to a node ---- */
 
-u8 gpe_detect_path(const struct gpe_node *node, u32 id, u64 inc)
+static void gpe_path_rehash(struct gpe_node *node, u32 path)
 {
-	u8 found = GPE_NO_PATH;
+	u64 *by_id = node->detect->by_id;
 	u32 i;
 
-	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_path *p = &node->path[i];
+	for (i = 0; i < GPE_PATHS_MAX; i++)
+		by_id[i] &= ~BIT_ULL(path);
+	by_id[node->path[path].id % GPE_PATHS_MAX] |= BIT_ULL(path);
+}
+
+u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
+{
+	u64 paths = node->detect->by_id[id % GPE_PATHS_MAX], left;
+
+	for (left = paths; left; left &= left - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(left)];
 
 		if (!p->used || p->id != id || p->inc != inc)
-			continue;
-		if (found == GPE_NO_PATH ||
-		    gpe_way_better(node, p, &node->path[found]))
-			found = i;
+			paths &= ~BIT_ULL(__ffs64(left));
 	}
-	return found;
+	return paths;
+}
+
+static u8 gpe_paths_best(const struct gpe_node *node, u64 paths)
+{
+	u8 best = GPE_NO_PATH;
+
+	for (; paths; paths &= paths - 1)
+		if (best == GPE_NO_PATH ||
+		    gpe_way_better(node, &node->path[__ffs64(paths)],
+				   &node->path[best]))
+			best = __ffs64(paths);
+	return best;
+}
+
+u8 gpe_detect_path(const struct gpe_node *node, u32 id, u64 inc)
+{
+	return gpe_paths_best(node, gpe_paths_to(node, id, inc));
 }
 
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
@@ -45,21 +68,18 @@ void gpe_seats_refresh(struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_path *p = &node->path[i];
-		int rank = -1;
-
-		if (p->used && p->id)
-			rank = gpe_rank_of(&node->run, p->id, p->inc);
-		p->seat = rank < 0 ? GPE_NO_PATH : rank;
-	}
+	for (i = 0; i < node->paths_end; i++)
+		node->path[i].seat = GPE_NO_PATH;
 	for (i = 0; i < node->run.ep.n; i++) {
 		struct gpe_seat *seat = &node->run.ep.seat[i];
+		u64 paths = gpe_paths_to(node, seat->id, seat->inc), left;
 		u8 was = seat->path;
 
+		for (left = paths; left; left &= left - 1)
+			node->path[__ffs64(left)].seat = i;
 		seat->path = i == node->run.ep.self ?
 				     GPE_NO_PATH :
-				     gpe_detect_path(node, seat->id, seat->inc);
+				     gpe_paths_best(node, paths);
 		if (seat->path != was && was != GPE_NO_PATH &&
 		    seat->path != GPE_NO_PATH)
 			gpe_set_add(&node->turned, i);
@@ -221,6 +241,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	gpe_path_reset(node, p);
 	p->id = pkt->src;
 	p->inc = pkt->src_inc;
+	gpe_path_rehash(node, pkt->path);
 	gpe_kin_learn(node, pkt->path);
 	node->detect->probe_due |= BIT_ULL(pkt->path);
 	/* It does not know us yet. Do not let it wait for the next heartbeat. */

@@ -162,6 +162,8 @@ struct gpe_path {
  * @orders: gpe_run.orders in the step before
  * @doubt_on: a doubt ended while the epoch was closing, so it begins again with
  *	the next one
+ * @by_id: hash table of the paths by their node's id, a mask for each bucket.
+ *	A path that has lost its node stays in its bucket until it gets another one
  * @beat: scratch, too large for the stack
  */
 struct gpe_detect {
@@ -182,6 +184,7 @@ struct gpe_detect {
 	u64 beats;
 	bool orders;
 	bool doubt_on;
+	u64 by_id[GPE_PATHS_MAX];
 	struct gpe_pkt_beat beat;
 };
 
@@ -194,6 +197,8 @@ struct gpe_set gpe_detect_byes(const struct gpe_node *node);
  * of them, and the best path to each rank.
  */
 void gpe_seats_refresh(struct gpe_node *node);
+/* All paths to a node, as a mask. */
+u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
 /* The best path to a node, GPE_NO_PATH if there is none. */
 u8 gpe_detect_path(const struct gpe_node *node, u32 id, u64 inc);
 /* The sender of @pkt has the id of another node, or of this one. */
