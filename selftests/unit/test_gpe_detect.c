@@ -4,6 +4,7 @@
  * doubt.
  */
 #include "unit_net.h"
+#include "detect/path.h"
 
 static struct u_sock *s[U_NODES];
 
@@ -475,9 +476,33 @@ static void gpe_wall__far_in_the_future(void **state)
 	u_free(net);
 }
 
+static void gpe_paths_to__ids_in_one_bucket(void **state)
+{
+	struct u_net *net = u_new(4);
+	struct gpe_node *e;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 4; i++) {
+		net->node[i].cfg.id = 1 + i * GPE_PATHS_MAX;
+		u_start(net, i);
+	}
+	e = net->node[0].engine;
+	u_wait(net, e->run.ep.n == 4, 5000);
+	for (i = 1; i < 4; i++) {
+		const struct gpe_run *run = &net->node[i].engine->run;
+
+		assert_int_equal(gpe_paths_to(e, run->cfg.id, run->inc), BIT(i));
+		assert_int_equal(gpe_paths_to(e, run->cfg.id, run->inc + 1), 0);
+		assert_int_equal(gpe_paths_to(e, 1, run->inc), 0);
+	}
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_paths_to__ids_in_one_bucket),
 		cmocka_unit_test(gpe_epoch_heard__not_from_the_far_future),
 		cmocka_unit_test(gpe_wall__far_in_the_future),
 		cmocka_unit_test(gpe_path_identify__id_in_use_is_refused),
