@@ -177,6 +177,7 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	gsk_peers_leave(gn, brr);
 	gsk_bearer_close(brr);
 	gsk_discover_forget(brr);
+	gsk_strangers_forget(gn);
 	gsk_peers_sync(gn);
 	return 0;
 }

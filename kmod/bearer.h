@@ -377,6 +377,8 @@ void gsk_discover_note(struct gsk_bearer *brr, const struct gsk_addr *from);
 
 /* ---- stranger.c ---- */
 
+/* Empties the list. Nodes that still send come back into it. Takes gn->lock. */
+void gsk_strangers_forget(struct gsk_net *gn);
 /*
  * Looks who has sent a datagram that is not taken. @peer: the address is that
  * of a peer, so only a wrong cluster or version is noted. Softirq.

@@ -65,6 +65,13 @@ void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
 	spin_unlock(&gn->lock);
 }
 
+void gsk_strangers_forget(struct gsk_net *gn)
+{
+	spin_lock_bh(&gn->lock);
+	memset(gn->bearers->stranger, 0, sizeof(gn->bearers->stranger));
+	spin_unlock_bh(&gn->lock);
+}
+
 /* Adds as much of the name as its number has. The bytes may be forged. */
 static int gsk_stranger_name(struct sk_buff *skb, u64 cluster)
 {

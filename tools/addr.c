@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include "gsockctl.h"
@@ -58,6 +59,23 @@ static unsigned int other_port(struct gsock_ctx *ctx, list_fn list,
 	return port;
 }
 
+void warn_if_alone(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *bearers = NULL, *groups = NULL, *g = NULL;
+
+	if (!gsock_bearer_list(ctx, &bearers) && !bearers &&
+	    !gsock_group_list(ctx, &groups))
+		g = groups;
+	while (g && !gsock_rec_num(g, GSOCK_A_GROUP_LOCALS))
+		g = gsock_rec_next(g);
+	if (g)
+		fputs("gsockctl: warning: no bearer is left, so the members here go on alone, without a quorum;\n"
+		      "changes to their state are lost when this node joins its cluster again\n",
+		      stderr);
+	gsock_rec_free(groups);
+	gsock_rec_free(bearers);
+}
+
 /* Deletes an address. If it is there with another port only, the error says so. */
 static int addr_del(struct call *call, addr_fn fn, list_fn list)
 {
@@ -77,6 +95,8 @@ static int addr_del(struct call *call, addr_fn fn, list_fn list)
 		if (port)
 			usage(call, "%s is there with port %u", call->argv[0],
 			      port);
+	} else if (fn == gsock_bearer_del) {
+		warn_if_alone(ctx);
 	}
 	gsock_ctx_free(ctx);
 	return ret;

@@ -157,6 +157,8 @@ static int change(struct batch *b)
 	if (!alone)
 		ret = ret ? ret : set_node(b);
 	ret = ret ? ret : del_places(b, bearers, true);
+	if (!ret && !alone)
+		warn_if_alone(b->ctx);
 	return ret ? ret : del_places(b, peers, true);
 }
 

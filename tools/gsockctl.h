@@ -201,4 +201,7 @@ int take_peer(const struct call *call, struct inaddr *addr, int *n);
 /* Sends them to the kernel. Returns 0 or -errno. */
 int add_peer(struct gsock_ctx *ctx, const struct inaddr *addr, int n);
 
+/* After bearers were deleted: warns if none is left, and this node has members. */
+void warn_if_alone(struct gsock_ctx *ctx);
+
 #endif /* GSOCKCTL_H */

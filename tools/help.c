@@ -61,7 +61,9 @@ static const struct verb bearer_verbs[] = {
 	  "               set or peers are configured, there is no quorum:\n"
 	  "               if the cluster falls apart, each part goes on",
 	  "gsockctl bearer add 10.0.0.1" },
-	{ "del", bearer_del, "", "ADDRESS [port N]", "Closes a bearer.",
+	{ "del", bearer_del, "", "ADDRESS [port N]",
+	  "Closes a bearer. Without its last one the node leaves its cluster,\n"
+	  "and its members go on alone, without a quorum: end them first.",
 	  "gsockctl bearer del 10.0.0.1" },
 	{ "show", bearer_show, "", "",
 	  "Shows all bearers, and the state of their addresses:\n"

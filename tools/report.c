@@ -99,6 +99,21 @@ static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
 	}
 }
 
+/* A node without a bearer needs no quorum, whatever its other settings say. */
+static void judge_no_bearer(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+
+	if (r->now->peers || gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >
+				     gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF))
+		say(r->problems,
+		    "no bearer: this node expects others, but its groups go on alone, without a quorum: gsockctl bearer add ADDRESS%s",
+		    r->now->peers ? "" : " discover on");
+	else
+		say(r->notes,
+		    "a cluster of its own: to join others, gsockctl bearer add ADDRESS discover on");
+}
+
 /* The node is alone, and no peer is configured that might be the reason. */
 static void judge_alone(struct report *r)
 {
@@ -107,16 +122,13 @@ static void judge_alone(struct report *r)
 
 	for (; b; b = gsock_rec_next(b))
 		discovers |= gsock_rec_num(b, GSOCK_A_BEARER_DISCOVER);
-	if (!r->now->bearers)
-		say(r->notes,
-		    "a cluster of its own: to join others, gsockctl bearer add ADDRESS discover on");
-	else if (!discovers && r->now->peers)
+	if (!discovers && r->now->peers)
 		say(r->problems,
 		    "alone: all peers count as addresses of this node: delete "
 		    "them, and use one gsockctl peer add for each node");
 	else if (!discovers)
 		say(r->problems,
-		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS, here and there; or gsockctl bearer del ADDRESS, and add it again with discover on");
+		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS, here and there; or end the members here, gsockctl bearer del ADDRESS, and add it again with discover on");
 	else
 		say(r->problems,
 		    "alone: no other node of cluster %s is found: do others discover, too, and is UDP port %u used and open on all hosts?",
@@ -639,8 +651,12 @@ void report_make(struct report *r, const struct look *now,
 	judge_node(r);
 	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
 		judge_bearer(r, rec);
-	judge_others(r);
-	judge_expects(r, false);
+	if (now->bearers) {
+		judge_others(r);
+		judge_expects(r, false);
+	} else {
+		judge_no_bearer(r);
+	}
 	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
 		judge_group(r, rec);
 	if (!json_object_array_length(r->problems) &&

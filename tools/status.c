@@ -152,6 +152,8 @@ static void print_report(const struct report *r)
 	       node_text(self, gsock_rec_str(node, GSOCK_A_NODE_HOST), text),
 	       gsock_rec_str(node, GSOCK_A_NODE_CLUSTER),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)));
+	if (seat && !gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+		fputs("last ", stdout);
 	fputs("view", stdout);
 	if (!seat)
 		fputs(" none", stdout);

@@ -89,6 +89,7 @@ check 'a closed port is named on the node that has it' \
 	says 3 2 'none of 2 peers is heard: .* UDP port 7018 open on this host'
 check 'status says that there is no quorum, and how many votes it needs' \
 	says 3 2 '^no quorum: 1 of 3 votes here, 2 needed$'
+check 'its view is shown as the last one' prints '^last view ' 3 status
 check 'why has the evidence for a node that was lost' \
 	prints '^node 3 on n3, .* ago: lost: ' 1 why n3
 tc -n n3 qdisc del dev eth0 clsact
@@ -196,7 +197,12 @@ end map2
 
 # ---- no discovery, or another port ----
 
-in_node 3 gsockctl bearer del 10.0.0.3
+follow 3
+wait_for 20 atlas
+check 'deleting the last bearer warns that members go on alone' \
+	prints 'warning: .* members here go on alone' 3 bearer del 10.0.0.3
+end map3
+check 'a node that has peers and no bearer says so' says 3 1 '^  no bearer: '
 in_node 3 gsockctl bearer add 10.0.0.3 port 7019
 check 'the old port of a node that has moved is to be deleted' \
 	says 1 1 'peer add 10.0.0.3 port 7019, and peer del the other'
@@ -292,6 +298,13 @@ check 'the port that a node uses is named where another one is expected' \
 	says 1 2 '10.0.0.2 port 7019: .* peer was added with port 7018'
 check 'the node at the other port says that it does not hear its peer' \
 	says 2 2 '10.0.0.1 was never heard: .* with this one as a peer'
+forgets() {
+	printf 'bearer add 10.0.0.1 port 7020\nbearer del 10.0.0.1\n' |
+		in_node 1 gsockctl -b - && told 1 2 '10.0.0.2 was never heard'
+}
+check 'a node that only a deleted bearer has heard is forgotten' forgets
+in_node 1 gsockctl bearer del 10.0.0.1 port 7020
+in_node 1 gsockctl bearer add 10.0.0.1 discover on
 
 # ---- what else status can say ----
 
