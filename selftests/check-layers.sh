@@ -131,7 +131,8 @@ includes() {
 reach() {
 	local f
 	for f in kmod/engine/*.c kmod/engine/*/*.c; do
-		gcc -O0 -w -std=gnu11 -Iselftests/shim -Ikmod/engine -Iuapi \
+		# ccache does not keep the call graph.
+		CCACHE_DISABLE=1 gcc -O0 -w -std=gnu11 -Iselftests/shim -Ikmod/engine -Iuapi \
 			-fcallgraph-info -c "$f" -o "$tmp/$(basename "$f" .c).o" ||
 			return 1
 	done
@@ -162,7 +163,7 @@ reach() {
 		}
 		printf "layers: %d functions can be reached from %s(), at most %d may\n",
 			n - 1, from, most
-		exit n - 1 > most
+		exit n == 1 || n - 1 > most
 	}'
 }
 

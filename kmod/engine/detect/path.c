@@ -12,16 +12,6 @@
 
 /* ---- which path leads to a node ---- */
 
-static void gpe_path_rehash(struct gpe_node *node, u32 path)
-{
-	u64 *by_id = node->detect->by_id;
-	u32 i;
-
-	for (i = 0; i < GPE_PATHS_MAX; i++)
-		by_id[i] &= ~BIT_ULL(path);
-	by_id[node->path[path].id % GPE_PATHS_MAX] |= BIT_ULL(path);
-}
-
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
 {
 	u64 paths = node->detect->by_id[id % GPE_PATHS_MAX], left;
@@ -213,6 +203,8 @@ static bool gpe_path_free(struct gpe_node *node, struct gpe_path *p,
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
+	u64 *by_id = node->detect->by_id;
+	u32 i;
 
 	if (pkt->src == node->run.cfg.id) {
 		/*
@@ -241,7 +233,9 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	gpe_path_reset(node, p);
 	p->id = pkt->src;
 	p->inc = pkt->src_inc;
-	gpe_path_rehash(node, pkt->path);
+	for (i = 0; i < GPE_PATHS_MAX; i++)
+		by_id[i] &= ~BIT_ULL(pkt->path);
+	by_id[p->id % GPE_PATHS_MAX] |= BIT_ULL(pkt->path);
 	gpe_kin_learn(node, pkt->path);
 	node->detect->probe_due |= BIT_ULL(pkt->path);
 	/* It does not know us yet. Do not let it wait for the next heartbeat. */
