@@ -26,7 +26,7 @@ shows() {
 	echo "ok $n - $1"
 }
 
-$tmux new-session -d -x 100 -y 45 'make -s play; sleep 600'
+$tmux new-session -d -x 100 -y 45 'make -s play; echo "ended with $?"; sleep 600'
 shows 'each node has a prompt with a command' 3 '^n[123]# gsockctl cat chat' ||
 	exit
 for i in 1 2 3; do
@@ -41,6 +41,6 @@ keys C-c
 shows 'Ctrl-C ends a member, and the others see it leave' 2 'left n1/1'
 keys C-b
 keys d
-shows 'the guest ends with Ctrl-B d' 1 '^\[detached'
+shows 'the guest ends with Ctrl-B d' 1 'ended with 0$'
 echo "1..$n"
 exit $fails

@@ -52,8 +52,9 @@ done
 $tmux select-pane -t :.0
 
 stty -F /dev/ttyS1 sane rows "$rows" cols "$cols"
-# tmux writes to its standard input, too.
+# tmux writes to its standard input, too. The end of the session drops output that
+# is not sent yet, so stty waits for it.
 # shellcheck disable=SC2016
-setsid -c bash -c 'exec $0 attach' "$tmux" <>/dev/ttyS1 >&0 2>&1
+setsid -c bash -c '$0 attach; stty sane' "$tmux" <>/dev/ttyS1 >&0 2>&1
 $tmux kill-server 2>/dev/null
 exit 0

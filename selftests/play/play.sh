@@ -14,6 +14,7 @@ term=${TERM:-xterm}
 size=$(stty size)
 [[ $size != '0 '* && $size != *' 0' ]] || size='24 80'
 echo "The guest boots. This takes some 10 s, once all is built."
+unset MAKEFLAGS MAKELEVEL
 exec make -s vm VMIN=/dev/stdin VMTIMEOUT=86400 VMNAME=play \
 	RUN="SIZE='$size' PLAYTERM=$term bash /root/nodes.sh" \
 	VMFILES="selftests/play/nodes.sh $(command -v tmux) /lib/terminfo
