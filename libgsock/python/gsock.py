@@ -16,8 +16,12 @@ A member of a group reads messages and events, each as an object:
 A program of asyncio reads by ``async for record in group``, and sends by
 ``await group.asend(b"hello")``.
 
-A member that joins later can take the state that the others have built up from
-messages: see the argument state of join(), and State.
+Most of this page is methods that the classes inherit. So begin with these:
+
+    pydoc3 gsock.join     how to join, also with the state of the group
+    pydoc3 gsock.Group    how to send, ask, answer and read
+    pydoc3 gsock.State    how to take the state from a member, and give it
+    pydoc3 gsock.connect  how to use a group without being a member
 
 man 7 group says what members can rely on, and what to do on each event. All
 functions raise OSError; <linux/group.h> lists the errors of each call. One
@@ -54,53 +58,86 @@ class _Number(enum.IntEnum):
 
 
 class Order(_Number):
-    """Order of a message."""
+    """Order of a message.
 
-    UNKNOWN = -1
-    NONE = 0  # as it arrives
-    FIFO = 1  # as its sender sent them
-    CAUSAL = 2  # after what its sender had read
-    TOTAL = 3  # one order for all members
-    SAFE = 4  # total, once all nodes have it
-    LOSSY = 5  # best effort: it may get lost
-
-
-class Why(_Number):
-    """Why a member left or joined."""
+    NONE    as it arrives
+    FIFO    as its sender sent them
+    CAUSAL  after what its sender had read
+    TOTAL   one order for all members
+    SAFE    total, once all nodes have it
+    LOSSY   best effort: it may get lost
+    """
 
     UNKNOWN = -1
     NONE = 0
-    LEAVE = 1  # it closed its socket, or shut it down
-    NODE_DOWN = 2  # its node crashed or was cut off
-    NODE_LEFT = 3  # its node said goodbye
-    OVERRUN = 4  # it read too slowly
-    EXIT = 5  # its process ended
-    KILLED = 6  # its process was killed by a signal
-    MISSED = 7  # this socket has not read the view that said why
-    MERGED = 8  # joined, but is not new: it was in another part of the cluster
-    DECLINED = 9  # no answer: it will not answer
-    LATE = 10  # no answer: not in time
-    NOBODY = 11  # no answer: there is no other member
+    FIFO = 1
+    CAUSAL = 2
+    TOTAL = 3
+    SAFE = 4
+    LOSSY = 5
+
+
+class Why(_Number):
+    """Why a member left or joined.
+
+    LEAVE      it closed its socket, or shut it down
+    NODE_DOWN  its node crashed or was cut off
+    NODE_LEFT  its node said goodbye
+    OVERRUN    it read too slowly
+    EXIT       its process ended
+    KILLED     its process was killed by a signal
+    MISSED     this socket has not read the view that said why
+    MERGED     joined, but is not new: it was in another part of the cluster
+    DECLINED   no answer: it will not answer
+    LATE       no answer: not in time
+    NOBODY     no answer: there is no other member
+    """
+
+    UNKNOWN = -1
+    NONE = 0
+    LEAVE = 1
+    NODE_DOWN = 2
+    NODE_LEFT = 3
+    OVERRUN = 4
+    EXIT = 5
+    KILLED = 6
+    MISSED = 7
+    MERGED = 8
+    DECLINED = 9
+    LATE = 10
+    NOBODY = 11
 
 
 class How(_Number):
-    """How a member goes on after it was suspended."""
+    """How a member goes on after it was suspended.
+
+    SAME  in the same view; nothing was missed
+    NEXT  in a new view, which follows; nothing was missed
+    ANEW  messages were missed: fetch the state again
+    """
 
     UNKNOWN = -1
-    SAME = 1  # in the same view; nothing was missed
-    NEXT = 2  # in a new view, which follows; nothing was missed
-    ANEW = 3  # messages were missed: fetch the state again
+    SAME = 1
+    NEXT = 2
+    ANEW = 3
 
 
 class What(_Number):
-    """A member's part in a transfer of the group's state."""
+    """A member's part in a transfer of the group's state.
+
+    NONE  no other member has it: go on with your own, and do not clear it
+    TAKE  read it from State.open()
+    WAIT  nobody can give it now; another event follows
+    GIVE  another member needs it as it is now: write it to State.open()
+    LOST  this member was too slow and has missed messages; another event follows
+    """
 
     UNKNOWN = -1
-    NONE = 1  # no other member has it: go on with your own, and do not clear it
-    TAKE = 2  # read it from State.open()
-    WAIT = 3  # nobody can give it now; another event follows
-    GIVE = 4  # another member needs it as it is now: write it to State.open()
-    LOST = 5  # this member was too slow and has missed messages; another event follows
+    NONE = 1
+    TAKE = 2
+    WAIT = 3
+    GIVE = 4
+    LOST = 5
 
 
 # ---- what is read ----
@@ -237,10 +274,11 @@ class State(NamedTuple):
             elif record.what == gsock.What.GIVE:
                 with record.open() as file:
                     file.write(json.dumps(table).encode())
-            elif record.what == gsock.What.NONE:
-                table = {}
         except OSError:
             pass  # the other member is gone: read on
+
+    At What.NONE keep the table as it is: it is the only copy. That comes to the first
+    member of a group, and again when all that have the state were cut off and are back.
     """
 
     what: What

@@ -2,9 +2,12 @@
 """Tests gsock.py as a program uses it. Prints TAP."""
 import asyncio
 import errno
+import inspect
+import json
 import os
 import signal
 import sys
+import textwrap
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 
@@ -216,6 +219,23 @@ def test_half_a_state_is_an_error():
                 giver = pool.submit(give, b, b"")
                 assert take(c) == b""
                 giver.result(10)
+
+
+def as_documented(group, what, table):
+    """Runs the example of State on the next State. Returns the table after it."""
+    example = textwrap.dedent(inspect.getdoc(gsock.State).split("\n\n")[2])
+    names = dict(gsock=gsock, json=json, record=state_of(group, what), table=table)
+    exec(example, names)
+    return names["table"]
+
+
+def test_example_of_state_keeps_the_table():
+    with gsock.join("py", state=gsock.What.GIVE) as a, ThreadPoolExecutor() as pool:
+        table = as_documented(a, gsock.What.NONE, {"x": 1})
+        with gsock.join("py", state=gsock.What.GIVE) as b:
+            giver = pool.submit(as_documented, a, gsock.What.GIVE, table)
+            assert as_documented(b, gsock.What.TAKE, {}) == {"x": 1}
+            giver.result(10)
 
 
 def test_state_on_disk_is_named():
