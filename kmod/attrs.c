@@ -77,6 +77,20 @@ int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 		       -EMSGSIZE : 0;
 }
 
+/*
+ * Do datagrams keep coming from a peer that is down? A node sends at least one in
+ * each second, unless its heartbeats are rarer. Those of the second after it was last
+ * heard do not count: they may be copies of its goodbye.
+ */
+static bool gsk_peer_sends(const struct gsk_peer *peer,
+			   const struct gpe_peer_info *i, u64 now)
+{
+	unsigned long at = READ_ONCE(peer->down_rx), ago = jiffies - at;
+
+	return !i->up && at && ago < 3 * HZ &&
+	       now - i->heard_ns > jiffies_to_nsecs(ago + HZ);
+}
+
 int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
 	struct gsk_peer *peer = &gn->bearers->peer[path];
@@ -113,6 +127,7 @@ int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_string(skb, GSOCK_A_NODE_HOST, host) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_HEARS, i.hears) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_SENDS, gsk_peer_sends(peer, &i, now)) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_FOUND, peer->found) ||
 	    nla_put_string(skb, GSOCK_A_PEER_WHY, i.why ? i.why : "") ||
 	    nla_put_u32(skb, GSOCK_A_PEER_TWIN, i.twin) ||

@@ -104,6 +104,8 @@ static inline struct gsk_super *gsk_super(const struct sk_buff *skb)
  *	each bearer has its turn
  * @up: a node is heard there; written under gn->lock, read when packets are
  *	sent
+ * @down_rx: when the last datagram came while it was not @up, in jiffies; 0: none
+ *	did. Written without a lock, since it is only shown
  * @cut: nothing can be sent there: no route, or the link is down; under
  *	@tx_lock, read by the worker
  * @cut_told: the value of @cut that the engine was told last; under cfg_lock
@@ -134,6 +136,7 @@ struct gsk_peer {
 	unsigned long heard_by;
 	u32 way_turn;
 	bool up;
+	unsigned long down_rx;
 	bool cut;
 	bool cut_told;
 	struct gsk_addr addr;

@@ -199,6 +199,7 @@ void gsk_peer_reset(struct gsk_peer *peer)
 	peer->way_turn = 0;
 	peer->heard_by = 0;
 	peer->up = false;
+	peer->down_rx = 0;
 	peer->cut = false;
 	peer->cut_told = false;
 	atomic64_set(&peer->tx_packets, 0);

@@ -73,11 +73,13 @@ static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		gsk_udp_stranger(udp, &from, skb);
 		return;
 	}
-	/* The announcements of a peer that is up tell this node nothing new. */
-	if (unlikely(!READ_ONCE(peer->up)))
+	if (unlikely(!READ_ONCE(peer->up))) {
+		WRITE_ONCE(peer->down_rx, jiffies);
 		gsk_stranger_look(gn, &from, skb, true);
-	else if (udp == &udp->brr->ear)
+	} else if (udp == &udp->brr->ear) {
+		/* The announcements of a peer that is up tell nothing new. */
 		return;
+	}
 	if (udp == &udp->brr->own && !test_bit(nr, &peer->heard_by))
 		set_bit(nr, &peer->heard_by);
 	/* With UFO, as from a tap, gso_size is the size of fragments of one

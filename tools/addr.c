@@ -212,6 +212,7 @@ const struct field peer_fields[] = {
 	{ "incarnation", GSOCK_A_PEER_INC, FIELD_ID },
 	{ "up", GSOCK_A_PEER_UP, FIELD_BOOL },
 	{ "hears", GSOCK_A_PEER_HEARS, FIELD_BOOL },
+	{ "sends", GSOCK_A_PEER_SENDS, FIELD_BOOL },
 	{ "found", GSOCK_A_PEER_FOUND, FIELD_BOOL },
 	{ "self", GSOCK_A_PEER_SELF, FIELD_BOOL },
 	{ "first", GSOCK_A_PEER_FIRST, FIELD_NUM },

@@ -218,6 +218,10 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		say(r->problems,
 		    "%s was found, but does not answer: is UDP port %u open there?",
 		    at, port_of(peer));
+	else if (gsock_rec_num(peer, GSOCK_A_PEER_SENDS))
+		say(r->problems,
+		    "%s sends, but does not answer: is UDP port %u open there?",
+		    at, port_of(peer));
 	else if (!node && find_addr(r->now->bearers, peer, 0))
 		say(r->problems,
 		    "peer %s is this host at another port, and counts as a vote: gsockctl peer del %s",
@@ -434,6 +438,7 @@ static void judge_others(struct report *r)
 		peers++;
 		/* A known reason, such as a link that is down, beats a guess. */
 		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
+		      gsock_rec_num(p, GSOCK_A_PEER_SENDS) ||
 		      strstr(gsock_rec_str(p, GSOCK_A_PEER_WHY), "link is down");
 		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_TWIN) ==
 			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);

@@ -80,9 +80,22 @@ check 'all is well with a number again' says 1 0 '^well: 3 of 3'
 
 # ---- a firewall drops the port on one node ----
 
-tc -n n3 qdisc add dev eth0 clsact
-tc -n n3 filter add dev eth0 ingress protocol ip flower ip_proto udp \
-	dst_port 7018 action drop
+# drop N PROTOCOL: node N gets no packets at port 7018, until its qdisc is deleted.
+drop() {
+	tc -n "n$1" qdisc add dev eth0 clsact
+	tc -n "n$1" filter add dev eth0 ingress protocol ip flower ip_proto "$2" \
+		dst_port 7018 action drop
+}
+# restart_closed WORDS...: node 3 stops, and starts again behind a closed port.
+restart_closed() {
+	in_node 3 gsockctl bearer del 10.0.0.3
+	wait_for 20 all_in_view 2 1 2
+	drop 3 udp
+	in_node 3 gsockctl bearer add 10.0.0.3 "$@"
+}
+deaf='^  10.0.0.3 sends, but does not answer: is UDP port 7018 open there'
+
+drop 3 udp
 check 'a closed port is named on another node' \
 	says 1 1 '10.0.0.3 does not hear this node: is UDP port 7018 open there'
 check 'a closed port is named on the node that has it' \
@@ -172,9 +185,7 @@ follow() {
 	ip netns exec "n$1" map atlas </dev/null >/dev/null 2>&1 &
 	pid[map$1]=$!
 }
-tc -n n1 qdisc add dev eth0 clsact
-tc -n n1 filter add dev eth0 ingress protocol ip flower ip_proto tcp \
-	dst_port 7018 action drop
+drop 1 tcp
 follow 1
 atlas() { in_node 1 gsockctl group show atlas; }
 wait_for 20 atlas
@@ -194,6 +205,18 @@ check 'a stopped member that should give the state is named at once' \
 kill -CONT "${pid[map1]}"
 end map1
 end map2
+
+# ---- a node that starts again behind a firewall ----
+
+restart_closed
+check 'a peer that restarts behind a closed port is not called silent' \
+	says 1 1 "$deaf"
+link_cut 3
+check 'it is called silent when its datagrams stop' \
+	says 1 1 'at 10.0.0.3 has been silent for '
+tc -n n3 qdisc del dev eth0 clsact
+link_heal 3
+check 'all is well when it is reached again' wait_for 60 told 3 0 '^well: 3 of 3'
 
 # ---- no discovery, or another port ----
 
@@ -250,8 +273,7 @@ fresh
 find_up 1 discover on
 find_up 2 discover on
 link_up 3
-tc -n n3 qdisc add dev eth0 clsact
-tc -n n3 filter add dev eth0 ingress protocol ip flower ip_proto udp action drop
+drop 3 udp
 patience 3
 in_node 3 gsockctl node set id 3 cluster find
 in_node 3 gsockctl bearer add 10.0.0.3 discover on
@@ -265,6 +287,11 @@ said_once() {
 check 'it stays named, and --watch says so once' said_once
 tc -n n3 qdisc del dev eth0 clsact
 check 'all is well when it is open' says 3 0 '^well: 3 nodes here'
+restart_closed discover on
+check 'a node that was found, and restarts behind a closed port, is named' \
+	says 1 1 "$deaf"
+tc -n n3 qdisc del dev eth0 clsact
+check 'all is well when it is open again' says 3 0 '^well: 3 nodes here'
 link_cut 3
 check 'a lost node is still mentioned when its address is forgotten' \
 	wait_for 60 says 1 0 'note: node 3 .*is missing'

@@ -304,6 +304,11 @@ enum gsock_attr {
 					 * dropped, and which has not read since;
 					 * 0: none
 					 */
+	GSOCK_A_PEER_SENDS,		/* u32, 1: not PEER_UP, although
+					 * datagrams keep coming from there. A
+					 * node that has restarted is up only
+					 * when it has answered this one
+					 */
 	__GSOCK_A_MAX,
 	GSOCK_A_MAX = __GSOCK_A_MAX - 1
 };
