@@ -14,8 +14,11 @@ _gsockctl_words() {
 		gsockctl group show | awk 'NR > 1 { print $4 }'
 		;;
 	why)
-		gsockctl node show | awk '/^  [0-9]/ { print $2 }'
-		gsockctl peer show | awk '/^[^ ]/ && $3 ~ /^[0-9]+$/ { print $3 }'
+		{
+			gsockctl node show | awk '/^  [0-9]/ { print $2; print $3 }'
+			gsockctl peer show |
+				awk '/^[^ ]/ && $3 ~ /^[0-9]+$/ { print $3; print $4 }'
+		} | grep -vx -- -
 		;;
 	'peer del' | 'bearer del')
 		gsockctl "$1" show | awk 'NR > 1 && /^[^ ]/ { print $1 }'
@@ -54,7 +57,14 @@ _gsockctl() {
 		[[ $w == -* ]] || words+=("$w")
 	done
 	if [[ $word == -* ]]; then
-		w='--all --details --help --json --keep --order --version --watch'
+		case ${words[0]-} in
+		'') w='--batch --version --watch' ;;
+		status) w=--watch ;;
+		counters) w=--all ;;
+		cat) w='--keep --order' ;;
+		*) w= ;;
+		esac
+		w+=' --details --help --json'
 	else
 		w=$(_gsockctl_words "${words[@]}" 2>/dev/null)
 	fi

@@ -31,7 +31,17 @@ well() {
 		says 3 0 '^well: '
 }
 
+# complete_line TEXT WORDS: in node 1, these words complete the text.
+complete_line() {
+	# shellcheck disable=SC2016
+	in_node 1 bash -c '. gsockctl.bash; COMP_LINE=$1 COMP_POINT=${#1}
+		_gsockctl; echo "${COMPREPLY[*]}"' - "$1" | tee /dev/stderr |
+		grep -qx -- "$2"
+}
+
 check 'three nodes are well' well
+check 'completion knows the names of hosts' \
+	complete_line 'gsockctl why n' 'n1 n2 n3'
 
 # ---- wrong cluster name ----
 
@@ -356,13 +366,6 @@ check 'status -w prints a change, and ends with the last status' watch
 
 # ---- completion ----
 
-# complete_line TEXT WORDS: in node 1, these words complete the text.
-complete_line() {
-	# shellcheck disable=SC2016
-	in_node 1 bash -c '. gsockctl.bash; COMP_LINE=$1 COMP_POINT=${#1}
-		_gsockctl; echo "${COMPREPLY[*]}"' - "$1" | tee /dev/stderr |
-		grep -qx "$2"
-}
 check 'completion knows the nouns' complete_line 'gsockctl stat' status
 check 'completion knows the verbs' complete_line 'gsockctl peer ' 'add del show'
 check 'completion knows the settings' \
@@ -371,6 +374,8 @@ check 'completion knows the peers that there are' \
 	complete_line 'gsockctl peer del 10' 10.0.0.2
 check 'completion knows the nodes that there are' \
 	complete_line 'gsockctl why ' '1 2'
+check 'completion offers only the options of the noun' \
+	complete_line 'gsockctl status --' '--details --help --json --watch'
 ip netns exec n1 gsockctl cat -k talk </dev/null >/dev/null &
 pid[talk]=$!
 check 'completion knows the groups that there are' \
