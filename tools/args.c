@@ -40,19 +40,22 @@ int usage(const struct call *call, const char *fmt, ...)
 int unknown_word(const struct call *call, const struct words *words,
 		 const char *word, const char *what)
 {
-	size_t i, len = strlen(word);
+	bool several = find_word(words, word) == WORD_AMBIGUOUS;
+	int near = closest_word(words, word);
 	const char *at;
+	size_t i;
 
-	if (find_word(words, word) != WORD_AMBIGUOUS)
+	if (!several && near >= 0)
 		return usage(call, "unknown %s '%s'; did you mean '%s'?", what,
-			     word,
-			     words->at(words->table,
-				       closest_word(words, word)));
+			     word, words->at(words->table, near));
 	complain(call);
-	fprintf(stderr, "'%s' is short for more than one %s:", word, what);
+	if (several)
+		fprintf(stderr, "'%s' is short for more than one %s:", word, what);
+	else
+		fprintf(stderr, "unknown %s '%s'; there are:", what, word);
 	for (i = 0; i < words->n; i++) {
 		at = words->at(words->table, i);
-		if (!strncmp(at, word, len))
+		if (!several || !strncmp(at, word, strlen(word)))
 			fprintf(stderr, " %s", at);
 	}
 	fputc('\n', stderr);
@@ -75,6 +78,9 @@ int refused(const struct call *call, const struct gsock_ctx *ctx, int err)
 	const char *text = gsock_error_text(ctx);
 	const char *attr = gsock_attr_name(gsock_error_attr(ctx));
 
+	/* Verbs that take the name of a group have it as their first word. */
+	if (gsock_error_attr(ctx) == GSOCK_A_GROUP_NAME && call->argc)
+		attr = call->argv[0];
 	if (err == -EPERM && !*text)
 		text = "needs CAP_NET_ADMIN";
 	if (err == -EAFNOSUPPORT || (!*text && !*attr))

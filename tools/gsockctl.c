@@ -232,6 +232,16 @@ static int find_noun(struct call *call, const char *word,
 	return 0;
 }
 
+/* The verb that users of ip(8) mean by "list", "ls" and "delete"; else @word. */
+static const char *usual_verb(const char *word)
+{
+	size_t len = strlen(word);
+
+	if (len && (!strncmp("list", word, len) || !strcmp("ls", word)))
+		return "show";
+	return len && !strncmp("delete", word, len) ? "del" : word;
+}
+
 /* Without a verb it is show. */
 static int find_verb(struct call *call, const struct line *line, int *at,
 		     const struct noun *noun, const struct verb **verb)
@@ -244,7 +254,8 @@ static int find_verb(struct call *call, const struct line *line, int *at,
 		*verb = &noun->verb[0];
 		return 0;
 	}
-	k = first_word(&list, *at < line->n ? line->words[*at] : "show");
+	k = first_word(&list,
+		       *at < line->n ? usual_verb(line->words[*at]) : "show");
 	if (k < 0)
 		return unknown_word(call, &list, line->words[*at], "verb");
 	*at += *at < line->n;

@@ -18,7 +18,7 @@ static const struct verb why_verbs[] = {
 	  "Shows what happened to a node last, and the evidence: suspected,\n"
 	  "since it was silent; lost from the view of nodes; suspended, for\n"
 	  "this node; or evicted, for a member that had too much unread.",
-	  "gsockctl why 3\ngsockctl why db3\ngsockctl why 192.0.2.3" },
+	  "gsockctl why 3\n  gsockctl why db3\n  gsockctl why 192.0.2.3" },
 };
 
 static const struct verb node_verbs[] = {

@@ -69,8 +69,10 @@ int closest_word(const struct words *words, const char *word)
 	size_t i;
 
 	for (i = 0; i < words->n; i++) {
-		d = edit_distance(word, words->at(words->table, i));
-		if (d < best_d) {
+		const char *at = words->at(words->table, i);
+
+		d = edit_distance(word, at);
+		if (d < best_d && (2 * d <= strlen(word) || 2 * d <= strlen(at))) {
 			best_d = d;
 			best = i;
 		}

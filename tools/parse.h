@@ -39,7 +39,10 @@ struct inaddr {
  * that. Else WORD_UNKNOWN or WORD_AMBIGUOUS.
  */
 int find_word(const struct words *words, const char *word);
-/* Index of the word with the fewest typing errors from @word. */
+/*
+ * Index of the word with the fewest typing errors from @word. WORD_UNKNOWN if more
+ * than half of the letters would be wrong.
+ */
 int closest_word(const struct words *words, const char *word);
 /* How many letters have to be added, dropped, changed or swapped to get @b
  * from @a.

@@ -213,6 +213,10 @@ for noun in status why node bearer peer group member counters monitor cat socket
 done
 expect 2 "did you mean 'bearer'" baerer show
 expect 2 "did you mean 'show'" peer shwo
+expect 2 "unknown verb 'rm'; there are: add del show" bearer rm 10.0.0.9
+expect 0 'gsockctl peer show' peer list help
+expect 0 'gsockctl bearer show' b ls help
+expect 0 'gsockctl peer del' peer delete help
 expect 2 "did you mean 'heartbeat'" node set heartbaet 100
 expect 2 "did you mean '--json'" --jsno node show
 expect 2 'member show: the name of a group is missing' m
@@ -356,7 +360,7 @@ fi
 
 # ---- groups: monitor and cat ----
 
-expect 1 'group: no such group' group show nobody
+expect 1 'nobody: no such group' group show nobody
 expect 1 'no such group' member show nobody
 expect 2 'the name of a group is missing' member show
 expect 2 'the name of a group is missing' cat

@@ -85,9 +85,10 @@ static void test_closest_word(void **state)
 	assert_string_equal(verbs[closest_word(&list, "delete")], "del");
 	assert_string_equal(verbs[closest_word(&list, "minotor")], "monitor");
 	assert_string_equal(verbs[closest_word(&list, "membre")], "member");
-	/* For any text some word is suggested. */
-	assert_true(closest_word(&list, "") >= 0);
-	assert_true(closest_word(&list, "zzzzzzzzzzzz") >= 0);
+	/* A guess must not turn a question into a change. */
+	assert_int_equal(closest_word(&list, "list"), WORD_UNKNOWN);
+	assert_int_equal(closest_word(&list, "up"), WORD_UNKNOWN);
+	assert_int_equal(closest_word(&list, ""), WORD_UNKNOWN);
 	assert_int_equal(closest_word(&none, "x"), WORD_UNKNOWN);
 }
 
