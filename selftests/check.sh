@@ -61,6 +61,7 @@ pair guest-rt 800 make -s vm "${counted[@]}" VMKERNEL=6.1-rt \
 	RUN='POLL_MS=200 /selftests/net/run.sh group_api test_cluster.sh'
 pair figures 620 make -s figures SECONDS_EACH=0.2
 pair demo 600 make -s demo
+pair witness 300 selftests/vm/test_witness.sh
 pair play 600 selftests/play/check.sh
 settle 0
 

@@ -176,8 +176,8 @@ ok '2,000 members of a killed program leave in few views' group_exit 2000
 
 # ---- many groups ----
 
+# vmrun.sh looks for stalls in the log, since it can tell those of the emulator.
 stalls_after 3
-set_mark
 ok 'a program can be in 8,192 groups' group_many 8192
 dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
 gone() { [ "$(dirs)" = 0 ]; }
@@ -190,7 +190,6 @@ wait_for 10 grep -q joined /tmp/held.out
 full() { [ "$(dirs)" = 1024 ]; }
 ok 'of 3,000 groups 1,024 have a directory' wait_for 10 full
 drop
-ok 'RCU has reported no stall' no says 'stall'
 stalls_back
 
 # ---- unloading and loading ----

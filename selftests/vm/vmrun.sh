@@ -106,6 +106,7 @@ make_ours() {
 		cp -rL "$f" "$root/root/"
 		if [ -f "$f" ] && [ -x "$f" ]; then put "$f" "$root" root; fi
 	done
+	[ -n "$icount" ] || cp "$top/selftests/vm/witness.sh" "$root/"
 	if [ "${VMPYTHON:-0}" = 1 ]; then put_python "$root"; fi
 	printf 'VMLOAD=%s\nVMUNLOAD=%s\nVMPARAM="%s"\n' "${VMLOAD:-1}" \
 		"${VMUNLOAD:-1}" "${VMPARAM:-}" >"$root/vm.conf"
@@ -126,6 +127,25 @@ put_python() {
 	done
 }
 
+# without_pauses LOG: the log without reports of stalls from the times in which the
+# emulator stood still (witness.sh), or from two seconds after them.
+without_pauses() {
+	awk '{ at = substr($0, 2) + 0 }
+		FNR == NR {
+			if (/vm: processor [0-9]+ stood still/) {
+				from[++n] = at - $(NF - 1)
+				to[n] = at + 2
+			}
+			next
+		}
+		/rcu.*(stall|self-detected)|soft lockup|NMI handler|Call Trace/ {
+			for (i = 1; i <= n; i++)
+				if (at >= from[i] && at <= to[i])
+					$0 = ""
+		}
+		{ print }' "$1" "$1"
+}
+
 check_log() {
 	local log=$1 bad stacks='|Call Trace'
 	# With VMSCARCE=1 allocations fail on purpose, and the kernel prints a
@@ -134,9 +154,10 @@ check_log() {
 	# When memory runs out the kernel prints call traces, too. The only
 	# process that it may kill for that is chaos_hog, a test's program that
 	# takes all memory.
-	bad=$(sed -E '/invoked oom-killer|page allocation failure/,/Mem-Info:/{
+	bad=$(without_pauses "$log" |
+		sed -E '/invoked oom-killer|page allocation failure/,/Mem-Info:/{
 			s/Call Trace//}
-			s/.*Killed process [0-9]+ \(chaos_hog\).*//' "$log" |
+			s/.*Killed process [0-9]+ \(chaos_hog\).*//' |
 		grep -nE 'Out of memory|WARNING:|BUG:|Oops|Kernel panic|rcu.*(stall|self-detected)|blocked for more than|unregister_netdevice: waiting|possible (circular|recursive)|leaked|refcount_t:|general protection|UBSAN:|ODEBUG|INFO: |suspicious|inconsistent lock|kmemleak: [1-9]|kmemleak: (Kernel memory leak detector disabled|Cannot)|lockdep is turned off'"$stacks" |
 		head -n 5 || true)
 	if [ -n "$bad" ]; then
@@ -161,10 +182,6 @@ if [ ! "$base" -nt "$top/selftests/vm/vmrun.sh" ] ||
 fi
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
-mkdir "$tmp/ours"
-make_ours "$tmp/ours"
-pack "$tmp/ours" >"$tmp/ours.gz"
-cat "$base" "$tmp/ours.gz" >"$tmp/initrd"
 kmsg=$vmdir/$name.kmsg
 console=console=ttyS0
 icount=${VMICOUNT:-}
@@ -191,6 +208,10 @@ kcsan) accel=tcg,thread=single ;;
 esac
 [ -z "$icount" ] ||
 	accel=tcg,thread=single clock=(-icount "shift=$icount,sleep=off")
+mkdir "$tmp/ours"
+make_ours "$tmp/ours"
+pack "$tmp/ours" >"$tmp/ours.gz"
+cat "$base" "$tmp/ours.gz" >"$tmp/initrd"
 
 # QEMU translates code anew for each address that it runs at, so programs start much
 # faster at fixed addresses. Clearing pages and testing ciphers is slow there, too.
@@ -221,6 +242,8 @@ for _ in 1 2 3; do
 	echo "vm: the kernel did not boot; trying again" >&2
 done
 [ -z "${VMVERBOSE:-}" ] || cat "$kmsg" >&2
+grep -o 'vm: processor .* stood still.* s' "$kmsg" |
+	sed 's/$/: the host has not run the emulator/' >&2 || true
 status=$(tr -d '\r' <"$tmp/status" 2>/dev/null | awk '/^vm-status/{print $2}')
 if [ -z "$status" ]; then
 	if [ $rc = 124 ] || [ $rc = 137 ]; then
