@@ -350,6 +350,7 @@ uninstall:
 		[[ $$f != ./etc/* ]] || cmp -s $$f "$(abspath $(DESTDIR))/$$f" || continue; \
 		rm -f "$(abspath $(DESTDIR))/$$f"; \
 	done
+	@rm -f $(DESTDIR)$(PYTHONDIR)/__pycache__/gsock.*.pyc
 	@rm -r $(to)
 
 # Not a part of `make check`, since it takes some minutes.

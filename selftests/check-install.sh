@@ -65,7 +65,8 @@ again() {
 }
 ok 'make install leaves a configuration that was changed' again
 gone() {
-	make -s uninstall DESTDIR="$to" PREFIX=/usr &&
+	python3 -m py_compile "$to/usr/lib/python3/dist-packages/gsock.py" &&
+		make -s uninstall DESTDIR="$to" PREFIX=/usr &&
 		[ "$(cd "$to" && find etc usr ! -type d)" = etc/gsock.conf ]
 }
 ok 'make uninstall removes all but that' gone
