@@ -219,6 +219,23 @@ static bool is_status(char **argv)
 		       nouns[k].verb->run == status;
 }
 
+/* If @word is a verb, says which nouns have it. 0: it is none. */
+static int verb_alone(const struct call *call, const char *word)
+{
+	char with[128] = "";
+	size_t i, v;
+
+	for (i = 0; i < n_nouns; i++)
+		for (v = 0; v < nouns[i].n; v++)
+			if (nouns[i].verb[v].name &&
+			    !strcmp(nouns[i].verb[v].name, word))
+				snprintf(with + strlen(with),
+					 sizeof(with) - strlen(with), " %s",
+					 nouns[i].name);
+	return *with ? usage(call, "'%s' needs a noun before it:%s", word, with) :
+		       0;
+}
+
 static int find_noun(struct call *call, const char *word,
 		     const struct noun **noun)
 {
@@ -226,7 +243,8 @@ static int find_noun(struct call *call, const char *word,
 	int k = first_word(&list, word);
 
 	if (k < 0)
-		return unknown_word(call, &list, word, "noun");
+		return verb_alone(call, word) ?:
+			       unknown_word(call, &list, word, "noun");
 	*noun = &nouns[k];
 	snprintf(call->name, sizeof(call->name), "%s", (*noun)->name);
 	return 0;

@@ -214,6 +214,7 @@ done
 expect 2 "did you mean 'bearer'" baerer show
 expect 2 "did you mean 'show'" peer shwo
 expect 2 "unknown verb 'rm'; there are: add del show" bearer rm 10.0.0.9
+expect 2 "'set' needs a noun before it: node group" set cluster x
 expect 0 'gsockctl peer show' peer list help
 expect 0 'gsockctl bearer show' b ls help
 expect 0 'gsockctl peer del' peer delete help
