@@ -148,6 +148,14 @@ static const struct gsock_rec *find_seat(const struct gsock_rec *node,
 	return seat;
 }
 
+/* Is the peer an address of this host, at a port where no node was heard? */
+static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
+{
+	return !gsock_rec_num(peer, GSOCK_A_PEER_NODE) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_FOUND) &&
+	       find_addr(r->now->bearers, peer, 0);
+}
+
 /* Does judge_stranger() say why nothing is heard from the peer? */
 static bool is_strange(const struct report *r, const struct gsock_rec *peer)
 {
@@ -214,6 +222,8 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 
 	if (r->deaf || is_strange(r, peer))
 		return;
+	node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST), text);
+	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_HEARD_MS), ago);
 	if (!node && found)
 		say(r->problems,
 		    "%s was found, but does not answer: is UDP port %u open there?",
@@ -222,10 +232,6 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		say(r->problems,
 		    "%s sends, but does not answer: is UDP port %u open there?",
 		    at, port_of(peer));
-	else if (!node && find_addr(r->now->bearers, peer, 0))
-		say(r->problems,
-		    "peer %s is this host at another port, and counts as a vote: gsockctl peer del %s",
-		    at, at);
 	else if (!node)
 		say(r->problems,
 		    "%s was never heard: does a node run there, with this one as a peer, and is UDP port %u open?",
@@ -234,16 +240,15 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 		say(r->problems,
 		    "%s is silent, but its node is heard elsewhere: is this network down? If the node has moved, gsockctl peer del %s",
 		    at, at);
+	else if (has_left(r, node))
+		say(found && !r->alone ? r->notes : r->problems,
+		    "node %s at %s said goodbye %s ago: if it runs again, is UDP port %u open here and there?",
+		    text, at, ago, port_of(peer));
 	else
-		say(found && !r->alone && has_left(r, node) ? r->notes :
-							      r->problems,
+		say(r->problems,
 		    "node %s at %s has been silent for %s: does it run, and is "
 		    "UDP port %u open here and there? See gsockctl why %u",
-		    node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST),
-			      text),
-		    at,
-		    ago_text(gsock_rec_num(peer, GSOCK_A_PEER_HEARD_MS), ago),
-		    port_of(peer), node);
+		    text, at, ago, port_of(peer), node);
 }
 
 /*
@@ -285,11 +290,15 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 	place(peer, at);
 	if (gsock_rec_num(peer, GSOCK_A_PEER_TWIN))
 		judge_twin(r, peer, at);
+	else if (is_this_host(r, peer))
+		say(r->problems,
+		    "peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or move the bearer to port %u, if other nodes look for it there",
+		    at, at, port_of(peer));
 	else if (*why)
 		say(r->problems, "%s: %s", at, why);
 	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		judge_silent(r, peer, at);
-	else if (!gsock_rec_num(peer, GSOCK_A_PEER_HEARS) && !r->twin)
+	else if (!gsock_rec_num(peer, GSOCK_A_PEER_HEARS) && !r->twin && !r->mute)
 		say(r->problems,
 		    "%s does not hear this node: is UDP port %u open there?",
 		    at, port_of(peer));
@@ -421,21 +430,42 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 			break;
 		}
 		say(r->problems,
-		    "a node of this cluster sends from %s, which is no peer here: gsockctl peer add %s",
+		    "a node of this cluster sends from %s, which is no peer here: let all nodes discover; or gsockctl peer add %s here, and add this node there",
 		    at, at);
 		break;
 	}
 }
 
+/* Are several nodes heard, and does none of them hear this one? */
+static bool is_mute(const struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+	unsigned int first = 0;
+	bool several = false;
+
+	for (; p; p = gsock_rec_next(p)) {
+		if (!gsock_rec_num(p, GSOCK_A_PEER_UP) ||
+		    gsock_rec_num(p, GSOCK_A_PEER_SELF))
+			continue;
+		if (gsock_rec_num(p, GSOCK_A_PEER_HEARS))
+			return false;
+		if (!first)
+			first = gsock_rec_num(p, GSOCK_A_PEER_NODE);
+		several |= first != gsock_rec_num(p, GSOCK_A_PEER_NODE);
+	}
+	return several;
+}
+
 static void judge_others(struct report *r)
 {
 	const struct gsock_rec *p = r->now->peers;
-	unsigned int peers = 0, up = 0;
+	unsigned int peers = 0, here = 0, up = 0;
 
 	for (; p; p = gsock_rec_next(p)) {
 		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
 			continue;
 		peers++;
+		here += is_this_host(r, p);
 		/* A known reason, such as a link that is down, beats a guess. */
 		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
 		      gsock_rec_num(p, GSOCK_A_PEER_SENDS) ||
@@ -443,17 +473,39 @@ static void judge_others(struct report *r)
 		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_TWIN) ==
 			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 	}
-	r->deaf = peers > 1 && !up && !r->now->strangers;
+	if (r->alone && !peers)
+		judge_alone(r);
+	r->mute = !r->twin && is_mute(r);
+	if (r->mute)
+		say(r->problems,
+		    "other nodes are heard, but none of them hears this one: may this host send to UDP port %u, and is that open on theirs?",
+		    r->port);
+	r->deaf = peers - here > 1 && !up && !r->now->strangers;
 	if (r->deaf)
 		say(r->problems,
 		    "none of %u peers is heard: do they run, with this node as a peer, and is UDP port %u open on this host?",
-		    peers, r->port);
+		    peers - here, r->port);
 	for (p = r->now->strangers; p; p = gsock_rec_next(p))
 		judge_stranger(r, p);
 	for (p = r->now->peers; p; p = gsock_rec_next(p))
 		judge_peer(r, p);
-	if (r->alone && !peers)
-		judge_alone(r);
+}
+
+/*
+ * Enough nodes are heard, but this one is in no view yet. That is so for a moment when
+ * it starts, and longer if the others hold it off. Only they know for how long.
+ */
+static void judge_joining(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+	uint64_t here = gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE);
+
+	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->twin &&
+		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
+		     2 * here > gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF);
+	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
+		say(r->notes,
+		    "a node that came and went waits up to 30 s to be let in: gsockctl status on another node says how long");
 }
 
 /* ---- groups ---- */
@@ -662,6 +714,7 @@ void report_make(struct report *r, const struct look *now,
 	} else {
 		judge_no_bearer(r);
 	}
+	judge_joining(r);
 	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
 		judge_group(r, rec);
 	if (!json_object_array_length(r->problems) &&

@@ -25,6 +25,8 @@ struct look {
  * @port: of the first bearer
  * @alone: the view has no other node
  * @deaf: there are peers, and nothing is heard from any of them
+ * @mute: several nodes are heard, and none of them hears this one
+ * @joining: enough nodes are heard, but this one is in no view yet
  * @twin: another node has this one's id
  * @again: a second look is needed, since a group may stand still
  */
@@ -36,6 +38,8 @@ struct report {
 	unsigned int port;
 	bool alone;
 	bool deaf;
+	bool mute;
+	bool joining;
 	bool twin;
 	bool again;
 };

@@ -51,20 +51,6 @@ static int report_status(const struct report *r)
 						       STATUS_WELL;
 }
 
-/*
- * Enough nodes are heard, but they have not agreed on a view yet. That is so for a
- * moment when a node starts.
- */
-static bool is_joining(const struct report *r)
-{
-	const struct gsock_rec *node = r->now->node;
-
-	return !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->twin &&
-	       !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
-	       2 * gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE) >
-		       gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF);
-}
-
 static const char *status_name(const struct report *r)
 {
 	static const char *const names[] = {
@@ -73,7 +59,7 @@ static const char *status_name(const struct report *r)
 		[STATUS_NO_QUORUM] = "no quorum",
 	};
 
-	return is_joining(r) ? "joining" : names[report_status(r)];
+	return r->joining ? "joining" : names[report_status(r)];
 }
 
 /* ---- output ---- */

@@ -90,11 +90,12 @@ check 'all is well with a number again' says 1 0 '^well: 3 of 3'
 
 # ---- a firewall drops the port on one node ----
 
-# drop N PROTOCOL: node N gets no packets at port 7018, until its qdisc is deleted.
+# drop N PROTOCOL [egress]: node N gets no packets for port 7018, or sends none, until
+# its qdisc is deleted.
 drop() {
 	tc -n "n$1" qdisc add dev eth0 clsact
-	tc -n "n$1" filter add dev eth0 ingress protocol ip flower ip_proto "$2" \
-		dst_port 7018 action drop
+	tc -n "n$1" filter add dev eth0 "${3:-ingress}" protocol ip flower \
+		ip_proto "$2" dst_port 7018 action drop
 }
 # restart_closed WORDS...: node 3 stops, and starts again behind a closed port.
 restart_closed() {
@@ -150,6 +151,8 @@ wait_for 20 all_in_view 2 1 2
 link_heal 3
 check 'a node that came and went is said to wait until it is let in' \
 	says 1 1 '^  node 3 on n3 came and went: it is let in again in [0-9]+ s$'
+check 'the node itself is told where to ask' \
+	says 3 2 'note: a node that came and went waits up to 30 s'
 check 'it is let in after that' says 1 0 '^well: 3 of 3'
 
 # ---- a stopped reader ----
@@ -222,10 +225,16 @@ restart_closed
 check 'a peer that restarts behind a closed port is not called silent' \
 	says 1 1 "$deaf"
 link_cut 3
-check 'it is called silent when its datagrams stop' \
-	says 1 1 'at 10.0.0.3 has been silent for '
+check 'when its datagrams stop, its goodbye is the last news of it' \
+	says 1 1 'at 10.0.0.3 said goodbye .* ago: if it runs again'
 tc -n n3 qdisc del dev eth0 clsact
+drop 3 udp egress
 link_heal 3
+check 'a node that may not send looks for the fault on its own host' \
+	says 3 2 'none of them hears this one: may this host send to UDP port 7018'
+no_trail() { ! grep 'does not hear' "$dir/3"; }
+check 'and does not blame each of the others' no_trail
+tc -n n3 qdisc del dev eth0 clsact
 check 'all is well when it is reached again' wait_for 60 told 3 0 '^well: 3 of 3'
 
 # ---- no discovery, or another port ----
@@ -237,6 +246,10 @@ check 'deleting the last bearer warns that members go on alone' \
 end map3
 check 'a node that has peers and no bearer says so' says 3 1 '^  no bearer: '
 in_node 3 gsockctl bearer add 10.0.0.3 port 7019
+in_node 3 gsockctl peer add 10.0.0.3
+check 'a node at another port than its list of peers names that as the cause' \
+	says 3 2 'peer 10.0.0.3 is this host at another port .* move the bearer to port 7018'
+in_node 3 gsockctl peer del 10.0.0.3
 check 'the old port of a node that has moved is to be deleted' \
 	says 1 1 'peer add 10.0.0.3 port 7019, and peer del the other'
 in_node 1 gsockctl peer add 10.0.0.3 port 7019
@@ -313,7 +326,6 @@ wait_for 60 all_in_view 3 1 2 3
 in_node 3 gsockctl node set id 2
 check 'a node whose id is taken names the node that has it' \
 	says 3 2 '10.0.0.2 has node id 2, as this node: .* node set id'
-no_trail() { ! grep 'does not hear' "$dir/3"; }
 check 'it does not blame a firewall for that' no_trail
 check 'the node that has the id names the other one' \
 	says 2 1 '10.0.0.3 has node id 2, as this node'
