@@ -181,10 +181,13 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	if (cluster)
 		cfg.cluster = gsk_cluster_hash(nla_data(cluster));
 	err = gsk_node_set(gn, &cfg);
-	if (err)
+	if (err) {
 		NL_SET_ERR_MSG(info->extack, "the node refused the settings");
-	else if (cluster)
+	} else if (cluster) {
 		strscpy(gn->cluster, nla_data(cluster), sizeof(gn->cluster));
+		/* Their names were compared with the old one. */
+		gsk_strangers_forget(gn);
+	}
 	return err;
 }
 
