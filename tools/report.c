@@ -89,9 +89,13 @@ static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
 		say(r->problems, "another host has the address %s, too", at);
 		break;
 	case GSOCK_BEARER_GONE:
+		/*
+		 * Network managers take the address away when the cable is pulled.
+		 * Without its last bearer the node would go on alone.
+		 */
 		say(r->problems,
-		    "this host does not have the address %s any more: add it, or gsockctl bearer del %s",
-		    at, at);
+		    "this host does not have the address %s any more: is its link down? If the address has changed, add a bearer for the new one before you delete this one",
+		    at);
 		break;
 	default:
 		say(r->notes, "this host still checks the address %s", at);
@@ -292,7 +296,7 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 		judge_twin(r, peer, at);
 	else if (is_this_host(r, peer))
 		say(r->problems,
-		    "peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or move the bearer to port %u, if other nodes look for it there",
+		    "peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes look for it there",
 		    at, at, port_of(peer));
 	else if (*why)
 		say(r->problems, "%s: %s", at, why);

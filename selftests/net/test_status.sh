@@ -56,6 +56,15 @@ in_node 3 gsockctl node set cluster production
 check 'of a long name the beginning is shown' says 1 1 '10.0.0.3: pro[.]{3}: '
 in_node 3 gsockctl node set cluster test
 check 'all is well with the right name' says 1 0 '^well: 3 of 3'
+link_cut 3
+ip -n n3 addr del 10.0.0.3/24 dev eth0
+check 'an address that went with its link is no reason to delete the bearer' \
+	says 3 2 'address 10.0.0.3 any more: is its link down'
+no_advice() { ! grep "bearer del\|another cluster's name" "$dir/3"; }
+check 'nor is a name told that was corrected just now' no_advice
+ip -n n3 addr add 10.0.0.3/24 dev eth0
+link_heal 3
+check 'all is well when link and address are back' says 1 0 '^well: 3 of 3'
 
 # ---- settings that differ ----
 
@@ -248,7 +257,7 @@ check 'a node that has peers and no bearer says so' says 3 1 '^  no bearer: '
 in_node 3 gsockctl bearer add 10.0.0.3 port 7019
 in_node 3 gsockctl peer add 10.0.0.3
 check 'a node at another port than its list of peers names that as the cause' \
-	says 3 2 'peer 10.0.0.3 is this host at another port .* move the bearer to port 7018'
+	says 3 2 'peer 10.0.0.3 is this host at another port .* add a bearer at port 7018'
 in_node 3 gsockctl peer del 10.0.0.3
 check 'the old port of a node that has moved is to be deleted' \
 	says 1 1 'peer add 10.0.0.3 port 7019, and peer del the other'
