@@ -156,6 +156,7 @@
 	X(POOL_ANY, "free cells are kept without a limit", "memory") \
 	X(ASK_AT_ONCE, "a receiver that is silent is asked without a pause", \
 	  "steps") \
+	X(ACK_DELAYS, "any acknowledgement restarts the timer", "V11") \
 	X(GAP_LOST, "an item that was overtaken counts as lost", "repairs") \
 	X(REPAIR_STORM, "an item that never arrives is repeated at once", \
 	  "repairs") \

@@ -860,6 +860,7 @@ static const struct {
 	{ "EPOCH_LOW", "clock-ahead" },
 	{ "EPOCH_ANY", "late-data" },
 	{ "ACK_ANY", "late-acks" },
+	{ "ACK_DELAYS", "old-acks" },
 	{ "NO_WEDGE", "late-wedged" },
 	{ "CUT_SHORTEST", "uneven" },
 	{ "READY_BLIND", "uneven" },

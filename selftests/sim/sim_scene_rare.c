@@ -156,6 +156,60 @@ static void clock_ahead(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
+/* The last acknowledgement of node 1 to node 0, and the DATA that node 2 has lost. */
+static struct gpe_shim_buf *old_ack;
+static u32 tail_lost;
+
+static enum sim_tap lose_tail(u32 from, u32 to, const struct gpe_shim_buf *buf)
+{
+	u8 type = buf->data[3];
+
+	if (from == 1 && to == 0 && type == GPE_PK_ACK) {
+		if (old_ack)
+			gpe_buf_put(old_ack);
+		old_ack = (struct gpe_shim_buf *)buf;
+		gpe_buf_get(old_ack);
+	}
+	if (from != 0 || to != 2 || (type != GPE_PK_DATA && type != GPE_PK_STATUS))
+		return SIM_PASS;
+	tail_lost += type == GPE_PK_DATA;
+	return SIM_DROP;
+}
+
+/*
+ * A node loses the last items of a stream, so it cannot ask for them. Meanwhile the
+ * network repeats an acknowledgement of another node, more often than the sender's
+ * timer expires.
+ */
+static void old_acks(void)
+{
+	u64 items;
+	u32 i;
+
+	S.n_groups = 1;
+	S.spans[0] = all();
+	S.mix = (struct sim_mix){ .send = 200, .late = 1, .level[GPE_FIFO] = 1 };
+	cluster();
+	old_ack = NULL;
+	tail_lost = 0;
+	S.tap = lose_tail;
+	pass(100);
+	S.working = false;
+	pass(50);
+	S.tap = NULL;
+	if (!old_ack)
+		return;
+	for (i = 0; i < BOUND; i++) {
+		gpe_buf_get(old_ack);
+		sim_at(S.now + i * SIM_MS, SIM_EV_PACKET, 0, sim_path(1, 0), old_ack);
+	}
+	gpe_buf_put(old_ack);
+	items = counted(bit(2), GPE_CNT_RX_ITEMS);
+	pass(BOUND);
+	if (tail_lost && counted(bit(2), GPE_CNT_RX_ITEMS) == items)
+		failed("V11", "the last items should be sent again");
+}
+
 const struct sim_scene sim_scenes_rare[] = {
 	{ "voted-paused", "a node votes for a view, and stands still", 3, 3,
 	  voted_paused },
@@ -167,5 +221,7 @@ const struct sim_scene sim_scenes_rare[] = {
 	  much_lacking },
 	{ "clock-ahead", "a node joins whose clock is decades ahead", 3, 5,
 	  clock_ahead },
+	{ "old-acks", "an old confirmation comes again and again", 3, 3,
+	  old_acks },
 	{ 0 }
 };

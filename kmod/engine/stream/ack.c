@@ -109,6 +109,7 @@ void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
 	struct gpe_region *rgn;
 	struct gpe_peerack *pa;
 	struct gpe_set lag;
+	bool moved;
 	u32 rank;
 
 	if (!gpe_rx_gate(run, pkt, false))
@@ -121,7 +122,8 @@ void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
 		return;
 	}
 	pa = gpe_ack_of(rgn, rank);
-	if (ack->stable > pa->stable || ack->cum > pa->cum)
+	moved = ack->stable > pa->stable || ack->cum > pa->cum;
+	if (moved)
 		pa->moved_ns = run->now;
 	if (ack->stable > pa->stable)
 		pa->stable = ack->stable;
@@ -132,11 +134,15 @@ void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
 	}
 	gpe_rx_nacks(run, rgn, pa, ack);
 	lag = gpe_lagging(rgn);
+	/*
+	 * Only progress restarts the timer (RFC 6298, 5.3). Copies of old
+	 * acknowledgements must not put off the repair of a lost last item.
+	 */
 	if (gpe_set_empty(lag))
 		rgn->rto_at = U64_MAX;
 	else if (gpe_own_stream(rgn)->stable == rgn->tx_next - 1)
 		rgn->rto_at = min(rgn->rto_at, run->now + GPE_ACK_DELAY_NS);
-	else
+	else if (moved || rgn->rto_at == U64_MAX)
 		rgn->rto_at = run->now + rgn->rto_ns;
 	gpe_lag_look(run, rgn, lag);
 	gpe_region_rearm(run, rgn);
