@@ -69,7 +69,7 @@ void warn_if_alone(struct gsock_ctx *ctx)
 	while (g && !gsock_rec_num(g, GSOCK_A_GROUP_LOCALS))
 		g = gsock_rec_next(g);
 	if (g)
-		fputs("gsockctl: warning: no bearer is left, so the members here go on alone, without a quorum;\n"
+		fputs("gsockctl: warning: while there is no bearer, the members here go on alone, without a quorum;\n"
 		      "changes to their state are lost when this node joins its cluster again\n",
 		      stderr);
 	gsock_rec_free(groups);

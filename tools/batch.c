@@ -128,6 +128,9 @@ static int del_places(struct batch *b, struct places *places, bool all)
 			   err);
 		if (ret)
 			return ret;
+		/* Also if it is added again: the node is alone until then. */
+		if (bearers)
+			warn_if_alone(b->ctx);
 		place_remove(places, p);
 	}
 	return 0;
@@ -157,8 +160,6 @@ static int change(struct batch *b)
 	if (!alone)
 		ret = ret ? ret : set_node(b);
 	ret = ret ? ret : del_places(b, bearers, true);
-	if (!ret && !alone)
-		warn_if_alone(b->ctx);
 	return ret ? ret : del_places(b, peers, true);
 }
 

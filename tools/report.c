@@ -477,7 +477,9 @@ static void judge_others(struct report *r)
 		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_TWIN) ==
 			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 	}
-	if (r->alone && !peers)
+	/* A suspended node still has the other nodes in its last view. */
+	if (!peers &&
+	    (r->alone || !gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE)))
 		judge_alone(r);
 	r->mute = !r->twin && is_mute(r);
 	if (r->mute)

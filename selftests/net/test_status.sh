@@ -83,8 +83,9 @@ check 'a node that expects votes is named on the one that expects none' \
 in_node 3 gsockctl node set partition primary
 check 'all is well with the same settings' says 3 0 '^well: 3 of 3'
 
+expect() { for i in 1 2 3; do in_node $i gsockctl node set expected-votes "$1"; done; }
 # Nodes that are told no number count their peers.
-for i in 1 2 3; do in_node $i gsockctl node set expected-votes 0; done
+expect 0
 check 'all is well where nodes count their peers' says 1 0 '^well: 3 of 3'
 in_node 3 gsockctl peer add 10.0.0.4
 check 'a node that counts more peers is named where votes are missing' \
@@ -94,7 +95,7 @@ check 'a node that gets its peers misses the new one' \
 no_blame() { ! grep 'expects' "$dir/3"; }
 check 'and does not blame those that do not have it yet' no_blame
 in_node 3 gsockctl peer del 10.0.0.4
-for i in 1 2 3; do in_node $i gsockctl node set expected-votes 3; done
+expect 3
 check 'all is well with a number again' says 1 0 '^well: 3 of 3'
 
 # ---- a firewall drops the port on one node ----
@@ -252,7 +253,13 @@ follow 3
 wait_for 20 atlas
 check 'deleting the last bearer warns that members go on alone' \
 	prints 'warning: .* members here go on alone' 3 bearer del 10.0.0.3
+in_node 3 gsockctl bearer add 10.0.0.3
+echo 'bearer add 10.0.0.3 discover on' >"$dir/conf"
+check 'so does a restore that has to delete it for a moment' \
+	prints 'warning: .* members here go on alone' 3 restore "$dir/conf"
 end map3
+printf 'bearer del 10.0.0.3\npeer add 10.0.0.1\npeer add 10.0.0.2\n' |
+	in_node 3 gsockctl -b -
 check 'a node that has peers and no bearer says so' says 3 1 '^  no bearer: '
 in_node 3 gsockctl bearer add 10.0.0.3 port 7019
 in_node 3 gsockctl peer add 10.0.0.3
@@ -329,6 +336,19 @@ check 'a lost node is still mentioned when its address is forgotten' \
 	wait_for 60 says 1 0 'note: node 3 .*is missing'
 link_heal 3
 wait_for 60 all_in_view 3 1 2 3
+# move FROM TO: the bearer of node 3 gets another port while the node runs.
+move() {
+	in_node 3 gsockctl bearer add 10.0.0.3 port "$2" discover on
+	in_node 3 gsockctl bearer del 10.0.0.3 port "$1"
+}
+expect 3
+says 3 0 '^well: 3 of 3'
+move 7018 7019
+check 'a node that was moved to another port while it ran names that port' \
+	says 3 2 'alone: no other node of cluster find .* UDP port 7019'
+move 7019 7018
+expect 0
+check 'all is well when it is moved back' wait_for 60 told 1 0 '^well: 3 nodes here'
 
 # ---- the same node id twice ----
 
