@@ -9,12 +9,16 @@
 /* Most batches that one reader returns; the worker returns the rest. */
 #define GSK_SETTLES 8
 
+/*
+ * True: there is more to return. When the namespace ends the engine takes nothing any
+ * more; gsk_net_stop() waits for the worker, and then frees the rest.
+ */
 static bool gsk_credit_return(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONSUMED };
 
 	gsk_run_task(gn, &ev);
-	return READ_ONCE(gn->n_spent);
+	return READ_ONCE(gn->n_spent) && !READ_ONCE(gn->dead);
 }
 
 /**

@@ -36,7 +36,8 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_run_task(gn, &ev);
 	gsk_bearer_exit(gn);
 	spin_lock_bh(&gn->lock);
-	gn->dead = true;
+	/* gsk_credit_return() reads it without the lock. */
+	WRITE_ONCE(gn->dead, true);
 	spin_unlock_bh(&gn->lock);
 	gsk_run_timer_exit(gn);
 	cancel_work_sync(&gn->work);

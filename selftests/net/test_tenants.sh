@@ -153,6 +153,19 @@ tenant_pays() {
 	return 1
 }
 
+# ---- a namespace that ends while its worker is busy ----
+
+# One worker of the kernel ends all namespaces. If it hangs, none of them ends any more.
+littered() {
+	bridge_up && link_up 1 || return
+	ip netns exec n1 group_litter >"$tmp/litter" &
+	pid[litter]=$!
+	wait_for 60 grep -q ready "$tmp/litter" && ip netns del n1 || return
+	end litter
+	wait_for 20 no_link v1
+}
+
+check 'a namespace ends while credit of unread messages is returned' littered
 check "a tenant's cgroup pays for the groups that other nodes make" tenant_pays
 nodes_down
 wait_for 10 rmdir $cgroup
