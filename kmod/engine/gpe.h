@@ -346,7 +346,9 @@ enum gpe_block {
  * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL,
  *	-EACCES, -EPIPE, -ENOMEM
  * @block: out: with -EAGAIN, the reason
- * @vid: in: the view demanded; out: the view that the message is sent in
+ * @vid: in: the view demanded; out: the view that the message is sent in. With
+ *	@some and GPE_LOSSY each copy has a view of its own, and this is the last
+ *	copy's: while a view changes, only copies to new nodes get the next one.
  * @view: out: with GPE_TALK_ASK, to all: that view, with a reference
  */
 struct gpe_ev_submit {

@@ -6,12 +6,18 @@
  */
 #include "sim.h"
 
-/* @order: number of the attempt to send it, 0: it is of another order level */
+/*
+ * @order: number of the attempt to send it, 0: it is of another order level
+ * @vid: the view that the engine has reported
+ * @vid_at: of a message to several members, the node of the last one; else 0.
+ *	@vid is the view of the copies to that node, see struct gpe_ev_submit.
+ */
 static struct {
 	u64 order;
 	u32 node;
 	u32 port;
 	u32 len;
+	u32 vid_at;
 	struct gpe_vid vid;
 } sent[SIM_MSGS];
 static u64 orders;
@@ -27,13 +33,27 @@ void lossy_send(const struct sim_sock *s, u64 id)
 
 void lossy_sent(u64 id, const struct gpe_ev_submit *sub)
 {
-	if (!sub->ret)
-		sent[id].vid = sub->vid;
+	if (sub->ret)
+		return;
+	sent[id].vid = sub->vid;
+	sent[id].vid_at = sub->some ? sub->some[sub->n_some - 1].node : 0;
+}
+
+/* Returns the view in which message @id was sent to @s, or NULL if unknown. */
+static const struct gpe_vid *sent_in(const struct sim_sock *s, u64 id)
+{
+	/* It may be delivered before the call returns that sends it. */
+	if (!sent[id].vid.epoch)
+		return NULL;
+	if (sent[id].vid_at && sent[id].vid_at != s->node->index + 1)
+		return NULL;
+	return &sent[id].vid;
 }
 
 void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 	       const struct gpe_vid *view)
 {
+	const struct gpe_vid *stamp;
 	u64 *last;
 
 	if (id >= SIM_MSGS || !sent[id].order ||
@@ -48,10 +68,9 @@ void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 		sim_bad("V3", "best-effort message %llu comes twice, or too late, at port %u of node %u",
 			id, s->port, s->node->index);
 	*last = sent[id].order;
-	/* It may be delivered before the call returns that sends it. */
+	stamp = sent_in(s, id);
 	if (!s->client && (memcmp(&info->vid, view, sizeof(*view)) ||
-			   (sent[id].vid.epoch &&
-			    memcmp(&info->vid, &sent[id].vid, sizeof(*view)))))
+			   (stamp && memcmp(&info->vid, stamp, sizeof(*view)))))
 		sim_bad("V4", "best-effort message %llu of view %llu.%llu at port %u of node %u in view %llu.%llu",
 			id, info->vid.epoch, info->vid.seq, s->port,
 			s->node->index, view->epoch, view->seq);

@@ -140,6 +140,50 @@ static void gpe_lossy_submit__to_one(void **state)
 	u_free(net);
 }
 
+/* Node 1 learns of no new view; best-effort messages to node 2 take long. */
+static void behind(struct u_net *net, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (buf->data[3] == GPE_PK_DATA && !from && to == 1)
+		fate->copies = 0;
+	if (buf->data[3] == GPE_PK_LOSSY && to == 2)
+		fate->delay_ns = 500 * U_MS;
+	(void)net;
+}
+
+/*
+ * Node 1 is still in the old view, and node 2 knows only the new one. With one
+ * view for both copies, one of the two members would get nothing.
+ */
+static void gpe_some_lossy__a_view_for_each_copy(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_addr to[2];
+	struct u_sock *c;
+
+	(void)state;
+	u_wait(net, u_members(a) == 2 && u_members(b) == 2, 1000);
+	net->filter = behind;
+	c = u_join(net, 2, "g");
+	u_run(net, 20 * U_MS);
+	to[0] = u_addr(b);
+	to[1] = u_addr(c);
+	ev.submit.local_at = &a->local;
+	ev.submit.level = GPE_LOSSY;
+	ev.submit.some = to;
+	ev.submit.n_some = 2;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	u_wait(net, u_msgs(b) == 1, 100);
+	assert_int_equal(u_members(b), 2);
+	net->filter = NULL;
+	u_wait(net, u_msgs(c) == 1, 1000);
+	assert_int_equal(ev.submit.vid.seq, u_last_view(c)->vid.seq);
+	u_free(net);
+}
+
 static void gpe_lossy_submit__refusals(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -261,6 +305,7 @@ int main(void)
 		cmocka_unit_test(gpe_lossy_deliver__says_what_is_missing),
 		cmocka_unit_test(gpe_lossy_stage__only_in_its_view),
 		cmocka_unit_test(gpe_lossy_submit__to_one),
+		cmocka_unit_test(gpe_some_lossy__a_view_for_each_copy),
 		cmocka_unit_test(gpe_lossy_submit__refusals),
 		cmocka_unit_test(gpe_props_match__lossy),
 		cmocka_unit_test(gpe_decode_lossy__malformed),
