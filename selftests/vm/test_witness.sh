@@ -23,7 +23,13 @@ echo -1 >/proc/sys/kernel/sched_rt_runtime_us
 sleep 4
 chrt -f 1 taskset -c 1 bash -c "$(declare -f spin); spin 5
 	echo 'rcu: INFO: a stall of our own' >/dev/kmsg"
-sleep 1
+# The witness has judged that time when it has gone to sleep twice since.
+naps() { awk '/^voluntary/ { print $2 }' "/proc/$witness/status"; }
+for p in /proc/[0-9]*; do
+	[ "$(tr '\0' ' ' <"$p/cmdline")" != 'bash /witness.sh 1 ' ] || witness=${p#/proc/}
+done 2>/dev/null
+had=$(naps) || exit
+until (($(naps) >= had + 2)); do sleep 0.2; done
 END
 touch "$tmp/out"
 mkfifo "$tmp/in"
