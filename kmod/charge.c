@@ -2,8 +2,10 @@
 /*
  * Memory that a socket is charged for. The room in a member's queue is charged
  * to the socket's memory cgroup before any sender is told of it: in bind and,
- * when SO_RCVBUF has grown, in recvmsg. So delivery never has to ask.
+ * when SO_RCVBUF has grown, in recvmsg. So delivery never has to ask. Member
+ * lists are charged when they are made, see gpe_alloc_for().
  */
+#include <linux/sched/mm.h>
 #include <linux/sizes.h>
 #include "group.h"
 
@@ -131,4 +133,39 @@ void gsk_sock_uncharge_own(struct gsk_sock *gsk)
 		WRITE_ONCE(gsk->own_charged, 0);
 	}
 	release_sock(&gsk->sk);
+}
+
+/*
+ * The members of a group share each view's member list, and it is often made in a
+ * softirq. It stays until the last of them has read it, even if that member has left
+ * meanwhile. So the member that is furthest behind pays for it. If all have read
+ * their views, the newest member pays: each socket keeps the last view that it was
+ * in. Returns NULL if there is no member, or if it is in the root cgroup.
+ */
+static struct mem_cgroup *gsk_view_payer(const struct gsk_group *grp)
+{
+	const struct gsk_sock *gsk;
+
+	if (!grp || list_empty(&grp->members))
+		return NULL;
+	gsk = grp->behind;
+	if (!gsk || !gsk->attached || !gsk->view_bytes)
+		gsk = list_last_entry(&grp->members, struct gsk_sock, in_grp);
+	lockdep_assert_held(&gsk->gn->lock);
+	return gsk->sk.sk_memcg;
+}
+
+/*
+ * The allocation is atomic, so a cgroup at its limit cannot make it fail and hold up
+ * the node. The cgroup's own tasks meet the limit instead.
+ */
+void *gpe_alloc_for(void *host, size_t size)
+{
+	struct mem_cgroup *usual = set_active_memcg(NULL);
+	void *mem;
+
+	set_active_memcg(gsk_view_payer(host) ?: usual);
+	mem = gpe_alloc(size);
+	set_active_memcg(usual);
+	return mem;
 }

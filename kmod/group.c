@@ -255,6 +255,8 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->in_grp);
+	if (grp->behind == gsk)
+		grp->behind = NULL;
 	gn->n_members--;
 	gsk->grp = NULL;
 	if (gsk->view)

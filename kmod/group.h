@@ -45,6 +45,8 @@
  * @n_blocked: senders that wait for local members only
  * @shown: it is in sysfs, or its namespace ends
  * @due: in gn->groups_due: a view came since the worker last looked
+ * @behind: the member that had most bytes of member lists unread when the last
+ *	view came, or NULL; see gpe_alloc_for()
  * @view_gen: counts views, see gsk_group_view()
  * @n_asks: questions to all of its local members that are not over yet
  * @slow: how long a member may hold up senders, in jiffies; 0: without limit
@@ -70,6 +72,7 @@ struct gsk_group {
 	u32 n_blocked;
 	bool shown;
 	struct list_head due;
+	struct gsk_sock *behind;
 	u64 view_gen;
 	u32 n_asks;
 	unsigned long slow;

@@ -691,6 +691,15 @@ static void gsk_queue_offered(struct gsk_sock *gsk,
 	sk_reset_timer(&gsk->sk, &gsk->take_timer, jiffies + GSK_TAKE_TIME);
 }
 
+/* Notes the member that is likely to keep the next view longest. */
+static void gsk_queue_behind(struct gsk_sock *gsk)
+{
+	const struct gsk_sock *other = gsk->grp->behind;
+
+	if (!other || !other->attached || gsk->view_bytes > other->view_bytes)
+		gsk->grp->behind = gsk;
+}
+
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	if (!gsk->queued)
@@ -706,6 +715,8 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk->queued_bytes += gsk_tag(rec)->cost;
 	gsk->n_others += rec->type == GPE_REC_MSG && !rec->lossy;
 	gsk->view_bytes += gsk_view_bytes(rec);
+	if (rec->type == GPE_REC_VIEW)
+		gsk_queue_behind(gsk);
 	if (gsk->queued_bytes >
 		    2ULL * max(gsk->limit_max, gsk->grp->room_max) ||
 	    gsk->view_bytes > GSK_VIEWS_MAX)

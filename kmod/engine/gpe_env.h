@@ -47,8 +47,13 @@
  * once for each message that it has accepted by GPE_EV_SUBMIT, or for each copy of
  * one to some members, when that will not be sent again: all nodes have it, or its
  * epoch is over.
+ *
+ * gpe_alloc_for() is gpe_alloc() for memory that the local members of a group can
+ * keep in use. @host is the group's handle from GPE_EV_JOIN, or NULL if it has no
+ * local members.
  */
 void *gpe_alloc(size_t size);
+void *gpe_alloc_for(void *host, size_t size);
 void gpe_free(void *mem);
 void gpe_buf_get(void *buf);
 void gpe_buf_put(void *buf);

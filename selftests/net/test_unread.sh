@@ -12,8 +12,8 @@ explain() { tail -n 3 "$logs"/*; }
 group_unread
 ok 'unread messages hold up only the right senders on one node' $?
 
-# members N GROUP: node 1 sees so many members in this group.
-members() { in_node 1 grep -qx "$1" "/sys/class/group/$2/members"; }
+# members N GROUP [NODE]: this node, or node 1, sees so many members in this group.
+members() { in_node "${3:-1}" grep -qx "$1" "/sys/class/group/$2/members"; }
 # with NODE NAME HOW...: starts group_flood in the background.
 with() {
 	local node=$1 name=$2
@@ -72,6 +72,33 @@ both() {
 	grep -q "read $((a + b))\$" "$logs/a" "$logs/b"
 }
 check 'two members that send first and read afterwards lose nothing' both
+
+# A member on node 2 reads no events, while members come and go on node 1. So the
+# member lists are made outside of any system call: 500 of them, of 200 members each.
+# They are more than its cgroup has room for, which must not stop the others.
+cgroup=/tmp/cg2/pin
+slab() { awk '$1 == "slab_unreclaimable" { print $2 }' $cgroup/memory.stat; }
+pinned() {
+	mkdir -p /tmp/cg2
+	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
+	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir $cgroup || return
+	echo 3M >$cgroup/memory.max
+	with 2 older read pin
+	wait_for 10 members 1 pin 2 || return
+	ip netns exec n2 bash -c "echo 0 >$cgroup/cgroup.procs
+		exec group_flood pin pin" &
+	pid[pin]=$!
+	wait_for 10 members 2 pin 2 || return
+	with 2 newer read pin
+	wait_for 10 members 3 pin 2 || return
+	with 1 views views pin 250 200
+	ends views 60 && wait_for 10 members 3 pin 2 || return
+	echo "$(slab) bytes of slab in its cgroup" >"$logs/pin"
+	[ "$(slab)" -gt $((3 << 20)) ]
+}
+check "a member's cgroup pays for the member lists that it leaves unread" pinned
+end older pin newer
+wait_for 10 rmdir $cgroup
 
 buffer() {
 	ip netns exec n2 tc qdisc add dev eth0 root netem delay 10ms || return

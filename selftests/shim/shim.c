@@ -45,6 +45,12 @@ void *gpe_alloc(size_t size)
 	return mem;
 }
 
+void *gpe_alloc_for(void *host, size_t size)
+{
+	(void)host;
+	return gpe_alloc(size);
+}
+
 void gpe_free(void *mem)
 {
 	if (mem) {

@@ -130,11 +130,11 @@ void gpe_view_put(struct gpe_view *view)
 	gpe_free(view);
 }
 
-struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients)
+struct gpe_view *gpe_view_new(void *host, u32 n, u32 n_left, u32 n_clients)
 {
 	u32 all = n + n_left + n_clients;
 	struct gpe_view *view =
-		gpe_alloc(sizeof(*view) + all * sizeof(view->m[0]));
+		gpe_alloc_for(host, sizeof(*view) + all * sizeof(view->m[0]));
 
 	if (!view)
 		return NULL;

@@ -137,15 +137,17 @@ static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
 }
 
 static struct gpe_view *gpe_view_with(struct gpe_node *node,
-				      const struct gpe_view *old,
+				      const struct gpe_group *grp,
 				      struct gpe_log *log, int *ret)
 {
+	const struct gpe_view *old = grp->latest;
 	u32 come = gpe_log_coming(node, old, log), i, n;
 	u32 clients = log->op == GPE_OP_CONNECT ? come : 0;
-	struct gpe_view *view = come ? gpe_view_new(old->n + come - clients, 0,
-						    old->n_clients + clients) :
-				       NULL;
+	struct gpe_view *view = NULL;
 
+	if (come)
+		view = gpe_view_new(grp->host, old->n + come - clients, 0,
+				    old->n_clients + clients);
 	if (!view) {
 		*ret = come ? -ENOMEM : 0;
 		return NULL;
@@ -172,9 +174,11 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 	return view;
 }
 
-bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_view *old,
+bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_group *grp,
 		     u32 left, u32 clients)
 {
+	const struct gpe_view *old = grp->latest;
+
 	/* The clients of a group leave it with its last member. */
 	if (left == old->n)
 		clients = old->n_clients;
@@ -183,7 +187,8 @@ bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_view *old,
 	out->n = 0;
 	out->left = old->n - left;
 	out->clients = old->n;
-	out->view = gpe_view_new(old->n - left, left, old->n_clients - clients);
+	out->view = gpe_view_new(grp->host, old->n - left, left,
+				 old->n_clients - clients);
 	return out->view;
 }
 
@@ -206,9 +211,10 @@ void gpe_leave_next(struct gpe_leaving *out, bool leaves, u16 why)
 }
 
 static struct gpe_view *gpe_view_without(const struct gpe_node *node,
-					 const struct gpe_view *old,
+					 const struct gpe_group *grp,
 					 struct gpe_log *log, int *ret)
 {
+	const struct gpe_view *old = grp->latest;
 	struct gpe_near near = { .rank = -ENOENT };
 	u32 i, left = 0, clients = 0;
 	struct gpe_leaving out;
@@ -219,7 +225,7 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 	*ret = 0;
 	if (!left && !clients)
 		return NULL;
-	if (!gpe_leave_begin(&out, old, left, clients)) {
+	if (!gpe_leave_begin(&out, grp, left, clients)) {
 		*ret = -ENOMEM;
 		return NULL;
 	}
@@ -237,9 +243,10 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
  * which members get the state. Marks pairs as void that are not two members.
  */
 static struct gpe_view *gpe_view_again(const struct gpe_node *node,
-				       const struct gpe_view *old,
+				       const struct gpe_group *grp,
 				       struct gpe_log *log, int *ret)
 {
+	const struct gpe_view *old = grp->latest;
 	struct gpe_near near = { .rank = -ENOENT };
 	struct gpe_view *view;
 	u64 found = 0;
@@ -265,7 +272,7 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 		log->run[i].rank = GPE_NO_RANK;
 		log->run[i + 1].rank = GPE_NO_RANK;
 	}
-	view = good ? gpe_view_new(old->n, 0, old->n_clients) : NULL;
+	view = good ? gpe_view_new(grp->host, old->n, 0, old->n_clients) : NULL;
 	if (!view) {
 		*ret = good ? -ENOMEM : 0;
 		return NULL;
@@ -286,11 +293,11 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 	struct gpe_view *view = NULL;
 
 	if (gpe_op_enters(log->op))
-		view = gpe_view_with(node, grp->latest, log, ret);
+		view = gpe_view_with(node, grp, log, ret);
 	else if (log->op == GPE_OP_LEAVE)
-		view = gpe_view_without(node, grp->latest, log, ret);
+		view = gpe_view_without(node, grp, log, ret);
 	else if (log->op == GPE_OP_COPY)
-		view = gpe_view_again(node, grp->latest, log, ret);
+		view = gpe_view_again(node, grp, log, ret);
 	if (view) {
 		view->stamp.epoch = node->run.ep.epoch;
 		view->stamp.seq = log->change;

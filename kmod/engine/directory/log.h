@@ -10,6 +10,7 @@
 #include "base/node.h"
 #include "group/take.h"
 
+struct gpe_group;
 struct gpe_stream;
 
 /* Applies the changes of the log that have come. */
@@ -45,10 +46,10 @@ struct gpe_leaving {
 };
 
 /*
- * @left members and @clients clients leave @old. Without members there are no
- * clients either. False without memory.
+ * @left members and @clients clients leave the latest view of @grp. Without
+ * members there are no clients either. False without memory.
  */
-bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_view *old,
+bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_group *grp,
 		     u32 left, u32 clients);
 /* The next user of the view before: does it leave, and why? */
 void gpe_leave_next(struct gpe_leaving *out, bool leaves, u16 why);

@@ -264,13 +264,14 @@ static u16 gpe_why_left(const struct gpe_node *node,
 }
 
 /*
- * @old without those whose nodes are gone. NULL: there is no memory
+ * The latest view without members whose nodes are gone. NULL: there is no memory
  * (*@ret is -ENOMEM), or nobody is gone (0).
  */
 static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
-					const struct gpe_view *old,
+					const struct gpe_group *grp,
 					struct gpe_set bye, int *ret)
 {
+	const struct gpe_view *old = grp->latest;
 	struct gpe_near near = { .rank = -ENOENT };
 	u32 i, gone = 0, clients = 0;
 	struct gpe_leaving out;
@@ -282,7 +283,7 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 	*ret = 0;
 	if (!gone && !clients)
 		return NULL;
-	if (!gpe_leave_begin(&out, old, gone, clients)) {
+	if (!gpe_leave_begin(&out, grp, gone, clients)) {
 		*ret = -ENOMEM;
 		return NULL;
 	}
@@ -322,7 +323,7 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	if (grp->host && !gpe_group_notes(grp))
 		return -ENOMEM;
 	gpe_group_force(&node->run, grp);
-	view = gpe_view_purged(node, grp->latest, node->run.opening.bye, &ret);
+	view = gpe_view_purged(node, grp, node->run.opening.bye, &ret);
 	if (ret)
 		return ret;
 	mask = gpe_view_mask(&node->run, view ? view : grp->latest);
