@@ -61,6 +61,8 @@ net_up() {
 	for i in $nodes; do
 		ip netns add "n$i"
 		in_node "$i" sysctl -qw net.ipv6.conf.default.accept_dad=0
+		# The kernel removes old namespaces, and their links, in the background.
+		wait_for 20 no_link "v$i"
 		ip link add "v$i" type veth peer name eth0 netns "n$i"
 		ip link set "v$i" master br0 up
 		ip -n "n$i" addr add "10.0.0.$i/24" dev eth0
@@ -76,7 +78,6 @@ net_down() {
 		ip netns del "n$i" 2>/dev/null
 	done
 	ip link del br0 2>/dev/null
-	wait_for 10 not ip link show v1 2>"$tmp/err"
 }
 
 not() {
