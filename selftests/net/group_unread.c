@@ -99,6 +99,62 @@ TEST(evicted_member_does_not_hold_up_senders)
 	close(b);
 }
 
+/* A member of a group in which senders wait 100 ms for one that reads nothing. */
+static int impatient(const char *name)
+{
+	struct group_props p = { .slow_ms = 100 };
+	int fd = group_socket();
+
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
+	if (try_join(fd, name) || !(wait_for(fd, POLLOUT) & POLLOUT))
+		return -1;
+	return fd;
+}
+
+/* Peeking makes no room, so it does not count as reading. */
+TEST(member_that_only_peeks_is_evicted)
+{
+	int a = impatient("peek"), b = impatient("peek");
+	uint64_t end = now_ms() + DEADLINE_MS;
+
+	while (state_of(a) != GROUP_ST_EVICTED && now_ms() < end) {
+		fill(b, 10000);
+		drain(b);
+		ASSERT_EQ(10000, recv(a, buf, sizeof(buf), MSG_PEEK));
+	}
+	ASSERT_EQ(GROUP_ST_EVICTED, state_of(a));
+	EXPECT_EQ(10000, recv(a, buf, sizeof(buf), MSG_PEEK));
+	EXPECT_EQ(300, talk(b, 300, 10000));
+	close(a);
+	close(b);
+}
+
+/* The only descriptor of a member waits in a Unix socket, where nobody takes it. */
+TEST(member_that_is_passed_to_nobody_is_evicted)
+{
+	int a = impatient("nobody"), b = impatient("nobody"), pair[2];
+	union {
+		char buf[CMSG_SPACE(sizeof(int))];
+		struct cmsghdr align;
+	} c = { .align = { CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS } };
+	struct iovec iov = { buf, 1 };
+	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1,
+			    .msg_control = &c, .msg_controllen = sizeof(c) };
+
+	ASSERT_EQ(0, socketpair(AF_UNIX, SOCK_STREAM, 0, pair));
+	memcpy(CMSG_DATA(&c.align), &a, sizeof(a));
+	ASSERT_EQ(1, sendmsg(pair[0], &m, 0));
+	close(a);
+	EXPECT_EQ(300, talk(b, 300, 10000));
+	ASSERT_EQ(1, recvmsg(pair[1], &m, 0));
+	memcpy(&a, CMSG_DATA(&c.align), sizeof(a));
+	EXPECT_EQ(GROUP_ST_EVICTED, state_of(a));
+	close(pair[0]);
+	close(pair[1]);
+	close(a);
+	close(b);
+}
+
 static long slab_kb(void)
 {
 	FILE *f = fopen("/proc/meminfo", "r");
