@@ -174,6 +174,36 @@ test_unknown() {
 	nodes_down
 }
 
+# drop TYPE: packets of this type (enum gpe_pkt_type) from node 2 to node 3 get lost.
+# It is the fourth byte behind the headers of IP and UDP.
+drop() {
+	tc qdisc add dev v2 ingress &&
+		tc filter add dev v2 ingress protocol ip u32 \
+			match ip dst 10.0.0.3 match u8 "$1" 0xff at 31 action drop
+}
+
+told() { in_node "$1" gsockctl peer show | grep -q 'data sent there is lost'; }
+one_out() { last_view "$dir/1" 2; }
+stayed() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
+
+# Heartbeats arrive, but one type of the streams' packets does not.
+test_lost() {
+	local what=$1 type=$2 from=$3
+	nodes_up 3 && listeners lost 1 2 3 && drop "$type"
+	ok "$what lost: three nodes form a cluster" $?
+	echo 1 >"$dir/line"
+	in_node "$from" timeout $((60 * scale)) gsockctl cat lost \
+		<"$dir/line" >"$dir/cat" 2>&1 &
+	check "$what lost: the sender's node says why" wait_for 30 told "$from"
+	check "$what lost: one of the two nodes is left out" wait_for 30 one_out
+	check "$what lost: the other two go on" talk "$(stayed)" 1 lost
+	tc qdisc del dev v2 ingress
+	check "$what lost: all are in one view when that is over" \
+		wait_for 60 all_in_view 3 1 2 3
+	end 1 2 3
+	nodes_down
+}
+
 if [ $# -gt 0 ]; then
 	"test_$1" "${@:2}"
 else
@@ -181,6 +211,8 @@ else
 	test_unknown
 	test_two 10.1.0.
 	test_two fd01::
+	test_lost data 15 2
+	test_lost acknowledgements 16 3
 fi
 rm -rf "$dir"
 finish

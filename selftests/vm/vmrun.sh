@@ -23,8 +23,8 @@ vmdir=$build/vm
 mkdir -p "$vmdir"
 release=$(cat "$kdir/release")
 base=$vmdir/base-$ver.cpio.gz
-modules="veth bridge dummy sch_netem sch_tbf sch_ingress cls_flower act_gact
-	udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net"
+modules="veth bridge dummy sch_netem sch_tbf sch_ingress cls_flower cls_u32
+	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net"
 
 # put FILE ROOT [DIR]: copies a program and the libraries it needs.
 put() {
