@@ -295,7 +295,8 @@ p5_merge() {
 	wait_for 6 views 3 1 2 3 || return
 	n=$(count 1 '^view')
 	both_ways keep '1 2 3' '4 5' && all_back &&
-		wait_for 10 has 4 '^resumed' && wait_for 10 has 5 '^resumed' &&
+		wait_for 10 has 4 '^resumed (anew)' &&
+		wait_for 10 has 5 '^resumed (anew)' &&
 		wait_for 10 one_last_view 1 2 3 4 5 &&
 		[ $(($(count 1 '^view') - n)) -le 2 ] && flows 5 1 2 3 4 5
 }
@@ -514,6 +515,27 @@ halved() {
 check 'four-halved: of four nodes neither half goes on; together they do' halved
 end m1 m2 m3 m4
 check 'all four nodes can be removed' nodes_down
+
+# ---- three nodes that all stop, and two that go on ----
+
+group=three
+# resume HOW: all nodes are cut off, then nodes 1 and 2 meet again. So there is only one
+# link that comes back, and no race between several.
+resume() {
+	local i
+	link_cut 1 2 3
+	for i in 1 2; do wait_for 10 away "$i" || return; done
+	link_heal 1 2
+	for i in 1 2; do wait_for 20 has "$i" "^resumed ($1)" || return; done
+	wait_for 10 views 2 1 2 && flows 1 1 2 && wait_for 10 views 2 1 2
+}
+three_up() { nodes_up 3 && members three 1 2 3; }
+check 'three nodes form a cluster, with a member on each' three_up
+check 'members are told that they missed nothing, and that a view follows' \
+	resume 'next view'
+check 'members are told that they go on in the same view' resume 'same view'
+end m1 m2 m3
+check 'the three nodes can be removed' nodes_down
 
 # ---- two nodes ----
 
