@@ -56,12 +56,12 @@ static void bad_cable(void)
 	without_junior(b);
 }
 
-static void one_out(u32 i)
+static void one_out(u32 i, u32 ms)
 {
 	u32 rest = all() & ~bit(i);
 	struct budget b = spend(all());
 
-	settle(rest, BOUND, "the others should go on");
+	settle(rest, ms, "the others should go on");
 	calm(rest, 8000, "the others should stay one view");
 	if (state_is(i, GPE_ST_NORMAL) || state_is(i, GPE_ST_WEDGED))
 		failed("V10", "a node that is cut off has not noticed");
@@ -69,13 +69,14 @@ static void one_out(u32 i)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
+/* The node says that it hears nobody, so the others need not wait to be sure. */
 static void deaf(void)
 {
 	u32 i = sim_rand(S.n_nodes);
 
 	cluster();
 	cut(all() & ~bit(i), bit(i), true);
-	one_out(i);
+	one_out(i, SIM_DETECT_NS / SIM_MS * 3 / 2);
 }
 
 static void mute(void)
@@ -84,7 +85,7 @@ static void mute(void)
 
 	cluster();
 	cut(bit(i), all() & ~bit(i), true);
-	one_out(i);
+	one_out(i, BOUND);
 }
 
 /*
