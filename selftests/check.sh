@@ -34,6 +34,7 @@ pair sim-asan 900 make -s sim-asan
 pair sim-big 600 make -s sim-big
 pair sim-self 300 make -s sim-self
 pair sim-faults 900 make -s sim-faults
+pair sim-mutants 900 make -s sim-mutants
 pair judge 300 make -s judge
 pair judge-py 300 make -s judge-py
 pair judges 300 make -s judges GOOD=20 \
@@ -54,7 +55,7 @@ for kernel in 6.1 6.12; do
 done
 pair guest-many 800 make -s vm "${counted[@]}" VMKERNEL=6.12 \
 	VMTIMEOUT=780 VMNAME=check-many \
-	RUN='POLL_MS=200 bash /selftests/net/many.sh'
+	RUN='POLL_MS=200 bash /selftests/net/many.sh && group_exit 4000 1000'
 # A real-time kernel: spinlocks sleep, softirqs are threads.
 pair guest-rt 800 make -s vm "${counted[@]}" VMKERNEL=6.1-rt \
 	VMTIMEOUT=780 VMNAME=check-rt \

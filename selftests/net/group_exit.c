@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * group_exit N: starts a program that joins one group with N sockets, and kills
- * it. Another member of the group must see all of them come and go, but in far
+ * group_exit N [MS]: starts a program that joins one group with N sockets, and
+ * kills it. Another member of the group must see all of them come and go, but in far
  * fewer views than N, since a view costs more the more members it has. Views
  * are counted and not the time, which depends on the machine. Fails if a view
- * does not come, or if there are too many.
+ * does not come, or if there are too many. MS is for guests in counted time: it
+ * also fails if the killed program needs longer than that to end.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -68,7 +69,7 @@ int main(int argc, char **argv)
 	pid_t pid;
 
 	if (n < 1 || setrlimit(RLIMIT_NOFILE, &lim)) {
-		fprintf(stderr, "usage: group_exit NUMBER (as root)\n");
+		fprintf(stderr, "usage: group_exit NUMBER [MS] (as root)\n");
 		return 2;
 	}
 	fd = small_socket();
@@ -92,6 +93,8 @@ int main(int argc, char **argv)
 	printf("# %d members came in %d views and %d ms, and went in %d views; dead after %d ms\n",
 	       n, (int)(k[1] - k[0]), (int)(t[1] - t[0]), (int)(k[2] - k[1]),
 	       (int)(t[2] - t[1]));
+	if (argc > 2 && t[2] - t[1] > strtoul(argv[2], NULL, 10))
+		return 1;
 	return !(k[0] && k[1] && k[2] && k[1] - k[0] < n / 2 &&
 		 k[2] - k[1] < n / 2);
 }
