@@ -183,7 +183,7 @@ drop() {
 }
 
 told() { in_node "$1" gsockctl peer show | grep -q 'data sent there is lost'; }
-one_out() { last_view "$dir/1" 2; }
+one_out() { last_view "$dir/1" 2 && last_view "$dir/$(stayed)" 2; }
 stayed() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
 
 # Heartbeats arrive, but one type of the streams' packets does not.
