@@ -140,13 +140,17 @@ void gsk_sock_uncharge_own(struct gsk_sock *gsk)
  * softirq. It stays until the last of them has read it, even if that member has left
  * meanwhile. So the member that is furthest behind pays for it. If all have read
  * their views, the newest member pays: each socket keeps the last view that it was
- * in. Returns NULL if there is no member, or if it is in the root cgroup.
+ * in.
+ *
+ * Any other socket can keep the list for longer than the one that pays. So this is
+ * done only while all sockets belong to one user: otherwise a user could fill the
+ * cgroup of another one. Returns NULL then, or if the socket has no cgroup.
  */
 static struct mem_cgroup *gsk_view_payer(const struct gsk_group *grp)
 {
 	const struct gsk_sock *gsk;
 
-	if (!grp || list_empty(&grp->members))
+	if (!grp || grp->mixed || list_empty(&grp->members))
 		return NULL;
 	gsk = grp->behind;
 	if (!gsk || !gsk->attached || !gsk->view_bytes)

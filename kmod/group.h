@@ -45,6 +45,7 @@
  * @n_blocked: senders that wait for local members only
  * @shown: it is in sysfs, or its namespace ends
  * @due: in gn->groups_due: a view came since the worker last looked
+ * @mixed: it has had sockets of more than one user since it was last empty
  * @behind: the member that had most bytes of member lists unread when the last
  *	view came, or NULL; see gpe_alloc_for()
  * @view_gen: counts views, see gsk_group_view()
@@ -72,6 +73,7 @@ struct gsk_group {
 	u32 n_blocked;
 	bool shown;
 	struct list_head due;
+	bool mixed;
 	struct gsk_sock *behind;
 	u64 view_gen;
 	u32 n_asks;
@@ -217,7 +219,9 @@ enum gsk_take {
  * @gid: its group
  * @charged: bytes charged for @limit
  * @lent: bytes of that for gsk_group.state_room only
- * @counted: KiB of that which count for @user, under gn->lock
+ * @counted: KiB that count for @user: @charged, and the member lists that it had
+ *	not read when it was gone; under gn->lock
+ * @privileged: the limits of @user do not apply to it; set in bind
  * @own_charged: bytes charged for own messages that are not read, beside their
  *	payload
  * @want: bytes of a send that the send buffer had no room for, 0: none
@@ -351,6 +355,7 @@ struct gsk_sock {
 	u32 charged;
 	u32 lent;
 	u32 counted;
+	bool privileged;
 	u32 own_charged;
 	u32 want;
 	struct pid *owner;
@@ -521,6 +526,8 @@ struct gsk_user *gsk_user_new(const struct gsk_net *gn);
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
 		  bool any);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
+void gsk_user_gone(struct gsk_sock *gsk);
+bool gsk_user_over(const struct gsk_sock *gsk);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
 void gsk_who(struct gsk_net *gn, const char *name, struct gpe_who *who);

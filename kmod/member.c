@@ -70,6 +70,7 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 			    struct gsk_user **user, bool any)
 {
 	struct gsk_net *gn = gsk->gn;
+	struct gsk_sock *oldest;
 	struct gsk_group *grp;
 	int err = -ENOSPC;
 
@@ -83,6 +84,8 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 			rb_erase(&fresh->node, &gn->groups);
 		goto out;
 	}
+	oldest = list_first_entry_or_null(&grp->members, struct gsk_sock, in_grp);
+	grp->mixed = oldest && (grp->mixed || oldest->user != gsk->user);
 	gn->n_members++;
 	gsk->grp = grp;
 	list_add_tail(&gsk->in_grp, &grp->members);
@@ -136,6 +139,7 @@ static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
 	ev.join.props = gsk->props;
 	ev.join.props.perm = gsk_perm_new(gsk);
 	gsk_who(gsk->gn, name, &ev.join.who);
+	gsk->privileged = ev.join.who.any;
 	ev.join.client = gsk->client;
 	ev.join.share = gsk->share;
 	ev.join.had = gsk->had;

@@ -691,11 +691,19 @@ static void gsk_queue_offered(struct gsk_sock *gsk,
 	sk_reset_timer(&gsk->sk, &gsk->take_timer, jiffies + GSK_TAKE_TIME);
 }
 
-/* Notes the member that is likely to keep the next view longest. */
-static void gsk_queue_behind(struct gsk_sock *gsk)
+/*
+ * Counts the member list of a view, and notes the member that is likely to keep the
+ * next one longest. If its user has no memory left, a member may keep only as much of
+ * such lists as it was charged for in bind.
+ */
+static void gsk_queue_list(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	const struct gsk_sock *other = gsk->grp->behind;
 
+	gsk->view_bytes += gsk_view_bytes(rec);
+	if (gsk->view_bytes > GSK_VIEWS_MAX ||
+	    (gsk->view_bytes > gsk->limit_max && gsk_user_over(gsk)))
+		gsk_queue_overrun(gsk);
 	if (!other || !other->attached || gsk->view_bytes > other->view_bytes)
 		gsk->grp->behind = gsk;
 }
@@ -714,12 +722,9 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	}
 	gsk->queued_bytes += gsk_tag(rec)->cost;
 	gsk->n_others += rec->type == GPE_REC_MSG && !rec->lossy;
-	gsk->view_bytes += gsk_view_bytes(rec);
 	if (rec->type == GPE_REC_VIEW)
-		gsk_queue_behind(gsk);
-	if (gsk->queued_bytes >
-		    2ULL * max(gsk->limit_max, gsk->grp->room_max) ||
-	    gsk->view_bytes > GSK_VIEWS_MAX)
+		gsk_queue_list(gsk, rec);
+	if (gsk->queued_bytes > 2ULL * max(gsk->limit_max, gsk->grp->room_max))
 		gsk_queue_overrun(gsk);
 	if (gsk->grp->slow && gsk->n_others && !gsk->closed &&
 	    !timer_pending(&gsk->slow_timer))

@@ -157,6 +157,35 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 }
 
 /**
+ * gsk_user_gone() - count the unread member lists of a member that is gone
+ * @gsk: the socket; gn->lock held
+ *
+ * Members in a group share these lists, and GSK_VIEWS_MAX bounds them for the whole
+ * group. But each socket that is gone may keep other ones, until it is closed. They
+ * count even beyond the limit, since the member may still read them.
+ */
+void gsk_user_gone(struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!gsk->user || gsk->closed)
+		return;
+	gsk->counted += gsk->view_bytes / SZ_1K;
+	gsk->user->kbytes += gsk->view_bytes / SZ_1K;
+}
+
+/**
+ * gsk_user_over() - has the user of a member more memory than it may have?
+ * @gsk: a member; gn->lock held
+ *
+ * Return: whether it has.
+ */
+bool gsk_user_over(const struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	return !gsk->privileged && !gsk_user_room(gsk->gn, gsk->user, 0);
+}
+
+/**
  * gsk_user_leave() - a member is about to be taken out of its group
  * @gsk: the socket; gn->lock held
  */

@@ -127,6 +127,53 @@ TEST_F(limit, memory_of_a_user)
 	EXPECT_EQ(-EDQUOT, may_join("a"));
 }
 
+/* A member of a group with tiny messages, with @room bytes for its queue. */
+static int small_join(const char *name, int room)
+{
+	struct group_props p = { .msg_max = 1, .mode = 0666 };
+	int fd = group_socket();
+
+	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room));
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
+	return try_join(fd, name) || !(wait_for(fd, POLLOUT) & POLLOUT) ? -1 : fd;
+}
+
+/* Makes 2 * @n views. */
+static void come_and_go(const char *name, int n)
+{
+	while (n--)
+		close(small_join(name, 1));
+}
+
+/* Alice leaves Bob's group with 500 member lists unread, which take 3 MB. */
+TEST_F(limit, member_lists_of_a_user)
+{
+	int i, gone, next;
+
+	be(BOB);
+	for (i = 0; i < 200; i++)
+		ASSERT_LE(0, small_join("a", 1));
+	be(ALICE);
+	ASSERT_LE(0, gone = small_join("a", 200000));
+	ASSERT_LE(0, next = small_join("a", 1));
+	ASSERT_EQ(0, set_int(gone, GROUP_EVENTS, 15));
+	be(0);
+	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
+	come_and_go("a", 250);
+	ASSERT_EQ(0, shutdown(gone, SHUT_WR));
+	ASSERT_TRUE(wait_for(gone, POLLRDHUP) & POLLHUP);
+	be(ALICE);
+	EXPECT_EQ(-EDQUOT, may_join("b"));
+	/* A socket that she had made before is no way around the limit. */
+	ASSERT_EQ(0, set_int(next, GROUP_EVENTS, 15));
+	be(0);
+	come_and_go("a", 3);
+	EXPECT_TRUE(wait_for(next, POLLRDHUP) & POLLHUP);
+	close(gone);
+	be(ALICE);
+	EXPECT_LE(0, join_soon("b"));
+}
+
 /* A group counts for the user whose member has been there for longest. */
 TEST_F(limit, groups_of_a_user)
 {

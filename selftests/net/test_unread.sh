@@ -78,27 +78,40 @@ check 'two members that send first and read afterwards lose nothing' both
 # They are more than its cgroup has room for, which must not stop the others.
 cgroup=/tmp/cg2/pin
 slab() { awk '$1 == "slab_unreclaimable" { print $2 }' $cgroup/memory.stat; }
+# pinned GROUP [COMMAND...]: the command starts a further member on node 2.
 pinned() {
+	local group=$1
+	shift
 	mkdir -p /tmp/cg2
 	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
 	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir $cgroup || return
 	echo 3M >$cgroup/memory.max
-	with 2 older read pin
-	wait_for 10 members 1 pin 2 || return
+	with 2 older read "$group"
+	wait_for 10 members 1 "$group" 2 || return
 	ip netns exec n2 bash -c "echo 0 >$cgroup/cgroup.procs
-		exec group_flood pin pin" &
+		exec group_flood pin $group" &
 	pid[pin]=$!
-	wait_for 10 members 2 pin 2 || return
-	with 2 newer read pin
-	wait_for 10 members 3 pin 2 || return
-	with 1 views views pin 250 200
-	ends views 60 && wait_for 10 members 3 pin 2 || return
-	echo "$(slab) bytes of slab in its cgroup" >"$logs/pin"
-	[ "$(slab)" -gt $((3 << 20)) ]
+	wait_for 10 members 2 "$group" 2 || return
+	ip netns exec n2 "$@" group_flood read "$group" &
+	pid[newer]=$!
+	wait_for 10 members 3 "$group" 2 || return
+	with 1 views views "$group" 250 200
+	ends views 60 && wait_for 10 members 3 "$group" 2 &&
+		echo "$(slab) bytes of slab in its cgroup" >"$logs/pin"
 }
-check "a member's cgroup pays for the member lists that it leaves unread" pinned
-end older pin newer
-wait_for 10 rmdir $cgroup
+unpin() {
+	end older pin newer
+	wait_for 10 rmdir $cgroup
+}
+pays() { pinned pays && [ "$(slab)" -gt $((3 << 20)) ]; }
+check "a member's cgroup pays for the member lists that it leaves unread" pays
+unpin
+spared() {
+	pinned spared setpriv --reuid 65534 --regid 65534 --clear-groups &&
+		[ "$(slab)" -lt $((1 << 20)) ]
+}
+check 'it does not if another user could keep these lists' spared
+unpin
 
 buffer() {
 	ip netns exec n2 tc qdisc add dev eth0 root netem delay 10ms || return

@@ -454,7 +454,8 @@ struct group_identity {
 #define GROUP_WHY_OVERRUN	4	/* evicted: read nothing for too long,
 					 * see struct group_props, or so slowly that
 					 * twice its limit, or more than 32 MiB
-					 * of member lists of views, were unread
+					 * of member lists of views, were unread;
+					 * see max_user_kbytes in group(7), too
 					 */
 #define GROUP_WHY_EXIT		5	/* its process ended with the socket
 					 * open, by exit(2) or at the end of
