@@ -257,6 +257,7 @@ struct sim {
 	u32 n_msgs;
 	u32 n_faults;
 	u64 healed;		/* when faults ended; 0: not yet */
+	u64 late_at;		/* packets kept for a paused node arrive then */
 	u64 hold_until;		/* until then nodes may be held off */
 	struct sim_check *check;
 	struct sim_began {	/* when each epoch was first entered */

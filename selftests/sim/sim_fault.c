@@ -393,6 +393,7 @@ static void heal_node(struct sim_node *n)
 	n->flaps = 0;
 	n->nomem = 0;
 	if (n->paused_until > S.now) {
+		S.late_at = max(S.late_at, n->paused_until);
 		n->paused_until = S.now;
 		sim_clock_go(n);
 		if (n->engine)

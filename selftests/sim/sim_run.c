@@ -365,6 +365,15 @@ static void drain(void)
 			sim_run(S.now + S.rtt_ns);
 }
 
+static void settle_down(void)
+{
+	while (!S.bad && S.now < sim_bound() && !settled())
+		sim_run(S.now + 100 * SIM_MS);
+	if (!S.bad && !settled())
+		why_not();
+	drain();
+}
+
 void sim_seed(const struct sim_case *c)
 {
 	u32 i;
@@ -375,11 +384,15 @@ void sim_seed(const struct sim_case *c)
 	else
 		storm();
 	sim_heal();
-	while (!S.bad && S.now < sim_bound() && !settled())
-		sim_run(S.now + 100 * SIM_MS);
-	if (!S.bad && !settled())
-		why_not();
-	drain();
+	settle_down();
+	/*
+	 * A pause that was cut short has left packets under way, seconds old. They are
+	 * a fault like any other, so the time of V11 begins when they have arrived.
+	 */
+	if (!S.bad && S.late_at && S.late_at <= S.now && !settled()) {
+		S.healed = S.late_at;
+		settle_down();
+	}
 	for (i = 0; i < S.n_nodes && !S.bad; i++)
 		if (S.node[i].engine)
 			sim_read(&S.node[i], true);
