@@ -171,6 +171,8 @@
 	  "V11") \
 	X(LEFT_QUORATE, "a node that accepts a formation keeps its old quorum", \
 	  "V11") \
+	X(FORM_STUCK, "a formation binds nodes that are too few to decide it", \
+	  "V11") \
 	X(WANT_ANEW, "missing items are asked for from the first one again", \
 	  "steps") \
 	X(PROMISE_FORGOT, "a suspended node forgets its promise", "V10")

@@ -911,6 +911,7 @@ static const struct {
 	{ "OLD_FEW", "two-primaries" },
 	{ "VOTE_SURE", "voted-paused" },
 	{ "LEFT_QUORATE", "formation-lost" },
+	{ "FORM_STUCK", "formation-large" },
 	{ "WANT_ANEW", "much-lacking" },
 	{ "ORDER_ANY", "orderer-cut" },
 	{ "WORD_BROKEN", "orderer-dropped" },

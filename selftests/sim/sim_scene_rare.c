@@ -69,6 +69,39 @@ static void formation_lost(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
+static void expect_votes(u32 i, u32 votes)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+
+	ev.config.cfg = info_of(i).cfg;
+	ev.config.cfg.expected_votes = votes;
+	ev.config.wall_ns = sim_wall(&S.node[i]);
+	sim_node_step(&S.node[i], &ev);
+}
+
+/*
+ * One node expects so many votes that a formation needs those of all nodes. It is
+ * accepted, but not decided. Then that node dies, and the others expect the right
+ * number.
+ */
+static void formation_large(void)
+{
+	u32 i, wrong = S.n_nodes - 1;
+
+	start(all());
+	expect_votes(wrong, 2 * S.n_nodes - 1);
+	for (i = 1; i < S.n_nodes; i++)
+		tap(i, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	for (i = 1; i < S.n_nodes; i++)
+		await_said(i, 0, GPE_PK_ACCEPTED, FORM + BOUND);
+	crash(bit(wrong));
+	tap_end();
+	settle(all() & ~bit(wrong), BOUND + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
+	       "the others should form a cluster");
+	start(bit(wrong));
+	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+}
+
 /*
  * Policy none. The junior one of two nodes stands still, and the senior dies, so
  * nobody can tell it whether its epoch is open. Then it meets an older cluster.
@@ -215,6 +248,8 @@ const struct sim_scene sim_scenes_rare[] = {
 	  voted_paused },
 	{ "formation-lost", "the leader of a formation dies", 3, 7,
 	  formation_lost },
+	{ "formation-large", "a formation that expects too many votes fails", 3, 7,
+	  formation_large },
 	{ "doubt-left", "policy none, no node can end a doubt", 3, 3,
 	  doubt_left },
 	{ "much-lacking", "a node lacks many items when another dies", 10, 10,

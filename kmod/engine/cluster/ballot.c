@@ -451,11 +451,11 @@ static bool gpe_value_alive(const struct gpe_lead *lead,
 
 /*
  * Takes over the value that was accepted in the highest ballot, if there is
- * one. There are two cases in which an accepted formation binds nobody. One is
- * that a participant is already in the epoch that it made, or in a later one.
- * The other is that no participant is in it. More than half of the expected
- * votes have promised, so the nodes that are in it and did not restart are too
- * few to go on.
+ * one. An accepted formation binds nobody if a participant is already in the
+ * epoch that it made, or in a later one; if no participant is in it; or if the
+ * participants are too few to decide it, since it expects more votes than they do
+ * now. That is safe: more than half of the expected votes accept the new formation
+ * and then never enter the old one, so too few are left to go on in it.
  */
 static int gpe_inherit(struct gpe_node *node)
 {
@@ -463,8 +463,8 @@ static int gpe_inherit(struct gpe_node *node)
 	struct gpe_lead *lead = &cl->lead;
 	const struct gpe_voter *best = NULL;
 	struct gpe_promise pr, top = { .epoch = 0 };
+	u32 i, votes = 0;
 	u64 epoch = 0;
-	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
 		const struct gpe_voter *voter = &lead->voter[i];
@@ -474,6 +474,7 @@ static int gpe_inherit(struct gpe_node *node)
 				    &pr))
 			continue;
 		epoch = max(epoch, pr.epoch);
+		votes += voter->votes;
 		if (!pr.value_len)
 			continue;
 		if (!best || gpe_ballot_cmp(&pr.accepted, &top.accepted) > 0) {
@@ -487,8 +488,10 @@ static int gpe_inherit(struct gpe_node *node)
 		return -EINVAL;
 	lead->expected = gpe_form_votes(&cl->val.next);
 	lead->inherited = cl->val.closing == lead->closing &&
-			  (lead->closing || (cl->val.next.epoch > epoch &&
-					     gpe_value_alive(lead, &cl->val)));
+			  (lead->closing ||
+			   (cl->val.next.epoch > epoch &&
+			    gpe_value_alive(lead, &cl->val) &&
+			    gpe_majority(votes, lead->expected, false)));
 	gpe_value_free(&cl->val);
 	if (!lead->inherited)
 		return 0;
