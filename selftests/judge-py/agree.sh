@@ -36,7 +36,7 @@ unseen() {
 		;;
 	DECISION_MUTE | FLUSH_WAITS | READY_BLIND | JOIN_BLIND | INC_ANY | \
 		INC_KEPT | FORM_FRESH | EPOCH_WALL | LEAD_ANY | ACK_DELAYS | \
-		FORM_STUCK | \
+		FORM_STUCK | SEAT_KEPT | \
 		MARK_CREDIT | WAIT_FIXED | STILL_UNSEEN | LEFT_QUORATE | DOUBT_STAYS)
 		echo 'a history does not say how long something takes'
 		;;

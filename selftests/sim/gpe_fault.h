@@ -173,6 +173,8 @@
 	  "V11") \
 	X(FORM_STUCK, "a formation binds nodes that are too few to decide it", \
 	  "V11") \
+	X(SEAT_KEPT, "a node keeps its seat in a formation that it may not enter", \
+	  "V11") \
 	X(WANT_ANEW, "missing items are asked for from the first one again", \
 	  "steps") \
 	X(PROMISE_FORGOT, "a suspended node forgets its promise", "V10")

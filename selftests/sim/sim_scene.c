@@ -912,6 +912,7 @@ static const struct {
 	{ "VOTE_SURE", "voted-paused" },
 	{ "LEFT_QUORATE", "formation-lost" },
 	{ "FORM_STUCK", "formation-large" },
+	{ "SEAT_KEPT", "formation-twice" },
 	{ "WANT_ANEW", "much-lacking" },
 	{ "ORDER_ANY", "orderer-cut" },
 	{ "WORD_BROKEN", "orderer-dropped" },

@@ -103,6 +103,38 @@ static void formation_large(void)
 }
 
 /*
+ * Node 2 has a seat in a formation that is decided, and does not hear of that. It
+ * votes for a later one, whose other nodes die. So it must not enter the first one,
+ * which has no quorum without it.
+ */
+static void formation_twice(void)
+{
+	const u32 first = bit(0) | bit(1), second = bit(3) | bit(4);
+	u32 i;
+
+	tap(0, 2, GPE_PK_ACCEPT, SIM_DROP);
+	for (i = 0; i < 4; i++)
+		tap(i, 2, GPE_PK_INSTALL, SIM_DROP);
+	start(first | bit(2) | bit(3));
+	await_epoch(1, 0, FORM + BOUND);
+	crash(bit(3));
+	cut(first, second, true);
+	cut(second, first, true);
+	for (i = 2; i < 5; i++) {
+		tap(i, 3, GPE_PK_ACCEPTED, SIM_DROP);
+		tap(i, 4, GPE_PK_ACCEPTED, SIM_DROP);
+	}
+	start(second);
+	await_said(2, 3, GPE_PK_ACCEPTED, FORM + 2 * BOUND);
+	crash(second);
+	tap_end();
+	settle(first | bit(2), 2 * BOUND + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
+	       "the three that are left should form a cluster");
+	start(second);
+	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+}
+
+/*
  * Policy none. The junior one of two nodes stands still, and the senior dies, so
  * nobody can tell it whether its epoch is open. Then it meets an older cluster.
  */
@@ -250,6 +282,8 @@ const struct sim_scene sim_scenes_rare[] = {
 	  formation_lost },
 	{ "formation-large", "a formation that expects too many votes fails", 3, 7,
 	  formation_large },
+	{ "formation-twice", "a node has a seat in one formation, votes for another",
+	  5, 5, formation_twice },
 	{ "doubt-left", "policy none, no node can end a doubt", 3, 3,
 	  doubt_left },
 	{ "much-lacking", "a node lacks many items when another dies", 10, 10,

@@ -68,6 +68,7 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	cl->start_ns = 0;
 	cl->wait_ns = 0;
 	cl->contact_ns = 0;
+	cl->bound_ns = 0;
 	cl->lost_ns = 0;
 	cl->deaf_ns = 0;
 	cl->backoff_ns = 0;
@@ -314,21 +315,41 @@ static bool gpe_formation_bound(const struct gpe_node *node,
 	       !gpe_blob_same(acc->value, blob);
 }
 
+/*
+ * This node has a seat in a formation that it must not enter. The others count on
+ * it, and may wait for its vote for ever. So it gives up the seat by a new
+ * incarnation. The formation that it has voted for gets some time first; the others
+ * repeat their decision meanwhile.
+ */
+static void gpe_formation_refuse(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+
+	if (!cl->bound_ns)
+		cl->bound_ns = node->run.now;
+	if (node->run.now - cl->bound_ns > 2 * gpe_ready_wait(node))
+		gpe_cluster_restart(node, "has voted for another formation");
+}
+
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
 	struct gpe_cluster *cl = node->cluster;
+	bool news;
 
 	if (!gpe_cluster_wants(node, closing) ||
-	    (!closing && gpe_formation_bound(node, ballot, blob)) ||
 	    gpe_value_get(blob->data, blob->len, &cl->val))
 		return;
 	/*
 	 * Ignore a decision that is already installed: its epoch is not later
 	 * than ours.
 	 */
-	if (cl->val.closing == closing &&
-	    cl->val.next.epoch > node->run.ep.epoch) {
+	news = cl->val.closing == closing &&
+	       cl->val.next.epoch > node->run.ep.epoch;
+	if (news && !closing && gpe_formation_bound(node, ballot, blob)) {
+		if (gpe_self_in(node, &cl->val) >= 0)
+			gpe_formation_refuse(node);
+	} else if (news) {
 		gpe_decision_keep(node, closing, cl->val.next.epoch, ballot,
 				  blob);
 		gpe_install(node, &cl->val, blob);

@@ -238,6 +238,8 @@ struct gpe_pick {
  * @start_ns: no ballot before: the last one failed
  * @wait_ns: no ballot before: it is another node's turn; 0: not waiting
  * @contact_ns: when the ballot that this node promised last made progress
+ * @bound_ns: since when this node knows of a seat that it must not take, 0: it does
+ *	not; see gpe_formation_refuse()
  * @lost_ns: since when no quorum is heard, 0: one is
  * @deaf_ns: since when two nodes of the view do not hear each other, 0: all do
  * @form_ns: no formation before
@@ -264,6 +266,7 @@ struct gpe_cluster {
 	u64 start_ns;
 	u64 wait_ns;
 	u64 contact_ns;
+	u64 bound_ns;
 	u64 lost_ns;
 	u64 deaf_ns;
 	u64 form_ns;
