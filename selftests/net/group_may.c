@@ -131,11 +131,8 @@ TEST_F(limit, memory_of_a_user)
 static int small_join(const char *name, int room)
 {
 	struct group_props p = { .msg_max = 1, .mode = 0666 };
-	int fd = group_socket();
 
-	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room));
-	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
-	return try_join(fd, name) || !(wait_for(fd, POLLOUT) & POLLOUT) ? -1 : fd;
+	return join_with(name, &p, room);
 }
 
 /* Makes 2 * @n views. */

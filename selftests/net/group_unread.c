@@ -30,13 +30,8 @@ static int talk(int fd, int n, size_t size)
 static int cheap(const char *name, int max)
 {
 	struct group_props p = { .msg_max = max };
-	int small = 1, fd = group_socket();
 
-	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
-	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
-	if (try_join(fd, name) || !(wait_for(fd, POLLOUT) & POLLOUT))
-		return -1;
-	return fd;
+	return join_with(name, &p, 1);
 }
 
 static uint32_t state_of(int fd)
@@ -103,12 +98,8 @@ TEST(evicted_member_does_not_hold_up_senders)
 static int impatient(const char *name)
 {
 	struct group_props p = { .slow_ms = 100 };
-	int fd = group_socket();
 
-	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
-	if (try_join(fd, name) || !(wait_for(fd, POLLOUT) & POLLOUT))
-		return -1;
-	return fd;
+	return join_with(name, &p, 0);
 }
 
 /* Peeking makes no room, so it does not count as reading. */

@@ -190,6 +190,13 @@ stalls_back() {
 	echo "$old_stall" >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 }
 
+# cgroup_up DIRECTORY: makes a memory cgroup; the directory is one in /tmp/cg2.
+cgroup_up() {
+	mkdir -p /tmp/cg2
+	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
+	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir "$1"
+}
+
 # Processes that the script has started, by name.
 declare -A pid=()
 

@@ -69,19 +69,32 @@ static inline int polled(int fd, short what)
 	return poll(&p, 1, 0) == 1 ? p.revents : 0;
 }
 
-/* Joins a group; returns the socket when it can send, or -1. */
-static inline int join(const char *name)
+/*
+ * Joins a group; returns the socket when it can send, or -1. Before that it sets
+ * @props unless that is NULL, and SO_RCVBUF to @room unless that is 0.
+ */
+static inline int join_with(const char *name, const struct group_props *props,
+			    int room)
 {
 	int err, fd = group_socket();
 
 	if (fd < 0)
 		return -1;
+	if (room)
+		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room));
+	if (props)
+		setsockopt(fd, SOL_GROUP, GROUP_PROPS, props, sizeof(*props));
 	err = try_join(fd, name);
 	if (!err && wait_for(fd, POLLOUT) & POLLOUT)
 		return fd;
 	close(fd);
 	errno = err ? -err : ETIMEDOUT;
 	return -1;
+}
+
+static inline int join(const char *name)
+{
+	return join_with(name, NULL, 0);
 }
 
 static inline int join_events(const char *name)

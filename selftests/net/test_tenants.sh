@@ -137,9 +137,7 @@ has_paid() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
 # Node 2 is a tenant's, and has no members. A program of node 1 makes a thousand groups.
 tenant_pays() {
 	local before
-	mkdir -p /tmp/cg2
-	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
-	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir $cgroup || return
+	cgroup_up $cgroup || return
 	bash -c "echo 0 >$cgroup/cgroup.procs; exec $nobody sh -c \
 		'gsockctl peer add 10.0.0.9 && echo made && exec sleep 9999'" >"$tmp/tenant" &
 	wait_for 20 grep made "$tmp/tenant" && bridge_up && link_up 1 &&

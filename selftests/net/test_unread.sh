@@ -82,9 +82,7 @@ slab() { awk '$1 == "slab_unreclaimable" { print $2 }' $cgroup/memory.stat; }
 pinned() {
 	local group=$1
 	shift
-	mkdir -p /tmp/cg2
-	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
-	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir $cgroup || return
+	cgroup_up $cgroup || return
 	echo 3M >$cgroup/memory.max
 	with 2 older read "$group"
 	wait_for 10 members 1 "$group" 2 || return
