@@ -85,10 +85,8 @@ static int evicted(void)
 {
 	struct group_status st;
 
-	do {
-		usleep(10000);
-		status_of(fd, &st);
-	} while (st.state == GROUP_ST_JOINED);
+	wait_for(fd, POLLHUP);
+	status_of(fd, &st);
 	printf("state %u\n", st.state);
 	return st.state != GROUP_ST_EVICTED;
 }
@@ -96,10 +94,9 @@ static int evicted(void)
 /* Another member, with the smallest queue. */
 static int small_member(const char *name)
 {
-	int one = 1, s = group_socket();
+	int s = join_with(name, NULL, 1);
 
-	setsockopt(s, SOL_SOCKET, SO_RCVBUF, &one, sizeof(one));
-	if (try_join(s, name) || !wait_for(s, POLLOUT)) {
+	if (s < 0) {
 		perror("join");
 		exit(1);
 	}
