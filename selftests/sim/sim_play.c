@@ -295,6 +295,15 @@ void split(u32 side, bool off)
 	cut(all() & ~side, side, off);
 }
 
+void cfg_set(u32 i, const struct gpe_cfg *cfg)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+
+	ev.config.cfg = *cfg;
+	ev.config.wall_ns = sim_wall(&S.node[i]);
+	sim_node_step(&S.node[i], &ev);
+}
+
 void wall_set(u32 i, s64 ms)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };

@@ -60,6 +60,7 @@ u32 who_leads(void);
 void stand_still(u32 mask, u32 ms);
 void cut(u32 from, u32 to, bool off);
 void split(u32 side, bool off);
+void cfg_set(u32 i, const struct gpe_cfg *cfg);
 void wall_set(u32 i, s64 ms);
 void cluster(void);
 void healed(u32 ms);

@@ -69,16 +69,6 @@ static void formation_lost(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-static void expect_votes(u32 i, u32 votes)
-{
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
-
-	ev.config.cfg = info_of(i).cfg;
-	ev.config.cfg.expected_votes = votes;
-	ev.config.wall_ns = sim_wall(&S.node[i]);
-	sim_node_step(&S.node[i], &ev);
-}
-
 /*
  * One node expects so many votes that a formation needs those of all nodes. It is
  * accepted, but not decided. Then that node dies, and the others expect the right
@@ -87,9 +77,12 @@ static void expect_votes(u32 i, u32 votes)
 static void formation_large(void)
 {
 	u32 i, wrong = S.n_nodes - 1;
+	struct gpe_cfg cfg;
 
 	start(all());
-	expect_votes(wrong, 2 * S.n_nodes - 1);
+	cfg = info_of(wrong).cfg;
+	cfg.expected_votes = 2 * S.n_nodes - 1;
+	cfg_set(wrong, &cfg);
 	for (i = 1; i < S.n_nodes; i++)
 		tap(i, 0, GPE_PK_ACCEPTED, SIM_DROP);
 	for (i = 1; i < S.n_nodes; i++)

@@ -38,13 +38,11 @@ static struct trio three(void)
 
 static void set_votes(u32 i, u32 votes)
 {
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct gpe_cfg cfg = info_of(i).cfg;
 
 	sim_trace("-- node %u: %u votes", i, votes);
-	ev.config.cfg = info_of(i).cfg;
-	ev.config.cfg.votes = votes;
-	ev.config.wall_ns = sim_wall(&S.node[i]);
-	sim_node_step(&S.node[i], &ev);
+	cfg.votes = votes;
+	cfg_set(i, &cfg);
 }
 
 /*
