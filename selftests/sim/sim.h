@@ -147,6 +147,10 @@ struct sim_link {
 	u32 delay;		/* ns */
 	u32 eats;		/* types of packets that are lost, a mask */
 	u32 eaten;		/* how many of these, of 1000 */
+	u32 rate;		/* bytes of data a second, more are lost; 0: any */
+	u32 burst;		/* bytes that may come at once all the same */
+	u64 paid_at;		/* when the rate has covered all that passed */
+	u32 policed;		/* packets lost for the rate */
 };
 
 /* Chances in 1/1000, drawn for each seed. */

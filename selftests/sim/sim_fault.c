@@ -295,7 +295,7 @@ static void whole(struct sim_node *n)
 	for (a = 0; a < S.n_nodes; a++)
 		for (b = 0; b < S.n_nodes; b++)
 			S.link[a][b].loss = S.link[a][b].hole =
-				S.link[a][b].eats = 0;
+				S.link[a][b].eats = S.link[a][b].rate = 0;
 	sim_trace("all links work");
 }
 

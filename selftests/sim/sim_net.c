@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Events in the order of time (a binary heap), and the network's faults. */
+#include "wire/packet.h"
 #include "sim.h"
 
 struct sim_event {
@@ -305,10 +306,26 @@ static bool eaten(struct sim_node *from, const struct sim_link *l,
 	return l->eats >> buf->data[3] & 1 && sim_luck(from, l->eaten);
 }
 
+/* Is this data above the rate of the link? A token bucket without a queue. */
+static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
+{
+	u64 paid_at;
+
+	if (!l->rate || buf->data[3] != GPE_PK_DATA)
+		return false;
+	paid_at = max(l->paid_at, S.now) + buf->len * SIM_S / l->rate;
+	if (paid_at > S.now + l->burst * SIM_S / l->rate) {
+		l->policed++;
+		return true;
+	}
+	l->paid_at = paid_at;
+	return false;
+}
+
 static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 {
 	u32 to = sim_behind(path);
-	const struct sim_link *l = &S.link[from->index][to];
+	struct sim_link *l = &S.link[from->index][to];
 	u64 off = S.off[sim_way(path)];
 	enum sim_tap tap = SIM_PASS;
 	int copies = 1;
@@ -316,7 +333,7 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
 	    (off & (BIT_ULL(from->index) | BIT_ULL(to))) ||
-	    (l->hole && min(buf->len, l->mtu) > l->hole))
+	    (l->hole && min(buf->len, l->mtu) > l->hole) || policed(l, buf))
 		return;
 	if (S.tap)
 		tap = S.tap(from->index, to, buf);

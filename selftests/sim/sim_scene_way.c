@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes of links that carry heartbeats and lose data for good, by its type or
- * its size, and of whole networks that fail. Nodes whose links work go on.
+ * Scenes of links that carry heartbeats and lose data for good, by its type, its
+ * size or its rate, and of whole networks that fail. Nodes whose links work go on.
  */
 #include "sim_play.h"
 #include "sim_scene.h"
@@ -84,6 +84,52 @@ static void large_lost(void)
 	at_most(&bud, 0, 0, "a link that loses all but the smallest");
 }
 
+/* Bytes of messages that nodes keep, since not all others have them yet. */
+static u64 under_way(void)
+{
+	u64 bytes = 0;
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++)
+		bytes += S.node[i].payload;
+	return bytes;
+}
+
+/*
+ * A link drops data that is above a rate, and programs send more than that. Then they
+ * stop, and all that they have sent must get through. A node may be left out only while
+ * the link drops data: then one stream can starve beside others.
+ */
+static void rate_lost(void)
+{
+	struct sim_link *l;
+	u32 a, b, s, before;
+	u64 epoch;
+
+	cluster();
+	epoch = info_of(0).epoch;
+	two(&a, &b);
+	l = sim_chance(500) ? &S.link[a][b] : &S.link[b][a];
+	l->rate = between(20, 200) * 1000;
+	l->burst = between(1, 8) * l->mtu;
+	sim_trace("-- between %u and %u, one way: %u bytes a second, %u at once",
+		  a, b, l->rate, l->burst);
+	S.mix.big = 300;
+	/* Repairs come in bursts, of which little passes: megabytes take minutes. */
+	for (s = 0; s < 600 && (S.working || under_way()) && !S.bad; s++) {
+		before = l->policed;
+		pass(1000);
+		S.working = s < 20 && l->policed < 100;
+		if (S.bad || (one_view(all()) && info_of(0).epoch == epoch))
+			continue;
+		if (l->policed == before)
+			failed("duel", "a node is left out, though its link has room");
+		return;
+	}
+	if (!S.bad && under_way())
+		failed("V11", "messages should get through a link with a rate limit");
+}
+
 /*
  * One of several networks fails, then the next one. Each time the others are
  * used.
@@ -114,6 +160,7 @@ const struct sim_scene sim_scenes_way[] = {
 	  ack_lost },
 	{ "large-lost", "a link carries the smallest datagrams only", 2, 5,
 	  large_lost },
+	{ "rate-lost", "a link drops data that is above a rate", 2, 5, rate_lost },
 	{ "network-lost", "one of several networks fails, then the next", 2, 7,
 	  network_lost },
 	{ 0 }
