@@ -204,6 +204,24 @@ test_lost() {
 	nodes_down
 }
 
+dropped() { tc -s qdisc show dev v3 | grep 'dropped [1-9]'; }
+
+# The link to node 3 has room for two datagrams, and drops all that is above its rate.
+test_rate() {
+	local was
+	nodes_up 3 && listeners rate 1 3 &&
+		tc qdisc add dev v3 root tbf rate 5mbit burst 3k limit 3k
+	ok 'rate limit: three nodes form a cluster' $?
+	was=$(epoch)
+	printf '%50000d\n' $(seq 20) >"$dir/line"
+	in_node 2 timeout $((60 * scale)) gsockctl cat rate <"$dir/line" >"$dir/cat" 2>&1 &
+	check 'rate limit: all messages arrive' wait_for 60 got 3 20
+	check 'rate limit: datagrams were dropped' dropped
+	check 'rate limit: the view stays' same_view "$was"
+	end 1 3
+	nodes_down
+}
+
 if [ $# -gt 0 ]; then
 	"test_$1" "${@:2}"
 else
@@ -213,6 +231,7 @@ else
 	test_two fd01::
 	test_lost data 15 2
 	test_lost acknowledgements 16 3
+	test_rate
 fi
 rm -rf "$dir"
 finish
