@@ -55,7 +55,7 @@ for kernel in 6.1 6.12; do
 done
 pair guest-many 800 make -s vm "${counted[@]}" VMKERNEL=6.12 \
 	VMTIMEOUT=780 VMNAME=check-many \
-	RUN='POLL_MS=200 bash /selftests/net/many.sh && group_exit 4000 1000'
+	RUN='POLL_MS=200 bash /selftests/net/many.sh && group_exit 4000 1000 && group_delay'
 # A real-time kernel: spinlocks sleep, softirqs are threads.
 pair guest-rt 800 make -s vm "${counted[@]}" VMKERNEL=6.1-rt \
 	VMTIMEOUT=780 VMNAME=check-rt \
