@@ -390,7 +390,8 @@ bool gsk_group_figures(struct gsk_net *gn, void *host,
 	if (!grp)
 		return false;
 	list_for_each_entry(gsk, &grp->members, in_grp) {
-		if (gsk->client)
+		/* A socket that has left may have unread messages, but holds up nobody. */
+		if (gsk->client || gsk->gone)
 			continue;
 		f->locals++;
 		if (gsk->queued && gsk->queued_bytes >= f->queued_bytes) {
