@@ -15,8 +15,11 @@
 
 /* Up to here a linear allocation is no larger than a page. */
 #define GSK_LINEAR_MAX 2048
-/* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
-#define GSK_GFP_USER (GFP_KERNEL_ACCOUNT | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
+/*
+ * Payload is not charged by its pages, since other members could keep these for as
+ * long as they like. Each socket is charged for the messages that it keeps (charge.c).
+ */
+#define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
 
 enum gsk_buf_kind { GSK_BUF_LINEAR, GSK_BUF_PAGES, GSK_BUF_SKB };
 

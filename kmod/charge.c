@@ -2,20 +2,17 @@
 /*
  * Memory that a socket is charged for. The room in a member's queue is charged
  * to the socket's memory cgroup before any sender is told of it: in bind and,
- * when SO_RCVBUF has grown, in recvmsg. So delivery never has to ask. Member
- * lists are charged when they are made, see gpe_alloc_for().
+ * when SO_RCVBUF has grown, in recvmsg. So delivery never has to ask. Own
+ * messages are charged in sendmsg, and member lists by a worker (lists.c).
  */
-#include <linux/sched/mm.h>
 #include <linux/sizes.h>
 #include "group.h"
 
-/* Step in which a socket is charged for own messages that it has not read. */
-#define GSK_OWN_CHARGE SZ_256K
 /*
- * Memory that the kernel keeps for such a message beside its payload, which is
- * charged to the sender already.
+ * Step in which a socket is charged for its own messages. A cgroup at its limit refuses
+ * that much; for less it would kill a task.
  */
-#define GSK_OWN_HEAD (GPE_RECORD_COST + GSK_OWN_MORE)
+#define GSK_OWN_CHARGE SZ_64K
 
 /**
  * gsk_sock_limit() - how much a member's queue may hold before senders wait
@@ -34,6 +31,28 @@ u32 gsk_sock_limit(const struct gsk_sock *gsk)
 	return max_t(u32, rcvbuf, msg_max + GPE_LIMIT_SLACK);
 }
 
+/*
+ * Charges @bytes more, or less, to the cgroup and the user of a locked socket. @any:
+ * whatever the limit of that user says. 0, -ENOMEM or -EDQUOT.
+ */
+static int gsk_charge(struct gsk_sock *gsk, int bytes, bool any)
+{
+	int err = gsk_user_charge(gsk, bytes, any);
+
+	if (err)
+		return err;
+	if (bytes <= 0) {
+		sk_mem_uncharge(&gsk->sk, -bytes);
+		return 0;
+	}
+	if (!__sk_mem_schedule(&gsk->sk, bytes, SK_MEM_RECV)) {
+		gsk_user_charge(gsk, -bytes, true);
+		return -ENOMEM;
+	}
+	sk_mem_charge(&gsk->sk, bytes);
+	return 0;
+}
+
 /**
  * gsk_sock_charge() - charge the memory behind a limit
  * @gsk: the socket, locked
@@ -50,14 +69,9 @@ int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
 
 	if (more <= 0)
 		return 0;
-	err = gsk_user_charge(gsk, more);
+	err = gsk_charge(gsk, more, gsk_user_privileged(gsk->gn));
 	if (err)
 		return err;
-	if (!__sk_mem_schedule(&gsk->sk, more, SK_MEM_RECV)) {
-		gsk_user_charge(gsk, -more);
-		return -ENOMEM;
-	}
-	sk_mem_charge(&gsk->sk, more);
 	gsk->charged += more;
 	if (gsk->grp && limit == READ_ONCE(gsk->grp->state_room))
 		WRITE_ONCE(gsk->lent, gsk->lent + more);
@@ -74,48 +88,81 @@ void gsk_sock_uncharge_lent(struct gsk_sock *gsk)
 
 	lock_sock(&gsk->sk);
 	less = min_t(u32, gsk->lent, gsk->charged - PAGE_ALIGN(gsk->limit));
-	gsk_user_charge(gsk, -less);
-	sk_mem_uncharge(&gsk->sk, less);
+	gsk_charge(gsk, -less, true);
 	gsk->charged -= less;
 	WRITE_ONCE(gsk->lent, 0);
 	release_sock(&gsk->sk);
 }
 
-/**
- * gsk_sock_uncharge() - give back all that was charged
- * @gsk: the socket, locked or closed
- */
-void gsk_sock_uncharge(struct gsk_sock *gsk)
+/* Bytes to be charged for own messages that take @bytes. */
+static u32 gsk_own_need(const struct gsk_sock *gsk, u32 bytes)
 {
-	sk_mem_uncharge(&gsk->sk, gsk->charged + gsk->own_charged);
-	gsk->charged = 0;
-	gsk->own_charged = 0;
+	/* The charge made in bind covers the first few of them. */
+	u32 covered = min_t(u32, READ_ONCE(gsk->limit) / 4, SZ_256K);
+
+	return bytes > covered ? ALIGN(bytes - covered, GSK_OWN_CHARGE) : 0;
+}
+
+/* Own messages that are not read, and those that are not stable. */
+static u32 gsk_own_kept(const struct gsk_sock *gsk)
+{
+	return READ_ONCE(gsk->own_bytes) + atomic_read(&gsk->acct->bytes);
+}
+
+static void gsk_own_trim(struct gsk_sock *gsk, u32 need)
+{
+	if (need >= gsk->own_charged)
+		return;
+	sk_mem_uncharge(&gsk->sk, gsk->own_charged - need);
+	WRITE_ONCE(gsk->own_charged, need);
 }
 
 /**
- * gsk_sock_charge_own() - charge memory for own messages that are not read
+ * gsk_sock_uncharge() - give back all that was charged, but for messages that are
+ *	not stable yet
+ * @gsk: the socket, locked; it is closed, or not bound
+ */
+void gsk_sock_uncharge(struct gsk_sock *gsk)
+{
+	WRITE_ONCE(gsk->own_charged,
+		   gsk->own_charged + gsk->charged + gsk->lists_charged);
+	gsk->charged = 0;
+	WRITE_ONCE(gsk->lists_charged, 0);
+	gsk_own_trim(gsk, PAGE_ALIGN(gsk_own_kept(gsk)));
+}
+
+/**
+ * gsk_sock_uncharge_rest() - give back the rest, from the socket's destructor
+ * @gsk: the socket
+ */
+void gsk_sock_uncharge_rest(struct gsk_sock *gsk)
+{
+	gsk_own_trim(gsk, 0);
+	sk_mem_reclaim_final(&gsk->sk);
+}
+
+/**
+ * gsk_sock_charge_own() - charge memory for own messages that are not stable, or
+ *	not read
  * @gsk: the socket, not locked; gn->lock not held
- *
- * The charge made in bind covers the first few of them.
+ * @len: bytes of one more, which is about to be sent
  *
  * Return: 0, or -ENOMEM: the memory cgroup has no room for more.
  */
-int gsk_sock_charge_own(struct gsk_sock *gsk)
+int gsk_sock_charge_own(struct gsk_sock *gsk, u32 len)
 {
-	u32 need = READ_ONCE(gsk->n_own) * GSK_OWN_HEAD;
-	int err = 0;
+	u32 need = gsk_own_need(gsk, gsk_own_kept(gsk) + len);
+	int more, err = 0;
 
-	if (likely(need <= READ_ONCE(gsk->own_charged) + GSK_OWN_CHARGE))
+	if (likely(need <= READ_ONCE(gsk->own_charged)))
 		return 0;
 	lock_sock(&gsk->sk);
-	if (need > gsk->own_charged + GSK_OWN_CHARGE) {
-		if (__sk_mem_schedule(&gsk->sk, GSK_OWN_CHARGE, SK_MEM_SEND)) {
-			sk_mem_charge(&gsk->sk, GSK_OWN_CHARGE);
-			WRITE_ONCE(gsk->own_charged,
-				   gsk->own_charged + GSK_OWN_CHARGE);
-		} else {
-			err = -ENOMEM;
-		}
+	more = need - gsk->own_charged;
+	if (more > 0 && !__sk_mem_schedule(&gsk->sk, more, SK_MEM_SEND)) {
+		err = -ENOMEM;
+	} else if (more > 0) {
+		sk_mem_charge(&gsk->sk, more);
+		WRITE_ONCE(gsk->own_charged, need);
 	}
 	release_sock(&gsk->sk);
 	return err;
@@ -127,49 +174,51 @@ int gsk_sock_charge_own(struct gsk_sock *gsk)
  */
 void gsk_sock_uncharge_own(struct gsk_sock *gsk)
 {
+	if (gsk_own_need(gsk, gsk_own_kept(gsk)) >= READ_ONCE(gsk->own_charged))
+		return;
 	lock_sock(&gsk->sk);
-	if (!READ_ONCE(gsk->n_own)) {
-		sk_mem_uncharge(&gsk->sk, gsk->own_charged);
-		WRITE_ONCE(gsk->own_charged, 0);
-	}
+	gsk_own_trim(gsk, gsk_own_need(gsk, gsk_own_kept(gsk)));
 	release_sock(&gsk->sk);
 }
 
 /*
- * The members of a group share each view's member list, and it is often made in a
- * softirq. It stays until the last of them has read it, even if that member has left
- * meanwhile. So the member that is furthest behind pays for it. If all have read
- * their views, the newest member pays: each socket keeps the last view that it was
- * in.
- *
- * Any other socket can keep the list for longer than the one that pays. So this is
- * done only while all sockets belong to one user: otherwise a user could fill the
- * cgroup of another one. Returns NULL then, or if the socket has no cgroup.
+ * lock_sock(), unless a task has the socket locked: that task may wait for a page of
+ * its program for ever.
  */
-static struct mem_cgroup *gsk_view_payer(const struct gsk_group *grp)
+static bool gsk_sock_trylock(struct sock *sk)
 {
-	const struct gsk_sock *gsk;
+	bool free;
 
-	if (!grp || grp->mixed || list_empty(&grp->members))
-		return NULL;
-	gsk = grp->behind;
-	if (!gsk || !gsk->attached || !gsk->view_bytes)
-		gsk = list_last_entry(&grp->members, struct gsk_sock, in_grp);
-	lockdep_assert_held(&gsk->gn->lock);
-	return gsk->sk.sk_memcg;
+	spin_lock_bh(&sk->sk_lock.slock);
+	free = !sock_owned_by_user_nocheck(sk);
+	if (free)
+		sk->sk_lock.owned = 1;
+	spin_unlock_bh(&sk->sk_lock.slock);
+	if (free)
+		mutex_acquire(&sk->sk_lock.dep_map, 0, 1, _RET_IP_);
+	return free;
 }
 
-/*
- * The allocation is atomic, so a cgroup at its limit cannot make it fail and hold up
- * the node. The cgroup's own tasks meet the limit instead.
+/**
+ * gsk_sock_charge_lists() - set the charge for the member lists that a socket keeps
+ * @gsk: the socket, not locked; gn->lock not held
+ * @bytes: the new charge, a multiple of PAGE_SIZE
+ *
+ * Context: a worker; may sleep to reclaim memory.
+ * Return: 0; or with nothing changed -ENOMEM, -EDQUOT, or -EAGAIN if the socket is
+ * locked.
  */
-void *gpe_alloc_for(void *host, size_t size)
+int gsk_sock_charge_lists(struct gsk_sock *gsk, u32 bytes)
 {
-	struct mem_cgroup *usual = set_active_memcg(NULL);
-	void *mem;
+	int err = 0;
 
-	set_active_memcg(gsk_view_payer(host) ?: usual);
-	mem = gpe_alloc(size);
-	set_active_memcg(usual);
-	return mem;
+	if (!gsk_sock_trylock(&gsk->sk))
+		return -EAGAIN;
+	if (!sock_flag(&gsk->sk, SOCK_DEAD)) {
+		err = gsk_charge(gsk, bytes - gsk->lists_charged, gsk->privileged);
+		if (!err)
+			WRITE_ONCE(gsk->lists_charged, bytes);
+	}
+	release_sock(&gsk->sk);
+	return err;
 }

@@ -112,6 +112,9 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
+	if (!gsk_rec_quiet(rec))
+		grp->list_bytes += gsk_list_bytes(view);
+	gsk_lists_due(gn, grp);
 	if (first)
 		gsk_group_props(gn, grp);
 	for (i = first ? 0 : view->n - view->n_joined;
@@ -230,9 +233,32 @@ static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
 	/* Each member has passed all its records before it was unlinked. */
 	WARN_ON_ONCE(!list_empty(&grp->log));
 	list_del(&grp->due);
+	list_del(&grp->recount);
 	rb_erase(&grp->node, &gn->groups);
 	kfree(grp);
 	gsk_count_destroyed(GSK_OBJ_GROUP);
+}
+
+static void gsk_view_forget(struct gpe_view **view)
+{
+	if (*view)
+		gpe_view_put(*view);
+	*view = NULL;
+}
+
+/**
+ * gsk_sock_forget_views() - let go of the views that a socket has passed
+ * @gsk: the socket; gn->lock held, and it will pass no more records
+ */
+void gsk_sock_forget_views(struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	/* A reader uses them while it copies a record. */
+	if (gsk->reading)
+		return;
+	gsk_view_forget(&gsk->view);
+	gsk_view_forget(&gsk->told);
+	gsk_view_forget(&gsk->past);
 }
 
 /**
@@ -255,19 +281,12 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->in_grp);
-	if (grp->behind == gsk)
-		grp->behind = NULL;
+	list_del_init(&gsk->in_detached);
+	if (gsk->lists_share)
+		gsk_lists_due(gn, grp);
 	gn->n_members--;
 	gsk->grp = NULL;
-	if (gsk->view)
-		gpe_view_put(gsk->view);
-	gsk->view = NULL;
-	if (gsk->told)
-		gpe_view_put(gsk->told);
-	gsk->told = NULL;
-	if (gsk->past)
-		gpe_view_put(gsk->past);
-	gsk->past = NULL;
+	gsk_sock_forget_views(gsk);
 	gpe_nodes_put(gsk->nodes);
 	gsk->nodes = NULL;
 	if (!list_empty(&grp->members))
@@ -299,10 +318,11 @@ void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
 	/* gsk_send_over() reads it without the lock. */
 	WRITE_ONCE(gsk->gone, true);
 	gsk_queue_over(gsk);
-	gsk_user_gone(gsk);
 	list_del_init(&gsk->orphan);
-	if (gsk->grp)
+	if (gsk->grp) {
 		gsk_queue_detach(gsk, gsk->grp->next_pos);
+		gsk_lists_due(gn, gsk->grp);
+	}
 	if (gsk->grp && !gsk_queue_out(gsk) && !gsk->closed)
 		gsk_queue_due(gsk);
 	gsk_sock_may_send(gsk);

@@ -5,6 +5,7 @@
 
 #include <linux/refcount.h>
 #include <linux/sched/signal.h>
+#include <linux/slab.h>
 #include <net/sock.h>
 #include "gsk.h"
 #include "buf.h"
@@ -45,9 +46,11 @@
  * @n_blocked: senders that wait for local members only
  * @shown: it is in sysfs, or its namespace ends
  * @due: in gn->groups_due: a view came since the worker last looked
- * @mixed: it has had sockets of more than one user since it was last empty
- * @behind: the member that had most bytes of member lists unread when the last
- *	view came, or NULL; see gpe_alloc_for()
+ * @detached: sockets that were attached and are not, by @in_detached; the last one
+ *	first
+ * @list_bytes: memory of the member lists of all views so far that members are told of
+ * @recount: in gn->recounts: its sockets may keep other member lists than they are
+ *	charged for
  * @view_gen: counts views, see gsk_group_view()
  * @n_asks: questions to all of its local members that are not over yet
  * @slow: how long a member may hold up senders, in jiffies; 0: without limit
@@ -73,8 +76,9 @@ struct gsk_group {
 	u32 n_blocked;
 	bool shown;
 	struct list_head due;
-	bool mixed;
-	struct gsk_sock *behind;
+	struct list_head detached;
+	u64 list_bytes;
+	struct list_head recount;
 	u64 view_gen;
 	u32 n_asks;
 	unsigned long slow;
@@ -156,6 +160,14 @@ static inline struct gpe_view *gsk_rec_view(const struct gpe_rec *rec)
 	return container_of(rec, const struct gpe_view_rec, rec)->view;
 }
 
+/* Memory of a view's member list. The largest ones are not rounded up. */
+static inline u32 gsk_list_bytes(const struct gpe_view *view)
+{
+	size_t size = struct_size(view, m, gpe_view_len(view));
+
+	return size > KMALLOC_MAX_SIZE ? size : kmalloc_size_roundup(size);
+}
+
 /* Is it a view in which only clients have come or gone? */
 static inline bool gsk_rec_quiet(const struct gpe_rec *rec)
 {
@@ -186,6 +198,18 @@ struct gsk_back {
 	u64 from;
 	u64 to;
 	bool resumed;
+};
+
+/**
+ * struct gsk_bill - a change of a socket's charge for member lists
+ * @link: in the worker's list, with a reference to the socket
+ * @bytes: the new charge
+ * @tries: how often in a row the socket was found locked
+ */
+struct gsk_bill {
+	struct list_head link;
+	u32 bytes;
+	u32 tries;
 };
 
 /* How far a member is with the last copy that it was to take. */
@@ -219,11 +243,10 @@ enum gsk_take {
  * @gid: its group
  * @charged: bytes charged for @limit
  * @lent: bytes of that for gsk_group.state_room only
- * @counted: KiB that count for @user: @charged, and the member lists that it had
- *	not read when it was gone; under gn->lock
+ * @lists_charged: bytes charged for member lists; under the lock of @sk
+ * @counted: KiB that count for @user: @charged and @lists_charged; under gn->lock
  * @privileged: the limits of @user do not apply to it; set in bind
- * @own_charged: bytes charged for own messages that are not read, beside their
- *	payload
+ * @own_charged: bytes charged for own messages that are not stable, or not read
  * @want: bytes of a send that the send buffer had no room for, 0: none
  * @owner: process that used it last, with a reference; see owner.c. Written
  *	under gn->lock
@@ -289,6 +312,11 @@ enum gsk_take {
  * @limit: bytes in the queue from which on senders are held back
  * @limit_max: highest @limit so far; the member is evicted at twice that
  * @view_bytes: memory of the member lists of views among @queued
+ * @in_detached: in @grp->detached
+ * @lists_end: gsk_group.list_bytes when it was detached
+ * @lists_share: bytes of member lists that were counted for it last, see lists.c
+ * @bill: its place in the work of lists.c; only that worker uses it
+ * @dropped: it is gone and could not pay for its member lists: its queue is dropped
  * @wake_gen: raised whenever a refused message may be sent
  * @refused: the engine refused a send, and has not said since that it may go
  * @blocked: how many senders wait for local members only
@@ -354,6 +382,7 @@ struct gsk_sock {
 	kgid_t gid;
 	u32 charged;
 	u32 lent;
+	u32 lists_charged;
 	u32 counted;
 	bool privileged;
 	u32 own_charged;
@@ -411,6 +440,11 @@ struct gsk_sock {
 	u32 limit;
 	u32 limit_max;
 	u32 view_bytes;
+	struct list_head in_detached;
+	u64 lists_end;
+	u32 lists_share;
+	struct gsk_bill bill;
+	bool dropped;
 	u32 wake_gen;
 	bool refused;
 	u32 blocked;
@@ -488,6 +522,16 @@ struct gsk_group_figures {
 	u64 idle_ms;
 };
 
+/* Under gn->lock: has the worker of lists.c count the group's member lists soon. */
+static inline void gsk_lists_due(struct gsk_net *gn, struct gsk_group *grp)
+{
+	lockdep_assert_held(&gn->lock);
+	if (!list_empty(&grp->recount) || gn->dead)
+		return;
+	list_add_tail(&grp->recount, &gn->recounts);
+	queue_delayed_work(gsk_wq, &gn->lists_work, HZ / 10);
+}
+
 /* ---- sendmsg.c ---- */
 
 int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len);
@@ -525,9 +569,7 @@ u32 gsk_own_node(const struct gsk_sock *gsk);
 struct gsk_user *gsk_user_new(const struct gsk_net *gn);
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
 		  bool any);
-int gsk_user_charge(struct gsk_sock *gsk, int bytes);
-void gsk_user_gone(struct gsk_sock *gsk);
-bool gsk_user_over(const struct gsk_sock *gsk);
+int gsk_user_charge(struct gsk_sock *gsk, int bytes, bool any);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
 void gsk_who(struct gsk_net *gn, const char *name, struct gpe_who *who);
@@ -549,8 +591,14 @@ u32 gsk_sock_limit(const struct gsk_sock *gsk);
 int gsk_sock_charge(struct gsk_sock *gsk, u32 limit);
 void gsk_sock_uncharge_lent(struct gsk_sock *gsk);
 void gsk_sock_uncharge(struct gsk_sock *gsk);
-int gsk_sock_charge_own(struct gsk_sock *gsk);
+void gsk_sock_uncharge_rest(struct gsk_sock *gsk);
+int gsk_sock_charge_own(struct gsk_sock *gsk, u32 len);
 void gsk_sock_uncharge_own(struct gsk_sock *gsk);
+int gsk_sock_charge_lists(struct gsk_sock *gsk, u32 bytes);
+
+/* ---- lists.c ---- */
+
+void gsk_lists_init(struct gsk_net *gn);
 
 /* ---- ident.c ---- */
 
@@ -603,6 +651,7 @@ static inline void gsk_owner_look(struct gsk_sock *gsk)
 bool gsk_is_self(struct gsk_net *gn, const struct gpe_addr *addr);
 bool gsk_group_figures(struct gsk_net *gn, void *host,
 		       struct gsk_group_figures *f);
+void gsk_sock_forget_views(struct gsk_sock *gsk);
 void gsk_sock_unlink(struct gsk_sock *gsk);
 bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last);
 void gsk_group_abandon(struct gsk_net *gn);

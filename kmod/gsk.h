@@ -13,6 +13,7 @@
  * 12  attrs                     what netlink messages say about nodes and groups
  * 11  copy                      state transfer: from the event to accept
  * 10  end                       the descriptor of such a transfer
+ * 10  lists                     charges member lists to sockets that keep them
  *  9  decline                   answers for members that read no question
  *  9  member                    joining a group, leaving it, eviction
  *  9  peer                      addresses of other nodes: added, found, removed
@@ -134,6 +135,9 @@ enum gsk_limit {
  * @orphans: closed sockets that the engine has yet to let go, oldest first,
  *	under @lock
  * @orphan_work: ends their hold on the namespace
+ * @recounts: groups whose member lists @lists_work has to count; under @lock
+ * @lists_work: see lists.c
+ * @lists_mark: number of its last count; under @lock
  * @calls: connections that wait for a program to accept them, oldest first; see
  *	listen.c. Under @lock
  * @n_calls: how many they are
@@ -198,6 +202,9 @@ struct gsk_net {
 	u32 n_declines;
 	struct list_head orphans;
 	struct delayed_work orphan_work;
+	struct list_head recounts;
+	struct delayed_work lists_work;
+	u64 lists_mark;
 	struct list_head calls;
 	u32 n_calls;
 	struct list_head unproven;

@@ -18,6 +18,8 @@ static struct gsk_group *gsk_group_new(const char *name)
 	INIT_LIST_HEAD(&grp->members);
 	INIT_LIST_HEAD(&grp->log);
 	INIT_LIST_HEAD(&grp->due);
+	INIT_LIST_HEAD(&grp->detached);
+	INIT_LIST_HEAD(&grp->recount);
 	grp->next_pos = 1;
 	strscpy(grp->name, name, sizeof(grp->name));
 	gsk_count_created(GSK_OBJ_GROUP);
@@ -70,7 +72,6 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 			    struct gsk_user **user, bool any)
 {
 	struct gsk_net *gn = gsk->gn;
-	struct gsk_sock *oldest;
 	struct gsk_group *grp;
 	int err = -ENOSPC;
 
@@ -84,8 +85,6 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 			rb_erase(&fresh->node, &gn->groups);
 		goto out;
 	}
-	oldest = list_first_entry_or_null(&grp->members, struct gsk_sock, in_grp);
-	grp->mixed = oldest && (grp->mixed || oldest->user != gsk->user);
 	gn->n_members++;
 	gsk->grp = grp;
 	list_add_tail(&gsk->in_grp, &grp->members);

@@ -42,6 +42,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_run_timer_exit(gn);
 	cancel_work_sync(&gn->work);
 	cancel_delayed_work_sync(&gn->orphan_work);
+	cancel_delayed_work_sync(&gn->lists_work);
 	gsk_calls_exit(gn);
 	gsk_sysfs_net_exit(gn);
 
@@ -139,6 +140,7 @@ static int __net_init gsk_net_enter(struct net *net)
 	INIT_LIST_HEAD(&gn->evict);
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_orphan_init(gn);
+	gsk_lists_init(gn);
 	gsk_calls_init(gn);
 	init_llist_head(&gn->wakes);
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);

@@ -212,20 +212,6 @@ static struct gpe_rec *gsk_queue_after(const struct gsk_sock *gsk,
 	return rec;
 }
 
-/*
- * Bytes of a view's member list. It may be large, and there may be a view for
- * each member that joins.
- */
-static u32 gsk_view_bytes(const struct gpe_rec *rec)
-{
-	const struct gpe_view *view;
-
-	if (rec->type != GPE_REC_VIEW)
-		return 0;
-	view = gsk_rec_view(rec);
-	return gpe_view_len(view) * sizeof(struct gpe_member);
-}
-
 /* Notes the node view at the record that the socket has passed. */
 static void gsk_queue_noded(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
@@ -245,6 +231,9 @@ static void gsk_queue_viewed(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (gsk->view)
 		gpe_view_put(gsk->view);
 	gsk->view = view;
+	/* Another socket may be the last one now that keeps the lists before. */
+	if (gsk->lists_share)
+		gsk_lists_due(gsk->gn, gsk->grp);
 	gsk_queue_noded(gsk, rec);
 }
 
@@ -260,7 +249,8 @@ static void gsk_queue_shrunk(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	}
 	gsk->queued_bytes -= gsk_tag(rec)->cost;
 	gsk->n_others -= rec->type == GPE_REC_MSG && !rec->lossy;
-	gsk->view_bytes -= gsk_view_bytes(rec);
+	if (rec->type == GPE_REC_VIEW)
+		gsk->view_bytes -= gsk_list_bytes(gsk_rec_view(rec));
 }
 
 /* From this record on the socket reads messages again, if it gets the state. */
@@ -492,7 +482,7 @@ bool gsk_queue_release(struct gsk_sock *gsk)
 struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk->skipping)
+	if (gsk->skipping || gsk->dropped)
 		return NULL;
 	if (!list_empty(&gsk->ones)) {
 		struct gpe_rec *one =
@@ -691,23 +681,6 @@ static void gsk_queue_offered(struct gsk_sock *gsk,
 	sk_reset_timer(&gsk->sk, &gsk->take_timer, jiffies + GSK_TAKE_TIME);
 }
 
-/*
- * Counts the member list of a view, and notes the member that is likely to keep the
- * next one longest. If its user has no memory left, a member may keep only as much of
- * such lists as it was charged for in bind.
- */
-static void gsk_queue_list(struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	const struct gsk_sock *other = gsk->grp->behind;
-
-	gsk->view_bytes += gsk_view_bytes(rec);
-	if (gsk->view_bytes > GSK_VIEWS_MAX ||
-	    (gsk->view_bytes > gsk->limit_max && gsk_user_over(gsk)))
-		gsk_queue_overrun(gsk);
-	if (!other || !other->attached || gsk->view_bytes > other->view_bytes)
-		gsk->grp->behind = gsk;
-}
-
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	if (!gsk->queued)
@@ -723,8 +696,9 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk->queued_bytes += gsk_tag(rec)->cost;
 	gsk->n_others += rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
-		gsk_queue_list(gsk, rec);
-	if (gsk->queued_bytes > 2ULL * max(gsk->limit_max, gsk->grp->room_max))
+		gsk->view_bytes += gsk_list_bytes(gsk_rec_view(rec));
+	if (gsk->view_bytes > GSK_VIEWS_MAX ||
+	    gsk->queued_bytes > 2ULL * max(gsk->limit_max, gsk->grp->room_max))
 		gsk_queue_overrun(gsk);
 	if (gsk->grp->slow && gsk->n_others && !gsk->closed &&
 	    !timer_pending(&gsk->slow_timer))
@@ -912,6 +886,7 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		return;
 	gsk->end_pos = 0;
 	gsk->attached = true;
+	list_del_init(&gsk->in_detached);
 	gsk->suspended = false;
 	gsk_sock_wake(gsk, GSK_WAKE_WRITE);
 }
@@ -928,6 +903,8 @@ void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos)
 		return;
 	gsk->attached = false;
 	gsk->end_pos = end_pos;
+	gsk->lists_end = gsk->grp->list_bytes;
+	list_add(&gsk->in_detached, &gsk->grp->detached);
 }
 
 /**

@@ -476,6 +476,29 @@ static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	return ret;
 }
 
+/* The last record of a member that was evicted. */
+static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			    bool pass)
+{
+	struct group_event ev = { .type = GROUP_EV_EVICTED };
+	struct gpe_vid vid = {};
+	int ret;
+
+	spin_lock_bh(&gsk->gn->lock);
+	ev.reason = gsk->why;
+	if (gsk->view)
+		vid = gsk->view->id;
+	spin_unlock_bh(&gsk->gn->lock);
+	ret = gsk_recv_plain(msg, len, &vid, &ev);
+	if (ret > 0 && pass) {
+		spin_lock_bh(&gsk->gn->lock);
+		gsk->evict_due = false;
+		gsk_queue_over(gsk);
+		spin_unlock_bh(&gsk->gn->lock);
+	}
+	return ret;
+}
+
 /* Under gn->lock: ends the room for state transfer, when none is left on this node. */
 static void gsk_recv_room(struct gsk_sock *gsk)
 {
@@ -526,7 +549,6 @@ static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			  int flags, enum gsk_found found,
 			  struct gpe_rec *rec)
 {
-	struct group_event ev = { .type = GROUP_EV_EVICTED };
 	int ret;
 
 	switch (found) {
@@ -545,19 +567,10 @@ static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	case GSK_LOST:
 		return gsk_recv_lost(gsk, msg, len, !(flags & MSG_PEEK));
 	case GSK_EVICTED:
-		ev.reason = gsk->why;
-		ret = gsk_recv_plain(msg, len,
-				     gsk->view ? &gsk->view->id : NULL, &ev);
-		if (ret > 0 && !(flags & MSG_PEEK)) {
-			spin_lock_bh(&gsk->gn->lock);
-			gsk->evict_due = false;
-			gsk_queue_over(gsk);
-			spin_unlock_bh(&gsk->gn->lock);
-		}
-		return ret;
+		return gsk_recv_evicted(gsk, msg, len, !(flags & MSG_PEEK));
 	default:
 		msg->msg_namelen = 0;
-		return gsk->error;
+		return READ_ONCE(gsk->error);
 	}
 }
 

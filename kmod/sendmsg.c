@@ -422,7 +422,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 {
 	u32 len = ev->submit.len;
 	struct gsk_buf *buf = NULL;
-	int err = gsk_sock_charge_own(gsk);
+	int err = gsk_sock_charge_own(gsk, len);
 
 	if (!err)
 		err = gsk_send_memory(gsk, len, send);

@@ -289,6 +289,7 @@ static int gsk_shutdown(struct socket *sock, int how)
 
 static void gsk_destruct(struct sock *sk)
 {
+	gsk_sock_uncharge_rest(gsk_sk(sk));
 	gsk_acct_put(gsk_sk(sk)->acct);
 	put_pid(gsk_sk(sk)->owner);
 	kfree(gsk_sk(sk)->drops);
@@ -312,10 +313,12 @@ static int gsk_release(struct socket *sock)
 		/* It is closed, so the timers are not started again. */
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow_timer);
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->take_timer);
-		gsk_sock_uncharge(gsk_sk(sk));
 	}
+	lock_sock(sk);
+	gsk_sock_uncharge(gsk_sk(sk));
 	/* Also gives back what SO_RESERVE_MEM has charged. */
 	sk_mem_reclaim_final(sk);
+	release_sock(sk);
 	sock_put(sk);
 	return 0;
 }
@@ -378,6 +381,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->loopback = true;
 	INIT_LIST_HEAD(&gsk->in_grp);
 	INIT_LIST_HEAD(&gsk->evict);
+	INIT_LIST_HEAD(&gsk->in_detached);
 	INIT_LIST_HEAD(&gsk->orphan);
 	INIT_LIST_HEAD(&gsk->ones);
 	INIT_LIST_HEAD(&gsk->copies);

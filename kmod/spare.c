@@ -114,19 +114,40 @@ static void *gsk_spare_take(struct gsk_spares *s, size_t size)
 	return mem;
 }
 
-void *gpe_alloc(size_t size)
+/* @account: __GFP_ACCOUNT or 0 */
+static void *gsk_alloc(size_t size, gfp_t account)
 {
 	void *mem;
 
-	/* A node that is being made, by a task that can wait. */
+	/* For a node that is being made, or in bind: the task can wait. */
 	if (!softirq_count())
-		return kvzalloc(size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	/* A task is charged for memory that its own request needs, such as a
-	 * group's.
-	 */
-	mem = kzalloc(size, GFP_ATOMIC | __GFP_ACCOUNT | __GFP_NOWARN);
+		return kvzalloc(size, GFP_KERNEL | account | __GFP_NOWARN);
+	mem = kzalloc(size, GFP_ATOMIC | account | __GFP_NOWARN);
 	return mem || size <= PAGE_SIZE ?
 		       mem : gsk_spare_take(this_cpu_read(gsk_spares_now), size);
+}
+
+/* A task is charged for memory that its own request needs, such as a group's. */
+void *gpe_alloc(size_t size)
+{
+	return gsk_alloc(size, __GFP_ACCOUNT);
+}
+
+/*
+ * The task that causes a view is not charged for it, since other members could keep it.
+ * Sockets are charged for the views that they keep (lists.c). A tenant pays for the
+ * views of its node, as for all that other nodes cause.
+ */
+void *gpe_alloc_shared(size_t size)
+{
+	struct mem_cgroup *tenant, *usual;
+	void *mem;
+
+	tenant = softirq_count() ? this_cpu_read(gsk_spares_now)->tenant : NULL;
+	usual = set_active_memcg(tenant);
+	mem = gsk_alloc(size, tenant ? __GFP_ACCOUNT : 0);
+	set_active_memcg(usual);
+	return mem;
 }
 
 void gpe_free(void *mem)

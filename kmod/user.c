@@ -137,16 +137,17 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
  * gsk_user_charge() - count more memory, or less, for a member's user
  * @gsk: the socket; nothing happens if it is not a member
  * @bytes: a multiple of 1,024
+ * @any: whatever the limit says
  *
  * Return: 0, or -EDQUOT with nothing changed.
  */
-int gsk_user_charge(struct gsk_sock *gsk, int bytes)
+int gsk_user_charge(struct gsk_sock *gsk, int bytes, bool any)
 {
-	bool any = bytes <= 0 || gsk_user_privileged(gsk->gn);
 	int err = 0;
 
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk->user && !any && !gsk_user_room(gsk->gn, gsk->user, bytes)) {
+	if (gsk->user && !any && bytes > 0 &&
+	    !gsk_user_room(gsk->gn, gsk->user, bytes)) {
 		err = -EDQUOT;
 	} else if (gsk->user) {
 		gsk->counted += bytes / SZ_1K;
@@ -154,35 +155,6 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;
-}
-
-/**
- * gsk_user_gone() - count the unread member lists of a member that is gone
- * @gsk: the socket; gn->lock held
- *
- * Members in a group share these lists, and GSK_VIEWS_MAX bounds them for the whole
- * group. But each socket that is gone may keep other ones, until it is closed. They
- * count even beyond the limit, since the member may still read them.
- */
-void gsk_user_gone(struct gsk_sock *gsk)
-{
-	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->user || gsk->closed)
-		return;
-	gsk->counted += gsk->view_bytes / SZ_1K;
-	gsk->user->kbytes += gsk->view_bytes / SZ_1K;
-}
-
-/**
- * gsk_user_over() - has the user of a member more memory than it may have?
- * @gsk: a member; gn->lock held
- *
- * Return: whether it has.
- */
-bool gsk_user_over(const struct gsk_sock *gsk)
-{
-	lockdep_assert_held(&gsk->gn->lock);
-	return !gsk->privileged && !gsk_user_room(gsk->gn, gsk->user, 0);
 }
 
 /**

@@ -48,12 +48,11 @@
  * one to some members, when that will not be sent again: all nodes have it, or its
  * epoch is over.
  *
- * gpe_alloc_for() is gpe_alloc() for memory that the local members of a group can
- * keep in use. @host is the group's handle from GPE_EV_JOIN, or NULL if it has no
- * local members.
+ * gpe_alloc_shared() is gpe_alloc() for views and their parts. Any local member can
+ * keep these in use, long after the event that has made them.
  */
 void *gpe_alloc(size_t size);
-void *gpe_alloc_for(void *host, size_t size);
+void *gpe_alloc_shared(size_t size);
 void gpe_free(void *mem);
 void gpe_buf_get(void *buf);
 void gpe_buf_put(void *buf);

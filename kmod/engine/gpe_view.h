@@ -79,9 +79,10 @@ struct gpe_member {
  *	only clients have come or gone, @id is that of the view before
  * @n_clients: number of clients: sockets that use the group and are no members
  * @n_linked: how many of these are new; they are the last ones
+ * @host_u64: for the host's own use; 0 at first
  * @m: the members in order of rank, then those that left, then the clients
  *
- * A view does not change once it is published.
+ * The engine does not change a view once it is published.
  */
 struct gpe_view {
 	refcount_t refs;
@@ -93,6 +94,7 @@ struct gpe_view {
 	struct gpe_vid stamp;
 	u32 n_clients;
 	u32 n_linked;
+	u64 host_u64;
 	struct gpe_member m[];
 };
 

@@ -13,9 +13,6 @@
  *		without reading
  *	evicted	reads nothing until it is evicted, in a group whose members may
  *		hold up senders for N ms
- *	pin	asks for events, and reads nothing
- *	views	joins with SIZE more sockets; then N more join and leave, one
- *		after the other
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -91,26 +88,6 @@ static int evicted(void)
 	return st.state != GROUP_ST_EVICTED;
 }
 
-/* Another member, with the smallest queue. */
-static int small_member(const char *name)
-{
-	int s = join_with(name, NULL, 1);
-
-	if (s < 0) {
-		perror("join");
-		exit(1);
-	}
-	return s;
-}
-
-static void views(const char *name)
-{
-	while (size--)
-		small_member(name);
-	while (n--)
-		close(small_member(name));
-}
-
 int main(int argc, char **argv)
 {
 	struct group_props p = {};
@@ -122,8 +99,6 @@ int main(int argc, char **argv)
 	if (argv[1][0] == 'e')
 		p.slow_ms = n;
 	fd = group_socket();
-	if (argv[1][0] == 'p')
-		set_int(fd, GROUP_EVENTS, 15);
 	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
 	if (try_join(fd, argv[2]) || !wait_for(fd, POLLOUT))
 		return perror("join"), 1;
@@ -139,11 +114,6 @@ int main(int argc, char **argv)
 		return 0;
 	case 'e':
 		return evicted();
-	case 'p':
-		return pause();
-	case 'v':
-		views(argv[2]);
-		return 0;
 	case 'l':
 		wait_for(fd, POLLIN);
 		shutdown(fd, SHUT_WR);

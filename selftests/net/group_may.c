@@ -142,33 +142,61 @@ static void come_and_go(const char *name, int n)
 		close(small_join(name, 1));
 }
 
-/* Alice leaves Bob's group with 500 member lists unread, which take 3 MB. */
+static bool evicted_soon(int fd)
+{
+	uint64_t end = now_ms() + DEADLINE_MS;
+	struct group_status st;
+
+	while (!status_of(fd, &st) && (st.state != GROUP_ST_EVICTED || st.queued) &&
+	       now_ms() < end)
+		poll(NULL, 0, 20);
+	return st.state == GROUP_ST_EVICTED && !st.queued;
+}
+
+/* Alice leaves 500 member lists of Bob's group unread, which take 4 MB. */
 TEST_F(limit, member_lists_of_a_user)
 {
-	int i, gone, next;
+	int i, fd;
 
 	be(BOB);
 	for (i = 0; i < 200; i++)
 		ASSERT_LE(0, small_join("a", 1));
 	be(ALICE);
-	ASSERT_LE(0, gone = small_join("a", 200000));
-	ASSERT_LE(0, next = small_join("a", 1));
-	ASSERT_EQ(0, set_int(gone, GROUP_EVENTS, 15));
+	ASSERT_LE(0, fd = small_join("a", 200000));
+	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 15));
 	be(0);
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
 	come_and_go("a", 250);
-	ASSERT_EQ(0, shutdown(gone, SHUT_WR));
-	ASSERT_TRUE(wait_for(gone, POLLRDHUP) & POLLHUP);
-	be(ALICE);
-	EXPECT_EQ(-EDQUOT, may_join("b"));
-	/* A socket that she had made before is no way around the limit. */
-	ASSERT_EQ(0, set_int(next, GROUP_EVENTS, 15));
-	be(0);
-	come_and_go("a", 3);
-	EXPECT_TRUE(wait_for(next, POLLRDHUP) & POLLHUP);
-	close(gone);
+	EXPECT_TRUE(evicted_soon(fd));
 	be(ALICE);
 	EXPECT_LE(0, join_soon("b"));
+}
+
+/* Alice's socket has left, and keeps lists that Bob has paid for until he closes. */
+TEST_F(limit, socket_that_cannot_pay_loses_its_queue)
+{
+	int i, alice, bob, events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_EVICTED;
+	struct group_event ev;
+
+	for (i = 0; i < 200; i++)
+		ASSERT_LE(0, small_join("a", 1));
+	be(BOB);
+	ASSERT_LE(0, bob = small_join("a", 200000));
+	be(ALICE);
+	ASSERT_LE(0, alice = small_join("a", 200000));
+	be(0);
+	ASSERT_EQ(0, set_int(bob, GROUP_EVENTS, events));
+	ASSERT_EQ(0, set_int(alice, GROUP_EVENTS, events));
+	come_and_go("a", 250);
+	ASSERT_EQ(0, shutdown(alice, SHUT_WR));
+	ASSERT_TRUE(wait_for(alice, POLLRDHUP) & POLLHUP);
+	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
+	close(bob);
+	ASSERT_TRUE(evicted_soon(alice));
+	ASSERT_EQ(sizeof(ev), recv(alice, &ev, sizeof(ev), 0));
+	EXPECT_EQ(GROUP_EV_EVICTED, ev.type);
+	EXPECT_EQ(-1, recv(alice, &ev, sizeof(ev), 0));
+	EXPECT_EQ(ECONNRESET, errno);
 }
 
 /* A group counts for the user whose member has been there for longest. */

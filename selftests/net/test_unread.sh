@@ -11,6 +11,8 @@ explain() { tail -n 3 "$logs"/*; }
 
 group_unread
 ok 'unread messages hold up only the right senders on one node' $?
+group_charge
+ok 'each socket is charged for what it keeps, and for nothing else' $?
 
 # members N GROUP [NODE]: this node, or node 1, sees so many members in this group.
 members() { in_node "${3:-1}" grep -qx "$1" "/sys/class/group/$2/members"; }
@@ -37,7 +39,14 @@ left() {
 	ends turns 20 && grep -qx 'sent 500' "$logs/turns"
 }
 check 'a member that leaves without reading does not hold up senders' left
-end left
+# The socket that has left has the longest queue, but it is no member.
+uncounted() {
+	in_node 1 gsockctl -j group show left >"$logs/shown"
+	grep -q '"locals": *1,' "$logs/shown" && grep -q '"queued": *0,' "$logs/shown"
+}
+with 1 reader read left
+check 'gsockctl does not count its queue' wait_for 10 uncounted
+end left reader
 
 # One sender alone, on another node: it waits long before the queue is full.
 evicted() {
@@ -72,44 +81,6 @@ both() {
 	grep -q "read $((a + b))\$" "$logs/a" "$logs/b"
 }
 check 'two members that send first and read afterwards lose nothing' both
-
-# A member on node 2 reads no events, while members come and go on node 1. So the
-# member lists are made outside of any system call: 500 of them, of 200 members each.
-# They are more than its cgroup has room for, which must not stop the others.
-cgroup=/tmp/cg2/pin
-slab() { awk '$1 == "slab_unreclaimable" { print $2 }' $cgroup/memory.stat; }
-# pinned GROUP [COMMAND...]: the command starts a further member on node 2.
-pinned() {
-	local group=$1
-	shift
-	cgroup_up $cgroup || return
-	echo 3M >$cgroup/memory.max
-	with 2 older read "$group"
-	wait_for 10 members 1 "$group" 2 || return
-	ip netns exec n2 bash -c "echo 0 >$cgroup/cgroup.procs
-		exec group_flood pin $group" &
-	pid[pin]=$!
-	wait_for 10 members 2 "$group" 2 || return
-	ip netns exec n2 "$@" group_flood read "$group" &
-	pid[newer]=$!
-	wait_for 10 members 3 "$group" 2 || return
-	with 1 views views "$group" 250 200
-	ends views 60 && wait_for 10 members 3 "$group" 2 &&
-		echo "$(slab) bytes of slab in its cgroup" >"$logs/pin"
-}
-unpin() {
-	end older pin newer
-	wait_for 10 rmdir $cgroup
-}
-pays() { pinned pays && [ "$(slab)" -gt $((3 << 20)) ]; }
-check "a member's cgroup pays for the member lists that it leaves unread" pays
-unpin
-spared() {
-	pinned spared setpriv --reuid 65534 --regid 65534 --clear-groups &&
-		[ "$(slab)" -lt $((1 << 20)) ]
-}
-check 'it does not if another user could keep these lists' spared
-unpin
 
 buffer() {
 	ip netns exec n2 tc qdisc add dev eth0 root netem delay 10ms || return

@@ -45,9 +45,8 @@ void *gpe_alloc(size_t size)
 	return mem;
 }
 
-void *gpe_alloc_for(void *host, size_t size)
+void *gpe_alloc_shared(size_t size)
 {
-	(void)host;
 	return gpe_alloc(size);
 }
 

@@ -13,7 +13,7 @@ static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
 {
 	u32 n = strcspn(names, "-"), all = strlen(names), i;
 	u32 left = names[n] ? all - n - 1 : 0;
-	struct gpe_view *v = gpe_view_new(NULL, n, left, 0);
+	struct gpe_view *v = gpe_view_new(n, left, 0);
 
 	assert_non_null(v);
 	v->id.epoch = epoch;

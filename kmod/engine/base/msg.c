@@ -130,11 +130,11 @@ void gpe_view_put(struct gpe_view *view)
 	gpe_free(view);
 }
 
-struct gpe_view *gpe_view_new(void *host, u32 n, u32 n_left, u32 n_clients)
+struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients)
 {
 	u32 all = n + n_left + n_clients;
 	struct gpe_view *view =
-		gpe_alloc_for(host, sizeof(*view) + all * sizeof(view->m[0]));
+		gpe_alloc_shared(sizeof(*view) + all * sizeof(view->m[0]));
 
 	if (!view)
 		return NULL;
@@ -149,7 +149,7 @@ struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 				u32 len)
 {
 	struct gpe_ident *ident =
-		gpe_alloc(offsetof(struct gpe_ident, label) + len + 1);
+		gpe_alloc_shared(offsetof(struct gpe_ident, label) + len + 1);
 
 	if (!ident)
 		return NULL;
@@ -177,7 +177,7 @@ void gpe_ident_put(struct gpe_ident *ident)
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep)
 {
 	struct gpe_nodes *nodes =
-		gpe_alloc(sizeof(*nodes) + ep->n * sizeof(nodes->node[0]));
+		gpe_alloc_shared(sizeof(*nodes) + ep->n * sizeof(nodes->node[0]));
 	u32 i;
 
 	if (!nodes)

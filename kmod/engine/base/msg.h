@@ -185,11 +185,8 @@ void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg);
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);
 /* The node view @ep, with one reference; NULL without memory. */
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep);
-/*
- * A view with one reference, and room for its entries; or NULL. @host: see
- * gpe_alloc_for().
- */
-struct gpe_view *gpe_view_new(void *host, u32 n, u32 n_left, u32 n_clients);
+/* A view with one reference, and room for its entries; or NULL. */
+struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients);
 
 /* Has @view the same members as the one before, and the same id? */
 static inline bool gpe_view_quiet(const struct gpe_view *view)

@@ -146,7 +146,7 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 	struct gpe_view *view = NULL;
 
 	if (come)
-		view = gpe_view_new(grp->host, old->n + come - clients, 0,
+		view = gpe_view_new(old->n + come - clients, 0,
 				    old->n_clients + clients);
 	if (!view) {
 		*ret = come ? -ENOMEM : 0;
@@ -187,8 +187,7 @@ bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_group *grp,
 	out->n = 0;
 	out->left = old->n - left;
 	out->clients = old->n;
-	out->view = gpe_view_new(grp->host, old->n - left, left,
-				 old->n_clients - clients);
+	out->view = gpe_view_new(old->n - left, left, old->n_clients - clients);
 	return out->view;
 }
 
@@ -272,7 +271,7 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 		log->run[i].rank = GPE_NO_RANK;
 		log->run[i + 1].rank = GPE_NO_RANK;
 	}
-	view = good ? gpe_view_new(grp->host, old->n, 0, old->n_clients) : NULL;
+	view = good ? gpe_view_new(old->n, 0, old->n_clients) : NULL;
 	if (!view) {
 		*ret = good ? -ENOMEM : 0;
 		return NULL;

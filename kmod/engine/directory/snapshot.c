@@ -365,7 +365,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 	    !gpe_gid_free(&node->run, be64_to_cpu(w->gid)))
 		return -EINVAL;
 	gpe_props_decode(&props, &w->props);
-	view = gpe_view_new(NULL, n, 0, clients);
+	view = gpe_view_new(n, 0, clients);
 	if (!view)
 		return -ENOMEM;
 	used = gpe_snap_members_get(node, view, p + head, len - head);

@@ -49,7 +49,7 @@ struct gpe_stage *gpe_stage_new(struct gpe_run *run, struct gpe_group *grp,
 	if (!st)
 		return NULL;
 	if (event) {
-		st->vrec = gpe_alloc(sizeof(*st->vrec));
+		st->vrec = gpe_alloc_shared(sizeof(*st->vrec));
 		if (!st->vrec) {
 			gpe_free(st);
 			return NULL;

@@ -104,7 +104,7 @@ struct gpe_group *gpe_group_new(struct gpe_run *run, u64 gid, const char *name,
 
 	if (!grp)
 		return NULL;
-	grp->latest = gpe_view_new(NULL, 0, 0, 0);
+	grp->latest = gpe_view_new(0, 0, 0);
 	if (!grp->latest) {
 		gpe_free(grp);
 		return NULL;

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Members of a group share messages and member lists. Each memory cgroup is charged
+ * for those that its own sockets keep, and never for those that only others keep.
+ */
+#define _GNU_SOURCE
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mount.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include "sockets.h"
+#include "harness.h"
+
+#define ROOT "/tmp/cg2"
+
+enum { MB = 1 << 20 };
+
+static char buf[60000];
+
+/* The path of a file of the cgroup @name. Each test has cgroups of its own. */
+static const char *path_of(const char *name, const char *file)
+{
+	static char path[128];
+
+	snprintf(path, sizeof(path), ROOT "/%s%d/%s", name, getpid(), file);
+	return path;
+}
+
+/* From now on this process and its new sockets belong to @name; NULL: to the root. */
+static int enter(const char *name)
+{
+	if (!name)
+		return put_file(ROOT "/cgroup.procs", "0");
+	mkdir(path_of(name, ""), 0755);
+	return put_file(path_of(name, "cgroup.procs"), "0");
+}
+
+static long used(const char *name)
+{
+	FILE *f = fopen(path_of(name, "memory.current"), "r");
+	long bytes = -1;
+
+	if (f && fscanf(f, "%ld", &bytes) != 1)
+		bytes = -1;
+	if (f)
+		fclose(f);
+	return bytes;
+}
+
+/* Waits until the cgroup's charge is between these two. */
+static bool comes_to(const char *name, long least, long most)
+{
+	uint64_t end = now_ms() + DEADLINE_MS;
+
+	while (used(name) < least || used(name) > most) {
+		if (now_ms() > end) {
+			printf("# cgroup %s has %ld bytes\n", name, used(name));
+			return false;
+		}
+		poll(NULL, 0, 20);
+	}
+	return true;
+}
+
+FIXTURE(charge) { int unused; };
+
+FIXTURE_SETUP(charge)
+{
+	struct rlimit lim = { 4096, 4096 };
+
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &lim));
+	mkdir(ROOT, 0755);
+	if (access(ROOT "/cgroup.procs", F_OK)) {
+		ASSERT_EQ(0, mount("none", ROOT, "cgroup2", 0, NULL));
+	}
+	ASSERT_EQ(0, put_file(ROOT "/cgroup.subtree_control", "+memory"));
+}
+
+FIXTURE_TEARDOWN(charge)
+{
+	enter(NULL);
+	rmdir(path_of("a", ""));
+	rmdir(path_of("b", ""));
+	rmdir(path_of("c", ""));
+}
+
+static bool leave(int fd)
+{
+	return !shutdown(fd, SHUT_WR) && wait_for(fd, POLLRDHUP) & POLLHUP;
+}
+
+/* Thirty sockets leave one after the other, each with 420 kB of other messages. */
+TEST_F(charge, sender_does_not_pay_for_sockets_that_have_left)
+{
+	int sender, fd, i, k;
+
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, sender = join("hoard"));
+	ASSERT_EQ(0, set_int(sender, GROUP_LOOPBACK, 0));
+	set_timeo(sender, SO_SNDTIMEO, DEADLINE_MS);
+	for (i = 0; i < 30; i++) {
+		ASSERT_EQ(0, enter("b"));
+		ASSERT_LE(0, fd = join("hoard"));
+		ASSERT_EQ(0, enter("a"));
+		for (k = 0; k < 7 && send(sender, buf, sizeof(buf), 0) > 0; k++)
+			;
+		ASSERT_EQ(7, k);
+		ASSERT_TRUE(leave(fd));
+	}
+	EXPECT_TRUE(comes_to("a", MB, 4 * MB));
+	EXPECT_TRUE(comes_to("b", 30 * MB, 40 * MB));
+}
+
+/* A member of a group with tiny messages, with @room bytes for its queue. */
+static int small(const char *name, int room)
+{
+	struct group_props p = { .msg_max = 1 };
+
+	return join_with(name, &p, room);
+}
+
+static int reads_views(const char *name)
+{
+	int fd = small(name, 200000);
+
+	return set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW) ?: fd;
+}
+
+/* Members in a and in b do not read 500 lists of 8 kB, which a program in c causes. */
+TEST_F(charge, unread_lists_are_paid_once_by_a_socket_that_keeps_them)
+{
+	int a, b, i, fd;
+
+	for (i = 0; i < 200 && small("unread", 1) >= 0; i++)
+		;
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, a = reads_views("unread"));
+	ASSERT_EQ(0, enter("b"));
+	ASSERT_LE(0, b = reads_views("unread"));
+	ASSERT_EQ(0, enter("c"));
+	for (i = 0; i < 250 && leave(fd = small("unread", 1)); i++)
+		close(fd);
+	ASSERT_EQ(0, enter(NULL));
+	EXPECT_TRUE(comes_to("a", 4 * MB, 6 * MB));
+	EXPECT_TRUE(comes_to("b", 0, 2 * MB));
+	EXPECT_TRUE(comes_to("c", 0, 3 * MB / 2));
+	drain(a);
+	EXPECT_TRUE(comes_to("a", 0, 2 * MB));
+	EXPECT_TRUE(comes_to("b", 4 * MB, 6 * MB));
+	/* It pays also when it has left, until it has read them. */
+	ASSERT_TRUE(leave(b));
+	EXPECT_TRUE(comes_to("b", 4 * MB, 6 * MB));
+	while (recv(b, buf, sizeof(buf), 0) > 0)
+		;
+	EXPECT_TRUE(comes_to("b", 0, 2 * MB));
+}
+
+/* Sockets of a leave one by one, and each keeps its last view, of 32 kB. */
+TEST_F(charge, last_views_are_paid_by_sockets_that_have_left)
+{
+	enum { LEAVE = 200 };
+	int fd[LEAVE], i;
+	long before;
+
+	for (i = 0; i < 520 && small("last", 1) >= 0; i++)
+		;
+	ASSERT_EQ(0, enter("a"));
+	for (i = 0; i < LEAVE; i++)
+		fd[i] = small("last", 1);
+	ASSERT_EQ(0, enter("b"));
+	ASSERT_LE(0, small("last", 1));
+	ASSERT_EQ(0, enter(NULL));
+	before = used("a");
+	for (i = 0; i < LEAVE && leave(fd[i]); i++)
+		;
+	ASSERT_EQ(LEAVE, i);
+	EXPECT_TRUE(comes_to("a", before + 4 * MB, before + 8 * MB));
+	EXPECT_TRUE(comes_to("b", 0, MB));
+}
+
+TEST_HARNESS_MAIN
