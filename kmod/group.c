@@ -155,6 +155,30 @@ static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 	}
 }
 
+static bool gsk_rec_members(const struct gpe_rec *rec)
+{
+	return rec->type == GPE_REC_VIEW && !gsk_rec_quiet(rec);
+}
+
+/* The view @rec has been appended. If it follows another one, members may drop that. */
+static void gsk_group_thin(struct gsk_net *gn, struct gsk_group *grp,
+			   struct gpe_rec *rec)
+{
+	struct gpe_rec *old = list_prev_entry(rec, link);
+	struct gsk_sock *gsk;
+
+	if (list_is_first(&rec->link, &grp->log) || !gsk_rec_members(rec) ||
+	    !gsk_rec_members(old))
+		return;
+	gsk_tag(old)->replaced = true;
+	gsk_tag(old)->readers++;
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		if (gsk->attached)
+			gsk_queue_thin(gsk, old);
+	grp->replaced = gsk_pos(old);
+	gsk_queue_tagged(gn, old);
+}
+
 /* A state transfer begins on this node: members get more room with their next read. */
 static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
 {
@@ -178,10 +202,12 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	lockdep_assert_held(&gn->lock);
 	gsk_queue_tag(rec, grp->next_pos++, gn->now);
 	list_add_tail(&rec->link, &grp->log);
-	if (rec->type == GPE_REC_VIEW)
+	if (rec->type == GPE_REC_VIEW) {
 		gsk_group_view(gn, grp, rec);
-	else if (rec->type == GPE_REC_COPY)
+		gsk_group_thin(gn, grp, rec);
+	} else if (rec->type == GPE_REC_COPY) {
 		gsk_group_room(gn, grp);
+	}
 	list_for_each_entry(gsk, &grp->members, in_grp) {
 		if (!gsk->attached)
 			continue;

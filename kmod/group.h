@@ -51,6 +51,7 @@
  * @list_bytes: memory of the member lists of all views so far that members are told of
  * @recount: in gn->recounts: its sockets may keep other member lists than they are
  *	charged for
+ * @replaced: position of the last view that was marked as replaced
  * @view_gen: counts views, see gsk_group_view()
  * @n_asks: questions to all of its local members that are not over yet
  * @slow: how long a member may hold up senders, in jiffies; 0: without limit
@@ -79,6 +80,7 @@ struct gsk_group {
 	struct list_head detached;
 	u64 list_bytes;
 	struct list_head recount;
+	u64 replaced;
 	u64 view_gen;
 	u32 n_asks;
 	unsigned long slow;
@@ -102,6 +104,7 @@ struct gsk_group {
  * @cost: as credit counts it
  * @missed: the member @from did not read its own messages when this one came
  * @shown: its beginning was copied for filters to look at, see filter.c
+ * @replaced: a view that the next view has followed directly; see gsk_queue_thin()
  * @next: in gn->spent, once there is no holder
  * @at: when it was delivered, of CLOCK_BOOTTIME in ns
  */
@@ -110,9 +113,10 @@ struct gsk_tag {
 	u32 readers;
 	u32 holders;
 	u32 from;
-	u32 cost : 30;
+	u32 cost : 29;
 	u32 missed : 1;
 	u32 shown : 1;
+	u32 replaced : 1;
 	struct gpe_rec *next;
 	u64 at;
 };
@@ -312,6 +316,8 @@ enum gsk_take {
  * @limit: bytes in the queue from which on senders are held back
  * @limit_max: highest @limit so far; the member is evicted at twice that
  * @view_bytes: memory of the member lists of views among @queued
+ * @thin_from: position of the first replaced view that was taken out of its queue
+ * @thin_to: and of the last one. All replaced views in between were taken out, too
  * @in_detached: in @grp->detached
  * @lists_end: gsk_group.list_bytes when it was detached
  * @lists_share: bytes of member lists that were counted for it last, see lists.c
@@ -440,6 +446,8 @@ struct gsk_sock {
 	u32 limit;
 	u32 limit_max;
 	u32 view_bytes;
+	u64 thin_from;
+	u64 thin_to;
 	struct list_head in_detached;
 	u64 lists_end;
 	u32 lists_share;
@@ -667,6 +675,7 @@ void gsk_slow_copy(struct gsk_sock *gsk);
 struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk);
 void gsk_queue_tag(struct gpe_rec *rec, u64 pos, u64 now);
 void gsk_queue_tagged(struct gsk_net *gn, struct gpe_rec *rec);
+void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old);
 void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_skip(struct gsk_sock *gsk);

@@ -194,6 +194,13 @@ static void gsk_rec_pass(struct gsk_net *gn, struct gpe_rec *rec, bool held)
 		gpe_rec_free(gn->node, rec);
 }
 
+/* Has gsk_queue_thin() taken this record out of the socket's queue? */
+static bool gsk_thinned(const struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	return gsk_tag(rec)->replaced && gsk_pos(rec) >= gsk->thin_from &&
+	       gsk_pos(rec) <= gsk->thin_to;
+}
+
 /* The next record of the log that is for this socket, or NULL. */
 static struct gpe_rec *gsk_queue_after(const struct gsk_sock *gsk,
 				       struct gpe_rec *rec)
@@ -203,7 +210,7 @@ static struct gpe_rec *gsk_queue_after(const struct gsk_sock *gsk,
 			return NULL;
 		rec = list_next_entry(rec, link);
 	} while (!gsk_meant(gsk, rec) || gsk_in_gap(gsk, rec) ||
-		 gsk_misses(gsk, rec) ||
+		 gsk_misses(gsk, rec) || gsk_thinned(gsk, rec) ||
 		 (gsk->n_drops && gsk_filter_dropped(gsk, rec)) ||
 		 (gsk->n_overs && gsk_lossy_dropped(gsk, rec)));
 	/* The socket is detached: records from here on are not for it. */
@@ -729,6 +736,35 @@ void gsk_queue_tag(struct gpe_rec *rec, u64 pos, u64 now)
 	tag->cost += info.len;
 	if (rec->apart)
 		tag->from = info.sender.port;
+}
+
+/**
+ * gsk_queue_thin() - take a view out of a queue, since the next one replaces it
+ * @gsk: an attached socket; gn->lock held
+ * @old: the view, directly before the new one in the log
+ *
+ * A member that reads no views needs only the view of each message. Without this, the
+ * views behind one unread message would pile up until the member is evicted.
+ */
+void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
+{
+	u64 pos = gsk_pos(old);
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!gsk->cursor || gsk_pos(gsk->cursor) >= pos || gsk->n_backs ||
+	    gsk_wants_views(gsk))
+		return;
+	/* A message to it alone has come in that view. */
+	if (!list_empty(&gsk->ones) &&
+	    gsk_pos(list_last_entry(&gsk->ones, struct gpe_rec, link)) > pos)
+		return;
+	if (gsk_pos(gsk->cursor) > gsk->thin_to)
+		gsk->thin_from = pos;
+	else if (gsk->thin_to != gsk->grp->replaced)
+		return;
+	gsk->thin_to = pos;
+	gsk_queue_shrunk(gsk, old);
+	gsk_rec_pass(gsk->gn, old, false);
 }
 
 /**

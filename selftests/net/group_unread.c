@@ -94,6 +94,48 @@ TEST(evicted_member_does_not_hold_up_senders)
 	close(b);
 }
 
+static uint64_t view_seq(int fd)
+{
+	struct group_view v = {};
+	socklen_t len = sizeof(v);
+
+	getsockopt(fd, SOL_GROUP, GROUP_VIEW, &v, &len);
+	return v.id.seq;
+}
+
+/* Views do not pile up behind its unread messages, and each of these has its view. */
+TEST(member_that_reads_no_views_keeps_few)
+{
+	enum { RUNS = 5 };
+	struct group_props p = { .msg_max = 1 };
+	int a = join_with("thin", &p, 8192), b = cheap("thin", 1), i, k, fd;
+	uint64_t seq[RUNS];
+	struct group_status st;
+
+	for (i = 0; i < RUNS; i++) {
+		ASSERT_EQ(1, send(a, "x", 1, 0));
+		ASSERT_TRUE(wait_for(b, POLLIN) & POLLIN);
+		seq[i] = view_seq(b);
+		drain(b);
+		for (k = 0; k < 100; k++) {
+			fd = cheap("thin", 1);
+			shutdown(fd, SHUT_WR);
+			wait_for(fd, POLLHUP);
+			close(fd);
+		}
+	}
+	ASSERT_EQ(0, status_of(a, &st));
+	EXPECT_NE(GROUP_ST_EVICTED, st.state);
+	EXPECT_EQ(2 * RUNS, st.queued);
+	for (i = 0; i < RUNS; i++) {
+		EXPECT_EQ(seq[i], view_seq(a));
+		ASSERT_EQ(1, recv(a, buf, sizeof(buf), MSG_DONTWAIT));
+	}
+	EXPECT_EQ(view_seq(b), view_seq(a));
+	close(a);
+	close(b);
+}
+
 /* A member of a group in which senders wait 100 ms for one that reads nothing. */
 static int impatient(const char *name)
 {

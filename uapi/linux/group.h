@@ -45,7 +45,7 @@
  * At that limit a non-blocking send fails with EAGAIN, and a blocking one waits
  * until somebody reads from the socket. If nobody does for GROUP_READ_FIRST_MS
  * milliseconds, it fails with EDEADLK: read first. The memory is charged to the
- * sender's cgroup.
+ * socket's cgroup.
  */
 #define GROUP_OWN_MAX		67108864
 #define GROUP_READ_FIRST_MS	2000
@@ -198,8 +198,9 @@ struct group_view_id {
  *
  * GROUP_EVENTS	  get/set, int: mask of 1 << GROUP_EV_*; events whose bit is set are read
  *		  from the socket, each at its place between the messages. Default 0: only
- *		  messages. A change also applies to what is in the queue already. Clients
- *		  read no view events, whatever it says.
+ *		  messages. A change also applies to what is in the queue already. But
+ *		  while view events are off, a view is dropped from the queue if the next
+ *		  one follows directly. Clients read no view events, whatever it says.
  * GROUP_ORDER	  get/set, int: order of messages that are sent without GROUP_CMSG_ORDER.
  *		  Until it is set, messages have the default order of GROUP_PROPS, and get
  *		  returns that.
@@ -455,7 +456,7 @@ struct group_identity {
 					 * see struct group_props, or so slowly that
 					 * twice its limit, or more than 32 MiB
 					 * of member lists of views, were unread;
-					 * see max_user_kbytes in group(7), too
+					 * or it could not pay for these, see group(7)
 					 */
 #define GROUP_WHY_EXIT		5	/* its process ended with the socket
 					 * open, by exit(2) or at the end of
