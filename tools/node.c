@@ -66,7 +66,8 @@ static void show_quorum(const struct gsock_rec *node)
 	char votes[VOTES_TEXT_MAX];
 
 	printf("quorum        %s: %s\n", quorum_word(node),
-	       votes_text(node, votes));
+	       votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF),
+			  votes));
 	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64 "%s\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_VOTES), set,
 	       set ? "" : " (one for each node configured)");

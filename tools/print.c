@@ -80,10 +80,9 @@ const char *mode_text(uint64_t mode, char *buf)
 	return buf;
 }
 
-const char *votes_text(const struct gsock_rec *node, char *buf)
+const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 {
 	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE);
-	unsigned int of = gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF);
 	unsigned int needed = of / 2 + 1;
 
 	/* Of two nodes, the one that was there longer goes on alone. */

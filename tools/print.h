@@ -92,9 +92,9 @@ const char *host_text(const struct gsock_rec *rec);
 /* "3 on db3", or "3" if its host is not known, into @buf of NODE_TEXT_MAX bytes. */
 #define NODE_TEXT_MAX 96
 const char *node_text(uint64_t id, const char *host, char *buf);
-/* "2 of 3 votes here, 2 needed", into @buf of VOTES_TEXT_MAX bytes. */
+/* "2 of 3 votes here, 2 needed" if @of is 3, into @buf of VOTES_TEXT_MAX bytes. */
 #define VOTES_TEXT_MAX 80
-const char *votes_text(const struct gsock_rec *node, char *buf);
+const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf);
 /* The word for enum gsock_partition. */
 const char *partition_name(uint64_t partition);
 /* The word for enum gsock_bearer_state. */

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include "print.h"
 #include "report.h"
 
@@ -62,15 +63,59 @@ static const struct gsock_rec *find_addr(const struct gsock_rec *list,
 
 /* ---- the node itself ---- */
 
+/* Votes that the node at @peer expects; 0: none, or it is not in touch with this one. */
+static unsigned int expects_at(const struct gsock_rec *peer)
+{
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_HEARS) ||
+	    gsock_rec_num(peer, GSOCK_A_PEER_TWIN))
+		return 0;
+	return gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS);
+}
+
+/*
+ * A view has decided how many votes are expected. Without one, the kernel tells the
+ * number of this node or of its last view, but the next view needs a majority of the
+ * highest number that any of its nodes expects.
+ */
+static unsigned int votes_of(const struct look *l)
+{
+	unsigned int of = gsock_rec_num(l->node, GSOCK_A_NODE_VOTES_OF);
+	const struct gsock_rec *p = l->peers;
+
+	if (gsock_rec_num(l->node, GSOCK_A_NODE_QUORATE))
+		return of;
+	for (; p; p = gsock_rec_next(p))
+		of = MAX(of, expects_at(p));
+	return MAX(of, gsock_rec_num(l->node, GSOCK_A_NODE_EXPECTS));
+}
+
+/* Are the votes here too few only because some nodes expect more than others? */
+static bool is_outbid(const struct report *r)
+{
+	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_VOTES_HERE);
+	uint64_t own = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	const struct gsock_rec *p = r->now->peers;
+
+	for (; p && 2 * here <= r->votes_of; p = gsock_rec_next(p))
+		if (expects_at(p) && expects_at(p) != own &&
+		    2 * here > MIN(expects_at(p), own))
+			return true;
+	return false;
+}
+
 static void judge_node(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
 	const char *why = gsock_rec_str(node, GSOCK_A_NODE_WHY);
+	bool quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
 
 	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
 		say(r->problems, "this node is in no view: %s",
 		    *why ? why : "it looks for a cluster");
-	else if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+	else if (!quorate && is_outbid(r))
+		say(r->problems,
+		    "groups stand still, since nodes expect different numbers of votes, and the highest one counts");
+	else if (!quorate)
 		say(r->problems,
 		    "groups stand still until more nodes are heard; if those are gone for good, see gsockctl(8)");
 	else if (*why)
@@ -313,6 +358,14 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 
 /* ---- votes that nodes expect ---- */
 
+/* Votes that this node expects since it counts its peers; 0: it does not. */
+static unsigned int counted(const struct report *r)
+{
+	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES))
+		return 0;
+	return gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+}
+
 /* The node there is heard, and expects other votes than this one. */
 static bool is_other(const struct report *r, const struct gsock_rec *peer)
 {
@@ -362,19 +415,21 @@ static void say_expects(struct report *r, const struct gsock_rec *peer)
 
 /*
  * Nodes that were told different things. A node that was told no number counts its
- * peers, and nodes get their peers one after the other. So what this one has counted
- * is compared only if votes are missing, and nothing else says why (@missing).
+ * peers, and nodes get their peers one after the other. So a node that expects fewer
+ * than this one has counted is named only if votes are missing, and nothing else says
+ * why (@missing). One that expects more is always named, since its number counts.
  */
 static void judge_expects(struct report *r, bool missing)
 {
-	const struct gsock_rec *node = r->now->node, *p = r->now->peers;
-	bool counts = gsock_rec_num(node, GSOCK_A_NODE_EXPECTS) &&
-		      !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
+	const struct gsock_rec *p = r->now->peers;
 
-	for (; p; p = gsock_rec_next(p))
+	for (; p; p = gsock_rec_next(p)) {
+		uint64_t there = gsock_rec_num(p, GSOCK_A_PEER_EXPECTS);
+
 		if (is_other(r, p) && !is_told(r, p) &&
-		    missing == (counts && gsock_rec_num(p, GSOCK_A_PEER_EXPECTS)))
+		    missing == (there && there < counted(r)))
 			say_expects(r, p);
+	}
 }
 
 /* ---- strangers ---- */
@@ -508,7 +563,7 @@ static void judge_joining(struct report *r)
 
 	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->twin &&
 		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
-		     2 * here > gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF);
+		     2 * here > r->votes_of;
 	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
 		say(r->notes,
 		    "a node that came and went waits up to 30 s to be let in: gsockctl status on another node says how long");
@@ -711,6 +766,7 @@ void report_make(struct report *r, const struct look *now,
 	r->notes = json_object_new_array();
 	r->port = now->bearers ? port_of(now->bearers) : GSOCK_PORT_DEFAULT;
 	r->alone = !seat || !gsock_rec_next(seat);
+	r->votes_of = votes_of(now);
 	judge_node(r);
 	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
 		judge_bearer(r, rec);

@@ -23,6 +23,7 @@ struct look {
  * @problems: array of texts
  * @notes: the same, of what need not be wrong
  * @port: of the first bearer
+ * @votes_of: a quorum is more than half of so many votes
  * @alone: the view has no other node
  * @deaf: there are peers, and nothing is heard from any of them
  * @mute: several nodes are heard, and none of them hears this one
@@ -36,6 +37,7 @@ struct report {
 	struct json_object *problems;
 	struct json_object *notes;
 	unsigned int port;
+	unsigned int votes_of;
 	bool alone;
 	bool deaf;
 	bool mute;

@@ -129,9 +129,9 @@ static void print_report(const struct report *r)
 
 	printf("%s: ", status_name(r));
 	/* Nothing else in this line would tell that a node is missing. */
-	if (!gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF))
+	if (!r->votes_of)
 		print_seats(seat);
-	puts(votes_text(node, votes));
+	puts(votes_text(node, r->votes_of, votes));
 	print_list(r->problems, "");
 	print_list(r->notes, "note: ");
 	printf("\nnode %s, cluster %s: %s\n",
@@ -165,9 +165,7 @@ static struct json_object *report_json(const struct report *r)
 	json_object_object_add(obj, "votes_here",
 			       json_num(gsock_rec_num(
 				       node, GSOCK_A_NODE_VOTES_HERE)));
-	json_object_object_add(obj, "votes_of",
-			       json_num(gsock_rec_num(node,
-						      GSOCK_A_NODE_VOTES_OF)));
+	json_object_object_add(obj, "votes_of", json_num(r->votes_of));
 	json_object_object_add(obj, "problems", json_object_get(r->problems));
 	json_object_object_add(obj, "notes", json_object_get(r->notes));
 	return obj;

@@ -280,7 +280,7 @@ find_up() {
 		in_node "$i" gsockctl node set id "$i" cluster find &&
 		in_node "$i" gsockctl bearer add "$(addr "$i")" "$@"
 }
-fresh() { nodes_down && rm "$dir"/[0-9]* && bridge_up; }
+fresh() { nodes_down && rm -f "$dir"/[0-9]* && bridge_up; }
 fresh
 find_up 1 discover on
 find_up 2 discover on
@@ -457,6 +457,38 @@ renamed() {
 		! grep 'node 3 .*is missing' "$dir/1"
 }
 check 'a node that has another id now is not missed by its old one' renamed
+nodes_down
+
+# ---- nodes that count their peers, and have one list of them ----
+
+# listed N...: each of these nodes gets the peers 1 to 3, and no bearer yet.
+listed() {
+	local i
+	fresh
+	for i in "$@"; do
+		link_up "$i" && patience "$i" || return
+		printf '%s\n' "node set id $i cluster list" "peer add 10.0.0."{1,2,3} |
+			in_node "$i" gsockctl -b - || return
+	done
+}
+start() { for i in "$@"; do on_host "$i" gsockctl bearer add "10.0.0.$i"; done; }
+# omits N PATTERN: no line of the last status of node N matches.
+omits() { ! grep -E -- "$2" "$dir/$1"; }
+
+listed 1 2 3
+in_node 3 gsockctl node set expected-votes 30
+start 1 2 3
+too_many='^  node 3 on n3 expects 30 votes, this one 3: '
+check 'a node that expects too many votes is named before there is a view' \
+	says 1 2 "$too_many"
+check 'the others do not seem to be joining' \
+	told 1 2 '^no quorum: 3 of 30 votes here, 16 needed$'
+check 'nor to have come and gone' omits 1 'came and went'
+in_node 3 gsockctl node set expected-votes 0
+wait_for 20 all_in_view 3 1 2 3
+in_node 3 gsockctl node set expected-votes 30
+check 'it is named on nodes that it has suspended' says 1 2 "$too_many"
+check 'they are not told to wait for more nodes' omits 1 'more nodes are heard'
 nodes_down
 rm -r "$dir"
 finish
