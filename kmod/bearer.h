@@ -204,12 +204,14 @@ struct gsk_found {
  * @addr: where it is
  * @what: enum gsock_stranger
  * @cluster: see gsk_cluster_hash()
+ * @sender: its id and incarnation
  * @seen: when its last datagram was looked at, 0: the entry is empty
  */
 struct gsk_stranger {
 	struct gsk_addr addr;
 	u32 what;
 	u64 cluster;
+	struct gpe_addr sender;
 	u64 seen;
 };
 

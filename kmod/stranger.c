@@ -19,7 +19,7 @@ static_assert((int)GPE_WHOSE_VERSION == (int)GSOCK_STRANGER_VERSION);
 /* Puts it into its entry, or into the oldest one. */
 static void gsk_stranger_keep(struct gsk_bearers *b,
 			      const struct gsk_addr *from, u32 what,
-			      u64 cluster, u64 now)
+			      u64 cluster, const u8 *hdr, u64 now)
 {
 	struct gsk_stranger *to = b->stranger;
 	int i;
@@ -37,6 +37,7 @@ static void gsk_stranger_keep(struct gsk_bearers *b,
 	to->addr = *from;
 	to->what = what;
 	to->cluster = cluster;
+	gpe_sender(hdr, &to->sender);
 	to->seen = now;
 }
 
@@ -61,7 +62,7 @@ void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
 	if (gn->node)
 		what = gpe_whose(gn->node, hdr, &cluster);
 	if (what != GPE_WHOSE_NONE && !(peer && what == GPE_WHOSE_NODE))
-		gsk_stranger_keep(b, from, what, cluster, now);
+		gsk_stranger_keep(b, from, what, cluster, hdr, now);
 	spin_unlock(&gn->lock);
 }
 
@@ -101,6 +102,10 @@ int gsk_stranger_put(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 		    &s.addr.v6) ||
 	    nla_put_u32(skb, GSOCK_A_PORT, ntohs(s.addr.port)) ||
 	    nla_put_u32(skb, GSOCK_A_STRANGER, s.what) ||
+	    (s.what == GSOCK_STRANGER_NODE &&
+	     (nla_put_u32(skb, GSOCK_A_PEER_NODE, s.sender.node) ||
+	      nla_put_u64_64bit(skb, GSOCK_A_PEER_INC, s.sender.inc,
+				GSOCK_A_PAD))) ||
 	    (s.what == GSOCK_STRANGER_CLUSTER &&
 	     gsk_stranger_name(skb, s.cluster)))
 		return -EMSGSIZE;

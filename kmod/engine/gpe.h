@@ -884,6 +884,8 @@ enum gpe_whose {
 #define GPE_WHOSE_LEN 32
 enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
 			 u64 *cluster);
+/* The id and incarnation that such bytes name as their sender. */
+void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
 
 /*
  * Counters. Their names are those in sysfs and netlink.

@@ -252,6 +252,15 @@ enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
 		       GPE_WHOSE_CLUSTER;
 }
 
+void gpe_sender(const u8 *hdr, struct gpe_addr *addr)
+{
+	const struct gpe_w_head *w = (const void *)hdr;
+
+	addr->node = be32_to_cpu(w->src);
+	addr->inc = be64_to_cpu(w->src_inc);
+	addr->port = 0;
+}
+
 bool gpe_copy_stands(const struct gpe_node *node, const char *name,
 		     const struct gpe_addr *taker, u64 token)
 {

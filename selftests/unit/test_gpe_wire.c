@@ -491,6 +491,7 @@ static void gpe_wire_decode__control_items(void **state)
 
 static void gpe_whose__told_apart(void **state)
 {
+	struct gpe_addr sender;
 	struct w_pkt w;
 
 	(void)state;
@@ -498,6 +499,10 @@ static void gpe_whose__told_apart(void **state)
 	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NONE);
 	w_put(w.p + 24, 8, 77);		/* incarnation */
 	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NODE);
+	w_put(w.p + 16, 4, 5);		/* node id */
+	gpe_sender(w.p, &sender);
+	assert_int_equal(sender.node, 5);
+	assert_int_equal(sender.inc, 77);
 	w_put(w.p + 8, 8, 1);		/* cluster */
 	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }),
 			 GPE_WHOSE_CLUSTER);

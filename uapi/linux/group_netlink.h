@@ -245,7 +245,8 @@ enum gsock_attr {
 	GSOCK_A_GROUP_IDLE_MS,		/* u64, time since that one has read */
 	GSOCK_A_STRANGER,		/* u32, enum gsock_stranger. One of
 					 * another cluster has NODE_CLUSTER: up to
-					 * 8 bytes, else 3 and "..."
+					 * 8 bytes, else 3 and "...". One of this
+					 * cluster has PEER_NODE and PEER_INC
 					 */
 	GSOCK_A_LOSS_MS,		/* u64, time since it happened */
 	GSOCK_A_LOSS_WHY,		/* string: what, and why */
