@@ -205,11 +205,51 @@ static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
 	       find_addr(r->now->bearers, peer, 0);
 }
 
+/* Was the peer added by hand, and is it another node's address? */
+static bool is_configured(const struct gsock_rec *peer)
+{
+	return !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_FOUND);
+}
+
+/* A configured peer where a node with the id of @stranger was heard last, or NULL. */
+static const struct gsock_rec *find_known(const struct report *r,
+					  const struct gsock_rec *stranger)
+{
+	uint64_t id = gsock_rec_num(stranger, GSOCK_A_PEER_NODE);
+	const struct gsock_rec *p = id ? r->now->peers : NULL;
+
+	while (p && !(is_configured(p) &&
+		      gsock_rec_num(p, GSOCK_A_PEER_NODE) == id))
+		p = gsock_rec_next(p);
+	return p;
+}
+
+/* Has @stranger the id of this node, or of another one that is heard? */
+static bool is_twin(const struct report *r, const struct gsock_rec *stranger)
+{
+	uint64_t id = gsock_rec_num(stranger, GSOCK_A_PEER_NODE);
+	const struct gsock_rec *p = r->now->peers;
+
+	for (; p; p = gsock_rec_next(p))
+		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
+		    gsock_rec_num(p, GSOCK_A_PEER_NODE) == id &&
+		    gsock_rec_num(p, GSOCK_A_PEER_INC) !=
+			    gsock_rec_num(stranger, GSOCK_A_PEER_INC))
+			return true;
+	return id == gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
+}
+
 /* Does judge_stranger() say why nothing is heard from the peer? */
 static bool is_strange(const struct report *r, const struct gsock_rec *peer)
 {
-	const struct gsock_rec *rec = find_addr(r->now->strangers, peer, 0);
+	const struct gsock_rec *rec = r->now->strangers;
 
+	for (; rec; rec = gsock_rec_next(rec))
+		if (find_known(r, rec) == peer && !is_twin(r, rec) &&
+		    !find_addr(r->now->peers, rec, port_of(rec)))
+			return true;
+	rec = find_addr(r->now->strangers, peer, 0);
 	return rec && (port_of(rec) != port_of(peer) ||
 		       gsock_rec_num(rec, GSOCK_A_STRANGER) !=
 			       GSOCK_STRANGER_NODE);
@@ -219,10 +259,8 @@ static bool is_strange(const struct report *r, const struct gsock_rec *peer)
  * Two nodes have the same id, and one of them is at @at. Only the one that came first
  * is let in.
  */
-static void judge_twin(struct report *r, const struct gsock_rec *peer,
-		       const char *at)
+static void judge_twin(struct report *r, unsigned int id, const char *at)
 {
-	unsigned int id = gsock_rec_num(peer, GSOCK_A_PEER_TWIN);
 	const struct gsock_rec *seat = find_seat(r->now->node, id);
 	char text[NODE_TEXT_MAX];
 
@@ -338,7 +376,7 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 		return;
 	place(peer, at);
 	if (gsock_rec_num(peer, GSOCK_A_PEER_TWIN))
-		judge_twin(r, peer, at);
+		judge_twin(r, gsock_rec_num(peer, GSOCK_A_PEER_TWIN), at);
 	else if (is_this_host(r, peer))
 		say(r->problems,
 		    "peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes look for it there",
@@ -453,6 +491,97 @@ static void judge_name(const struct report *r, struct json_object *list,
 		    at, theirs, name);
 }
 
+/* "gsockctl peer add" with both addresses, into @buf of JOIN_MAX bytes. */
+#define JOIN_MAX (2 * PLACE_MAX + 32)
+static const char *join_text(const struct gsock_rec *old,
+			     const struct gsock_rec *new, char *buf)
+{
+	char was[PLACE_MAX], at[PLACE_MAX];
+
+	place(old, was);
+	/* A port is for all addresses before it that have none. */
+	if (port_of(old) == GSOCK_PORT_DEFAULT && port_of(new) != port_of(old))
+		sprintf(was + strlen(was), " port %u", port_of(old));
+	sprintf(buf, "gsockctl peer add %s %s", was, place(new, at));
+	return buf;
+}
+
+/* The first configured peer whose node is not heard at any address, or NULL. */
+static const struct gsock_rec *find_unheard(const struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers, *q;
+
+	for (; p; p = gsock_rec_next(p)) {
+		if (!is_configured(p))
+			continue;
+		for (q = r->now->peers; q; q = gsock_rec_next(q))
+			if (gsock_rec_num(q, GSOCK_A_PEER_UP) &&
+			    gsock_rec_num(q, GSOCK_A_PEER_FIRST) ==
+				    gsock_rec_num(p, GSOCK_A_PEER_FIRST))
+				break;
+		if (!q)
+			return p;
+	}
+	return NULL;
+}
+
+/*
+ * A node that this one does not know. As a new peer it is one more expected vote, and
+ * the nodes of the view need a majority of those without its help.
+ */
+static void judge_unknown(struct report *r, const struct gsock_rec *rec,
+			  const char *at)
+{
+	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_VOTES_HERE);
+	const struct gsock_rec *old = find_unheard(r);
+	char was[PLACE_MAX], join[JOIN_MAX];
+
+	if (!old) {
+		say(r->problems,
+		    "a node of this cluster sends from %s, which is no peer here: let all nodes discover; or gsockctl peer add %s here, and add this node there",
+		    at, at);
+		return;
+	}
+	say(r->problems,
+	    "a node of this cluster sends from %s, which is no peer here: if it is the node meant by %s, %s; only if it is a new one, gsockctl peer add %s",
+	    at, place(old, was), join_text(old, rec, join), at);
+	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE) &&
+	    counted(r) == r->votes_of && 2 * here <= r->votes_of + 1)
+		say(r->notes,
+		    "one more vote would suspend the groups: before you add %s as a new node, bring back a missing one, or delete its peer if it is gone for good",
+		    at);
+}
+
+/*
+ * A node of this cluster that sends from an address that is no peer. If it has a vote
+ * already, it must not get another: so its addresses are to be named together.
+ */
+static void judge_no_peer(struct report *r, const struct gsock_rec *rec,
+			  const char *at)
+{
+	unsigned int id = gsock_rec_num(rec, GSOCK_A_PEER_NODE);
+	const struct gsock_rec *old = find_known(r, rec);
+	const struct gsock_rec *host = find_addr(r->now->peers, rec, 0);
+	char was[PLACE_MAX], join[JOIN_MAX], text[NODE_TEXT_MAX];
+
+	if (!old && host && is_configured(host) &&
+	    !gsock_rec_num(host, GSOCK_A_PEER_UP))
+		old = host;
+	if (is_twin(r, rec))
+		judge_twin(r, id, at);
+	else if (!old)
+		judge_unknown(r, rec, at);
+	else if (old == host && !gsock_rec_num(old, GSOCK_A_PEER_UP))
+		say(r->problems,
+		    "%s: a node answers from there, but the peer was added with port %u: %s, and peer del the other, on all nodes and on that one, too",
+		    at, port_of(old), join_text(old, rec, join));
+	else
+		say(r->problems,
+		    "node %s sends from %s, and is a peer at %s: on all nodes, name both together, so that it keeps one vote: %s",
+		    node_text(id, gsock_rec_str(old, GSOCK_A_NODE_HOST), text),
+		    at, place(old, was), join_text(old, rec, join));
+}
+
 /* A node whose datagrams are not taken. */
 static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 {
@@ -480,17 +609,8 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 		    at);
 		break;
 	default:
-		if (same)
-			break;
-		if (peer && !gsock_rec_num(peer, GSOCK_A_PEER_UP)) {
-			say(r->problems,
-			    "%s: a node answers from there, but the peer was added with port %u: gsockctl peer add %s, and peer del the other, on all nodes and on that one, too",
-			    at, port_of(peer), at);
-			break;
-		}
-		say(r->problems,
-		    "a node of this cluster sends from %s, which is no peer here: let all nodes discover; or gsockctl peer add %s here, and add this node there",
-		    at, at);
+		if (!same)
+			judge_no_peer(r, rec, at);
 		break;
 	}
 }

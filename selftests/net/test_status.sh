@@ -267,7 +267,7 @@ check 'a node at another port than its list of peers names that as the cause' \
 	says 3 2 'peer 10.0.0.3 is this host at another port .* add a bearer at port 7018'
 in_node 3 gsockctl peer del 10.0.0.3
 check 'the old port of a node that has moved is to be deleted' \
-	says 1 1 'peer add 10.0.0.3 port 7019, and peer del the other'
+	says 1 1 'peer add 10.0.0.3 port 7018 10.0.0.3 port 7019, and peer del the other'
 in_node 1 gsockctl peer add 10.0.0.3 port 7019
 check 'that is said again if only the new port was added' \
 	says 1 1 'network down. If the node has moved, gsockctl peer del 10.0.0.3$'
@@ -489,6 +489,57 @@ wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl node set expected-votes 30
 check 'it is named on nodes that it has suspended' says 1 2 "$too_many"
 check 'they are not told to wait for more nodes' omits 1 'more nodes are heard'
+nodes_down
+
+# ---- a node gets another address ----
+
+# obey N PATTERN NODE...: runs the command that status of node N advises, on these nodes.
+obey() {
+	local words i
+	says "$1" 1 "gsockctl $2" || return
+	words=$(grep -oE -- "gsockctl $2" "$dir/$1" | head -n 1)
+	# shellcheck disable=SC2086
+	for i in "${@:3}"; do in_node "$i" $words || return; done
+}
+expects() { in_node 1 gsockctl -j node show | json_check expects | grep -x "$1"; }
+# moves PATTERN: nodes 1 and 2 do as node 1 advises. Node 3 cannot be heard meanwhile,
+# so a vote too many would be missed. After that it is let in.
+moves() {
+	says 1 1 'sends from|answers from' && link_cut 3 || return
+	obey 1 "$1" 1 2 && expects 3 || return
+	link_heal 3
+	wait_for 20 all_in_view 3 1 2 3
+}
+listed 1 2 3
+start 1 2 3
+wait_for 20 all_in_view 3 1 2 3
+ip -n n3 addr del 10.0.0.3/24 dev eth0
+ip -n n3 addr add 10.0.0.13/24 dev eth0
+on_host 3 gsockctl bearer add 10.0.0.13
+wait_for 20 all_in_view 2 1 2
+check 'the advice for a node at a new address adds no vote' \
+	moves 'peer add [0-9. ]*[0-9]'
+
+listed 1 2 3
+start 1 2 3
+wait_for 20 all_in_view 3 1 2 3
+in_node 3 gsockctl bearer del 10.0.0.3
+on_host 3 gsockctl bearer add 10.0.0.3 port 7019
+check 'nor does the advice for a node at a new port' \
+	moves 'peer add[0-9. port]*[0-9]'
+
+# Node 3 is down, and a fourth one knocks.
+listed 1 2 4
+start 1 2
+wait_for 20 all_in_view 2 1 2
+start 4
+check 'a new node may be the one that was never heard' \
+	says 1 1 'if it is the node meant by 10.0.0.3, gsockctl peer add 10.0.0.3 10.0.0.4'
+check 'status warns if one more node would suspend the groups' \
+	told 1 1 'one more vote would suspend the groups'
+in_node 4 gsockctl node set id 2
+check 'a second node with the id of one that is heard is not taken for that one' \
+	says 1 1 '10.0.0.4 has the id of node 2 on n2'
 nodes_down
 rm -r "$dir"
 finish
