@@ -122,6 +122,43 @@ static void judge_node(struct report *r)
 		say(r->problems, "%s", why);
 }
 
+/* Is a bearer of the same address family ready? It sends in the place of @bearer. */
+static bool has_stand_in(const struct report *r, const struct gsock_rec *bearer)
+{
+	const struct gsock_rec *b = r->now->bearers;
+	int family = 0, other = 0;
+
+	gsock_rec_addr(bearer, &family);
+	for (; b; b = gsock_rec_next(b))
+		if (gsock_rec_addr(b, &other) && other == family &&
+		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) == GSOCK_BEARER_READY)
+			return true;
+	return false;
+}
+
+/*
+ * Network managers take the address away when the cable is pulled. Without its last
+ * bearer the node would go on alone. And once the bearer is deleted, a peer with its
+ * address counts as another node.
+ */
+static void judge_gone(struct report *r, const struct gsock_rec *bearer,
+		       const char *at)
+{
+	char first[PLACE_MAX + 32] = "";
+
+	if (!has_stand_in(r, bearer)) {
+		say(r->problems,
+		    "this host does not have the address %s any more: is its link down? If the address has changed, add a bearer for the new one before you delete this one",
+		    at);
+		return;
+	}
+	if (find_addr(r->now->peers, bearer, port_of(bearer)))
+		sprintf(first, "gsockctl peer del %s, then ", at);
+	say(r->problems,
+	    "this host does not have the address %s any more: is its link down? If another bearer has taken its place: %sgsockctl bearer del %s",
+	    at, first, at);
+}
+
 static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
 {
 	char at[PLACE_MAX];
@@ -134,13 +171,7 @@ static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
 		say(r->problems, "another host has the address %s, too", at);
 		break;
 	case GSOCK_BEARER_GONE:
-		/*
-		 * Network managers take the address away when the cable is pulled.
-		 * Without its last bearer the node would go on alone.
-		 */
-		say(r->problems,
-		    "this host does not have the address %s any more: is its link down? If the address has changed, add a bearer for the new one before you delete this one",
-		    at);
+		judge_gone(r, bearer, at);
 		break;
 	default:
 		say(r->notes, "this host still checks the address %s", at);
@@ -148,16 +179,47 @@ static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
 	}
 }
 
+/*
+ * A peer that may be another node's address, though it counts as this one's: it has no
+ * bearer, and was added together with other addresses. NULL: there is none.
+ */
+static const struct gsock_rec *find_misnamed(const struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers, *q;
+
+	for (; p; p = gsock_rec_next(p)) {
+		if (!gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
+		    find_addr(r->now->bearers, p, 0))
+			continue;
+		for (q = r->now->peers; q; q = gsock_rec_next(q))
+			if (q != p && gsock_rec_num(q, GSOCK_A_PEER_OF) ==
+					      gsock_rec_num(p, GSOCK_A_PEER_OF))
+				return p;
+	}
+	return NULL;
+}
+
+/* Is there a peer that is, or may be, another node? */
+static bool has_others(const struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && gsock_rec_num(p, GSOCK_A_PEER_SELF))
+		p = gsock_rec_next(p);
+	return p || find_misnamed(r);
+}
+
 /* A node without a bearer needs no quorum, whatever its other settings say. */
 static void judge_no_bearer(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
+	bool others = has_others(r);
 
-	if (r->now->peers || gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >
-				     gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF))
+	if (others || gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >
+			      gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF))
 		say(r->problems,
 		    "no bearer: this node expects others, but its groups go on alone, without a quorum: gsockctl bearer add ADDRESS%s",
-		    r->now->peers ? "" : " discover on");
+		    others ? "" : " discover on");
 	else
 		say(r->notes,
 		    "a cluster of its own: to join others, gsockctl bearer add ADDRESS discover on");
@@ -166,18 +228,19 @@ static void judge_no_bearer(struct report *r)
 /* The node is alone, and no peer is configured that might be the reason. */
 static void judge_alone(struct report *r)
 {
-	const struct gsock_rec *b = r->now->bearers;
+	const struct gsock_rec *b = r->now->bearers, *misnamed = find_misnamed(r);
 	bool discovers = false;
+	char at[PLACE_MAX];
 
 	for (; b; b = gsock_rec_next(b))
 		discovers |= gsock_rec_num(b, GSOCK_A_BEARER_DISCOVER);
-	if (!discovers && r->now->peers)
+	if (!discovers && misnamed)
 		say(r->problems,
-		    "alone: all peers count as addresses of this node: delete "
-		    "them, and use one gsockctl peer add for each node");
+		    "alone: %s counts as an address of this node, since it was added together with one: if it is not, delete the peers, and use one gsockctl peer add for each node",
+		    place(misnamed, at));
 	else if (!discovers)
 		say(r->problems,
-		    "alone: no peer is configured and discovery is off: gsockctl peer add ADDRESS, here and there; or end the members here, gsockctl bearer del ADDRESS, and add it again with discover on");
+		    "alone: no other node is a peer and discovery is off: gsockctl peer add ADDRESS, here and there; or end the members here, gsockctl bearer del ADDRESS, and add it again with discover on");
 	else
 		say(r->problems,
 		    "alone: no other node of cluster %s is found: do others discover, too, and is UDP port %u used and open on all hosts?",

@@ -298,7 +298,7 @@ fresh
 find_up 1 discover on
 find_up 2
 check 'a node without discovery says so' \
-	says 2 1 'alone: no peer is configured and discovery is off'
+	says 2 1 'alone: no other node is a peer and discovery is off'
 check 'the other node asks whether all discover, and at its port' \
 	says 1 1 'alone: no other node of cluster find .* UDP port 7018'
 in_node 2 gsockctl bearer del 10.0.0.2
@@ -540,6 +540,32 @@ check 'status warns if one more node would suspend the groups' \
 in_node 4 gsockctl node set id 2
 check 'a second node with the id of one that is heard is not taken for that one' \
 	says 1 1 '10.0.0.4 has the id of node 2 on n2'
+nodes_down
+
+# ---- what is left over when nodes have moved or gone ----
+
+listed 1 2 3
+start 1 2 3
+wait_for 20 all_in_view 3 1 2 3
+for i in 1 2; do in_node $i gsockctl peer add 10.0.0.3 10.0.0.13; done
+ip -n n3 addr del 10.0.0.3/24 dev eth0
+ip -n n3 addr add 10.0.0.13/24 dev eth0
+on_host 3 gsockctl bearer add 10.0.0.13
+wait_for 20 all_in_view 3 1 2 3
+check 'a node that has moved is to delete its old address as a peer, too' \
+	says 3 1 'gsockctl peer del 10.0.0.3, then gsockctl bearer del 10.0.0.3$'
+check 'it is not told to add the bearer that it has' omits 3 'add a bearer'
+
+listed 1
+for i in 2 3; do in_node 1 gsockctl peer del 10.0.0.$i; done
+check 'a node that is its only peer expects no others' \
+	says 1 0 'note: a cluster of its own'
+start 1
+check 'with a bearer it is alone, as one without peers is' \
+	says 1 1 'alone: no other node is a peer and discovery is off'
+in_node 1 gsockctl peer add 10.0.0.1 10.0.0.2
+check 'an address that was added together with its own is named' \
+	says 1 1 'alone: 10.0.0.2 counts as an address of this node'
 nodes_down
 rm -r "$dir"
 finish
