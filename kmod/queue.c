@@ -688,6 +688,12 @@ static void gsk_queue_offered(struct gsk_sock *gsk,
 	sk_reset_timer(&gsk->sk, &gsk->take_timer, jiffies + GSK_TAKE_TIME);
 }
 
+/* The most room that senders were told of. A client gets none for a state transfer. */
+static u32 gsk_queue_most(const struct gsk_sock *gsk)
+{
+	return gsk->client ? gsk->limit_max : max(gsk->limit_max, gsk->grp->room_max);
+}
+
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	if (!gsk->queued)
@@ -705,7 +711,7 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (rec->type == GPE_REC_VIEW)
 		gsk->view_bytes += gsk_list_bytes(gsk_rec_view(rec));
 	if (gsk->view_bytes > GSK_VIEWS_MAX ||
-	    gsk->queued_bytes > 2ULL * max(gsk->limit_max, gsk->grp->room_max))
+	    gsk->queued_bytes > 2ULL * gsk_queue_most(gsk))
 		gsk_queue_overrun(gsk);
 	if (gsk->grp->slow && gsk->n_others && !gsk->closed &&
 	    !timer_pending(&gsk->slow_timer))
