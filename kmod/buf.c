@@ -99,7 +99,7 @@ bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 most)
 	return true;
 }
 
-static void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
+void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
 {
 	atomic_sub(len, &acct->bytes);
 	/* Pairs with smp_mb() in gsk_acct_await(). */

@@ -45,6 +45,7 @@ void gsk_acct_await(struct gsk_acct *acct);
 bool gsk_acct_room(const struct gsk_acct *acct, u32 len, u32 most);
 /* The same, and charges them in one step: no other sender gets that room. */
 bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 most);
+void gsk_acct_uncharge(struct gsk_acct *acct, u32 len);
 
 /*
  * Copies @len bytes from a program's memory. They are charged to @acct already,

@@ -145,13 +145,12 @@ void gsk_sock_uncharge_rest(struct gsk_sock *gsk)
  * gsk_sock_charge_own() - charge memory for own messages that are not stable, or
  *	not read
  * @gsk: the socket, not locked; gn->lock not held
- * @len: bytes of one more, which is about to be sent
  *
  * Return: 0, or -ENOMEM: the memory cgroup has no room for more.
  */
-int gsk_sock_charge_own(struct gsk_sock *gsk, u32 len)
+int gsk_sock_charge_own(struct gsk_sock *gsk)
 {
-	u32 need = gsk_own_need(gsk, gsk_own_kept(gsk) + len);
+	u32 need = gsk_own_need(gsk, gsk_own_kept(gsk));
 	int more, err = 0;
 
 	if (likely(need <= READ_ONCE(gsk->own_charged)))

@@ -600,7 +600,7 @@ int gsk_sock_charge(struct gsk_sock *gsk, u32 limit);
 void gsk_sock_uncharge_lent(struct gsk_sock *gsk);
 void gsk_sock_uncharge(struct gsk_sock *gsk);
 void gsk_sock_uncharge_rest(struct gsk_sock *gsk);
-int gsk_sock_charge_own(struct gsk_sock *gsk, u32 len);
+int gsk_sock_charge_own(struct gsk_sock *gsk);
 void gsk_sock_uncharge_own(struct gsk_sock *gsk);
 int gsk_sock_charge_lists(struct gsk_sock *gsk, u32 bytes);
 

@@ -422,12 +422,16 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 {
 	u32 len = ev->submit.len;
 	struct gsk_buf *buf = NULL;
-	int err = gsk_sock_charge_own(gsk, len);
+	int err = gsk_send_memory(gsk, len, send);
 
-	if (!err)
-		err = gsk_send_memory(gsk, len, send);
 	if (err)
 		return err;
+	/* Only now: other threads may have sent while this one waited. */
+	err = gsk_sock_charge_own(gsk);
+	if (err) {
+		gsk_acct_uncharge(gsk->acct, len);
+		return err;
+	}
 	if (len) {
 		buf = gsk_buf_from_user(&msg->msg_iter, len, gsk->acct);
 		if (IS_ERR(buf))
