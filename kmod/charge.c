@@ -9,10 +9,10 @@
 #include "group.h"
 
 /*
- * Step in which a socket is charged for its own messages. A cgroup at its limit refuses
- * that much; for less it would kill a task.
+ * A cgroup at its limit refuses a charge of this size; for a smaller one it would kill
+ * a task. Own messages are charged in such steps.
  */
-#define GSK_OWN_CHARGE SZ_64K
+#define GSK_CHARGE_STEP SZ_64K
 
 /**
  * gsk_sock_limit() - how much a member's queue may hold before senders wait
@@ -45,11 +45,13 @@ static int gsk_charge(struct gsk_sock *gsk, int bytes, bool any)
 		sk_mem_uncharge(&gsk->sk, -bytes);
 		return 0;
 	}
-	if (!__sk_mem_schedule(&gsk->sk, bytes, SK_MEM_RECV)) {
+	if (!__sk_mem_schedule(&gsk->sk, max(bytes, GSK_CHARGE_STEP), SK_MEM_RECV)) {
 		gsk_user_charge(gsk, -bytes, true);
 		return -ENOMEM;
 	}
 	sk_mem_charge(&gsk->sk, bytes);
+	/* Gives back the rest of the step. */
+	sk_mem_reclaim(&gsk->sk);
 	return 0;
 }
 
@@ -100,7 +102,7 @@ static u32 gsk_own_need(const struct gsk_sock *gsk, u32 bytes)
 	/* The charge made in bind covers the first few of them. */
 	u32 covered = min_t(u32, READ_ONCE(gsk->limit) / 4, SZ_256K);
 
-	return bytes > covered ? ALIGN(bytes - covered, GSK_OWN_CHARGE) : 0;
+	return bytes > covered ? ALIGN(bytes - covered, GSK_CHARGE_STEP) : 0;
 }
 
 /* Own messages that are not read, and those that are not stable. */
