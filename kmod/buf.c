@@ -15,10 +15,7 @@
 
 /* Up to here a linear allocation is no larger than a page. */
 #define GSK_LINEAR_MAX 2048
-/*
- * Payload is not charged by its pages, since other members could keep these for as
- * long as they like. Each socket is charged for the messages that it keeps (charge.c).
- */
+/* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
 
 enum gsk_buf_kind { GSK_BUF_LINEAR, GSK_BUF_PAGES, GSK_BUF_SKB };
@@ -199,7 +196,7 @@ static int gsk_buf_fill(struct gsk_buf *buf, struct iov_iter *from)
 		size_t part = min_t(size_t, PAGE_SIZE,
 				    buf->len - i * PAGE_SIZE);
 
-		pages[i] = alloc_page(GSK_GFP_USER);
+		pages[i] = alloc_page(GSK_GFP_USER | buf->acct->account);
 		if (!pages[i])
 			return -ENOMEM;
 		if (copy_page_from_iter(pages[i], 0, part, from) != part)
@@ -218,7 +215,7 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 
 	buf = gsk_buf_new(linear ? GSK_BUF_LINEAR : GSK_BUF_PAGES, len,
 			  linear ? len : n * sizeof(struct page *),
-			  GSK_GFP_USER);
+			  GSK_GFP_USER | acct->account);
 	if (!buf) {
 		gsk_acct_uncharge(acct, len);
 		return ERR_PTR(-ENOMEM);

@@ -20,6 +20,9 @@ struct gsk_buf;
  * @lock: guards @sk; taken inside of gn->lock, and in any context
  * @sk: the socket, woken by its sk_write_space() when @bytes falls; NULL:
  *	closed
+ * @account: 0 as a rule: the socket is charged for its payload (charge.c), and not the
+ *	pages, since other members could keep these. __GFP_ACCOUNT if its memory cgroup
+ *	does not count the memory of sockets
  */
 struct gsk_acct {
 	refcount_t refs;
@@ -27,6 +30,7 @@ struct gsk_acct {
 	bool short_of;
 	spinlock_t lock;
 	struct sock *sk;
+	gfp_t account;
 };
 
 struct gsk_acct *gsk_acct_new(void);

@@ -373,6 +373,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk = gsk_sk(sk);
 	gsk->gn = gsk_net(net);
 	gsk->acct = acct;
+	acct->account = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 : __GFP_ACCOUNT;
 	gsk_acct_tell(acct, sk);
 	mutex_init(&gsk->rd_lock);
 	gsk->order = GPE_GROUPS_OWN;
