@@ -749,8 +749,8 @@ void gsk_queue_tag(struct gpe_rec *rec, u64 pos, u64 now)
  * @gsk: an attached socket; gn->lock held
  * @old: the view, directly before the new one in the log
  *
- * A member that reads no views needs only the view of each message. Without this, the
- * views behind one unread message would pile up until the member is evicted.
+ * A member that reads no views needs only the view of each message to all. Without this,
+ * the views behind one unread message would pile up until the member is evicted.
  */
 void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
 {
@@ -759,10 +759,6 @@ void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk->cursor || gsk_pos(gsk->cursor) >= pos || gsk->n_backs ||
 	    gsk_wants_views(gsk))
-		return;
-	/* A message to it alone has come in that view. */
-	if (!list_empty(&gsk->ones) &&
-	    gsk_pos(list_last_entry(&gsk->ones, struct gpe_rec, link)) > pos)
 		return;
 	if (gsk_pos(gsk->cursor) > gsk->thin_to)
 		gsk->thin_from = pos;

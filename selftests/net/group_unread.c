@@ -103,18 +103,23 @@ static uint64_t view_seq(int fd)
 	return v.id.seq;
 }
 
-/* Views do not pile up behind its unread messages, and each of these has its view. */
+/* Views do not pile up behind its unread messages, and those to all have their views. */
 TEST(member_that_reads_no_views_keeps_few)
 {
 	enum { RUNS = 5 };
 	struct group_props p = { .msg_max = 1 };
 	int a = join_with("thin", &p, 8192), b = cheap("thin", 1), i, k, fd;
 	uint64_t seq[RUNS];
+	struct sockaddr_group to;
+	socklen_t len = sizeof(to);
 	struct group_status st;
 
+	ASSERT_EQ(0, getsockname(a, (void *)&to, &len));
 	for (i = 0; i < RUNS; i++) {
-		ASSERT_EQ(1, send(a, "x", 1, 0));
-		ASSERT_TRUE(wait_for(b, POLLIN) & POLLIN);
+		/* Every other message is to it alone. */
+		ASSERT_EQ(1, i % 2 ? sendto(b, "x", 1, 0, (void *)&to, len) :
+				     send(a, "x", 1, 0));
+		ASSERT_TRUE(i % 2 || wait_for(b, POLLIN) & POLLIN);
 		seq[i] = view_seq(b);
 		drain(b);
 		for (k = 0; k < 100; k++) {
@@ -126,9 +131,9 @@ TEST(member_that_reads_no_views_keeps_few)
 	}
 	ASSERT_EQ(0, status_of(a, &st));
 	EXPECT_NE(GROUP_ST_EVICTED, st.state);
-	EXPECT_EQ(2 * RUNS, st.queued);
+	EXPECT_EQ(RUNS + (RUNS + 1) / 2, st.queued);
 	for (i = 0; i < RUNS; i++) {
-		EXPECT_EQ(seq[i], view_seq(a));
+		EXPECT_TRUE(i % 2 || seq[i] == view_seq(a));
 		ASSERT_EQ(1, recv(a, buf, sizeof(buf), MSG_DONTWAIT));
 	}
 	EXPECT_EQ(view_seq(b), view_seq(a));
