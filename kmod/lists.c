@@ -22,11 +22,13 @@
  * struct gsk_count - a count of the member lists of one group
  * @mark: written into each view that has been counted as passed by a socket
  * @covered: the unread views from this value of gsk_group.list_bytes on are counted
+ * @apart: the last socket whose unread views were counted by themselves, or NULL
  * @bills: struct gsk_bill. Lower charges come first, since they may make room
  */
 struct gsk_count {
 	u64 mark;
 	u64 covered;
+	const struct gsk_sock *apart;
 	struct list_head *bills;
 };
 
@@ -40,17 +42,35 @@ static u32 gsk_count_passed(struct gsk_count *count, struct gpe_view *view)
 }
 
 /*
- * Bytes of the views in a queue that have not been counted. They are taken to be the
- * last ones before @end, which does not grow from call to call. So no queue is walked.
+ * A socket that has dropped views from its queue keeps others than the last ones, and a
+ * client has views that are not in gsk_group.list_bytes. Such a socket pays for all of
+ * its queue, unless the one before it has the same views.
+ */
+static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
+{
+	const struct gsk_sock *last = count->apart;
+
+	count->apart = gsk;
+	if (last && last->cursor == gsk->cursor && last->client == gsk->client &&
+	    last->end_pos == gsk->end_pos && last->thin_from == gsk->thin_from &&
+	    last->thin_to == gsk->thin_to)
+		return 0;
+	return gsk->view_bytes;
+}
+
+/*
+ * Bytes of the views in a queue that have not been counted. As a rule they are the last
+ * ones before @end, which does not grow from call to call. So no queue is walked.
  */
 static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 			    u64 end)
 {
 	u64 from = end - gsk->view_bytes, to = min(end, count->covered);
 
-	/* A client has views that are not in gsk_group.list_bytes. */
-	if (gsk->client)
-		return gsk->view_bytes;
+	if (!gsk->view_bytes)
+		return 0;
+	if (gsk->client || gsk_pos(gsk->cursor) <= gsk->thin_to)
+		return gsk_count_apart(count, gsk);
 	if (from >= to)
 		return 0;
 	count->covered = from;
@@ -85,7 +105,8 @@ static void gsk_count_sock(struct gsk_count *count, struct gsk_sock *gsk, u64 en
 static void gsk_count_group(struct gsk_net *gn, struct gsk_group *grp,
 			    struct list_head *bills)
 {
-	struct gsk_count count = { ++gn->lists_mark, grp->list_bytes, bills };
+	struct gsk_count count = { .mark = ++gn->lists_mark,
+				   .covered = grp->list_bytes, .bills = bills };
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);

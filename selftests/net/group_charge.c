@@ -36,16 +36,22 @@ static int enter(const char *name)
 	return put_file(path_of(name, "cgroup.procs"), "0");
 }
 
-static long used(const char *name)
+/* The number that @format finds in a file of the cgroup, or -1. */
+static long figure(const char *name, const char *file, const char *format)
 {
-	FILE *f = fopen(path_of(name, "memory.current"), "r");
-	long bytes = -1;
+	FILE *f = fopen(path_of(name, file), "r");
+	long n = -1;
 
-	if (f && fscanf(f, "%ld", &bytes) != 1)
-		bytes = -1;
+	if (f && fscanf(f, format, &n) != 1)
+		n = -1;
 	if (f)
 		fclose(f);
-	return bytes;
+	return n;
+}
+
+static long used(const char *name)
+{
+	return figure(name, "memory.current", "%ld");
 }
 
 /* Waits until the cgroup's charge is between these two. */
@@ -120,6 +126,15 @@ static int small(const char *name, int room)
 	return join_with(name, &p, room);
 }
 
+static int come_and_go(const char *name, int n)
+{
+	int i, fd;
+
+	for (i = 0; i < n && leave(fd = small(name, 1)); i++)
+		close(fd);
+	return i;
+}
+
 static int reads_views(const char *name)
 {
 	int fd = small(name, 200000);
@@ -130,7 +145,7 @@ static int reads_views(const char *name)
 /* Members in a and in b do not read 500 lists of 8 kB, which a program in c causes. */
 TEST_F(charge, unread_lists_are_paid_once_by_a_socket_that_keeps_them)
 {
-	int a, b, i, fd;
+	int a, b, i;
 
 	for (i = 0; i < 200 && small("unread", 1) >= 0; i++)
 		;
@@ -139,8 +154,7 @@ TEST_F(charge, unread_lists_are_paid_once_by_a_socket_that_keeps_them)
 	ASSERT_EQ(0, enter("b"));
 	ASSERT_LE(0, b = reads_views("unread"));
 	ASSERT_EQ(0, enter("c"));
-	for (i = 0; i < 250 && leave(fd = small("unread", 1)); i++)
-		close(fd);
+	ASSERT_EQ(250, come_and_go("unread", 250));
 	ASSERT_EQ(0, enter(NULL));
 	EXPECT_TRUE(comes_to("a", 4 * MB, 6 * MB));
 	EXPECT_TRUE(comes_to("b", 0, 2 * MB));
@@ -154,6 +168,49 @@ TEST_F(charge, unread_lists_are_paid_once_by_a_socket_that_keeps_them)
 	while (recv(b, buf, sizeof(buf), 0) > 0)
 		;
 	EXPECT_TRUE(comes_to("b", 0, 2 * MB));
+}
+
+/* Each socket has a message unread, and reads views for a time: no two keep the same. */
+TEST_F(charge, sockets_that_have_dropped_views_pay_for_the_others)
+{
+	int fd[5], i;
+
+	for (i = 0; i < 200 && small("thin", 1) >= 0; i++)
+		;
+	ASSERT_EQ(0, enter("a"));
+	for (i = 0; i < 5; i++) {
+		ASSERT_LE(0, fd[i] = small("thin", 100000));
+		ASSERT_EQ(1, send(fd[i], "x", 1, 0));
+		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+		ASSERT_EQ(100, come_and_go("thin", 100));
+		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, 0));
+	}
+	EXPECT_TRUE(comes_to("a", 8 * MB, 12 * MB));
+}
+
+/* Its cgroup is nearly full, and lists come one at a time. */
+TEST_F(charge, member_in_a_full_cgroup_is_evicted_and_not_killed)
+{
+	struct group_status st = {};
+	char most[32];
+	int i, fd;
+
+	for (i = 0; i < 200 && small("full", 1) >= 0; i++)
+		;
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, fd = small("full", 20000));
+	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+	ASSERT_EQ(0, enter(NULL));
+	snprintf(most, sizeof(most), "%ld", used("a") + MB / 8);
+	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), most));
+	for (i = 0; i < 70 && st.state != GROUP_ST_EVICTED; i++) {
+		come_and_go("full", 1);
+		/* Each charge is to be a small one: the worker counts after 100 ms. */
+		poll(&(struct pollfd){ .fd = fd }, 1, 150);
+		status_of(fd, &st);
+	}
+	EXPECT_EQ(GROUP_ST_EVICTED, st.state);
+	EXPECT_EQ(0, figure("a", "memory.events", "low %*d high %*d max %*d oom %ld"));
 }
 
 /* Sockets of a leave one by one, and each keeps its last view, of 32 kB. */
