@@ -4,6 +4,7 @@
  * for those that its own sockets keep, and never for those that only others keep.
  */
 #define _GNU_SOURCE
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mount.h>
@@ -16,7 +17,7 @@
 
 enum { MB = 1 << 20 };
 
-static char buf[60000];
+static char buf[MB];
 
 /* The path of a file of the cgroup @name. Each test has cgroups of its own. */
 static const char *path_of(const char *name, const char *file)
@@ -109,13 +110,60 @@ TEST_F(charge, sender_does_not_pay_for_sockets_that_have_left)
 		ASSERT_EQ(0, enter("b"));
 		ASSERT_LE(0, fd = join("hoard"));
 		ASSERT_EQ(0, enter("a"));
-		for (k = 0; k < 7 && send(sender, buf, sizeof(buf), 0) > 0; k++)
+		for (k = 0; k < 7 && send(sender, buf, 60000, 0) > 0; k++)
 			;
 		ASSERT_EQ(7, k);
 		ASSERT_TRUE(leave(fd));
 	}
 	EXPECT_TRUE(comes_to("a", MB, 4 * MB));
 	EXPECT_TRUE(comes_to("b", 30 * MB, 40 * MB));
+}
+
+static void *send_one(void *fd)
+{
+	return send(*(int *)fd, buf, MB, 0) == MB ? NULL : fd;
+}
+
+/* Twenty threads wait in send for a member that does not read, until it closes. */
+TEST_F(charge, senders_that_have_waited_are_charged)
+{
+	int slow = join("wait"), fd, i;
+	pthread_t thread[20];
+
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, fd = join("wait"));
+	fill(fd, MB);
+	for (i = 0; i < 20; i++)
+		pthread_create(&thread[i], NULL, send_one, &fd);
+	/* Threads that come later are charged in any case. */
+	poll(NULL, 0, 200);
+	close(slow);
+	for (i = 0; i < 20; i++)
+		pthread_join(thread[i], NULL);
+	EXPECT_TRUE(comes_to("a", 20 * MB, 30 * MB));
+}
+
+/* Members are charged for the room of a state transfer. A client gets none. */
+TEST_F(charge, client_keeps_no_more_than_twice_its_room)
+{
+	struct group_state share = { .flags = GROUP_GIVE_STATE };
+	struct group_props p = { .state_bytes = 64 * MB };
+	struct sockaddr_group to = addr_of("client");
+	int fd = group_socket(), client = group_socket(), i;
+	socklen_t len = sizeof(to);
+	struct group_status st;
+
+	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p)));
+	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &share, sizeof(share)));
+	ASSERT_EQ(0, try_join(fd, "client"));
+	ASSERT_TRUE(wait_for(fd, POLLIN) & POLLIN);
+	ASSERT_EQ(0, connect(client, (void *)&to, len));
+	ASSERT_EQ(0, getsockname(client, (void *)&to, &len));
+	for (i = 0; i < 10 && sendto(fd, buf, MB, 0, (void *)&to, len) == MB; i++)
+		;
+	EXPECT_TRUE(wait_for(client, POLLRDHUP) & POLLHUP);
+	ASSERT_EQ(0, status_of(client, &st));
+	EXPECT_GT(4 * MB, st.queued_bytes);
 }
 
 /* A member of a group with tiny messages, with @room bytes for its queue. */
