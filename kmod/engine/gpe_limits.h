@@ -33,7 +33,7 @@
 #endif
 
 /* Version of the wire format; raised with every change of it. */
-#define GPE_VERSION		15
+#define GPE_VERSION		16
 
 enum {
 	/* Nodes of an epoch: as many as struct gpe_set has room for. */
@@ -194,7 +194,8 @@ enum {
 
 /*
  * If no member of a group has its state, the choice of the one that begins it
- * waits for this time: after a total failure, all are to take part in it.
+ * waits for this time: after a total failure, all are to take part in it. It is
+ * the time that programs have to start. The network is waited for by a roll call.
  */
 #define GPE_COPY_GATHER_NS	(250 * GPE_MS)
 

@@ -67,6 +67,8 @@
 	  "V12") \
 	X(STATE_LATE, "messages are sent before the first state has begun", \
 	  "founding") \
+	X(STATE_HASTY, "a state begins before all nodes have answered", \
+	  "founding") \
 	X(STATE_ONCE, "the state is not asked for again in a new epoch", \
 	  "V11") \
 	X(OWN_ONCE, "another owner is not asked for again in a new epoch", \

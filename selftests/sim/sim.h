@@ -40,6 +40,8 @@ struct sim_copy {
 	bool first;		/* has made its group, which has no state yet */
 	bool lost;		/* has given up its state, and not asked again */
 	bool stale;		/* may be named as a donor of the state it gave up */
+	bool ever;		/* has had a state at some time */
+	u64 kept;		/* epoch in which it got the one it keeps, 0: none */
 	u64 sum;		/* of what it has read since the cut */
 	u64 since;
 	struct gpe_vid vid;

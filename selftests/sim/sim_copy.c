@@ -134,6 +134,37 @@ static void give_state(struct sim_sock *s, const struct gpe_copy_rec *rec)
 			s->node->index + 1, s->port, n);
 }
 
+static u64 epoch_of(const struct sim_node *n)
+{
+	struct gpe_node_info info;
+
+	gpe_node_info(n->engine, &info);
+	return info.epoch;
+}
+
+/* @s begins with an empty state in @epoch: no member there may have kept an older one. */
+static void begins_empty(const struct sim_sock *s, u64 epoch)
+{
+	u32 i, k;
+
+	for (i = 0; i < S.n_nodes; i++) {
+		const struct sim_node *n = &S.node[i];
+
+		if (!n->engine || epoch_of(n) != epoch)
+			continue;
+		for (k = 0; k < S.n_socks; k++) {
+			const struct sim_sock *t = &n->sock[k];
+
+			if (t->bound && !t->closing && t->group == s->group &&
+			    t->copy.kept && t->copy.kept < epoch && !is_shed(t))
+				sim_bad("founding",
+					"n%u-%u begins with nothing, n%u-%u has kept a state",
+					s->node->index + 1, s->port, i + 1,
+					t->port);
+		}
+	}
+}
+
 void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec)
 {
 	if (is_sock(s, &rec->taker))
@@ -148,6 +179,9 @@ void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec)
 		 rec->how == GPE_COPY_FOUND ? "begins" :
 		 rec->how == GPE_COPY_TAKE ? "is given" : "is with nobody",
 		 rec->vid.epoch, rec->vid.seq);
+	if (rec->how == GPE_COPY_FOUND && !s->copy.ever)
+		begins_empty(s, rec->vid.epoch);
+	s->copy.ever |= rec->how == GPE_COPY_FOUND;
 	s->copy.waits = rec->how == GPE_COPY_WAIT;
 	s->copy.takes = rec->how == GPE_COPY_TAKE;
 	s->copy.has = rec->how == GPE_COPY_FOUND;
@@ -185,6 +219,8 @@ static void tell_engine(struct sim_sock *s, enum gpe_copy_result result)
 	ev.copy.result = result;
 	if (result != GPE_COPY_SHED) {
 		s->copy.stale |= s->copy.has;
+		s->copy.ever |= result == GPE_COPY_GOT;
+		s->copy.kept = 0;
 		s->copy.takes = false;
 		s->copy.has = result == GPE_COPY_GOT;
 		s->copy.lost = result == GPE_COPY_LOST;
@@ -217,6 +253,9 @@ void copy_work(struct sim_node *n)
 
 		if (!s->bound || s->closing)
 			continue;
+		if (s->copy.has && s->local &&
+		    gpe_copy_facts(n->engine, s->local, GPE_COPY_IS_HELD))
+			s->copy.kept = s->copy.vid.epoch;
 		if (s->copy.has && is_shed(s))
 			tell_engine(s, GPE_COPY_LOST);
 		else if ((s->copy.has || s->copy.takes) && S.faults &&

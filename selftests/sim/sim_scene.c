@@ -920,6 +920,7 @@ static const struct {
 	{ "DOUBT_STAYS", "doubt-left" },
 	{ "VOTE_EACH", "kin-votes" },
 	{ "STILL_UNSEEN", "data-lost" },
+	{ "STATE_HASTY", "slow-state" },
 };
 
 bool sim_scene_shows(const struct sim_scene *scene, const char *fault)

@@ -115,6 +115,34 @@ static void slow_queue(void)
 	goes_on(all(), "all should stay one view");
 }
 
+/*
+ * Two of four nodes die, and one of them comes back: three form a new cluster. Only
+ * members of one node have kept the state of their groups, and its requests are late.
+ */
+static void slow_state(void)
+{
+	const u32 senior = 0, keeps = 1, reboots = 2, dies = 3;
+	u32 group;
+
+	S.copies = true;
+	for (group = 1; group < S.n_groups; group++) {
+		S.spans[group] = bit(keeps) | bit(reboots);
+		S.empty[group] = 0;
+	}
+	cluster();
+	pass(2000);
+	crash(bit(reboots) | bit(dies));
+	becomes(senior, GPE_ST_SUSPENDED, BOUND, "half should be no quorum");
+	tap(keeps, senior, GPE_PK_DATA, SIM_DROP);
+	start(bit(reboots));
+	settle(all() & ~bit(dies), FORM + BOUND, "three should form a cluster");
+	pass(between(300, 900));
+	tap_end();
+	pass(2000);
+	start(bit(dies));
+	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+}
+
 /* The longest round trip that node @i has measured. */
 static u64 info_rtt(u32 i)
 {
@@ -157,6 +185,8 @@ const struct sim_scene sim_scenes_slow[] = {
 	  slow_woken },
 	{ "slow-queue", "lines are full, nothing is lost, a node dies", 3, 5,
 	  slow_queue },
+	{ "slow-state", "a cluster forms anew, those with the state are late",
+	  4, 4, slow_state },
 	{ "slow-seeming", "a clock jumps while a probe is under way", 3, 5,
 	  slow_seeming },
 	{ 0 }

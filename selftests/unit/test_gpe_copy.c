@@ -137,6 +137,109 @@ static void gpe_founder__has_kept_most(void **state)
 	u_free(net);
 }
 
+/* No stream of node @filter_arg reaches node 0. Its heartbeats and votes do. */
+static void held_up(struct u_net *net, u32 from, u32 to,
+		    const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	const struct gpe_w_head *head = (const void *)buf->data;
+
+	if (from == net->filter_arg && !to && head->type == GPE_PK_DATA)
+		fate->copies = 0;
+}
+
+/* The member that has kept the state is waited for, however long it takes. */
+static void gpe_call__a_new_cluster_waits_for_the_holder(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	struct u_sock *a = sharer(net, 2, GPE_SHARE_GIVE), *empty;
+
+	(void)state;
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
+	u_kill(net, 1);
+	u_kill(net, 3);
+	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 5000);
+	net->filter = held_up;
+	net->filter_arg = 2;
+	u_start(net, 1);
+	empty = u_join(net, 1, "g");
+	u_wait(net, u_one_view(net, 7), 5000);
+	assert_int_equal(net->node[0].engine->run.ep.self, 0);
+	u_run(net, 2 * GPE_COPY_GATHER_NS);
+	net->filter = NULL;
+	u_wait(net, told(empty), 5000);
+	assert_true(is_told(empty, GPE_COPY_TAKE));
+	u_free(net);
+}
+
+/* The same for a state from a disk, and each time that one has to begin. */
+static void gpe_call__a_join_is_under_way(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *empty, *a;
+	u32 i;
+
+	(void)state;
+	for (i = 1; i < 3; i++) {
+		net->had = (struct gpe_place){ 0 };
+		empty = sharer(net, 0, GPE_SHARE_GIVE);
+		net->filter = held_up;
+		net->filter_arg = i;
+		net->had.position = 1;
+		a = u_join(net, i, "g");
+		u_run(net, 2 * GPE_COPY_GATHER_NS);
+		net->filter = NULL;
+		u_wait(net, told(empty), 5000);
+		assert_true(is_told(empty, GPE_COPY_TAKE));
+		u_leave(net, empty);
+		u_leave(net, a);
+		u_run(net, 1000 * U_MS);
+	}
+	u_free(net);
+}
+
+/* A node that dies before it has answered is waited for no longer. */
+static void gpe_call__a_node_dies(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = sharer(net, 1, GPE_SHARE_GIVE);
+
+	(void)state;
+	net->filter = held_up;
+	net->filter_arg = 2;
+	u_run(net, 2 * GPE_COPY_GATHER_NS);
+	assert_null(told(a));
+	u_kill(net, 2);
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 5000);
+	u_free(net);
+}
+
+/* A copy that has not ended leaves a member the state that it had before. */
+static void gpe_locals_place__a_taker_keeps_its_state(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = sharer(net, 1, GPE_SHARE_GIVE), *b, *old;
+
+	(void)state;
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 1000);
+	b = sharer(net, 2, GPE_SHARE_GIVE);
+	u_wait(net, is_told(b, GPE_COPY_TAKE), 1000);
+	copied(net, b, GPE_COPY_GOT);
+	u_wait(net, b->local->copy == GPE_LC_HAS, 1000);
+	u_isolate(net, 2, true);
+	u_wait(net, u_one_view(net, 3), 5000);
+	u_isolate(net, 2, false);
+	u_wait(net, u_recs(b, GPE_REC_COPY) == 2, 10000);
+	assert_true(is_told(b, GPE_COPY_TAKE));
+	u_kill(net, 1);
+	u_kill(net, 0);
+	u_start(net, 0);
+	net->had.position = 1;
+	old = u_join(net, 0, "g");
+	u_wait(net, told(old), 10000);
+	assert_true(is_told(old, GPE_COPY_TAKE));
+	u_free(net);
+}
+
 /* A node that comes later learns who has the state. */
 static void gpe_dir_load__holders(void **state)
 {
@@ -281,6 +384,10 @@ int main(void)
 		cmocka_unit_test(gpe_copies_note__applied_again),
 		cmocka_unit_test(gpe_want__nobody_can_give),
 		cmocka_unit_test(gpe_founder__has_kept_most),
+		cmocka_unit_test(gpe_call__a_new_cluster_waits_for_the_holder),
+		cmocka_unit_test(gpe_call__a_join_is_under_way),
+		cmocka_unit_test(gpe_call__a_node_dies),
+		cmocka_unit_test(gpe_locals_place__a_taker_keeps_its_state),
 		cmocka_unit_test(gpe_dir_load__holders),
 		cmocka_unit_test(gpe_view_again__others_are_void),
 		cmocka_unit_test(gpe_host_of__each_node),

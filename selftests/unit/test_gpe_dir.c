@@ -682,6 +682,25 @@ static void gpe_request_encode__further_groups(void **state)
 	assert_memory_equal(&in.who, &out.who, sizeof(in.who));
 }
 
+/* A roll call and its answer have no field that could be used for anything else. */
+static void gpe_is_call__only_zeros(void **state)
+{
+	u8 p[GPE_REQ_FIXED] = { GPE_OP_CALL };
+	u32 i;
+
+	(void)state;
+	assert_true(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
+	assert_true(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD));
+	for (i = 0; i < GPE_REQ_FIXED; i++) {
+		p[i] ^= 1;
+		assert_false(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
+		/* Bytes 4 to 11 are the number of the change. */
+		assert_int_equal(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD),
+				 (i >= 4 && i < 12) || i >= GPE_LOG_HEAD);
+		p[i] ^= 1;
+	}
+}
+
 static void gpe_log_check__malformed(void **state)
 {
 	static const struct w_case made[] = {
@@ -795,6 +814,7 @@ int main(void)
 		cmocka_unit_test(gpe_dir_refuse__many_at_once),
 		cmocka_unit_test(gpe_name_ok__allowed_characters),
 		cmocka_unit_test(gpe_item_check__requests),
+		cmocka_unit_test(gpe_is_call__only_zeros),
 		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
 		cmocka_unit_test(gpe_request_encode__further_groups),
 		cmocka_unit_test(gpe_log_check__malformed),

@@ -34,6 +34,24 @@ struct gpe_shares {
 };
 
 /**
+ * struct gpe_call - the roll call before a state begins, see directory/want.c
+ * @missing: rank 0: nodes that have not answered the last call
+ * @made_ns: rank 0: when it has made that call
+ * @done_ns: rank 0: when it has made the last one that all have answered, 0: none
+ * @heard_ns: when this node has heard the last call
+ * @port: local members up to this port have been looked at since
+ * @due: this node has not answered yet
+ */
+struct gpe_call {
+	struct gpe_set missing;
+	u64 made_ns;
+	u64 done_ns;
+	u64 heard_ns;
+	u32 port;
+	bool due;
+};
+
+/**
  * struct gpe_node - a node: all state of the protocol
  * @run: the part that streams and groups use
  *
@@ -76,6 +94,7 @@ struct gpe_node {
 	struct gpe_shares shares;
 	struct list_head again;	/* clients that ask once more at @dir_timer */
 	struct list_head wants;	/* rank 0: groups whose state is asked for */
+	struct gpe_call call;
 	bool wants_due;		/* their time has come, see gpe_wants_pump() */
 	bool unstall_due;	/* items that waited for a change may go on */
 	struct gpe_timer dir_timer;

@@ -432,6 +432,10 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 	bool made;
 	int ret;
 
+	if (log->op == GPE_OP_CALL) {
+		gpe_dir_called(node);
+		return 0;
+	}
 	grp = gpe_log_group(node, log, &ret);
 	if (!grp) {
 		if (!ret)

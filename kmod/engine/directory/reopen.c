@@ -211,11 +211,9 @@ static void gpe_locals_place(struct gpe_node *node)
 	struct gpe_local *loc;
 
 	list_for_each_entry(loc, &node->run.locals, list) {
-		if (!loc->grp || loc->copy < GPE_LC_TAKES)
-			continue;
-		/* The member takes a new state, so its old one is void. */
-		memset(&loc->had, 0, sizeof(loc->had));
-		if (loc->copy == GPE_LC_TAKES || list_empty(&loc->grp->stages))
+		/* A member keeps its old state until it has all of a new one. */
+		if (!loc->grp || loc->copy <= GPE_LC_TAKES ||
+		    list_empty(&loc->grp->stages))
 			continue;
 		st = list_first_entry(&loc->grp->stages, struct gpe_stage,
 				      list);

@@ -74,6 +74,7 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	loc->share = ev->share;
 	loc->who = ev->who;
 	loc->had = ev->had;
+	loc->bound_ns = node->run.now;
 	loc->state = GPE_LS_ASK;
 	loc->fresh = true;
 	memcpy(loc->name, ev->name, strnlen(ev->name, GPE_NAME_MAX));
@@ -264,6 +265,10 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	/* A change that is written but not applied may alter the answer. */
 	if (node->log_out != node->run.last_change)
 		return false;
+	if (req->op == GPE_OP_CALL) {
+		gpe_call_answered(node, rank);
+		return true;
+	}
 	if (!gpe_op_enters(req->op) && !grp)
 		return true;
 	if (req->op == GPE_OP_LEAVE)
@@ -424,39 +429,88 @@ static struct gpe_region *gpe_region_pair(struct gpe_node *node, u32 rank)
 	return gpe_region_get(&node->run, pair, false);
 }
 
+/* Hands @req to rank 0. False: there is no room for it yet. */
+static bool gpe_request_send(struct gpe_node *node,
+			     const struct gpe_request *req)
+{
+	struct gpe_region *rgn;
+	struct gpe_msg *msg;
+
+	if (!node->run.ep.self)
+		return gpe_dir_do(node, 0, req);
+	rgn = gpe_region_pair(node, 0);
+	if (!rgn || !gpe_region_room(rgn, 1, true))
+		return false;
+	msg = gpe_msg_new(&node->run, GPE_IT_REQ);
+	if (!msg)
+		return false;
+	msg->inl_len = gpe_request_encode(req, msg->inl);
+	gpe_region_append(&node->run, rgn, msg);
+	return true;
+}
+
 static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 {
 	struct gpe_request req;
-	struct gpe_region *rgn;
-	struct gpe_msg *msg;
 
 	/* Its process may not want any more what it was to ask for. */
 	if (loc->state == GPE_LS_IN && !gpe_local_due(loc))
 		return true;
 	gpe_local_request(loc, &req);
 	gpe_local_asked(loc, req.op, true);
-	if (!node->run.ep.self) {
-		if (!gpe_dir_do(node, 0, &req))
-			goto no_room;
-		goto asked;
+	if (!gpe_request_send(node, &req)) {
+		gpe_local_asked(loc, req.op, false);
+		return false;
 	}
-	rgn = gpe_region_pair(node, 0);
-	if (!rgn || !gpe_region_room(rgn, 1, true))
-		goto no_room;
-	msg = gpe_msg_new(&node->run, GPE_IT_REQ);
-	if (!msg)
-		goto no_room;
-	msg->inl_len = gpe_request_encode(&req, msg->inl);
-	gpe_region_append(&node->run, rgn, msg);
-asked:
 	if (loc->state == GPE_LS_IN && gpe_local_due(loc))
 		gpe_local_work(&node->run, loc);
 	return true;
-
-no_room:
-	gpe_local_asked(loc, req.op, false);
-	return false;
 }
+
+/* ---- the answer to a roll call ---- */
+
+void gpe_dir_called(struct gpe_node *node)
+{
+	node->call.due = true;
+	node->call.heard_ns = node->run.now;
+	node->call.port = 0;
+}
+
+/* Is @loc about to ask for the state of its group? */
+static bool gpe_local_comes(const struct gpe_local *loc)
+{
+	if (loc->state == GPE_LS_IN)
+		return loc->copy == GPE_LC_ASK;
+	return loc->share && loc->state < GPE_LS_IN;
+}
+
+/*
+ * Answers when all local members have asked for their state, so the answer arrives
+ * behind their requests. Those that were bound after the call are not waited for: there
+ * might always be one.
+ */
+static void gpe_call_pump(struct gpe_node *node)
+{
+	static const struct gpe_request answer = { .op = GPE_OP_CALL };
+	struct gpe_call *call = &node->call;
+	struct gpe_local *loc = gpe_local_after(&node->run, call->port);
+	u32 seen = 0;
+
+	for (; loc; loc = gpe_local_succ(loc)) {
+		if (loc->bound_ns <= call->heard_ns && gpe_local_comes(loc))
+			return;
+		if (seen++ == GPE_ASKS_MAX) {
+			node->run.out->more = true;
+			return;
+		}
+		call->port = loc->port;
+	}
+	call->due = !gpe_request_send(node, &answer);
+	if (call->due)
+		gpe_dir_retry(node);
+}
+
+/* ---- each step ---- */
 
 static void gpe_reqs_pump(struct gpe_node *node)
 {
@@ -519,6 +573,8 @@ void gpe_dir_pump(struct gpe_node *node)
 	gpe_reqs_pump(node);
 	gpe_asks_pump(node);
 	gpe_drafts_pump(node);
+	if (node->call.due)
+		gpe_call_pump(node);
 	node->wants_due = false;
 	gpe_wants_pump(node);
 	/* Rank 0 may just have refused a request of its own members. */

@@ -15,11 +15,13 @@ void gpe_dir_refusals(struct gpe_node *node);
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
 void gpe_dir_copied(struct gpe_node *node, const struct gpe_ev_copy *ev);
+/* The log has a roll call: gpe_dir_pump() answers it. */
+void gpe_dir_called(struct gpe_node *node);
 /* Is there anything to do for gpe_dir_pump()? */
 static inline bool gpe_dir_due(const struct gpe_node *node)
 {
 	return node->unstall_due || node->wants_due || node->crowd_ns ||
-	       !list_empty(&node->run.refused) ||
+	       node->call.due || !list_empty(&node->run.refused) ||
 	       !list_empty(&node->run.reqs) || !list_empty(&node->replies) ||
 	       !list_empty(&node->run.work_locals) ||
 	       !list_empty(&node->run.drafts) || !list_empty(&node->run.crowds);

@@ -11,8 +11,10 @@
  *	nobody has it, but some are about to get it from a member that has left:
  *	    wait until that has succeeded or failed. Otherwise there could be two
  *	    states
- *	nobody has it: after GPE_COPY_GATHER_NS, so that all may have asked, the
- *	    member that had kept most of an older state begins with that
+ *	nobody has it: the member that had kept most of an older state begins with
+ *	    that. First programs have GPE_COPY_GATHER_NS to start. Then a roll call
+ *	    in the log finds the members whose requests are still on their way: each
+ *	    node answers it when its members have asked. One call serves all groups
  */
 #include "directory/want.h"
 #include "base/epoch.h"
@@ -126,6 +128,39 @@ void gpe_wants_drop(struct gpe_node *node)
 			gpe_want_free(node, w);
 		list_del_init(&copies->due);
 	}
+	memset(&node->call, 0, sizeof(node->call));
+}
+
+/* ---- the roll call ---- */
+
+void gpe_call_answered(struct gpe_node *node, u32 rank)
+{
+	gpe_set_del(&node->call.missing, rank);
+	if (gpe_set_empty(node->call.missing))
+		node->call.done_ns = node->call.made_ns;
+}
+
+/*
+ * Have all members asked that were bound at @at, on any node? If that is not known,
+ * makes a call, unless one is under way.
+ */
+static bool gpe_all_asked(struct gpe_node *node, u64 at)
+{
+	struct gpe_log log = { .op = GPE_OP_CALL };
+
+	if (node->call.done_ns >= at)
+		return true;
+	if (!gpe_set_empty(node->call.missing))
+		return false;
+	if (!gpe_log_write(node, &log)) {
+		gpe_dir_retry(node);
+		return false;
+	}
+	node->call.missing = gpe_all(&node->run.ep);
+	node->call.made_ns = node->run.now;
+	/* This node answers in its next step. */
+	node->run.out->more = true;
+	return false;
 }
 
 /* ---- the choice ---- */
@@ -293,8 +328,9 @@ static u64 gpe_wants_log(struct gpe_node *node, struct gpe_copies *copies,
 			return 0;
 		if (node->run.now < w->at + GPE_COPY_GATHER_NS)
 			return w->at + GPE_COPY_GATHER_NS;
-		gpe_taker_put(node, log, gpe_founder(copies), GPE_COPY_FOUND,
-			      NULL);
+		if (gpe_all_asked(node, w->at + GPE_COPY_GATHER_NS))
+			gpe_taker_put(node, log, gpe_founder(copies),
+				      GPE_COPY_FOUND, NULL);
 		return 0;
 	}
 	list_for_each_entry(w, &copies->wants, list) {

@@ -18,6 +18,8 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 /* A member of @grp has got it, or lost it: GPE_GOT_*. False: no room in the log. */
 bool gpe_want_got(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		  u32 port, u16 why);
+/* Node @rank has answered the roll call. */
+void gpe_call_answered(struct gpe_node *node, u32 rank);
 /* The epoch is over: the members that wait ask again. */
 void gpe_wants_drop(struct gpe_node *node);
 /* Writes which members get the state, and from whom. */

@@ -70,6 +70,7 @@ struct gpe_wish {
  * @limit: bytes of unread records from which senders are held back
  * @why: reason given for the leave, see GPE_WHY()
  * @client: it is a client, not a member
+ * @bound_ns: when the socket was bound
  * @refused_at: a client that was connected before: when it was refused first
  *	since then, 0: it was not
  * @fresh: has not had its first view since it joined or rejoined
@@ -108,6 +109,7 @@ struct gpe_local {
 	u32 limit;
 	u16 why;
 	bool client;
+	u64 bound_ns;
 	u64 refused_at;
 	bool fresh;
 	bool again;

@@ -235,13 +235,22 @@ static bool gpe_why_ok(u8 op, u16 why)
 	       why == GPE_WHY_EXIT;
 }
 
+/* A roll call and its answer have their operation, and then @len - 1 zeros. */
+static bool gpe_is_call(const u8 *p, u32 len)
+{
+	while (--len)
+		if (p[len])
+			return false;
+	return *p == GPE_OP_CALL;
+}
+
 static bool gpe_request_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_request *w = (const void *)p;
 	u32 ident, also, at;
 
 	if (len <= GPE_REQ_FIXED)
-		return false;
+		return len == GPE_REQ_FIXED && gpe_is_call(p, len);
 	also = w->n_also;
 	if (w->rights > 3 || also > GPE_ALSO_MAX ||
 	    (!gpe_req_who(w->op) && (w->rights || also)))
@@ -388,6 +397,9 @@ bool gpe_log_check(const u8 *p, u32 len)
 	const struct gpe_w_log *w = (const void *)p;
 	u32 at = GPE_LOG_HEAD, i;
 
+	if (len == GPE_LOG_HEAD)
+		return gpe_is_call(p, offsetof(struct gpe_w_log, change)) &&
+		       !w->gid;
 	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
 	    w->n > GPE_RUNS_MAX)
 		return false;

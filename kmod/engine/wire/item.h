@@ -71,6 +71,7 @@ enum gpe_dir_op {
 	GPE_OP_COPY,		/* members get the state of their group */
 	GPE_OP_GOT,		/* members have got it, or lost it */
 	GPE_OP_PERM,		/* a group gets another owner or mode */
+	GPE_OP_CALL,		/* a roll call, or its answer: names no group */
 };
 
 /* Reasons of GPE_OP_GOT: the member has the state, lacks it, or gives it up. */
