@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A map that all members have: it is there as long as one of them lives.
+ * A map that all members have. It is there as long as one that has it lives on a node
+ * of the quorum. If the quorum has none, a member there begins with what it has, which
+ * may be nothing, and those that were cut off get that map when they are back.
  *
  *	map NAME (a member)	map NAME set KEY VALUE		map NAME get KEY
  *
@@ -16,7 +18,7 @@
 #include <linux/group.h>
 
 #define PAIRS 10000
-static struct pair { char key[32], value[96]; } map[PAIRS + 1];
+static struct pair { char key[32], value[96]; } map[PAIRS], taken[PAIRS];
 static size_t pairs;
 static union { char text[160]; struct group_event ev; } in;
 
@@ -38,16 +40,23 @@ static const char *apply(const char *command)
 	return set ? "done" : p->value;
 }
 
-/* Gives the map to a new member, or takes it. If that fails, another event follows. */
+/*
+ * Gives the map to a new member, or takes it. If that fails, another event follows. The
+ * old map stays until the new one is whole: it may be the last one that is left.
+ */
 static void transfer(int end, int give)
 {
 	ssize_t len = pairs * sizeof(*map);
+	char more;
 
 	if (give && write(end, map, len) == len)
 		shutdown(end, SHUT_WR);
 	if (!give) {
-		len = recv(end, map, PAIRS * sizeof(*map), MSG_WAITALL);
-		pairs = len > 0 && !read(end, map + PAIRS, 1) ? len / sizeof(*map) : 0;
+		len = recv(end, taken, sizeof(taken), MSG_WAITALL);
+		if (len >= 0 && !read(end, &more, 1)) {
+			memcpy(map, taken, len);
+			pairs = len / sizeof(*map);
+		}
 	}
 	close(end);
 }
