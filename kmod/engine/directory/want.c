@@ -142,17 +142,18 @@ void gpe_call_answered(struct gpe_node *node, u32 rank)
 
 /*
  * Have all members asked that were bound at @at, on any node? If that is not known,
- * makes a call, unless one is under way.
+ * makes a call, unless one is under way. The call is written by way of the caller's
+ * empty @log, since two of these do not fit on the stack.
  */
-static bool gpe_all_asked(struct gpe_node *node, u64 at)
+static bool gpe_all_asked(struct gpe_node *node, u64 at, struct gpe_log *log)
 {
-	struct gpe_log log = { .op = GPE_OP_CALL };
-
 	if (node->call.done_ns >= at)
 		return true;
 	if (!gpe_set_empty(node->call.missing))
 		return false;
-	if (!gpe_log_write(node, &log)) {
+	memset(log, 0, sizeof(*log));
+	log->op = GPE_OP_CALL;
+	if (!gpe_log_write(node, log)) {
 		gpe_dir_retry(node);
 		return false;
 	}
@@ -328,7 +329,7 @@ static u64 gpe_wants_log(struct gpe_node *node, struct gpe_copies *copies,
 			return 0;
 		if (node->run.now < w->at + GPE_COPY_GATHER_NS)
 			return w->at + GPE_COPY_GATHER_NS;
-		if (gpe_all_asked(node, w->at + GPE_COPY_GATHER_NS))
+		if (gpe_all_asked(node, w->at + GPE_COPY_GATHER_NS, log))
 			gpe_taker_put(node, log, gpe_founder(copies),
 				      GPE_COPY_FOUND, NULL);
 		return 0;
