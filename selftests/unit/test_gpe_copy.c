@@ -240,6 +240,25 @@ static void gpe_locals_place__a_taker_keeps_its_state(void **state)
 	u_free(net);
 }
 
+/* A member is chosen to begin, and its node is cut off before it is told. */
+static void gpe_locals_place__not_told_is_no_state(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a;
+
+	(void)state;
+	u_join(net, 1, "g");
+	a = sharer(net, 0, GPE_SHARE_GIVE);
+	u_wait(net, a->local->copy == GPE_LC_HAS, 1000);
+	assert_null(told(a));
+	u_isolate(net, 0, true);
+	u_wait(net, u_one_view(net, 6), 5000);
+	u_isolate(net, 0, false);
+	u_wait(net, u_one_view(net, 7), 10000);
+	assert_int_equal(a->local->had.vid.epoch, 0);
+	u_free(net);
+}
+
 /* A node that comes later learns who has the state. */
 static void gpe_dir_load__holders(void **state)
 {
@@ -388,6 +407,7 @@ int main(void)
 		cmocka_unit_test(gpe_call__a_join_is_under_way),
 		cmocka_unit_test(gpe_call__a_node_dies),
 		cmocka_unit_test(gpe_locals_place__a_taker_keeps_its_state),
+		cmocka_unit_test(gpe_locals_place__not_told_is_no_state),
 		cmocka_unit_test(gpe_dir_load__holders),
 		cmocka_unit_test(gpe_view_again__others_are_void),
 		cmocka_unit_test(gpe_host_of__each_node),

@@ -217,6 +217,9 @@ static void gpe_locals_place(struct gpe_node *node)
 			continue;
 		st = list_first_entry(&loc->grp->stages, struct gpe_stage,
 				      list);
+		/* It was chosen to begin, and has not been told: it has no new state. */
+		if (gpe_vid_cmp(&st->shown, &loc->cut) < 0)
+			continue;
 		loc->had.vid = st->shown;
 		loc->had.position = st->position;
 	}
