@@ -197,6 +197,27 @@ static void gpe_call__a_join_is_under_way(void **state)
 	u_free(net);
 }
 
+/* So many joins are under way that the answer has to wait for room behind them. */
+static void gpe_call__no_room_for_the_answer(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = sharer(net, 1, GPE_SHARE_GIVE);
+	u32 i;
+
+	(void)state;
+	net->filter = held_up;
+	net->filter_arg = 2;
+	net->share = 0;
+	for (i = 0; i < GPE_WINDOW_CTL; i++)
+		u_join(net, 2, "h");
+	u_run(net, 2 * GPE_COPY_GATHER_NS);
+	assert_true(net->node[2].engine->call.due);
+	assert_null(told(a));
+	net->filter = NULL;
+	u_wait(net, is_told(a, GPE_COPY_FOUND), 5000);
+	u_free(net);
+}
+
 /* A node that dies before it has answered is waited for no longer. */
 static void gpe_call__a_node_dies(void **state)
 {
@@ -405,6 +426,7 @@ int main(void)
 		cmocka_unit_test(gpe_founder__has_kept_most),
 		cmocka_unit_test(gpe_call__a_new_cluster_waits_for_the_holder),
 		cmocka_unit_test(gpe_call__a_join_is_under_way),
+		cmocka_unit_test(gpe_call__no_room_for_the_answer),
 		cmocka_unit_test(gpe_call__a_node_dies),
 		cmocka_unit_test(gpe_locals_place__a_taker_keeps_its_state),
 		cmocka_unit_test(gpe_locals_place__not_told_is_no_state),
