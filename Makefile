@@ -215,12 +215,15 @@ KDEBUG ?= -g0
 # strict KERNEL,WORDS: the words, but not for the running kernel, where a warning
 # of another compiler is no error.
 strict = $(if $(filter $(HOST),$(1)),,$(2))
+# pch KERNEL: what is appended to Kbuild. The other kernels use Kbuild as it is shipped.
+pch = $(if $(filter $(KERNELS) newest,$(1)),selftests/vm/pch.mk)
 
 define module_rule
-$(B)/$(1)/gsock.ko: $$(kmod_files) $(B)/kernels/$(1)/release
+$(B)/$(1)/gsock.ko: $$(kmod_files) $(call pch,$(1)) $(B)/kernels/$(1)/release
 	@mkdir -p $(B)/$(1)
 	@for f in $$(kmod_files); do mkdir -p $(B)/$(1)/$$$$(dirname $$$$f); \
 		cmp -s $$$$f $(B)/$(1)/$$$$f || cp $$$$f $(B)/$(1)/$$$$f; done
+	@cat Kbuild $(call pch,$(1)) >$(B)/$(1)/Kbuild
 	@cd $(B)/$(1) && find kmod -name '*.[ch]' ! -name '*.mod.c' | \
 		while read f; do [ -e $(top)/$$$$f ] || rm $$$$f; done
 	+@$$(MAKE) --no-print-directory -C $$(call kdir,$(1)) \
