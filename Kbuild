@@ -3,7 +3,8 @@
 # file.
 obj-m := gsock.o
 
-gsock-dir := $(if $(filter /%,$(src)),$(src),$(srctree)/$(src))
+# src is relative to the directory that make runs in, which differs between kernels.
+gsock-dir := $(abspath $(src))
 gsock-src := $(wildcard $(gsock-dir)/kmod/*.c $(gsock-dir)/kmod/engine/*.c \
 	       $(gsock-dir)/kmod/engine/*/*.c $(gsock-dir)/kmod/compat/*.c)
 gsock-y := $(patsubst $(gsock-dir)/%.c,%.o,$(gsock-src))
@@ -25,3 +26,12 @@ ccflags-y += $(call gsock-has,SOCK_CUSTOM_SOCKOPT,linux/net.h,GSK_HAVE_CUSTOM_SO
 ccflags-y += $(call gsock-has,struct proto_accept_arg;,linux/net.h,GSK_HAVE_ACCEPT_ARG)
 ccflags-y += $(call gsock-has,sk_net_refcnt_upgrade,net/sock.h,GSK_HAVE_REFCNT_UPGRADE)
 ccflags-y += $(call gsock-has,kernel_sendpage,linux/net.h,GSK_HAVE_SENDPAGE)
+ccflags-y += $(call gsock-has,define timer_container_of,linux/timer.h,GSK_HAVE_TIMER_CONTAINER_OF)
+ccflags-y += $(call gsock-has,void hrtimer_setup.struct,linux/hrtimer.h,GSK_HAVE_HRTIMER_SETUP)
+ccflags-y += $(call gsock-has,void sk_drops_inc,net/sock.h,GSK_HAVE_SK_DROPS_INC)
+ccflags-y += $(call gsock-has,kernel_bind.*sockaddr_unsized,linux/net.h,GSK_HAVE_SOCKADDR_UNSIZED)
+ccflags-y += $(call gsock-has,ns_common ...namespace,linux/device/class.h,GSK_HAVE_NS_COMMON_TAG)
+ccflags-y += $(call gsock-has,u16 ipcb_flags,net/udp_tunnel.h,GSK_HAVE_IPCB_FLAGS)
+ccflags-y += $(call gsock-has,u16 ip6cb_flags,net/udp_tunnel.h,GSK_HAVE_IP6CB_FLAGS)
+ccflags-y += $(call gsock-has,setup_udp_tunnel_sock.*struct sock .sk,net/udp_tunnel.h,GSK_HAVE_TUNNEL_SK)
+ccflags-y += $(call gsock-has,ipv6_dst_lookup_flow,net/ipv6_stubs.h,GSK_HAVE_IPV6_STUB)

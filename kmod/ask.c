@@ -416,7 +416,7 @@ bool gsk_ask_reason(struct gsk_sock *gsk, u64 pos, struct gsk_reason *out,
 
 void gsk_ask_timeout(struct timer_list *t)
 {
-	struct gsk_sock *gsk = from_timer(gsk, t, ask_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, ask_timer);
 	struct gsk_ask *ask;
 
 	spin_lock_bh(&gsk->gn->lock);

@@ -74,7 +74,8 @@ static int gsk_dial_connect(struct socket *conn, const struct gsk_addr *addr)
 	struct sockaddr_storage to;
 	int len = gsk_addr_put(addr, &to);
 
-	return kernel_connect(conn, (struct sockaddr *)&to, len, O_NONBLOCK);
+	return kernel_connect(conn, (struct sockaddr_unsized *)&to, len,
+			      O_NONBLOCK);
 }
 
 /*
@@ -162,7 +163,7 @@ int gsk_copy_read(struct gsk_sock *gsk, const struct gpe_copy_rec *rec)
 
 void gsk_copy_timeout(struct timer_list *t)
 {
-	struct sock *sk = from_timer(sk, t, sk_timer);
+	struct sock *sk = timer_container_of(sk, t, sk_timer);
 
 	sk->sk_state_change(sk);
 	sock_put(sk);

@@ -245,7 +245,11 @@ static void gsk_end_disarm(struct socket *sock)
 	vec.iov_len = 1;
 	iov_iter_kvec(&msg.msg_iter, ITER_DEST, &vec, 1, 1);
 	gsk_end(sock)->conn->ops->recvmsg(sock, &msg, 1, MSG_DONTWAIT);
-	peer = unix_peer_get(sock->sk);
+	unix_state_lock(sock->sk);
+	peer = unix_sk(sock->sk)->peer;
+	if (peer)
+		sock_hold(peer);
+	unix_state_unlock(sock->sk);
 	if (!peer)
 		return;
 	unix_state_lock(peer);

@@ -291,7 +291,7 @@ static int gsk_listen_bind(struct socket *sock, const struct gsk_addr *addr)
 	sock_set_reuseaddr(sock->sk);
 	if (addr->family == AF_INET6)
 		ip6_sock_set_v6only(sock->sk);
-	err = kernel_bind(sock, (struct sockaddr *)&to, len);
+	err = kernel_bind(sock, (struct sockaddr_unsized *)&to, len);
 	if (err)
 		return err;
 	err = sock->ops->setsockopt(sock, SOL_TCP, TCP_DEFER_ACCEPT,

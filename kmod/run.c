@@ -389,8 +389,8 @@ static enum hrtimer_restart gsk_run_timer(struct hrtimer *timer)
 void gsk_run_timer_init(struct gsk_net *gn)
 {
 	tasklet_setup(&gn->tick, gsk_run_tick);
-	hrtimer_init(&gn->timer, CLOCK_BOOTTIME, HRTIMER_MODE_ABS_HARD);
-	gn->timer.function = gsk_run_timer;
+	hrtimer_setup(&gn->timer, gsk_run_timer, CLOCK_BOOTTIME,
+		      HRTIMER_MODE_ABS_HARD);
 }
 
 void gsk_run_timer_exit(struct gsk_net *gn)

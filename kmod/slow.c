@@ -94,7 +94,7 @@ static void gsk_slow_act(struct gsk_sock *gsk)
  */
 void gsk_slow_reader(struct timer_list *t)
 {
-	struct gsk_sock *gsk = from_timer(gsk, t, slow_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, slow_timer);
 	struct gsk_net *gn = gsk->gn;
 	unsigned long most;
 	bool held;
@@ -130,7 +130,7 @@ void gsk_slow_copy(struct gsk_sock *gsk)
  */
 void gsk_slow_taker(struct timer_list *t)
 {
-	struct gsk_sock *gsk = from_timer(gsk, t, take_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, take_timer);
 
 	spin_lock_bh(&gsk->gn->lock);
 	/* The timer runs again if another copy was offered just now. */

@@ -66,7 +66,7 @@ static int gsk_bind_locked(struct gsk_sock *gsk, const char *name)
 	return err;
 }
 
-static int gsk_bind(struct socket *sock, struct sockaddr *uaddr, int len)
+static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len)
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
@@ -117,8 +117,8 @@ static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 	return err;
 }
 
-static int gsk_connect(struct socket *sock, struct sockaddr *uaddr, int len,
-		       int flags)
+static int gsk_connect(struct socket *sock, struct sockaddr_unsized *uaddr,
+		       int len, int flags)
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);

@@ -201,9 +201,9 @@ static const struct attribute_group *gsk_node_groups[] = {
 
 /* ---- the class ---- */
 
-static const void *gsk_class_namespace(gsk_const_device *dev)
+static gsk_ns_tag *gsk_class_namespace(gsk_const_device *dev)
 {
-	return to_gsk_dev(dev)->gn->net;
+	return gsk_net_tag(to_gsk_dev(dev)->gn->net);
 }
 
 static void gsk_dev_release(struct device *dev)

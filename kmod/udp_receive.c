@@ -13,8 +13,8 @@
 #include <linux/udp.h>
 #include <net/ip.h>
 #include <net/udp.h>
-#include <net/udp_tunnel.h>
 #include "bearer.h"
+#include "compat/udp.h"
 
 #define GSK_UDP_RCVBUF (8 << 20)
 /* Packets taken in one softirq before others have a turn. */
@@ -98,7 +98,7 @@ static void gsk_udp_bad_csum(struct gsk_bearer *brr, struct sock *sk)
 	/* Count the error as the stack would. */
 	__UDPX_INC_STATS(sk, UDP_MIB_CSUMERRORS);
 	__UDPX_INC_STATS(sk, UDP_MIB_INERRORS);
-	atomic_inc(&sk->sk_drops);
+	sk_drops_inc(sk);
 }
 
 /* Costs much less than to ask for a packet when there is none. */
@@ -242,7 +242,7 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 	/* Busy polling from the callback would call it again. */
 	sk->sk_ll_usec = 0;
 #endif
-	setup_udp_tunnel_sock(udp->brr->gn->net, sock, &tunnel);
+	setup_udp_tunnel_sock(udp->brr->gn->net, sk, &tunnel);
 	if (sock->ops->setsockopt(sock, SOL_UDP, UDP_GRO,
 				  KERNEL_SOCKPTR(&one), sizeof(one)))
 		pr_debug("gsock: no UDP_GRO on this bearer\n");
@@ -256,7 +256,7 @@ static int gsk_udp_bind_to(struct socket *sock, const struct gsk_addr *addr)
 	struct sockaddr_storage to;
 	int len = gsk_addr_put(addr, &to);
 
-	return kernel_bind(sock, (struct sockaddr *)&to, len);
+	return kernel_bind(sock, (struct sockaddr_unsized *)&to, len);
 }
 
 /*

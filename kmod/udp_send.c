@@ -14,11 +14,10 @@
 #include <net/ip.h>
 #include <net/ip6_checksum.h>
 #include <net/ip6_route.h>
-#include <net/ipv6_stubs.h>
 #include <net/route.h>
 #include <net/udp.h>
-#include <net/udp_tunnel.h>
 #include "bearer.h"
+#include "compat/udp.h"
 
 /* Best-effort messages that may wait in the stack and the device, bytes. */
 #define GSK_LOSSY_WMEM (128 << 10)
@@ -112,8 +111,7 @@ static struct dst_entry *gsk_udp_lookup(const struct gsk_bearer *brr,
 	}
 	if (!IS_ENABLED(CONFIG_IPV6))
 		return ERR_PTR(-EAFNOSUPPORT);
-	return ipv6_stub->ipv6_dst_lookup_flow(net, out->sk, &out->fl.u.ip6,
-					       NULL);
+	return ip6_dst_lookup_flow(net, out->sk, &out->fl.u.ip6, NULL);
 }
 
 static bool gsk_udp_gateway(const struct gsk_udp_out *out)
@@ -318,7 +316,7 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 				    ipv4_is_multicast(fl->daddr) ?
 					    1 : ip4_dst_hoplimit(out->dst),
 				    fits ? htons(IP_DF) : 0, fl->fl4_sport,
-				    fl->fl4_dport, false, false);
+				    fl->fl4_dport, false, false, 0);
 		return;
 	}
 #if IS_ENABLED(CONFIG_IPV6)
@@ -328,7 +326,7 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 			     ipv6_addr_is_multicast(&out->fl.u.ip6.daddr) ?
 				     1 : ip6_dst_hoplimit(out->dst), 0,
 			     out->fl.u.ip6.fl6_sport, out->fl.u.ip6.fl6_dport,
-			     false);
+			     false, 0);
 #endif
 }
 

@@ -1,11 +1,43 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The differences between kernels, and the only place for them. Kbuild searches
- * the kernel's headers and defines GSK_HAVE_*. This file, which is included
- * before all others, gives the rest of the module one form for each.
+ * The differences between kernels. Kbuild searches the kernel's headers and
+ * defines GSK_HAVE_*. The rest of the module uses the interfaces of the newest
+ * kernel, and this directory supplies them on older ones. Where a macro cannot do
+ * that, as for the parameters of a callback, there is a name with the prefix gsk_.
+ *
+ * This file is included before all others, also in the engine, so it includes no
+ * header. Replacements that need one are in udp.h.
  */
 #ifndef GSK_COMPAT_H
 #define GSK_COMPAT_H
+
+#ifndef GSK_HAVE_TIMER_CONTAINER_OF
+#define timer_container_of from_timer
+#endif
+
+#ifndef GSK_HAVE_HRTIMER_SETUP
+#define hrtimer_setup(timer, fn, clock, mode) do {			\
+		hrtimer_init(timer, clock, mode);			\
+		(timer)->function = fn;					\
+	} while (0)
+#endif
+
+#ifndef GSK_HAVE_SK_DROPS_INC
+#define sk_drops_inc(sk) atomic_inc(&(sk)->sk_drops)
+#endif
+
+#ifndef GSK_HAVE_SOCKADDR_UNSIZED
+#define sockaddr_unsized sockaddr
+#endif
+
+/* The tag by which sysfs knows a network namespace, and its type. */
+#ifdef GSK_HAVE_NS_COMMON_TAG
+#define gsk_ns_tag const struct ns_common
+#define gsk_net_tag(net) (&(net)->ns)
+#else
+#define gsk_ns_tag const void
+#define gsk_net_tag(net) (net)
+#endif
 
 /* Type of the device that a class's namespace callback gets. */
 #ifdef GSK_HAVE_CONST_CLASS
