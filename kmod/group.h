@@ -237,6 +237,7 @@ enum gsk_take {
  * @events: mask of GROUP_EV_* to be read; under gn->lock
  * @loopback: reads its own messages; under gn->lock
  * @info: adds GROUP_CMSG_INFO
+ * @passcred: adds SCM_CREDENTIALS
  * @bound: set once, with release; a bound socket has @grp until it is closed
  * @client: it is a client, made by connect; set before @bound
  * @props: asked for in bind
@@ -378,6 +379,7 @@ struct gsk_sock {
 	u32 events;
 	bool loopback;
 	bool info;
+	bool passcred;
 	bool bound;
 	bool client;
 	struct gpe_props props;

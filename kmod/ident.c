@@ -80,7 +80,7 @@ static pid_t gsk_sender_pid(struct gsk_net *gn, const struct gpe_addr *sender)
 
 /**
  * gsk_put_creds() - add the sender's credentials to a message
- * @gsk: the socket that reads it, with SO_PASSCRED
+ * @gsk: the socket that reads it, with GROUP_PASSCRED
  * @msg: where to
  * @info: the message
  *

@@ -408,7 +408,7 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		gsk_recv_stamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
-	if (test_bit(SOCK_PASSCRED, &gsk->sk.sk_socket->flags))
+	if (READ_ONCE(gsk->passcred))
 		gsk_put_creds(gsk, msg, &info);
 	if (flags & MSG_TRUNC)
 		return info.len;

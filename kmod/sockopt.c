@@ -21,6 +21,15 @@ static int gsk_set_order(struct gsk_sock *gsk, int val)
 	return 0;
 }
 
+static int gsk_set_bool(bool *option, int val)
+{
+	if (val != 0 && val != 1)
+		return -EINVAL;
+	/* recvmsg reads some of these options without a lock. */
+	WRITE_ONCE(*option, val);
+	return 0;
+}
+
 static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -40,14 +49,13 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 			WRITE_ONCE(gsk->events, val);
 		break;
 	case GROUP_LOOPBACK:
+		err = gsk_set_bool(&gsk->loopback, val);
+		break;
 	case GROUP_INFO:
-		if (val != 0 && val != 1)
-			err = -EINVAL;
-		else if (opt == GROUP_INFO)
-			/* A reader reads it without a lock. */
-			WRITE_ONCE(gsk->info, val);
-		else
-			gsk->loopback = val;
+		err = gsk_set_bool(&gsk->info, val);
+		break;
+	case GROUP_PASSCRED:
+		err = gsk_set_bool(&gsk->passcred, val);
 		break;
 	default:
 		err = -ENOPROTOOPT;
@@ -228,7 +236,8 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		err = gsk_set_share(gsk, val, len);
 	else if (opt == GROUP_LABEL)
 		err = gsk_set_label(gsk, val, len);
-	else if (opt < GROUP_EVENTS || opt > GROUP_INFO)
+	else if ((opt < GROUP_EVENTS || opt > GROUP_INFO) &&
+		 opt != GROUP_PASSCRED)
 		err = -ENOPROTOOPT;
 	else if (len != sizeof(num))
 		err = -EINVAL;
@@ -545,6 +554,9 @@ static int gsk_get_int(struct gsk_sock *gsk, int opt, char __user *val,
 		break;
 	case GROUP_INFO:
 		num = gsk->info;
+		break;
+	case GROUP_PASSCRED:
+		num = gsk->passcred;
 		break;
 	default:
 		return -ENOPROTOOPT;

@@ -26,8 +26,6 @@ static bool gsk_option_kept(int opt)
 	case SO_RCVTIMEO_NEW:
 	case SO_SNDTIMEO_OLD:
 	case SO_SNDTIMEO_NEW:
-	/* See gsk_put_creds(). */
-	case SO_PASSCRED:
 	/* Any number of sockets may have a group's name. */
 	case SO_REUSEADDR:
 	case SO_REUSEPORT:
@@ -63,6 +61,16 @@ static bool gsk_value_kept(int opt, int num)
 	case SO_TIMESTAMPING_OLD:
 	case SO_TIMESTAMPING_NEW:
 		return !(num & ~GSK_STAMPS);
+	/*
+	 * Newer kernels refuse any value of these options for all but a few
+	 * families. GROUP_PASSCRED replaces SO_PASSCRED.
+	 */
+	case SO_PASSCRED:
+	case SO_PASSSEC:
+#ifdef SO_PASSPIDFD
+	case SO_PASSPIDFD:
+#endif
+		return false;
 	default:
 		return !num;
 	}

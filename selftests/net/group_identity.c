@@ -180,12 +180,12 @@ static struct ucred creds_of(int fd, char word)
 
 TEST(messages_have_credentials_on_request)
 {
-	int fd = join_open("processes"), one = 1, status;
+	int fd = join_open("processes"), status;
 	struct ucred creds;
 	pid_t child;
 
 	ASSERT_LE(0, fd);
-	ASSERT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &one, sizeof(one)));
+	ASSERT_EQ(0, set_int(fd, GROUP_PASSCRED, 1));
 	child = fork();
 	if (!child)
 		be_member();

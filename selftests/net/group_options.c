@@ -25,14 +25,13 @@ static bool family_is_asked(void)
 	struct utsname u;
 
 	uname(&u);
-	return strverscmp(u.release, "6.12") >= 0;
+	return strverscmp(u.release, "6.2") >= 0;
 }
 
 TEST(options_without_effect_are_refused)
 {
 	static const int flags[] = {
-		SO_TIMESTAMPING, SO_PASSSEC,
-		SO_MARK, SO_PRIORITY,
+		SO_TIMESTAMPING, SO_MARK, SO_PRIORITY,
 		SO_BUSY_POLL, SO_OOBINLINE, SO_DONTROUTE, SO_PEEK_OFF,
 	};
 	struct linger linger = { 1, 10 };
@@ -52,7 +51,50 @@ TEST(options_without_effect_are_refused)
 	EXPECT_EQ(0, set_sol(fd, SO_REUSEADDR, &one, sizeof(one)));
 	EXPECT_EQ(0, set_sol(fd, SO_RCVLOWAT, &one, sizeof(one)));
 	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_RCVLOWAT, &(int){ 9 }, sizeof(int)));
-	EXPECT_EQ(-EINVAL, set_sol(fd, SO_PASSCRED, &one, 1));
+	EXPECT_EQ(-EINVAL, set_sol(fd, SO_REUSEADDR, &one, 1));
+	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PASSCRED, &one, sizeof(one)));
+	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PASSCRED, &zero, sizeof(zero)));
+	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PASSSEC, &one, sizeof(one)));
+	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PASSSEC, &zero, sizeof(zero)));
+	close(fd);
+}
+
+/* Sends a message to the socket itself. Returns the type of its control message, or 0. */
+static int control_type(int fd)
+{
+	union {
+		char room[CMSG_SPACE(sizeof(struct ucred))];
+		struct cmsghdr head;
+	} control;
+	struct msghdr msg = {
+		.msg_control = &control,
+		.msg_controllen = sizeof(control),
+	};
+
+	if (send(fd, "x", 1, 0) != 1 || recvmsg(fd, &msg, 0) < 0)
+		return -1;
+	return msg.msg_controllen ? control.head.cmsg_type : 0;
+}
+
+TEST(only_group_passcred_adds_credentials)
+{
+	int fd = join("passcred"), one = 1, on = -1;
+	socklen_t len = sizeof(on);
+
+	EXPECT_EQ(family_is_asked() ? -EOPNOTSUPP : 0,
+		  set_sol(fd, SO_PASSCRED, &one, sizeof(one)));
+	EXPECT_EQ(0, control_type(fd));
+	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_PASSCRED, &on, &len));
+	EXPECT_EQ(0, on);
+
+	EXPECT_EQ(-EINVAL, set_int(fd, GROUP_PASSCRED, 2));
+	ASSERT_EQ(0, set_int(fd, GROUP_PASSCRED, 1));
+	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_PASSCRED, &on, &len));
+	EXPECT_EQ(1, on);
+	EXPECT_EQ(SCM_CREDENTIALS, control_type(fd));
+
+	ASSERT_EQ(0, set_int(fd, GROUP_PASSCRED, 0));
+	EXPECT_EQ(0, control_type(fd));
 	close(fd);
 }
 

@@ -235,6 +235,12 @@ struct group_view_id {
  *		  group another owner or mode, as chown(2) and chmod(2) do with a file.
  *		  Those who are in the group keep their rights. Waits until the change is
  *		  made, for SO_SNDTIMEO at most.
+ * GROUP_PASSCRED get/set, int 0 or 1, default 0: recvmsg adds SCM_CREDENTIALS (level
+ *		  SOL_SOCKET, see unix(7)) to each message. User and group are those of the
+ *		  process that joined; 65534 if the sending process has others, or if the
+ *		  reader's user namespace does not map them. The process id is that of the
+ *		  last user of the sender's socket; 0 on other nodes, and where the reader
+ *		  cannot see it. Remote credentials are as trustworthy as their node.
  */
 #define GROUP_EVENTS	1
 #define GROUP_ORDER	2
@@ -249,6 +255,7 @@ struct group_view_id {
 #define GROUP_STATE	11
 #define GROUP_FLUSH	12
 #define GROUP_OWNER	13
+#define GROUP_PASSCRED	14
 
 /*
  * Control messages of level SOL_GROUP.
@@ -956,19 +963,11 @@ struct group_status {
  *		  another type. ENOENT: there is no filter to detach. EPERM: the
  *		  filter is locked. ENOMEM: the program is larger than
  *		  net.core.optmem_max allows
- *   SO_PASSCRED  recvmsg adds SCM_CREDENTIALS to each message, see unix(7): user
- *		  and group of the process that has joined. Its kernel has
- *		  checked that the sender has the same: otherwise, and if the
- *		  reader's user namespace does not have that user, they are
- *		  65534. The process id is that of the process that has used the
- *		  sender's socket last; 0 on other nodes, and where the reader
- *		  cannot see it. Between nodes all this is as trustworthy as the
- *		  nodes of the cluster
  *   EOPNOTSUPP	  an option that would have no effect in this family: other time stamps,
- *		  SO_PASSSEC, SO_BINDTODEVICE, SO_MARK, SO_PRIORITY, SO_LINGER,
- *		  SO_PEEK_OFF and others. The value 0, which turns an option off, is
- *		  accepted. Linux 6.1 accepts all of them but SO_PEEK_OFF without asking
- *		  the family, and they have no effect.
+ *		  SO_BINDTODEVICE, SO_MARK, SO_PRIORITY, SO_LINGER, SO_PEEK_OFF and others;
+ *		  the value 0, which turns an option off, is accepted. SO_PASSCRED (use
+ *		  GROUP_PASSCRED), SO_PASSSEC and SO_PASSPIDFD, with any value. Linux 6.1
+ *		  does not ask the family: it accepts all but SO_PEEK_OFF, without effect.
  *
  * getsockopt of level SOL_SOCKET
  *   SO_ERROR	  after POLLERR: the errno of the refused join; or ECONNRESET if the
