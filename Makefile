@@ -20,6 +20,9 @@ BUILD_KERNELS := 6.1-rt 6.12-rt 6.1-i386 6.1-noipv6
 # Kernels with checks for faults, built here from source. See
 # selftests/debug/kernel.sh.
 DEBUG_KERNELS := kasan kcsan
+# The newest kernel of Debian's backports: for x86-64, with PREEMPT_RT, and for
+# arm64. See selftests/vm/newest.sh.
+NEWEST_KERNELS := newest newest-rt arm64
 VMKERNEL ?= 6.1
 
 # These targets print no commands, and the first build is long.
@@ -61,11 +64,12 @@ help:
 	@echo '                         LOAD_SECONDS='
 	@echo 'make check-debug         the same guest in kernels that look for faults, and'
 	@echo '                         each allocation failed once; builds two kernels'
-	@echo 'make vm RUN=cmd          run a command in a guest; VMKERNEL=6.1|6.12'
+	@echo 'make vm RUN=cmd          run a command in a guest; VMKERNEL=6.1|6.12|newest'
 	@echo '                         VMFILES=files (put into /root) VMTIMEOUT=s VMMEM= VMSMP='
 	@echo '                         VMVERBOSE=1 VMLOAD=0 VMUNLOAD=0 VMPYTHON=1 VMICOUNT='
 	@echo '                         VMNET=card, as the option -nic of QEMU takes it'
 	@echo '                         Run scripts with bash: sh has the ip and tc of BusyBox'
+	@echo 'make test-arm64          the module for arm64, and the single-node tests there'
 	@echo 'make two-guests          two guests on one network; one stands still for 10 s'
 	@echo 'make sim SEEDS=n FIRST=k the engine in the simulator; sim-slices the same,'
 	@echo '                         with epochs opened one group at a time'
@@ -161,6 +165,10 @@ $(BUILD_KERNELS:%=$(B)/kernels/%/release): $(B)/deps.stamp selftests/vm/headers.
 		selftests/vm/kernel.sh 6.1-rt $(@D); fi
 	@selftests/vm/headers.sh $(notdir $(@D)) $(@D)
 
+# If the kernel cannot be fetched, the file `unavailable` beside the target says why.
+$(NEWEST_KERNELS:%=$(B)/kernels/%/release): | $(B)/deps.stamp
+	@selftests/vm/newest.sh fetch $(notdir $(@D)) $(@D)
+
 $(B)/kernels/$(HOST)/release: $(B)/deps-build.stamp
 	@mkdir -p $(@D)
 	@echo $(HOST) >$@
@@ -206,6 +214,10 @@ kmod_files := Kbuild $(wildcard kmod/*.[ch] kmod/engine/*.[ch] kmod/engine/*/*.[
 # kdir KERNEL: the directory that modules are built against, for the shell.
 kdir = $$(readlink -e $(B)/kernels/$(1)/build || \
 	echo /lib/modules/$$(cat $(B)/kernels/$(1)/release)/build)
+# kbuild KERNEL: the command that runs its kbuild, for the shell.
+kbuild = $(if $(filter $(1),$(NEWEST_KERNELS)), \
+	selftests/vm/newest.sh run $(B)/kernels/$(1) make -C /kernel, \
+	$(MAKE) -C $(call kdir,$(1))) --no-print-directory
 # For kasan no call becomes a jump, so that the stack shows which function
 # allocates memory.
 cflags-6.1-noipv6 := -include $(top)/selftests/vm/noipv6.h
@@ -226,13 +238,13 @@ $(B)/$(1)/gsock.ko: $$(kmod_files) $(call pch,$(1)) $(B)/kernels/$(1)/release
 	@cat Kbuild $(call pch,$(1)) >$(B)/$(1)/Kbuild
 	@cd $(B)/$(1) && find kmod -name '*.[ch]' ! -name '*.mod.c' | \
 		while read f; do [ -e $(top)/$$$$f ] || rm $$$$f; done
-	+@$$(MAKE) --no-print-directory -C $$(call kdir,$(1)) \
-		M=$(top)/$(B)/$(1) \
+	+@$$(call kbuild,$(1)) M=$(top)/$(B)/$(1) \
 		$(call strict,$(1),W=1 GSOCK_CFLAGS='$$(strip -Werror $(KDEBUG) $$(cflags-$(1)))') modules \
 		>$(B)/$(1).log 2>&1 || { cat $(B)/$(1).log; exit 1; }
 	@$(call strict,$(1),! grep -i 'warning' $(B)/$(1).log)
 endef
-$(foreach k,$(HOST) $(KERNELS) $(BUILD_KERNELS) $(DEBUG_KERNELS),$(eval $(call module_rule,$(k))))
+$(foreach k,$(HOST) $(KERNELS) $(BUILD_KERNELS) $(DEBUG_KERNELS) $(NEWEST_KERNELS), \
+	$(eval $(call module_rule,$(k))))
 
 # For check-debug: a module that makes allocations fail, and the list of all
 # places where gsock allocates memory.
@@ -549,6 +561,22 @@ vm:
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \
 		{ cat $(B)/vm-build.log; exit 1; }
 	@selftests/vm/vmrun.sh
+
+# The arm64 guest runs the test programs that need one node and no library.
+arm64_tests := $(addprefix group_,api calls charge dgram ends fault filter identity \
+	layout limits may netlink options unread)
+$(B)/arm64/bin/%: selftests/net/%.c $(wildcard uapi/linux/*.h selftests/net/*.h) \
+		$(B)/linux/stamp $(B)/kernels/arm64/release
+	@mkdir -p $(@D)
+	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s -O1 $(WARN) \
+		-Wno-unused-parameter -Wno-sign-compare -Iuapi \
+		-I$(B)/linux/tools/testing/selftests $< -o $@
+.PHONY: test-arm64
+test-arm64: $(B)/deps.stamp
+	@$(call packages,qemu-system-arm)
+	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
+		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%)' \
+		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'
 
 two-guests: module-tests lib tools selftests $(B)/judge
 	@selftests/vm/two.sh

@@ -25,6 +25,9 @@ release=$(cat "$kdir/release")
 base=$vmdir/base-$ver.cpio.gz
 modules="veth bridge dummy sch_netem sch_tbf sch_ingress cls_flower cls_u32
 	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net"
+# The host's programs do not run in the arm64 guest, which has static ones instead.
+bin=$build/bin
+[ "$ver" != arm64 ] || bin=$build/arm64/bin
 
 # put FILE ROOT [DIR]: copies a program and the libraries it needs.
 put() {
@@ -50,10 +53,13 @@ pack() {
 	(cd "$1" && find . -print0 | cpio -0 -o -H newc --quiet | gzip -1)
 }
 
-make_base() {
-	local root p
-	root=$(mktemp -d)
-	mkdir -p "$root"/{bin,sbin,dev,proc,sys,tmp,run,root,etc,var,lib64,lib}
+put_tools() {
+	local root=$1 p
+	if [ "$ver" = arm64 ]; then
+		cp "$kdir/guest/usr/bin/busybox" "$root/bin/"
+		install -D "$kdir/guest/usr/bin/bash-static" "$root/usr/bin/bash"
+		return
+	fi
 	cp "$(command -v busybox)" "$root/bin/"
 	for p in ip tc tipc bash flock; do
 		put "$(command -v $p)" "$root"
@@ -62,6 +68,13 @@ make_base() {
 	for p in setpriv unshare nsenter; do
 		if command -v $p >/dev/null; then put "$(command -v $p)" "$root"; fi
 	done
+}
+
+make_base() {
+	local root p
+	root=$(mktemp -d)
+	mkdir -p "$root"/{bin,sbin,dev,proc,sys,tmp,run,root,etc,var,lib64,lib}
+	put_tools "$root"
 	ln -s ../usr/bin/bash "$root/bin/bash"
 	echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
 	echo 'nobody:x:65534:65534:nobody:/:/bin/sh' >>"$root/etc/passwd"
@@ -86,11 +99,11 @@ make_ours() {
 	local root=$1 f
 	mkdir -p "$root"/{lib,root,usr/bin,usr/lib}
 	[ "${VMLOAD:-1}" = 0 ] || cp "$build/$ver/gsock.ko" "$root/lib/gsock.ko"
-	if [ -d "$build/bin" ]; then
-		cp -L "$build"/bin/* "$root/usr/bin/"
-		put_libraries "$root" "$build"/bin/*
+	if [ -d "$bin" ]; then
+		cp -L "$bin"/* "$root/usr/bin/"
+		put_libraries "$root" "$bin"/*
 	fi
-	if [ -e "$build/guest/gsockctl" ] &&
+	if [ "$ver" != arm64 ] && [ -e "$build/guest/gsockctl" ] &&
 		[ -z "$(find "$build"/obj/{tools,lib} -newer "$build/guest/gsockctl")" ]; then
 		cp "$build/guest/gsockctl" "$root/usr/bin/"
 	fi
@@ -217,15 +230,25 @@ cat "$base" "$tmp/ours.gz" >"$tmp/initrd"
 # faster at fixed addresses. Clearing pages and testing ciphers is slow there, too.
 quick='mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests'
 
+# The machine, and its serial ports ttyS0 to ttyS3. The arm64 machine has no such
+# ports of its own. Its processor lacks pointer authentication, which is slow to emulate.
+if [ "$ver" = arm64 ]; then
+	qemu=(qemu-system-aarch64 -machine virt -cpu cortex-a72
+		-device 'pci-serial-4x,chardev1=kmsg,chardev2=tty,chardev3=status,chardev4=out')
+else
+	qemu=(qemu-system-x86_64 -cpu Nehalem -serial chardev:kmsg -serial chardev:tty
+		-serial chardev:status -serial chardev:out)
+fi
+
 # With a terminal as VMIN the keys are the guest's, Ctrl-C too.
 boot() {
-	timeout --foreground -k 5 "${VMTIMEOUT:-300}" qemu-system-x86_64 \
-		-accel $accel "${clock[@]}" -cpu Nehalem -smp "${VMSMP:-$smp}" \
+	timeout --foreground -k 5 "${VMTIMEOUT:-300}" "${qemu[@]}" \
+		-accel $accel "${clock[@]}" -smp "${VMSMP:-$smp}" \
 		-m "${VMMEM:-2G}" -display none -no-reboot -vga none \
 		-nic "${VMNET:-none}" ${VMPID:+-pidfile "$VMPID"} \
-		-serial "file:$kmsg" -serial chardev:tty -serial "file:$tmp/status" \
-		-serial "file:$vmdir/$name.out" \
-		-chardev stdio,id=tty,signal=off \
+		-chardev "file,id=kmsg,path=$kmsg" -chardev stdio,id=tty,signal=off \
+		-chardev "file,id=status,path=$tmp/status" \
+		-chardev "file,id=out,path=$vmdir/$name.out" \
 		-monitor none -kernel "$kdir/vmlinuz" -initrd "$tmp/initrd" \
 		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check ${VMAPPEND:-}" \
 		<"${VMIN:-/dev/null}"
