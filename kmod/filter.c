@@ -2,7 +2,8 @@
 /*
  * Socket filters: BPF programs by which members choose messages. The kernel's
  * core attaches them. They run on delivery, under the node's lock, so a message
- * that is dropped wakes no reader and holds no sender back.
+ * that is dropped wakes no reader and holds no sender back. Their time counts
+ * towards the budget of the hold; beyond it, queue.c leaves them to the worker.
  *
  * A program looks at a packet. Each node has one, made beforehand, and the
  * beginning of the message is copied into it, once for all members that have a
@@ -14,6 +15,7 @@
  * is queued, and filtered when the cursor gets there.
  */
 #include <linux/filter.h>
+#include <linux/sched/clock.h>
 #include <linux/slab.h>
 #include "group.h"
 
@@ -111,11 +113,16 @@ bool gsk_filter_takes(struct gsk_sock *gsk, struct gpe_rec *rec)
 	rcu_read_lock();
 	filter = rcu_dereference(gsk->sk.sk_filter);
 	if (filter) {
+		u64 start = local_clock();
 		struct sk_buff *skb = gsk_filter_show(gn, rec);
 
 		skb->sk = &gsk->sk;
 		takes = bpf_prog_run_save_cb(filter->prog, skb);
 		skb->sk = NULL;
+		/* A program's length does not tell its cost: one instruction may
+		 * run the flow dissector. A nanosecond counts as an instruction.
+		 */
+		gn->cost += local_clock() - start;
 	}
 	rcu_read_unlock();
 	if (!takes) {
@@ -131,7 +138,7 @@ bool gsk_filter_takes(struct gsk_sock *gsk, struct gpe_rec *rec)
  * gsk_filter_room() - get memory to note dropped messages in
  * @gsk: a socket with a filter
  *
- * Without memory nothing is lost: see gsk_filter_drops().
+ * Without memory nothing is lost: see gsk_filter_fits().
  *
  * Context: process.
  */
@@ -146,21 +153,37 @@ void gsk_filter_room(struct gsk_sock *gsk)
 		kfree(drops);
 }
 
-/* Can the message at @pos be noted as dropped? Forgets what was passed. */
-static bool gsk_drop_fits(struct gsk_sock *gsk, u64 pos)
+/**
+ * gsk_filter_fits() - is there room to note that a message was dropped?
+ * @gsk: the socket; gn->lock held
+ * @rec: a message of the log behind its cursor; or any, if it has no cursor
+ *
+ * Forgets the notes that the cursor has passed.
+ *
+ * Return: whether gsk_filter_drops() may be called for @rec.
+ */
+bool gsk_filter_fits(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gsk_drop *drops = READ_ONCE(gsk->drops);
+	u64 pos = gsk_pos(rec);
 	u32 n = 0;
 
+	if (!gsk->cursor) {
+		gsk->n_drops = 0;
+		return true;
+	}
 	if (!drops)
 		return false;
 	if (gsk->n_drops < GSK_DROPS_MAX || drops[gsk->n_drops - 1].to == pos)
 		return true;
 	while (n < gsk->n_drops && drops[n].to <= gsk_pos(gsk->cursor))
 		n++;
+	if (!n)
+		return false;
+	gsk->gn->cost += gsk->n_drops * GSK_COST_ENTRY;
 	gsk->n_drops -= n;
 	memmove(drops, drops + n, gsk->n_drops * sizeof(*drops));
-	return n;
+	return true;
 }
 
 static void gsk_drop_add(struct gsk_sock *gsk, u64 pos)
@@ -176,32 +199,18 @@ static void gsk_drop_add(struct gsk_sock *gsk, u64 pos)
 }
 
 /**
- * gsk_filter_drops() - does the filter drop a message that is being delivered?
- * @gsk: an attached member with a filter; gn->lock held
- * @rec: a record, just appended to the log
+ * gsk_filter_drops() - run the filter on a message of the log, and note a drop
+ * @gsk: the socket; gn->lock held
+ * @rec: the message; gsk_filter_fits() has found room for it
  *
- * Return: true if it is not for this socket. false for events; and for messages
- * that cannot be filtered now, which is done by gsk_filter_late().
+ * Return: true if the message is not for this socket.
  */
 bool gsk_filter_drops(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	u64 pos = gsk_pos(rec);
-
-	if (!gsk->cursor) {
-		gsk->n_drops = 0;
-		gsk->unfiltered = 0;
-	}
-	if (rec->type != GPE_REC_MSG || gsk->unfiltered)
-		return false;
-	if (!gsk->cursor)
-		return !gsk_filter_takes(gsk, rec);
-	if (!gsk_drop_fits(gsk, pos)) {
-		gsk->unfiltered = pos;
-		return false;
-	}
 	if (gsk_filter_takes(gsk, rec))
 		return false;
-	gsk_drop_add(gsk, pos);
+	if (gsk->cursor)
+		gsk_drop_add(gsk, gsk_pos(rec));
 	return true;
 }
 
@@ -226,23 +235,4 @@ bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 			high = mid;
 	}
 	return low < gsk->n_drops && gsk->drops[low].from <= pos;
-}
-
-/**
- * gsk_filter_late() - filter a message that was queued unfiltered
- * @gsk: the socket, with @unfiltered set; gn->lock held
- * @rec: the record at its cursor
- *
- * Return: true if it is to be passed over.
- */
-bool gsk_filter_late(struct gsk_sock *gsk, struct gpe_rec *rec)
-{
-	/* Without a filter, messages that wait stay, also if there is one again. */
-	if (!gsk_filter_there(gsk))
-		gsk->unfiltered = 0;
-	if (!gsk->unfiltered || gsk_pos(rec) < gsk->unfiltered)
-		return false;
-	/* Once for each message. */
-	gsk->unfiltered = gsk_pos(rec) + 1;
-	return rec->type == GPE_REC_MSG && !gsk_filter_takes(gsk, rec);
 }

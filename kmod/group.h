@@ -172,6 +172,20 @@ static inline u32 gsk_list_bytes(const struct gpe_view *view)
 	return size > KMALLOC_MAX_SIZE ? size : kmalloc_size_roundup(size);
 }
 
+/* Estimate of the work to free a record's payload, see gsk_hold_over(). */
+static inline u32 gsk_free_cost(const struct gpe_rec *rec)
+{
+	return gsk_tag(rec)->cost / 4;
+}
+
+/* Under gn->lock: drops a reference to a view. To free it costs a visit of each entry. */
+static inline void gsk_view_put(struct gsk_net *gn, struct gpe_view *view)
+{
+	if (refcount_read(&view->refs) == 1)
+		gn->cost += gpe_view_len(view) * GSK_COST_ENTRY;
+	gpe_view_put(view);
+}
+
 /* Is it a view in which only clients have come or gone? */
 static inline bool gsk_rec_quiet(const struct gpe_rec *rec)
 {
@@ -262,6 +276,7 @@ enum gsk_take {
  * @grp: from bind until the socket is closed and the engine let go
  * @in_grp: in @grp->members
  * @evict: in gn->evict, with a reference to @sk, until it is closed at most
+ * @deferred: in gn->deferred, until it is closed at most
  * @orphan: in gn->orphans: closed, and the engine has yet to let go
  * @orphan_at: jiffies of when it stops to hold the namespace
  * @wake_node: in gn->wakes, with a reference to @sk
@@ -270,6 +285,8 @@ enum gsk_take {
  * @port: its number on this node
  * @cursor: next record of the log to read, NULL: none. Records that the socket
  *	does not want are passed over at once, see @skipping
+ * @parked: @cursor is not a record of its queue: the search for the next one was
+ *	interrupted there. The socket counts as a reader of that record
  * @reading: record that a reader is copying, without the lock
  * @reading_one: @reading is one of @ones
  * @attached: new records of the log are for it
@@ -287,7 +304,7 @@ enum gsk_take {
  * @self: its address in the last view that lists it
  * @end_pos: not attached: records from here on are not for it
  * @held: of a member that is gone: from this record of the log on it still
- *	holds senders back, until the worker gets there
+ *	holds senders back, until the worker gets there. A mark, see gsk_mark_set()
  * @held_one: the same for @ones
  * @skipping: unwanted records at the cursor are being passed over: nothing can
  *	be read until that is done
@@ -343,8 +360,9 @@ enum gsk_take {
  * @n_copies: how many they are
  * @accept_lock: one accept at a time; not under gn->lock
  * @filtered: messages that its filter has dropped
- * @unfiltered: messages of the log from this position on have yet to be
- *	filtered, 0: none
+ * @unfiltered: messages of the log from this record on have yet to be filtered,
+ *	NULL: none. A mark, see gsk_mark_set()
+ * @unfiltered_one: the same for @ones; not a mark
  * @n_drops: how many of @drops there are
  * @drops: messages behind the cursor that its filter has dropped, in the order
  *	of the log; NULL: there is no room for them. Set once, without the lock
@@ -402,6 +420,7 @@ struct gsk_sock {
 	struct gsk_group *grp;
 	struct list_head in_grp;
 	struct list_head evict;
+	struct list_head deferred;
 	struct list_head orphan;
 	unsigned long orphan_at;
 	struct llist_node wake_node;
@@ -409,6 +428,7 @@ struct gsk_sock {
 	struct gpe_local *local;
 	u32 port;
 	struct gpe_rec *cursor;
+	bool parked;
 	struct gpe_rec *reading;
 	bool reading_one;
 	bool attached;
@@ -473,7 +493,8 @@ struct gsk_sock {
 	u32 n_copies;
 	struct mutex accept_lock;
 	u64 filtered;
-	u64 unfiltered;
+	struct gpe_rec *unfiltered;
+	struct gpe_rec *unfiltered_one;
 	u32 n_drops;
 	struct gsk_drop *drops;
 	u64 missed;
@@ -714,9 +735,9 @@ void gsk_group_wake_blocked(struct gsk_group *grp);
 
 bool gsk_filter_takes(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_filter_room(struct gsk_sock *gsk);
+bool gsk_filter_fits(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_filter_drops(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
-bool gsk_filter_late(struct gsk_sock *gsk, struct gpe_rec *rec);
 
 static inline bool gsk_filter_there(const struct gsk_sock *gsk)
 {

@@ -30,6 +30,7 @@
  *  5  transmit                  queues of datagrams to peers
  *  5  group                     delivery to the members of a group on this node
  *  5  slow                      members that hold up senders, or take no state
+ *  5  defer                     work that delivery had no budget for
  *  5  record                    recordings of what the engine was given
  *  4  queue                     the records that a member has yet to read
  *  4  way                       which bearer sends to which peer
@@ -100,6 +101,7 @@ enum gsk_limit {
  * @node: the engine; NULL until the first socket or bearer
  * @out: result of the step under way, under @lock
  * @now: time of that step, of CLOCK_BOOTTIME, under @lock
+ * @cost: work done under the present hold of @lock, see gsk_hold_over()
  * @timer: hrtimer at the engine's next deadline
  * @tick: started by @timer: tells the engine the time
  * @cfg_lock: configuration: bearers, peers, node settings; may sleep;
@@ -130,6 +132,8 @@ enum gsk_limit {
  * @work: does what softirqs may not do: sysfs, notifications, evictions
  * @evict: sockets that @work is to evict, and those of members that are gone
  *	and still hold senders back; under @lock
+ * @deferred: sockets for which a hold of @lock had no budget left: @work catches
+ *	up. Under @lock; no reference, since close takes a socket out
  * @declines: struct gsk_decline: questions that @work declines; under @lock
  * @n_declines: how many they are
  * @orphans: closed sockets that the engine has yet to let go, oldest first,
@@ -175,6 +179,7 @@ struct gsk_net {
 	struct gpe_node *node;
 	struct gpe_out *out;
 	u64 now;
+	u64 cost;
 	struct hrtimer timer;
 	struct tasklet_struct tick;
 	struct mutex cfg_lock;
@@ -198,6 +203,7 @@ struct gsk_net {
 	struct llist_head wakes;
 	struct work_struct work;
 	struct list_head evict;
+	struct list_head deferred;
 	struct list_head declines;
 	u32 n_declines;
 	struct list_head orphans;
@@ -244,6 +250,30 @@ static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
 {
 	/* Pairs with smp_store_release() in gsk_node_start(). */
 	return smp_load_acquire(&gn->bearers);
+}
+
+/*
+ * Budget of one hold of gsk_net.lock, in instructions. A loop whose length a user
+ * controls adds an estimate of its work to gsk_net.cost, and stops when the budget is
+ * used up. See "Time under the lock" in kmod/docs/locking.rst.
+ */
+#define GSK_HOLD_BUDGET	500000
+/* Estimates: to visit a socket or a record, and to visit an entry of a view. */
+#define GSK_COST_VISIT	128
+#define GSK_COST_ENTRY	16
+
+/* The caller has just taken the lock: it gets a whole budget. */
+static inline void gsk_hold_begin(struct gsk_net *gn)
+{
+	lockdep_assert_held(&gn->lock);
+	gn->cost = 0;
+}
+
+/* Is the budget of this hold of the lock used up? */
+static inline bool gsk_hold_over(const struct gsk_net *gn)
+{
+	lockdep_assert_held(&gn->lock);
+	return gn->cost >= GSK_HOLD_BUDGET;
 }
 
 /* ---- net.c ---- */
@@ -319,6 +349,10 @@ u64 gsk_cluster_hash(const char *name);
 
 /* From @work: credit that no reader has returned. */
 void gsk_credit_collect(struct gsk_net *gn);
+
+/* ---- defer.c ---- */
+
+void gsk_deferred_run(struct gsk_net *gn);
 
 /* ---- orphan.c ---- */
 

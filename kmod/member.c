@@ -247,6 +247,7 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 	gsk->closed = true;
 	gsk_givers_changed(gsk, -1);
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
+	list_del_init(&gsk->deferred);
 	if (!list_empty(&gsk->evict)) {
 		list_del_init(&gsk->evict);
 		__sock_put(&gsk->sk);

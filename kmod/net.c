@@ -97,6 +97,7 @@ static void gsk_net_work(struct work_struct *work)
 	bool node;
 
 	gsk_run_rest(gn);
+	gsk_deferred_run(gn);
 	gsk_members_evict(gn);
 	gsk_declines_send(gn);
 	gsk_credit_collect(gn);
@@ -138,6 +139,7 @@ static int __net_init gsk_net_enter(struct net *net)
 	gn->users = RB_ROOT;
 	INIT_LIST_HEAD(&gn->groups_due);
 	INIT_LIST_HEAD(&gn->evict);
+	INIT_LIST_HEAD(&gn->deferred);
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_orphan_init(gn);
 	gsk_lists_init(gn);

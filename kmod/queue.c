@@ -14,19 +14,14 @@
  * A reader copies a record with no lock held. Before that it adds itself to the
  * record's readers. So an option or a rejoin may move the cursor meanwhile, and
  * the record is not freed.
+ *
+ * Every walk over the log ends with the budget of the hold (gsk_hold_over()), on
+ * any record, and goes on under a later hold. The socket counts as a reader of that
+ * record meanwhile. Messages whose filter has no budget are queued unfiltered; they
+ * cannot be read until the worker or a reader has run the filter.
  */
 #include "ask.h"
-
-static bool gsk_in_gap(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	u64 pos = gsk_tag(rec)->pos;
-	u32 i;
-
-	for (i = 0; i < gsk->n_backs; i++)
-		if (pos >= gsk->back[i].from && pos < gsk->back[i].to)
-			return true;
-	return false;
-}
+#include "queue.h"
 
 static u32 gsk_back_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
@@ -93,130 +88,22 @@ static void gsk_backs_drop(struct gsk_sock *gsk, u64 pos)
 	memmove(gsk->back, gsk->back + n, gsk->n_backs * sizeof(*gsk->back));
 }
 
-/* Was the message sent by this socket? */
-static bool gsk_own(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	return gsk_tag(rec)->from == gsk->port;
-}
-
-/* Is it the present address of this socket? */
-static bool gsk_addressed(const struct gsk_sock *gsk,
-			  const struct gpe_addr *addr)
-{
-	return addr->port == gsk->port && addr->node == gsk->self.node &&
-	       addr->inc == gsk->self.inc;
-}
-
-/*
- * Is a record of the log for this socket at all? Clients get no messages to all.
- * Members are not told which clients there are.
- */
-static bool gsk_meant(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	return gsk->client ? rec->type != GPE_REC_MSG &&
-				     rec->type != GPE_REC_COPY :
-			     !gsk_rec_quiet(rec);
-}
-
-/* Does it read views? A client is in none. */
-static bool gsk_wants_views(const struct gsk_sock *gsk)
-{
-	return (gsk->events & BIT(GROUP_EV_VIEW)) && !gsk->client;
-}
-
-/* Do the socket's options exclude this record? */
-static bool gsk_unwanted(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	if (unlikely(gsk->lagging))
-		return true;
-	switch ((enum gpe_rec_type)rec->type) {
-	case GPE_REC_MSG:
-		return gsk->stateless || (!gsk->loopback && gsk_own(gsk, rec));
-	case GPE_REC_COPY:
-		/* A donor may have lost the state since it was chosen. */
-		return !gsk_addressed(gsk, &gsk_rec_copy(rec)->taker) &&
-		       (gsk->stateless ||
-			!gsk_addressed(gsk, &gsk_rec_copy(rec)->donor));
-	case GPE_REC_VIEW:
-		if (gsk_resumes_at(gsk, rec) &&
-		    (gsk->events & BIT(GROUP_EV_RESUMED)))
-			return false;
-		return !gsk_wants_views(gsk);
-	case GPE_REC_NODES:
-		return !(gsk->events & BIT(GROUP_EV_NODES));
-	case GPE_REC_SUSPENDED:
-		return !(gsk->events & BIT(GROUP_EV_SUSPENDED));
-	case GPE_REC_RESUMED:
-		return !(gsk->events & BIT(GROUP_EV_RESUMED));
-	}
-	return false;
-}
-
 /* ---- passing ---- */
 
-/*
- * Was it sent by this socket, at a time when that did not read its own
- * messages?
- */
-static bool gsk_misses(const struct gsk_sock *gsk, const struct gpe_rec *rec)
+/* Moves the cursor to the next record of the queue, or parks it on the way there. */
+static void gsk_cursor_advance(struct gsk_sock *gsk)
 {
-	return gsk_tag(rec)->missed && gsk_own(gsk, rec);
-}
+	struct gpe_rec *rec = gsk->cursor;
 
-/* Is the sender of @rec held back until this socket has read it? */
-static bool gsk_holds(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	if (rec->type != GPE_REC_MSG || gsk_own(gsk, rec))
-		return false;
-	return !gsk->gone || (gsk->held && gsk_tag(rec)->pos >=
-						   gsk_tag(gsk->held)->pos);
-}
-
-/* One member less holds the sender of @rec back. */
-static void gsk_rec_let(struct gsk_net *gn, struct gpe_rec *rec)
-{
-	if (!--gsk_tag(rec)->holders && rec->owed)
-		gsk_spend(gn, rec);
-}
-
-/* One reader less: the last one takes it out of its list, and frees it. */
-static void gsk_rec_pass(struct gsk_net *gn, struct gpe_rec *rec, bool held)
-{
-	if (held)
-		gsk_rec_let(gn, rec);
-	if (--gsk_tag(rec)->readers)
-		return;
-	list_del_init(&rec->link);
-	/* An owed message is in gn->spent: the engine gets it back with its
-	 * credit.
-	 */
-	if (!rec->owed)
-		gpe_rec_free(gn->node, rec);
-}
-
-/* Has gsk_queue_thin() taken this record out of the socket's queue? */
-static bool gsk_thinned(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	return gsk_tag(rec)->replaced && gsk_pos(rec) >= gsk->thin_from &&
-	       gsk_pos(rec) <= gsk->thin_to;
-}
-
-/* The next record of the log that is for this socket, or NULL. */
-static struct gpe_rec *gsk_queue_after(const struct gsk_sock *gsk,
-				       struct gpe_rec *rec)
-{
 	do {
-		if (list_is_last(&rec->link, &gsk->grp->log))
-			return NULL;
-		rec = list_next_entry(rec, link);
-	} while (!gsk_meant(gsk, rec) || gsk_in_gap(gsk, rec) ||
-		 gsk_misses(gsk, rec) || gsk_thinned(gsk, rec) ||
-		 (gsk->n_drops && gsk_filter_dropped(gsk, rec)) ||
-		 (gsk->n_overs && gsk_lossy_dropped(gsk, rec)));
-	/* The socket is detached: records from here on are not for it. */
-	if (gsk->end_pos && gsk_tag(rec)->pos >= gsk->end_pos)
-		return NULL;
-	return rec;
+		rec = gsk_log_next(gsk, rec);
+		gsk->parked = rec && !gsk_queued(gsk, rec);
+	} while (gsk->parked && !gsk_hold_over(gsk->gn));
+	if (gsk->parked)
+		gsk_tag(rec)->readers++;
+	gsk->cursor = rec;
+	gsk_mark_follow(gsk, &gsk->held);
+	gsk_mark_follow(gsk, &gsk->unfiltered);
 }
 
 /* Notes the node view at the record that the socket has passed. */
@@ -236,7 +123,7 @@ static void gsk_queue_viewed(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 	gpe_view_get(view);
 	if (gsk->view)
-		gpe_view_put(gsk->view);
+		gsk_view_put(gsk->gn, gsk->view);
 	gsk->view = view;
 	/* Another socket may be the last one now that keeps the lists before. */
 	if (gsk->lists_share)
@@ -245,7 +132,7 @@ static void gsk_queue_viewed(struct gsk_sock *gsk, const struct gpe_rec *rec)
 }
 
 /* Subtracts @rec from the queue's figures. */
-static void gsk_queue_shrunk(struct gsk_sock *gsk, const struct gpe_rec *rec)
+void gsk_queue_shrunk(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	WRITE_ONCE(gsk->queued, gsk->queued - 1);
 	if (rec->type == GPE_REC_MSG && gsk_own(gsk, rec)) {
@@ -278,12 +165,14 @@ static void gsk_queue_copied(struct gsk_sock *gsk, const struct gpe_rec *rec)
 static void gsk_queue_step(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->cursor;
-	bool held = gsk_holds(gsk, rec);
+	bool held = gsk_holds(gsk, rec), parked = gsk->parked;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->cursor = gsk_queue_after(gsk, rec);
-	if (gsk->held == rec)
-		gsk->held = gsk->cursor;
+	gsk_cursor_advance(gsk);
+	if (parked) {
+		gsk_rec_pass(gsk->gn, rec, false);
+		return;
+	}
 	gsk_queue_shrunk(gsk, rec);
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_queue_viewed(gsk, rec);
@@ -298,13 +187,6 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 		gsk_queue_noded(gsk, rec);
 	}
 	gsk_rec_pass(gsk->gn, rec, held);
-}
-
-static struct gpe_rec *gsk_one_after(const struct gsk_sock *gsk,
-				     struct gpe_rec *rec)
-{
-	return list_is_last(&rec->link, &gsk->ones) ? NULL :
-						      list_next_entry(rec, link);
 }
 
 /* The view that was passed just now has been read as an event. */
@@ -352,17 +234,71 @@ static void gsk_hole_add(struct gsk_sock *gsk, u64 pos)
 	gsk->hole[gsk->n_holes++] = pos;
 }
 
-static void gsk_queue_pass_one(struct gsk_sock *gsk, struct gpe_rec *rec)
+void gsk_queue_pass_one(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (gsk->held_one == rec)
 		gsk->held_one = gsk_one_after(gsk, rec);
+	if (gsk->unfiltered_one == rec)
+		gsk->unfiltered_one = gsk_one_after(gsk, rec);
 	gsk_queue_shrunk(gsk, rec);
 	gsk_rec_pass(gsk->gn, rec, gsk_tag(rec)->holders);
 }
 
+/* Filters the record at the cursor, which is unfiltered. True: it is to be read. */
+static bool gsk_cursor_filter(struct gsk_sock *gsk)
+{
+	struct gpe_rec *rec = gsk->cursor;
+
+	/* Without a filter, messages that wait stay, also if there is one again. */
+	gsk_mark_set(gsk, &gsk->unfiltered,
+		     gsk_filter_there(gsk) ? gsk_log_next(gsk, rec) : NULL);
+	return rec->type != GPE_REC_MSG || gsk_filter_takes(gsk, rec);
+}
+
+/* Moves the cursor to a record that is to be read. False: the budget is used up. */
+static bool gsk_cursor_seek(struct gsk_sock *gsk)
+{
+	struct gpe_rec *rec;
+	u32 n;
+
+	for (n = 0; (rec = gsk->cursor) && rec != gsk->reading; n++) {
+		bool skip = gsk->parked || gsk_unwanted(gsk, rec);
+
+		if (!skip && rec != gsk->unfiltered)
+			break;
+		/* One unwanted record is always passed: most deliveries need no more. */
+		if (n == GSK_BATCH || ((n || !skip) && gsk_hold_over(gsk->gn)))
+			return false;
+		if (!skip && gsk_cursor_filter(gsk))
+			break;
+		if (!gsk->parked)
+			gsk_ask_decline(gsk, rec);
+		gsk_queue_step(gsk);
+	}
+	return true;
+}
+
+/* Wakes readers, unless all that they waited for was passed over. */
+static void gsk_queue_wake(struct gsk_sock *gsk)
+{
+	if (gsk->queued || gsk->gone || gsk->lagging || gsk_asks(gsk))
+		gsk_sock_wake(gsk, GSK_WAKE_READ);
+}
+
+/* gsk_queue_skip() within the budget that is left. */
+bool gsk_queue_seek(struct gsk_sock *gsk)
+{
+	bool done = gsk_cursor_seek(gsk);
+
+	if (done && gsk->skipping)
+		gsk_queue_wake(gsk);
+	gsk->skipping = !done;
+	return done;
+}
+
 /**
  * gsk_queue_skip() - pass over records that the socket does not want
- * @gsk: the socket; gn->lock held
+ * @gsk: the socket; gn->lock just taken
  *
  * Called after each step of the cursor, and when options have changed. So a
  * record at the cursor is always one that the socket's filter has let through.
@@ -373,24 +309,8 @@ static void gsk_queue_pass_one(struct gsk_sock *gsk, struct gpe_rec *rec)
  */
 bool gsk_queue_skip(struct gsk_sock *gsk)
 {
-	u32 budget = GSK_BATCH;
-
-	lockdep_assert_held(&gsk->gn->lock);
-	while (gsk->cursor && gsk->cursor != gsk->reading &&
-	       (gsk_unwanted(gsk, gsk->cursor) ||
-		(gsk->unfiltered && gsk_filter_late(gsk, gsk->cursor)))) {
-		if (!budget--) {
-			gsk->skipping = true;
-			return false;
-		}
-		gsk_ask_decline(gsk, gsk->cursor);
-		gsk_queue_step(gsk);
-	}
-	if (gsk->skipping) {
-		gsk->skipping = false;
-		gsk_sock_wake(gsk, GSK_WAKE_READ);
-	}
-	return true;
+	gsk_hold_begin(gsk->gn);
+	return gsk_queue_seek(gsk);
 }
 
 /**
@@ -433,6 +353,28 @@ void gsk_queue_over(struct gsk_sock *gsk)
 		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }
 
+/* gsk_queue_release() within the budget that is left. */
+static bool gsk_queue_let(struct gsk_sock *gsk)
+{
+	struct gsk_net *gn = gsk->gn;
+	struct gpe_rec *rec;
+
+	while ((rec = gsk->held) && !gsk_hold_over(gn)) {
+		if (gsk_holds(gsk, rec) && gsk_queued(gsk, rec))
+			gsk_rec_let(gn, rec);
+		gsk_mark_set(gsk, &gsk->held, gsk_log_next(gsk, rec));
+	}
+	while ((rec = gsk->held_one) && !gsk_hold_over(gn)) {
+		gn->cost += GSK_COST_VISIT;
+		gsk->held_one = gsk_one_after(gsk, rec);
+		if (gsk_tag(rec)->holders)
+			gsk_rec_let(gn, rec);
+	}
+	if (gn->n_spent)
+		gsk_net_work_due(gn);
+	return !gsk->held && !gsk->held_one;
+}
+
 /**
  * gsk_queue_out() - the member is gone: end its hold on senders
  * @gsk: the socket; gn->lock held, @gone set just now
@@ -442,42 +384,22 @@ void gsk_queue_over(struct gsk_sock *gsk)
 bool gsk_queue_out(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->held = gsk->cursor;
+	gsk_mark_set(gsk, &gsk->held, gsk->cursor);
 	gsk->held_one = list_first_entry_or_null(&gsk->ones, struct gpe_rec,
 						 link);
-	return gsk_queue_release(gsk);
+	return gsk_queue_let(gsk);
 }
 
 /**
  * gsk_queue_release() - return the credit of some messages that are not read
- * @gsk: a socket whose member is gone; gn->lock held
+ * @gsk: a socket whose member is gone; gn->lock just taken
  *
  * Return: true when nothing is left.
  */
 bool gsk_queue_release(struct gsk_sock *gsk)
 {
-	struct gsk_net *gn = gsk->gn;
-	u32 budget;
-
-	lockdep_assert_held(&gn->lock);
-	for (budget = GSK_BATCH; gsk->held && budget; budget--) {
-		struct gpe_rec *rec = gsk->held;
-		bool held = gsk_holds(gsk, rec);
-
-		gsk->held = gsk_queue_after(gsk, rec);
-		if (held)
-			gsk_rec_let(gn, rec);
-	}
-	for (; gsk->held_one && budget; budget--) {
-		struct gpe_rec *rec = gsk->held_one;
-
-		gsk->held_one = gsk_one_after(gsk, rec);
-		if (gsk_tag(rec)->holders)
-			gsk_rec_let(gn, rec);
-	}
-	if (gn->n_spent)
-		gsk_net_work_due(gn);
-	return !gsk->held && !gsk->held_one;
+	gsk_hold_begin(gsk->gn);
+	return gsk_queue_let(gsk);
 }
 
 /**
@@ -489,7 +411,7 @@ bool gsk_queue_release(struct gsk_sock *gsk)
 struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk->skipping || gsk->dropped)
+	if (gsk->dropped || (gsk->lagging && gsk->skipping))
 		return NULL;
 	if (!list_empty(&gsk->ones)) {
 		struct gpe_rec *one =
@@ -497,9 +419,9 @@ struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk)
 
 		if (!gsk->cursor ||
 		    gsk_tag(one)->pos <= gsk_tag(gsk->cursor)->pos)
-			return one;
+			return one == gsk->unfiltered_one ? NULL : one;
 	}
-	return gsk->cursor;
+	return gsk->skipping ? NULL : gsk->cursor;
 }
 
 /**
@@ -517,15 +439,9 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_tag(rec)->readers++;
 }
 
-/**
- * gsk_queue_read() - the socket is read: let senders go on that waited for that
- * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
- */
-void gsk_queue_read(struct gsk_sock *gsk)
+/* The queue has become shorter: lets senders go on that waited for that. */
+void gsk_queue_room(struct gsk_sock *gsk)
 {
-	lockdep_assert_held(&gsk->gn->lock);
-	gsk->next_at = jiffies;
-	gsk->vain = false;
 	if (gsk->own_full && gsk->own_bytes <= GROUP_OWN_MAX / 4 * 3) {
 		gsk->own_full = false;
 		gsk_sock_may_send(gsk);
@@ -536,8 +452,20 @@ void gsk_queue_read(struct gsk_sock *gsk)
 }
 
 /**
+ * gsk_queue_read() - the socket is read: let senders go on that waited for that
+ * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
+ */
+void gsk_queue_read(struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	gsk->next_at = jiffies;
+	gsk->vain = false;
+	gsk_queue_room(gsk);
+}
+
+/**
  * gsk_queue_read_end() - the record has been copied: stop keeping it
- * @gsk: the socket; its rd_lock and gn->lock held
+ * @gsk: the socket; its rd_lock held, gn->lock just taken
  * @pass: it was read, not peeked at: go on to the next one
  *
  * Return: as gsk_queue_skip().
@@ -546,7 +474,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 {
 	struct gpe_rec *rec = gsk->reading;
 
-	lockdep_assert_held(&gsk->gn->lock);
+	gsk_hold_begin(gsk->gn);
 	gsk->reading = NULL;
 	if (pass && gsk->in_hole)
 		gsk_holes_drop(gsk, gsk_pos(rec));
@@ -560,7 +488,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 	gsk_rec_pass(gsk->gn, rec, false);
 	if (pass)
 		gsk_queue_read(gsk);
-	return gsk_queue_skip(gsk);
+	return gsk_queue_seek(gsk);
 }
 
 /**
@@ -769,6 +697,37 @@ void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
 	gsk_rec_pass(gsk->gn, old, false);
 }
 
+/* Has the worker catch up with this socket, see defer.c. */
+static void gsk_queue_defer(struct gsk_sock *gsk)
+{
+	struct gsk_net *gn = gsk->gn;
+
+	if (list_empty(&gn->deferred))
+		gsk_net_work_due(gn);
+	if (list_empty(&gsk->deferred))
+		list_add_tail(&gsk->deferred, &gn->deferred);
+}
+
+/* Adds a record of the log to the queue. @unfiltered: the filter has yet to see it. */
+static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
+			  bool unfiltered)
+{
+	gsk_tag(rec)->readers++;
+	gsk_tag(rec)->holders += gsk_holds(gsk, rec);
+	gsk_queue_grown(gsk, rec);
+	if (unlikely(unfiltered) && !gsk->unfiltered) {
+		gsk_mark_set(gsk, &gsk->unfiltered, rec);
+		gsk_queue_defer(gsk);
+	}
+	if (!gsk->cursor) {
+		gsk->cursor = rec;
+		if (!gsk_queue_seek(gsk))
+			gsk_queue_defer(gsk);
+	}
+	if (gsk_queue_next(gsk))
+		gsk_sock_wake(gsk, GSK_WAKE_READ);
+}
+
 /**
  * gsk_queue_given() - a record has been appended to the log for this member
  * @gsk: an attached member; gn->lock held
@@ -776,6 +735,7 @@ void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
  */
 void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
+	bool filter = gsk_filter_there(gsk) && rec->type == GPE_REC_MSG, defer;
 	struct gsk_tag *tag = gsk_tag(rec);
 
 	lockdep_assert_held(&gsk->gn->lock);
@@ -794,8 +754,10 @@ void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec)
 		tag->missed = true;
 		return;
 	}
+	defer = filter && (gsk->unfiltered || gsk_hold_over(gsk->gn) ||
+			   !gsk_filter_fits(gsk, rec));
 	if ((rec->type == GPE_REC_MSG && gsk->stateless && !gsk->cursor) ||
-	    (gsk_filter_there(gsk) && gsk_filter_drops(gsk, rec))) {
+	    (filter && !defer && gsk_filter_drops(gsk, rec))) {
 		gsk_ask_decline(gsk, rec);
 		return;
 	}
@@ -804,15 +766,7 @@ void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (rec->type == GPE_REC_COPY)
 		gsk_queue_offered(gsk, gsk_rec_copy(rec));
 	gsk_ask_asked(gsk, rec);
-	tag->readers++;
-	tag->holders += gsk_holds(gsk, rec);
-	gsk_queue_grown(gsk, rec);
-	if (!gsk->cursor) {
-		gsk->cursor = rec;
-		gsk_queue_skip(gsk);
-	}
-	if (gsk_queue_next(gsk))
-		gsk_sock_wake(gsk, GSK_WAKE_READ);
+	gsk_queue_add(gsk, rec, defer);
 	/* A donor may wait in accept() for a copy that this one replaces. */
 	if (rec->type == GPE_REC_COPY)
 		gsk_sock_wake(gsk, GSK_WAKE_STATE);
@@ -840,6 +794,9 @@ void gsk_queue_tagged(struct gsk_net *gn, struct gpe_rec *rec)
  */
 void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
+	bool filter = gsk_filter_there(gsk) && rec->talk <= GPE_TALK_ASK;
+	bool defer = filter && (gsk->unfiltered_one || gsk_hold_over(gsk->gn));
+
 	lockdep_assert_held(&gsk->gn->lock);
 	/* Messages to a client take no credit. So its queue would grow until the
 	 * worker has evicted it.
@@ -850,7 +807,7 @@ void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec)
 		if (!gsk_ask_answered(gsk, rec))
 			return;
 	} else if (gsk->lagging ||
-		   (gsk_filter_there(gsk) && !gsk_filter_takes(gsk, rec))) {
+		   (filter && !defer && !gsk_filter_takes(gsk, rec))) {
 		gsk_ask_decline(gsk, rec);
 		return;
 	}
@@ -861,7 +818,12 @@ void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_tag(rec)->holders = gsk_holds(gsk, rec);
 	list_add_tail(&rec->link, &gsk->ones);
 	gsk_queue_grown(gsk, rec);
-	gsk_sock_wake(gsk, GSK_WAKE_READ);
+	if (unlikely(defer) && !gsk->unfiltered_one) {
+		gsk->unfiltered_one = rec;
+		gsk_queue_defer(gsk);
+	}
+	if (!gsk->unfiltered_one)
+		gsk_sock_wake(gsk, GSK_WAKE_READ);
 }
 
 /*
@@ -947,7 +909,7 @@ void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos)
 
 /**
  * gsk_queue_flush() - pass over all that is not read
- * @gsk: the socket; gn->lock held, no more records to come for it
+ * @gsk: the socket; gn->lock just taken, no more records to come for it
  * @budget: how many records at most
  *
  * A message to this member alone that a reader is copying is left.
@@ -958,9 +920,12 @@ bool gsk_queue_flush(struct gsk_sock *gsk, u32 budget)
 {
 	struct gpe_rec *rec, *next;
 
-	lockdep_assert_held(&gsk->gn->lock);
-	for (; gsk->cursor && budget; budget--)
+	gsk_hold_begin(gsk->gn);
+	for (; gsk->cursor && budget; budget--) {
+		if (gsk_hold_over(gsk->gn))
+			return false;
 		gsk_queue_step(gsk);
+	}
 	list_for_each_entry_safe(rec, next, &gsk->ones, link) {
 		if (!budget)
 			break;

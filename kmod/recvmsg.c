@@ -24,11 +24,14 @@ enum gsk_found {
 /* The next thing to read. @rec is the next record of the queue, or NULL. */
 static enum gsk_found gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
+	/* The record at the cursor may not be readable yet. */
+	const struct gpe_rec *first = rec || gsk->dropped ? rec : gsk->cursor;
+
 	lockdep_assert_held(&gsk->gn->lock);
 	if ((gsk->events & BIT(GROUP_EV_STABLE)) && gsk_stable_due(gsk, false))
 		return GSK_STABLE;
 	if (gsk_asks(gsk) &&
-	    gsk_ask_reason(gsk, rec ? gsk_pos(rec) : U64_MAX, NULL, false))
+	    gsk_ask_reason(gsk, first ? gsk_pos(first) : U64_MAX, NULL, false))
 		return GSK_REASON;
 	if (unlikely(gsk->lagging) && !gsk->skipping)
 		return GSK_LOST;
@@ -36,7 +39,7 @@ static enum gsk_found gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		return gsk_resumes_at(gsk, rec) &&
 				       (gsk->events & BIT(GROUP_EV_RESUMED)) ?
 			       GSK_RESUME : GSK_RECORD;
-	if (!gsk->gone || gsk->skipping)
+	if (!gsk->gone || gsk->skipping || gsk->unfiltered_one)
 		return GSK_NOTHING;
 	return gsk->evict_due && (gsk->events & BIT(GROUP_EV_EVICTED)) ?
 		       GSK_EVICTED : GSK_END;

@@ -163,7 +163,7 @@ static void gsk_run_more(struct gsk_net *gn, u64 now)
 	for (rounds = 0; gn->more && rounds < GSK_ROUNDS; rounds++) {
 		u64 at = ktime_get_boottime_ns();
 
-		if (at - now >= GSK_HOLD_NS)
+		if (at - now >= GSK_HOLD_NS || gsk_hold_over(gn))
 			return;
 		gsk_run_step(gn, at, &tick);
 	}
@@ -230,6 +230,7 @@ static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
 	if (gn->node && !gn->dead) {
 		struct mem_cgroup *old = gsk_spare_use(gn);
 
+		gsk_hold_begin(gn);
 		gsk_run_fill(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
 		gsk_run_settle(gn);
@@ -344,6 +345,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	if (gn->node && !gn->dead && gen == gn->peers_gen) {
 		struct mem_cgroup *old = gsk_spare_use(gn);
 
+		gsk_hold_begin(gn);
 		now = ktime_get_boottime_ns();
 		for (off = 0; off < skb->len; off += seg) {
 			ev.packet.follows = off + seg < skb->len;

@@ -382,6 +382,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->loopback = true;
 	INIT_LIST_HEAD(&gsk->in_grp);
 	INIT_LIST_HEAD(&gsk->evict);
+	INIT_LIST_HEAD(&gsk->deferred);
 	INIT_LIST_HEAD(&gsk->in_detached);
 	INIT_LIST_HEAD(&gsk->orphan);
 	INIT_LIST_HEAD(&gsk->ones);

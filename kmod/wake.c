@@ -87,9 +87,11 @@ void gsk_group_wake_blocked(struct gsk_group *grp)
 {
 	struct gsk_sock *gsk;
 
-	list_for_each_entry(gsk, &grp->members, in_grp)
+	list_for_each_entry(gsk, &grp->members, in_grp) {
+		gsk->gn->cost += GSK_COST_ENTRY;
 		if (gsk->blocked)
 			gsk_sock_may_send(gsk);
+	}
 }
 
 /**

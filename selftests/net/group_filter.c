@@ -268,6 +268,83 @@ TEST_F(filter, can_be_changed_removed_and_locked)
 	EXPECT_EQ(-EPERM, want(self->to, 'z', 0));
 }
 
+/* Members whose filters drop every message, and use up the budget of its delivery. */
+static bool crowd_joins(const char *name, int *fd, int n)
+{
+	static struct sock_filter code[400];
+	struct sock_fprog prog = { ARRAY_SIZE(code), code };
+	int i;
+
+	for (i = 0; i < prog.len; i++)
+		code[i] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
+						       SKF_AD_OFF + SKF_AD_PAY_OFFSET);
+	code[prog.len - 1] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
+	for (i = 0; i < n; i++) {
+		fd[i] = join(name);
+		if (setsockopt(fd[i], SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog)))
+			return false;
+	}
+	return true;
+}
+
+/* Sends "n" to the members @fd, in this order. */
+static int say_to(int from, const int *fd, int n)
+{
+	char control[CMSG_SPACE(GROUP_TO_MAX * sizeof(struct group_member))]
+		__attribute__((aligned(8))) = {};
+	struct iovec iov = { "n", 1 };
+	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1, .msg_control = control,
+			    .msg_controllen = CMSG_SPACE(n * sizeof(struct group_member)) };
+	struct cmsghdr *c = CMSG_FIRSTHDR(&m);
+	struct group_member *to = (void *)CMSG_DATA(c);
+	int i;
+
+	*c = (struct cmsghdr){ CMSG_LEN(n * sizeof(*to)), SOL_GROUP, GROUP_CMSG_TO };
+	for (i = 0; i < n; i++) {
+		struct sockaddr_group a;
+		socklen_t len = sizeof(a);
+
+		getsockname(fd[i], (struct sockaddr *)&a, &len);
+		to[i].node = a.sgr_node;
+		to[i].port = a.sgr_port;
+		to[i].inc = a.sgr_inc;
+	}
+	return sendmsg(from, &m, 0) == 1 ? 0 : -errno;
+}
+
+/* The youngest member comes last in each delivery, so the worker runs its filter. */
+TEST_F(filter, has_the_same_effect_when_it_is_deferred)
+{
+	enum { CROWD = 16 };
+	int i, all[CROWD + 1], fd = group_socket();
+
+	ASSERT_TRUE(crowd_joins(self->name, all, CROWD));
+	all[CROWD] = fd;
+	ASSERT_EQ(0, want(fd, 'y', 0));
+	ASSERT_EQ(0, try_join(fd, self->name));
+	ASSERT_TRUE(wait_for(fd, POLLOUT) & POLLOUT);
+	ASSERT_EQ(0, say(self->from, 'n', 1));
+	ASSERT_EQ(0, say_to(self->from, all, CROWD + 1));
+	EXPECT_EQ(0, polled(fd, POLLIN));
+	EXPECT_EQ(-EAGAIN, heard(fd));
+	for (i = 1; i <= 8; i++) {
+		ASSERT_EQ(0, say(self->from, 'y', i));
+		ASSERT_EQ(0, say(self->from, 'n', 1));
+		ASSERT_EQ(0, say_to(self->from, all, CROWD + 1));
+	}
+	/* Dropped messages leave the queue although nothing is read. */
+	ASSERT_TRUE(dropped(fd, 2 + 16));
+	for (i = 1; i <= 8; i++)
+		ASSERT_EQ(i, next(fd, buf, sizeof(buf), NULL));
+	EXPECT_EQ(0, queued(fd));
+	close(fd);
+	for (i = 0; i < CROWD; i++) {
+		EXPECT_TRUE(dropped(all[i], 2 + 24));
+		EXPECT_EQ(0, polled(all[i], POLLIN));
+		close(all[i]);
+	}
+}
+
 /* r0 = the first byte of the message is "y" */
 static int program_new(void)
 {
