@@ -222,8 +222,7 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 		gsk_tally(gsk->gn, GPE_CNT_LIMIT_ASKS);
 	if (!err) {
 		ask->inc = gsk->self.inc;
-		gsk->ask_nr = gsk->ask_nr % U32_MAX + 1;
-		ask->nr = gsk->ask_nr;
+		ask->nr = gsk_id_next(&gsk->ask_nr, U32_MAX);
 		ev->number = ask->nr;
 		list_add_tail(&ask->list, &gsk->asks);
 		gsk->n_asks++;

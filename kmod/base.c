@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Used by all other files: the number of the per-namespace structure, the
- * workers' queue, and counts of the objects that were made and freed.
+ * workers' queue, cyclic identifiers, and counts of the objects that were made
+ * and freed.
  */
 #include <linux/percpu.h>
 #include "gsk.h"
 
 unsigned int gsk_net_id;
 struct workqueue_struct *gsk_wq;
+u32 gsk_last_id;
 
 static const char *const gsk_obj_names[GSK_OBJ_N] = {
 	[GSK_OBJ_NODE] = "nodes",
@@ -55,6 +57,23 @@ void gsk_count_log(void)
 
 	for (i = 0; i < GSK_OBJ_N; i++)
 		gsk_objs_log(i);
+}
+
+/**
+ * gsk_id_next() - advance a cyclic identifier
+ * @last: the value that was handed out last; the caller serialises access
+ * @max: the highest value, which is followed by 1
+ *
+ * After a wrap the value may still be in use: the caller has to check that.
+ *
+ * Return: the new *@last, 1 to @max.
+ */
+u32 gsk_id_next(u32 *last, u32 max)
+{
+	if (unlikely(READ_ONCE(gsk_last_id)))
+		*last = xchg(&gsk_last_id, 0) ?: *last;
+	*last = *last < max ? *last + 1 : 1;
+	return *last;
 }
 
 /**

@@ -45,7 +45,7 @@
  *  2  addr discover udp_mem     addresses; multicast groups; receive memory
  *  2  sysctl                    limits of members and groups
  *  2  stranger loss             senders that are no peers; nodes that were lost
- *  1  base                      counts of objects, the workers' queue
+ *  1  base                      counts of objects, identifiers, the workers' queue
  */
 #ifndef GSK_H
 #define GSK_H
@@ -528,6 +528,10 @@ unsigned int gsk_limit(const struct gsk_net *gn, enum gsk_limit which);
 
 /* ---- base.c ---- */
 
+/* For tests, in debugfs: unless 0, the next gsk_id_next() continues from here. */
+extern u32 gsk_last_id;
+
+u32 gsk_id_next(u32 *last, u32 max);
 void gsk_count_created(enum gsk_obj obj);
 void gsk_count_destroyed(enum gsk_obj obj);
 void gsk_count_log(void);

@@ -174,8 +174,7 @@ static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 
 	do {
 		spin_lock_bh(&gn->lock);
-		gn->ports = gn->ports % S32_MAX + 1;
-		gsk->port = gn->ports;
+		gsk->port = gsk_id_next(&gn->ports, S32_MAX);
 		spin_unlock_bh(&gn->lock);
 		err = xa_insert_bh(&gn->socks, gsk->port, NULL, GFP_KERNEL);
 	} while (err == -EBUSY);

@@ -235,7 +235,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 	}
 	gsk_spare_tenant(gn);
 	b = gn->bearers;
-	of = b->n_nodes + 1;
+	of = gsk_id_next(&b->n_nodes, U32_MAX);
 	if (gsk_peers_together(b, addr, n)) {
 		NL_SET_ERR_MSG(extack, "this peer exists already");
 		return -EEXIST;
@@ -250,7 +250,6 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		}
 		made |= BIT_ULL(gsk_peer_find(b, &addr[i]) - b->peer);
 	}
-	b->n_nodes = of;
 	for (i = 0; i < n; i++)
 		gsk_peer_join(b, gsk_peer_find(b, &addr[i]), of);
 	gsk_peers_sync(gn);

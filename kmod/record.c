@@ -124,6 +124,7 @@ void gsk_record_init(void)
 	debugfs_create_file_unsafe("record", 0600, gsk_record_dir, NULL,
 				   &gsk_record_bytes_fops);
 	debugfs_create_u32("only", 0600, gsk_record_dir, &gsk_record_only);
+	debugfs_create_u32("last_id", 0600, gsk_record_dir, &gsk_last_id);
 }
 
 /**

@@ -68,7 +68,7 @@ no_recording() {
 }
 
 files() { (cd $dir && echo *); }
-none_left() { [ "$(files)" = 'only record' ]; }
+none_left() { [ "$(files)" = 'last_id only record' ]; }
 
 net_of() { stat -L -c %i "/run/netns/$1"; }
 
