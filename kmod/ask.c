@@ -36,13 +36,14 @@
  * @list: in gsk->asks, under gn->lock
  * @number: given by the program
  * @nr: its number on the wire
- * @ev: its sender is still sending it, and has it there; else NULL
+ * @timeout: milliseconds from sending until it is too late to answer, 0: no limit
  * @want: answers and reasons that are still to come
  * @left: those that are still to be read
  * @n_why: reasons that are to be read
  * @n_open: members that may answer
  * @pos: where in the log the last reason stands
  * @due: jiffies when it is too late to answer
+ * @sent: the engine has accepted it; until then it only reserves its numbers
  * @timed: @due counts
  * @to_one: it was for one member only
  * @inc: incarnation of this node when it was sent
@@ -55,13 +56,14 @@ struct gsk_ask {
 	struct list_head list;
 	u32 number;
 	u32 nr;
-	struct gpe_ev_submit *ev;
+	u32 timeout;
 	u32 want;
 	u32 left;
 	u32 n_why;
 	u32 n_open;
 	u64 pos;
 	unsigned long due;
+	bool sent;
 	bool timed;
 	bool to_one;
 	u64 inc;
@@ -171,28 +173,6 @@ static void gsk_ask_view_members(struct gsk_sock *gsk, struct gsk_ask *ask)
 	gsk_ask_over(ask, GROUP_WHY_NOBODY);
 }
 
-/*
- * Has the question been sent? Its sender may not have got to gsk_ask_sent() yet, but
- * the engine has told it whom the question is for.
- */
-static bool gsk_ask_is_sent(struct gsk_sock *gsk, struct gsk_ask *ask)
-{
-	struct gpe_ev_submit *ev = ask->ev;
-
-	lockdep_assert_held(&gsk->gn->lock);
-	if (!ev)
-		return true;
-	if (READ_ONCE(ev->ret))
-		return false;
-	ask->ev = NULL;
-	ask->one = ev->dst;
-	ask->view = ev->view;
-	ev->view = NULL;
-	if (ask->view)
-		gsk_ask_view_members(gsk, ask);
-	return true;
-}
-
 int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 		struct gpe_ev_submit *ev)
 {
@@ -205,12 +185,11 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 	if (!ask)
 		return -ENOMEM;
 	ask->number = in->number;
-	ask->ev = ev;
+	ask->timeout = in->timeout_ms;
 	ask->to_one = one;
 	ask->want = one ? 1 : in->answers ? in->answers : U32_MAX;
 	ask->left = ask->want;
 	ask->n_open = one;
-	ev->ret = -EAGAIN;
 	spin_lock_bh(&gsk->gn->lock);
 	list_for_each_entry(other, &gsk->asks, list)
 		if (other->number == in->number)
@@ -221,8 +200,9 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 	if (err == -ENOBUFS)
 		gsk_tally(gsk->gn, GPE_CNT_LIMIT_ASKS);
 	if (!err) {
-		ask->inc = gsk->self.inc;
-		ask->nr = gsk_id_next(&gsk->ask_nr, U32_MAX);
+		do {
+			ask->nr = gsk_id_next(&gsk->ask_nr, U32_MAX);
+		} while (gsk_ask_find(gsk, ask->nr));
 		ev->number = ask->nr;
 		list_add_tail(&ask->list, &gsk->asks);
 		gsk->n_asks++;
@@ -242,28 +222,30 @@ static void gsk_ask_wait(struct gsk_sock *gsk, unsigned long due)
 		sk_reset_timer(&gsk->sk, &gsk->ask_timer, due);
 }
 
-void gsk_ask_sent(struct gsk_sock *gsk, struct gpe_ev_submit *ev, u32 timeout,
-		  int err)
+bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 {
-	struct gsk_ask *ask;
-	bool told = false;
+	struct gsk_ask *ask = gsk_ask_find(gsk, ev->number);
 
-	spin_lock_bh(&gsk->gn->lock);
-	/* The answers may have been read already, by another thread. */
-	ask = gsk_ask_find(gsk, ev->number);
-	if (ask && err) {
-		gsk_ask_free(gsk, ask);
-	} else if (ask && gsk_ask_is_sent(gsk, ask)) {
-		if (timeout && ask->want) {
-			ask->timed = true;
-			ask->due = jiffies + msecs_to_jiffies(timeout);
-			gsk_ask_wait(gsk, ask->due);
-		}
-		told = ask->n_why;
+	lockdep_assert_held(&gsk->gn->lock);
+	ask->sent = true;
+	ask->inc = gsk->self.inc;
+	ask->one = ev->dst;
+	ask->view = ev->view;
+	if (ask->view)
+		gsk_ask_view_members(gsk, ask);
+	if (ask->timeout && ask->want) {
+		ask->timed = true;
+		ask->due = jiffies + msecs_to_jiffies(ask->timeout);
+		gsk_ask_wait(gsk, ask->due);
 	}
+	return ask->n_why;
+}
+
+void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr)
+{
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_ask_free(gsk, gsk_ask_find(gsk, nr));
 	spin_unlock_bh(&gsk->gn->lock);
-	if (told)
-		gsk->sk.sk_data_ready(&gsk->sk);
 }
 
 /* ---- views ---- */
@@ -305,10 +287,8 @@ bool gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	list_for_each_entry(ask, &gsk->asks, list) {
 		u32 n_why = ask->n_why;
 
-		if (!gsk_ask_is_sent(gsk, ask)) {
-			ask->inc = gsk->self.inc;
+		if (!ask->sent)
 			continue;
-		}
 		/* It has another address now: no answer comes to the old one. */
 		if (ask->inc != gsk->self.inc)
 			gsk_ask_over(ask, GROUP_WHY_MISSED);
@@ -344,7 +324,7 @@ bool gsk_ask_answered(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	lockdep_assert_held(&gsk->gn->lock);
 	gpe_msg_info(rec, &info);
 	ask = gsk_ask_find(gsk, info.number);
-	if (!ask || !gsk_ask_is_sent(gsk, ask) || !ask->want)
+	if (!ask || !ask->sent || !ask->want)
 		return false;
 	i = gsk_ask_whose(ask, &info.sender);
 	if (i < 0 || gsk_ask_state(ask, i) != GSK_ASK_OPEN)
@@ -364,7 +344,7 @@ void gsk_ask_read(struct gsk_sock *gsk, u32 nr, bool pass,
 	struct gsk_ask *ask = gsk_ask_find(gsk, nr);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!ask)
+	if (!ask || !ask->sent)
 		return;
 	ans->number = ask->number;
 	ans->left = ask->left - 1;

@@ -40,14 +40,14 @@ static inline bool gsk_asks(const struct gsk_sock *gsk)
 }
 
 /*
- * Before a question is sent: sets its number in @ev, where its sender has it until
- * gsk_ask_sent(). Returns 0, -EALREADY, -ENOBUFS, -ENOMEM.
+ * Before a question is sent: reserves a number for it, and sets that in @ev, which is
+ * not kept. The question stays until gsk_ask_sent() or gsk_ask_cancel().
+ * Returns 0, -EALREADY, -ENOBUFS, -ENOMEM.
  */
 int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 		struct gpe_ev_submit *ev);
-/* It was sent, or was not if @err. */
-void gsk_ask_sent(struct gsk_sock *gsk, struct gpe_ev_submit *ev, u32 timeout,
-		  int err);
+/* Frees question @nr, which could not be sent; gn->lock not held. */
+void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr);
 /* The socket is closed; gn->lock not held. May sleep. */
 void gsk_asks_drop(struct gsk_sock *gsk);
 /* The time of a question is over. */
@@ -55,6 +55,11 @@ void gsk_ask_timeout(struct timer_list *t);
 
 /* The functions below are called under gn->lock. */
 
+/*
+ * The engine has just accepted the question @ev. Takes over the reference to
+ * @ev->view. Returns whether there are reasons to be read.
+ */
+bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
 /*
  * A view is delivered: it may lack members who were to answer. Returns whether there
  * are reasons to be read.

@@ -198,6 +198,20 @@ static bool gsk_peers_together(struct gsk_bearers *b,
 	return true;
 }
 
+/* A number for a configured node that no peer has yet. */
+static u32 gsk_node_number(struct gsk_bearers *b)
+{
+	u32 of, i;
+
+	do {
+		of = gsk_id_next(&b->n_nodes, U32_MAX);
+		for (i = 0; i < GPE_PATHS_MAX; i++)
+			if (b->peer[i].used && b->peer[i].of == of)
+				break;
+	} while (i < GPE_PATHS_MAX);
+	return of;
+}
+
 /*
  * Makes the peer an address of node @of, and with it all peers that were
  * configured for the same node before.
@@ -235,7 +249,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 	}
 	gsk_spare_tenant(gn);
 	b = gn->bearers;
-	of = gsk_id_next(&b->n_nodes, U32_MAX);
+	of = gsk_node_number(b);
 	if (gsk_peers_together(b, addr, n)) {
 		NL_SET_ERR_MSG(extack, "this peer exists already");
 		return -EEXIST;

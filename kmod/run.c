@@ -8,8 +8,7 @@
 #include <linux/ktime.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
-#include "gsk.h"
-#include "buf.h"
+#include "ask.h"
 
 /* Rounds and time in one go before the rest is left to the worker. */
 #define GSK_ROUNDS	32
@@ -116,6 +115,15 @@ static void gsk_run_reserve(struct gsk_net *gn)
 	}
 }
 
+/* The actions of the same step may already bring a view or an answer for a question. */
+static void gsk_run_asked(const struct gpe_ev_submit *ev)
+{
+	struct gsk_sock *gsk = container_of(ev->local_at, struct gsk_sock, local);
+
+	if (!ev->ret && gsk_ask_sent(gsk, ev))
+		gsk_sock_wake(gsk, GSK_WAKE_READ);
+}
+
 static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
 	u32 i;
@@ -128,6 +136,8 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	gpe_step(gn->node, now, ev, gn->out);
 	if (unlikely(gn->record))
 		gsk_record_result(gn, ev);
+	if (ev->type == GPE_EV_SUBMIT && ev->submit.talk == GPE_TALK_ASK)
+		gsk_run_asked(&ev->submit);
 	gn->more = gn->out->more;
 	for (i = 0; i < gn->out->n; i++)
 		gsk_run_act(gn, &gn->out->act[i]);

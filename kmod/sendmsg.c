@@ -354,9 +354,8 @@ static int gsk_send_question(struct gsk_sock *gsk, struct gpe_event *ev,
 	if (err)
 		return err;
 	err = gsk_send_submit(gsk, ev, send);
-	gsk_ask_sent(gsk, &ev->submit, send->ask.timeout_ms, err);
-	if (ev->submit.view)
-		gpe_view_put(ev->submit.view);
+	if (err)
+		gsk_ask_cancel(gsk, ev->submit.number);
 	return err;
 }
 

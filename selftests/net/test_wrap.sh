@@ -1,0 +1,20 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Identifiers at their wrap: see kmod/docs/identifiers.rst. Prints TAP.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+check 'ports and query numbers wrap, and skip those in use' group_wrap
+
+# Two peers that got the same number would have one vote together.
+own_votes() {
+	bridge_up && link_up 1 && in_node 1 gsockctl bearer add 10.0.0.1 &&
+		in_node 1 gsockctl peer add 10.0.0.2 || return
+	echo $((2 ** 32 - 2)) >/sys/kernel/debug/gsock/last_id
+	in_node 1 gsockctl peer add 10.0.0.3 &&
+		in_node 1 gsockctl peer add 10.0.0.4 &&
+		[ "$(in_node 1 gsockctl -j node show | json_check expects)" = 4 ]
+}
+check 'nodes that are configured across the wrap have one vote each' own_votes
+finish
