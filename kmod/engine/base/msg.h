@@ -111,7 +111,6 @@ struct gpe_msg {
 	struct gpe_addr sender;
 	struct gpe_unread *unread;
 	u32 dst_port;
-	u32 credit;
 	u64 position;
 	u64 lamport;
 	u64 after;
@@ -127,6 +126,7 @@ struct gpe_msg {
 	union {
 		struct {
 			struct gpe_vid shown;
+			u64 credit;
 			u32 number;	/* with GPE_MSG_TALK */
 		};
 		u8 inl[GPE_INLINE_MAX];

@@ -144,8 +144,7 @@ struct gpe_run {
 	u64 slow_ns;		/* since then nodes were told of slow readers of */
 	u32 n_slow;		/* so many groups, see gpe_credit_slow() */
 	struct gpe_timer credit_timer;
-	u32 credits;		/* number of the last entry made */
-	u32 wishes;		/* number of the last gpe_wish */
+	u64 credits;		/* number of the last entry made */
 };
 
 static inline void gpe_count(struct gpe_run *run, enum gpe_counter c)

@@ -34,7 +34,7 @@ void gpe_perm_ask(struct gpe_node *node, struct gpe_ev_perm *ev)
 	wish->to = ev->to;
 	wish->uid = ev->uid;
 	wish->who = ev->who;
-	wish->why = GPE_PERM_WHY(ev->what, ++node->run.wishes);
+	wish->why = GPE_PERM_WHY(ev->what, ++loc->wishes);
 	wish->error = -EAGAIN;
 	loc->wish = wish;
 	gpe_local_work(&node->run, loc);

@@ -53,8 +53,8 @@ struct gpe_credit {
 	struct list_head held; /* in run->held_credit: grant not used yet */
 	struct gpe_group *grp;
 	u32 id;
-	u32 nr;
 	u8 rank;
+	u64 nr;
 	u64 inc;
 	u64 change;
 	u64 sent;

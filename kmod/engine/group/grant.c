@@ -12,7 +12,7 @@
 #include "group/unread.h"
 
 /* gpe_msg.credit of a message whose sender has no entry. */
-#define GPE_CREDIT_NOBODY	U32_MAX
+#define GPE_CREDIT_NOBODY	0
 
 void gpe_credit_share(struct gpe_group *grp)
 {

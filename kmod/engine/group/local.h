@@ -83,6 +83,8 @@ struct gpe_wish {
  * @out_vid: the view that lists it as left
  * @share: mask of GPE_SHARE_*
  * @copy: enum gpe_local_copy
+ * @wishes: serial number of its last @wish. Only 13 bits are sent, so the count is
+ *	per socket: no other socket can bring it round to an unanswered request
  * @wish: owner and mode that its group is to get, or NULL
  * @cut: view of its last copy, see gpe_copy_rec.vid
  * @had: the state that it has kept from before, see gpe_ev_join.had
@@ -117,6 +119,7 @@ struct gpe_local {
 	struct gpe_vid out_vid;
 	u8 share;
 	u8 copy;
+	u16 wishes;
 	struct gpe_wish *wish;
 	struct gpe_vid cut;
 	struct gpe_place had;
