@@ -9,6 +9,7 @@
  * soon as one tries, all requests to any family wait. So neither a handler nor
  * any code under cfg_lock may wait for a grace period or for a worker.
  */
+#include <linux/jhash.h>
 #include <linux/slab.h>
 #include <net/genetlink.h>
 #include <linux/group_netlink.h>
@@ -488,7 +489,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
 	struct gpe_group_info info;
-	u64 gid = cb->args[0];
+	u64 gid = get_unaligned((u64 *)cb->ctx);
 
 	spin_lock_bh(&gn->lock);
 	while (!gsk_look_next(gn, gid, &info)) {
@@ -504,7 +505,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		gid = info.gid;
 	}
 	spin_unlock_bh(&gn->lock);
-	cb->args[0] = gid;
+	put_unaligned(gid, (u64 *)cb->ctx);
 	return skb->len;
 }
 
@@ -563,7 +564,8 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		spin_unlock_bh(&gn->lock);
 		return skb->len;
 	}
-	cb->seq = (u32)info.view->stamp.seq + 1;
+	/* Changes are numbered anew in each epoch. 0 would switch the check off. */
+	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
 	for (; i < gpe_users(info.view); i++) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);
 
