@@ -132,7 +132,7 @@ struct gsk_peer {
 	u32 of;
 	struct gsk_bearer *brr;
 	struct gsk_bearer *way;
-	unsigned long way_until;
+	u64 way_until;
 	unsigned long heard_by;
 	u32 way_turn;
 	bool up;

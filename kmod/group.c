@@ -442,7 +442,8 @@ bool gsk_group_figures(struct gsk_net *gn, void *host,
 		f->locals++;
 		if (gsk->queued && gsk->queued_bytes >= f->queued_bytes) {
 			f->reader = pid_vnr(gsk->owner);
-			f->idle_ms = jiffies_to_msecs(jiffies - gsk->next_at);
+			f->idle_ms = jiffies64_to_msecs(get_jiffies_64() -
+							gsk->next_at);
 		}
 		f->queued = max(f->queued, gsk->queued);
 		f->queued_bytes = max(f->queued_bytes, gsk->queued_bytes);

@@ -327,8 +327,8 @@ enum gsk_take {
  * @n_own: messages that it has sent itself, and not read
  * @own_bytes: how much they count in GROUP_OWN_MAX
  * @own_full: a send was refused because of that
- * @next_at: jiffies when it was read last, or when its queue stopped being
- *	empty
+ * @next_at: jiffies_64 when it was read last, or when its queue stopped being
+ *	empty; that may be months ago
  * @vain: a send was refused since no program reads here, and none has read
  *	since
  * @limit: bytes in the queue from which on senders are held back
@@ -464,7 +464,7 @@ struct gsk_sock {
 	u32 own_bytes;
 	bool own_full;
 	bool vain;
-	unsigned long next_at;
+	u64 next_at;
 	u32 limit;
 	u32 limit_max;
 	u32 view_bytes;

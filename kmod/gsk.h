@@ -81,6 +81,9 @@ enum gsk_obj {
 	GSK_OBJ_N
 };
 
+/* First value of a generation. Like jiffies it wraps early, so every test covers that. */
+#define GSK_GEN_FIRST	U32_MAX
+
 /* Limits that /proc/sys/net/group has. */
 enum gsk_limit {
 	GSK_MAX_MEMBERS,	/* gsk_net.n_members */
@@ -230,7 +233,7 @@ struct gsk_net {
 	struct sk_buff *packet;
 	struct gpe_rec *packet_of;
 	u64 filtered;
-	u32 tally[GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS];
+	u64 tally[GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS];
 	struct gsk_losses *losses;
 	bool dead;
 };

@@ -186,6 +186,7 @@ static void gsk_lists_work(struct work_struct *work)
 		gsk_count_group(gn, grp, &bills);
 		spin_unlock_bh(&gn->lock);
 		list_for_each_entry_safe(gsk, next, &bills, bill.link) {
+			list_del(&gsk->bill.link);
 			gsk_bill_pay(gsk);
 			sock_put(&gsk->sk);
 			cond_resched();

@@ -137,6 +137,7 @@ static int __net_init gsk_net_enter(struct net *net)
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
 	gn->users = RB_ROOT;
+	gn->peers_gen = GSK_GEN_FIRST;
 	INIT_LIST_HEAD(&gn->groups_due);
 	INIT_LIST_HEAD(&gn->evict);
 	INIT_LIST_HEAD(&gn->deferred);

@@ -458,7 +458,7 @@ void gsk_queue_room(struct gsk_sock *gsk)
 void gsk_queue_read(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->next_at = jiffies;
+	gsk->next_at = get_jiffies_64();
 	gsk->vain = false;
 	gsk_queue_room(gsk);
 }
@@ -625,7 +625,7 @@ static u32 gsk_queue_most(const struct gsk_sock *gsk)
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	if (!gsk->queued)
-		gsk->next_at = jiffies;
+		gsk->next_at = get_jiffies_64();
 	/* Readers and senders look at @queued and @n_own without the lock. */
 	WRITE_ONCE(gsk->queued, gsk->queued + 1);
 	if (rec->type == GPE_REC_MSG && gsk_own(gsk, rec)) {

@@ -198,6 +198,7 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	ev->consumed = &read;
 	if (!list_empty(&read))
 		gsk_run_step(gn, now, ev);
+	ev->consumed = NULL;
 }
 
 /* @now is read once under the lock for all that is done under it. */

@@ -204,7 +204,7 @@ static bool gsk_send_vain(struct gsk_sock *gsk, struct gsk_send *send)
 	if (!send->own_full && !(readers && gsk->n_others))
 		return false;
 	if (!gsk->vain &&
-	    (time_before(jiffies, gsk->next_at + GSK_PATIENCE) ||
+	    (time_before64(get_jiffies_64(), gsk->next_at + GSK_PATIENCE) ||
 	     time_before(jiffies, send->began + GSK_PATIENCE)))
 		return false;
 	gsk->vain = true;

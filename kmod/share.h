@@ -22,7 +22,7 @@
  * @since: when it began, any unit
  */
 struct gsk_turn {
-	u32 nr;
+	u64 nr;
 	u32 nodes;
 	u32 before;
 	unsigned long since;
@@ -34,7 +34,7 @@ struct gsk_turn {
  * @left: datagrams it may still send then
  */
 struct gsk_share {
-	u32 nr;
+	u64 nr;
 	int left;
 };
 

@@ -106,7 +106,7 @@ void gsk_slow_reader(struct timer_list *t)
 	if (gsk->slow && !held)
 		gsk->slow_from = jiffies;
 	if (gsk->slow && time_after_eq(jiffies, gsk->slow_from + most) &&
-	    time_after_eq(jiffies, gsk->next_at + most))
+	    time_after_eq64(get_jiffies_64(), gsk->next_at + most))
 		gsk_slow_act(gsk);
 	if (most && gsk->n_others && !gsk->overrun)
 		gsk_queue_watch(gsk);

@@ -380,6 +380,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	if (sock->type == SOCK_DGRAM)
 		gsk->props = gsk_lossy_props;
 	gsk->loopback = true;
+	gsk->wake_gen = GSK_GEN_FIRST;
 	INIT_LIST_HEAD(&gsk->in_grp);
 	INIT_LIST_HEAD(&gsk->evict);
 	INIT_LIST_HEAD(&gsk->deferred);

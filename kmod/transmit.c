@@ -70,7 +70,7 @@ static struct gsk_share *gsk_tx_share(struct gsk_bearers *b)
 	struct gsk_turn *turn = this_cpu_ptr(&gsk_turns);
 	struct gsk_share *share = this_cpu_ptr(b->share);
 
-	if (time_after(jiffies, turn->since + GSK_TURN_MAX))
+	if (jiffies - turn->since > GSK_TURN_MAX)
 		gsk_turn_next(turn, jiffies);
 	gsk_share_left(turn, share);
 	return share;

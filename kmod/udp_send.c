@@ -152,7 +152,7 @@ static void gsk_udp_cut_off(struct gsk_net *gn, struct gsk_peer *peer, bool cut)
 	if (READ_ONCE(peer->cut) == cut)
 		return;
 	WRITE_ONCE(peer->cut, cut);
-	peer->way_until = jiffies;
+	peer->way_until = 0;
 	/* As in gsk_udp_mtu(). */
 	WRITE_ONCE(gn->mtu_due, 1);
 	queue_work(gsk_wq, &gn->work);

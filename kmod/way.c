@@ -75,9 +75,9 @@ struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer)
 	if (n < 2)
 		return one;
 	if (!peer->way || !gsk_way_fits(peer->way, peer) ||
-	    time_after_eq(jiffies, peer->way_until)) {
+	    time_after_eq64(get_jiffies_64(), peer->way_until)) {
 		peer->way = gsk_way_choose(b, peer);
-		peer->way_until = jiffies + GSK_WAY_KEEP;
+		peer->way_until = get_jiffies_64() + GSK_WAY_KEEP;
 	}
 	return peer->way;
 }

@@ -91,6 +91,21 @@ static void test_share_idle(void **state)
 	assert_int_equal(send(&turn, &a, 1000), GSK_SHARE_ALL / 2);
 }
 
+/* A node that sends for the first time gets its share, also after 2^32 turns. */
+static void test_share_wrap(void **state)
+{
+	struct gsk_turn turn = { .nr = U32_MAX - 1 };
+	int i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		struct gsk_share fresh = {};
+
+		assert_int_equal(send(&turn, &fresh, 1000), GSK_SHARE_ALL);
+		gsk_turn_next(&turn, i);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -98,6 +113,7 @@ int main(void)
 		cmocka_unit_test(test_share_greedy),
 		cmocka_unit_test(test_share_crowd),
 		cmocka_unit_test(test_share_idle),
+		cmocka_unit_test(test_share_wrap),
 	};
 
 	return cmocka_run_group_tests_name("share", tests, NULL, NULL);
