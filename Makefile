@@ -246,6 +246,13 @@ endef
 $(foreach k,$(HOST) $(KERNELS) $(BUILD_KERNELS) $(DEBUG_KERNELS) $(NEWEST_KERNELS), \
 	$(eval $(call module_rule,$(k))))
 
+# For guests whose processors run in parallel.
+$(B)/%/int3/stale_int3.ko: $(wildcard selftests/vm/int3/*) $(B)/kernels/%/release
+	@mkdir -p $(@D)
+	@cp selftests/vm/int3/* $(@D)
+	+@$(call kbuild,$*) M=$(top)/$(@D) W=1 KCFLAGS=-Werror modules \
+		>$(@D).log 2>&1 || { cat $(@D).log; exit 1; }
+
 # For check-debug: a module that makes allocations fail, and the list of all
 # places where gsock allocates memory.
 failsite := $(wildcard selftests/debug/failsite/*)
@@ -554,8 +561,11 @@ VMDEPS := $(B)/kernels/$(VMKERNEL)/release lib tools $(VMTESTS)
 ifneq ($(VMLOAD),0)
 VMDEPS += $(B)/$(VMKERNEL)/gsock.ko
 endif
+ifeq ($(VMICOUNT)$(filter 1,$(VMSMP))$(filter arm64 $(DEBUG_KERNELS),$(VMKERNEL)),)
+VMDEPS += $(B)/$(VMKERNEL)/int3/stale_int3.ko
+endif
 export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD \
-	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMNET VMIN VMPID
+	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMNET VMIN VMPID VMPROGRAMS
 vm:
 	@mkdir -p $(B)
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \

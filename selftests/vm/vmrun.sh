@@ -12,6 +12,7 @@
 # the host.
 # VMNET: a network card, as QEMU's option -nic takes it. VMIN: a file that the
 # guest reads as /dev/ttyS1. VMPID: a file for the process id of QEMU.
+# VMPROGRAMS: the programs of build/bin that the guest gets, as patterns; all by default.
 set -euo pipefail
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -22,7 +23,7 @@ kdir=$build/kernels/$ver
 vmdir=$build/vm
 mkdir -p "$vmdir"
 release=$(cat "$kdir/release")
-base=$vmdir/base-$ver.cpio.gz
+base=$vmdir/base-$ver.cpio
 modules="veth bridge dummy sch_netem sch_tbf sch_ingress cls_flower cls_u32
 	act_gact udp_tunnel ip6_udp_tunnel tipc virtio_pci virtio_net"
 # The host's programs do not run in the arm64 guest, which has static ones instead.
@@ -49,8 +50,9 @@ put_libraries() {
 		grep -o '/[^ ]*' | grep -v "^$build" || true)
 }
 
+# Nothing is compressed, since the emulator would take seconds to undo that.
 pack() {
-	(cd "$1" && find . -print0 | cpio -0 -o -H newc --quiet | gzip -1)
+	(cd "$1" && find . -print0 | cpio -0 -o -H newc --quiet)
 }
 
 put_tools() {
@@ -86,7 +88,12 @@ make_base() {
 	while read -r p; do
 		mkdir -p "$root$(dirname "$p")"
 		cp "$kdir$p" "$root$p"
+		[[ $p != *.xz ]] || xz -d "$root$p"
+		# Checking type information and signatures takes a third of a boot. objcopy
+		# drops both, if it knows the architecture.
+		objcopy --remove-section=.BTF "$root${p%.xz}" 2>/dev/null || true
 	done <"$root/mods"
+	sed -i 's/\.xz$//' "$root/mods"
 	cp "$top/selftests/vm/init" "$root/init"
 	chmod 755 "$root/init"
 	pack "$root" >"$base.$$"
@@ -96,13 +103,16 @@ make_base() {
 
 # The part of the initramfs that changes: our own files and the command.
 make_ours() {
-	local root=$1 f
+	local root=$1 f programs
 	mkdir -p "$root"/{lib,root,usr/bin,usr/lib}
 	[ "${VMLOAD:-1}" = 0 ] || cp "$build/$ver/gsock.ko" "$root/lib/gsock.ko"
 	if [ -d "$bin" ]; then
-		cp -L "$bin"/* "$root/usr/bin/"
-		put_libraries "$root" "$bin"/*
+		# shellcheck disable=SC2086 # The patterns are to be expanded.
+		mapfile -t programs < <(cd "$bin" && realpath -s ${VMPROGRAMS:-*})
+		cp -L "${programs[@]}" "$root/usr/bin/"
+		put_libraries "$root" "${programs[@]}"
 	fi
+	[ -z "$one_by_one" ] || cp "$build/$ver/int3/stale_int3.ko" "$root/lib/"
 	if [ "$ver" != arm64 ] && [ -e "$build/guest/gsockctl" ] &&
 		[ -z "$(find "$build"/obj/{tools,lib} -newer "$build/guest/gsockctl")" ]; then
 		cp "$build/guest/gsockctl" "$root/usr/bin/"
@@ -221,10 +231,15 @@ kcsan) accel=tcg,thread=single ;;
 esac
 [ -z "$icount" ] ||
 	accel=tcg,thread=single clock=(-icount "shift=$icount,sleep=off")
+# With a thread for each processor, QEMU may miss the kernel's changes to its own code
+# ("Oops: int3"). So the kernel boots on one processor, and init starts the others when
+# it has loaded int3/stale_int3.c.
+one_by_one=
+[[ $accel != *multi || ${VMSMP:-$smp} = 1 || $ver = arm64 ]] ||
+	one_by_one='maxcpus=1 noreplace-smp'
 mkdir "$tmp/ours"
 make_ours "$tmp/ours"
-pack "$tmp/ours" >"$tmp/ours.gz"
-cat "$base" "$tmp/ours.gz" >"$tmp/initrd"
+{ cat "$base" && pack "$tmp/ours"; } >"$tmp/initrd"
 
 # QEMU translates code anew for each address that it runs at, so programs start much
 # faster at fixed addresses. Clearing pages and testing ciphers is slow there, too.
@@ -250,20 +265,12 @@ boot() {
 		-chardev "file,id=status,path=$tmp/status" \
 		-chardev "file,id=out,path=$vmdir/$name.out" \
 		-monitor none -kernel "$kdir/vmlinuz" -initrd "$tmp/initrd" \
-		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check ${VMAPPEND:-}" \
+		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check $one_by_one ${VMAPPEND:-}" \
 		<"${VMIN:-/dev/null}"
 }
 
-# On a busy host the kernel may crash early ("Oops: int3"). It patches its own
-# code while it boots, and the other emulated processor may run an instruction
-# that has just been replaced. If the guest ended before its first process began
-# nothing of ours has run, and it is booted again.
 rc=0
-for _ in 1 2 3; do
-	boot || rc=$?
-	if [ $rc != 0 ] || grep -q vm-begun "$tmp/status"; then break; fi
-	echo "vm: the kernel did not boot; trying again" >&2
-done
+boot || rc=$?
 [ -z "${VMVERBOSE:-}" ] || cat "$kmsg" >&2
 grep -o 'vm: processor .* stood still.* s' "$kmsg" |
 	sed 's/$/: the host has not run the emulator/' >&2 || true

@@ -1,0 +1,23 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# static_keys.sh [SECONDS]: runs in a guest with two processors. One switches the static
+# keys of the allocators' tracepoints while the other runs that code, until the emulator
+# has kept a stale translation. Without int3/stale_int3.c the kernel then dies with
+# "Oops: int3". Prints TAP.
+set -u
+name='the kernel survives a stale translation'
+mount -t tracefs tracefs /sys/kernel/tracing || exit
+cd /sys/kernel/tracing && echo 0 >tracing_on || exit
+taskset -c 1 bash -c 'while :; do (:); done' &
+taskset -p 1 $$ >/dev/null || exit
+echo 1..1
+for ((n = 1; SECONDS < ${1:-120}; n++)); do
+	echo $((n % 2)) >events/kmem/enable || exit
+	dmesg | grep 'stale translation' || continue
+	# The other processor has to get past that instruction, and end the loop.
+	kill $! && wait
+	echo "ok 1 - $name"
+	exit
+done
+kill $!
+echo "ok 1 - $name # SKIP none has occurred in $n rounds"
