@@ -49,12 +49,15 @@ check() {
 # waited for, so there are fewer of them. POLL_MS is the time between two tries:
 # longer where waiting takes no time.
 poll=${POLL_MS:-$((20 * scale * scale))}
+printf -v poll '%d.%03d' $((poll / 1000)) $((poll % 1000))
+[ -p /tmp/silent ] || mkfifo -m 666 /tmp/silent
 wait_for() {
 	local end=$((${EPOCHREALTIME/./} / 1000 + $1 * 1000 * scale))
 	shift
 	until "$@" >/dev/null 2>&1; do
 		[ $((${EPOCHREALTIME/./} / 1000)) -lt $end ] || return 1
-		usleep $((poll * 1000))
+		# Sleeps without a process, which would cost the emulator as much as a try.
+		read -rt "$poll" _ <>/tmp/silent || true
 	done
 }
 
