@@ -440,10 +440,12 @@ $(B)/unit/engine.a: $(unit_obj)
 
 # A test with "unit: standalone" in its first lines includes the sources that it
 # needs.
-$(B)/unit/%: selftests/unit/%.c $(B)/unit/engine.a $(engine_hdr) $(unit_hdr) $(shim_src) $(sim_src) $(wildcard tools/*.[ch]) $(B)/deps.stamp
+unit_alone := $(patsubst selftests/unit/%.c,$(B)/unit/%, \
+	$(shell grep -l 'unit: standalone' $(unit_src)))
+$(filter-out $(unit_alone),$(unit_bin)): $(B)/unit/engine.a
+$(B)/unit/%: selftests/unit/%.c $(engine_src) $(engine_hdr) $(unit_hdr) $(shim_src) $(sim_src) $(wildcard tools/*.[ch]) $(B)/deps.stamp
 	@mkdir -p $(@D)
-	@if head -n 3 $< | grep -q 'unit: standalone'; then src='$(shim_src)'; else src=$(B)/unit/engine.a; fi; \
-	$(CC) $(SAN) $(WARN) $(UNIT_INC) $< $$src -o $@ -lcmocka
+	@$(CC) $(SAN) $(WARN) $(UNIT_INC) $< $(or $(filter %.a,$^),$(shim_src)) -o $@ -lcmocka
 
 # All programs of the tests that run on this machine.
 tests: $(unit_bin) $(B)/sim $(B)/sim-slices $(B)/sim-asan $(B)/sim-faults $(B)/judge
@@ -470,20 +472,27 @@ $(B)/cost/cost: selftests/unit/cost.c $(wildcard selftests/unit/unit_*.c) \
 
 SIM_INC := -Iselftests/sim -Iselftests/judge
 sim_dep := $(sim_src) $(wildcard selftests/sim/*.h selftests/judge/*.h) $(engine_src) $(engine_hdr) $(shim_src)
-# sim_rule NAME,FLAGS[,SOURCES]: a simulator, with objects of its own
+# sim_rule NAME,FLAGS[,SOURCES[,OBJECTS]]: a simulator, from sources that it compiles
+# itself and from objects of other programs
 define sim_rule
 $(B)/obj/$(1)/%.o: %.c $(filter %.h,$(sim_dep))
 	@mkdir -p $$(@D)
 	@$(CC) $(2) $(WARN) $(ENGINE_INC) $(SIM_INC) -c $$< -o $$@
-$(B)/$(1): $(patsubst %.c,$(B)/obj/$(1)/%.o,$(or $(3),$(filter %.c,$(sim_dep))))
+$(B)/$(1): $(patsubst %.c,$(B)/obj/$(1)/%.o,$(or $(3),$(filter %.c,$(sim_dep)))) $(4)
 	$(CC) $(2) $$^ -o $$@
 endef
 # sim-long runs for hours: link-time optimization saves a quarter of them.
-$(eval $(call sim_rule,sim,-O2 -g -flto=auto $(COST_CPU)))
+SIM_CFLAGS := -O2 -g -flto=auto $(COST_CPU)
+$(eval $(call sim_rule,sim,$(SIM_CFLAGS)))
 # Opens one group of an epoch in each step, so that everything happens that can
 # happen between two groups.
-$(eval $(call sim_rule,sim-slices,-O2 -g -DGPE_OPEN_SLICE=1))
-$(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1))
+slice_src := $(shell grep -l GPE_OPEN_SLICE $(filter %.c,$(sim_dep)))
+$(eval $(call sim_rule,sim-slices,$(SIM_CFLAGS) -DGPE_OPEN_SLICE=1,$(slice_src), \
+	$(patsubst %.c,$(B)/obj/sim/%.o,$(filter-out $(slice_src),$(filter %.c,$(sim_dep))))))
+$(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1, \
+	$(sort $(slice_src) $(filter-out $(judge_src),$(sim_src))), \
+	$(patsubst %.c,$(B)/unit/obj/%.o, \
+		$(filter-out $(slice_src),$(engine_src) $(shim_src) $(judge_src)))))
 # A copy of the engine with its deliberate faults.
 faults_src := $(engine_src:kmod/engine/%=$(B)/faults/engine/%)
 $(B)/faults/stamp: $(engine_src) $(engine_hdr) selftests/sim/faults.patch selftests/sim/faults.sh
