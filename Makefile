@@ -52,13 +52,20 @@ PACKAGES_TEST := gcc-multilib libelf-dev bc flex bison kmod cpio xz-utils \
 	sim sim-slices sim-asan sim-big sim-pauses sim-self sim-long sim-faults \
 	sim-mutants judge-py \
 	model vm check demo play static judge judges clean install figures check-long \
-	sim-scenes check-debug two-guests tests layers cost
+	sim-scenes check-all check-list check-debug two-guests tests layers cost
 all: module lib tools
 
 help:
 	@echo 'make demo                three nodes in one guest, logs compared'
 	@echo 'make play                three nodes in one guest, a prompt on each'
-	@echo 'make check               every test; ends with N passed, N failed'
+	@echo 'make check               each functional test once, and a smoke test on the oldest'
+	@echo '                         and the newest kernel; ends with N passed, N failed'
+	@echo 'make check T=PATTERN     only the tests whose names match this regular expression,'
+	@echo '                         as T=test_cluster or T=unit/; builds only what they need'
+	@echo 'make check-all           adds all kernels, architectures and configurations,'
+	@echo '                         mutants, models, check-long and check-debug. Takes hours;'
+	@echo '                         omits what has passed on the same tree. T=PATTERN'
+	@echo 'make check-list          the names of the tests; T=PATTERN'
 	@echo 'make check-long          half an hour of chaos, 10 minutes of full load,'
 	@echo '                         and large states, on each kernel; SEED= CHAOS_SECONDS='
 	@echo '                         LOAD_SECONDS='
@@ -375,7 +382,6 @@ uninstall:
 	@rm -f $(DESTDIR)$(PYTHONDIR)/__pycache__/gsock.*.pyc
 	@rm -r $(to)
 
-# Not a part of `make check`, since it takes some minutes.
 dkms-test: $(B)/deps-build.stamp
 	@$(call packages,debootstrap)
 	@selftests/dkms.sh
@@ -558,7 +564,6 @@ GOOD ?= 1000
 judges: $(B)/judge $(B)/sim $(B)/sim-faults
 	@GOOD=$(GOOD) selftests/judge-py/agree.sh $^ $(MUTANTS)
 
-# Not a part of `make check`, since it takes some minutes.
 model: $(B)/deps.stamp
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model
 
@@ -622,15 +627,22 @@ static: $(B)/linux/stamp
 layers: $(unit_obj) $(B)/6.1/gsock.ko
 	@selftests/check-layers.sh $(B)
 
+# selftests/suite.py lists the tests. A T of the environment is not meant for them.
+check check-all check-list: export CHECK_PATTERN := \
+	$(if $(filter command,$(origin T)),$(value T))
 check: $(B)/deps.stamp
-	@selftests/check.sh
+	@selftests/check.py -- "$$CHECK_PATTERN"
+check-all: $(B)/deps.stamp
+	@selftests/check.py --all -- "$$CHECK_PATTERN"
+check-list:
+	@selftests/check.py --list -- "$$CHECK_PATTERN"
 
 check-long: export KERNELS := $(KERNELS)
 check-long: $(B)/deps.stamp $(B)/judge
 	@selftests/check-long.sh
 
-check-debug: $(B)/deps.stamp $(B)/judge
-	@selftests/debug/check.sh
+check-debug: $(B)/deps.stamp
+	@selftests/check.py --all '^(kasan|kcsan)/'
 
 clean:
 	rm -rf $(B)

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# guest.sh COMMAND...: runs the tests in a guest of check.sh. After COMMAND the
+# guest.sh COMMAND...: runs the tests in a guest of `make check-debug`. After COMMAND the
 # module is unloaded; then kmemleak, in a kernel that has it, must find nothing.
 # Prints the TAP of the command, and of these two checks. One look at the end is
 # enough, though it takes a minute: memory that was lost before is still lost

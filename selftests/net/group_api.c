@@ -3,6 +3,8 @@
  * The socket interface on one node: calls, errors, views, order, waiting and
  * flow control, as uapi/linux/group.h promises them. No test sleeps: every wait
  * is a poll with a deadline.
+ *
+ * check: VMICOUNT= VMSMP=2
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,31 +1,29 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs the tests of the guest, one after the other: run.sh [[-x] NAME...]
-# Without a name it runs all of them, with -x all but those named. Prints the
-# TAP of each, and fails if one of them has failed.
+# Runs tests of the guest, one after the other: run.sh [NAME...]
+# Without a name it runs group_api and all scripts. Prints the TAP of each between
+# two marks, which selftests/check.py reads, and fails if one of them has failed.
 status=0
 cd /selftests/net || exit
 
-# run COMMAND...: runs a test and prints how long it took.
-run() {
-	local began=$SECONDS
-	echo "# $*"
-	"$@" || status=1
-	echo "# $*: $((SECONDS - began)) s"
+# busy: sets $ticks to the time that the processors have worked, in hundredths of a
+# second. This is what a test costs the emulator.
+busy() {
+	local user nice system irq softirq
+	read -r _ user nice system _ _ irq softirq _ </proc/stat
+	ticks=$((user + nice + system + irq + softirq))
 }
 
-all=(group_api test_*.sh)
-but=
-if [ "${1-}" = -x ]; then
-	but=" $* "
-	set --
-fi
-[ $# -gt 0 ] || set -- "${all[@]}"
+[ $# -gt 0 ] || set -- group_api test_*.sh
 for t in "$@"; do
-	[[ $but != *" $t "* ]] || continue
+	busy
+	began=$SECONDS before=$ticks rc=0
+	echo "# begin $t"
 	case $t in
-	*.sh) run bash "/selftests/net/$t" ;;
-	*) run "$t" ;;
-	esac
+	*.sh) bash "/selftests/net/$t" ;;
+	*) "$t" ;;
+	esac || rc=$? status=1
+	busy
+	echo "# end $t: status $rc, $((SECONDS - began)) s, busy for $(((ticks - before) / 100)) s"
 done
 exit $status

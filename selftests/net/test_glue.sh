@@ -3,6 +3,7 @@
 # Tests the module as a part of the system: its parameter, loading and
 # unloading, namespaces that come and go, what is seen in each of them, many
 # groups. Prints TAP. At the end the module is loaded, as it was before.
+# check: VMICOUNT= VMSMP=2
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -1,0 +1,242 @@
+# SPDX-License-Identifier: GPL-2.0
+"""The table of all tests. check.py runs it; `make check-list` prints the names.
+
+These files are tests without an entry here:
+  unit/test_*.c   a unit test
+  net/test_*.sh   a script for the guest
+  net/group_*.c   a program for the guest, unless a script or an entry runs it
+A guest has one processor and counted time. To change that, put a line such as
+"check: VMICOUNT=0" or "check: VMICOUNT= VMSMP=2" into the file's first comment.
+"check: extended" leaves the test to `make check-all`.
+
+The order of the table is the order of building and starting: long tests come first,
+so that short ones fill the processors at the end.
+"""
+import re
+from dataclasses import replace
+from pathlib import Path
+
+from check import Test
+
+# `make check` runs the guest's tests on MAIN, and only SMOKE on the OTHERS.
+MAIN = '6.12'
+OTHERS = ('6.1', 'newest')
+SMOKE = ('group_api', 'test_socket')
+REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
+# The module is only built for these.
+CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
+
+# Counted time: the guest's clock counts its instructions. Other work on the host
+# makes nothing late, and waiting takes no time.
+COUNTED = {'VMICOUNT': '2', 'VMSMP': '1'}
+# Two processors that run at the same time, by the host's clock.
+PARALLEL = {'VMICOUNT': '', 'VMSMP': '2'}
+
+NET = Path('selftests/net')
+PROGRAMS = {p.stem for d in (NET, 'selftests/bench', 'tools/examples')
+            for p in Path(d).glob('*.c')}
+PROGRAMS |= {'group_layout32', 'gsockctl.bash', 'judge', 'readme', 'sim'}
+
+
+def words(command):
+    """The words of a guest's command, and of the scripts that it runs or sources."""
+    scripts = {p.name: p for p in Path('selftests').glob('*/*.sh') if p.name != 'run.sh'}
+    scripts.update((p.name, p) for p in NET.glob('*.py'))
+    found, texts = set(), [command]
+    while texts:
+        new = set(re.findall(r'\w+(?:\.\w+)?', texts.pop())) - found
+        found |= new
+        texts += [re.sub(r'(?m)^\s*#.*', '', scripts[w].read_text()) for w in new & set(scripts)]
+    return found
+
+
+def guest_needs(kernel, command, settings):
+    """The targets and the variables for a guest with just the programs that it uses."""
+    used = words(command)
+    programs = used & PROGRAMS
+    env = {'VMKERNEL': kernel, 'VMTESTS': '', 'VMTIMEOUT': '2400', **settings}
+    if 'python3' in used:
+        env['VMPYTHON'] = '1'
+    if any(w == 'readme' or w.startswith('man_') for w in used):
+        programs |= {'readme', 'man_*'}
+        env['VMFILES'] = ('build/readme.py ' + env.get('VMFILES', '')).strip()
+    env['VMPROGRAMS'] = ' '.join(sorted(programs | {'gsockctl'}))
+    needs = [f'build/kernels/{kernel}/release', f'build/{kernel}/gsock.ko', 'lib', 'tools',
+             'build/guest/gsockctl', *(f'build/bin/{p}' for p in sorted(programs - {'man_*'}))]
+    if not env['VMICOUNT'] and env['VMSMP'] != '1':
+        needs.append(f'build/{kernel}/int3/stale_int3.ko')
+    return ' '.join(needs), env
+
+
+def guest(kernel, name, run, settings, command='selftests/vm/vmrun.sh', needs='', **more):
+    """A test with a guest of its own, in which it runs `run`."""
+    targets, env = guest_needs(kernel, run, {**settings, 'RUN': run})
+    return Test(f'{kernel}/{name}', command, f'{targets} {needs}', env, limit=2500,
+                realtime=not env['VMICOUNT'], **more)
+
+
+def driver(name, command, script, settings, kernels=('6.1',), needs='', **more):
+    """A test whose command starts the guests itself, and has them run `script`."""
+    wanted = [guest_needs(k, script, settings) for k in kernels]
+    env = {key: wanted[0][1][key] for key in ('VMKERNEL', 'VMTESTS', 'VMPROGRAMS')}
+    return Test(name, command, ' '.join([w[0] for w in wanted] + [needs]), env,
+                realtime=not settings['VMICOUNT'], **more)
+
+
+def net_test(kernel, path):
+    """A file of selftests/net, which shares a guest with others."""
+    line = re.search(r'(?m)^[#/* ]+check: (.*?)[ */]*$', path.read_text()[:2000])
+    options = line[1].split() if line else []
+    settings = {**COUNTED, **dict(o.split('=', 1) for o in options if o != 'extended')}
+    realtime = not settings['VMICOUNT']
+    command = path.name if path.suffix == '.sh' else path.stem
+    needs, env = guest_needs(kernel, command, settings)
+    # Each look at a condition takes the guest's time, and waiting does not.
+    env['RUN'] = ('' if realtime else 'POLL_MS=400 ') + '/selftests/net/run.sh'
+    return Test(f'{kernel}/{path.stem}', command, needs, env, 'extended' in options, limit=2500,
+                realtime=realtime, shared=f'{kernel}/{"smp" if realtime else "guest"}')
+
+
+def own_guests(kernel):
+    """The tests that do not share a guest."""
+    out = f'build/vm/{kernel}-test_chaos.out'
+    return [
+        guest(kernel, 'test_chaos',
+              'CHAOS_KEEP=1 CHAOS_SECONDS=30 bash /selftests/net/test_chaos.sh',
+              PARALLEL, f'selftests/vm/vmrun.sh && selftests/judge-py/kept.sh build/judge {out}',
+              'build/judge'),
+        # One slow processor under full load.
+        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_STILL=100000 bash /selftests/net/load.sh',
+              {**COUNTED, 'VMICOUNT': '6'}, extended=True),
+        guest(kernel, 'many',
+              'POLL_MS=200 bash /selftests/net/many.sh && group_exit 4000 1000 && group_delay',
+              COUNTED, extended=True),
+    ]
+
+
+def net_files():
+    """The files of selftests/net that are tests and have no entry of their own."""
+    entries = ' '.join(t.env['RUN'] for t in own_guests(MAIN))
+    scripts = [p for p in Path('selftests').glob('*/*.sh') if p.name != 'run.sh']
+    helpers = words(' '.join([entries] + [p.name for p in scripts]))
+    programs = [p for p in NET.glob('group_*.c') if p.stem not in helpers or p.stem in SMOKE]
+    return sorted(programs) + sorted(p for p in NET.glob('test_*.sh') if p.name not in entries)
+
+
+def extended(tests):
+    return [replace(t, extended=True) for t in tests]
+
+
+def kernel_tests(kernel):
+    shared = [net_test(kernel, p) for p in net_files()]
+    return sorted(shared + own_guests(kernel), key=lambda t: not t.realtime)
+
+
+def smoke_tests(kernel, names):
+    """Tests in counted time, whatever their files ask for."""
+    files = [f'{n}.sh' if n.startswith('test_') else n for n in names]
+    return guest(kernel, 'smoke', f'POLL_MS=200 /selftests/net/run.sh {" ".join(files)}', COUNTED)
+
+
+def make(name, arguments, needs, **more):
+    return Test(name, f'make -s {arguments}', needs, **more)
+
+
+def host_tests():
+    sims = 'build/sim build/sim-faults'
+    mutants = 'VIEW_RANKS STAMP_OLD CAUSAL_FREE TOTAL_LOCAL MARK_EARLY STATE_TWO STATE_NONE'
+    return [
+        make('static', 'static', 'build/linux/stamp'),
+        make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
+        make('sim/scenes', 'sim-scenes SCENESEEDS=3', 'build/sim'),
+        make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim'),
+        make('judge/py', 'judge-py', ''),
+        make('sim/asan', 'sim-asan', 'build/sim-asan'),
+        make('sim/self', 'sim-self', sims),
+        make('sim/faults', 'sim-faults', 'build/sim-faults'),
+        make('judge/c', 'judge', f'build/judge {sims}'),
+        make('judge/agree', f'judges GOOD=20 MUTANTS="{mutants}"', f'build/judge {sims}'),
+        make('layers', 'layers', 'build/unit/engine.a build/6.1/gsock.ko'),
+        Test('install', 'selftests/check-install.sh', 'lib tools'),
+        Test('runner', 'selftests/test_check.py'),
+    ] + [
+        Test(f'unit/{p.stem}', f'build/unit/{p.stem}', f'build/unit/{p.stem}')
+        for p in sorted(Path('selftests/unit').glob('test_*.c'))
+    ] + extended([
+        make('cost', 'cost', 'build/cost/cost'),
+        make('coverage', 'coverage', ''),
+        make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
+        make('sim/more-scenes', 'sim-scenes SCENESEEDS=7 FIRST=4', 'build/sim'),
+        make('sim/slices', 'sim-slices SEEDS=300 FIRST=20001', 'build/sim-slices'),
+        make('sim/big', 'sim-big', 'build/sim'),
+        make('sim/mutants', 'sim-mutants', sims),
+        make('model', 'model', '', limit=7200),
+        make('dkms', 'dkms-test', '', limit=3600),
+    ])
+
+
+def driver_tests():
+    """Tests of the commands that start guests themselves."""
+    single = {**PARALLEL, 'VMSMP': '1'}
+    return [
+        driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
+               'build/judge'),
+        driver('play', 'selftests/play/check.sh', 'nodes.sh', PARALLEL),
+        driver('demo', 'make -s demo', 'scene.sh', COUNTED, needs='build/linux/stamp'),
+    ] + extended([
+        driver('newest/demo', 'make -s demo', 'scene.sh', COUNTED, ('newest',),
+               'build/linux/stamp'),
+        driver('figures', 'make -s figures SECONDS_EACH=0.2', 'figures.sh', COUNTED),
+        driver('vm/witness', 'selftests/vm/test_witness.sh', '', PARALLEL),
+        guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
+              {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
+        make('arm64/tests', 'test-arm64',
+             'build/kernels/arm64/release build/arm64/gsock.ko build/linux/stamp lib tools'),
+    ])
+
+
+def debug_guest(kernel, name, run, limit, files='', judged=False, **settings):
+    """A guest whose kernel looks for faults. vmrun.sh knows how to emulate these."""
+    poll = 2000 if kernel == 'kasan' else 500
+    command = 'selftests/vm/vmrun.sh'
+    if judged:
+        command += f' && selftests/judge-py/kept.sh build/judge build/vm/{kernel}-{name}.out'
+    env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
+           'VMFILES': f'selftests/debug build/readme.py {files}', **settings,
+           'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
+                  f'bash /root/debug/guest.sh {run}'}
+    needs = f'build/{kernel}/gsock.ko lib tools selftests bench build/judge'
+    if kernel == 'kasan':
+        needs += ' build/kasan/failsite/failsite.ko build/kasan/sites'
+    return Test(f'{kernel}/{name}', command, needs, env, limit=limit + 900,
+                realtime=kernel == 'kcsan')
+
+
+def debug_tests():
+    run = '/selftests/net/run.sh'
+    scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
+    return [
+        debug_guest('kasan', 'scripts', ' '.join([run] + scripts), 5400,
+                    'build/kasan/failsite/nolockdep.ko', judged=True),
+        # Each allocation of the module fails once.
+        debug_guest('kasan', 'walk',
+                    'bash /root/debug/walk.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
+                    'build/kasan/failsite/failsite.ko build/kasan/sites', VMSCARCE='1'),
+        # This guest has lockdep. The KCSAN kernel cannot run test_pieces.sh.
+        debug_guest('kasan', 'bearer', f'{run} group_api test_bearer.sh test_pieces.sh', 3600),
+        debug_guest('kcsan', 'scripts', run, 5400, judged=True),
+    ]
+
+
+def tests():
+    table = kernel_tests(MAIN) + driver_tests()
+    table += [smoke_tests(k, SMOKE) for k in OTHERS]
+    table += host_tests()
+    for kernel in OTHERS:
+        table += extended(kernel_tests(kernel))
+    table += extended(smoke_tests(k, ('group_api', 'test_cluster')) for k in REALTIME_KERNELS)
+    table += extended(Test(f'{k}/build', 'true', f'build/{k}/gsock.ko') for k in CONFIGURATIONS)
+    long = Test('long', 'make -s check-long', 'module-tests lib tools selftests build/judge ' +
+                ' '.join(f'build/{k}/int3/stale_int3.ko' for k in ('6.1', '6.12')),
+                limit=15000, realtime=True)
+    return table + extended([long] + debug_tests())
