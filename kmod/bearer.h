@@ -242,6 +242,7 @@ struct gsk_stranger {
  * @rx_empty: datagrams without a byte
  * @rx_csum: datagrams whose checksum was wrong
  * @rx_errors: ICMP errors about datagrams sent
+ * @rx_hdr: private copy of the header part that the engine parses; under gn->lock
  */
 struct gsk_bearers {
 	struct gsk_bearer bearer[GSK_BEARERS_MAX];
@@ -265,6 +266,7 @@ struct gsk_bearers {
 	atomic64_t rx_empty;
 	atomic64_t rx_csum;
 	atomic64_t rx_errors;
+	u8 rx_hdr[GPE_HDR_MAX];
 };
 
 /* ---- bearer.c ---- */

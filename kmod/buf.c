@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Payload buffers. A sender's bytes lie in order-0 pages, or in one small
- * allocation. Received bytes stay in their packet, unless that holds more than
- * four times as much memory: then they are copied.
+ * Payload buffers. The bytes lie in order-0 pages, or in one small allocation.
+ *
+ * Received payload is copied out of its packet, each message or fragment into a
+ * buffer of its own. A reference to the packet would not do. Its pages may
+ * belong to a local sender that can still write to them, and not all kernels
+ * mark such packets with SKBFL_SHARED_FRAG. And one unread byte would pin a GRO
+ * packet of 64 KiB.
  */
 #include <linux/err.h>
 #include <linux/mm.h>
@@ -13,32 +17,26 @@
 #include "gsk.h"
 #include "buf.h"
 
-/* Up to here a linear allocation is no larger than a page. */
-#define GSK_LINEAR_MAX 2048
 /* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
-
-enum gsk_buf_kind { GSK_BUF_LINEAR, GSK_BUF_PAGES, GSK_BUF_SKB };
 
 /**
  * struct gsk_buf - a payload buffer
  * @refs: engine, logs and transmit queues; freed with the last, in any context
- * @kind: where the bytes are
  * @len: bytes
  * @acct: the sender's account, which is charged until the message is stable;
  *	then NULL
  * @copies: of a message to some members: how many are not stable yet, besides
  *	one. Changes under the node's lock
- * @skb: GSK_BUF_SKB
- * @data: GSK_BUF_LINEAR: bytes; GSK_BUF_PAGES: pointers to pages
+ * @n_pages: pages that hold the bytes; 0 if @data holds them
+ * @data: the bytes, or pointers to their pages
  */
 struct gsk_buf {
 	refcount_t refs;
-	enum gsk_buf_kind kind;
 	u32 len;
 	struct gsk_acct *acct;
 	u32 copies;
-	struct sk_buff *skb;
+	u32 n_pages;
 	u8 data[] __aligned(8);
 };
 
@@ -147,13 +145,8 @@ static void gsk_buf_free(struct gsk_buf *buf)
 {
 	u32 i;
 
-	if (buf->kind == GSK_BUF_PAGES)
-		for (i = 0; i < DIV_ROUND_UP(buf->len, PAGE_SIZE); i++)
-			if (gsk_buf_pages(buf)[i])
-				put_page(gsk_buf_pages(buf)[i]);
-	if (buf->kind == GSK_BUF_SKB)
-		/* Drop monitors would count kfree_skb() as a loss. */
-		consume_skb(buf->skb);
+	for (i = 0; i < buf->n_pages; i++)
+		put_page(gsk_buf_pages(buf)[i]);
 	gsk_buf_uncharge(buf);
 	kfree(buf);
 	gsk_count_destroyed(GSK_OBJ_BUF);
@@ -170,183 +163,102 @@ void gpe_buf_put(void *buf)
 		gsk_buf_free(buf);
 }
 
-static struct gsk_buf *gsk_buf_new(enum gsk_buf_kind kind, u32 len,
-				   size_t data, gfp_t gfp)
+/* A buffer for @len bytes, with one reference; NULL without memory. */
+static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 {
-	struct gsk_buf *buf = kmalloc(struct_size(buf, data, data), gfp);
+	bool linear = sizeof(struct gsk_buf) + len <= PAGE_SIZE;
+	u32 n = linear ? 0 : DIV_ROUND_UP(len, PAGE_SIZE);
+	struct gsk_buf *buf;
 
+	buf = kmalloc(sizeof(*buf) + (linear ? len : n * sizeof(void *)), gfp);
 	if (!buf)
 		return NULL;
-	refcount_set(&buf->refs, 1);
-	buf->kind = kind;
-	buf->len = len;
-	buf->acct = NULL;
-	buf->copies = 0;
-	buf->skb = NULL;
+	*buf = (struct gsk_buf){ .refs = REFCOUNT_INIT(1), .len = len };
 	gsk_count_created(GSK_OBJ_BUF);
+	for (; buf->n_pages < n; buf->n_pages++) {
+		gsk_buf_pages(buf)[buf->n_pages] = alloc_page(gfp);
+		if (!gsk_buf_pages(buf)[buf->n_pages]) {
+			gsk_buf_free(buf);
+			return NULL;
+		}
+	}
 	return buf;
 }
 
-static int gsk_buf_fill(struct gsk_buf *buf, struct iov_iter *from)
+/*
+ * The address of the byte at offset @at. *@n is set to the number of bytes that
+ * are contiguous from there, up to offset @end. No page is in high memory.
+ */
+static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
 {
-	struct page **pages = gsk_buf_pages(buf);
-	u32 i, n = DIV_ROUND_UP(buf->len, PAGE_SIZE);
-
-	for (i = 0; i < n; i++) {
-		size_t part = min_t(size_t, PAGE_SIZE,
-				    buf->len - i * PAGE_SIZE);
-
-		pages[i] = alloc_page(GSK_GFP_USER | buf->acct->account);
-		if (!pages[i])
-			return -ENOMEM;
-		if (copy_page_from_iter(pages[i], 0, part, from) != part)
-			return -EFAULT;
-	}
-	return 0;
+	*n = end - at;
+	if (!buf->n_pages)
+		return buf->data + at;
+	*n = min_t(u32, *n, PAGE_SIZE - offset_in_page(at));
+	return page_address(gsk_buf_pages(buf)[at >> PAGE_SHIFT]) +
+	       offset_in_page(at);
 }
 
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 				  struct gsk_acct *acct)
 {
-	u32 n = DIV_ROUND_UP(len, PAGE_SIZE);
-	bool linear = len <= GSK_LINEAR_MAX;
-	struct gsk_buf *buf;
-	int err = 0;
+	struct gsk_buf *buf = gsk_buf_new(len, GSK_GFP_USER | acct->account);
+	u32 at, n;
 
-	buf = gsk_buf_new(linear ? GSK_BUF_LINEAR : GSK_BUF_PAGES, len,
-			  linear ? len : n * sizeof(struct page *),
-			  GSK_GFP_USER | acct->account);
 	if (!buf) {
 		gsk_acct_uncharge(acct, len);
 		return ERR_PTR(-ENOMEM);
 	}
 	refcount_inc(&acct->refs);
 	buf->acct = acct;
-	if (linear) {
-		if (!copy_from_iter_full(buf->data, len, from))
-			err = -EFAULT;
-	} else {
-		memset(buf->data, 0, n * sizeof(struct page *));
-		err = gsk_buf_fill(buf, from);
+	for (at = 0; at < len; at += n) {
+		u8 *to = gsk_buf_at(buf, at, len, &n);
+
+		if (!copy_from_iter_full(to, n, from)) {
+			gpe_buf_put(buf);
+			return ERR_PTR(-EFAULT);
+		}
 	}
-	if (!err)
-		return buf;
-	gpe_buf_put(buf);
-	return ERR_PTR(err);
+	return buf;
 }
 
-const skb_frag_t *gsk_skb_frag(const struct sk_buff *skb, u32 *off, u32 len)
+void *gpe_buf_from_packet(void *skb, u32 *off, u32 len)
 {
-	int i;
+	struct gsk_buf *buf = gsk_buf_new(len, GFP_ATOMIC | __GFP_NOWARN);
+	u32 at, n;
 
-	if (*off < skb_headlen(skb))
-		return NULL;
-	*off -= skb_headlen(skb);
-	for (i = 0; i < skb_shinfo(skb)->nr_frags; i++) {
-		const skb_frag_t *frag = &skb_shinfo(skb)->frags[i];
+	for (at = 0; buf && at < len; at += n) {
+		u8 *to = gsk_buf_at(buf, at, len, &n);
 
-		if (*off + len <= skb_frag_size(frag))
-			return frag;
-		if (*off < skb_frag_size(frag))
+		if (skb_copy_bits(skb, *off + at, to, n)) {
+			gpe_buf_put(buf);
 			return NULL;
-		*off -= skb_frag_size(frag);
+		}
 	}
-	return NULL;
-}
-
-bool gsk_buf_pins(const struct sk_buff *skb)
-{
-	return skb->truesize / 4 > skb->len;
-}
-
-struct gsk_buf *gsk_buf_from_skb(struct sk_buff *skb)
-{
-	struct gsk_buf *buf = gsk_buf_new(GSK_BUF_SKB, skb->len, 0,
-					  GFP_ATOMIC | __GFP_NOWARN);
-
-	if (buf)
-		buf->skb = skb_get(skb);
+	*off = 0;
 	return buf;
 }
 
-struct gsk_buf *gsk_buf_copy_skb(const struct sk_buff *skb, u32 off, u32 len)
+void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len)
 {
-	struct gsk_buf *buf = gsk_buf_new(GSK_BUF_LINEAR, len, len,
-					  GFP_ATOMIC | __GFP_NOWARN);
+	u32 at, n;
 
-	if (buf && skb_copy_bits(skb, off, buf->data, len)) {
-		gpe_buf_put(buf);
-		buf = NULL;
-	}
-	return buf;
-}
+	for (at = 0; at < len; at += n) {
+		const u8 *from = gsk_buf_at(buf, off + at, off + len, &n);
 
-void gsk_buf_copy(void *b, u32 off, void *dst, u32 len)
-{
-	struct gsk_buf *buf = b;
-	u32 at = off, end = off + len;
-
-	switch (buf->kind) {
-	case GSK_BUF_LINEAR:
-		memcpy(dst, buf->data + off, len);
-		break;
-	case GSK_BUF_SKB:
-		WARN_ON_ONCE(skb_copy_bits(buf->skb, off, dst, len));
-		break;
-	case GSK_BUF_PAGES:
-		while (at < end) {
-			u32 in = at & ~PAGE_MASK;
-			u32 n = min_t(u32, PAGE_SIZE - in, end - at);
-
-			memcpy_from_page(dst + (at - off),
-					 gsk_buf_pages(buf)[at >> PAGE_SHIFT],
-					 in, n);
-			at += n;
-		}
-		break;
+		memcpy(dst + at, from, n);
 	}
 }
 
-/*
- * Most datagrams lie in one piece of their packet. To copy from its page costs
- * half as much as skb_copy_datagram_iter(), which serves for the others.
- */
-static int gsk_skb_to_user(const struct sk_buff *skb, u32 off, u32 len,
-			   struct iov_iter *to)
+int gsk_buf_to_user(void *buf, u32 off, u32 len, struct iov_iter *to)
 {
-	u32 in = off;
-	const skb_frag_t *frag = gsk_skb_frag(skb, &in, len);
-	struct page *page = frag ? skb_frag_page(frag) : NULL;
+	u32 at, n;
 
-	if (!page)
-		return skb_copy_datagram_iter(skb, off, to, len);
-	in += skb_frag_off(frag);
-	return copy_page_to_iter(page, in, len, to) == len ? 0 : -EFAULT;
-}
+	for (at = 0; at < len; at += n) {
+		const u8 *from = gsk_buf_at(buf, off + at, off + len, &n);
 
-int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
-{
-	struct gsk_buf *buf = b;
-	u32 at = off, end = off + len;
-
-	switch (buf->kind) {
-	case GSK_BUF_LINEAR:
-		return copy_to_iter(buf->data + off, len, to) == len ? 0 :
-								       -EFAULT;
-	case GSK_BUF_SKB:
-		return gsk_skb_to_user(buf->skb, off, len, to);
-	case GSK_BUF_PAGES:
-		while (at < end) {
-			u32 in = at & ~PAGE_MASK;
-			u32 n = min_t(u32, PAGE_SIZE - in, end - at);
-
-			if (copy_page_to_iter(
-				    gsk_buf_pages(buf)[at >> PAGE_SHIFT], in,
-				    n, to) != n)
-				return -EFAULT;
-			at += n;
-		}
-		return 0;
+		if (copy_to_iter(from, n, to) != n)
+			return -EFAULT;
 	}
-	return -EFAULT;
+	return 0;
 }

@@ -60,20 +60,6 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 				  struct gsk_acct *acct);
 /* The engine is going to send @n copies of it: each is stable for itself. */
 void gsk_buf_copies(struct gsk_buf *buf, u32 n);
-/*
- * The piece behind a packet's head that holds @len bytes from *@off on, or NULL:
- * they lie in the head or in several pieces. *@off: out, where in that piece.
- */
-const skb_frag_t *gsk_skb_frag(const struct sk_buff *skb, u32 *off, u32 len);
-/* Does a received packet hold more memory than four times its bytes? */
-bool gsk_buf_pins(const struct sk_buff *skb);
-/*
- * A buffer around a received packet, with the same offsets; NULL without
- * memory.
- */
-struct gsk_buf *gsk_buf_from_skb(struct sk_buff *skb);
-/* A copy of a part of a packet, with offset 0; NULL without memory. */
-struct gsk_buf *gsk_buf_copy_skb(const struct sk_buff *skb, u32 off, u32 len);
 void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len);
 /* 0 or -EFAULT. */
 int gsk_buf_to_user(void *buf, u32 off, u32 len, struct iov_iter *to);

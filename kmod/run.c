@@ -9,12 +9,15 @@
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include "ask.h"
+#include "bearer.h"
 
 /* Rounds and time in one go before the rest is left to the worker. */
 #define GSK_ROUNDS	32
 #define GSK_HOLD_NS	(500 * NSEC_PER_USEC)
 /* Most goes in a row before the worker does its other work. */
 #define GSK_GOES	64
+/* Bytes that hold the header part of a datagram with one item, as a rule. */
+#define GSK_HDR_USUAL	160
 
 static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 {
@@ -282,95 +285,52 @@ void gsk_run_rest(struct gsk_net *gn)
 		cond_resched();
 }
 
-/* @len bytes of a packet from @off on, if they lie in one piece, or NULL. */
-static u8 *gsk_rx_linear(const struct sk_buff *skb, u32 off, u32 len)
-{
-	const skb_frag_t *frag;
-	u8 *at;
-
-	if (off + len <= skb_headlen(skb))
-		return skb->data + off;
-	frag = gsk_skb_frag(skb, &off, len);
-	at = frag ? skb_frag_address_safe(frag) : NULL;
-	return at ? at + off : NULL;
-}
-
 /*
- * Gives the engine one datagram. @ev: the event, with the path, and whether
- * another one follows; the rest is filled in here. @whole: the buffer around the packet, NULL: copy the
- * datagram. True: a node of this cluster sent it from an address that is no
- * peer.
+ * Copies the header part of a datagram to @hdr, and returns its length. The
+ * engine must not parse it in place: a local sender can still write to pages
+ * that it has sent with splice(2).
  */
-static bool gsk_rx_datagram(struct gsk_net *gn, u64 now, struct gpe_event *ev,
-			    struct sk_buff *skb, u32 off, u32 len,
-			    struct gsk_buf *whole)
+static u32 gsk_rx_header(const struct sk_buff *skb, u32 off, u32 len, u8 *hdr)
 {
-	u32 hdr_len = min_t(u32, len, GPE_HDR_MAX);
-	u8 *hdr = gsk_rx_linear(skb, off, hdr_len), *copy = NULL;
-	struct gsk_buf *buf = whole;
+	u32 have = min_t(u32, len, GSK_HDR_USUAL), need;
 
-	ev->packet.found = false;
-	if (!hdr) {
-		hdr = kmalloc(hdr_len, GFP_ATOMIC | __GFP_NOWARN);
-		copy = hdr;
-		if (!copy || skb_copy_bits(skb, off, copy, hdr_len))
-			goto out;
-	}
-	if (!buf)
-		buf = gsk_buf_copy_skb(skb, off, len);
-	if (!buf)
-		goto out;
-	ev->packet.hdr = hdr;
-	ev->packet.hdr_len = hdr_len;
-	ev->packet.len = len;
-	ev->packet.off = whole ? off : 0;
-	ev->packet.buf = buf;
-	gsk_run_event(gn, now, ev);
-	if (!whole)
-		gpe_buf_put(buf);
-	kfree(copy);
-	return ev->packet.found;
-
-out:
-	/* The datagrams before this one have left work to a step that follows. */
-	gn->more = true;
-	kfree(copy);
-	return false;
+	if (skb_copy_bits(skb, off, hdr, have))
+		return 0;
+	need = have < len ? min(len, gpe_hdr_len(hdr)) : have;
+	if (need > have && !skb_copy_bits(skb, off + have, hdr + have, need - have))
+		return need;
+	return have;
 }
 
 bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		u32 seg)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET, .packet.path = path };
-	struct gsk_buf *whole = NULL;
+	struct gpe_ev_packet *pkt = &ev.packet;
 	bool found = false;
-	u32 off;
 	u64 now;
 
-	if (!gsk_buf_pins(skb)) {
-		whole = gsk_buf_from_skb(skb);
-		if (!whole)
-			return false;
-	}
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead && gen == gn->peers_gen) {
 		struct mem_cgroup *old = gsk_spare_use(gn);
 
 		gsk_hold_begin(gn);
 		now = ktime_get_boottime_ns();
-		for (off = 0; off < skb->len; off += seg) {
-			ev.packet.follows = off + seg < skb->len;
-			found |= gsk_rx_datagram(gn, now, &ev, skb, off,
-						 min(seg, skb->len - off),
-						 whole);
+		pkt->buf = skb;
+		pkt->hdr = gn->bearers->rx_hdr;
+		for (; pkt->off < skb->len; pkt->off += seg) {
+			pkt->len = min(seg, skb->len - pkt->off);
+			pkt->hdr_len = gsk_rx_header(skb, pkt->off, pkt->len,
+						     gn->bearers->rx_hdr);
+			pkt->follows = pkt->off + seg < skb->len;
+			gsk_run_event(gn, now, &ev);
+			found |= pkt->found;
 		}
 		gsk_run_settle(gn);
 		set_active_memcg(old);
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_run_after(gn);
-	if (whole)
-		gpe_buf_put(whole);
 	return found;
 }
 

@@ -275,12 +275,13 @@ struct gpe_place {
 /**
  * struct gpe_ev_packet - a datagram
  * @path: index of the peer address it came from; GPE_PATHS_MAX: no peer has it
- * @hdr: its first @hdr_len bytes, in linear memory: at least
- *	min(@len, GPE_HDR_MAX)
+ * @hdr: its first @hdr_len bytes: at least min(@len, gpe_hdr_len()). The engine
+ *	validates fields in place and reads them again later, so these bytes must
+ *	not change during the step
  * @len: bytes of the datagram
- * @buf: handle of the buffer that holds it; the engine takes references
- *	of its own for what it keeps
- * @off: where in that buffer the datagram starts
+ * @buf: handle of the packet that holds it, valid during the step. The engine
+ *	only passes it to gpe_buf_from_packet()
+ * @off: where in that packet the datagram starts
  * @follows: another event follows at once, such as the next datagram of a
  *	super-packet. This step then only takes in what has come, and leaves
  *	what is due to that one
@@ -886,6 +887,8 @@ enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
 			 u64 *cluster);
 /* The id and incarnation that such bytes name as their sender. */
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
+/* The length of the header part that such bytes state, at most GPE_HDR_MAX. */
+u32 gpe_hdr_len(const u8 *hdr);
 
 /*
  * Counters. Their names are those in sysfs and netlink.

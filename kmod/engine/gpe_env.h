@@ -50,10 +50,15 @@
  *
  * gpe_alloc_shared() is gpe_alloc() for views and their parts. Any local member can
  * keep these in use, long after the event that has made them.
+ *
+ * gpe_buf_from_packet() returns a reference to a buffer with the @len bytes, at
+ * least one, that begin at *@off in gpe_ev_packet.buf, and sets *@off to their
+ * offset in that buffer. It returns NULL without memory, and never sleeps.
  */
 void *gpe_alloc(size_t size);
 void *gpe_alloc_shared(size_t size);
 void gpe_free(void *mem);
+void *gpe_buf_from_packet(void *packet, u32 *off, u32 len);
 void gpe_buf_get(void *buf);
 void gpe_buf_put(void *buf);
 void gpe_buf_sent(void *buf);

@@ -261,6 +261,13 @@ void gpe_sender(const u8 *hdr, struct gpe_addr *addr)
 	addr->port = 0;
 }
 
+u32 gpe_hdr_len(const u8 *hdr)
+{
+	const struct gpe_w_head *w = (const void *)hdr;
+
+	return min_t(u32, be16_to_cpu(w->hdr_len), GPE_HDR_MAX);
+}
+
 bool gpe_copy_stands(const struct gpe_node *node, const char *name,
 		     const struct gpe_addr *taker, u64 token)
 {

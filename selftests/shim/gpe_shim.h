@@ -359,6 +359,8 @@ extern long gpe_shim_bytes;
 extern bool (*gpe_shim_fail)(void);
 extern long gpe_shim_bufs;
 extern long gpe_shim_fail_in;
+/* While this is set, gpe_buf_from_packet() fails. */
+extern bool gpe_shim_fail_copy;
 
 /* How many sets of nodes have a region of their own: the same for all nodes. */
 #define GPE_SETS_MAX gpe_shim_sets

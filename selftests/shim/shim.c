@@ -10,6 +10,7 @@ long gpe_shim_bytes;
 bool (*gpe_shim_fail)(void);
 long gpe_shim_bufs;
 long gpe_shim_fail_in;
+bool gpe_shim_fail_copy;
 u32 gpe_shim_sets = GPE_SETS_USUAL;
 u32 gpe_shim_hist = GPE_HIST_USUAL;
 u32 gpe_shim_crowd = GPE_CROWD_USUAL;
@@ -81,6 +82,16 @@ void gpe_buf_get(void *buf)
 	b->refs++;
 	if (gpe_shim_holder && !b->held[gpe_shim_holder]++)
 		gpe_shim_held += b->len;
+}
+
+/* Packets of the tests do not change, so a reference serves as the copy. */
+void *gpe_buf_from_packet(void *packet, u32 *off, u32 len)
+{
+	assert(len && (u64)*off + len <= ((struct gpe_shim_buf *)packet)->len);
+	if (gpe_shim_fail_copy)
+		return NULL;
+	gpe_buf_get(packet);
+	return packet;
 }
 
 void gpe_buf_put(void *buf)

@@ -284,6 +284,28 @@ static void gpe_dir_pump__without_cells_is_no_loop(void **state)
 	u_free(net);
 }
 
+/* Reliable messages are retransmitted; a best-effort message is lost. */
+static void gpe_buf_from_packet__fails_for_a_while(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+
+	(void)state;
+	u_wait(net, u_members(a) == 2, 1000);
+	assert_int_equal(u_send(net, b, GPE_CAUSAL, 20, 1), 0);
+	u_wait(net, u_msgs(a) == 1, 1000);
+	gpe_shim_fail_copy = true;
+	assert_int_equal(u_send(net, a, GPE_CAUSAL, 5000, 2), 0);
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 3), 0);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_msgs(b), 1);
+	gpe_shim_fail_copy = false;
+	u_run(net, 1000 * U_MS);
+	assert_int_equal(u_msgs(b), 2);
+	assert_int_equal(u_msg(b, 1)->tag, 2);
+	u_free(net);
+}
+
 static void gpe_node_create__each_allocation_fails(void **state)
 {
 	struct gpe_cfg cfg = { .id = 1, .votes = 1,
@@ -309,6 +331,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_node_create__each_allocation_fails),
+		cmocka_unit_test(gpe_buf_from_packet__fails_for_a_while),
 		cmocka_unit_test(gpe_dir_pump__without_cells_is_no_loop),
 		cmocka_unit_test(gpe_alloc__each_fails_once_alone),
 		cmocka_unit_test(gpe_alloc__each_fails_once_at_rank_0),

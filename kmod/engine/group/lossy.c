@@ -86,9 +86,16 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_run *run,
 	msg->sender.inc = run->ep.seat[rank].inc;
 	msg->sender.port = l->port;
 	msg->dst_port = l->dst_port;
-	if (l->len) {
+	if (l->len && rank == run->ep.self) {
 		msg->buf = l->buf;
 		gpe_buf_get(l->buf);
+	} else if (l->len) {
+		msg->buf = gpe_buf_from_packet(l->buf, &msg->off, l->len);
+		if (!msg->buf) {
+			gpe_count(run, GPE_CNT_DROP_NOMEM);
+			gpe_msg_put(run, msg);
+			return NULL;
+		}
 	}
 	if (l->flags & GPE_MSG_CLIENT)
 		gpe_note_client(st, msg);
@@ -218,7 +225,7 @@ void gpe_lossy_rx(struct gpe_run *run, const struct gpe_pkt *pkt)
 	grp = gpe_group_by_gid(run, pkt->lossy.gid);
 	st = grp ? gpe_stage_now(run, grp) : NULL;
 	if (!st || gpe_vid_cmp(&st->vid, &pkt->lossy.vid) || rank < 0 ||
-	    !gpe_set_has(st->mask, rank)) {
+	    (u32)rank == run->ep.self || !gpe_set_has(st->mask, rank)) {
 		gpe_count(run, GPE_CNT_DROP_PLACE);
 		return;
 	}

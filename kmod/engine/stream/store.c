@@ -136,7 +136,8 @@ static bool gpe_rx_ext(struct gpe_run *run, struct gpe_msg *msg,
 		       const struct gpe_item *it)
 {
 	if (!gpe_set_empty(it->vec_mask)) {
-		msg->vec = gpe_cell_get(run, sizeof(*msg->vec));
+		/* An earlier attempt may have failed to copy the payload. */
+		msg->vec = msg->vec ?: gpe_cell_get(run, sizeof(*msg->vec));
 		if (!msg->vec) {
 			gpe_count(run, GPE_CNT_DROP_NOMEM);
 			return false;
@@ -171,10 +172,11 @@ static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
 }
 
 bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
-		 const struct gpe_item *it, void *buf)
+		 const struct gpe_item *it, void *packet)
 {
 	struct gpe_fragblk *blk = NULL;
-	u32 i = 0;
+	u32 i = 0, off = it->off;
+	void *buf = NULL;
 
 	if (msg->n_frags > 1) {
 		i = it->idx % GPE_BLK_FRAGS;
@@ -186,17 +188,20 @@ bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
 	}
 	if (!it->idx && !gpe_rx_ext(run, msg, it))
 		return false;
+	if (it->len) {
+		buf = gpe_buf_from_packet(packet, &off, it->len);
+		if (!buf) {
+			gpe_count(run, GPE_CNT_DROP_NOMEM);
+			return false;
+		}
+	}
 	if (blk) {
 		blk->have |= BIT(i);
-		blk->frag[i].buf = buf;
-		blk->frag[i].off = it->off;
-		blk->frag[i].len = it->len;
-	} else if (it->len) {
+		blk->frag[i] = (struct gpe_seg){ buf, off, it->len };
+	} else {
 		msg->buf = buf;
-		msg->off = it->off;
+		msg->off = off;
 	}
-	if (it->len)
-		gpe_buf_get(buf);
 	msg->got++;
 	return true;
 }
