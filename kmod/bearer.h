@@ -395,10 +395,12 @@ void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
 
 /* ---- udp_mem.c ---- */
 
+/* Exempts a socket that is not bound yet from net.ipv4.udp_mem. */
+void gsk_udp_mem_exempt(struct sock *sk);
 /*
- * Before the socket is bound: its receive memory is counted apart from that of
- * other UDP sockets.
+ * Undoes that before sock_release(). A packet in a qdisc can keep the socket
+ * alive after the module is gone, so no pointer into the module may remain.
  */
-void gsk_udp_mem_own(struct sock *sk);
+void gsk_udp_mem_restore(struct sock *sk);
 
 #endif /* GSK_BEARER_H */

@@ -1,35 +1,57 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Receive memory of the bearers' sockets. The kernel has one limit,
- * net.ipv4.udp_mem, for the unread datagrams of all UDP sockets of a machine.
- * At that limit all of them drop new datagrams, so a program that does not read
- * its own could cut this node off. Therefore the bearers' sockets use a copy of
- * the UDP protocol that counts memory for itself; the receive buffer limits
- * each of them. A socket uses this copy until it is freed, so unloading waits
- * for that.
+ * Exempts the bearers' sockets from net.ipv4.udp_mem, the one limit for the
+ * unread datagrams of all UDP sockets of a host. At that limit every socket
+ * drops, so any user could cut this node off. The receive buffer still limits
+ * each bearer.
+ *
+ * Kernels without sk_bypass_prot_mem have no interface for this: SO_RESERVE_MEM
+ * does not work for UDP, and encap_rcv, which bypasses the queue, has GRO packets
+ * segmented first. There an open socket uses a copy of its struct proto that
+ * differs only in the limit.
  */
 #include <net/sock.h>
-#include <net/udp.h>
 #include "bearer.h"
 
-static atomic_long_t gsk_mem_pages;
-static DEFINE_PER_CPU(int, gsk_mem_pages_cpu);
+#ifdef GSK_HAVE_BYPASS_PROT_MEM
+
+void gsk_udp_mem_exempt(struct sock *sk)
+{
+	sk->sk_bypass_prot_mem = 1;
+}
+
+void gsk_udp_mem_restore(struct sock *sk)
+{
+}
+
+#else
+
 static long gsk_mem_limits[3] = { LONG_MAX, LONG_MAX, LONG_MAX };
-/* UDP with memory of its own: IPv4, IPv6. Made once, under the lock. */
+/* For IPv4 and IPv6; each is filled in once, under gsk_mem_lock. */
 static struct proto gsk_mem_prot[2];
 static DEFINE_MUTEX(gsk_mem_lock);
 
-void gsk_udp_mem_own(struct sock *sk)
+void gsk_udp_mem_exempt(struct sock *sk)
 {
-	struct proto *own = &gsk_mem_prot[sk->sk_family == AF_INET6];
+	struct proto *copy = &gsk_mem_prot[sk->sk_family == AF_INET6];
 
 	mutex_lock(&gsk_mem_lock);
-	if (!own->memory_allocated) {
-		*own = *sk->sk_prot;
-		own->memory_allocated = &gsk_mem_pages;
-		own->per_cpu_fw_alloc = &gsk_mem_pages_cpu;
-		own->sysctl_mem = gsk_mem_limits;
+	if (!copy->sysctl_mem) {
+		*copy = *sk->sk_prot;
+		copy->sysctl_mem = gsk_mem_limits;
 	}
 	mutex_unlock(&gsk_mem_lock);
-	WRITE_ONCE(sk->sk_prot, own);
+	WRITE_ONCE(sk->sk_prot, copy);
 }
+
+/*
+ * Both structures point to the same counters, so the change is safe at any time.
+ * A softirq that has read the old pointer ends within the grace period that
+ * unloading waits for.
+ */
+void gsk_udp_mem_restore(struct sock *sk)
+{
+	WRITE_ONCE(sk->sk_prot, sk->sk_prot_creator);
+}
+
+#endif

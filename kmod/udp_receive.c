@@ -259,10 +259,16 @@ static int gsk_udp_bind_to(struct socket *sock, const struct gsk_addr *addr)
 	return kernel_bind(sock, (struct sockaddr_unsized *)&to, len);
 }
 
+static void gsk_udp_release(struct socket *sock)
+{
+	gsk_udp_mem_restore(sock->sk);
+	sock_release(sock);
+}
+
 /*
  * Makes a socket and binds it, to the device @ifindex if that is not 0. Not by
  * udp_sock_create(), which binds it at once: a bound socket may hold packets,
- * and they would be counted with those of all UDP sockets (udp_mem.c).
+ * and gsk_udp_mem_exempt() has to come before the first one is charged.
  */
 static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 			  int ifindex, struct socket **sock)
@@ -273,7 +279,7 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 
 	if (err)
 		return err;
-	gsk_udp_mem_own((*sock)->sk);
+	gsk_udp_mem_exempt((*sock)->sk);
 	if (addr->family == AF_INET6)
 		err = ip6_sock_set_v6only((*sock)->sk);
 	/* This host has an address that is still being checked for duplicates,
@@ -288,7 +294,7 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	if (!err)
 		err = gsk_udp_bind_to(*sock, addr);
 	if (err)
-		sock_release(*sock);
+		gsk_udp_release(*sock);
 	return err;
 }
 
@@ -342,7 +348,7 @@ static void gsk_udp_unbind(struct gsk_udp *udp)
 		return;
 	RCU_INIT_POINTER(udp->sk, NULL);
 	rcu_assign_sk_user_data(sk, NULL);
-	sock_release(sk->sk_socket);
+	gsk_udp_release(sk->sk_socket);
 }
 
 /* Opens the socket that hears nodes which were not configured. */
