@@ -152,12 +152,8 @@ static void gsk_addr_changed(struct net *net)
 {
 	struct gsk_net *gn = gsk_net(net);
 
-	if (!gsk_bearers(gn))
-		return;
-	WRITE_ONCE(gn->addrs_due, 1);
-	spin_lock_bh(&gn->lock);
-	gsk_net_work_due(gn);
-	spin_unlock_bh(&gn->lock);
+	if (gsk_bearers(gn))
+		gsk_net_flag_due(gn, &gn->addrs_due);
 }
 
 static int gsk_addr_v4_event(struct notifier_block *nb, unsigned long event,

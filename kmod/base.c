@@ -88,3 +88,16 @@ void gsk_net_work_due(struct gsk_net *gn)
 	if (!gn->dead)
 		queue_work(gsk_wq, &gn->work);
 }
+
+/**
+ * gsk_net_flag_due() - set a flag for the namespace's worker, and start it
+ * @gn: the node, its lock not held
+ * @flag: a field of @gn. The worker clears it before it does the work
+ */
+void gsk_net_flag_due(struct gsk_net *gn, int *flag)
+{
+	WRITE_ONCE(*flag, 1);
+	spin_lock_bh(&gn->lock);
+	gsk_net_work_due(gn);
+	spin_unlock_bh(&gn->lock);
+}

@@ -540,5 +540,6 @@ void gsk_count_destroyed(enum gsk_obj obj);
 void gsk_count_log(void);
 /* Starts the worker. Under @lock. */
 void gsk_net_work_due(struct gsk_net *gn);
+void gsk_net_flag_due(struct gsk_net *gn, int *flag);
 
 #endif /* GSK_H */

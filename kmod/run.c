@@ -46,12 +46,12 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		break;
 	case GPE_ACT_NODE:
 		gn->node_due = true;
-		queue_work(gsk_wq, &gn->work);
+		gsk_net_work_due(gn);
 		break;
 	case GPE_ACT_PEER:
 		gn->peers_due |= BIT_ULL(act->peer.path);
 		gsk_peer_heard(gn, act->peer.path, act->peer.up);
-		queue_work(gsk_wq, &gn->work);
+		gsk_net_work_due(gn);
 		break;
 	case GPE_ACT_NARROW:
 		gsk_peer_narrow(gn, act->narrow.path, act->narrow.mtu);
@@ -59,7 +59,7 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 	case GPE_ACT_LOST:
 		WRITE_ONCE(gn->peers_lost,
 			   gn->peers_lost | BIT_ULL(act->peer.path));
-		queue_work(gsk_wq, &gn->work);
+		gsk_net_work_due(gn);
 		break;
 	}
 }
@@ -222,7 +222,7 @@ static void gsk_run_settle(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
 	if (gn->more)
-		queue_work(gsk_wq, &gn->work);
+		gsk_net_work_due(gn);
 	WRITE_ONCE(gn->cells_due, gpe_pool_need(gn->node));
 	gsk_run_rearm(gn);
 }

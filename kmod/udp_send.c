@@ -68,9 +68,7 @@ static void gsk_udp_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 	if (READ_ONCE(out->peer->mtu_seen) == mtu)
 		return;
 	WRITE_ONCE(out->peer->mtu_seen, mtu);
-	/* The worker clears this first, and then looks at all paths. */
-	WRITE_ONCE(brr->gn->mtu_due, 1);
-	queue_work(gsk_wq, &brr->gn->work);
+	gsk_net_flag_due(brr->gn, &brr->gn->mtu_due);
 }
 
 /* Sets the key. Returns the bytes of headers in front of a datagram. */
@@ -153,9 +151,7 @@ static void gsk_udp_cut_off(struct gsk_net *gn, struct gsk_peer *peer, bool cut)
 		return;
 	WRITE_ONCE(peer->cut, cut);
 	peer->way_until = 0;
-	/* As in gsk_udp_mtu(). */
-	WRITE_ONCE(gn->mtu_due, 1);
-	queue_work(gsk_wq, &gn->work);
+	gsk_net_flag_due(gn, &gn->mtu_due);
 }
 
 /* Finds the route. The peer keeps it for other bursts in the same tick. */
