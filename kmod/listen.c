@@ -157,7 +157,7 @@ static bool gsk_call_keep(struct gsk_net *gn, struct gsk_call *call)
 	list_add_tail(&call->list, &gn->calls);
 	gn->n_calls++;
 	gsk_sock_wake(gsk, GSK_WAKE_STATE);
-	queue_delayed_work(gsk_wq, &gn->call_work, GSK_CALL_TIME);
+	queue_delayed_work(gsk_wq, &gn->call_work, HZ);
 	return true;
 }
 
@@ -455,8 +455,9 @@ static void gsk_calls_expire(struct gsk_net *gn, bool all)
 		call = list_first_entry_or_null(&gn->calls, struct gsk_call,
 						list);
 		if (call && !all && time_before(jiffies, call->until)) {
+			/* No later: a failed listener is retried by this work. */
 			queue_delayed_work(gsk_wq, &gn->call_work,
-					   call->until - jiffies);
+					   min_t(long, call->until - jiffies, HZ));
 			call = NULL;
 		}
 		if (call) {
