@@ -21,7 +21,6 @@ ccflags-y += $(call gsock-has,struct genl_info info;,net/genetlink.h,GSK_HAVE_DU
 ccflags-y += $(call gsock-has,namespace..const struct device,linux/device/class.h,GSK_HAVE_CONST_CLASS)
 ccflags-y += $(call gsock-has,struct sk_buff .skb. int err.,net/udp_tunnel.h,GSK_HAVE_ENCAP_ERR_INFO)
 ccflags-y += $(call gsock-has,register_net_sysctl_sz,net/net_namespace.h,GSK_HAVE_SYSCTL_SZ)
-ccflags-y += $(call gsock-has,net_passive_inc,net/net_namespace.h,GSK_HAVE_NET_PASSIVE)
 ccflags-y += $(call gsock-has,SOCK_CUSTOM_SOCKOPT,linux/net.h,GSK_HAVE_CUSTOM_SOCKOPT)
 ccflags-y += $(call gsock-has,struct proto_accept_arg;,linux/net.h,GSK_HAVE_ACCEPT_ARG)
 ccflags-y += $(call gsock-has,sk_net_refcnt_upgrade,net/sock.h,GSK_HAVE_REFCNT_UPGRADE)

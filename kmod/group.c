@@ -344,7 +344,7 @@ void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
 	/* gsk_send_over() reads it without the lock. */
 	WRITE_ONCE(gsk->gone, true);
 	gsk_queue_over(gsk);
-	list_del_init(&gsk->orphan);
+	gsk_orphan_del(gsk);
 	if (gsk->grp) {
 		gsk_queue_detach(gsk, gsk->grp->next_pos);
 		gsk_lists_due(gn, gsk->grp);

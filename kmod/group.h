@@ -277,7 +277,8 @@ enum gsk_take {
  * @in_grp: in @grp->members
  * @evict: in gn->evict, with a reference to @sk, until it is closed at most
  * @deferred: in gn->deferred, until it is closed at most
- * @orphan: in gn->orphans: closed, and the engine has yet to let go
+ * @orphan: in gn->orphans, with a reference to the namespace: closed, and the
+ *	engine has yet to let go
  * @orphan_at: jiffies of when it stops to hold the namespace
  * @wake_node: in gn->wakes, with a reference to @sk
  * @wake: GSK_WAKE_*; with the first bit the socket is put into gn->wakes
@@ -652,6 +653,16 @@ void gsk_credit_settle(struct gsk_sock *gsk);
 /* ---- orphan.c ---- */
 
 void gsk_orphan_add(struct gsk_sock *gsk);
+
+/* Under gn->lock: if the socket is an orphan, ends its hold on the namespace. */
+static inline void gsk_orphan_del(struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	if (list_empty(&gsk->orphan))
+		return;
+	list_del_init(&gsk->orphan);
+	put_net(gsk->gn->net);
+}
 
 /* ---- flush.c ---- */
 

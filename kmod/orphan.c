@@ -11,65 +11,25 @@
 
 #define GSK_ORPHAN_HOLD	HZ
 
-/* Drops the reference to the namespace that sk_alloc() took. */
-static void gsk_orphan_unhold(struct sock *sk)
-{
-	struct net *net = sock_net(sk);
-
-	/* Only the engine has another reference to the socket: no lock is
-	 * needed.
-	 */
-	if (!sk->sk_net_refcnt)
-		return;
-	sk->sk_net_refcnt = 0;
-	sock_inuse_add(net, -1);
-	gsk_net_passive(net, &sk->ns_tracker);
-	put_net(net);
-}
-
-/*
- * The oldest orphan whose time is over, with a reference; or NULL, and @delay
- * says when to look again, 0: there is none.
- */
-static struct gsk_sock *gsk_orphan_next(struct gsk_net *gn,
-					unsigned long *delay)
-{
-	/* Read once: if it changed between the comparison and the subtraction,
-	 * the delay could be 0, or huge.
-	 */
-	unsigned long now = jiffies;
-	struct gsk_sock *gsk;
-
-	*delay = 0;
-	spin_lock_bh(&gn->lock);
-	gsk = list_first_entry_or_null(&gn->orphans, struct gsk_sock, orphan);
-	if (gsk && time_before(now, gsk->orphan_at)) {
-		*delay = gsk->orphan_at - now;
-		gsk = NULL;
-	}
-	if (gsk) {
-		list_del_init(&gsk->orphan);
-		sock_hold(&gsk->sk);
-	}
-	spin_unlock_bh(&gn->lock);
-	return gsk;
-}
-
 static void gsk_orphan_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(to_delayed_work(work),
 					  struct gsk_net, orphan_work);
 	struct gsk_sock *gsk;
-	unsigned long delay;
+	long left;
 
-	while ((gsk = gsk_orphan_next(gn, &delay))) {
-		gsk_orphan_unhold(&gsk->sk);
-		sock_put(&gsk->sk);
+	do {
 		cond_resched();
-	}
-	/* The namespace's exit waits for this work before it frees @gn. */
-	if (delay)
-		queue_delayed_work(gsk_wq, &gn->orphan_work, delay);
+		spin_lock_bh(&gn->lock);
+		gsk = list_first_entry_or_null(&gn->orphans, struct gsk_sock,
+					       orphan);
+		left = gsk ? gsk->orphan_at - jiffies : 0;
+		if (left > 0)
+			queue_delayed_work(gsk_wq, &gn->orphan_work, left);
+		else if (gsk)
+			gsk_orphan_del(gsk);
+		spin_unlock_bh(&gn->lock);
+	} while (gsk && left <= 0);
 }
 
 /**
@@ -87,6 +47,7 @@ void gsk_orphan_add(struct gsk_sock *gsk)
 		hold = GSK_ORPHAN_HOLD +
 		       nsecs_to_jiffies(2 * gpe_slowest(gn->node));
 		gsk->orphan_at = jiffies + hold;
+		get_net(gn->net);
 		list_add_tail(&gsk->orphan, &gn->orphans);
 		queue_delayed_work(gsk_wq, &gn->orphan_work, hold);
 	}

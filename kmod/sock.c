@@ -299,9 +299,11 @@ static void gsk_destruct(struct sock *sk)
 static int gsk_release(struct socket *sock)
 {
 	struct sock *sk = sock->sk;
+	struct net *net;
 
 	if (!sk)
 		return 0;
+	net = sock_net(sk);
 	gsk_acct_tell(gsk_sk(sk)->acct, NULL);
 	sock_orphan(sk);
 	sock->sk = NULL;
@@ -320,6 +322,7 @@ static int gsk_release(struct socket *sock)
 	sk_mem_reclaim_final(sk);
 	release_sock(sk);
 	sock_put(sk);
+	put_net(net);
 	return 0;
 }
 
@@ -360,7 +363,11 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
-	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_proto, kern);
+	/* As a kernel socket, so that it does not hold the namespace until it is
+	 * freed: without a quorum that may never happen. The open socket and the
+	 * orphan each have a reference of their own.
+	 */
+	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_proto, 1);
 	if (!sk) {
 		gsk_acct_put(acct);
 		return -ENOMEM;
@@ -371,7 +378,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	sk->sk_destruct = gsk_destruct;
 	sk->sk_write_space = gsk_write_space;
 	gsk = gsk_sk(sk);
-	gsk->gn = gsk_net(net);
+	gsk->gn = gsk_net(get_net(net));
 	gsk->acct = acct;
 	acct->account = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 : __GFP_ACCOUNT;
 	gsk_acct_tell(acct, sk);

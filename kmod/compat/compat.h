@@ -77,20 +77,6 @@
 #endif
 
 /*
- * Makes a socket's reference to its namespace one that does not keep it alive.
- * Where sk_destruct() gives back such a passive reference, one is taken here.
- */
-#ifdef GSK_HAVE_NET_PASSIVE
-#define gsk_net_passive(net, tracker) do {				\
-		net_passive_inc(net);					\
-		__netns_tracker_free(net, tracker, true);		\
-		__netns_tracker_alloc(net, tracker, false, GFP_KERNEL);	\
-	} while (0)
-#else
-#define gsk_net_passive(net, tracker) netns_tracker_free(net, tracker)
-#endif
-
-/*
  * Has options of SOL_SOCKET passed to the family's setsockopt() first, if the
  * kernel can.
  */
