@@ -489,7 +489,8 @@ void gsk_spent_drop(struct gsk_net *gn);
 struct gsk_spares *gsk_spare_new(struct gsk_net *gn);
 void gsk_spare_free(struct gsk_spares *s);
 void gsk_spare_tenant(struct gsk_net *gn);
-struct mem_cgroup *gsk_spare_use(struct gsk_net *gn);
+void gsk_spare_enter(struct gsk_net *gn);
+void gsk_spare_exit(void);
 
 /* ---- filter.c ---- */
 

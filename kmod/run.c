@@ -6,7 +6,6 @@
  * another task.
  */
 #include <linux/ktime.h>
-#include <linux/sched/mm.h>
 #include <linux/slab.h>
 #include "ask.h"
 #include "bearer.h"
@@ -242,13 +241,12 @@ static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
 
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead) {
-		struct mem_cgroup *old = gsk_spare_use(gn);
-
 		gsk_hold_begin(gn);
+		gsk_spare_enter(gn);
 		gsk_run_fill(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
 		gsk_run_settle(gn);
-		set_active_memcg(old);
+		gsk_spare_exit();
 		more = gn->more;
 	}
 	spin_unlock_bh(&gn->lock);
@@ -312,9 +310,8 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead && gen == gn->peers_gen) {
-		struct mem_cgroup *old = gsk_spare_use(gn);
-
 		gsk_hold_begin(gn);
+		gsk_spare_enter(gn);
 		now = ktime_get_boottime_ns();
 		pkt->buf = skb;
 		pkt->hdr = gn->bearers->rx_hdr;
@@ -327,7 +324,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 			found |= pkt->found;
 		}
 		gsk_run_settle(gn);
-		set_active_memcg(old);
+		gsk_spare_exit();
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_run_after(gn);

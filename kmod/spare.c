@@ -12,6 +12,7 @@
  * Each node has its own places for such memory, so none takes another one's.
  * The memory cgroup of the task that made the node is charged.
  */
+#include <linux/local_lock.h>
 #include <linux/memcontrol.h>
 #include <linux/mm.h>
 #include <linux/sched/mm.h>
@@ -41,11 +42,28 @@ struct gsk_spares {
 	struct delayed_work work;
 };
 
-/*
- * The places of the node whose engine runs on this processor now, with softirqs
- * off.
+/**
+ * struct gsk_spare_cpu - the node whose engine runs on this processor now
+ * @lock: held from gsk_spare_enter() to gsk_spare_exit(). On PREEMPT_RT, disabling
+ *	softirqs does not keep other tasks off a processor
+ * @spares: of that node
+ * @memcg: the active memory cgroup before the engine ran
  */
-static DEFINE_PER_CPU(struct gsk_spares *, gsk_spares_now);
+struct gsk_spare_cpu {
+	local_lock_t lock;
+	struct gsk_spares *spares;
+	struct mem_cgroup *memcg;
+};
+
+static DEFINE_PER_CPU(struct gsk_spare_cpu, gsk_spare_cpu) = {
+	.lock = INIT_LOCAL_LOCK(lock),
+};
+
+static struct gsk_spares *gsk_spares_now(void)
+{
+	lockdep_assert_held(this_cpu_ptr(&gsk_spare_cpu.lock));
+	return this_cpu_read(gsk_spare_cpu.spares);
+}
 
 static void *gsk_spare_get(const struct gsk_spares *s, size_t size)
 {
@@ -124,7 +142,7 @@ static void *gsk_alloc(size_t size, gfp_t account)
 		return kvzalloc(size, GFP_KERNEL | account | __GFP_NOWARN);
 	mem = kzalloc(size, GFP_ATOMIC | account | __GFP_NOWARN);
 	return mem || size <= PAGE_SIZE ?
-		       mem : gsk_spare_take(this_cpu_read(gsk_spares_now), size);
+		       mem : gsk_spare_take(gsk_spares_now(), size);
 }
 
 /* A task is charged for memory that its own request needs, such as a group's. */
@@ -143,7 +161,7 @@ void *gpe_alloc_shared(size_t size)
 	struct mem_cgroup *tenant, *usual;
 	void *mem;
 
-	tenant = softirq_count() ? this_cpu_read(gsk_spares_now)->tenant : NULL;
+	tenant = softirq_count() ? gsk_spares_now()->tenant : NULL;
 	usual = set_active_memcg(tenant);
 	mem = gsk_alloc(size, tenant ? __GFP_ACCOUNT : 0);
 	set_active_memcg(usual);
@@ -156,19 +174,28 @@ void gpe_free(void *mem)
 }
 
 /**
- * gsk_spare_use() - from here on the engine's requests for memory are this
- *	node's
- * @gn: the node, its lock held
- *
- * Return: the argument for set_active_memcg() before the lock is released.
+ * gsk_spare_enter() - attribute the engine's allocations to a node
+ * @gn: the node, its lock held until after gsk_spare_exit()
  */
-struct mem_cgroup *gsk_spare_use(struct gsk_net *gn)
+void gsk_spare_enter(struct gsk_net *gn)
 {
 	struct gsk_spares *s = gn->spares;
+	struct mem_cgroup *old;
 
 	lockdep_assert_held(&gn->lock);
-	this_cpu_write(gsk_spares_now, s);
-	return set_active_memcg(in_task() && current->mm ? NULL : s->tenant);
+	local_lock(&gsk_spare_cpu.lock);
+	old = set_active_memcg(in_task() && current->mm ? NULL : s->tenant);
+	this_cpu_write(gsk_spare_cpu.spares, s);
+	this_cpu_write(gsk_spare_cpu.memcg, old);
+}
+
+/**
+ * gsk_spare_exit() - undo gsk_spare_enter()
+ */
+void gsk_spare_exit(void)
+{
+	set_active_memcg(this_cpu_read(gsk_spare_cpu.memcg));
+	local_unlock(&gsk_spare_cpu.lock);
 }
 
 /**

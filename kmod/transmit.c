@@ -11,6 +11,7 @@
  * how much is under way. A queue at its limit drops datagrams, and the protocol
  * repairs that.
  */
+#include <linux/local_lock.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include <net/dst.h>
@@ -61,41 +62,69 @@ struct gsk_dgram {
  */
 #define GSK_TURN_MAX (HZ / 50)
 
-/* Changed with softirqs off. */
-static DEFINE_PER_CPU(struct gsk_turn, gsk_turns);
+/**
+ * struct gsk_tx_cpu - transmit state of a processor
+ * @lock: protects @turn and the struct gsk_share of each node on this processor;
+ *	taken with softirqs off, which alone excludes no task on PREEMPT_RT
+ * @turn: the present turn
+ */
+struct gsk_tx_cpu {
+	local_lock_t lock;
+	struct gsk_turn turn;
+};
 
-/* How much this node may send from softirqs of this processor now. */
-static struct gsk_share *gsk_tx_share(struct gsk_bearers *b)
+static DEFINE_PER_CPU(struct gsk_tx_cpu, gsk_tx_cpu) = {
+	.lock = INIT_LOCAL_LOCK(lock),
+};
+
+/*
+ * Returns how many datagrams this node may still send from softirqs of this
+ * processor, after it has raised that number to @least.
+ */
+static int gsk_tx_share(struct gsk_bearers *b, int least)
 {
-	struct gsk_turn *turn = this_cpu_ptr(&gsk_turns);
-	struct gsk_share *share = this_cpu_ptr(b->share);
+	struct gsk_share *share;
+	struct gsk_turn *turn;
+	int left;
 
+	local_lock(&gsk_tx_cpu.lock);
+	turn = this_cpu_ptr(&gsk_tx_cpu.turn);
+	share = this_cpu_ptr(b->share);
 	if (jiffies - turn->since > GSK_TURN_MAX)
 		gsk_turn_next(turn, jiffies);
-	gsk_share_left(turn, share);
-	return share;
+	left = max(gsk_share_left(turn, share), least);
+	share->left = left;
+	local_unlock(&gsk_tx_cpu.lock);
+	return left;
+}
+
+static void gsk_tx_share_set(struct gsk_bearers *b, int left)
+{
+	local_lock(&gsk_tx_cpu.lock);
+	this_cpu_write(b->share->left, left);
+	local_unlock(&gsk_tx_cpu.lock);
 }
 
 /* A task runs on this processor, so softirqs there get a new turn. */
 static void gsk_tx_turn(void)
 {
-	if (!this_cpu_read(gsk_turns.nodes))
+	if (!this_cpu_read(gsk_tx_cpu.turn.nodes))
 		return;
 	local_bh_disable();
-	gsk_turn_next(this_cpu_ptr(&gsk_turns), jiffies);
+	local_lock(&gsk_tx_cpu.lock);
+	gsk_turn_next(this_cpu_ptr(&gsk_tx_cpu.turn), jiffies);
+	local_unlock(&gsk_tx_cpu.lock);
 	local_bh_enable();
 }
 
 void gsk_tx_beats(struct gsk_net *gn)
 {
-	struct gsk_share *share = gsk_tx_share(gn->bearers);
-
 	/* One to each peer, even if the share is used up. This is not for nodes
 	 * in other user namespaces: any user may make those, with a thousand
 	 * nodes.
 	 */
-	if (gn->net->user_ns == &init_user_ns)
-		share->left = max_t(int, share->left, GPE_PATHS_MAX);
+	gsk_tx_share(gn->bearers,
+		     gn->net->user_ns == &init_user_ns ? GPE_PATHS_MAX : 0);
 }
 
 static void gsk_peer_init(struct gsk_peer *peer)
@@ -540,7 +569,6 @@ void gsk_tx_flush(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
 	int budget = GSK_TX_BURST, all, i;
-	struct gsk_share *share = NULL;
 	bool soft = softirq_count();
 	u64 paths;
 
@@ -549,10 +577,8 @@ void gsk_tx_flush(struct gsk_net *gn)
 	if (!atomic64_read(&b->tx_pending) && !READ_ONCE(b->all_pending) &&
 	    !atomic64_read(&b->tx_left))
 		return;
-	if (soft) {
-		share = gsk_tx_share(b);
-		budget = share->left;
-	}
+	if (soft)
+		budget = gsk_tx_share(b, 0);
 	if (budget <= 0) {
 		queue_work(gsk_wq, &b->tx_work);
 		return;
@@ -568,8 +594,8 @@ void gsk_tx_flush(struct gsk_net *gn)
 	paths = atomic64_xchg(&b->tx_pending, 0) |
 		atomic64_xchg(&b->tx_left, 0);
 	paths = gsk_peers_flush(gn, paths, &budget);
-	if (share)
-		share->left = budget;
+	if (soft)
+		gsk_tx_share_set(b, budget);
 	if (paths) {
 		atomic64_or(paths, &b->tx_left);
 		queue_work(gsk_wq, &b->tx_work);
