@@ -10,7 +10,7 @@
  * a minute.
  *
  * Each node has its own places for such memory, so none takes another one's.
- * The memory cgroup of the task that made the node is charged.
+ * If the node has a tenant, its memory cgroup is charged.
  */
 #include <linux/local_lock.h>
 #include <linux/memcontrol.h>
@@ -25,7 +25,6 @@
 /**
  * struct gsk_spares - memory got beforehand for one node, zeroed
  * @gn: the node, whose lock guards the rest
- * @memcg: the memory cgroup that is charged
  * @tenant: see gsk_spare_tenant(); or NULL
  * @asked: jiffies of when the engine asked last
  * @size: bytes wanted, 0: a free place
@@ -34,7 +33,6 @@
  */
 struct gsk_spares {
 	struct gsk_net *gn;
-	struct mem_cgroup *memcg;
 	struct mem_cgroup *tenant;
 	unsigned long asked;
 	size_t size[GSK_SPARES];
@@ -67,7 +65,7 @@ static struct gsk_spares *gsk_spares_now(void)
 
 static void *gsk_spare_get(const struct gsk_spares *s, size_t size)
 {
-	struct mem_cgroup *old = set_active_memcg(s->memcg);
+	struct mem_cgroup *old = set_active_memcg(READ_ONCE(s->tenant));
 	void *mem = kvzalloc(size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
 	set_active_memcg(old);
@@ -217,7 +215,7 @@ void gsk_spare_tenant(struct gsk_net *gn)
 		return;
 	memcg = get_mem_cgroup_from_mm(current->mm);
 	spin_lock_bh(&gn->lock);
-	gn->spares->tenant = memcg;
+	WRITE_ONCE(gn->spares->tenant, memcg);
 	spin_unlock_bh(&gn->lock);
 }
 
@@ -235,7 +233,6 @@ struct gsk_spares *gsk_spare_new(struct gsk_net *gn)
 	if (!s)
 		return NULL;
 	s->gn = gn;
-	s->memcg = get_mem_cgroup_from_mm(current->mm);
 	INIT_DELAYED_WORK(&s->work, gsk_spare_work);
 	return s;
 }
@@ -255,7 +252,6 @@ void gsk_spare_free(struct gsk_spares *s)
 	cancel_delayed_work_sync(&s->work);
 	for (i = 0; i < GSK_SPARES; i++)
 		kvfree(s->mem[i]);
-	mem_cgroup_put(s->memcg);
 	mem_cgroup_put(s->tenant);
 	kfree(s);
 }
