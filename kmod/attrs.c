@@ -157,9 +157,15 @@ int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	return 0;
 }
 
+/*
+ * @ntf: for a notification, whose readers are not known. It has the user ids of the
+ * user namespace that owns the node, and no process id.
+ */
 int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
-			 const struct gpe_group_info *i)
+		  const struct gpe_group_info *i, bool ntf)
 {
+	struct user_namespace *ns = ntf ? gn->net->user_ns : current_user_ns();
+	const struct gpe_perm *perm = &i->props.perm;
 	struct gsk_group_figures f;
 
 	lockdep_assert_held(&gn->lock);
@@ -181,7 +187,7 @@ int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_GROUP_WAITS_FOR, i->waits_for) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_ASKED_BY, i->asked_by) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW, i->slow) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_READER, f.reader) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_READER, ntf ? 0 : f.reader) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_IDLE_MS, f.idle_ms) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TRIES, i->state_tries) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TO, i->state_to) ||
@@ -189,7 +195,11 @@ int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_FROM, i->state_from) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
-	    gsk_perm_put(skb, &i->props.perm))
+	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_UID,
+			from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_GID,
+			from_kgid_munged(ns, KGIDT_INIT(perm->gid))))
 		return -EMSGSIZE;
 	return 0;
 }

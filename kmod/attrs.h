@@ -17,7 +17,7 @@ int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr);
 int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path);
 /* Under gn->lock: the view in @i is valid only there. */
 int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
-		  const struct gpe_group_info *i);
+		  const struct gpe_group_info *i, bool ntf);
 /* @i: of those that use the group, see gpe_user(). */
 int gsk_put_member(struct sk_buff *skb, struct gsk_net *gn,
 		   const struct gpe_view *view, u32 i);

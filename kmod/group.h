@@ -611,7 +611,6 @@ int gsk_look(const struct gsk_net *gn, const char *name,
 int gsk_look_next(const struct gsk_net *gn, u64 gid,
 		  struct gpe_group_info *info);
 bool gsk_is_public(struct gsk_net *gn, const char *name);
-int gsk_perm_put(struct sk_buff *skb, const struct gpe_perm *perm);
 
 /* ---- perm.c ---- */
 

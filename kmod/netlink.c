@@ -9,6 +9,7 @@
  * soon as one tries, all requests to any family wait. So neither a handler nor
  * any code under cfg_lock may wait for a grace period or for a worker.
  */
+#include <linux/cred.h>
 #include <linux/jhash.h>
 #include <linux/slab.h>
 #include <net/genetlink.h>
@@ -439,10 +440,27 @@ static int gsk_nl_losses(struct sk_buff *skb, struct netlink_callback *cb)
 
 /* ---- groups and members ---- */
 
+/*
+ * Assumes the credentials with which the netlink socket of @req was opened, until
+ * revert_creds(). Those of the calling process must not decide what is shown: it
+ * may be a set-user-ID program that was given the socket as its standard output.
+ */
+static const struct cred *gsk_nl_as_opener(const struct sk_buff *req)
+{
+	const struct file *file = NETLINK_CB(req).sk->sk_socket->file;
+
+	return override_creds(file ? file->f_cred : current_cred());
+}
+
+/*
+ * A message that describes a group, or an ERR_PTR. Anybody can listen to
+ * notifications, so there are none for a private group.
+ */
 static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
 				     u32 portid, u32 seq, u8 cmd)
 {
 	struct sk_buff *skb = genlmsg_new(NLMSG_DEFAULT_SIZE, GFP_KERNEL);
+	bool ntf = cmd == GSOCK_CMD_GROUP_NTF;
 	struct gpe_group_info info;
 	int err = -ENOENT;
 	void *hdr;
@@ -450,9 +468,10 @@ static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
 	if (!skb)
 		return ERR_PTR(-ENOMEM);
 	spin_lock_bh(&gn->lock);
-	if (!gsk_look(gn, name, &info)) {
+	if (!gsk_look(gn, name, &info) &&
+	    (!ntf || info.props.perm.mode & GPE_MAY_READ)) {
 		hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
-		err = hdr ? gsk_put_group(skb, gn, &info) : -EMSGSIZE;
+		err = hdr ? gsk_put_group(skb, gn, &info, ntf) : -EMSGSIZE;
 		if (!err)
 			genlmsg_end(skb, hdr);
 	}
@@ -466,6 +485,7 @@ static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
 static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 {
 	struct nlattr *name = info->attrs[GSOCK_A_GROUP_NAME];
+	const struct cred *old;
 	struct sk_buff *skb;
 
 	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_GROUP_NAME)) {
@@ -473,9 +493,11 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 			       "a group name is required: GROUP_NAME");
 		return -EINVAL;
 	}
+	old = gsk_nl_as_opener(req);
 	skb = gsk_group_msg(gsk_net(genl_info_net(info)), nla_data(name),
 			    info->snd_portid, info->snd_seq,
 			    GSOCK_CMD_GROUP_GET);
+	revert_creds(old);
 	if (skb == ERR_PTR(-ENOENT))
 		NL_SET_ERR_MSG_ATTR(info->extack, name, "no such group");
 	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
@@ -487,6 +509,7 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
  */
 static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
+	const struct cred *old = gsk_nl_as_opener(cb->skb);
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
 	struct gpe_group_info info;
 	u64 gid = get_unaligned((u64 *)cb->ctx);
@@ -497,7 +520,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 		if (!hdr)
 			break;
-		if (gsk_put_group(skb, gn, &info)) {
+		if (gsk_put_group(skb, gn, &info, false)) {
 			genlmsg_cancel(skb, hdr);
 			break;
 		}
@@ -505,6 +528,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		gid = info.gid;
 	}
 	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
 	put_unaligned(gid, (u64 *)cb->ctx);
 	return skb->len;
 }
@@ -515,6 +539,7 @@ static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
 	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_GROUP_NAME];
 	struct gpe_group_info info;
+	const struct cred *old;
 	int err;
 
 	if (!name) {
@@ -523,9 +548,11 @@ static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 			       "a group name is required: GROUP_NAME");
 		return -EINVAL;
 	}
+	old = gsk_nl_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
 	err = gsk_look(gn, nla_data(name), &info);
 	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
 	if (err)
 		NL_SET_ERR_MSG_ATTR(cb->extack, name, "no such group");
 	return err;
@@ -553,17 +580,17 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
 	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_GROUP_NAME];
 	struct gpe_group_info info;
+	const struct cred *old;
 	u32 i = cb->args[0];
 	int err = i ? 0 : gsk_member_check(cb, gn);
 
 	if (err)
 		return err;
+	old = gsk_nl_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
 	/* The group may have gone since the dump began: then the dump ends. */
-	if (gsk_look(gn, nla_data(name), &info)) {
-		spin_unlock_bh(&gn->lock);
-		return skb->len;
-	}
+	if (gsk_look(gn, nla_data(name), &info))
+		goto out;
 	/* Changes are numbered anew in each epoch. 0 would switch the check off. */
 	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
 	for (; i < gpe_users(info.view); i++) {
@@ -578,8 +605,10 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		}
 		genlmsg_end(skb, hdr);
 	}
-	spin_unlock_bh(&gn->lock);
 	cb->args[0] = i;
+out:
+	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
 	return skb->len;
 }
 
@@ -648,7 +677,7 @@ void gsk_netlink_notify_node(struct gsk_net *gn)
  */
 void gsk_netlink_notify_group(struct gsk_net *gn, const char *name)
 {
-	if (gsk_heard(gn) && gsk_is_public(gn, name))
+	if (gsk_heard(gn))
 		gsk_notify(gn, gsk_group_msg(gn, name, 0, 0, GSOCK_CMD_GROUP_NTF));
 }
 

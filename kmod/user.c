@@ -16,8 +16,6 @@
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
-#include <net/netlink.h>
-#include <linux/group_netlink.h>
 #include "group.h"
 
 /**
@@ -311,24 +309,4 @@ bool gsk_is_public(struct gsk_net *gn, const char *name)
 	     info.props.perm.mode & GPE_MAY_READ;
 	spin_unlock_bh(&gn->lock);
 	return is;
-}
-
-/**
- * gsk_perm_put() - add owner and mode of a group to a message
- * @skb: the message
- * @perm: of the group
- *
- * Return: 0 or -EMSGSIZE.
- */
-int gsk_perm_put(struct sk_buff *skb, const struct gpe_perm *perm)
-{
-	struct user_namespace *ns = current_user_ns();
-
-	return nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
-	       nla_put_u32(skb, GSOCK_A_GROUP_UID,
-			   from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||
-	       nla_put_u32(skb, GSOCK_A_GROUP_GID,
-			   from_kgid_munged(ns, KGIDT_INIT(perm->gid))) ?
-		       -EMSGSIZE :
-		       0;
 }

@@ -7,6 +7,11 @@
  * privilege. A change needs CAP_NET_ADMIN in the user namespace that owns the
  * network namespace (EPERM).
  *
+ * The credentials with which the netlink socket was opened decide which groups are
+ * shown, and in which user namespace their user ids are. A notification has the
+ * user ids of the user namespace that owns the network namespace, and 0 for a
+ * process id.
+ *
  * Numbers are native u32 or u64; addresses are in network byte order, 4 bytes
  * for IPv4, 16 for IPv6; ports are in host byte order.
  */
