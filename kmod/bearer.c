@@ -114,6 +114,14 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	int i, err;
 
 	lockdep_assert_held(&gn->cfg_lock);
+	/* The owner of the namespace could feed the parser any packet. */
+	if (gn->net->user_ns != &init_user_ns &&
+	    !gsk_limit(gn, GSK_USERNS_BEARERS)) {
+		NL_SET_ERR_MSG(extack,
+			       "bearers in a user namespace are disabled: "
+			       "set net.group.userns_bearers=1 on the host");
+		return -EPERM;
+	}
 	err = gsk_node_start(gn);
 	if (err) {
 		NL_SET_ERR_MSG(extack, "no memory for the node");

@@ -92,6 +92,7 @@ enum gsk_limit {
 	GSK_MAX_USER_KBYTES,	/* gsk_user.kbytes */
 	GSK_MAX_STATE_KBYTES,	/* gsk_group.state_room */
 	GSK_MAX_STATE_IDLE_MS,	/* a copy that does not move, see end.c */
+	GSK_USERNS_BEARERS,	/* 0 or 1, see gsk_bearer_add() */
 	GSK_LIMITS
 };
 

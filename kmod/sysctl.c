@@ -2,7 +2,8 @@
 /*
  * The files in /proc/sys/net/group: limits of a namespace, of each user, and of state
  * transfer. The owner of a user namespace can set its own limits, but not raise them
- * above those of the initial namespace. Those of state transfer are only there.
+ * above those of the initial namespace. Those of state transfer, and userns_bearers,
+ * are only there.
  */
 #include <linux/mm.h>
 #include <linux/sizes.h>
@@ -17,6 +18,7 @@ static const char *const gsk_limit_name[GSK_LIMITS] = {
 	[GSK_MAX_USER_KBYTES] = "max_user_kbytes",
 	[GSK_MAX_STATE_KBYTES] = "max_state_kbytes",
 	[GSK_MAX_STATE_IDLE_MS] = "max_state_idle_ms",
+	[GSK_USERNS_BEARERS] = "userns_bearers",
 };
 
 /*
@@ -33,7 +35,6 @@ static unsigned int gsk_limit_first[GSK_LIMITS] = {
 	[GSK_MAX_STATE_IDLE_MS] = 3 * GROUP_STATE_MS,
 };
 
-static unsigned int gsk_limit_least = 1;
 static unsigned int gsk_limit_most[GSK_LIMITS] = {
 	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX,
@@ -41,6 +42,7 @@ static unsigned int gsk_limit_most[GSK_LIMITS] = {
 	[GSK_MAX_USER_KBYTES] = UINT_MAX,
 	[GSK_MAX_STATE_KBYTES] = SZ_1G / SZ_1K,
 	[GSK_MAX_STATE_IDLE_MS] = INT_MAX,
+	[GSK_USERNS_BEARERS] = 1,
 };
 
 /**
@@ -89,7 +91,8 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		table[i].maxlen = sizeof(gn->limit[i]);
 		table[i].mode = 0644;
 		table[i].proc_handler = proc_douintvec_minmax;
-		table[i].extra1 = &gsk_limit_least;
+		table[i].extra1 = i == GSK_USERNS_BEARERS ? SYSCTL_ZERO :
+							    SYSCTL_ONE;
 		table[i].extra2 = gn == first ? &gsk_limit_most[i] :
 						&first->limit[i];
 	}

@@ -16,6 +16,11 @@ fails=0
 # between heartbeats are multiplied by it, so that no result depends on speed.
 scale=${TIMESCALE:-1}
 
+# Tests run with bearers allowed in user namespaces, also after one has reloaded the
+# module.
+userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }
+[ ! -w /proc/sys/net/group/userns_bearers ] || userns_bearers 1
+
 # ok NAME STATUS: prints the result of a test as TAP.
 ok() {
 	tests=$((tests + 1))

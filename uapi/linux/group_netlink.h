@@ -38,7 +38,9 @@
  *	id or cluster name it counts as another node: it leaves its cluster and
  *	joins anew.
  * @GSOCK_CMD_BEARER_ADD: ADDR, PORT (default GSOCK_PORT_DEFAULT),
- *	BEARER_DISCOVER. EEXIST, EADDRINUSE, EADDRNOTAVAIL, ENOSPC (4 bearers).
+ *	BEARER_DISCOVER. EEXIST, EADDRINUSE, EADDRNOTAVAIL, ENOSPC (4 bearers);
+ *	EPERM: a user namespace other than the initial one owns the network
+ *	namespace, and the sysctl net.group.userns_bearers is 0.
  *	Other nodes are told the caller's host name, from its UTS namespace.
  * @GSOCK_CMD_BEARER_DEL: ADDR, PORT. ENOENT. When a node loses its last bearer,
  *	it leaves its cluster and is a cluster of its own.
