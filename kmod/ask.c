@@ -50,6 +50,7 @@
  * @view: members that it was for, NULL: only @one was asked, or nobody is there
  * @one: if @to_one: that member
  * @at: where the next search for a reason begins
+ * @memory: bytes that it counts for in gsk_sock.own_memory, @view included
  * @state: of each member
  */
 struct gsk_ask {
@@ -70,6 +71,7 @@ struct gsk_ask {
 	struct gpe_view *view;
 	struct gpe_addr one;
 	u32 at;
+	u32 memory;
 	u8 state[];
 };
 
@@ -107,9 +109,17 @@ static struct gsk_ask *gsk_ask_find(const struct gsk_sock *gsk, u32 nr)
 	return NULL;
 }
 
+/* The socket is charged for these bytes with its next send. */
+static void gsk_ask_charge(struct gsk_sock *gsk, struct gsk_ask *ask, int bytes)
+{
+	ask->memory += bytes;
+	WRITE_ONCE(gsk->own_memory, gsk->own_memory + bytes);
+}
+
 static void gsk_ask_free(struct gsk_sock *gsk, struct gsk_ask *ask)
 {
 	list_del(&ask->list);
+	gsk_ask_charge(gsk, ask, -ask->memory);
 	gsk->n_asks--;
 	gsk->grp->n_asks -= !ask->to_one;
 	if (ask->view)
@@ -151,6 +161,7 @@ static void gsk_ask_view_members(struct gsk_sock *gsk, struct gsk_ask *ask)
 	const struct gpe_view *view = ask->view;
 	u32 i;
 
+	gsk_ask_charge(gsk, ask, gsk_list_bytes(view));
 	ask->n_open = view->n;
 	for (i = 0; i < view->n; i++) {
 		if (view->m[i].addr.port != gsk->port ||
@@ -205,6 +216,7 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 		} while (gsk_ask_find(gsk, ask->nr));
 		ev->number = ask->nr;
 		list_add_tail(&ask->list, &gsk->asks);
+		gsk_ask_charge(gsk, ask, ksize(ask));
 		gsk->n_asks++;
 		gsk->grp->n_asks += !one;
 	}

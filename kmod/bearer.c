@@ -124,7 +124,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	}
 	err = gsk_node_start(gn);
 	if (err) {
-		NL_SET_ERR_MSG(extack, "no memory for the node");
+		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
 		return err;
 	}
 	gsk_spare_tenant(gn);

@@ -40,6 +40,8 @@ struct gsk_buf {
 	u8 data[] __aligned(8);
 };
 
+static_assert(sizeof(struct gsk_buf) <= GSK_BUF_HEAD);
+
 struct gsk_acct *gsk_acct_new(void)
 {
 	struct gsk_acct *acct = kzalloc(sizeof(*acct), GFP_KERNEL_ACCOUNT);
@@ -166,7 +168,7 @@ void gpe_buf_put(void *buf)
 /* A buffer for @len bytes, with one reference; NULL without memory. */
 static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 {
-	bool linear = sizeof(struct gsk_buf) + len <= PAGE_SIZE;
+	bool linear = GSK_BUF_HEAD + len <= PAGE_SIZE;
 	u32 n = linear ? 0 : DIV_ROUND_UP(len, PAGE_SIZE);
 	struct gsk_buf *buf;
 

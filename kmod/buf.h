@@ -33,6 +33,17 @@ struct gsk_acct {
 	gfp_t account;
 };
 
+/* Bytes of a buffer in front of its payload, at most. */
+#define GSK_BUF_HEAD 32
+
+/* Memory of a buffer with @len bytes of payload. */
+static inline u32 gsk_buf_memory(u32 len)
+{
+	if (GSK_BUF_HEAD + len <= PAGE_SIZE)
+		return roundup_pow_of_two(GSK_BUF_HEAD + len);
+	return PAGE_ALIGN(len) + GSK_BUF_HEAD + len / PAGE_SIZE * sizeof(void *);
+}
+
 struct gsk_acct *gsk_acct_new(void);
 void gsk_acct_put(struct gsk_acct *acct);
 /* Sets the socket that is woken; NULL before it is freed. */

@@ -3,7 +3,13 @@
  * Memory that a socket is charged for. The room in a member's queue is charged
  * to the socket's memory cgroup before any sender is told of it: in bind and,
  * when SO_RCVBUF has grown, in recvmsg. So delivery never has to ask. Own
- * messages are charged in sendmsg, and member lists by a worker (lists.c).
+ * messages and questions are charged in sendmsg. What a queue takes beyond its
+ * room is charged by a worker (lists.c). Every charge also counts for the user.
+ *
+ * The core charges a memory cgroup only through a struct sock, under that
+ * socket's lock. A program can hold the lock of its own socket for ever, in a page
+ * fault, so a worker must not wait for it. Therefore each socket has a second
+ * struct sock, gsk_sock.memory, which only this file uses.
  */
 #include <linux/sizes.h>
 #include "group.h"
@@ -13,6 +19,34 @@
  * a task. Own messages are charged in such steps.
  */
 #define GSK_CHARGE_STEP SZ_64K
+
+static atomic_long_t gsk_memory_allocated;
+static DEFINE_PER_CPU(int, gsk_memory_per_cpu_fw_alloc);
+/* Memory is charged in advance and seldom used, so the protocol has no limit. */
+static long gsk_sysctl_mem[3] = { LONG_MAX, LONG_MAX, LONG_MAX };
+static int gsk_sysctl_rmem = PAGE_SIZE;
+
+static struct proto gsk_memory_proto = {
+	.name = "GROUP_MEMORY",
+	.obj_size = sizeof(struct sock),
+	.memory_allocated = &gsk_memory_allocated,
+	.per_cpu_fw_alloc = &gsk_memory_per_cpu_fw_alloc,
+	.sysctl_mem = gsk_sysctl_mem,
+	.sysctl_rmem = &gsk_sysctl_rmem,
+	.sysctl_wmem = &gsk_sysctl_rmem,
+};
+
+/**
+ * gsk_memory_new() - make the gsk_sock.memory of a new socket
+ * @net: its namespace
+ *
+ * Context: process; the memory cgroup of the calling task will be charged.
+ * Return: the structure, for sk_free(); NULL without memory.
+ */
+struct sock *gsk_memory_new(struct net *net)
+{
+	return sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_memory_proto, 1);
+}
 
 /**
  * gsk_sock_limit() - how much a member's queue may hold before senders wait
@@ -32,26 +66,27 @@ u32 gsk_sock_limit(const struct gsk_sock *gsk)
 }
 
 /*
- * Charges @bytes more, or less, to the cgroup and the user of a locked socket. @any:
- * whatever the limit of that user says. 0, -ENOMEM or -EDQUOT.
+ * Sets one of the socket's charges to @bytes, a multiple of PAGE_SIZE. Returns 0;
+ * or, with nothing changed, -ENOMEM from the cgroup or -EDQUOT from the user.
  */
-static int gsk_charge(struct gsk_sock *gsk, int bytes, bool any)
+static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
-	int err = gsk_user_charge(gsk, bytes, any);
+	int more = bytes - *charge, err;
+	struct sock *sk = gsk->memory;
 
+	lockdep_assert_held(&gsk->charge_lock);
+	err = gsk_user_charge(gsk, more);
 	if (err)
 		return err;
-	if (bytes <= 0) {
-		sk_mem_uncharge(&gsk->sk, -bytes);
-		return 0;
-	}
-	if (!__sk_mem_schedule(&gsk->sk, max(bytes, GSK_CHARGE_STEP), SK_MEM_RECV)) {
-		gsk_user_charge(gsk, -bytes, true);
+	if (more > 0 &&
+	    !__sk_mem_schedule(sk, max(more, GSK_CHARGE_STEP), SK_MEM_RECV)) {
+		gsk_user_charge(gsk, -more);
 		return -ENOMEM;
 	}
-	sk_mem_charge(&gsk->sk, bytes);
-	/* Gives back the rest of the step. */
-	sk_mem_reclaim(&gsk->sk);
+	sk_mem_charge(sk, more);
+	/* Gives back what is not charged now, such as the rest of the step. */
+	sk_mem_reclaim(sk);
+	WRITE_ONCE(*charge, bytes);
 	return 0;
 }
 
@@ -71,13 +106,12 @@ int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
 
 	if (more <= 0)
 		return 0;
-	err = gsk_charge(gsk, more, gsk_user_privileged(gsk->gn));
-	if (err)
-		return err;
-	gsk->charged += more;
-	if (gsk->grp && limit == READ_ONCE(gsk->grp->state_room))
+	mutex_lock(&gsk->charge_lock);
+	err = gsk_charge(gsk, &gsk->charged, PAGE_ALIGN(limit));
+	mutex_unlock(&gsk->charge_lock);
+	if (!err && gsk->grp && limit == READ_ONCE(gsk->grp->state_room))
 		WRITE_ONCE(gsk->lent, gsk->lent + more);
-	return 0;
+	return err;
 }
 
 /**
@@ -86,140 +120,108 @@ int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
  */
 void gsk_sock_uncharge_lent(struct gsk_sock *gsk)
 {
-	int less;
-
 	lock_sock(&gsk->sk);
-	less = min_t(u32, gsk->lent, gsk->charged - PAGE_ALIGN(gsk->limit));
-	gsk_charge(gsk, -less, true);
-	gsk->charged -= less;
+	mutex_lock(&gsk->charge_lock);
+	gsk_charge(gsk, &gsk->charged,
+		   max_t(u32, gsk->charged - gsk->lent, PAGE_ALIGN(gsk->limit)));
+	mutex_unlock(&gsk->charge_lock);
 	WRITE_ONCE(gsk->lent, 0);
 	release_sock(&gsk->sk);
 }
 
-/* Bytes to be charged for own messages that take @bytes. */
-static u32 gsk_own_need(const struct gsk_sock *gsk, u32 bytes)
+/* Memory of own messages that are not read or not stable, and of open questions. */
+static u32 gsk_own_kept(const struct gsk_sock *gsk)
 {
-	/* The charge made in bind covers the first few of them. */
+	return READ_ONCE(gsk->own_memory) + atomic_read(&gsk->acct->bytes);
+}
+
+/* Bytes to be charged for that. The charge made in bind covers the first few. */
+static u32 gsk_own_need(const struct gsk_sock *gsk)
+{
 	u32 covered = min_t(u32, READ_ONCE(gsk->limit) / 4, SZ_256K);
+	u32 bytes = gsk_own_kept(gsk);
 
 	return bytes > covered ? ALIGN(bytes - covered, GSK_CHARGE_STEP) : 0;
 }
 
-/* Own messages that are not read, and those that are not stable. */
-static u32 gsk_own_kept(const struct gsk_sock *gsk)
+static int gsk_own_charge(struct gsk_sock *gsk)
 {
-	return READ_ONCE(gsk->own_bytes) + atomic_read(&gsk->acct->bytes);
+	int err;
+
+	mutex_lock(&gsk->charge_lock);
+	err = gsk_charge(gsk, &gsk->own_charged, gsk_own_need(gsk));
+	mutex_unlock(&gsk->charge_lock);
+	return err;
 }
 
-static void gsk_own_trim(struct gsk_sock *gsk, u32 need)
+/**
+ * gsk_sock_charge_own() - charge the memory of own messages and questions
+ * @gsk: the socket; gn->lock not held
+ *
+ * Return: 0; -ENOMEM or -EDQUOT if the memory cgroup or the user has no room.
+ */
+int gsk_sock_charge_own(struct gsk_sock *gsk)
 {
-	if (need >= gsk->own_charged)
-		return;
-	sk_mem_uncharge(&gsk->sk, gsk->own_charged - need);
-	WRITE_ONCE(gsk->own_charged, need);
+	if (likely(gsk_own_need(gsk) <= READ_ONCE(gsk->own_charged)))
+		return 0;
+	return gsk_own_charge(gsk);
+}
+
+/**
+ * gsk_sock_uncharge_own() - uncharge own messages that were read
+ * @gsk: the socket; gn->lock not held
+ */
+void gsk_sock_uncharge_own(struct gsk_sock *gsk)
+{
+	if (gsk_own_need(gsk) < READ_ONCE(gsk->own_charged))
+		gsk_own_charge(gsk);
+}
+
+/**
+ * gsk_sock_charge_excess() - set the charge for what a queue takes beyond its room
+ * @gsk: the socket; gn->lock not held
+ * @bytes: the new charge, a multiple of PAGE_SIZE
+ *
+ * Context: a worker; may sleep to reclaim memory.
+ * Return: 0; or with nothing changed -ENOMEM or -EDQUOT.
+ */
+int gsk_sock_charge_excess(struct gsk_sock *gsk, u32 bytes)
+{
+	int err = 0;
+
+	mutex_lock(&gsk->charge_lock);
+	if (!sock_flag(&gsk->sk, SOCK_DEAD))
+		err = gsk_charge(gsk, &gsk->excess_charged, bytes);
+	mutex_unlock(&gsk->charge_lock);
+	return err;
 }
 
 /**
  * gsk_sock_uncharge() - give back all that was charged, but for messages that are
  *	not stable yet
- * @gsk: the socket, locked; it is closed, or not bound
+ * @gsk: the socket; it is closed, or locked and not bound
  */
 void gsk_sock_uncharge(struct gsk_sock *gsk)
 {
-	WRITE_ONCE(gsk->own_charged,
-		   gsk->own_charged + gsk->charged + gsk->lists_charged);
-	gsk->charged = 0;
-	WRITE_ONCE(gsk->lists_charged, 0);
-	gsk_own_trim(gsk, PAGE_ALIGN(gsk_own_kept(gsk)));
+	u32 all;
+
+	mutex_lock(&gsk->charge_lock);
+	all = gsk->own_charged + gsk->charged + gsk->excess_charged;
+	WRITE_ONCE(gsk->charged, 0);
+	WRITE_ONCE(gsk->excess_charged, 0);
+	WRITE_ONCE(gsk->own_charged, all);
+	gsk_charge(gsk, &gsk->own_charged,
+		   min_t(u32, all, PAGE_ALIGN(gsk_own_kept(gsk))));
+	mutex_unlock(&gsk->charge_lock);
 }
 
 /**
  * gsk_sock_uncharge_rest() - give back the rest, from the socket's destructor
- * @gsk: the socket
+ * @gsk: the socket; it no longer counts for its user
  */
 void gsk_sock_uncharge_rest(struct gsk_sock *gsk)
 {
-	gsk_own_trim(gsk, 0);
-	sk_mem_reclaim_final(&gsk->sk);
-}
-
-/**
- * gsk_sock_charge_own() - charge memory for own messages that are not stable, or
- *	not read
- * @gsk: the socket, not locked; gn->lock not held
- *
- * Return: 0, or -ENOMEM: the memory cgroup has no room for more.
- */
-int gsk_sock_charge_own(struct gsk_sock *gsk)
-{
-	u32 need = gsk_own_need(gsk, gsk_own_kept(gsk));
-	int more, err = 0;
-
-	if (likely(need <= READ_ONCE(gsk->own_charged)))
-		return 0;
-	lock_sock(&gsk->sk);
-	more = need - gsk->own_charged;
-	if (more > 0 && !__sk_mem_schedule(&gsk->sk, more, SK_MEM_SEND)) {
-		err = -ENOMEM;
-	} else if (more > 0) {
-		sk_mem_charge(&gsk->sk, more);
-		WRITE_ONCE(gsk->own_charged, need);
-	}
-	release_sock(&gsk->sk);
-	return err;
-}
-
-/**
- * gsk_sock_uncharge_own() - uncharge own messages that were read
- * @gsk: the socket, not locked; gn->lock not held
- */
-void gsk_sock_uncharge_own(struct gsk_sock *gsk)
-{
-	if (gsk_own_need(gsk, gsk_own_kept(gsk)) >= READ_ONCE(gsk->own_charged))
-		return;
-	lock_sock(&gsk->sk);
-	gsk_own_trim(gsk, gsk_own_need(gsk, gsk_own_kept(gsk)));
-	release_sock(&gsk->sk);
-}
-
-/*
- * lock_sock(), unless a task has the socket locked: that task may wait for a page of
- * its program for ever.
- */
-static bool gsk_sock_trylock(struct sock *sk)
-{
-	bool free;
-
-	spin_lock_bh(&sk->sk_lock.slock);
-	free = !sock_owned_by_user_nocheck(sk);
-	if (free)
-		sk->sk_lock.owned = 1;
-	spin_unlock_bh(&sk->sk_lock.slock);
-	if (free)
-		mutex_acquire(&sk->sk_lock.dep_map, 0, 1, _RET_IP_);
-	return free;
-}
-
-/**
- * gsk_sock_charge_lists() - set the charge for the member lists that a socket keeps
- * @gsk: the socket, not locked; gn->lock not held
- * @bytes: the new charge, a multiple of PAGE_SIZE
- *
- * Context: a worker; may sleep to reclaim memory.
- * Return: 0; or with nothing changed -ENOMEM, -EDQUOT, or -EAGAIN if the socket is
- * locked.
- */
-int gsk_sock_charge_lists(struct gsk_sock *gsk, u32 bytes)
-{
-	int err = 0;
-
-	if (!gsk_sock_trylock(&gsk->sk))
-		return -EAGAIN;
-	if (!sock_flag(&gsk->sk, SOCK_DEAD)) {
-		err = gsk_charge(gsk, bytes - gsk->lists_charged, gsk->privileged);
-		if (!err)
-			WRITE_ONCE(gsk->lists_charged, bytes);
-	}
-	release_sock(&gsk->sk);
-	return err;
+	sk_mem_uncharge(gsk->memory, gsk->own_charged);
+	sk_free(gsk->memory);
+	gsk_quota_put(gsk->quota);
 }

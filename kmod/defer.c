@@ -39,7 +39,7 @@ static bool gsk_catch_up_log(struct gsk_sock *gsk)
 		if (msg && gsk_filter_drops(gsk, rec)) {
 			gsk_ask_decline(gsk, rec);
 			gsk_queue_shrunk(gsk, rec);
-			gsk_rec_pass(gsk->gn, rec, gsk_holds(gsk, rec));
+			gsk_rec_pass(gsk->gn, gsk->grp, rec, gsk_holds(gsk, rec));
 		}
 		gsk_mark_set(gsk, &gsk->unfiltered, gsk_log_next(gsk, rec));
 	}

@@ -176,7 +176,7 @@ static void gsk_group_thin(struct gsk_net *gn, struct gsk_group *grp,
 		if (gsk->attached)
 			gsk_queue_thin(gsk, old);
 	grp->replaced = gsk_pos(old);
-	gsk_queue_tagged(gn, old);
+	gsk_queue_tagged(gn, grp, old);
 }
 
 /* A state transfer begins on this node: members get more room with their next read. */
@@ -200,7 +200,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_queue_tag(rec, grp->next_pos++, gn->now);
+	gsk_queue_tag(grp, rec, grp->next_pos++, gn->now);
 	list_add_tail(&rec->link, &grp->log);
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_group_view(gn, grp, rec);
@@ -224,7 +224,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	}
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view_left(gn, grp, rec);
-	gsk_queue_tagged(gn, rec);
+	gsk_queue_tagged(gn, grp, rec);
 	/* Readers return credit as they read. The worker returns the rest. */
 	if (gn->n_spent > GSK_BATCH || gn->spent_bytes > SZ_64K)
 		gsk_net_work_due(gn);
@@ -244,11 +244,11 @@ void gsk_group_deliver_one(struct gsk_net *gn, void *host, void *cookie,
 	struct gsk_sock *gsk = cookie;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_queue_tag(rec, grp->next_pos, gn->now);
+	gsk_queue_tag(grp, rec, grp->next_pos, gn->now);
 	INIT_LIST_HEAD(&rec->link);
 	if (gsk->attached && !gsk->closed)
 		gsk_queue_given_one(gsk, rec);
-	gsk_queue_tagged(gn, rec);
+	gsk_queue_tagged(gn, grp, rec);
 }
 
 /* ---- coming and going ---- */

@@ -43,6 +43,7 @@
  * @log: delivered records that some member has yet to pass, oldest first, each
  *	with a struct gsk_tag
  * @next_pos: position of the next record, from 1
+ * @kept: cost of the records that its sockets keep, each counted once
  * @n_blocked: senders that wait for local members only
  * @shown: it is in sysfs, or its namespace ends
  * @due: in gn->groups_due: a view came since the worker last looked
@@ -74,6 +75,7 @@ struct gsk_group {
 	struct list_head members;
 	struct list_head log;
 	u64 next_pos;
+	u64 kept;
 	u32 n_blocked;
 	bool shown;
 	struct list_head due;
@@ -164,6 +166,26 @@ static inline struct gpe_view *gsk_rec_view(const struct gpe_rec *rec)
 	return container_of(rec, const struct gpe_view_rec, rec)->view;
 }
 
+/*
+ * Memory of a message that this node has sent: its record, and its payload in one
+ * allocation or in whole pages.
+ */
+static inline u32 gsk_own_memory(const struct gpe_rec *rec)
+{
+	u32 len = gsk_tag(rec)->cost - GPE_RECORD_COST;
+
+	return roundup_pow_of_two(GPE_CELL_SIZE) + gsk_buf_memory(len);
+}
+
+/*
+ * Most memory of records that have this cost in flow control. A record takes a cell,
+ * twice GPE_RECORD_COST, and the allocator rounds its payload up to a power of two.
+ */
+static inline u64 gsk_cost_memory(u64 cost)
+{
+	return 2 * cost + cost / 4;
+}
+
 /* Memory of a view's member list. The largest ones are not rounded up. */
 static inline u32 gsk_list_bytes(const struct gpe_view *view)
 {
@@ -219,15 +241,13 @@ struct gsk_back {
 };
 
 /**
- * struct gsk_bill - a change of a socket's charge for member lists
+ * struct gsk_bill - a change of gsk_sock.excess_charged
  * @link: in the worker's list, with a reference to the socket
  * @bytes: the new charge
- * @tries: how often in a row the socket was found locked
  */
 struct gsk_bill {
 	struct list_head link;
 	u32 bytes;
-	u32 tries;
 };
 
 /* How far a member is with the last copy that it was to take. */
@@ -243,7 +263,7 @@ enum gsk_take {
 
 /**
  * struct gsk_sock - a socket, and the member or client that it is
- * @sk: first; its lock guards @bound, @props, @charged and changes of @limit
+ * @sk: first; its lock guards @bound, @props, @lent and changes of @limit
  * @gn: the node
  * @acct: memory of messages sent and not stable
  * @rd_lock: one reader at a time; taken before gn->lock
@@ -260,12 +280,15 @@ enum gsk_take {
  * @label: of the member; set before bind
  * @uid: effective user of the process that has called bind
  * @gid: its group
- * @charged: bytes charged for @limit
- * @lent: bytes of that for gsk_group.state_room only
- * @lists_charged: bytes charged for member lists; under the lock of @sk
- * @counted: KiB that count for @user: @charged and @lists_charged; under gn->lock
+ * @memory: through which the memory cgroup is charged, see charge.c
+ * @charge_lock: guards @memory and changes of the three charges below
+ * @charged: bytes charged for @limit; changes under the lock of @sk, too
+ * @own_charged: bytes charged for @own_memory, and for messages that are not stable
+ * @excess_charged: bytes charged for what the queue takes beyond @charged
+ * @lent: bytes of @charged for gsk_group.state_room only
+ * @counted: KiB that count for @user and @quota; under gn->lock
  * @privileged: the limits of @user do not apply to it; set in bind
- * @own_charged: bytes charged for own messages that are not stable, or not read
+ * @quota: of its user in all namespaces, NULL: none applies; set in bind
  * @want: bytes of a send that the send buffer had no room for, 0: none
  * @owner: process that used it last, with a reference; see owner.c. Written
  *	under gn->lock
@@ -327,6 +350,7 @@ enum gsk_take {
  * @n_others: messages among those that hold up their senders
  * @n_own: messages that it has sent itself, and not read
  * @own_bytes: how much they count in GROUP_OWN_MAX
+ * @own_memory: bytes of memory that they take, and the socket's open questions
  * @own_full: a send was refused because of that
  * @next_at: jiffies_64 when it was read last, or when its queue stopped being
  *	empty; that may be months ago
@@ -407,12 +431,15 @@ struct gsk_sock {
 	char label[GROUP_LABEL_MAX + 1];
 	kuid_t uid;
 	kgid_t gid;
+	struct sock *memory;
+	struct mutex charge_lock;
 	u32 charged;
-	u32 lent;
-	u32 lists_charged;
-	u32 counted;
-	bool privileged;
 	u32 own_charged;
+	u32 excess_charged;
+	u32 lent;
+	int counted;
+	bool privileged;
+	struct gsk_quota *quota;
 	u32 want;
 	struct pid *owner;
 	atomic64_t sent;
@@ -463,6 +490,7 @@ struct gsk_sock {
 	u32 n_others;
 	u32 n_own;
 	u32 own_bytes;
+	u32 own_memory;
 	bool own_full;
 	bool vain;
 	u64 next_at;
@@ -598,10 +626,9 @@ u32 gsk_own_node(const struct gsk_sock *gsk);
 
 /* ---- user.c ---- */
 
-struct gsk_user *gsk_user_new(const struct gsk_net *gn);
-int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
-		  bool any);
-int gsk_user_charge(struct gsk_sock *gsk, int bytes, bool any);
+struct gsk_user *gsk_user_new(struct gsk_sock *gsk);
+int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first);
+int gsk_user_charge(struct gsk_sock *gsk, int bytes);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
 void gsk_who(struct gsk_net *gn, const char *name, struct gpe_who *who);
@@ -618,6 +645,7 @@ int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
 
 /* ---- charge.c ---- */
 
+struct sock *gsk_memory_new(struct net *net);
 u32 gsk_sock_limit(const struct gsk_sock *gsk);
 int gsk_sock_charge(struct gsk_sock *gsk, u32 limit);
 void gsk_sock_uncharge_lent(struct gsk_sock *gsk);
@@ -625,7 +653,7 @@ void gsk_sock_uncharge(struct gsk_sock *gsk);
 void gsk_sock_uncharge_rest(struct gsk_sock *gsk);
 int gsk_sock_charge_own(struct gsk_sock *gsk);
 void gsk_sock_uncharge_own(struct gsk_sock *gsk);
-int gsk_sock_charge_lists(struct gsk_sock *gsk, u32 bytes);
+int gsk_sock_charge_excess(struct gsk_sock *gsk, u32 bytes);
 
 /* ---- lists.c ---- */
 
@@ -706,8 +734,9 @@ void gsk_slow_copy(struct gsk_sock *gsk);
 /* ---- queue.c ---- */
 
 struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk);
-void gsk_queue_tag(struct gpe_rec *rec, u64 pos, u64 now);
-void gsk_queue_tagged(struct gsk_net *gn, struct gpe_rec *rec);
+void gsk_queue_tag(struct gsk_group *grp, struct gpe_rec *rec, u64 pos, u64 now);
+void gsk_queue_tagged(struct gsk_net *gn, struct gsk_group *grp,
+		      struct gpe_rec *rec);
 void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old);
 void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec);

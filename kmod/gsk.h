@@ -43,9 +43,10 @@
  *  3  user                      what each user may do, and have
  *  2  buf spare                 payload; memory for the engine
  *  2  addr discover udp_mem     addresses; multicast groups; receive memory
- *  2  sysctl                    limits of members and groups
+ *  2  quota                     memory of each user, in all namespaces
  *  2  stranger loss             senders that are no peers; nodes that were lost
- *  1  base                      counts of objects, identifiers, the workers' queue
+ *  1  sysctl                    limits of members and groups
+ *  0  base                      counts of objects, identifiers, the workers' queue
  */
 #ifndef GSK_H
 #define GSK_H
@@ -67,6 +68,7 @@
 struct ctl_table_header;
 struct gsk_bearers;
 struct gsk_losses;
+struct gsk_quota;
 struct gsk_spares;
 
 /*
@@ -114,6 +116,8 @@ enum gsk_limit {
  * @bearers: bearers, peers and their transmit queues; made with @node, freed
  *	after it. See gsk_bearers()
  * @spares: memory for the engine, see spare.c; made and freed with @node
+ * @quota: of the user who has made the user namespace that owns @net, charged for
+ *	the node itself; NULL if that is root. Set and dropped with @node
  * @groups: struct gsk_group by name, under @lock
  * @groups_due: groups that changed: @work shows them in sysfs and notifies;
  *	under @lock
@@ -190,6 +194,7 @@ struct gsk_net {
 	char cluster[GROUP_NAME_MAX + 1];
 	struct gsk_bearers *bearers;
 	struct gsk_spares *spares;
+	struct gsk_quota *quota;
 	struct rb_root groups;
 	struct list_head groups_due;
 	struct gpe_rec *spent;
@@ -324,8 +329,8 @@ void gsk_peers_update(struct gsk_net *gn);
 
 /* ---- node.c ---- */
 
-/* Makes the engine's node if there is none. May sleep. 0 or -ENOMEM. */
 int gsk_node_start(struct gsk_net *gn);
+void gsk_node_uncharge(struct gsk_quota *quota);
 /*
  * Configures the node, which exists. Under @cfg_lock, so that no setting gets
  * lost. 0, or -EINVAL: a setting is out of its range.
@@ -524,6 +529,12 @@ void gsk_loss_free(struct gsk_net *gn);
 
 /* The same for senders that are no peers. */
 int gsk_stranger_put(struct sk_buff *skb, struct gsk_net *gn, u32 i);
+
+/* ---- quota.c ---- */
+
+struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid);
+void gsk_quota_put(struct gsk_quota *quota);
+int gsk_quota_charge(struct gsk_quota *quota, long kbytes);
 
 /* ---- sysctl.c ---- */
 

@@ -10,24 +10,29 @@
  * the next one pays. So no socket pays for a list that only others keep, and a
  * thousand sockets that keep the same lists pay for them once.
  *
+ * The same count charges for messages. They can take more memory than the room that a
+ * socket was charged for in bind, since flow control counts less than the allocator
+ * uses, and does not protect clients. Sockets pay for the excess in turn, until all
+ * records of the group are paid for once.
+ *
  * A member whose cgroup or user has no room for its share is evicted. If it has left or
  * was evicted already, it loses its queue and its views.
  */
+#include <linux/sizes.h>
 #include "group.h"
-
-/* A socket that is found locked for so many counts in a row has not paid. */
-#define GSK_BILL_TRIES 20
 
 /**
  * struct gsk_count - a count of the member lists of one group
  * @mark: written into each view that has been counted as passed by a socket
  * @covered: the unread views from this value of gsk_group.list_bytes on are counted
+ * @unpaid: memory of the group's records that no socket has been counted for
  * @apart: the last socket whose unread views were counted by themselves, or NULL
  * @bills: struct gsk_bill. Lower charges come first, since they may make room
  */
 struct gsk_count {
 	u64 mark;
 	u64 covered;
+	u64 unpaid;
 	const struct gsk_sock *apart;
 	struct list_head *bills;
 };
@@ -77,10 +82,26 @@ static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 	return to - from;
 }
 
+/* Memory of a socket's queue that its charge for room covers. */
+static u32 gsk_room_used(const struct gsk_sock *gsk)
+{
+	return min_t(u64, gsk_cost_memory(gsk->queued_bytes), READ_ONCE(gsk->charged));
+}
+
+/* Memory of the rest of its queue, unless other sockets have paid for that. */
+static u32 gsk_count_records(struct gsk_count *count, const struct gsk_sock *gsk)
+{
+	u64 bytes = gsk_cost_memory(gsk->queued_bytes) - gsk_room_used(gsk);
+
+	bytes = min3(bytes, count->unpaid, (u64)SZ_1G);
+	count->unpaid -= bytes;
+	return bytes;
+}
+
 /* Finds the share of a socket, and adds a bill if it is charged for another one. */
 static void gsk_count_sock(struct gsk_count *count, struct gsk_sock *gsk, u64 end)
 {
-	u32 bytes, room, charged = READ_ONCE(gsk->lists_charged);
+	u32 bytes, room, charged = READ_ONCE(gsk->excess_charged);
 
 	if (gsk->closed)
 		return;
@@ -93,8 +114,9 @@ static void gsk_count_sock(struct gsk_count *count, struct gsk_sock *gsk, u64 en
 	bytes += gsk_count_unread(count, gsk, end);
 	gsk->lists_share = bytes;
 	/* The free room of its queue is charged already. */
-	room = gsk->limit - min_t(u64, gsk->limit, gsk->queued_bytes);
-	gsk->bill.bytes = PAGE_ALIGN(bytes - min(bytes, room));
+	room = gsk->limit - min(gsk->limit, gsk_room_used(gsk));
+	gsk->bill.bytes = PAGE_ALIGN(bytes - min(bytes, room) +
+				     gsk_count_records(count, gsk));
 	if (gsk->bill.bytes == charged)
 		return;
 	sock_hold(&gsk->sk);
@@ -110,6 +132,9 @@ static void gsk_count_group(struct gsk_net *gn, struct gsk_group *grp,
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
+	count.unpaid = gsk_cost_memory(grp->kept);
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		count.unpaid -= min_t(u64, count.unpaid, gsk_room_used(gsk));
 	list_for_each_entry(gsk, &grp->members, in_grp)
 		if (gsk->attached)
 			gsk_count_sock(&count, gsk, grp->list_bytes);
@@ -146,20 +171,16 @@ static bool gsk_lists_drop(struct gsk_sock *gsk)
 
 static void gsk_bill_pay(struct gsk_sock *gsk)
 {
-	int err = gsk_sock_charge_lists(gsk, gsk->bill.bytes);
+	bool done = !gsk_sock_charge_excess(gsk, gsk->bill.bytes);
 	struct gsk_net *gn = gsk->gn;
-	bool done = !err, again;
 
-	gsk->bill.tries = err == -EAGAIN ? gsk->bill.tries + 1 : 0;
-	again = err == -EAGAIN && (gsk->bill.tries < GSK_BILL_TRIES ||
-				   gsk->bill.bytes <= READ_ONCE(gsk->lists_charged));
 	while (!done) {
 		spin_lock_bh(&gn->lock);
-		if (!gsk->closed && !again && !gsk->gone)
+		if (!gsk->closed && !gsk->gone)
 			gsk_queue_overrun(gsk);
-		done = gsk->closed || again || !gsk->gone || gsk_lists_drop(gsk);
+		done = gsk->closed || !gsk->gone || gsk_lists_drop(gsk);
 		/* A member that is evicted is counted again when it is gone. */
-		if (!gsk->closed && (again || gsk->gone))
+		if (!gsk->closed && gsk->gone)
 			gsk_lists_due(gn, gsk->grp);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);

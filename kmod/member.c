@@ -62,14 +62,14 @@ static void gsk_givers_changed(struct gsk_sock *gsk, int by)
 
 /*
  * Puts the socket into the group that has the name of @fresh, and counts it for
- * the user of @user, which is set to NULL if it is used now. @any: whatever the
- * limits of that user say. 0, -ENOSPC or -EDQUOT.
+ * the user of @user, which is set to NULL if it is used now.
+ * 0, -ENOSPC or -EDQUOT.
  *
  * From here on the socket is found by its port. Each look-up holds gn->lock,
  * under which it is also taken out again.
  */
 static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
-			    struct gsk_user **user, bool any)
+			    struct gsk_user **user)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_group *grp;
@@ -79,7 +79,7 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 	if (gn->n_members >= gsk_limit(gn, GSK_MAX_MEMBERS))
 		goto out;
 	grp = gsk_group_get(gn, fresh);
-	err = gsk_user_join(gsk, user, list_empty(&grp->members), any);
+	err = gsk_user_join(gsk, user, list_empty(&grp->members));
 	if (err) {
 		if (grp == fresh)
 			rb_erase(&fresh->node, &gn->groups);
@@ -102,15 +102,12 @@ out:
 /* The same, with memory for a new group and a new user. Also -ENOMEM. */
 static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 {
-	struct gsk_user *user = gsk_user_new(gsk->gn);
+	struct gsk_user *user = gsk_user_new(gsk);
 	struct gsk_group *fresh = gsk_group_new(name);
 	int err = -ENOMEM;
 
-	if (fresh && user) {
-		err = gsk_member_enter(gsk, fresh, &user, false);
-		if (err == -EDQUOT && gsk_user_privileged(gsk->gn))
-			err = gsk_member_enter(gsk, fresh, &user, true);
-	}
+	if (fresh && user)
+		err = gsk_member_enter(gsk, fresh, &user);
 	if (err && err != -ENOMEM) {
 		spin_lock_bh(&gsk->gn->lock);
 		gsk_tally(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
@@ -138,7 +135,6 @@ static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
 	ev.join.props = gsk->props;
 	ev.join.props.perm = gsk_perm_new(gsk);
 	gsk_who(gsk->gn, name, &ev.join.who);
-	gsk->privileged = ev.join.who.any;
 	ev.join.client = gsk->client;
 	ev.join.share = gsk->share;
 	ev.join.had = gsk->had;

@@ -64,6 +64,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_wake_flush(gn);
 	gsk_record_end(rec);
 	gsk_spare_free(gn->spares);
+	gsk_node_uncharge(gn->quota);
 	kfree_skb(gn->packet);
 	gsk_loss_free(gn);
 	kvfree(out);

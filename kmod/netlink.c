@@ -199,7 +199,7 @@ static int gsk_nl_node_set(struct sk_buff *req, struct genl_info *info)
 	int err = gsk_node_start(gn);
 
 	if (err) {
-		NL_SET_ERR_MSG(info->extack, "no memory for the node");
+		NL_SET_ERR_MSG(info->extack, "no memory or no quota for the node");
 		return err;
 	}
 	mutex_lock(&gn->cfg_lock);

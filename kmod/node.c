@@ -10,9 +10,13 @@
 #include <linux/random.h>
 #include <linux/siphash.h>
 #include <linux/slab.h>
+#include <linux/user_namespace.h>
 #include <linux/utsname.h>
 #include "bearer.h"
 #include "gpe_record.h"
+
+/* Memory of a node without members or peers, with a full reserve of cells. */
+#define GSK_NODE_KBYTES 320
 
 /**
  * gsk_node_counters() - all counters, those of the bearers added
@@ -114,14 +118,8 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 			       made.wall);
 }
 
-/**
- * gsk_node_start() - make the engine's node if there is none
- * @gn: the namespace
- *
- * Context: process.
- * Return: 0, -ENOMEM, or -ESHUTDOWN when the namespace ends.
- */
-int gsk_node_start(struct gsk_net *gn)
+/* Makes the node, unless another task is faster. If it does, it takes *@quota. */
+static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 {
 	struct gsk_record *rec = NULL;
 	struct gsk_spares *spares;
@@ -131,8 +129,6 @@ int gsk_node_start(struct gsk_net *gn)
 	struct gpe_out *out;
 	int err = 0;
 
-	if (gsk_bearers(gn))
-		return 0;
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	b = gsk_bearers_new(gn);
 	if (b)
@@ -156,6 +152,7 @@ int gsk_node_start(struct gsk_net *gn)
 		gn->record = rec;
 		gn->spares = spares;
 		gn->packet = packet;
+		swap(gn->quota, *quota);
 		WRITE_ONCE(gn->node, node);
 		/* Last: a reader that finds @bearers finds @node, too. */
 		smp_store_release(&gn->bearers, b);
@@ -177,6 +174,45 @@ int gsk_node_start(struct gsk_net *gn)
 	gsk_spare_free(spares);
 	gsk_bearers_free(b);
 	kvfree(out);
+	return err;
+}
+
+/**
+ * gsk_node_uncharge() - give back what a node has counted for its owner
+ * @quota: of the owner, with a reference that is dropped; or NULL
+ */
+void gsk_node_uncharge(struct gsk_quota *quota)
+{
+	gsk_quota_charge(quota, -GSK_NODE_KBYTES);
+	gsk_quota_put(quota);
+}
+
+/**
+ * gsk_node_start() - make the engine's node if there is none
+ * @gn: the namespace
+ *
+ * Context: process.
+ * Return: 0, -ENOMEM, -EDQUOT if the maker of the namespace has reached
+ * max_user_kbytes, or -ESHUTDOWN when the namespace ends.
+ */
+int gsk_node_start(struct gsk_net *gn)
+{
+	const struct user_namespace *ns = gn->net->user_ns;
+	struct gsk_quota *quota = NULL;
+	int err;
+
+	if (gsk_bearers(gn))
+		return 0;
+	if (!uid_eq(ns->owner, GLOBAL_ROOT_UID)) {
+		quota = gsk_quota_get(ns, ns->owner);
+		err = quota ? gsk_quota_charge(quota, GSK_NODE_KBYTES) : -ENOMEM;
+		if (err) {
+			gsk_quota_put(quota);
+			return err;
+		}
+	}
+	err = gsk_node_new(gn, &quota);
+	gsk_node_uncharge(quota);
 	return err;
 }
 

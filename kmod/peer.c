@@ -244,7 +244,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 	u32 i, of;
 
 	if (err) {
-		NL_SET_ERR_MSG(extack, "no memory for the node");
+		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
 		return err;
 	}
 	gsk_spare_tenant(gn);

@@ -139,6 +139,7 @@ void gsk_queue_shrunk(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		WRITE_ONCE(gsk->n_own, gsk->n_own - 1);
 		WRITE_ONCE(gsk->own_bytes, gsk->own_bytes -
 			   gsk_tag(rec)->cost - GSK_OWN_MORE);
+		WRITE_ONCE(gsk->own_memory, gsk->own_memory - gsk_own_memory(rec));
 		return;
 	}
 	gsk->queued_bytes -= gsk_tag(rec)->cost;
@@ -170,7 +171,7 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_cursor_advance(gsk);
 	if (parked) {
-		gsk_rec_pass(gsk->gn, rec, false);
+		gsk_rec_pass(gsk->gn, gsk->grp, rec, false);
 		return;
 	}
 	gsk_queue_shrunk(gsk, rec);
@@ -186,7 +187,7 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	} else if (rec->type == GPE_REC_NODES) {
 		gsk_queue_noded(gsk, rec);
 	}
-	gsk_rec_pass(gsk->gn, rec, held);
+	gsk_rec_pass(gsk->gn, gsk->grp, rec, held);
 }
 
 /* The view that was passed just now has been read as an event. */
@@ -241,7 +242,7 @@ void gsk_queue_pass_one(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (gsk->unfiltered_one == rec)
 		gsk->unfiltered_one = gsk_one_after(gsk, rec);
 	gsk_queue_shrunk(gsk, rec);
-	gsk_rec_pass(gsk->gn, rec, gsk_tag(rec)->holders);
+	gsk_rec_pass(gsk->gn, gsk->grp, rec, gsk_tag(rec)->holders);
 }
 
 /* Filters the record at the cursor, which is unfiltered. True: it is to be read. */
@@ -442,6 +443,8 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 /* The queue has become shorter: lets senders go on that waited for that. */
 void gsk_queue_room(struct gsk_sock *gsk)
 {
+	if (unlikely(READ_ONCE(gsk->excess_charged)))
+		gsk_lists_due(gsk->gn, gsk->grp);
 	if (gsk->own_full && gsk->own_bytes <= GROUP_OWN_MAX / 4 * 3) {
 		gsk->own_full = false;
 		gsk_sock_may_send(gsk);
@@ -485,7 +488,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 		if (rec->type == GPE_REC_VIEW)
 			gsk_queue_told(gsk);
 	}
-	gsk_rec_pass(gsk->gn, rec, false);
+	gsk_rec_pass(gsk->gn, gsk->grp, rec, false);
 	if (pass)
 		gsk_queue_read(gsk);
 	return gsk_queue_seek(gsk);
@@ -632,12 +635,15 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		WRITE_ONCE(gsk->n_own, gsk->n_own + 1);
 		WRITE_ONCE(gsk->own_bytes, gsk->own_bytes +
 			   gsk_tag(rec)->cost + GSK_OWN_MORE);
+		WRITE_ONCE(gsk->own_memory, gsk->own_memory + gsk_own_memory(rec));
 		return;
 	}
 	gsk->queued_bytes += gsk_tag(rec)->cost;
 	gsk->n_others += rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
 		gsk->view_bytes += gsk_list_bytes(gsk_rec_view(rec));
+	if (gsk_cost_memory(gsk->queued_bytes) > gsk->limit)
+		gsk_lists_due(gsk->gn, gsk->grp);
 	if (gsk->view_bytes > GSK_VIEWS_MAX ||
 	    gsk->queued_bytes > 2ULL * gsk_queue_most(gsk))
 		gsk_queue_overrun(gsk);
@@ -648,13 +654,14 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 /**
  * gsk_queue_tag() - a record is about to be given to members
+ * @grp: their group
  * @rec: the record, in no list
  * @pos: its position in its group's log
  * @now: the time, of CLOCK_BOOTTIME in ns
  *
  * It has one reader, the caller, until gsk_queue_tagged().
  */
-void gsk_queue_tag(struct gpe_rec *rec, u64 pos, u64 now)
+void gsk_queue_tag(struct gsk_group *grp, struct gpe_rec *rec, u64 pos, u64 now)
 {
 	struct gsk_tag *tag = gsk_tag(rec);
 	struct gpe_msg_info info;
@@ -664,10 +671,12 @@ void gsk_queue_tag(struct gpe_rec *rec, u64 pos, u64 now)
 	tag->at = now;
 	tag->readers = 1;
 	tag->cost = GPE_RECORD_COST;
+	grp->kept += GPE_RECORD_COST;
 	if (rec->type != GPE_REC_MSG)
 		return;
 	gpe_msg_info(rec, &info);
 	tag->cost += info.len;
+	grp->kept += info.len;
 	if (rec->apart)
 		tag->from = info.sender.port;
 }
@@ -694,7 +703,7 @@ void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
 		return;
 	gsk->thin_to = pos;
 	gsk_queue_shrunk(gsk, old);
-	gsk_rec_pass(gsk->gn, old, false);
+	gsk_rec_pass(gsk->gn, gsk->grp, old, false);
 }
 
 /* Has the worker catch up with this socket, see defer.c. */
@@ -775,16 +784,18 @@ void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec)
 /**
  * gsk_queue_tagged() - the record was given to all its readers
  * @gn: the node, its lock held
+ * @grp: the group
  * @rec: the record; it is freed if it has no reader
  */
-void gsk_queue_tagged(struct gsk_net *gn, struct gpe_rec *rec)
+void gsk_queue_tagged(struct gsk_net *gn, struct gsk_group *grp,
+		      struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gn->lock);
 	if (rec->owed && !gsk_tag(rec)->holders) {
 		gsk_spend(gn, rec);
 		gsk_net_work_due(gn);
 	}
-	gsk_rec_pass(gn, rec, false);
+	gsk_rec_pass(gn, grp, rec, false);
 }
 
 /**

@@ -138,13 +138,15 @@ static inline void gsk_rec_let(struct gsk_net *gn, struct gpe_rec *rec)
 }
 
 /* One reader less: the last one takes it out of its list, and frees it. */
-static inline void gsk_rec_pass(struct gsk_net *gn, struct gpe_rec *rec, bool held)
+static inline void gsk_rec_pass(struct gsk_net *gn, struct gsk_group *grp,
+				struct gpe_rec *rec, bool held)
 {
 	if (held)
 		gsk_rec_let(gn, rec);
 	if (--gsk_tag(rec)->readers)
 		return;
 	list_del_init(&rec->link);
+	grp->kept -= gsk_tag(rec)->cost;
 	gn->cost += gsk_free_cost(rec);
 	/* An owed message is in gn->spent: the engine gets it back with its
 	 * credit.
@@ -163,7 +165,7 @@ static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
 	if (rec)
 		gsk_tag(rec)->readers++;
 	if (*mark)
-		gsk_rec_pass(gsk->gn, *mark, false);
+		gsk_rec_pass(gsk->gn, gsk->grp, *mark, false);
 	*mark = rec;
 }
 

@@ -16,15 +16,6 @@
 #include "ask.h"
 #include "copy.h"
 
-static atomic_long_t gsk_memory_allocated;
-static DEFINE_PER_CPU(int, gsk_memory_per_cpu_fw_alloc);
-/*
- * Memory is charged in advance and seldom used: only the memory cgroup limits
- * it.
- */
-static long gsk_sysctl_mem[3] = { LONG_MAX, LONG_MAX, LONG_MAX };
-static int gsk_sysctl_rmem[3] = { PAGE_SIZE, PAGE_SIZE, PAGE_SIZE };
-
 /*
  * It has no owner, so that a closed socket does not hold the module. Without a
  * quorum the engine may never let go of that. A socket that a process has open
@@ -33,11 +24,6 @@ static int gsk_sysctl_rmem[3] = { PAGE_SIZE, PAGE_SIZE, PAGE_SIZE };
 static struct proto gsk_proto = {
 	.name = "GROUP",
 	.obj_size = sizeof(struct gsk_sock),
-	.memory_allocated = &gsk_memory_allocated,
-	.per_cpu_fw_alloc = &gsk_memory_per_cpu_fw_alloc,
-	.sysctl_mem = gsk_sysctl_mem,
-	.sysctl_rmem = gsk_sysctl_rmem,
-	.sysctl_wmem = gsk_sysctl_rmem,
 };
 
 /* ---- bind ---- */
@@ -316,11 +302,7 @@ static int gsk_release(struct socket *sock)
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow_timer);
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->take_timer);
 	}
-	lock_sock(sk);
 	gsk_sock_uncharge(gsk_sk(sk));
-	/* Also gives back what SO_RESERVE_MEM has charged. */
-	sk_mem_reclaim_final(sk);
-	release_sock(sk);
 	sock_put(sk);
 	put_net(net);
 	return 0;
@@ -352,9 +334,9 @@ static struct proto_ops gsk_ops __ro_after_init = {
 static int gsk_create(struct net *net, struct socket *sock, int protocol,
 		      int kern)
 {
+	struct sock *sk, *memory;
 	struct gsk_acct *acct;
 	struct gsk_sock *gsk;
-	struct sock *sk;
 
 	if (sock->type != SOCK_SEQPACKET && sock->type != SOCK_DGRAM)
 		return -ESOCKTNOSUPPORT;
@@ -363,15 +345,16 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
+	memory = gsk_memory_new(net);
+	if (!memory)
+		goto err_acct;
 	/* As a kernel socket, so that it does not hold the namespace until it is
 	 * freed: without a quorum that may never happen. The open socket and the
 	 * orphan each have a reference of their own.
 	 */
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_proto, 1);
-	if (!sk) {
-		gsk_acct_put(acct);
-		return -ENOMEM;
-	}
+	if (!sk)
+		goto err_memory;
 	sock_init_data(sock, sk);
 	sock->ops = &gsk_ops;
 	gsk_ask_sol_socket(sock);
@@ -380,6 +363,8 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk = gsk_sk(sk);
 	gsk->gn = gsk_net(get_net(net));
 	gsk->acct = acct;
+	gsk->memory = memory;
+	mutex_init(&gsk->charge_lock);
 	acct->account = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 : __GFP_ACCOUNT;
 	gsk_acct_tell(acct, sk);
 	mutex_init(&gsk->rd_lock);
@@ -403,6 +388,12 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	timer_setup(&gsk->take_timer, gsk_slow_taker, 0);
 	gsk_count_created(GSK_OBJ_SOCK);
 	return 0;
+
+err_memory:
+	sk_free(memory);
+err_acct:
+	gsk_acct_put(acct);
+	return -ENOMEM;
 }
 
 static struct net_proto_family gsk_family_ops = {

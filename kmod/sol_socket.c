@@ -21,7 +21,6 @@ static bool gsk_option_kept(int opt)
 	case SO_SNDBUF:
 	case SO_SNDBUFFORCE:
 	case SO_BUF_LOCK:
-	case SO_RESERVE_MEM:
 	case SO_RCVTIMEO_OLD:
 	case SO_RCVTIMEO_NEW:
 	case SO_SNDTIMEO_OLD:

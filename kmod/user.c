@@ -7,8 +7,9 @@
  * A group counts for the user of its oldest member on this node: so nobody can use up
  * what belongs to another user by staying in that user's groups.
  *
- * A privileged process is counted, and not refused: it could raise the limits
- * itself.
+ * A socket that a privileged process has bound is counted, and not refused: that
+ * process could raise the limits itself. The limit for all namespaces together
+ * (quota.c) still holds, unless the process is privileged on the host.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
@@ -17,6 +18,12 @@
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include "group.h"
+
+/*
+ * Memory of a member besides its queue: the socket, the engine's structures, and
+ * those of a group of its own with a directory in sysfs.
+ */
+#define GSK_MEMBER_KBYTES 16
 
 /**
  * struct gsk_user - a user with members in this namespace
@@ -52,17 +59,29 @@ static kuid_t gsk_user_uid(const struct gsk_net *gn)
 }
 
 /**
- * gsk_user_new() - prepare an entry for the user of the calling process
- * @gn: the node
+ * gsk_user_new() - note the user and the privileges of a process that binds
+ * @gsk: the socket, locked and not bound
  *
- * Return: the entry, for gsk_user_join(), or NULL without memory.
+ * They hold for as long as the socket lives, whichever process uses it later: that
+ * could be a set-user-ID program which has inherited the descriptor.
+ *
+ * Return: an entry for gsk_user_join(), or NULL without memory.
  */
-struct gsk_user *gsk_user_new(const struct gsk_net *gn)
+struct gsk_user *gsk_user_new(struct gsk_sock *gsk)
 {
-	struct gsk_user *user = kzalloc(sizeof(*user), GFP_KERNEL_ACCOUNT);
+	struct gsk_user *user;
 
+	gsk->privileged = gsk_user_privileged(gsk->gn);
+	gsk_quota_put(gsk->quota);
+	gsk->quota = NULL;
+	if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN)) {
+		gsk->quota = gsk_quota_get(current_user_ns(), current_euid());
+		if (!gsk->quota)
+			return NULL;
+	}
+	user = kzalloc(sizeof(*user), GFP_KERNEL_ACCOUNT);
 	if (user)
-		user->uid = gsk_user_uid(gn);
+		user->uid = gsk_user_uid(gsk->gn);
 	return user;
 }
 
@@ -92,10 +111,17 @@ static void gsk_user_put(struct gsk_net *gn, struct gsk_user *user)
 	kfree(user);
 }
 
-static bool gsk_user_room(const struct gsk_net *gn, const struct gsk_user *user,
-			  u32 bytes)
+/* Counts @kbytes more, or less, for the socket and @user: 0 or -EDQUOT. */
+static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbytes)
 {
-	return user->kbytes + bytes / SZ_1K <= gsk_limit(gn, GSK_MAX_USER_KBYTES);
+	lockdep_assert_held(&gsk->gn->lock);
+	if ((kbytes > 0 && !gsk->privileged &&
+	     user->kbytes + kbytes > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES)) ||
+	    gsk_quota_charge(gsk->quota, kbytes))
+		return -EDQUOT;
+	gsk->counted += kbytes;
+	user->kbytes += kbytes;
+	return 0;
 }
 
 /**
@@ -103,20 +129,18 @@ static bool gsk_user_room(const struct gsk_net *gn, const struct gsk_user *user,
  * @gsk: the socket; gn->lock held
  * @fresh: from gsk_user_new(); set to NULL if it is used now
  * @first: it is the first member of its group on this node
- * @any: whatever the limits say
  *
  * Return: 0, or -EDQUOT with nothing changed.
  */
-int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
-		  bool any)
+int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_user *user = gsk_user_get(gn, *fresh);
+	bool full = user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
+		    (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS));
 
-	if (!any && (!gsk_user_room(gn, user, gsk->charged) ||
-		     user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
-		     (first &&
-		      user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS)))) {
+	if ((full && !gsk->privileged) ||
+	    gsk_user_count(gsk, user, GSK_MEMBER_KBYTES + gsk->charged / SZ_1K)) {
 		/* It would be the first one of its user. */
 		if (user == *fresh)
 			rb_erase(&user->node, &gn->users);
@@ -126,8 +150,6 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
 		*fresh = NULL;
 	user->members++;
 	user->groups += first;
-	gsk->counted = gsk->charged / SZ_1K;
-	user->kbytes += gsk->counted;
 	gsk->user = user;
 	return 0;
 }
@@ -136,22 +158,15 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first,
  * gsk_user_charge() - count more memory, or less, for a member's user
  * @gsk: the socket; nothing happens if it is not a member
  * @bytes: a multiple of 1,024
- * @any: whatever the limit says
  *
  * Return: 0, or -EDQUOT with nothing changed.
  */
-int gsk_user_charge(struct gsk_sock *gsk, int bytes, bool any)
+int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 {
-	int err = 0;
+	int err;
 
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk->user && !any && bytes > 0 &&
-	    !gsk_user_room(gsk->gn, gsk->user, bytes)) {
-		err = -EDQUOT;
-	} else if (gsk->user) {
-		gsk->counted += bytes / SZ_1K;
-		gsk->user->kbytes += bytes / SZ_1K;
-	}
+	err = gsk->user ? gsk_user_count(gsk, gsk->user, bytes / SZ_1K) : 0;
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;
 }
@@ -171,7 +186,7 @@ void gsk_user_leave(struct gsk_sock *gsk)
 			list_next_entry(gsk, in_grp)->user->groups++;
 	}
 	user->members--;
-	user->kbytes -= gsk->counted;
+	gsk_user_count(gsk, user, -gsk->counted);
 	gsk->user = NULL;
 	gsk_user_put(gsk->gn, user);
 }

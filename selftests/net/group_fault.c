@@ -64,28 +64,14 @@ TEST_F(cg, bind_charges_the_queue)
 	EXPECT_GT(GROUP_MSG_MAX / 2, used);
 }
 
-/*
- * Memory that a program reserves for a socket is given back with the socket. In
- * newer kernels (6.12.117, not 6.1) only TCP can reserve any.
- */
-TEST_F(cg, reserved_memory_goes_with_the_socket)
+/* Such a charge would not count for the user. */
+TEST_F(cg, memory_cannot_be_reserved)
 {
-	int i, fd, none = 0, val = 8 << 20;
+	int val = 8 << 20;
 
-	for (i = 0; i < 8; i++) {
-		fd = group_socket();
-		ASSERT_LE(0, fd);
-		if (setsockopt(fd, SOL_SOCKET, SO_RESERVE_MEM, &none,
-			       sizeof(none)) && errno == EOPNOTSUPP) {
-			close(fd);
-			SKIP(return, "reserving memory is for TCP alone here");
-		}
-		EXPECT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_RESERVE_MEM, &val,
-					sizeof(val)));
-		if (i & 1)
-			EXPECT_EQ(0, try_join(fd, "reserve"));
-		close(fd);
-	}
+	EXPECT_EQ(-1, setsockopt(group_socket(), SOL_SOCKET, SO_RESERVE_MEM, &val,
+				 sizeof(val)));
+	EXPECT_EQ(EOPNOTSUPP, errno);
 }
 
 TEST_F(cg, bind_without_memory_changes_nothing)

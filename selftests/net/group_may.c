@@ -115,9 +115,16 @@ TEST_F(limit, memory_of_a_user)
 	ASSERT_EQ(1, recv(fd, &c, 1, 0));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
 	EXPECT_GT(1500000, st.limit_bytes);
+	/* Nor can a set-user-ID program that reads the socket make room. */
 	be(0);
 	ASSERT_EQ(1, send(fd, "m", 1, 0));
 	ASSERT_EQ(1, recv(fd, &c, 1, 0));
+	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
+	EXPECT_GT(1500000, st.limit_bytes);
+	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "7500"));
+	ASSERT_EQ(1, send(fd, "m", 1, 0));
+	ASSERT_EQ(1, recv(fd, &c, 1, 0));
+	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2500"));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
 	EXPECT_LT(1500000, st.limit_bytes);
 	/* When a member leaves, its memory no longer counts. */

@@ -13,7 +13,7 @@
 #include <linux/genetlink.h>
 #include <linux/group_netlink.h>
 #include <linux/netlink.h>
-#include "sockets.h"
+#include "tenant.h"
 #include "harness.h"
 
 #ifndef NLMSGERR_ATTR_MISS_TYPE
@@ -133,11 +133,11 @@ static void read_done(const struct nlmsghdr *n, struct answer *out)
 	}
 }
 
-static struct answer ask(struct req *r)
+/* Sends a request through the socket @fd, and closes that. */
+static struct answer ask_by(int fd, struct req *r)
 {
 	struct answer out = { .err = -ETIMEDOUT };
 	char buf[65536] __attribute__((aligned(8)));
-	int fd = nl_open();
 	ssize_t len;
 
 	if (fd < 0 || send(fd, r, r->nlh.nlmsg_len, 0) < 0)
@@ -160,6 +160,11 @@ static struct answer ask(struct req *r)
 end:
 	close(fd);
 	return out;
+}
+
+static struct answer ask(struct req *r)
+{
+	return ask_by(nl_open(), r);
 }
 
 /* Number of the family, or -1. */
@@ -466,6 +471,53 @@ TEST_F(nl, changes_need_a_privilege)
 	ASSERT_EQ(0, unshare(CLONE_NEWNET));
 	EXPECT_EQ(0, ask(&r).err);
 	ASSERT_EQ(0, ask(&r).err);
+}
+
+/* As with a set-user-ID program whose standard output is its caller's socket. */
+TEST_F(nl, opener_of_the_socket_decides_what_is_shown)
+{
+	static const int how[][2] = { { GSOCK_CMD_GROUP_GET, 0 },
+				      { GSOCK_CMD_GROUP_GET, NLM_F_DUMP },
+				      { GSOCK_CMD_MEMBER_GET, NLM_F_DUMP } };
+	struct group_props props = { .mode = 0600 };
+	struct req r;
+	int i, fd;
+
+	ASSERT_LE(0, join_with("private", &props, 0));
+	for (i = 0; i < 3; i++) {
+		begin(&r, family, how[i][0], how[i][1]);
+		put(&r, GSOCK_A_GROUP_NAME, "private", sizeof("private"));
+		EXPECT_EQ(1, ask(&r).replies);
+		ASSERT_EQ(0, seteuid(65534));
+		fd = nl_open();
+		ASSERT_EQ(0, seteuid(0));
+		EXPECT_EQ(0, ask_by(fd, &r).replies);
+	}
+}
+
+TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
+{
+	static const uint8_t v4[4] = { 127, 0, 0, 1 };
+	struct answer got;
+	struct req r;
+	int sysctl;
+
+	ASSERT_EQ(0, setns(open("/proc/1/ns/net", O_RDONLY), CLONE_NEWNET));
+	ASSERT_LE(0, sysctl = open("/proc/sys/net/group/userns_bearers", O_WRONLY));
+	begin(&r, family, GSOCK_CMD_BEARER_ADD, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	ASSERT_EQ(1, pwrite(sysctl, "0", 1, 0));
+	if (!fork()) {
+		if (become_tenant(65534) || unshare(CLONE_NEWNET) ||
+		    !access("/proc/sys/net/group/userns_bearers", F_OK))
+			_exit(2);
+		got = ask(&r);
+		_exit(got.err != -EPERM ||
+		      !strstr(got.text, "net.group.userns_bearers"));
+	}
+	wait(&got.err);
+	EXPECT_EQ(1, pwrite(sysctl, "1", 1, 0));
+	EXPECT_EQ(0, got.err);
 }
 
 TEST_F(nl, refused_request_changes_nothing)

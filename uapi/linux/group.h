@@ -897,6 +897,7 @@ struct group_status {
  *   EPIPE	  left, evicted or shut down (with SIGPIPE unless MSG_NOSIGNAL)
  *   EINTR	  a signal came before the message was accepted: it is not sent
  *   ENOMEM	  also if the memory cgroup has no room for the message
+ *   EDQUOT	  net.group.max_user_kbytes has none: read the socket's own messages
  *   any errno of a refused join
  *
  * recv, recvfrom, recvmsg. Every record has MSG_EOR in msg_flags. If a call
