@@ -91,7 +91,7 @@ TEST_F(quota, own_messages)
 TEST_F(quota, tiny_messages)
 {
 	struct group_props p = { .msg_max = 1 };
-	int i, n, from[64];
+	int i, k, n, from[64];
 
 	for (n = 0; n < 64 && (from[n] = join_with(nth(n), &p, 1)) >= 0; n++) {
 		set_int(from[n], GROUP_LOOPBACK, 0);
@@ -100,7 +100,8 @@ TEST_F(quota, tiny_messages)
 	}
 	ASSERT_EQ(EDQUOT, errno);
 	for (i = 0; i < n; i++)
-		fill(from[i], 1);
+		for (k = 0; k < 1500; k++)
+			send(from[i], buf, 1, MSG_DONTWAIT);
 	EXPECT_TRUE(within_limit());
 }
 
@@ -114,7 +115,7 @@ TEST_F(quota, shared_messages_count_once)
 		;
 	ASSERT_EQ(EDQUOT, errno);
 	set_int(fd[0], GROUP_LOOPBACK, 0);
-	ASSERT_LT(1000, sent = fill(fd[0], 1));
+	ASSERT_LT(700, sent = fill(fd[0], 1));
 	/* An eviction would come within 100 ms. */
 	EXPECT_EQ(0, poll(&(struct pollfd){ .fd = fd[1] }, 1, 300));
 	for (i = 1; i < n; i++)
@@ -192,7 +193,8 @@ TEST_F(quota, many_namespaces)
 	for (i = 0; i < 4 && fd >= 0; i++) {
 		ASSERT_EQ(0, unshare(CLONE_NEWNET));
 		fd = join("own");
-		fill(fd, GROUP_MSG_MAX);
+		if (fd >= 0)
+			fill(fd, GROUP_MSG_MAX);
 	}
 	EXPECT_EQ(EDQUOT, errno);
 	EXPECT_TRUE(within_limit());

@@ -65,7 +65,8 @@ static void splice_to(int to, const void *data, size_t len, size_t mark)
 
 static void *relay(void *unused)
 {
-	struct pollfd p[2] = { { wire[0], POLLIN }, { wire[1], POLLIN } };
+	struct pollfd p[2] = { { .fd = wire[0], .events = POLLIN },
+			       { .fd = wire[1], .events = POLLIN } };
 	static char buf[65536];
 	char *mark;
 	int i, n;
@@ -88,8 +89,9 @@ static void *relay(void *unused)
 /* Makes node @i in a new namespace. Its only peer is the relay. */
 static bool node_up(int i)
 {
-	struct sockaddr_in addr = { AF_INET, htons(RELAY_PORT),
-				    { htonl(INADDR_LOOPBACK) } };
+	struct sockaddr_in addr = { .sin_family = AF_INET,
+				    .sin_port = htons(RELAY_PORT),
+				    .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	char cmd[256];
 	int on = 1;
 

@@ -9,19 +9,22 @@ set -u
 . "$(dirname "$0")/lib.sh"
 
 queued() { in_node 1 tc -s qdisc show dev eth0 | grep -q 'backlog .* [0-9]\{2,\}p'; }
-both() { in_node 1 grep -qx 2 /sys/class/group/late/members; }
+members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }
 
-# Best-effort datagrams hold the bearer's socket while they wait.
+# Best-effort datagrams hold the bearer's socket while they wait. The sender would
+# begin as soon as it has a reader, so it is stopped until the qdisc is there.
 hold_packets() {
-	nodes_up 2 && patience 1 60000 && patience 2 60000 || return
-	ip netns exec n2 group_dgram read late 1000000000 >/dev/null &
-	pid[reader]=$!
-	ip netns exec n1 group_dgram flood late 600000 >/dev/null &
+	nodes_up 2 && patience 1 10000 && patience 2 10000 || return
+	ip netns exec n1 group_dgram send late 50 >/dev/null &
 	pid[sender]=$!
-	wait_for 20 both &&
-		in_node 1 tc qdisc add dev eth0 root netem delay 600s &&
-		wait_for 20 queued || return
-	end sender reader
+	wait_for 10 members 1 && kill -STOP "${pid[sender]}" || return
+	ip netns exec n2 group_dgram read late 50 >/dev/null &
+	pid[reader]=$!
+	wait_for 10 members 2 &&
+		in_node 1 tc qdisc add dev eth0 root netem delay 200s &&
+		kill -CONT "${pid[sender]}" && wait "${pid[sender]}" || return
+	end reader
+	queued
 }
 
 # The end of a namespace waits for the RCU callbacks that free the socket. Only then
