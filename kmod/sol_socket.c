@@ -88,7 +88,7 @@ static bool gsk_value_kept(int opt, int num)
 int gsk_set_sol_socket(struct socket *sock, int opt, sockptr_t val,
 		       unsigned int len)
 {
-	int num;
+	int num[2];
 
 	if (gsk_option_kept(opt))
 		return sock_setsockopt(sock, SOL_SOCKET, opt, val, len);
@@ -98,11 +98,13 @@ int gsk_set_sol_socket(struct socket *sock, int opt, sockptr_t val,
 	if (opt == SO_BINDTODEVICE || opt == SO_ATTACH_REUSEPORT_CBPF ||
 	    opt == SO_ATTACH_REUSEPORT_EBPF)
 		return -EOPNOTSUPP;
-	if (len < sizeof(num))
+	if (len < sizeof(num[0]))
 		return -EINVAL;
-	if (copy_from_sockptr(&num, val, sizeof(num)))
+	/* The core gets the copy that was checked. No such value is longer. */
+	len = min_t(unsigned int, len, sizeof(num));
+	if (copy_from_sockptr(num, val, len))
 		return -EFAULT;
-	if (!gsk_value_kept(opt, num))
+	if (!gsk_value_kept(opt, num[0]))
 		return -EOPNOTSUPP;
-	return sock_setsockopt(sock, SOL_SOCKET, opt, val, len);
+	return sock_setsockopt(sock, SOL_SOCKET, opt, KERNEL_SOCKPTR(num), len);
 }
