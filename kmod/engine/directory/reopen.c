@@ -97,7 +97,7 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 		gpe_take_stream(&node->run, rgn, s);
 	for (msg = gpe_msg_first(s); msg; msg = next) {
 		next = gpe_msg_next(s, msg);
-		if (!msg->dispatched &&
+		if (!msg->dispatched && msg->got == msg->n_frags &&
 		    gpe_early_find(&node->run, rgn, msg->rank, msg->first_seq))
 			gpe_take_item(&node->run, rgn, msg);
 		else if (!msg->dispatched)
@@ -140,6 +140,8 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	int ret;
 	u32 i;
 
+	/* Empties gpe_region.early, which has no references to its messages. */
+	gpe_take_news(&node->run);
 	op->recs = gpe_alloc((node->run.n_regions + 1) * sizeof(op->recs[0]));
 	if (!op->recs)
 		return -ENOMEM;

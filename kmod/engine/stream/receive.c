@@ -174,14 +174,14 @@ static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 	u32 i;
 
 	for (i = 0; i < d->n; i++) {
-		const struct gpe_item *it = &d->item[i];
 		struct gpe_msg *msg;
 
-		if (it->type != GPE_IT_DATA || it->level != GPE_NONE ||
-		    d->base + i <= s->cum)
+		if (d->base + i <= s->cum)
 			continue;
+		/* The stored message counts: the item may contradict it. */
 		msg = gpe_msg_at(s, d->base + i);
-		if (msg && msg->got == msg->n_frags && !msg->dispatched &&
+		if (msg && msg->type == GPE_IT_DATA && msg->level == GPE_NONE &&
+		    msg->got == msg->n_frags && !msg->dispatched &&
 		    list_empty(&msg->q))
 			list_add_tail(&msg->q, &rgn->early);
 	}
@@ -224,7 +224,7 @@ void gpe_region_rx_data(struct gpe_run *run, struct gpe_pkt *pkt)
 			run->heard |= GPE_HEARD_CUT;
 		return;
 	}
-	if (s->top > s->cum)
+	if (s->top > s->cum && !rgn->dir)
 		gpe_rx_early(rgn, s, d);
 	gpe_told_stable(run, rgn, s, d->stable);
 	gpe_rx_ack_when(run, rgn, s);
