@@ -313,6 +313,16 @@ static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
 	return true;
 }
 
+/*
+ * The errors of gpe_join_check(). Programs get the number, and a forged one could be
+ * an internal one of the kernel, such as EIOCBQUEUED.
+ */
+static bool gpe_join_error(u32 err)
+{
+	return err == ECONNREFUSED || err == EACCES || err == EPROTOTYPE ||
+	       err == EUSERS || err == ENOSPC;
+}
+
 static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
 {
 	const struct gpe_w_reply *w = (const void *)msg->inl;
@@ -329,7 +339,7 @@ static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
 	if (loc->state != GPE_LS_ASKED && loc->state != GPE_LS_LEAVE &&
 	    loc->state != GPE_LS_LEFT)
 		return;
-	loc->error = -(int)(err && err < 4096 ? err : EPROTOTYPE);
+	loc->error = -(int)(gpe_join_error(err) ? err : EPROTOTYPE);
 	if (loc->client && loc->again && err == ECONNREFUSED) {
 		if (loc->state == GPE_LS_ASKED && gpe_client_again(node, loc))
 			return;
