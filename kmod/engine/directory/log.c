@@ -352,13 +352,15 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 		loc = gpe_local_after(&node->run, run->port - 1);
 		for (; loc && loc->port - run->port <= run->more;
 		     loc = gpe_local_succ(loc)) {
-			if (gpe_op_enters(log->op))
+			/* A socket enters only as what it has asked to be. */
+			if (log->op ==
+			    (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
 				gpe_local_enter(&node->run, loc, grp);
 			else if (log->op == GPE_OP_LEAVE)
 				gpe_local_out(loc, grp, run->why);
 			else if (log->op == GPE_OP_GOT)
 				gpe_local_got(&node->run, loc, grp, run->why);
-			else if (!(i % 2))
+			else if (log->op == GPE_OP_COPY && !(i % 2))
 				gpe_local_cut(loc, grp, run->why);
 		}
 	}
