@@ -424,6 +424,10 @@ int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 
 		seat->id = be32_to_cpu(from->id);
 		seat->inc = be64_to_cpu(from->inc);
+		/* Members of this node enter groups only by changes of the log. */
+		if (!seat->id || !seat->inc ||
+		    (seat->id == node->run.cfg.id && seat->inc == node->run.inc))
+			return -EINVAL;
 	}
 	n = be32_to_cpu(w->n_groups);
 	if (n > GPE_GROUPS_ALL)

@@ -366,16 +366,19 @@ static int gpe_some_find(const struct gpe_run *run, struct gpe_group *grp,
 {
 	const struct gpe_view *view = grp->latest;
 	u32 i, left = ev->n_some;
+	u64 found = 0;
 
 	gpe_some_hash(ev, some);
 	for (i = 0; i < gpe_users(view) && left; i++) {
 		const struct gpe_addr *addr = &gpe_user(view, i)->addr;
 		int at = gpe_some_at(ev, some, addr), rank = -ENOENT;
 
-		if (at >= 0)
+		/* A forged directory can list a member twice. */
+		if (at >= 0 && !(found & BIT_ULL(at)))
 			rank = gpe_rank_of(run, addr->node, addr->inc);
 		if (rank < 0)
 			continue;
+		found |= BIT_ULL(at);
 		some->rank[at] = rank;
 		some->n[rank]++;
 		gpe_set_add(&some->nodes, rank);
