@@ -554,6 +554,9 @@ void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob)
 		return;
 	}
 	node->max_epoch = max(node->max_epoch, pr.max_epoch);
+	/* Its node may have had no path when the ballot began. */
+	if (voter->path == GPE_NO_PATH)
+		voter->path = path;
 	voter->promised = true;
 	voter->promise = gpe_blob_get(blob);
 	lead->moved_ns = node->run.now;
