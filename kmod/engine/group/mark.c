@@ -120,13 +120,20 @@ u64 gpe_past_add(struct gpe_past *past, const struct gpe_hist *h)
 static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
 			  u32 rank, u64 change)
 {
-	u32 i;
+	const struct gpe_cut key = { .region = region, .rank = rank };
+	u32 lo = 0, hi = op->n_cut;
 
-	for (i = 0; i < op->n_cut; i++)
-		if (!op->cut[i].dir && !op->cut[i].early &&
-		    gpe_set_same(op->cut[i].region, region) &&
-		    op->cut[i].rank == rank)
-			return op->cut[i].marked_change < change;
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+		int c = gpe_cut_cmp(&op->cut[mid], &key);
+
+		if (!c)
+			return op->cut[mid].marked_change < change;
+		if (c < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
 	return true;
 }
 
