@@ -32,6 +32,17 @@
 #define GPE_CROWD_NS		GPE_CROWD_NS_USUAL
 #endif
 
+/*
+ * Bytes of the backlog (base/run.h) that a node allows beyond the limits of its
+ * members. Credit keeps the messages that wait within those limits, so this is for
+ * the rest: the windows of streams, a full directory, and a window of changes of the
+ * largest group. The tests have a variable for it.
+ */
+#define GPE_BACKLOG_USUAL	(256 * 1048576)
+#ifndef GPE_BACKLOG
+#define GPE_BACKLOG		GPE_BACKLOG_USUAL
+#endif
+
 /* Version of the wire format; raised with every change of it. */
 #define GPE_VERSION		16
 

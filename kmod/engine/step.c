@@ -431,6 +431,7 @@ void gpe_node_free(struct gpe_node *node)
 		list_del(&note->rec.link);
 		gpe_free(note);
 	}
+	GPE_ASSERT(!node->run.backlog);
 	gpe_cluster_destroy(node);
 	gpe_detect_destroy(node);
 	while (node->run.pool) {

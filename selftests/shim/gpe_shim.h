@@ -294,6 +294,8 @@ static inline void rb_link_node(struct rb_node *n, struct rb_node *parent,
 	*link = n;
 }
 
+/* From here on, trees take the same shapes as after the program's start. */
+void gpe_shim_tree_reset(void);
 void rb_insert_color(struct rb_node *n, struct rb_root *root);
 void rb_erase(struct rb_node *n, struct rb_root *root);
 struct rb_node *rb_first(const struct rb_root *root);
@@ -378,6 +380,10 @@ extern u32 gpe_shim_hist;
 #define GPE_CROWD_NS gpe_shim_crowd_ns
 extern u32 gpe_shim_crowd;
 extern u32 gpe_shim_crowd_ns;
+
+/* Bytes that a node holds for other nodes, beyond the limits of its members. */
+#define GPE_BACKLOG gpe_shim_backlog
+extern u32 gpe_shim_backlog;
 
 /*
  * The node whose engine runs, from 1 on; 0: that is of no interest. The bytes

@@ -15,6 +15,7 @@ u32 gpe_shim_sets = GPE_SETS_USUAL;
 u32 gpe_shim_hist = GPE_HIST_USUAL;
 u32 gpe_shim_crowd = GPE_CROWD_USUAL;
 u32 gpe_shim_crowd_ns = GPE_CROWD_NS_USUAL;
+u32 gpe_shim_backlog = GPE_BACKLOG_USUAL;
 u32 gpe_shim_holder;
 long gpe_shim_held;
 
@@ -117,14 +118,20 @@ void gpe_buf_sent(void *buf)
  * Treap (Seidel & Aragon 1996): a heap by priority, drawn from a generator
  * with a fixed seed so that runs repeat.
  */
+#define RB_SEED 2463534242u
+static u32 rb_state = RB_SEED;
+
+void gpe_shim_tree_reset(void)
+{
+	rb_state = RB_SEED;
+}
+
 static u32 rb_prio(void)
 {
-	static u32 x = 2463534242u;
-
-	x ^= x << 13;
-	x ^= x >> 17;
-	x ^= x << 5;
-	return x;
+	rb_state ^= rb_state << 13;
+	rb_state ^= rb_state >> 17;
+	rb_state ^= rb_state << 5;
+	return rb_state;
 }
 
 static void rb_swap_up(struct rb_node *n, struct rb_root *root)

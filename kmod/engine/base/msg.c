@@ -30,6 +30,7 @@ void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg)
 
 	if (--msg->refs)
 		return;
+	gpe_msg_release(run, msg);
 	if (msg->buf)
 		gpe_buf_put(msg->buf);
 	if (msg->vec)

@@ -8,10 +8,10 @@
 #define GPE_BASE_MSG_H
 
 #include "gpe.h"
+#include "base/run.h"
 #include "base/set.h"
 
 struct gpe_epoch;
-struct gpe_run;
 struct gpe_sender;
 struct gpe_unread;
 
@@ -62,6 +62,7 @@ struct gpe_fragblk {
  * @early: of order none, and taken before its turn in the stream
  * @ordered: has its place in the stage's list of total messages
  * @hurry: other nodes wait until it is stable, so they are told at once
+ * @charged: it counts in gpe_run.backlog
  * @flags: mask of GPE_MSG_*
  * @epoch: epoch of its stream
  * @first_seq: number of its first item in the stream
@@ -97,6 +98,7 @@ struct gpe_msg {
 	bool early;
 	bool ordered;
 	bool hurry;
+	bool charged;
 	u8 flags;
 	u8 inl_len;
 	u16 n_frags;
@@ -173,6 +175,21 @@ static inline u32 gpe_cost(u32 len)
 	return len + GPE_RECORD_COST;
 }
 
+/* Counts @msg in the backlog, until gpe_msg_release() or its last reference. */
+static inline void gpe_msg_charge(struct gpe_run *run, struct gpe_msg *msg)
+{
+	msg->charged = true;
+	run->backlog += gpe_cost(msg->len);
+}
+
+/* @msg has left its stream and its stage: at most the host still has it. */
+static inline void gpe_msg_release(struct gpe_run *run, struct gpe_msg *msg)
+{
+	if (msg->charged)
+		run->backlog -= gpe_cost(msg->len);
+	msg->charged = false;
+}
+
 /* A message with one reference; NULL if no cell is left. */
 struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type);
 static inline void gpe_msg_get(struct gpe_msg *msg)
@@ -187,6 +204,12 @@ bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep);
 /* A view with one reference, and room for its entries; or NULL. */
 struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients);
+
+/* Bytes of @view, without identities. */
+static inline u32 gpe_view_size(const struct gpe_view *view)
+{
+	return sizeof(*view) + gpe_view_len(view) * sizeof(view->m[0]);
+}
 
 /* Has @view the same members as the one before, and the same id? */
 static inline bool gpe_view_quiet(const struct gpe_view *view)

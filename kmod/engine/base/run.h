@@ -79,6 +79,8 @@ struct gpe_run {
 	struct gpe_cell *pool;	/* free cells */
 	u32 n_pool;
 	bool cells_out;		/* a cell was needed in this step: none was left */
+	u64 backlog;		/* bytes, see gpe_backlog_full() */
+	u64 limits;		/* sum of gpe_local.limit */
 	u64 counters[GPE_CNT_N];
 	u8 heard;		/* enum gpe_heard */
 
@@ -159,6 +161,23 @@ static inline void gpe_count(struct gpe_run *run, enum gpe_counter c)
 static inline bool gpe_moving(const struct gpe_run *run)
 {
 	return run->state == GPE_ST_NORMAL && !run->doubt && !run->opening.on;
+}
+
+/**
+ * gpe_backlog_full() - does the node hold as much for other nodes as it may?
+ * @run: the node
+ * @reserve: the memory is for the directory, a view or a local sender, which may use
+ *	twice the limit: a change of the node view is what empties a full backlog
+ *
+ * The backlog is the memory whose release depends on other nodes: items until they
+ * are both stable and delivered, stages, and groups. Windows and credit bound it only
+ * while the other nodes keep to the protocol.
+ *
+ * Return: true if the caller has to act as if there was no memory.
+ */
+static inline bool gpe_backlog_full(const struct gpe_run *run, bool reserve)
+{
+	return run->backlog >= (GPE_BACKLOG + run->limits) << reserve;
 }
 
 void gpe_timer_init(struct gpe_timer *tm, enum gpe_timer_kind kind);

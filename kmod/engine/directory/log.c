@@ -405,8 +405,7 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 	/* A newcomer is not in the closing epoch: it delivers nothing of it. */
 	if (gpe_is_newcomer(node)) {
 		gpe_copies_view(grp, view);
-		grp->latest = view;
-		gpe_view_put(old);
+		gpe_group_set_view(&node->run, grp, view);
 		return 0;
 	}
 	gpe_view_get(old);
@@ -438,6 +437,8 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 		gpe_dir_called(node);
 		return 0;
 	}
+	if (gpe_backlog_full(&node->run, true))
+		return -ENOMEM;
 	grp = gpe_log_group(node, log, &ret);
 	if (!grp) {
 		if (!ret)

@@ -155,6 +155,7 @@ static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 	w->error = cpu_to_be32(-err);
 	w->why = cpu_to_be32(req->op == GPE_OP_PERM ? req->why : 0);
 	msg->inl_len = GPE_REPLY_LEN;
+	gpe_msg_charge(&node->run, msg);
 	list_add_tail(&msg->q, &node->replies);
 	return true;
 }

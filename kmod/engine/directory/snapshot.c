@@ -378,8 +378,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 	}
 	view->id = gpe_vid_from_wire(w->id);
 	view->stamp = gpe_vid_from_wire(w->stamp);
-	gpe_view_put(grp->latest);
-	grp->latest = view;
+	gpe_group_set_view(&node->run, grp, view);
 	head += used;
 	used = gpe_snap_holders_get(grp, p + head, len - head);
 	return used < 0 ? used : (int)head + used;

@@ -89,8 +89,7 @@ static void gpe_group_enter(struct gpe_run *run, struct gpe_group *grp,
 		gpe_copies_view(grp, view);
 		view->prev = gpe_view_quiet(view) ? grp->latest->prev :
 						    grp->latest->id;
-		gpe_view_put(grp->latest);
-		grp->latest = view;
+		gpe_group_set_view(run, grp, view);
 	}
 	grp->mask = mask;
 	grp->readers = gpe_view_readers(run, grp->latest);

@@ -132,6 +132,8 @@ static bool gpe_deliver(struct gpe_run *run, struct gpe_stage *st,
 	}
 	gpe_note_delivered(run, st, msg);
 	gpe_stage_take(st, msg);
+	if (list_empty(&msg->seq))
+		gpe_msg_release(run, msg);
 	/* The host is told the view that members have read. */
 	msg->shown = st->shown;
 	if (msg->flags & GPE_MSG_CLIENT)

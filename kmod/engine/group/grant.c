@@ -304,6 +304,7 @@ void gpe_credit_limit(struct gpe_run *run, struct gpe_ev_limit *ev)
 		return;
 	if (loc->grp && !loc->client)
 		gpe_limit_del(loc);
+	run->limits += (s64)ev->limit - loc->limit;
 	loc->limit = ev->limit;
 	if (!loc->grp || loc->client)
 		return;

@@ -55,6 +55,7 @@ void gpe_local_link(struct gpe_run *run, struct gpe_local *loc)
 	rb_add(&loc->by_port, &run->ports, gpe_port_less);
 	list_add_tail(&loc->list, &run->locals);
 	run->n_locals++;
+	run->limits += loc->limit;
 }
 
 void gpe_local_free(struct gpe_run *run, struct gpe_local *loc)
@@ -69,6 +70,7 @@ void gpe_local_free(struct gpe_run *run, struct gpe_local *loc)
 		gpe_credit_locals(run, loc->grp);
 	}
 	run->n_locals--;
+	run->limits -= loc->limit;
 	gpe_unread_put(run, loc->unread);
 	gpe_ident_put(loc->ident);
 	gpe_free(loc->wish);

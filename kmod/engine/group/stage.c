@@ -43,8 +43,9 @@ struct gpe_stage *gpe_stage_new(struct gpe_run *run, struct gpe_group *grp,
 				struct gpe_set region, bool event)
 {
 	u32 i, n = gpe_set_count(mask);
+	u32 size = sizeof(struct gpe_stage) + n * sizeof(struct gpe_sender);
 	struct gpe_stage *st =
-		gpe_alloc(sizeof(*st) + n * sizeof(st->sender[0]));
+		gpe_backlog_full(run, true) ? NULL : gpe_alloc(size);
 
 	if (!st)
 		return NULL;
@@ -60,6 +61,8 @@ struct gpe_stage *gpe_stage_new(struct gpe_run *run, struct gpe_group *grp,
 		st->vrec->nodes = gpe_nodes_get(run->nodes);
 		st->vrec->quiet = gpe_view_quiet(view);
 	}
+	st->backlog = size + gpe_view_size(view);
+	run->backlog += st->backlog;
 	st->grp = grp;
 	st->vid = view->stamp;
 	st->shown = view->id;
@@ -144,6 +147,7 @@ void gpe_stage_free(struct gpe_run *run, struct gpe_stage *st)
 	gpe_free(st->tally);
 	if (st->view)
 		gpe_view_put(st->view);
+	run->backlog -= st->backlog;
 	gpe_free(st);
 }
 

@@ -66,6 +66,7 @@ struct gpe_sender {
  * @wait_rec: waits for this record, U64_MAX: for none
  * @wait_rank: waits until the stream of this rank is stable up to @wait_seq,
  *	GPE_NO_PATH: for none
+ * @backlog: bytes with which it counts in gpe_run.backlog, its view included
  * @held: number of messages in this stage
  * @holding: the safe message that is next in total order
  * @totals: messages that have their place in the total order, in that order
@@ -110,6 +111,7 @@ struct gpe_stage {
 	u64 rec_seq;
 	u64 rec_used;
 	u64 rec_done;
+	u32 backlog;
 	u32 held;
 	const struct gpe_msg *holding;
 	struct list_head totals;

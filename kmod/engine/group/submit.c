@@ -241,6 +241,7 @@ static void gpe_submit_put(struct gpe_run *run, struct gpe_group *grp,
 	gpe_credit_take(run, grp, mask, gpe_cost(msg->len));
 	grp->sent++;
 	gpe_count(run, GPE_CNT_MSG_SENT);
+	gpe_msg_charge(run, msg);
 	gpe_region_append(run, rgn, msg);
 }
 
@@ -515,6 +516,8 @@ static int gpe_submit_do(struct gpe_run *run, struct gpe_ev_submit *ev)
 	if (!(loc->may & GPE_MAY_WRITE) &&
 	    (ev->talk != GPE_TALK_DECLINE || ev->len))
 		return -EACCES;
+	if (gpe_backlog_full(run, true))
+		return -ENOMEM;
 	ret = gpe_submit_check(grp, ev);
 	if (!ret && ev->to_any)
 		ret = gpe_submit_any(run, grp, ev);

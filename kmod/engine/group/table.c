@@ -95,6 +95,7 @@ static void gpe_group_link(struct gpe_run *run, struct gpe_group *grp)
 	rb_add(&grp->by_name, &run->groups_by_name, gpe_name_less);
 	rb_add(&grp->by_gid, &run->groups_by_gid, gpe_gid_less);
 	run->n_groups++;
+	run->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 }
 
 struct gpe_group *gpe_group_new(struct gpe_run *run, u64 gid, const char *name,
@@ -131,6 +132,14 @@ struct gpe_group *gpe_group_new(struct gpe_run *run, u64 gid, const char *name,
 	return grp;
 }
 
+void gpe_group_set_view(struct gpe_run *run, struct gpe_group *grp,
+			struct gpe_view *view)
+{
+	run->backlog += (s64)gpe_view_size(view) - gpe_view_size(grp->latest);
+	gpe_view_put(grp->latest);
+	grp->latest = view;
+}
+
 void gpe_group_die(struct gpe_run *run, struct gpe_group *grp)
 {
 	if (grp->dead)
@@ -152,6 +161,7 @@ void gpe_group_free(struct gpe_run *run, struct gpe_group *grp)
 	list_del(&grp->work);
 	list_del(&grp->waiting);
 	gpe_unread_untie(run, grp);
+	run->backlog -= sizeof(*grp) + gpe_view_size(grp->latest);
 	gpe_view_put(grp->latest);
 	gpe_free(grp->notes[0]);
 	gpe_free(grp->notes[1]);

@@ -140,6 +140,9 @@ struct gpe_group *gpe_group_dead_next(const struct gpe_group *grp);
 /* Makes a group, without members yet. NULL: no memory. */
 struct gpe_group *gpe_group_new(struct gpe_run *run, u64 gid, const char *name,
 				const struct gpe_props *props);
+/* Replaces gpe_group.latest, and takes over the caller's reference to @view. */
+void gpe_group_set_view(struct gpe_run *run, struct gpe_group *grp,
+			struct gpe_view *view);
 /*
  * Can a new group have this number? It comes from the network, so it may be out
  * of range, or the number of another group.

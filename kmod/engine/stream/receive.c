@@ -27,7 +27,10 @@ static struct gpe_msg *gpe_rx_new(struct gpe_run *run, struct gpe_stream *s,
 		gpe_count(run, GPE_CNT_DROP_PLACE);
 		return NULL;
 	}
-	msg = gpe_msg_new(run, it->type);
+	/* Only a closing epoch has a cut, and its items may use the reserve. */
+	msg = gpe_backlog_full(run, s->cut != U64_MAX) ?
+		      NULL :
+		      gpe_msg_new(run, it->type);
 	if (!msg) {
 		gpe_count(run, GPE_CNT_DROP_NOMEM);
 		return NULL;
@@ -54,6 +57,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_run *run, struct gpe_stream *s,
 		msg->inl_len = it->inl_len;
 		memcpy(msg->inl, it->inl, it->inl_len);
 	}
+	gpe_msg_charge(run, msg);
 	gpe_msg_insert(s, before, msg);
 	return msg;
 }

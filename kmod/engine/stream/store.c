@@ -63,6 +63,8 @@ void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
 	if (s->hint == msg)
 		s->hint = gpe_msg_next(s, msg);
 	list_del_init(&msg->seq);
+	if (list_empty(&msg->q) && list_empty(&msg->tq))
+		gpe_msg_release(run, msg);
 	if (msg->buf && msg->rank == run->ep.self)
 		gpe_buf_sent(msg->buf);
 	gpe_msg_put(run, msg);
