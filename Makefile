@@ -45,7 +45,7 @@ PACKAGES_DKMS := dkms openssl
 PACKAGES_TEST := gcc-multilib libelf-dev bc flex bison kmod cpio xz-utils \
 	qemu-system-x86 busybox-static iproute2 tmux sparse shellcheck libcmocka-dev valgrind \
 	libbpf-dev clang-format patch spin python3 pyflakes3 perl groff-base linux-headers-cloud-amd64 \
-	linux-source-6.1
+	linux-source-6.1 clang libclang-rt-14-dev
 
 .PHONY: all help deps deps-build deps-test dkms-install uninstall dkms-test module \
 	module-tests module-others sparse lib tools selftests bench unit coverage \
@@ -110,6 +110,10 @@ help:
 	@echo '                         it fails without each of its rules; MODEL_ONLY=word'
 	@echo 'make coverage            how much of the engine unit tests and simulator run,'
 	@echo '                         and each line that they do not; COVSIM=seeds'
+	@echo 'make fuzz                fuzzes the packet decoder, and engines with a'
+	@echo '                         malicious peer: the same few runs each time, or'
+	@echo '                         FUZZ_SECONDS=n of processor time each; FUZZERS=step'
+	@echo 'make fuzz-coverage       the same; fails below 80 % of the lines of the engine'
 	@echo 'make layers              checks that lower parts of the module do not use higher'
 	@echo '                         ones'
 	@echo 'make install DESTDIR=d   library, tools, manuals, systemd unit, configuration;'
@@ -552,6 +556,8 @@ sim-faults: $(B)/sim-faults
 # MUTANTS="NAME ...": only these.
 sim-mutants: $(B)/sim $(B)/sim-faults
 	@selftests/sim/mutants.sh $^ $(MUTANTS)
+
+include selftests/fuzz/fuzz.mk
 
 # ---- the second judge of histories ----
 

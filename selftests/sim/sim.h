@@ -400,6 +400,10 @@ u32 sim_bound_rounds(void);
 void sim_hash(const struct sim_node *n, const struct gpe_event *ev,
 	      const struct gpe_out *out);
 
+/* sim_corpus.c */
+bool sim_corpus_to(const char *dir);
+void sim_corpus(const struct sim_node *n, const struct gpe_event *ev);
+
 /* sim_stall.c */
 int sim_pauses(void);
 

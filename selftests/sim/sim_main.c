@@ -531,6 +531,8 @@ int main(int argc, char **argv)
 		pick_fault("--fault", o.fault);
 	if (o.history && !sim_hist_to(o.history))
 		return 2;
+	if (o.corpus && !sim_corpus_to(o.corpus))
+		return 2;
 	ask = o.ask;
 	t = mmap(NULL, sizeof(*t), PROT_READ | PROT_WRITE,
 		 MAP_SHARED | MAP_ANONYMOUS, -1, 0);

@@ -370,6 +370,7 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	long bytes = gpe_shim_bytes, payload = gpe_shim_held;
 	u32 i;
 
+	sim_corpus(n, ev);
 	pause_ran(n);
 	stepping = n;
 	gpe_shim_fail = no_memory;

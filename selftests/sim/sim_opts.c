@@ -10,7 +10,7 @@
 
 enum opt {
 	SEEDS, FIRST, NODES, GROUPS, PROCS, SECONDS, SCENE, TRACE, NO_SHRINK,
-	HISTORY, FAULT, FAULTS, CATCH, PAUSES, REPLAY, HASH, N_OPTS
+	HISTORY, FAULT, FAULTS, CATCH, PAUSES, REPLAY, HASH, CORPUS, N_OPTS
 };
 
 static const struct option opts[N_OPTS + 1] = {
@@ -22,6 +22,7 @@ static const struct option opts[N_OPTS + 1] = {
 	{ "fault", 1, NULL, FAULT }, { "faults", 0, NULL, FAULTS },
 	{ "catch", 1, NULL, CATCH }, { "pauses", 0, NULL, PAUSES },
 	{ "replay", 1, NULL, REPLAY }, { "hash", 0, NULL, HASH },
+	{ "corpus", 1, NULL, CORPUS },
 };
 
 /* The sum of two such numbers still fits into 64 bits. */
@@ -148,6 +149,9 @@ static void take(struct sim_opts *o, enum opt opt)
 		break;
 	case HASH:
 		o->hash = true;
+		break;
+	case CORPUS:
+		o->corpus = optarg;
 		break;
 	case N_OPTS:
 		break;

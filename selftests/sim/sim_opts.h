@@ -21,6 +21,7 @@
  * @pauses: print the table of sim_stall.c
  * @replay: file with a recording to run
  * @history: directory for histories
+ * @corpus: directory for the seed corpora of the fuzzers
  */
 struct sim_opts {
 	u64 seeds;
@@ -37,6 +38,7 @@ struct sim_opts {
 	const char *caught;
 	const char *replay;
 	const char *history;
+	const char *corpus;
 };
 
 enum { SIM_PROCS = 64 };

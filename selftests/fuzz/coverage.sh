@@ -1,0 +1,31 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Prints how many lines of the engine the step fuzzer's inputs run, counted as in
+# selftests/unit/coverage.sh. Fails if they are less than LEAST percent.
+#
+#	coverage.sh DIR LEAST		from the top; DIR as for run.sh
+set -euo pipefail
+dir=$1
+least=$2
+
+find "$dir/gcov" -name '*.gcda' -delete
+find "$dir"/{seeds,fixed,corpus}/step -type f -print0 | xargs -0 "$dir/replay_step"
+find "$dir/gcov/kmod" -name '*.o' -print0 | xargs -0 gcov -t -r 2>/dev/null |
+	awk -F: -v least="$least" '
+	$3 == "Source" { file = $4 }
+	file ~ /\.c$/ && $1 ~ /[0-9#]/ && $2 > 0 {
+		all[file]++
+		run[file] += $1 !~ /#/
+	}
+	END {
+		for (f in all) {
+			printf "# %-36s %4d of %4d\n", f, run[f], all[f] | "sort"
+			r += run[f]
+			a += all[f]
+		}
+		close("sort")
+		ok = a && 100 * r >= least * a
+		printf "%s 1 - fuzz_step runs %d of %d lines, %.1f %%; at least %d %%\n1..1\n",
+			ok ? "ok" : "not ok", r, a, a ? 100 * r / a : 0, least
+		exit !ok
+	}'

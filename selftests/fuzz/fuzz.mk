@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: GPL-2.0
+# The fuzzers; included by the top Makefile.
+.PHONY: fuzz fuzz-programs fuzz-coverage
+F := $(B)/fuzz
+fuzz_hdr := $(engine_hdr) $(wildcard selftests/fuzz/*.h)
+fuzz_step_src := selftests/fuzz/fuzz_step.c $(wildcard selftests/fuzz/step_*.c)
+FUZZ_WRAP := -Wl,--wrap=gpe_cell_put
+
+# Only the engine's branches guide libFuzzer. Comparisons are not traced: that
+# is several times slower, and makes runs depend on addresses.
+$(F)/obj/kmod/%.o: FUZZ_GUIDE := -fsanitize-coverage=inline-8bit-counters,pc-table
+$(F)/obj/%.o: %.c $(fuzz_hdr) | $(B)/deps.stamp
+	@mkdir -p $(@D)
+	@clang $(SAN) -gline-tables-only $(FUZZ_GUIDE) $(WARN) $(ENGINE_INC) -c $< -o $@
+$(F)/fuzz_decode: $(F)/obj/selftests/fuzz/fuzz_decode.o
+$(F)/fuzz_step: $(patsubst %.c,$(F)/obj/%.o,$(fuzz_step_src) selftests/fuzz/mutate.c)
+$(F)/fuzz_step: FUZZ_LINK := $(FUZZ_WRAP)
+$(F)/fuzz_decode $(F)/fuzz_step: $(patsubst %.c,$(F)/obj/%.o,$(engine_src) $(shim_src))
+	@clang $(SAN) -fsanitize=fuzzer $(FUZZ_LINK) $^ -o $@
+
+$(F)/seeds/stamp: $(B)/sim
+	@rm -rf $(@D)
+	@mkdir -p $(F)
+	@$< --corpus $(@D) --seeds 30 --nodes 4 --groups 3 --procs 1 >$(F)/seeds.log || \
+		{ cat $(F)/seeds.log; exit 1; }
+	@touch $@
+
+fuzz-programs: $(F)/fuzz_decode $(F)/fuzz_step $(F)/seeds/stamp
+fuzz: fuzz-programs
+	@selftests/fuzz/run.sh $(F) '$(FUZZ_SECONDS)' $(FUZZERS)
+
+$(F)/gcov/%.o: %.c $(fuzz_hdr)
+	@mkdir -p $(@D)
+	@$(CC) -O0 --coverage $(WARN) $(ENGINE_INC) -c $< -o $@
+$(F)/replay_step: $(patsubst %.c,$(F)/gcov/%.o,$(engine_src) $(shim_src) \
+		$(fuzz_step_src) selftests/fuzz/replay.c)
+	@$(CC) --coverage $(FUZZ_WRAP) $^ -o $@
+fuzz-coverage: fuzz $(F)/replay_step
+	@selftests/fuzz/coverage.sh $(F) 80

@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Fuzzes gpe_step() in a cluster with a malicious member. The input is a script,
+ * see input.h. The member may disrupt the cluster, so nothing here checks what is
+ * delivered; step_host.c has what it must not achieve.
+ */
+#include "wire/packet.h"
+#include "step.h"
+
+/* Small, so that a short script fills queues and the backlog. */
+#define SOCK_LIMIT 16384
+#define BACKLOG 32768
+
+static struct sock *sock_of(struct host *h, u8 arg)
+{
+	return h->sock[arg % FUZZ_SOCKS];
+}
+
+/* Long times take many steps, so few values stand for them. */
+static u64 duration(u8 arg)
+{
+	return (u64)FUZZ_LATENCY_NS
+	       << (arg < 0xf0 ? arg % FUZZ_TIME_BITS : FUZZ_TIME_BITS + arg % 3);
+}
+
+/* ---- programs ---- */
+
+static void op_join(struct host *h, const u8 *arg)
+{
+	struct gpe_event ev = { .type = GPE_EV_JOIN };
+	struct gpe_ident *ident = gpe_ident_new(1, arg[4] % 2, 0, "label", 5);
+	struct gpe_ev_join *join = &ev.join;
+	u8 role = arg[2] % FUZZ_ROLES;
+
+	join->limit = SOCK_LIMIT;
+	join->ident = ident;
+	join->client = role == FUZZ_CLIENT;
+	if (role >= FUZZ_TAKER)
+		join->share = GPE_SHARE_TAKE | (role == FUZZ_DONOR) * GPE_SHARE_GIVE;
+	join->had.position = arg[5];
+	join->props.perm.mode = GPE_MODES & ~(arg[4] >= 0xe0 ? arg[4] : 0);
+	join->who.n = arg[4] % 3;
+	if (arg[3] >= 0xc0) {
+		join->props.order = arg[3] % (GPE_LOSSY + 1);
+		join->props.state_takers = arg[3] % 2;
+	}
+	if (!sock_of(h, arg[0]))
+		host_join(h, arg[0] % FUZZ_SOCKS, arg[1] % FUZZ_GROUPS, &ev);
+	gpe_ident_put(ident);
+}
+
+static void op_leave(struct host *h, struct sock *s, const u8 *arg)
+{
+	static const u16 why[] = { GPE_WHY_LEAVE, GPE_WHY_EXIT, GPE_WHY_OVERRUN,
+				   GPE_KILLED_BY(9) };
+	struct gpe_event ev = { .type = GPE_EV_LEAVE };
+
+	ev.leave.local_at = &s->local;
+	ev.leave.why = why[arg[1] % ARRAY_SIZE(why)];
+	host_event(h, &ev);
+}
+
+/* Distinct users of the group, from number @first on. Returns how many, 1 to 3. */
+static u32 receivers(const struct host *h, const struct sock *s, u32 first,
+		     struct gpe_addr *to)
+{
+	struct gpe_group_info info;
+	u32 n = 0, i, k;
+
+	gpe_self(h->engine, to);
+	if (gpe_group_find(h->engine, s->group->name, &info))
+		return 1;
+	for (i = 0; i < 3 && gpe_users(info.view); i++) {
+		to[n] = gpe_user(info.view, (first + i) % gpe_users(info.view))->addr;
+		for (k = 0; !gpe_same_addr(&to[k], &to[n]); k++)
+			;
+		n += k == n;
+	}
+	return max(n, 1U);
+}
+
+static void op_send(struct host *h, struct sock *s, const u8 *arg)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(BIT(arg[4] % 14) - 1);
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gpe_ev_submit *sub = &ev.submit;
+	struct gpe_addr to[3];
+	u8 mode = arg[2] % FUZZ_TOS;
+
+	memset(buf->data, 0, buf->len);
+	sub->local_at = &s->local;
+	sub->buf = buf;
+	sub->len = buf->len;
+	sub->level = arg[1] % (GPE_GROUPS_OWN + 1);
+	sub->n_some = receivers(h, s, arg[2] / FUZZ_TOS, to);
+	sub->some = mode == FUZZ_TO_SOME ? to : NULL;
+	sub->to_one = mode == FUZZ_TO_ONE;
+	sub->to_any = mode == FUZZ_TO_ANY;
+	sub->dst = to[0];
+	sub->talk = sub->some ? 0 : arg[3] % (sub->to_one ? 4 : 2);
+	sub->number = !!sub->talk;
+	sub->own = arg[3] & 4;
+	sub->spare = arg[3] & 8 ? SOCK_LIMIT : 0;
+	sub->demand = arg[3] >= 0xf0 && s->group->view;
+	if (sub->demand)
+		sub->vid = s->group->view->id;
+	host_event(h, &ev);
+	if (sub->view) {
+		CHECK(sub->view->n <= GPE_MEMBERS_MAX);
+		gpe_view_put(sub->view);
+	}
+	gpe_buf_put(buf);
+}
+
+static void op_copy(struct host *h, struct sock *s, const u8 *arg)
+{
+	struct gpe_event ev = { .type = GPE_EV_COPY };
+
+	ev.copy.local_at = &s->local;
+	ev.copy.vid = s->cut;
+	ev.copy.result = arg[1] % (GPE_COPY_SHED + 1);
+	host_event(h, &ev);
+}
+
+static void op_perm(struct host *h, struct sock *s, const u8 *arg)
+{
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+
+	gpe_perm_result(s->local);
+	gpe_may_send(h->engine, s->port);
+	ev.perm.local_at = &s->local;
+	ev.perm.what = arg[1] & GPE_PERM_ALL;
+	ev.perm.to.uid = arg[2] % 2;
+	ev.perm.to.gid = arg[2] / 2 % 2;
+	ev.perm.to.mode = GPE_MODES & ~arg[3];
+	ev.perm.who.n = arg[3] % 2;
+	ev.perm.who.any = arg[2] & 4;
+	host_event(h, &ev);
+}
+
+static void op_limit(struct host *h, struct sock *s, const u8 *arg)
+{
+	struct gpe_event ev = { .type = GPE_EV_LIMIT };
+
+	ev.limit.local_at = &s->local;
+	ev.limit.limit = SOCK_LIMIT << arg[1] % 2;
+	host_limit(h, s, ev.limit.limit);
+	host_event(h, &ev);
+}
+
+/* ---- administrators, faults and the attacker ---- */
+
+static void op_config(struct host *h, const u8 *arg)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct gpe_cfg *cfg = &ev.config.cfg;
+
+	*cfg = *gpe_settings(h->engine);
+	ev.config.wall_ns = gpe_wall(h->engine);
+	switch (arg[0] % 6) {
+	case 0:
+		cfg->votes = arg[1] % 4;
+		break;
+	case 1:
+		cfg->expected_votes = arg[1] % 6;
+		break;
+	case 2:
+		cfg->id = arg[1] % (FUZZ_NODES + 2);
+		break;
+	case 3:
+		host_bearer(h, arg[1] % 4);
+		return;
+	default:
+		host_peer(h, arg[1] % FUZZ_PATHS, arg[2] % 2, arg[2] % 8 == 7);
+		return;
+	}
+	host_event(h, &ev);
+}
+
+static void op_link(const struct host *h, const u8 *arg)
+{
+	u32 i;
+
+	for (i = 0; i < world.n; i++) {
+		if (!(arg[0] >> i & 1))
+			continue;
+		net_link(h->index, i, arg[1] % FUZZ_LINKS);
+		if (arg[2])
+			net_link(i, h->index, arg[1] % FUZZ_LINKS);
+	}
+}
+
+static void op_restart(struct host *h, const u8 *arg)
+{
+	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
+
+	if (arg[0] % 2)
+		host_event(h, &ev);
+	host_stop(h);
+	host_start(h);
+}
+
+/* Most operations happen once; a few often enough to fill a table. */
+static u32 repetitions(u8 arg)
+{
+	return arg < 0xd0 ? 1 : arg < 0xfe ? 2 + arg % 8 : 100 << 2 * (arg % 2);
+}
+
+static void op_forge(struct host *h, const u8 *arg)
+{
+	u32 n = repetitions(arg[1]);
+
+	if (h == world.evil)
+		h = &world.host[(h->index + 1) % world.n];
+	while (n-- && !world_over())
+		forge(h, arg[0] % FUZZ_FORGERIES, get_unaligned_be32(arg + 2));
+}
+
+/* ---- scripts ---- */
+
+static void run_sock_op(struct host *h, const struct fuzz_op *op)
+{
+	static void (*const handler[])(struct host *, struct sock *,
+				       const u8 *) = {
+		[FUZZ_LEAVE] = op_leave, [FUZZ_SEND] = op_send,
+		[FUZZ_COPY] = op_copy,	 [FUZZ_PERM] = op_perm,
+		[FUZZ_LIMIT] = op_limit,
+	};
+	u32 code = op->code % FUZZ_CODES;
+	u32 n = code == FUZZ_SEND ? repetitions(op->arg[5]) : 1;
+
+	while (n-- && sock_of(h, op->arg[0]) && !world_over())
+		handler[code](h, sock_of(h, op->arg[0]), op->arg);
+}
+
+static void run_op(const struct fuzz_op *op)
+{
+	struct host *h = &world.host[op->node % world.n];
+	const u8 *arg = op->arg;
+
+	switch (op->code % FUZZ_CODES) {
+	case FUZZ_RUN:
+		net_run(duration(arg[0]), arg[1] % 64 ?: U32_MAX);
+		break;
+	case FUZZ_JOIN:
+		op_join(h, arg);
+		break;
+	case FUZZ_READ:
+		h->reader = arg[0] % FUZZ_READERS;
+		break;
+	case FUZZ_LINK:
+		op_link(h, arg);
+		break;
+	case FUZZ_LOSE:
+		net_lose(h, arg[0] % GPE_PK_N, 1 + arg[1] % 8, arg[2] % 2);
+		break;
+	case FUZZ_PAUSE:
+		h->paused_until = world.now + duration(arg[0]);
+		break;
+	case FUZZ_RESTART:
+		op_restart(h, arg);
+		break;
+	case FUZZ_CONFIG:
+		op_config(h, arg);
+		break;
+	case FUZZ_NOMEM:
+		h->fail_in = 1 + arg[0] % 16;
+		break;
+	case FUZZ_TAMPER:
+		tamper_add(op);
+		break;
+	case FUZZ_FORGE:
+		op_forge(h, arg);
+		break;
+	default:
+		run_sock_op(h, op);
+	}
+}
+
+/* Forms the cluster. Each node has socket 0 in the first group. */
+static void warm_up(void)
+{
+	static const u8 member[sizeof(struct fuzz_op)];
+	u32 i;
+
+	for (i = 0; i < world.n; i++)
+		op_join(&world.host[i], member);
+	net_run(GPE_FORMATION_NS + 100 * GPE_MS, U32_MAX);
+}
+
+static void world_open(const struct fuzz_op *setup)
+{
+	bool small = setup->arg[0] & FUZZ_SMALL_TABLES;
+	u32 i;
+
+	world = (struct world){ .now = 1000 * GPE_MS, .setup = setup->arg[0] };
+	world.n = world.setup & FUZZ_FOUR_NODES ? 4 : 3;
+	world.evil = &world.host[setup->node % world.n];
+	gpe_shim_sets = small ? 1 : GPE_SETS_USUAL;
+	gpe_shim_hist = small ? 1 : GPE_HIST_USUAL;
+	gpe_shim_crowd = small ? 2 : GPE_CROWD_USUAL;
+	gpe_shim_backlog = BACKLOG;
+	gpe_shim_tree_reset();
+	tamper_reset();
+	net_open();
+	for (i = 0; i < world.n; i++)
+		world.host[i].index = i;
+	for (i = 0; i < world.n; i++)
+		host_start(&world.host[i]);
+	if (!(world.setup & FUZZ_COLD))
+		warm_up();
+}
+
+static void world_close(void)
+{
+	u32 i;
+
+	net_close();
+	for (i = 0; i < world.n; i++)
+		host_stop(&world.host[i]);
+	CHECK(!gpe_shim_allocs && !gpe_shim_bufs);
+}
+
+int LLVMFuzzerTestOneInput(const u8 *data, size_t size)
+{
+	const struct fuzz_op *op = (const void *)data;
+	size_t n = size / sizeof(*op), i;
+
+	if (!n)
+		return 0;
+	if (!world.starts)
+		host_watchdog();
+	world_open(op);
+	for (i = 1; i < n && !world_over(); i++)
+		run_op(&op[i]);
+	net_run(30 * GPE_MS, U32_MAX);
+	world_close();
+	return 0;
+}

@@ -1,0 +1,57 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Runs the fuzzers, and prints TAP.
+#
+#	run.sh DIR [SECONDS [FUZZER...]]
+#
+# DIR has the programs and the seed corpora. Without SECONDS each fuzzer makes a
+# fixed number of runs from the seeds, the same ones each time. With SECONDS it
+# runs for so much processor time with a random seed, and goes on from the corpus
+# that earlier runs have left in DIR/corpus. An input that fails is saved as
+# DIR/FUZZER-crash-*; give it to DIR/fuzz_FUZZER as its argument to see it again.
+set -u
+# shellcheck source=selftests/tap.sh
+. "$(dirname "$0")/../tap.sh"
+dir=$1
+seconds=${2:-}
+fuzzers=${*:3}
+declare -A runs=([decode]=200000 [step]=600) max_len=([decode]=2048 [step]=1024)
+# With clang 14, AddressSanitizer may fail to start where addresses are randomized.
+fixed_addresses=(setarch -R)
+"${fixed_addresses[@]}" true 2>/dev/null || fixed_addresses=()
+
+# fuzz FUZZER CORPUS OPTION...: appends libFuzzer's output to DIR/FUZZER.log. The
+# fuzzers count the engine's allocations themselves, so leaks need no other check.
+# The entropic schedule would take half of the time, with so many features.
+fuzz() {
+	ASAN_OPTIONS=detect_leaks=0:quarantine_size_mb=16:malloc_context_size=6 \
+		"${fixed_addresses[@]}" "$dir/fuzz_$1" "$2" "$dir/seeds/$1" "${@:3}" \
+		-max_len="${max_len[$1]}" -len_control=0 -reload=0 -detect_leaks=0 \
+		-entropic=0 -artifact_prefix="$dir/$1-" >>"$dir/$1.log" 2>&1
+}
+
+# libFuzzer's limit is on elapsed time, so on a busy machine it is started again.
+fuzz_for_seconds() {
+	local left=$seconds TIMEFORMAT='%0U %0S' user system
+	while [ "$left" -gt 0 ]; do
+		{ time fuzz "$1" "$dir/corpus/$1" -max_total_time="$left"; } 2>"$tmp/time" ||
+			return
+		read -r user system <"$tmp/time"
+		left=$((left - (user + system > 0 ? user + system : 1)))
+	done
+}
+
+for name in ${fuzzers:-decode step}; do
+	rm -rf "$dir/$name.log" "$dir/fixed/$name"
+	mkdir -p "$dir/corpus/$name" "$dir/fixed/$name"
+	if [ -n "$seconds" ]; then
+		fuzz_for_seconds "$name"
+	else
+		fuzz "$name" "$dir/fixed/$name" -seed=1 -runs="${runs[$name]}"
+	fi
+	status=$?
+	grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$dir/$name.log" >"$tmp/out"
+	grep 'DONE\|^artifact_prefix' "$dir/$name.log" | sed 's/^/# /'
+	result $status "fuzz_$name"
+done
+finish

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * The parts of the step fuzzer, each of which uses only those below it:
+ *
+ *	fuzz_step.c	runs a script (input.h)
+ *	step_forge*.c	make packets in the name of the malicious node
+ *	step_net.c	the clock and the network
+ *	step_tamper.c	alters the packets of the malicious node
+ *	step_host.c	hosts an engine as the kernel does, and checks each step
+ */
+#ifndef FUZZ_STEP_H
+#define FUZZ_STEP_H
+
+#include "base/node.h"
+#include "fuzz.h"
+
+enum {
+	/* Path way * FUZZ_NODES + i leads to node i by that network. */
+	FUZZ_PATHS = 2 * FUZZ_NODES,
+	FUZZ_MTU = 1472,
+	/* A script ends after so many steps, to keep the fuzzer fast. */
+	FUZZ_STEPS_MAX = 2500,
+};
+
+/**
+ * struct group - the host's object for a group, freed with its last socket
+ * @name: of the group
+ * @socks: sockets that the engine has not let go of
+ * @view: the last view that was delivered, with a reference; NULL: none
+ */
+struct group {
+	const char *name;
+	u32 socks;
+	struct gpe_view *view;
+};
+
+/**
+ * struct sock - a member or client, freed at GPE_ACT_GONE
+ * @group: its group
+ * @local: the engine's handle
+ * @port: its port
+ * @limit: its receive limit, bytes
+ * @cut: view of the last state transfer of its group
+ */
+struct sock {
+	struct group *group;
+	struct gpe_local *local;
+	u32 port;
+	u32 limit;
+	struct gpe_vid cut;
+};
+
+/**
+ * struct host - a node
+ * @engine: its engine
+ * @index: its index in world.host
+ * @sock, @group: its objects; NULL: the entry is free
+ * @ports: the last port that was given to a socket
+ * @log: delivered records that are not read yet, @n_log of them
+ * @reader: enum fuzz_reader
+ * @more: the engine has asked for another step
+ * @paths: mask of the paths that the engine has
+ * @lost: mask of the paths that it wants removed
+ * @paused_until: the node does not run before this time
+ * @ticked_at, @ticks: time of the last timer event, and how many had that time
+ * @fail_in: see gpe_shim_fail_in
+ * @bytes: memory that the engine holds
+ * @limits: the highest sum of the limits of its sockets so far
+ */
+struct host {
+	struct gpe_node *engine;
+	u32 index;
+	struct sock *sock[FUZZ_SOCKS];
+	struct group *group[FUZZ_GROUPS];
+	u32 ports;
+	struct list_head log;
+	u32 n_log;
+	u8 reader;
+	bool more;
+	u64 paths;
+	u64 lost;
+	u64 paused_until;
+	u64 ticked_at;
+	u32 ticks;
+	long fail_in;
+	long bytes;
+	u64 limits;
+};
+
+/**
+ * struct world - the cluster of one input
+ * @now: the time, ns
+ * @steps: steps of all engines so far
+ * @setup: mask of enum fuzz_setup
+ * @n: number of nodes
+ * @evil: the malicious node. Its engine is honest; its packets are not
+ * @starts: engines made so far
+ * @transmit: takes the datagram of a GPE_ACT_SEND
+ * @host: the nodes
+ */
+struct world {
+	u64 now;
+	u32 steps;
+	u8 setup;
+	u32 n;
+	struct host *evil;
+	u32 starts;
+	void (*transmit)(struct host *from, u64 paths,
+			 struct gpe_shim_buf *buf);
+	struct host host[FUZZ_NODES];
+};
+
+extern struct world world;
+extern const char *const group_names[FUZZ_GROUPS];
+
+static inline bool world_over(void)
+{
+	return world.steps >= FUZZ_STEPS_MAX;
+}
+
+/* step_host.c */
+void host_watchdog(void);
+void host_start(struct host *h);
+void host_stop(struct host *h);
+void host_event(struct host *h, struct gpe_event *ev);
+void host_tick(struct host *h);
+void host_packet(struct host *h, u32 path, struct gpe_shim_buf *buf,
+		 bool follows);
+void host_peer(struct host *h, u32 path, bool add, bool cut);
+void host_bearer(struct host *h, bool add);
+void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev);
+void host_limit(struct host *h, struct sock *s, u32 limit);
+void host_inspect(const struct host *h);
+
+/* step_tamper.c */
+void tamper_reset(void);
+void tamper_add(const struct fuzz_op *op);
+struct gpe_shim_buf *tamper(const struct host *to, struct gpe_shim_buf *buf);
+void tamper_field(const struct host *to, u8 *p, u32 room, u8 how, u8 value);
+
+/* step_net.c */
+void net_open(void);
+void net_close(void);
+void net_link(u32 from, u32 to, u8 loses);
+void net_lose(const struct host *to, u8 type, u32 n, bool overtaken);
+void net_run(u64 ns, u32 datagrams);
+
+/* step_forge.c */
+void forge(struct host *to, u8 what, u32 seed);
+
+#endif /* FUZZ_STEP_H */

@@ -1,0 +1,408 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Forges packets about streams, groups and the directory. */
+#include "base/msg.h"
+#include "wire/item.h"
+#include "stream/region.h"
+#include "detect/path.h"
+#include "group/credit.h"
+#include "group/grant.h"
+#include "group/stage.h"
+#include "group/table.h"
+#include "step_forge.h"
+
+void forge_begin(struct forger *f, enum gpe_pkt_type type)
+{
+	struct gpe_w_head *head = (void *)f->hdr;
+
+	f->len = gpe_wire_open(f->run, f->hdr, type, 0);
+	head->src = cpu_to_be32(f->id);
+	head->src_inc = cpu_to_be64(f->inc);
+}
+
+/* Delivers the packet at once. @follows: see struct gpe_ev_packet. */
+void forge_send(struct forger *f, u32 payload, bool follows)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(f->len + payload), *sent;
+
+	gpe_wire_close(f->hdr, f->len);
+	memcpy(buf->data, f->hdr, f->len);
+	memset(buf->data + f->len, 0, payload);
+	sent = tamper(f->to, buf);
+	host_packet(f->to, world.evil->index, sent, follows);
+	gpe_buf_put(sent);
+	gpe_buf_put(buf);
+}
+
+/* ---- objects of the receiver ---- */
+
+static u32 some_rank(struct forger *f)
+{
+	return draw(f, f->run->ep.n + one_in(f, 16)) % GPE_NODES_MAX;
+}
+
+struct gpe_set forge_region(struct forger *f)
+{
+	struct gpe_set set = gpe_set_of(f->rank);
+
+	if (one_in(f, 2))
+		return gpe_all(&f->run->ep);
+	gpe_set_add(&set, f->run->ep.self);
+	while (one_in(f, 2))
+		gpe_set_add(&set, some_rank(f));
+	return set;
+}
+
+/* A group, or a stand-in if there is none. The next step may free it. */
+static struct gpe_group *some_group(struct forger *f)
+{
+	static struct gpe_view empty;
+	static struct gpe_group none = {
+		.gid = 1,
+		.latest = &empty,
+		.name = "a",
+		.stages = { &none.stages, &none.stages },
+		.credits = { &none.credits, &none.credits },
+	};
+	struct gpe_group *grp = gpe_group_after(f->run, 0), *next;
+
+	while (grp && one_in(f, 2) && (next = gpe_group_succ(grp)))
+		grp = next;
+	return grp ? grp : &none;
+}
+
+static struct gpe_vid some_vid(struct forger *f, const struct gpe_group *grp)
+{
+	const struct gpe_stage *st = gpe_stage_now(f->run, grp);
+	struct gpe_vid vid = st && one_in(f, 2) ? st->vid : grp->latest->stamp;
+
+	vid.seq = about(f, vid.seq);
+	return vid;
+}
+
+/* Mostly a port that is in use, or will be soon. */
+static u32 some_port(struct forger *f)
+{
+	return 1 + draw(f, f->to->ports + 2);
+}
+
+/* ---- the directory ---- */
+
+static struct gpe_ports some_user(struct forger *f, const struct gpe_group *grp)
+{
+	struct gpe_ports run = { .port = some_port(f), .rank = some_rank(f) };
+	const struct gpe_addr *addr;
+
+	if (!gpe_users(grp->latest) || one_in(f, 4))
+		return run;
+	addr = &gpe_user(grp->latest, draw(f, gpe_users(grp->latest)))->addr;
+	run.port = addr->port;
+	run.rank = gpe_rank_of(f->run, addr->node, addr->inc) % GPE_NODES_MAX;
+	return run;
+}
+
+static struct gpe_props some_props(struct forger *f)
+{
+	struct gpe_props props = { .perm.mode = GPE_MODES };
+
+	if (one_in(f, 4)) {
+		props.order = draw(f, GPE_LOSSY + 1);
+		props.orders = draw(f, GPE_LEVELS + 1);
+		props.msg_max = draw(f, 2) * 100;
+		props.state_takers = draw(f, 3);
+		props.founding = draw(f, 2);
+		props.perm.mode &= draw(f, 01000);
+	}
+	return props;
+}
+
+/* A valid reason for run @i of a change, or for a request if @i is 0. */
+static u16 some_why(struct forger *f, u8 op, u32 i)
+{
+	switch (op) {
+	case GPE_OP_LEAVE:
+		return one_in(f, 2) ? GPE_WHY_LEAVE : GPE_WHY_OVERRUN;
+	case GPE_OP_COPY:
+		return i % 2 ? 0 : GPE_COPY_WHY(1 + draw(f, 3), draw(f, 2));
+	case GPE_OP_GOT:
+		return draw(f, GPE_GOT_SHED + 1);
+	case GPE_OP_PERM:
+		return GPE_PERM_WHY(1 + draw(f, GPE_PERM_ALL), draw(f, 3));
+	default:
+		return one_in(f, 4) ? GPE_WHY_MERGED : 0;
+	}
+}
+
+/* The name of a local group, or one that is new for each @number. */
+static void some_name(struct forger *f, char *name, u64 number)
+{
+	if (one_in(f, 2))
+		strcpy(name, group_names[draw(f, FUZZ_GROUPS)]);
+	else
+		sprintf(name, "%x", (u32)number);
+}
+
+/* Writes a change of the directory to @p, and returns its length. */
+u8 forge_change(struct forger *f, u64 change, u8 *p)
+{
+	struct gpe_log log = { .op = 1 + draw(f, GPE_OP_CALL), .change = change };
+	const struct gpe_group *grp = some_group(f);
+	bool large = one_in(f, 12);
+	u32 i;
+
+	if (log.op == GPE_OP_CALL)
+		return gpe_log_encode(&log, p);
+	log.gid = grp->gid;
+	log.props = some_props(f);
+	log.n = log.op == GPE_OP_PERM ? 1 : 1 + draw(f, large ? 16 : 3);
+	if (log.op == GPE_OP_PERM || (log.op == GPE_OP_JOIN && one_in(f, 2)))
+		some_name(f, log.name, change);
+	if (log.op == GPE_OP_JOIN && *log.name)
+		log.gid = one_in(f, 2) ? change : f->run->next_gid + change;
+	if (log.op == GPE_OP_COPY) {
+		log.n += log.n % 2;
+		log.ident_len = GPE_TOKEN_LEN;
+	}
+	for (i = 0; i < log.n; i++) {
+		log.run[i] = some_user(f, grp);
+		log.run[i].why = some_why(f, log.op, i);
+		if (gpe_op_enters(log.op))
+			log.run[i].port = some_port(f) + large * 256 * i;
+		if (log.op != GPE_OP_COPY)
+			log.run[i].more = large ? U8_MAX : draw(f, 2) * 3;
+	}
+	return gpe_log_encode(&log, p);
+}
+
+static u8 forge_request(struct forger *f, u64 seq, u8 *p)
+{
+	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_CALL) };
+
+	if (req.op == GPE_OP_CALL)
+		return gpe_request_encode(&req, p);
+	req.why = req.op == GPE_OP_COPY ? draw(f, 2) : some_why(f, req.op, 0);
+	req.port = one_in(f, 2) ? some_port(f) : seq;
+	req.props = some_props(f);
+	req.had.position = draw(f, 3);
+	some_name(f, req.name, seq);
+	return gpe_request_encode(&req, p);
+}
+
+/* ---- items ---- */
+
+static void forge_control(struct forger *f, struct gpe_msg *msg)
+{
+	static const u8 types[] = { GPE_IT_ORDER, GPE_IT_MARK, GPE_IT_OPEN,
+				    GPE_IT_REPLY };
+	const struct gpe_group *grp = some_group(f);
+	struct gpe_w_order *order = (void *)msg->inl;
+	struct gpe_w_reply *reply = (void *)msg->inl;
+	struct gpe_w_open *open = (void *)msg->inl;
+
+	msg->type = types[draw(f, ARRAY_SIZE(types))];
+	if (msg->type == GPE_IT_ORDER) {
+		order->rank = some_rank(f);
+		order->n = cpu_to_be16(about(f, 1));
+		msg->inl_len = sizeof(*order);
+	} else if (msg->type == GPE_IT_MARK) {
+		put_unaligned_be64(about(f, f->run->last_change), msg->inl);
+		msg->inl_len = sizeof(__be64);
+	} else if (msg->type == GPE_IT_OPEN) {
+		open->gid = cpu_to_be64(grp->gid);
+		open->change = cpu_to_be64(some_vid(f, grp).seq);
+		msg->inl_len = sizeof(*open);
+	} else {
+		reply->port = cpu_to_be32(some_port(f));
+		reply->error = cpu_to_be32(about(f, ECONNREFUSED));
+		reply->why = cpu_to_be32(draw(f, 2) * some_why(f, GPE_OP_PERM, 0));
+		msg->inl_len = sizeof(*reply);
+	}
+}
+
+static void forge_message(struct forger *f, const struct gpe_group *grp,
+			  struct gpe_msg *msg, struct gpe_vec *vec)
+{
+	msg->type = one_in(f, 4) ? GPE_IT_ONE : GPE_IT_DATA;
+	msg->level = draw(f, GPE_SAFE + 1);
+	msg->flags = draw(f, 256) & GPE_MSG_FLAGS;
+	if (msg->type == GPE_IT_DATA)
+		msg->flags &= ~GPE_MSG_FREE;
+	msg->rec.talk = 1 + draw(f, msg->type == GPE_IT_ONE ? 3 : 1);
+	msg->number = 1;
+	msg->gid = grp->gid;
+	msg->vid = some_vid(f, grp);
+	msg->sender.port = some_port(f);
+	msg->dst_port = some_port(f);
+	msg->after = about(f, 0);
+	msg->len = one_in(f, 32) ? GPE_FRAG_MAX : draw(f, 20);
+	if (one_in(f, 5)) {
+		msg->n_frags = 2 + draw(f, one_in(f, 4) ? 60 : 2);
+		msg->frag_len = GPE_FRAG_MIN;
+		msg->len = msg->n_frags * msg->frag_len;
+	}
+	if (one_in(f, 4)) {
+		*vec = (struct gpe_vec){ .mask = gpe_set_of(some_rank(f)) };
+		vec->seq[GPE_VEC_SEQ - 1] = 1 + draw(f, 8);
+		msg->vec = vec;
+	}
+}
+
+/* The next item that the receiver expects from @origin. */
+static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
+		    u32 origin)
+{
+	struct gpe_region *rgn = gpe_region_find(f->run, region, dir);
+
+	if (!rgn || !gpe_set_has(region, origin))
+		return 1;
+	return gpe_stream(rgn, origin)->cum + 1;
+}
+
+/* Appends up to @n items from @seq on. Returns how many; *@payload: their bytes. */
+static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
+		       u64 seq, u32 n, u32 *payload)
+{
+	u64 change = about(f, f->run->last_change + 1), rng = f->rng;
+	bool alike = one_in(f, 2);
+	struct gpe_msg msg = { .n_frags = 0 };
+	u32 i, idx = 0, len;
+	struct gpe_vec vec;
+
+	for (i = 0; i < n; i++, idx++) {
+		if (idx == msg.n_frags) {
+			f->rng = alike ? rng + 1 : f->rng;
+			msg = (struct gpe_msg){ .n_frags = 1 };
+			idx = 0;
+			if (what == FUZZ_FORGE_MESSAGES) {
+				forge_message(f, grp, &msg, &vec);
+			} else if (what == FUZZ_FORGE_CONTROL) {
+				forge_control(f, &msg);
+			} else if (what == FUZZ_FORGE_REQUESTS) {
+				msg.type = GPE_IT_REQ;
+				msg.inl_len = forge_request(f, seq + i, msg.inl);
+			} else {
+				msg.type = GPE_IT_LOG;
+				msg.inl_len = forge_change(f, change + i, msg.inl);
+			}
+		}
+		len = msg.n_frags > 1 ? msg.frag_len : msg.len;
+		if (f->len + gpe_wire_item_len(&msg) > GPE_HDR_MAX ||
+		    *payload + len > GPE_FRAG_MAX)
+			break;
+		f->len += gpe_wire_item(f->hdr + f->len, &msg, idx);
+		*payload += len;
+	}
+	return i;
+}
+
+static void forge_data(struct forger *f, u8 what)
+{
+	const struct gpe_group *grp = some_group(f);
+	bool dir = (what == FUZZ_FORGE_LOG) != one_in(f, 16);
+	bool repair = f->run->state != GPE_ST_NORMAL;
+	struct gpe_set region = one_in(f, 4) ? forge_region(f) : grp->region;
+	u32 origin = repair ? some_rank(f) : f->rank, payload = 0, n;
+	u64 seq, stable;
+
+	if (dir)
+		region = gpe_all(&f->run->ep);
+	seq = next_seq(f, region, dir, origin) + one_in(f, 4) * draw(f, 4);
+	stable = draw(f, 2) * U64_MAX;
+	n = one_in(f, 4) ? GPE_ITEMS_MAX : 1 + draw(f, 3);
+	forge_begin(f, GPE_PK_DATA);
+	f->len += GPE_LEN(stream);
+	n = forge_items(f, what, grp, seq, n, &payload);
+	gpe_wire_body(f->hdr + GPE_WIRE_HDR, region, seq, stable, origin, dir,
+		      repair, n);
+	forge_send(f, payload, one_in(f, 4));
+}
+
+/* ---- other packets ---- */
+
+static void forge_stream(struct forger *f)
+{
+	enum gpe_pkt_type type = GPE_PK_ACK + draw(f, 3);
+	bool dir = one_in(f, 4);
+	struct gpe_set region = dir ? gpe_all(&f->run->ep) : forge_region(f);
+	u32 rank = type == GPE_PK_ACK	 ? f->run->ep.self :
+		   type == GPE_PK_STATUS ? f->rank :
+					   some_rank(f);
+	u64 last = about(f, next_seq(f, region, dir, rank) - 1);
+	u64 from = last - draw(f, min_t(u64, last, 4));
+	u32 n = draw(f, 2) * draw(f, GPE_NACKS_MAX + 1);
+
+	forge_begin(f, type);
+	if (type == GPE_PK_REPAIR) {
+		f->len += gpe_wire_body(f->hdr + f->len, region, from, last,
+					rank, dir, false, 0);
+	} else {
+		last = n ? from : last;
+		f->len += gpe_wire_body(f->hdr + f->len, region, last,
+					draw(f, 2) * last, n, dir, false, 0);
+		while (n--)
+			f->len += gpe_wire_range(f->hdr + f->len, from + n + 1,
+						 about(f, from + n + 1));
+	}
+	forge_send(f, 0, false);
+}
+
+static void forge_credit(struct forger *f)
+{
+	const struct gpe_group *grp = some_group(f);
+	const struct gpe_credit *cr = gpe_credit_of(grp, f->id, f->inc);
+	struct gpe_w_credits *body = (void *)(f->hdr + GPE_WIRE_HDR);
+	struct gpe_w_credit *entry = body->entry;
+
+	forge_begin(f, GPE_PK_CREDIT);
+	*body = (struct gpe_w_credits){ .n = 1 };
+	*entry = (struct gpe_w_credit){ .gid = cpu_to_be64(grp->gid) };
+	entry->change = cpu_to_be64(cr ? cr->change : U64_MAX);
+	entry->limit = cpu_to_be64(BIT_ULL(draw(f, 64)) - 1);
+	entry->serial = cpu_to_be32(about(f, cr ? cr->serial : 0));
+	entry->want = cpu_to_be32(BIT(draw(f, 21)) - 1);
+	entry->kind = draw(f, GPE_CREDIT_HELD + 1);
+	f->len += sizeof(*body) + sizeof(*entry);
+	forge_send(f, 0, false);
+}
+
+static void forge_lossy(struct forger *f)
+{
+	const struct gpe_group *grp = some_group(f);
+	struct gpe_lossy lossy = { .gid = grp->gid, .vid = some_vid(f, grp) };
+
+	lossy.nr = about(f, world.steps);
+	lossy.port = some_port(f);
+	lossy.dst_port = draw(f, 2) * some_port(f);
+	lossy.flags = draw(f, 2) * GPE_MSG_CLIENT;
+	forge_begin(f, GPE_PK_LOSSY);
+	f->len += gpe_wire_lossy(f->hdr + f->len, &lossy);
+	forge_send(f, draw(f, 20), one_in(f, 4));
+}
+
+/* Sends @to a forgery, enum fuzz_forgery. The same @seed continues a stream. */
+void forge(struct host *to, u8 what, u32 seed)
+{
+	const struct gpe_path *path = &to->engine->path[world.evil->index];
+	struct forger f;
+
+	f.to = to;
+	f.node = to->engine;
+	f.run = &to->engine->run;
+	f.id = path->id ? path->id : world.evil->engine->run.cfg.id;
+	f.inc = path->id ? path->inc : world.evil->engine->run.inc;
+	f.rank = max(gpe_rank_of(f.run, f.id, f.inc), 0);
+	f.rng = seed * 0x9e3779b97f4a7c15ULL;
+	if (what <= FUZZ_FORGE_LOG)
+		forge_data(&f, what);
+	else if (what == FUZZ_FORGE_STREAM)
+		forge_stream(&f);
+	else if (what == FUZZ_FORGE_CREDIT)
+		forge_credit(&f);
+	else if (what == FUZZ_FORGE_LOSSY)
+		forge_lossy(&f);
+	else if (what == FUZZ_FORGE_DETECT)
+		forge_detect(&f);
+	else if (what == FUZZ_FORGE_BALLOT)
+		forge_ballot(&f);
+	else
+		forge_admission(&f);
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * Forged packets are well formed, and most of their fields fit the receiver's
+ * state, which the forger may read. A seed chooses the fields that do not.
+ */
+#ifndef FUZZ_STEP_FORGE_H
+#define FUZZ_STEP_FORGE_H
+
+#include "wire/packet.h"
+#include "step.h"
+
+/**
+ * struct forger - state of one call of forge()
+ * @to: the receiver
+ * @node, @run: its engine
+ * @id, @inc: the malicious node, as the receiver knows it
+ * @rank: its rank there; 0 if it has none
+ * @rng: state of draw()
+ * @hdr: the header part of the packet so far, @len bytes
+ */
+struct forger {
+	struct host *to;
+	struct gpe_node *node;
+	struct gpe_run *run;
+	u32 id;
+	u64 inc;
+	u32 rank;
+	u64 rng;
+	u32 len;
+	u8 hdr[2 * GPE_HDR_MAX];
+};
+
+/* A random number below @n; 0 if that is 0. */
+static inline u32 draw(struct forger *f, u32 n)
+{
+	f->rng = f->rng * 6364136223846793005ULL + 1442695040888963407ULL;
+	return (f->rng >> 32) * n >> 32;
+}
+
+static inline bool one_in(struct forger *f, u32 n)
+{
+	return !draw(f, n);
+}
+
+/* Mostly @right; else a number close to it, or far from it. */
+static inline u64 about(struct forger *f, u64 right)
+{
+	if (!one_in(f, 8))
+		return right;
+	return one_in(f, 4) ? BIT_ULL(draw(f, 62)) : right + draw(f, 5) - 2;
+}
+
+/* step_forge.c */
+void forge_begin(struct forger *f, enum gpe_pkt_type type);
+void forge_send(struct forger *f, u32 payload, bool follows);
+struct gpe_set forge_region(struct forger *f);
+u8 forge_change(struct forger *f, u64 change, u8 *p);
+
+/* step_forge_view.c */
+void forge_detect(struct forger *f);
+void forge_ballot(struct forger *f);
+void forge_admission(struct forger *f);
+
+#endif /* FUZZ_STEP_FORGE_H */

@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Forges packets about nodes: heartbeats, ballots, and the blobs in these. */
+#include "wire/control.h"
+#include "wire/value.h"
+#include "stream/cut.h"
+#include "detect/path.h"
+#include "directory/snapshot.h"
+#include "cluster/state.h"
+#include "step_forge.h"
+
+enum {
+	CUTS_MAX = 40,
+	BLOB_MAX = 8192,
+	/* Offsets in struct gpe_w_dir of directory/snapshot.c. */
+	DIR_LAST_CHANGE = 8,
+	DIR_N_CHANGES = 20,
+	DIR_NODES = 28,
+};
+
+struct blob {
+	u32 len;
+	u8 data[BLOB_MAX];
+};
+
+/* ---- the failure detector ---- */
+
+static void forge_beat(struct forger *f)
+{
+	const struct gpe_path *path = &f->node->path[world.evil->index];
+	struct gpe_pkt_beat beat = { .rank = f->rank, .host = "evil" };
+	u32 i;
+
+	beat.max_epoch = about(f, f->run->ep.epoch);
+	beat.nonce = draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
+	beat.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
+	beat.expected = about(f, f->run->ep.expected) % GPE_EXPECTED_MAX;
+	beat.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;
+	beat.late_ms = about(f, 0);
+	beat.slow_ms = about(f, 0);
+	beat.state = draw(f, GPE_ST_STOPPED + 1);
+	beat.flags = draw(f, GPE_BF_ALL + 1);
+	for (i = 0; i < world.n; i++) {
+		beat.heard[beat.n].id = world.host[i].engine->run.cfg.id;
+		beat.heard[beat.n].inc = world.host[i].engine->run.inc;
+		beat.n += !one_in(f, 8);
+	}
+	f->len += gpe_control_beat(f->hdr + f->len, &beat);
+}
+
+void forge_detect(struct forger *f)
+{
+	enum gpe_pkt_type type = GPE_PK_BEAT + draw(f, 2) * draw(f, 5);
+	struct gpe_w_head *head = (void *)f->hdr;
+
+	/* Another incarnation, or another node, appears at the same address. */
+	if (one_in(f, 4)) {
+		const struct gpe_run *as = &world.host[draw(f, world.n)].engine->run;
+
+		f->id = about(f, as->cfg.id);
+		f->inc = as->inc + draw(f, 2);
+	}
+	forge_begin(f, type);
+	head->dst_inc = cpu_to_be64(f->run->inc);
+	head->epoch = cpu_to_be64(about(f, f->run->ep.epoch));
+	if (type == GPE_PK_BEAT)
+		forge_beat(f);
+	else if (type == GPE_PK_PROBE)
+		f->len += gpe_control_probe(f->hdr + f->len, 1,
+					    draw(f, 2) * GPE_PROBE_ASK);
+	else if (type == GPE_PK_REFUSE)
+		f->len += gpe_control_refuse(f->hdr + f->len, GPE_REFUSE_DUP_ID);
+	forge_send(f, 0, false);
+}
+
+/* ---- blobs ---- */
+
+static int cut_cmp(const void *a, const void *b)
+{
+	return gpe_cut_cmp(a, b);
+}
+
+/* What the receiver holds, with changes. Only @holders are named as holders. */
+static u32 forge_cuts(struct forger *f, struct gpe_set holders,
+		      struct gpe_cut *cut)
+{
+	u32 n = gpe_region_report(f->run, cut, CUTS_MAX / 2), i, kept = 0;
+
+	n = min_t(u32, n, CUTS_MAX / 2);
+	for (; n < CUTS_MAX && one_in(f, 2); n++) {
+		cut[n] = (struct gpe_cut){ .region = forge_region(f),
+					   .rank = f->rank };
+		cut[n].early = one_in(f, 2);
+		cut[n].first = 1 + draw(f, 8);
+		cut[n].seq = cut[n].first + draw(f, 3);
+	}
+	qsort(cut, n, sizeof(*cut), cut_cmp);
+	for (i = 0; i < n; i++) {
+		cut[kept] = cut[i];
+		cut[kept].holder = one_in(f, 2) ? f->rank : f->run->ep.self;
+		if (!cut[i].early)
+			cut[kept].seq = about(f, cut[i].seq);
+		if (gpe_set_has(gpe_set_and(holders, cut[kept].region),
+				cut[kept].holder) &&
+		    (!kept || gpe_cut_cmp(&cut[kept - 1], &cut[kept]) < 0))
+			kept++;
+	}
+	return kept;
+}
+
+static void seat_add(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
+{
+	u32 i;
+
+	for (i = 0; i < ep->n; i++)
+		if (ep->seat[i].id == id)
+			return;
+	if (ep->n < GPE_NODES_MAX)
+		ep->seat[ep->n++] = (struct gpe_seat){
+			.id = id, .inc = inc, .votes = about(f, 1) % 4
+		};
+}
+
+/* The nodes of the closing epoch that stay. Returns their ranks there. */
+static struct gpe_set seat_old(struct forger *f, struct gpe_value *val)
+{
+	const struct gpe_epoch *ep = &f->run->ep;
+	struct gpe_set stay = GPE_SET_NONE;
+	u32 rank;
+
+	for (rank = 0; rank < ep->n; rank++) {
+		if (rank != f->rank && one_in(f, 4))
+			continue;
+		val->old_rank[val->next.n] = rank;
+		seat_add(f, &val->next, ep->seat[rank].id, ep->seat[rank].inc);
+		gpe_set_add(&stay, rank);
+	}
+	if (!ep->n)
+		seat_add(f, &val->next, f->id, f->inc);
+	val->old = gpe_all(&val->next);
+	return stay;
+}
+
+static void forge_value(struct forger *f, u64 closing, struct blob *blob)
+{
+	struct gpe_value val = { .closing = closing };
+	struct gpe_cut cut[CUTS_MAX];
+	u32 i, ghosts;
+
+	val.next.epoch = about(f, max(closing, f->node->max_epoch) + 1);
+	val.next.expected = draw(f, 2) * world.n;
+	val.cut = cut;
+	if (closing)
+		val.n_cut = forge_cuts(f, seat_old(f, &val), cut);
+	if (one_in(f, 2))
+		seat_add(f, &val.next, f->id, f->inc);
+	if (!closing || !f->run->ep.n)
+		seat_add(f, &val.next, f->run->cfg.id, f->run->inc);
+	for (i = 0; i < world.n; i++)
+		if (one_in(f, 2) && &world.host[i] != f->to)
+			seat_add(f, &val.next, world.host[i].engine->run.cfg.id,
+				 world.host[i].engine->run.inc);
+	for (ghosts = one_in(f, 8) << draw(f, 7); ghosts; ghosts--)
+		seat_add(f, &val.next, 100 + ghosts, 1);
+	blob->len = gpe_value_len(&val);
+	gpe_value_put(blob->data, &val);
+}
+
+static void forge_promise(struct forger *f, u64 closing, struct blob *blob)
+{
+	struct gpe_promise pr = { .epoch = about(f, f->run->ep.epoch) };
+	struct gpe_cut cut[CUTS_MAX];
+	struct blob value;
+	u32 i;
+	u8 *p;
+
+	pr.max_epoch = about(f, pr.epoch);
+	pr.n_cut = forge_cuts(f, gpe_all(&f->run->ep), cut);
+	if (one_in(f, 2)) {
+		forge_value(f, closing, &value);
+		pr.accepted = (struct gpe_ballot){ 1, f->id };
+		pr.value = value.data;
+		pr.value_len = value.len;
+	}
+	blob->len = gpe_promise_len(&pr);
+	p = gpe_promise_put(blob->data, &pr);
+	for (i = 0; i < pr.n_cut; i++)
+		gpe_cut_put(p + i * GPE_CUT_LEN, &cut[i]);
+}
+
+/* The directory of the malicious node, with further changes and wrong fields. */
+static void forge_directory(struct forger *f, struct blob *blob)
+{
+	u8 *dir = gpe_dir_snapshot(world.evil->engine, &blob->len);
+	u8 *p = blob->data, how;
+	u32 n, off;
+
+	blob->len = min_t(u32, blob->len, BLOB_MAX / 2);
+	memcpy(p, dir, blob->len);
+	gpe_free(dir);
+	for (n = get_unaligned_be32(p + DIR_N_CHANGES); n < 8 && one_in(f, 2);) {
+		u64 change = get_unaligned_be64(p + DIR_LAST_CHANGE) + ++n;
+
+		p[blob->len] = forge_change(f, change, p + blob->len + 1);
+		blob->len += 1 + p[blob->len];
+		put_unaligned_be32(n, p + DIR_N_CHANGES);
+	}
+	while (one_in(f, 2)) {
+		off = draw(f, blob->len);
+		if (one_in(f, 4))
+			off = (DIR_NODES + draw(f, world.n) * GPE_LEN(node)) %
+			      blob->len;
+		how = draw(f, 256);
+		tamper_field(f->to, p + off, blob->len - off, how, draw(f, 256));
+	}
+}
+
+/* ---- ballots ---- */
+
+static void send_ballot(struct forger *f, enum gpe_pkt_type type,
+			const struct gpe_pkt_ballot *v)
+{
+	forge_begin(f, type);
+	f->len += gpe_control_ballot(f->hdr + f->len, v);
+	forge_send(f, 0, false);
+}
+
+/* Sends the first part of @blob as @type, and all others unasked. */
+static void send_blob(struct forger *f, enum gpe_pkt_type type,
+		      struct gpe_pkt_ballot v, u8 kind, const struct blob *blob)
+{
+	v.kind = kind;
+	v.total = blob->len;
+	for (; v.off < v.total; v.off += GPE_BLOB_PART) {
+		v.part = blob->data + v.off;
+		v.len = min_t(u32, v.total - v.off, GPE_BLOB_PART);
+		send_ballot(f, v.off ? GPE_PK_PART : type, &v);
+	}
+}
+
+/* A ballot that the malicious node leads, and that the receiver may follow. */
+static struct gpe_pkt_ballot own_ballot(struct forger *f)
+{
+	struct gpe_pkt_ballot v = { .ballot.id = f->id };
+
+	if (!one_in(f, 4))
+		v.closing = f->run->ep.n ? f->run->ep.epoch : f->node->max_epoch;
+	v.ballot.nr = gpe_acceptor(f->node, v.closing)->promised.nr + draw(f, 2);
+	v.ballot.nr = about(f, v.ballot.nr);
+	return v;
+}
+
+/* An answer in the ballot that the receiver leads, or a question about it. */
+static void forge_answer(struct forger *f, enum gpe_pkt_type type)
+{
+	const struct gpe_lead *lead = &f->node->cluster->lead;
+	struct gpe_pkt_ballot v = { .closing = lead->closing,
+				    .ballot = lead->ballot };
+	struct blob blob;
+
+	v.nonce = about(f, v.ballot.nr);
+	if (type == GPE_PK_PROMISE && !one_in(f, 4)) {
+		forge_promise(f, v.closing, &blob);
+		send_blob(f, type, v, GPE_BK_PROMISE, &blob);
+		return;
+	}
+	if (type == GPE_PK_PROMISE) {
+		v.flags = GPE_VF_NAK;
+	} else if (type == GPE_PK_READY) {
+		v.flags = draw(f, 2) * GPE_VF_DONE;
+	} else if (type == GPE_PK_GET) {
+		v.kind = 1 + draw(f, GPE_BK_N - 1);
+		v.want = 1 + draw(f, U8_MAX);
+		v.off = draw(f, 2) * GPE_BLOB_PART;
+	} else if (type == GPE_PK_PART) {
+		v.closing = f->run->ep.epoch;
+		v.kind = GPE_BK_DECISION;
+		v.flags = GPE_VF_GONE;
+	}
+	send_ballot(f, type, &v);
+}
+
+void forge_ballot(struct forger *f)
+{
+	enum gpe_pkt_type type =
+		GPE_PK_PREPARE + draw(f, GPE_PK_PART - GPE_PK_PREPARE + 1);
+	struct gpe_pkt_ballot v = own_ballot(f);
+	struct blob blob;
+
+	switch (type) {
+	case GPE_PK_PREPARE:
+		send_ballot(f, type, &v);
+		break;
+	case GPE_PK_PROPOSE:
+	case GPE_PK_ACCEPT:
+	case GPE_PK_INSTALL:
+		forge_value(f, v.closing, &blob);
+		send_blob(f, type, v,
+			  type == GPE_PK_INSTALL ? GPE_BK_DECISION : GPE_BK_VALUE,
+			  &blob);
+		break;
+	default:
+		forge_answer(f, type);
+	}
+}
+
+/* A view change. If it leaves the receiver out, another one lets it in again. */
+void forge_admission(struct forger *f)
+{
+	struct blob value, dir;
+	u32 round = 0;
+
+	do {
+		struct gpe_pkt_ballot v = own_ballot(f);
+
+		forge_value(f, v.closing, &value);
+		send_blob(f, GPE_PK_PROPOSE, v, GPE_BK_VALUE, &value);
+		if (f->node->cluster->prop.joiner) {
+			forge_directory(f, &dir);
+			send_blob(f, GPE_PK_PART, v, GPE_BK_DIR, &dir);
+		}
+		send_blob(f, GPE_PK_INSTALL, v, GPE_BK_DECISION, &value);
+	} while (!round++ && f->run->state == GPE_ST_FRESH);
+}

@@ -1,0 +1,580 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Hosts an engine, and checks what no peer may cause: a step that does not end,
+ * memory without a bound, and actions that break a promise of gpe.h on which the
+ * kernel module relies. Objects are freed as early as gpe.h allows, so that
+ * AddressSanitizer reports any later use.
+ */
+#include <signal.h>
+#include <sys/time.h>
+#include "gpe_record.h"
+#include "stream/region.h"
+#include "cluster/state.h"
+#include "step.h"
+
+enum {
+	/* Steps that an engine may ask for without time passing. */
+	ROUNDS_MAX = 2000,
+	/* Processor time of a step, with a wide margin for the sanitizers. */
+	STEP_SECONDS = 2,
+	/* A reader that stalls is made to read at this many records. */
+	LOG_MAX = 128,
+	/* A node's fixed tables, its reserve of cells, and the largest views. */
+	FIXED_BYTES = 1 << 20,
+};
+
+struct world world;
+const char *const group_names[FUZZ_GROUPS] = { "a", "b", "c" };
+
+static struct gpe_out out;
+/* Incremented before and after each step, so it is odd during one. */
+static volatile sig_atomic_t step_phase;
+
+/* ---- memory and time ---- */
+
+void __real_gpe_cell_put(struct gpe_run *run, void *cell);
+void __wrap_gpe_cell_put(struct gpe_run *run, void *cell);
+
+/* The reserve gets a new cell instead: reuse would hide a use after free. */
+void __wrap_gpe_cell_put(struct gpe_run *run, void *cell)
+{
+	long fail_in = gpe_shim_fail_in;
+
+	gpe_shim_fail_in = 0;
+	gpe_free(cell);
+	__real_gpe_cell_put(run, gpe_alloc(GPE_CELL_SIZE));
+	gpe_shim_fail_in = fail_in;
+}
+
+/*
+ * The memory that an engine may hold. Regions and blobs have limits of their own,
+ * which are too high to be of use here, so they count as they are. The backlog
+ * counts a message as GPE_RECORD_COST, and it may take two cells.
+ */
+static void check_memory(const struct host *h)
+{
+	const struct gpe_node *node = h->engine;
+	u64 most = FIXED_BYTES + 2 * (GPE_BACKLOG + h->limits) * 2 *
+					 GPE_CELL_SIZE / GPE_RECORD_COST;
+	u32 i;
+
+	most += node->run.n_regions * GPE_NODES_MAX *
+		(sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
+	for (i = 0; i < FUZZ_PATHS; i++)
+		if (node->cluster->path[i].rx.blob)
+			most += GPE_BLOB_MAX;
+	CHECK(h->bytes <= (long)most);
+}
+
+static void watchdog_alarm(int signal)
+{
+	static sig_atomic_t seen;
+
+	(void)signal;
+	CHECK(step_phase % 2 == 0 || step_phase != seen);
+	seen = step_phase;
+}
+
+/* Aborts a step that hangs. It counts processor time, so load does not matter. */
+void host_watchdog(void)
+{
+	const struct itimerval every = { { STEP_SECONDS, 0 },
+					 { STEP_SECONDS, 0 } };
+	const struct sigaction action = { .sa_handler = watchdog_alarm,
+					  .sa_flags = SA_RESTART };
+
+	sigaction(SIGVTALRM, &action, NULL);
+	setitimer(ITIMER_VIRTUAL, &every, NULL);
+}
+
+/* ---- records ---- */
+
+static void check_range(const struct gpe_shim_buf *buf, u32 off, u32 len)
+{
+	CHECK(buf->refs && (u64)off + len <= buf->len);
+}
+
+static void check_ident(const struct gpe_ident *ident)
+{
+	CHECK(!ident || strlen(ident->label) <= GPE_LABEL_MAX);
+}
+
+static void check_nodes(const struct gpe_nodes *nodes)
+{
+	CHECK(nodes->n && nodes->n <= GPE_NODES_MAX);
+	CHECK(nodes->node[nodes->n - 1].id);
+}
+
+/* @to: the socket of GPE_ACT_DELIVER_ONE, else NULL. */
+static void check_message(const struct gpe_rec *rec, const struct sock *to)
+{
+	struct gpe_msg_info info;
+	u32 i, off, len, sum = 0;
+	void *buf;
+
+	gpe_msg_info(rec, &info);
+	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &len); i++) {
+		check_range(buf, off, len);
+		sum += len;
+	}
+	CHECK(sum == info.len && info.len <= GPE_MSG_MAX);
+	CHECK(info.dst_port == (to ? to->port : 0));
+	CHECK(info.level <= GPE_LOSSY);
+	CHECK(rec->talk <= (to ? GPE_TALK_DECLINE : GPE_TALK_ASK));
+	CHECK(!rec->talk == !info.number);
+	check_ident(info.ident);
+}
+
+static void check_view(const struct gpe_view *view)
+{
+	u32 i;
+
+	/* struct gsk_ask has a state for each of GPE_MEMBERS_MAX members. */
+	CHECK(view->n + view->n_left <= GPE_MEMBERS_MAX);
+	CHECK(view->n_clients <= GPE_CLIENTS_MAX);
+	CHECK(view->n_joined <= view->n && view->n_linked <= view->n_clients);
+	for (i = 0; i < gpe_view_len(view); i++) {
+		bool left = i >= view->n && i < view->n + view->n_left;
+
+		CHECK(view->m[i].addr.node && (view->m[i].change == 2) == left);
+		check_ident(view->m[i].ident);
+	}
+}
+
+static void take_view(struct group *g, const struct gpe_view_rec *rec)
+{
+	struct gpe_member m;
+	struct gpe_diff diff;
+	u32 n = 0;
+
+	check_view(rec->view);
+	check_nodes(rec->nodes);
+	if (g->view && !rec->first)
+		CHECK(gpe_vid_cmp(&g->view->stamp, &rec->view->stamp) < 0);
+	/* A comparison of large views takes long, and the reader does it unlocked. */
+	if (rec->view->n < GPE_CROWD_USUAL) {
+		gpe_diff_begin(&diff, g->view, rec->view, rec->first);
+		while (gpe_diff_next(&diff, &m))
+			n += m.change != 2;
+		CHECK(n == rec->view->n);
+	}
+	if (g->view)
+		gpe_view_put(g->view);
+	g->view = rec->view;
+	gpe_view_get(g->view);
+}
+
+static void take_copy(struct host *h, const struct group *g,
+		      const struct gpe_copy_rec *rec)
+{
+	u32 i;
+
+	CHECK(rec->how && rec->how < GPE_COPY_N);
+	CHECK(rec->taker.node && rec->donor.node);
+	gpe_copy_stands(h->engine, g->name, &rec->taker, rec->token);
+	for (i = 0; i < FUZZ_SOCKS; i++)
+		if (h->sock[i] && h->sock[i]->group == g)
+			h->sock[i]->cut = rec->vid;
+}
+
+static void deliver(struct host *h, struct group *g, const struct sock *to,
+		    struct gpe_rec *rec)
+{
+	CHECK(g->socks && (!to || to->group == g));
+	CHECK(rec->type <= GPE_REC_NODES);
+	CHECK(rec->type == GPE_REC_MSG || (!to && !rec->owed));
+	if (rec->type == GPE_REC_MSG)
+		check_message(rec, to);
+	if (rec->type == GPE_REC_VIEW)
+		take_view(g, container_of(rec, struct gpe_view_rec, rec));
+	if (rec->type == GPE_REC_COPY)
+		take_copy(h, g, container_of(rec, struct gpe_copy_rec, rec));
+	if (rec->type == GPE_REC_NODES)
+		check_nodes(container_of(rec, struct gpe_nodes_rec, rec)->nodes);
+	/* The kernel module overwrites the fields that are the host's. */
+	memset(rec->host_u64, 0xff, sizeof(rec->host_u64));
+	if (h->reader == FUZZ_DISCARDS && !rec->owed) {
+		gpe_rec_free(h->engine, rec);
+		return;
+	}
+	list_add_tail(&rec->link, &h->log);
+	h->n_log++;
+}
+
+/* ---- actions ---- */
+
+static void transmit(struct host *h, const struct gpe_act_send *send)
+{
+	struct gpe_shim_buf *buf;
+	u32 i, at = send->hdr_len;
+
+	/* struct gsk_dgram has pages for GPE_DGRAM_MAX bytes. */
+	CHECK(send->len <= GPE_DGRAM_MAX && send->n_segs <= GPE_SEGS_MAX);
+	CHECK(send->hdr_len <= GPE_HDR_MAX && send->hdr >= out.arena &&
+	      send->hdr + send->hdr_len <= out.arena + GPE_ARENA);
+	buf = gpe_shim_buf_new(send->len);
+	memcpy(buf->data, send->hdr, send->hdr_len);
+	for (i = 0; i < send->n_segs; i++) {
+		const struct gpe_seg *seg = &send->segs[i];
+		const struct gpe_shim_buf *from = seg->buf;
+
+		check_range(from, seg->off, seg->len);
+		memcpy(buf->data + at, from->data + seg->off, seg->len);
+		at += seg->len;
+	}
+	CHECK(at + send->pad == send->len);
+	memset(buf->data + at, 0, send->pad);
+	world.transmit(h, send->all ? U64_MAX : send->paths, buf);
+	gpe_buf_put(buf);
+}
+
+static void sock_free(struct host *h, struct sock *s)
+{
+	struct group *g = s->group;
+	u32 i;
+
+	for (i = 0; i < FUZZ_SOCKS; i++)
+		if (h->sock[i] == s)
+			h->sock[i] = NULL;
+	free(s);
+	if (--g->socks)
+		return;
+	for (i = 0; i < FUZZ_GROUPS; i++)
+		if (h->group[i] == g)
+			h->group[i] = NULL;
+	if (g->view)
+		gpe_view_put(g->view);
+	free(g);
+}
+
+/* Any other value could be an internal one of the kernel, such as -EIOCBQUEUED. */
+static bool documented_error(int error)
+{
+	return !error || error == -EACCES || error == -ECONNREFUSED ||
+	       error == -ECONNRESET || error == -ENOSPC ||
+	       error == -EPROTOTYPE || error == -EUSERS;
+}
+
+/* As gsk_slow_agreed(), which uses the handles of all members of the group. */
+static void wake(const struct host *h, const struct group *g)
+{
+	u32 i;
+
+	CHECK(g->socks);
+	for (i = 0; i < FUZZ_SOCKS; i++)
+		if (h->sock[i] && h->sock[i]->group == g)
+			gpe_copy_facts(h->engine, h->sock[i]->local, U32_MAX);
+}
+
+static void act(struct host *h, const struct gpe_act *a)
+{
+	switch (a->type) {
+	case GPE_ACT_SEND:
+		transmit(h, &a->send);
+		break;
+	case GPE_ACT_DELIVER:
+		deliver(h, a->deliver.host, NULL, a->deliver.rec);
+		break;
+	case GPE_ACT_DELIVER_ONE:
+		CHECK(a->deliver.cookie);
+		deliver(h, a->deliver.host, a->deliver.cookie, a->deliver.rec);
+		break;
+	case GPE_ACT_GONE:
+		CHECK(documented_error(a->gone.error));
+		sock_free(h, a->gone.cookie);
+		break;
+	case GPE_ACT_WAKE:
+		wake(h, a->wake.host);
+		break;
+	case GPE_ACT_NODE:
+		host_inspect(h);
+		break;
+	case GPE_ACT_PEER:
+		CHECK(a->peer.path < GPE_PATHS_MAX);
+		break;
+	case GPE_ACT_LOST:
+		CHECK(a->peer.path < GPE_PATHS_MAX);
+		h->lost |= BIT_ULL(a->peer.path);
+		break;
+	case GPE_ACT_NARROW:
+		CHECK(a->narrow.path < GPE_PATHS_MAX);
+		CHECK(a->narrow.mtu >= GPE_MTU_LEAST);
+		break;
+	}
+}
+
+/* ---- steps ---- */
+
+static const char *name_of(const void *group)
+{
+	return ((const struct group *)group)->name;
+}
+
+static u32 port_of(const void *sock)
+{
+	return ((const struct sock *)sock)->port;
+}
+
+static void engine_step(struct host *h, struct gpe_event *ev)
+{
+	static const struct gpe_record_names names = { name_of, port_of };
+	static u8 record[GPE_RECORD_MAX];
+	/* On the heap, to catch a pointer into it that the engine keeps. */
+	struct gpe_event *copy = malloc(sizeof(*copy));
+
+	*copy = *ev;
+	if (world.setup & FUZZ_RECORD)
+		gpe_record_event(record, world.now, 0, copy);
+	gpe_shim_fail_in = h->fail_in;
+	/* Copies of payload fail as well, until that allocation has. */
+	gpe_shim_fail_copy = h->fail_in == 1;
+	step_phase++;
+	gpe_step(h->engine, world.now, copy, &out);
+	step_phase++;
+	h->fail_in = gpe_shim_fail_in;
+	gpe_shim_fail_in = 0;
+	if (world.setup & FUZZ_RECORD)
+		gpe_record_result(record, copy, &out, &names);
+	*ev = *copy;
+	free(copy);
+}
+
+static void step(struct host *h, struct gpe_event *ev)
+{
+	long before = gpe_shim_bytes;
+	u32 i;
+
+	for (i = gpe_pool_need(h->engine); i; i--)
+		gpe_pool_add(h->engine, gpe_alloc(GPE_CELL_SIZE));
+	engine_step(h, ev);
+	world.steps++;
+	h->more = out.more;
+	CHECK(out.n <= GPE_ACTS_MAX);
+	for (i = 0; i < out.n; i++)
+		act(h, &out.act[i]);
+	h->bytes += gpe_shim_bytes - before;
+	/* Unread views are the host's to bound. */
+	if (!h->n_log)
+		check_memory(h);
+}
+
+static void read_log(struct host *h)
+{
+	struct gpe_event kept = { .type = GPE_EV_READ };
+	struct gpe_event consumed = { .type = GPE_EV_CONSUMED };
+	struct gpe_rec *recs[LOG_MAX], *rec;
+	struct list_head list;
+
+	INIT_LIST_HEAD(&list);
+	list_splice_init(&h->log, &list);
+	kept.read.recs = recs;
+	list_for_each_entry(rec, &list, link)
+		if (h->reader == FUZZ_KEEPS && kept.read.n < LOG_MAX)
+			recs[kept.read.n++] = rec;
+	if (kept.read.n)
+		step(h, &kept);
+	h->n_log = 0;
+	consumed.consumed = &list;
+	step(h, &consumed);
+	CHECK(list_empty(&list));
+}
+
+/* Gives the engine an event, and then all further steps that it asks for. */
+void host_event(struct host *h, struct gpe_event *ev)
+{
+	struct gpe_event tick = { .type = GPE_EV_TICK };
+	u32 rounds;
+
+	step(h, ev);
+	if (ev->type == GPE_EV_PACKET && ev->packet.follows)
+		return;
+	for (rounds = 0; rounds < ROUNDS_MAX; rounds++) {
+		if (h->n_log > (h->reader == FUZZ_STALLS ? LOG_MAX : 0))
+			read_log(h);
+		else if (h->more)
+			step(h, &tick);
+		else
+			break;
+	}
+	CHECK(rounds < ROUNDS_MAX);
+	while (h->lost)
+		host_peer(h, __ffs64(h->lost), false, false);
+}
+
+/* A timer that is due again at once for ever would keep a processor busy. */
+void host_tick(struct host *h)
+{
+	struct gpe_event tick = { .type = GPE_EV_TICK };
+
+	h->ticks = h->ticked_at == world.now ? h->ticks + 1 : 0;
+	h->ticked_at = world.now;
+	CHECK(h->ticks < ROUNDS_MAX / 10);
+	host_event(h, &tick);
+}
+
+void host_packet(struct host *h, u32 path, struct gpe_shim_buf *buf,
+		 bool follows)
+{
+	struct gpe_event ev = { .type = GPE_EV_PACKET };
+	u32 hdr_len = min(buf->len, gpe_hdr_len(buf->data));
+	u8 *hdr = memcpy(malloc(hdr_len), buf->data, hdr_len);
+	struct gpe_addr sender;
+	u64 cluster;
+
+	ev.packet = (struct gpe_ev_packet){
+		.path = h->paths >> path & 1 ? path : GPE_PATHS_MAX,
+		.hdr = hdr,
+		.hdr_len = hdr_len,
+		.len = buf->len,
+		.buf = buf,
+		.follows = follows,
+	};
+	if (ev.packet.path != path && hdr_len >= GPE_WHOSE_LEN &&
+	    gpe_whose(h->engine, hdr, &cluster))
+		gpe_sender(hdr, &sender);
+	host_event(h, &ev);
+	free(hdr);
+	if (ev.packet.found)
+		host_peer(h, path, true, false);
+}
+
+/* ---- configuration and sockets ---- */
+
+static u64 wall_clock(void)
+{
+	return 1700000000000 * GPE_MS + world.now;
+}
+
+void host_peer(struct host *h, u32 path, bool add, bool cut)
+{
+	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
+					      GPE_EV_PEER_DEL };
+
+	h->lost &= ~BIT_ULL(path);
+	h->paths = (h->paths & ~BIT_ULL(path)) | (u64)add << path;
+	ev.peer.path = path;
+	ev.peer.mtu = FUZZ_MTU;
+	ev.peer.found = world.setup & FUZZ_DISCOVER;
+	ev.peer.of = ev.peer.found ? 0 : 1 + path % FUZZ_NODES;
+	ev.peer.cut = cut;
+	host_event(h, &ev);
+}
+
+void host_bearer(struct host *h, bool add)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+
+	ev.bearers.count = add;
+	ev.bearers.finding = add && (world.setup & FUZZ_DISCOVER);
+	ev.bearers.wall_ns = wall_clock();
+	host_event(h, &ev);
+}
+
+/* Notes the limit that the engine is about to be told. */
+void host_limit(struct host *h, struct sock *s, u32 limit)
+{
+	u64 sum = 0;
+	u32 i;
+
+	s->limit = limit;
+	for (i = 0; i < FUZZ_SOCKS; i++)
+		sum += h->sock[i] ? h->sock[i]->limit : 0;
+	h->limits = max(h->limits, sum);
+}
+
+/* Fills in the host's objects in @ev, a GPE_EV_JOIN, and gives it to the engine. */
+void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev)
+{
+	struct sock *s = calloc(1, sizeof(*s));
+	char *name = strdup(group_names[group]);
+
+	if (!h->group[group])
+		h->group[group] = calloc(1, sizeof(struct group));
+	h->sock[sock] = s;
+	s->port = ++h->ports;
+	s->group = h->group[group];
+	s->group->name = group_names[group];
+	s->group->socks++;
+	host_limit(h, s, ev->join.limit);
+	ev->join.host = s->group;
+	ev->join.cookie = s;
+	ev->join.name = name;
+	ev->join.port = s->port;
+	ev->join.local_at = &s->local;
+	host_event(h, ev);
+	free(name);
+	if (ev->join.ret)
+		sock_free(h, s);
+}
+
+/* Reads the node's state, as netlink and sysfs do. */
+void host_inspect(const struct host *h)
+{
+	struct gpe_group_info group = { .gid = 0 };
+	struct gpe_node_info node;
+	struct gpe_peer_info peer;
+	u32 i;
+
+	gpe_node_info(h->engine, &node);
+	CHECK(node.n_nodes <= GPE_NODES_MAX && node.state <= GPE_ST_STOPPED);
+	for (i = 0; i < FUZZ_PATHS; i++) {
+		if (gpe_peer_info(h->engine, i, &peer))
+			continue;
+		CHECK(peer.first < GPE_PATHS_MAX);
+		CHECK(strlen(gpe_host_of(h->engine, peer.node, peer.inc)) <=
+		      GPE_HOST_MAX);
+	}
+	while (!gpe_group_next(h->engine, group.gid, &group)) {
+		CHECK(*group.name && !strchr(group.name, '/'));
+		CHECK(group.view->n <= GPE_MEMBERS_MAX);
+		CHECK(!group.host || ((struct group *)group.host)->socks);
+	}
+}
+
+void host_start(struct host *h)
+{
+	/* Slow heartbeats leave more of a script's steps to the rest. */
+	struct gpe_record_made made = {
+		.cfg = { .id = h - world.host + 1,
+			 .cluster = FUZZ_CLUSTER,
+			 .votes = 1,
+			 .partition = !!(world.setup & FUZZ_NO_QUORUM),
+			 .heartbeat_ns = 300 * GPE_MS,
+			 .detect_ns = 900 * GPE_MS,
+			 .host = "fuzz" },
+		.inc = 1000 + ++world.starts,
+	};
+	long before = gpe_shim_bytes;
+	u8 head[GPE_RECORD_HEAD];
+	u32 path;
+	u16 wire;
+
+	gpe_record_head(head, &made);
+	CHECK(!gpe_record_head_get(head, sizeof(head), &made, &wire));
+	*h = (struct host){ .index = h - world.host };
+	INIT_LIST_HEAD(&h->log);
+	h->engine = gpe_node_create(&made.cfg, made.inc, made.inc, world.now,
+				    wall_clock());
+	h->bytes = gpe_shim_bytes - before;
+	host_bearer(h, true);
+	for (path = 0; path < FUZZ_PATHS; path++)
+		if (!(world.setup & FUZZ_DISCOVER) &&
+		    path % FUZZ_NODES != h->index &&
+		    path % FUZZ_NODES < world.n &&
+		    (path < FUZZ_NODES || (world.setup & FUZZ_TWO_WAYS)))
+			host_peer(h, path, true, false);
+}
+
+void host_stop(struct host *h)
+{
+	struct gpe_rec *rec, *next;
+	u32 i;
+
+	host_inspect(h);
+	list_for_each_entry_safe(rec, next, &h->log, link)
+		gpe_rec_free(h->engine, rec);
+	for (i = 0; i < FUZZ_SOCKS; i++)
+		if (h->sock[i])
+			sock_free(h, h->sock[i]);
+	gpe_node_free(h->engine);
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The clock, and a network in which each datagram takes FUZZ_LATENCY_NS. */
+#include "wire/packet.h"
+#include "step.h"
+
+struct datagram {
+	struct list_head link;
+	u64 at;
+	struct host *to;
+	u32 path;
+	struct gpe_shim_buf *buf;
+};
+
+/**
+ * struct loss - datagrams to a node that are lost, or held up
+ * @type: their packet type; 0: any
+ * @n: how many more
+ * @overtaken: they are held up until the end of the next net_run()
+ */
+struct loss {
+	u8 type;
+	u32 n;
+	bool overtaken;
+};
+
+static struct {
+	struct list_head flight;	/* by time of arrival */
+	struct list_head held;
+	u8 link[FUZZ_NODES][FUZZ_NODES]; /* enum fuzz_link */
+	struct loss loss[FUZZ_NODES];
+} net;
+
+static u8 type_of(const struct gpe_shim_buf *buf)
+{
+	return ((const struct gpe_w_head *)buf->data)->type;
+}
+
+static bool link_loses(u8 link, u32 way, const struct gpe_shim_buf *buf)
+{
+	return link == FUZZ_LOSES_ALL ||
+	       (link == FUZZ_LOSES_LARGE && buf->len > GPE_MTU_LEAST) ||
+	       (link == FUZZ_LOSES_DATA && type_of(buf) == GPE_PK_DATA) ||
+	       (link == FUZZ_LOSES_FIRST_WAY && !way);
+}
+
+static void send_one(struct host *from, struct host *to, u32 way,
+		     struct gpe_shim_buf *buf)
+{
+	struct loss *loss = &net.loss[to->index];
+	bool hit = loss->n && (!loss->type || loss->type == type_of(buf));
+	struct datagram *d;
+
+	loss->n -= hit;
+	if ((hit && !loss->overtaken) ||
+	    link_loses(net.link[from->index][to->index], way, buf))
+		return;
+	d = malloc(sizeof(*d));
+	d->at = world.now + FUZZ_LATENCY_NS;
+	d->to = to;
+	d->path = way * FUZZ_NODES + from->index;
+	d->buf = from == world.evil ? tamper(to, buf) : buf;
+	if (d->buf == buf)
+		gpe_buf_get(buf);
+	list_add_tail(&d->link, hit ? &net.held : &net.flight);
+}
+
+static void transmit(struct host *from, u64 paths, struct gpe_shim_buf *buf)
+{
+	u32 ways = world.setup & FUZZ_TWO_WAYS ? 2 : 1, way, i;
+
+	for (way = 0; way < ways; way++)
+		for (i = 0; i < world.n; i++)
+			if (paths >> (way * FUZZ_NODES + i) & 1 &&
+			    i != from->index)
+				send_one(from, &world.host[i], way, buf);
+}
+
+static void datagram_free(struct datagram *d)
+{
+	gpe_buf_put(d->buf);
+	free(d);
+}
+
+static struct datagram *first_in_flight(void)
+{
+	return list_first_entry_or_null(&net.flight, struct datagram, link);
+}
+
+/* Delivers the first datagram, and the rest of its super-packet. */
+static void arrive(void)
+{
+	struct datagram *d, *next;
+	bool follows;
+
+	do {
+		d = first_in_flight();
+		list_del(&d->link);
+		next = first_in_flight();
+		follows = (world.setup & FUZZ_BATCHES) && next &&
+			  next->to == d->to && next->at <= world.now;
+		if (d->to->paused_until <= world.now)
+			host_packet(d->to, d->path, d->buf, follows);
+		datagram_free(d);
+	} while (follows);
+}
+
+/* The node whose timer is next, if that is before *@at, which is then its time. */
+static struct host *next_timer(u64 *at)
+{
+	struct host *first = NULL, *h;
+
+	for (h = world.host; h < world.host + world.n; h++) {
+		u64 due = gpe_next_deadline(h->engine);
+
+		due = max(due, h->paused_until);
+		if (due < *at) {
+			*at = due;
+			first = h;
+		}
+	}
+	return first;
+}
+
+/* Lets @ns pass, or less if @datagrams have arrived before. */
+void net_run(u64 ns, u32 datagrams)
+{
+	u64 until = world.now + ns;
+
+	while (datagrams && !world_over()) {
+		u64 at = list_empty(&net.flight) ? U64_MAX :
+						   first_in_flight()->at;
+		struct host *h = next_timer(&at);
+
+		world.now = clamp(at, world.now, until);
+		if (at > until)
+			break;
+		if (h) {
+			host_tick(h);
+		} else {
+			arrive();
+			datagrams--;
+		}
+	}
+	list_splice_init(&net.held, &net.flight);
+}
+
+void net_link(u32 from, u32 to, u8 loses)
+{
+	net.link[from][to] = loses;
+}
+
+void net_lose(const struct host *to, u8 type, u32 n, bool overtaken)
+{
+	net.loss[to->index] = (struct loss){ type, n, overtaken };
+}
+
+void net_open(void)
+{
+	memset(&net, 0, sizeof(net));
+	INIT_LIST_HEAD(&net.flight);
+	INIT_LIST_HEAD(&net.held);
+	world.transmit = transmit;
+}
+
+void net_close(void)
+{
+	struct datagram *d, *next;
+
+	list_splice_init(&net.held, &net.flight);
+	list_for_each_entry_safe(d, next, &net.flight, link)
+		datagram_free(d);
+}
