@@ -205,9 +205,13 @@ static void gsk_end_watch(struct gsk_end *end)
 
 static int gsk_end_release(struct socket *sock)
 {
-	struct gsk_end *end = gsk_end(sock);
 	struct sock *sk = sock->sk;
+	struct gsk_end *end;
 
+	/* accept() on the descriptor fails, and releases a socket with these calls. */
+	if (!sk)
+		return 0;
+	end = gsk_end(sock);
 	/* Before the socket gives back the namespace, and with it the node. */
 	if (end->takes) {
 		cancel_delayed_work_sync(&end->watch);

@@ -192,6 +192,8 @@ TEST_F(copy, is_a_stream_that_holds_the_module)
 
 	BEGIN();
 	EXPECT_EQ(EINVAL, accept(self->a, NULL, NULL) < 0 ? errno : 0);
+	EXPECT_EQ(EOPNOTSUPP, accept(self->to, NULL, NULL) < 0 ? errno : 0);
+	EXPECT_EQ(EOPNOTSUPP, accept(self->from, NULL, NULL) < 0 ? errno : 0);
 	getsockopt(self->to, SOL_SOCKET, SO_TYPE, &type, &len);
 	EXPECT_EQ(SOCK_STREAM, type);
 	EXPECT_EQ(EOPNOTSUPP, write(self->from, "x", 1) < 0 ? errno : 0);
