@@ -52,7 +52,7 @@ PACKAGES_TEST := gcc-multilib libelf-dev bc flex bison kmod cpio xz-utils \
 	sim sim-slices sim-asan sim-big sim-pauses sim-self sim-long sim-faults \
 	sim-mutants judge-py \
 	model vm check demo play static judge judges clean install figures check-long \
-	sim-scenes check-all check-list check-debug two-guests tests layers cost
+	sim-scenes check-all check-list check-debug check-random two-guests tests layers cost
 all: module lib tools
 
 help:
@@ -71,6 +71,7 @@ help:
 	@echo '                         LOAD_SECONDS='
 	@echo 'make check-debug         the same guest in kernels that look for faults, and'
 	@echo '                         each allocation failed once; builds two kernels'
+	@echo 'make check-random        random system calls in the KASAN guest; ROUNDS=n FIRST=seed'
 	@echo 'make vm RUN=cmd          run a command in a guest; VMKERNEL=6.1|6.12|newest'
 	@echo '                         VMFILES=files (put into /root) VMTIMEOUT=s VMMEM= VMSMP='
 	@echo '                         VMVERBOSE=1 VMLOAD=0 VMUNLOAD=0 VMPYTHON=1 VMICOUNT='
@@ -649,6 +650,13 @@ check-long: $(B)/deps.stamp $(B)/judge
 
 check-debug: $(B)/deps.stamp
 	@selftests/check.py --all '^(kasan|kcsan)/'
+
+ROUNDS ?= 40
+check-random:
+	+@$(MAKE) -s vm VMKERNEL=kasan VMNAME=random VMUNLOAD=0 VMTIMEOUT=$$((600 + 300 * $(ROUNDS))) \
+		VMTESTS=$(B)/bin/group_random VMPROGRAMS=group_random VMFILES=selftests/debug/guest.sh \
+		VMAPPEND='oops=panic panic_on_warn=1' \
+		RUN='TIMESCALE=5 bash guest.sh bash /selftests/net/test_random.sh $(FIRST) $(ROUNDS) 2000'
 
 clean:
 	rm -rf $(B)

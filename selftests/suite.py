@@ -224,6 +224,8 @@ def debug_tests():
                     'build/kasan/failsite/failsite.ko build/kasan/sites', VMSCARCE='1'),
         # This guest has lockdep. The KCSAN kernel cannot run test_pieces.sh.
         debug_guest('kasan', 'bearer', f'{run} group_api test_bearer.sh test_pieces.sh', 3600),
+        make('kasan/random', 'check-random', 'build/kasan/gsock.ko build/bin/group_random lib tools',
+             limit=13000),
         debug_guest('kcsan', 'scripts', run, 5400, judged=True),
     ]
 

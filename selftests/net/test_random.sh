@@ -1,0 +1,12 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# test_random.sh [SEED ROUNDS MS]: random system calls, see group_random.c. Prints TAP.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+group_random "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
+ok 'random calls, as root and in a user namespace, with unloading under traffic' $?
+trouble() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
+check 'the kernel reports no trouble' trouble
+finish
