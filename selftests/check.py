@@ -166,7 +166,7 @@ class Runner:
     """Schedules the builds and the jobs, and adds up the results."""
 
     def __init__(self, jobs, logs, journal):
-        self.unbuilt, self.ready = list(jobs), []
+        self.jobs, self.unbuilt, self.ready = jobs, list(jobs), []
         self.logs, self.journal = logs, journal
         self.built = set()
         # Process ID: (lane, job, log, start time). A lane is build, realtime or batch.
@@ -199,7 +199,7 @@ class Runner:
             elif not self.busy('build'):
                 self.unbuilt.remove(job)
                 self.spawn('build', job, ['make', '-s', *missing], BUILD_LIMIT, {})
-        for job in list(self.ready):
+        for job in sorted(self.ready, key=self.jobs.index):
             lane, width = ('realtime', 1) if job.realtime else ('batch', PROCESSORS)
             if self.busy(lane) < width:
                 self.ready.remove(job)

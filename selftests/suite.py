@@ -238,7 +238,7 @@ def tests():
         table += extended(kernel_tests(kernel))
     table += extended(smoke_tests(k, ('group_api', 'test_cluster')) for k in REALTIME_KERNELS)
     table += extended(Test(f'{k}/build', 'true', f'build/{k}/gsock.ko') for k in CONFIGURATIONS)
-    long = Test('long', 'make -s check-long', 'module-tests lib tools selftests build/judge ' +
+    long = Test('long', 'make -s check-long', 'module-tests lib tools selftests bench build/judge ' +
                 ' '.join(f'build/{k}/int3/stale_int3.ko' for k in ('6.1', '6.12')),
                 limit=15000, realtime=True)
     return table + extended([long] + debug_tests())
