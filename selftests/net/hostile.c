@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * hostile [SEED]: sends hostile datagrams to nodes whose members exchange
- * messages. The caller has set up a cluster of three nodes, in the namespaces
- * n1 to n3 (10.0.0.1 to 3). Prints "pass NAME" or "fail NAME" for each check.
+ * hostile [SEED [PART]]: sends hostile datagrams to nodes whose members
+ * exchange messages; with PART, only 1/PART of the full number. The caller has
+ * set up a cluster of three nodes, in the namespaces n1 to n3 (10.0.0.1 to 3).
+ * Prints "pass NAME" or "fail NAME" for each check.
  *
  * Members on all nodes send each other messages of both orders and of many
  * sizes all the time (hostile_talk.h). Packet sockets capture the datagrams of
@@ -556,10 +557,14 @@ static void learn(void)
 	say(w.messages > 100, "messages of members were captured");
 }
 
+static uint32_t part = 1;
+
 /* Fewer datagrams in a slow guest: there is still each kind among them. */
 static uint32_t some_of(uint32_t count)
 {
-	return count / (time_scale() * time_scale());
+	uint32_t slow = time_scale() * time_scale();
+
+	return count / (slow > part ? slow : part);
 }
 
 static bool talk_enough(void)
@@ -645,6 +650,8 @@ int main(int argc, char **argv)
 
 	memset(&w.corpus, 0, sizeof(w.corpus));
 	w.corpus.rng = argc > 1 ? strtoull(argv[1], NULL, 0) : 1;
+	if (argc > 2)
+		part = strtoul(argv[2], NULL, 0);
 	open_all();
 	talk_start();
 	talk_send(true);
