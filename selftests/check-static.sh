@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Checks the sources without running them. Prints TAP.
+# check-static.sh quick: without checkpatch, which takes twice as long as all the rest.
 set -u
 cd "$(dirname "$0")/.." || exit
 n=0 failed=0
@@ -92,7 +93,7 @@ step 'no file is longer than 1,000 lines' long_files
 step 'files include and call only what they may' selftests/check-includes.sh
 step 'shellcheck' scripts
 step 'pyflakes' pyflakes
-step 'checkpatch --strict' patch
+[ "${1-}" = quick ] || step 'checkpatch --strict' patch
 step 'groff has no warning about the manual pages' manuals
 step 'packets.rst describes this version of the packets' packet_version
 step 'the manual of gsockctl names all that its JSON has' json_names

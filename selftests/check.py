@@ -24,6 +24,8 @@ PROCESSORS = len(os.sched_getaffinity(0))
 # A boot takes some seconds, so this many tests share a guest.
 TESTS_PER_GUEST = 10
 BUILD_LIMIT = 7200
+# Lists of what a guest contains. A shared guest gets what any of its tests asks for.
+CONTENTS = ('VMPROGRAMS', 'VMFILES', 'VMPYTHON')
 
 PASSED = re.compile(r' *(ok \d|\[       OK \])')
 SKIPPED = re.compile(r' *ok \d.*# SKIP')
@@ -46,7 +48,8 @@ class Test:
     # The test has deadlines on the host's clock. Only one such test runs at a time,
     # and all other work has a lower priority.
     realtime: bool = False
-    # Tests with the same `shared` name and the same `env` can run in one guest.
+    # Tests with the same `shared` name and the same `env`, but for CONTENTS, can run in
+    # one guest.
     shared: str = ''
 
 
@@ -64,15 +67,16 @@ class Job:
         if self.shared:
             self.command = 'selftests/vm/vmrun.sh'
             self.env['RUN'] += ' ' + ' '.join(t.command for t in tests)
-            self.env['VMPROGRAMS'] = ' '.join(sorted(
-                {p for t in tests for p in t.env['VMPROGRAMS'].split()}))
+            for key in CONTENTS:
+                words = {w for t in tests for w in t.env.get(key, '').split()}
+                self.env[key] = ' '.join(sorted(words))
 
 
 def make_jobs(tests):
     """Deals the tests that can share a guest out to as few guests as possible."""
     groups = {}
     for t in tests:
-        settings = sorted(item for item in (t.env or {}).items() if item[0] != 'VMPROGRAMS')
+        settings = sorted(item for item in (t.env or {}).items() if item[0] not in CONTENTS)
         key = (t.shared, *settings) if t.shared else t.name
         groups.setdefault(key, []).append(t)
     jobs, guests = [], Counter()

@@ -105,6 +105,8 @@ def own_guests(kernel):
               'CHAOS_KEEP=1 CHAOS_SECONDS=30 bash /selftests/net/test_chaos.sh',
               PARALLEL, f'selftests/vm/vmrun.sh && selftests/judge-py/kept.sh build/judge {out}',
               'build/judge'),
+        guest(kernel, 'hostile-full', 'POLL_MS=200 bash /selftests/net/test_hostile.sh 1 1',
+              COUNTED, extended=True),
         # One slow processor under full load.
         guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_STILL=100000 bash /selftests/net/load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
@@ -120,7 +122,8 @@ def net_files():
     scripts = [p for p in Path('selftests').glob('*/*.sh') if p.name != 'run.sh']
     helpers = words(' '.join([entries] + [p.name for p in scripts]))
     programs = [p for p in NET.glob('group_*.c') if p.stem not in helpers or p.stem in SMOKE]
-    return sorted(programs) + sorted(p for p in NET.glob('test_*.sh') if p.name not in entries)
+    own = [t.name.split('/')[1] for t in own_guests(MAIN)]
+    return sorted(programs) + sorted(p for p in NET.glob('test_*.sh') if p.stem not in own)
 
 
 def extended(tests):
@@ -144,18 +147,16 @@ def make(name, arguments, needs, **more):
 
 def host_tests():
     sims = 'build/sim build/sim-faults'
+    # Runs of the fuzzers share their directories.
+    fuzz = 'flock build/fuzz.lock make -s'
     mutants = 'VIEW_RANKS STAMP_OLD CAUSAL_FREE TOTAL_LOCAL MARK_EARLY STATE_TWO STATE_NONE'
     return [
-        make('static', 'static', 'build/linux/stamp'),
+        Test('static', 'selftests/check-static.sh quick'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
         make('sim/scenes', 'sim-scenes SCENESEEDS=3', 'build/sim'),
         make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim'),
-        make('judge/py', 'judge-py', ''),
+        Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
         make('sim/asan', 'sim-asan', 'build/sim-asan'),
-        make('sim/self', 'sim-self', sims),
-        make('sim/faults', 'sim-faults', 'build/sim-faults'),
-        make('judge/c', 'judge', f'build/judge {sims}'),
-        make('judge/agree', f'judges GOOD=20 MUTANTS="{mutants}"', f'build/judge {sims}'),
         make('layers', 'layers', 'build/unit/engine.a build/6.1/gsock.ko'),
         Test('install', 'selftests/check-install.sh', 'lib tools'),
         Test('runner', 'selftests/test_check.py'),
@@ -163,13 +164,21 @@ def host_tests():
         Test(f'unit/{p.stem}', f'build/unit/{p.stem}', f'build/unit/{p.stem}')
         for p in sorted(Path('selftests/unit').glob('test_*.c'))
     ] + extended([
+        make('checkpatch', 'static', 'build/linux/stamp'),
         make('cost', 'cost', 'build/cost/cost'),
         make('coverage', 'coverage', ''),
         make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
         make('sim/more-scenes', 'sim-scenes SCENESEEDS=7 FIRST=4', 'build/sim'),
         make('sim/slices', 'sim-slices SEEDS=300 FIRST=20001', 'build/sim-slices'),
         make('sim/big', 'sim-big', 'build/sim'),
+        # These test the checkers, with deliberate faults in the engine or in histories.
+        make('sim/self', 'sim-self', sims),
+        make('sim/faults', 'sim-faults', 'build/sim-faults'),
         make('sim/mutants', 'sim-mutants', sims),
+        make('judge/c', 'judge', f'build/judge {sims}'),
+        make('judge/py', 'judge-py', ''),
+        make('judge/agree', f'judges GOOD=20 MUTANTS="{mutants}"', f'build/judge {sims}'),
+        Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),
         make('model', 'model', '', limit=7200),
         make('dkms', 'dkms-test', '', limit=3600),
     ])
@@ -182,8 +191,8 @@ def driver_tests():
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/judge'),
         driver('play', 'selftests/play/check.sh', 'nodes.sh', PARALLEL),
-        driver('demo', 'make -s demo', 'scene.sh', COUNTED, needs='build/linux/stamp'),
     ] + extended([
+        driver('demo', 'make -s demo', 'scene.sh', COUNTED, needs='build/linux/stamp'),
         driver('newest/demo', 'make -s demo', 'scene.sh', COUNTED, ('newest',),
                'build/linux/stamp'),
         driver('figures', 'make -s figures SECONDS_EACH=0.2', 'figures.sh', COUNTED),

@@ -43,7 +43,7 @@ def result(tests, *argv):
 
 
 def in_guest(commands, end):
-    env = {'RUN': '', 'VMPROGRAMS': '', 'END': str(end)}
+    env = {'RUN': '', 'END': str(end)}
     return [Test(c, c, env=env, shared='guest') for c in commands]
 
 
