@@ -143,6 +143,7 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	gn->more = gn->out->more;
 	for (i = 0; i < gn->out->n; i++)
 		gsk_run_act(gn, &gn->out->act[i]);
+	gn->cost += gn->out->work * GSK_COST_VISIT;
 }
 
 static void gsk_run_rearm(struct gsk_net *gn)

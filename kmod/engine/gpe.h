@@ -654,6 +654,8 @@ struct gpe_act {
  * @more: there is more to do than fits in here: carry out these actions, then
  *	call gpe_step() again with GPE_EV_TICK before any other event
  * @used: bytes of @arena in use
+ * @work: estimate of the work that grows with the size of groups, in this step and in
+ *	its actions. The unit is to give one record to one member
  *
  * When GPE_ACT_DELIVER brings a view, local members that it marks as joined, and
  * the clients that are new in it, start reading with this record. For members that
@@ -663,6 +665,7 @@ struct gpe_out {
 	u32 n;
 	bool more;
 	u32 used;
+	u32 work;
 	struct gpe_act act[GPE_ACTS_MAX];
 	u8 arena[GPE_ARENA];
 };

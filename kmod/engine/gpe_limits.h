@@ -13,6 +13,16 @@
 #endif
 
 /*
+ * Work after which a step begins no further delivery or change of the directory, see
+ * gpe_out.work. One such operation may take more: it visits a whole group.
+ */
+#define GPE_STEP_WORK		(16 * GPE_OPEN_SLICE)
+/* So many entries of a view or a list are searched for one unit of work. */
+#define GPE_WORK_ENTRIES	8
+/* Work of a request, or of a change of the directory besides its view. */
+#define GPE_WORK_REQUEST	8
+
+/*
  * Changes of large groups wait for each other: when a group with GPE_CROWD
  * members or more has changed, the next change of such a group is written after
  * GPE_CROWD_NS for each member. That is several times what the new view costs a

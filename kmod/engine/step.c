@@ -307,6 +307,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	out->used = 0;
 	out->more = false;
 	node->run.out = out;
+	node->run.work = 0;
 	if (now_ns > node->run.now)
 		node->run.now = now_ns;
 	if (!gpe_detect_ran(node))
@@ -318,6 +319,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 		gpe_log_run(node);
 		gpe_pump(node, out, whole);
 	}
+	out->work = node->run.work;
 	node->run.out = NULL;
 }
 

@@ -111,6 +111,7 @@ struct sim_node {
 	u64 narrow;		/* paths whose MTU has to be reduced */
 	bool absent;		/* left out of a run that is made small */
 	bool more;
+	bool backlog;		/* its last step delivered as much as one may */
 	u32 starts;
 	u32 votes;
 	u32 works;

@@ -385,6 +385,8 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	if (S.hashed)
 		sim_hash(n, ev, &out);
 	n->more = out.more;
+	n->backlog = out.work >= GPE_STEP_WORK && out.n &&
+		     out.act[0].type == GPE_ACT_DELIVER;
 	/* These handles are freed already, while records for them still come. */
 	for (i = 0; i < out.n; i++)
 		if (out.act[i].type == GPE_ACT_GONE)
@@ -434,7 +436,8 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 	 */
 	while (n->more && !S.bad && !sim_luck(n, S.mix.lazy)) {
 		one_step(n, &tick);
-		if (++rounds > sim_bound_rounds())
+		/* Such steps make progress: no record is delivered twice. */
+		if (!n->backlog && ++rounds > sim_bound_rounds())
 			sim_bad("steps", "node %u: more to do after %u steps in a row",
 				n->index, rounds);
 	}

@@ -349,6 +349,7 @@ static bool one_step(struct u_node *n, struct gpe_event *ev)
 	gpe_shim_fail_in = 0;
 	if (was && !n->fail_in)
 		n->failed = true;
+	n->most_work = max(n->most_work, n->out->work);
 	assert_true(n->out->n <= GPE_ACTS_MAX);
 	assert_true(n->out->used <= GPE_ARENA);
 	for (i = 0; i < n->out->n; i++)

@@ -144,6 +144,7 @@ struct u_node {
 	bool hold;		/* programs do not read */
 	bool lazy;		/* what does not fit into a step is left */
 	bool more;		/* something was left so */
+	u32 most_work;		/* highest gpe_out.work so far */
 	u32 mtu;
 	u32 next_port;
 	struct u_host *hosts;

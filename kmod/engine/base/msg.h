@@ -218,6 +218,18 @@ static inline bool gpe_view_quiet(const struct gpe_view *view)
 	       view->id.seq != view->stamp.seq;
 }
 
+/* Index of @addr in @view, for gpe_user(); gpe_users() if it is not there. */
+static inline u32 gpe_user_find(const struct gpe_view *view,
+				const struct gpe_addr *addr)
+{
+	u32 i = 0;
+
+	while (i < gpe_users(view) &&
+	       !gpe_same_addr(&gpe_user(view, i)->addr, addr))
+		i++;
+	return i;
+}
+
 /* Enters a member of another view, as one that has stayed. */
 static inline void gpe_member_copy(struct gpe_member *to,
 				   const struct gpe_member *from)

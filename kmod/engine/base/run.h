@@ -74,6 +74,7 @@ struct gpe_run {
 	/* each step */
 	u64 now;
 	struct gpe_out *out;
+	u32 work;		/* see gpe_out.work */
 	struct rb_root timers;
 	u64 rng;
 	struct gpe_cell *pool;	/* free cells */
@@ -152,6 +153,21 @@ struct gpe_run {
 static inline void gpe_count(struct gpe_run *run, enum gpe_counter c)
 {
 	run->counters[c]++;
+}
+
+/* Adds to the work of this step, see gpe_out.work. */
+static inline void gpe_work_add(struct gpe_run *run, u32 work)
+{
+	run->work += work;
+}
+
+/* Has this step done its share of work? Then the host is asked for another step. */
+static inline bool gpe_work_over(struct gpe_run *run)
+{
+	if (run->work < GPE_STEP_WORK)
+		return false;
+	run->out->more = true;
+	return true;
 }
 
 /*

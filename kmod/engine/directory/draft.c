@@ -19,7 +19,7 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log *log)
 	struct gpe_msg *msg;
 
 	if (!dir || !gpe_region_room(dir, 1, true) ||
-	    node->log_out != node->run.last_change)
+	    node->log_out != node->run.last_change || gpe_work_over(&node->run))
 		return false;
 	msg = gpe_msg_new(&node->run, GPE_IT_LOG);
 	if (!msg)

@@ -36,20 +36,28 @@
 #include "directory/request.h"
 #include "directory/share.h"
 
+/* Index of the run that has @port of the node @rank; @log->n: there is none. */
+static u32 gpe_ports_find(const struct gpe_log *log, int rank, u32 port)
+{
+	u32 i;
+
+	for (i = 0; i < log->n; i++)
+		if (port - log->run[i].port <= log->run[i].more &&
+		    log->run[i].rank == rank)
+			break;
+	return i;
+}
+
 /* The run that a member is in, or NULL. */
 static struct gpe_ports *gpe_ports_of(const struct gpe_node *node,
 				      struct gpe_log *log,
 				      const struct gpe_addr *addr,
 				      struct gpe_near *near)
 {
-	int rank = gpe_rank_near(&node->run, addr, near);
-	u32 i;
+	u32 i = gpe_ports_find(log, gpe_rank_near(&node->run, addr, near),
+			       addr->port);
 
-	for (i = 0; i < log->n; i++)
-		if (log->run[i].rank == rank &&
-		    addr->port - log->run[i].port <= log->run[i].more)
-			return &log->run[i];
-	return NULL;
+	return i < log->n ? &log->run[i] : NULL;
 }
 
 /* Do two runs have a member in common? */
@@ -366,6 +374,19 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 	}
 }
 
+/* Members that leave do not wait for the state any more. */
+static void gpe_log_wants(struct gpe_node *node, struct gpe_group *grp,
+			  const struct gpe_log *log)
+{
+	struct gpe_want *w, *next;
+
+	if (!grp->copies)
+		return;
+	list_for_each_entry_safe(w, next, &grp->copies->wants, list)
+		if (gpe_ports_find(log, w->rank, w->port) < log->n)
+			gpe_want_free(&node->run, w);
+}
+
 /* A group needs its notes before a local member joins: gpe_group_notes(). */
 static bool gpe_log_notes(const struct gpe_node *node, struct gpe_group *grp,
 			  const struct gpe_log *log)
@@ -446,6 +467,7 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 		return ret;
 	}
 	made = !grp->latest->n;
+	gpe_work_add(&node->run, GPE_WORK_REQUEST + gpe_users(grp->latest));
 	view = gpe_log_view(node, grp, log, &ret);
 	if (!ret)
 		ret = gpe_log_copies(node, grp, log);
@@ -455,6 +477,8 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
 		gpe_view_put(view);
 	if (!ret && (view || log->op == GPE_OP_GOT))
 		gpe_log_locals(node, grp, log);
+	if (!ret && log->op == GPE_OP_LEAVE)
+		gpe_log_wants(node, grp, log);
 	gpe_perm_apply(node, grp, log);
 	if (!grp->latest->n) {
 		gpe_clients_out(grp);
@@ -503,6 +527,11 @@ void gpe_log_stream(struct gpe_node *node, struct gpe_stream *s)
 		return;
 	s->stalled = false;
 	while ((msg = gpe_stream_next(s, msg))) {
+		/* The next step goes on, see gpe_dir_pump(). */
+		if (!node->run.draining && gpe_work_over(&node->run)) {
+			node->unstall_due = true;
+			return;
+		}
 		/* Changes are in order. One that stalls lacks memory. */
 		if (gpe_log_item(node, msg) == GPE_STALL) {
 			s->stalled = true;

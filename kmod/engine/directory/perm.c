@@ -71,12 +71,8 @@ int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 	const struct gpe_addr addr = { .node = seat->id,
 				       .inc = seat->inc,
 				       .port = req->port };
-	u32 i = 0;
 
-	while (i < gpe_users(grp->latest) &&
-	       !gpe_same_addr(&gpe_user(grp->latest, i)->addr, &addr))
-		i++;
-	if (i == gpe_users(grp->latest))
+	if (gpe_user_find(grp->latest, &addr) == gpe_users(grp->latest))
 		return -ENOTCONN;
 	return gpe_may_change(&grp->props.perm, &req->props.perm,
 			      GPE_PERM_WHAT(req->why), req->uid, &req->who) ?

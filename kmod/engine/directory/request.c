@@ -244,8 +244,11 @@ static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 {
 	int err = gpe_perm_check(node, grp, rank, req);
 
-	if (err)
+	if (err) {
+		gpe_work_add(&node->run,
+			     gpe_users(grp->latest) / GPE_WORK_ENTRIES);
 		return gpe_dir_refuse(node, rank, req, err);
+	}
 	return gpe_draft_write(node, grp) &&
 	       (grp->dead || gpe_perm_write(node, grp, rank, req));
 }
@@ -264,7 +267,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	int err;
 
 	/* A change that is written but not applied may alter the answer. */
-	if (node->log_out != node->run.last_change)
+	if (node->log_out != node->run.last_change || gpe_work_over(&node->run))
 		return false;
 	if (req->op == GPE_OP_CALL) {
 		gpe_call_answered(node, rank);
@@ -533,6 +536,7 @@ static void gpe_reqs_pump(struct gpe_node *node)
 		gpe_request_decode(&req, msg->inl);
 		if (!gpe_dir_do(node, msg->rank, &req))
 			break;
+		gpe_work_add(&node->run, GPE_WORK_REQUEST);
 		list_del_init(&msg->q);
 		gpe_msg_put(&node->run, msg);
 	}

@@ -18,6 +18,7 @@
  */
 #include "directory/want.h"
 #include "base/epoch.h"
+#include "base/msg.h"
 #include "base/node.h"
 #include "base/run.h"
 #include "wire/item.h"
@@ -28,12 +29,6 @@
 
 /* Most members that get the state with one change: each takes two runs. */
 #define GPE_TAKERS_MAX (GPE_RUNS_MAX / 2)
-
-static void gpe_want_free(struct gpe_node *node, struct gpe_want *w)
-{
-	list_del(&w->list);
-	gpe_cell_put(&node->run, w);
-}
 
 /* How long a member has to wait for its next donor. */
 static u64 gpe_want_pause(const struct gpe_copies *copies,
@@ -64,6 +59,9 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 
 	if (!copies)
 		return false;
+	/* A want is dropped when its member leaves, so only members may have one. */
+	if (gpe_user_find(grp->latest, &addr) >= grp->latest->n)
+		return true;
 	/* A member that asks again is no donor, and keeps none busy. */
 	h = gpe_holder_find(copies, &addr);
 	if (h && (h->has || h->takes) &&
@@ -71,7 +69,8 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		return false;
 	list_for_each_entry_safe(w, next, &copies->wants, list)
 		if (w->port == req->port && w->rank == rank)
-			gpe_want_free(node, w);
+			gpe_want_free(&node->run, w);
+	gpe_work_add(&node->run, grp->latest->n / GPE_WORK_ENTRIES);
 	w = gpe_cell_get(&node->run, sizeof(*w));
 	if (!w)
 		return false;
@@ -125,7 +124,7 @@ void gpe_wants_drop(struct gpe_node *node)
 
 	list_for_each_entry_safe(copies, next, &node->wants, due) {
 		list_for_each_entry_safe(w, then, &copies->wants, list)
-			gpe_want_free(node, w);
+			gpe_want_free(&node->run, w);
 		list_del_init(&copies->due);
 	}
 	memset(&node->call, 0, sizeof(node->call));
@@ -293,24 +292,6 @@ static void gpe_taker_put(const struct gpe_node *node, struct gpe_log *log,
 	log->n += 2;
 }
 
-/* Forgets those that have left since they asked. */
-static void gpe_wants_left(struct gpe_node *node, struct gpe_copies *copies)
-{
-	const struct gpe_view *view = copies->grp->latest;
-	struct gpe_want *w, *next;
-	u32 i;
-
-	list_for_each_entry_safe(w, next, &copies->wants, list) {
-		struct gpe_addr addr = gpe_want_addr(node, w->rank, w->port);
-
-		for (i = 0; i < view->n; i++)
-			if (gpe_same_addr(&view->m[i].addr, &addr))
-				break;
-		if (i == view->n)
-			gpe_want_free(node, w);
-	}
-}
-
 /*
  * Puts the members that want the state into @log, as many as fit. Returns when
  * to look again if it is too early for some of them, else 0.
@@ -375,7 +356,7 @@ static void gpe_wants_done(struct gpe_node *node, struct gpe_copies *copies,
 		if (GPE_COPY_HOW(log->run[i].why) == GPE_COPY_WAIT)
 			w->told = true;
 		else
-			gpe_want_free(node, w);
+			gpe_want_free(&node->run, w);
 	}
 }
 
@@ -384,12 +365,13 @@ static bool gpe_wants_write(struct gpe_node *node, struct gpe_copies *copies)
 {
 	u64 at;
 
-	gpe_wants_left(node, copies);
 	while (!list_empty(&copies->wants)) {
 		struct gpe_log log = { .op = GPE_OP_COPY,
 				       .gid = copies->grp->gid,
 				       .ident_len = GPE_TOKEN_LEN };
 
+		if (gpe_work_over(&node->run))
+			return false;
 		put_unaligned_be64(gpe_random64(&node->run), log.ident);
 		at = gpe_wants_log(node, copies, &log);
 		if (at)

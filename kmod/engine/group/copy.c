@@ -35,6 +35,7 @@ struct gpe_copies *gpe_copies_get(struct gpe_group *grp)
 		return NULL;
 	copies->grp = grp;
 	INIT_LIST_HEAD(&copies->holders);
+	copies->by_addr = RB_ROOT;
 	INIT_LIST_HEAD(&copies->wants);
 	INIT_LIST_HEAD(&copies->due);
 	grp->copies = copies;
@@ -58,15 +59,32 @@ void gpe_copies_free(struct gpe_run *run, struct gpe_group *grp)
 	grp->copies = NULL;
 }
 
+void gpe_want_free(struct gpe_run *run, struct gpe_want *w)
+{
+	list_del(&w->list);
+	gpe_cell_put(run, w);
+}
+
+static int gpe_holder_cmp(const void *addr, const struct rb_node *at)
+{
+	const struct gpe_addr *a = addr;
+	const struct gpe_addr *b = &rb_entry(at, struct gpe_holder, rb)->addr;
+
+	if (a->port != b->port)
+		return a->port < b->port ? -1 : 1;
+	return memcmp(a, b, sizeof(*a));
+}
+
+static bool gpe_holder_less(struct rb_node *a, const struct rb_node *b)
+{
+	return gpe_holder_cmp(&rb_entry(a, struct gpe_holder, rb)->addr, b) < 0;
+}
+
 struct gpe_holder *gpe_holder_find(const struct gpe_copies *copies,
 				   const struct gpe_addr *addr)
 {
-	struct gpe_holder *h;
-
-	list_for_each_entry(h, &copies->holders, list)
-		if (gpe_same_addr(&h->addr, addr))
-			return h;
-	return NULL;
+	return rb_entry_safe(rb_find(addr, &copies->by_addr, gpe_holder_cmp),
+			     struct gpe_holder, rb);
 }
 
 struct gpe_holder *gpe_holder_get(struct gpe_copies *copies,
@@ -81,6 +99,7 @@ struct gpe_holder *gpe_holder_get(struct gpe_copies *copies,
 		return NULL;
 	h->addr = *addr;
 	list_add_tail(&h->list, &copies->holders);
+	rb_add(&h->rb, &copies->by_addr, gpe_holder_less);
 	return h;
 }
 
@@ -143,6 +162,7 @@ void gpe_copies_view(struct gpe_group *grp, const struct gpe_view *view)
 		if (!h)
 			continue;
 		list_del(&h->list);
+		rb_erase(&h->rb, &grp->copies->by_addr);
 		gpe_free(h);
 	}
 }

@@ -16,6 +16,7 @@ struct gpe_run;
 /**
  * struct gpe_holder - a member that takes part in state transfer
  * @list: in gpe_copies.holders, in the order in which they asked first
+ * @rb: in gpe_copies.by_addr
  * @from: the donor that was named to it last
  * @token: see gpe_copy_rec.token
  * @has: it has the whole state
@@ -29,6 +30,7 @@ struct gpe_run;
  */
 struct gpe_holder {
 	struct list_head list;
+	struct rb_node rb;
 	struct gpe_addr addr;
 	struct gpe_addr from;
 	u64 token;
@@ -69,6 +71,7 @@ struct gpe_want {
  * @grp: the group; it has this object once one of its members has asked for the
  *	state
  * @holders: the same on all nodes, since only changes of the log alter it
+ * @by_addr: @holders, sorted by address
  * @wants: struct gpe_want
  * @due: in gpe_node.wants while there are any
  * @turn: counts copies, so that donors take turns
@@ -76,6 +79,7 @@ struct gpe_want {
 struct gpe_copies {
 	struct gpe_group *grp;
 	struct list_head holders;
+	struct rb_root by_addr;
 	struct list_head wants;
 	struct list_head due;
 	u32 turn;
@@ -84,6 +88,7 @@ struct gpe_copies {
 /* Makes gpe_group.copies if there is none. NULL without memory. */
 struct gpe_copies *gpe_copies_get(struct gpe_group *grp);
 void gpe_copies_free(struct gpe_run *run, struct gpe_group *grp);
+void gpe_want_free(struct gpe_run *run, struct gpe_want *w);
 /* The entry of @addr, or NULL. */
 struct gpe_holder *gpe_holder_find(const struct gpe_copies *copies,
 				   const struct gpe_addr *addr);

@@ -107,6 +107,16 @@ static void gpe_note_credit(struct gpe_run *run, const struct gpe_stage *st,
 				     read || gpe_only_own(st->grp, msg));
 }
 
+u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
+{
+	u32 work = msg->type == GPE_IT_ONE ? 1 : st->grp->n_local;
+
+	/* A client, and the sender of an answer, are searched in the view. */
+	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_TALK))
+		work += gpe_users(st->view) / GPE_WORK_ENTRIES;
+	return work;
+}
+
 /* Gives @msg to the host, if anybody reads it. False: the output is full. */
 static bool gpe_deliver(struct gpe_run *run, struct gpe_stage *st,
 			struct gpe_msg *msg)
@@ -116,6 +126,9 @@ static bool gpe_deliver(struct gpe_run *run, struct gpe_stage *st,
 	bool read = !grp->host || !st->reads;
 	struct gpe_act *act;
 
+	if (gpe_work_over(run))
+		return false;
+	gpe_work_add(run, gpe_deliver_work(st, msg));
 	if (msg->type == GPE_IT_ONE) {
 		loc = gpe_local_by_port(run, msg->dst_port);
 		read = !loc || loc->grp != grp || loc->fresh;

@@ -31,4 +31,7 @@ u32 gpe_vec_len(const struct gpe_run *run, const struct gpe_stage *st);
 void gpe_vec_make(struct gpe_run *run, struct gpe_stage *st,
 		  struct gpe_vec *vec);
 
+/* The work to deliver @msg, see gpe_out.work. */
+u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg);
+
 #endif /* GPE_GROUP_DELIVER_H */

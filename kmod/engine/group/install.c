@@ -93,10 +93,12 @@ static void gpe_stage_locals(struct gpe_run *run, const struct gpe_stage *st)
 static bool gpe_group_tell(struct gpe_run *run, struct gpe_group *grp,
 			   struct gpe_rec *rec)
 {
-	struct gpe_act *act = gpe_act_new(run, GPE_ACT_DELIVER);
+	struct gpe_act *act =
+		gpe_work_over(run) ? NULL : gpe_act_new(run, GPE_ACT_DELIVER);
 
 	if (!act)
 		return false;
+	gpe_work_add(run, grp->n_local);
 	act->deliver.host = grp->host;
 	act->deliver.cookie = NULL;
 	act->deliver.rec = rec;
@@ -233,7 +235,7 @@ static bool gpe_group_advance(struct gpe_run *run, struct gpe_group *grp)
 		if (!st->installed) {
 			if (!gpe_may_install(st) || gpe_group_waits(run, grp))
 				return true;
-			if (!gpe_stage_tell_nodes(run, st) ||
+			if (gpe_work_over(run) || !gpe_stage_tell_nodes(run, st) ||
 			    !gpe_stage_install(run, st))
 				return false;
 			continue;
@@ -253,6 +255,7 @@ static bool gpe_group_advance(struct gpe_run *run, struct gpe_group *grp)
 		next->follows = true;
 		if (next->silent)
 			next->position = st->position;
+		gpe_work_add(run, gpe_users(st->view) / GPE_WORK_ENTRIES);
 		gpe_stage_free(run, st);
 	}
 }
@@ -293,6 +296,7 @@ static void gpe_wake_pump(struct gpe_run *run)
 		act = gpe_act_new(run, GPE_ACT_WAKE);
 		if (!act)
 			return;
+		gpe_work_add(run, grp->n_local / GPE_WORK_ENTRIES);
 		act->wake.host = grp->host;
 		act->wake.perm = grp->perm_due;
 		grp->perm_due = false;
@@ -323,8 +327,11 @@ void gpe_group_pump(struct gpe_run *run)
 				run->out->more = true;
 				break;
 			}
-			if (!gpe_group_advance(run, grp))
-				return;
+			/* A group with a backlog must not hold up the others. */
+			if (!gpe_group_advance(run, grp)) {
+				list_move_tail(&grp->work, &run->work_groups);
+				break;
+			}
 			list_del_init(&grp->work);
 			gpe_group_reap(run, grp);
 		}

@@ -65,6 +65,8 @@ void gpe_local_free(struct gpe_run *run, struct gpe_local *loc)
 	list_del(&loc->work);
 	list_del(&loc->in_grp);
 	list_del(&loc->turn);
+	if (loc->grp)
+		loc->grp->n_local--;
 	if (loc->grp && !loc->client) {
 		gpe_limit_del(loc);
 		gpe_credit_locals(run, loc->grp);
@@ -139,6 +141,7 @@ void gpe_local_enter(struct gpe_run *run, struct gpe_local *loc,
 	loc->refused_at = 0;
 	loc->in_vid = grp->latest->stamp;
 	list_add_tail(&loc->in_grp, loc->client ? &grp->clients : &grp->locals);
+	grp->n_local++;
 	list_add_tail(&loc->turn, &grp->fresh);
 	grp->host = loc->host;
 	if (!loc->client)

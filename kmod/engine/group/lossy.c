@@ -138,6 +138,7 @@ static void gpe_lossy_deliver(struct gpe_run *run, struct gpe_stage *st, u32 ran
 		gpe_msg_put(run, msg);
 		return;
 	}
+	gpe_work_add(run, gpe_deliver_work(st, msg));
 	/* A message that is missing may have been for another member. */
 	if (!loc)
 		msg->rec.lost = min_t(u64, l->nr - *got - 1, U16_MAX);

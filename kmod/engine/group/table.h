@@ -29,6 +29,7 @@ struct gpe_unread;
  * @region: the nodes of the region that carries its messages
  * @locals: local members that are in the directory
  * @clients: local clients, likewise
+ * @n_local: how many @locals and @clients there are
  * @fresh: those of both that wait for their first view, in the order of the log
  * @outs: those that wait for their last view, in the order of the log
  * @limits: local members, sorted by limit
@@ -59,6 +60,7 @@ struct gpe_group {
 	void *host;
 	struct list_head locals;
 	struct list_head clients;
+	u32 n_local;
 	struct list_head fresh;
 	struct list_head outs;
 	struct rb_root limits;
