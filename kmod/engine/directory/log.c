@@ -36,28 +36,64 @@
 #include "directory/request.h"
 #include "directory/share.h"
 
-/* Index of the run that has @port of the node @rank; @log->n: there is none. */
-static u32 gpe_ports_find(const struct gpe_log *log, int rank, u32 port)
-{
-	u32 i;
+/**
+ * struct gpe_runs - the runs of a change, sorted, so that each member of a large view
+ *	can be looked up
+ * @log: the change
+ * @at: indices of its runs, by rank and port
+ */
+struct gpe_runs {
+	const struct gpe_log *log;
+	u8 at[GPE_RUNS_MAX];
+};
 
-	for (i = 0; i < log->n; i++)
-		if (port - log->run[i].port <= log->run[i].more &&
-		    log->run[i].rank == rank)
-			break;
-	return i;
+static bool gpe_run_above(const struct gpe_ports *run, int rank, u32 port)
+{
+	return run->rank != rank ? run->rank > rank : run->port > port;
+}
+
+static void gpe_runs_sort(struct gpe_runs *runs, const struct gpe_log *log)
+{
+	u32 i, j;
+
+	runs->log = log;
+	for (i = 0; i < log->n; i++) {
+		for (j = i; j && gpe_run_above(&log->run[runs->at[j - 1]],
+					       log->run[i].rank, log->run[i].port); j--)
+			runs->at[j] = runs->at[j - 1];
+		runs->at[j] = i;
+	}
+}
+
+/* The run that has @port of the node @rank, or NULL. */
+static const struct gpe_ports *gpe_runs_find(const struct gpe_runs *runs,
+					     int rank, u32 port)
+{
+	const struct gpe_ports *run = NULL;
+	u32 lo = 0, hi = runs->log->n;
+
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+		const struct gpe_ports *at = &runs->log->run[runs->at[mid]];
+
+		if (gpe_run_above(at, rank, port)) {
+			hi = mid;
+		} else {
+			run = at;
+			lo = mid + 1;
+		}
+	}
+	return run && run->rank == rank && port - run->port <= run->more ? run : NULL;
 }
 
 /* The run that a member is in, or NULL. */
-static struct gpe_ports *gpe_ports_of(const struct gpe_node *node,
-				      struct gpe_log *log,
-				      const struct gpe_addr *addr,
-				      struct gpe_near *near)
+static const struct gpe_ports *gpe_ports_of(const struct gpe_node *node,
+					    const struct gpe_runs *runs,
+					    const struct gpe_addr *addr,
+					    struct gpe_near *near)
 {
-	u32 i = gpe_ports_find(log, gpe_rank_near(&node->run, addr, near),
-			       addr->port);
-
-	return i < log->n ? &log->run[i] : NULL;
+	return gpe_runs_find(runs, gpe_rank_near(&node->run, addr, near),
+			     addr->port);
 }
 
 /* Do two runs have a member in common? */
@@ -80,7 +116,9 @@ static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
 	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
 			    GPE_MEMBERS_MAX - old->n;
 	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_runs runs;
 	u32 i, j, n = 0;
+	u64 known = 0;
 
 	for (i = 0; i < log->n; i++) {
 		if (log->run[i].rank >= node->run.ep.n)
@@ -89,17 +127,18 @@ static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
 			if (gpe_ports_meet(&log->run[i], &log->run[j]))
 				log->run[i].rank = GPE_NO_RANK;
 	}
+	gpe_runs_sort(&runs, log);
 	for (i = 0; i < gpe_users(old); i++) {
-		struct gpe_ports *run =
-			gpe_ports_of(node, log, &gpe_user(old, i)->addr, &near);
+		const struct gpe_ports *run =
+			gpe_ports_of(node, &runs, &gpe_user(old, i)->addr, &near);
 
 		if (run)
-			run->rank = GPE_NO_RANK;
+			known |= BIT_ULL(run - log->run);
 	}
 	for (i = 0; i < log->n; i++) {
 		struct gpe_ports *run = &log->run[i];
 
-		if (n + run->more + 1 > left)
+		if ((known & BIT_ULL(i)) || n + run->more + 1 > left)
 			run->rank = GPE_NO_RANK;
 		if (run->rank == GPE_NO_RANK)
 			gpe_count(&node->run, GPE_CNT_DROP_PLACE);
@@ -225,9 +264,11 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 	struct gpe_near near = { .rank = -ENOENT };
 	u32 i, left = 0, clients = 0;
 	struct gpe_leaving out;
+	struct gpe_runs runs;
 
+	gpe_runs_sort(&runs, log);
 	for (i = 0; i < gpe_users(old); i++)
-		if (gpe_ports_of(node, log, &gpe_user(old, i)->addr, &near))
+		if (gpe_ports_of(node, &runs, &gpe_user(old, i)->addr, &near))
 			*(i < old->n ? &left : &clients) += 1;
 	*ret = 0;
 	if (!left && !clients)
@@ -238,7 +279,7 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 	}
 	for (i = 0; i < gpe_users(old); i++) {
 		const struct gpe_ports *run =
-			gpe_ports_of(node, log, &gpe_user(old, i)->addr, &near);
+			gpe_ports_of(node, &runs, &gpe_user(old, i)->addr, &near);
 
 		gpe_leave_next(&out, run, run ? run->why : 0);
 	}
@@ -379,11 +420,13 @@ static void gpe_log_wants(struct gpe_node *node, struct gpe_group *grp,
 			  const struct gpe_log *log)
 {
 	struct gpe_want *w, *next;
+	struct gpe_runs runs;
 
 	if (!grp->copies)
 		return;
+	gpe_runs_sort(&runs, log);
 	list_for_each_entry_safe(w, next, &grp->copies->wants, list)
-		if (gpe_ports_find(log, w->rank, w->port) < log->n)
+		if (gpe_runs_find(&runs, w->rank, w->port))
 			gpe_want_free(&node->run, w);
 }
 
