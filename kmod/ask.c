@@ -24,7 +24,7 @@
 
 /*
  * Questions to all of a group's members on this node. Each view of the group is
- * compared with all of them, under the node's lock.
+ * compared with all of them.
  */
 #define GSK_GROUP_ASKS	256
 
@@ -40,7 +40,9 @@
  * @want: answers and reasons that are still to come
  * @left: those that are still to be read
  * @n_why: reasons that are to be read
- * @n_open: members that may answer
+ * @n_open: members that may answer. With @over: those of them that are no loss
+ * @over: not 0: no more answers count; the reason for members that are still open
+ * @seen: position of the last view in the log that it was compared with
  * @pos: where in the log the last reason stands
  * @due: jiffies when it is too late to answer
  * @sent: the engine has accepted it; until then it only reserves its numbers
@@ -62,6 +64,8 @@ struct gsk_ask {
 	u32 left;
 	u32 n_why;
 	u32 n_open;
+	u32 over;
+	u64 seen;
 	u64 pos;
 	unsigned long due;
 	bool sent;
@@ -143,13 +147,14 @@ static void gsk_ask_lose(struct gsk_ask *ask, u32 i, u32 why)
 		    why && why < GSK_ASK_DONE ? why : GROUP_WHY_MISSED);
 }
 
-/* No more answers will come: all members that are open are lost. */
+/* No more answers will come. gsk_ask_tell() finds the members that are lost. */
 static void gsk_ask_over(struct gsk_ask *ask, u32 why)
 {
-	u32 i;
-
-	for (i = 0; i < gsk_ask_n(ask) && ask->want; i++)
-		gsk_ask_lose(ask, i, why);
+	if (ask->want)
+		ask->over = why;
+	ask->n_open -= ask->want;
+	ask->n_why += ask->want;
+	ask->want = 0;
 	ask->timed = false;
 }
 
@@ -211,6 +216,7 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 	if (err == -ENOBUFS)
 		gsk_tally(gsk->gn, GPE_CNT_LIMIT_ASKS);
 	if (!err) {
+		ask->seen = gsk->grp->next_pos - 1;
 		do {
 			ask->nr = gsk_id_next(&gsk->ask_nr, U32_MAX);
 		} while (gsk_ask_find(gsk, ask->nr));
@@ -265,9 +271,9 @@ void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr)
 /*
  * @view follows a view in which the members that are asked were, or had left
  * before. Both lists of members have the same order, and so have those who leave
- * with @view. So one walk finds all of them.
+ * with @view. So one walk finds all of them. Returns its cost.
  */
-static void gsk_ask_left(struct gsk_ask *ask, const struct gpe_view *view)
+static u32 gsk_ask_left(struct gsk_ask *ask, const struct gpe_view *view)
 {
 	u32 i, at = 0, left = view->n, end = view->n + view->n_left;
 
@@ -287,9 +293,10 @@ static void gsk_ask_left(struct gsk_ask *ask, const struct gpe_view *view)
 			left++;
 		}
 	}
+	return (2 * i + left - view->n) * GSK_COST_ENTRY;
 }
 
-bool gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
+int gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	const struct gpe_view *view = gsk_rec_view(rec);
 	struct gsk_ask *ask;
@@ -299,13 +306,19 @@ bool gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	list_for_each_entry(ask, &gsk->asks, list) {
 		u32 n_why = ask->n_why;
 
+		if (ask->seen >= gsk_pos(rec))
+			continue;
+		if (gsk_hold_over(gsk->gn))
+			return -EAGAIN;
+		ask->seen = gsk_pos(rec);
+		gsk->gn->cost += GSK_COST_VISIT;
 		if (!ask->sent)
 			continue;
 		/* It has another address now: no answer comes to the old one. */
 		if (ask->inc != gsk->self.inc)
 			gsk_ask_over(ask, GROUP_WHY_MISSED);
 		else if (view->n_left)
-			gsk_ask_left(ask, view);
+			gsk->gn->cost += gsk_ask_left(ask, view);
 		if (ask->n_why == n_why)
 			continue;
 		ask->pos = gsk_pos(rec);
@@ -376,6 +389,12 @@ static void gsk_ask_tell(struct gsk_sock *gsk, struct gsk_ask *ask,
 
 	for (left = n; left; left--) {
 		why = gsk_ask_state(ask, ask->at % n);
+		if (why == GSK_ASK_OPEN && ask->over && ask->n_open) {
+			gsk_ask_set(ask, ask->at, GSK_ASK_DONE);
+			ask->n_open--;
+		} else if (why == GSK_ASK_OPEN) {
+			why = ask->over;
+		}
 		if (why != GSK_ASK_OPEN && why != GSK_ASK_DONE)
 			break;
 		ask->at = (ask->at + 1) % n;
@@ -427,11 +446,12 @@ void gsk_ask_timeout(struct timer_list *t)
 
 void gsk_asks_drop(struct gsk_sock *gsk)
 {
-	struct gsk_ask *ask, *next;
-
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry_safe(ask, next, &gsk->asks, list)
-		gsk_ask_free(gsk, ask);
+	/* Each question may be the last one that keeps a large view. */
+	while (gsk_asks(gsk)) {
+		gsk_ask_free(gsk, list_first_entry(&gsk->asks, struct gsk_ask, list));
+		gsk_hold_break(gsk->gn);
+	}
 	spin_unlock_bh(&gsk->gn->lock);
 	/* The node may end soon after this, and the timer takes its lock. */
 	sk_stop_timer_sync(&gsk->sk, &gsk->ask_timer);

@@ -61,10 +61,11 @@ void gsk_ask_timeout(struct timer_list *t);
  */
 bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
 /*
- * A view is delivered: it may lack members who were to answer. Returns whether there
- * are reasons to be read.
+ * Compares the questions with a view: it may lack members who were to answer. Returns 1
+ * if that has made reasons to be read, else 0; or -EAGAIN when the budget of the hold is
+ * used up. Then the next call for this view continues.
  */
-bool gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
+int gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
 /* Is this answer, for this socket alone, one that is waited for? */
 bool gsk_ask_answered(struct gsk_sock *gsk, const struct gpe_rec *rec);
 /*

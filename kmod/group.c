@@ -188,6 +188,18 @@ static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
 	grp->room_max = max(grp->room_max, grp->state_room);
 }
 
+/* Compares the socket's questions with a view: now, or when its cursor gets there. */
+static void gsk_group_asks(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	bool behind = gsk->cursor && gsk_pos(gsk->cursor) <= gsk->uncompared;
+	int ret = behind ? -EAGAIN : gsk_ask_view(gsk, rec);
+
+	if (ret < 0)
+		gsk->uncompared = gsk_pos(rec);
+	else if (ret)
+		gsk_sock_wake(gsk, GSK_WAKE_READ);
+}
+
 /**
  * gsk_group_deliver() - a record for all local members: GPE_ACT_DELIVER
  * @gn: the node, its lock held
@@ -217,9 +229,8 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 			gsk->suspended = false;
 			gsk_sock_wake(gsk, GSK_WAKE_WRITE);
 		}
-		if (gsk_asks(gsk) && rec->type == GPE_REC_VIEW &&
-		    gsk_ask_view(gsk, rec))
-			gsk_sock_wake(gsk, GSK_WAKE_READ);
+		if (gsk_asks(gsk) && rec->type == GPE_REC_VIEW)
+			gsk_group_asks(gsk, rec);
 		gsk_queue_given(gsk, rec);
 	}
 	if (rec->type == GPE_REC_VIEW)

@@ -406,6 +406,8 @@ enum gsk_take {
  * @lost: what it has sent may be lost, and the program was not told
  * @asks: struct gsk_ask: its questions, until all answers are read
  * @n_asks: how many they are
+ * @uncompared: position of the last view that was not compared with all of @asks on
+ *	delivery. Views up to there are compared when the cursor gets to them
  * @ask_nr: number of the last one on the wire
  * @ask_timer: ends at the earliest time-out of a question; holds @sk
  *
@@ -538,6 +540,7 @@ struct gsk_sock {
 	bool lost;
 	struct list_head asks;
 	u32 n_asks;
+	u64 uncompared;
 	u32 ask_nr;
 	struct timer_list ask_timer;
 };

@@ -278,6 +278,15 @@ static inline void gsk_hold_begin(struct gsk_net *gn)
 	gn->cost = 0;
 }
 
+/* Process context: drops the lock for a moment, so that others can run. */
+static inline void gsk_hold_break(struct gsk_net *gn)
+{
+	spin_unlock_bh(&gn->lock);
+	cond_resched();
+	spin_lock_bh(&gn->lock);
+	gsk_hold_begin(gn);
+}
+
 /* Is the budget of this hold of the lock used up? */
 static inline bool gsk_hold_over(const struct gsk_net *gn)
 {

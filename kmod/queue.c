@@ -265,6 +265,9 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 	for (n = 0; (rec = gsk->cursor) && rec != gsk->reading; n++) {
 		bool skip = gsk->parked || gsk_unwanted(gsk, rec);
 
+		if (unlikely(gsk_pos(rec) <= gsk->uncompared) && !gsk->parked &&
+		    rec->type == GPE_REC_VIEW && gsk_ask_view(gsk, rec) < 0)
+			return false;
 		if (!skip && rec != gsk->unfiltered)
 			break;
 		/* One unwanted record is always passed: most deliveries need no more. */
@@ -695,7 +698,7 @@ void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old)
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk->cursor || gsk_pos(gsk->cursor) >= pos || gsk->n_backs ||
-	    gsk_wants_views(gsk))
+	    gsk_wants_views(gsk) || pos <= gsk->uncompared)
 		return;
 	if (gsk_pos(gsk->cursor) > gsk->thin_to)
 		gsk->thin_from = pos;
@@ -755,7 +758,7 @@ void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec)
 	 * at once. There may be a thousand such members.
 	 */
 	if (rec->type == GPE_REC_VIEW && !gsk->cursor && !gsk->n_backs &&
-	    !gsk_wants_views(gsk)) {
+	    !gsk_wants_views(gsk) && gsk->uncompared != tag->pos) {
 		gsk_queue_viewed(gsk, rec);
 		return;
 	}

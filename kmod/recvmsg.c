@@ -534,9 +534,7 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_found found,
 	if (!pass && gn->n_spent)
 		gsk_net_work_due(gn);
 	while (!done) {
-		spin_unlock_bh(&gn->lock);
-		cond_resched();
-		spin_lock_bh(&gn->lock);
+		gsk_hold_break(gn);
 		done = gsk_queue_skip(gsk);
 	}
 	if (unlikely(gsk->grp->state_room))

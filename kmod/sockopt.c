@@ -60,11 +60,8 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 	default:
 		err = -ENOPROTOOPT;
 	}
-	while (!err && !gsk_queue_options(gsk)) {
-		spin_unlock_bh(&gn->lock);
-		cond_resched();
-		spin_lock_bh(&gn->lock);
-	}
+	while (!err && !gsk_queue_options(gsk))
+		gsk_hold_break(gn);
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
 	return err;
