@@ -372,6 +372,8 @@ void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
  * gsk_group_abandon() - the namespace ends: as if the engine had let go of all
  *	members
  * @gn: the node, its lock held, @dead set; gsk_wake_flush() to come
+ *
+ * Context: process. Drops the lock again and again.
  */
 void gsk_group_abandon(struct gsk_net *gn)
 {
@@ -387,10 +389,13 @@ void gsk_group_abandon(struct gsk_net *gn)
 		 * last socket.
 		 */
 		grp->shown = true;
-		list_for_each_entry_safe(gsk, tmp, &grp->members, in_grp)
+		list_for_each_entry_safe(gsk, tmp, &grp->members, in_grp) {
+			/* No socket is open and no worker runs: the lists stay. */
+			gsk_hold_break(gn);
 			if (gsk->local)
 				gsk_group_gone(gn, gsk, -ESHUTDOWN,
 					       GPE_WHY_NODE_LEFT);
+		}
 		if (list_empty(&grp->members))
 			gsk_group_free(gn, grp);
 	}

@@ -223,8 +223,11 @@ static void gsk_member_leave_queue(struct gsk_sock *gsk)
 		spin_lock_bh(&gn->lock);
 		/* The socket may have been unlinked since the last hold. */
 		done = !gsk->grp || gsk_queue_flush(gsk, GSK_BATCH);
-		if (done)
+		if (done) {
+			/* Not at GPE_ACT_GONE: one step has many of those. */
+			gsk_sock_forget_views(gsk);
 			gsk_sock_unlink(gsk);
+		}
 		spin_unlock_bh(&gn->lock);
 		cond_resched();
 	} while (!done);

@@ -207,7 +207,8 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 /* @now is read once under the lock for all that is done under it. */
 static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
-	if (gn->more)
+	/* A backlog of large steps is the worker's: an event must not wait for one. */
+	if (gn->more && gn->out->work < GPE_STEP_WORK)
 		gsk_run_more(gn, now);
 	if (ev->type == GPE_EV_CONSUMED)
 		gsk_run_consumed(gn, now, ev);

@@ -40,9 +40,10 @@ u32 gsk_spent_take(struct gsk_net *gn, struct list_head *read,
 	u32 n, n_kept = 0;
 
 	lockdep_assert_held(&gn->lock);
-	for (n = 0; gn->spent && n < GSK_BATCH; n++) {
+	for (n = 0; gn->spent && n < GSK_BATCH && !gsk_hold_over(gn); n++) {
 		struct gpe_rec *rec = gn->spent;
 
+		gn->cost += gsk_free_cost(rec);
 		gn->spent = gsk_tag(rec)->next;
 		WRITE_ONCE(gn->spent_bytes,
 			   gn->spent_bytes - gsk_tag(rec)->cost);
@@ -58,6 +59,8 @@ u32 gsk_spent_take(struct gsk_net *gn, struct list_head *read,
 /**
  * gsk_spent_drop() - the node ends: free them
  * @gn: the node, its lock held
+ *
+ * Context: process. Drops the lock again and again.
  */
 void gsk_spent_drop(struct gsk_net *gn)
 {
@@ -66,6 +69,7 @@ void gsk_spent_drop(struct gsk_net *gn)
 
 	lockdep_assert_held(&gn->lock);
 	while (gn->spent) {
+		gsk_hold_break(gn);
 		/* None is kept: all sockets are closed, and have passed all
 		 * their records.
 		 */

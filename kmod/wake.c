@@ -5,6 +5,9 @@
  */
 #include "group.h"
 
+/* Most sockets that are woken at once with softirqs off; the worker wakes the rest. */
+#define GSK_SOFT_WAKES 128
+
 /**
  * gsk_sock_wake() - mark a socket to be woken when the lock is dropped
  * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
@@ -19,6 +22,23 @@ void gsk_sock_wake(struct gsk_sock *gsk, int what)
 	llist_add(&gsk->wake_node, &gsk->gn->wakes);
 }
 
+/* Leaves the sockets of @list to the worker. False: the namespace ends. */
+static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
+{
+	struct llist_node *last = list;
+	bool alive;
+
+	while (last->next)
+		last = last->next;
+	spin_lock_bh(&gn->lock);
+	alive = !gn->dead;
+	if (alive)
+		llist_add_batch(list, last, &gn->wakes);
+	gsk_net_work_due(gn);
+	spin_unlock_bh(&gn->lock);
+	return alive;
+}
+
 /**
  * gsk_wake_flush() - wake the sockets that were marked
  * @gn: the node, its lock not held
@@ -27,12 +47,17 @@ void gsk_wake_flush(struct gsk_net *gn)
 {
 	struct llist_node *list = llist_del_all(&gn->wakes);
 	struct gsk_sock *gsk, *next;
+	u32 n = 0;
 
 	llist_for_each_entry_safe(gsk, next, list, wake_node) {
 		struct sock *sk = &gsk->sk;
-		/* If it is marked from here on, it is woken once more. */
-		int what = atomic_xchg(&gsk->wake, 0);
+		int what;
 
+		if (n++ == GSK_SOFT_WAKES && softirq_count() &&
+		    gsk_wake_later(gn, &gsk->wake_node))
+			return;
+		/* If it is marked from here on, it is woken once more. */
+		what = atomic_xchg(&gsk->wake, 0);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
 		if (what & GSK_WAKE_WRITE)
