@@ -59,12 +59,18 @@ struct gsk_bearer;
  *	Not 0: a CPU is emptying the queue, or @rx_work will; this also holds
  *	when another socket takes the place of @sk
  * @rx_work: empties the rest of the queue when a softirq has done its share
+ * @rx: progress of whoever empties the queue; so are the fields below
+ * @rx_at: jiffies from when @rx counts its cost
+ * @rx_skb: a packet of which datagrams are left, or NULL
  */
 struct gsk_udp {
 	struct gsk_bearer *brr;
 	struct sock __rcu *sk;
 	atomic_t rx_due;
 	struct work_struct rx_work;
+	struct gsk_rx rx;
+	unsigned long rx_at;
+	struct sk_buff *rx_skb;
 };
 
 /**

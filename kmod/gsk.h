@@ -414,16 +414,27 @@ bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev);
 /* From @work: goes on until the engine has nothing more to do, as a rule. */
 void gsk_run_rest(struct gsk_net *gn);
 
+/**
+ * struct gsk_rx - how far the packets of one UDP socket have been handled
+ * @off: bytes of the present packet
+ * @cost: sum of gsk_net.cost over the last packets
+ */
+struct gsk_rx {
+	u32 off;
+	u64 cost;
+};
+
 /*
  * Gives the engine a packet that a bearer has received: datagrams of @seg
  * bytes; the last one may be shorter. @path: of the peer, GPE_PATHS_MAX: it is
  * from none. @gen: peers_gen, read before the path was looked up: the packet is
  * dropped if a peer has gone since. The caller keeps its reference to @skb.
+ * Begins at @rx->off, and stops early when the budget of the hold is used up.
  * Softirq context. Returns true if the sender is no peer, but a node of this
  * cluster.
  */
 bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
-		u32 seg);
+		u32 seg, struct gsk_rx *rx);
 
 void gsk_run_timer_init(struct gsk_net *gn);
 /* Stops the timer and waits for it. gn->dead is set. Sleeps. */

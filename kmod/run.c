@@ -303,13 +303,15 @@ static u32 gsk_rx_header(const struct sk_buff *skb, u32 off, u32 len, u8 *hdr)
 }
 
 bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
-		u32 seg)
+		u32 seg, struct gsk_rx *rx)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET, .packet.path = path };
 	struct gpe_ev_packet *pkt = &ev.packet;
 	bool found = false;
 	u64 now;
 
+	pkt->off = rx->off;
+	rx->off = skb->len;
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead && gen == gn->peers_gen) {
 		gsk_hold_begin(gn);
@@ -317,7 +319,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		now = ktime_get_boottime_ns();
 		pkt->buf = skb;
 		pkt->hdr = gn->bearers->rx_hdr;
-		for (; pkt->off < skb->len; pkt->off += seg) {
+		for (; pkt->off < skb->len && !gsk_hold_over(gn); pkt->off += seg) {
 			pkt->len = min(seg, skb->len - pkt->off);
 			pkt->hdr_len = gsk_rx_header(skb, pkt->off, pkt->len,
 						     gn->bearers->rx_hdr);
@@ -325,6 +327,10 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 			gsk_run_event(gn, now, &ev);
 			found |= pkt->found;
 		}
+		/* The last step may have left its work to a datagram that waits now. */
+		gn->more |= pkt->follows;
+		rx->off = pkt->off;
+		rx->cost += gn->cost;
 		gsk_run_settle(gn);
 		gsk_spare_exit();
 	}

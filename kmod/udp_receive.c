@@ -48,12 +48,12 @@ static void gsk_udp_stranger(struct gsk_udp *udp, const struct gsk_addr *from,
 	if (udp != &udp->brr->ear || skb_is_gso(skb))
 		atomic64_inc(&gn->bearers->rx_unknown);
 	else if (gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb,
-			    skb->len))
+			    skb->len, &udp->rx))
 		gsk_discover_note(udp->brr, from);
 }
 
-/* One packet, or the datagrams of a super-packet. */
-static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
+/* One packet, or the datagrams of a super-packet. True: some of them are left. */
+static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
 	int nr = udp->brr - gn->bearers->bearer;
@@ -63,7 +63,7 @@ static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 
 	if (!skb->len) {
 		atomic64_inc(&gn->bearers->rx_empty);
-		return;
+		return false;
 	}
 	gsk_udp_from(skb, &from);
 	/* Read before the search; pairs with gsk_peer_retire(). */
@@ -71,14 +71,14 @@ static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	peer = gsk_peer_find(gn->bearers, &from);
 	if (!peer) {
 		gsk_udp_stranger(udp, &from, skb);
-		return;
+		return false;
 	}
 	if (unlikely(!READ_ONCE(peer->up))) {
 		WRITE_ONCE(peer->down_rx, jiffies);
 		gsk_stranger_look(gn, &from, skb, true);
 	} else if (udp == &udp->brr->ear) {
 		/* The announcements of a peer that is up tell nothing new. */
-		return;
+		return false;
 	}
 	if (udp == &udp->brr->own && !test_bit(nr, &peer->heard_by))
 		set_bit(nr, &peer->heard_by);
@@ -87,9 +87,22 @@ static void gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	 */
 	if (skb_is_gso(skb) && skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4)
 		seg = skb_shinfo(skb)->gso_size;
-	atomic64_add(DIV_ROUND_UP(skb->len, seg), &peer->rx_packets);
-	atomic64_add(skb->len, &peer->rx_bytes);
-	gsk_run_rx(gn, peer - gn->bearers->peer, gen, skb, seg);
+	if (!udp->rx.off) {
+		atomic64_add(DIV_ROUND_UP(skb->len, seg), &peer->rx_packets);
+		atomic64_add(skb->len, &peer->rx_bytes);
+	}
+	gsk_run_rx(gn, peer - gn->bearers->peer, gen, skb, seg, &udp->rx);
+	return udp->rx.off < skb->len;
+}
+
+/* Handles a packet and frees it, or keeps it for the worker. */
+static void gsk_udp_take(struct gsk_udp *udp, struct sk_buff *skb)
+{
+	udp->rx_skb = gsk_udp_packet(udp, skb) ? skb : NULL;
+	if (udp->rx_skb)
+		return;
+	udp->rx.off = 0;
+	consume_skb(skb);
 }
 
 static void gsk_udp_bad_csum(struct gsk_bearer *brr, struct sock *sk)
@@ -109,8 +122,8 @@ static bool gsk_udp_empty(const struct sock *sk)
 }
 
 /*
- * Takes packets until the queue is empty: true; or until @budget is used up:
- * false. The queue is that of the socket that @udp has now. The socket whose
+ * Takes packets until the queue is empty: true; or until @budget, or that of one hold of
+ * the node lock, is used up: false. The queue is that of the socket that @udp has now. The socket whose
  * callback led here may have been closed, and its successor relies on this call
  * to take its packets.
  */
@@ -120,7 +133,9 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 	struct sk_buff *skb;
 	int off, err;
 
-	while (sk && *budget) {
+	if (udp->rx_skb)
+		gsk_udp_take(udp, udp->rx_skb);
+	while (sk && *budget && udp->rx.cost < GSK_HOLD_BUDGET) {
 		if (gsk_udp_empty(sk))
 			return true;
 		off = 0;
@@ -136,13 +151,14 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 		/* This holds for a super-packet, too: its parts were checked
 		 * when it was put together, or it was never taken apart.
 		 */
-		if (udp_lib_checksum_complete(skb))
-			gsk_udp_bad_csum(udp->brr, sk);
-		else
-			gsk_udp_packet(udp, skb);
+		if (!udp_lib_checksum_complete(skb)) {
+			gsk_udp_take(udp, skb);
+			continue;
+		}
+		gsk_udp_bad_csum(udp->brr, sk);
 		consume_skb(skb);
 	}
-	return !sk;
+	return !sk && !udp->rx_skb;
 }
 
 /*
@@ -153,6 +169,10 @@ static void gsk_udp_rx(struct gsk_udp *udp)
 {
 	int budget = GSK_RX_BUDGET, seen;
 
+	/* One softirq calls this for many packets, so the cost counts for a jiffy. */
+	if (time_after(jiffies, udp->rx_at))
+		udp->rx.cost = 0;
+	udp->rx_at = jiffies;
 	do {
 		seen = atomic_read(&udp->rx_due);
 		if (!gsk_udp_drain(udp, &budget)) {
@@ -166,6 +186,7 @@ static void gsk_udp_rx_work(struct work_struct *work)
 {
 	struct gsk_udp *udp = container_of(work, struct gsk_udp, rx_work);
 
+	udp->rx.cost = 0;
 	local_bh_disable();
 	rcu_read_lock();
 	gsk_udp_rx(udp);
@@ -222,6 +243,8 @@ void gsk_udp_exit(struct gsk_bearers *b)
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		cancel_work_sync(&b->bearer[i].own.rx_work);
 		cancel_work_sync(&b->bearer[i].ear.rx_work);
+		kfree_skb(b->bearer[i].own.rx_skb);
+		kfree_skb(b->bearer[i].ear.rx_skb);
 	}
 }
 
