@@ -599,7 +599,7 @@ arm64_tests := $(addprefix group_,api calls charge dgram ends fault filter ident
 $(B)/arm64/bin/%: selftests/net/%.c $(wildcard uapi/linux/*.h selftests/net/*.h) \
 		$(B)/linux/stamp $(B)/kernels/arm64/release
 	@mkdir -p $(@D)
-	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s -O1 $(WARN) \
+	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(WARN) \
 		-Wno-unused-parameter -Wno-sign-compare -Iuapi \
 		-I$(B)/linux/tools/testing/selftests $< -o $@
 .PHONY: test-arm64
