@@ -2,7 +2,7 @@
 /*
  * Payload buffers. The bytes lie in order-0 pages, or in one small allocation.
  *
- * Received payload is copied out of its packet, each message or fragment into a
+ * Received payload is copied out of its packet, each message into a
  * buffer of its own. A reference to the packet would not do. Its pages may
  * belong to a local sender that can still write to them, and not all kernels
  * mark such packets with SKBFL_SHARED_FRAG. And one unread byte would pin a GRO
@@ -19,6 +19,7 @@
 
 /* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
+#define GSK_GFP_RX (GFP_ATOMIC | __GFP_NOWARN)
 
 /**
  * struct gsk_buf - a payload buffer
@@ -29,14 +30,16 @@
  * @copies: of a message to some members: how many are not stable yet, besides
  *	one. Changes under the node's lock
  * @n_pages: pages that hold the bytes; 0 if @data holds them
- * @data: the bytes, or pointers to their pages
+ * @embedded: lies in the union gpe_store of its message, and is freed with that
+ * @data: the bytes, or pointers to their pages, each NULL until it is written to
  */
 struct gsk_buf {
 	refcount_t refs;
 	u32 len;
 	struct gsk_acct *acct;
 	u32 copies;
-	u32 n_pages;
+	u16 n_pages;
+	bool embedded;
 	u8 data[] __aligned(8);
 };
 
@@ -148,7 +151,8 @@ static void gsk_buf_free(struct gsk_buf *buf)
 	u32 i;
 
 	for (i = 0; i < buf->n_pages; i++)
-		put_page(gsk_buf_pages(buf)[i]);
+		if (gsk_buf_pages(buf)[i])
+			put_page(gsk_buf_pages(buf)[i]);
 	gsk_buf_uncharge(buf);
 	kfree(buf);
 	gsk_count_destroyed(GSK_OBJ_BUF);
@@ -159,9 +163,11 @@ void gpe_buf_get(void *buf)
 	refcount_inc(&((struct gsk_buf *)buf)->refs);
 }
 
-void gpe_buf_put(void *buf)
+void gpe_buf_put(void *b)
 {
-	if (refcount_dec_and_test(&((struct gsk_buf *)buf)->refs))
+	struct gsk_buf *buf = b;
+
+	if (!buf->embedded && refcount_dec_and_test(&buf->refs))
 		gsk_buf_free(buf);
 }
 
@@ -175,15 +181,10 @@ static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 	buf = kmalloc(sizeof(*buf) + (linear ? len : n * sizeof(void *)), gfp);
 	if (!buf)
 		return NULL;
-	*buf = (struct gsk_buf){ .refs = REFCOUNT_INIT(1), .len = len };
+	*buf = (struct gsk_buf){ .refs = REFCOUNT_INIT(1), .len = len, .n_pages = n };
+	if (n)
+		memset(buf->data, 0, n * sizeof(void *));
 	gsk_count_created(GSK_OBJ_BUF);
-	for (; buf->n_pages < n; buf->n_pages++) {
-		gsk_buf_pages(buf)[buf->n_pages] = alloc_page(gfp);
-		if (!gsk_buf_pages(buf)[buf->n_pages]) {
-			gsk_buf_free(buf);
-			return NULL;
-		}
-	}
 	return buf;
 }
 
@@ -201,10 +202,24 @@ static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
 	       offset_in_page(at);
 }
 
+/* The same for writing: allocates the page if necessary. NULL without memory. */
+static u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end, u32 *n, gfp_t gfp)
+{
+	if (buf->n_pages) {
+		struct page **page = gsk_buf_pages(buf) + (at >> PAGE_SHIFT);
+
+		*page = *page ?: alloc_page(gfp);
+		if (!*page)
+			return NULL;
+	}
+	return gsk_buf_at(buf, at, end, n);
+}
+
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 				  struct gsk_acct *acct)
 {
-	struct gsk_buf *buf = gsk_buf_new(len, GSK_GFP_USER | acct->account);
+	gfp_t gfp = GSK_GFP_USER | acct->account;
+	struct gsk_buf *buf = gsk_buf_new(len, gfp);
 	u32 at, n;
 
 	if (!buf) {
@@ -214,31 +229,81 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 	refcount_inc(&acct->refs);
 	buf->acct = acct;
 	for (at = 0; at < len; at += n) {
-		u8 *to = gsk_buf_at(buf, at, len, &n);
+		u8 *to = gsk_buf_make(buf, at, len, &n, gfp);
 
-		if (!copy_from_iter_full(to, n, from)) {
+		if (!to || !copy_from_iter_full(to, n, from)) {
 			gpe_buf_put(buf);
-			return ERR_PTR(-EFAULT);
+			return ERR_PTR(to ? -EFAULT : -ENOMEM);
 		}
 	}
 	return buf;
 }
 
-void *gpe_buf_from_packet(void *skb, u32 *off, u32 len)
+/**
+ * gsk_packet_copy() - skb_copy_bits() that does not search all fragments each time
+ * @p: the packet
+ * @off: offset of the first byte; as a rule not lower than in the last call
+ * @to: where to
+ * @len: bytes
+ *
+ * Return: 0, or -EFAULT if the packet is shorter or cannot be read.
+ */
+int gsk_packet_copy(struct gsk_packet *p, u32 off, void *to, u32 len)
 {
-	struct gsk_buf *buf = gsk_buf_new(len, GFP_ATOMIC | __GFP_NOWARN);
-	u32 at, n;
+	const struct skb_shared_info *info = skb_shinfo(p->skb);
 
-	for (at = 0; buf && at < len; at += n) {
-		u8 *to = gsk_buf_at(buf, at, len, &n);
+	for (; p->frag < info->nr_frags && off >= p->start; p->frag++) {
+		const skb_frag_t *frag = &info->frags[p->frag];
+		struct page *page = skb_frag_page(frag);
+		u32 in = off - p->start;
 
-		if (skb_copy_bits(skb, *off + at, to, n)) {
+		if (in + len <= skb_frag_size(frag) && page && !PageHighMem(page)) {
+			memcpy(to, skb_frag_address(frag) + in, len);
+			return 0;
+		}
+		if (in < skb_frag_size(frag))
+			break;
+		p->start += skb_frag_size(frag);
+	}
+	return skb_copy_bits(p->skb, off, to, len);
+}
+
+/* The buffer for a received message of @len bytes, with a reference; or NULL. */
+static struct gsk_buf *gsk_buf_of(union gpe_store *store, u32 len)
+{
+	struct gsk_buf *buf = (struct gsk_buf *)store->room;
+
+	if (sizeof(*buf) + len <= sizeof(store->room)) {
+		*buf = (struct gsk_buf){ .embedded = true };
+		return buf;
+	}
+	if (!store->buf)
+		return gsk_buf_new(len, GSK_GFP_RX);
+	gpe_buf_get(store->buf);
+	return store->buf;
+}
+
+bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
+			 union gpe_store *store)
+{
+	struct gsk_buf *buf = gsk_buf_of(store, total);
+	u32 done, n;
+
+	if (!buf)
+		return false;
+	for (done = 0; done < seg->len; done += n) {
+		u8 *to = gsk_buf_make(buf, at + done, at + seg->len, &n, GSK_GFP_RX);
+
+		if (!to || gsk_packet_copy(seg->buf, seg->off + done, to, n)) {
 			gpe_buf_put(buf);
-			return NULL;
+			return false;
 		}
 	}
-	*off = 0;
-	return buf;
+	if (!buf->embedded)
+		store->buf = buf;
+	seg->buf = buf;
+	seg->off = at;
+	return true;
 }
 
 void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len)
@@ -252,14 +317,17 @@ void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len)
 	}
 }
 
-int gsk_buf_to_user(void *buf, u32 off, u32 len, struct iov_iter *to)
+int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
 {
-	u32 at, n;
+	struct gsk_buf *buf = b;
+	u32 end = off + len, n;
 
-	for (at = 0; at < len; at += n) {
-		const u8 *from = gsk_buf_at(buf, off + at, off + len, &n);
-
-		if (copy_to_iter(from, n, to) != n)
+	if (!buf->n_pages)
+		return copy_to_iter(buf->data + off, len, to) == len ? 0 : -EFAULT;
+	for (; off < end; off += n) {
+		n = min_t(u32, end - off, PAGE_SIZE - offset_in_page(off));
+		if (copy_page_to_iter(gsk_buf_pages(buf)[off >> PAGE_SHIFT],
+				      offset_in_page(off), n, to) != n)
 			return -EFAULT;
 	}
 	return 0;

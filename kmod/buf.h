@@ -33,6 +33,20 @@ struct gsk_acct {
 	gfp_t account;
 };
 
+/**
+ * struct gsk_packet - a received packet that is read from front to back
+ * @skb: the packet
+ * @frag: index of the page fragment that was read last; 0 at first
+ * @start: offset of that fragment in the packet; skb_headlen() at first
+ */
+struct gsk_packet {
+	const struct sk_buff *skb;
+	u32 frag;
+	u32 start;
+};
+
+int gsk_packet_copy(struct gsk_packet *p, u32 off, void *to, u32 len);
+
 /* Bytes of a buffer in front of its payload, at most. */
 #define GSK_BUF_HEAD 32
 

@@ -290,14 +290,14 @@ void gsk_run_rest(struct gsk_net *gn)
  * engine must not parse it in place: a local sender can still write to pages
  * that it has sent with splice(2).
  */
-static u32 gsk_rx_header(const struct sk_buff *skb, u32 off, u32 len, u8 *hdr)
+static u32 gsk_rx_header(struct gsk_packet *p, u32 off, u32 len, u8 *hdr)
 {
 	u32 have = min_t(u32, len, GSK_HDR_USUAL), need;
 
-	if (skb_copy_bits(skb, off, hdr, have))
+	if (gsk_packet_copy(p, off, hdr, have))
 		return 0;
 	need = have < len ? min(len, gpe_hdr_len(hdr)) : have;
-	if (need > have && !skb_copy_bits(skb, off + have, hdr + have, need - have))
+	if (need > have && !gsk_packet_copy(p, off + have, hdr + have, need - have))
 		return need;
 	return have;
 }
@@ -306,6 +306,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		u32 seg, struct gsk_rx *rx)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET, .packet.path = path };
+	struct gsk_packet packet = { .skb = skb, .start = skb_headlen(skb) };
 	struct gpe_ev_packet *pkt = &ev.packet;
 	bool found = false;
 	u64 now;
@@ -317,11 +318,11 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		gsk_hold_begin(gn);
 		gsk_spare_enter(gn);
 		now = ktime_get_boottime_ns();
-		pkt->buf = skb;
+		pkt->buf = &packet;
 		pkt->hdr = gn->bearers->rx_hdr;
 		for (; pkt->off < skb->len && !gsk_hold_over(gn); pkt->off += seg) {
 			pkt->len = min(seg, skb->len - pkt->off);
-			pkt->hdr_len = gsk_rx_header(skb, pkt->off, pkt->len,
+			pkt->hdr_len = gsk_rx_header(&packet, pkt->off, pkt->len,
 						     gn->bearers->rx_hdr);
 			pkt->follows = pkt->off + seg < skb->len;
 			gsk_run_event(gn, now, &ev);

@@ -40,6 +40,14 @@
 #include "gpe_shim.h"
 #endif
 
+struct gpe_seg;
+
+/* The host's part of a received message: its buffer, or room for a small one. */
+union gpe_store {
+	void *buf;
+	u64 room[20];
+};
+
 /*
  * Functions that the host supplies. gpe_alloc() returns zeroed memory or NULL,
  * and never sleeps. A buffer holds payload, which the engine passes on and
@@ -51,14 +59,18 @@
  * gpe_alloc_shared() is gpe_alloc() for views and their parts. Any local member can
  * keep these in use, long after the event that has made them.
  *
- * gpe_buf_from_packet() returns a reference to a buffer with the @len bytes, at
- * least one, that begin at *@off in gpe_ev_packet.buf, and sets *@off to their
- * offset in that buffer. It returns NULL without memory, and never sleeps.
+ * The host copies received payload by gpe_buf_from_packet(), which never sleeps and
+ * returns false without memory. @seg is a range of gpe_ev_packet.buf, at least one
+ * byte: those from offset @at on of a message of @total bytes. On success @seg is the
+ * range of a buffer with the same bytes, and has a reference to that. @store is the
+ * same for all fragments of the message. Its @buf is NULL at first, and the engine keeps
+ * it until it has put all these references.
  */
 void *gpe_alloc(size_t size);
 void *gpe_alloc_shared(size_t size);
 void gpe_free(void *mem);
-void *gpe_buf_from_packet(void *packet, u32 *off, u32 len);
+bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
+			 union gpe_store *store);
 void gpe_buf_get(void *buf);
 void gpe_buf_put(void *buf);
 void gpe_buf_sent(void *buf);

@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The part of the shim that is not inline: trees, memory, buffers. */
 #include <malloc.h>
-#include "gpe_env.h"
-#include "gpe_limits.h"
+#include "gpe.h"
+
+#ifdef __SANITIZE_ADDRESS__
+#define GPE_SHIM_ASAN 1
+#elif defined(__clang__)
+#define GPE_SHIM_ASAN __has_feature(address_sanitizer)
+#else
+#define GPE_SHIM_ASAN 0
+#endif
 
 void (*gpe_shim_panic)(void);
 long gpe_shim_allocs;
@@ -85,14 +92,32 @@ void gpe_buf_get(void *buf)
 		gpe_shim_held += b->len;
 }
 
-/* Packets of the tests do not change, so a reference serves as the copy. */
-void *gpe_buf_from_packet(void *packet, u32 *off, u32 len)
+/*
+ * Packets of the tests do not change, so a reference serves as the copy. With
+ * AddressSanitizer the bytes are copied as in the kernel, so that it sees a use of
+ * payload after its message was freed.
+ */
+bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
+			 union gpe_store *store)
 {
-	assert(len && (u64)*off + len <= ((struct gpe_shim_buf *)packet)->len);
+	const struct gpe_shim_buf *packet = seg->buf;
+	bool fresh = GPE_SHIM_ASAN && !store->buf;
+
+	assert(seg->len && (u64)seg->off + seg->len <= packet->len);
+	assert((u64)at + seg->len <= total);
 	if (gpe_shim_fail_copy)
-		return NULL;
-	gpe_buf_get(packet);
-	return packet;
+		return false;
+	if (fresh)
+		store->buf = gpe_shim_buf_new(total);
+	if (GPE_SHIM_ASAN) {
+		memcpy(((struct gpe_shim_buf *)store->buf)->data + at,
+		       packet->data + seg->off, seg->len);
+		seg->buf = store->buf;
+		seg->off = at;
+	}
+	gpe_buf_get(seg->buf);
+	((struct gpe_shim_buf *)seg->buf)->refs -= fresh;
+	return true;
 }
 
 void gpe_buf_put(void *buf)

@@ -17,6 +17,7 @@ struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type)
 	msg->refs = 1;
 	msg->type = type;
 	msg->n_frags = 1;
+	msg->store.buf = NULL;
 	msg->rec.type = GPE_REC_MSG;
 	INIT_LIST_HEAD(&msg->q);
 	INIT_LIST_HEAD(&msg->tq);

@@ -86,6 +86,7 @@ struct gpe_fragblk {
  *	@blk
  * @ident: once it is delivered: of the client that has sent it, NULL: not known
  * @shown: once it is delivered: id of the view that its readers are in
+ * @store: of a received message: see gpe_buf_from_packet()
  * @inl: content of a control item, @inl_len bytes
  */
 struct gpe_msg {
@@ -130,6 +131,7 @@ struct gpe_msg {
 			struct gpe_vid shown;
 			u64 credit;
 			u32 number;	/* with GPE_MSG_TALK */
+			union gpe_store store;
 		};
 		u8 inl[GPE_INLINE_MAX];
 	};

@@ -68,6 +68,7 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_run *run,
 {
 	struct gpe_msg *msg =
 		gpe_msg_new(run, l->dst_port ? GPE_IT_ONE : GPE_IT_DATA);
+	struct gpe_seg seg = { l->buf, l->off, l->len };
 
 	if (!msg)
 		return NULL;
@@ -77,7 +78,6 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_run *run,
 	msg->flags = l->flags;
 	msg->got = 1;
 	msg->len = l->len;
-	msg->off = l->off;
 	msg->gid = l->gid;
 	msg->vid = l->vid;
 	msg->shown = st->shown;
@@ -87,16 +87,14 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_run *run,
 	msg->sender.port = l->port;
 	msg->dst_port = l->dst_port;
 	if (l->len && rank == run->ep.self) {
-		msg->buf = l->buf;
-		gpe_buf_get(l->buf);
-	} else if (l->len) {
-		msg->buf = gpe_buf_from_packet(l->buf, &msg->off, l->len);
-		if (!msg->buf) {
-			gpe_count(run, GPE_CNT_DROP_NOMEM);
-			gpe_msg_put(run, msg);
-			return NULL;
-		}
+		gpe_buf_get(seg.buf);
+	} else if (l->len && !gpe_buf_from_packet(&seg, 0, l->len, &msg->store)) {
+		gpe_count(run, GPE_CNT_DROP_NOMEM);
+		gpe_msg_put(run, msg);
+		return NULL;
 	}
+	msg->buf = l->len ? seg.buf : NULL;
+	msg->off = seg.off;
 	if (l->flags & GPE_MSG_CLIENT)
 		gpe_note_client(st, msg);
 	return msg;

@@ -176,9 +176,9 @@ static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
 bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
 		 const struct gpe_item *it, void *packet)
 {
+	struct gpe_seg seg = { packet, it->off, it->len };
 	struct gpe_fragblk *blk = NULL;
-	u32 i = 0, off = it->off;
-	void *buf = NULL;
+	u32 i = 0;
 
 	if (msg->n_frags > 1) {
 		i = it->idx % GPE_BLK_FRAGS;
@@ -190,19 +190,17 @@ bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
 	}
 	if (!it->idx && !gpe_rx_ext(run, msg, it))
 		return false;
-	if (it->len) {
-		buf = gpe_buf_from_packet(packet, &off, it->len);
-		if (!buf) {
-			gpe_count(run, GPE_CNT_DROP_NOMEM);
-			return false;
-		}
+	if (it->len && !gpe_buf_from_packet(&seg, it->idx * it->frag_len,
+					    msg->len, &msg->store)) {
+		gpe_count(run, GPE_CNT_DROP_NOMEM);
+		return false;
 	}
 	if (blk) {
 		blk->have |= BIT(i);
-		blk->frag[i] = (struct gpe_seg){ buf, off, it->len };
-	} else {
-		msg->buf = buf;
-		msg->off = off;
+		blk->frag[i] = seg;
+	} else if (it->len) {
+		msg->buf = seg.buf;
+		msg->off = seg.off;
 	}
 	msg->got++;
 	return true;
