@@ -242,8 +242,7 @@ struct gsk_stranger {
  * @tx_work: sends packets that were too many for one go
  * @tx_turn: the peer that is sent to first next time
  * @share: what softirqs may send on each processor
- * @tx_page: where the next datagram's bytes go, NULL at first; under gn->lock
- * @tx_used: bytes of it in use
+ * @tx_frag: where the next datagram's bytes go; under gn->lock
  * @rx_unknown: datagrams from an address that is no peer's
  * @rx_empty: datagrams without a byte
  * @rx_csum: datagrams whose checksum was wrong
@@ -266,8 +265,7 @@ struct gsk_bearers {
 	struct work_struct tx_work;
 	u32 tx_turn;
 	struct gsk_share __percpu *share;
-	struct page *tx_page;
-	u32 tx_used;
+	struct page_frag tx_frag;
 	atomic64_t rx_unknown;
 	atomic64_t rx_empty;
 	atomic64_t rx_csum;

@@ -203,7 +203,8 @@ static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
 }
 
 /* The same for writing: allocates the page if necessary. NULL without memory. */
-static u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end, u32 *n, gfp_t gfp)
+static __always_inline u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end,
+					u32 *n, gfp_t gfp)
 {
 	if (buf->n_pages) {
 		struct page **page = gsk_buf_pages(buf) + (at >> PAGE_SHIFT);

@@ -46,13 +46,13 @@
  * struct gsk_dgram - a datagram on its way into the queues
  * @send: as the engine gave it
  * @n: its pieces, 0 until it has been copied into pages
- * @piece: its pages; it begins at @off in the first, and at 0 in the others
- * @off: see @piece
+ * @piece: the page of each, with a reference; all but the last have PAGE_SIZE bytes
+ * @off: where each begins in its page
  */
 struct gsk_dgram {
 	const struct gpe_act_send *send;
 	u32 n;
-	u32 off;
+	u32 off[GSK_PIECES];
 	struct page *piece[GSK_PIECES];
 };
 
@@ -251,8 +251,8 @@ void gsk_bearers_free(struct gsk_bearers *b)
 		gsk_peer_purge(&b->peer[i]);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peer_purge(&b->bearer[i].everybody);
-	if (b->tx_page)
-		put_page(b->tx_page);
+	if (b->tx_frag.page)
+		put_page(b->tx_frag.page);
 	free_percpu(b->share);
 	kvfree(b);
 }
@@ -291,47 +291,26 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 	memset(dst, 0, len);
 }
 
-/* Makes room for @len bytes in @tx_page, without crossing its end. */
-static bool gsk_tx_room(struct gsk_bearers *b, u32 len)
-{
-	struct page *page = b->tx_page;
-
-	if (page && b->tx_used + len <= PAGE_SIZE)
-		return true;
-	/* The page is used again if all packets that refer to it are gone. */
-	if (!page || page_ref_count(page) != 1) {
-		page = alloc_page(GFP_ATOMIC | __GFP_NOWARN);
-		if (!page)
-			return false;
-		if (b->tx_page)
-			put_page(b->tx_page);
-		b->tx_page = page;
-	}
-	b->tx_used = 0;
-	return true;
-}
-
 /*
  * Copies the datagram into pages, once. They stay until gsk_tx_queue() ends, or
  * as long as a packet refers to them.
  */
 static bool gsk_dgram_place(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
+	struct page_frag *pf = &b->tx_frag;
 	u32 at, n;
 
 	if (dg->n)
 		return true;
 	for (at = 0; at < dg->send->len; at += n) {
 		n = min_t(u32, dg->send->len - at, PAGE_SIZE);
-		if (!gsk_tx_room(b, n))
+		if (!skb_page_frag_refill(n, pf, GFP_ATOMIC | __GFP_NOWARN))
 			break;
-		if (!at)
-			dg->off = b->tx_used;
-		gsk_dgram_copy(dg->send, at,
-			       page_address(b->tx_page) + b->tx_used, n);
-		b->tx_used += n;
-		get_page(b->tx_page);
-		dg->piece[dg->n++] = b->tx_page;
+		gsk_dgram_copy(dg->send, at, page_address(pf->page) + pf->offset, n);
+		get_page(pf->page);
+		dg->piece[dg->n] = pf->page;
+		dg->off[dg->n++] = pf->offset;
+		pf->offset += n;
 	}
 	if (at >= dg->send->len)
 		return true;
@@ -343,19 +322,19 @@ static bool gsk_dgram_place(struct gsk_bearers *b, struct gsk_dgram *dg)
 /* Appends the datagram's pages to @skb: false if there is no room. */
 static bool gsk_dgram_add(const struct gsk_dgram *dg, struct sk_buff *skb)
 {
-	u32 len = dg->send->len, off = dg->off, i, n;
+	u32 len = dg->send->len, i, n;
 	int nr = skb_shinfo(skb)->nr_frags;
 
 	if (nr + dg->n > MAX_SKB_FRAGS)
 		return false;
-	for (i = 0; i < dg->n; i++, len -= n, off = 0) {
-		n = min_t(u32, len, PAGE_SIZE - off);
-		if (skb_can_coalesce(skb, nr, dg->piece[i], off)) {
+	for (i = 0; i < dg->n; i++, len -= n) {
+		n = min_t(u32, len, PAGE_SIZE);
+		if (skb_can_coalesce(skb, nr, dg->piece[i], dg->off[i])) {
 			skb_coalesce_rx_frag(skb, nr - 1, n, n);
 			continue;
 		}
 		get_page(dg->piece[i]);
-		skb_add_rx_frag(skb, nr++, dg->piece[i], off, n, n);
+		skb_add_rx_frag(skb, nr++, dg->piece[i], dg->off[i], n, n);
 	}
 	/* Packets to other peers refer to the same pages. */
 	skb_shinfo(skb)->flags |= SKBFL_SHARED_FRAG;
