@@ -275,7 +275,7 @@ static struct gsk_buf *gsk_buf_of(union gpe_store *store, u32 len)
 	struct gsk_buf *buf = (struct gsk_buf *)store->room;
 
 	if (sizeof(*buf) + len <= sizeof(store->room)) {
-		*buf = (struct gsk_buf){ .embedded = true };
+		*buf = (struct gsk_buf){ .len = len, .embedded = true };
 		return buf;
 	}
 	if (!store->buf)
@@ -323,8 +323,11 @@ int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
 	struct gsk_buf *buf = b;
 	u32 end = off + len, n;
 
+	/* Stricter than the check of copy_to_iter(), which costs 2 % of a message. */
+	if (WARN_ON_ONCE(end < off || end > buf->len))
+		return -EFAULT;
 	if (!buf->n_pages)
-		return copy_to_iter(buf->data + off, len, to) == len ? 0 : -EFAULT;
+		return _copy_to_iter(buf->data + off, len, to) == len ? 0 : -EFAULT;
 	for (; off < end; off += n) {
 		n = min_t(u32, end - off, PAGE_SIZE - offset_in_page(off));
 		if (copy_page_to_iter(gsk_buf_pages(buf)[off >> PAGE_SHIFT],
