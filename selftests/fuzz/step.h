@@ -7,6 +7,7 @@
  *	step_net.c	the clock and the network
  *	step_tamper.c	alters the packets of the malicious node
  *	step_host.c	hosts an engine as the kernel does, and checks each step
+ *	step_state.c	checks invariants of an engine's state
  */
 #ifndef FUZZ_STEP_H
 #define FUZZ_STEP_H
@@ -118,6 +119,9 @@ static inline bool world_over(void)
 	return world.steps >= FUZZ_STEPS_MAX;
 }
 
+/* step_state.c */
+void check_state(const struct gpe_node *node);
+
 /* step_host.c */
 void host_watchdog(void);
 void host_start(struct host *h);
@@ -133,6 +137,8 @@ void host_limit(struct host *h, struct sock *s, u32 limit);
 void host_inspect(const struct host *h);
 
 /* step_tamper.c */
+/* For tamper_field(): writes the id and incarnation of a node. */
+enum { TAMPER_NODE = 7 << 2 };
 void tamper_reset(void);
 void tamper_add(const struct fuzz_op *op);
 struct gpe_shim_buf *tamper(const struct host *to, struct gpe_shim_buf *buf);

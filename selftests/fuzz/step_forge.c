@@ -305,7 +305,8 @@ static void forge_data(struct forger *f, u8 what)
 
 	if (dir)
 		region = gpe_all(&f->run->ep);
-	seq = next_seq(f, region, dir, origin) + one_in(f, 4) * draw(f, 4);
+	seq = next_seq(f, region, dir, origin);
+	seq += one_in(f, 4) ? draw(f, 4) : 0;
 	stable = draw(f, 2) * U64_MAX;
 	n = one_in(f, 4) ? GPE_ITEMS_MAX : 1 + draw(f, 3);
 	forge_begin(f, GPE_PK_DATA);

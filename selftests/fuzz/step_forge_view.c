@@ -206,10 +206,12 @@ static void forge_directory(struct forger *f, struct blob *blob)
 	}
 	while (one_in(f, 2)) {
 		off = draw(f, blob->len);
-		if (one_in(f, 4))
+		how = draw(f, 256);
+		if (one_in(f, 3)) {
 			off = (DIR_NODES + draw(f, world.n) * GPE_LEN(node)) %
 			      blob->len;
-		how = draw(f, 256);
+			how = TAMPER_NODE;
+		}
 		tamper_field(f->to, p + off, blob->len - off, how, draw(f, 256));
 	}
 }

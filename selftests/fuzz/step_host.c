@@ -397,6 +397,7 @@ void host_event(struct host *h, struct gpe_event *ev)
 			break;
 	}
 	CHECK(rounds < ROUNDS_MAX);
+	check_state(h->engine);
 	while (h->lost)
 		host_peer(h, __ffs64(h->lost), false, false);
 }

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Invariants of an engine's state between events. A crash needs a broken invariant
+ * and then the event that relies on it; with these checks the fuzzer has to find only
+ * the first.
+ */
+#include "base/msg.h"
+#include "stream/region.h"
+#include "stream/store.h"
+#include "group/credit.h"
+#include "group/local.h"
+#include "group/stage.h"
+#include "group/table.h"
+#include "cluster/state.h"
+#include "step.h"
+
+/* Larger tables are not searched, to keep the fuzzer fast. */
+enum { SMALL = 16 };
+
+static void check_region(const struct gpe_region *rgn)
+{
+	u32 i;
+
+	CHECK(list_empty(&rgn->early));
+	CHECK(rgn->tx_next - 1 <= rgn->own->top);
+	for (i = 0; i < rgn->n; i++) {
+		const struct gpe_stream *s = &rgn->stream[i];
+
+		CHECK(s->stable <= s->cum && s->cum <= s->top);
+		CHECK(s->next - 1 <= s->cum);
+	}
+}
+
+/* A sender uses the group's last stage, and the credit of each of its nodes. */
+static void check_group(const struct gpe_run *run, struct gpe_group *grp)
+{
+	const struct gpe_stage *last = gpe_stage_last(grp);
+	struct gpe_set credits = GPE_SET_NONE;
+	const struct gpe_credit *cr;
+
+	CHECK(gpe_set_subset(grp->mask, gpe_all(&run->ep)));
+	CHECK(!grp->host == gpe_none_local(grp));
+	if (!gpe_set_has(grp->mask, run->ep.self))
+		return;
+	CHECK(last && last->view && gpe_set_same(last->mask, grp->mask));
+	CHECK(gpe_set_subset(grp->mask, last->region));
+	list_for_each_entry(cr, &grp->credits, list)
+		gpe_set_add(&credits, cr->rank);
+	CHECK(gpe_set_subset(grp->mask, credits));
+}
+
+/* A socket that may send is in its group's view, as what it has joined. */
+static void check_local(const struct gpe_node *node, const struct gpe_local *loc)
+{
+	const struct gpe_view *view;
+	u32 i, end;
+
+	if (loc->state != GPE_LS_IN)
+		return;
+	view = loc->grp->latest;
+	if (gpe_users(view) > SMALL)
+		return;
+	end = loc->client ? gpe_users(view) : view->n;
+	for (i = loc->client ? view->n : 0; i < end; i++)
+		if (gpe_user(view, i)->addr.port == loc->port &&
+		    gpe_is_self(node, &gpe_user(view, i)->addr))
+			break;
+	CHECK(i < end);
+}
+
+static void check_voters(const struct gpe_lead *lead)
+{
+	const struct gpe_voter *voter;
+
+	for (voter = lead->voter; voter < lead->voter + lead->n; voter++)
+		if (!voter->self && (voter->promised || voter->in))
+			CHECK(voter->path < GPE_PATHS_MAX);
+}
+
+/* The engine has had all steps that it has asked for. */
+void check_state(const struct gpe_node *node)
+{
+	const struct gpe_run *run = &node->run;
+	struct gpe_group *grp = gpe_group_after(run, 0);
+	const struct gpe_region *rgn;
+	const struct gpe_local *loc;
+	u32 n;
+
+	check_voters(&node->cluster->lead);
+	list_for_each_entry(rgn, &run->regions, all)
+		check_region(rgn);
+	if (run->opening.on)
+		return;
+	for (n = 0; grp && n < SMALL; n++, grp = gpe_group_succ(grp))
+		check_group(run, grp);
+	list_for_each_entry(loc, &run->locals, list)
+		check_local(node, loc);
+}
