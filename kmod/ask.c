@@ -28,8 +28,9 @@
  */
 #define GSK_GROUP_ASKS	256
 
-/* Questions that a node declines at once; more of them just get no answer. */
-#define GSK_DECLINES	1024
+/* Questions that a node, and a user, decline at once; more of them get no answer. */
+#define GSK_DECLINES		4096
+#define GSK_USER_DECLINES	1024
 
 /**
  * struct gsk_ask - a question
@@ -469,7 +470,8 @@ void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (rec->talk != GPE_TALK_ASK || gsk_tag(rec)->from == gsk->port ||
 	    gsk->gone)
 		return;
-	if (gn->n_declines >= GSK_DECLINES) {
+	if (gn->n_declines >= GSK_DECLINES ||
+	    gsk->user->declines >= GSK_USER_DECLINES) {
 		gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
 		return;
 	}
@@ -482,6 +484,8 @@ void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	decline->number = info.number;
 	list_add_tail(&decline->list, &gn->declines);
 	gn->n_declines++;
+	gsk->n_declines++;
+	gsk->user->declines++;
 	gsk_net_work_due(gn);
 }
 

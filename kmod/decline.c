@@ -7,10 +7,11 @@
 #include "ask.h"
 
 /*
- * At most this many declines wait for room at the asker: the other places stay
- * free for all groups.
+ * At most this many declines wait for room at the asker, so that the other places stay
+ * free. A user who has only a few is exempt: others must not crowd these out.
  */
-#define GSK_DECLINES_KEPT 256
+#define GSK_DECLINES_KEPT	256
+#define GSK_DECLINES_FEW	32
 
 /* False: it cannot be sent now, and GPE_ACT_WAKE tells when to try again. */
 static bool gsk_decline_send(struct gsk_sock *gsk,
@@ -55,11 +56,18 @@ void gsk_declines_send(struct gsk_net *gn)
 			sock_put(&gsk->sk);
 			cond_resched();
 			spin_lock_bh(&gn->lock);
+			/* The socket may have left its group meanwhile. */
+			gsk = xa_load(&gn->socks, decline->port);
 		}
 		if (gsk && decline->refused) {
-			if (kept++ < GSK_DECLINES_KEPT)
+			if (kept++ < GSK_DECLINES_KEPT ||
+			    gsk->user->declines <= GSK_DECLINES_FEW)
 				continue;
 			gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+		}
+		if (gsk && gsk->n_declines) {
+			gsk->n_declines--;
+			gsk->user->declines--;
 		}
 		list_del(&decline->list);
 		gn->n_declines--;

@@ -262,6 +262,26 @@ enum gsk_take {
 #define GSK_TAKE_TIME	(2 * GROUP_STATE_MS * HZ / 1000)
 
 /**
+ * struct gsk_user - a user with members in this namespace
+ * @node: in gn->users
+ * @uid: the user
+ * @members: sockets that count for it
+ * @groups: groups that do
+ * @declines: sum of gsk_sock.n_declines of these sockets
+ * @kbytes: memory that these sockets are charged for
+ *
+ * All under gn->lock. Freed with its last member.
+ */
+struct gsk_user {
+	struct rb_node node;
+	kuid_t uid;
+	u32 members;
+	u32 groups;
+	u32 declines;
+	u64 kbytes;
+};
+
+/**
  * struct gsk_sock - a socket, and the member or client that it is
  * @sk: first; its lock guards @bound, @props, @lent and changes of @limit
  * @gn: the node
@@ -408,6 +428,7 @@ enum gsk_take {
  * @n_asks: how many they are
  * @uncompared: position of the last view that was not compared with all of @asks on
  *	delivery. Views up to there are compared when the cursor gets to them
+ * @n_declines: entries of gn->declines that are to be sent in its name
  * @ask_nr: number of the last one on the wire
  * @ask_timer: ends at the earliest time-out of a question; holds @sk
  *
@@ -541,6 +562,7 @@ struct gsk_sock {
 	struct list_head asks;
 	u32 n_asks;
 	u64 uncompared;
+	u32 n_declines;
 	u32 ask_nr;
 	struct timer_list ask_timer;
 };

@@ -25,24 +25,6 @@
  */
 #define GSK_MEMBER_KBYTES 16
 
-/**
- * struct gsk_user - a user with members in this namespace
- * @node: in gn->users
- * @uid: the user
- * @members: sockets that count for it
- * @groups: groups that do
- * @kbytes: memory that these sockets are charged for
- *
- * All under gn->lock. Freed with its last member.
- */
-struct gsk_user {
-	struct rb_node node;
-	kuid_t uid;
-	u32 members;
-	u32 groups;
-	u64 kbytes;
-};
-
 /*
  * The user that the calling process counts as. In a user namespace of its own, a
  * process can have thousands of user ids. In a network namespace that does not
@@ -186,6 +168,8 @@ void gsk_user_leave(struct gsk_sock *gsk)
 			list_next_entry(gsk, in_grp)->user->groups++;
 	}
 	user->members--;
+	user->declines -= gsk->n_declines;
+	gsk->n_declines = 0;
 	gsk_user_count(gsk, user, -gsk->counted);
 	gsk->user = NULL;
 	gsk_user_put(gsk->gn, user);

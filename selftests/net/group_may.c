@@ -9,6 +9,7 @@
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <grp.h>
@@ -204,6 +205,38 @@ TEST_F(limit, socket_that_cannot_pay_loses_its_queue)
 	EXPECT_EQ(GROUP_EV_EVICTED, ev.type);
 	EXPECT_EQ(-1, recv(alice, &ev, sizeof(ev), 0));
 	EXPECT_EQ(ECONNRESET, errno);
+}
+
+/* The kernel declines a question for members that may not write: 1,100 and Bob's. */
+TEST_F(limit, declines_of_a_user)
+{
+	char control[CMSG_SPACE(sizeof(struct group_ask))] = {};
+	struct msghdr msg = { .msg_control = control, .msg_controllen = sizeof(control) };
+	struct group_props p = { .msg_max = 1, .mode = 0644 };
+	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
+	struct sockaddr_group bob, from = {};
+	socklen_t len = sizeof(bob);
+	int i, fd, asker;
+
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 2048, 2048 }));
+	ASSERT_LE(0, asker = join_with("a", &p, 200000));
+	be(ALICE);
+	for (i = 0; i < 1100; i++) {
+		fd = group_socket();
+		setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
+		ASSERT_EQ(0, try_join(fd, "a"));
+	}
+	be(BOB);
+	ASSERT_LE(0, fd = join_with("a", &p, 1));
+	ASSERT_EQ(0, getsockname(fd, (void *)&bob, &len));
+	be(0);
+	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_ask)), SOL_GROUP,
+				  GROUP_CMSG_ASK };
+	((struct group_ask *)CMSG_DATA(cmsg))->number = 1;
+	ASSERT_EQ(0, sendmsg(asker, &msg, 0));
+	set_timeo(asker, SO_RCVTIMEO, DEADLINE_MS);
+	while (from.sgr_port != bob.sgr_port)
+		ASSERT_EQ(0, recvfrom(asker, NULL, 0, 0, (void *)&from, &len));
 }
 
 /* A group counts for the user whose member has been there for longest. */

@@ -495,6 +495,37 @@ TEST_F(nl, opener_of_the_socket_decides_what_is_shown)
 	}
 }
 
+/* The 32-bit attribute @type of the next notification about a group, or -1. */
+static long notified(int fd, int type)
+{
+	struct req r;
+	struct nlattr *a;
+
+	do {
+		if (recv(fd, &r, sizeof(r), 0) <= 0)
+			return -1;
+	} while (r.nlh.nlmsg_type != family || r.genl.cmd != GSOCK_CMD_GROUP_NTF);
+	for (a = (void *)r.attrs; (char *)a < (char *)&r + r.nlh.nlmsg_len;
+	     a = (void *)((char *)a + NLA_ALIGN(a->nla_len)))
+		if (a->nla_type == type)
+			return *(uint32_t *)(a + 1);
+	return -1;
+}
+
+TEST_F(nl, notification_has_the_user_ids_of_the_container)
+{
+	int fd, group;
+
+	ASSERT_EQ(0, become_tenant(1234));
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_LE(0, fd = nl_open());
+	/* The family's multicast group is one of these. */
+	for (group = 1; group < 64; group++)
+		setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group));
+	ASSERT_LE(0, join("ours"));
+	EXPECT_EQ(0, notified(fd, GSOCK_A_GROUP_UID));
+}
+
 TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
 {
 	static const uint8_t v4[4] = { 127, 0, 0, 1 };
