@@ -31,6 +31,8 @@ CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
 COUNTED = {'VMICOUNT': '2', 'VMSMP': '1'}
 # Two processors that run at the same time, by the host's clock.
 PARALLEL = {'VMICOUNT': '', 'VMSMP': '2'}
+# A user may have a quarter of the memory, and 4,096 members need that much.
+STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
 
 NET = Path('selftests/net')
 PROGRAMS = {p.stem for d in (NET, 'selftests/bench', 'tools/examples')
@@ -107,6 +109,9 @@ def own_guests(kernel):
               'build/judge'),
         guest(kernel, 'hostile-full', 'POLL_MS=200 bash /selftests/net/test_hostile.sh 1 1',
               COUNTED, extended=True),
+        guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
+        guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
+              extended=True),
         # One slow processor under full load.
         guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_STILL=100000 bash /selftests/net/load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),

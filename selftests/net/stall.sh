@@ -1,0 +1,69 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# stall.sh ICOUNT [full | WORKLOAD:SIZE[:alone]...]: no workload of a user keeps
+# softirqs off for more than 5 million instructions; see group_stall.c. For a guest
+# with VMICOUNT=ICOUNT VMSMP=1 VMAPPEND=preempt=full. With "full" the workloads are
+# as large as the default limits allow, or as emulation does in a minute, and changes
+# of the node view are measured, too. Prints TAP.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+export ICOUNT=$1 SENDER=n2 THEN='gsockctl group show >/dev/null'
+shift
+
+quick=(ebpf:64 gaps:50000 bursts:768 lossy:512 ask_all:512)
+# The sender is one of the 4,096 members that a group may have. All nodes apply each
+# change of a group, and here they share a processor and its softirqs: so the largest
+# changes are measured on a node alone.
+full=(classic:256 ebpf:4095 gaps:130000 bursts:4095 lossy:4095 readers:4095
+	left:4095 clients:4096 large:60 churn:2047 churn:4095:alone state:2047:alone
+	ask_all:4095 ask_one:4094:alone groups:4096 nodes:4096)
+case ${1-} in
+'') set -- "${quick[@]}" ;;
+full) set -- "${full[@]}" ;;
+esac
+
+# workload NAME SIZE [alone]
+workload() {
+	local node=1 SENDER=n2
+	[ -z "$3" ] || node=3 SENDER=n3
+	in_node $node group_stall "$1" "$2" 2>&1 | sed 's/^/# /'
+	ok "$1 with $2${3:+, $3}" "${PIPESTATUS[0]}"
+}
+
+# Node 2 is cut off and comes back, while both nodes have SIZE members in a quarter as
+# many groups. The figure is only reported.
+nodes() {
+	local i THEN='echo ready; until [ -e /tmp/over ]; do sleep 1; done'
+	for i in 1 2; do
+		in_node $i group_stall groups "$1" >/tmp/nodes$i &
+		wait_for 60 grep -q ready /tmp/nodes$i
+	done
+	grep -q ready /tmp/nodes1 && grep -q ready /tmp/nodes2 &&
+		link_cut 2 && wait_for 60 view_is 1 1 && link_heal 2 &&
+		wait_for 60 all_in_view 2 1 2 &&
+		wait_for 60 in_node 2 grep -qx 8 "/sys/class/group/stall$(($1 / 8))/members"
+	i=$?
+	touch /tmp/over
+	wait
+	sed -n 's/^groups/# changes of the node view, members:/p' /tmp/nodes1
+	return $i
+}
+
+preemptible() { dmesg | grep -q 'Dynamic Preempt: full'; }
+check 'the kernel is fully preemptible' preemptible
+check 'two nodes form a cluster' nodes_up 2
+# With some delay the messages of a burst arrive together, and the two nodes do not
+# answer each other within one softirq.
+for n in 1 2; do in_node $n tc qdisc add dev eth0 root netem delay 2ms; done
+ip netns add n3
+for w in "$@"; do
+	IFS=: read -r name size alone <<<"$w"
+	if [ "$name" = nodes ]; then
+		nodes "$size"
+		ok 'the node view changes' $?
+	else
+		workload "$name" "$size" "$alone"
+	fi
+done
+finish
