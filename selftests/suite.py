@@ -95,6 +95,8 @@ def net_test(kernel, path):
     needs, env = guest_needs(kernel, command, settings)
     # Each look at a condition takes the guest's time, and waiting does not.
     env['RUN'] = ('' if realtime else 'POLL_MS=400 ') + '/selftests/net/run.sh'
+    if kernel == MAIN:
+        env['RUN'] = 'VOLUME_DIV=4 ' + env['RUN']
     return Test(f'{kernel}/{path.stem}', command, needs, env, 'extended' in options, limit=2500,
                 realtime=realtime, shared=f'{kernel}/{"smp" if realtime else "guest"}')
 
@@ -107,8 +109,6 @@ def own_guests(kernel):
               'CHAOS_KEEP=1 CHAOS_SECONDS=30 bash /selftests/net/test_chaos.sh',
               PARALLEL, f'selftests/vm/vmrun.sh && selftests/judge-py/kept.sh build/judge {out}',
               'build/judge'),
-        guest(kernel, 'hostile-full', 'POLL_MS=200 bash /selftests/net/test_hostile.sh 1 1',
-              COUNTED, extended=True),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
               extended=True),
@@ -248,6 +248,9 @@ def tests():
     table = kernel_tests(MAIN) + driver_tests()
     table += [smoke_tests(k, SMOKE) for k in OTHERS]
     table += host_tests()
+    table.append(guest(MAIN, 'full-volume',
+                       'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_hostile.sh',
+                       COUNTED, extended=True))
     for kernel in OTHERS:
         table += extended(kernel_tests(kernel))
     table += extended(smoke_tests(k, ('group_api', 'test_cluster')) for k in REALTIME_KERNELS)

@@ -15,6 +15,9 @@ fails=0
 # those with debugging checks. Deadlines, the detection time and the time
 # between heartbeats are multiplied by it, so that no result depends on speed.
 scale=${TIMESCALE:-1}
+# VOLUME_DIV=N: the tests with the most traffic send 1/N of it, for `make check`.
+# shellcheck disable=SC2034
+volume_div=${VOLUME_DIV:-1}
 
 # Tests run with bearers allowed in user namespaces, also after one has reloaded the
 # module.

@@ -144,7 +144,8 @@ stop() {
 # exchange SIZE COUNT: sends so many messages, fewer in a slow guest, and checks
 # that all arrive.
 exchange() {
-	local n=$((($2 + scale - 1) / scale))
+	local div=$((scale > volume_div ? scale : volume_div))
+	local n=$((($2 + div - 1) / div))
 	start "$1" $n
 	finish $n
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Sends hostile datagrams to three nodes while their members exchange messages:
-# see hostile.c. Arguments: its SEED (1) and PART (5).
+# see hostile.c.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -13,7 +13,7 @@ while read -r word rest; do
 	fail) ok "$rest" 1 ;;
 	*) echo "$word $rest" ;;
 	esac
-done < <(hostile "${1:-1}" "${2:-5}"; echo "$([ $? -lt 2 ] && echo pass || echo fail) hostile ran to its end")
+done < <(hostile "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) hostile ran to its end")
 trouble() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|stall|refcount_t:'; }
 check 'the kernel reports no trouble' trouble
 check 'all nodes can be removed' nodes_down
