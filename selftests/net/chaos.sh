@@ -343,7 +343,7 @@ every_kind() {
 }
 
 # storm SECONDS: begins and ends faults for so long. In a slow guest it goes on
-# until every kind of fault has come, for up to five times as long.
+# until every kind of fault has come, for up to five times as long or five minutes.
 storm() {
 	local end last next
 	scarce 128
@@ -352,7 +352,7 @@ storm() {
 	next=$now
 	deck=()
 	end=$((now + $1 * 1000))
-	last=$((now + $1 * 5000))
+	last=$((now + ($1 > 60 ? $1 : 60) * 5000))
 	while [ "$now" -lt $end ] ||
 		{ [ "$now" -lt $last ] && ! every_kind >/dev/null; }; do
 		members_tend
