@@ -90,6 +90,17 @@ void gsk_net_work_due(struct gsk_net *gn)
 }
 
 /**
+ * gsk_net_work_again() - gsk_net_work_due() for callers without the lock
+ * @gn: the node
+ */
+void gsk_net_work_again(struct gsk_net *gn)
+{
+	spin_lock_bh(&gn->lock);
+	gsk_net_work_due(gn);
+	spin_unlock_bh(&gn->lock);
+}
+
+/**
  * gsk_net_flag_due() - set a flag for the namespace's worker, and start it
  * @gn: the node, its lock not held
  * @flag: a field of @gn. The worker clears it before it does the work
@@ -97,7 +108,5 @@ void gsk_net_work_due(struct gsk_net *gn)
 void gsk_net_flag_due(struct gsk_net *gn, int *flag)
 {
 	WRITE_ONCE(*flag, 1);
-	spin_lock_bh(&gn->lock);
-	gsk_net_work_due(gn);
-	spin_unlock_bh(&gn->lock);
+	gsk_net_work_again(gn);
 }

@@ -39,9 +39,7 @@ void gsk_credit_settle(struct gsk_sock *gsk)
 	for (i = 0; i < GSK_SETTLES; i++)
 		if (!gsk_credit_return(gn))
 			return;
-	spin_lock_bh(&gn->lock);
-	gsk_net_work_due(gn);
-	spin_unlock_bh(&gn->lock);
+	gsk_net_work_again(gn);
 }
 
 /**
@@ -52,6 +50,12 @@ void gsk_credit_settle(struct gsk_sock *gsk)
  */
 void gsk_credit_collect(struct gsk_net *gn)
 {
-	while (READ_ONCE(gn->n_spent) && gsk_credit_return(gn))
+	u32 n;
+
+	for (n = 0; n < GSK_TURN; n++) {
+		if (!READ_ONCE(gn->n_spent) || !gsk_credit_return(gn))
+			return;
 		cond_resched();
+	}
+	gsk_net_work_again(gn);
 }

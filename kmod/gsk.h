@@ -296,6 +296,12 @@ static inline bool gsk_hold_over(const struct gsk_net *gn)
 
 /* ---- net.c ---- */
 
+/*
+ * Items of one kind that the worker handles before it turns to its other duties. A user
+ * can refill some of its lists faster than they are emptied.
+ */
+#define GSK_TURN 32
+
 int gsk_net_init(void);
 void gsk_net_exit(void);
 
@@ -573,6 +579,7 @@ void gsk_count_destroyed(enum gsk_obj obj);
 void gsk_count_log(void);
 /* Starts the worker. Under @lock. */
 void gsk_net_work_due(struct gsk_net *gn);
+void gsk_net_work_again(struct gsk_net *gn);
 void gsk_net_flag_due(struct gsk_net *gn, int *flag);
 
 #endif /* GSK_H */

@@ -311,6 +311,7 @@ static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
 void gsk_members_evict(struct gsk_net *gn)
 {
 	struct gsk_sock *gsk;
+	u32 n = 0;
 
 	do {
 		struct gpe_event ev = {};
@@ -331,5 +332,7 @@ void gsk_members_evict(struct gsk_net *gn)
 		if (done)
 			sock_put(&gsk->sk);
 		cond_resched();
-	} while (gsk);
+	} while (gsk && ++n < GSK_TURN);
+	if (gsk)
+		gsk_net_work_again(gn);
 }

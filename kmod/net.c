@@ -78,8 +78,11 @@ static void gsk_net_announce(struct gsk_net *gn)
 {
 	char name[GROUP_NAME_MAX + 1];
 	bool last;
+	u32 n;
 
-	while (gsk_group_next_due(gn, name, &last)) {
+	for (n = 0; n < GSK_TURN; n++) {
+		if (!gsk_group_next_due(gn, name, &last))
+			return;
 		if (last)
 			gsk_sysfs_del(gn, name);
 		else
@@ -89,6 +92,7 @@ static void gsk_net_announce(struct gsk_net *gn)
 		gsk_netlink_notify_group(gn, name);
 		cond_resched();
 	}
+	gsk_net_work_again(gn);
 }
 
 static void gsk_net_work(struct work_struct *work)
