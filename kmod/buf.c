@@ -99,7 +99,8 @@ bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 most)
 	return true;
 }
 
-void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
+/* @in_step: the engine runs, so the node's lock is held. */
+static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
 {
 	atomic_sub(len, &acct->bytes);
 	/* Pairs with smp_mb() in gsk_acct_await(). */
@@ -108,9 +109,16 @@ void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
 		return;
 	spin_lock_bh(&acct->lock);
 	WRITE_ONCE(acct->short_of, false);
-	if (acct->sk)
+	if (acct->sk && in_step)
+		acct->wake_later(acct->sk);
+	else if (acct->sk)
 		acct->sk->sk_write_space(acct->sk);
 	spin_unlock_bh(&acct->lock);
+}
+
+void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
+{
+	gsk_acct_release(acct, len, false);
 }
 
 static struct page **gsk_buf_pages(struct gsk_buf *buf)
@@ -118,11 +126,11 @@ static struct page **gsk_buf_pages(struct gsk_buf *buf)
 	return (struct page **)buf->data;
 }
 
-static void gsk_buf_uncharge(struct gsk_buf *buf)
+static void gsk_buf_uncharge(struct gsk_buf *buf, bool in_step)
 {
 	if (!buf->acct)
 		return;
-	gsk_acct_uncharge(buf->acct, buf->len);
+	gsk_acct_release(buf->acct, buf->len, in_step);
 	gsk_acct_put(buf->acct);
 	buf->acct = NULL;
 }
@@ -143,7 +151,7 @@ void gpe_buf_sent(void *b)
 	if (buf->copies)
 		buf->copies--;
 	else
-		gsk_buf_uncharge(buf);
+		gsk_buf_uncharge(buf, true);
 }
 
 static void gsk_buf_free(struct gsk_buf *buf)
@@ -153,7 +161,7 @@ static void gsk_buf_free(struct gsk_buf *buf)
 	for (i = 0; i < buf->n_pages; i++)
 		if (gsk_buf_pages(buf)[i])
 			put_page(gsk_buf_pages(buf)[i]);
-	gsk_buf_uncharge(buf);
+	gsk_buf_uncharge(buf, false);
 	kfree(buf);
 	gsk_count_destroyed(GSK_OBJ_BUF);
 }

@@ -20,6 +20,8 @@ struct gsk_buf;
  * @lock: guards @sk; taken inside of gn->lock, and in any context
  * @sk: the socket, woken by its sk_write_space() when @bytes falls; NULL:
  *	closed
+ * @wake_later: replaces sk_write_space() under gn->lock, since a program decides how
+ *	many waiters that has to call
  * @account: 0 as a rule: the socket is charged for its payload (charge.c), and not the
  *	pages, since other members could keep these. __GFP_ACCOUNT if its memory cgroup
  *	does not count the memory of sockets
@@ -30,6 +32,7 @@ struct gsk_acct {
 	bool short_of;
 	spinlock_t lock;
 	struct sock *sk;
+	void (*wake_later)(struct sock *sk);
 	gfp_t account;
 };
 

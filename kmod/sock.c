@@ -184,6 +184,11 @@ static void gsk_write_space(struct sock *sk)
 	rcu_read_unlock();
 }
 
+static void gsk_write_space_later(struct sock *sk)
+{
+	gsk_sock_wake(gsk_sk(sk), GSK_WAKE_WRITE);
+}
+
 /* Under gn->lock: could the message that was refused last be sent now? */
 static bool gsk_writable(const struct gsk_sock *gsk)
 {
@@ -366,6 +371,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->memory = memory;
 	mutex_init(&gsk->charge_lock);
 	acct->account = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 : __GFP_ACCOUNT;
+	acct->wake_later = gsk_write_space_later;
 	gsk_acct_tell(acct, sk);
 	mutex_init(&gsk->rd_lock);
 	gsk->order = GPE_GROUPS_OWN;
