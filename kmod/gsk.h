@@ -424,10 +424,12 @@ void gsk_run_rest(struct gsk_net *gn);
  * struct gsk_rx - how far the packets of one UDP socket have been handled
  * @off: bytes of the present packet
  * @cost: sum of gsk_net.cost over the last packets
+ * @congested: the socket has a backlog: best-effort datagrams are dropped
  */
 struct gsk_rx {
 	u32 off;
 	u64 cost;
+	bool congested;
 };
 
 /*

@@ -325,7 +325,11 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 			pkt->hdr_len = gsk_rx_header(&packet, pkt->off, pkt->len,
 						     gn->bearers->rx_hdr);
 			pkt->follows = pkt->off + seg < skb->len;
-			gsk_run_event(gn, now, &ev);
+			if (unlikely(rx->congested) && pkt->hdr_len >= GPE_WHOSE_LEN &&
+			    gpe_hdr_lossy(pkt->hdr))
+				gn->more = true;
+			else
+				gsk_run_event(gn, now, &ev);
 			found |= pkt->found;
 		}
 		/* The last step may have left its work to a datagram that waits now. */

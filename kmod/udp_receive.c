@@ -17,6 +17,11 @@
 #include "compat/udp.h"
 
 #define GSK_UDP_RCVBUF (8 << 20)
+/*
+ * With this backlog best-effort messages are dropped unprocessed. No flow control limits
+ * them, so they could fill the queue, and push out the heartbeats of all peers.
+ */
+#define GSK_UDP_CONGESTED (GSK_UDP_RCVBUF / 16)
 /* Packets taken in one softirq before others have a turn. */
 #define GSK_RX_BUDGET 64
 
@@ -146,6 +151,7 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 			continue;
 		}
 		--*budget;
+		udp->rx.congested = sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
 		/* The queue has used this field for its own figures. */
 		skb->dev = NULL;
 		/* This holds for a super-packet, too: its parts were checked

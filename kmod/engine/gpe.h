@@ -892,6 +892,8 @@ enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
 /* The length of the header part that such bytes state, at most GPE_HDR_MAX. */
 u32 gpe_hdr_len(const u8 *hdr);
+/* Do such bytes begin a best-effort message, which the host may drop? */
+bool gpe_hdr_lossy(const u8 *hdr);
 
 /*
  * Counters. Their names are those in sysfs and netlink.

@@ -268,6 +268,11 @@ u32 gpe_hdr_len(const u8 *hdr)
 	return min_t(u32, be16_to_cpu(w->hdr_len), GPE_HDR_MAX);
 }
 
+bool gpe_hdr_lossy(const u8 *hdr)
+{
+	return ((const struct gpe_w_head *)hdr)->type == GPE_PK_LOSSY;
+}
+
 bool gpe_copy_stands(const struct gpe_node *node, const char *name,
 		     const struct gpe_addr *taker, u64 token)
 {

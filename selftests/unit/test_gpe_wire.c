@@ -500,6 +500,7 @@ static void gpe_whose__told_apart(void **state)
 	w_put(w.p + 24, 8, 77);		/* incarnation */
 	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NODE);
 	w_put(w.p + 16, 4, 5);		/* node id */
+	assert_false(gpe_hdr_lossy(w.p));
 	gpe_wire_close(w.p, 300);
 	assert_int_equal(gpe_hdr_len(w.p), 300);
 	gpe_wire_close(w.p, U16_MAX);
