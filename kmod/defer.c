@@ -67,6 +67,29 @@ static void gsk_catch_up(struct gsk_sock *gsk)
 }
 
 /**
+ * gsk_deferred_own() - do a socket's deferred work until it has something to read
+ * @gsk: the socket; gn->lock not held
+ *
+ * So a reader does not wait for the worker, which also serves all other users.
+ *
+ * Context: a reader.
+ */
+void gsk_deferred_own(struct gsk_sock *gsk)
+{
+	struct gsk_net *gn = gsk->gn;
+
+	spin_lock_bh(&gn->lock);
+	while (!list_empty(&gsk->deferred) && !gsk_queue_next(gsk) &&
+	       !signal_pending(current)) {
+		gsk_hold_begin(gn);
+		gsk_catch_up(gsk);
+		gsk_hold_break(gn);
+	}
+	spin_unlock_bh(&gn->lock);
+	gsk_wake_flush(gn);
+}
+
+/**
  * gsk_deferred_run() - do some of the work that delivery has deferred
  * @gn: the node
  *

@@ -750,6 +750,10 @@ void gsk_sock_unlink(struct gsk_sock *gsk);
 bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last);
 void gsk_group_abandon(struct gsk_net *gn);
 
+/* ---- defer.c ---- */
+
+void gsk_deferred_own(struct gsk_sock *gsk);
+
 /* ---- slow.c ---- */
 
 void gsk_slow_reader(struct timer_list *t);

@@ -585,6 +585,8 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	int ret = 0;
 
 	for (;;) {
+		if (unlikely(!list_empty(&gsk->deferred)))
+			gsk_deferred_own(gsk);
 		/* Held for as long as one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
 			return sock_intr_errno(*timeo);
