@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# All memory that a user can pin counts towards that user's limit. Prints TAP.
+# All memory that a user can pin counts towards that user's limit, and no user
+# monopolizes a node. Prints TAP.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -12,5 +13,7 @@ echo 12288 >$limit
 group_quota
 ok 'no user pins more memory than its limit' $?
 echo "$old" >$limit
+group_starve
+ok 'no user starves the others of a node' $?
 check 'all nodes can be removed' nodes_down
 finish
