@@ -667,7 +667,7 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 void gsk_queue_tag(struct gsk_group *grp, struct gpe_rec *rec, u64 pos, u64 now)
 {
 	struct gsk_tag *tag = gsk_tag(rec);
-	struct gpe_msg_info info;
+	u32 len, port;
 
 	memset(tag, 0, sizeof(*tag));
 	tag->pos = pos;
@@ -677,11 +677,11 @@ void gsk_queue_tag(struct gsk_group *grp, struct gpe_rec *rec, u64 pos, u64 now)
 	grp->kept += GPE_RECORD_COST;
 	if (rec->type != GPE_REC_MSG)
 		return;
-	gpe_msg_info(rec, &info);
-	tag->cost += info.len;
-	grp->kept += info.len;
+	len = gpe_msg_len(rec, &port);
+	tag->cost += len;
+	grp->kept += len;
 	if (rec->apart)
-		tag->from = info.sender.port;
+		tag->from = port;
 }
 
 /**

@@ -231,6 +231,8 @@ struct gpe_msg_info {
 struct gpe_msg;
 
 void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info);
+/* Only its length in bytes, and in *@port that of its sender. */
+u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port);
 /* Range @i of the payload, from 0; false behind the last one. */
 bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 		 u32 *len);

@@ -82,14 +82,17 @@ struct gpe_shim_buf *gpe_shim_buf_new(u32 len)
 	return buf;
 }
 
-void gpe_buf_get(void *buf)
+static void gpe_shim_buf_hold(struct gpe_shim_buf *b)
 {
-	struct gpe_shim_buf *b = buf;
-
-	assert(b->refs > 0);
 	b->refs++;
 	if (gpe_shim_holder && !b->held[gpe_shim_holder]++)
 		gpe_shim_held += b->len;
+}
+
+void gpe_buf_get(void *buf)
+{
+	assert(((struct gpe_shim_buf *)buf)->refs > 0);
+	gpe_shim_buf_hold(buf);
 }
 
 /*
@@ -100,23 +103,22 @@ void gpe_buf_get(void *buf)
 bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
 			 union gpe_store *store)
 {
-	const struct gpe_shim_buf *packet = seg->buf;
-	bool fresh = GPE_SHIM_ASAN && !store->buf;
+	struct gpe_shim_buf *packet = seg->buf, *buf = packet;
 
-	assert(seg->len && (u64)seg->off + seg->len <= packet->len);
-	assert((u64)at + seg->len <= total);
 	if (gpe_shim_fail_copy)
 		return false;
-	if (fresh)
-		store->buf = gpe_shim_buf_new(total);
 	if (GPE_SHIM_ASAN) {
-		memcpy(((struct gpe_shim_buf *)store->buf)->data + at,
-		       packet->data + seg->off, seg->len);
-		seg->buf = store->buf;
+		assert(seg->len && (u64)seg->off + seg->len <= packet->len);
+		assert((u64)at + seg->len <= total);
+		buf = store->buf ?: gpe_shim_buf_new(total);
+		/* The reference is taken below. */
+		buf->refs -= !store->buf;
+		memcpy(buf->data + at, packet->data + seg->off, seg->len);
+		store->buf = buf;
+		seg->buf = buf;
 		seg->off = at;
 	}
-	gpe_buf_get(seg->buf);
-	((struct gpe_shim_buf *)seg->buf)->refs -= fresh;
+	gpe_shim_buf_hold(buf);
 	return true;
 }
 

@@ -94,6 +94,12 @@ void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info)
 	info->lamport = msg->lamport;
 }
 
+u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port)
+{
+	*port = gpe_rec_msg(rec)->sender.port;
+	return gpe_rec_msg(rec)->len;
+}
+
 bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 		 u32 *len)
 {

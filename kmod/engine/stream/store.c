@@ -63,7 +63,7 @@ void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
 	if (s->hint == msg)
 		s->hint = gpe_msg_next(s, msg);
 	list_del_init(&msg->seq);
-	if (list_empty(&msg->q) && list_empty(&msg->tq))
+	if (msg->refs > 1 && list_empty(&msg->q) && list_empty(&msg->tq))
 		gpe_msg_release(run, msg);
 	if (msg->buf && msg->rank == run->ep.self)
 		gpe_buf_sent(msg->buf);
@@ -131,79 +131,6 @@ bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it)
 	       msg->n_frags == it->n_frags && msg->len == it->total &&
 	       (it->n_frags == 1 || msg->frag_len == it->frag_len) &&
 	       msg->gid == it->gid && msg->sender.port == it->port;
-}
-
-/* Takes over what only the first fragment carries; false without memory. */
-static bool gpe_rx_ext(struct gpe_run *run, struct gpe_msg *msg,
-		       const struct gpe_item *it)
-{
-	if (!gpe_set_empty(it->vec_mask)) {
-		/* An earlier attempt may have failed to copy the payload. */
-		msg->vec = msg->vec ?: gpe_cell_get(run, sizeof(*msg->vec));
-		if (!msg->vec) {
-			gpe_count(run, GPE_CNT_DROP_NOMEM);
-			return false;
-		}
-		msg->vec->mask = it->vec_mask;
-		memcpy(msg->vec->seq, it->vec,
-		       gpe_set_count(it->vec_mask) * GPE_VEC_SEQ);
-	}
-	msg->lamport = it->lamport;
-	msg->after = it->rec;
-	return true;
-}
-
-/* The block that fragment @idx of @msg belongs to; NULL without memory. */
-static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
-				      u32 idx)
-{
-	struct gpe_fragblk *blk;
-
-	for (blk = msg->blk; blk; blk = blk->next)
-		if (blk->nr == idx / GPE_BLK_FRAGS)
-			return blk;
-	blk = gpe_cell_get(run, sizeof(*blk));
-	if (!blk) {
-		gpe_count(run, GPE_CNT_DROP_NOMEM);
-		return NULL;
-	}
-	blk->nr = idx / GPE_BLK_FRAGS;
-	blk->next = msg->blk;
-	msg->blk = blk;
-	return blk;
-}
-
-bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
-		 const struct gpe_item *it, void *packet)
-{
-	struct gpe_seg seg = { packet, it->off, it->len };
-	struct gpe_fragblk *blk = NULL;
-	u32 i = 0;
-
-	if (msg->n_frags > 1) {
-		i = it->idx % GPE_BLK_FRAGS;
-		blk = gpe_rx_blk(run, msg, it->idx);
-		if (!blk || (blk->have & BIT(i)))
-			return false;
-	} else if (msg->got) {
-		return false;
-	}
-	if (!it->idx && !gpe_rx_ext(run, msg, it))
-		return false;
-	if (it->len && !gpe_buf_from_packet(&seg, it->idx * it->frag_len,
-					    msg->len, &msg->store)) {
-		gpe_count(run, GPE_CNT_DROP_NOMEM);
-		return false;
-	}
-	if (blk) {
-		blk->have |= BIT(i);
-		blk->frag[i] = seg;
-	} else if (it->len) {
-		msg->buf = seg.buf;
-		msg->off = seg.off;
-	}
-	msg->got++;
-	return true;
 }
 
 void gpe_rx_contiguous(struct gpe_stream *s)

@@ -98,9 +98,6 @@ static inline void gpe_stream_trim(struct gpe_run *run, struct gpe_region *rgn,
 
 /* Does @it agree with what other fragments have said about this message? */
 bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it);
-/* Adds a fragment to @msg; false if it was there, or without memory. */
-bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
-		 const struct gpe_item *it, void *packet);
 /*
  * Moves gpe_stream.cum over the items that have arrived. Fragments count one by
  * one: a message may be larger than the congestion window, so its first
