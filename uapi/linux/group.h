@@ -71,12 +71,7 @@
  * - Messages that wait in the socket already when a program is attached are not
  *   filtered, unless they were queued unfiltered. Such a message holds its sender
  *   back, and neither poll nor receive sees it, until the program that the socket
- *   has then has run for it. That happens in two cases:
- *   - The programs of a node get half a millisecond at a time. A kernel thread runs
- *     those that are left, one socket after another.
- *   - The kernel notes for each socket 256 parts of the order in which it has
- *     dropped all messages. If a socket leaves more than that between its unread
- *     messages, further ones are filtered when it has read up to them.
+ *   has then has run for it. group(7) says when that happens.
  * - struct group_status counts the messages that were dropped.
  */
 #define GROUP_FILTER_MAX	4096
