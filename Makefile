@@ -655,7 +655,7 @@ ROUNDS ?= 40
 check-random:
 	+@$(MAKE) -s vm VMKERNEL=kasan VMNAME=random VMUNLOAD=0 VMTIMEOUT=$$((600 + 300 * $(ROUNDS))) \
 		VMTESTS=$(B)/bin/group_random VMPROGRAMS=group_random VMFILES=selftests/debug/guest.sh \
-		VMAPPEND='oops=panic panic_on_warn=1' \
+		VMSCARCE=1 VMAPPEND='oops=panic panic_on_warn=1' \
 		RUN='TIMESCALE=5 bash guest.sh bash /selftests/net/test_random.sh $(FIRST) $(ROUNDS) 2000'
 
 clean:

@@ -163,7 +163,10 @@ static unsigned int choose(void)
 	return i;
 }
 
-/* Runs an action: now and then as another user, or with an allocation that fails. */
+/*
+ * Runs an action: now and then as another user, or with an allocation that fails. The
+ * kernel prints a call trace for some such failures, so the guest needs VMSCARCE=1.
+ */
 static bool run_action(const struct action *action, int fail_nth)
 {
 	bool other = !unprivileged() && one_in(8), ok;
@@ -185,7 +188,8 @@ static bool run_action(const struct action *action, int fail_nth)
 
 static void *caller(void *number)
 {
-	int fail_nth = open("/proc/thread-self/fail-nth", O_WRONLY);
+	int fail_nth = getenv("RANDOM_NO_FAULTS") ? -1 :
+		       open("/proc/thread-self/fail-nth", O_WRONLY);
 
 	random_seed(seed, (long)number);
 	for (;;) {
