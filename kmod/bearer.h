@@ -247,6 +247,7 @@ struct gsk_stranger {
  * @rx_empty: datagrams without a byte
  * @rx_csum: datagrams whose checksum was wrong
  * @rx_errors: ICMP errors about datagrams sent
+ * @tally: gsk_net.tally points here, so that an unused namespace stays small
  * @rx_hdr: private copy of the header part that the engine parses; under gn->lock
  */
 struct gsk_bearers {
@@ -270,6 +271,7 @@ struct gsk_bearers {
 	atomic64_t rx_empty;
 	atomic64_t rx_csum;
 	atomic64_t rx_errors;
+	u64 tally[GSK_TALLIES];
 	u8 rx_hdr[GPE_HDR_MAX];
 };
 

@@ -86,6 +86,8 @@ enum gsk_obj {
 /* First value of a generation. Like jiffies it wraps early, so every test covers that. */
 #define GSK_GEN_FIRST	U32_MAX
 
+#define GSK_TALLIES (GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS)
+
 /* Limits that /proc/sys/net/group has. */
 enum gsk_limit {
 	GSK_MAX_MEMBERS,	/* gsk_net.n_members */
@@ -175,7 +177,7 @@ enum gsk_limit {
  * @packet: what socket filters look at, see filter.c; made and freed with @node,
  *	under @lock
  * @packet_of: the message that is in it
- * @tally: counters of the glue, see gsk_tally()
+ * @tally: GSK_TALLIES counters of the glue, see gsk_tally(); set with @node
  * @filtered: messages that filters have dropped, under @lock
  * @losses: nodes that were lost, and why: see loss.c; NULL until a view has
  *	changed. Set under @lock
@@ -239,7 +241,7 @@ struct gsk_net {
 	struct sk_buff *packet;
 	struct gpe_rec *packet_of;
 	u64 filtered;
-	u64 tally[GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS];
+	u64 *tally;
 	struct gsk_losses *losses;
 	bool dead;
 };

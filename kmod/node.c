@@ -37,7 +37,7 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	if (gn->node)
 		memcpy(val, gpe_counters(gn->node), GPE_CNT_N * sizeof(*val));
 	val[GPE_CNT_MSG_FILTERED] = gn->filtered;
-	for (i = 0; i < ARRAY_SIZE(gn->tally); i++)
+	for (i = 0; gn->tally && i < GSK_TALLIES; i++)
 		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->tally[i];
 	spin_unlock_bh(&gn->lock);
 	/* The engine does not see datagrams that the bearers drop. */
@@ -152,6 +152,7 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 		gn->record = rec;
 		gn->spares = spares;
 		gn->packet = packet;
+		gn->tally = b->tally;
 		swap(gn->quota, *quota);
 		WRITE_ONCE(gn->node, node);
 		/* Last: a reader that finds @bearers finds @node, too. */
