@@ -39,13 +39,14 @@ static struct proto gsk_memory_proto = {
 /**
  * gsk_memory_new() - make the gsk_sock.memory of a new socket
  * @net: its namespace
+ * @family: its address family
  *
  * Context: process; the memory cgroup of the calling task will be charged.
  * Return: the structure, for sk_free(); NULL without memory.
  */
-struct sock *gsk_memory_new(struct net *net)
+struct sock *gsk_memory_new(struct net *net, int family)
 {
-	return sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_memory_proto, 1);
+	return sk_alloc(net, family, GFP_KERNEL_ACCOUNT, &gsk_memory_proto, 1);
 }
 
 /**

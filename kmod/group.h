@@ -670,7 +670,7 @@ int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
 
 /* ---- charge.c ---- */
 
-struct sock *gsk_memory_new(struct net *net);
+struct sock *gsk_memory_new(struct net *net, int family);
 u32 gsk_sock_limit(const struct gsk_sock *gsk);
 int gsk_sock_charge(struct gsk_sock *gsk, u32 limit);
 void gsk_sock_uncharge_lent(struct gsk_sock *gsk);

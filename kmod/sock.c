@@ -350,7 +350,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
-	memory = gsk_memory_new(net);
+	memory = gsk_memory_new(net, gsk_family);
 	if (!memory)
 		goto err_acct;
 	/* As a kernel socket, so that it does not hold the namespace until it is
