@@ -193,11 +193,11 @@ def driver_tests():
     """Tests of the commands that start guests themselves."""
     single = {**PARALLEL, 'VMSMP': '1'}
     return [
-        driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
-               'build/judge'),
         driver('play', 'selftests/play/check.sh', 'nodes.sh', PARALLEL),
     ] + extended([
         driver('demo', 'make -s demo', 'scene.sh', COUNTED, needs='build/linux/stamp'),
+        driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
+               'build/judge'),
         driver('newest/demo', 'make -s demo', 'scene.sh', COUNTED, ('newest',),
                'build/linux/stamp'),
         driver('figures', 'make -s figures SECONDS_EACH=0.2', 'figures.sh', COUNTED),

@@ -184,7 +184,7 @@ dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
 gone() { [ "$(dirs)" = 0 ]; }
 ok 'their directories are gone' wait_for 10 gone
 ok 'one more group is refused' no group_many 8193
-ok '8,192 groups are possible after that, too' group_many 8192
+ok 'groups are possible after that, too' group_many $((8192 / volume_div))
 group_many 3000 hold >/tmp/held.out &
 held=$!
 wait_for 10 grep -q joined /tmp/held.out
