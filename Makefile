@@ -67,7 +67,7 @@ help:
 	@echo '                         omits what has passed on the same tree. T=PATTERN'
 	@echo 'make check-list          the names of the tests; T=PATTERN'
 	@echo 'make check-long          half an hour of chaos, 10 minutes of full load,'
-	@echo '                         and large states, on each kernel; SEED= CHAOS_SECONDS='
+	@echo '                         and large states, on 6.1 and 6.12; SEED= CHAOS_SECONDS='
 	@echo '                         LOAD_SECONDS='
 	@echo 'make check-debug         the same guest in kernels that look for faults, and'
 	@echo '                         each allocation failed once; builds two kernels'

@@ -823,7 +823,7 @@ struct group_status {
  *   EDQUOT	  this user has as many members in the namespace as a user may have
  *		  (net.group.max_user_members), or as much memory for them
  *		  (max_user_kbytes); or, if the group has no member on this node yet, as
- *		  many groups (max_user_groups). CAP_NET_ADMIN overrides
+ *		  many groups (max_user_groups). group(7) says who is exempt
  *   EACCES	  late: this user may not read the group, see struct group_props
  *   EPROTOTYPE	  late: the group has other properties, or is one of sockets of the other
  *		  type
@@ -892,7 +892,8 @@ struct group_status {
  *   EPIPE	  left, evicted or shut down (with SIGPIPE unless MSG_NOSIGNAL)
  *   EINTR	  a signal came before the message was accepted: it is not sent
  *   ENOMEM	  also if the memory cgroup has no room for the message
- *   EDQUOT	  net.group.max_user_kbytes has none: read the socket's own messages
+ *   EDQUOT	  the user's sockets have reached net.group.max_user_kbytes; even a blocking
+ *		  call does not wait. Read this socket's own messages, or close other sockets
  *   any errno of a refused join
  *
  * recv, recvfrom, recvmsg. Every record has MSG_EOR in msg_flags. If a call
