@@ -149,6 +149,8 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 
 	spin_lock_bh(&gsk->gn->lock);
 	err = gsk->user ? gsk_user_count(gsk, gsk->user, bytes / SZ_1K) : 0;
+	if (err)
+		gsk_tally(gsk->gn, GPE_CNT_LIMIT_USER);
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;
 }
