@@ -68,6 +68,9 @@ int failed(const struct call *call, int err)
 	if (err == -EAFNOSUPPORT)
 		fputs("the gsock module is not loaded: modprobe gsock\n",
 		      stderr);
+	else if (err == -EDQUOT)
+		fputs("this user has reached a limit: see the host's sysctls net.group.max_user_*\n",
+		      stderr);
 	else
 		fprintf(stderr, "%s\n", strerror(-err));
 	return call->status ? STATUS_UNKNOWN : EXIT_REFUSED;

@@ -41,6 +41,7 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_LATE, FD_N };
  * @leaving: has asked to leave the group
  * @ended: has left the group, or was told to stop
  * @out: number of lines sent in this view that have not come back
+ * @sent: number of lines sent so far
  * @status: exit status of the program
  * @eof: no more input will be read
  * @buf: input that was read
@@ -60,6 +61,7 @@ struct cat {
 	bool leaving;
 	bool ended;
 	unsigned long out;
+	unsigned long sent;
 	int status;
 	bool eof;
 	char *buf;
@@ -163,8 +165,15 @@ static int send_lines(struct cat *cat)
 			stop_sending(cat);
 			return 0;
 		}
+		if (ret == -EDQUOT) {
+			problem(cat, "this user has reached net.group.max_user_kbytes; line %lu and later ones are not sent",
+				cat->sent + 1);
+			stop_sending(cat);
+			return 0;
+		}
 		if (ret)
 			return ret;
+		cat->sent++;
 		cat->out++;
 		cat->from += cat->line;
 		if (cat->from < cat->to)
@@ -503,6 +512,9 @@ static int turn(struct cat *cat, struct pollfd *fds)
 	if (ret < 0)
 		return ret;
 	if (fds[FD_STOP].revents) {
+		if (cat->line >= 0)
+			problem(cat, "stopped; line %lu and later ones are not sent",
+				cat->sent + 1);
 		cat->ended = true;
 		return 0;
 	}
