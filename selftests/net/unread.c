@@ -35,7 +35,10 @@ static void say(int fd, const struct sockaddr_in *to)
 	       sizeof(*to));
 }
 
-/* Says whether even an empty socket gets nothing any more. */
+/*
+ * Says whether even an empty socket gets nothing any more. The socket keeps what it
+ * gets: newer kernels stop a full socket at the soft limit already.
+ */
 static bool full(int fd)
 {
 	struct sockaddr_in to;
@@ -43,8 +46,7 @@ static bool full(int fd)
 	ssize_t n;
 
 	say(fd, &to);
-	n = recv(other, bytes, sizeof(bytes), MSG_DONTWAIT);
-	close(other);
+	n = recv(other, bytes, sizeof(bytes), MSG_DONTWAIT | MSG_PEEK);
 	return other >= 0 && n < 0;
 }
 
@@ -57,10 +59,10 @@ int main(void)
 		perror("unread");
 		return 1;
 	}
-	do {
-		for (i = 0; i < 1000; i++)
-			say(fd, &to);
-	} while (!full(fd));
+	for (i = 0; i < 1000; i++)
+		say(fd, &to);
+	while (!full(fd))
+		;
 	puts("full");
 	fflush(stdout);
 	for (;;) {
