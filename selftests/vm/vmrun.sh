@@ -244,6 +244,9 @@ make_ours "$tmp/ours"
 # QEMU translates code anew for each address that it runs at, so programs start much
 # faster at fixed addresses. Clearing pages and testing ciphers is slow there, too.
 quick='mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests'
+# These kernels preempt khugepaged inside an RCU section. Under load that thread, which
+# has the lowest priority, then causes reports of stalls.
+[[ $ver != newest* ]] || quick+=' transparent_hugepage=never'
 
 # The machine, and its serial ports ttyS0 to ttyS3. The arm64 machine has no such
 # ports of its own. Its processor lacks pointer authentication, which is slow to emulate.
