@@ -10,11 +10,14 @@ static u64 unread(const struct u_sock *s)
 	struct gpe_msg_info info;
 	struct gpe_rec *rec;
 	u64 bytes = 0;
+	u32 port;
 
 	list_for_each_entry(rec, &s->host->log, link) {
 		if (rec->type != GPE_REC_MSG)
 			continue;
 		gpe_msg_info(rec, &info);
+		assert_int_equal(gpe_msg_len(rec, &port), info.len);
+		assert_int_equal(port, info.sender.port);
 		bytes += gpe_cost(info.len);
 	}
 	return bytes;
