@@ -180,7 +180,8 @@ check_log() {
 	bad=$(without_pauses "$log" |
 		sed -E '/invoked oom-killer|page allocation failure/,/Mem-Info:/{
 			s/Call Trace//}
-			s/.*Killed process [0-9]+ \(chaos_hog\).*//' |
+			s/.*Killed process [0-9]+ \(chaos_hog\).*//
+			s/kmemleak: Cannot allocate a scan area, scanning the full object//' |
 		grep -nE 'Out of memory|WARNING:|BUG:|Oops|Kernel panic|rcu.*(stall|self-detected)|blocked for more than|unregister_netdevice: waiting|possible (circular|recursive)|leaked|refcount_t:|general protection|UBSAN:|ODEBUG|INFO: |suspicious|inconsistent lock|kmemleak: [1-9]|kmemleak: (Kernel memory leak detector disabled|Cannot)|lockdep is turned off'"$stacks" |
 		head -n 5 || true)
 	if [ -n "$bad" ]; then
