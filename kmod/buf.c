@@ -72,7 +72,7 @@ void gsk_acct_tell(struct gsk_acct *acct, struct sock *sk)
 void gsk_acct_await(struct gsk_acct *acct)
 {
 	WRITE_ONCE(acct->short_of, true);
-	/* Pairs with the barrier in gsk_acct_uncharge(): either the caller sees
+	/* Pairs with the barrier in gsk_acct_release(): either the caller sees
 	 * the bytes that are given back, or that function sees @short_of.
 	 */
 	smp_mb();
