@@ -50,9 +50,9 @@ PACKAGES_TEST := gcc-multilib libelf-dev bc flex bison kmod cpio xz-utils \
 .PHONY: all help deps deps-build deps-test dkms-install uninstall dkms-test module \
 	module-tests module-others sparse lib tools selftests bench unit coverage \
 	sim sim-slices sim-asan sim-big sim-pauses sim-self sim-long sim-faults \
-	sim-mutants judge-py \
-	model vm check demo play static judge judges clean install figures check-long \
-	sim-scenes check-all check-list check-debug check-random two-guests tests layers cost
+	sim-mutants \
+	model vm check demo play static checker clean install check-long \
+	sim-scenarios check-all check-list check-debug check-random two-guests tests layers cost
 all: module lib tools
 
 help:
@@ -91,19 +91,16 @@ help:
 	@echo 'make sim-self            tests of the simulator itself: wrong options, and what'
 	@echo '                         it prints about a seed that fails'
 	@echo 'make sim-mutants         each rule of the protocol broken once, and caught'
-	@echo 'make judge               build/judge FILE..., which checks recorded runs'
+	@echo 'make checker               build/checker FILE..., which checks recorded runs'
 	@echo '                         (histories) of groups, and its tests'
-	@echo 'make judge-py            tests of a second judge, which shares no code with it'
-	@echo 'make judges              both judges on the same histories; GOOD=n'
-	@echo '                         MUTANTS="NAME ..."'
-	@echo 'make sim-scenes          named faults in the simulator; SCENE=name: one of them'
+	@echo 'make sim-scenarios          named faults in the simulator; SCENARIO=name: one of them'
 	@echo 'make module lib tools    builds them, the module for the running kernel. Other'
-	@echo '                         targets: unit sparse static bench'
+	@echo '                         targets: unit sparse static'
 	@echo 'make module-tests        the module for the kernels of the tests, 6.1 and 6.12;'
 	@echo '                         KDEBUG=-g: with debug information'
 	@echo 'make module-others       the module for real-time kernels, for i386 and for'
 	@echo '                         a kernel without IPv6'
-	@echo 'make figures             messages a second beside TIPC and UDP, and latencies,'
+	@echo 'make bench             messages a second beside TIPC and UDP, and latencies,'
 	@echo '                         in one boot; SECONDS_EACH= VMICOUNT= VMSMP='
 	@echo 'make cost                instructions of the engine for each message; fails if'
 	@echo '                         they are 5 % more than kept. COST_KEEP=1 keeps them'
@@ -292,7 +289,7 @@ sparse: module-tests
 
 NL_CFLAGS = $(shell pkg-config --cflags libnl-genl-3.0)
 NL_LIBS = $(shell pkg-config --libs libnl-genl-3.0)
-lib_src := $(wildcard libgsock/*.c)
+lib_src := $(wildcard libgsock/*/*.c)
 lib_obj := $(lib_src:libgsock/%.c=$(B)/obj/lib/%.o)
 VERSION := 0.1
 
@@ -302,22 +299,22 @@ else
 lib:
 endif
 
-$(B)/obj/lib/%.o: libgsock/%.c $(wildcard libgsock/*.h uapi/linux/*.h) $(B)/deps-build.stamp
+$(B)/obj/lib/%.o: libgsock/%.c $(wildcard libgsock/*/*.h uapi/linux/*.h) $(B)/deps-build.stamp
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(WARN) -fPIC -fvisibility=default -Iuapi -Ilibgsock $(NL_CFLAGS) -c $< -o $@
+	$(CC) $(CFLAGS) $(WARN) -fPIC -fvisibility=default -Iuapi -Ilibgsock/include $(NL_CFLAGS) -c $< -o $@
 
 $(B)/lib/libgsock.a: $(lib_obj)
 	@mkdir -p $(@D)
 	@rm -f $@
 	ar rcs $@ $^
 
-$(B)/lib/libgsock.so: $(lib_obj) $(addprefix libgsock/,gsock.sym gsock.3 functions.awk) selftests/check-symbols.sh
+$(B)/lib/libgsock.so: $(lib_obj) libgsock/gsock.sym libgsock/man/gsock.3 selftests/static/symbols.sh
 	@mkdir -p $(@D)
 	$(CC) -shared -Wl,-soname,libgsock.so.1 \
 		-Wl,--version-script=libgsock/gsock.sym -o $(B)/lib/libgsock.so.1 \
 		$(lib_obj) $(NL_LIBS)
 	ln -sf libgsock.so.1 $@
-	@selftests/check-symbols.sh $@
+	@selftests/static/symbols.sh $@
 
 PREFIX ?= /usr
 # Where Python looks for modules: on Debian, here.
@@ -326,11 +323,11 @@ $(B)/lib/pkgconfig/gsock.pc: libgsock/gsock.pc.in
 	@mkdir -p $(@D)
 	sed 's,@PREFIX@,$(PREFIX),; s,@VERSION@,$(VERSION),' $< >$@
 
-tools_src := $(wildcard tools/*.c)
+tools_src := $(wildcard tools/gsockctl/*.c tools/gsockctl/*/*.c)
 tools: $(if $(tools_src),$(B)/bin/gsockctl)
-$(B)/obj/tools/%.o: tools/%.c $(wildcard tools/*.h libgsock/*.h uapi/linux/*.h) $(B)/deps-build.stamp
+$(B)/obj/tools/%.o: tools/%.c $(wildcard tools/gsockctl/*.h tools/gsockctl/*/*.h libgsock/*/*.h uapi/linux/*.h) $(B)/deps-build.stamp
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(WARN) -Iuapi -Ilibgsock -Itools \
+	$(CC) $(CFLAGS) $(WARN) -Iuapi -Ilibgsock/include -Itools/gsockctl \
 		$(shell pkg-config --cflags json-c) -c $< -o $@
 $(B)/bin/gsockctl: $(tools_src:%.c=$(B)/obj/%.o) $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
@@ -348,21 +345,21 @@ install: lib tools
 	install $(B)/bin/gsockctl $(DESTDIR)$(PREFIX)/bin
 	cp -a $(B)/lib/libgsock.* $(DESTDIR)$(PREFIX)/lib
 	install -m 644 $(B)/lib/pkgconfig/gsock.pc $(DESTDIR)$(PREFIX)/lib/pkgconfig
-	install -m 644 libgsock/gsock.h $(DESTDIR)$(PREFIX)/include
+	install -m 644 libgsock/include/gsock.h $(DESTDIR)$(PREFIX)/include
 	install -d $(DESTDIR)$(PYTHONDIR)
 	install -m 644 libgsock/python/gsock.py $(DESTDIR)$(PYTHONDIR)
-	install -m 644 libgsock/gsock.3 $(DESTDIR)$(PREFIX)/share/man/man3
+	install -m 644 libgsock/man/gsock.3 $(DESTDIR)$(PREFIX)/share/man/man3
 	install -m 644 kmod/docs/group.7 $(DESTDIR)$(PREFIX)/share/man/man7
-	install -m 644 tools/gsockctl.8 $(DESTDIR)$(PREFIX)/share/man/man8
+	install -m 644 tools/gsockctl/gsockctl.8 $(DESTDIR)$(PREFIX)/share/man/man8
 	install -m 644 uapi/linux/*.h $(DESTDIR)$(PREFIX)/include/linux
-	install -D -m 644 tools/gsockctl.bash \
+	install -D -m 644 tools/gsockctl/completion.bash \
 		$(DESTDIR)$(PREFIX)/share/bash-completion/completions/gsockctl
-	install -m 644 tools/gsock.service $(DESTDIR)$(PREFIX)/lib/systemd/system
+	install -m 644 tools/packaging/gsock.service $(DESTDIR)$(PREFIX)/lib/systemd/system
 	install -d $(DESTDIR)/etc/modprobe.d
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
-		install -m 644 kmod/gsock.conf $(DESTDIR)/etc/modprobe.d
+		install -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d
 	[ -e $(DESTDIR)/etc/gsock.conf ] || \
-		install -m 644 tools/gsock.conf $(DESTDIR)/etc
+		install -m 644 tools/packaging/gsock.conf $(DESTDIR)/etc
 	[ -n '$(DESTDIR)' ] || ldconfig
 
 # DKMS runs make with a -j of its own, which would warn of the one here.
@@ -370,7 +367,7 @@ dkms-install: $(B)/deps-build.stamp
 	@$(call packages,$(PACKAGES_DKMS))
 	@$(host_headers) || true
 	@$(next_headers)
-	@MAKEFLAGS= kmod/dkms.sh install $(VERSION) $(kmod_files)
+	@MAKEFLAGS= tools/packaging/dkms.sh install $(VERSION) $(kmod_files)
 
 # Installs into an empty directory to see which files there are. Files in /etc
 # that were changed stay.
@@ -378,7 +375,7 @@ uninstall: to := $(top)/$(B)/uninstall
 uninstall:
 	@rm -rf $(to)
 	+@$(MAKE) -s install DESTDIR=$(to)
-	@[ -n '$(DESTDIR)' ] || { kmod/dkms.sh remove && \
+	@[ -n '$(DESTDIR)' ] || { tools/packaging/dkms.sh remove && \
 		{ ! command -v systemctl >/dev/null || systemctl -q disable gsock; }; }
 	@cd $(to) && find . ! -type d | while read -r f; do \
 		[[ $$f != ./etc/* ]] || cmp -s $$f "$(abspath $(DESTDIR))/$$f" || continue; \
@@ -389,58 +386,66 @@ uninstall:
 
 dkms-test: $(B)/deps-build.stamp
 	@$(call packages,debootstrap)
-	@selftests/dkms.sh
+	@selftests/packaging/dkms.sh
 
 # ---- tests that run in the guest ----
 
-net_src := $(wildcard selftests/net/*.c)
+net_bin := $(patsubst selftests/net/api/%.c,$(B)/bin/api_%,$(wildcard selftests/net/api/*.c)) \
+	$(patsubst selftests/net/helpers/%.c,$(B)/bin/%,$(wildcard selftests/net/helpers/*.c))
 selftests: tools $(B)/guest/gsockctl \
-	$(net_src:selftests/net/%.c=$(B)/bin/%) $(B)/bin/group_layout32 \
-	$(B)/bin/readme $(B)/bin/sim $(B)/bin/judge $(B)/bin/gsockctl.bash \
+	$(net_bin) $(B)/bin/api_abi_layout32 \
+	$(B)/bin/readme $(B)/bin/sim $(B)/bin/checker $(B)/bin/gsockctl.bash \
 	$(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
-# The guest replays its recordings and judges its histories itself.
-$(B)/bin/sim $(B)/bin/judge: $(B)/bin/%: $(B)/%
+# The guest replays its recordings and checker its histories itself.
+$(B)/bin/sim $(B)/bin/checker: $(B)/bin/%: $(B)/%
 	@mkdir -p $(@D)
 	cp $< $@
-$(B)/bin/gsockctl.bash: tools/gsockctl.bash
+$(B)/bin/gsockctl.bash: tools/gsockctl/completion.bash
 	@mkdir -p $(@D)
 	@cp $< $@
-$(B)/bin/readme: README.md kmod/docs/group.7 libgsock/gsock.3 selftests/readme.sh \
+$(B)/bin/readme: README.md kmod/docs/group.7 libgsock/man/gsock.3 selftests/lib/extract_examples.sh \
 		$(B)/lib/libgsock.so
-	@selftests/readme.sh
+	@selftests/lib/extract_examples.sh
 $(B)/bin/%: tools/examples/%.c $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(WARN) -Iuapi -Ilibgsock $< -o $@ $(B)/lib/libgsock.a $(NL_LIBS)
+	$(CC) $(CFLAGS) $(WARN) -Iuapi -Ilibgsock/include $< -o $@ $(B)/lib/libgsock.a $(NL_LIBS)
 # The same source as a 32-bit program; static, since the guest has no 32-bit
 # libraries.
-$(B)/bin/group_layout32: selftests/net/group_layout.c $(B)/linux/stamp $(wildcard uapi/linux/*.h selftests/net/*.h)
+$(B)/bin/api_abi_layout32: selftests/net/api/abi_layout.c $(B)/linux/stamp $(wildcard uapi/linux/*.h selftests/net/*/*.h)
 	@mkdir -p $(@D)
 	$(CC) -m32 -static $(CFLAGS) $(WARN) -Wno-unused-parameter -Wno-sign-compare -Iuapi \
-		-I$(B)/linux/tools/testing/selftests $< -o $@
-$(B)/bin/%: selftests/net/%.c $(B)/linux/stamp $(wildcard uapi/linux/*.h selftests/net/*.h) $(if $(lib_src),$(B)/lib/libgsock.a)
+		-Iselftests/net/lib -I$(B)/linux/tools/testing/selftests $< -o $@
+net_dep := $(B)/linux/stamp $(wildcard uapi/linux/*.h selftests/net/*/*.h) $(B)/lib/libgsock.a
+define net_program
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(WARN) -Wno-unused-parameter -Wno-sign-compare -Iuapi -Ilibgsock \
-		$(NL_CFLAGS) -I$(B)/linux/tools/testing/selftests $< -o $@ \
-		$(if $(lib_src),$(B)/lib/libgsock.a $(NL_LIBS)) -lpthread $(libs-$*)
-libs-group_lsm := -lbpf
+	$(CC) $(CFLAGS) $(WARN) -Wno-unused-parameter -Wno-sign-compare -Iuapi -Ilibgsock/include \
+		$(NL_CFLAGS) -Iselftests/net/lib -I$(B)/linux/tools/testing/selftests $< -o $@ \
+		$(B)/lib/libgsock.a $(NL_LIBS) -lpthread $(libs-$*)
+endef
+$(B)/bin/api_%: selftests/net/api/%.c $(net_dep)
+	$(net_program)
+$(B)/bin/%: selftests/net/helpers/%.c $(net_dep)
+	$(net_program)
+libs-lsm := -lbpf
 
-bench_src := $(wildcard selftests/bench/*.c)
-bench: $(bench_src:selftests/bench/%.c=$(B)/bin/%)
-$(B)/bin/%: selftests/bench/%.c $(wildcard uapi/linux/*.h) $(B)/deps.stamp
+bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
+selftests: $(bench_bin)
+$(B)/bin/bench_%: selftests/bench/%.c $(wildcard uapi/linux/*.h) $(B)/deps.stamp
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(WARN) -Iuapi $< -o $@ -lpthread
 
 # ---- tests that run on this machine ----
 
 SAN := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
-unit_src := $(wildcard selftests/unit/test_*.c)
-unit_hdr := $(wildcard selftests/unit/*.h selftests/judge/*.h selftests/net/hostile.h)
-unit_bin := $(unit_src:selftests/unit/%.c=$(B)/unit/%)
-judge_src := $(wildcard selftests/judge/judge*.c)
+unit_src := $(wildcard selftests/unit/*/test_*.c)
+unit_hdr := $(wildcard selftests/unit/lib/*.h selftests/checker/*.h selftests/net/helpers/fuzz_packets.h)
+unit_bin := $(unit_src:selftests/unit/%.c=$(B)/unit/%) $(B)/unit/checker/test_checker
+checker_src := $(filter-out %/main.c selftests/checker/history_% selftests/checker/test_%, \
+	$(wildcard selftests/checker/*.c))
 unit_obj := $(patsubst %.c,$(B)/unit/obj/%.o,$(engine_src) $(shim_src) \
-	$(judge_src) $(wildcard selftests/unit/unit_*.c))
-sim_src := $(wildcard selftests/sim/*.c) $(judge_src)
-UNIT_INC := $(ENGINE_INC) -Iselftests/unit -Iselftests/sim -Iselftests/judge -Itools -Ilibgsock
+	$(checker_src) $(wildcard selftests/unit/lib/*.c))
+sim_src := $(wildcard selftests/sim/*.c selftests/sim/*/*.c) $(checker_src)
+UNIT_INC := $(ENGINE_INC) -Iselftests/unit -Iselftests/sim -Iselftests/checker -Itools/gsockctl -Ilibgsock/include
 
 $(B)/unit/obj/%.o: %.c $(engine_hdr) $(unit_hdr) $(B)/deps.stamp
 	@mkdir -p $(@D)
@@ -454,12 +459,16 @@ $(B)/unit/engine.a: $(unit_obj)
 unit_alone := $(patsubst selftests/unit/%.c,$(B)/unit/%, \
 	$(shell grep -l 'unit: standalone' $(unit_src)))
 $(filter-out $(unit_alone),$(unit_bin)): $(B)/unit/engine.a
-$(B)/unit/%: selftests/unit/%.c $(engine_src) $(engine_hdr) $(unit_hdr) $(shim_src) $(sim_src) $(wildcard tools/*.[ch]) $(B)/deps.stamp
+$(B)/unit/%: selftests/unit/%.c $(engine_src) $(engine_hdr) $(unit_hdr) $(shim_src) $(sim_src) $(wildcard tools/gsockctl/*.[ch]) $(B)/deps.stamp
 	@mkdir -p $(@D)
 	@$(CC) $(SAN) $(WARN) $(UNIT_INC) $< $(or $(filter %.a,$^),$(shim_src)) -o $@ -lcmocka
 
+$(B)/unit/checker/test_checker: selftests/checker/test_checker.c
+	@mkdir -p $(@D)
+	@$(CC) $(SAN) $(WARN) $(UNIT_INC) $^ -o $@ -lcmocka
+
 # All programs of the tests that run on this machine.
-tests: $(unit_bin) $(B)/sim $(B)/sim-slices $(B)/sim-asan $(B)/sim-faults $(B)/judge
+tests: $(unit_bin) $(B)/sim $(B)/sim-slices $(B)/sim-asan $(B)/sim-faults $(B)/checker
 
 unit: $(unit_bin)
 	@set -e; for t in $(unit_bin); do $$t; done
@@ -472,17 +481,17 @@ coverage: $(B)/deps.stamp
 
 # As in the kernel, the bits of a node set are counted by one instruction.
 COST_CPU := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)
-# Instructions of the engine for each message, compared with selftests/cost.txt.
+# Instructions of the engine for each message, compared with selftests/bench/cost.txt.
 cost: $(B)/cost/cost
-	@COST_KEEP=$(COST_KEEP) selftests/cost.sh $<
-$(B)/cost/cost: selftests/unit/cost.c $(wildcard selftests/unit/unit_*.c) \
+	@COST_KEEP=$(COST_KEEP) selftests/bench/cost.sh $<
+$(B)/cost/cost: selftests/bench/cost.c $(wildcard selftests/unit/lib/*.c) \
 		$(engine_src) $(shim_src) $(engine_hdr) $(unit_hdr) $(B)/deps.stamp
 	@mkdir -p $(@D)
 	@$(CC) -O2 -g $(COST_CPU) $(WARN) $(UNIT_INC) -Wl,--wrap=gpe_step $(filter %.c,$^) \
 		-o $@ -lcmocka
 
-SIM_INC := -Iselftests/sim -Iselftests/judge
-sim_dep := $(sim_src) $(wildcard selftests/sim/*.h selftests/judge/*.h) $(engine_src) $(engine_hdr) $(shim_src)
+SIM_INC := -Iselftests/sim -Iselftests/checker
+sim_dep := $(sim_src) $(wildcard selftests/sim/*.h selftests/sim/*/*.h selftests/checker/*.h) $(engine_src) $(engine_hdr) $(shim_src)
 # sim_rule NAME,FLAGS[,SOURCES[,OBJECTS]]: a simulator, from sources that it compiles
 # itself and from objects of other programs
 define sim_rule
@@ -501,37 +510,37 @@ slice_src := $(shell grep -l GPE_OPEN_SLICE $(filter %.c,$(sim_dep)))
 $(eval $(call sim_rule,sim-slices,$(SIM_CFLAGS) -DGPE_OPEN_SLICE=1,$(slice_src), \
 	$(patsubst %.c,$(B)/obj/sim/%.o,$(filter-out $(slice_src),$(filter %.c,$(sim_dep))))))
 $(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1, \
-	$(sort $(slice_src) $(filter-out $(judge_src),$(sim_src))), \
+	$(sort $(slice_src) $(filter-out $(checker_src),$(sim_src))), \
 	$(patsubst %.c,$(B)/unit/obj/%.o, \
-		$(filter-out $(slice_src),$(engine_src) $(shim_src) $(judge_src)))))
+		$(filter-out $(slice_src),$(engine_src) $(shim_src) $(checker_src)))))
 # A copy of the engine with its deliberate faults.
 faults_src := $(engine_src:kmod/engine/%=$(B)/faults/engine/%)
-$(B)/faults/stamp: $(engine_src) $(engine_hdr) selftests/sim/faults.patch selftests/sim/faults.sh
-	@selftests/sim/faults.sh make $(B)/faults
+$(B)/faults/stamp: $(engine_src) $(engine_hdr) selftests/sim/mutants/mutants.patch selftests/sim/mutants/patch.sh
+	@selftests/sim/mutants/patch.sh make $(B)/faults
 	@touch $@
 $(faults_src): $(B)/faults/stamp ;
 $(patsubst %.c,$(B)/obj/sim-faults/%.o,$(sim_src) $(shim_src)): $(B)/faults/stamp
-$(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_FAULTS -include selftests/sim/gpe_fault.h \
+$(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_FAULTS -include selftests/sim/mutants/mutants.h \
 	-I$(B)/faults/engine,$(sim_src) $(faults_src) $(shim_src)))
 
 # Judges histories of the simulator and of the kernel.
-hist_src := $(wildcard selftests/judge/hist_*.c)
-judge: $(B)/judge $(B)/sim $(B)/sim-faults
-	@selftests/judge/test_judge.sh $^
-$(B)/judge: $(judge_src) $(hist_src) selftests/judge/main.c $(wildcard selftests/judge/*.h) $(B)/deps.stamp
+hist_src := $(wildcard selftests/checker/history_*.c)
+checker: $(B)/checker $(B)/sim $(B)/sim-faults
+	@selftests/checker/test_checker.sh $^
+$(B)/checker: $(checker_src) $(hist_src) selftests/checker/main.c $(wildcard selftests/checker/*.h) $(B)/deps.stamp
 	@mkdir -p $(@D)
-	$(CC) -O2 -g $(WARN) $(shell pkg-config --cflags json-c) $(judge_src) \
-		$(hist_src) selftests/judge/main.c -o $@ \
+	$(CC) -O2 -g $(WARN) $(shell pkg-config --cflags json-c) $(checker_src) \
+		$(hist_src) selftests/checker/main.c -o $@ \
 		$(shell pkg-config --libs json-c)
 
 SEEDS ?= 500
 FIRST ?= 1
 sim: $(B)/sim
 	@$(B)/sim --seeds $(SEEDS) --first $(FIRST)
-SCENE ?= all
-SCENESEEDS ?= 10
-sim-scenes: $(B)/sim
-	@$(B)/sim --scene $(SCENE) --seeds $(SCENESEEDS) --first $(FIRST)
+SCENARIO ?= all
+SCENARIO_SEEDS ?= 10
+sim-scenarios: $(B)/sim
+	@$(B)/sim --scenario $(SCENARIO) --seeds $(SCENARIO_SEEDS) --first $(FIRST)
 sim-slices: $(B)/sim-slices
 	@$(B)/sim-slices --seeds $(SEEDS) --first $(FIRST)
 # As many nodes and groups as there may be. Only one seed in 300,000 draws so
@@ -556,20 +565,9 @@ sim-faults: $(B)/sim-faults
 	@$(B)/sim-faults --faults --seeds 1500
 # MUTANTS="NAME ...": only these.
 sim-mutants: $(B)/sim $(B)/sim-faults
-	@selftests/sim/mutants.sh $^ $(MUTANTS)
+	@selftests/sim/mutants/run.sh $^ $(MUTANTS)
 
-include selftests/fuzz/fuzz.mk
-
-# ---- the second judge of histories ----
-
-judge-py:
-	@python3 -W error selftests/judge-py/tests.py
-
-# Both judges must agree. GOOD=n: how many histories without a fault;
-# MUTANTS="NAME ...": only these faults.
-GOOD ?= 1000
-judges: $(B)/judge $(B)/sim $(B)/sim-faults
-	@GOOD=$(GOOD) selftests/judge-py/agree.sh $^ $(MUTANTS)
+include selftests/fuzz/build.mk
 
 model: $(B)/deps.stamp
 	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model
@@ -577,7 +575,7 @@ model: $(B)/deps.stamp
 # ---- the guest ----
 
 # VMTESTS: programs that the guest needs besides the tools; all unless given.
-VMTESTS ?= selftests bench
+VMTESTS ?= selftests
 VMDEPS := $(B)/kernels/$(VMKERNEL)/release lib tools $(VMTESTS)
 ifneq ($(VMLOAD),0)
 VMDEPS += $(B)/$(VMKERNEL)/gsock.ko
@@ -594,14 +592,14 @@ vm:
 	@selftests/vm/vmrun.sh
 
 # The arm64 guest runs the test programs that need one node and no library.
-arm64_tests := $(addprefix group_,api calls charge dgram ends fault filter identity \
-	layout limits may netlink options unread)
-$(B)/arm64/bin/%: selftests/net/%.c $(wildcard uapi/linux/*.h selftests/net/*.h) \
+arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem filter identity \
+	abi_layout flow_control permissions netlink sockopt slow_consumer)
+$(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/net/*/*.h) \
 		$(B)/linux/stamp $(B)/kernels/arm64/release
 	@mkdir -p $(@D)
 	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(WARN) \
 		-Wno-unused-parameter -Wno-sign-compare -Iuapi \
-		-I$(B)/linux/tools/testing/selftests $< -o $@
+		-Iselftests/net/lib -I$(B)/linux/tools/testing/selftests $< -o $@
 .PHONY: test-arm64
 test-arm64: $(B)/deps.stamp
 	@$(call packages,qemu-system-arm)
@@ -609,30 +607,30 @@ test-arm64: $(B)/deps.stamp
 		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%)' \
 		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'
 
-two-guests: module-tests lib tools selftests $(B)/judge
+two-guests: module-tests lib tools selftests $(B)/checker
 	@selftests/vm/two.sh
 
 demo: $(B)/linux/stamp
 	+@selftests/demo/demo.sh
 
 play:
-	@selftests/play/play.sh
+	@selftests/demo/play.sh
 
 # By the guest's instructions; with VMICOUNT= VMSMP=2 by this machine's time.
-figures: VMICOUNT := 0
-figures: VMSMP := 1
-figures:
-	+@$(MAKE) -s vm VMTIMEOUT=600 VMNAME=figures \
-		RUN='SECONDS_EACH=$(SECONDS_EACH) COUNTED=$(VMICOUNT) bash /root/figures.sh' \
-		VMFILES=selftests/bench/figures.sh
+bench: VMICOUNT := 0
+bench: VMSMP := 1
+bench:
+	+@$(MAKE) -s vm VMTIMEOUT=600 VMNAME=bench \
+		RUN='SECONDS_EACH=$(SECONDS_EACH) COUNTED=$(VMICOUNT) bash /root/run.sh' \
+		VMFILES=selftests/bench/run.sh
 
 static: $(B)/linux/stamp
-	@selftests/check-static.sh
+	@selftests/static/style.sh
 
 # Fails if lower layers use higher ones in more places than these numbers say.
 # The numbers may only become smaller.
 layers: $(unit_obj) $(B)/6.1/gsock.ko
-	@selftests/check-layers.sh $(B)
+	@selftests/static/layers.sh $(B)
 
 # selftests/suite.py lists the tests. A T of the environment is not meant for them.
 check check-all check-list: export CHECK_PATTERN := \
@@ -645,8 +643,8 @@ check-list:
 	@selftests/check.py --list -- "$$CHECK_PATTERN"
 
 check-long: export KERNELS := $(KERNELS)
-check-long: $(B)/deps.stamp $(B)/judge
-	@selftests/check-long.sh
+check-long: $(B)/deps.stamp $(B)/checker
+	@selftests/run_long.sh
 
 check-debug: $(B)/deps.stamp
 	@selftests/check.py --all '^(kasan|kcsan)/'
@@ -654,7 +652,7 @@ check-debug: $(B)/deps.stamp
 ROUNDS ?= 40
 check-random:
 	+@$(MAKE) -s vm VMKERNEL=kasan VMNAME=random VMUNLOAD=0 VMTIMEOUT=$$((600 + 300 * $(ROUNDS))) \
-		VMTESTS=$(B)/bin/group_random VMPROGRAMS=group_random VMFILES=selftests/debug/guest.sh \
+		VMTESTS=$(B)/bin/fuzz_syscalls VMPROGRAMS=fuzz_syscalls VMFILES=selftests/debug/guest.sh \
 		VMSCARCE=1 VMAPPEND='oops=panic panic_on_warn=1' \
 		RUN='TIMESCALE=5 bash guest.sh bash /selftests/net/test_random.sh $(FIRST) $(ROUNDS) 2000'
 

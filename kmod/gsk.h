@@ -2,7 +2,7 @@
 /*
  * Shared by the glue's files. They form layers: a file uses only files with a
  * lower number; files with the same number do not use each other.
- * selftests/check-layers.sh reads this list and checks it.
+ * selftests/static/layers.sh reads this list and checks it.
  *
  * 15  main                      load and unload
  * 14  net                       a network namespace: its start, worker and end

@@ -2,9 +2,9 @@
 """The table of all tests. check.py runs it; `make check-list` prints the names.
 
 These files are tests without an entry here:
-  unit/test_*.c   a unit test
+  unit/*/test_*.c a unit test
   net/test_*.sh   a script for the guest
-  net/group_*.c   a program for the guest, unless a script or an entry runs it
+  net/api/*.c     a program for the guest, unless a script or an entry runs it
 A guest has one processor and counted time. To change that, put a line such as
 "check: VMICOUNT=0" or "check: VMICOUNT= VMSMP=2" into the file's first comment.
 "check: extended" leaves the test to `make check-all`.
@@ -21,7 +21,7 @@ from check import Test
 # `make check` runs the guest's tests on MAIN, and only SMOKE on the OTHERS.
 MAIN = '6.12'
 OTHERS = ('6.1', 'newest')
-SMOKE = ('group_api', 'test_socket')
+SMOKE = ('api_socket', 'test_rmmod')
 REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
 # The module is only built for these.
 CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
@@ -35,15 +35,24 @@ PARALLEL = {'VMICOUNT': '', 'VMSMP': '2'}
 STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
 
 NET = Path('selftests/net')
-PROGRAMS = {p.stem for d in (NET, 'selftests/bench', 'tools/examples')
-            for p in Path(d).glob('*.c')}
-PROGRAMS |= {'group_layout32', 'gsockctl.bash', 'judge', 'readme', 'sim'}
+PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d).glob('*.c')}
+PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
+PROGRAMS |= {'gsockctl.bash'}
+PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
+# Scripts that a guest may run. Those named run.sh cannot be told apart by name.
+SCRIPTS = [p for pattern in ('*/*.sh', 'net/*/*.sh') for p in Path('selftests').glob(pattern)
+           if p.name != 'run.sh']
+
+
+def test_name(path):
+    """The name of a test in selftests/net. For a C file, this is also its program."""
+    return path.stem if path.suffix == '.sh' else f'api_{path.stem}'
 
 
 def words(command):
     """The words of a guest's command, and of the scripts that it runs or sources."""
-    scripts = {p.name: p for p in Path('selftests').glob('*/*.sh') if p.name != 'run.sh'}
-    scripts.update((p.name, p) for p in NET.glob('*.py'))
+    scripts = {p.name: p for p in SCRIPTS}
+    scripts.update((p.name, p) for p in NET.glob('*/*.py'))
     found, texts = set(), [command]
     while texts:
         new = set(re.findall(r'\w+(?:\.\w+)?', texts.pop())) - found
@@ -91,14 +100,15 @@ def net_test(kernel, path):
     options = line[1].split() if line else []
     settings = {**COUNTED, **dict(o.split('=', 1) for o in options if o != 'extended')}
     realtime = not settings['VMICOUNT']
-    command = path.name if path.suffix == '.sh' else path.stem
+    command = path.name if path.suffix == '.sh' else test_name(path)
     needs, env = guest_needs(kernel, command, settings)
     # Each look at a condition takes the guest's time, and waiting does not.
     env['RUN'] = ('' if realtime else 'POLL_MS=400 ') + '/selftests/net/run.sh'
     if kernel == MAIN:
         env['RUN'] = 'VOLUME_DIV=4 ' + env['RUN']
-    return Test(f'{kernel}/{path.stem}', command, needs, env, 'extended' in options, limit=2500,
-                realtime=realtime, shared=f'{kernel}/{"smp" if realtime else "guest"}')
+    return Test(f'{kernel}/{test_name(path)}', command, needs, env, 'extended' in options,
+                limit=2500, realtime=realtime,
+                shared=f'{kernel}/{"smp" if realtime else "guest"}')
 
 
 def own_guests(kernel):
@@ -107,16 +117,16 @@ def own_guests(kernel):
     return [
         guest(kernel, 'test_chaos',
               'CHAOS_KEEP=1 CHAOS_SECONDS=30 bash /selftests/net/test_chaos.sh',
-              PARALLEL, f'selftests/vm/vmrun.sh && selftests/judge-py/kept.sh build/judge {out}',
-              'build/judge'),
+              PARALLEL, f'selftests/vm/vmrun.sh && selftests/checker/guest_histories.sh build/checker {out}',
+              'build/checker'),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
               extended=True),
         # One slow processor under full load.
-        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_STILL=100000 bash /selftests/net/load.sh',
+        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_STILL=100000 bash /selftests/net/long_load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
         guest(kernel, 'many',
-              'POLL_MS=200 bash /selftests/net/many.sh && group_exit 4000 1000 && group_delay',
+              'POLL_MS=200 bash /selftests/net/long_many_groups.sh && mass_exit 4000 1000 && api_lock_latency',
               COUNTED, extended=True),
     ]
 
@@ -124,9 +134,8 @@ def own_guests(kernel):
 def net_files():
     """The files of selftests/net that are tests and have no entry of their own."""
     entries = ' '.join(t.env['RUN'] for t in own_guests(MAIN))
-    scripts = [p for p in Path('selftests').glob('*/*.sh') if p.name != 'run.sh']
-    helpers = words(' '.join([entries] + [p.name for p in scripts]))
-    programs = [p for p in NET.glob('group_*.c') if p.stem not in helpers or p.stem in SMOKE]
+    helpers = words(' '.join([entries] + [p.name for p in SCRIPTS]))
+    programs = [p for p in NET.glob('api/*.c') if test_name(p) not in helpers - set(SMOKE)]
     own = [t.name.split('/')[1] for t in own_guests(MAIN)]
     return sorted(programs) + sorted(p for p in NET.glob('test_*.sh') if p.stem not in own)
 
@@ -154,35 +163,34 @@ def host_tests():
     sims = 'build/sim build/sim-faults'
     # Runs of the fuzzers share their directories.
     fuzz = 'flock build/fuzz.lock make -s'
-    mutants = 'VIEW_RANKS STAMP_OLD CAUSAL_FREE TOTAL_LOCAL MARK_EARLY STATE_TWO STATE_NONE'
     return [
-        Test('static', 'selftests/check-static.sh quick'),
+        Test('static', 'selftests/static/style.sh quick'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
-        make('sim/scenes', 'sim-scenes SCENESEEDS=3', 'build/sim'),
+        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=3', 'build/sim'),
         make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
         make('sim/asan', 'sim-asan', 'build/sim-asan'),
         make('layers', 'layers', 'build/unit/engine.a build/6.1/gsock.ko'),
-        Test('install', 'selftests/check-install.sh', 'lib tools'),
+        Test('install', 'selftests/packaging/install.sh', 'lib tools'),
         Test('runner', 'selftests/test_check.py'),
     ] + [
-        Test(f'unit/{p.stem}', f'build/unit/{p.stem}', f'build/unit/{p.stem}')
-        for p in sorted(Path('selftests/unit').glob('test_*.c'))
+        Test(name, f'build/{name}', f'build/{name}')
+        for name in sorted(f'unit/{p.parent.name}/{p.stem}'
+                           for pattern in ('unit/*/test_*.c', 'checker/test_*.c')
+                           for p in Path('selftests').glob(pattern))
     ] + extended([
         make('checkpatch', 'static', 'build/linux/stamp'),
         make('cost', 'cost', 'build/cost/cost'),
         make('coverage', 'coverage', ''),
         make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
-        make('sim/more-scenes', 'sim-scenes SCENESEEDS=7 FIRST=4', 'build/sim'),
+        make('sim/more-scenarios', 'sim-scenarios SCENARIO_SEEDS=7 FIRST=4', 'build/sim'),
         make('sim/slices', 'sim-slices SEEDS=300 FIRST=20001', 'build/sim-slices'),
         make('sim/big', 'sim-big', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.
         make('sim/self', 'sim-self', sims),
         make('sim/faults', 'sim-faults', 'build/sim-faults'),
         make('sim/mutants', 'sim-mutants', sims),
-        make('judge/c', 'judge', f'build/judge {sims}'),
-        make('judge/py', 'judge-py', ''),
-        make('judge/agree', f'judges GOOD=20 MUTANTS="{mutants}"', f'build/judge {sims}'),
+        make('checker', 'checker', f'build/checker {sims}'),
         Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),
         make('model', 'model', '', limit=7200),
         make('dkms', 'dkms-test', '', limit=3600),
@@ -193,15 +201,16 @@ def driver_tests():
     """Tests of the commands that start guests themselves."""
     single = {**PARALLEL, 'VMSMP': '1'}
     return [
-        driver('play', 'selftests/play/check.sh', 'nodes.sh', PARALLEL),
+        driver('play', 'selftests/demo/test_play.sh', 'play_guest.sh', PARALLEL),
     ] + extended([
-        driver('demo', 'make -s demo', 'scene.sh', COUNTED, needs='build/linux/stamp'),
+        driver('demo', 'make -s demo', 'demo_guest.sh', COUNTED, needs='build/linux/stamp'),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
-               'build/judge'),
-        driver('newest/demo', 'make -s demo', 'scene.sh', COUNTED, ('newest',),
+               'build/checker'),
+        driver('newest/demo', 'make -s demo', 'demo_guest.sh', COUNTED, ('newest',),
                'build/linux/stamp'),
-        driver('figures', 'make -s figures SECONDS_EACH=0.2', 'figures.sh', COUNTED),
-        driver('vm/witness', 'selftests/vm/test_witness.sh', '', PARALLEL),
+        driver('bench', 'make -s bench SECONDS_EACH=0.2',
+               Path('selftests/bench/run.sh').read_text(), COUNTED),
+        driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
         make('arm64/tests', 'test-arm64',
@@ -209,17 +218,17 @@ def driver_tests():
     ])
 
 
-def debug_guest(kernel, name, run, limit, files='', judged=False, **settings):
+def debug_guest(kernel, name, run, limit, files='', checked=False, **settings):
     """A guest whose kernel looks for faults. vmrun.sh knows how to emulate these."""
     poll = 2000 if kernel == 'kasan' else 500
     command = 'selftests/vm/vmrun.sh'
-    if judged:
-        command += f' && selftests/judge-py/kept.sh build/judge build/vm/{kernel}-{name}.out'
+    if checked:
+        command += f' && selftests/checker/guest_histories.sh build/checker build/vm/{kernel}-{name}.out'
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug build/readme.py {files}', **settings,
            'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
                   f'bash /root/debug/guest.sh {run}'}
-    needs = f'build/{kernel}/gsock.ko lib tools selftests bench build/judge'
+    needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
     if kernel == 'kasan':
         needs += ' build/kasan/failsite/failsite.ko build/kasan/sites'
     return Test(f'{kernel}/{name}', command, needs, env, limit=limit + 900,
@@ -231,16 +240,16 @@ def debug_tests():
     scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
     return [
         debug_guest('kasan', 'scripts', ' '.join([run] + scripts), 5400,
-                    'build/kasan/failsite/nolockdep.ko', judged=True),
+                    'build/kasan/failsite/nolockdep.ko', checked=True),
         # Each allocation of the module fails once.
         debug_guest('kasan', 'walk',
-                    'bash /root/debug/walk.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
+                    'bash /root/debug/fail_alloc.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
                     'build/kasan/failsite/failsite.ko build/kasan/sites', VMSCARCE='1'),
-        # This guest has lockdep. The KCSAN kernel cannot run test_pieces.sh.
-        debug_guest('kasan', 'bearer', f'{run} group_api test_bearer.sh test_pieces.sh', 3600),
-        make('kasan/random', 'check-random', 'build/kasan/gsock.ko build/bin/group_random lib tools',
+        # This guest has lockdep. The KCSAN kernel cannot run test_mem_fragmented.sh.
+        debug_guest('kasan', 'bearer', f'{run} api_socket test_bearer.sh test_mem_fragmented.sh', 3600),
+        make('kasan/random', 'check-random', 'build/kasan/gsock.ko build/bin/fuzz_syscalls lib tools',
              limit=13000),
-        debug_guest('kcsan', 'scripts', run, 5400, judged=True),
+        debug_guest('kcsan', 'scripts', run, 5400, checked=True),
     ]
 
 
@@ -249,13 +258,13 @@ def tests():
     table += [smoke_tests(k, SMOKE) for k in OTHERS]
     table += host_tests()
     table.append(guest(MAIN, 'full-volume',
-                       'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_hostile.sh',
+                       'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_fuzz.sh',
                        COUNTED, extended=True))
     for kernel in OTHERS:
         table += extended(kernel_tests(kernel))
-    table += extended(smoke_tests(k, ('group_api', 'test_cluster')) for k in REALTIME_KERNELS)
+    table += extended(smoke_tests(k, ('api_socket', 'test_cluster')) for k in REALTIME_KERNELS)
     table += extended(Test(f'{k}/build', 'true', f'build/{k}/gsock.ko') for k in CONFIGURATIONS)
-    long = Test('long', 'make -s check-long', 'module-tests lib tools selftests bench build/judge ' +
+    long = Test('long', 'make -s check-long', 'module-tests lib tools selftests build/checker ' +
                 ' '.join(f'build/{k}/int3/stale_int3.ko' for k in ('6.1', '6.12')),
                 limit=15000, realtime=True)
     return table + extended([long] + debug_tests())

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# make demo: three nodes in one guest, three files sent at once. See scene.sh.
+# make demo: three nodes in one guest, three files sent at once. See demo_guest.sh.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 texts=build/demo
@@ -17,5 +17,5 @@ cat $linux/Documentation/{virt/kvm/api.rst,networking/ip-sysctl.rst} \
 
 # The guest's clock counts its instructions (VMICOUNT), so nothing in it is late
 # because this machine is busy.
-exec make -s vm VMTESTS=build/bin/member RUN='bash /root/scene.sh' VMTIMEOUT="${VMTIMEOUT:-290}" \
-	VMICOUNT=2 VMSMP=1 VMNAME=demo VMFILES="selftests/demo/scene.sh $texts/licences.txt $texts/kernel.txt $texts/kvm.txt"
+exec make -s vm VMTESTS=build/bin/member RUN='bash /root/demo_guest.sh' VMTIMEOUT="${VMTIMEOUT:-290}" \
+	VMICOUNT=2 VMSMP=1 VMNAME=demo VMFILES="selftests/demo/demo_guest.sh $texts/licences.txt $texts/kernel.txt $texts/kvm.txt"

@@ -10,7 +10,7 @@
 # that earlier runs have left in DIR/corpus. An input that fails is saved as
 # DIR/FUZZER-crash-*; give it to DIR/fuzz_FUZZER as its argument to see it again.
 set -u
-# shellcheck source=selftests/tap.sh
+# shellcheck source=selftests/lib/tap.sh
 . "$(dirname "$0")/../tap.sh"
 dir=$1
 seconds=${2:-}

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Runs tests of the guest, one after the other: run.sh [NAME...]
-# Without a name it runs group_api and all scripts. Prints the TAP of each between
+# Without a name it runs api_socket and all scripts. Prints the TAP of each between
 # two marks, which selftests/check.py reads, and fails if one of them has failed.
 status=0
 cd /selftests/net || exit
@@ -14,7 +14,7 @@ busy() {
 	ticks=$((user + nice + system + irq + softirq))
 }
 
-[ $# -gt 0 ] || set -- group_api test_*.sh
+[ $# -gt 0 ] || set -- api_socket test_*.sh
 for t in "$@"; do
 	busy
 	began=$SECONDS before=$ticks rc=0

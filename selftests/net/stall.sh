@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # stall.sh ICOUNT [full | WORKLOAD:SIZE[:alone]...]: no workload of a user keeps
-# softirqs off for more than 5 million instructions; see group_stall.c. For a guest
+# softirqs off for more than 5 million instructions; see stall_workload.c. For a guest
 # with VMICOUNT=ICOUNT VMSMP=1 VMAPPEND=preempt=full. With "full" the workloads are
 # as large as the default limits allow, or as emulation does in a minute, and changes
 # of the node view are measured, too. Prints TAP.
@@ -27,7 +27,7 @@ esac
 workload() {
 	local node=1 SENDER=n2
 	[ -z "$3" ] || node=3 SENDER=n3
-	in_node $node group_stall "$1" "$2" 2>&1 | sed 's/^/# /'
+	in_node $node stall_workload "$1" "$2" 2>&1 | sed 's/^/# /'
 	ok "$1 with $2${3:+, $3}" "${PIPESTATUS[0]}"
 }
 
@@ -36,7 +36,7 @@ workload() {
 nodes() {
 	local i THEN='echo ready; until [ -e /tmp/over ]; do sleep 1; done'
 	for i in 1 2; do
-		in_node $i group_stall groups "$1" >/tmp/nodes$i &
+		in_node $i stall_workload groups "$1" >/tmp/nodes$i &
 		wait_for 60 grep -q ready /tmp/nodes$i
 	done
 	grep -q ready /tmp/nodes1 && grep -q ready /tmp/nodes2 &&

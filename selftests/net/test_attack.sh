@@ -12,10 +12,10 @@ tmp=$(mktemp -d)
 ms=${ATTACK_MS:-2000}
 
 as() { setpriv --reuid "$1" --regid "$1" --clear-groups "${@:2}"; }
-pace() { as 1001 group_pace "$1" "$ms"; }
+pace() { as 1001 pingpong "$1" "$ms"; }
 
 begin() {
-	as 1002 group_attack 4 >"$tmp/attack" 2>&1 &
+	as 1002 hostile_user 4 >"$tmp/attack" 2>&1 &
 	wait_for 60 grep -q busy "$tmp/attack"
 }
 
@@ -42,9 +42,9 @@ end reader writer
 check 'a program joins groups until it is refused' begin
 check 'the group of another user keeps 0.9 of its messages' compare
 echo "# $before messages a second alone, $after under attack"
-check 'another user can make a group' as 1003 group_pace new 1
+check 'another user can make a group' as 1003 pingpong new 1
 # shellcheck disable=SC2046
-kill -9 $(pidof group_attack)
+kill -9 $(pidof hostile_user)
 wait 2>/dev/null
 check 'all that is left of it goes' wait_for 60 sh -c \
 	'! gsockctl group show | grep -q attack'

@@ -107,9 +107,9 @@ start() {
 	for i in $nodes; do
 		members=$((members + 1))
 		[ "$i" = 1 ] ||
-			ip netns exec "n$i" pump recv "$name" >"$tmp/recv$i" 2>&1 &
+			ip netns exec "n$i" bench_throughput recv "$name" >"$tmp/recv$i" 2>&1 &
 	done
-	ip netns exec n1 timeout $((limit + 10)) pump send "$name" "$1" \
+	ip netns exec n1 timeout $((limit + 10)) bench_throughput send "$name" "$1" \
 		$limit $members "${2:-0}" >"$tmp/send" 2>&1 &
 	sender=$!
 }
@@ -137,7 +137,7 @@ flows() {
 stop() {
 	kill "$sender"
 	wait "$sender"
-	finish "$(sed -n 's/^pump: sent \([0-9]*\) .*/\1/p' "$tmp/send")" &&
+	finish "$(sed -n 's/^bench_throughput: sent \([0-9]*\) .*/\1/p' "$tmp/send")" &&
 		[ "$1" = 0 ]
 }
 
@@ -388,14 +388,14 @@ unused() {
 test_unload() {
 	net_up
 	cluster 4
-	ip netns exec n2 pump recv idle >"$tmp/err" 2>&1 &
+	ip netns exec n2 bench_throughput recv idle >"$tmp/err" 2>&1 &
 	wait_for 10 in_use
 	not rmmod gsock 2>"$tmp/err"
 	result $? 'the module cannot be unloaded while a socket is open'
 	kill $!
 	wait_for 10 unused
 	result $? 'the module is not in use when that program has been killed'
-	ip netns exec n1 pump udpsend 7018 100 3 10.0.0.2 10.0.0.3 >"$tmp/send" &
+	ip netns exec n1 bench_throughput udpsend 7018 100 3 10.0.0.2 10.0.0.3 >"$tmp/send" &
 	wait_for 5 rmmod gsock 2>"$tmp/err"
 	result $? 'the module can be unloaded while its bearers get datagrams'
 	wait

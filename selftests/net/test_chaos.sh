@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Random faults for CHAOS_SECONDS (60), in rounds of at most CHAOS_ROUND seconds
-# (60). After each round all nodes must get into one view again, and a judge
+# (60). After each round all nodes must get into one view again, and a checker
 # reads what the members saw. Prints TAP.
 # CHAOS_SEED (1) is the seed of the first round; the next rounds have the next
 # numbers. CHAOS_ORDERS: the order levels of messages. CHAOS_KEEP=1 keeps the
@@ -10,8 +10,8 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-# shellcheck source=selftests/net/chaos.sh
-. "$(dirname "$0")/chaos.sh"
+# shellcheck source=selftests/net/lib/chaos.sh
+. "$(dirname "$0")/lib/chaos.sh"
 total=${CHAOS_SECONDS:-60}
 round=${CHAOS_ROUND:-60}
 seed=${CHAOS_SEED:-1}
@@ -49,8 +49,8 @@ healed() {
 
 no_errors() { [ ! -s "$dir/errors" ] || { cat "$dir/errors"; false; }; }
 
-judged() {
-	judge "$dir/history" && return
+checked() {
+	checker "$dir/history" && return
 	[ -n "${CHAOS_KEEP-}" ] || keep "$dir/history"
 	false
 }
@@ -78,7 +78,7 @@ one_round() { # one_round SECONDS
 	[ -z "${CHAOS_VERBOSE-}" ] || sed 's/^/# /' "$dir/healing"
 	cat "$dir"/*.log >"$dir/history"
 	[ -z "${CHAOS_KEEP-}" ] || keep "$dir/history"
-	check "seed $seed: the judge finds nothing wrong" judged
+	check "seed $seed: the checker finds nothing wrong" checked
 	rm -rf "$dir"
 }
 

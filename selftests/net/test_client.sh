@@ -10,7 +10,7 @@ logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
 check 'five nodes form a cluster' nodes_up 5
-calls() { in_node 1 group_client; }
+calls() { in_node 1 api_client; }
 check 'connect and its errors' calls
 
 present() { in_node 1 grep -qx "$2" "/sys/class/group/$1/members"; }
@@ -31,10 +31,10 @@ listed() {
 busy() { [ "$(wc -l <"$logs/$1")" -gt "$2" ]; }
 away() {
 	local had
-	ip netns exec n1 group_map serve away >"$logs/there" 2>&1 &
+	ip netns exec n1 map_member serve away >"$logs/there" 2>&1 &
 	pid[there]=$!
 	wait_for 10 present away 1 || return
-	ip netns exec n5 group_map use away 300 >"$logs/away" 2>"$logs/away.err" &
+	ip netns exec n5 map_member use away 300 >"$logs/away" 2>"$logs/away.err" &
 	pid[away]=$!
 	wait_for 10 busy away 5 || return
 	link_cut 5
@@ -49,7 +49,7 @@ end away there
 serve() {
 	local i
 	for i in 1 2 3; do
-		ip netns exec "n$i" group_map serve map >"$logs/serve$i" 2>&1 &
+		ip netns exec "n$i" map_member serve map >"$logs/serve$i" 2>&1 &
 		pid[serve$i]=$!
 	done
 	wait_for 10 present map 3
@@ -58,7 +58,7 @@ check 'three members keep a map' serve
 
 # use NODE NAME: a client that works for 12 seconds.
 use() {
-	ip netns exec "n$1" group_map use map $((12 * scale)) \
+	ip netns exec "n$1" map_member use map $((12 * scale)) \
 		>"$logs/$2" 2>"$logs/$2.err" &
 	pid[$2]=$!
 }
@@ -90,7 +90,7 @@ done_all() {
 	done
 }
 check 'all clients are answered to the end' done_all
-linear() { python3 /selftests/net/linear.py "$@"; }
+linear() { python3 /selftests/net/helpers/linearizable.py "$@"; }
 # A read that returns what another write has replaced before.
 old() {
 	printf '%s\n' '1 2 w 0 5' '3 4 w 0 6' '5 6 r 0 5' >"$logs/old"
@@ -103,7 +103,7 @@ if command -v python3 >/dev/null; then
 fi
 
 reset() {
-	ip netns exec n5 group_map use map 100 >"$logs/e" 2>"$logs/e.err" &
+	ip netns exec n5 map_member use map 100 >"$logs/e" 2>"$logs/e.err" &
 	pid[e]=$!
 	wait_for 10 busy e 5 || return
 	end serve1 serve3

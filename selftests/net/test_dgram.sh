@@ -9,7 +9,7 @@ set -u
 logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
-group_dgram
+api_dgram
 ok 'nobody waits for readers, and each knows what it has missed' $?
 
 check 'two nodes form a cluster' nodes_up 2
@@ -30,9 +30,9 @@ end pulse1 pulse2
 
 # Members that both begin in the same view miss no message at its start.
 flow() {
-	ip netns exec n2 group_dgram read "$1" 2000 >"$logs/$1" 2>&1 &
+	ip netns exec n2 api_dgram read "$1" 2000 >"$logs/$1" 2>&1 &
 	pid[read]=$!
-	in_node 1 group_dgram send "$1" 2000 && wait "${pid[read]}"
+	in_node 1 api_dgram send "$1" 2000 && wait "${pid[read]}"
 }
 whole() { flow whole && grep -q 'missed 0 ' "$logs/whole"; }
 check 'all messages arrive where none gets lost' whole
@@ -50,15 +50,15 @@ flood() {
 	local before
 	in_node 1 tc qdisc add dev eth0 root tbf rate 10mbit burst 10k \
 		limit 300k || return
-	ip netns exec n2 group_dgram read flood 100000000 >/dev/null 2>&1 &
+	ip netns exec n2 api_dgram read flood 100000000 >/dev/null 2>&1 &
 	pid[sink]=$!
 	before=$(counter 2 suspicions)
-	ip netns exec n1 group_dgram flood flood 5000 >"$logs/flood" 2>&1 &
+	ip netns exec n1 api_dgram flood flood 5000 >"$logs/flood" 2>&1 &
 	pid[flood]=$!
-	ip netns exec n2 group_flood read beside &
+	ip netns exec n2 flood_member read beside &
 	pid[beside]=$!
 	wait_for 10 in_node 2 grep -qx 1 /sys/class/group/beside/members || return
-	in_node 1 group_flood turns beside 200 1000 >"$logs/beside" &&
+	in_node 1 flood_member turns beside 200 1000 >"$logs/beside" &&
 		kill -0 "${pid[flood]}" && wait "${pid[flood]}" &&
 		grep -qx 'sent 200' "$logs/beside" &&
 		[ "$(counter 2 suspicions)" = "$before" ] &&

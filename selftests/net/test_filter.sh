@@ -9,9 +9,9 @@ news=$(mktemp)
 explain() { cat "$news"; }
 
 check 'two nodes form a cluster' nodes_up 2
-here() { in_node 1 group_filter; }
+here() { in_node 1 api_filter; }
 check 'filters drop messages of the same node' here
-there() { SENDER=n2 in_node 1 group_filter; }
+there() { SENDER=n2 in_node 1 api_filter; }
 check 'filters drop messages of another node' there
 counted() {
 	[ "$(in_node 1 cat /sys/class/group/%node/counters/msg_filtered)" -gt 0 ]

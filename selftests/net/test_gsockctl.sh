@@ -7,7 +7,7 @@ set -u
 if [ "${1:-}" != inside ] && [ "${1:-}" != cut ]; then
 	ip netns add ctl || exit 1
 	ip netns exec ctl ip link set lo up
-	ip netns exec ctl gsock_lib
+	ip netns exec ctl api_libgsock
 	status=$?
 	ip netns exec ctl bash "$0" inside || status=1
 	ip netns del ctl

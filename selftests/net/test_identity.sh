@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
-check 'labels and identities on one node' group_identity
+check 'labels and identities on one node' api_identity
 
 # start N LABEL: the example of man 7 group.
 start() {

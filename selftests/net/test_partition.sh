@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # Partitions, bad cables, and nodes that flap or restart. Checks which nodes go
 # on and which are suspended, and that all are in one view again soon. The name
-# of each check begins with that of its scene in the simulator
-# (selftests/sim/sim_scene.c). Prints TAP.
+# of each check begins with that of its scenario in the simulator
+# (selftests/sim/scenarios/basic.c). Prints TAP.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -145,9 +145,9 @@ explain() {
 	done
 }
 
-# scene NAME COMMAND...: a check. If it fails all links are repaired for the
+# scenario NAME COMMAND...: a check. If it fails all links are repaired for the
 # next one.
-scene() {
+scenario() {
 	local i was=$fails
 	check "$@"
 	[ "$fails" != "$was" ] || return
@@ -195,7 +195,7 @@ bad_cable() {
 	both_ways lose 2 4 && left_out 4 "$was" && flows 1 1 2 3 5 &&
 		both_ways keep 2 4 && all_back
 }
-scene 'bad-cable: of two that do not reach each other the junior is left out' \
+scenario 'bad-cable: of two that do not reach each other the junior is left out' \
 	bad_cable
 
 asymmetric() {
@@ -203,7 +203,7 @@ asymmetric() {
 	was=$(ballots 1 2 4 5)
 	lose 2 3 && left_out 3 "$was" && keep 2 3 && all_back
 }
-scene 'asymmetric: the junior is left out, too, when one direction is lost' \
+scenario 'asymmetric: the junior is left out, too, when one direction is lost' \
 	asymmetric
 
 # Node 1 is the most senior one, and does not reach nodes 2 and 3. It is left
@@ -214,7 +214,7 @@ bad_senior() {
 	both_ways lose 1 '2 3' && left_out 1 "$was" &&
 		both_ways keep 1 '2 3' && all_back
 }
-scene 'bad-senior: a senior node that does not hear two others is left out' \
+scenario 'bad-senior: a senior node that does not hear two others is left out' \
 	bad_senior
 
 # Of each two neighbours in a ring one does not hear the other, so no three
@@ -234,7 +234,7 @@ p3_one_way() {
 	keep 1 2 2 3 3 4 4 5 5 1 || return
 	all_back
 }
-scene 'p3-one-way: no node goes on where no three hear each other' p3_one_way
+scenario 'p3-one-way: no node goes on where no three hear each other' p3_one_way
 
 # Only node 1 hears node 5. Node 5 is left out, and no other one.
 p7_drop() {
@@ -244,7 +244,7 @@ p7_drop() {
 	lose 5 '2 3 4' && left_out 5 "$was" && [ "$(outs 1 2 3 4)" = "$out" ] &&
 		keep 5 '2 3 4' && all_back
 }
-scene 'p7-drop: only the node that three others do not hear is left out' p7_drop
+scenario 'p7-drop: only the node that three others do not hear is left out' p7_drop
 
 # Node 5 comes and goes until it takes more than 4 s to let it in, since it has
 # to wait longer each time. Without that rule it takes about a second, and more
@@ -266,7 +266,7 @@ flapping() {
 	done
 	flows 2 2 3 4 && [ "$(outs 1 2 3 4)" = "$out" ]
 }
-scene 'flapping: a node that comes and goes has to wait, the others do not' \
+scenario 'flapping: a node that comes and goes has to wait, the others do not' \
 	flapping
 
 # ---- five nodes: parts ----
@@ -300,7 +300,7 @@ p5_merge() {
 		wait_for 10 one_last_view 1 2 3 4 5 &&
 		[ $(($(count 1 '^view') - n)) -le 2 ] && flows 5 1 2 3 4 5
 }
-scene 'p5-merge: two of five are suspended, and come back together' p5_merge
+scenario 'p5-merge: two of five are suspended, and come back together' p5_merge
 
 p14_merge() {
 	local i
@@ -312,7 +312,7 @@ p14_merge() {
 	for i in 1 2 3 4 5; do has "$i" '^resumed' || return; done
 	flows 2 1 2 3 4 5
 }
-scene 'p14-merge: three parts without a quorum form one view again' p14_merge
+scenario 'p14-merge: three parts without a quorum form one view again' p14_merge
 
 all_apart() {
 	local i
@@ -321,7 +321,7 @@ all_apart() {
 	link_heal 1 2 3 4 5
 	all_back && flows 3 1 2 3 4 5
 }
-scene 'all-apart: five single nodes are suspended, and form one view again' \
+scenario 'all-apart: five single nodes are suspended, and form one view again' \
 	all_apart
 
 # ---- five nodes: each part goes on by itself ----
@@ -345,7 +345,7 @@ none_split() {
 		has 5 ' left .*1/[0-9]* (node down)' &&
 		has 1 ' left .*5/[0-9]* (node down)'
 }
-scene 'none-split: both parts go on, each by itself' none_split
+scenario 'none-split: both parts go on, each by itself' none_split
 
 # Only nodes 1 and 4 hear each other, one of each part. Neither part can take in
 # the node of the other.
@@ -357,7 +357,7 @@ none_bridge() {
 	stays 3 states normal 1 2 3 4 5 &&
 		[ "$(epoch 1)" = "$a" ] && [ "$(epoch 4)" = "$b" ]
 }
-scene 'none-bridge: parts do not merge when one node of each hears the other' \
+scenario 'none-bridge: parts do not merge when one node of each hears the other' \
 	none_bridge
 none_merge() {
 	local out
@@ -365,7 +365,7 @@ none_merge() {
 	both_ways keep 1 5 '2 3' '4 5' && all_back &&
 		[ "$(outs 1 2 3)" = "$out" ] && flows 4 1 2 3 4 5
 }
-scene 'none-split: the smaller part joins the larger one' none_merge
+scenario 'none-split: the smaller part joins the larger one' none_merge
 check 'policy primary: a quorum is needed again' partition primary yes
 for i in 1 2 3 4 5; do end "m$i"; done
 
@@ -393,7 +393,7 @@ p4_reform() {
 	for i in 1 2 3; do tc -n "n$i" qdisc del dev eth0 root || return; done
 	boot 4 5 && boot 5 5 && wait_for 60 all_in_view 5 1 2 3 4 5
 }
-scene 'p4-reform: three go on when two die at once, though packets are lost' \
+scenario 'p4-reform: three go on when two die at once, though packets are lost' \
 	p4_reform
 
 # tries BALLOTS NODE...: these nodes have begun more than BALLOTS. The next
@@ -424,7 +424,7 @@ p6_join_crash() {
 	done
 	flows 1 1 2 3
 }
-scene 'p6-join-crash: the others go on when a newcomer dies' p6_join_crash
+scenario 'p6-join-crash: the others go on when a newcomer dies' p6_join_crash
 
 total_failure() {
 	local i

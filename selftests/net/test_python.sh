@@ -6,4 +6,4 @@ if ! command -v python3 >/dev/null; then
 	echo 1..1
 	exit
 fi
-exec python3 /selftests/net/gsock_py.py
+exec python3 /selftests/net/api/python.py

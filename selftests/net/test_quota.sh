@@ -10,7 +10,7 @@ old=$(cat $limit)
 
 check 'two nodes form a cluster' nodes_up 2
 echo 12288 >$limit
-group_quota
+api_quota
 ok 'no user pins more memory than its limit' $?
 
 as_user() { in_node 1 setpriv --reuid 1000 --regid 1000 --clear-groups "$@" 2>&1; }
@@ -20,7 +20,7 @@ refused() {
 }
 check 'gsockctl names the limits when a join is refused' refused
 echo "$old" >$limit
-group_starve
+api_fairness
 ok 'no user starves the others of a node' $?
 
 # Without a quorum no line can be sent.

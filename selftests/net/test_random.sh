@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# test_random.sh [SEED ROUNDS MS]: random system calls, see group_random.c. Prints TAP.
+# test_random.sh [SEED ROUNDS MS]: random system calls, see fuzz_syscalls.c. Prints TAP.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 # Guests that take every call trace for trouble get no failing allocations.
 [ $# -gt 0 ] || export RANDOM_NO_FAULTS=1
-group_random "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
+fuzz_syscalls "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
 ok 'random calls, as root and in a user namespace, with unloading under traffic' $?
 trouble() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
 check 'the kernel reports no trouble' trouble

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs the programs that README.md shows; selftests/readme.sh has taken them
+# Runs the programs that README.md shows; selftests/lib/extract_examples.sh has taken them
 # from there.
 set -u
 # shellcheck source=selftests/net/lib.sh

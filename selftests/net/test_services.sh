@@ -78,7 +78,7 @@ lives() {
 }
 check 'map: it is there as long as one member lives' lives
 
-# client NODE: sets and gets a key until told to stop; prints lines for linear.py.
+# client NODE: sets and gets a key until told to stop; prints lines for linearizable.py.
 client() {
 	local began n=$(($1 * 100000)) value
 	until [ -e "$dir/enough" ]; do
@@ -104,7 +104,7 @@ replaced() {
 		with 2 m2 map values && goes_on && end m1 && goes_on || return
 	touch "$dir/enough"
 	wait "${pid[c1]}" && wait "${pid[c2]}" &&
-		python3 /selftests/net/linear.py "$dir"/c[12].log
+		python3 /selftests/net/helpers/linearizable.py "$dir"/c[12].log
 }
 check 'map: the histories of its clients are linearizable' replaced
 end m2

@@ -6,6 +6,6 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-group_splice
+api_splice
 ok 'a local sender cannot change what the module has received' $?
 finish

@@ -68,12 +68,12 @@ none_waits() {
 # ---- requests that have to wait ----
 
 # Prints how many of 300 requests to generic netlink had to sleep.
-slept() { group_requests wait 300; }
+slept() { netlink_hog wait 300; }
 
 hogs() {
 	local i
 	for i in 1 2 3 4; do
-		$nobody sh -c 'ip link set lo up; exec group_requests hog' \
+		$nobody sh -c 'ip link set lo up; exec netlink_hog hog' \
 			>"$tmp/hog$i" 2>&1 &
 	done
 	for i in 1 2 3 4; do
@@ -144,7 +144,7 @@ tenant_pays() {
 		OWNER=$! link_up 2 && node_config 1 2 && node_config 2 2 &&
 		wait_for 20 all_in_view 2 1 2 || return
 	before=$(cat $cgroup/memory.current)
-	in_node 1 setpriv --reuid 1002 group_attack 3 >/dev/null 2>&1 &
+	in_node 1 setpriv --reuid 1002 hostile_user 3 >/dev/null 2>&1 &
 	disown
 	wait_for 30 has_paid $((before + 400 * 1024)) && return
 	echo "$before bytes before, $(cat $cgroup/memory.current) now"
@@ -156,7 +156,7 @@ tenant_pays() {
 # One worker of the kernel ends all namespaces. If it hangs, none of them ends any more.
 littered() {
 	bridge_up && link_up 1 || return
-	ip netns exec n1 group_litter >"$tmp/litter" &
+	ip netns exec n1 backlog_member >"$tmp/litter" &
 	pid[litter]=$!
 	wait_for 60 grep -q ready "$tmp/litter" && ip netns del n1 || return
 	end litter

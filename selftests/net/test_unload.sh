@@ -15,10 +15,10 @@ members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }
 # begin as soon as it has a reader, so it is stopped until the qdisc is there.
 hold_packets() {
 	nodes_up 2 && patience 1 10000 && patience 2 10000 || return
-	ip netns exec n1 group_dgram send late 50 >/dev/null &
+	ip netns exec n1 api_dgram send late 50 >/dev/null &
 	pid[sender]=$!
 	wait_for 10 members 1 && kill -STOP "${pid[sender]}" || return
-	ip netns exec n2 group_dgram read late 50 >/dev/null &
+	ip netns exec n2 api_dgram read late 50 >/dev/null &
 	pid[reader]=$!
 	wait_for 10 members 2 &&
 		in_node 1 tc qdisc add dev eth0 root netem delay 200s &&

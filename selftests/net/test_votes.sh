@@ -107,13 +107,13 @@ check 'the bearer is ready when the check is done' \
 	wait_for 20 says '^fd00::51 .* ready$' 1 bearer show
 for i in 1 2; do ip netns del n$i; done
 
-# Nodes are found just while the bearer is removed: found_late.c.
+# Nodes are found just while the bearer is removed: discovery_race.c.
 late() {
 	link_up 1 && link_up 2 || return
-	ip netns exec n2 found_late hello &
+	ip netns exec n2 discovery_race hello &
 	pid[hello]=$!
 	in_node 1 gsockctl bearer add 10.0.0.1 discover on &&
-		in_node 1 found_late swap 10.0.0.1 fd00::1 10
+		in_node 1 discovery_race swap 10.0.0.1 fd00::1 10
 }
 check 'peers that a bearer finds while it is removed are removed, too' late
 end hello

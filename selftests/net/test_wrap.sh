@@ -5,7 +5,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-check 'ports and query numbers wrap, and skip those in use' group_wrap
+check 'ports and query numbers wrap, and skip those in use' api_wraparound
 
 # Two peers that got the same number would have one vote together.
 own_votes() {

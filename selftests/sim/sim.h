@@ -31,7 +31,7 @@ enum {
 struct sim_host;
 struct sim_member;
 
-/* State transfer of a socket's program, see sim_copy.c. */
+/* State transfer of a socket's program, see check/xfer.c. */
 struct sim_copy {
 	u8 share;		/* GPE_SHARE_* */
 	bool has;
@@ -81,7 +81,7 @@ struct sim_host {
 };
 
 /*
- * The clock that the engine of a node sees, see sim_time.c. It shows @shows at
+ * The clock that the engine of a node sees, see clock.c. It shows @shows at
  * the simulated time @at, and runs from there. While @at is in the future, the
  * clock stands still.
  */
@@ -128,15 +128,15 @@ struct sim_node {
 	struct sim_host *host;
 	struct sim_sock *sock;
 	u32 next_port;
-	/* For sim_chain.c: its epoch, 0 if it has none that could go on. */
+	/* For check/primary.c: its epoch, 0 if it has none that could go on. */
 	u64 chain_epoch;
 	u64 chain_inc;
-	/* For sim_lease.c: the epoch that others have left without this node,
+	/* For check/lease.c: the epoch that others have left without this node,
 	 * and when.
 	 */
 	u64 over_epoch;
 	u64 over_at;
-	/* For sim_pause.c. */
+	/* For check/pause.c. */
 	u64 ran_at;
 	u64 woke_at;		/* 0: it may still be in its epoch */
 	u64 answered;
@@ -276,7 +276,7 @@ struct sim {
 
 extern struct sim S;
 
-/* sim_main.c */
+/* main.c */
 u32 sim_rand(u32 below);
 bool sim_chance(u32 per_mille);
 u32 sim_draw(u64 *rng, u32 below);
@@ -321,16 +321,16 @@ struct sim_case {
 	const struct sim_scene *scene;
 };
 
-/* sim_shrink.c */
+/* shrink.c */
 void sim_watch(void);
 bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c);
 void sim_shrink(const struct sim_case *bad);
 
-/* sim_run.c: runs a seed */
+/* run.c: runs a seed */
 void sim_seed(const struct sim_case *c);
 void sim_run(u64 until);
 
-/* sim_net.c: events in the order of time, and the network */
+/* network.c: events in the order of time, and the network */
 enum sim_ev_type {
 	SIM_EV_PACKET,
 	SIM_EV_TICK,
@@ -351,7 +351,7 @@ u32 sim_path(u32 to, u32 way);
 u32 sim_behind(u32 path);
 u32 sim_way(u32 path);
 
-/* sim_time.c: the clocks of nodes */
+/* clock.c: the clocks of nodes */
 u64 sim_clock(const struct sim_node *n);
 u64 sim_wall(const struct sim_node *n);
 u64 sim_when(const struct sim_node *n, u64 shows);
@@ -360,7 +360,7 @@ void sim_clock_jump(struct sim_node *n, u64 ns);
 void sim_clock_stop(struct sim_node *n, u64 until);
 void sim_clock_go(struct sim_node *n);
 
-/* sim_node.c: hosts of the engine */
+/* host.c: hosts of the engine */
 void sim_node_start(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
@@ -372,7 +372,7 @@ void sim_node_peer(struct sim_node *n, u32 to, bool there);
 const char *sim_node_busy(const struct sim_node *n);
 void sim_sock_free(struct sim_sock *s);
 
-/* sim_work.c: programs */
+/* workload.c: programs */
 const u8 *sim_bytes(u64 id);
 void sim_work(struct sim_node *n, u32 start);
 void sim_wake(struct sim_node *n);
@@ -381,7 +381,7 @@ void sim_retry(struct sim_sock *s);
 u64 sim_copy_id(const struct sim_sock *s, u64 id);
 void sim_read(struct sim_node *n, bool all);
 
-/* sim_fault.c */
+/* faults.c */
 u32 sim_alive(void);
 u32 sim_there(void);
 void sim_fault(void);
@@ -389,7 +389,7 @@ void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
 
 /*
- * sim_bound.c: limits of time after the last fault, of memory, and of steps in
+ * check/bounds.c: limits of time after the last fault, of memory, and of steps in
  * a row
  */
 void sim_bound_look(struct sim_node *n, const struct gpe_node_info *info);
@@ -397,33 +397,33 @@ u64 sim_bound(void);
 void sim_bound_quiet(struct sim_node *n);
 u32 sim_bound_rounds(void);
 
-/* sim_hash.c */
+/* hash.c */
 void sim_hash(const struct sim_node *n, const struct gpe_event *ev,
 	      const struct gpe_out *out);
 
-/* sim_corpus.c */
+/* corpus.c */
 bool sim_corpus_to(const char *dir);
 void sim_corpus(const struct sim_node *n, const struct gpe_event *ev);
 
-/* sim_stall.c */
+/* pause_study.c */
 int sim_pauses(void);
 
-/* sim_replay.c */
+/* replay.c */
 int sim_replay(const char *path);
 
-/* sim_pause.c */
+/* check/pause.c */
 void pause_epoch(u64 epoch);
 void pause_ran(struct sim_node *n);
 void pause_heard(struct sim_node *n, u32 path, u64 sent);
 void pause_acts(struct sim_node *n, const char *what);
 
-/* sim_lease.c */
+/* check/lease.c */
 void lease_sent(u64 id);
 void lease_epoch(const struct gpe_node_info *info);
 void lease_total(const struct sim_node *n, u64 id);
 
 /*
- * sim_lossy.c: a message is about to be sent, was sent, and is read by a program
+ * check/lossy.c: a message is about to be sent, was sent, and is read by a program
  * that is in @view.
  */
 void lossy_send(const struct sim_sock *s, u64 id);
@@ -431,7 +431,7 @@ void lossy_sent(u64 id, const struct gpe_ev_submit *sub);
 void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 	       const struct gpe_vid *view);
 
-/* sim_copy.c */
+/* check/xfer.c */
 void copy_reset(void);
 bool copy_group(u32 group);
 void copy_join(struct sim_sock *s, struct gpe_ev_join *join);
@@ -441,13 +441,13 @@ void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec);
 void copy_work(struct sim_node *n);
 bool copy_due(const struct sim_sock *s);
 
-/* sim_chain.c */
+/* check/primary.c */
 void chain_reset(void);
 void chain_look(struct sim_node *n, const struct gpe_node_info *info);
 bool chain_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
 		  u64 mask);
 
-/* sim_check.c: what the judge is told */
+/* check/observe.c: what the judge is told */
 void check_init(void);
 void check_free(void);
 struct sim_member *check_join(const struct sim_sock *s);

@@ -4,8 +4,8 @@
 # a seed that fails. $1: sim, $2: sim-faults. Prints TAP.
 set -u
 sim=$1 faults=$2
-# shellcheck source=selftests/tap.sh
-. selftests/tap.sh
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
 
 # refused PATTERN ARGUMENT...: sim refuses these arguments with such a message,
 # and runs nothing
@@ -24,7 +24,7 @@ refused '--nodes wants a number from 2 to 64, not "65"' --nodes 65
 refused '--groups wants a number from 1 to 200, not "0"' --groups 0
 refused '--groups wants a number from 1 to 200, not "201"' --groups 201
 refused '--procs wants a number from 1 to 64, not "65"' --procs 65
-refused '--seconds does not go with --scene; what does' --seconds 1 --scene deaf
+refused '--seconds does not go with --scenario; what does' --seconds 1 --scenario deaf
 refused '--seeds wants a number from 1 to 10*, not "0"' --seeds 0
 refused '--seeds wants a number .* not "-1"' --seeds -1
 refused '--seeds wants a number .* not "5x"' --seeds 5x
@@ -32,23 +32,23 @@ refused '--seeds wants a number .* not ""' --seeds ''
 refused '--first wants a number from 1 to 10*, not "0"' --first 0
 refused '--first wants a number .* not "99999999999999999999"' \
 	--first 99999999999999999999
-refused '--scene: no such scene: moon; there are' --scene moon
+refused '--scenario: no such scenario: moon; there are' --scenario moon
 refused 'there are --seeds .* --replay --hash$' --moon
 refused 'there are --seeds .* --replay --hash$' --seeds
 refused '"moon" is no option; there are --seeds' moon
 refused '--nodes does not go with --replay; what does: nothing$' \
 	--replay /dev/null --nodes 3
 refused '--no-shrink does not go with --replay' --no-shrink --replay /dev/null
-refused '--nodes does not go with --scene; what does: --seeds --first --trace' \
-	--scene deaf --nodes 3
-refused '--groups does not go with --scene' --groups 3 --scene all
-refused '--scene does not go with --faults; what does: --seeds --first$' \
-	--faults --scene all
+refused '--nodes does not go with --scenario; what does: --seeds --first --trace' \
+	--scenario deaf --nodes 3
+refused '--groups does not go with --scenario' --groups 3 --scenario all
+refused '--scenario does not go with --faults; what does: --seeds --first$' \
+	--faults --scenario all
 refused '--no-shrink does not go with --faults' --faults --no-shrink
 refused '--history does not go with --catch' --catch X --history "$tmp/h"
 refused '--trace is for one run: --seeds 1' --trace
-refused '--trace is for one run' --trace --seeds 1 --scene all
-refused '--history is for one scene' --scene all --history "$tmp/h"
+refused '--trace is for one run' --trace --seeds 1 --scenario all
+refused '--history is for one scenario' --scenario all --history "$tmp/h"
 refused '--fault: built without faults' --fault DUP_DELIVER
 refused '--faults: built without faults' --faults
 refused '--catch: built without faults' --catch DUP_DELIVER

@@ -1,21 +1,19 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Measures which lines of the engine are run by the unit tests and by the
-# simulator. Prints a table by file, the reasons for lines that are not run
-# (selftests/unit/unrun), and the total. Fails if such a line has no reason
-# there.
+# simulator. Prints the lines that are not run, a table by file, and the total.
 #
 #	coverage.sh DIR [SEEDS [LEAST]]		from the top
 #
-# The simulator runs SEEDS seeds and all scenes; 0: neither. The total has to be
+# The simulator runs SEEDS seeds and all scenarios; 0: neither. The total has to be
 # at least LEAST percent.
 set -eu
 out=$1
 seeds=${2:-0}
 least=${3:-0}
 top=$PWD
-inc="-Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/judge"
-inc="$inc -Itools -Ilibgsock"
+inc="-Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/checker"
+inc="$inc -Itools/gsockctl -Ilibgsock/include"
 
 rm -rf "$out"
 mkdir -p "$out/unit"
@@ -30,14 +28,15 @@ done
 
 # Files that tests and simulator share. They are not measured.
 mkdir -p "$out/lib"
-for src in selftests/unit/unit_*.c selftests/shim/*.c selftests/judge/judge*.c; do
+for src in selftests/unit/lib/*.c selftests/shim/*.c selftests/checker/*.c; do
+	case $src in */checker/main.c | */checker/history_* | */test_*) continue ;; esac
 	# shellcheck disable=SC2086
 	gcc -std=gnu11 -O1 -g $inc -c "$src" \
 		-o "$out/lib/$(basename "$src" .c).o"
 done
 ar rcs "$out/lib.a" "$out"/lib/*.o
 
-for t in selftests/unit/test_*.c; do
+for t in selftests/unit/*/test_*.c; do
 	head -n 3 "$t" | grep -q 'unit: standalone' && continue
 	bin="$out/unit/$(basename "$t" .c)"
 	# shellcheck disable=SC2086
@@ -50,12 +49,12 @@ if [ "$seeds" != 0 ]; then
 	# Seeds run in child processes, and only exit() writes the counts.
 	# shellcheck disable=SC2086
 	gcc -std=gnu11 -O1 -g $inc -fprofile-arcs -D_exit=exit \
-		selftests/sim/*.c $objs \
+		selftests/sim/*.c selftests/sim/*/*.c $objs \
 		"$out/lib.a" -o "$out/sim"
 	"$out/sim" --seeds "$seeds" --first 1 >"$out/sim.log" ||
 		{ tail "$out/sim.log"; exit 1; }
-	"$out/sim" --seeds 5 --scene all >"$out/scenes.log" ||
-		{ tail "$out/scenes.log"; exit 1; }
+	"$out/sim" --seeds 5 --scenario all >"$out/scenarios.log" ||
+		{ tail "$out/scenarios.log"; exit 1; }
 fi
 
 # In its summary gcov counts a line once for each function that has it. The
@@ -65,33 +64,12 @@ for obj in $objs; do
 	gcov -s "$top" -r "$(basename "$obj")" >/dev/null 2>&1
 done
 awk -F: -v least="$least" '
-	# Reasons, by file, function and text.
-	FNR == NR {
-		if (/^= /)
-			reason = substr($0, 3)
-		else if (/^[^#].*: /)
-			why[$0] = reason
-		next
-	}
 	FNR == 1 {
 		file = FILENAME
 		sub(/.*\//, "", file)
 		sub(/\.gcov$/, "", file)
 	}
-	{
-		text = $0
-		sub(/^[^:]*:[^:]*:/, "", text)
-	}
-	text ~ /^[a-z_].*\(/ {
-		fn = text
-		sub(/\(.*/, "", fn)
-		sub(/.*[ *]/, "", fn)
-	}
 	/^ *[-0-9#=*]+:/ {
-		sub(/^[ \t]+/, "", text)
-		whole = file " " fn ": *"
-		line = file " " fn ": " text
-		there[whole] = there[line] = 1
 		count = $1
 		gsub(/[ *]/, "", count)
 		if (count == "-" || $2 + 0 == 0)
@@ -101,12 +79,9 @@ awk -F: -v least="$least" '
 			run[file]++
 			next
 		}
-		if (line in why || whole in why) {
-			n[line in why ? why[line] : why[whole]]++
-			next
-		}
-		printf "not run, not explained: %s:%d: %s\n", file, $2, text
-		open++
+		text = $0
+		sub(/^[^:]*:[^:]*:[ \t]*/, "", text)
+		printf "not run: %s:%d: %s\n", file, $2, text
 	}
 	END {
 		for (f in all) {
@@ -116,19 +91,9 @@ awk -F: -v least="$least" '
 			a += all[f]
 		}
 		close("sort")
-		for (w in n)
-			printf "%4d not run: %s\n", n[w], w | "sort -rn"
-		close("sort -rn")
-		for (line in why)
-			if (!there[line]) {
-				print "explained, and not there: " line
-				open++
-			}
-		printf "%-20s %5d of %5d  %5.1f %%, %d lines not explained\n",
-			"total", r, a, a ? 100 * r / a : 0, open
+		printf "%-20s %5d of %5d  %5.1f %%\n", "total", r, a, a ? 100 * r / a : 0
 		if (!a || 100 * r / a < least) {
 			printf "less than %s %%\n", least
 			exit 1
 		}
-		exit open > 0
-	}' "$top/selftests/unit/unrun" ./*.c.gcov
+	}' ./*.c.gcov

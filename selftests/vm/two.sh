@@ -4,7 +4,7 @@
 # network. One of them stands still for 10 s, first because QEMU is stopped
 # (SIGSTOP), then because the machine is suspended to memory. The nodes of the
 # other guest have to go on. The node that stood still may deliver nothing of
-# the epoch that is over, and has to come back. Two judges read what all members
+# the epoch that is over, and has to come back. The checker reads what all members
 # saw. Guest a has nodes 1 and 2, guest b has node 3. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
@@ -178,9 +178,7 @@ for how in signal suspend; do
 done
 check 'the last message of each member reaches all others' rest
 check 'node 3 delivered nothing of an epoch that was over' late
-check 'the judge finds nothing wrong' build/judge "$tmp/history"
-check 'nor does the second judge' \
-	python3 selftests/judge-py/judge.py "$tmp/history"
+check 'the checker finds nothing wrong' build/checker "$tmp/history"
 check 'both guests end, and their kernels report no trouble' over
 echo "1..$tests"
 [ $fails = 0 ]

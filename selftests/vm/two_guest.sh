@@ -5,8 +5,8 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh
-# shellcheck source=selftests/net/chaos.sh
-. /selftests/net/chaos.sh
+# shellcheck source=selftests/net/lib/chaos.sh
+. /selftests/net/lib/chaos.sh
 dir=$(mktemp -d)
 here=("$@")
 groups='red green blue'

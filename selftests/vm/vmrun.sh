@@ -129,7 +129,7 @@ make_ours() {
 		cp -rL "$f" "$root/root/"
 		if [ -f "$f" ] && [ -x "$f" ]; then put "$f" "$root" root; fi
 	done
-	[ -n "$icount" ] || cp "$top/selftests/vm/witness.sh" "$root/"
+	[ -n "$icount" ] || cp "$top/selftests/vm/watchdog.sh" "$root/"
 	if [ "${VMPYTHON:-0}" = 1 ]; then put_python "$root"; fi
 	printf 'VMLOAD=%s\nVMUNLOAD=%s\nVMPARAM="%s"\n' "${VMLOAD:-1}" \
 		"${VMUNLOAD:-1}" "${VMPARAM:-}" >"$root/vm.conf"
@@ -151,7 +151,7 @@ put_python() {
 }
 
 # without_pauses LOG: the log without reports of stalls from the times in which the
-# emulator stood still (witness.sh), or from two seconds after them.
+# emulator stood still (watchdog.sh), or from two seconds after them.
 without_pauses() {
 	awk '{ at = substr($0, 2) + 0 }
 		FNR == NR {

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The load that `make cost` counts instructions of: four nodes of lib/cluster.h, one
+ * group with a member on each. The member of the first node sends, as in `make
+ * figures`; its node also decides the total order, so no records of order are sent.
+ *
+ * It sends a message every 10 us on average, and packets take 100 us. The programs
+ * read after every 64 messages. When a message is refused, the sender waits until it
+ * is woken, and the others read meanwhile.
+ *
+ * Each order and size has a cluster of its own and one file from callgrind. The first
+ * messages are not in it: windows and the engine's reserve have to settle.
+ */
+#include <valgrind/callgrind.h>
+#include "lib/cluster.h"
+
+#define NODES 4
+/* Between two messages at most. The gaps are random: with equal ones messages would
+ * always be sent right when packets arrive.
+ */
+#define GAP_NS 20000
+/* As many as a reader in the kernel returns at once: GSK_BATCH. */
+#define BATCH 64
+#define WARM_UP 8
+#define BATCHES 16
+
+/* ---- a function for each node and kind of event, for callgrind to tell apart ---- */
+
+typedef void step_fn(struct gpe_node *node, u64 now, struct gpe_event *ev,
+		     struct gpe_out *out);
+
+/* With --wrap=gpe_step the linker makes calls of gpe_step() go to the second. */
+step_fn __real_gpe_step, __wrap_gpe_step;
+
+/* The empty asm keeps the compiler from replacing the call by a jump. */
+#define STEP(name)                                                             \
+	static __attribute__((noipa)) void name(struct gpe_node *node,         \
+						u64 now, struct gpe_event *ev, \
+						struct gpe_out *out)           \
+	{                                                                      \
+		__real_gpe_step(node, now, ev, out);                           \
+		__asm__ volatile("");                                          \
+	}
+#define STEPS(i) STEP(submit_##i) STEP(receive_##i) STEP(read_##i)
+
+STEPS(0)
+STEPS(1)
+STEPS(2)
+STEPS(3)
+
+enum part { SUBMIT, RECEIVE, READ, PARTS };
+
+static step_fn *const step[NODES][PARTS] = {
+	{ submit_0, receive_0, read_0 },
+	{ submit_1, receive_1, read_1 },
+	{ submit_2, receive_2, read_2 },
+	{ submit_3, receive_3, read_3 },
+};
+
+static struct u_net *net;
+
+/* Timers count as receiving: they send acknowledgements and heartbeats. */
+static enum part part_of(enum gpe_ev_type type)
+{
+	if (type == GPE_EV_SUBMIT)
+		return SUBMIT;
+	return type == GPE_EV_CONSUMED ? READ : RECEIVE;
+}
+
+void __wrap_gpe_step(struct gpe_node *node, u64 now, struct gpe_event *ev,
+		     struct gpe_out *out)
+{
+	static enum part part[NODES];
+	u32 i = 0;
+
+	while (i < NODES - 1 && net && net->node[i].engine != node)
+		i++;
+	/* A step that goes on with an event belongs to that event. */
+	if (!out->more)
+		part[i] = part_of(ev->type);
+	step[i][part[i]](node, now, ev, out);
+}
+
+/* ---- load ---- */
+
+static void read_all(void)
+{
+	u32 i;
+
+	for (i = 0; i < NODES; i++)
+		while (u_read(net, i, BATCH))
+			;
+}
+
+/* Asks the engine as gsk_send_msg() does. */
+static int try_send(struct u_sock *s, u8 level, struct gpe_shim_buf *buf)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+
+	ev.submit.local_at = &s->local;
+	ev.submit.buf = buf;
+	ev.submit.len = buf->len;
+	ev.submit.level = level;
+	ev.submit.own = true;
+	u_event(net, 0, &ev);
+	return ev.submit.ret;
+}
+
+static void send_one(struct u_sock *s, u8 level, u32 len)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
+	u32 wakes = s->host->wakes;
+	int ret;
+
+	memset(buf->data, 0, len);
+	while ((ret = try_send(s, level, buf)) == -EAGAIN) {
+		for (; s->host->wakes == wakes; read_all())
+			u_run(net, GAP_NS);
+		wakes = s->host->wakes;
+	}
+	assert_int_equal(ret, 0);
+	gpe_buf_put(buf);
+}
+
+static void send_batches(struct u_sock *s, u8 level, u32 len, u32 n)
+{
+	u32 i;
+
+	for (i = 1; i <= n * BATCH; i++) {
+		send_one(s, level, len);
+		u_run(net, u_random(net, GAP_NS));
+		if (i % BATCH == 0)
+			read_all();
+	}
+}
+
+static void measure(const char *order, u8 level, u32 len)
+{
+	struct u_sock *s[NODES];
+	char title[64];
+	u32 i;
+
+	net = u_cluster(NODES);
+	net->quiet = true;
+	for (i = 0; i < NODES; i++)
+		s[i] = u_member(net, i, "g");
+	for (i = 0; i < NODES; i++)
+		net->node[i].hold = true;
+	send_batches(s[0], level, len, WARM_UP);
+	CALLGRIND_ZERO_STATS;
+	send_batches(s[0], level, len, BATCHES);
+	snprintf(title, sizeof(title), "%s %u %u", order, len, BATCHES * BATCH);
+	CALLGRIND_DUMP_STATS_AT(title);
+	u_free(net);
+	net = NULL;
+}
+
+static void cost(void **state)
+{
+	static const u32 sizes[] = { 64, 1000, 8000 };
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(sizes); i++)
+		measure("total", GPE_TOTAL, sizes[i]);
+	for (i = 0; i < ARRAY_SIZE(sizes); i++)
+		measure("safe", GPE_SAFE, sizes[i]);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = { cmocka_unit_test(cost) };
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

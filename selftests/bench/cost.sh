@@ -1,0 +1,107 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Counts the instructions that the engine takes for one message, with callgrind, and
+# compares them with selftests/bench/cost.txt. Fails if a figure is more than 5 % and 20
+# instructions above the one there. With COST_KEEP=1 it writes that file instead.
+#
+#	cost.sh PROGRAM		selftests/bench/cost.c, which says under which load
+#
+# The columns: a message is submitted; packets are received, acknowledgements too, and
+# timers expire; messages that were read are handed back. The rows: the sender's node,
+# the node of each receiver, and all four together.
+#
+# Counted are gpe_step() and all that it calls. Not counted are the rest of the module,
+# UDP, and copies of payload. The engine is built for a program, with -O2: to count the
+# bits of a node set takes a call here (a tenth of all instructions for 64 bytes) and
+# one instruction in the kernel, and trees and lists are those of selftests/shim. Each
+# compiler gives figures of its own.
+#
+# Which functions they are spent in:
+#	callgrind_annotate --threshold=100 --auto=no build/cost/out.1
+set -eu
+cd "$(dirname "$0")/../.." || exit
+prog=$1
+dir=$(dirname "$prog")
+kept=selftests/bench/cost.txt
+
+rm -f "$dir"/out*
+valgrind -q --tool=callgrind --callgrind-out-file="$dir/out" \
+	"$prog" >"$dir/log" 2>&1 || { cat "$dir/log"; exit 1; }
+
+# In these files a name has a number, and is written out once. The line after
+# "calls=" has the instructions of the function called.
+awk '
+	FNR == 1 { delete name }
+	/^desc: Trigger: Client Request: / {
+		row[++rows] = sprintf("%-5s %5d", $5, $6)
+		count = $7
+	}
+	/^c?fn=/ {
+		id = substr($1, index($1, "("))
+		if (NF > 1)
+			name[id] = $2
+		if (/^fn/)
+			fn = name[id]
+	}
+	called { cost[rows, fn] += $2 / count }
+	{ called = /^calls=/ }
+
+	function line(who, submit, receive, read) {
+		printf "%s %-9s %7s %7d %7d %7d\n", row[r], who,
+			submit ? int(submit) : "-", receive, read,
+			submit + receive + read
+	}
+	END {
+		print "order bytes node       submit receive    read     all"
+		for (r = 1; r <= rows; r++) {
+			submit = receive = read = 0
+			for (i = 0; i < 4; i++) {
+				line(i ? "receiver" i : "sender",
+					cost[r, "submit_" i],
+					cost[r, "receive_" i],
+					cost[r, "read_" i])
+				submit += cost[r, "submit_" i]
+				receive += cost[r, "receive_" i]
+				read += cost[r, "read_" i]
+			}
+			line("together", submit, receive, read)
+		}
+	}' "$dir"/out.? >"$dir/table"
+
+if [ -n "${COST_KEEP:-}" ]; then
+	cp "$dir/table" $kept
+	cat $kept
+	exit
+fi
+awk '
+	FNR == 1 { split($0, title) }
+	NR == FNR {
+		for (i = 4; i <= NF; i++)
+			was[$1, $2, $3, i] = $i
+		next
+	}
+	FNR == 1 {
+		print $0 "   change"
+		next
+	}
+	{
+		for (i = 4; i <= NF; i++) {
+			old = was[$1, $2, $3, i]
+			if ($i == "-")
+				continue
+			if ($i > old * 1.05 && $i > old + 20)
+				worse[++n] = sprintf("%s %s B, %s, %s: %d, was %d (%+.1f %%)",
+					$1, $2, $3, title[i], $i, old,
+					old ? 100 * ($i / old - 1) : 100)
+			better += $i < old * 0.95 && $i < old - 20
+		}
+		printf "%s %+6.1f %%\n", $0, old ? 100 * ($NF / old - 1) : 100
+	}
+	END {
+		for (i = 1; i <= n; i++)
+			print "cost: more instructions: " worse[i]
+		if (better)
+			print "cost: " better " figures are more than 5 % lower;" \
+				" make cost COST_KEEP=1 keeps the new table"
+		exit n > 0
+	}' $kept "$dir/table"

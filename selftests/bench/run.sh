@@ -1,0 +1,159 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# `make bench` runs this in the guest: a sender and three receivers, on four
+# nodes, which are namespaces. Groups, TIPC and UDP are measured one after the
+# other, in one boot. Unless `make bench` was told otherwise, the guest's
+# clock counts its instructions; each takes 2^COUNTED ns. So the ratios compare
+# how many instructions a message takes on all four nodes. They differ by some
+# 2 % from run to run. Absolute figures say little.
+. /selftests/net/lib.sh
+dir=/tmp/bench
+mkdir -p $dir
+seconds=${SECONDS_EACH:-1}
+
+fail() {
+	echo "bench: $*" >&2
+	nodes_down
+	exit 1
+}
+
+# rate: prints the lowest rate of the receivers, in messages per second
+rate() { sed -n 's/.*received.* \([0-9]*\)\/s$/\1/p' $dir/recv.* | sort -n | head -n 1; }
+
+# receivers COMMAND...: starts one on each node but the first
+receivers() {
+	local i
+	p=()
+	for i in 2 3 4; do
+		ip netns exec "n$i" "$@" >"$dir/recv.$i" &
+		p+=($!)
+	done
+}
+
+# group_rate SIZE
+group_rate() {
+	local p
+	receivers bench_throughput recv "rate$1"
+	in_node 1 bench_throughput send "rate$1" "$1" "$seconds" 4 >/dev/null || fail "bench_throughput send"
+	wait "${p[@]}"
+	rate
+}
+
+# The nodes of TIPC find each other on the bridge.
+tipc_up() {
+	local i
+	for i in 1 2 3 4; do
+		in_node "$i" tipc bearer enable media eth device eth0 || return
+	done
+}
+
+tipc_down() {
+	local i
+	for i in 1 2 3 4; do
+		in_node "$i" tipc bearer disable media eth device eth0
+	done
+}
+
+# tipc_rate SIZE
+tipc_rate() {
+	local p
+	receivers bench_throughput tipcrecv "$1"
+	in_node 1 bench_throughput tipcsend "$1" "$1" "$seconds" 4 >/dev/null ||
+		fail "bench_throughput tipcsend"
+	wait "${p[@]}"
+	rate
+}
+
+# udp_bound N: the receiver of node N listens on port 7777, which is 1E61 in hex
+udp_bound() { in_node "$1" grep -q ':1E61 ' /proc/net/udp; }
+
+# udp_rate SIZE
+udp_rate() {
+	local i p
+	receivers bench_throughput udprecv 7777
+	for i in 2 3 4; do wait_for 5 udp_bound "$i" || fail "no receiver"; done
+	in_node 1 bench_throughput udpsend 7777 "$1" "$seconds" 10.0.0.2 10.0.0.3 10.0.0.4 \
+		>/dev/null
+	wait "${p[@]}"
+	rate
+}
+
+rates() {
+	local size total safe tipc=0 udp there=1
+	tipc_up >$dir/tipc 2>&1 || there=0
+	echo "messages/s at the slowest receiver:"
+	echo " bytes   total    safe    TIPC     UDP  total/TIPC  total/UDP  safe/total"
+	for size in 64 1000 8000; do
+		total=$(group_rate $size)
+		safe=$(ORDER=4 group_rate $size)
+		[ $there = 0 ] || tipc=$(tipc_rate $size)
+		udp=$(udp_rate $size)
+		awk -v size=$size -v total="$total" -v safe="$safe" \
+			-v tipc="$tipc" -v udp="$udp" '
+			function ratio(a, b) {
+				return b > 0 ? sprintf("%.2f", a / b) : "-"
+			}
+			BEGIN {
+				printf "%6d %7d %7d %7s %7d %11s %10s %11s\n",
+					size, total, safe, tipc ? tipc : "-",
+					udp, ratio(total, tipc),
+					ratio(total, udp), ratio(safe, total)
+			}'
+	done
+	if [ $there = 1 ]; then
+		tipc_down
+	else
+		echo "no TIPC here: $(head -n 1 $dir/tipc)"
+	fi
+}
+
+# latency GROUP
+latency() {
+	local i p=()
+	for i in 2 3 4; do
+		ip netns exec "n$i" bench_latency recv "$1" 2000 >"$dir/lag.$i" &
+		p+=($!)
+	done
+	in_node 1 bench_latency send "$1" 2000 4
+	wait "${p[@]}"
+	cat $dir/lag.*
+}
+
+# since TIME FILE PATTERN: prints how long after TIME the first such line was
+# written
+since() {
+	awk -v t="$1" -v p="$3" '$0 ~ p { printf "%.1f ms\n", ($1 - t) * 1000; exit }' \
+		"$2"
+}
+
+members() {
+	local i
+	for i in 1 2 3 4; do
+		ip netns exec "n$i" member -g fail -l "$dir/m$i" -t "$dir/t$i" \
+			-s &
+		pid[$i]=$!
+	done
+	wait_for 10 grep -q 'view of 4' $dir/t2 || fail "no view of four"
+}
+
+nodes_up 4 || fail "no cluster of four"
+time="this machine's time"
+[ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns an instruction"
+echo "$(uname -r), $(nproc) CPU, $time; one sender, three receivers"
+rates
+echo
+echo "one message of 64 B, total order, idle (median, 99 %; microseconds), each receiver:"
+latency lag
+echo "the same, safe:"
+ORDER=4 latency lag-safe
+echo
+members
+# Otherwise the shell prints that it was killed.
+disown "${pid[4]}"
+bench_latency at kill -9 "${pid[4]}" >$dir/at
+wait_for 5 grep -q 'left (killed by signal 9)' $dir/t2 || fail "no view after SIGKILL"
+echo "SIGKILL to the view at another node: $(since "$(cat $dir/at)" $dir/t2 'left .killed')"
+bench_latency at ip link set v3 down >$dir/at
+wait_for 5 grep -q 'left (node down)' $dir/t2 || fail "no view after the cut"
+echo "link cut to the view at another node: $(since "$(cat $dir/at)" $dir/t2 'left .node down')"
+nodes_down || fail "something is left over"

@@ -1,0 +1,194 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Tests the program checker: which files it takes for a history, histories in
+# several files, and those of the simulator. $1: checker, $2: sim, $3: sim-faults.
+# Prints TAP.
+set -u
+checker=$1 sim=$2 faults=$3
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
+
+# expect NAME STATUS PATTERN ARGUMENTS...: the checker ends with this status, and
+# its output matches PATTERN
+expect() {
+	local name=$1 status=$2 pattern=$3 rc
+	shift 3
+	"$checker" "$@" >"$tmp/out" 2>&1
+	rc=$?
+	[ $rc = "$status" ] && grep -qE -- "$pattern" "$tmp/out"
+	result $? "$name"
+}
+
+# good: prints a history of two members and a message.
+# malformed NAME LINE PATTERN: with this line behind it the history is refused.
+good() {
+	cat <<-'END'
+	{"e":"join","m":"a","g":"x"}
+	{"g":"x","m":"b","e":"join"}
+	{"e":"view","m":"a","g":"x","view":"7.1","self":"1:ab:5","members":["1:ab:5","2:CD:6"]}
+	{"e":"view","m":"b","g":"x","view":"7.1","self":"2:cd:6","members":["1:ab:5","2:cd:6"]}
+	{"e":"send","m":"a","g":"x","id":"one","order":"total","len":3}
+	{"e":"sent","m":"a","id":"one","view":"7.1"}
+	{"e":"deliver","m":"a","g":"x","id":"one","from":"1:ab:5","view":"7.1","order":"total","pos":1,"len":3,"ok":true,"lamport":9}
+	{"e":"deliver","m":"b","g":"x","id":"one","from":"1:ab:5","view":"7.1","order":"total","pos":1,"len":3,"ok":true,"other":[{}]}
+	{"e":"epoch","n":1,"inc":"ab","epoch":7,"before":0,"nodes":["1:ab","2:cd"],"at":5}
+	END
+}
+
+malformed() {
+	good >"$tmp/bad"
+	printf '%s\n' "$2" >>"$tmp/bad"
+	expect "refused: $1" 2 "^checker: $tmp/bad:10: .*$3" "$tmp/bad"
+}
+
+good >"$tmp/good"
+expect 'a good history has no violation' 0 \
+	'^checker: 9 lines, 2 members, 1 messages, 1 views, 0 violations$' \
+	"$tmp/good"
+expect 'refused: a file that does not exist' 2 \
+	'no-such-file: No such file' "$tmp/no-such-file"
+expect 'without an argument the usage is shown' 2 '^usage: '
+expect 'refused: a limit that is no number' 2 \
+	'limit wants a number, not "-1"' --limit -1 x
+expect 'refused: an unknown option' 2 '^usage: ' --lots x
+
+malformed 'an empty line' '' 'no JSON'
+malformed 'half a line' '{"e":"end","m":"a"' 'no JSON'
+malformed 'two in a line' '{"e":"end","m":"a"} {}' 'no JSON'
+malformed 'a comma too much' '{"e":"end","m":"a",}' 'no JSON'
+malformed 'a list' '["e"]' 'no JSON object'
+malformed 'no event' '{"m":"a"}' '"e" is missing'
+malformed 'an unknown event' '{"e":"jump","m":"a"}' '"jump" is no event'
+malformed 'a number for a text' '{"e":"end","m":4}' '"m" is missing or no'
+malformed 'an unknown member' '{"e":"end","m":"c"}' '"c" has not joined'
+malformed 'a second join' '{"e":"join","m":"a","g":"x"}' 'joins twice'
+malformed 'another group' \
+	'{"e":"send","m":"a","g":"y","id":"two","order":"none","len":1}' \
+	'not in group "y"'
+malformed 'an unknown order' \
+	'{"e":"send","m":"a","g":"x","id":"two","order":"all","len":1}' \
+	'"all" is no order'
+malformed 'a negative length' \
+	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":-1}' \
+	'"len" is missing'
+malformed 'a message that is sent twice' \
+	'{"e":"send","m":"a","g":"x","id":"one","order":"none","len":1}' \
+	'"one" is sent twice'
+malformed 'a second answer to a send' '{"e":"sent","m":"a","id":"one"}' \
+	'has not sent message "one"'
+malformed 'a wrong address' \
+	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":1,"to":"1:0xab:5"}' \
+	'"1:0xab:5" is not node:inc:port'
+malformed 'a wrong view number' \
+	'{"e":"left","m":"a","view":"7"}' 'not epoch.seq'
+malformed 'a wrong member of a view' \
+	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":["1:ab:5","b"]}' \
+	'entry 2 is not'
+malformed 'members that left without those that joined' \
+	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":[],"left":[]}' \
+	'"joined" is missing or no list'
+malformed 'a wrong member that left' \
+	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":[],"joined":[],"left":["b"]}' \
+	'"left": entry 1 is not'
+malformed 'a wrong node' \
+	'{"e":"epoch","n":1,"inc":"ab","epoch":8,"before":7,"nodes":["0:ab"]}' \
+	'entry 1 is not id:inc'
+malformed 'a quorum that is not true or false' \
+	'{"e":"epoch","n":1,"inc":"ab","epoch":8,"before":7,"nodes":[],"quorum":0}' \
+	'"quorum" is missing or no'
+malformed 'an epoch too large' \
+	'{"e":"epoch","n":1,"inc":"ab","epoch":99999999999999999999,"before":7,"nodes":[]}' \
+	'"epoch" is missing'
+{ good; printf '{"e":"end","m":"a"}\n{"e":"crash","m":"a"}\n'; } >"$tmp/two"
+expect 'refused: two ends of one member' 2 \
+	'two:11: member "a" is out' "$tmp/two"
+
+# Three files: the receiver's lines, the sender's, and how both have ended.
+good | grep -v '"m":"b"' >"$tmp/a"
+good | grep '"m":"b"' >"$tmp/b"
+printf '{"e":"end","m":"a"}\n{"e":"crash","m":"b"}\n' >"$tmp/c"
+expect 'a history can have a file for each member, in any order' 0 \
+	'^checker: 11 lines, .* 0 viol' \
+	"$tmp/b" "$tmp/a" "$tmp/c"
+expect 'with --each every file is a history of its own' 1 \
+	"^checker: $tmp/b: 3 lines, 1 members" --each \
+	"$tmp/good" "$tmp/b"
+
+# a sends "one" after it has read "two", and b sends "two" after it has read
+# "one": so one of them was read before it was sent.
+cat >"$tmp/circle" <<'END'
+{"e":"join","m":"a","g":"x"}
+{"e":"join","m":"b","g":"x"}
+{"e":"view","m":"a","g":"x","view":"7.1","self":"1:ab:5","members":["1:ab:5","2:cd:6"]}
+{"e":"view","m":"b","g":"x","view":"7.1","self":"2:cd:6","members":["1:ab:5","2:cd:6"]}
+{"e":"deliver","m":"a","g":"x","id":"two","from":"2:cd:6","view":"7.1","order":"none","pos":1,"len":3,"ok":true}
+{"e":"send","m":"a","g":"x","id":"one","order":"none","len":3}
+{"e":"deliver","m":"b","g":"x","id":"one","from":"1:ab:5","view":"7.1","order":"none","pos":1,"len":3,"ok":true}
+{"e":"send","m":"b","g":"x","id":"two","order":"none","len":3}
+END
+expect 'a message that was read before it was sent is found' 1 \
+	"^V3: message two at a before it was sent \[$tmp/circle:5\]" \
+	"$tmp/circle"
+
+# other NAME CHANGE PATTERN LINES: after this change the history is bad, and the
+# report names the lines that show it.
+other() {
+	sed "$2" "$tmp/good" >"$tmp/other"
+	expect "$1" 1 "^$3 .*$tmp/other:$4\]" "$tmp/other"
+}
+other 'the report names the lines of a message with other bytes' \
+	'8s/true/false/' 'V3: message one at b has' \
+	'8, .*5'
+other 'the report names the lines of two lists of one view' \
+	'4s/cd:6","m/ce:6","m/;4s/2:cd:6"\]/2:ce:6"]/' \
+	'V1: view 7.1 differs at rank 1' '4, .*3'
+
+# told JOINED LEFT: a view without b, and what a was told of it.
+told() {
+	{
+		good
+		printf '{"e":"view","m":"a","g":"x","view":"%s","self":"1:ab:5","members":["1:ab:5"%s],"joined":[%s],"left":[%s]}\n' \
+			7.2 '' "$1" "$2" 7.3 ',"3:e:1"' '"3:e:1"' ''
+	} >"$tmp/told"
+}
+told '' '"2:cd:6"'
+expect 'joins and leaves lead to the members of the view' 0 \
+	' 0 viol' "$tmp/told"
+ghost="^V1: a has 2 members .* not the 1 of view 7.2 .*$tmp/told:10"
+told '' ''
+expect 'a leave that the program was not told of is found' 1 \
+	"$ghost" "$tmp/told"
+told '' '"2:ce:6"'
+expect 'a leave of a member that was not there is found' 1 "$ghost" "$tmp/told"
+told '"1:ab:5"' '"2:cd:6"'
+expect 'a join of a member that was there is found' 1 "$ghost" "$tmp/told"
+
+# The simulator checks what it sees, and this program reads the history of it.
+# Both must say the same.
+"$sim" --seeds 20 --first 501 --history "$tmp/h" >"$tmp/out" 2>&1 &&
+	"$checker" --each "$tmp"/h/*.jsonl >"$tmp/out" 2>&1 &&
+	[ "$(grep -c ' 0 violations$' "$tmp/out")" = 20 ]
+result $? '20 good histories of the simulator have no violation'
+
+for fault in VIEW_RANKS MARK_EARLY FRAG_SWAP STAMP_OLD FIFO_OVERTAKE \
+	CAUSAL_FREE TOTAL_LOCAL QUORUM_ANY; do
+	rm -rf "$tmp/h"
+	"$faults" --fault "$fault" --seeds 10 --history "$tmp/h" >"$tmp/seeds"
+	# A history does not show that something takes too long (V11), nor the
+	# state of programs (V12).
+	sed -nE 's/^seed ([0-9]+): (V[0-9]+) violated.*/\1 \2/p' "$tmp/seeds" |
+		grep -v ' V1[12]$' >"$tmp/bad"
+	rc=0
+	[ -s "$tmp/bad" ] || rc=1
+	cp "$tmp/seeds" "$tmp/out"
+	while read -r seed property; do
+		"$checker" "$tmp/h/seed-$seed.jsonl" >"$tmp/out" 2>&1
+		if [ $? != 1 ] || ! grep -q "^$property: " "$tmp/out"; then
+			echo "seed $seed: not $property" >>"$tmp/out"
+			rc=1
+			break
+		fi
+	done <"$tmp/bad"
+	result $rc "fault $fault: the checker finds what the simulator finds"
+done
+finish

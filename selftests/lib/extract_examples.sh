@@ -1,0 +1,35 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Takes the programs out of README.md and the manual pages, for the guest to run
+# them: build/bin/readme is the C program of the README, build/readme.py the
+# Python program. In a manual page, a comment before a program has its name.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+mkdir -p build/bin
+
+# block FIRST: prints the indented block whose first line is FIRST, without its
+# indent.
+block() {
+	awk -v first="$1" '
+		!on && $0 == "    " first { on = 1 }
+		on && /^[^ ]/ { exit }
+		on { sub(/^    /, ""); print }' README.md
+}
+
+# compile NAME: builds build/bin/NAME from build/NAME.c.
+compile() {
+	${CC:-cc} -O2 -Wall -Wextra -Werror -Iuapi -Ilibgsock/include "build/$1.c" \
+		-o "build/bin/$1" -Lbuild/lib -Wl,--as-needed -lgsock
+}
+
+for page in kmod/docs/group.7 libgsock/man/gsock.3; do
+	sed -n 's/^\.\\" program: //p' $page | while read -r name; do
+		sed "1,/^\.\\\\\" program: $name\$/d" $page |
+			sed '1d; /^\.EE/,$d; s/\\-/-/g; s/\\e/\\/g; s/\\(aq/'\''/g' >"build/$name.c"
+		compile "$name"
+	done
+done
+block '#include <stdio.h>' >build/readme.c
+block 'import gsock' >build/readme.py
+[ "$(wc -l <build/readme.c)" -ge 15 ] && [ "$(wc -l <build/readme.py)" -ge 7 ]
+compile readme

@@ -1,0 +1,580 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Requests to generic netlink with wrong, missing and unknown attributes, made
+ * byte by byte. A refusal has an errno and a text, and names the attribute that
+ * is wrong or missing. Nothing changes by a request that is refused.
+ */
+#define _GNU_SOURCE
+#include <sched.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <linux/genetlink.h>
+#include <linux/group_netlink.h>
+#include <linux/netlink.h>
+#include "userns.h"
+#include "harness.h"
+
+#ifndef NLMSGERR_ATTR_MISS_TYPE
+#define NLMSGERR_ATTR_MISS_TYPE 5
+#endif
+
+/* A request under construction, and what came back. */
+struct req {
+	struct nlmsghdr nlh;
+	struct genlmsghdr genl;
+	char attrs[4096];
+};
+
+struct answer {
+	int err;		/* 0, or negative errno */
+	char text[256];		/* of the kernel */
+	int bad;		/* type of the attribute at fault, 0: none */
+	int missing;		/* type of the attribute that is missing */
+	int replies;		/* messages that are not the status */
+};
+
+static int family;
+
+static int nl_open(void)
+{
+	struct sockaddr_nl a = { .nl_family = AF_NETLINK };
+	int one = 1, fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC);
+
+	if (fd < 0 || bind(fd, (struct sockaddr *)&a, sizeof(a)))
+		return -1;
+	setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
+	/* 6.1 and 6.12 check the header of dumps only when asked to. */
+	setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &one, sizeof(one));
+	set_timeo(fd, SO_RCVTIMEO, DEADLINE_MS);
+	return fd;
+}
+
+static void begin(struct req *r, int type, int cmd, int flags)
+{
+	memset(r, 0, sizeof(*r));
+	r->nlh.nlmsg_len = NLMSG_LENGTH(GENL_HDRLEN);
+	r->nlh.nlmsg_type = type;
+	r->nlh.nlmsg_flags = NLM_F_REQUEST | NLM_F_ACK | flags;
+	r->nlh.nlmsg_seq = 7;
+	r->genl.cmd = cmd;
+	r->genl.version = 1;
+}
+
+static void put(struct req *r, int type, const void *data, int len)
+{
+	struct nlattr *a = (void *)((char *)r + r->nlh.nlmsg_len);
+
+	a->nla_type = type;
+	a->nla_len = NLA_HDRLEN + len;
+	memcpy((char *)a + NLA_HDRLEN, data, len);
+	r->nlh.nlmsg_len += NLA_ALIGN(a->nla_len);
+}
+
+static void put_u32(struct req *r, int type, uint32_t val)
+{
+	put(r, type, &val, sizeof(val));
+}
+
+/* The attributes of an error: text, which is at fault, which is missing. */
+static void read_error(const struct nlmsghdr *n, const struct req *r,
+		       struct answer *out)
+{
+	const struct nlmsgerr *e = NLMSG_DATA(n);
+	int off = NLMSG_HDRLEN + sizeof(*e);
+
+	out->err = e->error;
+	if (!(n->nlmsg_flags & NLM_F_ACK_TLVS))
+		return;
+	if (!(n->nlmsg_flags & NLM_F_CAPPED))
+		off += NLMSG_ALIGN(e->msg.nlmsg_len - NLMSG_HDRLEN);
+	while (off + NLA_HDRLEN <= (int)n->nlmsg_len) {
+		const struct nlattr *a = (void *)((char *)n + off);
+		const void *data = (char *)a + NLA_HDRLEN;
+		uint32_t at;
+
+		if (a->nla_type == NLMSGERR_ATTR_MSG) {
+			snprintf(out->text, sizeof(out->text), "%s",
+				 (const char *)data);
+		} else if (a->nla_type == NLMSGERR_ATTR_OFFS) {
+			memcpy(&at, data, sizeof(at));
+			out->bad = ((const struct nlattr *)
+				    ((const char *)r + at))->nla_type;
+		} else if (a->nla_type == NLMSGERR_ATTR_MISS_TYPE) {
+			memcpy(&at, data, sizeof(at));
+			out->missing = at;
+		}
+		off += NLA_ALIGN(a->nla_len);
+	}
+}
+
+/* A dump ends with its status in NLMSG_DONE. */
+static void read_done(const struct nlmsghdr *n, struct answer *out)
+{
+	const char *end = (const char *)n + n->nlmsg_len;
+	const struct nlattr *a = (void *)((char *)NLMSG_DATA(n) + 4);
+
+	memcpy(&out->err, NLMSG_DATA(n), sizeof(out->err));
+	if (!(n->nlmsg_flags & NLM_F_ACK_TLVS))
+		return;
+	for (; (const char *)a + NLA_HDRLEN <= end;
+	     a = (void *)((char *)a + NLA_ALIGN(a->nla_len))) {
+		const void *data = (char *)a + NLA_HDRLEN;
+		uint32_t type;
+
+		if (a->nla_type == NLMSGERR_ATTR_MSG) {
+			snprintf(out->text, sizeof(out->text), "%s",
+				 (const char *)data);
+		} else if (a->nla_type == NLMSGERR_ATTR_MISS_TYPE) {
+			memcpy(&type, data, sizeof(type));
+			out->missing = type;
+		}
+	}
+}
+
+/* Sends a request through the socket @fd, and closes that. */
+static struct answer ask_by(int fd, struct req *r)
+{
+	struct answer out = { .err = -ETIMEDOUT };
+	char buf[65536] __attribute__((aligned(8)));
+	ssize_t len;
+
+	if (fd < 0 || send(fd, r, r->nlh.nlmsg_len, 0) < 0)
+		goto end;
+	while ((len = recv(fd, buf, sizeof(buf), 0)) > 0) {
+		struct nlmsghdr *n = (void *)buf;
+
+		for (; NLMSG_OK(n, len); n = NLMSG_NEXT(n, len)) {
+			if (n->nlmsg_type == NLMSG_ERROR)
+				read_error(n, r, &out);
+			else if (n->nlmsg_type == NLMSG_DONE)
+				read_done(n, &out);
+			else
+				out.replies++;
+			if (n->nlmsg_type == NLMSG_ERROR ||
+			    n->nlmsg_type == NLMSG_DONE)
+				goto end;
+		}
+	}
+end:
+	close(fd);
+	return out;
+}
+
+static struct answer ask(struct req *r)
+{
+	return ask_by(nl_open(), r);
+}
+
+/* Number of the family, or -1. */
+static int resolve(void)
+{
+	char buf[8192] __attribute__((aligned(8)));
+	struct req r;
+	int fd = nl_open(), id = -1;
+	struct nlattr *a;
+	ssize_t len;
+
+	begin(&r, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, 0);
+	put(&r, CTRL_ATTR_FAMILY_NAME, GSOCK_GENL_NAME,
+	    sizeof(GSOCK_GENL_NAME));
+	send(fd, &r, r.nlh.nlmsg_len, 0);
+	len = recv(fd, buf, sizeof(buf), 0);
+	close(fd);
+	for (a = (void *)(buf + NLMSG_LENGTH(GENL_HDRLEN));
+	     (char *)a + NLA_HDRLEN <= buf + len && a->nla_len;
+	     a = (void *)((char *)a + NLA_ALIGN(a->nla_len)))
+		if (a->nla_type == CTRL_ATTR_FAMILY_ID)
+			id = *(uint16_t *)((char *)a + NLA_HDRLEN);
+	return id;
+}
+
+FIXTURE(nl) { int unused; };
+
+FIXTURE_SETUP(nl)
+{
+	family = resolve();
+	ASSERT_LT(0, family);
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+}
+
+FIXTURE_TEARDOWN(nl)
+{
+}
+
+/*
+ * The request is refused with errno @e and a text; @b is the wrong attribute,
+ * or 0.
+ */
+#define REFUSED(r, e, b) do {						\
+	struct answer got = ask(r);					\
+	EXPECT_EQ(-(e), got.err);					\
+	EXPECT_EQ(b, got.bad);						\
+	EXPECT_NE(0, strlen(got.text));					\
+	EXPECT_EQ(0, got.replies);					\
+} while (0)
+
+#define MISSING(r, m) do {						\
+	struct answer got = ask(r);					\
+	EXPECT_EQ(-EINVAL, got.err);					\
+	EXPECT_EQ(m, got.missing);					\
+	EXPECT_NE(0, strlen(got.text));					\
+	EXPECT_EQ(0, got.replies);					\
+} while (0)
+
+TEST_F(nl, node_settings_out_of_range_are_refused)
+{
+	static const struct {
+		int attr;
+		uint32_t val;
+	} bad[] = {
+		{ GSOCK_A_NODE_ID, 0 },
+		{ GSOCK_A_NODE_ID, 0x80000000 },
+		{ GSOCK_A_NODE_VOTES, 17 },
+		{ GSOCK_A_NODE_EXPECTED_VOTES, 1025 },
+		{ GSOCK_A_NODE_HEARTBEAT_MS, 9 },
+		{ GSOCK_A_NODE_HEARTBEAT_MS, 10001 },
+		{ GSOCK_A_NODE_DETECT_MS, 299 },
+		{ GSOCK_A_NODE_DETECT_MS, 60001 },
+	};
+	struct req r;
+	size_t i;
+
+	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+		begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+		put_u32(&r, bad[i].attr, bad[i].val);
+		REFUSED(&r, ERANGE, bad[i].attr);
+	}
+}
+
+TEST_F(nl, heartbeat_too_slow_for_the_detection_is_refused)
+{
+	struct req r;
+
+	/*
+	 * Heartbeats of 500 ms are too slow for a detection time of 1,200 ms.
+	 */
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put_u32(&r, GSOCK_A_NODE_HEARTBEAT_MS, 500);
+	REFUSED(&r, ERANGE, GSOCK_A_NODE_HEARTBEAT_MS);
+	put_u32(&r, GSOCK_A_NODE_DETECT_MS, 1500);
+	EXPECT_EQ(0, ask(&r).err);
+}
+
+TEST_F(nl, wrong_cluster_names_are_refused)
+{
+	static const char longest[65] =
+		"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
+	struct req r;
+
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put(&r, GSOCK_A_NODE_CLUSTER, "", 1);
+	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put(&r, GSOCK_A_NODE_CLUSTER, "a b", 4);
+	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put(&r, GSOCK_A_NODE_CLUSTER, longest, sizeof(longest));
+	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
+	/* Without its zero byte. */
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put(&r, GSOCK_A_NODE_CLUSTER, "abc", 3);
+	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
+}
+
+TEST_F(nl, wrong_addresses_are_refused)
+{
+	static const int cmds[] = { GSOCK_CMD_BEARER_ADD, GSOCK_CMD_BEARER_DEL,
+				    GSOCK_CMD_PEER_ADD, GSOCK_CMD_PEER_DEL };
+	static const uint8_t v4[4] = { 127, 0, 0, 1 }, zero[16], six[6];
+	struct req r;
+	int i;
+
+	for (i = 0; i < 4; i++) {
+		begin(&r, family, cmds[i], 0);
+		MISSING(&r, GSOCK_A_ADDR);
+		put_u32(&r, GSOCK_A_PORT, 7018);
+		MISSING(&r, GSOCK_A_ADDR);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_ADDR, six, 6);
+		REFUSED(&r, EINVAL, GSOCK_A_ADDR);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_ADDR, zero, 17 - 1);
+		REFUSED(&r, EINVAL, GSOCK_A_ADDR);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_ADDR, zero, 3);
+		REFUSED(&r, ERANGE, GSOCK_A_ADDR);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_ADDR, v4, 4);
+		put_u32(&r, GSOCK_A_PORT, 65536);
+		REFUSED(&r, ERANGE, GSOCK_A_PORT);
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_ADDR, v4, 4);
+		put_u32(&r, GSOCK_A_PORT, 0);
+		REFUSED(&r, ERANGE, GSOCK_A_PORT);
+		/* Two bytes are no u32. */
+		begin(&r, family, cmds[i], 0);
+		put(&r, GSOCK_A_ADDR, v4, 4);
+		put(&r, GSOCK_A_PORT, zero, 2);
+		REFUSED(&r, EINVAL, GSOCK_A_PORT);
+	}
+}
+
+/*
+ * A peer may have several addresses. All are checked before one of them is
+ * added.
+ */
+TEST_F(nl, addresses_of_a_peer_are_added_together)
+{
+	static const uint8_t v4[4] = { 192, 0, 2, 1 };
+	struct {
+		struct nlattr head;
+		uint8_t addr[4];
+	} also = { { 8, GSOCK_A_ADDR }, { 192, 0, 2, 2 } };
+	const int nest = GSOCK_A_PEER_ALSO | NLA_F_NESTED;
+	struct answer got;
+	struct req r;
+	int i;
+
+	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, nest, &also, 0);
+	MISSING(&r, GSOCK_A_ADDR);
+	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	also.head.nla_type = GSOCK_A_NODE_ID;
+	put(&r, nest, &also, sizeof(also));
+	EXPECT_EQ(-EINVAL, ask(&r).err);
+	also.head.nla_type = GSOCK_A_ADDR;
+	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	for (i = 0; i < 8; i++) {
+		also.addr[3] = i + 2;
+		put(&r, nest, &also, sizeof(also));
+	}
+	got = ask(&r);
+	EXPECT_EQ(-E2BIG, got.err);
+	EXPECT_NE(0, strlen(got.text));
+	begin(&r, family, GSOCK_CMD_PEER_GET, NLM_F_DUMP);
+	EXPECT_EQ(0, ask(&r).replies);
+	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, nest, &also, sizeof(also));
+	EXPECT_EQ(0, ask(&r).err);
+	EXPECT_EQ(-EEXIST, ask(&r).err);
+	begin(&r, family, GSOCK_CMD_PEER_GET, NLM_F_DUMP);
+	EXPECT_EQ(2, ask(&r).replies);
+}
+
+TEST_F(nl, unknown_objects_and_commands_are_refused)
+{
+	static const uint8_t v4[4] = { 127, 0, 0, 1 };
+	struct answer got;
+	struct req r;
+
+	begin(&r, family, GSOCK_CMD_BEARER_DEL, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	EXPECT_EQ(-ENOENT, ask(&r).err);
+	EXPECT_NE(0, strlen(ask(&r).text));
+	begin(&r, family, GSOCK_CMD_PEER_DEL, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	EXPECT_EQ(-ENOENT, ask(&r).err);
+	EXPECT_NE(0, strlen(ask(&r).text));
+	begin(&r, family, GSOCK_CMD_GROUP_GET, 0);
+	MISSING(&r, GSOCK_A_GROUP_NAME);
+	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
+	REFUSED(&r, ENOENT, GSOCK_A_GROUP_NAME);
+	begin(&r, family, GSOCK_CMD_MEMBER_GET, NLM_F_DUMP);
+	/*
+	 * Linux 6.1 has room only for the text in the last message of a dump.
+	 */
+	got = ask(&r);
+	EXPECT_EQ(-EINVAL, got.err);
+	EXPECT_TRUE(got.missing == GSOCK_A_GROUP_NAME ||
+		    strstr(got.text, "GROUP_NAME"));
+	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
+	got = ask(&r);
+	EXPECT_EQ(-ENOENT, got.err);
+	EXPECT_STREQ("no such group", got.text);
+	EXPECT_EQ(0, got.replies);
+	/* A dump is the only way to ask for members. */
+	begin(&r, family, GSOCK_CMD_MEMBER_GET, 0);
+	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
+	EXPECT_EQ(-EOPNOTSUPP, ask(&r).err);
+	begin(&r, family, __GSOCK_CMD_MAX + 5, 0);
+	EXPECT_EQ(-EOPNOTSUPP, ask(&r).err);
+	begin(&r, family, GSOCK_CMD_NODE_NTF, 0);
+	EXPECT_EQ(-EOPNOTSUPP, ask(&r).err);
+}
+
+/* An attribute of another command is refused, and named. */
+TEST_F(nl, attributes_of_other_commands_are_refused)
+{
+	static const struct {
+		int cmd, flags, attr;
+	} bad[] = {
+		{ GSOCK_CMD_NODE_GET, 0, GSOCK_A_NODE_ID },
+		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_EPOCH },
+		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_PORT },
+		{ GSOCK_CMD_BEARER_ADD, 0, GSOCK_A_NODE_ID },
+		{ GSOCK_CMD_PEER_ADD, 0, GSOCK_A_PEER_PATH },
+		{ GSOCK_CMD_BEARER_GET, NLM_F_DUMP, GSOCK_A_PORT },
+		{ GSOCK_CMD_PEER_GET, NLM_F_DUMP, GSOCK_A_PORT },
+		{ GSOCK_CMD_GROUP_GET, 0, GSOCK_A_GROUP_ID },
+		{ GSOCK_CMD_MEMBER_GET, NLM_F_DUMP, GSOCK_A_MEMBER_RANK },
+		{ GSOCK_CMD_COUNTERS_GET, 0, GSOCK_A_COUNTER },
+		{ GSOCK_CMD_COUNTERS_GET, 0, GSOCK_A_PAD },
+		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_MAX + 3 },
+	};
+	struct req r;
+	size_t i;
+
+	for (i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+		begin(&r, family, bad[i].cmd, bad[i].flags);
+		put_u32(&r, bad[i].attr, 1);
+		REFUSED(&r, EINVAL, bad[i].attr);
+	}
+}
+
+/* Without privilege a program may look, and change nothing. */
+TEST_F(nl, changes_need_a_privilege)
+{
+	static const int cmds[] = { GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
+				    GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
+				    GSOCK_CMD_PEER_DEL };
+	static const uint8_t v4[4] = { 127, 0, 0, 1 };
+	struct answer got;
+	struct req r;
+	int i;
+
+	ASSERT_EQ(0, setresuid(65534, 65534, 65534));
+	for (i = 0; i < 5; i++) {
+		begin(&r, family, cmds[i], 0);
+		if (i)
+			put(&r, GSOCK_A_ADDR, v4, 4);
+		EXPECT_EQ(-EPERM, ask(&r).err);
+	}
+	begin(&r, family, GSOCK_CMD_NODE_GET, 0);
+	got = ask(&r);
+	EXPECT_EQ(0, got.err);
+	EXPECT_EQ(1, got.replies);
+	begin(&r, family, GSOCK_CMD_COUNTERS_GET, 0);
+	EXPECT_EQ(0, ask(&r).err);
+	/*
+	 * In a user namespace of its own it may change things, and only there.
+	 */
+	ASSERT_EQ(0, unshare(CLONE_NEWUSER));
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put_u32(&r, GSOCK_A_NODE_ID, 5);
+	EXPECT_EQ(-EPERM, ask(&r).err);
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	EXPECT_EQ(0, ask(&r).err);
+	ASSERT_EQ(0, ask(&r).err);
+}
+
+/* As with a set-user-ID program whose standard output is its caller's socket. */
+TEST_F(nl, opener_of_the_socket_decides_what_is_shown)
+{
+	static const int how[][2] = { { GSOCK_CMD_GROUP_GET, 0 },
+				      { GSOCK_CMD_GROUP_GET, NLM_F_DUMP },
+				      { GSOCK_CMD_MEMBER_GET, NLM_F_DUMP } };
+	struct group_props props = { .mode = 0600 };
+	struct req r;
+	int i, fd;
+
+	ASSERT_LE(0, join_with("private", &props, 0));
+	for (i = 0; i < 3; i++) {
+		begin(&r, family, how[i][0], how[i][1]);
+		put(&r, GSOCK_A_GROUP_NAME, "private", sizeof("private"));
+		EXPECT_EQ(1, ask(&r).replies);
+		ASSERT_EQ(0, seteuid(65534));
+		fd = nl_open();
+		ASSERT_EQ(0, seteuid(0));
+		EXPECT_EQ(0, ask_by(fd, &r).replies);
+	}
+}
+
+/* The 32-bit attribute @type of the next notification about a group, or -1. */
+static long notified(int fd, int type)
+{
+	struct req r;
+	struct nlattr *a;
+
+	do {
+		if (recv(fd, &r, sizeof(r), 0) <= 0)
+			return -1;
+	} while (r.nlh.nlmsg_type != family || r.genl.cmd != GSOCK_CMD_GROUP_NTF);
+	for (a = (void *)r.attrs; (char *)a < (char *)&r + r.nlh.nlmsg_len;
+	     a = (void *)((char *)a + NLA_ALIGN(a->nla_len)))
+		if (a->nla_type == type)
+			return *(uint32_t *)(a + 1);
+	return -1;
+}
+
+TEST_F(nl, notification_has_the_user_ids_of_the_container)
+{
+	int fd, group;
+
+	ASSERT_EQ(0, become_tenant(1234));
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_LE(0, fd = nl_open());
+	/* The family's multicast group is one of these. */
+	for (group = 1; group < 64; group++)
+		setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group));
+	ASSERT_LE(0, join("ours"));
+	EXPECT_EQ(0, notified(fd, GSOCK_A_GROUP_UID));
+}
+
+TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
+{
+	static const uint8_t v4[4] = { 127, 0, 0, 1 };
+	struct answer got;
+	struct req r;
+	int sysctl;
+
+	ASSERT_EQ(0, setns(open("/proc/1/ns/net", O_RDONLY), CLONE_NEWNET));
+	ASSERT_LE(0, sysctl = open("/proc/sys/net/group/userns_bearers", O_WRONLY));
+	begin(&r, family, GSOCK_CMD_BEARER_ADD, 0);
+	put(&r, GSOCK_A_ADDR, v4, 4);
+	ASSERT_EQ(1, pwrite(sysctl, "0", 1, 0));
+	if (!fork()) {
+		if (become_tenant(65534) || unshare(CLONE_NEWNET) ||
+		    !access("/proc/sys/net/group/userns_bearers", F_OK))
+			_exit(2);
+		got = ask(&r);
+		_exit(got.err != -EPERM ||
+		      !strstr(got.text, "net.group.userns_bearers"));
+	}
+	wait(&got.err);
+	EXPECT_EQ(1, pwrite(sysctl, "1", 1, 0));
+	EXPECT_EQ(0, got.err);
+}
+
+TEST_F(nl, refused_request_changes_nothing)
+{
+	struct req r;
+	struct answer got;
+	int fd = join("same");
+	struct sockaddr_group before, after;
+	socklen_t len = sizeof(before);
+
+	ASSERT_EQ(0, getsockname(fd, (struct sockaddr *)&before, &len));
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put_u32(&r, GSOCK_A_NODE_ID, 99);
+	put_u32(&r, GSOCK_A_NODE_VOTES, 17);
+	REFUSED(&r, ERANGE, GSOCK_A_NODE_VOTES);
+	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
+	put_u32(&r, GSOCK_A_NODE_ID, 99);
+	put(&r, GSOCK_A_NODE_CLUSTER, "a b", 4);
+	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
+	ASSERT_EQ(0, getsockname(fd, (struct sockaddr *)&after, &len));
+	EXPECT_EQ(0, memcmp(&before, &after, sizeof(before)));
+	begin(&r, family, GSOCK_CMD_GROUP_GET, NLM_F_DUMP);
+	got = ask(&r);
+	EXPECT_EQ(0, got.err);
+	EXPECT_EQ(1, got.replies);
+	close(fd);
+}
+
+TEST_HARNESS_MAIN

@@ -1,0 +1,227 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A user tries to pin more kernel memory than net.group.max_user_kbytes. Each test
+ * measures how much memory the host has lost, and not what the module counts.
+ * test_quota.sh runs it, with two nodes.
+ */
+#define _GNU_SOURCE
+#include <sys/resource.h>
+#include "nodes.h"
+#include "userns.h"
+#include "harness.h"
+
+/* SLACK is for the caches of the allocators. A kernel with KASAN needs far more. */
+enum { ALICE = 1001, LIMIT = 12 << 10, SLACK = 4 << 10 };
+
+static char buf[GROUP_MSG_MAX];
+static long free_before;
+
+/* KiB that are free, the lists of each processor included. */
+static long free_kbytes(void)
+{
+	FILE *f = fopen("/proc/zoneinfo", "r");
+	long pages = 0, n;
+	char line[256];
+
+	while (fgets(line, sizeof(line), f))
+		if (sscanf(line, " pages free %ld", &n) == 1 ||
+		    sscanf(line, " count: %ld", &n) == 1)
+			pages += n;
+	fclose(f);
+	return pages * (getpagesize() / 1024);
+}
+
+/* Waits until the memory lost is within the limit: some is charged by a worker. */
+static bool within_limit(void)
+{
+	uint64_t end = now_ms() + DEADLINE_MS;
+	long lost;
+
+	while ((lost = free_before - free_kbytes()) > (LIMIT + SLACK) * time_scale() &&
+	       now_ms() < end)
+		poll(NULL, 0, 200);
+	printf("# %ld KiB pinned under a limit of %d\n", lost, LIMIT);
+	return lost <= (LIMIT + SLACK) * time_scale();
+}
+
+static const char *nth(int i)
+{
+	static char name[16];
+
+	snprintf(name, sizeof(name), "g%d", i);
+	return name;
+}
+
+FIXTURE(quota) { int unused; };
+
+FIXTURE_SETUP(quota)
+{
+	struct rlimit files = { 8192, 8192 };
+
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &files));
+	/* Each test is another user, since the last one's sockets may still count. */
+	enter(1);
+	memset(buf, 1, sizeof(buf));
+	free_before = free_kbytes();
+	ASSERT_EQ(0, seteuid(ALICE + getpid()));
+}
+
+FIXTURE_TEARDOWN(quota)
+{
+}
+
+/* Messages of 4,100 bytes take two pages each. */
+TEST_F(quota, own_messages)
+{
+	int i, fd[4];
+
+	for (i = 0; i < 4; i++)
+		ASSERT_LE(0, fd[i] = join(nth(i)));
+	for (i = 0; i < 4; i++) {
+		fill(fd[i], i ? GROUP_MSG_MAX : 4100);
+		EXPECT_EQ(EDQUOT, errno);
+	}
+	EXPECT_TRUE(within_limit());
+	/* Nothing was evicted, and reading makes room again. */
+	EXPECT_LT(100, drain(fd[0]));
+	EXPECT_EQ(GROUP_MSG_MAX, send(fd[1], buf, GROUP_MSG_MAX, 0));
+}
+
+/* The record of a message takes more memory than flow control counts. */
+TEST_F(quota, tiny_messages)
+{
+	struct group_props p = { .msg_max = 1 };
+	int i, k, n, from[64];
+
+	for (n = 0; n < 64 && (from[n] = join_with(nth(n), &p, 1)) >= 0; n++) {
+		set_int(from[n], GROUP_LOOPBACK, 0);
+		if (join_with(nth(n), &p, 200000) < 0)
+			break;
+	}
+	ASSERT_EQ(EDQUOT, errno);
+	for (i = 0; i < n; i++)
+		for (k = 0; k < 1500; k++)
+			send(from[i], buf, 1, MSG_DONTWAIT);
+	EXPECT_TRUE(within_limit());
+}
+
+/* Members that share a full queue are not asked to pay for it several times. */
+TEST_F(quota, shared_messages_count_once)
+{
+	struct group_props p = { .msg_max = 1 };
+	int i, n, sent, fd[64];
+
+	for (n = 0; n < 64 && (fd[n] = join_with("shared", &p, 200000)) >= 0; n++)
+		;
+	ASSERT_EQ(EDQUOT, errno);
+	set_int(fd[0], GROUP_LOOPBACK, 0);
+	ASSERT_LT(700, sent = fill(fd[0], 1));
+	/* An eviction would come within 100 ms. */
+	EXPECT_EQ(0, poll(&(struct pollfd){ .fd = fd[1] }, 1, 300));
+	for (i = 1; i < n; i++)
+		EXPECT_EQ(sent, drain(fd[i]));
+}
+
+/* No flow control holds back messages to a client. */
+TEST_F(quota, queues_of_clients)
+{
+	struct sockaddr_group to[64];
+	socklen_t len = sizeof(to[0]);
+	int i, k, n, fd, server = join("server");
+
+	for (n = 0; n < 64; n++) {
+		fd = group_socket();
+		to[n] = addr_of("server");
+		if (connect(fd, (void *)&to[n], len))
+			break;
+		getsockname(fd, (void *)&to[n], &len);
+	}
+	ASSERT_EQ(EDQUOT, errno);
+	for (i = 0; i < n; i++)
+		for (k = 0; k < 480; k++)
+			sendto(server, buf, 4100, 0, (void *)&to[i], len);
+	EXPECT_TRUE(within_limit());
+}
+
+static int ask_all(int fd, int number)
+{
+	char control[CMSG_SPACE(sizeof(struct group_ask))] = {};
+	struct msghdr msg = { .msg_control = control,
+			      .msg_controllen = sizeof(control) };
+	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
+
+	cmsg->cmsg_len = CMSG_LEN(sizeof(struct group_ask));
+	cmsg->cmsg_level = SOL_GROUP;
+	cmsg->cmsg_type = GROUP_CMSG_ASK;
+	((struct group_ask *)CMSG_DATA(cmsg))->number = number;
+	return sendmsg(fd, &msg, MSG_DONTWAIT);
+}
+
+TEST_F(quota, open_questions)
+{
+	struct group_props p = { .msg_max = 1 };
+	int i, k, fd;
+
+	for (i = 0; i < 200 && (fd = join_with(nth(i), &p, 1)) >= 0; i++) {
+		set_int(fd, GROUP_LOOPBACK, 0);
+		for (k = 1; k <= GROUP_ASKS_MAX && !ask_all(fd, k); k++)
+			;
+	}
+	EXPECT_TRUE(within_limit());
+}
+
+/* Sockets with the smallest queues, each in a group of its own. */
+TEST_F(quota, members_and_groups)
+{
+	struct group_props p = { .msg_max = 1, .mode = 0666 };
+	int i;
+
+	for (i = 0; join_with(nth(i), &p, 1) >= 0; i++)
+		;
+	EXPECT_EQ(EDQUOT, errno);
+	EXPECT_TRUE(within_limit());
+}
+
+/* The user is privileged in each namespace, and each has a limit of its own. */
+TEST_F(quota, many_namespaces)
+{
+	uid_t uid = geteuid();
+	int i, fd = 0;
+
+	ASSERT_EQ(0, seteuid(0));
+	ASSERT_EQ(0, become_tenant(uid));
+	for (i = 0; i < 4 && fd >= 0; i++) {
+		ASSERT_EQ(0, unshare(CLONE_NEWNET));
+		fd = join("own");
+		if (fd >= 0)
+			fill(fd, GROUP_MSG_MAX);
+	}
+	EXPECT_EQ(EDQUOT, errno);
+	EXPECT_TRUE(within_limit());
+}
+
+/* Each byte that the user leaves unread arrives in a packet full of others' data. */
+TEST_F(quota, bytes_among_other_traffic)
+{
+	struct group_props p = { .mode = 0666 };
+	int hoarder, reader, tiny, bulk, i, k;
+
+	ASSERT_LE(0, hoarder = join_with("tiny", &p, 0));
+	ASSERT_EQ(0, seteuid(0));
+	ASSERT_LE(0, reader = join("bulk"));
+	enter(2);
+	ASSERT_LE(0, tiny = join("tiny"));
+	ASSERT_LE(0, bulk = join("bulk"));
+	set_int(tiny, GROUP_LOOPBACK, 0);
+	set_int(bulk, GROUP_LOOPBACK, 0);
+	for (i = 0; i < 800; i++) {
+		for (k = 0; k < 2; k++)
+			ASSERT_EQ(20000, send(bulk, buf, 20000, 0));
+		ASSERT_EQ(1, send(tiny, buf, 1, 0));
+		drain(reader);
+	}
+	drain(reader);
+	EXPECT_TRUE(within_limit());
+}
+
+TEST_HARNESS_MAIN

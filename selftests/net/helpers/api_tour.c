@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Uses the parts of the socket that the members of chaos.sh do not, once each, on the
+ * nodes n1 and n2; with an argument it makes a large group instead.
+ * selftests/debug/fail_alloc.sh runs it while allocations fail. So each call
+ * may fail with ENOMEM, and has to succeed when it is tried again.
+ */
+#define _GNU_SOURCE
+#include <err.h>
+#include <linux/filter.h>
+#include "nodes.h"
+#include "sockets.h"
+
+#define MUST(call) do {				\
+	while ((call) < 0)			\
+		if (errno != ENOMEM)		\
+			err(1, "%s", #call);	\
+} while (0)
+
+static int member(int node)
+{
+	int fd;
+
+	enter(node);
+	MUST(fd = join("tour"));
+	set_timeo(fd, SO_RCVTIMEO, 3 * DEADLINE_MS);
+	return fd;
+}
+
+static int send_with(int fd, int kind, int type, const void *data, size_t len)
+{
+	struct sockaddr_group to = addr_of("tour");
+	struct { struct cmsghdr head; char data[64]; } ctl = {
+		.head = { CMSG_LEN(len), SOL_GROUP, type }
+	};
+	struct iovec iov = { "?", 1 };
+	struct msghdr msg = { &to, sizeof(to), &iov, 1, &ctl, CMSG_SPACE(len), 0 };
+
+	to.sgr_kind = kind;
+	memcpy(ctl.data, data, len);
+	return sendmsg(fd, &msg, 0);
+}
+
+/* So many members that their view takes several pages. */
+static int crowd(void)
+{
+	int i, fd;
+
+	enter(1);
+	for (i = 0; i < 400; i++) {
+		MUST(fd = group_socket());
+		MUST(try_join(fd, "crowd"));
+	}
+	MUST(join("crowd"));
+	return 0;
+}
+
+static int tour(void)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	struct sock_fprog filter = { 1, &drop };
+	struct group_ask ask = { .timeout_ms = 2000 };
+	struct group_owner owner = { -1, -1, 0600 };
+	int a = member(1), b = member(2), on = 1, lossy = GROUP_ORDER_LOSSY, i;
+	struct sockaddr_group self;
+	socklen_t len = sizeof(self);
+	struct group_member some;
+	char byte;
+
+	MUST(setsockopt(a, SOL_GROUP, GROUP_OWNER, &owner, sizeof(owner)));
+	MUST(setsockopt(a, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)));
+	MUST(getsockname(a, (void *)&self, &len));
+	some = (struct group_member){ self.sgr_node, self.sgr_port,
+				      .inc = self.sgr_inc };
+	MUST(send_with(b, 0, GROUP_CMSG_TO, &some, sizeof(some)));
+	MUST(recv(a, &byte, 1, 0));
+
+	/* The filter drops the questions, so the kernel declines them. */
+	MUST(setsockopt(b, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)));
+	MUST(set_int(a, GROUP_LOOPBACK, 0));
+	for (i = 0; i < 6; i++) {
+		drain(b);
+		ask.number = i + 1;
+		MUST(send_with(a, i % 2 ? GROUP_ADDR_ANY : 0, GROUP_CMSG_ASK, &ask,
+			       sizeof(ask)));
+		MUST(recv(a, &byte, 1, 0));
+		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
+	}
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	return argc > 1 ? crowd() : tour();
+}

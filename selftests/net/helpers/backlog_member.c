@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * backlog_member: has a member with very many unread messages, until a signal ends it.
+ * It ends with real-time priority. So the module's worker begins to return their credit
+ * only when the process is gone, and the namespace may end meanwhile.
+ */
+#include <sched.h>
+#include <stdio.h>
+#include "sockets.h"
+
+int main(void)
+{
+	struct sched_param prio = { .sched_priority = 1 };
+	int reader = group_socket(), sender = group_socket(), room = 128 << 20, n;
+
+	if (setsockopt(reader, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room)) ||
+	    setsockopt(sender, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room)) ||
+	    set_int(sender, GROUP_LOOPBACK, 0) || try_join(reader, "litter") ||
+	    try_join(sender, "litter")) {
+		perror("backlog_member: join");
+		return 1;
+	}
+	for (n = 0; n < 200000; n++) {
+		if (send(sender, "", 0, 0)) {
+			perror("backlog_member: send");
+			return 1;
+		}
+	}
+	if (sched_setscheduler(0, SCHED_FIFO, &prio)) {
+		perror("backlog_member: priority");
+		return 1;
+	}
+	printf("ready\n");
+	fflush(stdout);
+	pause();
+	return 0;
+}

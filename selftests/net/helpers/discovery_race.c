@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * When a bearer that discovers is removed, the peers that it has found are
+ * removed as well, also those that it hears just then.
+ *
+ * discovery_race hello: listens on eth0 until a node sends a HELLO to all. Then it
+ * sends the same in the name of ever new nodes, each from a port of its own,
+ * until it is killed.
+ *
+ * discovery_race swap V4 V6 ROUNDS: runs in the namespace of that node, whose only
+ * bearer is V4. Removes it and adds one for V6 in one request, so that only
+ * packets which wait already can come in between. Then there may be no IPv4
+ * peer.
+ */
+#include <arpa/inet.h>
+#include <net/if.h>
+#include <netlink/genl/ctrl.h>
+#include <netlink/genl/genl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "deadline.h"
+#include "gsock.h"
+
+enum { HELLO = 48, AT_ID = 16, AT_INC = 24 };
+
+static void die(const char *what)
+{
+	perror(what);
+	exit(2);
+}
+
+static void say_hello(void)
+{
+	struct sockaddr_in all = { .sin_family = AF_INET,
+				   .sin_port = htons(GSOCK_PORT_DEFAULT) };
+	struct ip_mreqn join = { .imr_ifindex = if_nametoindex("eth0") };
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	char buf[HELLO + 1];
+	uint32_t id;
+
+	all.sin_addr.s_addr = inet_addr("239.255.27.106");
+	join.imr_multiaddr = all.sin_addr;
+	if (bind(fd, (struct sockaddr *)&all, sizeof(all)) ||
+	    setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &join, sizeof(join)))
+		die("discovery_race: listen");
+	while (recv(fd, buf, sizeof(buf), 0) != HELLO)
+		;
+	close(fd);
+	for (id = 1000;; id++) {
+		uint32_t src = htonl(id);
+
+		memcpy(buf + AT_ID, &src, sizeof(src));
+		memcpy(buf + AT_INC, &src, sizeof(src));
+		fd = socket(AF_INET, SOCK_DGRAM, 0);
+		setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &join, sizeof(join));
+		sendto(fd, buf, HELLO, 0, (struct sockaddr *)&all, sizeof(all));
+		close(fd);
+		usleep(500);
+	}
+}
+
+/* ---- the node ---- */
+
+static struct gsock_ctx *ctx;
+static uint8_t v4[4], v6[16];
+
+static int v4_peers(void)
+{
+	struct gsock_rec *all, *rec;
+	int family, n = 0;
+
+	if (gsock_peer_list(ctx, &all))
+		die("discovery_race: peers");
+	for (rec = all; rec; rec = gsock_rec_next(rec))
+		n += gsock_rec_addr(rec, &family) && family == AF_INET;
+	gsock_rec_free(all);
+	return n;
+}
+
+/* Writes a request to @buf; returns its length. */
+static int request(struct nl_sock *sk, int cmd, const void *addr, int len,
+		   char *buf)
+{
+	struct nl_msg *msg = nlmsg_alloc();
+	int n;
+
+	genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ,
+		    genl_ctrl_resolve(sk, GSOCK_GENL_NAME), 0, NLM_F_ACK, cmd,
+		    GSOCK_GENL_VERSION);
+	nla_put(msg, GSOCK_A_ADDR, len, addr);
+	if (cmd == GSOCK_CMD_BEARER_ADD)
+		nla_put_u32(msg, GSOCK_A_BEARER_DISCOVER, 1);
+	nl_complete_msg(sk, msg);
+	n = NLMSG_ALIGN(nlmsg_hdr(msg)->nlmsg_len);
+	memcpy(buf, nlmsg_hdr(msg), n);
+	nlmsg_free(msg);
+	return n;
+}
+
+static void swap(struct nl_sock *sk, const void *old, int old_len,
+		 const void *new, int new_len)
+{
+	char buf[512] = "";
+	int n;
+
+	n = request(sk, GSOCK_CMD_BEARER_DEL, old, old_len, buf);
+	n += request(sk, GSOCK_CMD_BEARER_ADD, new, new_len, buf + n);
+	if (nl_sendto(sk, buf, n) < 0 || nl_wait_for_ack(sk) ||
+	    nl_wait_for_ack(sk))
+		die("discovery_race: bearers");
+}
+
+static int rounds(int left)
+{
+	struct nl_sock *sk = nl_socket_alloc();
+	int i;
+
+	genl_connect(sk);
+	nl_socket_disable_seq_check(sk);
+	for (; left; left--) {
+		for (i = 0; !v4_peers(); i++) {
+			if (i * 10 > DEADLINE_MS)
+				die("discovery_race: no peer was found");
+			usleep(10000);
+		}
+		swap(sk, v4, 4, v6, 16);
+		for (i = 0; i < 20; i++, usleep(1000)) {
+			if (!v4_peers())
+				continue;
+			printf("an IPv4 peer without an IPv4 bearer\n");
+			return 1;
+		}
+		swap(sk, v6, 16, v4, 4);
+	}
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	if (argc == 2 && !strcmp(argv[1], "hello"))
+		say_hello();
+	if (argc != 5 || strcmp(argv[1], "swap") ||
+	    inet_pton(AF_INET, argv[2], v4) != 1 ||
+	    inet_pton(AF_INET6, argv[3], v6) != 1 || gsock_ctx_new(&ctx))
+		return 2;
+	return rounds(atoi(argv[4]));
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * flood_member HOW GROUP [N SIZE]: a member for test_slow_consumer.sh, which sends and
+ * reads in one of these ways:
+ *
+ *	turns	sends N times, and reads all that is there after each send
+ *	first	sends N times, or until a send fails; then it reads until
+ *		nothing comes for a second
+ *	buffer	four threads send N times each; fails if the send buffer has
+ *		held more than it may
+ *	read	reads all that comes
+ *	leave	leaves when the first message has come, and keeps its socket
+ *		without reading
+ *	evicted	reads nothing until it is evicted, in a group whose members may
+ *		hold up senders for N ms
+ */
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <linux/sockios.h>
+#include "sockets.h"
+
+static char buf[GROUP_MSG_MAX];
+static int fd, n, size;
+
+static void turns(void)
+{
+	int i;
+
+	for (i = 0; i < n && send(fd, buf, size, 0) == size; i++)
+		drain(fd);
+	printf("sent %d\n", i);
+}
+
+static void first(void)
+{
+	struct pollfd p = { .fd = fd, .events = POLLIN };
+	int i, err = 0, got = 0;
+
+	for (i = 0; i < n && !err; i++)
+		err = send(fd, buf, size, 0) == size ? 0 : errno;
+	i -= !!err;
+	while (poll(&p, 1, 1000) == 1)
+		got += drain(fd);
+	printf("sent %d, %s, read %d\n", i, err ? strerror(err) : "all", got);
+}
+
+static void *send_all(void *arg)
+{
+	int i;
+
+	for (i = 0; i < n; i++)
+		if (send(fd, buf, size, 0) != size)
+			exit(1);
+	return arg;
+}
+
+static void buffer(void)
+{
+	int i, now, most = 0, room = 2 * size;
+	socklen_t len = sizeof(room);
+	pthread_t t[4];
+	struct group_status st;
+
+	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof(room));
+	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, &len);
+	for (i = 0; i < 4; i++)
+		pthread_create(&t[i], NULL, send_all, NULL);
+	do {
+		ioctl(fd, SIOCOUTQ, &now);
+		most = now > most ? now : most;
+		drain(fd);
+		status_of(fd, &st);
+	} while (st.sent < 4ULL * n);
+	printf("most %d of %d\n", most, room);
+	exit(most > room || !most);
+}
+
+static int evicted(void)
+{
+	struct group_status st;
+
+	wait_for(fd, POLLHUP);
+	status_of(fd, &st);
+	printf("state %u\n", st.state);
+	return st.state != GROUP_ST_EVICTED;
+}
+
+int main(int argc, char **argv)
+{
+	struct group_props p = {};
+
+	if (argc < 3)
+		return 2;
+	n = argc > 3 ? atoi(argv[3]) : 0;
+	size = argc > 4 ? atoi(argv[4]) : 0;
+	if (argv[1][0] == 'e')
+		p.slow_ms = n;
+	fd = group_socket();
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
+	if (try_join(fd, argv[2]) || !wait_for(fd, POLLOUT))
+		return perror("join"), 1;
+	switch (argv[1][0]) {
+	case 't':
+		turns();
+		return 0;
+	case 'f':
+		first();
+		return 0;
+	case 'b':
+		buffer();
+		return 0;
+	case 'e':
+		return evicted();
+	case 'l':
+		wait_for(fd, POLLIN);
+		shutdown(fd, SHUT_WR);
+		return pause();
+	}
+	for (;;)
+		if (wait_for(fd, POLLIN))
+			drain(fd);
+}

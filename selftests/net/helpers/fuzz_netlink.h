@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* For fuzz_syscalls.c: random requests to generic netlink. */
+#ifndef FUZZ_NETLINK_H
+#define FUZZ_NETLINK_H
+
+#include <arpa/inet.h>
+#include <linux/genetlink.h>
+#include <linux/group_netlink.h>
+#include "fuzz_syscalls.h"
+
+struct request {
+	struct nlmsghdr head;
+	struct genlmsghdr genl;
+	char attrs[1024];
+};
+
+/* Number of the module's family. It changes with each load. */
+static int family;
+
+static void request_begin(struct request *r, int cmd)
+{
+	r->head = (struct nlmsghdr){ NLMSG_LENGTH(GENL_HDRLEN), family,
+				     NLM_F_REQUEST | NLM_F_ACK };
+	r->genl = (struct genlmsghdr){ cmd, GSOCK_GENL_VERSION };
+}
+
+static struct nlattr *put(struct request *r, int type, const void *data, int len)
+{
+	struct nlattr *attr = (void *)((char *)r + r->head.nlmsg_len);
+
+	*attr = (struct nlattr){ NLA_HDRLEN + len, type };
+	memcpy(attr + 1, data, len);
+	r->head.nlmsg_len += NLA_ALIGN(attr->nla_len);
+	return attr;
+}
+
+static void put_u32(struct request *r, int type, uint32_t val)
+{
+	put(r, type, &val, sizeof(val));
+}
+
+static void put_string(struct request *r, int type, const char *text)
+{
+	put(r, type, text, strlen(text) + 1);
+}
+
+static void put_address(struct request *r, const char *text, int port)
+{
+	bool v6 = strchr(text, ':');
+	struct in6_addr addr;
+
+	inet_pton(v6 ? AF_INET6 : AF_INET, text, &addr);
+	put(r, GSOCK_A_ADDR, &addr, v6 ? 16 : 4);
+	put_u32(r, GSOCK_A_PORT, port);
+}
+
+/* Sends @r on a new socket, and replaces it by the reply. Returns 0 or a negative errno. */
+static int request_run(struct request *r)
+{
+	int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC), err = 0;
+
+	if (send(fd, r, r->head.nlmsg_len, 0) < 0 || recv(fd, r, sizeof(*r), MSG_DONTWAIT) < 0)
+		err = -errno;
+	else if (r->head.nlmsg_type == NLMSG_ERROR)
+		err = ((struct nlmsgerr *)NLMSG_DATA(&r->head))->error;
+	close(fd);
+	return err;
+}
+
+static bool find_family(void)
+{
+	struct nlattr *attr;
+	struct request r;
+
+	request_begin(&r, CTRL_CMD_GETFAMILY);
+	r.head.nlmsg_type = GENL_ID_CTRL;
+	put_string(&r, CTRL_ATTR_FAMILY_NAME, GSOCK_GENL_NAME);
+	if (request_run(&r))
+		return false;
+	for (attr = (void *)r.attrs; attr->nla_type != CTRL_ATTR_FAMILY_ID;)
+		attr = (void *)((char *)attr + NLA_ALIGN(attr->nla_len));
+	family = *(uint16_t *)(attr + 1);
+	return true;
+}
+
+/* The addresses that fuzz_network.h gives the nodes, and some that no node has. */
+static void put_any_address(struct request *r)
+{
+	static const char *const addrs[] = {
+		"127.0.0.1", "::1", "10.0.0.1", "10.0.0.2", "fd00::1", "fd00::2", "127.0.0.2",
+		"10.0.0.9", "0.0.0.0", "::", "239.1.1.1", "fe80::1", "::ffff:10.0.0.1",
+	};
+
+	put_address(r, addrs[below(one_in(4) ? ARRAY_SIZE(addrs) : 6)],
+		    one_in(4) ? 7019 + below(100) : GSOCK_PORT_DEFAULT);
+}
+
+static void put_any_setting(struct request *r)
+{
+	switch (below(10)) {
+	case 0:
+		return put_u32(r, GSOCK_A_NODE_ID, below(NODES + 2));
+	case 1:
+		return put_string(r, GSOCK_A_NODE_CLUSTER, one_in(2) ? "default" : "other");
+	case 2:
+		return put_u32(r, GSOCK_A_NODE_HEARTBEAT_MS, 10 + below(50));
+	case 3:
+		return put_u32(r, GSOCK_A_NODE_DETECT_MS, 30 + below(500));
+	case 4 ... 5:
+		return put_u32(r, GSOCK_A_NODE_PARTITION, below(2));
+	default:
+		return put_u32(r, ONE_OF(GSOCK_A_NODE_VOTES, GSOCK_A_NODE_EXPECTED_VOTES),
+			       below(4));
+	}
+}
+
+static void put_other_addresses(struct request *r, int n)
+{
+	while (n--) {
+		struct nlattr *nest = put(r, GSOCK_A_PEER_ALSO | NLA_F_NESTED, "", 0);
+
+		put_any_address(r);
+		nest->nla_len = (char *)r + r->head.nlmsg_len - (char *)nest;
+	}
+}
+
+/* A request for @cmd with the attributes that it takes, mostly. */
+static void request_any(struct request *r, int cmd)
+{
+	request_begin(r, cmd);
+	switch (cmd) {
+	case GSOCK_CMD_NODE_SET:
+		put_any_setting(r);
+		break;
+	case GSOCK_CMD_BEARER_ADD:
+		put_u32(r, GSOCK_A_BEARER_DISCOVER, below(2));
+		put_any_address(r);
+		break;
+	case GSOCK_CMD_PEER_ADD:
+		put_other_addresses(r, ONE_OF(0, 0, 1, below(10)));
+		put_any_address(r);
+		break;
+	case GSOCK_CMD_BEARER_DEL:
+	case GSOCK_CMD_PEER_DEL:
+		put_any_address(r);
+		break;
+	case GSOCK_CMD_GROUP_GET:
+	case GSOCK_CMD_MEMBER_GET:
+		if (!one_in(4))
+			put_string(r, GSOCK_A_GROUP_NAME, any_group());
+	}
+	if (one_in(16))
+		put(r, below(GSOCK_A_MAX + 2), area, below(80));
+	damage(r->attrs, r->head.nlmsg_len - NLMSG_LENGTH(GENL_HDRLEN));
+}
+
+static bool call_configure(void)
+{
+	struct request r;
+
+	request_any(&r, ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD, GSOCK_CMD_BEARER_DEL,
+			       GSOCK_CMD_PEER_ADD, GSOCK_CMD_PEER_DEL));
+	return !request_run(&r);
+}
+
+static void request_query(struct request *r)
+{
+	request_any(r, ONE_OF(GSOCK_CMD_NODE_GET, GSOCK_CMD_BEARER_GET, GSOCK_CMD_PEER_GET,
+			      GSOCK_CMD_GROUP_GET, GSOCK_CMD_MEMBER_GET, GSOCK_CMD_COUNTERS_GET,
+			      GSOCK_CMD_STRANGER_GET, GSOCK_CMD_LOSS_GET,
+			      below(GSOCK_CMD_MAX + 2)));
+	if (!one_in(3))
+		r->head.nlmsg_flags |= NLM_F_DUMP;
+}
+
+static bool call_query(void)
+{
+	struct request r;
+
+	request_query(&r);
+	return !request_run(&r);
+}
+
+/*
+ * Uses a socket that stays open: with notifications, and with dumps that other threads
+ * and other users continue after the node has changed.
+ */
+static bool call_monitor(void)
+{
+	int fd = FD_NETLINK + below(NETLINKS), group;
+	struct request r;
+
+	if (one_in(20) || fcntl(fd, F_GETFD) < 0) {
+		if (!move_fd(socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC), fd))
+			return false;
+		for (group = 1; group < 32; group++)
+			setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group));
+	}
+	if (!one_in(3))
+		return recv(fd, any_buffer(4096), 4096, MSG_DONTWAIT) > 0;
+	request_query(&r);
+	return send(fd, &r, about(r.head.nlmsg_len), MSG_DONTWAIT) > 0;
+}
+
+#endif /* FUZZ_NETLINK_H */

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* For fuzz_syscalls.c: random calls on group sockets. */
+#ifndef FUZZ_SOCKET_H
+#define FUZZ_SOCKET_H
+
+#include <linux/filter.h>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+#include <sys/uio.h>
+#include "fuzz_syscalls.h"
+
+/*
+ * What each socket has read last, so that answers and messages to one member have a
+ * receiver. Threads share it without a lock: a torn value is one more random input.
+ */
+static struct heard {
+	struct sockaddr_group from;
+	struct group_view_id view;
+	uint32_t query;
+} heard[SOCKETS];
+
+static int any_socket(void)
+{
+	return FD_SOCKET + below(SOCKETS);
+}
+
+static int set_option(int fd, int level, int opt, void *val, size_t len)
+{
+	damage(val, len);
+	return setsockopt(fd, level, opt, val, about(len));
+}
+
+static int set_number(int fd, int level, int opt, int val)
+{
+	return set_option(fd, level, opt, &val, sizeof(val));
+}
+
+/*
+ * Sets the options that count before bind(). A group refuses sockets that ask for other
+ * properties, so these mostly follow from its name: "b" has state transfer, and "c" has
+ * small queues and evicts slow readers.
+ */
+static void prepare(int fd, const char *name)
+{
+	struct group_props shared = { .msg_max = 20000, .slow_ms = 50,
+				      .slow = GROUP_SLOW_RESYNC, .state_bytes = 1 << 20 };
+	struct group_props small = { .msg_max = 2000, .mode = 0664, .slow_ms = 20 };
+	struct group_state state = { ONE_OF(GROUP_TAKE_STATE, GROUP_GIVE_STATE) };
+	char label[GROUP_LABEL_MAX + 8] = "label";
+
+	if (*name == 'b' || *name == 'c')
+		set_option(fd, SOL_GROUP, GROUP_PROPS, *name == 'b' ? &shared : &small,
+			   sizeof(small));
+	if (*name == 'b' || one_in(30))
+		set_option(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state));
+	if (one_in(4))
+		set_option(fd, SOL_GROUP, GROUP_LABEL, label, 5);
+	if (*name == 'c' || one_in(4))
+		set_number(fd, SOL_SOCKET, SO_RCVBUF, 1);
+	set_number(fd, SOL_GROUP, GROUP_EVENTS, below(128));
+	set_number(fd, SOL_GROUP, GROUP_INFO, below(2));
+}
+
+static bool bind_or_connect(int fd, const char *name)
+{
+	struct sockaddr_group addr[2] = { addr_of(name) };
+
+	damage(addr, sizeof(*addr));
+	if (one_in(8))
+		return !connect(fd, (struct sockaddr *)addr, about(sizeof(*addr)));
+	return !bind(fd, (struct sockaddr *)addr, about(sizeof(*addr)));
+}
+
+/* Is @fd of no more use as a group socket? */
+static bool is_spent(int fd)
+{
+	struct group_status status;
+
+	return status_of(fd, &status) || status.error || status.state == GROUP_ST_UNBOUND ||
+	       status.state == GROUP_ST_LEFT;
+}
+
+/* Mostly replaces a spent socket, so that members live long enough to fill their queues. */
+static bool call_join(void)
+{
+	const char *name = any_group();
+	int type = *name == 'd' ? SOCK_DGRAM : SOCK_SEQPACKET, fd = any_socket(), tries;
+
+	for (tries = 0; tries < 4 && !is_spent(fd); tries++)
+		fd = any_socket();
+	if (tries == 4 && !one_in(4))
+		return false;
+	/* The relay carries no TCP, so the state only moves within a node. */
+	if (*name == 'b' && !one_in(8))
+		enter_node(0);
+	if (!move_fd(socket(AF_GROUP, type | (one_in(4) ? 0 : SOCK_NONBLOCK), 0), fd))
+		return false;
+	prepare(fd, name);
+	return bind_or_connect(fd, name);
+}
+
+static bool call_bind(void)
+{
+	return bind_or_connect(any_socket(), any_group());
+}
+
+static bool call_leave(void)
+{
+	return !(one_in(2) ? close(any_socket()) : shutdown(any_socket(), below(4)));
+}
+
+/* Appends a control message; @msg has room for it. */
+static void add_cmsg(struct msghdr *msg, int type, void *data, size_t len)
+{
+	struct cmsghdr *cmsg = (void *)((char *)msg->msg_control + msg->msg_controllen);
+
+	*cmsg = (struct cmsghdr){ CMSG_LEN(len), SOL_GROUP, type };
+	memcpy(CMSG_DATA(cmsg), data, len);
+	msg->msg_controllen += CMSG_SPACE(len);
+}
+
+/* Some of the members of the view that @fd has read last. */
+static void add_receivers(struct msghdr *msg, int fd)
+{
+	struct {
+		struct group_view head;
+		struct group_member member[SOCKETS];
+	} view = {};
+	socklen_t len = sizeof(view);
+
+	getsockopt(fd, SOL_GROUP, GROUP_VIEW, &view, &len);
+	add_cmsg(msg, GROUP_CMSG_TO, view.member,
+		 (1 + below(1 + view.head.members % SOCKETS)) * sizeof(*view.member));
+}
+
+static bool call_send(void)
+{
+	int fd = any_socket(), order = below(GROUP_ORDER_LOSSY + 1);
+	struct heard last = heard[fd - FD_SOCKET];
+	struct sockaddr_group any = { AF_GROUP, GROUP_ADDR_ANY };
+	struct group_ask ask = { 1 + below(100), below(3), ONE_OF(0, 1, 50) };
+	struct group_answer answer = { last.query, ONE_OF(0, GROUP_WHY_DECLINED) };
+	size_t len = any_length(), head = below(len + 1);
+	struct iovec iov[] = { { area, head }, { any_buffer(len - head), len - head } };
+	uint64_t control[128];
+	struct msghdr msg = { .msg_namelen = about(sizeof(any)), .msg_iov = iov,
+			      .msg_iovlen = 2, .msg_control = control };
+
+	if (one_in(3))
+		msg.msg_name = one_in(3) ? &any : &last.from;
+	if (one_in(2))
+		add_cmsg(&msg, GROUP_CMSG_ORDER, &order, sizeof(order));
+	if (one_in(16))
+		add_cmsg(&msg, GROUP_CMSG_VIEW, &last.view, sizeof(last.view));
+	if (msg.msg_name == &last.from && one_in(2))
+		add_cmsg(&msg, GROUP_CMSG_ANSWER, &answer, sizeof(answer));
+	else if (one_in(5))
+		add_cmsg(&msg, GROUP_CMSG_ASK, &ask, sizeof(ask));
+	else if (one_in(10))
+		add_receivers(&msg, fd);
+	damage(&last.from, sizeof(last.from));
+	damage(control, msg.msg_controllen);
+	return sendmsg(fd, &msg, one_in(50) ? any_number() : 0) >= 0;
+}
+
+static void remember(struct heard *last, struct msghdr *msg)
+{
+	struct cmsghdr *c;
+
+	if (msg->msg_namelen)
+		memcpy(&last->from, msg->msg_name, sizeof(last->from));
+	for (c = CMSG_FIRSTHDR(msg); c; c = CMSG_NXTHDR(msg, c)) {
+		if (c->cmsg_level != SOL_GROUP || c->cmsg_len < CMSG_LEN(sizeof(last->view)))
+			continue;
+		if (c->cmsg_type == GROUP_CMSG_INFO)
+			memcpy(&last->view, CMSG_DATA(c), sizeof(last->view));
+		if (c->cmsg_type == GROUP_CMSG_ASK)
+			memcpy(&last->query, CMSG_DATA(c), sizeof(last->query));
+	}
+}
+
+static bool call_receive(void)
+{
+	int fd = any_socket(), n, most = ONE_OF(1, 4, 30);
+
+	for (n = 0; n < most; n++) {
+		int flags = ONE_OF(0, 0, 0, MSG_PEEK, MSG_TRUNC, one_in(8) ? any_number() : 0);
+		size_t len = one_in(4) ? any_length() : GROUP_MSG_MAX;
+		struct iovec iov = { any_buffer(len), len };
+		struct sockaddr_group from = {};
+		uint64_t control[32];
+		struct msghdr msg = { &from, about(sizeof(from) - 8) + 8, &iov, 1, control,
+				      one_in(8) ? below(sizeof(control)) : sizeof(control) };
+
+		if (recvmsg(fd, &msg, flags | (one_in(20) ? 0 : MSG_DONTWAIT)) < 0)
+			break;
+		remember(&heard[fd - FD_SOCKET], &msg);
+	}
+	return n;
+}
+
+/* Accepts a state transfer. Other calls then use its descriptor like a group socket. */
+static bool call_accept(void)
+{
+	int listener = any_socket(), fd, tries;
+
+	for (tries = 0; tries < 8 && !(polled(listener, POLLPRI) & POLLPRI); tries++)
+		listener = any_socket();
+	if (tries == 8 && !one_in(8))
+		return false;
+	fd = accept4(listener, NULL, NULL, ONE_OF(0, SOCK_NONBLOCK));
+	/* Most donors give a whole state, so that takers get to read messages. */
+	if (fd >= 0 && write(fd, area, below(5000)) >= 0 && !one_in(4))
+		shutdown(fd, SHUT_WR);
+	return move_fd(fd, FD_SOCKET + SOCKETS - 1 - below(3));
+}
+
+/* A filter that drops messages by their length or by one of their bytes. */
+static int set_filter(int fd)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(ONE_OF(BPF_LD | BPF_LEN, BPF_LD | BPF_B | BPF_ABS),
+			 one_in(4) ? SKF_AD_OFF + 4 * below(16) : any_length()),
+		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 1, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+		BPF_STMT(BPF_RET | BPF_K, any_number()),
+	};
+	struct sock_fprog prog = { ARRAY_SIZE(code), code };
+
+	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog));
+}
+
+static bool call_set(void)
+{
+	struct group_owner owner = { ONE_OF(-1, 0, 1), ONE_OF(-1, 0, 1),
+				     ONE_OF(-1, 0600, 0644, 0666) };
+	int fd = any_socket();
+
+	switch (below(6)) {
+	case 0:
+		return !set_filter(fd);
+	case 1:
+		return !set_option(fd, SOL_GROUP, GROUP_OWNER, &owner, sizeof(owner));
+	case 2:
+		return !set_number(fd, SOL_SOCKET, ONE_OF(SO_RCVBUF, SO_SNDBUF), any_length());
+	case 3:
+		return !set_number(fd, SOL_SOCKET, below(90), any_number());
+	default:
+		return !set_number(fd, SOL_GROUP, below(20), any_number());
+	}
+}
+
+static bool call_get(void)
+{
+	int fd = any_socket();
+	struct group_identity id[8] = { { heard[fd - FD_SOCKET].from } };
+	socklen_t len = one_in(2) ? sizeof(id) : below(sizeof(id));
+	void *to = one_in(8) ? any_buffer(len) : id;
+
+	switch (below(8)) {
+	case 0:
+		return !getsockname(fd, to, &len);
+	case 1:
+		return !getpeername(fd, to, &len);
+	case 2:
+		return !ioctl(fd, ONE_OF(SIOCINQ, SIOCOUTQ, FIONBIO, FIOASYNC, SIOCGSTAMP_OLD), to);
+	case 3:
+		/* A few options of this level return a new descriptor. */
+		return !getsockopt(fd, SOL_SOCKET, below(SO_RCVMARK), to, &len);
+	default:
+		return !getsockopt(fd, SOL_GROUP, below(20), to, &len);
+	}
+}
+
+static bool call_poll(void)
+{
+	struct pollfd p = { any_socket(), POLLIN | POLLOUT | POLLPRI };
+
+	return poll(&p, 1, below(2)) > 0;
+}
+
+/* From pages of this process into a socket, or from a socket through a pipe into one. */
+static bool call_splice(void)
+{
+	int flags = SPLICE_F_NONBLOCK | ONE_OF(0, SPLICE_F_MORE, SPLICE_F_MOVE), p[2];
+	size_t len = any_length();
+	struct iovec iov = { any_buffer(len), len };
+	ssize_t n;
+
+	if (pipe2(p, O_NONBLOCK))
+		return false;
+	if (one_in(2))
+		n = vmsplice(p[1], &iov, 1, SPLICE_F_NONBLOCK);
+	else
+		n = splice(any_socket(), NULL, p[1], NULL, len, flags);
+	if (n > 0)
+		n = splice(p[0], NULL, any_socket(), NULL, about(n), flags);
+	close(p[0]);
+	close(p[1]);
+	return n > 0;
+}
+
+#endif /* FUZZ_SOCKET_H */

@@ -1,0 +1,393 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Random system calls: fuzz_syscalls SEED ROUNDS MS MODULE
+ *
+ * Each round is a process that forms a cluster of three nodes, as root or, for odd
+ * seeds, as an unprivileged user in a user namespace. For MS milliseconds its threads
+ * make random calls: on group sockets, to netlink and sysfs, with splice(), and in
+ * further user namespaces. Then the module is unloaded under traffic and loaded again
+ * from the file MODULE, while the calls go on.
+ *
+ * The kernel is the judge: its log must stay clean (vmrun.sh). This program fails if a
+ * cluster does not form, a process does not end, or the module cannot be unloaded. Round
+ * n has seed SEED + n. A seed fixes each thread's choices, but not their interleaving.
+ */
+#define _GNU_SOURCE
+#include <err.h>
+#include <glob.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/mount.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+/* Structures of the interface are initialised by position, and the rest is 0. */
+#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
+#include "fuzz_network.h"
+#include "fuzz_socket.h"
+
+#define THREADS 4
+#define NOBODY	65534
+
+static bool call_sysfs(void);
+static bool call_sysctl(void);
+static bool call_child(void);
+
+static const struct action actions[] = {
+	{ "send", 3000, call_send },
+	{ "receive", 2500, call_receive },
+	{ "splice", 500, call_splice },
+	{ "get", 500, call_get },
+	{ "set", 400, call_set },
+	{ "poll", 200, call_poll },
+	{ "accept", 400, call_accept },
+	{ "join", 400, call_join },
+	{ "bind", 30, call_bind },
+	{ "leave", 30, call_leave },
+	{ "query", 200, call_query, UNLOADED },
+	{ "monitor", 300, call_monitor },
+	{ "configure", 60, call_configure, UNLOADED | DISRUPTS },
+	{ "sysfs", 20, call_sysfs, UNLOADED },
+	{ "sysctl", 10, call_sysctl, UNLOADED | DISRUPTS },
+	{ "scribble", 200, call_scribble, DISRUPTS },
+	{ "move", 300, call_move, UNLOADED },
+	{ "link", 5, call_link, UNLOADED | DISRUPTS },
+	{ "repair", 10, call_repair, UNLOADED },
+	{ "child", 5, call_child, UNLOADED },
+	{ "replace", 1, call_replace, UNLOADED | DISRUPTS },
+};
+
+enum phase { FORMING, CALLING, UNLOADING, RELOADED };
+
+/* Shared with the process of a round. The statistics are counted without a lock. */
+static volatile struct {
+	enum phase phase;
+	unsigned long tried[ARRAY_SIZE(actions)], accepted[ARRAY_SIZE(actions)];
+	unsigned long spliced;
+} *shared;
+
+static unsigned int seed;
+/* In calm rounds only one in so many of the actions that disrupt the cluster runs. */
+static unsigned int disrupt_every;
+
+static bool unprivileged(void)
+{
+	return seed & 1;
+}
+
+/* ---- further actions ---- */
+
+/* Reads a file of the first node, which may be removed meanwhile. */
+static bool call_sysfs(void)
+{
+	char pattern[64];
+	bool ok = false;
+	glob_t files;
+
+	snprintf(pattern, sizeof(pattern), "/sys/class/group/%s/*",
+		 one_in(4) ? "%node" : any_group());
+	if (!glob(pattern, GLOB_NOSORT, NULL, &files)) {
+		int fd = open(files.gl_pathv[below(files.gl_pathc)], O_RDONLY);
+
+		usleep(below(1000));
+		ok = read(fd, area, 4096) > 0;
+		close(fd);
+	}
+	globfree(&files);
+	return ok;
+}
+
+static bool call_sysctl(void)
+{
+	static const char *const names[] = { "members", "user_members", "user_groups",
+					     "user_kbytes" };
+	char path[64], value[16];
+
+	snprintf(path, sizeof(path), "/proc/sys/net/group/max_%s", names[below(4)]);
+	snprintf(value, sizeof(value), "%ld", ONE_OF(2, 500, 4000, 60000));
+	return !put_file(path, value);
+}
+
+static bool enter_user_namespace(void)
+{
+	char uid_map[32], gid_map[32];
+
+	snprintf(uid_map, sizeof(uid_map), "0 %u 1", geteuid());
+	snprintf(gid_map, sizeof(gid_map), "0 %u 1", getegid());
+	/* A change of user has given the files in /proc/self to root. */
+	return !prctl(PR_SET_DUMPABLE, 1) && !unshare(CLONE_NEWUSER) &&
+	       !put_file("/proc/self/setgroups", "deny") &&
+	       !put_file("/proc/self/uid_map", uid_map) &&
+	       !put_file("/proc/self/gid_map", gid_map);
+}
+
+/*
+ * A child uses the inherited sockets from a user namespace of its own, where it may also
+ * have a node with a bearer. It is killed, or exits with its sockets open.
+ */
+static bool call_child(void)
+{
+	static bool (*const calls[])(void) = { call_send, call_receive, call_get, call_set,
+					       call_join, call_query, call_monitor,
+					       call_configure };
+	pid_t pid = fork();
+	int n, status = -1;
+
+	if (!pid) {
+		signal(SIGALRM, SIG_DFL);
+		ualarm(1 + below(100000 * time_scale()), 0);
+		if (!one_in(4))
+			enter_user_namespace();
+		if (one_in(3) && !unshare(CLONE_NEWNET))
+			configure_node(0);
+		for (n = below(40); n; n--)
+			calls[below(ARRAY_SIZE(calls))]();
+		_exit(0);
+	}
+	while (pid > 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR)
+		;
+	return !status;
+}
+
+/* ---- the threads of a round ---- */
+
+static unsigned int choose(void)
+{
+	unsigned int i, sum = 0, at;
+
+	for (i = 0; i < ARRAY_SIZE(actions); i++)
+		sum += actions[i].weight;
+	for (i = 0, at = below(sum); at >= actions[i].weight; i++)
+		at -= actions[i].weight;
+	return i;
+}
+
+/*
+ * Runs an action: now and then as another user, or with an allocation that fails. The
+ * kernel prints a call trace for some such failures, so the guest needs VMSCARCE=1.
+ */
+static bool run_action(const struct action *action, int fail_nth)
+{
+	bool other = !unprivileged() && one_in(8), ok;
+	/* The kernel warns if the rarer actions, which set up namespaces, lack memory. */
+	bool fail = fail_nth >= 0 && action->weight >= 30 && one_in(30);
+
+	/* The C library would change the user of all threads. */
+	if (other)
+		syscall(SYS_setresuid, -1, 1 + below(2), -1);
+	if (fail)
+		dprintf(fail_nth, "%u", 1 + below(ONE_OF(3, 20)));
+	ok = action->run();
+	if (fail)
+		dprintf(fail_nth, "0");
+	if (other)
+		syscall(SYS_setresuid, -1, 0, -1);
+	return ok;
+}
+
+static void *caller(void *number)
+{
+	int fail_nth = getenv("RANDOM_NO_FAULTS") ? -1 :
+		       open("/proc/thread-self/fail-nth", O_WRONLY);
+
+	random_seed(seed, (long)number);
+	for (;;) {
+		unsigned int i = choose();
+
+		if (actions[i].flags & DISRUPTS && !one_in(disrupt_every))
+			continue;
+		if (shared->phase == CALLING) {
+			shared->tried[i]++;
+			if (run_action(&actions[i], fail_nth))
+				shared->accepted[i]++;
+		} else {
+			if (actions[i].flags & UNLOADED)
+				run_action(&actions[i], fail_nth);
+			usleep(1000 * time_scale());
+		}
+		/* On one processor, a thread that wakes up interrupts the call of another. */
+		if (one_in(4))
+			usleep(below(500 * time_scale()));
+	}
+	return NULL;
+}
+
+static void *relay(void *unused)
+{
+	struct pollfd p[NODES * NODES];
+	int i, pipe_fd[2];
+
+	random_seed(seed, THREADS + 1);
+	if (pipe2(pipe_fd, O_NONBLOCK))
+		err(1, "pipe");
+	for (i = 0; i < ARRAY_SIZE(p); i++)
+		p[i] = (struct pollfd){ FD_WIRE + i, POLLIN };
+	for (;;) {
+		poll(p, ARRAY_SIZE(p), 10);
+		for (i = 0; i < ARRAY_SIZE(p); i++)
+			if (p[i].revents && relay_one(i / NODES, i % NODES, pipe_fd))
+				shared->spliced++;
+	}
+	return NULL;
+}
+
+/* Each node gets members, and a message of the last node reaches the first. */
+static void await_cluster(void)
+{
+	char text[8];
+	int i;
+
+	for (i = 0; i < 2 * NODES; i++)
+		if (!enter_node(i % NODES) || !move_fd(join("a"), FD_SOCKET + i))
+			err(1, "seed %u: join on node %d", seed, i % NODES);
+	if (send(FD_SOCKET + i - 1, "formed", 6, 0) != 6 ||
+	    next(FD_SOCKET, text, sizeof(text), NULL) != 6)
+		errx(1, "seed %u: the cluster delivers no message", seed);
+}
+
+static void create_cluster(void)
+{
+	pthread_t thread;
+	int node;
+
+	if (unprivileged() && (setgid(NOBODY) || setuid(NOBODY) || !enter_user_namespace()))
+		err(1, "user namespace");
+	over_ipv6 = one_in(3);
+	for (node = 0; node < NODES; node++)
+		if (!create_node(node))
+			errx(1, "seed %u: cannot configure node %d", seed, node);
+	if (!create_veth() || !enter_node(0) || unshare(CLONE_NEWNS) ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
+	    mount("sysfs", "/sys", "sysfs", 0, NULL))
+		err(1, "seed %u: veth pair or sysfs", seed);
+	/* The datagrams of this node are still queued when the module is unloaded. */
+	if (seed & 2 && system("/usr/bin/tc qdisc add dev lo root netem delay 10ms 5ms"))
+		errx(1, "seed %u: netem", seed);
+	pthread_create(&thread, NULL, relay, NULL);
+	await_cluster();
+}
+
+static void interrupt(int sig)
+{
+}
+
+/* The process of a round; it runs until it is killed. */
+static void run_round(void)
+{
+	struct sigaction no_restart = { .sa_handler = interrupt };
+	pthread_t thread[THREADS];
+	long i;
+
+	random_seed(seed, 0);
+	umask(0);
+	create_cluster();
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	lose_every = ONE_OF(0, 0, 100, 10);
+	disrupt_every = ONE_OF(1, 10, 100, 1000);
+	damage_every = disrupt_every == 1 ? ONE_OF(0, 30) : 0;
+	sigaction(SIGALRM, &no_restart, NULL);
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGIO, SIG_IGN);
+	for (i = 0; i < THREADS; i++)
+		pthread_create(&thread[i], NULL, caller, (void *)(i + 1));
+	shared->phase = CALLING;
+	for (;;) {
+		usleep(2000 * time_scale());
+		/* No call blocks for long. */
+		pthread_kill(thread[below(THREADS)], SIGALRM);
+		if (shared->phase == UNLOADING)
+			close_range(FD_SOCKET, FD_NETNS - 1, 0);
+		if (shared->phase != RELOADED)
+			continue;
+		for (i = 0; i < NODES; i++)
+			if (enter_node(i))
+				configure_node(i);
+		shared->phase = CALLING;
+	}
+}
+
+/* ---- the supervisor ---- */
+
+/* Waits until @cond is true, and ends the program if that takes too long. */
+#define AWAIT(cond, what)							\
+	do {									\
+		uint64_t end = now_ms() + 3 * DEADLINE_MS;			\
+										\
+		while (!(cond)) {						\
+			if (now_ms() > end)					\
+				errx(1, "seed %u: %s", seed, what);		\
+			usleep(1000 * time_scale());				\
+		}								\
+	} while (0)
+
+static void reload(const char *module)
+{
+	int fd = open(module, O_RDONLY);
+
+	shared->phase = UNLOADING;
+	AWAIT(!syscall(SYS_delete_module, "gsock", O_NONBLOCK), "cannot unload the module");
+	/* Packets that have outlived the module leave their queues. */
+	usleep(30000);
+	if (syscall(SYS_finit_module, fd, "", 0))
+		err(1, "seed %u: %s", seed, module);
+	close(fd);
+	put_file("/proc/sys/net/group/userns_bearers", "1");
+	shared->phase = RELOADED;
+}
+
+static void supervise(unsigned int ms, const char *module)
+{
+	int status;
+	pid_t pid;
+
+	shared->phase = FORMING;
+	pid = fork();
+	if (pid < 0)
+		err(1, "fork");
+	if (!pid) {
+		setpgid(0, 0);
+		run_round();
+	}
+	AWAIT(shared->phase == CALLING || waitpid(pid, NULL, WNOHANG), "no cluster forms");
+	if (shared->phase != CALLING)
+		exit(1);
+	usleep(ms * 900);
+	reload(module);
+	usleep(ms * 100);
+	kill(-pid, SIGKILL);
+	AWAIT(waitpid(pid, &status, WNOHANG), "the process does not end");
+	if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL)
+		errx(1, "seed %u: the process has ended early, status %#x", seed, status);
+}
+
+int main(int argc, char **argv)
+{
+	unsigned int i, rounds;
+
+	if (argc != 5)
+		errx(2, "usage: fuzz_syscalls SEED ROUNDS MS MODULE");
+	shared = mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE,
+		      MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	area = mmap(NULL, AREA_SIZE + 4096, PROT_READ | PROT_WRITE,
+		    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	if (shared == MAP_FAILED || area == MAP_FAILED ||
+	    mprotect(area + AREA_SIZE, 4096, PROT_NONE))
+		err(1, "mmap");
+	/* For /proc/thread-self/fail-nth, in kernels that have it. */
+	put_file("/sys/kernel/debug/failslab/verbose", "0");
+	put_file("/sys/kernel/debug/failslab/ignore-gfp-wait", "N");
+	seed = atoi(argv[1]);
+	for (rounds = atoi(argv[2]); rounds; rounds--, seed++) {
+		char text[64];
+
+		snprintf(text, sizeof(text), "fuzz_syscalls: seed %u\n", seed);
+		put_file("/dev/kmsg", text);
+		supervise(atoi(argv[3]), argv[4]);
+	}
+	for (i = 0; i < ARRAY_SIZE(actions); i++)
+		printf("# %-10s %9lu calls, %9lu accepted\n", actions[i].name,
+		       shared->tried[i], shared->accepted[i]);
+	printf("# %lu datagrams relayed by splice()\n", shared->spliced);
+	return !shared->spliced;
+}

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* What the parts of fuzz_syscalls.c share: random values, and the descriptors. */
+#ifndef FUZZ_SYSCALLS_H
+#define FUZZ_SYSCALLS_H
+
+#include <sched.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include "sockets.h"
+
+#define ARRAY_SIZE(a) (sizeof(a) / sizeof((a)[0]))
+
+#define NODES		3
+#define SOCKETS		16
+#define NETLINKS	4
+
+/*
+ * Descriptors have fixed numbers and are replaced with dup2(). So threads can close
+ * what others are using, and never hit a descriptor of another kind.
+ */
+enum {
+	FD_SOCKET = 100,			/* group sockets, state transfers */
+	FD_NETLINK = FD_SOCKET + SOCKETS,
+	FD_NETNS = FD_NETLINK + NETLINKS,
+	FD_WIRE = FD_NETNS + NODES,		/* see fuzz_network.h */
+};
+
+#define UNLOADED	1	/* leaves no socket open, so it also runs during unloading */
+#define DISRUPTS	2	/* often breaks up the cluster, which stops all traffic */
+
+/**
+ * struct action - something that a thread does
+ * @name: for the statistics
+ * @weight: how often, relative to the other actions
+ * @run: does it; returns whether the kernel accepted the call
+ * @flags: UNLOADED, DISRUPTS
+ */
+struct action {
+	const char *name;
+	unsigned int weight;
+	bool (*run)(void);
+	unsigned int flags;
+};
+
+static __thread unsigned short random_state[3];
+
+static inline void random_seed(unsigned int seed, unsigned int thread)
+{
+	random_state[0] = thread;
+	random_state[1] = seed;
+	random_state[2] = seed >> 16;
+	nrand48(random_state);
+}
+
+static inline uint32_t below(uint32_t n)
+{
+	return nrand48(random_state) % n;
+}
+
+static inline bool one_in(uint32_t n)
+{
+	return !below(n);
+}
+
+#define ONE_OF(...)						\
+	({							\
+		const long values[] = { __VA_ARGS__ };		\
+								\
+		values[below(ARRAY_SIZE(values))];		\
+	})
+
+/* Mostly small, or next to a power of two. */
+static inline uint32_t any_number(void)
+{
+	if (one_in(2))
+		return below(8);
+	return one_in(4) ? jrand48(random_state) : (1ULL << below(33)) - below(2);
+}
+
+/* Now and then changes a byte or a word of a valid argument. */
+static inline void damage(void *arg, size_t len)
+{
+	uint32_t word = any_number();
+
+	if (len < sizeof(word) || !one_in(16))
+		return;
+	if (one_in(2))
+		((char *)arg)[below(len)] = word;
+	else
+		memcpy((char *)arg + below(len / 4) * 4, &word, sizeof(word));
+}
+
+/* Mostly @len, else a length up to a little more. */
+static inline size_t about(size_t len)
+{
+	return one_in(32) ? below(len + 8) : len;
+}
+
+/* Payload of all threads; an inaccessible page follows. */
+#define AREA_SIZE (GROUP_MSG_MAX + 4096)
+static char *area;
+
+/* A buffer of @len bytes, at most AREA_SIZE. Now and then only a part is accessible. */
+static inline void *any_buffer(size_t len)
+{
+	return one_in(32) ? area + AREA_SIZE - below(len + 1) : area;
+}
+
+static inline size_t any_length(void)
+{
+	if (one_in(100))
+		return ONE_OF(GROUP_MSG_MAX, GROUP_MSG_MAX + 1, below(GROUP_MSG_MAX));
+	return below(ONE_OF(2, 100, 100, 2000, 20000));
+}
+
+static inline const char *any_group(void)
+{
+	static const char *const names[] = { "a", "a", "a", "b", "b", "c", "c", "d" };
+
+	return names[below(ARRAY_SIZE(names))];
+}
+
+/* Gives @fd the number @slot, and closes what had that number. */
+static inline bool move_fd(int fd, int slot)
+{
+	if (fd < 0)
+		return false;
+	dup2(fd, slot);
+	close(fd);
+	return true;
+}
+
+/* Sockets that this thread creates from now on are on @node. */
+static inline bool enter_node(int node)
+{
+	return !setns(FD_NETNS + node, CLONE_NEWNET);
+}
+
+#endif /* FUZZ_SYSCALLS_H */

@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0
+"""Are the operations that map_member has printed linearizable?
+
+linearizable.py FILE... reads lines "begin end r|w key value". It fails if there is no
+order of all operations on a key in which each takes place between its begin and
+its end, and each read returns what was written last; 0 stands for nothing.
+
+Keys are independent of each other (Herlihy and Wing 1990). When an operation
+ends, all orders of those under way that it may end in are tried (Lowe 2017).
+"""
+import sys
+from typing import NamedTuple
+
+
+class Op(NamedTuple):
+    begin: int
+    end: int
+    write: bool
+    key: int
+    value: int
+
+
+def first_wrong(ops: list[Op]) -> Op | None:
+    """The first operation, by its end, that fits no order; all are on one key."""
+    events = sorted([(op.begin, 0, i) for i, op in enumerate(ops)] +
+                    [(op.end, 1, i) for i, op in enumerate(ops)])
+    under_way: set[int] = set()
+    # Possible values of the key, each with the open operations that have taken place.
+    states = {(frozenset[int](), 0)}
+    for _, ends, i in events:
+        if not ends:
+            under_way.add(i)
+            continue
+        found, todo, seen = set(), list(states), set(states)
+        while todo:
+            done, value = todo.pop()
+            if i in done:
+                found.add((done - {i}, value))
+                continue
+            for k in under_way - done:
+                after = (done | {k}, ops[k].value)
+                if (ops[k].write or ops[k].value == value) and after not in seen:
+                    seen.add(after)
+                    todo.append(after)
+        if not found:
+            return ops[i]
+        under_way.remove(i)
+        states = found
+    return None
+
+
+def main() -> int:
+    keys: dict[int, list[Op]] = {}
+    for path in sys.argv[1:]:
+        with open(path, encoding="ascii") as lines:
+            for line in lines:
+                begin, end, kind, key, value = line.split()
+                op = Op(int(begin), int(end), kind == "w", int(key), int(value))
+                keys.setdefault(op.key, []).append(op)
+    wrong = [op for ops in keys.values() if (op := first_wrong(ops))]
+    for op in wrong:
+        print("fits no order:", op)
+    print(sum(map(len, keys.values())), "operations")
+    return 1 if wrong or not keys else 0
+
+
+sys.exit(main())

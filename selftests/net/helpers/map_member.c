@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A map on the members of a group, used by clients:
+ *	map_member serve NAME	keeps the map, and answers clients
+ *	map_member use NAME SECONDS	reads and writes; prints each operation:
+ *		microseconds at its begin | at its end | r or w | key | value
+ *
+ * All operations are safe messages to all members. Each member answers, and the
+ * client takes the first answer.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <linux/group.h>
+
+enum { KEYS = 3 };
+
+struct op {
+	unsigned int nr;
+	unsigned int write;
+	unsigned int key;
+	unsigned int value;
+};
+
+static long long now_us(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return t.tv_sec * 1000000LL + t.tv_nsec / 1000;
+}
+
+static int serve(int fd)
+{
+	unsigned int map[KEYS] = { 0 };
+	struct sockaddr_group from;
+	socklen_t len = sizeof(from);
+	struct op op;
+
+	while (recvfrom(fd, &op, sizeof(op), 0, (struct sockaddr *)&from,
+			&len) == sizeof(op)) {
+		if (op.write)
+			map[op.key] = op.value;
+		op.value = map[op.key];
+		/* The client may be gone: then nobody needs the answer. */
+		sendto(fd, &op, sizeof(op), 0, (struct sockaddr *)&from, len);
+	}
+	return 1;
+}
+
+/* Sends @op, and reads until the first answer to it has come. */
+static int ask(int fd, const struct op *op, struct op *answer)
+{
+	struct group_event ev;
+	ssize_t n;
+
+	if (send(fd, op, sizeof(*op), 0) < 0)
+		return -1;
+	do {
+		n = recv(fd, &ev, sizeof(ev), 0);
+		if (n <= 0)
+			return -1;
+		/* The node was cut off: the question may be lost. */
+		if (n == sizeof(ev) && ev.resumed == GROUP_RESUMED_ANEW) {
+			fprintf(stderr, "asks again\n");
+			return ask(fd, op, answer);
+		}
+		memcpy(answer, &ev, sizeof(*answer));
+	} while (n != sizeof(*answer) || answer->nr != op->nr);
+	return 0;
+}
+
+static int use(int fd, int seconds)
+{
+	long long began = now_us(), from = began;
+	struct op op = { 0 }, answer;
+
+	srand(getpid());
+	setlinebuf(stdout);
+	for (; from < began + seconds * 1000000LL; from = now_us()) {
+		op.nr++;
+		op.write = rand() % 2;
+		op.key = rand() % KEYS;
+		op.value = op.write ? getpid() << 16 | op.nr : 0;
+		if (ask(fd, &op, &answer))
+			return 1;
+		printf("%lld %lld %c %u %u\n", from, now_us(),
+		       op.write ? 'w' : 'r', op.key, answer.value);
+	}
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	struct sockaddr_group a = { .sgr_family = AF_GROUP };
+	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
+	int ret, resumed = 1 << GROUP_EV_RESUMED;
+
+	if (argc < 3 || setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe,
+				   sizeof(safe)))
+		return 2;
+	strncpy(a.sgr_name, argv[2], GROUP_NAME_MAX);
+	if (strcmp(argv[1], "serve"))
+		ret = setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &resumed,
+				 sizeof(resumed)) ||
+		      connect(fd, (struct sockaddr *)&a, sizeof(a)) ? 1 :
+		      use(fd, atoi(argv[3]));
+	else
+		ret = bind(fd, (struct sockaddr *)&a, sizeof(a)) ? 1 : serve(fd);
+	if (ret)
+		perror(argv[1]);
+	return ret;
+}

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * mass_exit N [MS]: starts a program that joins one group with N sockets, and
+ * kills it. Another member of the group must see all of them come and go, but in far
+ * fewer views than N, since a view costs more the more members it has. Views
+ * are counted and not the time, which depends on the machine. Fails if a view
+ * does not come, or if there are too many. MS is for guests in counted time: it
+ * also fails if the killed program needs longer than that to end.
+ */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include "sockets.h"
+
+static const struct group_props small = { .msg_max = 1 };
+
+/* A socket that costs little: the smallest queue. */
+static int small_socket(void)
+{
+	int one = 1, fd = group_socket();
+
+	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &one, sizeof(one));
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &small, sizeof(small));
+	return fd;
+}
+
+static int crowd(int n)
+{
+	int fd = -1, err = 0;
+
+	while (!err && n--) {
+		fd = small_socket();
+		err = fd < 0 ? -errno : try_join(fd, "exit");
+	}
+	if (err) {
+		printf("# join: %s\n", strerror(-err));
+		return 1;
+	}
+	for (;;)
+		pause();
+}
+
+/*
+ * Waits for a view of so many members; returns its number, 0: it did not come.
+ */
+static uint64_t view_of(int fd, unsigned int members)
+{
+	uint64_t deadline = now_ms() + 3 * DEADLINE_MS;
+	struct group_view v;
+	socklen_t len;
+
+	do {
+		len = sizeof(v);
+		if (!getsockopt(fd, SOL_GROUP, GROUP_VIEW, &v, &len) &&
+		    v.members == members)
+			return v.id.seq;
+		usleep(10000);
+	} while (now_ms() < deadline);
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	int n = argc > 1 ? atoi(argv[1]) : 0, fd;
+	struct rlimit lim = { n + 64, n + 64 };
+	uint64_t k[3], t[3];
+	pid_t pid;
+
+	if (n < 1 || setrlimit(RLIMIT_NOFILE, &lim)) {
+		fprintf(stderr, "usage: mass_exit NUMBER [MS] (as root)\n");
+		return 2;
+	}
+	fd = small_socket();
+	if (fd < 0 || try_join(fd, "exit")) {
+		printf("# join: %s\n", strerror(errno));
+		return 1;
+	}
+	k[0] = view_of(fd, 1);
+	t[0] = now_ms();
+	pid = fork();
+	if (!pid) {
+		close(fd);
+		exit(crowd(n));
+	}
+	k[1] = view_of(fd, n + 1);
+	t[1] = now_ms();
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, 0);
+	t[2] = now_ms();
+	k[2] = view_of(fd, 1);
+	printf("# %d members came in %d views and %d ms, and went in %d views; dead after %d ms\n",
+	       n, (int)(k[1] - k[0]), (int)(t[1] - t[0]), (int)(k[2] - k[1]),
+	       (int)(t[2] - t[1]));
+	if (argc > 2 && t[2] - t[1] > strtoul(argv[2], NULL, 10))
+		return 1;
+	return !(k[0] && k[1] && k[2] && k[1] - k[0] < n / 2 &&
+		 k[2] - k[1] < n / 2);
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * netlink_hog hog: adds a bearer that discovers, on 127.0.0.1, and removes
+ * it, again and again until it is killed. It runs in a namespace of its own.
+ *
+ * netlink_hog wait N: asks generic netlink N times for a family, as each of
+ * its users does first, and prints how often it had to sleep. The answer is
+ * there when the request returns. So it sleeps only if another process holds a
+ * lock, however busy the machine is.
+ */
+#include <linux/genetlink.h>
+#include <linux/netlink.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include <gsock.h>
+
+static int hog(void)
+{
+	static const unsigned char addr[4] = { 127, 0, 0, 1 };
+	struct gsock_ctx *ctx;
+	long n = 0;
+	int err;
+
+	if (gsock_ctx_new(&ctx))
+		return 1;
+	do {
+		err = gsock_bearer_discover(ctx, AF_INET, addr, 0);
+		if (!err)
+			err = gsock_bearer_del(ctx, AF_INET, addr, 0);
+		if (!n++) {
+			puts("ready");
+			fflush(stdout);
+		}
+	} while (!err);
+	fprintf(stderr, "netlink_hog: %s\n", gsock_error_text(ctx));
+	return 1;
+}
+
+static long sleeps(void)
+{
+	struct rusage use;
+
+	getrusage(RUSAGE_SELF, &use);
+	return use.ru_nvcsw;
+}
+
+static int ask(int fd)
+{
+	struct {
+		struct nlmsghdr n;
+		struct genlmsghdr g;
+		struct nlattr a;
+		char name[8];
+	} r = {
+		.n = { .nlmsg_len = sizeof(r), .nlmsg_type = GENL_ID_CTRL,
+		       .nlmsg_flags = NLM_F_REQUEST },
+		.g = { .cmd = CTRL_CMD_GETFAMILY, .version = 1 },
+		.a = { .nla_len = NLA_HDRLEN + 7,
+		       .nla_type = CTRL_ATTR_FAMILY_NAME },
+		.name = "nlctrl",
+	};
+	char answer[8192];
+
+	return send(fd, &r, sizeof(r), 0) < 0 ||
+	       recv(fd, answer, sizeof(answer), MSG_DONTWAIT) < 0;
+}
+
+static int wait_often(int n)
+{
+	int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC), i;
+	long slept = 0;
+
+	for (i = 0; i < n; i++) {
+		long before = sleeps();
+
+		if (ask(fd)) {
+			perror("netlink_hog");
+			return 1;
+		}
+		slept += sleeps() != before;
+		usleep(1000);
+	}
+	printf("%ld\n", slept);
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	if (argc == 2 && !strcmp(argv[1], "hog"))
+		return hog();
+	if (argc == 3 && !strcmp(argv[1], "wait"))
+		return wait_often(atoi(argv[2]));
+	fprintf(stderr, "usage: netlink_hog hog | wait NUMBER\n");
+	return 2;
+}

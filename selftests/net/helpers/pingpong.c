@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * pingpong GROUP MS: two members of a group send each other messages of 1,000
+ * bytes for so long, and read all. Prints how many there were in a second.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include "sockets.h"
+
+int main(int argc, char **argv)
+{
+	int ms = argc > 2 ? atoi(argv[2]) : 0, a, b;
+	char buf[1000] = "";
+	uint64_t began, n;
+
+	if (ms < 1) {
+		fprintf(stderr, "usage: pingpong GROUP MS\n");
+		return 2;
+	}
+	a = join(argv[1]);
+	b = join(argv[1]);
+	if (a < 0 || b < 0)
+		return 1;
+	began = now_ms();
+	for (n = 0; now_ms() < began + ms; n++)
+		if (send(n & 1 ? a : b, buf, sizeof(buf), 0) != sizeof(buf) ||
+		    recv(a, buf, sizeof(buf), 0) != sizeof(buf) ||
+		    recv(b, buf, sizeof(buf), 0) != sizeof(buf))
+			return 1;
+	printf("%d\n", (int)(n * 1000 / (now_ms() - began)));
+	return 0;
+}

@@ -1,0 +1,562 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * stall_workload WORKLOAD SIZE: how long can a user keep the processor from other tasks?
+ *
+ * Runs a workload as uid 65534, at the default limits. Meanwhile a real-time process
+ * wakes up every 200,000 instructions. With one processor and full preemption, the
+ * longest time between two of its wake-ups is an upper bound for the longest hold of the
+ * node lock, and for the longest softirq. The program fails if that is above 5 million
+ * instructions, or if the workload did not have its effect.
+ *
+ * The guest has to count time: an instruction takes 2^ICOUNT ns. Members are on this
+ * node; most messages come from the node of the namespace that SENDER names.
+ */
+#define _GNU_SOURCE
+#include <error.h>
+#include <linux/bpf.h>
+#include <linux/filter.h>
+#include <pthread.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include "sockets.h"
+
+#define ARRAY_SIZE(a) (sizeof(a) / sizeof(*(a)))
+#define MUST(ok)                                                              \
+	do {                                                                  \
+		if (!(ok))                                                    \
+			error(2, errno, "line %d: %s failed", __LINE__, #ok); \
+		*line = __LINE__;                                             \
+	} while (0)
+/* Waits for a condition; a worker may need minutes for the filters of one burst. */
+#define AWAIT(cond)                                                   \
+	for (uint64_t end = now_ms() + (120000ULL << shift); !(cond); \
+	     usleep(2000))                                            \
+	MUST(now_ms() < end)
+
+enum { LIMIT = 5000000, PERIOD = 200000, MEMBERS_MAX = 4096, BURST = 64 };
+
+static int shift, member[MEMBERS_MAX], remote, program;
+/* The last line that the workload has passed, in memory that the observer shares. */
+static volatile int *line;
+static char buf[GROUP_MSG_MAX];
+
+/* ---- members and messages ---- */
+
+static void sol(int fd, int opt, int val)
+{
+	MUST(!setsockopt(fd, SOL_SOCKET, opt, &val, sizeof(val)));
+}
+
+static struct group_status status(int fd)
+{
+	struct group_status st;
+
+	MUST(!status_of(fd, &st));
+	return st;
+}
+
+/* 4,096 such sockets fit into a user's memory, and each has room for two bursts. */
+static int small(int fd)
+{
+	struct group_props props = { .msg_max = 64 };
+
+	MUST(!setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props)));
+	sol(fd, SO_RCVBUF, 48 << 10);
+	return fd;
+}
+
+static void joined(int fd)
+{
+	AWAIT(status(fd).state != GROUP_ST_JOINING);
+	MUST(!status(fd).error);
+}
+
+static void remote_joins(void)
+{
+	MUST(!try_join(small(remote), "stall"));
+	MUST(!set_int(remote, GROUP_LOOPBACK, 0));
+	joined(remote);
+}
+
+/* Fills member[]. @prepare is called before bind, unless it is NULL. */
+static void crowd(int n, void (*prepare)(int fd))
+{
+	remote_joins();
+	for (int i = 0; i < n; i++) {
+		member[i] = small(group_socket());
+		if (prepare)
+			prepare(member[i]);
+		MUST(!try_join(member[i], "stall"));
+	}
+	joined(member[n - 1]);
+}
+
+static struct sockaddr_group name_of(int fd)
+{
+	struct sockaddr_group a;
+	socklen_t len = sizeof(a);
+
+	MUST(!getsockname(fd, (struct sockaddr *)&a, &len));
+	a.sgr_kind = GROUP_ADDR_MEMBER;
+	return a;
+}
+
+/* Sends one byte with a control message; to all if @to is NULL. */
+static void send_with(int fd, struct sockaddr_group *to, int type,
+		      const void *data, size_t len)
+{
+	struct cmsghdr *c = calloc(1, CMSG_SPACE(len));
+	struct iovec iov = { "n", 1 };
+	struct msghdr m = { to, to ? sizeof(*to) : 0, &iov, 1,
+			    c,	CMSG_SPACE(len),      0 };
+
+	*c = (struct cmsghdr){ CMSG_LEN(len), SOL_GROUP, type };
+	memcpy(CMSG_DATA(c), data, len);
+	MUST(sendmsg(fd, &m, 0) == 1);
+	free(c);
+}
+
+static void say(int fd, const char *letter, int n)
+{
+	while (n--)
+		MUST(send(fd, letter, 1, 0) == 1);
+}
+
+static uint32_t view_size(int fd)
+{
+	struct group_view view;
+	socklen_t len = sizeof(view);
+
+	MUST(!getsockopt(fd, SOL_GROUP, GROUP_VIEW, &view, &len));
+	return view.members;
+}
+
+/* ---- filters ---- */
+
+/* The longest classic program that the kernel takes; each load dissects the flow. */
+static void attach_classic(int fd)
+{
+	static struct sock_filter code[BPF_MAXINSNS];
+	static struct sock_fprog prog = { BPF_MAXINSNS, code };
+
+	for (int i = 0; i < prog.len; i++)
+		code[i] = (struct sock_filter)BPF_STMT(
+			BPF_LD | BPF_W | BPF_ABS,
+			SKF_AD_OFF + SKF_AD_PAY_OFFSET);
+	for (;; prog.len -= 64) {
+		code[prog.len - 1] =
+			(struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
+		if (!setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog,
+				sizeof(prog)))
+			return;
+		MUST(errno == ENOMEM && prog.len > 64);
+	}
+}
+
+/* An eBPF program that just fits into the 20 KiB of net.core.optmem_max in Linux 6.1. */
+static int program_new(void)
+{
+	enum { LEN = 2400 };
+	static struct bpf_insn code[LEN];
+	union bpf_attr attr = {
+		.prog_type = BPF_PROG_TYPE_SOCKET_FILTER,
+		.insns = (uintptr_t)code,
+		.insn_cnt = LEN,
+		.license = (uintptr_t) "GPL",
+	};
+
+	for (int i = 0; i < LEN - 2; i++)
+		code[i] = (struct bpf_insn){ .code = BPF_JMP | BPF_CALL,
+					     .imm = BPF_FUNC_ktime_get_ns };
+	code[LEN - 2].code = BPF_ALU64 | BPF_MOV | BPF_K;
+	code[LEN - 1].code = BPF_JMP | BPF_EXIT;
+	return syscall(SYS_bpf, BPF_PROG_LOAD, &attr, sizeof(attr));
+}
+
+static void attach_ebpf(int fd)
+{
+	sol(fd, SO_ATTACH_BPF, program);
+}
+
+/* Lets messages through that begin with "y". */
+static void attach_letter(int fd)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 0),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 'y', 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, 1),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+	};
+	struct sock_fprog prog = { ARRAY_SIZE(code), code };
+
+	MUST(!setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog,
+			 sizeof(prog)));
+}
+
+/* A burst to all, and a message to as many single members as there may be. */
+static void filters(int n, void (*attach)(int fd))
+{
+	struct group_member to[GROUP_TO_MAX] = {};
+	int burst = 1 + 1024 / n;
+
+	crowd(n, attach);
+	for (int i = 0; i < GROUP_TO_MAX; i++) {
+		struct sockaddr_group a = name_of(member[i]);
+
+		to[i].node = a.sgr_node;
+		to[i].port = a.sgr_port;
+		to[i].inc = a.sgr_inc;
+	}
+	send_with(remote, NULL, GROUP_CMSG_TO, to, sizeof(to));
+	say(remote, "n", burst);
+	for (int i = 0; i < n; i++) {
+		AWAIT(status(member[i]).filtered == burst + (i < GROUP_TO_MAX));
+		MUST(!polled(member[i], POLLIN));
+	}
+}
+
+static void classic(int n)
+{
+	filters(n, attach_classic);
+}
+
+static void ebpf(int n)
+{
+	filters(n, attach_ebpf);
+}
+
+/*
+ * The records of three members are @n apart in the log. One of them reads, one changes
+ * an option and leaves, one closes.
+ */
+static void gaps(int n)
+{
+	int from;
+
+	crowd(3, attach_letter);
+	close(remote);
+	from = join("stall");
+	/* Many short gaps make the search in the long one slower. */
+	for (int i = 0; i < 100; i++) {
+		say(from, "y", 1);
+		say(from, "n", 1);
+	}
+	/* The sender keeps its own messages in the log, up to GROUP_OWN_MAX. */
+	say(from, "n", n);
+	say(from, "y", 1);
+	AWAIT(status(member[2]).filtered == n + 100);
+	MUST(drain(member[0]) == 101);
+	MUST(!shutdown(member[1], SHUT_WR));
+	MUST(wait_for(member[1], POLLHUP));
+	close(member[2]);
+	MUST(!set_int(from, GROUP_LOOPBACK, 0));
+	MUST(!status(from).own_bytes);
+}
+
+/* ---- fan-out ---- */
+
+static void bursts(int n)
+{
+	crowd(n, NULL);
+	say(remote, "n", BURST);
+	AWAIT(status(member[n - 1]).queued >= BURST);
+}
+
+static void lossy(int n)
+{
+	crowd(n, NULL);
+	MUST(!set_int(remote, GROUP_ORDER, GROUP_ORDER_LOSSY));
+	say(remote, "n", BURST);
+	AWAIT(status(member[n - 1]).queued >= BURST);
+}
+
+static void *reader(void *fd)
+{
+	char c;
+
+	MUST(recv(*(int *)fd, &c, 1, 0) == 1);
+	return NULL;
+}
+
+/* One message wakes a thread for each member. */
+static void readers(int n)
+{
+	static pthread_t thread[MEMBERS_MAX];
+	pthread_attr_t attr;
+
+	crowd(n, NULL);
+	pthread_attr_init(&attr);
+	pthread_attr_setstacksize(&attr, 64 << 10);
+	for (int i = 0; i < n; i++)
+		MUST(!pthread_create(&thread[i], &attr, reader, &member[i]));
+	say(remote, "n", 1);
+	for (int i = 0; i < n; i++)
+		pthread_join(thread[i], NULL);
+}
+
+/* Members that have left stay in their group until they are closed. */
+static void left(int n)
+{
+	crowd(n, NULL);
+	say(remote, "n", 8);
+	AWAIT(status(member[n - 1]).queued >= 8);
+	for (int i = 1; i < n; i++)
+		MUST(!shutdown(member[i], SHUT_WR));
+	MUST(wait_for(member[n - 1], POLLHUP));
+	drain(member[0]);
+	say(remote, "n", BURST);
+	AWAIT(status(member[0]).queued >= BURST);
+}
+
+/* The sender of each message is searched among all clients. */
+static void clients(int n)
+{
+	struct sockaddr_group a = addr_of("stall");
+
+	remote_joins();
+	for (int i = 0; i < n; i++) {
+		member[i] = small(group_socket());
+		fcntl(member[i], F_SETFL, O_NONBLOCK);
+		MUST(!connect(member[i], (struct sockaddr *)&a, sizeof(a)) ||
+		     errno == EINPROGRESS);
+	}
+	joined(member[n - 1]);
+	fcntl(member[n - 1], F_SETFL, 0);
+	say(member[n - 1], "n", BURST);
+	AWAIT(status(remote).queued >= BURST);
+}
+
+/* The largest messages: from the other node, and @n own ones that are never read. */
+static void large(int n)
+{
+	MUST(!try_join(remote, "stall"));
+	joined(remote);
+	MUST(!set_int(remote, GROUP_LOOPBACK, 0));
+	member[0] = join("stall");
+	for (int i = 0; i < 4; i++) {
+		MUST(send(remote, buf, sizeof(buf), 0) == sizeof(buf));
+		MUST(next(member[0], buf, sizeof(buf), NULL) == sizeof(buf));
+	}
+	member[1] = join("own");
+	for (int i = 0; i < n; i++)
+		MUST(send(member[1], buf, sizeof(buf), 0) == sizeof(buf));
+	close(member[1]);
+}
+
+/* ---- views ---- */
+
+/* Closes all members but the first @keep, in an order that makes many changes. */
+static void scatter(int n, int keep)
+{
+	for (int odd = 0; odd < 2; odd++)
+		for (int i = n - 1 - odd; i >= keep; i -= 2)
+			close(member[i]);
+}
+
+static void churn(int n)
+{
+	crowd(n, NULL);
+	scatter(n, 1);
+	AWAIT(view_size(member[0]) == 2);
+}
+
+static void take_part(int fd)
+{
+	struct group_state st = { .flags = GROUP_TAKE_STATE };
+	static int n;
+
+	/* Views pile up behind unread events, and count towards the user's limit. */
+	for (int i = 0; n % 128 == 0 && i < n; i++)
+		drain(member[i]);
+	n++;
+	MUST(!setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)));
+}
+
+/* Nobody can give the state, so all members but one wait for it. */
+static void state(int n)
+{
+	crowd(n, take_part);
+	AWAIT(polled(member[n - 1], POLLIN));
+	scatter(n, 0);
+	AWAIT(view_size(remote) == 1);
+}
+
+/* Reads the reasons why answers do not come, until there were @n with @why. */
+static void reasons(int fd, int n, uint32_t why)
+{
+	struct {
+		struct cmsghdr head;
+		struct group_answer answer;
+	} c;
+
+	while (n) {
+		struct msghdr m = { .msg_control = &c,
+				    .msg_controllen = sizeof(c) };
+
+		c.head.cmsg_type = 0;
+		AWAIT(recvmsg(fd, &m, MSG_DONTWAIT) >= 0);
+		if (c.head.cmsg_type != GROUP_CMSG_ANSWER)
+			continue;
+		MUST(c.answer.why == why);
+		n--;
+	}
+}
+
+static void roomy(int fd)
+{
+	sol(fd, SO_RCVBUF, 72 << 10);
+}
+
+/* As many questions to all as there may be. Some time out; then members leave. */
+static void ask_all(int n)
+{
+	crowd(n, roomy);
+	close(remote);
+	AWAIT(view_size(member[0]) == n);
+	for (int i = 0; i < 256; i++) {
+		struct group_ask ask = { .number = i + 1 };
+
+		ask.answers = i < GROUP_ASKS_MAX ? 1 : 0;
+		ask.timeout_ms = ask.answers * 1000;
+		send_with(member[i / GROUP_ASKS_MAX], NULL, GROUP_CMSG_ASK,
+			  &ask, sizeof(ask));
+	}
+	reasons(member[0], GROUP_ASKS_MAX, GROUP_WHY_LATE);
+	/* Without unread messages, nothing is left to the readers. */
+	for (int i = 1; i < 4; i++)
+		drain(member[i]);
+	for (int i = 4; i < 36; i++)
+		close(member[i]);
+	for (int i = 1; i < 4; i++)
+		reasons(member[i], 32 * GROUP_ASKS_MAX, GROUP_WHY_LEAVE);
+}
+
+/* Half of the members have as many questions as they may to the others, which leave. */
+static void ask_one(int n)
+{
+	crowd(n, NULL);
+	for (int i = 0; i < n / 2; i++) {
+		struct sockaddr_group to = name_of(member[n / 2 + i]);
+		struct group_ask ask = {};
+
+		while (ask.number++ < GROUP_ASKS_MAX)
+			send_with(member[i], &to, GROUP_CMSG_ASK, &ask,
+				  sizeof(ask));
+		drain(member[n / 2 + i]);
+	}
+	for (int i = n / 2; i < n; i++)
+		close(member[i]);
+	reasons(member[0], GROUP_ASKS_MAX, GROUP_WHY_LEAVE);
+	reasons(member[n / 2 - 1], GROUP_ASKS_MAX, GROUP_WHY_LEAVE);
+}
+
+/* Groups of four members. The user then runs the command THEN. */
+static void groups(int n)
+{
+	for (int i = 0; i < n; i++) {
+		char name[32];
+
+		snprintf(name, sizeof(name), "stall%d", i / 4);
+		member[i] = small(group_socket());
+		sol(member[i], SO_RCVBUF, 1);
+		MUST(!try_join(member[i], name));
+	}
+	joined(member[n - 1]);
+	MUST(!system(getenv("THEN")));
+}
+
+static const struct {
+	const char *name;
+	void (*run)(int size);
+} workloads[] = {
+	{ "classic", classic }, { "ebpf", ebpf },	{ "gaps", gaps },
+	{ "bursts", bursts },	{ "lossy", lossy },	{ "readers", readers },
+	{ "left", left },	{ "clients", clients }, { "large", large },
+	{ "churn", churn },	{ "state", state },	{ "ask_all", ask_all },
+	{ "ask_one", ask_one }, { "groups", groups },
+};
+
+/* ---- the measurement ---- */
+
+/* Does what needs privileges, then runs the workload without them. */
+static void user(void (*run)(int size), int size)
+{
+	struct rlimit files = { 2 * MEMBERS_MAX, 2 * MEMBERS_MAX };
+	int here = open("/proc/self/ns/net", O_RDONLY);
+
+	snprintf(buf, sizeof(buf), "/run/netns/%s", getenv("SENDER"));
+	MUST(!setns(open(buf, O_RDONLY), CLONE_NEWNET));
+	remote = group_socket();
+	MUST(!setns(here, CLONE_NEWNET));
+	if (run == ebpf)
+		MUST((program = program_new()) >= 0);
+	MUST(!setrlimit(RLIMIT_NOFILE, &files));
+	MUST(!setresgid(65534, 65534, 65534));
+	MUST(!setresuid(65534, 65534, 65534));
+	run(size);
+	exit(0);
+}
+
+static uint64_t instructions(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return (t.tv_sec * 1000000000ULL + t.tv_nsec) >> shift;
+}
+
+/* The longest pause until @child has ended, and the node has let go of its members. */
+static uint64_t watch(pid_t child, int *status, int *at)
+{
+	struct sched_param prio = { .sched_priority = 99 };
+	uint64_t last, most = 0, now;
+	int calm = 0, after = 0;
+
+	MUST(!sched_setscheduler(0, SCHED_FIFO, &prio));
+	for (last = instructions(); calm < 100; last = now) {
+		usleep((PERIOD / 1000) << shift);
+		now = instructions();
+		if (now - last > most) {
+			most = now - last;
+			*at = child ? *line : 0;
+		}
+		if (child && waitpid(child, status, WNOHANG))
+			child = 0;
+		if (!child && ++after == 50000)
+			error(2, 0,
+			      "the groups of the workload do not go away");
+		calm += !child && access("/sys/class/group/stall", F_OK) &&
+			access("/sys/class/group/stall0", F_OK);
+	}
+	return most;
+}
+
+int main(int argc, char **argv)
+{
+	uint64_t most;
+	int status, at = 0, i;
+	pid_t child;
+
+	for (i = 0; argc == 3 && i < ARRAY_SIZE(workloads); i++)
+		if (!strcmp(argv[1], workloads[i].name))
+			break;
+	if (argc != 3 || i == ARRAY_SIZE(workloads) || !getenv("ICOUNT") ||
+	    !getenv("SENDER"))
+		error(2, 0,
+		      "usage: ICOUNT=n SENDER=netns stall_workload WORKLOAD SIZE");
+	shift = atoi(getenv("ICOUNT"));
+	line = mmap(NULL, sizeof(*line), PROT_READ | PROT_WRITE,
+		    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	child = fork();
+	if (!child)
+		user(workloads[i].run, atoi(argv[2]));
+	most = watch(child, &status, &at);
+	printf("%s %s: %.1f million instructions, after line %d\n", argv[1],
+	       argv[2], most / 1e6, at);
+	return status || most > LIMIT;
+}

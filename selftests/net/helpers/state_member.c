@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A member whose state is the sum of all messages that it has read. It sends
+ * numbers, takes the state when it joins, and gives it to others. A message
+ * "stop" ends all members. Each of them prints the sum that it has then: they
+ * must be equal, whenever a member has joined.
+ *
+ *	state_member NAME BYTES MESSAGES [half | never | poll]
+ *
+ * BYTES is how long the state is, besides the sum. It sends so many MESSAGES,
+ * one for each that it reads. half: it dies in the middle of giving the state.
+ * never: it does not accept. poll: it waits by poll(), and not in accept().
+ * stop: it has no state, and sends "stop".
+ */
+#include <errno.h>
+#include <linux/group.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static struct {
+	uint64_t sum;
+	uint64_t messages;
+} state;
+
+static char block[65536];
+static size_t bytes;
+static const char *how = "";
+static int sock;
+
+static void die(const char *what)
+{
+	perror(what);
+	exit(1);
+}
+
+/* Returns the descriptor of a copy, or -1 if that has failed. */
+static int get(void)
+{
+	struct sockaddr_group from;
+	socklen_t len = sizeof(from);
+	struct pollfd p = { .fd = sock, .events = POLLPRI };
+	int fd, flags = strcmp(how, "poll") ? 0 : SOCK_NONBLOCK;
+
+	for (;;) {
+		fd = accept(sock, (struct sockaddr *)&from, &len);
+		if (fd >= 0 && from.sgr_family == AF_GROUP && from.sgr_port)
+			return fd;
+		if (fd >= 0)
+			fprintf(stderr, "accept names no member\n");
+		if (fd >= 0 || errno != EAGAIN || !flags)
+			return -1;
+		if (poll(&p, 1, 20000) != 1 || !(p.revents & POLLPRI))
+			die("poll");
+	}
+}
+
+static bool all_written(int fd, const void *p, size_t n)
+{
+	const char *at = p;
+	ssize_t ret;
+
+	for (; n; n -= ret, at += ret) {
+		ret = write(fd, at, n);
+		if (ret <= 0)
+			return false;
+	}
+	return true;
+}
+
+static void give(void)
+{
+	size_t left = bytes;
+	bool good;
+	int fd;
+
+	if (!strcmp(how, "never"))
+		return;
+	fd = get();
+	if (fd < 0)
+		return;
+	good = all_written(fd, &state, sizeof(state));
+	while (good && left) {
+		size_t n = left < sizeof(block) ? left : sizeof(block);
+
+		if (!strcmp(how, "half") && left <= bytes / 2) {
+			printf("half\n");
+			_exit(0);
+		}
+		good = all_written(fd, block, n);
+		left -= n;
+	}
+	if (good && !shutdown(fd, SHUT_WR))
+		printf("given\n");
+	close(fd);
+}
+
+static void take(void)
+{
+	size_t got = 0;
+	ssize_t n = 0;
+	int fd = get();
+
+	if (fd < 0) {
+		printf("none came: %s\n", strerror(errno));
+		return;
+	}
+	while (got < sizeof(state)) {
+		n = read(fd, (char *)&state + got, sizeof(state) - got);
+		if (n <= 0)
+			break;
+		got += n;
+	}
+	while (n > 0) {
+		n = read(fd, block, sizeof(block));
+		got += n > 0 ? n : 0;
+	}
+	if (n < 0)
+		printf("half came: %s\n", strerror(errno));
+	else
+		printf("taken %zu\n", got - sizeof(state));
+	close(fd);
+}
+
+static void told(const struct group_event *ev)
+{
+	if (ev->type != GROUP_EV_STATE)
+		return;
+	if (ev->state == GROUP_STATE_GIVE)
+		give();
+	else if (ev->state == GROUP_STATE_TAKE)
+		take();
+	else
+		printf(ev->state == GROUP_STATE_NONE ? "begins\n" : "waits\n");
+}
+
+static void joined(const char *name)
+{
+	struct group_state st = { .flags = GROUP_GIVE_STATE };
+	struct sockaddr_group addr = { .sgr_family = AF_GROUP };
+
+	snprintf(addr.sgr_name, sizeof(addr.sgr_name), "%s", name);
+	/* selftests/debug/fail_alloc.sh lets allocations fail. */
+	do {
+		sock = socket(AF_GROUP, SOCK_SEQPACKET |
+			      (strcmp(how, "poll") ? 0 : SOCK_NONBLOCK), 0);
+	} while (sock < 0 && errno == ENOMEM);
+	if (sock < 0 ||
+	    (strcmp(how, "stop") &&
+	     setsockopt(sock, SOL_GROUP, GROUP_STATE, &st, sizeof(st))))
+		die("socket");
+	while (bind(sock, (struct sockaddr *)&addr, sizeof(addr)))
+		if (errno != ENOMEM)
+			die("bind");
+}
+
+int main(int argc, char **argv)
+{
+	struct pollfd p = { .events = POLLIN };
+	uint64_t number = getpid();
+	char buf[4096];
+	int left;
+
+	if (argc < 4)
+		return 2;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	bytes = strtoull(argv[2], NULL, 0);
+	left = atoi(argv[3]);
+	how = argc > 4 ? argv[4] : "";
+	joined(argv[1]);
+	if (!strcmp(how, "stop"))
+		return send(sock, "stop", 4, 0) != 4;
+	p.fd = sock;
+	for (;;) {
+		struct iovec iov = { buf, sizeof(buf) };
+		struct msghdr msg = { .msg_iov = &iov, .msg_iovlen = 1 };
+		ssize_t n;
+
+		if (poll(&p, 1, -1) != 1)
+			die("poll");
+		n = recvmsg(sock, &msg, 0);
+		if (n < 0 && errno == ENOMEM)
+			continue;
+		if (n < 0)
+			die("recv");
+		if (msg.msg_flags & MSG_NOTIFICATION) {
+			told((struct group_event *)buf);
+		} else if (n == 4) {
+			printf("sum %llx of %llu\n",
+			       (unsigned long long)state.sum,
+			       (unsigned long long)state.messages);
+			return 0;
+		} else if (n == 8) {
+			memcpy(&number, buf, 8);
+			state.sum = state.sum * 31 + number;
+			state.messages++;
+		}
+		if (left-- > 0) {
+			number = number * 6364136223846793005ULL + 1;
+			send(sock, &number, 8, MSG_DONTWAIT);
+		}
+	}
+}

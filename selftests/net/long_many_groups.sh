@@ -1,0 +1,47 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# long_many_groups.sh [GROUPS]: three nodes have a member each in 8,192 groups, and one of
+# them is cut off. All members of the two others must get the new view and be
+# able to send in it. No processor may be busy for so long meanwhile that RCU
+# reports a stall, after 3 s.
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+groups=${1:-8192}
+limit=${MANYLIMIT:-120}
+
+complete() {
+	local i
+	for i in 1 2 3; do
+		grep -q ^complete "/tmp/crowd$i" || return
+	done
+}
+
+stalls_after 3
+dmesg -c >/dev/null
+check 'three nodes form a cluster' nodes_up 3
+# A longer detection time, since the guest may stand still for a while.
+for i in 1 2 3; do in_node $i gsockctl node set heartbeat 300 detect 3000; done
+for i in 1 2 3; do
+	ip netns exec n$i many_members "$groups" 3 "$limit" >/tmp/crowd$i 2>&1 &
+	crowd[i]=$!
+done
+check "$groups groups have a member on each node" wait_for "$limit" complete
+sched_latency >/tmp/lag &
+lag=$!
+views=$(counter 1 view_changes)
+link_cut 3
+for i in 1 2; do
+	wait "${crowd[i]}"
+	ok "node $i: every group has its new view, and can be used" $?
+	sed 's/^c/# c/' /tmp/crowd$i
+done
+kill -TERM $lag
+wait $lag
+cat /tmp/lag
+check 'the view of nodes has changed once' \
+	test "$(counter 1 view_changes)" = $((views + 1))
+check 'RCU has reported no stall' test "$(dmesg | grep -c stall)" = 0
+stalls_back
+check 'all nodes can be removed' nodes_down
+finish

@@ -1,0 +1,20 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Sends hostile datagrams to three nodes while their members exchange messages:
+# see fuzz_packets.c.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+check 'three nodes form a cluster' nodes_up 3
+while read -r word rest; do
+	case $word in
+	pass) ok "$rest" 0 ;;
+	fail) ok "$rest" 1 ;;
+	*) echo "$word $rest" ;;
+	esac
+done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to its end")
+trouble() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|stall|refcount_t:'; }
+check 'the kernel reports no trouble' trouble
+check 'all nodes can be removed' nodes_down
+finish

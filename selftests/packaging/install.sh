@@ -1,0 +1,73 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Checks that `make install` puts every file into its place. Prints TAP.
+set -u
+cd "$(dirname "$0")/../.." || exit
+to=$(mktemp -d)
+trap 'rm -rf "$to" "$to.systemd"' EXIT
+n=0 failed=0
+
+ok() { # ok NAME COMMAND...
+	local name=$1
+	shift
+	n=$((n + 1))
+	if "$@"; then
+		echo "ok $n - $name"
+	else
+		failed=1
+		echo "not ok $n - $name"
+	fi
+}
+
+ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
+for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
+	include/gsock.h include/linux/group{,_netlink}.h \
+	lib/python3/dist-packages/gsock.py \
+	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
+	share/bash-completion/completions/gsockctl \
+	lib/systemd/system/gsock.service; do
+	ok "$f is installed" test -s "$to/usr/$f"
+done
+ok 'etc/modprobe.d/gsock.conf is installed' \
+	test -s "$to/etc/modprobe.d/gsock.conf"
+# Builds an example as its first lines say.
+example() {
+	local -x PKG_CONFIG_PATH=$to/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$to
+	# shellcheck disable=SC2046
+	cc tools/examples/chat.c -o "$to/chat" \
+		$(pkg-config --cflags --libs gsock)
+}
+ok 'an example can be built with what is installed' example
+ok 'the help texts agree with man gsockctl' \
+	selftests/static/help.sh "$to/usr/bin/gsockctl"
+ok 'etc/gsock.conf is installed' test -s "$to/etc/gsock.conf"
+
+# systemd looks for the programs and for the units that it needs at least.
+unit() {
+	local sys=$to.systemd/usr/lib/systemd/system
+	mkdir -p "$sys" "$to.systemd/usr/bin"
+	printf '[Unit]\nDescription=x\n' | tee "$sys"/{sysinit,basic}.target \
+		"$sys"/{shutdown,network-online}.target >/dev/null
+	cp "$to/usr/lib/systemd/system/gsock.service" "$sys"
+	cp "$to/usr/bin/gsockctl" "$to.systemd/usr/bin"
+	cp "$(type -P true)" "$to.systemd/usr/bin/modprobe"
+	! systemd-analyze verify --man=no --root="$to.systemd" gsock.service \
+		2>&1 | grep -F gsock.service
+}
+if command -v systemd-analyze >/dev/null; then
+	ok 'systemd finds no fault with gsock.service' unit
+fi
+
+echo 'node set cluster mine' >"$to/etc/gsock.conf"
+again() {
+	make -s install DESTDIR="$to" PREFIX=/usr &&
+		grep -qx 'node set cluster mine' "$to/etc/gsock.conf"
+}
+ok 'make install leaves a configuration that was changed' again
+gone() {
+	python3 -m py_compile "$to/usr/lib/python3/dist-packages/gsock.py" &&
+		make -s uninstall DESTDIR="$to" PREFIX=/usr &&
+		[ "$(cd "$to" && find etc usr ! -type d)" = etc/gsock.conf ]
+}
+ok 'make uninstall removes all but that' gone
+exit $failed

@@ -1,0 +1,585 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Tells the judge what programs see, and writes it to a history if one is
+ * wanted. The judge gets no line numbers, since the trace shows when something
+ * happened.
+ */
+#define _GNU_SOURCE /* strerrorname_np() */
+#include <stdarg.h>
+#include "checker.h"
+#include "sim.h"
+#include "history.h"
+#include "check/view_diff.h"
+
+/* A member. The entry stays when its socket is gone. */
+struct sim_member {
+	struct sim_member *next;
+	struct judge_member *m;
+	struct sim_node *node;
+	u32 group;
+	u32 port;
+	u64 inc;		/* of its node, as it was told last */
+	bool out;
+	bool away;	/* suspended, and not resumed since */
+	struct gpe_vid first;	/* the first view that it has read */
+	u64 position;		/* of the last message in its view, 0: none */
+	struct sim_follow each;		/* reads each view */
+	struct sim_follow some;		/* reads only some of them */
+	char name[24];
+};
+
+/* Where a node view was told to the first member that got there. */
+struct sim_place {
+	u64 epoch;
+	u32 group;
+	struct gpe_vid vid;
+	u64 position;
+};
+
+enum { PLACES = 512 };
+
+/* @ended: the run is over, and what happens to members now does not count */
+struct sim_check {
+	struct judge *judge;
+	struct sim_member *members;
+	struct sim_place place[PLACES];	/* the latest ones, a ring */
+	u32 n_places;
+	bool ended;
+};
+
+static const char *const levels[] = { "none", "fifo", "causal", "total",
+				      "safe" };
+
+/* Writes a line about @m to the history; @fmt adds fields. */
+static void note(const struct sim_member *m, const char *event,
+		 const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+
+static void note(const struct sim_member *m, const char *event,
+		 const char *fmt, ...)
+{
+	char more[400];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(more, sizeof(more), fmt, ap);
+	va_end(ap);
+	sim_hist("{\"e\":\"%s\",\"m\":\"%s\"%s}", event, m->name, more);
+}
+
+/* Without a history the arguments are not even made: that takes much time. */
+#define note(...) (sim_hist_on() ? note(__VA_ARGS__) : (void)0)
+
+static const char *addr_text(const struct gpe_addr *addr)
+{
+	static char buf[4][48];
+	static u32 next;
+	char *text = buf[next++ % 4];
+
+	snprintf(text, sizeof(buf[0]), "%u:%llx:%u", addr->node, addr->inc,
+		 addr->port);
+	return text;
+}
+
+static void report(void *ctx, const struct judge_report *r)
+{
+	(void)ctx;
+	sim_bad(r->property, "%s", r->text);
+}
+
+static const struct judge_ops ops = { .report = report };
+
+void check_init(void)
+{
+	S.check = calloc(1, sizeof(*S.check));
+	if (!S.check)
+		abort();
+	S.check->judge = judge_new(&ops, NULL);
+	sim_hist_start();
+}
+
+void check_free(void)
+{
+	struct sim_member *m;
+
+	sim_hist_stop();
+	judge_free(S.check->judge);
+	while ((m = S.check->members)) {
+		S.check->members = m->next;
+		sim_follow_free(&m->each);
+		sim_follow_free(&m->some);
+		free(m);
+	}
+	free(S.check);
+	S.check = NULL;
+}
+
+static struct judge_vid vid_of(const struct gpe_vid *vid)
+{
+	return (struct judge_vid){ vid->epoch, vid->seq };
+}
+
+static struct judge_addr addr_of(const struct gpe_addr *addr)
+{
+	return (struct judge_addr){ addr->inc, addr->node, addr->port };
+}
+
+struct sim_member *check_join(const struct sim_sock *s)
+{
+	struct sim_member *m = calloc(1, sizeof(*m));
+
+	if (!m)
+		abort();
+	m->node = s->node;
+	m->group = s->group;
+	m->port = s->port;
+	snprintf(m->name, sizeof(m->name), "n%u-%u", s->node->index + 1,
+		 s->port);
+	m->m = judge_join(S.check->judge, s->group, m->name);
+	m->next = S.check->members;
+	S.check->members = m;
+	note(m, "join", ",\"g\":\"group%u\"", m->group);
+	return m;
+}
+
+void check_send(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
+{
+	struct judge_send send = {
+		.len = sub->len, .to_one = sub->to_one,
+		.level = (enum judge_level)sub->level,
+	};
+
+	if (sub->to_one)
+		send.dst = addr_of(&sub->dst);
+	judge_send(S.check->judge, m->m, id, &send);
+	sim_hist_try();
+	note(m, "send",
+	     ",\"g\":\"group%u\",\"id\":\"%llu\",\"order\":\"%s\",\"len\":%u%s%s%s",
+	     m->group, id, levels[sub->level], sub->len,
+	     sub->to_one ? ",\"to\":\"" : "",
+	     sub->to_one ? addr_text(&sub->dst) : "", sub->to_one ? "\"" : "");
+}
+
+void check_sent(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
+{
+	if (sub->ret == -EAGAIN) {
+		sim_hist_untry();
+	} else if (sub->ret) {
+		note(m, "refused", ",\"id\":\"%llu\",\"errno\":\"%s\"", id,
+		     strerrorname_np(-sub->ret));
+	} else {
+		note(m, "sent", ",\"id\":\"%llu\",\"view\":\"%llu.%llu\"", id,
+		     sub->vid.epoch, sub->vid.seq);
+	}
+	if (sub->ret)
+		judge_refused(S.check->judge, id, false);
+	else
+		judge_sent(S.check->judge, id, vid_of(&sub->vid));
+}
+
+/* The caller frees the text. */
+static char *list_text(const struct judge_addr *addr, u32 n)
+{
+	char *list = calloc(n + 1, 64);
+	u32 i, at = 0;
+
+	if (!list)
+		abort();
+	for (i = 0; i < n; i++)
+		at += sprintf(list + at, "%s\"%u:%llx:%u\"", i ? "," : "",
+			      addr[i].node, addr[i].inc, addr[i].port);
+	return list;
+}
+
+static void note_view(const struct sim_member *m, const struct gpe_addr *self,
+		      const struct judge_view_line *line)
+{
+	char *members, *joined, *left;
+
+	if (!sim_hist_on())
+		return;
+	members = list_text(line->m, line->n);
+	joined = list_text(line->joined, line->n_joined);
+	left = list_text(line->left, line->n_left);
+	sim_hist("{\"e\":\"view\",\"m\":\"%s\",\"g\":\"group%u\",\"view\":\"%llu.%llu\",\"self\":\"%s\",\"members\":[%s],\"joined\":[%s],\"left\":[%s]}",
+		 m->name, m->group, line->vid.epoch, line->vid.seq,
+		 addr_text(self), members, joined, left);
+	free(members);
+	free(joined);
+	free(left);
+}
+
+/*
+ * Two programs follow who joined and who left: one reads each view, the other
+ * one only some of them.
+ */
+static void follow(struct sim_member *m, const struct gpe_view *v)
+{
+	m->each.away |= m->away;
+	m->some.away |= m->away;
+	sim_follow_read(&m->each, v);
+	if ((v->id.epoch + 7 * v->id.seq + m->port) % 3)
+		return;
+	sim_follow_read(&m->some, v);
+	if (m->some.wrong)
+		sim_bad("V1",
+			"%s has %u members by joins and leaves, not the %u of view %llu.%llu",
+			m->name, m->some.n, v->n, v->id.epoch, v->id.seq);
+}
+
+/*
+ * A resumed member is told whether it goes on in the view that it has read
+ * last, or in another one. Is that true?
+ */
+void check_stayed(const struct sim_member *m, const struct gpe_note *note)
+{
+	const struct gpe_vid *had = &m->each.told->id;
+	bool same = had->epoch == note->vid.epoch && had->seq == note->vid.seq;
+
+	if (same == note->moves)
+		sim_bad("V1", "%s goes on in view %llu.%llu and had %llu.%llu: said to be %s",
+			m->name, note->vid.epoch, note->vid.seq, had->epoch,
+			had->seq, note->moves ? "another" : "the same");
+}
+
+/*
+ * All members that are told a node view have delivered the same number of
+ * messages in their view before it. Which ones these are V2 checks.
+ */
+void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
+{
+	struct sim_place at = { .epoch = nodes->epoch, .group = m->group,
+				.position = m->position };
+	u32 i;
+
+	if (!m->each.told)
+		return;
+	at.vid = m->each.told->id;
+	for (i = 0; i < PLACES; i++) {
+		const struct sim_place *p = &S.check->place[i];
+
+		if (p->epoch != at.epoch || p->group != at.group ||
+		    memcmp(&p->vid, &at.vid, sizeof(at.vid)))
+			continue;
+		if (p->position != at.position)
+			sim_bad("nodes", "%s is told epoch %llu after %llu messages, another one after %llu",
+				m->name, at.epoch, at.position, p->position);
+		return;
+	}
+	S.check->place[S.check->n_places++ % PLACES] = at;
+}
+
+void check_resumed(struct sim_member *m)
+{
+	m->away = false;
+	note(m, "resumed", "%s", "");
+	judge_resumed(S.check->judge, m->m);
+}
+
+/*
+ * Do all nodes show the same process for a member, and is it the right one?
+ * Which node an incarnation is of is known while it runs.
+ */
+static void check_idents(const struct sim_member *m, const struct gpe_view *v)
+{
+	struct gpe_addr self = { 0 };
+	u32 i, k = 0;
+
+	for (i = 0; i < v->n; i++) {
+		const struct gpe_member *a = &v->m[i];
+
+		if (self.inc != a->addr.inc)
+			for (k = 0; k < S.n_nodes; k++) {
+				if (!S.node[k].engine)
+					continue;
+				gpe_self(S.node[k].engine, &self);
+				if (self.inc == a->addr.inc)
+					break;
+			}
+		if (!a->ident || a->ident->pid != a->addr.port / 4 ||
+		    strlen(a->ident->label) != a->addr.port / 4 % 4 ||
+		    (k < S.n_nodes && a->ident->uid != k))
+			sim_bad("identity", "%s is told another process for %s",
+				m->name, addr_text(&a->addr));
+	}
+}
+
+/*
+ * Members that join have a reason if they have been in a view before. If the
+ * first view of one is of a later epoch than this view, it may have read that
+ * since, in another part.
+ */
+static void check_merged(const struct gpe_view *v, const struct gpe_member *a)
+{
+	const struct sim_member *m;
+	bool merged = a->why == GPE_WHY_MERGED;
+
+	for (m = S.check->members; m; m = m->next)
+		if (a->ident && m->node->index == a->ident->uid &&
+		    m->port == a->addr.port)
+			break;
+	if (!m)
+		return;
+	if (merged ? !m->first.epoch || m->first.epoch == v->id.epoch :
+		     m->first.epoch && m->first.epoch < v->id.epoch)
+		sim_bad("identity", "%s joins in view %llu.%llu as %s",
+			m->name, v->id.epoch, v->id.seq,
+			merged ? "one that was elsewhere" : "a new one");
+}
+
+void check_view(struct sim_member *m, const struct gpe_view *v)
+{
+	struct judge_view_line line = { .vid = vid_of(&v->id), .n = v->n,
+					.told = true };
+	struct judge_addr *list;
+	struct gpe_addr self;
+	u32 i, news;
+
+	sim_tell(m->group, "%s of group %u: view %llu.%llu, %u members",
+		 m->name, m->group, v->id.epoch, v->id.seq, v->n);
+	check_idents(m, v);
+	for (i = 0; i < v->n; i++)
+		if (v->m[i].change == 1)
+			check_merged(v, &v->m[i]);
+	if (!m->first.epoch)
+		m->first = v->id;
+	m->position = 0;
+	follow(m, v);
+	news = m->each.n_joined + m->each.n_left;
+	gpe_self(m->node->engine, &self);
+	self.port = m->port;
+	/* If its node was out, all are new and the same. */
+	if (!news && m->inc == self.inc && !m->away && !copy_group(m->group))
+		sim_bad("V1", "%s is told view %llu.%llu, which has changed nothing",
+			m->name, v->id.epoch, v->id.seq);
+	list = calloc(v->n + news + 1, sizeof(*list));
+	if (!list)
+		abort();
+	for (i = 0; i < v->n; i++)
+		list[i] = addr_of(&v->m[i].addr);
+	for (i = 0; i < news; i++)
+		list[v->n + i] = addr_of(&m->each.news[i]);
+	m->inc = self.inc;
+	line.self = addr_of(&self);
+	line.m = list;
+	line.joined = list + v->n;
+	line.n_joined = m->each.n_joined;
+	line.left = line.joined + line.n_joined;
+	line.n_left = m->each.n_left;
+	/* The kernel tells a suspended member that it is resumed before it
+	 * gives it the view.
+	 */
+	if (m->away)
+		check_resumed(m);
+	note_view(m, &self, &line);
+	judge_view(S.check->judge, m->m, &line);
+	free(list);
+}
+
+/* The state of the member's program, as view @vid begins. */
+void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum)
+{
+	/* JSON has no larger numbers. */
+	sum &= BIT_ULL(53) - 1;
+	note(m, "state", ",\"view\":\"%llu.%llu\",\"sum\":%llu", vid->epoch,
+	     vid->seq, sum);
+	judge_state(S.check->judge, m->m, vid_of(vid), sum);
+}
+
+void check_gives(struct sim_member *m, const struct gpe_vid *vid)
+{
+	note(m, "gives", ",\"view\":\"%llu.%llu\"", vid->epoch, vid->seq);
+	judge_gives(S.check->judge, m->m, vid_of(vid));
+}
+
+/*
+ * A client is connected, or connected again, or the members have changed: @v is
+ * what its node knows then.
+ */
+void check_client(struct sim_member *m, const struct gpe_view *v)
+{
+	struct judge_vid vid = vid_of(&v->id);
+	struct judge_addr self;
+	struct gpe_addr addr;
+
+	gpe_self(m->node->engine, &addr);
+	addr.port = m->port;
+	self = addr_of(&addr);
+	/* With another address it was out, and is told so when it is back. */
+	if (m->inc && m->inc != addr.inc && !m->away)
+		check_suspended(m);
+	m->inc = addr.inc;
+	if (m->away)
+		check_resumed(m);
+	judge_client(S.check->judge, m->m, &self, vid);
+}
+
+/* Are members told which process a client is that has sent to all of them? */
+void check_sender(const struct sim_member *m, const struct gpe_msg_info *info)
+{
+	const struct gpe_ident *ident = info->ident;
+
+	if (info->client && !info->dst_port &&
+	    (!ident || ident->pid != info->sender.port / 4))
+		sim_bad("identity", "%s is told another process for client %s",
+			m->name, addr_text(&info->sender));
+}
+
+static void note_deliver(const struct sim_member *m,
+			 const struct gpe_msg_info *info, u64 id)
+{
+	char name[24] = "nobody's";
+
+	if (id != U64_MAX)
+		snprintf(name, sizeof(name), "%llu", id);
+	note(m, "deliver",
+	     ",\"g\":\"group%u\",\"id\":\"%s\",\"from\":\"%s\",\"view\":\"%llu.%llu\",\"order\":\"%s\",\"pos\":%llu,\"len\":%u,\"ok\":%s%s,\"lamport\":%llu",
+	     m->group, name, addr_text(&info->sender), info->vid.epoch,
+	     info->vid.seq, levels[info->level], info->position, info->len,
+	     id == U64_MAX ? "false" : "true",
+	     info->dst_port ? ",\"to_one\":true" : "", info->lamport);
+}
+
+/* @id: U64_MAX if no message has these bytes */
+void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
+		   u64 id)
+{
+	struct judge_deliver d = {
+		.from = addr_of(&info->sender), .vid = vid_of(&info->vid),
+		.pos = info->position, .lamport = info->lamport,
+		.len = info->len, .ok = true,
+		.level = (enum judge_level)info->level,
+		.to_one = info->dst_port != 0, .group = m->group,
+	};
+
+	if (d.to_one && info->dst_port != m->port)
+		sim_bad("V3", "message %llu for another member at %s", id,
+			m->name);
+	sim_tell(m->group, "%s gets %llu from %u:%u", m->name, id,
+		 info->sender.node, info->sender.port);
+	note_deliver(m, info, id);
+	if (info->position)
+		m->position = info->position;
+	judge_deliver(S.check->judge, m->m, id < U32_MAX ? id : U32_MAX, &d);
+}
+
+/* Is it suspended, and has not been resumed? */
+bool check_away(const struct sim_member *m)
+{
+	return m->away;
+}
+
+const struct gpe_vid *check_vid(const struct sim_member *m)
+{
+	return &m->each.told->id;
+}
+
+void check_suspended(struct sim_member *m)
+{
+	sim_tell(m->group, "%s suspended", m->name);
+	m->away = true;
+	note(m, "suspended", "%s", "");
+	judge_suspended(S.check->judge, m->m);
+}
+
+void check_left(struct sim_member *m)
+{
+	m->out = true;
+	note(m, "left", "%s", "");
+	judge_out(S.check->judge, m->m, JUDGE_LEFT);
+}
+
+/* The member has crashed or was evicted. One that left is out already. */
+void check_gone(struct sim_member *m)
+{
+	if (m->out || S.check->ended)
+		return;
+	m->out = true;
+	note(m, "crash", "%s", "");
+	judge_out(S.check->judge, m->m, JUDGE_CRASHED);
+}
+
+static void note_epoch(const struct gpe_node_info *info)
+{
+	char list[GPE_NODES_MAX * 40] = "", time[32] = "";
+	u32 i, at = 0;
+
+	if (!sim_hist_on())
+		return;
+	for (i = 0; i < info->n_nodes; i++)
+		at += snprintf(list + at, sizeof(list) - at, "%s\"%u:%llx\"",
+			       i ? "," : "", info->nodes[i].id,
+			       info->nodes[i].inc);
+	if (!S.mix.wall && !S.mix.jump)
+		snprintf(time, sizeof(time), ",\"at\":%llu", S.now);
+	sim_hist("{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,\"before\":%llu,\"nodes\":[%s]%s%s}",
+		 info->cfg.id, info->inc, info->epoch, info->before, list, time,
+		 S.none ? ",\"quorum\":false" : "");
+}
+
+/*
+ * With policy none each part of a cluster has a chain of its own, and only the
+ * numbers of epochs must differ.
+ */
+void check_epoch(const struct gpe_node_info *info)
+{
+	struct judge_node node[GPE_NODES_MAX];
+	struct judge_epoch_line line = {
+		.epoch = info->epoch, .before = info->before, .n = info->n_nodes,
+		.node = node,
+		/* If clocks jump, a later epoch may have a lower number: all
+		 * nodes may have started anew since then.
+		 */
+		.timed = !S.mix.wall && !S.mix.jump,
+		.free = S.none,
+	};
+	u32 i;
+
+	for (i = 0; i < info->n_nodes; i++) {
+		node[i].id = info->nodes[i].id;
+		node[i].inc = info->nodes[i].inc;
+	}
+	note_epoch(info);
+	judge_epoch(S.check->judge, &line);
+}
+
+/* Writes to the history which members are still in. */
+static void note_ends(void)
+{
+	const struct sim_member *m;
+
+	for (m = S.check->members; m; m = m->next)
+		if (!m->out)
+			note(m, "end", "%s", "");
+	S.check->ended = true;
+}
+
+void check_end(void)
+{
+	struct sim_member *m;
+
+	note_ends();
+	for (m = S.check->members; m; m = m->next)
+		if (!m->out)
+			judge_stays(S.check->judge, m->m);
+	judge_finish(S.check->judge);
+}
+
+/*
+ * The cluster has not settled in time. The history ends here, so that judges
+ * see what is missing.
+ */
+void check_unsettled(void)
+{
+	note_ends();
+}
+
+/* Returns the member's group + 1, or 0 if there is no such member. */
+u32 check_group(u32 node, u32 port)
+{
+	const struct sim_member *m;
+
+	for (m = S.check->members; m; m = m->next)
+		if (m->node->index + 1 == node && m->port == port)
+			return m->group + 1;
+	return 0;
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Follows who joined and who left, as a program does that keeps a list of
+ * members. As in the kernel, gpe_diff_next() compares a view with the last one
+ * that the program has read. The judge checks programs that read each view.
+ * Here is also one that reads only some of them.
+ */
+#include "sim.h"
+#include "check/view_diff.h"
+
+static struct gpe_view *copy_of(const struct gpe_view *v)
+{
+	size_t size = sizeof(*v) + (v->n + v->n_left) * sizeof(v->m[0]);
+	struct gpe_view *copy = malloc(size);
+
+	if (!copy)
+		abort();
+	memcpy(copy, v, size);
+	return copy;
+}
+
+static u32 find(const struct sim_follow *f, const struct gpe_addr *addr)
+{
+	u32 i;
+
+	for (i = 0; i < f->n; i++)
+		if (f->list[i].port == addr->port &&
+		    f->list[i].node == addr->node && f->list[i].inc == addr->inc)
+			break;
+	return i;
+}
+
+static void take_line(struct sim_follow *f, const struct gpe_member *m,
+		      bool first)
+{
+	u32 at = find(f, &m->addr);
+
+	if (m->change == 2 && !first && at < f->n)
+		f->list[at] = f->list[--f->n];
+	else if (m->change == 2 && !first)
+		f->wrong = true;
+	else if (m->change != 2 && (first || m->change == 1) && at < f->n)
+		f->wrong = true;
+	else if (m->change != 2 && (first || m->change == 1))
+		f->list[f->n++] = m->addr;
+}
+
+void sim_follow_read(struct sim_follow *f, const struct gpe_view *v)
+{
+	struct gpe_member m;
+	struct gpe_diff diff;
+	u32 i;
+
+	f->list = realloc(f->list, (f->n + v->n + 1) * sizeof(*f->list));
+	if (!f->list)
+		abort();
+	gpe_diff_begin(&diff, f->told, v, f->away);
+	f->n_joined = 0;
+	f->n_left = 0;
+	free(f->news);
+	f->news = calloc(v->n + (f->told ? f->told->n : 0) + v->n_left + 1,
+			 sizeof(*f->news));
+	if (!f->news)
+		abort();
+	/* Members that left come after all others, so those that joined are in
+	 * front of them.
+	 */
+	while (gpe_diff_next(&diff, &m)) {
+		if (m.change == 1)
+			f->news[f->n_joined++] = m.addr;
+		else if (m.change == 2)
+			f->news[f->n_joined + f->n_left++] = m.addr;
+		take_line(f, &m, !f->told);
+	}
+	for (i = 0; i < v->n; i++)
+		f->wrong |= find(f, &v->m[i].addr) == f->n;
+	f->wrong |= f->n != v->n;
+	free(f->told);
+	f->told = copy_of(v);
+	f->away = false;
+}
+
+void sim_follow_free(struct sim_follow *f)
+{
+	free(f->told);
+	free(f->list);
+	free(f->news);
+}

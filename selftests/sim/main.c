@@ -1,0 +1,552 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * sim --seeds N --first K: runs N seeds, two at a time, or as many as --procs
+ * says. Prints a line for each seed that breaks a property. The first of them
+ * is made small, and its story is printed (shrink.c), unless --no-shrink is
+ * given. The last line has the totals. --nodes and --groups set numbers that
+ * the seed draws otherwise. With --seconds S, no seed is begun after so long,
+ * nor after one that failed; one more line says how many seeds in a row were
+ * good.
+ *
+ * sim --seeds 1 --first K --trace: prints what happens in the run.
+ *
+ * --hash: prints a hash of all that the engines did, see hash.c.
+ *
+ * sim --scene NAME|all: the same for scenes, see scenarios/basic.c.
+ *
+ * sim --faults (in a build with GPE_FAULTS): for each deliberate fault of the
+ * engine that shows often, runs seeds until the check that it is meant for
+ * finds it.
+ */
+#include <signal.h>
+#include <stdarg.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include "sim.h"
+#include "history.h"
+#include "options.h"
+#include "scenarios/scenario.h"
+
+struct sim S;
+
+/* The run that was asked for. Each process sets @seed. */
+static struct sim_case ask;
+
+/*
+ * Sums of all processes, in shared memory. @procs: how many there are;
+ * @until: no seed is begun after this time, nor after one that failed, 0: all
+ * are run; @next: the seed that the next free process takes; @want: stop when
+ * this property is found broken, and print nothing; @caught: the seed that
+ * broke it; @proc: of each process, the seed that it runs, 0 when it has ended,
+ * and its first seed that failed; @hashed: hashes are wanted; @hash: their sum,
+ * which does not depend on the order of the seeds
+ */
+struct tally {
+	u32 procs;
+	double until;
+	u64 next;
+	const char *want;
+	u64 caught;
+	u64 steps;
+	u64 bad;
+	u64 done;
+	bool hashed;
+	u64 hash;
+	struct sim_most most;
+	struct {
+		u64 at;
+		u64 failed;
+	} proc[SIM_PROCS];
+};
+
+static void tally_reset(struct tally *t)
+{
+	u32 procs = t->procs;
+	bool hashed = t->hashed;
+
+	memset(t, 0, sizeof(*t));
+	t->procs = procs;
+	t->hashed = hashed;
+}
+
+/* splitmix64 */
+static u64 mixed(u64 z)
+{
+	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
+	z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
+	return z ^ (z >> 31);
+}
+
+u32 sim_draw(u64 *rng, u32 below)
+{
+	*rng += 0x9e3779b97f4a7c15ULL;
+	return (u32)(mixed(*rng) >> 32) % below;
+}
+
+bool sim_luck(struct sim_node *n, u32 per_mille)
+{
+	return per_mille && sim_draw(&n->luck, 1000) < per_mille;
+}
+
+u32 sim_rand(u32 below)
+{
+	return sim_draw(&S.rng, below);
+}
+
+bool sim_chance(u32 per_mille)
+{
+	return per_mille && sim_rand(1000) < per_mille;
+}
+
+/* Returns the state that the random numbers had before, to go back there. */
+u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c)
+{
+	u64 was = S.rng, x = S.seed * 0x2545f4914f6cdd1dULL + kind;
+
+	x = mixed(x) ^ ((u64)a << 32 | b);
+	S.rng = mixed(x * 0x9e3779b97f4a7c15ULL + c);
+	return was;
+}
+
+/*
+ * The group + 1 of the first member that a text names, such as n3-17; 0: it
+ * names none.
+ */
+static u32 group_named(const char *text)
+{
+	unsigned int node, port;
+
+	for (; *text; text++)
+		if (sscanf(text, "n%u-%u", &node, &port) == 2)
+			return check_group(node, port);
+	return 0;
+}
+
+void sim_bad(const char *property, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (S.bad)
+		return;
+	S.property = property;
+	va_start(ap, fmt);
+	vsnprintf(S.what, sizeof(S.what), fmt, ap);
+	va_end(ap);
+	S.focus_found = S.at_group ? S.at_group : group_named(S.what);
+	sim_trace("%s: %s", property, S.what);
+	/* From here on nothing is traced. */
+	S.bad = true;
+}
+
+static void line(const char *fmt, va_list ap)
+{
+	printf("%10.3f ", S.now / 1e6);
+	vprintf(fmt, ap);
+	putchar('\n');
+}
+
+/* Prints a line about nodes and links. */
+void sim_trace(const char *fmt, ...)
+{
+	va_list ap;
+
+	if (!S.trace || S.bad)
+		return;
+	va_start(ap, fmt);
+	line(fmt, ap);
+	va_end(ap);
+}
+
+/* Prints a line about members of @group. */
+void sim_tell(u32 group, const char *fmt, ...)
+{
+	va_list ap;
+
+	if (!S.trace || S.bad)
+		return;
+	if (S.trace == SIM_TRACE_STORY && S.focus && S.focus != group + 1)
+		return;
+	va_start(ap, fmt);
+	line(fmt, ap);
+	va_end(ap);
+}
+
+/* The command that runs this seed again. */
+static const char *replay(void)
+{
+	static char text[160];
+	u32 at = snprintf(text, sizeof(text),
+			  "replay: build/sim --seeds 1 --first %llu", S.seed);
+
+	if (ask.scene)
+		at += snprintf(text + at, sizeof(text) - at, " --scenario %s",
+			       ask.scene->name);
+	if (ask.nodes)
+		at += snprintf(text + at, sizeof(text) - at, " --nodes %u",
+			       ask.nodes);
+	if (ask.groups)
+		snprintf(text + at, sizeof(text) - at, " --groups %u",
+			 ask.groups);
+	return text;
+}
+
+static void panic(void)
+{
+	printf("seed %llu: assertion; %s\n", S.seed, replay());
+	fflush(stdout);
+}
+
+/* Raises *@most to @n. Other processes do so at the same time. */
+static void at_least(u32 *most, u32 n)
+{
+	u32 was = *most;
+
+	while (was < n &&
+	       !__atomic_compare_exchange_n(most, &was, n, false,
+					    __ATOMIC_RELAXED, __ATOMIC_RELAXED))
+		;
+}
+
+static void report(struct tally *t, u64 seed)
+{
+	at_least(&t->most.nodes, S.most.nodes);
+	at_least(&t->most.groups, S.most.groups);
+	at_least(&t->most.regions, S.most.regions);
+	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
+	if (!S.bad)
+		return;
+	__atomic_add_fetch(&t->bad, 1, __ATOMIC_RELAXED);
+	if (t->want) {
+		if (!strcmp(S.property, t->want))
+			t->caught = seed;
+		return;
+	}
+	printf("seed %llu: %s violated: %s; %s\n", seed, S.property, S.what,
+	       replay());
+	fflush(stdout);
+}
+
+static double real_time(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return t.tv_sec + t.tv_nsec / 1e9;
+}
+
+/* Returns the next seed to be run, or 0 if there is none. */
+static u64 take_seed(struct tally *t, u64 end)
+{
+	u64 seed;
+
+	if (t->caught || (t->until && (t->bad || real_time() > t->until)))
+		return 0;
+	seed = __atomic_fetch_add(&t->next, 1, __ATOMIC_RELAXED);
+	return seed < end ? seed : 0;
+}
+
+static void worker(struct tally *t, u32 proc, u64 end, bool trace)
+{
+	u64 seed;
+
+	while ((seed = take_seed(t, end))) {
+		t->proc[proc].at = seed;
+		sim_watch();
+		memset(&S, 0, sizeof(S));
+		gpe_shim_allocs = 0;
+		gpe_shim_bufs = 0;
+		gpe_shim_bytes = 0;
+		S.trace = trace ? SIM_TRACE_ALL : SIM_TRACE_NONE;
+		S.hashed = t->hashed;
+		ask.seed = seed;
+		sim_seed(&ask);
+		report(t, seed);
+		if (S.bad && !t->proc[proc].failed)
+			t->proc[proc].failed = seed;
+	}
+	t->proc[proc].at = 0;
+}
+
+/* The lowest seed that failed, or whose process died; U64_MAX: none. */
+static u64 first_failed(const struct tally *t)
+{
+	u64 first = U64_MAX;
+	u32 i;
+
+	for (i = 0; i < t->procs; i++) {
+		u64 seed = t->proc[i].failed ?: t->proc[i].at;
+
+		if (seed)
+			first = min(first, seed);
+	}
+	return first;
+}
+
+/* Makes the first seed that failed small, and prints its story. */
+static void shrink_first(const struct tally *t)
+{
+	ask.seed = first_failed(t);
+	sim_shrink(&ask);
+}
+
+/*
+ * Reports that a process has died. After a failed assertion it has done so
+ * itself.
+ */
+static void tell_died(const struct tally *t, u32 proc, int sig)
+{
+	if (t->caught || sig == SIGABRT)
+		return;
+	S.seed = t->proc[proc].at;
+	printf("seed %llu: %s; %s\n", S.seed,
+	       sig == SIGPROF ? "did not come to its end" : strsignal(sig),
+	       replay());
+}
+
+/*
+ * Runs the seeds from @first up to @end, without that one. Returns how many
+ * processes died.
+ */
+static u32 run_seeds(struct tally *t, u64 first, u64 end, bool trace)
+{
+	pid_t pid[SIM_PROCS], ended;
+	u32 i, died = 0;
+	int status;
+
+	t->next = first;
+	for (i = 0; i < t->procs; i++) {
+		fflush(stdout);
+		pid[i] = fork();
+		if (!pid[i]) {
+			worker(t, i, end, trace);
+			fflush(stdout);
+			_exit(0);
+		}
+	}
+	while ((ended = wait(&status)) > 0) {
+		died += !!status;
+		for (i = 0; i < t->procs; i++)
+			if (pid[i] == ended && WIFSIGNALED(status))
+				tell_died(t, i, WTERMSIG(status));
+		/* If the fault was caught, end the other processes, since their
+		 * seeds may take long.
+		 */
+		for (i = 0; i < t->procs; i++)
+			if (pid[i] == ended)
+				pid[i] = 0;
+			else if (t->caught && pid[i] > 0)
+				kill(pid[i], SIGKILL);
+	}
+	return died;
+}
+
+#ifdef GPE_FAULTS
+#include "mutants/mutants.h"
+
+static const struct {
+	const char *name;
+	const char *rule;
+	const char *property;
+} faults[] = {
+	{ "none", "", "" },
+#define X(name, rule, property) { #name, rule, property },
+	GPE_FAULT_LIST(X)
+#undef X
+};
+
+static void pick_fault(const char *opt, const char *name)
+{
+	u32 i;
+
+	for (i = 1; i < ARRAY_SIZE(faults); i++)
+		if (!strcmp(faults[i].name, name)) {
+			gpe_fault = i;
+			return;
+		}
+	fprintf(stderr, "sim: %s: no such fault: %s; there are\n", opt, name);
+	for (i = 1; i < ARRAY_SIZE(faults); i++)
+		fprintf(stderr, "  %-16s %s\n", faults[i].name, faults[i].rule);
+	exit(2);
+}
+
+/* Runs @seeds seeds, but no more than @all since tally_reset(). */
+static void catch_in_seeds(struct tally *t, u64 first, u64 seeds, u64 all)
+{
+	if (!t->caught && t->done < all)
+		run_seeds(t, first, first + min(seeds, all - t->done), false);
+}
+
+/*
+ * Runs the scenes that are made for the fault, or (@made is false) all others.
+ */
+static void catch_in_scenes(struct tally *t, bool made, u64 each, u64 first,
+			    u64 all)
+{
+	for (ask.scene = NULL; (ask.scene = sim_scene_next(ask.scene));) {
+		if (sim_scene_shows(ask.scene, faults[gpe_fault].name) != made)
+			continue;
+		catch_in_seeds(t, first, each, all);
+		if (t->caught)
+			return;
+	}
+}
+
+/*
+ * Runs at most @seeds seeds, until the property that the fault breaks is found
+ * broken. Returns whether it was.
+ */
+static bool catch_fault(struct tally *t, u32 nr, u64 seeds, u64 first)
+{
+	tally_reset(t);
+	t->want = faults[nr].property;
+	gpe_fault = nr;
+	catch_in_scenes(t, true, 40, first, seeds);
+	catch_in_seeds(t, first, seeds / 10, seeds);
+	if (!t->caught)
+		catch_in_scenes(t, false, 20, first, seeds);
+	catch_in_seeds(t, first + seeds / 10, seeds, seeds);
+	printf("%sok %u - %s: %s: ", t->caught ? "" : "not ", nr,
+	       faults[nr].name, faults[nr].rule);
+	if (t->caught)
+		printf("%s, %llu runs, %s%s%sseed %llu\n", t->want, t->done,
+		       ask.scene ? "scenario " : "",
+		       ask.scene ? ask.scene->name : "", ask.scene ? ", " : "",
+		       t->caught);
+	else
+		printf("%s not found in %llu seeds\n", t->want, seeds);
+	return t->caught;
+}
+
+static int one_fault(struct tally *t, const char *name, u64 seeds, u64 first)
+{
+	pick_fault("--catch", name);
+	return !catch_fault(t, gpe_fault, seeds, first);
+}
+
+static int all_faults(struct tally *t, u64 seeds, u64 first)
+{
+	u32 i, missed = 0;
+
+	for (i = 1; i < GPE_FAULT_OFTEN_END; i++)
+		missed += !catch_fault(t, i, seeds, first);
+	printf("faults: %u caught, %u missed\n", i - 1 - missed, missed);
+	return !!missed;
+}
+#else
+static void pick_fault(const char *opt, const char *name)
+{
+	(void)name;
+	sim_refuse("%s: built without faults; build/sim-faults has them", opt);
+}
+
+static int one_fault(struct tally *t, const char *name, u64 seeds, u64 first)
+{
+	(void)t;
+	(void)seeds;
+	(void)first;
+	pick_fault("--catch", name);
+	return 2;
+}
+
+static int all_faults(struct tally *t, u64 seeds, u64 first)
+{
+	(void)t;
+	(void)seeds;
+	(void)first;
+	pick_fault("--faults", "");
+	return 2;
+}
+#endif
+
+/* A run that was printed or written to a history is not made small. */
+static bool shrinks(const struct sim_opts *o)
+{
+	return !o->whole && !o->trace && !o->history;
+}
+
+/* A line of TAP for each scene. */
+static int scenes_run(struct tally *t, const struct sim_opts *o)
+{
+	u64 first = o->ask.seed;
+	u32 n = 0, bad = 0, died;
+
+	for (ask.scene = NULL; (ask.scene = sim_scene_next(ask.scene));) {
+		bool ok;
+
+		tally_reset(t);
+		died = run_seeds(t, first, first + o->seeds, false);
+		ok = !died && !t->bad && t->done == o->seeds;
+		printf("%sok %u - %s: %s, %llu seeds\n", ok ? "" : "not ", ++n,
+		       ask.scene->name, ask.scene->text, o->seeds);
+		if (!ok && !bad++ && shrinks(o))
+			shrink_first(t);
+	}
+	printf("1..%u\n", n);
+	return !!bad;
+}
+
+static int seeds_run(struct tally *t, const struct sim_opts *o)
+{
+	double began = real_time();
+	u64 first = o->ask.seed, good;
+	u32 died;
+
+	if (o->seconds)
+		t->until = began + o->seconds;
+	died = run_seeds(t, first, first + o->seeds, o->trace);
+	if (t->done > 1)
+		printf("sim: %.0f seeds a minute\n",
+		       t->done * 60 / (real_time() - began));
+	if (!o->seconds && t->done != o->seeds)
+		printf("sim: %llu seeds were not run\n", o->seeds - t->done);
+	good = min(min(t->next, first + o->seeds), first_failed(t)) - first;
+	if (o->seconds)
+		printf("sim: %llu good in a row from %llu on\n", good, first);
+	if ((t->bad || died) && shrinks(o))
+		shrink_first(t);
+	if (t->hashed)
+		printf("sim: hash %016llx\n", t->hash);
+	printf("sim: at once up to %u nodes, %u groups, %u regions of a node\n",
+	       t->most.nodes, t->most.groups, t->most.regions);
+	printf("sim: %llu seeds, %llu steps, %llu violations\n", o->seeds,
+	       t->steps, t->bad + died);
+	return t->bad || died || (!o->seconds && t->done != o->seeds);
+}
+
+int main(int argc, char **argv)
+{
+	struct sim_opts o;
+	struct tally *t;
+
+	sim_opts(argc, argv, &o);
+	if (o.replay)
+		return sim_replay(o.replay);
+	if (o.pauses)
+		return sim_pauses();
+	if (o.fault)
+		pick_fault("--fault", o.fault);
+	if (o.history && !sim_hist_to(o.history))
+		return 2;
+	if (o.corpus && !sim_corpus_to(o.corpus))
+		return 2;
+	ask = o.ask;
+	t = mmap(NULL, sizeof(*t), PROT_READ | PROT_WRITE,
+		 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (t == MAP_FAILED)
+		abort();
+	t->procs = o.procs;
+	t->hashed = o.hash;
+	gpe_shim_panic = panic;
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	if (o.caught)
+		return one_fault(t, o.caught, o.seeds, ask.seed);
+	if (o.faults)
+		return all_faults(t, o.seeds, ask.seed);
+	if (o.scenes)
+		return scenes_run(t, &o);
+	return seeds_run(t, &o);
+}

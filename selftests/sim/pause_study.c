@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * sim --pauses: compares detection times. Machines stand still now and then: a
+ * guest whose host runs others, or a host that swaps. Here that happens 50
+ * times in a run, to random nodes of a cluster of three. Each view that it
+ * costs is a false alarm. Then one node dies, and the time is measured until
+ * the others go on. The table has a line for each detection time and a column
+ * for each length of the pauses. In the column "mixed" there are pauses of all
+ * these lengths, mostly short ones.
+ */
+#include "sim.h"
+#include "scenarios/steps.h"
+#include "scenarios/scenario.h"
+
+enum { PAUSES = 50, RUNS = 2, MIXED = 0 };
+
+static const u32 detect_ms[] = { 300, 500, 800, 1000, 1200, 3000 };
+static const u32 pause_ms[] = { 50, 100, 200, 300, 500, 700, 1000, MIXED };
+
+/* The present run, and the results so far. */
+static struct {
+	u32 detect;
+	u32 pause;
+	u64 alarms;
+	u64 stalls[RUNS * ARRAY_SIZE(detect_ms) * ARRAY_SIZE(pause_ms)];
+	u32 n_stalls;
+} play;
+
+static u32 draw_pause(void)
+{
+	if (play.pause == MIXED)
+		return pause_ms[sim_rand(1 + sim_rand(ARRAY_SIZE(pause_ms) - 1))];
+	return play.pause;
+}
+
+/*
+ * A node stands still. Its clock stops with it, or not: there are hypervisors
+ * of both kinds.
+ */
+static void stand(struct sim_node *n, u32 ms)
+{
+	n->paused_until = S.now + ms * SIM_MS;
+	if (!sim_chance(500))
+		return;
+	sim_clock_stop(n, n->paused_until);
+	sim_node_rearm(n);
+}
+
+static void pauses(void)
+{
+	struct budget b;
+	u32 i, dead;
+	u64 died;
+
+	S.detect_ns = play.detect * SIM_MS;
+	S.working = false;
+	S.stopped = all();
+	start(all());
+	settle(all(), FORM + 10 * play.detect, "a cluster should form");
+	pass(2000);
+	b = spend(all());
+	for (i = 0; i < PAUSES && !S.bad; i++) {
+		stand(&S.node[sim_rand(S.n_nodes)], draw_pause());
+		pass(between(1000, 20000));
+	}
+	play.alarms += info_of(0).view_changes - b.views[0];
+	settle(all(), GPE_FLAP_MAX_NS / SIM_MS + 10 * play.detect,
+	       "all should be back");
+	pass(between(1000, 20000));
+	dead = sim_rand(S.n_nodes);
+	died = S.now;
+	crash(bit(dead));
+	settle(all() & ~bit(dead), 20 * play.detect,
+	       "one dies: the rest should go on");
+	play.stalls[play.n_stalls++] = S.now - died;
+}
+
+static const struct sim_scene scene = { "pauses", "nodes stand still", 3, 3,
+					pauses };
+
+static int longer(const void *a, const void *b)
+{
+	const u64 *x = a, *y = b;
+
+	return (*x > *y) - (*x < *y);
+}
+
+static void stalls_print(void)
+{
+	u64 *s = play.stalls;
+	u32 n = play.n_stalls;
+
+	qsort(s, n, sizeof(*s), longer);
+	printf(" %8llu %8llu\n", s[n / 2] / SIM_MS, s[n - 1] / SIM_MS);
+}
+
+int sim_pauses(void)
+{
+	struct sim_case run = { .scene = &scene };
+	u32 d, p, bad = 0;
+
+	printf("false alarms in %u pauses of so many ms; ms until the others go on after a death\n",
+	       PAUSES * RUNS);
+	printf("detect");
+	for (p = 0; p < ARRAY_SIZE(pause_ms); p++)
+		pause_ms[p] ? printf(" %5u", pause_ms[p]) : printf(" mixed");
+	printf("   median  longest\n");
+	for (d = 0; d < ARRAY_SIZE(detect_ms); d++) {
+		play.n_stalls = 0;
+		printf("%6u", detect_ms[d]);
+		for (p = 0; p < ARRAY_SIZE(pause_ms); p++) {
+			play.detect = detect_ms[d];
+			play.pause = pause_ms[p];
+			play.alarms = 0;
+			for (run.seed = 1; run.seed <= RUNS; run.seed++) {
+				memset(&S, 0, sizeof(S));
+				sim_seed(&run);
+				if (S.bad)
+					printf("\n%s: %s\n", S.property, S.what);
+				bad += S.bad;
+			}
+			printf(" %5llu", play.alarms);
+			fflush(stdout);
+		}
+		stalls_print();
+	}
+	return !!bad;
+}

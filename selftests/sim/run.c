@@ -1,0 +1,406 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Runs a seed. It draws a cluster, its programs, and chances of faults. While
+ * faults happen, the checkers look for what must never be. When the faults are
+ * over, the cluster has to settle in time.
+ */
+#include "sim.h"
+#include "history.h"
+#include "scenarios/scenario.h"
+
+/*
+ * Draws a chance, which is 0 in four of ten cases. So many runs have few kinds
+ * of faults.
+ */
+static u32 draw(u32 most)
+{
+	return sim_chance(400) ? 0 : sim_rand(most);
+}
+
+/* The same for special faults: most seeds have none of a kind. */
+static u32 rare(u32 most)
+{
+	return sim_chance(750) ? 0 : sim_rand(most);
+}
+
+/*
+ * A run with more nodes than usual takes as long as a hundred others, since the
+ * number of heartbeats grows with the square of the nodes.
+ */
+static bool big(void)
+{
+	return S.n_nodes > SIM_USUAL;
+}
+
+static void draw_mix(void)
+{
+	static u32 * const noise[] = {
+		&S.mix.loss, &S.mix.dup, &S.mix.reorder, &S.mix.flip,
+		&S.mix.stale, &S.mix.big, &S.mix.slow, &S.mix.one, &S.mix.lazy,
+	};
+	u32 i, sum = 0;
+
+	S.mix = (struct sim_mix){
+		.loss = draw(200), .dup = draw(100), .reorder = draw(300),
+		.flip = rare(2000), .crash = draw(200), .bye = draw(500),
+		.pause = draw(200), .suspend = rare(150), .freeze = rare(150),
+		.jump = rare(200), .wall = rare(200), .cut = draw(300),
+		.oneway = draw(200), .link = rare(400), .deaf = rare(200),
+		.mute = rare(200), .flap = rare(200), .cable = rare(400),
+		.mtu = rare(300), .bearer = rare(150), .peer = rare(100),
+		.nomem = rare(300), .stale = rare(20), .leave = 1 + draw(50),
+		.big = draw(100),
+		.slow = draw(800), .send = 20 + sim_rand(200),
+		.one = draw(200), .lazy = draw(900),
+		.late = 1 + sim_rand(sim_chance(200) ? 40 : 2),
+	};
+	for (i = 0; i < ARRAY_SIZE(noise); i++)
+		if (*noise[i] && !sim_do(SIM_MIX, 0, 0, i))
+			*noise[i] = 0;
+	if (big())
+		S.mix.send = 1 + S.mix.send * SIM_USUAL / S.n_nodes;
+	while (!sum)
+		for (i = 0; i < ARRAY_SIZE(S.mix.level); i++)
+			if (SIM_LEVELS >> i & 1)
+				sum += S.mix.level[i] = draw(100);
+}
+
+/*
+ * Draws on which nodes a group has members: all, some, or one or two. So there
+ * are many regions.
+ */
+static u64 draw_span(void)
+{
+	u64 all = U64_MAX >> (64 - S.n_nodes);
+	u64 mask = (u64)sim_rand(U32_MAX) << 32 | sim_rand(U32_MAX);
+
+	if (sim_chance(400))
+		return all;
+	if (sim_chance(300))
+		mask = BIT_ULL(sim_rand(S.n_nodes));
+	return all & (mask | BIT_ULL(sim_rand(S.n_nodes)));
+}
+
+static u32 draw_nodes(u32 nodes)
+{
+	u32 usual = 2 + sim_rand(SIM_USUAL - 1);
+	u32 many = SIM_USUAL + 1 +
+		   sim_rand(1 + sim_rand(SIM_NODES - SIM_USUAL));
+
+	if (nodes)
+		return nodes;
+	return sim_chance(10) ? many : usual;
+}
+
+static void draw_network(bool plain)
+{
+	static const u32 sizes[] = { 1280, 1472, 1472, 1472, 8972 };
+	u32 mtu = sizes[sim_rand(ARRAY_SIZE(sizes))];
+	u32 a, b, delay = 20000 + sim_rand(!plain && sim_chance(200) ?
+						   5000000 : 200000);
+
+	for (a = 0; a < S.n_nodes; a++)
+		for (b = 0; b < S.n_nodes; b++)
+			S.link[a][b].mtu = mtu;
+	sim_delays(delay);
+	if (plain || sim_chance(700))
+		return;
+	/* Fast enough for heartbeats, and for some messages. */
+	S.rate = (2 + sim_rand(60)) * 1000000ULL * DIV_ROUND_UP(S.n_nodes, 7);
+	S.queue = 100000 + sim_rand(1000000);
+}
+
+/* Draws the votes of nodes: mostly one each. */
+static void draw_votes(bool equal)
+{
+	u32 i;
+
+	sim_stream(SIM_SETUP, 1, 0, 0);
+	equal |= sim_chance(700);
+	for (i = 0; i < S.n_nodes; i++) {
+		S.node[i].votes = equal ? 1 : 1 + sim_rand(3);
+		S.n_votes += S.node[i].absent ? 0 : S.node[i].votes;
+	}
+}
+
+/*
+ * Draws whether nodes find each other, how slow the network is, how many node
+ * sets have regions of their own, and what counts as a crowd.
+ */
+static void draw_rest(bool plain)
+{
+	u64 was = sim_stream(SIM_SETUP, 2, 0, 0);
+
+	S.find = !plain && sim_chance(100);
+	if (S.find) {
+		S.none = sim_chance(500);
+		S.mix.peer = 0;
+	}
+	S.mix.hole = rare(200);
+	/* Some networks are as slow as satellites: up to 3 s one way. */
+	if (!plain && sim_chance(30))
+		sim_delays(SIM_MS << sim_rand(12));
+	gpe_shim_sets = GPE_SETS_USUAL;
+	if (!plain && sim_chance(250))
+		gpe_shim_sets = sim_rand(4);
+	/* Groups are small here. So the seed draws how many members count as a
+	 * crowd, and how long a crowd has to wait.
+	 */
+	S.mix.crowd = rare(60);
+	gpe_shim_crowd = GPE_CROWD_USUAL;
+	gpe_shim_crowd_ns = GPE_CROWD_NS_USUAL;
+	if (sim_chance(400)) {
+		gpe_shim_crowd = sim_rand(6);
+		gpe_shim_crowd_ns = sim_rand(2 * SIM_MS);
+	}
+	S.mix.eat = rare(200);
+	S.mix.client = sim_chance(500) ? 0 : sim_rand(600);
+	S.mix.lossy = sim_chance(500) ? 0 : sim_rand(300);
+	gpe_shim_hist = plain || sim_chance(800) ? GPE_HIST_USUAL :
+						   1 + sim_rand(3);
+	/* Histories have neither clients nor best-effort messages. */
+	if (plain || sim_hist_wanted()) {
+		S.mix.client = 0;
+		S.mix.lossy = 0;
+	}
+	S.rng = was;
+}
+
+/*
+ * Draws how many addresses nodes have, whether nodes know which of them are of
+ * one node, and whether they are told their own.
+ */
+static void draw_ways(bool plain)
+{
+	u64 was = sim_stream(SIM_SETUP, 3, 0, 0);
+
+	S.n_ways = 1;
+	if (!plain && sim_chance(300)) {
+		S.n_ways = min_t(u32, 2 + sim_rand(SIM_WAYS - 1),
+				 GPE_PATHS_MAX / S.n_nodes);
+		S.together = sim_chance(500);
+		S.mix.card = S.n_ways > 1 ? sim_rand(400) : 0;
+	}
+	S.own = !plain && !S.find && sim_chance(200);
+	S.rng = was;
+}
+
+/*
+ * Sets the number of groups that was asked for, with two members each if there
+ * are enough sockets.
+ */
+static void set_groups(u32 groups)
+{
+	if (!groups)
+		return;
+	S.n_groups = groups;
+	S.n_socks = max(S.n_socks, DIV_ROUND_UP(2 * groups, S.n_nodes));
+	S.n_socks = min_t(u32, S.n_socks, SIM_SOCKS);
+}
+
+static void setup(const struct sim_case *c)
+{
+	const struct sim_scene *scene = c->scene;
+	u32 i;
+
+	S.seed = c->seed;
+	S.now = 1000 * SIM_MS;
+	sim_stream(SIM_SETUP, 0, 0, 0);
+	S.n_nodes = scene ? scene->least +
+			    sim_rand(scene->most - scene->least + 1) :
+			    draw_nodes(c->nodes);
+	S.n_groups = 1 + sim_rand(sim_chance(250) ? 24 : 4);
+	S.n_socks = 1 + sim_rand(12);
+	if (sim_chance(big() ? 300 : 20)) {
+		S.n_groups = 1 + sim_rand(SIM_GROUPS);
+		S.n_socks = 1 + sim_rand(SIM_SOCKS);
+	}
+	/* With many nodes each has fewer sockets, or a run would
+	 * take too long.
+	 */
+	if (big())
+		S.n_socks = 1 + S.n_socks * SIM_USUAL / S.n_nodes;
+	set_groups(c->groups);
+	S.heartbeat_ns = GPE_HEARTBEAT_NS;
+	S.detect_ns = SIM_DETECT_NS;
+	if (!scene && sim_chance(200)) {
+		S.heartbeat_ns = (20 + sim_rand(180)) * SIM_MS;
+		S.detect_ns = (300 + sim_rand(200)) * S.heartbeat_ns / 100;
+	}
+	draw_mix();
+	draw_network(scene);
+	if (scene)
+		S.mix.peer = 0;
+	for (i = 0; i < S.n_groups; i++) {
+		S.spans[i] = draw_span();
+		S.empty[i] = c->groups ? S.spans[i] : 0;
+	}
+	S.faults = true;
+	S.working = true;
+	S.none = sim_chance(100);
+	draw_rest(scene);
+	draw_ways(scene);
+	S.copies = !scene;
+	check_init();
+	for (i = 0; i < S.n_nodes; i++) {
+		S.node[i].index = i;
+		S.node[i].absent = !sim_do(SIM_NODE, i, 0, 0);
+		S.node[i].luck = S.rng + i * 0x2545f4914f6cdd1dULL;
+	}
+	draw_votes(scene);
+	chain_reset();
+}
+
+/*
+ * Does a view expect the right number of votes? Each node counts once, however
+ * many addresses it has. A node that is down may count more than once if the
+ * settings do not say which addresses belong to one node: a node that has
+ * restarted since has not heard it.
+ */
+static bool votes_right(const struct gpe_node_info *info)
+{
+	u32 i, votes = 0;
+
+	for (i = 0; i < info->n_nodes; i++)
+		votes += info->nodes[i].votes;
+	votes = S.none ? 0 : max(votes, S.n_votes);
+	return info->expected_votes == votes ||
+	       (info->expected_votes > votes && votes && !S.together &&
+		S.n_ways > 1 && sim_alive() < sim_there());
+}
+
+/* Has this node not settled yet? @up: how many nodes there are */
+static bool odd(struct sim_node *n, u32 up, struct gpe_node_info *info)
+{
+	gpe_node_info(n->engine, info);
+	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
+	       !votes_right(info) || sim_node_busy(n);
+}
+
+static bool settled(void)
+{
+	struct gpe_node_info info;
+	u32 i, up = sim_alive();
+	u64 epoch = 0;
+
+	for (i = 0; i < S.n_nodes; i++) {
+		if (!S.node[i].engine)
+			continue;
+		if (odd(&S.node[i], up, &info) ||
+		    (epoch && epoch != info.epoch))
+			return false;
+		epoch = info.epoch;
+	}
+	return true;
+}
+
+static void why_not(void)
+{
+	struct gpe_node_info info;
+	char text[160] = "";
+	u32 i, at = 0, up = sim_alive();
+
+	for (i = 0; i < S.n_nodes && at < sizeof(text) - 60; i++) {
+		struct sim_node *n = &S.node[i];
+
+		if (!n->engine || !odd(n, up, &info))
+			continue;
+		at += snprintf(text + at, sizeof(text) - at,
+			       " %u:%u/%u of %u votes %s%.30s", i, info.state,
+			       info.n_nodes, info.expected_votes,
+			       sim_node_busy(n) ?: "", info.why);
+	}
+	sim_bad("V11", "not settled, %u up (node:state/nodes)%s", up,
+		at ? text : " two views");
+	check_unsettled();
+}
+
+static void teardown(void)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++) {
+		if (S.node[i].engine)
+			sim_node_crash(&S.node[i]);
+		free(S.node[i].host);
+		free(S.node[i].sock);
+	}
+	sim_net_clear();
+	check_free();
+	copy_reset();
+	free(S.began);
+	if (!S.bad && (gpe_shim_allocs || gpe_shim_bufs))
+		sim_bad("memory", "%ld objects, %ld buffers left over",
+			gpe_shim_allocs, gpe_shim_bufs);
+}
+
+void sim_run(u64 until)
+{
+	while (!S.bad && sim_next(until))
+		;
+}
+
+/* Random faults. */
+static void storm(void)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++)
+		sim_node_start(&S.node[i]);
+	sim_at(S.now + 500 * SIM_MS, SIM_EV_FAULT, 0, 0, NULL);
+	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
+}
+
+/*
+ * Packets that are under way still arrive. A large message takes a round trip for each
+ * window, so it gets the 40 round trips of V11 if it needs them.
+ */
+static void drain(void)
+{
+	u32 i, trips = 4;
+
+	sim_run(S.now + (big() ? 1000 : 3000) * SIM_MS + trips * S.rtt_ns);
+	for (i = 0; i < S.n_nodes; i++)
+		for (; S.node[i].payload && trips < 40; trips++)
+			sim_run(S.now + S.rtt_ns);
+}
+
+static void settle_down(void)
+{
+	while (!S.bad && S.now < sim_bound() && !settled())
+		sim_run(S.now + 100 * SIM_MS);
+	if (!S.bad && !settled())
+		why_not();
+	drain();
+}
+
+void sim_seed(const struct sim_case *c)
+{
+	u32 i;
+
+	setup(c);
+	if (c->scene)
+		sim_scene_play(c->scene);
+	else
+		storm();
+	sim_heal();
+	settle_down();
+	/*
+	 * A pause that was cut short has left packets under way, seconds old. They are
+	 * a fault like any other, so the time of V11 begins when they have arrived.
+	 */
+	if (!S.bad && S.late_at && S.late_at <= S.now && !settled()) {
+		S.healed = S.late_at;
+		settle_down();
+	}
+	for (i = 0; i < S.n_nodes && !S.bad; i++)
+		if (S.node[i].engine)
+			sim_read(&S.node[i], true);
+	/* Report lost messages before leaked memory, since they say more. */
+	if (!S.bad)
+		check_end();
+	for (i = 0; i < S.n_nodes && !S.bad; i++)
+		if (S.node[i].engine)
+			sim_bound_quiet(&S.node[i]);
+	teardown();
+}

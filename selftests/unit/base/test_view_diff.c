@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Joins and leaves that a reader is told of with a view, depending on the last
+ * view that it has read.
+ */
+#include "lib/cluster.h"
+
+/*
+ * Makes a view with a member for each letter of @names. Those behind a '-' have
+ * left. The letter is the number of the node and of the port.
+ */
+static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
+{
+	u32 n = strcspn(names, "-"), all = strlen(names), i;
+	u32 left = names[n] ? all - n - 1 : 0;
+	struct gpe_view *v = gpe_view_new(n, left, 0);
+
+	assert_non_null(v);
+	v->id.epoch = epoch;
+	v->id.seq = seq;
+	for (i = 0; i < n + left; i++) {
+		char c = names[i < n ? i : i + 1];
+
+		/* A capital: the same member, after its node has
+		 * started anew.
+		 */
+		v->m[i].addr.node = c | 32;
+		v->m[i].addr.port = c | 32;
+		v->m[i].addr.inc = c;
+		v->m[i].change = i < n ? 0 : 2;
+		v->m[i].why = i < n ? 0 : GPE_WHY_OVERRUN;
+	}
+	return v;
+}
+
+/* "ab+c-d1": a and b stayed, c joined, d left for reason 1. */
+static const char *told(const struct gpe_view *old, const struct gpe_view *v,
+			bool away)
+{
+	static char text[64];
+	struct gpe_member m;
+	struct gpe_diff d;
+	u32 at = 0;
+
+	gpe_diff_begin(&d, old, v, away);
+	while (gpe_diff_next(&d, &m)) {
+		if (m.change)
+			text[at++] = m.change == 1 ? '+' : '-';
+		text[at++] = m.addr.inc;
+		if (m.change == 2)
+			text[at++] = '0' + m.why;
+	}
+	text[at] = 0;
+	assert_false(gpe_diff_next(&d, &m));
+	return text;
+}
+
+static void gpe_diff_next__any_two_views(void **state)
+{
+	static const struct {
+		const char *old;
+		const char *view;
+		bool away;
+		const char *told;
+	} cases[] = {
+		{ "abc", "abc", false, "abc" },
+		{ "abc", "ac", false, "ac-b7" },
+		{ "abc", "abcd", false, "abc+d" },
+		{ "abc", "acde", false, "ac+d+e-b7" },
+		{ "abc", "a-bc", false, "a-b4-c4" },
+		{ "abc", "de", false, "+d+e-a7-b7-c7" },
+		/* Cut off, and back: the member's own old address has left,
+		 * too.
+		 */
+		{ "abc", "abC", true, "ab+C-c2" },
+		{ "abc", "aC-b", true, "a+C-b4-c2" },
+		/* The other nodes are gone, with policy none. */
+		{ "abc", "c", true, "c-a2-b2" },
+		/* All have started anew, and the order has changed. */
+		{ "abc", "cba", true, "cba" },
+		{ "abcd", "dxbya", true, "d+xb+ya-c2" },
+		/* The reader is out for good, and so are all others. */
+		{ "abc", "-c", false, "-a7-b7-c4" },
+	};
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct gpe_view *old = view_of(5, 1, cases[i].old);
+		struct gpe_view *v = view_of(5, 9, cases[i].view);
+
+		assert_string_equal(told(old, v, cases[i].away),
+				    cases[i].told);
+		gpe_view_put(old);
+		gpe_view_put(v);
+	}
+}
+
+/*
+ * If a view follows the one read last, or is the first one, its own marks are
+ * used.
+ */
+static void gpe_diff_begin__marks_of_the_next_view(void **state)
+{
+	struct gpe_view *old = view_of(5, 1, "ab");
+	struct gpe_view *v = view_of(5, 2, "abc-x");
+
+	(void)state;
+	v->m[2].change = 1;
+	v->prev = old->id;
+	assert_string_equal(told(old, v, false), "ab+c-x4");
+	assert_string_equal(told(NULL, v, true), "ab+c-x4");
+	v->prev.seq = 7;
+	assert_string_equal(told(old, v, false), "ab+c");
+	gpe_view_put(old);
+	gpe_view_put(v);
+}
+
+/* Members that are new to a node that comes back were in another part. */
+static void gpe_diff_next__merged(void **state)
+{
+	struct gpe_view *old = view_of(5, 1, "ab");
+	struct gpe_view *v = view_of(5, 9, "aBc");
+	struct gpe_member m;
+	struct gpe_diff d;
+	u32 i, away;
+
+	(void)state;
+	v->m[0].why = GPE_WHY_MERGED;
+	v->m[2].why = GPE_WHY_MERGED;
+	for (away = 0; away < 2; away++) {
+		gpe_diff_begin(&d, old, v, away);
+		for (i = 0; i < 3; i++) {
+			assert_true(gpe_diff_next(&d, &m));
+			/* The reason that member 0 had when it joined is not repeated. */
+			assert_int_equal(m.why == GPE_WHY_MERGED,
+					 i == 2 || (i == 1 && away));
+		}
+	}
+	gpe_view_put(old);
+	gpe_view_put(v);
+}
+
+/* The latest resumed event of @s; NULL: none. */
+static const struct u_rec *resumed(const struct u_sock *s)
+{
+	u32 i;
+
+	for (i = s->n_recs; i; i--)
+		if (s->rec[i - 1].type == GPE_REC_RESUMED)
+			return &s->rec[i - 1];
+	return NULL;
+}
+
+/*
+ * Nodes 0 to 2 of @n have a member each. All nodes are cut off from each other,
+ * and then the links among these three are restored.
+ */
+static struct u_net *apart_and_back(u32 n, struct u_sock **s)
+{
+	struct u_net *net = u_cluster(n);
+	u32 i;
+
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(s[i]) == 3, 1000);
+	for (i = 0; i < n; i++)
+		u_isolate(net, i, true);
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_recs(s[i], GPE_REC_SUSPENDED), 5000);
+	for (i = 0; i < 3; i++)
+		u_link(net, i, (i + 1) % 3, true);
+	u_wait(net, resumed(s[0]) && resumed(s[1]), 5000);
+	u_run(net, 100 * U_MS);
+	return net;
+}
+
+static void gpe_group_note__same_view_or_the_next(void **state)
+{
+	struct u_sock *s[3];
+	struct u_net *net;
+	u32 i;
+
+	(void)state;
+	/* Three of five nodes are a quorum, and the group has members on these
+	 * three only.
+	 */
+	net = apart_and_back(5, s);
+	for (i = 0; i < 3; i++) {
+		assert_non_null(resumed(s[i]));
+		assert_false(resumed(s[i])->moves);
+		assert_int_equal(gpe_vid_cmp(&resumed(s[i])->vid,
+					     &u_last_view(s[i])->vid), 0);
+	}
+	u_free(net);
+	/* Two of three nodes are enough. The first two go on
+	 * without the third.
+	 */
+	net = apart_and_back(3, s);
+	for (i = 0; i < 2; i++) {
+		const struct u_rec *r = resumed(s[i]);
+
+		assert_true(r->moves);
+		assert_int_equal(r[1].type, GPE_REC_NODES);
+		assert_int_equal(r[2].type, GPE_REC_VIEW);
+		assert_int_equal(gpe_vid_cmp(&r->vid, &r[2].vid), 0);
+		assert_int_equal(r[2].view->n, 2);
+	}
+	assert_null(resumed(s[2]));
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_diff_next__any_two_views),
+		cmocka_unit_test(gpe_diff_next__merged),
+		cmocka_unit_test(gpe_diff_begin__marks_of_the_next_view),
+		cmocka_unit_test(gpe_group_note__same_view_or_the_next),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

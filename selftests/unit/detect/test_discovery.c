@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Nodes that are found, and not configured. */
+#include "lib/cluster.h"
+
+enum { WALL = 1700000000 };
+
+/* A node without peers. With @finding, its bearer finds other nodes. */
+static struct u_net *alone(u32 finding)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	struct u_net *net = u_new(1);
+
+	u_start_alone(net, 0);
+	ev.bearers.count = 1;
+	ev.bearers.finding = finding;
+	ev.bearers.wall_ns = WALL * 1000ULL * U_MS;
+	u_event(net, 0, &ev);
+	return net;
+}
+
+/*
+ * A datagram from another node of the same cluster. Tests change some fields.
+ */
+struct word {
+	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
+	u32 len;
+};
+
+static struct word word(struct u_net *net, enum gpe_pkt_type type)
+{
+	struct gpe_node *node = net->node[0].engine;
+	struct word w;
+
+	w.len = gpe_wire_open(&node->run, w.p, type, 0);
+	if (type == GPE_PK_PROBE)
+		w.len += gpe_control_probe(w.p + w.len, 1, 0);
+	put_unaligned_be32(77, w.p + 16);
+	put_unaligned_be64(777, w.p + 24);
+	gpe_wire_close(w.p, w.len);
+	return w;
+}
+
+/*
+ * Delivers it from an address that is no path. Returns whether that has to
+ * become one.
+ */
+static bool found(struct u_net *net, const struct word *w)
+{
+	struct gpe_event ev = { .type = GPE_EV_PACKET };
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(w->len);
+
+	memcpy(buf->data, w->p, w->len);
+	ev.packet.path = GPE_PATHS_MAX;
+	ev.packet.hdr = buf->data;
+	ev.packet.hdr_len = w->len;
+	ev.packet.len = w->len;
+	ev.packet.buf = buf;
+	u_event(net, 0, &ev);
+	gpe_buf_put(buf);
+	return ev.packet.found;
+}
+
+static void gpe_find_rx__own_cluster_only(void **state)
+{
+	struct u_net *net = alone(1);
+	struct word w = word(net, GPE_PK_HELLO);
+
+	(void)state;
+	assert_true(found(net, &w));
+	w.p[8] ^= 1;
+	assert_false(found(net, &w));
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_CLUSTER), 1);
+	w = word(net, GPE_PK_HELLO);
+	put_unaligned_be64(net->node[0].engine->run.inc, w.p + 24);
+	assert_false(found(net, &w));
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF), 1);
+	w = word(net, GPE_PK_PROBE);
+	assert_false(found(net, &w));
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PATH), 1);
+	w = word(net, GPE_PK_HELLO);
+	w.len++;
+	assert_false(found(net, &w));
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MALFORMED), 1);
+	u_free(net);
+}
+
+static void gpe_find_rx__bearer_does_not_find_nodes(void **state)
+{
+	struct u_net *net = alone(0);
+	struct word w = word(net, GPE_PK_HELLO);
+
+	(void)state;
+	assert_false(found(net, &w));
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PATH), 1);
+	u_free(net);
+}
+
+static void add(struct u_net *net, u32 path, bool is_found)
+{
+	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
+
+	ev.peer.path = path;
+	ev.peer.mtu = 1472;
+	ev.peer.found = is_found;
+	u_event(net, 0, &ev);
+}
+
+/* A known node is heard by its heartbeats. Its HELLO proves nothing. */
+static void gpe_find_rx__hello_of_a_known_path(void **state)
+{
+	struct u_net *net = alone(1);
+	struct word w = word(net, GPE_PK_HELLO);
+
+	(void)state;
+	add(net, 5, true);
+	u_inject(net, 0, 5, w.p, w.len);
+	assert_int_equal(net->node[0].engine->path[5].id, 0);
+	assert_int_equal(net->node[0].engine->path[5].heard_ns, 0);
+	u_free(net);
+}
+
+/* Does the engine ask to remove this path within @ms? */
+static bool lost(struct u_net *net, u32 path, u32 ms)
+{
+	u64 end = net->now + ms * U_MS;
+
+	while (net->now < end) {
+		struct gpe_event tick = { .type = GPE_EV_TICK };
+		struct gpe_out *out = net->node[0].out;
+		u32 i;
+
+		net->now += 10 * U_MS;
+		u_event(net, 0, &tick);
+		for (i = 0; i < out->n; i++)
+			if (out->act[i].type == GPE_ACT_LOST &&
+			    out->act[i].peer.path == path)
+				return true;
+	}
+	return false;
+}
+
+static void gpe_find_check__silent_paths_are_dropped(void **state)
+{
+	struct u_net *net = alone(1);
+	struct gpe_path *p = &net->node[0].engine->path[3];
+
+	(void)state;
+	add(net, 3, true);
+	assert_false(lost(net, 3, 9900));
+	assert_true(lost(net, 3, 500));
+	/* A node that has said who it is stays longer, a configured one for
+	 * ever.
+	 */
+	p->id = 77;
+	p->inc = 777;
+	p->heard_ns = net->now;
+	assert_false(lost(net, 3, 29000));
+	assert_true(lost(net, 3, 2000));
+	add(net, 3, false);
+	assert_false(lost(net, 3, 60000));
+	u_free(net);
+}
+
+static void gpe_find_again__keeps_a_path_while_there_is_room(void **state)
+{
+	struct u_net *net = alone(1);
+	struct word w = word(net, GPE_PK_HELLO);
+	u32 i;
+
+	(void)state;
+	add(net, 3, true);
+	assert_false(lost(net, 3, 9000));
+	u_inject(net, 0, 3, w.p, w.len);
+	assert_false(lost(net, 3, 9000));
+	for (i = 0; i < GPE_PATHS_MAX / 2; i++)
+		add(net, 4 + i, true);
+	u_inject(net, 0, 3, w.p, w.len);
+	assert_true(lost(net, 3, 2000));
+	u_free(net);
+}
+
+static void gpe_expected__none_where_nodes_are_found(void **state)
+{
+	struct u_net *net = alone(1);
+	struct gpe_node *node = net->node[0].engine;
+
+	(void)state;
+	add(net, 3, true);
+	assert_int_equal(gpe_expected(node), 0);
+	node->run.cfg.expected_votes = 3;
+	assert_int_equal(gpe_expected(node), 3);
+	node->run.cfg.expected_votes = 0;
+	/* A configured node counts. */
+	add(net, 4, false);
+	assert_int_equal(gpe_expected(node), 2);
+	/* A suspended node expects at least the votes of its last view. */
+	node->run.state = GPE_ST_SUSPENDED;
+	node->run.ep.n = 1;
+	node->run.ep.expected = 7;
+	node->run.ep.seat[0].votes = 5;
+	assert_int_equal(gpe_expected(node), 5);
+	node->run.ep.expected = 0;
+	assert_int_equal(gpe_expected(node), 2);
+	node->run.ep.n = 0;
+	node->run.state = GPE_ST_NORMAL;
+	node->n_finding = 0;
+	add(net, 4, true);
+	assert_int_equal(gpe_expected(node), 1);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_find_rx__own_cluster_only),
+		cmocka_unit_test(gpe_find_rx__bearer_does_not_find_nodes),
+		cmocka_unit_test(gpe_find_rx__hello_of_a_known_path),
+		cmocka_unit_test(gpe_find_check__silent_paths_are_dropped),
+		cmocka_unit_test(gpe_find_again__keeps_a_path_while_there_is_room),
+		cmocka_unit_test(gpe_expected__none_where_nodes_are_found),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

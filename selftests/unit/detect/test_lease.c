@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: GPL-2.0
+/* For how long a node that is cut off goes on writing the total order. */
+#include "lib/cluster.h"
+
+/*
+ * A group with a member on each node. Returns that of rank 0, which writes the
+ * order.
+ */
+static struct u_sock *group_on_all(struct u_net *net)
+{
+	struct u_sock *s[U_NODES], *first = NULL;
+	u32 i;
+
+	for (i = 0; i < net->n; i++) {
+		s[i] = u_member(net, i, "g");
+		if (!net->node[i].engine->run.ep.self)
+			first = s[i];
+	}
+	for (i = 0; i < net->n; i++)
+		u_wait(net, u_members(s[i]) == net->n, 1000);
+	return first;
+}
+
+/*
+ * Tries to send. False: it has to wait for the view, which includes the right
+ * to write the order.
+ */
+static bool may_send(struct u_net *net, struct u_sock *s, u8 level)
+{
+	static u64 tag = 1;
+
+	return !u_send(net, s, level, 8, tag++) || s->block != GPE_BLOCK_VIEW;
+}
+
+static void gpe_lease_update__ends_before_the_others_go_on(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s = group_on_all(net);
+	u32 i = s->node->index, others = 7 & ~(1U << i);
+	u64 cut;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	assert_true(may_send(net, s, GPE_TOTAL));
+	u_isolate(net, i, true);
+	cut = net->now;
+	u_wait(net, !may_send(net, s, GPE_TOTAL), 1000);
+	/* The node notices only at its next event that the time is over. */
+	assert_in_range(net->now - cut, U_DETECT_NS / 4,
+			U_DETECT_NS / 2 + 20 * U_MS);
+	assert_false(u_one_view(net, others));
+	/* Messages that need no place in the total order are accepted as
+	 * before.
+	 */
+	assert_true(may_send(net, s, GPE_FIFO));
+	u_wait(net, u_one_view(net, others), 1000);
+	assert_in_range(net->now - cut, U_DETECT_NS / 2, 2 * U_DETECT_NS);
+	u_isolate(net, i, false);
+	u_free(net);
+}
+
+/*
+ * Was the sender woken since the last call, and can it send now? There are
+ * other reasons to wake a sender.
+ */
+static bool woken_to_send(struct u_net *net, struct u_sock *s, u32 *wakes)
+{
+	if (s->host->wakes == *wakes)
+		return false;
+	*wakes = s->host->wakes;
+	return may_send(net, s, GPE_TOTAL);
+}
+
+static void gpe_lease_update__heard_again_in_time(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s = group_on_all(net);
+	bool sent = false;
+	u32 wakes;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	u_isolate(net, s->node->index, true);
+	u_wait(net, !may_send(net, s, GPE_TOTAL), 1000);
+	wakes = s->host->wakes;
+	u_isolate(net, s->node->index, false);
+	/* u_wait() evaluates its condition once more when it is true. */
+	u_wait(net, sent || (sent = woken_to_send(net, s, &wakes)), 200);
+	assert_true(u_one_view(net, 7));
+	u_free(net);
+}
+
+/* The others remove the sequencer from their peers. Their word holds all the same. */
+static void gpe_word_until__peer_removed(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s = group_on_all(net);
+	struct gpe_event ev = { .type = GPE_EV_PEER_DEL };
+	u32 i = s->node->index;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	ev.peer.path = i;
+	u_event(net, (i + 1) % 3, &ev);
+	u_event(net, (i + 2) % 3, &ev);
+	u_wait(net, u_one_view(net, 7 & ~(1U << i)), 2000);
+	assert_false(may_send(net, s, GPE_TOTAL));
+	u_free(net);
+}
+
+/* Another node answers at the sequencer's address. The others wait for its lease. */
+static void gpe_word_until__address_taken(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 i = group_on_all(net)->node->index;
+	u64 lease;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	lease = net->node[i].engine->run.lease_ns - net->node[i].skew;
+	u_kill(net, i);
+	net->node[i].cfg.id += 100;
+	u_start(net, i);
+	u_wait(net, net->node[(i + 1) % 3].engine->run.ep.seat[0].id != i + 1,
+	       2000);
+	assert_true(net->now >= lease);
+	u_free(net);
+}
+
+/*
+ * The senior of two can decide the next view alone, so it needs no word of the
+ * other.
+ */
+static void gpe_lease_update__senior_of_two(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *s = group_on_all(net);
+	u64 end;
+
+	(void)state;
+	u_isolate(net, s->node->index, true);
+	for (end = net->now + U_DETECT_NS * 2 / 3; net->now < end;) {
+		assert_true(may_send(net, s, GPE_TOTAL));
+		u_run(net, 10 * U_MS);
+	}
+	u_free(net);
+}
+
+static void slowly(struct u_net *net, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	(void)from;
+	(void)to;
+	(void)buf;
+	fate->delay_ns = 60 * U_MS;
+}
+
+/* No answer can come in time, and the order is written all the same. */
+static void gpe_backed_at__answers_take_longer(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s = group_on_all(net);
+	u64 end;
+
+	(void)state;
+	net->filter = slowly;
+	u_run(net, 3000 * U_MS);
+	assert_true(u_one_view(net, 7));
+	for (end = net->now + 1000 * U_MS; net->now < end;) {
+		assert_true(may_send(net, s, GPE_TOTAL));
+		u_run(net, 50 * U_MS);
+	}
+	net->filter = NULL;
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_lease_update__ends_before_the_others_go_on),
+		cmocka_unit_test(gpe_lease_update__heard_again_in_time),
+		cmocka_unit_test(gpe_word_until__peer_removed),
+		cmocka_unit_test(gpe_word_until__address_taken),
+		cmocka_unit_test(gpe_lease_update__senior_of_two),
+		cmocka_unit_test(gpe_backed_at__answers_take_longer),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

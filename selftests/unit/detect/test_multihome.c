@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Which addresses belong to one node, and how many nodes there are. */
+#include "lib/cluster.h"
+
+/* A node with a bearer; its peers are what the test adds. */
+static struct u_net *alone(void)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	struct u_net *net = u_new(1);
+
+	u_start_alone(net, 0);
+	ev.bearers.count = 1;
+	ev.bearers.wall_ns = 1700000000000 * U_MS;
+	u_event(net, 0, &ev);
+	return net;
+}
+
+/* @of: number of the node that it belongs to by the settings, 0: none */
+static void add(struct u_net *net, u32 path, u32 of)
+{
+	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
+
+	ev.peer.path = path;
+	ev.peer.mtu = 1472;
+	ev.peer.of = of;
+	u_event(net, 0, &ev);
+}
+
+static void del(struct u_net *net, u32 path)
+{
+	struct gpe_event ev = { .type = GPE_EV_PEER_DEL };
+
+	ev.peer.path = path;
+	u_event(net, 0, &ev);
+}
+
+/* Node @id is heard there. */
+static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
+{
+	struct gpe_node *node = net->node[0].engine;
+
+	node->path[path].id = id;
+	node->path[path].inc = inc;
+	node->path[path].heard_ns = node->run.now;
+	gpe_kin_learn(node, path);
+}
+
+static u32 expected(struct u_net *net)
+{
+	return gpe_expected(net->node[0].engine);
+}
+
+static u32 first(struct u_net *net, u32 path)
+{
+	struct gpe_peer_info info;
+
+	assert_int_equal(gpe_peer_info(net->node[0].engine, path, &info), 0);
+	return info.first;
+}
+
+static void gpe_kin_count__heard_at_two_addresses(void **state)
+{
+	struct u_net *net = alone();
+
+	(void)state;
+	add(net, 4, 0);
+	add(net, 5, 0);
+	add(net, 6, 0);
+	assert_int_equal(expected(net), 4);
+	learn(net, 4, 7, 70);
+	assert_int_equal(expected(net), 4);
+	learn(net, 6, 7, 70);
+	assert_int_equal(expected(net), 3);
+	assert_int_equal(first(net, 6), 4);
+	/* The node restarts, and is heard at one of them: it is
+	 * still one node.
+	 */
+	learn(net, 6, 7, 71);
+	assert_int_equal(expected(net), 3);
+	/* Another node has that address now, and then no node. */
+	learn(net, 6, 8, 80);
+	assert_int_equal(expected(net), 4);
+	assert_int_equal(first(net, 6), 6);
+	learn(net, 6, 7, 70);
+	del(net, 4);
+	assert_int_equal(expected(net), 3);
+	assert_int_equal(first(net, 6), 6);
+	u_free(net);
+}
+
+/*
+ * A node restarts at an address that another one had. So its old address may
+ * belong to a third node, though the id heard there last is the same.
+ */
+static void gpe_kin_count__old_address_of_a_node_that_moved(void **state)
+{
+	struct u_net *net = alone();
+
+	(void)state;
+	add(net, 1, 0);
+	add(net, 2, 0);
+	learn(net, 1, 7, 70);
+	learn(net, 2, 8, 80);
+	learn(net, 2, 7, 71);
+	assert_int_equal(expected(net), 3);
+	learn(net, 1, 8, 81);
+	assert_int_equal(expected(net), 3);
+	u_free(net);
+}
+
+static void gpe_kin_count__configured_together(void **state)
+{
+	struct u_net *net = alone();
+
+	(void)state;
+	add(net, 1, 5);
+	add(net, 2, 5);
+	add(net, 3, 6);
+	add(net, 4, 6);
+	assert_int_equal(expected(net), 3);
+	assert_int_equal(first(net, 4), 3);
+	/* One node is heard at an address of each pair, so all four belong to
+	 * it.
+	 */
+	learn(net, 2, 7, 70);
+	learn(net, 3, 7, 70);
+	assert_int_equal(expected(net), 2);
+	assert_int_equal(first(net, 4), 1);
+	/* Another node is heard at one of them, which counts more than the
+	 * settings.
+	 */
+	learn(net, 3, 8, 80);
+	assert_int_equal(expected(net), 3);
+	learn(net, 4, 9, 90);
+	assert_int_equal(expected(net), 4);
+	/* The settings have changed. */
+	add(net, 4, 0);
+	assert_int_equal(expected(net), 4);
+	u_free(net);
+}
+
+/* A probe that comes by path 1 from the node itself. */
+static void own_probe(struct u_net *net, u64 nonce)
+{
+	struct gpe_node *node = net->node[0].engine;
+	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
+	u32 len = gpe_wire_open(&node->run, p, GPE_PK_PROBE, 0);
+
+	len += gpe_control_probe(p + len, nonce, 0);
+	gpe_wire_close(p, len);
+	u_inject(net, 0, 1, p, len);
+}
+
+static void gpe_kin_own__only_its_own_probes(void **state)
+{
+	struct u_net *net = alone();
+	struct gpe_node *node = net->node[0].engine;
+	struct gpe_peer_info info;
+
+	(void)state;
+	add(net, 1, 3);
+	add(net, 2, 3);
+	add(net, 3, 4);
+	assert_int_equal(expected(net), 3);
+	/* Any node could have made these probes. */
+	own_probe(net, 1);
+	own_probe(net, node->run.now);
+	own_probe(net, (node->run.now + U_MS) ^ node->path[1].salt);
+	assert_int_equal(expected(net), 3);
+	own_probe(net, node->run.now ^ node->path[1].salt);
+	assert_int_equal(expected(net), 2);
+	assert_int_equal(gpe_peer_info(node, 1, &info), 0);
+	assert_true(info.own);
+	/* Another node has the address now. */
+	learn(net, 1, 7, 70);
+	assert_int_equal(expected(net), 3);
+	u_free(net);
+}
+
+/*
+ * A node has used an address that belongs to its peer, and has given it back.
+ */
+static void gpe_kin_learn__its_old_owner_is_back(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_path *p = &net->node[0].engine->path[1];
+
+	(void)state;
+	p->own = true;
+	gpe_kin_count(net->node[0].engine);
+	assert_int_equal(expected(net), 1);
+	u_wait(net, !p->own, 1000);
+	assert_int_equal(expected(net), 2);
+	u_free(net);
+}
+
+static enum gpe_id_use claim(struct u_net *net, u32 path, u32 id, u64 inc)
+{
+	struct gpe_node *node = net->node[0].engine;
+	struct gpe_pkt pkt = { .path = path, .src = id, .src_inc = inc };
+	struct gpe_path *p = &node->path[path];
+
+	if (p->new_inc != inc) {
+		p->new_id = id;
+		p->new_inc = inc;
+		p->new_ns = node->run.now;
+	}
+	return gpe_id_free(node, &pkt);
+}
+
+static void gpe_id_free__the_same_node_begins_anew(void **state)
+{
+	struct u_net *net = alone();
+	struct gpe_node *node = net->node[0].engine;
+
+	(void)state;
+	add(net, 1, 0);
+	add(net, 2, 0);
+	add(net, 3, 0);
+	learn(net, 1, 7, 70);
+	learn(net, 2, 7, 70);
+	/* At any other address this would be another node. */
+	assert_int_equal(claim(net, 3, 7, 71), GPE_ID_TAKEN);
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_WAIT);
+	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_FREE);
+	/* The old incarnation is heard once more, and may be silent from then
+	 * on, or not.
+	 */
+	node->run.now += 50 * U_MS;
+	node->path[2].heard_ns = node->run.now;
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_WAIT);
+	node->run.now += 151 * U_MS;
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_FREE);
+	node->run.now += node->run.cfg.detect_ns;
+	node->path[2].heard_ns = node->run.now;
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_TAKEN);
+	u_free(net);
+}
+
+/* An address was found whose node is heard at another one. */
+static void gpe_find_check__second_address_of_a_node_in_view(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_node *node = net->node[0].engine;
+	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
+
+	(void)state;
+	ev.peer.path = 5;
+	ev.peer.mtu = 1472;
+	ev.peer.found = true;
+	u_event(net, 0, &ev);
+	learn(net, 5, node->path[1].id, node->path[1].inc);
+	u_run(net, 29000 * U_MS);
+	gpe_find_check(node);
+	assert_int_equal(node->act_lost, 0);
+	u_run(net, 2000 * U_MS);
+	gpe_find_check(node);
+	assert_int_equal(node->act_lost, BIT_ULL(5));
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_kin_count__heard_at_two_addresses),
+		cmocka_unit_test(
+			gpe_kin_count__old_address_of_a_node_that_moved),
+		cmocka_unit_test(gpe_kin_count__configured_together),
+		cmocka_unit_test(gpe_kin_own__only_its_own_probes),
+		cmocka_unit_test(gpe_kin_learn__its_old_owner_is_back),
+		cmocka_unit_test(gpe_id_free__the_same_node_begins_anew),
+		cmocka_unit_test(
+			gpe_find_check__second_address_of_a_node_in_view),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

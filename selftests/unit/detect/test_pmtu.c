@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Paths that carry less than their hosts say. */
+#include "lib/cluster.h"
+
+/* Two nodes. Datagrams above @filter_arg bytes to node 1 are lost. */
+static void hole(struct u_net *net, u32 from, u32 to,
+		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)from;
+	if (to == 1 && buf->len > net->filter_arg)
+		fate->copies = 0;
+}
+
+/*
+ * The new size that node 0 reports for its path to node 1 within @ms; 0: none.
+ */
+static u32 narrowed(struct u_net *net, u32 ms)
+{
+	u64 end = net->now + ms * U_MS;
+	u32 i;
+
+	while (net->now < end) {
+		const struct gpe_out *out = net->node[0].out;
+
+		u_turn(net, end);
+		for (i = 0; i < out->n; i++)
+			if (out->act[i].type == GPE_ACT_NARROW &&
+			    out->act[i].narrow.path == 1)
+				return out->act[i].narrow.mtu;
+	}
+	return 0;
+}
+
+static void gpe_mtu_beat__holes_are_found(void **state)
+{
+	struct u_net *net = u_cluster(2);
+
+	(void)state;
+	assert_int_equal(narrowed(net, 10000), 0);
+	net->filter = hole;
+	net->filter_arg = 1300;
+	assert_int_equal(narrowed(net, 5000), GPE_MTU_BASE);
+	assert_int_equal(u_count(net, 0, GPE_CNT_NARROWED), 1);
+	assert_true(u_one_view(net, 3));
+	u_check(net);
+	u_free(net);
+}
+
+/* Nothing at all gets through: that is not a matter of size. */
+static void gpe_mtu_answer__not_when_all_is_lost(void **state)
+{
+	struct u_net *net = u_cluster(2);
+
+	(void)state;
+	net->filter = hole;
+	net->filter_arg = 0;
+	assert_int_equal(narrowed(net, 10000), 0);
+	u_free(net);
+}
+
+/* Size of the largest datagram. */
+static u32 largest;
+
+static void measure(struct u_net *net, u32 from, u32 to,
+		    const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	(void)from;
+	(void)to;
+	(void)fate;
+	largest = max(largest, buf->len);
+}
+
+static void gpe_big_send__full_size(void **state)
+{
+	struct u_net *net = u_cluster(2);
+
+	(void)state;
+	largest = 0;
+	net->filter = measure;
+	u_run(net, 3000 * U_MS);
+	assert_int_equal(largest, net->node[0].engine->path[1].mtu);
+	u_free(net);
+}
+
+/*
+ * A path that is narrow anyway is not probed, nor is one whose node is silent.
+ */
+static void gpe_mtu_beat__only_if_needed(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_path *p = &net->node[0].engine->path[1];
+	u64 last = p->big_ns;
+
+	(void)state;
+	p->mtu = GPE_MTU_BASE;
+	u_run(net, 5000 * U_MS);
+	assert_int_equal(p->big_ns, last);
+	p->mtu = 1472;
+	u_kill(net, 1);
+	assert_int_equal(narrowed(net, 10000), 0);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_mtu_beat__holes_are_found),
+		cmocka_unit_test(gpe_mtu_answer__not_when_all_is_lost),
+		cmocka_unit_test(gpe_big_send__full_size),
+		cmocka_unit_test(gpe_mtu_beat__only_if_needed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,432 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The log: what a change may say, and how requests become changes. */
+#include "lib/packets.h"
+
+/* ---- what a change does ---- */
+
+/* A node that joins, with two nodes in the epoch of the log. */
+static void two_nodes(void)
+{
+	w_setup(NULL);
+	w_node->run.ep.epoch = 5;
+	w_node->run.ep.n = 2;
+	w_node->run.ep.seat[0] = (struct gpe_seat){ .id = 10, .inc = 100 };
+	w_node->run.ep.seat[1] = (struct gpe_seat){ .id = 11, .inc = 101 };
+}
+
+static void done(void)
+{
+	gpe_node_free(w_node);
+}
+
+struct who {
+	u32 port;
+	u8 rank;
+	u8 more;
+};
+
+/*
+ * Applies a change of group 7; with a name it makes the group. Returns how many
+ * members the group has then.
+ */
+static u32 change(u64 k, u8 op, const char *name, const struct who *who, u32 n)
+{
+	u8 p[GPE_INLINE_MAX] = { op, strlen(name), n };
+	struct gpe_group *grp;
+	u8 *at = p + GPE_LOG_HEAD;
+	u64 was = k - 1;
+
+	put_unaligned_be64(k, p + 4);
+	put_unaligned_be64(7, p + 12);
+	if (*name) {
+		memcpy(at + GPE_PROPS_LEN, name, strlen(name));
+		at += GPE_PROPS_LEN + strlen(name);
+	}
+	for (; n; n--, who++, at += GPE_LOG_RUN) {
+		put_unaligned_be32(who->port, at);
+		at[4] = who->rank;
+		at[5] = who->more;
+		at[7] = op == GPE_OP_LEAVE ? GPE_WHY_LEAVE :
+			op == GPE_OP_PERM  ? GPE_PERM_UID :
+					     0;
+	}
+	assert_int_equal(gpe_log_replay(w_node, p, at - p, &was), 0);
+	assert_true(was == k);
+	grp = gpe_group_by_gid(&w_node->run, 7);
+	return grp ? grp->latest->n : 0;
+}
+
+static const struct gpe_view *latest(void)
+{
+	return gpe_group_by_gid(&w_node->run, 7)->latest;
+}
+
+/* A newcomer fetches the directory, and then the changes since. */
+static void gpe_log_replay__owner(void **state)
+{
+	static const struct who who = { 5, 0, 0 };
+
+	(void)state;
+	two_nodes();
+	assert_int_equal(change(1, GPE_OP_PERM, "g", &who, 1), 0);
+	assert_int_equal(change(2, GPE_OP_JOIN, "g", &who, 1), 1);
+	gpe_group_by_gid(&w_node->run, 7)->props.perm.uid = 4;
+	assert_int_equal(change(3, GPE_OP_PERM, "g", &who, 1), 1);
+	assert_int_equal(gpe_group_by_gid(&w_node->run, 7)->props.perm.uid, 0);
+	assert_int_equal(latest()->id.seq, 2);
+	done();
+}
+
+static void gpe_view_with__several_at_once(void **state)
+{
+	static const struct who who[] = { { 5, 0, 2 }, { 5, 1, 0 } };
+	static const struct who gone[] = { { 6, 0, 0 }, { 4, 1, 9 } };
+	const struct gpe_view *v;
+
+	(void)state;
+	two_nodes();
+	assert_int_equal(change(1, GPE_OP_JOIN, "g", who, 2), 4);
+	v = latest();
+	assert_int_equal(v->n_joined, 4);
+	assert_int_equal(v->m[2].addr.port, 7);
+	assert_int_equal(v->m[2].addr.node, 10);
+	assert_true(v->m[3].addr.inc == 101);
+	assert_true(v->id.epoch == 5 && v->id.seq == 1);
+	/* Members that stay keep their places. One that is not in
+	 * cannot leave.
+	 */
+	assert_int_equal(change(2, GPE_OP_LEAVE, "", gone, 2), 2);
+	v = latest();
+	assert_int_equal(v->n_left, 2);
+	assert_int_equal(v->m[0].addr.port, 5);
+	assert_int_equal(v->m[1].addr.port, 7);
+	assert_int_equal(v->m[2].addr.port, 6);
+	assert_int_equal(v->m[3].addr.node, 11);
+	assert_int_equal(v->m[3].change, 2);
+	assert_int_equal(v->m[3].why, GPE_WHY_LEAVE);
+	done();
+}
+
+/*
+ * Parts of a change that no correct writer writes are ignored. The rest is
+ * applied.
+ */
+static void gpe_log_coming__invalid_changes(void **state)
+{
+	static const struct who first[] = { { 5, 0, 2 } };
+	static const struct who bad[] = {
+		{ 7, 0, 3 },	/* the first of them is in already */
+		{ 20, 1, 1 },
+		{ 21, 1, 1 },	/* joins twice */
+		{ 30, 2, 0 },	/* on no node of the epoch */
+		{ 40, 0, 0 },
+	};
+	struct who many = { 1000, 0, 255 };
+	u32 i, n;
+
+	(void)state;
+	two_nodes();
+	/* A change without a name makes no group, one with a name does. */
+	assert_int_equal(change(1, GPE_OP_JOIN, "", first, 1), 0);
+	assert_int_equal(change(2, GPE_OP_JOIN, "g", first, 1), 3);
+	n = change(3, GPE_OP_JOIN, "", bad, 5);
+	assert_int_equal(n, 6);
+	assert_int_equal(latest()->m[3].addr.port, 20);
+	assert_int_equal(latest()->m[5].addr.port, 40);
+	assert_int_equal(change(4, GPE_OP_JOIN, "", bad + 3, 1), n);
+	assert_true(latest()->id.seq == 3);
+	/* There are never more members than allowed. */
+	for (i = 0; i < 20; i++, many.port += 256)
+		n = change(5 + i, GPE_OP_JOIN, "", &many, 1);
+	assert_int_equal(n, 6 + 15 * 256);
+	done();
+}
+
+static void gpe_view_without__last_members_leave_together(void **state)
+{
+	static const struct who who[] = { { 5, 0, 2 }, { 5, 1, 0 } };
+
+	(void)state;
+	two_nodes();
+	assert_int_equal(change(1, GPE_OP_JOIN, "g", who, 2), 4);
+	assert_int_equal(change(2, GPE_OP_LEAVE, "", who, 2), 0);
+	assert_int_equal(w_node->run.n_groups, 0);
+	done();
+}
+
+/* ---- crowds ---- */
+
+enum { CROWD = 1000, EACH_NS = 5000 };
+
+static struct u_sock *crowd[GPE_MEMBERS_MAX];
+
+/* @n sockets join one after the other, as fast as a program does that. */
+static void join_all(struct u_net *net, u32 i, u32 n)
+{
+	u32 k;
+
+	for (k = 0; k < n; k++) {
+		crowd[k] = u_join(net, i, "g");
+		u_run(net, EACH_NS);
+	}
+	u_wait(net, crowd[n - 1]->attached, 1000);
+	u_run(net, 100 * U_MS);
+}
+
+static void leave_all(struct u_net *net, u32 n, u32 step)
+{
+	u32 i, k;
+
+	for (i = 0; i < step; i++)
+		for (k = i; k < n; k += step) {
+			u_leave(net, crowd[k]);
+			u_run(net, EACH_NS);
+		}
+	for (k = 0; k < n; k++)
+		u_wait(net, !crowd[k]->bound, 1000);
+}
+
+/* How many changes there were, and so how many views. */
+static u64 views(const struct u_net *net)
+{
+	return net->node[0].engine->run.last_change;
+}
+
+static void gpe_drafts_pump__a_crowd_shares_views(void **state)
+{
+	struct u_net *net = u_new(1);
+	u64 was;
+
+	(void)state;
+	net->quiet = true;
+	u_start_alone(net, 0);
+	join_all(net, 0, CROWD);
+	assert_in_range(views(net), 64, 64 + 40);
+	was = views(net);
+	leave_all(net, CROWD, 1);
+	assert_in_range(views(net) - was, 1, 64 + 40);
+	assert_int_equal(net->node[0].engine->run.n_groups, 0);
+	/* In this order a change has room for fewer members, but some still
+	 * share one.
+	 */
+	join_all(net, 0, CROWD);
+	was = views(net);
+	leave_all(net, CROWD, 7);
+	assert_in_range(views(net) - was, 1, CROWD / 4);
+	u_free(net);
+}
+
+/*
+ * A member that joins or leaves alone does not wait, however large the group
+ * is.
+ */
+static void gpe_drafts_pump__one_does_not_wait(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct u_sock *s;
+	u64 was;
+
+	(void)state;
+	net->quiet = true;
+	u_start_alone(net, 0);
+	join_all(net, 0, CROWD);
+	was = net->now;
+	s = u_join(net, 0, "g");
+	assert_true(s->attached);
+	u_run(net, 10 * U_MS);
+	u_leave(net, s);
+	assert_false(s->bound);
+	assert_true(net->now == was + 10 * U_MS);
+	/* And other groups do not wait for a large one. */
+	s = u_join(net, 0, "other");
+	assert_true(s->attached);
+	u_free(net);
+}
+
+/*
+ * The member leaves before its join is written. It is in one view, and then
+ * out.
+ */
+static void gpe_draft_write__joins_go_first(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct u_sock *s;
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	u_start_alone(net, 0);
+	join_all(net, 0, CROWD);
+	for (i = 0; i < 100; i++) {
+		s = u_join(net, 0, "g");
+		u_leave(net, s);
+	}
+	u_wait(net, !s->bound, 100);
+	assert_int_equal(s->error, 0);
+	s = u_join(net, 0, "g");
+	u_wait(net, s->attached, 100);
+	u_free(net);
+}
+
+/*
+ * A group with the same name begins before all members of the old one know that
+ * they are out.
+ */
+static void gpe_gone_pump__name_is_used_again(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct u_sock *s;
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	u_start_alone(net, 0);
+	join_all(net, 0, 200);
+	net->node[0].lazy = true;
+	for (i = 0; i < 200; i++)
+		u_leave(net, crowd[i]);
+	u_wait(net, !net->node[0].engine->run.n_groups ||
+		    RB_EMPTY_ROOT(&net->node[0].engine->run.groups_by_name), 100);
+	assert_true(crowd[199]->bound);
+	s = u_join(net, 0, "g");
+	assert_false(s->attached);
+	u_wait(net, s->attached, 100);
+	u_free(net);
+}
+
+/*
+ * All members that were bound before there was a view ask at once. That takes
+ * several steps.
+ */
+static void gpe_dir_pump__a_crowd_asks_as_an_epoch_begins(void **state)
+{
+	struct u_net *net = u_new(2);
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	u_start(net, 0);
+	u_run(net, 500 * U_MS);
+	for (i = 0; i < CROWD; i++)
+		crowd[i] = u_join(net, 0, "g");
+	u_start(net, 1);
+	for (i = 0; i < CROWD; i++)
+		u_wait(net, crowd[i]->attached, 5000);
+	assert_in_range(views(net), 2, 20);
+	u_free(net);
+}
+
+/* In a full group each leave makes room for a join, without any wait. */
+static void gpe_dir_do__full_group(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct u_sock *s;
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	u_start_alone(net, 0);
+	join_all(net, 0, GPE_MEMBERS_MAX);
+	for (i = 0; i < 20; i++) {
+		u_leave(net, crowd[i]);
+		s = u_join(net, 0, "g");
+		u_wait(net, s->attached, 100);
+	}
+	s = u_join(net, 0, "g");
+	u_wait(net, !s->bound, 100);
+	assert_int_equal(s->error, -ENOSPC);
+	u_free(net);
+}
+
+/* Crowds on three nodes. u_check() looks at what they read. */
+static void gpe_drafts_pump__crowds_of_all_nodes(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3][60], *stays = u_member(net, 1, "g");
+	u64 was = views(net);
+	u32 i, k;
+
+	(void)state;
+	for (k = 0; k < 60; k++)
+		for (i = 0; i < 3; i++)
+			s[i][k] = u_join(net, i, "g");
+	u_wait(net, u_members(stays) == 181, 1000);
+	assert_in_range(views(net) - was, 1, 90);
+	was = views(net);
+	for (k = 0; k < 60; k++)
+		for (i = 0; i < 3; i++) {
+			if (k % 10 == 0)
+				u_push(net, s[i][k], GPE_TOTAL, 50,
+				       k * 3 + i + 1);
+			u_leave(net, s[i][k]);
+		}
+	u_wait(net, u_members(stays) == 1, 1000);
+	assert_in_range(views(net) - was, 1, 90);
+	for (k = 0; k < 60; k += 10)
+		for (i = 0; i < 3; i++)
+			assert_true(u_got(stays, k * 3 + i + 1));
+	u_check(net);
+	u_free(net);
+}
+
+/*
+ * A process has a socket each: a change has room for fewer of them, and nobody
+ * gets the identity of another one, nor at a node that comes later.
+ */
+static void gpe_view_enter__identities(void **state)
+{
+	struct u_net *net = u_new(3);
+	const struct gpe_view *v;
+	struct u_sock *s;
+	u64 was;
+	u32 i, k;
+
+	(void)state;
+	net->apart = true;
+	u_start(net, 0);
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 3), 5000);
+	s = u_member(net, 0, "g");
+	was = views(net);
+	for (k = 0; k < 50; k++)
+		for (i = 0; i < 2; i++)
+			u_join(net, i, "g");
+	u_wait(net, u_members(s) == 101, 1000);
+	assert_in_range(views(net) - was, 12, 90);
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 7), 5000);
+	s = u_member(net, 2, "g");
+	u_wait(net, u_members(s) == 102, 1000);
+	for (i = 0; i < 3; i++) {
+		v = gpe_group_by_name(&net->node[i].engine->run, "g")->latest;
+		for (k = 0; k < v->n; k++) {
+			assert_int_equal(v->m[k].ident->pid, v->m[k].addr.port);
+			assert_int_equal(v->m[k].ident->uid + 1,
+					 v->m[k].addr.node);
+			assert_int_equal(strlen(v->m[k].ident->label),
+					 v->m[k].addr.port % 5);
+		}
+	}
+	u_check(net);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_log_replay__owner),
+		cmocka_unit_test(gpe_view_with__several_at_once),
+		cmocka_unit_test(gpe_log_coming__invalid_changes),
+		cmocka_unit_test(gpe_view_without__last_members_leave_together),
+		cmocka_unit_test(gpe_view_enter__identities),
+		cmocka_unit_test(gpe_drafts_pump__a_crowd_shares_views),
+		cmocka_unit_test(gpe_drafts_pump__one_does_not_wait),
+		cmocka_unit_test(gpe_draft_write__joins_go_first),
+		cmocka_unit_test(gpe_gone_pump__name_is_used_again),
+		cmocka_unit_test(gpe_dir_pump__a_crowd_asks_as_an_epoch_begins),
+		cmocka_unit_test(gpe_dir_do__full_group),
+		cmocka_unit_test(gpe_drafts_pump__crowds_of_all_nodes),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

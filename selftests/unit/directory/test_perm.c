@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: GPL-2.0
+/* A group gets another owner or mode. */
+#include "lib/packets.h"
+
+static const struct gpe_who root = { .any = true };
+
+/* A process of user @uid asks for what of @perm is in the mask @what. */
+static int own(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
+	       struct gpe_perm to)
+{
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+
+	ev.perm.local_at = &s->local;
+	ev.perm.what = what;
+	ev.perm.to = to;
+	ev.perm.uid = uid;
+	if (!uid)
+		ev.perm.who = root;
+	u_event(net, s->node->index, &ev);
+	return ev.perm.ret;
+}
+
+/* Waits for the answer. */
+static int end(struct u_net *net, struct u_sock *s)
+{
+	int ret;
+
+	u_wait(net, !s->local || gpe_perm_result(s->local) != -EAGAIN, 5000);
+	ret = s->local ? gpe_perm_result(s->local) : -ENOTCONN;
+	assert_int_equal(own(net, s, 0, 0, (struct gpe_perm){ 0 }), 0);
+	return ret;
+}
+
+static int set_mode(struct u_net *net, struct u_sock *s, u32 uid, u16 mode)
+{
+	assert_int_equal(own(net, s, uid, GPE_PERM_MODE,
+			     (struct gpe_perm){ .mode = mode }),
+			 0);
+	return end(net, s);
+}
+
+/* Does each running node know that user @uid owns "g", with @mode? */
+static bool owned(struct u_net *net, u32 uid, u32 gid, u16 mode)
+{
+	struct gpe_group_info info;
+	u32 i;
+
+	for (i = 0; i < net->n; i++) {
+		if (!net->node[i].engine)
+			continue;
+		if (gpe_group_find(net->node[i].engine, "g", &info) ||
+		    info.props.perm.uid != uid || info.props.perm.gid != gid ||
+		    info.props.perm.mode != mode)
+			return false;
+	}
+	return true;
+}
+
+static void gpe_may_change__table(void **state)
+{
+	static const struct gpe_perm is = { 5, 50, 0640 };
+	static const struct {
+		u8 what;
+		struct gpe_perm to;
+		u32 uid, in;
+		bool may;
+	} table[] = {
+		{ GPE_PERM_MODE, { .mode = 0666 }, 5, 0, true },
+		{ GPE_PERM_MODE, { .mode = 0666 }, 6, 50, false },
+		{ GPE_PERM_UID, { .uid = 6 }, 5, 0, false },
+		{ GPE_PERM_UID, { .uid = 5 }, 5, 0, true },
+		{ GPE_PERM_GID, { .gid = 51 }, 5, 0, false },
+		{ GPE_PERM_GID, { .gid = 51 }, 5, 51, true },
+		{ GPE_PERM_GID, { .gid = 50 }, 5, 0, true },
+		{ GPE_PERM_ALL, { 6, 51, 0 }, 5, 51, false },
+	};
+	struct gpe_who who = { .n = 1 };
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(table); i++) {
+		who.also[0] = table[i].in;
+		assert_int_equal(gpe_may_change(&is, &table[i].to, table[i].what,
+						table[i].uid, &who),
+				 table[i].may);
+		assert_true(gpe_may_change(&is, &table[i].to, table[i].what, 7,
+					   &root));
+	}
+}
+
+static void gpe_perm_ask__all_nodes_know(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 1, "g"), *b = u_member(net, 2, "g");
+	struct u_sock *late;
+	u32 wakes, views;
+
+	(void)state;
+	assert_true(owned(net, 1, 7, GPE_MODES));
+	wakes = b->host->wakes;
+	views = u_recs(a, GPE_REC_VIEW);
+	assert_int_equal(own(net, b, 0, GPE_PERM_MODE | GPE_PERM_UID,
+			     (struct gpe_perm){ 2, 99, 0600 }),
+			 0);
+	assert_int_equal(set_mode(net, a, 3, 0666), -EPERM);
+	assert_int_equal(own(net, b, 0, GPE_PERM_MODE, (struct gpe_perm){ 0 }),
+			 -EALREADY);
+	assert_int_equal(end(net, b), 0);
+	u_wait(net, owned(net, 2, 7, 0600), 100);
+	u_wait(net, b->host->wakes > wakes, 10);
+	/* Members keep their rights, and see no view. */
+	u_push(net, a, GPE_TOTAL, 10, 1);
+	u_wait(net, u_got(b, 1), 500);
+	assert_int_equal(u_recs(a, GPE_REC_VIEW), views);
+	/* Those who come now need the new ones. */
+	late = u_join(net, 1, "g");
+	u_wait(net, !late->bound, 500);
+	assert_int_equal(late->error, -EACCES);
+	u_member(net, 2, "g");
+	/* A client may ask as well, and the former owner may not any more. */
+	late = u_connect(net, 2, "g");
+	u_wait(net, late->attached, 500);
+	assert_int_equal(set_mode(net, late, 1, 0666), -EPERM);
+	assert_int_equal(set_mode(net, late, 2, 0640), 0);
+	u_wait(net, owned(net, 2, 7, 0640), 500);
+	/* Nodes without a member of the group have nobody to wake. */
+	assert_false(net->node[0].engine->run.wake_due);
+	u_check(net);
+	u_free(net);
+}
+
+/* The owner may always connect, else he could lock himself out. */
+static void gpe_join_check__owner_may_connect(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 1, "g"), *c;
+
+	(void)state;
+	assert_int_equal(set_mode(net, a, 1, 0), 0);
+	c = u_connect(net, 1, "g");
+	u_wait(net, c->attached, 500);
+	assert_int_equal(u_send(net, c, GPE_TOTAL, 10, 1), -EACCES);
+	assert_int_equal(set_mode(net, c, 1, 0600), 0);
+	u_free(net);
+}
+
+/* The node that writes the log dies, and with it the request. */
+static void gpe_perm_due__asked_again(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	struct u_sock *s = u_member(net, 2, "g");
+
+	(void)state;
+	u_link(net, 0, 2, false);
+	own(net, s, 0, GPE_PERM_GID, (struct gpe_perm){ .gid = 9 });
+	u_run(net, 10 * U_MS);
+	assert_int_equal(gpe_perm_result(s->local), -EAGAIN);
+	u_kill(net, 0);
+	assert_int_equal(end(net, s), 0);
+	u_wait(net, owned(net, 2, 9, GPE_MODES), 500);
+	/* A node that comes later knows it, too. */
+	u_link(net, 0, 2, true);
+	u_start(net, 0);
+	u_wait(net, u_one_view(net, 15), 3000);
+	u_wait(net, owned(net, 2, 9, GPE_MODES), 500);
+	u_free(net);
+}
+
+/*
+ * The owner's node is cut off, and the others go on without it. The request made there
+ * is void, since the group may have another owner now.
+ */
+static void gpe_locals_reset__wish_is_void(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	struct u_sock *a = u_member(net, 1, "g"), *b = u_member(net, 2, "g");
+
+	(void)state;
+	u_isolate(net, 2, true);
+	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 3000);
+	own(net, b, 1, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0666 });
+	own(net, a, 0, GPE_PERM_ALL, (struct gpe_perm){ 50, 50, 0644 });
+	assert_int_equal(end(net, a), 0);
+	u_isolate(net, 2, false);
+	assert_int_equal(end(net, b), -ECONNRESET);
+	u_wait(net, u_one_view(net, 15), 5000);
+	u_run(net, 500 * U_MS);
+	assert_true(owned(net, 50, 50, 0644));
+	u_free(net);
+}
+
+/* The request reaches another group of the same name. */
+static void gpe_perm_check__another_group(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 1, "g"), *c;
+
+	(void)state;
+	c = u_connect(net, 2, "g");
+	u_wait(net, c->attached, 500);
+	u_link(net, 0, 2, false);
+	own(net, c, 0, GPE_PERM_ALL, (struct gpe_perm){ 66, 66, 0666 });
+	u_leave(net, a);
+	u_run(net, 60 * U_MS);
+	net->umask = 066;
+	u_join(net, 1, "g");
+	u_run(net, 60 * U_MS);
+	u_link(net, 0, 2, true);
+	u_run(net, 1000 * U_MS);
+	u_wait(net, owned(net, 1, 7, 0600), 500);
+	u_free(net);
+}
+
+/* A member that was let in under the old mode enters before the new one counts. */
+static void gpe_perm_do__joins_go_first(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b;
+	struct gpe_run *run = &net->node[0].engine->run;
+
+	(void)state;
+	net->gid = 99;
+	run->state = GPE_ST_WEDGED;
+	b = u_join(net, 0, "g");
+	own(net, a, 0, GPE_PERM_ALL, (struct gpe_perm){ 50, 50, 0600 });
+	run->state = GPE_ST_NORMAL;
+	assert_int_equal(end(net, a), 0);
+	u_wait(net, b->attached, 500);
+	assert_int_equal(b->local->may, GPE_MAY_READ | GPE_MAY_WRITE);
+	u_wait(net, owned(net, 50, 50, 0600), 500);
+	u_free(net);
+}
+
+/* A process that waits no more takes its request back, if that was not sent yet. */
+static void gpe_local_ask__taken_back(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 1, "g");
+	struct gpe_run *run = &net->node[1].engine->run;
+
+	(void)state;
+	run->state = GPE_ST_WEDGED;
+	own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0600 });
+	own(net, a, 0, 0, (struct gpe_perm){ 0 });
+	run->state = GPE_ST_NORMAL;
+	u_run(net, 500 * U_MS);
+	assert_true(owned(net, 1, 7, GPE_MODES));
+	/* An answer to an earlier request does not count for the next one. */
+	own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0600 });
+	own(net, a, 0, 0, (struct gpe_perm){ 0 });
+	own(net, a, 9, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0666 });
+	assert_int_equal(end(net, a), -EPERM);
+	u_wait(net, owned(net, 1, 7, 0600), 500);
+	u_leave(net, a);
+	assert_int_equal(own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ 0 }),
+			 -ENOTCONN);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_may_change__table),
+		cmocka_unit_test(gpe_perm_ask__all_nodes_know),
+		cmocka_unit_test(gpe_join_check__owner_may_connect),
+		cmocka_unit_test(gpe_perm_due__asked_again),
+		cmocka_unit_test(gpe_locals_reset__wish_is_void),
+		cmocka_unit_test(gpe_perm_check__another_group),
+		cmocka_unit_test(gpe_perm_do__joins_go_first),
+		cmocka_unit_test(gpe_local_ask__taken_back),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

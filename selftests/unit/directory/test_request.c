@@ -1,0 +1,828 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The directory: joins, refusals, leaves, names, and limits. */
+#include "lib/packets.h"
+
+static void gpe_dir_join__views_list_new_members(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[4];
+	const struct u_rec *r;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 4; i++) {
+		s[i] = u_member(net, i % 3, "g");
+		r = u_last_view(s[i]);
+		assert_int_equal(r->view->n, i + 1);
+		assert_int_equal(r->view->n_joined, 1);
+		assert_int_equal(r->view->n_left, 0);
+		assert_int_equal(r->view->m[i].change, 1);
+		assert_int_equal(r->view->m[i].addr.node, i % 3 + 1);
+		assert_int_equal(r->view->m[i].addr.port, s[i]->port);
+		assert_true(r->view->m[i].addr.inc ==
+			    net->node[i % 3].engine->run.inc);
+	}
+	/* The first view that a member reads is the one in which it joined. */
+	assert_int_equal(u_recs(s[3], GPE_REC_VIEW), 1);
+	u_wait(net, u_recs(s[0], GPE_REC_VIEW) == 4, 1000);
+	u_check(net);
+	u_free(net);
+}
+
+/* Checks that the last view of @s has @n members, and lists @s as left. */
+static void last_view_without(const struct u_sock *s, u32 n)
+{
+	const struct gpe_view *v = u_last_view(s)->view;
+	u32 i;
+
+	assert_int_equal(v->n, n);
+	for (i = n; i < n + v->n_left; i++)
+		if (v->m[i].addr.port == s->port &&
+		    v->m[i].addr.node == s->node->cfg.id)
+			return;
+	fail_msg("its last view does not say that port %u left", s->port);
+}
+
+static void gpe_dir_leave__last_view_then_gone(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct u_sock *c = u_member(net, 1, "g");
+	const struct gpe_view *v;
+
+	(void)state;
+	u_wait(net, u_members(a) == 3, 1000);
+	u_push(net, b, GPE_TOTAL, 100, 1);
+	u_leave(net, b);
+	u_wait(net, !b->bound && u_members(a) == 2, 1000);
+	assert_int_equal(b->error, 0);
+	assert_int_equal(b->why, GPE_WHY_LEAVE);
+	/* All that was sent before is delivered first, also to the member that
+	 * leaves.
+	 */
+	assert_true(u_got(a, 1) && u_got(b, 1));
+	v = u_last_view(b)->view;
+	assert_int_equal(v->n, 2);
+	assert_int_equal(v->n_left, 1);
+	assert_int_equal(v->m[2].change, 2);
+	assert_int_equal(v->m[2].why, GPE_WHY_LEAVE);
+	assert_int_equal(v->m[2].addr.port, b->port);
+	/* The last member of a node leaves in the same way. */
+	u_push(net, c, GPE_TOTAL, 100, 2);
+	u_leave(net, c);
+	u_wait(net, !c->bound && u_members(a) == 1, 1000);
+	assert_true(u_got(a, 2) && u_got(c, 2));
+	last_view_without(c, 1);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_dir_leave__last_member_reads_an_empty_view(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3];
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	u_wait(net, u_members(s[0]) == 3, 1000);
+	/* The others leave or die, and then the last member leaves. */
+	u_leave(net, s[1]);
+	u_kill(net, 2);
+	u_wait(net, !s[1]->bound && u_members(s[0]) == 1, 5000);
+	u_leave(net, s[0]);
+	u_wait(net, !s[0]->bound, 1000);
+	last_view_without(s[0], 0);
+	/* All members of a node without a cluster leave at once. */
+	u_free(net);
+	net = u_new(1);
+	u_start_alone(net, 0);
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, 0, "g");
+	for (i = 0; i < 3; i++)
+		u_leave(net, s[i]);
+	u_wait(net, !s[0]->bound && !s[1]->bound && !s[2]->bound, 1000);
+	assert_int_equal(u_last_view(s[2])->view->n, 0);
+	for (i = 0; i < 3; i++)
+		last_view_without(s[i], u_members(s[i]));
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
+{
+	static const u16 whys[] = { GPE_WHY_EXIT, GPE_KILLED_BY(9),
+				    GPE_KILLED_BY(127),
+				    GPE_WHY_LEAVE };
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3], *out;
+	u32 i, k;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	for (k = 0; k < ARRAY_SIZE(whys); k++) {
+		struct gpe_event ev = { .type = GPE_EV_LEAVE };
+
+		/* Rank 0 writes this itself, other nodes send it a request. */
+		out = u_member(net, k % 3, "g");
+		u_wait(net, u_members(s[0]) == 4 && u_members(s[1]) == 4 &&
+			    u_members(s[2]) == 4, 1000);
+		ev.leave.local_at = &out->local;
+		ev.leave.why = whys[k];
+		u_event(net, k % 3, &ev);
+		u_wait(net, u_members(s[0]) == 3 && u_members(s[1]) == 3 &&
+			    u_members(s[2]) == 3 && !out->bound, 1000);
+		assert_int_equal(out->why, whys[k]);
+		for (i = 0; i < 3; i++)
+			assert_int_equal(u_last_view(s[i])->view->m[3].why,
+					 whys[k]);
+	}
+	u_free(net);
+}
+
+static void gpe_dir_leave__overrun_is_an_error(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_event ev = { .type = GPE_EV_LEAVE };
+
+	(void)state;
+	ev.leave.local_at = &b->local;
+	ev.leave.why = GPE_WHY_OVERRUN;
+	u_event(net, 1, &ev);
+	u_wait(net, !b->bound && u_members(a) == 1, 1000);
+	assert_int_equal(b->error, -ECONNRESET);
+	assert_int_equal(b->why, GPE_WHY_OVERRUN);
+	assert_int_equal(u_last_view(a)->view->m[1].why, GPE_WHY_OVERRUN);
+	u_free(net);
+}
+
+static void gpe_dir_leave__while_joining(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 20; i++) {
+		b = u_join(net, 1 + (i & 1), "g");
+		u_run(net, i * U_MS / 20);
+		u_leave(net, b);
+		u_wait(net, !b->bound, 1000);
+		assert_int_equal(b->error, 0);
+	}
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_members(a), 1);
+	/* To leave twice changes nothing. */
+	u_leave(net, b);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_dir_leave__before_there_is_a_view(void **state)
+{
+	struct u_net *net = u_new(2);
+	struct u_sock *s;
+
+	(void)state;
+	u_start(net, 0);
+	s = u_join(net, 0, "g");
+	assert_int_equal(u_send(net, s, GPE_FIFO, 1, 1), -EAGAIN);
+	assert_int_equal(s->block, GPE_BLOCK_JOINING);
+	u_leave(net, s);
+	assert_false(s->bound);
+	u_free(net);
+}
+
+/* ---- properties ---- */
+
+static int join_with(struct u_net *net, u32 i, u32 order, u32 orders, u32 max)
+{
+	struct gpe_props props = { order, orders, .msg_max = max };
+	struct u_sock *s;
+
+	assert_int_equal(u_try_join(net, i, "g", &props, 0, &s), 0);
+	u_wait(net, s->attached || !s->bound, 2000);
+	return s->bound ? 0 : s->error;
+}
+
+static void gpe_join_check__other_properties_are_refused(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_group_info info;
+	u32 i;
+
+	(void)state;
+	assert_int_equal(join_with(net, 1, GPE_TOTAL, 1 << GPE_TOTAL, 5000),
+			 0);
+	for (i = 0; i < 3; i++) {
+		assert_int_equal(join_with(net, i, 0, 0, 0), 0);
+		assert_int_equal(join_with(net, i, GPE_TOTAL, 0, 0), 0);
+		assert_int_equal(join_with(net, i, 0, 1 << GPE_TOTAL, 5000),
+				 0);
+		assert_int_equal(join_with(net, i, GPE_FIFO, 0, 0),
+				 -EPROTOTYPE);
+		assert_int_equal(join_with(net, i, 0, 1 << GPE_FIFO, 0),
+				 -EPROTOTYPE);
+		assert_int_equal(join_with(net, i, 0, 0, 5001), -EPROTOTYPE);
+	}
+	assert_int_equal(gpe_group_find(net->node[2].engine, "g", &info), 0);
+	assert_int_equal(info.props.order, GPE_TOTAL);
+	assert_int_equal(info.props.msg_max, 5000);
+	assert_int_equal(info.view->n, 10);
+	u_free(net);
+}
+
+/* A join may name a property that the group has by default. */
+static void gpe_props_match__defaults_may_be_named(void **state)
+{
+	static const struct gpe_props all[] = {
+		{ .order = GPE_TOTAL },
+		{ .orders = GPE_LEVELS },
+		{ .msg_max = GPE_MSG_MAX },
+		{ .state_takers = GPE_TAKERS },
+	};
+	u32 made, i;
+
+	(void)state;
+	for (made = 0; made <= ARRAY_SIZE(all); made++) {
+		struct u_net *net = u_cluster(2);
+
+		/* First with all of them left out, then with one named. */
+		assert_int_equal(made ? join_with(net, 0, all[made - 1].order,
+						  all[made - 1].orders,
+						  all[made - 1].msg_max) :
+					join_with(net, 0, 0, 0, 0), 0);
+		for (i = 0; i < ARRAY_SIZE(all); i++)
+			assert_int_equal(join_with(net, i & 1, all[i].order,
+						   all[i].orders,
+						   all[i].msg_max), 0);
+		assert_int_equal(join_with(net, 1, 0, 0, 0), 0);
+		assert_int_equal(join_with(net, 0, GPE_FIFO, 0, 0),
+				 -EPROTOTYPE);
+		assert_int_equal(join_with(net, 1, 0, 1 << GPE_TOTAL, 0),
+				 -EPROTOTYPE);
+		assert_int_equal(join_with(net, 1, 0, 0, GPE_MSG_MAX - 1),
+				 -EPROTOTYPE);
+		u_free(net);
+	}
+}
+
+/*
+ * All ask while there is no view, so all are refused at once when there is one.
+ */
+static void gpe_dir_refuse__many_at_once(void **state)
+{
+	struct gpe_props odd = { .msg_max = 77 };
+	struct u_sock *s[400];
+	struct u_net *net;
+	u32 i, who, gone;
+
+	(void)state;
+	for (who = 0; who < 2; who++) {
+		net = u_new(2);
+		u_start(net, who);
+		u_run(net, 500 * U_MS);
+		u_try_join(net, who, "g", NULL, 0, &s[0]);
+		for (i = 1; i < 400; i++)
+			u_try_join(net, who, "g", &odd, 0, &s[i]);
+		u_start(net, !who);
+		u_wait(net, s[0]->attached, 5000);
+		u_run(net, 3000 * U_MS);
+		for (i = 1, gone = 0; i < 400; i++)
+			gone += !s[i]->bound && s[i]->error == -EPROTOTYPE;
+		assert_int_equal(gone, 399);
+		u_free(net);
+	}
+}
+
+/* Rank 0 refuses a port of another node, while its own of that number waits. */
+static void gpe_dir_refuse__same_port_on_rank_0(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	u32 senior = net->node[0].engine->run.ep.self;
+	struct u_sock *waits, *refused;
+
+	(void)state;
+	u_member(net, senior, "g");
+	u_member(net, !senior, "g");
+	gpe_shim_crowd = 1;
+	net->node[senior].engine->crowd_at = U64_MAX / 2;
+	waits = u_join(net, senior, "g");
+	gpe_shim_crowd = GPE_CROWD_USUAL;
+	refused = u_connect(net, !senior, "none");
+	assert_int_equal(waits->port, refused->port);
+	u_wait(net, !refused->bound, 1000);
+	assert_true(waits->bound && !waits->attached);
+	net->node[senior].engine->crowd_at = 0;
+	u_member(net, senior, "g");
+	assert_true(waits->attached);
+	u_free(net);
+}
+
+/* ---- names ---- */
+
+static void gpe_name_ok__allowed_characters(void **state)
+{
+	char name[GPE_NAME_MAX + 2];
+	u32 c;
+
+	(void)state;
+	memset(name, 'x', sizeof(name));
+	assert_false(gpe_name_ok((u8 *)name, 0));
+	assert_true(gpe_name_ok((u8 *)name, 1));
+	assert_true(gpe_name_ok((u8 *)name, GPE_NAME_MAX));
+	assert_false(gpe_name_ok((u8 *)name, GPE_NAME_MAX + 1));
+	for (c = 0; c < 256; c++) {
+		name[5] = c;
+		assert_int_equal(gpe_name_ok((u8 *)name, 10),
+				 c > 0x20 && c < 0x7f && c != '/');
+	}
+}
+
+static void gpe_dir_join__longest_name(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	char name[GPE_NAME_MAX + 1] = "";
+	struct u_sock *a, *b;
+
+	(void)state;
+	memset(name, 'n', GPE_NAME_MAX);
+	a = u_member(net, 0, name);
+	name[GPE_NAME_MAX - 1] = 'm';
+	b = u_member(net, 1, name);
+	assert_int_equal(u_members(a), 1);
+	assert_int_equal(u_members(b), 1);
+	u_free(net);
+}
+
+static void gpe_group_die__name_is_free_again(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_group_info info;
+	struct gpe_vid last = { 0, 0 };
+	u64 gid = 0;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 6; i++) {
+		struct gpe_props props = { .msg_max = 1000 + i };
+		struct u_sock *a, *b;
+
+		u_try_join(net, i % 3, "g", &props, 0, &a);
+		u_wait(net, a->attached, 1000);
+		b = u_member(net, (i + 1) % 3, "g");
+		u_push(net, b, GPE_TOTAL, 50, i + 1);
+		u_wait(net, u_got(a, i + 1), 1000);
+		assert_int_equal(gpe_group_find(net->node[0].engine, "g",
+						&info), 0);
+		assert_true(info.gid > gid);
+		assert_true(gpe_vid_cmp(&info.view->id, &last) > 0);
+		assert_int_equal(info.props.msg_max, 1000 + i);
+		gid = info.gid;
+		last = info.view->id;
+		u_leave(net, a);
+		u_leave(net, b);
+		u_wait(net, !a->bound && !b->bound, 1000);
+		u_wait(net, gpe_group_find(net->node[0].engine, "g", &info) ==
+				    -ENOENT, 1000);
+	}
+	u_run(net, 100 * U_MS);
+	for (i = 0; i < 3; i++)
+		assert_int_equal(net->node[i].engine->run.n_groups, 0);
+	u_check(net);
+	u_free(net);
+}
+
+/* The new group begins while the old one has not been read to its end. */
+static void gpe_group_waits__same_name_while_the_old_one_ends(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a[3], *b[3];
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		a[i] = u_member(net, i, "g");
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(a[i]) == 3, 1000);
+	for (i = 0; i < 3; i++)
+		u_push(net, a[i], GPE_TOTAL, 5000, i + 1);
+	for (i = 0; i < 3; i++)
+		u_leave(net, a[i]);
+	for (i = 0; i < 3; i++)
+		b[i] = u_join(net, i, "g");
+	for (i = 0; i < 3; i++)
+		u_wait(net, !a[i]->bound && u_members(b[i]) == 3, 2000);
+	for (i = 0; i < 3; i++)
+		assert_int_equal(u_msgs(b[i]) + u_msgs(a[i]), 3);
+	u_check(net);
+	u_free(net);
+}
+
+/* ---- limits ---- */
+
+static void gpe_join_check__members_limit(void **state)
+{
+	struct u_net *net = u_new(1);
+
+	(void)state;
+	u_start_alone(net, 0);
+	u_fill(net, u_join, GPE_MEMBERS_MAX, -ENOSPC);
+	u_free(net);
+}
+
+static void gpe_join_check__groups_limit(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct u_sock *s;
+	char name[16];
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	u_start_alone(net, 0);
+	for (i = 0; i <= GPE_GROUPS_MAX; i++) {
+		snprintf(name, sizeof(name), "g%u", i);
+		s = u_join(net, 0, name);
+		u_wait(net, s->bound == (i < GPE_GROUPS_MAX), 1000);
+	}
+	assert_int_equal(s->error, -ENOSPC);
+	assert_int_equal(net->node[0].engine->run.n_groups, GPE_GROUPS_MAX);
+	u_free(net);
+}
+
+/* The rights to join and send: node i is user i, and group 7. */
+static void gpe_may__owner_group_others(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *own, *s;
+	struct gpe_addr addr;
+
+	(void)state;
+	/* Others may do nothing, and members of the group may not send. */
+	net->umask = 026;
+	own = u_member(net, 1, "g");
+	assert_int_equal(u_send(net, own, GPE_TOTAL, 10, 1), 0);
+	s = u_member(net, 2, "g");
+	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 2), -EACCES);
+	assert_true(gpe_may_send(own->node->engine, own->port));
+	assert_false(gpe_may_send(s->node->engine, s->port));
+	/* It may say that it will not answer, and no more. */
+	addr = u_addr(own);
+	assert_int_equal(u_decline(net, s, &addr, 0), 0);
+	assert_int_equal(u_decline(net, s, &addr, 1), -EACCES);
+	net->gid = 8;
+	s = u_join(net, 0, "g");
+	u_wait(net, !s->bound, 1000);
+	assert_int_equal(s->error, -EACCES);
+	/* It is in that group, too. */
+	net->who.also[net->who.n++] = 9;
+	net->who.also[net->who.n++] = 7;
+	s = u_member(net, 0, "g");
+	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 3), -EACCES);
+	/* It may be in that group: this gives no right that others lack. */
+	net->who.n = 0;
+	net->who.more = true;
+	s = u_join(net, 0, "g");
+	u_wait(net, !s->bound, 1000);
+	net->who.any = true;
+	s = u_member(net, 0, "g");
+	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 4), 0);
+	u_wait(net, u_got(own, 4), 1000);
+	u_check(net);
+	u_free(net);
+}
+
+/* The owner stays when the group is made again by another member. */
+static void gpe_local_enter__owner_stays(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_group_info info;
+	struct u_sock *own, *s;
+
+	(void)state;
+	net->umask = 022;
+	own = u_member(net, 1, "g");
+	s = u_member(net, 2, "g");
+	u_leave(net, own);
+	u_wait(net, !own->bound, 1000);
+	/* Node 2 is left alone, and forms a cluster of its own. */
+	gpe_epoch_drop(net->node[2].engine);
+	assert_int_equal(s->local->props.perm.uid, 1);
+	assert_int_equal(s->local->props.perm.mode, 0644);
+	assert_int_equal(gpe_group_find(net->node[0].engine, "g", &info), 0);
+	assert_int_equal(info.props.perm.uid, 1);
+	u_free(net);
+}
+
+/* One node has all that a node may have: others still make groups and join. */
+static void gpe_share_left__others_have_room(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s, *last = NULL;
+	char name[16];
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	for (i = 0; i < GPE_GROUPS_MAX; i++) {
+		snprintf(name, sizeof(name), "g%u", i);
+		last = u_join(net, 1, name);
+		if (!(i % 256))
+			u_wait(net, last->attached, 1000);
+	}
+	u_wait(net, last->attached, 1000);
+	s = u_join(net, 1, "more");
+	u_wait(net, !s->bound, 1000);
+	assert_int_equal(s->error, -ENOSPC);
+	s = u_join(net, 1, "g0");
+	u_wait(net, s->attached, 1000);
+	u_member(net, 0, "other");
+	u_member(net, 2, "another");
+	/* The group counts for the next member's node when the first one goes. */
+	s = u_member(net, 2, name);
+	u_leave(net, last);
+	u_wait(net, !last->bound, 1000);
+	/* Two of the free places are taken: 16 less for a node. */
+	s = u_join(net, 1, "more");
+	u_wait(net, !s->bound, 1000);
+	assert_int_equal(s->error, -ENOSPC);
+	u_check(net);
+	u_free(net);
+}
+
+/* ---- malformed requests and items of the log ---- */
+
+static void check_cases(u8 type, const u8 *p, u32 len, const struct w_case *c,
+			u32 n)
+{
+	u8 q[GPE_INLINE_MAX];
+	u32 i;
+
+	for (i = 0; i < n; i++) {
+		memcpy(q, p, len);
+		w_put(q + c[i].off, c[i].size, c[i].val);
+		if (gpe_item_check(type, q, len) != c[i].ok)
+			fail_msg("case %u", i);
+	}
+	for (i = 0; i <= GPE_INLINE_MAX; i++)
+		assert_int_equal(gpe_item_check(type, p, i), i == len);
+}
+
+static void gpe_item_check__requests(void **state)
+{
+	static const struct w_case cases[] = {
+		{ 0, 1, 0, 0 },		/* op */
+		{ 0, 1, GPE_OP_CONNECT, 1 },
+		{ 0, 1, GPE_OP_LEAVE, 0 },
+		{ 0, 1, GPE_OP_COPY, 0 },
+		{ 1, 1, 2, 0 },		/* length of the name */
+		{ 1, 1, 4, 0 },
+		{ 2, 2, GPE_WHY_LEAVE, 0 },
+		{ 4, 4, 0, 0 },		/* port */
+		{ 4, 4, U32_MAX, 1 },
+		{ 8, 1, GPE_LOSSY, 1 },	/* order */
+		{ 8, 1, GPE_LOSSY + 1, 0 },
+		{ 9, 1, GPE_LEVELS, 1 },	/* orders */
+		{ 9, 1, GPE_LEVELS + 1, 0 },
+		{ 10, 1, 3, 1 },	/* flags */
+		{ 10, 1, 4, 0 },
+		{ 16, 4, GPE_MSG_MAX, 1 },
+		{ 16, 4, GPE_MSG_MAX + 1, 0 },
+		{ 28, 2, 0666, 1 },	/* mode */
+		{ 28, 2, 0667, 0 },
+		{ 28, 2, 01666, 0 },
+		{ 34, 1, 3, 1 },	/* further rights */
+		{ 34, 1, 4, 0 },
+		{ 35, 1, 1, 0 },	/* further groups */
+		{ 36, 1, '/', 0 },
+		{ 38, 1, 0, 0 },
+	};
+	/* With an identity, which a leave does not have. */
+	static const struct w_case named[] = {
+		{ 0, 1, GPE_OP_LEAVE, 0 },
+		{ 1, 1, 2, 0 },
+		{ 2, 1, 0, 0 },
+		{ 2, 1, 13, 0 },
+		{ 3, 1, GPE_WHY_LEAVE, 0 },
+		{ 3, 1, GPE_WHY_MERGED, 1 },
+		{ 39, 1, 12, 0 },
+		{ 39, 1, 14, 0 },
+		{ 39, 1, 0, 0 },
+		{ 40, 8, U64_MAX, 1 },	/* process and user */
+		{ 52, 1, 0x7e, 1 },
+		{ 52, 1, 0x7f, 0 },
+	};
+	static const struct w_case also[] = {
+		{ 0, 1, GPE_OP_LEAVE, 0 },
+		{ 35, 1, 1, 0 },
+		{ 35, 1, GPE_ALSO_MAX + 1, 0 },
+		{ 53, 8, U64_MAX, 1 },
+	};
+	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 0, 0, 0, 0, 0, 1 };
+
+	(void)state;
+	memcpy(p + 36, "abc", 3);
+	check_cases(GPE_IT_REQ, p, 39, cases, ARRAY_SIZE(cases));
+	p[2] = 14;
+	p[39] = 13;
+	p[52] = 'a';
+	check_cases(GPE_IT_REQ, p, 53, named, ARRAY_SIZE(named));
+	/* With two further groups, which a leave does not have. */
+	p[35] = 2;
+	check_cases(GPE_IT_REQ, p, 61, also, ARRAY_SIZE(also));
+}
+
+static void gpe_item_check__reasons_of_a_leave(void **state)
+{
+	u8 p[GPE_INLINE_MAX] = { GPE_OP_LEAVE, 3, 0, 0, 0, 0, 0, 1 };
+	u32 i;
+
+	(void)state;
+	memcpy(p + 36, "abc", 3);
+	for (i = 0; i < 1 << 16; i++) {
+		/* Reasons that a member can have; a signal only if one killed
+		 * it.
+		 */
+		static const u8 why[] = { [GPE_WHY_LEAVE] = 1,
+					  [GPE_WHY_OVERRUN] = 1,
+					  [GPE_WHY_EXIT] = 1,
+					  [GPE_WHY_KILLED] = 1 };
+		u8 nr = i, sig = i >> 8;
+
+		p[2] = sig;
+		p[3] = nr;
+		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 39),
+				 nr < sizeof(why) && why[nr] &&
+				 (nr == GPE_WHY_KILLED ? sig && sig < 128 :
+							 !sig));
+	}
+	assert_false(gpe_item_check(GPE_IT_DATA, p, 39));
+	assert_false(gpe_item_check(GPE_IT_N, p, 39));
+}
+
+static void gpe_request_encode__further_groups(void **state)
+{
+	struct gpe_request in = { .op = GPE_OP_JOIN, .port = 9, .name = "abc" },
+			   out;
+	u8 p[GPE_INLINE_MAX];
+	u8 len;
+
+	(void)state;
+	in.who.more = true;
+	in.who.n = 2;
+	in.who.also[0] = 5;
+	in.who.also[1] = U32_MAX;
+	len = gpe_request_encode(&in, p);
+	assert_true(gpe_item_check(GPE_IT_REQ, p, len));
+	gpe_request_decode(&out, p);
+	assert_memory_equal(&in.who, &out.who, sizeof(in.who));
+}
+
+/* A roll call and its answer have no field that could be used for anything else. */
+static void gpe_is_call__only_zeros(void **state)
+{
+	u8 p[GPE_REQ_FIXED] = { GPE_OP_CALL };
+	u32 i;
+
+	(void)state;
+	assert_true(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
+	assert_true(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD));
+	for (i = 0; i < GPE_REQ_FIXED; i++) {
+		p[i] ^= 1;
+		assert_false(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
+		/* Bytes 4 to 11 are the number of the change. */
+		assert_int_equal(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD),
+				 (i >= 4 && i < 12) || i >= GPE_LOG_HEAD);
+		p[i] ^= 1;
+	}
+}
+
+static void gpe_log_check__malformed(void **state)
+{
+	static const struct w_case made[] = {
+		{ 0, 1, GPE_OP_LEAVE, 0 },	/* a leave makes no group */
+		{ 0, 1, 3, 0 },
+		{ 1, 1, 2, 0 },		/* length of the name */
+		{ 1, 1, 0, 0 },
+		{ 1, 1, 255, 0 },
+		{ 2, 1, 0, 0 },		/* runs */
+		{ 2, 1, 2, 0 },
+		{ 2, 1, GPE_RUNS_MAX + 1, 0 },
+		{ 3, 1, 1, 0 },
+		{ 20, 1, GPE_LOSSY + 1, 0 },
+		{ 40, 2, 1, 0 },	/* mode */
+		{ 46, 1, '/', 0 },
+		{ 49, 4, 0, 0 },	/* port */
+		{ 49, 4, U32_MAX, 1 },
+		{ 49, 6, 0xffffffff0001, 0 },	/* next port too large */
+		{ 53, 1, GPE_NODES_MAX, 0 },
+		{ 54, 1, 255, 1 },
+		{ 55, 2, GPE_WHY_LEAVE, 0 },
+		{ 55, 2, GPE_WHY_MERGED, 1 },
+	};
+	static const struct w_case left[] = {
+		{ 0, 1, GPE_OP_JOIN, 0 },
+		{ 1, 1, 1, 0 },
+		{ 26, 2, GPE_WHY_OVERRUN, 1 },
+		{ 26, 2, GPE_WHY_NODE_LEFT, 0 },
+		{ 34, 2, 0, 0 },
+	};
+	/* Two runs at 20 and 28, and two identities of 13 and 14 bytes. */
+	static const struct w_case named[] = {
+		{ 3, 1, 13, 0 },
+		{ 3, 1, 26, 0 },
+		{ 26, 2, 0, 1 },	/* where the identity is */
+		{ 26, 2, 14 << 8, 1 },
+		{ 26, 2, 1, 0 },
+		{ 26, 2, 2 << 8, 0 },
+		{ 26, 2, 28 << 8, 0 },
+		{ 34, 2, 0xff00, 0 },
+		{ 36, 1, 13, 0 },
+		{ 36, 1, 0, 0 },
+		{ 36, 1, 255, 0 },
+		{ 49, 1, 12, 0 },
+		{ 62, 1, ' ', 0 },
+	};
+	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 1 };
+
+	(void)state;
+	memcpy(p + 46, "abc", 3);
+	p[52] = 1;
+	check_cases(GPE_IT_LOG, p, 57, made, ARRAY_SIZE(made));
+	memset(p, 0, sizeof(p));
+	p[0] = GPE_OP_LEAVE;
+	p[2] = 2;
+	p[23] = p[31] = 1;
+	p[27] = p[35] = GPE_WHY_LEAVE;
+	check_cases(GPE_IT_LOG, p, 36, left, ARRAY_SIZE(left));
+	p[0] = GPE_OP_JOIN;
+	p[3] = 13 + 14;
+	p[26] = 1;
+	p[34] = 14;
+	p[27] = p[35] = 0;
+	p[36] = 12;
+	p[49] = 13;
+	p[62] = 'a';
+	check_cases(GPE_IT_LOG, p, 63, named, ARRAY_SIZE(named));
+}
+
+/* ---- failures ---- */
+
+static void gpe_open_local__asks_again_in_the_next_epoch(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[4], *late;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	/* The node that it has to ask has just died. */
+	u_kill(net, 0);
+	late = u_join(net, 2, "g");
+	u_leave(net, s[1]);
+	u_wait(net, late->attached && !s[1]->bound, 5000);
+	u_wait(net, u_members(s[2]) == 2, 1000);
+	u_check(net);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_dir_join__views_list_new_members),
+		cmocka_unit_test(gpe_dir_refuse__same_port_on_rank_0),
+		cmocka_unit_test(gpe_dir_join__longest_name),
+		cmocka_unit_test(gpe_dir_leave__last_view_then_gone),
+		cmocka_unit_test(
+			gpe_dir_leave__last_member_reads_an_empty_view),
+		cmocka_unit_test(gpe_dir_leave__reason_is_the_same_for_all),
+		cmocka_unit_test(gpe_dir_leave__overrun_is_an_error),
+		cmocka_unit_test(gpe_dir_leave__while_joining),
+		cmocka_unit_test(gpe_dir_leave__before_there_is_a_view),
+		cmocka_unit_test(gpe_join_check__other_properties_are_refused),
+		cmocka_unit_test(gpe_props_match__defaults_may_be_named),
+		cmocka_unit_test(gpe_join_check__members_limit),
+		cmocka_unit_test(gpe_join_check__groups_limit),
+		cmocka_unit_test(gpe_may__owner_group_others),
+		cmocka_unit_test(gpe_local_enter__owner_stays),
+		cmocka_unit_test(gpe_share_left__others_have_room),
+		cmocka_unit_test(gpe_dir_refuse__many_at_once),
+		cmocka_unit_test(gpe_name_ok__allowed_characters),
+		cmocka_unit_test(gpe_item_check__requests),
+		cmocka_unit_test(gpe_is_call__only_zeros),
+		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
+		cmocka_unit_test(gpe_request_encode__further_groups),
+		cmocka_unit_test(gpe_log_check__malformed),
+		cmocka_unit_test(gpe_group_die__name_is_free_again),
+		cmocka_unit_test(
+			gpe_group_waits__same_name_while_the_old_one_ends),
+		cmocka_unit_test(gpe_open_local__asks_again_in_the_next_epoch),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

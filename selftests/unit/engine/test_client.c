@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Clients of a group: they use it without being in its views. */
+#include "lib/cluster.h"
+
+static void gpe_submit_dst__client_is_answered(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *c;
+	struct gpe_addr addr;
+
+	(void)state;
+	c = u_connect(net, 1, "g");
+	u_wait(net, c->attached, 1000);
+	u_push(net, c, GPE_SAFE, 100, 1);
+	u_wait(net, u_got(a, 1), 1000);
+	addr = u_addr(c);
+	assert_int_equal(u_send_to(net, a, &addr, 100, 2), 0);
+	u_push(net, a, GPE_TOTAL, 100, 3);
+	u_wait(net, u_got(c, 2) && u_got(a, 3), 1000);
+	u_run(net, 100 * U_MS);
+	/* Only the answer. The member has had one view, and counts on. */
+	assert_int_equal(u_msgs(c), 1);
+	assert_int_equal(u_recs(a, GPE_REC_VIEW), 1);
+	assert_int_equal(u_msg(a, 1)->position, 2);
+	u_leave(net, c);
+	u_wait(net, !c->bound, 1000);
+	assert_int_equal(c->error, 0);
+	u_wait(net, u_send_to(net, a, &addr, 8, 4) == -EHOSTUNREACH, 1000);
+	assert_int_equal(u_recs(a, GPE_REC_VIEW), 1);
+	u_check(net);
+	u_free(net);
+}
+
+/* Messages to all need no room at a node that has only clients. */
+static void gpe_credit_check__clients_hold_nobody_back(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *c = u_connect(net, 1, "g");
+	struct gpe_addr addr;
+	u32 i;
+
+	(void)state;
+	u_wait(net, c->attached, 1000);
+	net->node[1].hold = true;
+	addr = u_addr(c);
+	for (i = 1; i <= 10; i++) {
+		u_push(net, a, GPE_TOTAL, GPE_MSG_MAX / 2, i);
+		while (u_send_to(net, a, &addr, GPE_MSG_MAX / 2, i))
+			assert_true(u_turn(net, U64_MAX));
+	}
+	u_wait(net, u_msgs(c) == 10 && u_msgs(a) == 10, 1000);
+	/* The node has given up what was sent to all. */
+	assert_int_equal(u_count(net, 1, GPE_CNT_MSG_DELIVERED), 10);
+	net->node[1].hold = false;
+	u_free(net);
+}
+
+static void gpe_join_check__no_member_is_there(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *c = u_connect(net, 1, "g");
+
+	(void)state;
+	u_wait(net, !c->bound, 1000);
+	assert_int_equal(c->error, -ECONNREFUSED);
+	u_free(net);
+}
+
+static void gpe_join_check__clients_limit(void **state)
+{
+	struct u_net *net = u_new(1);
+
+	(void)state;
+	u_start_alone(net, 0);
+	u_member(net, 0, "g");
+	u_fill(net, u_connect, GPE_CLIENTS_MAX, -EUSERS);
+	u_free(net);
+}
+
+static void gpe_clients_out__last_member_leaves_or_dies(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "h");
+	struct u_sock *c = u_connect(net, 2, "g"), *d = u_connect(net, 2, "h");
+
+	(void)state;
+	u_wait(net, c->attached && d->attached, 1000);
+	u_leave(net, a);
+	u_wait(net, !c->bound, 1000);
+	assert_int_equal(c->error, -ECONNRESET);
+	assert_true(b->bound && d->bound);
+	u_kill(net, 1);
+	u_wait(net, !d->bound, 3000);
+	assert_int_equal(d->error, -ECONNRESET);
+	/* The names are free again. */
+	u_member(net, 2, "h");
+	u_member(net, 2, "g");
+	u_free(net);
+}
+
+/* A node that comes later learns of the clients by the directory. */
+static void gpe_snap_group__has_clients(void **state)
+{
+	struct u_net *net = u_new(3);
+	struct u_sock *a, *b, *c;
+	struct gpe_addr addr;
+
+	(void)state;
+	u_start(net, 0);
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 3), 5000);
+	a = u_member(net, 0, "g");
+	c = u_connect(net, 1, "g");
+	u_wait(net, c->attached, 1000);
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 7), 5000);
+	b = u_member(net, 2, "g");
+	addr = u_addr(c);
+	assert_int_equal(u_send_to(net, b, &addr, 10, 1), 0);
+	u_push(net, c, GPE_TOTAL, 10, 2);
+	u_wait(net, u_got(c, 1) && u_got(a, 2) && u_got(b, 2), 1000);
+	u_check(net);
+	u_free(net);
+}
+
+/*
+ * The node of a client is in another cluster for a while. The client asks there
+ * for its group, and is told in the end that there is none.
+ */
+static void gpe_client_again__group_does_not_come(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *c = u_connect(net, 2, "g");
+	struct u_sock *d;
+
+	(void)state;
+	u_wait(net, c->attached, 1000);
+	u_isolate(net, 2, true);
+	u_wait(net, u_one_view(net, 3), 5000);
+	u_wait(net, u_recs(c, GPE_REC_SUSPENDED) == 1, 5000);
+	u_isolate(net, 2, false);
+	u_wait(net, u_one_view(net, 7), 5000);
+	u_push(net, c, GPE_TOTAL, 10, 1);
+	u_wait(net, u_got(a, 1), 1000);
+	/* Now the group ends while the node is away. */
+	u_isolate(net, 2, true);
+	u_wait(net, u_one_view(net, 3), 5000);
+	u_leave(net, a);
+	d = u_member(net, 0, "other");
+	u_isolate(net, 2, false);
+	u_wait(net, u_one_view(net, 7), 5000);
+	u_run(net, GPE_AGAIN_MOST_NS / 2);
+	assert_true(c->bound && d->bound);
+	u_wait(net, !c->bound, 2 * GPE_AGAIN_MOST_NS / GPE_MS);
+	assert_int_equal(c->error, -ECONNRESET);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_submit_dst__client_is_answered),
+		cmocka_unit_test(gpe_credit_check__clients_hold_nobody_back),
+		cmocka_unit_test(gpe_join_check__no_member_is_there),
+		cmocka_unit_test(gpe_join_check__clients_limit),
+		cmocka_unit_test(gpe_clients_out__last_member_leaves_or_dies),
+		cmocka_unit_test(gpe_snap_group__has_clients),
+		cmocka_unit_test(gpe_client_again__group_does_not_come),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

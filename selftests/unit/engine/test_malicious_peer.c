@@ -1,0 +1,507 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A member of the cluster sends packets that are well formed, and break the rules of
+ * the protocol. These are the faults that selftests/fuzz and audits have found.
+ */
+#include <time.h>
+#include "lib/packets.h"
+
+/* Three nodes with one member each in a group. Node @evil lies to node @victim. */
+static struct u_net *net;
+static struct u_sock *member[3];
+static u32 evil, victim;
+
+static struct gpe_run *run_of(u32 i)
+{
+	return &net->node[i].engine->run;
+}
+
+static struct gpe_group *group(void)
+{
+	return gpe_group_by_name(run_of(victim), "g");
+}
+
+static void begin(u32 liar, u32 target)
+{
+	u32 i;
+
+	net = u_cluster(3);
+	for (i = 0; i < 3; i++) {
+		assert_int_equal(run_of(i)->ep.self, i);
+		member[i] = u_member(net, i, "g");
+	}
+	u_run(net, 50 * U_MS);
+	evil = liar;
+	victim = target;
+}
+
+static void end(void)
+{
+	gpe_shim_backlog = GPE_BACKLOG_USUAL;
+	u_free(net);
+}
+
+/* ---- forged packets ---- */
+
+static struct gpe_region *region(bool dir)
+{
+	return gpe_region_get(run_of(victim), U_SET(7), dir);
+}
+
+/* The stream of the liar, as the victim has it. */
+static struct gpe_stream *stream(bool dir)
+{
+	return gpe_stream(region(dir), evil);
+}
+
+static void open_packet(struct w_pkt *w, enum gpe_pkt_type type)
+{
+	memset(w, 0, sizeof(*w));
+	w->hdr_len = gpe_wire_open(run_of(evil), w->p, type, 0);
+}
+
+static void inject(struct w_pkt *w, u32 body, u32 payload)
+{
+	w_close(w, body, payload);
+	u_inject(net, victim, evil, w->p, w->len);
+}
+
+/* The first item of @msg, @gap items behind the next one that the victim expects. */
+static void item_packet(struct w_pkt *w, const struct gpe_msg *msg, bool dir,
+			u32 gap, u64 stable)
+{
+	u8 *p = w->p + GPE_WIRE_HDR;
+	u32 len;
+
+	open_packet(w, GPE_PK_DATA);
+	len = gpe_wire_body(p, U_SET(7), stream(dir)->cum + 1 + gap, stable,
+			    evil, dir, false, 1);
+	w_close(w, len + gpe_wire_item(p + len, msg, 0), msg->frag_len);
+}
+
+static void send_item(const struct gpe_msg *msg, bool dir, u32 gap, u64 stable)
+{
+	struct w_pkt w;
+
+	item_packet(&w, msg, dir, gap, stable);
+	u_inject(net, victim, evil, w.p, w.len);
+}
+
+/* An empty message to the group. */
+static struct gpe_msg message(u8 level)
+{
+	return (struct gpe_msg){ .type = GPE_IT_DATA,
+				 .level = level,
+				 .n_frags = 1,
+				 .gid = group()->gid,
+				 .vid = group()->latest->stamp,
+				 .sender.port = member[evil]->port };
+}
+
+static void send_change(struct gpe_log *log)
+{
+	struct gpe_msg msg = { .type = GPE_IT_LOG, .n_frags = 1 };
+
+	log->change = run_of(victim)->last_change + 1;
+	msg.inl_len = gpe_log_encode(log, msg.inl);
+	send_item(&msg, true, 0, U64_MAX);
+}
+
+/* The next node view, of the same nodes. @cut: one entry, or NULL. */
+static struct gpe_value next_view(struct gpe_cut *cut)
+{
+	struct gpe_value val = { .closing = run_of(victim)->ep.epoch,
+				 .next = run_of(victim)->ep,
+				 .old = U_SET(7),
+				 .old_rank = { 0, 1, 2 },
+				 .n_cut = !!cut,
+				 .cut = cut };
+
+	val.next.epoch++;
+	return val;
+}
+
+static void send_decision(const struct gpe_value *val)
+{
+	u8 blob[GPE_BLOB_PART];
+	struct gpe_pkt_ballot v = { .closing = val->closing,
+				    .kind = GPE_BK_DECISION,
+				    .total = gpe_value_len(val),
+				    .len = gpe_value_len(val),
+				    .part = blob };
+	struct w_pkt w;
+
+	gpe_value_put(blob, val);
+	open_packet(&w, GPE_PK_INSTALL);
+	inject(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
+}
+
+/* ---- messages that are taken before their turn ---- */
+
+/* Nothing takes messages from that list, so it would keep them after their end. */
+static void gpe_rx_early__not_in_the_directory(void **state)
+{
+	struct gpe_msg msg;
+
+	(void)state;
+	begin(2, 1);
+	msg = message(GPE_NONE);
+	send_item(&msg, true, 1, 0);
+	assert_true(list_empty(&region(true)->early));
+	end();
+}
+
+static void gpe_rx_early__item_contradicts_its_message(void **state)
+{
+	struct gpe_msg msg;
+
+	(void)state;
+	begin(2, 1);
+	msg = message(GPE_FIFO);
+	send_item(&msg, false, 1, 0);
+	msg.level = GPE_NONE;
+	send_item(&msg, false, 1, 0);
+	assert_int_equal(u_msgs(member[victim]), 0);
+	end();
+}
+
+/* A timer can close the epoch between two datagrams of a super-packet. */
+static void gpe_epoch_close__empties_the_early_list(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_PACKET };
+	struct gpe_node *node;
+	struct gpe_value val;
+	struct gpe_msg msg, *got;
+	struct w_pkt w;
+
+	(void)state;
+	begin(2, 1);
+	node = net->node[victim].engine;
+	msg = message(GPE_NONE);
+	item_packet(&w, &msg, false, 1, 0);
+	ev.packet = (struct gpe_ev_packet){ .path = evil, .hdr = w.p, .len = w.len,
+					    .hdr_len = w.len, .follows = true };
+	gpe_step(node, node->run.now, &ev, net->node[victim].out);
+	got = gpe_msg_last(stream(false));
+	assert_false(list_empty(&got->q));
+	gpe_msg_get(got);
+	node->run.state = GPE_ST_WEDGED;
+	val = next_view(NULL);
+	assert_int_equal(gpe_epoch_close(node, &val), 0);
+	assert_true(list_empty(&got->q));
+	gpe_msg_put(&node->run, got);
+	end();
+}
+
+static void gpe_stream_drain__cut_names_half_a_message(void **state)
+{
+	struct gpe_cut cut = { .region = U_SET(7), .rank = 2, .early = true };
+	struct gpe_value val;
+	struct gpe_msg msg;
+
+	(void)state;
+	begin(2, 1);
+	msg = message(GPE_NONE);
+	msg.n_frags = 2;
+	msg.frag_len = 700;
+	msg.len = 1400;
+	send_item(&msg, false, 0, 0);
+	cut.first = stream(false)->cum;
+	cut.seq = cut.first;
+	val = next_view(&cut);
+	send_decision(&val);
+	assert_int_equal(run_of(victim)->ep.epoch, val.next.epoch);
+	assert_int_equal(u_count(net, victim, GPE_CNT_MSG_DELIVERED), 0);
+	end();
+}
+
+/* ---- the directory ---- */
+
+/* sendmsg() would return it, and the socket layer has a BUG_ON() for that. */
+static void gpe_dir_refused__internal_error_number(void **state)
+{
+	enum { EIOCBQUEUED = 529 };
+	struct gpe_msg msg = { .type = GPE_IT_REPLY, .n_frags = 1 };
+	struct gpe_w_reply *reply = (void *)msg.inl;
+	struct u_sock *s;
+
+	(void)state;
+	begin(0, 1);
+	s = u_join(net, victim, "h");
+	reply->port = cpu_to_be32(s->port);
+	reply->error = cpu_to_be32(EIOCBQUEUED);
+	msg.inl_len = sizeof(*reply);
+	send_item(&msg, false, 0, 0);
+	assert_false(s->bound);
+	assert_int_equal(s->error, -EPROTOTYPE);
+	end();
+}
+
+/* It would stay in the group, and could send, after the last member has left. */
+static void gpe_log_locals__member_is_let_in_as_a_client(void **state)
+{
+	struct gpe_log log = { .op = GPE_OP_CONNECT, .n = 1 };
+	struct u_sock *s;
+
+	(void)state;
+	begin(0, 1);
+	s = u_join(net, victim, "g");
+	log.gid = group()->gid;
+	log.run[0] = (struct gpe_ports){ .port = s->port, .rank = victim };
+	send_change(&log);
+	assert_int_equal(group()->latest->n_clients, 1);
+	assert_null(s->local->grp);
+	end();
+}
+
+/* The node would be in a group's view without a stage for it. */
+static void gpe_dir_load__names_the_newcomer(void **state)
+{
+	struct gpe_node *node;
+	u32 len;
+	u8 *dir;
+
+	(void)state;
+	begin(0, 1);
+	node = net->node[victim].engine;
+	dir = gpe_dir_snapshot(net->node[evil].engine, &len);
+	gpe_epoch_drop(node);
+	assert_int_equal(gpe_dir_load(node, dir, len, 1), -EINVAL);
+	gpe_free(dir);
+	end();
+}
+
+/* The second receiver would count as found, on rank 0. */
+static void gpe_some_find__member_is_listed_twice(void **state)
+{
+	struct gpe_addr to[2];
+
+	(void)state;
+	begin(0, 1);
+	to[0] = u_addr(member[2]);
+	to[1] = u_addr(member[0]);
+	group()->latest->m[0].addr = to[0];
+	assert_int_equal(u_send_some(net, member[victim], to, 2, GPE_FIFO, 8, 1),
+			 -EHOSTUNREACH);
+	end();
+}
+
+/* ---- node views ---- */
+
+/* The leader would read the path with the index GPE_NO_PATH. */
+static void gpe_ballot_promise__voter_had_no_path(void **state)
+{
+	struct gpe_lead *lead;
+	u64 epoch;
+
+	(void)state;
+	begin(2, 0);
+	epoch = run_of(victim)->ep.epoch;
+	lead = &net->node[victim].engine->cluster->lead;
+	gpe_ballot_start(net->node[victim].engine, epoch);
+	u_event(net, victim, &(struct gpe_event){ .type = GPE_EV_TICK });
+	lead->voter[evil].path = GPE_NO_PATH;
+	u_wait(net, run_of(victim)->ep.epoch > epoch, 100);
+	assert_int_equal(run_of(victim)->ep.n, 3);
+	end();
+}
+
+/* One step looks at each stage of a group, and a peer chooses both numbers. */
+static void gpe_stage_broken__many_stages_and_a_long_cut(void **state)
+{
+	struct gpe_opening op = { .survivors = U_SET(1),
+				  .n_cut = GPE_BLOB_MAX / GPE_CUT_LEN };
+	struct gpe_stage st = { .mask = U_SET(3), .past.n = 1 };
+	clock_t start = clock();
+	u32 i;
+
+	(void)state;
+	op.cut = calloc(op.n_cut, sizeof(*op.cut));
+	for (i = 0; i < op.n_cut; i++)
+		op.cut[i] = (struct gpe_cut){ .region = U_SET(4 * i + 3), .rank = 1,
+					      .marked_change = i % 2 };
+	for (i = 0; i < op.n_cut; i++) {
+		st.past.hist[0] = (struct gpe_hist){ 1, op.cut[i].region, st.mask };
+		assert_int_equal(gpe_set_empty(gpe_stage_broken(&st, &op)), i % 2);
+		assert_true(i % 1024 || clock() - start < 3 * CLOCKS_PER_SEC);
+	}
+	free(op.cut);
+}
+
+/* ---- memory ---- */
+
+/* Makes the limit of the victim's backlog 80 KiB. */
+static void begin_small(u32 liar, u32 target)
+{
+	struct gpe_event ev = { .type = GPE_EV_LIMIT };
+
+	begin(liar, target);
+	gpe_shim_backlog = 65536;
+	ev.limit.local_at = &member[victim]->local;
+	ev.limit.limit = 16384;
+	u_event(net, victim, &ev);
+	net->quiet = true;
+}
+
+/* Repeats @lie until the victim's memory stops growing, which it has to. */
+static void flood(void (*lie)(u32 i))
+{
+	long bytes = 0;
+	u32 i;
+
+	/* The victim's answers would count as memory while they are in flight. */
+	u_isolate(net, victim, true);
+	for (i = 0; i < 3000; i++) {
+		if (i == 2000)
+			bytes = gpe_shim_bytes;
+		lie(i);
+	}
+	assert_true(gpe_shim_bytes <= bytes);
+	u_isolate(net, victim, false);
+}
+
+/* Without the liar, the other two nodes work again. */
+static void recovers(void)
+{
+	u32 other = 3 - evil - victim;
+
+	u_kill(net, evil);
+	net->quiet = false;
+	u_wait(net, u_one_view(net, BIT(victim) | BIT(other)), 20000);
+	u_wait(net, !u_send(net, member[victim], GPE_TOTAL, 8, 77), 5000);
+	u_wait(net, u_got(member[other], 77), 1000);
+	end();
+}
+
+static void never_stable(u32 i)
+{
+	struct gpe_msg msg = message(GPE_FIFO);
+
+	(void)i;
+	send_item(&msg, false, 0, 0);
+}
+
+static void never_deliverable(u32 i)
+{
+	struct gpe_msg msg = message(GPE_CAUSAL);
+
+	msg.after = 1000 + i;
+	send_item(&msg, false, 0, U64_MAX);
+}
+
+static void refused_request(u32 i)
+{
+	struct gpe_request req = { .op = GPE_OP_CONNECT, .port = 1 + i, .name = "x" };
+	struct gpe_msg msg = { .type = GPE_IT_REQ, .n_frags = 1 };
+
+	msg.inl_len = gpe_request_encode(&req, msg.inl);
+	send_item(&msg, false, 0, U64_MAX);
+}
+
+static void new_group(u32 i)
+{
+	struct gpe_log log = { .op = GPE_OP_JOIN, .n = 1, .gid = 1 + i };
+
+	snprintf(log.name, sizeof(log.name), "%u", i);
+	log.run[0].port = 100 + i;
+	send_change(&log);
+}
+
+/* No node sends the markers that would end the view before. */
+static void unfinished_view(u32 i)
+{
+	struct gpe_log log = { .n = 1, .gid = group()->gid };
+
+	log.op = i % 2 ? GPE_OP_LEAVE : GPE_OP_JOIN;
+	log.run[0] = (struct gpe_ports){ .port = 100, .why = i % 2 };
+	send_change(&log);
+}
+
+/* The liar is the sequencer, and gives credit and acknowledges, but orders nothing. */
+static void own_message(u32 i)
+{
+	struct gpe_credit *cr;
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+
+	(void)i;
+	list_for_each_entry(cr, &group()->credits, list)
+		cr->limit = U64_MAX;
+	region(false)->inflight_data = 0;
+	ev.submit.local_at = &member[victim]->local;
+	ev.submit.level = GPE_TOTAL;
+	ev.submit.own = true;
+	u_event(net, victim, &ev);
+}
+
+static void gpe_backlog_full__items_are_never_stable(void **state)
+{
+	(void)state;
+	begin_small(2, 1);
+	flood(never_stable);
+	recovers();
+}
+
+static void gpe_backlog_full__messages_are_never_deliverable(void **state)
+{
+	(void)state;
+	begin_small(2, 1);
+	flood(never_deliverable);
+	recovers();
+}
+
+static void gpe_backlog_full__refusals_are_never_confirmed(void **state)
+{
+	(void)state;
+	begin_small(2, 0);
+	flood(refused_request);
+	recovers();
+}
+
+static void gpe_backlog_full__groups_without_end(void **state)
+{
+	(void)state;
+	begin_small(0, 1);
+	flood(new_group);
+	end();
+}
+
+static void gpe_backlog_full__views_are_never_finished(void **state)
+{
+	(void)state;
+	begin_small(0, 1);
+	flood(unfinished_view);
+	end();
+}
+
+static void gpe_backlog_full__own_messages_are_never_ordered(void **state)
+{
+	(void)state;
+	begin_small(0, 1);
+	flood(own_message);
+	assert_int_equal(u_send(net, member[victim], GPE_TOTAL, 8, 1), -ENOMEM);
+	end();
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_rx_early__not_in_the_directory),
+		cmocka_unit_test(gpe_rx_early__item_contradicts_its_message),
+		cmocka_unit_test(gpe_epoch_close__empties_the_early_list),
+		cmocka_unit_test(gpe_stream_drain__cut_names_half_a_message),
+		cmocka_unit_test(gpe_dir_refused__internal_error_number),
+		cmocka_unit_test(gpe_log_locals__member_is_let_in_as_a_client),
+		cmocka_unit_test(gpe_dir_load__names_the_newcomer),
+		cmocka_unit_test(gpe_some_find__member_is_listed_twice),
+		cmocka_unit_test(gpe_ballot_promise__voter_had_no_path),
+		cmocka_unit_test(gpe_stage_broken__many_stages_and_a_long_cut),
+		cmocka_unit_test(gpe_backlog_full__items_are_never_stable),
+		cmocka_unit_test(gpe_backlog_full__messages_are_never_deliverable),
+		cmocka_unit_test(gpe_backlog_full__refusals_are_never_confirmed),
+		cmocka_unit_test(gpe_backlog_full__groups_without_end),
+		cmocka_unit_test(gpe_backlog_full__views_are_never_finished),
+		cmocka_unit_test(gpe_backlog_full__own_messages_are_never_ordered),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The work of one step is limited, whatever waits for a large group. */
+#include "lib/cluster.h"
+
+enum { CROWD = 300 };
+
+static struct u_sock *member[CROWD];
+
+/* Two nodes; node 1 has CROWD members of the group "g", and node 0 has @first. */
+static struct u_net *crowd(u8 share, struct u_sock **first)
+{
+	struct u_net *net = u_cluster(2);
+	u32 i;
+
+	*first = u_member(net, 0, "g");
+	net->share = share;
+	for (i = 0; i < CROWD; i++)
+		member[i] = u_join(net, 1, "g");
+	u_wait(net, u_members(*first) == CROWD + 1, 2000);
+	return net;
+}
+
+/* Node 1 gets nothing for a while, and then all at once. */
+static void pile_up(struct u_net *net)
+{
+	u_run(net, 60 * U_MS);
+	u_link(net, 0, 1, true);
+}
+
+/* The last operation of a step visits the group, and so may the wake-up of senders. */
+static void steps_were_short(struct u_net *net)
+{
+	u32 i;
+
+	for (i = 0; i < 2; i++)
+		assert_in_range(net->node[i].most_work, 0,
+				GPE_STEP_WORK + 2 * CROWD);
+	assert_true(net->node[1].most_work >= GPE_STEP_WORK);
+	u_free(net);
+}
+
+static void gpe_deliver__a_burst_takes_several_steps(void **state)
+{
+	struct u_sock *from;
+	struct u_net *net = crowd(0, &from);
+	u32 i;
+
+	(void)state;
+	u_run(net, 100 * U_MS);
+	u_link(net, 0, 1, false);
+	for (i = 0; i < 40; i++)
+		assert_int_equal(u_send(net, from, GPE_FIFO, 8, i), 0);
+	pile_up(net);
+	u_wait(net, u_msgs(member[CROWD - 1]) == 40, 1000);
+	steps_were_short(net);
+}
+
+static void gpe_log_stream__changes_take_several_steps(void **state)
+{
+	struct u_sock *first;
+	struct u_net *net = crowd(0, &first);
+	u32 i;
+
+	(void)state;
+	u_run(net, 100 * U_MS);
+	u_link(net, 0, 1, false);
+	for (i = 0; i < 16; i++) {
+		u_join(net, 0, "g");
+		u_run(net, 3 * U_MS);
+	}
+	pile_up(net);
+	u_wait(net, u_members(member[0]) == CROWD + 17, 1000);
+	steps_were_short(net);
+}
+
+/* Nobody can give the state: all members but one are told to wait, nine in a change. */
+static void gpe_wants_write__takes_several_steps(void **state)
+{
+	struct u_sock *first;
+	struct u_net *net = crowd(GPE_SHARE_TAKE, &first);
+	struct gpe_request stranger = { .port = 9999 };
+	struct gpe_node *rank0 = net->node[0].engine;
+	struct gpe_group *grp = gpe_group_by_name(&rank0->run, "g");
+	u32 i;
+
+	(void)state;
+	u_wait(net, u_recs(member[CROWD - 1], GPE_REC_COPY) >= CROWD, 3000);
+	/* Only members wait: nothing would drop the want of another address. */
+	assert_true(gpe_want_add(rank0, grp, 1, &stranger));
+	for (i = 1; i < CROWD; i++)
+		u_leave(net, member[i]);
+	u_wait(net, u_members(first) == 2, 3000);
+	assert_true(list_empty(&grp->copies->wants));
+	steps_were_short(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_deliver__a_burst_takes_several_steps),
+		cmocka_unit_test(gpe_log_stream__changes_take_several_steps),
+		cmocka_unit_test(gpe_wants_write__takes_several_steps),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Identifiers that start just below their wrap: see kmod/docs/identifiers.rst. */
+#include "lib/cluster.h"
+
+/* The credit entry that node @i has for node @other in group "g". */
+static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
+{
+	struct gpe_run *run = &net->node[i].engine->run;
+	struct gpe_credit *cr = gpe_credit_of(gpe_group_by_name(run, "g"),
+					      net->node[other].cfg.id,
+					      net->node[other].engine->run.inc);
+
+	assert_non_null(cr);
+	return cr;
+}
+
+/*
+ * A message stays unread while its sender's node leaves the group and comes back,
+ * 2^32 entries later. The new entry has never counted the message.
+ */
+static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_run *run = &net->node[0].engine->run;
+	struct u_sock *reader, *sender;
+	u64 first;
+
+	(void)state;
+	run->credits = U32_MAX - 1;
+	reader = u_member(net, 0, "g");
+	sender = u_member(net, 1, "g");
+	u_wait(net, u_members(reader) == 2, 500);
+	first = credit_of(net, 0, 1)->nr;
+	net->node[0].hold = true;
+	u_push(net, sender, GPE_FIFO, 100, 1);
+	u_wait(net, u_got(reader, 1), 500);
+	u_leave(net, sender);
+	u_wait(net, u_members(reader) == 1 && !sender->bound, 500);
+	run->credits = first + U32_MAX;
+	u_member(net, 1, "g");
+	u_wait(net, u_members(reader) == 2, 500);
+	assert_true(u_read(net, 0, U32_MAX));
+	assert_int_equal(credit_of(net, 0, 1)->unread, 0);
+	u_free(net);
+}
+
+/* Node 1 gets a grant and returns it unused, so that node 2 can have it. */
+static void return_grants(u32 serial)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3];
+	u32 i;
+
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	u_run(net, 100 * U_MS);
+	credit_of(net, 1, 0)->serial = serial;
+	credit_of(net, 0, 1)->their_serial = serial;
+	for (i = 1; i <= 2; i++) {
+		assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, i),
+				 -EAGAIN);
+		u_wait(net, credit_of(net, 0, 1)->granted, 500);
+		u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, i);
+		u_wait(net, u_got(s[0], i) && u_got(s[1], i), 5000);
+		assert_int_equal(credit_of(net, 0, 1)->their_serial, serial + i);
+	}
+	u_free(net);
+}
+
+static void gpe_credit_asked__serial_wraps(void **state)
+{
+	(void)state;
+	return_grants(U32_MAX);
+	return_grants(U32_MAX / 2);
+}
+
+/* User @uid asks for another mode; with @what 0 the request is withdrawn. */
+static void ask_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 what)
+{
+	struct gpe_event ev = { .type = GPE_EV_PERM };
+
+	ev.perm.local_at = &s->local;
+	ev.perm.what = what;
+	ev.perm.to.mode = 0600;
+	ev.perm.uid = uid;
+	u_event(net, s->node->index, &ev);
+	assert_int_equal(ev.perm.ret, 0);
+}
+
+/*
+ * The owner withdraws a request whose reply is on its way. That must not count for the
+ * next request of the socket, though @other makes @n requests in between.
+ */
+static void stale_reply(struct u_net *net, struct u_sock *s,
+			struct u_sock *other, u32 n)
+{
+	struct gpe_run *run = &s->node->engine->run;
+	const struct gpe_node *leader = net->node[0].engine;
+	u64 written = leader->log_out;
+
+	ask_mode(net, s, s->node->index, GPE_PERM_MODE);
+	u_wait(net, leader->log_out > written, 100);
+	ask_mode(net, s, 0, 0);
+	run->state = GPE_ST_WEDGED;
+	while (n--) {
+		ask_mode(net, other, 9, GPE_PERM_MODE);
+		ask_mode(net, other, 0, 0);
+	}
+	run->state = GPE_ST_NORMAL;
+	ask_mode(net, s, 9, GPE_PERM_MODE);
+	assert_false(u_until(net, !gpe_perm_result(s->local), 200));
+	assert_int_equal(gpe_perm_result(s->local), -EPERM);
+	ask_mode(net, s, 0, 0);
+}
+
+static void gpe_perm_ask__serial_wraps(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *s = u_member(net, 1, "g"), *other = u_member(net, 1, "g");
+
+	(void)state;
+	stale_reply(net, s, other, BIT(13) - 1);
+	s->local->wishes = BIT(13) - 2;
+	stale_reply(net, s, other, 0);
+	s->local->wishes = U16_MAX - 1;
+	stale_reply(net, s, other, 0);
+	u_free(net);
+}
+
+/* One change lists members by runs of consecutive ports, and a run ends at the wrap. */
+static void join_across(u32 highest)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *first = u_member(net, 0, "g"), *s[4];
+	u32 i;
+
+	for (i = 0; i < 4; i++) {
+		net->node[1].next_port = i < 2 ? highest - 2 + i : i - 2;
+		s[i] = u_join(net, 1, "g");
+	}
+	u_wait(net, u_members(first) == 5 && s[3]->attached, 500);
+	for (i = 0; i < 4; i++) {
+		struct gpe_addr to = u_addr(s[i]);
+
+		u_run(net, 20 * U_MS);
+		assert_int_equal(u_send_to(net, first, &to, 10, i + 1), 0);
+		u_wait(net, u_got(s[i], i + 1), 500);
+	}
+	for (i = 0; i < 4; i++) {
+		assert_int_equal(u_msgs(s[i]), 1);
+		u_leave(net, s[i]);
+	}
+	u_wait(net, u_members(first) == 1, 500);
+	for (i = 0; i < 4; i++)
+		u_wait(net, !s[i]->bound, 500);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_draft_put__ports_wrap(void **state)
+{
+	(void)state;
+	/* The highest port of the module, and the highest one on the wire. */
+	join_across(U32_MAX / 2);
+	join_across(U32_MAX);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_credit_read__entry_numbers_do_not_wrap),
+		cmocka_unit_test(gpe_credit_asked__serial_wraps),
+		cmocka_unit_test(gpe_perm_ask__serial_wraps),
+		cmocka_unit_test(gpe_draft_put__ports_wrap),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,672 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Credit: its packets, senders that wait and are woken, and what need not wait.
+ */
+#include "lib/packets.h"
+
+#define BODY GPE_WIRE_HDR
+#define LEN 36		/* of an entry */
+
+static struct u_sock *s[3];
+
+/* ---- packets ---- */
+
+static void credit_fill(struct w_pkt *w, u32 n)
+{
+	u32 i;
+
+	w_open(w, GPE_PK_CREDIT, 0);
+	w->p[BODY] = n;
+	for (i = 0; i < n; i++) {
+		u8 *p = w->p + BODY + 4 + i * LEN;
+
+		put_unaligned_be64(1000 + i, p);
+		put_unaligned_be64(20 + i, p + 8);
+		put_unaligned_be64(0x0102030405060708ULL, p + 16);
+		put_unaligned_be32(30 + i, p + 24);
+		put_unaligned_be32(40 + i, p + 28);
+		p[32] = i & 1;
+	}
+	w_close(w, 4 + n * LEN, 0);
+}
+
+static void gpe_credit_decode__round_trip(void **state)
+{
+	struct w_pkt w;
+	u32 n, i;
+
+	w_setup(state);
+	for (n = 1; n <= GPE_CREDITS_MAX; n++) {
+		credit_fill(&w, n);
+		assert_int_equal(w_decode(&w), 0);
+		assert_int_equal(w_out.credit.n, n);
+		for (i = 0; i < n; i++) {
+			assert_int_equal(w_out.credit.c[i].gid, 1000 + i);
+			assert_int_equal(w_out.credit.c[i].change, 20 + i);
+			assert_true(w_out.credit.c[i].limit ==
+				    0x0102030405060708ULL);
+			assert_int_equal(w_out.credit.c[i].serial, 30 + i);
+			assert_int_equal(w_out.credit.c[i].want, 40 + i);
+			assert_int_equal(w_out.credit.c[i].ask, i & 1);
+		}
+	}
+	w_teardown(state);
+}
+
+static void gpe_credit_decode__malformed(void **state)
+{
+	static const struct w_case cases[] = {
+		{ BODY, 1, 0, 0 }, /* entries */
+		{ BODY, 1, 1, 0 },
+		{ BODY, 1, 3, 0 },
+		{ BODY, 1, GPE_CREDITS_MAX + 1, 0 },
+		{ BODY, 1, 255, 0 },
+		{ BODY + 1, 1, 1, 0 },
+		{ BODY + 3, 1, 1, 0 },
+		{ BODY + 4, 8, U64_MAX, 1 },
+		{ BODY + 4 + 28, 4, GPE_MSG_MAX + GPE_RECORD_COST, 1 },
+		{ BODY + 4 + 28, 4, GPE_MSG_MAX + GPE_RECORD_COST + 1, 0 },
+		{ BODY + 4 + 28, 4, U32_MAX, 0 },
+		{ BODY + 4 + 32, 1, 1, 1 },
+		{ BODY + 4 + 32, 1, 2, 1 },
+		{ BODY + 4 + 32, 1, 3, 0 },
+		{ BODY + 4 + 33, 1, 1, 0 },
+		{ BODY + 4 + 35, 1, 1, 0 },
+		{ BODY + 4 + LEN + 35, 1, 1, 0 },
+	};
+	struct w_pkt w;
+
+	w_setup(state);
+	credit_fill(&w, 2);
+	w_cases(&w, cases, ARRAY_SIZE(cases));
+	w_truncate(&w);
+	credit_fill(&w, GPE_CREDITS_MAX);
+	w_truncate(&w);
+	w_fuzz(&w, 100000);
+	w_teardown(state);
+}
+
+/* ---- senders and readers ---- */
+
+static void open_three(struct u_net *net, u32 limit)
+{
+	u32 i;
+
+	for (i = 0; i < 3; i++)
+		u_try_join(net, i, "g", NULL, limit, &s[i]);
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(s[i]) == 3, 2000);
+	u_run(net, 50 * U_MS);
+}
+
+/* Node @i tells which node has to read, and which node waits for it to read. */
+static void waits(struct u_net *net, u32 i, u32 reader, u32 asked_by)
+{
+	struct gpe_group_info info;
+
+	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
+	assert_int_equal(info.waits_for, reader);
+	assert_int_equal(info.asked_by, asked_by);
+}
+
+/* Sends until a message is refused. Returns how many were accepted. */
+static u32 fill(struct u_net *net, struct u_sock *from, u32 len, u64 tag)
+{
+	u32 n = 0;
+
+	while (!u_send(net, from, GPE_FIFO, len, tag + n)) {
+		assert_true(++n < 100000);
+		u_run(net, U_MS);
+	}
+	return n;
+}
+
+static void gpe_credit_check__slow_reader_blocks_and_wakes(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 n, wakes, limit = 100000;
+
+	(void)state;
+	open_three(net, limit);
+	net->node[2].hold = true;
+	n = fill(net, s[0], 1000, 1);
+	assert_int_equal(s[0]->block, GPE_BLOCK_CREDIT);
+	assert_true(u_count(net, 0, GPE_CNT_BLOCKED_CREDIT) > 0);
+	/* Unread messages of one sender never take more than half
+	 * of the limit.
+	 */
+	u_run(net, 500 * U_MS);
+	assert_int_equal(u_unread(net, 2), n);
+	assert_true(n * gpe_cost(1000) <= limit / 2);
+	assert_true(n > 5);
+	wakes = s[0]->host->wakes;
+	u_run(net, 500 * U_MS);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), -EAGAIN);
+	u_run(net, 500 * U_MS);
+	waits(net, 0, 3, 0);
+	waits(net, 1, 0, 0);
+	waits(net, 2, 0, 1);
+	assert_int_equal(s[0]->host->wakes, wakes);
+	u_read(net, 2, U32_MAX);
+	u_wait(net, s[0]->host->wakes > wakes, 1000);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), 0);
+	waits(net, 0, 0, 0);
+	waits(net, 2, 0, 0);
+	u_check(net);
+	u_free(net);
+}
+
+/* Does node @i know that members of node @slow hold up the group? 0: it knows of none */
+static bool knows(struct u_net *net, u32 i, u32 slow)
+{
+	struct gpe_group_info info;
+
+	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
+	return info.slow == slow;
+}
+
+static bool all_know(struct u_net *net, u32 slow)
+{
+	return knows(net, 0, slow) && knows(net, 1, slow) &&
+	       knows(net, 2, slow);
+}
+
+/* The sender tries again and again, until all know that. */
+static void all_learn(struct u_net *net, struct u_sock *from, u32 slow)
+{
+	u32 i;
+
+	for (i = 0; i < 20 && !all_know(net, slow); i++) {
+		assert_int_equal(u_send(net, from, GPE_FIFO, 1000, 1), -EAGAIN);
+		u_run(net, 100 * U_MS);
+	}
+	assert_true(all_know(net, slow));
+}
+
+static void gpe_credit_slow__all_nodes_know(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 n, i;
+
+	(void)state;
+	open_three(net, 100000);
+	net->node[2].hold = true;
+	n = fill(net, s[0], 1000, 1);
+	/* A message that waits for a moment is nothing to tell. */
+	u_run(net, 800 * U_MS);
+	assert_true(all_know(net, 0));
+	all_learn(net, s[0], 3);
+	/* They do not forget it as long as it is so. */
+	for (i = 0; i < 50; i++) {
+		assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, 1), -EAGAIN);
+		u_run(net, 100 * U_MS);
+		assert_true(all_know(net, 3));
+	}
+	u_read(net, 2, U32_MAX);
+	net->node[2].hold = false;
+	u_wait(net, all_know(net, 0), 4000);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), 0);
+
+	/* The sender is on the node of the reader. */
+	net->node[1].hold = true;
+	fill(net, s[1], 1000, 1000);
+	all_learn(net, s[1], 2);
+	u_read(net, 1, U32_MAX);
+	u_wait(net, all_know(net, 0), 4000);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_credit_check__own_reader_is_told_apart(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 wakes;
+
+	(void)state;
+	open_three(net, 100000);
+	net->node[0].hold = true;
+	fill(net, s[0], 1000, 1);
+	assert_int_equal(s[0]->block, GPE_BLOCK_SELF);
+	/* Now another node has no room either, so it is not the own
+	 * node alone.
+	 */
+	net->node[1].hold = true;
+	u_read(net, 0, U32_MAX);
+	fill(net, s[0], 1000, 1000);
+	assert_int_equal(s[0]->block, GPE_BLOCK_CREDIT);
+	u_read(net, 1, U32_MAX);
+	net->node[1].hold = false;
+	u_run(net, 300 * U_MS);
+	fill(net, s[0], 1000, 3000);
+	assert_int_equal(s[0]->block, GPE_BLOCK_SELF);
+	wakes = s[0]->host->wakes;
+	u_read(net, 0, U32_MAX);
+	assert_true(s[0]->host->wakes > wakes);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, 5000), 0);
+	u_free(net);
+}
+
+static void gpe_credit_check__memory_is_bounded(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 i, k, sent = 0, limit = 200000;
+	long bufs;
+
+	(void)state;
+	open_three(net, limit);
+	net->node[2].hold = true;
+	/* All three send all they can for a while, small and large. */
+	for (k = 1; k < 1000; k++) {
+		for (i = 0; i < 3; i++)
+			sent += !u_send(net, s[i], k & 1 ? GPE_TOTAL : GPE_FIFO,
+					k % 7 ? 100 : 60000, k);
+		u_run(net, U_MS);
+	}
+	u_run(net, 1000 * U_MS);
+	bufs = gpe_shim_bufs;
+	assert_true(sent > 10);
+	assert_int_equal(u_unread(net, 2), sent);
+	/* Senders share half of the limit, and one large message
+	 * comes on top.
+	 */
+	assert_true(u_unread(net, 2) * 356 <= limit / 2 + 60256);
+	u_read(net, 2, U32_MAX);
+	u_run(net, 1000 * U_MS);
+	assert_true(gpe_shim_bufs < bufs);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_credit_check__joins_and_leaves_pass(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *more;
+	u32 i;
+
+	(void)state;
+	open_three(net, 100000);
+	for (i = 0; i < 3; i++)
+		net->node[i].hold = true;
+	for (i = 0; i < 3; i++)
+		fill(net, s[i], 1000, 1 + i * 10000);
+	more = u_join(net, 1, "g");
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(s[i]) == 4, 1000);
+	u_wait(net, more->attached, 1000);
+	u_leave(net, s[0]);
+	u_wait(net, u_members(s[1]) == 3 && u_members(s[2]) == 3, 1000);
+	u_wait(net, !s[0]->bound, 1000);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_credit_check__order_records_pass(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 i, n;
+
+	(void)state;
+	open_three(net, 100000);
+	/* The sequencer's members cannot send any more, but it still writes the
+	 * order.
+	 */
+	net->node[2].hold = true;
+	fill(net, s[0], 1000, 1);
+	assert_int_equal(s[0]->block, GPE_BLOCK_CREDIT);
+	for (i = 0; i < 5; i++)
+		assert_int_equal(u_send(net, s[1], GPE_TOTAL, 50, 1000 + i), 0);
+	for (n = 0; n < 3; n++)
+		u_wait(net, u_got(s[n], 1004), 1000);
+	u_check(net);
+	u_free(net);
+}
+
+/*
+ * All send messages of the largest size, and try again when they are woken. All
+ * messages get through.
+ */
+static void gpe_grant_give__large_messages_of_all_get_through(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 done[3] = { 0 }, seen[3], i;
+	u64 end;
+
+	(void)state;
+	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	for (i = 0; i < 3; i++)
+		seen[i] = U32_MAX;
+	end = net->now + 20000 * U_MS;
+	while (done[0] + done[1] + done[2] < 12) {
+		for (i = 0; i < 3; i++) {
+			if (done[i] == 4 || seen[i] == s[i]->host->wakes)
+				continue;
+			seen[i] = s[i]->host->wakes;
+			if (u_send(net, s[i], GPE_TOTAL, GPE_MSG_MAX - i,
+				   (i + 1) * 100 + done[i]))
+				continue;
+			done[i]++;
+			seen[i] = U32_MAX;
+		}
+		if (!u_turn(net, end))
+			fail_msg("stuck at %u, %u, %u", done[0], done[1],
+				 done[2]);
+	}
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_msgs(s[i]) == 12, 5000);
+	u_check(net);
+	u_free(net);
+}
+
+/* A sender asks for a large grant, and then sends a small message instead. */
+static void gpe_credit_idle__grant_not_used_is_given_back(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
+	u_run(net, 50 * U_MS);
+	u_push(net, s[1], GPE_FIFO, 10, 1);
+	/* The other senders wait until the grant is given back, at most. */
+	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2);
+	u_push(net, s[0], GPE_FIFO, GPE_MSG_MAX, 3);
+	u_wait(net, u_got(s[1], 2) && u_got(s[1], 3), 5000);
+	u_free(net);
+}
+
+/* Nothing large gets from node 1 to node 2. */
+static void hole(struct u_net *net, u32 from, u32 to,
+		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	if (from == 1 && to == 2 && buf->len > 500)
+		fate->copies = 0;
+}
+
+/*
+ * A member has left while its large message is still on the way to a slow
+ * reader.
+ */
+static void gpe_credit_sync__grant_of_a_member_that_left(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 i;
+
+	(void)state;
+	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	net->node[2].hold = true;
+	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1))
+		u_run(net, U_MS);
+	net->filter = hole;
+	u_leave(net, s[1]);
+	for (i = 0; i < 2000; i++) {
+		assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2),
+				 -EAGAIN);
+		u_run(net, U_MS);
+	}
+	net->filter = NULL;
+	u_wait(net, u_got(s[2], 1), 2000);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
+	u_read(net, 2, U32_MAX);
+	u_push(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2);
+	u_wait(net, u_got(s[2], 2), 2000);
+	u_free(net);
+}
+
+/*
+ * An epoch begins before all messages of the one before are delivered. One of them may
+ * have had the grant, so there is no other one until all are here. Simulator seed
+ * 58898: two large messages were unread at a time.
+ */
+static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_group *grp;
+	struct gpe_credit *cr;
+	struct gpe_stage *st;
+	struct gpe_run *run;
+
+	(void)state;
+	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	run = &net->node[2].engine->run;
+	grp = gpe_group_by_name(run, "g");
+	st = gpe_stage_now(run, grp);
+	cr = list_first_entry(&grp->credits, struct gpe_credit, list);
+	st->installed = false;
+	gpe_credit_sync(run, grp, true);
+	cr->their_want = GPE_MSG_MAX;
+	assert_null(gpe_grant_give(run, grp));
+	st->installed = true;
+	gpe_credit_installed(run, grp, st->change);
+	assert_int_equal(cr->grant, GPE_MSG_MAX);
+	/* Nothing is left to deliver, so nothing is waited for. */
+	gpe_credit_sync(run, grp, true);
+	cr->their_want = GPE_MSG_MAX;
+	assert_ptr_equal(gpe_grant_give(run, grp), cr);
+	u_free(net);
+}
+
+/*
+ * A sender waits for a message that is still to come from a member that has
+ * left. So its own reader is not the reason.
+ */
+static void gpe_credit_unread__message_is_still_to_come(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	u_leave(net, s[0]);
+	u_run(net, 100 * U_MS);
+	net->filter = hole;
+	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1))
+		u_run(net, U_MS);
+	u_run(net, 50 * U_MS);
+	assert_int_equal(u_send(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
+	assert_int_equal(s[2]->block, GPE_BLOCK_CREDIT);
+	u_leave(net, s[1]);
+	u_run(net, 50 * U_MS);
+	assert_int_equal(u_send(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
+	assert_int_equal(s[2]->block, GPE_BLOCK_CREDIT);
+	net->filter = NULL;
+	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2);
+	u_free(net);
+}
+
+static void no_records(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA)
+		fate->copies = 0;
+}
+
+/* Tries to send again, but only if the sender was woken. */
+static bool woken_send(struct u_net *net, u32 *seen)
+{
+	if (*seen == s[1]->host->wakes)
+		return false;
+	*seen = s[1]->host->wakes;
+	return !u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 9);
+}
+
+/*
+ * The sender needs the grant of its own node, which another node has. Meanwhile
+ * it sends a smaller message, and that is not delivered yet when the grant
+ * becomes free. Once it is, the sender must be woken.
+ */
+static void gpe_grant_back__wakes_the_next_sender(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 large = GPE_MSG_MAX + GPE_LIMIT_SLACK, i, seen = U32_MAX;
+
+	(void)state;
+	u_try_join(net, 0, "g", NULL, large, &s[0]);
+	u_try_join(net, 1, "g", NULL, 2 * large, &s[1]);
+	u_try_join(net, 2, "g", NULL, 2 * large, &s[2]);
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(s[i]) == 3, 2000);
+	net->node[1].hold = true;
+	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 1);
+	u_wait(net, u_unread(net, 1) == 1 && u_got(s[0], 1), 2000);
+	for (i = 0; i < 60; i++) {
+		assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 9),
+				 -EAGAIN);
+		u_run(net, U_MS);
+	}
+	net->filter = no_records;
+	assert_int_equal(u_send(net, s[1], GPE_TOTAL, 300000, 5), 0);
+	u_run(net, 30 * U_MS);
+	u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 9);
+	u_read(net, 1, 1);
+	for (i = 0; i < 80; i++) {
+		assert_false(woken_send(net, &seen));
+		u_run(net, U_MS);
+	}
+	net->filter = NULL;
+	for (i = 0; i < 500 && !woken_send(net, &seen); i++)
+		u_run(net, U_MS);
+	assert_true(i < 500);
+	u_free(net);
+}
+
+static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
+{
+	struct gpe_event ev = { .type = GPE_EV_LIMIT };
+
+	ev.limit.local_at = &sock->local;
+	ev.limit.limit = limit;
+	u_event(net, sock->node->index, &ev);
+}
+
+static void gpe_credit_limit__higher_one_wakes_senders(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 wakes, n, k;
+
+	(void)state;
+	open_three(net, 100000);
+	net->node[2].hold = true;
+	n = fill(net, s[0], 1000, 1);
+	wakes = s[0]->host->wakes;
+	set_limit(net, s[2], 400000);
+	u_wait(net, s[0]->host->wakes > wakes, 1000);
+	k = fill(net, s[0], 1000, 10000);
+	assert_true(k > 2 * n);
+	u_free(net);
+}
+
+static void gpe_credit_limit__of_a_member_that_left(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *tight;
+	u32 with, without;
+
+	(void)state;
+	open_three(net, 1000000);
+	u_try_join(net, 2, "g", NULL, 30000, &tight);
+	u_wait(net, u_members(s[0]) == 4 && tight->attached, 2000);
+	/* Room that was granted before the new member came is not taken back,
+	 * so use it up.
+	 */
+	for (with = 0; with < 200; with++)
+		u_push(net, s[0], GPE_FIFO, 1000, 100000 + with);
+	net->node[2].hold = true;
+	with = fill(net, s[0], 1000, 200000);
+	u_leave(net, tight);
+	u_wait(net, !tight->bound, 2000);
+	u_read(net, 2, U32_MAX);
+	u_run(net, 1000 * U_MS);
+	without = fill(net, s[0], 1000, 300000);
+	assert_true(with < 10 && without > 50);
+	u_free(net);
+}
+
+static void no_credit(struct u_net *net, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)from;
+	(void)to;
+	if (buf->data[3] == GPE_PK_CREDIT && u_random(net, 100) < 70)
+		fate->copies = 0;
+}
+
+static void gpe_credit_told__lost_packets_are_asked_for(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 i;
+
+	(void)state;
+	open_three(net, 50000);
+	net->filter = no_credit;
+	for (i = 0; i < 200; i++)
+		u_push(net, s[i % 3], GPE_TOTAL, 1000, i + 1);
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_msgs(s[i]) == 200, 5000);
+	u_check(net);
+	u_free(net);
+}
+
+/* One stopped reader holds up so many groups that they take turns: all are told of. */
+static void gpe_credit_slow__many_groups(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_group_info info;
+	struct u_sock *s[GPE_CREDIT_SLOW_MOST + 20], *r;
+	u32 i, k, known = 0;
+	char name[16];
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(s); i++) {
+		snprintf(name, sizeof(name), "g%u", i);
+		u_try_join(net, 0, name, NULL, 100000, &s[i]);
+		u_try_join(net, 1, name, NULL, 100000, &r);
+		u_try_join(net, 2, name, NULL, 100000, &r);
+	}
+	u_run(net, 2000 * U_MS);
+	net->node[2].hold = true;
+	for (i = 0; i < ARRAY_SIZE(s); i++)
+		for (k = 0; k < 2000 && !u_send(net, s[i], GPE_FIFO, 1000, k); k++)
+			u_run(net, U_MS / 10);
+	for (k = 0; k < 50; k++) {
+		for (i = 0; i < ARRAY_SIZE(s); i++)
+			u_send(net, s[i], GPE_FIFO, 1000, 1);
+		u_run(net, 100 * U_MS);
+	}
+	for (i = 0; i < ARRAY_SIZE(s); i++) {
+		snprintf(name, sizeof(name), "g%u", i);
+		assert_int_equal(gpe_group_find(net->node[1].engine, name, &info),
+				 0);
+		known += info.slow == 3;
+	}
+	assert_int_equal(known, ARRAY_SIZE(s));
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_credit_decode__round_trip),
+		cmocka_unit_test(gpe_credit_decode__malformed),
+		cmocka_unit_test(
+			gpe_credit_check__slow_reader_blocks_and_wakes),
+		cmocka_unit_test(gpe_credit_slow__all_nodes_know),
+		cmocka_unit_test(gpe_credit_check__own_reader_is_told_apart),
+		cmocka_unit_test(gpe_credit_check__memory_is_bounded),
+		cmocka_unit_test(gpe_credit_check__joins_and_leaves_pass),
+		cmocka_unit_test(gpe_credit_check__order_records_pass),
+		cmocka_unit_test(
+			gpe_grant_give__large_messages_of_all_get_through),
+		cmocka_unit_test(gpe_credit_idle__grant_not_used_is_given_back),
+		cmocka_unit_test(gpe_credit_sync__grant_of_a_member_that_left),
+		cmocka_unit_test(gpe_credit_sync__grant_of_the_epoch_before),
+		cmocka_unit_test(gpe_credit_unread__message_is_still_to_come),
+		cmocka_unit_test(gpe_grant_back__wakes_the_next_sender),
+		cmocka_unit_test(gpe_credit_limit__higher_one_wakes_senders),
+		cmocka_unit_test(gpe_credit_limit__of_a_member_that_left),
+		cmocka_unit_test(gpe_credit_told__lost_packets_are_asked_for),
+		cmocka_unit_test(gpe_credit_slow__many_groups),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

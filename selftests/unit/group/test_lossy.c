@@ -1,0 +1,316 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Best effort: messages of level GPE_LOSSY. */
+#include "lib/cluster.h"
+
+#define LOSSY GPE_WIRE_HDR	/* where the body begins */
+
+static struct gpe_shim_buf *kept;
+
+/* Fates by the message's number, from node 0 to 1; the first one is kept. */
+static void some(struct u_net *net, u32 from, u32 to,
+		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	u64 nr;
+
+	if (buf->data[3] != GPE_PK_LOSSY || from || to != 1)
+		return;
+	if (!kept) {
+		kept = (struct gpe_shim_buf *)buf;
+		gpe_buf_get(kept);
+	}
+	nr = get_unaligned_be64(buf->data + LOSSY + 24);
+	if (nr == 3 || nr == 4)
+		fate->copies = 0;
+	if (nr == 6)
+		fate->copies = 2;
+	if (nr == 7)
+		fate->delay_ns = 5 * U_MS;
+	(void)net;
+}
+
+static void forget(void)
+{
+	gpe_buf_put(kept);
+	kept = NULL;
+}
+
+static void gpe_lossy_deliver__says_what_is_missing(void **state)
+{
+	static const struct {
+		u64 tag;
+		u32 lost;
+	} want[] = { { 1, 0 }, { 2, 0 }, { 5, 2 }, { 6, 0 }, { 8, 1 }, { 9, 0 } };
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	u32 i;
+
+	(void)state;
+	u_wait(net, u_members(a) == 2, 1000);
+	net->filter = some;
+	for (i = 1; i <= 9; i++) {
+		assert_int_equal(u_send(net, a, GPE_LOSSY, 20, i), 0);
+		u_run(net, U_MS);
+	}
+	u_run(net, 20 * U_MS);
+	assert_int_equal(u_msgs(a), 9);
+	assert_int_equal(u_msgs(b), ARRAY_SIZE(want));
+	for (i = 0; i < ARRAY_SIZE(want); i++) {
+		const struct u_rec *r = u_msg(b, i);
+
+		assert_int_equal(r->tag, want[i].tag);
+		assert_int_equal(r->lost, want[i].lost);
+		assert_int_equal(r->level, GPE_LOSSY);
+		assert_int_equal(r->position, 0);
+	}
+	assert_int_equal(u_count(net, 1, GPE_CNT_MSG_LOST), 3);
+	forget();
+	u_check(net);
+	u_free(net);
+}
+
+/* It waits for no reader, and nobody gets it in a later view. */
+static void gpe_lossy_stage__only_in_its_view(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct u_sock *c;
+	u32 i;
+
+	(void)state;
+	u_wait(net, u_members(a) == 2, 1000);
+	net->filter = some;
+	net->node[1].hold = true;
+	for (i = 0; i < 3000; i++)
+		assert_int_equal(u_send(net, a, GPE_LOSSY, 1000, i), 0);
+	net->node[1].hold = false;
+	u_wait(net, u_msgs(b) == 2997, 1000);
+	c = u_member(net, 0, "g");
+	u_wait(net, u_members(b) == 3, 1000);
+	u_inject(net, 1, 0, kept->data, kept->len);
+	u_run(net, U_MS);
+	assert_int_equal(u_msgs(b), 2997);
+	assert_int_equal(u_msgs(c), 0);
+	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_PLACE), 1);
+	/* In the new view it counts from 1 again. */
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 0, 0), 0);
+	u_wait(net, u_msgs(b) == 2998, 1000);
+	assert_int_equal(u_msg(b, 2997)->lost, 0);
+	forget();
+	u_free(net);
+}
+
+static int send_one(struct u_net *net, struct u_sock *s, struct u_sock *to, u64 tag)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+
+	ev.submit.local_at = &s->local;
+	ev.submit.level = GPE_LOSSY;
+	ev.submit.len = 8;
+	ev.submit.to_one = true;
+	ev.submit.dst = u_addr(to);
+	ev.submit.buf = gpe_shim_buf_new(8);
+	put_unaligned_be64(tag, ((struct gpe_shim_buf *)ev.submit.buf)->data);
+	u_event(net, s->node->index, &ev);
+	gpe_buf_put(ev.submit.buf);
+	return ev.submit.ret;
+}
+
+/* Also from and to a client, whose node gets none that are to all. */
+static void gpe_lossy_submit__to_one(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct u_sock *c = u_connect(net, 2, "g");
+
+	(void)state;
+	u_wait(net, u_members(a) == 2 && c->attached, 1000);
+	u_run(net, 10 * U_MS);
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 1), 0);
+	assert_int_equal(send_one(net, a, b, 2), 0);
+	assert_int_equal(send_one(net, a, c, 3), 0);
+	assert_int_equal(send_one(net, a, a, 4), 0);
+	assert_int_equal(u_send(net, c, GPE_LOSSY, 20, 5), 0);
+	u_run(net, 10 * U_MS);
+	assert_int_equal(u_msgs(a), 3);
+	assert_int_equal(u_msgs(b), 3);
+	assert_int_equal(u_msgs(c), 1);
+	assert_true(u_got(a, 1) && u_got(a, 4) && u_got(a, 5));
+	assert_true(u_got(b, 1) && u_got(b, 2) && u_got(b, 5));
+	assert_true(u_got(c, 3));
+	u_free(net);
+}
+
+/* Node 1 learns of no new view; best-effort messages to node 2 take long. */
+static void behind(struct u_net *net, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (buf->data[3] == GPE_PK_DATA && !from && to == 1)
+		fate->copies = 0;
+	if (buf->data[3] == GPE_PK_LOSSY && to == 2)
+		fate->delay_ns = 500 * U_MS;
+	(void)net;
+}
+
+/*
+ * Node 1 is still in the old view, and node 2 knows only the new one. With one
+ * view for both copies, one of the two members would get nothing.
+ */
+static void gpe_some_lossy__a_view_for_each_copy(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct u_net *net = u_cluster(3);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_addr to[2];
+	struct u_sock *c;
+
+	(void)state;
+	u_wait(net, u_members(a) == 2 && u_members(b) == 2, 1000);
+	net->filter = behind;
+	c = u_join(net, 2, "g");
+	u_run(net, 20 * U_MS);
+	to[0] = u_addr(b);
+	to[1] = u_addr(c);
+	ev.submit.local_at = &a->local;
+	ev.submit.level = GPE_LOSSY;
+	ev.submit.some = to;
+	ev.submit.n_some = 2;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	u_wait(net, u_msgs(b) == 1, 100);
+	assert_int_equal(u_members(b), 2);
+	net->filter = NULL;
+	u_wait(net, u_msgs(c) == 1, 1000);
+	assert_int_equal(ev.submit.vid.seq, u_last_view(c)->vid.seq);
+	u_free(net);
+}
+
+static void gpe_lossy_submit__refusals(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g");
+
+	(void)state;
+	assert_int_equal(u_send(net, a, GPE_LOSSY, GPE_LOSSY_MAX, 1), 0);
+	assert_int_equal(u_send(net, a, GPE_LOSSY, GPE_LOSSY_MAX + 1, 2),
+			 -EMSGSIZE);
+	ev.submit.local_at = &a->local;
+	ev.submit.level = GPE_LOSSY;
+	/* Only in the view that it demands. */
+	ev.submit.demand = true;
+	ev.submit.vid = u_last_view(a)->vid;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	ev.submit.vid.seq--;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, -ESTALE);
+	ev.submit.demand = false;
+	ev.submit.talk = GPE_TALK_ASK;
+	ev.submit.number = 1;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, -EOPNOTSUPP);
+	u_free(net);
+}
+
+/* Sockets that expect all messages join no group in which any may be missing. */
+static void gpe_props_match__lossy(void **state)
+{
+	struct gpe_props lossy = { .order = GPE_LOSSY, .orders = BIT(GPE_LOSSY) };
+	struct gpe_props none = { 0 };
+	struct u_net *net = u_new(1);
+	struct u_sock *s;
+
+	(void)state;
+	u_start_alone(net, 0);
+	lossy.perm.mode = GPE_MODES;
+	assert_int_equal(u_try_join(net, 0, "g", &lossy, 1 << 21, &s), 0);
+	u_wait(net, s->attached, 1000);
+	assert_int_equal(u_try_join(net, 0, "g", &none, 1 << 21, &s), 0);
+	u_wait(net, !s->bound, 1000);
+	assert_int_equal(s->error, -EPROTOTYPE);
+	assert_int_equal(u_try_join(net, 0, "g", &lossy, 1 << 21, &s), 0);
+	u_wait(net, s->attached, 1000);
+	u_free(net);
+}
+
+/* Each byte of the head is checked. */
+static void gpe_decode_lossy__malformed(void **state)
+{
+	static const struct {
+		u32 at, n;
+	} bad[] = { { 0, 8 }, { 8, 8 }, { 24, 8 }, { 40, 4 } };
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	u8 p[2000];
+	u32 i;
+
+	(void)state;
+	u_wait(net, u_members(a) == 2, 1000);
+	net->filter = some;
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 1), 0);
+	u_wait(net, u_msgs(b) == 1, 1000);
+	for (i = 0; i < ARRAY_SIZE(bad); i++) {
+		memcpy(p, kept->data, kept->len);
+		memset(p + LOSSY + bad[i].at, 0, bad[i].n);
+		u_inject(net, 1, 0, p, kept->len);
+	}
+	memcpy(p, kept->data, kept->len);
+	memset(p + LOSSY + 32, 0xff, 8);		/* Lamport's clock */
+	u_inject(net, 1, 0, p, kept->len);
+	memcpy(p, kept->data, kept->len);
+	p[LOSSY + 48] = 0x80;				/* flags */
+	u_inject(net, 1, 0, p, kept->len);
+	memcpy(p, kept->data, kept->len);
+	p[LOSSY + 51] = 1;
+	u_inject(net, 1, 0, p, kept->len);
+	memcpy(p, kept->data, kept->len);
+	u_inject(net, 1, 0, p, LOSSY + GPE_LOSSY_LEN + GPE_LOSSY_MAX + 1);
+	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_MALFORMED), 8);
+	p[5]--;						/* bytes of the head */
+	u_inject(net, 1, 0, p, kept->len);
+	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_SHORT), 1);
+	assert_int_equal(u_msgs(b), 1);
+	forget();
+	u_free(net);
+}
+
+/* Without memory a message is lost, and no more than that. */
+static void gpe_lossy_msg__no_memory(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	u32 i;
+
+	(void)state;
+	u_wait(net, u_members(a) == 2, 1000);
+	net->node[0].fail_in = 1;
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 1), -ENOMEM);
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 2), 0);
+	u_wait(net, u_got(b, 2), 1000);
+	for (i = 0; i < 1000; i++) {
+		net->node[1].short_from = net->now;
+		net->node[1].short_to = net->now + U_MS;
+		net->node[1].short_cells = true;
+		assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 3 + i), 0);
+	}
+	u_run(net, 5 * U_MS);
+	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 2000), 0);
+	u_wait(net, u_got(b, 2000), 1000);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_lossy_deliver__says_what_is_missing),
+		cmocka_unit_test(gpe_lossy_stage__only_in_its_view),
+		cmocka_unit_test(gpe_lossy_submit__to_one),
+		cmocka_unit_test(gpe_some_lossy__a_view_for_each_copy),
+		cmocka_unit_test(gpe_lossy_submit__refusals),
+		cmocka_unit_test(gpe_props_match__lossy),
+		cmocka_unit_test(gpe_decode_lossy__malformed),
+		cmocka_unit_test(gpe_lossy_msg__no_memory),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

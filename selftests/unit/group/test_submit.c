@@ -1,0 +1,496 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Every answer that a send can get. */
+#include "lib/cluster.h"
+#include "group/copy.h"
+
+static struct u_sock *a, *b;
+
+static struct u_net *pair(const struct gpe_props *props)
+{
+	struct u_net *net = u_cluster(2);
+
+	u_try_join(net, 0, "g", props, 0, &a);
+	u_wait(net, a->attached, 1000);
+	b = u_member(net, 1, "g");
+	u_wait(net, u_members(a) == 2, 1000);
+	u_run(net, 100 * U_MS);
+	return net;
+}
+
+static void gpe_submit_check__sizes(void **state)
+{
+	struct gpe_props props = { .msg_max = 5000 };
+	struct u_net *net = pair(&props);
+
+	(void)state;
+	assert_int_equal(u_send(net, a, GPE_FIFO, 5001, 1), -EMSGSIZE);
+	assert_int_equal(u_send(net, a, GPE_FIFO, 5000, 1), 0);
+	assert_int_equal(u_send(net, a, GPE_FIFO, 0, 2), 0);
+	u_wait(net, u_msgs(b) == 2, 1000);
+	u_free(net);
+	net = pair(NULL);
+	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX + 1, 1),
+			 -EMSGSIZE);
+	u_push(net, a, GPE_FIFO, GPE_MSG_MAX, 1);
+	u_free(net);
+}
+
+static void gpe_submit_check__levels(void **state)
+{
+	struct gpe_props props = { .orders = 1 << GPE_TOTAL };
+	struct u_net *net = pair(&props);
+	u32 level;
+
+	(void)state;
+	for (level = GPE_NONE; level <= GPE_SAFE; level++)
+		assert_int_equal(u_send(net, a, level, 1, 1),
+				 level == GPE_TOTAL ? 0 : -EINVAL);
+	u_free(net);
+	net = pair(NULL);
+	for (level = GPE_NONE; level <= GPE_SAFE; level++)
+		assert_int_equal(u_send(net, a, level, 1, level), 0);
+	assert_int_equal(u_send(net, a, GPE_GROUPS_OWN + 1, 1, 1), -EINVAL);
+	assert_int_equal(u_send(net, a, 255, 1, 1), -EINVAL);
+	u_wait(net, u_msgs(b) == 5, 1000);
+	u_free(net);
+}
+
+static void gpe_submit_check__view_demanded(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct gpe_vid now = u_last_view(a)->vid, old = now;
+	struct u_sock *c;
+
+	(void)state;
+	old.seq--;
+	assert_int_equal(u_send_in(net, a, &old), -ESTALE);
+	assert_int_equal(u_send_in(net, a, &now), 0);
+	assert_int_equal(gpe_vid_cmp(&a->vid, &now), 0);
+	c = u_member(net, 1, "g");
+	u_wait(net, u_members(a) == 3, 1000);
+	assert_int_equal(u_send_in(net, a, &now), -ESTALE);
+	now = u_last_view(c)->vid;
+	assert_int_equal(u_send_in(net, a, &now), 0);
+	u_free(net);
+}
+
+static void gpe_submit_dst__to_one(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct gpe_addr to = u_addr(b);
+	u32 i;
+
+	(void)state;
+	assert_int_equal(u_send_to(net, a, &to, 3000, 1), 0);
+	u_wait(net, u_got(b, 1), 1000);
+	assert_int_equal(u_msg(b, 0)->position, 0);
+	assert_false(u_got(a, 1));
+	/* A message to a member of the same node, which is the
+	 * sender itself.
+	 */
+	assert_int_equal(u_send_to(net, b, &to, 10, 2), 0);
+	u_wait(net, u_got(b, 2), 1000);
+	to.port += 100;
+	assert_int_equal(u_send_to(net, a, &to, 10, 3), -EHOSTUNREACH);
+	to = u_addr(b);
+	to.inc++;
+	assert_int_equal(u_send_to(net, a, &to, 10, 3), -EHOSTUNREACH);
+	to = u_addr(b);
+	to.node = 77;
+	assert_int_equal(u_send_to(net, a, &to, 10, 3), -EHOSTUNREACH);
+	/* A reader that stands still holds back the members that send to it. */
+	to = u_addr(b);
+	net->node[1].hold = true;
+	for (i = 0; i < 10000; i++) {
+		if (u_send_to(net, a, &to, 1000, 100 + i))
+			break;
+		u_run(net, U_MS);
+	}
+	assert_int_equal(a->block, GPE_BLOCK_CREDIT);
+	u_read(net, 1, U32_MAX);
+	u_wait(net, !u_send_to(net, a, &to, 1000, 100 + i), 1000);
+	u_check(net);
+	u_free(net);
+}
+
+/* Three receivers, two of them on the same node, and a client. */
+static struct u_sock *c, *d, *client;
+
+static struct u_net *crowd(struct gpe_addr *to)
+{
+	struct u_net *net = u_cluster(3);
+
+	a = u_member(net, 0, "g");
+	b = u_member(net, 1, "g");
+	c = u_member(net, 1, "g");
+	d = u_member(net, 0, "g");
+	client = u_connect(net, 2, "g");
+	u_wait(net, u_members(a) == 4 && client->attached, 2000);
+	u_run(net, 100 * U_MS);
+	to[0] = u_addr(b);
+	to[1] = u_addr(c);
+	to[2] = u_addr(d);
+	to[3] = u_addr(client);
+	return net;
+}
+
+/* Sends to @n members, and waits to be woken as often as it is refused. */
+static void push_some(struct u_net *net, const struct gpe_addr *to, u32 n,
+		      u32 len, u64 tag)
+{
+	u32 wakes = a->host->wakes;
+	int ret;
+
+	while ((ret = u_send_some(net, a, to, n, GPE_FIFO, len, tag))) {
+		assert_int_equal(ret, -EAGAIN);
+		u_wait(net, a->host->wakes != wakes, 2000);
+		wakes = a->host->wakes;
+	}
+}
+
+static void gpe_submit_some__reaches_only_these(void **state)
+{
+	struct gpe_addr to[4], more[4];
+	struct u_net *net = crowd(to);
+	u32 level, i;
+
+	(void)state;
+	for (level = GPE_NONE; level <= GPE_SAFE; level++)
+		assert_int_equal(u_send_some(net, a, to, 4, level, 900,
+					     level + 1), 0);
+	/* This one may overtake the others, so it has no tag. */
+	assert_int_equal(u_send_some(net, a, to, 4, GPE_LOSSY, 900, U64_MAX), 0);
+	/* In order with those to one of them. */
+	assert_int_equal(u_send_to(net, a, &to[1], 10, 7), 0);
+	assert_int_equal(u_send_some(net, a, &to[1], 2, GPE_FIFO, 0, 8), 0);
+	assert_int_equal(u_send_some(net, a, to, 1, GPE_TOTAL, 5000, 9), 0);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_msgs(a), 0);
+	assert_int_equal(u_msgs(b), 7);
+	assert_int_equal(u_msgs(c), 8);
+	assert_int_equal(u_msgs(d), 7);
+	assert_int_equal(u_msgs(client), 6);
+	assert_true(u_got(c, 7) && !u_got(b, 7) && u_got(b, 9) && !u_got(c, 9));
+	assert_int_equal(u_msg(c, 7)->len, 0);
+	assert_int_equal(u_msg(c, 7)->position, 0);
+	/* One of them is no member: nobody gets it. */
+	for (i = 0; i < 4; i++) {
+		memcpy(more, to, sizeof(to));
+		more[i].port += 100;
+		assert_int_equal(u_send_some(net, a, more, 4, GPE_FIFO, 8, 10),
+				 -EHOSTUNREACH);
+		assert_int_equal(u_send_some(net, a, more, 4, GPE_LOSSY, 8, 10),
+				 -EHOSTUNREACH);
+	}
+	assert_int_equal(u_send_some(net, a, to, 4, GPE_LOSSY,
+				     GPE_LOSSY_MAX + 1, 10), -EMSGSIZE);
+	/* Too much for one node; but not if each has one of them. */
+	assert_int_equal(u_send_some(net, a, to, 2, GPE_FIFO,
+				     GPE_MSG_MAX / 2 + 1, 10), -EMSGSIZE);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_msgs(b) + u_msgs(c) + u_msgs(d) + u_msgs(client), 28);
+	push_some(net, to + 1, 2, GPE_MSG_MAX, 11);
+	u_wait(net, u_got(c, 11) && u_got(d, 11), 2000);
+	push_some(net, to, 2, GPE_MSG_MAX / 2, 12);
+	u_wait(net, u_got(b, 12) && u_got(c, 12), 2000);
+	u_check(net);
+	u_free(net);
+}
+
+/* As long as one receiver has no room, none gets the message. */
+static void gpe_submit_some__all_or_none(void **state)
+{
+	struct gpe_addr to[4];
+	struct u_net *net = crowd(to);
+	int ret = 0;
+	u32 i;
+
+	(void)state;
+	net->node[1].hold = true;
+	for (i = 0; i < 10000 && !ret; i++) {
+		ret = u_send_some(net, a, to, 4, GPE_FIFO, 1000, 1 + i);
+		u_run(net, U_MS);
+	}
+	assert_int_equal(ret, -EAGAIN);
+	assert_int_equal(a->block, GPE_BLOCK_CREDIT);
+	assert_true(i > 10);
+	assert_int_equal(u_msgs(d), i - 1);
+	assert_int_equal(u_msgs(client), i - 1);
+	u_read(net, 1, U32_MAX);
+	net->node[1].hold = false;
+	push_some(net, to, 4, 1000, 1 + i);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_msgs(b), i);
+	assert_int_equal(u_msgs(c), i);
+	assert_int_equal(u_msgs(d), i);
+	/* A client needs no credit, but the window to its node fills up. */
+	u_link(net, 0, 2, false);
+	for (ret = 0; !ret; i++) {
+		ret = u_send_some(net, a, to + 2, 2, GPE_FIFO, 10000, 2 + i);
+		u_run(net, U_MS / 10);
+	}
+	assert_int_equal(ret, -EAGAIN);
+	assert_int_equal(a->block, GPE_BLOCK_WINDOW);
+	assert_int_equal(u_msgs(d), i - 1);
+	u_link(net, 0, 2, true);
+	u_wait(net, u_msgs(client) == i - 1, 2000);
+	u_check(net);
+	u_free(net);
+}
+
+/* The reserve lacks a cell for the last copy. */
+static void gpe_submit_some__no_cell(void **state)
+{
+	struct gpe_addr to[4];
+	struct u_net *net = crowd(to);
+	struct u_node *n = &net->node[0];
+	u32 taken = 0, i;
+	int ret = 0;
+
+	(void)state;
+	u_link(net, 0, 1, false);
+	n->short_to = U64_MAX;
+	n->short_cells = true;
+	for (i = 0; i < 1000 && !ret; i++) {
+		ret = u_send_some(net, a, to, 3, GPE_FIFO, 100, i + 1);
+		taken += !ret;
+	}
+	assert_int_equal(ret, -ENOMEM);
+	assert_true(taken > 5);
+	n->short_to = 0;
+	u_link(net, 0, 1, true);
+	u_wait(net, u_msgs(b) == taken && u_msgs(c) == taken, 2000);
+	assert_int_equal(u_msgs(d), taken);
+	u_check(net);
+	u_free(net);
+}
+
+static u32 questions(const struct u_sock *s)
+{
+	u32 i, n = 0;
+
+	for (i = 0; i < u_msgs(s); i++)
+		n += u_msg(s, i)->talk == GPE_TALK_ASK &&
+		     u_msg(s, i)->number == 7;
+	return n;
+}
+
+/* A member that does not read gets less: the others have more room. */
+static void gpe_submit_any__most_room(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct u_sock *c;
+	u64 tag;
+	u32 i;
+
+	(void)state;
+	c = u_member(net, 0, "g");
+	u_wait(net, u_members(a) == 3, 1000);
+	assert_int_equal(u_ask(net, a, false, 7, 10, 1000), 0);
+	assert_int_equal(a->asked, 3);
+	u_wait(net, questions(a) && questions(b) && questions(c), 1000);
+	for (i = 0; i < 10; i++)
+		assert_int_equal(u_ask(net, a, true, 7, 20000, 2000 + i), 0);
+	assert_int_equal(a->asked, 0);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(questions(b) + questions(c), 12);
+	net->node[1].hold = true;
+	for (i = 0; i < 40; i++) {
+		assert_int_equal(u_ask(net, a, true, 7, 20000, i + 1), 0);
+		u_run(net, 20 * U_MS);
+	}
+	assert_int_equal(questions(a), 1);
+	assert_true(questions(c) > 30);
+	/* The same the other way round. */
+	u_read(net, 1, U32_MAX);
+	net->node[1].hold = false;
+	net->node[0].hold = true;
+	i = questions(b);
+	for (tag = 100; tag < 120; tag++) {
+		assert_int_equal(u_ask(net, a, true, 7, 20000, tag), 0);
+		u_run(net, 20 * U_MS);
+	}
+	assert_true(questions(b) > i + 10);
+	u_read(net, 0, U32_MAX);
+	net->node[0].hold = false;
+	u_leave(net, c);
+	u_wait(net, u_members(a) == 2, 1000);
+	/* More than fits into one datagram. */
+	assert_int_equal(u_ask(net, a, true, 7, 50000, 200), 0);
+	u_wait(net, u_got(b, 200), 1000);
+	u_leave(net, b);
+	u_wait(net, u_members(a) == 1, 1000);
+	assert_int_equal(u_ask(net, a, true, 7, 1, 201), -EHOSTUNREACH);
+	u_free(net);
+}
+
+/* Nodes that were in the group earlier have granted more. That earns them no more. */
+static void gpe_submit_any__members_take_turns(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3], *client;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	client = u_connect(net, 0, "g");
+	u_run(net, 100 * U_MS);
+	for (i = 0; i < 3000; i++) {
+		assert_int_equal(u_ask(net, client, true, 7, 8, i + 1), 0);
+		u_run(net, U_MS);
+	}
+	for (i = 0; i < 3; i++)
+		assert_int_equal(questions(s[i]), 1000);
+	u_free(net);
+}
+
+/* No member has plenty of room for such messages, so the one with the most gets them. */
+static void gpe_submit_any__room_is_short(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *s[3];
+	struct gpe_addr slow;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	u_run(net, 100 * U_MS);
+	net->node[2].hold = true;
+	slow = u_addr(s[2]);
+	assert_int_equal(u_send_to(net, s[0], &slow, 150000, 100), 0);
+	for (i = 0; i < 6; i++) {
+		u_run(net, 100 * U_MS);
+		assert_int_equal(u_ask(net, s[0], true, 7, 100000, i + 1), 0);
+	}
+	u_wait(net, questions(s[1]) == 6, 1000);
+	u_free(net);
+}
+
+static void gpe_submit_any__member_without_state_comes_last(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct u_sock *c = u_member(net, 0, "g");
+	struct gpe_addr near = u_addr(c);
+	struct gpe_group *grp;
+
+	(void)state;
+	u_wait(net, u_members(a) == 3, 1000);
+	grp = gpe_group_by_name(&net->node[0].engine->run, "g");
+	gpe_holder_get(gpe_copies_get(grp), &near);
+	assert_int_equal(u_ask(net, a, true, 7, 8, 1), 0);
+	assert_int_equal(u_ask(net, a, true, 7, 8, 2), 0);
+	u_wait(net, u_got(b, 1) && u_got(b, 2), 1000);
+	u_leave(net, b);
+	u_wait(net, u_members(a) == 2, 1000);
+	assert_int_equal(u_ask(net, a, true, 7, 8, 3), 0);
+	u_wait(net, u_got(c, 3), 1000);
+	u_free(net);
+}
+
+/*
+ * The receiver has left before the message comes. It is dropped, and nothing
+ * waits for it.
+ */
+static void gpe_take_one__receiver_has_left(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct u_sock *c = u_member(net, 1, "g");
+	struct gpe_addr to = u_addr(c);
+	u32 i;
+
+	(void)state;
+	u_wait(net, u_members(a) == 3, 1000);
+	for (i = 0; i < 200; i++) {
+		int ret = u_send_to(net, a, &to, 5000, i + 1);
+
+		assert_true(!ret || ret == -EHOSTUNREACH || ret == -EAGAIN);
+		if (i == 5)
+			u_leave(net, c);
+		u_run(net, U_MS / 10);
+	}
+	u_wait(net, !c->bound && u_members(a) == 2, 1000);
+	for (i = 0; i < 100; i++)
+		u_push(net, a, GPE_TOTAL, 5000, 1000 + i);
+	u_wait(net, u_got(b, 1099), 5000);
+	u_free(net);
+}
+
+static void gpe_submit_state__reasons_to_wait(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct u_sock *c = u_join(net, 1, "g");
+	u32 wakes = c->host->wakes;
+
+	(void)state;
+	assert_int_equal(u_send(net, c, GPE_FIFO, 1, 1), -EAGAIN);
+	assert_int_equal(c->block, GPE_BLOCK_JOINING);
+	u_wait(net, c->host->wakes > wakes, 1000);
+	assert_int_equal(u_send(net, c, GPE_FIFO, 8, 1), 0);
+	/* The node is wedged first, and then suspended, since it hears no
+	 * other.
+	 */
+	u_isolate(net, 1, true);
+	wakes = b->host->wakes;
+	u_wait(net, u_send(net, b, GPE_FIFO, 1, 1) == -EAGAIN, 5000);
+	u_wait(net, u_state_is(net, 1, GPE_ST_SUSPENDED), 5000);
+	assert_int_equal(u_send(net, b, GPE_FIFO, 1, 1), -EAGAIN);
+	assert_int_equal(b->block, GPE_BLOCK_SUSPENDED);
+	u_isolate(net, 1, false);
+	u_wait(net, b->host->wakes > wakes, 10000);
+	u_wait(net, !u_send(net, b, GPE_FIFO, 8, 100), 2000);
+	u_leave(net, b);
+	assert_int_equal(u_send(net, b, GPE_FIFO, 1, 2), -EPIPE);
+	u_wait(net, !b->bound, 1000);
+	assert_int_equal(u_send(net, b, GPE_FIFO, 1, 2), -EPIPE);
+	u_free(net);
+}
+
+/* There is no cell for the message, so it is refused. Later it can be sent. */
+static void gpe_submit_msg__no_cell(void **state)
+{
+	struct u_net *net = pair(NULL);
+	struct u_node *n = &net->node[0];
+	u32 taken = 0, i;
+	int ret = 0;
+
+	(void)state;
+	u_link(net, 0, 1, false);
+	n->short_to = U64_MAX;
+	n->short_cells = true;
+	for (i = 0; i < 1000 && !ret; i++) {
+		ret = u_send(net, a, GPE_FIFO, 100, i + 1);
+		taken += !ret;
+	}
+	assert_int_equal(ret, -ENOMEM);
+	assert_true(taken > 10);
+	n->short_to = 0;
+	u_link(net, 0, 1, true);
+	u_push(net, a, GPE_FIFO, 100, i + 1);
+	u_wait(net, u_msgs(b) == taken + 1, 2000);
+	u_check(net);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_submit_state__reasons_to_wait),
+		cmocka_unit_test(gpe_submit_check__sizes),
+		cmocka_unit_test(gpe_submit_check__levels),
+		cmocka_unit_test(gpe_submit_check__view_demanded),
+		cmocka_unit_test(gpe_submit_dst__to_one),
+		cmocka_unit_test(gpe_submit_some__reaches_only_these),
+		cmocka_unit_test(gpe_submit_some__all_or_none),
+		cmocka_unit_test(gpe_submit_some__no_cell),
+		cmocka_unit_test(gpe_submit_any__most_room),
+		cmocka_unit_test(gpe_submit_any__members_take_turns),
+		cmocka_unit_test(gpe_submit_any__room_is_short),
+		cmocka_unit_test(gpe_submit_any__member_without_state_comes_last),
+		cmocka_unit_test(gpe_take_one__receiver_has_left),
+		cmocka_unit_test(gpe_submit_msg__no_cell),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Unread messages: which senders they hold back, and for how long. */
+#include "lib/cluster.h"
+
+#define LIMIT (GPE_MSG_MAX + GPE_LIMIT_SLACK)
+
+/* Cost of what lies in the log of @s. */
+static u64 unread(const struct u_sock *s)
+{
+	struct gpe_msg_info info;
+	struct gpe_rec *rec;
+	u64 bytes = 0;
+	u32 port;
+
+	list_for_each_entry(rec, &s->host->log, link) {
+		if (rec->type != GPE_REC_MSG)
+			continue;
+		gpe_msg_info(rec, &info);
+		assert_int_equal(gpe_msg_len(rec, &port), info.len);
+		assert_int_equal(port, info.sender.port);
+		bytes += gpe_cost(info.len);
+	}
+	return bytes;
+}
+
+/* Sends until messages are refused for a while. */
+static void fill(struct u_net *net, struct u_sock *s, u32 len)
+{
+	u32 i;
+
+	for (i = 0; i < 30; i++) {
+		while (!u_send(net, s, GPE_FIFO, len, U64_MAX))
+			;
+		u_run(net, 10 * U_MS);
+	}
+}
+
+static void bearers(struct u_net *net, u32 count)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+
+	ev.bearers.count = count;
+	ev.bearers.wall_ns = 1700000000000000000ULL + net->now;
+	u_event(net, 0, &ev);
+	u_run(net, 10 * U_MS);
+}
+
+/*
+ * V13: the node starts afresh several times, and the members' queues stay as
+ * full as they were.
+ */
+static void gpe_unread_tie__fresh_start(void **state)
+{
+	static const u32 sizes[] = { 1000, 100000, 1000000 };
+	u32 i, k;
+
+	(void)state;
+	for (i = 0; i < ARRAY_SIZE(sizes); i++) {
+		struct u_net *net = u_new(1);
+		struct u_sock *s;
+		u64 once;
+
+		u_start_alone(net, 0);
+		s = u_member(net, 0, "g");
+		net->node[0].hold = true;
+		fill(net, s, sizes[i]);
+		once = unread(s);
+		assert_true(once > LIMIT / 4);
+		for (k = 0; k < 6; k++) {
+			bearers(net, 1);
+			bearers(net, 0);
+			fill(net, s, sizes[i]);
+		}
+		assert_true(unread(s) <= max(once, (u64)LIMIT / 2));
+		/* Once all is read, there is as much room as before. */
+		u_read(net, 0, U32_MAX);
+		fill(net, s, sizes[i]);
+		assert_true(unread(s) >= once);
+		net->node[0].hold = false;
+		u_free(net);
+	}
+}
+
+/* Each newcomer finds less room, and not the same share again. */
+static void gpe_credit_old__senders_that_come_and_go(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *slow = u_member(net, 0, "g"), *s;
+	u32 k;
+
+	(void)state;
+	net->node[0].hold = true;
+	for (k = 0; k < 8; k++) {
+		s = u_member(net, 1 + k % 2, "g");
+		fill(net, s, 1000);
+		u_leave(net, s);
+		u_wait(net, !s->bound, 2000);
+	}
+	assert_true(unread(slow) <= LIMIT / 2);
+	assert_true(unread(slow) > LIMIT / 4);
+	u_read(net, 0, U32_MAX);
+	s = u_member(net, 1, "g");
+	u_push(net, s, GPE_FIFO, GPE_MSG_MAX, 1);
+	u_free(net);
+}
+
+/* Records that hold back no sender any more are kept, and handed back later. */
+static void gpe_credit_kept__room_comes_back_once(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_event ev = { .type = GPE_EV_READ };
+	struct gpe_rec *recs[4096], *rec;
+	u64 once;
+
+	(void)state;
+	u_run(net, 100 * U_MS);
+	net->node[0].hold = true;
+	fill(net, b, 1000);
+	once = unread(a);
+	ev.read.recs = recs;
+	list_for_each_entry(rec, &a->host->log, link) {
+		assert_true(rec->owed || rec->type != GPE_REC_MSG);
+		recs[ev.read.n++] = rec;
+	}
+	u_event(net, 0, &ev);
+	list_for_each_entry(rec, &a->host->log, link)
+		assert_false(rec->owed);
+	fill(net, b, 1000);
+	assert_true(unread(a) > 2 * once - 3000);
+	assert_true(unread(a) < 2 * once + 3000);
+	u_read(net, 0, U32_MAX);
+	fill(net, b, 1000);
+	assert_true(unread(a) < once + 3000);
+	u_free(net);
+}
+
+/* The same bytes as u_send() sends with tag 1. */
+static struct gpe_shim_buf *content(u32 len)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
+	u32 i;
+
+	for (i = 0; i < len; i++)
+		buf->data[i] = i < 8 ? i == 7 : 31 + i * 7;
+	return buf;
+}
+
+/* Sends as a host does that keeps the sender's own copies apart. */
+static int submit_own(struct u_net *net, struct u_sock *s, u8 level,
+		      struct gpe_shim_buf *buf, u32 spare)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+
+	ev.submit.local_at = &s->local;
+	ev.submit.buf = buf;
+	ev.submit.len = buf->len;
+	ev.submit.level = level;
+	ev.submit.own = true;
+	ev.submit.spare = spare;
+	u_event(net, s->node->index, &ev);
+	s->block = ev.submit.block;
+	return ev.submit.ret;
+}
+
+static int send_own_at(struct u_net *net, struct u_sock *s, u8 level, u32 len,
+		       u32 spare)
+{
+	struct gpe_shim_buf *buf = content(len);
+	int ret = submit_own(net, s, level, buf, spare);
+
+	gpe_buf_put(buf);
+	return ret;
+}
+
+static int send_own(struct u_net *net, struct u_sock *s, u32 len, u32 spare)
+{
+	return send_own_at(net, s, GPE_FIFO, len, spare);
+}
+
+/* Tries again until the message is accepted. */
+static void push_own(struct u_net *net, struct u_sock *s, u32 len, u32 spare)
+{
+	struct gpe_shim_buf *buf = content(len);
+	u64 end = net->now + 1000 * U_MS;
+
+	while (submit_own(net, s, GPE_FIFO, buf, spare))
+		assert_true(u_turn(net, end));
+	gpe_buf_put(buf);
+}
+
+static void gpe_credit_apart__own_copies_need_no_room(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b;
+	u32 i;
+
+	(void)state;
+	u_member(net, 1, "g");
+	u_run(net, 100 * U_MS);
+	net->node[0].hold = true;
+	for (i = 0; i < 1000; i++) {
+		push_own(net, a, i % 50 ? 1000 : GPE_MSG_MAX, 0);
+		assert_false(list_last_entry(&a->host->log, struct gpe_rec,
+					     link)->owed);
+	}
+	assert_true(unread(a) > 10 * LIMIT);
+	/* Another member of the same node does need room. */
+	b = u_member(net, 0, "g");
+	u_run(net, 100 * U_MS);
+	for (i = 0; !send_own(net, b, 1000, 0); i++)
+		u_run(net, U_MS);
+	assert_in_range(i, 10, LIMIT / 2 / 1256);
+	assert_int_equal(b->block, GPE_BLOCK_SELF);
+	/* The host has found that only the sender itself has not read. */
+	assert_int_equal(send_own(net, b, 1000, LIMIT / 2), -EAGAIN);
+	assert_int_equal(send_own(net, b, 1000, LIMIT), 0);
+	assert_int_equal(send_own(net, b, GPE_MSG_MAX, LIMIT / 2), -EAGAIN);
+	push_own(net, b, GPE_MSG_MAX, LIMIT);
+	u_free(net);
+}
+
+/*
+ * Node 1 has two members. The second one sends until it is refused, and has
+ * read all; the first one reads nothing.
+ */
+static struct u_net *one_has_read(struct u_sock **a, struct u_sock **b)
+{
+	struct u_net *net = u_cluster(2);
+
+	*a = u_member(net, 0, "g");
+	u_member(net, 1, "g");
+	*b = u_member(net, 1, "g");
+	u_run(net, 100 * U_MS);
+	net->node[1].hold = true;
+	while (!send_own(net, *b, 1000, 0))
+		u_run(net, U_MS);
+	return net;
+}
+
+static void gpe_credit_apart__one_large_message_at_a_time(void **state)
+{
+	struct u_sock *a, *b;
+	struct u_net *net = one_has_read(&a, &b);
+
+	(void)state;
+	push_own(net, b, GPE_MSG_MAX, LIMIT);
+	/* Only one message may exceed the usual room. Until it is read, it is
+	 * this one.
+	 */
+	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
+	u_free(net);
+
+	net = one_has_read(&a, &b);
+	/* The other node was first, and its message is still to come. */
+	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(send_own(net, b, GPE_MSG_MAX, LIMIT), -EAGAIN);
+	u_free(net);
+}
+
+static void gpe_credit_apart__messages_under_way_take_room(void **state)
+{
+	struct u_sock *a, *b;
+	struct u_net *net = one_has_read(&a, &b);
+	u32 i;
+
+	(void)state;
+	u_link(net, 0, 1, false);
+	/* Node 0 writes the order, so these messages are not delivered here
+	 * yet.
+	 */
+	for (i = 0; !send_own_at(net, b, GPE_TOTAL, 1000, LIMIT); i++)
+		;
+	assert_in_range(i, 1, LIMIT / 2 / gpe_cost(1000));
+	u_free(net);
+}
+
+static void no_acks(struct u_net *net, u32 from, u32 to,
+		    const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	(void)to;
+	if (from == 1 && buf->data[3] == GPE_PK_ACK)
+		fate->copies = 0;
+}
+
+/*
+ * The host is told that a message was sent when all nodes have it, read or not.
+ */
+static void gpe_buf_sent__once_it_is_stable(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g");
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gpe_shim_buf *watched;
+
+	(void)state;
+	u_member(net, 1, "g");
+	u_run(net, 100 * U_MS);
+	net->node[0].hold = true;
+	net->node[1].hold = true;
+	watched = content(1000);
+	ev.submit.local_at = &a->local;
+	ev.submit.buf = watched;
+	ev.submit.len = 1000;
+	ev.submit.level = GPE_FIFO;
+	net->filter = no_acks;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	u_run(net, 50 * U_MS);
+	assert_int_equal(watched->done, 0);
+	net->filter = NULL;
+	u_wait(net, watched->done, 1000);
+	u_read(net, 0, U32_MAX);
+	u_read(net, 1, U32_MAX);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(watched->done, 1);
+	gpe_buf_put(watched);
+	u_free(net);
+}
+
+/* Each copy of a message to some members counts, also that for this node. */
+static void gpe_buf_sent__for_each_copy(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
+	struct gpe_addr some[2] = { u_addr(a), u_addr(b) };
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gpe_shim_buf *watched;
+
+	(void)state;
+	u_run(net, 100 * U_MS);
+	watched = content(1000);
+	ev.submit.local_at = &a->local;
+	ev.submit.buf = watched;
+	ev.submit.len = 1000;
+	ev.submit.some = some;
+	ev.submit.n_some = 2;
+	net->filter = no_acks;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	u_run(net, 50 * U_MS);
+	assert_int_equal(watched->done, 1);
+	net->filter = NULL;
+	u_wait(net, watched->done == 2, 1000);
+	gpe_buf_put(watched);
+	u_free(net);
+}
+
+/* A node that starts afresh forgets its streams, so nothing more is sent. */
+static void gpe_buf_sent__when_its_epoch_is_over(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct u_sock *a = u_member(net, 0, "g");
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gpe_shim_buf *watched;
+
+	(void)state;
+	u_member(net, 1, "g");
+	u_run(net, 100 * U_MS);
+	watched = content(1000);
+	ev.submit.local_at = &a->local;
+	ev.submit.buf = watched;
+	ev.submit.len = 1000;
+	ev.submit.level = GPE_TOTAL;
+	net->filter = no_acks;
+	u_event(net, 0, &ev);
+	assert_int_equal(ev.submit.ret, 0);
+	bearers(net, 0);
+	assert_int_equal(watched->done, 1);
+	gpe_buf_put(watched);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_unread_tie__fresh_start),
+		cmocka_unit_test(gpe_credit_old__senders_that_come_and_go),
+		cmocka_unit_test(gpe_credit_kept__room_comes_back_once),
+		cmocka_unit_test(gpe_credit_apart__own_copies_need_no_room),
+		cmocka_unit_test(gpe_credit_apart__one_large_message_at_a_time),
+		cmocka_unit_test(
+			gpe_credit_apart__messages_under_way_take_room),
+		cmocka_unit_test(gpe_buf_sent__once_it_is_stable),
+		cmocka_unit_test(gpe_buf_sent__for_each_copy),
+		cmocka_unit_test(gpe_buf_sent__when_its_epoch_is_over),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

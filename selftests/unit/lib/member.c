@@ -1,0 +1,476 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Programs of lib/cluster.h: sockets that join, send, leave; and what they saw. */
+#include "lib/cluster.h"
+
+static struct u_host *host_of(struct u_node *n, const char *name)
+{
+	struct u_host *h;
+
+	for (h = n->hosts; h; h = h->next)
+		if (!strcmp(h->name, name))
+			return h;
+	h = calloc(1, sizeof(*h));
+	assert_non_null(h);
+	memcpy(h->name, name, strlen(name));
+	INIT_LIST_HEAD(&h->log);
+	h->next = n->hosts;
+	n->hosts = h;
+	return h;
+}
+
+int u_try_join(struct u_net *net, u32 i, const char *name,
+	       const struct gpe_props *props, u32 limit, struct u_sock **out)
+{
+	struct gpe_event ev = { .type = GPE_EV_JOIN };
+	struct u_node *n = &net->node[i];
+	struct u_sock *s = calloc(1, sizeof(*s));
+	struct gpe_ident *ident;
+
+	assert_non_null(s);
+	s->node = n;
+	s->host = host_of(n, name);
+	s->port = ++n->next_port;
+	s->bound = true;
+	s->client = net->client;
+	memcpy(s->name, name, strlen(name));
+	s->next = n->socks;
+	n->socks = s;
+	ev.join.host = s->host;
+	ev.join.cookie = s;
+	ev.join.name = name;
+	if (props)
+		ev.join.props = *props;
+	ev.join.props.perm.uid = i;
+	ev.join.props.perm.gid = 7;
+	ev.join.props.perm.mode = GPE_MODES & ~net->umask;
+	ev.join.who = net->who;
+	ev.join.port = s->port;
+	ev.join.limit = limit ? limit : GPE_MSG_MAX + GPE_LIMIT_SLACK;
+	ev.join.local_at = &s->local;
+	ev.join.client = net->client;
+	ev.join.share = net->share;
+	ev.join.had = net->had;
+	ident = gpe_ident_new(net->apart ? s->port : 1, i, net->gid ? net->gid : 7, "unit",
+			      net->apart ? s->port % 5 : 1);
+	assert_non_null(ident);
+	ev.join.ident = ident;
+	u_event(net, i, &ev);
+	gpe_ident_put(ident);
+	*out = s;
+	if (ev.join.ret)
+		s->bound = false;
+	return ev.join.ret;
+}
+
+struct u_sock *u_join(struct u_net *net, u32 i, const char *name)
+{
+	struct u_sock *s;
+
+	assert_int_equal(u_try_join(net, i, name, NULL, 0, &s), 0);
+	return s;
+}
+
+struct u_sock *u_connect(struct u_net *net, u32 i, const char *name)
+{
+	struct u_sock *s;
+
+	net->client = true;
+	s = u_join(net, i, name);
+	net->client = false;
+	return s;
+}
+
+struct u_sock *u_member(struct u_net *net, u32 i, const char *name)
+{
+	struct u_sock *s = u_join(net, i, name);
+
+	u_wait(net, s->attached, 2000);
+	return s;
+}
+
+void u_leave(struct u_net *net, struct u_sock *s)
+{
+	struct gpe_event ev = { .type = GPE_EV_LEAVE };
+
+	s->closing = true;
+	ev.leave.local_at = &s->local;
+	ev.leave.why = GPE_WHY_LEAVE;
+	u_event(net, s->node->index, &ev);
+}
+
+static int submit(struct u_net *net, struct u_sock *s, struct gpe_event *ev,
+		  u64 tag)
+{
+	struct gpe_shim_buf *buf = gpe_shim_buf_new(ev->submit.len);
+	u32 i;
+
+	for (i = 0; i < ev->submit.len; i++)
+		buf->data[i] = i < 8 ? tag >> (56 - 8 * i) : tag * 31 + i * 7;
+	ev->type = GPE_EV_SUBMIT;
+	ev->submit.local_at = &s->local;
+	ev->submit.buf = buf;
+	u_event(net, s->node->index, ev);
+	gpe_buf_put(buf);
+	s->block = ev->submit.block;
+	s->vid = ev->submit.vid;
+	s->asked = 0;
+	if (ev->submit.view) {
+		s->asked = ev->submit.view->n;
+		gpe_view_put(ev->submit.view);
+	}
+	return ev->submit.ret;
+}
+
+int u_send(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = level } };
+
+	return submit(net, s, &ev, tag);
+}
+
+int u_send_in(struct u_net *net, struct u_sock *s, const struct gpe_vid *vid)
+{
+	struct gpe_event ev = { .submit = { .len = 8, .level = GPE_FIFO } };
+
+	ev.submit.demand = true;
+	ev.submit.vid = *vid;
+	return submit(net, s, &ev, 1);
+}
+
+int u_send_to(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
+	      u32 len, u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
+
+	ev.submit.to_one = true;
+	ev.submit.dst = *to;
+	return submit(net, s, &ev, tag);
+}
+
+int u_send_some(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
+		u32 n, u8 level, u32 len, u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = level } };
+
+	ev.submit.some = to;
+	ev.submit.n_some = n;
+	return submit(net, s, &ev, tag);
+}
+
+int u_decline(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
+	      u32 len)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
+
+	ev.submit.to_one = true;
+	ev.submit.dst = *to;
+	ev.submit.talk = GPE_TALK_DECLINE;
+	ev.submit.number = 1;
+	return submit(net, s, &ev, 1);
+}
+
+int u_ask(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
+	  u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
+
+	ev.submit.to_any = any;
+	ev.submit.talk = GPE_TALK_ASK;
+	ev.submit.number = number;
+	return submit(net, s, &ev, tag);
+}
+
+void u_fill(struct u_net *net,
+	    struct u_sock *(*join)(struct u_net *, u32, const char *), u32 max,
+	    int err)
+{
+	struct u_sock *s = NULL, *first = NULL;
+	u32 i;
+
+	net->quiet = true;
+	for (i = 0; i < max; i++) {
+		s = join(net, 0, "g");
+		first = first ? first : s;
+	}
+	u_wait(net, s->attached, 1000);
+	s = join(net, 0, "g");
+	u_wait(net, !s->bound, 1000);
+	assert_int_equal(s->error, err);
+	u_leave(net, first);
+	u_wait(net, !first->bound, 1000);
+	s = join(net, 0, "g");
+	u_wait(net, s->attached, 1000);
+}
+
+struct gpe_addr u_addr(const struct u_sock *s)
+{
+	struct gpe_addr addr;
+
+	gpe_self(s->node->engine, &addr);
+	addr.port = s->port;
+	return addr;
+}
+
+void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag)
+{
+	for (;;) {
+		u32 wakes = s->host->wakes;
+		int ret = u_send(net, s, level, len, tag);
+
+		if (!ret)
+			return;
+		assert_int_equal(ret, -EAGAIN);
+		if (!u_until(net, s->host->wakes != wakes, 10000))
+			fail_msg("no wake: node %u len %u block %d state %d",
+				 s->node->index, len, s->block,
+				 s->node->engine->run.state);
+	}
+}
+
+/* ---- what sockets saw ---- */
+
+u32 u_recs(const struct u_sock *s, enum gpe_rec_type type)
+{
+	u32 i, n = 0;
+
+	for (i = 0; i < s->n_recs; i++)
+		n += s->rec[i].type == type;
+	return n;
+}
+
+u32 u_msgs(const struct u_sock *s)
+{
+	return u_recs(s, GPE_REC_MSG);
+}
+
+const struct u_rec *u_msg(const struct u_sock *s, u32 nr)
+{
+	u32 i;
+
+	for (i = 0; i < s->n_recs; i++)
+		if (s->rec[i].type == GPE_REC_MSG && !nr--)
+			return &s->rec[i];
+	return NULL;
+}
+
+const struct u_rec *u_last_view(const struct u_sock *s)
+{
+	u32 i;
+
+	for (i = s->n_recs; i; i--)
+		if (s->rec[i - 1].type == GPE_REC_VIEW)
+			return &s->rec[i - 1];
+	return NULL;
+}
+
+u32 u_members(const struct u_sock *s)
+{
+	const struct u_rec *r = u_last_view(s);
+
+	return r ? r->view->n : 0;
+}
+
+bool u_got(const struct u_sock *s, u64 tag)
+{
+	u32 i;
+
+	for (i = 0; i < s->n_recs; i++)
+		if (s->rec[i].type == GPE_REC_MSG && s->rec[i].tag == tag)
+			return true;
+	return false;
+}
+
+/* ---- checks of all sockets ---- */
+
+static bool same_addr(const struct gpe_addr *a, const struct gpe_addr *b)
+{
+	return a->node == b->node && a->inc == b->inc && a->port == b->port;
+}
+
+/* Index of the next view or note after @i; n_recs: none. */
+static u32 next_mark(const struct u_sock *s, u32 i)
+{
+	for (i++; i < s->n_recs; i++)
+		if (s->rec[i].type != GPE_REC_MSG)
+			return i;
+	return s->n_recs;
+}
+
+static void check_one(const struct u_sock *s)
+{
+	struct gpe_vid vid = { 0, 0 };
+	u32 i, k;
+
+	for (i = 0; i < s->n_recs; i++) {
+		const struct u_rec *r = &s->rec[i];
+
+		if (r->type == GPE_REC_VIEW) {
+			/* V1: numbers of views grow. */
+			assert_true(gpe_vid_cmp(&vid, &r->vid) < 0);
+			vid = r->vid;
+		}
+		if (r->type != GPE_REC_MSG)
+			continue;
+		/* V4: it is delivered in its view. V3, V5: tags of a sender
+		 * grow, except for order none.
+		 */
+		if (r->position)
+			assert_int_equal(gpe_vid_cmp(&vid, &r->vid), 0);
+		if (r->position && r->level == GPE_NONE)
+			continue;
+		for (k = i; k && r->tag != U64_MAX; k--) {
+			const struct u_rec *q = &s->rec[k - 1];
+
+			if (q->type != GPE_REC_MSG || q->tag == U64_MAX ||
+			    !same_addr(&q->sender, &r->sender) ||
+			    !q->position != !r->position ||
+			    (q->position && q->level == GPE_NONE))
+				continue;
+			assert_true(q->tag < r->tag);
+			break;
+		}
+	}
+}
+
+static void same_view(const struct gpe_view *a, const struct gpe_view *b)
+{
+	u32 i;
+
+	assert_int_equal(a->n, b->n);
+	for (i = 0; i < a->n; i++) {
+		const struct gpe_ident *x = a->m[i].ident, *y = b->m[i].ident;
+
+		assert_true(same_addr(&a->m[i].addr, &b->m[i].addr));
+		if (!x && !y)
+			continue;
+		assert_true(x && y && x->pid == y->pid && x->uid == y->uid &&
+			    x->gid == y->gid && !strcmp(x->label, y->label));
+	}
+}
+
+static u32 find_view(const struct u_sock *s, const struct gpe_vid *vid)
+{
+	u32 i;
+
+	for (i = 0; i < s->n_recs; i++)
+		if (s->rec[i].type == GPE_REC_VIEW &&
+		    !gpe_vid_cmp(&s->rec[i].vid, vid))
+			return i;
+	return s->n_recs;
+}
+
+/*
+ * The next message to all members in [*i, end); with @total, the next one in
+ * total order.
+ */
+static const struct u_rec *next_msg(const struct u_sock *s, u32 *i, u32 end,
+				    bool total)
+{
+	while (*i < end) {
+		const struct u_rec *r = &s->rec[(*i)++];
+
+		if (r->type == GPE_REC_MSG && r->position &&
+		    (!total || r->level >= GPE_TOTAL))
+			return r;
+	}
+	return NULL;
+}
+
+/*
+ * V2, V7: both members have installed the view at @i and @k, and then the same
+ * next view. So they have the same messages between the two, and the total ones
+ * in the same order.
+ */
+static void check_span(const struct u_sock *a, u32 i, u32 a_end,
+		       const struct u_sock *b, u32 k, u32 b_end)
+{
+	const struct u_rec *r, *q;
+	u32 x = i, y = k, at;
+
+	do {
+		r = next_msg(a, &x, a_end, true);
+		q = next_msg(b, &y, b_end, true);
+		assert_int_equal(!r, !q);
+		if (r)
+			assert_true(same_addr(&r->sender, &q->sender) &&
+				    r->hash == q->hash && r->len == q->len);
+	} while (r);
+	for (x = i; (r = next_msg(a, &x, a_end, false));) {
+		for (at = k; (q = next_msg(b, &at, b_end, false));)
+			if (same_addr(&r->sender, &q->sender) &&
+			    r->hash == q->hash)
+				break;
+		assert_non_null(q);
+	}
+}
+
+static void check_pair(const struct u_sock *a, const struct u_sock *b)
+{
+	u32 i;
+
+	for (i = 0; i < a->n_recs; i++) {
+		u32 k, a_end, b_end;
+
+		if (a->rec[i].type != GPE_REC_VIEW)
+			continue;
+		k = find_view(b, &a->rec[i].vid);
+		if (k == b->n_recs)
+			continue;
+		same_view(a->rec[i].view, b->rec[k].view);
+		a_end = next_mark(a, i);
+		b_end = next_mark(b, k);
+		if (a_end < a->n_recs && b_end < b->n_recs &&
+		    a->rec[a_end].type == GPE_REC_VIEW &&
+		    b->rec[b_end].type == GPE_REC_VIEW &&
+		    !gpe_vid_cmp(&a->rec[a_end].vid, &b->rec[b_end].vid))
+			check_span(a, i, a_end, b, k, b_end);
+	}
+}
+
+/* Rank 0 has counted the members and groups of each node correctly. */
+static void check_shares(const struct gpe_node *node)
+{
+	struct gpe_shares s = { 0 };
+	struct gpe_group *grp;
+	u64 gid = 0;
+	u32 i;
+
+	if (node->run.ep.self || !node->run.ep.n || node->run.opening.on)
+		return;
+	while ((grp = gpe_group_after(&node->run, gid))) {
+		const struct gpe_view *view = grp->latest;
+
+		gid = grp->gid;
+		if (view->n)
+			s.of[gpe_share_rank(node, view)].groups++;
+		for (i = 0; i < gpe_users(view); i++, s.members++) {
+			const struct gpe_addr *addr = &gpe_user(view, i)->addr;
+
+			s.of[gpe_rank_of(&node->run, addr->node, addr->inc)]
+				.members++;
+		}
+		for (i = GPE_OP_JOIN; i <= GPE_OP_CONNECT; i++)
+			if (grp->draft[i - 1])
+				s.joining += grp->draft[i - 1]->members;
+	}
+	assert_memory_equal(&s, &node->shares, sizeof(s));
+}
+
+void u_check(struct u_net *net)
+{
+	struct u_sock *a, *b;
+	u32 i, k;
+
+	for (i = 0; i < net->n; i++)
+		if (net->node[i].engine)
+			check_shares(net->node[i].engine);
+	for (i = 0; i < net->n; i++) {
+		for (a = net->node[i].socks; a; a = a->next) {
+			check_one(a);
+			for (k = 0; k < net->n; k++)
+				for (b = net->node[k].socks; b; b = b->next)
+					if (a != b && !strcmp(a->name, b->name))
+						check_pair(a, b);
+		}
+	}
+}

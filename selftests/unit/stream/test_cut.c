@@ -1,0 +1,431 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The end of an epoch: what late packets do, what is fetched, what is void. */
+#include "lib/packets.h"
+
+static struct u_sock *s[U_NODES];
+static struct u_net *net;
+static u32 r[U_NODES];		/* node at each rank */
+
+static void members(u32 n)
+{
+	u32 i;
+
+	net = u_cluster(n);
+	for (i = 0; i < n; i++)
+		s[i] = u_join(net, i, "g");
+	for (i = 0; i < n; i++)
+		u_wait(net, u_members(s[i]) == n, 2000);
+	u_run(net, 500 * U_MS);
+	for (i = 0; i < n; i++)
+		r[i] = net->node[0].engine->run.ep.seat[i].id - 1;
+}
+
+static bool is_data(const struct gpe_shim_buf *buf, bool dir)
+{
+	return buf->data[3] == GPE_PK_DATA &&
+	       !(buf->data[GPE_WIRE_HDR + 25] & 1) == !dir;
+}
+
+static struct w_pkt kept;
+
+/* Data of node (arg) is lost. The packet to rank 1 is kept for later. */
+static void keep_back(struct u_net *n, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (from != n->filter_arg || !is_data(buf, false))
+		return;
+	fate->copies = 0;
+	if (to == r[1]) {
+		assert_true(buf->len <= sizeof(kept.p));
+		memcpy(kept.p, buf->data, buf->len);
+		kept.len = buf->len;
+	}
+}
+
+static void gpe_rx_gate__late_data_is_not_taken_in(void **state)
+{
+	u64 was;
+	u32 i;
+
+	(void)state;
+	members(4);
+	net->filter = keep_back;
+	net->filter_arg = r[3];
+	u_push(net, s[r[3]], GPE_FIFO, 50, 1);
+	u_run(net, U_MS);
+	assert_true(kept.len > 0);
+	net->filter = NULL;
+	u_kill(net, r[3]);
+	u_wait(net, u_state_is(net, r[1], GPE_ST_WEDGED), 2000);
+	was = u_count(net, r[1], GPE_CNT_DROP_WEDGED);
+	u_inject(net, r[1], r[3], kept.p, kept.len);
+	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_WEDGED) - was, 1);
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(s[r[i]]) == 3, 2000);
+	/* No node had said that it has the message, so no node delivers it. */
+	for (i = 0; i < 3; i++)
+		assert_int_equal(u_msgs(s[r[i]]), 0);
+	/* In the new epoch it is dropped as well. */
+	was = u_count(net, r[1], GPE_CNT_DROP_INC) +
+	      u_count(net, r[1], GPE_CNT_DROP_EPOCH);
+	u_inject(net, r[1], r[3], kept.p, kept.len);
+	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_INC) +
+			 u_count(net, r[1], GPE_CNT_DROP_EPOCH) - was, 1);
+	u_check(net);
+	u_free(net);
+}
+
+/* The log does not arrive at rank 1. */
+static void no_log(struct u_net *n, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)n;
+	(void)from;
+	if (to == r[1] && is_data(buf, true) &&
+	    !(buf->data[GPE_WIRE_HDR + 25] & 2))
+		fate->copies = 0;
+}
+
+/*
+ * Messages that waited for a change of the log are all delivered, since the cut
+ * has that change.
+ */
+static void gpe_stream_drain__log_comes_with_the_cut(void **state)
+{
+	struct u_sock *more;
+	u32 i, k;
+
+	(void)state;
+	members(4);
+	net->filter = no_log;
+	more = u_join(net, r[2], "g");
+	u_run(net, 20 * U_MS);
+	for (k = 0; k < 5; k++) {
+		u_push(net, s[r[0]], GPE_FIFO, 50, 10 + k);
+		u_push(net, s[r[2]], GPE_TOTAL, 50, 20 + k);
+	}
+	u_run(net, 20 * U_MS);
+	assert_int_equal(u_msgs(s[r[1]]), 0);
+	u_kill(net, r[3]);
+	for (i = 0; i < 3; i++)
+		u_wait(net, u_members(s[r[i]]) == 4 &&
+			    u_recs(s[r[i]], GPE_REC_VIEW) >= 2 &&
+			    u_last_view(s[r[i]])->view->n_left == 1, 3000);
+	for (i = 0; i < 3; i++)
+		assert_int_equal(u_msgs(s[r[i]]), 10);
+	assert_int_equal(u_msgs(more), 10);
+	u_check(net);
+	u_free(net);
+}
+
+/*
+ * First, data of the node that dies arrives at rank 0 only. Later, (arg)
+ * percent of all packets are lost.
+ */
+static void to_first(struct u_net *n, u32 from, u32 to,
+		     const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (n->filter_arg) {
+		if (u_random(n, 100) < n->filter_arg)
+			fate->copies = 0;
+		return;
+	}
+	if (from == r[4] && to != r[0] && is_data(buf, false))
+		fate->copies = 0;
+}
+
+static void gpe_fetch_missing__fetched_from_the_holder_under_loss(void **state)
+{
+	u32 i, k;
+
+	(void)state;
+	members(5);
+	net->filter = to_first;
+	for (k = 0; k < 30; k++)
+		u_push(net, s[r[4]], k & 1 ? GPE_FIFO : GPE_TOTAL, 2000,
+		       k + 1);
+	u_run(net, 3 * U_MS);
+	net->filter_arg = 30;
+	u_kill(net, r[4]);
+	for (i = 0; i < 4; i++)
+		u_wait(net, u_members(s[r[i]]) == 4, 10000);
+	for (i = 0; i < 4; i++)
+		assert_int_equal(u_msgs(s[r[i]]), 30);
+	assert_true(u_count(net, r[0], GPE_CNT_TX_REPAIRS) >= 3 * 30);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_region_rx_repair__too_large_a_request(void **state)
+{
+	u64 was;
+	struct w_pkt w;
+	u32 n;
+
+	(void)state;
+	members(3);
+	w_node = net->node[r[1]].engine;
+	w_open(&w, GPE_PK_REPAIR, 0);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), 1, U64_MAX, 0, false,
+			  false, 0);
+	w_close(&w, n, 0);
+	/* No epoch is closing, so it is dropped. */
+	was = u_count(net, r[0], GPE_CNT_DROP_WEDGED);
+	u_inject(net, r[0], r[1], w.p, w.len);
+	assert_int_equal(u_count(net, r[0], GPE_CNT_DROP_WEDGED) - was, 1);
+	u_kill(net, r[2]);
+	u_wait(net, u_state_is(net, r[0], GPE_ST_WEDGED), 2000);
+	was = u_count(net, r[0], GPE_CNT_TX_REPAIRS);
+	u_inject(net, r[0], r[1], w.p, w.len);
+	/* The same for a stream that is not in the region. */
+	w.p[GPE_WIRE_HDR + 24] = 9;
+	u_inject(net, r[0], r[1], w.p, w.len);
+	assert_true(u_count(net, r[0], GPE_CNT_TX_REPAIRS) - was < 20);
+	u_wait(net, u_members(s[r[0]]) == 2 && u_members(s[r[1]]) == 2, 2000);
+	u_free(net);
+}
+
+/*
+ * Data of rank 2 arrives only as repairs. The first proposal is not heard by
+ * the others, since ACCEPT is lost. For the second one, READY of rank 2 is
+ * lost.
+ */
+static void two_proposals(struct u_net *n, u32 from, u32 to,
+			  const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	u8 type = buf->data[3];
+
+	(void)to;
+	if (from == r[2] && is_data(buf, false) &&
+	    !(buf->data[GPE_WIRE_HDR + 25] & 2))
+		fate->copies = 0;
+	if (type == GPE_PK_ACCEPT && n->filter_arg) {
+		fate->copies = 0;
+		n->filter_arg = 2;
+	}
+	if (type == GPE_PK_READY && from == r[2])
+		fate->copies = 0;
+}
+
+/*
+ * Ranks 0 and 1 are proposed, and only rank 0 accepts that. Then ranks 1 and 2
+ * are proposed, so rank 1 fetches what only rank 2 has; and rank 2 dies. The
+ * first proposal is taken over. Its cut has nothing of that stream, so neither
+ * rank 0 nor rank 1 delivers it.
+ */
+static void gpe_region_set_cut__fetched_for_another_proposal(void **state)
+{
+	struct gpe_region *rgn;
+	u32 i;
+
+	(void)state;
+	members(3);
+	net->filter = two_proposals;
+	for (i = 0; i < 3; i++)
+		u_push(net, s[r[2]], GPE_FIFO, 50, 10 + i);
+	net->filter_arg = 1;
+	for (i = 0; i < 2; i++)
+		u_link(net, r[i], r[2], false);
+	u_wait(net, net->filter_arg == 2, 2000);
+	u_isolate(net, r[0], true);
+	u_link(net, r[1], r[2], true);
+	rgn = gpe_region_find(&net->node[r[1]].engine->run, U_SET(7), false);
+	assert_non_null(rgn);
+	u_wait(net, gpe_stream(rgn, 2)->cum > gpe_stream(rgn, 2)->stable, 2000);
+	u_kill(net, r[2]);
+	net->filter = NULL;
+	u_isolate(net, r[0], false);
+	for (i = 0; i < 2; i++)
+		u_wait(net, u_members(s[r[i]]) == 2, 5000);
+	for (i = 0; i < 2; i++) {
+		assert_int_equal(u_recs(s[r[i]], GPE_REC_SUSPENDED), 0);
+		assert_int_equal(u_msgs(s[r[i]]), 0);
+	}
+	u_check(net);
+	u_free(net);
+}
+
+/* Rank 1 gets neither the log nor data of rank 2. */
+static void no_log_no_data(struct u_net *n, u32 from, u32 to,
+			   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	no_log(n, from, to, buf, fate);
+	if (from == r[2] && to == r[1] && is_data(buf, false) &&
+	    !(buf->data[GPE_WIRE_HDR + 25] & 2))
+		fate->copies = 0;
+}
+
+static struct gpe_view *latest(u32 rank, const char *name)
+{
+	return gpe_group_by_name(&net->node[r[rank]].engine->run, name)->latest;
+}
+
+/*
+ * Rank 2 sends in the old view, marks the change, sends in the new view, and
+ * dies. Rank 1 has not applied the change. So it waits for no marker, and knows
+ * of nothing that is not stable. Only the newcomer has the last message, and
+ * the one before that is lost.
+ */
+static void gpe_mark_lost__unknown_to_a_node_that_is_behind(void **state)
+{
+	struct u_sock *old, *dead, *fresh;
+
+	(void)state;
+	members(4);
+	old = u_member(net, r[1], "h");
+	dead = u_member(net, r[2], "h");
+	u_wait(net, u_members(old) == 2, 1000);
+	u_run(net, 200 * U_MS);
+	net->filter = no_log_no_data;
+	u_push(net, dead, GPE_FIFO, 50, 1);
+	fresh = u_join(net, r[3], "h");
+	u_wait(net, latest(2, "h")->n == 3, 100);
+	u_push(net, dead, GPE_FIFO, 50, 2);
+	u_run(net, 5 * U_MS);
+	assert_int_equal(latest(1, "h")->n, 2);
+	u_kill(net, r[2]);
+	u_wait(net, u_members(fresh) == 2 &&
+		    u_last_view(fresh)->view->n_left == 1, 3000);
+	u_wait(net, u_members(old) == 2 &&
+		    u_last_view(old)->view->n_left == 1, 1000);
+	assert_int_equal(u_msgs(old), 0);
+	assert_int_equal(u_msgs(fresh), 0);
+	u_check(net);
+	u_free(net);
+}
+
+/* Data of rank 4 arrives at rank 3 only, except for the log. */
+static void two_alone(struct u_net *n, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)n;
+	if (from == r[4] && to != r[3] && is_data(buf, false) &&
+	    !(buf->data[GPE_WIRE_HDR + 25] & 2))
+		fate->copies = 0;
+}
+
+/* A member sends a question that only @answers gets. */
+static void ask(struct u_sock **old, struct u_sock **answers)
+{
+	struct u_sock *asks;
+
+	members(5);
+	*old = u_member(net, r[1], "h");
+	*answers = u_member(net, r[3], "h");
+	asks = u_member(net, r[4], "h");
+	u_wait(net, u_members(*old) == 3, 1000);
+	u_run(net, 200 * U_MS);
+	net->filter = two_alone;
+	u_push(net, asks, GPE_CAUSAL, 50, 1);
+	u_wait(net, u_msgs(*answers) == 1, 100);
+}
+
+/*
+ * Both nodes that have the question die. Then the view of @old has @left
+ * members, and no message was delivered there.
+ */
+static void nobody_has_it(struct u_sock *old, u32 left)
+{
+	u_run(net, 5 * U_MS);
+	u_kill(net, r[3]);
+	u_kill(net, r[4]);
+	u_wait(net, u_members(old) == left, 5000);
+	assert_int_equal(u_msgs(old), 0);
+}
+
+/*
+ * The answer is sent in the next view, and all messages and markers of its
+ * sender are there. The question is lost, and was sent in the view before. A
+ * newcomer cannot know that it lacks it.
+ */
+static void gpe_marks_lost__answer_without_its_question(void **state)
+{
+	struct u_sock *old, *answers, *fresh;
+
+	(void)state;
+	ask(&old, &answers);
+	fresh = u_join(net, r[2], "h");
+	u_wait(net, latest(3, "h")->n == 4, 100);
+	u_push(net, answers, GPE_CAUSAL, 50, 2);
+	nobody_has_it(old, 2);
+	u_wait(net, u_members(fresh) == 2, 1000);
+	assert_int_equal(u_msgs(fresh), 0);
+	u_check(net);
+	u_free(net);
+}
+
+/*
+ * The same while the nodes stay and members join, more often than a group can
+ * remember. Messages that were sent after the first change are void as well.
+ */
+static void gpe_marks_lost__more_changes_than_remembered(void **state)
+{
+	struct u_sock *old, *answers;
+	u32 i;
+
+	(void)state;
+	ask(&old, &answers);
+	u_push(net, answers, GPE_CAUSAL, 50, 2);
+	for (i = 0; i <= GPE_HIST; i++) {
+		u_join(net, r[1], "h");
+		u_wait(net, latest(3, "h")->n == 4 + i, 100);
+		u_push(net, answers, GPE_CAUSAL, 50, 3 + i);
+	}
+	nobody_has_it(old, 2 + GPE_HIST);
+	u_check(net);
+	u_free(net);
+}
+
+/*
+ * The same while the nodes change: the first change is forgotten. A message that was
+ * sent before that is void, and no later one is accepted until the view is installed.
+ */
+static void gpe_past_add__senders_wait(void **state)
+{
+	struct u_sock *old, *answers;
+	u32 dies, i;
+
+	(void)state;
+	gpe_shim_hist = 2;
+	for (dies = 0; dies < 2; dies++) {
+		ask(&old, &answers);
+		for (i = 0; i < 3; i++) {
+			u_push(net, answers, GPE_CAUSAL, 50, 2 + i);
+			u_join(net, r[i ? 0 : 2], "h");
+			u_wait(net, latest(3, "h")->n == 4 + i, 100);
+		}
+		assert_int_equal(u_send(net, answers, GPE_CAUSAL, 50, 5),
+				 -EAGAIN);
+		assert_int_equal(answers->block, GPE_BLOCK_VIEW);
+		if (dies) {
+			nobody_has_it(old, 4);
+		} else {
+			net->filter = NULL;
+			u_push(net, answers, GPE_CAUSAL, 50, 5);
+			u_wait(net, u_msgs(old) == 5, 1000);
+		}
+		u_check(net);
+		u_free(net);
+	}
+	gpe_shim_hist = GPE_HIST_USUAL;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_marks_lost__answer_without_its_question),
+		cmocka_unit_test(gpe_marks_lost__more_changes_than_remembered),
+		cmocka_unit_test(gpe_past_add__senders_wait),
+		cmocka_unit_test(
+			gpe_mark_lost__unknown_to_a_node_that_is_behind),
+		cmocka_unit_test(
+			gpe_region_set_cut__fetched_for_another_proposal),
+		cmocka_unit_test(gpe_rx_gate__late_data_is_not_taken_in),
+		cmocka_unit_test(gpe_stream_drain__log_comes_with_the_cut),
+		cmocka_unit_test(
+			gpe_fetch_missing__fetched_from_the_holder_under_loss),
+		cmocka_unit_test(gpe_region_rx_repair__too_large_a_request),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

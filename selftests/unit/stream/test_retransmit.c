@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Missing items: when they are asked for, and how often they are sent again. */
+#include "lib/packets.h"
+
+static struct u_sock *s[3];
+
+static struct u_net *cluster(u32 n)
+{
+	struct u_net *net = u_cluster(n);
+	u32 i;
+
+	for (i = 0; i < n; i++)
+		u_try_join(net, i, "g", NULL, 1 << 24, &s[i]);
+	for (i = 0; i < n; i++)
+		u_wait(net, u_members(s[i]) == n, 2000);
+	u_run(net, 100 * U_MS);
+	return net;
+}
+
+/* The next DATA packet of node 0 is late by @filter_arg ns. */
+static void late(struct u_net *net, u32 from, u32 to,
+		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)to;
+	if (from || buf->data[3] != GPE_PK_DATA)
+		return;
+	fate->delay_ns = net->filter_arg;
+	net->filter_arg = 0;
+}
+
+/* Node 1 misses the first DATA packet; its answers are counted. */
+static void count_acks(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA &&
+	    !net->filter_arg) {
+		net->filter_arg = 1;
+		fate->copies = 0;
+	}
+	if (from == 1 && !to && buf->data[3] == GPE_PK_ACK)
+		net->filter_arg++;
+}
+
+/* No DATA gets from node 0 to node 1. */
+static void hole(struct u_net *net, u32 from, u32 to,
+		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA)
+		fate->copies = 0;
+}
+
+/* How many items are sent again if the first of two messages is @ns late. */
+static u64 again_after(u64 ns)
+{
+	struct u_net *net = cluster(3);
+	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS);
+
+	net->filter = late;
+	net->filter_arg = ns;
+	u_push(net, s[0], GPE_FIFO, 100, 1);
+	u_push(net, s[0], GPE_FIFO, 100, 2);
+	u_wait(net, u_got(s[1], 2) && u_got(s[2], 2), 1000);
+	u_run(net, 100 * U_MS);
+	was = u_count(net, 0, GPE_CNT_TX_REPAIRS) - was;
+	u_check(net);
+	u_free(net);
+	return was;
+}
+
+static void gpe_nack_due__overtaken_is_not_lost(void **state)
+{
+	(void)state;
+	assert_int_equal(again_after(GPE_REORDER_NS / 2), 0);
+	assert_int_equal(again_after(10 * U_MS), 1);
+}
+
+static void gpe_nack_list__asks_in_one_packet(void **state)
+{
+	struct u_net *net = cluster(3);
+
+	(void)state;
+	net->filter = count_acks;
+	u_push(net, s[0], GPE_FIFO, 100, 1);
+	u_push(net, s[0], GPE_FIFO, 100, 2);
+	u_run(net, GPE_REORDER_NS + 350000);
+	assert_int_equal(net->filter_arg - 1, 1);
+	u_free(net);
+}
+
+static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
+{
+	struct u_net *net = cluster(3);
+	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS), sent;
+	u32 i;
+
+	(void)state;
+	net->filter = hole;
+	for (i = 1; i <= 60; i++)
+		u_push(net, s[0], GPE_FIFO, 1000, i);
+	u_run(net, 2000 * U_MS);
+	sent = u_count(net, 0, GPE_CNT_TX_REPAIRS) - was;
+	assert_true(u_got(s[2], 60) && !u_got(s[1], 1));
+	assert_in_range(sent, 60, 2 * 60 + 25 * GPE_ACK_EVERY);
+	net->filter = NULL;
+	/* The next try arrives, and then everything else at once. */
+	u_wait(net, u_got(s[1], 60), 700);
+	sent = u_count(net, 0, GPE_CNT_TX_REPAIRS) - was - sent;
+	assert_in_range(sent, 60, 2 * 60);
+	u_check(net);
+	u_free(net);
+}
+
+static void gpe_tx_items__one_receiver_is_no_repair(void **state)
+{
+	struct u_net *net = cluster(2);
+	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS);
+	u64 items = u_count(net, 0, GPE_CNT_TX_ITEMS);
+
+	(void)state;
+	u_push(net, s[0], GPE_FIFO, 100, 1);
+	u_wait(net, u_got(s[1], 1), 1000);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_REPAIRS), was);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_ITEMS), items + 1);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_nack_due__overtaken_is_not_lost),
+		cmocka_unit_test(gpe_nack_list__asks_in_one_packet),
+		cmocka_unit_test(gpe_rx_nacks__lost_for_good_is_sent_rarely),
+		cmocka_unit_test(gpe_tx_items__one_receiver_is_no_repair),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,362 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsockctl group, gsockctl member, gsockctl counters */
+#include <errno.h>
+#include <grp.h>
+#include <inttypes.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <unistd.h>
+#include "gsockctl.h"
+#include "cmd/node.h"
+#include "print.h"
+
+const struct field group_fields[] = {
+	{ "name", GSOCK_A_GROUP_NAME, FIELD_STR },
+	{ "id", GSOCK_A_GROUP_ID, FIELD_ID },
+	{ "epoch", GSOCK_A_GROUP_EPOCH, FIELD_ID },
+	{ "seq", GSOCK_A_GROUP_SEQ, FIELD_NUM },
+	{ "members", GSOCK_A_GROUP_MEMBERS, FIELD_NUM },
+	{ "locals", GSOCK_A_GROUP_LOCALS, FIELD_NUM },
+	{ "clients", GSOCK_A_GROUP_CLIENTS, FIELD_NUM },
+	{ "order", GSOCK_A_GROUP_ORDER, FIELD_ORDER },
+	{ "msg_max", GSOCK_A_GROUP_MSG_MAX, FIELD_NUM },
+	{ "mode", GSOCK_A_GROUP_MODE, FIELD_MODE },
+	{ "user", GSOCK_A_GROUP_UID, FIELD_NUM },
+	{ "group", GSOCK_A_GROUP_GID, FIELD_NUM },
+	{ "backlog", GSOCK_A_GROUP_BACKLOG, FIELD_NUM },
+	{ "queued", GSOCK_A_GROUP_QUEUED, FIELD_NUM },
+	{ "queued_bytes", GSOCK_A_GROUP_QUEUED_BYTES, FIELD_NUM },
+	{ "reader", GSOCK_A_GROUP_READER, FIELD_NUM },
+	{ "idle_ms", GSOCK_A_GROUP_IDLE_MS, FIELD_NUM },
+	{ "waits_for", GSOCK_A_GROUP_WAITS_FOR, FIELD_NUM },
+	{ "asked_by", GSOCK_A_GROUP_ASKED_BY, FIELD_NUM },
+	{ "slow", GSOCK_A_GROUP_SLOW, FIELD_NUM },
+	{ "state_tries", GSOCK_A_GROUP_STATE_TRIES, FIELD_NUM },
+	{ "state_to", GSOCK_A_GROUP_STATE_TO, FIELD_NUM },
+	{ "state_lost", GSOCK_A_GROUP_STATE_LOST, FIELD_NUM },
+	{ "state_from", GSOCK_A_GROUP_STATE_FROM, FIELD_NUM },
+	{ "delivered", GSOCK_A_GROUP_DELIVERED, FIELD_NUM },
+	{ "sent", GSOCK_A_GROUP_SENT, FIELD_NUM },
+	{ }
+};
+
+/* Members of this node wait, or only those of others. */
+static void show_waits(struct table *t, const struct gsock_rec *group)
+{
+	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_WAITS_FOR);
+
+	if (!node)
+		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
+	if (node)
+		table_cell(t, "waits for a reader on node %" PRIu64, node);
+	else
+		table_cell(t, "%s", "");
+}
+
+static void show_groups(const struct gsock_rec *rec)
+{
+	static const char *const heads[] = {
+		"MODE", "USER", "GROUP", "NAME", "VIEW", "MEMBERS", "LOCAL",
+		"ORDER", "UNREAD", "",
+	};
+	struct table *t = table_new(sizeof(heads) / sizeof(heads[0]));
+	size_t i;
+
+	for (i = 0; rec && i < sizeof(heads) / sizeof(heads[0]); i++)
+		table_cell(t, "%s", heads[i]);
+	for (; rec; rec = gsock_rec_next(rec)) {
+		char mode[MODE_TEXT_MAX];
+
+		table_cell(t, "%s",
+			   mode_text(gsock_rec_num(rec, GSOCK_A_GROUP_MODE),
+				     mode));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_GROUP_UID));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_GROUP_GID));
+		table_cell(t, "%s", gsock_rec_str(rec, GSOCK_A_GROUP_NAME));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_GROUP_SEQ));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_GROUP_LOCALS));
+		table_cell(t, "%s", gsock_order_name(gsock_rec_num(
+					    rec, GSOCK_A_GROUP_ORDER)));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_GROUP_QUEUED));
+		show_waits(t, rec);
+	}
+	table_print(t);
+}
+
+static int take_group(const struct call *call, const char *name)
+{
+	const char *bad = parse_group(name);
+
+	return bad ? usage(call, "'%s' %s", name, bad) : 0;
+}
+
+static int get_groups(struct gsock_ctx *ctx, const struct call *call,
+		      struct gsock_rec **recs)
+{
+	return call->argc ? gsock_group_get(ctx, call->argv[0], recs) :
+			    gsock_group_list(ctx, recs);
+}
+
+static void say_groups(const struct call *call, const struct gsock_rec *recs)
+{
+	if (!call->json && call->details)
+		recs_details(recs, group_fields);
+	else if (!call->json)
+		show_groups(recs);
+	else
+		json_show(call->argc ? rec_json(recs, group_fields) :
+				       recs_json(recs, group_fields));
+}
+
+int group_show(struct call *call)
+{
+	int ret = take_words(call, 0, 1, "");
+
+	if (!ret && call->argc)
+		ret = take_group(call, call->argv[0]);
+	return ret ? ret : show(call, get_groups, say_groups);
+}
+
+/* ---- owner and mode ---- */
+
+/* -1 is no user and no group. */
+static int take_id(const struct call *call, const char *what, const char *text,
+		   const uint32_t *found, uint32_t *id)
+{
+	if (found) {
+		*id = *found;
+		return 0;
+	}
+	if (*text < '0' || *text > '9')
+		return usage(call, "%s: there is no %s '%s' on this host", what,
+			     what, text);
+	return take_num(call, what, text, 0, UINT32_MAX - 1, id);
+}
+
+static int take_mode(const struct call *call, const char *text, uint32_t *mode)
+{
+	char *end;
+	unsigned long num = strtoul(text, &end, 8);
+
+	if (*text < '0' || *text > '7' || *end || num & ~0666UL)
+		return usage(call,
+			     "mode: '%s' is not a mode: three digits, each 0, 2 (send), 4 (join and read) or 6, as 660",
+			     text);
+	*mode = num;
+	return 0;
+}
+
+static int take_owner(const struct call *call, struct group_owner *to)
+{
+	enum { MODE, USER, GROUP, N };
+	struct keyword k[N] = { [MODE] = { .word = "mode" },
+				[USER] = { .word = "user" },
+				[GROUP] = { .word = "group" } };
+	const struct passwd *user;
+	const struct group *group;
+	int ret = take_keywords(call, 1, k, N);
+
+	*to = (struct group_owner){ UINT32_MAX, UINT32_MAX, UINT32_MAX };
+	if (!ret && call->argc < 2)
+		ret = usage(call, "what to set is missing: mode, user or group");
+	if (!ret && k[MODE].given)
+		ret = take_mode(call, k[MODE].value, &to->mode);
+	if (!ret && k[USER].given) {
+		user = getpwnam(k[USER].value);
+		ret = take_id(call, "user", k[USER].value,
+			      user ? &user->pw_uid : NULL, &to->uid);
+	}
+	if (!ret && k[GROUP].given) {
+		group = getgrnam(k[GROUP].value);
+		ret = take_id(call, "group", k[GROUP].value,
+			      group ? &group->gr_gid : NULL, &to->gid);
+	}
+	return ret;
+}
+
+/* Connects to the group as a client, which its members do not see. */
+static int change(const char *name, const struct group_owner *to)
+{
+	const struct timeval wait = { .tv_sec = 10 };
+	int fd = gsock_open(0), ret;
+
+	if (fd < 0)
+		return fd;
+	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+	ret = gsock_connect(fd, name);
+	if (!ret)
+		ret = gsock_set_owner(fd, to);
+	close(fd);
+	return ret;
+}
+
+static int set_owner(const struct call *call, const char *name,
+		     const struct group_owner *to)
+{
+	int ret = change(name, to);
+
+	switch (ret) {
+	case 0:
+		return 0;
+	case -ECONNREFUSED:
+		usage(call, "there is no group '%s'", name);
+		break;
+	case -EACCES:
+		usage(call, "this user may not change '%s'", name);
+		break;
+	case -EPERM:
+		usage(call, to->uid != UINT32_MAX ?
+				    "'%s': another owner needs CAP_NET_ADMIN" :
+			    to->gid != UINT32_MAX ?
+				    "'%s': this user is not its owner, or not in that group" :
+				    "'%s' belongs to another user",
+		      name);
+		break;
+	case -EAGAIN:
+	case -EINPROGRESS:
+	case -EALREADY:
+	case -ETIMEDOUT:
+		usage(call, "no answer for 10 seconds: see gsockctl status");
+		break;
+	default:
+		failed(call, ret);
+	}
+	return EXIT_REFUSED;
+}
+
+int group_set(struct call *call)
+{
+	struct group_owner to;
+	int ret = take_words(call, 1, 7, "the name of a group");
+
+	if (!ret)
+		ret = take_group(call, call->argv[0]);
+	if (!ret)
+		ret = take_owner(call, &to);
+	return ret ? ret : set_owner(call, call->argv[0], &to);
+}
+
+/* ---- members ---- */
+
+static const struct field member_fields[] = {
+	{ "rank", GSOCK_A_MEMBER_RANK, FIELD_NUM },
+	{ "node", GSOCK_A_MEMBER_NODE, FIELD_NUM },
+	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
+	{ "port", GSOCK_A_MEMBER_PORT, FIELD_NUM },
+	{ "process", GSOCK_A_MEMBER_PID, FIELD_NUM },
+	{ "user", GSOCK_A_MEMBER_UID, FIELD_NUM },
+	{ "group", GSOCK_A_MEMBER_GID, FIELD_NUM },
+	{ "label", GSOCK_A_MEMBER_LABEL, FIELD_STR },
+	{ "client", GSOCK_A_MEMBER_CLIENT, FIELD_BOOL },
+	{ "incarnation", GSOCK_A_MEMBER_INC, FIELD_ID },
+	{ "local", GSOCK_A_MEMBER_LOCAL, FIELD_BOOL },
+	{ }
+};
+
+static void show_members(const struct gsock_rec *rec)
+{
+	static const char *const heads[] = {
+		"RANK", "NODE", "HOST", "PORT", "PROCESS", "USER", "LABEL", "",
+	};
+	struct table *t = table_new(sizeof(heads) / sizeof(heads[0]));
+	size_t i;
+
+	for (i = 0; rec && i < sizeof(heads) / sizeof(heads[0]); i++)
+		table_cell(t, "%s", heads[i]);
+	for (; rec; rec = gsock_rec_next(rec)) {
+		if (gsock_rec_num(rec, GSOCK_A_MEMBER_CLIENT))
+			table_cell(t, "%s", "client");
+		else
+			table_cell(t, "%" PRIu64,
+				   gsock_rec_num(rec, GSOCK_A_MEMBER_RANK));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_MEMBER_NODE));
+		table_cell(t, "%s", host_text(rec));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_MEMBER_PORT));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_MEMBER_PID));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(rec, GSOCK_A_MEMBER_UID));
+		table_cell(t, "%s", gsock_rec_str(rec, GSOCK_A_MEMBER_LABEL));
+		table_cell(t, "%s", gsock_rec_num(rec, GSOCK_A_MEMBER_LOCAL) ?
+					    "* this node" : "");
+	}
+	table_print(t);
+}
+
+static int get_members(struct gsock_ctx *ctx, const struct call *call,
+		       struct gsock_rec **recs)
+{
+	return gsock_member_list(ctx, call->argv[0], recs);
+}
+
+static void say_members(const struct call *call, const struct gsock_rec *recs)
+{
+	if (call->json)
+		json_show(recs_json(recs, member_fields));
+	else if (call->details)
+		recs_details(recs, member_fields);
+	else
+		show_members(recs);
+}
+
+int member_show(struct call *call)
+{
+	int ret = take_words(call, 1, 1, "the name of a group");
+
+	if (!ret)
+		ret = take_group(call, call->argv[0]);
+	return ret ? ret : show(call, get_members, say_members);
+}
+
+/* ---- counters ---- */
+
+static int get_counters(struct gsock_ctx *ctx, const struct call *call,
+			struct gsock_rec **recs)
+{
+	(void)call;
+	return gsock_counters_get(ctx, recs);
+}
+
+static void say_counters(const struct call *call, const struct gsock_rec *recs)
+{
+	const struct gsock_rec *rec = gsock_rec_nested(recs);
+	struct json_object *obj = json_object_new_object();
+	struct table *t = table_new(2);
+
+	for (; rec; rec = gsock_rec_next(rec)) {
+		const char *name = gsock_rec_str(rec, GSOCK_A_COUNTER_NAME);
+		uint64_t num = gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
+
+		if (!num && !call->all)
+			continue;
+		table_cell(t, "%s", name);
+		table_cell(t, "%" PRIu64, num);
+		json_object_object_add(obj, name, json_num(num));
+	}
+	if (call->json) {
+		json_show(obj);
+		table_free(t);
+	} else {
+		json_object_put(obj);
+		table_print(t);
+	}
+}
+
+int counters_show(struct call *call)
+{
+	int ret = take_words(call, 0, 0, "");
+
+	return ret ? ret : show(call, get_counters, say_counters);
+}

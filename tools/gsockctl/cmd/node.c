@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsockctl node */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include "gsockctl.h"
+#include "cmd/node.h"
+#include "print.h"
+
+const struct field node_fields[] = {
+	{ "id", GSOCK_A_NODE_ID, FIELD_NUM },
+	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
+	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
+	{ "cluster", GSOCK_A_NODE_CLUSTER, FIELD_STR },
+	{ "state", GSOCK_A_NODE_STATE, FIELD_STATE },
+	{ "why", GSOCK_A_NODE_WHY, FIELD_STR },
+	{ "epoch", GSOCK_A_NODE_EPOCH, FIELD_ID },
+	{ "epoch_before", GSOCK_A_NODE_EPOCH_BEFORE, FIELD_ID },
+	{ "quorate", GSOCK_A_NODE_QUORATE, FIELD_BOOL },
+	{ "votes", GSOCK_A_NODE_VOTES, FIELD_NUM },
+	{ "expected_votes", GSOCK_A_NODE_EXPECTED_VOTES, FIELD_NUM },
+	{ "expected_decided", GSOCK_A_NODE_EXPECTED_DECIDED, FIELD_NUM },
+	{ "votes_here", GSOCK_A_NODE_VOTES_HERE, FIELD_NUM },
+	{ "votes_of", GSOCK_A_NODE_VOTES_OF, FIELD_NUM },
+	{ "expects", GSOCK_A_NODE_EXPECTS, FIELD_NUM },
+	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
+	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
+	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
+	{ "family", GSOCK_A_NODE_FAMILY, FIELD_NUM },
+	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
+	{ "ballots", GSOCK_A_NODE_BALLOTS, FIELD_NUM },
+	{ "view_changes", GSOCK_A_NODE_VIEW_CHANGES, FIELD_NUM },
+	{ }
+};
+
+static const struct field seat_fields[] = {
+	{ "id", GSOCK_A_NODE_ID, FIELD_NUM },
+	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
+	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
+	{ "votes", GSOCK_A_NODE_VOTES, FIELD_NUM },
+	{ }
+};
+
+/* Where no votes are expected there is no quorum to be had: "none". */
+static const char *quorum_word(const struct gsock_rec *node)
+{
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
+		return "no";
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
+		return "none";
+	return gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ? "yes" : "no";
+}
+
+struct json_object *node_json(const struct gsock_rec *node)
+{
+	struct json_object *obj = rec_json(node, node_fields);
+
+	json_object_object_add(obj, "nodes",
+			       recs_json(gsock_rec_nested(node), seat_fields));
+	return obj;
+}
+
+static void show_quorum(const struct gsock_rec *node)
+{
+	uint64_t set = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
+	char votes[VOTES_TEXT_MAX];
+
+	printf("quorum        %s: %s\n", quorum_word(node),
+	       votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF),
+			  votes));
+	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64 "%s\n",
+	       gsock_rec_num(node, GSOCK_A_NODE_VOTES), set,
+	       set ? "" : " (one for each node configured)");
+}
+
+/* The nodes of the view by rank. This node is marked with a star. */
+static void show_seats(const struct gsock_rec *node, bool details)
+{
+	struct gsock_rec *seat = gsock_rec_nested(node);
+	struct table *t;
+	int rank = 0;
+
+	if (!seat) {
+		puts("view          none");
+		return;
+	}
+	puts("view");
+	t = table_new(5 + details);
+	table_cell(t, "  rank");
+	table_cell(t, "node");
+	table_cell(t, "host");
+	table_cell(t, "votes");
+	if (details)
+		table_cell(t, "incarnation");
+	table_cell(t, "%s", "");
+	for (; seat; seat = gsock_rec_next(seat)) {
+		uint64_t id = gsock_rec_num(seat, GSOCK_A_NODE_ID);
+		uint64_t inc = gsock_rec_num(seat, GSOCK_A_NODE_INC);
+		bool self = id == gsock_rec_num(node, GSOCK_A_NODE_ID) &&
+			    inc == gsock_rec_num(node, GSOCK_A_NODE_INC);
+
+		table_cell(t, "  %d", rank++);
+		table_cell(t, "%" PRIu64, id);
+		table_cell(t, "%s", host_text(seat));
+		table_cell(t, "%" PRIu64,
+			   gsock_rec_num(seat, GSOCK_A_NODE_VOTES));
+		if (details)
+			table_cell(t, "%" PRIu64, inc);
+		table_cell(t, "%s", self ? "* this node" : "");
+	}
+	table_print(t);
+}
+
+static void show_epoch(const struct gsock_rec *node)
+{
+	uint64_t before = gsock_rec_num(node, GSOCK_A_NODE_EPOCH_BEFORE);
+
+	printf("epoch         %" PRIu64,
+	       gsock_rec_num(node, GSOCK_A_NODE_EPOCH));
+	if (before)
+		printf(" after %" PRIu64, before);
+	puts("");
+}
+
+/* Numbers that few people need. */
+static void show_node_details(const struct gsock_rec *node)
+{
+	printf("incarnation   %" PRIu64 "\n",
+	       gsock_rec_num(node, GSOCK_A_NODE_INC));
+	show_epoch(node);
+	printf("view changes  %" PRIu64 ", ballots started here %" PRIu64 "\n",
+	       gsock_rec_num(node, GSOCK_A_NODE_VIEW_CHANGES),
+	       gsock_rec_num(node, GSOCK_A_NODE_BALLOTS));
+	printf("family        %" PRIu64 "\n",
+	       gsock_rec_num(node, GSOCK_A_NODE_FAMILY));
+}
+
+static void show_node(const struct gsock_rec *node, bool details)
+{
+	const char *why = gsock_rec_str(node, GSOCK_A_NODE_WHY);
+	char text[NODE_TEXT_MAX];
+
+	printf("node          %s\n",
+	       node_text(gsock_rec_num(node, GSOCK_A_NODE_ID),
+			 gsock_rec_str(node, GSOCK_A_NODE_HOST), text));
+	printf("cluster       %s\n", gsock_rec_str(node, GSOCK_A_NODE_CLUSTER));
+	printf("state         %s%s%s\n",
+	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)),
+	       *why ? ": " : "", why);
+	show_quorum(node);
+	printf("partition     %s\n",
+	       partition_name(gsock_rec_num(node, GSOCK_A_NODE_PARTITION)));
+	printf("heartbeat     %" PRIu64 " ms, detection after %" PRIu64 " ms\n",
+	       gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
+	       gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
+	printf("groups        %" PRIu64 "\n",
+	       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));
+	if (details)
+		show_node_details(node);
+	show_seats(node, details);
+}
+
+static int get_node(struct gsock_ctx *ctx, const struct call *call,
+		    struct gsock_rec **recs)
+{
+	(void)call;
+	return gsock_node_get(ctx, recs);
+}
+
+static void say_node(const struct call *call, const struct gsock_rec *node)
+{
+	if (call->json)
+		json_show(node_json(node));
+	else
+		show_node(node, call->details);
+}
+
+int node_show(struct call *call)
+{
+	int ret = take_words(call, 0, 0, "");
+
+	return ret ? ret : show(call, get_node, say_node);
+}
+
+/* ---- set ---- */
+
+/* The settings and their ranges; where that is 0 to 0 the value is a word. */
+static const struct {
+	const char *word;
+	int attr;
+	uint32_t min;
+	uint32_t max;
+} settings[] = {
+	{ "id", GSOCK_A_NODE_ID, 1, 2147483647 },
+	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0 },
+	{ "votes", GSOCK_A_NODE_VOTES, 0, 16 },
+	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 1024 },
+	{ "partition", GSOCK_A_NODE_PARTITION, 0, 0 },
+	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000 },
+	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000 },
+};
+
+#define N_SETTINGS (sizeof(settings) / sizeof(settings[0]))
+
+static int fill_partition(const struct call *call, struct gsock_set *set,
+			  const char *value)
+{
+	uint32_t i;
+	int ret;
+
+	for (i = 0; i <= GSOCK_PARTITION_NONE; i++) {
+		if (strcmp(value, partition_name(i)))
+			continue;
+		ret = gsock_set_num(set, GSOCK_A_NODE_PARTITION, i);
+		return ret ? failed(call, ret) : 0;
+	}
+	return usage(call, "partition: '%s' is not primary or none", value);
+}
+
+static int fill_setting(const struct call *call, struct gsock_set *set,
+			size_t i, const char *value)
+{
+	const char *bad;
+	uint32_t num;
+	int ret;
+
+	if (settings[i].attr == GSOCK_A_NODE_PARTITION)
+		return fill_partition(call, set, value);
+	if (!settings[i].max) {
+		bad = parse_cluster(value);
+		if (bad)
+			return usage(call, "%s: '%s' %s", settings[i].word,
+				     value, bad);
+		ret = gsock_set_str(set, settings[i].attr, value);
+	} else {
+		ret = take_num(call, settings[i].word, value, settings[i].min,
+			       settings[i].max, &num);
+		if (ret)
+			return ret;
+		ret = gsock_set_num(set, settings[i].attr, num);
+	}
+	return ret ? failed(call, ret) : 0;
+}
+
+int take_settings(const struct call *call, struct gsock_set *set)
+{
+	struct keyword words[N_SETTINGS] = { };
+	size_t i;
+	int ret;
+
+	for (i = 0; i < N_SETTINGS; i++)
+		words[i].word = settings[i].word;
+	ret = take_keywords(call, 0, words, N_SETTINGS);
+	for (i = 0; !ret && i < N_SETTINGS; i++)
+		if (words[i].given)
+			ret = fill_setting(call, set, i, words[i].value);
+	return ret;
+}
+
+int node_set(struct call *call)
+{
+	struct gsock_ctx *ctx = NULL;
+	struct gsock_set *set;
+	int ret;
+
+	if (!call->argc)
+		return usage(call, "what to set is missing");
+	need(gsock_set_new(&set) ? NULL : set);
+	ret = take_settings(call, set);
+	if (!ret)
+		ret = take_ctx(call, &ctx);
+	if (!ret) {
+		ret = gsock_node_set(ctx, set);
+		if (ret)
+			ret = refused(call, ctx, ret);
+	}
+	gsock_ctx_free(ctx);
+	gsock_set_free(set);
+	return ret;
+}
