@@ -5,8 +5,7 @@ obj-m := gsock.o
 
 # src is relative to the directory that make runs in, which differs between kernels.
 gsock-dir := $(abspath $(src))
-gsock-src := $(wildcard $(gsock-dir)/kmod/*.c $(gsock-dir)/kmod/engine/*.c \
-	       $(gsock-dir)/kmod/engine/*/*.c $(gsock-dir)/kmod/compat/*.c)
+gsock-src := $(wildcard $(addprefix $(gsock-dir)/kmod/,*.c */*.c engine/*/*.c))
 gsock-y := $(patsubst $(gsock-dir)/%.c,%.o,$(gsock-src))
 
 ccflags-y := -I$(gsock-dir)/uapi -I$(gsock-dir)/kmod \

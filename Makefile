@@ -217,8 +217,8 @@ module: $(B)/deps-build.stamp
 	fi
 module-tests: $(KERNELS:%=$(B)/%/gsock.ko)
 module-others: $(BUILD_KERNELS:%=$(B)/%/gsock.ko)
-kmod_files := Kbuild $(wildcard kmod/*.[ch] kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
-	kmod/compat/*.[ch] uapi/linux/*.h)
+kmod_files := Kbuild $(wildcard kmod/*.[ch] kmod/*/*.[ch] kmod/engine/*/*.[ch] \
+	uapi/linux/*.h)
 
 # kdir KERNEL: the directory that modules are built against, for the shell.
 kdir = $$(readlink -e $(B)/kernels/$(1)/build || \

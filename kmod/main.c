@@ -5,7 +5,7 @@
  * only while all of it is ready.
  */
 #include <linux/module.h>
-#include "gsk.h"
+#include "core/net.h"
 
 static int __init gsk_init(void)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
  * The engine's interface to its host, which is the kernel module or a test. The
- * module includes this header, those that it includes, and gpe_record.h, and no
+ * module includes this header, those that it includes, and gpe_capture.h, and no
  * others of the engine.
  *
  * struct gpe_node is one node: a state machine that does no I/O. The host calls
@@ -18,7 +18,7 @@
 
 #include "gpe_env.h"
 #include "gpe_limits.h"
-#include "gpe_may.h"
+#include "gpe_perm.h"
 #include "gpe_view.h"
 
 struct gpe_node;

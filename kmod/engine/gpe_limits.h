@@ -43,7 +43,7 @@
 #endif
 
 /*
- * Bytes of the backlog (base/run.h) that a node allows beyond the limits of its
+ * Bytes of the backlog (base/ctx.h) that a node allows beyond the limits of its
  * members. Credit keeps the messages that wait within those limits, so this is for
  * the rest: the windows of streams, a full directory, and a window of changes of the
  * largest group. The tests have a variable for it.
@@ -274,7 +274,7 @@ enum {
 #define GPE_RTT_TOP_NS		(10000 * GPE_MS)
 /*
  * Control messages of a view change are repeated this often until they are
- * answered, or as often as answers take if that is longer (detect/wait.c).
+ * answered, or as often as answers take if that is longer (detect/timeout.c).
  */
 #define GPE_CTL_REPEAT_NS	(20 * GPE_MS)
 

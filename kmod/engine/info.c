@@ -4,17 +4,17 @@
  * Uses all layers; no layer uses it.
  */
 #include "base/node.h"
-#include "detect/kin.h"
+#include "detect/multihome.h"
 #include "detect/path.h"
-#include "detect/wait.h"
-#include "detect/way.h"
+#include "detect/timeout.h"
+#include "detect/failover.h"
 #include "group/credit.h"
 #include "group/grant.h"
 #include "group/local.h"
 #include "group/stage.h"
-#include "group/copy.h"
+#include "group/xfer.h"
 #include "group/table.h"
-#include "cluster/node.h"
+#include "cluster/fsm.h"
 #include "wire/packet.h"
 
 const u64 *gpe_counters(const struct gpe_node *node)

@@ -10,7 +10,7 @@
 #include "wire/item.h"
 #include "wire/packet.h"
 #include "wire/value.h"
-#include "directory/reopen.h"
+#include "directory/epoch_change.h"
 #include "directory/snapshot.h"
 #include "fuzz.h"
 

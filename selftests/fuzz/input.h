@@ -42,7 +42,7 @@ enum fuzz_setup {
 	FUZZ_DISCOVER = 0x04,	/* by multicast; no peers are configured */
 	FUZZ_NO_QUORUM = 0x08,	/* GPE_PARTITION_NONE */
 	FUZZ_BATCHES = 0x10,	/* datagrams arrive as super-packets */
-	FUZZ_RECORD = 0x20,	/* steps are recorded, see gpe_record.h */
+	FUZZ_RECORD = 0x20,	/* steps are recorded, see gpe_capture.h */
 	FUZZ_SMALL_TABLES = 0x40, /* of node sets, and of a group's changes */
 	FUZZ_COLD = 0x80,	/* the script begins before a cluster has formed */
 };

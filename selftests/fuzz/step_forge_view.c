@@ -5,7 +5,7 @@
 #include "stream/cut.h"
 #include "detect/path.h"
 #include "directory/snapshot.h"
-#include "cluster/state.h"
+#include "cluster/paxos.h"
 #include "step_forge.h"
 
 enum {

@@ -7,9 +7,9 @@
  */
 #include <signal.h>
 #include <sys/time.h>
-#include "gpe_record.h"
+#include "gpe_capture.h"
 #include "stream/region.h"
-#include "cluster/state.h"
+#include "cluster/paxos.h"
 #include "step.h"
 
 enum {

@@ -11,7 +11,7 @@
 #include "group/local.h"
 #include "group/stage.h"
 #include "group/table.h"
-#include "cluster/state.h"
+#include "cluster/paxos.h"
 #include "step.h"
 
 /* Larger tables are not searched, to keep the fuzzer fast. */

@@ -5,7 +5,7 @@
  * same. So this checks commits that only move or rename code.
  */
 #include "sim.h"
-#include "gpe_record.h"
+#include "gpe_capture.h"
 
 static const struct sim_node *at;	/* the node whose step is hashed */
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * sim --replay FILE: runs the recording of a live node (debugfs, see
- * kmod/record.c) through this binary's engine, and says where it does
+ * kmod/node/debugfs.c) through this binary's engine, and says where it does
  * something else than the kernel's did.
  */
 #include "sim.h"
-#include "gpe_record.h"
+#include "gpe_capture.h"
 
 enum { SOCKS = 4096, PLACES = 1 << 20 };
 

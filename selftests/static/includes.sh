@@ -32,7 +32,7 @@ glue_only=()
 not_run=()
 not_udp=()
 for f in "${glue[@]}"; do
-	case $f in kmod/run.c) ;; *) not_run+=("$f") ;; esac
+	case $f in kmod/node/run.c) ;; *) not_run+=("$f") ;; esac
 	case $f in kmod/udp_*) ;; *) not_udp+=("$f") ;; esac
 	glue_only+=("$f")
 done

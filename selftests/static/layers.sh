@@ -34,7 +34,7 @@ engine_layers() {
 # The list at the head of gsk.h. Each file is a part of its own, so files of one
 # layer do not use each other.
 glue_layers() {
-	sed -nE 's/^ \* +([0-9]+)  (([a-z_]+ )+) .*/\1 \2/p' kmod/gsk.h | awk '{
+	sed -nE 's/^ \* +([0-9]+)  (([a-z_]+ )+) .*/\1 \2/p' kmod/core/net.h | awk '{
 		for (i = 2; i <= NF; i++)
 			printf "%d.%02d %s\n", $1, ++n, $i
 	}'

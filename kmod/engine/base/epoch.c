@@ -2,7 +2,7 @@
 /* Ranks, votes and quorums of an epoch. Nothing here changes state. */
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 
 int gpe_rank_of(const struct gpe_run *run, u32 id, u64 inc)
 {

@@ -2,7 +2,7 @@
 /* Messages and views of groups: their memory, and what the host can read. */
 #include "base/msg.h"
 #include "base/epoch.h"
-#include "base/run.h"
+#include "base/ctx.h"
 
 static_assert(sizeof(struct gpe_msg) <= GPE_CELL_SIZE);
 static_assert(sizeof(struct gpe_fragblk) <= GPE_CELL_SIZE);

@@ -8,7 +8,7 @@
 #define GPE_BASE_MSG_H
 
 #include "gpe.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "base/set.h"
 
 struct gpe_epoch;

@@ -10,7 +10,7 @@
 
 #include "gpe.h"
 #include "base/epoch.h"
-#include "base/run.h"
+#include "base/ctx.h"
 
 struct gpe_cluster;
 struct gpe_cut;
@@ -34,7 +34,7 @@ struct gpe_shares {
 };
 
 /**
- * struct gpe_call - the roll call before a state begins, see directory/want.c
+ * struct gpe_call - the roll call before a state begins, see directory/donor.c
  * @missing: rank 0: nodes that have not answered the last call
  * @made_ns: rank 0: when it has made that call
  * @done_ns: rank 0: when it has made the last one that all have answered, 0: none

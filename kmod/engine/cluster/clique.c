@@ -16,7 +16,7 @@
 #include "base/node.h"
 #include "wire/packet.h"
 #include "detect/path.h"
-#include "cluster/state.h"
+#include "cluster/paxos.h"
 
 /*
  * Limit for gpe_pick_search(), which would take very long if links failed in

@@ -24,7 +24,7 @@
 #include "detect/lease.h"
 #include "base/epoch.h"
 #include "base/node.h"
-#include "detect/beat.h"
+#include "detect/heartbeat.h"
 #include "detect/path.h"
 
 /* L above. W is longer by an eighth, for clocks that differ. */

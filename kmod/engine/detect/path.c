@@ -2,13 +2,13 @@
 #include "detect/path.h"
 #include "base/epoch.h"
 #include "base/node.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
-#include "detect/beat.h"
-#include "detect/kin.h"
-#include "detect/mtu.h"
-#include "detect/wait.h"
-#include "detect/way.h"
+#include "detect/heartbeat.h"
+#include "detect/multihome.h"
+#include "detect/pmtu.h"
+#include "detect/timeout.h"
+#include "detect/failover.h"
 
 /* ---- which path leads to a node ---- */
 

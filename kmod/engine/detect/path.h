@@ -8,7 +8,7 @@
 #define GPE_DETECT_PATH_H
 
 #include "gpe.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
 
 struct gpe_pkt;
@@ -66,7 +66,7 @@ struct gpe_pkt;
  * @cut: the host says that nothing can be sent there now
  * @lame: streams lose data there, though heartbeats arrive. If all paths to a
  *	node are lame, it counts as not heard
- * @trying: trials are sent, see detect/way.h
+ * @trying: trials are sent, see detect/failover.h
  * @shun_until: until then another path to its node is used, if there is one
  * @turn_ns: a stream that stands still does so since then at the earliest: the
  *	path became lame or whole, or its node took no data

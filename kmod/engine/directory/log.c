@@ -2,7 +2,7 @@
 /*
  * Applies the changes of the log. Rank 0 makes them out of requests. A change
  * concerns one group: it adds members, removes members, or gives them the state
- * of the group (group/copy.c); and it makes one view.
+ * of the group (group/xfer.c); and it makes one view.
  *
  *	request --> draft of its group --> change k --> view (epoch, k)
  *	            at the end of the step, or
@@ -26,15 +26,15 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/store.h"
-#include "group/change.h"
-#include "group/copy.h"
+#include "group/view_change.h"
+#include "group/xfer.h"
 #include "group/local.h"
 #include "group/stage.h"
 #include "group/table.h"
-#include "group/take.h"
+#include "group/dispatch.h"
 #include "directory/perm.h"
 #include "directory/request.h"
-#include "directory/share.h"
+#include "directory/quota.h"
 
 /**
  * struct gpe_runs - the runs of a change, sorted, so that each member of a large view

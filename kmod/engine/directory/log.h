@@ -8,7 +8,7 @@
 #define GPE_DIRECTORY_LOG_H
 
 #include "base/node.h"
-#include "group/take.h"
+#include "group/dispatch.h"
 
 struct gpe_group;
 struct gpe_stream;

@@ -6,7 +6,7 @@
 #include "wire/item.h"
 #include "group/local.h"
 #include "group/table.h"
-#include "directory/draft.h"
+#include "directory/batch.h"
 
 void gpe_perm_ask(struct gpe_node *node, struct gpe_ev_perm *ev)
 {

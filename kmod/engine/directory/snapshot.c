@@ -7,7 +7,7 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/store.h"
-#include "group/copy.h"
+#include "group/xfer.h"
 #include "group/table.h"
 #include "directory/log.h"
 

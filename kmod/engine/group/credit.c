@@ -45,7 +45,7 @@
 #include "group/credit.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/item.h"
 #include "wire/packet.h"
 #include "stream/region.h"

@@ -8,7 +8,7 @@
 #define GPE_GROUP_CREDIT_H
 
 #include "gpe.h"
-#include "base/run.h"
+#include "base/ctx.h"
 
 struct gpe_group;
 struct gpe_pkt;

@@ -33,7 +33,7 @@
 #include "group/deliver.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/format.h"
 #include "stream/region.h"
 #include "group/grant.h"

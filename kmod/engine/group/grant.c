@@ -5,7 +5,7 @@
  */
 #include "group/grant.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "group/credit.h"
 #include "group/local.h"
 #include "group/table.h"

@@ -8,7 +8,7 @@
 #define GPE_GROUP_GRANT_H
 
 #include "gpe.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "group/credit.h"
 
 /*

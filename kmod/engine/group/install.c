@@ -21,17 +21,17 @@
  */
 #include "group/install.h"
 #include "base/epoch.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "stream/region.h"
 #include "group/credit.h"
 #include "group/deliver.h"
 #include "group/grant.h"
 #include "group/local.h"
-#include "group/mark.h"
-#include "group/order.h"
+#include "group/marker.h"
+#include "group/total_order.h"
 #include "group/stage.h"
 #include "group/table.h"
-#include "group/take.h"
+#include "group/dispatch.h"
 
 /*
  * Is @st finished: is there a next stage, is everything delivered, and does

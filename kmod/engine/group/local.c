@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /* Finds local members, enters them into groups and takes them out again. */
 #include "group/local.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/item.h"
 #include "group/grant.h"
 #include "group/table.h"

@@ -13,7 +13,7 @@
 #include "group/lossy.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
 #include "stream/region.h"
 #include "group/deliver.h"

@@ -6,9 +6,9 @@
 #include "group/stage.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "stream/region.h"
-#include "group/copy.h"
+#include "group/xfer.h"
 #include "group/table.h"
 
 void gpe_wait_record(struct gpe_stage *st, struct gpe_region *rgn, u64 rec)

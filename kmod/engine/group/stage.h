@@ -9,7 +9,7 @@
 
 #include "gpe.h"
 #include "base/set.h"
-#include "group/mark.h"
+#include "group/marker.h"
 
 struct gpe_group;
 struct gpe_region;

@@ -9,9 +9,9 @@
 
 #include "gpe.h"
 #include "base/epoch.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/item.h"
-#include "group/mark.h"
+#include "group/marker.h"
 
 struct gpe_copies;
 struct gpe_region;

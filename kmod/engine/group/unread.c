@@ -5,7 +5,7 @@
  */
 #include "group/unread.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "group/table.h"
 
 static int gpe_unread_cmp(const void *name, const struct rb_node *at)

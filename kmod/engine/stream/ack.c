@@ -4,9 +4,9 @@
  * that make no progress.
  */
 #include "stream/ack.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
-#include "stream/missing.h"
+#include "stream/retransmit.h"
 #include "stream/receive.h"
 #include "stream/region.h"
 #include "stream/send.h"

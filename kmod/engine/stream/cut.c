@@ -7,7 +7,7 @@
 #include "stream/cut.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
 #include "wire/value.h"
 #include "stream/region.h"

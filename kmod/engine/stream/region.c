@@ -21,7 +21,7 @@
 #include "stream/region.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "stream/cut.h"
 #include "stream/store.h"
 

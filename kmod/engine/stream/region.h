@@ -9,7 +9,7 @@
 
 #include "gpe.h"
 #include "base/epoch.h"
-#include "base/run.h"
+#include "base/ctx.h"
 
 /**
  * struct gpe_stream - the items of one sender to one region

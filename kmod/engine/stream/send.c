@@ -5,10 +5,10 @@
 #include "stream/send.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
 #include "stream/cut.h"
-#include "stream/missing.h"
+#include "stream/retransmit.h"
 #include "stream/region.h"
 #include "stream/store.h"
 

@@ -9,7 +9,7 @@
 #include "stream/store.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/packet.h"
 #include "stream/region.h"
 

@@ -7,7 +7,7 @@
 #include "wire/packet.h"
 #include "base/epoch.h"
 #include "base/msg.h"
-#include "base/run.h"
+#include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/item.h"
 

@@ -2,7 +2,7 @@
 /* Recordings: what is written of an event, and what changes a step's hash. */
 #include "lib/cluster.h"
 #include "base/msg.h"
-#include "gpe_record.h"
+#include "gpe_capture.h"
 
 static const struct gpe_record_made made = {
 	.cfg = {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Every answer that a send can get. */
 #include "lib/cluster.h"
-#include "group/copy.h"
+#include "group/xfer.h"
 
 static struct u_sock *a, *b;
 

@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include "gpe_env.h"
-#include "../../../kmod/share.h"
+#include "../../../kmod/transport/budget.h"
 
 /* Sends as much as is allowed, up to @want. Returns how much that was. */
 static int send(struct gsk_turn *turn, struct gsk_share *share, int want)

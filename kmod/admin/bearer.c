@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Bearers: addresses of this node, by which it sends and receives. They are
+ * added and removed by configuration; this host may lose their addresses, and
+ * get them back.
+ */
+#include <linux/netlink.h>
+#include "transport/transport.h"
+
+static void gsk_bearer_close(struct gsk_bearer *brr)
+{
+	gsk_listen_close(brr);
+	gsk_udp_close(brr);
+	gsk_peer_retire(brr->gn, &brr->everybody);
+	/* A CPU that transmits to a peer may still read the bearer's address.
+	 * Wait for it, since the slot may be used again.
+	 */
+	gsk_peers_settle(brr->gn->bearers);
+}
+
+/*
+ * Ends discovery by this bearer: it announces this node no more, and nodes that
+ * it hears do not become peers.
+ */
+static void gsk_bearer_hush(struct gsk_bearer *brr)
+{
+	brr->discover = false;
+	WRITE_ONCE(brr->everybody.used, false);
+}
+
+void gsk_bearer_exit(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	int i;
+
+	mutex_lock(&gn->cfg_lock);
+	gsk_tx_drain(gn);
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		if (gsk_bearer_used(&b->bearer[i])) {
+			gsk_bearer_hush(&b->bearer[i]);
+			gsk_bearer_close(&b->bearer[i]);
+		}
+	b->n = 0;
+	/* The timer and the worker may still have datagrams to send: a retired
+	 * peer takes none.
+	 */
+	for (i = 0; i < GPE_PATHS_MAX; i++)
+		gsk_peer_retire(gn, &b->peer[i]);
+	mutex_unlock(&gn->cfg_lock);
+}
+
+static void gsk_bearers_told(struct gsk_net *gn)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	int i;
+
+	ev.bearers.count = gn->bearers->n;
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		ev.bearers.finding += gn->bearers->bearer[i].discover;
+	ev.bearers.wall_ns = ktime_get_real_ns();
+	gsk_run_task(gn, &ev);
+}
+
+void gsk_bearer_addrs(struct gsk_net *gn)
+{
+	int i;
+
+	mutex_lock(&gn->cfg_lock);
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		struct gsk_bearer *brr = &gn->bearers->bearer[i];
+
+		if (gsk_bearer_used(brr))
+			WRITE_ONCE(brr->state,
+				   gsk_addr_state(gn->net, &brr->addr));
+	}
+	gsk_listen_sync(gn);
+	gsk_peers_sync(gn);
+	mutex_unlock(&gn->cfg_lock);
+}
+
+/*
+ * @brr is about to discover nodes. A bearer that does so on the same device and
+ * port, but whose address this host has lost, stops now: @brr takes over the
+ * peers that it has found.
+ */
+static void gsk_bearer_inherit(struct gsk_bearer *brr)
+{
+	struct gsk_bearers *b = brr->gn->bearers;
+	int i, k;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		struct gsk_bearer *old = &b->bearer[i];
+
+		if (old == brr || !old->discover ||
+		    old->state != GSOCK_BEARER_GONE ||
+		    old->addr.family != brr->addr.family ||
+		    old->addr.port != brr->addr.port ||
+		    old->ifindex != gsk_addr_device(brr->gn->net, &brr->addr))
+			continue;
+		gsk_bearer_hush(old);
+		gsk_udp_deafen(old);
+		gsk_discover_forget(old);
+		for (k = 0; k < GPE_PATHS_MAX; k++)
+			if (b->peer[k].brr == old)
+				WRITE_ONCE(b->peer[k].brr, brr);
+	}
+}
+
+int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
+		   bool discover, struct netlink_ext_ack *extack)
+{
+	struct gsk_bearer *brr = NULL;
+	struct gsk_bearers *b;
+	int i, err;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	/* The owner of the namespace could feed the parser any packet. */
+	if (gn->net->user_ns != &init_user_ns &&
+	    !gsk_limit(gn, GSK_USERNS_BEARERS)) {
+		NL_SET_ERR_MSG(extack,
+			       "bearers in a user namespace are disabled: "
+			       "set net.group.userns_bearers=1 on the host");
+		return -EPERM;
+	}
+	err = gsk_node_start(gn);
+	if (err) {
+		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
+		return err;
+	}
+	gsk_spare_tenant(gn);
+	b = gn->bearers;
+	if (gsk_bearer_find(b, addr)) {
+		NL_SET_ERR_MSG(extack, "this bearer exists already");
+		return -EEXIST;
+	}
+	for (i = 0; i < GSK_BEARERS_MAX && !brr; i++)
+		if (!gsk_bearer_used(&b->bearer[i]))
+			brr = &b->bearer[i];
+	if (!brr) {
+		NL_SET_ERR_MSG(extack, "a node has at most 4 bearers");
+		return -ENOSPC;
+	}
+	brr->addr = *addr;
+	brr->state = gsk_addr_state(gn->net, addr);
+	if (discover)
+		gsk_bearer_inherit(brr);
+	brr->discover = discover;
+	err = gsk_udp_open(brr, extack);
+	if (err) {
+		brr->discover = false;
+		gsk_bearer_close(brr);
+		return err;
+	}
+	b->n++;
+	if (discover) {
+		gsk_discover_addr(brr, &brr->everybody.addr);
+		gsk_peer_reset(&brr->everybody);
+	}
+	gsk_listen_sync(gn);
+	gsk_peers_sync(gn);
+	gsk_node_host(gn);
+	gsk_bearers_told(gn);
+	return 0;
+}
+
+int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
+		   struct netlink_ext_ack *extack)
+{
+	struct gsk_bearers *b = gsk_bearers(gn);
+	struct gsk_bearer *brr = b ? gsk_bearer_find(b, addr) : NULL;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (!brr) {
+		NL_SET_ERR_MSG(extack, "no such bearer");
+		return -ENOENT;
+	}
+	/* When the engine hears that no bearer is left it says goodbye. So it
+	 * is told before the bearer is closed.
+	 */
+	b->n--;
+	gsk_bearer_hush(brr);
+	gsk_bearers_told(gn);
+	if (!b->n)
+		gsk_tx_drain(gn);
+	gsk_peers_leave(gn, brr);
+	gsk_bearer_close(brr);
+	gsk_discover_forget(brr);
+	gsk_strangers_forget(gn);
+	gsk_peers_sync(gn);
+	return 0;
+}
+
+void gsk_bearer_mtu(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	int i;
+
+	mutex_lock(&gn->cfg_lock);
+	for (i = 0; i < GPE_PATHS_MAX; i++) {
+		struct gsk_peer *peer = &b->peer[i];
+		u32 mtu = READ_ONCE(peer->mtu_seen);
+		bool cut = READ_ONCE(peer->cut);
+
+		if (!peer->used || peer->own ||
+		    (peer->mtu == mtu && peer->cut_told == cut))
+			continue;
+		peer->mtu = mtu;
+		peer->cut_told = cut;
+		gsk_peer_told(gn, peer, GPE_EV_PEER_ADD);
+	}
+	mutex_unlock(&gn->cfg_lock);
+}

@@ -1,0 +1,820 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Generic netlink: configuration, inspection, notifications. The manual is
+ * uapi/linux/group_netlink.h. Handlers may run at the same time. Those that
+ * change something in a namespace take turns, by cfg_lock; figures are read
+ * under gn->lock.
+ *
+ * While a handler runs no module can add a family to generic netlink, and as
+ * soon as one tries, all requests to any family wait. So neither a handler nor
+ * any code under cfg_lock may wait for a grace period or for a worker.
+ */
+#include <linux/cred.h>
+#include <linux/jhash.h>
+#include <linux/slab.h>
+#include <net/genetlink.h>
+#include <linux/group_netlink.h>
+#include "admin/netlink_fill.h"
+
+static struct genl_family gsk_genl;
+
+enum { GSK_MC_EVENTS };
+
+/* ---- what each command takes ---- */
+
+static const struct nla_policy gsk_node_policy[GSOCK_A_MAX + 1] = {
+	[GSOCK_A_NODE_ID] = { .type = NLA_U32 },
+	[GSOCK_A_NODE_CLUSTER] = { .type = NLA_NUL_STRING,
+				   .len = GROUP_NAME_MAX },
+	[GSOCK_A_NODE_VOTES] = NLA_POLICY_MAX(NLA_U32, 16),
+	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 1024),
+	[GSOCK_A_NODE_PARTITION] = NLA_POLICY_MAX(NLA_U32,
+						  GSOCK_PARTITION_NONE),
+	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
+	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
+};
+
+static const struct nla_policy gsk_addr_policy[GSOCK_A_MAX + 1] = {
+	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_PORT] = { .type = NLA_U32 },
+};
+
+static const struct nla_policy gsk_bearer_policy[GSOCK_A_MAX + 1] = {
+	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_PORT] = { .type = NLA_U32 },
+	[GSOCK_A_BEARER_DISCOVER] = NLA_POLICY_MAX(NLA_U32, 1),
+};
+
+static const struct nla_policy gsk_peer_policy[GSOCK_A_MAX + 1] = {
+	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_PORT] = { .type = NLA_U32 },
+	[GSOCK_A_PEER_ALSO] = NLA_POLICY_NESTED(gsk_addr_policy),
+};
+
+static const struct nla_policy gsk_name_policy[GSOCK_A_MAX + 1] = {
+	[GSOCK_A_GROUP_NAME] = { .type = NLA_NUL_STRING,
+				 .len = GROUP_NAME_MAX },
+};
+
+static const struct nla_policy gsk_none_policy[GSOCK_A_MAX + 1] = {
+	[GSOCK_A_PAD] = { .type = NLA_REJECT },
+};
+
+/* ---- node ---- */
+
+/* Room for a view of 64 nodes whose hosts have long names. */
+#define GSK_NODE_MSG 8000
+
+/* A message that describes the node, or an ERR_PTR. */
+static struct sk_buff *gsk_node_msg(struct gsk_net *gn, u32 portid, u32 seq,
+				    u8 cmd)
+{
+	struct gpe_node_info *info = kzalloc(sizeof(*info), GFP_KERNEL);
+	struct sk_buff *skb = genlmsg_new(GSK_NODE_MSG, GFP_KERNEL);
+	int err = -ENOMEM;
+	void *hdr;
+
+	if (!info || !skb)
+		goto err_free;
+	err = gsk_node_start(gn);
+	if (err)
+		goto err_free;
+	/* Under cfg_lock, so that the cluster's name belongs to the same
+	 * settings.
+	 */
+	mutex_lock(&gn->cfg_lock);
+	spin_lock_bh(&gn->lock);
+	if (gn->node)
+		gpe_node_info(gn->node, info);
+	spin_unlock_bh(&gn->lock);
+	hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
+	err = hdr ? gsk_put_node(skb, gn, info) : -EMSGSIZE;
+	mutex_unlock(&gn->cfg_lock);
+	spin_lock_bh(&gn->lock);
+	if (!err)
+		err = gsk_put_host(skb, gn, info->cfg.id, info->inc) ||
+		      gsk_put_seats(skb, gn, info) ? -EMSGSIZE : 0;
+	spin_unlock_bh(&gn->lock);
+	if (err)
+		goto err_free;
+	genlmsg_end(skb, hdr);
+	kfree(info);
+	return skb;
+
+err_free:
+	kfree(info);
+	nlmsg_free(skb);
+	return ERR_PTR(err);
+}
+
+static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
+{
+	struct sk_buff *skb = gsk_node_msg(gsk_net(genl_info_net(info)),
+					   info->snd_portid, info->snd_seq,
+					   GSOCK_CMD_NODE_GET);
+
+	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
+}
+
+static bool gsk_cluster_ok(const char *name)
+{
+	const char *p;
+
+	for (p = name; *p; p++)
+		if (*p < 0x21 || *p > 0x7e)
+			return false;
+	return p > name;
+}
+
+static u64 gsk_ms(const struct nlattr *attr)
+{
+	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
+}
+
+static int gsk_node_read(struct genl_info *info, struct gpe_cfg *cfg)
+{
+	struct nlattr **a = info->attrs;
+
+	if (a[GSOCK_A_NODE_ID])
+		cfg->id = nla_get_u32(a[GSOCK_A_NODE_ID]);
+	if (a[GSOCK_A_NODE_VOTES])
+		cfg->votes = nla_get_u32(a[GSOCK_A_NODE_VOTES]);
+	if (a[GSOCK_A_NODE_EXPECTED_VOTES])
+		cfg->expected_votes =
+			nla_get_u32(a[GSOCK_A_NODE_EXPECTED_VOTES]);
+	if (a[GSOCK_A_NODE_PARTITION])
+		cfg->partition = nla_get_u32(a[GSOCK_A_NODE_PARTITION]);
+	if (a[GSOCK_A_NODE_HEARTBEAT_MS])
+		cfg->heartbeat_ns = gsk_ms(a[GSOCK_A_NODE_HEARTBEAT_MS]);
+	if (a[GSOCK_A_NODE_DETECT_MS])
+		cfg->detect_ns = gsk_ms(a[GSOCK_A_NODE_DETECT_MS]);
+	if (cfg->id > S32_MAX || !cfg->id) {
+		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_ID],
+				    "node id is 1 to 2147483647");
+		return -ERANGE;
+	}
+	if (cfg->detect_ns < 3 * cfg->heartbeat_ns ||
+	    cfg->detect_ns > 60ULL * NSEC_PER_SEC) {
+		NL_SET_ERR_MSG_ATTR(info->extack,
+				    a[GSOCK_A_NODE_DETECT_MS] ?
+					    a[GSOCK_A_NODE_DETECT_MS] :
+					    a[GSOCK_A_NODE_HEARTBEAT_MS],
+				    "detection time is 3 heartbeats to 60 s: for less, lower the heartbeat");
+		return -ERANGE;
+	}
+	return 0;
+}
+
+static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
+{
+	struct nlattr *cluster = info->attrs[GSOCK_A_NODE_CLUSTER];
+	struct gpe_cfg cfg;
+	int err;
+
+	if (cluster && !gsk_cluster_ok(nla_data(cluster))) {
+		NL_SET_ERR_MSG_ATTR(info->extack, cluster,
+				    "cluster name is 1 to 63 printable bytes");
+		return -EINVAL;
+	}
+	gsk_node_cfg(gn, &cfg);
+	err = gsk_node_read(info, &cfg);
+	if (err)
+		return err;
+	if (cluster)
+		cfg.cluster = gsk_cluster_hash(nla_data(cluster));
+	err = gsk_node_set(gn, &cfg);
+	if (err) {
+		NL_SET_ERR_MSG(info->extack, "the node refused the settings");
+	} else if (cluster) {
+		strscpy(gn->cluster, nla_data(cluster), sizeof(gn->cluster));
+		/* Their names were compared with the old one. */
+		gsk_strangers_forget(gn);
+	}
+	return err;
+}
+
+static int gsk_nl_node_set(struct sk_buff *req, struct genl_info *info)
+{
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	int err = gsk_node_start(gn);
+
+	if (err) {
+		NL_SET_ERR_MSG(info->extack, "no memory or no quota for the node");
+		return err;
+	}
+	mutex_lock(&gn->cfg_lock);
+	err = gsk_node_change(gn, info);
+	mutex_unlock(&gn->cfg_lock);
+	return err;
+}
+
+/* ---- bearers and peers ---- */
+
+/*
+ * Reads an address. @nest: the attribute that contains it, NULL: it is in the
+ * request itself.
+ */
+static int gsk_addr_read(struct genl_info *info, const struct nlattr *nest,
+			 const struct nlattr *a, const struct nlattr *p,
+			 struct gsk_addr *addr)
+{
+	u32 port = p ? nla_get_u32(p) : GSOCK_PORT_DEFAULT;
+
+	if (!a) {
+		NL_SET_ERR_ATTR_MISS(info->extack, nest, GSOCK_A_ADDR);
+		NL_SET_ERR_MSG(info->extack, "an address is required: ADDR");
+		return -EINVAL;
+	}
+	if (nla_len(a) != 4 && nla_len(a) != 16) {
+		NL_SET_ERR_MSG_ATTR(info->extack, a,
+				    "address is 4 or 16 bytes");
+		return -EINVAL;
+	}
+	if (!port || port > U16_MAX) {
+		NL_SET_ERR_MSG_ATTR(info->extack, p, "port is 1 to 65535");
+		return -ERANGE;
+	}
+	memset(addr, 0, sizeof(*addr));
+	addr->family = nla_len(a) == 4 ? AF_INET : AF_INET6;
+	addr->port = htons(port);
+	memcpy(&addr->v6, nla_data(a), nla_len(a));
+	if (memchr_inv(&addr->v6, 0, sizeof(addr->v6)))
+		return 0;
+	NL_SET_ERR_MSG_ATTR(info->extack, a,
+			    "the unspecified address names no node");
+	return -EINVAL;
+}
+
+static int gsk_addr_get(struct genl_info *info, struct gsk_addr *addr)
+{
+	return gsk_addr_read(info, NULL, info->attrs[GSOCK_A_ADDR],
+			     info->attrs[GSOCK_A_PORT], addr);
+}
+
+/* Reads all addresses of a node: returns how many, or a negative errno. */
+static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
+{
+	int rem, n = 1, err = gsk_addr_get(info, addr);
+	struct nlattr *a;
+
+	nlmsg_for_each_attr(a, info->nlhdr, GENL_HDRLEN, rem) {
+		if (err || nla_type(a) != GSOCK_A_PEER_ALSO)
+			continue;
+		if (n == GSK_PEER_ADDRS) {
+			NL_SET_ERR_MSG_ATTR(info->extack, a,
+					    "at most 8 addresses at once");
+			return -E2BIG;
+		}
+		err = gsk_addr_read(info, a,
+				    nla_find(nla_data(a), nla_len(a),
+					     GSOCK_A_ADDR),
+				    nla_find(nla_data(a), nla_len(a),
+					     GSOCK_A_PORT), &addr[n++]);
+	}
+	return err ? err : n;
+}
+
+static int gsk_addr_do(struct genl_info *info,
+		       int (*what)(struct gsk_net *gn,
+				   const struct gsk_addr *addr,
+				   struct netlink_ext_ack *extack))
+{
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	struct gsk_addr addr;
+	int err = gsk_addr_get(info, &addr);
+
+	if (err)
+		return err;
+	mutex_lock(&gn->cfg_lock);
+	err = what(gn, &addr, info->extack);
+	mutex_unlock(&gn->cfg_lock);
+	return err;
+}
+
+static int gsk_bearer_add_plain(struct gsk_net *gn, const struct gsk_addr *addr,
+				struct netlink_ext_ack *extack)
+{
+	return gsk_bearer_add(gn, addr, false, extack);
+}
+
+static int gsk_bearer_add_discover(struct gsk_net *gn,
+				   const struct gsk_addr *addr,
+				   struct netlink_ext_ack *extack)
+{
+	return gsk_bearer_add(gn, addr, true, extack);
+}
+
+static int gsk_nl_bearer_add(struct sk_buff *req, struct genl_info *info)
+{
+	struct nlattr *discover = info->attrs[GSOCK_A_BEARER_DISCOVER];
+
+	return gsk_addr_do(info, discover && nla_get_u32(discover) ?
+					 gsk_bearer_add_discover :
+					 gsk_bearer_add_plain);
+}
+
+static int gsk_nl_bearer_del(struct sk_buff *req, struct genl_info *info)
+{
+	return gsk_addr_do(info, gsk_bearer_del);
+}
+
+static int gsk_nl_peer_add(struct sk_buff *req, struct genl_info *info)
+{
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	struct gsk_addr addr[GSK_PEER_ADDRS];
+	int err, n = gsk_addrs_get(info, addr);
+
+	if (n < 0)
+		return n;
+	mutex_lock(&gn->cfg_lock);
+	err = gsk_peer_add(gn, addr, n, info->extack);
+	mutex_unlock(&gn->cfg_lock);
+	return err;
+}
+
+static int gsk_nl_peer_del(struct sk_buff *req, struct genl_info *info)
+{
+	return gsk_addr_do(info, gsk_peer_del);
+}
+
+static void *gsk_dump_put(struct sk_buff *skb, struct netlink_callback *cb,
+			  u8 cmd)
+{
+	return genlmsg_put(skb, NETLINK_CB(cb->skb).portid,
+			   cb->nlh->nlmsg_seq, &gsk_genl, NLM_F_MULTI, cmd);
+}
+
+static int gsk_nl_bearer_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	struct gsk_bearers *b = gsk_bearers(gn);
+	long i;
+
+	if (!b)
+		return skb->len;
+	mutex_lock(&gn->cfg_lock);
+	for (i = cb->args[0]; i < GSK_BEARERS_MAX; i++) {
+		void *hdr;
+
+		if (!gsk_bearer_used(&b->bearer[i]))
+			continue;
+		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_BEARER_GET);
+		if (!hdr)
+			break;
+		if (gsk_put_addr(skb, &b->bearer[i].addr) ||
+		    nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER,
+				b->bearer[i].discover) ||
+		    nla_put_u32(skb, GSOCK_A_BEARER_STATE,
+				gsk_addr_state(gn->net, &b->bearer[i].addr))) {
+			genlmsg_cancel(skb, hdr);
+			break;
+		}
+		genlmsg_end(skb, hdr);
+	}
+	mutex_unlock(&gn->cfg_lock);
+	cb->args[0] = i;
+	return skb->len;
+}
+
+static int gsk_nl_peer_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	long i;
+
+	if (!gsk_bearers(gn))
+		return skb->len;
+	mutex_lock(&gn->cfg_lock);
+	for (i = cb->args[0]; i < GPE_PATHS_MAX; i++) {
+		void *hdr;
+
+		if (!gn->bearers->peer[i].used)
+			continue;
+		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_PEER_GET);
+		if (!hdr)
+			break;
+		if (gsk_put_peer(skb, gn, i)) {
+			genlmsg_cancel(skb, hdr);
+			break;
+		}
+		genlmsg_end(skb, hdr);
+	}
+	mutex_unlock(&gn->cfg_lock);
+	cb->args[0] = i;
+	return skb->len;
+}
+
+/* ---- what status and why show ---- */
+
+/* @put is gsk_stranger_put() or gsk_loss_put(). */
+static int gsk_nl_dump(struct sk_buff *skb, struct netlink_callback *cb, u8 cmd,
+		       int (*put)(struct sk_buff *skb, struct gsk_net *gn,
+				  u32 i))
+{
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	u32 i;
+
+	for (i = cb->args[0];; i++) {
+		void *hdr = gsk_dump_put(skb, cb, cmd);
+		int ret = hdr ? put(skb, gn, i) : -EMSGSIZE;
+
+		if (!ret)
+			genlmsg_end(skb, hdr);
+		else if (hdr)
+			genlmsg_cancel(skb, hdr);
+		if (ret < 0)
+			break;
+	}
+	cb->args[0] = i;
+	return skb->len;
+}
+
+static int gsk_nl_strangers(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	return gsk_nl_dump(skb, cb, GSOCK_CMD_STRANGER_GET, gsk_stranger_put);
+}
+
+static int gsk_nl_losses(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	return gsk_nl_dump(skb, cb, GSOCK_CMD_LOSS_GET, gsk_loss_put);
+}
+
+/* ---- groups and members ---- */
+
+/*
+ * Assumes the credentials with which the netlink socket of @req was opened, until
+ * revert_creds(). Those of the calling process must not decide what is shown: it
+ * may be a set-user-ID program that was given the socket as its standard output.
+ */
+static const struct cred *gsk_nl_as_opener(const struct sk_buff *req)
+{
+	const struct file *file = NETLINK_CB(req).sk->sk_socket->file;
+
+	return override_creds(file ? file->f_cred : current_cred());
+}
+
+/*
+ * A message that describes a group, or an ERR_PTR. Anybody can listen to
+ * notifications, so there are none for a private group.
+ */
+static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
+				     u32 portid, u32 seq, u8 cmd)
+{
+	struct sk_buff *skb = genlmsg_new(NLMSG_DEFAULT_SIZE, GFP_KERNEL);
+	bool ntf = cmd == GSOCK_CMD_GROUP_NTF;
+	struct gpe_group_info info;
+	int err = -ENOENT;
+	void *hdr;
+
+	if (!skb)
+		return ERR_PTR(-ENOMEM);
+	spin_lock_bh(&gn->lock);
+	if (!gsk_look(gn, name, &info) &&
+	    (!ntf || info.props.perm.mode & GPE_MAY_READ)) {
+		hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
+		err = hdr ? gsk_put_group(skb, gn, &info, ntf) : -EMSGSIZE;
+		if (!err)
+			genlmsg_end(skb, hdr);
+	}
+	spin_unlock_bh(&gn->lock);
+	if (!err)
+		return skb;
+	nlmsg_free(skb);
+	return ERR_PTR(err);
+}
+
+static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
+{
+	struct nlattr *name = info->attrs[GSOCK_A_GROUP_NAME];
+	const struct cred *old;
+	struct sk_buff *skb;
+
+	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_GROUP_NAME)) {
+		NL_SET_ERR_MSG(info->extack,
+			       "a group name is required: GROUP_NAME");
+		return -EINVAL;
+	}
+	old = gsk_nl_as_opener(req);
+	skb = gsk_group_msg(gsk_net(genl_info_net(info)), nla_data(name),
+			    info->snd_portid, info->snd_seq,
+			    GSOCK_CMD_GROUP_GET);
+	revert_creds(old);
+	if (skb == ERR_PTR(-ENOENT))
+		NL_SET_ERR_MSG_ATTR(info->extack, name, "no such group");
+	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
+}
+
+/*
+ * The cursor is the number of the last group shown: new groups get higher
+ * numbers.
+ */
+static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	const struct cred *old = gsk_nl_as_opener(cb->skb);
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	struct gpe_group_info info;
+	u64 gid = get_unaligned((u64 *)cb->ctx);
+
+	spin_lock_bh(&gn->lock);
+	while (!gsk_look_next(gn, gid, &info)) {
+		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
+
+		if (!hdr)
+			break;
+		if (gsk_put_group(skb, gn, &info, false)) {
+			genlmsg_cancel(skb, hdr);
+			break;
+		}
+		genlmsg_end(skb, hdr);
+		gid = info.gid;
+	}
+	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
+	put_unaligned(gid, (u64 *)cb->ctx);
+	return skb->len;
+}
+
+/* Checks that the requested group exists: 0 or a negative errno. */
+static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
+{
+	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
+	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_GROUP_NAME];
+	struct gpe_group_info info;
+	const struct cred *old;
+	int err;
+
+	if (!name) {
+		NL_SET_ERR_ATTR_MISS(cb->extack, NULL, GSOCK_A_GROUP_NAME);
+		NL_SET_ERR_MSG(cb->extack,
+			       "a group name is required: GROUP_NAME");
+		return -EINVAL;
+	}
+	old = gsk_nl_as_opener(cb->skb);
+	spin_lock_bh(&gn->lock);
+	err = gsk_look(gn, nla_data(name), &info);
+	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
+	if (err)
+		NL_SET_ERR_MSG_ATTR(cb->extack, name, "no such group");
+	return err;
+}
+
+/*
+ * A dump that is refused here ends like any other request, and not with an
+ * error in its last message. Older kernels cannot return a text from here: for
+ * them gsk_nl_member_dump() does the check.
+ */
+static int gsk_nl_member_start(struct netlink_callback *cb)
+{
+	if (!cb->extack)
+		return 0;
+	return gsk_member_check(cb, gsk_net(sock_net(cb->skb->sk)));
+}
+
+/*
+ * If the view changes between two parts of a dump, its sequence number shows
+ * it.
+ */
+static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_GROUP_NAME];
+	struct gpe_group_info info;
+	const struct cred *old;
+	u32 i = cb->args[0];
+	int err = i ? 0 : gsk_member_check(cb, gn);
+
+	if (err)
+		return err;
+	old = gsk_nl_as_opener(cb->skb);
+	spin_lock_bh(&gn->lock);
+	/* The group may have gone since the dump began: then the dump ends. */
+	if (gsk_look(gn, nla_data(name), &info))
+		goto out;
+	/* Changes are numbered anew in each epoch. 0 would switch the check off. */
+	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
+	for (; i < gpe_users(info.view); i++) {
+		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);
+
+		if (!hdr)
+			break;
+		genl_dump_check_consistent(cb, hdr);
+		if (gsk_put_member(skb, gn, info.view, i)) {
+			genlmsg_cancel(skb, hdr);
+			break;
+		}
+		genlmsg_end(skb, hdr);
+	}
+	cb->args[0] = i;
+out:
+	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
+	return skb->len;
+}
+
+/* ---- counters ---- */
+
+static int gsk_nl_counters(struct sk_buff *req, struct genl_info *info)
+{
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	struct sk_buff *skb = genlmsg_new(NLMSG_GOODSIZE, GFP_KERNEL);
+	u64 val[GPE_CNT_N];
+	void *hdr;
+
+	if (!skb)
+		return -ENOMEM;
+	gsk_node_counters(gn, val);
+	hdr = genlmsg_put_reply(skb, info, &gsk_genl, 0,
+				GSOCK_CMD_COUNTERS_GET);
+	if (!hdr || gsk_put_counters(skb, val)) {
+		nlmsg_free(skb);
+		return -EMSGSIZE;
+	}
+	genlmsg_end(skb, hdr);
+	return genlmsg_reply(skb, info);
+}
+
+/* ---- notifications, from the worker ---- */
+
+/* False at unload, too: the netlink family is removed before the nodes end. */
+static bool gsk_nl_up;
+
+static bool gsk_heard(struct gsk_net *gn)
+{
+	return READ_ONCE(gsk_nl_up) &&
+	       genl_has_listeners(&gsk_genl, gn->net, GSK_MC_EVENTS);
+}
+
+/* Without memory for the message, listeners get ENOBUFS: something was lost. */
+static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb)
+{
+	if (!IS_ERR(skb))
+		genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0,
+					GSK_MC_EVENTS, GFP_KERNEL);
+	else if (PTR_ERR(skb) != -ENOENT)
+		genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS, -ENOBUFS);
+}
+
+/**
+ * gsk_netlink_notify_node() - the node's state or view has changed
+ * @gn: the node
+ *
+ * Context: the worker.
+ */
+void gsk_netlink_notify_node(struct gsk_net *gn)
+{
+	if (gsk_heard(gn))
+		gsk_notify(gn, gsk_node_msg(gn, 0, 0, GSOCK_CMD_NODE_NTF));
+}
+
+/**
+ * gsk_netlink_notify_group() - a group has a new view
+ * @gn: the node
+ * @name: of the group; nothing happens if it is gone, or if not all users may
+ *	look at it: anybody can listen
+ *
+ * Context: the worker.
+ */
+void gsk_netlink_notify_group(struct gsk_net *gn, const char *name)
+{
+	if (gsk_heard(gn))
+		gsk_notify(gn, gsk_group_msg(gn, name, 0, 0, GSOCK_CMD_GROUP_NTF));
+}
+
+static struct sk_buff *gsk_peer_msg(struct gsk_net *gn, u32 path)
+{
+	struct sk_buff *skb = genlmsg_new(NLMSG_DEFAULT_SIZE, GFP_KERNEL);
+	void *hdr;
+	int err;
+
+	if (!skb)
+		return ERR_PTR(-ENOMEM);
+	hdr = genlmsg_put(skb, 0, 0, &gsk_genl, 0, GSOCK_CMD_PEER_NTF);
+	mutex_lock(&gn->cfg_lock);
+	err = hdr && gn->bearers->peer[path].used ?
+		      gsk_put_peer(skb, gn, path) : -ENOENT;
+	mutex_unlock(&gn->cfg_lock);
+	if (err) {
+		nlmsg_free(skb);
+		return ERR_PTR(err);
+	}
+	genlmsg_end(skb, hdr);
+	return skb;
+}
+
+/**
+ * gsk_netlink_notify_peer() - a peer went up or down
+ * @gn: the node
+ * @path: the peer's; the message describes its present state
+ *
+ * Context: the worker.
+ */
+void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
+{
+	if (gsk_heard(gn))
+		gsk_notify(gn, gsk_peer_msg(gn, path));
+}
+
+/* ---- the family ---- */
+
+static const struct genl_ops gsk_genl_ops[] = {
+	{
+		.cmd = GSOCK_CMD_NODE_GET,
+		.policy = gsk_none_policy,
+		.doit = gsk_nl_node_get,
+	}, {
+		.cmd = GSOCK_CMD_NODE_SET,
+		.policy = gsk_node_policy,
+		.doit = gsk_nl_node_set,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_BEARER_ADD,
+		.policy = gsk_bearer_policy,
+		.doit = gsk_nl_bearer_add,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_BEARER_DEL,
+		.policy = gsk_addr_policy,
+		.doit = gsk_nl_bearer_del,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_BEARER_GET,
+		.policy = gsk_none_policy,
+		.dumpit = gsk_nl_bearer_dump,
+	}, {
+		.cmd = GSOCK_CMD_PEER_ADD,
+		.policy = gsk_peer_policy,
+		.doit = gsk_nl_peer_add,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_PEER_DEL,
+		.policy = gsk_addr_policy,
+		.doit = gsk_nl_peer_del,
+		.flags = GENL_UNS_ADMIN_PERM,
+	}, {
+		.cmd = GSOCK_CMD_PEER_GET,
+		.policy = gsk_none_policy,
+		.dumpit = gsk_nl_peer_dump,
+	}, {
+		.cmd = GSOCK_CMD_GROUP_GET,
+		.policy = gsk_name_policy,
+		.doit = gsk_nl_group_get,
+		.dumpit = gsk_nl_group_dump,
+	}, {
+		.cmd = GSOCK_CMD_MEMBER_GET,
+		.policy = gsk_name_policy,
+		.start = gsk_nl_member_start,
+		.dumpit = gsk_nl_member_dump,
+	}, {
+		.cmd = GSOCK_CMD_COUNTERS_GET,
+		.policy = gsk_none_policy,
+		.doit = gsk_nl_counters,
+	}, {
+		.cmd = GSOCK_CMD_STRANGER_GET,
+		.policy = gsk_none_policy,
+		.dumpit = gsk_nl_strangers,
+	}, {
+		.cmd = GSOCK_CMD_LOSS_GET,
+		.policy = gsk_none_policy,
+		.dumpit = gsk_nl_losses,
+	},
+};
+
+static const struct genl_multicast_group gsk_genl_groups[] = {
+	[GSK_MC_EVENTS] = { .name = GSOCK_MCGRP_EVENTS },
+};
+
+static struct genl_family gsk_genl __ro_after_init = {
+	.name = GSOCK_GENL_NAME,
+	.version = GSOCK_GENL_VERSION,
+	.maxattr = GSOCK_A_MAX,
+	.netnsok = true,
+	.parallel_ops = true,
+	.module = THIS_MODULE,
+	.ops = gsk_genl_ops,
+	.n_ops = ARRAY_SIZE(gsk_genl_ops),
+	.mcgrps = gsk_genl_groups,
+	.n_mcgrps = ARRAY_SIZE(gsk_genl_groups),
+};
+
+/**
+ * gsk_netlink_init() - at load
+ *
+ * Return: 0 or a negative errno.
+ */
+int gsk_netlink_init(void)
+{
+	int err = genl_register_family(&gsk_genl);
+
+	WRITE_ONCE(gsk_nl_up, !err);
+	return err;
+}
+
+/**
+ * gsk_netlink_exit() - at unload: wait for requests that run, and take no more
+ */
+void gsk_netlink_exit(void)
+{
+	WRITE_ONCE(gsk_nl_up, false);
+	genl_unregister_family(&gsk_genl);
+}

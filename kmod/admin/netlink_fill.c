@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Writes the netlink attributes that describe a node, a peer, a group or a member. Each
+ * function returns 0, or -EMSGSIZE if the message has no room left.
+ */
+#include "admin/netlink_fill.h"
+
+static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
+{
+	return nla_put_u64_64bit(skb, attr, val, GSOCK_A_PAD);
+}
+
+int gsk_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id,
+			u64 inc)
+{
+	lockdep_assert_held(&gn->lock);
+	return nla_put_string(skb, GSOCK_A_NODE_HOST,
+			      gn->node ? gpe_host_of(gn->node, id, inc) : "");
+}
+
+int gsk_put_seats(struct sk_buff *skb, struct gsk_net *gn,
+			 const struct gpe_node_info *i)
+{
+	struct nlattr *nest;
+	u32 n;
+
+	for (n = 0; n < i->n_nodes; n++) {
+		nest = nla_nest_start(skb, GSOCK_A_NODE_VIEW);
+		if (!nest ||
+		    nla_put_u32(skb, GSOCK_A_NODE_ID, i->nodes[n].id) ||
+		    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->nodes[n].inc) ||
+		    gsk_put_host(skb, gn, i->nodes[n].id, i->nodes[n].inc) ||
+		    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->nodes[n].votes))
+			return -EMSGSIZE;
+		nla_nest_end(skb, nest);
+	}
+	return 0;
+}
+
+int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
+			const struct gpe_node_info *i)
+{
+	if (nla_put_u32(skb, GSOCK_A_NODE_ID, i->cfg.id) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->inc) ||
+	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_STATE, i->state) ||
+	    nla_put_string(skb, GSOCK_A_NODE_WHY, i->why) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH, i->epoch) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_BEFORE, i->before) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_QUORATE, i->quorate) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->cfg.votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_VOTES,
+			i->cfg.expected_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_DECIDED,
+			i->expected_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VOTES_HERE, i->votes_here) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VOTES_OF, i->votes_of) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTS, i->expects) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_PARTITION, i->cfg.partition) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_HEARTBEAT_MS,
+			div_u64(i->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
+			div_u64(i->cfg.detect_ns, NSEC_PER_MSEC)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_FAMILY, gsk_family) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, i->ballots) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, i->view_changes))
+		return -EMSGSIZE;
+	return 0;
+}
+
+int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
+{
+	return nla_put(skb, GSOCK_A_ADDR, addr->family == AF_INET ? 4 : 16,
+		       &addr->v6) ||
+	       nla_put_u32(skb, GSOCK_A_PORT, ntohs(addr->port)) ?
+		       -EMSGSIZE : 0;
+}
+
+/*
+ * Do datagrams keep coming from a peer that is down? A node sends at least one in
+ * each second, unless its heartbeats are rarer. Those of the second after it was last
+ * heard do not count: they may be copies of its goodbye.
+ */
+static bool gsk_peer_sends(const struct gsk_peer *peer,
+			   const struct gpe_peer_info *i, u64 now)
+{
+	unsigned long at = READ_ONCE(peer->down_rx), ago = jiffies - at;
+
+	return !i->up && at && ago < 3 * HZ &&
+	       now - i->heard_ns > jiffies_to_nsecs(ago + HZ);
+}
+
+int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
+{
+	struct gsk_peer *peer = &gn->bearers->peer[path];
+	char host[GPE_HOST_MAX + 1] = "";
+	struct gpe_peer_info i = {};
+	struct gpe_addr self = {};
+	u64 now;
+
+	spin_lock_bh(&gn->lock);
+	if (gn->node) {
+		gpe_peer_info(gn->node, path, &i);
+		gpe_self(gn->node, &self);
+	}
+	/* Read under the lock, so that it is not before the time when the peer
+	 * was heard.
+	 */
+	now = ktime_get_boottime_ns();
+	if (peer->own || i.own) {
+		i.own = true;
+		i.node = self.node;
+		i.inc = self.inc;
+		i.first = path;
+	}
+	if (gn->node)
+		strscpy(host, gpe_host_of(gn->node, i.node, i.inc),
+			sizeof(host));
+	spin_unlock_bh(&gn->lock);
+	if (gsk_put_addr(skb, &peer->addr) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_SELF, i.own) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_FIRST, i.first) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_NODE, i.node) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_INC, i.inc) ||
+	    nla_put_string(skb, GSOCK_A_NODE_HOST, host) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_HEARS, i.hears) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_SENDS, gsk_peer_sends(peer, &i, now)) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_FOUND, peer->found) ||
+	    nla_put_string(skb, GSOCK_A_PEER_WHY, i.why ? i.why : "") ||
+	    nla_put_u32(skb, GSOCK_A_PEER_TWIN, i.twin) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_OF, peer->of) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTS, i.expects) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_HEARD_MS,
+			i.heard_ns ? div_u64(now - i.heard_ns, NSEC_PER_MSEC) :
+				     0) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_HOLD_MS,
+			i.hold_ns > now ?
+				div_u64(i.hold_ns - now, NSEC_PER_MSEC) :
+				0) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_RTT_US,
+			div_u64(i.rtt_ns, NSEC_PER_USEC)) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_MTU, i.mtu) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_TX_PACKETS,
+			atomic64_read(&peer->tx_packets)) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_TX_BYTES,
+			atomic64_read(&peer->tx_bytes)) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_TX_DROPS,
+			atomic64_read(&peer->tx_drops)) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_RX_PACKETS,
+			atomic64_read(&peer->rx_packets)) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_RX_BYTES,
+			atomic64_read(&peer->rx_bytes)))
+		return -EMSGSIZE;
+	return 0;
+}
+
+/*
+ * @ntf: for a notification, whose readers are not known. It has the user ids of the
+ * user namespace that owns the node, and no process id.
+ */
+int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
+		  const struct gpe_group_info *i, bool ntf)
+{
+	struct user_namespace *ns = ntf ? gn->net->user_ns : current_user_ns();
+	const struct gpe_perm *perm = &i->props.perm;
+	struct gsk_group_figures f;
+
+	lockdep_assert_held(&gn->lock);
+	gsk_group_figures(gn, i->host, &f);
+	if (nla_put_string(skb, GSOCK_A_GROUP_NAME, i->name) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, i->gid) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_EPOCH, i->view->id.epoch) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SEQ, i->view->id.seq) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, i->view->n) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_LOCALS, f.locals) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_CLIENTS, i->view->n_clients) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER,
+			gpe_props_level(&i->props)) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_MSG_MAX,
+			i->props.msg_max ? i->props.msg_max : GROUP_MSG_MAX) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_BACKLOG, i->backlog) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_QUEUED, f.queued) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_QUEUED_BYTES, f.queued_bytes) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_WAITS_FOR, i->waits_for) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_ASKED_BY, i->asked_by) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW, i->slow) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_READER, ntf ? 0 : f.reader) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_IDLE_MS, f.idle_ms) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TRIES, i->state_tries) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TO, i->state_to) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_LOST, i->state_lost) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_FROM, i->state_from) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_UID,
+			from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_GID,
+			from_kgid_munged(ns, KGIDT_INIT(perm->gid))))
+		return -EMSGSIZE;
+	return 0;
+}
+
+static int gsk_put_ident(struct sk_buff *skb, const struct gpe_ident *ident)
+{
+	struct user_namespace *ns = current_user_ns();
+
+	return nla_put_string(skb, GSOCK_A_MEMBER_LABEL, ident->label) ||
+	       nla_put_u32(skb, GSOCK_A_MEMBER_PID, ident->pid) ||
+	       nla_put_u32(skb, GSOCK_A_MEMBER_UID,
+			   from_kuid_munged(ns, KUIDT_INIT(ident->uid))) ||
+	       nla_put_u32(skb, GSOCK_A_MEMBER_GID,
+			   from_kgid_munged(ns, KGIDT_INIT(ident->gid)));
+}
+
+int gsk_put_member(struct sk_buff *skb, struct gsk_net *gn,
+			  const struct gpe_view *view, u32 i)
+{
+	bool client = i >= view->n;
+	const struct gpe_member *m = gpe_user(view, i);
+
+	return nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
+	       gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||
+	       gsk_put_host(skb, gn, m->addr.node, m->addr.inc) ||
+	       nla_put_u32(skb, GSOCK_A_MEMBER_PORT, m->addr.port) ||
+	       nla_put_u32(skb, client ? GSOCK_A_MEMBER_CLIENT :
+			   GSOCK_A_MEMBER_RANK, client ? 1 : i) ||
+	       nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
+			   gsk_is_self(gn, &m->addr)) ||
+	       (m->ident && gsk_put_ident(skb, m->ident)) ? -EMSGSIZE : 0;
+}
+
+int gsk_put_counters(struct sk_buff *skb, const u64 *val)
+{
+	struct nlattr *nest;
+	int i;
+
+	for (i = 0; i < GPE_CNT_N; i++) {
+		nest = nla_nest_start(skb, GSOCK_A_COUNTER);
+		if (!nest ||
+		    nla_put_string(skb, GSOCK_A_COUNTER_NAME,
+				   gpe_counter_names[i]) ||
+		    gsk_put_u64(skb, GSOCK_A_COUNTER_VALUE, val[i]))
+			return -EMSGSIZE;
+		nla_nest_end(skb, nest);
+	}
+	return 0;
+}

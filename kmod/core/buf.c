@@ -1,0 +1,346 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Payload buffers. The bytes lie in order-0 pages, or in one small allocation.
+ *
+ * Received payload is copied out of its packet, each message into a
+ * buffer of its own. A reference to the packet would not do. Its pages may
+ * belong to a local sender that can still write to them, and not all kernels
+ * mark such packets with SKBFL_SHARED_FRAG. And one unread byte would pin a GRO
+ * packet of 64 KiB.
+ */
+#include <linux/err.h>
+#include <linux/mm.h>
+#include <linux/skbuff.h>
+#include <linux/slab.h>
+#include <linux/uio.h>
+#include <net/sock.h>
+#include "core/net.h"
+#include "core/buf.h"
+
+/* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
+#define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
+#define GSK_GFP_RX (GFP_ATOMIC | __GFP_NOWARN)
+
+/**
+ * struct gsk_buf - a payload buffer
+ * @refs: engine, logs and transmit queues; freed with the last, in any context
+ * @len: bytes
+ * @acct: the sender's account, which is charged until the message is stable;
+ *	then NULL
+ * @copies: of a message to some members: how many are not stable yet, besides
+ *	one. Changes under the node's lock
+ * @n_pages: pages that hold the bytes; 0 if @data holds them
+ * @embedded: lies in the union gpe_store of its message, and is freed with that
+ * @data: the bytes, or pointers to their pages, each NULL until it is written to
+ */
+struct gsk_buf {
+	refcount_t refs;
+	u32 len;
+	struct gsk_acct *acct;
+	u32 copies;
+	u16 n_pages;
+	bool embedded;
+	u8 data[] __aligned(8);
+};
+
+static_assert(sizeof(struct gsk_buf) <= GSK_BUF_HEAD);
+
+struct gsk_acct *gsk_acct_new(void)
+{
+	struct gsk_acct *acct = kzalloc(sizeof(*acct), GFP_KERNEL_ACCOUNT);
+
+	if (!acct)
+		return NULL;
+	refcount_set(&acct->refs, 1);
+	spin_lock_init(&acct->lock);
+	return acct;
+}
+
+void gsk_acct_put(struct gsk_acct *acct)
+{
+	if (refcount_dec_and_test(&acct->refs))
+		kfree(acct);
+}
+
+void gsk_acct_tell(struct gsk_acct *acct, struct sock *sk)
+{
+	spin_lock_bh(&acct->lock);
+	acct->sk = sk;
+	spin_unlock_bh(&acct->lock);
+}
+
+void gsk_acct_await(struct gsk_acct *acct)
+{
+	WRITE_ONCE(acct->short_of, true);
+	/* Pairs with the barrier in gsk_acct_release(): either the caller sees
+	 * the bytes that are given back, or that function sees @short_of.
+	 */
+	smp_mb();
+}
+
+static bool gsk_acct_fits(u32 have, u32 len, u32 most)
+{
+	return !have || have + len <= most;
+}
+
+bool gsk_acct_room(const struct gsk_acct *acct, u32 len, u32 most)
+{
+	return gsk_acct_fits(atomic_read(&acct->bytes), len, most);
+}
+
+bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 most)
+{
+	int have = atomic_read(&acct->bytes);
+
+	do {
+		if (!gsk_acct_fits(have, len, most))
+			return false;
+	} while (!atomic_try_cmpxchg(&acct->bytes, &have, have + len));
+	return true;
+}
+
+/* @in_step: the engine runs, so the node's lock is held. */
+static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
+{
+	atomic_sub(len, &acct->bytes);
+	/* Pairs with smp_mb() in gsk_acct_await(). */
+	smp_mb__after_atomic();
+	if (likely(!READ_ONCE(acct->short_of)))
+		return;
+	spin_lock_bh(&acct->lock);
+	WRITE_ONCE(acct->short_of, false);
+	if (acct->sk && in_step)
+		acct->wake_later(acct->sk);
+	else if (acct->sk)
+		acct->sk->sk_write_space(acct->sk);
+	spin_unlock_bh(&acct->lock);
+}
+
+void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
+{
+	gsk_acct_release(acct, len, false);
+}
+
+static struct page **gsk_buf_pages(struct gsk_buf *buf)
+{
+	return (struct page **)buf->data;
+}
+
+static void gsk_buf_uncharge(struct gsk_buf *buf, bool in_step)
+{
+	if (!buf->acct)
+		return;
+	gsk_acct_release(buf->acct, buf->len, in_step);
+	gsk_acct_put(buf->acct);
+	buf->acct = NULL;
+}
+
+void gsk_buf_copies(struct gsk_buf *buf, u32 n)
+{
+	buf->copies = n - 1;
+}
+
+/*
+ * The message is stable, or one copy of it. Its stream still has a reference to the
+ * buffer, so it is not freed meanwhile.
+ */
+void gpe_buf_sent(void *b)
+{
+	struct gsk_buf *buf = b;
+
+	if (buf->copies)
+		buf->copies--;
+	else
+		gsk_buf_uncharge(buf, true);
+}
+
+static void gsk_buf_free(struct gsk_buf *buf)
+{
+	u32 i;
+
+	for (i = 0; i < buf->n_pages; i++)
+		if (gsk_buf_pages(buf)[i])
+			put_page(gsk_buf_pages(buf)[i]);
+	gsk_buf_uncharge(buf, false);
+	kfree(buf);
+	gsk_count_destroyed(GSK_OBJ_BUF);
+}
+
+void gpe_buf_get(void *buf)
+{
+	refcount_inc(&((struct gsk_buf *)buf)->refs);
+}
+
+void gpe_buf_put(void *b)
+{
+	struct gsk_buf *buf = b;
+
+	if (!buf->embedded && refcount_dec_and_test(&buf->refs))
+		gsk_buf_free(buf);
+}
+
+/* A buffer for @len bytes, with one reference; NULL without memory. */
+static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
+{
+	bool linear = GSK_BUF_HEAD + len <= PAGE_SIZE;
+	u32 n = linear ? 0 : DIV_ROUND_UP(len, PAGE_SIZE);
+	struct gsk_buf *buf;
+
+	buf = kmalloc(sizeof(*buf) + (linear ? len : n * sizeof(void *)), gfp);
+	if (!buf)
+		return NULL;
+	*buf = (struct gsk_buf){ .refs = REFCOUNT_INIT(1), .len = len, .n_pages = n };
+	if (n)
+		memset(buf->data, 0, n * sizeof(void *));
+	gsk_count_created(GSK_OBJ_BUF);
+	return buf;
+}
+
+/*
+ * The address of the byte at offset @at. *@n is set to the number of bytes that
+ * are contiguous from there, up to offset @end. No page is in high memory.
+ */
+static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
+{
+	*n = end - at;
+	if (!buf->n_pages)
+		return buf->data + at;
+	*n = min_t(u32, *n, PAGE_SIZE - offset_in_page(at));
+	return page_address(gsk_buf_pages(buf)[at >> PAGE_SHIFT]) +
+	       offset_in_page(at);
+}
+
+/* The same for writing: allocates the page if necessary. NULL without memory. */
+static __always_inline u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end,
+					u32 *n, gfp_t gfp)
+{
+	if (buf->n_pages) {
+		struct page **page = gsk_buf_pages(buf) + (at >> PAGE_SHIFT);
+
+		*page = *page ?: alloc_page(gfp);
+		if (!*page)
+			return NULL;
+	}
+	return gsk_buf_at(buf, at, end, n);
+}
+
+struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
+				  struct gsk_acct *acct)
+{
+	gfp_t gfp = GSK_GFP_USER | acct->account;
+	struct gsk_buf *buf = gsk_buf_new(len, gfp);
+	u32 at, n;
+
+	if (!buf) {
+		gsk_acct_uncharge(acct, len);
+		return ERR_PTR(-ENOMEM);
+	}
+	refcount_inc(&acct->refs);
+	buf->acct = acct;
+	for (at = 0; at < len; at += n) {
+		u8 *to = gsk_buf_make(buf, at, len, &n, gfp);
+
+		if (!to || !copy_from_iter_full(to, n, from)) {
+			gpe_buf_put(buf);
+			return ERR_PTR(to ? -EFAULT : -ENOMEM);
+		}
+	}
+	return buf;
+}
+
+/**
+ * gsk_packet_copy() - skb_copy_bits() that does not search all fragments each time
+ * @p: the packet
+ * @off: offset of the first byte; as a rule not lower than in the last call
+ * @to: where to
+ * @len: bytes
+ *
+ * Return: 0, or -EFAULT if the packet is shorter or cannot be read.
+ */
+int gsk_packet_copy(struct gsk_packet *p, u32 off, void *to, u32 len)
+{
+	const struct skb_shared_info *info = skb_shinfo(p->skb);
+
+	for (; p->frag < info->nr_frags && off >= p->start; p->frag++) {
+		const skb_frag_t *frag = &info->frags[p->frag];
+		struct page *page = skb_frag_page(frag);
+		u32 in = off - p->start;
+
+		if (in + len <= skb_frag_size(frag) && page && !PageHighMem(page)) {
+			memcpy(to, skb_frag_address(frag) + in, len);
+			return 0;
+		}
+		if (in < skb_frag_size(frag))
+			break;
+		p->start += skb_frag_size(frag);
+	}
+	return skb_copy_bits(p->skb, off, to, len);
+}
+
+/* The buffer for a received message of @len bytes, with a reference; or NULL. */
+static struct gsk_buf *gsk_buf_of(union gpe_store *store, u32 len)
+{
+	struct gsk_buf *buf = (struct gsk_buf *)store->room;
+
+	if (sizeof(*buf) + len <= sizeof(store->room)) {
+		*buf = (struct gsk_buf){ .len = len, .embedded = true };
+		return buf;
+	}
+	if (!store->buf)
+		return gsk_buf_new(len, GSK_GFP_RX);
+	gpe_buf_get(store->buf);
+	return store->buf;
+}
+
+bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
+			 union gpe_store *store)
+{
+	struct gsk_buf *buf = gsk_buf_of(store, total);
+	u32 done, n;
+
+	if (!buf)
+		return false;
+	for (done = 0; done < seg->len; done += n) {
+		u8 *to = gsk_buf_make(buf, at + done, at + seg->len, &n, GSK_GFP_RX);
+
+		if (!to || gsk_packet_copy(seg->buf, seg->off + done, to, n)) {
+			gpe_buf_put(buf);
+			return false;
+		}
+	}
+	if (!buf->embedded)
+		store->buf = buf;
+	seg->buf = buf;
+	seg->off = at;
+	return true;
+}
+
+void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len)
+{
+	u32 at, n;
+
+	for (at = 0; at < len; at += n) {
+		const u8 *from = gsk_buf_at(buf, off + at, off + len, &n);
+
+		memcpy(dst + at, from, n);
+	}
+}
+
+int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
+{
+	struct gsk_buf *buf = b;
+	u32 end = off + len, n;
+
+	/* Stricter than the check of copy_to_iter(), which costs 2 % of a message. */
+	if (WARN_ON_ONCE(end < off || end > buf->len))
+		return -EFAULT;
+	if (!buf->n_pages)
+		return _copy_to_iter(buf->data + off, len, to) == len ? 0 : -EFAULT;
+	for (; off < end; off += n) {
+		n = min_t(u32, end - off, PAGE_SIZE - offset_in_page(off));
+		if (copy_page_to_iter(gsk_buf_pages(buf)[off >> PAGE_SHIFT],
+				      offset_in_page(off), n, to) != n)
+			return -EFAULT;
+	}
+	return 0;
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/* A node's timers, random numbers, reserve of cells, and output. */
+#include "base/ctx.h"
+
+u32 gpe_random(struct gpe_run *run, u32 below)
+{
+	u64 x = run->rng;
+
+	x ^= x >> 12;
+	x ^= x << 25;
+	x ^= x >> 27;
+	run->rng = x;
+	return (u32)((x * 0x2545f4914f6cdd1dULL) >> 32) % below;
+}
+
+void gpe_timer_init(struct gpe_timer *tm, enum gpe_timer_kind kind)
+{
+	tm->kind = kind;
+	tm->armed = false;
+}
+
+void gpe_timer_cancel(struct gpe_run *run, struct gpe_timer *tm)
+{
+	if (!tm->armed)
+		return;
+	rb_erase(&tm->rb, &run->timers);
+	tm->armed = false;
+}
+
+static bool gpe_timer_less(struct rb_node *a, const struct rb_node *b)
+{
+	return rb_entry(a, struct gpe_timer, rb)->at <
+	       rb_entry(b, struct gpe_timer, rb)->at;
+}
+
+void gpe_timer_set(struct gpe_run *run, struct gpe_timer *tm, u64 at)
+{
+	if (tm->armed && tm->at == at)
+		return;
+	gpe_timer_cancel(run, tm);
+	tm->at = at;
+	tm->armed = true;
+	rb_add(&tm->rb, &run->timers, gpe_timer_less);
+}
+
+void gpe_timer_sooner(struct gpe_run *run, struct gpe_timer *tm, u64 at)
+{
+	if (!tm->armed || tm->at > at)
+		gpe_timer_set(run, tm, at);
+}
+
+void gpe_cell_add(struct gpe_run *run, void *cell)
+{
+	struct gpe_cell *first = cell;
+
+	first->next = run->pool;
+	run->pool = first;
+	run->n_pool++;
+}
+
+void *gpe_cell_get(struct gpe_run *run, size_t size)
+{
+	struct gpe_cell *cell = run->pool;
+
+	if (!cell) {
+		run->cells_out = true;
+		return NULL;
+	}
+	run->pool = cell->next;
+	run->n_pool--;
+	memset(cell, 0, size);
+	return cell;
+}
+
+void gpe_cell_put(struct gpe_run *run, void *cell)
+{
+	if (run->n_pool >= GPE_POOL_MAX) {
+		gpe_free(cell);
+		return;
+	}
+	gpe_cell_add(run, cell);
+}
+
+struct gpe_act *gpe_act_new(struct gpe_run *run, enum gpe_act_type type)
+{
+	struct gpe_out *out = run->out;
+	struct gpe_act *act;
+
+	if (out->n >= GPE_ACTS_MAX) {
+		out->more = true;
+		return NULL;
+	}
+	act = &out->act[out->n++];
+	act->type = type;
+	return act;
+}
+
+u8 *gpe_send_begin(struct gpe_run *run, u64 paths, u32 room)
+{
+	struct gpe_out *out = run->out;
+	struct gpe_act_send *send;
+	struct gpe_act *act;
+
+	if (out->used + room > GPE_ARENA) {
+		out->more = true;
+		return NULL;
+	}
+	act = gpe_act_new(run, GPE_ACT_SEND);
+	if (!act)
+		return NULL;
+	send = &act->send;
+	send->paths = paths;
+	send->all = false;
+	send->lossy = false;
+	send->pad = 0;
+	send->hdr = out->arena + out->used;
+	send->n_segs = 0;
+	send->len = 0;
+	return out->arena + out->used;
+}
+
+void gpe_send_seg(struct gpe_run *run, const struct gpe_seg *seg)
+{
+	struct gpe_act_send *send = &run->out->act[run->out->n - 1].send;
+
+	if (!seg->len || GPE_ASSERT(send->n_segs < GPE_SEGS_MAX))
+		return;
+	send->segs[send->n_segs++] = *seg;
+	send->len += seg->len;
+}
+
+void gpe_send_lossy(struct gpe_run *run)
+{
+	run->out->act[run->out->n - 1].send.lossy = true;
+}
+
+void gpe_send_pad(struct gpe_run *run, u32 len)
+{
+	struct gpe_act_send *send = &run->out->act[run->out->n - 1].send;
+
+	send->pad = len;
+	send->len += len;
+}
+
+void gpe_send_end(struct gpe_run *run, u32 hdr_len)
+{
+	struct gpe_out *out = run->out;
+	struct gpe_act_send *send = &out->act[out->n - 1].send;
+
+	if (!hdr_len) {
+		out->n--;
+		return;
+	}
+	send->hdr_len = hdr_len;
+	send->len += hdr_len;
+	out->used += ALIGN(hdr_len, 8);
+	run->counters[GPE_CNT_TX_PACKETS] += hweight64(send->paths);
+}
+
+u64 gpe_random64(struct gpe_run *run)
+{
+	return (u64)gpe_random(run, U32_MAX) << 32 |
+	       (gpe_random(run, U32_MAX) + 1);
+}

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+#include "cluster/paxos.h"
+#include "base/epoch.h"
+#include "base/node.h"
+#include "base/ctx.h"
+#include "wire/packet.h"
+#include "cluster/election.h"
+
+void gpe_acceptor_clear(struct gpe_acceptor *acc)
+{
+	gpe_blob_set(&acc->value, NULL);
+	gpe_blob_set(&acc->report, NULL);
+	acc->accepted.nr = 0;
+	acc->accepted.id = 0;
+}
+
+void gpe_proposal_drop(struct gpe_node *node)
+{
+	struct gpe_proposal *prop = &node->cluster->prop;
+
+	gpe_blob_set(&prop->blob, NULL);
+	gpe_blob_set(&prop->dir, NULL);
+	memset(prop, 0, sizeof(*prop));
+	prop->path = GPE_NO_PATH;
+}
+
+void gpe_ballot_abort(struct gpe_node *node)
+{
+	struct gpe_lead *lead = &node->cluster->lead;
+	u32 i;
+
+	for (i = 0; i < lead->n; i++)
+		gpe_blob_set(&lead->voter[i].promise, NULL);
+	gpe_blob_set(&lead->value, NULL);
+	gpe_blob_set(&lead->dir, NULL);
+	lead->n = 0;
+	lead->phase = GPE_PH_IDLE;
+}
+
+struct gpe_blob *gpe_blob_new(u32 len)
+{
+	struct gpe_blob *blob;
+
+	if (!len || len > GPE_BLOB_MAX)
+		return NULL;
+	blob = gpe_alloc(sizeof(*blob) + len);
+	if (!blob)
+		return NULL;
+	blob->refs = 1;
+	blob->len = len;
+	return blob;
+}
+
+struct gpe_blob *gpe_blob_get(struct gpe_blob *blob)
+{
+	if (blob)
+		blob->refs++;
+	return blob;
+}
+
+void gpe_blob_put(struct gpe_blob *blob)
+{
+	if (blob && !--blob->refs)
+		gpe_free(blob);
+}
+
+void gpe_blob_set(struct gpe_blob **to, struct gpe_blob *blob)
+{
+	struct gpe_blob *was = *to;
+
+	*to = gpe_blob_get(blob);
+	gpe_blob_put(was);
+}
+
+bool gpe_blob_same(const struct gpe_blob *a, const struct gpe_blob *b)
+{
+	return a && b && a->len == b->len && !memcmp(a->data, b->data, a->len);
+}
+
+u64 gpe_backoff(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+	u64 least = clamp_t(u64, cl->backoff_ns, GPE_BACKOFF_MIN_NS,
+			    GPE_BACKOFF_MAX_NS / 2);
+
+	cl->backoff_ns = 2 * least;
+	return least + node->slow_ns +
+	       gpe_random_ns(node, 2 * least + node->slow_ns);
+}
+
+u64 gpe_backoff_most(const struct gpe_node *node)
+{
+	u64 least = node->cluster->backoff_ns / 2;
+
+	return 3 * least + 2 * node->slow_ns;
+}
+
+const struct gpe_decision *gpe_decision(const struct gpe_node *node,
+					u64 closing)
+{
+	const struct gpe_cluster *cl = node->cluster;
+	u32 i;
+
+	for (i = 0; i < GPE_DECISIONS; i++)
+		if (cl->decision[i].blob && cl->decision[i].closing == closing)
+			return &cl->decision[i];
+	return NULL;
+}
+
+const struct gpe_decision *gpe_opened_by(const struct gpe_node *node)
+{
+	const struct gpe_cluster *cl = node->cluster;
+	u32 i;
+
+	for (i = 0; i < GPE_DECISIONS; i++)
+		if (cl->decision[i].blob && node->run.ep.epoch &&
+		    cl->decision[i].epoch == node->run.ep.epoch)
+			return &cl->decision[i];
+	return NULL;
+}
+
+void gpe_decision_keep(struct gpe_node *node, u64 closing, u64 epoch,
+		       const struct gpe_ballot *ballot, struct gpe_blob *blob)
+{
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_decision *dec = NULL;
+	u32 i;
+
+	/*
+	 * One decision for an instance is enough. So of formations only the
+	 * latest is kept.
+	 */
+	for (i = 0; i < GPE_DECISIONS; i++)
+		if (cl->decision[i].blob && cl->decision[i].closing == closing)
+			dec = &cl->decision[i];
+	if (!dec)
+		dec = &cl->decision[cl->next_decision++ % GPE_DECISIONS];
+	dec->closing = closing;
+	dec->epoch = epoch;
+	dec->ballot = *ballot;
+	gpe_blob_set(&dec->blob, blob);
+}
+
+void gpe_decisions_forget(struct gpe_cluster *cl)
+{
+	u32 i;
+
+	for (i = 0; i < GPE_DECISIONS; i++)
+		gpe_blob_set(&cl->decision[i].blob, NULL);
+}
+
+u64 gpe_first_epoch(struct gpe_node *node)
+{
+	u64 next = max(node->max_epoch, node->run.ep.epoch) + 1;
+
+	if (gpe_wall(node) >= next)
+		return gpe_wall(node);
+	return next + gpe_random(&node->run, GPE_EPOCH_SPREAD);
+}
+
+void gpe_cluster_look_soon(struct gpe_node *node)
+{
+	gpe_timer_sooner(&node->run, &node->cluster->tm,
+			 node->run.now + GPE_CTL_REPEAT_NS);
+}

@@ -1,0 +1,510 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Promises, values, decisions and directories may be larger than a packet: they
+ * are blobs, and travel in parts. The first part comes with the packet that
+ * announces the blob (PROMISE, PROPOSE, ACCEPT, INSTALL). The receiver fetches
+ * the rest, if it needs it:
+ *
+ *      receiver                          sender
+ *         | <--- announcement, part 0 ----- |   repeated until answered
+ *         | ---- GET base, 8 bits --------> |   repeated when nothing comes,
+ *         | <--- PART, PART, ... ---------- |   at once when the window moves
+ *
+ * The sender keeps no state for this. A GET names the blob, and is answered if
+ * the blob is still there. The receiver has one assembly for each path, and
+ * begins it only for a blob that it can use. So a stranger cannot make it
+ * allocate memory.
+ *
+ * A mask says what is due to a path. A packet is made from the present state,
+ * when the output has room. So a packet that has become pointless is not sent.
+ */
+#include "cluster/paxos_msg.h"
+#include "base/node.h"
+#include "base/ctx.h"
+#include "wire/control.h"
+#include "wire/packet.h"
+#include "detect/path.h"
+#include "detect/timeout.h"
+#include "cluster/acceptor.h"
+#include "cluster/proposer.h"
+#include "cluster/fsm.h"
+#include "cluster/reasm.h"
+#include "cluster/paxos.h"
+
+/* ---- packets in ---- */
+
+/* Can this node use the blob now? */
+static bool gpe_rx_wanted(struct gpe_node *node, u8 path, u8 kind, u64 closing,
+			  const struct gpe_ballot *ballot)
+{
+	const struct gpe_proposal *prop = &node->cluster->prop;
+	const struct gpe_voter *voter;
+
+	switch (kind) {
+	case GPE_BK_PROMISE:
+		voter = gpe_ballot_voter(node, path);
+		return voter && !voter->promised &&
+		       gpe_ballot_is(node, closing, ballot, GPE_PH_PREPARE);
+	case GPE_BK_VALUE:
+		return gpe_accept_wants(node, closing, ballot);
+	case GPE_BK_DECISION:
+		return gpe_cluster_wants(node, closing);
+	case GPE_BK_DIR:
+		return prop->joiner && !prop->dir && prop->path == path &&
+		       prop->closing == closing &&
+		       !gpe_ballot_cmp(&prop->ballot, ballot);
+	}
+	return false;
+}
+
+/* A blob is complete. Hands it to the side that it is for. */
+static void gpe_rx_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
+			u64 closing, const struct gpe_ballot *ballot,
+			struct gpe_blob *blob)
+{
+	switch (kind) {
+	case GPE_BK_PROMISE:
+		gpe_ballot_promise(node, path, blob);
+		break;
+	case GPE_BK_VALUE:
+		if (!gpe_accept_value(node, path, closing, ballot, blob))
+			break;
+		if (type == GPE_PK_ACCEPT &&
+		    gpe_accept_vote(node, closing, ballot, blob)) {
+			node->cluster->path[path].formation = !closing;
+			gpe_due(node, path, GPE_DUE_ACCEPTED);
+		}
+		break;
+	case GPE_BK_DECISION:
+		gpe_cluster_decided(node, closing, ballot, blob);
+		break;
+	case GPE_BK_DIR:
+		gpe_accept_dir(node, blob);
+		break;
+	}
+}
+
+/* An announcement or a PART. Keeps the part, and acts when the blob is complete. */
+static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_rx *rx = &node->cluster->path[pkt->path].rx;
+	struct gpe_blob *blob;
+	u8 type;
+
+	if (!gpe_rx_wanted(node, pkt->path, v->kind, v->closing, &v->ballot)) {
+		if (gpe_rx_is(rx, v))
+			gpe_rx_drop(rx);
+		gpe_count(&node->run, GPE_CNT_DROP_STATE);
+		return;
+	}
+	if (!gpe_rx_is(rx, v) &&
+	    (pkt->type == GPE_PK_PART || !gpe_rx_yields(node, pkt->path, v) ||
+	     gpe_rx_elsewhere(node, pkt->path, v)))
+		return;
+	if (!gpe_rx_is(rx, v))
+		gpe_rx_begin(node, rx, v->kind, v->closing, &v->ballot);
+	if (pkt->type != GPE_PK_PART)
+		rx->type = pkt->type;
+	if (!rx->blob)
+		rx->blob = gpe_blob_new(v->total);
+	if (!rx->blob || rx->blob->len != v->total) {
+		gpe_count(&node->run, GPE_CNT_DROP_NOMEM);
+		gpe_rx_drop(rx);
+		return;
+	}
+	if (!gpe_rx_part(node, rx, v) && v->off)
+		return;
+	if (rx->base < gpe_blob_parts(v->total)) {
+		/* A promise that comes in many parts counts as progress. */
+		if (v->kind == GPE_BK_PROMISE)
+			node->cluster->lead.moved_ns = node->run.now;
+		gpe_due(node, pkt->path, GPE_DUE_GET);
+		gpe_cluster_look_soon(node);
+		return;
+	}
+	blob = gpe_blob_get(rx->blob);
+	type = rx->type;
+	gpe_rx_drop(rx);
+	gpe_rx_done(node, pkt->path, v->kind, type, v->closing, &v->ballot,
+		    blob);
+	gpe_blob_put(blob);
+}
+
+void gpe_blob_tick(struct gpe_node *node)
+{
+	u32 i;
+
+	for (i = 0; i < node->paths_end; i++) {
+		struct gpe_rx *rx = &node->cluster->path[i].rx;
+
+		if (!rx->kind)
+			continue;
+		if (!gpe_rx_wanted(node, i, rx->kind, rx->closing,
+				   &rx->ballot)) {
+			gpe_rx_drop(rx);
+			continue;
+		}
+		if (node->run.now - rx->moved_ns >= gpe_path_wait(node, i)) {
+			rx->asked = 0;
+			gpe_due_again(node, i, GPE_DUE_GET);
+		}
+	}
+}
+
+static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
+
+	/*
+	 * Without a ballot, the question is what was decided for an epoch. The
+	 * sender does not know whether anything was.
+	 */
+	if (v->kind == GPE_BK_DECISION && !v->ballot.id) {
+		if (gpe_decision(node, v->closing)) {
+			vp->decision = v->closing;
+			gpe_due(node, pkt->path, GPE_DUE_DECISION);
+		} else if (v->closing && v->closing < node->run.ep.epoch &&
+			   node->run.state == GPE_ST_NORMAL && node->quorate &&
+			   node->path[pkt->path].seat >= node->run.ep.n) {
+			vp->gone = v->closing;
+			gpe_due(node, pkt->path, GPE_DUE_GONE);
+		}
+		return;
+	}
+	vp->tx_kind = v->kind;
+	vp->tx_closing = v->closing;
+	vp->tx_ballot = v->ballot;
+	vp->tx_base = v->off / GPE_BLOB_PART;
+	vp->tx_want = v->want;
+	gpe_due(node, pkt->path, GPE_DUE_PART);
+}
+
+/* Handles a PROPOSE or ACCEPT whose value is here already. False: it is not. */
+static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_proposal *prop = &cl->prop;
+
+	if (!prop->blob || prop->closing != v->closing ||
+	    prop->path != pkt->path ||
+	    gpe_ballot_cmp(&prop->ballot, &v->ballot) ||
+	    prop->blob->len != v->total)
+		return false;
+	cl->contact_ns = node->run.now;
+	if (pkt->type == GPE_PK_PROPOSE) {
+		gpe_accept_check(node);
+		if (prop->in)
+			gpe_due(node, pkt->path, GPE_DUE_READY);
+	} else if (gpe_accept_vote(node, v->closing, &v->ballot, prop->blob)) {
+		cl->path[pkt->path].formation = !v->closing;
+		gpe_due(node, pkt->path, GPE_DUE_ACCEPTED);
+	}
+	return true;
+}
+
+/*
+ * Handles a PROPOSE or ACCEPT that comes too late: its instance was decided, or
+ * a higher ballot was promised. False: it is not late.
+ */
+static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_ballot *v = &pkt->view;
+	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
+	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
+
+	if (v->closing && gpe_decision(node, v->closing)) {
+		vp->decision = v->closing;
+		gpe_due(node, pkt->path, GPE_DUE_DECISION);
+		return true;
+	}
+	if (node->run.state == GPE_ST_FRESH && v->closing)
+		return false;
+	if (!gpe_accept_overtaken(acc, &v->ballot) ||
+	    (v->closing && acc->closing != v->closing))
+		return false;
+	vp->formation = !v->closing;
+	vp->nak = v->ballot;
+	gpe_due(node, pkt->path, GPE_DUE_NAK);
+	return true;
+}
+
+void gpe_cluster_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+{
+	const struct gpe_pkt_ballot *v = &pkt->view;
+
+	switch (pkt->type) {
+	case GPE_PK_PREPARE:
+		gpe_accept_prepare(node, pkt);
+		break;
+	case GPE_PK_PROMISE:
+		if (v->flags & GPE_VF_NAK)
+			gpe_ballot_nak(node, v->closing, &v->ballot, v->nonce);
+		else
+			gpe_blob_rx(node, pkt);
+		break;
+	case GPE_PK_PROPOSE:
+	case GPE_PK_ACCEPT:
+		if (v->ballot.id != pkt->src)
+			gpe_count(&node->run, GPE_CNT_DROP_EPOCH);
+		else if (!gpe_known_value(node, pkt) &&
+			 !gpe_value_late(node, pkt))
+			gpe_blob_rx(node, pkt);
+		break;
+	case GPE_PK_READY:
+		gpe_ballot_ready(node, pkt->path, v);
+		break;
+	case GPE_PK_ACCEPTED:
+		gpe_ballot_accepted(node, pkt->path, v);
+		break;
+	case GPE_PK_GET:
+		gpe_get_rx(node, pkt);
+		break;
+	case GPE_PK_PART:
+		if (v->flags & GPE_VF_GONE)
+			gpe_cluster_gone(node, pkt->path, v->closing);
+		else
+			gpe_blob_rx(node, pkt);
+		break;
+	default: /* INSTALL */
+		gpe_blob_rx(node, pkt);
+		break;
+	}
+}
+
+/* ---- packets out ---- */
+
+static bool gpe_cluster_send(struct gpe_node *node, u32 path,
+			     enum gpe_pkt_type type,
+			     const struct gpe_pkt_ballot *v)
+{
+	u8 *p = gpe_send_begin(&node->run, BIT_ULL(path), GPE_HDR_MAX);
+	u32 len;
+
+	if (!p)
+		return false;
+	len = gpe_wire_open(&node->run, p, type, node->path[path].inc);
+	len += gpe_control_ballot(p + len, v);
+	gpe_wire_close(p, len);
+	gpe_send_end(&node->run, len);
+	return true;
+}
+
+static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
+			  u32 nr)
+{
+	v->off = nr * GPE_BLOB_PART;
+	v->total = blob->len;
+	v->len = min_t(u32, blob->len - v->off, GPE_BLOB_PART);
+	v->part = blob->data + v->off;
+}
+
+/* The blob that was asked for, NULL: it is not here any more. */
+static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
+					  const struct gpe_vpath *vp)
+{
+	const struct gpe_cluster *cl = node->cluster;
+	const struct gpe_acceptor *acc = &cl->acc[vp->tx_closing != 0];
+	const struct gpe_decision *dec;
+	bool lead = cl->lead.phase != GPE_PH_IDLE &&
+		    cl->lead.closing == vp->tx_closing &&
+		    !gpe_ballot_cmp(&cl->lead.ballot, &vp->tx_ballot);
+
+	switch (vp->tx_kind) {
+	case GPE_BK_PROMISE:
+		return acc->closing == vp->tx_closing &&
+				       !gpe_ballot_cmp(&acc->promised,
+						       &vp->tx_ballot) ?
+			       acc->report :
+			       NULL;
+	case GPE_BK_VALUE:
+		return lead ? cl->lead.value : NULL;
+	case GPE_BK_DECISION:
+		dec = gpe_decision(node, vp->tx_closing);
+		return dec && !gpe_ballot_cmp(&dec->ballot, &vp->tx_ballot) ?
+			       dec->blob :
+			       NULL;
+	case GPE_BK_DIR:
+		return lead ? cl->lead.dir : NULL;
+	}
+	return NULL;
+}
+
+static bool gpe_send_parts(struct gpe_node *node, u32 path)
+{
+	struct gpe_vpath *vp = &node->cluster->path[path];
+	const struct gpe_blob *blob = gpe_tx_blob(node, vp);
+	struct gpe_pkt_ballot v = {
+		.closing = vp->tx_closing,
+		.ballot = vp->tx_ballot,
+		.kind = vp->tx_kind,
+	};
+
+	while (blob && vp->tx_want) {
+		u32 nr = vp->tx_base + __ffs64(vp->tx_want);
+
+		if (nr < gpe_blob_parts(blob->len)) {
+			gpe_part_fill(&v, blob, nr);
+			if (!gpe_cluster_send(node, path, GPE_PK_PART, &v))
+				return false;
+		}
+		vp->tx_want &= vp->tx_want - 1;
+	}
+	return true;
+}
+
+static bool gpe_send_get(struct gpe_node *node, u32 path)
+{
+	struct gpe_rx *rx = &node->cluster->path[path].rx;
+	/* Parts that were asked for before are on their way. */
+	u32 way = rx->asked > rx->base ? rx->asked - rx->base : 0;
+	struct gpe_pkt_ballot v = {
+		.closing = rx->closing,
+		.ballot = rx->ballot,
+		.kind = rx->kind,
+		.off = rx->base * GPE_BLOB_PART,
+		.want = ~rx->have & (U8_MAX << way),
+	};
+	bool sent;
+
+	if (!rx->kind || !v.want)
+		return true;
+	sent = gpe_cluster_send(node, path, GPE_PK_GET, &v);
+	if (sent)
+		rx->asked = rx->base + GPE_BLOB_WINDOW;
+	return sent;
+}
+
+static bool gpe_send_lead(struct gpe_node *node, u32 path, u32 what)
+{
+	const struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_pkt_ballot v = {
+		.closing = lead->closing,
+		.ballot = lead->ballot,
+	};
+
+	if (what == GPE_DUE_PREPARE)
+		return lead->phase != GPE_PH_PREPARE ||
+		       gpe_cluster_send(node, path, GPE_PK_PREPARE, &v);
+	if (!lead->value || lead->phase == GPE_PH_IDLE)
+		return true;
+	v.kind = GPE_BK_VALUE;
+	gpe_part_fill(&v, lead->value, 0);
+	return gpe_cluster_send(
+		node, path,
+		what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT : GPE_PK_PROPOSE, &v);
+}
+
+static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
+{
+	const struct gpe_vpath *vp = &node->cluster->path[path];
+	const struct gpe_acceptor *acc = &node->cluster->acc[!vp->formation];
+	struct gpe_pkt_ballot v = { .closing = acc->closing };
+
+	if (what == GPE_DUE_NAK) {
+		v.ballot = vp->nak;
+		v.flags = GPE_VF_NAK;
+		v.nonce = acc->promised.nr;
+		return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
+	}
+	if (what == GPE_DUE_ACCEPTED) {
+		v.ballot = acc->accepted;
+		return !v.ballot.id ||
+		       gpe_cluster_send(node, path, GPE_PK_ACCEPTED, &v);
+	}
+	if (!acc->report)
+		return true;
+	v.ballot = acc->promised;
+	v.kind = GPE_BK_PROMISE;
+	gpe_part_fill(&v, acc->report, 0);
+	return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
+}
+
+static bool gpe_send_ready(struct gpe_node *node, u32 path)
+{
+	const struct gpe_proposal *prop = &node->cluster->prop;
+	struct gpe_pkt_ballot v = {
+		.closing = prop->closing,
+		.ballot = prop->ballot,
+	};
+
+	if (!prop->blob || prop->path != path)
+		return true;
+	if (prop->ready)
+		v.flags = GPE_VF_DONE;
+	else
+		v.nonce = gpe_accept_progress(node);
+	return gpe_cluster_send(node, path, GPE_PK_READY, &v);
+}
+
+static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
+{
+	const struct gpe_vpath *vp = &node->cluster->path[path];
+	const struct gpe_decision *dec;
+	struct gpe_pkt_ballot v = { .kind = GPE_BK_DECISION };
+
+	if (what == GPE_DUE_GONE) {
+		v.closing = vp->gone;
+		v.flags = GPE_VF_GONE;
+		return gpe_cluster_send(node, path, GPE_PK_PART, &v);
+	}
+	if (what == GPE_DUE_ASK) {
+		v.closing = vp->ask;
+		v.want = 1;
+		return gpe_cluster_send(node, path, GPE_PK_GET, &v);
+	}
+	dec = gpe_decision(node, vp->decision);
+	if (!dec)
+		return true;
+	v.closing = dec->closing;
+	v.ballot = dec->ballot;
+	gpe_part_fill(&v, dec->blob, 0);
+	return gpe_cluster_send(node, path, GPE_PK_INSTALL, &v);
+}
+
+static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
+{
+	switch (what) {
+	case GPE_DUE_PREPARE:
+	case GPE_DUE_PROPOSE:
+	case GPE_DUE_ACCEPT:
+		return gpe_send_lead(node, path, what);
+	case GPE_DUE_PROMISE:
+	case GPE_DUE_NAK:
+	case GPE_DUE_ACCEPTED:
+		return gpe_send_acceptor(node, path, what);
+	case GPE_DUE_READY:
+		return gpe_send_ready(node, path);
+	case GPE_DUE_GET:
+		return gpe_send_get(node, path);
+	case GPE_DUE_PART:
+		return gpe_send_parts(node, path);
+	default:
+		return gpe_send_decision(node, path, what);
+	}
+}
+
+void gpe_cluster_pump(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+
+	while (cl->due) {
+		u32 i = __ffs64(cl->due);
+		struct gpe_vpath *vp = &cl->path[i];
+
+		if (!node->path[i].used || !node->n_bearers ||
+		    node->run.state == GPE_ST_STOPPED || !node->path[i].id)
+			vp->due = 0;
+		while (vp->due) {
+			u32 what = vp->due & -vp->due;
+
+			if (!gpe_send_due(node, i, what))
+				return;
+			vp->due &= ~what;
+			vp->said_ns[__ffs64(what)] = node->run.now;
+		}
+		cl->due &= cl->due - 1;
+	}
+}

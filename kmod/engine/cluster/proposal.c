@@ -1,0 +1,400 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Nodes: those of the closing epoch that promised, as gpe_pick() chooses, from
+ * the most senior down. Newcomers follow.
+ *
+ * The cut: for each stream the longest prefix that a node of the proposal
+ * holds. That node becomes the holder, from which the others fetch what they
+ * lack.
+ */
+#include "cluster/proposal.h"
+#include "base/epoch.h"
+#include "base/node.h"
+#include "base/ctx.h"
+#include "wire/value.h"
+#include "detect/multihome.h"
+#include "detect/path.h"
+#include "cluster/clique.h"
+#include "cluster/paxos.h"
+
+/* ---- nodes ---- */
+
+/*
+ * The old nodes of the proposal; none if no choice has a quorum. Nodes that
+ * were not ready in time before are taken only if there is no quorum without
+ * them.
+ */
+static struct gpe_set gpe_old_nodes(struct gpe_node *node)
+{
+	const struct gpe_cluster *cl = node->cluster;
+	struct gpe_set cand = GPE_SET_NONE, set;
+	u32 i;
+
+	for (i = 0; i < cl->lead.n; i++)
+		if (cl->lead.voter[i].old && cl->lead.voter[i].promised)
+			gpe_set_add(&cand, cl->lead.voter[i].rank);
+	cand = gpe_set_minus(cand, gpe_detect_byes(node));
+	set = gpe_pick(node, gpe_set_minus(cand, cl->failed));
+	return gpe_set_empty(set) ? gpe_pick(node, cand) : set;
+}
+
+static void gpe_seat_old(struct gpe_node *node, u32 rank)
+{
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_voter *voter = &cl->lead.voter[rank];
+	struct gpe_value *val = &cl->val;
+	struct gpe_seat *seat = &val->next.seat[val->next.n];
+	u32 expected = gpe_expected(node);
+
+	*seat = node->run.ep.seat[rank];
+	seat->votes = node->run.cfg.votes;
+	if (!voter->self) {
+		seat->votes = node->path[voter->path].votes;
+		expected = node->path[voter->path].expected;
+	}
+	val->next.expected = max(val->next.expected, expected);
+	gpe_set_add(&val->old, val->next.n);
+	val->old_rank[val->next.n++] = rank;
+	voter->in = true;
+}
+
+static bool gpe_seated(const struct gpe_value *val, u32 id)
+{
+	u32 i;
+
+	for (i = 0; i < val->next.n; i++)
+		if (val->next.seat[i].id == id)
+			return true;
+	return false;
+}
+
+/*
+ * The next epoch must follow the last one of each newcomer, even if a wrong
+ * clock gave that a number which gpe_epoch_heard() ignores. Newcomers send no
+ * promise, so take the number from the heartbeat, unless it is higher than
+ * gpe_wall() lets any clock make it.
+ */
+static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
+{
+	if (p->max_epoch < GPE_EPOCH_TOP - GPE_EPOCH_AHEAD)
+		node->max_epoch = max(node->max_epoch, p->max_epoch);
+}
+
+static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
+{
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	struct gpe_value *val = &cl->val;
+	u32 i;
+
+	for (i = 0; i < node->paths_end; i++) {
+		const struct gpe_path *p = &node->path[i];
+		struct gpe_seat *seat = &val->next.seat[val->next.n];
+		struct gpe_voter *voter = &lead->voter[lead->n];
+
+		if (val->next.n >= GPE_NODES_MAX || lead->n >= GPE_VOTERS_MAX)
+			return;
+		if (!gpe_newcomer_ok(node, i) || gpe_seated(val, p->id) ||
+		    !gpe_path_fits(node, i, paths))
+			continue;
+		seat->id = p->id;
+		seat->inc = p->inc;
+		seat->votes = p->votes;
+		val->next.n++;
+		val->next.expected = max(val->next.expected, p->expected);
+		gpe_newcomer_epoch(node, p);
+		memset(voter, 0, sizeof(*voter));
+		voter->id = p->id;
+		voter->inc = p->inc;
+		voter->path = i;
+		voter->in = true;
+		lead->n++;
+		paths |= BIT_ULL(i);
+	}
+}
+
+/* Forgets the newcomers of an earlier try in the same ballot. */
+static void gpe_newcomers_forget(struct gpe_lead *lead)
+{
+	u32 i, n = 0;
+
+	for (i = 0; i < lead->n; i++) {
+		lead->voter[i].in = false;
+		if (lead->voter[i].old)
+			n = i + 1;
+	}
+	lead->n = n;
+}
+
+/* ---- the cut ---- */
+
+/* Sorts by stream. Of one stream, the longest prefix comes first. */
+static int gpe_held_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
+{
+	int c = gpe_cut_cmp(a, b);
+
+	if (c)
+		return c;
+	if (a->seq != b->seq)
+		return a->seq > b->seq ? -1 : 1;
+	if (a->marked_change != b->marked_change)
+		return a->marked_change > b->marked_change ? -1 : 1;
+	return (int)a->holder - (int)b->holder;
+}
+
+static void gpe_cuts_sift(struct gpe_cut *cut, u32 i, u32 n)
+{
+	struct gpe_cut moved = cut[i];
+
+	for (;;) {
+		u32 child = 2 * i + 1;
+
+		if (child >= n)
+			break;
+		if (child + 1 < n &&
+		    gpe_held_cmp(&cut[child], &cut[child + 1]) < 0)
+			child++;
+		if (gpe_held_cmp(&moved, &cut[child]) >= 0)
+			break;
+		cut[i] = cut[child];
+		i = child;
+	}
+	cut[i] = moved;
+}
+
+/* Heapsort: in place, and no input makes it slow. */
+static void gpe_cuts_sort(struct gpe_cut *cut, u32 n)
+{
+	u32 i;
+
+	for (i = n / 2; i > 0; i--)
+		gpe_cuts_sift(cut, i - 1, n);
+	for (i = n; i > 1; i--) {
+		struct gpe_cut top = cut[0];
+
+		cut[0] = cut[i - 1];
+		cut[i - 1] = top;
+		gpe_cuts_sift(cut, 0, i - 1);
+	}
+}
+
+/*
+ * Copies the entries of a promise, and names its node as their holder. Drops
+ * those of regions that the node is not in.
+ */
+static u32 gpe_cuts_collect(const struct gpe_node *node,
+			    const struct gpe_voter *voter, struct gpe_cut *cut)
+{
+	struct gpe_promise pr;
+	u32 i, n = 0;
+
+	if (gpe_promise_get(voter->promise->data, voter->promise->len, &pr))
+		return 0;
+	for (i = 0; i < pr.n_cut; i++) {
+		struct gpe_cut *c = &cut[n];
+
+		gpe_cut_get(pr.cuts + i * GPE_CUT_LEN, c);
+		c->holder = voter->rank;
+		if (gpe_set_subset(c->region, gpe_all(&node->run.ep)) &&
+		    gpe_set_has(c->region, voter->rank))
+			n++;
+	}
+	return n;
+}
+
+static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
+{
+	return a->dir == b->dir && gpe_set_same(a->region, b->region) &&
+	       a->rank == b->rank;
+}
+
+/* Fills the value's cut from the promises of its old nodes. */
+static int gpe_cut_make(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+	const struct gpe_lead *lead = &cl->lead;
+	struct gpe_value *val = &cl->val;
+	const struct gpe_cut *prefix = NULL;
+	struct gpe_promise pr;
+	u32 i, n = 0, kept = 0;
+
+	for (i = 0; i < lead->n; i++)
+		if (lead->voter[i].in && lead->voter[i].old &&
+		    !gpe_promise_get(lead->voter[i].promise->data,
+				     lead->voter[i].promise->len, &pr))
+			n += pr.n_cut;
+	if (!n)
+		return 0;
+	val->cut = gpe_alloc((size_t)n * sizeof(*val->cut));
+	if (!val->cut)
+		return -ENOMEM;
+	n = 0;
+	for (i = 0; i < lead->n; i++)
+		if (lead->voter[i].in && lead->voter[i].old)
+			n += gpe_cuts_collect(node, &lead->voter[i],
+					      val->cut + n);
+	gpe_cuts_sort(val->cut, n);
+	/*
+	 * Keep the longest prefix of each stream, and the single messages of
+	 * order none beyond it.
+	 */
+	for (i = 0; i < n; i++) {
+		const struct gpe_cut *c = &val->cut[i];
+
+		if ((prefix && gpe_same_stream(prefix, c) && c->early &&
+		     c->seq <= prefix->seq) ||
+		    (kept && !gpe_cut_cmp(&val->cut[kept - 1], c)))
+			continue;
+		val->cut[kept] = *c;
+		if (!c->early)
+			prefix = &val->cut[kept];
+		kept++;
+	}
+	val->n_cut = kept;
+	return 0;
+}
+
+/* ---- the value ---- */
+
+/*
+ * Without expected votes both halves of a split cluster may pick the same next
+ * number. Add a random offset. The same goes if this node has heard of a later epoch
+ * than its own: others may have counted on from there, and have lost all since.
+ */
+static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
+{
+	struct gpe_epoch *next = &node->cluster->val.next;
+
+	next->epoch = epoch;
+	if (!next->expected || node->max_epoch > node->run.ep.epoch)
+		next->epoch += gpe_random(&node->run, GPE_EPOCH_SPREAD);
+}
+
+/*
+ * The order of nodes in a formation: the latest epoch first, in it the lowest
+ * rank, then the lowest id.
+ */
+static bool gpe_voter_before(const struct gpe_voter *a,
+			     const struct gpe_voter *b)
+{
+	if (a->epoch != b->epoch)
+		return a->epoch > b->epoch;
+	if (a->epoch && a->rank != b->rank)
+		return a->rank < b->rank;
+	return a->id < b->id;
+}
+
+static void gpe_voters_sort(struct gpe_lead *lead)
+{
+	u32 i, j;
+
+	for (i = 1; i < lead->n; i++) {
+		struct gpe_voter voter = lead->voter[i];
+
+		for (j = i; j && gpe_voter_before(&voter, &lead->voter[j - 1]);
+		     j--)
+			lead->voter[j] = lead->voter[j - 1];
+		lead->voter[j] = voter;
+	}
+}
+
+static int gpe_propose_formation(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	struct gpe_value *val = &cl->val;
+	u32 i, votes = 0;
+	u64 paths = 0;
+
+	gpe_voters_sort(lead);
+	for (i = 0; i < lead->n; i++) {
+		struct gpe_voter *voter = &lead->voter[i];
+		struct gpe_seat *seat = &val->next.seat[val->next.n];
+
+		voter->in = voter->self ||
+			    (voter->promised &&
+			     gpe_path_fits(node, voter->path, paths));
+		if (!voter->in)
+			continue;
+		if (!voter->self)
+			paths |= BIT_ULL(voter->path);
+		seat->id = voter->id;
+		seat->inc = voter->inc;
+		seat->votes = voter->votes;
+		votes += voter->votes;
+		val->next.n++;
+		val->next.expected = max(val->next.expected, voter->expected);
+	}
+	if (!gpe_majority(votes, val->next.expected, false))
+		return -EAGAIN;
+	gpe_next_epoch_number(node, gpe_first_epoch(node));
+	return 0;
+}
+
+static int gpe_propose_regular(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_set set;
+	u64 paths = 0;
+	u32 rank;
+
+	gpe_newcomers_forget(&cl->lead);
+	set = gpe_old_nodes(node);
+	if (gpe_set_empty(set))
+		return -EAGAIN;
+	gpe_set_for_each(rank, set) {
+		if (rank != node->run.ep.self)
+			paths |= BIT_ULL(cl->lead.voter[rank].path);
+		gpe_seat_old(node, rank);
+	}
+	gpe_seat_newcomers(node, paths);
+	cl->val.closing = node->run.ep.epoch;
+	gpe_next_epoch_number(node,
+			      max(node->max_epoch, node->run.ep.epoch) + 1);
+	cl->val.bye = gpe_detect_byes(node);
+	return gpe_cut_make(node);
+}
+
+/*
+ * The votes of the whole cluster, if the proposal is a part of it without a
+ * majority; else 0. Such parts go on only where no votes are expected. A part
+ * that goes on from a majority is one: a quorum decides on it.
+ */
+static u32 gpe_part_of(const struct gpe_node *node, const struct gpe_value *val)
+{
+	if (val->next.expected || (val->closing && !node->run.ep.part_of) ||
+	    gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
+			 node->whole, false))
+		return 0;
+	return node->whole;
+}
+
+int gpe_propose(struct gpe_node *node)
+{
+	struct gpe_cluster *cl = node->cluster;
+	struct gpe_lead *lead = &cl->lead;
+	struct gpe_blob *blob;
+	int ret;
+
+	memset(&cl->val, 0, sizeof(cl->val));
+	ret = lead->closing ? gpe_propose_regular(node) :
+			      gpe_propose_formation(node);
+	cl->val.next.expected =
+		gpe_expected_least(&cl->val.next, cl->val.next.expected);
+	cl->val.next.part_of = gpe_part_of(node, &cl->val);
+	if (!ret && gpe_value_len(&cl->val) > GPE_BLOB_MAX)
+		ret = -E2BIG;
+	if (!ret) {
+		blob = gpe_blob_new(gpe_value_len(&cl->val));
+		if (blob) {
+			gpe_value_put(blob->data, &cl->val);
+			gpe_blob_put(lead->value);
+			lead->value = blob;
+			lead->expected = gpe_form_votes(&cl->val.next);
+		} else {
+			ret = -ENOMEM;
+		}
+	}
+	gpe_value_free(&cl->val);
+	return ret;
+}

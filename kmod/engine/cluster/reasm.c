@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+#include "cluster/reasm.h"
+#include "base/node.h"
+#include "wire/packet.h"
+#include "detect/timeout.h"
+#include "cluster/paxos.h"
+
+/* An assembly gives way to another blob after so many waits for an answer. */
+#define GPE_RX_STALL	5
+/* After so many, a decision is fetched from one more node, from so many at most. */
+#define GPE_RX_LATE	5
+#define GPE_RX_COPIES	4
+
+void gpe_rx_drop(struct gpe_rx *rx)
+{
+	gpe_blob_put(rx->blob);
+	memset(rx, 0, sizeof(*rx));
+}
+
+bool gpe_rx_is(const struct gpe_rx *rx, const struct gpe_pkt_ballot *v)
+{
+	return rx->kind == v->kind && rx->closing == v->closing &&
+	       !gpe_ballot_cmp(&rx->ballot, &v->ballot);
+}
+
+void gpe_rx_begin(struct gpe_node *node, struct gpe_rx *rx, u8 kind,
+		  u64 closing, const struct gpe_ballot *ballot)
+{
+	gpe_rx_drop(rx);
+	rx->kind = kind;
+	rx->closing = closing;
+	rx->ballot = *ballot;
+	rx->moved_ns = node->run.now;
+	rx->since_ns = node->run.now;
+}
+
+bool gpe_rx_yields(const struct gpe_node *node, u8 path,
+		   const struct gpe_pkt_ballot *v)
+{
+	const struct gpe_rx *rx = &node->cluster->path[path].rx;
+
+	return !rx->kind || v->kind == GPE_BK_DECISION ||
+	       node->run.now - rx->moved_ns >
+		       GPE_RX_STALL * gpe_path_wait(node, path) ||
+	       (rx->closing == v->closing &&
+		gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0);
+}
+
+bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
+		      const struct gpe_pkt_ballot *v)
+{
+	u32 i, copies = 0;
+	bool late = true;
+
+	if (v->kind != GPE_BK_DECISION)
+		return false;
+	for (i = 0; i < node->paths_end; i++) {
+		const struct gpe_rx *rx = &node->cluster->path[i].rx;
+
+		if (i == path || !gpe_rx_is(rx, v))
+			continue;
+		copies++;
+		late &= node->run.now - rx->since_ns >
+			GPE_RX_LATE * gpe_path_wait(node, i);
+	}
+	return !late || copies >= GPE_RX_COPIES;
+}
+
+u32 gpe_blob_parts(u32 total)
+{
+	return DIV_ROUND_UP(total, GPE_BLOB_PART);
+}
+
+bool gpe_rx_part(struct gpe_node *node, struct gpe_rx *rx,
+		 const struct gpe_pkt_ballot *v)
+{
+	u32 nr = v->off / GPE_BLOB_PART;
+
+	if (nr < rx->base || nr >= rx->base + GPE_BLOB_WINDOW ||
+	    (rx->have & BIT(nr - rx->base)))
+		return false;
+	memcpy(rx->blob->data + v->off, v->part, v->len);
+	rx->have |= BIT(nr - rx->base);
+	rx->moved_ns = node->run.now;
+	if (!(rx->have & 1))
+		return false;
+	while (rx->have & 1) {
+		rx->have >>= 1;
+		rx->base++;
+	}
+	return true;
+}
+
+void gpe_blob_fetch(struct gpe_node *node, u8 path, u8 kind)
+{
+	const struct gpe_proposal *prop = &node->cluster->prop;
+	struct gpe_pkt_ballot want = {
+		.kind = kind,
+		.closing = prop->closing,
+		.ballot = prop->ballot,
+	};
+	struct gpe_rx *rx;
+
+	if (path >= GPE_PATHS_MAX)
+		return;
+	rx = &node->cluster->path[path].rx;
+	if (gpe_rx_is(rx, &want) || !gpe_rx_yields(node, path, &want))
+		return;
+	gpe_rx_begin(node, rx, kind, prop->closing, &prop->ballot);
+	gpe_due(node, path, GPE_DUE_GET);
+}
+
+u64 gpe_blob_progress(const struct gpe_node *node, u8 path)
+{
+	const struct gpe_rx *rx;
+	u64 have;
+
+	if (path >= GPE_PATHS_MAX)
+		return 0;
+	rx = &node->cluster->path[path].rx;
+	have = rx->have;
+	return rx->base + hweight64(have);
+}
+
+void gpe_blob_drop_all(struct gpe_node *node)
+{
+	u32 i;
+
+	for (i = 0; i < node->paths_end; i++) {
+		gpe_rx_drop(&node->cluster->path[i].rx);
+		node->cluster->path[i].due = 0;
+	}
+	node->cluster->due = 0;
+}

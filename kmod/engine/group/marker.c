@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Puts markers and OPENs into the streams, and finds out which messages are
+ * void when a marker is lost.
+ *
+ * A marker (MARK) names a change of the log: items behind it in the stream are
+ * stamped with views up to that change. It is the flush message of Birman &
+ * Joseph (1987), but one marker serves all groups that the changes touch. An
+ * OPEN tells the other nodes that its sender has installed a view: newcomers in
+ * the view and safe messages wait for it.
+ */
+#include "group/marker.h"
+#include "base/epoch.h"
+#include "base/msg.h"
+#include "base/ctx.h"
+#include "wire/value.h"
+#include "stream/region.h"
+#include "stream/send.h"
+#include "group/credit.h"
+#include "group/stage.h"
+#include "group/table.h"
+
+struct gpe_set gpe_markers(struct gpe_set mask, struct gpe_set region)
+{
+	if (!gpe_set_empty(mask))
+		gpe_set_add(&mask, gpe_sequencer(region));
+	return mask;
+}
+
+static bool gpe_mark_write(struct gpe_run *run, struct gpe_region *rgn)
+{
+	struct gpe_msg *msg;
+
+	if (!gpe_region_room(rgn, 1, true))
+		return false;
+	msg = gpe_msg_new(run, GPE_IT_MARK);
+	if (!msg)
+		return false;
+	put_unaligned_be64(rgn->mark_want, msg->inl);
+	msg->inl_len = sizeof(__be64);
+	list_del_init(&rgn->mark_work);
+	gpe_region_append(run, rgn, msg);
+	return true;
+}
+
+static bool gpe_open_write(struct gpe_run *run, struct gpe_stage *st)
+{
+	struct gpe_region *rgn = gpe_region_get(run, st->region, false);
+	struct gpe_msg *msg;
+
+	if (!rgn || !gpe_region_room(rgn, 1, true))
+		return false;
+	msg = gpe_msg_new(run, GPE_IT_OPEN);
+	if (!msg)
+		return false;
+	*(struct gpe_w_open *)msg->inl = (struct gpe_w_open){
+		.gid = cpu_to_be64(st->grp->gid),
+		.change = cpu_to_be64(st->change),
+	};
+	msg->inl_len = GPE_LEN(open);
+	list_del_init(&st->open_link);
+	gpe_group_work(run, st->grp);
+	gpe_region_append(run, rgn, msg);
+	return true;
+}
+
+bool gpe_marks_flush(struct gpe_run *run)
+{
+	struct gpe_region *rgn, *next;
+	struct gpe_stage *st, *st_next;
+	bool all = true;
+
+	if (!gpe_moving(run))
+		return false;
+	list_for_each_entry_safe(rgn, next, &run->mark_regions, mark_work)
+		all &= gpe_mark_write(run, rgn);
+	list_for_each_entry_safe(st, st_next, &run->opens, open_link)
+		gpe_open_write(run, st);
+	/*
+	 * A message was refused because a marker had to go first, in whatever
+	 * region. So wake the senders of all groups.
+	 */
+	if (all && run->mark_waited) {
+		run->mark_waited = false;
+		gpe_group_wake_all(run);
+	}
+	return all;
+}
+
+/*
+ * An earlier change with the same nodes and region is not needed any more: its markers
+ * are in the same streams, so if one of them is lost, that of @h is lost as well.
+ */
+u64 gpe_past_add(struct gpe_past *past, const struct gpe_hist *h)
+{
+	u64 forgotten = 0;
+	u32 i;
+
+	for (i = 0; i < past->n; i++)
+		if (gpe_set_same(past->hist[i].prev_mask, h->prev_mask) &&
+		    gpe_set_same(past->hist[i].prev_region, h->prev_region))
+			break;
+	if (i == GPE_HIST) {
+		i = 0;
+		forgotten = past->hist[0].change;
+	}
+	if (i < past->n) {
+		past->n--;
+		memmove(&past->hist[i], &past->hist[i + 1],
+			(past->n - i) * sizeof(*h));
+	}
+	past->hist[past->n++] = *h;
+	return forgotten;
+}
+
+/*
+ * Does the cut lack @rank's marker for @change? If the cut has no entry for
+ * that stream, no old node has received a marker in it in this epoch.
+ */
+static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
+			  u32 rank, u64 change)
+{
+	const struct gpe_cut key = { .region = region, .rank = rank };
+	u32 lo = 0, hi = op->n_cut;
+
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+		int c = gpe_cut_cmp(&op->cut[mid], &key);
+
+		if (!c)
+			return op->cut[mid].marked_change < change;
+		if (c < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	return true;
+}
+
+/* Dead ranks whose marker for change @h is not in the cut. */
+static struct gpe_set gpe_marks_lost(const struct gpe_hist *h,
+				     const struct gpe_opening *op)
+{
+	struct gpe_set ranks = gpe_markers(h->prev_mask, h->prev_region);
+	struct gpe_set lost = GPE_SET_NONE;
+	u32 rank;
+
+	if (!gpe_set_meet(h->prev_mask, op->survivors))
+		return lost;
+	gpe_set_for_each(rank, gpe_set_minus(ranks, op->survivors))
+		if (gpe_mark_lost(op, h->prev_region, rank, h->change))
+			gpe_set_add(&lost, rank);
+	return lost;
+}
+
+/*
+ * A view is installed only when all markers before it are there. So if one is
+ * lost, no survivor has installed @st, or delivered a message of it. Messages
+ * of dead nodes in @st are then void: they may depend on others that are lost
+ * too, and a member that is new in the view could not notice that. All nodes
+ * find the same result, since the cut tells them which markers are there.
+ *
+ * Changes that @st has forgotten do not matter: a node that has sent in @st had
+ * installed their views, so their markers are not lost.
+ */
+struct gpe_set gpe_stage_broken(const struct gpe_stage *st,
+				const struct gpe_opening *op)
+{
+	struct gpe_set lost = GPE_SET_NONE;
+	u32 i;
+
+	for (i = 0; i < st->past.n; i++)
+		lost = gpe_set_or(lost, gpe_marks_lost(&st->past.hist[i], op));
+	return gpe_set_empty(lost) ? lost :
+				     gpe_set_minus(st->mask, op->survivors);
+}

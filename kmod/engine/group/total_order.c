@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * The sequencer writes records into its own stream. A record has entries of
+ * three bytes, a rank and a number n: the next n total messages of that sender
+ * come now. Total messages of the sequencer itself need no record: their place
+ * in its stream is their place in the order. After Birman, Schiper & Stephenson
+ * (1991).
+ */
+#include "group/total_order.h"
+#include "base/epoch.h"
+#include "base/msg.h"
+#include "base/ctx.h"
+#include "stream/region.h"
+#include "stream/send.h"
+#include "group/stage.h"
+#include "group/table.h"
+
+/* ---- carry out records ---- */
+
+/*
+ * @msg is the next one in total order; its record is item @seq. Takes no
+ * reference.
+ */
+static void gpe_order_place(struct gpe_run *run, struct gpe_region *rgn,
+			    struct gpe_msg *msg, u64 seq)
+{
+	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
+
+	msg->rec_seq = seq;
+	if (st) {
+		st->rec_seq = max(st->rec_seq, seq);
+		msg->ordered = true;
+		list_add_tail(&msg->tq, &st->totals);
+		gpe_group_work(run, st->grp);
+	}
+	/*
+	 * Safe messages wait until the record is stable: confirm it at once.
+	 */
+	if (msg->level == GPE_SAFE && !run->draining)
+		gpe_region_hurry(run, rgn,
+				 gpe_stream(rgn, gpe_sequencer(rgn->mask)));
+}
+
+/* The same for a message that is on a list of the region or of its stream. */
+static void gpe_place_waiting(struct gpe_run *run, struct gpe_region *rgn,
+			      struct gpe_msg *msg, u64 seq)
+{
+	list_del_init(&msg->tq);
+	gpe_order_place(run, rgn, msg, seq);
+	gpe_msg_put(run, msg);
+}
+
+/* Carries out one record. False: a message that it orders has not come yet. */
+static bool gpe_record_run(struct gpe_run *run, struct gpe_region *rgn,
+			   struct gpe_msg *rec)
+{
+	while (rgn->rec_pos + GPE_LEN(order) <= rec->inl_len) {
+		const struct gpe_w_order *w = (void *)(rec->inl + rgn->rec_pos);
+		u32 rank = w->rank;
+		struct gpe_stream *s;
+
+		if (!rgn->rec_left)
+			rgn->rec_left = be16_to_cpu(w->n);
+		if (rank >= GPE_NODES_MAX || !gpe_set_has(rgn->mask, rank))
+			rgn->rec_left = 0;
+		while (rgn->rec_left) {
+			s = gpe_stream(rgn, rank);
+			if (list_empty(&s->unordered)) {
+				if (!run->draining)
+					return false;
+				rgn->rec_left = 0;
+				break;
+			}
+			gpe_place_waiting(run, rgn,
+					  list_first_entry(&s->unordered,
+							   struct gpe_msg, tq),
+					  rec->first_seq);
+			rgn->rec_left--;
+		}
+		rgn->rec_pos += sizeof(*w);
+	}
+	rgn->rec_pos = 0;
+	return true;
+}
+
+static void gpe_recs_run(struct gpe_run *run, struct gpe_region *rgn)
+{
+	while (!list_empty(&rgn->recs)) {
+		struct gpe_msg *msg =
+			list_first_entry(&rgn->recs, struct gpe_msg, tq);
+
+		if (msg->type == GPE_IT_DATA) {
+			rgn->rec_done = msg->first_seq;
+			gpe_place_waiting(run, rgn, msg, msg->first_seq);
+			continue;
+		}
+		if (!gpe_record_run(run, rgn, msg))
+			return;
+		rgn->rec_done = msg->first_seq;
+		list_del_init(&msg->tq);
+		gpe_msg_put(run, msg);
+	}
+}
+
+void gpe_order_run(struct gpe_run *run, struct gpe_region *rgn)
+{
+	/*
+	 * Streams are drained one after the other, so what is missing may be in
+	 * a later one. gpe_order_finish() is called when all are done.
+	 */
+	if (!run->draining)
+		gpe_recs_run(run, rgn);
+}
+
+void gpe_order_finish(struct gpe_run *run)
+{
+	struct gpe_region *rgn;
+
+	list_for_each_entry(rgn, &run->regions, all)
+		gpe_recs_run(run, rgn);
+}
+
+/* ---- write records ---- */
+
+/*
+ * Writes one record for all messages that have come. The order of the senders
+ * is free: if one of them had seen a message of another, that message has a
+ * record already.
+ */
+static bool gpe_record_write(struct gpe_run *run, struct gpe_region *rgn)
+{
+	struct gpe_msg *rec;
+	u32 rank;
+
+	if (!gpe_region_room(rgn, 1, true))
+		return false;
+	rec = gpe_msg_new(run, GPE_IT_ORDER);
+	if (!rec)
+		return false;
+	gpe_set_for_each(rank, rgn->mask) {
+		struct gpe_stream *s = gpe_stream(rgn, rank);
+		struct gpe_w_order *w = (void *)(rec->inl + rec->inl_len);
+		u32 n = min_t(u32, s->n_todo, 0xffff);
+
+		if (!n)
+			continue;
+		w->rank = rank;
+		w->n = cpu_to_be16(n);
+		rec->inl_len += sizeof(*w);
+		s->n_todo -= n;
+		rec->hurry |= s->todo_safe;
+		if (!s->n_todo)
+			s->todo_safe = false;
+	}
+	gpe_region_append(run, rgn, rec);
+	return true;
+}
+
+void gpe_seq_pump(struct gpe_run *run)
+{
+	struct gpe_region *rgn, *next;
+
+	if (!gpe_moving(run))
+		return;
+	list_for_each_entry_safe(rgn, next, &run->seq_regions, seq_work) {
+		if (!gpe_may_order(run, rgn))
+			continue;
+		if (gpe_record_write(run, rgn))
+			list_del_init(&rgn->seq_work);
+	}
+}
+
+void gpe_order_add(struct gpe_run *run, struct gpe_region *rgn,
+		   struct gpe_msg *msg)
+{
+	u32 seqr = gpe_sequencer(rgn->mask);
+	struct gpe_stream *s;
+
+	/* The sequencer's own message needs no record. */
+	if (msg->rank == seqr && list_empty(&rgn->recs) && !run->draining) {
+		rgn->rec_done = msg->first_seq;
+		gpe_order_place(run, rgn, msg, msg->first_seq);
+		return;
+	}
+	gpe_msg_get(msg);
+	if (msg->rank == seqr) {
+		list_add_tail(&msg->tq, &rgn->recs);
+		gpe_order_run(run, rgn);
+		return;
+	}
+	s = gpe_stream(rgn, msg->rank);
+	list_add_tail(&msg->tq, &s->unordered);
+	if (run->ep.self == seqr) {
+		s->n_todo++;
+		s->todo_safe |= msg->level == GPE_SAFE;
+		if (list_empty(&rgn->seq_work))
+			list_add_tail(&rgn->seq_work, &run->seq_regions);
+	} else {
+		gpe_order_run(run, rgn);
+	}
+}

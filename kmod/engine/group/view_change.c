@@ -1,0 +1,271 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * The next view of a group: chooses its region, makes its stage, and has the
+ * view before it closed.
+ */
+#include "group/view_change.h"
+#include "base/epoch.h"
+#include "base/msg.h"
+#include "base/ctx.h"
+#include "stream/region.h"
+#include "group/xfer.h"
+#include "group/credit.h"
+#include "group/deliver.h"
+#include "group/marker.h"
+#include "group/stage.h"
+#include "group/table.h"
+
+/*
+ * The region for groups on the nodes @mask: the one of just these nodes, or the
+ * one of all nodes if the epoch has had GPE_SETS_MAX sets before. All nodes
+ * must choose the same region, so the choice depends on the log alone.
+ */
+static struct gpe_set gpe_region_for(struct gpe_run *run, struct gpe_set mask)
+{
+	u32 lo = 0, hi = run->n_sets;
+
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+		int c = gpe_set_cmp(run->sets[mid], mask);
+
+		if (!c)
+			return mask;
+		if (c < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	if (run->n_sets >= GPE_SETS_MAX)
+		return gpe_all(&run->ep);
+	memmove(&run->sets[lo + 1], &run->sets[lo],
+		(run->n_sets - lo) * sizeof(run->sets[0]));
+	run->sets[lo] = mask;
+	run->n_sets++;
+	return mask;
+}
+
+/* Remembers @change, and the view that it ends. */
+static void gpe_group_hist(struct gpe_run *run, struct gpe_group *grp,
+			   u64 change)
+{
+	const struct gpe_hist h = { .change = change,
+				    .prev_region = grp->region,
+				    .prev_mask = grp->mask };
+	const struct gpe_stage *now = gpe_stage_now(run, grp);
+	u64 forgotten = gpe_past_add(&grp->past, &h);
+
+	if (forgotten > (now ? now->change : 0))
+		grp->forgotten = forgotten;
+}
+
+/*
+ * @change ends the view before it. That view is done when all nodes of
+ * gpe_markers() have sent a marker for @change; this node sends its own. @st is the
+ * stage of that view, NULL if this node is not in it.
+ */
+static void gpe_stage_close(struct gpe_run *run, struct gpe_stage *st,
+			    struct gpe_region *rgn, u64 change)
+{
+	if (st) {
+		st->closing_change = change;
+		list_move_tail(&st->closing, &rgn->closing);
+	}
+	rgn->mark_want = change;
+	if (list_empty(&rgn->mark_work))
+		list_add_tail(&rgn->mark_work, &run->mark_regions);
+}
+
+/*
+ * The stages of the new view are made, so the group is in it from now on. @view:
+ * NULL if it goes on unchanged. @new_epoch: the order of messages begins anew.
+ */
+static void gpe_group_enter(struct gpe_run *run, struct gpe_group *grp,
+			    struct gpe_view *view, struct gpe_set mask,
+			    struct gpe_set region, bool new_epoch)
+{
+	if (view) {
+		if (grp->props.founding && !list_empty(&grp->waiting))
+			gpe_group_wake(run, grp);
+		gpe_copies_view(grp, view);
+		view->prev = gpe_view_quiet(view) ? grp->latest->prev :
+						    grp->latest->id;
+		gpe_group_set_view(run, grp, view);
+	}
+	grp->mask = mask;
+	grp->readers = gpe_view_readers(run, grp->latest);
+	grp->region = region;
+	if (gpe_set_count(region) > 1 && gpe_sequencer(region) == run->ep.self)
+		run->orders = true;
+	gpe_credit_sync(run, grp, new_epoch);
+	gpe_group_work(run, grp);
+}
+
+/*
+ * Is the host told of @view? If only clients have come or gone, that is so where
+ * one of them has come.
+ */
+static bool gpe_view_told(const struct gpe_run *run,
+			  const struct gpe_view *view)
+{
+	const struct gpe_member *m = gpe_clients(view) + view->n_clients;
+	u32 i;
+
+	for (i = 0; i < view->n_linked; i++) {
+		m--;
+		if (m->addr.node == run->cfg.id && m->addr.inc == run->inc)
+			return true;
+	}
+	return !gpe_view_quiet(view);
+}
+
+int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
+		     struct gpe_view *view, struct gpe_set mask, u64 change)
+{
+	bool was_in = gpe_set_has(grp->mask, run->ep.self);
+	bool is_in = gpe_set_has(mask, run->ep.self);
+	struct gpe_stage *last = was_in ? gpe_stage_last(grp) : NULL;
+	struct gpe_stage *st = NULL;
+	struct gpe_region *old = NULL;
+	struct gpe_set region = gpe_region_for(run, mask);
+
+	if (gpe_set_has(gpe_markers(grp->mask, grp->region), run->ep.self)) {
+		old = gpe_region_get(run, grp->region, false);
+		if (!old || (was_in && GPE_ASSERT(last)))
+			return -ENOMEM;
+	}
+	if (gpe_credit_prepare(run, grp, mask, change))
+		return -ENOMEM;
+	if (was_in || is_in) {
+		/*
+		 * If no member is left here this is an end stage, which needs
+		 * no queues. The member that left last still reads the view
+		 * without itself.
+		 */
+		st = gpe_stage_new(run, grp, view, is_in ? mask : GPE_SET_NONE,
+				   region, gpe_view_told(run, view));
+		if (!st)
+			return -ENOMEM;
+	}
+	gpe_group_hist(run, grp, change);
+	if (st) {
+		st->change = change;
+		st->silent = gpe_view_quiet(view);
+		st->prev_mask = grp->mask;
+		st->past = grp->past;
+		list_add_tail(&st->list, &grp->stages);
+	}
+	if (old)
+		gpe_stage_close(run, last, old, change);
+	gpe_group_enter(run, grp, view, mask, region, false);
+	return 0;
+}
+
+/*
+ * Moves a stage into the new epoch, if its view is the same and nothing is
+ * pending in it. False: a new stage is needed.
+ */
+static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
+			    struct gpe_set mask, struct gpe_set region)
+{
+	u32 i;
+
+	if (!st->installed || st->held || st->closing_change || !st->view ||
+	    st->nrec || !list_empty(&st->open_link) ||
+	    gpe_set_count(mask) != gpe_set_count(st->mask))
+		return false;
+	st->epoch = run->ep.epoch;
+	st->change = 0;
+	st->mask = mask;
+	st->region = region;
+	st->prev_mask = GPE_SET_NONE;
+	st->forced = false;
+	st->opens = GPE_SET_NONE;
+	st->open_sent = false;
+	st->safe = false;
+	st->untold = GPE_SET_NONE;
+	st->rec_seq = 0;
+	st->rec_used = 0;
+	st->rec_done = 0;
+	gpe_free(st->tally);
+	st->tally = NULL;
+	for (i = 0; i < gpe_set_count(mask); i++) {
+		st->sender[i].done = 0;
+		st->sender[i].seen = 0;
+		st->sender[i].need = 0;
+	}
+	return true;
+}
+
+int gpe_group_reopen(struct gpe_run *run, struct gpe_group *grp,
+		     struct gpe_view *view, struct gpe_set mask)
+{
+	struct gpe_stage *last = gpe_stage_last(grp), *st;
+	bool event = view && !gpe_view_quiet(view);
+	struct gpe_set region = GPE_SET_NONE;
+	bool in = gpe_set_has(mask, run->ep.self);
+
+	if (!gpe_set_empty(mask))
+		region = gpe_region_for(run, mask);
+	if (gpe_credit_prepare(run, grp, mask, 0))
+		return -ENOMEM;
+	grp->past.n = 0;
+	grp->forgotten = 0;
+	/*
+	 * If the last member is gone, its clients are out: for them there is an
+	 * end stage.
+	 */
+	if (last && last->view) {
+		if (!view && gpe_stage_retag(run, last, mask, region)) {
+			st = last;
+		} else {
+			st = gpe_stage_new(run, grp, view ? view : last->view,
+					   in ? mask : GPE_SET_NONE, region,
+					   event);
+			if (!st)
+				return -ENOMEM;
+			st->silent = !event;
+			list_add_tail(&st->list, &grp->stages);
+		}
+		if (in && !gpe_stage_nodes(run, st))
+			return -ENOMEM;
+	}
+	gpe_group_enter(run, grp, view, mask, region, true);
+	return 0;
+}
+
+/* Item of the last record in a region of the closed epoch, 0: none. */
+static u64 gpe_recs_end(const struct gpe_opening *op, struct gpe_set region)
+{
+	u32 lo = 0, hi = op->n_recs;
+
+	while (lo < hi) {
+		u32 mid = (lo + hi) / 2;
+		int c = gpe_set_cmp(op->recs[mid].region, region);
+
+		if (!c)
+			return op->recs[mid].seq;
+		if (c < 0)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	return 0;
+}
+
+void gpe_group_force(struct gpe_run *run, struct gpe_group *grp)
+{
+	struct gpe_stage *st;
+
+	list_for_each_entry(st, &grp->stages, list) {
+		if (st->epoch != run->closed.epoch)
+			continue;
+		st->forced = true;
+		st->rec_done = gpe_recs_end(&run->opening, st->region);
+		list_del_init(&st->open_link);
+		list_del_init(&st->closing);
+		if (st->change && st->view)
+			gpe_stage_void(run, st,
+				       gpe_stage_broken(st, &run->opening));
+	}
+	gpe_group_work(run, grp);
+}

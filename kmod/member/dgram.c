@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Best-effort messages (GROUP_ORDER_LOSSY) hold no sender back. So a socket that
+ * is not read drops them: from the moment its queue is full until half of it has
+ * been read. Without that pause it would drop every other message, and have to note
+ * each.
+ *
+ * The log is shared by all members. So a member that has something to read notes
+ * between which positions it has dropped such messages, to step over them later.
+ */
+#include "member/sock.h"
+
+/* The properties of a group in which all messages are best effort: SOCK_DGRAM. */
+const struct gpe_props gsk_lossy_props = {
+	.order = GPE_LOSSY,
+	.orders = BIT(GPE_LOSSY),
+};
+
+/*
+ * Bytes of unread messages from which the socket drops. In a group that has other
+ * messages, too, half of the room is left to those: a member with more unread than
+ * twice its limit is evicted.
+ */
+static u64 gsk_lossy_limit(const struct gsk_sock *gsk)
+{
+	return gsk_is_dgram(gsk) ? gsk->limit : gsk->limit / 2;
+}
+
+/* Forgets what the cursor has passed. */
+static void gsk_overs_trim(struct gsk_sock *gsk)
+{
+	u32 n = 0;
+
+	while (n < gsk->n_overs && gsk->cursor &&
+	       gsk->over[n].to <= gsk_pos(gsk->cursor))
+		n++;
+	if (!gsk->cursor)
+		n = gsk->n_overs;
+	gsk->n_overs -= n;
+	memmove(gsk->over, gsk->over + n, gsk->n_overs * sizeof(gsk->over[0]));
+}
+
+/*
+ * Is the socket to drop messages now? It stops only if it has room to note when it
+ * does so again.
+ */
+static bool gsk_lossy_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	u64 bytes = gsk->queued_bytes + gsk->own_bytes;
+	u64 limit = gsk_lossy_limit(gsk);
+
+	if (!gsk->dropping)
+		return bytes + gsk_tag(rec)->cost > limit;
+	return bytes > limit / 2 || gsk->n_overs == GSK_OVERS;
+}
+
+/**
+ * gsk_lossy_drops() - has the socket no room for a message?
+ * @gsk: an attached member or client; gn->lock held
+ * @rec: a message that is being delivered
+ * @one: to this socket alone; else it is in the log
+ *
+ * Return: true if the message is dropped for this socket.
+ */
+bool gsk_lossy_drops(struct gsk_sock *gsk, const struct gpe_rec *rec, bool one)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	gsk_overs_trim(gsk);
+	gsk->dropping = gsk_lossy_full(gsk, rec);
+	gsk->over_open &= gsk->dropping && gsk->n_overs;
+	if (!gsk->dropping)
+		return false;
+	gsk->missed++;
+	if (one || !gsk->cursor)
+		return true;
+	if (!gsk->over_open)
+		gsk->over[gsk->n_overs++].from = gsk_pos(rec);
+	gsk->over_open = true;
+	gsk->over[gsk->n_overs - 1].to = gsk_pos(rec) + 1;
+	return true;
+}
+
+/**
+ * gsk_lossy_dropped() - has the socket dropped this message?
+ * @gsk: the socket; gn->lock held
+ * @rec: a record of the log behind its cursor
+ *
+ * Return: whether it has.
+ */
+bool gsk_lossy_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	u32 i;
+
+	for (i = 0; rec->lossy && i < gsk->n_overs; i++)
+		if (gsk_pos(rec) >= gsk->over[i].from &&
+		    gsk_pos(rec) < gsk->over[i].to)
+			return true;
+	return false;
+}

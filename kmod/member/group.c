@@ -1,0 +1,468 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Groups on this node. A group has one log of records in delivery order, and
+ * each member has a cursor into it (queue.c).
+ */
+#include <linux/sched.h>
+#include <linux/sizes.h>
+#include <linux/slab.h>
+#include "member/query.h"
+
+/* ---- delivery: under gn->lock, from run.c ---- */
+
+/* Puts the group on the worker's list. */
+static void gsk_group_due(struct gsk_net *gn, struct gsk_group *grp)
+{
+	lockdep_assert_held(&gn->lock);
+	if (list_empty(&grp->due))
+		list_add_tail(&grp->due, &gn->groups_due);
+	gsk_net_work_due(gn);
+}
+
+/**
+ * gsk_group_perm() - the group has another owner or mode: see GPE_ACT_WAKE
+ * @gn: the node, its lock held
+ * @host: struct gsk_group
+ */
+void gsk_group_perm(struct gsk_net *gn, void *host)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	/* It may be waited for in gsk_perm_set(). */
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		gsk_sock_wake(gsk, GSK_WAKE_STATE);
+	/* Whether sysfs shows the group follows from its mode. */
+	gsk_group_due(gn, grp);
+}
+
+/**
+ * gsk_is_self() - is this an address of this very node?
+ * @gn: the node, its lock held
+ * @addr: a member
+ *
+ * Return: whether it is, in the node's present incarnation.
+ */
+bool gsk_is_self(struct gsk_net *gn, const struct gpe_addr *addr)
+{
+	lockdep_assert_held(&gn->lock);
+	return gpe_is_self(gn->node, addr);
+}
+
+/* A group of this name may be another one than before. */
+static void gsk_group_props(struct gsk_net *gn, struct gsk_group *grp)
+{
+	struct gpe_group_info info;
+
+	if (gpe_group_find(gn->node, grp->name, &info))
+		memset(&info.props, 0, sizeof(info.props));
+	grp->slow = msecs_to_jiffies(info.props.slow_ms);
+	grp->resync = info.props.resync;
+	grp->state_bytes = info.props.state_bytes;
+}
+
+/*
+ * The view lists this member or client. Attaches it, if it is of this node.
+ * @left: it has left with the view.
+ */
+static void gsk_group_listed(struct gsk_net *gn, struct gsk_group *grp,
+			     const struct gpe_rec *rec,
+			     const struct gpe_member *m, bool left)
+{
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	/* Most members of a large view are on other nodes. */
+	if (!gsk_is_self(gn, &m->addr))
+		return;
+	gsk = xa_load(&gn->socks, m->addr.port);
+	/* The port comes from another node and may be wrong. */
+	if (!gsk || gsk->grp != grp || gsk->closed || !gsk->local)
+		return;
+	gsk->seen_gen = grp->view_gen;
+	if (gsk->self.inc && gsk->self.inc != m->addr.inc)
+		gsk_stable_lost(gsk);
+	gsk->self = m->addr;
+	if (left)
+		return;
+	/* A client reads no view that says that it is new. */
+	if (gsk->client && gsk->joined && m->change == GROUP_JOINED)
+		gsk->suspended = true;
+	if (!gsk->attached)
+		gsk_queue_attach(gsk, rec);
+	else if (gsk->suspended && m->change == GROUP_JOINED)
+		gsk_queue_resume(gsk, rec);
+	/* gsk_connect_wait() reads it without the lock. */
+	WRITE_ONCE(gsk->joined, true);
+}
+
+/*
+ * Attaches the local members that the view lists as joined, and its new clients.
+ * The first view of a group is compared with all local sockets: those that it
+ * does not list are detached.
+ */
+static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
+			   const struct gpe_rec *rec)
+{
+	const struct gpe_view *view = gsk_rec_view(rec);
+	bool first = container_of(rec, const struct gpe_view_rec, rec)->first;
+	u64 gen = ++grp->view_gen;
+	struct gsk_sock *gsk;
+	u32 i;
+
+	lockdep_assert_held(&gn->lock);
+	if (!gsk_rec_quiet(rec))
+		grp->list_bytes += gsk_list_bytes(view);
+	gsk_lists_due(gn, grp);
+	if (first)
+		gsk_group_props(gn, grp);
+	for (i = first ? 0 : view->n - view->n_joined;
+	     i < view->n + view->n_left; i++)
+		gsk_group_listed(gn, grp, rec, &view->m[i], i >= view->n);
+	for (i = first ? 0 : view->n_clients - view->n_linked;
+	     i < view->n_clients; i++)
+		gsk_group_listed(gn, grp, rec, gpe_clients(view) + i, false);
+	/* A first view comes also after the node was out of the cluster:
+	 * members that it does not list have yet to join again.
+	 */
+	list_for_each_entry(gsk, &grp->members, in_grp) {
+		if (!first)
+			break;
+		if (gsk->attached && gsk->seen_gen != gen)
+			gsk_queue_detach(gsk, gsk_pos(rec));
+	}
+	gsk_group_due(gn, grp);
+}
+
+/*
+ * Detaches the local members that the view lists as left. It is their last
+ * record.
+ */
+static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
+				const struct gpe_rec *rec)
+{
+	const struct gpe_view *view = gsk_rec_view(rec);
+	u32 i;
+
+	lockdep_assert_held(&gn->lock);
+	for (i = view->n; i < view->n + view->n_left; i++) {
+		const struct gpe_addr *a = &view->m[i].addr;
+		struct gsk_sock *gsk = xa_load(&gn->socks, a->port);
+
+		if (gsk && gsk->grp == grp && gsk_is_self(gn, a))
+			gsk_queue_detach(gsk, gsk_pos(rec) + 1);
+	}
+}
+
+static bool gsk_rec_members(const struct gpe_rec *rec)
+{
+	return rec->type == GPE_REC_VIEW && !gsk_rec_quiet(rec);
+}
+
+/* The view @rec has been appended. If it follows another one, members may drop that. */
+static void gsk_group_thin(struct gsk_net *gn, struct gsk_group *grp,
+			   struct gpe_rec *rec)
+{
+	struct gpe_rec *old = list_prev_entry(rec, link);
+	struct gsk_sock *gsk;
+
+	if (list_is_first(&rec->link, &grp->log) || !gsk_rec_members(rec) ||
+	    !gsk_rec_members(old))
+		return;
+	gsk_tag(old)->replaced = true;
+	gsk_tag(old)->readers++;
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		if (gsk->attached)
+			gsk_queue_thin(gsk, old);
+	grp->replaced = gsk_pos(old);
+	gsk_queue_tagged(gn, grp, old);
+}
+
+/* A state transfer begins on this node: members get more room with their next read. */
+static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
+{
+	u32 most = gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K;
+
+	WRITE_ONCE(grp->state_room, min(grp->state_bytes, most));
+	grp->room_max = max(grp->room_max, grp->state_room);
+}
+
+/* Compares the socket's questions with a view: now, or when its cursor gets there. */
+static void gsk_group_asks(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	bool behind = gsk->cursor && gsk_pos(gsk->cursor) <= gsk->uncompared;
+	int ret = behind ? -EAGAIN : gsk_ask_view(gsk, rec);
+
+	if (ret < 0)
+		gsk->uncompared = gsk_pos(rec);
+	else if (ret)
+		gsk_sock_wake(gsk, GSK_WAKE_READ);
+}
+
+/**
+ * gsk_group_deliver() - a record for all local members: GPE_ACT_DELIVER
+ * @gn: the node, its lock held
+ * @host: struct gsk_group
+ * @rec: the record, the glue's from here on
+ */
+void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	gsk_queue_tag(grp, rec, grp->next_pos++, gn->now);
+	list_add_tail(&rec->link, &grp->log);
+	if (rec->type == GPE_REC_VIEW) {
+		gsk_group_view(gn, grp, rec);
+		gsk_group_thin(gn, grp, rec);
+	} else if (rec->type == GPE_REC_COPY) {
+		gsk_group_room(gn, grp);
+	}
+	list_for_each_entry(gsk, &grp->members, in_grp) {
+		if (!gsk->attached)
+			continue;
+		if (rec->type == GPE_REC_SUSPENDED)
+			gsk->suspended = true;
+		if (rec->type == GPE_REC_RESUMED) {
+			gsk->suspended = false;
+			gsk_sock_wake(gsk, GSK_WAKE_WRITE);
+		}
+		if (gsk_asks(gsk) && rec->type == GPE_REC_VIEW)
+			gsk_group_asks(gsk, rec);
+		gsk_queue_given(gsk, rec);
+	}
+	if (rec->type == GPE_REC_VIEW)
+		gsk_group_view_left(gn, grp, rec);
+	gsk_queue_tagged(gn, grp, rec);
+	/* Readers return credit as they read. The worker returns the rest. */
+	if (gn->n_spent > GSK_BATCH || gn->spent_bytes > SZ_64K)
+		gsk_net_work_due(gn);
+}
+
+/**
+ * gsk_group_deliver_one() - a message to one member: GPE_ACT_DELIVER_ONE
+ * @gn: the node, its lock held
+ * @host: struct gsk_group
+ * @cookie: struct gsk_sock
+ * @rec: the message, the glue's from here on
+ */
+void gsk_group_deliver_one(struct gsk_net *gn, void *host, void *cookie,
+			   struct gpe_rec *rec)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk = cookie;
+
+	lockdep_assert_held(&gn->lock);
+	gsk_queue_tag(grp, rec, grp->next_pos, gn->now);
+	INIT_LIST_HEAD(&rec->link);
+	if (gsk->attached && !gsk->closed)
+		gsk_queue_given_one(gsk, rec);
+	gsk_queue_tagged(gn, grp, rec);
+}
+
+/* ---- coming and going ---- */
+
+static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
+{
+	lockdep_assert_held(&gn->lock);
+	/* Each member has passed all its records before it was unlinked. */
+	WARN_ON_ONCE(!list_empty(&grp->log));
+	list_del(&grp->due);
+	list_del(&grp->recount);
+	rb_erase(&grp->node, &gn->groups);
+	kfree(grp);
+	gsk_count_destroyed(GSK_OBJ_GROUP);
+}
+
+static void gsk_view_forget(struct gpe_view **view)
+{
+	if (*view)
+		gpe_view_put(*view);
+	*view = NULL;
+}
+
+/**
+ * gsk_sock_forget_views() - let go of the views that a socket has passed
+ * @gsk: the socket; gn->lock held, and it will pass no more records
+ */
+void gsk_sock_forget_views(struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	/* A reader uses them while it copies a record. */
+	if (gsk->reading)
+		return;
+	gsk_view_forget(&gsk->view);
+	gsk_view_forget(&gsk->told);
+	gsk_view_forget(&gsk->past);
+}
+
+/**
+ * gsk_sock_unlink() - take a socket out of its group, if all is over
+ * @gsk: the socket; gn->lock held
+ *
+ * That is: it is closed, the engine has let go of it, and it has passed all its
+ * records. The last one to go takes the group along.
+ */
+void gsk_sock_unlink(struct gsk_sock *gsk)
+{
+	struct gsk_group *grp = gsk->grp;
+	struct gsk_net *gn = gsk->gn;
+
+	lockdep_assert_held(&gn->lock);
+	if (!grp || !gsk->closed || gsk->local || gsk->cursor ||
+	    !list_empty(&gsk->ones))
+		return;
+	gsk_queue_detach(gsk, grp->next_pos);
+	xa_erase(&gn->socks, gsk->port);
+	gsk_user_leave(gsk);
+	list_del_init(&gsk->in_grp);
+	list_del_init(&gsk->in_detached);
+	if (gsk->lists_share)
+		gsk_lists_due(gn, grp);
+	gn->n_members--;
+	gsk->grp = NULL;
+	gsk_sock_forget_views(gsk);
+	gpe_nodes_put(gsk->nodes);
+	gsk->nodes = NULL;
+	if (!list_empty(&grp->members))
+		return;
+	/* The worker removes the group from sysfs before it frees it. */
+	if (grp->shown || !list_empty(&grp->due))
+		gsk_group_due(gn, grp);
+	else
+		gsk_group_free(gn, grp);
+}
+
+/**
+ * gsk_group_gone() - the engine has let go of a member: GPE_ACT_GONE
+ * @gn: the node, its lock held
+ * @cookie: struct gsk_sock; the engine's reference to it is dropped
+ * @error: 0 if it left as asked, else a negative errno
+ * @why: reason, see GPE_WHY()
+ */
+void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
+		    u16 why)
+{
+	struct gsk_sock *gsk = cookie;
+
+	lockdep_assert_held(&gn->lock);
+	gsk->local = NULL;
+	gsk->error = error;
+	gsk->why = why;
+	gsk->evict_due = why == GPE_WHY_OVERRUN;
+	/* gsk_send_over() reads it without the lock. */
+	WRITE_ONCE(gsk->gone, true);
+	gsk_queue_over(gsk);
+	gsk_orphan_del(gsk);
+	if (gsk->grp) {
+		gsk_queue_detach(gsk, gsk->grp->next_pos);
+		gsk_lists_due(gn, gsk->grp);
+	}
+	if (gsk->grp && !gsk_queue_out(gsk) && !gsk->closed)
+		gsk_queue_due(gsk);
+	gsk_sock_may_send(gsk);
+	gsk_sock_wake(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
+	gsk_sock_unlink(gsk);
+	sock_put(&gsk->sk);
+}
+
+/**
+ * gsk_group_abandon() - the namespace ends: as if the engine had let go of all
+ *	members
+ * @gn: the node, its lock held, @dead set; gsk_wake_flush() to come
+ *
+ * Context: process. Drops the lock again and again.
+ */
+void gsk_group_abandon(struct gsk_net *gn)
+{
+	struct rb_node *p, *next;
+
+	lockdep_assert_held(&gn->lock);
+	for (p = rb_first(&gn->groups); p; p = next) {
+		struct gsk_group *grp = rb_entry(p, struct gsk_group, node);
+		struct gsk_sock *gsk, *tmp;
+
+		next = rb_next(p);
+		/* So that gsk_sock_unlink() does not free the group with its
+		 * last socket.
+		 */
+		grp->shown = true;
+		list_for_each_entry_safe(gsk, tmp, &grp->members, in_grp) {
+			/* No socket is open and no worker runs: the lists stay. */
+			gsk_hold_break(gn);
+			if (gsk->local)
+				gsk_group_gone(gn, gsk, -ESHUTDOWN,
+					       GPE_WHY_NODE_LEFT);
+		}
+		if (list_empty(&grp->members))
+			gsk_group_free(gn, grp);
+	}
+}
+
+/**
+ * gsk_group_next_due() - take the next group that changed off the list
+ * @gn: the node
+ * @name: out, its name: GROUP_NAME_MAX + 1 bytes
+ * @last: out, it has no member any more, and is freed
+ *
+ * Context: the worker, which shows the group or takes it away after this.
+ * Return: false if there is none.
+ */
+bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last)
+{
+	struct gsk_group *grp;
+
+	spin_lock_bh(&gn->lock);
+	/* gsk_net_stop() waits for the worker and removes all groups itself. */
+	grp = gn->dead ? NULL :
+			 list_first_entry_or_null(&gn->groups_due,
+						  struct gsk_group, due);
+	if (grp) {
+		list_del_init(&grp->due);
+		strscpy(name, grp->name, sizeof(grp->name));
+		*last = list_empty(&grp->members);
+		grp->shown = !*last;
+		if (*last)
+			gsk_group_free(gn, grp);
+	}
+	spin_unlock_bh(&gn->lock);
+	return grp;
+}
+
+/**
+ * gsk_group_figures() - queues of a group's local members
+ * @gn: the node, its lock held
+ * @host: as the engine names the group; NULL: no local members
+ * @f: out
+ *
+ * @host is valid: the engine forgets it before the group is freed.
+ *
+ * Return: whether there are any.
+ */
+bool gsk_group_figures(struct gsk_net *gn, void *host,
+		       struct gsk_group_figures *f)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	memset(f, 0, sizeof(*f));
+	if (!grp)
+		return false;
+	list_for_each_entry(gsk, &grp->members, in_grp) {
+		/* A socket that has left may have unread messages, but holds up nobody. */
+		if (gsk->client || gsk->gone)
+			continue;
+		f->locals++;
+		if (gsk->queued && gsk->queued_bytes >= f->queued_bytes) {
+			f->reader = pid_vnr(gsk->owner);
+			f->idle_ms = jiffies64_to_msecs(get_jiffies_64() -
+							gsk->next_at);
+		}
+		f->queued = max(f->queued, gsk->queued);
+		f->queued_bytes = max(f->queued_bytes, gsk->queued_bytes);
+	}
+	return true;
+}

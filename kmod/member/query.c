@@ -1,0 +1,502 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Questions that a socket has asked. For each question the program reads a fixed
+ * number of records: answers, and for each answer that does not come the reason.
+ *
+ * A question to all is read by the members of the view that it is sent in, so these
+ * may answer. Later views list those that have left. A reason is read once all is
+ * read that was delivered before it, so it follows the view that it comes from.
+ *
+ * If fewer answers are wanted than there are members, one that does not answer is
+ * no loss as long as enough others can.
+ *
+ * On the wire a question has a number of the kernel's own. A program may give its
+ * number to another question as soon as the first one is over, and late answers to
+ * that must not count for the other.
+ */
+#include <linux/jiffies.h>
+#include <linux/slab.h>
+#include "member/query.h"
+
+/* States of a member that a question was for, 4 bits each; else GROUP_WHY_*. */
+#define GSK_ASK_OPEN	0	/* it may answer */
+#define GSK_ASK_DONE	15	/* it has answered, or nobody waits for it */
+
+/*
+ * Questions to all of a group's members on this node. Each view of the group is
+ * compared with all of them.
+ */
+#define GSK_GROUP_ASKS	256
+
+/* Questions that a node, and a user, decline at once; more of them get no answer. */
+#define GSK_DECLINES		4096
+#define GSK_USER_DECLINES	1024
+
+/**
+ * struct gsk_ask - a question
+ * @list: in gsk->asks, under gn->lock
+ * @number: given by the program
+ * @nr: its number on the wire
+ * @timeout: milliseconds from sending until it is too late to answer, 0: no limit
+ * @want: answers and reasons that are still to come
+ * @left: those that are still to be read
+ * @n_why: reasons that are to be read
+ * @n_open: members that may answer. With @over: those of them that are no loss
+ * @over: not 0: no more answers count; the reason for members that are still open
+ * @seen: position of the last view in the log that it was compared with
+ * @pos: where in the log the last reason stands
+ * @due: jiffies when it is too late to answer
+ * @sent: the engine has accepted it; until then it only reserves its numbers
+ * @timed: @due counts
+ * @to_one: it was for one member only
+ * @inc: incarnation of this node when it was sent
+ * @view: members that it was for, NULL: only @one was asked, or nobody is there
+ * @one: if @to_one: that member
+ * @at: where the next search for a reason begins
+ * @memory: bytes that it counts for in gsk_sock.own_memory, @view included
+ * @state: of each member
+ */
+struct gsk_ask {
+	struct list_head list;
+	u32 number;
+	u32 nr;
+	u32 timeout;
+	u32 want;
+	u32 left;
+	u32 n_why;
+	u32 n_open;
+	u32 over;
+	u64 seen;
+	u64 pos;
+	unsigned long due;
+	bool sent;
+	bool timed;
+	bool to_one;
+	u64 inc;
+	struct gpe_view *view;
+	struct gpe_addr one;
+	u32 at;
+	u32 memory;
+	u8 state[];
+};
+
+static u32 gsk_ask_state(const struct gsk_ask *ask, u32 i)
+{
+	return ask->state[i / 2] >> i % 2 * 4 & 15;
+}
+
+static void gsk_ask_set(struct gsk_ask *ask, u32 i, u32 state)
+{
+	u32 shift = i % 2 * 4;
+
+	ask->state[i / 2] = (ask->state[i / 2] & ~(15 << shift)) |
+			    state << shift;
+}
+
+/* How many members the question was for. */
+static u32 gsk_ask_n(const struct gsk_ask *ask)
+{
+	return ask->view ? ask->view->n : 1;
+}
+
+static const struct gpe_addr *gsk_ask_addr(const struct gsk_ask *ask, u32 i)
+{
+	return ask->view ? &ask->view->m[i].addr : &ask->one;
+}
+
+static struct gsk_ask *gsk_ask_find(const struct gsk_sock *gsk, u32 nr)
+{
+	struct gsk_ask *ask;
+
+	list_for_each_entry(ask, &gsk->asks, list)
+		if (ask->nr == nr)
+			return ask;
+	return NULL;
+}
+
+/* The socket is charged for these bytes with its next send. */
+static void gsk_ask_charge(struct gsk_sock *gsk, struct gsk_ask *ask, int bytes)
+{
+	ask->memory += bytes;
+	WRITE_ONCE(gsk->own_memory, gsk->own_memory + bytes);
+}
+
+static void gsk_ask_free(struct gsk_sock *gsk, struct gsk_ask *ask)
+{
+	list_del(&ask->list);
+	gsk_ask_charge(gsk, ask, -ask->memory);
+	gsk->n_asks--;
+	gsk->grp->n_asks -= !ask->to_one;
+	if (ask->view)
+		gpe_view_put(ask->view);
+	kfree(ask);
+}
+
+/* ---- members that do not answer ---- */
+
+/* Member @i will not answer. If that is a loss the program is told why. */
+static void gsk_ask_lose(struct gsk_ask *ask, u32 i, u32 why)
+{
+	if (gsk_ask_state(ask, i) != GSK_ASK_OPEN)
+		return;
+	gsk_ask_set(ask, i, GSK_ASK_DONE);
+	if (--ask->n_open >= ask->want)
+		return;
+	ask->want--;
+	ask->n_why++;
+	gsk_ask_set(ask, i,
+		    why && why < GSK_ASK_DONE ? why : GROUP_WHY_MISSED);
+}
+
+/* No more answers will come. gsk_ask_tell() finds the members that are lost. */
+static void gsk_ask_over(struct gsk_ask *ask, u32 why)
+{
+	if (ask->want)
+		ask->over = why;
+	ask->n_open -= ask->want;
+	ask->n_why += ask->want;
+	ask->want = 0;
+	ask->timed = false;
+}
+
+/* ---- sending ---- */
+
+/* The question is for the members of its view, but for the one who asks. */
+static void gsk_ask_view_members(struct gsk_sock *gsk, struct gsk_ask *ask)
+{
+	const struct gpe_view *view = ask->view;
+	u32 i;
+
+	gsk_ask_charge(gsk, ask, gsk_list_bytes(view));
+	ask->n_open = view->n;
+	for (i = 0; i < view->n; i++) {
+		if (view->m[i].addr.port != gsk->port ||
+		    view->m[i].addr.node != gsk->self.node)
+			continue;
+		gsk_ask_set(ask, i, GSK_ASK_DONE);
+		ask->n_open--;
+	}
+	ask->want = min(ask->want, ask->n_open);
+	ask->left = ask->want;
+	if (ask->left)
+		return;
+	/* This member is alone: the program must not wait for ever. */
+	gpe_view_put(ask->view);
+	ask->view = NULL;
+	gsk_ask_set(ask, 0, GSK_ASK_OPEN);
+	ask->n_open = 1;
+	ask->want = 1;
+	ask->left = 1;
+	gsk_ask_over(ask, GROUP_WHY_NOBODY);
+}
+
+int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
+		struct gpe_ev_submit *ev)
+{
+	bool one = ev->to_one || ev->to_any;
+	struct gsk_ask *ask, *other;
+	int err = 0;
+
+	ask = kzalloc(struct_size(ask, state, one ? 1 : GPE_MEMBERS_MAX / 2),
+		      GFP_KERNEL_ACCOUNT);
+	if (!ask)
+		return -ENOMEM;
+	ask->number = in->number;
+	ask->timeout = in->timeout_ms;
+	ask->to_one = one;
+	ask->want = one ? 1 : in->answers ? in->answers : U32_MAX;
+	ask->left = ask->want;
+	ask->n_open = one;
+	spin_lock_bh(&gsk->gn->lock);
+	list_for_each_entry(other, &gsk->asks, list)
+		if (other->number == in->number)
+			err = -EALREADY;
+	if (!err && (gsk->n_asks == GROUP_ASKS_MAX ||
+		     (!one && gsk->grp->n_asks == GSK_GROUP_ASKS)))
+		err = -ENOBUFS;
+	if (err == -ENOBUFS)
+		gsk_tally(gsk->gn, GPE_CNT_LIMIT_ASKS);
+	if (!err) {
+		ask->seen = gsk->grp->next_pos - 1;
+		do {
+			ask->nr = gsk_id_next(&gsk->ask_nr, U32_MAX);
+		} while (gsk_ask_find(gsk, ask->nr));
+		ev->number = ask->nr;
+		list_add_tail(&ask->list, &gsk->asks);
+		gsk_ask_charge(gsk, ask, ksize(ask));
+		gsk->n_asks++;
+		gsk->grp->n_asks += !one;
+	}
+	spin_unlock_bh(&gsk->gn->lock);
+	if (err)
+		kfree(ask);
+	return err;
+}
+
+/* Sets the timer to end at @due, unless it ends before. */
+static void gsk_ask_wait(struct gsk_sock *gsk, unsigned long due)
+{
+	if (!timer_pending(&gsk->ask_timer) ||
+	    time_before(due, gsk->ask_timer.expires))
+		sk_reset_timer(&gsk->sk, &gsk->ask_timer, due);
+}
+
+bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
+{
+	struct gsk_ask *ask = gsk_ask_find(gsk, ev->number);
+
+	lockdep_assert_held(&gsk->gn->lock);
+	ask->sent = true;
+	ask->inc = gsk->self.inc;
+	ask->one = ev->dst;
+	ask->view = ev->view;
+	if (ask->view)
+		gsk_ask_view_members(gsk, ask);
+	if (ask->timeout && ask->want) {
+		ask->timed = true;
+		ask->due = jiffies + msecs_to_jiffies(ask->timeout);
+		gsk_ask_wait(gsk, ask->due);
+	}
+	return ask->n_why;
+}
+
+void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr)
+{
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_ask_free(gsk, gsk_ask_find(gsk, nr));
+	spin_unlock_bh(&gsk->gn->lock);
+}
+
+/* ---- views ---- */
+
+/*
+ * @view follows a view in which the members that are asked were, or had left
+ * before. Both lists of members have the same order, and so have those who leave
+ * with @view. So one walk finds all of them. Returns its cost.
+ */
+static u32 gsk_ask_left(struct gsk_ask *ask, const struct gpe_view *view)
+{
+	u32 i, at = 0, left = view->n, end = view->n + view->n_left;
+
+	for (i = 0; i < gsk_ask_n(ask) && ask->want; i++) {
+		const struct gpe_addr *addr = gsk_ask_addr(ask, i);
+
+		if (!ask->to_one && at < view->n &&
+		    gpe_same_addr(&view->m[at].addr, addr)) {
+			at++;
+			continue;
+		}
+		while (ask->to_one && left < end &&
+		       !gpe_same_addr(&view->m[left].addr, addr))
+			left++;
+		if (left < end && gpe_same_addr(&view->m[left].addr, addr)) {
+			gsk_ask_lose(ask, i, GPE_WHY(view->m[left].why));
+			left++;
+		}
+	}
+	return (2 * i + left - view->n) * GSK_COST_ENTRY;
+}
+
+int gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	const struct gpe_view *view = gsk_rec_view(rec);
+	struct gsk_ask *ask;
+	bool told = false;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(ask, &gsk->asks, list) {
+		u32 n_why = ask->n_why;
+
+		if (ask->seen >= gsk_pos(rec))
+			continue;
+		if (gsk_hold_over(gsk->gn))
+			return -EAGAIN;
+		ask->seen = gsk_pos(rec);
+		gsk->gn->cost += GSK_COST_VISIT;
+		if (!ask->sent)
+			continue;
+		/* It has another address now: no answer comes to the old one. */
+		if (ask->inc != gsk->self.inc)
+			gsk_ask_over(ask, GROUP_WHY_MISSED);
+		else if (view->n_left)
+			gsk->gn->cost += gsk_ask_left(ask, view);
+		if (ask->n_why == n_why)
+			continue;
+		ask->pos = gsk_pos(rec);
+		told = true;
+	}
+	return told;
+}
+
+/* ---- answers ---- */
+
+static int gsk_ask_whose(const struct gsk_ask *ask, const struct gpe_addr *addr)
+{
+	u32 i;
+
+	for (i = 0; i < gsk_ask_n(ask); i++)
+		if (gpe_same_addr(gsk_ask_addr(ask, i), addr))
+			return i;
+	return -ENOENT;
+}
+
+bool gsk_ask_answered(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	bool declines = rec->talk == GPE_TALK_DECLINE;
+	struct gpe_msg_info info;
+	struct gsk_ask *ask;
+	int i;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	gpe_msg_info(rec, &info);
+	ask = gsk_ask_find(gsk, info.number);
+	if (!ask || !ask->sent || !ask->want)
+		return false;
+	i = gsk_ask_whose(ask, &info.sender);
+	if (i < 0 || gsk_ask_state(ask, i) != GSK_ASK_OPEN)
+		return false;
+	ask->n_open--;
+	gsk_ask_set(ask, i, GSK_ASK_DONE);
+	/* Enough others can answer. */
+	if (declines && ask->n_open >= ask->want)
+		return false;
+	ask->want--;
+	return true;
+}
+
+void gsk_ask_read(struct gsk_sock *gsk, u32 nr, bool pass,
+		  struct group_answer *ans)
+{
+	struct gsk_ask *ask = gsk_ask_find(gsk, nr);
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!ask || !ask->sent)
+		return;
+	ans->number = ask->number;
+	ans->left = ask->left - 1;
+	if (!pass)
+		return;
+	ask->left--;
+	if (!ask->left)
+		gsk_ask_free(gsk, ask);
+}
+
+/* ---- reasons are read ---- */
+
+static void gsk_ask_tell(struct gsk_sock *gsk, struct gsk_ask *ask,
+			 struct gsk_reason *out, bool pass)
+{
+	u32 n = gsk_ask_n(ask), left, why = 0;
+
+	for (left = n; left; left--) {
+		why = gsk_ask_state(ask, ask->at % n);
+		if (why == GSK_ASK_OPEN && ask->over && ask->n_open) {
+			gsk_ask_set(ask, ask->at, GSK_ASK_DONE);
+			ask->n_open--;
+		} else if (why == GSK_ASK_OPEN) {
+			why = ask->over;
+		}
+		if (why != GSK_ASK_OPEN && why != GSK_ASK_DONE)
+			break;
+		ask->at = (ask->at + 1) % n;
+	}
+	out->from = *gsk_ask_addr(ask, ask->at);
+	out->ans = (struct group_answer){ .why = why };
+	if (pass) {
+		gsk_ask_set(ask, ask->at, GSK_ASK_DONE);
+		ask->n_why--;
+	}
+	gsk_ask_read(gsk, ask->nr, pass, &out->ans);
+}
+
+bool gsk_ask_reason(struct gsk_sock *gsk, u64 pos, struct gsk_reason *out,
+		    bool pass)
+{
+	struct gsk_ask *ask;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(ask, &gsk->asks, list) {
+		if (!ask->n_why || ask->pos >= pos)
+			continue;
+		if (out)
+			gsk_ask_tell(gsk, ask, out, pass);
+		return true;
+	}
+	return false;
+}
+
+void gsk_ask_timeout(struct timer_list *t)
+{
+	struct gsk_sock *gsk = timer_container_of(gsk, t, ask_timer);
+	struct gsk_ask *ask;
+
+	spin_lock_bh(&gsk->gn->lock);
+	list_for_each_entry(ask, &gsk->asks, list) {
+		if (!ask->timed)
+			continue;
+		if (time_before(jiffies, ask->due)) {
+			gsk_ask_wait(gsk, ask->due);
+			continue;
+		}
+		gsk_ask_over(ask, GROUP_WHY_LATE);
+	}
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk->sk.sk_data_ready(&gsk->sk);
+	sock_put(&gsk->sk);
+}
+
+void gsk_asks_drop(struct gsk_sock *gsk)
+{
+	spin_lock_bh(&gsk->gn->lock);
+	/* Each question may be the last one that keeps a large view. */
+	while (gsk_asks(gsk)) {
+		gsk_ask_free(gsk, list_first_entry(&gsk->asks, struct gsk_ask, list));
+		gsk_hold_break(gsk->gn);
+	}
+	spin_unlock_bh(&gsk->gn->lock);
+	/* The node may end soon after this, and the timer takes its lock. */
+	sk_stop_timer_sync(&gsk->sk, &gsk->ask_timer);
+}
+
+/* ---- questions that are not read ---- */
+
+void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	struct gsk_net *gn = gsk->gn;
+	struct gsk_decline *decline;
+	struct gpe_msg_info info;
+
+	lockdep_assert_held(&gn->lock);
+	if (rec->talk != GPE_TALK_ASK || gsk_tag(rec)->from == gsk->port ||
+	    gsk->gone)
+		return;
+	if (gn->n_declines >= GSK_DECLINES ||
+	    gsk->user->declines >= GSK_USER_DECLINES) {
+		gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+		return;
+	}
+	decline = kzalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
+	if (!decline)
+		return;
+	gpe_msg_info(rec, &info);
+	decline->port = gsk->port;
+	decline->to = info.sender;
+	decline->number = info.number;
+	list_add_tail(&decline->list, &gn->declines);
+	gn->n_declines++;
+	gsk->n_declines++;
+	gsk->user->declines++;
+	gsk_net_work_due(gn);
+}
+
+void gsk_declines_drop(struct gsk_net *gn)
+{
+	struct gsk_decline *decline, *next;
+
+	lockdep_assert_held(&gn->lock);
+	list_for_each_entry_safe(decline, next, &gn->declines, list) {
+		list_del(&decline->list);
+		kfree(decline);
+	}
+	gn->n_declines = 0;
+}

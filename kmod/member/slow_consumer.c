@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Members that others wait for. A member that holds up senders for longer than its
+ * group allows is evicted, or loses its queue and takes the state again. A copy of the
+ * state that is not accepted, or does not move, is given up, so that its donor is free
+ * for others.
+ *
+ * A member that has lost its state asks for another copy only when its program shows
+ * that it runs. Otherwise donors would wait for a stopped process again and again.
+ */
+#include "member/sock.h"
+
+/* Does the member have unread messages, and does a sender wait for members of this node? */
+static bool gsk_holds_up(const struct gsk_sock *gsk)
+{
+	const struct gpe_node *node = gsk->gn->node;
+	struct gpe_group_info info;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!gsk->n_others || !node ||
+	    gpe_group_find(node, gsk->grp->name, &info))
+		return false;
+	return info.asked_by || info.waits_for == gsk->self.node ||
+	       gsk->grp->n_blocked;
+}
+
+/*
+ * Is its program busy with a copy of the state? Such a copy moves, or the taker's node
+ * ends it soon: gsk_slow_copy().
+ */
+static bool gsk_transfers(struct gsk_sock *gsk)
+{
+	enum gsk_take take = gsk_taking(gsk, &gsk->cut);
+
+	return take == GSK_TAKE_OFFERED || take == GSK_TAKE_RUNS ||
+	       ((gsk->n_copies || atomic_read(&gsk->n_gifts) ||
+		 mutex_is_locked(&gsk->accept_lock)) &&
+		gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_GIVEN));
+}
+
+/* The member's queue is dropped. */
+static void gsk_slow_lag(struct gsk_sock *gsk)
+{
+	gsk_tally(gsk->gn, GPE_CNT_SLOW_RESYNCED);
+	gsk->lagging = true;
+	gsk->skipping = true;
+	gsk_queue_lose(gsk, &gsk->cut);
+}
+
+/**
+ * gsk_slow_agreed() - drop the queues of members that may give up the state now
+ * @gn: the node, its lock held
+ * @host: struct gsk_group, of GPE_ACT_WAKE. That follows each GPE_ACT_GONE of its step,
+ *	so the members' handles are valid
+ */
+void gsk_slow_agreed(struct gsk_net *gn, void *host)
+{
+	struct gsk_group *grp = host;
+	struct gsk_sock *gsk;
+
+	lockdep_assert_held(&gn->lock);
+	if (!grp->resync)
+		return;
+	list_for_each_entry(gsk, &grp->members, in_grp)
+		if (gsk->local && !gsk->closed && !gsk->lagging &&
+		    gpe_copy_facts(gn->node, gsk->local, GPE_COPY_IS_SHED))
+			gsk_slow_lag(gsk);
+}
+
+/* The member has held up senders for too long. */
+static void gsk_slow_act(struct gsk_sock *gsk)
+{
+	u32 facts = gpe_copy_facts(gsk->gn->node, gsk->local,
+				   GPE_COPY_IS_HELD | GPE_COPY_IS_SPARE);
+
+	if (!gsk->grp->resync || !gsk->share) {
+		gsk_queue_overrun(gsk);
+	} else if (gsk->lagging) {
+		/* Answers are not dropped. They may use up a sender's share. */
+		if (list_empty(&gsk->evict) &&
+		    gsk->queued_bytes > gsk->limit / (4 * GPE_NODES_MAX))
+			gsk_queue_overrun(gsk);
+	} else if (facts == GPE_COPY_IS_SPARE) {
+		gsk_slow_lag(gsk);
+	} else if (facts & GPE_COPY_IS_SPARE) {
+		/* The worker asks rank 0, see gsk_slow_agreed(). */
+		gsk_queue_due(gsk);
+	}
+}
+
+/**
+ * gsk_slow_reader() - a member may have held up senders for too long
+ * @t: its @slow_timer
+ */
+void gsk_slow_reader(struct timer_list *t)
+{
+	struct gsk_sock *gsk = timer_container_of(gsk, t, slow_timer);
+	struct gsk_net *gn = gsk->gn;
+	unsigned long most;
+	bool held;
+
+	spin_lock_bh(&gn->lock);
+	most = gsk->attached && gsk->local && !gsk->closed ? gsk->grp->slow : 0;
+	held = gsk->slow;
+	gsk->slow = most && gsk_holds_up(gsk) && !gsk_transfers(gsk);
+	if (gsk->slow && !held)
+		gsk->slow_from = jiffies;
+	if (gsk->slow && time_after_eq(jiffies, gsk->slow_from + most) &&
+	    time_after_eq64(get_jiffies_64(), gsk->next_at + most))
+		gsk_slow_act(gsk);
+	if (most && gsk->n_others && !gsk->overrun)
+		gsk_queue_watch(gsk);
+	spin_unlock_bh(&gn->lock);
+	sock_put(&gsk->sk);
+}
+
+/**
+ * gsk_slow_copy() - give up the copy that a member is to take
+ * @gsk: the socket; gn->lock held
+ */
+void gsk_slow_copy(struct gsk_sock *gsk)
+{
+	gsk_tally(gsk->gn, GPE_CNT_STATE_STALLED);
+	gsk_queue_lose(gsk, &gsk->take);
+}
+
+/**
+ * gsk_slow_taker() - a member should have accepted its copy by now
+ * @t: its @take_timer
+ */
+void gsk_slow_taker(struct timer_list *t)
+{
+	struct gsk_sock *gsk = timer_container_of(gsk, t, take_timer);
+
+	spin_lock_bh(&gsk->gn->lock);
+	/* The timer runs again if another copy was offered just now. */
+	if (gsk->taking == GSK_TAKE_OFFERED && !timer_pending(t))
+		gsk_slow_copy(gsk);
+	spin_unlock_bh(&gsk->gn->lock);
+	sock_put(&gsk->sk);
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Addresses of groups and members, as programs give and get them. */
+#include <linux/module.h>
+#include "member/sock.h"
+
+int gsk_family = AF_GROUP;
+module_param_named(family, gsk_family, int, 0444);
+MODULE_PARM_DESC(family, "address family number, 18 by default");
+
+static bool gsk_name_ok(const char *name, size_t len)
+{
+	size_t i;
+
+	for (i = 0; i < len; i++)
+		if (name[i] < 0x21 || name[i] > 0x7e || name[i] == '/')
+			return false;
+	return len > 0;
+}
+
+/**
+ * gsk_addr_check() - is this a well-formed address?
+ * @addr: from a program
+ * @len: bytes of it
+ *
+ * Return: 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT.
+ */
+int gsk_addr_check(const struct sockaddr_group *addr, int len)
+{
+	size_t n;
+
+	if (len < (int)sizeof(addr->sgr_family))
+		return -EINVAL;
+	if (addr->sgr_family != gsk_family)
+		return -EAFNOSUPPORT;
+	if (len != sizeof(*addr) || addr->sgr_pad || addr->sgr_pad2 ||
+	    addr->sgr_kind > GROUP_ADDR_ANY)
+		return -EINVAL;
+	n = strnlen(addr->sgr_name, sizeof(addr->sgr_name));
+	if (n == sizeof(addr->sgr_name))
+		return -ENAMETOOLONG;
+	if (!(n ? gsk_name_ok(addr->sgr_name, n) :
+		  addr->sgr_kind == GROUP_ADDR_ANY) ||
+	    memchr_inv(addr->sgr_name + n, 0, sizeof(addr->sgr_name) - n))
+		return -EINVAL;
+	if (addr->sgr_kind != GROUP_ADDR_MEMBER &&
+	    (addr->sgr_node || addr->sgr_inc || addr->sgr_port))
+		return -EINVAL;
+	return 0;
+}
+
+/**
+ * gsk_addr_is() - is this a well-formed address of a certain kind?
+ * @addr: from a program
+ * @len: bytes of it
+ * @kind: GROUP_ADDR_*
+ *
+ * Return: as gsk_addr_check().
+ */
+int gsk_addr_is(const struct sockaddr_group *addr, int len, u8 kind)
+{
+	int err = gsk_addr_check(addr, len);
+
+	return err ? err : addr->sgr_kind == kind ? 0 : -EINVAL;
+}
+
+/**
+ * gsk_addr_fill() - the address of a member, or of a group
+ * @addr: out, filled to its last byte
+ * @name: of the group; NULL: the family alone
+ * @member: the member; NULL: the group itself
+ */
+void gsk_addr_fill(struct sockaddr_group *addr, const char *name,
+		   const struct gpe_addr *member)
+{
+	memset(addr, 0, sizeof(*addr));
+	addr->sgr_family = gsk_family;
+	if (!name)
+		return;
+	strscpy(addr->sgr_name, name, sizeof(addr->sgr_name));
+	if (!member)
+		return;
+	addr->sgr_kind = GROUP_ADDR_MEMBER;
+	addr->sgr_node = member->node;
+	addr->sgr_inc = member->inc;
+	addr->sgr_port = member->port;
+}
+
+/**
+ * gsk_own_node() - id of the node, as in the member's own address
+ * @gsk: a bound socket; gn->lock not held
+ *
+ * Return: 0 before its first view.
+ */
+u32 gsk_own_node(const struct gsk_sock *gsk)
+{
+	u32 node;
+
+	spin_lock_bh(&gsk->gn->lock);
+	node = gsk->self.node;
+	spin_unlock_bh(&gsk->gn->lock);
+	return node;
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The engine's node, and the slots of its bearers. They are made with the first
+ * socket that is bound, or the first bearer or peer, and last until the
+ * namespace ends (net.c). A namespace that never uses the family does without
+ * them.
+ */
+#include <linux/ctype.h>
+#include <linux/mm.h>
+#include <linux/random.h>
+#include <linux/siphash.h>
+#include <linux/slab.h>
+#include <linux/user_namespace.h>
+#include <linux/utsname.h>
+#include "transport/transport.h"
+#include "gpe_capture.h"
+
+/* Memory of a node without members or peers, with a full reserve of cells. */
+#define GSK_NODE_KBYTES 320
+
+/**
+ * gsk_node_counters() - all counters, those of the bearers added
+ * @gn: the namespace
+ * @val: room for GPE_CNT_N of them; zero without a node
+ *
+ * Context: process.
+ */
+void gsk_node_counters(struct gsk_net *gn, u64 *val)
+{
+	const struct gsk_bearers *b = gsk_bearers(gn);
+	u64 unknown = b ? atomic64_read(&b->rx_unknown) : 0;
+	u64 empty = b ? atomic64_read(&b->rx_empty) : 0;
+	u32 i;
+
+	memset(val, 0, GPE_CNT_N * sizeof(*val));
+	spin_lock_bh(&gn->lock);
+	if (gn->node)
+		memcpy(val, gpe_counters(gn->node), GPE_CNT_N * sizeof(*val));
+	val[GPE_CNT_MSG_FILTERED] = gn->filtered;
+	for (i = 0; gn->tally && i < GSK_TALLIES; i++)
+		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->tally[i];
+	spin_unlock_bh(&gn->lock);
+	/* The engine does not see datagrams that the bearers drop. */
+	val[GPE_CNT_RX_PACKETS] += unknown + empty;
+	val[GPE_CNT_DROP_PATH] += unknown;
+	val[GPE_CNT_DROP_SHORT] += empty;
+}
+
+/* Other nodes can show a short name, and the first three bytes of a long one. */
+u64 gsk_cluster_hash(const char *name)
+{
+	/* The key is no secret: all nodes have to compute the same number. */
+	static const siphash_key_t key = { { 0x6772, 0x6f7570 } };
+	size_t len = strlen(name);
+	__be64 head = 0;
+
+	memcpy(&head, name, len > sizeof(head) ? 3 : len);
+	if (len <= sizeof(head))
+		return be64_to_cpu(head);
+	/* Bit 39 makes the fourth byte one that no name has. */
+	return be64_to_cpu(head) | BIT_ULL(39) | siphash(name, len, &key) >> 24;
+}
+
+static u64 gsk_random_inc(void)
+{
+	u64 inc;
+
+	do {
+		get_random_bytes(&inc, sizeof(inc));
+	} while (!inc);
+	return inc;
+}
+
+static u32 gsk_random_id(void)
+{
+	u32 id;
+
+	do {
+		get_random_bytes(&id, sizeof(id));
+		id &= S32_MAX;
+	} while (!id);
+	return id;
+}
+
+/* The host's name as the calling process sees it; "" if it was never set. */
+static void gsk_host_name(char *host)
+{
+	const char *name = utsname()->nodename;
+	u32 i;
+
+	memset(host, 0, GPE_HOST_MAX + 1);
+	if (!strcmp(name, CONFIG_DEFAULT_HOSTNAME))
+		return;
+	for (i = 0; i < GPE_HOST_MAX && name[i]; i++)
+		host[i] = isascii(name[i]) && isgraph(name[i]) ? name[i] : '?';
+}
+
+static struct gpe_node *gsk_node_create(struct gsk_net *gn,
+					struct gsk_record **rec)
+{
+	struct gpe_record_made made = {
+		.cfg = {
+			.id = gsk_random_id(),
+			.cluster = gsk_cluster_hash(gn->cluster),
+			.votes = 1,
+			.heartbeat_ns = GPE_HEARTBEAT_NS,
+			.detect_ns = GPE_DETECT_NS,
+		},
+		.inc = gsk_random_inc(),
+		.seed = gsk_random_inc(),
+		.now = ktime_get_boottime_ns(),
+		.wall = ktime_get_real_ns(),
+	};
+
+	gsk_host_name(made.cfg.host);
+	*rec = gsk_record_begin(gn, &made);
+	return gpe_node_create(&made.cfg, made.inc, made.seed, made.now,
+			       made.wall);
+}
+
+/* Makes the node, unless another task is faster. If it does, it takes *@quota. */
+static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
+{
+	struct gsk_record *rec = NULL;
+	struct gsk_spares *spares;
+	struct sk_buff *packet;
+	struct gsk_bearers *b;
+	struct gpe_node *node;
+	struct gpe_out *out;
+	int err = 0;
+
+	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	b = gsk_bearers_new(gn);
+	if (b)
+		gsk_udp_init(b);
+	spares = gsk_spare_new(gn);
+	packet = gsk_filter_packet();
+	node = out && b && spares && packet ? gsk_node_create(gn, &rec) : NULL;
+	if (!node) {
+		kfree_skb(packet);
+		gsk_record_end(rec);
+		gsk_spare_free(spares);
+		gsk_bearers_free(b);
+		kvfree(out);
+		return -ENOMEM;
+	}
+	spin_lock_bh(&gn->lock);
+	if (gn->dead) {
+		err = -ESHUTDOWN;
+	} else if (!gn->node) {
+		gn->out = out;
+		gn->record = rec;
+		gn->spares = spares;
+		gn->packet = packet;
+		gn->tally = b->tally;
+		swap(gn->quota, *quota);
+		WRITE_ONCE(gn->node, node);
+		/* Last: a reader that finds @bearers finds @node, too. */
+		smp_store_release(&gn->bearers, b);
+		gsk_count_created(GSK_OBJ_NODE);
+		out = NULL;
+		b = NULL;
+		spares = NULL;
+		packet = NULL;
+		node = NULL;
+		rec = NULL;
+	}
+	spin_unlock_bh(&gn->lock);
+	if (node)
+		gpe_node_free(node);
+	else if (!err)
+		gsk_record_show(gn);
+	kfree_skb(packet);
+	gsk_record_end(rec);
+	gsk_spare_free(spares);
+	gsk_bearers_free(b);
+	kvfree(out);
+	return err;
+}
+
+/**
+ * gsk_node_uncharge() - give back what a node has counted for its owner
+ * @quota: of the owner, with a reference that is dropped; or NULL
+ */
+void gsk_node_uncharge(struct gsk_quota *quota)
+{
+	gsk_quota_charge(quota, -GSK_NODE_KBYTES);
+	gsk_quota_put(quota);
+}
+
+/**
+ * gsk_node_start() - make the engine's node if there is none
+ * @gn: the namespace
+ *
+ * Context: process.
+ * Return: 0, -ENOMEM, -EDQUOT if the maker of the namespace has reached
+ * max_user_kbytes, or -ESHUTDOWN when the namespace ends.
+ */
+int gsk_node_start(struct gsk_net *gn)
+{
+	const struct user_namespace *ns = gn->net->user_ns;
+	struct gsk_quota *quota = NULL;
+	int err;
+
+	if (gsk_bearers(gn))
+		return 0;
+	if (!uid_eq(ns->owner, GLOBAL_ROOT_UID)) {
+		quota = gsk_quota_get(ns, ns->owner);
+		err = quota ? gsk_quota_charge(quota, GSK_NODE_KBYTES) : -ENOMEM;
+		if (err) {
+			gsk_quota_put(quota);
+			return err;
+		}
+	}
+	err = gsk_node_new(gn, &quota);
+	gsk_node_uncharge(quota);
+	return err;
+}
+
+void gsk_node_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
+{
+	spin_lock_bh(&gn->lock);
+	*cfg = *gpe_settings(gn->node);
+	spin_unlock_bh(&gn->lock);
+}
+
+int gsk_node_set(struct gsk_net *gn, const struct gpe_cfg *cfg)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+
+	lockdep_assert_held(&gn->cfg_lock);
+	ev.config.cfg = *cfg;
+	ev.config.wall_ns = ktime_get_real_ns();
+	ev.config.ret = -ESHUTDOWN;
+	gsk_run_task(gn, &ev);
+	return ev.config.ret;
+}
+
+void gsk_node_host(struct gsk_net *gn)
+{
+	struct gpe_cfg cfg;
+
+	gsk_node_cfg(gn, &cfg);
+	gsk_host_name(cfg.host);
+	gsk_node_set(gn, &cfg);
+}

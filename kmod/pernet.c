@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * A network namespace: its start, its worker and its end. The engine's node is
+ * made when the family is first used (node.c); a namespace that never uses it
+ * costs one structure and its sysctl.
+ *
+ * A node ends in the namespace's exit or at unload. Open sockets hold the
+ * namespace and the module, so only orphans are left (orphan.c). gsk_net_stop()
+ * says goodbye while devices exist, closes the bearers, stops the timer and the
+ * workers, lets the orphans go, and only then frees the engine.
+ *
+ * The kernel ends all namespaces one after the other, in one worker, so nothing
+ * here waits for a grace period. The kernel itself waits for one between
+ * pre_exit and exit, for all namespaces of a batch together. Softirqs that were
+ * in the receive path of a bearer when it was closed have left it then, and the
+ * memory that they used can be freed.
+ */
+#include <linux/mm.h>
+#include <linux/slab.h>
+#include "transport/transport.h"
+#include "member/query.h"
+
+/**
+ * gsk_net_stop() - end the node of a namespace
+ * @gn: the namespace, without an open socket
+ *
+ * Context: process.
+ */
+static void gsk_net_stop(struct gsk_net *gn)
+{
+	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
+	struct gsk_record *rec;
+	struct gpe_node *node;
+	struct gpe_out *out;
+
+	gsk_run_task(gn, &ev);
+	gsk_bearer_exit(gn);
+	spin_lock_bh(&gn->lock);
+	/* gsk_credit_return() reads it without the lock. */
+	WRITE_ONCE(gn->dead, true);
+	spin_unlock_bh(&gn->lock);
+	gsk_run_timer_exit(gn);
+	cancel_work_sync(&gn->work);
+	cancel_delayed_work_sync(&gn->orphan_work);
+	cancel_delayed_work_sync(&gn->lists_work);
+	gsk_calls_exit(gn);
+	gsk_sysfs_net_exit(gn);
+
+	spin_lock_bh(&gn->lock);
+	gsk_group_abandon(gn);
+	gsk_spent_drop(gn);
+	gsk_declines_drop(gn);
+	node = gn->node;
+	out = gn->out;
+	rec = gn->record;
+	gn->out = NULL;
+	WRITE_ONCE(gn->node, NULL);
+	spin_unlock_bh(&gn->lock);
+	/* Without the lock, since there may be much to free, and the engine
+	 * cannot be reached any more.
+	 */
+	gpe_node_free(node);
+	gsk_count_destroyed(GSK_OBJ_NODE);
+	gsk_wake_flush(gn);
+	gsk_record_end(rec);
+	gsk_spare_free(gn->spares);
+	gsk_node_uncharge(gn->quota);
+	kfree_skb(gn->packet);
+	gsk_loss_free(gn);
+	kvfree(out);
+}
+
+/*
+ * Shows groups that changed in sysfs, or removes them there, and notifies. Only
+ * the worker does so.
+ */
+static void gsk_net_announce(struct gsk_net *gn)
+{
+	char name[GROUP_NAME_MAX + 1];
+	bool last;
+	u32 n;
+
+	for (n = 0; n < GSK_TURN; n++) {
+		if (!gsk_group_next_due(gn, name, &last))
+			return;
+		if (last)
+			gsk_sysfs_del(gn, name);
+		else
+			gsk_sysfs_add(gn, name);
+		if (!last)
+			gsk_loss_group(gn, name);
+		gsk_netlink_notify_group(gn, name);
+		cond_resched();
+	}
+	gsk_net_work_again(gn);
+}
+
+static void gsk_net_work(struct work_struct *work)
+{
+	struct gsk_net *gn = container_of(work, struct gsk_net, work);
+	u64 due;
+	bool node;
+
+	gsk_run_rest(gn);
+	gsk_deferred_run(gn);
+	gsk_members_evict(gn);
+	gsk_declines_send(gn);
+	gsk_credit_collect(gn);
+	gsk_net_announce(gn);
+	gsk_peers_update(gn);
+	if (xchg(&gn->mtu_due, 0))
+		gsk_bearer_mtu(gn);
+	if (xchg(&gn->addrs_due, 0))
+		gsk_bearer_addrs(gn);
+	if (xchg(&gn->givers_due, 0)) {
+		mutex_lock(&gn->cfg_lock);
+		gsk_listen_sync(gn);
+		mutex_unlock(&gn->cfg_lock);
+	}
+	spin_lock_bh(&gn->lock);
+	node = gn->node_due;
+	due = gn->peers_due;
+	gn->node_due = false;
+	gn->peers_due = 0;
+	spin_unlock_bh(&gn->lock);
+	gsk_loss_look(gn, node, due);
+	if (node)
+		gsk_netlink_notify_node(gn);
+	for (; due; due &= due - 1)
+		gsk_netlink_notify_peer(gn, __ffs64(due));
+}
+
+static int __net_init gsk_net_enter(struct net *net)
+{
+	struct gsk_net *gn = gsk_net(net);
+
+	gn->net = net;
+	spin_lock_init(&gn->lock);
+	mutex_init(&gn->cfg_lock);
+	mutex_init(&gn->sysfs_lock);
+	INIT_LIST_HEAD(&gn->sysfs);
+	strscpy(gn->cluster, "default", sizeof(gn->cluster));
+	gn->groups = RB_ROOT;
+	gn->users = RB_ROOT;
+	gn->peers_gen = GSK_GEN_FIRST;
+	INIT_LIST_HEAD(&gn->groups_due);
+	INIT_LIST_HEAD(&gn->evict);
+	INIT_LIST_HEAD(&gn->deferred);
+	INIT_LIST_HEAD(&gn->declines);
+	gsk_orphan_init(gn);
+	gsk_lists_init(gn);
+	gsk_calls_init(gn);
+	init_llist_head(&gn->wakes);
+	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);
+	INIT_WORK(&gn->work, gsk_net_work);
+	gsk_run_timer_init(gn);
+	return gsk_sysctl_init(gn);
+}
+
+static void __net_exit gsk_net_leave(struct net *net)
+{
+	struct gsk_net *gn = gsk_net(net);
+
+	gsk_sysctl_exit(gn);
+	if (gsk_bearers(gn))
+		gsk_net_stop(gn);
+}
+
+/* Called a grace period after gsk_net_leave(). */
+static void __net_exit gsk_net_left(struct net *net)
+{
+	struct gsk_net *gn = gsk_net(net);
+
+	if (gn->bearers) {
+		gsk_udp_exit(gn->bearers);
+		gsk_bearers_free(gn->bearers);
+	}
+	xa_destroy(&gn->socks);
+}
+
+static struct pernet_operations gsk_net_ops = {
+	.init = gsk_net_enter,
+	.pre_exit = gsk_net_leave,
+	.exit = gsk_net_left,
+	.id = &gsk_net_id,
+	.size = sizeof(struct gsk_net),
+};
+
+/**
+ * gsk_net_init() - at load: prepare all namespaces, and those to come
+ *
+ * Return: 0 or a negative errno.
+ */
+int gsk_net_init(void)
+{
+	int err;
+
+	/* The work of one namespace never runs twice at once, so its
+	 * notifications are in order. The work of many namespaces may run at
+	 * once. If there are more than that, they do not wait for long: no work
+	 * here sleeps until another task has done something.
+	 */
+	gsk_wq = alloc_workqueue("gsock", WQ_UNBOUND, WQ_UNBOUND_MAX_ACTIVE);
+	if (!gsk_wq)
+		return -ENOMEM;
+	err = register_pernet_device(&gsk_net_ops);
+	if (err)
+		destroy_workqueue(gsk_wq);
+	return err;
+}
+
+/**
+ * gsk_net_exit() - at unload: end all nodes; log how many objects were made and
+ *	freed
+ */
+void gsk_net_exit(void)
+{
+	unregister_pernet_device(&gsk_net_ops);
+	destroy_workqueue(gsk_wq);
+	/* The kernel may still call functions of this module for sockets that
+	 * were closed just now. Wait until they are freed.
+	 */
+	rcu_barrier();
+	gsk_count_log();
+}

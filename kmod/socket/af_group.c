@@ -1,0 +1,473 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The socket family: making, binding, polling, shutting down and closing
+ * sockets.
+ *
+ * A socket is held by its file and, from bind to GPE_ACT_GONE, by the engine. A
+ * closed socket that is still leaving its group is an orphan: only the engine
+ * holds it. The group holds no reference: a socket is unlinked from it before
+ * the last one goes.
+ */
+#include <linux/compat.h>
+#include <linux/module.h>
+#include <linux/poll.h>
+#include <linux/slab.h>
+#include <linux/termios.h>
+#include "member/query.h"
+#include "xfer/xfer.h"
+
+/*
+ * It has no owner, so that a closed socket does not hold the module. Without a
+ * quorum the engine may never let go of that. A socket that a process has open
+ * holds the module by gsk_ops.
+ */
+static struct proto gsk_proto = {
+	.name = "GROUP",
+	.obj_size = sizeof(struct gsk_sock),
+};
+
+/* ---- bind ---- */
+
+static int gsk_bind_locked(struct gsk_sock *gsk, const char *name)
+{
+	u32 limit = gsk_sock_limit(gsk);
+	int err;
+
+	if (gsk->bound)
+		return -EINVAL;
+	gsk_owner_look(gsk);
+	if (gsk_filter_there(gsk) && !gsk->drops)
+		gsk_filter_room(gsk);
+	err = gsk_sock_charge(gsk, limit);
+	if (err)
+		return err;
+	gsk->limit = limit;
+	gsk->limit_max = limit;
+	err = gsk_member_join(gsk, name);
+	if (err)
+		gsk_sock_uncharge(gsk);
+	else
+		/* Pairs with smp_load_acquire() in send and receive. */
+		smp_store_release(&gsk->bound, true);
+	return err;
+}
+
+static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len)
+{
+	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
+	int err = gsk_addr_is(addr, len, GROUP_ADDR_NAME);
+
+	if (err)
+		return err;
+	lock_sock(sock->sk);
+	err = gsk_bind_locked(gsk, addr->sgr_name);
+	release_sock(sock->sk);
+	return err;
+}
+
+/* ---- connect ---- */
+
+/* Waits until the client is in, or refused. */
+static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
+{
+	struct sock *sk = &gsk->sk;
+	long timeo = sock_sndtimeo(sk, flags & O_NONBLOCK), left;
+
+	left = wait_event_interruptible_timeout(
+		*sk_sleep(sk), READ_ONCE(gsk->joined) || READ_ONCE(gsk->gone),
+		timeo);
+	if (left < 0)
+		return sock_intr_errno(timeo);
+	if (!READ_ONCE(gsk->joined) && !READ_ONCE(gsk->gone))
+		return -EINPROGRESS;
+	/* It is told here, so SO_ERROR does not repeat it. */
+	return sock_error(sk);
+}
+
+static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
+{
+	int err;
+
+	if (gsk->bound && (!gsk->client || gsk->joined || gsk->gone ||
+			   strcmp(name, gsk->grp->name)))
+		return -EISCONN;
+	if (gsk->bound)
+		return flags & O_NONBLOCK ? -EALREADY : 0;
+	/* It has no state to take or to give. */
+	if (gsk->share)
+		return -EINVAL;
+	gsk->client = true;
+	err = gsk_bind_locked(gsk, name);
+	gsk->client = !err;
+	return err;
+}
+
+static int gsk_connect(struct socket *sock, struct sockaddr_unsized *uaddr,
+		       int len, int flags)
+{
+	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
+	int err = gsk_addr_is(addr, len, GROUP_ADDR_NAME);
+
+	if (err)
+		return err;
+	lock_sock(sock->sk);
+	err = gsk_connect_locked(gsk, addr->sgr_name, flags);
+	release_sock(sock->sk);
+	return err ? err : gsk_connect_wait(gsk, flags);
+}
+
+static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
+{
+	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
+	struct gpe_addr self;
+
+	/* Some kernels ask the socket that accept() was called on for the name
+	 * of the new one, which is of another family.
+	 */
+	if (sock->ops->getname != gsk_getname)
+		return sock->ops->getname(sock, uaddr, peer);
+	if (peer) {
+		/* Pairs with smp_store_release() in gsk_bind(). */
+		if (!smp_load_acquire(&gsk->bound) || !gsk->client)
+			return -ENOTCONN;
+		gsk_addr_fill(addr, gsk->grp->name, NULL);
+		return sizeof(*addr);
+	}
+	/* Pairs with smp_store_release() in gsk_bind(). */
+	if (!smp_load_acquire(&gsk->bound)) {
+		gsk_addr_fill(addr, NULL, NULL);
+		return sizeof(*addr);
+	}
+	spin_lock_bh(&gsk->gn->lock);
+	self = gsk->self;
+	/* It has no view yet: take the node's present address. */
+	if (!self.node && gsk->gn->node)
+		gpe_self(gsk->gn->node, &self);
+	self.port = gsk->port;
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk_addr_fill(addr, gsk->grp->name, &self);
+	return sizeof(*addr);
+}
+
+static int gsk_accept(gsk_accept_args)
+{
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
+
+	/* Pairs with smp_store_release() in gsk_bind(). */
+	if (!smp_load_acquire(&gsk->bound))
+		return -EINVAL;
+	return gsk_copy_accept(gsk, newsock, gsk_accept_flags);
+}
+
+/* ---- poll ---- */
+
+/*
+ * Wakes senders that wait for the engine or for room in the send buffer. Both
+ * wait in the socket's own queue, since AIO can poll only files that have one
+ * queue. Also wakes readers that wait for GROUP_EV_STABLE.
+ */
+static void gsk_write_space(struct sock *sk)
+{
+	__poll_t events = EPOLLOUT | EPOLLWRNORM | EPOLLWRBAND;
+	struct socket_wq *wq;
+
+	if (READ_ONCE(gsk_sk(sk)->events) & BIT(GROUP_EV_STABLE))
+		events |= EPOLLIN | EPOLLRDNORM;
+	rcu_read_lock();
+	wq = rcu_dereference(sk->sk_wq);
+	if (skwq_has_sleeper(wq))
+		wake_up_interruptible_poll(&wq->wait, events);
+	sk_wake_async(sk, SOCK_WAKE_SPACE, POLL_OUT);
+	rcu_read_unlock();
+}
+
+static void gsk_write_space_later(struct sock *sk)
+{
+	gsk_sock_wake(gsk_sk(sk), GSK_WAKE_WRITE);
+}
+
+/* Under gn->lock: could the message that was refused last be sent now? */
+static bool gsk_writable(const struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	return gsk->joined && !gsk->suspended && !gsk->leaving &&
+	       !gsk->refused &&
+	       gsk_acct_room(gsk->acct, READ_ONCE(gsk->want),
+			     READ_ONCE(gsk->sk.sk_sndbuf));
+}
+
+static __poll_t gsk_poll(struct file *file, struct socket *sock,
+			 poll_table *wait)
+{
+	struct sock *sk = sock->sk;
+	struct gsk_sock *gsk = gsk_sk(sk);
+	__poll_t mask = 0;
+
+	sock_poll_wait(file, sock, wait);
+	/* Pairs with smp_store_release() in gsk_bind(). */
+	if (!smp_load_acquire(&gsk->bound))
+		return EPOLLOUT | EPOLLHUP;
+	spin_lock_bh(&gsk->gn->lock);
+	if (gsk_recv_due(gsk))
+		mask |= EPOLLIN | EPOLLRDNORM;
+	if (gsk_copy_ready(gsk))
+		mask |= EPOLLPRI;
+	if (gsk->gone) {
+		mask |= EPOLLIN | EPOLLRDNORM | EPOLLHUP | EPOLLRDHUP;
+		if (gsk->error)
+			mask |= EPOLLERR;
+	} else {
+		bool may = gsk_writable(gsk);
+
+		if (!may) {
+			gsk_sock_await(gsk);
+			may = gsk_writable(gsk);
+		}
+		if (may)
+			mask |= EPOLLOUT | EPOLLWRNORM;
+	}
+	spin_unlock_bh(&gsk->gn->lock);
+	return mask;
+}
+
+static int gsk_ioctl(struct socket *sock, unsigned int cmd, unsigned long arg)
+{
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
+	int val;
+
+	switch (cmd) {
+	case TIOCOUTQ:
+		val = atomic_read(&gsk->acct->bytes);
+		break;
+	case FIONREAD:
+		val = gsk_recv_next_len(gsk);
+		if (val < 0)
+			return val;
+		break;
+	default:
+		return -ENOIOCTLCMD;
+	}
+	return put_user(val, (int __user *)arg);
+}
+
+#ifdef CONFIG_COMPAT
+static int gsk_compat_ioctl(struct socket *sock, unsigned int cmd,
+			    unsigned long arg)
+{
+	return gsk_ioctl(sock, cmd, (unsigned long)compat_ptr(arg));
+}
+#endif
+
+/* ---- the end ---- */
+
+static int gsk_shutdown(struct socket *sock, int how)
+{
+	struct gsk_sock *gsk = gsk_sk(sock->sk);
+
+	if (how == SHUT_RD)
+		return -EOPNOTSUPP;
+	if (how != SHUT_WR && how != SHUT_RDWR)
+		return -EINVAL;
+	/* Pairs with smp_store_release() in gsk_bind(). */
+	if (!smp_load_acquire(&gsk->bound))
+		return -ENOTCONN;
+	gsk_member_leave(gsk, false);
+	return 0;
+}
+
+static void gsk_destruct(struct sock *sk)
+{
+	gsk_sock_uncharge_rest(gsk_sk(sk));
+	gsk_acct_put(gsk_sk(sk)->acct);
+	put_pid(gsk_sk(sk)->owner);
+	kfree(gsk_sk(sk)->drops);
+	gsk_count_destroyed(GSK_OBJ_SOCK);
+}
+
+static int gsk_release(struct socket *sock)
+{
+	struct sock *sk = sock->sk;
+	struct net *net;
+
+	if (!sk)
+		return 0;
+	net = sock_net(sk);
+	gsk_acct_tell(gsk_sk(sk)->acct, NULL);
+	sock_orphan(sk);
+	sock->sk = NULL;
+	gsk_copies_drop(gsk_sk(sk));
+	gsk_asks_drop(gsk_sk(sk));
+	if (gsk_sk(sk)->bound) {
+		gsk_calls_leave(gsk_sk(sk));
+		gsk_member_leave(gsk_sk(sk), true);
+		/* It is closed, so the timers are not started again. */
+		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow_timer);
+		sk_stop_timer_sync(sk, &gsk_sk(sk)->take_timer);
+	}
+	gsk_sock_uncharge(gsk_sk(sk));
+	sock_put(sk);
+	put_net(net);
+	return 0;
+}
+
+static struct proto_ops gsk_ops __ro_after_init = {
+	.family = PF_GROUP,
+	.owner = THIS_MODULE,
+	.release = gsk_release,
+	.bind = gsk_bind,
+	.connect = gsk_connect,
+	.socketpair = sock_no_socketpair,
+	.accept = gsk_accept,
+	.getname = gsk_getname,
+	.poll = gsk_poll,
+	.ioctl = gsk_ioctl,
+#ifdef CONFIG_COMPAT
+	.compat_ioctl = gsk_compat_ioctl,
+#endif
+	.listen = sock_no_listen,
+	.shutdown = gsk_shutdown,
+	.setsockopt = gsk_setsockopt,
+	.getsockopt = gsk_getsockopt,
+	.sendmsg = gsk_sendmsg,
+	.recvmsg = gsk_recvmsg,
+	.mmap = sock_no_mmap,
+};
+
+static int gsk_create(struct net *net, struct socket *sock, int protocol,
+		      int kern)
+{
+	struct sock *sk, *memory;
+	struct gsk_acct *acct;
+	struct gsk_sock *gsk;
+
+	if (sock->type != SOCK_SEQPACKET && sock->type != SOCK_DGRAM)
+		return -ESOCKTNOSUPPORT;
+	if (protocol)
+		return -EPROTONOSUPPORT;
+	acct = gsk_acct_new();
+	if (!acct)
+		return -ENOMEM;
+	memory = gsk_memory_new(net, gsk_family);
+	if (!memory)
+		goto err_acct;
+	/* As a kernel socket, so that it does not hold the namespace until it is
+	 * freed: without a quorum that may never happen. The open socket and the
+	 * orphan each have a reference of their own.
+	 */
+	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_proto, 1);
+	if (!sk)
+		goto err_memory;
+	sock_init_data(sock, sk);
+	sock->ops = &gsk_ops;
+	gsk_ask_sol_socket(sock);
+	sk->sk_destruct = gsk_destruct;
+	sk->sk_write_space = gsk_write_space;
+	gsk = gsk_sk(sk);
+	gsk->gn = gsk_net(get_net(net));
+	gsk->acct = acct;
+	gsk->memory = memory;
+	mutex_init(&gsk->charge_lock);
+	acct->account = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 : __GFP_ACCOUNT;
+	acct->wake_later = gsk_write_space_later;
+	gsk_acct_tell(acct, sk);
+	mutex_init(&gsk->rd_lock);
+	gsk->order = GPE_GROUPS_OWN;
+	if (sock->type == SOCK_DGRAM)
+		gsk->props = gsk_lossy_props;
+	gsk->loopback = true;
+	gsk->wake_gen = GSK_GEN_FIRST;
+	INIT_LIST_HEAD(&gsk->in_grp);
+	INIT_LIST_HEAD(&gsk->evict);
+	INIT_LIST_HEAD(&gsk->deferred);
+	INIT_LIST_HEAD(&gsk->in_detached);
+	INIT_LIST_HEAD(&gsk->orphan);
+	INIT_LIST_HEAD(&gsk->ones);
+	INIT_LIST_HEAD(&gsk->copies);
+	mutex_init(&gsk->accept_lock);
+	timer_setup(&sk->sk_timer, gsk_copy_timeout, 0);
+	INIT_LIST_HEAD(&gsk->asks);
+	timer_setup(&gsk->ask_timer, gsk_ask_timeout, 0);
+	timer_setup(&gsk->slow_timer, gsk_slow_reader, 0);
+	timer_setup(&gsk->take_timer, gsk_slow_taker, 0);
+	gsk_count_created(GSK_OBJ_SOCK);
+	return 0;
+
+err_memory:
+	sk_free(memory);
+err_acct:
+	gsk_acct_put(acct);
+	return -ENOMEM;
+}
+
+static struct net_proto_family gsk_family_ops = {
+	.create = gsk_create,
+	.owner = THIS_MODULE,
+};
+
+/**
+ * gsk_family_check() - is the parameter a number that a family can have?
+ *
+ * Called before all else, since sock_register() uses the number as an index,
+ * also a negative one.
+ *
+ * Return: 0 or -EINVAL.
+ */
+int gsk_family_check(void)
+{
+	if (gsk_family > AF_UNSPEC && gsk_family < AF_MAX)
+		return 0;
+	pr_err("gsock: address family %d is out of range: family=N is 1 to %d\n",
+	       gsk_family, AF_MAX - 1);
+	return -EINVAL;
+}
+
+/**
+ * gsk_proto_init() - at load: prepare the memory of sockets
+ *
+ * Return: 0 or -ENOMEM.
+ */
+int gsk_proto_init(void)
+{
+	return proto_register(&gsk_proto, 1);
+}
+
+/**
+ * gsk_proto_exit() - at unload, after all nodes have ended: no socket is left
+ */
+void gsk_proto_exit(void)
+{
+	proto_unregister(&gsk_proto);
+}
+
+/**
+ * gsk_sock_init() - open the family to programs
+ *
+ * Return: 0, -ENOMEM, or -EBUSY when another family has the number.
+ * sock_register() says -EEXIST then, but modprobe takes that for "is loaded
+ * already" and reports success.
+ */
+int gsk_sock_init(void)
+{
+	int err;
+
+	gsk_family_ops.family = gsk_family;
+	gsk_ops.family = gsk_family;
+	err = sock_register(&gsk_family_ops);
+	if (!err)
+		return 0;
+	pr_err("gsock: address family %d is taken; load with another family=N\n",
+	       gsk_family);
+	return err == -EEXIST ? -EBUSY : err;
+}
+
+/**
+ * gsk_sock_exit() - close the family; no process has a socket, since that would
+ *	hold the module
+ */
+void gsk_sock_exit(void)
+{
+	sock_unregister(gsk_family);
+}

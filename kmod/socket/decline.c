@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Declines questions for members that do not read them, so that those who have asked
+ * need not wait. ask.c notes them, and the worker sends the answers.
+ */
+#include <linux/slab.h>
+#include "member/query.h"
+
+/*
+ * At most this many declines wait for room at the asker, so that the other places stay
+ * free. A user who has only a few is exempt: others must not crowd these out.
+ */
+#define GSK_DECLINES_KEPT	256
+#define GSK_DECLINES_FEW	32
+
+/* False: it cannot be sent now, and GPE_ACT_WAKE tells when to try again. */
+static bool gsk_decline_send(struct gsk_sock *gsk,
+			     const struct gsk_decline *decline)
+{
+	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+
+	ev.submit.local_at = &gsk->local;
+	ev.submit.own = true;
+	ev.submit.to_one = true;
+	ev.submit.dst = decline->to;
+	ev.submit.talk = GPE_TALK_DECLINE;
+	ev.submit.number = decline->number;
+	ev.submit.level = GPE_GROUPS_OWN;
+	gsk_run_task(gsk->gn, &ev);
+	return ev.submit.ret != -EAGAIN;
+}
+
+/**
+ * gsk_declines_send() - answer for members that have not read a question
+ * @gn: the node
+ *
+ * Context: the worker.
+ */
+void gsk_declines_send(struct gsk_net *gn)
+{
+	struct gsk_decline *decline, *next;
+	struct gsk_sock *gsk;
+	LIST_HEAD(due);
+	u32 kept = 0;
+
+	spin_lock_bh(&gn->lock);
+	list_splice_init(&gn->declines, &due);
+	list_for_each_entry_safe(decline, next, &due, list) {
+		gsk = xa_load(&gn->socks, decline->port);
+		if (gsk &&
+		    (!decline->refused || decline->gen != gsk->wake_gen)) {
+			decline->gen = gsk->wake_gen;
+			sock_hold(&gsk->sk);
+			spin_unlock_bh(&gn->lock);
+			decline->refused = !gsk_decline_send(gsk, decline);
+			sock_put(&gsk->sk);
+			cond_resched();
+			spin_lock_bh(&gn->lock);
+			/* The socket may have left its group meanwhile. */
+			gsk = xa_load(&gn->socks, decline->port);
+		}
+		if (gsk && decline->refused) {
+			if (kept++ < GSK_DECLINES_KEPT ||
+			    gsk->user->declines <= GSK_DECLINES_FEW)
+				continue;
+			gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+		}
+		if (gsk && gsk->n_declines) {
+			gsk->n_declines--;
+			gsk->user->declines--;
+		}
+		list_del(&decline->list);
+		gn->n_declines--;
+		kfree(decline);
+	}
+	list_splice(&due, &gn->declines);
+	spin_unlock_bh(&gn->lock);
+}

@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Members: how a socket joins a group, leaves it, and is evicted from it. This
+ * file tells the engine; group.c does what the engine answers.
+ */
+#include <linux/sched.h>
+#include <linux/slab.h>
+#include "member/sock.h"
+
+/* ---- joining ---- */
+
+static struct gsk_group *gsk_group_new(const char *name)
+{
+	struct gsk_group *grp = kzalloc(sizeof(*grp), GFP_KERNEL_ACCOUNT);
+
+	if (!grp)
+		return NULL;
+	INIT_LIST_HEAD(&grp->members);
+	INIT_LIST_HEAD(&grp->log);
+	INIT_LIST_HEAD(&grp->due);
+	INIT_LIST_HEAD(&grp->detached);
+	INIT_LIST_HEAD(&grp->recount);
+	grp->next_pos = 1;
+	strscpy(grp->name, name, sizeof(grp->name));
+	gsk_count_created(GSK_OBJ_GROUP);
+	return grp;
+}
+
+static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
+{
+	return strcmp(rb_entry(a, struct gsk_group, node)->name,
+		      rb_entry(b, struct gsk_group, node)->name);
+}
+
+/*
+ * Finds the group that has the name of @fresh. If there is none, @fresh becomes
+ * it.
+ */
+static struct gsk_group *gsk_group_get(struct gsk_net *gn,
+				       struct gsk_group *fresh)
+{
+	struct rb_node *old;
+
+	lockdep_assert_held(&gn->lock);
+	old = rb_find_add(&fresh->node, &gn->groups, gsk_group_cmp);
+	return old ? rb_entry(old, struct gsk_group, node) : fresh;
+}
+
+/* Under gn->lock: while there are givers, the node listens for takers. */
+static void gsk_givers_changed(struct gsk_sock *gsk, int by)
+{
+	struct gsk_net *gn = gsk->gn;
+
+	if (!(gsk->share & GPE_SHARE_GIVE))
+		return;
+	WRITE_ONCE(gn->n_givers, gn->n_givers + by);
+	if (gn->n_givers > (by > 0))
+		return;
+	WRITE_ONCE(gn->givers_due, 1);
+	gsk_net_work_due(gn);
+}
+
+/*
+ * Puts the socket into the group that has the name of @fresh, and counts it for
+ * the user of @user, which is set to NULL if it is used now.
+ * 0, -ENOSPC or -EDQUOT.
+ *
+ * From here on the socket is found by its port. Each look-up holds gn->lock,
+ * under which it is also taken out again.
+ */
+static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
+			    struct gsk_user **user)
+{
+	struct gsk_net *gn = gsk->gn;
+	struct gsk_group *grp;
+	int err = -ENOSPC;
+
+	spin_lock_bh(&gn->lock);
+	if (gn->n_members >= gsk_limit(gn, GSK_MAX_MEMBERS))
+		goto out;
+	grp = gsk_group_get(gn, fresh);
+	err = gsk_user_join(gsk, user, list_empty(&grp->members));
+	if (err) {
+		if (grp == fresh)
+			rb_erase(&fresh->node, &gn->groups);
+		goto out;
+	}
+	gn->n_members++;
+	gsk->grp = grp;
+	list_add_tail(&gsk->in_grp, &grp->members);
+	/* The entry is reserved: this takes no memory. */
+	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
+	/* The engine's reference, dropped with GPE_ACT_GONE. */
+	sock_hold(&gsk->sk);
+	gsk->stateless = gsk->share;
+	gsk_givers_changed(gsk, 1);
+out:
+	spin_unlock_bh(&gn->lock);
+	return err;
+}
+
+/* The same, with memory for a new group and a new user. Also -ENOMEM. */
+static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
+{
+	struct gsk_user *user = gsk_user_new(gsk);
+	struct gsk_group *fresh = gsk_group_new(name);
+	int err = -ENOMEM;
+
+	if (fresh && user)
+		err = gsk_member_enter(gsk, fresh, &user);
+	if (err && err != -ENOMEM) {
+		spin_lock_bh(&gsk->gn->lock);
+		gsk_tally(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
+						    GPE_CNT_LIMIT_MEMBERS);
+		spin_unlock_bh(&gsk->gn->lock);
+	}
+	kfree(user);
+	if (fresh && gsk->grp != fresh) {
+		kfree(fresh);
+		gsk_count_destroyed(GSK_OBJ_GROUP);
+	}
+	return err;
+}
+
+static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
+{
+	struct gpe_event ev = { .type = GPE_EV_JOIN };
+
+	ev.join.ident = gsk_ident_new(gsk);
+	if (!ev.join.ident)
+		return -ENOMEM;
+	ev.join.host = gsk->grp;
+	ev.join.cookie = gsk;
+	ev.join.name = name;
+	ev.join.props = gsk->props;
+	ev.join.props.perm = gsk_perm_new(gsk);
+	gsk_who(gsk->gn, name, &ev.join.who);
+	ev.join.client = gsk->client;
+	ev.join.share = gsk->share;
+	ev.join.had = gsk->had;
+	ev.join.port = gsk->port;
+	ev.join.limit = gsk->limit;
+	ev.join.local_at = &gsk->local;
+	ev.join.ret = -ESHUTDOWN;
+	gsk_run_task(gsk->gn, &ev);
+	gpe_ident_put(ev.join.ident);
+	return ev.join.ret;
+}
+
+/* The engine has refused the member: undoes gsk_member_enter(). */
+static void gsk_member_undo(struct gsk_sock *gsk)
+{
+	spin_lock_bh(&gsk->gn->lock);
+	gsk->closed = true;
+	gsk_givers_changed(gsk, -1);
+	gsk_sock_unlink(gsk);
+	gsk->closed = false;
+	spin_unlock_bh(&gsk->gn->lock);
+	sock_put(&gsk->sk);
+}
+
+/*
+ * Reserves a port. A number is not used again until all have been used:
+ * otherwise a message to a member that has left could reach another one.
+ * xa_alloc_cyclic() is of no use here: it begins anew where it finds no memory.
+ */
+static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
+{
+	int err;
+
+	do {
+		spin_lock_bh(&gn->lock);
+		gsk->port = gsk_id_next(&gn->ports, S32_MAX);
+		spin_unlock_bh(&gn->lock);
+		err = xa_insert_bh(&gn->socks, gsk->port, NULL, GFP_KERNEL);
+	} while (err == -EBUSY);
+	return err;
+}
+
+/**
+ * gsk_member_join() - make a socket a member, or a client if @gsk->client is set
+ * @gsk: the socket, locked; its @limit is set and charged
+ * @name: of the group, checked
+ *
+ * Context: process; gn->lock not held.
+ * Return: 0, -ENOMEM, -ENOSPC, -EDQUOT or -ESHUTDOWN; on failure nothing has
+ * changed.
+ */
+int gsk_member_join(struct gsk_sock *gsk, const char *name)
+{
+	struct gsk_net *gn = gsk->gn;
+	int err;
+
+	err = gsk_node_start(gn);
+	if (err)
+		return err;
+	err = gsk_port_new(gn, gsk);
+	if (err)
+		return err;
+	err = gsk_member_admit(gsk, name);
+	if (err) {
+		xa_erase_bh(&gn->socks, gsk->port);
+		return err;
+	}
+	err = gsk_member_tell_join(gsk, name);
+	if (err)
+		gsk_member_undo(gsk);
+	return err;
+}
+
+/* ---- leaving ---- */
+
+/*
+ * Passes over all that the member has not read, some records under each hold of
+ * the lock. No more are added.
+ */
+static void gsk_member_leave_queue(struct gsk_sock *gsk)
+{
+	struct gsk_net *gn = gsk->gn;
+	bool done;
+
+	do {
+		spin_lock_bh(&gn->lock);
+		/* The socket may have been unlinked since the last hold. */
+		done = !gsk->grp || gsk_queue_flush(gsk, GSK_BATCH);
+		if (done) {
+			/* Not at GPE_ACT_GONE: one step has many of those. */
+			gsk_sock_forget_views(gsk);
+			gsk_sock_unlink(gsk);
+		}
+		spin_unlock_bh(&gn->lock);
+		cond_resched();
+	} while (!done);
+}
+
+/* Under gn->lock: ends sending; with @close, reading as well. */
+static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	/* gsk_send_over() reads it without the lock. */
+	WRITE_ONCE(gsk->leaving, true);
+	gsk_sock_may_send(gsk);
+	if (!close)
+		return;
+	gsk->closed = true;
+	gsk_givers_changed(gsk, -1);
+	gsk_queue_detach(gsk, gsk->grp->next_pos);
+	list_del_init(&gsk->deferred);
+	if (!list_empty(&gsk->evict)) {
+		list_del_init(&gsk->evict);
+		__sock_put(&gsk->sk);
+	}
+	/* The worker returns the credit of messages that are not read. */
+	gsk_net_work_due(gsk->gn);
+}
+
+/**
+ * gsk_member_leave() - leave the group; the engine lets go of the member soon
+ * @gsk: a bound socket
+ * @close: its last descriptor was closed, so it reads no more
+ *
+ * Context: process; gn->lock not held.
+ */
+void gsk_member_leave(struct gsk_sock *gsk, bool close)
+{
+	struct gpe_event ev = { .type = GPE_EV_LEAVE };
+	struct gsk_net *gn = gsk->gn;
+
+	ev.leave.local_at = &gsk->local;
+	ev.leave.why = close ? gsk_owner_why(gsk) : GPE_WHY_LEAVE;
+	spin_lock_bh(&gn->lock);
+	gsk_member_leave_begin(gsk, close);
+	spin_unlock_bh(&gn->lock);
+	if (close)
+		gsk_member_leave_queue(gsk);
+	gsk_run_task(gn, &ev);
+	gsk_wake_flush(gn);
+	if (close)
+		gsk_orphan_add(gsk);
+}
+
+/* ---- from the worker ---- */
+
+/*
+ * Under gn->lock: makes the event that the engine has to get about a member of
+ * gn->evict. False: there is none.
+ */
+static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
+{
+	if (gsk->overrun) {
+		ev->type = GPE_EV_LEAVE;
+		ev->leave.local_at = &gsk->local;
+		ev->leave.why = GPE_WHY_OVERRUN;
+	} else {
+		ev->type = GPE_EV_COPY;
+		ev->copy.local_at = &gsk->local;
+		ev->copy.vid = gsk->lose;
+		ev->copy.result = gsk->lose_due ? GPE_COPY_LOST : GPE_COPY_SHED;
+		gsk->lose_due = false;
+	}
+	return !gsk->gone;
+}
+
+/**
+ * gsk_members_evict() - evict members that have too much unread; end the hold
+ *	on senders of members that are gone, or have lost the state
+ * @gn: the node
+ *
+ * Context: the worker.
+ */
+void gsk_members_evict(struct gsk_net *gn)
+{
+	struct gsk_sock *gsk;
+	u32 n = 0;
+
+	do {
+		struct gpe_event ev = {};
+		bool done, tell;
+
+		spin_lock_bh(&gn->lock);
+		gsk = list_first_entry_or_null(&gn->evict, struct gsk_sock,
+					       evict);
+		done = gsk && (!gsk->stateless || gsk_queue_shed(gsk)) &&
+		       (!gsk->gone || gsk_queue_release(gsk));
+		if (done)
+			list_del_init(&gsk->evict);
+		tell = done && gsk_member_event(gsk, &ev);
+		spin_unlock_bh(&gn->lock);
+		gsk_wake_flush(gn);
+		if (tell)
+			gsk_run_task(gn, &ev);
+		if (done)
+			sock_put(&gsk->sk);
+		cond_resched();
+	} while (gsk && ++n < GSK_TURN);
+	if (gsk)
+		gsk_net_work_again(gn);
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Orphans: closed sockets that the engine has not let go of yet. Messages that
+ * they sent are still to be delivered, and their leave is to be agreed on,
+ * while the namespace and its devices exist. So each orphan holds the
+ * namespace, but for one second and two round trips at most, since without a
+ * quorum the engine might never let go of it. After that it stays until the
+ * engine lets go, or until the namespace ends (gsk_group_abandon()).
+ */
+#include "member/sock.h"
+
+#define GSK_ORPHAN_HOLD	HZ
+
+static void gsk_orphan_work(struct work_struct *work)
+{
+	struct gsk_net *gn = container_of(to_delayed_work(work),
+					  struct gsk_net, orphan_work);
+	struct gsk_sock *gsk;
+	long left;
+
+	do {
+		cond_resched();
+		spin_lock_bh(&gn->lock);
+		gsk = list_first_entry_or_null(&gn->orphans, struct gsk_sock,
+					       orphan);
+		left = gsk ? gsk->orphan_at - jiffies : 0;
+		if (left > 0)
+			queue_delayed_work(gsk_wq, &gn->orphan_work, left);
+		else if (gsk)
+			gsk_orphan_del(gsk);
+		spin_unlock_bh(&gn->lock);
+	} while (gsk && left <= 0);
+}
+
+/**
+ * gsk_orphan_add() - note a closed socket, if the engine has not let go of it
+ *	yet
+ * @gsk: the socket; the caller has a reference of its own
+ */
+void gsk_orphan_add(struct gsk_sock *gsk)
+{
+	struct gsk_net *gn = gsk->gn;
+	unsigned long hold;
+
+	spin_lock_bh(&gn->lock);
+	if (gsk->local && !gn->dead) {
+		hold = GSK_ORPHAN_HOLD +
+		       nsecs_to_jiffies(2 * gpe_slowest(gn->node));
+		gsk->orphan_at = jiffies + hold;
+		get_net(gn->net);
+		list_add_tail(&gsk->orphan, &gn->orphans);
+		queue_delayed_work(gsk_wq, &gn->orphan_work, hold);
+	}
+	spin_unlock_bh(&gn->lock);
+}
+
+/**
+ * gsk_orphan_init() - at the beginning of a namespace
+ * @gn: the node
+ */
+void gsk_orphan_init(struct gsk_net *gn)
+{
+	INIT_LIST_HEAD(&gn->orphans);
+	INIT_DELAYED_WORK(&gn->orphan_work, gsk_orphan_work);
+}

@@ -1,0 +1,710 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * recv, recvfrom, recvmsg. A reader holds rd_lock while it copies, and has the
+ * record pinned (queue.c).
+ */
+#include <linux/sched/signal.h>
+#include <linux/timekeeping.h>
+#include <linux/uio.h>
+#include "member/query.h"
+#include "xfer/xfer.h"
+
+/* The next thing to read. */
+enum gsk_found {
+	GSK_NOTHING,
+	GSK_RECORD,
+	GSK_RESUME,	/* a resumed event that precedes a view */
+	GSK_REASON,	/* why an answer does not come */
+	GSK_STABLE,	/* the event GROUP_EV_STABLE */
+	GSK_LOST,	/* the event GROUP_STATE_LOST */
+	GSK_EVICTED,	/* the last record of a member that was evicted */
+	GSK_END,
+};
+
+/* The next thing to read. @rec is the next record of the queue, or NULL. */
+static enum gsk_found gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	/* The record at the cursor may not be readable yet. */
+	const struct gpe_rec *first = rec || gsk->dropped ? rec : gsk->cursor;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if ((gsk->events & BIT(GROUP_EV_STABLE)) && gsk_stable_due(gsk, false))
+		return GSK_STABLE;
+	if (gsk_asks(gsk) &&
+	    gsk_ask_reason(gsk, first ? gsk_pos(first) : U64_MAX, NULL, false))
+		return GSK_REASON;
+	if (unlikely(gsk->lagging) && !gsk->skipping)
+		return GSK_LOST;
+	if (rec)
+		return gsk_resumes_at(gsk, rec) &&
+				       (gsk->events & BIT(GROUP_EV_RESUMED)) ?
+			       GSK_RESUME : GSK_RECORD;
+	if (!gsk->gone || gsk->skipping || gsk->unfiltered_one)
+		return GSK_NOTHING;
+	return gsk->evict_due && (gsk->events & BIT(GROUP_EV_EVICTED)) ?
+		       GSK_EVICTED : GSK_END;
+}
+
+/**
+ * gsk_recv_due() - does recvmsg() return at once?
+ * @gsk: the socket; gn->lock held
+ *
+ * Return: whether it does.
+ */
+bool gsk_recv_due(struct gsk_sock *gsk)
+{
+	return gsk_next(gsk, gsk_queue_next(gsk)) != GSK_NOTHING;
+}
+
+/*
+ * Finds the next thing to read. With @pin the caller ends with
+ * gsk_queue_read_end() if that is a record.
+ */
+static enum gsk_found gsk_find(struct gsk_sock *gsk, struct gpe_rec **rec,
+			       bool pin)
+{
+	enum gsk_found found;
+
+	spin_lock_bh(&gsk->gn->lock);
+	*rec = gsk_queue_next(gsk);
+	found = gsk_next(gsk, *rec);
+	if (pin && (found == GSK_RECORD || found == GSK_RESUME))
+		gsk_queue_read_begin(gsk, *rec);
+	spin_unlock_bh(&gsk->gn->lock);
+	return found;
+}
+
+static int gsk_recv_head(struct msghdr *msg, size_t len,
+			 struct group_event *ev)
+{
+	if (len < sizeof(*ev))
+		return -EMSGSIZE;
+	msg->msg_flags |= MSG_NOTIFICATION | MSG_EOR;
+	msg->msg_namelen = 0;
+	return copy_to_iter(ev, sizeof(*ev), &msg->msg_iter) == sizeof(*ev) ?
+		       0 : -EFAULT;
+}
+
+static void gsk_member_line(const struct gpe_member *m, u32 rank,
+			    struct group_member *line)
+{
+	memset(line, 0, sizeof(*line));
+	line->node = m->addr.node;
+	line->port = m->addr.port;
+	line->inc = m->addr.inc;
+	line->rank = m->change == GROUP_LEFT ? 0 : rank;
+	line->change = m->change;
+	line->signal = GPE_WHY_SIGNAL(m->why);
+	line->reason = GPE_WHY(m->why);
+}
+
+static u32 gsk_view_rank(const struct gsk_sock *gsk,
+			 const struct gpe_view *view)
+{
+	u32 node = gsk_own_node(gsk), i;
+
+	for (i = 0; i < view->n; i++)
+		if (view->m[i].addr.port == gsk->port &&
+		    view->m[i].addr.node == node)
+			return i;
+	return 0;
+}
+
+/*
+ * Finds out which members joined and left since the view that this member was
+ * told last, and counts them. That view is changed only by readers, one at a
+ * time.
+ */
+static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
+			  struct gpe_diff *diff, struct group_event *ev)
+{
+	const struct gpe_view *view = gsk_rec_view(rec);
+	struct gpe_member m;
+	bool away;
+
+	spin_lock_bh(&gsk->gn->lock);
+	away = gsk_queue_away(gsk, rec);
+	spin_unlock_bh(&gsk->gn->lock);
+	gpe_diff_begin(diff, gsk->told, view, away);
+	ev->joined = view->n_joined;
+	ev->left = view->n_left;
+	if (!diff->next) {
+		ev->joined = 0;
+		ev->left = 0;
+		while (gpe_diff_next(diff, &m)) {
+			ev->joined += m.change == GROUP_JOINED;
+			ev->left += m.change == GROUP_LEFT;
+			cond_resched();
+		}
+		gpe_diff_begin(diff, gsk->told, view, away);
+	}
+	ev->len = sizeof(*ev) +
+		  (view->n + ev->left) * sizeof(struct group_member);
+}
+
+static int gsk_recv_view(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			 int flags, const struct gpe_rec *rec)
+{
+	const struct gpe_view *view = gsk_rec_view(rec);
+	struct group_event ev = {
+		.type = GROUP_EV_VIEW,
+		.view = { view->id.epoch, view->id.seq },
+		.members = view->n,
+		.rank = gsk_view_rank(gsk, view),
+	};
+	struct group_member line;
+	struct gpe_diff diff;
+	struct gpe_member m;
+	int err;
+	u32 i;
+
+	gsk_view_diff(gsk, rec, &diff, &ev);
+	err = gsk_recv_head(msg, len, &ev);
+	for (i = 0; !err && gpe_diff_next(&diff, &m); i++) {
+		if (msg_data_left(msg) < sizeof(line)) {
+			msg->msg_flags |= MSG_TRUNC;
+			break;
+		}
+		gsk_member_line(&m, i, &line);
+		if (copy_to_iter(&line, sizeof(line), &msg->msg_iter) !=
+		    sizeof(line))
+			err = -EFAULT;
+		cond_resched();
+	}
+	if (err)
+		return err;
+	return flags & MSG_TRUNC ? ev.len : sizeof(ev) + i * sizeof(line);
+}
+
+/* An event without a list of members. */
+static int gsk_recv_plain(struct msghdr *msg, size_t len,
+			  const struct gpe_vid *vid, struct group_event *ev)
+{
+	int err;
+
+	ev->len = sizeof(*ev);
+	if (vid) {
+		ev->view.epoch = vid->epoch;
+		ev->view.seq = vid->seq;
+	}
+	err = gsk_recv_head(msg, len, ev);
+	return err ? err : sizeof(*ev);
+}
+
+static int gsk_recv_note(struct msghdr *msg, size_t len,
+			 const struct gpe_rec *rec)
+{
+	const struct gpe_note *note =
+		container_of(rec, const struct gpe_note, rec);
+	struct group_event ev = { .type = GROUP_EV_SUSPENDED };
+
+	if (rec->type == GPE_REC_RESUMED) {
+		ev.type = GROUP_EV_RESUMED;
+		ev.resumed = note->moves ? GROUP_RESUMED_NEXT :
+					   GROUP_RESUMED_SAME;
+	}
+	return gsk_recv_plain(msg, len, &note->vid, &ev);
+}
+
+/*
+ * The member is to take the state of the group, to give it, or to begin with one
+ * of its own. The other member is named behind the event.
+ */
+static int gsk_recv_copy(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			 int flags, const struct gpe_rec *rec)
+{
+	const struct gpe_copy_rec *copy = gsk_rec_copy(rec);
+	struct group_event ev = {
+		.type = GROUP_EV_STATE,
+		.len = sizeof(ev),
+		.view = { copy->vid.epoch, copy->vid.seq },
+		.state = copy->how,
+	};
+	struct gpe_member other = { .addr = copy->donor };
+	struct group_member line;
+	int err, ret;
+
+	if (copy->how == GPE_COPY_TAKE) {
+		ev.members = 1;
+		ev.len += sizeof(line);
+		if (copy->donor.port == gsk->port &&
+		    copy->donor.node == gsk->self.node) {
+			ev.state = GROUP_STATE_GIVE;
+			other.addr = copy->taker;
+		}
+	}
+	err = gsk_recv_head(msg, len, &ev);
+	if (err)
+		return err;
+	ret = sizeof(ev);
+	if (ev.members && msg_data_left(msg) >= sizeof(line)) {
+		gsk_member_line(&other, 0, &line);
+		if (copy_to_iter(&line, sizeof(line), &msg->msg_iter) !=
+		    sizeof(line))
+			return -EFAULT;
+		ret = ev.len;
+	} else if (ev.members) {
+		msg->msg_flags |= MSG_TRUNC;
+	}
+	/* Last: from here on the event is read. */
+	err = flags & MSG_PEEK ? 0 : gsk_copy_read(gsk, copy);
+	return err ? err : flags & MSG_TRUNC ? ev.len : ret;
+}
+
+/* Bytes of the event that tells a node view. */
+static u32 gsk_nodes_len(const struct gpe_rec *rec)
+{
+	return sizeof(struct group_event) +
+	       gsk_rec_nodes(rec)->n * sizeof(struct group_node);
+}
+
+static int gsk_recv_nodes(struct msghdr *msg, size_t len, int flags,
+			  const struct gpe_rec *rec)
+{
+	const struct gpe_nodes *nodes = gsk_rec_nodes(rec);
+	struct group_event ev = {
+		.type = GROUP_EV_NODES,
+		.len = gsk_nodes_len(rec),
+		.view = { .epoch = nodes->epoch },
+		.members = nodes->n,
+		.reason = gsk_nodes_part(nodes),
+	};
+	int err = gsk_recv_head(msg, len, &ev);
+	u32 i;
+
+	if (err)
+		return err;
+	for (i = 0; i < nodes->n; i++) {
+		struct group_node line = gsk_node_line(nodes, i);
+
+		if (msg_data_left(msg) < sizeof(line)) {
+			msg->msg_flags |= MSG_TRUNC;
+			break;
+		}
+		if (copy_to_iter(&line, sizeof(line), &msg->msg_iter) !=
+		    sizeof(line))
+			return -EFAULT;
+	}
+	return flags & MSG_TRUNC ? ev.len :
+				   sizeof(ev) + i * sizeof(struct group_node);
+}
+
+static int gsk_recv_payload(struct msghdr *msg, const struct gpe_rec *rec)
+{
+	u32 i, off, n;
+	void *buf;
+
+	for (i = 0; gpe_msg_seg(rec, i, &buf, &off, &n); i++) {
+		if (n > msg_data_left(msg))
+			n = msg_data_left(msg);
+		if (!n)
+			break;
+		if (gsk_buf_to_user(buf, off, n, &msg->msg_iter))
+			return -EFAULT;
+	}
+	return 0;
+}
+
+/*
+ * Adds the time when the message was delivered, in the form that the socket's
+ * options ask for. The core knows all forms, and takes the time from a packet.
+ */
+static void gsk_recv_stamp(struct gsk_sock *gsk, struct msghdr *msg,
+			   const struct gpe_rec *rec)
+{
+	struct sk_buff *skb = alloc_skb(0, GFP_KERNEL | __GFP_NOWARN);
+	ktime_t at = ns_to_ktime(gsk_tag(rec)->at);
+
+	if (!skb)
+		return;
+	at = ktime_sub(at, ktime_mono_to_any(0, TK_OFFS_BOOT));
+	skb->tstamp = ktime_mono_to_real(at);
+	sock_recv_timestamp(msg, &gsk->sk, skb);
+	consume_skb(skb);
+}
+
+/* The number of a question; or of an answer, and how many come after it. */
+static void gsk_recv_talk(struct gsk_sock *gsk, struct msghdr *msg, bool pass,
+			  u8 talk, u32 number)
+{
+	struct group_ask ask = { .number = number };
+	struct group_answer answer = {};
+
+	if (talk == GPE_TALK_ASK) {
+		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_ASK, sizeof(ask), &ask);
+		return;
+	}
+	if (talk == GPE_TALK_DECLINE)
+		answer.why = GROUP_WHY_DECLINED;
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_ask_read(gsk, number, pass, &answer);
+	spin_unlock_bh(&gsk->gn->lock);
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_ANSWER, sizeof(answer), &answer);
+}
+
+/* An answer does not come: an empty message from that member, with the reason. */
+static int gsk_recv_reason(struct gsk_sock *gsk, struct msghdr *msg, bool pass)
+{
+	struct gsk_reason why = {};
+
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_ask_reason(gsk, U64_MAX, &why, pass);
+	if (gsk->gone && pass)
+		gsk_queue_over(gsk);
+	spin_unlock_bh(&gsk->gn->lock);
+	msg->msg_flags |= MSG_EOR;
+	if (msg->msg_name) {
+		gsk_addr_fill(msg->msg_name, gsk->grp->name,
+			      why.from.port ? &why.from : NULL);
+		msg->msg_namelen = sizeof(struct sockaddr_group);
+	}
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_ANSWER, sizeof(why.ans), &why.ans);
+	return 0;
+}
+
+/* How many messages the socket did not get so far: SO_RXQ_OVFL, as with udp(7). */
+static void gsk_recv_missed(struct gsk_sock *gsk, struct msghdr *msg)
+{
+	u32 missed;
+
+	spin_lock_bh(&gsk->gn->lock);
+	missed = gsk->missed;
+	spin_unlock_bh(&gsk->gn->lock);
+	if (missed)
+		put_cmsg(msg, SOL_SOCKET, SO_RXQ_OVFL, sizeof(missed), &missed);
+}
+
+static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			int flags, const struct gpe_rec *rec)
+{
+	struct gpe_msg_info info;
+	int err;
+
+	gpe_msg_info(rec, &info);
+	err = gsk_recv_payload(msg, rec);
+	if (err)
+		return err;
+	msg->msg_flags |= MSG_EOR;
+	if (info.len > len)
+		msg->msg_flags |= MSG_TRUNC;
+	if (msg->msg_name) {
+		gsk_addr_fill(msg->msg_name, gsk->grp->name, &info.sender);
+		msg->msg_namelen = sizeof(struct sockaddr_group);
+	}
+	/* The option may be changed at the same time. */
+	if (READ_ONCE(gsk->info)) {
+		struct group_msg_info out = {
+			.view = { info.vid.epoch, info.vid.seq },
+			.position = info.position,
+			.lamport = info.lamport,
+			.order = info.level,
+			.flags = gsk->in_hole ? GROUP_MSG_GAP : 0,
+		};
+
+		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_INFO, sizeof(out), &out);
+	}
+	if (unlikely(rec->talk))
+		gsk_recv_talk(gsk, msg, !(flags & MSG_PEEK), rec->talk,
+			      info.number);
+	if (unlikely(sock_flag(&gsk->sk, SOCK_RCVTSTAMP) ||
+		     READ_ONCE(gsk->sk.sk_tsflags)))
+		gsk_recv_stamp(gsk, msg, rec);
+	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
+		gsk_recv_missed(gsk, msg);
+	if (READ_ONCE(gsk->passcred))
+		gsk_put_creds(gsk, msg, &info);
+	if (flags & MSG_TRUNC)
+		return info.len;
+	return min_t(size_t, info.len, len);
+}
+
+static int gsk_recv_rec(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			int flags, struct gpe_rec *rec)
+{
+	switch ((enum gpe_rec_type)rec->type) {
+	case GPE_REC_MSG:
+		return gsk_recv_msg(gsk, msg, len, flags, rec);
+	case GPE_REC_VIEW:
+		return gsk_recv_view(gsk, msg, len, flags, rec);
+	case GPE_REC_COPY:
+		return gsk_recv_copy(gsk, msg, len, flags, rec);
+	case GPE_REC_NODES:
+		return gsk_recv_nodes(msg, len, flags, rec);
+	default:
+		return gsk_recv_note(msg, len, rec);
+	}
+}
+
+/* The resumed event that is read before the view at the cursor. */
+static int gsk_recv_resume(struct msghdr *msg, size_t len,
+			   const struct gpe_rec *rec)
+{
+	struct group_event ev = { .type = GROUP_EV_RESUMED,
+				  .resumed = GROUP_RESUMED_ANEW };
+
+	return gsk_recv_plain(msg, len, &gsk_rec_view(rec)->id, &ev);
+}
+
+/* All that was sent is stable. */
+static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			   bool pass)
+{
+	struct group_event ev = { .type = GROUP_EV_STABLE };
+	int ret = gsk_recv_plain(msg, len, NULL, &ev);
+
+	if (ret > 0 && pass) {
+		spin_lock_bh(&gsk->gn->lock);
+		gsk_stable_due(gsk, true);
+		spin_unlock_bh(&gsk->gn->lock);
+	}
+	return ret;
+}
+
+/* The member's queue was dropped. Its program runs again, so it can take the state. */
+static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			 bool pass)
+{
+	struct group_event ev = { .type = GROUP_EV_STATE,
+				  .state = GROUP_STATE_LOST };
+	int ret = gsk_recv_plain(msg, len, NULL, &ev);
+	struct gpe_vid cut;
+
+	if (ret < 0 || !pass)
+		return ret;
+	spin_lock_bh(&gsk->gn->lock);
+	gsk_queue_caught_up(gsk);
+	cut = gsk->cut;
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk_copy_end(gsk, &cut, false);
+	return ret;
+}
+
+/* The last record of a member that was evicted. */
+static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			    bool pass)
+{
+	struct group_event ev = { .type = GROUP_EV_EVICTED };
+	struct gpe_vid vid = {};
+	int ret;
+
+	spin_lock_bh(&gsk->gn->lock);
+	ev.reason = gsk->why;
+	if (gsk->view)
+		vid = gsk->view->id;
+	spin_unlock_bh(&gsk->gn->lock);
+	ret = gsk_recv_plain(msg, len, &vid, &ev);
+	if (ret > 0 && pass) {
+		spin_lock_bh(&gsk->gn->lock);
+		gsk->evict_due = false;
+		gsk_queue_over(gsk);
+		spin_unlock_bh(&gsk->gn->lock);
+	}
+	return ret;
+}
+
+/* Under gn->lock: ends the room for state transfer, when none is left on this node. */
+static void gsk_recv_room(struct gsk_sock *gsk)
+{
+	struct gsk_group *grp = gsk->grp;
+
+	/* Not with each read, since the engine looks at all members for the answer. */
+	if (time_in_range(jiffies, grp->state_at, grp->state_at + 1) || !gsk->local)
+		return;
+	grp->state_at = jiffies;
+	if (!gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_HERE))
+		WRITE_ONCE(grp->state_room, 0);
+}
+
+/* Done with the record that gsk_find() pinned. */
+static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_found found,
+			  const struct gpe_rec *rec, bool pass)
+{
+	struct gsk_net *gn = gsk->gn;
+	bool done;
+
+	spin_lock_bh(&gn->lock);
+	if (pass && found == GSK_RESUME)
+		gsk_queue_resumed(gsk, rec);
+	if (pass && found == GSK_RECORD && rec->type == GPE_REC_MSG)
+		gsk->received++;
+	done = gsk_queue_read_end(gsk, pass && found == GSK_RECORD);
+	/* A reader that does not pass a record does not return credit: the
+	 * worker does.
+	 */
+	if (!pass && gn->n_spent)
+		gsk_net_work_due(gn);
+	while (!done) {
+		gsk_hold_break(gn);
+		done = gsk_queue_skip(gsk);
+	}
+	if (unlikely(gsk->grp->state_room))
+		gsk_recv_room(gsk);
+	if (unlikely(gsk->gone) && pass)
+		gsk_queue_over(gsk);
+	spin_unlock_bh(&gn->lock);
+	/* Wakes senders that waited for this queue to be read. */
+	gsk_wake_flush(gn);
+}
+
+static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			  int flags, enum gsk_found found,
+			  struct gpe_rec *rec)
+{
+	int ret;
+
+	switch (found) {
+	case GSK_RECORD:
+	case GSK_RESUME:
+		ret = found == GSK_RECORD ?
+			      gsk_recv_rec(gsk, msg, len, flags, rec) :
+			      gsk_recv_resume(msg, len, rec);
+		gsk_recv_done(gsk, found, rec,
+			      ret >= 0 && !(flags & MSG_PEEK));
+		return ret;
+	case GSK_REASON:
+		return gsk_recv_reason(gsk, msg, !(flags & MSG_PEEK));
+	case GSK_STABLE:
+		return gsk_recv_stable(gsk, msg, len, !(flags & MSG_PEEK));
+	case GSK_LOST:
+		return gsk_recv_lost(gsk, msg, len, !(flags & MSG_PEEK));
+	case GSK_EVICTED:
+		return gsk_recv_evicted(gsk, msg, len, !(flags & MSG_PEEK));
+	default:
+		msg->msg_namelen = 0;
+		return READ_ONCE(gsk->error);
+	}
+}
+
+static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			 int flags, long *timeo)
+{
+	struct sock *sk = &gsk->sk;
+	enum gsk_found found;
+	struct gpe_rec *rec;
+	long left;
+	int ret = 0;
+
+	for (;;) {
+		if (unlikely(!list_empty(&gsk->deferred)))
+			gsk_deferred_own(gsk);
+		/* Held for as long as one record is copied. */
+		if (mutex_lock_interruptible(&gsk->rd_lock))
+			return sock_intr_errno(*timeo);
+		found = gsk_find(gsk, &rec, true);
+		if (found != GSK_NOTHING)
+			ret = gsk_recv_found(gsk, msg, len, flags, found, rec);
+		mutex_unlock(&gsk->rd_lock);
+		if (found != GSK_NOTHING)
+			return ret;
+		if (!*timeo)
+			return -EAGAIN;
+		left = wait_event_interruptible_timeout(
+			*sk_sleep(sk),
+			gsk_find(gsk, &rec, false) != GSK_NOTHING, *timeo);
+		if (left < 0)
+			return sock_intr_errno(*timeo);
+		if (!left)
+			return -EAGAIN;
+		if (*timeo != MAX_SCHEDULE_TIMEOUT)
+			*timeo = left;
+	}
+}
+
+/**
+ * gsk_recv_next_len() - bytes of the record that is to be read next
+ * @gsk: the socket
+ *
+ * Return: 0 if there is none; -ERESTARTSYS.
+ */
+int gsk_recv_next_len(struct gsk_sock *gsk)
+{
+	struct group_event ev = { .len = sizeof(ev) };
+	enum gsk_found found;
+	struct gpe_diff diff;
+	struct gpe_rec *rec;
+
+	/* Pairs with smp_store_release() in gsk_bind(). */
+	if (!smp_load_acquire(&gsk->bound))
+		return 0;
+	if (mutex_lock_interruptible(&gsk->rd_lock))
+		return -ERESTARTSYS;
+	found = gsk_find(gsk, &rec, true);
+	if (found == GSK_RECORD && rec->type == GPE_REC_MSG)
+		ev.len = gsk_tag(rec)->cost - GPE_RECORD_COST;
+	else if (found == GSK_RECORD && rec->type == GPE_REC_VIEW)
+		gsk_view_diff(gsk, rec, &diff, &ev);
+	else if (found == GSK_RECORD && rec->type == GPE_REC_COPY &&
+		 gsk_rec_copy(rec)->how == GPE_COPY_TAKE)
+		ev.len += sizeof(struct group_member);
+	else if (found == GSK_RECORD && rec->type == GPE_REC_NODES)
+		ev.len = gsk_nodes_len(rec);
+	if (found == GSK_RECORD || found == GSK_RESUME)
+		gsk_recv_done(gsk, found, rec, false);
+	mutex_unlock(&gsk->rd_lock);
+	return found == GSK_NOTHING || found == GSK_REASON ||
+			       found == GSK_END ?
+		       0 : ev.len;
+}
+
+/*
+ * The limit has changed, by SO_RCVBUF or for a state transfer. It counts for what
+ * senders are granted from now on.
+ * If a higher limit cannot be charged, the old one stays.
+ */
+static void gsk_recv_relimit(struct gsk_sock *gsk)
+{
+	struct gpe_event ev = { .type = GPE_EV_LIMIT };
+	u32 limit;
+
+	lock_sock(&gsk->sk);
+	limit = gsk_sock_limit(gsk);
+	if (limit != gsk->limit && !gsk_sock_charge(gsk, limit)) {
+		spin_lock_bh(&gsk->gn->lock);
+		/* gsk_recvmsg() reads it without the lock. */
+		WRITE_ONCE(gsk->limit, limit);
+		gsk->limit_max = max(gsk->limit_max, limit);
+		spin_unlock_bh(&gsk->gn->lock);
+		ev.limit.local_at = &gsk->local;
+		ev.limit.limit = limit;
+		gsk_run_task(gsk->gn, &ev);
+	}
+	release_sock(&gsk->sk);
+}
+
+/**
+ * gsk_recvmsg() - recv, recvfrom, recvmsg
+ * @sock: the socket
+ * @msg: where to
+ * @len: bytes of room
+ * @flags: MSG_*
+ *
+ * Return: bytes, or a negative errno as uapi/linux/group.h lists them.
+ */
+int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
+{
+	struct sock *sk = sock->sk;
+	struct gsk_sock *gsk = gsk_sk(sk);
+	long timeo = sock_rcvtimeo(sk, flags & MSG_DONTWAIT);
+	int ret;
+
+	if (flags & (MSG_OOB | MSG_ERRQUEUE))
+		return -EOPNOTSUPP;
+	/* Pairs with smp_store_release() in gsk_bind(). */
+	if (!smp_load_acquire(&gsk->bound))
+		return -ENOTCONN;
+	gsk_owner_look(gsk);
+	if (gsk_filter_there(gsk) && !READ_ONCE(gsk->drops))
+		gsk_filter_room(gsk);
+	ret = gsk_recv_wait(gsk, msg, len, flags, &timeo);
+	if (ret < 0 || (flags & MSG_PEEK))
+		return ret;
+	if (gsk_sock_limit(gsk) != READ_ONCE(gsk->limit))
+		gsk_recv_relimit(gsk);
+	gsk_credit_settle(gsk);
+	if (unlikely(READ_ONCE(gsk->lent)) && !READ_ONCE(gsk->queued) &&
+	    !READ_ONCE(gsk->grp->state_room))
+		gsk_sock_uncharge_lent(gsk);
+	if (READ_ONCE(gsk->own_charged) && !READ_ONCE(gsk->n_own))
+		gsk_sock_uncharge_own(gsk);
+	return ret;
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Addresses: which of them this host has, and which bearer or peer has one. A
+ * host's addresses change while bearers use them. And an address that was
+ * configured as a peer's may be this node's own, since tools give every node
+ * the same list. So after each change the worker checks the addresses of all
+ * bearers and peers.
+ */
+#include <linux/in6.h>
+#include <linux/inetdevice.h>
+#include <linux/notifier.h>
+#include <net/addrconf.h>
+#include <net/if_inet6.h>
+#include "transport/transport.h"
+
+/*
+ * Has this host the IPv6 address, on @dev or on any device, with none of the
+ * flags @banned?
+ */
+static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
+			const struct net_device *dev, u32 banned)
+{
+	return IS_ENABLED(CONFIG_IPV6) &&
+	       ipv6_chk_addr_and_flags(net, addr, dev, !dev, 1, banned);
+}
+
+/**
+ * gsk_addr_put() - write an address as the kernel's sockets want it
+ * @addr: the address
+ * @to: out
+ *
+ * Return: its length, bytes.
+ */
+int gsk_addr_put(const struct gsk_addr *addr, struct sockaddr_storage *to)
+{
+	struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)to;
+	struct sockaddr_in *v4 = (struct sockaddr_in *)to;
+
+	memset(to, 0, sizeof(*to));
+	to->ss_family = addr->family;
+	if (addr->family == AF_INET) {
+		v4->sin_port = addr->port;
+		v4->sin_addr.s_addr = addr->v6.s6_addr32[0];
+		return sizeof(*v4);
+	}
+	v6->sin6_port = addr->port;
+	v6->sin6_addr = addr->v6;
+	return sizeof(*v6);
+}
+
+/**
+ * gsk_addr_state() - has this host the address?
+ * @net: its namespace
+ * @addr: the address; its port does not matter
+ *
+ * Return: enum gsock_bearer_state.
+ */
+u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
+{
+	const struct in6_addr *v6 = &addr->v6;
+	u32 state = GSOCK_BEARER_GONE;
+
+	rcu_read_lock();
+	if (addr->family == AF_INET) {
+		if (__ip_dev_find(net, v6->s6_addr32[0], false))
+			state = GSOCK_BEARER_READY;
+	} else if (gsk_addr_v6(net, v6, NULL, IFA_F_TENTATIVE)) {
+		state = GSOCK_BEARER_READY;
+	} else if (gsk_addr_v6(net, v6, NULL, IFA_F_DADFAILED)) {
+		state = GSOCK_BEARER_CHECKING;
+	} else if (gsk_addr_v6(net, v6, NULL, 0)) {
+		state = GSOCK_BEARER_DUPLICATE;
+	}
+	rcu_read_unlock();
+	return state;
+}
+
+/**
+ * gsk_addr_ready() - may a bearer send?
+ * @brr: the bearer
+ *
+ * The kernel does not report when it has finished checking an address for
+ * duplicates. So the state of such an address is read again each time that
+ * something is to be sent by it.
+ *
+ * Context: any, under rcu.
+ * Return: true if this host has its address.
+ */
+bool gsk_addr_ready(struct gsk_bearer *brr)
+{
+	u32 state = READ_ONCE(brr->state);
+
+	if (state != GSOCK_BEARER_CHECKING)
+		return state == GSOCK_BEARER_READY;
+	state = gsk_addr_state(brr->gn->net, &brr->addr);
+	WRITE_ONCE(brr->state, state);
+	return state == GSOCK_BEARER_READY;
+}
+
+/**
+ * gsk_addr_device() - the device that has an address
+ * @net: its namespace
+ * @addr: the address
+ *
+ * Return: its index, 0: none has it.
+ */
+int gsk_addr_device(struct net *net, const struct gsk_addr *addr)
+{
+	struct net_device *dev;
+	int ifindex = 0;
+
+	rcu_read_lock();
+	if (addr->family == AF_INET) {
+		dev = __ip_dev_find(net, addr->v6.s6_addr32[0], false);
+		ifindex = dev ? dev->ifindex : 0;
+	} else {
+		for_each_netdev_rcu(net, dev)
+			if (!ifindex && gsk_addr_v6(net, &addr->v6, dev, 0))
+				ifindex = dev->ifindex;
+	}
+	rcu_read_unlock();
+	return ifindex;
+}
+
+struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
+				   const struct gsk_addr *addr)
+{
+	int i;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++)
+		if (gsk_bearer_used(&b->bearer[i]) &&
+		    gsk_addr_same(&b->bearer[i].addr, addr))
+			return &b->bearer[i];
+	return NULL;
+}
+
+struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
+			       const struct gsk_addr *addr)
+{
+	int i;
+
+	for (i = 0; i < GPE_PATHS_MAX; i++)
+		/* Pairs with smp_store_release() in gsk_peer_reset(). */
+		if (smp_load_acquire(&b->peer[i].used) &&
+		    gsk_addr_same(&b->peer[i].addr, addr))
+			return &b->peer[i];
+	return NULL;
+}
+
+/* A namespace without a node has neither bearers nor peers. */
+static void gsk_addr_changed(struct net *net)
+{
+	struct gsk_net *gn = gsk_net(net);
+
+	if (gsk_bearers(gn))
+		gsk_net_flag_due(gn, &gn->addrs_due);
+}
+
+static int gsk_addr_v4_event(struct notifier_block *nb, unsigned long event,
+			     void *ptr)
+{
+	struct in_ifaddr *ifa = ptr;
+
+	gsk_addr_changed(dev_net(ifa->ifa_dev->dev));
+	return NOTIFY_DONE;
+}
+
+static int gsk_addr_v6_event(struct notifier_block *nb, unsigned long event,
+			     void *ptr)
+{
+	struct inet6_ifaddr *ifa = ptr;
+
+	gsk_addr_changed(dev_net(ifa->idev->dev));
+	return NOTIFY_DONE;
+}
+
+static struct notifier_block gsk_addr_v4_nb = {
+	.notifier_call = gsk_addr_v4_event,
+};
+
+static struct notifier_block gsk_addr_v6_nb = {
+	.notifier_call = gsk_addr_v6_event,
+};
+
+/**
+ * gsk_addr_init() - at load, once each namespace has its structure: watch the
+ *	host's addresses
+ *
+ * Return: 0 or a negative errno.
+ */
+int gsk_addr_init(void)
+{
+	int err = register_inetaddr_notifier(&gsk_addr_v4_nb);
+
+	if (err || !IS_ENABLED(CONFIG_IPV6))
+		return err;
+	err = register_inet6addr_notifier(&gsk_addr_v6_nb);
+	if (err)
+		unregister_inetaddr_notifier(&gsk_addr_v4_nb);
+	return err;
+}
+
+/**
+ * gsk_addr_exit() - at unload: stop watching the host's addresses
+ */
+void gsk_addr_exit(void)
+{
+	if (IS_ENABLED(CONFIG_IPV6))
+		unregister_inet6addr_notifier(&gsk_addr_v6_nb);
+	unregister_inetaddr_notifier(&gsk_addr_v4_nb);
+}

@@ -1,0 +1,430 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The bearers' UDP sockets, IPv4 and IPv6: opened, emptied and closed.
+ *
+ * A socket is set up like a tunnel's, but without encap_rcv. So errors come by
+ * the tunnel's hook and not as sk_err, and packets go through the socket's
+ * queue. With UDP_GRO they stay whole super-packets there, which is four times
+ * as fast as encap_rcv, for which they would be cut up first. The queue is
+ * emptied in softirq, from sk_data_ready. That may be called with a lock held
+ * that UDP sockets share, so nothing here waits for another socket.
+ */
+#include <linux/netlink.h>
+#include <linux/udp.h>
+#include <net/ip.h>
+#include <net/udp.h>
+#include "transport/transport.h"
+#include "compat/udp.h"
+
+#define GSK_UDP_RCVBUF (8 << 20)
+/*
+ * With this backlog best-effort messages are dropped unprocessed. No flow control limits
+ * them, so they could fill the queue, and push out the heartbeats of all peers.
+ */
+#define GSK_UDP_CONGESTED (GSK_UDP_RCVBUF / 16)
+/* Packets taken in one softirq before others have a turn. */
+#define GSK_RX_BUDGET 64
+
+/* ---- receive ---- */
+
+static void gsk_udp_from(const struct sk_buff *skb, struct gsk_addr *from)
+{
+	from->port = udp_hdr(skb)->source;
+	if (ip_hdr(skb)->version == 4) {
+		from->family = AF_INET;
+		from->v6.s6_addr32[0] = ip_hdr(skb)->saddr;
+	} else {
+		from->family = AF_INET6;
+		from->v6 = ipv6_hdr(skb)->saddr;
+	}
+}
+
+/*
+ * A packet from an address that is no peer. The engine gets it only if it was
+ * sent to the multicast group of the link. A packet to this node alone could
+ * come from anywhere.
+ */
+static void gsk_udp_stranger(struct gsk_udp *udp, const struct gsk_addr *from,
+			     struct sk_buff *skb)
+{
+	struct gsk_net *gn = udp->brr->gn;
+
+	gsk_stranger_look(gn, from, skb, false);
+	if (udp != &udp->brr->ear || skb_is_gso(skb))
+		atomic64_inc(&gn->bearers->rx_unknown);
+	else if (gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb,
+			    skb->len, &udp->rx))
+		gsk_discover_note(udp->brr, from);
+}
+
+/* One packet, or the datagrams of a super-packet. True: some of them are left. */
+static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
+{
+	struct gsk_net *gn = udp->brr->gn;
+	int nr = udp->brr - gn->bearers->bearer;
+	struct gsk_addr from;
+	u32 seg = skb->len, gen;
+	struct gsk_peer *peer;
+
+	if (!skb->len) {
+		atomic64_inc(&gn->bearers->rx_empty);
+		return false;
+	}
+	gsk_udp_from(skb, &from);
+	/* Read before the search; pairs with gsk_peer_retire(). */
+	gen = smp_load_acquire(&gn->peers_gen);
+	peer = gsk_peer_find(gn->bearers, &from);
+	if (!peer) {
+		gsk_udp_stranger(udp, &from, skb);
+		return false;
+	}
+	if (unlikely(!READ_ONCE(peer->up))) {
+		WRITE_ONCE(peer->down_rx, jiffies);
+		gsk_stranger_look(gn, &from, skb, true);
+	} else if (udp == &udp->brr->ear) {
+		/* The announcements of a peer that is up tell nothing new. */
+		return false;
+	}
+	if (udp == &udp->brr->own && !test_bit(nr, &peer->heard_by))
+		set_bit(nr, &peer->heard_by);
+	/* With UFO, as from a tap, gso_size is the size of fragments of one
+	 * datagram.
+	 */
+	if (skb_is_gso(skb) && skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4)
+		seg = skb_shinfo(skb)->gso_size;
+	if (!udp->rx.off) {
+		atomic64_add(DIV_ROUND_UP(skb->len, seg), &peer->rx_packets);
+		atomic64_add(skb->len, &peer->rx_bytes);
+	}
+	gsk_run_rx(gn, peer - gn->bearers->peer, gen, skb, seg, &udp->rx);
+	return udp->rx.off < skb->len;
+}
+
+/* Handles a packet and frees it, or keeps it for the worker. */
+static void gsk_udp_take(struct gsk_udp *udp, struct sk_buff *skb)
+{
+	udp->rx_skb = gsk_udp_packet(udp, skb) ? skb : NULL;
+	if (udp->rx_skb)
+		return;
+	udp->rx.off = 0;
+	consume_skb(skb);
+}
+
+static void gsk_udp_bad_csum(struct gsk_bearer *brr, struct sock *sk)
+{
+	atomic64_inc(&brr->gn->bearers->rx_csum);
+	/* Count the error as the stack would. */
+	__UDPX_INC_STATS(sk, UDP_MIB_CSUMERRORS);
+	__UDPX_INC_STATS(sk, UDP_MIB_INERRORS);
+	sk_drops_inc(sk);
+}
+
+/* Costs much less than to ask for a packet when there is none. */
+static bool gsk_udp_empty(const struct sock *sk)
+{
+	return skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
+	       skb_queue_empty_lockless(&sk->sk_receive_queue);
+}
+
+/*
+ * Takes packets until the queue is empty: true; or until @budget, or that of one hold of
+ * the node lock, is used up: false. The queue is that of the socket that @udp has now. The socket whose
+ * callback led here may have been closed, and its successor relies on this call
+ * to take its packets.
+ */
+static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
+{
+	struct sock *sk = rcu_dereference(udp->sk);
+	struct sk_buff *skb;
+	int off, err;
+
+	if (udp->rx_skb)
+		gsk_udp_take(udp, udp->rx_skb);
+	while (sk && *budget && udp->rx.cost < GSK_HOLD_BUDGET) {
+		if (gsk_udp_empty(sk))
+			return true;
+		off = 0;
+		skb = __skb_recv_udp(sk, MSG_DONTWAIT, &off, &err);
+		if (!skb) {
+			if (err == -EAGAIN)
+				return true;
+			continue;
+		}
+		--*budget;
+		udp->rx.congested = sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
+		/* The queue has used this field for its own figures. */
+		skb->dev = NULL;
+		/* This holds for a super-packet, too: its parts were checked
+		 * when it was put together, or it was never taken apart.
+		 */
+		if (!udp_lib_checksum_complete(skb)) {
+			gsk_udp_take(udp, skb);
+			continue;
+		}
+		gsk_udp_bad_csum(udp->brr, sk);
+		consume_skb(skb);
+	}
+	return !sk && !udp->rx_skb;
+}
+
+/*
+ * Only the CPU that has raised @rx_due from 0 runs this, so packets stay in
+ * order.
+ */
+static void gsk_udp_rx(struct gsk_udp *udp)
+{
+	int budget = GSK_RX_BUDGET, seen;
+
+	/* One softirq calls this for many packets, so the cost counts for a jiffy. */
+	if (time_after(jiffies, udp->rx_at))
+		udp->rx.cost = 0;
+	udp->rx_at = jiffies;
+	do {
+		seen = atomic_read(&udp->rx_due);
+		if (!gsk_udp_drain(udp, &budget)) {
+			queue_work(gsk_wq, &udp->rx_work);
+			return;
+		}
+	} while (atomic_sub_return(seen, &udp->rx_due));
+}
+
+static void gsk_udp_rx_work(struct work_struct *work)
+{
+	struct gsk_udp *udp = container_of(work, struct gsk_udp, rx_work);
+
+	udp->rx.cost = 0;
+	local_bh_disable();
+	rcu_read_lock();
+	gsk_udp_rx(udp);
+	rcu_read_unlock();
+	local_bh_enable();
+}
+
+static void gsk_udp_ready(struct sock *sk)
+{
+	struct gsk_udp *udp;
+
+	rcu_read_lock();
+	udp = rcu_dereference_sk_user_data(sk);
+	if (udp && atomic_fetch_inc(&udp->rx_due) == 0)
+		gsk_udp_rx(udp);
+	rcu_read_unlock();
+}
+
+/*
+ * An ICMP error is only counted. If it brought a new path MTU, the stack has
+ * put that into the route, where the next burst finds it. If a peer is not
+ * there, the engine finds out by the silence.
+ */
+static void gsk_udp_err(gsk_encap_err_args)
+{
+	struct gsk_udp *udp = rcu_dereference_sk_user_data(sk);
+
+	if (udp)
+		atomic64_inc(&udp->brr->gn->bearers->rx_errors);
+}
+
+/* ---- open and close, under cfg_lock ---- */
+
+static void gsk_udp_new(struct gsk_udp *udp, struct gsk_bearer *brr)
+{
+	udp->brr = brr;
+	INIT_WORK(&udp->rx_work, gsk_udp_rx_work);
+}
+
+void gsk_udp_init(struct gsk_bearers *b)
+{
+	int i;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		gsk_udp_new(&b->bearer[i].own, &b->bearer[i]);
+		gsk_udp_new(&b->bearer[i].ear, &b->bearer[i]);
+	}
+}
+
+void gsk_udp_exit(struct gsk_bearers *b)
+{
+	int i;
+
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		cancel_work_sync(&b->bearer[i].own.rx_work);
+		cancel_work_sync(&b->bearer[i].ear.rx_work);
+		kfree_skb(b->bearer[i].own.rx_skb);
+		kfree_skb(b->bearer[i].ear.rx_skb);
+	}
+}
+
+static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
+{
+	struct udp_tunnel_sock_cfg tunnel = {
+		.sk_user_data = udp,
+		.encap_type = 1,
+		.encap_err_rcv = gsk_udp_err,
+	};
+	struct sock *sk = sock->sk;
+	int one = 1;
+
+	sk->sk_rcvbuf = GSK_UDP_RCVBUF;
+	sk->sk_sndbuf = GSK_UDP_RCVBUF;
+	sk->sk_allocation = GFP_ATOMIC;
+#ifdef CONFIG_NET_RX_BUSY_POLL
+	/* Busy polling from the callback would call it again. */
+	sk->sk_ll_usec = 0;
+#endif
+	setup_udp_tunnel_sock(udp->brr->gn->net, sk, &tunnel);
+	if (sock->ops->setsockopt(sock, SOL_UDP, UDP_GRO,
+				  KERNEL_SOCKPTR(&one), sizeof(one)))
+		pr_debug("gsock: no UDP_GRO on this bearer\n");
+	write_lock_bh(&sk->sk_callback_lock);
+	sk->sk_data_ready = gsk_udp_ready;
+	write_unlock_bh(&sk->sk_callback_lock);
+}
+
+static int gsk_udp_bind_to(struct socket *sock, const struct gsk_addr *addr)
+{
+	struct sockaddr_storage to;
+	int len = gsk_addr_put(addr, &to);
+
+	return kernel_bind(sock, (struct sockaddr_unsized *)&to, len);
+}
+
+static void gsk_udp_release(struct socket *sock)
+{
+	gsk_udp_mem_restore(sock->sk);
+	sock_release(sock);
+}
+
+/*
+ * Makes a socket and binds it, to the device @ifindex if that is not 0. Not by
+ * udp_sock_create(), which binds it at once: a bound socket may hold packets,
+ * and gsk_udp_mem_exempt() has to come before the first one is charged.
+ */
+static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
+			  int ifindex, struct socket **sock)
+{
+	int err = sock_create_kern(brr->gn->net, addr->family, SOCK_DGRAM,
+				   IPPROTO_UDP, sock);
+	int one = 1;
+
+	if (err)
+		return err;
+	gsk_udp_mem_exempt((*sock)->sk);
+	if (addr->family == AF_INET6)
+		err = ip6_sock_set_v6only((*sock)->sk);
+	/* This host has an address that is still being checked for duplicates,
+	 * but without this option it cannot be bound.
+	 */
+	if (!err && !ifindex && brr->state == GSOCK_BEARER_CHECKING)
+		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
+					       KERNEL_SOCKPTR(&one),
+					       sizeof(one));
+	if (!err && ifindex)
+		err = sock_bindtoindex((*sock)->sk, ifindex, true);
+	if (!err)
+		err = gsk_udp_bind_to(*sock, addr);
+	if (err)
+		gsk_udp_release(*sock);
+	return err;
+}
+
+static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
+			int ifindex, struct netlink_ext_ack *extack)
+{
+	struct socket *sock;
+	int err;
+
+	err = gsk_udp_socket(udp->brr, addr, ifindex, &sock);
+	if (err) {
+		if (err == -EADDRINUSE)
+			NL_SET_ERR_MSG(extack, "the port is in use");
+		else if (err == -EADDRNOTAVAIL)
+			NL_SET_ERR_MSG(extack, "not an address of this node");
+		else
+			NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
+		return err;
+	}
+	/* gsk_udp_unbind() relies on this. */
+	sock_set_flag(sock->sk, SOCK_RCU_FREE);
+	/* Set before the callback, which takes packets from this socket. */
+	rcu_assign_pointer(udp->sk, sock->sk);
+	gsk_udp_setup(udp, sock);
+	/* Takes packets that came before the callback was set. */
+	local_bh_disable();
+	gsk_udp_ready(sock->sk);
+	local_bh_enable();
+	return 0;
+}
+
+static struct sock *gsk_udp_sk(const struct gsk_udp *udp)
+{
+	return rcu_dereference_protected(
+		udp->sk, lockdep_is_held(&udp->brr->gn->cfg_lock));
+}
+
+/*
+ * Closes the socket without waiting for a grace period, unlike
+ * udp_tunnel_sock_release(): this runs in netlink requests and at the end of a
+ * namespace, and other namespaces wait for both. A softirq that uses @sk or
+ * @udp may go on. @sk is freed after it, being SOCK_RCU_FREE; its struct socket
+ * is freed at once, but is not used here. @udp is in a slot that lasts as long
+ * as the namespace.
+ */
+static void gsk_udp_unbind(struct gsk_udp *udp)
+{
+	struct sock *sk = gsk_udp_sk(udp);
+
+	if (!sk)
+		return;
+	RCU_INIT_POINTER(udp->sk, NULL);
+	rcu_assign_sk_user_data(sk, NULL);
+	gsk_udp_release(sk->sk_socket);
+}
+
+/* Opens the socket that hears nodes which were not configured. */
+static int gsk_udp_listen(struct gsk_bearer *brr,
+			  struct netlink_ext_ack *extack)
+{
+	struct gsk_addr group;
+	int err;
+
+	brr->ifindex = gsk_addr_device(brr->gn->net, &brr->addr);
+	if (!brr->ifindex) {
+		NL_SET_ERR_MSG(extack, "no device has this address");
+		return -EADDRNOTAVAIL;
+	}
+	gsk_discover_addr(brr, &group);
+	err = gsk_udp_bind(&brr->ear, &group, brr->ifindex, extack);
+	if (err == -EADDRINUSE)
+		NL_SET_ERR_MSG(extack,
+			       "another bearer discovers by this device and port");
+	if (err)
+		return err;
+	err = gsk_discover_join(brr, gsk_udp_sk(&brr->own)->sk_socket,
+				gsk_udp_sk(&brr->ear)->sk_socket);
+	if (err)
+		NL_SET_ERR_MSG(extack, "cannot join the multicast group");
+	return err;
+}
+
+int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack)
+{
+	int err = gsk_udp_bind(&brr->own, &brr->addr, 0, extack);
+
+	if (!err && brr->discover) {
+		err = gsk_udp_listen(brr, extack);
+		if (err)
+			gsk_udp_close(brr);
+	}
+	return err;
+}
+
+void gsk_udp_deafen(struct gsk_bearer *brr)
+{
+	gsk_udp_unbind(&brr->ear);
+}
+
+void gsk_udp_close(struct gsk_bearer *brr)
+{
+	gsk_udp_unbind(&brr->ear);
+	gsk_udp_unbind(&brr->own);
+}

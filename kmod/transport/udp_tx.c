@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Sends datagrams by UDP, IPv4 and IPv6. A packet of several datagrams goes to
+ * the stack as one, for GSO. A route is looked up once a tick, so that changes
+ * of routes, and a path MTU that was learned by ICMP, act soon. A datagram that
+ * is larger than the path takes now (it was cut before the path shrank, and its
+ * numbers cannot change) goes alone and without DF, so that this host, or a
+ * router, fragments it. The stack does not say when it is full; see transmit.c
+ * for the limits.
+ */
+#include <linux/udp.h>
+#include <net/addrconf.h>
+#include <net/dst.h>
+#include <net/ip.h>
+#include <net/ip6_checksum.h>
+#include <net/ip6_route.h>
+#include <net/route.h>
+#include <net/udp.h>
+#include "transport/transport.h"
+#include "compat/udp.h"
+
+/* Best-effort messages that may wait in the stack and the device, bytes. */
+#define GSK_LOSSY_WMEM (128 << 10)
+#define GSK_UDP_HDRS_V4 (sizeof(struct iphdr) + sizeof(struct udphdr))
+#define GSK_UDP_HDRS_V6 (sizeof(struct ipv6hdr) + sizeof(struct udphdr))
+
+/**
+ * struct gsk_udp_out - a burst to one peer
+ * @peer: the peer
+ * @sk: the bearer's socket
+ * @dst: route
+ * @fl: its key; addresses and ports in it are those of the packets
+ * @room: bytes of a datagram that pass unfragmented
+ * @piece: bytes of the fragments of a larger one, headers included; 0: as the
+ *	route says. It is not noted in the route, which others use as well,
+ *	since it is a guess
+ */
+struct gsk_udp_out {
+	struct gsk_peer *peer;
+	struct sock *sk;
+	struct dst_entry *dst;
+	struct flowi fl;
+	u32 room;
+	u32 piece;
+};
+
+static void gsk_udp_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
+			u32 hdrs)
+{
+	u32 mtu = dst_mtu(out->dst), narrow = READ_ONCE(out->peer->narrow);
+	bool least = narrow && narrow < GPE_MTU_BASE;
+
+	/* Every IPv6 link carries as much as this. */
+	if (least && out->peer->addr.family == AF_INET6)
+		narrow = GPE_MTU_BASE;
+
+	out->room = mtu > hdrs ? mtu - hdrs : 0;
+	out->piece = 0;
+	if (narrow && narrow < out->room) {
+		out->room = narrow;
+		out->piece = narrow + hdrs;
+	}
+	mtu = max_t(u32, out->room, GPE_FRAG_MIN);
+	/* If only the smallest datagrams arrive, it may be the device that
+	 * fails to cut up super-packets.
+	 */
+	WRITE_ONCE(out->peer->single, dst_xfrm(out->dst) || least);
+	if (READ_ONCE(out->peer->mtu_seen) == mtu)
+		return;
+	WRITE_ONCE(out->peer->mtu_seen, mtu);
+	gsk_net_flag_due(brr->gn, &brr->gn->mtu_due);
+}
+
+/* Sets the key. Returns the bytes of headers in front of a datagram. */
+static u32 gsk_udp_key(const struct gsk_bearer *brr, struct gsk_udp_out *out)
+{
+	const struct gsk_addr *to = &out->peer->addr;
+	struct flowi6 *fl6 = &out->fl.u.ip6;
+	struct flowi4 *fl4 = &out->fl.u.ip4;
+
+	if (to->family == AF_INET) {
+		fl4->daddr = to->v6.s6_addr32[0];
+		fl4->saddr = brr->addr.v6.s6_addr32[0];
+		fl4->flowi4_proto = IPPROTO_UDP;
+		fl4->fl4_sport = brr->addr.port;
+		fl4->fl4_dport = to->port;
+		return GSK_UDP_HDRS_V4;
+	}
+	fl6->daddr = to->v6;
+	fl6->saddr = brr->addr.v6;
+	fl6->flowi6_proto = IPPROTO_UDP;
+	fl6->fl6_sport = brr->addr.port;
+	fl6->fl6_dport = to->port;
+	if (ipv6_addr_is_multicast(&to->v6))
+		fl6->flowi6_oif = brr->ifindex;
+	return GSK_UDP_HDRS_V6;
+}
+
+/* Looks up the route, whose key is set: with a reference, or an ERR_PTR. */
+static struct dst_entry *gsk_udp_lookup(const struct gsk_bearer *brr,
+					struct gsk_udp_out *out)
+{
+	struct net *net = brr->gn->net;
+	struct rtable *rt;
+
+	if (out->peer->addr.family == AF_INET) {
+		rt = ip_route_output_flow(net, &out->fl.u.ip4, out->sk);
+		return IS_ERR(rt) ? ERR_CAST(rt) : &rt->dst;
+	}
+	if (!IS_ENABLED(CONFIG_IPV6))
+		return ERR_PTR(-EAFNOSUPPORT);
+	return ip6_dst_lookup_flow(net, out->sk, &out->fl.u.ip6, NULL);
+}
+
+static bool gsk_udp_gateway(const struct gsk_udp_out *out)
+{
+	if (out->peer->addr.family == AF_INET)
+		return ((struct rtable *)out->dst)->rt_uses_gateway;
+	return ((struct rt6_info *)out->dst)->rt6i_flags & RTF_GATEWAY;
+}
+
+u32 gsk_udp_grade(struct gsk_bearer *brr, struct gsk_peer *peer)
+{
+	struct gsk_udp_out out = { .peer = peer };
+	u32 grade = 1;
+
+	out.sk = rcu_dereference(brr->own.sk);
+	if (!out.sk)
+		return 0;
+	gsk_udp_key(brr, &out);
+	out.dst = gsk_udp_lookup(brr, &out);
+	if (IS_ERR(out.dst))
+		return 0;
+	if (!netif_carrier_ok(out.dst->dev))
+		grade = 0;
+	/* The network of the bearer's own address is better. */
+	else if (out.dst->dev->ifindex ==
+		 gsk_addr_device(brr->gn->net, &brr->addr))
+		grade = gsk_udp_gateway(&out) ? 2 : 3;
+	dst_release(out.dst);
+	return grade;
+}
+
+/*
+ * Notes whether nothing can be sent to the peer now. The worker tells the
+ * engine.
+ */
+static void gsk_udp_cut_off(struct gsk_net *gn, struct gsk_peer *peer, bool cut)
+{
+	if (READ_ONCE(peer->cut) == cut)
+		return;
+	WRITE_ONCE(peer->cut, cut);
+	peer->way_until = 0;
+	gsk_net_flag_due(gn, &gn->mtu_due);
+}
+
+/* Finds the route. The peer keeps it for other bursts in the same tick. */
+static bool gsk_udp_find(const struct gsk_bearer *brr, struct gsk_udp_out *out)
+{
+	struct gsk_peer *peer = out->peer;
+
+	if (!peer->dst || peer->dst_by != brr ||
+	    time_after(jiffies, peer->dst_at)) {
+		dst_release(peer->dst);
+		peer->dst = gsk_udp_lookup(brr, out);
+		if (IS_ERR(peer->dst))
+			peer->dst = NULL;
+		peer->dst_by = brr;
+		peer->dst_at = jiffies;
+	}
+	out->dst = peer->dst;
+	return out->dst;
+}
+
+static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
+{
+	u32 hdrs = gsk_udp_key(brr, out);
+	/* Do not send while the link is down. The request for the neighbour's
+	 * address would be lost, too, and the stack repeats it only after a
+	 * second, though the link may be back before that.
+	 */
+	bool there = gsk_udp_find(brr, out) && netif_carrier_ok(out->dst->dev);
+
+	gsk_udp_cut_off(brr->gn, out->peer, !there);
+	if (there)
+		gsk_udp_mtu(brr, out, hdrs);
+	return there;
+}
+
+static void gsk_udp_gso(struct sk_buff *skb, u32 seg, u32 segs)
+{
+	static_assert(GSK_SUPER_SEGS <= UDP_MAX_SEGMENTS);
+
+	skb_shinfo(skb)->gso_size = seg;
+	skb_shinfo(skb)->gso_segs = segs;
+	skb_shinfo(skb)->gso_type = SKB_GSO_UDP_L4;
+	/* For a single datagram the stack does this. */
+	skb->ip_summed = CHECKSUM_PARTIAL;
+	skb->csum_start = skb_headroom(skb) - sizeof(struct udphdr);
+	skb->csum_offset = offsetof(struct udphdr, check);
+}
+
+static void gsk_udp_head(const struct gsk_udp_out *out, struct sk_buff *skb,
+			 __be16 sport, __be16 dport)
+{
+	struct udphdr *udp = skb_push(skb, sizeof(*udp));
+
+	skb_reset_transport_header(skb);
+	udp->source = sport;
+	udp->dest = dport;
+	udp->len = htons(skb->len);
+	dst_hold(out->dst);
+	skb_dst_set(skb, out->dst);
+}
+
+/*
+ * Does the same as udp_tunnel_xmit_skb(), but with its own size of fragments:
+ * the stack would take the route's.
+ */
+static void gsk_udp_pieces_v4(const struct gsk_udp_out *out,
+			      struct sk_buff *skb)
+{
+	const struct flowi4 *fl = &out->fl.u.ip4;
+	struct net *net = sock_net(out->sk);
+	struct iphdr *ip;
+
+	gsk_udp_head(out, skb, fl->fl4_sport, fl->fl4_dport);
+	udp_set_csum(false, skb, fl->saddr, fl->daddr, skb->len);
+	memset(IPCB(skb), 0, sizeof(*IPCB(skb)));
+	IPCB(skb)->frag_max_size = out->piece;
+	ip = skb_push(skb, sizeof(*ip));
+	skb_reset_network_header(skb);
+	memset(ip, 0, sizeof(*ip));
+	ip->version = 4;
+	ip->ihl = sizeof(*ip) / 4;
+	ip->protocol = IPPROTO_UDP;
+	ip->ttl = ip4_dst_hoplimit(out->dst);
+	ip->saddr = fl->saddr;
+	ip->daddr = fl->daddr;
+	__ip_select_ident(net, ip, 1);
+	ip_local_out(net, out->sk, skb);
+}
+
+#if IS_ENABLED(CONFIG_IPV6)
+static void gsk_udp_pieces_v6(const struct gsk_udp_out *out,
+			      struct sk_buff *skb)
+{
+	const struct flowi6 *fl = &out->fl.u.ip6;
+	struct ipv6hdr *ip;
+
+	gsk_udp_head(out, skb, fl->fl6_sport, fl->fl6_dport);
+	udp6_set_csum(false, skb, &fl->saddr, &fl->daddr, skb->len);
+	memset(IP6CB(skb), 0, sizeof(*IP6CB(skb)));
+	IP6CB(skb)->frag_max_size = max_t(u32, out->piece, IPV6_MIN_MTU);
+	ip = skb_push(skb, sizeof(*ip));
+	skb_reset_network_header(skb);
+	ip6_flow_hdr(ip, 0, 0);
+	ip->nexthdr = IPPROTO_UDP;
+	ip->hop_limit = ip6_dst_hoplimit(out->dst);
+	ip->saddr = fl->saddr;
+	ip->daddr = fl->daddr;
+	skb->ignore_df = true;
+	ip6_local_out(sock_net(out->sk), out->sk, skb);
+}
+#else
+static void gsk_udp_pieces_v6(const struct gsk_udp_out *out,
+			      struct sk_buff *skb)
+{
+	kfree_skb(skb);
+}
+#endif
+
+/*
+ * No window limits best-effort messages. So they belong to the socket until the
+ * device has sent them, and are dropped while too many wait there: else they would
+ * fill the queue of the device, and push out heartbeats and all other messages.
+ */
+static bool gsk_udp_own(struct gsk_udp_out *out, struct sk_buff *skb)
+{
+	if (sk_wmem_alloc_get(out->sk) > GSK_LOSSY_WMEM) {
+		atomic64_add(gsk_super(skb)->segs, &out->peer->tx_drops);
+		kfree_skb(skb);
+		return false;
+	}
+	skb_set_owner_w(skb, out->sk);
+	return true;
+}
+
+static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
+{
+	bool fits = gsk_super(skb)->seg <= out->room;
+
+	if (gsk_super(skb)->lossy && !gsk_udp_own(out, skb))
+		return;
+	atomic64_add(gsk_super(skb)->segs, &out->peer->tx_packets);
+	atomic64_add(skb->len, &out->peer->tx_bytes);
+	if (gsk_super(skb)->segs > 1)
+		gsk_udp_gso(skb, gsk_super(skb)->seg, gsk_super(skb)->segs);
+	if (!fits && out->piece) {
+		if (out->peer->addr.family == AF_INET)
+			gsk_udp_pieces_v4(out, skb);
+		else
+			gsk_udp_pieces_v6(out, skb);
+		return;
+	}
+	dst_hold(out->dst);
+	if (out->peer->addr.family == AF_INET) {
+		const struct flowi4 *fl = &out->fl.u.ip4;
+
+		udp_tunnel_xmit_skb((struct rtable *)out->dst, out->sk, skb,
+				    fl->saddr, fl->daddr, 0,
+				    ipv4_is_multicast(fl->daddr) ?
+					    1 : ip4_dst_hoplimit(out->dst),
+				    fits ? htons(IP_DF) : 0, fl->fl4_sport,
+				    fl->fl4_dport, false, false, 0);
+		return;
+	}
+#if IS_ENABLED(CONFIG_IPV6)
+	skb->ignore_df = !fits;
+	udp_tunnel6_xmit_skb(out->dst, out->sk, skb, NULL,
+			     &out->fl.u.ip6.saddr, &out->fl.u.ip6.daddr, 0,
+			     ipv6_addr_is_multicast(&out->fl.u.ip6.daddr) ?
+				     1 : ip6_dst_hoplimit(out->dst), 0,
+			     out->fl.u.ip6.fl6_sport, out->fl.u.ip6.fl6_dport,
+			     false, 0);
+#endif
+}
+
+/*
+ * Sends the datagrams of a super-packet one by one: the route has changed since
+ * it was put together.
+ */
+static void gsk_udp_cut(struct gsk_udp_out *out, struct sk_buff *skb)
+{
+	u32 seg = gsk_super(skb)->seg, off, len;
+
+	for (off = 0; off < skb->len; off += len) {
+		struct sk_buff *one;
+
+		len = min(seg, skb->len - off);
+		one = pskb_extract(skb, off, len, GFP_ATOMIC | __GFP_NOWARN);
+		if (!one || skb_cow_head(one, GSK_HEADROOM)) {
+			atomic64_inc(&out->peer->tx_drops);
+			kfree_skb(one);
+			continue;
+		}
+		gsk_super(one)->seg = len;
+		gsk_super(one)->segs = 1;
+		gsk_super(one)->lossy = gsk_super(skb)->lossy;
+		gsk_udp_xmit(out, one);
+	}
+	consume_skb(skb);
+}
+
+void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
+		  struct sk_buff_head *list)
+{
+	struct gsk_udp_out out = { .peer = peer };
+	struct sk_buff *skb;
+
+	out.sk = rcu_dereference(brr->own.sk);
+	if (!out.sk || !gsk_udp_route(brr, &out))
+		return;
+	while ((skb = __skb_dequeue(list))) {
+		if (gsk_super(skb)->segs > 1 &&
+		    (gsk_super(skb)->seg > out.room || peer->single))
+			gsk_udp_cut(&out, skb);
+		else
+			gsk_udp_xmit(&out, skb);
+	}
+}
