@@ -5,7 +5,12 @@
  * only while all of it is ready.
  */
 #include <linux/module.h>
-#include "core/net.h"
+#include "admin/netlink.h"
+#include "admin/sysfs.h"
+#include "node/debugfs.h"
+#include "pernet.h"
+#include "socket/af_group.h"
+#include "transport/addr.h"
 
 static int __init gsk_init(void)
 {

@@ -17,8 +17,30 @@
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
-#include "transport/transport.h"
+#include "admin/bearer.h"
+#include "admin/faultlog.h"
+#include "admin/netlink.h"
+#include "admin/peer.h"
+#include "admin/sysfs.h"
+#include "core/sysctl.h"
+#include "member/consumed.h"
+#include "member/deferred.h"
+#include "member/group.h"
 #include "member/query.h"
+#include "member/view_charge.h"
+#include "member/wake.h"
+#include "node/alloc.h"
+#include "node/debugfs.h"
+#include "node/run.h"
+#include "node/setup.h"
+#include "pernet.h"
+#include "socket/consume.h"
+#include "socket/decline.h"
+#include "socket/join.h"
+#include "socket/orphan.h"
+#include "transport/txqueue.h"
+#include "transport/udp_rx.h"
+#include "xfer/listen.h"
 
 /**
  * gsk_net_stop() - end the node of a namespace

@@ -5,7 +5,18 @@
  * get them back.
  */
 #include <linux/netlink.h>
-#include "transport/transport.h"
+#include "admin/bearer.h"
+#include "admin/peer.h"
+#include "core/sysctl.h"
+#include "node/alloc.h"
+#include "node/run.h"
+#include "node/setup.h"
+#include "transport/addr.h"
+#include "transport/mcast.h"
+#include "transport/rejected.h"
+#include "transport/txqueue.h"
+#include "transport/udp_rx.h"
+#include "xfer/listen.h"
 
 static void gsk_bearer_close(struct gsk_bearer *brr)
 {

@@ -8,7 +8,7 @@
 #include <linux/slab.h>
 #include <net/netlink.h>
 #include <linux/group_netlink.h>
-#include "core/net.h"
+#include "admin/faultlog.h"
 #include "transport/transport.h"
 
 /* So many nodes are remembered. */

@@ -14,7 +14,15 @@
 #include <linux/slab.h>
 #include <net/genetlink.h>
 #include <linux/group_netlink.h>
+#include "admin/bearer.h"
+#include "admin/faultlog.h"
+#include "admin/netlink.h"
 #include "admin/netlink_fill.h"
+#include "admin/peer.h"
+#include "member/user.h"
+#include "node/setup.h"
+#include "transport/addr.h"
+#include "transport/rejected.h"
 
 static struct genl_family gsk_genl;
 

@@ -4,6 +4,7 @@
  * function returns 0, or -EMSGSIZE if the message has no room left.
  */
 #include "admin/netlink_fill.h"
+#include "member/group.h"
 
 static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 {

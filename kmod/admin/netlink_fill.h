@@ -5,7 +5,6 @@
 
 #include <net/netlink.h>
 #include "transport/transport.h"
-#include "member/sock.h"
 
 /* Under gn->lock. */
 int gsk_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id, u64 inc);

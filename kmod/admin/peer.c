@@ -5,7 +5,12 @@
  * node's own addresses.
  */
 #include <linux/netlink.h>
-#include "transport/transport.h"
+#include "admin/peer.h"
+#include "node/alloc.h"
+#include "node/run.h"
+#include "node/setup.h"
+#include "transport/addr.h"
+#include "transport/txqueue.h"
 
 void gsk_peer_told(struct gsk_net *gn, struct gsk_peer *peer,
 		   enum gpe_ev_type type)

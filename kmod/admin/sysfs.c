@@ -10,7 +10,10 @@
  */
 #include <linux/device.h>
 #include <linux/slab.h>
-#include "member/sock.h"
+#include "admin/sysfs.h"
+#include "member/group.h"
+#include "member/user.h"
+#include "node/setup.h"
 
 #define GSK_SYSFS_MAX 1024
 #define GSK_NODE_NAME "%node"

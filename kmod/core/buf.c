@@ -14,8 +14,8 @@
 #include <linux/slab.h>
 #include <linux/uio.h>
 #include <net/sock.h>
-#include "core/net.h"
 #include "core/buf.h"
+#include "core/net.h"
 
 /* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)

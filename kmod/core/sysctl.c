@@ -9,7 +9,7 @@
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/sysctl.h>
-#include "core/net.h"
+#include "core/sysctl.h"
 
 static const char *const gsk_limit_name[GSK_LIMITS] = {
 	[GSK_MAX_MEMBERS] = "max_members",

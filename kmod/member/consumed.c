@@ -5,6 +5,7 @@
  * by all members, and the engine gets them back. The glue keeps those that may
  * still be read by a member that is gone, or that sent the message itself.
  */
+#include "member/consumed.h"
 #include "member/sock.h"
 
 /**

@@ -7,7 +7,7 @@
 #include <linux/pid.h>
 #include <linux/sched.h>
 #include <linux/socket.h>
-#include "member/sock.h"
+#include "member/cred.h"
 
 /**
  * gsk_ident_new() - the calling process is about to join

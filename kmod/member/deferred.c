@@ -4,8 +4,11 @@
  * of messages that were queued unfiltered, and moves cursors to the next record that
  * is to be read.
  */
+#include "member/deferred.h"
+#include "member/filter.h"
 #include "member/query.h"
 #include "member/queue.h"
+#include "member/wake.h"
 
 /* Filters messages to this socket alone. False: the budget is used up. */
 static bool gsk_catch_up_ones(struct gsk_sock *gsk)

@@ -8,7 +8,7 @@
  * The log is shared by all members. So a member that has something to read notes
  * between which positions it has dropped such messages, to step over them later.
  */
-#include "member/sock.h"
+#include "member/dgram.h"
 
 /* The properties of a group in which all messages are best effort: SOCK_DGRAM. */
 const struct gpe_props gsk_lossy_props = {

@@ -17,7 +17,7 @@
 #include <linux/filter.h>
 #include <linux/sched/clock.h>
 #include <linux/slab.h>
-#include "member/sock.h"
+#include "member/filter.h"
 
 /* Most parts of the log that a member notes: one page. */
 #define GSK_DROPS_MAX	256

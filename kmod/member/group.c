@@ -6,7 +6,14 @@
 #include <linux/sched.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
+#include "core/sysctl.h"
+#include "member/consumed.h"
+#include "member/group.h"
 #include "member/query.h"
+#include "member/queue.h"
+#include "member/stable.h"
+#include "member/user.h"
+#include "member/wake.h"
 
 /* ---- delivery: under gn->lock, from run.c ---- */
 

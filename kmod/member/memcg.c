@@ -12,7 +12,9 @@
  * struct sock, gsk_sock.memory, which only this file uses.
  */
 #include <linux/sizes.h>
-#include "member/sock.h"
+#include "member/memcg.h"
+#include "member/user.h"
+#include "member/user_quota.h"
 
 /*
  * A cgroup at its limit refuses a charge of this size; for a smaller one it would kill

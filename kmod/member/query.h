@@ -94,8 +94,4 @@ static inline void gsk_ask_asked(struct gsk_sock *gsk, const struct gpe_rec *rec
 /* The node ends. */
 void gsk_declines_drop(struct gsk_net *gn);
 
-/* ---- decline.c ---- */
-
-void gsk_declines_send(struct gsk_net *gn);
-
 #endif /* GSK_MEMBER_QUERY_H */

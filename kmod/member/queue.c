@@ -20,8 +20,12 @@
  * record meanwhile. Messages whose filter has no budget are queued unfiltered; they
  * cannot be read until the worker or a reader has run the filter.
  */
+#include "member/consumed.h"
+#include "member/dgram.h"
+#include "member/filter.h"
 #include "member/query.h"
 #include "member/queue.h"
+#include "member/wake.h"
 
 static u32 gsk_back_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {

@@ -6,7 +6,39 @@
 #ifndef GSK_MEMBER_QUEUE_H
 #define GSK_MEMBER_QUEUE_H
 
-#include "member/sock.h"
+#include "member/consumed.h"
+#include "member/dgram.h"
+#include "member/filter.h"
+
+struct gpe_rec *gsk_queue_next(const struct gsk_sock *gsk);
+void gsk_queue_tag(struct gsk_group *grp, struct gpe_rec *rec, u64 pos, u64 now);
+void gsk_queue_tagged(struct gsk_net *gn, struct gsk_group *grp,
+		      struct gpe_rec *rec);
+void gsk_queue_thin(struct gsk_sock *gsk, struct gpe_rec *old);
+void gsk_queue_given(struct gsk_sock *gsk, struct gpe_rec *rec);
+void gsk_queue_given_one(struct gsk_sock *gsk, struct gpe_rec *rec);
+bool gsk_queue_skip(struct gsk_sock *gsk);
+bool gsk_queue_out(struct gsk_sock *gsk);
+bool gsk_queue_release(struct gsk_sock *gsk);
+void gsk_queue_resume(struct gsk_sock *gsk, const struct gpe_rec *rec);
+void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec);
+bool gsk_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec);
+void gsk_queue_resumed(struct gsk_sock *gsk, const struct gpe_rec *rec);
+bool gsk_queue_away(const struct gsk_sock *gsk, const struct gpe_rec *rec);
+void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos);
+bool gsk_queue_flush(struct gsk_sock *gsk, u32 budget);
+void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec);
+bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass);
+void gsk_queue_read(struct gsk_sock *gsk);
+u32 gsk_queue_spare(const struct gsk_sock *gsk);
+void gsk_queue_overrun(struct gsk_sock *gsk);
+void gsk_queue_watch(struct gsk_sock *gsk);
+void gsk_queue_lose(struct gsk_sock *gsk, const struct gpe_vid *vid);
+bool gsk_queue_shed(struct gsk_sock *gsk);
+void gsk_queue_caught_up(struct gsk_sock *gsk);
+void gsk_queue_due(struct gsk_sock *gsk);
+bool gsk_queue_options(struct gsk_sock *gsk);
+void gsk_queue_over(struct gsk_sock *gsk);
 
 static inline bool gsk_in_gap(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {

@@ -8,7 +8,9 @@
  * A member that has lost its state asks for another copy only when its program shows
  * that it runs. Otherwise donors would wait for a stopped process again and again.
  */
-#include "member/sock.h"
+#include "member/group.h"
+#include "member/queue.h"
+#include "member/slow_consumer.h"
 
 /* Does the member have unread messages, and does a sender wait for members of this node? */
 static bool gsk_holds_up(const struct gsk_sock *gsk)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Addresses of groups and members, as programs give and get them. */
 #include <linux/module.h>
-#include "member/sock.h"
+#include "member/sockaddr.h"
 
 int gsk_family = AF_GROUP;
 module_param_named(family, gsk_family, int, 0444);

@@ -4,7 +4,7 @@
  * then. A program can wait for that, or read an event.
  */
 #include <linux/sched/signal.h>
-#include "member/sock.h"
+#include "member/stable.h"
 
 /* Do all nodes of the group have what the socket has sent? */
 static bool gsk_stable(const struct gsk_sock *gsk)

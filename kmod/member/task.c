@@ -13,7 +13,7 @@
 #include <linux/pid.h>
 #include <linux/rcupdate.h>
 #include <linux/sched/signal.h>
-#include "member/sock.h"
+#include "member/task.h"
 
 /**
  * gsk_owner_set() - the calling process uses the socket now

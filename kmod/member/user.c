@@ -17,7 +17,9 @@
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
-#include "member/sock.h"
+#include "core/sysctl.h"
+#include "member/user.h"
+#include "member/user_quota.h"
 
 /*
  * Memory of a member besides its queue: the socket, the engine's structures, and

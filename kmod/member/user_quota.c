@@ -7,7 +7,8 @@
 #include <linux/hashtable.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
-#include "core/net.h"
+#include "core/sysctl.h"
+#include "member/user_quota.h"
 
 /**
  * struct gsk_quota - the memory of one user

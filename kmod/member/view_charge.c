@@ -19,7 +19,12 @@
  * was evicted already, it loses its queue and its views.
  */
 #include <linux/sizes.h>
-#include "member/sock.h"
+#include "member/consumed.h"
+#include "member/group.h"
+#include "member/memcg.h"
+#include "member/queue.h"
+#include "member/view_charge.h"
+#include "member/wake.h"
 
 /**
  * struct gsk_count - a count of the member lists of one group

@@ -3,7 +3,7 @@
  * Waking sockets. Under gn->lock a socket is only marked. It is woken once the
  * lock is dropped, once for all marks.
  */
-#include "member/sock.h"
+#include "member/wake.h"
 
 /* Most sockets that are woken at once with softirqs off; the worker wakes the rest. */
 #define GSK_SOFT_WAKES 128

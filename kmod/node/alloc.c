@@ -17,7 +17,7 @@
 #include <linux/mm.h>
 #include <linux/sched/mm.h>
 #include <linux/slab.h>
-#include "core/net.h"
+#include "node/alloc.h"
 
 #define GSK_SPARES	8
 #define GSK_SPARE_KEPT	(60 * HZ)

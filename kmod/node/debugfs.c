@@ -20,6 +20,7 @@
 #include <linux/slab.h>
 #include <linux/uaccess.h>
 #include "member/sock.h"
+#include "node/debugfs.h"
 #include "gpe_capture.h"
 
 #define GSK_RECORD_LEAST	4096

@@ -7,8 +7,14 @@
  */
 #include <linux/ktime.h>
 #include <linux/slab.h>
+#include "member/consumed.h"
+#include "member/group.h"
 #include "member/query.h"
-#include "transport/transport.h"
+#include "member/wake.h"
+#include "node/alloc.h"
+#include "node/debugfs.h"
+#include "node/run.h"
+#include "transport/txqueue.h"
 
 /* Rounds and time in one go before the rest is left to the worker. */
 #define GSK_ROUNDS	32

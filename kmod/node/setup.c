@@ -12,7 +12,14 @@
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include <linux/utsname.h>
-#include "transport/transport.h"
+#include "member/filter.h"
+#include "member/user_quota.h"
+#include "node/alloc.h"
+#include "node/debugfs.h"
+#include "node/run.h"
+#include "node/setup.h"
+#include "transport/txqueue.h"
+#include "transport/udp_rx.h"
 #include "gpe_capture.h"
 
 /* Memory of a node without members or peers, with a full reserve of cells. */

@@ -13,8 +13,21 @@
 #include <linux/poll.h>
 #include <linux/slab.h>
 #include <linux/termios.h>
+#include "member/dgram.h"
+#include "member/filter.h"
+#include "member/memcg.h"
 #include "member/query.h"
-#include "xfer/xfer.h"
+#include "member/slow_consumer.h"
+#include "member/sockaddr.h"
+#include "member/task.h"
+#include "member/wake.h"
+#include "socket/af_group.h"
+#include "socket/join.h"
+#include "socket/recvmsg.h"
+#include "socket/sendmsg.h"
+#include "socket/sockopt.h"
+#include "xfer/accept.h"
+#include "xfer/listen.h"
 
 /*
  * It has no owner, so that a closed socket does not hold the module. Without a

@@ -4,7 +4,9 @@
  * member or client may ask for it, and the rights of the calling process count.
  */
 #include <linux/sched/signal.h>
-#include "member/sock.h"
+#include "member/user.h"
+#include "node/run.h"
+#include "socket/chown.h"
 
 /* Is the wait over? Then *@err says how. */
 static bool gsk_perm_known(struct gsk_sock *gsk, int *err)

@@ -4,7 +4,9 @@
  * that it lets their senders send more. Readers do so as they read; the worker
  * does it for the rest.
  */
-#include "member/sock.h"
+#include "member/consumed.h"
+#include "node/run.h"
+#include "socket/consume.h"
 
 /* Most batches that one reader returns; the worker returns the rest. */
 #define GSK_SETTLES 8

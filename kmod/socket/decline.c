@@ -5,6 +5,8 @@
  */
 #include <linux/slab.h>
 #include "member/query.h"
+#include "node/run.h"
+#include "socket/decline.h"
 
 /*
  * At most this many declines wait for room at the asker, so that the other places stay

@@ -5,7 +5,18 @@
  */
 #include <linux/sched.h>
 #include <linux/slab.h>
-#include "member/sock.h"
+#include "core/sysctl.h"
+#include "member/consumed.h"
+#include "member/cred.h"
+#include "member/group.h"
+#include "member/queue.h"
+#include "member/task.h"
+#include "member/user.h"
+#include "member/wake.h"
+#include "node/run.h"
+#include "node/setup.h"
+#include "socket/join.h"
+#include "socket/orphan.h"
 
 /* ---- joining ---- */
 

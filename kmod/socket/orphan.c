@@ -7,7 +7,7 @@
  * quorum the engine might never let go of it. After that it stays until the
  * engine lets go, or until the namespace ends (gsk_group_abandon()).
  */
-#include "member/sock.h"
+#include "socket/orphan.h"
 
 #define GSK_ORPHAN_HOLD	HZ
 

@@ -6,11 +6,24 @@
 #include <linux/sched/signal.h>
 #include <linux/timekeeping.h>
 #include <linux/uio.h>
+#include "member/cred.h"
+#include "member/deferred.h"
+#include "member/filter.h"
+#include "member/memcg.h"
 #include "member/query.h"
-#include "xfer/xfer.h"
+#include "member/queue.h"
+#include "member/sockaddr.h"
+#include "member/stable.h"
+#include "member/task.h"
+#include "member/wake.h"
+#include "node/run.h"
+#include "socket/consume.h"
+#include "socket/recvmsg.h"
+#include "xfer/accept.h"
+#include "xfer/fd.h"
 
 /* The next thing to read. */
-enum gsk_found {
+enum gsk_recv_kind {
 	GSK_NOTHING,
 	GSK_RECORD,
 	GSK_RESUME,	/* a resumed event that precedes a view */
@@ -22,7 +35,7 @@ enum gsk_found {
 };
 
 /* The next thing to read. @rec is the next record of the queue, or NULL. */
-static enum gsk_found gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
+static enum gsk_recv_kind gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	/* The record at the cursor may not be readable yet. */
 	const struct gpe_rec *first = rec || gsk->dropped ? rec : gsk->cursor;
@@ -60,10 +73,10 @@ bool gsk_recv_due(struct gsk_sock *gsk)
  * Finds the next thing to read. With @pin the caller ends with
  * gsk_queue_read_end() if that is a record.
  */
-static enum gsk_found gsk_find(struct gsk_sock *gsk, struct gpe_rec **rec,
+static enum gsk_recv_kind gsk_find(struct gsk_sock *gsk, struct gpe_rec **rec,
 			       bool pin)
 {
-	enum gsk_found found;
+	enum gsk_recv_kind found;
 
 	spin_lock_bh(&gsk->gn->lock);
 	*rec = gsk_queue_next(gsk);
@@ -516,7 +529,7 @@ static void gsk_recv_room(struct gsk_sock *gsk)
 }
 
 /* Done with the record that gsk_find() pinned. */
-static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_found found,
+static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind found,
 			  const struct gpe_rec *rec, bool pass)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -547,7 +560,7 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_found found,
 }
 
 static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			  int flags, enum gsk_found found,
+			  int flags, enum gsk_recv_kind found,
 			  struct gpe_rec *rec)
 {
 	int ret;
@@ -579,7 +592,7 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags, long *timeo)
 {
 	struct sock *sk = &gsk->sk;
-	enum gsk_found found;
+	enum gsk_recv_kind found;
 	struct gpe_rec *rec;
 	long left;
 	int ret = 0;
@@ -619,7 +632,7 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 int gsk_recv_next_len(struct gsk_sock *gsk)
 {
 	struct group_event ev = { .len = sizeof(ev) };
-	enum gsk_found found;
+	enum gsk_recv_kind found;
 	struct gpe_diff diff;
 	struct gpe_rec *rec;
 

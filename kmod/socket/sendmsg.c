@@ -4,7 +4,15 @@
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
 #include <linux/uio.h>
+#include "member/cred.h"
+#include "member/memcg.h"
 #include "member/query.h"
+#include "member/queue.h"
+#include "member/sockaddr.h"
+#include "member/task.h"
+#include "member/wake.h"
+#include "node/run.h"
+#include "socket/sendmsg.h"
 
 /**
  * struct gsk_send - a message on its way to the engine

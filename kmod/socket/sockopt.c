@@ -3,7 +3,15 @@
 #include <linux/cred.h>
 #include <linux/uaccess.h>
 #include <linux/slab.h>
-#include "member/sock.h"
+#include "member/cred.h"
+#include "member/dgram.h"
+#include "member/queue.h"
+#include "member/sockaddr.h"
+#include "member/stable.h"
+#include "member/wake.h"
+#include "socket/chown.h"
+#include "socket/sockopt.h"
+#include "socket/sol_socket.h"
 
 /* GROUP_EV_STATE is read in any case. */
 #define GSK_EVENTS_ALL (BIT(GROUP_EV_VIEW) | BIT(GROUP_EV_SUSPENDED) | \

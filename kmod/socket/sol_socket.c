@@ -8,6 +8,7 @@
  */
 #include <linux/net_tstamp.h>
 #include "member/sock.h"
+#include "socket/sol_socket.h"
 
 /* Of SO_TIMESTAMPING: the time of delivery. There is none of sending. */
 #define GSK_STAMPS (SOF_TIMESTAMPING_RX_SOFTWARE | SOF_TIMESTAMPING_SOFTWARE)

@@ -11,7 +11,7 @@
 #include <linux/notifier.h>
 #include <net/addrconf.h>
 #include <net/if_inet6.h>
-#include "transport/transport.h"
+#include "transport/addr.h"
 
 /*
  * Has this host the IPv6 address, on @dev or on any device, with none of the

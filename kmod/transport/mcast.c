@@ -9,7 +9,7 @@
 #include <linux/igmp.h>
 #include <linux/in.h>
 #include <net/sock.h>
-#include "transport/transport.h"
+#include "transport/mcast.h"
 
 /* Administratively scoped (RFC 2365); it does not leave the link. */
 #define GSK_EVERYBODY_V4 0xefff1b6a /* 239.255.27.106 */

@@ -7,7 +7,7 @@
  */
 #include <linux/skbuff.h>
 #include <net/netlink.h>
-#include "transport/transport.h"
+#include "transport/rejected.h"
 
 /* A node that has not sent for so long is not shown any more. */
 #define GSK_STRANGER_KEEP (10ULL * NSEC_PER_SEC)

@@ -6,7 +6,9 @@
  * the answers by another, and the path fails when either of them does.
  */
 #include <linux/jiffies.h>
-#include "transport/transport.h"
+#include "transport/addr.h"
+#include "transport/srcaddr.h"
+#include "transport/udp_tx.h"
 
 /* How long a choice is kept. Then it is made again, since routes may change. */
 #define GSK_WAY_KEEP HZ

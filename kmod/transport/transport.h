@@ -47,6 +47,18 @@ static inline bool gsk_addr_same(const struct gsk_addr *a,
 	return a->port == b->port && gsk_addr_same_ip(a, b);
 }
 
+/**
+ * struct gsk_rx - how far the packets of one UDP socket have been handled
+ * @off: bytes of the present packet
+ * @cost: sum of gsk_net.cost over the last packets
+ * @congested: the socket has a backlog: best-effort datagrams are dropped
+ */
+struct gsk_rx {
+	u32 off;
+	u64 cost;
+	bool congested;
+};
+
 struct gsk_bearer;
 
 /**
@@ -274,139 +286,5 @@ struct gsk_bearers {
 	u64 tally[GSK_TALLIES];
 	u8 rx_hdr[GPE_HDR_MAX];
 };
-
-/* ---- bearer.c ---- */
-
-/* Under cfg_lock. @extack gets the text of a refusal. */
-int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
-		   bool discover, struct netlink_ext_ack *extack);
-int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
-		   struct netlink_ext_ack *extack);
-/* Worker: tells the engine of path MTUs that have changed. */
-void gsk_bearer_mtu(struct gsk_net *gn);
-/*
- * Worker: this host's addresses have changed: checks those of bearers and
- * peers.
- */
-void gsk_bearer_addrs(struct gsk_net *gn);
-
-/* ---- peer.c: under cfg_lock ---- */
-
-/* Adds @n addresses, all of one node. */
-int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
-		 struct netlink_ext_ack *extack);
-int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
-		 struct netlink_ext_ack *extack);
-/* Tells the engine that the peer is there, has changed, or is gone. */
-void gsk_peer_told(struct gsk_net *gn, struct gsk_peer *peer,
-		   enum gpe_ev_type type);
-/*
- * Tells the engine of new and changed peers, but not of this node's own
- * addresses.
- */
-void gsk_peers_sync(struct gsk_net *gn);
-/* @brr is about to be removed: the peers that it found go with it. */
-void gsk_peers_leave(struct gsk_net *gn, const struct gsk_bearer *brr);
-
-/* ---- udp_receive.c ---- */
-
-/* Prepares the slots of all sockets: once, before one of them is opened. */
-void gsk_udp_init(struct gsk_bearers *b);
-/*
- * Ends receiving that was left to workers. All sockets were closed a grace
- * period ago.
- */
-void gsk_udp_exit(struct gsk_bearers *b);
-int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack);
-/* Does not wait: a receive callback on another CPU may still have a packet. */
-void gsk_udp_close(struct gsk_bearer *brr);
-/* Closes only the socket that hears nodes which were not configured. */
-void gsk_udp_deafen(struct gsk_bearer *brr);
-
-/* ---- listen.c ---- */
-
-/* Under cfg_lock. */
-void gsk_listen_close(struct gsk_bearer *brr);
-
-/* ---- transmit.c ---- */
-
-/* Takes a slot into use. Its address is set already. */
-void gsk_peer_reset(struct gsk_peer *peer);
-/* Frees a slot: no packet waits for the peer any more, and no CPU uses it. */
-void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer);
-/* Waits for all CPUs that transmit to a peer now. */
-void gsk_peers_settle(struct gsk_bearers *b);
-/* Sends the datagrams in the queues. The node's goodbye is the last of them. */
-void gsk_tx_drain(struct gsk_net *gn);
-
-/* ---- way.c: under the peer's transmit lock ---- */
-
-/* The bearer that sends to the peer; NULL: none can. */
-struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer);
-
-/* ---- udp_send.c ---- */
-
-/*
- * How well the bearer's network leads to the peer, 3: best; 0: not at all.
- * Under rcu.
- */
-u32 gsk_udp_grade(struct gsk_bearer *brr, struct gsk_peer *peer);
-/*
- * Sends packets and takes them off the list. All stay there if there is no way
- * to the peer. Softirqs off, under rcu.
- */
-void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
-		  struct sk_buff_head *list);
-
-/* ---- addr.c ---- */
-
-int gsk_addr_put(const struct gsk_addr *addr, struct sockaddr_storage *to);
-u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr);
-/* May the bearer send? Under rcu. */
-bool gsk_addr_ready(struct gsk_bearer *brr);
-/* 0: no device has it. */
-int gsk_addr_device(struct net *net, const struct gsk_addr *addr);
-/* The bearer with this address, or NULL. Under cfg_lock. */
-struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
-				   const struct gsk_addr *addr);
-/* The peer with this address, or NULL. Under cfg_lock or in softirq. */
-struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
-			       const struct gsk_addr *addr);
-
-/* ---- discover.c ---- */
-
-/* The multicast group where nodes of @brr's family and port hear each other. */
-void gsk_discover_addr(const struct gsk_bearer *brr, struct gsk_addr *addr);
-/*
- * Joins the group with the socket @ear, which does not hear what @own sends
- * there.
- */
-int gsk_discover_join(const struct gsk_bearer *brr, struct socket *own,
-		      struct socket *ear);
-/* @brr is gone: forgets nodes that it has heard and that are no peers yet. */
-void gsk_discover_forget(struct gsk_bearer *brr);
-/* Notes a node of this cluster at @from, which is no peer yet. Softirq. */
-void gsk_discover_note(struct gsk_bearer *brr, const struct gsk_addr *from);
-
-/* ---- stranger.c ---- */
-
-/* Empties the list. Nodes that still send come back into it. Takes gn->lock. */
-void gsk_strangers_forget(struct gsk_net *gn);
-/*
- * Looks who has sent a datagram that is not taken. @peer: the address is that
- * of a peer, so only a wrong cluster or version is noted. Softirq.
- */
-void gsk_stranger_look(struct gsk_net *gn, const struct gsk_addr *from,
-		       const struct sk_buff *skb, bool peer);
-
-/* ---- udp_mem.c ---- */
-
-/* Exempts a socket that is not bound yet from net.ipv4.udp_mem. */
-void gsk_udp_mem_exempt(struct sock *sk);
-/*
- * Undoes that before sock_release(). A packet in a qdisc can keep the socket
- * alive after the module is gone, so no pointer into the module may remain.
- */
-void gsk_udp_mem_restore(struct sock *sk);
 
 #endif /* GSK_TRANSPORT_TRANSPORT_H */

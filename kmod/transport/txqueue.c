@@ -16,8 +16,10 @@
 #include <linux/user_namespace.h>
 #include <net/dst.h>
 #include <net/sock.h>
-#include "transport/transport.h"
 #include "core/buf.h"
+#include "transport/srcaddr.h"
+#include "transport/txqueue.h"
+#include "transport/udp_tx.h"
 
 /* Most memory of packets that wait for one peer, bytes. */
 #define GSK_TXQ_MAX (8 << 20)

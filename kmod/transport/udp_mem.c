@@ -12,6 +12,7 @@
  */
 #include <net/sock.h>
 #include "transport/transport.h"
+#include "transport/udp_mem.h"
 
 #ifdef GSK_HAVE_BYPASS_PROT_MEM
 

@@ -13,7 +13,12 @@
 #include <linux/udp.h>
 #include <net/ip.h>
 #include <net/udp.h>
-#include "transport/transport.h"
+#include "node/run.h"
+#include "transport/addr.h"
+#include "transport/mcast.h"
+#include "transport/rejected.h"
+#include "transport/udp_mem.h"
+#include "transport/udp_rx.h"
 #include "compat/udp.h"
 
 #define GSK_UDP_RCVBUF (8 << 20)

@@ -16,7 +16,8 @@
 #include <net/ip6_route.h>
 #include <net/route.h>
 #include <net/udp.h>
-#include "transport/transport.h"
+#include "transport/addr.h"
+#include "transport/udp_tx.h"
 #include "compat/udp.h"
 
 /* Best-effort messages that may wait in the stack and the device, bytes. */

@@ -10,7 +10,12 @@
  */
 #include <linux/slab.h>
 #include <net/tcp.h>
-#include "transport/transport.h"
+#include "member/sockaddr.h"
+#include "member/wake.h"
+#include "transport/addr.h"
+#include "xfer/accept.h"
+#include "xfer/fd.h"
+#include "xfer/listen.h"
 #include "xfer/xfer.h"
 
 /* ---- the taker's connection ---- */

@@ -15,6 +15,13 @@
 #include <linux/security.h>
 #include <net/af_unix.h>
 #include <net/tcp.h>
+#include "core/sysctl.h"
+#include "member/queue.h"
+#include "member/slow_consumer.h"
+#include "member/sockaddr.h"
+#include "member/wake.h"
+#include "node/run.h"
+#include "xfer/fd.h"
 #include "xfer/xfer.h"
 
 /*

@@ -19,7 +19,9 @@
 #include <linux/tcp.h>
 #include <net/ipv6.h>
 #include <net/tcp.h>
-#include "transport/transport.h"
+#include "member/wake.h"
+#include "transport/addr.h"
+#include "xfer/listen.h"
 #include "xfer/xfer.h"
 
 #define GSK_HELLO_MAGIC		0x67736f636b5f7374ULL

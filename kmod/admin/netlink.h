@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_ADMIN_NETLINK_H
+#define GSK_ADMIN_NETLINK_H
+
+#include "core/net.h"
+
+/* Notifications, called from @work. */
+void gsk_netlink_notify_node(struct gsk_net *gn);
+void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path);
+void gsk_netlink_notify_group(struct gsk_net *gn, const char *name);
+int gsk_netlink_init(void);
+void gsk_netlink_exit(void);
+
+#endif /* GSK_ADMIN_NETLINK_H */

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_MEMBER_DGRAM_H
+#define GSK_MEMBER_DGRAM_H
+
+#include "member/sock.h"
+
+extern const struct gpe_props gsk_lossy_props;
+bool gsk_lossy_drops(struct gsk_sock *gsk, const struct gpe_rec *rec, bool one);
+bool gsk_lossy_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
+
+#endif /* GSK_MEMBER_DGRAM_H */

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_MEMBER_SLOW_CONSUMER_H
+#define GSK_MEMBER_SLOW_CONSUMER_H
+
+#include "member/sock.h"
+
+void gsk_slow_reader(struct timer_list *t);
+void gsk_slow_taker(struct timer_list *t);
+void gsk_slow_copy(struct gsk_sock *gsk);
+
+#endif /* GSK_MEMBER_SLOW_CONSUMER_H */

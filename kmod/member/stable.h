@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_MEMBER_STABLE_H
+#define GSK_MEMBER_STABLE_H
+
+#include "member/sock.h"
+
+bool gsk_stable_due(struct gsk_sock *gsk, bool pass);
+void gsk_stable_lost(struct gsk_sock *gsk);
+int gsk_flush(struct gsk_sock *gsk, int ms);
+
+#endif /* GSK_MEMBER_STABLE_H */

@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_SOCKET_CHOWN_H
+#define GSK_SOCKET_CHOWN_H
+
+#include "member/sock.h"
+
+int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
+
+#endif /* GSK_SOCKET_CHOWN_H */

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+#ifndef GSK_TRANSPORT_SRCADDR_H
+#define GSK_TRANSPORT_SRCADDR_H
+
+#include "transport/transport.h"
+
+/* Under the peer's transmit lock. */
+/* The bearer that sends to the peer; NULL: none can. */
+struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer);
+
+#endif /* GSK_TRANSPORT_SRCADDR_H */
