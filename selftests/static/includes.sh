@@ -28,19 +28,20 @@ for f in "${engine[@]}"; do
 	case $f in */gpe_env.h) ;; *) engine_inner+=("$f") ;; esac
 done
 glue=(kmod/*.[ch])
-glue_only=()
+for f in kmod/*/*.[ch]; do
+	case $f in kmod/engine/* | kmod/compat/*) ;; *) glue+=("$f") ;; esac
+done
 not_run=()
 not_udp=()
 for f in "${glue[@]}"; do
 	case $f in kmod/node/run.c) ;; *) not_run+=("$f") ;; esac
-	case $f in kmod/udp_*) ;; *) not_udp+=("$f") ;; esac
-	glue_only+=("$f")
+	case $f in kmod/transport/udp_*) ;; *) not_udp+=("$f") ;; esac
 done
 gsockctl=(tools/gsockctl/*.[ch] tools/gsockctl/*/*.[ch])
 outside=(uapi/linux/*.h libgsock/*/*.[ch] "${gsockctl[@]}")
 
 hits=$(grep -nE '^#include' "${engine_inner[@]}" |
-	grep -vE "\"(gpe[a-z_]*|($parts)/[a-z]*)\.h\"")
+	grep -vE "\"(gpe[a-z_]*|($parts)/[a-z_]*)\.h\"")
 if [ -n "$hits" ]; then
 	echo "engine includes only its own headers: $hits"
 	bad=1
@@ -57,10 +58,10 @@ forbid 'packets, streams and groups know struct gpe_run, and no node' \
 	'struct gpe_node[^s]|"detect/' "${data_path[@]}"
 forbid 'the glue includes only gpe.h of the engine' \
 	"#include \"gpe_env\.h\"|#include \"(engine|$parts)/" \
-	"${glue_only[@]}"
+	"${glue[@]}"
 forbid 'only run.c calls the engine' 'gpe_step\(' "${not_run[@]}"
 forbid 'only udp_* uses UDP' \
-	'net/udp|linux/udp|udp_tunnel|udp_sk\(' "${not_udp[@]}"
+	'<net/udp|<linux/udp|udp_tunnel|udp_sk\(' "${not_udp[@]}"
 forbid 'only the compat folder names kernel versions' \
 	'LINUX_VERSION_CODE|KERNEL_VERSION|linux/version\.h' \
 	"${glue[@]}" "${engine[@]}"

@@ -1,14 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks which part of the module uses which: a file may use the symbols of its
-# own layer and of the layers below it. The uses are read from the symbol tables
-# of objects, so neither a macro nor a comment can hide one.
+# Checks that the folders of kmod are layers: a file uses and includes only its own
+# folder and folders of a lower level, and the files of the glue form no cycle. Uses
+# are read from the symbol tables, so that no macro can hide one.
 #
-#	static/layers.sh [BUILD]
+#	layers.sh [BUILD]
 #
-# BUILD (build) holds the engine's objects of the unit tests and the module for
-# 6.1. ENGINE_KNOWN: uses that run up in the engine and are tolerated.
-# REACH_MOST: how many functions a heartbeat may reach.
+# BUILD (build) holds the engine's objects of the unit tests and the module for 6.1.
 set -u
 cd "$(dirname "$0")/../.." || exit
 build=${1:-build}
@@ -16,112 +14,79 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 bad=0
 
-# From the ground up. Parts with the same whole number do not use each other.
-# The engine: level and folder; the files beside the folders are the roof.
-engine_layers() {
-	cat <<-'END'
-	1 base
-	2 wire
-	3 stream
-	3.1 detect
-	4 group
-	5 directory
-	6 cluster
-	7 engine
-	END
+# One level a line, from the bottom up. Folders of one level do not use each other.
+cat >"$tmp/levels" <<-'END'
+kmod/compat
+kmod/engine/base
+kmod/engine/wire
+kmod/engine/stream kmod/engine/detect
+kmod/engine/group
+kmod/engine/directory
+kmod/engine/cluster
+kmod/engine
+kmod/core
+kmod/member kmod/transport
+kmod/node
+kmod/xfer
+kmod/socket kmod/admin
+kmod
+END
+# The only use of a higher layer: the transport hands received packets to the node.
+handover='kmod/transport/udp_rx.c kmod/node/run'
+
+# Prints "USER PROVIDER SYMBOL" for each use of a symbol of another file.
+uses() {
+	local f dir
+	for f in kmod/*.c kmod/*/*.c kmod/engine/*/*.c; do
+		dir=$build/6.1
+		[[ $f != kmod/engine/* ]] || dir=$build/unit/obj
+		nm -g "$dir/${f%.c}.o" >"$tmp/nm" || return 1
+		sed "s,^,$f ," "$tmp/nm"
+	done >"$tmp/symbols"
+	awk '$(NF - 1) == "U" { used[$1 " " $NF]; next }
+	{ home[$NF] = $1 }
+	END {
+		for (use in used)
+			if (split(use, f, " ") && f[2] in home)
+				print f[1], home[f[2]], f[2]
+	}' "$tmp/symbols" | sort
 }
 
-# The list at the head of gsk.h. Each file is a part of its own, so files of one
-# layer do not use each other.
-glue_layers() {
-	sed -nE 's/^ \* +([0-9]+)  (([a-z_]+ )+) .*/\1 \2/p' kmod/core/net.h | awk '{
-		for (i = 2; i <= NF; i++)
-			printf "%d.%02d %s\n", $1, ++n, $i
-	}'
+# Prints the same for each include of a header in a folder.
+includes() {
+	grep -ro --include='*.[ch]' '^#include "[a-z]*/[^"]*' kmod |
+		sed -E 's,^(kmod/(engine/)?)(.*):#include "(.*),\1\3 \1\4 #include,'
 }
 
-# objects DIRECTORY SOURCE...: the object of each source, which must be there
-objects() {
-	local dir=$1 f
-	shift
-	for f; do
-		if [ ! -e "$dir/${f%.c}.o" ]; then
-			echo "layers: $dir/${f%.c}.o is not built" >&2
-			return 1
-		fi
-		echo "$dir/${f%.c}.o"
-	done
-}
-
-# check NAME KNOWN LAYERS OBJECT...
+# check WHAT: reads such lines, and fails if one of them leads to a higher layer.
 check() {
-	local name=$1 known=$2 layers=$3
-	shift 3
-	nm -A -g "$@" | awk -v name="$name" -v known="$known" '
-	NR == FNR {
-		for (i = 2; i <= NF; i++) {
-			level[$i] = int($1)
-			part[$i] = $1
+	awk -v what="$1" -v handover="$handover" '
+	function folder(file) {
+		sub(/\/[^\/]*$/, "", file)
+		if (!(file in level)) {
+			print "layers: " file " is not in the list of levels"
+			bad = 1
 		}
+		return file
+	}
+	NR == FNR {
+		for (i = 1; i <= NF; i++)
+			level[$i] = NR
 		next
 	}
 	{
-		n = split($1, path, "/")
-		file = path[n]
-		sub(/\.o:.*/, "", file)
-		if (name == "engine")
-			file = path[n - 1] "/" file
-		where = name == "engine" ? path[n - 1] : file
-		if (!(where in part))
-			unknown[file] = 1
-		level[file] = level[where]
-		part[file] = part[where]
-		if ($(NF - 1) == "U")
-			used[file, $NF] = 1
-		else
-			home[$NF] = file
-	}
-	END {
-		for (file in unknown) {
-			print "layers: " file " is in no layer"
-			bad++
-		}
-		for (use in used) {
-			split(use, f, SUBSEP)
-			to = home[f[2]]
-			if (to == "" || part[to] == part[f[1]] ||
-			    level[to] < level[f[1]])
-				continue
-			print "layers: " f[1] " (" part[f[1]] ") uses " f[2] \
-				" of " to " (" part[to] ")" | "sort"
-			up++
-		}
-		close("sort")
-		printf "layers: %s: %d uses run up, %d are known\n",
-			name, up, known
-		exit bad || up > known
-	}' "$layers" - || bad=1
-}
-
-# Includes in the same order: a file of the engine includes its own folder and
-# those below it.
-includes() {
-	grep -n '^#include "[a-z]*/' kmod/engine/*/*.[ch] | awk -v known="$1" '
-	NR == FNR { level[$2] = $1; next }
-	{
-		split($1, path, "/")
-		match($0, /"[a-z]*/)
-		to = substr($0, RSTART + 1, RLENGTH - 1)
-		if (to == path[3] || int(level[to]) < int(level[path[3]]))
+		from = folder($1)
+		to = folder($2)
+		n++
+		if (from == to || level[to] < level[from] || index($0, handover ".") == 1)
 			next
-		print "layers: " $0
-		up++
+		print "layers: " $1 " must not use " $2 " (" $3 ")"
+		bad = 1
 	}
 	END {
-		printf "layers: engine: %d includes run up, %d are known\n",
-			up, known
-		exit up > known
-	}' "$tmp/engine" - || bad=1
+		print "layers: " n " " what " checked"
+		exit bad || !n
+	}' "$tmp/levels" -
 }
 
 # reach FUNCTION MOST: how many functions of the engine it can call, directly or
@@ -167,14 +132,9 @@ reach() {
 	}'
 }
 
-engine_layers >"$tmp/engine"
-glue_layers >"$tmp/glue"
-mapfile -t engine < <(objects "$build/unit/obj" kmod/engine/*.c \
-	kmod/engine/*/*.c)
-mapfile -t glue < <(objects "$build/6.1" kmod/*.c)
-[ "${#engine[@]}" -gt 0 ] && [ "${#glue[@]}" -gt 0 ] || exit 1
-check engine "${ENGINE_KNOWN:-0}" "$tmp/engine" "${engine[@]}"
-check glue 0 "$tmp/glue" "${glue[@]}"
-includes "${INCLUDES_KNOWN:-0}"
+uses >"$tmp/uses" || exit 1
+check 'uses of symbols' <"$tmp/uses" || bad=1
+includes | check includes || bad=1
+grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
 reach gpe_detect_rx "${REACH_MOST:-59}" || bad=1
 exit $bad
