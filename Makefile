@@ -515,7 +515,7 @@ $(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1, \
 		$(filter-out $(slice_src),$(engine_src) $(shim_src) $(checker_src)))))
 # A copy of the engine with its deliberate faults.
 faults_src := $(engine_src:kmod/engine/%=$(B)/faults/engine/%)
-$(B)/faults/stamp: $(engine_src) $(engine_hdr) selftests/sim/mutants/mutants.patch selftests/sim/mutants/patch.sh
+$(B)/faults/stamp: $(engine_src) $(engine_hdr) $(wildcard selftests/sim/mutants/*.patch) selftests/sim/mutants/patch.sh
 	@selftests/sim/mutants/patch.sh make $(B)/faults
 	@touch $@
 $(faults_src): $(B)/faults/stamp ;

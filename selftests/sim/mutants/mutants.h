@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Deliberate faults of the engine (mutants/mutants.patch) for GPE_BROKEN(), each of which
+ * Deliberate faults of the engine (mutants/*.patch) for GPE_BROKEN(), each of which
  * breaks one rule of the protocol: X(name, what goes wrong, the property that the
  * simulator then has to find broken). kmod/docs/protocol.rst names them beside the
  * rules, and explains the properties.
