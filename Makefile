@@ -520,7 +520,7 @@ $(B)/faults/stamp: $(engine_src) $(engine_hdr) $(wildcard selftests/sim/mutants/
 	@touch $@
 $(faults_src): $(B)/faults/stamp ;
 $(patsubst %.c,$(B)/obj/sim-faults/%.o,$(sim_src) $(shim_src)): $(B)/faults/stamp
-$(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_FAULTS -include selftests/sim/mutants/mutants.h \
+$(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h \
 	-I$(B)/faults/engine,$(sim_src) $(faults_src) $(shim_src)))
 
 # Judges histories of the simulator and of the kernel.

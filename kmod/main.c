@@ -25,8 +25,8 @@ static int __init gsk_init(void)
 	err = gsk_sysfs_init();
 	if (err)
 		goto err_proto;
-	gsk_record_init();
-	err = gsk_net_init();
+	gsk_capture_init();
+	err = gsk_pernet_init();
 	if (err)
 		goto err_record;
 	err = gsk_addr_init();
@@ -45,9 +45,9 @@ err_netlink:
 err_addr:
 	gsk_addr_exit();
 err_net:
-	gsk_net_exit();
+	gsk_pernet_exit();
 err_record:
-	gsk_record_exit();
+	gsk_capture_exit();
 	gsk_sysfs_exit();
 err_proto:
 	gsk_proto_exit();
@@ -59,8 +59,8 @@ static void __exit gsk_exit(void)
 	gsk_sock_exit();
 	gsk_netlink_exit();
 	gsk_addr_exit();
-	gsk_net_exit();
-	gsk_record_exit();
+	gsk_pernet_exit();
+	gsk_capture_exit();
 	gsk_sysfs_exit();
 	gsk_proto_exit();
 }

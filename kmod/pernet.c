@@ -51,7 +51,7 @@
 static void gsk_net_stop(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
-	struct gsk_record *rec;
+	struct gsk_capture *rec;
 	struct gpe_node *node;
 	struct gpe_out *out;
 
@@ -64,17 +64,17 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_run_timer_exit(gn);
 	cancel_work_sync(&gn->work);
 	cancel_delayed_work_sync(&gn->orphan_work);
-	cancel_delayed_work_sync(&gn->lists_work);
-	gsk_calls_exit(gn);
+	cancel_delayed_work_sync(&gn->charge_work);
+	gsk_xfer_conns_exit(gn);
 	gsk_sysfs_net_exit(gn);
 
 	spin_lock_bh(&gn->lock);
-	gsk_group_abandon(gn);
-	gsk_spent_drop(gn);
-	gsk_declines_drop(gn);
+	gsk_group_destroy_all(gn);
+	gsk_consumed_purge(gn);
+	gsk_query_purge_declines(gn);
 	node = gn->node;
 	out = gn->out;
-	rec = gn->record;
+	rec = gn->capture;
 	gn->out = NULL;
 	WRITE_ONCE(gn->node, NULL);
 	spin_unlock_bh(&gn->lock);
@@ -82,13 +82,13 @@ static void gsk_net_stop(struct gsk_net *gn)
 	 * cannot be reached any more.
 	 */
 	gpe_node_free(node);
-	gsk_count_destroyed(GSK_OBJ_NODE);
+	gsk_obj_destroyed(GSK_OBJ_NODE);
 	gsk_wake_flush(gn);
-	gsk_record_end(rec);
-	gsk_spare_free(gn->spares);
+	gsk_capture_end(rec);
+	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota);
-	kfree_skb(gn->packet);
-	gsk_loss_free(gn);
+	kfree_skb(gn->filter_skb);
+	gsk_faultlog_free(gn);
 	kvfree(out);
 }
 
@@ -102,19 +102,19 @@ static void gsk_net_announce(struct gsk_net *gn)
 	bool last;
 	u32 n;
 
-	for (n = 0; n < GSK_TURN; n++) {
-		if (!gsk_group_next_due(gn, name, &last))
+	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
+		if (!gsk_group_next_changed(gn, name, &last))
 			return;
 		if (last)
 			gsk_sysfs_del(gn, name);
 		else
 			gsk_sysfs_add(gn, name);
 		if (!last)
-			gsk_loss_group(gn, name);
+			gsk_faultlog_group(gn, name);
 		gsk_netlink_notify_group(gn, name);
 		cond_resched();
 	}
-	gsk_net_work_again(gn);
+	gsk_net_schedule(gn);
 }
 
 static void gsk_net_work(struct work_struct *work)
@@ -123,29 +123,29 @@ static void gsk_net_work(struct work_struct *work)
 	u64 due;
 	bool node;
 
-	gsk_run_rest(gn);
+	gsk_run_pending(gn);
 	gsk_deferred_run(gn);
 	gsk_members_evict(gn);
 	gsk_declines_send(gn);
-	gsk_credit_collect(gn);
+	gsk_consume_work(gn);
 	gsk_net_announce(gn);
 	gsk_peers_update(gn);
-	if (xchg(&gn->mtu_due, 0))
-		gsk_bearer_mtu(gn);
-	if (xchg(&gn->addrs_due, 0))
-		gsk_bearer_addrs(gn);
-	if (xchg(&gn->givers_due, 0)) {
+	if (xchg(&gn->mtu_changed, 0))
+		gsk_bearer_update_mtu(gn);
+	if (xchg(&gn->addrs_changed, 0))
+		gsk_bearer_check_addrs(gn);
+	if (xchg(&gn->donors_changed, 0)) {
 		mutex_lock(&gn->cfg_lock);
 		gsk_listen_sync(gn);
 		mutex_unlock(&gn->cfg_lock);
 	}
 	spin_lock_bh(&gn->lock);
-	node = gn->node_due;
-	due = gn->peers_due;
-	gn->node_due = false;
-	gn->peers_due = 0;
+	node = gn->node_changed;
+	due = gn->peers_changed;
+	gn->node_changed = false;
+	gn->peers_changed = 0;
 	spin_unlock_bh(&gn->lock);
-	gsk_loss_look(gn, node, due);
+	gsk_faultlog_update(gn, node, due);
 	if (node)
 		gsk_netlink_notify_node(gn);
 	for (; due; due &= due - 1)
@@ -164,15 +164,15 @@ static int __net_init gsk_net_enter(struct net *net)
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
 	gn->users = RB_ROOT;
-	gn->peers_gen = GSK_GEN_FIRST;
-	INIT_LIST_HEAD(&gn->groups_due);
-	INIT_LIST_HEAD(&gn->evict);
+	gn->peers_gen = GSK_GEN_INITIAL;
+	INIT_LIST_HEAD(&gn->changed_groups);
+	INIT_LIST_HEAD(&gn->evict_list);
 	INIT_LIST_HEAD(&gn->deferred);
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_orphan_init(gn);
-	gsk_lists_init(gn);
-	gsk_calls_init(gn);
-	init_llist_head(&gn->wakes);
+	gsk_view_charge_init(gn);
+	gsk_xfer_conns_init(gn);
+	init_llist_head(&gn->wake_list);
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);
 	INIT_WORK(&gn->work, gsk_net_work);
 	gsk_run_timer_init(gn);
@@ -209,11 +209,11 @@ static struct pernet_operations gsk_net_ops = {
 };
 
 /**
- * gsk_net_init() - at load: prepare all namespaces, and those to come
+ * gsk_pernet_init() - at load: prepare all namespaces, and those to come
  *
  * Return: 0 or a negative errno.
  */
-int gsk_net_init(void)
+int gsk_pernet_init(void)
 {
 	int err;
 
@@ -232,10 +232,10 @@ int gsk_net_init(void)
 }
 
 /**
- * gsk_net_exit() - at unload: end all nodes; log how many objects were made and
+ * gsk_pernet_exit() - at unload: end all nodes; log how many objects were made and
  *	freed
  */
-void gsk_net_exit(void)
+void gsk_pernet_exit(void)
 {
 	unregister_pernet_device(&gsk_net_ops);
 	destroy_workqueue(gsk_wq);
@@ -243,5 +243,5 @@ void gsk_net_exit(void)
 	 * were closed just now. Wait until they are freed.
 	 */
 	rcu_barrier();
-	gsk_count_log();
+	gsk_obj_log_counts();
 }

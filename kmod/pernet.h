@@ -4,7 +4,7 @@
 
 #include "core/net.h"
 
-int gsk_net_init(void);
-void gsk_net_exit(void);
+int gsk_pernet_init(void);
+void gsk_pernet_exit(void);
 
 #endif /* GSK_PERNET_H */

@@ -22,21 +22,21 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 {
 	gsk_listen_close(brr);
 	gsk_udp_close(brr);
-	gsk_peer_retire(brr->gn, &brr->everybody);
+	gsk_peer_retire(brr->gn, &brr->mcast_peer);
 	/* A CPU that transmits to a peer may still read the bearer's address.
 	 * Wait for it, since the slot may be used again.
 	 */
-	gsk_peers_settle(brr->gn->bearers);
+	gsk_peers_wait_tx(brr->gn->bearers);
 }
 
 /*
  * Ends discovery by this bearer: it announces this node no more, and nodes that
  * it hears do not become peers.
  */
-static void gsk_bearer_hush(struct gsk_bearer *brr)
+static void gsk_bearer_mcast_stop(struct gsk_bearer *brr)
 {
 	brr->discover = false;
-	WRITE_ONCE(brr->everybody.used, false);
+	WRITE_ONCE(brr->mcast_peer.used, false);
 }
 
 void gsk_bearer_exit(struct gsk_net *gn)
@@ -48,10 +48,10 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	gsk_tx_drain(gn);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i])) {
-			gsk_bearer_hush(&b->bearer[i]);
+			gsk_bearer_mcast_stop(&b->bearer[i]);
 			gsk_bearer_close(&b->bearer[i]);
 		}
-	b->n = 0;
+	b->n_bearers = 0;
 	/* The timer and the worker may still have datagrams to send: a retired
 	 * peer takes none.
 	 */
@@ -65,14 +65,14 @@ static void gsk_bearers_told(struct gsk_net *gn)
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	int i;
 
-	ev.bearers.count = gn->bearers->n;
+	ev.bearers.count = gn->bearers->n_bearers;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		ev.bearers.finding += gn->bearers->bearer[i].discover;
+		ev.bearers.discovering += gn->bearers->bearer[i].discover;
 	ev.bearers.wall_ns = ktime_get_real_ns();
 	gsk_run_task(gn, &ev);
 }
 
-void gsk_bearer_addrs(struct gsk_net *gn)
+void gsk_bearer_check_addrs(struct gsk_net *gn)
 {
 	int i;
 
@@ -103,14 +103,14 @@ static void gsk_bearer_inherit(struct gsk_bearer *brr)
 		struct gsk_bearer *old = &b->bearer[i];
 
 		if (old == brr || !old->discover ||
-		    old->state != GSOCK_BEARER_GONE ||
+		    old->state != GSOCK_BEARER_STATE_REMOVED ||
 		    old->addr.family != brr->addr.family ||
 		    old->addr.port != brr->addr.port ||
-		    old->ifindex != gsk_addr_device(brr->gn->net, &brr->addr))
+		    old->ifindex != gsk_addr_ifindex(brr->gn->net, &brr->addr))
 			continue;
-		gsk_bearer_hush(old);
-		gsk_udp_deafen(old);
-		gsk_discover_forget(old);
+		gsk_bearer_mcast_stop(old);
+		gsk_udp_mcast_close(old);
+		gsk_mcast_flush_discovered(old);
 		for (k = 0; k < GPE_PATHS_MAX; k++)
 			if (b->peer[k].brr == old)
 				WRITE_ONCE(b->peer[k].brr, brr);
@@ -138,7 +138,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
 		return err;
 	}
-	gsk_spare_tenant(gn);
+	gsk_reserve_set_memcg(gn);
 	b = gn->bearers;
 	if (gsk_bearer_find(b, addr)) {
 		NL_SET_ERR_MSG(extack, "this bearer exists already");
@@ -162,14 +162,14 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		gsk_bearer_close(brr);
 		return err;
 	}
-	b->n++;
+	b->n_bearers++;
 	if (discover) {
-		gsk_discover_addr(brr, &brr->everybody.addr);
-		gsk_peer_reset(&brr->everybody);
+		gsk_mcast_addr(brr, &brr->mcast_peer.addr);
+		gsk_peer_reset(&brr->mcast_peer);
 	}
 	gsk_listen_sync(gn);
 	gsk_peers_sync(gn);
-	gsk_node_host(gn);
+	gsk_node_update_hostname(gn);
 	gsk_bearers_told(gn);
 	return 0;
 }
@@ -188,20 +188,20 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	/* When the engine hears that no bearer is left it says goodbye. So it
 	 * is told before the bearer is closed.
 	 */
-	b->n--;
-	gsk_bearer_hush(brr);
+	b->n_bearers--;
+	gsk_bearer_mcast_stop(brr);
 	gsk_bearers_told(gn);
-	if (!b->n)
+	if (!b->n_bearers)
 		gsk_tx_drain(gn);
-	gsk_peers_leave(gn, brr);
+	gsk_peers_del_discovered(gn, brr);
 	gsk_bearer_close(brr);
-	gsk_discover_forget(brr);
-	gsk_strangers_forget(gn);
+	gsk_mcast_flush_discovered(brr);
+	gsk_rejected_flush(gn);
 	gsk_peers_sync(gn);
 	return 0;
 }
 
-void gsk_bearer_mtu(struct gsk_net *gn)
+void gsk_bearer_update_mtu(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
 	int i;
@@ -209,15 +209,15 @@ void gsk_bearer_mtu(struct gsk_net *gn)
 	mutex_lock(&gn->cfg_lock);
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		struct gsk_peer *peer = &b->peer[i];
-		u32 mtu = READ_ONCE(peer->mtu_seen);
-		bool cut = READ_ONCE(peer->cut);
+		u32 mtu = READ_ONCE(peer->route_mtu);
+		bool cut = READ_ONCE(peer->unreachable);
 
-		if (!peer->used || peer->own ||
-		    (peer->mtu == mtu && peer->cut_told == cut))
+		if (!peer->used || peer->is_local ||
+		    (peer->mtu == mtu && peer->unreachable_reported == cut))
 			continue;
 		peer->mtu = mtu;
-		peer->cut_told = cut;
-		gsk_peer_told(gn, peer, GPE_EV_PEER_ADD);
+		peer->unreachable_reported = cut;
+		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
 	}
 	mutex_unlock(&gn->cfg_lock);
 }

@@ -13,11 +13,11 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
 /* Worker: tells the engine of path MTUs that have changed. */
-void gsk_bearer_mtu(struct gsk_net *gn);
+void gsk_bearer_update_mtu(struct gsk_net *gn);
 /*
  * Worker: this host's addresses have changed: checks those of bearers and
  * peers.
  */
-void gsk_bearer_addrs(struct gsk_net *gn);
+void gsk_bearer_check_addrs(struct gsk_net *gn);
 
 #endif /* GSK_ADMIN_BEARER_H */

@@ -12,8 +12,8 @@
 #include "transport/transport.h"
 
 /* So many nodes are remembered. */
-#define GSK_LOSSES 16
-#define GSK_WHY_MAX 128
+#define GSK_FAULTS_MAX 16
+#define GSK_REASON_MAX 128
 
 enum gsk_what { GSK_SUSPECTED, GSK_LOST, GSK_EVICTED, GSK_SUSPENDED };
 
@@ -25,7 +25,7 @@ static const char *const gsk_what_name[] = {
 };
 
 /**
- * struct gsk_loss - what happened to a node last
+ * struct gsk_fault - what happened to a node last
  * @id: the node, 0: the entry is empty
  * @inc: its incarnation
  * @at: when
@@ -34,13 +34,13 @@ static const char *const gsk_what_name[] = {
  * @why: the reason
  * @host: name of its host
  */
-struct gsk_loss {
+struct gsk_fault {
 	u32 id;
 	u64 inc;
 	u64 at;
 	enum gsk_what what;
 	bool renamed;
-	char why[GSK_WHY_MAX];
+	char why[GSK_REASON_MAX];
 	char host[GPE_HOST_MAX + 1];
 };
 
@@ -53,25 +53,25 @@ struct gsk_heard {
 };
 
 /**
- * struct gsk_losses - what is remembered
+ * struct gsk_faultlog - what is remembered
  * @was: the node when the worker looked last, its own
  * @out: the log says that this node is suspended; the worker's own
  * @heard: for each path; the worker's own
  * @loss: under gn->lock
  */
-struct gsk_losses {
+struct gsk_faultlog {
 	struct gpe_node_info *was;
 	bool out;
 	struct gsk_heard heard[GPE_PATHS_MAX];
-	struct gsk_loss loss[GSK_LOSSES];
+	struct gsk_fault loss[GSK_FAULTS_MAX];
 };
 
 /* The entry of the node, or else the oldest one. Only the worker writes them. */
-static struct gsk_loss *gsk_loss_of(struct gsk_net *gn, u32 id)
+static struct gsk_fault *gsk_fault_of(struct gsk_net *gn, u32 id)
 {
-	struct gsk_loss *to = gn->losses->loss, *l;
+	struct gsk_fault *to = gn->faultlog->loss, *l;
 
-	for (l = to; l < gn->losses->loss + GSK_LOSSES; l++) {
+	for (l = to; l < gn->faultlog->loss + GSK_FAULTS_MAX; l++) {
 		if (l->id == id)
 			return l;
 		if (l->at < to->at)
@@ -80,10 +80,10 @@ static struct gsk_loss *gsk_loss_of(struct gsk_net *gn, u32 id)
 	return to;
 }
 
-static void gsk_loss_note(struct gsk_net *gn, u32 id, u64 inc,
-			  enum gsk_what what, const char *why)
+static void gsk_fault_note(struct gsk_net *gn, u32 id, u64 inc,
+			   enum gsk_what what, const char *why)
 {
-	struct gsk_loss *l = gsk_loss_of(gn, id);
+	struct gsk_fault *l = gsk_fault_of(gn, id);
 	const char *host;
 
 	spin_lock_bh(&gn->lock);
@@ -102,14 +102,15 @@ static void gsk_loss_note(struct gsk_net *gn, u32 id, u64 inc,
 }
 
 /* The name of the node's host, for the log. Only the worker may call this. */
-static const char *gsk_loss_host(struct gsk_net *gn, u32 id)
+static const char *gsk_fault_host(struct gsk_net *gn, u32 id)
 {
-	const struct gsk_loss *l = gsk_loss_of(gn, id);
+	const struct gsk_fault *l = gsk_fault_of(gn, id);
 
 	return l->id == id && *l->host ? l->host : "?";
 }
 
-static bool gsk_loss_peer(struct gsk_net *gn, u32 path, struct gpe_peer_info *i)
+static bool gsk_fault_peer(struct gsk_net *gn, u32 path,
+			   struct gpe_peer_info *i)
 {
 	int err = -ENOENT;
 
@@ -124,10 +125,10 @@ static bool gsk_loss_peer(struct gsk_net *gn, u32 path, struct gpe_peer_info *i)
  * A node is heard at a peer's address. If a node on the same host had another id there,
  * it was given a new one. Then nobody has to look for the old one.
  */
-static void gsk_loss_heard(struct gsk_net *gn, u32 path,
-			   const struct gpe_peer_info *i)
+static void gsk_fault_heard(struct gsk_net *gn, u32 path,
+			    const struct gpe_peer_info *i)
 {
-	struct gsk_heard *was = &gn->losses->heard[path];
+	struct gsk_heard *was = &gn->faultlog->heard[path];
 	struct gsk_heard now = { .id = i->node, .inc = i->inc };
 
 	mutex_lock(&gn->cfg_lock);
@@ -140,11 +141,11 @@ static void gsk_loss_heard(struct gsk_net *gn, u32 path,
 	spin_unlock_bh(&gn->lock);
 	if (was->id && was->id != now.id && *now.host &&
 	    !strcmp(was->host, now.host) &&
-	    gsk_addr_same_ip(&was->addr, &now.addr)) {
-		gsk_loss_note(gn, was->id, was->inc, GSK_LOST,
-			      "it has another id now");
+	    gsk_addr_equal_ip(&was->addr, &now.addr)) {
+		gsk_fault_note(gn, was->id, was->inc, GSK_LOST,
+			       "it has another id now");
 		spin_lock_bh(&gn->lock);
-		gsk_loss_of(gn, was->id)->renamed = true;
+		gsk_fault_of(gn, was->id)->renamed = true;
 		spin_unlock_bh(&gn->lock);
 	}
 	*was = now;
@@ -153,20 +154,20 @@ static void gsk_loss_heard(struct gsk_net *gn, u32 path,
 /*
  * A peer went up or down. If its node is heard at no other one, it is suspected.
  */
-static void gsk_loss_path(struct gsk_net *gn, u32 path)
+static void gsk_fault_path(struct gsk_net *gn, u32 path)
 {
 	struct gpe_peer_info i, other;
-	char why[GSK_WHY_MAX];
+	char why[GSK_REASON_MAX];
 	u32 p;
 
-	if (!gsk_loss_peer(gn, path, &i))
+	if (!gsk_fault_peer(gn, path, &i))
 		return;
 	if (i.up) {
-		gsk_loss_heard(gn, path, &i);
+		gsk_fault_heard(gn, path, &i);
 		return;
 	}
 	for (p = 0; p < GPE_PATHS_MAX; p++)
-		if (gsk_loss_peer(gn, p, &other) && other.up &&
+		if (gsk_fault_peer(gn, p, &other) && other.up &&
 		    other.node == i.node && other.inc == i.inc)
 			return;
 	if (i.bye)
@@ -178,43 +179,45 @@ static void gsk_loss_path(struct gsk_net *gn, u32 path)
 			 "silent for %llu ms, and %llu ms are allowed%s%s",
 			 div_u64(ktime_get_boottime_ns() - i.heard_ns,
 				 NSEC_PER_MSEC),
-			 div_u64(i.silence_ns, NSEC_PER_MSEC),
-			 *i.why ? "; " : "", i.why);
-	gsk_loss_note(gn, i.node, i.inc, GSK_SUSPECTED, why);
+			 div_u64(i.timeout_ns, NSEC_PER_MSEC),
+			 *i.reason ? "; " : "", i.reason);
+	gsk_fault_note(gn, i.node, i.inc, GSK_SUSPECTED, why);
 }
 
 /*
  * Has the node missed several heartbeats? Then it is silent here as well, and another
  * node was only quicker to suspect it.
  */
-static bool gsk_loss_misses(const struct gpe_node_info *now,
-			    const struct gpe_peer_info *i)
+static bool gsk_fault_misses(const struct gpe_node_info *now,
+			     const struct gpe_peer_info *i)
 {
 	return ktime_get_boottime_ns() - i->heard_ns >
 	       3 * now->cfg.heartbeat_ns;
 }
 
 /* Why is a node of the last view not in @now? */
-static const char *gsk_loss_why(struct gsk_net *gn,
-				const struct gpe_node_info *now,
-				const struct gpe_node_entry *node)
+static const char *gsk_fault_reason(struct gsk_net *gn,
+				    const struct gpe_node_info *now,
+				    const struct gpe_node_entry *node)
 {
-	const struct gsk_loss *l = gsk_loss_of(gn, node->id);
+	const struct gsk_fault *l = gsk_fault_of(gn, node->id);
 	struct gpe_peer_info i;
 	u32 p;
 
 	for (p = 0; p < GPE_PATHS_MAX; p++) {
-		if (!gsk_loss_peer(gn, p, &i) || i.node != node->id)
+		if (!gsk_fault_peer(gn, p, &i) || i.node != node->id)
 			continue;
 		if (i.inc != node->inc)
 			return "it has started afresh";
-		if (i.up && *i.why)
-			return i.why;
-		if (i.up && gsk_loss_misses(now, &i))
+		if (i.up && *i.reason)
+			return i.reason;
+		if (i.up && gsk_fault_misses(now, &i))
 			return "silent here and on another node";
 		if (i.up)
-			return i.hears ? "it is heard here, but not by another node" :
-					 "it is heard, but does not hear this node";
+			return i.two_way ? "it is heard here, but not by "
+					   "another node" :
+					   "it is heard, but does not hear "
+					   "this node";
 	}
 	if (l->id == node->id && l->inc == node->inc &&
 	    l->what == GSK_SUSPECTED)
@@ -222,7 +225,7 @@ static const char *gsk_loss_why(struct gsk_net *gn,
 	return "another node does not hear it";
 }
 
-static bool gsk_loss_in(const struct gpe_node_info *i, u32 id, u64 inc)
+static bool gsk_fault_in(const struct gpe_node_info *i, u32 id, u64 inc)
 {
 	u32 n;
 
@@ -233,35 +236,36 @@ static bool gsk_loss_in(const struct gpe_node_info *i, u32 id, u64 inc)
 }
 
 /* Nodes of the last view that are not in the new one. */
-static void gsk_loss_view(struct gsk_net *gn, const struct gpe_node_info *was,
-			  const struct gpe_node_info *now)
+static void gsk_fault_view(struct gsk_net *gn, const struct gpe_node_info *was,
+			   const struct gpe_node_info *now)
 {
 	u32 n;
 
 	/* It was in no view, or it is the one that was left out. */
-	if (!gsk_loss_in(was, now->cfg.id, now->inc) || !now->n_nodes)
+	if (!gsk_fault_in(was, now->cfg.id, now->inc) || !now->n_nodes)
 		return;
 	for (n = 0; n < was->n_nodes; n++) {
 		const struct gpe_node_entry *node = &was->nodes[n];
 		const char *why;
 
-		if (gsk_loss_in(now, node->id, node->inc))
+		if (gsk_fault_in(now, node->id, node->inc))
 			continue;
-		why = gsk_loss_why(gn, now, node);
-		gsk_loss_note(gn, node->id, node->inc, GSK_LOST, why);
-		pr_info_ratelimited("gsock: node %u: lost node %u on host %s: %s\n",
-				    now->cfg.id, node->id,
-				    gsk_loss_host(gn, node->id), why);
+		why = gsk_fault_reason(gn, now, node);
+		gsk_fault_note(gn, node->id, node->inc, GSK_LOST, why);
+		pr_info_ratelimited(
+			"gsock: node %u: lost node %u on host %s: %s\n",
+			now->cfg.id, node->id, gsk_fault_host(gn, node->id),
+			why);
 	}
 }
 
 /* Was this node itself suspended, or is it back? */
-static void gsk_loss_self(struct gsk_net *gn, const struct gpe_node_info *was,
-			  const struct gpe_node_info *now)
+static void gsk_fault_self(struct gsk_net *gn, const struct gpe_node_info *was,
+			   const struct gpe_node_info *now)
 {
-	struct gsk_losses *all = gn->losses;
+	struct gsk_faultlog *all = gn->faultlog;
 	u64 late = div_u64(now->late_ns, NSEC_PER_MSEC);
-	char why[GSK_WHY_MAX];
+	char why[GSK_REASON_MAX];
 
 	if (all->out && now->state == GPE_ST_NORMAL) {
 		all->out = false;
@@ -269,23 +273,23 @@ static void gsk_loss_self(struct gsk_net *gn, const struct gpe_node_info *was,
 	}
 	/* A node that was alone and looks for others is not worth a line. */
 	if (all->out || (now->state != GPE_ST_SUSPENDED &&
-			 (now->state != GPE_ST_FRESH || was->n_nodes < 2)))
+			 (now->state != GPE_ST_JOINING || was->n_nodes < 2)))
 		return;
 	all->out = true;
 	/* Such a pause may be why the others have gone on without it. */
 	if (2 * now->late_ns > now->cfg.detect_ns)
 		snprintf(why, sizeof(why), "%.70s; it stood still for %llu ms",
-			 now->why, late);
+			 now->reason, late);
 	else
-		strscpy(why, now->why, sizeof(why));
-	gsk_loss_note(gn, now->cfg.id, now->inc, GSK_SUSPENDED, why);
+		strscpy(why, now->reason, sizeof(why));
+	gsk_fault_note(gn, now->cfg.id, now->inc, GSK_SUSPENDED, why);
 	pr_info_ratelimited("gsock: node %u: suspended: %s\n", now->cfg.id,
 			    why);
 }
 
-static bool gsk_loss_start(struct gsk_net *gn)
+static bool gsk_fault_start(struct gsk_net *gn)
 {
-	struct gsk_losses *all = gn->losses;
+	struct gsk_faultlog *all = gn->faultlog;
 
 	if (all)
 		return true;
@@ -297,19 +301,19 @@ static bool gsk_loss_start(struct gsk_net *gn)
 		return false;
 	}
 	spin_lock_bh(&gn->lock);
-	gn->losses = all;
+	gn->faultlog = all;
 	spin_unlock_bh(&gn->lock);
 	return true;
 }
 
-void gsk_loss_look(struct gsk_net *gn, bool node, u64 paths)
+void gsk_faultlog_update(struct gsk_net *gn, bool node, u64 paths)
 {
 	struct gpe_node_info *now, *was;
 
-	if (!(node || paths) || !gsk_loss_start(gn))
+	if (!(node || paths) || !gsk_fault_start(gn))
 		return;
 	for (; paths; paths &= paths - 1)
-		gsk_loss_path(gn, __ffs64(paths));
+		gsk_fault_path(gn, __ffs64(paths));
 	now = node ? kzalloc(sizeof(*now), GFP_KERNEL) : NULL;
 	if (!now)
 		return;
@@ -317,18 +321,18 @@ void gsk_loss_look(struct gsk_net *gn, bool node, u64 paths)
 	if (gn->node)
 		gpe_node_info(gn->node, now);
 	spin_unlock_bh(&gn->lock);
-	was = gn->losses->was;
-	gsk_loss_view(gn, was, now);
-	gsk_loss_self(gn, was, now);
-	gn->losses->was = now;
+	was = gn->faultlog->was;
+	gsk_fault_view(gn, was, now);
+	gsk_fault_self(gn, was, now);
+	gn->faultlog->was = now;
 	kfree(was);
 }
 
-void gsk_loss_group(struct gsk_net *gn, const char *name)
+void gsk_faultlog_group(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info info;
 	struct gpe_addr out = {};
-	char why[GSK_WHY_MAX];
+	char why[GSK_REASON_MAX];
 	u32 i;
 
 	spin_lock_bh(&gn->lock);
@@ -338,28 +342,29 @@ void gsk_loss_group(struct gsk_net *gn, const char *name)
 			name = "(private)";
 		for (i = info.view->n; i < info.view->n + info.view->n_left;
 		     i++)
-			if (GPE_WHY(info.view->m[i].why) == GPE_WHY_OVERRUN)
+			if (GPE_REASON(info.view->m[i].reason) ==
+			    GPE_REASON_OVERRUN)
 				out = info.view->m[i].addr;
 	}
 	spin_unlock_bh(&gn->lock);
-	if (!out.node || !gsk_loss_start(gn))
+	if (!out.node || !gsk_fault_start(gn))
 		return;
 	snprintf(why, sizeof(why), "member %u of group %s had too much unread",
 		 out.port, name);
-	gsk_loss_note(gn, out.node, out.inc, GSK_EVICTED, why);
+	gsk_fault_note(gn, out.node, out.inc, GSK_EVICTED, why);
 	pr_info_ratelimited("gsock: node %u: evicted: %s\n", out.node, why);
 }
 
-int gsk_loss_put(struct sk_buff *skb, struct gsk_net *gn, u32 i)
+int gsk_faultlog_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
-	struct gsk_loss l = {};
-	char text[GSK_WHY_MAX + 16];
+	struct gsk_fault l = {};
+	char text[GSK_REASON_MAX + 16];
 
-	if (i >= GSK_LOSSES)
+	if (i >= GSK_FAULTS_MAX)
 		return -ENOENT;
 	spin_lock_bh(&gn->lock);
-	if (gn->losses)
-		l = gn->losses->loss[i];
+	if (gn->faultlog)
+		l = gn->faultlog->loss[i];
 	spin_unlock_bh(&gn->lock);
 	if (!l.id || l.renamed)
 		return 1;
@@ -367,19 +372,19 @@ int gsk_loss_put(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	if (nla_put_u32(skb, GSOCK_A_NODE_ID, l.id) ||
 	    nla_put_u64_64bit(skb, GSOCK_A_NODE_INC, l.inc, GSOCK_A_PAD) ||
 	    nla_put_string(skb, GSOCK_A_NODE_HOST, l.host) ||
-	    nla_put_u64_64bit(skb, GSOCK_A_LOSS_MS,
+	    nla_put_u64_64bit(skb, GSOCK_A_FAULT_AGE_MS,
 			      div_u64(ktime_get_boottime_ns() - l.at,
 				      NSEC_PER_MSEC),
 			      GSOCK_A_PAD) ||
-	    nla_put_string(skb, GSOCK_A_LOSS_WHY, text))
+	    nla_put_string(skb, GSOCK_A_FAULT_REASON, text))
 		return -EMSGSIZE;
 	return 0;
 }
 
-void gsk_loss_free(struct gsk_net *gn)
+void gsk_faultlog_free(struct gsk_net *gn)
 {
-	if (gn->losses)
-		kfree(gn->losses->was);
-	kfree(gn->losses);
-	gn->losses = NULL;
+	if (gn->faultlog)
+		kfree(gn->faultlog->was);
+	kfree(gn->faultlog);
+	gn->faultlog = NULL;
 }

@@ -56,7 +56,7 @@ static const struct nla_policy gsk_bearer_policy[GSOCK_A_MAX + 1] = {
 static const struct nla_policy gsk_peer_policy[GSOCK_A_MAX + 1] = {
 	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
 	[GSOCK_A_PORT] = { .type = NLA_U32 },
-	[GSOCK_A_PEER_ALSO] = NLA_POLICY_NESTED(gsk_addr_policy),
+	[GSOCK_A_PEER_ALT_ADDR] = NLA_POLICY_NESTED(gsk_addr_policy),
 };
 
 static const struct nla_policy gsk_name_policy[GSOCK_A_MAX + 1] = {
@@ -96,12 +96,14 @@ static struct sk_buff *gsk_node_msg(struct gsk_net *gn, u32 portid, u32 seq,
 		gpe_node_info(gn->node, info);
 	spin_unlock_bh(&gn->lock);
 	hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
-	err = hdr ? gsk_put_node(skb, gn, info) : -EMSGSIZE;
+	err = hdr ? gsk_nl_fill_node(skb, gn, info) : -EMSGSIZE;
 	mutex_unlock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
 	if (!err)
-		err = gsk_put_host(skb, gn, info->cfg.id, info->inc) ||
-		      gsk_put_seats(skb, gn, info) ? -EMSGSIZE : 0;
+		err = gsk_nl_put_host(skb, gn, info->cfg.id, info->inc) ||
+				      gsk_nl_fill_node_view(skb, gn, info) ?
+			      -EMSGSIZE :
+			      0;
 	spin_unlock_bh(&gn->lock);
 	if (err)
 		goto err_free;
@@ -184,19 +186,19 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 				    "cluster name is 1 to 63 printable bytes");
 		return -EINVAL;
 	}
-	gsk_node_cfg(gn, &cfg);
+	gsk_node_get_cfg(gn, &cfg);
 	err = gsk_node_read(info, &cfg);
 	if (err)
 		return err;
 	if (cluster)
 		cfg.cluster = gsk_cluster_hash(nla_data(cluster));
-	err = gsk_node_set(gn, &cfg);
+	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "the node refused the settings");
 	} else if (cluster) {
 		strscpy(gn->cluster, nla_data(cluster), sizeof(gn->cluster));
 		/* Their names were compared with the old one. */
-		gsk_strangers_forget(gn);
+		gsk_rejected_flush(gn);
 	}
 	return err;
 }
@@ -266,9 +268,9 @@ static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
 	struct nlattr *a;
 
 	nlmsg_for_each_attr(a, info->nlhdr, GENL_HDRLEN, rem) {
-		if (err || nla_type(a) != GSOCK_A_PEER_ALSO)
+		if (err || nla_type(a) != GSOCK_A_PEER_ALT_ADDR)
 			continue;
-		if (n == GSK_PEER_ADDRS) {
+		if (n == GSK_PEER_ADDRS_MAX) {
 			NL_SET_ERR_MSG_ATTR(info->extack, a,
 					    "at most 8 addresses at once");
 			return -E2BIG;
@@ -329,7 +331,7 @@ static int gsk_nl_bearer_del(struct sk_buff *req, struct genl_info *info)
 static int gsk_nl_peer_add(struct sk_buff *req, struct genl_info *info)
 {
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
-	struct gsk_addr addr[GSK_PEER_ADDRS];
+	struct gsk_addr addr[GSK_PEER_ADDRS_MAX];
 	int err, n = gsk_addrs_get(info, addr);
 
 	if (n < 0)
@@ -369,7 +371,7 @@ static int gsk_nl_bearer_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_BEARER_GET);
 		if (!hdr)
 			break;
-		if (gsk_put_addr(skb, &b->bearer[i].addr) ||
+		if (gsk_nl_put_addr(skb, &b->bearer[i].addr) ||
 		    nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER,
 				b->bearer[i].discover) ||
 		    nla_put_u32(skb, GSOCK_A_BEARER_STATE,
@@ -400,7 +402,7 @@ static int gsk_nl_peer_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_PEER_GET);
 		if (!hdr)
 			break;
-		if (gsk_put_peer(skb, gn, i)) {
+		if (gsk_nl_fill_peer(skb, gn, i)) {
 			genlmsg_cancel(skb, hdr);
 			break;
 		}
@@ -413,7 +415,7 @@ static int gsk_nl_peer_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 /* ---- what status and why show ---- */
 
-/* @put is gsk_stranger_put() or gsk_loss_put(). */
+/* @put is gsk_rejected_fill() or gsk_faultlog_fill(). */
 static int gsk_nl_dump(struct sk_buff *skb, struct netlink_callback *cb, u8 cmd,
 		       int (*put)(struct sk_buff *skb, struct gsk_net *gn,
 				  u32 i))
@@ -436,14 +438,15 @@ static int gsk_nl_dump(struct sk_buff *skb, struct netlink_callback *cb, u8 cmd,
 	return skb->len;
 }
 
-static int gsk_nl_strangers(struct sk_buff *skb, struct netlink_callback *cb)
+static int gsk_nl_rejected_dump(struct sk_buff *skb,
+				struct netlink_callback *cb)
 {
-	return gsk_nl_dump(skb, cb, GSOCK_CMD_STRANGER_GET, gsk_stranger_put);
+	return gsk_nl_dump(skb, cb, GSOCK_CMD_REJECTED_GET, gsk_rejected_fill);
 }
 
-static int gsk_nl_losses(struct sk_buff *skb, struct netlink_callback *cb)
+static int gsk_nl_fault_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	return gsk_nl_dump(skb, cb, GSOCK_CMD_LOSS_GET, gsk_loss_put);
+	return gsk_nl_dump(skb, cb, GSOCK_CMD_FAULT_GET, gsk_faultlog_fill);
 }
 
 /* ---- groups and members ---- */
@@ -476,10 +479,10 @@ static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
 	if (!skb)
 		return ERR_PTR(-ENOMEM);
 	spin_lock_bh(&gn->lock);
-	if (!gsk_look(gn, name, &info) &&
+	if (!gsk_user_find_group(gn, name, &info) &&
 	    (!ntf || info.props.perm.mode & GPE_MAY_READ)) {
 		hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
-		err = hdr ? gsk_put_group(skb, gn, &info, ntf) : -EMSGSIZE;
+		err = hdr ? gsk_nl_fill_group(skb, gn, &info, ntf) : -EMSGSIZE;
 		if (!err)
 			genlmsg_end(skb, hdr);
 	}
@@ -523,12 +526,12 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	u64 gid = get_unaligned((u64 *)cb->ctx);
 
 	spin_lock_bh(&gn->lock);
-	while (!gsk_look_next(gn, gid, &info)) {
+	while (!gsk_user_next_group(gn, gid, &info)) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
 
 		if (!hdr)
 			break;
-		if (gsk_put_group(skb, gn, &info, false)) {
+		if (gsk_nl_fill_group(skb, gn, &info, false)) {
 			genlmsg_cancel(skb, hdr);
 			break;
 		}
@@ -558,7 +561,7 @@ static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 	}
 	old = gsk_nl_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
-	err = gsk_look(gn, nla_data(name), &info);
+	err = gsk_user_find_group(gn, nla_data(name), &info);
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
 	if (err)
@@ -597,7 +600,7 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	old = gsk_nl_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
 	/* The group may have gone since the dump began: then the dump ends. */
-	if (gsk_look(gn, nla_data(name), &info))
+	if (gsk_user_find_group(gn, nla_data(name), &info))
 		goto out;
 	/* Changes are numbered anew in each epoch. 0 would switch the check off. */
 	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
@@ -607,7 +610,7 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		if (!hdr)
 			break;
 		genl_dump_check_consistent(cb, hdr);
-		if (gsk_put_member(skb, gn, info.view, i)) {
+		if (gsk_nl_fill_member(skb, gn, info.view, i)) {
 			genlmsg_cancel(skb, hdr);
 			break;
 		}
@@ -634,7 +637,7 @@ static int gsk_nl_counters(struct sk_buff *req, struct genl_info *info)
 	gsk_node_counters(gn, val);
 	hdr = genlmsg_put_reply(skb, info, &gsk_genl, 0,
 				GSOCK_CMD_COUNTERS_GET);
-	if (!hdr || gsk_put_counters(skb, val)) {
+	if (!hdr || gsk_nl_fill_counters(skb, val)) {
 		nlmsg_free(skb);
 		return -EMSGSIZE;
 	}
@@ -700,7 +703,8 @@ static struct sk_buff *gsk_peer_msg(struct gsk_net *gn, u32 path)
 	hdr = genlmsg_put(skb, 0, 0, &gsk_genl, 0, GSOCK_CMD_PEER_NTF);
 	mutex_lock(&gn->cfg_lock);
 	err = hdr && gn->bearers->peer[path].used ?
-		      gsk_put_peer(skb, gn, path) : -ENOENT;
+		      gsk_nl_fill_peer(skb, gn, path) :
+		      -ENOENT;
 	mutex_unlock(&gn->cfg_lock);
 	if (err) {
 		nlmsg_free(skb);
@@ -730,61 +734,73 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.cmd = GSOCK_CMD_NODE_GET,
 		.policy = gsk_none_policy,
 		.doit = gsk_nl_node_get,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_NODE_SET,
 		.policy = gsk_node_policy,
 		.doit = gsk_nl_node_set,
 		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_BEARER_ADD,
 		.policy = gsk_bearer_policy,
 		.doit = gsk_nl_bearer_add,
 		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_BEARER_DEL,
 		.policy = gsk_addr_policy,
 		.doit = gsk_nl_bearer_del,
 		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_BEARER_GET,
 		.policy = gsk_none_policy,
 		.dumpit = gsk_nl_bearer_dump,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_PEER_ADD,
 		.policy = gsk_peer_policy,
 		.doit = gsk_nl_peer_add,
 		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_PEER_DEL,
 		.policy = gsk_addr_policy,
 		.doit = gsk_nl_peer_del,
 		.flags = GENL_UNS_ADMIN_PERM,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_PEER_GET,
 		.policy = gsk_none_policy,
 		.dumpit = gsk_nl_peer_dump,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_GROUP_GET,
 		.policy = gsk_name_policy,
 		.doit = gsk_nl_group_get,
 		.dumpit = gsk_nl_group_dump,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_MEMBER_GET,
 		.policy = gsk_name_policy,
 		.start = gsk_nl_member_start,
 		.dumpit = gsk_nl_member_dump,
-	}, {
+	},
+	{
 		.cmd = GSOCK_CMD_COUNTERS_GET,
 		.policy = gsk_none_policy,
 		.doit = gsk_nl_counters,
-	}, {
-		.cmd = GSOCK_CMD_STRANGER_GET,
+	},
+	{
+		.cmd = GSOCK_CMD_REJECTED_GET,
 		.policy = gsk_none_policy,
-		.dumpit = gsk_nl_strangers,
-	}, {
-		.cmd = GSOCK_CMD_LOSS_GET,
+		.dumpit = gsk_nl_rejected_dump,
+	},
+	{
+		.cmd = GSOCK_CMD_FAULT_GET,
 		.policy = gsk_none_policy,
-		.dumpit = gsk_nl_losses,
+		.dumpit = gsk_nl_fault_dump,
 	},
 };
 
@@ -793,8 +809,8 @@ static const struct genl_multicast_group gsk_genl_groups[] = {
 };
 
 static struct genl_family gsk_genl __ro_after_init = {
-	.name = GSOCK_GENL_NAME,
-	.version = GSOCK_GENL_VERSION,
+	.name = GSOCK_FAMILY_NAME,
+	.version = GSOCK_FAMILY_VERSION,
 	.maxattr = GSOCK_A_MAX,
 	.netnsok = true,
 	.parallel_ops = true,

@@ -11,16 +11,15 @@ static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 	return nla_put_u64_64bit(skb, attr, val, GSOCK_A_PAD);
 }
 
-int gsk_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id,
-			u64 inc)
+int gsk_nl_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id, u64 inc)
 {
 	lockdep_assert_held(&gn->lock);
 	return nla_put_string(skb, GSOCK_A_NODE_HOST,
 			      gn->node ? gpe_host_of(gn->node, id, inc) : "");
 }
 
-int gsk_put_seats(struct sk_buff *skb, struct gsk_net *gn,
-			 const struct gpe_node_info *i)
+int gsk_nl_fill_node_view(struct sk_buff *skb, struct gsk_net *gn,
+			  const struct gpe_node_info *i)
 {
 	struct nlattr *nest;
 	u32 n;
@@ -30,7 +29,7 @@ int gsk_put_seats(struct sk_buff *skb, struct gsk_net *gn,
 		if (!nest ||
 		    nla_put_u32(skb, GSOCK_A_NODE_ID, i->nodes[n].id) ||
 		    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->nodes[n].inc) ||
-		    gsk_put_host(skb, gn, i->nodes[n].id, i->nodes[n].inc) ||
+		    gsk_nl_put_host(skb, gn, i->nodes[n].id, i->nodes[n].inc) ||
 		    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->nodes[n].votes))
 			return -EMSGSIZE;
 		nla_nest_end(skb, nest);
@@ -38,31 +37,31 @@ int gsk_put_seats(struct sk_buff *skb, struct gsk_net *gn,
 	return 0;
 }
 
-int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
-			const struct gpe_node_info *i)
+int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
+		     const struct gpe_node_info *i)
 {
 	if (nla_put_u32(skb, GSOCK_A_NODE_ID, i->cfg.id) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->inc) ||
 	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STATE, i->state) ||
-	    nla_put_string(skb, GSOCK_A_NODE_WHY, i->why) ||
+	    nla_put_string(skb, GSOCK_A_NODE_REASON, i->reason) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH, i->epoch) ||
-	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_BEFORE, i->before) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_PREV_EPOCH, i->prev_epoch) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_QUORATE, i->quorate) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->cfg.votes) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_VOTES,
 			i->cfg.expected_votes) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_DECIDED,
 			i->expected_votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VOTES_HERE, i->votes_here) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VOTES_OF, i->votes_of) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTS, i->expects) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_TOTAL_VOTES, i->total_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_QUORUM_BASE, i->quorum_base) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_LOCAL, i->expected_local) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_PARTITION, i->cfg.partition) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_HEARTBEAT_MS,
 			div_u64(i->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(i->cfg.detect_ns, NSEC_PER_MSEC)) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_FAMILY, gsk_family) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, i->ballots) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, i->view_changes))
@@ -70,7 +69,7 @@ int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	return 0;
 }
 
-int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
+int gsk_nl_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 {
 	return nla_put(skb, GSOCK_A_ADDR, addr->family == AF_INET ? 4 : 16,
 		       &addr->v6) ||
@@ -86,13 +85,13 @@ int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 static bool gsk_peer_sends(const struct gsk_peer *peer,
 			   const struct gpe_peer_info *i, u64 now)
 {
-	unsigned long at = READ_ONCE(peer->down_rx), ago = jiffies - at;
+	unsigned long at = READ_ONCE(peer->last_rx_down), ago = jiffies - at;
 
 	return !i->up && at && ago < 3 * HZ &&
 	       now - i->heard_ns > jiffies_to_nsecs(ago + HZ);
 }
 
-int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
+int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
 	struct gsk_peer *peer = &gn->bearers->peer[path];
 	char host[GPE_HOST_MAX + 1] = "";
@@ -109,37 +108,39 @@ int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	 * was heard.
 	 */
 	now = ktime_get_boottime_ns();
-	if (peer->own || i.own) {
+	if (peer->is_local || i.own) {
 		i.own = true;
 		i.node = self.node;
 		i.inc = self.inc;
-		i.first = path;
+		i.first_path = path;
 	}
 	if (gn->node)
 		strscpy(host, gpe_host_of(gn->node, i.node, i.inc),
 			sizeof(host));
 	spin_unlock_bh(&gn->lock);
-	if (gsk_put_addr(skb, &peer->addr) ||
+	if (gsk_nl_put_addr(skb, &peer->addr) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_SELF, i.own) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_FIRST, i.first) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, i.first_path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_NODE, i.node) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_INC, i.inc) ||
 	    nla_put_string(skb, GSOCK_A_NODE_HOST, host) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_HEARS, i.hears) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_SENDS, gsk_peer_sends(peer, &i, now)) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_FOUND, peer->found) ||
-	    nla_put_string(skb, GSOCK_A_PEER_WHY, i.why ? i.why : "") ||
-	    nla_put_u32(skb, GSOCK_A_PEER_TWIN, i.twin) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_OF, peer->of) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTS, i.expects) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_HEARD_MS,
+	    nla_put_u32(skb, GSOCK_A_PEER_TWO_WAY, i.two_way) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
+			gsk_peer_sends(peer, &i, now)) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, peer->discovered) ||
+	    nla_put_string(skb, GSOCK_A_PEER_REASON,
+			   i.reason ? i.reason : "") ||
+	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_LAST_SEEN_MS,
 			i.heard_ns ? div_u64(now - i.heard_ns, NSEC_PER_MSEC) :
 				     0) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_HOLD_MS,
-			i.hold_ns > now ?
-				div_u64(i.hold_ns - now, NSEC_PER_MSEC) :
+	    gsk_put_u64(skb, GSOCK_A_PEER_DAMPING_MS,
+			i.holddown_until > now ?
+				div_u64(i.holddown_until - now, NSEC_PER_MSEC) :
 				0) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_RTT_US,
 			div_u64(i.rtt_ns, NSEC_PER_USEC)) ||
@@ -162,38 +163,38 @@ int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
  * @ntf: for a notification, whose readers are not known. It has the user ids of the
  * user namespace that owns the node, and no process id.
  */
-int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
-		  const struct gpe_group_info *i, bool ntf)
+int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
+		      const struct gpe_group_info *i, bool ntf)
 {
 	struct user_namespace *ns = ntf ? gn->net->user_ns : current_user_ns();
 	const struct gpe_perm *perm = &i->props.perm;
-	struct gsk_group_figures f;
+	struct gsk_group_stats f;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_group_figures(gn, i->host, &f);
+	gsk_group_stats(gn, i->host, &f);
 	if (nla_put_string(skb, GSOCK_A_GROUP_NAME, i->name) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, i->gid) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_EPOCH, i->view->id.epoch) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SEQ, i->view->id.seq) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, i->view->n) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_LOCALS, f.locals) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_LOCAL_SOCKETS, f.locals) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_CLIENTS, i->view->n_clients) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER,
-			gpe_props_level(&i->props)) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER, gpe_props_level(&i->props)) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MSG_MAX,
 			i->props.msg_max ? i->props.msg_max : GROUP_MSG_MAX) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_BACKLOG, i->backlog) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_QUEUED, f.queued) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_QUEUED_BYTES, f.queued_bytes) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_WAITS_FOR, i->waits_for) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_ASKED_BY, i->asked_by) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW, i->slow) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_READER, ntf ? 0 : f.reader) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_IDLE_MS, f.idle_ms) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TRIES, i->state_tries) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_TO, i->state_to) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_LOST, i->state_lost) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_FROM, i->state_from) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKED_BY, i->blocked_by) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKING, i->blocking) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW_NODE, i->slow) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SLOWEST_PID,
+			ntf ? 0 : f.reader_pid) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SLOWEST_IDLE_MS, f.idle_ms) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_TRIES, i->xfer_tries) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_RECIPIENT, i->xfer_recipient) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_DISCARDED, i->state_lost) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_DONOR, i->xfer_donor) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
@@ -217,24 +218,31 @@ static int gsk_put_ident(struct sk_buff *skb, const struct gpe_ident *ident)
 			   from_kgid_munged(ns, KGIDT_INIT(ident->gid)));
 }
 
-int gsk_put_member(struct sk_buff *skb, struct gsk_net *gn,
-			  const struct gpe_view *view, u32 i)
+int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
+		       const struct gpe_view *view, u32 i)
 {
 	bool client = i >= view->n;
 	const struct gpe_member *m = gpe_user(view, i);
 
 	return nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
-	       gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||
-	       gsk_put_host(skb, gn, m->addr.node, m->addr.inc) ||
-	       nla_put_u32(skb, GSOCK_A_MEMBER_PORT, m->addr.port) ||
-	       nla_put_u32(skb, client ? GSOCK_A_MEMBER_CLIENT :
-			   GSOCK_A_MEMBER_RANK, client ? 1 : i) ||
-	       nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
-			   gsk_is_self(gn, &m->addr)) ||
-	       (m->ident && gsk_put_ident(skb, m->ident)) ? -EMSGSIZE : 0;
+			       gsk_put_u64(skb, GSOCK_A_MEMBER_INC,
+					   m->addr.inc) ||
+			       gsk_nl_put_host(skb, gn, m->addr.node,
+					       m->addr.inc) ||
+			       nla_put_u32(skb, GSOCK_A_MEMBER_PORT,
+					   m->addr.port) ||
+			       nla_put_u32(skb,
+					   client ? GSOCK_A_MEMBER_CLIENT :
+						    GSOCK_A_MEMBER_RANK,
+					   client ? 1 : i) ||
+			       nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
+					   gsk_is_self(gn, &m->addr)) ||
+			       (m->ident && gsk_put_ident(skb, m->ident)) ?
+		       -EMSGSIZE :
+		       0;
 }
 
-int gsk_put_counters(struct sk_buff *skb, const u64 *val)
+int gsk_nl_fill_counters(struct sk_buff *skb, const u64 *val)
 {
 	struct nlattr *nest;
 	int i;

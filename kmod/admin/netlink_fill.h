@@ -7,19 +7,19 @@
 #include "transport/transport.h"
 
 /* Under gn->lock. */
-int gsk_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id, u64 inc);
-int gsk_put_seats(struct sk_buff *skb, struct gsk_net *gn,
-		  const struct gpe_node_info *i);
-int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
-		 const struct gpe_node_info *i);
-int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr);
-int gsk_put_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path);
+int gsk_nl_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id, u64 inc);
+int gsk_nl_fill_node_view(struct sk_buff *skb, struct gsk_net *gn,
+			  const struct gpe_node_info *i);
+int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
+		     const struct gpe_node_info *i);
+int gsk_nl_put_addr(struct sk_buff *skb, const struct gsk_addr *addr);
+int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path);
 /* Under gn->lock: the view in @i is valid only there. */
-int gsk_put_group(struct sk_buff *skb, struct gsk_net *gn,
-		  const struct gpe_group_info *i, bool ntf);
+int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
+		      const struct gpe_group_info *i, bool ntf);
 /* @i: of those that use the group, see gpe_user(). */
-int gsk_put_member(struct sk_buff *skb, struct gsk_net *gn,
-		   const struct gpe_view *view, u32 i);
-int gsk_put_counters(struct sk_buff *skb, const u64 *val);
+int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
+		       const struct gpe_view *view, u32 i);
+int gsk_nl_fill_counters(struct sk_buff *skb, const u64 *val);
 
 #endif /* GSK_ADMIN_NETLINK_FILL_H */

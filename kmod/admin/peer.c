@@ -12,16 +12,16 @@
 #include "transport/addr.h"
 #include "transport/txqueue.h"
 
-void gsk_peer_told(struct gsk_net *gn, struct gsk_peer *peer,
-		   enum gpe_ev_type type)
+void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
+			    enum gpe_ev_type type)
 {
 	struct gpe_event ev = { .type = type };
 
 	ev.peer.path = peer - gn->bearers->peer;
 	ev.peer.mtu = peer->mtu;
-	ev.peer.found = peer->found;
-	ev.peer.of = peer->of;
-	ev.peer.cut = peer->cut_told;
+	ev.peer.discovered = peer->discovered;
+	ev.peer.config_id = peer->config_id;
+	ev.peer.unreachable = peer->unreachable_reported;
 	gsk_run_task(gn, &ev);
 }
 
@@ -40,9 +40,10 @@ static bool gsk_addr_own(struct gsk_net *gn, const struct gsk_addr *addr)
 		return true;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i]) &&
-		    gsk_addr_same_ip(&b->bearer[i].addr, addr))
+		    gsk_addr_equal_ip(&b->bearer[i].addr, addr))
 			return false;
-	return state == GSOCK_BEARER_READY || state == GSOCK_BEARER_CHECKING;
+	return state == GSOCK_BEARER_STATE_READY ||
+	       state == GSOCK_BEARER_STATE_TENTATIVE;
 }
 
 /*
@@ -56,11 +57,11 @@ static bool gsk_peer_own(struct gsk_net *gn, const struct gsk_peer *peer)
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		const struct gsk_peer *with = &gn->bearers->peer[i];
 
-		if (with->used && with->of == peer->of && peer->of &&
-		    gsk_addr_own(gn, &with->addr))
+		if (with->used && with->config_id == peer->config_id &&
+		    peer->config_id && gsk_addr_own(gn, &with->addr))
 			return true;
 	}
-	return !peer->of && gsk_addr_own(gn, &peer->addr);
+	return !peer->config_id && gsk_addr_own(gn, &peer->addr);
 }
 
 /*
@@ -75,14 +76,14 @@ void gsk_peers_sync(struct gsk_net *gn)
 		struct gsk_peer *peer = &gn->bearers->peer[i];
 		bool own = peer->used && gsk_peer_own(gn, peer);
 
-		if (!peer->used || (own == peer->own && !peer->due))
+		if (!peer->used || (own == peer->is_local && !peer->changed))
 			continue;
 		if (!own)
-			gsk_peer_told(gn, peer, GPE_EV_PEER_ADD);
-		else if (!peer->own)
-			gsk_peer_told(gn, peer, GPE_EV_PEER_DEL);
-		peer->own = own;
-		peer->due = false;
+			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
+		else if (!peer->is_local)
+			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
+		peer->is_local = own;
+		peer->changed = false;
 	}
 }
 
@@ -98,19 +99,19 @@ static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 			paths &= ~BIT_ULL(__ffs64(left));
 			continue;
 		}
-		if (!peer->own)
-			gsk_peer_told(gn, peer, GPE_EV_PEER_DEL);
+		if (!peer->is_local)
+			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 		gsk_peer_retire(gn, peer);
-		peer->found = false;
+		peer->discovered = false;
 		b->n_peers--;
 	}
 	/* The next peers in these slots are not lost. */
 	spin_lock_bh(&gn->lock);
-	WRITE_ONCE(gn->peers_lost, gn->peers_lost & ~paths);
+	WRITE_ONCE(gn->peers_expired, gn->peers_expired & ~paths);
 	spin_unlock_bh(&gn->lock);
 }
 
-void gsk_peers_leave(struct gsk_net *gn, const struct gsk_bearer *brr)
+void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 {
 	u64 paths = 0;
 	int i;
@@ -120,7 +121,7 @@ void gsk_peers_leave(struct gsk_net *gn, const struct gsk_bearer *brr)
 
 		if (peer->brr != brr)
 			continue;
-		if (peer->found)
+		if (peer->discovered)
 			paths |= BIT_ULL(i);
 		else
 			WRITE_ONCE(peer->brr, NULL);
@@ -153,7 +154,7 @@ static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool make_room)
 		if (!b->peer[i].used)
 			return &b->peer[i];
 	for (i = 0; i < GPE_PATHS_MAX && make_room; i++) {
-		if (!b->peer[i].found || !gsk_peer_idle(gn, &b->peer[i]))
+		if (!b->peer[i].discovered || !gsk_peer_idle(gn, &b->peer[i]))
 			continue;
 		gsk_peers_remove(gn, BIT_ULL(i));
 		return &b->peer[i];
@@ -179,9 +180,9 @@ static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr, u32 of,
 		return -ENOSPC;
 	}
 	peer->addr = *addr;
-	peer->found = brr;
-	peer->own = true;
-	peer->of = of;
+	peer->discovered = brr;
+	peer->is_local = true;
+	peer->config_id = of;
 	peer->brr = brr;
 	gsk_peer_reset(peer);
 	b->n_peers++;
@@ -197,7 +198,8 @@ static bool gsk_peers_together(struct gsk_bearers *b,
 
 	for (i = 0; i < n; i++) {
 		peer = gsk_peer_find(b, &addr[i]);
-		if (!peer || !peer->of || peer->of != first->of)
+		if (!peer || !peer->config_id ||
+		    peer->config_id != first->config_id)
 			return false;
 	}
 	return true;
@@ -209,9 +211,9 @@ static u32 gsk_node_number(struct gsk_bearers *b)
 	u32 of, i;
 
 	do {
-		of = gsk_id_next(&b->n_nodes, U32_MAX);
+		of = gsk_id_next(&b->last_config_id, U32_MAX);
 		for (i = 0; i < GPE_PATHS_MAX; i++)
-			if (b->peer[i].used && b->peer[i].of == of)
+			if (b->peer[i].used && b->peer[i].config_id == of)
 				break;
 	} while (i < GPE_PATHS_MAX);
 	return of;
@@ -223,20 +225,21 @@ static u32 gsk_node_number(struct gsk_bearers *b)
  */
 static void gsk_peer_join(struct gsk_bearers *b, struct gsk_peer *peer, u32 of)
 {
-	u32 was = peer->of;
+	u32 was = peer->config_id;
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		struct gsk_peer *with = &b->peer[i];
 
-		if (!with->used || (with != peer && (!was || with->of != was)))
+		if (!with->used ||
+		    (with != peer && (!was || with->config_id != was)))
 			continue;
 		/* It is configured now, so it stays, even if no node is heard
 		 * there.
 		 */
-		with->found = false;
-		with->of = of;
-		with->due = true;
+		with->discovered = false;
+		with->config_id = of;
+		with->changed = true;
 	}
 }
 
@@ -252,7 +255,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
 		return err;
 	}
-	gsk_spare_tenant(gn);
+	gsk_reserve_set_memcg(gn);
 	b = gn->bearers;
 	of = gsk_node_number(b);
 	if (gsk_peers_together(b, addr, n)) {
@@ -279,7 +282,8 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
  * Makes a peer of a node that was found. Without a free slot it is found again
  * later.
  */
-static void gsk_peer_found(struct gsk_net *gn, const struct gsk_found *found)
+static void gsk_peer_found(struct gsk_net *gn,
+			   const struct gsk_discovered *found)
 {
 	/* By now another bearer may be in the slot of the one that heard it. */
 	if (found->brr->discover &&
@@ -295,7 +299,7 @@ static void gsk_peers_lost(struct gsk_net *gn, u64 paths)
 	u64 left;
 
 	for (left = paths; left; left &= left - 1)
-		if (!gn->bearers->peer[__ffs64(left)].found)
+		if (!gn->bearers->peer[__ffs64(left)].discovered)
 			paths &= ~BIT_ULL(__ffs64(left));
 	gsk_peers_remove(gn, paths);
 }
@@ -327,20 +331,20 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
  */
 void gsk_peers_update(struct gsk_net *gn)
 {
-	struct gsk_found found[GSK_FOUND_MAX];
+	struct gsk_discovered found[GSK_DISCOVERED_MAX];
 	struct gsk_bearers *b = gn->bearers;
 	u32 i, n;
 	u64 lost;
 
-	if (!READ_ONCE(b->n_found) && !READ_ONCE(gn->peers_lost))
+	if (!READ_ONCE(b->n_discovered) && !READ_ONCE(gn->peers_expired))
 		return;
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
-	n = b->n_found;
-	memcpy(found, b->found, n * sizeof(found[0]));
-	b->n_found = 0;
-	lost = gn->peers_lost;
-	gn->peers_lost = 0;
+	n = b->n_discovered;
+	memcpy(found, b->discovered, n * sizeof(found[0]));
+	b->n_discovered = 0;
+	lost = gn->peers_expired;
+	gn->peers_expired = 0;
 	spin_unlock_bh(&gn->lock);
 	gsk_peers_lost(gn, lost);
 	for (i = 0; i < n; i++)

@@ -14,14 +14,14 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		 struct netlink_ext_ack *extack);
 /* Tells the engine that the peer is there, has changed, or is gone. */
-void gsk_peer_told(struct gsk_net *gn, struct gsk_peer *peer,
-		   enum gpe_ev_type type);
+void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
+			    enum gpe_ev_type type);
 /*
  * Tells the engine of new and changed peers, but not of this node's own
  * addresses.
  */
 void gsk_peers_sync(struct gsk_net *gn);
 /* @brr is about to be removed: the peers that it found go with it. */
-void gsk_peers_leave(struct gsk_net *gn, const struct gsk_bearer *brr);
+void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr);
 
 #endif /* GSK_ADMIN_PEER_H */

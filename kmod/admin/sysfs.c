@@ -39,7 +39,7 @@ static struct gsk_dev *to_gsk_dev(const struct device *dev)
 
 /* ---- contents of the files ---- */
 
-enum gsk_figure {
+enum gsk_stat {
 	GSK_FIG_VIEW_ID,
 	GSK_FIG_MEMBERS,
 	GSK_FIG_ORDER,
@@ -54,7 +54,7 @@ enum gsk_figure {
 
 struct gsk_group_attr {
 	struct device_attribute attr;
-	enum gsk_figure what;
+	enum gsk_stat what;
 };
 
 static const char *const gsk_orders[] = {
@@ -63,9 +63,9 @@ static const char *const gsk_orders[] = {
 	[GROUP_ORDER_SAFE] = "safe",	 [GROUP_ORDER_LOSSY] = "lossy",
 };
 
-static ssize_t gsk_figure_text(const struct gpe_group_info *g,
-			       const struct gsk_group_figures *f,
-			       enum gsk_figure what, char *buf)
+static ssize_t gsk_stat_text(const struct gpe_group_info *g,
+			     const struct gsk_group_stats *f,
+			     enum gsk_stat what, char *buf)
 {
 	switch (what) {
 	case GSK_FIG_VIEW_ID:
@@ -102,36 +102,37 @@ static ssize_t gsk_group_show(struct device *dev,
 	struct gsk_dev *gd = to_gsk_dev(dev);
 	struct gsk_net *gn = gd->gn;
 	struct gpe_group_info info;
-	struct gsk_group_figures f;
+	struct gsk_group_stats f;
 	ssize_t ret = -ENOENT;
 
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gpe_group_find(gn->node, gd->name, &info)) {
-		gsk_group_figures(gn, info.host, &f);
-		ret = gsk_figure_text(&info, &f,
-				      container_of(attr, struct gsk_group_attr,
-						   attr)->what, buf);
+		gsk_group_stats(gn, info.host, &f);
+		ret = gsk_stat_text(
+			&info, &f,
+			container_of(attr, struct gsk_group_attr, attr)->what,
+			buf);
 	}
 	spin_unlock_bh(&gn->lock);
 	return ret;
 }
 
-#define GSK_FIGURE(_name, _what)					\
-	static struct gsk_group_attr gsk_attr_##_name = {		\
-		.attr = __ATTR(_name, 0444, gsk_group_show, NULL),	\
-		.what = _what,						\
+#define GSK_STAT(_name, _what)                                     \
+	static struct gsk_group_attr gsk_attr_##_name = {          \
+		.attr = __ATTR(_name, 0444, gsk_group_show, NULL), \
+		.what = _what,                                     \
 	}
 
-GSK_FIGURE(view_id, GSK_FIG_VIEW_ID);
-GSK_FIGURE(members, GSK_FIG_MEMBERS);
-GSK_FIGURE(order, GSK_FIG_ORDER);
-GSK_FIGURE(msg_max, GSK_FIG_MSG_MAX);
-GSK_FIGURE(local_members, GSK_FIG_LOCALS);
-GSK_FIGURE(backlog, GSK_FIG_BACKLOG);
-GSK_FIGURE(queue_len, GSK_FIG_QUEUE_LEN);
-GSK_FIGURE(queue_bytes, GSK_FIG_QUEUE_BYTES);
-GSK_FIGURE(delivered, GSK_FIG_DELIVERED);
-GSK_FIGURE(sent, GSK_FIG_SENT);
+GSK_STAT(view_id, GSK_FIG_VIEW_ID);
+GSK_STAT(members, GSK_FIG_MEMBERS);
+GSK_STAT(order, GSK_FIG_ORDER);
+GSK_STAT(msg_max, GSK_FIG_MSG_MAX);
+GSK_STAT(local_members, GSK_FIG_LOCALS);
+GSK_STAT(backlog, GSK_FIG_BACKLOG);
+GSK_STAT(queue_len, GSK_FIG_QUEUE_LEN);
+GSK_STAT(queue_bytes, GSK_FIG_QUEUE_BYTES);
+GSK_STAT(delivered, GSK_FIG_DELIVERED);
+GSK_STAT(sent, GSK_FIG_SENT);
 
 static struct attribute *gsk_group_attrs[] = {
 	&gsk_attr_view_id.attr.attr,
@@ -291,7 +292,7 @@ static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
  */
 int gsk_sysfs_add(struct gsk_net *gn, const char *name)
 {
-	bool shown = gsk_is_public(gn, name);
+	bool shown = gsk_group_is_public(gn, name);
 	struct gsk_dev *gd;
 	int err = 0;
 

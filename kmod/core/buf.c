@@ -62,16 +62,16 @@ void gsk_acct_put(struct gsk_acct *acct)
 		kfree(acct);
 }
 
-void gsk_acct_tell(struct gsk_acct *acct, struct sock *sk)
+void gsk_acct_set_sock(struct gsk_acct *acct, struct sock *sk)
 {
 	spin_lock_bh(&acct->lock);
 	acct->sk = sk;
 	spin_unlock_bh(&acct->lock);
 }
 
-void gsk_acct_await(struct gsk_acct *acct)
+void gsk_acct_request_wake(struct gsk_acct *acct)
 {
-	WRITE_ONCE(acct->short_of, true);
+	WRITE_ONCE(acct->nospace, true);
 	/* Pairs with the barrier in gsk_acct_release(): either the caller sees
 	 * the bytes that are given back, or that function sees @short_of.
 	 */
@@ -83,7 +83,7 @@ static bool gsk_acct_fits(u32 have, u32 len, u32 most)
 	return !have || have + len <= most;
 }
 
-bool gsk_acct_room(const struct gsk_acct *acct, u32 len, u32 most)
+bool gsk_acct_has_space(const struct gsk_acct *acct, u32 len, u32 most)
 {
 	return gsk_acct_fits(atomic_read(&acct->bytes), len, most);
 }
@@ -103,14 +103,14 @@ bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 most)
 static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
 {
 	atomic_sub(len, &acct->bytes);
-	/* Pairs with smp_mb() in gsk_acct_await(). */
+	/* Pairs with smp_mb() in gsk_acct_request_wake(). */
 	smp_mb__after_atomic();
-	if (likely(!READ_ONCE(acct->short_of)))
+	if (likely(!READ_ONCE(acct->nospace)))
 		return;
 	spin_lock_bh(&acct->lock);
-	WRITE_ONCE(acct->short_of, false);
+	WRITE_ONCE(acct->nospace, false);
 	if (acct->sk && in_step)
-		acct->wake_later(acct->sk);
+		acct->write_space_deferred(acct->sk);
 	else if (acct->sk)
 		acct->sk->sk_write_space(acct->sk);
 	spin_unlock_bh(&acct->lock);
@@ -135,7 +135,7 @@ static void gsk_buf_uncharge(struct gsk_buf *buf, bool in_step)
 	buf->acct = NULL;
 }
 
-void gsk_buf_copies(struct gsk_buf *buf, u32 n)
+void gsk_buf_set_copies(struct gsk_buf *buf, u32 n)
 {
 	buf->copies = n - 1;
 }
@@ -163,7 +163,7 @@ static void gsk_buf_free(struct gsk_buf *buf)
 			put_page(gsk_buf_pages(buf)[i]);
 	gsk_buf_uncharge(buf, false);
 	kfree(buf);
-	gsk_count_destroyed(GSK_OBJ_BUF);
+	gsk_obj_destroyed(GSK_OBJ_BUF);
 }
 
 void gpe_buf_get(void *buf)
@@ -192,7 +192,7 @@ static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 	*buf = (struct gsk_buf){ .refs = REFCOUNT_INIT(1), .len = len, .n_pages = n };
 	if (n)
 		memset(buf->data, 0, n * sizeof(void *));
-	gsk_count_created(GSK_OBJ_BUF);
+	gsk_obj_created(GSK_OBJ_BUF);
 	return buf;
 }
 
@@ -227,7 +227,7 @@ static __always_inline u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end,
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 				  struct gsk_acct *acct)
 {
-	gfp_t gfp = GSK_GFP_USER | acct->account;
+	gfp_t gfp = GSK_GFP_USER | acct->gfp;
 	struct gsk_buf *buf = gsk_buf_new(len, gfp);
 	u32 at, n;
 
@@ -249,7 +249,7 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 }
 
 /**
- * gsk_packet_copy() - skb_copy_bits() that does not search all fragments each time
+ * gsk_skb_reader_copy() - skb_copy_bits() that does not search all fragments each time
  * @p: the packet
  * @off: offset of the first byte; as a rule not lower than in the last call
  * @to: where to
@@ -257,7 +257,7 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
  *
  * Return: 0, or -EFAULT if the packet is shorter or cannot be read.
  */
-int gsk_packet_copy(struct gsk_packet *p, u32 off, void *to, u32 len)
+int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
 {
 	const struct skb_shared_info *info = skb_shinfo(p->skb);
 
@@ -280,9 +280,9 @@ int gsk_packet_copy(struct gsk_packet *p, u32 off, void *to, u32 len)
 /* The buffer for a received message of @len bytes, with a reference; or NULL. */
 static struct gsk_buf *gsk_buf_of(union gpe_store *store, u32 len)
 {
-	struct gsk_buf *buf = (struct gsk_buf *)store->room;
+	struct gsk_buf *buf = (struct gsk_buf *)store->data;
 
-	if (sizeof(*buf) + len <= sizeof(store->room)) {
+	if (sizeof(*buf) + len <= sizeof(store->data)) {
 		*buf = (struct gsk_buf){ .len = len, .embedded = true };
 		return buf;
 	}
@@ -303,7 +303,8 @@ bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
 	for (done = 0; done < seg->len; done += n) {
 		u8 *to = gsk_buf_make(buf, at + done, at + seg->len, &n, GSK_GFP_RX);
 
-		if (!to || gsk_packet_copy(seg->buf, seg->off + done, to, n)) {
+		if (!to ||
+		    gsk_skb_reader_copy(seg->buf, seg->off + done, to, n)) {
 			gpe_buf_put(buf);
 			return false;
 		}

@@ -25,12 +25,12 @@ static const char *const gsk_obj_names[GSK_OBJ_N] = {
 static DEFINE_PER_CPU(u64, gsk_created[GSK_OBJ_N]);
 static DEFINE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
 
-void gsk_count_created(enum gsk_obj obj)
+void gsk_obj_created(enum gsk_obj obj)
 {
 	this_cpu_inc(gsk_created[obj]);
 }
 
-void gsk_count_destroyed(enum gsk_obj obj)
+void gsk_obj_destroyed(enum gsk_obj obj)
 {
 	this_cpu_inc(gsk_destroyed[obj]);
 }
@@ -49,9 +49,9 @@ static void gsk_objs_log(enum gsk_obj obj)
 }
 
 /**
- * gsk_count_log() - at unload: log how many objects were made and freed
+ * gsk_obj_log_counts() - at unload: log how many objects were made and freed
  */
-void gsk_count_log(void)
+void gsk_obj_log_counts(void)
 {
 	int i;
 
@@ -77,12 +77,12 @@ u32 gsk_id_next(u32 *last, u32 max)
 }
 
 /**
- * gsk_net_work_due() - start the namespace's worker
+ * gsk_net_schedule_locked() - start the namespace's worker
  * @gn: the node, its lock held
  *
  * Does nothing once the namespace ends, since its end waits for the worker.
  */
-void gsk_net_work_due(struct gsk_net *gn)
+void gsk_net_schedule_locked(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
 	if (!gn->dead)
@@ -90,23 +90,23 @@ void gsk_net_work_due(struct gsk_net *gn)
 }
 
 /**
- * gsk_net_work_again() - gsk_net_work_due() for callers without the lock
+ * gsk_net_schedule() - gsk_net_schedule_locked() for callers without the lock
  * @gn: the node
  */
-void gsk_net_work_again(struct gsk_net *gn)
+void gsk_net_schedule(struct gsk_net *gn)
 {
 	spin_lock_bh(&gn->lock);
-	gsk_net_work_due(gn);
+	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 }
 
 /**
- * gsk_net_flag_due() - set a flag for the namespace's worker, and start it
+ * gsk_net_schedule_flag() - set a flag for the namespace's worker, and start it
  * @gn: the node, its lock not held
  * @flag: a field of @gn. The worker clears it before it does the work
  */
-void gsk_net_flag_due(struct gsk_net *gn, int *flag)
+void gsk_net_schedule_flag(struct gsk_net *gn, int *flag)
 {
 	WRITE_ONCE(*flag, 1);
-	gsk_net_work_again(gn);
+	gsk_net_schedule(gn);
 }

@@ -32,10 +32,10 @@ static unsigned int gsk_limit_first[GSK_LIMITS] = {
 	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX / 16,
 	[GSK_MAX_USER_GROUPS] = GPE_GROUPS_MAX / 8,
 	[GSK_MAX_STATE_KBYTES] = SZ_64M / SZ_1K,
-	[GSK_MAX_STATE_IDLE_MS] = 3 * GROUP_STATE_MS,
+	[GSK_MAX_STATE_IDLE_MS] = 3 * GROUP_XFER_ACCEPT_MS,
 };
 
-static unsigned int gsk_limit_most[GSK_LIMITS] = {
+static unsigned int gsk_limit_max[GSK_LIMITS] = {
 	[GSK_MAX_MEMBERS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_MEMBERS] = GPE_LOCALS_MAX,
 	[GSK_MAX_USER_GROUPS] = GPE_LOCALS_MAX,
@@ -81,7 +81,7 @@ int gsk_sysctl_init(struct gsk_net *gn)
 			clamp_t(u64, (u64)totalram_pages() * PAGE_SIZE / 4,
 				SZ_64M, (u64)UINT_MAX * SZ_1K) / SZ_1K;
 	for (i = n; i < GSK_LIMITS; i++)
-		gn->limit[i] = gsk_limit_most[i];
+		gn->limit[i] = gsk_limit_max[i];
 	for (i = 0; i < n; i++) {
 		/* The initial namespace is the first that this is called for. */
 		gn->limit[i] = gn == first ? gsk_limit_first[i] :
@@ -93,7 +93,7 @@ int gsk_sysctl_init(struct gsk_net *gn)
 		table[i].proc_handler = proc_douintvec_minmax;
 		table[i].extra1 = i == GSK_USERNS_BEARERS ? SYSCTL_ZERO :
 							    SYSCTL_ONE;
-		table[i].extra2 = gn == first ? &gsk_limit_most[i] :
+		table[i].extra2 = gn == first ? &gsk_limit_max[i] :
 						&first->limit[i];
 	}
 	gn->sysctl = gsk_register_sysctl(gn->net, "net/group", table, n);

@@ -5,10 +5,10 @@
 #include "wire/control.h"
 #include "wire/item.h"
 
-static const u8 gpe_record_magic[4] = { 'G', 'P', 'E', 'R' };
+static const u8 gpe_capture_magic[4] = { 'G', 'P', 'E', 'R' };
 
 /* The parts of a recording that have a fixed size. */
-struct gpe_record_cfg {
+struct gpe_capture_cfg {
 	__be32 id;
 	__be64 cluster;
 	__be32 votes;
@@ -18,11 +18,11 @@ struct gpe_record_cfg {
 	__be64 detect_ns;
 } __packed;
 
-struct gpe_record_head {
+struct gpe_capture_head {
 	u8 magic[4];
 	__be16 version;
 	__be16 wire;
-	struct gpe_record_cfg cfg;
+	struct gpe_capture_cfg cfg;
 	__be64 inc;
 	__be64 seed;
 	__be64 now;
@@ -30,24 +30,24 @@ struct gpe_record_head {
 	char host[GPE_HOST_MAX + 1];
 } __packed;
 
-struct gpe_record_step {
+struct gpe_capture_step {
 	__be32 len;
 	u8 type;
 	__be64 now;
 	__be16 lack;
 } __packed;
 
-struct gpe_record_result {
+struct gpe_capture_result {
 	__be16 actions;
 	u8 more;
 	__be64 hash;
 } __packed;
 
-static_assert(sizeof(struct gpe_record_head) == GPE_RECORD_HEAD);
-static_assert(sizeof(struct gpe_record_step) == GPE_RECORD_EVENT);
-static_assert(sizeof(struct gpe_record_result) == GPE_RECORD_RESULT);
+static_assert(sizeof(struct gpe_capture_head) == GPE_CAPTURE_HEAD);
+static_assert(sizeof(struct gpe_capture_step) == GPE_CAPTURE_EVENT);
+static_assert(sizeof(struct gpe_capture_result) == GPE_CAPTURE_RESULT);
 
-static void gpe_put_cfg(struct gpe_record_cfg *to, const struct gpe_cfg *cfg)
+static void gpe_put_cfg(struct gpe_capture_cfg *to, const struct gpe_cfg *cfg)
 {
 	to->id = cpu_to_be32(cfg->id);
 	to->cluster = cpu_to_be64(cfg->cluster);
@@ -58,12 +58,12 @@ static void gpe_put_cfg(struct gpe_record_cfg *to, const struct gpe_cfg *cfg)
 	to->detect_ns = cpu_to_be64(cfg->detect_ns);
 }
 
-void gpe_record_head(u8 *p, const struct gpe_record_made *made)
+void gpe_capture_head(u8 *p, const struct gpe_capture_args *made)
 {
-	struct gpe_record_head *head = (void *)p;
+	struct gpe_capture_head *head = (void *)p;
 
-	memcpy(head->magic, gpe_record_magic, sizeof(head->magic));
-	head->version = cpu_to_be16(GPE_RECORD_VERSION);
+	memcpy(head->magic, gpe_capture_magic, sizeof(head->magic));
+	head->version = cpu_to_be16(GPE_CAPTURE_VERSION);
 	head->wire = cpu_to_be16(GPE_VERSION);
 	gpe_put_cfg(&head->cfg, &made->cfg);
 	head->inc = cpu_to_be64(made->inc);
@@ -73,19 +73,19 @@ void gpe_record_head(u8 *p, const struct gpe_record_made *made)
 	memcpy(head->host, made->cfg.host, sizeof(head->host));
 }
 
-int gpe_record_head_get(const u8 *p, u32 len, struct gpe_record_made *made,
-			u16 *wire)
+int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *made,
+			 u16 *wire)
 {
-	const struct gpe_record_head *head = (const void *)p;
+	const struct gpe_capture_head *head = (const void *)p;
 
-	if (len < offsetof(struct gpe_record_head, cfg) ||
-	    memcmp(head->magic, gpe_record_magic, sizeof(head->magic)))
+	if (len < offsetof(struct gpe_capture_head, cfg) ||
+	    memcmp(head->magic, gpe_capture_magic, sizeof(head->magic)))
 		return -EINVAL;
 	*wire = be16_to_cpu(head->wire);
-	if (be16_to_cpu(head->version) != GPE_RECORD_VERSION ||
+	if (be16_to_cpu(head->version) != GPE_CAPTURE_VERSION ||
 	    *wire != GPE_VERSION)
 		return -EPROTO;
-	if (len < GPE_RECORD_HEAD)
+	if (len < GPE_CAPTURE_HEAD)
 		return -EINVAL;
 	made->cfg.id = be32_to_cpu(head->cfg.id);
 	made->cfg.cluster = be64_to_cpu(head->cfg.cluster);
@@ -124,7 +124,7 @@ static u32 gpe_port_at(struct gpe_local *const *local_at)
 
 static u8 *gpe_put_packet(u8 *p, const struct gpe_ev_packet *pkt)
 {
-	p = gpe_put32(p, pkt->path | (u32)pkt->follows << 31);
+	p = gpe_put32(p, pkt->path | (u32)pkt->more << 31);
 	p = gpe_put32(p, pkt->len);
 	p = gpe_put32(p, pkt->hdr_len);
 	memcpy(p, pkt->hdr, pkt->hdr_len);
@@ -143,31 +143,31 @@ static u8 *gpe_put_submit(u8 *p, const struct gpe_ev_submit *sub)
 	static const struct gpe_addr none;
 	u32 i;
 
-	p = gpe_put32(p, gpe_port_at(sub->local_at));
+	p = gpe_put32(p, gpe_port_at(sub->handle));
 	p = gpe_put32(p, sub->len);
 	*p++ = sub->level;
-	*p++ = sub->to_one | sub->demand << 1 | sub->own << 2 |
-	       sub->other << 3 | sub->to_any << 4;
-	*p++ = sub->talk;
-	p = gpe_put32(p, sub->number);
-	p = gpe_put32(p, sub->spare);
-	p = gpe_put_addr(p, sub->to_one ? &sub->dst : &none);
-	p = gpe_put64(p, sub->demand ? sub->vid.epoch : 0);
-	p = gpe_put64(p, sub->demand ? sub->vid.seq : 0);
-	*p++ = sub->some ? sub->n_some : 0;
-	for (i = 0; sub->some && i < sub->n_some; i++)
-		p = gpe_put_addr(p, &sub->some[i]);
+	*p++ = sub->unicast | sub->check_view << 1 | sub->own_copy << 2 |
+	       sub->other_user << 3 | sub->anycast << 4;
+	*p++ = sub->rpc;
+	p = gpe_put32(p, sub->query_id);
+	p = gpe_put32(p, sub->local_space);
+	p = gpe_put_addr(p, sub->unicast ? &sub->dst : &none);
+	p = gpe_put64(p, sub->check_view ? sub->vid.epoch : 0);
+	p = gpe_put64(p, sub->check_view ? sub->vid.seq : 0);
+	*p++ = sub->dsts ? sub->n_dsts : 0;
+	for (i = 0; sub->dsts && i < sub->n_dsts; i++)
+		p = gpe_put_addr(p, &sub->dsts[i]);
 	return p;
 }
 
-static u8 *gpe_put_who(u8 *p, const struct gpe_who *who)
+static u8 *gpe_put_cred(u8 *p, const struct gpe_cred *who)
 {
 	u32 i;
 
-	*p++ = who->any | who->more << 1;
-	*p++ = who->n;
-	for (i = 0; i < who->n; i++)
-		p = gpe_put32(p, who->also[i]);
+	*p++ = who->privileged | who->truncated << 1;
+	*p++ = who->n_groups;
+	for (i = 0; i < who->n_groups; i++)
+		p = gpe_put32(p, who->groups[i]);
 	return p;
 }
 
@@ -182,16 +182,16 @@ static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 	p = gpe_put32(p, join->props.msg_max);
 	p = gpe_put32(p, join->props.slow_ms);
 	p = gpe_put32(p, join->props.state_bytes);
-	*p++ = join->props.state_takers;
+	*p++ = join->props.max_recipients;
 	*p++ = join->props.resync;
 	p = gpe_put32(p, join->props.perm.uid);
 	p = gpe_put32(p, join->props.perm.gid);
 	p = gpe_put32(p, join->props.perm.mode);
-	p = gpe_put_who(p, &join->who);
-	*p++ = join->share | join->client << 7;
-	p = gpe_put64(p, join->had.vid.epoch);
-	p = gpe_put64(p, join->had.vid.seq);
-	p = gpe_put64(p, join->had.position);
+	p = gpe_put_cred(p, &join->cred);
+	*p++ = join->xfer_flags | join->client << 7;
+	p = gpe_put64(p, join->saved_pos.vid.epoch);
+	p = gpe_put64(p, join->saved_pos.vid.seq);
+	p = gpe_put64(p, join->saved_pos.position);
 	p += gpe_ident_encode(p, join->ident);
 	memcpy(p, join->name, len);
 	return p + len;
@@ -200,7 +200,7 @@ static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 static u8 *gpe_put_config(u8 *p, const struct gpe_ev_config *config)
 {
 	gpe_put_cfg((void *)p, &config->cfg);
-	p = gpe_put64(p + sizeof(struct gpe_record_cfg), config->wall_ns);
+	p = gpe_put64(p + sizeof(struct gpe_capture_cfg), config->wall_ns);
 	memcpy(p, config->cfg.host, sizeof(config->cfg.host));
 	return p + sizeof(config->cfg.host);
 }
@@ -215,35 +215,36 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 	case GPE_EV_JOIN:
 		return gpe_put_join(p, &ev->join);
 	case GPE_EV_LEAVE:
-		p = gpe_put32(p, gpe_port_at(ev->leave.local_at));
-		return gpe_put32(p, ev->leave.why);
-	case GPE_EV_COPY:
-		p = gpe_put32(p, gpe_port_at(ev->copy.local_at));
-		*p++ = ev->copy.result;
-		p = gpe_put64(p, ev->copy.vid.epoch);
-		return gpe_put64(p, ev->copy.vid.seq);
+		p = gpe_put32(p, gpe_port_at(ev->leave.handle));
+		return gpe_put32(p, ev->leave.reason);
+	case GPE_EV_XFER:
+		p = gpe_put32(p, gpe_port_at(ev->xfer.handle));
+		*p++ = ev->xfer.result;
+		p = gpe_put64(p, ev->xfer.vid.epoch);
+		return gpe_put64(p, ev->xfer.vid.seq);
 	case GPE_EV_PERM:
-		p = gpe_put32(p, gpe_port_at(ev->perm.local_at));
-		*p++ = ev->perm.what;
+		p = gpe_put32(p, gpe_port_at(ev->perm.handle));
+		*p++ = ev->perm.mask;
 		p = gpe_put32(p, ev->perm.to.uid);
 		p = gpe_put32(p, ev->perm.to.gid);
 		p = gpe_put32(p, ev->perm.to.mode);
 		p = gpe_put32(p, ev->perm.uid);
-		return gpe_put_who(p, &ev->perm.who);
+		return gpe_put_cred(p, &ev->perm.cred);
 	case GPE_EV_LIMIT:
-		p = gpe_put32(p, gpe_port_at(ev->limit.local_at));
+		p = gpe_put32(p, gpe_port_at(ev->limit.handle));
 		return gpe_put32(p, ev->limit.limit);
 	case GPE_EV_CONFIG:
 		return gpe_put_config(p, &ev->config);
 	case GPE_EV_BEARERS:
 		p = gpe_put32(p, ev->bearers.count);
-		p = gpe_put32(p, ev->bearers.finding);
+		p = gpe_put32(p, ev->bearers.discovering);
 		return gpe_put64(p, ev->bearers.wall_ns);
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
 		p = gpe_put32(p, ev->peer.path);
-		p = gpe_put32(p, ev->peer.found | ev->peer.cut << 1);
-		p = gpe_put32(p, ev->peer.of);
+		p = gpe_put32(p,
+			      ev->peer.discovered | ev->peer.unreachable << 1);
+		p = gpe_put32(p, ev->peer.config_id);
 		return gpe_put32(p, ev->peer.mtu);
 	case GPE_EV_TICK:
 	case GPE_EV_CONSUMED:
@@ -254,9 +255,9 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 	return p;
 }
 
-u32 gpe_record_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev)
+u32 gpe_capture_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev)
 {
-	struct gpe_record_step *step = (void *)p;
+	struct gpe_capture_step *step = (void *)p;
 	u32 len = gpe_put_fields(p + sizeof(*step), ev) - p;
 
 	step->len = cpu_to_be32(len);
@@ -306,10 +307,10 @@ static u64 gpe_hash_msg(u64 h, const struct gpe_rec *rec)
 	h = gpe_hash_addr(h, &info.sender);
 	h = gpe_hash(h, info.position);
 	h = gpe_hash(h, info.lamport);
-	h = gpe_hash(gpe_hash(h, rec->talk), info.number);
+	h = gpe_hash(gpe_hash(h, rec->rpc), info.query_id);
 	h = gpe_hash(h, info.dst_port);
 	h = gpe_hash(h, info.level);
-	h = gpe_hash(h, rec->owed | rec->apart << 1);
+	h = gpe_hash(h, rec->holds_credit | rec->own_copy << 1);
 	return gpe_hash(h, info.len);
 }
 
@@ -319,32 +320,32 @@ static u64 gpe_hash_view(u64 h, const struct gpe_view_rec *rec)
 	u8 ident[GPE_IDENT_LEN];
 	u32 i;
 
-	h = gpe_hash(h, rec->first | rec->quiet << 1);
+	h = gpe_hash(h, rec->first | rec->clients_only << 1);
 	h = gpe_hash_vid(h, &view->id);
 	h = gpe_hash_vid(h, &view->prev);
 	h = gpe_hash(gpe_hash(h, view->n), view->n_left);
 	for (i = 0; i < gpe_view_len(view); i++) {
 		h = gpe_hash_addr(h, &view->m[i].addr);
 		h = gpe_hash(h, view->m[i].change);
-		h = gpe_hash(h, view->m[i].why);
+		h = gpe_hash(h, view->m[i].reason);
 		h = gpe_hash_bytes(h, ident,
 				   gpe_ident_encode(ident, view->m[i].ident));
 	}
 	return h;
 }
 
-static u64 gpe_hash_copy(u64 h, const struct gpe_copy_rec *rec)
+static u64 gpe_hash_xfer(u64 h, const struct gpe_xfer_rec *rec)
 {
-	h = gpe_hash_vid(gpe_hash(h, rec->how), &rec->vid);
+	h = gpe_hash_vid(gpe_hash(h, rec->kind), &rec->vid);
 	h = gpe_hash(h, rec->token);
-	return gpe_hash_addr(gpe_hash_addr(h, &rec->taker), &rec->donor);
+	return gpe_hash_addr(gpe_hash_addr(h, &rec->recipient), &rec->donor);
 }
 
 static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes *nodes)
 {
 	u32 i;
 
-	h = gpe_hash(gpe_hash(h, nodes->epoch), nodes->part_of);
+	h = gpe_hash(gpe_hash(h, nodes->epoch), nodes->minority_of);
 	for (i = 0; i < nodes->n; i++) {
 		h = gpe_hash(h, nodes->node[i].id);
 		h = gpe_hash(h, nodes->node[i].inc);
@@ -355,7 +356,7 @@ static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes *nodes)
 
 static u64 gpe_hash_rec(u64 h, const struct gpe_rec *rec)
 {
-	const struct gpe_note *note;
+	const struct gpe_quorum_rec *note;
 
 	h = gpe_hash(h, rec->type);
 	switch ((enum gpe_rec_type)rec->type) {
@@ -364,8 +365,8 @@ static u64 gpe_hash_rec(u64 h, const struct gpe_rec *rec)
 	case GPE_REC_VIEW:
 		return gpe_hash_view(h, container_of(rec, struct gpe_view_rec,
 						     rec));
-	case GPE_REC_COPY:
-		return gpe_hash_copy(h, container_of(rec, struct gpe_copy_rec,
+	case GPE_REC_XFER:
+		return gpe_hash_xfer(h, container_of(rec, struct gpe_xfer_rec,
 						     rec));
 	case GPE_REC_NODES:
 		return gpe_hash_nodes(h, container_of(rec, struct gpe_nodes_rec,
@@ -374,11 +375,11 @@ static u64 gpe_hash_rec(u64 h, const struct gpe_rec *rec)
 	case GPE_REC_RESUMED:
 		break;
 	}
-	note = container_of(rec, struct gpe_note, rec);
-	return gpe_hash_vid(gpe_hash(h, note->moves), &note->vid);
+	note = container_of(rec, struct gpe_quorum_rec, rec);
+	return gpe_hash_vid(gpe_hash(h, note->new_view), &note->vid);
 }
 
-static u64 gpe_hash_name(u64 h, const struct gpe_record_names *names,
+static u64 gpe_hash_name(u64 h, const struct gpe_capture_names *names,
 			 const void *host)
 {
 	const char *name = names->host(host);
@@ -387,13 +388,13 @@ static u64 gpe_hash_name(u64 h, const struct gpe_record_names *names,
 }
 
 static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
-			const struct gpe_record_names *names)
+			const struct gpe_capture_names *names)
 {
 	h = gpe_hash(h, act->type);
 	switch (act->type) {
 	case GPE_ACT_SEND:
 		h = gpe_hash(h, act->send.paths);
-		h = gpe_hash(h, act->send.all);
+		h = gpe_hash(h, act->send.mcast);
 		h = gpe_hash(h, act->send.pad);
 		h = gpe_hash(h, act->send.len);
 		return gpe_hash_bytes(h, act->send.hdr, act->send.hdr_len);
@@ -406,12 +407,12 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 	case GPE_ACT_GONE:
 		h = gpe_hash(h, names->cookie(act->gone.cookie));
 		h = gpe_hash(h, (u32)act->gone.error);
-		return gpe_hash(h, act->gone.why);
+		return gpe_hash(h, act->gone.reason);
 	case GPE_ACT_WAKE:
 		return gpe_hash_name(h, names, act->wake.host);
-	case GPE_ACT_NARROW:
-		return gpe_hash(gpe_hash(h, act->narrow.path), act->narrow.mtu);
-	case GPE_ACT_LOST:
+	case GPE_ACT_PMTU_CLAMP:
+		return gpe_hash(gpe_hash(h, act->clamp.path), act->clamp.mtu);
+	case GPE_ACT_PEER_EXPIRED:
 		return gpe_hash(h, act->peer.path);
 	case GPE_ACT_PEER:
 		h = gpe_hash(h, act->peer.path);
@@ -422,11 +423,11 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 	return h;
 }
 
-void gpe_record_result(u8 *p, const struct gpe_event *ev,
-		       const struct gpe_out *out,
-		       const struct gpe_record_names *names)
+void gpe_capture_result(u8 *p, const struct gpe_event *ev,
+			const struct gpe_out *out,
+			const struct gpe_capture_names *names)
 {
-	struct gpe_record_result *result = (void *)p;
+	struct gpe_capture_result *result = (void *)p;
 	u64 h = 0xcbf29ce484222325ULL;
 	u32 i;
 
@@ -434,7 +435,7 @@ void gpe_record_result(u8 *p, const struct gpe_event *ev,
 		h = gpe_hash(gpe_hash(h, (u32)ev->submit.ret),
 			     ev->submit.block);
 	if (ev->type == GPE_EV_PACKET)
-		h = gpe_hash(h, ev->packet.found);
+		h = gpe_hash(h, ev->packet.discovered);
 	if (ev->type == GPE_EV_JOIN)
 		h = gpe_hash(h, (u32)ev->join.ret);
 	if (ev->type == GPE_EV_CONFIG)

@@ -31,30 +31,30 @@ enum gpe_level {
 	GPE_CAUSAL,
 	GPE_TOTAL,
 	GPE_SAFE,
-	GPE_LOSSY,		/* best effort, see group/lossy.c */
-	GPE_GROUPS_OWN,		/* in a submit: the group's default */
+	GPE_LOSSY, /* best effort, see group/lossy.c */
+	GPE_LEVEL_DEFAULT, /* in a submit: the group's default */
 };
 
-/* Why a member left or joined; the values are those of GROUP_WHY_*. */
-enum gpe_why {
-	GPE_WHY_NONE,
-	GPE_WHY_LEAVE,
-	GPE_WHY_NODE_DOWN,
-	GPE_WHY_NODE_LEFT,
-	GPE_WHY_OVERRUN,
-	GPE_WHY_EXIT,
-	GPE_WHY_KILLED,
-	GPE_WHY_MISSED,
-	GPE_WHY_MERGED,		/* joined: it was in another part before */
+/* Why a member left or joined; the values are those of GROUP_REASON_*. */
+enum gpe_reason {
+	GPE_REASON_NONE,
+	GPE_REASON_LEAVE,
+	GPE_REASON_NODE_DOWN,
+	GPE_REASON_NODE_LEFT,
+	GPE_REASON_OVERRUN,
+	GPE_REASON_EXIT,
+	GPE_REASON_KILLED,
+	GPE_REASON_MISSED,
+	GPE_REASON_MERGED, /* joined: it was in another part before */
 };
 
 /*
- * A reason has 16 bits: the lower 8 are enum gpe_why, the upper 8 are the
- * signal's number if that is GPE_WHY_KILLED, else 0.
+ * A reason has 16 bits: the lower 8 are enum gpe_reason, the upper 8 are the
+ * signal's number if that is GPE_REASON_KILLED, else 0.
  */
-#define GPE_WHY(why)		((why) & 0xff)
-#define GPE_WHY_SIGNAL(why)	((why) >> 8)
-#define GPE_KILLED_BY(signal)	(GPE_WHY_KILLED | (signal) << 8)
+#define GPE_REASON(why) ((why)&0xff)
+#define GPE_REASON_SIGNAL(why) ((why) >> 8)
+#define GPE_KILLED_BY(signal) (GPE_REASON_KILLED | (signal) << 8)
 
 /**
  * struct gpe_props - properties of a group, zero means default
@@ -63,9 +63,9 @@ enum gpe_why {
  * @msg_max: bytes
  * @slow_ms: for the host: how long a member may hold up senders
  * @state_bytes: for the host: room for messages while the state is transferred
- * @state_takers: members that one donor gives the state at once; GPE_TAKERS
+ * @max_recipients: members that one donor gives the state at once; GPE_RECIPIENTS_DEFAULT
  * @resync: for the host: a member that holds up senders loses its queue, and stays
- * @founding: set by the engine: the first member takes part in state transfer, and no
+ * @state_pending: set by the engine: the first member takes part in state transfer, and no
  *	state has begun yet. Messages to all wait, since they would be in no state
  * @perm: who may use it. Only the one who makes the group says that, and then
  *	zero means zero
@@ -76,15 +76,16 @@ struct gpe_props {
 	u32 msg_max;
 	u32 slow_ms;
 	u32 state_bytes;
-	u8 state_takers;
+	u8 max_recipients;
 	bool resync;
-	bool founding;
+	bool state_pending;
 	struct gpe_perm perm;
 };
 
-static inline u32 gpe_props_takers(const struct gpe_props *props)
+static inline u32 gpe_props_max_recipients(const struct gpe_props *props)
 {
-	return props->state_takers ? props->state_takers : GPE_TAKERS;
+	return props->max_recipients ? props->max_recipients :
+				       GPE_RECIPIENTS_DEFAULT;
 }
 
 /* All levels that a message can have, as a mask. */
@@ -105,39 +106,39 @@ static inline u8 gpe_props_level(const struct gpe_props *props)
 /* ---- records: what is delivered ---- */
 
 enum gpe_rec_type {
-	GPE_REC_MSG,		/* struct gpe_msg */
-	GPE_REC_VIEW,		/* struct gpe_view_rec */
-	GPE_REC_SUSPENDED,	/* struct gpe_note */
-	GPE_REC_RESUMED,	/* struct gpe_note */
-	GPE_REC_COPY,		/* struct gpe_copy_rec */
-	GPE_REC_NODES,		/* struct gpe_nodes_rec */
+	GPE_REC_MSG, /* struct gpe_msg */
+	GPE_REC_VIEW, /* struct gpe_view_rec */
+	GPE_REC_SUSPENDED, /* struct gpe_quorum_rec */
+	GPE_REC_RESUMED, /* struct gpe_quorum_rec */
+	GPE_REC_XFER, /* struct gpe_xfer_rec */
+	GPE_REC_NODES, /* struct gpe_nodes_rec */
 };
 
 /**
  * struct gpe_rec - common head of all records in a group's log
  * @link: free for the host to use once the record is delivered
  * @type: enum gpe_rec_type
- * @owed: a message that uses its sender's credit, until the host names it in
+ * @holds_credit: a message that uses its sender's credit, until the host names it in
  *	GPE_EV_READ or GPE_EV_CONSUMED
- * @apart: a message from a member of this node, and the host keeps the sender's
- *	own copy apart, see gpe_ev_submit.own
- * @talk: enum gpe_talk, of a message
+ * @own_copy: a message from a member of this node, and the host keeps the sender's
+ *	own copy apart, see gpe_ev_submit.own_copy
+ * @rpc: enum gpe_rpc_kind, of a message
  * @lossy: a message of level GPE_LOSSY: the host may drop it
  * @lost: how many such messages of its sender's node are missing before it
  * @host_u64: free for the host to use: position in the log and the like
  *
- * The host owns a delivered record. A message with @owed holds back its sender
+ * The host owns a delivered record. A message with @holds_credit holds back its sender
  * until the members that count for that have read it. Then the host tells the
  * engine: by GPE_EV_CONSUMED if nobody else will read the message, which hands
  * the record back, or by GPE_EV_READ if the host keeps it. Records without
- * @owed go back by gpe_rec_free(), under the lock that serialises gpe_step().
+ * @holds_credit go back by gpe_rec_free(), under the lock that serialises gpe_step().
  */
 struct gpe_rec {
 	struct list_head link;
 	u8 type;
-	bool owed;
-	bool apart;
-	u8 talk;
+	bool holds_credit;
+	bool own_copy;
+	u8 rpc;
 	bool lossy;
 	u16 lost;
 	u64 host_u64[5];
@@ -158,7 +159,7 @@ struct gpe_nodes_rec {
  * @first: the first view of the group that the host gets, or the first since
  *	this node was out of the cluster: local members that it does not list
  *	are in no view yet. For later views, the marks say all that has changed
- * @quiet: only clients have come or gone, some of this node among them. Members
+ * @clients_only: only clients have come or gone, some of this node among them. Members
  *	are not told
  */
 struct gpe_view_rec {
@@ -166,46 +167,46 @@ struct gpe_view_rec {
 	struct gpe_view *view;
 	struct gpe_nodes *nodes;
 	bool first;
-	bool quiet;
+	bool clients_only;
 };
 
 /**
- * struct gpe_note - the node is suspended, or it goes on and has missed nothing
+ * struct gpe_quorum_rec - the node is suspended, or it goes on and has missed nothing
  * @vid: the view in which that happens; GPE_REC_RESUMED: in which it goes on
- * @moves: GPE_REC_RESUMED: that is a new view, whose record follows
+ * @new_view: GPE_REC_RESUMED: that is a new view, whose record follows
  */
-struct gpe_note {
+struct gpe_quorum_rec {
 	struct gpe_rec rec;
 	struct gpe_vid vid;
-	bool moves;
+	bool new_view;
 };
 
 /* How a member comes to the state of its group; the values are those of
  * GROUP_STATE_*.
  */
-enum gpe_copy {
-	GPE_COPY_FOUND = 1,	/* there was none: it begins one */
-	GPE_COPY_TAKE,		/* from a member that has it */
-	GPE_COPY_WAIT,		/* nobody who has it can give it now */
-	GPE_COPY_N
+enum gpe_xfer_kind {
+	GPE_XFER_INITIAL = 1, /* there was none: it begins one */
+	GPE_XFER_FROM_DONOR, /* from a member that has it */
+	GPE_XFER_WAIT, /* nobody who has it can give it now */
+	GPE_XFER_N
 };
 
 /**
- * struct gpe_copy_rec - state transfer: what a member begins with
+ * struct gpe_xfer_rec - state transfer: what a member begins with
  * @vid: the view that this record follows; it names the copy
- * @how: enum gpe_copy
- * @taker: the member that has asked for the state
- * @donor: the member that gives it, if @how is GPE_COPY_TAKE; else @taker
+ * @kind: enum gpe_xfer_kind
+ * @recipient: the member that has asked for the state
+ * @donor: the member that gives it, if @kind is GPE_XFER_FROM_DONOR; else @recipient
  * @token: random number that only the nodes know, for the connection between the
  *	two
  *
  * Only these two members are told.
  */
-struct gpe_copy_rec {
+struct gpe_xfer_rec {
 	struct gpe_rec rec;
 	struct gpe_vid vid;
-	u8 how;
-	struct gpe_addr taker;
+	u8 kind;
+	struct gpe_addr recipient;
 	struct gpe_addr donor;
 	u64 token;
 };
@@ -221,8 +222,8 @@ struct gpe_msg_info {
 	u32 len;
 	u32 dst_port;	/* 0: to all */
 	u8 level;
-	bool other;	/* see gpe_ev_submit.other */
-	u32 number;	/* see gpe_ev_submit.number */
+	bool other_user; /* see gpe_ev_submit.other_user */
+	u32 query_id; /* see gpe_ev_submit.query_id */
 	bool client;	/* a client has sent it */
 	const struct gpe_ident *ident; /* of that client; NULL: not known */
 };
@@ -241,38 +242,38 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec);
 /* ---- events: what happened ---- */
 
 enum gpe_ev_type {
-	GPE_EV_TICK,		/* a deadline passed; also after out->more */
-	GPE_EV_PACKET,		/* a datagram came */
-	GPE_EV_SUBMIT,		/* a member sends */
-	GPE_EV_JOIN,		/* a socket was bound */
-	GPE_EV_LEAVE,		/* a member leaves, or is evicted */
-	GPE_EV_CONSUMED,	/* records were read by all local members */
-	GPE_EV_LIMIT,		/* a member's limit changed */
-	GPE_EV_CONFIG,		/* node settings changed */
-	GPE_EV_BEARERS,		/* number of bearers changed */
-	GPE_EV_PEER_ADD,	/* a remote address was configured */
+	GPE_EV_TICK, /* a deadline passed; also after out->more */
+	GPE_EV_PACKET, /* a datagram came */
+	GPE_EV_SUBMIT, /* a member sends */
+	GPE_EV_JOIN, /* a socket was bound */
+	GPE_EV_LEAVE, /* a member leaves, or is evicted */
+	GPE_EV_CONSUMED, /* records were read by all local members */
+	GPE_EV_LIMIT, /* a member's limit changed */
+	GPE_EV_CONFIG, /* node settings changed */
+	GPE_EV_BEARERS, /* number of bearers changed */
+	GPE_EV_PEER_ADD, /* a remote address was configured */
 	GPE_EV_PEER_DEL,
-	GPE_EV_GOODBYE,		/* the node ends: tell the others, then stop */
-	GPE_EV_READ,		/* records were read, and the host keeps them */
-	GPE_EV_COPY,		/* how a copy of the state has ended */
-	GPE_EV_PERM,		/* a group gets another owner or mode */
+	GPE_EV_GOODBYE, /* the node ends: tell the others, then stop */
+	GPE_EV_READ, /* records were read, and the host keeps them */
+	GPE_EV_XFER, /* how a copy of the state has ended */
+	GPE_EV_PERM, /* a group gets another owner or mode */
 };
 
 /**
- * struct gpe_place - up to where a member has delivered messages
+ * struct gpe_position - up to where a member has delivered messages
  * @vid: the view that it was in
  * @position: how many messages to all it has delivered in that view
  */
-struct gpe_place {
+struct gpe_position {
 	struct gpe_vid vid;
 	u64 position;
 };
 
-/* Whether a member takes part in state transfer; GPE_SHARE_GIVE implies the
+/* Whether a member takes part in state transfer; GPE_XFER_DONATE implies the
  * other one.
  */
-#define GPE_SHARE_TAKE	1	/* it asks for the state when it has joined */
-#define GPE_SHARE_GIVE	2	/* it gives the state to others, once it has it */
+#define GPE_XFER_RECEIVE 1 /* it asks for the state when it has joined */
+#define GPE_XFER_DONATE 2 /* it gives the state to others, once it has it */
 
 /**
  * struct gpe_ev_packet - a datagram
@@ -284,10 +285,10 @@ struct gpe_place {
  * @buf: handle of the packet that holds it, valid during the step. The engine
  *	only passes it to gpe_buf_from_packet()
  * @off: where in that packet the datagram starts
- * @follows: another event follows at once, such as the next datagram of a
+ * @more: another event follows at once, such as the next datagram of a
  *	super-packet. This step then only takes in what has come, and leaves
  *	what is due to that one
- * @found: out, if no peer has the address: a node of this cluster is there, so
+ * @discovered: out, if no peer has the address: a node of this cluster is there, so
  *	the host should make the address a path
  */
 struct gpe_ev_packet {
@@ -297,19 +298,19 @@ struct gpe_ev_packet {
 	u32 len;
 	u32 off;
 	void *buf;
-	bool follows;
-	bool found;
+	bool more;
+	bool discovered;
 };
 
 /*
  * Kinds of messages: questions, and answers to them. The engine carries the kind
  * from the sender's host to the receivers'.
  */
-enum gpe_talk {
-	GPE_TALK_NONE,
-	GPE_TALK_ASK,
-	GPE_TALK_ANSWER,
-	GPE_TALK_DECLINE,
+enum gpe_rpc_kind {
+	GPE_RPC_NONE,
+	GPE_RPC_QUERY,
+	GPE_RPC_REPLY,
+	GPE_RPC_DECLINE,
 };
 
 /* Why a message cannot be sent now. */
@@ -325,24 +326,24 @@ enum gpe_block {
 
 /**
  * struct gpe_ev_submit - a message
- * @local_at: where the host keeps the sender's handle
+ * @handle: where the host keeps the sender's handle
  * @buf: payload; the engine takes a reference on success only
  * @len: bytes, 0 to the group's msg_max
  * @level: enum gpe_level; out: the level that the message has
- * @to_one: send to @dst only
- * @to_any: send to one other member: they take turns, and where room is short the
+ * @unicast: send to @dst only
+ * @anycast: send to one other member: they take turns, and where room is short the
  *	one with the most is chosen. Out: @dst
  * @dst: a member of the current view
- * @some: send to these only, each listed once; NULL: see @to_one
- * @n_some: how many they are, 1 to GPE_SOME_MAX
- * @demand: fail with -ESTALE unless @vid is the current view
- * @own: the host keeps the sender's own copy apart, and limits by itself how
+ * @dsts: send to these only, each listed once; NULL: see @unicast
+ * @n_dsts: how many they are, 1 to GPE_DSTS_MAX
+ * @check_view: fail with -ESTALE unless @vid is the current view
+ * @own_copy: the host keeps the sender's own copy apart, and limits by itself how
  *	much that is: only the other members of this node need room for the
  *	message
- * @other: another user sends it than the one in the identity of the member
- * @talk: enum gpe_talk
- * @number: with @talk: of the question, not 0
- * @spare: with @own, after a refusal with GPE_BLOCK_SELF: bytes for which each
+ * @other_user: another user sends it than the one in the identity of the member
+ * @rpc: enum gpe_rpc_kind
+ * @query_id: with @rpc: of the question, not 0
+ * @local_space: with @own_copy, after a refusal with GPE_BLOCK_SELF: bytes for which each
  *	of these other members has room, as the host has found; 0: not known. If
  *	the message fits, only what the sender itself has not read was in the
  *	way, and the message is sent
@@ -350,26 +351,26 @@ enum gpe_block {
  *	-EACCES, -EPIPE, -ENOMEM
  * @block: out: with -EAGAIN, the reason
  * @vid: in: the view demanded; out: the view that the message is sent in. With
- *	@some and GPE_LOSSY each copy has a view of its own, and this is the last
+ *	@dsts and GPE_LOSSY each copy has a view of its own, and this is the last
  *	copy's: while a view changes, only copies to new nodes get the next one.
- * @view: out: with GPE_TALK_ASK, to all: that view, with a reference
+ * @view: out: with GPE_RPC_QUERY, to all: that view, with a reference
  */
 struct gpe_ev_submit {
-	struct gpe_local *const *local_at;
+	struct gpe_local *const *handle;
 	void *buf;
 	u32 len;
 	u8 level;
-	bool to_one;
-	bool to_any;
-	bool demand;
-	bool own;
-	bool other;
-	u8 talk;
-	u32 number;
-	u32 spare;
+	bool unicast;
+	bool anycast;
+	bool check_view;
+	bool own_copy;
+	bool other_user;
+	u8 rpc;
+	u32 query_id;
+	u32 local_space;
 	struct gpe_addr dst;
-	const struct gpe_addr *some;
-	u32 n_some;
+	const struct gpe_addr *dsts;
+	u32 n_dsts;
 	struct gpe_vid vid;
 	struct gpe_view *view;
 	int ret;
@@ -393,13 +394,13 @@ struct gpe_ev_read {
  * @port: number of the socket, unique on this node, never 0
  * @limit: unread bytes from which senders are held back
  * @client: it becomes a client of the group, not a member: it gets only messages
- *	that are sent to it alone, and holds no sender back. @share is 0
- * @share: mask of GPE_SHARE_*, 0: no state transfer
- * @had: with @share: the state that it has kept from before, all 0: none. If no
+ *	that are sent to it alone, and holds no sender back. @xfer_flags is 0
+ * @xfer_flags: mask of GPE_QUOTA_*, 0: no state transfer
+ * @saved_pos: with @xfer_flags: the state that it has kept from before, all 0: none. If no
  *	member has the present state, the one that had most begins with its own
  * @ident: its process; the engine takes a reference. NULL: not known
- * @who: what that process may do
- * @local_at: where the host keeps the engine's handle of the member. The engine
+ * @cred: what that process may do
+ * @handle: where the host keeps the engine's handle of the member. The engine
  *	writes the handle before the host carries out any action of this step;
  *	the host sets it to NULL at GPE_ACT_GONE
  * @ret: out: 0, -ENOMEM, -ENOSPC
@@ -416,75 +417,75 @@ struct gpe_ev_join {
 	u32 port;
 	u32 limit;
 	bool client;
-	u8 share;
-	struct gpe_place had;
+	u8 xfer_flags;
+	struct gpe_position saved_pos;
 	struct gpe_ident *ident;
-	struct gpe_who who;
-	struct gpe_local **local_at;
+	struct gpe_cred cred;
+	struct gpe_local **handle;
 	int ret;
 };
 
 /**
  * struct gpe_ev_leave - a local socket leaves
- * @local_at: where the host keeps its handle
- * @why: reason, see GPE_WHY(): leave, overrun, exit or killed
+ * @handle: where the host keeps its handle
+ * @reason: reason, see GPE_REASON(): leave, overrun, exit or killed
  */
 struct gpe_ev_leave {
-	struct gpe_local *const *local_at;
-	u16 why;
+	struct gpe_local *const *handle;
+	u16 reason;
 };
 
 struct gpe_ev_limit {
-	struct gpe_local *const *local_at;
+	struct gpe_local *const *handle;
 	u32 limit;
 };
 
-enum gpe_copy_result {
-	GPE_COPY_AGAIN,		/* the member lacks the state, and wants a copy */
-	GPE_COPY_GOT,		/* it has read all of the state */
-	GPE_COPY_LOST,		/* it lacks the state, and its program is not ready
-				 * for a copy: GPE_COPY_AGAIN follows when it is
+enum gpe_xfer_result {
+	GPE_XFER_RETRY, /* the member lacks the state, and wants a copy */
+	GPE_XFER_COMPLETE, /* it has read all of the state */
+	GPE_XFER_LOST, /* it lacks the state, and its program is not ready
+				 * for a copy: GPE_XFER_RETRY follows when it is
 				 */
-	GPE_COPY_SHED,		/* it wants to give up its state. Rank 0 agrees if
-				 * another member can give it: GPE_COPY_IS_SHED. A
+	GPE_XFER_DISCARD, /* it wants to give up its state. Rank 0 agrees if
+				 * another member can give it: GPE_XFER_IS_DISCARDED. A
 				 * refusal is not told
 				 */
 };
 
 /**
- * struct gpe_ev_copy - a member has the state that it was to take, or lacks it
- * @local_at: where the host keeps its handle
- * @vid: view of the copy, see gpe_copy_rec.vid. If another one was begun since,
+ * struct gpe_ev_xfer - a member has the state that it was to take, or lacks it
+ * @handle: where the host keeps its handle
+ * @vid: view of the copy, see gpe_xfer_rec.vid. If another one was begun since,
  *	the event has no effect
- * @result: enum gpe_copy_result
+ * @result: enum gpe_xfer_result
  */
-struct gpe_ev_copy {
-	struct gpe_local *const *local_at;
+struct gpe_ev_xfer {
+	struct gpe_local *const *handle;
 	struct gpe_vid vid;
 	u8 result;
 };
 
 /**
  * struct gpe_ev_perm - a group gets another owner or mode
- * @local_at: a member or client of it, where the host keeps its handle
- * @what: mask of GPE_PERM_*: what changes; 0: the host does not wait for the last
+ * @handle: a member or client of it, where the host keeps its handle
+ * @mask: mask of GPE_PERM_*: what changes; 0: the host does not wait for the last
  *	such event any more
  * @to: the new values
  * @uid: user of the process that asks
- * @who: its further rights, see gpe_may_change()
+ * @cred: its further rights, see gpe_may_change()
  * @ret: result: 0, -ENOTCONN, -ENOMEM, or -EALREADY: the last such event was not
- *	ended by one with @what 0
+ *	ended by one with @mask 0
  *
  * Rank 0 decides, since only there the present owner is known for certain. See
  * gpe_perm_result(). As with files, members that are in the group already keep their
  * rights.
  */
 struct gpe_ev_perm {
-	struct gpe_local *const *local_at;
-	u8 what;
+	struct gpe_local *const *handle;
+	u8 mask;
 	struct gpe_perm to;
 	u32 uid;
-	struct gpe_who who;
+	struct gpe_cred cred;
 	int ret;
 };
 
@@ -529,12 +530,12 @@ struct gpe_ev_config {
 /**
  * struct gpe_ev_bearers - bearers came or went
  * @count: how many there are
- * @finding: how many of them also reach nodes that are not peers (multicast)
+ * @discovering: how many of them also reach nodes that are not peers (multicast)
  * @wall_ns: wall clock
  */
 struct gpe_ev_bearers {
 	u32 count;
-	u32 finding;
+	u32 discovering;
 	u64 wall_ns;
 };
 
@@ -542,18 +543,18 @@ struct gpe_ev_bearers {
  * struct gpe_ev_peer - a remote address
  * @path: index chosen by the host, 0 to GPE_PATHS_MAX - 1
  * @mtu: largest datagram that passes unfragmented, bytes
- * @found: found, not configured: removed when it is silent (GPE_ACT_LOST)
- * @of: not 0: paths with this number lead to one node, which has one vote
- * @cut: nothing can be sent there now: no route, or the link is down
+ * @discovered: found, not configured: removed when it is silent (GPE_ACT_PEER_EXPIRED)
+ * @config_id: not 0: paths with this number lead to one node, which has one vote
+ * @unreachable: nothing can be sent there now: no route, or the link is down
  *
  * GPE_EV_PEER_ADD for a path that is in use changes its other fields.
  */
 struct gpe_ev_peer {
 	u32 path;
 	u32 mtu;
-	bool found;
-	u32 of;
-	bool cut;
+	bool discovered;
+	u32 config_id;
+	bool unreachable;
 };
 
 struct gpe_event {
@@ -568,7 +569,7 @@ struct gpe_event {
 		struct gpe_ev_bearers bearers;
 		struct gpe_ev_peer peer;
 		struct gpe_ev_read read;
-		struct gpe_ev_copy copy;
+		struct gpe_ev_xfer xfer;
 		struct gpe_ev_perm perm;
 		/* GPE_EV_CONSUMED: struct gpe_rec, by link; out: empty */
 		struct list_head *consumed;
@@ -578,15 +579,15 @@ struct gpe_event {
 /* ---- actions: what must be done ---- */
 
 enum gpe_act_type {
-	GPE_ACT_SEND,		/* a datagram to a set of paths */
-	GPE_ACT_DELIVER,	/* append a record to a group's log */
-	GPE_ACT_DELIVER_ONE,	/* a message for one member */
-	GPE_ACT_GONE,		/* a local member is out */
-	GPE_ACT_WAKE,		/* refused senders of a group may try again */
-	GPE_ACT_NODE,		/* node state or node view changed: notify */
-	GPE_ACT_PEER,		/* a peer went up or down: notify */
-	GPE_ACT_LOST,		/* a path that was found is to be removed */
-	GPE_ACT_NARROW,		/* a path loses datagrams above this size */
+	GPE_ACT_SEND, /* a datagram to a set of paths */
+	GPE_ACT_DELIVER, /* append a record to a group's log */
+	GPE_ACT_DELIVER_ONE, /* a message for one member */
+	GPE_ACT_GONE, /* a local member is out */
+	GPE_ACT_WAKE, /* refused senders of a group may try again */
+	GPE_ACT_NODE, /* node state or node view changed: notify */
+	GPE_ACT_PEER, /* a peer went up or down: notify */
+	GPE_ACT_PEER_EXPIRED, /* a path that was found is to be removed */
+	GPE_ACT_PMTU_CLAMP, /* a path loses datagrams above this size */
 };
 
 struct gpe_seg {
@@ -598,7 +599,7 @@ struct gpe_seg {
 /**
  * struct gpe_act_send - a datagram
  * @paths: mask of paths; the same bytes go to each
- * @all: to no path, but by multicast, on all bearers that find nodes
+ * @mcast: to no path, but by multicast, on all bearers that find nodes
  * @lossy: a message that nobody repeats, and no credit limits: it may be dropped, and
  *	has to be where it would hold up other datagrams
  * @hdr: @hdr_len bytes of header, in gpe_out.arena
@@ -610,7 +611,7 @@ struct gpe_seg {
  */
 struct gpe_act_send {
 	u64 paths;
-	bool all;
+	bool mcast;
 	bool lossy;
 	const u8 *hdr;
 	u16 hdr_len;
@@ -633,7 +634,7 @@ struct gpe_act {
 			void *cookie;
 			/* 0: left as asked; else refused or evicted */
 			int error;
-			u16 why;	/* see GPE_WHY() */
+			u16 reason; /* see GPE_REASON() */
 		} gone;
 		struct {
 			void *host;
@@ -646,7 +647,7 @@ struct gpe_act {
 		struct {
 			u32 path;
 			u32 mtu;
-		} narrow;
+		} clamp;
 	};
 };
 
@@ -720,40 +721,40 @@ void gpe_pool_add(struct gpe_node *node, void *cell);
 /* ---- the state of a node, to be read under the same lock ---- */
 
 enum gpe_state {
-	GPE_ST_FRESH,		/* in no view, looking for a cluster */
+	GPE_ST_JOINING, /* in no view, looking for a cluster */
 	GPE_ST_NORMAL,
-	GPE_ST_WEDGED,		/* promised a ballot: the view is changing */
-	GPE_ST_SUSPENDED,	/* no quorum */
-	GPE_ST_STOPPED,		/* after GPE_EV_GOODBYE */
+	GPE_ST_WEDGED, /* promised a ballot: the view is changing */
+	GPE_ST_SUSPENDED, /* no quorum */
+	GPE_ST_STOPPED, /* after GPE_EV_GOODBYE */
 };
 
 /**
  * struct gpe_node_info - a node's own state and view
- * @before: the epoch that @epoch follows, 0: a new cluster was formed
- * @left: the node has accepted the formation of a new cluster, and so takes no
+ * @prev_epoch: the epoch that @epoch follows, 0: a new cluster was formed
+ * @left_cluster: the node has accepted the formation of a new cluster, and so takes no
  *	more part in @epoch
- * @votes_here: votes of the view; without a quorum, those of this node and of
+ * @total_votes: votes of the view; without a quorum, those of this node and of
  *	all nodes that it hears and that hear it
- * @votes_of: votes of which @votes_here have to be a majority, 0: none are
+ * @quorum_base: votes of which @total_votes have to be a majority, 0: none are
  *	expected
  * @members: members of all groups, as rank 0 counts them; 0 on other nodes
  * @late_ns: the longest time for which this node did not run when it should
  *	have, in the last ten to twenty seconds
- * @why: text for people: why the node is suspended or waits, which of its
+ * @reason: text for people: why the node is suspended or waits, which of its
  *	settings does not fit the network, or ""
  */
 struct gpe_node_info {
 	struct gpe_cfg cfg;
 	u64 inc;
 	u64 epoch;
-	u64 before;
+	u64 prev_epoch;
 	enum gpe_state state;
-	bool left;
+	bool left_cluster;
 	bool quorate;
 	u32 expected_votes;	/* as decided with the view, 0: none are */
-	u32 votes_here;
-	u32 votes_of;
-	u32 expects;		/* by this node itself, 0: none */
+	u32 total_votes;
+	u32 quorum_base;
+	u32 expected_local; /* by this node itself, 0: none */
 	u64 late_ns;
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
@@ -762,7 +763,7 @@ struct gpe_node_info {
 	u32 regions;
 	u64 ballots;		/* started by this node */
 	u64 view_changes;
-	char why[120];
+	char reason[120];
 };
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
@@ -774,7 +775,7 @@ const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
  */
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc);
 /* The longest time that an answer may take in this node's view, ns. */
-u64 gpe_slowest(const struct gpe_node *node);
+u64 gpe_response_time_max(const struct gpe_node *node);
 /* Is @addr of this node, in its present incarnation? */
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
 /*
@@ -790,17 +791,19 @@ bool gpe_may_send(const struct gpe_node *node, u32 port);
  */
 int gpe_perm_result(const struct gpe_local *loc);
 
-enum gpe_copy_fact {
-	GPE_COPY_IS_HELD = 1,	/* the member has the state of its group */
-	GPE_COPY_IS_SHED = 2,	/* it has to give it up; GPE_ACT_WAKE tells of that */
-	GPE_COPY_IS_GIVEN = 4,	/* another member takes it from this one */
-	GPE_COPY_IS_SPARE = 8,	/* another member can give it */
-	GPE_COPY_IS_HERE = 16,	/* any member of this node takes or gives it */
+enum gpe_xfer_status_flag {
+	GPE_XFER_HAS_STATE = 1, /* the member has the state of its group */
+	GPE_XFER_IS_DISCARDED =
+		2, /* it has to give it up; GPE_ACT_WAKE tells of that */
+	GPE_XFER_IS_DONATING = 4, /* another member takes it from this one */
+	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can give it */
+	GPE_XFER_NODE_ACTIVE =
+		16, /* any member of this node takes or gives it */
 };
 
 /* Those facts of the mask @ask that hold for @loc. The last three look at all members. */
-u32 gpe_copy_facts(const struct gpe_node *node, const struct gpe_local *loc,
-		   u32 ask);
+u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
+		    u32 ask);
 /* This node's own id and incarnation; port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
@@ -809,19 +812,19 @@ struct gpe_peer_info {
 	u32 node;		/* 0: never heard */
 	u64 inc;
 	bool up;
-	bool hears;		/* it hears this node, too */
+	bool two_way; /* it hears this node, too */
 	bool bye;		/* it has said goodbye */
 	u64 heard_ns;		/* when last heard */
-	u64 silence_ns;		/* it may be silent for so long */
+	u64 timeout_ns; /* it may be silent for so long */
 	u64 rtt_ns;		/* 0: unknown */
 	u32 mtu;
 	bool in_view;		/* that node is in this node's view */
 	bool own;		/* the address is this node's own */
-	u32 first;		/* lowest path of the same node */
-	u32 twin;		/* a node there has this id, and so has another one */
-	u32 expects;		/* votes that it expects, 0: none, or it is not up */
-	u64 hold_ns;		/* it is not let into the view before, 0: it is in */
-	const char *why;	/* text for people: what is wrong there, or "" */
+	u32 first_path; /* lowest path of the same node */
+	u32 dup_id; /* a node there has this id, and so has another one */
+	u32 expected_votes; /* votes that it expects, 0: none, or it is not up */
+	u64 holddown_until; /* it is not let into the view before, 0: it is in */
+	const char *reason; /* text for people: what is wrong there, or "" */
 };
 
 /* -ENOENT if there is no such path. */
@@ -834,17 +837,17 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  * @host: the host's object for the group, NULL without local members
  * @installed: id of the view that local members are in
  * @backlog: messages held for order or for a later view
- * @waits_for: a node whose members have to read before members of this node can
+ * @blocked_by: a node whose members have to read before members of this node can
  *	send, 0: none
- * @asked_by: a node whose members wait for members of this node to read, 0: none
+ * @blocking: a node whose members wait for members of this node to read, 0: none
  * @slow: a node whose members have held up a sender of any node for a second or more,
  *	since they do not read, 0: none
  * @state_lost: a node with a member that has given up its state, 0: none
- * @state_tries: how many members were to give the state to one that still lacks it,
+ * @xfer_tries: how many members were to give the state to one that still lacks it,
  *	0: no copy has begun lately; if there are several such members, this and
  *	what follows is about the one with most
- * @state_to: the node of that member
- * @state_from: the node of the member that was to give it last
+ * @xfer_recipient: the node of that member
+ * @xfer_donor: the node of the member that was to give it last
  */
 struct gpe_group_info {
 	u64 gid;
@@ -854,13 +857,13 @@ struct gpe_group_info {
 	void *host;
 	struct gpe_vid installed;
 	u32 backlog;
-	u32 waits_for;
-	u32 asked_by;
+	u32 blocked_by;
+	u32 blocking;
 	u32 slow;
 	u32 state_lost;
-	u32 state_tries;
-	u32 state_to;
-	u32 state_from;
+	u32 xfer_tries;
+	u32 xfer_recipient;
+	u32 xfer_donor;
 	u64 delivered;
 	u64 sent;
 };
@@ -876,20 +879,20 @@ int gpe_group_next(const struct gpe_node *node, u64 after_gid,
  * Does the member @taker of the group still wait for the copy with this token?
  * Not if it has left, or if another copy was begun since.
  */
-bool gpe_copy_stands(const struct gpe_node *node, const char *name,
-		     const struct gpe_addr *taker, u64 token);
+bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
+			 const struct gpe_addr *taker, u64 token);
 
-/* The sender of a datagram, as far as its first GPE_WHOSE_LEN bytes tell. */
-enum gpe_whose {
-	GPE_WHOSE_NONE,		/* not a node, or this very node */
-	GPE_WHOSE_NODE,		/* a node of this cluster */
-	GPE_WHOSE_CLUSTER,	/* a node of another cluster */
-	GPE_WHOSE_VERSION,	/* a node with another version of the packets */
+/* The sender of a datagram, as far as its first GPE_PKT_ORIGIN_LEN bytes tell. */
+enum gpe_pkt_origin {
+	GPE_PKT_ORIGIN_NONE, /* not a node, or this very node */
+	GPE_PKT_ORIGIN_NODE, /* a node of this cluster */
+	GPE_PKT_ORIGIN_CLUSTER, /* a node of another cluster */
+	GPE_PKT_ORIGIN_VERSION, /* a node with another version of the packets */
 };
 
-#define GPE_WHOSE_LEN 32
-enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
-			 u64 *cluster);
+#define GPE_PKT_ORIGIN_LEN 32
+enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
+				   u64 *cluster);
 /* The id and incarnation that such bytes name as their sender. */
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
 /* The length of the header part that such bytes state, at most GPE_HDR_MAX. */
@@ -904,68 +907,68 @@ bool gpe_hdr_lossy(const u8 *hdr);
  * period of this node's own heartbeats after the one before, and counts in the
  * first line whose limit it does not reach.
  */
-#define GPE_BEAT_LATE_N 16
-#define GPE_COUNTERS(X)							\
-	X(RX_PACKETS, "rx_packets", "datagrams taken in")		\
-	X(TX_PACKETS, "tx_packets", "datagrams sent, each path counted")	\
-	X(RX_ITEMS, "rx_items", "stream items received in full")	\
-	X(TX_ITEMS, "tx_items", "stream items sent for the first time")	\
-	X(TX_REPAIRS, "tx_repairs", "stream items sent again")		\
-	X(RX_DUPLICATES, "rx_duplicates", "stream items that were here")	\
-	X(MSG_SENT, "msg_sent", "messages accepted from local members")	\
-	X(MSG_DELIVERED, "msg_delivered", "messages put into logs")	\
-	X(MSG_LOST, "msg_lost", "best-effort messages that did not come")	\
-	X(MSG_FILTERED, "msg_filtered", "messages that a filter dropped")	\
-	X(MSG_VOID, "msg_void", "messages dropped by all at a cut")	\
-	X(VIEW_CHANGES, "view_changes", "node views installed")		\
-	X(BALLOTS, "ballots", "ballots started here")			\
-	X(SUSPICIONS, "suspicions", "nodes of the view suspected")	\
-	X(NARROWED, "narrowed", "paths that lost what is large")	\
-	X(LAME, "lame", "paths that lost data, not heartbeats")		\
-	X(DOUBTS, "doubts", "times this node had not run and asked")	\
-	X(BEAT_64US, "beat_late_64us", "heartbeats late by less")	\
-	X(BEAT_128US, "beat_late_128us", "heartbeats late by less")	\
-	X(BEAT_256US, "beat_late_256us", "heartbeats late by less")	\
-	X(BEAT_512US, "beat_late_512us", "heartbeats late by less")	\
-	X(BEAT_1024US, "beat_late_1024us", "heartbeats late by less")	\
-	X(BEAT_2048US, "beat_late_2048us", "heartbeats late by less")	\
-	X(BEAT_4096US, "beat_late_4096us", "heartbeats late by less")	\
-	X(BEAT_8192US, "beat_late_8192us", "heartbeats late by less")	\
-	X(BEAT_16384US, "beat_late_16384us", "heartbeats late by less")	\
-	X(BEAT_32768US, "beat_late_32768us", "heartbeats late by less")	\
-	X(BEAT_65536US, "beat_late_65536us", "heartbeats late by less")	\
-	X(BEAT_131072US, "beat_late_131072us", "heartbeats late by less")	\
-	X(BEAT_262144US, "beat_late_262144us", "heartbeats late by less")	\
-	X(BEAT_524288US, "beat_late_524288us", "heartbeats late by less")	\
-	X(BEAT_1048576US, "beat_late_1048576us", "heartbeats late by less")	\
-	X(BEAT_LATER, "beat_late_more", "heartbeats late by more")	\
-	X(BLOCKED_CREDIT, "blocked_credit", "sends held for a receiver")	\
-	X(BLOCKED_WINDOW, "blocked_window", "sends held for the window")	\
-	X(STATE_QUEUED, "state_queued", "takers that found all donors busy")	\
-	X(LIMIT_DIR, "limit_directory", "joins refused: no place is left")	\
-	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")	\
-	X(LIMIT_USER, "limit_user", "joins refused: a user's limit")	\
-	X(LIMIT_ASKS, "limit_questions", "questions beyond a limit")	\
-	X(STATE_REFUSED, "state_refused", "connections for no copy")	\
-	X(STATE_STALLED, "state_stalled", "copies that did not move")	\
-	X(SLOW_EVICTED, "slow_evicted", "slow readers evicted")		\
-	X(SLOW_RESYNCED, "slow_resynced", "slow readers' queues dropped")	\
-	X(DROP_SHORT, "drop_short", "datagram or field cut off")	\
-	X(DROP_VERSION, "drop_version", "other wire version or magic")	\
-	X(DROP_CLUSTER, "drop_cluster", "other cluster name")		\
-	X(DROP_TYPE, "drop_type", "unknown packet type")		\
-	X(DROP_MALFORMED, "drop_malformed", "a field out of its range")	\
-	X(DROP_PATH, "drop_path", "from a path that is not configured")	\
-	X(DROP_SELF, "drop_self", "carries this node's own identity")	\
-	X(DROP_DUP_ID, "drop_dup_id", "node id in use by another node")	\
-	X(DROP_INC, "drop_inc", "for or from another incarnation")	\
-	X(DROP_EPOCH, "drop_epoch", "of another epoch")			\
-	X(DROP_WEDGED, "drop_wedged", "stream data while wedged")	\
-	X(DROP_REGION, "drop_region", "region without sender or receiver")	\
-	X(DROP_WINDOW, "drop_window", "beyond the receive window")	\
-	X(DROP_PLACE, "drop_place", "in sequence, but fits nothing here")	\
-	X(DROP_NOMEM, "drop_nomem", "no memory, will be sent again")	\
-	X(DROP_STATE, "drop_state", "control message for another state")	\
+#define GPE_HB_LATE_N 16
+#define GPE_COUNTERS(X)                                                      \
+	X(RX_PACKETS, "rx_packets", "datagrams taken in")                    \
+	X(TX_PACKETS, "tx_packets", "datagrams sent, each path counted")     \
+	X(RX_ITEMS, "rx_items", "stream items received in full")             \
+	X(TX_ITEMS, "tx_items", "stream items sent for the first time")      \
+	X(TX_RETRANSMITS, "tx_repairs", "stream items sent again")           \
+	X(RX_DUPLICATES, "rx_duplicates", "stream items that were here")     \
+	X(MSG_SENT, "msg_sent", "messages accepted from local members")      \
+	X(MSG_DELIVERED, "msg_delivered", "messages put into logs")          \
+	X(MSG_LOST, "msg_lost", "best-effort messages that did not come")    \
+	X(MSG_FILTERED, "msg_filtered", "messages that a filter dropped")    \
+	X(MSG_VOID, "msg_void", "messages dropped by all at a cut")          \
+	X(VIEW_CHANGES, "view_changes", "node views installed")              \
+	X(BALLOTS, "ballots", "ballots started here")                        \
+	X(SUSPICIONS, "suspicions", "nodes of the view suspected")           \
+	X(PMTU_CLAMPED, "narrowed", "paths that lost what is large")         \
+	X(BLACKHOLES, "lame", "paths that lost data, not heartbeats")        \
+	X(REVALIDATIONS, "doubts", "times this node had not run and asked")  \
+	X(HB_64US, "beat_late_64us", "heartbeats late by less")              \
+	X(HB_128US, "beat_late_128us", "heartbeats late by less")            \
+	X(HB_256US, "beat_late_256us", "heartbeats late by less")            \
+	X(HB_512US, "beat_late_512us", "heartbeats late by less")            \
+	X(HB_1024US, "beat_late_1024us", "heartbeats late by less")          \
+	X(HB_2048US, "beat_late_2048us", "heartbeats late by less")          \
+	X(HB_4096US, "beat_late_4096us", "heartbeats late by less")          \
+	X(HB_8192US, "beat_late_8192us", "heartbeats late by less")          \
+	X(HB_16384US, "beat_late_16384us", "heartbeats late by less")        \
+	X(HB_32768US, "beat_late_32768us", "heartbeats late by less")        \
+	X(HB_65536US, "beat_late_65536us", "heartbeats late by less")        \
+	X(HB_131072US, "beat_late_131072us", "heartbeats late by less")      \
+	X(HB_262144US, "beat_late_262144us", "heartbeats late by less")      \
+	X(HB_524288US, "beat_late_524288us", "heartbeats late by less")      \
+	X(HB_1048576US, "beat_late_1048576us", "heartbeats late by less")    \
+	X(HB_LATER, "beat_late_more", "heartbeats late by more")             \
+	X(BLOCKED_CREDIT, "blocked_credit", "sends held for a receiver")     \
+	X(BLOCKED_WINDOW, "blocked_window", "sends held for the window")     \
+	X(STATE_QUEUED, "state_queued", "takers that found all donors busy") \
+	X(LIMIT_DIR, "limit_directory", "joins refused: no place is left")   \
+	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")      \
+	X(LIMIT_USER, "limit_user", "joins refused: a user's limit")         \
+	X(LIMIT_QUERIES, "limit_questions", "questions beyond a limit")      \
+	X(STATE_REFUSED, "state_refused", "connections for no copy")         \
+	X(STATE_STALLED, "state_stalled", "copies that did not move")        \
+	X(SLOW_EVICTED, "slow_evicted", "slow readers evicted")              \
+	X(SLOW_RESYNCED, "slow_resynced", "slow readers' queues dropped")    \
+	X(DROP_SHORT, "drop_short", "datagram or field cut off")             \
+	X(DROP_VERSION, "drop_version", "other wire version or magic")       \
+	X(DROP_CLUSTER, "drop_cluster", "other cluster name")                \
+	X(DROP_TYPE, "drop_type", "unknown packet type")                     \
+	X(DROP_MALFORMED, "drop_malformed", "a field out of its range")      \
+	X(DROP_PATH, "drop_path", "from a path that is not configured")      \
+	X(DROP_SELF, "drop_self", "carries this node's own identity")        \
+	X(DROP_DUP_ID, "drop_dup_id", "node id in use by another node")      \
+	X(DROP_INC, "drop_inc", "for or from another incarnation")           \
+	X(DROP_EPOCH, "drop_epoch", "of another epoch")                      \
+	X(DROP_WEDGED, "drop_wedged", "stream data while wedged")            \
+	X(DROP_REGION, "drop_region", "region without sender or receiver")   \
+	X(DROP_WINDOW, "drop_window", "beyond the receive window")           \
+	X(DROP_MISMATCH, "drop_place", "in sequence, but fits nothing here") \
+	X(DROP_NOMEM, "drop_nomem", "no memory, will be sent again")         \
+	X(DROP_STATE, "drop_state", "control message for another state")     \
 	X(DROP_LIMIT, "drop_limit", "a table is full")
 
 enum gpe_counter {

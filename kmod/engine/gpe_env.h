@@ -45,7 +45,7 @@ struct gpe_seg;
 /* The host's part of a received message: its buffer, or room for a small one. */
 union gpe_store {
 	void *buf;
-	u64 room[20];
+	u64 data[20];
 };
 
 /*

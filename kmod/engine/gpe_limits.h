@@ -23,23 +23,23 @@
 #define GPE_WORK_REQUEST	8
 
 /*
- * Changes of large groups wait for each other: when a group with GPE_CROWD
+ * Changes of large groups wait for each other: when a group with GPE_LARGE_GROUP
  * members or more has changed, the next change of such a group is written after
- * GPE_CROWD_NS for each member. That is several times what the new view costs a
+ * GPE_LARGE_GROUP_NS for each member. That is several times what the new view costs a
  * node. The tests have variables for both.
  */
-#define GPE_CROWD_USUAL		64
-#define GPE_CROWD_NS_USUAL	2000
+#define GPE_LARGE_GROUP_DEFAULT 64
+#define GPE_LARGE_GROUP_NS_DEFAULT 2000
 /*
  * If the host was busy with that view for a long time, the next change waits
- * GPE_CROWD_REST times as long as that took, but at most GPE_CROWD_SLOW times
+ * GPE_LARGE_GROUP_IDLE_FACTOR times as long as that took, but at most GPE_LARGE_GROUP_DELAY_FACTOR times
  * as long as above.
  */
-#define GPE_CROWD_REST		4ULL
-#define GPE_CROWD_SLOW		16ULL
-#ifndef GPE_CROWD
-#define GPE_CROWD		GPE_CROWD_USUAL
-#define GPE_CROWD_NS		GPE_CROWD_NS_USUAL
+#define GPE_LARGE_GROUP_IDLE_FACTOR 4ULL
+#define GPE_LARGE_GROUP_DELAY_FACTOR 16ULL
+#ifndef GPE_LARGE_GROUP
+#define GPE_LARGE_GROUP GPE_LARGE_GROUP_DEFAULT
+#define GPE_LARGE_GROUP_NS GPE_LARGE_GROUP_NS_DEFAULT
 #endif
 
 /*
@@ -48,9 +48,9 @@
  * the rest: the windows of streams, a full directory, and a window of changes of the
  * largest group. The tests have a variable for it.
  */
-#define GPE_BACKLOG_USUAL	(256 * 1048576)
+#define GPE_BACKLOG_DEFAULT (256 * 1048576)
 #ifndef GPE_BACKLOG
-#define GPE_BACKLOG		GPE_BACKLOG_USUAL
+#define GPE_BACKLOG GPE_BACKLOG_DEFAULT
 #endif
 
 /* Version of the wire format; raised with every change of it. */
@@ -67,22 +67,22 @@ enum {
 	 * Of these, regions for the node sets of groups. The rest is kept for
 	 * the directory's log, for all nodes, and for pairs of nodes.
 	 */
-	GPE_SETS_USUAL = GPE_REGIONS_MAX - 2 * GPE_NODES_MAX,
+	GPE_SETS_DEFAULT = GPE_REGIONS_MAX - 2 * GPE_NODES_MAX,
 	/*
 	 * Node sets that the views of a group can go through while an earlier view
 	 * waits for its markers. With more of them, senders wait as well.
 	 */
-	GPE_HIST_USUAL = 8,
+	GPE_MARKER_DEPS_DEFAULT = 8,
 	/* Groups and members of one node. */
 	GPE_GROUPS_MAX = 8192,
 	GPE_LOCALS_MAX = 65536,
 	/*
-	 * Groups and members of all nodes. A node may have GPE_SHARE times as
+	 * Groups and members of all nodes. A node may have GPE_QUOTA_FACTOR times as
 	 * many as are left free: however many it has, others can have some.
 	 */
-	GPE_SHARE = 8,
-	GPE_GROUPS_ALL = 9216,
-	GPE_MEMBERS_ALL = 73728,
+	GPE_QUOTA_FACTOR = 8,
+	GPE_CLUSTER_GROUPS_MAX = 9216,
+	GPE_CLUSTER_MEMBERS_MAX = 73728,
 	/* Members of one group, on all nodes together. */
 	GPE_MEMBERS_MAX = 4096,
 	/* Clients of one group, likewise. */
@@ -108,11 +108,11 @@ enum {
 	/* Payload of a message of level GPE_LOSSY: it is one datagram, bytes. */
 	GPE_LOSSY_MAX = 1024,
 	/* Members among which one is chosen for a message to any. */
-	GPE_ANY_LOOKS = 32,
+	GPE_ANYCAST_CANDIDATES = 32,
 	/* A member with room for so many such messages has its turn. */
-	GPE_ANY_PLENTY = 8,
+	GPE_ANYCAST_HEADROOM = 8,
 	/* Receivers of a message to some members. */
-	GPE_SOME_MAX = 64,
+	GPE_DSTS_MAX = 64,
 
 	/*
 	 * Items of one stream that may be numbered and not stable yet:
@@ -149,7 +149,7 @@ enum {
 	 * case some for order records and markers.
 	 */
 	GPE_CELL_SIZE = 480,
-	GPE_STEP_CELLS = GPE_SOME_MAX + 16,
+	GPE_STEP_CELLS = GPE_DSTS_MAX + 16,
 	/* Free cells that stay in the reserve; any further ones are freed. */
 	GPE_POOL_MAX = 256,
 
@@ -171,8 +171,8 @@ enum {
 
 /* The tests have variables for these, since few tests have so many node sets. */
 #ifndef GPE_SETS_MAX
-#define GPE_SETS_MAX		GPE_SETS_USUAL
-#define GPE_HIST		GPE_HIST_USUAL
+#define GPE_SETS_MAX GPE_SETS_DEFAULT
+#define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
 #endif
 
 /* All times are in nanoseconds. */
@@ -218,27 +218,27 @@ enum {
  * waits for this time: after a total failure, all are to take part in it. It is
  * the time that programs have to start. The network is waited for by a roll call.
  */
-#define GPE_COPY_GATHER_NS	(250 * GPE_MS)
+#define GPE_XFER_GATHER_NS (250 * GPE_MS)
 
 /*
  * The first copy that fails is followed by another one at once. From then on each
- * waits so much longer than the one before, GPE_COPY_WAITS times at most: each
+ * waits so much longer than the one before, GPE_XFER_BACKOFF_STEPS times at most: each
  * makes a view.
  */
-#define GPE_COPY_AGAIN_NS	(250 * GPE_MS)
-#define GPE_COPY_WAITS		20
+#define GPE_XFER_BACKOFF_NS (250 * GPE_MS)
+#define GPE_XFER_BACKOFF_STEPS 20
 /* Members that one donor gives the state at once, unless its group says otherwise. */
-#define GPE_TAKERS		10
-#define GPE_TAKERS_MOST		64
+#define GPE_RECIPIENTS_DEFAULT 10
+#define GPE_RECIPIENTS_MAX 64
 /* A copy that still goes on after this moves: a try that fails takes less. */
-#define GPE_COPY_MOVES_NS	(20000 * GPE_MS)
+#define GPE_XFER_ATTEMPT_NS (20000 * GPE_MS)
 
 /*
  * A client whose node is in another cluster now is refused as long as no member
  * of its group has come there. It asks this often, and for this long.
  */
-#define GPE_AGAIN_NS		(100 * GPE_MS)
-#define GPE_AGAIN_MOST_NS	(5000 * GPE_MS)
+#define GPE_RECONNECT_NS (100 * GPE_MS)
+#define GPE_RECONNECT_MAX_NS (5000 * GPE_MS)
 
 /* ---- paths ---- */
 
@@ -249,34 +249,34 @@ enum {
  * node of the view needs it; if nobody ever answered there, after the second
  * time.
  */
-#define GPE_FOUND_KEEP_NS	(30000 * GPE_MS)
-#define GPE_FOUND_MUTE_NS	GPE_RTT_TOP_NS
+#define GPE_DISCOVERED_KEEP_NS (30000 * GPE_MS)
+#define GPE_DISCOVERED_UNCONFIRMED_NS GPE_RTT_MAX_NS
 /* A datagram that any IPv6 network carries: 1,280 bytes, less the headers. */
-#define GPE_MTU_BASE		1232
+#define GPE_PMTU_BASE 1232
 /* A datagram that any IPv4 network carries: 576 bytes, less the headers. */
-#define GPE_MTU_LEAST		548
+#define GPE_PMTU_MIN 548
 /*
  * Each path is probed this often with a datagram as large as its host says that
  * it carries, and with each heartbeat while the answer is missing. The path is
- * taken to lose such datagrams when the last answer is GPE_HOLE_NS old, and
- * GPE_HOLE_PROBES probes have been lost while small ones were answered.
+ * taken to lose such datagrams when the last answer is GPE_PMTU_HOLE_NS old, and
+ * GPE_PMTU_HOLE_PROBES probes have been lost while small ones were answered.
  */
-#define GPE_BIG_NS		(1000 * GPE_MS)
-#define GPE_HOLE_NS		(3000 * GPE_MS)
-#define GPE_HOLE_PROBES		10
+#define GPE_PMTU_PROBE_NS (1000 * GPE_MS)
+#define GPE_PMTU_HOLE_NS (3000 * GPE_MS)
+#define GPE_PMTU_HOLE_PROBES 10
 /* So many lost probes are enough if a stream on that path makes no progress. */
-#define GPE_HOLE_STILL		5
+#define GPE_PMTU_HOLE_STALL 5
 /*
  * For this time, and at most twice as long, a node remembers how late it ran.
  */
-#define GPE_LATE_KEEP_NS	(10000 * GPE_MS)
+#define GPE_LAG_PERIOD_NS (10000 * GPE_MS)
 /* A longer round trip counts as this: the other node may be broken. */
-#define GPE_RTT_TOP_NS		(10000 * GPE_MS)
+#define GPE_RTT_MAX_NS (10000 * GPE_MS)
 /*
  * Control messages of a view change are repeated this often until they are
  * answered, or as often as answers take if that is longer (detect/timeout.c).
  */
-#define GPE_CTL_REPEAT_NS	(20 * GPE_MS)
+#define GPE_CTL_RTX_NS (20 * GPE_MS)
 
 /* ---- streams ---- */
 
@@ -296,25 +296,25 @@ enum {
 #define GPE_ACK_EVERY		32
 
 /*
- * After GPE_STREAK messages in quick succession, further ones are held until
- * they are GPE_BATCH items, or for GPE_HOLD_NS; see gpe_tx_hold().
+ * After GPE_BURST messages in quick succession, further ones are held until
+ * they are GPE_CORK_ITEMS items, or for GPE_CORK_NS; see gpe_tx_cork().
  */
-#define GPE_BATCH		64
-#define GPE_HOLD_NS		(200 * 1000ULL)
-#define GPE_STREAK		8
+#define GPE_CORK_ITEMS 64
+#define GPE_CORK_NS (200 * 1000ULL)
+#define GPE_BURST 8
 /*
  * Messages follow each other quickly if there is less time than this between
  * two, on average. Sending a safe message alone takes a slow machine almost
  * 200 us, so with less time than that its messages would never be held, and
  * never be cheaper.
  */
-#define GPE_STREAK_NS		(4 * GPE_HOLD_NS)
+#define GPE_BURST_NS (4 * GPE_CORK_NS)
 
 /* ---- credit ---- */
 
 /* A blocked sender asks for credit after this time, then ever less often. */
-#define GPE_CREDIT_ASK_NS	(20 * GPE_MS)
-#define GPE_CREDIT_ASK_MAX_NS	(200 * GPE_MS)
+#define GPE_CREDIT_REQUEST_NS (20 * GPE_MS)
+#define GPE_CREDIT_REQUEST_MAX_NS (200 * GPE_MS)
 /*
  * Room granted for a large message is given back if it is unused for so long.
  */
@@ -329,6 +329,6 @@ enum {
  * Groups of which that is told in a fifth of that time: thousands may stand still. So
  * the groups take turns if there are more than five times as many.
  */
-#define GPE_CREDIT_SLOW_MOST	100
+#define GPE_CREDIT_SLOW_MAX 100
 
 #endif /* GPE_LIMITS_H */

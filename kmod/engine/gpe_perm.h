@@ -6,7 +6,7 @@
  * Rank 0 checks it when it writes the join into the log: there the group exists,
  * or is made with this very join, so there is no time in between. Only the
  * kernel of the member's node knows which further groups its user is in. So the
- * request names them (struct gpe_who).
+ * request names them (struct gpe_cred).
  */
 #ifndef GPE_PERM_H
 #define GPE_PERM_H
@@ -28,21 +28,21 @@
 #define GPE_NOBODY	U32_MAX
 
 /* Further groups that a request has room for. */
-#define GPE_ALSO_MAX	12
+#define GPE_CRED_GROUPS_MAX 12
 
 /**
- * struct gpe_who - rights of a process, besides those of its user and group
- * @any: it may do all
- * @more: it is in more groups than @also has room for
- * @n: how many of @also there are
- * @also: groups that it is in, as numbers of the initial user namespace. If there
+ * struct gpe_cred - rights of a process, besides those of its user and group
+ * @privileged: it may do all
+ * @truncated: it is in more groups than @groups has room for
+ * @n_groups: how many of @groups there are
+ * @groups: groups that it is in, as numbers of the initial user namespace. If there
  *	are too many, the one that decides has to be the first
  */
-struct gpe_who {
-	bool any;
-	bool more;
-	u8 n;
-	u32 also[GPE_ALSO_MAX];
+struct gpe_cred {
+	bool privileged;
+	bool truncated;
+	u8 n_groups;
+	u32 groups[GPE_CRED_GROUPS_MAX];
 };
 
 /**
@@ -86,7 +86,7 @@ static inline void gpe_perm_set(struct gpe_perm *perm,
  * of users that he is in.
  */
 bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
-		    u8 what, u32 uid, const struct gpe_who *who);
+		    u8 what, u32 uid, const struct gpe_cred *who);
 
 /**
  * gpe_may() - what a process may do with a group
@@ -101,6 +101,6 @@ bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
  * Return: mask of GPE_MAY_*.
  */
 u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
-	   const struct gpe_who *who);
+	   const struct gpe_cred *who);
 
 #endif /* GPE_PERM_H */

@@ -22,8 +22,8 @@ struct gpe_addr {
 	u32 port;
 };
 
-static inline bool gpe_same_addr(const struct gpe_addr *a,
-				 const struct gpe_addr *b)
+static inline bool gpe_addr_equal(const struct gpe_addr *a,
+				  const struct gpe_addr *b)
 {
 	return a->port == b->port && a->node == b->node && a->inc == b->inc;
 }
@@ -57,15 +57,15 @@ void gpe_ident_put(struct gpe_ident *ident);
 /**
  * struct gpe_member - an entry of a view
  * @change: 0 stayed, 1 joined, 2 left (as GROUP_STAYED and so on)
- * @why: the reason if the member left, see GPE_WHY(); of all others: with which
- *	reason they have joined, 0 or GPE_WHY_MERGED
+ * @reason: the reason if the member left, see GPE_REASON(); of all others: with which
+ *	reason they have joined, 0 or GPE_REASON_MERGED
  * @ident: its process, NULL: not known
  */
 struct gpe_member {
 	struct gpe_addr addr;
 	struct gpe_ident *ident;
 	u16 change;
-	u16 why;
+	u16 reason;
 };
 
 /**
@@ -78,7 +78,7 @@ struct gpe_member {
  * @stamp: the change that made this object. Messages are stamped with it. If
  *	only clients have come or gone, @id is that of the view before
  * @n_clients: number of clients: sockets that use the group and are no members
- * @n_linked: how many of these are new; they are the last ones
+ * @n_new_clients: how many of these are new; they are the last ones
  * @host_u64: for the host's own use; 0 at first
  * @m: the members in order of rank, then those that left, then the clients
  *
@@ -93,7 +93,7 @@ struct gpe_view {
 	u32 n_joined;
 	struct gpe_vid stamp;
 	u32 n_clients;
-	u32 n_linked;
+	u32 n_new_clients;
 	u64 host_u64;
 	struct gpe_member m[];
 };
@@ -133,7 +133,7 @@ struct gpe_node_entry {
  * struct gpe_nodes - a node view, as members are told
  * @refs: references: gpe_nodes_get() and gpe_nodes_put()
  * @epoch: its number
- * @part_of: 0: it goes on for the whole cluster; else it is a part without a
+ * @minority_of: 0: it goes on for the whole cluster; else it is a part without a
  *	majority, and these are the votes of the whole
  * @n: number of nodes
  * @node: the nodes by rank
@@ -142,7 +142,7 @@ struct gpe_nodes {
 	refcount_t refs;
 	u32 n;
 	u64 epoch;
-	u32 part_of;
+	u32 minority_of;
 	struct gpe_node_entry node[];
 };
 
@@ -159,7 +159,7 @@ void gpe_view_put(struct gpe_view *view);
 
 /**
  * struct gpe_diff - a comparison of two views, entry by entry
- * @next: @view follows @old directly, or @old is NULL: the marks in @view
+ * @consecutive: @view follows @old directly, or @old is NULL: the marks in @view
  *	already say what has changed
  * @i: the next entry
  * @at: where in a list of members the next search begins
@@ -173,8 +173,8 @@ void gpe_view_put(struct gpe_view *view);
 struct gpe_diff {
 	const struct gpe_view *old;
 	const struct gpe_view *view;
-	bool away;
-	bool next;
+	bool rejoined;
+	bool consecutive;
 	u32 i;
 	u32 at;
 	u32 at_left;

@@ -19,22 +19,22 @@
 
 const u64 *gpe_counters(const struct gpe_node *node)
 {
-	return node->run.counters;
+	return node->ctx.counters;
 }
 
 static u32 gpe_votes_here(const struct gpe_node *node)
 {
-	u32 i, votes = node->run.cfg.votes;
+	u32 i, votes = node->ctx.cfg.votes;
 
 	if (node->quorate)
-		return gpe_votes(&node->run.ep, gpe_all(&node->run.ep));
+		return gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		/* A node counts once, at the best of its paths. */
-		if (p->used && p->up && p->hears_me &&
-		    gpe_detect_path(node, p->id, p->inc) == i)
-			votes += p->votes;
+		if (p->used && p->up && p->two_way &&
+		    gpe_path_lookup(node, p->id, p->inc) == i)
+			votes += p->hb_votes;
 	}
 	return votes;
 }
@@ -43,68 +43,68 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 {
 	u32 i;
 
-	info->cfg = node->run.cfg;
-	info->inc = node->run.inc;
-	info->epoch = node->run.ep.epoch;
-	info->before = gpe_cluster_before(node);
-	info->state = node->run.state;
-	info->left = node->left;
+	info->cfg = node->ctx.cfg;
+	info->inc = node->ctx.inc;
+	info->epoch = node->ctx.ep.epoch;
+	info->prev_epoch = gpe_cluster_prev_epoch(node);
+	info->state = node->ctx.state;
+	info->left_cluster = node->left_cluster;
 	info->quorate = node->quorate;
-	info->expected_votes = node->run.ep.expected;
-	info->votes_here = gpe_votes_here(node);
-	info->votes_of = node->run.ep.n ? node->run.ep.expected :
-					  gpe_expected(node);
-	info->expects = gpe_expected(node);
-	info->late_ns = gpe_late_worst(node);
-	info->n_nodes = node->run.ep.n;
-	for (i = 0; i < node->run.ep.n; i++) {
-		info->nodes[i].id = node->run.ep.seat[i].id;
-		info->nodes[i].inc = node->run.ep.seat[i].inc;
-		info->nodes[i].votes = node->run.ep.seat[i].votes;
+	info->expected_votes = node->ctx.ep.expected;
+	info->total_votes = gpe_votes_here(node);
+	info->quorum_base = node->ctx.ep.n ? node->ctx.ep.expected :
+					     gpe_expected_votes(node);
+	info->expected_local = gpe_expected_votes(node);
+	info->late_ns = gpe_lag_max(node);
+	info->n_nodes = node->ctx.ep.n;
+	for (i = 0; i < node->ctx.ep.n; i++) {
+		info->nodes[i].id = node->ctx.ep.nodes[i].id;
+		info->nodes[i].inc = node->ctx.ep.nodes[i].inc;
+		info->nodes[i].votes = node->ctx.ep.nodes[i].votes;
 	}
-	info->groups = node->run.n_groups;
-	info->members = node->shares.members;
-	info->regions = node->run.n_regions;
+	info->groups = node->ctx.n_groups;
+	info->members = node->quotas.members;
+	info->regions = node->ctx.n_regions;
 	info->ballots = node->ballots;
 	info->view_changes = node->view_changes;
-	gpe_why(node, info->why, sizeof(info->why));
+	gpe_reason(node, info->reason, sizeof(info->reason));
 }
 
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr)
 {
-	addr->node = node->run.cfg.id;
-	addr->inc = node->run.inc;
+	addr->node = node->ctx.cfg.id;
+	addr->inc = node->ctx.inc;
 	addr->port = 0;
 }
 
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr)
 {
-	return addr->node == node->run.cfg.id && addr->inc == node->run.inc;
+	return addr->node == node->ctx.cfg.id && addr->inc == node->ctx.inc;
 }
 
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node)
 {
-	return &node->run.cfg;
+	return &node->ctx.cfg;
 }
 
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 {
 	u32 i;
 
-	if (id == node->run.cfg.id && inc == node->run.inc)
-		return node->run.cfg.host;
+	if (id == node->ctx.cfg.id && inc == node->ctx.inc)
+		return node->ctx.cfg.host;
 	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == id &&
 		    node->path[i].inc == inc)
-			return node->path[i].host;
+			return node->path[i].hb_host;
 	return "";
 }
 
 bool gpe_may_send(const struct gpe_node *node, u32 port)
 {
-	const struct gpe_local *loc = gpe_local_by_port(&node->run, port);
+	const struct gpe_local *loc = gpe_local_by_port(&node->ctx, port);
 
-	return loc && loc->may & GPE_MAY_WRITE;
+	return loc && loc->access & GPE_MAY_WRITE;
 }
 
 int gpe_peer_info(const struct gpe_node *node, u32 path,
@@ -120,19 +120,19 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->node = p->id;
 	info->inc = p->inc;
 	info->up = p->up;
-	info->hears = p->hears_me;
-	info->bye = p->bye;
+	info->two_way = p->two_way;
+	info->bye = p->departed;
 	info->heard_ns = p->heard_ns;
-	info->silence_ns = gpe_silence_most(node, p);
-	info->rtt_ns = p->rtt_ns;
-	info->mtu = p->mtu;
-	info->in_view = p->seat < node->run.ep.n;
-	info->hold_ns = info->in_view ? 0 : p->hold_until;
-	info->own = p->own;
-	info->first = __ffs64(gpe_kin_of(node, path));
-	info->twin = gpe_path_has_twin(node, p) ? p->twin_id : 0;
-	info->expects = p->up ? p->expected : 0;
-	info->why = gpe_way_why(node, p);
+	info->timeout_ns = gpe_suspect_timeout(node, p);
+	info->rtt_ns = p->rtt_smoothed_ns;
+	info->mtu = p->pmtu_route;
+	info->in_view = p->view_rank < node->ctx.ep.n;
+	info->holddown_until = info->in_view ? 0 : p->flap_until;
+	info->own = p->own_addr;
+	info->first_path = __ffs64(gpe_multihome_aliases(node, path));
+	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
+	info->expected_votes = p->up ? p->hb_expected : 0;
+	info->reason = gpe_failover_reason(node, p);
 	return 0;
 }
 
@@ -143,19 +143,19 @@ static void gpe_group_waits(const struct gpe_node *node,
 {
 	const struct gpe_credit *cr;
 
-	if (node->run.now < grp->slow_ns + 3 * GPE_CREDIT_SLOW_NS)
+	if (node->ctx.now < grp->slow_ns + 3 * GPE_CREDIT_SLOW_NS)
 		info->slow = grp->slow_node;
 	list_for_each_entry(cr, &grp->credits, list) {
-		bool self = gpe_credit_self(&node->run, cr);
-		u64 limit = self ? gpe_credit_limit_now(cr) : cr->limit;
+		bool self = gpe_credit_is_self(&node->ctx, cr);
+		u64 limit = self ? gpe_credit_rx_limit(cr) : cr->tx_limit;
 
-		if (gpe_credit_is_slow(&node->run, cr))
+		if (gpe_credit_is_slow(&node->ctx, cr))
 			info->slow = cr->id;
-		if (!self && gpe_credit_starves(cr))
-			info->asked_by = cr->id;
-		if (!list_empty(&grp->waiting) && cr->want &&
-		    limit < cr->sent + cr->want)
-			info->waits_for = cr->id;
+		if (!self && gpe_credit_peer_blocked(cr))
+			info->blocking = cr->id;
+		if (!list_empty(&grp->blocked_link) && cr->tx_needed &&
+		    limit < cr->tx_bytes + cr->tx_needed)
+			info->blocked_by = cr->id;
 	}
 }
 
@@ -164,19 +164,19 @@ static void gpe_group_lacks(const struct gpe_node *node,
 			    const struct gpe_group *grp,
 			    struct gpe_group_info *info)
 {
-	const struct gpe_holder *h;
+	const struct gpe_replica *h;
 
-	if (!grp->copies)
+	if (!grp->xfer)
 		return;
-	list_for_each_entry(h, &grp->copies->holders, list) {
-		if (h->shed)
+	list_for_each_entry(h, &grp->xfer->replicas, list) {
+		if (h->discarded)
 			info->state_lost = h->addr.node;
-		if (h->has || h->tries <= info->state_tries ||
-		    node->run.now - h->named_ns > GPE_COPY_MOVES_NS)
+		if (h->synced || h->tries <= info->xfer_tries ||
+		    node->ctx.now - h->assigned_ns > GPE_XFER_ATTEMPT_NS)
 			continue;
-		info->state_tries = h->tries;
-		info->state_to = h->addr.node;
-		info->state_from = h->from.node;
+		info->xfer_tries = h->tries;
+		info->xfer_recipient = h->addr.node;
+		info->xfer_donor = h->donor.node;
 	}
 }
 
@@ -194,9 +194,9 @@ static void gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 	info->delivered = grp->delivered;
 	info->sent = grp->sent;
 	list_for_each_entry(st, &grp->stages, list) {
-		info->backlog += st->held;
+		info->backlog += st->n_msgs;
 		if (st->installed)
-			info->installed = st->shown;
+			info->installed = st->visible_vid;
 	}
 	gpe_group_waits(node, grp, info);
 	gpe_group_lacks(node, grp, info);
@@ -205,7 +205,7 @@ static void gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 int gpe_group_find(const struct gpe_node *node, const char *name,
 		   struct gpe_group_info *info)
 {
-	struct gpe_group *grp = gpe_group_by_name(&node->run, name);
+	struct gpe_group *grp = gpe_group_by_name(&node->ctx, name);
 
 	if (!grp)
 		return -ENOENT;
@@ -216,10 +216,10 @@ int gpe_group_find(const struct gpe_node *node, const char *name,
 int gpe_group_next(const struct gpe_node *node, u64 after_gid,
 		   struct gpe_group_info *info)
 {
-	struct gpe_group *grp = gpe_group_after(&node->run, after_gid);
+	struct gpe_group *grp = gpe_group_after(&node->ctx, after_gid);
 
 	while (grp && grp->dead)
-		grp = gpe_group_after(&node->run, grp->gid);
+		grp = gpe_group_after(&node->ctx, grp->gid);
 	if (!grp)
 		return -ENOENT;
 	gpe_group_fill(node, grp, info);
@@ -227,29 +227,28 @@ int gpe_group_next(const struct gpe_node *node, u64 after_gid,
 }
 
 /**
- * gpe_whose() - who has sent a datagram?
+ * gpe_pkt_origin() - who has sent a datagram?
  * @node: the node that it came to
- * @hdr: its first GPE_WHOSE_LEN bytes
+ * @hdr: its first GPE_PKT_ORIGIN_LEN bytes
  * @cluster: out: gpe_cfg.cluster of its sender
  *
  * This is for people who look for a fault. The bytes may be forged.
  *
- * Return: enum gpe_whose.
+ * Return: enum gpe_pkt_origin.
  */
-enum gpe_whose gpe_whose(const struct gpe_node *node, const u8 *hdr,
-			 u64 *cluster)
+enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
+				   u64 *cluster)
 {
 	const struct gpe_w_head *w = (const void *)hdr;
 
 	*cluster = be64_to_cpu(w->cluster);
 	if (be16_to_cpu(w->magic) != GPE_MAGIC ||
-	    be64_to_cpu(w->src_inc) == node->run.inc)
-		return GPE_WHOSE_NONE;
+	    be64_to_cpu(w->src_inc) == node->ctx.inc)
+		return GPE_PKT_ORIGIN_NONE;
 	if (w->version != GPE_VERSION)
-		return GPE_WHOSE_VERSION;
-	return *cluster == node->run.cfg.cluster ?
-		       GPE_WHOSE_NODE :
-		       GPE_WHOSE_CLUSTER;
+		return GPE_PKT_ORIGIN_VERSION;
+	return *cluster == node->ctx.cfg.cluster ? GPE_PKT_ORIGIN_NODE :
+						   GPE_PKT_ORIGIN_CLUSTER;
 }
 
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr)
@@ -273,35 +272,38 @@ bool gpe_hdr_lossy(const u8 *hdr)
 	return ((const struct gpe_w_head *)hdr)->type == GPE_PK_LOSSY;
 }
 
-bool gpe_copy_stands(const struct gpe_node *node, const char *name,
-		     const struct gpe_addr *taker, u64 token)
+bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
+			 const struct gpe_addr *taker, u64 token)
 {
-	const struct gpe_group *grp = gpe_group_by_name(&node->run, name);
-	const struct gpe_holder *h =
-		grp && grp->copies ? gpe_holder_find(grp->copies, taker) : NULL;
+	const struct gpe_group *grp = gpe_group_by_name(&node->ctx, name);
+	const struct gpe_replica *h =
+		grp && grp->xfer ? gpe_replica_find(grp->xfer, taker) : NULL;
 
-	return h && h->takes && h->token == token;
+	return h && h->receiving && h->token == token;
 }
 
-u32 gpe_copy_facts(const struct gpe_node *node, const struct gpe_local *loc,
-		   u32 ask)
+u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
+		    u32 ask)
 {
-	u32 facts = (loc->copy > GPE_LC_TAKES ? GPE_COPY_IS_HELD : 0) |
-		    (loc->copy == GPE_LC_SHED ? GPE_COPY_IS_SHED : 0);
-	const struct gpe_holder *h;
+	u32 facts =
+		(loc->xfer_state > GPE_LX_RECEIVING ? GPE_XFER_HAS_STATE : 0) |
+		(loc->xfer_state == GPE_LX_DISCARDED ? GPE_XFER_IS_DISCARDED :
+						       0);
+	const struct gpe_replica *h;
 
-	if (ask < GPE_COPY_IS_GIVEN || !loc->grp || !loc->grp->copies)
+	if (ask < GPE_XFER_IS_DONATING || !loc->grp || !loc->grp->xfer)
 		return facts & ask;
-	list_for_each_entry(h, &loc->grp->copies->holders, list) {
+	list_for_each_entry(h, &loc->grp->xfer->replicas, list) {
 		bool here = gpe_is_self(node, &h->addr);
-		bool from_here = h->takes && gpe_is_self(node, &h->from);
+		bool from_here = h->receiving && gpe_is_self(node, &h->donor);
 
-		if (from_here && h->from.port == loc->port)
-			facts |= GPE_COPY_IS_GIVEN;
-		if (h->has && h->gives && !(here && h->addr.port == loc->port))
-			facts |= GPE_COPY_IS_SPARE;
-		if (from_here || (h->takes && here))
-			facts |= GPE_COPY_IS_HERE;
+		if (from_here && h->donor.port == loc->port)
+			facts |= GPE_XFER_IS_DONATING;
+		if (h->synced && h->can_donate &&
+		    !(here && h->addr.port == loc->port))
+			facts |= GPE_XFER_HAS_OTHER_DONOR;
+		if (from_here || (h->receiving && here))
+			facts |= GPE_XFER_NODE_ACTIVE;
 	}
 	return facts & ask;
 }

@@ -48,19 +48,19 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 {
 	switch ((enum gpe_timer_kind)tm->kind) {
 	case GPE_TM_REGION:
-		gpe_region_timer(&node->run,
+		gpe_region_timer(&node->ctx,
 				 container_of(tm, struct gpe_region, timer));
 		break;
 	case GPE_TM_CREDIT:
-		gpe_credit_timer(&node->run);
+		gpe_credit_timer(&node->ctx);
 		break;
 	case GPE_TM_DIR:
 		gpe_dir_timer(node);
 		break;
-	case GPE_TM_BEAT:
+	case GPE_TM_HB:
 	case GPE_TM_CHECK:
 		gpe_detect_timer(node, tm);
-		gpe_cluster_heard(node);
+		gpe_cluster_poll(node);
 		break;
 	case GPE_TM_VIEW:
 		gpe_cluster_timer(node, tm);
@@ -73,18 +73,18 @@ static void gpe_timers_run(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < GPE_TIMERS_STEP; i++) {
-		struct rb_node *first = rb_first(&node->run.timers);
+		struct rb_node *first = rb_first(&node->ctx.timers);
 		struct gpe_timer *tm;
 
 		if (!first)
 			return;
 		tm = rb_entry(first, struct gpe_timer, rb);
-		if (tm->at > node->run.now)
+		if (tm->at > node->ctx.now)
 			return;
-		gpe_timer_cancel(&node->run, tm);
+		gpe_timer_cancel(&node->ctx, tm);
 		gpe_timer_fire(node, tm);
 	}
-	node->run.out->more = true;
+	node->ctx.out->more = true;
 }
 
 static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
@@ -93,63 +93,63 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	bool heard;
 	int reason;
 
-	gpe_count(&node->run, GPE_CNT_RX_PACKETS);
-	if (node->run.state == GPE_ST_STOPPED)
+	gpe_count(&node->ctx, GPE_CNT_RX_PACKETS);
+	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (ev->path >= GPE_PATHS_MAX && node->n_finding) {
-		gpe_find_rx(node, ev);
+	if (ev->path >= GPE_PATHS_MAX && node->n_discovering) {
+		gpe_discovery_rx(node, ev);
 		return;
 	}
 	if (ev->path >= GPE_PATHS_MAX || !node->path[ev->path].used) {
-		gpe_count(&node->run, GPE_CNT_DROP_PATH);
+		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 		return;
 	}
-	if (gpe_cells_lack(&node->run)) {
-		gpe_count(&node->run, GPE_CNT_DROP_NOMEM);
+	if (gpe_cells_needed(&node->ctx)) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		return;
 	}
-	reason = gpe_wire_decode(&node->run, ev, pkt);
+	reason = gpe_wire_decode(&node->ctx, ev, pkt);
 	if (reason) {
-		gpe_count(&node->run, reason - 1);
+		gpe_count(&node->ctx, reason - 1);
 		return;
 	}
 	/* Items of the datagrams before this one may still wait to be taken. */
 	if (pkt->type != GPE_PK_DATA)
-		gpe_log_run(node);
-	heard = gpe_detect_heard(node, pkt);
-	gpe_cluster_heard(node);
-	if (!heard || gpe_way_rx(node, pkt))
+		gpe_log_poll(node);
+	heard = gpe_detect_check_sender(node, pkt);
+	gpe_cluster_poll(node);
+	if (!heard || gpe_failover_rx(node, pkt))
 		return;
 	switch (pkt->type) {
-	case GPE_PK_BEAT:
+	case GPE_PK_HB:
 	case GPE_PK_PROBE:
 	case GPE_PK_GOODBYE:
 	case GPE_PK_REFUSE:
 		gpe_detect_rx(node, pkt);
-		gpe_cluster_heard(node);
+		gpe_cluster_poll(node);
 		break;
 	case GPE_PK_DATA:
-		gpe_region_rx_data(&node->run, pkt);
-		if (!ev->follows)
-			gpe_log_run(node);
+		gpe_region_rx_data(&node->ctx, pkt);
+		if (!ev->more)
+			gpe_log_poll(node);
 		break;
 	case GPE_PK_ACK:
-		gpe_region_rx_ack(&node->run, pkt);
+		gpe_region_rx_ack(&node->ctx, pkt);
 		break;
 	case GPE_PK_STATUS:
-		gpe_region_rx_status(&node->run, pkt);
+		gpe_region_rx_status(&node->ctx, pkt);
 		break;
 	case GPE_PK_REPAIR:
-		gpe_region_rx_repair(&node->run, pkt);
+		gpe_region_rx_repair(&node->ctx, pkt);
 		break;
 	case GPE_PK_CREDIT:
-		gpe_credit_rx(&node->run, pkt);
+		gpe_credit_rx(&node->ctx, pkt);
 		break;
 	case GPE_PK_LOSSY:
-		gpe_lossy_rx(&node->run, pkt);
+		gpe_lossy_rx(&node->ctx, pkt);
 		break;
 	default:
-		gpe_cluster_rx(node, pkt);
+		gpe_paxos_msg_rx(node, pkt);
 		break;
 	}
 }
@@ -165,7 +165,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		gpe_rx(node, &ev->packet);
 		break;
 	case GPE_EV_SUBMIT:
-		gpe_submit(&node->run, &ev->submit);
+		gpe_submit(&node->ctx, &ev->submit);
 		break;
 	case GPE_EV_JOIN:
 		gpe_dir_join(node, &ev->join);
@@ -173,20 +173,20 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_LEAVE:
 		gpe_dir_leave(node, &ev->leave);
 		break;
-	case GPE_EV_COPY:
-		gpe_dir_copied(node, &ev->copy);
+	case GPE_EV_XFER:
+		gpe_dir_xfer_result(node, &ev->xfer);
 		break;
 	case GPE_EV_PERM:
-		gpe_perm_ask(node, &ev->perm);
+		gpe_perm_submit(node, &ev->perm);
 		break;
 	case GPE_EV_CONSUMED:
-		gpe_credit_consumed(&node->run, ev->consumed);
+		gpe_grant_consumed(&node->ctx, ev->consumed);
 		break;
 	case GPE_EV_READ:
-		gpe_credit_kept(&node->run, &ev->read);
+		gpe_grant_read(&node->ctx, &ev->read);
 		break;
 	case GPE_EV_LIMIT:
-		gpe_credit_limit(&node->run, &ev->limit);
+		gpe_grant_set_limit(&node->ctx, &ev->limit);
 		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
@@ -196,9 +196,10 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
-		told = node->n_told;
-		gpe_detect_peer(node, &ev->peer, ev->type == GPE_EV_PEER_ADD);
-		gpe_cluster_peers(node, told);
+		told = node->n_configured;
+		gpe_detect_update_peer(node, &ev->peer,
+				       ev->type == GPE_EV_PEER_ADD);
+		gpe_cluster_peers_changed(node, told);
 		break;
 	case GPE_EV_GOODBYE:
 		gpe_cluster_goodbye(node);
@@ -216,29 +217,29 @@ static void gpe_notify_pump(struct gpe_node *node)
 	while (node->act_peers) {
 		u32 path = __ffs64(node->act_peers);
 
-		act = gpe_act_new(&node->run, GPE_ACT_PEER);
+		act = gpe_act_new(&node->ctx, GPE_ACT_PEER);
 		if (!act)
 			return;
 		act->peer.path = path;
 		act->peer.up = node->path[path].up;
 		node->act_peers &= node->act_peers - 1;
 	}
-	while (node->act_lost) {
-		act = gpe_act_new(&node->run, GPE_ACT_LOST);
+	while (node->act_expired) {
+		act = gpe_act_new(&node->ctx, GPE_ACT_PEER_EXPIRED);
 		if (!act)
 			return;
-		act->peer.path = __ffs64(node->act_lost);
-		node->act_lost &= node->act_lost - 1;
+		act->peer.path = __ffs64(node->act_expired);
+		node->act_expired &= node->act_expired - 1;
 	}
-	while (node->act_narrow) {
-		act = gpe_act_new(&node->run, GPE_ACT_NARROW);
+	while (node->act_clamp) {
+		act = gpe_act_new(&node->ctx, GPE_ACT_PMTU_CLAMP);
 		if (!act)
 			return;
-		act->narrow.path = __ffs64(node->act_narrow);
-		act->narrow.mtu = node->path[act->narrow.path].narrow;
-		node->act_narrow &= node->act_narrow - 1;
+		act->clamp.path = __ffs64(node->act_clamp);
+		act->clamp.mtu = node->path[act->clamp.path].pmtu_clamp;
+		node->act_clamp &= node->act_clamp - 1;
 	}
-	if (node->act_node && gpe_act_new(&node->run, GPE_ACT_NODE))
+	if (node->act_node && gpe_act_new(&node->ctx, GPE_ACT_NODE))
 		node->act_node = false;
 }
 
@@ -250,11 +251,11 @@ static void gpe_notify_pump(struct gpe_node *node)
  */
 static void gpe_cells_end(struct gpe_node *node, bool whole)
 {
-	if (!node->run.cells_out)
+	if (!node->ctx.pool_exhausted)
 		return;
-	node->run.cells_out = false;
+	node->ctx.pool_exhausted = false;
 	if (whole)
-		node->run.out->more = true;
+		node->ctx.out->more = true;
 	else
 		gpe_dir_retry(node);
 }
@@ -264,9 +265,10 @@ static bool gpe_paths_due(const struct gpe_node *node)
 {
 	const struct gpe_detect *det = node->detect;
 
-	return det->beat_due | det->probe_due | det->echo_due |
-	       det->refuse_due | det->new_due | node->big_due |
-	       node->trial_due | node->confirm_due | node->hello_due;
+	return det->hb_due | det->probe_due | det->echo_due | det->refuse_due |
+	       det->challenge_due | node->pmtu_probe_due |
+	       node->data_probe_due | node->data_probe_ack_due |
+	       node->hello_due;
 }
 
 /*
@@ -276,24 +278,25 @@ static bool gpe_paths_due(const struct gpe_node *node)
 static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 {
 	if (node->cluster->due)
-		gpe_cluster_pump(node);
-	if (node->run.opening.on && !gpe_epoch_pump(node))
-		gpe_cluster_fail(node);
-	out->more |= node->run.opening.on && node->run.state != GPE_ST_STOPPED;
-	if (gpe_dir_due(node))
+		gpe_paxos_msg_pump(node);
+	if (node->ctx.opening.active && !gpe_epoch_pump(node))
+		gpe_cluster_nomem(node);
+	out->more |= node->ctx.opening.active &&
+		     node->ctx.state != GPE_ST_STOPPED;
+	if (gpe_dir_pending(node))
 		gpe_dir_pump(node);
-	gpe_group_pump(&node->run);
-	gpe_lease_look(node);
+	gpe_group_pump(&node->ctx);
+	gpe_lease_poll(node);
 	if (gpe_paths_due(node)) {
 		gpe_detect_pump(node);
-		gpe_find_pump(node);
-		gpe_mtu_pump(node);
-		gpe_way_pump(node);
+		gpe_discovery_pump(node);
+		gpe_pmtu_pump(node);
+		gpe_failover_pump(node);
 	}
-	if (!list_empty(&node->run.work_regions))
-		gpe_region_pump(&node->run);
-	if (gpe_credit_waits(&node->run))
-		gpe_credit_pump(&node->run);
+	if (!list_empty(&node->ctx.work_regions))
+		gpe_region_pump(&node->ctx);
+	if (gpe_credit_pending(&node->ctx))
+		gpe_credit_pump(&node->ctx);
 	gpe_notify_pump(node);
 	gpe_cells_end(node, whole);
 }
@@ -301,85 +304,85 @@ static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	      struct gpe_out *out)
 {
-	bool whole = !gpe_cells_lack(&node->run);
+	bool whole = !gpe_cells_needed(&node->ctx);
 
 	out->n = 0;
 	out->used = 0;
 	out->more = false;
-	node->run.out = out;
-	node->run.work = 0;
-	if (now_ns > node->run.now)
-		node->run.now = now_ns;
-	if (!gpe_detect_ran(node))
-		gpe_detect_paused(node, gpe_cluster_voted(node));
+	node->ctx.out = out;
+	node->ctx.work = 0;
+	if (now_ns > node->ctx.now)
+		node->ctx.now = now_ns;
+	if (!gpe_detect_on_time(node))
+		gpe_detect_paused(node, gpe_cluster_has_accepted(node));
 	gpe_timers_run(node);
 	gpe_event(node, ev);
-	gpe_cluster_heard(node);
-	if (ev->type != GPE_EV_PACKET || !ev->packet.follows) {
-		gpe_log_run(node);
+	gpe_cluster_poll(node);
+	if (ev->type != GPE_EV_PACKET || !ev->packet.more) {
+		gpe_log_poll(node);
 		gpe_pump(node, out, whole);
 	}
-	out->work = node->run.work;
-	node->run.out = NULL;
+	out->work = node->ctx.work;
+	node->ctx.out = NULL;
 }
 
 u64 gpe_next_deadline(const struct gpe_node *node)
 {
-	struct rb_node *first = rb_first(&node->run.timers);
+	struct rb_node *first = rb_first(&node->ctx.timers);
 
 	return first ? rb_entry(first, struct gpe_timer, rb)->at : U64_MAX;
 }
 
 u32 gpe_pool_need(const struct gpe_node *node)
 {
-	return gpe_cells_lack(&node->run);
+	return gpe_cells_needed(&node->ctx);
 }
 
 void gpe_pool_add(struct gpe_node *node, void *cell)
 {
-	gpe_cell_add(&node->run, cell);
+	gpe_cell_add(&node->ctx, cell);
 }
 
 void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 {
-	gpe_rec_drop(&node->run, rec);
+	gpe_rec_drop(&node->ctx, rec);
 }
 
 /* ---- make and free a node ---- */
 
 static void gpe_node_lists(struct gpe_node *node)
 {
-	node->run.timers = RB_ROOT;
-	node->run.region_tree = RB_ROOT;
-	node->run.groups_by_name = RB_ROOT;
-	node->run.groups_by_gid = RB_ROOT;
-	node->run.ports = RB_ROOT;
-	node->run.dying = RB_ROOT;
-	node->run.unread = RB_ROOT;
-	INIT_LIST_HEAD(&node->run.regions);
-	INIT_LIST_HEAD(&node->run.work_regions);
-	INIT_LIST_HEAD(&node->run.fresh_regions);
-	INIT_LIST_HEAD(&node->run.seq_regions);
-	INIT_LIST_HEAD(&node->run.mark_regions);
-	INIT_LIST_HEAD(&node->run.work_groups);
-	INIT_LIST_HEAD(&node->run.drafts);
-	INIT_LIST_HEAD(&node->run.crowds);
-	INIT_LIST_HEAD(&node->run.locals);
-	INIT_LIST_HEAD(&node->run.work_locals);
-	INIT_LIST_HEAD(&node->run.waiting);
-	INIT_LIST_HEAD(&node->run.gone);
-	INIT_LIST_HEAD(&node->run.notes);
-	INIT_LIST_HEAD(&node->run.reqs);
-	INIT_LIST_HEAD(&node->replies);
-	INIT_LIST_HEAD(&node->again);
-	INIT_LIST_HEAD(&node->wants);
-	INIT_LIST_HEAD(&node->run.refused);
-	INIT_LIST_HEAD(&node->run.opens);
-	INIT_LIST_HEAD(&node->run.work_credit);
-	INIT_LIST_HEAD(&node->run.ask_credit);
-	INIT_LIST_HEAD(&node->run.held_credit);
+	node->ctx.timers = RB_ROOT;
+	node->ctx.region_tree = RB_ROOT;
+	node->ctx.groups_by_name = RB_ROOT;
+	node->ctx.groups_by_gid = RB_ROOT;
+	node->ctx.ports = RB_ROOT;
+	node->ctx.dying = RB_ROOT;
+	node->ctx.unread = RB_ROOT;
+	INIT_LIST_HEAD(&node->ctx.regions);
+	INIT_LIST_HEAD(&node->ctx.work_regions);
+	INIT_LIST_HEAD(&node->ctx.pending_regions);
+	INIT_LIST_HEAD(&node->ctx.seq_regions);
+	INIT_LIST_HEAD(&node->ctx.mark_regions);
+	INIT_LIST_HEAD(&node->ctx.work_groups);
+	INIT_LIST_HEAD(&node->ctx.batches);
+	INIT_LIST_HEAD(&node->ctx.large_batches);
+	INIT_LIST_HEAD(&node->ctx.locals);
+	INIT_LIST_HEAD(&node->ctx.work_locals);
+	INIT_LIST_HEAD(&node->ctx.waiting);
+	INIT_LIST_HEAD(&node->ctx.gone);
+	INIT_LIST_HEAD(&node->ctx.quorum_recs);
+	INIT_LIST_HEAD(&node->ctx.reqs);
+	INIT_LIST_HEAD(&node->rejects);
+	INIT_LIST_HEAD(&node->reconnects);
+	INIT_LIST_HEAD(&node->xfer_reqs);
+	INIT_LIST_HEAD(&node->ctx.rejected);
+	INIT_LIST_HEAD(&node->ctx.opens);
+	INIT_LIST_HEAD(&node->ctx.work_credit);
+	INIT_LIST_HEAD(&node->ctx.request_credit);
+	INIT_LIST_HEAD(&node->ctx.held_credit);
 	gpe_timer_init(&node->dir_timer, GPE_TM_DIR);
-	gpe_timer_init(&node->run.credit_timer, GPE_TM_CREDIT);
+	gpe_timer_init(&node->ctx.credit_timer, GPE_TM_CREDIT);
 }
 
 struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
@@ -390,14 +393,14 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	if (!node)
 		return NULL;
 	gpe_node_lists(node);
-	node->run.cfg = *cfg;
-	node->run.inc = inc;
-	node->run.rng = seed ? seed : 1;
-	node->run.now = now_ns;
+	node->ctx.cfg = *cfg;
+	node->ctx.inc = inc;
+	node->ctx.rng = seed ? seed : 1;
+	node->ctx.now = now_ns;
 	node->last_run = now_ns;
 	node->wall_off = wall_ns - now_ns;
-	node->run.frag_len = GPE_FRAG_MAX;
-	node->why = "";
+	node->ctx.frag_len = GPE_FRAG_MAX;
+	node->reason = "";
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	if (!node->pkt || gpe_detect_init(node))
 		goto err_free;
@@ -409,7 +412,7 @@ err_detect:
 	gpe_detect_destroy(node);
 err_free:
 	gpe_free(node->pkt);
-	gpe_free(node->run.sets);
+	gpe_free(node->ctx.sets);
 	gpe_free(node);
 	return NULL;
 }
@@ -419,30 +422,31 @@ void gpe_node_free(struct gpe_node *node)
 	struct gpe_local *loc, *next;
 
 	gpe_epoch_drop(node);
-	list_for_each_entry_safe(loc, next, &node->run.locals, list) {
+	list_for_each_entry_safe(loc, next, &node->ctx.locals, list) {
 		list_del(&loc->list);
-		gpe_unread_put(&node->run, loc->unread);
+		gpe_unread_put(&node->ctx, loc->unread);
 		gpe_ident_put(loc->ident);
-		gpe_free(loc->wish);
+		gpe_free(loc->perm_req);
 		gpe_free(loc);
 	}
-	while (!list_empty(&node->run.notes)) {
-		struct gpe_note *note = list_first_entry(
-			&node->run.notes, struct gpe_note, rec.link);
+	while (!list_empty(&node->ctx.quorum_recs)) {
+		struct gpe_quorum_rec *note =
+			list_first_entry(&node->ctx.quorum_recs,
+					 struct gpe_quorum_rec, rec.link);
 
 		list_del(&note->rec.link);
 		gpe_free(note);
 	}
-	GPE_ASSERT(!node->run.backlog);
+	GPE_ASSERT(!node->ctx.backlog);
 	gpe_cluster_destroy(node);
 	gpe_detect_destroy(node);
-	while (node->run.pool) {
-		struct gpe_cell *cell = node->run.pool;
+	while (node->ctx.pool) {
+		struct gpe_cell *cell = node->ctx.pool;
 
-		node->run.pool = cell->next;
+		node->ctx.pool = cell->next;
 		gpe_free(cell);
 	}
 	gpe_free(node->pkt);
-	gpe_free(node->run.sets);
+	gpe_free(node->ctx.sets);
 	gpe_free(node);
 }

@@ -7,10 +7,10 @@
 /* Most records that are handled under one hold of the lock. */
 #define GSK_BATCH 64
 
-u32 gsk_spent_take(struct gsk_net *gn, struct list_head *read,
-		   struct gpe_rec **kept);
-void gsk_spent_drop(struct gsk_net *gn);
+u32 gsk_consumed_dequeue(struct gsk_net *gn, struct list_head *read,
+			 struct gpe_rec **kept);
+void gsk_consumed_purge(struct gsk_net *gn);
 
-void gsk_spend(struct gsk_net *gn, struct gpe_rec *rec);
+void gsk_consumed_add(struct gsk_net *gn, struct gpe_rec *rec);
 
 #endif /* GSK_MEMBER_CONSUMED_H */

@@ -10,7 +10,7 @@
 #include "member/cred.h"
 
 /**
- * gsk_ident_new() - the calling process is about to join
+ * gsk_cred_new_ident() - the calling process is about to join
  * @gsk: the socket, locked
  *
  * The process id is that of its own pid namespace: the one that it knows
@@ -18,7 +18,7 @@
  *
  * Return: its identity, with one reference; NULL without memory.
  */
-struct gpe_ident *gsk_ident_new(struct gsk_sock *gsk)
+struct gpe_ident *gsk_cred_new_ident(struct gsk_sock *gsk)
 {
 	gsk->uid = current_euid();
 	gsk->gid = current_egid();
@@ -29,28 +29,28 @@ struct gpe_ident *gsk_ident_new(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_ident_other() - is the caller another user than the one who joined?
+ * gsk_cred_changed() - is the caller another user than the one who joined?
  * @gsk: a bound socket
  *
  * Return: whether user or group differ. A process may have given up rights since
  * it joined, or have passed the socket on.
  */
-bool gsk_ident_other(const struct gsk_sock *gsk)
+bool gsk_cred_changed(const struct gsk_sock *gsk)
 {
 	return !uid_eq(current_euid(), gsk->uid) ||
 	       !gid_eq(current_egid(), gsk->gid);
 }
 
 /**
- * gsk_view_entry() - find a member or client in a view
+ * gsk_view_find_member() - find a member or client in a view
  * @view: the view, or NULL
  * @addr: address of the member
  *
  * Return: the entry of the member, or of one that has left with this view; or
  * NULL.
  */
-const struct gpe_member *gsk_view_entry(const struct gpe_view *view,
-					const struct gpe_addr *addr)
+const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
+					      const struct gpe_addr *addr)
 {
 	u32 i;
 
@@ -75,11 +75,11 @@ static pid_t gsk_sender_pid(struct gsk_net *gn, const struct gpe_addr *sender)
 	lockdep_assert_held(&gn->lock);
 	from = gpe_is_self(gn->node, sender) ? xa_load(&gn->socks, sender->port) :
 					       NULL;
-	return from ? pid_vnr(from->owner) : 0;
+	return from ? pid_vnr(from->task) : 0;
 }
 
 /**
- * gsk_put_creds() - add the sender's credentials to a message
+ * gsk_cred_put_cmsg() - add the sender's credentials to a message
  * @gsk: the socket that reads it, with GROUP_PASSCRED
  * @msg: where to
  * @info: the message
@@ -87,8 +87,8 @@ static pid_t gsk_sender_pid(struct gsk_net *gn, const struct gpe_addr *sender)
  * Users that the reader's namespace does not have are shown as the overflow user,
  * and so is a sender that is not the user who joined.
  */
-void gsk_put_creds(struct gsk_sock *gsk, struct msghdr *msg,
-		   const struct gpe_msg_info *info)
+void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
+		       const struct gpe_msg_info *info)
 {
 	struct user_namespace *ns = current_user_ns();
 	kuid_t uid = INVALID_UID;
@@ -105,10 +105,10 @@ void gsk_put_creds(struct gsk_sock *gsk, struct msghdr *msg,
 	if (gsk->gn->node)
 		creds.pid = gsk_sender_pid(gsk->gn, &info->sender);
 	spin_unlock_bh(&gsk->gn->lock);
-	m = gsk_view_entry(view, &info->sender);
+	m = gsk_view_find_member(view, &info->sender);
 	/* Views that members read do not have all clients. */
 	ident = info->client ? info->ident : m ? m->ident : NULL;
-	if (ident && !info->other) {
+	if (ident && !info->other_user) {
 		uid = KUIDT_INIT(ident->uid);
 		gid = KGIDT_INIT(ident->gid);
 	}

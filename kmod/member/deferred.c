@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Work that delivery had no budget for (gsk_hold_over()): the worker runs the filters
+ * Work that delivery had no budget for (gsk_lock_budget_exhausted()): the worker runs the filters
  * of messages that were queued unfiltered, and moves cursors to the next record that
  * is to be read.
  */
@@ -15,13 +15,14 @@ static bool gsk_catch_up_ones(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
 
-	while ((rec = gsk->unfiltered_one) && !gsk_hold_over(gsk->gn)) {
+	while ((rec = gsk->unfiltered_unicast) &&
+	       !gsk_lock_budget_exhausted(gsk->gn)) {
 		gsk->gn->cost += GSK_COST_VISIT;
-		gsk->unfiltered_one = gsk_one_after(gsk, rec);
-		if (rec->talk > GPE_TALK_ASK || gsk_filter_takes(gsk, rec))
+		gsk->unfiltered_unicast = gsk_unicast_next(gsk, rec);
+		if (rec->rpc > GPE_RPC_QUERY || gsk_filter_run(gsk, rec))
 			continue;
-		gsk_ask_decline(gsk, rec);
-		gsk_queue_pass_one(gsk, rec);
+		gsk_query_decline(gsk, rec);
+		gsk_queue_del_unicast(gsk, rec);
 	}
 	return !rec;
 }
@@ -34,15 +35,16 @@ static bool gsk_catch_up_log(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
 
-	while ((rec = gsk->unfiltered) && !gsk_hold_over(gsk->gn)) {
-		bool msg = rec->type == GPE_REC_MSG && gsk_queued(gsk, rec);
+	while ((rec = gsk->unfiltered) && !gsk_lock_budget_exhausted(gsk->gn)) {
+		bool msg = rec->type == GPE_REC_MSG && gsk_rec_queued(gsk, rec);
 
-		if (msg && !gsk_filter_fits(gsk, rec))
+		if (msg && !gsk_filter_can_record(gsk, rec))
 			return true;
-		if (msg && gsk_filter_drops(gsk, rec)) {
-			gsk_ask_decline(gsk, rec);
-			gsk_queue_shrunk(gsk, rec);
-			gsk_rec_pass(gsk->gn, gsk->grp, rec, gsk_holds(gsk, rec));
+		if (msg && gsk_filter_try_drop(gsk, rec)) {
+			gsk_query_decline(gsk, rec);
+			gsk_queue_account_del(gsk, rec);
+			gsk_rec_put(gsk->gn, gsk->grp, rec,
+				    gsk_rec_holds_credit(gsk, rec));
 		}
 		gsk_mark_set(gsk, &gsk->unfiltered, gsk_log_next(gsk, rec));
 	}
@@ -57,36 +59,36 @@ static void gsk_catch_up(struct gsk_sock *gsk)
 	lockdep_assert_held(&gn->lock);
 	gn->cost += GSK_COST_VISIT;
 	if (gsk_catch_up_ones(gsk) && gsk_queue_seek(gsk) && gsk_catch_up_log(gsk))
-		list_del_init(&gsk->deferred);
+		list_del_init(&gsk->deferred_node);
 	else
-		list_move_tail(&gsk->deferred, &gn->deferred);
-	gsk_queue_room(gsk);
+		list_move_tail(&gsk->deferred_node, &gn->deferred);
+	gsk_queue_space_freed(gsk);
 	if (gsk->gone)
-		gsk_queue_over(gsk);
-	if (gsk_queue_next(gsk) || gsk->gone)
-		gsk_sock_wake(gsk, GSK_WAKE_READ);
-	if (gn->n_spent)
-		gsk_net_work_due(gn);
+		gsk_queue_set_error(gsk);
+	if (gsk_queue_peek(gsk) || gsk->gone)
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
+	if (gn->n_consumed)
+		gsk_net_schedule_locked(gn);
 }
 
 /**
- * gsk_deferred_own() - do a socket's deferred work until it has something to read
+ * gsk_deferred_run_sock() - do a socket's deferred work until it has something to read
  * @gsk: the socket; gn->lock not held
  *
  * So a reader does not wait for the worker, which also serves all other users.
  *
  * Context: a reader.
  */
-void gsk_deferred_own(struct gsk_sock *gsk)
+void gsk_deferred_run_sock(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 
 	spin_lock_bh(&gn->lock);
-	while (!list_empty(&gsk->deferred) && !gsk_queue_next(gsk) &&
+	while (!list_empty(&gsk->deferred_node) && !gsk_queue_peek(gsk) &&
 	       !signal_pending(current)) {
-		gsk_hold_begin(gn);
+		gsk_lock_budget_reset(gn);
 		gsk_catch_up(gsk);
-		gsk_hold_break(gn);
+		gsk_lock_yield(gn);
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
@@ -103,12 +105,12 @@ void gsk_deferred_own(struct gsk_sock *gsk)
 void gsk_deferred_run(struct gsk_net *gn)
 {
 	spin_lock_bh(&gn->lock);
-	gsk_hold_begin(gn);
-	while (!list_empty(&gn->deferred) && !gsk_hold_over(gn))
+	gsk_lock_budget_reset(gn);
+	while (!list_empty(&gn->deferred) && !gsk_lock_budget_exhausted(gn))
 		gsk_catch_up(list_first_entry(&gn->deferred, struct gsk_sock,
-					      deferred));
+					      deferred_node));
 	if (!list_empty(&gn->deferred))
-		gsk_net_work_due(gn);
+		gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
 }

@@ -6,6 +6,6 @@
 
 void gsk_deferred_run(struct gsk_net *gn);
 
-void gsk_deferred_own(struct gsk_sock *gsk);
+void gsk_deferred_run_sock(struct gsk_sock *gsk);
 
 #endif /* GSK_MEMBER_DEFERRED_H */

@@ -11,7 +11,7 @@
 #include "member/dgram.h"
 
 /* The properties of a group in which all messages are best effort: SOCK_DGRAM. */
-const struct gpe_props gsk_lossy_props = {
+const struct gpe_props gsk_dgram_props = {
 	.order = GPE_LOSSY,
 	.orders = BIT(GPE_LOSSY),
 };
@@ -27,17 +27,18 @@ static u64 gsk_lossy_limit(const struct gsk_sock *gsk)
 }
 
 /* Forgets what the cursor has passed. */
-static void gsk_overs_trim(struct gsk_sock *gsk)
+static void gsk_dgram_ranges_trim(struct gsk_sock *gsk)
 {
 	u32 n = 0;
 
-	while (n < gsk->n_overs && gsk->cursor &&
-	       gsk->over[n].to <= gsk_pos(gsk->cursor))
+	while (n < gsk->n_dgram_ranges && gsk->cursor &&
+	       gsk->dgram_ranges[n].to <= gsk_rec_pos(gsk->cursor))
 		n++;
 	if (!gsk->cursor)
-		n = gsk->n_overs;
-	gsk->n_overs -= n;
-	memmove(gsk->over, gsk->over + n, gsk->n_overs * sizeof(gsk->over[0]));
+		n = gsk->n_dgram_ranges;
+	gsk->n_dgram_ranges -= n;
+	memmove(gsk->dgram_ranges, gsk->dgram_ranges + n,
+		gsk->n_dgram_ranges * sizeof(gsk->dgram_ranges[0]));
 }
 
 /*
@@ -50,50 +51,52 @@ static bool gsk_lossy_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	u64 limit = gsk_lossy_limit(gsk);
 
 	if (!gsk->dropping)
-		return bytes + gsk_tag(rec)->cost > limit;
-	return bytes > limit / 2 || gsk->n_overs == GSK_OVERS;
+		return bytes + gsk_rec_cb(rec)->cost > limit;
+	return bytes > limit / 2 || gsk->n_dgram_ranges == GSK_DGRAM_RANGES;
 }
 
 /**
- * gsk_lossy_drops() - has the socket no room for a message?
+ * gsk_dgram_try_drop() - has the socket no room for a message?
  * @gsk: an attached member or client; gn->lock held
  * @rec: a message that is being delivered
  * @one: to this socket alone; else it is in the log
  *
  * Return: true if the message is dropped for this socket.
  */
-bool gsk_lossy_drops(struct gsk_sock *gsk, const struct gpe_rec *rec, bool one)
+bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
+			bool one)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk_overs_trim(gsk);
+	gsk_dgram_ranges_trim(gsk);
 	gsk->dropping = gsk_lossy_full(gsk, rec);
-	gsk->over_open &= gsk->dropping && gsk->n_overs;
+	gsk->dgram_range_open &= gsk->dropping && gsk->n_dgram_ranges;
 	if (!gsk->dropping)
 		return false;
 	gsk->missed++;
 	if (one || !gsk->cursor)
 		return true;
-	if (!gsk->over_open)
-		gsk->over[gsk->n_overs++].from = gsk_pos(rec);
-	gsk->over_open = true;
-	gsk->over[gsk->n_overs - 1].to = gsk_pos(rec) + 1;
+	if (!gsk->dgram_range_open)
+		gsk->dgram_ranges[gsk->n_dgram_ranges++].from =
+			gsk_rec_pos(rec);
+	gsk->dgram_range_open = true;
+	gsk->dgram_ranges[gsk->n_dgram_ranges - 1].to = gsk_rec_pos(rec) + 1;
 	return true;
 }
 
 /**
- * gsk_lossy_dropped() - has the socket dropped this message?
+ * gsk_dgram_dropped() - has the socket dropped this message?
  * @gsk: the socket; gn->lock held
  * @rec: a record of the log behind its cursor
  *
  * Return: whether it has.
  */
-bool gsk_lossy_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
+bool gsk_dgram_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i;
 
-	for (i = 0; rec->lossy && i < gsk->n_overs; i++)
-		if (gsk_pos(rec) >= gsk->over[i].from &&
-		    gsk_pos(rec) < gsk->over[i].to)
+	for (i = 0; rec->lossy && i < gsk->n_dgram_ranges; i++)
+		if (gsk_rec_pos(rec) >= gsk->dgram_ranges[i].from &&
+		    gsk_rec_pos(rec) < gsk->dgram_ranges[i].to)
 			return true;
 	return false;
 }

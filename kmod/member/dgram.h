@@ -4,8 +4,9 @@
 
 #include "member/sock.h"
 
-extern const struct gpe_props gsk_lossy_props;
-bool gsk_lossy_drops(struct gsk_sock *gsk, const struct gpe_rec *rec, bool one);
-bool gsk_lossy_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
+extern const struct gpe_props gsk_dgram_props;
+bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
+			bool one);
+bool gsk_dgram_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
 
 #endif /* GSK_MEMBER_DGRAM_H */

@@ -11,7 +11,7 @@
  *
  * The log is shared by all members. So a member that has something to read
  * notes which messages behind its cursor its filter has dropped (struct
- * gsk_drop), to step over them later. If it has no room for that, the message
+ * gsk_filter_range), to step over them later. If it has no room for that, the message
  * is queued, and filtered when the cursor gets there.
  */
 #include <linux/filter.h>
@@ -20,25 +20,25 @@
 #include "member/filter.h"
 
 /* Most parts of the log that a member notes: one page. */
-#define GSK_DROPS_MAX	256
+#define GSK_FILTER_RANGES_MAX 256
 
 /**
- * struct gsk_drop - a part of the log that a member steps over
+ * struct gsk_filter_range - a part of the log that a member steps over
  * @from: position of the first message that its filter has dropped
  * @to: position behind the last one
  */
-struct gsk_drop {
+struct gsk_filter_range {
 	u64 from;
 	u64 to;
 };
 
 /**
- * gsk_filter_packet() - make the packet that the programs of a node look at
+ * gsk_filter_alloc_skb() - make the packet that the programs of a node look at
  *
  * Context: process.
  * Return: the packet, for kfree_skb(), or NULL without memory.
  */
-struct sk_buff *gsk_filter_packet(void)
+struct sk_buff *gsk_filter_alloc_skb(void)
 {
 	struct sk_buff *skb = alloc_skb(GROUP_FILTER_MAX,
 					GFP_KERNEL | __GFP_NOWARN);
@@ -63,16 +63,16 @@ struct sk_buff *gsk_filter_packet(void)
  */
 static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
 {
-	u32 len = gsk_tag(rec)->cost - GPE_RECORD_COST;
+	u32 len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
 	u32 head = min_t(u32, len, GROUP_FILTER_MAX);
 	u32 at = 0, i, off, n;
-	struct sk_buff *skb = gn->packet;
+	struct sk_buff *skb = gn->filter_skb;
 	void *buf;
 
 	/* The flag is of this very message: its memory may have been another
 	 * one's before.
 	 */
-	if (gn->packet_of == rec && gsk_tag(rec)->shown)
+	if (gn->filter_rec == rec && gsk_rec_cb(rec)->in_filter_skb)
 		return skb;
 	skb->data_len = 0;
 	__skb_trim(skb, head);
@@ -88,13 +88,13 @@ static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
 		*last = skb->data[--head];
 	}
 	skb->data_len = len - head;
-	gn->packet_of = rec;
-	gsk_tag(rec)->shown = true;
+	gn->filter_rec = rec;
+	gsk_rec_cb(rec)->in_filter_skb = true;
 	return skb;
 }
 
 /**
- * gsk_filter_takes() - run the socket's filter on a message
+ * gsk_filter_run() - run the socket's filter on a message
  * @gsk: the socket; gn->lock held
  * @rec: the message
  *
@@ -103,7 +103,7 @@ static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
  *
  * Return: false if the message is not for this socket; true without a filter.
  */
-bool gsk_filter_takes(struct gsk_sock *gsk, struct gpe_rec *rec)
+bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct sk_filter *filter;
@@ -135,63 +135,66 @@ bool gsk_filter_takes(struct gsk_sock *gsk, struct gpe_rec *rec)
 /* ---- messages behind the cursor ---- */
 
 /**
- * gsk_filter_room() - get memory to note dropped messages in
+ * gsk_filter_alloc_ranges() - get memory to note dropped messages in
  * @gsk: a socket with a filter
  *
- * Without memory nothing is lost: see gsk_filter_fits().
+ * Without memory nothing is lost: see gsk_filter_can_record().
  *
  * Context: process.
  */
-void gsk_filter_room(struct gsk_sock *gsk)
+void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
 {
-	struct gsk_drop *drops =
-		kmalloc_array(GSK_DROPS_MAX, sizeof(*drops),
+	struct gsk_filter_range *drops =
+		kmalloc_array(GSK_FILTER_RANGES_MAX, sizeof(*drops),
 			      GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
 	/* Another reader may have been faster. */
-	if (drops && cmpxchg(&gsk->drops, NULL, drops))
+	if (drops && cmpxchg(&gsk->filter_ranges, NULL, drops))
 		kfree(drops);
 }
 
 /**
- * gsk_filter_fits() - is there room to note that a message was dropped?
+ * gsk_filter_can_record() - is there room to note that a message was dropped?
  * @gsk: the socket; gn->lock held
  * @rec: a message of the log behind its cursor; or any, if it has no cursor
  *
  * Forgets the notes that the cursor has passed.
  *
- * Return: whether gsk_filter_drops() may be called for @rec.
+ * Return: whether gsk_filter_try_drop() may be called for @rec.
  */
-bool gsk_filter_fits(struct gsk_sock *gsk, const struct gpe_rec *rec)
+bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gsk_drop *drops = READ_ONCE(gsk->drops);
-	u64 pos = gsk_pos(rec);
+	struct gsk_filter_range *drops = READ_ONCE(gsk->filter_ranges);
+	u64 pos = gsk_rec_pos(rec);
 	u32 n = 0;
 
 	if (!gsk->cursor) {
-		gsk->n_drops = 0;
+		gsk->n_filter_ranges = 0;
 		return true;
 	}
 	if (!drops)
 		return false;
-	if (gsk->n_drops < GSK_DROPS_MAX || drops[gsk->n_drops - 1].to == pos)
+	if (gsk->n_filter_ranges < GSK_FILTER_RANGES_MAX ||
+	    drops[gsk->n_filter_ranges - 1].to == pos)
 		return true;
-	while (n < gsk->n_drops && drops[n].to <= gsk_pos(gsk->cursor))
+	while (n < gsk->n_filter_ranges &&
+	       drops[n].to <= gsk_rec_pos(gsk->cursor))
 		n++;
 	if (!n)
 		return false;
-	gsk->gn->cost += gsk->n_drops * GSK_COST_ENTRY;
-	gsk->n_drops -= n;
-	memmove(drops, drops + n, gsk->n_drops * sizeof(*drops));
+	gsk->gn->cost += gsk->n_filter_ranges * GSK_COST_ENTRY;
+	gsk->n_filter_ranges -= n;
+	memmove(drops, drops + n, gsk->n_filter_ranges * sizeof(*drops));
 	return true;
 }
 
-static void gsk_drop_add(struct gsk_sock *gsk, u64 pos)
+static void gsk_filter_range_add(struct gsk_sock *gsk, u64 pos)
 {
-	struct gsk_drop *last = gsk->drops + gsk->n_drops - 1;
+	struct gsk_filter_range *last =
+		gsk->filter_ranges + gsk->n_filter_ranges - 1;
 
-	if (!gsk->n_drops || last->to != pos) {
-		gsk->n_drops++;
+	if (!gsk->n_filter_ranges || last->to != pos) {
+		gsk->n_filter_ranges++;
 		last++;
 		last->from = pos;
 	}
@@ -199,18 +202,18 @@ static void gsk_drop_add(struct gsk_sock *gsk, u64 pos)
 }
 
 /**
- * gsk_filter_drops() - run the filter on a message of the log, and note a drop
+ * gsk_filter_try_drop() - run the filter on a message of the log, and note a drop
  * @gsk: the socket; gn->lock held
- * @rec: the message; gsk_filter_fits() has found room for it
+ * @rec: the message; gsk_filter_can_record() has found room for it
  *
  * Return: true if the message is not for this socket.
  */
-bool gsk_filter_drops(struct gsk_sock *gsk, struct gpe_rec *rec)
+bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	if (gsk_filter_takes(gsk, rec))
+	if (gsk_filter_run(gsk, rec))
 		return false;
 	if (gsk->cursor)
-		gsk_drop_add(gsk, gsk_pos(rec));
+		gsk_filter_range_add(gsk, gsk_rec_pos(rec));
 	return true;
 }
 
@@ -223,16 +226,17 @@ bool gsk_filter_drops(struct gsk_sock *gsk, struct gpe_rec *rec)
  */
 bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	u32 low = 0, high = gsk->n_drops;
-	u64 pos = gsk_pos(rec);
+	u32 low = 0, high = gsk->n_filter_ranges;
+	u64 pos = gsk_rec_pos(rec);
 
 	while (low < high) {
 		u32 mid = (low + high) / 2;
 
-		if (gsk->drops[mid].to <= pos)
+		if (gsk->filter_ranges[mid].to <= pos)
 			low = mid + 1;
 		else
 			high = mid;
 	}
-	return low < gsk->n_drops && gsk->drops[low].from <= pos;
+	return low < gsk->n_filter_ranges &&
+	       gsk->filter_ranges[low].from <= pos;
 }

@@ -21,25 +21,25 @@
 static void gsk_group_due(struct gsk_net *gn, struct gsk_group *grp)
 {
 	lockdep_assert_held(&gn->lock);
-	if (list_empty(&grp->due))
-		list_add_tail(&grp->due, &gn->groups_due);
-	gsk_net_work_due(gn);
+	if (list_empty(&grp->changed_node))
+		list_add_tail(&grp->changed_node, &gn->changed_groups);
+	gsk_net_schedule_locked(gn);
 }
 
 /**
- * gsk_group_perm() - the group has another owner or mode: see GPE_ACT_WAKE
+ * gsk_group_perm_changed() - the group has another owner or mode: see GPE_ACT_WAKE
  * @gn: the node, its lock held
  * @host: struct gsk_group
  */
-void gsk_group_perm(struct gsk_net *gn, void *host)
+void gsk_group_perm_changed(struct gsk_net *gn, void *host)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	/* It may be waited for in gsk_perm_set(). */
-	list_for_each_entry(gsk, &grp->members, in_grp)
-		gsk_sock_wake(gsk, GSK_WAKE_STATE);
+	/* It may be waited for in gsk_chown(). */
+	list_for_each_entry(gsk, &grp->members, group_node)
+		gsk_wake_sock(gsk, GSK_WAKE_STATE);
 	/* Whether sysfs shows the group follows from its mode. */
 	gsk_group_due(gn, grp);
 }
@@ -64,7 +64,7 @@ static void gsk_group_props(struct gsk_net *gn, struct gsk_group *grp)
 
 	if (gpe_group_find(gn->node, grp->name, &info))
 		memset(&info.props, 0, sizeof(info.props));
-	grp->slow = msecs_to_jiffies(info.props.slow_ms);
+	grp->slow_timeout = msecs_to_jiffies(info.props.slow_ms);
 	grp->resync = info.props.resync;
 	grp->state_bytes = info.props.state_bytes;
 }
@@ -99,7 +99,7 @@ static void gsk_group_listed(struct gsk_net *gn, struct gsk_group *grp,
 	if (!gsk->attached)
 		gsk_queue_attach(gsk, rec);
 	else if (gsk->suspended && m->change == GROUP_JOINED)
-		gsk_queue_resume(gsk, rec);
+		gsk_queue_rejoin(gsk, rec);
 	/* gsk_connect_wait() reads it without the lock. */
 	WRITE_ONCE(gsk->joined, true);
 }
@@ -119,25 +119,25 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
-	if (!gsk_rec_quiet(rec))
-		grp->list_bytes += gsk_list_bytes(view);
-	gsk_lists_due(gn, grp);
+	if (!gsk_rec_clients_only(rec))
+		grp->view_bytes += gsk_view_truesize(view);
+	gsk_view_charge_schedule(gn, grp);
 	if (first)
 		gsk_group_props(gn, grp);
 	for (i = first ? 0 : view->n - view->n_joined;
 	     i < view->n + view->n_left; i++)
 		gsk_group_listed(gn, grp, rec, &view->m[i], i >= view->n);
-	for (i = first ? 0 : view->n_clients - view->n_linked;
+	for (i = first ? 0 : view->n_clients - view->n_new_clients;
 	     i < view->n_clients; i++)
 		gsk_group_listed(gn, grp, rec, gpe_clients(view) + i, false);
 	/* A first view comes also after the node was out of the cluster:
 	 * members that it does not list have yet to join again.
 	 */
-	list_for_each_entry(gsk, &grp->members, in_grp) {
+	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!first)
 			break;
 		if (gsk->attached && gsk->seen_gen != gen)
-			gsk_queue_detach(gsk, gsk_pos(rec));
+			gsk_queue_detach(gsk, gsk_rec_pos(rec));
 	}
 	gsk_group_due(gn, grp);
 }
@@ -158,18 +158,18 @@ static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 		struct gsk_sock *gsk = xa_load(&gn->socks, a->port);
 
 		if (gsk && gsk->grp == grp && gsk_is_self(gn, a))
-			gsk_queue_detach(gsk, gsk_pos(rec) + 1);
+			gsk_queue_detach(gsk, gsk_rec_pos(rec) + 1);
 	}
 }
 
 static bool gsk_rec_members(const struct gpe_rec *rec)
 {
-	return rec->type == GPE_REC_VIEW && !gsk_rec_quiet(rec);
+	return rec->type == GPE_REC_VIEW && !gsk_rec_clients_only(rec);
 }
 
 /* The view @rec has been appended. If it follows another one, members may drop that. */
-static void gsk_group_thin(struct gsk_net *gn, struct gsk_group *grp,
-			   struct gpe_rec *rec)
+static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
+				    struct gpe_rec *rec)
 {
 	struct gpe_rec *old = list_prev_entry(rec, link);
 	struct gsk_sock *gsk;
@@ -177,13 +177,13 @@ static void gsk_group_thin(struct gsk_net *gn, struct gsk_group *grp,
 	if (list_is_first(&rec->link, &grp->log) || !gsk_rec_members(rec) ||
 	    !gsk_rec_members(old))
 		return;
-	gsk_tag(old)->replaced = true;
-	gsk_tag(old)->readers++;
-	list_for_each_entry(gsk, &grp->members, in_grp)
+	gsk_rec_cb(old)->superseded = true;
+	gsk_rec_cb(old)->refs++;
+	list_for_each_entry(gsk, &grp->members, group_node)
 		if (gsk->attached)
-			gsk_queue_thin(gsk, old);
-	grp->replaced = gsk_pos(old);
-	gsk_queue_tagged(gn, grp, old);
+			gsk_queue_coalesce_view(gsk, old);
+	grp->last_superseded = gsk_rec_pos(old);
+	gsk_queue_rec_done(gn, grp, old);
 }
 
 /* A state transfer begins on this node: members get more room with their next read. */
@@ -191,20 +191,21 @@ static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
 {
 	u32 most = gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K;
 
-	WRITE_ONCE(grp->state_room, min(grp->state_bytes, most));
-	grp->room_max = max(grp->room_max, grp->state_room);
+	WRITE_ONCE(grp->xfer_limit, min(grp->state_bytes, most));
+	grp->xfer_limit_max = max(grp->xfer_limit_max, grp->xfer_limit);
 }
 
 /* Compares the socket's questions with a view: now, or when its cursor gets there. */
 static void gsk_group_asks(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	bool behind = gsk->cursor && gsk_pos(gsk->cursor) <= gsk->uncompared;
-	int ret = behind ? -EAGAIN : gsk_ask_view(gsk, rec);
+	bool behind = gsk->cursor &&
+		      gsk_rec_pos(gsk->cursor) <= gsk->unchecked_view;
+	int ret = behind ? -EAGAIN : gsk_query_check_view(gsk, rec);
 
 	if (ret < 0)
-		gsk->uncompared = gsk_pos(rec);
+		gsk->unchecked_view = gsk_rec_pos(rec);
 	else if (ret)
-		gsk_sock_wake(gsk, GSK_WAKE_READ);
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
 /**
@@ -219,54 +220,54 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_queue_tag(grp, rec, grp->next_pos++, gn->now);
+	gsk_queue_rec_init(grp, rec, grp->next_pos++, gn->now);
 	list_add_tail(&rec->link, &grp->log);
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_group_view(gn, grp, rec);
-		gsk_group_thin(gn, grp, rec);
-	} else if (rec->type == GPE_REC_COPY) {
+		gsk_group_coalesce_view(gn, grp, rec);
+	} else if (rec->type == GPE_REC_XFER) {
 		gsk_group_room(gn, grp);
 	}
-	list_for_each_entry(gsk, &grp->members, in_grp) {
+	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!gsk->attached)
 			continue;
 		if (rec->type == GPE_REC_SUSPENDED)
 			gsk->suspended = true;
 		if (rec->type == GPE_REC_RESUMED) {
 			gsk->suspended = false;
-			gsk_sock_wake(gsk, GSK_WAKE_WRITE);
+			gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 		}
-		if (gsk_asks(gsk) && rec->type == GPE_REC_VIEW)
+		if (gsk_has_queries(gsk) && rec->type == GPE_REC_VIEW)
 			gsk_group_asks(gsk, rec);
-		gsk_queue_given(gsk, rec);
+		gsk_queue_deliver(gsk, rec);
 	}
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view_left(gn, grp, rec);
-	gsk_queue_tagged(gn, grp, rec);
+	gsk_queue_rec_done(gn, grp, rec);
 	/* Readers return credit as they read. The worker returns the rest. */
-	if (gn->n_spent > GSK_BATCH || gn->spent_bytes > SZ_64K)
-		gsk_net_work_due(gn);
+	if (gn->n_consumed > GSK_BATCH || gn->consumed_bytes > SZ_64K)
+		gsk_net_schedule_locked(gn);
 }
 
 /**
- * gsk_group_deliver_one() - a message to one member: GPE_ACT_DELIVER_ONE
+ * gsk_group_deliver_unicast() - a message to one member: GPE_ACT_DELIVER_ONE
  * @gn: the node, its lock held
  * @host: struct gsk_group
  * @cookie: struct gsk_sock
  * @rec: the message, the glue's from here on
  */
-void gsk_group_deliver_one(struct gsk_net *gn, void *host, void *cookie,
-			   struct gpe_rec *rec)
+void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
+			       struct gpe_rec *rec)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk = cookie;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_queue_tag(grp, rec, grp->next_pos, gn->now);
+	gsk_queue_rec_init(grp, rec, grp->next_pos, gn->now);
 	INIT_LIST_HEAD(&rec->link);
 	if (gsk->attached && !gsk->closed)
-		gsk_queue_given_one(gsk, rec);
-	gsk_queue_tagged(gn, grp, rec);
+		gsk_queue_deliver_unicast(gsk, rec);
+	gsk_queue_rec_done(gn, grp, rec);
 }
 
 /* ---- coming and going ---- */
@@ -276,11 +277,11 @@ static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
 	lockdep_assert_held(&gn->lock);
 	/* Each member has passed all its records before it was unlinked. */
 	WARN_ON_ONCE(!list_empty(&grp->log));
-	list_del(&grp->due);
-	list_del(&grp->recount);
+	list_del(&grp->changed_node);
+	list_del(&grp->charge_node);
 	rb_erase(&grp->node, &gn->groups);
 	kfree(grp);
-	gsk_count_destroyed(GSK_OBJ_GROUP);
+	gsk_obj_destroyed(GSK_OBJ_GROUP);
 }
 
 static void gsk_view_forget(struct gpe_view **view)
@@ -291,18 +292,18 @@ static void gsk_view_forget(struct gpe_view **view)
 }
 
 /**
- * gsk_sock_forget_views() - let go of the views that a socket has passed
+ * gsk_sock_put_views() - let go of the views that a socket has passed
  * @gsk: the socket; gn->lock held, and it will pass no more records
  */
-void gsk_sock_forget_views(struct gsk_sock *gsk)
+void gsk_sock_put_views(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	/* A reader uses them while it copies a record. */
 	if (gsk->reading)
 		return;
 	gsk_view_forget(&gsk->view);
-	gsk_view_forget(&gsk->told);
-	gsk_view_forget(&gsk->past);
+	gsk_view_forget(&gsk->view_read);
+	gsk_view_forget(&gsk->view_read_prev);
 }
 
 /**
@@ -319,70 +320,69 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 
 	lockdep_assert_held(&gn->lock);
 	if (!grp || !gsk->closed || gsk->local || gsk->cursor ||
-	    !list_empty(&gsk->ones))
+	    !list_empty(&gsk->unicast))
 		return;
 	gsk_queue_detach(gsk, grp->next_pos);
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
-	list_del_init(&gsk->in_grp);
-	list_del_init(&gsk->in_detached);
-	if (gsk->lists_share)
-		gsk_lists_due(gn, grp);
+	list_del_init(&gsk->group_node);
+	list_del_init(&gsk->detached_node);
+	if (gsk->view_share)
+		gsk_view_charge_schedule(gn, grp);
 	gn->n_members--;
 	gsk->grp = NULL;
-	gsk_sock_forget_views(gsk);
+	gsk_sock_put_views(gsk);
 	gpe_nodes_put(gsk->nodes);
 	gsk->nodes = NULL;
 	if (!list_empty(&grp->members))
 		return;
 	/* The worker removes the group from sysfs before it frees it. */
-	if (grp->shown || !list_empty(&grp->due))
+	if (grp->in_sysfs || !list_empty(&grp->changed_node))
 		gsk_group_due(gn, grp);
 	else
 		gsk_group_free(gn, grp);
 }
 
 /**
- * gsk_group_gone() - the engine has let go of a member: GPE_ACT_GONE
+ * gsk_group_member_gone() - the engine has let go of a member: GPE_ACT_GONE
  * @gn: the node, its lock held
  * @cookie: struct gsk_sock; the engine's reference to it is dropped
  * @error: 0 if it left as asked, else a negative errno
- * @why: reason, see GPE_WHY()
+ * @why: reason, see GPE_REASON()
  */
-void gsk_group_gone(struct gsk_net *gn, void *cookie, int error,
-		    u16 why)
+void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error, u16 why)
 {
 	struct gsk_sock *gsk = cookie;
 
 	lockdep_assert_held(&gn->lock);
 	gsk->local = NULL;
 	gsk->error = error;
-	gsk->why = why;
-	gsk->evict_due = why == GPE_WHY_OVERRUN;
+	gsk->reason = why;
+	gsk->evicted_pending = why == GPE_REASON_OVERRUN;
 	/* gsk_send_over() reads it without the lock. */
 	WRITE_ONCE(gsk->gone, true);
-	gsk_queue_over(gsk);
+	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
 	if (gsk->grp) {
 		gsk_queue_detach(gsk, gsk->grp->next_pos);
-		gsk_lists_due(gn, gsk->grp);
+		gsk_view_charge_schedule(gn, gsk->grp);
 	}
-	if (gsk->grp && !gsk_queue_out(gsk) && !gsk->closed)
-		gsk_queue_due(gsk);
-	gsk_sock_may_send(gsk);
-	gsk_sock_wake(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
+	if (gsk->grp && !gsk_queue_release_begin(gsk) && !gsk->closed)
+		gsk_queue_schedule_evict(gsk);
+	gsk_wake_senders(gsk);
+	gsk_wake_sock(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
 	gsk_sock_unlink(gsk);
 	sock_put(&gsk->sk);
 }
 
 /**
- * gsk_group_abandon() - the namespace ends: as if the engine had let go of all
+ * gsk_group_destroy_all() - the namespace ends: as if the engine had let go of all
  *	members
  * @gn: the node, its lock held, @dead set; gsk_wake_flush() to come
  *
  * Context: process. Drops the lock again and again.
  */
-void gsk_group_abandon(struct gsk_net *gn)
+void gsk_group_destroy_all(struct gsk_net *gn)
 {
 	struct rb_node *p, *next;
 
@@ -395,13 +395,13 @@ void gsk_group_abandon(struct gsk_net *gn)
 		/* So that gsk_sock_unlink() does not free the group with its
 		 * last socket.
 		 */
-		grp->shown = true;
-		list_for_each_entry_safe(gsk, tmp, &grp->members, in_grp) {
+		grp->in_sysfs = true;
+		list_for_each_entry_safe(gsk, tmp, &grp->members, group_node) {
 			/* No socket is open and no worker runs: the lists stay. */
-			gsk_hold_break(gn);
+			gsk_lock_yield(gn);
 			if (gsk->local)
-				gsk_group_gone(gn, gsk, -ESHUTDOWN,
-					       GPE_WHY_NODE_LEFT);
+				gsk_group_member_gone(gn, gsk, -ESHUTDOWN,
+						      GPE_REASON_NODE_LEFT);
 		}
 		if (list_empty(&grp->members))
 			gsk_group_free(gn, grp);
@@ -409,7 +409,7 @@ void gsk_group_abandon(struct gsk_net *gn)
 }
 
 /**
- * gsk_group_next_due() - take the next group that changed off the list
+ * gsk_group_next_changed() - take the next group that changed off the list
  * @gn: the node
  * @name: out, its name: GROUP_NAME_MAX + 1 bytes
  * @last: out, it has no member any more, and is freed
@@ -417,20 +417,21 @@ void gsk_group_abandon(struct gsk_net *gn)
  * Context: the worker, which shows the group or takes it away after this.
  * Return: false if there is none.
  */
-bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last)
+bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
 {
 	struct gsk_group *grp;
 
 	spin_lock_bh(&gn->lock);
 	/* gsk_net_stop() waits for the worker and removes all groups itself. */
-	grp = gn->dead ? NULL :
-			 list_first_entry_or_null(&gn->groups_due,
-						  struct gsk_group, due);
+	grp = gn->dead ?
+		      NULL :
+		      list_first_entry_or_null(&gn->changed_groups,
+					       struct gsk_group, changed_node);
 	if (grp) {
-		list_del_init(&grp->due);
+		list_del_init(&grp->changed_node);
 		strscpy(name, grp->name, sizeof(grp->name));
 		*last = list_empty(&grp->members);
-		grp->shown = !*last;
+		grp->in_sysfs = !*last;
 		if (*last)
 			gsk_group_free(gn, grp);
 	}
@@ -439,7 +440,7 @@ bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last)
 }
 
 /**
- * gsk_group_figures() - queues of a group's local members
+ * gsk_group_stats() - queues of a group's local members
  * @gn: the node, its lock held
  * @host: as the engine names the group; NULL: no local members
  * @f: out
@@ -448,8 +449,7 @@ bool gsk_group_next_due(struct gsk_net *gn, char *name, bool *last)
  *
  * Return: whether there are any.
  */
-bool gsk_group_figures(struct gsk_net *gn, void *host,
-		       struct gsk_group_figures *f)
+bool gsk_group_stats(struct gsk_net *gn, void *host, struct gsk_group_stats *f)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
@@ -458,15 +458,15 @@ bool gsk_group_figures(struct gsk_net *gn, void *host,
 	memset(f, 0, sizeof(*f));
 	if (!grp)
 		return false;
-	list_for_each_entry(gsk, &grp->members, in_grp) {
+	list_for_each_entry(gsk, &grp->members, group_node) {
 		/* A socket that has left may have unread messages, but holds up nobody. */
 		if (gsk->client || gsk->gone)
 			continue;
 		f->locals++;
 		if (gsk->queued && gsk->queued_bytes >= f->queued_bytes) {
-			f->reader = pid_vnr(gsk->owner);
+			f->reader_pid = pid_vnr(gsk->task);
 			f->idle_ms = jiffies64_to_msecs(get_jiffies_64() -
-							gsk->next_at);
+							gsk->last_read);
 		}
 		f->queued = max(f->queued, gsk->queued);
 		f->queued_bytes = max(f->queued_bytes, gsk->queued_bytes);

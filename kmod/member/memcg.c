@@ -9,7 +9,7 @@
  * The core charges a memory cgroup only through a struct sock, under that
  * socket's lock. A program can hold the lock of its own socket for ever, in a page
  * fault, so a worker must not wait for it. Therefore each socket has a second
- * struct sock, gsk_sock.memory, which only this file uses.
+ * struct sock, gsk_sock.memcg_sk, which only this file uses.
  */
 #include <linux/sizes.h>
 #include "member/memcg.h"
@@ -39,32 +39,32 @@ static struct proto gsk_memory_proto = {
 };
 
 /**
- * gsk_memory_new() - make the gsk_sock.memory of a new socket
+ * gsk_memcg_sock_alloc() - make the gsk_sock.memcg_sk of a new socket
  * @net: its namespace
  * @family: its address family
  *
  * Context: process; the memory cgroup of the calling task will be charged.
  * Return: the structure, for sk_free(); NULL without memory.
  */
-struct sock *gsk_memory_new(struct net *net, int family)
+struct sock *gsk_memcg_sock_alloc(struct net *net, int family)
 {
 	return sk_alloc(net, family, GFP_KERNEL_ACCOUNT, &gsk_memory_proto, 1);
 }
 
 /**
- * gsk_sock_limit() - how much a member's queue may hold before senders wait
+ * gsk_sock_rcvbuf_limit() - how much a member's queue may hold before senders wait
  * @gsk: the socket
  *
  * Return: bytes: SO_RCVBUF, but never less than the largest message, nor than the
  * room that its group has during a state transfer.
  */
-u32 gsk_sock_limit(const struct gsk_sock *gsk)
+u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 {
 	u32 msg_max = gsk->props.msg_max ? gsk->props.msg_max : GPE_MSG_MAX;
 	u32 rcvbuf = min_t(u32, READ_ONCE(gsk->sk.sk_rcvbuf), SZ_1G);
 
 	if (gsk->grp && !gsk->client)
-		rcvbuf = max(rcvbuf, READ_ONCE(gsk->grp->state_room));
+		rcvbuf = max(rcvbuf, READ_ONCE(gsk->grp->xfer_limit));
 	return max_t(u32, rcvbuf, msg_max + GPE_LIMIT_SLACK);
 }
 
@@ -75,7 +75,7 @@ u32 gsk_sock_limit(const struct gsk_sock *gsk)
 static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
 	int more = bytes - *charge, err;
-	struct sock *sk = gsk->memory;
+	struct sock *sk = gsk->memcg_sk;
 
 	lockdep_assert_held(&gsk->charge_lock);
 	err = gsk_user_charge(gsk, more);
@@ -94,7 +94,7 @@ static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 }
 
 /**
- * gsk_sock_charge() - charge the memory behind a limit
+ * gsk_memcg_charge_rcvbuf() - charge the memory behind a limit
  * @gsk: the socket, locked
  * @limit: bytes
  *
@@ -103,7 +103,7 @@ static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
  *
  * Return: 0, -ENOMEM or -EDQUOT; on failure nothing has changed.
  */
-int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
+int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 {
 	int more = PAGE_ALIGN(limit) - gsk->charged, err;
 
@@ -112,30 +112,31 @@ int gsk_sock_charge(struct gsk_sock *gsk, u32 limit)
 	mutex_lock(&gsk->charge_lock);
 	err = gsk_charge(gsk, &gsk->charged, PAGE_ALIGN(limit));
 	mutex_unlock(&gsk->charge_lock);
-	if (!err && gsk->grp && limit == READ_ONCE(gsk->grp->state_room))
-		WRITE_ONCE(gsk->lent, gsk->lent + more);
+	if (!err && gsk->grp && limit == READ_ONCE(gsk->grp->xfer_limit))
+		WRITE_ONCE(gsk->xfer_charged, gsk->xfer_charged + more);
 	return err;
 }
 
 /**
- * gsk_sock_uncharge_lent() - give back the room of a state transfer that is over
+ * gsk_memcg_uncharge_xfer() - give back the room of a state transfer that is over
  * @gsk: the socket, not locked, with an empty queue; gn->lock not held
  */
-void gsk_sock_uncharge_lent(struct gsk_sock *gsk)
+void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 {
 	lock_sock(&gsk->sk);
 	mutex_lock(&gsk->charge_lock);
 	gsk_charge(gsk, &gsk->charged,
-		   max_t(u32, gsk->charged - gsk->lent, PAGE_ALIGN(gsk->limit)));
+		   max_t(u32, gsk->charged - gsk->xfer_charged,
+			 PAGE_ALIGN(gsk->limit)));
 	mutex_unlock(&gsk->charge_lock);
-	WRITE_ONCE(gsk->lent, 0);
+	WRITE_ONCE(gsk->xfer_charged, 0);
 	release_sock(&gsk->sk);
 }
 
 /* Memory of own messages that are not read or not stable, and of open questions. */
 static u32 gsk_own_kept(const struct gsk_sock *gsk)
 {
-	return READ_ONCE(gsk->own_memory) + atomic_read(&gsk->acct->bytes);
+	return READ_ONCE(gsk->own_truesize) + atomic_read(&gsk->acct->bytes);
 }
 
 /* Bytes to be charged for that. The charge made in bind covers the first few. */
@@ -158,12 +159,12 @@ static int gsk_own_charge(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_sock_charge_own() - charge the memory of own messages and questions
+ * gsk_memcg_charge_own() - charge the memory of own messages and questions
  * @gsk: the socket; gn->lock not held
  *
  * Return: 0; -ENOMEM or -EDQUOT if the memory cgroup or the user has no room.
  */
-int gsk_sock_charge_own(struct gsk_sock *gsk)
+int gsk_memcg_charge_own(struct gsk_sock *gsk)
 {
 	if (likely(gsk_own_need(gsk) <= READ_ONCE(gsk->own_charged)))
 		return 0;
@@ -171,24 +172,24 @@ int gsk_sock_charge_own(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_sock_uncharge_own() - uncharge own messages that were read
+ * gsk_memcg_uncharge_own() - uncharge own messages that were read
  * @gsk: the socket; gn->lock not held
  */
-void gsk_sock_uncharge_own(struct gsk_sock *gsk)
+void gsk_memcg_uncharge_own(struct gsk_sock *gsk)
 {
 	if (gsk_own_need(gsk) < READ_ONCE(gsk->own_charged))
 		gsk_own_charge(gsk);
 }
 
 /**
- * gsk_sock_charge_excess() - set the charge for what a queue takes beyond its room
+ * gsk_memcg_charge_excess() - set the charge for what a queue takes beyond its room
  * @gsk: the socket; gn->lock not held
  * @bytes: the new charge, a multiple of PAGE_SIZE
  *
  * Context: a worker; may sleep to reclaim memory.
  * Return: 0; or with nothing changed -ENOMEM or -EDQUOT.
  */
-int gsk_sock_charge_excess(struct gsk_sock *gsk, u32 bytes)
+int gsk_memcg_charge_excess(struct gsk_sock *gsk, u32 bytes)
 {
 	int err = 0;
 
@@ -200,11 +201,11 @@ int gsk_sock_charge_excess(struct gsk_sock *gsk, u32 bytes)
 }
 
 /**
- * gsk_sock_uncharge() - give back all that was charged, but for messages that are
+ * gsk_memcg_uncharge() - give back all that was charged, but for messages that are
  *	not stable yet
  * @gsk: the socket; it is closed, or locked and not bound
  */
-void gsk_sock_uncharge(struct gsk_sock *gsk)
+void gsk_memcg_uncharge(struct gsk_sock *gsk)
 {
 	u32 all;
 
@@ -219,12 +220,12 @@ void gsk_sock_uncharge(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_sock_uncharge_rest() - give back the rest, from the socket's destructor
+ * gsk_memcg_destruct() - give back the rest, from the socket's destructor
  * @gsk: the socket; it no longer counts for its user
  */
-void gsk_sock_uncharge_rest(struct gsk_sock *gsk)
+void gsk_memcg_destruct(struct gsk_sock *gsk)
 {
-	sk_mem_uncharge(gsk->memory, gsk->own_charged);
-	sk_free(gsk->memory);
+	sk_mem_uncharge(gsk->memcg_sk, gsk->own_charged);
+	sk_free(gsk->memcg_sk);
 	gsk_quota_put(gsk->quota);
 }

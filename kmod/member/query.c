@@ -18,22 +18,22 @@
 #include <linux/slab.h>
 #include "member/query.h"
 
-/* States of a member that a question was for, 4 bits each; else GROUP_WHY_*. */
-#define GSK_ASK_OPEN	0	/* it may answer */
-#define GSK_ASK_DONE	15	/* it has answered, or nobody waits for it */
+/* States of a member that a question was for, 4 bits each; else GROUP_REASON_*. */
+#define GSK_QUERY_OPEN 0 /* it may answer */
+#define GSK_QUERY_DONE 15 /* it has answered, or nobody waits for it */
 
 /*
  * Questions to all of a group's members on this node. Each view of the group is
  * compared with all of them.
  */
-#define GSK_GROUP_ASKS	256
+#define GSK_GROUP_QUERIES_MAX 256
 
 /* Questions that a node, and a user, decline at once; more of them get no answer. */
 #define GSK_DECLINES		4096
 #define GSK_USER_DECLINES	1024
 
 /**
- * struct gsk_ask - a question
+ * struct gsk_query - a question
  * @list: in gsk->asks, under gn->lock
  * @number: given by the program
  * @nr: its number on the wire
@@ -53,10 +53,10 @@
  * @view: members that it was for, NULL: only @one was asked, or nobody is there
  * @one: if @to_one: that member
  * @at: where the next search for a reason begins
- * @memory: bytes that it counts for in gsk_sock.own_memory, @view included
+ * @memory: bytes that it counts for in gsk_sock.own_truesize, @view included
  * @state: of each member
  */
-struct gsk_ask {
+struct gsk_query {
 	struct list_head list;
 	u32 number;
 	u32 nr;
@@ -80,12 +80,12 @@ struct gsk_ask {
 	u8 state[];
 };
 
-static u32 gsk_ask_state(const struct gsk_ask *ask, u32 i)
+static u32 gsk_query_state(const struct gsk_query *ask, u32 i)
 {
 	return ask->state[i / 2] >> i % 2 * 4 & 15;
 }
 
-static void gsk_ask_set(struct gsk_ask *ask, u32 i, u32 state)
+static void gsk_query_set(struct gsk_query *ask, u32 i, u32 state)
 {
 	u32 shift = i % 2 * 4;
 
@@ -94,39 +94,40 @@ static void gsk_ask_set(struct gsk_ask *ask, u32 i, u32 state)
 }
 
 /* How many members the question was for. */
-static u32 gsk_ask_n(const struct gsk_ask *ask)
+static u32 gsk_query_n(const struct gsk_query *ask)
 {
 	return ask->view ? ask->view->n : 1;
 }
 
-static const struct gpe_addr *gsk_ask_addr(const struct gsk_ask *ask, u32 i)
+static const struct gpe_addr *gsk_query_addr(const struct gsk_query *ask, u32 i)
 {
 	return ask->view ? &ask->view->m[i].addr : &ask->one;
 }
 
-static struct gsk_ask *gsk_ask_find(const struct gsk_sock *gsk, u32 nr)
+static struct gsk_query *gsk_query_find(const struct gsk_sock *gsk, u32 nr)
 {
-	struct gsk_ask *ask;
+	struct gsk_query *ask;
 
-	list_for_each_entry(ask, &gsk->asks, list)
+	list_for_each_entry(ask, &gsk->queries, list)
 		if (ask->nr == nr)
 			return ask;
 	return NULL;
 }
 
 /* The socket is charged for these bytes with its next send. */
-static void gsk_ask_charge(struct gsk_sock *gsk, struct gsk_ask *ask, int bytes)
+static void gsk_query_charge(struct gsk_sock *gsk, struct gsk_query *ask,
+			     int bytes)
 {
 	ask->memory += bytes;
-	WRITE_ONCE(gsk->own_memory, gsk->own_memory + bytes);
+	WRITE_ONCE(gsk->own_truesize, gsk->own_truesize + bytes);
 }
 
-static void gsk_ask_free(struct gsk_sock *gsk, struct gsk_ask *ask)
+static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *ask)
 {
 	list_del(&ask->list);
-	gsk_ask_charge(gsk, ask, -ask->memory);
-	gsk->n_asks--;
-	gsk->grp->n_asks -= !ask->to_one;
+	gsk_query_charge(gsk, ask, -ask->memory);
+	gsk->n_queries--;
+	gsk->grp->n_queries -= !ask->to_one;
 	if (ask->view)
 		gpe_view_put(ask->view);
 	kfree(ask);
@@ -135,21 +136,21 @@ static void gsk_ask_free(struct gsk_sock *gsk, struct gsk_ask *ask)
 /* ---- members that do not answer ---- */
 
 /* Member @i will not answer. If that is a loss the program is told why. */
-static void gsk_ask_lose(struct gsk_ask *ask, u32 i, u32 why)
+static void gsk_query_lose(struct gsk_query *ask, u32 i, u32 why)
 {
-	if (gsk_ask_state(ask, i) != GSK_ASK_OPEN)
+	if (gsk_query_state(ask, i) != GSK_QUERY_OPEN)
 		return;
-	gsk_ask_set(ask, i, GSK_ASK_DONE);
+	gsk_query_set(ask, i, GSK_QUERY_DONE);
 	if (--ask->n_open >= ask->want)
 		return;
 	ask->want--;
 	ask->n_why++;
-	gsk_ask_set(ask, i,
-		    why && why < GSK_ASK_DONE ? why : GROUP_WHY_MISSED);
+	gsk_query_set(ask, i,
+		      why && why < GSK_QUERY_DONE ? why : GROUP_REASON_MISSED);
 }
 
-/* No more answers will come. gsk_ask_tell() finds the members that are lost. */
-static void gsk_ask_over(struct gsk_ask *ask, u32 why)
+/* No more answers will come. gsk_query_tell() finds the members that are lost. */
+static void gsk_query_over(struct gsk_query *ask, u32 why)
 {
 	if (ask->want)
 		ask->over = why;
@@ -162,18 +163,18 @@ static void gsk_ask_over(struct gsk_ask *ask, u32 why)
 /* ---- sending ---- */
 
 /* The question is for the members of its view, but for the one who asks. */
-static void gsk_ask_view_members(struct gsk_sock *gsk, struct gsk_ask *ask)
+static void gsk_query_view_members(struct gsk_sock *gsk, struct gsk_query *ask)
 {
 	const struct gpe_view *view = ask->view;
 	u32 i;
 
-	gsk_ask_charge(gsk, ask, gsk_list_bytes(view));
+	gsk_query_charge(gsk, ask, gsk_view_truesize(view));
 	ask->n_open = view->n;
 	for (i = 0; i < view->n; i++) {
 		if (view->m[i].addr.port != gsk->port ||
 		    view->m[i].addr.node != gsk->self.node)
 			continue;
-		gsk_ask_set(ask, i, GSK_ASK_DONE);
+		gsk_query_set(ask, i, GSK_QUERY_DONE);
 		ask->n_open--;
 	}
 	ask->want = min(ask->want, ask->n_open);
@@ -183,49 +184,49 @@ static void gsk_ask_view_members(struct gsk_sock *gsk, struct gsk_ask *ask)
 	/* This member is alone: the program must not wait for ever. */
 	gpe_view_put(ask->view);
 	ask->view = NULL;
-	gsk_ask_set(ask, 0, GSK_ASK_OPEN);
+	gsk_query_set(ask, 0, GSK_QUERY_OPEN);
 	ask->n_open = 1;
 	ask->want = 1;
 	ask->left = 1;
-	gsk_ask_over(ask, GROUP_WHY_NOBODY);
+	gsk_query_over(ask, GROUP_REASON_NO_MEMBERS);
 }
 
-int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
-		struct gpe_ev_submit *ev)
+int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
+		  struct gpe_ev_submit *ev)
 {
-	bool one = ev->to_one || ev->to_any;
-	struct gsk_ask *ask, *other;
+	bool one = ev->unicast || ev->anycast;
+	struct gsk_query *ask, *other;
 	int err = 0;
 
 	ask = kzalloc(struct_size(ask, state, one ? 1 : GPE_MEMBERS_MAX / 2),
 		      GFP_KERNEL_ACCOUNT);
 	if (!ask)
 		return -ENOMEM;
-	ask->number = in->number;
+	ask->number = in->id;
 	ask->timeout = in->timeout_ms;
 	ask->to_one = one;
-	ask->want = one ? 1 : in->answers ? in->answers : U32_MAX;
+	ask->want = one ? 1 : in->replies ? in->replies : U32_MAX;
 	ask->left = ask->want;
 	ask->n_open = one;
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry(other, &gsk->asks, list)
-		if (other->number == in->number)
+	list_for_each_entry(other, &gsk->queries, list)
+		if (other->number == in->id)
 			err = -EALREADY;
-	if (!err && (gsk->n_asks == GROUP_ASKS_MAX ||
-		     (!one && gsk->grp->n_asks == GSK_GROUP_ASKS)))
+	if (!err && (gsk->n_queries == GROUP_QUERIES_MAX ||
+		     (!one && gsk->grp->n_queries == GSK_GROUP_QUERIES_MAX)))
 		err = -ENOBUFS;
 	if (err == -ENOBUFS)
-		gsk_tally(gsk->gn, GPE_CNT_LIMIT_ASKS);
+		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_QUERIES);
 	if (!err) {
 		ask->seen = gsk->grp->next_pos - 1;
 		do {
-			ask->nr = gsk_id_next(&gsk->ask_nr, U32_MAX);
-		} while (gsk_ask_find(gsk, ask->nr));
-		ev->number = ask->nr;
-		list_add_tail(&ask->list, &gsk->asks);
-		gsk_ask_charge(gsk, ask, ksize(ask));
-		gsk->n_asks++;
-		gsk->grp->n_asks += !one;
+			ask->nr = gsk_id_next(&gsk->last_query_id, U32_MAX);
+		} while (gsk_query_find(gsk, ask->nr));
+		ev->query_id = ask->nr;
+		list_add_tail(&ask->list, &gsk->queries);
+		gsk_query_charge(gsk, ask, ksize(ask));
+		gsk->n_queries++;
+		gsk->grp->n_queries += !one;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	if (err)
@@ -234,16 +235,16 @@ int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
 }
 
 /* Sets the timer to end at @due, unless it ends before. */
-static void gsk_ask_wait(struct gsk_sock *gsk, unsigned long due)
+static void gsk_query_wait(struct gsk_sock *gsk, unsigned long due)
 {
-	if (!timer_pending(&gsk->ask_timer) ||
-	    time_before(due, gsk->ask_timer.expires))
-		sk_reset_timer(&gsk->sk, &gsk->ask_timer, due);
+	if (!timer_pending(&gsk->query_timer) ||
+	    time_before(due, gsk->query_timer.expires))
+		sk_reset_timer(&gsk->sk, &gsk->query_timer, due);
 }
 
-bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
+bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 {
-	struct gsk_ask *ask = gsk_ask_find(gsk, ev->number);
+	struct gsk_query *ask = gsk_query_find(gsk, ev->query_id);
 
 	lockdep_assert_held(&gsk->gn->lock);
 	ask->sent = true;
@@ -251,19 +252,19 @@ bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 	ask->one = ev->dst;
 	ask->view = ev->view;
 	if (ask->view)
-		gsk_ask_view_members(gsk, ask);
+		gsk_query_view_members(gsk, ask);
 	if (ask->timeout && ask->want) {
 		ask->timed = true;
 		ask->due = jiffies + msecs_to_jiffies(ask->timeout);
-		gsk_ask_wait(gsk, ask->due);
+		gsk_query_wait(gsk, ask->due);
 	}
 	return ask->n_why;
 }
 
-void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr)
+void gsk_query_cancel(struct gsk_sock *gsk, u32 nr)
 {
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_ask_free(gsk, gsk_ask_find(gsk, nr));
+	gsk_query_free(gsk, gsk_query_find(gsk, nr));
 	spin_unlock_bh(&gsk->gn->lock);
 }
 
@@ -274,55 +275,56 @@ void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr)
  * before. Both lists of members have the same order, and so have those who leave
  * with @view. So one walk finds all of them. Returns its cost.
  */
-static u32 gsk_ask_left(struct gsk_ask *ask, const struct gpe_view *view)
+static u32 gsk_query_left(struct gsk_query *ask, const struct gpe_view *view)
 {
 	u32 i, at = 0, left = view->n, end = view->n + view->n_left;
 
-	for (i = 0; i < gsk_ask_n(ask) && ask->want; i++) {
-		const struct gpe_addr *addr = gsk_ask_addr(ask, i);
+	for (i = 0; i < gsk_query_n(ask) && ask->want; i++) {
+		const struct gpe_addr *addr = gsk_query_addr(ask, i);
 
 		if (!ask->to_one && at < view->n &&
-		    gpe_same_addr(&view->m[at].addr, addr)) {
+		    gpe_addr_equal(&view->m[at].addr, addr)) {
 			at++;
 			continue;
 		}
 		while (ask->to_one && left < end &&
-		       !gpe_same_addr(&view->m[left].addr, addr))
+		       !gpe_addr_equal(&view->m[left].addr, addr))
 			left++;
-		if (left < end && gpe_same_addr(&view->m[left].addr, addr)) {
-			gsk_ask_lose(ask, i, GPE_WHY(view->m[left].why));
+		if (left < end && gpe_addr_equal(&view->m[left].addr, addr)) {
+			gsk_query_lose(ask, i,
+				       GPE_REASON(view->m[left].reason));
 			left++;
 		}
 	}
 	return (2 * i + left - view->n) * GSK_COST_ENTRY;
 }
 
-int gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
+int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	const struct gpe_view *view = gsk_rec_view(rec);
-	struct gsk_ask *ask;
+	struct gsk_query *ask;
 	bool told = false;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->asks, list) {
+	list_for_each_entry(ask, &gsk->queries, list) {
 		u32 n_why = ask->n_why;
 
-		if (ask->seen >= gsk_pos(rec))
+		if (ask->seen >= gsk_rec_pos(rec))
 			continue;
-		if (gsk_hold_over(gsk->gn))
+		if (gsk_lock_budget_exhausted(gsk->gn))
 			return -EAGAIN;
-		ask->seen = gsk_pos(rec);
+		ask->seen = gsk_rec_pos(rec);
 		gsk->gn->cost += GSK_COST_VISIT;
 		if (!ask->sent)
 			continue;
 		/* It has another address now: no answer comes to the old one. */
 		if (ask->inc != gsk->self.inc)
-			gsk_ask_over(ask, GROUP_WHY_MISSED);
+			gsk_query_over(ask, GROUP_REASON_MISSED);
 		else if (view->n_left)
-			gsk->gn->cost += gsk_ask_left(ask, view);
+			gsk->gn->cost += gsk_query_left(ask, view);
 		if (ask->n_why == n_why)
 			continue;
-		ask->pos = gsk_pos(rec);
+		ask->pos = gsk_rec_pos(rec);
 		told = true;
 	}
 	return told;
@@ -330,33 +332,34 @@ int gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 /* ---- answers ---- */
 
-static int gsk_ask_whose(const struct gsk_ask *ask, const struct gpe_addr *addr)
+static int gsk_query_whose(const struct gsk_query *ask,
+			   const struct gpe_addr *addr)
 {
 	u32 i;
 
-	for (i = 0; i < gsk_ask_n(ask); i++)
-		if (gpe_same_addr(gsk_ask_addr(ask, i), addr))
+	for (i = 0; i < gsk_query_n(ask); i++)
+		if (gpe_addr_equal(gsk_query_addr(ask, i), addr))
 			return i;
 	return -ENOENT;
 }
 
-bool gsk_ask_answered(struct gsk_sock *gsk, const struct gpe_rec *rec)
+bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	bool declines = rec->talk == GPE_TALK_DECLINE;
+	bool declines = rec->rpc == GPE_RPC_DECLINE;
 	struct gpe_msg_info info;
-	struct gsk_ask *ask;
+	struct gsk_query *ask;
 	int i;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gpe_msg_info(rec, &info);
-	ask = gsk_ask_find(gsk, info.number);
+	ask = gsk_query_find(gsk, info.query_id);
 	if (!ask || !ask->sent || !ask->want)
 		return false;
-	i = gsk_ask_whose(ask, &info.sender);
-	if (i < 0 || gsk_ask_state(ask, i) != GSK_ASK_OPEN)
+	i = gsk_query_whose(ask, &info.sender);
+	if (i < 0 || gsk_query_state(ask, i) != GSK_QUERY_OPEN)
 		return false;
 	ask->n_open--;
-	gsk_ask_set(ask, i, GSK_ASK_DONE);
+	gsk_query_set(ask, i, GSK_QUERY_DONE);
 	/* Enough others can answer. */
 	if (declines && ask->n_open >= ask->want)
 		return false;
@@ -364,115 +367,116 @@ bool gsk_ask_answered(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	return true;
 }
 
-void gsk_ask_read(struct gsk_sock *gsk, u32 nr, bool pass,
-		  struct group_answer *ans)
+void gsk_query_reply_read(struct gsk_sock *gsk, u32 nr, bool pass,
+			  struct group_reply *ans)
 {
-	struct gsk_ask *ask = gsk_ask_find(gsk, nr);
+	struct gsk_query *ask = gsk_query_find(gsk, nr);
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!ask || !ask->sent)
 		return;
-	ans->number = ask->number;
-	ans->left = ask->left - 1;
+	ans->id = ask->number;
+	ans->remaining = ask->left - 1;
 	if (!pass)
 		return;
 	ask->left--;
 	if (!ask->left)
-		gsk_ask_free(gsk, ask);
+		gsk_query_free(gsk, ask);
 }
 
 /* ---- reasons are read ---- */
 
-static void gsk_ask_tell(struct gsk_sock *gsk, struct gsk_ask *ask,
-			 struct gsk_reason *out, bool pass)
+static void gsk_query_tell(struct gsk_sock *gsk, struct gsk_query *ask,
+			   struct gsk_query_failure *out, bool pass)
 {
-	u32 n = gsk_ask_n(ask), left, why = 0;
+	u32 n = gsk_query_n(ask), left, why = 0;
 
 	for (left = n; left; left--) {
-		why = gsk_ask_state(ask, ask->at % n);
-		if (why == GSK_ASK_OPEN && ask->over && ask->n_open) {
-			gsk_ask_set(ask, ask->at, GSK_ASK_DONE);
+		why = gsk_query_state(ask, ask->at % n);
+		if (why == GSK_QUERY_OPEN && ask->over && ask->n_open) {
+			gsk_query_set(ask, ask->at, GSK_QUERY_DONE);
 			ask->n_open--;
-		} else if (why == GSK_ASK_OPEN) {
+		} else if (why == GSK_QUERY_OPEN) {
 			why = ask->over;
 		}
-		if (why != GSK_ASK_OPEN && why != GSK_ASK_DONE)
+		if (why != GSK_QUERY_OPEN && why != GSK_QUERY_DONE)
 			break;
 		ask->at = (ask->at + 1) % n;
 	}
-	out->from = *gsk_ask_addr(ask, ask->at);
-	out->ans = (struct group_answer){ .why = why };
+	out->from = *gsk_query_addr(ask, ask->at);
+	out->reply = (struct group_reply){ .reason = why };
 	if (pass) {
-		gsk_ask_set(ask, ask->at, GSK_ASK_DONE);
+		gsk_query_set(ask, ask->at, GSK_QUERY_DONE);
 		ask->n_why--;
 	}
-	gsk_ask_read(gsk, ask->nr, pass, &out->ans);
+	gsk_query_reply_read(gsk, ask->nr, pass, &out->reply);
 }
 
-bool gsk_ask_reason(struct gsk_sock *gsk, u64 pos, struct gsk_reason *out,
-		    bool pass)
+bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
+			    struct gsk_query_failure *out, bool pass)
 {
-	struct gsk_ask *ask;
+	struct gsk_query *ask;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->asks, list) {
+	list_for_each_entry(ask, &gsk->queries, list) {
 		if (!ask->n_why || ask->pos >= pos)
 			continue;
 		if (out)
-			gsk_ask_tell(gsk, ask, out, pass);
+			gsk_query_tell(gsk, ask, out, pass);
 		return true;
 	}
 	return false;
 }
 
-void gsk_ask_timeout(struct timer_list *t)
+void gsk_query_timeout(struct timer_list *t)
 {
-	struct gsk_sock *gsk = timer_container_of(gsk, t, ask_timer);
-	struct gsk_ask *ask;
+	struct gsk_sock *gsk = timer_container_of(gsk, t, query_timer);
+	struct gsk_query *ask;
 
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->asks, list) {
+	list_for_each_entry(ask, &gsk->queries, list) {
 		if (!ask->timed)
 			continue;
 		if (time_before(jiffies, ask->due)) {
-			gsk_ask_wait(gsk, ask->due);
+			gsk_query_wait(gsk, ask->due);
 			continue;
 		}
-		gsk_ask_over(ask, GROUP_WHY_LATE);
+		gsk_query_over(ask, GROUP_REASON_TIMEOUT);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk->sk.sk_data_ready(&gsk->sk);
 	sock_put(&gsk->sk);
 }
 
-void gsk_asks_drop(struct gsk_sock *gsk)
+void gsk_query_purge(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	/* Each question may be the last one that keeps a large view. */
-	while (gsk_asks(gsk)) {
-		gsk_ask_free(gsk, list_first_entry(&gsk->asks, struct gsk_ask, list));
-		gsk_hold_break(gsk->gn);
+	while (gsk_has_queries(gsk)) {
+		gsk_query_free(gsk, list_first_entry(&gsk->queries,
+						     struct gsk_query, list));
+		gsk_lock_yield(gsk->gn);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	/* The node may end soon after this, and the timer takes its lock. */
-	sk_stop_timer_sync(&gsk->sk, &gsk->ask_timer);
+	sk_stop_timer_sync(&gsk->sk, &gsk->query_timer);
 }
 
 /* ---- questions that are not read ---- */
 
-void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
+void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_decline *decline;
 	struct gpe_msg_info info;
 
 	lockdep_assert_held(&gn->lock);
-	if (rec->talk != GPE_TALK_ASK || gsk_tag(rec)->from == gsk->port ||
-	    gsk->gone)
+	if (rec->rpc != GPE_RPC_QUERY ||
+	    gsk_rec_cb(rec)->local_port == gsk->port || gsk->gone)
 		return;
 	if (gn->n_declines >= GSK_DECLINES ||
-	    gsk->user->declines >= GSK_USER_DECLINES) {
-		gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+	    gsk->user->n_declines >= GSK_USER_DECLINES) {
+		gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
 		return;
 	}
 	decline = kzalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
@@ -481,15 +485,15 @@ void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gpe_msg_info(rec, &info);
 	decline->port = gsk->port;
 	decline->to = info.sender;
-	decline->number = info.number;
+	decline->number = info.query_id;
 	list_add_tail(&decline->list, &gn->declines);
 	gn->n_declines++;
 	gsk->n_declines++;
-	gsk->user->declines++;
-	gsk_net_work_due(gn);
+	gsk->user->n_declines++;
+	gsk_net_schedule_locked(gn);
 }
 
-void gsk_declines_drop(struct gsk_net *gn)
+void gsk_query_purge_declines(struct gsk_net *gn)
 {
 	struct gsk_decline *decline, *next;
 

@@ -6,13 +6,13 @@
 #include "member/sock.h"
 
 /**
- * struct gsk_reason - why an answer does not come
+ * struct gsk_query_failure - why an answer does not come
  * @from: the member that does not answer; all 0: there was nobody to ask
- * @ans: what the program reads
+ * @reply: what the program reads
  */
-struct gsk_reason {
+struct gsk_query_failure {
 	struct gpe_addr from;
-	struct group_answer ans;
+	struct group_reply reply;
 };
 
 /**
@@ -34,24 +34,24 @@ struct gsk_decline {
 };
 
 /* Has the socket questions that are not over? */
-static inline bool gsk_asks(const struct gsk_sock *gsk)
+static inline bool gsk_has_queries(const struct gsk_sock *gsk)
 {
-	return unlikely(!list_empty(&gsk->asks));
+	return unlikely(!list_empty(&gsk->queries));
 }
 
 /*
  * Before a question is sent: reserves a number for it, and sets that in @ev, which is
- * not kept. The question stays until gsk_ask_sent() or gsk_ask_cancel().
+ * not kept. The question stays until gsk_query_sent() or gsk_query_cancel().
  * Returns 0, -EALREADY, -ENOBUFS, -ENOMEM.
  */
-int gsk_ask_new(struct gsk_sock *gsk, const struct group_ask *in,
-		struct gpe_ev_submit *ev);
+int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
+		  struct gpe_ev_submit *ev);
 /* Frees question @nr, which could not be sent; gn->lock not held. */
-void gsk_ask_cancel(struct gsk_sock *gsk, u32 nr);
+void gsk_query_cancel(struct gsk_sock *gsk, u32 nr);
 /* The socket is closed; gn->lock not held. May sleep. */
-void gsk_asks_drop(struct gsk_sock *gsk);
+void gsk_query_purge(struct gsk_sock *gsk);
 /* The time of a question is over. */
-void gsk_ask_timeout(struct timer_list *t);
+void gsk_query_timeout(struct timer_list *t);
 
 /* The functions below are called under gn->lock. */
 
@@ -59,39 +59,40 @@ void gsk_ask_timeout(struct timer_list *t);
  * The engine has just accepted the question @ev. Takes over the reference to
  * @ev->view. Returns whether there are reasons to be read.
  */
-bool gsk_ask_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
+bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
 /*
  * Compares the questions with a view: it may lack members who were to answer. Returns 1
  * if that has made reasons to be read, else 0; or -EAGAIN when the budget of the hold is
  * used up. Then the next call for this view continues.
  */
-int gsk_ask_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
+int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
 /* Is this answer, for this socket alone, one that is waited for? */
-bool gsk_ask_answered(struct gsk_sock *gsk, const struct gpe_rec *rec);
+bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec);
 /*
  * Is there a reason to be read before a record at position @pos of the log? If
  * @out is set it gets the reason, which then counts as read if @pass.
  */
-bool gsk_ask_reason(struct gsk_sock *gsk, u64 pos, struct gsk_reason *out,
-		    bool pass);
+bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
+			    struct gsk_query_failure *out, bool pass);
 /*
  * An answer to question @nr is read. Fills in the number that the program gave it,
  * and how many answers and reasons are to be read after this one.
  */
-void gsk_ask_read(struct gsk_sock *gsk, u32 nr, bool pass,
-		  struct group_answer *ans);
+void gsk_query_reply_read(struct gsk_sock *gsk, u32 nr, bool pass,
+			  struct group_reply *ans);
 
 /* The socket does not read this message: if it is a question, declines it. */
-void gsk_ask_decline(struct gsk_sock *gsk, const struct gpe_rec *rec);
+void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec);
 /* The same if its member may not answer, since it may not write to the group. */
-static inline void gsk_ask_asked(struct gsk_sock *gsk, const struct gpe_rec *rec)
+static inline void gsk_query_check_access(struct gsk_sock *gsk,
+					  const struct gpe_rec *rec)
 {
-	if (unlikely(rec->talk == GPE_TALK_ASK) &&
+	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
 	    !gpe_may_send(gsk->gn->node, gsk->port))
-		gsk_ask_decline(gsk, rec);
+		gsk_query_decline(gsk, rec);
 }
 
 /* The node ends. */
-void gsk_declines_drop(struct gsk_net *gn);
+void gsk_query_purge_declines(struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_QUERY_H */

@@ -19,43 +19,44 @@ static bool gsk_holds_up(const struct gsk_sock *gsk)
 	struct gpe_group_info info;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->n_others || !node ||
+	if (!gsk->n_credited || !node ||
 	    gpe_group_find(node, gsk->grp->name, &info))
 		return false;
-	return info.asked_by || info.waits_for == gsk->self.node ||
+	return info.blocking || info.blocked_by == gsk->self.node ||
 	       gsk->grp->n_blocked;
 }
 
 /*
  * Is its program busy with a copy of the state? Such a copy moves, or the taker's node
- * ends it soon: gsk_slow_copy().
+ * ends it soon: gsk_slow_abort_xfer().
  */
 static bool gsk_transfers(struct gsk_sock *gsk)
 {
-	enum gsk_take take = gsk_taking(gsk, &gsk->cut);
+	enum gsk_xfer_rx_state take = gsk_xfer_rx_state_at(gsk, &gsk->xfer_vid);
 
-	return take == GSK_TAKE_OFFERED || take == GSK_TAKE_RUNS ||
-	       ((gsk->n_copies || atomic_read(&gsk->n_gifts) ||
+	return take == GSK_XFER_RX_OFFERED || take == GSK_XFER_RX_ACTIVE ||
+	       ((gsk->n_xfers || atomic_read(&gsk->n_donor_fds) ||
 		 mutex_is_locked(&gsk->accept_lock)) &&
-		gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_GIVEN));
+		gpe_xfer_status(gsk->gn->node, gsk->local,
+				GPE_XFER_IS_DONATING));
 }
 
 /* The member's queue is dropped. */
 static void gsk_slow_lag(struct gsk_sock *gsk)
 {
-	gsk_tally(gsk->gn, GPE_CNT_SLOW_RESYNCED);
-	gsk->lagging = true;
+	gsk_inc_stat(gsk->gn, GPE_CNT_SLOW_RESYNCED);
+	gsk->discarding = true;
 	gsk->skipping = true;
-	gsk_queue_lose(gsk, &gsk->cut);
+	gsk_queue_lose_state(gsk, &gsk->xfer_vid);
 }
 
 /**
- * gsk_slow_agreed() - drop the queues of members that may give up the state now
+ * gsk_slow_discard_agreed() - drop the queues of members that may give up the state now
  * @gn: the node, its lock held
  * @host: struct gsk_group, of GPE_ACT_WAKE. That follows each GPE_ACT_GONE of its step,
  *	so the members' handles are valid
  */
-void gsk_slow_agreed(struct gsk_net *gn, void *host)
+void gsk_slow_discard_agreed(struct gsk_net *gn, void *host)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
@@ -63,38 +64,40 @@ void gsk_slow_agreed(struct gsk_net *gn, void *host)
 	lockdep_assert_held(&gn->lock);
 	if (!grp->resync)
 		return;
-	list_for_each_entry(gsk, &grp->members, in_grp)
-		if (gsk->local && !gsk->closed && !gsk->lagging &&
-		    gpe_copy_facts(gn->node, gsk->local, GPE_COPY_IS_SHED))
+	list_for_each_entry(gsk, &grp->members, group_node)
+		if (gsk->local && !gsk->closed && !gsk->discarding &&
+		    gpe_xfer_status(gn->node, gsk->local,
+				    GPE_XFER_IS_DISCARDED))
 			gsk_slow_lag(gsk);
 }
 
 /* The member has held up senders for too long. */
 static void gsk_slow_act(struct gsk_sock *gsk)
 {
-	u32 facts = gpe_copy_facts(gsk->gn->node, gsk->local,
-				   GPE_COPY_IS_HELD | GPE_COPY_IS_SPARE);
+	u32 facts =
+		gpe_xfer_status(gsk->gn->node, gsk->local,
+				GPE_XFER_HAS_STATE | GPE_XFER_HAS_OTHER_DONOR);
 
-	if (!gsk->grp->resync || !gsk->share) {
+	if (!gsk->grp->resync || !gsk->xfer_flags) {
 		gsk_queue_overrun(gsk);
-	} else if (gsk->lagging) {
+	} else if (gsk->discarding) {
 		/* Answers are not dropped. They may use up a sender's share. */
-		if (list_empty(&gsk->evict) &&
+		if (list_empty(&gsk->evict_node) &&
 		    gsk->queued_bytes > gsk->limit / (4 * GPE_NODES_MAX))
 			gsk_queue_overrun(gsk);
-	} else if (facts == GPE_COPY_IS_SPARE) {
+	} else if (facts == GPE_XFER_HAS_OTHER_DONOR) {
 		gsk_slow_lag(gsk);
-	} else if (facts & GPE_COPY_IS_SPARE) {
-		/* The worker asks rank 0, see gsk_slow_agreed(). */
-		gsk_queue_due(gsk);
+	} else if (facts & GPE_XFER_HAS_OTHER_DONOR) {
+		/* The worker asks rank 0, see gsk_slow_discard_agreed(). */
+		gsk_queue_schedule_evict(gsk);
 	}
 }
 
 /**
- * gsk_slow_reader() - a member may have held up senders for too long
+ * gsk_slow_consumer_timer() - a member may have held up senders for too long
  * @t: its @slow_timer
  */
-void gsk_slow_reader(struct timer_list *t)
+void gsk_slow_consumer_timer(struct timer_list *t)
 {
 	struct gsk_sock *gsk = timer_container_of(gsk, t, slow_timer);
 	struct gsk_net *gn = gsk->gn;
@@ -102,42 +105,44 @@ void gsk_slow_reader(struct timer_list *t)
 	bool held;
 
 	spin_lock_bh(&gn->lock);
-	most = gsk->attached && gsk->local && !gsk->closed ? gsk->grp->slow : 0;
+	most = gsk->attached && gsk->local && !gsk->closed ?
+		       gsk->grp->slow_timeout :
+		       0;
 	held = gsk->slow;
 	gsk->slow = most && gsk_holds_up(gsk) && !gsk_transfers(gsk);
 	if (gsk->slow && !held)
-		gsk->slow_from = jiffies;
-	if (gsk->slow && time_after_eq(jiffies, gsk->slow_from + most) &&
-	    time_after_eq64(get_jiffies_64(), gsk->next_at + most))
+		gsk->slow_since = jiffies;
+	if (gsk->slow && time_after_eq(jiffies, gsk->slow_since + most) &&
+	    time_after_eq64(get_jiffies_64(), gsk->last_read + most))
 		gsk_slow_act(gsk);
-	if (most && gsk->n_others && !gsk->overrun)
-		gsk_queue_watch(gsk);
+	if (most && gsk->n_credited && !gsk->overrun)
+		gsk_queue_arm_slow_timer(gsk);
 	spin_unlock_bh(&gn->lock);
 	sock_put(&gsk->sk);
 }
 
 /**
- * gsk_slow_copy() - give up the copy that a member is to take
+ * gsk_slow_abort_xfer() - give up the copy that a member is to take
  * @gsk: the socket; gn->lock held
  */
-void gsk_slow_copy(struct gsk_sock *gsk)
+void gsk_slow_abort_xfer(struct gsk_sock *gsk)
 {
-	gsk_tally(gsk->gn, GPE_CNT_STATE_STALLED);
-	gsk_queue_lose(gsk, &gsk->take);
+	gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
+	gsk_queue_lose_state(gsk, &gsk->xfer_rx_vid);
 }
 
 /**
- * gsk_slow_taker() - a member should have accepted its copy by now
+ * gsk_slow_accept_timer() - a member should have accepted its copy by now
  * @t: its @take_timer
  */
-void gsk_slow_taker(struct timer_list *t)
+void gsk_slow_accept_timer(struct timer_list *t)
 {
-	struct gsk_sock *gsk = timer_container_of(gsk, t, take_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, accept_timer);
 
 	spin_lock_bh(&gsk->gn->lock);
 	/* The timer runs again if another copy was offered just now. */
-	if (gsk->taking == GSK_TAKE_OFFERED && !timer_pending(t))
-		gsk_slow_copy(gsk);
+	if (gsk->xfer_rx_state == GSK_XFER_RX_OFFERED && !timer_pending(t))
+		gsk_slow_abort_xfer(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	sock_put(&gsk->sk);
 }

@@ -4,8 +4,8 @@
 
 #include "member/sock.h"
 
-void gsk_slow_reader(struct timer_list *t);
-void gsk_slow_taker(struct timer_list *t);
-void gsk_slow_copy(struct gsk_sock *gsk);
+void gsk_slow_consumer_timer(struct timer_list *t);
+void gsk_slow_accept_timer(struct timer_list *t);
+void gsk_slow_abort_xfer(struct gsk_sock *gsk);
 
 #endif /* GSK_MEMBER_SLOW_CONSUMER_H */

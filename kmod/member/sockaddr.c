@@ -18,13 +18,13 @@ static bool gsk_name_ok(const char *name, size_t len)
 }
 
 /**
- * gsk_addr_check() - is this a well-formed address?
+ * gsk_sockaddr_check() - is this a well-formed address?
  * @addr: from a program
  * @len: bytes of it
  *
  * Return: 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT.
  */
-int gsk_addr_check(const struct sockaddr_group *addr, int len)
+int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 {
 	size_t n;
 
@@ -49,28 +49,28 @@ int gsk_addr_check(const struct sockaddr_group *addr, int len)
 }
 
 /**
- * gsk_addr_is() - is this a well-formed address of a certain kind?
+ * gsk_sockaddr_check_kind() - is this a well-formed address of a certain kind?
  * @addr: from a program
  * @len: bytes of it
  * @kind: GROUP_ADDR_*
  *
- * Return: as gsk_addr_check().
+ * Return: as gsk_sockaddr_check().
  */
-int gsk_addr_is(const struct sockaddr_group *addr, int len, u8 kind)
+int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len, u8 kind)
 {
-	int err = gsk_addr_check(addr, len);
+	int err = gsk_sockaddr_check(addr, len);
 
 	return err ? err : addr->sgr_kind == kind ? 0 : -EINVAL;
 }
 
 /**
- * gsk_addr_fill() - the address of a member, or of a group
+ * gsk_sockaddr_fill() - the address of a member, or of a group
  * @addr: out, filled to its last byte
  * @name: of the group; NULL: the family alone
  * @member: the member; NULL: the group itself
  */
-void gsk_addr_fill(struct sockaddr_group *addr, const char *name,
-		   const struct gpe_addr *member)
+void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
+		       const struct gpe_addr *member)
 {
 	memset(addr, 0, sizeof(*addr));
 	addr->sgr_family = gsk_family;
@@ -86,12 +86,12 @@ void gsk_addr_fill(struct sockaddr_group *addr, const char *name,
 }
 
 /**
- * gsk_own_node() - id of the node, as in the member's own address
+ * gsk_sockaddr_node_id() - id of the node, as in the member's own address
  * @gsk: a bound socket; gn->lock not held
  *
  * Return: 0 before its first view.
  */
-u32 gsk_own_node(const struct gsk_sock *gsk)
+u32 gsk_sockaddr_node_id(const struct gsk_sock *gsk)
 {
 	u32 node;
 

@@ -19,12 +19,12 @@ static bool gsk_stable_await(struct gsk_sock *gsk)
 {
 	if (gsk_stable(gsk))
 		return true;
-	gsk_acct_await(gsk->acct);
+	gsk_acct_request_wake(gsk->acct);
 	return gsk_stable(gsk);
 }
 
 /**
- * gsk_stable_due() - is the event GROUP_EV_STABLE to be read?
+ * gsk_stable_event_pending() - is the event GROUP_EV_STABLE to be read?
  * @gsk: the socket; gn->lock held
  * @pass: it is read now
  *
@@ -32,7 +32,7 @@ static bool gsk_stable_await(struct gsk_sock *gsk)
  *
  * Return: true if the event is due.
  */
-bool gsk_stable_due(struct gsk_sock *gsk, bool pass)
+bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
 {
 	u64 sent = atomic64_read(&gsk->sent);
 
@@ -48,14 +48,14 @@ bool gsk_stable_due(struct gsk_sock *gsk, bool pass)
  * gsk_stable_lost() - the node was cut off, and the others went on without it
  * @gsk: the socket; gn->lock held
  *
- * GROUP_RESUMED_ANEW says so to programs that read events.
+ * GROUP_RESUMED_REJOINED says so to programs that read events.
  */
 void gsk_stable_lost(struct gsk_sock *gsk)
 {
 	u64 sent = atomic64_read(&gsk->sent);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->lost |= sent != gsk->stable_sent;
+	gsk->unstable_lost |= sent != gsk->stable_sent;
 	gsk->stable_sent = sent;
 }
 
@@ -71,9 +71,9 @@ static bool gsk_flushed(struct gsk_sock *gsk, int *err)
 	if (over)
 		gsk_stable_lost(gsk);
 	*err = -EAGAIN;
-	if (gsk->lost) {
+	if (gsk->unstable_lost) {
 		*err = -ECONNRESET;
-		gsk->lost = false;
+		gsk->unstable_lost = false;
 	} else if (over || gsk_stable_await(gsk)) {
 		*err = 0;
 		gsk->stable_sent = sent;
@@ -83,14 +83,14 @@ static bool gsk_flushed(struct gsk_sock *gsk, int *err)
 }
 
 /**
- * gsk_flush() - wait until all that was sent is stable: GROUP_FLUSH
+ * gsk_stable_wait() - wait until all that was sent is stable: GROUP_FLUSH
  * @gsk: the socket
  * @ms: how long, -1: without limit
  *
  * Context: process; the socket is not locked.
  * Return: 0, or a negative errno as uapi/linux/group.h lists them.
  */
-int gsk_flush(struct gsk_sock *gsk, int ms)
+int gsk_stable_wait(struct gsk_sock *gsk, int ms)
 {
 	long timeo = ms < 0 ? MAX_SCHEDULE_TIMEOUT : msecs_to_jiffies(ms);
 	long left;

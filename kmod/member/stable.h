@@ -4,8 +4,8 @@
 
 #include "member/sock.h"
 
-bool gsk_stable_due(struct gsk_sock *gsk, bool pass);
+bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass);
 void gsk_stable_lost(struct gsk_sock *gsk);
-int gsk_flush(struct gsk_sock *gsk, int ms);
+int gsk_stable_wait(struct gsk_sock *gsk, int ms);
 
 #endif /* GSK_MEMBER_STABLE_H */

@@ -16,46 +16,46 @@
 #include "member/task.h"
 
 /**
- * gsk_owner_set() - the calling process uses the socket now
+ * gsk_task_set() - the calling process uses the socket now
  * @gsk: the socket
  *
  * If two processes do so at once, either may become the owner.
  */
-void gsk_owner_set(struct gsk_sock *gsk)
+void gsk_task_set(struct gsk_sock *gsk)
 {
 	struct pid *pid = get_pid(task_tgid(current));
 
-	/* gsk_group_figures() reads it under the lock. */
+	/* gsk_group_stats() reads it under the lock. */
 	spin_lock_bh(&gsk->gn->lock);
-	swap(gsk->owner, pid);
+	swap(gsk->task, pid);
 	spin_unlock_bh(&gsk->gn->lock);
 	put_pid(pid);
 }
 
 /**
- * gsk_owner_why() - the reason for which a member leaves when it is closed
+ * gsk_task_leave_reason() - the reason for which a member leaves when it is closed
  * @gsk: a bound socket without a descriptor
  *
- * Return: GPE_WHY_LEAVE: the owner lives, and has closed the socket or given it
- * away; GPE_WHY_EXIT: it has ended by itself, or so long ago that the kernel
+ * Return: GPE_REASON_LEAVE: the owner lives, and has closed the socket or given it
+ * away; GPE_REASON_EXIT: it has ended by itself, or so long ago that the kernel
  * does not know how; GPE_KILLED_BY() a signal.
  */
-u16 gsk_owner_why(const struct gsk_sock *gsk)
+u16 gsk_task_leave_reason(const struct gsk_sock *gsk)
 {
 	const struct task_struct *task;
-	u16 why = GPE_WHY_LEAVE;
+	u16 why = GPE_REASON_LEAVE;
 
 	rcu_read_lock();
-	task = pid_task(gsk->owner, PIDTYPE_TGID);
+	task = pid_task(gsk->task, PIDTYPE_TGID);
 	if (!task) {
-		why = GPE_WHY_EXIT;
+		why = GPE_REASON_EXIT;
 	} else if (READ_ONCE(task->signal->flags) & SIGNAL_GROUP_EXIT) {
 		/* The signal that a parent is told, 0 if the process called
 		 * exit().
 		 */
 		int signal = READ_ONCE(task->signal->group_exit_code) & 0x7f;
 
-		why = signal ? GPE_KILLED_BY(signal) : GPE_WHY_EXIT;
+		why = signal ? GPE_KILLED_BY(signal) : GPE_REASON_EXIT;
 	}
 	rcu_read_unlock();
 	return why;

@@ -4,14 +4,14 @@
 
 #include "member/sock.h"
 
-void gsk_owner_set(struct gsk_sock *gsk);
-u16 gsk_owner_why(const struct gsk_sock *gsk);
+void gsk_task_set(struct gsk_sock *gsk);
+u16 gsk_task_leave_reason(const struct gsk_sock *gsk);
 
 /* Called whenever a program joins, sends or receives. */
-static inline void gsk_owner_look(struct gsk_sock *gsk)
+static inline void gsk_task_update(struct gsk_sock *gsk)
 {
-	if (unlikely(READ_ONCE(gsk->owner) != task_tgid(current)))
-		gsk_owner_set(gsk);
+	if (unlikely(READ_ONCE(gsk->task) != task_tgid(current)))
+		gsk_task_set(gsk);
 }
 
 #endif /* GSK_MEMBER_TASK_H */

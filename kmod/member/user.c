@@ -103,7 +103,7 @@ static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbyte
 	     user->kbytes + kbytes > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES)) ||
 	    gsk_quota_charge(gsk->quota, kbytes))
 		return -EDQUOT;
-	gsk->counted += kbytes;
+	gsk->user_kbytes += kbytes;
 	user->kbytes += kbytes;
 	return 0;
 }
@@ -152,7 +152,7 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	spin_lock_bh(&gsk->gn->lock);
 	err = gsk->user ? gsk_user_count(gsk, gsk->user, bytes / SZ_1K) : 0;
 	if (err)
-		gsk_tally(gsk->gn, GPE_CNT_LIMIT_USER);
+		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_USER);
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;
 }
@@ -166,15 +166,15 @@ void gsk_user_leave(struct gsk_sock *gsk)
 	struct list_head *members = &gsk->grp->members;
 	struct gsk_user *user = gsk->user;
 
-	if (members->next == &gsk->in_grp) {
+	if (members->next == &gsk->group_node) {
 		user->groups--;
-		if (!list_is_last(&gsk->in_grp, members))
-			list_next_entry(gsk, in_grp)->user->groups++;
+		if (!list_is_last(&gsk->group_node, members))
+			list_next_entry(gsk, group_node)->user->groups++;
 	}
 	user->members--;
-	user->declines -= gsk->n_declines;
+	user->n_declines -= gsk->n_declines;
 	gsk->n_declines = 0;
-	gsk_user_count(gsk, user, -gsk->counted);
+	gsk_user_count(gsk, user, -gsk->user_kbytes);
 	gsk->user = NULL;
 	gsk_user_put(gsk->gn, user);
 }
@@ -194,14 +194,14 @@ bool gsk_user_privileged(const struct gsk_net *gn)
 /* ---- owner and mode of a group ---- */
 
 /* Names the group @gid, if the calling process is in it. */
-static void gsk_who_in(struct gpe_who *who, u32 gid)
+static void gsk_cred_in(struct gpe_cred *who, u32 gid)
 {
 	if (in_egroup_p(KGIDT_INIT(gid)))
-		who->also[who->n++] = gid;
+		who->groups[who->n_groups++] = gid;
 }
 
 /**
- * gsk_who() - what the calling process may do, besides its user and group
+ * gsk_user_cred() - what the calling process may do, besides its user and group
  * @gn: the node
  * @name: the group that it wants to join
  * @who: out
@@ -209,32 +209,33 @@ static void gsk_who_in(struct gpe_who *who, u32 gid)
  * The group of users that owns @name decides, so that comes first. If @name is
  * not known here yet, it may be any of those that the process is in.
  */
-void gsk_who(struct gsk_net *gn, const char *name, struct gpe_who *who)
+void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *who)
 {
 	const struct group_info *in = current_cred()->group_info;
 	struct gpe_group_info info;
 	int err, i;
 
 	memset(who, 0, sizeof(*who));
-	who->any = gsk_user_privileged(gn);
+	who->privileged = gsk_user_privileged(gn);
 	spin_lock_bh(&gn->lock);
 	err = gpe_group_find(gn->node, name, &info);
 	spin_unlock_bh(&gn->lock);
 	if (!err)
-		gsk_who_in(who, info.props.perm.gid);
-	for (i = 0; i < in->ngroups && who->n < GPE_ALSO_MAX; i++)
-		who->also[who->n++] = from_kgid(&init_user_ns, in->gid[i]);
-	who->more = i < in->ngroups;
+		gsk_cred_in(who, info.props.perm.gid);
+	for (i = 0; i < in->ngroups && who->n_groups < GPE_CRED_GROUPS_MAX; i++)
+		who->groups[who->n_groups++] =
+			from_kgid(&init_user_ns, in->gid[i]);
+	who->truncated = i < in->ngroups;
 }
 
 /**
- * gsk_perm_new() - owner and mode of a group that the calling process makes
+ * gsk_user_initial_perm() - owner and mode of a group that the calling process makes
  * @gsk: the socket, locked
  *
  * Return: its user and group, and the mode that it has asked for, or 0666, less
  * its umask.
  */
-struct gpe_perm gsk_perm_new(const struct gsk_sock *gsk)
+struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
 {
 	u16 mode = gsk->props.perm.mode ? gsk->props.perm.mode : GPE_MODES;
 
@@ -248,9 +249,9 @@ struct gpe_perm gsk_perm_new(const struct gsk_sock *gsk)
 /* May the calling process look at a group? */
 static bool gsk_may_look(const struct gsk_net *gn, const struct gpe_perm *perm)
 {
-	struct gpe_who who = {};
+	struct gpe_cred who = {};
 
-	gsk_who_in(&who, perm->gid);
+	gsk_cred_in(&who, perm->gid);
 	return gpe_may(perm, from_kuid(&init_user_ns, current_euid()),
 		       from_kgid(&init_user_ns, current_egid()), &who) &
 		       GPE_MAY_READ ||
@@ -258,15 +259,15 @@ static bool gsk_may_look(const struct gsk_net *gn, const struct gpe_perm *perm)
 }
 
 /**
- * gsk_look() - find a group that the calling process may look at
+ * gsk_user_find_group() - find a group that the calling process may look at
  * @gn: the node, its lock held
  * @name: of the group
  * @info: out
  *
  * Return: 0 or -ENOENT, also if it exists and the process may not know.
  */
-int gsk_look(const struct gsk_net *gn, const char *name,
-	     struct gpe_group_info *info)
+int gsk_user_find_group(const struct gsk_net *gn, const char *name,
+			struct gpe_group_info *info)
 {
 	lockdep_assert_held(&gn->lock);
 	if (!gn->node || gpe_group_find(gn->node, name, info) ||
@@ -276,15 +277,15 @@ int gsk_look(const struct gsk_net *gn, const char *name,
 }
 
 /**
- * gsk_look_next() - the next group that the calling process may look at
+ * gsk_user_next_group() - the next group that the calling process may look at
  * @gn: the node, its lock held
  * @gid: number of the last group
  * @info: out
  *
  * Return: 0 or -ENOENT.
  */
-int gsk_look_next(const struct gsk_net *gn, u64 gid,
-		  struct gpe_group_info *info)
+int gsk_user_next_group(const struct gsk_net *gn, u64 gid,
+			struct gpe_group_info *info)
 {
 	lockdep_assert_held(&gn->lock);
 	while (gn->node && !gpe_group_next(gn->node, gid, info)) {
@@ -296,13 +297,13 @@ int gsk_look_next(const struct gsk_net *gn, u64 gid,
 }
 
 /**
- * gsk_is_public() - may all users look at a group?
+ * gsk_group_is_public() - may all users look at a group?
  * @gn: the node, its lock not held
  * @name: of the group
  *
  * Return: whether they may; false if there is no such group.
  */
-bool gsk_is_public(struct gsk_net *gn, const char *name)
+bool gsk_group_is_public(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info info;
 	bool is;

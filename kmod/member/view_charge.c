@@ -29,10 +29,10 @@
 /**
  * struct gsk_count - a count of the member lists of one group
  * @mark: written into each view that has been counted as passed by a socket
- * @covered: the unread views from this value of gsk_group.list_bytes on are counted
+ * @covered: the unread views from this value of gsk_group.view_bytes on are counted
  * @unpaid: memory of the group's records that no socket has been counted for
  * @apart: the last socket whose unread views were counted by themselves, or NULL
- * @bills: struct gsk_bill. Lower charges come first, since they may make room
+ * @bills: struct gsk_view_charge_change. Lower charges come first, since they may make room
  */
 struct gsk_count {
 	u64 mark;
@@ -48,12 +48,12 @@ static u32 gsk_count_passed(struct gsk_count *count, struct gpe_view *view)
 	if (!view || view->host_u64 == count->mark)
 		return 0;
 	view->host_u64 = count->mark;
-	return gsk_list_bytes(view);
+	return gsk_view_truesize(view);
 }
 
 /*
  * A socket that has dropped views from its queue keeps others than the last ones, and a
- * client has views that are not in gsk_group.list_bytes. Such a socket pays for all of
+ * client has views that are not in gsk_group.view_bytes. Such a socket pays for all of
  * its queue, unless the one before it has the same views.
  */
 static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
@@ -61,9 +61,10 @@ static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
 	const struct gsk_sock *last = count->apart;
 
 	count->apart = gsk;
-	if (last && last->cursor == gsk->cursor && last->client == gsk->client &&
-	    last->end_pos == gsk->end_pos && last->thin_from == gsk->thin_from &&
-	    last->thin_to == gsk->thin_to)
+	if (last && last->cursor == gsk->cursor &&
+	    last->client == gsk->client && last->end_pos == gsk->end_pos &&
+	    last->coalesced_from == gsk->coalesced_from &&
+	    last->coalesced_to == gsk->coalesced_to)
 		return 0;
 	return gsk->view_bytes;
 }
@@ -79,7 +80,7 @@ static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 
 	if (!gsk->view_bytes)
 		return 0;
-	if (gsk->client || gsk_pos(gsk->cursor) <= gsk->thin_to)
+	if (gsk->client || gsk_rec_pos(gsk->cursor) <= gsk->coalesced_to)
 		return gsk_count_apart(count, gsk);
 	if (from >= to)
 		return 0;
@@ -90,13 +91,14 @@ static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 /* Memory of a socket's queue that its charge for room covers. */
 static u32 gsk_room_used(const struct gsk_sock *gsk)
 {
-	return min_t(u64, gsk_cost_memory(gsk->queued_bytes), READ_ONCE(gsk->charged));
+	return min_t(u64, gsk_cost_truesize(gsk->queued_bytes),
+		     READ_ONCE(gsk->charged));
 }
 
 /* Memory of the rest of its queue, unless other sockets have paid for that. */
 static u32 gsk_count_records(struct gsk_count *count, const struct gsk_sock *gsk)
 {
-	u64 bytes = gsk_cost_memory(gsk->queued_bytes) - gsk_room_used(gsk);
+	u64 bytes = gsk_cost_truesize(gsk->queued_bytes) - gsk_room_used(gsk);
 
 	bytes = min3(bytes, count->unpaid, (u64)SZ_1G);
 	count->unpaid -= bytes;
@@ -114,106 +116,109 @@ static void gsk_count_sock(struct gsk_count *count, struct gsk_sock *gsk, u64 en
 	/* The present view is the node's: it would be kept without this socket. */
 	if (gsk->attached && !gsk->view_bytes)
 		bytes = 0;
-	bytes += gsk_count_passed(count, gsk->told);
-	bytes += gsk_count_passed(count, gsk->past);
+	bytes += gsk_count_passed(count, gsk->view_read);
+	bytes += gsk_count_passed(count, gsk->view_read_prev);
 	bytes += gsk_count_unread(count, gsk, end);
-	gsk->lists_share = bytes;
+	gsk->view_share = bytes;
 	/* The free room of its queue is charged already. */
 	room = gsk->limit - min(gsk->limit, gsk_room_used(gsk));
-	gsk->bill.bytes = PAGE_ALIGN(bytes - min(bytes, room) +
-				     gsk_count_records(count, gsk));
-	if (gsk->bill.bytes == charged)
+	gsk->charge_change.bytes = PAGE_ALIGN(bytes - min(bytes, room) +
+					      gsk_count_records(count, gsk));
+	if (gsk->charge_change.bytes == charged)
 		return;
 	sock_hold(&gsk->sk);
-	list_add(&gsk->bill.link,
-		 gsk->bill.bytes < charged ? count->bills : count->bills->prev);
+	list_add(&gsk->charge_change.link, gsk->charge_change.bytes < charged ?
+						   count->bills :
+						   count->bills->prev);
 }
 
 static void gsk_count_group(struct gsk_net *gn, struct gsk_group *grp,
 			    struct list_head *bills)
 {
-	struct gsk_count count = { .mark = ++gn->lists_mark,
-				   .covered = grp->list_bytes, .bills = bills };
+	struct gsk_count count = { .mark = ++gn->charge_gen,
+				   .covered = grp->view_bytes,
+				   .bills = bills };
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	count.unpaid = gsk_cost_memory(grp->kept);
-	list_for_each_entry(gsk, &grp->members, in_grp)
+	count.unpaid = gsk_cost_truesize(grp->log_cost);
+	list_for_each_entry(gsk, &grp->members, group_node)
 		count.unpaid -= min_t(u64, count.unpaid, gsk_room_used(gsk));
-	list_for_each_entry(gsk, &grp->members, in_grp)
+	list_for_each_entry(gsk, &grp->members, group_node)
 		if (gsk->attached)
-			gsk_count_sock(&count, gsk, grp->list_bytes);
-	list_for_each_entry(gsk, &grp->detached, in_detached)
-		gsk_count_sock(&count, gsk, gsk->lists_end);
+			gsk_count_sock(&count, gsk, grp->view_bytes);
+	list_for_each_entry(gsk, &grp->detached, detached_node)
+		gsk_count_sock(&count, gsk, gsk->view_bytes_end);
 }
 
 /*
  * Under gn->lock: drops some of the queue of a socket that is gone, and at last its
  * views. It reads no more records, so it never reads one behind a gap. True: done.
  */
-static bool gsk_lists_drop(struct gsk_sock *gsk)
+static bool gsk_view_charge_drop(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 	bool done;
 
-	if (gsk->queued && !gsk->dropped) {
-		gsk->dropped = true;
-		gsk->why = GPE_WHY_OVERRUN;
-		gsk->evict_due = true;
+	if (gsk->queued && !gsk->purged) {
+		gsk->purged = true;
+		gsk->reason = GPE_REASON_OVERRUN;
+		gsk->evicted_pending = true;
 		/* A reader returns it without the lock. */
 		WRITE_ONCE(gsk->error, -ECONNRESET);
 	}
-	done = gsk_queue_flush(gsk, GSK_BATCH);
-	if (gn->n_spent)
-		gsk_net_work_due(gn);
+	done = gsk_queue_purge(gsk, GSK_BATCH);
+	if (gn->n_consumed)
+		gsk_net_schedule_locked(gn);
 	if (!done)
 		return false;
-	gsk_sock_forget_views(gsk);
-	gsk_queue_over(gsk);
-	gsk_sock_wake(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
+	gsk_sock_put_views(gsk);
+	gsk_queue_set_error(gsk);
+	gsk_wake_sock(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
 	return true;
 }
 
-static void gsk_bill_pay(struct gsk_sock *gsk)
+static void gsk_view_charge_change_pay(struct gsk_sock *gsk)
 {
-	bool done = !gsk_sock_charge_excess(gsk, gsk->bill.bytes);
+	bool done = !gsk_memcg_charge_excess(gsk, gsk->charge_change.bytes);
 	struct gsk_net *gn = gsk->gn;
 
 	while (!done) {
 		spin_lock_bh(&gn->lock);
 		if (!gsk->closed && !gsk->gone)
 			gsk_queue_overrun(gsk);
-		done = gsk->closed || !gsk->gone || gsk_lists_drop(gsk);
+		done = gsk->closed || !gsk->gone || gsk_view_charge_drop(gsk);
 		/* A member that is evicted is counted again when it is gone. */
 		if (!gsk->closed && gsk->gone)
-			gsk_lists_due(gn, gsk->grp);
+			gsk_view_charge_schedule(gn, gsk->grp);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
 		cond_resched();
 	}
 }
 
-static void gsk_lists_work(struct work_struct *work)
+static void gsk_view_charge_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(to_delayed_work(work), struct gsk_net,
-					  lists_work);
+					  charge_work);
 	struct gsk_sock *gsk, *next;
 	struct gsk_group *grp;
 	LIST_HEAD(groups);
 
 	/* A group that becomes due again meanwhile waits for the next run. */
 	spin_lock_bh(&gn->lock);
-	list_splice_init(&gn->recounts, &groups);
+	list_splice_init(&gn->charge_groups, &groups);
 	while (!list_empty(&groups)) {
 		LIST_HEAD(bills);
 
-		grp = list_first_entry(&groups, struct gsk_group, recount);
-		list_del_init(&grp->recount);
+		grp = list_first_entry(&groups, struct gsk_group, charge_node);
+		list_del_init(&grp->charge_node);
 		gsk_count_group(gn, grp, &bills);
 		spin_unlock_bh(&gn->lock);
-		list_for_each_entry_safe(gsk, next, &bills, bill.link) {
-			list_del(&gsk->bill.link);
-			gsk_bill_pay(gsk);
+		list_for_each_entry_safe(gsk, next, &bills,
+					 charge_change.link) {
+			list_del(&gsk->charge_change.link);
+			gsk_view_charge_change_pay(gsk);
 			sock_put(&gsk->sk);
 			cond_resched();
 		}
@@ -224,11 +229,11 @@ static void gsk_lists_work(struct work_struct *work)
 }
 
 /**
- * gsk_lists_init() - prepare the worker of a new namespace
+ * gsk_view_charge_init() - prepare the worker of a new namespace
  * @gn: the namespace
  */
-void gsk_lists_init(struct gsk_net *gn)
+void gsk_view_charge_init(struct gsk_net *gn)
 {
-	INIT_LIST_HEAD(&gn->recounts);
-	INIT_DELAYED_WORK(&gn->lists_work, gsk_lists_work);
+	INIT_LIST_HEAD(&gn->charge_groups);
+	INIT_DELAYED_WORK(&gn->charge_work, gsk_view_charge_work);
 }

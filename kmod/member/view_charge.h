@@ -4,6 +4,6 @@
 
 #include "core/net.h"
 
-void gsk_lists_init(struct gsk_net *gn);
+void gsk_view_charge_init(struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_VIEW_CHARGE_H */

@@ -9,17 +9,17 @@
 #define GSK_SOFT_WAKES 128
 
 /**
- * gsk_sock_wake() - mark a socket to be woken when the lock is dropped
+ * gsk_wake_sock() - mark a socket to be woken when the lock is dropped
  * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
  * @what: GSK_WAKE_*
  */
-void gsk_sock_wake(struct gsk_sock *gsk, int what)
+void gsk_wake_sock(struct gsk_sock *gsk, int what)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	if (atomic_fetch_or(what, &gsk->wake))
 		return;
 	sock_hold(&gsk->sk);
-	llist_add(&gsk->wake_node, &gsk->gn->wakes);
+	llist_add(&gsk->wake_node, &gsk->gn->wake_list);
 }
 
 /* Leaves the sockets of @list to the worker. False: the namespace ends. */
@@ -33,8 +33,8 @@ static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
 	spin_lock_bh(&gn->lock);
 	alive = !gn->dead;
 	if (alive)
-		llist_add_batch(list, last, &gn->wakes);
-	gsk_net_work_due(gn);
+		llist_add_batch(list, last, &gn->wake_list);
+	gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
 	return alive;
 }
@@ -45,7 +45,7 @@ static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
  */
 void gsk_wake_flush(struct gsk_net *gn)
 {
-	struct llist_node *list = llist_del_all(&gn->wakes);
+	struct llist_node *list = llist_del_all(&gn->wake_list);
 	struct gsk_sock *gsk, *next;
 	u32 n = 0;
 
@@ -69,32 +69,32 @@ void gsk_wake_flush(struct gsk_net *gn)
 }
 
 /**
- * gsk_sock_may_send() - wake senders: a refused message may be sent now, or
+ * gsk_wake_senders() - wake senders: a refused message may be sent now, or
  *	never
  * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
  */
-void gsk_sock_may_send(struct gsk_sock *gsk)
+void gsk_wake_senders(struct gsk_sock *gsk)
 {
 	/* A waiting sender reads it without the lock. */
 	WRITE_ONCE(gsk->wake_gen, gsk->wake_gen + 1);
 	gsk->refused = false;
-	gsk_sock_wake(gsk, GSK_WAKE_WRITE);
+	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
 
 /**
- * gsk_group_wake() - refused messages may be sent now: GPE_ACT_WAKE
+ * gsk_wake_group() - refused messages may be sent now: GPE_ACT_WAKE
  * @gn: the node, its lock held
  * @host: struct gsk_group
  */
-void gsk_group_wake(struct gsk_net *gn, void *host)
+void gsk_wake_group(struct gsk_net *gn, void *host)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	list_for_each_entry(gsk, &grp->members, in_grp) {
+	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (gsk->refused)
-			gsk_sock_may_send(gsk);
+			gsk_wake_senders(gsk);
 		else
 			/* This also ends a refusal that its sender has not
 			 * noted yet.
@@ -104,29 +104,29 @@ void gsk_group_wake(struct gsk_net *gn, void *host)
 }
 
 /**
- * gsk_group_wake_blocked() - a local member has read: wake senders that wait
+ * gsk_wake_blocked() - a local member has read: wake senders that wait
  *	for local members only
  * @grp: its group, under its node's lock
  */
-void gsk_group_wake_blocked(struct gsk_group *grp)
+void gsk_wake_blocked(struct gsk_group *grp)
 {
 	struct gsk_sock *gsk;
 
-	list_for_each_entry(gsk, &grp->members, in_grp) {
+	list_for_each_entry(gsk, &grp->members, group_node) {
 		gsk->gn->cost += GSK_COST_ENTRY;
-		if (gsk->blocked)
-			gsk_sock_may_send(gsk);
+		if (gsk->n_blocked)
+			gsk_wake_senders(gsk);
 	}
 }
 
 /**
- * gsk_sock_await() - ask to be woken, and for SIGIO, when a message may be sent
+ * gsk_wake_request_space() - ask to be woken, and for SIGIO, when a message may be sent
  * @gsk: the socket, which was just found not to be writable
  *
  * Check again after this: there may have been room just before.
  */
-void gsk_sock_await(struct gsk_sock *gsk)
+void gsk_wake_request_space(struct gsk_sock *gsk)
 {
 	sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
-	gsk_acct_await(gsk->acct);
+	gsk_acct_request_wake(gsk->acct);
 }

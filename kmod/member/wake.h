@@ -5,13 +5,13 @@
 #include "member/sock.h"
 
 /* GPE_ACT_WAKE, under @lock. */
-void gsk_group_wake(struct gsk_net *gn, void *host);
+void gsk_wake_group(struct gsk_net *gn, void *host);
 /* Once the lock is dropped: wakes the sockets that were marked under it. */
 void gsk_wake_flush(struct gsk_net *gn);
 
-void gsk_sock_wake(struct gsk_sock *gsk, int what);
-void gsk_sock_may_send(struct gsk_sock *gsk);
-void gsk_sock_await(struct gsk_sock *gsk);
-void gsk_group_wake_blocked(struct gsk_group *grp);
+void gsk_wake_sock(struct gsk_sock *gsk, int what);
+void gsk_wake_senders(struct gsk_sock *gsk);
+void gsk_wake_request_space(struct gsk_sock *gsk);
+void gsk_wake_blocked(struct gsk_group *grp);
 
 #endif /* GSK_MEMBER_WAKE_H */

@@ -4,10 +4,10 @@
 
 #include "core/net.h"
 
-struct gsk_spares *gsk_spare_new(struct gsk_net *gn);
-void gsk_spare_free(struct gsk_spares *s);
-void gsk_spare_tenant(struct gsk_net *gn);
-void gsk_spare_enter(struct gsk_net *gn);
-void gsk_spare_exit(void);
+struct gsk_reserves *gsk_reserve_new(struct gsk_net *gn);
+void gsk_reserve_free(struct gsk_reserves *s);
+void gsk_reserve_set_memcg(struct gsk_net *gn);
+void gsk_reserve_enter(struct gsk_net *gn);
+void gsk_reserve_exit(void);
 
 #endif /* GSK_NODE_ALLOC_H */

@@ -23,11 +23,11 @@
 #include "node/debugfs.h"
 #include "gpe_capture.h"
 
-#define GSK_RECORD_LEAST	4096
-#define GSK_RECORD_MOST		(256UL << 20)
+#define GSK_CAPTURE_MIN 4096
+#define GSK_CAPTURE_MAX (256UL << 20)
 
 /**
- * struct gsk_record - a recording; written under the node's lock
+ * struct gsk_capture - a recording; written under the node's lock
  * @size: most bytes
  * @used: bytes of whole entries; they do not change
  * @at: end of the bytes of the entry that is being written
@@ -38,7 +38,7 @@
  * @entry: where the engine writes the beginning of an entry
  * @page: the bytes, NULL where none has been written yet
  */
-struct gsk_record {
+struct gsk_capture {
 	u32 size;
 	u32 used;
 	u32 at;
@@ -46,38 +46,38 @@ struct gsk_record {
 	struct xarray numbers;
 	u32 next;
 	struct dentry *dentry;
-	u8 entry[GPE_RECORD_MAX];
+	u8 entry[GPE_CAPTURE_MAX];
 	u8 *page[];
 };
 
-static struct dentry *gsk_record_dir;
-static unsigned long gsk_record_bytes;
-static u32 gsk_record_only;
+static struct dentry *gsk_capture_dir;
+static unsigned long gsk_capture_bytes;
+static u32 gsk_capture_only;
 /* Pages of all recordings. */
-static atomic_long_t gsk_record_pages;
+static atomic_long_t gsk_capture_pages;
 
-static const char *gsk_record_host(const void *host)
+static const char *gsk_capture_host(const void *host)
 {
 	return ((const struct gsk_group *)host)->name;
 }
 
-static u32 gsk_record_cookie(const void *cookie)
+static u32 gsk_capture_cookie(const void *cookie)
 {
 	return ((const struct gsk_sock *)cookie)->port;
 }
 
-static const struct gpe_record_names gsk_record_names = {
-	.host = gsk_record_host,
-	.cookie = gsk_record_cookie,
+static const struct gpe_capture_names gsk_capture_names = {
+	.host = gsk_capture_host,
+	.cookie = gsk_capture_cookie,
 };
 
 /* ---- files ---- */
 
-static ssize_t gsk_record_read(struct file *file, char __user *to, size_t n,
-			       loff_t *pos)
+static ssize_t gsk_capture_read(struct file *file, char __user *to, size_t n,
+				loff_t *pos)
 {
-	const struct gsk_record *rec = file->private_data;
-	/* Pairs with smp_store_release() in gsk_record_result(). */
+	const struct gsk_capture *rec = file->private_data;
+	/* Pairs with smp_store_release() in gsk_capture_result(). */
 	u32 used = smp_load_acquire(&rec->used), in;
 
 	if (*pos < 0 || *pos >= used)
@@ -90,68 +90,68 @@ static ssize_t gsk_record_read(struct file *file, char __user *to, size_t n,
 	return n;
 }
 
-static const struct file_operations gsk_record_fops = {
+static const struct file_operations gsk_capture_fops = {
 	.owner = THIS_MODULE,
 	.open = simple_open,
-	.read = gsk_record_read,
+	.read = gsk_capture_read,
 	.llseek = default_llseek,
 };
 
-static int gsk_record_get_bytes(void *data, u64 *val)
+static int gsk_capture_get_bytes(void *data, u64 *val)
 {
-	*val = READ_ONCE(gsk_record_bytes);
+	*val = READ_ONCE(gsk_capture_bytes);
 	return 0;
 }
 
-static int gsk_record_set_bytes(void *data, u64 val)
+static int gsk_capture_set_bytes(void *data, u64 val)
 {
-	if (val && (val < GSK_RECORD_LEAST || val > GSK_RECORD_MOST))
+	if (val && (val < GSK_CAPTURE_MIN || val > GSK_CAPTURE_MAX))
 		return -ERANGE;
-	WRITE_ONCE(gsk_record_bytes, val);
+	WRITE_ONCE(gsk_capture_bytes, val);
 	return 0;
 }
 
-DEFINE_DEBUGFS_ATTRIBUTE(gsk_record_bytes_fops, gsk_record_get_bytes,
-			 gsk_record_set_bytes, "%llu\n");
+DEFINE_DEBUGFS_ATTRIBUTE(gsk_capture_bytes_fops, gsk_capture_get_bytes,
+			 gsk_capture_set_bytes, "%llu\n");
 
 /**
- * gsk_record_init() - at load
+ * gsk_capture_init() - at load
  *
  * Errors do not matter: without debugfs only recordings are missing.
  */
-void gsk_record_init(void)
+void gsk_capture_init(void)
 {
-	gsk_record_dir = debugfs_create_dir("gsock", NULL);
-	debugfs_create_file_unsafe("record", 0600, gsk_record_dir, NULL,
-				   &gsk_record_bytes_fops);
-	debugfs_create_u32("only", 0600, gsk_record_dir, &gsk_record_only);
-	debugfs_create_u32("last_id", 0600, gsk_record_dir, &gsk_last_id);
+	gsk_capture_dir = debugfs_create_dir("gsock", NULL);
+	debugfs_create_file_unsafe("record", 0600, gsk_capture_dir, NULL,
+				   &gsk_capture_bytes_fops);
+	debugfs_create_u32("only", 0600, gsk_capture_dir, &gsk_capture_only);
+	debugfs_create_u32("last_id", 0600, gsk_capture_dir, &gsk_last_id);
 }
 
 /**
- * gsk_record_exit() - at unload, after the last node
+ * gsk_capture_exit() - at unload, after the last node
  */
-void gsk_record_exit(void)
+void gsk_capture_exit(void)
 {
-	debugfs_remove_recursive(gsk_record_dir);
+	debugfs_remove_recursive(gsk_capture_dir);
 }
 
 /* ---- bytes ---- */
 
-static u8 *gsk_record_page(void)
+static u8 *gsk_capture_page(void)
 {
 	u8 *page = NULL;
 
-	if (atomic_long_inc_return(&gsk_record_pages) <=
-	    GSK_RECORD_MOST >> PAGE_SHIFT)
+	if (atomic_long_inc_return(&gsk_capture_pages) <= GSK_CAPTURE_MAX >>
+	    PAGE_SHIFT)
 		page = (u8 *)__get_free_page(GFP_ATOMIC | __GFP_NOWARN);
 	if (!page)
-		atomic_long_dec(&gsk_record_pages);
+		atomic_long_dec(&gsk_capture_pages);
 	return page;
 }
 
 /* Appends to the entry that is being written, or ends a full recording. */
-static void gsk_record_put(struct gsk_record *rec, const void *from, u32 len)
+static void gsk_capture_put(struct gsk_capture *rec, const void *from, u32 len)
 {
 	u32 n;
 
@@ -163,7 +163,7 @@ static void gsk_record_put(struct gsk_record *rec, const void *from, u32 len)
 		if (n > rec->size - rec->at)
 			rec->full = true;
 		else if (!*page)
-			*page = gsk_record_page();
+			*page = gsk_capture_page();
 		if (rec->full || !*page) {
 			rec->full = true;
 			return;
@@ -177,19 +177,19 @@ static void gsk_record_put(struct gsk_record *rec, const void *from, u32 len)
 /* ---- beginning and end ---- */
 
 /**
- * gsk_record_begin() - a recording of a node that is to be made
+ * gsk_capture_begin() - a recording of a node that is to be made
  * @gn: its namespace
  * @made: the values that the node is made with
  *
  * Context: process.
  * Return: the recording, or NULL if none is wanted or there is no memory.
  */
-struct gsk_record *gsk_record_begin(const struct gsk_net *gn,
-				    const struct gpe_record_made *made)
+struct gsk_capture *gsk_capture_begin(const struct gsk_net *gn,
+				      const struct gpe_capture_args *made)
 {
-	unsigned long size = READ_ONCE(gsk_record_bytes);
-	u32 only = READ_ONCE(gsk_record_only);
-	struct gsk_record *rec;
+	unsigned long size = READ_ONCE(gsk_capture_bytes);
+	u32 only = READ_ONCE(gsk_capture_only);
+	struct gsk_capture *rec;
 
 	if (!size || (only && only != gn->net->ns.inum))
 		return NULL;
@@ -199,37 +199,36 @@ struct gsk_record *gsk_record_begin(const struct gsk_net *gn,
 		return NULL;
 	rec->size = size;
 	xa_init_flags(&rec->numbers, XA_FLAGS_LOCK_BH);
-	gpe_record_head(rec->entry, made);
-	gsk_record_put(rec, rec->entry, GPE_RECORD_HEAD);
+	gpe_capture_head(rec->entry, made);
+	gsk_capture_put(rec, rec->entry, GPE_CAPTURE_HEAD);
 	rec->used = rec->at;
 	return rec;
 }
 
 /**
- * gsk_record_show() - make the file by which the recording is read
+ * gsk_capture_create_file() - make the file by which the recording is read
  * @gn: its node, with the recording in place
  *
  * Context: process.
  */
-void gsk_record_show(struct gsk_net *gn)
+void gsk_capture_create_file(struct gsk_net *gn)
 {
 	char name[16];
 
-	if (!gn->record || gn->record->dentry)
+	if (!gn->capture || gn->capture->dentry)
 		return;
 	snprintf(name, sizeof(name), "%u", gn->net->ns.inum);
-	gn->record->dentry = debugfs_create_file(name, 0400, gsk_record_dir,
-						 gn->record,
-						 &gsk_record_fops);
+	gn->capture->dentry = debugfs_create_file(
+		name, 0400, gsk_capture_dir, gn->capture, &gsk_capture_fops);
 }
 
 /**
- * gsk_record_end() - remove the file, then free the recording
+ * gsk_capture_end() - remove the file, then free the recording
  * @rec: the recording, not written to any more; NULL: nothing happens
  *
  * Context: process. Waits for readers.
  */
-void gsk_record_end(struct gsk_record *rec)
+void gsk_capture_end(struct gsk_capture *rec)
 {
 	u32 i;
 
@@ -239,7 +238,7 @@ void gsk_record_end(struct gsk_record *rec)
 	xa_destroy(&rec->numbers);
 	for (i = 0; i < DIV_ROUND_UP(rec->size, PAGE_SIZE) && rec->page[i]; i++) {
 		free_page((unsigned long)rec->page[i]);
-		atomic_long_dec(&gsk_record_pages);
+		atomic_long_dec(&gsk_capture_pages);
 	}
 	kvfree(rec);
 }
@@ -247,16 +246,18 @@ void gsk_record_end(struct gsk_record *rec)
 /* ---- entries ---- */
 
 /* Appends the number under which a record was delivered: it has been read. */
-static void gsk_record_read_one(struct gsk_record *rec, const struct gpe_rec *r)
+static void gsk_capture_read_one(struct gsk_capture *rec,
+				 const struct gpe_rec *r)
 {
 	void *nr = xa_erase_bh(&rec->numbers, (unsigned long)r);
 	__be64 be = cpu_to_be64(nr ? xa_to_value(nr) : 0);
 
-	gsk_record_put(rec, &be, sizeof(be));
+	gsk_capture_put(rec, &be, sizeof(be));
 }
 
 /* Appends the records that were read, behind the event's fields. */
-static void gsk_record_reads(struct gsk_record *rec, const struct gpe_event *ev)
+static void gsk_capture_reads(struct gsk_capture *rec,
+			      const struct gpe_event *ev)
 {
 	const struct gpe_rec *r;
 	__be32 len;
@@ -264,57 +265,57 @@ static void gsk_record_reads(struct gsk_record *rec, const struct gpe_event *ev)
 
 	if (ev->type == GPE_EV_READ)
 		for (i = 0; i < ev->read.n; i++)
-			gsk_record_read_one(rec, ev->read.recs[i]);
+			gsk_capture_read_one(rec, ev->read.recs[i]);
 	else
 		list_for_each_entry(r, ev->consumed, link)
-			gsk_record_read_one(rec, r);
+			gsk_capture_read_one(rec, r);
 	/* The entry is longer now: its length, in front, is written again. */
 	end = rec->at;
 	len = cpu_to_be32(end - rec->used);
 	rec->at = rec->used;
-	gsk_record_put(rec, &len, sizeof(len));
+	gsk_capture_put(rec, &len, sizeof(len));
 	rec->at = end;
 }
 
 /**
- * gsk_record_event() - before a step
+ * gsk_capture_event() - before a step
  * @gn: the node, under its lock, with a recording
  * @now: time of the step
  * @ev: the event
  */
-void gsk_record_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev)
+void gsk_capture_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev)
 {
-	struct gsk_record *rec = gn->record;
+	struct gsk_capture *rec = gn->capture;
 
 	lockdep_assert_held(&gn->lock);
 	if (rec->full)
 		return;
-	gsk_record_put(rec, rec->entry,
-		       gpe_record_event(rec->entry, now,
-					gpe_pool_need(gn->node), ev));
+	gsk_capture_put(rec, rec->entry,
+			gpe_capture_event(rec->entry, now,
+					  gpe_pool_need(gn->node), ev));
 	if (ev->type == GPE_EV_CONSUMED || ev->type == GPE_EV_READ)
-		gsk_record_reads(rec, ev);
+		gsk_capture_reads(rec, ev);
 }
 
 /**
- * gsk_record_result() - after a step, before its actions are done
+ * gsk_capture_result() - after a step, before its actions are done
  * @gn: the node, under its lock, with a recording
  * @ev: the event
  */
-void gsk_record_result(struct gsk_net *gn, const struct gpe_event *ev)
+void gsk_capture_result(struct gsk_net *gn, const struct gpe_event *ev)
 {
-	struct gsk_record *rec = gn->record;
-	u8 result[GPE_RECORD_RESULT];
+	struct gsk_capture *rec = gn->capture;
+	u8 result[GPE_CAPTURE_RESULT];
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
 	if (rec->full)
 		return;
-	gpe_record_result(result, ev, gn->out, &gsk_record_names);
-	gsk_record_put(rec, result, sizeof(result));
+	gpe_capture_result(result, ev, gn->out, &gsk_capture_names);
+	gsk_capture_put(rec, result, sizeof(result));
 	if (rec->full)
 		return;
-	/* Pairs with smp_load_acquire() in gsk_record_read(). */
+	/* Pairs with smp_load_acquire() in gsk_capture_read(). */
 	smp_store_release(&rec->used, rec->at);
 	for (i = 0; i < gn->out->n; i++) {
 		const struct gpe_act *act = &gn->out->act[i];

@@ -4,16 +4,16 @@
 
 #include "core/net.h"
 
-struct gpe_record_made;
-struct gsk_record;
+struct gpe_capture_args;
+struct gsk_capture;
 
-void gsk_record_init(void);
-void gsk_record_exit(void);
-struct gsk_record *gsk_record_begin(const struct gsk_net *gn,
-				    const struct gpe_record_made *made);
-void gsk_record_show(struct gsk_net *gn);
-void gsk_record_end(struct gsk_record *rec);
-void gsk_record_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev);
-void gsk_record_result(struct gsk_net *gn, const struct gpe_event *ev);
+void gsk_capture_init(void);
+void gsk_capture_exit(void);
+struct gsk_capture *gsk_capture_begin(const struct gsk_net *gn,
+				      const struct gpe_capture_args *made);
+void gsk_capture_create_file(struct gsk_net *gn);
+void gsk_capture_end(struct gsk_capture *rec);
+void gsk_capture_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev);
+void gsk_capture_result(struct gsk_net *gn, const struct gpe_event *ev);
 
 #endif /* GSK_NODE_DEBUGFS_H */

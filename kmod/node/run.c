@@ -20,9 +20,9 @@
 #define GSK_ROUNDS	32
 #define GSK_HOLD_NS	(500 * NSEC_PER_USEC)
 /* Most goes in a row before the worker does its other work. */
-#define GSK_GOES	64
+#define GSK_WORK_ROUNDS 64
 /* Bytes that hold the header part of a datagram with one item, as a rule. */
-#define GSK_HDR_USUAL	160
+#define GSK_HDR_DEFAULT 160
 
 static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 {
@@ -34,37 +34,38 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_group_deliver(gn, act->deliver.host, act->deliver.rec);
 		break;
 	case GPE_ACT_DELIVER_ONE:
-		gsk_group_deliver_one(gn, act->deliver.host,
-				      act->deliver.cookie, act->deliver.rec);
+		gsk_group_deliver_unicast(gn, act->deliver.host,
+					  act->deliver.cookie,
+					  act->deliver.rec);
 		break;
 	case GPE_ACT_GONE:
-		gsk_group_gone(gn, act->gone.cookie, act->gone.error,
-			       act->gone.why);
+		gsk_group_member_gone(gn, act->gone.cookie, act->gone.error,
+				      act->gone.reason);
 		break;
 	case GPE_ACT_WAKE:
-		gsk_group_wake(gn, act->wake.host);
-		gsk_slow_agreed(gn, act->wake.host);
+		gsk_wake_group(gn, act->wake.host);
+		gsk_slow_discard_agreed(gn, act->wake.host);
 		if (gn->n_declines)
-			gsk_net_work_due(gn);
+			gsk_net_schedule_locked(gn);
 		if (act->wake.perm)
-			gsk_group_perm(gn, act->wake.host);
+			gsk_group_perm_changed(gn, act->wake.host);
 		break;
 	case GPE_ACT_NODE:
-		gn->node_due = true;
-		gsk_net_work_due(gn);
+		gn->node_changed = true;
+		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PEER:
-		gn->peers_due |= BIT_ULL(act->peer.path);
-		gsk_peer_heard(gn, act->peer.path, act->peer.up);
-		gsk_net_work_due(gn);
+		gn->peers_changed |= BIT_ULL(act->peer.path);
+		gsk_peer_set_up(gn, act->peer.path, act->peer.up);
+		gsk_net_schedule_locked(gn);
 		break;
-	case GPE_ACT_NARROW:
-		gsk_peer_narrow(gn, act->narrow.path, act->narrow.mtu);
+	case GPE_ACT_PMTU_CLAMP:
+		gsk_peer_clamp_mtu(gn, act->clamp.path, act->clamp.mtu);
 		break;
-	case GPE_ACT_LOST:
-		WRITE_ONCE(gn->peers_lost,
-			   gn->peers_lost | BIT_ULL(act->peer.path));
-		gsk_net_work_due(gn);
+	case GPE_ACT_PEER_EXPIRED:
+		WRITE_ONCE(gn->peers_expired,
+			   gn->peers_expired | BIT_ULL(act->peer.path));
+		gsk_net_schedule_locked(gn);
 		break;
 	}
 }
@@ -79,7 +80,7 @@ static void gsk_cells_get(struct gsk_net *gn, struct list_head *cells)
 {
 	u32 n;
 
-	for (n = READ_ONCE(gn->cells_due); n; n--) {
+	for (n = READ_ONCE(gn->cells_needed); n; n--) {
 		struct list_head *cell = kmalloc(GPE_CELL_SIZE,
 						 GFP_KERNEL | __GFP_NOWARN);
 
@@ -126,10 +127,10 @@ static void gsk_run_reserve(struct gsk_net *gn)
 /* The actions of the same step may already bring a view or an answer for a question. */
 static void gsk_run_asked(const struct gpe_ev_submit *ev)
 {
-	struct gsk_sock *gsk = container_of(ev->local_at, struct gsk_sock, local);
+	struct gsk_sock *gsk = container_of(ev->handle, struct gsk_sock, local);
 
-	if (!ev->ret && gsk_ask_sent(gsk, ev))
-		gsk_sock_wake(gsk, GSK_WAKE_READ);
+	if (!ev->ret && gsk_query_sent(gsk, ev))
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
 static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
@@ -139,14 +140,14 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	lockdep_assert_held(&gn->lock);
 	gsk_run_reserve(gn);
 	gn->now = now;
-	if (unlikely(gn->record))
-		gsk_record_event(gn, now, ev);
+	if (unlikely(gn->capture))
+		gsk_capture_event(gn, now, ev);
 	gpe_step(gn->node, now, ev, gn->out);
-	if (unlikely(gn->record))
-		gsk_record_result(gn, ev);
-	if (ev->type == GPE_EV_SUBMIT && ev->submit.talk == GPE_TALK_ASK)
+	if (unlikely(gn->capture))
+		gsk_capture_result(gn, ev);
+	if (ev->type == GPE_EV_SUBMIT && ev->submit.rpc == GPE_RPC_QUERY)
 		gsk_run_asked(&ev->submit);
-	gn->more = gn->out->more;
+	gn->engine_busy = gn->out->more;
 	for (i = 0; i < gn->out->n; i++)
 		gsk_run_act(gn, &gn->out->act[i]);
 	gn->cost += gn->out->work * GSK_COST_VISIT;
@@ -179,10 +180,10 @@ static void gsk_run_more(struct gsk_net *gn, u64 now)
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 	int rounds;
 
-	for (rounds = 0; gn->more && rounds < GSK_ROUNDS; rounds++) {
+	for (rounds = 0; gn->engine_busy && rounds < GSK_ROUNDS; rounds++) {
 		u64 at = ktime_get_boottime_ns();
 
-		if (at - now >= GSK_HOLD_NS || gsk_hold_over(gn))
+		if (at - now >= GSK_HOLD_NS || gsk_lock_budget_exhausted(gn))
 			return;
 		gsk_run_step(gn, at, &tick);
 	}
@@ -201,7 +202,7 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	LIST_HEAD(read);
 
 	kept.read.recs = recs;
-	kept.read.n = gsk_spent_take(gn, &read, recs);
+	kept.read.n = gsk_consumed_dequeue(gn, &read, recs);
 	if (kept.read.n)
 		gsk_run_step(gn, now, &kept);
 	ev->consumed = &read;
@@ -214,13 +215,13 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
 	/* A backlog of large steps is the worker's: an event must not wait for one. */
-	if (gn->more && gn->out->work < GPE_STEP_WORK)
+	if (gn->engine_busy && gn->out->work < GPE_STEP_WORK)
 		gsk_run_more(gn, now);
 	if (ev->type == GPE_EV_CONSUMED)
 		gsk_run_consumed(gn, now, ev);
 	else
 		gsk_run_step(gn, now, ev);
-	if (gn->more)
+	if (gn->engine_busy)
 		gsk_run_more(gn, now);
 }
 
@@ -228,9 +229,9 @@ static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 static void gsk_run_settle(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
-	if (gn->more)
-		gsk_net_work_due(gn);
-	WRITE_ONCE(gn->cells_due, gpe_pool_need(gn->node));
+	if (gn->engine_busy)
+		gsk_net_schedule_locked(gn);
+	WRITE_ONCE(gn->cells_needed, gpe_pool_need(gn->node));
 	gsk_run_rearm(gn);
 }
 
@@ -249,13 +250,13 @@ static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
 
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead) {
-		gsk_hold_begin(gn);
-		gsk_spare_enter(gn);
+		gsk_lock_budget_reset(gn);
+		gsk_reserve_enter(gn);
 		gsk_run_fill(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
 		gsk_run_settle(gn);
-		gsk_spare_exit();
-		more = gn->more;
+		gsk_reserve_exit();
+		more = gn->engine_busy;
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_run_after(gn);
@@ -282,12 +283,13 @@ bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 	return more;
 }
 
-void gsk_run_rest(struct gsk_net *gn)
+void gsk_run_pending(struct gsk_net *gn)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 	int goes;
 
-	for (goes = 0; gsk_run_task(gn, &tick) && goes < GSK_GOES; goes++)
+	for (goes = 0; gsk_run_task(gn, &tick) && goes < GSK_WORK_ROUNDS;
+	     goes++)
 		cond_resched();
 }
 
@@ -296,23 +298,25 @@ void gsk_run_rest(struct gsk_net *gn)
  * engine must not parse it in place: a local sender can still write to pages
  * that it has sent with splice(2).
  */
-static u32 gsk_rx_header(struct gsk_packet *p, u32 off, u32 len, u8 *hdr)
+static u32 gsk_rx_header(struct gsk_skb_reader *p, u32 off, u32 len, u8 *hdr)
 {
-	u32 have = min_t(u32, len, GSK_HDR_USUAL), need;
+	u32 have = min_t(u32, len, GSK_HDR_DEFAULT), need;
 
-	if (gsk_packet_copy(p, off, hdr, have))
+	if (gsk_skb_reader_copy(p, off, hdr, have))
 		return 0;
 	need = have < len ? min(len, gpe_hdr_len(hdr)) : have;
-	if (need > have && !gsk_packet_copy(p, off + have, hdr + have, need - have))
+	if (need > have &&
+	    !gsk_skb_reader_copy(p, off + have, hdr + have, need - have))
 		return need;
 	return have;
 }
 
 bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
-		u32 seg, struct gsk_rx *rx)
+		u32 seg, struct gsk_rx_state *rx)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET, .packet.path = path };
-	struct gsk_packet packet = { .skb = skb, .start = skb_headlen(skb) };
+	struct gsk_skb_reader packet = { .skb = skb,
+					 .start = skb_headlen(skb) };
 	struct gpe_ev_packet *pkt = &ev.packet;
 	bool found = false;
 	u64 now;
@@ -321,29 +325,31 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	rx->off = skb->len;
 	spin_lock_bh(&gn->lock);
 	if (gn->node && !gn->dead && gen == gn->peers_gen) {
-		gsk_hold_begin(gn);
-		gsk_spare_enter(gn);
+		gsk_lock_budget_reset(gn);
+		gsk_reserve_enter(gn);
 		now = ktime_get_boottime_ns();
 		pkt->buf = &packet;
 		pkt->hdr = gn->bearers->rx_hdr;
-		for (; pkt->off < skb->len && !gsk_hold_over(gn); pkt->off += seg) {
+		for (; pkt->off < skb->len && !gsk_lock_budget_exhausted(gn);
+		     pkt->off += seg) {
 			pkt->len = min(seg, skb->len - pkt->off);
 			pkt->hdr_len = gsk_rx_header(&packet, pkt->off, pkt->len,
 						     gn->bearers->rx_hdr);
-			pkt->follows = pkt->off + seg < skb->len;
-			if (unlikely(rx->congested) && pkt->hdr_len >= GPE_WHOSE_LEN &&
+			pkt->more = pkt->off + seg < skb->len;
+			if (unlikely(rx->congested) &&
+			    pkt->hdr_len >= GPE_PKT_ORIGIN_LEN &&
 			    gpe_hdr_lossy(pkt->hdr))
-				gn->more = true;
+				gn->engine_busy = true;
 			else
 				gsk_run_event(gn, now, &ev);
-			found |= pkt->found;
+			found |= pkt->discovered;
 		}
 		/* The last step may have left its work to a datagram that waits now. */
-		gn->more |= pkt->follows;
+		gn->engine_busy |= pkt->more;
 		rx->off = pkt->off;
 		rx->cost += gn->cost;
 		gsk_run_settle(gn);
-		gsk_spare_exit();
+		gsk_reserve_exit();
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_run_after(gn);
@@ -356,7 +362,7 @@ static void gsk_run_tick(struct tasklet_struct *tick)
 	struct gpe_event ev = { .type = GPE_EV_TICK };
 
 	/* Heartbeats must not wait for a task. */
-	gsk_tx_beats(gn);
+	gsk_tx_reserve_hb(gn);
 	gsk_run(gn, &ev);
 }
 

@@ -28,7 +28,7 @@ void gsk_run(struct gsk_net *gn, struct gpe_event *ev);
 bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev);
 
 /* From @work: goes on until the engine has nothing more to do, as a rule. */
-void gsk_run_rest(struct gsk_net *gn);
+void gsk_run_pending(struct gsk_net *gn);
 
 /*
  * Gives the engine a packet that a bearer has received: datagrams of @seg
@@ -40,7 +40,7 @@ void gsk_run_rest(struct gsk_net *gn);
  * cluster.
  */
 bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
-		u32 seg, struct gsk_rx *rx);
+		u32 seg, struct gsk_rx_state *rx);
 
 void gsk_run_timer_init(struct gsk_net *gn);
 /* Stops the timer and waits for it. gn->dead is set. Sleeps. */

@@ -44,8 +44,8 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	if (gn->node)
 		memcpy(val, gpe_counters(gn->node), GPE_CNT_N * sizeof(*val));
 	val[GPE_CNT_MSG_FILTERED] = gn->filtered;
-	for (i = 0; gn->tally && i < GSK_TALLIES; i++)
-		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->tally[i];
+	for (i = 0; gn->stats && i < GSK_GLUE_COUNTERS; i++)
+		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->stats[i];
 	spin_unlock_bh(&gn->lock);
 	/* The engine does not see datagrams that the bearers drop. */
 	val[GPE_CNT_RX_PACKETS] += unknown + empty;
@@ -103,9 +103,9 @@ static void gsk_host_name(char *host)
 }
 
 static struct gpe_node *gsk_node_create(struct gsk_net *gn,
-					struct gsk_record **rec)
+					struct gsk_capture **rec)
 {
-	struct gpe_record_made made = {
+	struct gpe_capture_args made = {
 		.cfg = {
 			.id = gsk_random_id(),
 			.cluster = gsk_cluster_hash(gn->cluster),
@@ -120,7 +120,7 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 	};
 
 	gsk_host_name(made.cfg.host);
-	*rec = gsk_record_begin(gn, &made);
+	*rec = gsk_capture_begin(gn, &made);
 	return gpe_node_create(&made.cfg, made.inc, made.seed, made.now,
 			       made.wall);
 }
@@ -128,8 +128,8 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 /* Makes the node, unless another task is faster. If it does, it takes *@quota. */
 static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 {
-	struct gsk_record *rec = NULL;
-	struct gsk_spares *spares;
+	struct gsk_capture *rec = NULL;
+	struct gsk_reserves *spares;
 	struct sk_buff *packet;
 	struct gsk_bearers *b;
 	struct gpe_node *node;
@@ -140,13 +140,13 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 	b = gsk_bearers_new(gn);
 	if (b)
 		gsk_udp_init(b);
-	spares = gsk_spare_new(gn);
-	packet = gsk_filter_packet();
+	spares = gsk_reserve_new(gn);
+	packet = gsk_filter_alloc_skb();
 	node = out && b && spares && packet ? gsk_node_create(gn, &rec) : NULL;
 	if (!node) {
 		kfree_skb(packet);
-		gsk_record_end(rec);
-		gsk_spare_free(spares);
+		gsk_capture_end(rec);
+		gsk_reserve_free(spares);
 		gsk_bearers_free(b);
 		kvfree(out);
 		return -ENOMEM;
@@ -156,15 +156,15 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 		err = -ESHUTDOWN;
 	} else if (!gn->node) {
 		gn->out = out;
-		gn->record = rec;
-		gn->spares = spares;
-		gn->packet = packet;
-		gn->tally = b->tally;
+		gn->capture = rec;
+		gn->reserves = spares;
+		gn->filter_skb = packet;
+		gn->stats = b->stats;
 		swap(gn->quota, *quota);
 		WRITE_ONCE(gn->node, node);
 		/* Last: a reader that finds @bearers finds @node, too. */
 		smp_store_release(&gn->bearers, b);
-		gsk_count_created(GSK_OBJ_NODE);
+		gsk_obj_created(GSK_OBJ_NODE);
 		out = NULL;
 		b = NULL;
 		spares = NULL;
@@ -176,10 +176,10 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 	if (node)
 		gpe_node_free(node);
 	else if (!err)
-		gsk_record_show(gn);
+		gsk_capture_create_file(gn);
 	kfree_skb(packet);
-	gsk_record_end(rec);
-	gsk_spare_free(spares);
+	gsk_capture_end(rec);
+	gsk_reserve_free(spares);
 	gsk_bearers_free(b);
 	kvfree(out);
 	return err;
@@ -224,14 +224,14 @@ int gsk_node_start(struct gsk_net *gn)
 	return err;
 }
 
-void gsk_node_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
+void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 {
 	spin_lock_bh(&gn->lock);
 	*cfg = *gpe_settings(gn->node);
 	spin_unlock_bh(&gn->lock);
 }
 
-int gsk_node_set(struct gsk_net *gn, const struct gpe_cfg *cfg)
+int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 
@@ -243,11 +243,11 @@ int gsk_node_set(struct gsk_net *gn, const struct gpe_cfg *cfg)
 	return ev.config.ret;
 }
 
-void gsk_node_host(struct gsk_net *gn)
+void gsk_node_update_hostname(struct gsk_net *gn)
 {
 	struct gpe_cfg cfg;
 
-	gsk_node_cfg(gn, &cfg);
+	gsk_node_get_cfg(gn, &cfg);
 	gsk_host_name(cfg.host);
-	gsk_node_set(gn, &cfg);
+	gsk_node_set_cfg(gn, &cfg);
 }

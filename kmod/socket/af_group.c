@@ -43,22 +43,22 @@ static struct proto gsk_proto = {
 
 static int gsk_bind_locked(struct gsk_sock *gsk, const char *name)
 {
-	u32 limit = gsk_sock_limit(gsk);
+	u32 limit = gsk_sock_rcvbuf_limit(gsk);
 	int err;
 
 	if (gsk->bound)
 		return -EINVAL;
-	gsk_owner_look(gsk);
-	if (gsk_filter_there(gsk) && !gsk->drops)
-		gsk_filter_room(gsk);
-	err = gsk_sock_charge(gsk, limit);
+	gsk_task_update(gsk);
+	if (gsk_filter_attached(gsk) && !gsk->filter_ranges)
+		gsk_filter_alloc_ranges(gsk);
+	err = gsk_memcg_charge_rcvbuf(gsk, limit);
 	if (err)
 		return err;
 	gsk->limit = limit;
 	gsk->limit_max = limit;
 	err = gsk_member_join(gsk, name);
 	if (err)
-		gsk_sock_uncharge(gsk);
+		gsk_memcg_uncharge(gsk);
 	else
 		/* Pairs with smp_load_acquire() in send and receive. */
 		smp_store_release(&gsk->bound, true);
@@ -69,7 +69,7 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
-	int err = gsk_addr_is(addr, len, GROUP_ADDR_NAME);
+	int err = gsk_sockaddr_check_kind(addr, len, GROUP_ADDR_NAME);
 
 	if (err)
 		return err;
@@ -108,7 +108,7 @@ static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 	if (gsk->bound)
 		return flags & O_NONBLOCK ? -EALREADY : 0;
 	/* It has no state to take or to give. */
-	if (gsk->share)
+	if (gsk->xfer_flags)
 		return -EINVAL;
 	gsk->client = true;
 	err = gsk_bind_locked(gsk, name);
@@ -121,7 +121,7 @@ static int gsk_connect(struct socket *sock, struct sockaddr_unsized *uaddr,
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
-	int err = gsk_addr_is(addr, len, GROUP_ADDR_NAME);
+	int err = gsk_sockaddr_check_kind(addr, len, GROUP_ADDR_NAME);
 
 	if (err)
 		return err;
@@ -146,12 +146,12 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 		/* Pairs with smp_store_release() in gsk_bind(). */
 		if (!smp_load_acquire(&gsk->bound) || !gsk->client)
 			return -ENOTCONN;
-		gsk_addr_fill(addr, gsk->grp->name, NULL);
+		gsk_sockaddr_fill(addr, gsk->grp->name, NULL);
 		return sizeof(*addr);
 	}
 	/* Pairs with smp_store_release() in gsk_bind(). */
 	if (!smp_load_acquire(&gsk->bound)) {
-		gsk_addr_fill(addr, NULL, NULL);
+		gsk_sockaddr_fill(addr, NULL, NULL);
 		return sizeof(*addr);
 	}
 	spin_lock_bh(&gsk->gn->lock);
@@ -161,7 +161,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 		gpe_self(gsk->gn->node, &self);
 	self.port = gsk->port;
 	spin_unlock_bh(&gsk->gn->lock);
-	gsk_addr_fill(addr, gsk->grp->name, &self);
+	gsk_sockaddr_fill(addr, gsk->grp->name, &self);
 	return sizeof(*addr);
 }
 
@@ -172,7 +172,7 @@ static int gsk_accept(gsk_accept_args)
 	/* Pairs with smp_store_release() in gsk_bind(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -EINVAL;
-	return gsk_copy_accept(gsk, newsock, gsk_accept_flags);
+	return gsk_xfer_accept(gsk, newsock, gsk_accept_flags);
 }
 
 /* ---- poll ---- */
@@ -199,7 +199,7 @@ static void gsk_write_space(struct sock *sk)
 
 static void gsk_write_space_later(struct sock *sk)
 {
-	gsk_sock_wake(gsk_sk(sk), GSK_WAKE_WRITE);
+	gsk_wake_sock(gsk_sk(sk), GSK_WAKE_WRITE);
 }
 
 /* Under gn->lock: could the message that was refused last be sent now? */
@@ -208,8 +208,8 @@ static bool gsk_writable(const struct gsk_sock *gsk)
 	lockdep_assert_held(&gsk->gn->lock);
 	return gsk->joined && !gsk->suspended && !gsk->leaving &&
 	       !gsk->refused &&
-	       gsk_acct_room(gsk->acct, READ_ONCE(gsk->want),
-			     READ_ONCE(gsk->sk.sk_sndbuf));
+	       gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->sndbuf_needed),
+				  READ_ONCE(gsk->sk.sk_sndbuf));
 }
 
 static __poll_t gsk_poll(struct file *file, struct socket *sock,
@@ -224,9 +224,9 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 	if (!smp_load_acquire(&gsk->bound))
 		return EPOLLOUT | EPOLLHUP;
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk_recv_due(gsk))
+	if (gsk_recv_ready(gsk))
 		mask |= EPOLLIN | EPOLLRDNORM;
-	if (gsk_copy_ready(gsk))
+	if (gsk_xfer_ready(gsk))
 		mask |= EPOLLPRI;
 	if (gsk->gone) {
 		mask |= EPOLLIN | EPOLLRDNORM | EPOLLHUP | EPOLLRDHUP;
@@ -236,7 +236,7 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		bool may = gsk_writable(gsk);
 
 		if (!may) {
-			gsk_sock_await(gsk);
+			gsk_wake_request_space(gsk);
 			may = gsk_writable(gsk);
 		}
 		if (may)
@@ -293,11 +293,11 @@ static int gsk_shutdown(struct socket *sock, int how)
 
 static void gsk_destruct(struct sock *sk)
 {
-	gsk_sock_uncharge_rest(gsk_sk(sk));
+	gsk_memcg_destruct(gsk_sk(sk));
 	gsk_acct_put(gsk_sk(sk)->acct);
-	put_pid(gsk_sk(sk)->owner);
-	kfree(gsk_sk(sk)->drops);
-	gsk_count_destroyed(GSK_OBJ_SOCK);
+	put_pid(gsk_sk(sk)->task);
+	kfree(gsk_sk(sk)->filter_ranges);
+	gsk_obj_destroyed(GSK_OBJ_SOCK);
 }
 
 static int gsk_release(struct socket *sock)
@@ -308,19 +308,19 @@ static int gsk_release(struct socket *sock)
 	if (!sk)
 		return 0;
 	net = sock_net(sk);
-	gsk_acct_tell(gsk_sk(sk)->acct, NULL);
+	gsk_acct_set_sock(gsk_sk(sk)->acct, NULL);
 	sock_orphan(sk);
 	sock->sk = NULL;
-	gsk_copies_drop(gsk_sk(sk));
-	gsk_asks_drop(gsk_sk(sk));
+	gsk_xfers_drop(gsk_sk(sk));
+	gsk_query_purge(gsk_sk(sk));
 	if (gsk_sk(sk)->bound) {
-		gsk_calls_leave(gsk_sk(sk));
+		gsk_xfer_conns_leave(gsk_sk(sk));
 		gsk_member_leave(gsk_sk(sk), true);
 		/* It is closed, so the timers are not started again. */
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow_timer);
-		sk_stop_timer_sync(sk, &gsk_sk(sk)->take_timer);
+		sk_stop_timer_sync(sk, &gsk_sk(sk)->accept_timer);
 	}
-	gsk_sock_uncharge(gsk_sk(sk));
+	gsk_memcg_uncharge(gsk_sk(sk));
 	sock_put(sk);
 	put_net(net);
 	return 0;
@@ -363,7 +363,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
-	memory = gsk_memory_new(net, gsk_family);
+	memory = gsk_memcg_sock_alloc(net, gsk_family);
 	if (!memory)
 		goto err_acct;
 	/* As a kernel socket, so that it does not hold the namespace until it is
@@ -381,31 +381,32 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk = gsk_sk(sk);
 	gsk->gn = gsk_net(get_net(net));
 	gsk->acct = acct;
-	gsk->memory = memory;
+	gsk->memcg_sk = memory;
 	mutex_init(&gsk->charge_lock);
-	acct->account = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 : __GFP_ACCOUNT;
-	acct->wake_later = gsk_write_space_later;
-	gsk_acct_tell(acct, sk);
+	acct->gfp = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 :
+								 __GFP_ACCOUNT;
+	acct->write_space_deferred = gsk_write_space_later;
+	gsk_acct_set_sock(acct, sk);
 	mutex_init(&gsk->rd_lock);
-	gsk->order = GPE_GROUPS_OWN;
+	gsk->order = GPE_LEVEL_DEFAULT;
 	if (sock->type == SOCK_DGRAM)
-		gsk->props = gsk_lossy_props;
+		gsk->props = gsk_dgram_props;
 	gsk->loopback = true;
-	gsk->wake_gen = GSK_GEN_FIRST;
-	INIT_LIST_HEAD(&gsk->in_grp);
-	INIT_LIST_HEAD(&gsk->evict);
-	INIT_LIST_HEAD(&gsk->deferred);
-	INIT_LIST_HEAD(&gsk->in_detached);
-	INIT_LIST_HEAD(&gsk->orphan);
-	INIT_LIST_HEAD(&gsk->ones);
-	INIT_LIST_HEAD(&gsk->copies);
+	gsk->wake_gen = GSK_GEN_INITIAL;
+	INIT_LIST_HEAD(&gsk->group_node);
+	INIT_LIST_HEAD(&gsk->evict_node);
+	INIT_LIST_HEAD(&gsk->deferred_node);
+	INIT_LIST_HEAD(&gsk->detached_node);
+	INIT_LIST_HEAD(&gsk->orphan_node);
+	INIT_LIST_HEAD(&gsk->unicast);
+	INIT_LIST_HEAD(&gsk->xfers);
 	mutex_init(&gsk->accept_lock);
-	timer_setup(&sk->sk_timer, gsk_copy_timeout, 0);
-	INIT_LIST_HEAD(&gsk->asks);
-	timer_setup(&gsk->ask_timer, gsk_ask_timeout, 0);
-	timer_setup(&gsk->slow_timer, gsk_slow_reader, 0);
-	timer_setup(&gsk->take_timer, gsk_slow_taker, 0);
-	gsk_count_created(GSK_OBJ_SOCK);
+	timer_setup(&sk->sk_timer, gsk_xfer_timeout, 0);
+	INIT_LIST_HEAD(&gsk->queries);
+	timer_setup(&gsk->query_timer, gsk_query_timeout, 0);
+	timer_setup(&gsk->slow_timer, gsk_slow_consumer_timer, 0);
+	timer_setup(&gsk->accept_timer, gsk_slow_accept_timer, 0);
+	gsk_obj_created(GSK_OBJ_SOCK);
 	return 0;
 
 err_memory:

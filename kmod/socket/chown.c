@@ -19,7 +19,7 @@ static bool gsk_perm_known(struct gsk_sock *gsk, int *err)
 }
 
 /**
- * gsk_perm_set() - give the socket's group another owner or mode
+ * gsk_chown() - give the socket's group another owner or mode
  * @gsk: the socket
  * @what: mask of GPE_PERM_*: what changes
  * @to: the new values
@@ -29,7 +29,7 @@ static bool gsk_perm_known(struct gsk_sock *gsk, int *err)
  * Context: process; the socket is not locked.
  * Return: 0, or a negative errno as uapi/linux/group.h lists them.
  */
-int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to)
+int gsk_chown(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 	long timeo = sock_sndtimeo(&gsk->sk, 0), left;
@@ -41,13 +41,13 @@ int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to)
 		return -ENOTCONN;
 	if (!what)
 		return 0;
-	ev.perm.local_at = &gsk->local;
-	ev.perm.what = what;
+	ev.perm.handle = &gsk->local;
+	ev.perm.mask = what;
 	ev.perm.to = *to;
 	ev.perm.uid = from_kuid(&init_user_ns, current_euid());
-	ev.perm.who.any = gsk_user_privileged(gn);
+	ev.perm.cred.privileged = gsk_user_privileged(gn);
 	if (in_egroup_p(KGIDT_INIT(to->gid)))
-		ev.perm.who.also[ev.perm.who.n++] = to->gid;
+		ev.perm.cred.groups[ev.perm.cred.n_groups++] = to->gid;
 	ev.perm.ret = -ENOTCONN;
 	gsk_run_task(gn, &ev);
 	if (ev.perm.ret)
@@ -55,7 +55,7 @@ int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to)
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk), gsk_perm_known(gsk, &err), timeo);
 	/* A request that is on its way is not taken back. */
-	ev.perm.what = 0;
+	ev.perm.mask = 0;
 	gsk_run_task(gn, &ev);
 	return left < 0 ? sock_intr_errno(timeo) : err;
 }

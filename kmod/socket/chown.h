@@ -4,6 +4,6 @@
 
 #include "member/sock.h"
 
-int gsk_perm_set(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
+int gsk_chown(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to);
 
 #endif /* GSK_SOCKET_CHOWN_H */

@@ -20,44 +20,44 @@ static bool gsk_credit_return(struct gsk_net *gn)
 	struct gpe_event ev = { .type = GPE_EV_CONSUMED };
 
 	gsk_run_task(gn, &ev);
-	return READ_ONCE(gn->n_spent) && !READ_ONCE(gn->dead);
+	return READ_ONCE(gn->n_consumed) && !READ_ONCE(gn->dead);
 }
 
 /**
- * gsk_credit_settle() - return credit for messages that were read, if it is
+ * gsk_consume_after_read() - return credit for messages that were read, if it is
  *	time
  * @gsk: a bound socket that has read
  *
  * Context: process; gn->lock not held.
  */
-void gsk_credit_settle(struct gsk_sock *gsk)
+void gsk_consume_after_read(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
-	u32 n = READ_ONCE(gn->n_spent), i;
+	u32 n = READ_ONCE(gn->n_consumed), i;
 
 	if (!n || (n <= GSK_BATCH && READ_ONCE(gsk->queued) &&
-		   READ_ONCE(gn->spent_bytes) <= READ_ONCE(gsk->limit) / 8))
+		   READ_ONCE(gn->consumed_bytes) <= READ_ONCE(gsk->limit) / 8))
 		return;
 	for (i = 0; i < GSK_SETTLES; i++)
 		if (!gsk_credit_return(gn))
 			return;
-	gsk_net_work_again(gn);
+	gsk_net_schedule(gn);
 }
 
 /**
- * gsk_credit_collect() - return credit that no reader has returned
+ * gsk_consume_work() - return credit that no reader has returned
  * @gn: the node
  *
  * Context: the worker.
  */
-void gsk_credit_collect(struct gsk_net *gn)
+void gsk_consume_work(struct gsk_net *gn)
 {
 	u32 n;
 
-	for (n = 0; n < GSK_TURN; n++) {
-		if (!READ_ONCE(gn->n_spent) || !gsk_credit_return(gn))
+	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
+		if (!READ_ONCE(gn->n_consumed) || !gsk_credit_return(gn))
 			return;
 		cond_resched();
 	}
-	gsk_net_work_again(gn);
+	gsk_net_schedule(gn);
 }

@@ -5,8 +5,8 @@
 #include "member/sock.h"
 
 /* From @work: credit that no reader has returned. */
-void gsk_credit_collect(struct gsk_net *gn);
+void gsk_consume_work(struct gsk_net *gn);
 
-void gsk_credit_settle(struct gsk_sock *gsk);
+void gsk_consume_after_read(struct gsk_sock *gsk);
 
 #endif /* GSK_SOCKET_CONSUME_H */

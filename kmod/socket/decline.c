@@ -21,13 +21,13 @@ static bool gsk_decline_send(struct gsk_sock *gsk,
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.local_at = &gsk->local;
-	ev.submit.own = true;
-	ev.submit.to_one = true;
+	ev.submit.handle = &gsk->local;
+	ev.submit.own_copy = true;
+	ev.submit.unicast = true;
 	ev.submit.dst = decline->to;
-	ev.submit.talk = GPE_TALK_DECLINE;
-	ev.submit.number = decline->number;
-	ev.submit.level = GPE_GROUPS_OWN;
+	ev.submit.rpc = GPE_RPC_DECLINE;
+	ev.submit.query_id = decline->number;
+	ev.submit.level = GPE_LEVEL_DEFAULT;
 	gsk_run_task(gsk->gn, &ev);
 	return ev.submit.ret != -EAGAIN;
 }
@@ -63,13 +63,13 @@ void gsk_declines_send(struct gsk_net *gn)
 		}
 		if (gsk && decline->refused) {
 			if (kept++ < GSK_DECLINES_KEPT ||
-			    gsk->user->declines <= GSK_DECLINES_FEW)
+			    gsk->user->n_declines <= GSK_DECLINES_FEW)
 				continue;
-			gsk_tally(gn, GPE_CNT_LIMIT_ASKS);
+			gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
 		}
 		if (gsk && gsk->n_declines) {
 			gsk->n_declines--;
-			gsk->user->declines--;
+			gsk->user->n_declines--;
 		}
 		list_del(&decline->list);
 		gn->n_declines--;

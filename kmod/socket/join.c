@@ -28,12 +28,12 @@ static struct gsk_group *gsk_group_new(const char *name)
 		return NULL;
 	INIT_LIST_HEAD(&grp->members);
 	INIT_LIST_HEAD(&grp->log);
-	INIT_LIST_HEAD(&grp->due);
+	INIT_LIST_HEAD(&grp->changed_node);
 	INIT_LIST_HEAD(&grp->detached);
-	INIT_LIST_HEAD(&grp->recount);
+	INIT_LIST_HEAD(&grp->charge_node);
 	grp->next_pos = 1;
 	strscpy(grp->name, name, sizeof(grp->name));
-	gsk_count_created(GSK_OBJ_GROUP);
+	gsk_obj_created(GSK_OBJ_GROUP);
 	return grp;
 }
 
@@ -58,17 +58,17 @@ static struct gsk_group *gsk_group_get(struct gsk_net *gn,
 }
 
 /* Under gn->lock: while there are givers, the node listens for takers. */
-static void gsk_givers_changed(struct gsk_sock *gsk, int by)
+static void gsk_donors_changed(struct gsk_sock *gsk, int by)
 {
 	struct gsk_net *gn = gsk->gn;
 
-	if (!(gsk->share & GPE_SHARE_GIVE))
+	if (!(gsk->xfer_flags & GPE_XFER_DONATE))
 		return;
-	WRITE_ONCE(gn->n_givers, gn->n_givers + by);
-	if (gn->n_givers > (by > 0))
+	WRITE_ONCE(gn->n_donors, gn->n_donors + by);
+	if (gn->n_donors > (by > 0))
 		return;
-	WRITE_ONCE(gn->givers_due, 1);
-	gsk_net_work_due(gn);
+	WRITE_ONCE(gn->donors_changed, 1);
+	gsk_net_schedule_locked(gn);
 }
 
 /*
@@ -98,13 +98,13 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 	}
 	gn->n_members++;
 	gsk->grp = grp;
-	list_add_tail(&gsk->in_grp, &grp->members);
+	list_add_tail(&gsk->group_node, &grp->members);
 	/* The entry is reserved: this takes no memory. */
 	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
 	/* The engine's reference, dropped with GPE_ACT_GONE. */
 	sock_hold(&gsk->sk);
-	gsk->stateless = gsk->share;
-	gsk_givers_changed(gsk, 1);
+	gsk->needs_state = gsk->xfer_flags;
+	gsk_donors_changed(gsk, 1);
 out:
 	spin_unlock_bh(&gn->lock);
 	return err;
@@ -121,14 +121,14 @@ static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 		err = gsk_member_enter(gsk, fresh, &user);
 	if (err && err != -ENOMEM) {
 		spin_lock_bh(&gsk->gn->lock);
-		gsk_tally(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
-						    GPE_CNT_LIMIT_MEMBERS);
+		gsk_inc_stat(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
+						       GPE_CNT_LIMIT_MEMBERS);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
 	kfree(user);
 	if (fresh && gsk->grp != fresh) {
 		kfree(fresh);
-		gsk_count_destroyed(GSK_OBJ_GROUP);
+		gsk_obj_destroyed(GSK_OBJ_GROUP);
 	}
 	return err;
 }
@@ -137,21 +137,21 @@ static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
 
-	ev.join.ident = gsk_ident_new(gsk);
+	ev.join.ident = gsk_cred_new_ident(gsk);
 	if (!ev.join.ident)
 		return -ENOMEM;
 	ev.join.host = gsk->grp;
 	ev.join.cookie = gsk;
 	ev.join.name = name;
 	ev.join.props = gsk->props;
-	ev.join.props.perm = gsk_perm_new(gsk);
-	gsk_who(gsk->gn, name, &ev.join.who);
+	ev.join.props.perm = gsk_user_initial_perm(gsk);
+	gsk_user_cred(gsk->gn, name, &ev.join.cred);
 	ev.join.client = gsk->client;
-	ev.join.share = gsk->share;
-	ev.join.had = gsk->had;
+	ev.join.xfer_flags = gsk->xfer_flags;
+	ev.join.saved_pos = gsk->saved_pos;
 	ev.join.port = gsk->port;
 	ev.join.limit = gsk->limit;
-	ev.join.local_at = &gsk->local;
+	ev.join.handle = &gsk->local;
 	ev.join.ret = -ESHUTDOWN;
 	gsk_run_task(gsk->gn, &ev);
 	gpe_ident_put(ev.join.ident);
@@ -163,7 +163,7 @@ static void gsk_member_undo(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	gsk->closed = true;
-	gsk_givers_changed(gsk, -1);
+	gsk_donors_changed(gsk, -1);
 	gsk_sock_unlink(gsk);
 	gsk->closed = false;
 	spin_unlock_bh(&gsk->gn->lock);
@@ -181,7 +181,7 @@ static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 
 	do {
 		spin_lock_bh(&gn->lock);
-		gsk->port = gsk_id_next(&gn->ports, S32_MAX);
+		gsk->port = gsk_id_next(&gn->last_port, S32_MAX);
 		spin_unlock_bh(&gn->lock);
 		err = xa_insert_bh(&gn->socks, gsk->port, NULL, GFP_KERNEL);
 	} while (err == -EBUSY);
@@ -233,10 +233,10 @@ static void gsk_member_leave_queue(struct gsk_sock *gsk)
 	do {
 		spin_lock_bh(&gn->lock);
 		/* The socket may have been unlinked since the last hold. */
-		done = !gsk->grp || gsk_queue_flush(gsk, GSK_BATCH);
+		done = !gsk->grp || gsk_queue_purge(gsk, GSK_BATCH);
 		if (done) {
 			/* Not at GPE_ACT_GONE: one step has many of those. */
-			gsk_sock_forget_views(gsk);
+			gsk_sock_put_views(gsk);
 			gsk_sock_unlink(gsk);
 		}
 		spin_unlock_bh(&gn->lock);
@@ -250,19 +250,19 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 	lockdep_assert_held(&gsk->gn->lock);
 	/* gsk_send_over() reads it without the lock. */
 	WRITE_ONCE(gsk->leaving, true);
-	gsk_sock_may_send(gsk);
+	gsk_wake_senders(gsk);
 	if (!close)
 		return;
 	gsk->closed = true;
-	gsk_givers_changed(gsk, -1);
+	gsk_donors_changed(gsk, -1);
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
-	list_del_init(&gsk->deferred);
-	if (!list_empty(&gsk->evict)) {
-		list_del_init(&gsk->evict);
+	list_del_init(&gsk->deferred_node);
+	if (!list_empty(&gsk->evict_node)) {
+		list_del_init(&gsk->evict_node);
 		__sock_put(&gsk->sk);
 	}
 	/* The worker returns the credit of messages that are not read. */
-	gsk_net_work_due(gsk->gn);
+	gsk_net_schedule_locked(gsk->gn);
 }
 
 /**
@@ -277,8 +277,8 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 	struct gsk_net *gn = gsk->gn;
 
-	ev.leave.local_at = &gsk->local;
-	ev.leave.why = close ? gsk_owner_why(gsk) : GPE_WHY_LEAVE;
+	ev.leave.handle = &gsk->local;
+	ev.leave.reason = close ? gsk_task_leave_reason(gsk) : GPE_REASON_LEAVE;
 	spin_lock_bh(&gn->lock);
 	gsk_member_leave_begin(gsk, close);
 	spin_unlock_bh(&gn->lock);
@@ -300,14 +300,15 @@ static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
 {
 	if (gsk->overrun) {
 		ev->type = GPE_EV_LEAVE;
-		ev->leave.local_at = &gsk->local;
-		ev->leave.why = GPE_WHY_OVERRUN;
+		ev->leave.handle = &gsk->local;
+		ev->leave.reason = GPE_REASON_OVERRUN;
 	} else {
-		ev->type = GPE_EV_COPY;
-		ev->copy.local_at = &gsk->local;
-		ev->copy.vid = gsk->lose;
-		ev->copy.result = gsk->lose_due ? GPE_COPY_LOST : GPE_COPY_SHED;
-		gsk->lose_due = false;
+		ev->type = GPE_EV_XFER;
+		ev->xfer.handle = &gsk->local;
+		ev->xfer.vid = gsk->lost_vid;
+		ev->xfer.result = gsk->lost_pending ? GPE_XFER_LOST :
+						      GPE_XFER_DISCARD;
+		gsk->lost_pending = false;
 	}
 	return !gsk->gone;
 }
@@ -329,12 +330,12 @@ void gsk_members_evict(struct gsk_net *gn)
 		bool done, tell;
 
 		spin_lock_bh(&gn->lock);
-		gsk = list_first_entry_or_null(&gn->evict, struct gsk_sock,
-					       evict);
-		done = gsk && (!gsk->stateless || gsk_queue_shed(gsk)) &&
-		       (!gsk->gone || gsk_queue_release(gsk));
+		gsk = list_first_entry_or_null(&gn->evict_list, struct gsk_sock,
+					       evict_node);
+		done = gsk && (!gsk->needs_state || gsk_queue_discard(gsk)) &&
+		       (!gsk->gone || gsk_queue_release_more(gsk));
 		if (done)
-			list_del_init(&gsk->evict);
+			list_del_init(&gsk->evict_node);
 		tell = done && gsk_member_event(gsk, &ev);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
@@ -343,7 +344,7 @@ void gsk_members_evict(struct gsk_net *gn)
 		if (done)
 			sock_put(&gsk->sk);
 		cond_resched();
-	} while (gsk && ++n < GSK_TURN);
+	} while (gsk && ++n < GSK_WORK_QUANTUM);
 	if (gsk)
-		gsk_net_work_again(gn);
+		gsk_net_schedule(gn);
 }

@@ -5,7 +5,7 @@
  * while the namespace and its devices exist. So each orphan holds the
  * namespace, but for one second and two round trips at most, since without a
  * quorum the engine might never let go of it. After that it stays until the
- * engine lets go, or until the namespace ends (gsk_group_abandon()).
+ * engine lets go, or until the namespace ends (gsk_group_destroy_all()).
  */
 #include "socket/orphan.h"
 
@@ -22,8 +22,8 @@ static void gsk_orphan_work(struct work_struct *work)
 		cond_resched();
 		spin_lock_bh(&gn->lock);
 		gsk = list_first_entry_or_null(&gn->orphans, struct gsk_sock,
-					       orphan);
-		left = gsk ? gsk->orphan_at - jiffies : 0;
+					       orphan_node);
+		left = gsk ? gsk->orphan_expires - jiffies : 0;
 		if (left > 0)
 			queue_delayed_work(gsk_wq, &gn->orphan_work, left);
 		else if (gsk)
@@ -45,10 +45,10 @@ void gsk_orphan_add(struct gsk_sock *gsk)
 	spin_lock_bh(&gn->lock);
 	if (gsk->local && !gn->dead) {
 		hold = GSK_ORPHAN_HOLD +
-		       nsecs_to_jiffies(2 * gpe_slowest(gn->node));
-		gsk->orphan_at = jiffies + hold;
+		       nsecs_to_jiffies(2 * gpe_response_time_max(gn->node));
+		gsk->orphan_expires = jiffies + hold;
 		get_net(gn->net);
-		list_add_tail(&gsk->orphan, &gn->orphans);
+		list_add_tail(&gsk->orphan_node, &gn->orphans);
 		queue_delayed_work(gsk_wq, &gn->orphan_work, hold);
 	}
 	spin_unlock_bh(&gn->lock);

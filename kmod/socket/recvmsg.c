@@ -25,48 +25,52 @@
 /* The next thing to read. */
 enum gsk_recv_kind {
 	GSK_NOTHING,
-	GSK_RECORD,
-	GSK_RESUME,	/* a resumed event that precedes a view */
-	GSK_REASON,	/* why an answer does not come */
-	GSK_STABLE,	/* the event GROUP_EV_STABLE */
-	GSK_LOST,	/* the event GROUP_STATE_LOST */
-	GSK_EVICTED,	/* the last record of a member that was evicted */
-	GSK_END,
+	GSK_CAPTURE,
+	GSK_RESUME, /* a resumed event that precedes a view */
+	GSK_REASON, /* why an answer does not come */
+	GSK_STABLE, /* the event GROUP_EV_STABLE */
+	GSK_LOST, /* the event GROUP_STATE_LOST */
+	GSK_EVICTED, /* the last record of a member that was evicted */
+	GSK_XFER_FD,
 };
 
 /* The next thing to read. @rec is the next record of the queue, or NULL. */
 static enum gsk_recv_kind gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	/* The record at the cursor may not be readable yet. */
-	const struct gpe_rec *first = rec || gsk->dropped ? rec : gsk->cursor;
+	const struct gpe_rec *first = rec || gsk->purged ? rec : gsk->cursor;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if ((gsk->events & BIT(GROUP_EV_STABLE)) && gsk_stable_due(gsk, false))
+	if ((gsk->events & BIT(GROUP_EV_STABLE)) &&
+	    gsk_stable_event_pending(gsk, false))
 		return GSK_STABLE;
-	if (gsk_asks(gsk) &&
-	    gsk_ask_reason(gsk, first ? gsk_pos(first) : U64_MAX, NULL, false))
+	if (gsk_has_queries(gsk) &&
+	    gsk_query_next_failure(gsk, first ? gsk_rec_pos(first) : U64_MAX,
+				   NULL, false))
 		return GSK_REASON;
-	if (unlikely(gsk->lagging) && !gsk->skipping)
+	if (unlikely(gsk->discarding) && !gsk->skipping)
 		return GSK_LOST;
 	if (rec)
-		return gsk_resumes_at(gsk, rec) &&
+		return gsk_queue_resumes_at(gsk, rec) &&
 				       (gsk->events & BIT(GROUP_EV_RESUMED)) ?
-			       GSK_RESUME : GSK_RECORD;
-	if (!gsk->gone || gsk->skipping || gsk->unfiltered_one)
+			       GSK_RESUME :
+			       GSK_CAPTURE;
+	if (!gsk->gone || gsk->skipping || gsk->unfiltered_unicast)
 		return GSK_NOTHING;
-	return gsk->evict_due && (gsk->events & BIT(GROUP_EV_EVICTED)) ?
-		       GSK_EVICTED : GSK_END;
+	return gsk->evicted_pending && (gsk->events & BIT(GROUP_EV_EVICTED)) ?
+		       GSK_EVICTED :
+		       GSK_XFER_FD;
 }
 
 /**
- * gsk_recv_due() - does recvmsg() return at once?
+ * gsk_recv_ready() - does recvmsg() return at once?
  * @gsk: the socket; gn->lock held
  *
  * Return: whether it does.
  */
-bool gsk_recv_due(struct gsk_sock *gsk)
+bool gsk_recv_ready(struct gsk_sock *gsk)
 {
-	return gsk_next(gsk, gsk_queue_next(gsk)) != GSK_NOTHING;
+	return gsk_next(gsk, gsk_queue_peek(gsk)) != GSK_NOTHING;
 }
 
 /*
@@ -79,9 +83,9 @@ static enum gsk_recv_kind gsk_find(struct gsk_sock *gsk, struct gpe_rec **rec,
 	enum gsk_recv_kind found;
 
 	spin_lock_bh(&gsk->gn->lock);
-	*rec = gsk_queue_next(gsk);
+	*rec = gsk_queue_peek(gsk);
 	found = gsk_next(gsk, *rec);
-	if (pin && (found == GSK_RECORD || found == GSK_RESUME))
+	if (pin && (found == GSK_CAPTURE || found == GSK_RESUME))
 		gsk_queue_read_begin(gsk, *rec);
 	spin_unlock_bh(&gsk->gn->lock);
 	return found;
@@ -107,14 +111,14 @@ static void gsk_member_line(const struct gpe_member *m, u32 rank,
 	line->inc = m->addr.inc;
 	line->rank = m->change == GROUP_LEFT ? 0 : rank;
 	line->change = m->change;
-	line->signal = GPE_WHY_SIGNAL(m->why);
-	line->reason = GPE_WHY(m->why);
+	line->signal = GPE_REASON_SIGNAL(m->reason);
+	line->reason = GPE_REASON(m->reason);
 }
 
 static u32 gsk_view_rank(const struct gsk_sock *gsk,
 			 const struct gpe_view *view)
 {
-	u32 node = gsk_own_node(gsk), i;
+	u32 node = gsk_sockaddr_node_id(gsk), i;
 
 	for (i = 0; i < view->n; i++)
 		if (view->m[i].addr.port == gsk->port &&
@@ -136,12 +140,12 @@ static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 	bool away;
 
 	spin_lock_bh(&gsk->gn->lock);
-	away = gsk_queue_away(gsk, rec);
+	away = gsk_queue_rejoined(gsk, rec);
 	spin_unlock_bh(&gsk->gn->lock);
-	gpe_diff_begin(diff, gsk->told, view, away);
+	gpe_diff_begin(diff, gsk->view_read, view, away);
 	ev->joined = view->n_joined;
 	ev->left = view->n_left;
-	if (!diff->next) {
+	if (!diff->consecutive) {
 		ev->joined = 0;
 		ev->left = 0;
 		while (gpe_diff_next(diff, &m)) {
@@ -149,7 +153,7 @@ static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 			ev->left += m.change == GROUP_LEFT;
 			cond_resched();
 		}
-		gpe_diff_begin(diff, gsk->told, view, away);
+		gpe_diff_begin(diff, gsk->view_read, view, away);
 	}
 	ev->len = sizeof(*ev) +
 		  (view->n + ev->left) * sizeof(struct group_member);
@@ -207,14 +211,14 @@ static int gsk_recv_plain(struct msghdr *msg, size_t len,
 static int gsk_recv_note(struct msghdr *msg, size_t len,
 			 const struct gpe_rec *rec)
 {
-	const struct gpe_note *note =
-		container_of(rec, const struct gpe_note, rec);
+	const struct gpe_quorum_rec *note =
+		container_of(rec, const struct gpe_quorum_rec, rec);
 	struct group_event ev = { .type = GROUP_EV_SUSPENDED };
 
 	if (rec->type == GPE_REC_RESUMED) {
 		ev.type = GROUP_EV_RESUMED;
-		ev.resumed = note->moves ? GROUP_RESUMED_NEXT :
-					   GROUP_RESUMED_SAME;
+		ev.resumed = note->new_view ? GROUP_RESUMED_NEXT :
+					      GROUP_RESUMED_SAME;
 	}
 	return gsk_recv_plain(msg, len, &note->vid, &ev);
 }
@@ -223,27 +227,27 @@ static int gsk_recv_note(struct msghdr *msg, size_t len,
  * The member is to take the state of the group, to give it, or to begin with one
  * of its own. The other member is named behind the event.
  */
-static int gsk_recv_copy(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+static int gsk_recv_xfer(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags, const struct gpe_rec *rec)
 {
-	const struct gpe_copy_rec *copy = gsk_rec_copy(rec);
+	const struct gpe_xfer_rec *copy = gsk_rec_xfer(rec);
 	struct group_event ev = {
 		.type = GROUP_EV_STATE,
 		.len = sizeof(ev),
 		.view = { copy->vid.epoch, copy->vid.seq },
-		.state = copy->how,
+		.state = copy->kind,
 	};
 	struct gpe_member other = { .addr = copy->donor };
 	struct group_member line;
 	int err, ret;
 
-	if (copy->how == GPE_COPY_TAKE) {
+	if (copy->kind == GPE_XFER_FROM_DONOR) {
 		ev.members = 1;
 		ev.len += sizeof(line);
 		if (copy->donor.port == gsk->port &&
 		    copy->donor.node == gsk->self.node) {
-			ev.state = GROUP_STATE_GIVE;
-			other.addr = copy->taker;
+			ev.state = GROUP_STATE_DONOR;
+			other.addr = copy->recipient;
 		}
 	}
 	err = gsk_recv_head(msg, len, &ev);
@@ -260,7 +264,7 @@ static int gsk_recv_copy(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		msg->msg_flags |= MSG_TRUNC;
 	}
 	/* Last: from here on the event is read. */
-	err = flags & MSG_PEEK ? 0 : gsk_copy_read(gsk, copy);
+	err = flags & MSG_PEEK ? 0 : gsk_xfer_read(gsk, copy);
 	return err ? err : flags & MSG_TRUNC ? ev.len : ret;
 }
 
@@ -280,7 +284,7 @@ static int gsk_recv_nodes(struct msghdr *msg, size_t len, int flags,
 		.len = gsk_nodes_len(rec),
 		.view = { .epoch = nodes->epoch },
 		.members = nodes->n,
-		.reason = gsk_nodes_part(nodes),
+		.reason = gsk_nodes_partition(nodes),
 	};
 	int err = gsk_recv_head(msg, len, &ev);
 	u32 i;
@@ -288,7 +292,7 @@ static int gsk_recv_nodes(struct msghdr *msg, size_t len, int flags,
 	if (err)
 		return err;
 	for (i = 0; i < nodes->n; i++) {
-		struct group_node line = gsk_node_line(nodes, i);
+		struct group_node line = gsk_nodes_entry(nodes, i);
 
 		if (msg_data_left(msg) < sizeof(line)) {
 			msg->msg_flags |= MSG_TRUNC;
@@ -326,7 +330,7 @@ static void gsk_recv_stamp(struct gsk_sock *gsk, struct msghdr *msg,
 			   const struct gpe_rec *rec)
 {
 	struct sk_buff *skb = alloc_skb(0, GFP_KERNEL | __GFP_NOWARN);
-	ktime_t at = ns_to_ktime(gsk_tag(rec)->at);
+	ktime_t at = ns_to_ktime(gsk_rec_cb(rec)->tstamp);
 
 	if (!skb)
 		return;
@@ -337,41 +341,42 @@ static void gsk_recv_stamp(struct gsk_sock *gsk, struct msghdr *msg,
 }
 
 /* The number of a question; or of an answer, and how many come after it. */
-static void gsk_recv_talk(struct gsk_sock *gsk, struct msghdr *msg, bool pass,
-			  u8 talk, u32 number)
+static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool pass,
+			 u8 talk, u32 number)
 {
-	struct group_ask ask = { .number = number };
-	struct group_answer answer = {};
+	struct group_query ask = { .id = number };
+	struct group_reply answer = {};
 
-	if (talk == GPE_TALK_ASK) {
-		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_ASK, sizeof(ask), &ask);
+	if (talk == GPE_RPC_QUERY) {
+		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_QUERY, sizeof(ask), &ask);
 		return;
 	}
-	if (talk == GPE_TALK_DECLINE)
-		answer.why = GROUP_WHY_DECLINED;
+	if (talk == GPE_RPC_DECLINE)
+		answer.reason = GROUP_REASON_DECLINED;
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_ask_read(gsk, number, pass, &answer);
+	gsk_query_reply_read(gsk, number, pass, &answer);
 	spin_unlock_bh(&gsk->gn->lock);
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_ANSWER, sizeof(answer), &answer);
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(answer), &answer);
 }
 
 /* An answer does not come: an empty message from that member, with the reason. */
 static int gsk_recv_reason(struct gsk_sock *gsk, struct msghdr *msg, bool pass)
 {
-	struct gsk_reason why = {};
+	struct gsk_query_failure why = {};
 
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_ask_reason(gsk, U64_MAX, &why, pass);
+	gsk_query_next_failure(gsk, U64_MAX, &why, pass);
 	if (gsk->gone && pass)
-		gsk_queue_over(gsk);
+		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	msg->msg_flags |= MSG_EOR;
 	if (msg->msg_name) {
-		gsk_addr_fill(msg->msg_name, gsk->grp->name,
-			      why.from.port ? &why.from : NULL);
+		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name,
+				  why.from.port ? &why.from : NULL);
 		msg->msg_namelen = sizeof(struct sockaddr_group);
 	}
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_ANSWER, sizeof(why.ans), &why.ans);
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(why.reply),
+		 &why.reply);
 	return 0;
 }
 
@@ -401,7 +406,7 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	if (info.len > len)
 		msg->msg_flags |= MSG_TRUNC;
 	if (msg->msg_name) {
-		gsk_addr_fill(msg->msg_name, gsk->grp->name, &info.sender);
+		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name, &info.sender);
 		msg->msg_namelen = sizeof(struct sockaddr_group);
 	}
 	/* The option may be changed at the same time. */
@@ -411,21 +416,21 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			.position = info.position,
 			.lamport = info.lamport,
 			.order = info.level,
-			.flags = gsk->in_hole ? GROUP_MSG_GAP : 0,
+			.flags = gsk->after_gap ? GROUP_MSG_GAP : 0,
 		};
 
 		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_INFO, sizeof(out), &out);
 	}
-	if (unlikely(rec->talk))
-		gsk_recv_talk(gsk, msg, !(flags & MSG_PEEK), rec->talk,
-			      info.number);
+	if (unlikely(rec->rpc))
+		gsk_recv_rpc(gsk, msg, !(flags & MSG_PEEK), rec->rpc,
+			     info.query_id);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RCVTSTAMP) ||
 		     READ_ONCE(gsk->sk.sk_tsflags)))
 		gsk_recv_stamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
 	if (READ_ONCE(gsk->passcred))
-		gsk_put_creds(gsk, msg, &info);
+		gsk_cred_put_cmsg(gsk, msg, &info);
 	if (flags & MSG_TRUNC)
 		return info.len;
 	return min_t(size_t, info.len, len);
@@ -439,8 +444,8 @@ static int gsk_recv_rec(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		return gsk_recv_msg(gsk, msg, len, flags, rec);
 	case GPE_REC_VIEW:
 		return gsk_recv_view(gsk, msg, len, flags, rec);
-	case GPE_REC_COPY:
-		return gsk_recv_copy(gsk, msg, len, flags, rec);
+	case GPE_REC_XFER:
+		return gsk_recv_xfer(gsk, msg, len, flags, rec);
 	case GPE_REC_NODES:
 		return gsk_recv_nodes(msg, len, flags, rec);
 	default:
@@ -453,7 +458,7 @@ static int gsk_recv_resume(struct msghdr *msg, size_t len,
 			   const struct gpe_rec *rec)
 {
 	struct group_event ev = { .type = GROUP_EV_RESUMED,
-				  .resumed = GROUP_RESUMED_ANEW };
+				  .resumed = GROUP_RESUMED_REJOINED };
 
 	return gsk_recv_plain(msg, len, &gsk_rec_view(rec)->id, &ev);
 }
@@ -467,7 +472,7 @@ static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 
 	if (ret > 0 && pass) {
 		spin_lock_bh(&gsk->gn->lock);
-		gsk_stable_due(gsk, true);
+		gsk_stable_event_pending(gsk, true);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
 	return ret;
@@ -485,10 +490,10 @@ static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	if (ret < 0 || !pass)
 		return ret;
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_queue_caught_up(gsk);
-	cut = gsk->cut;
+	gsk_queue_state_lost_read(gsk);
+	cut = gsk->xfer_vid;
 	spin_unlock_bh(&gsk->gn->lock);
-	gsk_copy_end(gsk, &cut, false);
+	gsk_xfer_finish(gsk, &cut, false);
 	return ret;
 }
 
@@ -501,15 +506,15 @@ static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len
 	int ret;
 
 	spin_lock_bh(&gsk->gn->lock);
-	ev.reason = gsk->why;
+	ev.reason = gsk->reason;
 	if (gsk->view)
 		vid = gsk->view->id;
 	spin_unlock_bh(&gsk->gn->lock);
 	ret = gsk_recv_plain(msg, len, &vid, &ev);
 	if (ret > 0 && pass) {
 		spin_lock_bh(&gsk->gn->lock);
-		gsk->evict_due = false;
-		gsk_queue_over(gsk);
+		gsk->evicted_pending = false;
+		gsk_queue_set_error(gsk);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
 	return ret;
@@ -521,11 +526,12 @@ static void gsk_recv_room(struct gsk_sock *gsk)
 	struct gsk_group *grp = gsk->grp;
 
 	/* Not with each read, since the engine looks at all members for the answer. */
-	if (time_in_range(jiffies, grp->state_at, grp->state_at + 1) || !gsk->local)
+	if (time_in_range(jiffies, grp->xfer_checked, grp->xfer_checked + 1) ||
+	    !gsk->local)
 		return;
-	grp->state_at = jiffies;
-	if (!gpe_copy_facts(gsk->gn->node, gsk->local, GPE_COPY_IS_HERE))
-		WRITE_ONCE(grp->state_room, 0);
+	grp->xfer_checked = jiffies;
+	if (!gpe_xfer_status(gsk->gn->node, gsk->local, GPE_XFER_NODE_ACTIVE))
+		WRITE_ONCE(grp->xfer_limit, 0);
 }
 
 /* Done with the record that gsk_find() pinned. */
@@ -537,23 +543,23 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind found,
 
 	spin_lock_bh(&gn->lock);
 	if (pass && found == GSK_RESUME)
-		gsk_queue_resumed(gsk, rec);
-	if (pass && found == GSK_RECORD && rec->type == GPE_REC_MSG)
+		gsk_queue_resumed_read(gsk, rec);
+	if (pass && found == GSK_CAPTURE && rec->type == GPE_REC_MSG)
 		gsk->received++;
-	done = gsk_queue_read_end(gsk, pass && found == GSK_RECORD);
+	done = gsk_queue_read_end(gsk, pass && found == GSK_CAPTURE);
 	/* A reader that does not pass a record does not return credit: the
 	 * worker does.
 	 */
-	if (!pass && gn->n_spent)
-		gsk_net_work_due(gn);
+	if (!pass && gn->n_consumed)
+		gsk_net_schedule_locked(gn);
 	while (!done) {
-		gsk_hold_break(gn);
+		gsk_lock_yield(gn);
 		done = gsk_queue_skip(gsk);
 	}
-	if (unlikely(gsk->grp->state_room))
+	if (unlikely(gsk->grp->xfer_limit))
 		gsk_recv_room(gsk);
 	if (unlikely(gsk->gone) && pass)
-		gsk_queue_over(gsk);
+		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gn->lock);
 	/* Wakes senders that waited for this queue to be read. */
 	gsk_wake_flush(gn);
@@ -566,9 +572,9 @@ static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	int ret;
 
 	switch (found) {
-	case GSK_RECORD:
+	case GSK_CAPTURE:
 	case GSK_RESUME:
-		ret = found == GSK_RECORD ?
+		ret = found == GSK_CAPTURE ?
 			      gsk_recv_rec(gsk, msg, len, flags, rec) :
 			      gsk_recv_resume(msg, len, rec);
 		gsk_recv_done(gsk, found, rec,
@@ -598,8 +604,8 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	int ret = 0;
 
 	for (;;) {
-		if (unlikely(!list_empty(&gsk->deferred)))
-			gsk_deferred_own(gsk);
+		if (unlikely(!list_empty(&gsk->deferred_node)))
+			gsk_deferred_run_sock(gsk);
 		/* Held for as long as one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
 			return sock_intr_errno(*timeo);
@@ -642,21 +648,22 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 	if (mutex_lock_interruptible(&gsk->rd_lock))
 		return -ERESTARTSYS;
 	found = gsk_find(gsk, &rec, true);
-	if (found == GSK_RECORD && rec->type == GPE_REC_MSG)
-		ev.len = gsk_tag(rec)->cost - GPE_RECORD_COST;
-	else if (found == GSK_RECORD && rec->type == GPE_REC_VIEW)
+	if (found == GSK_CAPTURE && rec->type == GPE_REC_MSG)
+		ev.len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
+	else if (found == GSK_CAPTURE && rec->type == GPE_REC_VIEW)
 		gsk_view_diff(gsk, rec, &diff, &ev);
-	else if (found == GSK_RECORD && rec->type == GPE_REC_COPY &&
-		 gsk_rec_copy(rec)->how == GPE_COPY_TAKE)
+	else if (found == GSK_CAPTURE && rec->type == GPE_REC_XFER &&
+		 gsk_rec_xfer(rec)->kind == GPE_XFER_FROM_DONOR)
 		ev.len += sizeof(struct group_member);
-	else if (found == GSK_RECORD && rec->type == GPE_REC_NODES)
+	else if (found == GSK_CAPTURE && rec->type == GPE_REC_NODES)
 		ev.len = gsk_nodes_len(rec);
-	if (found == GSK_RECORD || found == GSK_RESUME)
+	if (found == GSK_CAPTURE || found == GSK_RESUME)
 		gsk_recv_done(gsk, found, rec, false);
 	mutex_unlock(&gsk->rd_lock);
 	return found == GSK_NOTHING || found == GSK_REASON ||
-			       found == GSK_END ?
-		       0 : ev.len;
+			       found == GSK_XFER_FD ?
+		       0 :
+		       ev.len;
 }
 
 /*
@@ -670,14 +677,14 @@ static void gsk_recv_relimit(struct gsk_sock *gsk)
 	u32 limit;
 
 	lock_sock(&gsk->sk);
-	limit = gsk_sock_limit(gsk);
-	if (limit != gsk->limit && !gsk_sock_charge(gsk, limit)) {
+	limit = gsk_sock_rcvbuf_limit(gsk);
+	if (limit != gsk->limit && !gsk_memcg_charge_rcvbuf(gsk, limit)) {
 		spin_lock_bh(&gsk->gn->lock);
 		/* gsk_recvmsg() reads it without the lock. */
 		WRITE_ONCE(gsk->limit, limit);
 		gsk->limit_max = max(gsk->limit_max, limit);
 		spin_unlock_bh(&gsk->gn->lock);
-		ev.limit.local_at = &gsk->local;
+		ev.limit.handle = &gsk->local;
 		ev.limit.limit = limit;
 		gsk_run_task(gsk->gn, &ev);
 	}
@@ -705,19 +712,19 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	/* Pairs with smp_store_release() in gsk_bind(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
-	gsk_owner_look(gsk);
-	if (gsk_filter_there(gsk) && !READ_ONCE(gsk->drops))
-		gsk_filter_room(gsk);
+	gsk_task_update(gsk);
+	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter_ranges))
+		gsk_filter_alloc_ranges(gsk);
 	ret = gsk_recv_wait(gsk, msg, len, flags, &timeo);
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;
-	if (gsk_sock_limit(gsk) != READ_ONCE(gsk->limit))
+	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->limit))
 		gsk_recv_relimit(gsk);
-	gsk_credit_settle(gsk);
-	if (unlikely(READ_ONCE(gsk->lent)) && !READ_ONCE(gsk->queued) &&
-	    !READ_ONCE(gsk->grp->state_room))
-		gsk_sock_uncharge_lent(gsk);
+	gsk_consume_after_read(gsk);
+	if (unlikely(READ_ONCE(gsk->xfer_charged)) && !READ_ONCE(gsk->queued) &&
+	    !READ_ONCE(gsk->grp->xfer_limit))
+		gsk_memcg_uncharge_xfer(gsk);
 	if (READ_ONCE(gsk->own_charged) && !READ_ONCE(gsk->n_own))
-		gsk_sock_uncharge_own(gsk);
+		gsk_memcg_uncharge_own(gsk);
 	return ret;
 }

@@ -6,7 +6,7 @@
 
 int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
 		int flags);
-bool gsk_recv_due(struct gsk_sock *gsk);
+bool gsk_recv_ready(struct gsk_sock *gsk);
 int gsk_recv_next_len(struct gsk_sock *gsk);
 
 #endif /* GSK_SOCKET_RECVMSG_H */

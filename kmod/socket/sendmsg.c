@@ -29,7 +29,7 @@
  */
 struct gsk_send {
 	struct gpe_ev_submit *ev;
-	struct group_ask ask;
+	struct group_query ask;
 	u32 gen;
 	long timeo;
 	unsigned long began;
@@ -39,38 +39,36 @@ struct gsk_send {
 	bool blocked;
 };
 
-static int gsk_send_ask(const struct cmsghdr *cmsg, struct gsk_send *send)
+static int gsk_cmsg_query(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
-	struct group_ask *ask = &send->ask;
+	struct group_query *ask = &send->ask;
 
 	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*ask)))
 		return -EINVAL;
 	memcpy(ask, CMSG_DATA(cmsg), sizeof(*ask));
-	if (!ask->number || ask->timeout_ms > S32_MAX || ask->pad ||
-	    send->ev->talk)
+	if (!ask->id || ask->timeout_ms > S32_MAX || ask->pad || send->ev->rpc)
 		return -EINVAL;
-	send->ev->talk = GPE_TALK_ASK;
+	send->ev->rpc = GPE_RPC_QUERY;
 	return 0;
 }
 
-static int gsk_send_answer(const struct cmsghdr *cmsg,
-			   struct gpe_ev_submit *ev)
+static int gsk_cmsg_reply(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
-	struct group_answer ans;
+	struct group_reply ans;
 
 	if (cmsg->cmsg_len != CMSG_LEN(sizeof(ans)))
 		return -EINVAL;
 	memcpy(&ans, CMSG_DATA(cmsg), sizeof(ans));
 	/* It goes to the one who has asked. */
-	if (!ans.number || ans.left || ans.pad || ev->talk || !ev->to_one ||
-	    (ans.why && ans.why != GROUP_WHY_DECLINED))
+	if (!ans.id || ans.remaining || ans.pad || ev->rpc || !ev->unicast ||
+	    (ans.reason && ans.reason != GROUP_REASON_DECLINED))
 		return -EINVAL;
-	ev->talk = ans.why ? GPE_TALK_DECLINE : GPE_TALK_ANSWER;
-	ev->number = ans.number;
+	ev->rpc = ans.reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
+	ev->query_id = ans.id;
 	return 0;
 }
 
-static_assert((int)GPE_SOME_MAX == GROUP_TO_MAX);
+static_assert((int)GPE_DSTS_MAX == GROUP_TO_MAX);
 
 /* The receivers of a message to some members, each of them once. */
 static int gsk_send_list(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
@@ -81,21 +79,22 @@ static int gsk_send_list(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 
 	if (!n || n > GROUP_TO_MAX ||
 	    cmsg->cmsg_len != CMSG_LEN(n * sizeof(struct group_member)) ||
-	    ev->some || ev->to_one || ev->to_any)
+	    ev->dsts || ev->unicast || ev->anycast)
 		return -EINVAL;
 	some = kmalloc_array(n, sizeof(*some), GFP_KERNEL_ACCOUNT);
 	if (!some)
 		return -ENOMEM;
-	ev->some = some;
+	ev->dsts = some;
 	for (i = 0; i < n; i++) {
 		struct group_member to;
 
 		memcpy(&to, CMSG_DATA(cmsg) + i * sizeof(to), sizeof(to));
-		some[ev->n_some] = (struct gpe_addr){ to.inc, to.node, to.port };
-		for (k = 0; !gpe_same_addr(&some[k], &some[ev->n_some]);)
+		some[ev->n_dsts] =
+			(struct gpe_addr){ to.inc, to.node, to.port };
+		for (k = 0; !gpe_addr_equal(&some[k], &some[ev->n_dsts]);)
 			k++;
 		/* If it is listed before, the next one takes its place. */
-		ev->n_some += k == ev->n_some;
+		ev->n_dsts += k == ev->n_dsts;
 	}
 	return 0;
 }
@@ -119,14 +118,14 @@ static int gsk_send_field(const struct cmsghdr *cmsg, struct gsk_send *send)
 		if (cmsg->cmsg_len != CMSG_LEN(sizeof(id)))
 			return -EINVAL;
 		memcpy(&id, CMSG_DATA(cmsg), sizeof(id));
-		ev->demand = true;
+		ev->check_view = true;
 		ev->vid.epoch = id.epoch;
 		ev->vid.seq = id.seq;
 		return 0;
-	case GROUP_CMSG_ASK:
-		return gsk_send_ask(cmsg, send);
-	case GROUP_CMSG_ANSWER:
-		return gsk_send_answer(cmsg, ev);
+	case GROUP_CMSG_QUERY:
+		return gsk_cmsg_query(cmsg, send);
+	case GROUP_CMSG_REPLY:
+		return gsk_cmsg_reply(cmsg, ev);
 	case GROUP_CMSG_TO:
 		return gsk_send_list(cmsg, ev);
 	}
@@ -153,7 +152,7 @@ static int gsk_send_cmsg(struct msghdr *msg, struct gsk_send *send)
 			return err;
 	}
 	/* ask.c waits for one member, or for all. */
-	return send->ev->some && send->ev->talk ? -EOPNOTSUPP : 0;
+	return send->ev->dsts && send->ev->rpc ? -EOPNOTSUPP : 0;
 }
 
 static int gsk_send_addr(struct gsk_sock *gsk, const struct msghdr *msg,
@@ -164,17 +163,17 @@ static int gsk_send_addr(struct gsk_sock *gsk, const struct msghdr *msg,
 
 	if (!addr || !msg->msg_namelen)
 		return 0;
-	err = gsk_addr_check(addr, msg->msg_namelen);
+	err = gsk_sockaddr_check(addr, msg->msg_namelen);
 	if (err)
 		return err;
 	if (addr->sgr_name[0] && strcmp(addr->sgr_name, gsk->grp->name))
 		return -EISCONN;
 	if (addr->sgr_kind == GROUP_ADDR_NAME)
 		return 0;
-	ev->to_any = addr->sgr_kind == GROUP_ADDR_ANY;
-	if (ev->to_any)
+	ev->anycast = addr->sgr_kind == GROUP_ADDR_ANY;
+	if (ev->anycast)
 		return 0;
-	ev->to_one = true;
+	ev->unicast = true;
 	ev->dst.node = addr->sgr_node;
 	ev->dst.inc = addr->sgr_inc;
 	ev->dst.port = addr->sgr_port;
@@ -189,7 +188,7 @@ static int gsk_send_over(struct gsk_sock *gsk)
 	if (likely(!READ_ONCE(gsk->gone) && !READ_ONCE(gsk->leaving)))
 		return 0;
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk->gone && gsk->error && gsk->why != GPE_WHY_OVERRUN)
+	if (gsk->gone && gsk->error && gsk->reason != GPE_REASON_OVERRUN)
 		err = gsk->error;
 	spin_unlock_bh(&gsk->gn->lock);
 	return err;
@@ -201,7 +200,7 @@ static int gsk_send_over(struct gsk_sock *gsk)
  * way, or the members that it waits for may be waiting for this one to read
  * theirs. The send gets EDEADLK after a while; the next one gets it at once.
  */
-static bool gsk_send_vain(struct gsk_sock *gsk, struct gsk_send *send)
+static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 {
 	/* A client that does not read holds up no sender. */
 	bool readers = !gsk->client &&
@@ -209,13 +208,14 @@ static bool gsk_send_vain(struct gsk_sock *gsk, struct gsk_send *send)
 			send->ev->block == GPE_BLOCK_SELF);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!send->own_full && !(readers && gsk->n_others))
+	if (!send->own_full && !(readers && gsk->n_credited))
 		return false;
-	if (!gsk->vain &&
-	    (time_before64(get_jiffies_64(), gsk->next_at + GSK_PATIENCE) ||
-	     time_before(jiffies, send->began + GSK_PATIENCE)))
+	if (!gsk->deadlocked &&
+	    (time_before64(get_jiffies_64(),
+			   gsk->last_read + GSK_DEADLOCK_TIME) ||
+	     time_before(jiffies, send->began + GSK_DEADLOCK_TIME)))
 		return false;
-	gsk->vain = true;
+	gsk->deadlocked = true;
 	return true;
 }
 
@@ -226,13 +226,13 @@ static bool gsk_send_vain(struct gsk_sock *gsk, struct gsk_send *send)
  */
 static bool gsk_send_apart(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	bool looked = send->ev->spare;
+	bool looked = send->ev->local_space;
 
-	send->ev->spare = 0;
+	send->ev->local_space = 0;
 	if (send->own_full || send->ev->block != GPE_BLOCK_SELF || looked)
 		return false;
-	send->ev->spare = gsk_queue_spare(gsk);
-	return send->ev->spare > send->ev->len;
+	send->ev->local_space = gsk_queue_min_space(gsk);
+	return send->ev->local_space > send->ev->len;
 }
 
 /*
@@ -252,7 +252,7 @@ static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 	spin_lock_bh(&gn->lock);
 	if (gsk->wake_gen != send->gen || gsk_send_apart(gsk, send)) {
 		ret = 1;
-	} else if (!send->nonblock && gsk_send_vain(gsk, send)) {
+	} else if (!send->nonblock && gsk_send_deadlocked(gsk, send)) {
 		ret = -EDEADLK;
 	} else {
 		gsk->refused = true;
@@ -261,18 +261,18 @@ static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 		/* Replaces the size of a message that the send buffer had no
 		 * room for before.
 		 */
-		WRITE_ONCE(gsk->want, send->ev->len);
+		WRITE_ONCE(gsk->sndbuf_needed, send->ev->len);
 		/* So that the next local member that has read its queue wakes
 		 * this sender.
 		 */
 		send->blocked = send->ev->block == GPE_BLOCK_SELF;
-		gsk->blocked += send->blocked;
+		gsk->n_blocked += send->blocked;
 		gsk->grp->n_blocked += send->blocked;
 		/* The credit of messages that were read here lets other members
 		 * send meanwhile.
 		 */
-		if (gn->n_spent)
-			gsk_net_work_due(gn);
+		if (gn->n_consumed)
+			gsk_net_schedule_locked(gn);
 	}
 	spin_unlock_bh(&gn->lock);
 	return ret;
@@ -284,7 +284,7 @@ static void gsk_send_unblocked(struct gsk_sock *gsk, struct gsk_send *send)
 		return;
 	send->blocked = false;
 	spin_lock_bh(&gsk->gn->lock);
-	gsk->blocked--;
+	gsk->n_blocked--;
 	gsk->grp->n_blocked--;
 	spin_unlock_bh(&gsk->gn->lock);
 }
@@ -296,7 +296,7 @@ static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 	long left;
 
 	do {
-		long slice = min_t(long, send->timeo, GSK_PATIENCE / 4);
+		long slice = min_t(long, send->timeo, GSK_DEADLOCK_TIME / 4);
 
 		left = wait_event_interruptible_timeout(
 			*sk_sleep(&gsk->sk),
@@ -308,7 +308,7 @@ static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 		if (left)
 			return 0;
 		spin_lock_bh(&gsk->gn->lock);
-		vain = gsk_send_vain(gsk, send);
+		vain = gsk_send_deadlocked(gsk, send);
 		spin_unlock_bh(&gsk->gn->lock);
 	} while (!vain && send->timeo);
 	return vain ? -EDEADLK : -EAGAIN;
@@ -354,16 +354,16 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 	}
 }
 
-static int gsk_send_question(struct gsk_sock *gsk, struct gpe_event *ev,
-			     struct gsk_send *send)
+static int gsk_send_query(struct gsk_sock *gsk, struct gpe_event *ev,
+			  struct gsk_send *send)
 {
-	int err = gsk_ask_new(gsk, &send->ask, &ev->submit);
+	int err = gsk_query_new(gsk, &send->ask, &ev->submit);
 
 	if (err)
 		return err;
 	err = gsk_send_submit(gsk, ev, send);
 	if (err)
-		gsk_ask_cancel(gsk, ev->submit.number);
+		gsk_query_cancel(gsk, ev->submit.query_id);
 	return err;
 }
 
@@ -389,7 +389,7 @@ static bool gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 {
 	if (gsk_send_charge(gsk, len))
 		return true;
-	gsk_sock_await(gsk);
+	gsk_wake_request_space(gsk);
 	return gsk_send_charge(gsk, len);
 }
 
@@ -407,7 +407,7 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 	if (charged)
 		return 0;
 	/* POLLOUT is off until so much fits in. */
-	WRITE_ONCE(gsk->want, len);
+	WRITE_ONCE(gsk->sndbuf_needed, len);
 	if (send->nonblock || !send->timeo)
 		return gsk_send_charge_or_await(gsk, len) ? 0 : -EAGAIN;
 	left = wait_event_interruptible_timeout(
@@ -434,7 +434,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	if (err)
 		return err;
 	/* Only now: other threads may have sent while this one waited. */
-	err = gsk_sock_charge_own(gsk);
+	err = gsk_memcg_charge_own(gsk);
 	if (err) {
 		gsk_acct_uncharge(gsk->acct, len);
 		return err;
@@ -443,18 +443,18 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 		buf = gsk_buf_from_user(&msg->msg_iter, len, gsk->acct);
 		if (IS_ERR(buf))
 			return PTR_ERR(buf);
-		if (ev->submit.some)
-			gsk_buf_copies(buf, ev->submit.n_some);
+		if (ev->submit.dsts)
+			gsk_buf_set_copies(buf, ev->submit.n_dsts);
 	}
 	ev->submit.buf = buf;
-	if (ev->submit.talk == GPE_TALK_ASK)
-		err = gsk_send_question(gsk, ev, send);
+	if (ev->submit.rpc == GPE_RPC_QUERY)
+		err = gsk_send_query(gsk, ev, send);
 	else
 		err = gsk_send_submit(gsk, ev, send);
 	if (buf)
 		gpe_buf_put(buf);
 	if (!err) {
-		WRITE_ONCE(gsk->want, 0);
+		WRITE_ONCE(gsk->sndbuf_needed, 0);
 		atomic64_inc(&gsk->sent);
 		/* It may be stable by now. */
 		if (unlikely(READ_ONCE(gsk->events) & BIT(GROUP_EV_STABLE)))
@@ -472,10 +472,10 @@ static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
 	struct gsk_send send = { .ev = &ev.submit };
 	int err;
 
-	ev.submit.local_at = &gsk->local;
+	ev.submit.handle = &gsk->local;
 	/* A client does not read what it sends. */
-	ev.submit.own = !gsk->client;
-	ev.submit.other = gsk_ident_other(gsk);
+	ev.submit.own_copy = !gsk->client;
+	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.len = len;
 	/* The option may be changed at the same time. */
 	ev.submit.level = READ_ONCE(gsk->order);
@@ -486,7 +486,7 @@ static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
 		err = gsk_send_cmsg(msg, &send);
 	if (!err)
 		err = gsk_send_data(gsk, msg, &ev, &send);
-	kfree(ev.submit.some);
+	kfree(ev.submit.dsts);
 	return err;
 }
 
@@ -509,7 +509,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	/* Pairs with smp_store_release() in gsk_bind(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
-	gsk_owner_look(gsk);
+	gsk_task_update(gsk);
 	if (len > GROUP_MSG_MAX)
 		return -EMSGSIZE;
 	err = gsk_send_msg(gsk, msg, len);

@@ -68,8 +68,8 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 	default:
 		err = -ENOPROTOOPT;
 	}
-	while (!err && !gsk_queue_options(gsk))
-		gsk_hold_break(gn);
+	while (!err && !gsk_queue_apply_options(gsk))
+		gsk_lock_yield(gn);
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
 	return err;
@@ -82,8 +82,8 @@ static int gsk_props_dgram(struct gpe_props *props)
 	    (props->orders && props->orders != BIT(GPE_LOSSY)) ||
 	    props->msg_max > GROUP_LOSSY_MAX)
 		return -EINVAL;
-	props->order = gsk_lossy_props.order;
-	props->orders = gsk_lossy_props.orders;
+	props->order = gsk_dgram_props.order;
+	props->orders = gsk_dgram_props.orders;
 	return 0;
 }
 
@@ -99,16 +99,17 @@ static int gsk_set_props(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return -EFAULT;
 	if (p.pad || p.mode & ~GPE_MODES || p.order > GROUP_ORDER_LOSSY ||
 	    p.msg_max > GROUP_MSG_MAX || p.slow_ms > S32_MAX ||
-	    (p.orders & ~GPE_LEVELS) || p.state_takers > GROUP_TAKERS_MAX ||
-	    p.slow > GROUP_SLOW_RESYNC || (p.slow && !p.slow_ms))
+	    (p.orders & ~GPE_LEVELS) ||
+	    p.max_recipients > GROUP_RECIPIENTS_MAX ||
+	    p.slow_policy > GROUP_SLOW_RESYNC || (p.slow_policy && !p.slow_ms))
 		return -EINVAL;
 	props.order = p.order;
 	props.orders = p.orders;
 	props.msg_max = p.msg_max;
 	props.slow_ms = p.slow_ms;
-	props.resync = p.slow == GROUP_SLOW_RESYNC;
+	props.resync = p.slow_policy == GROUP_SLOW_RESYNC;
 	props.state_bytes = p.state_bytes;
-	props.state_takers = p.state_takers;
+	props.max_recipients = p.max_recipients;
 	props.perm.mode = p.mode;
 	if (gsk_is_dgram(gsk))
 		err = gsk_props_dgram(&props);
@@ -125,7 +126,7 @@ static int gsk_set_props(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	return 0;
 }
 
-static int gsk_set_share(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
+static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 {
 	struct group_state st;
 
@@ -133,17 +134,17 @@ static int gsk_set_share(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return -EINVAL;
 	if (copy_from_sockptr(&st, val, sizeof(st)))
 		return -EFAULT;
-	if (st.pad || st.flags & ~(GROUP_TAKE_STATE | GROUP_GIVE_STATE) ||
+	if (st.pad || st.flags & ~(GROUP_XFER_RECEIVE | GROUP_XFER_DONATE) ||
 	    (!st.flags && (st.view.epoch || st.view.seq || st.position)))
 		return -EINVAL;
 	if (gsk->bound)
 		return -EISCONN;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
-	gsk->share = st.flags;
-	gsk->had.vid.epoch = st.view.epoch;
-	gsk->had.vid.seq = st.view.seq;
-	gsk->had.position = st.position;
+	gsk->xfer_flags = st.flags;
+	gsk->saved_pos.vid.epoch = st.view.epoch;
+	gsk->saved_pos.vid.seq = st.view.seq;
+	gsk->saved_pos.position = st.position;
 	return 0;
 }
 
@@ -201,7 +202,7 @@ static int gsk_set_owner(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		to.mode = owner.mode;
 		what |= GPE_PERM_MODE;
 	}
-	return gsk_perm_set(gsk, what, &to);
+	return gsk_chown(gsk, what, &to);
 }
 
 /**
@@ -230,7 +231,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 			return -EINVAL;
 		if (copy_from_sockptr(&num, val, sizeof(num)))
 			return -EFAULT;
-		return gsk_flush(gsk, num);
+		return gsk_stable_wait(gsk, num);
 	}
 	if (opt == GROUP_OWNER)
 		return gsk_set_owner(gsk, val, len);
@@ -238,7 +239,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 	if (opt == GROUP_PROPS)
 		err = gsk_set_props(gsk, val, len);
 	else if (opt == GROUP_STATE)
-		err = gsk_set_share(gsk, val, len);
+		err = gsk_set_state(gsk, val, len);
 	else if (opt == GROUP_LABEL)
 		err = gsk_set_label(gsk, val, len);
 	else if ((opt < GROUP_EVENTS || opt > GROUP_INFO) &&
@@ -260,8 +261,8 @@ static u32 gsk_state(const struct gsk_sock *gsk)
 	if (!smp_load_acquire(&gsk->bound))
 		return GROUP_ST_UNBOUND;
 	if (gsk->gone)
-		return gsk->why == GPE_WHY_OVERRUN ? GROUP_ST_EVICTED :
-						     GROUP_ST_LEFT;
+		return gsk->reason == GPE_REASON_OVERRUN ? GROUP_ST_EVICTED :
+							   GROUP_ST_LEFT;
 	if (gsk->leaving)
 		return GROUP_ST_LEAVING;
 	if (gsk->suspended)
@@ -315,7 +316,7 @@ static struct gpe_props gsk_group_props(struct gsk_sock *gsk)
 		props.msg_max = info.props.msg_max ? info.props.msg_max :
 				gsk_is_dgram(gsk) ? GROUP_LOSSY_MAX :
 						    GROUP_MSG_MAX;
-		props.state_takers = gpe_props_takers(&info.props);
+		props.max_recipients = gpe_props_max_recipients(&info.props);
 	}
 	spin_unlock_bh(&gn->lock);
 	return props;
@@ -330,9 +331,10 @@ static int gsk_get_props(struct gsk_sock *gsk, char __user *val, int len)
 		.msg_max = props.msg_max,
 		.mode = props.perm.mode,
 		.slow_ms = props.slow_ms,
-		.slow = props.resync ? GROUP_SLOW_RESYNC : GROUP_SLOW_EVICT,
+		.slow_policy = props.resync ? GROUP_SLOW_RESYNC :
+					      GROUP_SLOW_EVICT,
 		.state_bytes = props.state_bytes,
-		.state_takers = props.state_takers,
+		.max_recipients = props.max_recipients,
 	};
 
 	if (len < sizeof(p))
@@ -366,7 +368,7 @@ static int gsk_put_view(struct gsk_sock *gsk, const struct gpe_view *view,
 		.id = { view->id.epoch, view->id.seq },
 		.members = view->n,
 	};
-	u32 node = gsk_own_node(gsk), i;
+	u32 node = gsk_sockaddr_node_id(gsk), i;
 	int used = sizeof(head);
 
 	for (i = 0; i < view->n; i++) {
@@ -377,7 +379,7 @@ static int gsk_put_view(struct gsk_sock *gsk, const struct gpe_view *view,
 			.inc = m->addr.inc,
 			.rank = i,
 			.change = m->change,
-			.reason = m->change ? m->why : 0,
+			.reason = m->change ? m->reason : 0,
 		};
 
 		if (line.port == gsk->port && line.node == node)
@@ -437,9 +439,9 @@ static int gsk_get_nodes(struct gsk_sock *gsk, char __user *val, int len)
 		return -ENOTCONN;
 	head.epoch = nodes->epoch;
 	head.nodes = nodes->n;
-	head.part = gsk_nodes_part(nodes);
+	head.partition = gsk_nodes_partition(nodes);
 	for (i = 0; !ret && i < nodes->n; i++) {
-		struct group_node line = gsk_node_line(nodes, i);
+		struct group_node line = gsk_nodes_entry(nodes, i);
 
 		if (used + (int)sizeof(line) > len)
 			break;
@@ -467,14 +469,14 @@ static int gsk_fill_identity(const struct gpe_view *view,
 	struct gpe_addr addr = { .node = id->member.sgr_node,
 				 .inc = id->member.sgr_inc,
 				 .port = id->member.sgr_port };
-	const struct gpe_member *m = gsk_view_entry(view, &addr);
+	const struct gpe_member *m = gsk_view_find_member(view, &addr);
 
 	if (!view)
 		return -ENOTCONN;
 	if (!m)
-		m = gsk_view_entry(past, &addr);
+		m = gsk_view_find_member(past, &addr);
 	if (!m) {
-		m = gsk_view_entry(now, &addr);
+		m = gsk_view_find_member(now, &addr);
 		/* Members are known once their view has been read. */
 		if (m && m < gpe_clients(now))
 			m = NULL;
@@ -500,7 +502,8 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 		return -EINVAL;
 	if (copy_from_user(&id.member, val, sizeof(id.member)))
 		return -EFAULT;
-	err = gsk_addr_is(&id.member, sizeof(id.member), GROUP_ADDR_MEMBER);
+	err = gsk_sockaddr_check_kind(&id.member, sizeof(id.member),
+				      GROUP_ADDR_MEMBER);
 	if (err)
 		return err;
 	/* Pairs with smp_store_release() in gsk_bind(). */
@@ -512,7 +515,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 	view = gsk->view;
 	if (view)
 		gpe_view_get(view);
-	past = gsk->past;
+	past = gsk->view_read_prev;
 	if (past)
 		gpe_view_get(past);
 	if (gn->node)
@@ -549,7 +552,7 @@ static int gsk_get_int(struct gsk_sock *gsk, int opt, char __user *val,
 		break;
 	case GROUP_ORDER:
 		num = gsk->order;
-		if (num == GPE_GROUPS_OWN) {
+		if (num == GPE_LEVEL_DEFAULT) {
 			props = gsk_group_props(gsk);
 			num = gpe_props_level(&props);
 		}

@@ -25,13 +25,14 @@ static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 }
 
 /**
- * gsk_addr_put() - write an address as the kernel's sockets want it
+ * gsk_addr_to_sockaddr() - write an address as the kernel's sockets want it
  * @addr: the address
  * @to: out
  *
  * Return: its length, bytes.
  */
-int gsk_addr_put(const struct gsk_addr *addr, struct sockaddr_storage *to)
+int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
+			 struct sockaddr_storage *to)
 {
 	struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)to;
 	struct sockaddr_in *v4 = (struct sockaddr_in *)to;
@@ -58,18 +59,18 @@ int gsk_addr_put(const struct gsk_addr *addr, struct sockaddr_storage *to)
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
 {
 	const struct in6_addr *v6 = &addr->v6;
-	u32 state = GSOCK_BEARER_GONE;
+	u32 state = GSOCK_BEARER_STATE_REMOVED;
 
 	rcu_read_lock();
 	if (addr->family == AF_INET) {
 		if (__ip_dev_find(net, v6->s6_addr32[0], false))
-			state = GSOCK_BEARER_READY;
+			state = GSOCK_BEARER_STATE_READY;
 	} else if (gsk_addr_v6(net, v6, NULL, IFA_F_TENTATIVE)) {
-		state = GSOCK_BEARER_READY;
+		state = GSOCK_BEARER_STATE_READY;
 	} else if (gsk_addr_v6(net, v6, NULL, IFA_F_DADFAILED)) {
-		state = GSOCK_BEARER_CHECKING;
+		state = GSOCK_BEARER_STATE_TENTATIVE;
 	} else if (gsk_addr_v6(net, v6, NULL, 0)) {
-		state = GSOCK_BEARER_DUPLICATE;
+		state = GSOCK_BEARER_STATE_DUPLICATE;
 	}
 	rcu_read_unlock();
 	return state;
@@ -90,21 +91,21 @@ bool gsk_addr_ready(struct gsk_bearer *brr)
 {
 	u32 state = READ_ONCE(brr->state);
 
-	if (state != GSOCK_BEARER_CHECKING)
-		return state == GSOCK_BEARER_READY;
+	if (state != GSOCK_BEARER_STATE_TENTATIVE)
+		return state == GSOCK_BEARER_STATE_READY;
 	state = gsk_addr_state(brr->gn->net, &brr->addr);
 	WRITE_ONCE(brr->state, state);
-	return state == GSOCK_BEARER_READY;
+	return state == GSOCK_BEARER_STATE_READY;
 }
 
 /**
- * gsk_addr_device() - the device that has an address
+ * gsk_addr_ifindex() - the device that has an address
  * @net: its namespace
  * @addr: the address
  *
  * Return: its index, 0: none has it.
  */
-int gsk_addr_device(struct net *net, const struct gsk_addr *addr)
+int gsk_addr_ifindex(struct net *net, const struct gsk_addr *addr)
 {
 	struct net_device *dev;
 	int ifindex = 0;
@@ -129,7 +130,7 @@ struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i]) &&
-		    gsk_addr_same(&b->bearer[i].addr, addr))
+		    gsk_addr_equal(&b->bearer[i].addr, addr))
 			return &b->bearer[i];
 	return NULL;
 }
@@ -142,7 +143,7 @@ struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		/* Pairs with smp_store_release() in gsk_peer_reset(). */
 		if (smp_load_acquire(&b->peer[i].used) &&
-		    gsk_addr_same(&b->peer[i].addr, addr))
+		    gsk_addr_equal(&b->peer[i].addr, addr))
 			return &b->peer[i];
 	return NULL;
 }
@@ -153,7 +154,7 @@ static void gsk_addr_changed(struct net *net)
 	struct gsk_net *gn = gsk_net(net);
 
 	if (gsk_bearers(gn))
-		gsk_net_flag_due(gn, &gn->addrs_due);
+		gsk_net_schedule_flag(gn, &gn->addrs_changed);
 }
 
 static int gsk_addr_v4_event(struct notifier_block *nb, unsigned long event,

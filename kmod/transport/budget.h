@@ -10,59 +10,61 @@
 #define GSK_TRANSPORT_BUDGET_H
 
 /* Datagrams in one turn, for all nodes together; workers send the rest. */
-#define GSK_SHARE_ALL	256
+#define GSK_BUDGET_TOTAL 256
 /* No node's share is less, however many there are. */
-#define GSK_SHARE_LEAST	16
+#define GSK_BUDGET_MIN 16
 
 /**
- * struct gsk_turn - of one processor
+ * struct gsk_budget_round - of one processor
  * @nr: counts turns
  * @nodes: how many have sent in this one
- * @before: and in the one before
- * @since: when it began, any unit
+ * @prev_nodes: and in the one before
+ * @start: when it began, any unit
  */
-struct gsk_turn {
+struct gsk_budget_round {
 	u64 nr;
 	u32 nodes;
-	u32 before;
-	unsigned long since;
+	u32 prev_nodes;
+	unsigned long start;
 };
 
 /**
- * struct gsk_share - of one node on one processor
- * @nr: number of the turn that @left belongs to, plus 1
+ * struct gsk_budget - of one node on one processor
+ * @round: number of the turn that @left belongs to, plus 1
  * @left: datagrams it may still send then
  */
-struct gsk_share {
-	u64 nr;
+struct gsk_budget {
+	u64 round;
 	int left;
 };
 
 /* A task has run: each node gets a new share. */
-static inline void gsk_turn_next(struct gsk_turn *turn, unsigned long now)
+static inline void gsk_budget_round_next(struct gsk_budget_round *turn,
+					 unsigned long now)
 {
-	turn->since = now;
+	turn->start = now;
 	if (!turn->nodes)
 		return;
-	turn->before = turn->nodes;
+	turn->prev_nodes = turn->nodes;
 	turn->nodes = 0;
 	turn->nr++;
 }
 
 /* How many datagrams this node may send now. */
-static inline int gsk_share_left(struct gsk_turn *turn, struct gsk_share *share)
+static inline int gsk_budget_left(struct gsk_budget_round *turn,
+				  struct gsk_budget *share)
 {
 	u32 nodes;
 
 	/* One more, since a share that has never been used has 0. */
-	if (share->nr == turn->nr + 1)
+	if (share->round == turn->nr + 1)
 		return share->left;
 	turn->nodes++;
-	nodes = turn->nodes > turn->before ? turn->nodes : turn->before;
-	share->nr = turn->nr + 1;
-	share->left = GSK_SHARE_ALL / nodes;
-	if (share->left < GSK_SHARE_LEAST)
-		share->left = GSK_SHARE_LEAST;
+	nodes = turn->nodes > turn->prev_nodes ? turn->nodes : turn->prev_nodes;
+	share->round = turn->nr + 1;
+	share->left = GSK_BUDGET_TOTAL / nodes;
+	if (share->left < GSK_BUDGET_MIN)
+		share->left = GSK_BUDGET_MIN;
 	return share->left;
 }
 

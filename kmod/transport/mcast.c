@@ -12,26 +12,26 @@
 #include "transport/mcast.h"
 
 /* Administratively scoped (RFC 2365); it does not leave the link. */
-#define GSK_EVERYBODY_V4 0xefff1b6a /* 239.255.27.106 */
+#define GSK_MCAST_V4 0xefff1b6a /* 239.255.27.106 */
 /* Transient, of link-local scope (RFC 4291). */
 static const struct in6_addr gsk_everybody_v6 = {
 	{ { 0xff, 0x12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x47, 0x53, 0x1b, 0x6a } }
 };
 
-void gsk_discover_addr(const struct gsk_bearer *brr, struct gsk_addr *addr)
+void gsk_mcast_addr(const struct gsk_bearer *brr, struct gsk_addr *addr)
 {
 	*addr = brr->addr;
 	if (addr->family == AF_INET)
-		addr->v6.s6_addr32[0] = htonl(GSK_EVERYBODY_V4);
+		addr->v6.s6_addr32[0] = htonl(GSK_MCAST_V4);
 	else
 		addr->v6 = gsk_everybody_v6;
 }
 
-int gsk_discover_join(const struct gsk_bearer *brr, struct socket *own,
-		      struct socket *ear)
+int gsk_mcast_join(const struct gsk_bearer *brr, struct socket *own,
+		   struct socket *ear)
 {
 	struct ip_mreqn v4 = {
-		.imr_multiaddr.s_addr = htonl(GSK_EVERYBODY_V4),
+		.imr_multiaddr.s_addr = htonl(GSK_MCAST_V4),
 		.imr_ifindex = brr->ifindex,
 	};
 	struct ipv6_mreq v6 = {
@@ -51,37 +51,38 @@ int gsk_discover_join(const struct gsk_bearer *brr, struct socket *own,
 					  KERNEL_SOCKPTR(&v6), sizeof(v6));
 }
 
-void gsk_discover_note(struct gsk_bearer *brr, const struct gsk_addr *from)
+void gsk_mcast_add_discovered(struct gsk_bearer *brr,
+			      const struct gsk_addr *from)
 {
 	struct gsk_net *gn = brr->gn;
 	struct gsk_bearers *b = gn->bearers;
 	u32 i;
 
 	spin_lock_bh(&gn->lock);
-	for (i = 0; i < b->n_found; i++)
-		if (gsk_addr_same(&b->found[i].addr, from))
+	for (i = 0; i < b->n_discovered; i++)
+		if (gsk_addr_equal(&b->discovered[i].addr, from))
 			break;
 	/* The bearer may be closed while this runs. Either @discover is off
-	 * already, or gsk_discover_forget() comes later and removes the entry.
+	 * already, or gsk_mcast_flush_discovered() comes later and removes the entry.
 	 */
-	if (i < GSK_FOUND_MAX && READ_ONCE(brr->discover)) {
-		b->found[i].addr = *from;
-		b->found[i].brr = brr;
-		WRITE_ONCE(b->n_found, max(b->n_found, i + 1));
-		gsk_net_work_due(gn);
+	if (i < GSK_DISCOVERED_MAX && READ_ONCE(brr->discover)) {
+		b->discovered[i].addr = *from;
+		b->discovered[i].brr = brr;
+		WRITE_ONCE(b->n_discovered, max(b->n_discovered, i + 1));
+		gsk_net_schedule_locked(gn);
 	}
 	spin_unlock_bh(&gn->lock);
 }
 
-void gsk_discover_forget(struct gsk_bearer *brr)
+void gsk_mcast_flush_discovered(struct gsk_bearer *brr)
 {
 	struct gsk_bearers *b = brr->gn->bearers;
 	u32 i, n = 0;
 
 	spin_lock_bh(&brr->gn->lock);
-	for (i = 0; i < b->n_found; i++)
-		if (b->found[i].brr != brr)
-			b->found[n++] = b->found[i];
-	WRITE_ONCE(b->n_found, n);
+	for (i = 0; i < b->n_discovered; i++)
+		if (b->discovered[i].brr != brr)
+			b->discovered[n++] = b->discovered[i];
+	WRITE_ONCE(b->n_discovered, n);
 	spin_unlock_bh(&brr->gn->lock);
 }

@@ -11,9 +11,10 @@
 #include "transport/udp_tx.h"
 
 /* How long a choice is kept. Then it is made again, since routes may change. */
-#define GSK_WAY_KEEP HZ
+#define GSK_SRCADDR_KEEP HZ
 
-static bool gsk_way_fits(struct gsk_bearer *brr, const struct gsk_peer *peer)
+static bool gsk_srcaddr_fits(struct gsk_bearer *brr,
+			     const struct gsk_peer *peer)
 {
 	return gsk_bearer_used(brr) && brr->addr.family == peer->addr.family &&
 	       gsk_addr_ready(brr);
@@ -24,11 +25,11 @@ static bool gsk_way_fits(struct gsk_bearer *brr, const struct gsk_peer *peer)
  * each in turn. That node drops datagrams from addresses that it was not told. So a
  * bearer that it sends to comes first, and then the one in use.
  */
-static struct gsk_bearer *gsk_way_choose(struct gsk_bearers *b,
-					 struct gsk_peer *peer)
+static struct gsk_bearer *gsk_srcaddr_choose(struct gsk_bearers *b,
+					     struct gsk_peer *peer)
 {
 	struct gsk_bearer *best[GSK_BEARERS_MAX];
-	unsigned long known = xchg(&peer->heard_by, 0);
+	unsigned long known = xchg(&peer->rx_bearers, 0);
 	struct gsk_bearer *way = NULL;
 	u32 most = 0, n = 0;
 	int i;
@@ -37,9 +38,9 @@ static struct gsk_bearer *gsk_way_choose(struct gsk_bearers *b,
 		struct gsk_bearer *brr = &b->bearer[i];
 		u32 grade;
 
-		if (!gsk_way_fits(brr, peer))
+		if (!gsk_srcaddr_fits(brr, peer))
 			continue;
-		grade = gsk_udp_grade(brr, peer);
+		grade = gsk_udp_route_score(brr, peer);
 		if (grade > most)
 			n = 0;
 		most = max(most, grade);
@@ -49,10 +50,10 @@ static struct gsk_bearer *gsk_way_choose(struct gsk_bearers *b,
 	if (!n)
 		return NULL;
 	if (!READ_ONCE(peer->up))
-		return best[peer->way_turn++ % n];
+		return best[peer->src_rotor++ % n];
 	for (i = 0; i < n; i++) {
 		u32 score = 2 * !!(known & BIT(best[i] - b->bearer)) +
-			    (best[i] == peer->way);
+			    (best[i] == peer->src);
 
 		if (!way || score > most) {
 			way = best[i];
@@ -62,7 +63,8 @@ static struct gsk_bearer *gsk_way_choose(struct gsk_bearers *b,
 	return way;
 }
 
-struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer)
+struct gsk_bearer *gsk_srcaddr_select(struct gsk_bearers *b,
+				      struct gsk_peer *peer)
 {
 	struct gsk_bearer *found = READ_ONCE(peer->brr), *one = NULL;
 	int i, n = 0;
@@ -70,16 +72,16 @@ struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer)
 	if (found)
 		return gsk_addr_ready(found) ? found : NULL;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (gsk_way_fits(&b->bearer[i], peer)) {
+		if (gsk_srcaddr_fits(&b->bearer[i], peer)) {
 			one = &b->bearer[i];
 			n++;
 		}
 	if (n < 2)
 		return one;
-	if (!peer->way || !gsk_way_fits(peer->way, peer) ||
-	    time_after_eq64(get_jiffies_64(), peer->way_until)) {
-		peer->way = gsk_way_choose(b, peer);
-		peer->way_until = get_jiffies_64() + GSK_WAY_KEEP;
+	if (!peer->src || !gsk_srcaddr_fits(peer->src, peer) ||
+	    time_after_eq64(get_jiffies_64(), peer->src_expires)) {
+		peer->src = gsk_srcaddr_choose(b, peer);
+		peer->src_expires = get_jiffies_64() + GSK_SRCADDR_KEEP;
 	}
-	return peer->way;
+	return peer->src;
 }

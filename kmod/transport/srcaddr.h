@@ -6,6 +6,7 @@
 
 /* Under the peer's transmit lock. */
 /* The bearer that sends to the peer; NULL: none can. */
-struct gsk_bearer *gsk_way_for(struct gsk_bearers *b, struct gsk_peer *peer);
+struct gsk_bearer *gsk_srcaddr_select(struct gsk_bearers *b,
+				      struct gsk_peer *peer);
 
 #endif /* GSK_TRANSPORT_SRCADDR_H */

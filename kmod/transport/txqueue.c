@@ -62,17 +62,17 @@ struct gsk_dgram {
  * A turn also ends after this time: on a processor where no task runs, none can
  * end it.
  */
-#define GSK_TURN_MAX (HZ / 50)
+#define GSK_BUDGET_ROUND_MAX (HZ / 50)
 
 /**
  * struct gsk_tx_cpu - transmit state of a processor
- * @lock: protects @turn and the struct gsk_share of each node on this processor;
+ * @lock: protects @turn and the struct gsk_budget of each node on this processor;
  *	taken with softirqs off, which alone excludes no task on PREEMPT_RT
  * @turn: the present turn
  */
 struct gsk_tx_cpu {
 	local_lock_t lock;
-	struct gsk_turn turn;
+	struct gsk_budget_round turn;
 };
 
 static DEFINE_PER_CPU(struct gsk_tx_cpu, gsk_tx_cpu) = {
@@ -83,18 +83,18 @@ static DEFINE_PER_CPU(struct gsk_tx_cpu, gsk_tx_cpu) = {
  * Returns how many datagrams this node may still send from softirqs of this
  * processor, after it has raised that number to @least.
  */
-static int gsk_tx_share(struct gsk_bearers *b, int least)
+static int gsk_tx_budget(struct gsk_bearers *b, int least)
 {
-	struct gsk_share *share;
-	struct gsk_turn *turn;
+	struct gsk_budget *share;
+	struct gsk_budget_round *turn;
 	int left;
 
 	local_lock(&gsk_tx_cpu.lock);
 	turn = this_cpu_ptr(&gsk_tx_cpu.turn);
-	share = this_cpu_ptr(b->share);
-	if (jiffies - turn->since > GSK_TURN_MAX)
-		gsk_turn_next(turn, jiffies);
-	left = max(gsk_share_left(turn, share), least);
+	share = this_cpu_ptr(b->budget);
+	if (jiffies - turn->start > GSK_BUDGET_ROUND_MAX)
+		gsk_budget_round_next(turn, jiffies);
+	left = max(gsk_budget_left(turn, share), least);
 	share->left = left;
 	local_unlock(&gsk_tx_cpu.lock);
 	return left;
@@ -103,7 +103,7 @@ static int gsk_tx_share(struct gsk_bearers *b, int least)
 static void gsk_tx_share_set(struct gsk_bearers *b, int left)
 {
 	local_lock(&gsk_tx_cpu.lock);
-	this_cpu_write(b->share->left, left);
+	this_cpu_write(b->budget->left, left);
 	local_unlock(&gsk_tx_cpu.lock);
 }
 
@@ -114,19 +114,19 @@ static void gsk_tx_turn(void)
 		return;
 	local_bh_disable();
 	local_lock(&gsk_tx_cpu.lock);
-	gsk_turn_next(this_cpu_ptr(&gsk_tx_cpu.turn), jiffies);
+	gsk_budget_round_next(this_cpu_ptr(&gsk_tx_cpu.turn), jiffies);
 	local_unlock(&gsk_tx_cpu.lock);
 	local_bh_enable();
 }
 
-void gsk_tx_beats(struct gsk_net *gn)
+void gsk_tx_reserve_hb(struct gsk_net *gn)
 {
 	/* One to each peer, even if the share is used up. This is not for nodes
 	 * in other user namespaces: any user may make those, with a thousand
 	 * nodes.
 	 */
-	gsk_tx_share(gn->bearers,
-		     gn->net->user_ns == &init_user_ns ? GPE_PATHS_MAX : 0);
+	gsk_tx_budget(gn->bearers,
+		      gn->net->user_ns == &init_user_ns ? GPE_PATHS_MAX : 0);
 }
 
 static void gsk_peer_init(struct gsk_peer *peer)
@@ -150,8 +150,8 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 
 	if (!b)
 		return NULL;
-	b->share = alloc_percpu_gfp(struct gsk_share, GFP_KERNEL_ACCOUNT);
-	if (!b->share) {
+	b->budget = alloc_percpu_gfp(struct gsk_budget, GFP_KERNEL_ACCOUNT);
+	if (!b->budget) {
 		kvfree(b);
 		return NULL;
 	}
@@ -161,8 +161,8 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		struct gsk_bearer *brr = &b->bearer[i];
 
 		brr->gn = gn;
-		brr->everybody.brr = brr;
-		gsk_peer_init(&brr->everybody);
+		brr->mcast_peer.brr = brr;
+		gsk_peer_init(&brr->mcast_peer);
 	}
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	return b;
@@ -175,7 +175,7 @@ static void gsk_peer_purge(struct gsk_peer *peer)
 	__skb_queue_head_init(&list);
 	spin_lock_bh(&peer->queue.lock);
 	skb_queue_splice_init(&peer->queue, &list);
-	WRITE_ONCE(peer->queued, 0);
+	WRITE_ONCE(peer->queue_bytes, 0);
 	spin_unlock_bh(&peer->queue.lock);
 	__skb_queue_purge(&list);
 }
@@ -212,7 +212,7 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	WRITE_ONCE(peer->brr, NULL);
 }
 
-void gsk_peers_settle(struct gsk_bearers *b)
+void gsk_peers_wait_tx(struct gsk_bearers *b)
 {
 	int i;
 
@@ -223,16 +223,16 @@ void gsk_peers_settle(struct gsk_bearers *b)
 void gsk_peer_reset(struct gsk_peer *peer)
 {
 	peer->mtu = GSK_MTU_INIT;
-	peer->mtu_seen = GSK_MTU_INIT;
-	peer->single = false;
-	peer->narrow = 0;
-	peer->way = NULL;
-	peer->way_turn = 0;
-	peer->heard_by = 0;
+	peer->route_mtu = GSK_MTU_INIT;
+	peer->no_gso = false;
+	peer->mtu_clamp = 0;
+	peer->src = NULL;
+	peer->src_rotor = 0;
+	peer->rx_bearers = 0;
 	peer->up = false;
-	peer->down_rx = 0;
-	peer->cut = false;
-	peer->cut_told = false;
+	peer->last_rx_down = 0;
+	peer->unreachable = false;
+	peer->unreachable_reported = false;
 	atomic64_set(&peer->tx_packets, 0);
 	atomic64_set(&peer->tx_bytes, 0);
 	atomic64_set(&peer->tx_drops, 0);
@@ -252,10 +252,10 @@ void gsk_bearers_free(struct gsk_bearers *b)
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		gsk_peer_purge(&b->peer[i]);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		gsk_peer_purge(&b->bearer[i].everybody);
+		gsk_peer_purge(&b->bearer[i].mcast_peer);
 	if (b->tx_frag.page)
 		put_page(b->tx_frag.page);
-	free_percpu(b->share);
+	free_percpu(b->budget);
 	kvfree(b);
 }
 
@@ -344,18 +344,18 @@ static bool gsk_dgram_add(const struct gsk_dgram *dg, struct sk_buff *skb)
 }
 
 /* May a datagram be appended to the packet @skb? */
-static bool gsk_super_takes(const struct gsk_peer *peer,
-			    const struct sk_buff *skb,
-			    const struct gpe_act_send *send)
+static bool gsk_gso_can_append(const struct gsk_peer *peer,
+			       const struct sk_buff *skb,
+			       const struct gpe_act_send *send)
 {
-	const struct gsk_super *super = gsk_super(skb);
+	const struct gsk_skb_cb *super = gsk_skb_cb(skb);
 	u32 len = send->len;
 
-	return super->lossy == send->lossy && len <= super->seg &&
-	       skb->len == super->seg * super->segs &&
-	       super->segs < GSK_SUPER_SEGS &&
-	       skb->len + len <= GSK_SUPER_MAX && !READ_ONCE(peer->single) &&
-	       super->seg <= READ_ONCE(peer->mtu_seen);
+	return super->lossy == send->lossy && len <= super->gso_size &&
+	       skb->len == super->gso_size * super->gso_segs &&
+	       super->gso_segs < GSK_GSO_MAX_SEGS &&
+	       skb->len + len <= GSK_GSO_MAX_SIZE && !READ_ONCE(peer->no_gso) &&
+	       super->gso_size <= READ_ONCE(peer->route_mtu);
 }
 
 static struct sk_buff *gsk_skb(struct gsk_bearers *b, struct gsk_dgram *dg)
@@ -375,9 +375,9 @@ static struct sk_buff *gsk_skb(struct gsk_bearers *b, struct gsk_dgram *dg)
 		gsk_dgram_copy(dg->send, 0, skb_put(skb, len), len);
 	else
 		gsk_dgram_add(dg, skb);
-	gsk_super(skb)->seg = len;
-	gsk_super(skb)->segs = 1;
-	gsk_super(skb)->lossy = dg->send->lossy;
+	gsk_skb_cb(skb)->gso_size = len;
+	gsk_skb_cb(skb)->gso_segs = 1;
+	gsk_skb_cb(skb)->lossy = dg->send->lossy;
 	return skb;
 }
 
@@ -387,16 +387,16 @@ static bool gsk_peer_put(struct gsk_bearers *b, struct gsk_peer *peer,
 	struct sk_buff *skb = skb_peek_tail(&peer->queue);
 	u32 had;
 
-	if (peer->queued > (dg->send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
+	if (peer->queue_bytes > (dg->send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
 		return false;
-	if (skb && gsk_super_takes(peer, skb, dg->send)) {
+	if (skb && gsk_gso_can_append(peer, skb, dg->send)) {
 		had = skb->truesize;
 		if (!gsk_dgram_place(b, dg))
 			return false;
 		if (gsk_dgram_add(dg, skb)) {
-			gsk_super(skb)->segs++;
-			WRITE_ONCE(peer->queued,
-				   peer->queued + skb->truesize - had);
+			gsk_skb_cb(skb)->gso_segs++;
+			WRITE_ONCE(peer->queue_bytes,
+				   peer->queue_bytes + skb->truesize - had);
 			return true;
 		}
 	}
@@ -404,7 +404,7 @@ static bool gsk_peer_put(struct gsk_bearers *b, struct gsk_peer *peer,
 	if (!skb)
 		return false;
 	__skb_queue_tail(&peer->queue, skb);
-	WRITE_ONCE(peer->queued, peer->queued + skb->truesize);
+	WRITE_ONCE(peer->queue_bytes, peer->queue_bytes + skb->truesize);
 	return true;
 }
 
@@ -423,15 +423,15 @@ static bool gsk_peer_queue(struct gsk_bearers *b, struct gsk_peer *peer,
 }
 
 /* To the multicast group of each bearer that discovers. */
-static void gsk_tx_tell(struct gsk_bearers *b, struct gsk_dgram *dg)
+static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
 	int i;
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
-		if (READ_ONCE(b->bearer[i].everybody.used) &&
-		    gsk_peer_queue(b, &b->bearer[i].everybody, dg))
+		if (READ_ONCE(b->bearer[i].mcast_peer.used) &&
+		    gsk_peer_queue(b, &b->bearer[i].mcast_peer, dg))
 			/* Pairs with xchg() in gsk_tx_flush(). */
-			smp_store_release(&b->all_pending, 1);
+			smp_store_release(&b->mcast_pending, 1);
 }
 
 void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
@@ -441,8 +441,8 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 	u64 paths = send->paths;
 
 	lockdep_assert_held(&gn->lock);
-	if (send->all)
-		gsk_tx_tell(b, &dg);
+	if (send->mcast)
+		gsk_tx_mcast(b, &dg);
 	for (; paths; paths &= paths - 1) {
 		u32 path = __ffs64(paths);
 		struct gsk_peer *peer = &b->peer[path];
@@ -461,18 +461,18 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 		put_page(dg.piece[--dg.n]);
 }
 
-void gsk_peer_heard(struct gsk_net *gn, u32 path, bool up)
+void gsk_peer_set_up(struct gsk_net *gn, u32 path, bool up)
 {
 	lockdep_assert_held(&gn->lock);
 	WRITE_ONCE(gn->bearers->peer[path].up, up);
 }
 
-void gsk_peer_narrow(struct gsk_net *gn, u32 path, u32 mtu)
+void gsk_peer_clamp_mtu(struct gsk_net *gn, u32 path, u32 mtu)
 {
 	struct gsk_peer *peer = &gn->bearers->peer[path];
 
 	lockdep_assert_held(&gn->lock);
-	WRITE_ONCE(peer->narrow, mtu);
+	WRITE_ONCE(peer->mtu_clamp, mtu);
 }
 
 static void gsk_peer_dropped(struct gsk_peer *peer, struct sk_buff_head *list)
@@ -480,7 +480,7 @@ static void gsk_peer_dropped(struct gsk_peer *peer, struct sk_buff_head *list)
 	struct sk_buff *skb;
 
 	while ((skb = __skb_dequeue(list))) {
-		atomic64_add(gsk_super(skb)->segs, &peer->tx_drops);
+		atomic64_add(gsk_skb_cb(skb)->gso_segs, &peer->tx_drops);
 		kfree_skb(skb);
 	}
 }
@@ -493,8 +493,9 @@ static void gsk_peer_take(struct gsk_peer *peer, struct sk_buff_head *list,
 
 	spin_lock(&peer->queue.lock);
 	while (*budget > 0 && (skb = __skb_dequeue(&peer->queue))) {
-		*budget -= gsk_super(skb)->segs;
-		WRITE_ONCE(peer->queued, peer->queued - skb->truesize);
+		*budget -= gsk_skb_cb(skb)->gso_segs;
+		WRITE_ONCE(peer->queue_bytes,
+			   peer->queue_bytes - skb->truesize);
 		__skb_queue_tail(list, skb);
 	}
 	spin_unlock(&peer->queue.lock);
@@ -509,12 +510,12 @@ static void gsk_peer_flush(struct gsk_net *gn, struct gsk_peer *peer,
 	/* If the lock is taken, its holder looks at the queue again after
 	 * dropping it, or leaves the queue to the worker.
 	 */
-	while (READ_ONCE(peer->queued) && *budget > 0) {
+	while (READ_ONCE(peer->queue_bytes) && *budget > 0) {
 		if (!spin_trylock(&peer->tx_lock))
 			return;
 		__skb_queue_head_init(&list);
 		gsk_peer_take(peer, &list, budget);
-		brr = gsk_way_for(gn->bearers, peer);
+		brr = gsk_srcaddr_select(gn->bearers, peer);
 		if (brr && !skb_queue_empty(&list))
 			gsk_udp_send(brr, peer, &list);
 		gsk_peer_dropped(peer, &list);
@@ -535,13 +536,13 @@ static u64 gsk_peers_flush(struct gsk_net *gn, u64 paths, int *budget)
 	struct gsk_bearers *b = gn->bearers;
 
 	while (paths && *budget > 0) {
-		u64 next = paths & (U64_MAX << READ_ONCE(b->tx_turn));
+		u64 next = paths & (U64_MAX << READ_ONCE(b->tx_rotor));
 		u32 path = __ffs64(next ? next : paths);
 
 		gsk_peer_flush(gn, &b->peer[path], budget);
 		if (*budget > 0)
 			paths &= ~BIT_ULL(path);
-		WRITE_ONCE(b->tx_turn, (path + 1) % GPE_PATHS_MAX);
+		WRITE_ONCE(b->tx_rotor, (path + 1) % GPE_PATHS_MAX);
 	}
 	return paths;
 }
@@ -555,30 +556,30 @@ void gsk_tx_flush(struct gsk_net *gn)
 
 	if (!soft)
 		gsk_tx_turn();
-	if (!atomic64_read(&b->tx_pending) && !READ_ONCE(b->all_pending) &&
-	    !atomic64_read(&b->tx_left))
+	if (!atomic64_read(&b->tx_pending) && !READ_ONCE(b->mcast_pending) &&
+	    !atomic64_read(&b->tx_deferred))
 		return;
 	if (soft)
-		budget = gsk_tx_share(b, 0);
+		budget = gsk_tx_budget(b, 0);
 	if (budget <= 0) {
 		queue_work(gsk_wq, &b->tx_work);
 		return;
 	}
 	local_bh_disable();
 	rcu_read_lock();
-	if (xchg(&b->all_pending, 0))
+	if (xchg(&b->mcast_pending, 0))
 		for (i = 0; i < GSK_BEARERS_MAX; i++) {
 			/* These are few and small: all are sent at once. */
 			all = INT_MAX;
-			gsk_peer_flush(gn, &b->bearer[i].everybody, &all);
+			gsk_peer_flush(gn, &b->bearer[i].mcast_peer, &all);
 		}
 	paths = atomic64_xchg(&b->tx_pending, 0) |
-		atomic64_xchg(&b->tx_left, 0);
+		atomic64_xchg(&b->tx_deferred, 0);
 	paths = gsk_peers_flush(gn, paths, &budget);
 	if (soft)
 		gsk_tx_share_set(b, budget);
 	if (paths) {
-		atomic64_or(paths, &b->tx_left);
+		atomic64_or(paths, &b->tx_deferred);
 		queue_work(gsk_wq, &b->tx_work);
 	}
 	rcu_read_unlock();
@@ -596,7 +597,7 @@ static u64 gsk_peers_waiting(struct gsk_bearers *b)
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		gsk_peer_settle(&b->peer[i]);
-		if (READ_ONCE(b->peer[i].queued))
+		if (READ_ONCE(b->peer[i].queue_bytes))
 			paths |= BIT_ULL(i);
 	}
 	return paths;
@@ -619,7 +620,7 @@ void gsk_tx_drain(struct gsk_net *gn)
 		paths = gsk_peers_waiting(b);
 		if (!paths)
 			return;
-		atomic64_or(paths, &b->tx_left);
+		atomic64_or(paths, &b->tx_deferred);
 		gsk_tx_flush(gn);
 		cond_resched();
 	}

@@ -21,14 +21,14 @@ void gsk_bearers_free(struct gsk_bearers *b);
  */
 void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send);
 /* A node is heard at this peer now, or not any more. */
-void gsk_peer_heard(struct gsk_net *gn, u32 path, bool up);
+void gsk_peer_set_up(struct gsk_net *gn, u32 path, bool up);
 /* From now on larger datagrams than @mtu are sent to this peer in fragments. */
-void gsk_peer_narrow(struct gsk_net *gn, u32 path, u32 mtu);
+void gsk_peer_clamp_mtu(struct gsk_net *gn, u32 path, u32 mtu);
 /*
  * From the timer's softirq: heartbeats may be sent, even if others have used up
  * the share of softirqs on this processor.
  */
-void gsk_tx_beats(struct gsk_net *gn);
+void gsk_tx_reserve_hb(struct gsk_net *gn);
 /* Without @lock: sends the queued packets, one CPU at a time for each peer. */
 void gsk_tx_flush(struct gsk_net *gn);
 
@@ -37,7 +37,7 @@ void gsk_peer_reset(struct gsk_peer *peer);
 /* Frees a slot: no packet waits for the peer any more, and no CPU uses it. */
 void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer);
 /* Waits for all CPUs that transmit to a peer now. */
-void gsk_peers_settle(struct gsk_bearers *b);
+void gsk_peers_wait_tx(struct gsk_bearers *b);
 /* Sends the datagrams in the queues. The node's goodbye is the last of them. */
 void gsk_tx_drain(struct gsk_net *gn);
 

@@ -49,17 +49,17 @@ static void gsk_udp_from(const struct sk_buff *skb, struct gsk_addr *from)
  * sent to the multicast group of the link. A packet to this node alone could
  * come from anywhere.
  */
-static void gsk_udp_stranger(struct gsk_udp *udp, const struct gsk_addr *from,
+static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 			     struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
 
-	gsk_stranger_look(gn, from, skb, false);
-	if (udp != &udp->brr->ear || skb_is_gso(skb))
+	gsk_rejected_record(gn, from, skb, false);
+	if (udp != &udp->brr->mcast_sock || skb_is_gso(skb))
 		atomic64_inc(&gn->bearers->rx_unknown);
 	else if (gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb,
 			    skb->len, &udp->rx))
-		gsk_discover_note(udp->brr, from);
+		gsk_mcast_add_discovered(udp->brr, from);
 }
 
 /* One packet, or the datagrams of a super-packet. True: some of them are left. */
@@ -80,18 +80,18 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	gen = smp_load_acquire(&gn->peers_gen);
 	peer = gsk_peer_find(gn->bearers, &from);
 	if (!peer) {
-		gsk_udp_stranger(udp, &from, skb);
+		gsk_udp_rejected(udp, &from, skb);
 		return false;
 	}
 	if (unlikely(!READ_ONCE(peer->up))) {
-		WRITE_ONCE(peer->down_rx, jiffies);
-		gsk_stranger_look(gn, &from, skb, true);
-	} else if (udp == &udp->brr->ear) {
+		WRITE_ONCE(peer->last_rx_down, jiffies);
+		gsk_rejected_record(gn, &from, skb, true);
+	} else if (udp == &udp->brr->mcast_sock) {
 		/* The announcements of a peer that is up tell nothing new. */
 		return false;
 	}
-	if (udp == &udp->brr->own && !test_bit(nr, &peer->heard_by))
-		set_bit(nr, &peer->heard_by);
+	if (udp == &udp->brr->ucast_sock && !test_bit(nr, &peer->rx_bearers))
+		set_bit(nr, &peer->rx_bearers);
 	/* With UFO, as from a tap, gso_size is the size of fragments of one
 	 * datagram.
 	 */
@@ -145,7 +145,7 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 
 	if (udp->rx_skb)
 		gsk_udp_take(udp, udp->rx_skb);
-	while (sk && *budget && udp->rx.cost < GSK_HOLD_BUDGET) {
+	while (sk && *budget && udp->rx.cost < GSK_LOCK_BUDGET) {
 		if (gsk_udp_empty(sk))
 			return true;
 		off = 0;
@@ -181,16 +181,16 @@ static void gsk_udp_rx(struct gsk_udp *udp)
 	int budget = GSK_RX_BUDGET, seen;
 
 	/* One softirq calls this for many packets, so the cost counts for a jiffy. */
-	if (time_after(jiffies, udp->rx_at))
+	if (time_after(jiffies, udp->rx_budget_start))
 		udp->rx.cost = 0;
-	udp->rx_at = jiffies;
+	udp->rx_budget_start = jiffies;
 	do {
-		seen = atomic_read(&udp->rx_due);
+		seen = atomic_read(&udp->rx_pending);
 		if (!gsk_udp_drain(udp, &budget)) {
 			queue_work(gsk_wq, &udp->rx_work);
 			return;
 		}
-	} while (atomic_sub_return(seen, &udp->rx_due));
+	} while (atomic_sub_return(seen, &udp->rx_pending));
 }
 
 static void gsk_udp_rx_work(struct work_struct *work)
@@ -211,7 +211,7 @@ static void gsk_udp_ready(struct sock *sk)
 
 	rcu_read_lock();
 	udp = rcu_dereference_sk_user_data(sk);
-	if (udp && atomic_fetch_inc(&udp->rx_due) == 0)
+	if (udp && atomic_fetch_inc(&udp->rx_pending) == 0)
 		gsk_udp_rx(udp);
 	rcu_read_unlock();
 }
@@ -242,8 +242,8 @@ void gsk_udp_init(struct gsk_bearers *b)
 	int i;
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		gsk_udp_new(&b->bearer[i].own, &b->bearer[i]);
-		gsk_udp_new(&b->bearer[i].ear, &b->bearer[i]);
+		gsk_udp_new(&b->bearer[i].ucast_sock, &b->bearer[i]);
+		gsk_udp_new(&b->bearer[i].mcast_sock, &b->bearer[i]);
 	}
 }
 
@@ -252,10 +252,10 @@ void gsk_udp_exit(struct gsk_bearers *b)
 	int i;
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		cancel_work_sync(&b->bearer[i].own.rx_work);
-		cancel_work_sync(&b->bearer[i].ear.rx_work);
-		kfree_skb(b->bearer[i].own.rx_skb);
-		kfree_skb(b->bearer[i].ear.rx_skb);
+		cancel_work_sync(&b->bearer[i].ucast_sock.rx_work);
+		cancel_work_sync(&b->bearer[i].mcast_sock.rx_work);
+		kfree_skb(b->bearer[i].ucast_sock.rx_skb);
+		kfree_skb(b->bearer[i].mcast_sock.rx_skb);
 	}
 }
 
@@ -288,7 +288,7 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 static int gsk_udp_bind_to(struct socket *sock, const struct gsk_addr *addr)
 {
 	struct sockaddr_storage to;
-	int len = gsk_addr_put(addr, &to);
+	int len = gsk_addr_to_sockaddr(addr, &to);
 
 	return kernel_bind(sock, (struct sockaddr_unsized *)&to, len);
 }
@@ -319,7 +319,7 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	/* This host has an address that is still being checked for duplicates,
 	 * but without this option it cannot be bound.
 	 */
-	if (!err && !ifindex && brr->state == GSOCK_BEARER_CHECKING)
+	if (!err && !ifindex && brr->state == GSOCK_BEARER_STATE_TENTATIVE)
 		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
 					       KERNEL_SOCKPTR(&one),
 					       sizeof(one));
@@ -386,26 +386,26 @@ static void gsk_udp_unbind(struct gsk_udp *udp)
 }
 
 /* Opens the socket that hears nodes which were not configured. */
-static int gsk_udp_listen(struct gsk_bearer *brr,
-			  struct netlink_ext_ack *extack)
+static int gsk_udp_mcast_open(struct gsk_bearer *brr,
+			      struct netlink_ext_ack *extack)
 {
 	struct gsk_addr group;
 	int err;
 
-	brr->ifindex = gsk_addr_device(brr->gn->net, &brr->addr);
+	brr->ifindex = gsk_addr_ifindex(brr->gn->net, &brr->addr);
 	if (!brr->ifindex) {
 		NL_SET_ERR_MSG(extack, "no device has this address");
 		return -EADDRNOTAVAIL;
 	}
-	gsk_discover_addr(brr, &group);
-	err = gsk_udp_bind(&brr->ear, &group, brr->ifindex, extack);
+	gsk_mcast_addr(brr, &group);
+	err = gsk_udp_bind(&brr->mcast_sock, &group, brr->ifindex, extack);
 	if (err == -EADDRINUSE)
 		NL_SET_ERR_MSG(extack,
 			       "another bearer discovers by this device and port");
 	if (err)
 		return err;
-	err = gsk_discover_join(brr, gsk_udp_sk(&brr->own)->sk_socket,
-				gsk_udp_sk(&brr->ear)->sk_socket);
+	err = gsk_mcast_join(brr, gsk_udp_sk(&brr->ucast_sock)->sk_socket,
+			     gsk_udp_sk(&brr->mcast_sock)->sk_socket);
 	if (err)
 		NL_SET_ERR_MSG(extack, "cannot join the multicast group");
 	return err;
@@ -413,23 +413,23 @@ static int gsk_udp_listen(struct gsk_bearer *brr,
 
 int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack)
 {
-	int err = gsk_udp_bind(&brr->own, &brr->addr, 0, extack);
+	int err = gsk_udp_bind(&brr->ucast_sock, &brr->addr, 0, extack);
 
 	if (!err && brr->discover) {
-		err = gsk_udp_listen(brr, extack);
+		err = gsk_udp_mcast_open(brr, extack);
 		if (err)
 			gsk_udp_close(brr);
 	}
 	return err;
 }
 
-void gsk_udp_deafen(struct gsk_bearer *brr)
+void gsk_udp_mcast_close(struct gsk_bearer *brr)
 {
-	gsk_udp_unbind(&brr->ear);
+	gsk_udp_unbind(&brr->mcast_sock);
 }
 
 void gsk_udp_close(struct gsk_bearer *brr)
 {
-	gsk_udp_unbind(&brr->ear);
-	gsk_udp_unbind(&brr->own);
+	gsk_udp_unbind(&brr->mcast_sock);
+	gsk_udp_unbind(&brr->ucast_sock);
 }

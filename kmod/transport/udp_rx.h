@@ -15,6 +15,6 @@ int gsk_udp_open(struct gsk_bearer *brr, struct netlink_ext_ack *extack);
 /* Does not wait: a receive callback on another CPU may still have a packet. */
 void gsk_udp_close(struct gsk_bearer *brr);
 /* Closes only the socket that hears nodes which were not configured. */
-void gsk_udp_deafen(struct gsk_bearer *brr);
+void gsk_udp_mcast_close(struct gsk_bearer *brr);
 
 #endif /* GSK_TRANSPORT_UDP_RX_H */

@@ -48,12 +48,12 @@ struct gsk_udp_out {
 static void gsk_udp_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 			u32 hdrs)
 {
-	u32 mtu = dst_mtu(out->dst), narrow = READ_ONCE(out->peer->narrow);
-	bool least = narrow && narrow < GPE_MTU_BASE;
+	u32 mtu = dst_mtu(out->dst), narrow = READ_ONCE(out->peer->mtu_clamp);
+	bool least = narrow && narrow < GPE_PMTU_BASE;
 
 	/* Every IPv6 link carries as much as this. */
 	if (least && out->peer->addr.family == AF_INET6)
-		narrow = GPE_MTU_BASE;
+		narrow = GPE_PMTU_BASE;
 
 	out->room = mtu > hdrs ? mtu - hdrs : 0;
 	out->piece = 0;
@@ -65,11 +65,11 @@ static void gsk_udp_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 	/* If only the smallest datagrams arrive, it may be the device that
 	 * fails to cut up super-packets.
 	 */
-	WRITE_ONCE(out->peer->single, dst_xfrm(out->dst) || least);
-	if (READ_ONCE(out->peer->mtu_seen) == mtu)
+	WRITE_ONCE(out->peer->no_gso, dst_xfrm(out->dst) || least);
+	if (READ_ONCE(out->peer->route_mtu) == mtu)
 		return;
-	WRITE_ONCE(out->peer->mtu_seen, mtu);
-	gsk_net_flag_due(brr->gn, &brr->gn->mtu_due);
+	WRITE_ONCE(out->peer->route_mtu, mtu);
+	gsk_net_schedule_flag(brr->gn, &brr->gn->mtu_changed);
 }
 
 /* Sets the key. Returns the bytes of headers in front of a datagram. */
@@ -120,12 +120,12 @@ static bool gsk_udp_gateway(const struct gsk_udp_out *out)
 	return ((struct rt6_info *)out->dst)->rt6i_flags & RTF_GATEWAY;
 }
 
-u32 gsk_udp_grade(struct gsk_bearer *brr, struct gsk_peer *peer)
+u32 gsk_udp_route_score(struct gsk_bearer *brr, struct gsk_peer *peer)
 {
 	struct gsk_udp_out out = { .peer = peer };
 	u32 grade = 1;
 
-	out.sk = rcu_dereference(brr->own.sk);
+	out.sk = rcu_dereference(brr->ucast_sock.sk);
 	if (!out.sk)
 		return 0;
 	gsk_udp_key(brr, &out);
@@ -136,7 +136,7 @@ u32 gsk_udp_grade(struct gsk_bearer *brr, struct gsk_peer *peer)
 		grade = 0;
 	/* The network of the bearer's own address is better. */
 	else if (out.dst->dev->ifindex ==
-		 gsk_addr_device(brr->gn->net, &brr->addr))
+		 gsk_addr_ifindex(brr->gn->net, &brr->addr))
 		grade = gsk_udp_gateway(&out) ? 2 : 3;
 	dst_release(out.dst);
 	return grade;
@@ -146,13 +146,14 @@ u32 gsk_udp_grade(struct gsk_bearer *brr, struct gsk_peer *peer)
  * Notes whether nothing can be sent to the peer now. The worker tells the
  * engine.
  */
-static void gsk_udp_cut_off(struct gsk_net *gn, struct gsk_peer *peer, bool cut)
+static void gsk_udp_set_unreachable(struct gsk_net *gn, struct gsk_peer *peer,
+				    bool cut)
 {
-	if (READ_ONCE(peer->cut) == cut)
+	if (READ_ONCE(peer->unreachable) == cut)
 		return;
-	WRITE_ONCE(peer->cut, cut);
-	peer->way_until = 0;
-	gsk_net_flag_due(gn, &gn->mtu_due);
+	WRITE_ONCE(peer->unreachable, cut);
+	peer->src_expires = 0;
+	gsk_net_schedule_flag(gn, &gn->mtu_changed);
 }
 
 /* Finds the route. The peer keeps it for other bursts in the same tick. */
@@ -160,14 +161,14 @@ static bool gsk_udp_find(const struct gsk_bearer *brr, struct gsk_udp_out *out)
 {
 	struct gsk_peer *peer = out->peer;
 
-	if (!peer->dst || peer->dst_by != brr ||
-	    time_after(jiffies, peer->dst_at)) {
+	if (!peer->dst || peer->dst_bearer != brr ||
+	    time_after(jiffies, peer->dst_stamp)) {
 		dst_release(peer->dst);
 		peer->dst = gsk_udp_lookup(brr, out);
 		if (IS_ERR(peer->dst))
 			peer->dst = NULL;
-		peer->dst_by = brr;
-		peer->dst_at = jiffies;
+		peer->dst_bearer = brr;
+		peer->dst_stamp = jiffies;
 	}
 	out->dst = peer->dst;
 	return out->dst;
@@ -182,7 +183,7 @@ static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
 	 */
 	bool there = gsk_udp_find(brr, out) && netif_carrier_ok(out->dst->dev);
 
-	gsk_udp_cut_off(brr->gn, out->peer, !there);
+	gsk_udp_set_unreachable(brr->gn, out->peer, !there);
 	if (there)
 		gsk_udp_mtu(brr, out, hdrs);
 	return there;
@@ -190,7 +191,7 @@ static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
 
 static void gsk_udp_gso(struct sk_buff *skb, u32 seg, u32 segs)
 {
-	static_assert(GSK_SUPER_SEGS <= UDP_MAX_SEGMENTS);
+	static_assert(GSK_GSO_MAX_SEGS <= UDP_MAX_SEGMENTS);
 
 	skb_shinfo(skb)->gso_size = seg;
 	skb_shinfo(skb)->gso_segs = segs;
@@ -218,8 +219,8 @@ static void gsk_udp_head(const struct gsk_udp_out *out, struct sk_buff *skb,
  * Does the same as udp_tunnel_xmit_skb(), but with its own size of fragments:
  * the stack would take the route's.
  */
-static void gsk_udp_pieces_v4(const struct gsk_udp_out *out,
-			      struct sk_buff *skb)
+static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
+				 struct sk_buff *skb)
 {
 	const struct flowi4 *fl = &out->fl.u.ip4;
 	struct net *net = sock_net(out->sk);
@@ -243,8 +244,8 @@ static void gsk_udp_pieces_v4(const struct gsk_udp_out *out,
 }
 
 #if IS_ENABLED(CONFIG_IPV6)
-static void gsk_udp_pieces_v6(const struct gsk_udp_out *out,
-			      struct sk_buff *skb)
+static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
+				 struct sk_buff *skb)
 {
 	const struct flowi6 *fl = &out->fl.u.ip6;
 	struct ipv6hdr *ip;
@@ -264,8 +265,8 @@ static void gsk_udp_pieces_v6(const struct gsk_udp_out *out,
 	ip6_local_out(sock_net(out->sk), out->sk, skb);
 }
 #else
-static void gsk_udp_pieces_v6(const struct gsk_udp_out *out,
-			      struct sk_buff *skb)
+static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
+				 struct sk_buff *skb)
 {
 	kfree_skb(skb);
 }
@@ -279,7 +280,7 @@ static void gsk_udp_pieces_v6(const struct gsk_udp_out *out,
 static bool gsk_udp_own(struct gsk_udp_out *out, struct sk_buff *skb)
 {
 	if (sk_wmem_alloc_get(out->sk) > GSK_LOSSY_WMEM) {
-		atomic64_add(gsk_super(skb)->segs, &out->peer->tx_drops);
+		atomic64_add(gsk_skb_cb(skb)->gso_segs, &out->peer->tx_drops);
 		kfree_skb(skb);
 		return false;
 	}
@@ -289,19 +290,20 @@ static bool gsk_udp_own(struct gsk_udp_out *out, struct sk_buff *skb)
 
 static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 {
-	bool fits = gsk_super(skb)->seg <= out->room;
+	bool fits = gsk_skb_cb(skb)->gso_size <= out->room;
 
-	if (gsk_super(skb)->lossy && !gsk_udp_own(out, skb))
+	if (gsk_skb_cb(skb)->lossy && !gsk_udp_own(out, skb))
 		return;
-	atomic64_add(gsk_super(skb)->segs, &out->peer->tx_packets);
+	atomic64_add(gsk_skb_cb(skb)->gso_segs, &out->peer->tx_packets);
 	atomic64_add(skb->len, &out->peer->tx_bytes);
-	if (gsk_super(skb)->segs > 1)
-		gsk_udp_gso(skb, gsk_super(skb)->seg, gsk_super(skb)->segs);
+	if (gsk_skb_cb(skb)->gso_segs > 1)
+		gsk_udp_gso(skb, gsk_skb_cb(skb)->gso_size,
+			    gsk_skb_cb(skb)->gso_segs);
 	if (!fits && out->piece) {
 		if (out->peer->addr.family == AF_INET)
-			gsk_udp_pieces_v4(out, skb);
+			gsk_udp_xmit_frag_v4(out, skb);
 		else
-			gsk_udp_pieces_v6(out, skb);
+			gsk_udp_xmit_frag_v6(out, skb);
 		return;
 	}
 	dst_hold(out->dst);
@@ -331,9 +333,9 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
  * Sends the datagrams of a super-packet one by one: the route has changed since
  * it was put together.
  */
-static void gsk_udp_cut(struct gsk_udp_out *out, struct sk_buff *skb)
+static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 {
-	u32 seg = gsk_super(skb)->seg, off, len;
+	u32 seg = gsk_skb_cb(skb)->gso_size, off, len;
 
 	for (off = 0; off < skb->len; off += len) {
 		struct sk_buff *one;
@@ -345,9 +347,9 @@ static void gsk_udp_cut(struct gsk_udp_out *out, struct sk_buff *skb)
 			kfree_skb(one);
 			continue;
 		}
-		gsk_super(one)->seg = len;
-		gsk_super(one)->segs = 1;
-		gsk_super(one)->lossy = gsk_super(skb)->lossy;
+		gsk_skb_cb(one)->gso_size = len;
+		gsk_skb_cb(one)->gso_segs = 1;
+		gsk_skb_cb(one)->lossy = gsk_skb_cb(skb)->lossy;
 		gsk_udp_xmit(out, one);
 	}
 	consume_skb(skb);
@@ -359,13 +361,13 @@ void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 	struct gsk_udp_out out = { .peer = peer };
 	struct sk_buff *skb;
 
-	out.sk = rcu_dereference(brr->own.sk);
+	out.sk = rcu_dereference(brr->ucast_sock.sk);
 	if (!out.sk || !gsk_udp_route(brr, &out))
 		return;
 	while ((skb = __skb_dequeue(list))) {
-		if (gsk_super(skb)->segs > 1 &&
-		    (gsk_super(skb)->seg > out.room || peer->single))
-			gsk_udp_cut(&out, skb);
+		if (gsk_skb_cb(skb)->gso_segs > 1 &&
+		    (gsk_skb_cb(skb)->gso_size > out.room || peer->no_gso))
+			gsk_udp_segment(&out, skb);
 		else
 			gsk_udp_xmit(&out, skb);
 	}

@@ -32,7 +32,7 @@ static void gsk_dial_changed(struct sock *sk)
 }
 
 /* Takes the connection from @copy, which hears of it no more. */
-static struct socket *gsk_dial_end(struct gsk_copy *copy)
+static struct socket *gsk_dial_end(struct gsk_xfer *copy)
 {
 	struct socket *conn = copy->conn;
 
@@ -51,7 +51,7 @@ static struct socket *gsk_dial_end(struct gsk_copy *copy)
  * Finds the next address at which the donor's node is heard. False: there is no
  * other.
  */
-static bool gsk_dial_next(struct gsk_net *gn, struct gsk_copy *copy,
+static bool gsk_dial_next(struct gsk_net *gn, struct gsk_xfer *copy,
 			  struct gsk_addr *addr)
 {
 	struct gpe_peer_info info;
@@ -65,8 +65,8 @@ static bool gsk_dial_next(struct gsk_net *gn, struct gsk_copy *copy,
 			continue;
 		spin_lock_bh(&gn->lock);
 		found = !gpe_peer_info(gn->node, copy->path, &info) &&
-			info.up && info.node == copy->cut.donor.node &&
-			info.inc == copy->cut.donor.inc;
+			info.up && info.node == copy->id.donor.node &&
+			info.inc == copy->id.donor.inc;
 		spin_unlock_bh(&gn->lock);
 		*addr = peer->addr;
 	}
@@ -77,7 +77,7 @@ static bool gsk_dial_next(struct gsk_net *gn, struct gsk_copy *copy,
 static int gsk_dial_connect(struct socket *conn, const struct gsk_addr *addr)
 {
 	struct sockaddr_storage to;
-	int len = gsk_addr_put(addr, &to);
+	int len = gsk_addr_to_sockaddr(addr, &to);
 
 	return kernel_connect(conn, (struct sockaddr_unsized *)&to, len,
 			      O_NONBLOCK);
@@ -87,7 +87,7 @@ static int gsk_dial_connect(struct socket *conn, const struct gsk_addr *addr)
  * Begins a connection to the donor's node. It is made by the program that will
  * use it, so its memory is charged to that one. False: no address is left.
  */
-static bool gsk_dial(struct gsk_sock *gsk, struct gsk_copy *copy)
+static bool gsk_dial(struct gsk_sock *gsk, struct gsk_xfer *copy)
 {
 	struct gsk_addr addr;
 	struct socket *conn;
@@ -97,7 +97,7 @@ static bool gsk_dial(struct gsk_sock *gsk, struct gsk_copy *copy)
 		if (__sock_create(gsk->gn->net, addr.family, SOCK_STREAM,
 				  IPPROTO_TCP, &conn, 0))
 			continue;
-		tcp_sock_set_user_timeout(conn->sk, GROUP_STATE_MS / 4);
+		tcp_sock_set_user_timeout(conn->sk, GROUP_XFER_ACCEPT_MS / 4);
 		write_lock_bh(&conn->sk->sk_callback_lock);
 		copy->changed = conn->sk->sk_state_change;
 		copy->ready = conn->sk->sk_data_ready;
@@ -117,12 +117,12 @@ static bool gsk_dial(struct gsk_sock *gsk, struct gsk_copy *copy)
 
 /* ---- copies that were read of ---- */
 
-static bool gsk_copy_here(const struct gsk_copy *copy)
+static bool gsk_xfer_here(const struct gsk_xfer *copy)
 {
-	return copy->cut.taker.node == copy->cut.donor.node;
+	return copy->id.recipient.node == copy->id.donor.node;
 }
 
-static void gsk_copy_free(struct gsk_copy *copy)
+static void gsk_xfer_free(struct gsk_xfer *copy)
 {
 	struct socket *conn = gsk_dial_end(copy);
 
@@ -131,42 +131,42 @@ static void gsk_copy_free(struct gsk_copy *copy)
 	kfree(copy);
 }
 
-int gsk_copy_read(struct gsk_sock *gsk, const struct gpe_copy_rec *rec)
+int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec)
 {
-	struct gsk_copy *copy, *next;
+	struct gsk_xfer *copy, *next;
 	LIST_HEAD(old);
 
-	if (rec->how != GPE_COPY_TAKE)
+	if (rec->kind != GPE_XFER_FROM_DONOR)
 		return 0;
 	copy = kzalloc(sizeof(*copy), GFP_KERNEL_ACCOUNT);
 	if (!copy)
 		return -ENOMEM;
-	copy->cut.vid = rec->vid;
-	copy->cut.taker = rec->taker;
-	copy->cut.donor = rec->donor;
-	copy->takes = rec->taker.port == gsk->port &&
-		      rec->taker.node == gsk_own_node(gsk);
-	copy->cut.token = rec->token;
-	copy->until = jiffies + GSK_CALL_TIME;
+	copy->id.vid = rec->vid;
+	copy->id.recipient = rec->recipient;
+	copy->id.donor = rec->donor;
+	copy->is_recipient = rec->recipient.port == gsk->port &&
+			     rec->recipient.node == gsk_sockaddr_node_id(gsk);
+	copy->id.token = rec->token;
+	copy->until = jiffies + GSK_XFER_CONN_TIME;
 	spin_lock_bh(&gsk->gn->lock);
 	/* A member that takes the state has none to give, whatever it was told. */
-	while (gsk->n_copies >= (copy->takes ? 1 : GSK_COPIES_MAX)) {
-		list_move(gsk->copies.next, &old);
-		gsk->n_copies--;
+	while (gsk->n_xfers >= (copy->is_recipient ? 1 : GSK_XFERS_MAX)) {
+		list_move(gsk->xfers.next, &old);
+		gsk->n_xfers--;
 	}
-	list_add_tail(&copy->list, &gsk->copies);
-	gsk->n_copies++;
-	gsk_sock_wake(gsk, GSK_WAKE_STATE);
+	list_add_tail(&copy->list, &gsk->xfers);
+	gsk->n_xfers++;
+	gsk_wake_sock(gsk, GSK_WAKE_STATE);
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_wake_flush(gsk->gn);
 	sk_reset_timer(&gsk->sk, &gsk->sk.sk_timer,
-		       jiffies + GSK_CALL_TIME + 1);
+		       jiffies + GSK_XFER_CONN_TIME + 1);
 	list_for_each_entry_safe(copy, next, &old, list)
-		gsk_copy_free(copy);
+		gsk_xfer_free(copy);
 	return 0;
 }
 
-void gsk_copy_timeout(struct timer_list *t)
+void gsk_xfer_timeout(struct timer_list *t)
 {
 	struct sock *sk = timer_container_of(sk, t, sk_timer);
 
@@ -175,15 +175,16 @@ void gsk_copy_timeout(struct timer_list *t)
 }
 
 /* Under gn->lock: does the taker still wait for this very copy? */
-static bool gsk_copy_stands(struct gsk_sock *gsk, const struct gsk_copy *copy)
+static bool gsk_xfer_is_current(struct gsk_sock *gsk,
+				const struct gsk_xfer *copy)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	return gpe_copy_stands(gsk->gn->node, gsk->grp->name, &copy->cut.taker,
-			       copy->cut.token);
+	return gpe_xfer_is_current(gsk->gn->node, gsk->grp->name,
+				   &copy->id.recipient, copy->id.token);
 }
 
 /* Has the donor's node accepted, answered, or hung up? */
-static bool gsk_dial_due(const struct gsk_copy *copy)
+static bool gsk_dial_due(const struct gsk_xfer *copy)
 {
 	struct sock *sk = copy->conn->sk;
 
@@ -192,32 +193,33 @@ static bool gsk_dial_due(const struct gsk_copy *copy)
 }
 
 /* Under gn->lock: is there anything to do for accept()? */
-static bool gsk_copy_due(struct gsk_sock *gsk, const struct gsk_copy *copy)
+static bool gsk_xfer_due(struct gsk_sock *gsk, const struct gsk_xfer *copy)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk_copy_here(copy) || time_after(jiffies, copy->until))
+	if (gsk_xfer_here(copy) || time_after(jiffies, copy->until))
 		return true;
-	if (copy->takes)
+	if (copy->is_recipient)
 		return !copy->conn || gsk_dial_due(copy);
-	return gsk_call_waits(gsk->gn, copy) || !gsk_copy_stands(gsk, copy);
+	return gsk_xfer_conn_waits(gsk->gn, copy) ||
+	       !gsk_xfer_is_current(gsk, copy);
 }
 
-bool gsk_copy_ready(struct gsk_sock *gsk)
+bool gsk_xfer_ready(struct gsk_sock *gsk)
 {
-	struct gsk_copy *copy = list_first_entry_or_null(&gsk->copies,
-							 struct gsk_copy, list);
+	struct gsk_xfer *copy =
+		list_first_entry_or_null(&gsk->xfers, struct gsk_xfer, list);
 
-	return copy && gsk_copy_due(gsk, copy);
+	return copy && gsk_xfer_due(gsk, copy);
 }
 
-void gsk_copies_drop(struct gsk_sock *gsk)
+void gsk_xfers_drop(struct gsk_sock *gsk)
 {
-	struct gsk_copy *copy, *next;
+	struct gsk_xfer *copy, *next;
 
 	sk_stop_timer(&gsk->sk, &gsk->sk.sk_timer);
-	list_for_each_entry_safe(copy, next, &gsk->copies, list)
-		gsk_copy_free(copy);
-	INIT_LIST_HEAD(&gsk->copies);
+	list_for_each_entry_safe(copy, next, &gsk->xfers, list)
+		gsk_xfer_free(copy);
+	INIT_LIST_HEAD(&gsk->xfers);
 }
 
 /* ---- accept ---- */
@@ -226,21 +228,22 @@ void gsk_copies_drop(struct gsk_sock *gsk)
  * The two members are on this node: the first one to come makes both ends, and
  * leaves one for the other.
  */
-static struct socket *gsk_copy_pair(struct gsk_sock *gsk,
-				    const struct gsk_copy *copy)
+static struct socket *gsk_xfer_pair(struct gsk_sock *gsk,
+				    const struct gsk_xfer *copy)
 {
-	struct socket *conn = gsk_call_take(gsk->gn, copy);
+	struct socket *conn = gsk_xfer_conn_take(gsk->gn, copy);
 	struct socket *taker, *donor, *theirs;
 	int err;
 
 	if (conn)
 		return conn;
-	err = gsk_end_pair(gsk->gn->net, &taker, &donor);
+	err = gsk_xfer_fd_pair(gsk->gn->net, &taker, &donor);
 	if (err)
 		return ERR_PTR(err);
-	theirs = gsk_call_leave(gsk->gn, copy, copy->takes ? donor : taker);
+	theirs = gsk_xfer_conn_leave(gsk->gn, copy,
+				     copy->is_recipient ? donor : taker);
 	if (!theirs)
-		return copy->takes ? taker : donor;
+		return copy->is_recipient ? taker : donor;
 	/* The other one was quicker, or has left. */
 	sock_release(taker);
 	sock_release(donor);
@@ -248,8 +251,8 @@ static struct socket *gsk_copy_pair(struct gsk_sock *gsk,
 }
 
 /* The connection of a taker. -EAGAIN: it is not made yet. */
-static struct socket *gsk_copy_dialled(struct gsk_sock *gsk,
-				       struct gsk_copy *copy)
+static struct socket *gsk_xfer_dialled(struct gsk_sock *gsk,
+				       struct gsk_xfer *copy)
 {
 	struct socket *conn = copy->conn;
 	int err = -ECONNABORTED;
@@ -258,10 +261,10 @@ static struct socket *gsk_copy_dialled(struct gsk_sock *gsk,
 		return ERR_PTR(-EAGAIN);
 	if (conn && !copy->said && conn->sk->sk_state == TCP_ESTABLISHED) {
 		copy->said = true;
-		if (!gsk_call_hello(conn, &copy->cut))
+		if (!gsk_xfer_conn_hello(conn, &copy->id))
 			return ERR_PTR(-EAGAIN);
 	} else if (conn && copy->said) {
-		err = gsk_call_answered(conn);
+		err = gsk_xfer_conn_acked(conn);
 		if (!err)
 			return gsk_dial_end(copy);
 		if (err == -EAGAIN)
@@ -280,7 +283,7 @@ static struct socket *gsk_copy_dialled(struct gsk_sock *gsk,
  * donor. False: it holds memory, which that cgroup would get back without having paid
  * for it. A taker sends nothing behind its first bytes, so that is no taker.
  */
-static bool gsk_copy_charge(struct gsk_sock *gsk, struct sock *sk)
+static bool gsk_xfer_charge(struct gsk_sock *gsk, struct sock *sk)
 {
 	bool empty;
 
@@ -298,44 +301,44 @@ static bool gsk_copy_charge(struct gsk_sock *gsk, struct sock *sk)
 }
 
 /* The connection that a taker has made. -EAGAIN: none has come yet. */
-static struct socket *gsk_copy_called(struct gsk_sock *gsk,
-				      const struct gsk_copy *copy)
+static struct socket *gsk_xfer_called(struct gsk_sock *gsk,
+				      const struct gsk_xfer *copy)
 {
-	struct socket *conn = gsk_call_take(gsk->gn, copy);
+	struct socket *conn = gsk_xfer_conn_take(gsk->gn, copy);
 	bool stands;
 
 	if (!conn) {
 		spin_lock_bh(&gsk->gn->lock);
-		stands = gsk_copy_stands(gsk, copy);
+		stands = gsk_xfer_is_current(gsk, copy);
 		spin_unlock_bh(&gsk->gn->lock);
 		return ERR_PTR(stands ? -EAGAIN : -ECONNABORTED);
 	}
 	/* If this end is closed before all is said, that is an error. */
 	sock_no_linger(conn->sk);
-	if (gsk_copy_charge(gsk, conn->sk) && !gsk_call_answer(conn))
+	if (gsk_xfer_charge(gsk, conn->sk) && !gsk_xfer_conn_ack(conn))
 		return conn;
 	sock_release(conn);
 	return ERR_PTR(-ECONNABORTED);
 }
 
-static struct socket *gsk_copy_conn(struct gsk_sock *gsk, struct gsk_copy *copy)
+static struct socket *gsk_xfer_get_conn(struct gsk_sock *gsk,
+					struct gsk_xfer *copy)
 {
 	struct socket *conn;
 
-	if (gsk_copy_here(copy))
-		conn = gsk_copy_pair(gsk, copy);
-	else if (copy->takes)
-		conn = gsk_copy_dialled(gsk, copy);
+	if (gsk_xfer_here(copy))
+		conn = gsk_xfer_pair(gsk, copy);
+	else if (copy->is_recipient)
+		conn = gsk_xfer_dialled(gsk, copy);
 	else
-		conn = gsk_copy_called(gsk, copy);
+		conn = gsk_xfer_called(gsk, copy);
 	if (conn == ERR_PTR(-EAGAIN) && time_after(jiffies, copy->until))
 		return ERR_PTR(-ECONNABORTED);
 	return conn;
 }
 
 /* Waits until there is something to do for @copy: 0, -EAGAIN or a signal. */
-static int gsk_copy_wait(struct gsk_sock *gsk, struct gsk_copy *copy,
-			 int flags)
+static int gsk_xfer_wait(struct gsk_sock *gsk, struct gsk_xfer *copy, int flags)
 {
 	long left = copy->until + 1 - jiffies;
 	struct gsk_net *gn = gsk->gn;
@@ -345,22 +348,22 @@ static int gsk_copy_wait(struct gsk_sock *gsk, struct gsk_copy *copy,
 		return -EAGAIN;
 	left = wait_event_interruptible_timeout(*sk_sleep(&gsk->sk), ({
 			spin_lock_bh(&gn->lock);
-			due = gsk_copy_due(gsk, copy);
+			due = gsk_xfer_due(gsk, copy);
 			spin_unlock_bh(&gn->lock);
 			due;
 		}), max(left, 1L));
 	return left < 0 ? -ERESTARTSYS : 0;
 }
 
-static struct gsk_copy *gsk_copy_first(struct gsk_sock *gsk)
+static struct gsk_xfer *gsk_xfer_first(struct gsk_sock *gsk)
 {
-	struct gsk_copy *copy;
+	struct gsk_xfer *copy;
 
 	spin_lock_bh(&gsk->gn->lock);
-	copy = list_first_entry_or_null(&gsk->copies, struct gsk_copy, list);
+	copy = list_first_entry_or_null(&gsk->xfers, struct gsk_xfer, list);
 	if (copy) {
 		list_del(&copy->list);
-		gsk->n_copies--;
+		gsk->n_xfers--;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return copy;
@@ -370,7 +373,7 @@ static struct gsk_copy *gsk_copy_first(struct gsk_sock *gsk)
  * No connection could be made. If the donor's node is heard all the same, something
  * lets only UDP through, and the operator has to be told.
  */
-static void gsk_copy_unreached(struct gsk_net *gn, struct gsk_copy *copy)
+static void gsk_xfer_unreached(struct gsk_net *gn, struct gsk_xfer *copy)
 {
 	struct sockaddr_storage to;
 	struct gsk_addr addr;
@@ -378,17 +381,18 @@ static void gsk_copy_unreached(struct gsk_net *gn, struct gsk_copy *copy)
 	copy->path = 0;
 	if (!gsk_dial_next(gn, copy, &addr))
 		return;
-	gsk_addr_put(&addr, &to);
-	pr_info_ratelimited("gsock: node %u: cannot fetch a group's state from node %u at %pISc: is TCP port %u open there?\n",
-			    copy->cut.taker.node, copy->cut.donor.node, &to,
+	gsk_addr_to_sockaddr(&addr, &to);
+	pr_info_ratelimited("gsock: node %u: cannot fetch a group's state from "
+			    "node %u at %pISc: is TCP port %u open there?\n",
+			    copy->id.recipient.node, copy->id.donor.node, &to,
 			    ntohs(addr.port));
 }
 
 /* The socket's accept_lock is held. */
-static int gsk_copy_accept_next(struct gsk_sock *gsk, struct socket *newsock,
+static int gsk_xfer_accept_next(struct gsk_sock *gsk, struct socket *newsock,
 				int flags)
 {
-	struct gsk_copy *copy = gsk_copy_first(gsk);
+	struct gsk_xfer *copy = gsk_xfer_first(gsk);
 	struct socket *conn;
 	int err = 0;
 	bool late;
@@ -398,42 +402,42 @@ static int gsk_copy_accept_next(struct gsk_sock *gsk, struct socket *newsock,
 	/* Then the program itself is the reason why there is no connection. */
 	late = time_after(jiffies, copy->until) && !copy->conn;
 	do {
-		conn = gsk_copy_conn(gsk, copy);
+		conn = gsk_xfer_get_conn(gsk, copy);
 		if (conn == ERR_PTR(-EAGAIN))
-			err = gsk_copy_wait(gsk, copy, flags);
+			err = gsk_xfer_wait(gsk, copy, flags);
 	} while (conn == ERR_PTR(-EAGAIN) && !err);
 	if (!err)
 		err = PTR_ERR_OR_ZERO(conn);
 	if (!err) {
-		err = gsk_end_graft(gsk, copy, newsock, conn);
+		err = gsk_xfer_fd_graft(gsk, copy, newsock, conn);
 		if (err)
 			sock_release(conn);
 	}
 	if (err == -EAGAIN || err == -ERESTARTSYS) {
 		spin_lock_bh(&gsk->gn->lock);
-		list_add(&copy->list, &gsk->copies);
-		gsk->n_copies++;
+		list_add(&copy->list, &gsk->xfers);
+		gsk->n_xfers++;
 		spin_unlock_bh(&gsk->gn->lock);
 		return err;
 	}
-	if (err && copy->takes) {
-		gsk_copy_end(gsk, &copy->cut.vid, false);
-		if (!copy->said && !late && !gsk_copy_here(copy))
-			gsk_copy_unreached(gsk->gn, copy);
+	if (err && copy->is_recipient) {
+		gsk_xfer_finish(gsk, &copy->id.vid, false);
+		if (!copy->said && !late && !gsk_xfer_here(copy))
+			gsk_xfer_unreached(gsk->gn, copy);
 	}
-	gsk_copy_free(copy);
+	gsk_xfer_free(copy);
 	return err;
 }
 
 /**
- * gsk_copy_accept() - accept()
+ * gsk_xfer_accept() - accept()
  * @gsk: a socket of a group
  * @newsock: the socket that accept() is about to return
  * @flags: O_NONBLOCK
  *
  * Return: 0, or a negative errno as uapi/linux/group.h lists them.
  */
-int gsk_copy_accept(struct gsk_sock *gsk, struct socket *newsock, int flags)
+int gsk_xfer_accept(struct gsk_sock *gsk, struct socket *newsock, int flags)
 {
 	int err;
 
@@ -444,7 +448,7 @@ int gsk_copy_accept(struct gsk_sock *gsk, struct socket *newsock, int flags)
 		err = mutex_trylock(&gsk->accept_lock) ? 0 : -EAGAIN;
 	if (err)
 		return err;
-	err = gsk_copy_accept_next(gsk, newsock, flags);
+	err = gsk_xfer_accept_next(gsk, newsock, flags);
 	mutex_unlock(&gsk->accept_lock);
 	return err;
 }

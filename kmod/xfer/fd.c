@@ -28,11 +28,11 @@
  * An end gives up when the other one confirms nothing for so long; a donor also
  * when the taker reads nothing.
  */
-#define GSK_TAKER_MS	10000
+#define GSK_RECIPIENT_MS 10000
 #define GSK_DONOR_MS	120000
 
 /**
- * struct gsk_end - the module's part of such a socket, in its sk_user_data
+ * struct gsk_xfer_fd - the module's part of such a socket, in its sk_user_data
  * @gsk: the group's socket that accept() was called on, with a reference
  * @vid: names the copy
  * @other: the member at the other end
@@ -50,7 +50,7 @@
  * @woken: in the wait queue of @sock, to see bytes come
  * @watch: gives up a copy that does not move
  */
-struct gsk_end {
+struct gsk_xfer_fd {
 	struct gsk_sock *gsk;
 	struct gpe_vid vid;
 	struct gpe_addr other;
@@ -66,40 +66,40 @@ struct gsk_end {
 	struct delayed_work watch;
 };
 
-bool gsk_copy_end(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
+bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 {
-	struct gpe_event ev = { .type = GPE_EV_COPY };
+	struct gpe_event ev = { .type = GPE_EV_XFER };
 	struct gsk_net *gn = gsk->gn;
 
 	spin_lock_bh(&gn->lock);
-	got &= gsk_taking(gsk, vid) == GSK_TAKE_RUNS;
-	if (gsk_same_vid(&gsk->take, vid))
-		gsk->taking = got ? GSK_TAKE_DONE : GSK_TAKE_VOID;
+	got &= gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_ACTIVE;
+	if (gsk_vid_equal(&gsk->xfer_rx_vid, vid))
+		gsk->xfer_rx_state = got ? GSK_XFER_RX_DONE : GSK_XFER_RX_NONE;
 	/* It reads no messages until it is given another copy, unless that has
 	 * happened since.
 	 */
-	if (!got && gsk_same_vid(&gsk->cut, vid))
-		gsk->stateless = true;
-	while (!gsk_queue_options(gsk)) {
+	if (!got && gsk_vid_equal(&gsk->xfer_vid, vid))
+		gsk->needs_state = true;
+	while (!gsk_queue_apply_options(gsk)) {
 		spin_unlock_bh(&gn->lock);
 		cond_resched();
 		spin_lock_bh(&gn->lock);
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
-	ev.copy.local_at = &gsk->local;
-	ev.copy.vid = *vid;
-	ev.copy.result = got ? GPE_COPY_GOT : GPE_COPY_AGAIN;
+	ev.xfer.handle = &gsk->local;
+	ev.xfer.vid = *vid;
+	ev.xfer.result = got ? GPE_XFER_COMPLETE : GPE_XFER_RETRY;
 	gsk_run_task(gn, &ev);
 	return got;
 }
 
 /* The calls of each kind of socket, copied from the first one that is made. */
-enum { GSK_END_V4, GSK_END_V6, GSK_END_UNIX, GSK_END_N };
-static struct proto_ops gsk_end_ops[GSK_END_N];
-static DEFINE_MUTEX(gsk_end_lock);
+enum { GSK_XFER_FD_V4, GSK_XFER_FD_V6, GSK_XFER_FD_UNIX, GSK_XFER_FD_N };
+static struct proto_ops gsk_xfer_fd_ops[GSK_XFER_FD_N];
+static DEFINE_MUTEX(gsk_xfer_fd_lock);
 
-static struct gsk_end *gsk_end(const struct socket *sock)
+static struct gsk_xfer_fd *gsk_xfer_fd(const struct socket *sock)
 {
 	return sock->sk->sk_user_data;
 }
@@ -107,9 +107,9 @@ static struct gsk_end *gsk_end(const struct socket *sock)
 /*
  * Has the taker read all that the donor has written, and had that an end? TCP
  * sets SOCK_DONE when the other side has no more to say, and not when it is gone.
- * In a unix socket gsk_end_disarm() does so.
+ * In a unix socket gsk_xfer_fd_disarm() does so.
  */
-static bool gsk_end_whole(struct sock *sk)
+static bool gsk_xfer_fd_whole(struct sock *sk)
 {
 	bool whole;
 
@@ -123,12 +123,12 @@ static bool gsk_end_whole(struct sock *sk)
 }
 
 /* The taker reads no more bytes. Returns whether it has the state. */
-static bool gsk_end_finish(struct gsk_end *end)
+static bool gsk_xfer_fd_finish(struct gsk_xfer_fd *end)
 {
 	mutex_lock(&end->lock);
 	if (!end->over)
-		end->got = gsk_copy_end(end->gsk, &end->vid,
-					gsk_end_whole(end->sock->sk));
+		end->got = gsk_xfer_finish(end->gsk, &end->vid,
+					   gsk_xfer_fd_whole(end->sock->sk));
 	end->over = true;
 	mutex_unlock(&end->lock);
 	return end->got;
@@ -138,7 +138,7 @@ static bool gsk_end_finish(struct gsk_end *end)
  * Makes the result of a taker's read out of that of its socket. A socket reports an
  * error once, and 0 from then on; here 0 always means that the state is whole.
  */
-static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret, bool peek)
+static ssize_t gsk_xfer_fd_read(struct gsk_xfer_fd *end, ssize_t ret, bool peek)
 {
 	switch (ret) {
 	case 0:
@@ -149,7 +149,7 @@ static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret, bool peek)
 	case -ENETUNREACH:
 	case -ENOTCONN:
 	case -EPIPE:
-		return gsk_end_finish(end) ? 0 : -ECONNRESET;
+		return gsk_xfer_fd_finish(end) ? 0 : -ECONNRESET;
 	}
 	if (ret > 0 && !peek)
 		WRITE_ONCE(end->moved, jiffies);
@@ -158,10 +158,11 @@ static ssize_t gsk_end_read(struct gsk_end *end, ssize_t ret, bool peek)
 
 /* ---- copies that do not move ---- */
 
-static int gsk_end_woken(struct wait_queue_entry *entry, unsigned int mode,
-			 int flags, void *key)
+static int gsk_xfer_fd_woken(struct wait_queue_entry *entry, unsigned int mode,
+			     int flags, void *key)
 {
-	struct gsk_end *end = container_of(entry, struct gsk_end, woken);
+	struct gsk_xfer_fd *end =
+		container_of(entry, struct gsk_xfer_fd, woken);
 
 	if (key_to_poll(key) & EPOLLIN)
 		WRITE_ONCE(end->moved, jiffies);
@@ -169,14 +170,14 @@ static int gsk_end_woken(struct wait_queue_entry *entry, unsigned int mode,
 }
 
 /* Either program may be the one that stands still. The other one gets an error. */
-static void gsk_end_stalled(struct gsk_end *end)
+static void gsk_xfer_fd_stalled(struct gsk_xfer_fd *end)
 {
 	struct gsk_sock *gsk = end->gsk;
 	struct sock *sk = end->sock->sk;
 
 	spin_lock_bh(&gsk->gn->lock);
-	if (gsk_taking(gsk, &end->vid) == GSK_TAKE_RUNS)
-		gsk_slow_copy(gsk);
+	if (gsk_xfer_rx_state_at(gsk, &end->vid) == GSK_XFER_RX_ACTIVE)
+		gsk_slow_abort_xfer(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (sk->sk_family == AF_UNIX)
 		end->conn->ops->shutdown(end->sock, SHUT_RDWR);
@@ -184,48 +185,49 @@ static void gsk_end_stalled(struct gsk_end *end)
 		tcp_abort(sk, ECONNRESET);
 }
 
-static void gsk_end_look(struct work_struct *work)
+static void gsk_xfer_fd_look(struct work_struct *work)
 {
-	struct gsk_end *end = container_of(work, struct gsk_end, watch.work);
+	struct gsk_xfer_fd *end =
+		container_of(work, struct gsk_xfer_fd, watch.work);
 	u32 ms = gsk_limit(end->gsk->gn, GSK_MAX_STATE_IDLE_MS);
 	long left = READ_ONCE(end->moved) + msecs_to_jiffies(ms) - jiffies;
 
 	if (left > 0)
 		queue_delayed_work(gsk_wq, &end->watch, left);
-	else if (gsk_end_whole(end->sock->sk))
-		gsk_end_finish(end);
+	else if (gsk_xfer_fd_whole(end->sock->sk))
+		gsk_xfer_fd_finish(end);
 	else
-		gsk_end_stalled(end);
+		gsk_xfer_fd_stalled(end);
 }
 
-static void gsk_end_watch(struct gsk_end *end)
+static void gsk_xfer_fd_watch(struct gsk_xfer_fd *end)
 {
 	mutex_init(&end->lock);
 	end->moved = jiffies;
-	init_waitqueue_func_entry(&end->woken, gsk_end_woken);
+	init_waitqueue_func_entry(&end->woken, gsk_xfer_fd_woken);
 	add_wait_queue(&end->sock->wq.wait, &end->woken);
-	INIT_DELAYED_WORK(&end->watch, gsk_end_look);
+	INIT_DELAYED_WORK(&end->watch, gsk_xfer_fd_look);
 	queue_delayed_work(gsk_wq, &end->watch, 1);
 }
 
 /* ---- calls of the descriptor ---- */
 
-static int gsk_end_release(struct socket *sock)
+static int gsk_xfer_fd_release(struct socket *sock)
 {
 	struct sock *sk = sock->sk;
-	struct gsk_end *end;
+	struct gsk_xfer_fd *end;
 
 	/* accept() on the descriptor fails, and releases a socket with these calls. */
 	if (!sk)
 		return 0;
-	end = gsk_end(sock);
+	end = gsk_xfer_fd(sock);
 	/* Before the socket gives back the namespace, and with it the node. */
 	if (end->takes) {
 		cancel_delayed_work_sync(&end->watch);
 		remove_wait_queue(&sock->wq.wait, &end->woken);
-		gsk_end_finish(end);
+		gsk_xfer_fd_finish(end);
 	} else {
-		atomic_dec(&end->gsk->n_gifts);
+		atomic_dec(&end->gsk->n_donor_fds);
 	}
 	lock_sock(sk);
 	sk->sk_user_data = NULL;
@@ -239,7 +241,7 @@ static int gsk_end_release(struct socket *sock)
 }
 
 /* The state is complete: from now on the end of the donor's bytes is an end. */
-static void gsk_end_disarm(struct socket *sock)
+static void gsk_xfer_fd_disarm(struct socket *sock)
 {
 	struct msghdr msg = { .msg_flags = MSG_DONTWAIT };
 	struct sock *peer;
@@ -255,7 +257,7 @@ static void gsk_end_disarm(struct socket *sock)
 	vec.iov_base = &byte;
 	vec.iov_len = 1;
 	iov_iter_kvec(&msg.msg_iter, ITER_DEST, &vec, 1, 1);
-	gsk_end(sock)->conn->ops->recvmsg(sock, &msg, 1, MSG_DONTWAIT);
+	gsk_xfer_fd(sock)->conn->ops->recvmsg(sock, &msg, 1, MSG_DONTWAIT);
 	unix_state_lock(sock->sk);
 	peer = unix_sk(sock->sk)->peer;
 	if (peer)
@@ -269,59 +271,62 @@ static void gsk_end_disarm(struct socket *sock)
 	sock_put(peer);
 }
 
-static int gsk_end_shutdown(struct socket *sock, int how)
+static int gsk_xfer_fd_shutdown(struct socket *sock, int how)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (!end->takes && (how == SHUT_WR || how == SHUT_RDWR))
-		gsk_end_disarm(sock);
+		gsk_xfer_fd_disarm(sock);
 	return end->conn->ops->shutdown(sock, how);
 }
 
-static int gsk_end_getname(struct socket *sock, struct sockaddr *uaddr,
-			   int peer)
+static int gsk_xfer_fd_getname(struct socket *sock, struct sockaddr *uaddr,
+			       int peer)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (!peer)
 		return end->conn->ops->getname(sock, uaddr, peer);
-	gsk_addr_fill((struct sockaddr_group *)uaddr, end->name, &end->other);
+	gsk_sockaddr_fill((struct sockaddr_group *)uaddr, end->name,
+			  &end->other);
 	return sizeof(struct sockaddr_group);
 }
 
 /* A donor has nothing to read: the byte in a unix socket is not for it. */
-static int gsk_end_recvmsg(struct socket *sock, struct msghdr *msg, size_t len,
-			   int flags)
+static int gsk_xfer_fd_recvmsg(struct socket *sock, struct msghdr *msg,
+			       size_t len, int flags)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (!end->takes || flags & (MSG_OOB | MSG_ERRQUEUE))
 		return -EOPNOTSUPP;
 	if (!len)
 		return 0;
-	return gsk_end_read(end, end->conn->ops->recvmsg(sock, msg, len, flags),
-			    flags & MSG_PEEK);
+	return gsk_xfer_fd_read(end,
+				end->conn->ops->recvmsg(sock, msg, len, flags),
+				flags & MSG_PEEK);
 }
 
-static ssize_t gsk_end_splice_read(struct socket *sock, loff_t *pos,
-				   struct pipe_inode_info *pipe, size_t len,
-				   unsigned int flags)
+static ssize_t gsk_xfer_fd_splice_read(struct socket *sock, loff_t *pos,
+				       struct pipe_inode_info *pipe, size_t len,
+				       unsigned int flags)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (!end->takes)
 		return -EOPNOTSUPP;
 	if (!len)
 		return 0;
-	return gsk_end_read(
+	return gsk_xfer_fd_read(
 		end, end->conn->ops->splice_read(sock, pos, pipe, len, flags),
 		false);
 }
 
 /* No SIGPIPE: any member could kill a donor by closing its end. */
-static int gsk_end_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
+static int gsk_xfer_fd_sendmsg(struct socket *sock, struct msghdr *msg,
+			       size_t len)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (end->takes)
 		return -EOPNOTSUPP;
@@ -330,10 +335,10 @@ static int gsk_end_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 }
 
 #ifdef GSK_HAVE_SENDPAGE
-static ssize_t gsk_end_sendpage(struct socket *sock, struct page *page, int off,
-				size_t len, int flags)
+static ssize_t gsk_xfer_fd_sendpage(struct socket *sock, struct page *page,
+				    int off, size_t len, int flags)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (end->takes)
 		return -EOPNOTSUPP;
@@ -346,10 +351,10 @@ static ssize_t gsk_end_sendpage(struct socket *sock, struct page *page, int off,
  * Two options would give the socket other calls than these: it would not be
  * released as it has to be.
  */
-static int gsk_end_setsockopt(struct socket *sock, int level, int opt,
-			      sockptr_t val, unsigned int len)
+static int gsk_xfer_fd_setsockopt(struct socket *sock, int level, int opt,
+				  sockptr_t val, unsigned int len)
 {
-	struct gsk_end *end = gsk_end(sock);
+	struct gsk_xfer_fd *end = gsk_xfer_fd(sock);
 
 	if (!end->conn->ops->setsockopt || (level == SOL_TCP && opt == TCP_ULP) ||
 	    (level == SOL_IPV6 && opt == IPV6_ADDRFORM))
@@ -357,26 +362,26 @@ static int gsk_end_setsockopt(struct socket *sock, int level, int opt,
 	return end->conn->ops->setsockopt(sock, level, opt, val, len);
 }
 
-static const struct proto_ops *gsk_end_calls(const struct socket *conn)
+static const struct proto_ops *gsk_xfer_fd_get_ops(const struct socket *conn)
 {
-	int kind = conn->sk->sk_family == AF_INET  ? GSK_END_V4 :
-		   conn->sk->sk_family == AF_INET6 ? GSK_END_V6 :
-						     GSK_END_UNIX;
-	struct proto_ops *ops = &gsk_end_ops[kind];
+	int kind = conn->sk->sk_family == AF_INET  ? GSK_XFER_FD_V4 :
+		   conn->sk->sk_family == AF_INET6 ? GSK_XFER_FD_V6 :
+						     GSK_XFER_FD_UNIX;
+	struct proto_ops *ops = &gsk_xfer_fd_ops[kind];
 
-	mutex_lock(&gsk_end_lock);
+	mutex_lock(&gsk_xfer_fd_lock);
 	if (!ops->owner) {
 		*ops = *conn->ops;
-		ops->release = gsk_end_release;
-		ops->shutdown = gsk_end_shutdown;
-		ops->getname = gsk_end_getname;
-		ops->recvmsg = gsk_end_recvmsg;
-		ops->sendmsg = gsk_end_sendmsg;
+		ops->release = gsk_xfer_fd_release;
+		ops->shutdown = gsk_xfer_fd_shutdown;
+		ops->getname = gsk_xfer_fd_getname;
+		ops->recvmsg = gsk_xfer_fd_recvmsg;
+		ops->sendmsg = gsk_xfer_fd_sendmsg;
 #ifdef GSK_HAVE_SENDPAGE
-		ops->sendpage = gsk_end_sendpage;
+		ops->sendpage = gsk_xfer_fd_sendpage;
 #endif
-		ops->splice_read = gsk_end_splice_read;
-		ops->setsockopt = gsk_end_setsockopt;
+		ops->splice_read = gsk_xfer_fd_splice_read;
+		ops->setsockopt = gsk_xfer_fd_setsockopt;
 		/* It is connected once and for all. */
 		ops->bind = sock_no_bind;
 		ops->connect = sock_no_connect;
@@ -387,7 +392,7 @@ static const struct proto_ops *gsk_end_calls(const struct socket *conn)
 		 */
 		ops->owner = THIS_MODULE;
 	}
-	mutex_unlock(&gsk_end_lock);
+	mutex_unlock(&gsk_xfer_fd_lock);
 	return ops;
 }
 
@@ -396,68 +401,70 @@ static const struct proto_ops *gsk_end_calls(const struct socket *conn)
  * has nothing to send. A donor waits for longer: the taker may be busy with what
  * it has read.
  */
-static void gsk_end_keepalive(struct sock *sk, bool takes)
+static void gsk_xfer_fd_keepalive(struct sock *sk, bool takes)
 {
 	sock_set_keepalive(sk);
 	tcp_sock_set_keepidle(sk, 2);
 	tcp_sock_set_keepintvl(sk, 1);
 	tcp_sock_set_keepcnt(sk, 5);
-	tcp_sock_set_user_timeout(sk, takes ? GSK_TAKER_MS : GSK_DONOR_MS);
+	tcp_sock_set_user_timeout(sk, takes ? GSK_RECIPIENT_MS : GSK_DONOR_MS);
 }
 
 /* The taker has its connection. False: too late, the copy was given up. */
-static bool gsk_end_accepted(struct gsk_sock *gsk, const struct gpe_vid *vid)
+static bool gsk_xfer_fd_accepted(struct gsk_sock *gsk,
+				 const struct gpe_vid *vid)
 {
 	bool offered;
 
 	spin_lock_bh(&gsk->gn->lock);
-	offered = gsk_taking(gsk, vid) == GSK_TAKE_OFFERED;
+	offered = gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_OFFERED;
 	if (offered)
-		gsk->taking = GSK_TAKE_RUNS;
+		gsk->xfer_rx_state = GSK_XFER_RX_ACTIVE;
 	spin_unlock_bh(&gsk->gn->lock);
 	return offered;
 }
 
-int gsk_end_graft(struct gsk_sock *gsk, const struct gsk_copy *copy,
-		  struct socket *newsock, struct socket *conn)
+int gsk_xfer_fd_graft(struct gsk_sock *gsk, const struct gsk_xfer *copy,
+		      struct socket *newsock, struct socket *conn)
 {
-	struct gsk_end *end = kzalloc(sizeof(*end), GFP_KERNEL_ACCOUNT);
+	struct gsk_xfer_fd *end = kzalloc(sizeof(*end), GFP_KERNEL_ACCOUNT);
 	struct sock *sk = conn->sk;
 
 	if (!end)
 		return -ENOMEM;
-	if (copy->takes && !gsk_end_accepted(gsk, &copy->cut.vid)) {
+	if (copy->is_recipient && !gsk_xfer_fd_accepted(gsk, &copy->id.vid)) {
 		kfree(end);
 		return -ECONNABORTED;
 	}
 	sock_hold(&gsk->sk);
 	end->gsk = gsk;
-	end->vid = copy->cut.vid;
-	end->other = copy->takes ? copy->cut.donor : copy->cut.taker;
-	end->takes = copy->takes;
+	end->vid = copy->id.vid;
+	end->other = copy->is_recipient ? copy->id.donor : copy->id.recipient;
+	end->takes = copy->is_recipient;
 	strscpy(end->name, gsk->grp->name, sizeof(end->name));
 	end->conn = conn;
 	end->sock = newsock;
 	if (sk->sk_family != AF_UNIX) {
-		gsk_end_keepalive(sk, end->takes);
+		gsk_xfer_fd_keepalive(sk, end->takes);
 		gsk_net_hold(sk);
 	}
 	newsock->type = SOCK_STREAM;
 	newsock->state = SS_CONNECTED;
-	newsock->ops = gsk_end_calls(conn);
+	newsock->ops = gsk_xfer_fd_get_ops(conn);
 	lock_sock(sk);
 	sk->sk_user_data = end;
 	conn->sk = NULL;
 	sock_graft(sk, newsock);
 	release_sock(sk);
 	if (end->takes)
-		gsk_end_watch(end);
+		gsk_xfer_fd_watch(end);
 	else
-		atomic_inc(&gsk->n_gifts);
+		atomic_inc(&gsk->n_donor_fds);
 	return 0;
 }
 
-int gsk_end_pair(struct net *net, struct socket **taker, struct socket **donor)
+int gsk_xfer_fd_pair(struct net *net, struct socket **taker,
+		     struct socket **donor)
 {
 	struct msghdr msg = { .msg_flags = MSG_DONTWAIT };
 	struct kvec vec = { .iov_base = "", .iov_len = 1 };

@@ -31,10 +31,10 @@
 /* Seconds in which a new connection has to say what it is for. */
 #define GSK_LISTEN_DEFER	3
 /* Unproven connections of one address, and of all. One more closes the oldest. */
-#define GSK_UNPROVEN_EACH	8
-#define GSK_UNPROVEN_MAX	256
+#define GSK_UNAUTH_EACH 8
+#define GSK_UNAUTH_MAX 256
 /* Jiffies between two checks of the unproven connections. */
-#define GSK_UNPROVEN_LOOK	(HZ / 20)
+#define GSK_UNAUTH_LOOK (HZ / 20)
 
 /* New connections that are accepted before others have their turn. */
 #define GSK_LISTEN_TURN		16
@@ -51,22 +51,22 @@ struct gsk_hello {
 };
 
 /**
- * struct gsk_call - a connection that waits for a program of this node
+ * struct gsk_xfer_conn - a connection that waits for a program of this node
  * @list: in gn->calls, oldest first, under gn->lock; before that in gn->unproven
  * @cut: the copy that it is for
  * @taker: it is for the taker, else for the donor
  * @until: jiffies when it is closed
  * @conn: the connection
  */
-struct gsk_call {
+struct gsk_xfer_conn {
 	struct list_head list;
-	struct gsk_cut cut;
+	struct gsk_xfer_id cut;
 	bool taker;
 	unsigned long until;
 	struct socket *conn;
 };
 
-static void gsk_call_free(struct gsk_call *call)
+static void gsk_xfer_conn_free(struct gsk_xfer_conn *call)
 {
 	/* An error tells the other side that its state is not whole. */
 	if (call->conn->sk->sk_family != AF_UNIX)
@@ -75,113 +75,122 @@ static void gsk_call_free(struct gsk_call *call)
 	kfree(call);
 }
 
-static bool gsk_same_cut(const struct gsk_cut *a, const struct gsk_cut *b)
+static bool gsk_xfer_id_equal(const struct gsk_xfer_id *a,
+			      const struct gsk_xfer_id *b)
 {
-	return a->token == b->token && gpe_same_addr(&a->taker, &b->taker);
+	return a->token == b->token &&
+	       gpe_addr_equal(&a->recipient, &b->recipient);
 }
 
-static struct gsk_call *gsk_call_find(struct gsk_net *gn,
-				      const struct gsk_cut *cut, bool taker)
+static struct gsk_xfer_conn *gsk_xfer_conn_find(struct gsk_net *gn,
+						const struct gsk_xfer_id *cut,
+						bool taker)
 {
-	struct gsk_call *call;
+	struct gsk_xfer_conn *call;
 
 	lockdep_assert_held(&gn->lock);
-	list_for_each_entry(call, &gn->calls, list)
-		if (call->taker == taker && gsk_same_cut(&call->cut, cut))
+	list_for_each_entry(call, &gn->xfer_conns, list)
+		if (call->taker == taker && gsk_xfer_id_equal(&call->cut, cut))
 			return call;
 	return NULL;
 }
 
-bool gsk_call_waits(struct gsk_net *gn, const struct gsk_copy *copy)
+bool gsk_xfer_conn_waits(struct gsk_net *gn, const struct gsk_xfer *copy)
 {
-	return gsk_call_find(gn, &copy->cut, copy->takes);
+	return gsk_xfer_conn_find(gn, &copy->id, copy->is_recipient);
 }
 
 /* Under gn->lock: takes the call off the list; its connection is the caller's. */
-static struct socket *gsk_call_end(struct gsk_net *gn, struct gsk_call *call)
+static struct socket *gsk_xfer_conn_end(struct gsk_net *gn,
+					struct gsk_xfer_conn *call)
 {
 	struct socket *conn = call->conn;
 
 	lockdep_assert_held(&gn->lock);
 	list_del(&call->list);
-	gn->n_calls--;
+	gn->n_xfer_conns--;
 	call->conn = NULL;
 	return conn;
 }
 
-struct socket *gsk_call_take(struct gsk_net *gn, const struct gsk_copy *copy)
+struct socket *gsk_xfer_conn_take(struct gsk_net *gn,
+				  const struct gsk_xfer *copy)
 {
 	struct socket *conn = NULL;
-	struct gsk_call *call;
+	struct gsk_xfer_conn *call;
 
 	spin_lock_bh(&gn->lock);
-	call = gsk_call_find(gn, &copy->cut, copy->takes);
+	call = gsk_xfer_conn_find(gn, &copy->id, copy->is_recipient);
 	if (call)
-		conn = gsk_call_end(gn, call);
+		conn = gsk_xfer_conn_end(gn, call);
 	spin_unlock_bh(&gn->lock);
 	kfree(call);
 	return conn;
 }
 
-static u32 gsk_call_port(const struct gsk_call *call)
+static u32 gsk_xfer_conn_port(const struct gsk_xfer_conn *call)
 {
-	return call->taker ? call->cut.taker.port : call->cut.donor.port;
+	return call->taker ? call->cut.recipient.port : call->cut.donor.port;
 }
 
 /*
  * Under gn->lock: the socket of the program that @call is for; NULL if there is
  * none, or if the taker does not wait for this copy.
  */
-static struct gsk_sock *gsk_call_sock(struct gsk_net *gn,
-				      const struct gsk_call *call)
+static struct gsk_sock *gsk_xfer_conn_sock(struct gsk_net *gn,
+					   const struct gsk_xfer_conn *call)
 {
-	struct gsk_sock *gsk = xa_load(&gn->socks, gsk_call_port(call));
+	struct gsk_sock *gsk = xa_load(&gn->socks, gsk_xfer_conn_port(call));
 
 	lockdep_assert_held(&gn->lock);
 	return gsk && gsk->local && !gsk->closed &&
-	       gpe_copy_stands(gn->node, gsk->grp->name, &call->cut.taker,
-			       call->cut.token) ? gsk : NULL;
+			       gpe_xfer_is_current(gn->node, gsk->grp->name,
+						   &call->cut.recipient,
+						   call->cut.token) ?
+		       gsk :
+		       NULL;
 }
 
 /*
  * Keeps a call for its program, and wakes that. False: there is no such program,
  * or too many calls wait.
  */
-static bool gsk_call_keep(struct gsk_net *gn, struct gsk_call *call)
+static bool gsk_xfer_conn_keep(struct gsk_net *gn, struct gsk_xfer_conn *call)
 {
-	struct gsk_sock *gsk = gsk_call_sock(gn, call);
+	struct gsk_sock *gsk = gsk_xfer_conn_sock(gn, call);
 
 	lockdep_assert_held(&gn->lock);
-	if (!gsk || gn->n_calls == GSK_CALLS_MAX || gn->dead ||
-	    gsk_call_find(gn, &call->cut, call->taker))
+	if (!gsk || gn->n_xfer_conns == GSK_XFER_CONNS_MAX || gn->dead ||
+	    gsk_xfer_conn_find(gn, &call->cut, call->taker))
 		return false;
-	call->until = jiffies + GSK_CALL_TIME;
-	list_add_tail(&call->list, &gn->calls);
-	gn->n_calls++;
-	gsk_sock_wake(gsk, GSK_WAKE_STATE);
-	queue_delayed_work(gsk_wq, &gn->call_work, HZ);
+	call->until = jiffies + GSK_XFER_CONN_TIME;
+	list_add_tail(&call->list, &gn->xfer_conns);
+	gn->n_xfer_conns++;
+	gsk_wake_sock(gsk, GSK_WAKE_STATE);
+	queue_delayed_work(gsk_wq, &gn->xfer_conn_work, HZ);
 	return true;
 }
 
-struct socket *gsk_call_leave(struct gsk_net *gn, const struct gsk_copy *copy,
-			      struct socket *conn)
+struct socket *gsk_xfer_conn_leave(struct gsk_net *gn,
+				   const struct gsk_xfer *copy,
+				   struct socket *conn)
 {
-	struct gsk_call *call = kzalloc(sizeof(*call), GFP_KERNEL_ACCOUNT);
+	struct gsk_xfer_conn *call = kzalloc(sizeof(*call), GFP_KERNEL_ACCOUNT);
 	struct socket *theirs = NULL;
-	struct gsk_call *other;
+	struct gsk_xfer_conn *other;
 	bool kept = false;
 
 	if (!call)
 		return ERR_PTR(-ENOMEM);
-	call->cut = copy->cut;
-	call->taker = !copy->takes;
+	call->cut = copy->id;
+	call->taker = !copy->is_recipient;
 	call->conn = conn;
 	spin_lock_bh(&gn->lock);
-	other = gsk_call_find(gn, &copy->cut, copy->takes);
+	other = gsk_xfer_conn_find(gn, &copy->id, copy->is_recipient);
 	if (other)
-		theirs = gsk_call_end(gn, other);
+		theirs = gsk_xfer_conn_end(gn, other);
 	else
-		kept = gsk_call_keep(gn, call);
+		kept = gsk_xfer_conn_keep(gn, call);
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
 	kfree(other);
@@ -193,7 +202,7 @@ struct socket *gsk_call_leave(struct gsk_net *gn, const struct gsk_copy *copy,
 }
 
 /* The send buffer of a new connection has room for it. */
-static int gsk_call_say(struct socket *conn, void *text, size_t len)
+static int gsk_xfer_conn_say(struct socket *conn, void *text, size_t len)
 {
 	struct kvec vec = { .iov_base = text, .iov_len = len };
 	struct msghdr msg = { .msg_flags = MSG_DONTWAIT | MSG_NOSIGNAL };
@@ -201,14 +210,14 @@ static int gsk_call_say(struct socket *conn, void *text, size_t len)
 	return kernel_sendmsg(conn, &msg, &vec, 1, len) == len ? 0 : -EPIPE;
 }
 
-int gsk_call_answer(struct socket *conn)
+int gsk_xfer_conn_ack(struct socket *conn)
 {
 	__be64 magic = cpu_to_be64(GSK_ANSWER_MAGIC);
 
-	return gsk_call_say(conn, &magic, sizeof(magic));
+	return gsk_xfer_conn_say(conn, &magic, sizeof(magic));
 }
 
-int gsk_call_answered(struct socket *conn)
+int gsk_xfer_conn_acked(struct socket *conn)
 {
 	__be64 magic = 0;
 	struct kvec vec = { .iov_base = &magic, .iov_len = sizeof(magic) };
@@ -222,22 +231,22 @@ int gsk_call_answered(struct socket *conn)
 		       0 : -ECONNABORTED;
 }
 
-int gsk_call_hello(struct socket *conn, const struct gsk_cut *cut)
+int gsk_xfer_conn_hello(struct socket *conn, const struct gsk_xfer_id *cut)
 {
 	struct gsk_hello hello = {
 		.magic = cpu_to_be64(GSK_HELLO_MAGIC),
 		.token = cpu_to_be64(cut->token),
-		.taker_inc = cpu_to_be64(cut->taker.inc),
-		.taker_node = cpu_to_be32(cut->taker.node),
-		.taker_port = cpu_to_be32(cut->taker.port),
+		.taker_inc = cpu_to_be64(cut->recipient.inc),
+		.taker_node = cpu_to_be32(cut->recipient.node),
+		.taker_port = cpu_to_be32(cut->recipient.port),
 		.donor_port = cpu_to_be32(cut->donor.port),
 	};
 
-	return gsk_call_say(conn, &hello, sizeof(hello));
+	return gsk_xfer_conn_say(conn, &hello, sizeof(hello));
 }
 
 /* Reads what the connection is for. No byte behind that is read. */
-static bool gsk_call_hear(struct socket *conn, struct gsk_cut *cut)
+static bool gsk_xfer_conn_hear(struct socket *conn, struct gsk_xfer_id *cut)
 {
 	struct gsk_hello hello;
 	struct kvec vec = { .iov_base = &hello, .iov_len = sizeof(hello) };
@@ -247,9 +256,9 @@ static bool gsk_call_hear(struct socket *conn, struct gsk_cut *cut)
 	    sizeof(hello) || hello.magic != cpu_to_be64(GSK_HELLO_MAGIC))
 		return false;
 	cut->token = be64_to_cpu(hello.token);
-	cut->taker.inc = be64_to_cpu(hello.taker_inc);
-	cut->taker.node = be32_to_cpu(hello.taker_node);
-	cut->taker.port = be32_to_cpu(hello.taker_port);
+	cut->recipient.inc = be64_to_cpu(hello.taker_inc);
+	cut->recipient.node = be32_to_cpu(hello.taker_node);
+	cut->recipient.port = be32_to_cpu(hello.taker_port);
 	cut->donor.port = be32_to_cpu(hello.donor_port);
 	return true;
 }
@@ -264,7 +273,7 @@ static void gsk_listen_ready(struct sock *sk)
 	gn = __locked_read_sk_user_data_with_flags(sk, 0);
 	/* A new connection has this callback too, and no user data. */
 	if (gn)
-		mod_delayed_work(gsk_wq, &gn->call_work, 0);
+		mod_delayed_work(gsk_wq, &gn->xfer_conn_work, 0);
 	read_unlock_bh(&sk->sk_callback_lock);
 }
 
@@ -286,7 +295,7 @@ void gsk_listen_close(struct gsk_bearer *brr)
 static int gsk_listen_bind(struct socket *sock, const struct gsk_addr *addr)
 {
 	struct sockaddr_storage to;
-	int len = gsk_addr_put(addr, &to);
+	int len = gsk_addr_to_sockaddr(addr, &to);
 	int defer = GSK_LISTEN_DEFER;
 	int err;
 
@@ -327,7 +336,7 @@ static bool gsk_listen_open(struct gsk_bearer *brr)
 
 void gsk_listen_sync(struct gsk_net *gn)
 {
-	bool gives = READ_ONCE(gn->n_givers);
+	bool gives = READ_ONCE(gn->n_donors);
 	int i;
 
 	lockdep_assert_held(&gn->cfg_lock);
@@ -336,10 +345,11 @@ void gsk_listen_sync(struct gsk_net *gn)
 
 		if (!gives || !gsk_bearer_used(brr))
 			gsk_listen_close(brr);
-		else if (!brr->listener && brr->state == GSOCK_BEARER_READY &&
+		else if (!brr->listener &&
+			 brr->state == GSOCK_BEARER_STATE_READY &&
 			 !gsk_listen_open(brr))
 			/* The port may be free then, or there may be memory. */
-			queue_delayed_work(gsk_wq, &gn->call_work, HZ);
+			queue_delayed_work(gsk_wq, &gn->xfer_conn_work, HZ);
 	}
 }
 
@@ -349,7 +359,7 @@ void gsk_listen_sync(struct gsk_net *gn)
 static void gsk_listen_refuse(struct gsk_net *gn, struct socket *conn)
 {
 	spin_lock_bh(&gn->lock);
-	gsk_tally(gn, GPE_CNT_STATE_REFUSED);
+	gsk_inc_stat(gn, GPE_CNT_STATE_REFUSED);
 	spin_unlock_bh(&gn->lock);
 	sock_no_linger(conn->sk);
 	sock_release(conn);
@@ -359,7 +369,7 @@ static void gsk_listen_refuse(struct gsk_net *gn, struct socket *conn)
  * Is it worth waiting for the rest of the hello? Not if the caller has hung up, or
  * sends bytes out of order: these would hold memory that no cgroup is charged for.
  */
-static bool gsk_unproven_waits(const struct gsk_call *call)
+static bool gsk_unauth_waits(const struct gsk_xfer_conn *call)
 {
 	struct sock *sk = call->conn->sk;
 	bool waits;
@@ -373,14 +383,14 @@ static bool gsk_unproven_waits(const struct gsk_call *call)
 }
 
 /* Keeps an unproven connection for the donor that it names, or refuses it. */
-static void gsk_unproven_end(struct gsk_net *gn, struct gsk_call *call)
+static void gsk_unauth_end(struct gsk_net *gn, struct gsk_xfer_conn *call)
 {
 	bool kept = false;
 
 	list_del(&call->list);
-	if (gsk_call_hear(call->conn, &call->cut)) {
+	if (gsk_xfer_conn_hear(call->conn, &call->cut)) {
 		spin_lock_bh(&gn->lock);
-		kept = gsk_call_keep(gn, call);
+		kept = gsk_xfer_conn_keep(gn, call);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
 	}
@@ -402,32 +412,33 @@ static bool gsk_same_caller(const struct sock *a, const struct sock *b)
 }
 
 /* Ends the oldest connection of @sk's address, or of all, if there are too many. */
-static void gsk_unproven_limit(struct gsk_net *gn, const struct sock *sk)
+static void gsk_unauth_limit(struct gsk_net *gn, const struct sock *sk)
 {
 	u32 all = 0, same = 0;
-	struct gsk_call *call;
+	struct gsk_xfer_conn *call;
 
-	list_for_each_entry_reverse(call, &gn->unproven, list) {
+	list_for_each_entry_reverse(call, &gn->unauth, list)
+	{
 		same += gsk_same_caller(call->conn->sk, sk);
-		if (same > GSK_UNPROVEN_EACH || ++all > GSK_UNPROVEN_MAX) {
-			gsk_unproven_end(gn, call);
+		if (same > GSK_UNAUTH_EACH || ++all > GSK_UNAUTH_MAX) {
+			gsk_unauth_end(gn, call);
 			return;
 		}
 	}
 }
 
-static void gsk_unproven_look(struct gsk_net *gn)
+static void gsk_unauth_look(struct gsk_net *gn)
 {
-	struct gsk_call *call, *next;
+	struct gsk_xfer_conn *call, *next;
 
-	list_for_each_entry_safe(call, next, &gn->unproven, list)
-		if (!gsk_unproven_waits(call))
-			gsk_unproven_end(gn, call);
+	list_for_each_entry_safe(call, next, &gn->unauth, list)
+		if (!gsk_unauth_waits(call))
+			gsk_unauth_end(gn, call);
 }
 
 static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
 {
-	struct gsk_call *call = kzalloc(sizeof(*call), GFP_KERNEL_ACCOUNT);
+	struct gsk_xfer_conn *call = kzalloc(sizeof(*call), GFP_KERNEL_ACCOUNT);
 	struct gsk_net *gn = brr->gn;
 	struct sock *sk = conn->sk;
 
@@ -440,62 +451,63 @@ static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
 	}
 	call->conn = conn;
 	call->until = jiffies + GSK_LISTEN_DEFER * HZ;
-	list_add_tail(&call->list, &gn->unproven);
-	if (gsk_unproven_waits(call))
-		gsk_unproven_limit(gn, sk);
+	list_add_tail(&call->list, &gn->unauth);
+	if (gsk_unauth_waits(call))
+		gsk_unauth_limit(gn, sk);
 	else
-		gsk_unproven_end(gn, call);
+		gsk_unauth_end(gn, call);
 }
 
 /* Closes connections that no program has accepted in time. */
-static void gsk_calls_expire(struct gsk_net *gn, bool all)
+static void gsk_xfer_conns_expire(struct gsk_net *gn, bool all)
 {
-	struct gsk_call *call;
+	struct gsk_xfer_conn *call;
 
 	for (;;) {
 		spin_lock_bh(&gn->lock);
-		call = list_first_entry_or_null(&gn->calls, struct gsk_call,
-						list);
+		call = list_first_entry_or_null(&gn->xfer_conns,
+						struct gsk_xfer_conn, list);
 		if (call && !all && time_before(jiffies, call->until)) {
 			/* No later: a failed listener is retried by this work. */
-			queue_delayed_work(gsk_wq, &gn->call_work,
-					   min_t(long, call->until - jiffies, HZ));
+			queue_delayed_work(gsk_wq, &gn->xfer_conn_work,
+					   min_t(long, call->until - jiffies,
+						 HZ));
 			call = NULL;
 		}
 		if (call) {
 			list_del(&call->list);
-			gn->n_calls--;
+			gn->n_xfer_conns--;
 		}
 		spin_unlock_bh(&gn->lock);
 		if (!call)
 			return;
-		gsk_call_free(call);
+		gsk_xfer_conn_free(call);
 	}
 }
 
-void gsk_calls_leave(struct gsk_sock *gsk)
+void gsk_xfer_conns_leave(struct gsk_sock *gsk)
 {
-	struct gsk_call *call, *next;
+	struct gsk_xfer_conn *call, *next;
 	struct gsk_net *gn = gsk->gn;
 	struct list_head gone;
 
 	INIT_LIST_HEAD(&gone);
 	spin_lock_bh(&gn->lock);
-	list_for_each_entry_safe(call, next, &gn->calls, list) {
-		if (gsk_call_port(call) != gsk->port)
+	list_for_each_entry_safe(call, next, &gn->xfer_conns, list) {
+		if (gsk_xfer_conn_port(call) != gsk->port)
 			continue;
 		list_move(&call->list, &gone);
-		gn->n_calls--;
+		gn->n_xfer_conns--;
 	}
 	spin_unlock_bh(&gn->lock);
 	list_for_each_entry_safe(call, next, &gone, list)
-		gsk_call_free(call);
+		gsk_xfer_conn_free(call);
 }
 
-static void gsk_calls_work(struct work_struct *work)
+static void gsk_xfer_conns_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(to_delayed_work(work), struct gsk_net,
-					  call_work);
+					  xfer_conn_work);
 	struct socket *conn;
 	bool more = false;
 	int i, n;
@@ -512,28 +524,28 @@ static void gsk_calls_work(struct work_struct *work)
 		more |= n == GSK_LISTEN_TURN;
 	}
 	mutex_unlock(&gn->cfg_lock);
-	gsk_unproven_look(gn);
-	gsk_calls_expire(gn, false);
-	if (more || !list_empty(&gn->unproven))
-		mod_delayed_work(gsk_wq, &gn->call_work,
-				 more ? 1 : GSK_UNPROVEN_LOOK);
+	gsk_unauth_look(gn);
+	gsk_xfer_conns_expire(gn, false);
+	if (more || !list_empty(&gn->unauth))
+		mod_delayed_work(gsk_wq, &gn->xfer_conn_work,
+				 more ? 1 : GSK_UNAUTH_LOOK);
 }
 
-void gsk_calls_init(struct gsk_net *gn)
+void gsk_xfer_conns_init(struct gsk_net *gn)
 {
-	INIT_LIST_HEAD(&gn->calls);
-	INIT_LIST_HEAD(&gn->unproven);
-	INIT_DELAYED_WORK(&gn->call_work, gsk_calls_work);
+	INIT_LIST_HEAD(&gn->xfer_conns);
+	INIT_LIST_HEAD(&gn->unauth);
+	INIT_DELAYED_WORK(&gn->xfer_conn_work, gsk_xfer_conns_work);
 }
 
-void gsk_calls_exit(struct gsk_net *gn)
+void gsk_xfer_conns_exit(struct gsk_net *gn)
 {
-	struct gsk_call *call, *next;
+	struct gsk_xfer_conn *call, *next;
 
-	cancel_delayed_work_sync(&gn->call_work);
-	list_for_each_entry_safe(call, next, &gn->unproven, list) {
+	cancel_delayed_work_sync(&gn->xfer_conn_work);
+	list_for_each_entry_safe(call, next, &gn->unauth, list) {
 		list_del(&call->list);
-		gsk_call_free(call);
+		gsk_xfer_conn_free(call);
 	}
-	gsk_calls_expire(gn, true);
+	gsk_xfer_conns_expire(gn, true);
 }

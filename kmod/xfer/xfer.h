@@ -13,32 +13,32 @@
  * A connection that one of the two programs has not accepted by then is closed,
  * which tells the other one.
  */
-#define GSK_CALL_TIME	(GROUP_STATE_MS * HZ / 1000)
+#define GSK_XFER_CONN_TIME (GROUP_XFER_ACCEPT_MS * HZ / 1000)
 /* Connections that wait for a program, in a namespace. */
-#define GSK_CALLS_MAX	64
+#define GSK_XFER_CONNS_MAX 64
 /* Copies that one socket was told of and has not accepted. */
-#define GSK_COPIES_MAX	GROUP_TAKERS_MAX
-static_assert(GROUP_TAKERS_MAX == GPE_TAKERS_MOST);
+#define GSK_XFERS_MAX GROUP_RECIPIENTS_MAX
+static_assert(GROUP_RECIPIENTS_MAX == GPE_RECIPIENTS_MAX);
 
 /**
- * struct gsk_cut - names one copy: no other one has the same token and taker
+ * struct gsk_xfer_id - names one copy: no other one has the same token and taker
  * @vid: the view that it is cut at
- * @taker: the member that gets it
+ * @recipient: the member that gets it
  * @donor: the member that gives it
  * @token: random number that only the nodes know
  */
-struct gsk_cut {
+struct gsk_xfer_id {
 	struct gpe_vid vid;
-	struct gpe_addr taker;
+	struct gpe_addr recipient;
 	struct gpe_addr donor;
 	u64 token;
 };
 
 /**
- * struct gsk_copy - a copy that a program was told of, and has not accepted yet
- * @list: in gsk_sock.copies, in the order in which the events were read
- * @cut: its name
- * @takes: this member is the taker
+ * struct gsk_xfer - a copy that a program was told of, and has not accepted yet
+ * @list: in gsk_sock.xfers, in the order in which the events were read
+ * @id: its name
+ * @is_recipient: this member is the taker
  * @until: jiffies when it is given up
  * @conn: the taker's connection to the donor's node, NULL: none is under way
  * @changed: the original sk_state_change of @conn; until it is accepted, the
@@ -47,10 +47,10 @@ struct gsk_cut {
  * @said: the donor's node was told which copy @conn is for, and has to answer
  * @path: the donor's address that is tried next
  */
-struct gsk_copy {
+struct gsk_xfer {
 	struct list_head list;
-	struct gsk_cut cut;
-	bool takes;
+	struct gsk_xfer_id id;
+	bool is_recipient;
 	unsigned long until;
 	struct socket *conn;
 	void (*changed)(struct sock *sk);

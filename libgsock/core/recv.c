@@ -17,8 +17,8 @@ struct gsock_rx {
 	int has_info;
 	struct sockaddr_group sender;
 	struct group_msg_info info;
-	struct group_ask ask;
-	struct group_answer answer;
+	struct group_query ask;
+	struct group_reply answer;
 	struct group_event event;
 	char *buf;
 };
@@ -79,9 +79,8 @@ static void take_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 	for (c = CMSG_FIRSTHDR(msg); c; c = CMSG_NXTHDR(msg, c)) {
 		rx->has_info |= take_cmsg(c, GROUP_CMSG_INFO, &rx->info,
 					  sizeof(rx->info));
-		take_cmsg(c, GROUP_CMSG_ASK, &rx->ask, sizeof(rx->ask));
-		take_cmsg(c, GROUP_CMSG_ANSWER, &rx->answer,
-			  sizeof(rx->answer));
+		take_cmsg(c, GROUP_CMSG_QUERY, &rx->ask, sizeof(rx->ask));
+		take_cmsg(c, GROUP_CMSG_REPLY, &rx->answer, sizeof(rx->answer));
 	}
 }
 
@@ -191,26 +190,26 @@ const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx)
 }
 
 /**
- * gsock_rx_question() - is it a question?
+ * gsock_rx_query_id() - is it a question?
  * @rx: the message or event that was read
  *
  * Return: its number; 0 if it is none.
  */
-unsigned int gsock_rx_question(const struct gsock_rx *rx)
+unsigned int gsock_rx_query_id(const struct gsock_rx *rx)
 {
-	return rx->ask.number;
+	return rx->ask.id;
 }
 
 /**
- * gsock_rx_answer() - is it an answer?
+ * gsock_rx_reply() - is it an answer?
  * @rx: the message or event that was read
  *
  * Return: number of the question, reason if there is no answer, and how many are
  * to come; NULL if it is none.
  */
-const struct group_answer *gsock_rx_answer(const struct gsock_rx *rx)
+const struct group_reply *gsock_rx_reply(const struct gsock_rx *rx)
 {
-	return rx->answer.number ? &rx->answer : NULL;
+	return rx->answer.id ? &rx->answer : NULL;
 }
 
 /**
@@ -303,24 +302,24 @@ static const char *const orders[] = {
 };
 
 static const char *const whys[] = {
-	[GROUP_WHY_NONE] = "none",
-	[GROUP_WHY_LEAVE] = "leave",
-	[GROUP_WHY_NODE_DOWN] = "node down",
-	[GROUP_WHY_NODE_LEFT] = "node left",
-	[GROUP_WHY_OVERRUN] = "overrun",
-	[GROUP_WHY_EXIT] = "exit",
-	[GROUP_WHY_KILLED] = "killed",
-	[GROUP_WHY_MISSED] = "missed",
-	[GROUP_WHY_MERGED] = "merged",
-	[GROUP_WHY_DECLINED] = "declined",
-	[GROUP_WHY_LATE] = "late",
-	[GROUP_WHY_NOBODY] = "nobody",
+	[GROUP_REASON_NONE] = "none",
+	[GROUP_REASON_LEAVE] = "leave",
+	[GROUP_REASON_NODE_DOWN] = "node down",
+	[GROUP_REASON_NODE_LEFT] = "node left",
+	[GROUP_REASON_OVERRUN] = "overrun",
+	[GROUP_REASON_EXIT] = "exit",
+	[GROUP_REASON_KILLED] = "killed",
+	[GROUP_REASON_MISSED] = "missed",
+	[GROUP_REASON_MERGED] = "merged",
+	[GROUP_REASON_DECLINED] = "declined",
+	[GROUP_REASON_TIMEOUT] = "late",
+	[GROUP_REASON_NO_MEMBERS] = "nobody",
 };
 
 static const char *const resumes[] = {
 	[GROUP_RESUMED_SAME] = "same view",
 	[GROUP_RESUMED_NEXT] = "next view",
-	[GROUP_RESUMED_ANEW] = "anew",
+	[GROUP_RESUMED_REJOINED] = "anew",
 };
 
 static const char *const states[] = {
@@ -353,12 +352,12 @@ const char *gsock_order_name(int order)
 }
 
 /**
- * gsock_order_of() - the order that a word stands for
+ * gsock_order_from_name() - the order that a word stands for
  * @name: as gsock_order_name() gives it
  *
  * Return: GROUP_ORDER_* or -EINVAL.
  */
-int gsock_order_of(const char *name)
+int gsock_order_from_name(const char *name)
 {
 	size_t i;
 
@@ -369,12 +368,12 @@ int gsock_order_of(const char *name)
 }
 
 /**
- * gsock_why_name() - why a member left or joined, in words
- * @why: GROUP_WHY_*
+ * gsock_reason_name() - why a member left or joined, in words
+ * @why: GROUP_REASON_*
  *
  * Return: a constant, "unknown" for any other number.
  */
-const char *gsock_why_name(int why)
+const char *gsock_reason_name(int why)
 {
 	return word(whys, COUNT(whys), why);
 }

@@ -27,7 +27,7 @@
  *
  * Reads it from /sys each time, since the module may be loaded again with
  * another number. In a container without /sys, gsock_node_get() returns it as
- * well (GSOCK_A_NODE_FAMILY).
+ * well (GSOCK_A_NODE_ADDR_FAMILY).
  *
  * Return: the number; -EAFNOSUPPORT when the module is not loaded; AF_GROUP
  * when /sys cannot be read.
@@ -596,7 +596,7 @@ int gsock_send_to(int fd, const struct sockaddr_group *member,
 }
 
 /**
- * gsock_send_some() - send one message to some members, or to none of them
+ * gsock_send_subset() - send one message to some members, or to none of them
  * @fd: a socket that has joined
  * @to: the members, as a view lists them
  * @n: how many they are, 1 to GROUP_TO_MAX
@@ -607,8 +607,8 @@ int gsock_send_to(int fd, const struct sockaddr_group *member,
  *
  * Return: as gsock_send_to(); -EINVAL when there are too many members, or none.
  */
-int gsock_send_some(int fd, const struct group_member *to, unsigned int n,
-		    const void *data, size_t len, int order, int flags)
+int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
+		      const void *data, size_t len, int order, int flags)
 {
 	struct extra extra = { GROUP_CMSG_TO, to, n * sizeof(*to) };
 
@@ -618,7 +618,7 @@ int gsock_send_some(int fd, const struct group_member *to, unsigned int n,
 }
 
 /**
- * gsock_send_in() - send one message, but only if a view is still current
+ * gsock_send_in_view() - send one message, but only if a view is still current
  * @fd: a socket that has joined
  * @view: the view that must be the current one
  * @data: the message
@@ -628,8 +628,8 @@ int gsock_send_some(int fd, const struct group_member *to, unsigned int n,
  *
  * Return: as gsock_send(); -ESTALE when @view is not current any more.
  */
-int gsock_send_in(int fd, const struct group_view_id *view, const void *data,
-		  size_t len, int order, int flags)
+int gsock_send_in_view(int fd, const struct group_view_id *view,
+		       const void *data, size_t len, int order, int flags)
 {
 	struct extra extra = { GROUP_CMSG_VIEW, view, sizeof(*view) };
 
@@ -652,7 +652,7 @@ int gsock_flush(int fd, int timeout_ms)
 /* ---- questions ---- */
 
 /**
- * gsock_ask() - ask other members
+ * gsock_query() - ask other members
  * @fd: a socket that has joined
  * @to: one member, or an address of kind GROUP_ADDR_ANY; NULL: all others
  * @ask: number of the question, how many answers it wants, and how long it waits
@@ -662,17 +662,17 @@ int gsock_flush(int fd, int timeout_ms)
  *
  * Return: as gsock_send(); -EALREADY, -ENOBUFS, -EHOSTUNREACH.
  */
-int gsock_ask(int fd, const struct sockaddr_group *to,
-	      const struct group_ask *ask, const void *data, size_t len,
-	      int flags)
+int gsock_query(int fd, const struct sockaddr_group *to,
+		const struct group_query *ask, const void *data, size_t len,
+		int flags)
 {
-	struct extra extra = { GROUP_CMSG_ASK, ask, sizeof(*ask) };
+	struct extra extra = { GROUP_CMSG_QUERY, ask, sizeof(*ask) };
 
 	return send_msg(fd, to, extra, data, len, GSOCK_ORDER_DEFAULT, flags);
 }
 
 /**
- * gsock_answer() - answer a question
+ * gsock_reply() - answer a question
  * @fd: the socket that it was read from
  * @rx: the question
  * @data: the answer; NULL: none, so that the other one need not wait for it
@@ -681,16 +681,16 @@ int gsock_ask(int fd, const struct sockaddr_group *to,
  *
  * Return: as gsock_send_to(); -EINVAL when @rx is no question.
  */
-int gsock_answer(int fd, const struct gsock_rx *rx, const void *data,
-		 size_t len, int flags)
+int gsock_reply(int fd, const struct gsock_rx *rx, const void *data, size_t len,
+		int flags)
 {
-	struct group_answer answer = {
-		.number = gsock_rx_question(rx),
-		.why = data ? 0 : GROUP_WHY_DECLINED,
+	struct group_reply answer = {
+		.id = gsock_rx_query_id(rx),
+		.reason = data ? 0 : GROUP_REASON_DECLINED,
 	};
-	struct extra extra = { GROUP_CMSG_ANSWER, &answer, sizeof(answer) };
+	struct extra extra = { GROUP_CMSG_REPLY, &answer, sizeof(answer) };
 
-	if (!answer.number)
+	if (!answer.id)
 		return -EINVAL;
 	return send_msg(fd, gsock_rx_sender(rx), extra, data, data ? len : 0,
 			GSOCK_ORDER_DEFAULT, flags);

@@ -199,14 +199,14 @@ int gsock_send_to(int fd, const struct sockaddr_group *member,
  * it and others not. All else is as for gsock_send_to(). -EINVAL: too many
  * members, or none.
  */
-int gsock_send_some(int fd, const struct group_member *to, unsigned int n,
-		    const void *data, size_t len, int order, int flags);
+int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
+		      const void *data, size_t len, int order, int flags);
 /*
  * Sends a message to all members, but only if this view is still the current
  * one. All else is as for gsock_send(). -ESTALE: there is a later view.
  */
-int gsock_send_in(int fd, const struct group_view_id *view, const void *data,
-		  size_t len, int order, int flags);
+int gsock_send_in_view(int fd, const struct group_view_id *view,
+		       const void *data, size_t len, int order, int flags);
 
 /*
  * Waits until every node of the group has all that this socket has sent, so that
@@ -224,32 +224,32 @@ struct gsock_rx;
  * Asks one member, or any (an address with only its family and sgr_kind
  * GROUP_ADDR_ANY set); to is NULL: all others. ask has a number that the caller
  * chooses, how many answers it wants, and how long it waits. data and flags are as
- * for gsock_send(). The answers are read by gsock_recv(): see gsock_rx_answer().
+ * for gsock_send(). The answers are read by gsock_recv(): see gsock_rx_reply().
  * -EALREADY: a question with this number is not over yet. -ENOBUFS: too many are
  * not. -EHOSTUNREACH: there is no such member.
  */
-int gsock_ask(int fd, const struct sockaddr_group *to,
-	      const struct group_ask *ask, const void *data, size_t len,
-	      int flags);
+int gsock_query(int fd, const struct sockaddr_group *to,
+		const struct group_query *ask, const void *data, size_t len,
+		int flags);
 /*
  * Answers the question that was read into rx. data is NULL: declines to answer.
  * All else is as for gsock_send(). -EINVAL: it is no question. -EHOSTUNREACH: the
  * member that has asked is gone.
  */
-int gsock_answer(int fd, const struct gsock_rx *rx, const void *data,
-		 size_t len, int flags);
+int gsock_reply(int fd, const struct gsock_rx *rx, const void *data, size_t len,
+		int flags);
 /*
  * Returns the number of the question, or 0 if something else was read. A socket
  * also reads the questions that it has asked itself.
  */
-unsigned int gsock_rx_question(const struct gsock_rx *rx);
+unsigned int gsock_rx_query_id(const struct gsock_rx *rx);
 /*
  * Returns what there is to know of an answer besides its bytes: the number of the
  * question, the reason if there is no answer, and how many are to come. It
  * belongs to rx, and is valid until the next gsock_recv() into it. NULL: something
  * else was read.
  */
-const struct group_answer *gsock_rx_answer(const struct gsock_rx *rx);
+const struct group_reply *gsock_rx_reply(const struct gsock_rx *rx);
 
 /* ---- Reading ---- */
 
@@ -333,9 +333,9 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
  */
 const char *gsock_order_name(int order);
 /* Returns GROUP_ORDER_* for its word. -EINVAL: no order has this name. */
-int gsock_order_of(const char *name);
-/* Returns words for GROUP_WHY_*, a constant; "unknown" if there are none. */
-const char *gsock_why_name(int why);
+int gsock_order_from_name(const char *name);
+/* Returns words for GROUP_REASON_*, a constant; "unknown" if there are none. */
+const char *gsock_reason_name(int why);
 /*
  * Returns words for GROUP_RESUMED_*, a constant; "unknown" if there are none.
  */
@@ -411,14 +411,14 @@ int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 int gsock_counters_get(struct gsock_ctx *ctx, struct gsock_rec **counters);
 /*
  * Lists nodes whose datagrams came in the last ten seconds and are not taken,
- * with the reason: GSOCK_A_STRANGER. The addresses may be forged.
+ * with the reason: GSOCK_A_REJECTED_REASON. The addresses may be forged.
  */
-int gsock_stranger_list(struct gsock_ctx *ctx, struct gsock_rec **strangers);
+int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **strangers);
 /*
  * Lists nodes that were suspected, lost or suspended, or had a member evicted:
- * what happened last to each of them, and why (GSOCK_A_LOSS_WHY).
+ * what happened last to each of them, and why (GSOCK_A_FAULT_REASON).
  */
-int gsock_loss_list(struct gsock_ctx *ctx, struct gsock_rec **losses);
+int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **losses);
 
 /* ---- Records of the answers ---- */
 

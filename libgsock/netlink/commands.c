@@ -113,7 +113,7 @@ static int ask(struct gsock_ctx *ctx, int cmd, int flags,
 	       struct gsock_rec **out)
 {
 	*out = NULL;
-	return gsock_nl_do(ctx, gsock_nl_msg(ctx, cmd, flags), out);
+	return gsock_nl_request(ctx, gsock_nl_msg(ctx, cmd, flags), out);
 }
 
 /**
@@ -154,7 +154,7 @@ int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 			return gsock_nl_errno(ret);
 		}
 	}
-	return gsock_nl_do(ctx, msg, NULL);
+	return gsock_nl_request(ctx, msg, NULL);
 }
 
 /* ---- bearers and peers ---- */
@@ -180,7 +180,7 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);
 	}
-	return gsock_nl_do(ctx, msg, NULL);
+	return gsock_nl_request(ctx, msg, NULL);
 }
 
 /**
@@ -312,7 +312,8 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
 		return n ? -ENOMEM : -EINVAL;
 	ret = put_sockaddr(msg, addrs[0]);
 	for (i = 1; !ret && i < n; i++) {
-		nest = nla_nest_start(msg, GSOCK_A_PEER_ALSO | NLA_F_NESTED);
+		nest = nla_nest_start(msg,
+				      GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED);
 		ret = nest ? put_sockaddr(msg, addrs[i]) : -EMSGSIZE;
 		if (!ret)
 			nla_nest_end(msg, nest);
@@ -321,7 +322,7 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
 		nlmsg_free(msg);
 		return ret;
 	}
-	return gsock_nl_do(ctx, msg, NULL);
+	return gsock_nl_request(ctx, msg, NULL);
 }
 
 /**
@@ -365,7 +366,7 @@ static int ask_name(struct gsock_ctx *ctx, int cmd, int flags,
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);
 	}
-	return gsock_nl_do(ctx, msg, out);
+	return gsock_nl_request(ctx, msg, out);
 }
 
 /**
@@ -423,27 +424,27 @@ int gsock_counters_get(struct gsock_ctx *ctx, struct gsock_rec **counters)
 }
 
 /**
- * gsock_stranger_list() - nodes that are heard, but whose datagrams are not taken
+ * gsock_rejected_list() - nodes that are heard, but whose datagrams are not taken
  * @ctx: the context
  * @strangers: set to records with GSOCK_A_ADDR, GSOCK_A_PORT and
- *	GSOCK_A_STRANGER, of the last ten seconds
+ *	GSOCK_A_REJECTED_REASON, of the last ten seconds
  *
  * Return: 0 or -errno, see the head of this file.
  */
-int gsock_stranger_list(struct gsock_ctx *ctx, struct gsock_rec **strangers)
+int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **strangers)
 {
-	return ask(ctx, GSOCK_CMD_STRANGER_GET, NLM_F_DUMP, strangers);
+	return ask(ctx, GSOCK_CMD_REJECTED_GET, NLM_F_DUMP, strangers);
 }
 
 /**
- * gsock_loss_list() - nodes that were suspected or lost, and why
+ * gsock_fault_list() - nodes that were suspected or lost, and why
  * @ctx: the context
  * @losses: set to records with GSOCK_A_NODE_ID, GSOCK_A_NODE_INC and
  *	GSOCK_A_LOSS_*, at most one for each node
  *
  * Return: 0 or -errno, see the head of this file.
  */
-int gsock_loss_list(struct gsock_ctx *ctx, struct gsock_rec **losses)
+int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **losses)
 {
-	return ask(ctx, GSOCK_CMD_LOSS_GET, NLM_F_DUMP, losses);
+	return ask(ctx, GSOCK_CMD_FAULT_GET, NLM_F_DUMP, losses);
 }

@@ -49,12 +49,12 @@ static int mon_join(struct gsock_mon *mon)
 	if (ret)
 		return ret;
 	sk = mon->ctx.sk;
-	ret = genl_ctrl_resolve(sk, GSOCK_GENL_NAME);
+	ret = genl_ctrl_resolve(sk, GSOCK_FAMILY_NAME);
 	if (ret < 0)
 		return ret == -NLE_OBJ_NOTFOUND ? -EAFNOSUPPORT :
 						  gsock_nl_errno(ret);
 	mon->ctx.family = ret;
-	ret = genl_ctrl_resolve_grp(sk, GSOCK_GENL_NAME, GSOCK_MCGRP_EVENTS);
+	ret = genl_ctrl_resolve_grp(sk, GSOCK_FAMILY_NAME, GSOCK_MCGRP_EVENTS);
 	if (ret < 0)
 		return gsock_nl_errno(ret);
 	nl_socket_set_buffer_size(sk, MON_RCVBUF, 0);
@@ -144,6 +144,6 @@ int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec)
 	}
 	if (!recs->head)
 		return mon->ctx.ret ? mon->ctx.ret : -EAGAIN;
-	*rec = gsock_recs_take(recs);
+	*rec = gsock_recs_pop(recs);
 	return 0;
 }

@@ -46,15 +46,15 @@ void gsock_recs_init(struct gsock_recs *recs);
 /* Appends a message as a record. 0, -ENOMEM, or -EBADMSG: it is malformed. */
 int gsock_recs_add(struct gsock_recs *recs, struct nlmsghdr *nlh);
 /* Takes the first record out of a list that is not empty. */
-struct gsock_rec *gsock_recs_take(struct gsock_recs *recs);
+struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs);
 
 /* Turns what a function of libnl has returned into 0 or -errno. */
 int gsock_nl_errno(int nle);
 /* A new request without attributes; NULL without memory. */
 struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags);
 /* Sends the request, frees it, waits for the whole answer. */
-int gsock_nl_do(struct gsock_ctx *ctx, struct nl_msg *req,
-		struct gsock_rec **out);
+int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
+		     struct gsock_rec **out);
 /* Opens the socket of @ctx and makes its callbacks. */
 int gsock_nl_open(struct gsock_ctx *ctx);
 

@@ -77,7 +77,7 @@ int gsock_recs_add(struct gsock_recs *recs, struct nlmsghdr *nlh)
 	return ret ? ret : add_nests(*at);
 }
 
-struct gsock_rec *gsock_recs_take(struct gsock_recs *recs)
+struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs)
 {
 	struct gsock_rec *rec = recs->head;
 
@@ -221,15 +221,15 @@ const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 const char *gsock_node_state_name(int state)
 {
 	switch (state) {
-	case GSOCK_NODE_FRESH:
+	case GSOCK_NODE_STATE_JOINING:
 		return "fresh";
-	case GSOCK_NODE_NORMAL:
+	case GSOCK_NODE_STATE_NORMAL:
 		return "normal";
-	case GSOCK_NODE_CHANGING:
+	case GSOCK_NODE_STATE_CHANGING:
 		return "changing";
-	case GSOCK_NODE_SUSPENDED:
+	case GSOCK_NODE_STATE_SUSPENDED:
 		return "suspended";
-	case GSOCK_NODE_STOPPED:
+	case GSOCK_NODE_STATE_STOPPED:
 		return "stopped";
 	default:
 		return "unknown";

@@ -269,7 +269,7 @@ const char *gsock_attr_name(int attr)
 	case GSOCK_A_NODE_DETECT_MS:
 		return "detect";
 	case GSOCK_A_ADDR:
-	case GSOCK_A_PEER_ALSO:
+	case GSOCK_A_PEER_ALT_ADDR:
 		return "address";
 	case GSOCK_A_PORT:
 		return "port";
@@ -290,7 +290,7 @@ static int find_family(struct gsock_ctx *ctx)
 
 	if (ctx->family)
 		return 0;
-	ret = genl_ctrl_resolve(ctx->sk, GSOCK_GENL_NAME);
+	ret = genl_ctrl_resolve(ctx->sk, GSOCK_FAMILY_NAME);
 	if (ret >= 0) {
 		ctx->family = ret;
 		return 0;
@@ -307,7 +307,7 @@ struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags)
 	struct nl_msg *msg = nlmsg_alloc();
 
 	if (msg && genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ, ctx->family, 0,
-			       flags, cmd, GSOCK_GENL_VERSION))
+			       flags, cmd, GSOCK_FAMILY_VERSION))
 		return msg;
 	nlmsg_free(msg);
 	return NULL;
@@ -332,8 +332,8 @@ static int exchange(struct gsock_ctx *ctx)
 	return ctx->ret;
 }
 
-int gsock_nl_do(struct gsock_ctx *ctx, struct nl_msg *req,
-		struct gsock_rec **out)
+int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
+		     struct gsock_rec **out)
 {
 	int ret, tries = 0;
 

@@ -518,22 +518,22 @@ _DATA = (c_void_p, c_size_t, c_int, c_int)
 _send = _function("gsock_send", c_int, c_int, *_DATA)
 _send_to = _function("gsock_send_to", c_int, c_int, POINTER(_Address), *_DATA)
 _send_some = _function(
-    "gsock_send_some", c_int, c_int, POINTER(_Member), c_uint, *_DATA
+    "gsock_send_subset", c_int, c_int, POINTER(_Member), c_uint, *_DATA
 )
-_send_in = _function("gsock_send_in", c_int, c_int, POINTER(_ViewId), *_DATA)
+_send_in = _function("gsock_send_in_view", c_int, c_int, POINTER(_ViewId), *_DATA)
 _ASKED = (c_void_p, c_size_t, c_int)
 _ask = _function(
-    "gsock_ask", c_int, c_int, POINTER(_Address), POINTER(_Ask), *_ASKED
+    "gsock_query", c_int, c_int, POINTER(_Address), POINTER(_Ask), *_ASKED
 )
-_answer = _function("gsock_answer", c_int, c_int, c_void_p, *_ASKED)
+_answer = _function("gsock_reply", c_int, c_int, c_void_p, *_ASKED)
 _rx_new = _function("gsock_rx_new", c_int, POINTER(c_void_p), c_size_t)
 _rx_free = _function("gsock_rx_free", None, c_void_p)
 _recv = _function("gsock_recv", c_int, c_int, c_void_p, c_int)
 _rx_data = _function("gsock_rx_data", c_void_p, c_void_p, POINTER(c_size_t))
 _rx_sender = _function("gsock_rx_sender", POINTER(_Address), c_void_p)
 _rx_info = _function("gsock_rx_info", POINTER(_Info), c_void_p)
-_rx_question = _function("gsock_rx_question", c_uint, c_void_p)
-_rx_answer = _function("gsock_rx_answer", POINTER(_Answer), c_void_p)
+_rx_question = _function("gsock_rx_query_id", c_uint, c_void_p)
+_rx_answer = _function("gsock_rx_reply", POINTER(_Answer), c_void_p)
 _rx_event = _function("gsock_rx_event", POINTER(_Event), c_void_p)
 _LIST = (c_void_p, POINTER(c_uint))
 _rx_members = _function("gsock_rx_members", POINTER(_Member), *_LIST)
@@ -585,7 +585,7 @@ def _member(of: Union[_Address, _Member]) -> Member:
 
 
 def _entries(members: Collection[Member]) -> Any:
-    """Members as gsock_send_some() takes them."""
+    """Members as gsock_send_subset() takes them."""
     if not 0 < len(members) <= _TO_MAX:
         raise ValueError(f"{len(members)} receivers: not 1 to {_TO_MAX}")
     for member in members:

@@ -97,11 +97,11 @@ static int try_send(struct u_sock *s, u8 level, struct gpe_shim_buf *buf)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.local_at = &s->local;
+	ev.submit.handle = &s->local;
 	ev.submit.buf = buf;
 	ev.submit.len = buf->len;
 	ev.submit.level = level;
-	ev.submit.own = true;
+	ev.submit.own_copy = true;
 	u_event(net, 0, &ev);
 	return ev.submit.ret;
 }

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include "internal.h"
 
-void judge_free_stays(struct judge_stay *st)
+void checker_free_residences(struct checker_residence *st)
 {
-	struct judge_stay *next;
+	struct checker_residence *next;
 
 	for (; st; st = next) {
 		next = st->next;
@@ -22,17 +22,17 @@ void judge_free_stays(struct judge_stay *st)
 	}
 }
 
-static bool is_total(const struct judge *j, u32 id)
+static bool is_total(const struct checker *j, u32 id)
 {
-	return j->msg[id].level >= JUDGE_TOTAL;
+	return j->msg[id].level >= CHECKER_TOTAL;
 }
 
 /*
  * Returns the place of the next message, from @i on, that is in the total
  * order.
  */
-static u32 next_total(const struct judge *j, const struct judge_got *got, u32 n,
-		      u32 i)
+static u32 next_total(const struct checker *j,
+		      const struct checker_delivery *got, u32 n, u32 i)
 {
 	while (i < n && !is_total(j, got[i].id))
 		i++;
@@ -40,14 +40,14 @@ static u32 next_total(const struct judge *j, const struct judge_got *got, u32 n,
 }
 
 /* Returns the first message of @got that @m has not delivered. */
-static const struct judge_got *missing(const struct judge *j,
-				       const struct judge_member *m,
-				       const struct judge_got *got, u32 n)
+static const struct checker_delivery *
+missing(const struct checker *j, const struct checker_member *m,
+	const struct checker_delivery *got, u32 n)
 {
 	u32 i;
 
 	for (i = 0; i < n; i++)
-		if (!judge_seen(m, &j->msg[got[i].id]))
+		if (!checker_seen(m, &j->msg[got[i].id]))
 			return &got[i];
 	return NULL;
 }
@@ -57,31 +57,33 @@ static const struct judge_got *missing(const struct judge *j,
  * another view was reported as such, so a member that has a message has it from
  * this view.
  */
-static bool same_set(struct judge *j, const struct judge_member *m,
-		     const struct judge_stay *st)
+static bool same_set(struct checker *j, const struct checker_member *m,
+		     const struct checker_residence *st)
 {
-	const struct judge_vid *vid = &m->view->vid;
-	const struct judge_got *got;
+	const struct checker_vid *vid = &m->view->vid;
+	const struct checker_delivery *got;
 
 	got = missing(j, m, st->got, st->n);
 	if (got) {
-		judge_bad(j, "V2", st->at, got->at,
-			  "%s did not deliver message %s in view %llu.%llu, %s did",
-			  m->name, judge_msg_name(j, got->id), vid->epoch,
-			  vid->seq, st->m->name);
+		checker_violation(j, "V2", st->at, got->at,
+				  "%s did not deliver message %s in view "
+				  "%llu.%llu, %s did",
+				  m->name, checker_msg_name(j, got->id),
+				  vid->epoch, vid->seq, st->m->name);
 		return false;
 	}
 	got = missing(j, st->m, m->got, m->n_got);
 	if (got)
-		judge_bad(j, "V2", st->at, got->at,
-			  "%s delivered message %s in view %llu.%llu, %s did not",
-			  m->name, judge_msg_name(j, got->id), vid->epoch,
-			  vid->seq, st->m->name);
+		checker_violation(
+			j, "V2", st->at, got->at,
+			"%s delivered message %s in view %llu.%llu, %s did not",
+			m->name, checker_msg_name(j, got->id), vid->epoch,
+			vid->seq, st->m->name);
 	return !got;
 }
 
-static void same_order(struct judge *j, const struct judge_member *m,
-		       const struct judge_stay *st)
+static void same_order(struct checker *j, const struct checker_member *m,
+		       const struct checker_residence *st)
 {
 	u32 i = 0, k = 0;
 
@@ -93,18 +95,18 @@ static void same_order(struct judge *j, const struct judge_member *m,
 		if (m->got[i].id != st->got[k].id)
 			break;
 	}
-	judge_bad(j, "V7", m->got[i].at, st->got[k].at,
-		  "in view %llu.%llu %s has message %s where %s has %s",
-		  m->view->vid.epoch, m->view->vid.seq, m->name,
-		  judge_msg_name(j, m->got[i].id), st->m->name,
-		  judge_msg_name(j, st->got[k].id));
+	checker_violation(j, "V7", m->got[i].at, st->got[k].at,
+			  "in view %llu.%llu %s has message %s where %s has %s",
+			  m->view->vid.epoch, m->view->vid.seq, m->name,
+			  checker_msg_name(j, m->got[i].id), st->m->name,
+			  checker_msg_name(j, st->got[k].id));
 }
 
-static void keep(struct judge *j, struct judge_member *m,
-		 const struct judge_view *to)
+static void keep(struct checker *j, struct checker_member *m,
+		 const struct checker_view *to)
 {
-	struct judge_stay *st = judge_alloc(sizeof(*st));
-	struct judge_stay **list = to ? &m->view->went : &m->view->broke;
+	struct checker_residence *st = checker_alloc(sizeof(*st));
+	struct checker_residence **list = to ? &m->view->went : &m->view->broke;
 
 	st->m = m;
 	st->to = to;
@@ -121,10 +123,11 @@ static void keep(struct judge *j, struct judge_member *m,
  * When a view is followed by two others, at members that were never suspended,
  * the chain of node views has divided there: V10.
  */
-void judge_close(struct judge *j, struct judge_member *m, struct judge_view *to)
+void checker_close(struct checker *j, struct checker_member *m,
+		   struct checker_view *to)
 {
-	struct judge_view *v = m->view;
-	struct judge_stay *st = v->went;
+	struct checker_view *v = m->view;
+	struct checker_residence *st = v->went;
 
 	while (to && st && st->to != to)
 		st = st->next;
@@ -133,11 +136,13 @@ void judge_close(struct judge *j, struct judge_member *m, struct judge_view *to)
 			same_order(j, m, st);
 	} else {
 		if (to && v->went && to != &j->end && v->went->to != &j->end)
-			judge_bad(j, "V10", v->went->at, 0,
-				  "view %llu.%llu is followed by %llu.%llu at %s and by %llu.%llu at %s",
-				  v->vid.epoch, v->vid.seq, to->vid.epoch,
-				  to->vid.seq, m->name, v->went->to->vid.epoch,
-				  v->went->to->vid.seq, v->went->m->name);
+			checker_violation(
+				j, "V10", v->went->at, 0,
+				"view %llu.%llu is followed by %llu.%llu at %s "
+				"and by %llu.%llu at %s",
+				v->vid.epoch, v->vid.seq, to->vid.epoch,
+				to->vid.seq, m->name, v->went->to->vid.epoch,
+				v->went->to->vid.seq, v->went->m->name);
 		keep(j, m, to);
 	}
 	m->n_got = 0;
@@ -146,17 +151,19 @@ void judge_close(struct judge *j, struct judge_member *m, struct judge_view *to)
 /* ---- at the end: V7 and V8 for members that did not go on ---- */
 
 /* Returns how many messages came up to the last safe one, with that. */
-static u32 safe_part(const struct judge *j, const struct judge_stay *st)
+static u32 safe_part(const struct checker *j,
+		     const struct checker_residence *st)
 {
 	u32 n = st->n;
 
-	while (n && j->msg[st->got[n - 1].id].level != JUDGE_SAFE)
+	while (n && j->msg[st->got[n - 1].id].level != CHECKER_SAFE)
 		n--;
 	return n;
 }
 
 /* Returns how many of the first @n messages are in the total order. */
-static u32 totals(const struct judge *j, const struct judge_stay *st, u32 n)
+static u32 totals(const struct checker *j, const struct checker_residence *st,
+		  u32 n)
 {
 	u32 i, count = 0;
 
@@ -166,10 +173,11 @@ static u32 totals(const struct judge *j, const struct judge_stay *st, u32 n)
 }
 
 /* Finds the stay that has most of the total order up to a safe message. */
-static void longest_safe(const struct judge *j, struct judge_stay *list,
-			 struct judge_stay **best, u32 *part, u32 *most)
+static void longest_safe(const struct checker *j,
+			 struct checker_residence *list,
+			 struct checker_residence **best, u32 *part, u32 *most)
 {
-	struct judge_stay *st;
+	struct checker_residence *st;
 	u32 n, count;
 
 	for (st = list; st; st = st->next) {
@@ -187,9 +195,9 @@ static void longest_safe(const struct judge *j, struct judge_stay *list,
  * Up to its last safe message @st must have the same total order as @ref, as
  * far as both go.
  */
-static void check_prefix(struct judge *j, const struct judge_view *v,
-			 const struct judge_stay *st,
-			 const struct judge_stay *ref, u32 part)
+static void check_prefix(struct checker *j, const struct checker_view *v,
+			 const struct checker_residence *st,
+			 const struct checker_residence *ref, u32 part)
 {
 	u32 n = safe_part(j, st), i = 0, k = 0;
 
@@ -201,11 +209,12 @@ static void check_prefix(struct judge *j, const struct judge_view *v,
 		if (st->got[i].id != ref->got[k].id)
 			break;
 	}
-	judge_bad(j, "V7", st->got[i].at, ref->got[k].at,
-		  "in view %llu.%llu %s has message %s where %s has %s, and a safe one later",
-		  v->vid.epoch, v->vid.seq, st->m->name,
-		  judge_msg_name(j, st->got[i].id), ref->m->name,
-		  judge_msg_name(j, ref->got[k].id));
+	checker_violation(j, "V7", st->got[i].at, ref->got[k].at,
+			  "in view %llu.%llu %s has message %s where %s has "
+			  "%s, and a safe one later",
+			  v->vid.epoch, v->vid.seq, st->m->name,
+			  checker_msg_name(j, st->got[i].id), ref->m->name,
+			  checker_msg_name(j, ref->got[k].id));
 }
 
 /*
@@ -213,9 +222,9 @@ static void check_prefix(struct judge *j, const struct judge_view *v,
  * order, which was lost with it. But what comes before a safe message is in the
  * same order at all members that have delivered one.
  */
-static void check_safe_order(struct judge *j, const struct judge_view *v)
+static void check_safe_order(struct checker *j, const struct checker_view *v)
 {
-	struct judge_stay *ref = NULL, *st;
+	struct checker_residence *ref = NULL, *st;
 	u32 part = 0, most = 0;
 
 	longest_safe(j, v->went, &ref, &part, &most);
@@ -232,22 +241,25 @@ static void check_safe_order(struct judge *j, const struct judge_view *v)
  * A safe message that one member has delivered was delivered by all that went
  * on.
  */
-static void check_uniform(struct judge *j, const struct judge_view *v,
-			  const struct judge_stay *by)
+static void check_uniform(struct checker *j, const struct checker_view *v,
+			  const struct checker_residence *by)
 {
-	const struct judge_stay *st;
+	const struct checker_residence *st;
 	u32 i;
 
 	for (i = 0; i < by->n; i++) {
-		if (j->msg[by->got[i].id].level != JUDGE_SAFE)
+		if (j->msg[by->got[i].id].level != CHECKER_SAFE)
 			continue;
 		for (st = v->went; st; st = st->next)
-			if (!judge_seen(st->m, &j->msg[by->got[i].id]))
-				judge_bad(j, "V8", by->got[i].at, st->at,
-					  "safe message %s was delivered by %s in view %llu.%llu, and not by %s, which went on",
-					  judge_msg_name(j, by->got[i].id),
-					  by->m->name, v->vid.epoch,
-					  v->vid.seq, st->m->name);
+			if (!checker_seen(st->m, &j->msg[by->got[i].id]))
+				checker_violation(
+					j, "V8", by->got[i].at, st->at,
+					"safe message %s was delivered by %s "
+					"in view %llu.%llu, and not by %s, "
+					"which went on",
+					checker_msg_name(j, by->got[i].id),
+					by->m->name, v->vid.epoch, v->vid.seq,
+					st->m->name);
 	}
 }
 
@@ -256,49 +268,53 @@ static void check_uniform(struct judge *j, const struct judge_view *v,
  * same one as the others of its group. The line "end" says that the time is
  * over in which this had to happen.
  */
-static void check_last_views(struct judge *j)
+static void check_last_views(struct checker *j)
 {
-	const struct judge_member *m, *first;
-	struct judge_group *g;
+	const struct checker_member *m, *first;
+	struct checker_group *g;
 
 	for (m = j->members; m; m = m->next) {
 		if (!m->ended)
 			continue;
 		if (m->client) {
 			if (m->away)
-				judge_bad(j, "V11", 0, 0,
-					  "client %s is suspended at the end",
-					  m->name);
+				checker_violation(
+					j, "V11", 0, 0,
+					"client %s is suspended at the end",
+					m->name);
 			continue;
 		}
 		g = &j->group[m->group];
 		first = g->last;
 		if (!m->in || m->away)
-			judge_bad(j, "V11", 0, 0, "%s is in no view at the end",
-				  m->name);
+			checker_violation(j, "V11", 0, 0,
+					  "%s is in no view at the end",
+					  m->name);
 		else if (!first)
 			g->last = m;
 		else if (first->view != m->view)
-			judge_bad(j, "V11", first->view->at, m->view->at,
-				  "at the end %s is in view %llu.%llu and %s in %llu.%llu",
-				  m->name, m->view->vid.epoch,
-				  m->view->vid.seq, first->name,
-				  first->view->vid.epoch,
-				  first->view->vid.seq);
+			checker_violation(j, "V11", first->view->at,
+					  m->view->at,
+					  "at the end %s is in view %llu.%llu "
+					  "and %s in %llu.%llu",
+					  m->name, m->view->vid.epoch,
+					  m->view->vid.seq, first->name,
+					  first->view->vid.epoch,
+					  first->view->vid.seq);
 	}
 }
 
-void judge_finish_views(struct judge *j)
+void checker_finish_views(struct checker *j)
 {
-	struct judge_member *m;
-	struct judge_stay *st;
-	struct judge_view *v;
+	struct checker_member *m;
+	struct checker_residence *st;
+	struct checker_view *v;
 
 	check_last_views(j);
 	for (m = j->members; m; m = m->next) {
 		if (m->in)
-			judge_close(j, m, m->ended && !m->broken ? &j->end :
-								   NULL);
+			checker_close(j, m,
+				      m->ended && !m->broken ? &j->end : NULL);
 		m->in = false;
 	}
 	for (v = j->views; v; v = v->next) {

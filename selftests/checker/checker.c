@@ -6,16 +6,16 @@
 #include <string.h>
 #include "internal.h"
 
-struct judge *judge_new(const struct judge_ops *ops, void *ctx)
+struct checker *checker_new(const struct checker_ops *ops, void *ctx)
 {
-	struct judge *j = judge_alloc(sizeof(*j));
+	struct checker *j = checker_alloc(sizeof(*j));
 
 	j->ops = ops;
 	j->ctx = ctx;
 	return j;
 }
 
-static void free_member(struct judge_member *m)
+static void free_member(struct checker_member *m)
 {
 	u32 i;
 
@@ -31,11 +31,11 @@ static void free_member(struct judge_member *m)
 	free(m);
 }
 
-void judge_free(struct judge *j)
+void checker_free(struct checker *j)
 {
-	struct judge_member *m;
-	struct judge_view *v;
-	struct judge_clock *c;
+	struct checker_member *m;
+	struct checker_view *v;
+	struct checker_clock *c;
 	u32 i;
 
 	while ((m = j->members)) {
@@ -44,8 +44,8 @@ void judge_free(struct judge *j)
 	}
 	while ((v = j->views)) {
 		j->views = v->next;
-		judge_free_stays(v->went);
-		judge_free_stays(v->broke);
+		checker_free_residences(v->went);
+		checker_free_residences(v->broke);
 		free(v->m);
 		free(v);
 	}
@@ -53,7 +53,7 @@ void judge_free(struct judge *j)
 		j->clocks = c->next;
 		free(c);
 	}
-	judge_free_epochs(j);
+	checker_free_epochs(j);
 	for (i = 0; i < j->size_groups; i++)
 		free(j->group[i].member);
 	free(j->group);
@@ -67,12 +67,12 @@ void judge_free(struct judge *j)
 	free(j);
 }
 
-void judge_at(struct judge *j, u32 at)
+void checker_at(struct checker *j, u32 at)
 {
 	j->at = at;
 }
 
-static void place(struct judge_report *r, u32 at)
+static void place(struct checker_report *r, u32 at)
 {
 	u32 i;
 
@@ -83,10 +83,10 @@ static void place(struct judge_report *r, u32 at)
 		r->at[r->n_at++] = at;
 }
 
-void judge_bad(struct judge *j, const char *property, u32 at1, u32 at2,
-	       const char *fmt, ...)
+void checker_violation(struct checker *j, const char *property, u32 at1,
+		       u32 at2, const char *fmt, ...)
 {
-	struct judge_report r = { .property = property };
+	struct checker_report r = { .property = property };
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -99,7 +99,7 @@ void judge_bad(struct judge *j, const char *property, u32 at1, u32 at2,
 	j->ops->report(j->ctx, &r);
 }
 
-const char *judge_msg_name(struct judge *j, u32 id)
+const char *checker_msg_name(struct checker *j, u32 id)
 {
 	char *name = j->name[j->next_name++ % 4];
 
@@ -109,16 +109,17 @@ const char *judge_msg_name(struct judge *j, u32 id)
 	return name;
 }
 
-struct judge_member *judge_join(struct judge *j, u32 group, const char *name)
+struct checker_member *checker_join(struct checker *j, u32 group,
+				    const char *name)
 {
-	struct judge_member *m = judge_alloc(sizeof(*m));
-	struct judge_group *g;
+	struct checker_member *m = checker_alloc(sizeof(*m));
+	struct checker_group *g;
 
-	j->group = judge_grow(j->group, group, &j->size_groups,
-			      sizeof(*j->group));
+	j->group = checker_grow(j->group, group, &j->size_groups,
+				sizeof(*j->group));
 	g = &j->group[group];
-	g->member = judge_grow(g->member, g->n_members, &g->size_members,
-			       sizeof(struct judge_member *));
+	g->member = checker_grow(g->member, g->n_members, &g->size_members,
+				 sizeof(struct checker_member *));
 	m->name = strdup(name);
 	m->group = group;
 	m->index = g->n_members;
@@ -129,48 +130,49 @@ struct judge_member *judge_join(struct judge *j, u32 group, const char *name)
 	return m;
 }
 
-void judge_suspended(struct judge *j, struct judge_member *m)
+void checker_suspended(struct checker *j, struct checker_member *m)
 {
 	(void)j;
 	m->broken = true;
 	m->away = true;
 	m->outs++;
-	judge_order_suspended(m);
+	checker_order_suspended(m);
 }
 
-void judge_resumed(struct judge *j, struct judge_member *m)
+void checker_resumed(struct checker *j, struct checker_member *m)
 {
 	(void)j;
 	m->away = false;
 }
 
-void judge_out(struct judge *j, struct judge_member *m, enum judge_out why)
+void checker_exit(struct checker *j, struct checker_member *m,
+		  enum checker_exit why)
 {
 	if (m->in)
-		judge_close(j, m, NULL);
+		checker_close(j, m, NULL);
 	m->in = false;
-	if (why == JUDGE_LEFT)
+	if (why == CHECKER_LEFT)
 		m->left = true;
 	else
 		m->outs++;
 }
 
-void judge_stays(struct judge *j, struct judge_member *m)
+void checker_still_member(struct checker *j, struct checker_member *m)
 {
 	(void)j;
 	m->ended = true;
 }
 
-void judge_finish(struct judge *j)
+void checker_finish(struct checker *j)
 {
-	judge_at(j, 0);
-	judge_finish_epochs(j);
-	judge_finish_views(j);
-	judge_finish_msgs(j);
-	judge_finish_order(j);
+	checker_at(j, 0);
+	checker_finish_epochs(j);
+	checker_finish_views(j);
+	checker_finish_msgs(j);
+	checker_finish_order(j);
 }
 
-void judge_counts(const struct judge *j, struct judge_counts *counts)
+void checker_counts(const struct checker *j, struct checker_counts *counts)
 {
 	*counts = j->counts;
 }

@@ -23,84 +23,84 @@ typedef uint8_t u8;
 typedef uint32_t u32;
 typedef unsigned long long u64;
 
-struct judge;
-struct judge_member;
+struct checker;
+struct checker_member;
 
 /* Order levels, weakest first. */
-enum judge_level {
-	JUDGE_NONE,
-	JUDGE_FIFO,
-	JUDGE_CAUSAL,
-	JUDGE_TOTAL,
-	JUDGE_SAFE,
-	JUDGE_LEVELS
+enum checker_level {
+	CHECKER_NONE,
+	CHECKER_FIFO,
+	CHECKER_CAUSAL,
+	CHECKER_TOTAL,
+	CHECKER_SAFE,
+	CHECKER_LEVELS
 };
 
 /**
- * struct judge_vid - number of a view; epoch 0: none known
+ * struct checker_vid - number of a view; epoch 0: none known
  */
-struct judge_vid {
+struct checker_vid {
 	u64 epoch;
 	u64 seq;
 };
 
 /**
- * struct judge_addr - a socket of one incarnation of a node
+ * struct checker_addr - a socket of one incarnation of a node
  */
-struct judge_addr {
+struct checker_addr {
 	u64 inc;
 	u32 node;
 	u32 port;
 };
 
 /**
- * struct judge_node - a node of a node view
+ * struct checker_node - a node of a node view
  */
-struct judge_node {
+struct checker_node {
 	u64 inc;
 	u32 id;
 };
 
-enum { JUDGE_PLACES = 4 };
+enum { CHECKER_LOCATIONS = 4 };
 
 /**
- * struct judge_report - a property that does not hold
+ * struct checker_report - a property that does not hold
  * @property: its number, "V1" and so on
  * @text: what is wrong
  * @n_at: how many lines are concerned
- * @at: these lines, as they were named to judge_at(); the latest first
+ * @at: these lines, as they were named to checker_at(); the latest first
  */
-struct judge_report {
+struct checker_report {
 	const char *property;
 	char text[240];
 	u32 n_at;
-	u32 at[JUDGE_PLACES];
+	u32 at[CHECKER_LOCATIONS];
 };
 
 /**
- * struct judge_ops - what the judge asks of its caller
+ * struct checker_ops - what the judge asks of its caller
  * @report: called for each violation
  * @msg_name: the name of a message for texts, valid until the report; NULL: the
  *	judge uses its number
  */
-struct judge_ops {
-	void (*report)(void *ctx, const struct judge_report *report);
+struct checker_ops {
+	void (*report)(void *ctx, const struct checker_report *report);
 	const char *(*msg_name)(void *ctx, u32 id);
 };
 
 /**
- * struct judge_send - a message about to be sent
+ * struct checker_send - a message about to be sent
  * @to_one: to @dst only
  */
-struct judge_send {
-	struct judge_addr dst;
+struct checker_send {
+	struct checker_addr dst;
 	u32 len;
-	enum judge_level level;
+	enum checker_level level;
 	bool to_one;
 };
 
 /**
- * struct judge_deliver - a message delivered
+ * struct checker_deliver - a message delivered
  * @group: in this group
  * @from: the sender it names
  * @vid: the view it is stamped with
@@ -108,20 +108,20 @@ struct judge_send {
  * @lamport: its Lamport stamp, 0: not known
  * @ok: the bytes are those that were sent
  */
-struct judge_deliver {
-	struct judge_addr from;
-	struct judge_vid vid;
+struct checker_deliver {
+	struct checker_addr from;
+	struct checker_vid vid;
 	u64 pos;
 	u64 lamport;
 	u32 group;
 	u32 len;
-	enum judge_level level;
+	enum checker_level level;
 	bool to_one;
 	bool ok;
 };
 
 /**
- * struct judge_view_line - a view installed
+ * struct checker_view_line - a view installed
  * @self: the member's own address
  * @n: members
  * @m: their addresses, in rank order
@@ -131,20 +131,20 @@ struct judge_deliver {
  * @n_left: how many left
  * @left: their addresses
  */
-struct judge_view_line {
-	struct judge_vid vid;
-	struct judge_addr self;
+struct checker_view_line {
+	struct checker_vid vid;
+	struct checker_addr self;
 	u32 n;
-	const struct judge_addr *m;
+	const struct checker_addr *m;
 	bool told;
 	u32 n_joined;
-	const struct judge_addr *joined;
+	const struct checker_addr *joined;
 	u32 n_left;
-	const struct judge_addr *left;
+	const struct checker_addr *left;
 };
 
 /**
- * struct judge_epoch_line - a node view installed
+ * struct checker_epoch_line - a node view installed
  * @epoch: its number
  * @before: the epoch that it follows, 0: none
  * @n: nodes
@@ -153,26 +153,26 @@ struct judge_view_line {
  * @free: nodes need no quorum: each part of a cluster has a chain of its own,
  *	and only the numbers of epochs must differ
  */
-struct judge_epoch_line {
+struct checker_epoch_line {
 	u64 epoch;
 	u64 before;
 	u32 n;
-	const struct judge_node *node;
+	const struct checker_node *node;
 	bool timed;
 	bool free;
 };
 
 /* Why a member is out. */
-enum judge_out {
-	JUDGE_LEFT,	/* by its own wish */
-	JUDGE_EVICTED,
-	JUDGE_CRASHED,
+enum checker_exit {
+	CHECKER_LEFT, /* by its own wish */
+	CHECKER_EVICTED,
+	CHECKER_CRASHED,
 };
 
 /**
- * struct judge_counts - how much was judged
+ * struct checker_counts - how much was judged
  */
-struct judge_counts {
+struct checker_counts {
 	u32 members;
 	u32 messages;
 	u32 views;
@@ -184,69 +184,72 @@ struct judge_counts {
  * @ops and @ctx must outlive the judge. Never NULL: without memory the program
  * ends.
  */
-struct judge *judge_new(const struct judge_ops *ops, void *ctx);
-void judge_free(struct judge *j);
+struct checker *checker_new(const struct checker_ops *ops, void *ctx);
+void checker_free(struct checker *j);
 
 /* The calls that follow are about this line; 0: about none. */
-void judge_at(struct judge *j, u32 at);
+void checker_at(struct checker *j, u32 at);
 
 /* A socket was bound. @name: for texts, copied. */
-struct judge_member *judge_join(struct judge *j, u32 group, const char *name);
+struct checker_member *checker_join(struct checker *j, u32 group,
+				    const char *name);
 
 /*
- * judge_send() comes before the system call that sends the message, one of the
+ * checker_send() comes before the system call that sends the message, one of the
  * others after it. @unknown: a message that was refused may have been sent all
  * the same. One that was refused can be sent again under the same number.
  */
-void judge_send(struct judge *j, struct judge_member *m, u32 id,
-		const struct judge_send *send);
-void judge_sent(struct judge *j, u32 id, struct judge_vid vid);
-void judge_refused(struct judge *j, u32 id, bool unknown);
+void checker_send(struct checker *j, struct checker_member *m, u32 id,
+		  const struct checker_send *send);
+void checker_sent(struct checker *j, u32 id, struct checker_vid vid);
+void checker_refused(struct checker *j, u32 id, bool unknown);
 
 /* @id: U32_MAX for bytes that name no message. */
-void judge_deliver(struct judge *j, struct judge_member *m, u32 id,
-		   const struct judge_deliver *d);
-void judge_view(struct judge *j, struct judge_member *m,
-		const struct judge_view_line *v);
+void checker_deliver(struct checker *j, struct checker_member *m, u32 id,
+		     const struct checker_deliver *d);
+void checker_view(struct checker *j, struct checker_member *m,
+		  const struct checker_view_line *v);
 
 /*
  * The socket is connected, as a client: it gets only messages to it alone, and is
  * in no view. @self: its address; @vid: the view that the group is in. Called
  * again when it is connected again.
  */
-void judge_client(struct judge *j, struct judge_member *m,
-		  const struct judge_addr *self, struct judge_vid vid);
+void checker_client(struct checker *j, struct checker_member *m,
+		    const struct checker_addr *self, struct checker_vid vid);
 
 /*
  * The message was delivered before it was sent, whatever the order of the
  * lines.
  */
-void judge_early(struct judge *j, struct judge_member *m, u32 id);
+void checker_early(struct checker *j, struct checker_member *m, u32 id);
 
 /*
  * A suspended member gets no message until it is resumed. And none of the
  * properties holds for it until its next view.
  */
-void judge_suspended(struct judge *j, struct judge_member *m);
-void judge_resumed(struct judge *j, struct judge_member *m);
+void checker_suspended(struct checker *j, struct checker_member *m);
+void checker_resumed(struct checker *j, struct checker_member *m);
 /* No line of this member follows. */
-void judge_out(struct judge *j, struct judge_member *m, enum judge_out why);
+void checker_exit(struct checker *j, struct checker_member *m,
+		  enum checker_exit why);
 /* The member is still in when the run is over and all is quiet. */
-void judge_stays(struct judge *j, struct judge_member *m);
+void checker_still_member(struct checker *j, struct checker_member *m);
 
 /*
- * V12. judge_state(): @sum stands for the state that the member's program has as view
- * @vid begins. judge_gives(): the member is told to give the state of that view.
+ * V12. checker_state(): @sum stands for the state that the member's program has as view
+ * @vid begins. checker_donor(): the member is told to give the state of that view.
  */
-void judge_state(struct judge *j, struct judge_member *m, struct judge_vid vid,
-		 u64 sum);
-void judge_gives(struct judge *j, struct judge_member *m, struct judge_vid vid);
+void checker_state(struct checker *j, struct checker_member *m,
+		   struct checker_vid vid, u64 sum);
+void checker_donor(struct checker *j, struct checker_member *m,
+		   struct checker_vid vid);
 
-void judge_epoch(struct judge *j, const struct judge_epoch_line *e);
+void checker_epoch(struct checker *j, const struct checker_epoch_line *e);
 
 /* Checks all that can be known only at the end. */
-void judge_finish(struct judge *j);
+void checker_finish(struct checker *j);
 
-void judge_counts(const struct judge *j, struct judge_counts *counts);
+void checker_counts(const struct checker *j, struct checker_counts *counts);
 
 #endif /* CHECKER_H */

@@ -15,24 +15,24 @@
 #include "internal.h"
 
 /**
- * struct judge_epoch - a node view as first seen
+ * struct checker_epoch - a node view as first seen
  * @before: the epoch it follows, 0: none so far as is known
  * @at: line
  * @late: first seen after one with a higher number
  */
-struct judge_epoch {
-	struct judge_epoch *next;
+struct checker_epoch {
+	struct checker_epoch *next;
 	u64 number;
 	u64 before;
 	u32 at;
 	bool late;
 	u32 n;
-	struct judge_node node[];
+	struct checker_node node[];
 };
 
-void judge_free_epochs(struct judge *j)
+void checker_free_epochs(struct checker *j)
 {
-	struct judge_epoch *e;
+	struct checker_epoch *e;
 
 	while ((e = j->epochs)) {
 		j->epochs = e->next;
@@ -40,14 +40,15 @@ void judge_free_epochs(struct judge *j)
 	}
 }
 
-static struct judge_epoch *find(const struct judge *j, u64 number)
+static struct checker_epoch *find(const struct checker *j, u64 number)
 {
-	return judge_find(&j->by_epoch, (struct judge_key){ { number } });
+	return checker_find(&j->by_epoch, (struct checker_key){ { number } });
 }
 
-static void check_in_time(struct judge *j, struct judge_epoch *e, u64 before)
+static void check_in_time(struct checker *j, struct checker_epoch *e,
+			  u64 before)
 {
-	struct judge_epoch *last = before ? find(j, before) : NULL;
+	struct checker_epoch *last = before ? find(j, before) : NULL;
 
 	if (!before && e->n == 1)
 		return;
@@ -56,17 +57,17 @@ static void check_in_time(struct judge *j, struct judge_epoch *e, u64 before)
 		return;
 	}
 	if (last && last->late)
-		judge_bad(j, "V10", last->at, 0,
-			  "epoch %llu goes on in %llu, after %llu", before,
-			  e->number, j->top);
+		checker_violation(j, "V10", last->at, 0,
+				  "epoch %llu goes on in %llu, after %llu",
+				  before, e->number, j->top);
 	e->late = true;
 }
 
-static struct judge_epoch *new_epoch(struct judge *j,
-				     const struct judge_epoch_line *line)
+static struct checker_epoch *new_epoch(struct checker *j,
+				       const struct checker_epoch_line *line)
 {
-	struct judge_epoch *e = judge_alloc(sizeof(*e) +
-					    line->n * sizeof(e->node[0]));
+	struct checker_epoch *e =
+		checker_alloc(sizeof(*e) + line->n * sizeof(e->node[0]));
 
 	e->number = line->epoch;
 	e->at = j->at;
@@ -74,12 +75,12 @@ static struct judge_epoch *new_epoch(struct judge *j,
 	memcpy(e->node, line->node, line->n * sizeof(e->node[0]));
 	e->next = j->epochs;
 	j->epochs = e;
-	judge_put(&j->by_epoch, (struct judge_key){ { line->epoch } }, e);
+	checker_put(&j->by_epoch, (struct checker_key){ { line->epoch } }, e);
 	return e;
 }
 
-static bool same_nodes(const struct judge_epoch *e,
-		       const struct judge_epoch_line *line)
+static bool same_nodes(const struct checker_epoch *e,
+		       const struct checker_epoch_line *line)
 {
 	u32 i;
 
@@ -96,29 +97,29 @@ static bool same_nodes(const struct judge_epoch *e,
  * An epoch follows one other, and is followed by one. The line of @before may
  * not have been read yet.
  */
-static void check_links(struct judge *j, struct judge_epoch *e, u64 before)
+static void check_links(struct checker *j, struct checker_epoch *e, u64 before)
 {
-	struct judge_key key = { { before, 1 } };
-	struct judge_epoch *next = judge_find(&j->by_epoch, key);
+	struct checker_key key = { { before, 1 } };
+	struct checker_epoch *next = checker_find(&j->by_epoch, key);
 
 	if (e->before && e->before != before)
-		judge_bad(j, "V10", e->at, 0,
-			  "epoch %llu goes on from %llu and from %llu",
-			  e->number, e->before, before);
+		checker_violation(j, "V10", e->at, 0,
+				  "epoch %llu goes on from %llu and from %llu",
+				  e->number, e->before, before);
 	e->before = before;
 	if (!next)
-		judge_put(&j->by_epoch, key, e);
+		checker_put(&j->by_epoch, key, e);
 	else if (next != e)
-		judge_bad(j, "V10", next->at, 0,
-			  "epoch %llu is followed by %llu and by %llu", before,
-			  next->number, e->number);
+		checker_violation(j, "V10", next->at, 0,
+				  "epoch %llu is followed by %llu and by %llu",
+				  before, next->number, e->number);
 }
 
 /* The latest epoch that lists the node of @m; NULL: none that is known. */
-static const struct judge_epoch *latest(const struct judge *j,
-					const struct judge_member *m)
+static const struct checker_epoch *latest(const struct checker *j,
+					  const struct checker_member *m)
 {
-	const struct judge_epoch *e, *last = NULL;
+	const struct checker_epoch *e, *last = NULL;
 	u32 i;
 
 	for (e = j->epochs; e; e = e->next)
@@ -134,20 +135,20 @@ static const struct judge_epoch *latest(const struct judge *j,
  * Two chains may go on side by side without a new view. That shows only at the
  * end, when all is quiet and there are members in both.
  */
-void judge_finish_epochs(struct judge *j)
+void checker_finish_epochs(struct checker *j)
 {
-	const struct judge_member *m, *first = NULL;
-	const struct judge_epoch *e, *one = NULL;
+	const struct checker_member *m, *first = NULL;
+	const struct checker_epoch *e, *one = NULL;
 
 	for (m = j->members; m; m = m->next) {
 		if (!m->ended || !m->in || m->away)
 			continue;
 		e = latest(j, m);
 		if (e && one && e != one) {
-			judge_bad(j, "V10", one->at, e->at,
-				  "at the end %s is in epoch %llu and %s in %llu",
-				  first->name, one->number, m->name,
-				  e->number);
+			checker_violation(
+				j, "V10", one->at, e->at,
+				"at the end %s is in epoch %llu and %s in %llu",
+				first->name, one->number, m->name, e->number);
 			return;
 		}
 		if (e && !one) {
@@ -157,17 +158,17 @@ void judge_finish_epochs(struct judge *j)
 	}
 }
 
-void judge_epoch(struct judge *j, const struct judge_epoch_line *line)
+void checker_epoch(struct checker *j, const struct checker_epoch_line *line)
 {
-	struct judge_epoch *e = find(j, line->epoch);
+	struct checker_epoch *e = find(j, line->epoch);
 
 	if (!e) {
 		e = new_epoch(j, line);
 		if (line->timed && !line->free)
 			check_in_time(j, e, line->before);
 	} else if (!same_nodes(e, line)) {
-		judge_bad(j, "V10", e->at, 0, "epoch %llu has two node views",
-			  line->epoch);
+		checker_violation(j, "V10", e->at, 0,
+				  "epoch %llu has two node views", line->epoch);
 	}
 	if (line->before)
 		check_links(j, e, line->before);

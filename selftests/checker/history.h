@@ -35,7 +35,7 @@ enum hist_event {
 	HIST_DELIVER,
 	HIST_VIEW,
 	HIST_STATE,
-	HIST_GIVES,
+	HIST_DONOR,
 	HIST_SUSPENDED,
 	HIST_RESUMED,
 	HIST_LEFT,
@@ -52,13 +52,13 @@ enum hist_event {
  * @m: @n members, then @n_joined who joined, then @n_left who left
  */
 struct hist_view {
-	struct judge_vid vid;
-	struct judge_addr self;
+	struct checker_vid vid;
+	struct checker_addr self;
 	bool told;
 	u32 n;
 	u32 n_joined;
 	u32 n_left;
-	struct judge_addr m[];
+	struct checker_addr m[];
 };
 
 /**
@@ -72,7 +72,7 @@ struct hist_epoch {
 	u64 at;
 	bool free;
 	u32 n;
-	struct judge_node node[];
+	struct checker_node node[];
 };
 
 /**
@@ -91,11 +91,11 @@ struct hist_line {
 	u32 next;
 	union {
 		u32 group;
-		struct judge_send send;
-		struct judge_deliver deliver;
-		struct judge_vid sent;
+		struct checker_send send;
+		struct checker_deliver deliver;
+		struct checker_vid sent;
 		struct {
-			struct judge_vid vid;
+			struct checker_vid vid;
 			u64 sum;
 		} state;
 		struct hist_view *view;
@@ -176,6 +176,6 @@ void hist_place(const struct hist *h, u32 line, char *buf, size_t size);
 void hist_free(struct hist *h);
 
 /* Gives all lines to the judge, in an order in which they can have happened. */
-void hist_play(const struct hist *h, struct judge *j);
+void hist_play(const struct hist *h, struct checker *j);
 
 #endif /* CHECKER_HISTORY_H */

@@ -16,7 +16,7 @@
  *	number plus 1, 0: none
  */
 struct place {
-	struct judge_member *m;
+	struct checker_member *m;
 	u32 line;
 	u32 next;
 };
@@ -29,7 +29,7 @@ struct place {
  */
 struct player {
 	const struct hist *h;
-	struct judge *j;
+	struct checker *j;
 	struct place *place;
 	u32 *waits;
 	bool *sent;
@@ -45,34 +45,39 @@ static void push(struct player *p, u32 *list, u32 member)
 static void play_deliver(struct player *p, const struct hist_line *line,
 			 bool early)
 {
-	struct judge_member *m = p->place[line->member].m;
+	struct checker_member *m = p->place[line->member].m;
 	u32 id = line->id;
 
 	if (early)
-		judge_early(p->j, m, id);
+		checker_early(p->j, m, id);
 	else
-		judge_deliver(p->j, m, p->h->msg[id].send ? id : UINT32_MAX,
-			      &line->deliver);
+		checker_deliver(p->j, m, p->h->msg[id].send ? id : UINT32_MAX,
+				&line->deliver);
 }
 
 static void play_view(struct player *p, const struct hist_line *line)
 {
 	const struct hist_view *v = line->view;
-	struct judge_view_line view = {
-		.vid = v->vid, .self = v->self, .n = v->n, .m = v->m,
+	struct checker_view_line view = {
+		.vid = v->vid,
+		.self = v->self,
+		.n = v->n,
+		.m = v->m,
 		.told = v->told,
-		.n_joined = v->n_joined, .joined = v->m + v->n,
-		.n_left = v->n_left, .left = v->m + v->n + v->n_joined,
+		.n_joined = v->n_joined,
+		.joined = v->m + v->n,
+		.n_left = v->n_left,
+		.left = v->m + v->n + v->n_joined,
 	};
 
-	judge_view(p->j, p->place[line->member].m, &view);
+	checker_view(p->j, p->place[line->member].m, &view);
 }
 
 static void play_send(struct player *p, const struct hist_line *line)
 {
 	u32 *list = &p->waits[line->id], member;
 
-	judge_send(p->j, p->place[line->member].m, line->id, &line->send);
+	checker_send(p->j, p->place[line->member].m, line->id, &line->send);
 	p->sent[line->id] = true;
 	while (*list) {
 		member = *list - 1;
@@ -86,20 +91,20 @@ static void play_line(struct player *p, u32 at, bool early)
 	const struct hist_line *line = &p->h->line[at];
 	struct place *pl = &p->place[line->member];
 
-	judge_at(p->j, at);
+	checker_at(p->j, at);
 	switch (line->event) {
 	case HIST_JOIN:
-		pl->m = judge_join(p->j, line->group,
-				   p->h->members.name[line->member]);
+		pl->m = checker_join(p->j, line->group,
+				     p->h->members.name[line->member]);
 		break;
 	case HIST_SEND:
 		play_send(p, line);
 		break;
 	case HIST_SENT:
-		judge_sent(p->j, line->id, line->sent);
+		checker_sent(p->j, line->id, line->sent);
 		break;
 	case HIST_REFUSED:
-		judge_refused(p->j, line->id, line->unknown);
+		checker_refused(p->j, line->id, line->unknown);
 		break;
 	case HIST_DELIVER:
 		play_deliver(p, line, early);
@@ -108,16 +113,16 @@ static void play_line(struct player *p, u32 at, bool early)
 		play_view(p, line);
 		break;
 	case HIST_STATE:
-		judge_state(p->j, pl->m, line->state.vid, line->state.sum);
+		checker_state(p->j, pl->m, line->state.vid, line->state.sum);
 		break;
-	case HIST_GIVES:
-		judge_gives(p->j, pl->m, line->state.vid);
+	case HIST_DONOR:
+		checker_donor(p->j, pl->m, line->state.vid);
 		break;
 	case HIST_SUSPENDED:
-		judge_suspended(p->j, pl->m);
+		checker_suspended(p->j, pl->m);
 		break;
 	case HIST_RESUMED:
-		judge_resumed(p->j, pl->m);
+		checker_resumed(p->j, pl->m);
 		break;
 	default: /* the judge gets these at the end, or not at all */
 		break;
@@ -201,13 +206,14 @@ static void play_ends(struct player *p)
 
 	for (i = 0; i < p->h->members.n; i++) {
 		hm = &p->h->member[i];
-		judge_at(p->j, hm->out ? hm->out : hm->end);
+		checker_at(p->j, hm->out ? hm->out : hm->end);
 		if (hm->out)
-			judge_out(p->j, p->place[i].m,
-				  p->h->line[hm->out].event == HIST_LEFT ?
-					  JUDGE_LEFT : JUDGE_CRASHED);
+			checker_exit(p->j, p->place[i].m,
+				     p->h->line[hm->out].event == HIST_LEFT ?
+					     CHECKER_LEFT :
+					     CHECKER_CRASHED);
 		else if (hm->end)
-			judge_stays(p->j, p->place[i].m);
+			checker_still_member(p->j, p->place[i].m);
 	}
 }
 
@@ -228,8 +234,8 @@ static int by_time(const void *a, const void *b)
 static void play_epochs(struct player *p)
 {
 	const struct hist *h = p->h;
-	struct judge_epoch_line e = { .timed = true };
-	u32 *at = judge_alloc(h->n_lines * sizeof(u32));
+	struct checker_epoch_line e = { .timed = true };
+	u32 *at = checker_alloc(h->n_lines * sizeof(u32));
 	u32 i, n = 0;
 
 	for (i = 1; i <= h->n_lines; i++) {
@@ -249,20 +255,20 @@ static void play_epochs(struct player *p)
 		e.before = he->before;
 		e.n = he->n;
 		e.node = he->node;
-		judge_at(p->j, at[i]);
-		judge_epoch(p->j, &e);
+		checker_at(p->j, at[i]);
+		checker_epoch(p->j, &e);
 	}
 	free(at);
 }
 
-void hist_play(const struct hist *h, struct judge *j)
+void hist_play(const struct hist *h, struct checker *j)
 {
 	struct player p = {
 		.h = h,
 		.j = j,
-		.place = judge_alloc(h->members.n * sizeof(*p.place)),
-		.waits = judge_alloc(h->msgs.n * sizeof(u32)),
-		.sent = judge_alloc(h->msgs.n),
+		.place = checker_alloc(h->members.n * sizeof(*p.place)),
+		.waits = checker_alloc(h->msgs.n * sizeof(u32)),
+		.sent = checker_alloc(h->msgs.n),
 	};
 
 	play_members(&p);
@@ -271,5 +277,5 @@ void hist_play(const struct hist *h, struct judge *j)
 	free(p.place);
 	free(p.waits);
 	free(p.sent);
-	judge_finish(j);
+	checker_finish(j);
 }

@@ -30,7 +30,7 @@ static void more_slots(struct hist_names *names)
 
 	free(names->slot);
 	names->n_slots = names->n_slots ? 2 * names->n_slots : 64;
-	names->slot = judge_alloc(names->n_slots * sizeof(u32));
+	names->slot = checker_alloc(names->n_slots * sizeof(u32));
 	for (i = 0; i < names->n; i++)
 		*lookup(names, names->name[i]) = i + 1;
 }
@@ -44,9 +44,9 @@ u32 hist_name(struct hist_names *names, const char *name)
 	slot = lookup(names, name);
 	if (*slot)
 		return *slot - 1;
-	names->name = judge_grow(names->name, names->n, &names->size,
-				 sizeof(char *));
-	names->name[names->n] = judge_alloc(strlen(name) + 1);
+	names->name = checker_grow(names->name, names->n, &names->size,
+				   sizeof(char *));
+	names->name[names->n] = checker_alloc(strlen(name) + 1);
 	strcpy(names->name[names->n], name);
 	*slot = ++names->n;
 	return names->n - 1;

@@ -109,9 +109,9 @@ static const char *digits(const char *s, int base, u64 max, char end, u64 *val)
 	return end ? p + 1 : p;
 }
 
-static struct judge_vid vid(struct reader *r, const char *key)
+static struct checker_vid vid(struct reader *r, const char *key)
 {
-	struct judge_vid v = { 0 };
+	struct checker_vid v = { 0 };
 	const char *s = text(r, key), *p;
 
 	p = digits(s, 10, ~0ULL, '.', &v.epoch);
@@ -120,7 +120,7 @@ static struct judge_vid vid(struct reader *r, const char *key)
 	return v;
 }
 
-static bool parse_addr(const char *s, struct judge_addr *addr)
+static bool parse_addr(const char *s, struct checker_addr *addr)
 {
 	u64 node, port;
 
@@ -134,9 +134,9 @@ static bool parse_addr(const char *s, struct judge_addr *addr)
 	return true;
 }
 
-static struct judge_addr addr(struct reader *r, const char *key)
+static struct checker_addr addr(struct reader *r, const char *key)
 {
-	struct judge_addr a = { 0 };
+	struct checker_addr a = { 0 };
 	const char *s = text(r, key);
 
 	if (!parse_addr(s, &a))
@@ -144,19 +144,19 @@ static struct judge_addr addr(struct reader *r, const char *key)
 	return a;
 }
 
-static enum judge_level level(struct reader *r)
+static enum checker_level level(struct reader *r)
 {
-	static const char *const names[JUDGE_LEVELS] = {
-		"none", "fifo", "causal", "total", "safe"
-	};
+	static const char *const names[CHECKER_LEVELS] = { "none", "fifo",
+							   "causal", "total",
+							   "safe" };
 	const char *s = text(r, "order");
 	u32 i;
 
-	for (i = 0; i < JUDGE_LEVELS; i++)
+	for (i = 0; i < CHECKER_LEVELS; i++)
 		if (!strcmp(s, names[i]))
 			return i;
 	wrong(r, "\"order\": \"%s\" is no order", s);
-	return JUDGE_NONE;
+	return CHECKER_NONE;
 }
 
 /* list() returns the length of a list, entry() one of its texts. */
@@ -205,13 +205,13 @@ static u32 msg(struct reader *r)
 	struct hist *h = r->h;
 	u32 id = hist_name(&h->msgs, text(r, "id"));
 
-	h->msg = judge_grow(h->msg, id, &h->size_msgs, sizeof(*h->msg));
+	h->msg = checker_grow(h->msg, id, &h->size_msgs, sizeof(*h->msg));
 	return id;
 }
 
 static void read_send(struct reader *r)
 {
-	struct judge_send *send = &r->line->send;
+	struct checker_send *send = &r->line->send;
 
 	own_group(r);
 	r->line->id = msg(r);
@@ -254,7 +254,7 @@ static void read_refused(struct reader *r)
 
 static void read_deliver(struct reader *r)
 {
-	struct judge_deliver *d = &r->line->deliver;
+	struct checker_deliver *d = &r->line->deliver;
 
 	d->group = hist_name(&r->h->groups, text(r, "g"));
 	r->line->id = msg(r);
@@ -269,7 +269,7 @@ static void read_deliver(struct reader *r)
 }
 
 static void read_addrs(struct reader *r, const char *key, u32 n,
-		       struct judge_addr *addr)
+		       struct checker_addr *addr)
 {
 	u32 i;
 
@@ -284,7 +284,7 @@ static void read_view(struct reader *r)
 	bool told = has(r, "joined") || has(r, "left");
 	u32 joined = told ? list(r, "joined") : 0;
 	u32 left = told ? list(r, "left") : 0, n = list(r, "members");
-	struct hist_view *v = judge_alloc(
+	struct hist_view *v = checker_alloc(
 		sizeof(*v) + (n + joined + left) * sizeof(v->m[0]));
 
 	r->line->view = v;
@@ -331,7 +331,7 @@ static void read_out(struct reader *r)
 		member(r)->out = r->h->n_lines;
 }
 
-static bool parse_node(const char *s, struct judge_node *node)
+static bool parse_node(const char *s, struct checker_node *node)
 {
 	u64 id;
 
@@ -345,7 +345,8 @@ static bool parse_node(const char *s, struct judge_node *node)
 static void read_epoch(struct reader *r)
 {
 	u32 i, n = list(r, "nodes");
-	struct hist_epoch *e = judge_alloc(sizeof(*e) + n * sizeof(e->node[0]));
+	struct hist_epoch *e =
+		checker_alloc(sizeof(*e) + n * sizeof(e->node[0]));
 	const char *inc = text(r, "inc");
 	u64 val;
 
@@ -374,7 +375,7 @@ static const struct {
 	[HIST_DELIVER] = { "deliver", read_deliver },
 	[HIST_VIEW] = { "view", read_view },
 	[HIST_STATE] = { "state", read_state },
-	[HIST_GIVES] = { "gives", read_state },
+	[HIST_DONOR] = { "gives", read_state },
 	[HIST_SUSPENDED] = { "suspended", read_note },
 	[HIST_RESUMED] = { "resumed", read_note },
 	[HIST_LEFT] = { "left", read_out },
@@ -394,8 +395,8 @@ static void chain(struct reader *r)
 	struct hist_member *m;
 
 	r->line->member = hist_name(&h->members, name);
-	h->member = judge_grow(h->member, r->line->member, &h->size_members,
-			       sizeof(*h->member));
+	h->member = checker_grow(h->member, r->line->member, &h->size_members,
+				 sizeof(*h->member));
 	m = member(r);
 	if (r->line->event == HIST_JOIN ? m->first : !m->first)
 		wrong(r, m->first ? "member \"%s\" joins twice" :
@@ -462,8 +463,8 @@ static int add_file(struct hist *h, const char *path, FILE *f)
 				    JSON_TOKENER_VALIDATE_UTF8);
 	while (!r.bad && (len = getline(&s, &size, f)) > 0) {
 		h->n_lines++;
-		h->line = judge_grow(h->line, h->n_lines, &h->size_lines,
-				     sizeof(*h->line));
+		h->line = checker_grow(h->line, h->n_lines, &h->size_lines,
+				       sizeof(*h->line));
 		r.line = &h->line[h->n_lines];
 		r.obj = NULL;
 		parse(&r, tok, s, len);
@@ -488,8 +489,8 @@ int hist_read(struct hist *h, const char *path)
 			 strerror(errno));
 		return -1;
 	}
-	h->file = judge_grow(h->file, h->n_files, &h->size_files,
-			     sizeof(*h->file));
+	h->file = checker_grow(h->file, h->n_files, &h->size_files,
+			       sizeof(*h->file));
 	h->file[h->n_files].path = strdup(path);
 	h->file[h->n_files++].first = h->n_lines + 1;
 	ret = add_file(h, path, f);

@@ -7,80 +7,80 @@
 
 /* ---- table.c: things found by number ---- */
 
-struct judge_key {
+struct checker_key {
 	u64 w[3];
 };
 
-struct judge_slot {
-	struct judge_key key;
+struct checker_slot {
+	struct checker_key key;
 	void *thing;
 };
 
 /**
- * struct judge_table - an open hash table; things are never taken out
+ * struct checker_table - an open hash table; things are never taken out
  */
-struct judge_table {
-	struct judge_slot *slot;
+struct checker_table {
+	struct checker_slot *slot;
 	u32 n;
 	u32 size;	/* a power of two */
 };
 
-void *judge_find(const struct judge_table *t, struct judge_key key);
-void judge_put(struct judge_table *t, struct judge_key key, void *thing);
+void *checker_find(const struct checker_table *t, struct checker_key key);
+void checker_put(struct checker_table *t, struct checker_key key, void *thing);
 
 /*
- * Without memory both end the program. judge_alloc() returns zeroed memory.
- * judge_grow() makes an array longer, if need be, so that it has an entry @n.
+ * Without memory both end the program. checker_alloc() returns zeroed memory.
+ * checker_grow() makes an array longer, if need be, so that it has an entry @n.
  */
-void *judge_alloc(size_t size);
-void *judge_grow(void *p, u32 n, u32 *size, size_t one);
+void *checker_alloc(size_t size);
+void *checker_grow(void *p, u32 n, u32 *size, size_t one);
 
 /* ---- what is known ---- */
 
-struct judge_got {
+struct checker_delivery {
 	u32 id;
 	u32 at;
 };
 
 /**
- * struct judge_stay - what one member delivered in one view
+ * struct checker_residence - what one member delivered in one view
  * @next: the next one of the same view
  * @m: the member
- * @to: the view that it installed next; &struct judge.end: it was still in at
+ * @to: the view that it installed next; &struct checker.end: it was still in at
  *	the end; NULL: neither
  * @at: the line that ended the stay
  * @n: how many messages to all it delivered
  * @got: these messages, in order
  */
-struct judge_stay {
-	struct judge_stay *next;
-	struct judge_member *m;
-	const struct judge_view *to;
+struct checker_residence {
+	struct checker_residence *next;
+	struct checker_member *m;
+	const struct checker_view *to;
 	u32 at;
 	u32 n;
-	struct judge_got *got;
+	struct checker_delivery *got;
 };
 
 /**
- * struct judge_view - a view, as first seen: the others must see the same
+ * struct checker_view - a view, as first seen: the others must see the same
  * @went: for each view that followed, the stay of the first member that went on
  *	to it; the others must have delivered the same
  * @broke: stays of members that went on to no view
  */
-struct judge_view {
-	struct judge_view *next;
+struct checker_view {
+	struct checker_view *next;
 	u32 group;
-	struct judge_vid vid;
+	struct checker_vid vid;
 	u32 at;
 	u32 n;
-	struct judge_addr *m;
-	struct judge_stay *went;
-	struct judge_stay *broke;
+	struct checker_addr *m;
+	struct checker_residence *went;
+	struct checker_residence *broke;
 };
 
 /* Messages that happened before another one: the last one of each sender. */
-struct judge_clock {
-	struct judge_clock *next;
+struct checker_clock {
+	struct checker_clock *next;
 	u32 n;
 	struct {
 		u32 sender;
@@ -89,14 +89,14 @@ struct judge_clock {
 };
 
 /**
- * struct judge_from - what a member knows of another one's messages
+ * struct checker_from - what a member knows of another one's messages
  * @last: latest one to all of order fifo or above delivered
  * @last_one: the same of those to this member alone
  * @upto: messages to all up to this one have been checked: each was delivered,
  *	or will never be
  * @causal: latest one of order causal or above delivered in this view
  */
-struct judge_from {
+struct checker_from {
 	u32 last;
 	u32 last_one;
 	u32 upto;
@@ -104,7 +104,7 @@ struct judge_from {
 };
 
 /**
- * struct judge_member - a socket
+ * struct checker_member - a socket
  * @group: number
  * @index: its number in the group
  * @in: it is in @view
@@ -130,8 +130,8 @@ struct judge_from {
  * @n_ones: messages to one member so far
  * @lamport: highest stamp among what is causally before its next message
  */
-struct judge_member {
-	struct judge_member *next;
+struct checker_member {
+	struct checker_member *next;
 	char *name;
 	u32 group;
 	u32 index;
@@ -143,27 +143,27 @@ struct judge_member {
 	bool left;
 	bool stale;
 	u32 outs;
-	struct judge_addr self;
-	struct judge_vid first;
-	struct judge_vid since;
-	struct judge_vid stated;	/* last view in which it had the state */
-	struct judge_view *view;
+	struct checker_addr self;
+	struct checker_vid first;
+	struct checker_vid since;
+	struct checker_vid stated; /* last view in which it had the state */
+	struct checker_view *view;
 	u32 n_list;
 	u32 size_list;
-	struct judge_addr *list;
+	struct checker_addr *list;
 	u32 n_got;
 	u32 size_got;
-	struct judge_got *got;
-	struct judge_got misplaced;
+	struct checker_delivery *got;
+	struct checker_delivery misplaced;
 	long long misplaced_by;
 	u64 **seen;
 	u32 size_seen;
-	struct judge_from *from;
+	struct checker_from *from;
 	u32 size_from;
 	u32 *active;
 	u32 n_active;
 	u32 size_active;
-	struct judge_clock *clock;
+	struct checker_clock *clock;
 	u32 *sends;
 	u32 n_sends;
 	u32 size_sends;
@@ -171,16 +171,16 @@ struct judge_member {
 	u64 lamport;
 };
 
-enum judge_state {
-	JUDGE_UNSENT,
-	JUDGE_ASKED,
-	JUDGE_ACCEPTED,
-	JUDGE_REFUSED,
-	JUDGE_UNKNOWN,
+enum checker_state {
+	CHECKER_UNSENT,
+	CHECKER_SUBMITTED,
+	CHECKER_ACCEPTED,
+	CHECKER_REFUSED,
+	CHECKER_UNKNOWN,
 };
 
 /**
- * struct judge_msg - a message
+ * struct checker_msg - a message
  * @state: what became of the system call
  * @nr: its number in the group
  * @seq: its place among its sender's, from 1 (@sends, or those to one member);
@@ -193,12 +193,12 @@ enum judge_state {
  * @after: highest Lamport stamp before it
  * @lamport: its own, 0: not known
  */
-struct judge_msg {
-	struct judge_member *sender;
-	const struct judge_clock *clock;
-	struct judge_vid vid;
-	struct judge_addr dst;
-	struct judge_addr from;
+struct checker_msg {
+	struct checker_member *sender;
+	const struct checker_clock *clock;
+	struct checker_vid vid;
+	struct checker_addr dst;
+	struct checker_addr from;
 	u64 after;
 	u64 lamport;
 	u32 len;
@@ -212,39 +212,39 @@ struct judge_msg {
 };
 
 /**
- * struct judge_group - a group
+ * struct checker_group - a group
  * @last: at the end, a member of the view that all share then
  */
-struct judge_group {
+struct checker_group {
 	u32 n_members;
 	u32 size_members;
-	struct judge_member **member;
+	struct checker_member **member;
 	u32 n_msgs;
-	const struct judge_member *last;
+	const struct checker_member *last;
 };
 
-struct judge_epoch;
+struct checker_epoch;
 
-struct judge {
-	const struct judge_ops *ops;
+struct checker {
+	const struct checker_ops *ops;
 	void *ctx;
 	u32 at;
-	struct judge_counts counts;
-	struct judge_member *members;
-	struct judge_view *views;
-	struct judge_clock *clocks;
-	struct judge_epoch *epochs;
-	struct judge_view end;		/* the view after the last one */
-	struct judge_group *group;
+	struct checker_counts counts;
+	struct checker_member *members;
+	struct checker_view *views;
+	struct checker_clock *clocks;
+	struct checker_epoch *epochs;
+	struct checker_view end; /* the view after the last one */
+	struct checker_group *group;
 	u32 n_groups;
 	u32 size_groups;
-	struct judge_msg *msg;
+	struct checker_msg *msg;
 	u32 n_msgs;
 	u32 size_msgs;
-	struct judge_table by_vid;
-	struct judge_table by_addr;	/* of members */
-	struct judge_table by_epoch;
-	struct judge_table states;	/* by group and view */
+	struct checker_table by_vid;
+	struct checker_table by_addr; /* of members */
+	struct checker_table by_epoch;
+	struct checker_table states; /* by group and view */
 	u64 top;	/* highest epoch of those that were agreed on */
 	char name[4][32];
 	u32 next_name;
@@ -253,59 +253,61 @@ struct judge {
 /* ---- checker.c ---- */
 
 /* @at1, @at2: more lines concerned, or 0 */
-void judge_bad(struct judge *j, const char *property, u32 at1, u32 at2,
-	       const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+void checker_violation(struct checker *j, const char *property, u32 at1,
+		       u32 at2, const char *fmt, ...)
+	__attribute__((format(printf, 5, 6)));
 /* Valid for a few more calls. */
-const char *judge_msg_name(struct judge *j, u32 id);
+const char *checker_msg_name(struct checker *j, u32 id);
 
-static inline bool judge_same(const struct judge_vid *a,
-			      const struct judge_vid *b)
+static inline bool checker_vid_equal(const struct checker_vid *a,
+				     const struct checker_vid *b)
 {
 	return a->epoch == b->epoch && a->seq == b->seq;
 }
 
-static inline bool judge_before(const struct judge_vid *a,
-				const struct judge_vid *b)
+static inline bool checker_before(const struct checker_vid *a,
+				  const struct checker_vid *b)
 {
 	return a->epoch != b->epoch ? a->epoch < b->epoch : a->seq < b->seq;
 }
 
-static inline bool judge_same_addr(const struct judge_addr *a,
-				   const struct judge_addr *b)
+static inline bool checker_addr_equal(const struct checker_addr *a,
+				      const struct checker_addr *b)
 {
 	return a->inc == b->inc && a->node == b->node && a->port == b->port;
 }
 
 /* ---- view.c ---- */
-struct judge_view *judge_find_view(const struct judge *j, u32 group,
-				   const struct judge_vid *vid);
+struct checker_view *checker_find_view(const struct checker *j, u32 group,
+				       const struct checker_vid *vid);
 /* The member that has this address; NULL: none is known. */
-struct judge_member *judge_owner(const struct judge *j,
-				 const struct judge_addr *addr);
+struct checker_member *checker_owner(const struct checker *j,
+				     const struct checker_addr *addr);
 
 /* ---- agreement.c ---- */
-/* @to: as in struct judge_stay */
-void judge_close(struct judge *j, struct judge_member *m,
-		 struct judge_view *to);
-void judge_finish_views(struct judge *j);
-void judge_free_stays(struct judge_stay *st);
+/* @to: as in struct checker_residence */
+void checker_close(struct checker *j, struct checker_member *m,
+		   struct checker_view *to);
+void checker_finish_views(struct checker *j);
+void checker_free_residences(struct checker_residence *st);
 
 /* ---- delivery.c ---- */
-bool judge_seen(const struct judge_member *m, const struct judge_msg *msg);
-void judge_finish_msgs(struct judge *j);
+bool checker_seen(const struct checker_member *m,
+		  const struct checker_msg *msg);
+void checker_finish_msgs(struct checker *j);
 
 /* ---- order.c ---- */
-void judge_order_send(struct judge *j, struct judge_member *m, u32 id);
-void judge_order_deliver(struct judge *j, struct judge_member *m, u32 id,
-			 const struct judge_deliver *d);
+void checker_order_send(struct checker *j, struct checker_member *m, u32 id);
+void checker_order_deliver(struct checker *j, struct checker_member *m, u32 id,
+			   const struct checker_deliver *d);
 /* A new view: messages of earlier ones are no causes any more. */
-void judge_order_view(struct judge_member *m);
+void checker_order_view(struct checker_member *m);
 /* A suspension: the same, and Lamport stamps start afresh. */
-void judge_order_suspended(struct judge_member *m);
-void judge_finish_order(struct judge *j);
+void checker_order_suspended(struct checker_member *m);
+void checker_finish_order(struct checker *j);
 
 /* ---- epoch.c ---- */
-void judge_finish_epochs(struct judge *j);
-void judge_free_epochs(struct judge *j);
+void checker_finish_epochs(struct checker *j);
+void checker_free_epochs(struct checker *j);
 
 #endif /* CHECKER_INTERNAL_H */

@@ -22,7 +22,7 @@ struct court {
 	u32 found[PROPERTIES];
 };
 
-static void report(void *ctx, const struct judge_report *r)
+static void report(void *ctx, const struct checker_report *r)
 {
 	struct court *c = ctx;
 	u32 nr = strtoul(r->property + 1, NULL, 10), i;
@@ -45,14 +45,14 @@ static const char *msg_name(void *ctx, u32 id)
 	return c->h.msgs.name[id];
 }
 
-static const struct judge_ops ops = { report, msg_name };
+static const struct checker_ops ops = { report, msg_name };
 
 /* Judges one history: 1: it breaks a property, 2: it is no history, else 0. */
-static int judge_files(char **path, int n, u32 limit, const char *label)
+static int checker_files(char **path, int n, u32 limit, const char *label)
 {
 	struct court c = { .limit = limit };
-	struct judge_counts counts;
-	struct judge *j;
+	struct checker_counts counts;
+	struct checker *j;
 	u32 i;
 
 	for (i = 0; i < (u32)n; i++) {
@@ -63,16 +63,16 @@ static int judge_files(char **path, int n, u32 limit, const char *label)
 		hist_free(&c.h);
 		return 2;
 	}
-	j = judge_new(&ops, &c);
+	j = checker_new(&ops, &c);
 	hist_play(&c.h, j);
-	judge_counts(j, &counts);
+	checker_counts(j, &counts);
 	for (i = 0; i < PROPERTIES; i++)
 		if (limit && c.found[i] > limit)
 			printf("V%u: %u more\n", i, c.found[i] - limit);
 	printf("checker: %s%s%u lines, %u members, %u messages, %u views, %llu violations\n",
 	       label, *label ? ": " : "", c.h.n_lines, counts.members,
 	       counts.messages, counts.views, counts.violations);
-	judge_free(j);
+	checker_free(j);
 	hist_free(&c.h);
 	return !!counts.violations;
 }
@@ -133,9 +133,9 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	if (!each)
-		return judge_files(argv + optind, argc - optind, limit, "");
+		return checker_files(argv + optind, argc - optind, limit, "");
 	for (; optind < argc; optind++) {
-		ret = judge_files(argv + optind, 1, limit, argv[optind]);
+		ret = checker_files(argv + optind, 1, limit, argv[optind]);
 		if (ret > status)
 			status = ret;
 	}

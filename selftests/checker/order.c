@@ -13,23 +13,23 @@
  */
 #include "internal.h"
 
-static struct judge_from *from(struct judge_member *m, u32 index)
+static struct checker_from *from(struct checker_member *m, u32 index)
 {
-	m->from = judge_grow(m->from, index, &m->size_from, sizeof(*m->from));
+	m->from = checker_grow(m->from, index, &m->size_from, sizeof(*m->from));
 	return &m->from[index];
 }
 
 /* ---- sent ---- */
 
-static const struct judge_clock *clock_of(struct judge *j,
-					  struct judge_member *m)
+static const struct checker_clock *clock_of(struct checker *j,
+					    struct checker_member *m)
 {
-	struct judge_clock *c = m->clock;
+	struct checker_clock *c = m->clock;
 	u32 i;
 
 	if (c && !m->stale)
 		return c;
-	c = judge_alloc(sizeof(*c) + m->n_active * sizeof(c->e[0]));
+	c = checker_alloc(sizeof(*c) + m->n_active * sizeof(c->e[0]));
 	c->n = m->n_active;
 	for (i = 0; i < c->n; i++) {
 		c->e[i].sender = m->active[i];
@@ -42,24 +42,24 @@ static const struct judge_clock *clock_of(struct judge *j,
 	return c;
 }
 
-void judge_order_send(struct judge *j, struct judge_member *m, u32 id)
+void checker_order_send(struct checker *j, struct checker_member *m, u32 id)
 {
-	struct judge_msg *msg = &j->msg[id];
+	struct checker_msg *msg = &j->msg[id];
 
 	msg->seq = 0;
 	msg->clock = NULL;
 	msg->after = 0;
-	if (msg->level == JUDGE_NONE)
+	if (msg->level == CHECKER_NONE)
 		return;
 	if (msg->to_one) {
 		msg->seq = ++m->n_ones;
 		return;
 	}
-	m->sends = judge_grow(m->sends, m->n_sends, &m->size_sends,
-			      sizeof(u32));
+	m->sends =
+		checker_grow(m->sends, m->n_sends, &m->size_sends, sizeof(u32));
 	m->sends[m->n_sends++] = id;
 	msg->seq = m->n_sends;
-	if (msg->level >= JUDGE_CAUSAL) {
+	if (msg->level >= CHECKER_CAUSAL) {
 		msg->clock = clock_of(j, m);
 		msg->after = m->lamport;
 	}
@@ -67,12 +67,13 @@ void judge_order_send(struct judge *j, struct judge_member *m, u32 id)
 
 /* ---- delivered ---- */
 
-static bool listed(const struct judge_view *v, const struct judge_addr *addr)
+static bool listed(const struct checker_view *v,
+		   const struct checker_addr *addr)
 {
 	u32 i;
 
 	for (i = 0; i < v->n; i++)
-		if (judge_same_addr(&v->m[i], addr))
+		if (checker_addr_equal(&v->m[i], addr))
 			return true;
 	return false;
 }
@@ -83,17 +84,17 @@ static bool listed(const struct judge_view *v, const struct judge_addr *addr)
  * they have now. A sender that was suspended has another address, even before
  * its program knows. A client is in no view, but was connected all the time.
  */
-static bool due_before(const struct judge *j, const struct judge_member *m,
-		       const struct judge_msg *msg,
-		       const struct judge_msg *later)
+static bool due_before(const struct checker *j, const struct checker_member *m,
+		       const struct checker_msg *msg,
+		       const struct checker_msg *later)
 {
-	const struct judge_view *v;
+	const struct checker_view *v;
 
 	if (msg->sender != later->sender || msg->outs != later->outs ||
-	    judge_before(&msg->vid, &m->since) ||
-	    !judge_before(&msg->vid, &m->view->vid))
+	    checker_before(&msg->vid, &m->since) ||
+	    !checker_before(&msg->vid, &m->view->vid))
 		return false;
-	v = judge_find_view(j, m->group, &msg->vid);
+	v = checker_find_view(j, m->group, &msg->vid);
 	return v && listed(v, &m->self) &&
 	       (later->sender->client || listed(v, &later->from));
 }
@@ -102,22 +103,22 @@ static bool due_before(const struct judge *j, const struct judge_member *m,
  * Says whether @msg should have come and did not. One that was refused and sent
  * again has its later place.
  */
-static bool lost(const struct judge *j, const struct judge_member *m,
-		 const struct judge_msg *msg, u32 seq,
-		 const struct judge_msg *later)
+static bool lost(const struct checker *j, const struct checker_member *m,
+		 const struct checker_msg *msg, u32 seq,
+		 const struct checker_msg *later)
 {
-	return msg->seq == seq && msg->state != JUDGE_REFUSED &&
-	       !judge_seen(m, msg) &&
-	       (judge_same(&msg->vid, &m->view->vid) ||
+	return msg->seq == seq && msg->state != CHECKER_REFUSED &&
+	       !checker_seen(m, msg) &&
+	       (checker_vid_equal(&msg->vid, &m->view->vid) ||
 		due_before(j, m, msg, later));
 }
 
 /* The first @upto messages of @sender must have come before @id. */
-static void check_upto(struct judge *j, struct judge_member *m, u32 id,
-		       const char *property, struct judge_member *sender,
+static void check_upto(struct checker *j, struct checker_member *m, u32 id,
+		       const char *property, struct checker_member *sender,
 		       u32 upto)
 {
-	struct judge_from *f = from(m, sender->index);
+	struct checker_from *f = from(m, sender->index);
 	u32 outs = j->msg[id].outs;
 
 	if (sender != j->msg[id].sender && upto)
@@ -135,18 +136,20 @@ static void check_upto(struct judge *j, struct judge_member *m, u32 id,
 		 */
 		if (sender != m && m->in &&
 		    lost(j, m, &j->msg[first], f->upto + 1, &j->msg[id]))
-			judge_bad(j, property, j->msg[id].sent_at,
-				  j->msg[first].sent_at,
-				  "message %s of %s at %s without message %s of %s, which is before it",
-				  judge_msg_name(j, id),
-				  j->msg[id].sender->name, m->name,
-				  judge_msg_name(j, first), sender->name);
+			checker_violation(
+				j, property, j->msg[id].sent_at,
+				j->msg[first].sent_at,
+				"message %s of %s at %s without message %s of "
+				"%s, which is before it",
+				checker_msg_name(j, id),
+				j->msg[id].sender->name, m->name,
+				checker_msg_name(j, first), sender->name);
 	}
 }
 
-static void check_clock(struct judge *j, struct judge_member *m, u32 id)
+static void check_clock(struct checker *j, struct checker_member *m, u32 id)
 {
-	const struct judge_clock *c = j->msg[id].clock;
+	const struct checker_clock *c = j->msg[id].clock;
 	u32 i;
 
 	for (i = 0; i < c->n; i++)
@@ -155,74 +158,78 @@ static void check_clock(struct judge *j, struct judge_member *m, u32 id)
 			   c->e[i].seq);
 }
 
-static void check_lamport(struct judge *j, struct judge_member *m, u32 id,
+static void check_lamport(struct checker *j, struct checker_member *m, u32 id,
 			  u64 lamport)
 {
-	struct judge_msg *msg = &j->msg[id];
+	struct checker_msg *msg = &j->msg[id];
 
 	if (!lamport)
 		return;
 	if (msg->lamport && msg->lamport != lamport)
-		judge_bad(j, "V6", msg->sent_at, 0,
-			  "message %s has Lamport stamp %llu at %s, %llu elsewhere",
-			  judge_msg_name(j, id), lamport, m->name,
-			  msg->lamport);
+		checker_violation(
+			j, "V6", msg->sent_at,
+			0, "message %s has Lamport stamp %llu at %s, %llu elsewhere",
+			checker_msg_name(j, id), lamport, m->name,
+			msg->lamport);
 	else if (!msg->lamport && lamport <= msg->after)
-		judge_bad(j, "V6", msg->sent_at, 0,
-			  "message %s has Lamport stamp %llu, one before it has %llu",
-			  judge_msg_name(j, id), lamport, msg->after);
+		checker_violation(j, "V6", msg->sent_at, 0,
+				  "message %s has Lamport stamp %llu, one "
+				  "before it has %llu",
+				  checker_msg_name(j, id), lamport, msg->after);
 	msg->lamport = lamport;
 	if (m->lamport < lamport)
 		m->lamport = lamport;
 }
 
 /* Messages that @m sends from now on come after this one. */
-static void note_causal(struct judge_member *m, const struct judge_msg *msg)
+static void note_causal(struct checker_member *m, const struct checker_msg *msg)
 {
 	u32 index = msg->sender->index;
-	struct judge_from *f = from(m, index);
+	struct checker_from *f = from(m, index);
 
 	if (!f->causal) {
-		m->active = judge_grow(m->active, m->n_active, &m->size_active,
-				       sizeof(u32));
+		m->active = checker_grow(m->active, m->n_active,
+					 &m->size_active, sizeof(u32));
 		m->active[m->n_active++] = index;
 	}
 	f->causal = msg->seq;
 	m->stale = true;
 }
 
-void judge_order_deliver(struct judge *j, struct judge_member *m, u32 id,
-			 const struct judge_deliver *d)
+void checker_order_deliver(struct checker *j, struct checker_member *m, u32 id,
+			   const struct checker_deliver *d)
 {
-	struct judge_msg *msg = &j->msg[id];
-	struct judge_from *f = from(m, msg->sender->index);
+	struct checker_msg *msg = &j->msg[id];
+	struct checker_from *f = from(m, msg->sender->index);
 	u32 *last = msg->to_one ? &f->last_one : &f->last;
 
 	if (!msg->seq)
 		return;
 	if (msg->seq < *last)
-		judge_bad(j, "V5", msg->sent_at, 0,
-			  "message %s of %s at %s after a later one",
-			  judge_msg_name(j, id), msg->sender->name, m->name);
+		checker_violation(j, "V5", msg->sent_at, 0,
+				  "message %s of %s at %s after a later one",
+				  checker_msg_name(j, id), msg->sender->name,
+				  m->name);
 	else
 		*last = msg->seq;
 	if (msg->to_one || *last != msg->seq)
 		return;
 	if (msg->seq <= f->upto)
-		judge_bad(j, "V6", msg->sent_at, 0,
-			  "message %s of %s at %s after what depends on it",
-			  judge_msg_name(j, id), msg->sender->name, m->name);
+		checker_violation(
+			j, "V6", msg->sent_at, 0,
+			"message %s of %s at %s after what depends on it",
+			checker_msg_name(j, id), msg->sender->name, m->name);
 	check_upto(j, m, id, "V5", msg->sender, msg->seq - 1);
 	if (f->upto < msg->seq)
 		f->upto = msg->seq;
-	if (msg->level < JUDGE_CAUSAL)
+	if (msg->level < CHECKER_CAUSAL)
 		return;
 	check_clock(j, m, id);
 	check_lamport(j, m, id, d->lamport);
 	note_causal(m, msg);
 }
 
-void judge_order_view(struct judge_member *m)
+void checker_order_view(struct checker_member *m)
 {
 	u32 i;
 
@@ -232,9 +239,9 @@ void judge_order_view(struct judge_member *m)
 	m->stale = true;
 }
 
-void judge_order_suspended(struct judge_member *m)
+void checker_order_suspended(struct checker_member *m)
 {
-	judge_order_view(m);
+	checker_order_view(m);
 	m->lamport = 0;
 }
 
@@ -244,10 +251,10 @@ void judge_order_suspended(struct judge_member *m)
  * The Lamport stamps of a member's own messages must grow, also when the member
  * itself has not read some of them.
  */
-void judge_finish_order(struct judge *j)
+void checker_finish_order(struct checker *j)
 {
-	const struct judge_msg *msg, *last;
-	struct judge_member *m;
+	const struct checker_msg *msg, *last;
+	struct checker_member *m;
 	u32 i;
 
 	for (m = j->members; m; m = m->next) {
@@ -257,10 +264,12 @@ void judge_finish_order(struct judge *j)
 				continue;
 			if (last && last->outs == msg->outs &&
 			    last->lamport >= msg->lamport)
-				judge_bad(j, "V6", last->sent_at, msg->sent_at,
-					  "%s sent with Lamport stamp %llu after %llu",
-					  m->name, msg->lamport,
-					  last->lamport);
+				checker_violation(j, "V6", last->sent_at,
+						  msg->sent_at,
+						  "%s sent with Lamport stamp "
+						  "%llu after %llu",
+						  m->name, msg->lamport,
+						  last->lamport);
 			last = msg;
 		}
 	}

@@ -6,35 +6,38 @@
 #include "internal.h"
 
 /* The state of the first member that had one in a view. */
-struct judge_sum {
-	const struct judge_member *m;
+struct checker_sum {
+	const struct checker_member *m;
 	u64 sum;
 	u32 at;
 };
 
-void judge_state(struct judge *j, struct judge_member *m, struct judge_vid vid,
-		 u64 sum)
+void checker_state(struct checker *j, struct checker_member *m,
+		   struct checker_vid vid, u64 sum)
 {
-	struct judge_key key = { { m->group, vid.epoch, vid.seq } };
-	struct judge_sum *first = judge_find(&j->states, key);
+	struct checker_key key = { { m->group, vid.epoch, vid.seq } };
+	struct checker_sum *first = checker_find(&j->states, key);
 
 	m->stated = vid;
 	if (!first) {
-		first = judge_alloc(sizeof(*first));
-		*first = (struct judge_sum){ m, sum, j->at };
-		judge_put(&j->states, key, first);
+		first = checker_alloc(sizeof(*first));
+		*first = (struct checker_sum){ m, sum, j->at };
+		checker_put(&j->states, key, first);
 	}
 	if (first->sum != sum)
-		judge_bad(j, "V12", first->at, 0,
-			  "%s has another state than %s in view %llu.%llu",
-			  m->name, first->m->name, vid.epoch, vid.seq);
+		checker_violation(
+			j, "V12", first->at, 0,
+			"%s has another state than %s in view %llu.%llu",
+			m->name, first->m->name, vid.epoch, vid.seq);
 }
 
-void judge_gives(struct judge *j, struct judge_member *m, struct judge_vid vid)
+void checker_donor(struct checker *j, struct checker_member *m,
+		   struct checker_vid vid)
 {
-	if (!judge_same(&m->stated, &vid))
-		judge_bad(j, "V12", 0, 0,
-			  "%s is to give the state of view %llu.%llu, which it "
-			  "does not have",
-			  m->name, vid.epoch, vid.seq);
+	if (!checker_vid_equal(&m->stated, &vid))
+		checker_violation(
+			j, "V12", 0, 0,
+			"%s is to give the state of view %llu.%llu, which it "
+			"does not have",
+			m->name, vid.epoch, vid.seq);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 #include "internal.h"
 
-void *judge_alloc(size_t size)
+void *checker_alloc(size_t size)
 {
 	void *p = calloc(1, size ? size : 1);
 
@@ -16,7 +16,7 @@ void *judge_alloc(size_t size)
 	return p;
 }
 
-void *judge_grow(void *p, u32 n, u32 *size, size_t one)
+void *checker_grow(void *p, u32 n, u32 *size, size_t one)
 {
 	u32 more = *size ? *size : 16;
 
@@ -34,7 +34,7 @@ void *judge_grow(void *p, u32 n, u32 *size, size_t one)
 	return p;
 }
 
-static u64 hash(const struct judge_key *key)
+static u64 hash(const struct checker_key *key)
 {
 	u64 h = 0;
 	u32 i;
@@ -46,8 +46,8 @@ static u64 hash(const struct judge_key *key)
 	return h;
 }
 
-static struct judge_slot *lookup(const struct judge_table *t,
-				 const struct judge_key *key)
+static struct checker_slot *lookup(const struct checker_table *t,
+				   const struct checker_key *key)
 {
 	u32 i = hash(key) & (t->size - 1);
 
@@ -56,15 +56,16 @@ static struct judge_slot *lookup(const struct judge_table *t,
 	return &t->slot[i];
 }
 
-void *judge_find(const struct judge_table *t, struct judge_key key)
+void *checker_find(const struct checker_table *t, struct checker_key key)
 {
 	return t->size ? lookup(t, &key)->thing : NULL;
 }
 
 /* True if nothing was there. */
-static bool put(struct judge_table *t, const struct judge_key *key, void *thing)
+static bool put(struct checker_table *t, const struct checker_key *key,
+		void *thing)
 {
-	struct judge_slot *slot = lookup(t, key);
+	struct checker_slot *slot = lookup(t, key);
 	bool new = !slot->thing;
 
 	slot->key = *key;
@@ -72,14 +73,14 @@ static bool put(struct judge_table *t, const struct judge_key *key, void *thing)
 	return new;
 }
 
-void judge_put(struct judge_table *t, struct judge_key key, void *thing)
+void checker_put(struct checker_table *t, struct checker_key key, void *thing)
 {
-	struct judge_table old = *t;
+	struct checker_table old = *t;
 	u32 i;
 
 	if (2 * (t->n + 1) > t->size) {
 		t->size = t->size ? 2 * t->size : 64;
-		t->slot = judge_alloc(t->size * sizeof(*t->slot));
+		t->slot = checker_alloc(t->size * sizeof(*t->slot));
 		for (i = 0; i < old.size; i++)
 			if (old.slot[i].thing)
 				put(t, &old.slot[i].key, old.slot[i].thing);

@@ -35,10 +35,10 @@ enum { LETTERS = 128, MSGS = 64 };
  * @found: properties found broken, each followed by a space
  */
 struct story {
-	struct judge *j;
-	struct judge_member *m[LETTERS];
-	struct judge_vid vid[LETTERS];
-	struct judge_send sent[MSGS];
+	struct checker *j;
+	struct checker_member *m[LETTERS];
+	struct checker_vid vid[LETTERS];
+	struct checker_send sent[MSGS];
 	char sender[MSGS];
 	char found[100];
 	char text[300];
@@ -50,7 +50,7 @@ struct trial {
 	const char *property;	/* that does not hold, or NULL */
 };
 
-static void report(void *ctx, const struct judge_report *r)
+static void report(void *ctx, const struct checker_report *r)
 {
 	struct story *st = ctx;
 	char mark[8];
@@ -61,53 +61,54 @@ static void report(void *ctx, const struct judge_report *r)
 	snprintf(st->text, sizeof(st->text), "%s", r->text);
 }
 
-static const struct judge_ops ops = { .report = report };
+static const struct checker_ops ops = { .report = report };
 
-static struct judge_addr addr(char who)
+static struct checker_addr addr(char who)
 {
 	u32 node = tolower(who) - 'a' + 1;
 
-	return (struct judge_addr){ .inc = 0x100 + node, .node = node,
-				    .port = who };
+	return (struct checker_addr){ .inc = 0x100 + node,
+				      .node = node,
+				      .port = who };
 }
 
-static struct judge_member *member(struct story *st, char who)
+static struct checker_member *member(struct story *st, char who)
 {
 	char name[2] = { who, 0 };
 	u32 i = (u8)who;
 
 	assert_true(isalpha(who));
 	if (!st->m[i])
-		st->m[i] = judge_join(st->j, 0, name);
+		st->m[i] = checker_join(st->j, 0, name);
 	return st->m[i];
 }
 
-static enum judge_level level(char c)
+static enum checker_level level(char c)
 {
 	static const char signs[] = "nfcts";
 	const char *p = strchr(signs, c);
 
 	assert_non_null(p);
-	return (enum judge_level)(p - signs);
+	return (enum checker_level)(p - signs);
 }
 
 static void view(struct story *st, char who, char *words)
 {
-	struct judge_addr list[LETTERS];
-	struct judge_view_line v = { .self = addr(who), .m = list };
+	struct checker_addr list[LETTERS];
+	struct checker_view_line v = { .self = addr(who), .m = list };
 
 	v.vid.epoch = 1;
 	v.vid.seq = strtoul(words, &words, 10);
 	for (; *words; words++)
 		list[v.n++] = addr(*words);
 	st->vid[(u8)who] = v.vid;
-	judge_view(st->j, member(st, who), &v);
+	checker_view(st->j, member(st, who), &v);
 }
 
 static void send(struct story *st, char who, char *words)
 {
 	u32 id = strtoul(words, &words, 10);
-	struct judge_send *s = &st->sent[id];
+	struct checker_send *s = &st->sent[id];
 
 	s->len = 10;
 	s->level = level(*words++);
@@ -117,14 +118,14 @@ static void send(struct story *st, char who, char *words)
 		words += 2;
 	}
 	st->sender[id] = who;
-	judge_send(st->j, member(st, who), id, s);
+	checker_send(st->j, member(st, who), id, s);
 	if (*words == '!')
-		judge_refused(st->j, id, false);
+		checker_refused(st->j, id, false);
 	else if (*words != '?')
-		judge_sent(st->j, id, st->vid[(u8)who]);
+		checker_sent(st->j, id, st->vid[(u8)who]);
 }
 
-static void odd(struct judge_deliver *d, char *word)
+static void odd(struct checker_deliver *d, char *word)
 {
 	char *val = strchr(word, '=');
 	u32 n = val ? strtoul(val + 1, NULL, 10) : 0;
@@ -149,25 +150,27 @@ static void odd(struct judge_deliver *d, char *word)
 static void deliver(struct story *st, char who, char *words)
 {
 	u32 id = strtoul(words, &words, 10);
-	struct judge_send *s = &st->sent[id];
-	struct judge_deliver d = {
-		.vid = st->vid[(u8)who], .len = s->len, .level = s->level,
-		.to_one = s->to_one, .ok = true, .from = addr(st->sender[id] ?
-							      st->sender[id] :
-							      'z'),
+	struct checker_send *s = &st->sent[id];
+	struct checker_deliver d = {
+		.vid = st->vid[(u8)who],
+		.len = s->len,
+		.level = s->level,
+		.to_one = s->to_one,
+		.ok = true,
+		.from = addr(st->sender[id] ? st->sender[id] : 'z'),
 	};
 	char *save = NULL, *word;
 
 	for (word = strtok_r(words, ",", &save); word;
 	     word = strtok_r(NULL, ",", &save))
 		odd(&d, word);
-	judge_deliver(st->j, member(st, who), id, &d);
+	checker_deliver(st->j, member(st, who), id, &d);
 }
 
 static void epoch(struct story *st, char *words)
 {
-	struct judge_node list[LETTERS];
-	struct judge_epoch_line e = { .node = list, .timed = true };
+	struct checker_node list[LETTERS];
+	struct checker_epoch_line e = { .node = list, .timed = true };
 
 	e.epoch = strtoul(words, &words, 10);
 	e.before = strtoul(words + 1, &words, 10);
@@ -176,29 +179,29 @@ static void epoch(struct story *st, char *words)
 		list[e.n++].inc = addr(*words).inc;
 	}
 	e.free = *words == '*';
-	judge_epoch(st->j, &e);
+	checker_epoch(st->j, &e);
 }
 
 static void signs(struct story *st, char *word)
 {
 	for (; *word; word += 2) {
-		struct judge_member *m = member(st, word[0]);
+		struct checker_member *m = member(st, word[0]);
 
 		switch (word[1]) {
 		case '~':
-			judge_suspended(st->j, m);
+			checker_suspended(st->j, m);
 			break;
 		case '^':
-			judge_resumed(st->j, m);
+			checker_resumed(st->j, m);
 			break;
 		case '#':
-			judge_out(st->j, m, JUDGE_CRASHED);
+			checker_exit(st->j, m, CHECKER_CRASHED);
 			break;
 		case '/':
-			judge_out(st->j, m, JUDGE_LEFT);
+			checker_exit(st->j, m, CHECKER_LEFT);
 			break;
 		case '.':
-			judge_stays(st->j, m);
+			checker_still_member(st->j, m);
 			break;
 		default:
 			fail_msg("unknown word \"%s\"", word);
@@ -226,17 +229,17 @@ static void judged(void **state)
 	struct story st = { 0 };
 	char *words = strdup(t->words), *save = NULL, *word, want[8] = "";
 
-	st.j = judge_new(&ops, &st);
+	st.j = checker_new(&ops, &st);
 	for (word = strtok_r(words, " ", &save); word;
 	     word = strtok_r(NULL, " ", &save))
 		tell(&st, word);
-	judge_finish(st.j);
+	checker_finish(st.j);
 	if (t->property)
 		snprintf(want, sizeof(want), "%s ", t->property);
 	if (strcmp(st.found, want))
 		print_error("found %s(%s), not %s\n", st.found, st.text, want);
 	assert_string_equal(st.found, want);
-	judge_free(st.j);
+	checker_free(st.j);
 	free(words);
 }
 

@@ -3,91 +3,92 @@
 #include <string.h>
 #include "internal.h"
 
-static struct judge_key vid_key(u32 group, const struct judge_vid *vid)
+static struct checker_key vid_key(u32 group, const struct checker_vid *vid)
 {
-	return (struct judge_key){ { group, vid->epoch, vid->seq } };
+	return (struct checker_key){ { group, vid->epoch, vid->seq } };
 }
 
-static struct judge_key addr_key(const struct judge_addr *addr)
+static struct checker_key addr_key(const struct checker_addr *addr)
 {
-	return (struct judge_key){ { addr->inc, addr->node, addr->port } };
+	return (struct checker_key){ { addr->inc, addr->node, addr->port } };
 }
 
-struct judge_view *judge_find_view(const struct judge *j, u32 group,
-				   const struct judge_vid *vid)
+struct checker_view *checker_find_view(const struct checker *j, u32 group,
+				       const struct checker_vid *vid)
 {
-	return judge_find(&j->by_vid, vid_key(group, vid));
+	return checker_find(&j->by_vid, vid_key(group, vid));
 }
 
-struct judge_member *judge_owner(const struct judge *j,
-				 const struct judge_addr *addr)
+struct checker_member *checker_owner(const struct checker *j,
+				     const struct checker_addr *addr)
 {
-	return judge_find(&j->by_addr, addr_key(addr));
+	return checker_find(&j->by_addr, addr_key(addr));
 }
 
-static struct judge_view *new_view(struct judge *j, u32 group,
-				   const struct judge_view_line *line)
+static struct checker_view *new_view(struct checker *j, u32 group,
+				     const struct checker_view_line *line)
 {
-	struct judge_view *v = judge_alloc(sizeof(*v));
+	struct checker_view *v = checker_alloc(sizeof(*v));
 
 	v->group = group;
 	v->vid = line->vid;
 	v->at = j->at;
 	v->n = line->n;
-	v->m = judge_alloc(line->n * sizeof(v->m[0]));
+	v->m = checker_alloc(line->n * sizeof(v->m[0]));
 	memcpy(v->m, line->m, line->n * sizeof(v->m[0]));
 	v->next = j->views;
 	j->views = v;
-	judge_put(&j->by_vid, vid_key(group, &v->vid), v);
+	checker_put(&j->by_vid, vid_key(group, &v->vid), v);
 	j->counts.views++;
 	return v;
 }
 
-static struct judge_view *agreed(struct judge *j, struct judge_member *m,
-				 const struct judge_view_line *line)
+static struct checker_view *agreed(struct checker *j, struct checker_member *m,
+				   const struct checker_view_line *line)
 {
-	struct judge_view *v = judge_find_view(j, m->group, &line->vid);
+	struct checker_view *v = checker_find_view(j, m->group, &line->vid);
 	u32 i;
 
 	if (!v)
 		return new_view(j, m->group, line);
 	if (v->n != line->n) {
-		judge_bad(j, "V1", v->at, 0,
-			  "view %llu.%llu has %u and %u members", v->vid.epoch,
-			  v->vid.seq, v->n, line->n);
+		checker_violation(j, "V1", v->at, 0,
+				  "view %llu.%llu has %u and %u members",
+				  v->vid.epoch, v->vid.seq, v->n, line->n);
 		return v;
 	}
 	for (i = 0; i < v->n; i++) {
-		if (judge_same_addr(&v->m[i], &line->m[i]))
+		if (checker_addr_equal(&v->m[i], &line->m[i]))
 			continue;
-		judge_bad(j, "V1", v->at, 0,
-			  "view %llu.%llu differs at rank %u", v->vid.epoch,
-			  v->vid.seq, i);
+		checker_violation(j, "V1", v->at, 0,
+				  "view %llu.%llu differs at rank %u",
+				  v->vid.epoch, v->vid.seq, i);
 		break;
 	}
 	return v;
 }
 
 /* False: the member is not in this view, since it has left or was put out. */
-static bool check_self(struct judge *j, struct judge_member *m,
-		       const struct judge_view_line *line)
+static bool check_self(struct checker *j, struct checker_member *m,
+		       const struct checker_view_line *line)
 {
-	struct judge_member *owner = judge_owner(j, &line->self);
+	struct checker_member *owner = checker_owner(j, &line->self);
 	u32 i, mine = 0;
 
 	for (i = 0; i < line->n; i++)
-		mine += judge_same_addr(&line->m[i], &line->self);
+		mine += checker_addr_equal(&line->m[i], &line->self);
 	if (mine > 1 || (!mine && !m->first.epoch))
-		judge_bad(j, "V1", 0, 0,
-			  "%s is in its view %llu.%llu %u times", m->name,
-			  line->vid.epoch, line->vid.seq, mine);
+		checker_violation(j, "V1", 0, 0,
+				  "%s is in its view %llu.%llu %u times",
+				  m->name, line->vid.epoch, line->vid.seq,
+				  mine);
 	if (!mine && m->first.epoch)
 		return false;
 	if (!owner)
-		judge_put(&j->by_addr, addr_key(&line->self), m);
+		checker_put(&j->by_addr, addr_key(&line->self), m);
 	else if (owner != m)
-		judge_bad(j, "V1", 0, 0, "%s has the address of %s", m->name,
-			  owner->name);
+		checker_violation(j, "V1", 0, 0, "%s has the address of %s",
+				  m->name, owner->name);
 	m->self = line->self;
 	if (!m->first.epoch)
 		m->first = line->vid;
@@ -98,24 +99,25 @@ static bool check_self(struct judge *j, struct judge_member *m,
  * Returns the place of @addr in the list of @m, or the length of the list.
  * Looks from @at on first, since most members stay in their order.
  */
-static u32 find_in_list(const struct judge_member *m,
-			const struct judge_addr *addr, u32 at)
+static u32 find_in_list(const struct checker_member *m,
+			const struct checker_addr *addr, u32 at)
 {
 	u32 i;
 
 	for (i = at; i < m->n_list; i++)
-		if (judge_same_addr(&m->list[i], addr))
+		if (checker_addr_equal(&m->list[i], addr))
 			return i;
 	for (i = 0; i < at && i < m->n_list; i++)
-		if (judge_same_addr(&m->list[i], addr))
+		if (checker_addr_equal(&m->list[i], addr))
 			return i;
 	return m->n_list;
 }
 
-static void add_to_list(struct judge_member *m, const struct judge_addr *addr)
+static void add_to_list(struct checker_member *m,
+			const struct checker_addr *addr)
 {
-	m->list = judge_grow(m->list, m->n_list, &m->size_list,
-			     sizeof(*m->list));
+	m->list = checker_grow(m->list, m->n_list, &m->size_list,
+			       sizeof(*m->list));
 	m->list[m->n_list++] = *addr;
 }
 
@@ -123,7 +125,8 @@ static void add_to_list(struct judge_member *m, const struct judge_addr *addr)
  * Follows what the program was told of members that left and joined. Returns
  * how much of that was wrong.
  */
-static u32 follow(struct judge_member *m, const struct judge_view_line *line)
+static u32 follow(struct checker_member *m,
+		  const struct checker_view_line *line)
 {
 	u32 i, at = 0, wrong = 0;
 
@@ -148,8 +151,8 @@ static u32 follow(struct judge_member *m, const struct judge_view_line *line)
  * A program that keeps a list by what it is told must have the members of the
  * view.
  */
-static void check_list(struct judge *j, struct judge_member *m,
-		       const struct judge_view_line *line)
+static void check_list(struct checker *j, struct checker_member *m,
+		       const struct checker_view_line *line)
 {
 	u32 i, at = 0, wrong = 0;
 
@@ -164,24 +167,25 @@ static void check_list(struct judge *j, struct judge_member *m,
 	}
 	if (!wrong && m->n_list == line->n)
 		return;
-	judge_bad(j, "V1", 0, 0,
-		  "%s has %u members by who joined and left, not the %u of view %llu.%llu",
-		  m->name, m->n_list, line->n, line->vid.epoch,
-		  line->vid.seq);
+	checker_violation(j, "V1", 0, 0,
+			  "%s has %u members by who joined and left, not the "
+			  "%u of view %llu.%llu",
+			  m->name, m->n_list, line->n, line->vid.epoch,
+			  line->vid.seq);
 	for (i = m->n_list = 0; i < line->n; i++)
 		add_to_list(m, &line->m[i]);
 }
 
-void judge_client(struct judge *j, struct judge_member *m,
-		  const struct judge_addr *self, struct judge_vid vid)
+void checker_client(struct checker *j, struct checker_member *m,
+		    const struct checker_addr *self, struct checker_vid vid)
 {
-	struct judge_member *owner = judge_owner(j, self);
+	struct checker_member *owner = checker_owner(j, self);
 
 	if (!owner)
-		judge_put(&j->by_addr, addr_key(self), m);
+		checker_put(&j->by_addr, addr_key(self), m);
 	else if (owner != m)
-		judge_bad(j, "V1", 0, 0, "%s has the address of %s", m->name,
-			  owner->name);
+		checker_violation(j, "V1", 0, 0, "%s has the address of %s",
+				  m->name, owner->name);
 	if (!m->first.epoch)
 		m->first = vid;
 	m->client = true;
@@ -189,26 +193,26 @@ void judge_client(struct judge *j, struct judge_member *m,
 	m->away = false;
 }
 
-void judge_view(struct judge *j, struct judge_member *m,
-		const struct judge_view_line *line)
+void checker_view(struct checker *j, struct checker_member *m,
+		  const struct checker_view_line *line)
 {
-	struct judge_view *v = agreed(j, m, line);
+	struct checker_view *v = agreed(j, m, line);
 	bool goes_on;
 
 	check_list(j, m, line);
-	if (m->in && !judge_before(&m->view->vid, &line->vid))
-		judge_bad(j, "V1", m->view->at, 0,
-			  "%s installs view %llu.%llu after %llu.%llu", m->name,
-			  line->vid.epoch, line->vid.seq, m->view->vid.epoch,
-			  m->view->vid.seq);
+	if (m->in && !checker_before(&m->view->vid, &line->vid))
+		checker_violation(j, "V1", m->view->at, 0,
+				  "%s installs view %llu.%llu after %llu.%llu",
+				  m->name, line->vid.epoch, line->vid.seq,
+				  m->view->vid.epoch, m->view->vid.seq);
 	goes_on = check_self(j, m, line);
 	if (!m->in || m->broken)
 		m->since = line->vid;
 	if (m->in)
-		judge_close(j, m, goes_on && !m->broken ? v : NULL);
+		checker_close(j, m, goes_on && !m->broken ? v : NULL);
 	m->in = goes_on;
 	m->broken = false;
 	m->away = false;
 	m->view = v;
-	judge_order_view(m);
+	checker_order_view(m);
 }

@@ -218,9 +218,9 @@ scenarios() {
 		ip netns exec "n$i" gsockctl cat -k babble </dev/null >"$dir/read$i" 2>&1 &
 		disown
 	done
-	! is_left gpe_region_set_cut || gaps
+	! is_left gpe_cut_set || gaps
 	! is_left gsk_udp_send || { narrow; hole; }
-	! is_left gsk_spare_work || api_tour crowd
+	! is_left gsk_reserve_work || api_tour crowd
 }
 
 weather() {

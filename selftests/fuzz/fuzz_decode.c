@@ -20,7 +20,7 @@ static void check_control_item(const struct gpe_item *it)
 {
 	u8 again[GPE_INLINE_MAX];
 	struct gpe_request req;
-	struct gpe_log log;
+	struct gpe_log_entry log;
 	u32 len;
 
 	CHECK(it->inl_len <= GPE_INLINE_MAX && !it->len);
@@ -58,16 +58,16 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 		      u8 *again)
 {
 	switch (pkt->type) {
-	case GPE_PK_BEAT:
-		CHECK(pkt->beat.rank < GPE_NODES_MAX);
-		return gpe_control_beat(again, &pkt->beat);
+	case GPE_PK_HB:
+		CHECK(pkt->hb.rank < GPE_NODES_MAX);
+		return gpe_control_hb(again, &pkt->hb);
 	case GPE_PK_PREPARE ... GPE_PK_PART:
 		CHECK(pkt->view.total <= GPE_BLOB_MAX);
 		CHECK(!pkt->view.len ||
 		      (u64)pkt->view.off + pkt->view.len <= pkt->view.total);
 		return gpe_control_ballot(again, &pkt->view);
 	case GPE_PK_DATA:
-		if (!gpe_pkt_is_trial(pkt))
+		if (!gpe_pkt_is_data_probe(pkt))
 			check_data(&pkt->data, ev);
 		return 0;
 	case GPE_PK_ACK:
@@ -99,7 +99,7 @@ static void decode_datagram(const u8 *data, u32 len, u32 payload)
 
 	/* A field that the decoder leaves unset must not look valid. */
 	memset(&pkt, 0xff, sizeof(pkt));
-	reason = gpe_wire_decode(&node->run, &ev, &pkt);
+	reason = gpe_wire_decode(&node->ctx, &ev, &pkt);
 	CHECK(reason >= 0 && reason <= GPE_CNT_N);
 	if (!reason)
 		CHECK(!memcmp(again, data + GPE_WIRE_HDR,
@@ -133,8 +133,8 @@ static void decode_promise(const u8 *data, u32 len)
 
 static void decode_directory(const u8 *data, u32 len)
 {
-	if (!gpe_dir_load(node, data, len, 1))
-		gpe_free(gpe_dir_snapshot(node, &len));
+	if (!gpe_snapshot_load(node, data, len, 1))
+		gpe_free(gpe_snapshot_create(node, &len));
 	gpe_epoch_drop(node);
 }
 

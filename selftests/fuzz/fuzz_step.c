@@ -36,13 +36,14 @@ static void op_join(struct host *h, const u8 *arg)
 	join->ident = ident;
 	join->client = role == FUZZ_CLIENT;
 	if (role >= FUZZ_TAKER)
-		join->share = GPE_SHARE_TAKE | (role == FUZZ_DONOR) * GPE_SHARE_GIVE;
-	join->had.position = arg[5];
+		join->xfer_flags = GPE_XFER_RECEIVE |
+				   (role == FUZZ_DONOR) * GPE_XFER_DONATE;
+	join->saved_pos.position = arg[5];
 	join->props.perm.mode = GPE_MODES & ~(arg[4] >= 0xe0 ? arg[4] : 0);
-	join->who.n = arg[4] % 3;
+	join->cred.n_groups = arg[4] % 3;
 	if (arg[3] >= 0xc0) {
 		join->props.order = arg[3] % (GPE_LOSSY + 1);
-		join->props.state_takers = arg[3] % 2;
+		join->props.max_recipients = arg[3] % 2;
 	}
 	if (!sock_of(h, arg[0]))
 		host_join(h, arg[0] % FUZZ_SOCKS, arg[1] % FUZZ_GROUPS, &ev);
@@ -51,12 +52,12 @@ static void op_join(struct host *h, const u8 *arg)
 
 static void op_leave(struct host *h, struct sock *s, const u8 *arg)
 {
-	static const u16 why[] = { GPE_WHY_LEAVE, GPE_WHY_EXIT, GPE_WHY_OVERRUN,
-				   GPE_KILLED_BY(9) };
+	static const u16 why[] = { GPE_REASON_LEAVE, GPE_REASON_EXIT,
+				   GPE_REASON_OVERRUN, GPE_KILLED_BY(9) };
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
-	ev.leave.local_at = &s->local;
-	ev.leave.why = why[arg[1] % ARRAY_SIZE(why)];
+	ev.leave.handle = &s->local;
+	ev.leave.reason = why[arg[1] % ARRAY_SIZE(why)];
 	host_event(h, &ev);
 }
 
@@ -72,7 +73,7 @@ static u32 receivers(const struct host *h, const struct sock *s, u32 first,
 		return 1;
 	for (i = 0; i < 3 && gpe_users(info.view); i++) {
 		to[n] = gpe_user(info.view, (first + i) % gpe_users(info.view))->addr;
-		for (k = 0; !gpe_same_addr(&to[k], &to[n]); k++)
+		for (k = 0; !gpe_addr_equal(&to[k], &to[n]); k++)
 			;
 		n += k == n;
 	}
@@ -88,21 +89,21 @@ static void op_send(struct host *h, struct sock *s, const u8 *arg)
 	u8 mode = arg[2] % FUZZ_TOS;
 
 	memset(buf->data, 0, buf->len);
-	sub->local_at = &s->local;
+	sub->handle = &s->local;
 	sub->buf = buf;
 	sub->len = buf->len;
-	sub->level = arg[1] % (GPE_GROUPS_OWN + 1);
-	sub->n_some = receivers(h, s, arg[2] / FUZZ_TOS, to);
-	sub->some = mode == FUZZ_TO_SOME ? to : NULL;
-	sub->to_one = mode == FUZZ_TO_ONE;
-	sub->to_any = mode == FUZZ_TO_ANY;
+	sub->level = arg[1] % (GPE_LEVEL_DEFAULT + 1);
+	sub->n_dsts = receivers(h, s, arg[2] / FUZZ_TOS, to);
+	sub->dsts = mode == FUZZ_TO_SOME ? to : NULL;
+	sub->unicast = mode == FUZZ_TO_ONE;
+	sub->anycast = mode == FUZZ_TO_ANY;
 	sub->dst = to[0];
-	sub->talk = sub->some ? 0 : arg[3] % (sub->to_one ? 4 : 2);
-	sub->number = !!sub->talk;
-	sub->own = arg[3] & 4;
-	sub->spare = arg[3] & 8 ? SOCK_LIMIT : 0;
-	sub->demand = arg[3] >= 0xf0 && s->group->view;
-	if (sub->demand)
+	sub->rpc = sub->dsts ? 0 : arg[3] % (sub->unicast ? 4 : 2);
+	sub->query_id = !!sub->rpc;
+	sub->own_copy = arg[3] & 4;
+	sub->local_space = arg[3] & 8 ? SOCK_LIMIT : 0;
+	sub->check_view = arg[3] >= 0xf0 && s->group->view;
+	if (sub->check_view)
 		sub->vid = s->group->view->id;
 	host_event(h, &ev);
 	if (sub->view) {
@@ -114,11 +115,11 @@ static void op_send(struct host *h, struct sock *s, const u8 *arg)
 
 static void op_copy(struct host *h, struct sock *s, const u8 *arg)
 {
-	struct gpe_event ev = { .type = GPE_EV_COPY };
+	struct gpe_event ev = { .type = GPE_EV_XFER };
 
-	ev.copy.local_at = &s->local;
-	ev.copy.vid = s->cut;
-	ev.copy.result = arg[1] % (GPE_COPY_SHED + 1);
+	ev.xfer.handle = &s->local;
+	ev.xfer.vid = s->cut;
+	ev.xfer.result = arg[1] % (GPE_XFER_DISCARD + 1);
 	host_event(h, &ev);
 }
 
@@ -128,13 +129,13 @@ static void op_perm(struct host *h, struct sock *s, const u8 *arg)
 
 	gpe_perm_result(s->local);
 	gpe_may_send(h->engine, s->port);
-	ev.perm.local_at = &s->local;
-	ev.perm.what = arg[1] & GPE_PERM_ALL;
+	ev.perm.handle = &s->local;
+	ev.perm.mask = arg[1] & GPE_PERM_ALL;
 	ev.perm.to.uid = arg[2] % 2;
 	ev.perm.to.gid = arg[2] / 2 % 2;
 	ev.perm.to.mode = GPE_MODES & ~arg[3];
-	ev.perm.who.n = arg[3] % 2;
-	ev.perm.who.any = arg[2] & 4;
+	ev.perm.cred.n_groups = arg[3] % 2;
+	ev.perm.cred.privileged = arg[2] & 4;
 	host_event(h, &ev);
 }
 
@@ -142,7 +143,7 @@ static void op_limit(struct host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
 
-	ev.limit.local_at = &s->local;
+	ev.limit.handle = &s->local;
 	ev.limit.limit = SOCK_LIMIT << arg[1] % 2;
 	host_limit(h, s, ev.limit.limit);
 	host_event(h, &ev);
@@ -296,9 +297,9 @@ static void world_open(const struct fuzz_op *setup)
 	world = (struct world){ .now = 1000 * GPE_MS, .setup = setup->arg[0] };
 	world.n = world.setup & FUZZ_FOUR_NODES ? 4 : 3;
 	world.evil = &world.host[setup->node % world.n];
-	gpe_shim_sets = small ? 1 : GPE_SETS_USUAL;
-	gpe_shim_hist = small ? 1 : GPE_HIST_USUAL;
-	gpe_shim_crowd = small ? 2 : GPE_CROWD_USUAL;
+	gpe_shim_sets = small ? 1 : GPE_SETS_DEFAULT;
+	gpe_shim_hist = small ? 1 : GPE_MARKER_DEPS_DEFAULT;
+	gpe_shim_crowd = small ? 2 : GPE_LARGE_GROUP_DEFAULT;
 	gpe_shim_backlog = BACKLOG;
 	gpe_shim_tree_reset();
 	tamper_reset();

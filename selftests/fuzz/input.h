@@ -49,24 +49,24 @@ enum fuzz_setup {
 
 /* The comments list the arguments in their order. */
 enum fuzz_code {
-	FUZZ_RUN,	/* log2 of the time in FUZZ_LATENCY_NS; most datagrams */
-	FUZZ_JOIN,	/* socket; group; enum fuzz_role; properties; mode */
-	FUZZ_LEAVE,	/* socket; reason */
-	FUZZ_SEND,	/* socket; level; enum fuzz_to; talk, flags; log2 of the
+	FUZZ_RUN, /* log2 of the time in FUZZ_LATENCY_NS; most datagrams */
+	FUZZ_JOIN, /* socket; group; enum fuzz_role; properties; mode */
+	FUZZ_LEAVE, /* socket; reason */
+	FUZZ_SEND, /* socket; level; enum fuzz_to; talk, flags; log2 of the
 			 * length; repetitions
 			 */
-	FUZZ_READ,	/* enum fuzz_reader */
-	FUZZ_COPY,	/* socket; enum gpe_copy_result */
-	FUZZ_PERM,	/* socket; mask of GPE_PERM_*; owner; mode */
-	FUZZ_LIMIT,	/* socket; size */
-	FUZZ_LINK,	/* mask of nodes; enum fuzz_link; not 0: both directions */
-	FUZZ_LOSE,	/* packet type; how many; odd: they are only overtaken */
-	FUZZ_PAUSE,	/* log2 of the time, as above */
-	FUZZ_RESTART,	/* odd: with a goodbye */
-	FUZZ_CONFIG,	/* setting; value */
-	FUZZ_NOMEM,	/* which allocation from now on fails */
-	FUZZ_TAMPER,	/* see struct tamper */
-	FUZZ_FORGE,	/* enum fuzz_forgery; repetitions; seed, 4 bytes */
+	FUZZ_READ, /* enum fuzz_reader */
+	FUZZ_COPY, /* socket; enum gpe_xfer_result */
+	FUZZ_PERM, /* socket; mask of GPE_PERM_*; owner; mode */
+	FUZZ_LIMIT, /* socket; size */
+	FUZZ_LINK, /* mask of nodes; enum fuzz_link; not 0: both directions */
+	FUZZ_LOSE, /* packet type; how many; odd: they are only overtaken */
+	FUZZ_PAUSE, /* log2 of the time, as above */
+	FUZZ_RESTART, /* odd: with a goodbye */
+	FUZZ_CONFIG, /* setting; value */
+	FUZZ_NOMEM, /* which allocation from now on fails */
+	FUZZ_TAMPER, /* see struct tamper */
+	FUZZ_FORGE, /* enum fuzz_forgery; repetitions; seed, 4 bytes */
 	FUZZ_CODES
 };
 

@@ -14,7 +14,7 @@ void forge_begin(struct forger *f, enum gpe_pkt_type type)
 {
 	struct gpe_w_head *head = (void *)f->hdr;
 
-	f->len = gpe_wire_open(f->run, f->hdr, type, 0);
+	f->len = gpe_wire_open(f->ctx, f->hdr, type, 0);
 	head->src = cpu_to_be32(f->id);
 	head->src_inc = cpu_to_be64(f->inc);
 }
@@ -37,7 +37,7 @@ void forge_send(struct forger *f, u32 payload, bool follows)
 
 static u32 some_rank(struct forger *f)
 {
-	return draw(f, f->run->ep.n + one_in(f, 16)) % GPE_NODES_MAX;
+	return draw(f, f->ctx->ep.n + one_in(f, 16)) % GPE_NODES_MAX;
 }
 
 struct gpe_set forge_region(struct forger *f)
@@ -45,8 +45,8 @@ struct gpe_set forge_region(struct forger *f)
 	struct gpe_set set = gpe_set_of(f->rank);
 
 	if (one_in(f, 2))
-		return gpe_all(&f->run->ep);
-	gpe_set_add(&set, f->run->ep.self);
+		return gpe_all(&f->ctx->ep);
+	gpe_set_add(&set, f->ctx->ep.self);
 	while (one_in(f, 2))
 		gpe_set_add(&set, some_rank(f));
 	return set;
@@ -63,16 +63,16 @@ static struct gpe_group *some_group(struct forger *f)
 		.stages = { &none.stages, &none.stages },
 		.credits = { &none.credits, &none.credits },
 	};
-	struct gpe_group *grp = gpe_group_after(f->run, 0), *next;
+	struct gpe_group *grp = gpe_group_after(f->ctx, 0), *next;
 
-	while (grp && one_in(f, 2) && (next = gpe_group_succ(grp)))
+	while (grp && one_in(f, 2) && (next = gpe_group_next_by_gid(grp)))
 		grp = next;
 	return grp ? grp : &none;
 }
 
 static struct gpe_vid some_vid(struct forger *f, const struct gpe_group *grp)
 {
-	const struct gpe_stage *st = gpe_stage_now(f->run, grp);
+	const struct gpe_stage *st = gpe_stage_current(f->ctx, grp);
 	struct gpe_vid vid = st && one_in(f, 2) ? st->vid : grp->latest->stamp;
 
 	vid.seq = about(f, vid.seq);
@@ -87,16 +87,18 @@ static u32 some_port(struct forger *f)
 
 /* ---- the directory ---- */
 
-static struct gpe_ports some_user(struct forger *f, const struct gpe_group *grp)
+static struct gpe_port_range some_user(struct forger *f,
+				       const struct gpe_group *grp)
 {
-	struct gpe_ports run = { .port = some_port(f), .rank = some_rank(f) };
+	struct gpe_port_range run = { .port = some_port(f),
+				      .rank = some_rank(f) };
 	const struct gpe_addr *addr;
 
 	if (!gpe_users(grp->latest) || one_in(f, 4))
 		return run;
 	addr = &gpe_user(grp->latest, draw(f, gpe_users(grp->latest)))->addr;
 	run.port = addr->port;
-	run.rank = gpe_rank_of(f->run, addr->node, addr->inc) % GPE_NODES_MAX;
+	run.rank = gpe_rank_of(f->ctx, addr->node, addr->inc) % GPE_NODES_MAX;
 	return run;
 }
 
@@ -108,8 +110,8 @@ static struct gpe_props some_props(struct forger *f)
 		props.order = draw(f, GPE_LOSSY + 1);
 		props.orders = draw(f, GPE_LEVELS + 1);
 		props.msg_max = draw(f, 2) * 100;
-		props.state_takers = draw(f, 3);
-		props.founding = draw(f, 2);
+		props.max_recipients = draw(f, 3);
+		props.state_pending = draw(f, 2);
 		props.perm.mode &= draw(f, 01000);
 	}
 	return props;
@@ -120,15 +122,15 @@ static u16 some_why(struct forger *f, u8 op, u32 i)
 {
 	switch (op) {
 	case GPE_OP_LEAVE:
-		return one_in(f, 2) ? GPE_WHY_LEAVE : GPE_WHY_OVERRUN;
-	case GPE_OP_COPY:
-		return i % 2 ? 0 : GPE_COPY_WHY(1 + draw(f, 3), draw(f, 2));
-	case GPE_OP_GOT:
-		return draw(f, GPE_GOT_SHED + 1);
+		return one_in(f, 2) ? GPE_REASON_LEAVE : GPE_REASON_OVERRUN;
+	case GPE_OP_XFER:
+		return i % 2 ? 0 : GPE_XFER_REASON(1 + draw(f, 3), draw(f, 2));
+	case GPE_OP_XFER_END:
+		return draw(f, GPE_XFER_END_DISCARD + 1);
 	case GPE_OP_PERM:
-		return GPE_PERM_WHY(1 + draw(f, GPE_PERM_ALL), draw(f, 3));
+		return GPE_PERM_REASON(1 + draw(f, GPE_PERM_ALL), draw(f, 3));
 	default:
-		return one_in(f, 4) ? GPE_WHY_MERGED : 0;
+		return one_in(f, 4) ? GPE_REASON_MERGED : 0;
 	}
 }
 
@@ -144,12 +146,13 @@ static void some_name(struct forger *f, char *name, u64 number)
 /* Writes a change of the directory to @p, and returns its length. */
 u8 forge_change(struct forger *f, u64 change, u8 *p)
 {
-	struct gpe_log log = { .op = 1 + draw(f, GPE_OP_CALL), .change = change };
+	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_ROLLCALL),
+				     .change = change };
 	const struct gpe_group *grp = some_group(f);
 	bool large = one_in(f, 12);
 	u32 i;
 
-	if (log.op == GPE_OP_CALL)
+	if (log.op == GPE_OP_ROLLCALL)
 		return gpe_log_encode(&log, p);
 	log.gid = grp->gid;
 	log.props = some_props(f);
@@ -157,32 +160,33 @@ u8 forge_change(struct forger *f, u64 change, u8 *p)
 	if (log.op == GPE_OP_PERM || (log.op == GPE_OP_JOIN && one_in(f, 2)))
 		some_name(f, log.name, change);
 	if (log.op == GPE_OP_JOIN && *log.name)
-		log.gid = one_in(f, 2) ? change : f->run->next_gid + change;
-	if (log.op == GPE_OP_COPY) {
+		log.gid = one_in(f, 2) ? change : f->ctx->next_gid + change;
+	if (log.op == GPE_OP_XFER) {
 		log.n += log.n % 2;
 		log.ident_len = GPE_TOKEN_LEN;
 	}
 	for (i = 0; i < log.n; i++) {
-		log.run[i] = some_user(f, grp);
-		log.run[i].why = some_why(f, log.op, i);
+		log.range[i] = some_user(f, grp);
+		log.range[i].reason = some_why(f, log.op, i);
 		if (gpe_op_enters(log.op))
-			log.run[i].port = some_port(f) + large * 256 * i;
-		if (log.op != GPE_OP_COPY)
-			log.run[i].more = large ? U8_MAX : draw(f, 2) * 3;
+			log.range[i].port = some_port(f) + large * 256 * i;
+		if (log.op != GPE_OP_XFER)
+			log.range[i].extra = large ? U8_MAX : draw(f, 2) * 3;
 	}
 	return gpe_log_encode(&log, p);
 }
 
 static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 {
-	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_CALL) };
+	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_ROLLCALL) };
 
-	if (req.op == GPE_OP_CALL)
+	if (req.op == GPE_OP_ROLLCALL)
 		return gpe_request_encode(&req, p);
-	req.why = req.op == GPE_OP_COPY ? draw(f, 2) : some_why(f, req.op, 0);
+	req.reason = req.op == GPE_OP_XFER ? draw(f, 2) :
+					     some_why(f, req.op, 0);
 	req.port = one_in(f, 2) ? some_port(f) : seq;
 	req.props = some_props(f);
-	req.had.position = draw(f, 3);
+	req.saved_pos.position = draw(f, 3);
 	some_name(f, req.name, seq);
 	return gpe_request_encode(&req, p);
 }
@@ -192,10 +196,10 @@ static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 static void forge_control(struct forger *f, struct gpe_msg *msg)
 {
 	static const u8 types[] = { GPE_IT_ORDER, GPE_IT_MARK, GPE_IT_OPEN,
-				    GPE_IT_REPLY };
+				    GPE_IT_REJECT };
 	const struct gpe_group *grp = some_group(f);
 	struct gpe_w_order *order = (void *)msg->inl;
-	struct gpe_w_reply *reply = (void *)msg->inl;
+	struct gpe_w_reject *reply = (void *)msg->inl;
 	struct gpe_w_open *open = (void *)msg->inl;
 
 	msg->type = types[draw(f, ARRAY_SIZE(types))];
@@ -204,7 +208,7 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 		order->n = cpu_to_be16(about(f, 1));
 		msg->inl_len = sizeof(*order);
 	} else if (msg->type == GPE_IT_MARK) {
-		put_unaligned_be64(about(f, f->run->last_change), msg->inl);
+		put_unaligned_be64(about(f, f->ctx->last_change), msg->inl);
 		msg->inl_len = sizeof(__be64);
 	} else if (msg->type == GPE_IT_OPEN) {
 		open->gid = cpu_to_be64(grp->gid);
@@ -213,7 +217,8 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 	} else {
 		reply->port = cpu_to_be32(some_port(f));
 		reply->error = cpu_to_be32(about(f, ECONNREFUSED));
-		reply->why = cpu_to_be32(draw(f, 2) * some_why(f, GPE_OP_PERM, 0));
+		reply->reason =
+			cpu_to_be32(draw(f, 2) * some_why(f, GPE_OP_PERM, 0));
 		msg->inl_len = sizeof(*reply);
 	}
 }
@@ -221,18 +226,18 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 static void forge_message(struct forger *f, const struct gpe_group *grp,
 			  struct gpe_msg *msg, struct gpe_vec *vec)
 {
-	msg->type = one_in(f, 4) ? GPE_IT_ONE : GPE_IT_DATA;
+	msg->type = one_in(f, 4) ? GPE_IT_UNICAST : GPE_IT_DATA;
 	msg->level = draw(f, GPE_SAFE + 1);
 	msg->flags = draw(f, 256) & GPE_MSG_FLAGS;
 	if (msg->type == GPE_IT_DATA)
-		msg->flags &= ~GPE_MSG_FREE;
-	msg->rec.talk = 1 + draw(f, msg->type == GPE_IT_ONE ? 3 : 1);
-	msg->number = 1;
+		msg->flags &= ~GPE_MSG_NO_CREDIT;
+	msg->rec.rpc = 1 + draw(f, msg->type == GPE_IT_UNICAST ? 3 : 1);
+	msg->query_id = 1;
 	msg->gid = grp->gid;
 	msg->vid = some_vid(f, grp);
 	msg->sender.port = some_port(f);
 	msg->dst_port = some_port(f);
-	msg->after = about(f, 0);
+	msg->dep_rec = about(f, 0);
 	msg->len = one_in(f, 32) ? GPE_FRAG_MAX : draw(f, 20);
 	if (one_in(f, 5)) {
 		msg->n_frags = 2 + draw(f, one_in(f, 4) ? 60 : 2);
@@ -250,7 +255,7 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
 		    u32 origin)
 {
-	struct gpe_region *rgn = gpe_region_find(f->run, region, dir);
+	struct gpe_region *rgn = gpe_region_find(f->ctx, region, dir);
 
 	if (!rgn || !gpe_set_has(region, origin))
 		return 1;
@@ -261,7 +266,7 @@ static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
 static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 		       u64 seq, u32 n, u32 *payload)
 {
-	u64 change = about(f, f->run->last_change + 1), rng = f->rng;
+	u64 change = about(f, f->ctx->last_change + 1), rng = f->rng;
 	bool alike = one_in(f, 2);
 	struct gpe_msg msg = { .n_frags = 0 };
 	u32 i, idx = 0, len;
@@ -298,13 +303,13 @@ static void forge_data(struct forger *f, u8 what)
 {
 	const struct gpe_group *grp = some_group(f);
 	bool dir = (what == FUZZ_FORGE_LOG) != one_in(f, 16);
-	bool repair = f->run->state != GPE_ST_NORMAL;
+	bool repair = f->ctx->state != GPE_ST_NORMAL;
 	struct gpe_set region = one_in(f, 4) ? forge_region(f) : grp->region;
 	u32 origin = repair ? some_rank(f) : f->rank, payload = 0, n;
 	u64 seq, stable;
 
 	if (dir)
-		region = gpe_all(&f->run->ep);
+		region = gpe_all(&f->ctx->ep);
 	seq = next_seq(f, region, dir, origin);
 	seq += one_in(f, 4) ? draw(f, 4) : 0;
 	stable = draw(f, 2) * U64_MAX;
@@ -323,8 +328,8 @@ static void forge_stream(struct forger *f)
 {
 	enum gpe_pkt_type type = GPE_PK_ACK + draw(f, 3);
 	bool dir = one_in(f, 4);
-	struct gpe_set region = dir ? gpe_all(&f->run->ep) : forge_region(f);
-	u32 rank = type == GPE_PK_ACK	 ? f->run->ep.self :
+	struct gpe_set region = dir ? gpe_all(&f->ctx->ep) : forge_region(f);
+	u32 rank = type == GPE_PK_ACK	 ? f->ctx->ep.self :
 		   type == GPE_PK_STATUS ? f->rank :
 					   some_rank(f);
 	u64 last = about(f, next_seq(f, region, dir, rank) - 1);
@@ -349,17 +354,17 @@ static void forge_stream(struct forger *f)
 static void forge_credit(struct forger *f)
 {
 	const struct gpe_group *grp = some_group(f);
-	const struct gpe_credit *cr = gpe_credit_of(grp, f->id, f->inc);
+	const struct gpe_credit *cr = gpe_credit_find(grp, f->id, f->inc);
 	struct gpe_w_credits *body = (void *)(f->hdr + GPE_WIRE_HDR);
 	struct gpe_w_credit *entry = body->entry;
 
 	forge_begin(f, GPE_PK_CREDIT);
 	*body = (struct gpe_w_credits){ .n = 1 };
 	*entry = (struct gpe_w_credit){ .gid = cpu_to_be64(grp->gid) };
-	entry->change = cpu_to_be64(cr ? cr->change : U64_MAX);
+	entry->change = cpu_to_be64(cr ? cr->since_index : U64_MAX);
 	entry->limit = cpu_to_be64(BIT_ULL(draw(f, 64)) - 1);
-	entry->serial = cpu_to_be32(about(f, cr ? cr->serial : 0));
-	entry->want = cpu_to_be32(BIT(draw(f, 21)) - 1);
+	entry->serial = cpu_to_be32(about(f, cr ? cr->tx_serial : 0));
+	entry->need = cpu_to_be32(BIT(draw(f, 21)) - 1);
 	entry->kind = draw(f, GPE_CREDIT_HELD + 1);
 	f->len += sizeof(*body) + sizeof(*entry);
 	forge_send(f, 0, false);
@@ -387,10 +392,10 @@ void forge(struct host *to, u8 what, u32 seed)
 
 	f.to = to;
 	f.node = to->engine;
-	f.run = &to->engine->run;
-	f.id = path->id ? path->id : world.evil->engine->run.cfg.id;
-	f.inc = path->id ? path->inc : world.evil->engine->run.inc;
-	f.rank = max(gpe_rank_of(f.run, f.id, f.inc), 0);
+	f.ctx = &to->engine->ctx;
+	f.id = path->id ? path->id : world.evil->engine->ctx.cfg.id;
+	f.inc = path->id ? path->inc : world.evil->engine->ctx.inc;
+	f.rank = max(gpe_rank_of(f.ctx, f.id, f.inc), 0);
 	f.rng = seed * 0x9e3779b97f4a7c15ULL;
 	if (what <= FUZZ_FORGE_LOG)
 		forge_data(&f, what);

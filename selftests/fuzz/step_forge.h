@@ -12,7 +12,7 @@
 /**
  * struct forger - state of one call of forge()
  * @to: the receiver
- * @node, @run: its engine
+ * @node, @ctx: its engine
  * @id, @inc: the malicious node, as the receiver knows it
  * @rank: its rank there; 0 if it has none
  * @rng: state of draw()
@@ -21,7 +21,7 @@
 struct forger {
 	struct host *to;
 	struct gpe_node *node;
-	struct gpe_run *run;
+	struct gpe_ctx *ctx;
 	u32 id;
 	u64 inc;
 	u32 rank;

@@ -27,46 +27,47 @@ struct blob {
 static void forge_beat(struct forger *f)
 {
 	const struct gpe_path *path = &f->node->path[world.evil->index];
-	struct gpe_pkt_beat beat = { .rank = f->rank, .host = "evil" };
+	struct gpe_pkt_hb beat = { .rank = f->rank, .host = "evil" };
 	u32 i;
 
-	beat.max_epoch = about(f, f->run->ep.epoch);
+	beat.max_epoch = about(f, f->ctx->ep.epoch);
 	beat.nonce = draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
 	beat.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
-	beat.expected = about(f, f->run->ep.expected) % GPE_EXPECTED_MAX;
+	beat.expected = about(f, f->ctx->ep.expected) % GPE_EXPECTED_MAX;
 	beat.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;
-	beat.late_ms = about(f, 0);
-	beat.slow_ms = about(f, 0);
+	beat.lag_ms = about(f, 0);
+	beat.response_ms = about(f, 0);
 	beat.state = draw(f, GPE_ST_STOPPED + 1);
-	beat.flags = draw(f, GPE_BF_ALL + 1);
+	beat.flags = draw(f, GPE_HBF_ALL + 1);
 	for (i = 0; i < world.n; i++) {
-		beat.heard[beat.n].id = world.host[i].engine->run.cfg.id;
-		beat.heard[beat.n].inc = world.host[i].engine->run.inc;
+		beat.heard[beat.n].id = world.host[i].engine->ctx.cfg.id;
+		beat.heard[beat.n].inc = world.host[i].engine->ctx.inc;
 		beat.n += !one_in(f, 8);
 	}
-	f->len += gpe_control_beat(f->hdr + f->len, &beat);
+	f->len += gpe_control_hb(f->hdr + f->len, &beat);
 }
 
 void forge_detect(struct forger *f)
 {
-	enum gpe_pkt_type type = GPE_PK_BEAT + draw(f, 2) * draw(f, 5);
+	enum gpe_pkt_type type = GPE_PK_HB + draw(f, 2) * draw(f, 5);
 	struct gpe_w_head *head = (void *)f->hdr;
 
 	/* Another incarnation, or another node, appears at the same address. */
 	if (one_in(f, 4)) {
-		const struct gpe_run *as = &world.host[draw(f, world.n)].engine->run;
+		const struct gpe_ctx *as =
+			&world.host[draw(f, world.n)].engine->ctx;
 
 		f->id = about(f, as->cfg.id);
 		f->inc = as->inc + draw(f, 2);
 	}
 	forge_begin(f, type);
-	head->dst_inc = cpu_to_be64(f->run->inc);
-	head->epoch = cpu_to_be64(about(f, f->run->ep.epoch));
-	if (type == GPE_PK_BEAT)
+	head->dst_inc = cpu_to_be64(f->ctx->inc);
+	head->epoch = cpu_to_be64(about(f, f->ctx->ep.epoch));
+	if (type == GPE_PK_HB)
 		forge_beat(f);
 	else if (type == GPE_PK_PROBE)
 		f->len += gpe_control_probe(f->hdr + f->len, 1,
-					    draw(f, 2) * GPE_PROBE_ASK);
+					    draw(f, 2) * GPE_PROBE_LEASE_REQ);
 	else if (type == GPE_PK_REFUSE)
 		f->len += gpe_control_refuse(f->hdr + f->len, GPE_REFUSE_DUP_ID);
 	forge_send(f, 0, false);
@@ -83,7 +84,7 @@ static int cut_cmp(const void *a, const void *b)
 static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 		      struct gpe_cut *cut)
 {
-	u32 n = gpe_region_report(f->run, cut, CUTS_MAX / 2), i, kept = 0;
+	u32 n = gpe_cut_report(f->ctx, cut, CUTS_MAX / 2), i, kept = 0;
 
 	n = min_t(u32, n, CUTS_MAX / 2);
 	for (; n < CUTS_MAX && one_in(f, 2); n++) {
@@ -96,7 +97,7 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 	qsort(cut, n, sizeof(*cut), cut_cmp);
 	for (i = 0; i < n; i++) {
 		cut[kept] = cut[i];
-		cut[kept].holder = one_in(f, 2) ? f->rank : f->run->ep.self;
+		cut[kept].holder = one_in(f, 2) ? f->rank : f->ctx->ep.self;
 		if (!cut[i].early)
 			cut[kept].seq = about(f, cut[i].seq);
 		if (gpe_set_has(gpe_set_and(holders, cut[kept].region),
@@ -112,10 +113,10 @@ static void seat_add(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
 	u32 i;
 
 	for (i = 0; i < ep->n; i++)
-		if (ep->seat[i].id == id)
+		if (ep->nodes[i].id == id)
 			return;
 	if (ep->n < GPE_NODES_MAX)
-		ep->seat[ep->n++] = (struct gpe_seat){
+		ep->nodes[ep->n++] = (struct gpe_epoch_node){
 			.id = id, .inc = inc, .votes = about(f, 1) % 4
 		};
 }
@@ -123,7 +124,7 @@ static void seat_add(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
 /* The nodes of the closing epoch that stay. Returns their ranks there. */
 static struct gpe_set seat_old(struct forger *f, struct gpe_value *val)
 {
-	const struct gpe_epoch *ep = &f->run->ep;
+	const struct gpe_epoch *ep = &f->ctx->ep;
 	struct gpe_set stay = GPE_SET_NONE;
 	u32 rank;
 
@@ -131,12 +132,13 @@ static struct gpe_set seat_old(struct forger *f, struct gpe_value *val)
 		if (rank != f->rank && one_in(f, 4))
 			continue;
 		val->old_rank[val->next.n] = rank;
-		seat_add(f, &val->next, ep->seat[rank].id, ep->seat[rank].inc);
+		seat_add(f, &val->next, ep->nodes[rank].id,
+			 ep->nodes[rank].inc);
 		gpe_set_add(&stay, rank);
 	}
 	if (!ep->n)
 		seat_add(f, &val->next, f->id, f->inc);
-	val->old = gpe_all(&val->next);
+	val->survivors = gpe_all(&val->next);
 	return stay;
 }
 
@@ -153,12 +155,12 @@ static void forge_value(struct forger *f, u64 closing, struct blob *blob)
 		val.n_cut = forge_cuts(f, seat_old(f, &val), cut);
 	if (one_in(f, 2))
 		seat_add(f, &val.next, f->id, f->inc);
-	if (!closing || !f->run->ep.n)
-		seat_add(f, &val.next, f->run->cfg.id, f->run->inc);
+	if (!closing || !f->ctx->ep.n)
+		seat_add(f, &val.next, f->ctx->cfg.id, f->ctx->inc);
 	for (i = 0; i < world.n; i++)
 		if (one_in(f, 2) && &world.host[i] != f->to)
-			seat_add(f, &val.next, world.host[i].engine->run.cfg.id,
-				 world.host[i].engine->run.inc);
+			seat_add(f, &val.next, world.host[i].engine->ctx.cfg.id,
+				 world.host[i].engine->ctx.inc);
 	for (ghosts = one_in(f, 8) << draw(f, 7); ghosts; ghosts--)
 		seat_add(f, &val.next, 100 + ghosts, 1);
 	blob->len = gpe_value_len(&val);
@@ -167,14 +169,14 @@ static void forge_value(struct forger *f, u64 closing, struct blob *blob)
 
 static void forge_promise(struct forger *f, u64 closing, struct blob *blob)
 {
-	struct gpe_promise pr = { .epoch = about(f, f->run->ep.epoch) };
+	struct gpe_promise pr = { .epoch = about(f, f->ctx->ep.epoch) };
 	struct gpe_cut cut[CUTS_MAX];
 	struct blob value;
 	u32 i;
 	u8 *p;
 
 	pr.max_epoch = about(f, pr.epoch);
-	pr.n_cut = forge_cuts(f, gpe_all(&f->run->ep), cut);
+	pr.n_cut = forge_cuts(f, gpe_all(&f->ctx->ep), cut);
 	if (one_in(f, 2)) {
 		forge_value(f, closing, &value);
 		pr.accepted = (struct gpe_ballot){ 1, f->id };
@@ -190,7 +192,7 @@ static void forge_promise(struct forger *f, u64 closing, struct blob *blob)
 /* The directory of the malicious node, with further changes and wrong fields. */
 static void forge_directory(struct forger *f, struct blob *blob)
 {
-	u8 *dir = gpe_dir_snapshot(world.evil->engine, &blob->len);
+	u8 *dir = gpe_snapshot_create(world.evil->engine, &blob->len);
 	u8 *p = blob->data, how;
 	u32 n, off;
 
@@ -245,7 +247,8 @@ static struct gpe_pkt_ballot own_ballot(struct forger *f)
 	struct gpe_pkt_ballot v = { .ballot.id = f->id };
 
 	if (!one_in(f, 4))
-		v.closing = f->run->ep.n ? f->run->ep.epoch : f->node->max_epoch;
+		v.closing = f->ctx->ep.n ? f->ctx->ep.epoch :
+					   f->node->max_epoch;
 	v.ballot.nr = gpe_acceptor(f->node, v.closing)->promised.nr + draw(f, 2);
 	v.ballot.nr = about(f, v.ballot.nr);
 	return v;
@@ -254,7 +257,7 @@ static struct gpe_pkt_ballot own_ballot(struct forger *f)
 /* An answer in the ballot that the receiver leads, or a question about it. */
 static void forge_answer(struct forger *f, enum gpe_pkt_type type)
 {
-	const struct gpe_lead *lead = &f->node->cluster->lead;
+	const struct gpe_proposer *lead = &f->node->cluster->proposer;
 	struct gpe_pkt_ballot v = { .closing = lead->closing,
 				    .ballot = lead->ballot };
 	struct blob blob;
@@ -271,10 +274,10 @@ static void forge_answer(struct forger *f, enum gpe_pkt_type type)
 		v.flags = draw(f, 2) * GPE_VF_DONE;
 	} else if (type == GPE_PK_GET) {
 		v.kind = 1 + draw(f, GPE_BK_N - 1);
-		v.want = 1 + draw(f, U8_MAX);
+		v.parts = 1 + draw(f, U8_MAX);
 		v.off = draw(f, 2) * GPE_BLOB_PART;
 	} else if (type == GPE_PK_PART) {
-		v.closing = f->run->ep.epoch;
+		v.closing = f->ctx->ep.epoch;
 		v.kind = GPE_BK_DECISION;
 		v.flags = GPE_VF_GONE;
 	}
@@ -316,10 +319,10 @@ void forge_admission(struct forger *f)
 
 		forge_value(f, v.closing, &value);
 		send_blob(f, GPE_PK_PROPOSE, v, GPE_BK_VALUE, &value);
-		if (f->node->cluster->prop.joiner) {
+		if (f->node->cluster->prop.newcomer) {
 			forge_directory(f, &dir);
 			send_blob(f, GPE_PK_PART, v, GPE_BK_DIR, &dir);
 		}
 		send_blob(f, GPE_PK_INSTALL, v, GPE_BK_DECISION, &value);
-	} while (!round++ && f->run->state == GPE_ST_FRESH);
+	} while (!round++ && f->ctx->state == GPE_ST_JOINING);
 }

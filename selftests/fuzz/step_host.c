@@ -32,17 +32,17 @@ static volatile sig_atomic_t step_phase;
 
 /* ---- memory and time ---- */
 
-void __real_gpe_cell_put(struct gpe_run *run, void *cell);
-void __wrap_gpe_cell_put(struct gpe_run *run, void *cell);
+void __real_gpe_cell_put(struct gpe_ctx *ctx, void *cell);
+void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 
 /* The reserve gets a new cell instead: reuse would hide a use after free. */
-void __wrap_gpe_cell_put(struct gpe_run *run, void *cell)
+void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 {
 	long fail_in = gpe_shim_fail_in;
 
 	gpe_shim_fail_in = 0;
 	gpe_free(cell);
-	__real_gpe_cell_put(run, gpe_alloc(GPE_CELL_SIZE));
+	__real_gpe_cell_put(ctx, gpe_alloc(GPE_CELL_SIZE));
 	gpe_shim_fail_in = fail_in;
 }
 
@@ -58,10 +58,10 @@ static void check_memory(const struct host *h)
 					 GPE_CELL_SIZE / GPE_RECORD_COST;
 	u32 i;
 
-	most += node->run.n_regions * GPE_NODES_MAX *
+	most += node->ctx.n_regions * GPE_NODES_MAX *
 		(sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
 	for (i = 0; i < FUZZ_PATHS; i++)
-		if (node->cluster->path[i].rx.blob)
+		if (node->cluster->peer[i].reasm.blob)
 			most += GPE_BLOB_MAX;
 	CHECK(h->bytes <= (long)most);
 }
@@ -120,8 +120,8 @@ static void check_message(const struct gpe_rec *rec, const struct sock *to)
 	CHECK(sum == info.len && info.len <= GPE_MSG_MAX);
 	CHECK(info.dst_port == (to ? to->port : 0));
 	CHECK(info.level <= GPE_LOSSY);
-	CHECK(rec->talk <= (to ? GPE_TALK_DECLINE : GPE_TALK_ASK));
-	CHECK(!rec->talk == !info.number);
+	CHECK(rec->rpc <= (to ? GPE_RPC_DECLINE : GPE_RPC_QUERY));
+	CHECK(!rec->rpc == !info.query_id);
 	check_ident(info.ident);
 }
 
@@ -129,10 +129,11 @@ static void check_view(const struct gpe_view *view)
 {
 	u32 i;
 
-	/* struct gsk_ask has a state for each of GPE_MEMBERS_MAX members. */
+	/* struct gsk_query has a state for each of GPE_MEMBERS_MAX members. */
 	CHECK(view->n + view->n_left <= GPE_MEMBERS_MAX);
 	CHECK(view->n_clients <= GPE_CLIENTS_MAX);
-	CHECK(view->n_joined <= view->n && view->n_linked <= view->n_clients);
+	CHECK(view->n_joined <= view->n &&
+	      view->n_new_clients <= view->n_clients);
 	for (i = 0; i < gpe_view_len(view); i++) {
 		bool left = i >= view->n && i < view->n + view->n_left;
 
@@ -152,7 +153,7 @@ static void take_view(struct group *g, const struct gpe_view_rec *rec)
 	if (g->view && !rec->first)
 		CHECK(gpe_vid_cmp(&g->view->stamp, &rec->view->stamp) < 0);
 	/* A comparison of large views takes long, and the reader does it unlocked. */
-	if (rec->view->n < GPE_CROWD_USUAL) {
+	if (rec->view->n < GPE_LARGE_GROUP_DEFAULT) {
 		gpe_diff_begin(&diff, g->view, rec->view, rec->first);
 		while (gpe_diff_next(&diff, &m))
 			n += m.change != 2;
@@ -165,13 +166,13 @@ static void take_view(struct group *g, const struct gpe_view_rec *rec)
 }
 
 static void take_copy(struct host *h, const struct group *g,
-		      const struct gpe_copy_rec *rec)
+		      const struct gpe_xfer_rec *rec)
 {
 	u32 i;
 
-	CHECK(rec->how && rec->how < GPE_COPY_N);
-	CHECK(rec->taker.node && rec->donor.node);
-	gpe_copy_stands(h->engine, g->name, &rec->taker, rec->token);
+	CHECK(rec->kind && rec->kind < GPE_XFER_N);
+	CHECK(rec->recipient.node && rec->donor.node);
+	gpe_xfer_is_current(h->engine, g->name, &rec->recipient, rec->token);
 	for (i = 0; i < FUZZ_SOCKS; i++)
 		if (h->sock[i] && h->sock[i]->group == g)
 			h->sock[i]->cut = rec->vid;
@@ -182,18 +183,18 @@ static void deliver(struct host *h, struct group *g, const struct sock *to,
 {
 	CHECK(g->socks && (!to || to->group == g));
 	CHECK(rec->type <= GPE_REC_NODES);
-	CHECK(rec->type == GPE_REC_MSG || (!to && !rec->owed));
+	CHECK(rec->type == GPE_REC_MSG || (!to && !rec->holds_credit));
 	if (rec->type == GPE_REC_MSG)
 		check_message(rec, to);
 	if (rec->type == GPE_REC_VIEW)
 		take_view(g, container_of(rec, struct gpe_view_rec, rec));
-	if (rec->type == GPE_REC_COPY)
-		take_copy(h, g, container_of(rec, struct gpe_copy_rec, rec));
+	if (rec->type == GPE_REC_XFER)
+		take_copy(h, g, container_of(rec, struct gpe_xfer_rec, rec));
 	if (rec->type == GPE_REC_NODES)
 		check_nodes(container_of(rec, struct gpe_nodes_rec, rec)->nodes);
 	/* The kernel module overwrites the fields that are the host's. */
 	memset(rec->host_u64, 0xff, sizeof(rec->host_u64));
-	if (h->reader == FUZZ_DISCARDS && !rec->owed) {
+	if (h->reader == FUZZ_DISCARDS && !rec->holds_credit) {
 		gpe_rec_free(h->engine, rec);
 		return;
 	}
@@ -224,7 +225,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send)
 	}
 	CHECK(at + send->pad == send->len);
 	memset(buf->data + at, 0, send->pad);
-	world.transmit(h, send->all ? U64_MAX : send->paths, buf);
+	world.transmit(h, send->mcast ? U64_MAX : send->paths, buf);
 	gpe_buf_put(buf);
 }
 
@@ -255,7 +256,7 @@ static bool documented_error(int error)
 	       error == -EPROTOTYPE || error == -EUSERS;
 }
 
-/* As gsk_slow_agreed(), which uses the handles of all members of the group. */
+/* As gsk_slow_discard_agreed(), which uses the handles of all members of the group. */
 static void wake(const struct host *h, const struct group *g)
 {
 	u32 i;
@@ -263,7 +264,7 @@ static void wake(const struct host *h, const struct group *g)
 	CHECK(g->socks);
 	for (i = 0; i < FUZZ_SOCKS; i++)
 		if (h->sock[i] && h->sock[i]->group == g)
-			gpe_copy_facts(h->engine, h->sock[i]->local, U32_MAX);
+			gpe_xfer_status(h->engine, h->sock[i]->local, U32_MAX);
 }
 
 static void act(struct host *h, const struct gpe_act *a)
@@ -292,13 +293,13 @@ static void act(struct host *h, const struct gpe_act *a)
 	case GPE_ACT_PEER:
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		break;
-	case GPE_ACT_LOST:
+	case GPE_ACT_PEER_EXPIRED:
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		h->lost |= BIT_ULL(a->peer.path);
 		break;
-	case GPE_ACT_NARROW:
-		CHECK(a->narrow.path < GPE_PATHS_MAX);
-		CHECK(a->narrow.mtu >= GPE_MTU_LEAST);
+	case GPE_ACT_PMTU_CLAMP:
+		CHECK(a->clamp.path < GPE_PATHS_MAX);
+		CHECK(a->clamp.mtu >= GPE_PMTU_MIN);
 		break;
 	}
 }
@@ -317,14 +318,14 @@ static u32 port_of(const void *sock)
 
 static void engine_step(struct host *h, struct gpe_event *ev)
 {
-	static const struct gpe_record_names names = { name_of, port_of };
-	static u8 record[GPE_RECORD_MAX];
+	static const struct gpe_capture_names names = { name_of, port_of };
+	static u8 record[GPE_CAPTURE_MAX];
 	/* On the heap, to catch a pointer into it that the engine keeps. */
 	struct gpe_event *copy = malloc(sizeof(*copy));
 
 	*copy = *ev;
 	if (world.setup & FUZZ_RECORD)
-		gpe_record_event(record, world.now, 0, copy);
+		gpe_capture_event(record, world.now, 0, copy);
 	gpe_shim_fail_in = h->fail_in;
 	/* Copies of payload fail as well, until that allocation has. */
 	gpe_shim_fail_copy = h->fail_in == 1;
@@ -334,7 +335,7 @@ static void engine_step(struct host *h, struct gpe_event *ev)
 	h->fail_in = gpe_shim_fail_in;
 	gpe_shim_fail_in = 0;
 	if (world.setup & FUZZ_RECORD)
-		gpe_record_result(record, copy, &out, &names);
+		gpe_capture_result(record, copy, &out, &names);
 	*ev = *copy;
 	free(copy);
 }
@@ -386,7 +387,7 @@ void host_event(struct host *h, struct gpe_event *ev)
 	u32 rounds;
 
 	step(h, ev);
-	if (ev->type == GPE_EV_PACKET && ev->packet.follows)
+	if (ev->type == GPE_EV_PACKET && ev->packet.more)
 		return;
 	for (rounds = 0; rounds < ROUNDS_MAX; rounds++) {
 		if (h->n_log > (h->reader == FUZZ_STALLS ? LOG_MAX : 0))
@@ -428,14 +429,14 @@ void host_packet(struct host *h, u32 path, struct gpe_shim_buf *buf,
 		.hdr_len = hdr_len,
 		.len = buf->len,
 		.buf = buf,
-		.follows = follows,
+		.more = follows,
 	};
-	if (ev.packet.path != path && hdr_len >= GPE_WHOSE_LEN &&
-	    gpe_whose(h->engine, hdr, &cluster))
+	if (ev.packet.path != path && hdr_len >= GPE_PKT_ORIGIN_LEN &&
+	    gpe_pkt_origin(h->engine, hdr, &cluster))
 		gpe_sender(hdr, &sender);
 	host_event(h, &ev);
 	free(hdr);
-	if (ev.packet.found)
+	if (ev.packet.discovered)
 		host_peer(h, path, true, false);
 }
 
@@ -455,9 +456,9 @@ void host_peer(struct host *h, u32 path, bool add, bool cut)
 	h->paths = (h->paths & ~BIT_ULL(path)) | (u64)add << path;
 	ev.peer.path = path;
 	ev.peer.mtu = FUZZ_MTU;
-	ev.peer.found = world.setup & FUZZ_DISCOVER;
-	ev.peer.of = ev.peer.found ? 0 : 1 + path % FUZZ_NODES;
-	ev.peer.cut = cut;
+	ev.peer.discovered = world.setup & FUZZ_DISCOVER;
+	ev.peer.config_id = ev.peer.discovered ? 0 : 1 + path % FUZZ_NODES;
+	ev.peer.unreachable = cut;
 	host_event(h, &ev);
 }
 
@@ -466,7 +467,7 @@ void host_bearer(struct host *h, bool add)
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 
 	ev.bearers.count = add;
-	ev.bearers.finding = add && (world.setup & FUZZ_DISCOVER);
+	ev.bearers.discovering = add && (world.setup & FUZZ_DISCOVER);
 	ev.bearers.wall_ns = wall_clock();
 	host_event(h, &ev);
 }
@@ -501,7 +502,7 @@ void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev)
 	ev->join.cookie = s;
 	ev->join.name = name;
 	ev->join.port = s->port;
-	ev->join.local_at = &s->local;
+	ev->join.handle = &s->local;
 	host_event(h, ev);
 	free(name);
 	if (ev->join.ret)
@@ -521,7 +522,7 @@ void host_inspect(const struct host *h)
 	for (i = 0; i < FUZZ_PATHS; i++) {
 		if (gpe_peer_info(h->engine, i, &peer))
 			continue;
-		CHECK(peer.first < GPE_PATHS_MAX);
+		CHECK(peer.first_path < GPE_PATHS_MAX);
 		CHECK(strlen(gpe_host_of(h->engine, peer.node, peer.inc)) <=
 		      GPE_HOST_MAX);
 	}
@@ -535,7 +536,7 @@ void host_inspect(const struct host *h)
 void host_start(struct host *h)
 {
 	/* Slow heartbeats leave more of a script's steps to the rest. */
-	struct gpe_record_made made = {
+	struct gpe_capture_args made = {
 		.cfg = { .id = h - world.host + 1,
 			 .cluster = FUZZ_CLUSTER,
 			 .votes = 1,
@@ -546,12 +547,12 @@ void host_start(struct host *h)
 		.inc = 1000 + ++world.starts,
 	};
 	long before = gpe_shim_bytes;
-	u8 head[GPE_RECORD_HEAD];
+	u8 head[GPE_CAPTURE_HEAD];
 	u32 path;
 	u16 wire;
 
-	gpe_record_head(head, &made);
-	CHECK(!gpe_record_head_get(head, sizeof(head), &made, &wire));
+	gpe_capture_head(head, &made);
+	CHECK(!gpe_capture_head_get(head, sizeof(head), &made, &wire));
 	*h = (struct host){ .index = h - world.host };
 	INIT_LIST_HEAD(&h->log);
 	h->engine = gpe_node_create(&made.cfg, made.inc, made.inc, world.now,

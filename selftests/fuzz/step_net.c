@@ -38,7 +38,7 @@ static u8 type_of(const struct gpe_shim_buf *buf)
 static bool link_loses(u8 link, u32 way, const struct gpe_shim_buf *buf)
 {
 	return link == FUZZ_LOSES_ALL ||
-	       (link == FUZZ_LOSES_LARGE && buf->len > GPE_MTU_LEAST) ||
+	       (link == FUZZ_LOSES_LARGE && buf->len > GPE_PMTU_MIN) ||
 	       (link == FUZZ_LOSES_DATA && type_of(buf) == GPE_PK_DATA) ||
 	       (link == FUZZ_LOSES_FIRST_WAY && !way);
 }

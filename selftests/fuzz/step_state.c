@@ -32,17 +32,17 @@ static void check_region(const struct gpe_region *rgn)
 }
 
 /* A sender uses the group's last stage, and the credit of each of its nodes. */
-static void check_group(const struct gpe_run *run, struct gpe_group *grp)
+static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	const struct gpe_stage *last = gpe_stage_last(grp);
 	struct gpe_set credits = GPE_SET_NONE;
 	const struct gpe_credit *cr;
 
-	CHECK(gpe_set_subset(grp->mask, gpe_all(&run->ep)));
-	CHECK(!grp->host == gpe_none_local(grp));
-	if (!gpe_set_has(grp->mask, run->ep.self))
+	CHECK(gpe_set_subset(grp->mask, gpe_all(&ctx->ep)));
+	CHECK(!grp->host == gpe_group_no_locals(grp));
+	if (!gpe_set_has(grp->mask, ctx->ep.self))
 		return;
-	CHECK(last && last->view && gpe_set_same(last->mask, grp->mask));
+	CHECK(last && last->view && gpe_set_equal(last->mask, grp->mask));
 	CHECK(gpe_set_subset(grp->mask, last->region));
 	list_for_each_entry(cr, &grp->credits, list)
 		gpe_set_add(&credits, cr->rank);
@@ -55,7 +55,7 @@ static void check_local(const struct gpe_node *node, const struct gpe_local *loc
 	const struct gpe_view *view;
 	u32 i, end;
 
-	if (loc->state != GPE_LS_IN)
+	if (loc->state != GPE_LS_JOINED)
 		return;
 	view = loc->grp->latest;
 	if (gpe_users(view) > SMALL)
@@ -68,31 +68,31 @@ static void check_local(const struct gpe_node *node, const struct gpe_local *loc
 	CHECK(i < end);
 }
 
-static void check_voters(const struct gpe_lead *lead)
+static void check_voters(const struct gpe_proposer *lead)
 {
 	const struct gpe_voter *voter;
 
 	for (voter = lead->voter; voter < lead->voter + lead->n; voter++)
-		if (!voter->self && (voter->promised || voter->in))
+		if (!voter->self && (voter->promised || voter->included))
 			CHECK(voter->path < GPE_PATHS_MAX);
 }
 
 /* The engine has had all steps that it has asked for. */
 void check_state(const struct gpe_node *node)
 {
-	const struct gpe_run *run = &node->run;
-	struct gpe_group *grp = gpe_group_after(run, 0);
+	const struct gpe_ctx *ctx = &node->ctx;
+	struct gpe_group *grp = gpe_group_after(ctx, 0);
 	const struct gpe_region *rgn;
 	const struct gpe_local *loc;
 	u32 n;
 
-	check_voters(&node->cluster->lead);
-	list_for_each_entry(rgn, &run->regions, all)
+	check_voters(&node->cluster->proposer);
+	list_for_each_entry(rgn, &ctx->regions, all)
 		check_region(rgn);
-	if (run->opening.on)
+	if (ctx->opening.active)
 		return;
-	for (n = 0; grp && n < SMALL; n++, grp = gpe_group_succ(grp))
-		check_group(run, grp);
-	list_for_each_entry(loc, &run->locals, list)
+	for (n = 0; grp && n < SMALL; n++, grp = gpe_group_next_by_gid(grp))
+		check_group(ctx, grp);
+	list_for_each_entry(loc, &ctx->locals, list)
 		check_local(node, loc);
 }

@@ -48,11 +48,16 @@ void tamper_add(const struct fuzz_op *op)
 /* A number that has a meaning at @to, or is at the end of a range. */
 static u64 known_number(const struct host *to, u8 which)
 {
-	const struct gpe_run *run = &to->engine->run;
-	const struct gpe_group *grp = gpe_group_after(run, 0);
+	const struct gpe_ctx *ctx = &to->engine->ctx;
+	const struct gpe_group *grp = gpe_group_after(ctx, 0);
 	const u64 known[] = {
-		0, U64_MAX, GPE_EPOCH_TOP - 1, GPE_MSG_MAX,
-		run->ep.epoch, run->last_change, run->next_gid,
+		0,
+		U64_MAX,
+		GPE_EPOCH_LIMIT - 1,
+		GPE_MSG_MAX,
+		ctx->ep.epoch,
+		ctx->last_change,
+		ctx->next_gid,
 		grp ? grp->gid : 1,
 	};
 
@@ -69,7 +74,7 @@ static u64 known_number(const struct host *to, u8 which)
  */
 void tamper_field(const struct host *to, u8 *p, u32 room, u8 how, u8 value)
 {
-	const struct gpe_run *named = &world.host[value % world.n].engine->run;
+	const struct gpe_ctx *named = &world.host[value % world.n].engine->ctx;
 	const struct gpe_w_node node = { cpu_to_be32(named->cfg.id),
 					 cpu_to_be64(named->inc) };
 	u32 size = min_t(u32, 1 << (how & 3), room), i;

@@ -18,10 +18,10 @@ manual() {
 	ip netns exec n1 man_echo &
 	pid[echo]=$!
 	wait_for 10 present chat 1 || return
-	[ "$(in_node 4 man_ask 'is anybody there?')" = 'is anybody there?' ]
+	[ "$(in_node 4 man_client 'is anybody there?')" = 'is anybody there?' ]
 }
 check 'man 7 group: a client is answered' manual
-check 'man 7 group: some members are sent a message' in_node 2 man_some
+check 'man 7 group: some members are sent a message' in_node 2 man_subset
 end echo
 
 listed() {

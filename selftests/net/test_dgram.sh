@@ -17,7 +17,7 @@ check 'two nodes form a cluster' nodes_up 2
 pulse() {
 	local i
 	for i in 1 2; do
-		ip netns exec "n$i" man_pulse >"$logs/pulse$i" 2>&1 &
+		ip netns exec "n$i" man_dgram >"$logs/pulse$i" 2>&1 &
 		pid[pulse$i]=$!
 	done
 	for i in 1 2; do

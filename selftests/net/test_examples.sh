@@ -106,12 +106,12 @@ total() {
 }
 check 'man 7 group: new members get the state, also after a death' total
 asks() {
-	start 1 load1 man_load
-	start 2 load2 man_load
-	start 3 load3 man_load
+	start 1 load1 man_query
+	start 2 load2 man_query
+	start 3 load3 man_query
 	wait_for 20 three_answer
 }
-three_answer() { [ "$(in_node 2 man_load ask)" = '3 have answered' ]; }
+three_answer() { [ "$(in_node 2 man_query ask)" = '3 have answered' ]; }
 check 'man 7 group: all members answer a question' asks
 greet() {
 	start 2 old man_greet

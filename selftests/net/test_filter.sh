@@ -20,7 +20,7 @@ check 'the node counts them' counted
 
 members() { in_node 1 grep -qx "$1" /sys/class/group/news/members; }
 example() {
-	ip netns exec n1 man_topic '!' >"$news" &
+	ip netns exec n1 man_filter '!' >"$news" &
 	pid[topic]=$!
 	wait_for 10 members 1 || return
 	printf '%s\n' 'all is well' '!fire' 'never mind' '!smoke' |

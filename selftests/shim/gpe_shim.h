@@ -368,16 +368,16 @@ extern bool gpe_shim_fail_copy;
 #define GPE_SETS_MAX gpe_shim_sets
 extern u32 gpe_shim_sets;
 
-/* How many changes a group remembers: 1 to GPE_HIST_USUAL. */
-#define GPE_HIST gpe_shim_hist
+/* How many changes a group remembers: 1 to GPE_MARKER_DEPS_DEFAULT. */
+#define GPE_MARKER_DEPS gpe_shim_hist
 extern u32 gpe_shim_hist;
 
 /*
  * From how many members on the changes of a group wait for each other, and how
  * long.
  */
-#define GPE_CROWD gpe_shim_crowd
-#define GPE_CROWD_NS gpe_shim_crowd_ns
+#define GPE_LARGE_GROUP gpe_shim_crowd
+#define GPE_LARGE_GROUP_NS gpe_shim_crowd_ns
 extern u32 gpe_shim_crowd;
 extern u32 gpe_shim_crowd_ns;
 

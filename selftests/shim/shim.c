@@ -18,16 +18,16 @@ bool (*gpe_shim_fail)(void);
 long gpe_shim_bufs;
 long gpe_shim_fail_in;
 bool gpe_shim_fail_copy;
-u32 gpe_shim_sets = GPE_SETS_USUAL;
-u32 gpe_shim_hist = GPE_HIST_USUAL;
-u32 gpe_shim_crowd = GPE_CROWD_USUAL;
-u32 gpe_shim_crowd_ns = GPE_CROWD_NS_USUAL;
-u32 gpe_shim_backlog = GPE_BACKLOG_USUAL;
+u32 gpe_shim_sets = GPE_SETS_DEFAULT;
+u32 gpe_shim_hist = GPE_MARKER_DEPS_DEFAULT;
+u32 gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
+u32 gpe_shim_crowd_ns = GPE_LARGE_GROUP_NS_DEFAULT;
+u32 gpe_shim_backlog = GPE_BACKLOG_DEFAULT;
 u32 gpe_shim_holder;
 long gpe_shim_held;
 
-#ifdef GPE_FAULTS
-int gpe_fault;
+#ifdef GPE_MUTANTS
+int gpe_mutant;
 #endif
 
 bool gpe_shim_broken(const char *what, const char *file, int line)

@@ -58,7 +58,7 @@ static void save(const char *fuzzer, u64 name, const void *head, u32 head_len,
 		return;
 	if (!file || fwrite(head, 1, head_len, file) != head_len ||
 	    fwrite(data, 1, len, file) != len || fclose(file))
-		sim_bad("corpus", "%s: %s", path, strerror(errno));
+		sim_violation("corpus", "%s: %s", path, strerror(errno));
 }
 
 /* ---- the decoder ---- */
@@ -144,11 +144,11 @@ static u8 sock_nr(const struct sim_node *n, struct gpe_local *const *local_at)
 static struct fuzz_op join_op(const struct sim_node *n,
 			      const struct gpe_ev_join *ev)
 {
-	u8 sock = sock_nr(n, ev->local_at);
-	u8 role = ev->share & GPE_SHARE_GIVE ? FUZZ_DONOR :
-		  ev->share		     ? FUZZ_TAKER :
-		  ev->client		     ? FUZZ_CLIENT :
-					       FUZZ_MEMBER;
+	u8 sock = sock_nr(n, ev->handle);
+	u8 role = ev->xfer_flags & GPE_XFER_DONATE ? FUZZ_DONOR :
+		  ev->xfer_flags		   ? FUZZ_TAKER :
+		  ev->client			   ? FUZZ_CLIENT :
+						     FUZZ_MEMBER;
 
 	return (struct fuzz_op){ FUZZ_JOIN, n->index,
 				 { sock, n->sock[sock].group, role } };
@@ -157,14 +157,15 @@ static struct fuzz_op join_op(const struct sim_node *n,
 static struct fuzz_op send_op(const struct sim_node *n,
 			      const struct gpe_ev_submit *ev)
 {
-	u8 to = ev->some   ? FUZZ_TO_SOME :
-		ev->to_any ? FUZZ_TO_ANY :
-		ev->to_one ? FUZZ_TO_ONE :
-			     FUZZ_TO_ALL;
+	u8 to = ev->dsts    ? FUZZ_TO_SOME :
+		ev->anycast ? FUZZ_TO_ANY :
+		ev->unicast ? FUZZ_TO_ONE :
+			      FUZZ_TO_ALL;
 
-	return (struct fuzz_op){ FUZZ_SEND, n->index,
-				 { sock_nr(n, ev->local_at), ev->level, to,
-				   ev->talk, min(fls64(ev->len), 13) } };
+	return (struct fuzz_op){ FUZZ_SEND,
+				 n->index,
+				 { sock_nr(n, ev->handle), ev->level, to,
+				   ev->rpc, min(fls64(ev->len), 13) } };
 }
 
 static void add_event(const struct sim_node *n, const struct gpe_event *ev)
@@ -177,15 +178,15 @@ static void add_event(const struct sim_node *n, const struct gpe_event *ev)
 		op = send_op(n, &ev->submit);
 	} else if (ev->type == GPE_EV_LEAVE) {
 		op.code = FUZZ_LEAVE;
-		op.arg[0] = sock_nr(n, ev->leave.local_at);
-	} else if (ev->type == GPE_EV_COPY) {
+		op.arg[0] = sock_nr(n, ev->leave.handle);
+	} else if (ev->type == GPE_EV_XFER) {
 		op.code = FUZZ_COPY;
-		op.arg[0] = sock_nr(n, ev->copy.local_at);
-		op.arg[1] = ev->copy.result;
+		op.arg[0] = sock_nr(n, ev->xfer.handle);
+		op.arg[1] = ev->xfer.result;
 	} else if (ev->type == GPE_EV_PERM) {
 		op.code = FUZZ_PERM;
-		op.arg[0] = sock_nr(n, ev->perm.local_at);
-		op.arg[1] = ev->perm.what;
+		op.arg[0] = sock_nr(n, ev->perm.handle);
+		op.arg[1] = ev->perm.mask;
 	} else if (ev->type == GPE_EV_BEARERS && n->starts > 1) {
 		op.code = FUZZ_RESTART;
 	} else {

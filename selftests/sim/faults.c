@@ -231,7 +231,7 @@ static void hole(struct sim_node *n)
 {
 	u32 to = another(n);
 
-	S.link[n->index][to].hole = GPE_MTU_LEAST + sim_rand(1000);
+	S.link[n->index][to].hole = GPE_PMTU_MIN + sim_rand(1000);
 	sim_trace("from %u to %u: datagrams above %u bytes are lost", n->index,
 		  to, S.link[n->index][to].hole);
 }

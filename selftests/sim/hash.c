@@ -67,12 +67,13 @@ static void add_payload(const struct gpe_act *act)
 void sim_hash(const struct sim_node *n, const struct gpe_event *ev,
 	      const struct gpe_out *out)
 {
-	static const struct gpe_record_names names = { host_name, cookie_port };
-	u8 result[GPE_RECORD_RESULT];
+	static const struct gpe_capture_names names = { host_name,
+							cookie_port };
+	u8 result[GPE_CAPTURE_RESULT];
 	u32 i;
 
 	at = n;
-	gpe_record_result(result, ev, out, &names);
+	gpe_capture_result(result, ev, out, &names);
 	add(S.now + n->index + ev->type);
 	add(out->n << 1 | out->more);
 	add(get_unaligned_be64(result + 3));

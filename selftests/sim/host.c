@@ -108,8 +108,8 @@ static void give(struct sim_sock *s, struct gpe_rec *rec,
 		if (!info->dst_port)
 			copy_message(s, id);
 		break;
-	case GPE_REC_COPY:
-		copy_told(s, container_of(rec, struct gpe_copy_rec, rec));
+	case GPE_REC_XFER:
+		copy_told(s, container_of(rec, struct gpe_xfer_rec, rec));
 		break;
 	case GPE_REC_VIEW:
 		copy_view(s, container_of(rec, struct gpe_view_rec, rec)->view,
@@ -127,7 +127,7 @@ static void give(struct sim_sock *s, struct gpe_rec *rec,
 		break;
 	case GPE_REC_RESUMED:
 		check_stayed(s->member,
-			     container_of(rec, struct gpe_note, rec));
+			     container_of(rec, struct gpe_quorum_rec, rec));
 		check_resumed(s->member);
 		break;
 	}
@@ -155,12 +155,12 @@ static void give_client(struct sim_sock *s, struct gpe_rec *rec)
 static void append(struct sim_host *h, struct gpe_rec *rec)
 {
 	list_add_tail(&rec->link, &h->log);
-	if (rec->type != GPE_REC_MSG || !rec->owed)
+	if (rec->type != GPE_REC_MSG || !rec->holds_credit)
 		return;
 	h->unread += info_of(rec).len + GPE_RECORD_COST;
 	if (h->unread > 2 * SIM_LIMIT)
-		sim_bad("V13", "%llu bytes unread at a limit of %u",
-			h->unread, SIM_LIMIT);
+		sim_violation("V13", "%llu bytes unread at a limit of %u",
+			      h->unread, SIM_LIMIT);
 }
 
 static bool left(const struct sim_sock *s, const struct gpe_view *view)
@@ -184,7 +184,7 @@ static bool skips(const struct sim_sock *s, const struct gpe_rec *rec)
 	const struct gpe_view_rec *vrec =
 		container_of(rec, const struct gpe_view_rec, rec);
 
-	return !s->client && vrec->quiet && !vrec->first;
+	return !s->client && vrec->clients_only && !vrec->first;
 }
 
 static void deliver(struct sim_node *n, struct sim_host *h,
@@ -256,9 +256,10 @@ static void gone(struct sim_sock *s)
 {
 	if (s->reads_on) {
 		if (s->attached && !check_away(s->member))
-			sim_bad("V1",
-				"port %u of node %u is out, and has read no view without it",
-				s->port, s->node->index);
+			sim_violation("V1",
+				      "port %u of node %u is out, and has read "
+				      "no view without it",
+				      s->port, s->node->index);
 		check_left(s->member);
 	}
 	sim_sock_free(s);
@@ -302,13 +303,13 @@ static void act(struct sim_node *n, const struct gpe_act *a)
 	case GPE_ACT_WAKE:
 		wake(n, a->wake.host);
 		break;
-	case GPE_ACT_LOST:
+	case GPE_ACT_PEER_EXPIRED:
 		n->lost |= BIT_ULL(a->peer.path);
 		break;
-	case GPE_ACT_NARROW:
-		n->narrow |= BIT_ULL(a->narrow.path);
-		S.link[n->index][sim_behind(a->narrow.path)].mtu =
-			a->narrow.mtu;
+	case GPE_ACT_PMTU_CLAMP:
+		n->narrow |= BIT_ULL(a->clamp.path);
+		S.link[n->index][sim_path_node(a->clamp.path)].mtu =
+			a->clamp.mtu;
 		break;
 	default:
 		break;
@@ -320,14 +321,14 @@ static void look(struct sim_node *n)
 	struct gpe_node_info info;
 
 	gpe_node_info(n->engine, &info);
-	sim_bound_look(n, &info);
+	sim_bound_observe(n, &info);
 	chain_look(n, &info);
 	/* When a view is decided, each node in it must have all that it needs
 	 * for it.
 	 */
-	if (info.state == GPE_ST_FRESH &&
-	    !strcmp(info.why, "lacks what its next node view holds"))
-		sim_bad("V11", "node %u %s", n->index, info.why);
+	if (info.state == GPE_ST_JOINING &&
+	    !strcmp(info.reason, "lacks what its next node view holds"))
+		sim_violation("V11", "node %u %s", n->index, info.reason);
 	if (!info.epoch || info.epoch == n->last_epoch)
 		return;
 	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes expected, was %llu",
@@ -438,7 +439,9 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 		one_step(n, &tick);
 		/* Such steps make progress: no record is delivered twice. */
 		if (!n->backlog && ++rounds > sim_bound_rounds())
-			sim_bad("steps", "node %u: more to do after %u steps in a row",
+			sim_violation(
+				"steps",
+				"node %u: more to do after %u steps in a row",
 				n->index, rounds);
 	}
 	S.at_group = 0;
@@ -453,7 +456,7 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 		u32 path = __ffs64(n->narrow);
 
 		n->narrow &= n->narrow - 1;
-		sim_node_peer(n, sim_behind(path), true);
+		sim_node_peer(n, sim_path_node(path), true);
 	}
 }
 
@@ -466,8 +469,9 @@ static void check_ticks(struct sim_node *n)
 	n->ticks = S.now < n->ticked + SIM_MS / 1000 ? n->ticks + 1 : 0;
 	n->ticked = S.now;
 	if (n->ticks > sim_bound_rounds())
-		sim_bad("steps", "node %u: a timer is due again at once, %u times",
-			n->index, n->ticks);
+		sim_violation("steps",
+			      "node %u: a timer is due again at once, %u times",
+			      n->index, n->ticks);
 }
 
 void sim_node_tick(struct sim_node *n)
@@ -486,13 +490,13 @@ static void peer(struct sim_node *n, u32 path, bool there)
 {
 	struct gpe_event ev = { .type = there ? GPE_EV_PEER_ADD :
 						GPE_EV_PEER_DEL };
-	u32 to = sim_behind(path);
+	u32 to = sim_path_node(path);
 
 	n->knows = there ? n->knows | BIT_ULL(path) : n->knows & ~BIT_ULL(path);
 	ev.peer.path = path;
 	ev.peer.mtu = S.link[n->index][to].mtu;
-	ev.peer.found = S.find;
-	ev.peer.of = S.together && !S.find ? to + 1 : 0;
+	ev.peer.discovered = S.find;
+	ev.peer.config_id = S.together && !S.find ? to + 1 : 0;
 	sim_node_step(n, &ev);
 }
 
@@ -524,11 +528,11 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 		ev.packet.len = buf->len;
 		ev.packet.buf = buf;
 		/* Some of them are not the last of a super-packet. */
-		ev.packet.follows = (buf->sent / 1000 + path) % 4 == 0;
+		ev.packet.more = (buf->sent / 1000 + path) % 4 == 0;
 		sim_node_step(n, &ev);
-		if (ev.packet.follows)
+		if (ev.packet.more)
 			follow(n);
-		if (ev.packet.found && !S.bad)
+		if (ev.packet.discovered && !S.bad)
 			peer(n, path, true);
 	}
 	gpe_buf_put(buf);
@@ -556,7 +560,7 @@ void sim_node_bearer(struct sim_node *n, bool there)
 	/* The engine's last packets are still sent. */
 	n->bearer = true;
 	ev.bearers.count = there;
-	ev.bearers.finding = there && S.find;
+	ev.bearers.discovering = there && S.find;
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
 	n->bearer = there;

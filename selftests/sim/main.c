@@ -14,7 +14,7 @@
  *
  * sim --scene NAME|all: the same for scenes, see scenarios/basic.c.
  *
- * sim --faults (in a build with GPE_FAULTS): for each deliberate fault of the
+ * sim --faults (in a build with GPE_MUTANTS): for each deliberate fault of the
  * engine that shows often, runs seeds until the check that it is meant for
  * finds it.
  */
@@ -54,7 +54,7 @@ struct tally {
 	u64 done;
 	bool hashed;
 	u64 hash;
-	struct sim_most most;
+	struct sim_max most;
 	struct {
 		u64 at;
 		u64 failed;
@@ -124,7 +124,7 @@ static u32 group_named(const char *text)
 	return 0;
 }
 
-void sim_bad(const char *property, const char *fmt, ...)
+void sim_violation(const char *property, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -160,7 +160,7 @@ void sim_trace(const char *fmt, ...)
 }
 
 /* Prints a line about members of @group. */
-void sim_tell(u32 group, const char *fmt, ...)
+void sim_trace_group(u32 group, const char *fmt, ...)
 {
 	va_list ap;
 
@@ -180,9 +180,9 @@ static const char *replay(void)
 	u32 at = snprintf(text, sizeof(text),
 			  "replay: build/sim --seeds 1 --first %llu", S.seed);
 
-	if (ask.scene)
+	if (ask.scenario)
 		at += snprintf(text + at, sizeof(text) - at, " --scenario %s",
-			       ask.scene->name);
+			       ask.scenario->name);
 	if (ask.nodes)
 		at += snprintf(text + at, sizeof(text) - at, " --nodes %u",
 			       ask.nodes);
@@ -344,17 +344,16 @@ static u32 run_seeds(struct tally *t, u64 first, u64 end, bool trace)
 	return died;
 }
 
-#ifdef GPE_FAULTS
+#ifdef GPE_MUTANTS
 #include "mutants/mutants.h"
 
 static const struct {
 	const char *name;
 	const char *rule;
 	const char *property;
-} faults[] = {
-	{ "none", "", "" },
+} faults[] = { { "none", "", "" },
 #define X(name, rule, property) { #name, rule, property },
-	GPE_FAULT_LIST(X)
+	       GPE_MUTANT_LIST(X)
 #undef X
 };
 
@@ -364,7 +363,7 @@ static void pick_fault(const char *opt, const char *name)
 
 	for (i = 1; i < ARRAY_SIZE(faults); i++)
 		if (!strcmp(faults[i].name, name)) {
-			gpe_fault = i;
+			gpe_mutant = i;
 			return;
 		}
 	fprintf(stderr, "sim: %s: no such fault: %s; there are\n", opt, name);
@@ -386,8 +385,9 @@ static void catch_in_seeds(struct tally *t, u64 first, u64 seeds, u64 all)
 static void catch_in_scenes(struct tally *t, bool made, u64 each, u64 first,
 			    u64 all)
 {
-	for (ask.scene = NULL; (ask.scene = sim_scene_next(ask.scene));) {
-		if (sim_scene_shows(ask.scene, faults[gpe_fault].name) != made)
+	for (ask.scene = NULL; (ask.scene = sim_scenario_next(ask.scene));) {
+		if (sim_scenario_shows(ask.scene, faults[gpe_mutant].name) !=
+		    made)
 			continue;
 		catch_in_seeds(t, first, each, all);
 		if (t->caught)
@@ -403,7 +403,7 @@ static bool catch_fault(struct tally *t, u32 nr, u64 seeds, u64 first)
 {
 	tally_reset(t);
 	t->want = faults[nr].property;
-	gpe_fault = nr;
+	gpe_mutant = nr;
 	catch_in_scenes(t, true, 40, first, seeds);
 	catch_in_seeds(t, first, seeds / 10, seeds);
 	if (!t->caught)
@@ -424,14 +424,14 @@ static bool catch_fault(struct tally *t, u32 nr, u64 seeds, u64 first)
 static int one_fault(struct tally *t, const char *name, u64 seeds, u64 first)
 {
 	pick_fault("--catch", name);
-	return !catch_fault(t, gpe_fault, seeds, first);
+	return !catch_fault(t, gpe_mutant, seeds, first);
 }
 
 static int all_faults(struct tally *t, u64 seeds, u64 first)
 {
 	u32 i, missed = 0;
 
-	for (i = 1; i < GPE_FAULT_OFTEN_END; i++)
+	for (i = 1; i < GPE_MUTANT_OFTEN_END; i++)
 		missed += !catch_fault(t, i, seeds, first);
 	printf("faults: %u caught, %u missed\n", i - 1 - missed, missed);
 	return !!missed;
@@ -474,14 +474,15 @@ static int scenes_run(struct tally *t, const struct sim_opts *o)
 	u64 first = o->ask.seed;
 	u32 n = 0, bad = 0, died;
 
-	for (ask.scene = NULL; (ask.scene = sim_scene_next(ask.scene));) {
+	for (ask.scenario = NULL;
+	     (ask.scenario = sim_scenario_next(ask.scenario));) {
 		bool ok;
 
 		tally_reset(t);
 		died = run_seeds(t, first, first + o->seeds, false);
 		ok = !died && !t->bad && t->done == o->seeds;
 		printf("%sok %u - %s: %s, %llu seeds\n", ok ? "" : "not ", ++n,
-		       ask.scene->name, ask.scene->text, o->seeds);
+		       ask.scenario->name, ask.scenario->text, o->seeds);
 		if (!ok && !bad++ && shrinks(o))
 			shrink_first(t);
 	}

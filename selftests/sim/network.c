@@ -169,12 +169,12 @@ u32 sim_path(u32 to, u32 way)
 	return way * S.n_nodes + to;
 }
 
-u32 sim_behind(u32 path)
+u32 sim_path_node(u32 path)
 {
 	return path % S.n_nodes;
 }
 
-u32 sim_way(u32 path)
+u32 sim_path_network(u32 path)
 {
 	return path / S.n_nodes;
 }
@@ -265,11 +265,12 @@ static u64 latency(struct sim_node *n, const struct sim_link *l)
 static void arrive(struct sim_node *from, u32 path, u64 wait,
 		   struct gpe_shim_buf *buf)
 {
-	u32 to = sim_behind(path);
+	u32 to = sim_path_node(path);
 
 	gpe_buf_get(buf);
 	sim_at(S.now + wait + latency(from, &S.link[from->index][to]),
-	       SIM_EV_PACKET, to, sim_path(from->index, sim_way(path)), buf);
+	       SIM_EV_PACKET, to, sim_path(from->index, sim_path_network(path)),
+	       buf);
 }
 
 static void keep(u32 from, u32 path, struct gpe_shim_buf *buf)
@@ -324,9 +325,9 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 
 static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 {
-	u32 to = sim_behind(path);
+	u32 to = sim_path_node(path);
 	struct sim_link *l = &S.link[from->index][to];
-	u64 off = S.off[sim_way(path)];
+	u64 off = S.off[sim_path_network(path)];
 	enum sim_tap tap = SIM_PASS;
 	int copies = 1;
 	u64 wait;
@@ -353,7 +354,7 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 void sim_send(struct sim_node *from, const struct gpe_act_send *send)
 {
 	struct gpe_shim_buf *buf;
-	u64 paths = send->all ? U64_MAX : send->paths;
+	u64 paths = send->mcast ? U64_MAX : send->paths;
 
 	if (!from->bearer)
 		return;
@@ -362,8 +363,8 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send)
 		u32 path = __ffs64(paths);
 
 		/* A node does not get its own multicast. */
-		if (sim_way(path) < S.n_ways &&
-		    !(send->all && sim_behind(path) == from->index))
+		if (sim_path_network(path) < S.n_ways &&
+		    !(send->mcast && sim_path_node(path) == from->index))
 			send_to(from, path, buf);
 	}
 	gpe_buf_put(buf);

@@ -84,16 +84,16 @@ static u64 number(enum opt opt, u64 most)
 	return n;
 }
 
-static const struct sim_scene *find_scene(const char *name)
+static const struct sim_scenario *find_scene(const char *name)
 {
-	const struct sim_scene *sc = NULL;
+	const struct sim_scenario *sc = NULL;
 
-	while ((sc = sim_scene_next(sc)))
+	while ((sc = sim_scenario_next(sc)))
 		if (!strcmp(sc->name, name))
 			return sc;
 	fprintf(stderr, "sim: --scenario: no such scenario: %s; there are all, or\n",
 		name);
-	while ((sc = sim_scene_next(sc)))
+	while ((sc = sim_scenario_next(sc)))
 		fprintf(stderr, "  %-16s %s\n", sc->name, sc->text);
 	exit(2);
 }
@@ -121,7 +121,7 @@ static void take(struct sim_opts *o, enum opt opt)
 		break;
 	case SCENE:
 		o->scenes = !strcmp(optarg, "all");
-		o->ask.scene = o->scenes ? NULL : find_scene(optarg);
+		o->ask.scenario = o->scenes ? NULL : find_scene(optarg);
 		break;
 	case TRACE:
 		o->trace = true;

@@ -75,8 +75,8 @@ static void pauses(void)
 	play.stalls[play.n_stalls++] = S.now - died;
 }
 
-static const struct sim_scene scene = { "pauses", "nodes stand still", 3, 3,
-					pauses };
+static const struct sim_scenario scene = { "pauses", "nodes stand still", 3, 3,
+					   pauses };
 
 static int longer(const void *a, const void *b)
 {
@@ -96,7 +96,7 @@ static void stalls_print(void)
 
 int sim_pauses(void)
 {
-	struct sim_case run = { .scene = &scene };
+	struct sim_case run = { .scenario = &scene };
 	u32 d, p, bad = 0;
 
 	printf("false alarms in %u pauses of so many ms; ms until the others go on after a death\n",

@@ -43,7 +43,7 @@ static u32 cookie_port(const void *cookie)
 	return ((const struct replay_sock *)cookie)->port;
 }
 
-static const struct gpe_record_names names = { host_name, cookie_port };
+static const struct gpe_capture_names names = { host_name, cookie_port };
 
 /* ---- fields ---- */
 
@@ -118,7 +118,7 @@ static void take_packet(struct gpe_event *ev, struct gpe_shim_buf **buf)
 	*buf = gpe_shim_buf_new(len);
 	memcpy((*buf)->data, take(hdr_len), hdr_len);
 	ev->packet.path = path & ~BIT(31);
-	ev->packet.follows = path & BIT(31);
+	ev->packet.more = path & BIT(31);
 	ev->packet.hdr = (*buf)->data;
 	ev->packet.hdr_len = hdr_len;
 	ev->packet.len = len;
@@ -134,27 +134,27 @@ static void take_addr(struct gpe_addr *addr)
 
 static void take_submit(struct gpe_event *ev, struct gpe_shim_buf **buf)
 {
-	static struct gpe_addr some[GPE_SOME_MAX];
+	static struct gpe_addr some[GPE_DSTS_MAX];
 	u32 flags, i;
 
-	ev->submit.local_at = &sock_of(take32())->local;
+	ev->submit.handle = &sock_of(take32())->local;
 	ev->submit.len = take32();
 	ev->submit.level = *take(1);
 	flags = *take(1);
-	ev->submit.to_one = flags & 1;
-	ev->submit.demand = flags & 2;
-	ev->submit.own = flags & 4;
-	ev->submit.other = flags & 8;
-	ev->submit.to_any = flags & 16;
-	ev->submit.talk = *take(1);
-	ev->submit.number = take32();
-	ev->submit.spare = take32();
+	ev->submit.unicast = flags & 1;
+	ev->submit.check_view = flags & 2;
+	ev->submit.own_copy = flags & 4;
+	ev->submit.other_user = flags & 8;
+	ev->submit.anycast = flags & 16;
+	ev->submit.rpc = *take(1);
+	ev->submit.query_id = take32();
+	ev->submit.local_space = take32();
 	take_addr(&ev->submit.dst);
 	ev->submit.vid.epoch = take64();
 	ev->submit.vid.seq = take64();
-	ev->submit.n_some = min_t(u32, *take(1), GPE_SOME_MAX);
-	ev->submit.some = ev->submit.n_some ? some : NULL;
-	for (i = 0; i < ev->submit.n_some; i++)
+	ev->submit.n_dsts = min_t(u32, *take(1), GPE_DSTS_MAX);
+	ev->submit.dsts = ev->submit.n_dsts ? some : NULL;
+	for (i = 0; i < ev->submit.n_dsts; i++)
 		take_addr(&some[i]);
 	*buf = gpe_shim_buf_new(min_t(u32, ev->submit.len, 16 * GPE_MSG_MAX));
 	ev->submit.buf = *buf;
@@ -173,15 +173,15 @@ static struct gpe_ident *take_ident(const u8 *p, u32 len)
 	return ident;
 }
 
-static void take_who(struct gpe_who *who)
+static void take_who(struct gpe_cred *who)
 {
 	u8 flags = *take(1), n = *take(1);
 
-	who->any = flags & 1;
-	who->more = flags & 2;
-	who->n = min_t(u32, n, GPE_ALSO_MAX);
-	for (n = 0; n < who->n; n++)
-		who->also[n] = take32();
+	who->privileged = flags & 1;
+	who->truncated = flags & 2;
+	who->n_groups = min_t(u32, n, GPE_CRED_GROUPS_MAX);
+	for (n = 0; n < who->n_groups; n++)
+		who->groups[n] = take32();
 }
 
 static void take_join(struct gpe_event *ev, char *name)
@@ -190,7 +190,7 @@ static void take_join(struct gpe_event *ev, char *name)
 	u32 len;
 
 	ev->join.cookie = s;
-	ev->join.local_at = &s->local;
+	ev->join.handle = &s->local;
 	ev->join.port = s->port;
 	ev->join.limit = take32();
 	ev->join.props.order = take32();
@@ -198,18 +198,18 @@ static void take_join(struct gpe_event *ev, char *name)
 	ev->join.props.msg_max = take32();
 	ev->join.props.slow_ms = take32();
 	ev->join.props.state_bytes = take32();
-	ev->join.props.state_takers = *take(1);
+	ev->join.props.max_recipients = *take(1);
 	ev->join.props.resync = *take(1);
 	ev->join.props.perm.uid = take32();
 	ev->join.props.perm.gid = take32();
 	ev->join.props.perm.mode = take32();
-	take_who(&ev->join.who);
-	ev->join.share = *take(1);
-	ev->join.client = ev->join.share >> 7;
-	ev->join.share &= 0x7f;
-	ev->join.had.vid.epoch = take64();
-	ev->join.had.vid.seq = take64();
-	ev->join.had.position = take64();
+	take_who(&ev->join.cred);
+	ev->join.xfer_flags = *take(1);
+	ev->join.client = ev->join.xfer_flags >> 7;
+	ev->join.xfer_flags &= 0x7f;
+	ev->join.saved_pos.vid.epoch = take64();
+	ev->join.saved_pos.vid.seq = take64();
+	ev->join.saved_pos.position = take64();
 	len = *take(1);
 	if (len)
 		ev->join.ident = take_ident(take(len), len);
@@ -274,27 +274,27 @@ static void take_event(struct gpe_event *ev, struct list_head *list,
 	case GPE_EV_JOIN:
 		take_join(ev, name);
 		break;
-	case GPE_EV_COPY:
-		ev->copy.local_at = &sock_of(take32())->local;
-		ev->copy.result = *take(1);
-		ev->copy.vid.epoch = take64();
-		ev->copy.vid.seq = take64();
+	case GPE_EV_XFER:
+		ev->xfer.handle = &sock_of(take32())->local;
+		ev->xfer.result = *take(1);
+		ev->xfer.vid.epoch = take64();
+		ev->xfer.vid.seq = take64();
 		break;
 	case GPE_EV_LEAVE:
-		ev->leave.local_at = &sock_of(take32())->local;
-		ev->leave.why = take32();
+		ev->leave.handle = &sock_of(take32())->local;
+		ev->leave.reason = take32();
 		break;
 	case GPE_EV_PERM:
-		ev->perm.local_at = &sock_of(take32())->local;
-		ev->perm.what = *take(1);
+		ev->perm.handle = &sock_of(take32())->local;
+		ev->perm.mask = *take(1);
 		ev->perm.to.uid = take32();
 		ev->perm.to.gid = take32();
 		ev->perm.to.mode = take32();
 		ev->perm.uid = take32();
-		take_who(&ev->perm.who);
+		take_who(&ev->perm.cred);
 		break;
 	case GPE_EV_LIMIT:
-		ev->limit.local_at = &sock_of(take32())->local;
+		ev->limit.handle = &sock_of(take32())->local;
 		ev->limit.limit = take32();
 		break;
 	case GPE_EV_CONFIG:
@@ -302,16 +302,16 @@ static void take_event(struct gpe_event *ev, struct list_head *list,
 		break;
 	case GPE_EV_BEARERS:
 		ev->bearers.count = take32();
-		ev->bearers.finding = take32();
+		ev->bearers.discovering = take32();
 		ev->bearers.wall_ns = take64();
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
 		ev->peer.path = take32();
 		flags = take32();
-		ev->peer.found = flags & 1;
-		ev->peer.cut = flags & 2;
-		ev->peer.of = take32();
+		ev->peer.discovered = flags & 1;
+		ev->peer.unreachable = flags & 2;
+		ev->peer.config_id = take32();
 		ev->peer.mtu = take32();
 		break;
 	case GPE_EV_CONSUMED:
@@ -352,7 +352,7 @@ static bool replay_step(const u8 *p, u32 len)
 {
 	struct gpe_event ev = { .type = p[4] };
 	u64 now = get_unaligned_be64(p + 5);
-	u8 got[GPE_RECORD_RESULT];
+	u8 got[GPE_CAPTURE_RESULT];
 	char name[GPE_NAME_MAX + 1];
 	struct gpe_shim_buf *buf = NULL;
 	struct list_head list;
@@ -360,7 +360,7 @@ static bool replay_step(const u8 *p, u32 len)
 
 	INIT_LIST_HEAD(&list);
 	R.scarce += !!get_unaligned_be16(p + 13);
-	R.p = p + GPE_RECORD_EVENT;
+	R.p = p + GPE_CAPTURE_EVENT;
 	R.end = p + len;
 	take_event(&ev, &list, &buf, name);
 	for (need = gpe_pool_need(R.engine); need; need--)
@@ -368,12 +368,12 @@ static bool replay_step(const u8 *p, u32 len)
 	gpe_step(R.engine, now, &ev, R.out);
 	if (ev.type == GPE_EV_JOIN)
 		gpe_ident_put(ev.join.ident);
-	gpe_record_result(got, &ev, R.out, &names);
+	gpe_capture_result(got, &ev, R.out, &names);
 	if (buf)
 		gpe_buf_put(buf);
 	book();
 	R.steps++;
-	if (!memcmp(got, p + len, GPE_RECORD_RESULT))
+	if (!memcmp(got, p + len, GPE_CAPTURE_RESULT))
 		return true;
 	printf("sim: step %llu, event %u at %llu: %u actions, hash %016llx; the kernel: %u, %016llx\n",
 	       R.steps, p[4], now, get_unaligned_be16(got),
@@ -407,9 +407,9 @@ static u8 *load(const char *path, u32 *len)
 
 static int begin(const char *path, const u8 *p, u32 len)
 {
-	struct gpe_record_made made;
+	struct gpe_capture_args made;
 	u16 wire = 0;
-	int ret = p ? gpe_record_head_get(p, len, &made, &wire) : -ENOENT;
+	int ret = p ? gpe_capture_head_get(p, len, &made, &wire) : -ENOENT;
 
 	if (ret == -EPROTO)
 		fprintf(stderr, "sim: %s: made by an engine of wire version %u, this one has %u\n",
@@ -451,7 +451,7 @@ static void finish(void)
  */
 int sim_replay(const char *path)
 {
-	u32 len, at = GPE_RECORD_HEAD;
+	u32 len, at = GPE_CAPTURE_HEAD;
 	u8 *p = load(path, &len);
 	bool same = true;
 
@@ -459,14 +459,14 @@ int sim_replay(const char *path)
 		free(p);
 		return 2;
 	}
-	while (same && len - at >= GPE_RECORD_EVENT + GPE_RECORD_RESULT) {
+	while (same && len - at >= GPE_CAPTURE_EVENT + GPE_CAPTURE_RESULT) {
 		u32 n = get_unaligned_be32(p + at);
 
-		if (n < GPE_RECORD_EVENT || n > len - at ||
-		    len - at - n < GPE_RECORD_RESULT)
+		if (n < GPE_CAPTURE_EVENT || n > len - at ||
+		    len - at - n < GPE_CAPTURE_RESULT)
 			break;
 		same = replay_step(p + at, n);
-		at += n + GPE_RECORD_RESULT;
+		at += n + GPE_CAPTURE_RESULT;
 	}
 	if (same && at != len) {
 		fprintf(stderr, "sim: %s: cut off or damaged at byte %u\n",

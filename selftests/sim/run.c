@@ -29,7 +29,7 @@ static u32 rare(u32 most)
  */
 static bool big(void)
 {
-	return S.n_nodes > SIM_USUAL;
+	return S.n_nodes > SIM_NODES_TYPICAL;
 }
 
 static void draw_mix(void)
@@ -58,7 +58,7 @@ static void draw_mix(void)
 		if (*noise[i] && !sim_do(SIM_MIX, 0, 0, i))
 			*noise[i] = 0;
 	if (big())
-		S.mix.send = 1 + S.mix.send * SIM_USUAL / S.n_nodes;
+		S.mix.send = 1 + S.mix.send * SIM_NODES_TYPICAL / S.n_nodes;
 	while (!sum)
 		for (i = 0; i < ARRAY_SIZE(S.mix.level); i++)
 			if (SIM_LEVELS >> i & 1)
@@ -83,9 +83,9 @@ static u64 draw_span(void)
 
 static u32 draw_nodes(u32 nodes)
 {
-	u32 usual = 2 + sim_rand(SIM_USUAL - 1);
-	u32 many = SIM_USUAL + 1 +
-		   sim_rand(1 + sim_rand(SIM_NODES - SIM_USUAL));
+	u32 usual = 2 + sim_rand(SIM_NODES_TYPICAL - 1);
+	u32 many = SIM_NODES_TYPICAL + 1 +
+		   sim_rand(1 + sim_rand(SIM_NODES - SIM_NODES_TYPICAL));
 
 	if (nodes)
 		return nodes;
@@ -140,15 +140,15 @@ static void draw_rest(bool plain)
 	/* Some networks are as slow as satellites: up to 3 s one way. */
 	if (!plain && sim_chance(30))
 		sim_delays(SIM_MS << sim_rand(12));
-	gpe_shim_sets = GPE_SETS_USUAL;
+	gpe_shim_sets = GPE_SETS_DEFAULT;
 	if (!plain && sim_chance(250))
 		gpe_shim_sets = sim_rand(4);
 	/* Groups are small here. So the seed draws how many members count as a
 	 * crowd, and how long a crowd has to wait.
 	 */
 	S.mix.crowd = rare(60);
-	gpe_shim_crowd = GPE_CROWD_USUAL;
-	gpe_shim_crowd_ns = GPE_CROWD_NS_USUAL;
+	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
+	gpe_shim_crowd_ns = GPE_LARGE_GROUP_NS_DEFAULT;
 	if (sim_chance(400)) {
 		gpe_shim_crowd = sim_rand(6);
 		gpe_shim_crowd_ns = sim_rand(2 * SIM_MS);
@@ -156,7 +156,7 @@ static void draw_rest(bool plain)
 	S.mix.eat = rare(200);
 	S.mix.client = sim_chance(500) ? 0 : sim_rand(600);
 	S.mix.lossy = sim_chance(500) ? 0 : sim_rand(300);
-	gpe_shim_hist = plain || sim_chance(800) ? GPE_HIST_USUAL :
+	gpe_shim_hist = plain || sim_chance(800) ? GPE_MARKER_DEPS_DEFAULT :
 						   1 + sim_rand(3);
 	/* Histories have neither clients nor best-effort messages. */
 	if (plain || sim_hist_wanted()) {
@@ -176,7 +176,7 @@ static void draw_ways(bool plain)
 
 	S.n_ways = 1;
 	if (!plain && sim_chance(300)) {
-		S.n_ways = min_t(u32, 2 + sim_rand(SIM_WAYS - 1),
+		S.n_ways = min_t(u32, 2 + sim_rand(SIM_NETWORKS - 1),
 				 GPE_PATHS_MAX / S.n_nodes);
 		S.together = sim_chance(500);
 		S.mix.card = S.n_ways > 1 ? sim_rand(400) : 0;
@@ -200,7 +200,7 @@ static void set_groups(u32 groups)
 
 static void setup(const struct sim_case *c)
 {
-	const struct sim_scene *scene = c->scene;
+	const struct sim_scenario *scene = c->scenario;
 	u32 i;
 
 	S.seed = c->seed;
@@ -219,7 +219,7 @@ static void setup(const struct sim_case *c)
 	 * take too long.
 	 */
 	if (big())
-		S.n_socks = 1 + S.n_socks * SIM_USUAL / S.n_nodes;
+		S.n_socks = 1 + S.n_socks * SIM_NODES_TYPICAL / S.n_nodes;
 	set_groups(c->groups);
 	S.heartbeat_ns = GPE_HEARTBEAT_NS;
 	S.detect_ns = SIM_DETECT_NS;
@@ -308,10 +308,10 @@ static void why_not(void)
 		at += snprintf(text + at, sizeof(text) - at,
 			       " %u:%u/%u of %u votes %s%.30s", i, info.state,
 			       info.n_nodes, info.expected_votes,
-			       sim_node_busy(n) ?: "", info.why);
+			       sim_node_busy(n) ?: "", info.reason);
 	}
-	sim_bad("V11", "not settled, %u up (node:state/nodes)%s", up,
-		at ? text : " two views");
+	sim_violation("V11", "not settled, %u up (node:state/nodes)%s", up,
+		      at ? text : " two views");
 	check_unsettled();
 }
 
@@ -330,8 +330,8 @@ static void teardown(void)
 	copy_reset();
 	free(S.began);
 	if (!S.bad && (gpe_shim_allocs || gpe_shim_bufs))
-		sim_bad("memory", "%ld objects, %ld buffers left over",
-			gpe_shim_allocs, gpe_shim_bufs);
+		sim_violation("memory", "%ld objects, %ld buffers left over",
+			      gpe_shim_allocs, gpe_shim_bufs);
 }
 
 void sim_run(u64 until)
@@ -379,8 +379,8 @@ void sim_seed(const struct sim_case *c)
 	u32 i;
 
 	setup(c);
-	if (c->scene)
-		sim_scene_play(c->scene);
+	if (c->scenario)
+		sim_scenario_play(c->scenario);
 	else
 		storm();
 	sim_heal();

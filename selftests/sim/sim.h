@@ -12,12 +12,12 @@
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
-	SIM_USUAL = 7,		/* 99 of 100 seeds have no more nodes */
+	SIM_NODES_TYPICAL = 7, /* 99 of 100 seeds have no more nodes */
 	SIM_GROUPS = 200,
-	SIM_WAYS = 3,		/* networks; a node has an address in each */
-	SIM_SOCKS = 48,		/* sockets of a node, at most */
+	SIM_NETWORKS = 3, /* networks; a node has an address in each */
+	SIM_SOCKS = 48, /* sockets of a node, at most */
 	SIM_MSGS = 1 << 16,
-	SIM_SOME = 3,	/* receivers of a message to some */
+	SIM_SOME = 3, /* receivers of a message to some */
 	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* limit of a socket */
 	/* Order levels that programs use, 1 << enum gpe_level. */
 	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
@@ -32,8 +32,8 @@ struct sim_host;
 struct sim_member;
 
 /* State transfer of a socket's program, see check/xfer.c. */
-struct sim_copy {
-	u8 share;		/* GPE_SHARE_* */
+struct sim_xfer {
+	u8 share; /* GPE_QUOTA_* */
 	bool has;
 	bool takes;		/* a copy is under way since @since */
 	bool waits;		/* was told that nobody can give it */
@@ -68,7 +68,7 @@ struct sim_sock {
 	u32 n_some;
 	struct gpe_ev_submit submit;
 	u64 submit_id;
-	struct sim_copy copy;
+	struct sim_xfer copy;
 	u64 lossy[2][SIM_NODES]; /* see lossy_got() */
 };
 
@@ -199,7 +199,7 @@ struct sim_mix {
 };
 
 /* The most that one node has had at the same time. */
-struct sim_most {
+struct sim_max {
 	u32 nodes;
 	u32 groups;
 	u32 regions;
@@ -249,12 +249,12 @@ struct sim {
 	u32 n_ways;		/* networks that all nodes are in */
 	bool together;		/* nodes know which addresses are of one node */
 	bool own;		/* peers include the node's own addresses */
-	u64 off[SIM_WAYS];	/* nodes whose card in that network is dead */
+	u64 off[SIM_NETWORKS]; /* nodes whose card in that network is dead */
 	bool bad;
 	const char *property;
 	char what[200];
 	struct sim_mix mix;
-	struct sim_most most;
+	struct sim_max most;
 	struct sim_node node[SIM_NODES];
 	bool cut[SIM_NODES][SIM_NODES];
 	struct sim_link link[SIM_NODES][SIM_NODES];
@@ -281,10 +281,10 @@ u32 sim_rand(u32 below);
 bool sim_chance(u32 per_mille);
 u32 sim_draw(u64 *rng, u32 below);
 bool sim_luck(struct sim_node *n, u32 per_mille);
-void sim_bad(const char *property, const char *fmt, ...)
+void sim_violation(const char *property, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void sim_trace(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
-void sim_tell(u32 group, const char *fmt, ...)
+void sim_trace_group(u32 group, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 
 /*
@@ -308,7 +308,7 @@ enum sim_kind {
 };
 u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c);
 
-struct sim_scene;
+struct sim_scenario;
 
 /*
  * One run. @nodes and @groups are 0 if the seed draws them. Without @scene,
@@ -318,7 +318,7 @@ struct sim_case {
 	u64 seed;
 	u32 nodes;
 	u32 groups;
-	const struct sim_scene *scene;
+	const struct sim_scenario *scenario;
 };
 
 /* shrink.c */
@@ -348,8 +348,8 @@ void sim_release(void);
 void sim_send(struct sim_node *from, const struct gpe_act_send *send);
 void sim_delays(u64 ns);
 u32 sim_path(u32 to, u32 way);
-u32 sim_behind(u32 path);
-u32 sim_way(u32 path);
+u32 sim_path_node(u32 path);
+u32 sim_path_network(u32 path);
 
 /* clock.c: the clocks of nodes */
 u64 sim_clock(const struct sim_node *n);
@@ -392,7 +392,7 @@ void sim_heal(void);
  * check/bounds.c: limits of time after the last fault, of memory, and of steps in
  * a row
  */
-void sim_bound_look(struct sim_node *n, const struct gpe_node_info *info);
+void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info);
 u64 sim_bound(void);
 void sim_bound_quiet(struct sim_node *n);
 u32 sim_bound_rounds(void);
@@ -437,7 +437,7 @@ bool copy_group(u32 group);
 void copy_join(struct sim_sock *s, struct gpe_ev_join *join);
 void copy_message(struct sim_sock *s, u64 id);
 void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew);
-void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec);
+void copy_told(struct sim_sock *s, const struct gpe_xfer_rec *rec);
 void copy_work(struct sim_node *n);
 bool copy_due(const struct sim_sock *s);
 
@@ -459,7 +459,8 @@ void check_sender(const struct sim_member *m, const struct gpe_msg_info *info);
 void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 		   u64 id);
 void check_suspended(struct sim_member *m);
-void check_stayed(const struct sim_member *m, const struct gpe_note *note);
+void check_stayed(const struct sim_member *m,
+		  const struct gpe_quorum_rec *note);
 void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes);
 void check_resumed(struct sim_member *m);
 void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum);

@@ -68,15 +68,15 @@ static void join(struct sim_node *n, struct sim_sock *s)
 	s->port = ++n->next_port;
 	s->bound = true;
 	s->member = check_join(s);
-	sim_tell(s->group, "n%u-%u %s group %u", n->index + 1, s->port,
-		 s->client ? "is to be a client of" : "joins", s->group);
+	sim_trace_group(s->group, "n%u-%u %s group %u", n->index + 1, s->port,
+			s->client ? "is to be a client of" : "joins", s->group);
 	ev.join.host = s->host;
 	ev.join.cookie = s;
 	snprintf(name, sizeof(name), "group%u", s->group);
 	ev.join.name = name;
 	ev.join.port = s->port;
 	ev.join.limit = SIM_LIMIT;
-	ev.join.local_at = &s->local;
+	ev.join.handle = &s->local;
 	ev.join.props.perm.uid = n->index;
 	ev.join.props.perm.gid = s->group;
 	ev.join.props.perm.mode = GPE_MODES;
@@ -104,9 +104,9 @@ static void leave(struct sim_sock *s)
 	s->reads_on = (s->port & 1) && !s->client;
 	if (!s->reads_on)
 		check_left(s->member);
-	sim_tell(s->group, "n%u-%u leaves", s->node->index + 1, s->port);
-	ev.leave.local_at = &s->local;
-	ev.leave.why = GPE_WHY_LEAVE;
+	sim_trace_group(s->group, "n%u-%u leaves", s->node->index + 1, s->port);
+	ev.leave.handle = &s->local;
+	ev.leave.reason = GPE_REASON_LEAVE;
 	sim_node_step(s->node, &ev);
 }
 
@@ -118,15 +118,15 @@ static void own(struct sim_sock *s)
 	if (!s->local || gpe_perm_result(s->local) == -EAGAIN)
 		return;
 	/* The program has the result of its last call. */
-	ev.perm.local_at = &s->local;
+	ev.perm.handle = &s->local;
 	sim_node_step(s->node, &ev);
-	ev.perm.what = GPE_PERM_UID;
+	ev.perm.mask = GPE_PERM_UID;
 	ev.perm.to.uid = 1000 + sim_rand(1000);
 	/* Others than root are refused, unless they are the owner. */
-	ev.perm.who.any = sim_rand(4);
+	ev.perm.cred.privileged = sim_rand(4);
 	ev.perm.uid = s->node->index;
-	sim_tell(s->group, "n%u-%u is to give the group to user %u",
-		 s->node->index + 1, s->port, ev.perm.to.uid);
+	sim_trace_group(s->group, "n%u-%u is to give the group to user %u",
+			s->node->index + 1, s->port, ev.perm.to.uid);
 	if (s->bound)
 		sim_node_step(s->node, &ev);
 }
@@ -185,19 +185,22 @@ static void tell_sent(const struct sim_sock *s, u64 id,
 
 	if (!S.trace)
 		return;
-	if (sub->some)
-		snprintf(to, sizeof(to), "to %u members", sub->n_some);
-	else if (sub->to_one)
+	if (sub->dsts)
+		snprintf(to, sizeof(to), "to %u members", sub->n_dsts);
+	else if (sub->unicast)
 		snprintf(to, sizeof(to), "to %u:%u", sub->dst.node,
 			 sub->dst.port);
 	if (sub->ret)
-		sim_tell(s->group, "n%u-%u: %llu refused: %s",
-			 s->node->index + 1, s->port, id,
-			 strerror(-sub->ret));
+		sim_trace_group(s->group, "n%u-%u: %llu refused: %s",
+				s->node->index + 1, s->port, id,
+				strerror(-sub->ret));
 	else
-		sim_tell(s->group, "n%u-%u has sent %llu, %s, %u bytes, %s, in view %llu.%llu",
-			 s->node->index + 1, s->port, id, levels[sub->level],
-			 sub->len, to, sub->vid.epoch, sub->vid.seq);
+		sim_trace_group(s->group,
+				"n%u-%u has sent %llu, %s, %u bytes, %s, in "
+				"view %llu.%llu",
+				s->node->index + 1, s->port, id,
+				levels[sub->level], sub->len, to,
+				sub->vid.epoch, sub->vid.seq);
 }
 
 /*
@@ -222,22 +225,22 @@ u64 sim_copy_id(const struct sim_sock *s, u64 id)
 }
 
 /* Tells the judges before a step that a message is sent, and then what came of it. */
-static void judge_copies(struct sim_member *m, u64 id,
-			 const struct gpe_ev_submit *sub, bool sent)
+static void checker_copies(struct sim_member *m, u64 id,
+			   const struct gpe_ev_submit *sub, bool sent)
 {
 	struct gpe_ev_submit one = *sub;
 	u32 i = 0;
 
 	do {
-		if (sub->some) {
-			one.to_one = true;
-			one.dst = sub->some[i];
+		if (sub->dsts) {
+			one.unicast = true;
+			one.dst = sub->dsts[i];
 		}
 		if (sent)
 			check_sent(m, id + i, &one);
 		else
 			check_send(m, id + i, &one);
-	} while (++i < sub->n_some);
+	} while (++i < sub->n_dsts);
 }
 
 void sim_retry(struct sim_sock *s)
@@ -256,7 +259,7 @@ void sim_retry(struct sim_sock *s)
 	 */
 	lossy_send(s, id);
 	if (!lossy)
-		judge_copies(m, id, &s->submit, false);
+		checker_copies(m, id, &s->submit, false);
 	lease_sent(id);
 	s->pending = false;
 	s->woken = false;
@@ -266,7 +269,7 @@ void sim_retry(struct sim_sock *s)
 	if (lossy)
 		lossy_sent(id, &ev.submit);
 	else
-		judge_copies(m, id, &ev.submit, true);
+		checker_copies(m, id, &ev.submit, true);
 	S.at_group = 0;
 	tell_sent(&was, id, &ev.submit);
 	if (!ev.submit.ret)
@@ -300,9 +303,9 @@ static void to_some(struct sim_sock *s, u64 id)
 {
 	copies[id].n = s->n_some;
 	memcpy(copies[id].to, s->some, sizeof(s->some));
-	s->submit.to_one = false;
-	s->submit.some = copies[id].to;
-	s->submit.n_some = s->n_some;
+	s->submit.unicast = false;
+	s->submit.dsts = copies[id].to;
+	s->submit.n_dsts = s->n_some;
 	S.n_msgs += s->n_some - 1;
 }
 
@@ -316,14 +319,14 @@ static void send_some(struct sim_sock *s)
 	S.n_msgs++;
 	copies[id].n = 0;
 	memset(&s->submit, 0, sizeof(s->submit));
-	s->submit.local_at = &s->local;
+	s->submit.handle = &s->local;
 	s->submit.len = len;
 	s->submit.level = draw_level();
 	if (s->peer.port && sim_chance(S.mix.one)) {
-		s->submit.to_one = true;
+		s->submit.unicast = true;
 		s->submit.dst = s->peer;
 	}
-	if (s->submit.to_one && s->n_some && id % 4 == 0)
+	if (s->submit.unicast && s->n_some && id % 4 == 0)
 		to_some(s, id);
 	if (S.mix.lossy && sim_chance(S.mix.lossy)) {
 		s->submit.level = GPE_LOSSY;

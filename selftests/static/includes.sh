@@ -54,7 +54,7 @@ forbid 'only set.h knows how a set of nodes is stored' \
 	'(\.|->)bits\>|struct gpe_set\)|1U?LL <<|(hweight64|ffs64|fls64|BIT_ULL)\(([^()]*(\.|->))?(rank|ranks|seat|self|origin|mask|region|set)\)' \
 	"${not_set[@]}"
 data_path=(kmod/engine/wire/*.[ch] kmod/engine/stream/*.[ch] kmod/engine/group/*.[ch])
-forbid 'packets, streams and groups know struct gpe_run, and no node' \
+forbid 'packets, streams and groups know struct gpe_ctx, and no node' \
 	'struct gpe_node[^s]|"detect/' "${data_path[@]}"
 forbid 'the glue includes only gpe.h of the engine' \
 	"#include \"gpe_env\.h\"|#include \"(engine|$parts)/" \

@@ -9,8 +9,10 @@
 #include <linux/group.h>
 
 static const char *const why[16] = {
-	[GROUP_WHY_LEAVE] = "leave", [GROUP_WHY_KILLED] = "killed",
-	[GROUP_WHY_EXIT] = "exit", [GROUP_WHY_NODE_DOWN] = "node down",
+	[GROUP_REASON_LEAVE] = "leave",
+	[GROUP_REASON_KILLED] = "killed",
+	[GROUP_REASON_EXIT] = "exit",
+	[GROUP_REASON_NODE_DOWN] = "node down",
 };
 static struct group_identity who = { .member.sgr_family = AF_GROUP };
 static int fd, views;
@@ -42,7 +44,8 @@ static void show_event(const struct group_event *ev, size_t len)
 		puts("* cut off from the others: please wait");
 	if (ev->type == GROUP_EV_RESUMED)
 		printf("* back again; you have missed %s\n",
-		       ev->resumed == GROUP_RESUMED_ANEW ? "what was said" : "nothing");
+		       ev->resumed == GROUP_RESUMED_REJOINED ? "what was said" :
+							       "nothing");
 }
 
 /* Shows a message or an event. Returns 0 when this member has left. */

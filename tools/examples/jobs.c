@@ -17,13 +17,17 @@
 static char text[256], job[AT_ONCE + 1][256]; /* by the number of its question */
 static struct sockaddr_group peer = { .sgr_family = AF_GROUP };
 /* Questions and answers both begin with their number, and have the same size. */
-struct talk { struct cmsghdr head; struct group_answer body; };
+struct talk {
+	struct cmsghdr head;
+	struct group_reply body;
+};
 static int fd;
 
 /* Sends @line to @peer, as a question or as an answer. */
 static int say(int type, unsigned int number, char *line)
 {
-	struct talk talk = { { sizeof(talk), SOL_GROUP, type }, { .number = number } };
+	struct talk talk = { { sizeof(talk), SOL_GROUP, type },
+			     { .id = number } };
 	struct iovec iov = { line, strcspn(line, "\n") };
 	struct msghdr msg = { &peer, sizeof(peer), &iov, 1, &talk, sizeof(talk), 0 };
 
@@ -32,7 +36,7 @@ static int say(int type, unsigned int number, char *line)
 }
 
 /* Reads the next question or answer into @text, and its sender into @peer. */
-static struct group_answer hear(int type)
+static struct group_reply hear(int type)
 {
 	for (;;) {
 		struct talk talk = { 0 };
@@ -48,7 +52,7 @@ static struct group_answer hear(int type)
 
 static void work(const char *command)
 {
-	unsigned int number = hear(GROUP_CMSG_ASK).number;
+	unsigned int number = hear(GROUP_CMSG_QUERY).id;
 	FILE *result;
 
 	setenv("COMMAND", command, 1);
@@ -56,7 +60,8 @@ static void work(const char *command)
 	result = popen("$COMMAND \"$JOB\"", "r");
 	if (!result)
 		err(1, "%s", command);
-	say(GROUP_CMSG_ANSWER, number, fgets(text, sizeof(text), result) ?: strcpy(text, ""));
+	say(GROUP_CMSG_REPLY, number,
+	    fgets(text, sizeof(text), result) ?: strcpy(text, ""));
 	pclose(result);
 }
 
@@ -68,7 +73,7 @@ static int give(unsigned int number, int again)
 	if (strcspn(job[number], "\n") == sizeof(job[0]) - 1)
 		errx(1, "a line is too long");
 	peer = (struct sockaddr_group){ .sgr_family = AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
-	if (say(GROUP_CMSG_ASK, number, job[number]) < 0)
+	if (say(GROUP_CMSG_QUERY, number, job[number]) < 0)
 		err(1, "%s", job[number]);
 	return 1;
 }
@@ -88,11 +93,11 @@ int main(int argc, char **argv)
 	while (busy < AT_ONCE && give(busy + 1, 0))
 		busy++;
 	while (busy) {
-		struct group_answer answer = hear(GROUP_CMSG_ANSWER);
+		struct group_reply answer = hear(GROUP_CMSG_REPLY);
 
-		dprintf(answer.why ? 2 : 1, "%s: %s\n", job[answer.number],
-			answer.why ? "again, its worker is gone" : text);
-		busy -= !give(answer.number, answer.why);
+		dprintf(answer.reason ? 2 : 1, "%s: %s\n", job[answer.id],
+			answer.reason ? "again, its worker is gone" : text);
+		busy -= !give(answer.id, answer.reason);
 	}
 	return 0;
 }

@@ -86,7 +86,8 @@ int main(int argc, char **argv)
 			first = ev->rank == 0;
 		}
 		/* The others went on without this member: its rank is void. */
-		if (ev->type == GROUP_EV_RESUMED && ev->resumed == GROUP_RESUMED_ANEW)
+		if (ev->type == GROUP_EV_RESUMED &&
+		    ev->resumed == GROUP_RESUMED_REJOINED)
 			first = 0;
 		leads = first && ev->type != GROUP_EV_SUSPENDED;
 		printf(leads ? "leads\n" : "follows\n");

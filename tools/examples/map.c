@@ -73,15 +73,17 @@ static void serve(int fd)
 	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
 		answer = apply(in.text);
 		sendto(fd, answer, strlen(answer), 0, (void *)&from, sizeof(from));
-	} else if (in.ev.state == GROUP_STATE_GIVE || in.ev.state == GROUP_STATE_TAKE) {
-		transfer(accept(fd, NULL, NULL), in.ev.state == GROUP_STATE_GIVE);
+	} else if (in.ev.state == GROUP_STATE_DONOR ||
+		   in.ev.state == GROUP_STATE_RECIPIENT) {
+		transfer(accept(fd, NULL, NULL),
+			 in.ev.state == GROUP_STATE_DONOR);
 	}
 }
 
 int main(int argc, char **argv)
 {
 	struct sockaddr_group group = { .sgr_family = AF_GROUP };
-	struct group_state state = { .flags = GROUP_GIVE_STATE };
+	struct group_state state = { .flags = GROUP_XFER_DONATE };
 	struct timeval patience = { .tv_sec = 15 };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
 

@@ -63,7 +63,7 @@ static void read_places(struct conf *conf, struct places *places,
 		p = &places->at[places->n];
 		memset(p, 0, sizeof(*p));
 		addr = gsock_rec_addr(rec, &p->addr.family);
-		p->node = gsock_rec_num(rec, GSOCK_A_PEER_OF);
+		p->node = gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID);
 		/* Peers that were found are not configured. */
 		if (!addr || places->n == places->max ||
 		    (places == &conf->peers && !p->node))

@@ -55,7 +55,7 @@ static const char *verb_at(const void *table, size_t i)
 
 static int take_order(struct call *call, const char *word)
 {
-	call->order = word ? gsock_order_of(word) : -1;
+	call->order = word ? gsock_order_from_name(word) : -1;
 	/* cat waits for its own lines, and a best-effort message may get lost. */
 	if (call->order >= 0 && call->order != GROUP_ORDER_LOSSY)
 		return 0;

@@ -19,10 +19,10 @@ const char *partition_name(uint64_t partition)
 const char *bearer_state_name(uint64_t state)
 {
 	static const char *const names[] = {
-		[GSOCK_BEARER_READY] = "ready",
-		[GSOCK_BEARER_CHECKING] = "checking",
-		[GSOCK_BEARER_DUPLICATE] = "duplicate",
-		[GSOCK_BEARER_GONE] = "gone",
+		[GSOCK_BEARER_STATE_READY] = "ready",
+		[GSOCK_BEARER_STATE_TENTATIVE] = "checking",
+		[GSOCK_BEARER_STATE_DUPLICATE] = "duplicate",
+		[GSOCK_BEARER_STATE_REMOVED] = "gone",
 	};
 
 	return state < sizeof(names) / sizeof(names[0]) ? names[state] :
@@ -82,7 +82,7 @@ const char *mode_text(uint64_t mode, char *buf)
 
 const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 {
-	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE);
+	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
 	unsigned int needed = of / 2 + 1;
 
 	/* Of two nodes, the one that was there longer goes on alone. */

@@ -43,12 +43,12 @@
  * bytes more than its length, for what the kernel keeps beside it.
  *
  * At that limit a non-blocking send fails with EAGAIN, and a blocking one waits
- * until somebody reads from the socket. If nobody does for GROUP_READ_FIRST_MS
+ * until somebody reads from the socket. If nobody does for GROUP_DEADLOCK_MS
  * milliseconds, it fails with EDEADLK: read first. The memory is charged to the
  * socket's cgroup.
  */
 #define GROUP_OWN_MAX		67108864
-#define GROUP_READ_FIRST_MS	2000
+#define GROUP_DEADLOCK_MS 2000
 
 /*
  * Filters. A socket may have a BPF program that chooses the messages it reads:
@@ -92,7 +92,7 @@
  * - It ends with the group: when the last member leaves, all its calls fail with
  *   ECONNRESET.
  * - If its node was cut off, what it had sent may be lost. It reads
- *   GROUP_RESUMED_ANEW when it is connected again, if it asks for that event.
+ *   GROUP_RESUMED_REJOINED when it is connected again, if it asks for that event.
  *   Then its address is a new one.
  *
  * A client can be on any node, also on one without members. A group has room for
@@ -263,16 +263,16 @@ struct group_view_id {
  * GROUP_CMSG_VIEW   sendmsg: struct group_view_id; the message goes out only
  *		     if this is the current view of the sender's node, else
  *		     ESTALE
- * GROUP_CMSG_ASK    sendmsg, recvmsg: struct group_ask: it is a question
- * GROUP_CMSG_ANSWER sendmsg, recvmsg: struct group_answer: it is an answer
+ * GROUP_CMSG_QUERY    sendmsg, recvmsg: struct group_query: it is a question
+ * GROUP_CMSG_REPLY sendmsg, recvmsg: struct group_reply: it is an answer
  * GROUP_CMSG_TO     sendmsg: 1 to GROUP_TO_MAX entries of struct group_member:
  *		     the message goes to these members only
  */
 #define GROUP_CMSG_INFO		1
 #define GROUP_CMSG_ORDER	2
 #define GROUP_CMSG_VIEW		3
-#define GROUP_CMSG_ASK		4
-#define GROUP_CMSG_ANSWER	5
+#define GROUP_CMSG_QUERY 4
+#define GROUP_CMSG_REPLY 5
 #define GROUP_CMSG_TO		6
 
 /*
@@ -319,16 +319,16 @@ struct group_msg_info {
  * this one: its node was out of the cluster, and this member does not get what
  * was sent meanwhile. A program that builds up a state from messages has to
  * fetch that state again. Programs that read events learn the same by
- * GROUP_RESUMED_ANEW.
+ * GROUP_RESUMED_REJOINED.
  */
 #define GROUP_MSG_GAP		1
 
 /*
  * Questions
  *
- * A message with GROUP_CMSG_ASK is a question: to all other members, to one of
+ * A message with GROUP_CMSG_QUERY is a question: to all other members, to one of
  * them, or to any (GROUP_ADDR_ANY). Those who read it get the same control
- * message. They answer by a message with GROUP_CMSG_ANSWER to the address that
+ * message. They answer by a message with GROUP_CMSG_REPLY to the address that
  * the question came from.
  *
  * The member that has asked then reads as many answers as it has asked for, or
@@ -342,10 +342,10 @@ struct group_msg_info {
  * and so is one that comes when the question is over.
  *
  * The kernel declines for a member that does not read the question, since it has
- * yet to read GROUP_STATE_TAKE or since its filter drops it, and for one whose
+ * yet to read GROUP_STATE_RECIPIENT or since its filter drops it, and for one whose
  * user may not write to the group. Questions behind that event wait for the member.
  *
- * If @why is GROUP_WHY_LEAVE, _EXIT, _KILLED or another reason to leave, that
+ * If @why is GROUP_REASON_LEAVE, _EXIT, _KILLED or another reason to leave, that
  * member may have done what it was asked to do, or not.
  */
 
@@ -353,38 +353,38 @@ struct group_msg_info {
  * Questions of a socket that are not over yet. Those to all are limited besides:
  * members on one node can have 256 in a group.
  */
-#define GROUP_ASKS_MAX		64
+#define GROUP_QUERIES_MAX 64
 
 /**
- * struct group_ask - a message is a question
- * @number: chosen by the program that asks, not 0. No other question of the same
+ * struct group_query - a message is a question
+ * @id: chosen by the program that asks, not 0. No other question of the same
  *	socket that is not over yet may have it. recvmsg: another number, to answer
  *	with
- * @answers: how many it wants; 0: one from each member. Of a question to one
+ * @replies: how many it wants; 0: one from each member. Of a question to one
  *	member or to any: 1. recvmsg: 0
  * @timeout_ms: after this time it waits no more; 0: as long as it takes.
  *	recvmsg: 0
  * @pad: 0
  */
-struct group_ask {
-	__u32	number;
-	__u32	answers;
+struct group_query {
+	__u32 id;
+	__u32 replies;
 	__u32	timeout_ms;
 	__u32	pad;
 };
 
 /**
- * struct group_answer - a message is an answer
- * @number: of the question, as recvmsg has given it
- * @why: 0, or why there is no answer: GROUP_WHY_*. sendmsg: 0, or
- *	GROUP_WHY_DECLINED if this member will not answer
- * @left: recvmsg: how many answers are still to be read; sendmsg: 0
+ * struct group_reply - a message is an answer
+ * @id: of the question, as recvmsg has given it
+ * @reason: 0, or why there is no answer: GROUP_REASON_*. sendmsg: 0, or
+ *	GROUP_REASON_DECLINED if this member will not answer
+ * @remaining: recvmsg: how many answers are still to be read; sendmsg: 0
  * @pad: 0
  */
-struct group_answer {
-	__u32	number;
-	__u32	why;
-	__u32	left;
+struct group_reply {
+	__u32 id;
+	__u32 reason;
+	__u32 remaining;
 	__u32	pad;
 };
 
@@ -395,9 +395,9 @@ struct group_answer {
  * @inc: incarnation of the node
  * @rank: place in the view, 0 is the most senior; 0 for a member that left
  * @change: GROUP_STAYED, GROUP_JOINED or GROUP_LEFT
- * @signal: with GROUP_WHY_KILLED: the signal's number, else 0
- * @reason: GROUP_WHY_* for a member that left; for one that joined,
- *	GROUP_WHY_MERGED or 0; else 0
+ * @signal: with GROUP_REASON_KILLED: the signal's number, else 0
+ * @reason: GROUP_REASON_* for a member that left; for one that joined,
+ *	GROUP_REASON_MERGED or 0; else 0
  */
 struct group_member {
 	__u32	node;
@@ -453,25 +453,29 @@ struct group_identity {
  * join, send or receive. Another process may hold a copy of the socket, and
  * close it later: that one does not count.
  */
-#define GROUP_WHY_NONE		0
-#define GROUP_WHY_LEAVE		1	/* shut down, or closed */
-#define GROUP_WHY_NODE_DOWN	2	/* its node crashed or was cut off */
-#define GROUP_WHY_NODE_LEFT	3	/* its node said goodbye */
-#define GROUP_WHY_OVERRUN	4	/* evicted: read nothing for too long,
+#define GROUP_REASON_NONE 0
+#define GROUP_REASON_LEAVE 1 /* shut down, or closed */
+#define GROUP_REASON_NODE_DOWN 2 /* its node crashed or was cut off */
+#define GROUP_REASON_NODE_LEFT 3 /* its node said goodbye */
+#define GROUP_REASON_OVERRUN \
+	4 /* evicted: read nothing for too long,
 					 * see struct group_props, or so slowly that
 					 * twice its limit, or more than 32 MiB
 					 * of member lists of views, were unread;
 					 * or it could not pay for these, see group(7)
 					 */
-#define GROUP_WHY_EXIT		5	/* its process ended with the socket
+#define GROUP_REASON_EXIT \
+	5 /* its process ended with the socket
 					 * open, by exit(2) or at the end of
 					 * main()
 					 */
-#define GROUP_WHY_KILLED	6	/* its process was killed by a signal */
-#define GROUP_WHY_MISSED	7	/* this socket has not read the view
+#define GROUP_REASON_KILLED 6 /* its process was killed by a signal */
+#define GROUP_REASON_MISSED \
+	7 /* this socket has not read the view
 					 * that said why
 					 */
-#define GROUP_WHY_MERGED	8	/* joined, but is not new: two parts of
+#define GROUP_REASON_MERGED \
+	8 /* joined, but is not new: two parts of
 					 * the cluster came together, and it was
 					 * in the other one. Or its node was cut
 					 * off and is back. Or this one was, and
@@ -479,11 +483,12 @@ struct group_identity {
 					 */
 
 /* Why there is no answer, besides: the member has left for a reason above. With
- * GROUP_WHY_MISSED this node was cut off, so that the answer did not arrive.
+ * GROUP_REASON_MISSED this node was cut off, so that the answer did not arrive.
  */
-#define GROUP_WHY_DECLINED	9	/* it will not answer */
-#define GROUP_WHY_LATE		10	/* not in time */
-#define GROUP_WHY_NOBODY	11	/* there is no other member, of a
+#define GROUP_REASON_DECLINED 9 /* it will not answer */
+#define GROUP_REASON_TIMEOUT 10 /* not in time */
+#define GROUP_REASON_NO_MEMBERS \
+	11 /* there is no other member, of a
 					 * question to all. One to any member
 					 * fails at once: EHOSTUNREACH
 					 */
@@ -495,12 +500,13 @@ struct group_identity {
 #define GROUP_EV_EVICTED	3	/* evicted from the group: last event */
 #define GROUP_EV_NODES		4	/* other nodes are in the cluster now */
 #define GROUP_EV_STATE		5	/* state transfer, see struct group_state */
-#define GROUP_EV_STABLE		6	/* all that this socket has sent is stable,
+#define GROUP_EV_STABLE \
+	6 /* all that this socket has sent is stable,
 					 * see GROUP_FLUSH. Read before all that is
 					 * in the queue. One event stands for all
 					 * messages before it. There is none for
 					 * what a cut may have lost:
-					 * GROUP_RESUMED_ANEW says so
+					 * GROUP_RESUMED_REJOINED says so
 					 */
 
 /*
@@ -509,8 +515,8 @@ struct group_identity {
  * most half of the votes of the last node view that was a majority. Nodes that
  * have started since then, and never met the others, do not know that view.
  */
-#define GROUP_PART_MAJORITY	1
-#define GROUP_PART_MINORITY	2
+#define GROUP_PARTITION_MAJORITY 1
+#define GROUP_PARTITION_MINORITY 2
 
 /* How this member goes on, and whether it has missed anything. */
 #define GROUP_RESUMED_SAME	1	/* in the same view; nothing missed */
@@ -518,7 +524,8 @@ struct group_identity {
 					 * joined: a view event follows; nothing
 					 * was missed
 					 */
-#define GROUP_RESUMED_ANEW	3	/* the others went on without it, and it
+#define GROUP_RESUMED_REJOINED \
+	3 /* the others went on without it, and it
 					 * joins again: a view event follows. It
 					 * has missed messages: a program has to
 					 * fetch its state again
@@ -538,7 +545,7 @@ struct group_identity {
  * @rank: GROUP_EV_VIEW: this member's own rank. The last view of a member that
  *	leaves lists it among those who left, and has @rank 0; if it was the
  *	last member, that view has no members at all
- * @reason: GROUP_EV_EVICTED: GROUP_WHY_*; GROUP_EV_NODES: GROUP_PART_*; else 0
+ * @reason: GROUP_EV_EVICTED: GROUP_REASON_*; GROUP_EV_NODES: GROUP_PART_*; else 0
  * @resumed: GROUP_EV_RESUMED: GROUP_RESUMED_*, else 0
  * @state: GROUP_EV_STATE: GROUP_STATE_*, else 0
  * @pad: 0
@@ -561,7 +568,7 @@ struct group_identity {
  * have read the same messages before it. The head is followed by @members
  * entries of struct group_node in rank order. It comes before the view without
  * the members of nodes that are gone, and also if the group has none there. A
- * member that joins, or joins again (GROUP_RESUMED_ANEW), reads no such event for
+ * member that joins, or joins again (GROUP_RESUMED_REJOINED), reads no such event for
  * the node view that it comes into: after that view event, GROUP_NODES has it.
  *
  * A member is identified by its address: node, inc and port. If its node was
@@ -596,11 +603,11 @@ struct group_event {
  * GROUP_STATE_NONE  No other member has the state: this one goes on with its own.
  *		     The event can come again, after its node was cut off. Do not
  *		     clear the state then: it is the only copy.
- * GROUP_STATE_TAKE  accept() on the socket of the group returns a descriptor.
+ * GROUP_STATE_RECIPIENT  accept() on the socket of the group returns a descriptor.
  *		     Read from that until read() returns 0: these bytes are the
  *		     whole state. The messages that this member reads next are those
  *		     which follow the state.
- * GROUP_STATE_GIVE  Another member waits for the state as it is now, with all
+ * GROUP_STATE_DONOR  Another member waits for the state as it is now, with all
  *		     messages that this member has read before this event, and
  *		     none behind it. accept() returns a descriptor. Write the
  *		     state to it, call shutdown() with SHUT_WR, and close it. A
@@ -618,32 +625,32 @@ struct group_event {
  * (net.group.max_state_idle_ms). Then forget what was read, and close the descriptor;
  * the same holds if accept() fails with ECONNABORTED. The member reads no messages
  * until the next GROUP_EV_STATE, with another donor. That event also comes to a member
- * whose node was cut off (GROUP_RESUMED_ANEW): with TAKE its old state is void. If the
+ * whose node was cut off (GROUP_RESUMED_REJOINED): with TAKE its old state is void. If the
  * taker fails, the donor's write() gives EPIPE or ECONNRESET, and no signal. Bytes go
  * one way only; the other gives EOPNOTSUPP.
  *
  * Between nodes, the descriptor is a TCP connection to the port number of the donor's
- * bearer; within a node it is a unix socket. Each program has GROUP_STATE_MS
+ * bearer; within a node it is a unix socket. Each program has GROUP_XFER_ACCEPT_MS
  * milliseconds to call accept(), once for each event and in their order; TAKE voids
  * the events before it.
  * A taker that does not has declined: it gets no other
  * event until it calls accept(), which fails then.
  */
 #define GROUP_STATE_NONE	1
-#define GROUP_STATE_TAKE	2
+#define GROUP_STATE_RECIPIENT 2
 #define GROUP_STATE_WAIT	3
-#define GROUP_STATE_GIVE	4
+#define GROUP_STATE_DONOR 4
 #define GROUP_STATE_LOST	5
 
-#define GROUP_STATE_MS		10000
-#define GROUP_TAKERS_MAX	64
+#define GROUP_XFER_ACCEPT_MS 10000
+#define GROUP_RECIPIENTS_MAX 64
 
-#define GROUP_TAKE_STATE	1	/* wants the state when it has joined */
-#define GROUP_GIVE_STATE	2	/* the same, and gives it to others later */
+#define GROUP_XFER_RECEIVE 1 /* wants the state when it has joined */
+#define GROUP_XFER_DONATE 2 /* the same, and gives it to others later */
 
 /**
  * struct group_state - how a member takes part in state transfer
- * @flags: GROUP_TAKE_STATE, GROUP_GIVE_STATE, or 0 for neither
+ * @flags: GROUP_XFER_RECEIVE, GROUP_XFER_DONATE, or 0 for neither
  * @pad: 0
  * @view: a state that the program has kept from an earlier run: the view of the
  *	last message that is in it; all 0: none
@@ -689,12 +696,12 @@ struct group_node {
  * struct group_nodes - head of what GROUP_NODES returns
  * @epoch: number of the node view
  * @nodes: how many nodes it has
- * @part: GROUP_PART_*
+ * @partition: GROUP_PART_*
  */
 struct group_nodes {
 	__aligned_u64 epoch;
 	__u32	nodes;
-	__u32	part;
+	__u32 partition;
 };
 
 #define GROUP_SLOW_EVICT	0
@@ -713,16 +720,16 @@ struct group_nodes {
  *	0666
  * @slow_ms: how long a member may hold up senders. It does so while it has messages
  *	of others to read, and a sender waits until members of its node have room.
- *	If it reads nothing for this time, @slow applies, up to half of the time or 0.2 s
+ *	If it reads nothing for this time, @slow_policy applies, up to half of the time or 0.2 s
  *	later. Time in which it takes or gives the state does not count. 0: senders
  *	wait for as long as it takes
- * @slow: GROUP_SLOW_EVICT: it is evicted (GROUP_EV_EVICTED). GROUP_SLOW_RESYNC, which
+ * @slow_policy: GROUP_SLOW_EVICT: it is evicted (GROUP_EV_EVICTED). GROUP_SLOW_RESYNC, which
  *	needs @slow_ms: if it has set GROUP_STATE it stays, and reads GROUP_STATE_LOST;
  *	but senders wait on if no other member can give the state
  * @state_bytes: SO_RCVBUF of the members of a node while one of them takes or gives the
  *	state, if that is more; net.group.max_state_kbytes at most
- * @state_takers: members that one donor gives the state at once, up to
- *	GROUP_TAKERS_MAX; further ones wait their turn. 0: 10
+ * @max_recipients: members that one donor gives the state at once, up to
+ *	GROUP_RECIPIENTS_MAX; further ones wait their turn. 0: 10
  * @pad: 0
  *
  * The first member of a group sets its properties. A socket that joins later
@@ -741,9 +748,9 @@ struct group_props {
 	__u32	msg_max;
 	__u32	mode;
 	__u32	slow_ms;
-	__u32	slow;
+	__u32 slow_policy;
 	__u32	state_bytes;
-	__u32	state_takers;
+	__u32 max_recipients;
 	__u32	pad;
 };
 
@@ -857,7 +864,7 @@ struct group_status {
  *
  * send, sendto, sendmsg. After success every member of the current view that
  * stays in the group gets the whole message; or an event tells this member that
- * it may be lost (GROUP_RESUMED_ANEW).
+ * it may be lost (GROUP_RESUMED_REJOINED).
  *   ENOTCONN	  bind has not been called
  *   EACCES	  this user may not write to the group, see struct group_props
  *   EMSGSIZE	  longer than the largest message of the group, or than a message of order
@@ -868,7 +875,7 @@ struct group_status {
  *		  not done, or the node is suspended or changing its view. poll reports
  *		  POLLOUT when a message of this size can be sent.
  *   EDEADLK	  read first. A blocking call has waited for readers for
- *		  GROUP_READ_FIRST_MS, and in that time nobody has read from this very
+ *		  GROUP_DEADLOCK_MS, and in that time nobody has read from this very
  *		  socket, although it has messages to be read: so many of its own that
  *		  GROUP_OWN_MAX is reached, or messages of others, who may be waiting for
  *		  this socket to read them. Until somebody reads from it, the next send
@@ -887,7 +894,7 @@ struct group_status {
  *   EHOSTUNREACH an address names no member of the current view, and no client;
  *		  or it is GROUP_ADDR_ANY, and there is no other member
  *   EALREADY	  a question of this number is not over yet
- *   ENOBUFS	  too many questions are not over yet, see GROUP_ASKS_MAX
+ *   ENOBUFS	  too many questions are not over yet, see GROUP_QUERIES_MAX
  *   ECONNRESET	  a client, and the last member has left
  *   EPIPE	  left, evicted or shut down (with SIGPIPE unless MSG_NOSIGNAL)
  *   EINTR	  a signal came before the message was accepted: it is not sent

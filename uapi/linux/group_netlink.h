@@ -18,8 +18,8 @@
 #ifndef _UAPI_LINUX_GROUP_NETLINK_H
 #define _UAPI_LINUX_GROUP_NETLINK_H
 
-#define GSOCK_GENL_NAME		"gsock"
-#define GSOCK_GENL_VERSION	1
+#define GSOCK_FAMILY_NAME "gsock"
+#define GSOCK_FAMILY_VERSION 1
 /* Multicast group of the notifications: the commands that end in NTF. */
 #define GSOCK_MCGRP_EVENTS	"events"
 
@@ -59,10 +59,10 @@
  * @GSOCK_CMD_MEMBER_GET: dump, with GROUP_NAME: its members in rank order, then
  *	its clients, GSOCK_A_MEMBER_*, NODE_HOST
  * @GSOCK_CMD_COUNTERS_GET: reply: a nested COUNTER for each counter
- * @GSOCK_CMD_STRANGER_GET: dump: nodes whose datagrams came in the last ten
+ * @GSOCK_CMD_REJECTED_GET: dump: nodes whose datagrams came in the last ten
  *	seconds and are not taken: ADDR, PORT, STRANGER. The addresses may be
  *	forged.
- * @GSOCK_CMD_LOSS_GET: dump: what happened last to each of the last 16 nodes
+ * @GSOCK_CMD_FAULT_GET: dump: what happened last to each of the last 16 nodes
  *	that were suspected, lost or suspended, or had a member evicted: NODE_ID,
  *	NODE_INC, NODE_HOST, LOSS_MS, LOSS_WHY
  * @GSOCK_CMD_NODE_NTF: the node's state or view has changed: attributes as in
@@ -87,19 +87,19 @@ enum gsock_cmd {
 	GSOCK_CMD_NODE_NTF,
 	GSOCK_CMD_PEER_NTF,
 	GSOCK_CMD_GROUP_NTF,
-	GSOCK_CMD_STRANGER_GET,
-	GSOCK_CMD_LOSS_GET,
+	GSOCK_CMD_REJECTED_GET,
+	GSOCK_CMD_FAULT_GET,
 	__GSOCK_CMD_MAX,
 	GSOCK_CMD_MAX = __GSOCK_CMD_MAX - 1
 };
 
 /* States of a node, GSOCK_A_NODE_STATE. */
 enum gsock_node_state {
-	GSOCK_NODE_FRESH,	/* in no view, looking for a cluster */
-	GSOCK_NODE_NORMAL,
-	GSOCK_NODE_CHANGING,	/* the node view is changing */
-	GSOCK_NODE_SUSPENDED,	/* no quorum */
-	GSOCK_NODE_STOPPED
+	GSOCK_NODE_STATE_JOINING, /* in no view, looking for a cluster */
+	GSOCK_NODE_STATE_NORMAL,
+	GSOCK_NODE_STATE_CHANGING, /* the node view is changing */
+	GSOCK_NODE_STATE_SUSPENDED, /* no quorum */
+	GSOCK_NODE_STATE_STOPPED
 };
 
 /*
@@ -121,198 +121,199 @@ enum gsock_partition {
  * Until the bearer is deleted, its address counts as an address of this node.
  */
 enum gsock_bearer_state {
-	GSOCK_BEARER_READY,
-	GSOCK_BEARER_CHECKING,	/* IPv6: it may be in use by another host */
-	GSOCK_BEARER_DUPLICATE,	/* IPv6: it is in use by another host */
-	GSOCK_BEARER_GONE	/* this host does not have it any more */
+	GSOCK_BEARER_STATE_READY,
+	GSOCK_BEARER_STATE_TENTATIVE, /* IPv6: it may be in use by another host */
+	GSOCK_BEARER_STATE_DUPLICATE, /* IPv6: it is in use by another host */
+	GSOCK_BEARER_STATE_REMOVED /* this host does not have it any more */
 };
 
-/* Why a node's datagrams are not taken, GSOCK_A_STRANGER. */
-enum gsock_stranger {
-	GSOCK_STRANGER_NODE = 1, /* it is of this cluster, but no peer here */
-	GSOCK_STRANGER_CLUSTER,	/* it has another cluster's name */
-	GSOCK_STRANGER_VERSION	/* it has another version of the packets */
+/* Why a node's datagrams are not taken, GSOCK_A_REJECTED_REASON. */
+enum gsock_reject_reason {
+	GSOCK_REJECT_REASON_NOT_PEER =
+		1, /* it is of this cluster, but no peer here */
+	GSOCK_REJECT_REASON_CLUSTER, /* it has another cluster's name */
+	GSOCK_REJECT_REASON_VERSION /* it has another version of the packets */
 };
 
 enum gsock_attr {
 	GSOCK_A_UNSPEC,
 	GSOCK_A_PAD,
 	/* node */
-	GSOCK_A_NODE_ID,		/* u32, 1 to 2147483647 */
-	GSOCK_A_NODE_INC,		/* u64, incarnation */
-	GSOCK_A_NODE_CLUSTER,		/* string, 1 to 63 bytes */
-	GSOCK_A_NODE_STATE,		/* u32, enum gsock_node_state */
-	GSOCK_A_NODE_WHY,		/* string: why the node waits, or "" */
-	GSOCK_A_NODE_EPOCH,		/* u64, 0: in no view */
-	GSOCK_A_NODE_QUORATE,		/* u32, 0 or 1 */
-	GSOCK_A_NODE_VOTES,		/* u32, 0 to 16 */
-	GSOCK_A_NODE_EXPECTED_VOTES,	/* u32, 0 to 1024. 0: one for this node
+	GSOCK_A_NODE_ID, /* u32, 1 to 2147483647 */
+	GSOCK_A_NODE_INC, /* u64, incarnation */
+	GSOCK_A_NODE_CLUSTER, /* string, 1 to 63 bytes */
+	GSOCK_A_NODE_STATE, /* u32, enum gsock_node_state */
+	GSOCK_A_NODE_REASON, /* string: why the node waits, or "" */
+	GSOCK_A_NODE_EPOCH, /* u64, 0: in no view */
+	GSOCK_A_NODE_QUORATE, /* u32, 0 or 1 */
+	GSOCK_A_NODE_VOTES, /* u32, 0 to 16 */
+	GSOCK_A_NODE_EXPECTED_VOTES, /* u32, 0 to 1024. 0: one for this node
 					 * and one for each other node that is
 					 * configured as a peer; or no votes, if
 					 * there is none and a bearer discovers
 					 */
-	GSOCK_A_NODE_EXPECTED_DECIDED,	/* u32, votes expected in this view; 0:
+	GSOCK_A_NODE_EXPECTED_DECIDED, /* u32, votes expected in this view; 0:
 					 * no votes, or there is no view
 					 */
-	GSOCK_A_NODE_HEARTBEAT_MS,	/* u32, 10 to 10000; 100 unless set */
-	GSOCK_A_NODE_DETECT_MS,		/* u32, 30 to 60000, >= 3 heartbeats: a
+	GSOCK_A_NODE_HEARTBEAT_MS, /* u32, 10 to 10000; 100 unless set */
+	GSOCK_A_NODE_DETECT_MS, /* u32, 30 to 60000, >= 3 heartbeats: a
 					 * node silent for so long counts as
 					 * dead; 1200 unless set, so that guests
 					 * may stand still for a second
 					 */
-	GSOCK_A_NODE_FAMILY,		/* u32, number of AF_GROUP */
-	GSOCK_A_NODE_GROUPS,		/* u32, in the directory */
-	GSOCK_A_NODE_BALLOTS,		/* u64, started by this node */
-	GSOCK_A_NODE_VIEW_CHANGES,	/* u64 */
-	GSOCK_A_NODE_VIEW,		/* nest, one for each node by rank:
+	GSOCK_A_NODE_ADDR_FAMILY, /* u32, number of AF_GROUP */
+	GSOCK_A_NODE_GROUPS, /* u32, in the directory */
+	GSOCK_A_NODE_BALLOTS, /* u64, started by this node */
+	GSOCK_A_NODE_VIEW_CHANGES, /* u64 */
+	GSOCK_A_NODE_VIEW, /* nest, one for each node by rank:
 					 * NODE_ID, NODE_INC, NODE_HOST,
 					 * NODE_VOTES
 					 */
 	/* bearer and peer */
-	GSOCK_A_ADDR,			/* binary, 4 or 16 bytes */
-	GSOCK_A_PORT,			/* u32, 1 to 65535 */
-	GSOCK_A_PEER_PATH,		/* u32 */
-	GSOCK_A_PEER_NODE,		/* u32, 0: never heard */
-	GSOCK_A_PEER_INC,		/* u64 */
-	GSOCK_A_PEER_UP,		/* u32, 0 or 1 */
-	GSOCK_A_PEER_HEARD_MS,		/* u64, time since it was last heard */
-	GSOCK_A_PEER_RTT_US,		/* u64, 0: unknown */
-	GSOCK_A_PEER_MTU,		/* u32, largest datagram, bytes */
-	GSOCK_A_PEER_TX_PACKETS,	/* u64 */
-	GSOCK_A_PEER_TX_BYTES,		/* u64 */
-	GSOCK_A_PEER_TX_DROPS,		/* u64: queue full or no route */
-	GSOCK_A_PEER_RX_PACKETS,	/* u64 */
-	GSOCK_A_PEER_RX_BYTES,		/* u64 */
+	GSOCK_A_ADDR, /* binary, 4 or 16 bytes */
+	GSOCK_A_PORT, /* u32, 1 to 65535 */
+	GSOCK_A_PEER_PATH, /* u32 */
+	GSOCK_A_PEER_NODE, /* u32, 0: never heard */
+	GSOCK_A_PEER_INC, /* u64 */
+	GSOCK_A_PEER_UP, /* u32, 0 or 1 */
+	GSOCK_A_PEER_LAST_SEEN_MS, /* u64, time since it was last heard */
+	GSOCK_A_PEER_RTT_US, /* u64, 0: unknown */
+	GSOCK_A_PEER_MTU, /* u32, largest datagram, bytes */
+	GSOCK_A_PEER_TX_PACKETS, /* u64 */
+	GSOCK_A_PEER_TX_BYTES, /* u64 */
+	GSOCK_A_PEER_TX_DROPS, /* u64: queue full or no route */
+	GSOCK_A_PEER_RX_PACKETS, /* u64 */
+	GSOCK_A_PEER_RX_BYTES, /* u64 */
 	/* group */
-	GSOCK_A_GROUP_NAME,		/* string */
-	GSOCK_A_GROUP_ID,		/* u64 */
-	GSOCK_A_GROUP_EPOCH,		/* u64, view id, first half */
-	GSOCK_A_GROUP_SEQ,		/* u64, view id, second half */
-	GSOCK_A_GROUP_MEMBERS,		/* u32 */
-	GSOCK_A_GROUP_LOCALS,		/* u32, sockets of this node */
-	GSOCK_A_GROUP_ORDER,		/* u32, GROUP_ORDER_* */
-	GSOCK_A_GROUP_MSG_MAX,		/* u32, bytes */
-	GSOCK_A_GROUP_BACKLOG,		/* u32, messages that wait for their
+	GSOCK_A_GROUP_NAME, /* string */
+	GSOCK_A_GROUP_ID, /* u64 */
+	GSOCK_A_GROUP_EPOCH, /* u64, view id, first half */
+	GSOCK_A_GROUP_SEQ, /* u64, view id, second half */
+	GSOCK_A_GROUP_MEMBERS, /* u32 */
+	GSOCK_A_GROUP_LOCAL_SOCKETS, /* u32, sockets of this node */
+	GSOCK_A_GROUP_ORDER, /* u32, GROUP_ORDER_* */
+	GSOCK_A_GROUP_MSG_MAX, /* u32, bytes */
+	GSOCK_A_GROUP_BACKLOG, /* u32, messages that wait for their
 					 * place in the order
 					 */
-	GSOCK_A_GROUP_QUEUED,		/* u32, records that the slowest reader
+	GSOCK_A_GROUP_QUEUED, /* u32, records that the slowest reader
 					 * of this node has not read
 					 */
-	GSOCK_A_GROUP_QUEUED_BYTES,	/* u64, their size */
-	GSOCK_A_GROUP_DELIVERED,	/* u64, messages */
-	GSOCK_A_GROUP_SENT,		/* u64, messages */
+	GSOCK_A_GROUP_QUEUED_BYTES, /* u64, their size */
+	GSOCK_A_GROUP_DELIVERED, /* u64, messages */
+	GSOCK_A_GROUP_SENT, /* u64, messages */
 	/* member */
-	GSOCK_A_MEMBER_NODE,		/* u32 */
-	GSOCK_A_MEMBER_INC,		/* u64 */
-	GSOCK_A_MEMBER_PORT,		/* u32 */
-	GSOCK_A_MEMBER_RANK,		/* u32 */
-	GSOCK_A_MEMBER_LOCAL,		/* u32, 0 or 1 */
+	GSOCK_A_MEMBER_NODE, /* u32 */
+	GSOCK_A_MEMBER_INC, /* u64 */
+	GSOCK_A_MEMBER_PORT, /* u32 */
+	GSOCK_A_MEMBER_RANK, /* u32 */
+	GSOCK_A_MEMBER_LOCAL, /* u32, 0 or 1 */
 	/* counters */
-	GSOCK_A_COUNTER,		/* nest, many */
-	GSOCK_A_COUNTER_NAME,		/* string */
-	GSOCK_A_COUNTER_VALUE,		/* u64 */
-	GSOCK_A_NODE_EPOCH_BEFORE,	/* u64, 0: NODE_EPOCH began anew */
-	GSOCK_A_NODE_PARTITION,		/* u32, enum gsock_partition */
-	GSOCK_A_BEARER_DISCOVER,	/* u32, 0 or 1: finds nodes on its link
+	GSOCK_A_COUNTER, /* nest, many */
+	GSOCK_A_COUNTER_NAME, /* string */
+	GSOCK_A_COUNTER_VALUE, /* u64 */
+	GSOCK_A_NODE_PREV_EPOCH, /* u64, 0: NODE_EPOCH began anew */
+	GSOCK_A_NODE_PARTITION, /* u32, enum gsock_partition */
+	GSOCK_A_BEARER_DISCOVER, /* u32, 0 or 1: finds nodes on its link
 					 * by multicast (239.255.27.106,
 					 * ff12::4753:1b6a, the bearer's port)
 					 */
-	GSOCK_A_PEER_FOUND,		/* u32, 0 or 1: found by multicast, not
+	GSOCK_A_PEER_DISCOVERED, /* u32, 0 or 1: found by multicast, not
 					 * configured
 					 */
-	GSOCK_A_BEARER_STATE,		/* u32, enum gsock_bearer_state */
-	GSOCK_A_PEER_ALSO,		/* nest, many: ADDR, PORT */
-	GSOCK_A_PEER_SELF,		/* u32, 0 or 1: of this node itself */
-	GSOCK_A_PEER_FIRST,		/* u32, lowest PEER_PATH of the same
+	GSOCK_A_BEARER_STATE, /* u32, enum gsock_bearer_state */
+	GSOCK_A_PEER_ALT_ADDR, /* nest, many: ADDR, PORT */
+	GSOCK_A_PEER_SELF, /* u32, 0 or 1: of this node itself */
+	GSOCK_A_PEER_FIRST_PATH, /* u32, lowest PEER_PATH of the same
 					 * node: peers with the same number here
 					 * have one vote together
 					 */
-	GSOCK_A_PEER_WHY,		/* string: what is wrong with the path,
+	GSOCK_A_PEER_REASON, /* string: what is wrong with the path,
 					 * or ""
 					 */
-	GSOCK_A_NODE_VOTES_HERE,	/* u32, votes of the view; without a
+	GSOCK_A_NODE_TOTAL_VOTES, /* u32, votes of the view; without a
 					 * quorum, of this node and of those
 					 * that it hears and that hear it
 					 */
-	GSOCK_A_NODE_VOTES_OF,		/* u32, votes of which VOTES_HERE have
+	GSOCK_A_NODE_QUORUM_BASE, /* u32, votes of which VOTES_HERE have
 					 * to be a majority; 0: none expected
 					 */
-	GSOCK_A_PEER_HEARS,		/* u32, 0 or 1: it hears this node */
-	GSOCK_A_GROUP_WAITS_FOR,	/* u32, node whose members have to read
+	GSOCK_A_PEER_TWO_WAY, /* u32, 0 or 1: it hears this node */
+	GSOCK_A_GROUP_BLOCKED_BY, /* u32, node whose members have to read
 					 * before those of this node can send;
 					 * 0: none
 					 */
-	GSOCK_A_GROUP_ASKED_BY,		/* u32, node whose members cannot send
+	GSOCK_A_GROUP_BLOCKING, /* u32, node whose members cannot send
 					 * before members of this node have
 					 * read; 0: none
 					 */
-	GSOCK_A_GROUP_READER,		/* u32, process id of the slowest reader
+	GSOCK_A_GROUP_SLOWEST_PID, /* u32, process id of the slowest reader
 					 * of this node; 0: all is read
 					 */
-	GSOCK_A_GROUP_IDLE_MS,		/* u64, time since that one has read */
-	GSOCK_A_STRANGER,		/* u32, enum gsock_stranger. One of
+	GSOCK_A_GROUP_SLOWEST_IDLE_MS, /* u64, time since that one has read */
+	GSOCK_A_REJECTED_REASON, /* u32, enum gsock_reject_reason. One of
 					 * another cluster has NODE_CLUSTER: up to
 					 * 8 bytes, else 3 and "...". One of this
 					 * cluster has PEER_NODE and PEER_INC
 					 */
-	GSOCK_A_LOSS_MS,		/* u64, time since it happened */
-	GSOCK_A_LOSS_WHY,		/* string: what, and why */
-	GSOCK_A_PEER_OF,		/* u32: peers with the same number were
+	GSOCK_A_FAULT_AGE_MS, /* u64, time since it happened */
+	GSOCK_A_FAULT_REASON, /* string: what, and why */
+	GSOCK_A_PEER_CONFIG_ID, /* u32: peers with the same number were
 					 * configured as one node; 0: found, not
 					 * configured
 					 */
-	GSOCK_A_NODE_HOST,		/* string: the host that the node runs
+	GSOCK_A_NODE_HOST, /* string: the host that the node runs
 					 * on, as the node says; "": unknown
 					 */
-	GSOCK_A_MEMBER_LABEL,		/* string, given by its program, or "" */
-	GSOCK_A_MEMBER_PID,		/* u32, its process, as struct
+	GSOCK_A_MEMBER_LABEL, /* string, given by its program, or "" */
+	GSOCK_A_MEMBER_PID, /* u32, its process, as struct
 					 * group_identity describes it
 					 */
-	GSOCK_A_MEMBER_UID,		/* u32, the user of that process */
-	GSOCK_A_MEMBER_GID,		/* u32, its group */
-	GSOCK_A_GROUP_MODE,		/* u32, who may use it: struct
+	GSOCK_A_MEMBER_UID, /* u32, the user of that process */
+	GSOCK_A_MEMBER_GID, /* u32, its group */
+	GSOCK_A_GROUP_MODE, /* u32, who may use it: struct
 					 * group_props
 					 */
-	GSOCK_A_GROUP_UID,		/* u32, its owner */
-	GSOCK_A_GROUP_GID,		/* u32, and group */
-	GSOCK_A_MEMBER_CLIENT,		/* u32, 1: it is a client, and has no
+	GSOCK_A_GROUP_UID, /* u32, its owner */
+	GSOCK_A_GROUP_GID, /* u32, and group */
+	GSOCK_A_MEMBER_CLIENT, /* u32, 1: it is a client, and has no
 					 * MEMBER_RANK
 					 */
-	GSOCK_A_GROUP_CLIENTS,		/* u32 */
-	GSOCK_A_GROUP_STATE_TRIES,	/* u32, how many members were to give
+	GSOCK_A_GROUP_CLIENTS, /* u32 */
+	GSOCK_A_GROUP_XFER_TRIES, /* u32, how many members were to give
 					 * the state to one that still lacks it;
 					 * 0: no copy has begun lately
 					 */
-	GSOCK_A_GROUP_STATE_TO,		/* u32, node of the one that waits */
-	GSOCK_A_GROUP_STATE_FROM,	/* u32, node of the last that was to
+	GSOCK_A_GROUP_XFER_RECIPIENT, /* u32, node of the one that waits */
+	GSOCK_A_GROUP_XFER_DONOR, /* u32, node of the last that was to
 					 * give it
 					 */
-	GSOCK_A_PEER_TWIN,		/* u32, id of a node there that is not
+	GSOCK_A_PEER_DUP_ID, /* u32, id of a node there that is not
 					 * let in, since another node has the
 					 * same id; 0: none
 					 */
-	GSOCK_A_GROUP_SLOW,		/* u32, node whose members have not read
+	GSOCK_A_GROUP_SLOW_NODE, /* u32, node whose members have not read
 					 * for so long that a member of any node
 					 * has waited for a second to send; 0:
 					 * none
 					 */
-	GSOCK_A_NODE_EXPECTS,		/* u32, votes that this node itself
+	GSOCK_A_NODE_EXPECTED_LOCAL, /* u32, votes that this node itself
 					 * expects, as set or as counted from
 					 * its peers; 0: none. The highest
 					 * number of all nodes counts
 					 */
-	GSOCK_A_PEER_EXPECTS,		/* u32, the same of the node there, if
+	GSOCK_A_PEER_EXPECTED_VOTES, /* u32, the same of the node there, if
 					 * PEER_UP: as that node says
 					 */
-	GSOCK_A_PEER_HOLD_MS,		/* u64, the node there came and went, so
+	GSOCK_A_PEER_DAMPING_MS, /* u64, the node there came and went, so
 					 * it is not let in for so long; 0: it
 					 * may come
 					 */
-	GSOCK_A_GROUP_STATE_LOST,	/* u32, node of a member whose queue was
+	GSOCK_A_GROUP_STATE_DISCARDED, /* u32, node of a member whose queue was
 					 * dropped, and which has not read since;
 					 * 0: none
 					 */
-	GSOCK_A_PEER_SENDS,		/* u32, 1: not PEER_UP, although
+	GSOCK_A_PEER_UNCONFIRMED, /* u32, 1: not PEER_UP, although
 					 * datagrams keep coming from there. A
 					 * node that has restarted is up only
 					 * when it has answered this one

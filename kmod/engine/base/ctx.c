@@ -2,14 +2,14 @@
 /* A node's timers, random numbers, reserve of cells, and output. */
 #include "base/ctx.h"
 
-u32 gpe_random(struct gpe_run *run, u32 below)
+u32 gpe_random(struct gpe_ctx *ctx, u32 below)
 {
-	u64 x = run->rng;
+	u64 x = ctx->rng;
 
 	x ^= x >> 12;
 	x ^= x << 25;
 	x ^= x >> 27;
-	run->rng = x;
+	ctx->rng = x;
 	return (u32)((x * 0x2545f4914f6cdd1dULL) >> 32) % below;
 }
 
@@ -19,11 +19,11 @@ void gpe_timer_init(struct gpe_timer *tm, enum gpe_timer_kind kind)
 	tm->armed = false;
 }
 
-void gpe_timer_cancel(struct gpe_run *run, struct gpe_timer *tm)
+void gpe_timer_cancel(struct gpe_ctx *ctx, struct gpe_timer *tm)
 {
 	if (!tm->armed)
 		return;
-	rb_erase(&tm->rb, &run->timers);
+	rb_erase(&tm->rb, &ctx->timers);
 	tm->armed = false;
 }
 
@@ -33,57 +33,57 @@ static bool gpe_timer_less(struct rb_node *a, const struct rb_node *b)
 	       rb_entry(b, struct gpe_timer, rb)->at;
 }
 
-void gpe_timer_set(struct gpe_run *run, struct gpe_timer *tm, u64 at)
+void gpe_timer_set(struct gpe_ctx *ctx, struct gpe_timer *tm, u64 at)
 {
 	if (tm->armed && tm->at == at)
 		return;
-	gpe_timer_cancel(run, tm);
+	gpe_timer_cancel(ctx, tm);
 	tm->at = at;
 	tm->armed = true;
-	rb_add(&tm->rb, &run->timers, gpe_timer_less);
+	rb_add(&tm->rb, &ctx->timers, gpe_timer_less);
 }
 
-void gpe_timer_sooner(struct gpe_run *run, struct gpe_timer *tm, u64 at)
+void gpe_timer_reduce(struct gpe_ctx *ctx, struct gpe_timer *tm, u64 at)
 {
 	if (!tm->armed || tm->at > at)
-		gpe_timer_set(run, tm, at);
+		gpe_timer_set(ctx, tm, at);
 }
 
-void gpe_cell_add(struct gpe_run *run, void *cell)
+void gpe_cell_add(struct gpe_ctx *ctx, void *cell)
 {
 	struct gpe_cell *first = cell;
 
-	first->next = run->pool;
-	run->pool = first;
-	run->n_pool++;
+	first->next = ctx->pool;
+	ctx->pool = first;
+	ctx->n_pool++;
 }
 
-void *gpe_cell_get(struct gpe_run *run, size_t size)
+void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
 {
-	struct gpe_cell *cell = run->pool;
+	struct gpe_cell *cell = ctx->pool;
 
 	if (!cell) {
-		run->cells_out = true;
+		ctx->pool_exhausted = true;
 		return NULL;
 	}
-	run->pool = cell->next;
-	run->n_pool--;
+	ctx->pool = cell->next;
+	ctx->n_pool--;
 	memset(cell, 0, size);
 	return cell;
 }
 
-void gpe_cell_put(struct gpe_run *run, void *cell)
+void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 {
-	if (run->n_pool >= GPE_POOL_MAX) {
+	if (ctx->n_pool >= GPE_POOL_MAX) {
 		gpe_free(cell);
 		return;
 	}
-	gpe_cell_add(run, cell);
+	gpe_cell_add(ctx, cell);
 }
 
-struct gpe_act *gpe_act_new(struct gpe_run *run, enum gpe_act_type type)
+struct gpe_act *gpe_act_new(struct gpe_ctx *ctx, enum gpe_act_type type)
 {
-	struct gpe_out *out = run->out;
+	struct gpe_out *out = ctx->out;
 	struct gpe_act *act;
 
 	if (out->n >= GPE_ACTS_MAX) {
@@ -95,9 +95,9 @@ struct gpe_act *gpe_act_new(struct gpe_run *run, enum gpe_act_type type)
 	return act;
 }
 
-u8 *gpe_send_begin(struct gpe_run *run, u64 paths, u32 room)
+u8 *gpe_send_begin(struct gpe_ctx *ctx, u64 paths, u32 room)
 {
-	struct gpe_out *out = run->out;
+	struct gpe_out *out = ctx->out;
 	struct gpe_act_send *send;
 	struct gpe_act *act;
 
@@ -105,12 +105,12 @@ u8 *gpe_send_begin(struct gpe_run *run, u64 paths, u32 room)
 		out->more = true;
 		return NULL;
 	}
-	act = gpe_act_new(run, GPE_ACT_SEND);
+	act = gpe_act_new(ctx, GPE_ACT_SEND);
 	if (!act)
 		return NULL;
 	send = &act->send;
 	send->paths = paths;
-	send->all = false;
+	send->mcast = false;
 	send->lossy = false;
 	send->pad = 0;
 	send->hdr = out->arena + out->used;
@@ -119,9 +119,9 @@ u8 *gpe_send_begin(struct gpe_run *run, u64 paths, u32 room)
 	return out->arena + out->used;
 }
 
-void gpe_send_seg(struct gpe_run *run, const struct gpe_seg *seg)
+void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
 {
-	struct gpe_act_send *send = &run->out->act[run->out->n - 1].send;
+	struct gpe_act_send *send = &ctx->out->act[ctx->out->n - 1].send;
 
 	if (!seg->len || GPE_ASSERT(send->n_segs < GPE_SEGS_MAX))
 		return;
@@ -129,22 +129,22 @@ void gpe_send_seg(struct gpe_run *run, const struct gpe_seg *seg)
 	send->len += seg->len;
 }
 
-void gpe_send_lossy(struct gpe_run *run)
+void gpe_send_lossy(struct gpe_ctx *ctx)
 {
-	run->out->act[run->out->n - 1].send.lossy = true;
+	ctx->out->act[ctx->out->n - 1].send.lossy = true;
 }
 
-void gpe_send_pad(struct gpe_run *run, u32 len)
+void gpe_send_pad(struct gpe_ctx *ctx, u32 len)
 {
-	struct gpe_act_send *send = &run->out->act[run->out->n - 1].send;
+	struct gpe_act_send *send = &ctx->out->act[ctx->out->n - 1].send;
 
 	send->pad = len;
 	send->len += len;
 }
 
-void gpe_send_end(struct gpe_run *run, u32 hdr_len)
+void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len)
 {
-	struct gpe_out *out = run->out;
+	struct gpe_out *out = ctx->out;
 	struct gpe_act_send *send = &out->act[out->n - 1].send;
 
 	if (!hdr_len) {
@@ -154,11 +154,11 @@ void gpe_send_end(struct gpe_run *run, u32 hdr_len)
 	send->hdr_len = hdr_len;
 	send->len += hdr_len;
 	out->used += ALIGN(hdr_len, 8);
-	run->counters[GPE_CNT_TX_PACKETS] += hweight64(send->paths);
+	ctx->counters[GPE_CNT_TX_PACKETS] += hweight64(send->paths);
 }
 
-u64 gpe_random64(struct gpe_run *run)
+u64 gpe_random64(struct gpe_ctx *ctx)
 {
-	return (u64)gpe_random(run, U32_MAX) << 32 |
-	       (gpe_random(run, U32_MAX) + 1);
+	return (u64)gpe_random(ctx, U32_MAX) << 32 |
+	       (gpe_random(ctx, U32_MAX) + 1);
 }

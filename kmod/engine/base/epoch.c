@@ -4,12 +4,12 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 
-int gpe_rank_of(const struct gpe_run *run, u32 id, u64 inc)
+int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc)
 {
 	u32 i;
 
-	for (i = 0; i < run->ep.n; i++)
-		if (run->ep.seat[i].id == id && run->ep.seat[i].inc == inc)
+	for (i = 0; i < ctx->ep.n; i++)
+		if (ctx->ep.nodes[i].id == id && ctx->ep.nodes[i].inc == inc)
 			return i;
 	return -ENOENT;
 }
@@ -25,7 +25,7 @@ u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask)
 
 	for (i = 0; i < ep->n; i++)
 		if (gpe_set_has(mask, i))
-			votes += ep->seat[i].votes;
+			votes += ep->nodes[i].votes;
 	return votes;
 }
 
@@ -34,13 +34,13 @@ bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask)
 	u32 i;
 
 	for (i = 0; i < ep->n; i++)
-		if (ep->seat[i].votes)
+		if (ep->nodes[i].votes)
 			break;
 	return gpe_majority(gpe_votes(ep, mask), gpe_votes(ep, gpe_all(ep)),
 			    i < ep->n && gpe_set_has(mask, i));
 }
 
-bool gpe_old_enough(const struct gpe_epoch *ep, struct gpe_set mask)
+bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask)
 {
 	return gpe_majority(gpe_votes(ep, mask), ep->expected,
 			    ep->expected == 2);
@@ -51,32 +51,33 @@ u32 gpe_form_votes(const struct gpe_epoch *next)
 	return next->expected ? next->expected : gpe_votes(next, gpe_all(next));
 }
 
-u32 gpe_expected_least(const struct gpe_epoch *ep, u32 expected)
+u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
 {
 	return expected ? max(expected, gpe_votes(ep, gpe_all(ep))) : expected;
 }
 
-int gpe_rank_near(const struct gpe_run *run, const struct gpe_addr *addr,
-		  struct gpe_near *near)
+int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
+		    struct gpe_rank_cache *near)
 {
 	if (addr->node != near->node || addr->inc != near->inc) {
 		near->node = addr->node;
 		near->inc = addr->inc;
-		near->rank = gpe_rank_of(run, addr->node, addr->inc);
+		near->rank = gpe_rank_of(ctx, addr->node, addr->inc);
 	}
 	return near->rank;
 }
 
 /* The nodes of the first @n users of @view, see gpe_user(). */
-static struct gpe_set gpe_users_mask(const struct gpe_run *run,
+static struct gpe_set gpe_users_mask(const struct gpe_ctx *ctx,
 				     const struct gpe_view *view, u32 n)
 {
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		int rank = gpe_rank_near(run, &gpe_user(view, i)->addr, &near);
+		int rank =
+			gpe_rank_cached(ctx, &gpe_user(view, i)->addr, &near);
 
 		if (rank >= 0)
 			gpe_set_add(&mask, rank);
@@ -84,16 +85,16 @@ static struct gpe_set gpe_users_mask(const struct gpe_run *run,
 	return mask;
 }
 
-struct gpe_set gpe_view_mask(const struct gpe_run *run,
+struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
 			     const struct gpe_view *view)
 {
-	return gpe_users_mask(run, view, gpe_users(view));
+	return gpe_users_mask(ctx, view, gpe_users(view));
 }
 
-struct gpe_set gpe_view_readers(const struct gpe_run *run,
-				const struct gpe_view *view)
+struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
+				    const struct gpe_view *view)
 {
-	return gpe_users_mask(run, view, view->n);
+	return gpe_users_mask(ctx, view, view->n);
 }
 
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
@@ -102,6 +103,6 @@ u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
 	u32 rank;
 
 	gpe_set_for_each(rank, ranks)
-		rtt = max(rtt, ep->seat[rank].rtt_ns);
+		rtt = max(rtt, ep->nodes[rank].rtt_ns);
 	return rtt;
 }

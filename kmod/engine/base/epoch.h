@@ -11,26 +11,26 @@
 #include "base/set.h"
 
 struct gpe_cut;
-struct gpe_run;
+struct gpe_ctx;
 
 #define GPE_NO_PATH 0xff
 
 /**
- * struct gpe_seat - a node of an epoch; its index is its rank
+ * struct gpe_epoch_node - a node of an epoch; its index is its rank
  * @path: the path to it; GPE_NO_PATH: it is this node, or none is known yet
  * @rtt_ns: smoothed round trip by that path, 0: unknown
  * @wait_ns: how long an answer may take
- * @still_ns: if it is in gpe_run.still: since when it has not
+ * @stalled_ns: if it is in gpe_ctx.stalled: since when it has not
  *	confirmed what streams have sent it
  */
-struct gpe_seat {
+struct gpe_epoch_node {
 	u32 id;
 	u32 votes;
 	u64 inc;
 	u8 path;
 	u64 rtt_ns;
 	u64 wait_ns;
-	u64 still_ns;
+	u64 stalled_ns;
 };
 
 /**
@@ -39,20 +39,20 @@ struct gpe_seat {
  * @n: number of nodes
  * @self: this node's rank
  * @expected: expected votes of the cluster, as decided with the view
- * @part_of: see struct gpe_nodes
+ * @minority_of: see struct gpe_nodes
  */
 struct gpe_epoch {
 	u64 epoch;
 	u32 n;
 	u32 self;
 	u32 expected;
-	u32 part_of;
-	struct gpe_seat seat[GPE_NODES_MAX];
+	u32 minority_of;
+	struct gpe_epoch_node nodes[GPE_NODES_MAX];
 };
 
 /**
  * struct gpe_opening - how far this node has opened a new epoch
- * @on: some group or local member is not in the epoch yet, so no stream moves
+ * @active: some group or local member is not in the epoch yet, so no stream moves
  * @groups_done: all groups are in it; the local members come next
  * @resume: local members were told that the node is suspended: tell them that
  *	it goes on
@@ -65,7 +65,7 @@ struct gpe_epoch {
  *	ascending
  */
 struct gpe_opening {
-	bool on;
+	bool active;
 	bool groups_done;
 	bool resume;
 	struct gpe_set bye;
@@ -85,7 +85,7 @@ struct gpe_opening {
  * The node that was looked up last, and its rank: members that follow each
  * other in a view are often on the same node.
  */
-struct gpe_near {
+struct gpe_rank_cache {
 	u32 node;
 	u64 inc;
 	int rank;
@@ -94,7 +94,7 @@ struct gpe_near {
 /*
  * Epochs and numbers of ballots stay below this, so that one more still fits.
  */
-#define GPE_EPOCH_TOP BIT_ULL(62)
+#define GPE_EPOCH_LIMIT BIT_ULL(62)
 /*
  * Nine years, in ns: an epoch further ahead of the wall clock is not believed.
  */
@@ -132,17 +132,17 @@ u32 gpe_form_votes(const struct gpe_epoch *next);
  * be a quorum, while the other half is enough to form another chain. If
  * @expected is 0, no votes are expected.
  */
-u32 gpe_expected_least(const struct gpe_epoch *ep, u32 expected);
+u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected);
 /*
  * The nodes of a group's view that are in the current epoch: those with members
  * or clients, and those with members.
  */
-struct gpe_set gpe_view_mask(const struct gpe_run *run,
+struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
 			     const struct gpe_view *view);
-struct gpe_set gpe_view_readers(const struct gpe_run *run,
-				const struct gpe_view *view);
+struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
+				    const struct gpe_view *view);
 /* The rank of a node in the current epoch, or -ENOENT. */
-int gpe_rank_of(const struct gpe_run *run, u32 id, u64 inc);
+int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc);
 /* The sum of the votes of the nodes in @mask. */
 u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
@@ -157,13 +157,13 @@ bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask);
  * more, two chains could have one half each. kmod/docs/protocol.rst has an
  * example (Half only of two).
  */
-bool gpe_old_enough(const struct gpe_epoch *ep, struct gpe_set mask);
+bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
  * The rank of the node of @addr in the current epoch, or -ENOENT. For the first
  * call, @near is { .rank = -ENOENT }.
  */
-int gpe_rank_near(const struct gpe_run *run, const struct gpe_addr *addr,
-		  struct gpe_near *near);
+int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
+		    struct gpe_rank_cache *near);
 /* The longest round trip to any of these ranks, ns; 0: unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
 

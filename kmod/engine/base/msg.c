@@ -8,9 +8,9 @@ static_assert(sizeof(struct gpe_msg) <= GPE_CELL_SIZE);
 static_assert(sizeof(struct gpe_fragblk) <= GPE_CELL_SIZE);
 static_assert(sizeof(struct gpe_vec) <= GPE_CELL_SIZE);
 
-struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type)
+struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type)
 {
-	struct gpe_msg *msg = gpe_cell_get(run, offsetof(struct gpe_msg, inl));
+	struct gpe_msg *msg = gpe_cell_get(ctx, offsetof(struct gpe_msg, inl));
 
 	if (!msg)
 		return NULL;
@@ -24,18 +24,18 @@ struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type)
 	return msg;
 }
 
-void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg)
+void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	struct gpe_fragblk *blk, *next;
 	u32 i;
 
 	if (--msg->refs)
 		return;
-	gpe_msg_release(run, msg);
+	gpe_msg_uncharge(ctx, msg);
 	if (msg->buf)
 		gpe_buf_put(msg->buf);
 	if (msg->vec)
-		gpe_cell_put(run, msg->vec);
+		gpe_cell_put(ctx, msg->vec);
 	if (msg->ident)
 		gpe_ident_put(msg->ident);
 	for (blk = msg->blk; blk; blk = next) {
@@ -43,9 +43,9 @@ void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg)
 		for (i = 0; i < GPE_BLK_FRAGS; i++)
 			if (blk->have & BIT(i))
 				gpe_buf_put(blk->frag[i].buf);
-		gpe_cell_put(run, blk);
+		gpe_cell_put(ctx, blk);
 	}
-	gpe_cell_put(run, msg);
+	gpe_cell_put(ctx, msg);
 }
 
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg)
@@ -82,13 +82,13 @@ void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info)
 	const struct gpe_msg *msg = gpe_rec_msg(rec);
 
 	info->sender = msg->sender;
-	info->vid = msg->shown;
+	info->vid = msg->user_vid;
 	info->position = msg->position;
 	info->len = msg->len;
 	info->dst_port = msg->dst_port;
 	info->level = msg->level;
-	info->other = msg->flags & GPE_MSG_OTHER;
-	info->number = msg->flags & GPE_MSG_TALK ? msg->number : 0;
+	info->other_user = msg->flags & GPE_MSG_OTHER_USER;
+	info->query_id = msg->flags & GPE_MSG_RPC ? msg->query_id : 0;
 	info->client = msg->flags & GPE_MSG_CLIENT;
 	info->ident = msg->ident;
 	info->lamport = msg->lamport;
@@ -192,12 +192,12 @@ struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep)
 		return NULL;
 	refcount_set(&nodes->refs, 1);
 	nodes->epoch = ep->epoch;
-	nodes->part_of = ep->part_of;
+	nodes->minority_of = ep->minority_of;
 	nodes->n = ep->n;
 	for (i = 0; i < ep->n; i++) {
-		nodes->node[i].id = ep->seat[i].id;
-		nodes->node[i].inc = ep->seat[i].inc;
-		nodes->node[i].votes = ep->seat[i].votes;
+		nodes->node[i].id = ep->nodes[i].id;
+		nodes->node[i].inc = ep->nodes[i].inc;
+		nodes->node[i].votes = ep->nodes[i].votes;
 	}
 	return nodes;
 }

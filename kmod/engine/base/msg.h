@@ -21,22 +21,22 @@ struct gpe_unread;
  * a window apart from messages.
  */
 enum gpe_item_type {
-	GPE_IT_DATA = 1,	/* message to all members */
-	GPE_IT_ONE,		/* message to one member, in a pair's region */
-	GPE_IT_ORDER,		/* record: which total messages are next */
-	GPE_IT_MARK,		/* marker: its sender has applied a change */
-	GPE_IT_OPEN,		/* a group's view is installed at the sender */
-	GPE_IT_LOG,		/* a change of the directory */
-	GPE_IT_REQ,		/* request for a change, to rank 0 */
-	GPE_IT_REPLY,		/* refusal of a request */
+	GPE_IT_DATA = 1, /* message to all members */
+	GPE_IT_UNICAST, /* message to one member, in a pair's region */
+	GPE_IT_ORDER, /* record: which total messages are next */
+	GPE_IT_MARK, /* marker: its sender has applied a change */
+	GPE_IT_OPEN, /* a group's view is installed at the sender */
+	GPE_IT_LOG, /* a change of the directory */
+	GPE_IT_REQ, /* request for a change, to rank 0 */
+	GPE_IT_REJECT, /* refusal of a request */
 	GPE_IT_N
 };
 
 /* Flags of a message, with the values that they have on the wire. */
-#define GPE_MSG_OTHER	0x40	/* see gpe_ev_submit.other */
+#define GPE_MSG_OTHER_USER 0x40 /* see gpe_ev_submit.other_user */
 #define GPE_MSG_CLIENT	0x20	/* a client has sent it */
-#define GPE_MSG_FREE	0x10	/* it is to a client, and has taken no credit */
-#define GPE_MSG_TALK	0x08	/* question or answer: it has a number */
+#define GPE_MSG_NO_CREDIT 0x10 /* it is to a client, and has taken no credit */
+#define GPE_MSG_RPC 0x08 /* question or answer: it has a number */
 #define GPE_MSG_FLAGS	0x78
 
 /* Fragments in a block. A block is one cell; a message has a list of them. */
@@ -61,18 +61,18 @@ struct gpe_fragblk {
  * @dispatched: the groups or the directory have taken it from the stream
  * @early: of order none, and taken before its turn in the stream
  * @ordered: has its place in the stage's list of total messages
- * @hurry: other nodes wait until it is stable, so they are told at once
- * @charged: it counts in gpe_run.backlog
+ * @urgent: other nodes wait until it is stable, so they are told at once
+ * @charged: it counts in gpe_ctx.backlog
  * @flags: mask of GPE_MSG_*
  * @epoch: epoch of its stream
  * @first_seq: number of its first item in the stream
- * @n_frags: number of its fragments; @got of them are here
+ * @n_frags: number of its fragments; @n_received of them are here
  * @frag_len: bytes of every fragment but the last
  * @len: payload bytes of the whole message
- * @unread: where the message counts as unread while it is owed (gpe_rec.owed)
+ * @unread: where the message counts as unread while it is owed (gpe_rec.holds_credit)
  * @credit: number of the credit entry in which it counts as unread
  * @lamport: Lamport clock of its sender
- * @after: place of the last order record that its sender had used in this view
+ * @dep_rec: place of the last order record that its sender had used in this view
  * @rec_seq: place of the record that orders it, 0: none yet
  * @vec: what else its sender had delivered, NULL: nothing new
  * @seq: entry in the stream's list, which is in order of @first_seq
@@ -85,7 +85,7 @@ struct gpe_fragblk {
  *	bytes from @off. NULL if several fragments were received: they are in
  *	@blk
  * @ident: once it is delivered: of the client that has sent it, NULL: not known
- * @shown: once it is delivered: id of the view that its readers are in
+ * @user_vid: once it is delivered: id of the view that its readers are in
  * @store: of a received message: see gpe_buf_from_packet()
  * @inl: content of a control item, @inl_len bytes
  */
@@ -98,12 +98,12 @@ struct gpe_msg {
 	bool dispatched;
 	bool early;
 	bool ordered;
-	bool hurry;
+	bool urgent;
 	bool charged;
 	u8 flags;
 	u8 inl_len;
 	u16 n_frags;
-	u16 got;
+	u16 n_received;
 	u32 frag_len;
 	u32 len;
 	u32 off;
@@ -116,7 +116,7 @@ struct gpe_msg {
 	u32 dst_port;
 	u64 position;
 	u64 lamport;
-	u64 after;
+	u64 dep_rec;
 	u64 rec_seq;
 	struct gpe_vec *vec;
 	struct list_head seq;
@@ -128,9 +128,9 @@ struct gpe_msg {
 	struct gpe_ident *ident;
 	union {
 		struct {
-			struct gpe_vid shown;
+			struct gpe_vid user_vid;
 			u64 credit;
-			u32 number;	/* with GPE_MSG_TALK */
+			u32 query_id; /* with GPE_MSG_RPC */
 			union gpe_store store;
 		};
 		u8 inl[GPE_INLINE_MAX];
@@ -149,7 +149,7 @@ struct gpe_msg {
  *
  * A vector counts only messages of the same group and view. If it counted all
  * items of a stream, a causal message could wait for a total one of another
- * group, which may wait for it. gpe_msg.after says what the sender had
+ * group, which may wait for it. gpe_msg.dep_rec says what the sender had
  * delivered in total order.
  *
  * The algorithm is that of Birman, Schiper and Stephenson (Lightweight causal
@@ -177,29 +177,29 @@ static inline u32 gpe_cost(u32 len)
 	return len + GPE_RECORD_COST;
 }
 
-/* Counts @msg in the backlog, until gpe_msg_release() or its last reference. */
-static inline void gpe_msg_charge(struct gpe_run *run, struct gpe_msg *msg)
+/* Counts @msg in the backlog, until gpe_msg_uncharge() or its last reference. */
+static inline void gpe_msg_charge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	msg->charged = true;
-	run->backlog += gpe_cost(msg->len);
+	ctx->backlog += gpe_cost(msg->len);
 }
 
 /* @msg has left its stream and its stage: at most the host still has it. */
-static inline void gpe_msg_release(struct gpe_run *run, struct gpe_msg *msg)
+static inline void gpe_msg_uncharge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	if (msg->charged)
-		run->backlog -= gpe_cost(msg->len);
+		ctx->backlog -= gpe_cost(msg->len);
 	msg->charged = false;
 }
 
 /* A message with one reference; NULL if no cell is left. */
-struct gpe_msg *gpe_msg_new(struct gpe_run *run, u8 type);
+struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type);
 static inline void gpe_msg_get(struct gpe_msg *msg)
 {
 	msg->refs++;
 }
 
-void gpe_msg_put(struct gpe_run *run, struct gpe_msg *msg);
+void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg);
 /* The payload of fragment @idx; false if it is not here. */
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);
 /* The node view @ep, with one reference; NULL without memory. */
@@ -214,7 +214,7 @@ static inline u32 gpe_view_size(const struct gpe_view *view)
 }
 
 /* Has @view the same members as the one before, and the same id? */
-static inline bool gpe_view_quiet(const struct gpe_view *view)
+static inline bool gpe_view_clients_only(const struct gpe_view *view)
 {
 	return view->id.epoch != view->stamp.epoch ||
 	       view->id.seq != view->stamp.seq;
@@ -227,7 +227,7 @@ static inline u32 gpe_user_find(const struct gpe_view *view,
 	u32 i = 0;
 
 	while (i < gpe_users(view) &&
-	       !gpe_same_addr(&gpe_user(view, i)->addr, addr))
+	       !gpe_addr_equal(&gpe_user(view, i)->addr, addr))
 		i++;
 	return i;
 }
@@ -237,7 +237,7 @@ static inline void gpe_member_copy(struct gpe_member *to,
 				   const struct gpe_member *from)
 {
 	to->addr = from->addr;
-	to->why = from->why;
+	to->reason = from->reason;
 	to->ident = gpe_ident_get(from->ident);
 }
 

@@ -188,13 +188,13 @@ static inline struct gpe_set gpe_set_minus(struct gpe_set a, struct gpe_set b)
 }
 
 /**
- * gpe_set_meet() - have two sets a node in common?
+ * gpe_set_intersects() - have two sets a node in common?
  * @a: a set
  * @b: another one
  *
  * Return: true if they have.
  */
-static inline bool gpe_set_meet(struct gpe_set a, struct gpe_set b)
+static inline bool gpe_set_intersects(struct gpe_set a, struct gpe_set b)
 {
 	return a.bits & b.bits;
 }
@@ -212,13 +212,13 @@ static inline bool gpe_set_subset(struct gpe_set a, struct gpe_set b)
 }
 
 /**
- * gpe_set_same() - have two sets the same nodes?
+ * gpe_set_equal() - have two sets the same nodes?
  * @a: a set
  * @b: another one
  *
  * Return: true if they have.
  */
-static inline bool gpe_set_same(struct gpe_set a, struct gpe_set b)
+static inline bool gpe_set_equal(struct gpe_set a, struct gpe_set b)
 {
 	return a.bits == b.bits;
 }

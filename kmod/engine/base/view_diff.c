@@ -66,47 +66,48 @@ void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 	memset(d, 0, sizeof(*d));
 	d->old = old;
 	d->view = view;
-	d->away = away;
-	d->next = !old || !gpe_vid_cmp(&old->id, &view->prev);
-	if (d->next)
+	d->rejoined = away;
+	d->consecutive = !old || !gpe_vid_cmp(&old->id, &view->prev);
+	if (d->consecutive)
 		return;
 	gpe_diff_incs(old, d->old_incs);
 	gpe_diff_incs(view, d->incs);
 }
 
 /* Why a member has left. The view itself says so if it has left since @prev. */
-static u16 gpe_diff_why(struct gpe_diff *d, const struct gpe_addr *addr)
+static u16 gpe_diff_reason(struct gpe_diff *d, const struct gpe_addr *addr)
 {
 	const struct gpe_view *view = d->view;
 	const struct gpe_member *left = gpe_diff_find(
 		view->m + view->n, view->n_left, addr, &d->at_left);
 
 	if (left)
-		return left->why;
-	return d->away ? GPE_WHY_NODE_DOWN : GPE_WHY_MISSED;
+		return left->reason;
+	return d->rejoined ? GPE_REASON_NODE_DOWN : GPE_REASON_MISSED;
 }
 
 bool gpe_diff_next(struct gpe_diff *d, struct gpe_member *m)
 {
 	const struct gpe_view *view = d->view, *old = d->old;
 
-	if (d->i < view->n || (d->next && d->i < view->n + view->n_left)) {
+	if (d->i < view->n ||
+	    (d->consecutive && d->i < view->n + view->n_left)) {
 		*m = view->m[d->i++];
-		if (!d->next)
+		if (!d->consecutive)
 			m->change = !gpe_diff_in(d, old, d->old_incs, &m->addr);
 		if (!m->change)
-			m->why = 0;
+			m->reason = 0;
 		/* A member that is new to a node that comes back was elsewhere. */
-		if (m->change == 1 && !d->next && d->away)
-			m->why = GPE_WHY_MERGED;
+		if (m->change == 1 && !d->consecutive && d->rejoined)
+			m->reason = GPE_REASON_MERGED;
 		return true;
 	}
-	while (!d->next && d->i < view->n + old->n) {
+	while (!d->consecutive && d->i < view->n + old->n) {
 		*m = old->m[d->i++ - view->n];
 		if (gpe_diff_in(d, view, d->incs, &m->addr))
 			continue;
 		m->change = 2;
-		m->why = gpe_diff_why(d, &m->addr);
+		m->reason = gpe_diff_reason(d, &m->addr);
 		return true;
 	}
 	return false;

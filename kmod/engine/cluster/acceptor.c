@@ -50,11 +50,11 @@
 static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 {
 	if (!closing)
-		return node->run.state == GPE_ST_FRESH ||
-		       node->run.state == GPE_ST_SUSPENDED;
-	return closing == node->run.ep.epoch && !node->left &&
-	       !node->run.opening.on && node->run.state != GPE_ST_FRESH &&
-	       node->run.state != GPE_ST_STOPPED;
+		return node->ctx.state == GPE_ST_JOINING ||
+		       node->ctx.state == GPE_ST_SUSPENDED;
+	return closing == node->ctx.ep.epoch && !node->left_cluster &&
+	       !node->ctx.opening.active && node->ctx.state != GPE_ST_JOINING &&
+	       node->ctx.state != GPE_ST_STOPPED;
 }
 
 static void gpe_report_cuts(struct gpe_node *node, u8 *p, u32 n,
@@ -63,7 +63,7 @@ static void gpe_report_cuts(struct gpe_node *node, u8 *p, u32 n,
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		cut[i].holder = node->run.ep.self;
+		cut[i].holder = node->ctx.ep.self;
 		gpe_cut_put(p + i * GPE_CUT_LEN, &cut[i]);
 	}
 }
@@ -75,26 +75,26 @@ static void gpe_report_cuts(struct gpe_node *node, u8 *p, u32 n,
 static struct gpe_blob *gpe_report(struct gpe_node *node,
 				   const struct gpe_acceptor *acc, u64 closing)
 {
-	struct gpe_promise pr = { .epoch = node->run.ep.epoch };
+	struct gpe_promise pr = { .epoch = node->ctx.ep.epoch };
 	struct gpe_cut *cut = NULL;
 	struct gpe_blob *blob;
 	u8 *p;
 
-	pr.max_epoch = max(node->max_epoch, node->run.ep.epoch);
+	pr.max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
 	pr.accepted = acc->accepted;
 	if (acc->value) {
 		pr.value = acc->value->data;
 		pr.value_len = acc->value->len;
 	}
 	if (closing)
-		pr.n_cut = gpe_region_report(&node->run, NULL, 0);
+		pr.n_cut = gpe_cut_report(&node->ctx, NULL, 0);
 	if (pr.n_cut > (GPE_BLOB_MAX - pr.value_len) / GPE_CUT_LEN - 2)
 		return NULL;
 	if (pr.n_cut) {
 		cut = gpe_alloc((size_t)pr.n_cut * sizeof(*cut));
 		if (!cut)
 			return NULL;
-		if (GPE_ASSERT(gpe_region_report(&node->run, cut, pr.n_cut) ==
+		if (GPE_ASSERT(gpe_cut_report(&node->ctx, cut, pr.n_cut) ==
 			       pr.n_cut)) {
 			gpe_free(cut);
 			return NULL;
@@ -111,63 +111,64 @@ static struct gpe_blob *gpe_report(struct gpe_node *node,
 
 static void gpe_wedge(struct gpe_node *node)
 {
-	if (node->run.state != GPE_ST_NORMAL)
+	if (node->ctx.state != GPE_ST_NORMAL)
 		return;
-	node->run.state = GPE_ST_WEDGED;
-	node->why = "the node view is changing";
+	node->ctx.state = GPE_ST_WEDGED;
+	node->reason = "the node view is changing";
 	node->act_node = true;
 }
 
-bool gpe_accept_promise(struct gpe_node *node, u64 closing,
-			const struct gpe_ballot *ballot)
+bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
+			  const struct gpe_ballot *ballot)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_blob *report;
 	int cmp = gpe_ballot_cmp(ballot, &acc->promised);
 
-	if (cmp < 0 || (closing && node->run.opening.on))
+	if (cmp < 0 || (closing && node->ctx.opening.active))
 		return false;
 	if (!cmp && acc->report && acc->closing == closing)
 		return true;
 	report = gpe_report(node, acc, closing);
 	if (!report)
 		return false;
-	if (cl->lead.phase != GPE_PH_IDLE && cl->lead.closing == closing &&
-	    gpe_ballot_cmp(&cl->lead.ballot, ballot) < 0)
-		gpe_ballot_abort(node);
+	if (cl->proposer.phase != GPE_PH_IDLE &&
+	    cl->proposer.closing == closing &&
+	    gpe_ballot_cmp(&cl->proposer.ballot, ballot) < 0)
+		gpe_proposer_abort(node);
 	/*
 	 * The cut of an earlier proposal is void. Stop fetching for it: items
 	 * that arrive from now on are not in the report.
 	 */
-	if (cl->prop.blob && !cl->prop.joiner)
+	if (cl->prop.blob && !cl->prop.newcomer)
 		gpe_proposal_drop(node);
 	if (closing)
-		gpe_region_drop_cut(&node->run);
+		gpe_cut_clear(&node->ctx);
 	acc->closing = closing;
 	acc->promised = *ballot;
 	gpe_blob_put(acc->report);
 	acc->report = report;
-	cl->max_nr = max(cl->max_nr, ballot->nr);
+	cl->max_ballot_nr = max(cl->max_ballot_nr, ballot->nr);
 	if (closing)
 		gpe_wedge(node);
-	gpe_cluster_look_soon(node);
+	gpe_paxos_arm_timer(node);
 	return true;
 }
 
-void gpe_accept_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
+void gpe_acceptor_rx_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
+	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
 	if (v->closing && gpe_decision(node, v->closing)) {
 		vp->decision = v->closing;
-		gpe_due(node, pkt->path, GPE_DUE_DECISION);
+		gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
 		return;
 	}
 	if (!gpe_instance_open(node, v->closing)) {
-		gpe_count(&node->run, GPE_CNT_DROP_STATE);
+		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
 	}
 	/*
@@ -175,45 +176,45 @@ void gpe_accept_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 	 * id.
 	 */
 	if (v->ballot.id != pkt->src ||
-	    (v->closing && node->path[pkt->path].seat >= node->run.ep.n)) {
-		gpe_count(&node->run, GPE_CNT_DROP_EPOCH);
+	    (v->closing && node->path[pkt->path].view_rank >= node->ctx.ep.n)) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
 		return;
 	}
 	vp->formation = !v->closing;
 	if (gpe_ballot_cmp(&v->ballot, &acc->promised) < 0) {
-		vp->nak = v->ballot;
-		gpe_due(node, pkt->path, GPE_DUE_NAK);
+		vp->nack = v->ballot;
+		gpe_paxos_queue(node, pkt->path, GPE_DUE_NACK);
 		return;
 	}
-	if (!gpe_accept_promise(node, v->closing, &v->ballot)) {
-		gpe_count(&node->run, GPE_CNT_DROP_NOMEM);
+	if (!gpe_acceptor_promise(node, v->closing, &v->ballot)) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		return;
 	}
-	node->cluster->contact_ns = node->run.now;
-	gpe_due(node, pkt->path, GPE_DUE_PROMISE);
+	node->cluster->contact_ns = node->ctx.now;
+	gpe_paxos_queue(node, pkt->path, GPE_DUE_PROMISE);
 }
 
 /* ---- proposals ---- */
 
-bool gpe_accept_overtaken(const struct gpe_acceptor *acc,
-			  const struct gpe_ballot *ballot)
+bool gpe_acceptor_preempted(const struct gpe_acceptor *acc,
+			    const struct gpe_ballot *ballot)
 {
 	return gpe_ballot_cmp(ballot, &acc->promised) < 0;
 }
 
-bool gpe_accept_wants(const struct gpe_node *node, u64 closing,
-		      const struct gpe_ballot *ballot)
+bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
+			  const struct gpe_ballot *ballot)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
 
 	/* A newcomer has promised nothing, so it takes the latest proposal. */
-	if (closing && node->run.state == GPE_ST_FRESH)
+	if (closing && node->ctx.state == GPE_ST_JOINING)
 		return !cl->prop.blob || closing > cl->prop.closing ||
 		       (closing == cl->prop.closing &&
 			gpe_ballot_cmp(ballot, &cl->prop.ballot) >= 0);
 	return gpe_instance_open(node, closing) &&
-	       !gpe_accept_overtaken(acc, ballot);
+	       !gpe_acceptor_preempted(acc, ballot);
 }
 
 static int gpe_value_find(const struct gpe_value *val, u32 id, u64 inc)
@@ -221,7 +222,8 @@ static int gpe_value_find(const struct gpe_value *val, u32 id, u64 inc)
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++)
-		if (val->next.seat[i].id == id && val->next.seat[i].inc == inc)
+		if (val->next.nodes[i].id == id &&
+		    val->next.nodes[i].inc == inc)
 			return i;
 	return -ENOENT;
 }
@@ -230,18 +232,18 @@ static int gpe_value_find(const struct gpe_value *val, u32 id, u64 inc)
 static bool gpe_value_fits(const struct gpe_node *node,
 			   const struct gpe_value *val)
 {
-	const struct gpe_epoch *ep = &node->run.ep;
+	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_set all = gpe_all(ep);
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++) {
-		const struct gpe_seat *seat = &val->next.seat[i];
+		const struct gpe_epoch_node *seat = &val->next.nodes[i];
 
-		if (!gpe_set_has(val->old, i))
+		if (!gpe_set_has(val->survivors, i))
 			continue;
 		if (val->old_rank[i] >= ep->n ||
-		    ep->seat[val->old_rank[i]].id != seat->id ||
-		    ep->seat[val->old_rank[i]].inc != seat->inc)
+		    ep->nodes[val->old_rank[i]].id != seat->id ||
+		    ep->nodes[val->old_rank[i]].inc != seat->inc)
 			return false;
 	}
 	for (i = 0; i < val->n_cut; i++)
@@ -258,31 +260,33 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 			       const struct gpe_value *val)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
-	int rank = gpe_value_find(val, node->run.cfg.id, node->run.inc);
+	int rank = gpe_value_find(val, node->ctx.cfg.id, node->ctx.inc);
 
-	prop->in = rank >= 0;
-	prop->joiner = false;
+	prop->included = rank >= 0;
+	prop->newcomer = false;
 	if (!val->closing)
 		return true;
-	if (node->run.state == GPE_ST_FRESH) {
-		prop->joiner = rank >= 0 && !gpe_set_has(val->old, rank);
-		return prop->joiner;
+	if (node->ctx.state == GPE_ST_JOINING) {
+		prop->newcomer = rank >= 0 &&
+				 !gpe_set_has(val->survivors, rank);
+		return prop->newcomer;
 	}
 	if (!gpe_value_fits(node, val))
 		return false;
-	if (!prop->in)
+	if (!prop->included)
 		return true;
-	if (!gpe_set_has(val->old, rank) ||
-	    val->old_rank[rank] != node->run.ep.self)
+	if (!gpe_set_has(val->survivors, rank) ||
+	    val->old_rank[rank] != node->ctx.ep.self)
 		return false;
-	if (gpe_region_set_cut(&node->run, val->cut, val->n_cut))
+	if (gpe_cut_set(&node->ctx, val->cut, val->n_cut))
 		return false;
 	prop->cut_set = true;
 	return true;
 }
 
-bool gpe_accept_value(struct gpe_node *node, u8 path, u64 closing,
-		      const struct gpe_ballot *ballot, struct gpe_blob *blob)
+bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
+			      const struct gpe_ballot *ballot,
+			      struct gpe_blob *blob)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposal *prop = &cl->prop;
@@ -292,83 +296,84 @@ bool gpe_accept_value(struct gpe_node *node, u8 path, u64 closing,
 	if (prop->blob && prop->closing == closing &&
 	    !gpe_ballot_cmp(&prop->ballot, ballot))
 		return true;
-	if (closing && node->run.state != GPE_ST_FRESH &&
-	    !gpe_accept_promise(node, closing, ballot))
+	if (closing && node->ctx.state != GPE_ST_JOINING &&
+	    !gpe_acceptor_promise(node, closing, ballot))
 		return false;
 	if (gpe_value_get(blob->data, blob->len, &cl->val))
 		return false;
 	/* A directory belongs to one cut. Keep it only if the value is the same. */
-	if (prop->dir && gpe_blob_same(prop->blob, blob))
-		dir = gpe_blob_get(prop->dir);
+	if (prop->snapshot && gpe_blob_equal(prop->blob, blob))
+		dir = gpe_blob_get(prop->snapshot);
 	gpe_proposal_drop(node);
 	ok = cl->val.closing == closing && gpe_proposal_enter(node, &cl->val);
 	if (ok) {
 		prop->closing = closing;
 		prop->ballot = *ballot;
 		prop->blob = gpe_blob_get(blob);
-		prop->dir = dir;
+		prop->snapshot = dir;
 		prop->path = path;
-		prop->word_ns = gpe_word_until(node, &cl->val.next);
-		cl->contact_ns = node->run.now;
-		gpe_cluster_look_soon(node);
+		prop->lease_until =
+			gpe_lease_granted_until(node, &cl->val.next);
+		cl->contact_ns = node->ctx.now;
+		gpe_paxos_arm_timer(node);
 	} else {
 		gpe_blob_put(dir);
 		gpe_proposal_drop(node);
 	}
 	gpe_value_free(&cl->val);
 	if (ok)
-		gpe_accept_check(node);
+		gpe_acceptor_check_ready(node);
 	return ok;
 }
 
 /* ---- getting ready ---- */
 
-void gpe_accept_check(struct gpe_node *node)
+void gpe_acceptor_check_ready(struct gpe_node *node)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
 
-	if (!prop->blob || !prop->in || prop->ready)
+	if (!prop->blob || !prop->included || prop->ready)
 		return;
-	if (prop->joiner) {
-		if (!prop->dir) {
-			gpe_blob_fetch(node, prop->path, GPE_BK_DIR);
+	if (prop->newcomer) {
+		if (!prop->snapshot) {
+			gpe_reasm_fetch(node, prop->path, GPE_BK_DIR);
 			return;
 		}
-	} else if (!prop->cut_set || !gpe_region_complete(&node->run)) {
+	} else if (!prop->cut_set || !gpe_cut_complete(&node->ctx)) {
 		return;
 	}
 	prop->ready = true;
-	gpe_due(node, prop->path, GPE_DUE_READY);
-	gpe_cluster_look_soon(node);
+	gpe_paxos_queue(node, prop->path, GPE_DUE_READY);
+	gpe_paxos_arm_timer(node);
 }
 
-void gpe_accept_dir(struct gpe_node *node, struct gpe_blob *blob)
+void gpe_acceptor_rx_snapshot(struct gpe_node *node, struct gpe_blob *blob)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
 
-	if (!prop->joiner || prop->dir)
+	if (!prop->newcomer || prop->snapshot)
 		return;
-	prop->dir = gpe_blob_get(blob);
-	gpe_accept_check(node);
+	prop->snapshot = gpe_blob_get(blob);
+	gpe_acceptor_check_ready(node);
 }
 
-u64 gpe_accept_progress(const struct gpe_node *node)
+u64 gpe_acceptor_progress(const struct gpe_node *node)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 	const struct gpe_region *rgn;
 	u64 sum = 0;
 	u32 i;
 
-	if (prop->joiner)
-		return gpe_blob_progress(node, prop->path);
-	list_for_each_entry(rgn, &node->run.regions, all)
+	if (prop->newcomer)
+		return gpe_reasm_progress(node, prop->path);
+	list_for_each_entry(rgn, &node->ctx.regions, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i].cut != U64_MAX)
 				sum += rgn->stream[i].cum;
-	return sum % GPE_EPOCH_TOP;
+	return sum % GPE_EPOCH_LIMIT;
 }
 
-bool gpe_accept_starved(struct gpe_node *node)
+bool gpe_acceptor_starved(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	const struct gpe_proposal *prop = &cl->prop;
@@ -379,29 +384,29 @@ bool gpe_accept_starved(struct gpe_node *node)
 	 * now. That time does not count.
 	 */
 	if (!node->quorate)
-		cl->lack_ns = 0;
+		cl->starved_ns = 0;
 	if (!node->quorate || !prop->cut_set)
 		return false;
-	at = gpe_accept_progress(node);
-	if (prop->ready || !cl->lack_ns || at != cl->lack_at) {
-		cl->lack_ns = prop->ready ? 0 : node->run.now;
-		cl->lack_at = at;
+	at = gpe_acceptor_progress(node);
+	if (prop->ready || !cl->starved_ns || at != cl->starved_progress) {
+		cl->starved_ns = prop->ready ? 0 : node->ctx.now;
+		cl->starved_progress = at;
 	}
-	return cl->lack_ns &&
-	       node->run.now - cl->lack_ns > 4 * gpe_ready_wait(node);
+	return cl->starved_ns &&
+	       node->ctx.now - cl->starved_ns > 4 * gpe_ballot_timeout(node);
 }
 
 /* ---- votes ---- */
 
-bool gpe_accept_vote(struct gpe_node *node, u64 closing,
-		     const struct gpe_ballot *ballot, struct gpe_blob *blob)
+bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
+			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 
 	if (!gpe_instance_open(node, closing) ||
-	    gpe_accept_overtaken(acc, ballot) ||
-	    node->run.now < cl->prop.word_ns)
+	    gpe_acceptor_preempted(acc, ballot) ||
+	    node->ctx.now < cl->prop.lease_until)
 		return false;
 	acc->closing = closing;
 	acc->promised = *ballot;
@@ -412,8 +417,8 @@ bool gpe_accept_vote(struct gpe_node *node, u64 closing,
 	 * leader asks for it.
 	 */
 	gpe_blob_set(&acc->report, NULL);
-	if (!closing && node->run.ep.epoch && !node->left) {
-		node->left = true;
+	if (!closing && node->ctx.ep.epoch && !node->left_cluster) {
+		node->left_cluster = true;
 		gpe_acceptor_clear(&cl->acc[1]);
 		/*
 		 * A quorum of the old chain does not count any more. If this
@@ -422,7 +427,7 @@ bool gpe_accept_vote(struct gpe_node *node, u64 closing,
 		node->quorate = false;
 		node->act_node = true;
 	}
-	cl->contact_ns = node->run.now;
-	gpe_cluster_look_soon(node);
+	cl->contact_ns = node->ctx.now;
+	gpe_paxos_arm_timer(node);
 	return true;
 }

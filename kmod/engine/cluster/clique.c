@@ -19,10 +19,10 @@
 #include "cluster/paxos.h"
 
 /*
- * Limit for gpe_pick_search(), which would take very long if links failed in
+ * Limit for gpe_clique_search(), which would take very long if links failed in
  * the worst way.
  */
-#define GPE_PICK_STEPS 1024
+#define GPE_CLIQUE_STEPS 1024
 
 /* ---- links ---- */
 
@@ -35,34 +35,37 @@
 static bool gpe_path_elsewhere(const struct gpe_node *node,
 			       const struct gpe_path *p)
 {
-	return !node->run.ep.expected && p->state == GPE_ST_NORMAL &&
-	       p->beat_epoch != node->run.ep.epoch;
+	return !node->ctx.ep.expected && p->hb_state == GPE_ST_NORMAL &&
+	       p->hb_epoch != node->ctx.ep.epoch;
 }
 
-bool gpe_path_here(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return p->used && p->up && !p->bye && p->seat < node->run.ep.n &&
-	       p->beat_epoch <= node->run.ep.epoch &&
-	       !(p->flags & GPE_BF_LEFT) && !gpe_path_elsewhere(node, p);
+	return p->used && p->up && !p->departed &&
+	       p->view_rank < node->ctx.ep.n &&
+	       p->hb_epoch <= node->ctx.ep.epoch &&
+	       !(p->hb_flags & GPE_HBF_LEFT_CLUSTER) &&
+	       !gpe_path_elsewhere(node, p);
 }
 
-struct gpe_set gpe_ranks_heard(const struct gpe_node *node)
+struct gpe_set gpe_ranks_reachable(const struct gpe_node *node)
 {
 	struct gpe_set heard = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
-		if (gpe_path_here(node, &node->path[i]) &&
-		    node->path[i].hears_me)
-			gpe_set_add(&heard, node->path[i].seat);
+		if (gpe_path_in_epoch(node, &node->path[i]) &&
+		    node->path[i].two_way)
+			gpe_set_add(&heard, node->path[i].view_rank);
 	heard = gpe_set_minus(heard, gpe_detect_suspects(node));
-	gpe_set_add(&heard, node->run.ep.self);
+	gpe_set_add(&heard, node->ctx.ep.self);
 	return heard;
 }
 
 bool gpe_has_quorum(const struct gpe_node *node)
 {
-	return !gpe_set_empty(gpe_pick(node, gpe_ranks_heard(node)));
+	return !gpe_set_empty(
+		gpe_clique_select(node, gpe_ranks_reachable(node)));
 }
 
 u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask)
@@ -70,21 +73,21 @@ u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask)
 	u64 paths = 0;
 	u32 i;
 
-	for (i = 0; i < node->run.ep.n; i++)
+	for (i = 0; i < node->ctx.ep.n; i++)
 		if (gpe_set_has(mask, i) &&
-		    node->run.ep.seat[i].path < GPE_PATHS_MAX)
-			paths |= BIT_ULL(node->run.ep.seat[i].path);
+		    node->ctx.ep.nodes[i].path < GPE_PATHS_MAX)
+			paths |= BIT_ULL(node->ctx.ep.nodes[i].path);
 	return paths;
 }
 
 /* Do the nodes at paths @a and @b hear each other, as their heartbeats say? */
 static bool gpe_paths_mutual(const struct gpe_node *node, u32 a, u32 b)
 {
-	return a == b || ((node->path[a].hears & BIT_ULL(b)) &&
-			  (node->path[b].hears & BIT_ULL(a)));
+	return a == b || ((node->path[a].reaches & BIT_ULL(b)) &&
+			  (node->path[b].reaches & BIT_ULL(a)));
 }
 
-bool gpe_all_mutual(const struct gpe_node *node, u32 path, u64 paths)
+bool gpe_path_linked_to_all(const struct gpe_node *node, u32 path, u64 paths)
 {
 	for (; paths; paths &= paths - 1)
 		if (!gpe_paths_mutual(node, path, __ffs64(paths)))
@@ -92,34 +95,35 @@ bool gpe_all_mutual(const struct gpe_node *node, u32 path, u64 paths)
 	return true;
 }
 
-bool gpe_paths_clique(const struct gpe_node *node, u64 paths)
+bool gpe_paths_are_clique(const struct gpe_node *node, u64 paths)
 {
 	u64 left;
 
 	for (left = paths; left; left &= left - 1) {
 		u32 path = __ffs64(left);
 
-		if (paths & ~(node->path[path].hears | BIT_ULL(path)))
+		if (paths & ~(node->path[path].reaches | BIT_ULL(path)))
 			return false;
 	}
 	return true;
 }
 
-bool gpe_form_cand(const struct gpe_node *node, u32 path)
+bool gpe_formation_candidate(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->used && p->up && !p->bye && p->hears_me && p->id &&
-	       p->id != node->run.cfg.id &&
-	       (p->state == GPE_ST_FRESH || p->state == GPE_ST_SUSPENDED) &&
-	       gpe_detect_path(node, p->id, p->inc) == path;
+	return p->used && p->up && !p->departed && p->two_way && p->id &&
+	       p->id != node->ctx.cfg.id &&
+	       (p->hb_state == GPE_ST_JOINING ||
+		p->hb_state == GPE_ST_SUSPENDED) &&
+	       gpe_path_lookup(node, p->id, p->inc) == path;
 }
 
-bool gpe_path_fits(const struct gpe_node *node, u32 path, u64 paths)
+bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->up && p->hears_me && gpe_all_mutual(node, path, paths);
+	return p->up && p->two_way && gpe_path_linked_to_all(node, path, paths);
 }
 
 /* ---- the best clique ---- */
@@ -127,40 +131,40 @@ bool gpe_path_fits(const struct gpe_node *node, u32 path, u64 paths)
 /* The path to a rank, GPE_NO_PATH if it is not heard both ways. */
 static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
 {
-	u8 path = node->run.ep.seat[rank].path;
+	u8 path = node->ctx.ep.nodes[rank].path;
 
-	if (path >= GPE_PATHS_MAX || node->path[path].seat != rank ||
-	    !gpe_path_fits(node, path, 0))
+	if (path >= GPE_PATHS_MAX || node->path[path].view_rank != rank ||
+	    !gpe_clique_can_add(node, path, 0))
 		return GPE_NO_PATH;
 	return path;
 }
 
 /* Notes for each rank of @there which of the others it hears both ways. */
-static void gpe_pick_graph(const struct gpe_node *node, struct gpe_set there)
+static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set there)
 {
-	struct gpe_pick *pick = &node->cluster->pick;
+	struct gpe_clique *pick = &node->cluster->clique;
 	u32 rank, other;
 
 	gpe_set_for_each(rank, there) {
-		u32 path = node->run.ep.seat[rank].path;
+		u32 path = node->ctx.ep.nodes[rank].path;
 
-		pick->with[rank] = GPE_SET_NONE;
+		pick->adjacent[rank] = GPE_SET_NONE;
 		gpe_set_for_each(other, there)
 			if (gpe_paths_mutual(node, path,
-					     node->run.ep.seat[other].path))
-				gpe_set_add(&pick->with[rank], other);
+					     node->ctx.ep.nodes[other].path))
+				gpe_set_add(&pick->adjacent[rank], other);
 	}
 }
 
-static bool gpe_pick_ok(const struct gpe_node *node, struct gpe_set set)
+static bool gpe_clique_ok(const struct gpe_node *node, struct gpe_set set)
 {
-	return gpe_quorum(&node->run.ep, set) &&
-	       gpe_old_enough(&node->run.ep, set);
+	return gpe_quorum(&node->ctx.ep, set) &&
+	       gpe_survivors_quorate(&node->ctx.ep, set);
 }
 
-u32 gpe_pick_weight(const struct gpe_node *node, struct gpe_set set)
+u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set)
 {
-	return gpe_votes(&node->run.ep, set) * (GPE_NODES_MAX + 1) +
+	return gpe_votes(&node->ctx.ep, set) * (GPE_NODES_MAX + 1) +
 	       gpe_set_count(set);
 }
 
@@ -169,29 +173,29 @@ u32 gpe_pick_weight(const struct gpe_node *node, struct gpe_set set)
  * without it. So of choices that weigh the same, the most senior one is found
  * first.
  */
-static struct gpe_set gpe_pick_search(const struct gpe_node *node,
-				      struct gpe_set there)
+static struct gpe_set gpe_clique_search(const struct gpe_node *node,
+					struct gpe_set there)
 {
-	struct gpe_pick *pick = &node->cluster->pick;
+	struct gpe_clique *pick = &node->cluster->clique;
 	u32 n = 1, steps = 0, most = 0;
 	struct gpe_set best = GPE_SET_NONE;
 
-	pick->set[0] = gpe_set_of(node->run.ep.self);
+	pick->set[0] = gpe_set_of(node->ctx.ep.self);
 	pick->cand[0] = there;
-	while (n && steps++ < GPE_PICK_STEPS) {
+	while (n && steps++ < GPE_CLIQUE_STEPS) {
 		struct gpe_set set = pick->set[n - 1];
 		struct gpe_set left = pick->cand[n - 1];
 		struct gpe_set all = gpe_set_or(set, left);
 		u32 first;
 
-		if (gpe_pick_weight(node, all) <= most ||
-		    !gpe_pick_ok(node, all)) {
+		if (gpe_clique_weight(node, all) <= most ||
+		    !gpe_clique_ok(node, all)) {
 			n--;
 			continue;
 		}
 		if (gpe_set_empty(left)) {
 			best = set;
-			most = gpe_pick_weight(node, set);
+			most = gpe_clique_weight(node, set);
 			n--;
 			continue;
 		}
@@ -200,57 +204,59 @@ static struct gpe_set gpe_pick_search(const struct gpe_node *node,
 		gpe_set_add(&set, first);
 		pick->cand[n - 1] = left;
 		pick->set[n] = set;
-		pick->cand[n] = gpe_set_and(left, pick->with[first]);
+		pick->cand[n] = gpe_set_and(left, pick->adjacent[first]);
 		n++;
 	}
 	return best;
 }
 
-struct gpe_set gpe_pick(const struct gpe_node *node, struct gpe_set cand)
+struct gpe_set gpe_clique_select(const struct gpe_node *node,
+				 struct gpe_set cand)
 {
 	struct gpe_set there = GPE_SET_NONE, set;
 	u32 rank;
 
-	gpe_set_del(&cand, node->run.ep.self);
+	gpe_set_del(&cand, node->ctx.ep.self);
 	gpe_set_for_each(rank, cand)
 		if (gpe_rank_path(node, rank) != GPE_NO_PATH)
 			gpe_set_add(&there, rank);
 	set = there;
-	gpe_set_add(&set, node->run.ep.self);
-	if (!gpe_pick_ok(node, set))
+	gpe_set_add(&set, node->ctx.ep.self);
+	if (!gpe_clique_ok(node, set))
 		return GPE_SET_NONE;
-	if (gpe_paths_clique(node, gpe_ranks_paths(node, there)))
+	if (gpe_paths_are_clique(node, gpe_ranks_paths(node, there)))
 		return set;
-	gpe_pick_graph(node, there);
-	return gpe_pick_search(node, there);
+	gpe_clique_graph(node, there);
+	return gpe_clique_search(node, there);
 }
 
 /* ---- newcomers, and foreign chains ---- */
 
-bool gpe_newcomer_ok(const struct gpe_node *node, u32 path)
+bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->used && p->up && !p->bye && p->hears_me &&
-	       p->state == GPE_ST_FRESH && p->seat >= node->run.ep.n &&
-	       p->id != node->run.cfg.id && p->fresh_ns &&
-	       node->run.now - p->fresh_ns >= GPE_GATHER_NS &&
-	       node->run.now >= p->hold_until;
+	return p->used && p->up && !p->departed && p->two_way &&
+	       p->hb_state == GPE_ST_JOINING &&
+	       p->view_rank >= node->ctx.ep.n && p->id != node->ctx.cfg.id &&
+	       p->hb_joining_ns &&
+	       node->ctx.now - p->hb_joining_ns >= GPE_GATHER_NS &&
+	       node->ctx.now >= p->flap_until;
 }
 
 /*
  * Has a node with most of the votes begun a new chain, while this one is suspended? If
  * that node had lost all, and its wall clock is slow, the new epoch has a lower number
- * than ours, so it does not count as later: see gpe_cluster_behind(). A chain with fewer
+ * than ours, so it does not count as later: see gpe_cluster_catch_up(). A chain with fewer
  * votes is no reason to give up ours: one that never had anything to do with ours may
  * have a quorum of its own.
  */
 static bool gpe_begun_anew(const struct gpe_node *node,
 			   const struct gpe_path *p)
 {
-	return node->run.state == GPE_ST_SUSPENDED && node->run.ep.expected &&
-	       p->beat_epoch < node->run.ep.epoch &&
-	       2 * p->view_votes > node->run.ep.expected;
+	return node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected &&
+	       p->hb_epoch < node->ctx.ep.epoch &&
+	       2 * p->hb_view_votes > node->ctx.ep.expected;
 }
 
 /*
@@ -260,19 +266,20 @@ static bool gpe_begun_anew(const struct gpe_node *node,
  */
 static bool gpe_in_chain(const struct gpe_node *node)
 {
-	if (node->run.state == GPE_ST_SUSPENDED)
-		return !node->run.ep.expected;
-	return node->run.state == GPE_ST_NORMAL && node->quorate &&
-	       !node->run.doubt;
+	if (node->ctx.state == GPE_ST_SUSPENDED)
+		return !node->ctx.ep.expected;
+	return node->ctx.state == GPE_ST_NORMAL && node->quorate &&
+	       !node->ctx.revalidating;
 }
 
-bool gpe_is_foreign(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_component_is_foreign(const struct gpe_node *node,
+			      const struct gpe_path *p)
 {
 	return (gpe_in_chain(node) || gpe_begun_anew(node, p)) &&
-	       p->seat >= node->run.ep.n && p->state == GPE_ST_NORMAL &&
-	       (p->flags & GPE_BF_QUORATE) && p->beat_epoch &&
-	       p->beat_epoch != node->run.ep.epoch &&
-	       !gpe_decision(node, p->beat_epoch);
+	       p->view_rank >= node->ctx.ep.n && p->hb_state == GPE_ST_NORMAL &&
+	       (p->hb_flags & GPE_HBF_QUORATE) && p->hb_epoch &&
+	       p->hb_epoch != node->ctx.ep.epoch &&
+	       !gpe_decision(node, p->hb_epoch);
 }
 
 /*
@@ -288,33 +295,35 @@ static bool gpe_hears_chain(const struct gpe_node *node,
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *q = &node->path[i];
 
-		if (q->used && q->up && q->hears_me &&
-		    q->beat_epoch == p->beat_epoch &&
-		    gpe_detect_path(node, q->id, q->inc) == i)
-			votes += q->votes;
+		if (q->used && q->up && q->two_way &&
+		    q->hb_epoch == p->hb_epoch &&
+		    gpe_path_lookup(node, q->id, q->inc) == i)
+			votes += q->hb_votes;
 	}
-	return p->hears_me && votes >= p->view_votes;
+	return p->two_way && votes >= p->hb_view_votes;
 }
 
-bool gpe_yields(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_component_yields_to(const struct gpe_node *node,
+			     const struct gpe_path *p)
 {
-	u32 votes = gpe_votes(&node->run.ep, gpe_all(&node->run.ep));
+	u32 votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
 
-	if (!node->run.ep.expected && !gpe_hears_chain(node, p))
+	if (!node->ctx.ep.expected && !gpe_hears_chain(node, p))
 		return false;
-	return node->run.state == GPE_ST_SUSPENDED || p->view_votes > votes ||
-	       (p->view_votes == votes && p->beat_epoch > node->run.ep.epoch);
+	return node->ctx.state == GPE_ST_SUSPENDED ||
+	       p->hb_view_votes > votes ||
+	       (p->hb_view_votes == votes && p->hb_epoch > node->ctx.ep.epoch);
 }
 
-bool gpe_cluster_yields(const struct gpe_node *node)
+bool gpe_component_must_yield(const struct gpe_node *node)
 {
 	u32 i;
 
-	for (i = 0; i < GPE_PATHS_MAX && !node->run.ep.expected; i++) {
+	for (i = 0; i < GPE_PATHS_MAX && !node->ctx.ep.expected; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (p->used && p->up && gpe_is_foreign(node, p) &&
-		    gpe_yields(node, p))
+		if (p->used && p->up && gpe_component_is_foreign(node, p) &&
+		    gpe_component_yields_to(node, p))
 			return true;
 	}
 	return false;

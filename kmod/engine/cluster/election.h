@@ -13,12 +13,12 @@
  * Starts a formation, if one is needed and it is up to this node. Needs a
  * bearer.
  */
-void gpe_form_consider(struct gpe_node *node);
+void gpe_election_check_formation(struct gpe_node *node);
 /*
  * Starts a ballot if the current epoch needs a successor and it is up to this
  * node. Suspends the node if no quorum is heard for too long. Needs a bearer.
  */
-void gpe_regular_consider(struct gpe_node *node);
+void gpe_election_check_epoch(struct gpe_node *node);
 /* A random time below @below, in whole microseconds. */
 u64 gpe_random_ns(struct gpe_node *node, u64 below);
 

@@ -47,8 +47,8 @@
 
 static u64 gpe_new_inc(struct gpe_node *node)
 {
-	return (u64)gpe_random(&node->run, U32_MAX) << 32 |
-	       (gpe_random(&node->run, U32_MAX) + 1);
+	return (u64)gpe_random(&node->ctx, U32_MAX) << 32 |
+	       (gpe_random(&node->ctx, U32_MAX) + 1);
 }
 
 /* Forgets all ballots and proposals: their instance has ended, or was left. */
@@ -56,25 +56,25 @@ static void gpe_cluster_reset(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	gpe_ballot_abort(node);
+	gpe_proposer_abort(node);
 	gpe_proposal_drop(node);
-	gpe_blob_drop_all(node);
+	gpe_reasm_drop_all(node);
 	gpe_acceptor_clear(&cl->acc[0]);
 	gpe_acceptor_clear(&cl->acc[1]);
 	memset(&cl->acc[1].promised, 0, sizeof(cl->acc[1].promised));
-	cl->acc[1].closing = node->run.ep.epoch;
-	node->left = false;
-	cl->told = false;
-	cl->start_ns = 0;
-	cl->wait_ns = 0;
+	cl->acc[1].closing = node->ctx.ep.epoch;
+	node->left_cluster = false;
+	cl->suspend_reported = false;
+	cl->backoff_until = 0;
+	cl->defer_until = 0;
 	cl->contact_ns = 0;
-	cl->bound_ns = 0;
-	cl->lost_ns = 0;
-	cl->deaf_ns = 0;
+	cl->conflict_ns = 0;
+	cl->quorum_lost_ns = 0;
+	cl->asymmetric_ns = 0;
 	cl->backoff_ns = 0;
-	cl->failed = GPE_SET_NONE;
-	cl->lack_ns = 0;
-	cl->install = GPE_SET_NONE;
+	cl->flush_failed = GPE_SET_NONE;
+	cl->starved_ns = 0;
+	cl->install_pending = GPE_SET_NONE;
 }
 
 /*
@@ -85,21 +85,22 @@ static void gpe_cluster_reset(struct gpe_node *node)
 static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
 			     bool resume)
 {
-	node->max_epoch = max(node->max_epoch, node->run.ep.epoch);
-	node->whole = node->run.ep.part_of;
-	if (!node->whole)
-		node->whole = gpe_votes(&node->run.ep, gpe_all(&node->run.ep));
-	node->run.state = GPE_ST_NORMAL;
+	node->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
+	node->primary_votes = node->ctx.ep.minority_of;
+	if (!node->primary_votes)
+		node->primary_votes =
+			gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	node->ctx.state = GPE_ST_NORMAL;
 	node->quorate = true;
 	node->act_node = true;
 	node->view_changes++;
-	gpe_count(&node->run, GPE_CNT_VIEW_CHANGES);
+	gpe_count(&node->ctx, GPE_CNT_VIEW_CHANGES);
 	gpe_cluster_reset(node);
-	gpe_detect_epoch(node);
-	node->why = node->run.doubt ?
-			    "has not run: asks whether its epoch is open" :
-			    "";
-	gpe_cluster_look_soon(node);
+	gpe_detect_new_epoch(node);
+	node->reason = node->ctx.revalidating ?
+			       "has not run: asks whether its epoch is open" :
+			       "";
+	gpe_paxos_arm_timer(node);
 	return gpe_epoch_open(node, bye, resume);
 }
 
@@ -108,35 +109,35 @@ static int gpe_alone_form(struct gpe_node *node)
 	int ret;
 
 	gpe_epoch_drop(node);
-	node->run.ep.epoch = gpe_first_epoch(node);
-	node->run.ep.n = 1;
-	node->run.ep.expected = 1;
-	node->run.ep.seat[0].id = node->run.cfg.id;
-	node->run.ep.seat[0].inc = node->run.inc;
-	node->run.ep.seat[0].votes = node->run.cfg.votes;
-	node->run.ep.seat[0].path = GPE_NO_PATH;
+	node->ctx.ep.epoch = gpe_first_epoch(node);
+	node->ctx.ep.n = 1;
+	node->ctx.ep.expected = 1;
+	node->ctx.ep.nodes[0].id = node->ctx.cfg.id;
+	node->ctx.ep.nodes[0].inc = node->ctx.inc;
+	node->ctx.ep.nodes[0].votes = node->ctx.cfg.votes;
+	node->ctx.ep.nodes[0].path = GPE_NO_PATH;
 	ret = gpe_cluster_enter(node, GPE_SET_NONE, false);
 	if (!ret)
 		return 0;
 	gpe_epoch_drop(node);
-	node->run.state = GPE_ST_FRESH;
-	node->why = "no memory to form a cluster";
-	gpe_cluster_look_soon(node);
+	node->ctx.state = GPE_ST_JOINING;
+	node->reason = "no memory to form a cluster";
+	gpe_paxos_arm_timer(node);
 	return ret;
 }
 
-void gpe_cluster_restart(struct gpe_node *node, const char *why)
+void gpe_cluster_rejoin(struct gpe_node *node, const char *why)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (!cl->told)
-		gpe_groups_suspend(&node->run);
+	if (!cl->suspend_reported)
+		gpe_groups_suspend(&node->ctx);
 	gpe_epoch_drop(node);
-	node->run.inc = gpe_new_inc(node);
-	node->run.state = GPE_ST_FRESH;
-	node->why = why;
+	node->ctx.inc = gpe_new_inc(node);
+	node->ctx.state = GPE_ST_JOINING;
+	node->reason = why;
 	node->quorate = false;
-	node->run.doubt = false;
+	node->ctx.revalidating = false;
 	node->act_node = true;
 	gpe_cluster_reset(node);
 	memset(&cl->acc[0].promised, 0, sizeof(cl->acc[0].promised));
@@ -144,35 +145,36 @@ void gpe_cluster_restart(struct gpe_node *node, const char *why)
 	 * First the others have to hear of the new incarnation, and to say so
 	 * in their heartbeats.
 	 */
-	cl->form_ns = node->run.now + GPE_REJOIN_NS + 2 * node->slow_ns;
-	gpe_detect_epoch(node);
-	gpe_cluster_look_soon(node);
+	cl->form_after =
+		node->ctx.now + GPE_REJOIN_NS + 2 * node->response_max_ns;
+	gpe_detect_new_epoch(node);
+	gpe_paxos_arm_timer(node);
 	if (!node->n_bearers)
 		gpe_alone_form(node);
 }
 
-void gpe_cluster_fail(struct gpe_node *node)
+void gpe_cluster_nomem(struct gpe_node *node)
 {
-	gpe_cluster_restart(node, "ran out of memory in its view");
+	gpe_cluster_rejoin(node, "ran out of memory in its view");
 }
 
 void gpe_cluster_suspend(struct gpe_node *node, const char *why)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	gpe_ballot_abort(node);
-	if (node->run.state != GPE_ST_NORMAL &&
-	    node->run.state != GPE_ST_WEDGED)
+	gpe_proposer_abort(node);
+	if (node->ctx.state != GPE_ST_NORMAL &&
+	    node->ctx.state != GPE_ST_WEDGED)
 		return;
-	node->run.state = GPE_ST_SUSPENDED;
-	cl->lack_ns = 0;
-	node->why = why;
+	node->ctx.state = GPE_ST_SUSPENDED;
+	cl->starved_ns = 0;
+	node->reason = why;
 	node->quorate = false;
 	node->act_node = true;
-	gpe_groups_suspend(&node->run);
-	cl->told = true;
+	gpe_groups_suspend(&node->ctx);
+	cl->suspend_reported = true;
 	gpe_detect_restart(node);
-	gpe_cluster_look_soon(node);
+	gpe_paxos_arm_timer(node);
 }
 
 /* ---- entering the next view ---- */
@@ -182,8 +184,8 @@ static int gpe_self_in(const struct gpe_node *node, const struct gpe_value *val)
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++)
-		if (val->next.seat[i].id == node->run.cfg.id &&
-		    val->next.seat[i].inc == node->run.inc)
+		if (val->next.nodes[i].id == node->ctx.cfg.id &&
+		    val->next.nodes[i].inc == node->ctx.inc)
 			return i;
 	return -ENOENT;
 }
@@ -191,8 +193,8 @@ static int gpe_self_in(const struct gpe_node *node, const struct gpe_value *val)
 static void gpe_epoch_take(struct gpe_node *node, const struct gpe_value *val,
 			   u32 rank)
 {
-	node->run.ep = val->next;
-	node->run.ep.self = rank;
+	node->ctx.ep = val->next;
+	node->ctx.ep.self = rank;
 }
 
 /*
@@ -203,14 +205,15 @@ static void gpe_epoch_take(struct gpe_node *node, const struct gpe_value *val,
 static int gpe_install_old(struct gpe_node *node, struct gpe_value *val,
 			   u32 rank)
 {
-	bool told = node->cluster->told;
+	bool told = node->cluster->suspend_reported;
 	int ret;
 
-	if (!gpe_set_has(val->old, rank) ||
-	    val->old_rank[rank] != node->run.ep.self || node->run.opening.on)
+	if (!gpe_set_has(val->survivors, rank) ||
+	    val->old_rank[rank] != node->ctx.ep.self ||
+	    node->ctx.opening.active)
 		return -EINVAL;
-	ret = gpe_region_set_cut(&node->run, val->cut, val->n_cut);
-	if (!ret && !gpe_region_complete(&node->run))
+	ret = gpe_cut_set(&node->ctx, val->cut, val->n_cut);
+	if (!ret && !gpe_cut_complete(&node->ctx))
 		ret = -ENODATA;
 	if (!ret)
 		ret = gpe_epoch_close(node, val);
@@ -228,11 +231,12 @@ static int gpe_install_newcomer(struct gpe_node *node,
 	struct gpe_blob *dir;
 	int ret;
 
-	if (!prop->joiner || !prop->dir || !gpe_blob_same(prop->blob, blob))
+	if (!prop->newcomer || !prop->snapshot ||
+	    !gpe_blob_equal(prop->blob, blob))
 		return -ENODATA;
-	dir = gpe_blob_get(prop->dir);
+	dir = gpe_blob_get(prop->snapshot);
 	gpe_epoch_drop(node);
-	ret = gpe_dir_load(node, dir->data, dir->len, val->closing);
+	ret = gpe_snapshot_load(node, dir->data, dir->len, val->closing);
 	gpe_blob_put(dir);
 	if (ret)
 		return ret;
@@ -243,8 +247,8 @@ static int gpe_install_newcomer(struct gpe_node *node,
 static int gpe_install_formed(struct gpe_node *node,
 			      const struct gpe_value *val, u32 rank)
 {
-	if (!node->cluster->told)
-		gpe_groups_suspend(&node->run);
+	if (!node->cluster->suspend_reported)
+		gpe_groups_suspend(&node->ctx);
 	gpe_epoch_drop(node);
 	gpe_epoch_take(node, val, rank);
 	return gpe_cluster_enter(node, GPE_SET_NONE, false);
@@ -254,49 +258,48 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 			struct gpe_blob *blob)
 {
 	int rank = gpe_self_in(node, val), ret;
-	bool newcomers = !gpe_set_subset(gpe_all(&val->next), val->old);
+	bool newcomers = !gpe_set_subset(gpe_all(&val->next), val->survivors);
 
-	if (val->closing && node->left) {
+	if (val->closing && node->left_cluster) {
 		/*
 		 * This node has accepted a formation, and so left the old
 		 * chain. That goes on after all, so begin anew.
 		 */
-		gpe_cluster_restart(node, "has left the chain that goes on");
+		gpe_cluster_rejoin(node, "has left the chain that goes on");
 		return;
 	}
 	if (rank < 0) {
 		/* A node that is in no view ignores the view of others. */
-		if (node->run.state != GPE_ST_FRESH && val->closing)
-			gpe_cluster_restart(node,
-					    "was left out of the node view");
+		if (node->ctx.state != GPE_ST_JOINING && val->closing)
+			gpe_cluster_rejoin(node,
+					   "was left out of the node view");
 		return;
 	}
 	if (!val->closing)
 		ret = gpe_install_formed(node, val, rank);
-	else if (node->run.state == GPE_ST_FRESH)
+	else if (node->ctx.state == GPE_ST_JOINING)
 		ret = gpe_install_newcomer(node, val, rank, blob);
 	else
 		ret = gpe_install_old(node, val, rank);
 	if (ret == -ENOMEM)
-		gpe_cluster_fail(node);
-	else if (ret == -ENODATA && node->run.state != GPE_ST_FRESH)
-		gpe_cluster_restart(node,
-				    "lacks what its next node view holds");
+		gpe_cluster_nomem(node);
+	else if (ret == -ENODATA && node->ctx.state != GPE_ST_JOINING)
+		gpe_cluster_rejoin(node, "lacks what its next node view holds");
 	else if (ret)
-		gpe_cluster_restart(node, "cannot follow into the node view");
+		gpe_cluster_rejoin(node, "cannot follow into the node view");
 	else if (newcomers)
-		node->cluster->join_ns = node->run.now;
+		node->cluster->last_join_ns = node->ctx.now;
 }
 
-bool gpe_cluster_wants(const struct gpe_node *node, u64 closing)
+bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing)
 {
-	if (node->run.state == GPE_ST_STOPPED || !node->n_bearers)
+	if (node->ctx.state == GPE_ST_STOPPED || !node->n_bearers)
 		return false;
-	if (node->run.state == GPE_ST_FRESH)
+	if (node->ctx.state == GPE_ST_JOINING)
 		return true;
 	if (!closing)
-		return node->run.state == GPE_ST_SUSPENDED;
-	return closing == node->run.ep.epoch;
+		return node->ctx.state == GPE_ST_SUSPENDED;
+	return closing == node->ctx.ep.epoch;
 }
 
 /*
@@ -312,7 +315,7 @@ static bool gpe_formation_bound(const struct gpe_node *node,
 	const struct gpe_acceptor *acc = &node->cluster->acc[0];
 
 	return acc->value && gpe_ballot_cmp(ballot, &acc->accepted) < 0 &&
-	       !gpe_blob_same(acc->value, blob);
+	       !gpe_blob_equal(acc->value, blob);
 }
 
 /*
@@ -325,10 +328,10 @@ static void gpe_formation_refuse(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (!cl->bound_ns)
-		cl->bound_ns = node->run.now;
-	if (node->run.now - cl->bound_ns > 2 * gpe_ready_wait(node))
-		gpe_cluster_restart(node, "has voted for another formation");
+	if (!cl->conflict_ns)
+		cl->conflict_ns = node->ctx.now;
+	if (node->ctx.now - cl->conflict_ns > 2 * gpe_ballot_timeout(node))
+		gpe_cluster_rejoin(node, "has voted for another formation");
 }
 
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
@@ -337,7 +340,7 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 	struct gpe_cluster *cl = node->cluster;
 	bool news;
 
-	if (!gpe_cluster_wants(node, closing) ||
+	if (!gpe_cluster_needs_decision(node, closing) ||
 	    gpe_value_get(blob->data, blob->len, &cl->val))
 		return;
 	/*
@@ -345,13 +348,13 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 	 * than ours.
 	 */
 	news = cl->val.closing == closing &&
-	       cl->val.next.epoch > node->run.ep.epoch;
+	       cl->val.next.epoch > node->ctx.ep.epoch;
 	if (news && !closing && gpe_formation_bound(node, ballot, blob)) {
 		if (gpe_self_in(node, &cl->val) >= 0)
 			gpe_formation_refuse(node);
 	} else if (news) {
-		gpe_decision_keep(node, closing, cl->val.next.epoch, ballot,
-				  blob);
+		gpe_decision_store(node, closing, cl->val.next.epoch, ballot,
+				   blob);
 		gpe_install(node, &cl->val, blob);
 	}
 	gpe_value_free(&cl->val);
@@ -359,33 +362,33 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 
 /* ---- nodes that are behind, ahead, or in another chain ---- */
 
-void gpe_cluster_gone(struct gpe_node *node, u8 path, u64 closing)
+void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	if (!closing || closing != node->run.ep.epoch ||
-	    node->run.state == GPE_ST_FRESH || p->beat_epoch <= closing)
+	if (!closing || closing != node->ctx.ep.epoch ||
+	    node->ctx.state == GPE_ST_JOINING || p->hb_epoch <= closing)
 		return;
 	/*
 	 * This node goes on as well, so two chains have met. gpe_foreign()
 	 * decides which one yields.
 	 */
-	if ((node->run.state == GPE_ST_NORMAL || !node->run.ep.expected) &&
-	    node->quorate && !node->run.doubt)
+	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
+	    node->quorate && !node->ctx.revalidating)
 		return;
-	gpe_cluster_restart(node, "the cluster has gone on without this node");
+	gpe_cluster_rejoin(node, "the cluster has gone on without this node");
 }
 
-void gpe_cluster_behind(struct gpe_node *node, const struct gpe_pkt *pkt)
+void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
+	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
 
-	if (!node->run.ep.epoch || node->run.state == GPE_ST_FRESH ||
-	    node->run.now - vp->asked_ns < gpe_path_wait(node, pkt->path))
+	if (!node->ctx.ep.epoch || node->ctx.state == GPE_ST_JOINING ||
+	    node->ctx.now - vp->decision_req_ns < gpe_path_rto(node, pkt->path))
 		return;
-	vp->asked_ns = node->run.now;
-	vp->ask = node->run.ep.epoch;
-	gpe_due(node, pkt->path, GPE_DUE_ASK);
+	vp->decision_req_ns = node->ctx.now;
+	vp->decision_req = node->ctx.ep.epoch;
+	gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION_REQ);
 }
 
 /*
@@ -394,16 +397,16 @@ void gpe_cluster_behind(struct gpe_node *node, const struct gpe_pkt *pkt)
  */
 static void gpe_foreign(struct gpe_node *node, struct gpe_path *p)
 {
-	if (!gpe_is_foreign(node, p)) {
+	if (!gpe_component_is_foreign(node, p)) {
 		p->foreign_ns = 0;
 		return;
 	}
 	if (!p->foreign_ns)
-		p->foreign_ns = node->run.now;
-	if (node->run.now - p->foreign_ns >=
-		    3 * node->run.cfg.detect_ns + node->slow_ns &&
-	    gpe_yields(node, p))
-		gpe_cluster_restart(node, "yields to another cluster");
+		p->foreign_ns = node->ctx.now;
+	if (node->ctx.now - p->foreign_ns >=
+		    3 * node->ctx.cfg.detect_ns + node->response_max_ns &&
+	    gpe_component_yields_to(node, p))
+		gpe_cluster_rejoin(node, "yields to another cluster");
 }
 
 /* Sends a decision to the sender of @pkt, which does not know it yet. */
@@ -412,133 +415,134 @@ static void gpe_offer_decision(struct gpe_node *node, const struct gpe_pkt *pkt,
 {
 	if (!dec)
 		return;
-	node->cluster->path[pkt->path].decision = dec->closing;
-	gpe_due_again(node, pkt->path, GPE_DUE_DECISION);
+	node->cluster->peer[pkt->path].decision = dec->closing;
+	gpe_paxos_retransmit(node, pkt->path, GPE_DUE_DECISION);
 }
 
-void gpe_cluster_beat(struct gpe_node *node, const struct gpe_pkt *pkt)
+void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 	struct gpe_cluster *cl = node->cluster;
 
-	if (pkt->epoch > node->run.ep.epoch) {
-		gpe_cluster_behind(node, pkt);
-	} else if (p->seat < node->run.ep.n) {
-		if (pkt->epoch == node->run.ep.epoch)
-			gpe_set_del(&cl->install, p->seat);
+	if (pkt->epoch > node->ctx.ep.epoch) {
+		gpe_cluster_catch_up(node, pkt);
+	} else if (p->view_rank < node->ctx.ep.n) {
+		if (pkt->epoch == node->ctx.ep.epoch)
+			gpe_set_del(&cl->install_pending, p->view_rank);
 		else
-			gpe_offer_decision(node, pkt, gpe_opened_by(node));
-	} else if (pkt->epoch && pkt->epoch < node->run.ep.epoch) {
+			gpe_offer_decision(node, pkt,
+					   gpe_decision_current(node));
+	} else if (pkt->epoch && pkt->epoch < node->ctx.ep.epoch) {
 		gpe_offer_decision(node, pkt, gpe_decision(node, pkt->epoch));
 	}
-	if (pkt->src == cl->acc[1].promised.id && p->seat < node->run.ep.n &&
-	    pkt->epoch == node->run.ep.epoch && p->state != GPE_ST_NORMAL &&
-	    (p->flags & GPE_BF_QUORATE))
-		cl->contact_ns = node->run.now;
+	if (pkt->src == cl->acc[1].promised.id &&
+	    p->view_rank < node->ctx.ep.n && pkt->epoch == node->ctx.ep.epoch &&
+	    p->hb_state != GPE_ST_NORMAL && (p->hb_flags & GPE_HBF_QUORATE))
+		cl->contact_ns = node->ctx.now;
 	/*
 	 * The leader is still at work: a newcomer waits for other nodes that
 	 * are not ready.
 	 */
-	if (node->run.state == GPE_ST_FRESH && cl->prop.blob &&
+	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
 	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
-		cl->contact_ns = node->run.now;
+		cl->contact_ns = node->ctx.now;
 	gpe_foreign(node, p);
 }
 
-void gpe_cluster_refused(struct gpe_node *node)
+void gpe_cluster_id_refused(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	cl->refused_ns = node->run.now + GPE_BACKOFF_MAX_NS;
-	if (node->run.state != GPE_ST_FRESH)
+	cl->refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
+	if (node->ctx.state != GPE_ST_JOINING)
 		return;
-	node->why = "its node id is in use by another node";
+	node->reason = "its node id is in use by another node";
 	node->act_node = true;
 }
 
-u64 gpe_cluster_before(const struct gpe_node *node)
+u64 gpe_cluster_prev_epoch(const struct gpe_node *node)
 {
-	const struct gpe_decision *dec = gpe_opened_by(node);
+	const struct gpe_decision *dec = gpe_decision_current(node);
 
 	return dec ? dec->closing : 0;
 }
 
-bool gpe_cluster_voted(const struct gpe_node *node)
+bool gpe_cluster_has_accepted(const struct gpe_node *node)
 {
 	return node->cluster->acc[0].value || node->cluster->acc[1].value;
 }
 
 /* ---- news, and time ---- */
 
-void gpe_cluster_consider(struct gpe_node *node)
+void gpe_cluster_check_election(struct gpe_node *node)
 {
 	if (!node->n_bearers)
 		return;
-	switch (node->run.state) {
+	switch (node->ctx.state) {
 	case GPE_ST_STOPPED:
 		break;
-	case GPE_ST_FRESH:
-		gpe_form_consider(node);
+	case GPE_ST_JOINING:
+		gpe_election_check_formation(node);
 		break;
 	case GPE_ST_SUSPENDED:
-		if (!node->left)
-			gpe_regular_consider(node);
-		if (node->run.state == GPE_ST_SUSPENDED && !node->quorate)
-			gpe_form_consider(node);
+		if (!node->left_cluster)
+			gpe_election_check_epoch(node);
+		if (node->ctx.state == GPE_ST_SUSPENDED && !node->quorate)
+			gpe_election_check_formation(node);
 		break;
 	default:
-		gpe_regular_consider(node);
+		gpe_election_check_epoch(node);
 		break;
 	}
 }
 
-void gpe_cluster_repaired(struct gpe_node *node)
+void gpe_cluster_cut_reached(struct gpe_node *node)
 {
-	gpe_accept_check(node);
-	gpe_timer_sooner(&node->run, &node->cluster->tm, node->run.now);
+	gpe_acceptor_check_ready(node);
+	gpe_timer_reduce(&node->ctx, &node->cluster->timer, node->ctx.now);
 }
 
-void gpe_cluster_fetch(struct gpe_node *node)
+void gpe_cluster_handle_pending(struct gpe_node *node)
 {
 	u8 heard;
 
-	if (!gpe_set_empty(node->run.still))
-		gpe_ways_look(node);
-	if (!gpe_set_empty(node->turned)) {
-		gpe_region_turned(&node->run, node->turned);
-		node->turned = GPE_SET_NONE;
+	if (!gpe_set_empty(node->ctx.stalled))
+		gpe_failover_check_stalled(node);
+	if (!gpe_set_empty(node->path_changed)) {
+		gpe_region_path_changed(&node->ctx, node->path_changed);
+		node->path_changed = GPE_SET_NONE;
 	}
-	heard = node->run.heard;
-	node->run.heard = 0;
-	if (heard & GPE_HEARD_AWAKE)
-		gpe_group_wake_all(&node->run);
-	if (heard & GPE_HEARD_REFUSED)
-		gpe_cluster_refused(node);
-	if (heard & GPE_HEARD_LATER)
-		gpe_cluster_behind(node, node->pkt);
-	if (heard & GPE_HEARD_BEAT)
-		gpe_cluster_beat(node, node->pkt);
-	if (heard & GPE_HEARD_CHANGE)
-		gpe_cluster_consider(node);
-	if (heard & GPE_HEARD_CUT)
-		gpe_cluster_repaired(node);
+	heard = node->ctx.pending;
+	node->ctx.pending = 0;
+	if (heard & GPE_PENDING_WAKE)
+		gpe_group_wake_all(&node->ctx);
+	if (heard & GPE_PENDING_REFUSED)
+		gpe_cluster_id_refused(node);
+	if (heard & GPE_PENDING_LATER_EPOCH)
+		gpe_cluster_catch_up(node, node->pkt);
+	if (heard & GPE_PENDING_HB)
+		gpe_cluster_rx_hb(node, node->pkt);
+	if (heard & GPE_PENDING_CHANGE)
+		gpe_cluster_check_election(node);
+	if (heard & GPE_PENDING_CUT)
+		gpe_cluster_cut_reached(node);
 }
 
-void gpe_install_tell(struct gpe_node *node)
+void gpe_cluster_send_install(struct gpe_node *node)
 {
-	const struct gpe_decision *dec = gpe_opened_by(node);
+	const struct gpe_decision *dec = gpe_decision_current(node);
 	struct gpe_cluster *cl = node->cluster;
 	u32 rank;
 
 	if (!dec)
-		cl->install = GPE_SET_NONE;
-	gpe_set_for_each(rank, cl->install) {
-		u8 path = node->run.ep.seat[rank].path;
+		cl->install_pending = GPE_SET_NONE;
+	gpe_set_for_each(rank, cl->install_pending) {
+		u8 path = node->ctx.ep.nodes[rank].path;
 
 		if (path >= GPE_PATHS_MAX)
 			continue;
-		cl->path[path].decision = dec->closing;
-		gpe_due_again(node, path, GPE_DUE_DECISION);
+		cl->peer[path].decision = dec->closing;
+		gpe_paxos_retransmit(node, path, GPE_DUE_DECISION);
 	}
 }
 
@@ -547,13 +551,14 @@ static bool gpe_cluster_waits(const struct gpe_node *node)
 	const struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
-	if (cl->lead.phase != GPE_PH_IDLE || cl->prop.blob ||
-	    !gpe_set_empty(cl->install) || node->run.state == GPE_ST_WEDGED)
+	if (cl->proposer.phase != GPE_PH_IDLE || cl->prop.blob ||
+	    !gpe_set_empty(cl->install_pending) ||
+	    node->ctx.state == GPE_ST_WEDGED)
 		return true;
-	if (node->run.state == GPE_ST_FRESH && !node->n_bearers)
+	if (node->ctx.state == GPE_ST_JOINING && !node->n_bearers)
 		return true;
 	for (i = 0; i < node->paths_end; i++)
-		if (cl->path[i].rx.kind)
+		if (cl->peer[i].reasm.kind)
 			return true;
 	return false;
 }
@@ -563,9 +568,9 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 	struct gpe_cluster *cl = node->cluster;
 
 	(void)tm;
-	if (node->run.state == GPE_ST_STOPPED)
+	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (node->run.state == GPE_ST_FRESH && !node->n_bearers) {
+	if (node->ctx.state == GPE_ST_JOINING && !node->n_bearers) {
 		gpe_alone_form(node);
 		return;
 	}
@@ -573,18 +578,18 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 	 * A newcomer drops its proposal when it hears nothing more of that
 	 * cluster.
 	 */
-	if (node->run.state == GPE_ST_FRESH && cl->prop.blob &&
-	    node->run.now - cl->contact_ns > 4 * gpe_ready_wait(node))
+	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
+	    node->ctx.now - cl->contact_ns > 4 * gpe_ballot_timeout(node))
 		gpe_proposal_drop(node);
-	gpe_blob_tick(node);
-	gpe_accept_check(node);
-	if (gpe_accept_starved(node))
-		gpe_cluster_restart(node, "lacks what nobody has any more");
-	gpe_ballot_tick(node);
-	gpe_install_tell(node);
-	gpe_cluster_consider(node);
+	gpe_paxos_msg_tick(node);
+	gpe_acceptor_check_ready(node);
+	if (gpe_acceptor_starved(node))
+		gpe_cluster_rejoin(node, "lacks what nobody has any more");
+	gpe_proposer_tick(node);
+	gpe_cluster_send_install(node);
+	gpe_cluster_check_election(node);
 	if (gpe_cluster_waits(node))
-		gpe_cluster_look_soon(node);
+		gpe_paxos_arm_timer(node);
 }
 
 /* ---- settings, start and end ---- */
@@ -603,13 +608,13 @@ static void gpe_goodbye_send(struct gpe_node *node)
 		if (node->path[i].used && node->path[i].up)
 			paths |= BIT_ULL(i);
 	p = paths && node->n_bearers ?
-		    gpe_send_begin(&node->run, paths, GPE_WIRE_HDR) :
+		    gpe_send_begin(&node->ctx, paths, GPE_WIRE_HDR) :
 		    NULL;
 	if (!p)
 		return;
-	len = gpe_wire_open(&node->run, p, GPE_PK_GOODBYE, 0);
+	len = gpe_wire_open(&node->ctx, p, GPE_PK_GOODBYE, 0);
 	gpe_wire_close(p, len);
-	gpe_send_end(&node->run, len);
+	gpe_send_end(&node->ctx, len);
 }
 
 /*
@@ -618,32 +623,32 @@ static void gpe_goodbye_send(struct gpe_node *node)
  */
 static void gpe_cluster_seek(struct gpe_node *node)
 {
-	gpe_cluster_restart(node, "looks for a cluster");
-	node->cluster->form_ns = node->run.now + GPE_FORMATION_NS;
+	gpe_cluster_rejoin(node, "looks for a cluster");
+	node->cluster->form_after = node->ctx.now + GPE_FORMATION_NS;
 }
 
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
 	u32 was = node->n_bearers;
 
-	node->wall_off = ev->wall_ns - node->run.now;
+	node->wall_off = ev->wall_ns - node->ctx.now;
 	if (was && !ev->count)
 		gpe_goodbye_send(node);
 	node->n_bearers = ev->count;
-	node->n_finding = ev->finding;
-	if (node->run.state == GPE_ST_STOPPED)
+	node->n_discovering = ev->discovering;
+	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (!was && ev->count)
 		gpe_cluster_seek(node);
 	else if (was && !ev->count)
-		gpe_cluster_restart(node, "");
+		gpe_cluster_rejoin(node, "");
 }
 
-void gpe_cluster_peers(struct gpe_node *node, u32 before)
+void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 {
-	if (before || !node->n_told || !node->n_bearers ||
-	    !gpe_expected(node) || node->run.cfg.expected_votes ||
-	    node->run.ep.n != 1)
+	if (before || !node->n_configured || !node->n_bearers ||
+	    !gpe_expected_votes(node) || node->ctx.cfg.expected_votes ||
+	    node->ctx.ep.n != 1)
 		return;
 	gpe_cluster_seek(node);
 }
@@ -661,21 +666,21 @@ static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 {
 	const struct gpe_cfg *cfg = &ev->cfg;
-	bool other = cfg->id != node->run.cfg.id ||
-		     cfg->cluster != node->run.cfg.cluster;
+	bool other = cfg->id != node->ctx.cfg.id ||
+		     cfg->cluster != node->ctx.cfg.cluster;
 
 	if (!gpe_cfg_ok(cfg))
 		return -EINVAL;
 	if (other)
 		gpe_goodbye_send(node);
-	node->run.cfg = *cfg;
-	node->wall_off = ev->wall_ns - node->run.now;
-	if (node->run.state == GPE_ST_STOPPED)
+	node->ctx.cfg = *cfg;
+	node->wall_off = ev->wall_ns - node->ctx.now;
+	if (node->ctx.state == GPE_ST_STOPPED)
 		return 0;
 	if (other)
 		gpe_cluster_seek(node);
-	else if (!node->n_bearers && node->run.ep.n == 1)
-		node->run.ep.seat[0].votes = cfg->votes;
+	else if (!node->n_bearers && node->ctx.ep.n == 1)
+		node->ctx.ep.nodes[0].votes = cfg->votes;
 	gpe_detect_restart(node);
 	node->act_node = true;
 	return 0;
@@ -684,9 +689,9 @@ int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 void gpe_cluster_goodbye(struct gpe_node *node)
 {
 	gpe_goodbye_send(node);
-	node->run.state = GPE_ST_STOPPED;
+	node->ctx.state = GPE_ST_STOPPED;
 	node->act_node = true;
-	gpe_ballot_abort(node);
+	gpe_proposer_abort(node);
 }
 
 int gpe_cluster_init(struct gpe_node *node)
@@ -696,7 +701,7 @@ int gpe_cluster_init(struct gpe_node *node)
 	node->cluster = gpe_alloc(sizeof(*node->cluster));
 	if (!node->cluster)
 		return -ENOMEM;
-	gpe_timer_init(&node->cluster->tm, GPE_TM_VIEW);
+	gpe_timer_init(&node->cluster->timer, GPE_TM_VIEW);
 	node->cluster->prop.path = GPE_NO_PATH;
 	ret = gpe_alone_form(node);
 	if (ret)
@@ -710,9 +715,9 @@ void gpe_cluster_destroy(struct gpe_node *node)
 
 	if (!cl)
 		return;
-	gpe_timer_cancel(&node->run, &cl->tm);
+	gpe_timer_cancel(&node->ctx, &cl->timer);
 	gpe_cluster_reset(node);
-	gpe_decisions_forget(cl);
+	gpe_decisions_free(cl);
 	gpe_free(cl);
 	node->cluster = NULL;
 }

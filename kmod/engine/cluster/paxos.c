@@ -19,20 +19,20 @@ void gpe_proposal_drop(struct gpe_node *node)
 	struct gpe_proposal *prop = &node->cluster->prop;
 
 	gpe_blob_set(&prop->blob, NULL);
-	gpe_blob_set(&prop->dir, NULL);
+	gpe_blob_set(&prop->snapshot, NULL);
 	memset(prop, 0, sizeof(*prop));
 	prop->path = GPE_NO_PATH;
 }
 
-void gpe_ballot_abort(struct gpe_node *node)
+void gpe_proposer_abort(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++)
 		gpe_blob_set(&lead->voter[i].promise, NULL);
 	gpe_blob_set(&lead->value, NULL);
-	gpe_blob_set(&lead->dir, NULL);
+	gpe_blob_set(&lead->snapshot, NULL);
 	lead->n = 0;
 	lead->phase = GPE_PH_IDLE;
 }
@@ -72,27 +72,27 @@ void gpe_blob_set(struct gpe_blob **to, struct gpe_blob *blob)
 	gpe_blob_put(was);
 }
 
-bool gpe_blob_same(const struct gpe_blob *a, const struct gpe_blob *b)
+bool gpe_blob_equal(const struct gpe_blob *a, const struct gpe_blob *b)
 {
 	return a && b && a->len == b->len && !memcmp(a->data, b->data, a->len);
 }
 
-u64 gpe_backoff(struct gpe_node *node)
+u64 gpe_paxos_backoff(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	u64 least = clamp_t(u64, cl->backoff_ns, GPE_BACKOFF_MIN_NS,
 			    GPE_BACKOFF_MAX_NS / 2);
 
 	cl->backoff_ns = 2 * least;
-	return least + node->slow_ns +
-	       gpe_random_ns(node, 2 * least + node->slow_ns);
+	return least + node->response_max_ns +
+	       gpe_random_ns(node, 2 * least + node->response_max_ns);
 }
 
-u64 gpe_backoff_most(const struct gpe_node *node)
+u64 gpe_paxos_backoff_max(const struct gpe_node *node)
 {
 	u64 least = node->cluster->backoff_ns / 2;
 
-	return 3 * least + 2 * node->slow_ns;
+	return 3 * least + 2 * node->response_max_ns;
 }
 
 const struct gpe_decision *gpe_decision(const struct gpe_node *node,
@@ -107,20 +107,20 @@ const struct gpe_decision *gpe_decision(const struct gpe_node *node,
 	return NULL;
 }
 
-const struct gpe_decision *gpe_opened_by(const struct gpe_node *node)
+const struct gpe_decision *gpe_decision_current(const struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	u32 i;
 
 	for (i = 0; i < GPE_DECISIONS; i++)
-		if (cl->decision[i].blob && node->run.ep.epoch &&
-		    cl->decision[i].epoch == node->run.ep.epoch)
+		if (cl->decision[i].blob && node->ctx.ep.epoch &&
+		    cl->decision[i].epoch == node->ctx.ep.epoch)
 			return &cl->decision[i];
 	return NULL;
 }
 
-void gpe_decision_keep(struct gpe_node *node, u64 closing, u64 epoch,
-		       const struct gpe_ballot *ballot, struct gpe_blob *blob)
+void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
+			const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_decision *dec = NULL;
@@ -141,7 +141,7 @@ void gpe_decision_keep(struct gpe_node *node, u64 closing, u64 epoch,
 	gpe_blob_set(&dec->blob, blob);
 }
 
-void gpe_decisions_forget(struct gpe_cluster *cl)
+void gpe_decisions_free(struct gpe_cluster *cl)
 {
 	u32 i;
 
@@ -151,15 +151,15 @@ void gpe_decisions_forget(struct gpe_cluster *cl)
 
 u64 gpe_first_epoch(struct gpe_node *node)
 {
-	u64 next = max(node->max_epoch, node->run.ep.epoch) + 1;
+	u64 next = max(node->max_epoch, node->ctx.ep.epoch) + 1;
 
 	if (gpe_wall(node) >= next)
 		return gpe_wall(node);
-	return next + gpe_random(&node->run, GPE_EPOCH_SPREAD);
+	return next + gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }
 
-void gpe_cluster_look_soon(struct gpe_node *node)
+void gpe_paxos_arm_timer(struct gpe_node *node)
 {
-	gpe_timer_sooner(&node->run, &node->cluster->tm,
-			 node->run.now + GPE_CTL_REPEAT_NS);
+	gpe_timer_reduce(&node->ctx, &node->cluster->timer,
+			 node->ctx.now + GPE_CTL_RTX_NS);
 }

@@ -34,52 +34,54 @@
 /* ---- packets in ---- */
 
 /* Can this node use the blob now? */
-static bool gpe_rx_wanted(struct gpe_node *node, u8 path, u8 kind, u64 closing,
-			  const struct gpe_ballot *ballot)
+static bool gpe_reasm_wanted(struct gpe_node *node, u8 path, u8 kind,
+			     u64 closing, const struct gpe_ballot *ballot)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 	const struct gpe_voter *voter;
 
 	switch (kind) {
 	case GPE_BK_PROMISE:
-		voter = gpe_ballot_voter(node, path);
+		voter = gpe_proposer_find_voter(node, path);
 		return voter && !voter->promised &&
-		       gpe_ballot_is(node, closing, ballot, GPE_PH_PREPARE);
+		       gpe_proposer_in_phase(node, closing, ballot,
+					     GPE_PH_PREPARE);
 	case GPE_BK_VALUE:
-		return gpe_accept_wants(node, closing, ballot);
+		return gpe_acceptor_can_use(node, closing, ballot);
 	case GPE_BK_DECISION:
-		return gpe_cluster_wants(node, closing);
+		return gpe_cluster_needs_decision(node, closing);
 	case GPE_BK_DIR:
-		return prop->joiner && !prop->dir && prop->path == path &&
-		       prop->closing == closing &&
+		return prop->newcomer && !prop->snapshot &&
+		       prop->path == path && prop->closing == closing &&
 		       !gpe_ballot_cmp(&prop->ballot, ballot);
 	}
 	return false;
 }
 
 /* A blob is complete. Hands it to the side that it is for. */
-static void gpe_rx_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
-			u64 closing, const struct gpe_ballot *ballot,
-			struct gpe_blob *blob)
+static void gpe_reasm_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
+			   u64 closing, const struct gpe_ballot *ballot,
+			   struct gpe_blob *blob)
 {
 	switch (kind) {
 	case GPE_BK_PROMISE:
-		gpe_ballot_promise(node, path, blob);
+		gpe_proposer_rx_promise(node, path, blob);
 		break;
 	case GPE_BK_VALUE:
-		if (!gpe_accept_value(node, path, closing, ballot, blob))
+		if (!gpe_acceptor_rx_proposal(node, path, closing, ballot,
+					      blob))
 			break;
 		if (type == GPE_PK_ACCEPT &&
-		    gpe_accept_vote(node, closing, ballot, blob)) {
-			node->cluster->path[path].formation = !closing;
-			gpe_due(node, path, GPE_DUE_ACCEPTED);
+		    gpe_acceptor_accept(node, closing, ballot, blob)) {
+			node->cluster->peer[path].formation = !closing;
+			gpe_paxos_queue(node, path, GPE_DUE_ACCEPTED);
 		}
 		break;
 	case GPE_BK_DECISION:
 		gpe_cluster_decided(node, closing, ballot, blob);
 		break;
 	case GPE_BK_DIR:
-		gpe_accept_dir(node, blob);
+		gpe_acceptor_rx_snapshot(node, blob);
 		break;
 	}
 }
@@ -88,66 +90,68 @@ static void gpe_rx_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
 static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_rx *rx = &node->cluster->path[pkt->path].rx;
+	struct gpe_reasm *rx = &node->cluster->peer[pkt->path].reasm;
 	struct gpe_blob *blob;
 	u8 type;
 
-	if (!gpe_rx_wanted(node, pkt->path, v->kind, v->closing, &v->ballot)) {
-		if (gpe_rx_is(rx, v))
-			gpe_rx_drop(rx);
-		gpe_count(&node->run, GPE_CNT_DROP_STATE);
+	if (!gpe_reasm_wanted(node, pkt->path, v->kind, v->closing,
+			      &v->ballot)) {
+		if (gpe_reasm_matches(rx, v))
+			gpe_reasm_drop(rx);
+		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
 	}
-	if (!gpe_rx_is(rx, v) &&
-	    (pkt->type == GPE_PK_PART || !gpe_rx_yields(node, pkt->path, v) ||
-	     gpe_rx_elsewhere(node, pkt->path, v)))
+	if (!gpe_reasm_matches(rx, v) &&
+	    (pkt->type == GPE_PK_PART ||
+	     !gpe_reasm_can_replace(node, pkt->path, v) ||
+	     gpe_reasm_is_redundant(node, pkt->path, v)))
 		return;
-	if (!gpe_rx_is(rx, v))
-		gpe_rx_begin(node, rx, v->kind, v->closing, &v->ballot);
+	if (!gpe_reasm_matches(rx, v))
+		gpe_reasm_begin(node, rx, v->kind, v->closing, &v->ballot);
 	if (pkt->type != GPE_PK_PART)
 		rx->type = pkt->type;
 	if (!rx->blob)
 		rx->blob = gpe_blob_new(v->total);
 	if (!rx->blob || rx->blob->len != v->total) {
-		gpe_count(&node->run, GPE_CNT_DROP_NOMEM);
-		gpe_rx_drop(rx);
+		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
+		gpe_reasm_drop(rx);
 		return;
 	}
-	if (!gpe_rx_part(node, rx, v) && v->off)
+	if (!gpe_reasm_add(node, rx, v) && v->off)
 		return;
 	if (rx->base < gpe_blob_parts(v->total)) {
 		/* A promise that comes in many parts counts as progress. */
 		if (v->kind == GPE_BK_PROMISE)
-			node->cluster->lead.moved_ns = node->run.now;
-		gpe_due(node, pkt->path, GPE_DUE_GET);
-		gpe_cluster_look_soon(node);
+			node->cluster->proposer.progress_ns = node->ctx.now;
+		gpe_paxos_queue(node, pkt->path, GPE_DUE_GET);
+		gpe_paxos_arm_timer(node);
 		return;
 	}
 	blob = gpe_blob_get(rx->blob);
 	type = rx->type;
-	gpe_rx_drop(rx);
-	gpe_rx_done(node, pkt->path, v->kind, type, v->closing, &v->ballot,
-		    blob);
+	gpe_reasm_drop(rx);
+	gpe_reasm_done(node, pkt->path, v->kind, type, v->closing, &v->ballot,
+		       blob);
 	gpe_blob_put(blob);
 }
 
-void gpe_blob_tick(struct gpe_node *node)
+void gpe_paxos_msg_tick(struct gpe_node *node)
 {
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
-		struct gpe_rx *rx = &node->cluster->path[i].rx;
+		struct gpe_reasm *rx = &node->cluster->peer[i].reasm;
 
 		if (!rx->kind)
 			continue;
-		if (!gpe_rx_wanted(node, i, rx->kind, rx->closing,
-				   &rx->ballot)) {
-			gpe_rx_drop(rx);
+		if (!gpe_reasm_wanted(node, i, rx->kind, rx->closing,
+				      &rx->ballot)) {
+			gpe_reasm_drop(rx);
 			continue;
 		}
-		if (node->run.now - rx->moved_ns >= gpe_path_wait(node, i)) {
-			rx->asked = 0;
-			gpe_due_again(node, i, GPE_DUE_GET);
+		if (node->ctx.now - rx->progress_ns >= gpe_path_rto(node, i)) {
+			rx->requested = 0;
+			gpe_paxos_retransmit(node, i, GPE_DUE_GET);
 		}
 	}
 }
@@ -155,7 +159,7 @@ void gpe_blob_tick(struct gpe_node *node)
 static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
+	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
 
 	/*
 	 * Without a ballot, the question is what was decided for an epoch. The
@@ -164,12 +168,12 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (v->kind == GPE_BK_DECISION && !v->ballot.id) {
 		if (gpe_decision(node, v->closing)) {
 			vp->decision = v->closing;
-			gpe_due(node, pkt->path, GPE_DUE_DECISION);
-		} else if (v->closing && v->closing < node->run.ep.epoch &&
-			   node->run.state == GPE_ST_NORMAL && node->quorate &&
-			   node->path[pkt->path].seat >= node->run.ep.n) {
+			gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
+		} else if (v->closing && v->closing < node->ctx.ep.epoch &&
+			   node->ctx.state == GPE_ST_NORMAL && node->quorate &&
+			   node->path[pkt->path].view_rank >= node->ctx.ep.n) {
 			vp->gone = v->closing;
-			gpe_due(node, pkt->path, GPE_DUE_GONE);
+			gpe_paxos_queue(node, pkt->path, GPE_DUE_GONE);
 		}
 		return;
 	}
@@ -177,8 +181,8 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	vp->tx_closing = v->closing;
 	vp->tx_ballot = v->ballot;
 	vp->tx_base = v->off / GPE_BLOB_PART;
-	vp->tx_want = v->want;
-	gpe_due(node, pkt->path, GPE_DUE_PART);
+	vp->tx_mask = v->parts;
+	gpe_paxos_queue(node, pkt->path, GPE_DUE_PART);
 }
 
 /* Handles a PROPOSE or ACCEPT whose value is here already. False: it is not. */
@@ -193,14 +197,15 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 	    gpe_ballot_cmp(&prop->ballot, &v->ballot) ||
 	    prop->blob->len != v->total)
 		return false;
-	cl->contact_ns = node->run.now;
+	cl->contact_ns = node->ctx.now;
 	if (pkt->type == GPE_PK_PROPOSE) {
-		gpe_accept_check(node);
-		if (prop->in)
-			gpe_due(node, pkt->path, GPE_DUE_READY);
-	} else if (gpe_accept_vote(node, v->closing, &v->ballot, prop->blob)) {
-		cl->path[pkt->path].formation = !v->closing;
-		gpe_due(node, pkt->path, GPE_DUE_ACCEPTED);
+		gpe_acceptor_check_ready(node);
+		if (prop->included)
+			gpe_paxos_queue(node, pkt->path, GPE_DUE_READY);
+	} else if (gpe_acceptor_accept(node, v->closing, &v->ballot,
+				       prop->blob)) {
+		cl->peer[pkt->path].formation = !v->closing;
+		gpe_paxos_queue(node, pkt->path, GPE_DUE_ACCEPTED);
 	}
 	return true;
 }
@@ -212,59 +217,60 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_vpath *vp = &node->cluster->path[pkt->path];
+	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
 	if (v->closing && gpe_decision(node, v->closing)) {
 		vp->decision = v->closing;
-		gpe_due(node, pkt->path, GPE_DUE_DECISION);
+		gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
 		return true;
 	}
-	if (node->run.state == GPE_ST_FRESH && v->closing)
+	if (node->ctx.state == GPE_ST_JOINING && v->closing)
 		return false;
-	if (!gpe_accept_overtaken(acc, &v->ballot) ||
+	if (!gpe_acceptor_preempted(acc, &v->ballot) ||
 	    (v->closing && acc->closing != v->closing))
 		return false;
 	vp->formation = !v->closing;
-	vp->nak = v->ballot;
-	gpe_due(node, pkt->path, GPE_DUE_NAK);
+	vp->nack = v->ballot;
+	gpe_paxos_queue(node, pkt->path, GPE_DUE_NACK);
 	return true;
 }
 
-void gpe_cluster_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
 
 	switch (pkt->type) {
 	case GPE_PK_PREPARE:
-		gpe_accept_prepare(node, pkt);
+		gpe_acceptor_rx_prepare(node, pkt);
 		break;
 	case GPE_PK_PROMISE:
 		if (v->flags & GPE_VF_NAK)
-			gpe_ballot_nak(node, v->closing, &v->ballot, v->nonce);
+			gpe_proposer_rx_nack(node, v->closing, &v->ballot,
+					     v->nonce);
 		else
 			gpe_blob_rx(node, pkt);
 		break;
 	case GPE_PK_PROPOSE:
 	case GPE_PK_ACCEPT:
 		if (v->ballot.id != pkt->src)
-			gpe_count(&node->run, GPE_CNT_DROP_EPOCH);
+			gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
 		else if (!gpe_known_value(node, pkt) &&
 			 !gpe_value_late(node, pkt))
 			gpe_blob_rx(node, pkt);
 		break;
 	case GPE_PK_READY:
-		gpe_ballot_ready(node, pkt->path, v);
+		gpe_proposer_rx_ready(node, pkt->path, v);
 		break;
 	case GPE_PK_ACCEPTED:
-		gpe_ballot_accepted(node, pkt->path, v);
+		gpe_proposer_rx_accepted(node, pkt->path, v);
 		break;
 	case GPE_PK_GET:
 		gpe_get_rx(node, pkt);
 		break;
 	case GPE_PK_PART:
 		if (v->flags & GPE_VF_GONE)
-			gpe_cluster_gone(node, pkt->path, v->closing);
+			gpe_cluster_rx_gone(node, pkt->path, v->closing);
 		else
 			gpe_blob_rx(node, pkt);
 		break;
@@ -280,15 +286,15 @@ static bool gpe_cluster_send(struct gpe_node *node, u32 path,
 			     enum gpe_pkt_type type,
 			     const struct gpe_pkt_ballot *v)
 {
-	u8 *p = gpe_send_begin(&node->run, BIT_ULL(path), GPE_HDR_MAX);
+	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path), GPE_HDR_MAX);
 	u32 len;
 
 	if (!p)
 		return false;
-	len = gpe_wire_open(&node->run, p, type, node->path[path].inc);
+	len = gpe_wire_open(&node->ctx, p, type, node->path[path].inc);
 	len += gpe_control_ballot(p + len, v);
 	gpe_wire_close(p, len);
-	gpe_send_end(&node->run, len);
+	gpe_send_end(&node->ctx, len);
 	return true;
 }
 
@@ -303,14 +309,14 @@ static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
 
 /* The blob that was asked for, NULL: it is not here any more. */
 static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
-					  const struct gpe_vpath *vp)
+					  const struct gpe_paxos_peer *vp)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[vp->tx_closing != 0];
 	const struct gpe_decision *dec;
-	bool lead = cl->lead.phase != GPE_PH_IDLE &&
-		    cl->lead.closing == vp->tx_closing &&
-		    !gpe_ballot_cmp(&cl->lead.ballot, &vp->tx_ballot);
+	bool lead = cl->proposer.phase != GPE_PH_IDLE &&
+		    cl->proposer.closing == vp->tx_closing &&
+		    !gpe_ballot_cmp(&cl->proposer.ballot, &vp->tx_ballot);
 
 	switch (vp->tx_kind) {
 	case GPE_BK_PROMISE:
@@ -320,21 +326,21 @@ static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 			       acc->report :
 			       NULL;
 	case GPE_BK_VALUE:
-		return lead ? cl->lead.value : NULL;
+		return lead ? cl->proposer.value : NULL;
 	case GPE_BK_DECISION:
 		dec = gpe_decision(node, vp->tx_closing);
 		return dec && !gpe_ballot_cmp(&dec->ballot, &vp->tx_ballot) ?
 			       dec->blob :
 			       NULL;
 	case GPE_BK_DIR:
-		return lead ? cl->lead.dir : NULL;
+		return lead ? cl->proposer.snapshot : NULL;
 	}
 	return NULL;
 }
 
 static bool gpe_send_parts(struct gpe_node *node, u32 path)
 {
-	struct gpe_vpath *vp = &node->cluster->path[path];
+	struct gpe_paxos_peer *vp = &node->cluster->peer[path];
 	const struct gpe_blob *blob = gpe_tx_blob(node, vp);
 	struct gpe_pkt_ballot v = {
 		.closing = vp->tx_closing,
@@ -342,44 +348,44 @@ static bool gpe_send_parts(struct gpe_node *node, u32 path)
 		.kind = vp->tx_kind,
 	};
 
-	while (blob && vp->tx_want) {
-		u32 nr = vp->tx_base + __ffs64(vp->tx_want);
+	while (blob && vp->tx_mask) {
+		u32 nr = vp->tx_base + __ffs64(vp->tx_mask);
 
 		if (nr < gpe_blob_parts(blob->len)) {
 			gpe_part_fill(&v, blob, nr);
 			if (!gpe_cluster_send(node, path, GPE_PK_PART, &v))
 				return false;
 		}
-		vp->tx_want &= vp->tx_want - 1;
+		vp->tx_mask &= vp->tx_mask - 1;
 	}
 	return true;
 }
 
 static bool gpe_send_get(struct gpe_node *node, u32 path)
 {
-	struct gpe_rx *rx = &node->cluster->path[path].rx;
+	struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
 	/* Parts that were asked for before are on their way. */
-	u32 way = rx->asked > rx->base ? rx->asked - rx->base : 0;
+	u32 way = rx->requested > rx->base ? rx->requested - rx->base : 0;
 	struct gpe_pkt_ballot v = {
 		.closing = rx->closing,
 		.ballot = rx->ballot,
 		.kind = rx->kind,
 		.off = rx->base * GPE_BLOB_PART,
-		.want = ~rx->have & (U8_MAX << way),
+		.parts = ~rx->received & (U8_MAX << way),
 	};
 	bool sent;
 
-	if (!rx->kind || !v.want)
+	if (!rx->kind || !v.parts)
 		return true;
 	sent = gpe_cluster_send(node, path, GPE_PK_GET, &v);
 	if (sent)
-		rx->asked = rx->base + GPE_BLOB_WINDOW;
+		rx->requested = rx->base + GPE_BLOB_WINDOW;
 	return sent;
 }
 
 static bool gpe_send_lead(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_lead *lead = &node->cluster->lead;
+	const struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_pkt_ballot v = {
 		.closing = lead->closing,
 		.ballot = lead->ballot,
@@ -399,12 +405,12 @@ static bool gpe_send_lead(struct gpe_node *node, u32 path, u32 what)
 
 static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_vpath *vp = &node->cluster->path[path];
+	const struct gpe_paxos_peer *vp = &node->cluster->peer[path];
 	const struct gpe_acceptor *acc = &node->cluster->acc[!vp->formation];
 	struct gpe_pkt_ballot v = { .closing = acc->closing };
 
-	if (what == GPE_DUE_NAK) {
-		v.ballot = vp->nak;
+	if (what == GPE_DUE_NACK) {
+		v.ballot = vp->nack;
 		v.flags = GPE_VF_NAK;
 		v.nonce = acc->promised.nr;
 		return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
@@ -435,13 +441,13 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 	if (prop->ready)
 		v.flags = GPE_VF_DONE;
 	else
-		v.nonce = gpe_accept_progress(node);
+		v.nonce = gpe_acceptor_progress(node);
 	return gpe_cluster_send(node, path, GPE_PK_READY, &v);
 }
 
 static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_vpath *vp = &node->cluster->path[path];
+	const struct gpe_paxos_peer *vp = &node->cluster->peer[path];
 	const struct gpe_decision *dec;
 	struct gpe_pkt_ballot v = { .kind = GPE_BK_DECISION };
 
@@ -450,9 +456,9 @@ static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 		v.flags = GPE_VF_GONE;
 		return gpe_cluster_send(node, path, GPE_PK_PART, &v);
 	}
-	if (what == GPE_DUE_ASK) {
-		v.closing = vp->ask;
-		v.want = 1;
+	if (what == GPE_DUE_DECISION_REQ) {
+		v.closing = vp->decision_req;
+		v.parts = 1;
 		return gpe_cluster_send(node, path, GPE_PK_GET, &v);
 	}
 	dec = gpe_decision(node, vp->decision);
@@ -472,7 +478,7 @@ static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
 	case GPE_DUE_ACCEPT:
 		return gpe_send_lead(node, path, what);
 	case GPE_DUE_PROMISE:
-	case GPE_DUE_NAK:
+	case GPE_DUE_NACK:
 	case GPE_DUE_ACCEPTED:
 		return gpe_send_acceptor(node, path, what);
 	case GPE_DUE_READY:
@@ -486,16 +492,16 @@ static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
 	}
 }
 
-void gpe_cluster_pump(struct gpe_node *node)
+void gpe_paxos_msg_pump(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
 	while (cl->due) {
 		u32 i = __ffs64(cl->due);
-		struct gpe_vpath *vp = &cl->path[i];
+		struct gpe_paxos_peer *vp = &cl->peer[i];
 
 		if (!node->path[i].used || !node->n_bearers ||
-		    node->run.state == GPE_ST_STOPPED || !node->path[i].id)
+		    node->ctx.state == GPE_ST_STOPPED || !node->path[i].id)
 			vp->due = 0;
 		while (vp->due) {
 			u32 what = vp->due & -vp->due;
@@ -503,7 +509,7 @@ void gpe_cluster_pump(struct gpe_node *node)
 			if (!gpe_send_due(node, i, what))
 				return;
 			vp->due &= ~what;
-			vp->said_ns[__ffs64(what)] = node->run.now;
+			vp->sent_ns[__ffs64(what)] = node->ctx.now;
 		}
 		cl->due &= cl->due - 1;
 	}

@@ -11,10 +11,10 @@
 struct gpe_pkt;
 
 /* Asks again for parts that did not come. */
-void gpe_blob_tick(struct gpe_node *node);
-/* Handles a packet that has passed gpe_detect_heard(). */
-void gpe_cluster_rx(struct gpe_node *node, struct gpe_pkt *pkt);
+void gpe_paxos_msg_tick(struct gpe_node *node);
+/* Handles a packet that has passed gpe_detect_check_sender(). */
+void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Sends what is due. */
-void gpe_cluster_pump(struct gpe_node *node);
+void gpe_paxos_msg_pump(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_PAXOS_MSG_H */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Nodes: those of the closing epoch that promised, as gpe_pick() chooses, from
+ * Nodes: those of the closing epoch that promised, as gpe_clique_select() chooses, from
  * the most senior down. Newcomers follow.
  *
  * The cut: for each stream the longest prefix that a node of the proposal
@@ -24,46 +24,47 @@
  * were not ready in time before are taken only if there is no quorum without
  * them.
  */
-static struct gpe_set gpe_old_nodes(struct gpe_node *node)
+static struct gpe_set gpe_survivors(struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	struct gpe_set cand = GPE_SET_NONE, set;
 	u32 i;
 
-	for (i = 0; i < cl->lead.n; i++)
-		if (cl->lead.voter[i].old && cl->lead.voter[i].promised)
-			gpe_set_add(&cand, cl->lead.voter[i].rank);
-	cand = gpe_set_minus(cand, gpe_detect_byes(node));
-	set = gpe_pick(node, gpe_set_minus(cand, cl->failed));
-	return gpe_set_empty(set) ? gpe_pick(node, cand) : set;
+	for (i = 0; i < cl->proposer.n; i++)
+		if (cl->proposer.voter[i].incumbent &&
+		    cl->proposer.voter[i].promised)
+			gpe_set_add(&cand, cl->proposer.voter[i].rank);
+	cand = gpe_set_minus(cand, gpe_detect_departed(node));
+	set = gpe_clique_select(node, gpe_set_minus(cand, cl->flush_failed));
+	return gpe_set_empty(set) ? gpe_clique_select(node, cand) : set;
 }
 
-static void gpe_seat_old(struct gpe_node *node, u32 rank)
+static void gpe_propose_survivor(struct gpe_node *node, u32 rank)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_voter *voter = &cl->lead.voter[rank];
+	struct gpe_voter *voter = &cl->proposer.voter[rank];
 	struct gpe_value *val = &cl->val;
-	struct gpe_seat *seat = &val->next.seat[val->next.n];
-	u32 expected = gpe_expected(node);
+	struct gpe_epoch_node *seat = &val->next.nodes[val->next.n];
+	u32 expected = gpe_expected_votes(node);
 
-	*seat = node->run.ep.seat[rank];
-	seat->votes = node->run.cfg.votes;
+	*seat = node->ctx.ep.nodes[rank];
+	seat->votes = node->ctx.cfg.votes;
 	if (!voter->self) {
-		seat->votes = node->path[voter->path].votes;
-		expected = node->path[voter->path].expected;
+		seat->votes = node->path[voter->path].hb_votes;
+		expected = node->path[voter->path].hb_expected;
 	}
 	val->next.expected = max(val->next.expected, expected);
-	gpe_set_add(&val->old, val->next.n);
+	gpe_set_add(&val->survivors, val->next.n);
 	val->old_rank[val->next.n++] = rank;
-	voter->in = true;
+	voter->included = true;
 }
 
-static bool gpe_seated(const struct gpe_value *val, u32 id)
+static bool gpe_proposed(const struct gpe_value *val, u32 id)
 {
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++)
-		if (val->next.seat[i].id == id)
+		if (val->next.nodes[i].id == id)
 			return true;
 	return false;
 }
@@ -76,51 +77,52 @@ static bool gpe_seated(const struct gpe_value *val, u32 id)
  */
 static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 {
-	if (p->max_epoch < GPE_EPOCH_TOP - GPE_EPOCH_AHEAD)
-		node->max_epoch = max(node->max_epoch, p->max_epoch);
+	if (p->hb_max_epoch < GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD)
+		node->max_epoch = max(node->max_epoch, p->hb_max_epoch);
 }
 
-static void gpe_seat_newcomers(struct gpe_node *node, u64 paths)
+static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
+	struct gpe_proposer *lead = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
-		struct gpe_seat *seat = &val->next.seat[val->next.n];
+		struct gpe_epoch_node *seat = &val->next.nodes[val->next.n];
 		struct gpe_voter *voter = &lead->voter[lead->n];
 
 		if (val->next.n >= GPE_NODES_MAX || lead->n >= GPE_VOTERS_MAX)
 			return;
-		if (!gpe_newcomer_ok(node, i) || gpe_seated(val, p->id) ||
-		    !gpe_path_fits(node, i, paths))
+		if (!gpe_newcomer_admissible(node, i) ||
+		    gpe_proposed(val, p->id) ||
+		    !gpe_clique_can_add(node, i, paths))
 			continue;
 		seat->id = p->id;
 		seat->inc = p->inc;
-		seat->votes = p->votes;
+		seat->votes = p->hb_votes;
 		val->next.n++;
-		val->next.expected = max(val->next.expected, p->expected);
+		val->next.expected = max(val->next.expected, p->hb_expected);
 		gpe_newcomer_epoch(node, p);
 		memset(voter, 0, sizeof(*voter));
 		voter->id = p->id;
 		voter->inc = p->inc;
 		voter->path = i;
-		voter->in = true;
+		voter->included = true;
 		lead->n++;
 		paths |= BIT_ULL(i);
 	}
 }
 
 /* Forgets the newcomers of an earlier try in the same ballot. */
-static void gpe_newcomers_forget(struct gpe_lead *lead)
+static void gpe_newcomers_forget(struct gpe_proposer *lead)
 {
 	u32 i, n = 0;
 
 	for (i = 0; i < lead->n; i++) {
-		lead->voter[i].in = false;
-		if (lead->voter[i].old)
+		lead->voter[i].included = false;
+		if (lead->voter[i].incumbent)
 			n = i + 1;
 	}
 	lead->n = n;
@@ -195,7 +197,7 @@ static u32 gpe_cuts_collect(const struct gpe_node *node,
 
 		gpe_cut_get(pr.cuts + i * GPE_CUT_LEN, c);
 		c->holder = voter->rank;
-		if (gpe_set_subset(c->region, gpe_all(&node->run.ep)) &&
+		if (gpe_set_subset(c->region, gpe_all(&node->ctx.ep)) &&
 		    gpe_set_has(c->region, voter->rank))
 			n++;
 	}
@@ -204,7 +206,7 @@ static u32 gpe_cuts_collect(const struct gpe_node *node,
 
 static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 {
-	return a->dir == b->dir && gpe_set_same(a->region, b->region) &&
+	return a->dir == b->dir && gpe_set_equal(a->region, b->region) &&
 	       a->rank == b->rank;
 }
 
@@ -212,14 +214,14 @@ static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 static int gpe_cut_make(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	const struct gpe_lead *lead = &cl->lead;
+	const struct gpe_proposer *lead = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	const struct gpe_cut *prefix = NULL;
 	struct gpe_promise pr;
 	u32 i, n = 0, kept = 0;
 
 	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].in && lead->voter[i].old &&
+		if (lead->voter[i].included && lead->voter[i].incumbent &&
 		    !gpe_promise_get(lead->voter[i].promise->data,
 				     lead->voter[i].promise->len, &pr))
 			n += pr.n_cut;
@@ -230,7 +232,7 @@ static int gpe_cut_make(struct gpe_node *node)
 		return -ENOMEM;
 	n = 0;
 	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].in && lead->voter[i].old)
+		if (lead->voter[i].included && lead->voter[i].incumbent)
 			n += gpe_cuts_collect(node, &lead->voter[i],
 					      val->cut + n);
 	gpe_cuts_sort(val->cut, n);
@@ -266,8 +268,8 @@ static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
 	struct gpe_epoch *next = &node->cluster->val.next;
 
 	next->epoch = epoch;
-	if (!next->expected || node->max_epoch > node->run.ep.epoch)
-		next->epoch += gpe_random(&node->run, GPE_EPOCH_SPREAD);
+	if (!next->expected || node->max_epoch > node->ctx.ep.epoch)
+		next->epoch += gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }
 
 /*
@@ -284,7 +286,7 @@ static bool gpe_voter_before(const struct gpe_voter *a,
 	return a->id < b->id;
 }
 
-static void gpe_voters_sort(struct gpe_lead *lead)
+static void gpe_voters_sort(struct gpe_proposer *lead)
 {
 	u32 i, j;
 
@@ -301,7 +303,7 @@ static void gpe_voters_sort(struct gpe_lead *lead)
 static int gpe_propose_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
+	struct gpe_proposer *lead = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	u32 i, votes = 0;
 	u64 paths = 0;
@@ -309,12 +311,13 @@ static int gpe_propose_formation(struct gpe_node *node)
 	gpe_voters_sort(lead);
 	for (i = 0; i < lead->n; i++) {
 		struct gpe_voter *voter = &lead->voter[i];
-		struct gpe_seat *seat = &val->next.seat[val->next.n];
+		struct gpe_epoch_node *seat = &val->next.nodes[val->next.n];
 
-		voter->in = voter->self ||
-			    (voter->promised &&
-			     gpe_path_fits(node, voter->path, paths));
-		if (!voter->in)
+		voter->included =
+			voter->self ||
+			(voter->promised &&
+			 gpe_clique_can_add(node, voter->path, paths));
+		if (!voter->included)
 			continue;
 		if (!voter->self)
 			paths |= BIT_ULL(voter->path);
@@ -338,20 +341,20 @@ static int gpe_propose_regular(struct gpe_node *node)
 	u64 paths = 0;
 	u32 rank;
 
-	gpe_newcomers_forget(&cl->lead);
-	set = gpe_old_nodes(node);
+	gpe_newcomers_forget(&cl->proposer);
+	set = gpe_survivors(node);
 	if (gpe_set_empty(set))
 		return -EAGAIN;
 	gpe_set_for_each(rank, set) {
-		if (rank != node->run.ep.self)
-			paths |= BIT_ULL(cl->lead.voter[rank].path);
-		gpe_seat_old(node, rank);
+		if (rank != node->ctx.ep.self)
+			paths |= BIT_ULL(cl->proposer.voter[rank].path);
+		gpe_propose_survivor(node, rank);
 	}
-	gpe_seat_newcomers(node, paths);
-	cl->val.closing = node->run.ep.epoch;
+	gpe_propose_newcomers(node, paths);
+	cl->val.closing = node->ctx.ep.epoch;
 	gpe_next_epoch_number(node,
-			      max(node->max_epoch, node->run.ep.epoch) + 1);
-	cl->val.bye = gpe_detect_byes(node);
+			      max(node->max_epoch, node->ctx.ep.epoch) + 1);
+	cl->val.bye = gpe_detect_departed(node);
 	return gpe_cut_make(node);
 }
 
@@ -362,17 +365,17 @@ static int gpe_propose_regular(struct gpe_node *node)
  */
 static u32 gpe_part_of(const struct gpe_node *node, const struct gpe_value *val)
 {
-	if (val->next.expected || (val->closing && !node->run.ep.part_of) ||
+	if (val->next.expected || (val->closing && !node->ctx.ep.minority_of) ||
 	    gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
-			 node->whole, false))
+			 node->primary_votes, false))
 		return 0;
-	return node->whole;
+	return node->primary_votes;
 }
 
-int gpe_propose(struct gpe_node *node)
+int gpe_proposal_build(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
+	struct gpe_proposer *lead = &cl->proposer;
 	struct gpe_blob *blob;
 	int ret;
 
@@ -380,8 +383,8 @@ int gpe_propose(struct gpe_node *node)
 	ret = lead->closing ? gpe_propose_regular(node) :
 			      gpe_propose_formation(node);
 	cl->val.next.expected =
-		gpe_expected_least(&cl->val.next, cl->val.next.expected);
-	cl->val.next.part_of = gpe_part_of(node, &cl->val);
+		gpe_expected_min(&cl->val.next, cl->val.next.expected);
+	cl->val.next.minority_of = gpe_part_of(node, &cl->val);
 	if (!ret && gpe_value_len(&cl->val) > GPE_BLOB_MAX)
 		ret = -E2BIG;
 	if (!ret) {

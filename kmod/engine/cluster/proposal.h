@@ -13,6 +13,6 @@
  * Makes the value for the ballot led by this node. 0; -EAGAIN: those that have
  * promised are no quorum; -ENOMEM; -E2BIG.
  */
-int gpe_propose(struct gpe_node *node);
+int gpe_proposal_build(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_PROPOSAL_H */

@@ -45,22 +45,23 @@ static void gpe_ballot_back_off(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	gpe_ballot_abort(node);
-	cl->start_ns = node->run.now + gpe_backoff(node);
+	gpe_proposer_abort(node);
+	cl->backoff_until = node->ctx.now + gpe_paxos_backoff(node);
 }
 
-bool gpe_ballot_is(const struct gpe_node *node, u64 closing,
-		   const struct gpe_ballot *ballot, enum gpe_phase phase)
+bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,
+			   const struct gpe_ballot *ballot,
+			   enum gpe_phase phase)
 {
-	const struct gpe_lead *lead = &node->cluster->lead;
+	const struct gpe_proposer *lead = &node->cluster->proposer;
 
 	return lead->phase == phase && lead->closing == closing &&
 	       !gpe_ballot_cmp(&lead->ballot, ballot);
 }
 
-struct gpe_voter *gpe_ballot_voter(struct gpe_node *node, u8 path)
+struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	const struct gpe_path *p = &node->path[path];
 	u32 i;
 
@@ -73,7 +74,8 @@ struct gpe_voter *gpe_ballot_voter(struct gpe_node *node, u8 path)
 	return NULL;
 }
 
-static struct gpe_voter *gpe_voter_add(struct gpe_lead *lead, u32 id, u64 inc)
+static struct gpe_voter *gpe_voter_add(struct gpe_proposer *lead, u32 id,
+				       u64 inc)
 {
 	struct gpe_voter *voter = &lead->voter[lead->n++];
 
@@ -86,75 +88,75 @@ static struct gpe_voter *gpe_voter_add(struct gpe_lead *lead, u32 id, u64 inc)
 
 static void gpe_voters_regular(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
-	const struct gpe_epoch *ep = &node->run.ep;
+	struct gpe_proposer *lead = &node->cluster->proposer;
+	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 i;
 
 	for (i = 0; i < ep->n; i++) {
-		const struct gpe_seat *seat = &ep->seat[i];
+		const struct gpe_epoch_node *seat = &ep->nodes[i];
 		struct gpe_voter *voter =
 			gpe_voter_add(lead, seat->id, seat->inc);
 
 		voter->rank = i;
-		voter->old = true;
+		voter->incumbent = true;
 		voter->self = i == ep->self;
 		if (!voter->self)
 			voter->path =
-				gpe_detect_path(node, seat->id, seat->inc);
+				gpe_path_lookup(node, seat->id, seat->inc);
 	}
 }
 
 static void gpe_voters_formation(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_voter *voter =
-		gpe_voter_add(lead, node->run.cfg.id, node->run.inc);
+		gpe_voter_add(lead, node->ctx.cfg.id, node->ctx.inc);
 	u32 i;
 
 	voter->self = true;
-	voter->votes = node->run.cfg.votes;
-	voter->expected = gpe_expected(node);
-	voter->epoch = node->run.ep.epoch;
-	voter->rank = node->run.ep.self;
+	voter->votes = node->ctx.cfg.votes;
+	voter->expected = gpe_expected_votes(node);
+	voter->epoch = node->ctx.ep.epoch;
+	voter->rank = node->ctx.ep.self;
 	for (i = 0; i < GPE_PATHS_MAX && lead->n < GPE_NODES_MAX; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (!gpe_form_cand(node, i))
+		if (!gpe_formation_candidate(node, i))
 			continue;
 		voter = gpe_voter_add(lead, p->id, p->inc);
 		voter->path = i;
-		voter->votes = p->votes;
-		voter->expected = p->expected;
-		voter->epoch = p->beat_epoch;
-		voter->rank = p->rank;
+		voter->votes = p->hb_votes;
+		voter->expected = p->hb_expected;
+		voter->epoch = p->hb_epoch;
+		voter->rank = p->hb_rank;
 	}
 }
 
-void gpe_ballot_start(struct gpe_node *node, u64 closing)
+void gpe_proposer_start(struct gpe_node *node, u64 closing)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
+	struct gpe_proposer *lead = &cl->proposer;
 	const struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_ballot ballot;
-	u64 nr = max(cl->max_nr, acc->promised.nr);
+	u64 nr = max(cl->max_ballot_nr, acc->promised.nr);
 	u32 i;
 
-	gpe_ballot_abort(node);
-	ballot.nr = ((nr >> 16) + 1) << 16 | gpe_random(&node->run, 1U << 16);
-	ballot.id = node->run.cfg.id;
-	if (ballot.nr >= GPE_EPOCH_TOP ||
-	    !gpe_accept_promise(node, closing, &ballot)) {
-		cl->start_ns = node->run.now + gpe_backoff(node);
+	gpe_proposer_abort(node);
+	ballot.nr = ((nr >> 16) + 1) << 16 | gpe_random(&node->ctx, 1U << 16);
+	ballot.id = node->ctx.cfg.id;
+	if (ballot.nr >= GPE_EPOCH_LIMIT ||
+	    !gpe_acceptor_promise(node, closing, &ballot)) {
+		cl->backoff_until = node->ctx.now + gpe_paxos_backoff(node);
 		return;
 	}
 	node->ballots++;
-	gpe_count(&node->run, GPE_CNT_BALLOTS);
+	gpe_count(&node->ctx, GPE_CNT_BALLOTS);
 	lead->closing = closing;
 	lead->ballot = ballot;
-	lead->began_ns = node->run.now;
-	lead->moved_ns = node->run.now;
+	lead->start_ns = node->ctx.now;
+	lead->progress_ns = node->ctx.now;
 	lead->quorum_ns = 0;
-	lead->inherited = false;
+	lead->adopted = false;
 	lead->phase = GPE_PH_PREPARE;
 	if (closing)
 		gpe_voters_regular(node);
@@ -162,16 +164,17 @@ void gpe_ballot_start(struct gpe_node *node, u64 closing)
 		gpe_voters_formation(node);
 	for (i = 0; i < lead->n; i++)
 		if (!lead->voter[i].self)
-			gpe_due(node, lead->voter[i].path, GPE_DUE_PREPARE);
-	gpe_cluster_look_soon(node);
-	gpe_ballot_promise(node, GPE_NO_PATH, acc->report);
+			gpe_paxos_queue(node, lead->voter[i].path,
+					GPE_DUE_PREPARE);
+	gpe_paxos_arm_timer(node);
+	gpe_proposer_rx_promise(node, GPE_NO_PATH, acc->report);
 }
 
 /* ---- ACCEPT: votes ---- */
 
 static bool gpe_decided(const struct gpe_node *node)
 {
-	const struct gpe_lead *lead = &node->cluster->lead;
+	const struct gpe_proposer *lead = &node->cluster->proposer;
 	u32 i, votes = 0;
 	struct gpe_set mask = GPE_SET_NONE;
 
@@ -183,7 +186,7 @@ static bool gpe_decided(const struct gpe_node *node)
 		votes += lead->voter[i].votes;
 	}
 	if (lead->closing)
-		return gpe_quorum(&node->run.ep, mask);
+		return gpe_quorum(&node->ctx.ep, mask);
 	return gpe_majority(votes, lead->expected, false);
 }
 
@@ -197,13 +200,13 @@ static void gpe_formed_tell(struct gpe_node *node, u64 paths)
 	struct gpe_cluster *cl = node->cluster;
 
 	for (; paths; paths &= paths - 1) {
-		cl->path[__ffs64(paths)].decision = 0;
-		gpe_due(node, __ffs64(paths), GPE_DUE_DECISION);
+		cl->peer[__ffs64(paths)].decision = 0;
+		gpe_paxos_queue(node, __ffs64(paths), GPE_DUE_DECISION);
 	}
-	cl->start_ns = node->run.now + gpe_backoff(node);
+	cl->backoff_until = node->ctx.now + gpe_paxos_backoff(node);
 }
 
-static u64 gpe_lead_paths(const struct gpe_lead *lead)
+static u64 gpe_proposer_paths(const struct gpe_proposer *lead)
 {
 	u64 paths = 0;
 	u32 i;
@@ -217,23 +220,23 @@ static u64 gpe_lead_paths(const struct gpe_lead *lead)
 static void gpe_vote_check(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_ballot ballot = cl->lead.ballot;
-	u64 closing = cl->lead.closing, paths;
+	struct gpe_ballot ballot = cl->proposer.ballot;
+	u64 closing = cl->proposer.closing, paths;
 	struct gpe_blob *value;
 	const struct gpe_decision *dec;
 
 	if (!gpe_decided(node))
 		return;
-	value = gpe_blob_get(cl->lead.value);
-	paths = gpe_lead_paths(&cl->lead);
-	gpe_ballot_abort(node);
+	value = gpe_blob_get(cl->proposer.value);
+	paths = gpe_proposer_paths(&cl->proposer);
+	gpe_proposer_abort(node);
 	gpe_cluster_decided(node, closing, &ballot, value);
 	gpe_blob_put(value);
 	dec = gpe_decision(node, closing);
-	if (dec && dec->epoch == node->run.ep.epoch) {
-		cl->install = gpe_all(&node->run.ep);
-		gpe_set_del(&cl->install, node->run.ep.self);
-		gpe_install_tell(node);
+	if (dec && dec->epoch == node->ctx.ep.epoch) {
+		cl->install_pending = gpe_all(&node->ctx.ep);
+		gpe_set_del(&cl->install_pending, node->ctx.ep.self);
+		gpe_cluster_send_install(node);
 	} else if (!closing) {
 		gpe_formed_tell(node, paths);
 	}
@@ -241,12 +244,12 @@ static void gpe_vote_check(struct gpe_node *node)
 
 static void gpe_vote_begin(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_ballot ballot = lead->ballot;
 	u32 i;
 
-	if (!gpe_accept_value(node, GPE_NO_PATH, lead->closing, &ballot,
-			      lead->value)) {
+	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, lead->closing, &ballot,
+				      lead->value)) {
 		gpe_ballot_back_off(node);
 		return;
 	}
@@ -254,40 +257,40 @@ static void gpe_vote_begin(struct gpe_node *node)
 	 * This node has given its word to a sequencer that is left out. It
 	 * votes when the word has expired: the next tick comes here again.
 	 */
-	if (node->run.now < node->cluster->prop.word_ns) {
-		gpe_timer_sooner(&node->run, &node->cluster->tm,
-				 node->cluster->prop.word_ns);
+	if (node->ctx.now < node->cluster->prop.lease_until) {
+		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
+				 node->cluster->prop.lease_until);
 		return;
 	}
-	if (!gpe_accept_vote(node, lead->closing, &ballot, lead->value)) {
+	if (!gpe_acceptor_accept(node, lead->closing, &ballot, lead->value)) {
 		gpe_ballot_back_off(node);
 		return;
 	}
 	lead->phase = GPE_PH_ACCEPT;
-	lead->moved_ns = node->run.now;
+	lead->progress_ns = node->ctx.now;
 	for (i = 0; i < lead->n; i++) {
 		struct gpe_voter *voter = &lead->voter[i];
 
 		if (voter->self)
 			voter->accepted = true;
-		else if (voter->old || !lead->closing)
-			gpe_due(node, voter->path, GPE_DUE_ACCEPT);
+		else if (voter->incumbent || !lead->closing)
+			gpe_paxos_queue(node, voter->path, GPE_DUE_ACCEPT);
 	}
 	gpe_vote_check(node);
 }
 
-void gpe_ballot_accepted(struct gpe_node *node, u8 path,
-			 const struct gpe_pkt_ballot *v)
+void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
+			      const struct gpe_pkt_ballot *v)
 {
-	struct gpe_voter *voter = gpe_ballot_voter(node, path);
+	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
 
 	if (!voter ||
-	    !gpe_ballot_is(node, v->closing, &v->ballot, GPE_PH_ACCEPT))
+	    !gpe_proposer_in_phase(node, v->closing, &v->ballot, GPE_PH_ACCEPT))
 		return;
-	if (v->closing && !voter->old)
+	if (v->closing && !voter->incumbent)
 		return;
 	if (!voter->accepted)
-		node->cluster->lead.moved_ns = node->run.now;
+		node->cluster->proposer.progress_ns = node->ctx.now;
 	voter->accepted = true;
 	gpe_vote_check(node);
 }
@@ -298,36 +301,37 @@ void gpe_ballot_accepted(struct gpe_node *node, u8 path,
  * Makes the directory as of the cut, for newcomers. Called when the leader has
  * the log up to the cut.
  */
-static void gpe_lead_snapshot(struct gpe_node *node)
+static void gpe_proposer_snapshot(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_blob *blob;
 	u32 len = 0, i;
 	u8 *p;
 
-	p = gpe_dir_snapshot(node, &len);
+	p = gpe_snapshot_create(node, &len);
 	if (!p)
 		return;
 	blob = gpe_blob_new(len);
 	if (blob) {
 		memcpy(blob->data, p, len);
-		gpe_blob_put(lead->dir);
-		lead->dir = blob;
+		gpe_blob_put(lead->snapshot);
+		lead->snapshot = blob;
 		/*
 		 * Newcomers have asked for it before, and may be far away. Do
 		 * not make them ask again.
 		 */
 		for (i = 0; i < lead->n; i++)
-			if (lead->voter[i].in && !lead->voter[i].old)
-				gpe_due(node, lead->voter[i].path,
-					GPE_DUE_PART);
+			if (lead->voter[i].included &&
+			    !lead->voter[i].incumbent)
+				gpe_paxos_queue(node, lead->voter[i].path,
+						GPE_DUE_PART);
 	}
 	gpe_free(p);
 }
 
 static void gpe_flush_check(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	bool all = true, newcomers = false;
 	u32 i;
 
@@ -336,52 +340,53 @@ static void gpe_flush_check(struct gpe_node *node)
 	for (i = 0; i < lead->n; i++) {
 		struct gpe_voter *voter = &lead->voter[i];
 
-		if (!voter->in)
+		if (!voter->included)
 			continue;
 		if (voter->self && node->cluster->prop.ready && !voter->ready) {
 			voter->ready = true;
-			lead->moved_ns = node->run.now;
+			lead->progress_ns = node->ctx.now;
 		}
-		newcomers |= !voter->old;
+		newcomers |= !voter->incumbent;
 		all &= voter->ready;
 	}
-	if (newcomers && !lead->dir && node->cluster->prop.ready)
-		gpe_lead_snapshot(node);
+	if (newcomers && !lead->snapshot && node->cluster->prop.ready)
+		gpe_proposer_snapshot(node);
 	if (all)
 		gpe_vote_begin(node);
 }
 
 static void gpe_flush_begin(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_ballot ballot = lead->ballot;
 	u32 i;
 
 	lead->phase = GPE_PH_FLUSH;
-	lead->moved_ns = node->run.now;
-	if (!gpe_accept_value(node, GPE_NO_PATH, lead->closing, &ballot,
-			      lead->value)) {
+	lead->progress_ns = node->ctx.now;
+	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, lead->closing, &ballot,
+				      lead->value)) {
 		gpe_ballot_back_off(node);
 		return;
 	}
 	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].in && !lead->voter[i].self)
-			gpe_due(node, lead->voter[i].path, GPE_DUE_PROPOSE);
+		if (lead->voter[i].included && !lead->voter[i].self)
+			gpe_paxos_queue(node, lead->voter[i].path,
+					GPE_DUE_PROPOSE);
 	gpe_flush_check(node);
 }
 
-void gpe_ballot_ready(struct gpe_node *node, u8 path,
-		      const struct gpe_pkt_ballot *v)
+void gpe_proposer_rx_ready(struct gpe_node *node, u8 path,
+			   const struct gpe_pkt_ballot *v)
 {
-	struct gpe_voter *voter = gpe_ballot_voter(node, path);
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
+	struct gpe_proposer *lead = &node->cluster->proposer;
 
-	if (!voter || !voter->in ||
-	    !gpe_ballot_is(node, v->closing, &v->ballot, GPE_PH_FLUSH))
+	if (!voter || !voter->included ||
+	    !gpe_proposer_in_phase(node, v->closing, &v->ballot, GPE_PH_FLUSH))
 		return;
 	if (!voter->ready &&
 	    ((v->flags & GPE_VF_DONE) || voter->progress != v->nonce))
-		lead->moved_ns = node->run.now;
+		lead->progress_ns = node->ctx.now;
 	voter->progress = v->nonce;
 	if (v->flags & GPE_VF_DONE)
 		voter->ready = true;
@@ -398,7 +403,7 @@ static bool gpe_voter_deaf(const struct gpe_node *node,
 			   const struct gpe_voter *voter)
 {
 	return voter->path < GPE_PATHS_MAX && node->path[voter->path].up &&
-	       !node->path[voter->path].hears_me;
+	       !node->path[voter->path].two_way;
 }
 
 /*
@@ -407,7 +412,7 @@ static bool gpe_voter_deaf(const struct gpe_node *node,
  */
 static bool gpe_promised_enough(const struct gpe_node *node, bool *all)
 {
-	const struct gpe_lead *lead = &node->cluster->lead;
+	const struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i, votes = 0, expected = 0;
@@ -428,12 +433,12 @@ static bool gpe_promised_enough(const struct gpe_node *node, bool *all)
 		}
 	}
 	if (lead->closing)
-		return gpe_quorum(&node->run.ep, mask);
+		return gpe_quorum(&node->ctx.ep, mask);
 	return gpe_majority(votes, expected, false);
 }
 
 /* Is a node that has promised in the value, with its present incarnation? */
-static bool gpe_value_alive(const struct gpe_lead *lead,
+static bool gpe_value_alive(const struct gpe_proposer *lead,
 			    const struct gpe_value *val)
 {
 	u32 i, k;
@@ -442,8 +447,8 @@ static bool gpe_value_alive(const struct gpe_lead *lead,
 		const struct gpe_voter *voter = &lead->voter[i];
 
 		for (k = 0; voter->promised && k < val->next.n; k++)
-			if (val->next.seat[k].id == voter->id &&
-			    val->next.seat[k].inc == voter->inc)
+			if (val->next.nodes[k].id == voter->id &&
+			    val->next.nodes[k].inc == voter->inc)
 				return true;
 	}
 	return false;
@@ -460,7 +465,7 @@ static bool gpe_value_alive(const struct gpe_lead *lead,
 static int gpe_inherit(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
+	struct gpe_proposer *lead = &cl->proposer;
 	const struct gpe_voter *best = NULL;
 	struct gpe_promise pr, top = { .epoch = 0 };
 	u32 i, votes = 0;
@@ -487,13 +492,13 @@ static int gpe_inherit(struct gpe_node *node)
 	if (gpe_value_get(top.value, top.value_len, &cl->val))
 		return -EINVAL;
 	lead->expected = gpe_form_votes(&cl->val.next);
-	lead->inherited = cl->val.closing == lead->closing &&
-			  (lead->closing ||
-			   (cl->val.next.epoch > epoch &&
-			    gpe_value_alive(lead, &cl->val) &&
-			    gpe_majority(votes, lead->expected, false)));
+	lead->adopted =
+		cl->val.closing == lead->closing &&
+		(lead->closing || (cl->val.next.epoch > epoch &&
+				   gpe_value_alive(lead, &cl->val) &&
+				   gpe_majority(votes, lead->expected, false)));
 	gpe_value_free(&cl->val);
-	if (!lead->inherited)
+	if (!lead->adopted)
 		return 0;
 	gpe_blob_put(lead->value);
 	lead->value = gpe_blob_new(top.value_len);
@@ -505,7 +510,7 @@ static int gpe_inherit(struct gpe_node *node)
 
 static void gpe_prepare_check(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	bool all;
 
 	if (lead->phase != GPE_PH_PREPARE)
@@ -513,36 +518,37 @@ static void gpe_prepare_check(struct gpe_node *node)
 	if (!gpe_promised_enough(node, &all))
 		return;
 	if (!lead->quorum_ns)
-		lead->quorum_ns = node->run.now;
+		lead->quorum_ns = node->ctx.now;
 	/*
 	 * Wait for the other promises for a while. A promise that comes in many
 	 * parts gets more time, but only some round trips.
 	 */
 	if (!all &&
-	    node->run.now - max(lead->quorum_ns, lead->moved_ns) <
-		    GPE_PROMISE_WAIT_NS + node->slow_ns &&
-	    node->run.now - lead->quorum_ns <
-		    GPE_PROMISE_WAIT_NS + 4 * node->slow_ns)
+	    node->ctx.now - max(lead->quorum_ns, lead->progress_ns) <
+		    GPE_PROMISE_WAIT_NS + node->response_max_ns &&
+	    node->ctx.now - lead->quorum_ns <
+		    GPE_PROMISE_WAIT_NS + 4 * node->response_max_ns)
 		return;
 	if (gpe_inherit(node))
 		return;
-	if (!lead->inherited && gpe_propose(node))
+	if (!lead->adopted && gpe_proposal_build(node))
 		return;
-	if (lead->inherited || !lead->closing)
+	if (lead->adopted || !lead->closing)
 		gpe_vote_begin(node);
 	else
 		gpe_flush_begin(node);
 }
 
-void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob)
+void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
+			     struct gpe_blob *blob)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	struct gpe_voter *voter = NULL;
 	struct gpe_promise pr;
 	u32 i;
 
 	if (path != GPE_NO_PATH)
-		voter = gpe_ballot_voter(node, path);
+		voter = gpe_proposer_find_voter(node, path);
 	else
 		for (i = 0; i < lead->n; i++)
 			if (lead->voter[i].self)
@@ -550,7 +556,7 @@ void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob)
 	if (!voter || voter->promised || lead->phase != GPE_PH_PREPARE)
 		return;
 	if (gpe_promise_get(blob->data, blob->len, &pr)) {
-		gpe_count(&node->run, GPE_CNT_DROP_MALFORMED);
+		gpe_count(&node->ctx, GPE_CNT_DROP_MALFORMED);
 		return;
 	}
 	node->max_epoch = max(node->max_epoch, pr.max_epoch);
@@ -559,19 +565,21 @@ void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob)
 		voter->path = path;
 	voter->promised = true;
 	voter->promise = gpe_blob_get(blob);
-	lead->moved_ns = node->run.now;
+	lead->progress_ns = node->ctx.now;
 	gpe_prepare_check(node);
 }
 
-void gpe_ballot_nak(struct gpe_node *node, u64 closing,
-		    const struct gpe_ballot *ballot, u64 nr)
+void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
+			  const struct gpe_ballot *ballot, u64 nr)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (cl->lead.phase == GPE_PH_IDLE || cl->lead.closing != closing ||
-	    gpe_ballot_cmp(&cl->lead.ballot, ballot) || nr >= GPE_EPOCH_TOP)
+	if (cl->proposer.phase == GPE_PH_IDLE ||
+	    cl->proposer.closing != closing ||
+	    gpe_ballot_cmp(&cl->proposer.ballot, ballot) ||
+	    nr >= GPE_EPOCH_LIMIT)
 		return;
-	cl->max_nr = max(cl->max_nr, nr);
+	cl->max_ballot_nr = max(cl->max_ballot_nr, nr);
 	gpe_ballot_back_off(node);
 }
 
@@ -584,20 +592,20 @@ void gpe_ballot_nak(struct gpe_node *node, u64 closing,
 static void gpe_flush_expired(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
-	bool failed = gpe_set_has(cl->failed, node->run.ep.self);
+	struct gpe_proposer *lead = &cl->proposer;
+	bool failed = gpe_set_has(cl->flush_failed, node->ctx.ep.self);
 	u64 closing = lead->closing;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
 		const struct gpe_voter *voter = &lead->voter[i];
 
-		if (!voter->in || voter->ready)
+		if (!voter->included || voter->ready)
 			continue;
-		if (voter->old)
-			gpe_set_add(&cl->failed, voter->rank);
+		if (voter->incumbent)
+			gpe_set_add(&cl->flush_failed, voter->rank);
 		else
-			gpe_detect_hold_off(node, &node->path[voter->path]);
+			gpe_flap_hold_off(node, &node->path[voter->path]);
 	}
 	/*
 	 * If the leader itself lacks an item, its holder is probably gone, and
@@ -606,9 +614,9 @@ static void gpe_flush_expired(struct gpe_node *node)
 	 * this node cannot follow, and others have to lead.
 	 */
 	if (failed && !cl->prop.ready)
-		gpe_cluster_restart(node, "lacks what nobody has any more");
+		gpe_cluster_rejoin(node, "lacks what nobody has any more");
 	else
-		gpe_ballot_start(node, closing);
+		gpe_proposer_start(node, closing);
 }
 
 /*
@@ -618,7 +626,7 @@ static void gpe_flush_expired(struct gpe_node *node)
  */
 static void gpe_flush_gone(struct gpe_node *node)
 {
-	const struct gpe_lead *lead = &node->cluster->lead;
+	const struct gpe_proposer *lead = &node->cluster->proposer;
 	bool gone = false;
 	u32 i;
 
@@ -626,22 +634,22 @@ static void gpe_flush_gone(struct gpe_node *node)
 		const struct gpe_voter *voter = &lead->voter[i];
 		struct gpe_path *p;
 
-		if (!voter->in || voter->old || voter->ready)
+		if (!voter->included || voter->incumbent || voter->ready)
 			continue;
 		p = &node->path[voter->path];
 		if (p->id == voter->id && p->inc == voter->inc &&
-		    p->state == GPE_ST_FRESH)
+		    p->hb_state == GPE_ST_JOINING)
 			continue;
-		gpe_detect_hold_off(node, p);
+		gpe_flap_hold_off(node, p);
 		gone = true;
 	}
 	if (gone)
-		gpe_ballot_start(node, lead->closing);
+		gpe_proposer_start(node, lead->closing);
 }
 
 static void gpe_ballot_repeat(struct gpe_node *node)
 {
-	struct gpe_lead *lead = &node->cluster->lead;
+	struct gpe_proposer *lead = &node->cluster->proposer;
 	u32 i;
 
 	for (i = 0; i < lead->n; i++) {
@@ -649,24 +657,27 @@ static void gpe_ballot_repeat(struct gpe_node *node)
 
 		if (voter->self)
 			continue;
-		if (voter->old && voter->path == GPE_NO_PATH)
+		if (voter->incumbent && voter->path == GPE_NO_PATH)
 			voter->path =
-				gpe_detect_path(node, voter->id, voter->inc);
+				gpe_path_lookup(node, voter->id, voter->inc);
 		if (lead->phase == GPE_PH_PREPARE && !voter->promised)
-			gpe_due_again(node, voter->path, GPE_DUE_PREPARE);
-		if (lead->phase == GPE_PH_FLUSH && voter->in && !voter->ready)
-			gpe_due_again(node, voter->path, GPE_DUE_PROPOSE);
+			gpe_paxos_retransmit(node, voter->path,
+					     GPE_DUE_PREPARE);
+		if (lead->phase == GPE_PH_FLUSH && voter->included &&
+		    !voter->ready)
+			gpe_paxos_retransmit(node, voter->path,
+					     GPE_DUE_PROPOSE);
 		if (lead->phase == GPE_PH_ACCEPT && !voter->accepted &&
-		    (voter->old || !lead->closing))
-			gpe_due_again(node, voter->path, GPE_DUE_ACCEPT);
+		    (voter->incumbent || !lead->closing))
+			gpe_paxos_retransmit(node, voter->path, GPE_DUE_ACCEPT);
 	}
 }
 
-void gpe_ballot_tick(struct gpe_node *node)
+void gpe_proposer_tick(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_lead *lead = &cl->lead;
-	u64 idle = node->run.now - lead->moved_ns;
+	struct gpe_proposer *lead = &cl->proposer;
+	u64 idle = node->ctx.now - lead->progress_ns;
 
 	if (lead->phase == GPE_PH_IDLE)
 		return;
@@ -675,20 +686,20 @@ void gpe_ballot_tick(struct gpe_node *node)
 		gpe_prepare_check(node);
 		if (lead->phase != GPE_PH_PREPARE)
 			return;
-		if (lead->closing &&
-		    idle > 2 * (node->run.cfg.detect_ns + node->slow_ns))
+		if (lead->closing && idle > 2 * (node->ctx.cfg.detect_ns +
+						 node->response_max_ns))
 			gpe_cluster_suspend(node, "no quorum promises");
-		else if (!lead->closing && idle > gpe_ready_wait(node))
+		else if (!lead->closing && idle > gpe_ballot_timeout(node))
 			gpe_ballot_back_off(node);
 	} else if (lead->phase == GPE_PH_FLUSH) {
 		gpe_flush_check(node);
 		if (lead->phase != GPE_PH_FLUSH)
 			return;
-		if (idle > gpe_ready_wait(node))
+		if (idle > gpe_ballot_timeout(node))
 			gpe_flush_expired(node);
 		else
 			gpe_flush_gone(node);
-	} else if (idle > gpe_ready_wait(node)) {
+	} else if (idle > gpe_ballot_timeout(node)) {
 		gpe_ballot_back_off(node);
 	}
 }

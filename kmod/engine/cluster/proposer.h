@@ -14,30 +14,32 @@
  * Begins to lead a ballot for instance @closing. If this node cannot promise
  * itself, it tries again after a random time.
  */
-void gpe_ballot_start(struct gpe_node *node, u64 closing);
+void gpe_proposer_start(struct gpe_node *node, u64 closing);
 /*
  * Repeats what was not answered, and gives up or starts a new ballot when there
  * is no progress.
  */
-void gpe_ballot_tick(struct gpe_node *node);
+void gpe_proposer_tick(struct gpe_node *node);
 /* The participant behind @path in the ballot led here, or NULL. */
-struct gpe_voter *gpe_ballot_voter(struct gpe_node *node, u8 path);
+struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path);
 /* Does this node lead that ballot, and is it in @phase? */
-bool gpe_ballot_is(const struct gpe_node *node, u64 closing,
-		   const struct gpe_ballot *ballot, enum gpe_phase phase);
+bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,
+			   const struct gpe_ballot *ballot,
+			   enum gpe_phase phase);
 /* A promise is complete. @path: from where, GPE_NO_PATH: from this node. */
-void gpe_ballot_promise(struct gpe_node *node, u8 path, struct gpe_blob *blob);
+void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
+			     struct gpe_blob *blob);
 /*
  * A participant has refused @ballot: it has promised one with the higher number
  * @nr.
  */
-void gpe_ballot_nak(struct gpe_node *node, u64 closing,
-		    const struct gpe_ballot *ballot, u64 nr);
+void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
+			  const struct gpe_ballot *ballot, u64 nr);
 /* READY: a participant has all that the proposal needs, or tells its progress. */
-void gpe_ballot_ready(struct gpe_node *node, u8 path,
-		      const struct gpe_pkt_ballot *v);
+void gpe_proposer_rx_ready(struct gpe_node *node, u8 path,
+			   const struct gpe_pkt_ballot *v);
 /* ACCEPTED: the vote of a participant. */
-void gpe_ballot_accepted(struct gpe_node *node, u8 path,
-			 const struct gpe_pkt_ballot *v);
+void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
+			      const struct gpe_pkt_ballot *v);
 
 #endif /* GPE_CLUSTER_PROPOSER_H */

@@ -11,43 +11,44 @@
 #define GPE_RX_LATE	5
 #define GPE_RX_COPIES	4
 
-void gpe_rx_drop(struct gpe_rx *rx)
+void gpe_reasm_drop(struct gpe_reasm *rx)
 {
 	gpe_blob_put(rx->blob);
 	memset(rx, 0, sizeof(*rx));
 }
 
-bool gpe_rx_is(const struct gpe_rx *rx, const struct gpe_pkt_ballot *v)
+bool gpe_reasm_matches(const struct gpe_reasm *rx,
+		       const struct gpe_pkt_ballot *v)
 {
 	return rx->kind == v->kind && rx->closing == v->closing &&
 	       !gpe_ballot_cmp(&rx->ballot, &v->ballot);
 }
 
-void gpe_rx_begin(struct gpe_node *node, struct gpe_rx *rx, u8 kind,
-		  u64 closing, const struct gpe_ballot *ballot)
+void gpe_reasm_begin(struct gpe_node *node, struct gpe_reasm *rx, u8 kind,
+		     u64 closing, const struct gpe_ballot *ballot)
 {
-	gpe_rx_drop(rx);
+	gpe_reasm_drop(rx);
 	rx->kind = kind;
 	rx->closing = closing;
 	rx->ballot = *ballot;
-	rx->moved_ns = node->run.now;
-	rx->since_ns = node->run.now;
+	rx->progress_ns = node->ctx.now;
+	rx->start_ns = node->ctx.now;
 }
 
-bool gpe_rx_yields(const struct gpe_node *node, u8 path,
-		   const struct gpe_pkt_ballot *v)
+bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
+			   const struct gpe_pkt_ballot *v)
 {
-	const struct gpe_rx *rx = &node->cluster->path[path].rx;
+	const struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
 
 	return !rx->kind || v->kind == GPE_BK_DECISION ||
-	       node->run.now - rx->moved_ns >
-		       GPE_RX_STALL * gpe_path_wait(node, path) ||
+	       node->ctx.now - rx->progress_ns >
+		       GPE_RX_STALL * gpe_path_rto(node, path) ||
 	       (rx->closing == v->closing &&
 		gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0);
 }
 
-bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
-		      const struct gpe_pkt_ballot *v)
+bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
+			    const struct gpe_pkt_ballot *v)
 {
 	u32 i, copies = 0;
 	bool late = true;
@@ -55,13 +56,13 @@ bool gpe_rx_elsewhere(const struct gpe_node *node, u8 path,
 	if (v->kind != GPE_BK_DECISION)
 		return false;
 	for (i = 0; i < node->paths_end; i++) {
-		const struct gpe_rx *rx = &node->cluster->path[i].rx;
+		const struct gpe_reasm *rx = &node->cluster->peer[i].reasm;
 
-		if (i == path || !gpe_rx_is(rx, v))
+		if (i == path || !gpe_reasm_matches(rx, v))
 			continue;
 		copies++;
-		late &= node->run.now - rx->since_ns >
-			GPE_RX_LATE * gpe_path_wait(node, i);
+		late &= node->ctx.now - rx->start_ns >
+			GPE_RX_LATE * gpe_path_rto(node, i);
 	}
 	return !late || copies >= GPE_RX_COPIES;
 }
@@ -71,27 +72,27 @@ u32 gpe_blob_parts(u32 total)
 	return DIV_ROUND_UP(total, GPE_BLOB_PART);
 }
 
-bool gpe_rx_part(struct gpe_node *node, struct gpe_rx *rx,
-		 const struct gpe_pkt_ballot *v)
+bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
+		   const struct gpe_pkt_ballot *v)
 {
 	u32 nr = v->off / GPE_BLOB_PART;
 
 	if (nr < rx->base || nr >= rx->base + GPE_BLOB_WINDOW ||
-	    (rx->have & BIT(nr - rx->base)))
+	    (rx->received & BIT(nr - rx->base)))
 		return false;
 	memcpy(rx->blob->data + v->off, v->part, v->len);
-	rx->have |= BIT(nr - rx->base);
-	rx->moved_ns = node->run.now;
-	if (!(rx->have & 1))
+	rx->received |= BIT(nr - rx->base);
+	rx->progress_ns = node->ctx.now;
+	if (!(rx->received & 1))
 		return false;
-	while (rx->have & 1) {
-		rx->have >>= 1;
+	while (rx->received & 1) {
+		rx->received >>= 1;
 		rx->base++;
 	}
 	return true;
 }
 
-void gpe_blob_fetch(struct gpe_node *node, u8 path, u8 kind)
+void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
 	struct gpe_pkt_ballot want = {
@@ -99,36 +100,37 @@ void gpe_blob_fetch(struct gpe_node *node, u8 path, u8 kind)
 		.closing = prop->closing,
 		.ballot = prop->ballot,
 	};
-	struct gpe_rx *rx;
+	struct gpe_reasm *rx;
 
 	if (path >= GPE_PATHS_MAX)
 		return;
-	rx = &node->cluster->path[path].rx;
-	if (gpe_rx_is(rx, &want) || !gpe_rx_yields(node, path, &want))
+	rx = &node->cluster->peer[path].reasm;
+	if (gpe_reasm_matches(rx, &want) ||
+	    !gpe_reasm_can_replace(node, path, &want))
 		return;
-	gpe_rx_begin(node, rx, kind, prop->closing, &prop->ballot);
-	gpe_due(node, path, GPE_DUE_GET);
+	gpe_reasm_begin(node, rx, kind, prop->closing, &prop->ballot);
+	gpe_paxos_queue(node, path, GPE_DUE_GET);
 }
 
-u64 gpe_blob_progress(const struct gpe_node *node, u8 path)
+u64 gpe_reasm_progress(const struct gpe_node *node, u8 path)
 {
-	const struct gpe_rx *rx;
+	const struct gpe_reasm *rx;
 	u64 have;
 
 	if (path >= GPE_PATHS_MAX)
 		return 0;
-	rx = &node->cluster->path[path].rx;
-	have = rx->have;
+	rx = &node->cluster->peer[path].reasm;
+	have = rx->received;
 	return rx->base + hweight64(have);
 }
 
-void gpe_blob_drop_all(struct gpe_node *node)
+void gpe_reasm_drop_all(struct gpe_node *node)
 {
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
-		gpe_rx_drop(&node->cluster->path[i].rx);
-		node->cluster->path[i].due = 0;
+		gpe_reasm_drop(&node->cluster->peer[i].reasm);
+		node->cluster->peer[i].due = 0;
 	}
 	node->cluster->due = 0;
 }

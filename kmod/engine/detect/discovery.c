@@ -19,79 +19,82 @@
 #include "wire/packet.h"
 #include "detect/path.h"
 
-void gpe_find_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
+void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	struct gpe_pkt *pkt = node->pkt;
-	int reason = gpe_wire_decode(&node->run, ev, pkt);
+	int reason = gpe_wire_decode(&node->ctx, ev, pkt);
 
 	if (reason)
-		gpe_count(&node->run, reason - 1);
-	else if (pkt->src_inc == node->run.inc)
-		gpe_count(&node->run, GPE_CNT_DROP_SELF);
+		gpe_count(&node->ctx, reason - 1);
+	else if (pkt->src_inc == node->ctx.inc)
+		gpe_count(&node->ctx, GPE_CNT_DROP_SELF);
 	else if (pkt->type == GPE_PK_HELLO)
-		ev->found = true;
+		ev->discovered = true;
 	else
-		gpe_count(&node->run, GPE_CNT_DROP_PATH);
+		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 }
 
-void gpe_find_again(struct gpe_node *node, u8 path)
+void gpe_discovery_refresh(struct gpe_node *node, u8 path)
 {
 	u32 i, used = 0;
 
 	for (i = 0; i < node->paths_end; i++)
 		used += node->path[i].used;
 	if (used <= GPE_PATHS_MAX / 2)
-		node->path[path].hello_ns = node->run.now;
+		node->path[path].hello_ns = node->ctx.now;
 }
 
-void gpe_find_beat(struct gpe_node *node)
+void gpe_discovery_tick(struct gpe_node *node)
 {
-	if (!node->n_finding || (node->run.state != GPE_ST_FRESH &&
-				 node->run.now - node->hello_ns < GPE_HELLO_NS))
+	if (!node->n_discovering ||
+	    (node->ctx.state != GPE_ST_JOINING &&
+	     node->ctx.now - node->hello_ns < GPE_HELLO_NS))
 		return;
-	node->hello_ns = node->run.now;
+	node->hello_ns = node->ctx.now;
 	node->hello_due = true;
 }
 
 /* Is this path used for a node of the view? It is not if there is a better one. */
-static bool gpe_find_needed(const struct gpe_node *node, u32 path)
+static bool gpe_discovery_needed(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 
-	return p->seat != GPE_NO_PATH &&
-	       gpe_detect_path(node, p->id, p->inc) == path;
+	return p->view_rank != GPE_NO_PATH &&
+	       gpe_path_lookup(node, p->id, p->inc) == path;
 }
 
-void gpe_find_check(struct gpe_node *node)
+void gpe_discovery_expire(struct gpe_node *node)
 {
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
-		u64 keep = p->id ? GPE_FOUND_KEEP_NS : GPE_FOUND_MUTE_NS;
+		u64 keep = p->id ? GPE_DISCOVERED_KEEP_NS :
+				   GPE_DISCOVERED_UNCONFIRMED_NS;
 
-		if (p->used && p->found && !gpe_find_needed(node, i) &&
-		    node->run.now - max(p->heard_ns, p->hello_ns) > keep)
-			node->act_lost |= BIT_ULL(i);
+		if (p->used && p->discovered &&
+		    !gpe_discovery_needed(node, i) &&
+		    node->ctx.now - max(p->heard_ns, p->hello_ns) > keep)
+			node->act_expired |= BIT_ULL(i);
 	}
 }
 
-void gpe_find_pump(struct gpe_node *node)
+void gpe_discovery_pump(struct gpe_node *node)
 {
 	u32 len;
 	u8 *p;
 
 	if (!node->hello_due)
 		return;
-	if (node->n_finding && node->run.state != GPE_ST_STOPPED) {
-		p = gpe_send_begin(&node->run, 0, GPE_WIRE_HDR);
+	if (node->n_discovering && node->ctx.state != GPE_ST_STOPPED) {
+		p = gpe_send_begin(&node->ctx, 0, GPE_WIRE_HDR);
 		if (!p)
 			return;
-		node->run.out->act[node->run.out->n - 1].send.all = true;
-		len = gpe_wire_open(&node->run, p, GPE_PK_HELLO, 0);
+		node->ctx.out->act[node->ctx.out->n - 1].send.mcast = true;
+		len = gpe_wire_open(&node->ctx, p, GPE_PK_HELLO, 0);
 		gpe_wire_close(p, len);
-		gpe_send_end(&node->run, len);
-		gpe_count(&node->run, GPE_CNT_TX_PACKETS);
+		gpe_send_end(&node->ctx, len);
+		gpe_count(&node->ctx, GPE_CNT_TX_PACKETS);
 	}
 	node->hello_due = false;
 }

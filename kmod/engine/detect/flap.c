@@ -10,24 +10,24 @@
  */
 #define GPE_FLAP_RESET_NS (60000 * GPE_MS)
 
-void gpe_detect_hold_off(struct gpe_node *node, struct gpe_path *p)
+void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
 {
-	p->flap_ns =
-		clamp_t(u64, 2 * p->flap_ns, GPE_FLAP_MIN_NS, GPE_FLAP_MAX_NS);
-	p->hold_until = node->run.now + p->flap_ns;
+	p->flap_holdoff_ns = clamp_t(u64, 2 * p->flap_holdoff_ns,
+				     GPE_FLAP_MIN_NS, GPE_FLAP_MAX_NS);
+	p->flap_until = node->ctx.now + p->flap_holdoff_ns;
 }
 
 void gpe_flap_account(struct gpe_node *node, struct gpe_path *p)
 {
-	bool in = p->seat != GPE_NO_PATH;
+	bool in = p->view_rank != GPE_NO_PATH;
 
-	if (in && !p->was_in)
-		p->in_ns = node->run.now;
-	if (!in && p->was_in) {
-		if (node->run.now - p->in_ns >= GPE_FLAP_RESET_NS)
-			p->flap_ns = 0;
+	if (in && !p->flap_in_view)
+		p->flap_joined_ns = node->ctx.now;
+	if (!in && p->flap_in_view) {
+		if (node->ctx.now - p->flap_joined_ns >= GPE_FLAP_RESET_NS)
+			p->flap_holdoff_ns = 0;
 		else
-			gpe_detect_hold_off(node, p);
+			gpe_flap_hold_off(node, p);
 	}
-	p->was_in = in;
+	p->flap_in_view = in;
 }

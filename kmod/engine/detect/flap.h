@@ -14,7 +14,7 @@ struct gpe_path;
  * The node behind @p has to wait before it is let in again: GPE_FLAP_MIN_NS at
  * first, then twice as long each time, up to GPE_FLAP_MAX_NS.
  */
-void gpe_detect_hold_off(struct gpe_node *node, struct gpe_path *p);
+void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p);
 /*
  * Called when an epoch begins. Notes whether the node behind @p has come into
  * the view or has lost its seat, and holds it off if it lost the seat soon.

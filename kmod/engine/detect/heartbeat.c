@@ -60,38 +60,38 @@
 
 static u64 gpe_probe_gap(const struct gpe_node *node)
 {
-	return div_u64(node->run.cfg.detect_ns, 15);
+	return div_u64(node->ctx.cfg.detect_ns, 15);
 }
 
-void gpe_detect_epoch(struct gpe_node *node)
+void gpe_detect_new_epoch(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	u32 i;
 
 	det->silent = GPE_SET_NONE;
-	det->gone = GPE_SET_NONE;
-	det->bye = GPE_SET_NONE;
-	det->answers = GPE_SET_NONE;
-	det->floor_ns = node->run.now;
-	gpe_seats_refresh(node);
+	det->restarted = GPE_SET_NONE;
+	det->departed = GPE_SET_NONE;
+	det->revalidate_acks = GPE_SET_NONE;
+	det->silence_floor_ns = node->ctx.now;
+	gpe_path_update_ranks(node);
 	/* These sets hold ranks of the epoch before. */
-	node->turned = GPE_SET_NONE;
-	node->run.still = GPE_SET_NONE;
+	node->path_changed = GPE_SET_NONE;
+	node->ctx.stalled = GPE_SET_NONE;
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 
-		if (p->used && node->run.ep.epoch)
+		if (p->used && node->ctx.ep.epoch)
 			gpe_flap_account(node, p);
-		if (p->used && p->bye && p->seat != GPE_NO_PATH)
-			gpe_set_add(&det->bye, p->seat);
+		if (p->used && p->departed && p->view_rank != GPE_NO_PATH)
+			gpe_set_add(&det->departed, p->view_rank);
 	}
 	gpe_lease_reset(node);
-	node->run.doubt |= det->doubt_on;
-	det->doubt_on = false;
+	node->ctx.revalidating |= det->revalidate_again;
+	det->revalidate_again = false;
 	/* No doubt if the epoch cannot have ended without this node. */
-	if (node->run.ep.n <= 1 ||
-	    gpe_epoch_held(&node->run.ep, gpe_set_of(node->run.ep.self)))
-		node->run.doubt = false;
+	if (node->ctx.ep.n <= 1 ||
+	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)))
+		node->ctx.revalidating = false;
 	gpe_detect_restart(node);
 }
 
@@ -99,29 +99,29 @@ void gpe_detect_restart(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 
-	if (!node->n_bearers && node->run.ep.n <= 1) {
-		gpe_timer_cancel(&node->run, &det->beat_tm);
-		gpe_timer_cancel(&node->run, &det->check_tm);
+	if (!node->n_bearers && node->ctx.ep.n <= 1) {
+		gpe_timer_cancel(&node->ctx, &det->hb_timer);
+		gpe_timer_cancel(&node->ctx, &det->check_timer);
 		return;
 	}
-	gpe_timer_set(&node->run, &det->beat_tm, node->run.now);
-	gpe_timer_sooner(&node->run, &det->check_tm, node->run.now);
+	gpe_timer_set(&node->ctx, &det->hb_timer, node->ctx.now);
+	gpe_timer_reduce(&node->ctx, &det->check_timer, node->ctx.now);
 }
 
-void gpe_detect_tell(struct gpe_node *node)
+void gpe_detect_announce(struct gpe_node *node)
 {
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].up)
-			node->detect->beat_due |= BIT_ULL(i);
+			node->detect->hb_due |= BIT_ULL(i);
 }
 
 /* ---- packets that come in ---- */
 
 static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 {
-	gpe_count(&node->run, c);
+	gpe_count(&node->ctx, c);
 	return false;
 }
 
@@ -130,26 +130,27 @@ static bool gpe_heard_data(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_path *p = &node->path[pkt->path];
 
-	if (pkt->epoch > node->run.ep.epoch)
-		node->run.heard |= GPE_HEARD_LATER;
-	if (p->seat >= node->run.ep.n || gpe_other_epoch(&node->run, pkt))
+	if (pkt->epoch > node->ctx.ep.epoch)
+		node->ctx.pending |= GPE_PENDING_LATER_EPOCH;
+	if (p->view_rank >= node->ctx.ep.n || gpe_other_epoch(&node->ctx, pkt))
 		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
 	return true;
 }
 
-bool gpe_detect_heard(struct gpe_node *node, struct gpe_pkt *pkt)
+bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
-	bool known = p->id == pkt->src && p->inc == pkt->src_inc && !p->bye;
+	bool known = p->id == pkt->src && p->inc == pkt->src_inc &&
+		     !p->departed;
 
-	if (pkt->src == node->run.cfg.id && pkt->src_inc == node->run.inc) {
-		if (!gpe_kin_own(node, pkt))
+	if (pkt->src == node->ctx.cfg.id && pkt->src_inc == node->ctx.inc) {
+		if (!gpe_multihome_check_own(node, pkt))
 			node->detect->probe_due |= BIT_ULL(pkt->path);
 		return gpe_drop(node, GPE_CNT_DROP_SELF);
 	}
-	if (!pkt->src || !pkt->src_inc || pkt->epoch >= GPE_EPOCH_TOP)
+	if (!pkt->src || !pkt->src_inc || pkt->epoch >= GPE_EPOCH_LIMIT)
 		return gpe_drop(node, GPE_CNT_DROP_MALFORMED);
-	if (pkt->dst_inc && pkt->dst_inc != node->run.inc)
+	if (pkt->dst_inc && pkt->dst_inc != node->ctx.inc)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
 	if (!node->n_bearers)
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
@@ -158,14 +159,14 @@ bool gpe_detect_heard(struct gpe_node *node, struct gpe_pkt *pkt)
 	 * node alone arrive.
 	 */
 	if (pkt->type == GPE_PK_HELLO) {
-		gpe_find_again(node, pkt->path);
+		gpe_discovery_refresh(node, pkt->path);
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
 	}
 	if (known)
-		p->heard_ns = node->run.now;
-	if (known && gpe_pkt_is_trial(pkt))
+		p->heard_ns = node->ctx.now;
+	if (known && gpe_pkt_is_data_probe(pkt))
 		return true;
-	if (pkt->type == GPE_PK_BEAT || pkt->type == GPE_PK_PROBE ||
+	if (pkt->type == GPE_PK_HB || pkt->type == GPE_PK_PROBE ||
 	    pkt->type == GPE_PK_REFUSE)
 		return true;
 	if (!known)
@@ -179,20 +180,20 @@ bool gpe_detect_heard(struct gpe_node *node, struct gpe_pkt *pkt)
  * Notes whether the sender hears us, and which of the nodes behind our paths it
  * hears.
  */
-static void gpe_beat_heard(struct gpe_node *node, struct gpe_path *p,
-			   const struct gpe_pkt_beat *beat)
+static void gpe_hb_heard(struct gpe_node *node, struct gpe_path *p,
+			 const struct gpe_pkt_hb *beat)
 {
 	u32 i;
 
-	p->hears = 0;
-	p->hears_me = false;
+	p->reaches = 0;
+	p->two_way = false;
 	for (i = 0; i < beat->n; i++) {
 		u32 id = beat->heard[i].id;
 		u64 inc = beat->heard[i].inc;
 
-		if (id == node->run.cfg.id && inc == node->run.inc)
-			p->hears_me = !p->lame;
-		p->hears |= gpe_paths_to(node, id, inc);
+		if (id == node->ctx.cfg.id && inc == node->ctx.inc)
+			p->two_way = !p->blackhole;
+		p->reaches |= gpe_paths_to(node, id, inc);
 	}
 }
 
@@ -203,45 +204,45 @@ static void gpe_beat_heard(struct gpe_node *node, struct gpe_path *p,
  * nothing anyway. But such answers say nothing about the next epoch, so the
  * doubt begins again there (@doubt_on).
  */
-static void gpe_doubt_answer(struct gpe_node *node, struct gpe_pkt *pkt,
-			     u64 sent)
+static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
+			       u64 sent)
 {
 	struct gpe_detect *det = node->detect;
 	const struct gpe_path *p = &node->path[pkt->path];
 	struct gpe_set have;
 
-	if (!node->run.doubt || sent < det->doubt_ns ||
-	    p->seat >= node->run.ep.n || pkt->epoch != node->run.ep.epoch)
+	if (!node->ctx.revalidating || sent < det->revalidate_ns ||
+	    p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
 		return;
-	if (pkt->beat.state != GPE_ST_NORMAL &&
-	    node->run.state == GPE_ST_NORMAL)
+	if (pkt->hb.state != GPE_ST_NORMAL && node->ctx.state == GPE_ST_NORMAL)
 		return;
-	gpe_set_add(&det->answers, p->seat);
-	have = det->answers;
-	gpe_set_add(&have, node->run.ep.self);
-	if (!gpe_epoch_held(&node->run.ep, have))
+	gpe_set_add(&det->revalidate_acks, p->view_rank);
+	have = det->revalidate_acks;
+	gpe_set_add(&have, node->ctx.ep.self);
+	if (!gpe_epoch_pinned_by(&node->ctx.ep, have))
 		return;
-	node->run.doubt = false;
-	det->doubt_on = node->run.state != GPE_ST_NORMAL;
-	if (node->run.state == GPE_ST_NORMAL)
-		node->why = "";
+	node->ctx.revalidating = false;
+	det->revalidate_again = node->ctx.state != GPE_ST_NORMAL;
+	if (node->ctx.state == GPE_ST_NORMAL)
+		node->reason = "";
 	node->act_node = true;
-	node->run.heard |= GPE_HEARD_AWAKE;
+	node->ctx.pending |= GPE_PENDING_WAKE;
 }
 
-static void gpe_beat_answer(struct gpe_node *node, struct gpe_pkt *pkt)
+static void gpe_hb_answer(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
-	u64 sent = pkt->beat.nonce ^ p->salt;
+	u64 sent = pkt->hb.nonce ^ p->salt;
 
-	if (sent > node->run.now || node->run.now - sent > 60000 * GPE_MS)
+	if (sent > node->ctx.now || node->ctx.now - sent > 60000 * GPE_MS)
 		return;
-	gpe_mtu_answer(node, p, sent);
+	gpe_pmtu_probe_acked(node, p, sent);
 	sent &= ~1ULL;
-	gpe_rtt_answer(node, p, sent);
-	if ((pkt->beat.flags & GPE_BF_WORD) && pkt->epoch == node->run.ep.epoch)
-		gpe_lease_answer(node, p, sent);
-	gpe_doubt_answer(node, pkt, sent);
+	gpe_rtt_probe_acked(node, p, sent);
+	if ((pkt->hb.flags & GPE_HBF_LEASE_GRANT) &&
+	    pkt->epoch == node->ctx.ep.epoch)
+		gpe_lease_rx_grant(node, p, sent);
+	gpe_revalidate_ack(node, pkt, sent);
 }
 
 /*
@@ -261,81 +262,81 @@ static void gpe_epoch_heard(struct gpe_node *node, u64 epoch)
  * Counts by how much a heartbeat is late. The buckets double, from 64 us.
  * Answers to probes are not counted, since they are not due at any time.
  */
-static void gpe_beat_late(struct gpe_node *node, struct gpe_path *p)
+static void gpe_hb_late(struct gpe_node *node, struct gpe_path *p)
 {
-	u64 due = p->beat_ns + node->run.cfg.heartbeat_ns;
-	u64 late = node->run.now > due ? div_u64(node->run.now - due, 1000) : 0;
+	u64 due = p->hb_rx_ns + node->ctx.cfg.heartbeat_ns;
+	u64 late = node->ctx.now > due ? div_u64(node->ctx.now - due, 1000) : 0;
 	u32 bucket = fls64(late >> 6);
 
-	if (p->beat_ns)
-		gpe_count(&node->run,
-			  GPE_CNT_BEAT_64US +
-				  min_t(u32, bucket, GPE_BEAT_LATE_N - 1));
-	p->beat_ns = node->run.now;
+	if (p->hb_rx_ns)
+		gpe_count(&node->ctx,
+			  GPE_CNT_HB_64US +
+				  min_t(u32, bucket, GPE_HB_LATE_N - 1));
+	p->hb_rx_ns = node->ctx.now;
 }
 
-static void gpe_beat_rx(struct gpe_node *node, struct gpe_pkt *pkt)
+static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_beat *beat = &pkt->beat;
+	const struct gpe_pkt_hb *beat = &pkt->hb;
 	struct gpe_path *p = &node->path[pkt->path];
 
 	if (!gpe_path_identify(node, pkt))
 		return;
-	p->heard_ns = node->run.now;
-	p->state = beat->state;
-	p->rank = beat->rank;
-	p->flags = beat->flags;
-	p->votes = beat->votes;
-	p->expected = beat->expected;
-	p->view_votes = beat->view_votes;
-	p->late_ns = beat->late_ms * GPE_MS;
-	p->slow_ns = beat->slow_ms * GPE_MS;
-	memcpy(p->host, beat->host, sizeof(p->host));
-	p->beat_epoch = pkt->epoch;
-	p->max_epoch = max(beat->max_epoch, pkt->epoch);
-	gpe_epoch_heard(node, p->max_epoch);
-	gpe_path_up(node, pkt->path, true);
-	gpe_seats_refresh(node);
-	gpe_beat_heard(node, p, beat);
-	if (p->state != GPE_ST_FRESH || !p->hears_me)
-		p->fresh_ns = 0;
-	else if (!p->fresh_ns)
-		p->fresh_ns = node->run.now;
+	p->heard_ns = node->ctx.now;
+	p->hb_state = beat->state;
+	p->hb_rank = beat->rank;
+	p->hb_flags = beat->flags;
+	p->hb_votes = beat->votes;
+	p->hb_expected = beat->expected;
+	p->hb_view_votes = beat->view_votes;
+	p->hb_lag_ns = beat->lag_ms * GPE_MS;
+	p->hb_response_ns = beat->response_ms * GPE_MS;
+	memcpy(p->hb_host, beat->host, sizeof(p->hb_host));
+	p->hb_epoch = pkt->epoch;
+	p->hb_max_epoch = max(beat->max_epoch, pkt->epoch);
+	gpe_epoch_heard(node, p->hb_max_epoch);
+	gpe_path_set_up(node, pkt->path, true);
+	gpe_path_update_ranks(node);
+	gpe_hb_heard(node, p, beat);
+	if (p->hb_state != GPE_ST_JOINING || !p->two_way)
+		p->hb_joining_ns = 0;
+	else if (!p->hb_joining_ns)
+		p->hb_joining_ns = node->ctx.now;
 	if (beat->nonce)
-		gpe_beat_answer(node, pkt);
+		gpe_hb_answer(node, pkt);
 	else
-		gpe_beat_late(node, p);
+		gpe_hb_late(node, p);
 	/*
 	 * This node has no lease now. The sender may have entered the epoch
 	 * only after our last probe, which it could not answer with its word
 	 * then. So probe it again.
 	 */
-	if (!beat->nonce && node->run.now >= node->run.lease_ns &&
-	    gpe_lease_asks(node, p))
+	if (!beat->nonce && node->ctx.now >= node->ctx.lease_ns &&
+	    gpe_lease_should_request(node, p))
 		node->detect->probe_due |= BIT_ULL(pkt->path);
-	if (p->seat < node->run.ep.n)
-		gpe_set_del(&node->detect->silent, p->seat);
-	node->run.heard |= GPE_HEARD_BEAT | GPE_HEARD_CHANGE;
+	if (p->view_rank < node->ctx.ep.n)
+		gpe_set_del(&node->detect->silent, p->view_rank);
+	node->ctx.pending |= GPE_PENDING_HB | GPE_PENDING_CHANGE;
 }
 
 static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 
-	p->bye = true;
-	gpe_path_up(node, pkt->path, false);
-	if (p->seat < node->run.ep.n)
-		gpe_set_add(&node->detect->bye, p->seat);
-	node->run.heard |= GPE_HEARD_CHANGE;
+	p->departed = true;
+	gpe_path_set_up(node, pkt->path, false);
+	if (p->view_rank < node->ctx.ep.n)
+		gpe_set_add(&node->detect->departed, p->view_rank);
+	node->ctx.pending |= GPE_PENDING_CHANGE;
 }
 
 /* Another node says that this one's id is in use. */
 static void gpe_refused(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	if (pkt->src == node->run.cfg.id)
-		gpe_path_twin(node, pkt);
-	if (node->run.state == GPE_ST_FRESH)
-		node->run.heard |= GPE_HEARD_REFUSED;
+	if (pkt->src == node->ctx.cfg.id)
+		gpe_path_note_dup_id(node, pkt);
+	if (node->ctx.state == GPE_ST_JOINING)
+		node->ctx.pending |= GPE_PENDING_REFUSED;
 }
 
 void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -343,12 +344,12 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	struct gpe_path *p = &node->path[pkt->path];
 
 	switch (pkt->type) {
-	case GPE_PK_BEAT:
-		gpe_beat_rx(node, pkt);
+	case GPE_PK_HB:
+		gpe_hb_rx(node, pkt);
 		break;
 	case GPE_PK_PROBE:
-		p->echo_nonce = pkt->beat.nonce;
-		p->ask = pkt->beat.ask;
+		p->echo_nonce = pkt->hb.nonce;
+		p->lease_requested = pkt->hb.lease_req;
 		node->detect->echo_due |= BIT_ULL(pkt->path);
 		break;
 	case GPE_PK_GOODBYE:
@@ -356,7 +357,7 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		break;
 	default:
 		/* REFUSE counts only if it names this very incarnation. */
-		if (pkt->dst_inc == node->run.inc)
+		if (pkt->dst_inc == node->ctx.inc)
 			gpe_refused(node, pkt);
 		break;
 	}
@@ -367,32 +368,32 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 static u64 gpe_path_silence(const struct gpe_node *node,
 			    const struct gpe_path *p)
 {
-	return node->run.now - max(p->heard_ns, node->detect->floor_ns);
+	return node->ctx.now - max(p->heard_ns, node->detect->silence_floor_ns);
 }
 
 static void gpe_ranks_check(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
-	struct gpe_set alive = gpe_set_of(node->run.ep.self), silent;
+	struct gpe_set alive = gpe_set_of(node->ctx.ep.self), silent;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (p->used && p->seat < node->run.ep.n && !p->bye &&
-		    gpe_path_silence(node, p) <= gpe_silence_most(node, p))
-			gpe_set_add(&alive, p->seat);
+		if (p->used && p->view_rank < node->ctx.ep.n && !p->departed &&
+		    gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p))
+			gpe_set_add(&alive, p->view_rank);
 	}
-	if (gpe_ways_late(node))
-		gpe_seats_refresh(node);
+	if (gpe_failover_check_silent(node))
+		gpe_path_update_ranks(node);
 	/*
 	 * A rank may have no path yet. Give it the detection time to be found,
 	 * too.
 	 */
-	if (node->run.now - det->floor_ns <= node->run.cfg.detect_ns)
-		alive = gpe_all(&node->run.ep);
-	silent = gpe_set_minus(gpe_all(&node->run.ep), alive);
-	node->run.counters[GPE_CNT_SUSPICIONS] +=
+	if (node->ctx.now - det->silence_floor_ns <= node->ctx.cfg.detect_ns)
+		alive = gpe_all(&node->ctx.ep);
+	silent = gpe_set_minus(gpe_all(&node->ctx.ep), alive);
+	node->ctx.counters[GPE_CNT_SUSPICIONS] +=
 		gpe_set_count(gpe_set_minus(silent, det->silent));
 	det->silent = silent;
 }
@@ -400,35 +401,35 @@ static void gpe_ranks_check(struct gpe_node *node)
 static void gpe_check(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
-	bool busy = node->run.doubt;
+	bool busy = node->ctx.revalidating;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 		u64 silence = gpe_path_silence(node, p);
 
-		if (!p->used || !p->id || p->bye)
+		if (!p->used || !p->id || p->departed)
 			continue;
-		if (silence > gpe_silence_most(node, p))
-			gpe_path_up(node, i, false);
-		if (node->run.doubt && p->seat < node->run.ep.n)
+		if (silence > gpe_suspect_timeout(node, p))
+			gpe_path_set_up(node, i, false);
+		if (node->ctx.revalidating && p->view_rank < node->ctx.ep.n)
 			det->probe_due |= BIT_ULL(i);
-		if (2 * silence < 3 * node->run.cfg.heartbeat_ns ||
-		    silence > GPE_PROBE_ROUNDS * node->run.cfg.detect_ns)
+		if (2 * silence < 3 * node->ctx.cfg.heartbeat_ns ||
+		    silence > GPE_PROBE_ROUNDS * node->ctx.cfg.detect_ns)
 			continue;
 		det->probe_due |= BIT_ULL(i);
 		busy = true;
 	}
-	det->probe_due |= gpe_lease_check(node, &busy);
+	det->probe_due |= gpe_lease_renew(node, &busy);
 	gpe_ranks_check(node);
-	gpe_slow_look(node);
-	gpe_find_check(node);
-	node->run.heard |= GPE_HEARD_CHANGE;
-	gpe_timer_sooner(
-		&node->run, &det->check_tm,
-		node->run.now +
+	gpe_rtt_update_response_max(node);
+	gpe_discovery_expire(node);
+	node->ctx.pending |= GPE_PENDING_CHANGE;
+	gpe_timer_reduce(
+		&node->ctx, &det->check_timer,
+		node->ctx.now +
 			(busy ? gpe_probe_gap(node) :
-				div_u64(node->run.cfg.heartbeat_ns, 2)));
+				div_u64(node->ctx.cfg.heartbeat_ns, 2)));
 }
 
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
@@ -436,57 +437,58 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	struct gpe_detect *det = node->detect;
 	u32 i;
 
-	if (node->run.state == GPE_ST_STOPPED)
+	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (tm->kind == GPE_TM_CHECK) {
 		gpe_check(node);
 		return;
 	}
-	gpe_timer_set(&node->run, &det->beat_tm,
-		      node->run.now + node->run.cfg.heartbeat_ns);
+	gpe_timer_set(&node->ctx, &det->hb_timer,
+		      node->ctx.now + node->ctx.cfg.heartbeat_ns);
 	if (!node->n_bearers)
 		return;
-	det->beats++;
-	gpe_find_beat(node);
-	gpe_mtu_beat(node);
-	gpe_way_beat(node);
+	det->hb_count++;
+	gpe_discovery_tick(node);
+	gpe_pmtu_tick(node);
+	gpe_failover_tick(node);
 	/*
 	 * Send a small probe with each full-size one. If only the small one is
 	 * answered, the path drops large datagrams.
 	 */
-	det->probe_due |= node->big_due;
+	det->probe_due |= node->pmtu_probe_due;
 	for (i = 0; i < node->paths_end; i++) {
 		if (!node->path[i].used)
 			continue;
-		det->beat_due |= BIT_ULL(i);
-		if (node->path[i].up && (det->beats % GPE_RTT_EVERY == 0 ||
-					 gpe_rtt_unsure(node, &node->path[i])))
+		det->hb_due |= BIT_ULL(i);
+		if (node->path[i].up &&
+		    (det->hb_count % GPE_RTT_EVERY == 0 ||
+		     gpe_rtt_unstable(node, &node->path[i])))
 			det->probe_due |= BIT_ULL(i);
 	}
 }
 
 /* ---- pauses of this node ---- */
 
-bool gpe_detect_ran(struct gpe_node *node)
+bool gpe_detect_on_time(struct gpe_node *node)
 {
-	u64 gap = node->run.now - node->last_run;
+	u64 gap = node->ctx.now - node->last_run;
 	/*
 	 * gpe_check() runs at least this often. A longer gap means that we were
 	 * late.
 	 */
-	u64 idle = div_u64(node->run.cfg.heartbeat_ns, 2);
+	u64 idle = div_u64(node->ctx.cfg.heartbeat_ns, 2);
 
-	node->last_run = node->run.now;
+	node->last_run = node->ctx.now;
 	if (gap <= idle || !node->n_bearers)
 		return true;
-	gpe_late_note(node, gap - idle);
-	return gap <= div_u64(node->run.cfg.detect_ns, 2);
+	gpe_lag_record(node, gap - idle);
+	return gap <= div_u64(node->ctx.cfg.detect_ns, 2);
 }
 
 void gpe_detect_paused(struct gpe_node *node, bool voted)
 {
 	struct gpe_detect *det = node->detect;
-	u64 half = div_u64(node->run.cfg.detect_ns, 2), now = node->run.now;
+	u64 half = div_u64(node->ctx.cfg.detect_ns, 2), now = node->ctx.now;
 
 	/*
 	 * If nothing can be decided without this node, its epoch has not ended,
@@ -494,77 +496,76 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 	 * find a decision waiting, and the view that it would enter may be
 	 * over. So that node has to ask.
 	 */
-	if (node->run.ep.n &&
-	    gpe_epoch_held(&node->run.ep, gpe_set_of(node->run.ep.self)) &&
+	if (node->ctx.ep.n &&
+	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)) &&
 	    !voted)
 		return;
-	gpe_count(&node->run, GPE_CNT_DOUBTS);
+	gpe_count(&node->ctx, GPE_CNT_REVALIDATIONS);
 	/*
 	 * All nodes seem to have been silent during the pause, since the
 	 * packets that came meanwhile have yet to be read. Allow half a
 	 * detection time for that.
 	 */
-	det->floor_ns = max(det->floor_ns, now - half);
-	node->run.doubt = true;
-	if (node->run.state == GPE_ST_NORMAL)
-		node->why = "has not run: asks whether its epoch is open";
+	det->silence_floor_ns = max(det->silence_floor_ns, now - half);
+	node->ctx.revalidating = true;
+	if (node->ctx.state == GPE_ST_NORMAL)
+		node->reason = "has not run: asks whether its epoch is open";
 	node->act_node = true;
 	/* Small probes carry even times, and are compared with this. */
-	det->doubt_ns = now & ~1ULL;
-	det->answers = GPE_SET_NONE;
-	gpe_timer_set(&node->run, &det->check_tm, now);
-	gpe_timer_set(&node->run, &det->beat_tm, now);
+	det->revalidate_ns = now & ~1ULL;
+	det->revalidate_acks = GPE_SET_NONE;
+	gpe_timer_set(&node->ctx, &det->check_timer, now);
+	gpe_timer_set(&node->ctx, &det->hb_timer, now);
 }
 
 /* ---- packets that go out ---- */
 
-static void gpe_beat_fill(struct gpe_node *node)
+static void gpe_hb_fill(struct gpe_node *node)
 {
-	struct gpe_pkt_beat *beat = &node->detect->beat;
+	struct gpe_pkt_hb *beat = &node->detect->hb;
 	u32 i;
 
-	beat->max_epoch = max(node->max_epoch, node->run.ep.epoch);
+	beat->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
 	beat->nonce = 0;
-	beat->votes = node->run.cfg.votes;
-	beat->expected = gpe_expected(node);
-	beat->view_votes = gpe_votes(&node->run.ep, gpe_all(&node->run.ep));
-	beat->state = node->run.state;
-	beat->rank = node->run.ep.epoch ? node->run.ep.self : 0;
-	beat->flags = (node->quorate ? GPE_BF_QUORATE : 0) |
-		      (node->left ? GPE_BF_LEFT : 0) |
-		      (gpe_moving(&node->run) ? 0 : GPE_BF_HOLDS);
-	beat->late_ms =
-		min_t(u64, div_u64(gpe_late_worst(node), GPE_MS), U16_MAX);
-	beat->slow_ms = div_u64(node->slow_own_ns, GPE_MS);
-	memcpy(beat->host, node->run.cfg.host, sizeof(beat->host));
+	beat->votes = node->ctx.cfg.votes;
+	beat->expected = gpe_expected_votes(node);
+	beat->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	beat->state = node->ctx.state;
+	beat->rank = node->ctx.ep.epoch ? node->ctx.ep.self : 0;
+	beat->flags = (node->quorate ? GPE_HBF_QUORATE : 0) |
+		      (node->left_cluster ? GPE_HBF_LEFT_CLUSTER : 0) |
+		      (gpe_data_enabled(&node->ctx) ? 0 : GPE_HBF_DATA_PAUSED);
+	beat->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
+	beat->response_ms = div_u64(node->response_own_ns, GPE_MS);
+	memcpy(beat->host, node->ctx.cfg.host, sizeof(beat->host));
 	beat->n = 0;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (!p->used || !p->up || p->lame ||
-		    gpe_path_silence(node, p) > gpe_silence_most(node, p))
+		if (!p->used || !p->up || p->blackhole ||
+		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
 			continue;
 		beat->heard[beat->n].id = p->id;
 		beat->heard[beat->n++].inc = p->inc;
 	}
 }
 
-static bool gpe_beat_send(struct gpe_node *node, u64 paths, u64 nonce)
+static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 {
-	struct gpe_pkt_beat *beat = &node->detect->beat;
-	u8 *p = gpe_send_begin(&node->run, paths, GPE_HDR_MAX);
+	struct gpe_pkt_hb *beat = &node->detect->hb;
+	u8 *p = gpe_send_begin(&node->ctx, paths, GPE_HDR_MAX);
 	u32 len;
 
 	if (!p)
 		return false;
 	beat->nonce = nonce;
-	beat->flags &= ~GPE_BF_WORD;
-	if (nonce && gpe_word_give(node, &node->path[__ffs64(paths)]))
-		beat->flags |= GPE_BF_WORD;
-	len = gpe_wire_open(&node->run, p, GPE_PK_BEAT, 0);
-	len += gpe_control_beat(p + len, beat);
+	beat->flags &= ~GPE_HBF_LEASE_GRANT;
+	if (nonce && gpe_lease_grant(node, &node->path[__ffs64(paths)]))
+		beat->flags |= GPE_HBF_LEASE_GRANT;
+	len = gpe_wire_open(&node->ctx, p, GPE_PK_HB, 0);
+	len += gpe_control_hb(p + len, beat);
 	gpe_wire_close(p, len);
-	gpe_send_end(&node->run, len);
+	gpe_send_end(&node->ctx, len);
 	return true;
 }
 
@@ -572,21 +573,23 @@ static bool gpe_small_send(struct gpe_node *node, u32 path,
 			   enum gpe_pkt_type type, u64 dst_inc)
 {
 	const struct gpe_path *to = &node->path[path];
-	u8 *p = gpe_send_begin(&node->run, BIT_ULL(path),
+	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path),
 			       GPE_WIRE_HDR + GPE_PROBE_LEN);
 	u32 len;
 
 	if (!p)
 		return false;
-	len = gpe_wire_open(&node->run, p, type, dst_inc);
+	len = gpe_wire_open(&node->ctx, p, type, dst_inc);
 	if (type == GPE_PK_PROBE)
-		len += gpe_control_probe(
-			p + len, (node->run.now & ~1ULL) ^ to->salt,
-			gpe_lease_asks(node, to) ? GPE_PROBE_ASK : 0);
+		len += gpe_control_probe(p + len,
+					 (node->ctx.now & ~1ULL) ^ to->salt,
+					 gpe_lease_should_request(node, to) ?
+						 GPE_PROBE_LEASE_REQ :
+						 0);
 	else
-		len += gpe_control_refuse(p + len, to->refuse_why);
+		len += gpe_control_refuse(p + len, to->refuse_reason);
 	gpe_wire_close(p, len);
-	gpe_send_end(&node->run, len);
+	gpe_send_end(&node->ctx, len);
 	return true;
 }
 
@@ -596,8 +599,8 @@ static bool gpe_small_send(struct gpe_node *node, u32 path,
  */
 static u64 gpe_small_dst(const struct gpe_node *node, const u64 *due, u32 path)
 {
-	if (due == &node->detect->new_due)
-		return node->path[path].new_inc;
+	if (due == &node->detect->challenge_due)
+		return node->path[path].claim_inc;
 	if (due == &node->detect->refuse_due)
 		return node->path[path].refuse_inc;
 	return node->path[path].inc;
@@ -611,9 +614,9 @@ static bool gpe_pump_each(struct gpe_node *node, u64 *due,
 		u32 path = __ffs64(*due);
 		bool sent;
 
-		if (type == GPE_PK_BEAT)
-			sent = gpe_beat_send(node, BIT_ULL(path),
-					     node->path[path].echo_nonce);
+		if (type == GPE_PK_HB)
+			sent = gpe_hb_send(node, BIT_ULL(path),
+					   node->path[path].echo_nonce);
 		else
 			sent = gpe_small_send(node, path, type,
 					      gpe_small_dst(node, due, path));
@@ -628,33 +631,33 @@ void gpe_detect_pump(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 
-	if (!node->n_bearers || node->run.state == GPE_ST_STOPPED) {
-		det->beat_due = 0;
+	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED) {
+		det->hb_due = 0;
 		det->probe_due = 0;
 		det->echo_due = 0;
 		det->refuse_due = 0;
-		det->new_due = 0;
+		det->challenge_due = 0;
 		return;
 	}
-	if (!(det->beat_due | det->echo_due | det->probe_due | det->refuse_due |
-	      det->new_due))
+	if (!(det->hb_due | det->echo_due | det->probe_due | det->refuse_due |
+	      det->challenge_due))
 		return;
-	gpe_beat_fill(node);
-	if (det->beat_due) {
-		if (!gpe_beat_send(node, det->beat_due, 0))
+	gpe_hb_fill(node);
+	if (det->hb_due) {
+		if (!gpe_hb_send(node, det->hb_due, 0))
 			return;
-		det->beat_due = 0;
+		det->hb_due = 0;
 	}
-	if (gpe_pump_each(node, &det->echo_due, GPE_PK_BEAT) &&
+	if (gpe_pump_each(node, &det->echo_due, GPE_PK_HB) &&
 	    gpe_pump_each(node, &det->probe_due, GPE_PK_PROBE) &&
-	    gpe_pump_each(node, &det->new_due, GPE_PK_PROBE))
+	    gpe_pump_each(node, &det->challenge_due, GPE_PK_PROBE))
 		gpe_pump_each(node, &det->refuse_due, GPE_PK_REFUSE);
 }
 
 /* ---- configuration ---- */
 
-void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
-		     bool add)
+void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
+			    bool add)
 {
 	struct gpe_detect *det = node->detect;
 	struct gpe_path *p;
@@ -670,49 +673,50 @@ void gpe_detect_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		 * The address was removed from our settings. That is no reason
 		 * to suspect its node: only silence is.
 		 */
-		gpe_kin_part(node, ev->path);
-		det->word_ns = max(det->word_ns, p->word_ns);
+		gpe_multihome_unlink(node, ev->path);
+		det->orphan_grant_ns =
+			max(det->orphan_grant_ns, p->lease_granted_ns);
 		memset(p, 0, sizeof(*p));
-		det->beat_due &= keep;
+		det->hb_due &= keep;
 		det->probe_due &= keep;
 		det->echo_due &= keep;
 		det->refuse_due &= keep;
-		det->new_due &= keep;
+		det->challenge_due &= keep;
 		node->act_peers &= keep;
-		node->act_lost &= keep;
-		node->act_narrow &= keep;
-		node->big_due &= keep;
-		node->trial_due &= keep;
-		node->confirm_due &= keep;
+		node->act_expired &= keep;
+		node->act_clamp &= keep;
+		node->pmtu_probe_due &= keep;
+		node->data_probe_due &= keep;
+		node->data_probe_ack_due &= keep;
 		for (i = 0; i < node->paths_end; i++)
-			node->path[i].hears &= keep;
+			node->path[i].reaches &= keep;
 	}
 	if (add && !p->used) {
 		memset(p, 0, sizeof(*p));
 		p->used = true;
-		p->seat = GPE_NO_PATH;
-		p->salt = gpe_random64(&node->run);
-		p->added_ns = node->run.now;
-		p->hello_ns = node->run.now;
+		p->view_rank = GPE_NO_PATH;
+		p->salt = gpe_random64(&node->ctx);
+		p->added_ns = node->ctx.now;
+		p->hello_ns = node->ctx.now;
 		node->paths_end = max_t(u32, node->paths_end, ev->path + 1);
 	}
 	if (add) {
-		p->mtu = ev->mtu;
-		p->found = ev->found;
-		p->of = ev->of;
-		p->cut = ev->cut;
+		p->pmtu_route = ev->mtu;
+		p->discovered = ev->discovered;
+		p->config_id = ev->config_id;
+		p->unreachable = ev->unreachable;
 	}
-	gpe_mtu_frag(node);
-	gpe_kin_count(node);
-	gpe_seats_refresh(node);
+	gpe_pmtu_update_frag_len(node);
+	gpe_multihome_count_nodes(node);
+	gpe_path_update_ranks(node);
 	/*
 	 * A discovered peer gets a heartbeat of its own; do not send one to
 	 * everybody.
 	 */
-	if (!ev->found)
+	if (!ev->discovered)
 		gpe_detect_restart(node);
 	else if (add)
-		det->beat_due |= BIT_ULL(ev->path);
+		det->hb_due |= BIT_ULL(ev->path);
 }
 
 int gpe_detect_init(struct gpe_node *node)
@@ -725,8 +729,8 @@ int gpe_detect_init(struct gpe_node *node)
 		gpe_free(det);
 		return -ENOMEM;
 	}
-	gpe_timer_init(&det->beat_tm, GPE_TM_BEAT);
-	gpe_timer_init(&det->check_tm, GPE_TM_CHECK);
+	gpe_timer_init(&det->hb_timer, GPE_TM_HB);
+	gpe_timer_init(&det->check_timer, GPE_TM_CHECK);
 	node->detect = det;
 	return 0;
 }
@@ -735,8 +739,8 @@ void gpe_detect_destroy(struct gpe_node *node)
 {
 	if (!node->detect)
 		return;
-	gpe_timer_cancel(&node->run, &node->detect->beat_tm);
-	gpe_timer_cancel(&node->run, &node->detect->check_tm);
+	gpe_timer_cancel(&node->ctx, &node->detect->hb_timer);
+	gpe_timer_cancel(&node->ctx, &node->detect->check_timer);
 	gpe_free(node->path);
 	gpe_free(node->detect);
 	node->detect = NULL;

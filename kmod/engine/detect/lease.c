@@ -30,25 +30,25 @@
 /* L above. W is longer by an eighth, for clocks that differ. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
-	return div_u64(node->run.cfg.detect_ns, 2);
+	return div_u64(node->ctx.cfg.detect_ns, 2);
 }
 
 /* W above. */
-static u64 gpe_word_len(const struct gpe_node *node)
+static u64 gpe_lease_grant_len(const struct gpe_node *node)
 {
-	return div_u64(9 * node->run.cfg.detect_ns, 16);
+	return div_u64(9 * node->ctx.cfg.detect_ns, 16);
 }
 
-bool gpe_epoch_held(const struct gpe_epoch *ep, struct gpe_set mask)
+bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask)
 {
-	return gpe_quorum(ep, mask) &&
-	       (gpe_old_enough(ep, mask) || gpe_set_same(mask, gpe_all(ep)));
+	return gpe_quorum(ep, mask) && (gpe_survivors_quorate(ep, mask) ||
+					gpe_set_equal(mask, gpe_all(ep)));
 }
 
 static bool gpe_silent(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return 2 * (node->run.now - p->heard_ns) >=
-	       3 * node->run.cfg.heartbeat_ns;
+	return 2 * (node->ctx.now - p->heard_ns) >=
+	       3 * node->ctx.cfg.heartbeat_ns;
 }
 
 /*
@@ -57,18 +57,18 @@ static bool gpe_silent(const struct gpe_node *node, const struct gpe_path *p)
  */
 static u64 gpe_backed_at(const struct gpe_node *node, const struct gpe_path *p)
 {
-	if (!p->used || !p->up || p->seat >= node->run.ep.n)
+	if (!p->used || !p->up || p->view_rank >= node->ctx.ep.n)
 		return 0;
-	if (p->rtt_ns > gpe_lease_len(node) / 2 && p->hears_me)
-		return node->run.now;
-	return p->backed_ns;
+	if (p->rtt_smoothed_ns > gpe_lease_len(node) / 2 && p->two_way)
+		return node->ctx.now;
+	return p->lease_acked_ns;
 }
 
 /*
  * The latest time since which a quorum has given its word, counted by when the
  * probes were sent. 0: no quorum has.
  */
-static u64 gpe_stood_by(const struct gpe_node *node)
+static u64 gpe_lease_supporters(const struct gpe_node *node)
 {
 	u64 at[GPE_PATHS_MAX], best = 0;
 	struct gpe_set mask;
@@ -79,11 +79,11 @@ static u64 gpe_stood_by(const struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		if (at[i] <= best)
 			continue;
-		mask = gpe_set_of(node->run.ep.self);
+		mask = gpe_set_of(node->ctx.ep.self);
 		for (k = 0; k < node->paths_end; k++)
 			if (at[k] >= at[i])
-				gpe_set_add(&mask, node->path[k].seat);
-		if (gpe_epoch_held(&node->run.ep, mask))
+				gpe_set_add(&mask, node->path[k].view_rank);
+		if (gpe_epoch_pinned_by(&node->ctx.ep, mask))
 			best = at[i];
 	}
 	return best;
@@ -91,26 +91,26 @@ static u64 gpe_stood_by(const struct gpe_node *node)
 
 static void gpe_lease_update(struct gpe_node *node)
 {
-	u64 was = node->run.lease_ns, since;
+	u64 was = node->ctx.lease_ns, since;
 
-	if (node->run.ep.n <= 1 ||
-	    gpe_epoch_held(&node->run.ep, gpe_set_of(node->run.ep.self))) {
-		node->run.lease_ns = U64_MAX;
+	if (node->ctx.ep.n <= 1 ||
+	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self))) {
+		node->ctx.lease_ns = U64_MAX;
 	} else {
-		since = node->run.orders ? gpe_stood_by(node) : 0;
-		node->run.lease_ns = since ? since + gpe_lease_len(node) : 0;
+		since = node->ctx.sequencing ? gpe_lease_supporters(node) : 0;
+		node->ctx.lease_ns = since ? since + gpe_lease_len(node) : 0;
 	}
 	/* The lease is back: wake the senders that were refused without it. */
-	if (node->run.now >= was && node->run.now < node->run.lease_ns)
-		node->run.heard |= GPE_HEARD_AWAKE;
+	if (node->ctx.now >= was && node->ctx.now < node->ctx.lease_ns)
+		node->ctx.pending |= GPE_PENDING_WAKE;
 }
 
-void gpe_lease_look(struct gpe_node *node)
+void gpe_lease_poll(struct gpe_node *node)
 {
-	if (node->detect->orders == node->run.orders)
+	if (node->detect->was_sequencer == node->ctx.sequencing)
 		return;
-	node->detect->orders = node->run.orders;
-	if (node->run.orders && node->run.now >= node->run.lease_ns)
+	node->detect->was_sequencer = node->ctx.sequencing;
+	if (node->ctx.sequencing && node->ctx.now >= node->ctx.lease_ns)
 		gpe_detect_restart(node);
 }
 
@@ -119,75 +119,79 @@ void gpe_lease_reset(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
-		node->path[i].backed_ns = 0;
-	node->run.orders = false;
-	node->detect->orders = false;
-	node->run.lease_ns = 0;
+		node->path[i].lease_acked_ns = 0;
+	node->ctx.sequencing = false;
+	node->detect->was_sequencer = false;
+	node->ctx.lease_ns = 0;
 	gpe_lease_update(node);
 }
 
-void gpe_lease_answer(struct gpe_node *node, struct gpe_path *p, u64 sent)
+void gpe_lease_rx_grant(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
-	p->backed_ns = max(p->backed_ns, sent);
+	p->lease_acked_ns = max(p->lease_acked_ns, sent);
 	gpe_lease_update(node);
 }
 
-u64 gpe_lease_check(struct gpe_node *node, bool *soon)
+u64 gpe_lease_renew(struct gpe_node *node, bool *soon)
 {
 	u64 len = gpe_lease_len(node), left = 0, paths = 0;
 	u32 i;
 
-	if (!node->run.orders || node->run.state != GPE_ST_NORMAL)
+	if (!node->ctx.sequencing || node->ctx.state != GPE_ST_NORMAL)
 		return 0;
 	gpe_lease_update(node);
-	if (node->run.lease_ns > node->run.now)
-		left = node->run.lease_ns - node->run.now;
+	if (node->ctx.lease_ns > node->ctx.now)
+		left = node->ctx.lease_ns - node->ctx.now;
 	if (3 * left > 2 * len)
 		return 0;
 	*soon = true;
 	for (i = 0; i < node->paths_end; i++)
-		if (gpe_lease_asks(node, &node->path[i]))
+		if (gpe_lease_should_request(node, &node->path[i]))
 			paths |= BIT_ULL(i);
 	return paths;
 }
 
-bool gpe_lease_asks(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_lease_should_request(const struct gpe_node *node,
+			      const struct gpe_path *p)
 {
-	return node->run.orders && node->run.state == GPE_ST_NORMAL &&
-	       p->used && p->up && p->seat < node->run.ep.n &&
+	return node->ctx.sequencing && node->ctx.state == GPE_ST_NORMAL &&
+	       p->used && p->up && p->view_rank < node->ctx.ep.n &&
 	       !gpe_silent(node, p);
 }
 
-bool gpe_word_give(struct gpe_node *node, struct gpe_path *p)
+bool gpe_lease_grant(struct gpe_node *node, struct gpe_path *p)
 {
-	if (!p->ask || node->run.state != GPE_ST_NORMAL ||
-	    p->seat >= node->run.ep.n)
+	if (!p->lease_requested || node->ctx.state != GPE_ST_NORMAL ||
+	    p->view_rank >= node->ctx.ep.n)
 		return false;
-	p->word_ns = node->run.now;
+	p->lease_granted_ns = node->ctx.now;
 	return true;
 }
 
-u64 gpe_word_until(const struct gpe_node *node, const struct gpe_epoch *next)
+u64 gpe_lease_granted_until(const struct gpe_node *node,
+			    const struct gpe_epoch *next)
 {
 	u64 until = 0;
 	u32 i, k;
 
 	/* It is not known any more which node has got this word. */
-	if (node->detect->word_ns)
-		until = node->detect->word_ns + gpe_word_len(node);
+	if (node->detect->orphan_grant_ns)
+		until = node->detect->orphan_grant_ns +
+			gpe_lease_grant_len(node);
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (!p->used || !p->word_ns || p->bye ||
-		    (p->state != GPE_ST_NORMAL &&
-		     p->beat_epoch == node->run.ep.epoch))
+		if (!p->used || !p->lease_granted_ns || p->departed ||
+		    (p->hb_state != GPE_ST_NORMAL &&
+		     p->hb_epoch == node->ctx.ep.epoch))
 			continue;
 		for (k = 0; k < next->n; k++)
-			if (next->seat[k].id == p->id &&
-			    next->seat[k].inc == p->inc)
+			if (next->nodes[k].id == p->id &&
+			    next->nodes[k].inc == p->inc)
 				break;
 		if (k == next->n)
-			until = max(until, p->word_ns + gpe_word_len(node));
+			until = max(until, p->lease_granted_ns +
+						   gpe_lease_grant_len(node));
 	}
 	return until;
 }

@@ -25,18 +25,18 @@
  * @path, and the paths that were configured as the same node or where the same
  * incarnation was heard.
  */
-static u64 gpe_kin_near(const struct gpe_node *node, u32 path)
+static u64 gpe_alias_near(const struct gpe_node *node, u32 path)
 {
-	u64 near = node->path[path].kin | BIT_ULL(path);
-	u32 of = node->path[path].of, i;
+	u64 near = node->path[path].aliases | BIT_ULL(path);
+	u32 of = node->path[path].config_id, i;
 
 	for (i = 0; of && i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].of == of)
+		if (node->path[i].used && node->path[i].config_id == of)
 			near |= BIT_ULL(i);
 	return near;
 }
 
-u64 gpe_kin_of(const struct gpe_node *node, u32 path)
+u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
 {
 	u64 left = BIT_ULL(path), all = 0;
 
@@ -44,7 +44,7 @@ u64 gpe_kin_of(const struct gpe_node *node, u32 path)
 		u32 i = __ffs64(left);
 
 		all |= BIT_ULL(i);
-		left = (left | gpe_kin_near(node, i)) & ~all;
+		left = (left | gpe_alias_near(node, i)) & ~all;
 	}
 	return all;
 }
@@ -54,7 +54,7 @@ u64 gpe_kin_of(const struct gpe_node *node, u32 path)
  * cases: more if the host was told wrongly that they are one node, none if they
  * are addresses of this node.
  */
-static u32 gpe_kin_nodes(const struct gpe_node *node, u64 paths)
+static u32 gpe_alias_nodes(const struct gpe_node *node, u64 paths)
 {
 	u64 left, seen = 0;
 	bool own = false;
@@ -64,8 +64,8 @@ static u32 gpe_kin_nodes(const struct gpe_node *node, u64 paths)
 		u32 i = __ffs64(left);
 		u64 others = seen;
 
-		own |= node->path[i].own;
-		if (node->path[i].own || !node->path[i].id)
+		own |= node->path[i].own_addr;
+		if (node->path[i].own_addr || !node->path[i].id)
 			continue;
 		while (others &&
 		       node->path[__ffs64(others)].id != node->path[i].id)
@@ -76,40 +76,40 @@ static u32 gpe_kin_nodes(const struct gpe_node *node, u64 paths)
 	return n ? n : !own;
 }
 
-void gpe_kin_count(struct gpe_node *node)
+void gpe_multihome_count_nodes(struct gpe_node *node)
 {
-	u32 i, before = node->n_told;
+	u32 i, before = node->n_configured;
 	u64 seen = 0;
 
-	node->n_told = 0;
+	node->n_configured = 0;
 	for (i = 0; i < node->paths_end; i++) {
 		u64 paths = BIT_ULL(i);
 
-		if (!node->path[i].used || node->path[i].found ||
+		if (!node->path[i].used || node->path[i].discovered ||
 		    (seen & paths))
 			continue;
-		paths = gpe_kin_of(node, i);
+		paths = gpe_multihome_aliases(node, i);
 		seen |= paths;
-		node->n_told += gpe_kin_nodes(node, paths);
+		node->n_configured += gpe_alias_nodes(node, paths);
 	}
 	/*
 	 * Heartbeats say how many votes a node expects. Send them now:
 	 * otherwise the next view may still expect the old number.
 	 */
-	if (node->n_told != before)
-		gpe_detect_tell(node);
+	if (node->n_configured != before)
+		gpe_detect_announce(node);
 }
 
-void gpe_kin_part(struct gpe_node *node, u32 path)
+void gpe_multihome_unlink(struct gpe_node *node, u32 path)
 {
 	u64 left;
 
-	for (left = node->path[path].kin; left; left &= left - 1)
-		node->path[__ffs64(left)].kin &= ~BIT_ULL(path);
-	node->path[path].kin = 0;
+	for (left = node->path[path].aliases; left; left &= left - 1)
+		node->path[__ffs64(left)].aliases &= ~BIT_ULL(path);
+	node->path[path].aliases = 0;
 }
 
-void gpe_kin_learn(struct gpe_node *node, u32 path)
+void gpe_multihome_learn(struct gpe_node *node, u32 path)
 {
 	struct gpe_path *p = &node->path[path];
 	u64 kin = BIT_ULL(path), left;
@@ -119,33 +119,33 @@ void gpe_kin_learn(struct gpe_node *node, u32 path)
 	 * All paths of one kin were last heard under the same id. If this one
 	 * has another id now, it leaves them.
 	 */
-	left = p->kin & ~kin;
+	left = p->aliases & ~kin;
 	if (left && node->path[__ffs64(left)].id != p->id)
-		gpe_kin_part(node, path);
+		gpe_multihome_unlink(node, path);
 	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == p->id &&
 		    node->path[i].inc == p->inc)
-			kin |= node->path[i].kin | BIT_ULL(i);
+			kin |= node->path[i].aliases | BIT_ULL(i);
 	for (left = kin; left; left &= left - 1)
-		node->path[__ffs64(left)].kin = kin;
-	p->own = false;
-	gpe_kin_count(node);
+		node->path[__ffs64(left)].aliases = kin;
+	p->own_addr = false;
+	gpe_multihome_count_nodes(node);
 }
 
-bool gpe_kin_own(struct gpe_node *node, const struct gpe_pkt *pkt)
+bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 	u64 sent;
 
-	if (p->own || p->up)
+	if (p->own_addr || p->up)
 		return true;
 	if (pkt->type != GPE_PK_PROBE)
 		return false;
-	sent = pkt->beat.nonce ^ p->salt;
-	if (sent > node->run.now || sent < (p->added_ns & ~1ULL))
+	sent = pkt->hb.nonce ^ p->salt;
+	if (sent > node->ctx.now || sent < (p->added_ns & ~1ULL))
 		return false;
-	p->own = true;
-	gpe_kin_count(node);
+	p->own_addr = true;
+	gpe_multihome_count_nodes(node);
 	return true;
 }
 
@@ -153,50 +153,50 @@ bool gpe_kin_own(struct gpe_node *node, const struct gpe_pkt *pkt)
  * Is the old incarnation at @p over? Yes if the new one, which has sent @pkt,
  * was heard there since, or if the old one was silent for 1.5 heartbeats.
  */
-static bool gpe_kin_over(const struct gpe_node *node, const struct gpe_path *p,
-			 const struct gpe_pkt *pkt)
+static bool gpe_alias_over(const struct gpe_node *node,
+			   const struct gpe_path *p, const struct gpe_pkt *pkt)
 {
-	return (p->new_id == pkt->src && p->new_inc == pkt->src_inc &&
-		p->new_ns >= p->heard_ns) ||
-	       2 * (node->run.now - p->heard_ns) >
-		       3 * node->run.cfg.heartbeat_ns;
+	return (p->claim_id == pkt->src && p->claim_inc == pkt->src_inc &&
+		p->claim_ns >= p->heard_ns) ||
+	       2 * (node->ctx.now - p->heard_ns) >
+		       3 * node->ctx.cfg.heartbeat_ns;
 }
 
-enum gpe_id_use gpe_id_free(const struct gpe_node *node,
-			    const struct gpe_pkt *pkt)
+enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
+					  const struct gpe_pkt *pkt)
 {
 	const struct gpe_path *here = &node->path[pkt->path];
-	u64 kin = gpe_kin_of(node, pkt->path);
-	enum gpe_id_use use = GPE_ID_FREE;
+	u64 kin = gpe_multihome_aliases(node, pkt->path);
+	enum gpe_id_status use = GPE_ID_FREE;
 	u32 i;
 
-	if (node->run.now - here->new_ns > gpe_silence_most(node, here))
+	if (node->ctx.now - here->claim_ns > gpe_suspect_timeout(node, here))
 		kin = 0;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (i == pkt->path || !p->used || p->id != pkt->src ||
-		    p->inc == pkt->src_inc || p->bye ||
-		    node->run.now - p->heard_ns > gpe_silence_most(node, p))
+		    p->inc == pkt->src_inc || p->departed ||
+		    node->ctx.now - p->heard_ns > gpe_suspect_timeout(node, p))
 			continue;
 		if (!(kin & BIT_ULL(i)))
-			return GPE_ID_TAKEN;
-		if (!gpe_kin_over(node, p, pkt))
-			use = GPE_ID_WAIT;
+			return GPE_ID_IN_USE;
+		if (!gpe_alias_over(node, p, pkt))
+			use = GPE_ID_UNDECIDED;
 	}
 	return use;
 }
 
-u32 gpe_expected(const struct gpe_node *node)
+u32 gpe_expected_votes(const struct gpe_node *node)
 {
-	u32 own = node->run.cfg.expected_votes;
+	u32 own = node->ctx.cfg.expected_votes;
 
-	if (node->run.cfg.partition == GPE_PARTITION_NONE)
+	if (node->ctx.cfg.partition == GPE_PARTITION_NONE)
 		return 0;
-	if (!own && (node->n_told || !node->n_finding))
-		own = 1 + node->n_told;
-	if (node->run.state == GPE_ST_SUSPENDED && node->run.ep.expected)
+	if (!own && (node->n_configured || !node->n_discovering))
+		own = 1 + node->n_configured;
+	if (node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected)
 		own = max(own,
-			  gpe_votes(&node->run.ep, gpe_all(&node->run.ep)));
+			  gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep)));
 	return own;
 }

@@ -10,31 +10,31 @@
 
 struct gpe_pkt;
 
-/* Result of gpe_id_free(). */
-enum gpe_id_use { GPE_ID_FREE, GPE_ID_WAIT, GPE_ID_TAKEN };
+/* Result of gpe_multihome_check_id(). */
+enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
 
 /* All paths that lead to the same node as @path, with @path itself. */
-u64 gpe_kin_of(const struct gpe_node *node, u32 path);
+u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path);
 /* Counts the other nodes that were configured: node->n_told. */
-void gpe_kin_count(struct gpe_node *node);
+void gpe_multihome_count_nodes(struct gpe_node *node);
 /*
  * Another node is at @path now, or none: it is no kin of the other paths any
  * more.
  */
-void gpe_kin_part(struct gpe_node *node, u32 path);
+void gpe_multihome_unlink(struct gpe_node *node, u32 path);
 /*
  * The node at @path is known now (id and incarnation are set). Finds the other
  * paths where the same incarnation was heard.
  */
-void gpe_kin_learn(struct gpe_node *node, u32 path);
+void gpe_multihome_learn(struct gpe_node *node, u32 path);
 /*
  * A packet with our own identity came from a path. If it is a probe that we
  * sent there, that path is an address of this node. False: send a probe there
  * to find out.
  */
-bool gpe_kin_own(struct gpe_node *node, const struct gpe_pkt *pkt);
+bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt);
 /**
- * gpe_id_free() - may the sender of a heartbeat have its node id?
+ * gpe_multihome_check_id() - may the sender of a heartbeat have its node id?
  * @node: the node that has received it
  * @pkt: from an incarnation that is not yet known at its path
  *
@@ -42,13 +42,13 @@ bool gpe_kin_own(struct gpe_node *node, const struct gpe_pkt *pkt);
  * its old incarnation was heard a moment ago. Only if that one is heard for
  * longer are there two nodes with one id.
  *
- * Return: GPE_ID_FREE; GPE_ID_WAIT if it is too early to tell; GPE_ID_TAKEN if
+ * Return: GPE_ID_FREE; GPE_ID_UNDECIDED if it is too early to tell; GPE_ID_IN_USE if
  * another living node uses the id.
  */
-enum gpe_id_use gpe_id_free(const struct gpe_node *node,
-			    const struct gpe_pkt *pkt);
+enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
+					  const struct gpe_pkt *pkt);
 
 /* Votes of the whole cluster, as far as known here; 0: none are expected. */
-u32 gpe_expected(const struct gpe_node *node);
+u32 gpe_expected_votes(const struct gpe_node *node);
 
 #endif /* GPE_DETECT_MULTIHOME_H */

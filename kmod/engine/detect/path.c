@@ -31,13 +31,13 @@ static u8 gpe_paths_best(const struct gpe_node *node, u64 paths)
 
 	for (; paths; paths &= paths - 1)
 		if (best == GPE_NO_PATH ||
-		    gpe_way_better(node, &node->path[__ffs64(paths)],
-				   &node->path[best]))
+		    gpe_failover_prefer(node, &node->path[__ffs64(paths)],
+					&node->path[best]))
 			best = __ffs64(paths);
 	return best;
 }
 
-u8 gpe_detect_path(const struct gpe_node *node, u32 id, u64 inc)
+u8 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc)
 {
 	return gpe_paths_best(node, gpe_paths_to(node, id, inc));
 }
@@ -46,34 +46,35 @@ struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
 {
 	const struct gpe_detect *det = node->detect;
 
-	return gpe_set_or(gpe_set_or(det->silent, det->gone), det->bye);
+	return gpe_set_or(gpe_set_or(det->silent, det->restarted),
+			  det->departed);
 }
 
-struct gpe_set gpe_detect_byes(const struct gpe_node *node)
+struct gpe_set gpe_detect_departed(const struct gpe_node *node)
 {
-	return node->detect->bye;
+	return node->detect->departed;
 }
 
-void gpe_seats_refresh(struct gpe_node *node)
+void gpe_path_update_ranks(struct gpe_node *node)
 {
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
-		node->path[i].seat = GPE_NO_PATH;
-	for (i = 0; i < node->run.ep.n; i++) {
-		struct gpe_seat *seat = &node->run.ep.seat[i];
+		node->path[i].view_rank = GPE_NO_PATH;
+	for (i = 0; i < node->ctx.ep.n; i++) {
+		struct gpe_epoch_node *seat = &node->ctx.ep.nodes[i];
 		u64 paths = gpe_paths_to(node, seat->id, seat->inc), left;
 		u8 was = seat->path;
 
 		for (left = paths; left; left &= left - 1)
-			node->path[__ffs64(left)].seat = i;
-		seat->path = i == node->run.ep.self ?
+			node->path[__ffs64(left)].view_rank = i;
+		seat->path = i == node->ctx.ep.self ?
 				     GPE_NO_PATH :
 				     gpe_paths_best(node, paths);
 		if (seat->path != was && was != GPE_NO_PATH &&
 		    seat->path != GPE_NO_PATH)
-			gpe_set_add(&node->turned, i);
-		gpe_seat_times(node, i);
+			gpe_set_add(&node->path_changed, i);
+		gpe_rtt_publish(node, i);
 	}
 }
 
@@ -87,74 +88,75 @@ static void gpe_path_leave(struct gpe_node *node, struct gpe_path *p)
 {
 	u32 id = p->id;
 	u64 inc = p->inc;
-	u8 seat = p->seat;
+	u8 seat = p->view_rank;
 
 	p->id = 0;
 	p->inc = 0;
 	if (seat == GPE_NO_PATH ||
-	    gpe_detect_path(node, id, inc) != GPE_NO_PATH)
+	    gpe_path_lookup(node, id, inc) != GPE_NO_PATH)
 		return;
-	if (!gpe_set_has(node->detect->gone, seat)) {
-		gpe_set_add(&node->detect->gone, seat);
-		gpe_count(&node->run, GPE_CNT_SUSPICIONS);
+	if (!gpe_set_has(node->detect->restarted, seat)) {
+		gpe_set_add(&node->detect->restarted, seat);
+		gpe_count(&node->ctx, GPE_CNT_SUSPICIONS);
 	}
 }
 
 /* Each heartbeat of such a node shows it again. */
-static bool gpe_twin_seen(const struct gpe_node *node, const struct gpe_path *p)
+static bool gpe_dup_id_seen(const struct gpe_node *node,
+			    const struct gpe_path *p)
 {
-	return node->run.now - p->twin_ns < 4 * node->run.cfg.heartbeat_ns;
+	return node->ctx.now - p->dup_last_ns < 4 * node->ctx.cfg.heartbeat_ns;
 }
 
-void gpe_path_twin(struct gpe_node *node, const struct gpe_pkt *pkt)
+void gpe_path_note_dup_id(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 
-	if (p->twin_id != pkt->src || !gpe_twin_seen(node, p))
-		p->twin_since = node->run.now;
-	p->twin_id = pkt->src;
-	p->twin_ns = node->run.now;
+	if (p->dup_id != pkt->src || !gpe_dup_id_seen(node, p))
+		p->dup_first_ns = node->ctx.now;
+	p->dup_id = pkt->src;
+	p->dup_last_ns = node->ctx.now;
 }
 
-bool gpe_path_has_twin(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return p->twin_id && gpe_twin_seen(node, p) &&
-	       p->twin_ns - p->twin_since >
-		       (GPE_PATIENCE + 1) * node->run.cfg.detect_ns;
+	return p->dup_id && gpe_dup_id_seen(node, p) &&
+	       p->dup_last_ns - p->dup_first_ns >
+		       (GPE_SUSPECT_SLACK + 1) * node->ctx.cfg.detect_ns;
 }
 
 static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 
-	gpe_count(&node->run, GPE_CNT_DROP_DUP_ID);
-	p->refuse_why = GPE_REFUSE_DUP_ID;
+	gpe_count(&node->ctx, GPE_CNT_DROP_DUP_ID);
+	p->refuse_reason = GPE_REFUSE_DUP_ID;
 	p->refuse_inc = pkt->src_inc;
-	gpe_path_twin(node, pkt);
+	gpe_path_note_dup_id(node, pkt);
 	node->detect->refuse_due |= BIT_ULL(pkt->path);
 }
 
 static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 {
 	p->up = false;
-	p->bye = false;
-	p->hears_me = false;
-	p->hears = 0;
-	p->fresh_ns = 0;
+	p->departed = false;
+	p->two_way = false;
+	p->reaches = 0;
+	p->hb_joining_ns = 0;
 	p->foreign_ns = 0;
-	p->beat_ns = 0;
-	p->beat_epoch = 0;
-	p->max_epoch = 0;
-	p->rtt_ns = 0;
+	p->hb_rx_ns = 0;
+	p->hb_epoch = 0;
+	p->hb_max_epoch = 0;
+	p->rtt_smoothed_ns = 0;
 	p->rtt_var_ns = 0;
-	p->answered_ns = 0;
-	p->pauses = 0;
-	p->paused_ns = 0;
-	p->late_ns = 0;
-	p->slow_ns = 0;
-	p->word_ns = 0;
-	p->backed_ns = 0;
-	p->salt = gpe_random64(&node->run);
+	p->rtt_sampled_ns = 0;
+	p->rtt_pauses = 0;
+	p->rtt_paused_ns = 0;
+	p->hb_lag_ns = 0;
+	p->hb_response_ns = 0;
+	p->lease_granted_ns = 0;
+	p->lease_acked_ns = 0;
+	p->salt = gpe_random64(&node->ctx);
 }
 
 /*
@@ -166,14 +168,14 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 static bool gpe_path_proved(struct gpe_node *node, struct gpe_path *p,
 			    const struct gpe_pkt *pkt)
 {
-	u64 sent = pkt->beat.nonce ^ p->salt;
+	u64 sent = pkt->hb.nonce ^ p->salt;
 
-	if (pkt->beat.nonce && p->new_id == pkt->src &&
-	    p->new_inc == pkt->src_inc && sent <= node->run.now &&
-	    sent >= p->new_ns)
+	if (pkt->hb.nonce && p->claim_id == pkt->src &&
+	    p->claim_inc == pkt->src_inc && sent <= node->ctx.now &&
+	    sent >= p->claim_ns)
 		return true;
-	node->detect->new_due |= BIT_ULL(pkt->path);
-	gpe_count(&node->run, GPE_CNT_DROP_INC);
+	node->detect->challenge_due |= BIT_ULL(pkt->path);
+	gpe_count(&node->ctx, GPE_CNT_DROP_INC);
 	return false;
 }
 
@@ -184,19 +186,19 @@ static bool gpe_path_proved(struct gpe_node *node, struct gpe_path *p,
 static bool gpe_path_free(struct gpe_node *node, struct gpe_path *p,
 			  struct gpe_pkt *pkt)
 {
-	enum gpe_id_use use;
+	enum gpe_id_status use;
 
-	if (p->new_id != pkt->src || p->new_inc != pkt->src_inc) {
-		p->new_id = pkt->src;
-		p->new_inc = pkt->src_inc;
+	if (p->claim_id != pkt->src || p->claim_inc != pkt->src_inc) {
+		p->claim_id = pkt->src;
+		p->claim_inc = pkt->src_inc;
 		/* Small probes carry even times, and are compared with this. */
-		p->new_ns = node->run.now & ~1ULL;
+		p->claim_ns = node->ctx.now & ~1ULL;
 	}
-	use = gpe_id_free(node, pkt);
-	if (use == GPE_ID_TAKEN)
+	use = gpe_multihome_check_id(node, pkt);
+	if (use == GPE_ID_IN_USE)
 		gpe_refuse(node, pkt);
-	else if (use == GPE_ID_WAIT)
-		gpe_count(&node->run, GPE_CNT_DROP_INC);
+	else if (use == GPE_ID_UNDECIDED)
+		gpe_count(&node->ctx, GPE_CNT_DROP_INC);
 	return use == GPE_ID_FREE && (!p->id || gpe_path_proved(node, p, pkt));
 }
 
@@ -206,28 +208,29 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	u64 *by_id = node->detect->by_id;
 	u32 i;
 
-	if (pkt->src == node->run.cfg.id) {
+	if (pkt->src == node->ctx.cfg.id) {
 		/*
 		 * Our own address: a late packet, from before we had this
 		 * incarnation.
 		 */
-		if (p->own)
+		if (p->own_addr)
 			return false;
-		if (node->run.state == GPE_ST_FRESH)
-			node->run.heard |= GPE_HEARD_REFUSED;
+		if (node->ctx.state == GPE_ST_JOINING)
+			node->ctx.pending |= GPE_PENDING_REFUSED;
 		gpe_refuse(node, pkt);
 		return false;
 	}
 	if (p->id == pkt->src && p->inc == pkt->src_inc) {
-		if (p->own)
-			gpe_kin_learn(node, pkt->path);
-		return !p->bye;
+		if (p->own_addr)
+			gpe_multihome_learn(node, pkt->path);
+		return !p->departed;
 	}
 	if (!gpe_path_free(node, p, pkt))
 		return false;
 	/* A node whose address was taken by another one may still run. */
 	if (p->id != pkt->src)
-		node->detect->word_ns = max(node->detect->word_ns, p->word_ns);
+		node->detect->orphan_grant_ns =
+			max(node->detect->orphan_grant_ns, p->lease_granted_ns);
 	if (p->id)
 		gpe_path_leave(node, p);
 	gpe_path_reset(node, p);
@@ -236,32 +239,32 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		by_id[i] &= ~BIT_ULL(pkt->path);
 	by_id[p->id % GPE_PATHS_MAX] |= BIT_ULL(pkt->path);
-	gpe_kin_learn(node, pkt->path);
+	gpe_multihome_learn(node, pkt->path);
 	node->detect->probe_due |= BIT_ULL(pkt->path);
 	/* It does not know us yet. Do not let it wait for the next heartbeat. */
-	node->detect->beat_due |= BIT_ULL(pkt->path);
+	node->detect->hb_due |= BIT_ULL(pkt->path);
 	return true;
 }
 
-void gpe_path_up(struct gpe_node *node, u32 path, bool up)
+void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 {
 	struct gpe_path *p = &node->path[path];
 
 	if (p->up == up)
 		return;
 	p->up = up;
-	gpe_mtu_up(node, p);
+	gpe_pmtu_confirm(node, p);
 	if (!up) {
 		/*
 		 * Tell the others at once. As long as somebody hears a senior
 		 * node, they wait for it to lead a ballot.
 		 */
-		if (p->seat < node->run.ep.n)
-			gpe_detect_tell(node);
-		p->hears_me = false;
-		p->hears = 0;
-		p->beat_ns = 0;
-		p->fresh_ns = 0;
+		if (p->view_rank < node->ctx.ep.n)
+			gpe_detect_announce(node);
+		p->two_way = false;
+		p->reaches = 0;
+		p->hb_rx_ns = 0;
+		p->hb_joining_ns = 0;
 		p->foreign_ns = 0;
 	}
 	node->act_peers |= BIT_ULL(path);

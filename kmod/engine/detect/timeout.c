@@ -18,7 +18,7 @@
  *
  * "Late" means the worst of the last ten to twenty seconds: a machine that
  * stood still once may do so again. All that is added is limited to twice the
- * detection time, and a round trip counts for GPE_RTT_TOP_NS at most. So no
+ * detection time, and a round trip counts for GPE_RTT_MAX_NS at most. So no
  * node is waited for without end, however broken it is.
  */
 #include "detect/timeout.h"
@@ -30,85 +30,89 @@
 
 /* ---- answers ---- */
 
-void gpe_rtt_add(struct gpe_path *p, u64 rtt)
+void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 {
 	u64 off;
 
-	rtt = min_t(u64, rtt, GPE_RTT_TOP_NS);
-	if (!p->rtt_ns) {
-		p->rtt_ns = rtt;
+	rtt = min_t(u64, rtt, GPE_RTT_MAX_NS);
+	if (!p->rtt_smoothed_ns) {
+		p->rtt_smoothed_ns = rtt;
 		p->rtt_var_ns = rtt / 2;
 		return;
 	}
-	off = rtt > p->rtt_ns ? rtt - p->rtt_ns : p->rtt_ns - rtt;
+	off = rtt > p->rtt_smoothed_ns ? rtt - p->rtt_smoothed_ns :
+					 p->rtt_smoothed_ns - rtt;
 	p->rtt_var_ns = (3 * p->rtt_var_ns + off) / 4;
-	p->rtt_ns = (7 * p->rtt_ns + rtt) / 8;
+	p->rtt_smoothed_ns = (7 * p->rtt_smoothed_ns + rtt) / 8;
 }
 
-bool gpe_rtt_paused(const struct gpe_node *node, struct gpe_path *p, u64 rtt)
+bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
+			     u64 rtt)
 {
-	u64 late = gpe_late_worst(node) + p->late_ns;
+	u64 late = gpe_lag_max(node) + p->hb_lag_ns;
 
 	/* Busy nodes are late by a little all the time, and that is measured. */
-	if (2 * rtt <= node->run.cfg.detect_ns || rtt <= gpe_rtt_wait(p) ||
-	    rtt > late + gpe_rtt_wait(p) + node->run.cfg.heartbeat_ns) {
-		p->pauses = 0;
+	if (2 * rtt <= node->ctx.cfg.detect_ns || rtt <= gpe_rtt_rto(p) ||
+	    rtt > late + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
+		p->rtt_pauses = 0;
 		return false;
 	}
-	if (node->run.now - rtt >= p->paused_ns) {
-		p->pauses++;
-		p->paused_ns = node->run.now;
+	if (node->ctx.now - rtt >= p->rtt_paused_ns) {
+		p->rtt_pauses++;
+		p->rtt_paused_ns = node->ctx.now;
 	}
-	return p->pauses < GPE_PAUSES;
+	return p->rtt_pauses < GPE_PAUSES;
 }
 
-void gpe_rtt_answer(struct gpe_node *node, struct gpe_path *p, u64 sent)
+void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
-	u64 rtt = node->run.now - sent;
+	u64 rtt = node->ctx.now - sent;
 
 	/*
 	 * An answer that was overtaken by a later one was held up alone, and does
 	 * not say how long others take.
 	 */
-	if (sent <= p->answered_ns)
+	if (sent <= p->rtt_sampled_ns)
 		return;
-	p->answered_ns = sent;
-	if (gpe_rtt_paused(node, p, rtt))
+	p->rtt_sampled_ns = sent;
+	if (gpe_rtt_skewed_by_pause(node, p, rtt))
 		return;
-	gpe_rtt_add(p, rtt);
-	gpe_seat_times(node, p->seat);
+	gpe_rtt_update(p, rtt);
+	gpe_rtt_publish(node, p->view_rank);
 }
 
-u64 gpe_rtt_wait(const struct gpe_path *p)
+u64 gpe_rtt_rto(const struct gpe_path *p)
 {
-	return min_t(u64, p->rtt_ns + 4 * p->rtt_var_ns, GPE_RTT_TOP_NS);
+	return min_t(u64, p->rtt_smoothed_ns + 4 * p->rtt_var_ns,
+		     GPE_RTT_MAX_NS);
 }
 
-bool gpe_rtt_unsure(const struct gpe_node *node, const struct gpe_path *p)
+bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return !p->rtt_ns || 4 * p->rtt_var_ns > node->run.cfg.heartbeat_ns;
+	return !p->rtt_smoothed_ns ||
+	       4 * p->rtt_var_ns > node->ctx.cfg.heartbeat_ns;
 }
 
-u64 gpe_path_wait(const struct gpe_node *node, u8 path)
+u64 gpe_path_rto(const struct gpe_node *node, u8 path)
 {
 	u64 wait = 0;
 
 	if (path < GPE_PATHS_MAX)
-		wait = gpe_rtt_wait(&node->path[path]);
-	return max_t(u64, GPE_CTL_REPEAT_NS, wait);
+		wait = gpe_rtt_rto(&node->path[path]);
+	return max_t(u64, GPE_CTL_RTX_NS, wait);
 }
 
-void gpe_seat_times(struct gpe_node *node, u32 rank)
+void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 {
-	struct gpe_seat *seat;
+	struct gpe_epoch_node *seat;
 
-	if (rank >= node->run.ep.n)
+	if (rank >= node->ctx.ep.n)
 		return;
-	seat = &node->run.ep.seat[rank];
-	seat->wait_ns = gpe_path_wait(node, seat->path);
+	seat = &node->ctx.ep.nodes[rank];
+	seat->wait_ns = gpe_path_rto(node, seat->path);
 	seat->rtt_ns = 0;
 	if (seat->path < GPE_PATHS_MAX)
-		seat->rtt_ns = node->path[seat->path].rtt_ns;
+		seat->rtt_ns = node->path[seat->path].rtt_smoothed_ns;
 }
 
 /*
@@ -123,14 +127,15 @@ static const struct gpe_path *gpe_path_far(const struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (p->used && p->up && p->seat < node->run.ep.n &&
-		    p->rtt_ns > (far ? far->rtt_ns : node->run.cfg.detect_ns))
+		if (p->used && p->up && p->view_rank < node->ctx.ep.n &&
+		    p->rtt_smoothed_ns > (far ? far->rtt_smoothed_ns :
+						node->ctx.cfg.detect_ns))
 			far = p;
 	}
 	return far;
 }
 
-void gpe_slow_look(struct gpe_node *node)
+void gpe_rtt_update_response_max(struct gpe_node *node)
 {
 	u64 own = 0, told = 0;
 	bool far;
@@ -143,74 +148,75 @@ void gpe_slow_look(struct gpe_node *node)
 		 * A silent node is not waited for. Its last round trip may be
 		 * wrong, and nothing would correct it.
 		 */
-		if (!p->used || !p->id || p->bye || !p->up)
+		if (!p->used || !p->id || p->departed || !p->up)
 			continue;
-		own = max(own, gpe_rtt_wait(p));
-		told = max(told, p->slow_ns);
+		own = max(own, gpe_rtt_rto(p));
+		told = max(told, p->hb_response_ns);
 	}
-	node->slow_own_ns = own;
-	node->slow_ns = min_t(u64, max(own, told), GPE_RTT_TOP_NS);
+	node->response_own_ns = own;
+	node->response_max_ns = min_t(u64, max(own, told), GPE_RTT_MAX_NS);
 	far = !!gpe_path_far(node);
-	if (far != node->far)
+	if (far != node->high_rtt)
 		node->act_node = true;
-	node->far = far;
+	node->high_rtt = far;
 }
 
-void gpe_why(const struct gpe_node *node, char *text, size_t size)
+void gpe_reason(const struct gpe_node *node, char *text, size_t size)
 {
-	const struct gpe_path *far = node->why[0] ? NULL : gpe_path_far(node);
+	const struct gpe_path *far = node->reason[0] ? NULL :
+						       gpe_path_far(node);
 
 	if (!far)
-		strscpy(text, node->why, size);
+		strscpy(text, node->reason, size);
 	else
 		snprintf(text, size,
 			 "the time of detection (%llu ms) is shorter than the "
 			 "round trip to node %u on %.20s (%llu ms)",
-			 div_u64(node->run.cfg.detect_ns, GPE_MS), far->id,
-			 far->host[0] ? far->host : "another host",
-			 div_u64(far->rtt_ns, GPE_MS));
+			 div_u64(node->ctx.cfg.detect_ns, GPE_MS), far->id,
+			 far->hb_host[0] ? far->hb_host : "another host",
+			 div_u64(far->rtt_smoothed_ns, GPE_MS));
 }
 
-u64 gpe_slowest(const struct gpe_node *node)
+u64 gpe_response_time_max(const struct gpe_node *node)
 {
-	return node->slow_ns;
+	return node->response_max_ns;
 }
 
-u64 gpe_ready_wait(const struct gpe_node *node)
+u64 gpe_ballot_timeout(const struct gpe_node *node)
 {
-	return GPE_READY_WAIT_NS + 2 * node->slow_ns;
+	return GPE_READY_WAIT_NS + 2 * node->response_max_ns;
 }
 
 /* ---- silence ---- */
 
-void gpe_late_note(struct gpe_node *node, u64 late)
+void gpe_lag_record(struct gpe_node *node, u64 late)
 {
-	struct gpe_late *l = &node->late;
-	u64 age = node->run.now - l->since_ns;
+	struct gpe_lag *l = &node->lag;
+	u64 age = node->ctx.now - l->since_ns;
 
-	if (age >= GPE_LATE_KEEP_NS) {
-		l->before_ns = age < 2 * GPE_LATE_KEEP_NS ? l->worst_ns : 0;
-		l->worst_ns = 0;
-		l->since_ns = node->run.now;
+	if (age >= GPE_LAG_PERIOD_NS) {
+		l->prev_max_ns = age < 2 * GPE_LAG_PERIOD_NS ? l->max_ns : 0;
+		l->max_ns = 0;
+		l->since_ns = node->ctx.now;
 	}
-	l->worst_ns = max(l->worst_ns, late);
+	l->max_ns = max(l->max_ns, late);
 }
 
-u64 gpe_late_worst(const struct gpe_node *node)
+u64 gpe_lag_max(const struct gpe_node *node)
 {
-	const struct gpe_late *l = &node->late;
-	u64 age = node->run.now - l->since_ns;
+	const struct gpe_lag *l = &node->lag;
+	u64 age = node->ctx.now - l->since_ns;
 
-	if (age >= 2 * GPE_LATE_KEEP_NS)
+	if (age >= 2 * GPE_LAG_PERIOD_NS)
 		return 0;
-	return age < GPE_LATE_KEEP_NS ? max(l->worst_ns, l->before_ns) :
-					l->worst_ns;
+	return age < GPE_LAG_PERIOD_NS ? max(l->max_ns, l->prev_max_ns) :
+					 l->max_ns;
 }
 
-u64 gpe_silence_most(const struct gpe_node *node, const struct gpe_path *p)
+u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
 {
-	u64 late = gpe_late_worst(node) + p->late_ns + 4 * p->rtt_var_ns;
+	u64 late = gpe_lag_max(node) + p->hb_lag_ns + 4 * p->rtt_var_ns;
 
-	return node->run.cfg.detect_ns +
-	       min(late, GPE_PATIENCE * node->run.cfg.detect_ns);
+	return node->ctx.cfg.detect_ns +
+	       min(late, GPE_SUSPECT_SLACK * node->ctx.cfg.detect_ns);
 }

@@ -12,23 +12,24 @@
 #include "directory/log.h"
 #include "directory/request.h"
 
-bool gpe_log_write(struct gpe_node *node, struct gpe_log *log)
+bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log)
 {
 	struct gpe_region *dir =
-		gpe_region_get(&node->run, gpe_all(&node->run.ep), true);
+		gpe_region_get(&node->ctx, gpe_all(&node->ctx.ep), true);
 	struct gpe_msg *msg;
 
-	if (!dir || !gpe_region_room(dir, 1, true) ||
-	    node->log_out != node->run.last_change || gpe_work_over(&node->run))
+	if (!dir || !gpe_region_has_window(dir, 1, true) ||
+	    node->log_out != node->ctx.last_change ||
+	    gpe_work_exhausted(&node->ctx))
 		return false;
-	msg = gpe_msg_new(&node->run, GPE_IT_LOG);
+	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
 	if (!msg)
 		return false;
 	log->change = ++node->log_out;
 	msg->inl_len = gpe_log_encode(log, msg->inl);
-	gpe_region_append(&node->run, dir, msg);
+	gpe_region_append(&node->ctx, dir, msg);
 	/* Apply it now: the next change depends on it. */
-	gpe_log_run(node);
+	gpe_log_poll(node);
 	return true;
 }
 
@@ -36,11 +37,11 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log *log)
  * Adds one member to a change, with the process @ident that it belongs to; NULL:
  * it leaves. False: the change is full.
  */
-static bool gpe_draft_put(struct gpe_log *log, struct gpe_ports one,
+static bool gpe_batch_put(struct gpe_log_entry *log, struct gpe_port_range one,
 			  const u8 *ident)
 {
 	u32 new_len = log->ident_len, at = 0, i;
-	struct gpe_ports *run;
+	struct gpe_port_range *run;
 
 	if (ident && *ident) {
 		while (at < log->ident_len &&
@@ -48,98 +49,99 @@ static bool gpe_draft_put(struct gpe_log *log, struct gpe_ports one,
 			at += 1 + log->ident[at];
 		if (at == log->ident_len)
 			new_len += 1 + *ident;
-		one.why |= (at + 1) << 8;
+		one.reason |= (at + 1) << 8;
 	}
 	for (i = 0; i < log->n; i++) {
-		run = &log->run[i];
-		if (run->rank != one.rank || run->why != one.why ||
-		    run->more == U8_MAX)
+		run = &log->range[i];
+		if (run->rank != one.rank || run->reason != one.reason ||
+		    run->extra == U8_MAX)
 			continue;
 		/*
 		 * Ports that follow each other share a run. Sockets are often
 		 * closed in the order they were made, or in reverse.
 		 */
-		if (one.port == run->port + run->more + 1 ||
+		if (one.port == run->port + run->extra + 1 ||
 		    one.port + 1 == run->port) {
 			run->port = min(run->port, one.port);
-			run->more++;
+			run->extra++;
 			log->members++;
 			return true;
 		}
 	}
-	if (GPE_LOG_HEAD + (log->n + 1) * GPE_LOG_RUN + new_len >
+	if (GPE_LOG_HEAD + (log->n + 1) * GPE_PORT_RANGE_LEN + new_len >
 	    GPE_INLINE_MAX)
 		return false;
 	if (new_len > log->ident_len)
 		memcpy(log->ident + at, ident, 1 + *ident);
 	log->ident_len = new_len;
-	log->run[log->n++] = one;
+	log->range[log->n++] = one;
 	log->members++;
 	return true;
 }
 
-bool gpe_log_create(struct gpe_node *node, const struct gpe_request *req,
-		    const struct gpe_ports *run)
+bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
+			  const struct gpe_port_range *run)
 {
-	struct gpe_log log = { .op = GPE_OP_JOIN, .props = req->props };
+	struct gpe_log_entry log = { .op = GPE_OP_JOIN, .props = req->props };
 
-	if (!node->run.next_gid)
-		node->run.next_gid = node->run.ep.epoch;
-	log.gid = node->run.next_gid;
+	if (!node->ctx.next_gid)
+		node->ctx.next_gid = node->ctx.ep.epoch;
+	log.gid = node->ctx.next_gid;
 	memcpy(log.name, req->name, sizeof(log.name));
-	gpe_draft_put(&log, *run, req->ident);
+	gpe_batch_put(&log, *run, req->ident);
 	return gpe_log_write(node, &log);
 }
 
-u32 gpe_draft_size(const struct gpe_group *grp)
+u32 gpe_batch_n_members(const struct gpe_group *grp)
 {
-	const struct gpe_log *joins = grp->draft[GPE_OP_JOIN - 1];
+	const struct gpe_log_entry *joins = grp->batch[GPE_OP_JOIN - 1];
 
 	return grp->latest->n + (joins ? joins->members : 0);
 }
 
-u32 gpe_draft_clients(const struct gpe_group *grp)
+u32 gpe_batch_n_clients(const struct gpe_group *grp)
 {
-	const struct gpe_log *come = grp->draft[GPE_OP_CONNECT - 1];
+	const struct gpe_log_entry *come = grp->batch[GPE_OP_CONNECT - 1];
 
 	return grp->latest->n_clients + (come ? come->members : 0);
 }
 
-bool gpe_draft_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
-		   const struct gpe_ports *run, const u8 *ident)
+bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
+		   const struct gpe_port_range *run, const u8 *ident)
 {
-	struct gpe_log **log = &grp->draft[op - 1];
+	struct gpe_log_entry **log = &grp->batch[op - 1];
 
-	if (*log && gpe_draft_put(*log, *run, ident)) {
-		node->shares.joining += gpe_op_enters(op);
+	if (*log && gpe_batch_put(*log, *run, ident)) {
+		node->quotas.joining += gpe_op_enters(op);
 		return true;
 	}
 	/* The draft is full: write it, and begin another one. */
-	if (*log && (!gpe_draft_write(node, grp) || grp->dead))
+	if (*log && (!gpe_batch_write(node, grp) || grp->dead))
 		return false;
-	*log = gpe_cell_get(&node->run, sizeof(**log));
+	*log = gpe_cell_get(&node->ctx, sizeof(**log));
 	if (!*log)
 		return false;
 	(*log)->op = op;
 	(*log)->gid = grp->gid;
-	gpe_draft_put(*log, *run, ident);
-	node->shares.joining += gpe_op_enters(op);
-	if (list_empty(&grp->drafts))
-		list_add_tail(&grp->drafts, gpe_users(grp->latest) < GPE_CROWD ?
-						    &node->run.drafts :
-						    &node->run.crowds);
+	gpe_batch_put(*log, *run, ident);
+	node->quotas.joining += gpe_op_enters(op);
+	if (list_empty(&grp->batch_link))
+		list_add_tail(&grp->batch_link,
+			      gpe_users(grp->latest) < GPE_LARGE_GROUP ?
+				      &node->ctx.batches :
+				      &node->ctx.large_batches);
 	return true;
 }
 
-bool gpe_draft_write(struct gpe_node *node, struct gpe_group *grp)
+bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 {
 	u64 worth = 0;
 	u32 i;
 
-	if (list_empty(&grp->drafts))
+	if (list_empty(&grp->batch_link))
 		return true;
 	for (i = 0; i < GPE_OPS; i++) {
-		struct gpe_log **log = &grp->draft[i];
+		struct gpe_log_entry **log = &grp->batch[i];
 
 		if (!*log)
 			continue;
@@ -147,15 +149,16 @@ bool gpe_draft_write(struct gpe_node *node, struct gpe_group *grp)
 		if (!gpe_log_write(node, *log))
 			return false;
 		if (gpe_op_enters(i + 1))
-			node->shares.joining -= (*log)->members;
-		gpe_cell_put(&node->run, *log);
+			node->quotas.joining -= (*log)->members;
+		gpe_cell_put(&node->ctx, *log);
 		*log = NULL;
 	}
-	list_del_init(&grp->drafts);
-	if (worth >= GPE_CROWD) {
-		node->crowd_at = node->run.now + worth * GPE_CROWD_NS;
-		node->crowd_ns = node->run.now;
-		node->run.out->more = true;
+	list_del_init(&grp->batch_link);
+	if (worth >= GPE_LARGE_GROUP) {
+		node->large_batch_at =
+			node->ctx.now + worth * GPE_LARGE_GROUP_NS;
+		node->large_batch_ns = node->ctx.now;
+		node->ctx.out->more = true;
 	}
 	return true;
 }
@@ -166,46 +169,50 @@ bool gpe_draft_write(struct gpe_node *node, struct gpe_group *grp)
  * wait longer before the next such change: otherwise a slow host would have no
  * time for anything else.
  */
-static void gpe_crowd_took(struct gpe_node *node)
+static void gpe_large_group_took(struct gpe_node *node)
 {
-	u64 took = node->run.now - node->crowd_ns;
-	u64 worth = node->crowd_at - node->crowd_ns;
+	u64 took = node->ctx.now - node->large_batch_ns;
+	u64 worth = node->large_batch_at - node->large_batch_ns;
 
-	node->crowd_ns = 0;
-	node->crowd_at = node->run.now + clamp(GPE_CROWD_REST * took, worth,
-					       GPE_CROWD_SLOW * worth);
+	node->large_batch_ns = 0;
+	node->large_batch_at =
+		node->ctx.now + clamp(GPE_LARGE_GROUP_IDLE_FACTOR * took, worth,
+				      GPE_LARGE_GROUP_DELAY_FACTOR * worth);
 }
 
-static struct gpe_group *gpe_draft_first(const struct list_head *list)
+static struct gpe_group *gpe_batch_first(const struct list_head *list)
 {
-	return list_first_entry(list, struct gpe_group, drafts);
+	return list_first_entry(list, struct gpe_group, batch_link);
 }
 
-void gpe_drafts_drop(struct gpe_node *node)
+void gpe_batches_drop(struct gpe_node *node)
 {
-	while (!list_empty(&node->run.drafts))
-		gpe_draft_drop(&node->run, gpe_draft_first(&node->run.drafts));
-	while (!list_empty(&node->run.crowds))
-		gpe_draft_drop(&node->run, gpe_draft_first(&node->run.crowds));
-	node->crowd_at = 0;
-	node->crowd_ns = 0;
+	while (!list_empty(&node->ctx.batches))
+		gpe_group_free_batches(&node->ctx,
+				       gpe_batch_first(&node->ctx.batches));
+	while (!list_empty(&node->ctx.large_batches))
+		gpe_group_free_batches(
+			&node->ctx, gpe_batch_first(&node->ctx.large_batches));
+	node->large_batch_at = 0;
+	node->large_batch_ns = 0;
 }
 
-void gpe_drafts_pump(struct gpe_node *node)
+void gpe_batches_pump(struct gpe_node *node)
 {
 	bool room = true;
 
-	if (node->crowd_ns)
-		gpe_crowd_took(node);
-	while (room && !list_empty(&node->run.drafts))
-		room = gpe_draft_write(node,
-				       gpe_draft_first(&node->run.drafts));
-	while (room && !list_empty(&node->run.crowds) &&
-	       node->run.now >= node->crowd_at)
-		room = gpe_draft_write(node,
-				       gpe_draft_first(&node->run.crowds));
+	if (node->large_batch_ns)
+		gpe_large_group_took(node);
+	while (room && !list_empty(&node->ctx.batches))
+		room = gpe_batch_write(node,
+				       gpe_batch_first(&node->ctx.batches));
+	while (room && !list_empty(&node->ctx.large_batches) &&
+	       node->ctx.now >= node->large_batch_at)
+		room = gpe_batch_write(
+			node, gpe_batch_first(&node->ctx.large_batches));
 	if (!room)
 		gpe_dir_retry(node);
-	else if (!list_empty(&node->run.crowds))
-		gpe_timer_sooner(&node->run, &node->dir_timer, node->crowd_at);
+	else if (!list_empty(&node->ctx.large_batches))
+		gpe_timer_reduce(&node->ctx, &node->dir_timer,
+				 node->large_batch_at);
 }

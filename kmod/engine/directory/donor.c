@@ -12,7 +12,7 @@
  *	    wait until that has succeeded or failed. Otherwise there could be two
  *	    states
  *	nobody has it: the member that had kept most of an older state begins with
- *	    that. First programs have GPE_COPY_GATHER_NS to start. Then a roll call
+ *	    that. First programs have GPE_XFER_GATHER_NS to start. Then a roll call
  *	    in the log finds the members whose requests are still on their way: each
  *	    node answers it when its members have asked. One call serves all groups
  */
@@ -28,34 +28,35 @@
 #include "directory/request.h"
 
 /* Most members that get the state with one change: each takes two runs. */
-#define GPE_TAKERS_MAX (GPE_RUNS_MAX / 2)
+#define GPE_RECIPIENTS_PER_ENTRY (GPE_PORT_RANGES_MAX / 2)
 
 /* How long a member has to wait for its next donor. */
-static u64 gpe_want_pause(const struct gpe_copies *copies,
-			  const struct gpe_addr *taker)
+static u64 gpe_xfer_req_pause(const struct gpe_xfer_group *copies,
+			      const struct gpe_addr *taker)
 {
-	const struct gpe_holder *h = gpe_holder_find(copies, taker);
+	const struct gpe_replica *h = gpe_replica_find(copies, taker);
 
 	if (!h || h->tries < 2)
 		return 0;
-	return min_t(u32, h->tries - 1, GPE_COPY_WAITS) * GPE_COPY_AGAIN_NS;
+	return min_t(u32, h->tries - 1, GPE_XFER_BACKOFF_STEPS) *
+	       GPE_XFER_BACKOFF_NS;
 }
 
-static struct gpe_addr gpe_want_addr(const struct gpe_node *node, u32 rank,
-				     u32 port)
+static struct gpe_addr gpe_xfer_req_addr(const struct gpe_node *node, u32 rank,
+					 u32 port)
 {
-	const struct gpe_seat *seat = &node->run.ep.seat[rank];
+	const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[rank];
 
 	return (struct gpe_addr){ seat->inc, seat->id, port };
 }
 
-bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  const struct gpe_request *req)
+bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+		       const struct gpe_request *req)
 {
-	struct gpe_addr addr = gpe_want_addr(node, rank, req->port);
-	struct gpe_copies *copies = gpe_copies_get(grp);
-	const struct gpe_holder *h;
-	struct gpe_want *w, *next;
+	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, req->port);
+	struct gpe_xfer_group *copies = gpe_xfer_group_get(grp);
+	const struct gpe_replica *h;
+	struct gpe_xfer_req *w, *next;
 
 	if (!copies)
 		return false;
@@ -63,26 +64,27 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	if (gpe_user_find(grp->latest, &addr) >= grp->latest->n)
 		return true;
 	/* A member that asks again is no donor, and keeps none busy. */
-	h = gpe_holder_find(copies, &addr);
-	if (h && (h->has || h->takes) &&
-	    !gpe_want_got(node, grp, rank, req->port, GPE_GOT_NONE))
+	h = gpe_replica_find(copies, &addr);
+	if (h && (h->synced || h->receiving) &&
+	    !gpe_donor_xfer_end(node, grp, rank, req->port,
+				GPE_XFER_END_FAILED))
 		return false;
-	list_for_each_entry_safe(w, next, &copies->wants, list)
+	list_for_each_entry_safe(w, next, &copies->reqs, list)
 		if (w->port == req->port && w->rank == rank)
-			gpe_want_free(&node->run, w);
-	gpe_work_add(&node->run, grp->latest->n / GPE_WORK_ENTRIES);
-	w = gpe_cell_get(&node->run, sizeof(*w));
+			gpe_xfer_req_free(&node->ctx, w);
+	gpe_work_add(&node->ctx, grp->latest->n / GPE_WORK_ENTRIES);
+	w = gpe_cell_get(&node->ctx, sizeof(*w));
 	if (!w)
 		return false;
 	w->port = req->port;
 	w->rank = rank;
-	w->gives = req->why;
-	w->had = req->had;
-	w->at = node->run.now;
-	w->due = w->at + gpe_want_pause(copies, &addr);
-	list_add_tail(&w->list, &copies->wants);
-	if (list_empty(&copies->due))
-		list_add_tail(&copies->due, &node->wants);
+	w->can_donate = req->reason;
+	w->saved_pos = req->saved_pos;
+	w->request_ns = node->ctx.now;
+	w->retry_ns = w->request_ns + gpe_xfer_req_pause(copies, &addr);
+	list_add_tail(&w->list, &copies->reqs);
+	if (list_empty(&copies->pending_link))
+		list_add_tail(&copies->pending_link, &node->xfer_reqs);
 	return true;
 }
 
@@ -90,53 +92,55 @@ bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
  * Can another member give the state? Only rank 0 knows: two members that stand still
  * together would each count on the other one.
  */
-static bool gpe_may_shed(const struct gpe_copies *copies,
-			 const struct gpe_addr *addr)
+static bool gpe_may_discard(const struct gpe_xfer_group *copies,
+			    const struct gpe_addr *addr)
 {
-	const struct gpe_holder *h;
+	const struct gpe_replica *h;
 
 	if (copies)
-		list_for_each_entry(h, &copies->holders, list)
-			if (h->has && h->gives &&
-			    !gpe_same_addr(&h->addr, addr))
+		list_for_each_entry(h, &copies->replicas, list)
+			if (h->synced && h->can_donate &&
+			    !gpe_addr_equal(&h->addr, addr))
 				return true;
 	return false;
 }
 
-bool gpe_want_got(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  u32 port, u16 why)
+bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+			u32 port, u16 why)
 {
-	struct gpe_log log = { .op = GPE_OP_GOT, .n = 1, .gid = grp->gid };
-	struct gpe_addr addr = gpe_want_addr(node, rank, port);
+	struct gpe_log_entry log = { .op = GPE_OP_XFER_END,
+				     .n = 1,
+				     .gid = grp->gid };
+	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, port);
 
-	if (why == GPE_GOT_SHED && !gpe_may_shed(grp->copies, &addr))
+	if (why == GPE_XFER_END_DISCARD && !gpe_may_discard(grp->xfer, &addr))
 		return true;
-	log.run[0].port = port;
-	log.run[0].rank = rank;
-	log.run[0].why = why;
+	log.range[0].port = port;
+	log.range[0].rank = rank;
+	log.range[0].reason = why;
 	return gpe_log_write(node, &log);
 }
 
-void gpe_wants_drop(struct gpe_node *node)
+void gpe_donor_drop_requests(struct gpe_node *node)
 {
-	struct gpe_copies *copies, *next;
-	struct gpe_want *w, *then;
+	struct gpe_xfer_group *copies, *next;
+	struct gpe_xfer_req *w, *then;
 
-	list_for_each_entry_safe(copies, next, &node->wants, due) {
-		list_for_each_entry_safe(w, then, &copies->wants, list)
-			gpe_want_free(&node->run, w);
-		list_del_init(&copies->due);
+	list_for_each_entry_safe(copies, next, &node->xfer_reqs, pending_link) {
+		list_for_each_entry_safe(w, then, &copies->reqs, list)
+			gpe_xfer_req_free(&node->ctx, w);
+		list_del_init(&copies->pending_link);
 	}
-	memset(&node->call, 0, sizeof(node->call));
+	memset(&node->rollcall, 0, sizeof(node->rollcall));
 }
 
 /* ---- the roll call ---- */
 
-void gpe_call_answered(struct gpe_node *node, u32 rank)
+void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 {
-	gpe_set_del(&node->call.missing, rank);
-	if (gpe_set_empty(node->call.missing))
-		node->call.done_ns = node->call.made_ns;
+	gpe_set_del(&node->rollcall.missing, rank);
+	if (gpe_set_empty(node->rollcall.missing))
+		node->rollcall.done_ns = node->rollcall.sent_ns;
 }
 
 /*
@@ -144,61 +148,64 @@ void gpe_call_answered(struct gpe_node *node, u32 rank)
  * makes a call, unless one is under way. The call is written by way of the caller's
  * empty @log, since two of these do not fit on the stack.
  */
-static bool gpe_all_asked(struct gpe_node *node, u64 at, struct gpe_log *log)
+static bool gpe_all_asked(struct gpe_node *node, u64 at,
+			  struct gpe_log_entry *log)
 {
-	if (node->call.done_ns >= at)
+	if (node->rollcall.done_ns >= at)
 		return true;
-	if (!gpe_set_empty(node->call.missing))
+	if (!gpe_set_empty(node->rollcall.missing))
 		return false;
 	memset(log, 0, sizeof(*log));
-	log->op = GPE_OP_CALL;
+	log->op = GPE_OP_ROLLCALL;
 	if (!gpe_log_write(node, log)) {
 		gpe_dir_retry(node);
 		return false;
 	}
-	node->call.missing = gpe_all(&node->run.ep);
-	node->call.made_ns = node->run.now;
+	node->rollcall.missing = gpe_all(&node->ctx.ep);
+	node->rollcall.sent_ns = node->ctx.now;
 	/* This node answers in its next step. */
-	node->run.out->more = true;
+	node->ctx.out->more = true;
 	return false;
 }
 
 /* ---- the choice ---- */
 
 /* Counts the takers of each donor. Returns whether any member can give the state. */
-static bool gpe_donors_count(struct gpe_copies *copies)
+static bool gpe_donors_count(struct gpe_xfer_group *copies)
 {
-	struct gpe_holder *h, *donor;
+	struct gpe_replica *h, *donor;
 	bool any = false;
 
-	list_for_each_entry(h, &copies->holders, list)
-		h->serves = 0;
-	list_for_each_entry(h, &copies->holders, list) {
-		donor = h->takes ? gpe_holder_find(copies, &h->from) : NULL;
+	list_for_each_entry(h, &copies->replicas, list)
+		h->n_recipients = 0;
+	list_for_each_entry(h, &copies->replicas, list) {
+		donor = h->receiving ? gpe_replica_find(copies, &h->donor) :
+				       NULL;
 		if (donor)
-			donor->serves++;
-		any |= h->has && h->gives;
+			donor->n_recipients++;
+		any |= h->synced && h->can_donate;
 	}
 	return any;
 }
 
 /* Can @h give the state to one more member, and is it another one than @not? */
-static bool gpe_donor_free(const struct gpe_copies *copies,
-			   const struct gpe_holder *h,
-			   const struct gpe_addr *not)
+static bool gpe_donor_free(const struct gpe_xfer_group *copies,
+			   const struct gpe_replica *h,
+			   const struct gpe_addr * not )
 {
-	return h->has && h->gives &&
-	       h->serves < gpe_props_takers(&copies->grp->props) &&
-	       !(not && gpe_same_addr(&h->addr, not));
+	return h->synced && h->can_donate &&
+	       h->n_recipients <
+		       gpe_props_max_recipients(&copies->grp->props) &&
+	       !(not &&gpe_addr_equal(&h->addr, not ));
 }
 
-static u32 gpe_donors(const struct gpe_copies *copies,
-		      const struct gpe_addr *not)
+static u32 gpe_donors(const struct gpe_xfer_group *copies,
+		      const struct gpe_addr * not )
 {
-	const struct gpe_holder *h;
+	const struct gpe_replica *h;
 	u32 n = 0;
 
-	list_for_each_entry(h, &copies->holders, list)
+	list_for_each_entry(h, &copies->replicas, list)
 		n += gpe_donor_free(copies, h, not);
 	return n;
 }
@@ -207,11 +214,11 @@ static u32 gpe_donors(const struct gpe_copies *copies,
  * The donor for @taker, or NULL. If it has failed with one before, that one is
  * taken again only if there is no other.
  */
-static const struct gpe_holder *gpe_donor(struct gpe_copies *copies,
-					  const struct gpe_addr *taker)
+static const struct gpe_replica *gpe_donor(struct gpe_xfer_group *copies,
+					   const struct gpe_addr *taker)
 {
-	struct gpe_holder *h = gpe_holder_find(copies, taker);
-	const struct gpe_addr *not = h ? &h->from : NULL;
+	struct gpe_replica *h = gpe_replica_find(copies, taker);
+	const struct gpe_addr *not = h ? &h->donor : NULL;
 	u32 n = gpe_donors(copies, not);
 
 	if (!n) {
@@ -220,35 +227,36 @@ static const struct gpe_holder *gpe_donor(struct gpe_copies *copies,
 	}
 	if (!n)
 		return NULL;
-	n = copies->turn++ % n;
-	list_for_each_entry(h, &copies->holders, list)
+	n = copies->next_donor++ % n;
+	list_for_each_entry(h, &copies->replicas, list)
 		if (gpe_donor_free(copies, h, not) && !n--)
 			break;
-	h->serves++;
+	h->n_recipients++;
 	return h;
 }
 
-static bool gpe_anyone_has(const struct gpe_copies *copies)
+static bool gpe_anyone_has(const struct gpe_xfer_group *copies)
 {
-	const struct gpe_holder *h;
+	const struct gpe_replica *h;
 
-	list_for_each_entry(h, &copies->holders, list)
-		if (h->has)
+	list_for_each_entry(h, &copies->replicas, list)
+		if (h->synced)
 			return true;
 	return false;
 }
 
-static bool gpe_anyone_takes(const struct gpe_copies *copies)
+static bool gpe_anyone_takes(const struct gpe_xfer_group *copies)
 {
-	const struct gpe_holder *h;
+	const struct gpe_replica *h;
 
-	list_for_each_entry(h, &copies->holders, list)
-		if (h->takes)
+	list_for_each_entry(h, &copies->replicas, list)
+		if (h->receiving)
 			return true;
 	return false;
 }
 
-static int gpe_place_cmp(const struct gpe_place *a, const struct gpe_place *b)
+static int gpe_position_cmp(const struct gpe_position *a,
+			    const struct gpe_position *b)
 {
 	int c = gpe_vid_cmp(&a->vid, &b->vid);
 
@@ -258,12 +266,15 @@ static int gpe_place_cmp(const struct gpe_place *a, const struct gpe_place *b)
 }
 
 /* The member that had kept most; of equals, the first one in rank and port. */
-static struct gpe_want *gpe_founder(const struct gpe_copies *copies)
+static struct gpe_xfer_req *
+gpe_xfer_most_recent(const struct gpe_xfer_group *copies)
 {
-	struct gpe_want *w, *best = NULL;
+	struct gpe_xfer_req *w, *best = NULL;
 
-	list_for_each_entry(w, &copies->wants, list) {
-		int c = best ? gpe_place_cmp(&w->had, &best->had) : 1;
+	list_for_each_entry(w, &copies->reqs, list) {
+		int c = best ? gpe_position_cmp(&w->saved_pos,
+						&best->saved_pos) :
+			       1;
 
 		if (c > 0 || (!c && (w->rank < best->rank ||
 				     (w->rank == best->rank &&
@@ -274,20 +285,21 @@ static struct gpe_want *gpe_founder(const struct gpe_copies *copies)
 }
 
 /* Adds @w to a change. @donor: NULL if nobody gives it the state. */
-static void gpe_taker_put(const struct gpe_node *node, struct gpe_log *log,
-			  const struct gpe_want *w, u8 how,
-			  const struct gpe_addr *donor)
+static void gpe_recipient_put(const struct gpe_node *node,
+			      struct gpe_log_entry *log,
+			      const struct gpe_xfer_req *w, u8 how,
+			      const struct gpe_addr *donor)
 {
-	struct gpe_ports *run = &log->run[log->n];
+	struct gpe_port_range *run = &log->range[log->n];
 
 	run[0].port = w->port;
 	run[0].rank = w->rank;
-	run[0].why = GPE_COPY_WHY(how, w->gives);
+	run[0].reason = GPE_XFER_REASON(how, w->can_donate);
 	run[1] = run[0];
-	run[1].why = 0;
+	run[1].reason = 0;
 	if (donor) {
 		run[1].port = donor->port;
-		run[1].rank = gpe_rank_of(&node->run, donor->node, donor->inc);
+		run[1].rank = gpe_rank_of(&node->ctx, donor->node, donor->inc);
 	}
 	log->n += 2;
 }
@@ -296,102 +308,108 @@ static void gpe_taker_put(const struct gpe_node *node, struct gpe_log *log,
  * Puts the members that want the state into @log, as many as fit. Returns when
  * to look again if it is too early for some of them, else 0.
  */
-static u64 gpe_wants_log(struct gpe_node *node, struct gpe_copies *copies,
-			 struct gpe_log *log)
+static u64 gpe_xfer_reqs_log(struct gpe_node *node,
+			     struct gpe_xfer_group *copies,
+			     struct gpe_log_entry *log)
 {
-	struct gpe_want *w = list_first_entry(&copies->wants, struct gpe_want,
-					      list);
-	const struct gpe_holder *donor;
+	struct gpe_xfer_req *w =
+		list_first_entry(&copies->reqs, struct gpe_xfer_req, list);
+	const struct gpe_replica *donor;
 	bool any = gpe_donors_count(copies), busy = false;
 	u64 later = 0;
 
 	if (!gpe_anyone_has(copies)) {
 		if (gpe_anyone_takes(copies))
 			return 0;
-		if (node->run.now < w->at + GPE_COPY_GATHER_NS)
-			return w->at + GPE_COPY_GATHER_NS;
-		if (gpe_all_asked(node, w->at + GPE_COPY_GATHER_NS, log))
-			gpe_taker_put(node, log, gpe_founder(copies),
-				      GPE_COPY_FOUND, NULL);
+		if (node->ctx.now < w->request_ns + GPE_XFER_GATHER_NS)
+			return w->request_ns + GPE_XFER_GATHER_NS;
+		if (gpe_all_asked(node, w->request_ns + GPE_XFER_GATHER_NS,
+				  log))
+			gpe_recipient_put(node, log,
+					  gpe_xfer_most_recent(copies),
+					  GPE_XFER_INITIAL, NULL);
 		return 0;
 	}
-	list_for_each_entry(w, &copies->wants, list) {
-		struct gpe_addr addr = gpe_want_addr(node, w->rank, w->port);
+	list_for_each_entry(w, &copies->reqs, list) {
+		struct gpe_addr addr =
+			gpe_xfer_req_addr(node, w->rank, w->port);
 
-		if (log->n / 2 == GPE_TAKERS_MAX)
+		if (log->n / 2 == GPE_RECIPIENTS_PER_ENTRY)
 			break;
-		if (w->due > node->run.now) {
-			later = later ? min(later, w->due) : w->due;
+		if (w->retry_ns > node->ctx.now) {
+			later = later ? min(later, w->retry_ns) : w->retry_ns;
 			continue;
 		}
 		donor = busy ? NULL : gpe_donor(copies, &addr);
 		busy = !donor;
 		if (donor) {
-			gpe_taker_put(node, log, w, GPE_COPY_TAKE,
-				      &donor->addr);
-		} else if (!any && !w->told) {
-			gpe_taker_put(node, log, w, GPE_COPY_WAIT, NULL);
+			gpe_recipient_put(node, log, w, GPE_XFER_FROM_DONOR,
+					  &donor->addr);
+		} else if (!any && !w->wait_notified) {
+			gpe_recipient_put(node, log, w, GPE_XFER_WAIT, NULL);
 		} else if (any && !w->queued) {
 			w->queued = true;
-			gpe_count(&node->run, GPE_CNT_STATE_QUEUED);
+			gpe_count(&node->ctx, GPE_CNT_STATE_QUEUED);
 		}
 	}
 	return later;
 }
 
 /* @log is written: its members stop waiting, unless they were told to wait. */
-static void gpe_wants_done(struct gpe_node *node, struct gpe_copies *copies,
-			   const struct gpe_log *log)
+static void gpe_xfer_reqs_done(struct gpe_node *node,
+			       struct gpe_xfer_group *copies,
+			       const struct gpe_log_entry *log)
 {
-	struct gpe_want *w, *next;
+	struct gpe_xfer_req *w, *next;
 	u32 i;
 
-	list_for_each_entry_safe(w, next, &copies->wants, list) {
+	list_for_each_entry_safe(w, next, &copies->reqs, list) {
 		for (i = 0; i < log->n; i += 2)
-			if (log->run[i].port == w->port &&
-			    log->run[i].rank == w->rank)
+			if (log->range[i].port == w->port &&
+			    log->range[i].rank == w->rank)
 				break;
 		if (i >= log->n)
 			continue;
-		if (GPE_COPY_HOW(log->run[i].why) == GPE_COPY_WAIT)
-			w->told = true;
+		if (GPE_XFER_KIND(log->range[i].reason) == GPE_XFER_WAIT)
+			w->wait_notified = true;
 		else
-			gpe_want_free(&node->run, w);
+			gpe_xfer_req_free(&node->ctx, w);
 	}
 }
 
 /* False: the log has no room now. */
-static bool gpe_wants_write(struct gpe_node *node, struct gpe_copies *copies)
+static bool gpe_xfer_reqs_write(struct gpe_node *node,
+				struct gpe_xfer_group *copies)
 {
 	u64 at;
 
-	while (!list_empty(&copies->wants)) {
-		struct gpe_log log = { .op = GPE_OP_COPY,
-				       .gid = copies->grp->gid,
-				       .ident_len = GPE_TOKEN_LEN };
+	while (!list_empty(&copies->reqs)) {
+		struct gpe_log_entry log = { .op = GPE_OP_XFER,
+					     .gid = copies->grp->gid,
+					     .ident_len = GPE_TOKEN_LEN };
 
-		if (gpe_work_over(&node->run))
+		if (gpe_work_exhausted(&node->ctx))
 			return false;
-		put_unaligned_be64(gpe_random64(&node->run), log.ident);
-		at = gpe_wants_log(node, copies, &log);
+		put_unaligned_be64(gpe_random64(&node->ctx), log.ident);
+		at = gpe_xfer_reqs_log(node, copies, &log);
 		if (at)
-			gpe_timer_sooner(&node->run, &node->dir_timer, at);
+			gpe_timer_reduce(&node->ctx, &node->dir_timer, at);
 		if (!log.n)
 			return true;
 		if (!gpe_log_write(node, &log))
 			return false;
-		gpe_wants_done(node, copies, &log);
+		gpe_xfer_reqs_done(node, copies, &log);
 	}
-	list_del_init(&copies->due);
+	list_del_init(&copies->pending_link);
 	return true;
 }
 
-void gpe_wants_pump(struct gpe_node *node)
+void gpe_donor_pump(struct gpe_node *node)
 {
-	struct gpe_copies *copies, *next;
+	struct gpe_xfer_group *copies, *next;
 
-	list_for_each_entry_safe(copies, next, &node->wants, due)
-		if (!gpe_wants_write(node, copies)) {
+	list_for_each_entry_safe(copies, next, &node->xfer_reqs, pending_link)
+		if (!gpe_xfer_reqs_write(node, copies)) {
 			gpe_dir_retry(node);
 			return;
 		}

@@ -13,16 +13,16 @@ struct gpe_group;
 struct gpe_request;
 
 /* A member of @grp on node @rank asks for the state. False: no memory now. */
-bool gpe_want_add(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  const struct gpe_request *req);
+bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+		       const struct gpe_request *req);
 /* A member of @grp has got it, or lost it: GPE_GOT_*. False: no room in the log. */
-bool gpe_want_got(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-		  u32 port, u16 why);
+bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+			u32 port, u16 why);
 /* Node @rank has answered the roll call. */
-void gpe_call_answered(struct gpe_node *node, u32 rank);
+void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank);
 /* The epoch is over: the members that wait ask again. */
-void gpe_wants_drop(struct gpe_node *node);
+void gpe_donor_drop_requests(struct gpe_node *node);
 /* Writes which members get the state, and from whom. */
-void gpe_wants_pump(struct gpe_node *node);
+void gpe_donor_pump(struct gpe_node *node);
 
 #endif /* GPE_DIRECTORY_DONOR_H */

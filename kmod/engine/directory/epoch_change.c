@@ -37,31 +37,31 @@ static void gpe_msgs_drop(struct gpe_node *node, struct list_head *list)
 
 	list_for_each_entry_safe(msg, next, list, q) {
 		list_del_init(&msg->q);
-		gpe_msg_put(&node->run, msg);
+		gpe_msg_put(&node->ctx, msg);
 	}
 }
 
 /* Requests, drafts and numbers are valid within one epoch. */
 static void gpe_epoch_clear(struct gpe_node *node)
 {
-	gpe_msgs_drop(node, &node->run.reqs);
-	gpe_msgs_drop(node, &node->replies);
-	gpe_msgs_drop(node, &node->run.refused);
-	gpe_drafts_drop(node);
-	gpe_wants_drop(node);
-	gpe_shares_clear(node);
-	node->run.last_change = 0;
+	gpe_msgs_drop(node, &node->ctx.reqs);
+	gpe_msgs_drop(node, &node->rejects);
+	gpe_msgs_drop(node, &node->ctx.rejected);
+	gpe_batches_drop(node);
+	gpe_donor_drop_requests(node);
+	gpe_quotas_clear(node);
+	node->ctx.last_change = 0;
 	node->log_out = 0;
-	node->run.n_sets = 0;
-	node->run.log_due = false;
-	node->unstall_due = false;
+	node->ctx.n_sets = 0;
+	node->ctx.log_due = false;
+	node->deferred_due = false;
 }
 
 static void gpe_opening_end(struct gpe_node *node)
 {
-	gpe_free(node->run.opening.cut);
-	gpe_free(node->run.opening.recs);
-	memset(&node->run.opening, 0, sizeof(node->run.opening));
+	gpe_free(node->ctx.opening.cut);
+	gpe_free(node->ctx.opening.recs);
+	memset(&node->ctx.opening, 0, sizeof(node->ctx.opening));
 }
 
 /*
@@ -70,10 +70,10 @@ static void gpe_opening_end(struct gpe_node *node)
  */
 static void gpe_recs_note(struct gpe_node *node)
 {
-	struct gpe_opening *op = &node->run.opening;
+	struct gpe_opening *op = &node->ctx.opening;
 	struct rb_node *p;
 
-	for (p = rb_first(&node->run.region_tree); p; p = rb_next(p)) {
+	for (p = rb_first(&node->ctx.region_tree); p; p = rb_next(p)) {
 		struct gpe_region *rgn = rb_entry(p, struct gpe_region, rb);
 
 		if (rgn->dir || !rgn->rec_done)
@@ -92,17 +92,18 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 	if (s->cut == U64_MAX)
 		s->cut = s->cum;
 	if (rgn->dir)
-		gpe_log_stream(node, s);
+		gpe_log_apply_stream(node, s);
 	else
-		gpe_take_stream(&node->run, rgn, s);
+		gpe_dispatch_stream(&node->ctx, rgn, s);
 	for (msg = gpe_msg_first(s); msg; msg = next) {
 		next = gpe_msg_next(s, msg);
-		if (!msg->dispatched && msg->got == msg->n_frags &&
-		    gpe_early_find(&node->run, rgn, msg->rank, msg->first_seq))
-			gpe_take_item(&node->run, rgn, msg);
+		if (!msg->dispatched && msg->n_received == msg->n_frags &&
+		    gpe_cut_find_early(&node->ctx, rgn, msg->rank,
+				       msg->first_seq))
+			gpe_dispatch_item(&node->ctx, rgn, msg);
 		else if (!msg->dispatched)
-			gpe_count(&node->run, GPE_CNT_MSG_VOID);
-		gpe_msg_unlink(&node->run, s, msg);
+			gpe_count(&node->ctx, GPE_CNT_MSG_VOID);
+		gpe_msg_unlink(&node->ctx, s, msg);
 	}
 }
 
@@ -117,7 +118,7 @@ static int gpe_region_drain(struct gpe_node *node)
 	int dir;
 
 	for (dir = 1; dir >= 0; dir--) {
-		list_for_each_entry(rgn, &node->run.regions, all) {
+		list_for_each_entry(rgn, &node->ctx.regions, all) {
 			if (rgn->dir != dir)
 				continue;
 			gpe_set_for_each(rank, rgn->mask)
@@ -127,7 +128,7 @@ static int gpe_region_drain(struct gpe_node *node)
 			 * Items of the log are always in order. If one stalls
 			 * here, applying it failed with -ENOMEM.
 			 */
-			if (rgn->dir && gpe_stream(rgn, 0)->stalled)
+			if (rgn->dir && gpe_stream(rgn, 0)->deferred)
 				return -ENOMEM;
 		}
 	}
@@ -136,23 +137,23 @@ static int gpe_region_drain(struct gpe_node *node)
 
 int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 {
-	struct gpe_opening *op = &node->run.opening;
+	struct gpe_opening *op = &node->ctx.opening;
 	int ret;
 	u32 i;
 
 	/* Empties gpe_region.early, which has no references to its messages. */
-	gpe_take_news(&node->run);
-	op->recs = gpe_alloc((node->run.n_regions + 1) * sizeof(op->recs[0]));
+	gpe_dispatch_poll(&node->ctx);
+	op->recs = gpe_alloc((node->ctx.n_regions + 1) * sizeof(op->recs[0]));
 	if (!op->recs)
 		return -ENOMEM;
-	node->run.draining = true;
+	node->ctx.draining = true;
 	ret = gpe_region_drain(node);
 	if (ret) {
-		node->run.draining = false;
+		node->ctx.draining = false;
 		return ret;
 	}
-	gpe_dir_refusals(node);
-	gpe_order_finish(&node->run);
+	gpe_dir_process_rejects(node);
+	gpe_order_finish(&node->ctx);
 	gpe_recs_note(node);
 	/* gpe_open_group() needs the cut when it forces the stages. */
 	op->cut = val->cut;
@@ -160,12 +161,12 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	val->cut = NULL;
 	val->n_cut = 0;
 	for (i = 0; i < val->next.n; i++)
-		if (gpe_set_has(val->old, i))
+		if (gpe_set_has(val->survivors, i))
 			gpe_set_add(&op->survivors, val->old_rank[i]);
-	gpe_region_free_all(&node->run);
+	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
-	node->run.draining = false;
-	node->run.closed = node->run.ep;
+	node->ctx.draining = false;
+	node->ctx.closed = node->ctx.ep;
 	return 0;
 }
 
@@ -176,30 +177,30 @@ static void gpe_locals_reset(struct gpe_node *node)
 {
 	struct gpe_local *loc, *next;
 
-	list_for_each_entry_safe(loc, next, &node->run.locals, list) {
+	list_for_each_entry_safe(loc, next, &node->ctx.locals, list) {
 		if (loc->state == GPE_LS_GONE)
 			continue;
-		loc->again |= !loc->fresh;
+		loc->rejoining |= !loc->awaits_view;
 		loc->grp = NULL;
 		/* Another owner was meant for the group that is gone. */
-		if (loc->wish && loc->wish->error == -EAGAIN)
-			loc->wish->error = -ECONNRESET;
-		loc->copy = GPE_LC_NONE;
-		loc->fresh = true;
-		list_del_init(&loc->in_grp);
-		list_del_init(&loc->turn);
-		if (loc->state >= GPE_LS_LEAVE) {
-			gpe_local_gone(&node->run, loc);
+		if (loc->perm_req && loc->perm_req->error == -EAGAIN)
+			loc->perm_req->error = -ECONNRESET;
+		loc->xfer_state = GPE_LX_NONE;
+		loc->awaits_view = true;
+		list_del_init(&loc->group_link);
+		list_del_init(&loc->first_view_link);
+		if (loc->state >= GPE_LS_LEAVE_DUE) {
+			gpe_local_gone(&node->ctx, loc);
 			continue;
 		}
-		loc->state = GPE_LS_ASK;
-		gpe_local_work(&node->run, loc);
+		loc->state = GPE_LS_JOIN_DUE;
+		gpe_local_schedule(&node->ctx, loc);
 	}
 	/* Members whose GPE_ACT_GONE is due may still name a group. */
-	list_for_each_entry(loc, &node->run.gone, work) {
+	list_for_each_entry(loc, &node->ctx.gone, work) {
 		loc->grp = NULL;
-		list_del_init(&loc->in_grp);
-		list_del_init(&loc->turn);
+		list_del_init(&loc->group_link);
+		list_del_init(&loc->first_view_link);
 	}
 }
 
@@ -212,18 +213,18 @@ static void gpe_locals_place(struct gpe_node *node)
 	const struct gpe_stage *st;
 	struct gpe_local *loc;
 
-	list_for_each_entry(loc, &node->run.locals, list) {
+	list_for_each_entry(loc, &node->ctx.locals, list) {
 		/* A member keeps its old state until it has all of a new one. */
-		if (!loc->grp || loc->copy <= GPE_LC_TAKES ||
+		if (!loc->grp || loc->xfer_state <= GPE_LX_RECEIVING ||
 		    list_empty(&loc->grp->stages))
 			continue;
 		st = list_first_entry(&loc->grp->stages, struct gpe_stage,
 				      list);
 		/* It was chosen to begin, and has not been told: it has no new state. */
-		if (gpe_vid_cmp(&st->shown, &loc->cut) < 0)
+		if (gpe_vid_cmp(&st->visible_vid, &loc->xfer_vid) < 0)
 			continue;
-		loc->had.vid = st->shown;
-		loc->had.position = st->position;
+		loc->saved_pos.vid = st->visible_vid;
+		loc->saved_pos.position = st->position;
 	}
 }
 
@@ -232,38 +233,38 @@ void gpe_epoch_drop(struct gpe_node *node)
 	struct gpe_group *grp;
 
 	gpe_locals_place(node);
-	while ((grp = gpe_group_after(&node->run, 0))) {
+	while ((grp = gpe_group_after(&node->ctx, 0))) {
 		list_del_init(&grp->locals);
 		list_del_init(&grp->clients);
-		list_del_init(&grp->fresh);
-		list_del_init(&grp->outs);
-		gpe_group_free(&node->run, grp);
+		list_del_init(&grp->joining);
+		list_del_init(&grp->leaving);
+		gpe_group_free(&node->ctx, grp);
 	}
 	gpe_locals_reset(node);
-	gpe_region_free_all(&node->run);
+	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
-	node->run.next_gid = 0;
+	node->ctx.next_gid = 0;
 	gpe_opening_end(node);
-	gpe_nodes_put(node->run.nodes);
-	node->run.nodes = NULL;
-	memset(&node->run.ep, 0, sizeof(node->run.ep));
-	memset(&node->run.closed, 0, sizeof(node->run.closed));
+	gpe_nodes_put(node->ctx.nodes);
+	node->ctx.nodes = NULL;
+	memset(&node->ctx.ep, 0, sizeof(node->ctx.ep));
+	memset(&node->ctx.closed, 0, sizeof(node->ctx.closed));
 }
 
 /* ---- open ---- */
 
 /* Why has a member left whose node is not in the new epoch? */
-static u16 gpe_why_left(const struct gpe_node *node,
-			const struct gpe_addr *addr, struct gpe_set bye)
+static u16 gpe_reason_left(const struct gpe_node *node,
+			   const struct gpe_addr *addr, struct gpe_set bye)
 {
 	u32 i;
 
-	for (i = 0; i < node->run.closed.n; i++)
-		if (node->run.closed.seat[i].id == addr->node &&
-		    node->run.closed.seat[i].inc == addr->inc &&
+	for (i = 0; i < node->ctx.closed.n; i++)
+		if (node->ctx.closed.nodes[i].id == addr->node &&
+		    node->ctx.closed.nodes[i].inc == addr->inc &&
 		    gpe_set_has(bye, i))
-			return GPE_WHY_NODE_LEFT;
-	return GPE_WHY_NODE_DOWN;
+			return GPE_REASON_NODE_LEFT;
+	return GPE_REASON_NODE_DOWN;
 }
 
 /*
@@ -275,13 +276,13 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 					struct gpe_set bye, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	u32 i, gone = 0, clients = 0;
-	struct gpe_leaving out;
+	struct gpe_leave_iter out;
 
 	for (i = 0; i < gpe_users(old); i++)
-		if (gpe_rank_near(&node->run, &gpe_user(old, i)->addr, &near) <
-		    0)
+		if (gpe_rank_cached(&node->ctx, &gpe_user(old, i)->addr,
+				    &near) < 0)
 			*(i < old->n ? &gone : &clients) += 1;
 	*ret = 0;
 	if (!gone && !clients)
@@ -292,12 +293,12 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 	}
 	for (i = 0; i < gpe_users(old); i++) {
 		const struct gpe_addr *addr = &gpe_user(old, i)->addr;
-		bool leaves = gpe_rank_near(&node->run, addr, &near) < 0;
+		bool leaves = gpe_rank_cached(&node->ctx, addr, &near) < 0;
 
 		gpe_leave_next(&out, leaves,
-			       leaves ? gpe_why_left(node, addr, bye) : 0);
+			       leaves ? gpe_reason_left(node, addr, bye) : 0);
 	}
-	out.view->stamp.epoch = node->run.ep.epoch;
+	out.view->stamp.epoch = node->ctx.ep.epoch;
 	out.view->id = gone ? out.view->stamp : old->id;
 	return out.view;
 }
@@ -308,7 +309,8 @@ static bool gpe_view_comes(const struct gpe_group *grp)
 	const struct gpe_stage *st;
 
 	list_for_each_entry(st, &grp->stages, list)
-		if (!st->installed && st->vrec && !st->vrec->quiet)
+		if (!st->installed && st->view_rec &&
+		    !st->view_rec->clients_only)
 			return true;
 	return false;
 }
@@ -323,27 +325,28 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	struct gpe_set mask;
 	int ret;
 
-	if (grp->host && !gpe_group_notes(grp))
+	if (grp->host && !gpe_group_alloc_quorum_recs(grp))
 		return -ENOMEM;
-	gpe_group_force(&node->run, grp);
-	view = gpe_view_purged(node, grp, node->run.opening.bye, &ret);
+	gpe_view_close_epoch(&node->ctx, grp);
+	view = gpe_view_purged(node, grp, node->ctx.opening.bye, &ret);
 	if (ret)
 		return ret;
-	mask = gpe_view_mask(&node->run, view ? view : grp->latest);
-	ret = gpe_group_reopen(&node->run, grp, view, mask);
+	mask = gpe_view_mask(&node->ctx, view ? view : grp->latest);
+	ret = gpe_view_change_epoch(&node->ctx, grp, view, mask);
 	if (ret) {
 		if (view)
 			gpe_view_put(view);
 		return ret;
 	}
-	gpe_share_open(node, grp);
-	if (node->run.opening.resume && grp->host && grp->suspended)
-		gpe_group_note(&node->run, grp, false, gpe_view_comes(grp));
+	gpe_quota_add_group(node, grp);
+	if (node->ctx.opening.resume && grp->host && grp->suspended)
+		gpe_group_notify_quorum(&node->ctx, grp, false,
+					gpe_view_comes(grp));
 	if (!grp->latest->n) {
-		gpe_clients_out(grp);
-		gpe_group_die(&node->run, grp);
+		gpe_local_reset_clients(grp);
+		gpe_group_set_dead(&node->ctx, grp);
 	}
-	gpe_group_reap(&node->run, grp);
+	gpe_group_reap(&node->ctx, grp);
 	return 0;
 }
 
@@ -351,31 +354,31 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 {
 	switch (loc->state) {
-	case GPE_LS_ASKED:
-		loc->state = GPE_LS_ASK;
-		gpe_local_work(&node->run, loc);
+	case GPE_LS_JOIN_SENT:
+		loc->state = GPE_LS_JOIN_DUE;
+		gpe_local_schedule(&node->ctx, loc);
 		break;
-	case GPE_LS_IN:
-		if (loc->wish)
-			loc->wish->sent = false;
-		if (loc->copy == GPE_LC_TOLD)
-			loc->copy = GPE_LC_TELL;
-		else if (loc->copy == GPE_LC_ASKED)
-			loc->copy = GPE_LC_ASK;
-		else if (loc->copy == GPE_LC_LOST)
-			loc->copy = GPE_LC_LOSE;
-		else if (!loc->wish)
+	case GPE_LS_JOINED:
+		if (loc->perm_req)
+			loc->perm_req->sent = false;
+		if (loc->xfer_state == GPE_LX_DONE_SENT)
+			loc->xfer_state = GPE_LX_DONE_DUE;
+		else if (loc->xfer_state == GPE_LX_REQ_SENT)
+			loc->xfer_state = GPE_LX_REQ_DUE;
+		else if (loc->xfer_state == GPE_LX_LOST_SENT)
+			loc->xfer_state = GPE_LX_LOST_DUE;
+		else if (!loc->perm_req)
 			break;
-		gpe_local_work(&node->run, loc);
+		gpe_local_schedule(&node->ctx, loc);
 		break;
-	case GPE_LS_LEAVE:
-	case GPE_LS_LEFT:
+	case GPE_LS_LEAVE_DUE:
+	case GPE_LS_LEAVE_SENT:
 		if (!loc->grp) {
-			gpe_local_gone(&node->run, loc);
+			gpe_local_gone(&node->ctx, loc);
 			break;
 		}
-		loc->state = GPE_LS_LEAVE;
-		gpe_local_work(&node->run, loc);
+		loc->state = GPE_LS_LEAVE_DUE;
+		gpe_local_schedule(&node->ctx, loc);
 		break;
 	default:
 		break;
@@ -388,30 +391,31 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
  */
 static int gpe_open_slice(struct gpe_node *node)
 {
-	struct gpe_opening *op = &node->run.opening;
+	struct gpe_opening *op = &node->ctx.opening;
 	u32 left = GPE_OPEN_SLICE;
 	struct gpe_group *grp;
 	struct gpe_local *loc;
 	int ret;
 
 	for (; !op->groups_done && left; left--) {
-		grp = gpe_group_after(&node->run, op->gid);
+		grp = gpe_group_after(&node->ctx, op->gid);
 		if (!grp) {
 			op->groups_done = true;
 			break;
 		}
 		op->gid = grp->gid;
 		/* A large group counts as several small ones. */
-		left -= min(left - 1, gpe_users(grp->latest) / GPE_CROWD_USUAL);
+		left -= min(left - 1,
+			    gpe_users(grp->latest) / GPE_LARGE_GROUP_DEFAULT);
 		ret = gpe_open_group(node, grp);
 		if (ret)
 			return ret;
 	}
 	for (; op->groups_done && left; left--) {
-		loc = gpe_local_after(&node->run, op->port);
+		loc = gpe_local_after(&node->ctx, op->port);
 		if (!loc) {
 			gpe_opening_end(node);
-			gpe_group_wake_all(&node->run);
+			gpe_group_wake_all(&node->ctx);
 			break;
 		}
 		op->port = loc->port;
@@ -422,24 +426,24 @@ static int gpe_open_slice(struct gpe_node *node)
 
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume)
 {
-	if (!node->run.sets)
-		node->run.sets =
-			gpe_alloc(GPE_REGIONS_MAX * sizeof(node->run.sets[0]));
-	if (!node->run.sets)
+	if (!node->ctx.sets)
+		node->ctx.sets =
+			gpe_alloc(GPE_REGIONS_MAX * sizeof(node->ctx.sets[0]));
+	if (!node->ctx.sets)
 		return -ENOMEM;
-	gpe_nodes_put(node->run.nodes);
-	node->run.nodes = gpe_nodes_new(&node->run.ep);
-	if (!node->run.nodes)
+	gpe_nodes_put(node->ctx.nodes);
+	node->ctx.nodes = gpe_nodes_new(&node->ctx.ep);
+	if (!node->ctx.nodes)
 		return -ENOMEM;
 	gpe_epoch_clear(node);
-	node->run.opening.on = true;
-	node->run.opening.bye = bye;
-	node->run.opening.resume = resume;
+	node->ctx.opening.active = true;
+	node->ctx.opening.bye = bye;
+	node->ctx.opening.resume = resume;
 	return 0;
 }
 
 bool gpe_epoch_pump(struct gpe_node *node)
 {
-	return !node->run.opening.on || node->run.state == GPE_ST_STOPPED ||
+	return !node->ctx.opening.active || node->ctx.state == GPE_ST_STOPPED ||
 	       !gpe_open_slice(node);
 }

@@ -22,13 +22,13 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val);
 /*
  * For a node that has left its chain, or had none: frees all groups, messages
  * and streams. Local members are going to ask to join again. A newcomer then
- * loads the directory, see gpe_dir_load().
+ * loads the directory, see gpe_snapshot_load().
  */
 void gpe_epoch_drop(struct gpe_node *node);
 /*
  * Begins to open the epoch node->run.ep; gpe_epoch_pump() does the work. Members of
- * nodes that are not in the epoch leave, for the reason GPE_WHY_NODE_LEFT if
- * @bye has their rank in the closed epoch, and GPE_WHY_NODE_DOWN otherwise.
+ * nodes that are not in the epoch leave, for the reason GPE_REASON_NODE_LEFT if
+ * @bye has their rank in the closed epoch, and GPE_REASON_NODE_DOWN otherwise.
  * @resume: local members were told that they are suspended. Returns 0 or
  * -ENOMEM.
  */

@@ -9,7 +9,7 @@
  *	            when a large group has its turn
  *
  * A view costs each node time in proportion to its members. So when rank 0 has
- * written a change of a large group (GPE_CROWD), the next change of any large
+ * written a change of a large group (GPE_LARGE_GROUP), the next change of any large
  * group has to wait. If a program with thousands of sockets dies, they leave in
  * a few views instead of one by one. A single member that comes or goes does
  * not wait.
@@ -43,38 +43,42 @@
  * @at: indices of its runs, by rank and port
  */
 struct gpe_runs {
-	const struct gpe_log *log;
-	u8 at[GPE_RUNS_MAX];
+	const struct gpe_log_entry *log;
+	u8 at[GPE_PORT_RANGES_MAX];
 };
 
-static bool gpe_run_above(const struct gpe_ports *run, int rank, u32 port)
+static bool gpe_run_above(const struct gpe_port_range *run, int rank, u32 port)
 {
 	return run->rank != rank ? run->rank > rank : run->port > port;
 }
 
-static void gpe_runs_sort(struct gpe_runs *runs, const struct gpe_log *log)
+static void gpe_runs_sort(struct gpe_runs *runs,
+			  const struct gpe_log_entry *log)
 {
 	u32 i, j;
 
 	runs->log = log;
 	for (i = 0; i < log->n; i++) {
-		for (j = i; j && gpe_run_above(&log->run[runs->at[j - 1]],
-					       log->run[i].rank, log->run[i].port); j--)
+		for (j = i;
+		     j && gpe_run_above(&log->range[runs->at[j - 1]],
+					log->range[i].rank, log->range[i].port);
+		     j--)
 			runs->at[j] = runs->at[j - 1];
 		runs->at[j] = i;
 	}
 }
 
 /* The run that has @port of the node @rank, or NULL. */
-static const struct gpe_ports *gpe_runs_find(const struct gpe_runs *runs,
-					     int rank, u32 port)
+static const struct gpe_port_range *gpe_runs_find(const struct gpe_runs *runs,
+						  int rank, u32 port)
 {
-	const struct gpe_ports *run = NULL;
+	const struct gpe_port_range *run = NULL;
 	u32 lo = 0, hi = runs->log->n;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
-		const struct gpe_ports *at = &runs->log->run[runs->at[mid]];
+		const struct gpe_port_range *at =
+			&runs->log->range[runs->at[mid]];
 
 		if (gpe_run_above(at, rank, port)) {
 			hi = mid;
@@ -83,24 +87,27 @@ static const struct gpe_ports *gpe_runs_find(const struct gpe_runs *runs,
 			lo = mid + 1;
 		}
 	}
-	return run && run->rank == rank && port - run->port <= run->more ? run : NULL;
+	return run && run->rank == rank && port - run->port <= run->extra ?
+		       run :
+		       NULL;
 }
 
 /* The run that a member is in, or NULL. */
-static const struct gpe_ports *gpe_ports_of(const struct gpe_node *node,
-					    const struct gpe_runs *runs,
-					    const struct gpe_addr *addr,
-					    struct gpe_near *near)
+static const struct gpe_port_range *gpe_ports_of(const struct gpe_node *node,
+						 const struct gpe_runs *runs,
+						 const struct gpe_addr *addr,
+						 struct gpe_rank_cache *near)
 {
-	return gpe_runs_find(runs, gpe_rank_near(&node->run, addr, near),
+	return gpe_runs_find(runs, gpe_rank_cached(&node->ctx, addr, near),
 			     addr->port);
 }
 
 /* Do two runs have a member in common? */
-static bool gpe_ports_meet(const struct gpe_ports *a, const struct gpe_ports *b)
+static bool gpe_ports_meet(const struct gpe_port_range *a,
+			   const struct gpe_port_range *b)
 {
-	return a->rank == b->rank && a->port <= b->port + b->more &&
-	       b->port <= a->port + a->more;
+	return a->rank == b->rank && a->port <= b->port + b->extra &&
+	       b->port <= a->port + a->extra;
 }
 
 /*
@@ -110,40 +117,40 @@ static bool gpe_ports_meet(const struct gpe_ports *a, const struct gpe_ports *b)
  * log made a mistake.
  */
 static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
-			  struct gpe_log *log)
+			  struct gpe_log_entry *log)
 {
 	bool client = log->op == GPE_OP_CONNECT;
 	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
 			    GPE_MEMBERS_MAX - old->n;
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	struct gpe_runs runs;
 	u32 i, j, n = 0;
 	u64 known = 0;
 
 	for (i = 0; i < log->n; i++) {
-		if (log->run[i].rank >= node->run.ep.n)
-			log->run[i].rank = GPE_NO_RANK;
+		if (log->range[i].rank >= node->ctx.ep.n)
+			log->range[i].rank = GPE_NO_RANK;
 		for (j = 0; j < i; j++)
-			if (gpe_ports_meet(&log->run[i], &log->run[j]))
-				log->run[i].rank = GPE_NO_RANK;
+			if (gpe_ports_meet(&log->range[i], &log->range[j]))
+				log->range[i].rank = GPE_NO_RANK;
 	}
 	gpe_runs_sort(&runs, log);
 	for (i = 0; i < gpe_users(old); i++) {
-		const struct gpe_ports *run =
-			gpe_ports_of(node, &runs, &gpe_user(old, i)->addr, &near);
+		const struct gpe_port_range *run = gpe_ports_of(
+			node, &runs, &gpe_user(old, i)->addr, &near);
 
 		if (run)
-			known |= BIT_ULL(run - log->run);
+			known |= BIT_ULL(run - log->range);
 	}
 	for (i = 0; i < log->n; i++) {
-		struct gpe_ports *run = &log->run[i];
+		struct gpe_port_range *run = &log->range[i];
 
-		if ((known & BIT_ULL(i)) || n + run->more + 1 > left)
+		if ((known & BIT_ULL(i)) || n + run->extra + 1 > left)
 			run->rank = GPE_NO_RANK;
 		if (run->rank == GPE_NO_RANK)
-			gpe_count(&node->run, GPE_CNT_DROP_PLACE);
+			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		else
-			n += run->more + 1;
+			n += run->extra + 1;
 	}
 	return n;
 }
@@ -155,10 +162,10 @@ static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
  * memory for their identity.
  */
 static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
-			   u32 n, const struct gpe_log *log,
-			   const struct gpe_ports *run)
+			   u32 n, const struct gpe_log_entry *log,
+			   const struct gpe_port_range *run)
 {
-	const struct gpe_seat *seat = &node->run.ep.seat[run->rank];
+	const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[run->rank];
 	const u8 *bytes = gpe_log_ident(log, run);
 	struct gpe_ident *ident = NULL;
 	struct gpe_member *m;
@@ -170,14 +177,14 @@ static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
 		if (!ident)
 			return false;
 	}
-	for (i = 0; i <= run->more; i++) {
+	for (i = 0; i <= run->extra; i++) {
 		m = &view->m[n + i];
 		m->addr.node = seat->id;
 		m->addr.inc = seat->inc;
 		m->addr.port = run->port + i;
 		m->ident = gpe_ident_get(ident);
 		m->change = 1;
-		m->why = GPE_WHY(run->why);
+		m->reason = GPE_REASON(run->reason);
 	}
 	gpe_ident_put(ident);
 	return true;
@@ -185,7 +192,7 @@ static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
 
 static struct gpe_view *gpe_view_with(struct gpe_node *node,
 				      const struct gpe_group *grp,
-				      struct gpe_log *log, int *ret)
+				      struct gpe_log_entry *log, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
 	u32 come = gpe_log_coming(node, old, log), i, n;
@@ -205,7 +212,7 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 		gpe_member_copy(&view->m[i < n ? i : i + come],
 				gpe_user(old, i));
 	for (i = 0; i < log->n; i++) {
-		const struct gpe_ports *run = &log->run[i];
+		const struct gpe_port_range *run = &log->range[i];
 
 		if (run->rank == GPE_NO_RANK)
 			continue;
@@ -214,14 +221,14 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 			*ret = -ENOMEM;
 			return NULL;
 		}
-		n += run->more + 1;
+		n += run->extra + 1;
 	}
 	view->n_joined = come - clients;
-	view->n_linked = clients;
+	view->n_new_clients = clients;
 	return view;
 }
 
-bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_group *grp,
+bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 		     u32 left, u32 clients)
 {
 	const struct gpe_view *old = grp->latest;
@@ -238,7 +245,7 @@ bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_group *grp,
 	return out->view;
 }
 
-void gpe_leave_next(struct gpe_leaving *out, bool leaves, u16 why)
+void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 why)
 {
 	const struct gpe_member *from = gpe_user(out->old, out->i);
 	struct gpe_member *m;
@@ -252,18 +259,18 @@ void gpe_leave_next(struct gpe_leaving *out, bool leaves, u16 why)
 	gpe_member_copy(m, from);
 	if (leaves) {
 		m->change = 2;
-		m->why = why;
+		m->reason = why;
 	}
 }
 
 static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 					 const struct gpe_group *grp,
-					 struct gpe_log *log, int *ret)
+					 struct gpe_log_entry *log, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	u32 i, left = 0, clients = 0;
-	struct gpe_leaving out;
+	struct gpe_leave_iter out;
 	struct gpe_runs runs;
 
 	gpe_runs_sort(&runs, log);
@@ -278,10 +285,10 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 		return NULL;
 	}
 	for (i = 0; i < gpe_users(old); i++) {
-		const struct gpe_ports *run =
-			gpe_ports_of(node, &runs, &gpe_user(old, i)->addr, &near);
+		const struct gpe_port_range *run = gpe_ports_of(
+			node, &runs, &gpe_user(old, i)->addr, &near);
 
-		gpe_leave_next(&out, run, run ? run->why : 0);
+		gpe_leave_next(&out, run, run ? run->reason : 0);
 	}
 	return out.view;
 }
@@ -292,10 +299,10 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
  */
 static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 				       const struct gpe_group *grp,
-				       struct gpe_log *log, int *ret)
+				       struct gpe_log_entry *log, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	struct gpe_view *view;
 	u64 found = 0;
 	u32 i, good = 0;
@@ -304,11 +311,12 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 		u32 at;
 
 		for (at = 0; at < log->n; at++) {
-			const struct gpe_ports *run = &log->run[at];
+			const struct gpe_port_range *run = &log->range[at];
 
 			if (run->port == old->m[i].addr.port &&
-			    run->rank == gpe_rank_near(&node->run,
-						       &old->m[i].addr, &near))
+			    run->rank == gpe_rank_cached(&node->ctx,
+							 &old->m[i].addr,
+							 &near))
 				found |= BIT_ULL(at);
 		}
 	}
@@ -317,8 +325,8 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 			good++;
 			continue;
 		}
-		log->run[i].rank = GPE_NO_RANK;
-		log->run[i + 1].rank = GPE_NO_RANK;
+		log->range[i].rank = GPE_NO_RANK;
+		log->range[i + 1].rank = GPE_NO_RANK;
 	}
 	view = good ? gpe_view_new(old->n, 0, old->n_clients) : NULL;
 	if (!view) {
@@ -336,7 +344,7 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
  */
 static struct gpe_view *gpe_log_view(struct gpe_node *node,
 				     const struct gpe_group *grp,
-				     struct gpe_log *log, int *ret)
+				     struct gpe_log_entry *log, int *ret)
 {
 	struct gpe_view *view = NULL;
 
@@ -344,10 +352,10 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 		view = gpe_view_with(node, grp, log, ret);
 	else if (log->op == GPE_OP_LEAVE)
 		view = gpe_view_without(node, grp, log, ret);
-	else if (log->op == GPE_OP_COPY)
+	else if (log->op == GPE_OP_XFER)
 		view = gpe_view_again(node, grp, log, ret);
 	if (view) {
-		view->stamp.epoch = node->run.ep.epoch;
+		view->stamp.epoch = node->ctx.ep.epoch;
 		view->stamp.seq = log->change;
 		/* Members are not told if only clients come or go. */
 		view->id = log->op == GPE_OP_CONNECT ||
@@ -365,19 +373,19 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
  * The group that @log is about, made if it is new. NULL: there is no memory
  * (*@ret is -ENOMEM), or the change is void (0).
  */
-static struct gpe_group *gpe_log_group(struct gpe_node *node,
-				       const struct gpe_log *log, int *ret)
+static struct gpe_group *
+gpe_log_group(struct gpe_node *node, const struct gpe_log_entry *log, int *ret)
 {
-	struct gpe_group *grp = gpe_group_by_gid(&node->run, log->gid);
+	struct gpe_group *grp = gpe_group_by_gid(&node->ctx, log->gid);
 
 	*ret = 0;
 	if (grp)
 		return grp->dead ? NULL : grp;
 	if (!*log->name || log->op != GPE_OP_JOIN ||
-	    !gpe_gid_free(&node->run, log->gid) ||
-	    gpe_group_by_name(&node->run, log->name))
+	    !gpe_gid_available(&node->ctx, log->gid) ||
+	    gpe_group_by_name(&node->ctx, log->name))
 		return NULL;
-	grp = gpe_group_new(&node->run, log->gid, log->name, &log->props);
+	grp = gpe_group_new(&node->ctx, log->gid, log->name, &log->props);
 	if (!grp)
 		*ret = -ENOMEM;
 	return grp;
@@ -388,78 +396,80 @@ static struct gpe_group *gpe_log_group(struct gpe_node *node,
  * have left.
  */
 static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
-			   const struct gpe_log *log)
+			   const struct gpe_log_entry *log)
 {
 	u32 i;
 
 	for (i = 0; i < log->n; i++) {
-		const struct gpe_ports *run = &log->run[i];
+		const struct gpe_port_range *run = &log->range[i];
 		struct gpe_local *loc;
 
-		if (run->rank != node->run.ep.self)
+		if (run->rank != node->ctx.ep.self)
 			continue;
-		loc = gpe_local_after(&node->run, run->port - 1);
-		for (; loc && loc->port - run->port <= run->more;
-		     loc = gpe_local_succ(loc)) {
+		loc = gpe_local_after(&node->ctx, run->port - 1);
+		for (; loc && loc->port - run->port <= run->extra;
+		     loc = gpe_local_next(loc)) {
 			/* A socket enters only as what it has asked to be. */
 			if (log->op ==
 			    (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
-				gpe_local_enter(&node->run, loc, grp);
+				gpe_local_joined(&node->ctx, loc, grp);
 			else if (log->op == GPE_OP_LEAVE)
-				gpe_local_out(loc, grp, run->why);
-			else if (log->op == GPE_OP_GOT)
-				gpe_local_got(&node->run, loc, grp, run->why);
-			else if (log->op == GPE_OP_COPY && !(i % 2))
-				gpe_local_cut(loc, grp, run->why);
+				gpe_local_removed(loc, grp, run->reason);
+			else if (log->op == GPE_OP_XFER_END)
+				gpe_local_xfer_end(&node->ctx, loc, grp,
+						   run->reason);
+			else if (log->op == GPE_OP_XFER && !(i % 2))
+				gpe_local_xfer_begin(loc, grp, run->reason);
 		}
 	}
 }
 
 /* Members that leave do not wait for the state any more. */
 static void gpe_log_wants(struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log *log)
+			  const struct gpe_log_entry *log)
 {
-	struct gpe_want *w, *next;
+	struct gpe_xfer_req *w, *next;
 	struct gpe_runs runs;
 
-	if (!grp->copies)
+	if (!grp->xfer)
 		return;
 	gpe_runs_sort(&runs, log);
-	list_for_each_entry_safe(w, next, &grp->copies->wants, list)
+	list_for_each_entry_safe(w, next, &grp->xfer->reqs, list)
 		if (gpe_runs_find(&runs, w->rank, w->port))
-			gpe_want_free(&node->run, w);
+			gpe_xfer_req_free(&node->ctx, w);
 }
 
-/* A group needs its notes before a local member joins: gpe_group_notes(). */
+/* A group needs its notes before a local member joins: gpe_group_alloc_quorum_recs(). */
 static bool gpe_log_notes(const struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log *log)
+			  const struct gpe_log_entry *log)
 {
 	u32 i;
 
 	for (i = 0; gpe_op_enters(log->op) && i < log->n; i++)
-		if (log->run[i].rank == node->run.ep.self)
-			return gpe_group_notes(grp);
+		if (log->range[i].rank == node->ctx.ep.self)
+			return gpe_group_alloc_quorum_recs(grp);
 	return true;
 }
 
 /* Notes what @log says about the state of @grp, if it does. 0 or -ENOMEM. */
-static int gpe_log_copies(struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log *log)
+static int gpe_log_xfers(struct gpe_node *node, struct gpe_group *grp,
+			 const struct gpe_log_entry *log)
 {
-	if (log->op != GPE_OP_COPY && log->op != GPE_OP_GOT)
+	if (log->op != GPE_OP_XFER && log->op != GPE_OP_XFER_END)
 		return 0;
-	return gpe_copies_note(&node->run, grp, log);
+	return gpe_xfer_apply_entry(&node->ctx, grp, log);
 }
 
 /* Is this node loading the directory of an epoch that it is not in? */
 static bool gpe_is_newcomer(const struct gpe_node *node)
 {
-	return node->run.ep.self == GPE_NODES_MAX;
+	return node->ctx.ep.self == GPE_NODES_MAX;
 }
 
 /* Gives @grp its next view. Returns 0, or -ENOMEM: then it has the old one. */
 static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log *log, struct gpe_view *view)
+			  const struct gpe_log_entry *log,
+			  struct gpe_view *view)
 {
 	struct gpe_view *old = grp->latest;
 	struct list_head recs;
@@ -468,116 +478,116 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 
 	/* A newcomer is not in the closing epoch: it delivers nothing of it. */
 	if (gpe_is_newcomer(node)) {
-		gpe_copies_view(grp, view);
-		gpe_group_set_view(&node->run, grp, view);
+		gpe_xfer_view_change(grp, view);
+		gpe_group_set_view(&node->ctx, grp, view);
 		return 0;
 	}
 	gpe_view_get(old);
 	INIT_LIST_HEAD(&recs);
 	if (gpe_log_notes(node, grp, log) &&
-	    !gpe_copies_recs(&node->run, log, &view->id, &recs))
-		ret = gpe_group_change(&node->run, grp, view,
-				       gpe_view_mask(&node->run, view),
-				       log->change);
+	    !gpe_xfer_recs_alloc(&node->ctx, log, &view->id, &recs))
+		ret = gpe_view_change(&node->ctx, grp, view,
+				      gpe_view_mask(&node->ctx, view),
+				      log->change);
 	st = gpe_stage_last(grp);
 	if (!ret && st)
-		list_splice_tail_init(&recs, &st->copies);
+		list_splice_tail_init(&recs, &st->xfer_recs);
 	if (!ret)
-		gpe_share_change(node, old, view);
-	gpe_copies_drop(&recs);
+		gpe_quota_view_change(node, old, view);
+	gpe_xfer_recs_free(&recs);
 	gpe_view_put(old);
 	return ret;
 }
 
 /* Returns 0, or -ENOMEM: then nothing has changed. */
-static int gpe_log_apply(struct gpe_node *node, struct gpe_log *log)
+static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *log)
 {
 	struct gpe_group *grp;
 	struct gpe_view *view;
 	bool made;
 	int ret;
 
-	if (log->op == GPE_OP_CALL) {
-		gpe_dir_called(node);
+	if (log->op == GPE_OP_ROLLCALL) {
+		gpe_rollcall_rx(node);
 		return 0;
 	}
-	if (gpe_backlog_full(&node->run, true))
+	if (gpe_backlog_full(&node->ctx, true))
 		return -ENOMEM;
 	grp = gpe_log_group(node, log, &ret);
 	if (!grp) {
 		if (!ret)
-			gpe_count(&node->run, GPE_CNT_DROP_PLACE);
+			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		return ret;
 	}
 	made = !grp->latest->n;
-	gpe_work_add(&node->run, GPE_WORK_REQUEST + gpe_users(grp->latest));
+	gpe_work_add(&node->ctx, GPE_WORK_REQUEST + gpe_users(grp->latest));
 	view = gpe_log_view(node, grp, log, &ret);
 	if (!ret)
-		ret = gpe_log_copies(node, grp, log);
+		ret = gpe_log_xfers(node, grp, log);
 	if (view && !ret)
 		ret = gpe_log_change(node, grp, log, view);
 	if (view && ret)
 		gpe_view_put(view);
-	if (!ret && (view || log->op == GPE_OP_GOT))
+	if (!ret && (view || log->op == GPE_OP_XFER_END))
 		gpe_log_locals(node, grp, log);
 	if (!ret && log->op == GPE_OP_LEAVE)
 		gpe_log_wants(node, grp, log);
 	gpe_perm_apply(node, grp, log);
 	if (!grp->latest->n) {
-		gpe_clients_out(grp);
-		gpe_group_die(&node->run, grp);
+		gpe_local_reset_clients(grp);
+		gpe_group_set_dead(&node->ctx, grp);
 	}
 	if (grp->dead && (made || gpe_is_newcomer(node)))
-		gpe_group_reap(&node->run, grp);
+		gpe_group_reap(&node->ctx, grp);
 	return ret;
 }
 
 static enum gpe_verdict gpe_log_take(struct gpe_node *node, struct gpe_msg *msg)
 {
-	struct gpe_log log;
+	struct gpe_log_entry log;
 
 	gpe_log_decode(&log, msg->inl);
-	if (msg->rank || log.change != node->run.last_change + 1) {
-		gpe_count(&node->run, GPE_CNT_DROP_PLACE);
-		return GPE_TAKEN;
+	if (msg->rank || log.change != node->ctx.last_change + 1) {
+		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
+		return GPE_DISPATCHED;
 	}
 	if (gpe_log_apply(node, &log)) {
-		gpe_count(&node->run, GPE_CNT_DROP_NOMEM);
+		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		gpe_dir_retry(node);
-		return GPE_STALL;
+		return GPE_DEFERRED;
 	}
-	node->run.last_change = log.change;
-	node->unstall_due = true;
-	return GPE_TAKEN;
+	node->ctx.last_change = log.change;
+	node->deferred_due = true;
+	return GPE_DISPATCHED;
 }
 
 /* ---- changes from the stream, or from a snapshot ---- */
 
-enum gpe_verdict gpe_log_item(struct gpe_node *node, struct gpe_msg *msg)
+enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg)
 {
 	/* Region 0 carries the log and nothing else. */
 	if (msg->type == GPE_IT_LOG)
 		return gpe_log_take(node, msg);
-	gpe_count(&node->run, GPE_CNT_DROP_PLACE);
-	return GPE_TAKEN;
+	gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
+	return GPE_DISPATCHED;
 }
 
-void gpe_log_stream(struct gpe_node *node, struct gpe_stream *s)
+void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 {
 	struct gpe_msg *msg = NULL;
 
-	if (!gpe_may_take(&node->run))
+	if (!gpe_may_dispatch(&node->ctx))
 		return;
-	s->stalled = false;
+	s->deferred = false;
 	while ((msg = gpe_stream_next(s, msg))) {
 		/* The next step goes on, see gpe_dir_pump(). */
-		if (!node->run.draining && gpe_work_over(&node->run)) {
-			node->unstall_due = true;
+		if (!node->ctx.draining && gpe_work_exhausted(&node->ctx)) {
+			node->deferred_due = true;
 			return;
 		}
 		/* Changes are in order. One that stalls lacks memory. */
-		if (gpe_log_item(node, msg) == GPE_STALL) {
-			s->stalled = true;
+		if (gpe_log_apply_item(node, msg) == GPE_DEFERRED) {
+			s->deferred = true;
 			return;
 		}
 	}
@@ -588,21 +598,21 @@ void gpe_log_apply_all(struct gpe_node *node)
 	struct gpe_region *dir;
 	u32 i;
 
-	while (node->run.log_due) {
-		node->run.log_due = false;
-		dir = gpe_region_find(&node->run, gpe_all(&node->run.ep), true);
+	while (node->ctx.log_due) {
+		node->ctx.log_due = false;
+		dir = gpe_region_find(&node->ctx, gpe_all(&node->ctx.ep), true);
 		for (i = 0; dir && i < dir->n; i++) {
-			gpe_log_stream(node, &dir->stream[i]);
-			gpe_stream_trim(&node->run, dir, &dir->stream[i]);
+			gpe_log_apply_stream(node, &dir->stream[i]);
+			gpe_stream_trim(&node->ctx, dir, &dir->stream[i]);
 		}
-		gpe_take_news(&node->run);
+		gpe_dispatch_poll(&node->ctx);
 	}
 }
 
 int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
 {
-	u32 self = node->run.ep.self;
-	struct gpe_log log;
+	u32 self = node->ctx.ep.self;
+	struct gpe_log_entry log;
 	int ret;
 
 	if (!gpe_log_check(inl, len))
@@ -612,8 +622,8 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
 		return 0;
 	*change = log.change;
 	/* No run has this rank, so no change is taken for one of a local member. */
-	node->run.ep.self = GPE_NODES_MAX;
+	node->ctx.ep.self = GPE_NODES_MAX;
 	ret = gpe_log_apply(node, &log);
-	node->run.ep.self = self;
+	node->ctx.ep.self = self;
 	return ret;
 }

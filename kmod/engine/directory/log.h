@@ -20,15 +20,15 @@ void gpe_log_apply_all(struct gpe_node *node);
  * Takes what has come in the streams: applies the changes of the log, and gives
  * all other items to the groups.
  */
-static inline void gpe_log_run(struct gpe_node *node)
+static inline void gpe_log_poll(struct gpe_node *node)
 {
-	gpe_take_news(&node->run);
-	if (node->run.log_due)
+	gpe_dispatch_poll(&node->ctx);
+	if (node->ctx.log_due)
 		gpe_log_apply_all(node);
 }
 
 /**
- * struct gpe_leaving - makes a view without those who leave
+ * struct gpe_leave_iter - makes a view without those who leave
  * @old: the view before
  * @view: the new one
  * @i: the next user of @old, see gpe_user()
@@ -36,7 +36,7 @@ static inline void gpe_log_run(struct gpe_node *node)
  * @left: the same for those who leave
  * @clients: the same for clients
  */
-struct gpe_leaving {
+struct gpe_leave_iter {
 	const struct gpe_view *old;
 	struct gpe_view *view;
 	u32 i;
@@ -49,15 +49,15 @@ struct gpe_leaving {
  * @left members and @clients clients leave the latest view of @grp. Without
  * members there are no clients either. False without memory.
  */
-bool gpe_leave_begin(struct gpe_leaving *out, const struct gpe_group *grp,
+bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 		     u32 left, u32 clients);
 /* The next user of the view before: does it leave, and why? */
-void gpe_leave_next(struct gpe_leaving *out, bool leaves, u16 why);
+void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 why);
 
 /* Applies the changes in one stream of region 0, in their order. */
-void gpe_log_stream(struct gpe_node *node, struct gpe_stream *s);
-/* Takes one item of region 0. GPE_STALL: there is no memory for it. */
-enum gpe_verdict gpe_log_item(struct gpe_node *node, struct gpe_msg *msg);
+void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s);
+/* Takes one item of region 0. GPE_DEFERRED: there is no memory for it. */
+enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg);
 /*
  * For a newcomer that has loaded the directory as of *@change: applies the
  * next change of the closing epoch, which node->run.ep must be, and moves *@change on.

@@ -8,24 +8,24 @@
 #include "group/table.h"
 #include "directory/batch.h"
 
-void gpe_perm_ask(struct gpe_node *node, struct gpe_ev_perm *ev)
+void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev)
 {
-	struct gpe_local *loc = *ev->local_at;
-	struct gpe_wish *wish;
+	struct gpe_local *loc = *ev->handle;
+	struct gpe_perm_req *wish;
 
 	ev->ret = 0;
-	if (!ev->what) {
+	if (!ev->mask) {
 		if (loc) {
-			gpe_free(loc->wish);
-			loc->wish = NULL;
+			gpe_free(loc->perm_req);
+			loc->perm_req = NULL;
 		}
 		return;
 	}
 	ev->ret = -ENOTCONN;
-	if (!loc || loc->state != GPE_LS_IN)
+	if (!loc || loc->state != GPE_LS_JOINED)
 		return;
 	ev->ret = -EALREADY;
-	if (loc->wish)
+	if (loc->perm_req)
 		return;
 	ev->ret = -ENOMEM;
 	wish = gpe_alloc(sizeof(*wish));
@@ -33,41 +33,41 @@ void gpe_perm_ask(struct gpe_node *node, struct gpe_ev_perm *ev)
 		return;
 	wish->to = ev->to;
 	wish->uid = ev->uid;
-	wish->who = ev->who;
-	wish->why = GPE_PERM_WHY(ev->what, ++loc->wishes);
+	wish->cred = ev->cred;
+	wish->tag = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
 	wish->error = -EAGAIN;
-	loc->wish = wish;
-	gpe_local_work(&node->run, loc);
+	loc->perm_req = wish;
+	gpe_local_schedule(&node->ctx, loc);
 	ev->ret = 0;
 }
 
 int gpe_perm_result(const struct gpe_local *loc)
 {
-	return loc->wish ? loc->wish->error : 0;
+	return loc->perm_req ? loc->perm_req->error : 0;
 }
 
 bool gpe_perm_due(const struct gpe_local *loc)
 {
-	const struct gpe_wish *wish = loc->wish;
+	const struct gpe_perm_req *wish = loc->perm_req;
 
 	return wish && !wish->sent && wish->error == -EAGAIN;
 }
 
-void gpe_perm_request(const struct gpe_local *loc, struct gpe_request *req)
+void gpe_perm_fill_request(const struct gpe_local *loc, struct gpe_request *req)
 {
-	const struct gpe_wish *wish = loc->wish;
+	const struct gpe_perm_req *wish = loc->perm_req;
 
 	req->op = GPE_OP_PERM;
-	req->why = wish->why;
+	req->reason = wish->tag;
 	req->props.perm = wish->to;
 	req->uid = wish->uid;
-	req->who = wish->who;
+	req->cred = wish->cred;
 }
 
 int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 		   u32 rank, const struct gpe_request *req)
 {
-	const struct gpe_seat *seat = &node->run.ep.seat[rank];
+	const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[rank];
 	const struct gpe_addr addr = { .node = seat->id,
 				       .inc = seat->inc,
 				       .port = req->port };
@@ -75,7 +75,8 @@ int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 	if (gpe_user_find(grp->latest, &addr) == gpe_users(grp->latest))
 		return -ENOTCONN;
 	return gpe_may_change(&grp->props.perm, &req->props.perm,
-			      GPE_PERM_WHAT(req->why), req->uid, &req->who) ?
+			      GPE_PERM_MASK(req->reason), req->uid,
+			      &req->cred) ?
 		       0 :
 		       -EPERM;
 }
@@ -83,12 +84,14 @@ int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		    const struct gpe_request *req)
 {
-	struct gpe_log log = {
+	struct gpe_log_entry log = {
 		.op = GPE_OP_PERM,
 		.n = 1,
 		.gid = grp->gid,
 		.props = req->props,
-		.run[0] = { .port = req->port, .why = req->why, .rank = rank },
+		.range[0] = { .port = req->port,
+			      .reason = req->reason,
+			      .rank = rank },
 	};
 
 	memcpy(log.name, req->name, sizeof(log.name));
@@ -96,17 +99,17 @@ bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 }
 
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
-		    const struct gpe_log *log)
+		    const struct gpe_log_entry *log)
 {
-	const struct gpe_ports *run = &log->run[0];
+	const struct gpe_port_range *run = &log->range[0];
 
 	if (log->op != GPE_OP_PERM)
 		return;
 	gpe_perm_set(&grp->props.perm, &log->props.perm,
-		     GPE_PERM_WHAT(run->why));
-	gpe_local_perm(&node->run, grp);
-	if (run->rank == node->run.ep.self)
-		gpe_wish_end(&node->run,
-			     gpe_local_by_port(&node->run, run->port),
-			     run->why, 0);
+		     GPE_PERM_MASK(run->reason));
+	gpe_local_perm_changed(&node->ctx, grp);
+	if (run->rank == node->ctx.ep.self)
+		gpe_local_perm_done(&node->ctx,
+				    gpe_local_by_port(&node->ctx, run->port),
+				    run->reason, 0);
 }

@@ -5,87 +5,90 @@
 #include "group/table.h"
 
 /* One node alone gets what its host may ask for. */
-static_assert(GPE_GROUPS_ALL == GPE_GROUPS_MAX + GPE_GROUPS_MAX / GPE_SHARE);
-static_assert(GPE_MEMBERS_ALL == GPE_LOCALS_MAX + GPE_LOCALS_MAX / GPE_SHARE);
+static_assert(GPE_CLUSTER_GROUPS_MAX ==
+	      GPE_GROUPS_MAX + GPE_GROUPS_MAX / GPE_QUOTA_FACTOR);
+static_assert(GPE_CLUSTER_MEMBERS_MAX ==
+	      GPE_LOCALS_MAX + GPE_LOCALS_MAX / GPE_QUOTA_FACTOR);
 
-void gpe_shares_clear(struct gpe_node *node)
+void gpe_quotas_clear(struct gpe_node *node)
 {
-	memset(&node->shares, 0, sizeof(node->shares));
+	memset(&node->quotas, 0, sizeof(node->quotas));
 }
 
-int gpe_share_rank(const struct gpe_node *node, const struct gpe_view *view)
+int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
 {
-	return view->n ? gpe_rank_of(&node->run, view->m[0].addr.node,
+	return view->n ? gpe_rank_of(&node->ctx, view->m[0].addr.node,
 				     view->m[0].addr.inc) :
 			 -ENOENT;
 }
 
 /* Counts the entries of @view from @from up to @to, or no longer. */
-static void gpe_share_count(struct gpe_node *node, const struct gpe_view *view,
+static void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
 			    u32 from, u32 to, int by)
 {
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 
 	for (; from < to; from++) {
-		int rank = gpe_rank_near(&node->run, &view->m[from].addr,
-					 &near);
+		int rank =
+			gpe_rank_cached(&node->ctx, &view->m[from].addr, &near);
 
 		if (rank < 0)
 			continue;
-		node->shares.of[rank].members += by;
-		node->shares.members += by;
+		node->quotas.node[rank].members += by;
+		node->quotas.members += by;
 	}
 }
 
-static void gpe_share_clients(struct gpe_node *node,
+static void gpe_quota_clients(struct gpe_node *node,
 			      const struct gpe_view *view, int by)
 {
 	u32 from = view->n + view->n_left;
 
-	gpe_share_count(node, view, from, from + view->n_clients, by);
+	gpe_quota_count(node, view, from, from + view->n_clients, by);
 }
 
-void gpe_share_open(struct gpe_node *node, const struct gpe_group *grp)
+void gpe_quota_add_group(struct gpe_node *node, const struct gpe_group *grp)
 {
-	int rank = gpe_share_rank(node, grp->latest);
+	int rank = gpe_quota_rank(node, grp->latest);
 
-	if (node->run.ep.self || rank < 0)
+	if (node->ctx.ep.self || rank < 0)
 		return;
-	node->shares.of[rank].groups++;
-	gpe_share_count(node, grp->latest, 0, grp->latest->n, 1);
-	gpe_share_clients(node, grp->latest, 1);
+	node->quotas.node[rank].groups++;
+	gpe_quota_count(node, grp->latest, 0, grp->latest->n, 1);
+	gpe_quota_clients(node, grp->latest, 1);
 }
 
-void gpe_share_change(struct gpe_node *node, const struct gpe_view *old,
-		      const struct gpe_view *view)
+void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
+			   const struct gpe_view *view)
 {
-	int was = gpe_share_rank(node, old), rank = gpe_share_rank(node, view);
+	int was = gpe_quota_rank(node, old), rank = gpe_quota_rank(node, view);
 
-	if (node->run.ep.self)
+	if (node->ctx.ep.self)
 		return;
 	if (was >= 0)
-		node->shares.of[was].groups--;
+		node->quotas.node[was].groups--;
 	if (rank >= 0)
-		node->shares.of[rank].groups++;
-	gpe_share_count(node, view, view->n - view->n_joined, view->n, 1);
-	gpe_share_count(node, view, view->n, view->n + view->n_left, -1);
+		node->quotas.node[rank].groups++;
+	gpe_quota_count(node, view, view->n - view->n_joined, view->n, 1);
+	gpe_quota_count(node, view, view->n, view->n + view->n_left, -1);
 	if (old->n_clients == view->n_clients)
 		return;
-	gpe_share_clients(node, old, -1);
-	gpe_share_clients(node, view, 1);
+	gpe_quota_clients(node, old, -1);
+	gpe_quota_clients(node, view, 1);
 }
 
 /* Of @top places @all are taken, @held of them by one node. May it take more? */
-static bool gpe_share_more(u32 held, u32 all, u32 top)
+static bool gpe_quota_more(u32 held, u32 all, u32 top)
 {
-	return all < top && held < GPE_SHARE * (top - all);
+	return all < top && held < GPE_QUOTA_FACTOR * (top - all);
 }
 
-bool gpe_share_left(const struct gpe_node *node, u32 rank, bool create)
+bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
 {
-	return gpe_share_more(node->shares.of[rank].members,
-			      node->shares.members + node->shares.joining,
-			      GPE_MEMBERS_ALL) &&
-	       (!create || gpe_share_more(node->shares.of[rank].groups,
-					  node->run.n_groups, GPE_GROUPS_ALL));
+	return gpe_quota_more(node->quotas.node[rank].members,
+			      node->quotas.members + node->quotas.joining,
+			      GPE_CLUSTER_MEMBERS_MAX) &&
+	       (!create ||
+		gpe_quota_more(node->quotas.node[rank].groups,
+			       node->ctx.n_groups, GPE_CLUSTER_GROUPS_MAX));
 }

@@ -9,7 +9,7 @@
  *	                     GONE <--last view-- OUT <--log-- LEFT
  *
  * A member that takes part in state transfer has a second row of states while it
- * is IN (enum gpe_local_copy):
+ * is IN (enum gpe_local_xfer_state):
  *
  *	ASK --request--> ASKED --log: take--> TAKES --got it--> TELL
  *	 ^                 |                    |                | request
@@ -54,86 +54,90 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	struct gpe_local *loc;
 
 	ev->ret = -ENOSPC;
-	if (node->run.n_locals >= GPE_LOCALS_MAX ||
-	    node->run.state == GPE_ST_STOPPED)
+	if (node->ctx.n_locals >= GPE_LOCALS_MAX ||
+	    node->ctx.state == GPE_ST_STOPPED)
 		return;
 	ev->ret = -ENOMEM;
 	loc = gpe_alloc(sizeof(*loc));
 	if (!loc)
 		return;
 	INIT_LIST_HEAD(&loc->work);
-	INIT_LIST_HEAD(&loc->in_grp);
-	INIT_LIST_HEAD(&loc->turn);
+	INIT_LIST_HEAD(&loc->group_link);
+	INIT_LIST_HEAD(&loc->first_view_link);
 	loc->host = ev->host;
 	loc->cookie = ev->cookie;
 	loc->props = ev->props;
-	loc->props.founding = ev->share;
+	loc->props.state_pending = ev->xfer_flags;
 	loc->port = ev->port;
 	loc->limit = ev->limit;
 	loc->client = ev->client;
-	loc->share = ev->share;
-	loc->who = ev->who;
-	loc->had = ev->had;
-	loc->bound_ns = node->run.now;
-	loc->state = GPE_LS_ASK;
-	loc->fresh = true;
+	loc->xfer_flags = ev->xfer_flags;
+	loc->cred = ev->cred;
+	loc->saved_pos = ev->saved_pos;
+	loc->bound_ns = node->ctx.now;
+	loc->state = GPE_LS_JOIN_DUE;
+	loc->awaits_view = true;
 	memcpy(loc->name, ev->name, strnlen(ev->name, GPE_NAME_MAX));
-	loc->unread = gpe_unread_get(&node->run, loc->name);
+	loc->unread = gpe_unread_get(&node->ctx, loc->name);
 	if (!loc->unread) {
 		gpe_free(loc);
 		return;
 	}
 	loc->ident = gpe_ident_get(ev->ident);
-	gpe_local_link(&node->run, loc);
-	gpe_local_work(&node->run, loc);
-	*ev->local_at = loc;
+	gpe_local_link(&node->ctx, loc);
+	gpe_local_schedule(&node->ctx, loc);
+	*ev->handle = loc;
 	ev->ret = 0;
 }
 
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev)
 {
-	struct gpe_local *loc = *ev->local_at;
+	struct gpe_local *loc = *ev->handle;
 
-	if (!loc || loc->state >= GPE_LS_LEAVE)
+	if (!loc || loc->state >= GPE_LS_LEAVE_DUE)
 		return;
-	loc->why = ev->why;
-	if (!loc->grp && loc->state == GPE_LS_ASK) {
-		gpe_local_gone(&node->run, loc);
+	loc->reason = ev->reason;
+	if (!loc->grp && loc->state == GPE_LS_JOIN_DUE) {
+		gpe_local_gone(&node->ctx, loc);
 		return;
 	}
-	loc->state = GPE_LS_LEAVE;
-	gpe_local_work(&node->run, loc);
+	loc->state = GPE_LS_LEAVE_DUE;
+	gpe_local_schedule(&node->ctx, loc);
 }
 
-void gpe_dir_copied(struct gpe_node *node, const struct gpe_ev_copy *ev)
+void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 {
-	struct gpe_local *loc = *ev->local_at;
+	struct gpe_local *loc = *ev->handle;
 
-	if (!loc || loc->state != GPE_LS_IN || loc->copy < GPE_LC_LOSE ||
-	    (ev->result != GPE_COPY_SHED && gpe_vid_cmp(&loc->cut, &ev->vid)))
+	if (!loc || loc->state != GPE_LS_JOINED ||
+	    loc->xfer_state < GPE_LX_LOST_DUE ||
+	    (ev->result != GPE_XFER_DISCARD &&
+	     gpe_vid_cmp(&loc->xfer_vid, &ev->vid)))
 		return;
-	if (ev->result == GPE_COPY_AGAIN)
-		loc->copy = GPE_LC_ASK;
-	else if (ev->result == GPE_COPY_LOST)
-		loc->copy = GPE_LC_LOSE;
-	else if (ev->result == GPE_COPY_GOT && loc->copy == GPE_LC_TAKES)
-		loc->copy = GPE_LC_TELL;
-	else if (ev->result == GPE_COPY_SHED && loc->copy == GPE_LC_HAS)
-		loc->copy = GPE_LC_OFFER;
-	gpe_local_work(&node->run, loc);
+	if (ev->result == GPE_XFER_RETRY)
+		loc->xfer_state = GPE_LX_REQ_DUE;
+	else if (ev->result == GPE_XFER_LOST)
+		loc->xfer_state = GPE_LX_LOST_DUE;
+	else if (ev->result == GPE_XFER_COMPLETE &&
+		 loc->xfer_state == GPE_LX_RECEIVING)
+		loc->xfer_state = GPE_LX_DONE_DUE;
+	else if (ev->result == GPE_XFER_DISCARD &&
+		 loc->xfer_state == GPE_LX_SYNCED)
+		loc->xfer_state = GPE_LX_DISCARD_DUE;
+	gpe_local_schedule(&node->ctx, loc);
 }
 
 void gpe_dir_retry(struct gpe_node *node)
 {
-	gpe_timer_sooner(&node->run, &node->dir_timer,
-			 node->run.now + GPE_DIR_RETRY_NS);
+	gpe_timer_reduce(&node->ctx, &node->dir_timer,
+			 node->ctx.now + GPE_DIR_RETRY_NS);
 }
 
 void gpe_dir_timer(struct gpe_node *node)
 {
-	node->unstall_due = true;
-	node->wants_due = !list_empty(&node->wants);
-	list_splice_tail_init(&node->again, &node->run.work_locals);
+	node->deferred_due = true;
+	node->xfer_reqs_due = !list_empty(&node->xfer_reqs);
+	list_splice_tail_init(&node->reconnects, &node->ctx.work_locals);
 }
 
 /* ---- rank 0 decides ---- */
@@ -142,21 +146,21 @@ void gpe_dir_timer(struct gpe_node *node)
 static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 			   const struct gpe_request *req, int err)
 {
-	struct gpe_msg *msg = gpe_msg_new(&node->run, GPE_IT_REPLY);
-	struct gpe_w_reply *w;
+	struct gpe_msg *msg = gpe_msg_new(&node->ctx, GPE_IT_REJECT);
+	struct gpe_w_reject *w;
 
 	if (!msg)
 		return false;
 	if (err == -ENOSPC || err == -EUSERS)
-		gpe_count(&node->run, GPE_CNT_LIMIT_DIR);
+		gpe_count(&node->ctx, GPE_CNT_LIMIT_DIR);
 	msg->rank = rank;
 	w = (void *)msg->inl;
 	w->port = cpu_to_be32(req->port);
 	w->error = cpu_to_be32(-err);
-	w->why = cpu_to_be32(req->op == GPE_OP_PERM ? req->why : 0);
-	msg->inl_len = GPE_REPLY_LEN;
-	gpe_msg_charge(&node->run, msg);
-	list_add_tail(&msg->q, &node->replies);
+	w->reason = cpu_to_be32(req->op == GPE_OP_PERM ? req->reason : 0);
+	msg->inl_len = GPE_REJECT_LEN;
+	gpe_msg_charge(&node->ctx, msg);
+	list_add_tail(&msg->q, &node->rejects);
 	return true;
 }
 
@@ -178,8 +182,8 @@ static bool gpe_props_match(const struct gpe_props *want,
 	       (!want->slow_ms || want->slow_ms == have->slow_ms) &&
 	       (!want->resync || have->resync) &&
 	       (!want->state_bytes || want->state_bytes == have->state_bytes) &&
-	       (!want->state_takers ||
-		want->state_takers == gpe_props_takers(have)) &&
+	       (!want->max_recipients ||
+		want->max_recipients == gpe_props_max_recipients(have)) &&
 	       (!want->msg_max ||
 		want->msg_max == (have->msg_max ? have->msg_max : GPE_MSG_MAX));
 }
@@ -199,16 +203,15 @@ static u8 gpe_request_may(const struct gpe_request *req,
 	const struct gpe_w_ident *w = (const void *)req->ident;
 
 	return gpe_may(&grp->props.perm, gpe_request_uid(req),
-		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY,
-		       &req->who);
+		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
 }
 
 /* Are there as many members or clients as there may be, with those to come? */
 static bool gpe_group_full(const struct gpe_group *grp, u8 op)
 {
 	return op == GPE_OP_CONNECT ?
-		       gpe_draft_clients(grp) >= GPE_CLIENTS_MAX :
-		       gpe_draft_size(grp) >= GPE_MEMBERS_MAX;
+		       gpe_batch_n_clients(grp) >= GPE_CLIENTS_MAX :
+		       gpe_batch_n_members(grp) >= GPE_MEMBERS_MAX;
 }
 
 static int gpe_join_check(const struct gpe_node *node,
@@ -232,7 +235,7 @@ static int gpe_join_check(const struct gpe_node *node,
 		return -EPROTOTYPE;
 	if (grp && gpe_group_full(grp, req->op))
 		return client ? -EUSERS : -ENOSPC;
-	return gpe_share_left(node, rank, !grp) ? 0 : -ENOSPC;
+	return gpe_quota_allows(node, rank, !grp) ? 0 : -ENOSPC;
 }
 
 /*
@@ -245,11 +248,11 @@ static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	int err = gpe_perm_check(node, grp, rank, req);
 
 	if (err) {
-		gpe_work_add(&node->run,
+		gpe_work_add(&node->ctx,
 			     gpe_users(grp->latest) / GPE_WORK_ENTRIES);
 		return gpe_dir_refuse(node, rank, req, err);
 	}
-	return gpe_draft_write(node, grp) &&
+	return gpe_batch_write(node, grp) &&
 	       (grp->dead || gpe_perm_write(node, grp, rank, req));
 }
 
@@ -260,40 +263,42 @@ static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 		       const struct gpe_request *req)
 {
-	struct gpe_ports run = { .port = req->port,
-				 .why = req->why,
-				 .rank = rank };
-	struct gpe_group *grp = gpe_group_by_name(&node->run, req->name);
+	struct gpe_port_range run = { .port = req->port,
+				      .reason = req->reason,
+				      .rank = rank };
+	struct gpe_group *grp = gpe_group_by_name(&node->ctx, req->name);
 	int err;
 
 	/* A change that is written but not applied may alter the answer. */
-	if (node->log_out != node->run.last_change || gpe_work_over(&node->run))
+	if (node->log_out != node->ctx.last_change ||
+	    gpe_work_exhausted(&node->ctx))
 		return false;
-	if (req->op == GPE_OP_CALL) {
-		gpe_call_answered(node, rank);
+	if (req->op == GPE_OP_ROLLCALL) {
+		gpe_rollcall_reply_rx(node, rank);
 		return true;
 	}
 	if (!gpe_op_enters(req->op) && !grp)
 		return true;
 	if (req->op == GPE_OP_LEAVE)
-		return gpe_draft_add(node, grp, GPE_OP_LEAVE, &run, NULL);
-	if (req->op == GPE_OP_COPY)
-		return gpe_want_add(node, grp, rank, req);
-	if (req->op == GPE_OP_GOT)
-		return gpe_want_got(node, grp, rank, req->port, req->why);
+		return gpe_batch_add(node, grp, GPE_OP_LEAVE, &run, NULL);
+	if (req->op == GPE_OP_XFER)
+		return gpe_donor_request(node, grp, rank, req);
+	if (req->op == GPE_OP_XFER_END)
+		return gpe_donor_xfer_end(node, grp, rank, req->port,
+					  req->reason);
 	if (req->op == GPE_OP_PERM)
 		return gpe_perm_do(node, grp, rank, req);
 	/* The group is full. Write its drafts: leaves make room. */
 	if (grp && gpe_group_full(grp, req->op)) {
-		if (!gpe_draft_write(node, grp))
+		if (!gpe_batch_write(node, grp))
 			return false;
-		grp = gpe_group_by_name(&node->run, req->name);
+		grp = gpe_group_by_name(&node->ctx, req->name);
 	}
 	err = gpe_join_check(node, grp, rank, req);
 	if (err)
 		return gpe_dir_refuse(node, rank, req, err);
-	return grp ? gpe_draft_add(node, grp, req->op, &run, req->ident) :
-		     gpe_log_create(node, req, &run);
+	return grp ? gpe_batch_add(node, grp, req->op, &run, req->ident) :
+		     gpe_log_create_group(node, req, &run);
 }
 
 /* ---- requests of local members ---- */
@@ -305,15 +310,15 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
  */
 static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
 {
-	u64 now = node->run.now;
+	u64 now = node->ctx.now;
 
-	if (!loc->refused_at)
-		loc->refused_at = now;
-	if (now - loc->refused_at >= GPE_AGAIN_MOST_NS)
+	if (!loc->rejected_ns)
+		loc->rejected_ns = now;
+	if (now - loc->rejected_ns >= GPE_RECONNECT_MAX_NS)
 		return false;
-	gpe_timer_sooner(&node->run, &node->dir_timer, now + GPE_AGAIN_NS);
-	loc->state = GPE_LS_ASK;
-	list_move_tail(&loc->work, &node->again);
+	gpe_timer_reduce(&node->ctx, &node->dir_timer, now + GPE_RECONNECT_NS);
+	loc->state = GPE_LS_JOIN_DUE;
+	list_move_tail(&loc->work, &node->reconnects);
 	return true;
 }
 
@@ -329,71 +334,75 @@ static bool gpe_join_error(u32 err)
 
 static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
 {
-	const struct gpe_w_reply *w = (const void *)msg->inl;
+	const struct gpe_w_reject *w = (const void *)msg->inl;
 	struct gpe_local *loc =
-		gpe_local_by_port(&node->run, be32_to_cpu(w->port));
+		gpe_local_by_port(&node->ctx, be32_to_cpu(w->port));
 	u32 err = be32_to_cpu(w->error);
-	u32 why = be32_to_cpu(w->why);
+	u32 why = be32_to_cpu(w->reason);
 
 	if (why)
-		gpe_wish_end(&node->run, loc, why,
-			     err == ENOTCONN ? -ENOTCONN : -EPERM);
+		gpe_local_perm_done(&node->ctx, loc, why,
+				    err == ENOTCONN ? -ENOTCONN : -EPERM);
 	if (!loc || loc->grp || why)
 		return;
-	if (loc->state != GPE_LS_ASKED && loc->state != GPE_LS_LEAVE &&
-	    loc->state != GPE_LS_LEFT)
+	if (loc->state != GPE_LS_JOIN_SENT && loc->state != GPE_LS_LEAVE_DUE &&
+	    loc->state != GPE_LS_LEAVE_SENT)
 		return;
 	loc->error = -(int)(gpe_join_error(err) ? err : EPROTOTYPE);
-	if (loc->client && loc->again && err == ECONNREFUSED) {
-		if (loc->state == GPE_LS_ASKED && gpe_client_again(node, loc))
+	if (loc->client && loc->rejoining && err == ECONNREFUSED) {
+		if (loc->state == GPE_LS_JOIN_SENT &&
+		    gpe_client_again(node, loc))
 			return;
 		loc->error = -ECONNRESET;
 	}
-	gpe_local_gone(&node->run, loc);
+	gpe_local_gone(&node->ctx, loc);
 }
 
-void gpe_dir_refusals(struct gpe_node *node)
+void gpe_dir_process_rejects(struct gpe_node *node)
 {
 	struct gpe_msg *msg, *next;
 
-	list_for_each_entry_safe(msg, next, &node->run.refused, q) {
+	list_for_each_entry_safe(msg, next, &node->ctx.rejected, q) {
 		list_del_init(&msg->q);
 		gpe_dir_refused(node, msg);
-		gpe_msg_put(&node->run, msg);
+		gpe_msg_put(&node->ctx, msg);
 	}
 }
 
 /* Does a member that has joined have a request to make? */
 static bool gpe_local_due(const struct gpe_local *loc)
 {
-	return loc->copy == GPE_LC_ASK || loc->copy == GPE_LC_TELL ||
-	       loc->copy == GPE_LC_LOSE || loc->copy == GPE_LC_OFFER ||
-	       gpe_perm_due(loc);
+	return loc->xfer_state == GPE_LX_REQ_DUE ||
+	       loc->xfer_state == GPE_LX_DONE_DUE ||
+	       loc->xfer_state == GPE_LX_LOST_DUE ||
+	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc);
 }
 
 static void gpe_local_request(const struct gpe_local *loc,
 			      struct gpe_request *req)
 {
 	memset(req, 0, sizeof(*req));
-	if (loc->state == GPE_LS_ASK) {
+	if (loc->state == GPE_LS_JOIN_DUE) {
 		req->op = loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN;
-		req->why = loc->again ? GPE_WHY_MERGED : 0;
-	} else if (loc->state != GPE_LS_IN) {
+		req->reason = loc->rejoining ? GPE_REASON_MERGED : 0;
+	} else if (loc->state != GPE_LS_JOINED) {
 		req->op = GPE_OP_LEAVE;
-		req->why = loc->why;
+		req->reason = loc->reason;
 	} else if (gpe_perm_due(loc)) {
-		gpe_perm_request(loc, req);
-	} else if (loc->copy != GPE_LC_ASK) {
-		req->op = GPE_OP_GOT;
-		req->why = loc->copy == GPE_LC_TELL ? GPE_GOT_ALL :
-			   loc->copy == GPE_LC_LOSE ? GPE_GOT_NONE :
-						      GPE_GOT_SHED;
+		gpe_perm_fill_request(loc, req);
+	} else if (loc->xfer_state != GPE_LX_REQ_DUE) {
+		req->op = GPE_OP_XFER_END;
+		req->reason = loc->xfer_state == GPE_LX_DONE_DUE ?
+				      GPE_XFER_END_OK :
+			      loc->xfer_state == GPE_LX_LOST_DUE ?
+				      GPE_XFER_END_FAILED :
+				      GPE_XFER_END_DISCARD;
 	} else {
-		req->op = GPE_OP_COPY;
+		req->op = GPE_OP_XFER;
 		/* To give others the state is to write. */
-		if (loc->may & GPE_MAY_WRITE) {
-			req->why = !!(loc->share & GPE_SHARE_GIVE);
-			req->had = loc->had;
+		if (loc->access & GPE_MAY_WRITE) {
+			req->reason = !!(loc->xfer_flags & GPE_XFER_DONATE);
+			req->saved_pos = loc->saved_pos;
 		}
 	}
 	req->port = loc->port;
@@ -402,7 +411,7 @@ static void gpe_local_request(const struct gpe_local *loc,
 	memcpy(req->name, loc->name, sizeof(req->name));
 	if (gpe_op_enters(req->op)) {
 		gpe_ident_encode(req->ident, loc->ident);
-		req->who = loc->who;
+		req->cred = loc->cred;
 	}
 }
 
@@ -412,24 +421,27 @@ static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
 	switch (op) {
 	case GPE_OP_JOIN:
 	case GPE_OP_CONNECT:
-		loc->state = sent ? GPE_LS_ASKED : GPE_LS_ASK;
+		loc->state = sent ? GPE_LS_JOIN_SENT : GPE_LS_JOIN_DUE;
 		break;
 	case GPE_OP_LEAVE:
-		loc->state = sent ? GPE_LS_LEFT : GPE_LS_LEAVE;
+		loc->state = sent ? GPE_LS_LEAVE_SENT : GPE_LS_LEAVE_DUE;
 		break;
-	case GPE_OP_COPY:
-		loc->copy = sent ? GPE_LC_ASKED : GPE_LC_ASK;
+	case GPE_OP_XFER:
+		loc->xfer_state = sent ? GPE_LX_REQ_SENT : GPE_LX_REQ_DUE;
 		break;
-	case GPE_OP_GOT:
-		if (loc->copy < GPE_LC_TAKES)
-			loc->copy = sent ? GPE_LC_LOST : GPE_LC_LOSE;
-		else if (loc->copy >= GPE_LC_HAS)
-			loc->copy = sent ? GPE_LC_HAS : GPE_LC_OFFER;
+	case GPE_OP_XFER_END:
+		if (loc->xfer_state < GPE_LX_RECEIVING)
+			loc->xfer_state = sent ? GPE_LX_LOST_SENT :
+						 GPE_LX_LOST_DUE;
+		else if (loc->xfer_state >= GPE_LX_SYNCED)
+			loc->xfer_state = sent ? GPE_LX_SYNCED :
+						 GPE_LX_DISCARD_DUE;
 		else
-			loc->copy = sent ? GPE_LC_TOLD : GPE_LC_TELL;
+			loc->xfer_state = sent ? GPE_LX_DONE_SENT :
+						 GPE_LX_DONE_DUE;
 		break;
 	case GPE_OP_PERM:
-		loc->wish->sent = sent;
+		loc->perm_req->sent = sent;
 		break;
 	}
 }
@@ -439,8 +451,8 @@ static struct gpe_region *gpe_region_pair(struct gpe_node *node, u32 rank)
 {
 	struct gpe_set pair = gpe_set_of(rank);
 
-	gpe_set_add(&pair, node->run.ep.self);
-	return gpe_region_get(&node->run, pair, false);
+	gpe_set_add(&pair, node->ctx.ep.self);
+	return gpe_region_get(&node->ctx, pair, false);
 }
 
 /* Hands @req to rank 0. False: there is no room for it yet. */
@@ -450,16 +462,16 @@ static bool gpe_request_send(struct gpe_node *node,
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
 
-	if (!node->run.ep.self)
+	if (!node->ctx.ep.self)
 		return gpe_dir_do(node, 0, req);
 	rgn = gpe_region_pair(node, 0);
-	if (!rgn || !gpe_region_room(rgn, 1, true))
+	if (!rgn || !gpe_region_has_window(rgn, 1, true))
 		return false;
-	msg = gpe_msg_new(&node->run, GPE_IT_REQ);
+	msg = gpe_msg_new(&node->ctx, GPE_IT_REQ);
 	if (!msg)
 		return false;
 	msg->inl_len = gpe_request_encode(req, msg->inl);
-	gpe_region_append(&node->run, rgn, msg);
+	gpe_region_append(&node->ctx, rgn, msg);
 	return true;
 }
 
@@ -468,7 +480,7 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 	struct gpe_request req;
 
 	/* Its process may not want any more what it was to ask for. */
-	if (loc->state == GPE_LS_IN && !gpe_local_due(loc))
+	if (loc->state == GPE_LS_JOINED && !gpe_local_due(loc))
 		return true;
 	gpe_local_request(loc, &req);
 	gpe_local_asked(loc, req.op, true);
@@ -476,26 +488,26 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 		gpe_local_asked(loc, req.op, false);
 		return false;
 	}
-	if (loc->state == GPE_LS_IN && gpe_local_due(loc))
-		gpe_local_work(&node->run, loc);
+	if (loc->state == GPE_LS_JOINED && gpe_local_due(loc))
+		gpe_local_schedule(&node->ctx, loc);
 	return true;
 }
 
 /* ---- the answer to a roll call ---- */
 
-void gpe_dir_called(struct gpe_node *node)
+void gpe_rollcall_rx(struct gpe_node *node)
 {
-	node->call.due = true;
-	node->call.heard_ns = node->run.now;
-	node->call.port = 0;
+	node->rollcall.due = true;
+	node->rollcall.rx_ns = node->ctx.now;
+	node->rollcall.port = 0;
 }
 
 /* Is @loc about to ask for the state of its group? */
 static bool gpe_local_comes(const struct gpe_local *loc)
 {
-	if (loc->state == GPE_LS_IN)
-		return loc->copy == GPE_LC_ASK;
-	return loc->share && loc->state < GPE_LS_IN;
+	if (loc->state == GPE_LS_JOINED)
+		return loc->xfer_state == GPE_LX_REQ_DUE;
+	return loc->xfer_flags && loc->state < GPE_LS_JOINED;
 }
 
 /*
@@ -503,18 +515,18 @@ static bool gpe_local_comes(const struct gpe_local *loc)
  * behind their requests. Those that were bound after the call are not waited for: there
  * might always be one.
  */
-static void gpe_call_pump(struct gpe_node *node)
+static void gpe_rollcall_pump(struct gpe_node *node)
 {
-	static const struct gpe_request answer = { .op = GPE_OP_CALL };
-	struct gpe_call *call = &node->call;
-	struct gpe_local *loc = gpe_local_after(&node->run, call->port);
+	static const struct gpe_request answer = { .op = GPE_OP_ROLLCALL };
+	struct gpe_rollcall *call = &node->rollcall;
+	struct gpe_local *loc = gpe_local_after(&node->ctx, call->port);
 	u32 seen = 0;
 
-	for (; loc; loc = gpe_local_succ(loc)) {
-		if (loc->bound_ns <= call->heard_ns && gpe_local_comes(loc))
+	for (; loc; loc = gpe_local_next(loc)) {
+		if (loc->bound_ns <= call->rx_ns && gpe_local_comes(loc))
 			return;
 		if (seen++ == GPE_ASKS_MAX) {
-			node->run.out->more = true;
+			node->ctx.out->more = true;
 			return;
 		}
 		call->port = loc->port;
@@ -532,33 +544,33 @@ static void gpe_reqs_pump(struct gpe_node *node)
 	struct gpe_request req;
 	struct gpe_region *rgn;
 
-	list_for_each_entry_safe(msg, next, &node->run.reqs, q) {
+	list_for_each_entry_safe(msg, next, &node->ctx.reqs, q) {
 		gpe_request_decode(&req, msg->inl);
 		if (!gpe_dir_do(node, msg->rank, &req))
 			break;
-		gpe_work_add(&node->run, GPE_WORK_REQUEST);
+		gpe_work_add(&node->ctx, GPE_WORK_REQUEST);
 		list_del_init(&msg->q);
-		gpe_msg_put(&node->run, msg);
+		gpe_msg_put(&node->ctx, msg);
 	}
-	list_for_each_entry_safe(msg, next, &node->replies, q) {
+	list_for_each_entry_safe(msg, next, &node->rejects, q) {
 		rgn = gpe_region_pair(node, msg->rank);
-		if (!rgn || !gpe_region_room(rgn, 1, true))
+		if (!rgn || !gpe_region_has_window(rgn, 1, true))
 			break;
 		list_del_init(&msg->q);
-		gpe_region_append(&node->run, rgn, msg);
+		gpe_region_append(&node->ctx, rgn, msg);
 	}
 }
 
 static void gpe_asks_pump(struct gpe_node *node)
 {
-	struct list_head *due = &node->run.work_locals;
+	struct list_head *due = &node->ctx.work_locals;
 	struct gpe_local *loc;
 	u32 asked = 0;
 
 	while (!list_empty(due)) {
 		/* When an epoch begins, thousands may ask at once. */
 		if (asked++ == GPE_ASKS_MAX) {
-			node->run.out->more = true;
+			node->ctx.out->more = true;
 			break;
 		}
 		loc = list_first_entry(due, struct gpe_local, work);
@@ -576,30 +588,30 @@ static void gpe_asks_pump(struct gpe_node *node)
 
 void gpe_dir_pump(struct gpe_node *node)
 {
-	if (node->unstall_due) {
-		node->unstall_due = false;
-		node->run.log_due = true;
-		gpe_log_run(node);
-		gpe_take_stalled(&node->run);
+	if (node->deferred_due) {
+		node->deferred_due = false;
+		node->ctx.log_due = true;
+		gpe_log_poll(node);
+		gpe_dispatch_deferred(&node->ctx);
 	}
-	gpe_dir_refusals(node);
-	if (!gpe_moving(&node->run))
+	gpe_dir_process_rejects(node);
+	if (!gpe_data_enabled(&node->ctx))
 		return;
 	gpe_reqs_pump(node);
 	gpe_asks_pump(node);
-	gpe_drafts_pump(node);
-	if (node->call.due)
-		gpe_call_pump(node);
-	node->wants_due = false;
-	gpe_wants_pump(node);
+	gpe_batches_pump(node);
+	if (node->rollcall.due)
+		gpe_rollcall_pump(node);
+	node->xfer_reqs_due = false;
+	gpe_donor_pump(node);
 	/* Rank 0 may just have refused a request of its own members. */
-	if (!list_empty(&node->replies)) {
+	if (!list_empty(&node->rejects)) {
 		gpe_reqs_pump(node);
-		gpe_log_run(node);
-		gpe_dir_refusals(node);
+		gpe_log_poll(node);
+		gpe_dir_process_rejects(node);
 	}
 	/* Some are left. A node alone has no other timer that leads here. */
-	if (!list_empty(&node->run.reqs) || !list_empty(&node->replies) ||
-	    !list_empty(&node->run.work_locals))
+	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->rejects) ||
+	    !list_empty(&node->ctx.work_locals))
 		gpe_dir_retry(node);
 }

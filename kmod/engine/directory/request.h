@@ -10,21 +10,23 @@
 #include "base/node.h"
 
 /* Takes the refusals that have come for local members. */
-void gpe_dir_refusals(struct gpe_node *node);
+void gpe_dir_process_rejects(struct gpe_node *node);
 /* Events of members and clients; gpe_dir_pump() sends the requests. */
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
-void gpe_dir_copied(struct gpe_node *node, const struct gpe_ev_copy *ev);
+void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
 /* The log has a roll call: gpe_dir_pump() answers it. */
-void gpe_dir_called(struct gpe_node *node);
+void gpe_rollcall_rx(struct gpe_node *node);
 /* Is there anything to do for gpe_dir_pump()? */
-static inline bool gpe_dir_due(const struct gpe_node *node)
+static inline bool gpe_dir_pending(const struct gpe_node *node)
 {
-	return node->unstall_due || node->wants_due || node->crowd_ns ||
-	       node->call.due || !list_empty(&node->run.refused) ||
-	       !list_empty(&node->run.reqs) || !list_empty(&node->replies) ||
-	       !list_empty(&node->run.work_locals) ||
-	       !list_empty(&node->run.drafts) || !list_empty(&node->run.crowds);
+	return node->deferred_due || node->xfer_reqs_due ||
+	       node->large_batch_ns || node->rollcall.due ||
+	       !list_empty(&node->ctx.rejected) ||
+	       !list_empty(&node->ctx.reqs) || !list_empty(&node->rejects) ||
+	       !list_empty(&node->ctx.work_locals) ||
+	       !list_empty(&node->ctx.batches) ||
+	       !list_empty(&node->ctx.large_batches);
 }
 
 /* Sends requests of local members; rank 0 makes changes out of them. */

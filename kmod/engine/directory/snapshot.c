@@ -43,8 +43,8 @@ struct gpe_w_member {
 	__be32 port;
 } __packed;
 
-/* A member that takes part in state transfer, see struct gpe_holder. */
-struct gpe_w_holder {
+/* A member that takes part in state transfer, see struct gpe_replica. */
+struct gpe_w_replica {
 	__be16 at;			/* place in the view */
 	u8 flags;
 } __packed;
@@ -57,12 +57,13 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_GIVES	4
 
 /* A full directory can be sent: else no node could join its cluster. */
-static_assert(GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
-		      GPE_GROUPS_ALL * (GPE_LEN(group) + GPE_NAME_MAX + 2) +
-		      GPE_MEMBERS_ALL * (GPE_LEN(member) + GPE_IDENT_LEN +
-					 GPE_LEN(holder)) +
-		      GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
-	      GPE_BLOB_MAX);
+static_assert(
+	GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
+		GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX + 2) +
+		GPE_CLUSTER_MEMBERS_MAX *
+			(GPE_LEN(member) + GPE_IDENT_LEN + GPE_LEN(replica)) +
+		GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
+	GPE_BLOB_MAX);
 
 /* ---- write ---- */
 
@@ -71,7 +72,7 @@ static struct gpe_msg *gpe_snap_log(struct gpe_node *node,
 				    struct gpe_stream **s)
 {
 	struct gpe_region *rgn =
-		gpe_region_find(&node->run, gpe_all(&node->run.ep), true);
+		gpe_region_find(&node->ctx, gpe_all(&node->ctx.ep), true);
 
 	*s = rgn ? gpe_stream(rgn, 0) : NULL;
 	return rgn ? gpe_msg_at(*s, (*s)->next) : NULL;
@@ -89,12 +90,12 @@ static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 /* Writes user @i of a view, see gpe_user(). Returns the bytes written. */
 static u32 gpe_snap_member(const struct gpe_node *node,
 			   const struct gpe_view *view, u32 i,
-			   struct gpe_near *near, u8 *p)
+			   struct gpe_rank_cache *near, u8 *p)
 {
 	struct gpe_w_member *w = (void *)p;
 	const struct gpe_member *m = gpe_user(view, i);
 
-	w->rank = gpe_rank_near(&node->run, &m->addr, near);
+	w->rank = gpe_rank_cached(&node->ctx, &m->addr, near);
 	w->port = cpu_to_be32(m->addr.port);
 	p += GPE_LEN(member);
 	if (i && m->ident && m->ident == gpe_user(view, i - 1)->ident) {
@@ -107,7 +108,7 @@ static u32 gpe_snap_member(const struct gpe_node *node,
 static u32 gpe_snap_members(const struct gpe_node *node,
 			    const struct gpe_view *view)
 {
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	u8 p[GPE_LEN(member) + GPE_IDENT_LEN];
 	u32 i, size = 0;
 
@@ -117,20 +118,20 @@ static u32 gpe_snap_members(const struct gpe_node *node,
 }
 
 /* How many members of @grp take part in state transfer. */
-static u32 gpe_snap_holders(const struct gpe_group *grp)
+static u32 gpe_snap_replicas(const struct gpe_group *grp)
 {
-	const struct gpe_holder *h;
+	const struct gpe_replica *h;
 	u32 n = 0;
 
-	if (grp->copies)
-		list_for_each_entry(h, &grp->copies->holders, list)
+	if (grp->xfer)
+		list_for_each_entry(h, &grp->xfer->replicas, list)
 			n++;
 	return n;
 }
 
 static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 {
-	u32 size = GPE_LEN(dir) + node->run.ep.n * GPE_LEN(node);
+	u32 size = GPE_LEN(dir) + node->ctx.ep.n * GPE_LEN(node);
 	struct gpe_group *grp;
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
@@ -138,13 +139,13 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 
 	*n_groups = 0;
 	*n_changes = 0;
-	while ((grp = gpe_group_after(&node->run, gid))) {
+	while ((grp = gpe_group_after(&node->ctx, gid))) {
 		gid = grp->gid;
 		if (grp->dead)
 			continue;
 		size += GPE_LEN(group) + strlen(grp->name) +
 			gpe_snap_members(node, grp->latest) + 2 +
-			gpe_snap_holders(grp) * GPE_LEN(holder);
+			gpe_snap_replicas(grp) * GPE_LEN(replica);
 		++*n_groups;
 	}
 	msg = gpe_snap_log(node, &s);
@@ -156,27 +157,27 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 }
 
 /* Writes which members have the state of the group. */
-static u8 *gpe_snap_holders_put(const struct gpe_group *grp, u8 *p)
+static u8 *gpe_snap_replicas_put(const struct gpe_group *grp, u8 *p)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 n = gpe_snap_holders(grp), i;
-	const struct gpe_holder *h;
+	u32 n = gpe_snap_replicas(grp), i;
+	const struct gpe_replica *h;
 
 	put_unaligned_be16(n, p);
 	p += 2;
 	if (!n)
 		return p;
-	list_for_each_entry(h, &grp->copies->holders, list) {
-		struct gpe_w_holder *w = (void *)p;
+	list_for_each_entry(h, &grp->xfer->replicas, list) {
+		struct gpe_w_replica *w = (void *)p;
 
 		for (i = 0; i < view->n; i++)
-			if (gpe_same_addr(&view->m[i].addr, &h->addr))
+			if (gpe_addr_equal(&view->m[i].addr, &h->addr))
 				break;
 		w->at = cpu_to_be16(i);
-		w->flags = (h->has ? GPE_SNAP_HAS : 0) |
-		       (h->takes ? GPE_SNAP_TAKES : 0) |
-		       (h->gives ? GPE_SNAP_GIVES : 0);
-		p += GPE_LEN(holder);
+		w->flags = (h->synced ? GPE_SNAP_HAS : 0) |
+			   (h->receiving ? GPE_SNAP_TAKES : 0) |
+			   (h->can_donate ? GPE_SNAP_GIVES : 0);
+		p += GPE_LEN(replica);
 	}
 	return p;
 }
@@ -185,7 +186,7 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 			const struct gpe_group *grp, u8 *p)
 {
 	struct gpe_w_group *w = (void *)p;
-	struct gpe_near near = { .rank = -ENOENT };
+	struct gpe_rank_cache near = { .rank = -ENOENT };
 	const struct gpe_view *view = grp->latest;
 	u32 name_len = strlen(grp->name), i;
 
@@ -201,21 +202,21 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 	p += name_len;
 	for (i = 0; i < gpe_users(view); i++)
 		p += gpe_snap_member(node, view, i, &near, p);
-	return gpe_snap_holders_put(grp, p);
+	return gpe_snap_replicas_put(grp, p);
 }
 
-static u8 *gpe_snap_seats(const struct gpe_node *node, struct gpe_w_node *w)
+static u8 *gpe_snap_nodes(const struct gpe_node *node, struct gpe_w_node *w)
 {
 	u32 i;
 
-	for (i = 0; i < node->run.ep.n; i++, w++) {
-		w->id = cpu_to_be32(node->run.ep.seat[i].id);
-		w->inc = cpu_to_be64(node->run.ep.seat[i].inc);
+	for (i = 0; i < node->ctx.ep.n; i++, w++) {
+		w->id = cpu_to_be32(node->ctx.ep.nodes[i].id);
+		w->inc = cpu_to_be64(node->ctx.ep.nodes[i].inc);
 	}
 	return (u8 *)w;
 }
 
-u8 *gpe_dir_snapshot(struct gpe_node *node, u32 *len)
+u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 {
 	u32 n_groups, n_changes;
 	u32 size = gpe_snap_size(node, &n_groups, &n_changes);
@@ -230,13 +231,13 @@ u8 *gpe_dir_snapshot(struct gpe_node *node, u32 *len)
 	if (!buf)
 		return NULL;
 	w = (void *)buf;
-	w->next_gid = cpu_to_be64(node->run.next_gid);
-	w->last_change = cpu_to_be64(node->run.last_change);
+	w->next_gid = cpu_to_be64(node->ctx.next_gid);
+	w->last_change = cpu_to_be64(node->ctx.last_change);
 	w->n_groups = cpu_to_be32(n_groups);
 	w->n_changes = cpu_to_be32(n_changes);
-	w->n_nodes = cpu_to_be32(node->run.ep.n);
-	p = gpe_snap_seats(node, w->node);
-	while ((grp = gpe_group_after(&node->run, gid))) {
+	w->n_nodes = cpu_to_be32(node->ctx.ep.n);
+	p = gpe_snap_nodes(node, w->node);
+	while ((grp = gpe_group_after(&node->ctx, gid))) {
 		gid = grp->gid;
 		if (!grp->dead)
 			p = gpe_snap_put(node, grp, p);
@@ -266,10 +267,10 @@ static int gpe_snap_member_get(const struct gpe_node *node,
 	struct gpe_member *m = &view->m[i];
 	u32 n = 1;
 
-	if (len <= GPE_LEN(member) || w->rank >= node->run.ep.n)
+	if (len <= GPE_LEN(member) || w->rank >= node->ctx.ep.n)
 		return -EINVAL;
-	m->addr.node = node->run.ep.seat[w->rank].id;
-	m->addr.inc = node->run.ep.seat[w->rank].inc;
+	m->addr.node = node->ctx.ep.nodes[w->rank].id;
+	m->addr.inc = node->ctx.ep.nodes[w->rank].inc;
 	m->addr.port = be32_to_cpu(w->port);
 	p += GPE_LEN(member);
 	if (*p == GPE_SNAP_SAME) {
@@ -306,36 +307,36 @@ static int gpe_snap_members_get(const struct gpe_node *node,
  * Loads which members have the state of the group. Returns the bytes used, or a
  * negative errno.
  */
-static int gpe_snap_holders_get(struct gpe_group *grp, const u8 *p, u32 len)
+static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 {
 	const struct gpe_view *view = grp->latest;
-	struct gpe_copies *copies;
-	struct gpe_holder *h;
+	struct gpe_xfer_group *copies;
+	struct gpe_replica *h;
 	u32 n, i;
 
 	if (len < 2)
 		return -EINVAL;
 	n = get_unaligned_be16(p);
-	if (n > view->n || len < 2 + n * GPE_LEN(holder))
+	if (n > view->n || len < 2 + n * GPE_LEN(replica))
 		return -EINVAL;
-	copies = n ? gpe_copies_get(grp) : NULL;
+	copies = n ? gpe_xfer_group_get(grp) : NULL;
 	if (n && !copies)
 		return -ENOMEM;
-	for (i = 0, p += 2; i < n; i++, p += GPE_LEN(holder)) {
-		const struct gpe_w_holder *w = (const void *)p;
+	for (i = 0, p += 2; i < n; i++, p += GPE_LEN(replica)) {
+		const struct gpe_w_replica *w = (const void *)p;
 		u32 at = be16_to_cpu(w->at);
 
 		if (at >= view->n ||
 		    w->flags > (GPE_SNAP_HAS | GPE_SNAP_TAKES | GPE_SNAP_GIVES))
 			return -EINVAL;
-		h = gpe_holder_get(copies, &view->m[at].addr);
+		h = gpe_replica_get(copies, &view->m[at].addr);
 		if (!h)
 			return -ENOMEM;
-		h->has = w->flags & GPE_SNAP_HAS;
-		h->takes = w->flags & GPE_SNAP_TAKES;
-		h->gives = w->flags & GPE_SNAP_GIVES;
+		h->synced = w->flags & GPE_SNAP_HAS;
+		h->receiving = w->flags & GPE_SNAP_TAKES;
+		h->can_donate = w->flags & GPE_SNAP_GIVES;
 	}
-	return 2 + n * GPE_LEN(holder);
+	return 2 + n * GPE_LEN(replica);
 }
 
 /* Loads one group. Returns the bytes used, or a negative errno. */
@@ -361,8 +362,8 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 	    !gpe_props_ok(&w->props))
 		return -EINVAL;
 	memcpy(name, p + GPE_LEN(group), name_len);
-	if (gpe_group_by_name(&node->run, name) ||
-	    !gpe_gid_free(&node->run, be64_to_cpu(w->gid)))
+	if (gpe_group_by_name(&node->ctx, name) ||
+	    !gpe_gid_available(&node->ctx, be64_to_cpu(w->gid)))
 		return -EINVAL;
 	gpe_props_decode(&props, &w->props);
 	view = gpe_view_new(n, 0, clients);
@@ -370,7 +371,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 		return -ENOMEM;
 	used = gpe_snap_members_get(node, view, p + head, len - head);
 	grp = used < 0 ? NULL :
-			 gpe_group_new(&node->run, be64_to_cpu(w->gid), name,
+			 gpe_group_new(&node->ctx, be64_to_cpu(w->gid), name,
 				       &props);
 	if (!grp) {
 		gpe_view_put(view);
@@ -378,9 +379,9 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 	}
 	view->id = gpe_vid_from_wire(w->id);
 	view->stamp = gpe_vid_from_wire(w->stamp);
-	gpe_group_set_view(&node->run, grp, view);
+	gpe_group_set_view(&node->ctx, grp, view);
 	head += used;
-	used = gpe_snap_holders_get(grp, p + head, len - head);
+	used = gpe_snap_replicas_get(grp, p + head, len - head);
 	return used < 0 ? used : (int)head + used;
 }
 
@@ -402,7 +403,7 @@ static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
 	return off == len ? 0 : -EINVAL;
 }
 
-int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
+int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 {
 	const struct gpe_w_dir *w = (const void *)p;
 	u32 n, off = GPE_LEN(dir);
@@ -416,20 +417,22 @@ int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	if (n > GPE_NODES_MAX || len < GPE_LEN(dir) + n * GPE_LEN(node))
 		return -EINVAL;
 	/* Changes name members by ranks of the closing epoch. */
-	node->run.ep.epoch = closing;
-	for (node->run.ep.n = 0; node->run.ep.n < n; off += GPE_LEN(node)) {
-		const struct gpe_w_node *from = &w->node[node->run.ep.n];
-		struct gpe_seat *seat = &node->run.ep.seat[node->run.ep.n++];
+	node->ctx.ep.epoch = closing;
+	for (node->ctx.ep.n = 0; node->ctx.ep.n < n; off += GPE_LEN(node)) {
+		const struct gpe_w_node *from = &w->node[node->ctx.ep.n];
+		struct gpe_epoch_node *seat =
+			&node->ctx.ep.nodes[node->ctx.ep.n++];
 
 		seat->id = be32_to_cpu(from->id);
 		seat->inc = be64_to_cpu(from->inc);
 		/* Members of this node enter groups only by changes of the log. */
 		if (!seat->id || !seat->inc ||
-		    (seat->id == node->run.cfg.id && seat->inc == node->run.inc))
+		    (seat->id == node->ctx.cfg.id &&
+		     seat->inc == node->ctx.inc))
 			return -EINVAL;
 	}
 	n = be32_to_cpu(w->n_groups);
-	if (n > GPE_GROUPS_ALL)
+	if (n > GPE_CLUSTER_GROUPS_MAX)
 		return -EINVAL;
 	for (; n; n--) {
 		ret = gpe_snap_group(node, p + off, len - off);
@@ -438,7 +441,7 @@ int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 		off += ret;
 	}
 	/* Loading has moved next_gid beyond all groups: never go back. */
-	node->run.next_gid = max(node->run.next_gid, next_gid);
+	node->ctx.next_gid = max(node->ctx.next_gid, next_gid);
 	return gpe_snap_changes(node, p + off, len - off,
 				be32_to_cpu(w->n_changes),
 				be64_to_cpu(w->last_change));

@@ -14,12 +14,12 @@
  * The bytes come from the network, and are checked. @closing: the epoch that
  * ends. Returns 0, -EINVAL or -ENOMEM; the caller drops the epoch if it fails.
  */
-int gpe_dir_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing);
+int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing);
 /*
  * Makes a snapshot of the directory as of the cut: *@len bytes, which the
  * caller frees with gpe_free(). NULL: there is no memory, or it is larger than
  * GPE_BLOB_MAX.
  */
-u8 *gpe_dir_snapshot(struct gpe_node *node, u32 *len);
+u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len);
 
 #endif /* GPE_DIRECTORY_SNAPSHOT_H */

@@ -49,26 +49,26 @@ static struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 }
 
 /* Notes that @msg is delivered: later messages of this node depend on it. */
-static void gpe_note_delivered(struct gpe_run *run, struct gpe_stage *st,
+static void gpe_note_delivered(struct gpe_ctx *ctx, struct gpe_stage *st,
 			       const struct gpe_msg *msg)
 {
 	struct gpe_sender *sender = msg->from;
 
-	run->lamport = max(run->lamport, msg->lamport);
+	ctx->lamport = max(ctx->lamport, msg->lamport);
 	if (!sender)
 		return;
-	if (st->holding == msg)
-		st->holding = NULL;
-	sender->done = gpe_msg_last_seq(msg);
+	if (st->next_safe == msg)
+		st->next_safe = NULL;
+	sender->delivered = gpe_msg_last_seq(msg);
 	/*
 	 * Vectors name total messages as well. The last record used does not
 	 * say which of its messages had come, and a cut may lack one of them.
 	 */
 	if (msg->level >= GPE_CAUSAL) {
-		sender->seen = sender->done;
-		gpe_set_add(&st->untold, msg->rank);
+		sender->vclock = sender->delivered;
+		gpe_set_add(&st->vclock_dirty, msg->rank);
 	}
-	st->rec_used = max(st->rec_used, msg->rec_seq);
+	st->order_delivered = max(st->order_delivered, msg->rec_seq);
 }
 
 /*
@@ -77,18 +77,18 @@ static void gpe_note_delivered(struct gpe_run *run, struct gpe_stage *st,
  */
 static bool gpe_only_own(const struct gpe_group *grp, const struct gpe_msg *msg)
 {
-	return msg->rec.apart && gpe_one_local(grp) &&
-	       list_first_entry(&grp->locals, struct gpe_local, in_grp)->port ==
-		       msg->sender.port;
+	return msg->rec.own_copy && gpe_group_one_local(grp) &&
+	       list_first_entry(&grp->locals, struct gpe_local, group_link)
+			       ->port == msg->sender.port;
 }
 
-void gpe_note_client(const struct gpe_stage *st, struct gpe_msg *msg)
+void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg)
 {
 	const struct gpe_member *m = gpe_clients(st->view);
 	u32 i;
 
 	for (i = 0; i < st->view->n_clients; i++, m++)
-		if (gpe_same_addr(&m->addr, &msg->sender)) {
+		if (gpe_addr_equal(&m->addr, &msg->sender)) {
 			msg->ident = gpe_ident_get(m->ident);
 			break;
 		}
@@ -98,43 +98,43 @@ void gpe_note_client(const struct gpe_stage *st, struct gpe_msg *msg)
  * Returns the credit of @msg if nobody here has to read it. A message to a client
  * has taken none, nor has one to all at a node that has only clients.
  */
-static void gpe_note_credit(struct gpe_run *run, const struct gpe_stage *st,
+static void gpe_note_credit(struct gpe_ctx *ctx, const struct gpe_stage *st,
 			    struct gpe_msg *msg, bool read)
 {
-	if (!(msg->flags & GPE_MSG_FREE) &&
-	    (msg->type == GPE_IT_ONE || st->reads))
-		gpe_credit_delivered(run, st->grp, msg,
-				     read || gpe_only_own(st->grp, msg));
+	if (!(msg->flags & GPE_MSG_NO_CREDIT) &&
+	    (msg->type == GPE_IT_UNICAST || st->has_members))
+		gpe_grant_delivered(ctx, st->grp, msg,
+				    read || gpe_only_own(st->grp, msg));
 }
 
 u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
 {
-	u32 work = msg->type == GPE_IT_ONE ? 1 : st->grp->n_local;
+	u32 work = msg->type == GPE_IT_UNICAST ? 1 : st->grp->n_local;
 
 	/* A client, and the sender of an answer, are searched in the view. */
-	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_TALK))
+	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_RPC))
 		work += gpe_users(st->view) / GPE_WORK_ENTRIES;
 	return work;
 }
 
 /* Gives @msg to the host, if anybody reads it. False: the output is full. */
-static bool gpe_deliver(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 			struct gpe_msg *msg)
 {
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc = NULL;
-	bool read = !grp->host || !st->reads;
+	bool read = !grp->host || !st->has_members;
 	struct gpe_act *act;
 
-	if (gpe_work_over(run))
+	if (gpe_work_exhausted(ctx))
 		return false;
-	gpe_work_add(run, gpe_deliver_work(st, msg));
-	if (msg->type == GPE_IT_ONE) {
-		loc = gpe_local_by_port(run, msg->dst_port);
-		read = !loc || loc->grp != grp || loc->fresh;
+	gpe_work_add(ctx, gpe_deliver_work(st, msg));
+	if (msg->type == GPE_IT_UNICAST) {
+		loc = gpe_local_by_port(ctx, msg->dst_port);
+		read = !loc || loc->grp != grp || loc->awaits_view;
 	}
 	if (!read) {
-		act = gpe_act_new(run, msg->type == GPE_IT_ONE ?
+		act = gpe_act_new(ctx, msg->type == GPE_IT_UNICAST ?
 					       GPE_ACT_DELIVER_ONE :
 					       GPE_ACT_DELIVER);
 		if (!act)
@@ -143,23 +143,23 @@ static bool gpe_deliver(struct gpe_run *run, struct gpe_stage *st,
 		act->deliver.cookie = loc ? loc->cookie : NULL;
 		act->deliver.rec = &msg->rec;
 	}
-	gpe_note_delivered(run, st, msg);
-	gpe_stage_take(st, msg);
+	gpe_note_delivered(ctx, st, msg);
+	gpe_stage_del(st, msg);
 	if (list_empty(&msg->seq))
-		gpe_msg_release(run, msg);
+		gpe_msg_uncharge(ctx, msg);
 	/* The host is told the view that members have read. */
-	msg->shown = st->shown;
+	msg->user_vid = st->visible_vid;
 	if (msg->flags & GPE_MSG_CLIENT)
-		gpe_note_client(st, msg);
+		gpe_deliver_set_client(st, msg);
 	if (msg->type == GPE_IT_DATA)
 		msg->position = ++st->position;
-	gpe_note_credit(run, st, msg, read);
+	gpe_note_credit(ctx, st, msg, read);
 	if (read) {
-		gpe_msg_put(run, msg);
+		gpe_msg_put(ctx, msg);
 		return true;
 	}
 	grp->delivered++;
-	gpe_count(run, GPE_CNT_MSG_DELIVERED);
+	gpe_count(ctx, GPE_CNT_MSG_DELIVERED);
 	return true;
 }
 
@@ -180,7 +180,7 @@ static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
 	gpe_set_for_each(rank, vec->mask) {
 		/* A node that works names only nodes of the view. */
 		if (!gpe_set_has(st->mask, rank) ||
-		    gpe_sender_of(st, rank)->done < gpe_vec_seq(vec, i++))
+		    gpe_sender_of(st, rank)->delivered < gpe_vec_seq(vec, i++))
 			return false;
 	}
 	return true;
@@ -191,30 +191,30 @@ static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
  * other groups need only have arrived: they may be waiting for one of this
  * group.
  */
-static bool gpe_recs_met(struct gpe_run *run, struct gpe_stage *st, u64 rec)
+static bool gpe_recs_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 {
 	struct gpe_region *rgn;
 
 	if (!rec)
 		return true;
-	if (!list_empty(&st->totals) &&
-	    list_first_entry(&st->totals, struct gpe_msg, tq)->rec_seq <= rec)
+	if (!list_empty(&st->total_q) &&
+	    list_first_entry(&st->total_q, struct gpe_msg, tq)->rec_seq <= rec)
 		return false;
-	if (st->forced)
-		return st->rec_done >= rec;
-	rgn = gpe_region_find(run, st->region, false);
+	if (st->epoch_ended)
+		return st->order_end >= rec;
+	rgn = gpe_region_find(ctx, st->region, false);
 	if (!rgn || rgn->rec_done >= rec)
 		return rgn;
-	gpe_wait_record(st, rgn, rec);
+	gpe_stage_wait_order(st, rgn, rec);
 	return false;
 }
 
 /* Is all delivered that @msg depends on? It has no place in total order. */
-static bool gpe_deps_met(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
 	return (!msg->vec || gpe_vec_met(st, msg->vec)) &&
-	       gpe_recs_met(run, st, msg->after);
+	       gpe_recs_met(ctx, st, msg->dep_rec);
 }
 
 /* Is the stream of @rank stable up to @seq? If not, @st waits for that. */
@@ -238,25 +238,25 @@ static void gpe_hold(struct gpe_stage *st, const struct gpe_msg *msg)
 {
 	u32 i;
 
-	if (st->holding == msg)
+	if (st->next_safe == msg)
 		return;
-	st->holding = msg;
+	st->next_safe = msg;
 	for (i = 0; i < gpe_set_count(st->mask); i++)
-		st->sender[i].need = st->sender[i].done;
+		st->sender[i].safe_seq = st->sender[i].delivered;
 }
 
-static bool gpe_safe_met(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
 	struct gpe_region *rgn;
 	u32 rank;
 
-	if (st->forced)
+	if (st->epoch_ended)
 		return true;
-	rgn = gpe_region_find(run, st->region, false);
+	rgn = gpe_region_find(ctx, st->region, false);
 	if (!rgn)
 		return false;
-	if (st->change && !gpe_set_subset(st->mask, st->opens))
+	if (st->index && !gpe_set_subset(st->mask, st->opens))
 		return false;
 	gpe_hold(st, msg);
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
@@ -265,19 +265,19 @@ static bool gpe_safe_met(struct gpe_run *run, struct gpe_stage *st,
 		return false;
 	gpe_set_for_each(rank, st->mask)
 		if (!gpe_stable_wait(rgn, st, rank,
-				     gpe_sender_of(st, rank)->need))
+				     gpe_sender_of(st, rank)->safe_seq))
 			return false;
 	return true;
 }
 
 /* @msg is first in its sender's queue: may it go without a record? */
-static bool gpe_free_to_go(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_free_to_go(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   const struct gpe_msg *msg)
 {
 	if (msg->level == GPE_FIFO)
 		return true;
 	if (msg->level == GPE_CAUSAL)
-		return gpe_deps_met(run, st, msg);
+		return gpe_deps_met(ctx, st, msg);
 	return false;
 }
 
@@ -287,28 +287,28 @@ static bool gpe_free_to_go(struct gpe_run *run, struct gpe_stage *st,
  * Delivers messages from the head of one sender's queue, up to one that has to
  * wait. Sets *@moved if there was any. False: the output is full.
  */
-static bool gpe_drain_slot(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_drain_slot(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   struct gpe_sender *sender, bool *moved)
 {
 	struct gpe_msg *msg, *next;
 
 	list_for_each_entry_safe(msg, next, &sender->q, q) {
-		if (!gpe_free_to_go(run, st, msg))
+		if (!gpe_free_to_go(ctx, st, msg))
 			break;
-		if (!gpe_deliver(run, st, msg))
+		if (!gpe_deliver(ctx, st, msg))
 			return false;
 		*moved = true;
 	}
 	return true;
 }
 
-static bool gpe_drain_list(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_drain_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   struct list_head *list)
 {
 	struct gpe_msg *msg, *next;
 
 	list_for_each_entry_safe(msg, next, list, q)
-		if (!gpe_deliver(run, st, msg))
+		if (!gpe_deliver(ctx, st, msg))
 			return false;
 	return true;
 }
@@ -317,12 +317,12 @@ static bool gpe_drain_list(struct gpe_run *run, struct gpe_stage *st,
  * @msg is the next one in total order: may it go? It need not wait for the
  * record that it names, since its own is later.
  */
-static bool gpe_total_met(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  const struct gpe_msg *msg)
 {
 	return list_first_entry(&msg->from->q, struct gpe_msg, q) == msg &&
 	       (!msg->vec || gpe_vec_met(st, msg->vec)) &&
-	       (msg->level != GPE_SAFE || gpe_safe_met(run, st, msg));
+	       (msg->level != GPE_SAFE || gpe_safe_met(ctx, st, msg));
 }
 
 /*
@@ -330,16 +330,16 @@ static bool gpe_total_met(struct gpe_run *run, struct gpe_stage *st,
  * an earlier message of its sender: gpe_drain_all() comes back when that is
  * delivered.
  */
-static bool gpe_drain_totals(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 			     bool *moved)
 {
-	while (!list_empty(&st->totals)) {
+	while (!list_empty(&st->total_q)) {
 		struct gpe_msg *msg =
-			list_first_entry(&st->totals, struct gpe_msg, tq);
+			list_first_entry(&st->total_q, struct gpe_msg, tq);
 
-		if (!gpe_total_met(run, st, msg))
+		if (!gpe_total_met(ctx, st, msg))
 			break;
-		if (!gpe_deliver(run, st, msg))
+		if (!gpe_deliver(ctx, st, msg))
 			return false;
 		*moved = true;
 	}
@@ -347,17 +347,17 @@ static bool gpe_drain_totals(struct gpe_run *run, struct gpe_stage *st,
 }
 
 /* Delivers until nothing moves any more, since a delivery may allow others. */
-static bool gpe_drain_all(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	bool moved;
 	u32 nr;
 
 	do {
 		moved = false;
-		if (!gpe_drain_totals(run, st, &moved))
+		if (!gpe_drain_totals(ctx, st, &moved))
 			return false;
 		gpe_set_for_each(nr, st->ready)
-			if (!gpe_drain_slot(run, st, &st->sender[nr], &moved))
+			if (!gpe_drain_slot(ctx, st, &st->sender[nr], &moved))
 				return false;
 	} while (moved && !gpe_set_empty(st->ready));
 	return true;
@@ -365,7 +365,7 @@ static bool gpe_drain_all(struct gpe_run *run, struct gpe_stage *st)
 
 /* ---- forced stages ---- */
 
-static void gpe_void_list(struct gpe_run *run, struct gpe_stage *st,
+static void gpe_void_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  struct list_head *list, struct gpe_set ranks)
 {
 	struct gpe_msg *msg, *next;
@@ -373,32 +373,32 @@ static void gpe_void_list(struct gpe_run *run, struct gpe_stage *st,
 	list_for_each_entry_safe(msg, next, list, q) {
 		if (!gpe_set_has(ranks, msg->rank))
 			continue;
-		if (st->holding == msg)
-			st->holding = NULL;
-		gpe_stage_take(st, msg);
-		gpe_count(run, GPE_CNT_MSG_VOID);
-		gpe_msg_put(run, msg);
+		if (st->next_safe == msg)
+			st->next_safe = NULL;
+		gpe_stage_del(st, msg);
+		gpe_count(ctx, GPE_CNT_MSG_VOID);
+		gpe_msg_put(ctx, msg);
 	}
 }
 
-static void gpe_void_slots(struct gpe_run *run, struct gpe_stage *st,
+static void gpe_void_slots(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   struct gpe_set ranks)
 {
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
-		gpe_void_list(run, st, &gpe_sender_of(st, rank)->q, ranks);
+		gpe_void_list(ctx, st, &gpe_sender_of(st, rank)->q, ranks);
 }
 
-void gpe_stage_void(struct gpe_run *run, struct gpe_stage *st,
-		    struct gpe_set ranks)
+void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
+			 struct gpe_set ranks)
 {
-	gpe_void_slots(run, st, ranks);
-	gpe_void_list(run, st, &st->nones, ranks);
+	gpe_void_slots(ctx, st, ranks);
+	gpe_void_list(ctx, st, &st->unordered_q, ranks);
 }
 
 /* The message for step 3 above: the one of the lowest rank, or NULL. */
-static struct gpe_msg *gpe_unordered_next(struct gpe_run *run,
+static struct gpe_msg *gpe_unordered_next(struct gpe_ctx *ctx,
 					  struct gpe_stage *st)
 {
 	u32 nr;
@@ -408,37 +408,38 @@ static struct gpe_msg *gpe_unordered_next(struct gpe_run *run,
 		struct gpe_msg *msg =
 			list_first_entry(&sender->q, struct gpe_msg, q);
 
-		if (msg->level >= GPE_TOTAL && gpe_deps_met(run, st, msg))
+		if (msg->level >= GPE_TOTAL && gpe_deps_met(ctx, st, msg))
 			return msg;
 	}
 	return NULL;
 }
 
 /* One of the steps 2 to 4 above. False: the output is full. */
-static bool gpe_force_one(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_force_one(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg;
 
-	if (!list_empty(&st->totals)) {
-		msg = list_first_entry(&st->totals, struct gpe_msg, tq);
-		gpe_void_slots(run, st, gpe_set_of(msg->rank));
+	if (!list_empty(&st->total_q)) {
+		msg = list_first_entry(&st->total_q, struct gpe_msg, tq);
+		gpe_void_slots(ctx, st, gpe_set_of(msg->rank));
 		return true;
 	}
-	msg = gpe_unordered_next(run, st);
+	msg = gpe_unordered_next(ctx, st);
 	if (msg)
-		return gpe_deliver(run, st, msg);
-	gpe_void_slots(run, st, st->mask);
+		return gpe_deliver(ctx, st, msg);
+	gpe_void_slots(ctx, st, st->mask);
 	return true;
 }
 
-bool gpe_stage_deliver(struct gpe_run *run, struct gpe_stage *st)
+bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	gpe_wait_none(st);
-	if (!gpe_drain_list(run, st, &st->ones) ||
-	    !gpe_drain_list(run, st, &st->nones) || !gpe_drain_all(run, st))
+	gpe_stage_wait_cancel(st);
+	if (!gpe_drain_list(ctx, st, &st->unicast_q) ||
+	    !gpe_drain_list(ctx, st, &st->unordered_q) ||
+	    !gpe_drain_all(ctx, st))
 		return false;
-	while (st->forced && !gpe_set_empty(st->ready))
-		if (!gpe_force_one(run, st) || !gpe_drain_all(run, st))
+	while (st->epoch_ended && !gpe_set_empty(st->ready))
+		if (!gpe_force_one(ctx, st) || !gpe_drain_all(ctx, st))
 			return false;
 	return true;
 }
@@ -446,34 +447,34 @@ bool gpe_stage_deliver(struct gpe_run *run, struct gpe_stage *st)
 /* ---- vectors of messages that this node sends ---- */
 
 /* The senders that the next vector has to name. */
-static struct gpe_set gpe_vec_mask(const struct gpe_run *run,
+static struct gpe_set gpe_vec_mask(const struct gpe_ctx *ctx,
 				   const struct gpe_stage *st)
 {
-	return gpe_set_minus(st->untold, gpe_set_of(run->ep.self));
+	return gpe_set_minus(st->vclock_dirty, gpe_set_of(ctx->ep.self));
 }
 
-u32 gpe_vec_len(const struct gpe_run *run, const struct gpe_stage *st)
+u32 gpe_vclock_len(const struct gpe_ctx *ctx, const struct gpe_stage *st)
 {
-	struct gpe_set mask = gpe_vec_mask(run, st);
+	struct gpe_set mask = gpe_vec_mask(ctx, st);
 
 	return gpe_set_empty(mask) ?
 		       0 :
 		       GPE_LEN(set) + gpe_set_count(mask) * GPE_VEC_SEQ;
 }
 
-void gpe_vec_make(struct gpe_run *run, struct gpe_stage *st,
-		  struct gpe_vec *vec)
+void gpe_vclock_fill(struct gpe_ctx *ctx, struct gpe_stage *st,
+		     struct gpe_vec *vec)
 {
 	u8 *p = vec->seq;
 	u32 rank;
 
-	vec->mask = gpe_vec_mask(run, st);
+	vec->mask = gpe_vec_mask(ctx, st);
 	gpe_set_for_each(rank, vec->mask) {
 		struct gpe_sender *sender = gpe_sender_of(st, rank);
 
-		put_unaligned_be16(sender->seen >> 32, p);
-		put_unaligned_be32(sender->seen, p + 2);
+		put_unaligned_be16(sender->vclock >> 32, p);
+		put_unaligned_be32(sender->vclock, p + 2);
 		p += GPE_VEC_SEQ;
 	}
-	st->untold = GPE_SET_NONE;
+	st->vclock_dirty = GPE_SET_NONE;
 }

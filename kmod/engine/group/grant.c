@@ -14,13 +14,13 @@
 /* gpe_msg.credit of a message whose sender has no entry. */
 #define GPE_CREDIT_NOBODY	0
 
-void gpe_credit_share(struct gpe_group *grp)
+void gpe_grant_set_window(struct gpe_group *grp)
 {
 	u32 n = gpe_set_count(grp->mask);
 
-	grp->base = grp->limit == U32_MAX ? GPE_LIMIT_SLACK :
-					    grp->limit / 2 / (n ? n : 1);
-	grp->base = max_t(u32, grp->base, 4 * GPE_RECORD_COST);
+	grp->window = grp->limit == U32_MAX ? GPE_LIMIT_SLACK :
+					      grp->limit / 2 / (n ? n : 1);
+	grp->window = max_t(u32, grp->window, 4 * GPE_RECORD_COST);
 }
 
 /* Each sending node's share of the unread bytes that no entry counts. */
@@ -29,21 +29,21 @@ static u64 gpe_credit_old(const struct gpe_group *grp)
 	const struct gpe_unread *u = grp->unread;
 	u32 n;
 
-	if (!u || u->bytes <= u->known)
+	if (!u || u->bytes <= u->attributed)
 		return 0;
 	n = gpe_set_count(grp->mask);
-	return div_u64(u->bytes - u->known, n ? n : 1) + 1;
+	return div_u64(u->bytes - u->attributed, n ? n : 1) + 1;
 }
 
-u64 gpe_credit_limit_now(const struct gpe_credit *cr)
+u64 gpe_credit_rx_limit(const struct gpe_credit *cr)
 {
-	u64 room = cr->grp->base + cr->grant;
+	u64 room = cr->grp->window + cr->grant;
 	u64 used = cr->unread + gpe_credit_old(cr->grp);
 
-	return cr->got + (room > used ? room - used : 0);
+	return cr->rx_bytes + (room > used ? room - used : 0);
 }
 
-struct gpe_credit *gpe_credit_of(const struct gpe_group *grp, u32 id, u64 inc)
+struct gpe_credit *gpe_credit_find(const struct gpe_group *grp, u32 id, u64 inc)
 {
 	struct gpe_credit *cr;
 
@@ -53,18 +53,18 @@ struct gpe_credit *gpe_credit_of(const struct gpe_group *grp, u32 id, u64 inc)
 	return NULL;
 }
 
-void gpe_credit_due(struct gpe_run *run, struct gpe_credit *cr)
+void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	if (list_empty(&cr->work) && !gpe_credit_self(run, cr))
-		list_add_tail(&cr->work, &run->work_credit);
+	if (list_empty(&cr->update_link) && !gpe_credit_is_self(ctx, cr))
+		list_add_tail(&cr->update_link, &ctx->work_credit);
 }
 
-void gpe_credit_wake(struct gpe_run *run, struct gpe_group *grp)
+void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	if (list_empty(&grp->waiting))
+	if (list_empty(&grp->blocked_link))
 		return;
 	grp->wake_due = true;
-	run->wake_due = true;
+	ctx->wake_due = true;
 }
 
 /* ---- grants ---- */
@@ -72,111 +72,112 @@ void gpe_credit_wake(struct gpe_run *run, struct gpe_group *grp)
 /* Can a new grant be given in this group? */
 static bool gpe_grant_free(const struct gpe_group *grp)
 {
-	return grp->grant_rank == 0xff && !grp->left_change &&
+	return grp->grant_rank == 0xff && !grp->grant_barrier &&
 	       (!grp->unread || grp->unread->bytes <= grp->limit / 2);
 }
 
-struct gpe_credit *gpe_grant_give(struct gpe_run *run, struct gpe_group *grp)
+struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	u64 base = grp->base;
+	u64 base = grp->window;
 	struct gpe_credit *cr, *best = NULL;
 	bool is_free = gpe_grant_free(grp);
 
 	list_for_each_entry(cr, &grp->credits, list) {
 		if (cr->granted && cr->rank == grp->grant_rank)
 			best = cr;
-		if (is_free && !cr->giving_back && cr->their_want > base &&
+		if (is_free && !cr->returning && cr->rx_needed > base &&
 		    (!best || cr->rank < best->rank))
 			best = cr;
 	}
-	if (!best || best->giving_back ||
+	if (!best || best->returning ||
 	    (best->granted &&
-	     (best->grant_used || best->grant >= best->their_want)))
+	     (best->grant_used || best->grant >= best->rx_needed)))
 		return NULL;
 	grp->grant_rank = best->rank;
-	best->grant = best->their_want;
+	best->grant = best->rx_needed;
 	best->granted = true;
-	if (!gpe_credit_self(run, best))
-		list_move_tail(&best->held, &run->held_credit);
-	gpe_credit_due(run, best);
+	if (!gpe_credit_is_self(ctx, best))
+		list_move_tail(&best->grant_link, &ctx->held_credit);
+	gpe_credit_queue_update(ctx, best);
 	return best;
 }
 
-void gpe_grant_next(struct gpe_run *run, struct gpe_group *grp)
+void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	struct gpe_credit *cr = gpe_grant_give(run, grp);
+	struct gpe_credit *cr = gpe_grant_assign(ctx, grp);
 
-	if (cr && gpe_credit_self(run, cr))
-		gpe_credit_wake(run, grp);
+	if (cr && gpe_credit_is_self(ctx, cr))
+		gpe_credit_wake(ctx, grp);
 }
 
-static void gpe_grant_end(struct gpe_run *run, struct gpe_credit *cr)
+static void gpe_grant_end(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	struct gpe_group *grp = cr->grp;
 
 	cr->grant = 0;
 	cr->granted = false;
 	cr->grant_used = false;
-	cr->giving_back = false;
+	cr->returning = false;
 	/* Other nodes repeat what they want; this one does not ask itself. */
-	cr->their_want = gpe_credit_self(run, cr) ? cr->want : 0;
-	cr->their_ns = run->now;
-	list_del_init(&cr->held);
+	cr->rx_needed = gpe_credit_is_self(ctx, cr) ? cr->tx_needed : 0;
+	cr->rx_blocked_ns = ctx->now;
+	list_del_init(&cr->grant_link);
 	if (grp->grant_rank == cr->rank)
 		grp->grant_rank = 0xff;
-	gpe_grant_next(run, grp);
+	gpe_grant_next(ctx, grp);
 }
 
 /* Ends the grant of @cr if its message was read. */
-static void gpe_grant_check(struct gpe_run *run, struct gpe_credit *cr)
+static void gpe_grant_check(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	if (cr->granted && cr->grant_used && cr->unread <= cr->grp->base)
-		gpe_grant_end(run, cr);
+	if (cr->granted && cr->grant_used && cr->unread <= cr->grp->window)
+		gpe_grant_end(ctx, cr);
 }
 
-void gpe_grant_back(struct gpe_run *run, struct gpe_credit *cr)
+void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	if (!cr->giving_back || cr->got < cr->their_sent)
+	if (!cr->returning || cr->rx_bytes < cr->return_at)
 		return;
-	cr->giving_back = false;
+	cr->returning = false;
 	if (cr->granted && !cr->grant_used)
-		gpe_grant_end(run, cr);
+		gpe_grant_end(ctx, cr);
 	else
-		gpe_grant_next(run, cr->grp);
+		gpe_grant_next(ctx, cr->grp);
 }
 
-void gpe_grant_forgo(struct gpe_run *run, struct gpe_credit *cr)
+void gpe_grant_return_own(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	cr->want = 0;
-	cr->their_want = 0;
-	cr->their_sent = cr->sent;
-	cr->giving_back = true;
-	gpe_grant_back(run, cr);
+	cr->tx_needed = 0;
+	cr->rx_needed = 0;
+	cr->return_at = cr->tx_bytes;
+	cr->returning = true;
+	gpe_grant_finish_return(ctx, cr);
 }
 
 /* ---- messages were delivered, or read ---- */
 
-void gpe_credit_tell(struct gpe_run *run, struct gpe_credit *cr)
+void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	if (gpe_credit_self(run, cr))
-		gpe_credit_wake(run, cr->grp);
-	else if (gpe_credit_limit_now(cr) >= cr->told + cr->grp->base / 4)
-		gpe_credit_due(run, cr);
+	if (gpe_credit_is_self(ctx, cr))
+		gpe_credit_wake(ctx, cr->grp);
+	else if (gpe_credit_rx_limit(cr) >=
+		 cr->rx_advertised + cr->grp->window / 4)
+		gpe_credit_queue_update(ctx, cr);
 }
 
-void gpe_credit_locals(struct gpe_run *run, struct gpe_group *grp)
+void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_credit *cr;
 
 	list_for_each_entry(cr, &grp->credits, list)
-		gpe_credit_tell(run, cr);
+		gpe_grant_update(ctx, cr);
 }
 
-void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
-			  struct gpe_msg *msg, bool read)
+void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
+			 struct gpe_msg *msg, bool read)
 {
 	struct gpe_credit *cr =
-		gpe_credit_of(grp, msg->sender.node, msg->sender.inc);
+		gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
 	u32 cost = gpe_cost(msg->len);
 
 	if (!read) {
@@ -190,42 +191,42 @@ void gpe_credit_delivered(struct gpe_run *run, struct gpe_group *grp,
 	 * entry. That is not so if it was sent before both nodes were in the
 	 * group, or before one of them left it and came back.
 	 */
-	if (msg->epoch == run->ep.epoch &&
-	    (!cr->change ||
-	     (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->change)))
-		cr->got += cost;
+	if (msg->epoch == ctx->ep.epoch &&
+	    (!cr->since_index ||
+	     (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since_index)))
+		cr->rx_bytes += cost;
 	/*
 	 * Is this the message that the grant was for? It may cost less than the
 	 * base, which can have grown since.
 	 */
-	if (cr->granted && (cost > grp->base || cost >= cr->grant)) {
+	if (cr->granted && (cost > grp->window || cost >= cr->grant)) {
 		cr->grant_used = true;
-		list_del_init(&cr->held);
+		list_del_init(&cr->grant_link);
 		/* A local sender may pass gpe_credit_apart() now. */
-		gpe_credit_wake(run, grp);
+		gpe_credit_wake(ctx, grp);
 	}
-	if (cost >= cr->their_want)
-		cr->their_want = 0;
+	if (cost >= cr->rx_needed)
+		cr->rx_needed = 0;
 	if (!read) {
 		cr->unread += cost;
 		if (grp->unread->grp == grp)
-			grp->unread->known += cost;
+			grp->unread->attributed += cost;
 	}
-	gpe_grant_back(run, cr);
+	gpe_grant_finish_return(ctx, cr);
 	if (!read)
 		return;
-	gpe_grant_check(run, cr);
-	gpe_credit_tell(run, cr);
+	gpe_grant_check(ctx, cr);
+	gpe_grant_update(ctx, cr);
 }
 
 /*
  * Messages from the node of @cr were read, so that there is room for more: from
  * it, or a large one from any node. Called once for each batch of them.
  */
-static void gpe_credit_freed(struct gpe_run *run, struct gpe_credit *cr)
+static void gpe_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	gpe_grant_next(run, cr->grp);
-	gpe_credit_tell(run, cr);
+	gpe_grant_next(ctx, cr->grp);
+	gpe_grant_update(ctx, cr);
 }
 
 /*
@@ -233,7 +234,7 @@ static void gpe_credit_freed(struct gpe_run *run, struct gpe_credit *cr)
  * back to its entry, and returns that entry. @last is the one that was returned
  * for the message before, or NULL.
  */
-static struct gpe_credit *gpe_credit_read(struct gpe_run *run,
+static struct gpe_credit *gpe_credit_read(struct gpe_ctx *ctx,
 					  struct gpe_msg *msg,
 					  struct gpe_credit *last)
 {
@@ -241,73 +242,73 @@ static struct gpe_credit *gpe_credit_read(struct gpe_run *run,
 	struct gpe_credit *cr = last;
 	u32 cost = gpe_cost(msg->len);
 
-	gpe_unread_take(run, msg);
+	gpe_unread_sub(ctx, msg);
 	if (!grp)
 		return last;
 	if (!cr || cr->nr != msg->credit)
-		cr = gpe_credit_of(grp, msg->sender.node, msg->sender.inc);
+		cr = gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
 	if (!cr || cr->nr != msg->credit) {
 		/* No entry counts it any more: it took room from all senders. */
-		gpe_grant_next(run, grp);
-		gpe_credit_locals(run, grp);
+		gpe_grant_next(ctx, grp);
+		gpe_grant_update_all(ctx, grp);
 		return last;
 	}
 	if (last && cr != last)
-		gpe_credit_freed(run, last);
+		gpe_credit_freed(ctx, last);
 	cr->unread -= cost;
-	grp->unread->known -= cost;
-	gpe_grant_check(run, cr);
+	grp->unread->attributed -= cost;
+	gpe_grant_check(ctx, cr);
 	return cr;
 }
 
-void gpe_credit_consumed(struct gpe_run *run, struct list_head *recs)
+void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 {
 	struct gpe_credit *last = NULL;
 	struct gpe_rec *rec, *next;
 
 	list_for_each_entry_safe(rec, next, recs, link) {
 		list_del_init(&rec->link);
-		if (rec->owed) {
+		if (rec->holds_credit) {
 			struct gpe_msg *msg =
 				container_of(rec, struct gpe_msg, rec);
 
-			last = gpe_credit_read(run, msg, last);
-			gpe_msg_put(run, msg);
+			last = gpe_credit_read(ctx, msg, last);
+			gpe_msg_put(ctx, msg);
 		} else {
-			gpe_rec_drop(run, rec);
+			gpe_rec_drop(ctx, rec);
 		}
 	}
 	if (last)
-		gpe_credit_freed(run, last);
+		gpe_credit_freed(ctx, last);
 }
 
-void gpe_credit_kept(struct gpe_run *run, const struct gpe_ev_read *ev)
+void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev)
 {
 	struct gpe_credit *last = NULL;
 	u32 i;
 
 	for (i = 0; i < ev->n; i++)
-		if (ev->recs[i]->owed)
+		if (ev->recs[i]->holds_credit)
 			last = gpe_credit_read(
-				run,
+				ctx,
 				container_of(ev->recs[i], struct gpe_msg, rec),
 				last);
 	if (last)
-		gpe_credit_freed(run, last);
+		gpe_credit_freed(ctx, last);
 }
 
-void gpe_credit_limit(struct gpe_run *run, struct gpe_ev_limit *ev)
+void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev)
 {
-	struct gpe_local *loc = *ev->local_at;
+	struct gpe_local *loc = *ev->handle;
 
 	if (!loc)
 		return;
 	if (loc->grp && !loc->client)
-		gpe_limit_del(loc);
-	run->limits += (s64)ev->limit - loc->limit;
+		gpe_local_limit_del(loc);
+	ctx->limits += (s64)ev->limit - loc->limit;
 	loc->limit = ev->limit;
 	if (!loc->grp || loc->client)
 		return;
-	gpe_limit_add(loc);
-	gpe_credit_locals(run, loc->grp);
+	gpe_local_limit_add(loc);
+	gpe_grant_update_all(ctx, loc->grp);
 }

@@ -17,7 +17,7 @@
  *	freed
  *
  * When an epoch ends its stages are forced: nothing more will come, so
- * gpe_stage_deliver() empties them and every view that waits is installed.
+ * gpe_deliver_stage() empties them and every view that waits is installed.
  */
 #include "group/install.h"
 #include "base/epoch.h"
@@ -39,28 +39,29 @@
  * could go on to the next view with messages, or in an order, that the others
  * never see (V2 and V7 in kmod/docs/protocol.rst).
  */
-static bool gpe_stage_done(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_region *rgn;
 	u32 rank;
 
-	if (list_is_last(&st->list, &st->grp->stages) || st->held ||
+	if (list_is_last(&st->list, &st->grp->stages) || st->n_msgs ||
 	    !list_empty(&st->open_link))
 		return false;
-	if (st->forced)
+	if (st->epoch_ended)
 		return true;
-	rgn = gpe_region_find(run, st->region, false);
+	rgn = gpe_region_find(ctx, st->region, false);
 	if (!rgn)
 		return false;
-	gpe_set_for_each(rank, gpe_markers(st->mask, st->region))
-		if (gpe_stream(rgn, rank)->stable_change < st->closing_change)
+	gpe_set_for_each(rank, gpe_marker_senders(st->mask, st->region))
+		if (gpe_stream(rgn, rank)->stable_change < st->closing_index)
 			return false;
-	return gpe_stream(rgn, gpe_sequencer(rgn->mask))->stable >= st->rec_seq;
+	return gpe_stream(rgn, gpe_sequencer(rgn->mask))->stable >=
+	       st->order_last;
 }
 
 static bool gpe_may_install(const struct gpe_stage *st)
 {
-	if (st->follows || st->forced)
+	if (st->prev_done || st->epoch_ended)
 		return true;
 	return gpe_set_subset(gpe_set_and(st->prev_mask, st->mask), st->opens);
 }
@@ -70,35 +71,36 @@ static bool gpe_may_install(const struct gpe_stage *st)
  * before it, may send now if it is their first one, and are gone if it is their
  * last one.
  */
-static void gpe_stage_locals(struct gpe_run *run, const struct gpe_stage *st)
+static void gpe_stage_locals(struct gpe_ctx *ctx, const struct gpe_stage *st)
 {
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc, *next;
 
-	list_for_each_entry_safe(loc, next, &grp->outs, work) {
-		if (gpe_vid_cmp(&loc->out_vid, &st->vid) > 0)
+	list_for_each_entry_safe(loc, next, &grp->leaving, work) {
+		if (gpe_vid_cmp(&loc->last_vid, &st->vid) > 0)
 			break;
-		gpe_local_gone(run, loc);
+		gpe_local_gone(ctx, loc);
 	}
-	list_for_each_entry_safe(loc, next, &grp->fresh, turn) {
-		if (!st->view || gpe_vid_cmp(&loc->in_vid, &st->vid) > 0)
+	list_for_each_entry_safe(loc, next, &grp->joining, first_view_link) {
+		if (!st->view || gpe_vid_cmp(&loc->first_vid, &st->vid) > 0)
 			break;
-		list_del_init(&loc->turn);
-		loc->fresh = false;
-		gpe_group_wake(run, grp);
+		list_del_init(&loc->first_view_link);
+		loc->awaits_view = false;
+		gpe_group_wake(ctx, grp);
 	}
 }
 
 /* Delivers @rec to all local members. False: the output is full. */
-static bool gpe_group_tell(struct gpe_run *run, struct gpe_group *grp,
+static bool gpe_group_tell(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_rec *rec)
 {
-	struct gpe_act *act =
-		gpe_work_over(run) ? NULL : gpe_act_new(run, GPE_ACT_DELIVER);
+	struct gpe_act *act = gpe_work_exhausted(ctx) ?
+				      NULL :
+				      gpe_act_new(ctx, GPE_ACT_DELIVER);
 
 	if (!act)
 		return false;
-	gpe_work_add(run, grp->n_local);
+	gpe_work_add(ctx, grp->n_local);
 	act->deliver.host = grp->host;
 	act->deliver.cookie = NULL;
 	act->deliver.rec = rec;
@@ -106,58 +108,58 @@ static bool gpe_group_tell(struct gpe_run *run, struct gpe_group *grp,
 }
 
 /* Tells members the node view of @st, if it is new. False: the output is full. */
-static bool gpe_stage_tell_nodes(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_stage_tell_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	if (!st->nrec || !st->grp->host)
+	if (!st->nodes_rec || !st->grp->host)
 		return true;
-	if (!gpe_group_tell(run, st->grp, &st->nrec->rec))
+	if (!gpe_group_tell(ctx, st->grp, &st->nodes_rec->rec))
 		return false;
-	st->nrec = NULL;
+	st->nodes_rec = NULL;
 	return true;
 }
 
 /* Tells local members of the view, and which of them get the state with it. */
-static bool gpe_stage_tell(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_stage_tell(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	struct gpe_copy_rec *copy, *next;
+	struct gpe_xfer_rec *copy, *next;
 	struct gpe_group *grp = st->grp;
 
 	if (!grp->host)
 		return true;
-	if (st->vrec) {
-		if (!gpe_group_tell(run, grp, &st->vrec->rec))
+	if (st->view_rec) {
+		if (!gpe_group_tell(ctx, grp, &st->view_rec->rec))
 			return false;
-		st->vrec->first = !grp->viewed;
-		grp->viewed = true;
-		st->vrec = NULL;
+		st->view_rec->first = !grp->view_delivered;
+		grp->view_delivered = true;
+		st->view_rec = NULL;
 	}
-	list_for_each_entry_safe(copy, next, &st->copies, rec.link) {
-		if (!gpe_group_tell(run, grp, &copy->rec))
+	list_for_each_entry_safe(copy, next, &st->xfer_recs, rec.link) {
+		if (!gpe_group_tell(ctx, grp, &copy->rec))
 			return false;
 		list_del_init(&copy->rec.link);
 	}
 	return true;
 }
 
-static bool gpe_stage_install(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_group *grp = st->grp;
 
-	if (!gpe_stage_tell(run, st))
+	if (!gpe_stage_tell(ctx, st))
 		return false;
 	st->installed = true;
-	if (st->epoch == run->ep.epoch)
-		gpe_credit_installed(run, grp, st->change);
-	if (st->epoch == run->ep.epoch && grp->forgotten &&
-	    st->change >= grp->forgotten) {
-		grp->forgotten = 0;
-		gpe_credit_wake(run, grp);
+	if (st->epoch == ctx->ep.epoch)
+		gpe_credit_installed(ctx, grp, st->index);
+	if (st->epoch == ctx->ep.epoch && grp->evicted_dep &&
+	    st->index >= grp->evicted_dep) {
+		grp->evicted_dep = 0;
+		gpe_credit_wake(ctx, grp);
 	}
-	gpe_stage_locals(run, st);
-	if (st->safe ||
-	    (st->follows && gpe_set_has(st->prev_mask, run->ep.self) &&
+	gpe_stage_locals(ctx, st);
+	if (st->has_safe ||
+	    (st->prev_done && gpe_set_has(st->prev_mask, ctx->ep.self) &&
 	     !gpe_set_subset(st->mask, st->prev_mask)))
-		gpe_stage_open(run, st);
+		gpe_stage_queue_open(ctx, st);
 	return true;
 }
 
@@ -166,56 +168,56 @@ static bool gpe_stage_install(struct gpe_run *run, struct gpe_stage *st)
  * members of the dead one have not had their last view. Both use the same
  * object of the host, so members of @grp would read messages of the dead group.
  */
-static bool gpe_group_waits(const struct gpe_run *run,
+static bool gpe_group_waits(const struct gpe_ctx *ctx,
 			    const struct gpe_group *grp)
 {
-	const struct gpe_group *old = gpe_group_dead(run, grp->name);
+	const struct gpe_group *old = gpe_group_first_dead(ctx, grp->name);
 
-	for (; old && old->gid < grp->gid; old = gpe_group_dead_next(old))
+	for (; old && old->gid < grp->gid; old = gpe_group_next_dead(old))
 		if (old->host && old->host == grp->host)
 			return true;
 	return false;
 }
 
 /* Looks at the groups that may have waited for @old, see gpe_group_waits(). */
-static void gpe_group_heirs(struct gpe_run *run, const struct gpe_group *old)
+static void gpe_group_heirs(struct gpe_ctx *ctx, const struct gpe_group *old)
 {
-	struct gpe_group *grp = gpe_group_by_name(run, old->name);
+	struct gpe_group *grp = gpe_group_by_name(ctx, old->name);
 
 	if (grp)
-		gpe_group_work(run, grp);
-	grp = gpe_group_dead(run, old->name);
-	for (; grp; grp = gpe_group_dead_next(grp))
+		gpe_group_schedule(ctx, grp);
+	grp = gpe_group_first_dead(ctx, old->name);
+	for (; grp; grp = gpe_group_next_dead(grp))
 		if (grp->host == old->host)
-			gpe_group_work(run, grp);
+			gpe_group_schedule(ctx, grp);
 }
 
 /*
  * Tells the host which members are gone. From then on their objects are not
  * named any more, nor is the object of a group whose last local member is gone.
  */
-static void gpe_gone_pump(struct gpe_run *run)
+static void gpe_gone_pump(struct gpe_ctx *ctx)
 {
 	struct gpe_local *loc, *next;
 	struct gpe_act *act;
 
-	list_for_each_entry_safe(loc, next, &run->gone, work) {
+	list_for_each_entry_safe(loc, next, &ctx->gone, work) {
 		struct gpe_group *grp = loc->grp;
 
-		act = gpe_act_new(run, GPE_ACT_GONE);
+		act = gpe_act_new(ctx, GPE_ACT_GONE);
 		if (!act)
 			return;
 		act->gone.cookie = loc->cookie;
 		act->gone.error = loc->error;
-		act->gone.why = loc->why;
-		gpe_local_free(run, loc);
-		if (grp && gpe_none_local(grp)) {
-			gpe_group_heirs(run, grp);
+		act->gone.reason = loc->reason;
+		gpe_local_free(ctx, loc);
+		if (grp && gpe_group_no_locals(grp)) {
+			gpe_group_heirs(ctx, grp);
 			grp->host = NULL;
-			list_del_init(&grp->waiting);
-			gpe_group_reap(run, grp);
+			list_del_init(&grp->blocked_link);
+			gpe_group_reap(ctx, grp);
 			/* A node alone may have no other reason to go on. */
-			run->out->more |= !list_empty(&run->work_groups);
+			ctx->out->more |= !list_empty(&ctx->work_groups);
 		}
 	}
 }
@@ -224,7 +226,7 @@ static void gpe_gone_pump(struct gpe_run *run)
  * Installs views of @grp and delivers their messages, as far as possible.
  * False: the output is full, and @grp must be looked at again.
  */
-static bool gpe_group_advance(struct gpe_run *run, struct gpe_group *grp)
+static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_stage *st, *next;
 
@@ -233,40 +235,41 @@ static bool gpe_group_advance(struct gpe_run *run, struct gpe_group *grp)
 			return true;
 		st = list_first_entry(&grp->stages, struct gpe_stage, list);
 		if (!st->installed) {
-			if (!gpe_may_install(st) || gpe_group_waits(run, grp))
+			if (!gpe_may_install(st) || gpe_group_waits(ctx, grp))
 				return true;
-			if (gpe_work_over(run) || !gpe_stage_tell_nodes(run, st) ||
-			    !gpe_stage_install(run, st))
+			if (gpe_work_exhausted(ctx) ||
+			    !gpe_stage_tell_nodes(ctx, st) ||
+			    !gpe_stage_install(ctx, st))
 				return false;
 			continue;
 		}
-		if (!gpe_stage_tell_nodes(run, st))
+		if (!gpe_stage_tell_nodes(ctx, st))
 			return false;
 		if (!st->view) {
 			/* An end stage: this node has left the group. */
-			gpe_stage_free(run, st);
+			gpe_stage_free(ctx, st);
 			continue;
 		}
-		if (!gpe_stage_deliver(run, st))
+		if (!gpe_deliver_stage(ctx, st))
 			return false;
-		if (!gpe_stage_done(run, st))
+		if (!gpe_stage_done(ctx, st))
 			return true;
 		next = list_next_entry(st, list);
-		next->follows = true;
+		next->prev_done = true;
 		if (next->silent)
 			next->position = st->position;
-		gpe_work_add(run, gpe_users(st->view) / GPE_WORK_ENTRIES);
-		gpe_stage_free(run, st);
+		gpe_work_add(ctx, gpe_users(st->view) / GPE_WORK_ENTRIES);
+		gpe_stage_free(ctx, st);
 	}
 }
 
 /* Delivers the notes, suspended and resumed, in any state of the node. */
-static bool gpe_notes_pump(struct gpe_run *run)
+static bool gpe_notes_pump(struct gpe_ctx *ctx)
 {
-	while (!list_empty(&run->notes)) {
-		struct gpe_note *note = list_first_entry(
-			&run->notes, struct gpe_note, rec.link);
-		struct gpe_act *act = gpe_act_new(run, GPE_ACT_DELIVER);
+	while (!list_empty(&ctx->quorum_recs)) {
+		struct gpe_quorum_rec *note = list_first_entry(
+			&ctx->quorum_recs, struct gpe_quorum_rec, rec.link);
+		struct gpe_act *act = gpe_act_new(ctx, GPE_ACT_DELIVER);
 
 		if (!act)
 			return false;
@@ -278,69 +281,69 @@ static bool gpe_notes_pump(struct gpe_run *run)
 	return true;
 }
 
-static void gpe_wake_pump(struct gpe_run *run)
+static void gpe_wake_pump(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp, *next;
 	bool left = false;
 
 	/* Thousands of groups may have a sender that waits. */
-	if (!run->wake_due)
+	if (!ctx->wake_due)
 		return;
-	list_for_each_entry_safe(grp, next, &run->waiting, waiting) {
+	list_for_each_entry_safe(grp, next, &ctx->waiting, blocked_link) {
 		struct gpe_act *act;
 
 		if (!grp->wake_due || !grp->host) {
 			left |= grp->wake_due;
 			continue;
 		}
-		act = gpe_act_new(run, GPE_ACT_WAKE);
+		act = gpe_act_new(ctx, GPE_ACT_WAKE);
 		if (!act)
 			return;
-		gpe_work_add(run, grp->n_local / GPE_WORK_ENTRIES);
+		gpe_work_add(ctx, grp->n_local / GPE_WORK_ENTRIES);
 		act->wake.host = grp->host;
 		act->wake.perm = grp->perm_due;
 		grp->perm_due = false;
-		grp->woken_ns = run->now;
+		grp->woken_ns = ctx->now;
 		grp->wake_due = false;
-		list_del_init(&grp->waiting);
+		list_del_init(&grp->blocked_link);
 	}
-	run->wake_due = left;
+	ctx->wake_due = left;
 }
 
-void gpe_group_pump(struct gpe_run *run)
+void gpe_group_pump(struct gpe_ctx *ctx)
 {
 	u32 budget = 0;
 
-	if (!gpe_notes_pump(run))
+	if (!gpe_notes_pump(ctx))
 		return;
-	if (gpe_moving(run)) {
-		if (gpe_marks_due(run))
-			gpe_marks_flush(run);
-		if (!list_empty(&run->seq_regions))
-			gpe_seq_pump(run);
-		gpe_take_news(run);
-		while (!list_empty(&run->work_groups)) {
+	if (gpe_data_enabled(ctx)) {
+		if (gpe_markers_pending(ctx))
+			gpe_markers_send(ctx);
+		if (!list_empty(&ctx->seq_regions))
+			gpe_sequencer_pump(ctx);
+		gpe_dispatch_poll(ctx);
+		while (!list_empty(&ctx->work_groups)) {
 			struct gpe_group *grp = list_first_entry(
-				&run->work_groups, struct gpe_group, work);
+				&ctx->work_groups, struct gpe_group, work);
 
 			if (budget++ >= GPE_ACTS_MAX) {
-				run->out->more = true;
+				ctx->out->more = true;
 				break;
 			}
 			/* A group with a backlog must not hold up the others. */
-			if (!gpe_group_advance(run, grp)) {
-				list_move_tail(&grp->work, &run->work_groups);
+			if (!gpe_group_advance(ctx, grp)) {
+				list_move_tail(&grp->work, &ctx->work_groups);
 				break;
 			}
 			list_del_init(&grp->work);
-			gpe_group_reap(run, grp);
+			gpe_group_reap(ctx, grp);
 		}
-		if (gpe_marks_due(run))
-			gpe_marks_flush(run);
-		gpe_take_news(run);
+		if (gpe_markers_pending(ctx))
+			gpe_markers_send(ctx);
+		gpe_dispatch_poll(ctx);
 	}
-	gpe_gone_pump(run);
-	gpe_wake_pump(run);
+	gpe_gone_pump(ctx);
+	gpe_wake_pump(ctx);
 }
 
 /* Has any of these had its first view? */
@@ -348,24 +351,24 @@ static bool gpe_locals_seen(const struct list_head *locals)
 {
 	const struct gpe_local *loc;
 
-	list_for_each_entry(loc, locals, in_grp)
-		if (!loc->fresh)
+	list_for_each_entry(loc, locals, group_link)
+		if (!loc->awaits_view)
 			return true;
 	return false;
 }
 
-void gpe_groups_suspend(struct gpe_run *run)
+void gpe_groups_suspend(struct gpe_ctx *ctx)
 {
-	struct gpe_group *grp = gpe_group_after(run, 0);
+	struct gpe_group *grp = gpe_group_after(ctx, 0);
 
 	/*
 	 * Groups that are not open yet in this epoch were not told that they
 	 * resume. They just stay suspended.
 	 */
-	run->opening.resume = false;
-	for (; grp; grp = gpe_group_succ(grp))
+	ctx->opening.resume = false;
+	for (; grp; grp = gpe_group_next_by_gid(grp))
 		if (grp->host && !grp->suspended &&
 		    (gpe_locals_seen(&grp->locals) ||
 		     gpe_locals_seen(&grp->clients)))
-			gpe_group_note(run, grp, true, false);
+			gpe_group_notify_quorum(ctx, grp, true, false);
 }

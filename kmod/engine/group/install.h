@@ -8,11 +8,11 @@
 
 #include "gpe.h"
 
-struct gpe_run;
+struct gpe_ctx;
 
 /* Tells the local members of all groups that they are suspended. */
-void gpe_groups_suspend(struct gpe_run *run);
+void gpe_groups_suspend(struct gpe_ctx *ctx);
 /* Does all that is due in groups, as far as the output has room. */
-void gpe_group_pump(struct gpe_run *run);
+void gpe_group_pump(struct gpe_ctx *ctx);
 
 #endif /* GPE_GROUP_INSTALL_H */

@@ -22,13 +22,13 @@
 #include "group/table.h"
 
 /**
- * struct gpe_tally - lossy messages of a stage
+ * struct gpe_lossy_seq - lossy messages of a stage
  * @sent: how many this node has sent to all
  * @node: for each node in gpe_stage.mask: number of the last message to all that
  *	came from it; how many were sent to a member there; and number of the last
  *	one from there to a member here
  */
-struct gpe_tally {
+struct gpe_lossy_seq {
 	u64 sent;
 	struct {
 		u64 got;
@@ -37,13 +37,14 @@ struct gpe_tally {
 	} node[];
 };
 
-static struct gpe_tally *gpe_tally(struct gpe_stage *st)
+static struct gpe_lossy_seq *gpe_lossy_seq(struct gpe_stage *st)
 {
-	if (!st->tally)
-		st->tally = gpe_alloc(sizeof(*st->tally) +
-				      gpe_set_count(st->mask) *
-					      sizeof(st->tally->node[0]));
-	return st->tally;
+	if (!st->lossy_seq)
+		st->lossy_seq =
+			gpe_alloc(sizeof(*st->lossy_seq) +
+				  gpe_set_count(st->mask) *
+					  sizeof(st->lossy_seq->node[0]));
+	return st->lossy_seq;
 }
 
 /*
@@ -51,182 +52,189 @@ static struct gpe_tally *gpe_tally(struct gpe_stage *st)
  * nodes may need a while until they install the latest view. But the program may
  * demand that one, or send to a member that is new in it.
  */
-static struct gpe_stage *gpe_lossy_own(const struct gpe_run *run,
+static struct gpe_stage *gpe_lossy_own(const struct gpe_ctx *ctx,
 				       struct gpe_group *grp,
 				       const struct gpe_ev_submit *ev, u32 dst)
 {
-	struct gpe_stage *st = gpe_stage_now(run, grp);
+	struct gpe_stage *st = gpe_stage_current(ctx, grp);
 
-	if (!st || ev->demand || (ev->to_one && !gpe_set_has(st->mask, dst)))
+	if (!st || ev->check_view ||
+	    (ev->unicast && !gpe_set_has(st->mask, dst)))
 		return gpe_stage_last(grp);
 	return st;
 }
 
-static struct gpe_msg *gpe_lossy_msg(struct gpe_run *run,
+static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 				     const struct gpe_stage *st, u32 rank,
 				     const struct gpe_lossy *l)
 {
 	struct gpe_msg *msg =
-		gpe_msg_new(run, l->dst_port ? GPE_IT_ONE : GPE_IT_DATA);
+		gpe_msg_new(ctx, l->dst_port ? GPE_IT_UNICAST : GPE_IT_DATA);
 	struct gpe_seg seg = { l->buf, l->off, l->len };
 
 	if (!msg)
 		return NULL;
 	msg->rec.lossy = true;
-	msg->rec.apart = l->own;
+	msg->rec.own_copy = l->own_copy;
 	msg->level = GPE_LOSSY;
 	msg->flags = l->flags;
-	msg->got = 1;
+	msg->n_received = 1;
 	msg->len = l->len;
 	msg->gid = l->gid;
 	msg->vid = l->vid;
-	msg->shown = st->shown;
+	msg->user_vid = st->visible_vid;
 	msg->lamport = l->lamport;
-	msg->sender.node = run->ep.seat[rank].id;
-	msg->sender.inc = run->ep.seat[rank].inc;
+	msg->sender.node = ctx->ep.nodes[rank].id;
+	msg->sender.inc = ctx->ep.nodes[rank].inc;
 	msg->sender.port = l->port;
 	msg->dst_port = l->dst_port;
-	if (l->len && rank == run->ep.self) {
+	if (l->len && rank == ctx->ep.self) {
 		gpe_buf_get(seg.buf);
-	} else if (l->len && !gpe_buf_from_packet(&seg, 0, l->len, &msg->store)) {
-		gpe_count(run, GPE_CNT_DROP_NOMEM);
-		gpe_msg_put(run, msg);
+	} else if (l->len &&
+		   !gpe_buf_from_packet(&seg, 0, l->len, &msg->store)) {
+		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
+		gpe_msg_put(ctx, msg);
 		return NULL;
 	}
 	msg->buf = l->len ? seg.buf : NULL;
 	msg->off = seg.off;
 	if (l->flags & GPE_MSG_CLIENT)
-		gpe_note_client(st, msg);
+		gpe_deliver_set_client(st, msg);
 	return msg;
 }
 
 /* Delivers a message of node @rank, if somebody here reads it. */
-static void gpe_lossy_deliver(struct gpe_run *run, struct gpe_stage *st, u32 rank,
-			      const struct gpe_lossy *l)
+static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
+			      u32 rank, const struct gpe_lossy *l)
 {
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc = NULL;
-	struct gpe_tally *tally;
+	struct gpe_lossy_seq *tally;
 	struct gpe_act *act;
 	struct gpe_msg *msg;
 	u64 *got;
 
 	if (l->dst_port) {
-		loc = gpe_local_by_port(run, l->dst_port);
-		if (!loc || loc->grp != grp || loc->fresh)
+		loc = gpe_local_by_port(ctx, l->dst_port);
+		if (!loc || loc->grp != grp || loc->awaits_view)
 			return;
-	} else if (!st->reads) {
+	} else if (!st->has_members) {
 		return;
 	}
-	tally = grp->host ? gpe_tally(st) : NULL;
+	tally = grp->host ? gpe_lossy_seq(st) : NULL;
 	if (!tally)
 		return;
 	got = &tally->node[gpe_set_index(st->mask, rank)].got;
 	if (l->dst_port)
 		got = &tally->node[gpe_set_index(st->mask, rank)].one_got;
 	if (l->nr <= *got) {
-		gpe_count(run, GPE_CNT_RX_DUPLICATES);
+		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return;
 	}
-	msg = gpe_lossy_msg(run, st, rank, l);
+	msg = gpe_lossy_msg(ctx, st, rank, l);
 	if (!msg)
 		return;
-	act = gpe_act_new(run, loc ? GPE_ACT_DELIVER_ONE : GPE_ACT_DELIVER);
+	act = gpe_act_new(ctx, loc ? GPE_ACT_DELIVER_ONE : GPE_ACT_DELIVER);
 	if (!act) {
-		gpe_msg_put(run, msg);
+		gpe_msg_put(ctx, msg);
 		return;
 	}
-	gpe_work_add(run, gpe_deliver_work(st, msg));
+	gpe_work_add(ctx, gpe_deliver_work(st, msg));
 	/* A message that is missing may have been for another member. */
 	if (!loc)
 		msg->rec.lost = min_t(u64, l->nr - *got - 1, U16_MAX);
-	run->counters[GPE_CNT_MSG_LOST] += msg->rec.lost;
+	ctx->counters[GPE_CNT_MSG_LOST] += msg->rec.lost;
 	*got = l->nr;
-	run->lamport = max(run->lamport, l->lamport);
+	ctx->lamport = max(ctx->lamport, l->lamport);
 	act->deliver.host = grp->host;
 	act->deliver.cookie = loc ? loc->cookie : NULL;
 	act->deliver.rec = &msg->rec;
 	grp->delivered++;
-	gpe_count(run, GPE_CNT_MSG_DELIVERED);
+	gpe_count(ctx, GPE_CNT_MSG_DELIVERED);
 }
 
-static void gpe_lossy_tx(struct gpe_run *run, struct gpe_set to,
+static void gpe_lossy_tx(struct gpe_ctx *ctx, struct gpe_set to,
 			 const struct gpe_lossy *l)
 {
 	struct gpe_seg seg = { l->buf, l->off, l->len };
-	u64 dst_inc = l->dst_port ? run->ep.seat[gpe_set_first(to)].inc : 0;
-	u64 paths = gpe_paths_of_ranks(run, to);
-	u8 *p = gpe_send_begin(run, paths, GPE_WIRE_HDR + GPE_LOSSY_LEN);
+	u64 dst_inc = l->dst_port ? ctx->ep.nodes[gpe_set_first(to)].inc : 0;
+	u64 paths = gpe_paths_of_ranks(ctx, to);
+	u8 *p = gpe_send_begin(ctx, paths, GPE_WIRE_HDR + GPE_LOSSY_LEN);
 	u32 len;
 
 	/* If the output is full the message is lost. */
 	if (!p)
 		return;
-	gpe_send_lossy(run);
-	len = gpe_wire_open(run, p, GPE_PK_LOSSY, dst_inc);
+	gpe_send_lossy(ctx);
+	len = gpe_wire_open(ctx, p, GPE_PK_LOSSY, dst_inc);
 	len += gpe_wire_lossy(p + len, l);
 	gpe_wire_close(p, len);
 	if (l->len)
-		gpe_send_seg(run, &seg);
-	gpe_send_end(run, paths ? len : 0);
+		gpe_send_seg(ctx, &seg);
+	gpe_send_end(ctx, paths ? len : 0);
 }
 
-int gpe_lossy_submit(struct gpe_run *run, struct gpe_group *grp,
+int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     struct gpe_ev_submit *ev, struct gpe_set to, u8 flags)
 {
 	u32 dst = gpe_set_first(to);
-	struct gpe_stage *st = gpe_lossy_own(run, grp, ev, dst);
-	struct gpe_set others = gpe_set_minus(to, gpe_set_of(run->ep.self));
-	struct gpe_tally *tally = gpe_tally(st);
+	struct gpe_stage *st = gpe_lossy_own(ctx, grp, ev, dst);
+	struct gpe_set others = gpe_set_minus(to, gpe_set_of(ctx->ep.self));
+	struct gpe_lossy_seq *tally = gpe_lossy_seq(st);
 	struct gpe_lossy l = {
-		.gid = grp->gid, .vid = st->vid,
-		.port = (*ev->local_at)->port,
-		.flags = flags, .own = ev->own, .len = ev->len, .buf = ev->buf,
+		.gid = grp->gid,
+		.vid = st->vid,
+		.port = (*ev->handle)->port,
+		.flags = flags,
+		.own_copy = ev->own_copy,
+		.len = ev->len,
+		.buf = ev->buf,
 	};
 
 	/* An answer could get lost, and who has asked would wait for ever. */
-	if (ev->talk)
+	if (ev->rpc)
 		return -EOPNOTSUPP;
 	if (ev->len > GPE_LOSSY_MAX ||
-	    ev->len + GPE_LOSSY_LEN > run->frag_len + GPE_FRAG_HDR - GPE_WIRE_HDR)
+	    ev->len + GPE_LOSSY_LEN >
+		    ctx->frag_len + GPE_FRAG_HDR - GPE_WIRE_HDR)
 		return -EMSGSIZE;
 	if (!tally)
 		return -ENOMEM;
-	if (ev->to_one) {
+	if (ev->unicast) {
 		l.dst_port = ev->dst.port;
 		l.nr = ++tally->node[gpe_set_index(st->mask, dst)].one_sent;
 	} else {
 		l.nr = ++tally->sent;
 	}
-	l.lamport = ++run->lamport;
-	ev->vid = st->shown;
+	l.lamport = ++ctx->lamport;
+	ev->vid = st->visible_vid;
 	grp->sent++;
-	gpe_count(run, GPE_CNT_MSG_SENT);
+	gpe_count(ctx, GPE_CNT_MSG_SENT);
 	if (!gpe_set_empty(others))
-		gpe_lossy_tx(run, others, &l);
-	if (gpe_set_has(to, run->ep.self) && gpe_stage_now(run, grp) == st)
-		gpe_lossy_deliver(run, st, run->ep.self, &l);
+		gpe_lossy_tx(ctx, others, &l);
+	if (gpe_set_has(to, ctx->ep.self) && gpe_stage_current(ctx, grp) == st)
+		gpe_lossy_deliver(ctx, st, ctx->ep.self, &l);
 	if (ev->len)
 		gpe_buf_sent(ev->buf);
 	return 0;
 }
 
-void gpe_lossy_rx(struct gpe_run *run, const struct gpe_pkt *pkt)
+void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 {
-	int rank = gpe_rank_of(run, pkt->src, pkt->src_inc);
+	int rank = gpe_rank_of(ctx, pkt->src, pkt->src_inc);
 	struct gpe_group *grp;
 	struct gpe_stage *st;
 
-	if (!gpe_moving(run)) {
-		gpe_count(run, GPE_CNT_DROP_WEDGED);
+	if (!gpe_data_enabled(ctx)) {
+		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return;
 	}
-	grp = gpe_group_by_gid(run, pkt->lossy.gid);
-	st = grp ? gpe_stage_now(run, grp) : NULL;
+	grp = gpe_group_by_gid(ctx, pkt->lossy.gid);
+	st = grp ? gpe_stage_current(ctx, grp) : NULL;
 	if (!st || gpe_vid_cmp(&st->vid, &pkt->lossy.vid) || rank < 0 ||
-	    (u32)rank == run->ep.self || !gpe_set_has(st->mask, rank)) {
-		gpe_count(run, GPE_CNT_DROP_PLACE);
+	    (u32)rank == ctx->ep.self || !gpe_set_has(st->mask, rank)) {
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return;
 	}
-	gpe_lossy_deliver(run, st, rank, &pkt->lossy);
+	gpe_lossy_deliver(ctx, st, rank, &pkt->lossy);
 }

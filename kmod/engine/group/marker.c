@@ -20,69 +20,69 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-struct gpe_set gpe_markers(struct gpe_set mask, struct gpe_set region)
+struct gpe_set gpe_marker_senders(struct gpe_set mask, struct gpe_set region)
 {
 	if (!gpe_set_empty(mask))
 		gpe_set_add(&mask, gpe_sequencer(region));
 	return mask;
 }
 
-static bool gpe_mark_write(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_mark_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_msg *msg;
 
-	if (!gpe_region_room(rgn, 1, true))
+	if (!gpe_region_has_window(rgn, 1, true))
 		return false;
-	msg = gpe_msg_new(run, GPE_IT_MARK);
+	msg = gpe_msg_new(ctx, GPE_IT_MARK);
 	if (!msg)
 		return false;
-	put_unaligned_be64(rgn->mark_want, msg->inl);
+	put_unaligned_be64(rgn->mark_change, msg->inl);
 	msg->inl_len = sizeof(__be64);
 	list_del_init(&rgn->mark_work);
-	gpe_region_append(run, rgn, msg);
+	gpe_region_append(ctx, rgn, msg);
 	return true;
 }
 
-static bool gpe_open_write(struct gpe_run *run, struct gpe_stage *st)
+static bool gpe_open_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	struct gpe_region *rgn = gpe_region_get(run, st->region, false);
+	struct gpe_region *rgn = gpe_region_get(ctx, st->region, false);
 	struct gpe_msg *msg;
 
-	if (!rgn || !gpe_region_room(rgn, 1, true))
+	if (!rgn || !gpe_region_has_window(rgn, 1, true))
 		return false;
-	msg = gpe_msg_new(run, GPE_IT_OPEN);
+	msg = gpe_msg_new(ctx, GPE_IT_OPEN);
 	if (!msg)
 		return false;
 	*(struct gpe_w_open *)msg->inl = (struct gpe_w_open){
 		.gid = cpu_to_be64(st->grp->gid),
-		.change = cpu_to_be64(st->change),
+		.change = cpu_to_be64(st->index),
 	};
 	msg->inl_len = GPE_LEN(open);
 	list_del_init(&st->open_link);
-	gpe_group_work(run, st->grp);
-	gpe_region_append(run, rgn, msg);
+	gpe_group_schedule(ctx, st->grp);
+	gpe_region_append(ctx, rgn, msg);
 	return true;
 }
 
-bool gpe_marks_flush(struct gpe_run *run)
+bool gpe_markers_send(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn, *next;
 	struct gpe_stage *st, *st_next;
 	bool all = true;
 
-	if (!gpe_moving(run))
+	if (!gpe_data_enabled(ctx))
 		return false;
-	list_for_each_entry_safe(rgn, next, &run->mark_regions, mark_work)
-		all &= gpe_mark_write(run, rgn);
-	list_for_each_entry_safe(st, st_next, &run->opens, open_link)
-		gpe_open_write(run, st);
+	list_for_each_entry_safe(rgn, next, &ctx->mark_regions, mark_work)
+		all &= gpe_mark_write(ctx, rgn);
+	list_for_each_entry_safe(st, st_next, &ctx->opens, open_link)
+		gpe_open_write(ctx, st);
 	/*
 	 * A message was refused because a marker had to go first, in whatever
 	 * region. So wake the senders of all groups.
 	 */
-	if (all && run->mark_waited) {
-		run->mark_waited = false;
-		gpe_group_wake_all(run);
+	if (all && ctx->mark_waited) {
+		ctx->mark_waited = false;
+		gpe_group_wake_all(ctx);
 	}
 	return all;
 }
@@ -91,25 +91,26 @@ bool gpe_marks_flush(struct gpe_run *run)
  * An earlier change with the same nodes and region is not needed any more: its markers
  * are in the same streams, so if one of them is lost, that of @h is lost as well.
  */
-u64 gpe_past_add(struct gpe_past *past, const struct gpe_hist *h)
+u64 gpe_marker_deps_add(struct gpe_marker_deps *past,
+			const struct gpe_marker_dep *h)
 {
 	u64 forgotten = 0;
 	u32 i;
 
 	for (i = 0; i < past->n; i++)
-		if (gpe_set_same(past->hist[i].prev_mask, h->prev_mask) &&
-		    gpe_set_same(past->hist[i].prev_region, h->prev_region))
+		if (gpe_set_equal(past->dep[i].prev_mask, h->prev_mask) &&
+		    gpe_set_equal(past->dep[i].prev_region, h->prev_region))
 			break;
-	if (i == GPE_HIST) {
+	if (i == GPE_MARKER_DEPS) {
 		i = 0;
-		forgotten = past->hist[0].change;
+		forgotten = past->dep[0].index;
 	}
 	if (i < past->n) {
 		past->n--;
-		memmove(&past->hist[i], &past->hist[i + 1],
+		memmove(&past->dep[i], &past->dep[i + 1],
 			(past->n - i) * sizeof(*h));
 	}
-	past->hist[past->n++] = *h;
+	past->dep[past->n++] = *h;
 	return forgotten;
 }
 
@@ -138,17 +139,17 @@ static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
 }
 
 /* Dead ranks whose marker for change @h is not in the cut. */
-static struct gpe_set gpe_marks_lost(const struct gpe_hist *h,
+static struct gpe_set gpe_marks_lost(const struct gpe_marker_dep *h,
 				     const struct gpe_opening *op)
 {
-	struct gpe_set ranks = gpe_markers(h->prev_mask, h->prev_region);
+	struct gpe_set ranks = gpe_marker_senders(h->prev_mask, h->prev_region);
 	struct gpe_set lost = GPE_SET_NONE;
 	u32 rank;
 
-	if (!gpe_set_meet(h->prev_mask, op->survivors))
+	if (!gpe_set_intersects(h->prev_mask, op->survivors))
 		return lost;
 	gpe_set_for_each(rank, gpe_set_minus(ranks, op->survivors))
-		if (gpe_mark_lost(op, h->prev_region, rank, h->change))
+		if (gpe_mark_lost(op, h->prev_region, rank, h->index))
 			gpe_set_add(&lost, rank);
 	return lost;
 }
@@ -163,14 +164,15 @@ static struct gpe_set gpe_marks_lost(const struct gpe_hist *h,
  * Changes that @st has forgotten do not matter: a node that has sent in @st had
  * installed their views, so their markers are not lost.
  */
-struct gpe_set gpe_stage_broken(const struct gpe_stage *st,
-				const struct gpe_opening *op)
+struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
+				       const struct gpe_opening *op)
 {
 	struct gpe_set lost = GPE_SET_NONE;
 	u32 i;
 
-	for (i = 0; i < st->past.n; i++)
-		lost = gpe_set_or(lost, gpe_marks_lost(&st->past.hist[i], op));
+	for (i = 0; i < st->marker_deps.n; i++)
+		lost = gpe_set_or(lost,
+				  gpe_marks_lost(&st->marker_deps.dep[i], op));
 	return gpe_set_empty(lost) ? lost :
 				     gpe_set_minus(st->mask, op->survivors);
 }

@@ -22,16 +22,16 @@
 #include "group/table.h"
 
 /* Why this member can send nothing at all now, or GPE_BLOCK_NONE. */
-static enum gpe_block gpe_submit_state(const struct gpe_run *run,
+static enum gpe_block gpe_submit_state(const struct gpe_ctx *ctx,
 				       const struct gpe_local *loc)
 {
-	if (run->state == GPE_ST_SUSPENDED || run->state == GPE_ST_FRESH)
-		return loc->grp && !loc->fresh ? GPE_BLOCK_SUSPENDED :
-						 GPE_BLOCK_JOINING;
-	if (loc->state == GPE_LS_ASK || loc->state == GPE_LS_ASKED ||
-	    loc->fresh)
+	if (ctx->state == GPE_ST_SUSPENDED || ctx->state == GPE_ST_JOINING)
+		return loc->grp && !loc->awaits_view ? GPE_BLOCK_SUSPENDED :
+						       GPE_BLOCK_JOINING;
+	if (loc->state == GPE_LS_JOIN_DUE || loc->state == GPE_LS_JOIN_SENT ||
+	    loc->awaits_view)
 		return GPE_BLOCK_JOINING;
-	if (!gpe_moving(run))
+	if (!gpe_data_enabled(ctx))
 		return GPE_BLOCK_VIEW;
 	return GPE_BLOCK_NONE;
 }
@@ -43,12 +43,12 @@ static int gpe_submit_check(const struct gpe_group *grp,
 
 	if (ev->len > max)
 		return -EMSGSIZE;
-	if (ev->level == GPE_GROUPS_OWN)
+	if (ev->level == GPE_LEVEL_DEFAULT)
 		ev->level = gpe_props_level(&grp->props);
 	if (ev->level > GPE_LOSSY ||
 	    (grp->props.orders && !(grp->props.orders & BIT(ev->level))))
 		return -EINVAL;
-	if (ev->demand && gpe_vid_cmp(&ev->vid, &grp->latest->id))
+	if (ev->check_view && gpe_vid_cmp(&ev->vid, &grp->latest->id))
 		return -ESTALE;
 	return 0;
 }
@@ -58,11 +58,11 @@ static int gpe_submit_check(const struct gpe_group *grp,
  * -EHOSTUNREACH. *@client: it is a client.
  * Begins to search at the last receiver: often it is the same one, or the next.
  */
-static int gpe_submit_dst(const struct gpe_run *run, struct gpe_group *grp,
+static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			  const struct gpe_addr *dst, bool *client)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 i = grp->dst_at, left;
+	u32 i = grp->dst_hint, left;
 
 	for (left = gpe_users(view); left; left--, i++) {
 		const struct gpe_addr *addr;
@@ -74,9 +74,9 @@ static int gpe_submit_dst(const struct gpe_run *run, struct gpe_group *grp,
 		if (addr->port != dst->port || addr->node != dst->node ||
 		    addr->inc != dst->inc)
 			continue;
-		grp->dst_at = i;
+		grp->dst_hint = i;
 		*client = i >= view->n;
-		rank = gpe_rank_of(run, dst->node, dst->inc);
+		rank = gpe_rank_of(ctx, dst->node, dst->inc);
 		return rank < 0 ? -EHOSTUNREACH : rank;
 	}
 	return -EHOSTUNREACH;
@@ -87,41 +87,42 @@ static int gpe_submit_dst(const struct gpe_run *run, struct gpe_group *grp,
  * latest view. Messages of earlier views need no mention, since all members
  * read them before this view. False without memory.
  */
-static bool gpe_submit_deps(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_msg *msg, u32 vec_len)
 {
-	msg->after = st->rec_used;
+	msg->dep_rec = st->order_delivered;
 	if (!vec_len)
 		return true;
-	msg->vec = gpe_cell_get(run, sizeof(*msg->vec));
+	msg->vec = gpe_cell_get(ctx, sizeof(*msg->vec));
 	if (msg->vec)
-		gpe_vec_make(run, st, msg->vec);
+		gpe_vclock_fill(ctx, st, msg->vec);
 	return msg->vec;
 }
 
 /* @to_client: it is to a client alone. */
 static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool to_client)
 {
-	return (ev->other ? GPE_MSG_OTHER : 0) |
-	       ((*ev->local_at)->client ? GPE_MSG_CLIENT : 0) |
-	       (to_client ? GPE_MSG_FREE : 0) | (ev->talk ? GPE_MSG_TALK : 0);
+	return (ev->other_user ? GPE_MSG_OTHER_USER : 0) |
+	       ((*ev->handle)->client ? GPE_MSG_CLIENT : 0) |
+	       (to_client ? GPE_MSG_NO_CREDIT : 0) |
+	       (ev->rpc ? GPE_MSG_RPC : 0);
 }
 
-static struct gpe_msg *gpe_submit_msg(struct gpe_run *run,
+static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 				      struct gpe_group *grp,
 				      const struct gpe_ev_submit *ev,
 				      u32 n_frags, u8 flags)
 {
 	struct gpe_msg *msg =
-		gpe_msg_new(run, ev->to_one ? GPE_IT_ONE : GPE_IT_DATA);
+		gpe_msg_new(ctx, ev->unicast ? GPE_IT_UNICAST : GPE_IT_DATA);
 
 	if (!msg)
 		return NULL;
 	msg->level = ev->level;
 	msg->flags = flags;
-	msg->number = ev->number;
-	msg->rec.talk = ev->talk;
-	msg->rec.apart = ev->own;
+	msg->query_id = ev->query_id;
+	msg->rec.rpc = ev->rpc;
+	msg->rec.own_copy = ev->own_copy;
 	msg->n_frags = n_frags;
 	/* All of about the same length, see gpe_wire_pad(). */
 	msg->frag_len = max_t(u32, DIV_ROUND_UP(ev->len, n_frags),
@@ -129,11 +130,11 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_run *run,
 	msg->len = ev->len;
 	msg->gid = grp->gid;
 	msg->vid = grp->latest->stamp;
-	msg->lamport = ++run->lamport;
-	msg->sender.node = run->cfg.id;
-	msg->sender.inc = run->inc;
-	msg->sender.port = (*ev->local_at)->port;
-	msg->dst_port = ev->to_one ? ev->dst.port : 0;
+	msg->lamport = ++ctx->lamport;
+	msg->sender.node = ctx->cfg.id;
+	msg->sender.inc = ctx->inc;
+	msg->sender.port = (*ev->handle)->port;
+	msg->dst_port = ev->unicast ? ev->dst.port : 0;
 	if (ev->len) {
 		msg->buf = ev->buf;
 		gpe_buf_get(ev->buf);
@@ -141,15 +142,15 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_run *run,
 	return msg;
 }
 
-static int gpe_submit_blocked(struct gpe_run *run, struct gpe_group *grp,
+static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_ev_submit *ev, enum gpe_block block)
 {
 	if (block == GPE_BLOCK_WINDOW)
-		gpe_count(run, GPE_CNT_BLOCKED_WINDOW);
+		gpe_count(ctx, GPE_CNT_BLOCKED_WINDOW);
 	if (block == GPE_BLOCK_CREDIT || block == GPE_BLOCK_SELF)
-		gpe_count(run, GPE_CNT_BLOCKED_CREDIT);
-	if (grp && list_empty(&grp->waiting))
-		list_add_tail(&grp->waiting, &run->waiting);
+		gpe_count(ctx, GPE_CNT_BLOCKED_CREDIT);
+	if (grp && list_empty(&grp->blocked_link))
+		list_add_tail(&grp->blocked_link, &ctx->waiting);
 	ev->block = block;
 	return -EAGAIN;
 }
@@ -158,10 +159,10 @@ static int gpe_submit_blocked(struct gpe_run *run, struct gpe_group *grp,
 static bool gpe_awaits_state(const struct gpe_group *grp,
 			     const struct gpe_addr *addr)
 {
-	const struct gpe_holder *holder =
-		grp->copies ? gpe_holder_find(grp->copies, addr) : NULL;
+	const struct gpe_replica *holder =
+		grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
 
-	return holder && !holder->has;
+	return holder && !holder->synced;
 }
 
 /*
@@ -172,39 +173,40 @@ static bool gpe_awaits_state(const struct gpe_group *grp,
  * Otherwise the one with the most room is chosen, near ones first.
  * -EHOSTUNREACH: the sender is alone.
  */
-static int gpe_submit_any(struct gpe_run *run, struct gpe_group *grp,
+static int gpe_submit_any(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 left = min_t(u32, view->n, GPE_ANY_LOOKS), i = grp->any_at;
-	u64 plenty = (u64)GPE_ANY_PLENTY * gpe_cost(ev->len);
+	u32 left = min_t(u32, view->n, GPE_ANYCAST_CANDIDATES),
+	    i = grp->anycast_last;
+	u64 plenty = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
 	const struct gpe_addr *best = NULL;
 	u64 most = 0;
 
 	while (left-- && most <= 2 * plenty) {
 		const struct gpe_addr *addr = &view->m[++i % view->n].addr;
-		int rank = gpe_rank_of(run, addr->node, addr->inc);
+		int rank = gpe_rank_of(ctx, addr->node, addr->inc);
 		u64 room;
 
-		if (rank < 0 || ((u32)rank == run->ep.self &&
-				 addr->port == (*ev->local_at)->port))
+		if (rank < 0 || ((u32)rank == ctx->ep.self &&
+				 addr->port == (*ev->handle)->port))
 			continue;
-		room = 1 + 2 * gpe_credit_room_at(run, grp, rank) +
-		       ((u32)rank == run->ep.self);
+		room = 1 + 2 * gpe_credit_available_at(ctx, grp, rank) +
+		       ((u32)rank == ctx->ep.self);
 		if (room > most && gpe_awaits_state(grp, addr))
 			room = 0;
 		if (best && room <= most)
 			continue;
 		best = addr;
 		most = room;
-		grp->any_at = i % view->n;
+		grp->anycast_last = i % view->n;
 	}
 	if (!best)
 		return -EHOSTUNREACH;
 	/* gpe_submit_dst() looks there first. */
-	grp->dst_at = grp->any_at;
+	grp->dst_hint = grp->anycast_last;
 	ev->dst = *best;
-	ev->to_one = true;
+	ev->unicast = true;
 	return 0;
 }
 
@@ -212,20 +214,20 @@ static int gpe_submit_any(struct gpe_run *run, struct gpe_group *grp,
  * A message of a new view must stand behind the marker for that view: if the cut
  * of an epoch lacks the marker, what is stamped after it is void.
  */
-static bool gpe_submit_marked(struct gpe_run *run)
+static bool gpe_submit_marked(struct gpe_ctx *ctx)
 {
-	if (list_empty(&run->mark_regions) || gpe_marks_flush(run))
+	if (list_empty(&ctx->mark_regions) || gpe_markers_send(ctx))
 		return true;
-	run->mark_waited = true;
+	ctx->mark_waited = true;
 	return false;
 }
 
 /* How many items of @rgn a message takes. */
-static u32 gpe_submit_frags(const struct gpe_run *run,
+static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 vec_len)
 {
-	u32 room = run->frag_len - vec_len - (ev->talk ? GPE_ITEM_TALK : 0);
+	u32 room = ctx->frag_len - vec_len - (ev->rpc ? GPE_ITEM_RPC : 0);
 
 	/* Nothing is sent if this node is alone. */
 	if (rgn->n == 1 || ev->len <= room)
@@ -234,15 +236,15 @@ static u32 gpe_submit_frags(const struct gpe_run *run,
 }
 
 /* Appends a message, for which there is room, to the stream of @rgn. */
-static void gpe_submit_put(struct gpe_run *run, struct gpe_group *grp,
+static void gpe_submit_put(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_region *rgn, struct gpe_set mask,
 			   struct gpe_msg *msg)
 {
-	gpe_credit_take(run, grp, mask, gpe_cost(msg->len));
+	gpe_credit_charge(ctx, grp, mask, gpe_cost(msg->len));
 	grp->sent++;
-	gpe_count(run, GPE_CNT_MSG_SENT);
-	gpe_msg_charge(run, msg);
-	gpe_region_append(run, rgn, msg);
+	gpe_count(ctx, GPE_CNT_MSG_SENT);
+	gpe_msg_charge(ctx, msg);
+	gpe_region_append(ctx, rgn, msg);
 }
 
 /*
@@ -250,61 +252,61 @@ static void gpe_submit_put(struct gpe_run *run, struct gpe_group *grp,
  * @ev->to_one, the rank of the receiver's node; @client: the receiver is a
  * client.
  */
-static int gpe_submit_stream(struct gpe_run *run, struct gpe_group *grp,
+static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev, int dst, bool client)
 {
-	struct gpe_set mask = grp->readers, region = grp->region;
+	struct gpe_set mask = grp->member_nodes, region = grp->region;
 	struct gpe_stage *st = NULL;
 	struct gpe_region *rgn;
 	u32 n_frags, vec_len = 0;
 	enum gpe_block block;
 	struct gpe_msg *msg;
 
-	if (ev->to_one) {
+	if (ev->unicast) {
 		region = gpe_set_of(dst);
 		/* A client that does not read holds up no sender. */
 		mask = client ? GPE_SET_NONE : region;
-		gpe_set_add(&region, run->ep.self);
+		gpe_set_add(&region, ctx->ep.self);
 	}
-	rgn = gpe_region_get(run, region, false);
+	rgn = gpe_region_get(ctx, region, false);
 	if (!rgn)
 		return -ENOMEM;
 	/*
 	 * The sequencer needs its lease: to send is to write the total order.
 	 */
-	if (ev->level == GPE_TOTAL && !ev->to_one &&
-	    gpe_sequencer(region) == run->ep.self && !gpe_may_order(run, rgn))
-		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_VIEW);
-	if (!ev->to_one && ev->level >= GPE_CAUSAL) {
+	if (ev->level == GPE_TOTAL && !ev->unicast &&
+	    gpe_sequencer(region) == ctx->ep.self && !gpe_may_order(ctx, rgn))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
+	if (!ev->unicast && ev->level >= GPE_CAUSAL) {
 		st = gpe_stage_last(grp);
-		vec_len = gpe_vec_len(run, st);
+		vec_len = gpe_vclock_len(ctx, st);
 	}
-	n_frags = gpe_submit_frags(run, rgn, ev, vec_len);
-	if (!gpe_region_room(rgn, n_frags, false))
-		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_WINDOW);
-	block = gpe_credit_check(run, grp, mask, ev);
+	n_frags = gpe_submit_frags(ctx, rgn, ev, vec_len);
+	if (!gpe_region_has_window(rgn, n_frags, false))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+	block = gpe_credit_check(ctx, grp, mask, ev);
 	if (block)
-		return gpe_submit_blocked(run, grp, ev, block);
-	msg = gpe_submit_msg(run, grp, ev, n_frags,
+		return gpe_submit_blocked(ctx, grp, ev, block);
+	msg = gpe_submit_msg(ctx, grp, ev, n_frags,
 			     gpe_submit_flags(ev, client));
 	if (!msg)
 		return -ENOMEM;
-	if (st && !gpe_submit_deps(run, st, msg, vec_len)) {
-		gpe_msg_put(run, msg);
+	if (st && !gpe_submit_deps(ctx, st, msg, vec_len)) {
+		gpe_msg_put(ctx, msg);
 		return -ENOMEM;
 	}
 	ev->vid = grp->latest->id;
-	if (ev->talk == GPE_TALK_ASK && !ev->to_one) {
+	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast) {
 		ev->view = grp->latest;
 		gpe_view_get(ev->view);
 	}
-	gpe_submit_put(run, grp, rgn, mask, msg);
+	gpe_submit_put(ctx, grp, rgn, mask, msg);
 	return 0;
 }
 
 /* ---- to some members ---- */
 
-#define GPE_SOME_SLOTS (2 * GPE_SOME_MAX)
+#define GPE_SOME_SLOTS (2 * GPE_DSTS_MAX)
 
 /**
  * struct gpe_some - where the receivers of a message to some members are
@@ -313,21 +315,20 @@ static int gpe_submit_stream(struct gpe_run *run, struct gpe_group *grp,
  * @clients: mask of the receivers that are clients
  * @n: for each rank, how many receivers are there
  * @rank: of each receiver
- * @slot: hash table of the receivers: index in gpe_ev_submit.some + 1, 0: free
+ * @slot: hash table of the receivers: index in gpe_ev_submit.dsts + 1, 0: free
  */
 struct gpe_some {
 	struct gpe_set nodes;
 	struct gpe_set readers;
 	u64 clients;
 	u8 n[GPE_NODES_MAX];
-	u8 rank[GPE_SOME_MAX];
+	u8 rank[GPE_DSTS_MAX];
 	u8 slot[GPE_SOME_SLOTS];
 };
 
-static_assert(GPE_SOME_MAX <= 64);
+static_assert(GPE_DSTS_MAX <= 64);
 /* All copies for one node fit into the window of its stream. */
-static_assert(GPE_WINDOW_RX >=
-	      GPE_WINDOW_DATA + GPE_SOME_MAX + GPE_WINDOW_CTL);
+static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL);
 
 static u32 gpe_some_slot(const struct gpe_addr *addr)
 {
@@ -341,7 +342,7 @@ static int gpe_some_at(const struct gpe_ev_submit *ev,
 	u32 s = gpe_some_slot(addr);
 
 	for (; some->slot[s]; s = (s + 1) % GPE_SOME_SLOTS)
-		if (gpe_same_addr(addr, &ev->some[some->slot[s] - 1]))
+		if (gpe_addr_equal(addr, &ev->dsts[some->slot[s] - 1]))
 			return some->slot[s] - 1;
 	return -ENOENT;
 }
@@ -350,8 +351,8 @@ static void gpe_some_hash(const struct gpe_ev_submit *ev, struct gpe_some *some)
 {
 	u32 i, s;
 
-	for (i = 0; i < ev->n_some; i++) {
-		s = gpe_some_slot(&ev->some[i]);
+	for (i = 0; i < ev->n_dsts; i++) {
+		s = gpe_some_slot(&ev->dsts[i]);
 		while (some->slot[s])
 			s = (s + 1) % GPE_SOME_SLOTS;
 		some->slot[s] = i + 1;
@@ -362,11 +363,11 @@ static void gpe_some_hash(const struct gpe_ev_submit *ev, struct gpe_some *some)
  * Finds all receivers: 0 or -EHOSTUNREACH. Goes through the view only once, since it may
  * have thousands of members.
  */
-static int gpe_some_find(const struct gpe_run *run, struct gpe_group *grp,
+static int gpe_some_find(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			 const struct gpe_ev_submit *ev, struct gpe_some *some)
 {
 	const struct gpe_view *view = grp->latest;
-	u32 i, left = ev->n_some;
+	u32 i, left = ev->n_dsts;
 	u64 found = 0;
 
 	gpe_some_hash(ev, some);
@@ -376,7 +377,7 @@ static int gpe_some_find(const struct gpe_run *run, struct gpe_group *grp,
 
 		/* A forged directory can list a member twice. */
 		if (at >= 0 && !(found & BIT_ULL(at)))
-			rank = gpe_rank_of(run, addr->node, addr->inc);
+			rank = gpe_rank_of(ctx, addr->node, addr->inc);
 		if (rank < 0)
 			continue;
 		found |= BIT_ULL(at);
@@ -392,12 +393,12 @@ static int gpe_some_find(const struct gpe_run *run, struct gpe_group *grp,
 	return left ? -EHOSTUNREACH : 0;
 }
 
-static struct gpe_region *gpe_some_region(struct gpe_run *run, u32 rank)
+static struct gpe_region *gpe_some_region(struct gpe_ctx *ctx, u32 rank)
 {
 	struct gpe_set pair = gpe_set_of(rank);
 
-	gpe_set_add(&pair, run->ep.self);
-	return gpe_region_get(run, pair, false);
+	gpe_set_add(&pair, ctx->ep.self);
+	return gpe_region_get(ctx, pair, false);
 }
 
 /*
@@ -405,7 +406,7 @@ static struct gpe_region *gpe_some_region(struct gpe_run *run, u32 rank)
  * receiver reads one copy, so a node needs the credit of one, however many of
  * them are there.
  */
-static int gpe_some_room(struct gpe_run *run, struct gpe_group *grp,
+static int gpe_some_room(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_ev_submit *ev, const struct gpe_some *some)
 {
 	enum gpe_block block;
@@ -415,39 +416,39 @@ static int gpe_some_room(struct gpe_run *run, struct gpe_group *grp,
 		if ((u64)some->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
 	gpe_set_for_each(rank, some->nodes) {
-		struct gpe_region *rgn = gpe_some_region(run, rank);
+		struct gpe_region *rgn = gpe_some_region(ctx, rank);
 
 		if (!rgn)
 			return -ENOMEM;
-		if (!gpe_region_room(rgn,
-				     some->n[rank] *
-					     gpe_submit_frags(run, rgn, ev, 0),
-				     false))
-			return gpe_submit_blocked(run, grp, ev,
+		if (!gpe_region_has_window(
+			    rgn,
+			    some->n[rank] * gpe_submit_frags(ctx, rgn, ev, 0),
+			    false))
+			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}
-	block = gpe_credit_check(run, grp, some->readers, ev);
+	block = gpe_credit_check(ctx, grp, some->readers, ev);
 	if (block)
-		return gpe_submit_blocked(run, grp, ev, block);
-	if (run->n_pool < ev->n_some) {
-		run->cells_out = true;
+		return gpe_submit_blocked(ctx, grp, ev, block);
+	if (ctx->n_pool < ev->n_dsts) {
+		ctx->pool_exhausted = true;
 		return -ENOMEM;
 	}
 	return 0;
 }
 
 /* Best-effort copies need no room: a copy that does not fit is lost. */
-static int gpe_some_lossy(struct gpe_run *run, struct gpe_group *grp,
+static int gpe_some_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_some *some)
 {
 	u32 i;
 
-	ev->to_one = true;
-	for (i = 0; i < ev->n_some; i++) {
+	ev->unicast = true;
+	for (i = 0; i < ev->n_dsts; i++) {
 		int ret;
 
-		ev->dst = ev->some[i];
-		ret = gpe_lossy_submit(run, grp, ev, gpe_set_of(some->rank[i]),
+		ev->dst = ev->dsts[i];
+		ret = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(some->rank[i]),
 				       gpe_submit_flags(ev, false));
 		/* A later one is lost: those before it are on their way. */
 		if (ret && !i)
@@ -457,18 +458,18 @@ static int gpe_some_lossy(struct gpe_run *run, struct gpe_group *grp,
 }
 
 /* Sends copy @i. gpe_some_room() has found room, a region and a cell for it. */
-static void gpe_some_put(struct gpe_run *run, struct gpe_group *grp,
+static void gpe_some_put(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_ev_submit *ev, const struct gpe_some *some,
 			 u32 i)
 {
-	struct gpe_region *rgn = gpe_some_region(run, some->rank[i]);
+	struct gpe_region *rgn = gpe_some_region(ctx, some->rank[i]);
 	bool client = some->clients >> i & 1;
 	struct gpe_msg *msg;
 
-	ev->dst = ev->some[i];
-	msg = gpe_submit_msg(run, grp, ev, gpe_submit_frags(run, rgn, ev, 0),
+	ev->dst = ev->dsts[i];
+	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
-	gpe_submit_put(run, grp, rgn,
+	gpe_submit_put(ctx, grp, rgn,
 		       client ? GPE_SET_NONE : gpe_set_of(some->rank[i]), msg);
 }
 
@@ -476,74 +477,75 @@ static void gpe_some_put(struct gpe_run *run, struct gpe_group *grp,
  * Sends a copy to each receiver, as a message to one, or none at all. The copies
  * share the payload.
  */
-static int gpe_submit_some(struct gpe_run *run, struct gpe_group *grp,
+static int gpe_submit_some(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_ev_submit *ev)
 {
 	struct gpe_some some = { .clients = 0 };
-	int ret = gpe_some_find(run, grp, ev, &some);
+	int ret = gpe_some_find(ctx, grp, ev, &some);
 	u32 i;
 
 	if (ret)
 		return ret;
 	if (ev->level == GPE_LOSSY)
-		return gpe_some_lossy(run, grp, ev, &some);
-	if (!gpe_submit_marked(run))
-		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_WINDOW);
-	ret = gpe_some_room(run, grp, ev, &some);
+		return gpe_some_lossy(ctx, grp, ev, &some);
+	if (!gpe_submit_marked(ctx))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+	ret = gpe_some_room(ctx, grp, ev, &some);
 	if (ret)
 		return ret;
-	ev->to_one = true;
-	for (i = 0; i < ev->n_some; i++)
-		gpe_some_put(run, grp, ev, &some, i);
+	ev->unicast = true;
+	for (i = 0; i < ev->n_dsts; i++)
+		gpe_some_put(ctx, grp, ev, &some, i);
 	ev->vid = grp->latest->id;
 	return 0;
 }
 
-static int gpe_submit_do(struct gpe_run *run, struct gpe_ev_submit *ev)
+static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 {
-	struct gpe_local *loc = *ev->local_at;
+	struct gpe_local *loc = *ev->handle;
 	struct gpe_group *grp = loc ? loc->grp : NULL;
 	enum gpe_block block;
 	bool client = false;
 	int ret, dst = 0;
 
-	if (!loc || loc->state >= GPE_LS_LEAVE || run->state == GPE_ST_STOPPED)
+	if (!loc || loc->state >= GPE_LS_LEAVE_DUE ||
+	    ctx->state == GPE_ST_STOPPED)
 		return -EPIPE;
-	block = gpe_submit_state(run, loc);
+	block = gpe_submit_state(ctx, loc);
 	if (block)
-		return gpe_submit_blocked(run, grp, ev, block);
+		return gpe_submit_blocked(ctx, grp, ev, block);
 	/* The others need not wait for an answer that it may not give. */
-	if (!(loc->may & GPE_MAY_WRITE) &&
-	    (ev->talk != GPE_TALK_DECLINE || ev->len))
+	if (!(loc->access & GPE_MAY_WRITE) &&
+	    (ev->rpc != GPE_RPC_DECLINE || ev->len))
 		return -EACCES;
-	if (gpe_backlog_full(run, true))
+	if (gpe_backlog_full(ctx, true))
 		return -ENOMEM;
 	ret = gpe_submit_check(grp, ev);
-	if (!ret && ev->to_any)
-		ret = gpe_submit_any(run, grp, ev);
+	if (!ret && ev->anycast)
+		ret = gpe_submit_any(ctx, grp, ev);
 	if (ret)
 		return ret;
-	if (ev->some)
-		return gpe_submit_some(run, grp, ev);
-	if (ev->to_one) {
-		dst = gpe_submit_dst(run, grp, &ev->dst, &client);
+	if (ev->dsts)
+		return gpe_submit_some(ctx, grp, ev);
+	if (ev->unicast) {
+		dst = gpe_submit_dst(ctx, grp, &ev->dst, &client);
 		if (dst < 0)
 			return dst;
-	} else if (grp->props.founding || grp->forgotten) {
-		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_VIEW);
+	} else if (grp->props.state_pending || grp->evicted_dep) {
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
 	}
 	if (ev->level == GPE_LOSSY)
-		return gpe_lossy_submit(run, grp, ev,
-					ev->to_one ? gpe_set_of(dst) :
-						     grp->readers,
+		return gpe_lossy_submit(ctx, grp, ev,
+					ev->unicast ? gpe_set_of(dst) :
+						      grp->member_nodes,
 					gpe_submit_flags(ev, false));
-	if (!gpe_submit_marked(run))
-		return gpe_submit_blocked(run, grp, ev, GPE_BLOCK_WINDOW);
-	return gpe_submit_stream(run, grp, ev, dst, client);
+	if (!gpe_submit_marked(ctx))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+	return gpe_submit_stream(ctx, grp, ev, dst, client);
 }
 
-void gpe_submit(struct gpe_run *run, struct gpe_ev_submit *ev)
+void gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 {
 	ev->block = GPE_BLOCK_NONE;
-	ev->ret = gpe_submit_do(run, ev);
+	ev->ret = gpe_submit_do(ctx, ev);
 }

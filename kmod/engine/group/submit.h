@@ -8,9 +8,9 @@
 
 #include "gpe.h"
 
-struct gpe_run;
+struct gpe_ctx;
 
 /* The result is in @ev, see struct gpe_ev_submit. */
-void gpe_submit(struct gpe_run *run, struct gpe_ev_submit *ev);
+void gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev);
 
 #endif /* GPE_GROUP_SUBMIT_H */

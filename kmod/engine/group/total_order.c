@@ -21,38 +21,38 @@
  * @msg is the next one in total order; its record is item @seq. Takes no
  * reference.
  */
-static void gpe_order_place(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_order_place(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_msg *msg, u64 seq)
 {
 	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
 
 	msg->rec_seq = seq;
 	if (st) {
-		st->rec_seq = max(st->rec_seq, seq);
+		st->order_last = max(st->order_last, seq);
 		msg->ordered = true;
-		list_add_tail(&msg->tq, &st->totals);
-		gpe_group_work(run, st->grp);
+		list_add_tail(&msg->tq, &st->total_q);
+		gpe_group_schedule(ctx, st->grp);
 	}
 	/*
 	 * Safe messages wait until the record is stable: confirm it at once.
 	 */
-	if (msg->level == GPE_SAFE && !run->draining)
-		gpe_region_hurry(run, rgn,
-				 gpe_stream(rgn, gpe_sequencer(rgn->mask)));
+	if (msg->level == GPE_SAFE && !ctx->draining)
+		gpe_region_quickack(ctx, rgn,
+				    gpe_stream(rgn, gpe_sequencer(rgn->mask)));
 }
 
 /* The same for a message that is on a list of the region or of its stream. */
-static void gpe_place_waiting(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_place_waiting(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_msg *msg, u64 seq)
 {
 	list_del_init(&msg->tq);
-	gpe_order_place(run, rgn, msg, seq);
-	gpe_msg_put(run, msg);
+	gpe_order_place(ctx, rgn, msg, seq);
+	gpe_msg_put(ctx, msg);
 }
 
 /* Carries out one record. False: a message that it orders has not come yet. */
-static bool gpe_record_run(struct gpe_run *run, struct gpe_region *rgn,
-			   struct gpe_msg *rec)
+static bool gpe_order_record_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				   struct gpe_msg *rec)
 {
 	while (rgn->rec_pos + GPE_LEN(order) <= rec->inl_len) {
 		const struct gpe_w_order *w = (void *)(rec->inl + rgn->rec_pos);
@@ -66,12 +66,12 @@ static bool gpe_record_run(struct gpe_run *run, struct gpe_region *rgn,
 		while (rgn->rec_left) {
 			s = gpe_stream(rgn, rank);
 			if (list_empty(&s->unordered)) {
-				if (!run->draining)
+				if (!ctx->draining)
 					return false;
 				rgn->rec_left = 0;
 				break;
 			}
-			gpe_place_waiting(run, rgn,
+			gpe_place_waiting(ctx, rgn,
 					  list_first_entry(&s->unordered,
 							   struct gpe_msg, tq),
 					  rec->first_seq);
@@ -83,7 +83,7 @@ static bool gpe_record_run(struct gpe_run *run, struct gpe_region *rgn,
 	return true;
 }
 
-static void gpe_recs_run(struct gpe_run *run, struct gpe_region *rgn)
+static void gpe_recs_run(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	while (!list_empty(&rgn->recs)) {
 		struct gpe_msg *msg =
@@ -91,33 +91,33 @@ static void gpe_recs_run(struct gpe_run *run, struct gpe_region *rgn)
 
 		if (msg->type == GPE_IT_DATA) {
 			rgn->rec_done = msg->first_seq;
-			gpe_place_waiting(run, rgn, msg, msg->first_seq);
+			gpe_place_waiting(ctx, rgn, msg, msg->first_seq);
 			continue;
 		}
-		if (!gpe_record_run(run, rgn, msg))
+		if (!gpe_order_record_apply(ctx, rgn, msg))
 			return;
 		rgn->rec_done = msg->first_seq;
 		list_del_init(&msg->tq);
-		gpe_msg_put(run, msg);
+		gpe_msg_put(ctx, msg);
 	}
 }
 
-void gpe_order_run(struct gpe_run *run, struct gpe_region *rgn)
+void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	/*
 	 * Streams are drained one after the other, so what is missing may be in
 	 * a later one. gpe_order_finish() is called when all are done.
 	 */
-	if (!run->draining)
-		gpe_recs_run(run, rgn);
+	if (!ctx->draining)
+		gpe_recs_run(ctx, rgn);
 }
 
-void gpe_order_finish(struct gpe_run *run)
+void gpe_order_finish(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
 
-	list_for_each_entry(rgn, &run->regions, all)
-		gpe_recs_run(run, rgn);
+	list_for_each_entry(rgn, &ctx->regions, all)
+		gpe_recs_run(ctx, rgn);
 }
 
 /* ---- write records ---- */
@@ -127,75 +127,75 @@ void gpe_order_finish(struct gpe_run *run)
  * is free: if one of them had seen a message of another, that message has a
  * record already.
  */
-static bool gpe_record_write(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_msg *rec;
 	u32 rank;
 
-	if (!gpe_region_room(rgn, 1, true))
+	if (!gpe_region_has_window(rgn, 1, true))
 		return false;
-	rec = gpe_msg_new(run, GPE_IT_ORDER);
+	rec = gpe_msg_new(ctx, GPE_IT_ORDER);
 	if (!rec)
 		return false;
 	gpe_set_for_each(rank, rgn->mask) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 		struct gpe_w_order *w = (void *)(rec->inl + rec->inl_len);
-		u32 n = min_t(u32, s->n_todo, 0xffff);
+		u32 n = min_t(u32, s->n_to_order, 0xffff);
 
 		if (!n)
 			continue;
 		w->rank = rank;
 		w->n = cpu_to_be16(n);
 		rec->inl_len += sizeof(*w);
-		s->n_todo -= n;
-		rec->hurry |= s->todo_safe;
-		if (!s->n_todo)
-			s->todo_safe = false;
+		s->n_to_order -= n;
+		rec->urgent |= s->to_order_safe;
+		if (!s->n_to_order)
+			s->to_order_safe = false;
 	}
-	gpe_region_append(run, rgn, rec);
+	gpe_region_append(ctx, rgn, rec);
 	return true;
 }
 
-void gpe_seq_pump(struct gpe_run *run)
+void gpe_sequencer_pump(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn, *next;
 
-	if (!gpe_moving(run))
+	if (!gpe_data_enabled(ctx))
 		return;
-	list_for_each_entry_safe(rgn, next, &run->seq_regions, seq_work) {
-		if (!gpe_may_order(run, rgn))
+	list_for_each_entry_safe(rgn, next, &ctx->seq_regions, seq_work) {
+		if (!gpe_may_order(ctx, rgn))
 			continue;
-		if (gpe_record_write(run, rgn))
+		if (gpe_order_record_write(ctx, rgn))
 			list_del_init(&rgn->seq_work);
 	}
 }
 
-void gpe_order_add(struct gpe_run *run, struct gpe_region *rgn,
+void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg)
 {
 	u32 seqr = gpe_sequencer(rgn->mask);
 	struct gpe_stream *s;
 
 	/* The sequencer's own message needs no record. */
-	if (msg->rank == seqr && list_empty(&rgn->recs) && !run->draining) {
+	if (msg->rank == seqr && list_empty(&rgn->recs) && !ctx->draining) {
 		rgn->rec_done = msg->first_seq;
-		gpe_order_place(run, rgn, msg, msg->first_seq);
+		gpe_order_place(ctx, rgn, msg, msg->first_seq);
 		return;
 	}
 	gpe_msg_get(msg);
 	if (msg->rank == seqr) {
 		list_add_tail(&msg->tq, &rgn->recs);
-		gpe_order_run(run, rgn);
+		gpe_order_apply(ctx, rgn);
 		return;
 	}
 	s = gpe_stream(rgn, msg->rank);
 	list_add_tail(&msg->tq, &s->unordered);
-	if (run->ep.self == seqr) {
-		s->n_todo++;
-		s->todo_safe |= msg->level == GPE_SAFE;
+	if (ctx->ep.self == seqr) {
+		s->n_to_order++;
+		s->to_order_safe |= msg->level == GPE_SAFE;
 		if (list_empty(&rgn->seq_work))
-			list_add_tail(&rgn->seq_work, &run->seq_regions);
+			list_add_tail(&rgn->seq_work, &ctx->seq_regions);
 	} else {
-		gpe_order_run(run, rgn);
+		gpe_order_apply(ctx, rgn);
 	}
 }

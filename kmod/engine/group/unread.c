@@ -18,9 +18,9 @@ static bool gpe_unread_less(struct rb_node *a, const struct rb_node *b)
 	return gpe_unread_cmp(rb_entry(a, struct gpe_unread, rb)->name, b) < 0;
 }
 
-struct gpe_unread *gpe_unread_get(struct gpe_run *run, const char *name)
+struct gpe_unread *gpe_unread_get(struct gpe_ctx *ctx, const char *name)
 {
-	struct rb_node *at = rb_find(name, &run->unread, gpe_unread_cmp);
+	struct rb_node *at = rb_find(name, &ctx->unread, gpe_unread_cmp);
 	struct gpe_unread *u = rb_entry_safe(at, struct gpe_unread, rb);
 
 	if (u) {
@@ -32,31 +32,31 @@ struct gpe_unread *gpe_unread_get(struct gpe_run *run, const char *name)
 		return NULL;
 	u->refs = 1;
 	memcpy(u->name, name, strlen(name));
-	rb_add(&u->rb, &run->unread, gpe_unread_less);
+	rb_add(&u->rb, &ctx->unread, gpe_unread_less);
 	return u;
 }
 
-void gpe_unread_put(struct gpe_run *run, struct gpe_unread *u)
+void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u)
 {
 	if (--u->refs)
 		return;
-	rb_erase(&u->rb, &run->unread);
+	rb_erase(&u->rb, &ctx->unread);
 	gpe_free(u);
 }
 
-void gpe_unread_tie(struct gpe_run *run, struct gpe_group *grp,
-		    struct gpe_unread *u)
+void gpe_unread_attach(struct gpe_ctx *ctx, struct gpe_group *grp,
+		       struct gpe_unread *u)
 {
 	if (grp->unread == u && u->grp == grp)
 		return;
-	gpe_unread_untie(run, grp);
+	gpe_unread_detach(ctx, grp);
 	u->refs++;
 	grp->unread = u;
 	u->grp = grp;
-	u->known = 0;
+	u->attributed = 0;
 }
 
-void gpe_unread_untie(struct gpe_run *run, struct gpe_group *grp)
+void gpe_unread_detach(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_unread *u = grp->unread;
 
@@ -65,10 +65,10 @@ void gpe_unread_untie(struct gpe_run *run, struct gpe_group *grp)
 	/* Another group of this name may use @u by now. */
 	if (u->grp == grp) {
 		u->grp = NULL;
-		u->known = 0;
+		u->attributed = 0;
 	}
 	grp->unread = NULL;
-	gpe_unread_put(run, u);
+	gpe_unread_put(ctx, u);
 }
 
 void gpe_unread_add(struct gpe_unread *u, struct gpe_msg *msg)
@@ -76,24 +76,24 @@ void gpe_unread_add(struct gpe_unread *u, struct gpe_msg *msg)
 	u->bytes += gpe_cost(msg->len);
 	u->refs++;
 	msg->unread = u;
-	msg->rec.owed = true;
+	msg->rec.holds_credit = true;
 }
 
-void gpe_unread_take(struct gpe_run *run, struct gpe_msg *msg)
+void gpe_unread_sub(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	struct gpe_unread *u = msg->unread;
 
 	u->bytes -= gpe_cost(msg->len);
 	msg->unread = NULL;
-	msg->rec.owed = false;
-	gpe_unread_put(run, u);
+	msg->rec.holds_credit = false;
+	gpe_unread_put(ctx, u);
 }
 
 /*
  * Frees a delivered record. If it still held its sender back, the sender gets
- * no credit for it; gpe_credit_consumed() returns credit.
+ * no credit for it; gpe_grant_consumed() returns credit.
  */
-void gpe_rec_drop(struct gpe_run *run, struct gpe_rec *rec)
+void gpe_rec_drop(struct gpe_ctx *ctx, struct gpe_rec *rec)
 {
 	struct gpe_view_rec *vrec;
 	struct gpe_nodes_rec *nrec;
@@ -102,9 +102,9 @@ void gpe_rec_drop(struct gpe_run *run, struct gpe_rec *rec)
 	switch ((enum gpe_rec_type)rec->type) {
 	case GPE_REC_MSG:
 		msg = container_of(rec, struct gpe_msg, rec);
-		if (rec->owed)
-			gpe_unread_take(run, msg);
-		gpe_msg_put(run, msg);
+		if (rec->holds_credit)
+			gpe_unread_sub(ctx, msg);
+		gpe_msg_put(ctx, msg);
 		break;
 	case GPE_REC_VIEW:
 		vrec = container_of(rec, struct gpe_view_rec, rec);
@@ -119,10 +119,10 @@ void gpe_rec_drop(struct gpe_run *run, struct gpe_rec *rec)
 		break;
 	case GPE_REC_SUSPENDED:
 	case GPE_REC_RESUMED:
-		gpe_free(container_of(rec, struct gpe_note, rec));
+		gpe_free(container_of(rec, struct gpe_quorum_rec, rec));
 		break;
-	case GPE_REC_COPY:
-		gpe_free(container_of(rec, struct gpe_copy_rec, rec));
+	case GPE_REC_XFER:
+		gpe_free(container_of(rec, struct gpe_xfer_rec, rec));
 		break;
 	}
 }

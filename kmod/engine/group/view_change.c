@@ -20,13 +20,13 @@
  * one of all nodes if the epoch has had GPE_SETS_MAX sets before. All nodes
  * must choose the same region, so the choice depends on the log alone.
  */
-static struct gpe_set gpe_region_for(struct gpe_run *run, struct gpe_set mask)
+static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 {
-	u32 lo = 0, hi = run->n_sets;
+	u32 lo = 0, hi = ctx->n_sets;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_set_cmp(run->sets[mid], mask);
+		int c = gpe_set_cmp(ctx->sets[mid], mask);
 
 		if (!c)
 			return mask;
@@ -35,105 +35,106 @@ static struct gpe_set gpe_region_for(struct gpe_run *run, struct gpe_set mask)
 		else
 			hi = mid;
 	}
-	if (run->n_sets >= GPE_SETS_MAX)
-		return gpe_all(&run->ep);
-	memmove(&run->sets[lo + 1], &run->sets[lo],
-		(run->n_sets - lo) * sizeof(run->sets[0]));
-	run->sets[lo] = mask;
-	run->n_sets++;
+	if (ctx->n_sets >= GPE_SETS_MAX)
+		return gpe_all(&ctx->ep);
+	memmove(&ctx->sets[lo + 1], &ctx->sets[lo],
+		(ctx->n_sets - lo) * sizeof(ctx->sets[0]));
+	ctx->sets[lo] = mask;
+	ctx->n_sets++;
 	return mask;
 }
 
 /* Remembers @change, and the view that it ends. */
-static void gpe_group_hist(struct gpe_run *run, struct gpe_group *grp,
+static void gpe_group_hist(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   u64 change)
 {
-	const struct gpe_hist h = { .change = change,
-				    .prev_region = grp->region,
-				    .prev_mask = grp->mask };
-	const struct gpe_stage *now = gpe_stage_now(run, grp);
-	u64 forgotten = gpe_past_add(&grp->past, &h);
+	const struct gpe_marker_dep h = { .index = change,
+					  .prev_region = grp->region,
+					  .prev_mask = grp->mask };
+	const struct gpe_stage *now = gpe_stage_current(ctx, grp);
+	u64 forgotten = gpe_marker_deps_add(&grp->marker_deps, &h);
 
-	if (forgotten > (now ? now->change : 0))
-		grp->forgotten = forgotten;
+	if (forgotten > (now ? now->index : 0))
+		grp->evicted_dep = forgotten;
 }
 
 /*
  * @change ends the view before it. That view is done when all nodes of
- * gpe_markers() have sent a marker for @change; this node sends its own. @st is the
+ * gpe_marker_senders() have sent a marker for @change; this node sends its own. @st is the
  * stage of that view, NULL if this node is not in it.
  */
-static void gpe_stage_close(struct gpe_run *run, struct gpe_stage *st,
+static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_region *rgn, u64 change)
 {
 	if (st) {
-		st->closing_change = change;
+		st->closing_index = change;
 		list_move_tail(&st->closing, &rgn->closing);
 	}
-	rgn->mark_want = change;
+	rgn->mark_change = change;
 	if (list_empty(&rgn->mark_work))
-		list_add_tail(&rgn->mark_work, &run->mark_regions);
+		list_add_tail(&rgn->mark_work, &ctx->mark_regions);
 }
 
 /*
  * The stages of the new view are made, so the group is in it from now on. @view:
  * NULL if it goes on unchanged. @new_epoch: the order of messages begins anew.
  */
-static void gpe_group_enter(struct gpe_run *run, struct gpe_group *grp,
+static void gpe_group_enter(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_view *view, struct gpe_set mask,
 			    struct gpe_set region, bool new_epoch)
 {
 	if (view) {
-		if (grp->props.founding && !list_empty(&grp->waiting))
-			gpe_group_wake(run, grp);
-		gpe_copies_view(grp, view);
-		view->prev = gpe_view_quiet(view) ? grp->latest->prev :
-						    grp->latest->id;
-		gpe_group_set_view(run, grp, view);
+		if (grp->props.state_pending && !list_empty(&grp->blocked_link))
+			gpe_group_wake(ctx, grp);
+		gpe_xfer_view_change(grp, view);
+		view->prev = gpe_view_clients_only(view) ? grp->latest->prev :
+							   grp->latest->id;
+		gpe_group_set_view(ctx, grp, view);
 	}
 	grp->mask = mask;
-	grp->readers = gpe_view_readers(run, grp->latest);
+	grp->member_nodes = gpe_view_member_mask(ctx, grp->latest);
 	grp->region = region;
-	if (gpe_set_count(region) > 1 && gpe_sequencer(region) == run->ep.self)
-		run->orders = true;
-	gpe_credit_sync(run, grp, new_epoch);
-	gpe_group_work(run, grp);
+	if (gpe_set_count(region) > 1 && gpe_sequencer(region) == ctx->ep.self)
+		ctx->sequencing = true;
+	gpe_credit_sync(ctx, grp, new_epoch);
+	gpe_group_schedule(ctx, grp);
 }
 
 /*
  * Is the host told of @view? If only clients have come or gone, that is so where
  * one of them has come.
  */
-static bool gpe_view_told(const struct gpe_run *run,
+static bool gpe_view_told(const struct gpe_ctx *ctx,
 			  const struct gpe_view *view)
 {
 	const struct gpe_member *m = gpe_clients(view) + view->n_clients;
 	u32 i;
 
-	for (i = 0; i < view->n_linked; i++) {
+	for (i = 0; i < view->n_new_clients; i++) {
 		m--;
-		if (m->addr.node == run->cfg.id && m->addr.inc == run->inc)
+		if (m->addr.node == ctx->cfg.id && m->addr.inc == ctx->inc)
 			return true;
 	}
-	return !gpe_view_quiet(view);
+	return !gpe_view_clients_only(view);
 }
 
-int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
-		     struct gpe_view *view, struct gpe_set mask, u64 change)
+int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
+		    struct gpe_view *view, struct gpe_set mask, u64 change)
 {
-	bool was_in = gpe_set_has(grp->mask, run->ep.self);
-	bool is_in = gpe_set_has(mask, run->ep.self);
+	bool was_in = gpe_set_has(grp->mask, ctx->ep.self);
+	bool is_in = gpe_set_has(mask, ctx->ep.self);
 	struct gpe_stage *last = was_in ? gpe_stage_last(grp) : NULL;
 	struct gpe_stage *st = NULL;
 	struct gpe_region *old = NULL;
-	struct gpe_set region = gpe_region_for(run, mask);
+	struct gpe_set region = gpe_region_for(ctx, mask);
 
-	if (gpe_set_has(gpe_markers(grp->mask, grp->region), run->ep.self)) {
-		old = gpe_region_get(run, grp->region, false);
+	if (gpe_set_has(gpe_marker_senders(grp->mask, grp->region),
+			ctx->ep.self)) {
+		old = gpe_region_get(ctx, grp->region, false);
 		if (!old || (was_in && GPE_ASSERT(last)))
 			return -ENOMEM;
 	}
-	if (gpe_credit_prepare(run, grp, mask, change))
+	if (gpe_credit_prepare(ctx, grp, mask, change))
 		return -ENOMEM;
 	if (was_in || is_in) {
 		/*
@@ -141,22 +142,22 @@ int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
 		 * no queues. The member that left last still reads the view
 		 * without itself.
 		 */
-		st = gpe_stage_new(run, grp, view, is_in ? mask : GPE_SET_NONE,
-				   region, gpe_view_told(run, view));
+		st = gpe_stage_new(ctx, grp, view, is_in ? mask : GPE_SET_NONE,
+				   region, gpe_view_told(ctx, view));
 		if (!st)
 			return -ENOMEM;
 	}
-	gpe_group_hist(run, grp, change);
+	gpe_group_hist(ctx, grp, change);
 	if (st) {
-		st->change = change;
-		st->silent = gpe_view_quiet(view);
+		st->index = change;
+		st->silent = gpe_view_clients_only(view);
 		st->prev_mask = grp->mask;
-		st->past = grp->past;
+		st->marker_deps = grp->marker_deps;
 		list_add_tail(&st->list, &grp->stages);
 	}
 	if (old)
-		gpe_stage_close(run, last, old, change);
-	gpe_group_enter(run, grp, view, mask, region, false);
+		gpe_stage_close(ctx, last, old, change);
+	gpe_group_enter(ctx, grp, view, mask, region, false);
 	return 0;
 }
 
@@ -164,61 +165,61 @@ int gpe_group_change(struct gpe_run *run, struct gpe_group *grp,
  * Moves a stage into the new epoch, if its view is the same and nothing is
  * pending in it. False: a new stage is needed.
  */
-static bool gpe_stage_retag(struct gpe_run *run, struct gpe_stage *st,
+static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_set mask, struct gpe_set region)
 {
 	u32 i;
 
-	if (!st->installed || st->held || st->closing_change || !st->view ||
-	    st->nrec || !list_empty(&st->open_link) ||
+	if (!st->installed || st->n_msgs || st->closing_index || !st->view ||
+	    st->nodes_rec || !list_empty(&st->open_link) ||
 	    gpe_set_count(mask) != gpe_set_count(st->mask))
 		return false;
-	st->epoch = run->ep.epoch;
-	st->change = 0;
+	st->epoch = ctx->ep.epoch;
+	st->index = 0;
 	st->mask = mask;
 	st->region = region;
 	st->prev_mask = GPE_SET_NONE;
-	st->forced = false;
+	st->epoch_ended = false;
 	st->opens = GPE_SET_NONE;
 	st->open_sent = false;
-	st->safe = false;
-	st->untold = GPE_SET_NONE;
-	st->rec_seq = 0;
-	st->rec_used = 0;
-	st->rec_done = 0;
-	gpe_free(st->tally);
-	st->tally = NULL;
+	st->has_safe = false;
+	st->vclock_dirty = GPE_SET_NONE;
+	st->order_last = 0;
+	st->order_delivered = 0;
+	st->order_end = 0;
+	gpe_free(st->lossy_seq);
+	st->lossy_seq = NULL;
 	for (i = 0; i < gpe_set_count(mask); i++) {
-		st->sender[i].done = 0;
-		st->sender[i].seen = 0;
-		st->sender[i].need = 0;
+		st->sender[i].delivered = 0;
+		st->sender[i].vclock = 0;
+		st->sender[i].safe_seq = 0;
 	}
 	return true;
 }
 
-int gpe_group_reopen(struct gpe_run *run, struct gpe_group *grp,
-		     struct gpe_view *view, struct gpe_set mask)
+int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
+			  struct gpe_view *view, struct gpe_set mask)
 {
 	struct gpe_stage *last = gpe_stage_last(grp), *st;
-	bool event = view && !gpe_view_quiet(view);
+	bool event = view && !gpe_view_clients_only(view);
 	struct gpe_set region = GPE_SET_NONE;
-	bool in = gpe_set_has(mask, run->ep.self);
+	bool in = gpe_set_has(mask, ctx->ep.self);
 
 	if (!gpe_set_empty(mask))
-		region = gpe_region_for(run, mask);
-	if (gpe_credit_prepare(run, grp, mask, 0))
+		region = gpe_region_for(ctx, mask);
+	if (gpe_credit_prepare(ctx, grp, mask, 0))
 		return -ENOMEM;
-	grp->past.n = 0;
-	grp->forgotten = 0;
+	grp->marker_deps.n = 0;
+	grp->evicted_dep = 0;
 	/*
 	 * If the last member is gone, its clients are out: for them there is an
 	 * end stage.
 	 */
 	if (last && last->view) {
-		if (!view && gpe_stage_retag(run, last, mask, region)) {
+		if (!view && gpe_stage_retag(ctx, last, mask, region)) {
 			st = last;
 		} else {
-			st = gpe_stage_new(run, grp, view ? view : last->view,
+			st = gpe_stage_new(ctx, grp, view ? view : last->view,
 					   in ? mask : GPE_SET_NONE, region,
 					   event);
 			if (!st)
@@ -226,10 +227,10 @@ int gpe_group_reopen(struct gpe_run *run, struct gpe_group *grp,
 			st->silent = !event;
 			list_add_tail(&st->list, &grp->stages);
 		}
-		if (in && !gpe_stage_nodes(run, st))
+		if (in && !gpe_stage_add_nodes_rec(ctx, st))
 			return -ENOMEM;
 	}
-	gpe_group_enter(run, grp, view, mask, region, true);
+	gpe_group_enter(ctx, grp, view, mask, region, true);
 	return 0;
 }
 
@@ -252,20 +253,21 @@ static u64 gpe_recs_end(const struct gpe_opening *op, struct gpe_set region)
 	return 0;
 }
 
-void gpe_group_force(struct gpe_run *run, struct gpe_group *grp)
+void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_stage *st;
 
 	list_for_each_entry(st, &grp->stages, list) {
-		if (st->epoch != run->closed.epoch)
+		if (st->epoch != ctx->closed.epoch)
 			continue;
-		st->forced = true;
-		st->rec_done = gpe_recs_end(&run->opening, st->region);
+		st->epoch_ended = true;
+		st->order_end = gpe_recs_end(&ctx->opening, st->region);
 		list_del_init(&st->open_link);
 		list_del_init(&st->closing);
-		if (st->change && st->view)
-			gpe_stage_void(run, st,
-				       gpe_stage_broken(st, &run->opening));
+		if (st->index && st->view)
+			gpe_deliver_discard(
+				ctx, st,
+				gpe_marker_void_senders(st, &ctx->opening));
 	}
-	gpe_group_work(run, grp);
+	gpe_group_schedule(ctx, grp);
 }

@@ -24,9 +24,9 @@
 #include "wire/item.h"
 #include "group/table.h"
 
-struct gpe_copies *gpe_copies_get(struct gpe_group *grp)
+struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp)
 {
-	struct gpe_copies *copies = grp->copies;
+	struct gpe_xfer_group *copies = grp->xfer;
 
 	if (copies)
 		return copies;
@@ -34,63 +34,64 @@ struct gpe_copies *gpe_copies_get(struct gpe_group *grp)
 	if (!copies)
 		return NULL;
 	copies->grp = grp;
-	INIT_LIST_HEAD(&copies->holders);
+	INIT_LIST_HEAD(&copies->replicas);
 	copies->by_addr = RB_ROOT;
-	INIT_LIST_HEAD(&copies->wants);
-	INIT_LIST_HEAD(&copies->due);
-	grp->copies = copies;
+	INIT_LIST_HEAD(&copies->reqs);
+	INIT_LIST_HEAD(&copies->pending_link);
+	grp->xfer = copies;
 	return copies;
 }
 
-void gpe_copies_free(struct gpe_run *run, struct gpe_group *grp)
+void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	struct gpe_copies *copies = grp->copies;
-	struct gpe_holder *h, *next;
-	struct gpe_want *w, *then;
+	struct gpe_xfer_group *copies = grp->xfer;
+	struct gpe_replica *h, *next;
+	struct gpe_xfer_req *w, *then;
 
 	if (!copies)
 		return;
-	list_for_each_entry_safe(h, next, &copies->holders, list)
+	list_for_each_entry_safe(h, next, &copies->replicas, list)
 		gpe_free(h);
-	list_for_each_entry_safe(w, then, &copies->wants, list)
-		gpe_cell_put(run, w);
-	list_del(&copies->due);
+	list_for_each_entry_safe(w, then, &copies->reqs, list)
+		gpe_cell_put(ctx, w);
+	list_del(&copies->pending_link);
 	gpe_free(copies);
-	grp->copies = NULL;
+	grp->xfer = NULL;
 }
 
-void gpe_want_free(struct gpe_run *run, struct gpe_want *w)
+void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *w)
 {
 	list_del(&w->list);
-	gpe_cell_put(run, w);
+	gpe_cell_put(ctx, w);
 }
 
-static int gpe_holder_cmp(const void *addr, const struct rb_node *at)
+static int gpe_replica_cmp(const void *addr, const struct rb_node *at)
 {
 	const struct gpe_addr *a = addr;
-	const struct gpe_addr *b = &rb_entry(at, struct gpe_holder, rb)->addr;
+	const struct gpe_addr *b = &rb_entry(at, struct gpe_replica, rb)->addr;
 
 	if (a->port != b->port)
 		return a->port < b->port ? -1 : 1;
 	return memcmp(a, b, sizeof(*a));
 }
 
-static bool gpe_holder_less(struct rb_node *a, const struct rb_node *b)
+static bool gpe_replica_less(struct rb_node *a, const struct rb_node *b)
 {
-	return gpe_holder_cmp(&rb_entry(a, struct gpe_holder, rb)->addr, b) < 0;
+	return gpe_replica_cmp(&rb_entry(a, struct gpe_replica, rb)->addr, b) <
+	       0;
 }
 
-struct gpe_holder *gpe_holder_find(const struct gpe_copies *copies,
-				   const struct gpe_addr *addr)
+struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *copies,
+				     const struct gpe_addr *addr)
 {
-	return rb_entry_safe(rb_find(addr, &copies->by_addr, gpe_holder_cmp),
-			     struct gpe_holder, rb);
+	return rb_entry_safe(rb_find(addr, &copies->by_addr, gpe_replica_cmp),
+			     struct gpe_replica, rb);
 }
 
-struct gpe_holder *gpe_holder_get(struct gpe_copies *copies,
-				  const struct gpe_addr *addr)
+struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *copies,
+				    const struct gpe_addr *addr)
 {
-	struct gpe_holder *h = gpe_holder_find(copies, addr);
+	struct gpe_replica *h = gpe_replica_find(copies, addr);
 
 	if (h)
 		return h;
@@ -98,108 +99,111 @@ struct gpe_holder *gpe_holder_get(struct gpe_copies *copies,
 	if (!h)
 		return NULL;
 	h->addr = *addr;
-	list_add_tail(&h->list, &copies->holders);
-	rb_add(&h->rb, &copies->by_addr, gpe_holder_less);
+	list_add_tail(&h->list, &copies->replicas);
+	rb_add(&h->rb, &copies->by_addr, gpe_replica_less);
 	return h;
 }
 
-int gpe_copies_note(struct gpe_run *run, struct gpe_group *grp,
-		    const struct gpe_log *log)
+int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
+			 const struct gpe_log_entry *log)
 {
-	struct gpe_copies *copies = gpe_copies_get(grp);
-	u32 i, step = log->op == GPE_OP_COPY ? 2 : 1;
+	struct gpe_xfer_group *copies = gpe_xfer_group_get(grp);
+	u32 i, step = log->op == GPE_OP_XFER ? 2 : 1;
 
 	if (!copies)
 		return -ENOMEM;
 	for (i = 0; i < log->n; i += step) {
-		const struct gpe_ports *ports = &log->run[i];
-		struct gpe_holder *h;
+		const struct gpe_port_range *ports = &log->range[i];
+		struct gpe_replica *h;
 		struct gpe_addr addr;
 
 		/* GOT is not compared with the view, so it must add no holder. */
-		if (!gpe_ports_addr(&run->ep, ports, &addr) ||
-		    (log->op == GPE_OP_GOT && !gpe_holder_find(copies, &addr)))
+		if (!gpe_port_range_addr(&ctx->ep, ports, &addr) ||
+		    (log->op == GPE_OP_XFER_END &&
+		     !gpe_replica_find(copies, &addr)))
 			continue;
-		h = gpe_holder_get(copies, &addr);
+		h = gpe_replica_get(copies, &addr);
 		if (!h)
 			return -ENOMEM;
-		if (log->op == GPE_OP_GOT) {
-			h->has = !ports->why;
-			h->takes = false;
-			if (h->has)
+		if (log->op == GPE_OP_XFER_END) {
+			h->synced = !ports->reason;
+			h->receiving = false;
+			if (h->synced)
 				h->tries = 0;
-			h->shed |= ports->why == GPE_GOT_SHED;
+			h->discarded |= ports->reason == GPE_XFER_END_DISCARD;
 			continue;
 		}
-		h->gives = GPE_COPY_GIVES(ports->why);
-		h->has = GPE_COPY_HOW(ports->why) == GPE_COPY_FOUND;
-		h->takes = GPE_COPY_HOW(ports->why) == GPE_COPY_TAKE;
+		h->can_donate = GPE_XFER_CAN_DONATE(ports->reason);
+		h->synced = GPE_XFER_KIND(ports->reason) == GPE_XFER_INITIAL;
+		h->receiving = GPE_XFER_KIND(ports->reason) ==
+			       GPE_XFER_FROM_DONOR;
 		/* A change that found no memory is applied again. */
 		if (h->token != get_unaligned_be64(log->ident))
-			h->tries += h->takes;
-		h->shed = false;
-		h->named_ns = run->now;
+			h->tries += h->receiving;
+		h->discarded = false;
+		h->assigned_ns = ctx->now;
 		h->token = get_unaligned_be64(log->ident);
-		gpe_ports_addr(&run->ep, ports + 1, &h->from);
+		gpe_port_range_addr(&ctx->ep, ports + 1, &h->donor);
 	}
 	return 0;
 }
 
-void gpe_copies_view(struct gpe_group *grp, const struct gpe_view *view)
+void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view)
 {
-	struct gpe_holder *h;
+	struct gpe_replica *h;
 	u32 i;
 
 	/* The state begins with a view in which nobody comes or goes. Without the
 	 * first member there may never be one.
 	 */
-	if (view->n_left ? gpe_same_addr(&view->m[view->n].addr,
-					 &grp->latest->m[0].addr) :
-			   !view->n_joined && !gpe_view_quiet(view))
-		grp->props.founding = false;
-	for (i = view->n; grp->copies && i < view->n + view->n_left; i++) {
-		h = gpe_holder_find(grp->copies, &view->m[i].addr);
+	if (view->n_left ? gpe_addr_equal(&view->m[view->n].addr,
+					  &grp->latest->m[0].addr) :
+			   !view->n_joined && !gpe_view_clients_only(view))
+		grp->props.state_pending = false;
+	for (i = view->n; grp->xfer && i < view->n + view->n_left; i++) {
+		h = gpe_replica_find(grp->xfer, &view->m[i].addr);
 		if (!h)
 			continue;
 		list_del(&h->list);
-		rb_erase(&h->rb, &grp->copies->by_addr);
+		rb_erase(&h->rb, &grp->xfer->by_addr);
 		gpe_free(h);
 	}
 }
 
-void gpe_copies_drop(struct list_head *recs)
+void gpe_xfer_recs_free(struct list_head *recs)
 {
-	struct gpe_copy_rec *rec, *next;
+	struct gpe_xfer_rec *rec, *next;
 
 	list_for_each_entry_safe(rec, next, recs, rec.link)
 		gpe_free(rec);
 	INIT_LIST_HEAD(recs);
 }
 
-int gpe_copies_recs(struct gpe_run *run, const struct gpe_log *log,
-		    const struct gpe_vid *vid, struct list_head *recs)
+int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *log,
+			const struct gpe_vid *vid, struct list_head *recs)
 {
 	u32 i;
 
 	INIT_LIST_HEAD(recs);
-	for (i = 0; log->op == GPE_OP_COPY && i < log->n; i += 2) {
-		const struct gpe_ports *taker = &log->run[i], *donor = taker + 1;
-		struct gpe_copy_rec *rec;
+	for (i = 0; log->op == GPE_OP_XFER && i < log->n; i += 2) {
+		const struct gpe_port_range *taker = &log->range[i],
+					    *donor = taker + 1;
+		struct gpe_xfer_rec *rec;
 
-		if (taker->rank != run->ep.self && donor->rank != run->ep.self)
+		if (taker->rank != ctx->ep.self && donor->rank != ctx->ep.self)
 			continue;
 		rec = gpe_alloc(sizeof(*rec));
 		if (!rec) {
-			gpe_copies_drop(recs);
+			gpe_xfer_recs_free(recs);
 			return -ENOMEM;
 		}
-		rec->rec.type = GPE_REC_COPY;
+		rec->rec.type = GPE_REC_XFER;
 		rec->vid = *vid;
-		rec->how = GPE_COPY_HOW(taker->why);
+		rec->kind = GPE_XFER_KIND(taker->reason);
 		rec->token = get_unaligned_be64(log->ident);
 		/* Pairs that are void have no rank, so these two are there. */
-		gpe_ports_addr(&run->ep, taker, &rec->taker);
-		gpe_ports_addr(&run->ep, donor, &rec->donor);
+		gpe_port_range_addr(&ctx->ep, taker, &rec->recipient);
+		gpe_port_range_addr(&ctx->ep, donor, &rec->donor);
 		list_add_tail(&rec->rec.link, recs);
 	}
 	return 0;

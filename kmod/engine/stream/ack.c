@@ -42,7 +42,7 @@ static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 }
 
 /* A receiver has confirmed more items: are these stable now? */
-static void gpe_own_stable(struct gpe_run *run, struct gpe_region *rgn)
+static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
 	u64 stable = own->top;
@@ -59,24 +59,25 @@ static void gpe_own_stable(struct gpe_run *run, struct gpe_region *rgn)
 	own->stable = stable;
 	/* A round trip is over when the slowest receiver has answered. */
 	if (rgn->rtt_seq && stable >= rgn->rtt_seq)
-		gpe_rtt_sample(rgn, run->now);
-	gpe_stream_trim(run, rgn, own);
-	gpe_region_news(run, rgn, GPE_NEWS_STABLE | GPE_NEWS_ROOM);
+		gpe_rtt_sample(rgn, ctx->now);
+	gpe_stream_trim(ctx, rgn, own);
+	gpe_region_set_pending(ctx, rgn,
+			       GPE_PENDING_STABLE | GPE_PENDING_WINDOW);
 	if (rgn->tx_next <= own->top)
-		gpe_tx_push(run, rgn);
+		gpe_tx_uncork(ctx, rgn);
 }
 
 /*
  * @rank has made no progress since @since. The detector then looks whether data
  * gets through to it.
  */
-static void gpe_rank_still(struct gpe_run *run, u32 rank, u64 since)
+static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
 {
-	struct gpe_seat *seat = &run->ep.seat[rank];
+	struct gpe_epoch_node *seat = &ctx->ep.nodes[rank];
 
-	if (!gpe_set_has(run->still, rank) || since < seat->still_ns)
-		seat->still_ns = since;
-	gpe_set_add(&run->still, rank);
+	if (!gpe_set_has(ctx->stalled, rank) || since < seat->stalled_ns)
+		seat->stalled_ns = since;
+	gpe_set_add(&ctx->stalled, rank);
 }
 
 /*
@@ -84,26 +85,26 @@ static void gpe_rank_still(struct gpe_run *run, u32 rank, u64 since)
  * progress. It does not matter whether such a node answers that items are
  * missing, or not at all.
  */
-static void gpe_lag_look(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_lag_look(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_set lag)
 {
 	u32 rank;
 
-	if (run->now < rgn->look_at)
+	if (ctx->now < rgn->stall_check_at)
 		return;
-	rgn->look_at = run->now + GPE_LOOK_NS;
+	rgn->stall_check_at = ctx->now + GPE_LOOK_NS;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
 		if (gpe_set_has(lag, rank))
-			gpe_rank_still(run, rank,
-				       max(pa->moved_ns, rgn->busy_ns));
+			gpe_rank_stall(ctx, rank,
+				       max(pa->progress_ns, rgn->busy_ns));
 		else
-			pa->moved_ns = run->now;
+			pa->progress_ns = ctx->now;
 	}
 }
 
-void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
+void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_pkt_ack *ack = &pkt->ack;
 	struct gpe_region *rgn;
@@ -112,27 +113,27 @@ void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
 	bool moved;
 	u32 rank;
 
-	if (!gpe_rx_gate(run, pkt, false))
+	if (!gpe_rx_allowed(ctx, pkt, false))
 		return;
-	rgn = gpe_rx_region(run, pkt, ack->region, ack->dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, ack->region, ack->dir, &rank);
 	if (!rgn)
 		return;
 	if (ack->cum >= rgn->tx_next) {
-		gpe_count(run, GPE_CNT_DROP_MALFORMED);
+		gpe_count(ctx, GPE_CNT_DROP_MALFORMED);
 		return;
 	}
 	pa = gpe_ack_of(rgn, rank);
 	moved = ack->stable > pa->stable || ack->cum > pa->cum;
 	if (moved)
-		pa->moved_ns = run->now;
+		pa->progress_ns = ctx->now;
 	if (ack->stable > pa->stable)
 		pa->stable = ack->stable;
 	if (ack->cum > pa->cum) {
 		pa->cum = ack->cum;
-		gpe_own_stable(run, rgn);
+		gpe_own_stable(ctx, rgn);
 		rgn->rto_ns = gpe_rto_base(rgn);
 	}
-	gpe_rx_nacks(run, rgn, pa, ack);
+	gpe_rx_nacks(ctx, rgn, pa, ack);
 	lag = gpe_lagging(rgn);
 	/*
 	 * Only progress restarts the timer (RFC 6298, 5.3). Copies of old
@@ -141,15 +142,15 @@ void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt)
 	if (gpe_set_empty(lag))
 		rgn->rto_at = U64_MAX;
 	else if (gpe_own_stream(rgn)->stable == rgn->tx_next - 1)
-		rgn->rto_at = min(rgn->rto_at, run->now + GPE_ACK_DELAY_NS);
+		rgn->rto_at = min(rgn->rto_at, ctx->now + GPE_ACK_DELAY_NS);
 	else if (moved || rgn->rto_at == U64_MAX)
-		rgn->rto_at = run->now + rgn->rto_ns;
-	gpe_lag_look(run, rgn, lag);
-	gpe_region_rearm(run, rgn);
+		rgn->rto_at = ctx->now + rgn->rto_ns;
+	gpe_lag_look(ctx, rgn, lag);
+	gpe_region_rearm(ctx, rgn);
 }
 
 /* Delayed acknowledgements are due. */
-static void gpe_ack_timer(struct gpe_run *run, struct gpe_region *rgn)
+static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 i;
 
@@ -162,30 +163,31 @@ static void gpe_ack_timer(struct gpe_run *run, struct gpe_region *rgn)
 		if (s->unacked || s->top > s->cum)
 			s->ack_due = true;
 	}
-	gpe_region_work(run, rgn);
+	gpe_region_schedule(ctx, rgn);
 }
 
-void gpe_region_turned(struct gpe_run *run, struct gpe_set ranks)
+void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 {
 	struct gpe_region *rgn;
 	u32 rank;
 
-	list_for_each_entry(rgn, &run->regions, all) {
-		if (!gpe_set_meet(rgn->mask, ranks) || rgn->rto_at == U64_MAX)
+	list_for_each_entry(rgn, &ctx->regions, all) {
+		if (!gpe_set_intersects(rgn->mask, ranks) ||
+		    rgn->rto_at == U64_MAX)
 			continue;
 		gpe_set_for_each(rank, gpe_set_and(rgn->mask, ranks))
-			gpe_ack_of(rgn, rank)->again_at = run->now;
+			gpe_ack_of(rgn, rank)->rtx_at = ctx->now;
 		rgn->rto_ns = gpe_rto_base(rgn);
-		rgn->rto_at = run->now;
-		gpe_region_rearm(run, rgn);
+		rgn->rto_at = ctx->now;
+		gpe_region_rearm(ctx, rgn);
 	}
 }
 
-void gpe_region_timer(struct gpe_run *run, struct gpe_region *rgn)
+void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (run->now >= rgn->ack_at)
-		gpe_ack_timer(run, rgn);
-	if (run->now >= rgn->rto_at) {
+	if (ctx->now >= rgn->ack_at)
+		gpe_ack_timer(ctx, rgn);
+	if (ctx->now >= rgn->rto_at) {
 		struct gpe_set lag = gpe_lagging(rgn);
 
 		rgn->rto_at = U64_MAX;
@@ -197,18 +199,18 @@ void gpe_region_timer(struct gpe_run *run, struct gpe_region *rgn)
 			 * trip is ever measured here. Probes have measured it.
 			 */
 			rgn->srtt_ns =
-				max(rgn->srtt_ns, gpe_ranks_rtt(&run->ep, lag));
-			rgn->rto_at = run->now + rgn->rto_ns;
+				max(rgn->srtt_ns, gpe_ranks_rtt(&ctx->ep, lag));
+			rgn->rto_at = ctx->now + rgn->rto_ns;
 			rgn->rto_ns = min_t(u64, 2 * rgn->rto_ns,
 					    max_t(u64, GPE_RTO_MAX_NS,
 						  gpe_rto_base(rgn)));
 		}
-		gpe_lag_look(run, rgn, lag);
-		gpe_region_work(run, rgn);
+		gpe_lag_look(ctx, rgn, lag);
+		gpe_region_schedule(ctx, rgn);
 	}
-	if (run->now >= rgn->hold_at)
-		gpe_tx_push(run, rgn);
-	if (run->now >= rgn->repair_at)
-		gpe_region_work(run, rgn);
-	gpe_region_rearm(run, rgn);
+	if (ctx->now >= rgn->uncork_at)
+		gpe_tx_uncork(ctx, rgn);
+	if (ctx->now >= rgn->repair_at)
+		gpe_region_schedule(ctx, rgn);
+	gpe_region_rearm(ctx, rgn);
 }

@@ -11,14 +11,14 @@
 
 struct gpe_pkt;
 struct gpe_region;
-struct gpe_run;
+struct gpe_ctx;
 
-void gpe_region_rx_ack(struct gpe_run *run, struct gpe_pkt *pkt);
-void gpe_region_timer(struct gpe_run *run, struct gpe_region *rgn);
+void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
+void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /*
  * These ranks are now reached by another path: what they have not confirmed is
  * repeated at once.
  */
-void gpe_region_turned(struct gpe_run *run, struct gpe_set ranks);
+void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks);
 
 #endif /* GPE_STREAM_ACK_H */

@@ -39,19 +39,19 @@ static bool gpe_to_report(struct gpe_stream *s)
 	return s->cum > s->stable || gpe_held_mark(s);
 }
 
-static struct gpe_cut gpe_report_entry(const struct gpe_run *run,
+static struct gpe_cut gpe_report_entry(const struct gpe_ctx *ctx,
 				       const struct gpe_region *rgn, u32 rank)
 {
 	struct gpe_cut cut = { .region = rgn->mask,
 			       .dir = rgn->dir,
 			       .rank = rank,
-			       .holder = run->ep.self };
+			       .holder = ctx->ep.self };
 
 	return cut;
 }
 
 /* Adds entries for messages of order none that were taken before their turn. */
-static u32 gpe_report_early(struct gpe_run *run, struct gpe_region *rgn,
+static u32 gpe_report_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, struct gpe_cut *cut, u32 n, u32 max)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
@@ -63,7 +63,7 @@ static u32 gpe_report_early(struct gpe_run *run, struct gpe_region *rgn,
 		if (!msg->early)
 			continue;
 		if (n < max) {
-			cut[n] = gpe_report_entry(run, rgn, rank);
+			cut[n] = gpe_report_entry(ctx, rgn, rank);
 			cut[n].early = true;
 			cut[n].first = msg->first_seq;
 			cut[n].seq = gpe_msg_last_seq(msg);
@@ -73,20 +73,20 @@ static u32 gpe_report_early(struct gpe_run *run, struct gpe_region *rgn,
 	return n;
 }
 
-u32 gpe_region_report(struct gpe_run *run, struct gpe_cut *cut, u32 max)
+u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 {
 	struct gpe_region *rgn;
 	u32 rank, n = 0;
 
-	list_for_each_entry(rgn, &run->regions, all) {
+	list_for_each_entry(rgn, &ctx->regions, all) {
 		gpe_set_for_each(rank, rgn->mask) {
 			struct gpe_stream *s = gpe_stream(rgn, rank);
 
-			n = gpe_report_early(run, rgn, rank, cut, n, max);
+			n = gpe_report_early(ctx, rgn, rank, cut, n, max);
 			if (!gpe_to_report(s))
 				continue;
 			if (n < max) {
-				cut[n] = gpe_report_entry(run, rgn, rank);
+				cut[n] = gpe_report_entry(ctx, rgn, rank);
 				cut[n].seq = s->cum;
 				cut[n].marked_change = gpe_held_mark(s);
 			}
@@ -96,32 +96,32 @@ u32 gpe_region_report(struct gpe_run *run, struct gpe_cut *cut, u32 max)
 	return n;
 }
 
-static void gpe_early_free(struct gpe_run *run)
+static void gpe_early_free(struct gpe_ctx *ctx)
 {
-	gpe_free(run->early);
-	run->early = NULL;
-	run->n_early = 0;
+	gpe_free(ctx->early);
+	ctx->early = NULL;
+	ctx->n_early = 0;
 }
 
 /*
  * Keeps the entries for single messages in regions that this node is in. They
- * stay in their order, which gpe_early_find() searches by.
+ * stay in their order, which gpe_cut_find_early() searches by.
  */
-static int gpe_early_set(struct gpe_run *run, const struct gpe_cut *cut, u32 n)
+static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 {
 	u32 i, ones = 0;
 
-	gpe_early_free(run);
+	gpe_early_free(ctx);
 	for (i = 0; i < n; i++)
 		ones += cut[i].early;
 	if (!ones)
 		return 0;
-	run->early = gpe_alloc(ones * sizeof(*cut));
-	if (!run->early)
+	ctx->early = gpe_alloc(ones * sizeof(*cut));
+	if (!ctx->early)
 		return -ENOMEM;
 	for (i = 0; i < n; i++)
-		if (cut[i].early && gpe_set_has(cut[i].region, run->ep.self))
-			run->early[run->n_early++] = cut[i];
+		if (cut[i].early && gpe_set_has(cut[i].region, ctx->ep.self))
+			ctx->early[ctx->n_early++] = cut[i];
 	return 0;
 }
 
@@ -139,18 +139,18 @@ static int gpe_early_cmp(const struct gpe_cut *one,
 	return one->first > seq;
 }
 
-const struct gpe_cut *gpe_early_find(const struct gpe_run *run,
-				     const struct gpe_region *rgn, u32 rank,
-				     u64 seq)
+const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
+					 const struct gpe_region *rgn, u32 rank,
+					 u64 seq)
 {
-	u32 lo = 0, hi = run->n_early;
+	u32 lo = 0, hi = ctx->n_early;
 
 	while (lo < hi && !rgn->dir) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_early_cmp(&run->early[mid], rgn, rank, seq);
+		int c = gpe_early_cmp(&ctx->early[mid], rgn, rank, seq);
 
 		if (!c)
-			return &run->early[mid];
+			return &ctx->early[mid];
 		if (c < 0)
 			lo = mid + 1;
 		else
@@ -167,18 +167,18 @@ static bool gpe_early_here(struct gpe_stream *s, const struct gpe_cut *one)
 	if (s->cum >= one->seq)
 		return true;
 	msg = gpe_msg_at(s, one->seq);
-	return msg && msg->got == msg->n_frags;
+	return msg && msg->n_received == msg->n_frags;
 }
 
-static bool gpe_early_complete(struct gpe_run *run)
+static bool gpe_early_complete(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
 	u32 i;
 
-	for (i = 0; i < run->n_early; i++) {
-		const struct gpe_cut *one = &run->early[i];
+	for (i = 0; i < ctx->n_early; i++) {
+		const struct gpe_cut *one = &ctx->early[i];
 
-		rgn = gpe_region_find(run, one->region, false);
+		rgn = gpe_region_find(ctx, one->region, false);
 		if (!rgn || !gpe_early_here(gpe_stream(rgn, one->rank), one))
 			return false;
 	}
@@ -188,9 +188,9 @@ static bool gpe_early_complete(struct gpe_run *run)
 /* The next round of requests begins with the first stream. */
 static void gpe_round_begin(struct gpe_region *rgn)
 {
-	rgn->wanted = GPE_SET_NONE;
-	rgn->n_wanted = 0;
-	rgn->want_ns = 0;
+	rgn->fetched = GPE_SET_NONE;
+	rgn->n_fetched = 0;
+	rgn->fetch_wait_ns = 0;
 }
 
 /*
@@ -208,29 +208,29 @@ static void gpe_region_cut_rest(struct gpe_region *rgn)
 		rgn->stream[i].cut = rgn->stream[i].stable;
 }
 
-int gpe_region_set_cut(struct gpe_run *run, const struct gpe_cut *cut, u32 n)
+int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 {
 	struct gpe_region *rgn;
 	u32 i;
 
-	if (gpe_early_set(run, cut, n))
+	if (gpe_early_set(ctx, cut, n))
 		return -ENOMEM;
-	list_for_each_entry(rgn, &run->regions, all)
+	list_for_each_entry(rgn, &ctx->regions, all)
 		gpe_region_cut_rest(rgn);
 	for (i = 0; i < n; i++) {
 		struct gpe_stream *s;
 		bool here;
 
-		if (!gpe_set_has(cut[i].region, run->ep.self) ||
+		if (!gpe_set_has(cut[i].region, ctx->ep.self) ||
 		    !gpe_set_has(cut[i].region, cut[i].rank))
 			continue;
-		rgn = gpe_region_find(run, cut[i].region, cut[i].dir);
+		rgn = gpe_region_find(ctx, cut[i].region, cut[i].dir);
 		if (!rgn) {
 			/*
 			 * This node has nothing of the region. Make it, with
 			 * all streams cut at 0 until their entries come.
 			 */
-			rgn = gpe_region_get(run, cut[i].region, cut[i].dir);
+			rgn = gpe_region_get(ctx, cut[i].region, cut[i].dir);
 			if (!rgn)
 				return -ENOMEM;
 			gpe_region_cut_rest(rgn);
@@ -244,115 +244,117 @@ int gpe_region_set_cut(struct gpe_run *run, const struct gpe_cut *cut, u32 n)
 			here = s->cum >= s->cut;
 		}
 		if (!here) {
-			rgn->repair_at = run->now;
-			gpe_region_work(run, rgn);
+			rgn->repair_at = ctx->now;
+			gpe_region_schedule(ctx, rgn);
 		}
 	}
 	return 0;
 }
 
-void gpe_region_drop_cut(struct gpe_run *run)
+void gpe_cut_clear(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
 	u32 i;
 
-	gpe_early_free(run);
-	list_for_each_entry(rgn, &run->regions, all) {
+	gpe_early_free(ctx);
+	list_for_each_entry(rgn, &ctx->regions, all) {
 		rgn->repair_at = U64_MAX;
 		for (i = 0; i < rgn->n; i++)
 			rgn->stream[i].cut = U64_MAX;
 	}
 }
 
-bool gpe_region_complete(struct gpe_run *run)
+bool gpe_cut_complete(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
 	u32 i;
 
-	list_for_each_entry(rgn, &run->regions, all)
+	list_for_each_entry(rgn, &ctx->regions, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i].cut != U64_MAX &&
 			    rgn->stream[i].cum < rgn->stream[i].cut)
 				return false;
-	return gpe_early_complete(run);
+	return gpe_early_complete(ctx);
 }
 
 /* Asks @holder for missing items of a range; false if the output is full. */
-static bool gpe_fetch_range(struct gpe_run *run, struct gpe_region *rgn,
+static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, u32 holder, u64 from, u64 to)
 {
-	u64 paths = gpe_paths_of_ranks(run, gpe_set_of(holder));
+	u64 paths = gpe_paths_of_ranks(ctx, gpe_set_of(holder));
 	struct gpe_range r[8];
 	u32 i, n;
 
-	n = gpe_missing(gpe_stream(rgn, rank), from, to, r, ARRAY_SIZE(r));
+	n = gpe_stream_gaps(gpe_stream(rgn, rank), from, to, r, ARRAY_SIZE(r));
 	for (i = 0; i < n; i++) {
-		u8 *p = gpe_send_begin(run, paths, GPE_HDR_MAX);
+		u8 *p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
 		u32 body, len;
 
 		if (!p)
 			return false;
-		body = gpe_wire_open(run, p, GPE_PK_REPAIR,
-				     run->ep.seat[holder].inc);
+		body = gpe_wire_open(ctx, p, GPE_PK_REPAIR,
+				     ctx->ep.nodes[holder].inc);
 		len = body + gpe_wire_body(p + body, rgn->mask, r[i].from,
 					   r[i].to, rank, rgn->dir, false, 0);
 		gpe_wire_close(p, len);
-		gpe_send_end(run, paths ? len : 0);
+		gpe_send_end(ctx, paths ? len : 0);
 	}
 	return true;
 }
 
 /* The next round waits until the slowest holder may have answered. */
-static void gpe_want_wait(const struct gpe_run *run, struct gpe_region *rgn,
-			  u32 holder)
+static void gpe_fetch_wait(const struct gpe_ctx *ctx, struct gpe_region *rgn,
+			   u32 holder)
 {
-	rgn->want_ns = max(rgn->want_ns, run->ep.seat[holder].wait_ns);
+	rgn->fetch_wait_ns =
+		max(rgn->fetch_wait_ns, ctx->ep.nodes[holder].wait_ns);
 }
 
-static bool gpe_fetch_early(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	for (; rgn->n_wanted < run->n_early && !rgn->dir; rgn->n_wanted++) {
-		const struct gpe_cut *one = &run->early[rgn->n_wanted];
+	for (; rgn->n_fetched < ctx->n_early && !rgn->dir; rgn->n_fetched++) {
+		const struct gpe_cut *one = &ctx->early[rgn->n_fetched];
 
-		if (!gpe_set_same(one->region, rgn->mask) ||
-		    one->holder >= run->ep.n ||
+		if (!gpe_set_equal(one->region, rgn->mask) ||
+		    one->holder >= ctx->ep.n ||
 		    gpe_early_here(gpe_stream(rgn, one->rank), one))
 			continue;
-		gpe_want_wait(run, rgn, one->holder);
-		if (!gpe_fetch_range(run, rgn, one->rank, one->holder,
+		gpe_fetch_wait(ctx, rgn, one->holder);
+		if (!gpe_fetch_range(ctx, rgn, one->rank, one->holder,
 				     one->first, one->seq))
 			return false;
 	}
 	return true;
 }
 
-static bool gpe_fetch_streams(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
 
-	gpe_set_for_each(rank, gpe_set_minus(rgn->mask, rgn->wanted)) {
+	gpe_set_for_each(rank, gpe_set_minus(rgn->mask, rgn->fetched)) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
 		if (s->cut != U64_MAX && s->cum < s->cut &&
-		    s->holder < run->ep.n) {
-			gpe_want_wait(run, rgn, s->holder);
-			if (!gpe_fetch_range(run, rgn, rank, s->holder,
+		    s->holder < ctx->ep.n) {
+			gpe_fetch_wait(ctx, rgn, s->holder);
+			if (!gpe_fetch_range(ctx, rgn, rank, s->holder,
 					     s->cum + 1, s->cut))
 				return false;
 		}
-		gpe_set_add(&rgn->wanted, rank);
+		gpe_set_add(&rgn->fetched, rank);
 	}
 	return true;
 }
 
-bool gpe_fetch_missing(struct gpe_run *run, struct gpe_region *rgn)
+bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (run->now < rgn->repair_at)
+	if (ctx->now < rgn->repair_at)
 		return true;
-	if (!gpe_fetch_streams(run, rgn) || !gpe_fetch_early(run, rgn))
+	if (!gpe_fetch_streams(ctx, rgn) || !gpe_fetch_early(ctx, rgn))
 		return false;
-	rgn->repair_at = rgn->want_ns ? run->now + rgn->want_ns : U64_MAX;
+	rgn->repair_at = rgn->fetch_wait_ns ? ctx->now + rgn->fetch_wait_ns :
+					      U64_MAX;
 	gpe_round_begin(rgn);
-	gpe_region_rearm(run, rgn);
+	gpe_region_rearm(ctx, rgn);
 	return true;
 }

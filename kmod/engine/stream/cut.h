@@ -11,7 +11,7 @@
 
 struct gpe_cut;
 struct gpe_region;
-struct gpe_run;
+struct gpe_ctx;
 
 /*
  * Reports what this node holds, for a promise: an entry for each stream that is
@@ -19,28 +19,28 @@ struct gpe_run;
  * message that was taken early. Writes up to @max entries, and returns how many
  * there are.
  */
-u32 gpe_region_report(struct gpe_run *run, struct gpe_cut *cut, u32 max);
+u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max);
 /*
  * Sets the cut, @n entries, and begins to fetch missing items. May be called
  * again with the cut of another proposal. Returns 0 or -ENOMEM.
  */
-int gpe_region_set_cut(struct gpe_run *run, const struct gpe_cut *cut, u32 n);
+int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n);
 /* Are all items of the cut here? */
-bool gpe_region_complete(struct gpe_run *run);
+bool gpe_cut_complete(struct gpe_ctx *ctx);
 /* Forgets the cut, since another ballot was promised. */
-void gpe_region_drop_cut(struct gpe_run *run);
+void gpe_cut_clear(struct gpe_ctx *ctx);
 /*
  * If item @seq is of a message that the cut names by itself (gpe_cut.early): its
  * entry, else NULL.
  */
-const struct gpe_cut *gpe_early_find(const struct gpe_run *run,
-				 const struct gpe_region *rgn, u32 rank,
-				 u64 seq);
+const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
+					 const struct gpe_region *rgn, u32 rank,
+					 u64 seq);
 /*
  * Asks the holders for missing items, for a few ranges of each stream in a
  * round. Returns false if the output is full; the next step then goes on with
  * the next stream.
  */
-bool gpe_fetch_missing(struct gpe_run *run, struct gpe_region *rgn);
+bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn);
 
 #endif /* GPE_STREAM_CUT_H */

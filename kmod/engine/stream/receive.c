@@ -14,7 +14,7 @@
 #include "stream/store.h"
 
 /* Makes the message that the item @it is of, whose first item is @first. */
-static struct gpe_msg *gpe_rx_new(struct gpe_run *run, struct gpe_stream *s,
+static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 				  u32 origin, u64 first,
 				  const struct gpe_item *it)
 {
@@ -24,53 +24,53 @@ static struct gpe_msg *gpe_rx_new(struct gpe_run *run, struct gpe_stream *s,
 	if (!gpe_msg_beyond(s, first))
 		before = gpe_msg_floor(s, first + it->n_frags - 1);
 	if (before && gpe_msg_last_seq(before) >= first) {
-		gpe_count(run, GPE_CNT_DROP_PLACE);
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return NULL;
 	}
 	/* Only a closing epoch has a cut, and its items may use the reserve. */
-	msg = gpe_backlog_full(run, s->cut != U64_MAX) ?
+	msg = gpe_backlog_full(ctx, s->cut != U64_MAX) ?
 		      NULL :
-		      gpe_msg_new(run, it->type);
+		      gpe_msg_new(ctx, it->type);
 	if (!msg) {
-		gpe_count(run, GPE_CNT_DROP_NOMEM);
+		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 		return NULL;
 	}
 	msg->level = it->level;
 	msg->flags = it->flags;
-	if (it->flags & GPE_MSG_TALK) {
-		msg->rec.talk = it->talk;
-		msg->number = it->number;
+	if (it->flags & GPE_MSG_RPC) {
+		msg->rec.rpc = it->rpc;
+		msg->query_id = it->query_id;
 	}
 	msg->rank = origin;
 	msg->n_frags = it->n_frags;
 	msg->frag_len = it->frag_len;
 	msg->len = it->total;
-	msg->epoch = run->ep.epoch;
+	msg->epoch = ctx->ep.epoch;
 	msg->first_seq = first;
 	msg->gid = it->gid;
 	msg->vid = it->vid;
-	msg->sender.node = run->ep.seat[origin].id;
-	msg->sender.inc = run->ep.seat[origin].inc;
+	msg->sender.node = ctx->ep.nodes[origin].id;
+	msg->sender.inc = ctx->ep.nodes[origin].inc;
 	msg->sender.port = it->port;
 	msg->dst_port = it->dst_port;
 	if (it->inl) {
 		msg->inl_len = it->inl_len;
 		memcpy(msg->inl, it->inl, it->inl_len);
 	}
-	gpe_msg_charge(run, msg);
+	gpe_msg_charge(ctx, msg);
 	gpe_msg_insert(s, before, msg);
 	return msg;
 }
 
 /* Takes over what only the first fragment carries; false without memory. */
-static bool gpe_rx_ext(struct gpe_run *run, struct gpe_msg *msg,
+static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		       const struct gpe_item *it)
 {
 	if (!gpe_set_empty(it->vec_mask)) {
 		/* An earlier attempt may have failed to copy the payload. */
-		msg->vec = msg->vec ?: gpe_cell_get(run, sizeof(*msg->vec));
+		msg->vec = msg->vec ?: gpe_cell_get(ctx, sizeof(*msg->vec));
 		if (!msg->vec) {
-			gpe_count(run, GPE_CNT_DROP_NOMEM);
+			gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 			return false;
 		}
 		msg->vec->mask = it->vec_mask;
@@ -78,12 +78,12 @@ static bool gpe_rx_ext(struct gpe_run *run, struct gpe_msg *msg,
 		       gpe_set_count(it->vec_mask) * GPE_VEC_SEQ);
 	}
 	msg->lamport = it->lamport;
-	msg->after = it->rec;
+	msg->dep_rec = it->rec;
 	return true;
 }
 
 /* The block that fragment @idx of @msg belongs to; NULL without memory. */
-static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
+static struct gpe_fragblk *gpe_rx_blk(struct gpe_ctx *ctx, struct gpe_msg *msg,
 				      u32 idx)
 {
 	struct gpe_fragblk *blk;
@@ -91,9 +91,9 @@ static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
 	for (blk = msg->blk; blk; blk = blk->next)
 		if (blk->nr == idx / GPE_BLK_FRAGS)
 			return blk;
-	blk = gpe_cell_get(run, sizeof(*blk));
+	blk = gpe_cell_get(ctx, sizeof(*blk));
 	if (!blk) {
-		gpe_count(run, GPE_CNT_DROP_NOMEM);
+		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 		return NULL;
 	}
 	blk->nr = idx / GPE_BLK_FRAGS;
@@ -103,7 +103,7 @@ static struct gpe_fragblk *gpe_rx_blk(struct gpe_run *run, struct gpe_msg *msg,
 }
 
 /* Adds a fragment to @msg; false if it was there, or without memory. */
-static bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
+static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 			const struct gpe_item *it, void *packet)
 {
 	struct gpe_seg seg = { packet, it->off, it->len };
@@ -112,17 +112,17 @@ static bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
 
 	if (msg->n_frags > 1) {
 		i = it->idx % GPE_BLK_FRAGS;
-		blk = gpe_rx_blk(run, msg, it->idx);
+		blk = gpe_rx_blk(ctx, msg, it->idx);
 		if (!blk || (blk->have & BIT(i)))
 			return false;
-	} else if (msg->got) {
+	} else if (msg->n_received) {
 		return false;
 	}
-	if (!it->idx && !gpe_rx_ext(run, msg, it))
+	if (!it->idx && !gpe_rx_ext(ctx, msg, it))
 		return false;
 	if (it->len && !gpe_buf_from_packet(&seg, it->idx * it->frag_len,
 					    msg->len, &msg->store)) {
-		gpe_count(run, GPE_CNT_DROP_NOMEM);
+		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
 		return false;
 	}
 	if (blk) {
@@ -132,11 +132,11 @@ static bool gpe_rx_frag(struct gpe_run *run, struct gpe_msg *msg,
 		msg->buf = seg.buf;
 		msg->off = seg.off;
 	}
-	msg->got++;
+	msg->n_received++;
 	return true;
 }
 
-static void gpe_rx_item(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			struct gpe_stream *s, u32 origin, u64 seq,
 			const struct gpe_item *it, void *buf)
 {
@@ -144,43 +144,43 @@ static void gpe_rx_item(struct gpe_run *run, struct gpe_region *rgn,
 	struct gpe_msg *msg;
 
 	if (seq <= s->cum) {
-		gpe_count(run, GPE_CNT_RX_DUPLICATES);
+		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		s->ack_due = true;
 		return;
 	}
 	if (first + it->n_frags - 1 > s->cum + GPE_WINDOW_RX) {
-		gpe_count(run, GPE_CNT_DROP_WINDOW);
+		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
 	}
 	msg = gpe_msg_at(s, seq);
 	if (!msg && first <= s->cum) {
-		gpe_count(run, GPE_CNT_DROP_PLACE);
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return;
 	}
 	if (!msg) {
-		msg = gpe_rx_new(run, s, origin, first, it);
-	} else if (msg->first_seq != first || !gpe_msg_fits(msg, it)) {
-		gpe_count(run, GPE_CNT_DROP_PLACE);
+		msg = gpe_rx_new(ctx, s, origin, first, it);
+	} else if (msg->first_seq != first || !gpe_msg_matches(msg, it)) {
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return;
 	}
 	if (!msg)
 		return;
-	if (!gpe_rx_frag(run, msg, it, buf)) {
-		gpe_count(run, GPE_CNT_RX_DUPLICATES);
+	if (!gpe_rx_frag(ctx, msg, it, buf)) {
+		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return;
 	}
-	gpe_count(run, GPE_CNT_RX_ITEMS);
+	gpe_count(ctx, GPE_CNT_RX_ITEMS);
 	if (!gpe_item_is_ctl(it->type))
-		rgn->streak = 0;
+		rgn->burst = 0;
 	s->unacked++;
 	if (seq > s->top)
 		s->top = seq;
 }
 
-bool gpe_rx_gate(struct gpe_run *run, const struct gpe_pkt *pkt, bool repair)
+bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
 {
-	if (gpe_other_epoch(run, pkt)) {
-		gpe_count(run, GPE_CNT_DROP_EPOCH);
+	if (gpe_other_epoch(ctx, pkt)) {
+		gpe_count(ctx, GPE_CNT_DROP_EPOCH);
 		return false;
 	}
 	/*
@@ -188,24 +188,24 @@ bool gpe_rx_gate(struct gpe_run *run, const struct gpe_pkt *pkt, bool repair)
 	 * none of them yet. A packet that comes before all groups are open is dropped,
 	 * and will be sent again.
 	 */
-	if ((run->doubt && !repair) || run->opening.on ||
-	    (run->state == GPE_ST_NORMAL) == repair) {
-		gpe_count(run, GPE_CNT_DROP_WEDGED);
+	if ((ctx->revalidating && !repair) || ctx->opening.active ||
+	    (ctx->state == GPE_ST_NORMAL) == repair) {
+		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return false;
 	}
 	return true;
 }
 
-struct gpe_region *gpe_rx_region(struct gpe_run *run, const struct gpe_pkt *pkt,
+struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 				 struct gpe_set mask, bool dir, u32 *rank)
 {
-	int r = gpe_rank_of(run, pkt->src, pkt->src_inc);
+	int r = gpe_rank_of(ctx, pkt->src, pkt->src_inc);
 	struct gpe_region *rgn = NULL;
 
-	if (r >= 0 && gpe_set_has(mask, r) && (u32)r != run->ep.self)
-		rgn = gpe_region_get(run, mask, dir);
+	if (r >= 0 && gpe_set_has(mask, r) && (u32)r != ctx->ep.self)
+		rgn = gpe_region_get(ctx, mask, dir);
 	if (!rgn) {
-		gpe_count(run, GPE_CNT_DROP_REGION);
+		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return NULL;
 	}
 	*rank = r;
@@ -213,7 +213,7 @@ struct gpe_region *gpe_rx_region(struct gpe_run *run, const struct gpe_pkt *pkt,
 }
 
 /* The sender of @s has told its stable mark. */
-static void gpe_told_stable(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_told_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s, u64 stable)
 {
 	/* An item that is missing here cannot be stable. */
@@ -221,24 +221,24 @@ static void gpe_told_stable(struct gpe_run *run, struct gpe_region *rgn,
 		stable = s->cum;
 	if (stable > s->stable) {
 		s->stable = stable;
-		gpe_stream_trim(run, rgn, s);
-		gpe_region_news(run, rgn, GPE_NEWS_STABLE);
+		gpe_stream_trim(ctx, rgn, s);
+		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
 }
 
 /* Decides when to acknowledge the items that have arrived. */
-static void gpe_rx_ack_when(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_rx_ack_when(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
-	if (gpe_nack_due(run, rgn, s) || s->unacked >= GPE_ACK_EVERY)
+	if (gpe_nack_due(ctx, rgn, s) || s->unacked >= GPE_ACK_EVERY)
 		s->ack_due = true;
 	if (s->ack_due) {
-		gpe_region_work(run, rgn);
+		gpe_region_schedule(ctx, rgn);
 		return;
 	}
 	if (s->unacked || s->top > s->cum) {
-		rgn->ack_at = min(rgn->ack_at, run->now + GPE_ACK_DELAY_NS);
-		gpe_region_rearm(run, rgn);
+		rgn->ack_at = min(rgn->ack_at, ctx->now + GPE_ACK_DELAY_NS);
+		gpe_region_rearm(ctx, rgn);
 	}
 }
 
@@ -259,27 +259,27 @@ static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 		/* The stored message counts: the item may contradict it. */
 		msg = gpe_msg_at(s, d->base + i);
 		if (msg && msg->type == GPE_IT_DATA && msg->level == GPE_NONE &&
-		    msg->got == msg->n_frags && !msg->dispatched &&
+		    msg->n_received == msg->n_frags && !msg->dispatched &&
 		    list_empty(&msg->q))
 			list_add_tail(&msg->q, &rgn->early);
 	}
 }
 
-void gpe_region_rx_data(struct gpe_run *run, struct gpe_pkt *pkt)
+void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_pkt_data *d = &pkt->data;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
 	u32 rank, i;
 
-	if (!gpe_rx_gate(run, pkt, d->repair))
+	if (!gpe_rx_allowed(ctx, pkt, d->repair))
 		return;
-	rgn = gpe_rx_region(run, pkt, d->region, d->dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, d->region, d->dir, &rank);
 	if (!rgn)
 		return;
-	if (d->origin == run->ep.self || !gpe_set_has(rgn->mask, d->origin) ||
+	if (d->origin == ctx->ep.self || !gpe_set_has(rgn->mask, d->origin) ||
 	    (!d->repair && d->origin != rank)) {
-		gpe_count(run, GPE_CNT_DROP_REGION);
+		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
 	s = gpe_stream(rgn, d->origin);
@@ -287,70 +287,69 @@ void gpe_region_rx_data(struct gpe_run *run, struct gpe_pkt *pkt)
 		u64 seq = d->base + i;
 
 		if ((seq > s->cut &&
-		     !gpe_early_find(run, rgn, d->origin, seq)) ||
+		     !gpe_cut_find_early(ctx, rgn, d->origin, seq)) ||
 		    (d->repair && s->cut == U64_MAX)) {
-			gpe_count(run, GPE_CNT_DROP_WEDGED);
+			gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 			break;
 		}
-		gpe_rx_item(run, rgn, s, d->origin, seq, &d->item[i], pkt->buf);
+		gpe_rx_item(ctx, rgn, s, d->origin, seq, &d->item[i], pkt->buf);
 	}
-	gpe_rx_contiguous(s);
-	gpe_set_add(&rgn->given, d->origin);
-	gpe_region_news(run, rgn, GPE_NEWS_ITEMS);
+	gpe_stream_advance(s);
+	gpe_set_add(&rgn->ready, d->origin);
+	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
 	if (d->repair) {
 		if (s->cum >= s->cut)
-			run->heard |= GPE_HEARD_CUT;
+			ctx->pending |= GPE_PENDING_CUT;
 		return;
 	}
 	if (s->top > s->cum && !rgn->dir)
 		gpe_rx_early(rgn, s, d);
-	gpe_told_stable(run, rgn, s, d->stable);
-	gpe_rx_ack_when(run, rgn, s);
+	gpe_told_stable(ctx, rgn, s, d->stable);
+	gpe_rx_ack_when(ctx, rgn, s);
 }
 
-void gpe_region_rx_status(struct gpe_run *run, struct gpe_pkt *pkt)
+void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
 	u32 rank;
 
-	if (!gpe_rx_gate(run, pkt, false))
+	if (!gpe_rx_allowed(ctx, pkt, false))
 		return;
-	rgn = gpe_rx_region(run, pkt, pkt->ack.region, pkt->ack.dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, pkt->ack.region, pkt->ack.dir, &rank);
 	if (!rgn)
 		return;
 	s = gpe_stream(rgn, rank);
 	if (pkt->ack.cum > s->cum + GPE_WINDOW_RX) {
-		gpe_count(run, GPE_CNT_DROP_WINDOW);
+		gpe_count(ctx, GPE_CNT_DROP_WINDOW);
 		return;
 	}
 	if (pkt->ack.cum > s->top)
 		s->top = pkt->ack.cum;
-	gpe_told_stable(run, rgn, s, pkt->ack.stable);
+	gpe_told_stable(ctx, rgn, s, pkt->ack.stable);
 	s->ack_due = true;
-	gpe_region_work(run, rgn);
+	gpe_region_schedule(ctx, rgn);
 }
 
-void gpe_region_rx_repair(struct gpe_run *run, struct gpe_pkt *pkt)
+void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
 	struct gpe_pkt_repair *r = &pkt->repair;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
 	u32 rank;
 
-	if (!gpe_rx_gate(run, pkt, true))
+	if (!gpe_rx_allowed(ctx, pkt, true))
 		return;
-	rgn = gpe_rx_region(run, pkt, r->region, r->dir, &rank);
+	rgn = gpe_rx_region(ctx, pkt, r->region, r->dir, &rank);
 	if (!rgn || !gpe_set_has(rgn->mask, r->origin)) {
-		gpe_count(run, GPE_CNT_DROP_REGION);
+		gpe_count(ctx, GPE_CNT_DROP_REGION);
 		return;
 	}
 	s = gpe_stream(rgn, r->origin);
 	if (!gpe_msg_at(s, r->from))
 		r->to = min(r->to, s->cum);
 	if (r->from <= r->to && r->to - r->from < GPE_WINDOW_RX) {
-		gpe_repair_add(gpe_ack_of(rgn, rank), r->from, r->to,
-			       r->origin);
-		gpe_region_work(run, rgn);
+		gpe_rtx_add(gpe_ack_of(rgn, rank), r->from, r->to, r->origin);
+		gpe_region_schedule(ctx, rgn);
 	}
 }

@@ -41,7 +41,7 @@ static int gpe_region_cmp(const void *by, const struct rb_node *at)
 	const struct gpe_region *rgn = rb_entry(at, struct gpe_region, rb);
 	const struct gpe_region_key *key = by;
 
-	if (!gpe_set_same(key->mask, rgn->mask))
+	if (!gpe_set_equal(key->mask, rgn->mask))
 		return gpe_set_cmp(key->mask, rgn->mask);
 	return (int)key->dir - (int)rgn->dir;
 }
@@ -54,20 +54,20 @@ static bool gpe_region_less(struct rb_node *a, const struct rb_node *b)
 	return gpe_region_cmp(&key, b) < 0;
 }
 
-struct gpe_region *gpe_region_find(struct gpe_run *run, struct gpe_set mask,
+struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 				   bool dir)
 {
 	const struct gpe_region_key key = { mask, dir };
 
-	return rb_entry_safe(rb_find(&key, &run->region_tree, gpe_region_cmp),
+	return rb_entry_safe(rb_find(&key, &ctx->region_tree, gpe_region_cmp),
 			     struct gpe_region, rb);
 }
 
-static void gpe_region_link(struct gpe_run *run, struct gpe_region *rgn)
+static void gpe_region_link(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	rb_add(&rgn->rb, &run->region_tree, gpe_region_less);
-	list_add_tail(&rgn->all, &run->regions);
-	run->n_regions++;
+	rb_add(&rgn->rb, &ctx->region_tree, gpe_region_less);
+	list_add_tail(&rgn->all, &ctx->regions);
+	ctx->n_regions++;
 }
 
 static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
@@ -84,9 +84,9 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->rto_at = U64_MAX;
 	rgn->ack_at = U64_MAX;
 	rgn->repair_at = U64_MAX;
-	rgn->hold_at = U64_MAX;
+	rgn->uncork_at = U64_MAX;
 	INIT_LIST_HEAD(&rgn->work);
-	INIT_LIST_HEAD(&rgn->fresh);
+	INIT_LIST_HEAD(&rgn->pending_link);
 	INIT_LIST_HEAD(&rgn->early);
 	INIT_LIST_HEAD(&rgn->recs);
 	INIT_LIST_HEAD(&rgn->seq_work);
@@ -115,20 +115,20 @@ u64 gpe_rto_base(const struct gpe_region *rgn)
 			     GPE_RTO_MIN_NS, GPE_RTO_MAX_NS));
 }
 
-struct gpe_region *gpe_region_get(struct gpe_run *run, struct gpe_set mask,
+struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 				  bool dir)
 {
-	struct gpe_region *rgn = gpe_region_find(run, mask, dir);
+	struct gpe_region *rgn = gpe_region_find(ctx, mask, dir);
 	u32 n;
 
 	if (rgn)
 		return rgn;
-	if (!run->ep.n || !gpe_set_subset(mask, gpe_all(&run->ep)) ||
-	    !gpe_set_has(mask, run->ep.self) ||
-	    (dir && !gpe_set_same(mask, gpe_all(&run->ep))))
+	if (!ctx->ep.n || !gpe_set_subset(mask, gpe_all(&ctx->ep)) ||
+	    !gpe_set_has(mask, ctx->ep.self) ||
+	    (dir && !gpe_set_equal(mask, gpe_all(&ctx->ep))))
 		return NULL;
-	if (run->n_regions >= GPE_REGIONS_MAX) {
-		gpe_count(run, GPE_CNT_DROP_LIMIT);
+	if (ctx->n_regions >= GPE_REGIONS_MAX) {
+		gpe_count(ctx, GPE_CNT_DROP_LIMIT);
 		return NULL;
 	}
 	rgn = gpe_alloc(sizeof(*rgn));
@@ -144,39 +144,40 @@ struct gpe_region *gpe_region_get(struct gpe_run *run, struct gpe_set mask,
 		return NULL;
 	}
 	gpe_region_init(rgn, mask, dir);
-	rgn->self = run->ep.self;
+	rgn->self = ctx->ep.self;
 	rgn->own = gpe_stream(rgn, rgn->self);
-	rgn->srtt_ns = gpe_ranks_rtt(&run->ep, mask);
+	rgn->srtt_ns = gpe_ranks_rtt(&ctx->ep, mask);
 	rgn->rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
-	gpe_region_link(run, rgn);
+	gpe_region_link(ctx, rgn);
 	return rgn;
 }
 
-void gpe_region_work(struct gpe_run *run, struct gpe_region *rgn)
+void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (list_empty(&rgn->work))
-		list_add_tail(&rgn->work, &run->work_regions);
+		list_add_tail(&rgn->work, &ctx->work_regions);
 }
 
-void gpe_region_news(struct gpe_run *run, struct gpe_region *rgn, u8 news)
+void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			    u8 news)
 {
-	rgn->news |= news;
-	if (list_empty(&rgn->fresh))
-		list_add_tail(&rgn->fresh, &run->fresh_regions);
+	rgn->pending |= news;
+	if (list_empty(&rgn->pending_link))
+		list_add_tail(&rgn->pending_link, &ctx->pending_regions);
 }
 
-void gpe_region_rearm(struct gpe_run *run, struct gpe_region *rgn)
+void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u64 at = min(min(rgn->rto_at, rgn->hold_at),
+	u64 at = min(min(rgn->rto_at, rgn->uncork_at),
 		     min(rgn->ack_at, rgn->repair_at));
 
 	if (at == U64_MAX)
-		gpe_timer_cancel(run, &rgn->timer);
+		gpe_timer_cancel(ctx, &rgn->timer);
 	else
-		gpe_timer_set(run, &rgn->timer, at);
+		gpe_timer_set(ctx, &rgn->timer, at);
 }
 
-bool gpe_region_room(const struct gpe_region *rgn, u32 n, bool ctl)
+bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl)
 {
 	if (rgn->n == 1)
 		return true;
@@ -185,22 +186,22 @@ bool gpe_region_room(const struct gpe_region *rgn, u32 n, bool ctl)
 	return !rgn->inflight_data || rgn->inflight_data + n <= GPE_WINDOW_DATA;
 }
 
-void gpe_region_hurry(struct gpe_run *run, struct gpe_region *rgn,
-		      struct gpe_stream *s)
+void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_stream *s)
 {
 	if (rgn->n == 1 || s == gpe_own_stream(rgn))
 		return;
 	s->ack_due = true;
-	gpe_region_work(run, rgn);
+	gpe_region_schedule(ctx, rgn);
 }
 
-u64 gpe_paths_of_ranks(const struct gpe_run *run, struct gpe_set ranks)
+u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks)
 {
 	u64 paths = 0;
 	u32 rank;
 
 	gpe_set_for_each(rank, ranks) {
-		u8 path = run->ep.seat[rank].path;
+		u8 path = ctx->ep.nodes[rank].path;
 
 		if (path < GPE_PATHS_MAX)
 			paths |= BIT_ULL(path);
@@ -209,51 +210,51 @@ u64 gpe_paths_of_ranks(const struct gpe_run *run, struct gpe_set ranks)
 }
 
 /* Drops messages that wait for total order. */
-static void gpe_list_put(struct gpe_run *run, struct list_head *list)
+static void gpe_list_put(struct gpe_ctx *ctx, struct list_head *list)
 {
 	struct gpe_msg *msg, *next;
 
 	list_for_each_entry_safe(msg, next, list, tq) {
 		list_del_init(&msg->tq);
-		gpe_msg_put(run, msg);
+		gpe_msg_put(ctx, msg);
 	}
 }
 
-static void gpe_region_free(struct gpe_run *run, struct gpe_region *rgn)
+static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_msg *msg;
 	u32 i;
 
-	gpe_timer_cancel(run, &rgn->timer);
+	gpe_timer_cancel(ctx, &rgn->timer);
 	/* Stages that wait for this region go on by the end of the epoch. */
 	while (!list_empty(&rgn->closing))
 		list_del_init(rgn->closing.next);
 	while (!list_empty(&rgn->waits))
 		list_del_init(rgn->waits.next);
-	gpe_list_put(run, &rgn->recs);
+	gpe_list_put(ctx, &rgn->recs);
 	for (i = 0; i < rgn->n; i++) {
 		struct gpe_stream *s = &rgn->stream[i];
 
-		gpe_list_put(run, &s->unordered);
+		gpe_list_put(ctx, &s->unordered);
 		while ((msg = gpe_msg_first(s)))
-			gpe_msg_unlink(run, s, msg);
+			gpe_msg_unlink(ctx, s, msg);
 	}
 	list_del(&rgn->all);
 	list_del(&rgn->work);
-	list_del(&rgn->fresh);
+	list_del(&rgn->pending_link);
 	list_del(&rgn->seq_work);
 	list_del(&rgn->mark_work);
-	rb_erase(&rgn->rb, &run->region_tree);
-	run->n_regions--;
+	rb_erase(&rgn->rb, &ctx->region_tree);
+	ctx->n_regions--;
 	gpe_free(rgn->stream);
 	gpe_free(rgn->ack);
 	gpe_free(rgn);
 }
 
-void gpe_region_free_all(struct gpe_run *run)
+void gpe_region_free_all(struct gpe_ctx *ctx)
 {
-	gpe_region_drop_cut(run);
-	while (!list_empty(&run->regions))
-		gpe_region_free(run, list_first_entry(&run->regions,
+	gpe_cut_clear(ctx);
+	while (!list_empty(&ctx->regions))
+		gpe_region_free(ctx, list_first_entry(&ctx->regions,
 						      struct gpe_region, all));
 }

@@ -26,17 +26,17 @@
  *	marker and all items before it
  * @unordered: total messages that were dispatched and have no record yet, in
  *	sequence
- * @n_todo: at the sequencer: how many of these are still to be put into a
+ * @n_to_order: at the sequencer: how many of these are still to be put into a
  *	record
- * @todo_safe: one of @n_todo is safe
+ * @to_order_safe: one of @n_to_order is safe
  * @n_early: messages that were taken before their turn, and are still beyond
  *	@next
  * @cut: closing epoch: last item that belongs to it; else U64_MAX
  * @holder: closing epoch: rank of a node that holds all items up to @cut
  * @ack_due: an acknowledgement is to be sent now
- * @stalled: the next item waits for a change of the directory, or for memory
+ * @deferred: the next item waits for a change of the directory, or for memory
  * @unacked: items received since the last acknowledgement
- * @edge, @nack_at: from @nack_at on, missing items up to @edge are asked for
+ * @nack_high, @nack_at: from @nack_at on, missing items up to @nack_high are asked for
  */
 struct gpe_stream {
 	struct list_head msgs;
@@ -48,16 +48,16 @@ struct gpe_stream {
 	u64 marked_change;
 	u64 stable_change;
 	struct list_head unordered;
-	u32 n_todo;
-	bool todo_safe;
+	u32 n_to_order;
+	bool to_order_safe;
 	u32 n_early;
 	u64 cut;
 	u8 holder;
 	/* of other senders only */
 	bool ack_due;
-	bool stalled;
+	bool deferred;
 	u32 unacked;
-	u64 edge;
+	u64 nack_high;
 	u64 nack_at;
 };
 
@@ -65,46 +65,46 @@ struct gpe_stream {
  * struct gpe_peerack - what another node has said about the own stream
  * @cum: it has all items up to this one
  * @stable: the stable mark that it has confirmed
- * @moved_ns: when one of these grew, or when the node had confirmed everything
- * @asked: highest missing item that it has asked for
- * @repaired, @missing: @cum, and the number of missing items, at the last
+ * @progress_ns: when one of these grew, or when the node had confirmed everything
+ * @nack_high: highest missing item that it has asked for
+ * @rtx_cum, @rtx_missing: @cum, and the number of missing items, at the last
  *	repair
- * @tries: repairs in a row that have changed neither of them
- * @again_at: items that were sent again are not repeated before this time
- * @repair: items to be sent again, @n_repair ranges. In a closing epoch they
- *	may be of any stream: @repair.origin is the rank of its sender
+ * @backoff: repairs in a row that have changed neither of them
+ * @rtx_at: items that were sent again are not repeated before this time
+ * @rtx: items to be sent again, @n_rtx ranges. In a closing epoch they
+ *	may be of any stream: @rtx.origin is the rank of its sender
  */
 struct gpe_peerack {
 	u64 cum;
 	u64 stable;
-	u64 moved_ns;
-	u64 asked;
-	u64 repaired;
-	u64 missing;
-	u32 tries;
-	u64 again_at;
-	u32 n_repair;
+	u64 progress_ns;
+	u64 nack_high;
+	u64 rtx_cum;
+	u64 rtx_missing;
+	u32 backoff;
+	u64 rtx_at;
+	u32 n_rtx;
 	struct {
 		u64 from;
 		u64 to;
 		u8 origin;
-	} repair[GPE_NACKS_MAX];
+	} rtx[GPE_NACKS_MAX];
 };
 
 /**
- * enum gpe_news - what the streams of a region have for the groups
- * @GPE_NEWS_ITEMS: items in sequence, in the streams that gpe_region.given
+ * enum gpe_region_pending - what the streams of a region have for the groups
+ * @GPE_PENDING_ITEMS: items in sequence, in the streams that gpe_region.ready
  *	names
- * @GPE_NEWS_STABLE: the stable mark of a stream has moved
- * @GPE_NEWS_ROOM: the own stream has room again
+ * @GPE_PENDING_STABLE: the stable mark of a stream has moved
+ * @GPE_PENDING_WINDOW: the own stream has room again
  *
  * Streams only note this. The groups fetch it in the same step, by
- * gpe_take_news().
+ * gpe_dispatch_poll().
  */
-enum gpe_news {
-	GPE_NEWS_ITEMS = 1,
-	GPE_NEWS_STABLE = 2,
-	GPE_NEWS_ROOM = 4,
+enum gpe_region_pending {
+	GPE_PENDING_ITEMS = 1,
+	GPE_PENDING_STABLE = 2,
+	GPE_PENDING_WINDOW = 4,
 };
 
 /**
@@ -115,8 +115,8 @@ enum gpe_news {
  * @dir: the directory's region, which carries its log; @mask is all nodes
  * @stream: one for each node in @mask, by gpe_set_index()
  * @ack: for each of these nodes, what it has confirmed of the own stream
- * @news: enum gpe_news
- * @given: ranks whose streams have items in sequence that were not taken yet
+ * @pending: enum gpe_region_pending
+ * @ready: ranks whose streams have items in sequence that were not taken yet
  * @early: complete messages of order none that have items missing before them,
  *	by gpe_msg.q
  * @recs: items of the total order, not applied yet, in sequence: the
@@ -125,20 +125,21 @@ enum gpe_news {
  * @rec_left: messages that this entry still orders, 0: it was not begun
  * @rec_done: place in the sequencer's stream of the last record that is done
  * @waits: stages that wait for a record, or for something to be stable
- * @mark_want: the change that the next marker in the own stream has to name
+ * @mark_change: the change that the next marker in the own stream has to name
  * @closing: stages that wait for markers of this region before they close, by
  *	change
  */
 struct gpe_region {
 	struct rb_node rb;
-	struct list_head all; /* in run->regions */
-	struct list_head work; /* in run->work_regions when it has work */
-	struct list_head fresh; /* in run->fresh_regions while there are @news */
+	struct list_head all; /* in ctx->regions */
+	struct list_head work; /* in ctx->work_regions when it has work */
+	struct list_head
+		pending_link; /* in ctx->fresh_regions while there are @news */
 	struct list_head early;
-	u8 news;
+	u8 pending;
 	struct gpe_timer timer;
 	struct gpe_set mask;
-	struct gpe_set given;
+	struct gpe_set ready;
 	u8 self;		/* rank of this node */
 	bool dir;
 	u32 n;
@@ -152,17 +153,17 @@ struct gpe_region {
 	u32 rec_left;
 	u64 rec_done;
 	struct list_head waits;
-	struct list_head seq_work; /* in run->seq_regions */
-	u64 mark_want;
-	struct list_head mark_work; /* in run->mark_regions */
+	struct list_head seq_work; /* in ctx->seq_regions */
+	u64 mark_change;
+	struct list_head mark_work; /* in ctx->mark_regions */
 	struct list_head closing;
 
 	/* sending the own stream */
 	u64 tx_next;		/* first item not yet sent */
 	u64 push_seq;		/* items up to this one are not held */
-	u64 hold_at;		/* when held items are sent, U64_MAX: none are */
+	u64 uncork_at; /* when held items are sent, U64_MAX: none are */
 	u64 sent_at;		/* when the last message was numbered */
-	u32 streak;		/* messages numbered in quick succession, with
+	u32 burst; /* messages numbered in quick succession, with
 				 * none received in between; see
 				 * gpe_tx_numbered()
 				 */
@@ -177,14 +178,14 @@ struct gpe_region {
 	struct gpe_set status_to; /* ranks to send a STATUS to */
 	u64 rto_at;		/* U64_MAX: all is confirmed */
 	u64 busy_ns;		/* since when not all is confirmed */
-	u64 look_at;		/* next look for nodes that confirm nothing */
+	u64 stall_check_at; /* next look for nodes that confirm nothing */
 	u64 ack_at;		/* delayed acknowledgements, U64_MAX: none */
 
 	/* closing epoch: fetching what is missing, in rounds */
 	u64 repair_at;		/* when the next round begins, U64_MAX: none */
-	struct gpe_set wanted; /* streams that this round is done with */
-	u32 n_wanted; /* the same: entries of run->early */
-	u64 want_ns;		/* how long answers may take, 0: none missing */
+	struct gpe_set fetched; /* streams that this round is done with */
+	u32 n_fetched; /* the same: entries of ctx->early */
+	u64 fetch_wait_ns; /* how long answers may take, 0: none missing */
 };
 
 static inline struct gpe_stream *gpe_stream(struct gpe_region *rgn, u32 rank)
@@ -214,28 +215,29 @@ static inline struct gpe_set gpe_others(const struct gpe_region *rgn)
  * Finds a region, or makes it. NULL: there is no memory, there are too many
  * regions, or this node is not in @mask.
  */
-struct gpe_region *gpe_region_get(struct gpe_run *run, struct gpe_set mask,
+struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 				  bool dir);
-struct gpe_region *gpe_region_find(struct gpe_run *run, struct gpe_set mask,
+struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 				   bool dir);
 /* Is there room to number @n more items now? @ctl: they are control items. */
-bool gpe_region_room(const struct gpe_region *rgn, u32 n, bool ctl);
+bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
 /*
  * Acknowledges items of @s at once: views or safe messages wait until something
  * in it is known to be stable.
  */
-void gpe_region_hurry(struct gpe_run *run, struct gpe_region *rgn,
-		      struct gpe_stream *s);
+void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 struct gpe_stream *s);
 /* Frees all regions, since their epoch is over. */
-void gpe_region_free_all(struct gpe_run *run);
+void gpe_region_free_all(struct gpe_ctx *ctx);
 /* Notes @news for the groups. */
-void gpe_region_news(struct gpe_run *run, struct gpe_region *rgn, u8 news);
+void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			    u8 news);
 /* Notes that the region has something to send. */
-void gpe_region_work(struct gpe_run *run, struct gpe_region *rgn);
+void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Sets the region's timer to the earliest of its times. */
-void gpe_region_rearm(struct gpe_run *run, struct gpe_region *rgn);
+void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* The paths to these ranks, as a mask. */
-u64 gpe_paths_of_ranks(const struct gpe_run *run, struct gpe_set ranks);
+u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks);
 /*
  * The retransmission timeout without back-off, ns: three round trips, or a
  * little more than one if round trips are long.

@@ -15,53 +15,53 @@
  */
 #define GPE_TRIES_MAX	20
 
-bool gpe_nack_due(struct gpe_run *run, struct gpe_region *rgn,
+bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_stream *s)
 {
 	if (s->top <= s->cum)
 		return false;
-	if (s->edge <= s->cum) {
-		s->edge = s->top;
-		s->nack_at = max(s->nack_at, run->now + GPE_REORDER_NS);
+	if (s->nack_high <= s->cum) {
+		s->nack_high = s->top;
+		s->nack_at = max(s->nack_at, ctx->now + GPE_REORDER_NS);
 	}
-	if (run->now >= s->nack_at)
+	if (ctx->now >= s->nack_at)
 		return true;
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
 	return false;
 }
 
-u32 gpe_nack_list(struct gpe_run *run, struct gpe_region *rgn, u32 rank,
+u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		  struct gpe_range *r)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
 	u32 n;
 
-	if (!gpe_nack_due(run, rgn, s))
+	if (!gpe_nack_due(ctx, rgn, s))
 		return 0;
-	n = gpe_missing(s, s->cum + 1, s->edge, r, GPE_NACKS_MAX);
-	s->edge = s->top;
-	s->nack_at = run->now +
+	n = gpe_stream_gaps(s, s->cum + 1, s->nack_high, r, GPE_NACKS_MAX);
+	s->nack_high = s->top;
+	s->nack_at = ctx->now +
 		     max_t(u64, GPE_NACK_GAP_NS,
 			   max(rgn->srtt_ns,
-			       gpe_ranks_rtt(&run->ep, gpe_set_of(rank))));
+			       gpe_ranks_rtt(&ctx->ep, gpe_set_of(rank))));
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
 	return n;
 }
 
-void gpe_repair_add(struct gpe_peerack *pa, u64 from, u64 to, u8 origin)
+void gpe_rtx_add(struct gpe_peerack *pa, u64 from, u64 to, u8 origin)
 {
 	u32 i;
 
-	for (i = 0; i < pa->n_repair; i++)
-		if (pa->repair[i].origin == origin &&
-		    pa->repair[i].from <= from && pa->repair[i].to >= to)
+	for (i = 0; i < pa->n_rtx; i++)
+		if (pa->rtx[i].origin == origin && pa->rtx[i].from <= from &&
+		    pa->rtx[i].to >= to)
 			return;
-	if (pa->n_repair == GPE_NACKS_MAX)
+	if (pa->n_rtx == GPE_NACKS_MAX)
 		return;
-	pa->repair[pa->n_repair].from = from;
-	pa->repair[pa->n_repair].to = to;
-	pa->repair[pa->n_repair].origin = origin;
-	pa->n_repair++;
+	pa->rtx[pa->n_rtx].from = from;
+	pa->rtx[pa->n_rtx].to = to;
+	pa->rtx[pa->n_rtx].origin = origin;
+	pa->n_rtx++;
 }
 
 /* How many items an acknowledgement names as missing. */
@@ -80,25 +80,24 @@ static u64 gpe_nack_sum(const struct gpe_pkt_ack *ack)
  * have arrived. As long as repairs have no effect, the pause between them
  * grows: a path may lose all large datagrams until it is known to be narrow.
  */
-static bool gpe_repair_again(struct gpe_run *run, const struct gpe_region *rgn,
-			     struct gpe_peerack *pa,
-			     const struct gpe_pkt_ack *ack)
+static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
+			    struct gpe_peerack *pa,
+			    const struct gpe_pkt_ack *ack)
 {
 	u64 gap = max_t(u64, rgn->srtt_ns, GPE_NACK_GAP_NS / 2);
 	u64 missing = gpe_nack_sum(ack);
-	bool moved = pa->cum > pa->repaired || missing < pa->missing;
+	bool moved = pa->cum > pa->rtx_cum || missing < pa->rtx_missing;
 
-	if (pa->n_repair ||
-	    (run->now < pa->again_at && !(moved && pa->tries > 1)))
+	if (pa->n_rtx || (ctx->now < pa->rtx_at && !(moved && pa->backoff > 1)))
 		return false;
 	if (moved)
-		pa->tries = 0;
-	else if (pa->tries < GPE_TRIES_MAX)
-		pa->tries++;
-	pa->repaired = pa->cum;
-	pa->missing = missing;
-	pa->again_at = run->now + min_t(u64, gap << (pa->tries / 2),
-					max_t(u64, GPE_RTO_MAX_NS, gap));
+		pa->backoff = 0;
+	else if (pa->backoff < GPE_TRIES_MAX)
+		pa->backoff++;
+	pa->rtx_cum = pa->cum;
+	pa->rtx_missing = missing;
+	pa->rtx_at = ctx->now + min_t(u64, gap << (pa->backoff / 2),
+				      max_t(u64, GPE_RTO_MAX_NS, gap));
 	return true;
 }
 
@@ -111,7 +110,7 @@ static void gpe_cwnd_cut(struct gpe_region *rgn, u64 lost)
 	rgn->recover = rgn->tx_next;
 }
 
-void gpe_rx_nacks(struct gpe_run *run, struct gpe_region *rgn,
+void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_peerack *pa, const struct gpe_pkt_ack *ack)
 {
 	u64 have = pa->cum, first = 0, last = rgn->tx_next - 1;
@@ -120,10 +119,10 @@ void gpe_rx_nacks(struct gpe_run *run, struct gpe_region *rgn,
 	if (!ack->n)
 		return;
 	/* If not, send only items that were not asked for before. */
-	if (!gpe_repair_again(run, rgn, pa, ack))
-		have = max(have, pa->asked);
+	if (!gpe_rtx_backoff(ctx, rgn, pa, ack))
+		have = max(have, pa->nack_high);
 	/* If repairs had no effect, a few items show whether any arrive. */
-	if (pa->tries > 1)
+	if (pa->backoff > 1)
 		last = min(last, pa->cum + GPE_ACK_EVERY);
 	for (i = 0; i < ack->n; i++) {
 		u64 from = max(ack->nack[i].from, have + 1);
@@ -131,14 +130,14 @@ void gpe_rx_nacks(struct gpe_run *run, struct gpe_region *rgn,
 
 		if (from > to)
 			continue;
-		gpe_repair_add(pa, from, to, run->ep.self);
-		pa->asked = max(pa->asked, to);
+		gpe_rtx_add(pa, from, to, ctx->ep.self);
+		pa->nack_high = max(pa->nack_high, to);
 		first = first ?: from;
 	}
 	if (first) {
 		/* Karn's rule: the answer may be one to the repair. */
 		rgn->rtt_seq = 0;
 		gpe_cwnd_cut(rgn, first);
-		gpe_region_work(run, rgn);
+		gpe_region_schedule(ctx, rgn);
 	}
 }

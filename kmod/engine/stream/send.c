@@ -13,12 +13,12 @@
 #include "stream/store.h"
 
 /*
- * Notes whether @msg may be held for a batch, see gpe_tx_hold(). A pause does
- * not end a streak, but shortens it by one for each GPE_STREAK_NS. Otherwise a
+ * Notes whether @msg may be held for a batch, see gpe_tx_cork(). A pause does
+ * not end a streak, but shortens it by one for each GPE_BURST_NS. Otherwise a
  * sender that has to wait while its last batch is delivered, as on a machine
- * with few processors, would begin each batch with GPE_STREAK single messages.
+ * with few processors, would begin each batch with GPE_BURST single messages.
  */
-static void gpe_tx_numbered(struct gpe_run *run, struct gpe_region *rgn,
+static void gpe_tx_numbered(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    const struct gpe_msg *msg)
 {
 	u64 pause;
@@ -27,12 +27,12 @@ static void gpe_tx_numbered(struct gpe_run *run, struct gpe_region *rgn,
 		rgn->push_seq = gpe_msg_last_seq(msg);
 		return;
 	}
-	pause = div_u64(run->now - rgn->sent_at, GPE_STREAK_NS);
+	pause = div_u64(ctx->now - rgn->sent_at, GPE_BURST_NS);
 	if (pause)
-		rgn->streak -= min_t(u64, rgn->streak, pause);
-	else if (rgn->streak < 2 * GPE_STREAK)
-		rgn->streak++;
-	rgn->sent_at = run->now;
+		rgn->burst -= min_t(u64, rgn->burst, pause);
+	else if (rgn->burst < 2 * GPE_BURST)
+		rgn->burst++;
+	rgn->sent_at = ctx->now;
 }
 
 /*
@@ -45,50 +45,50 @@ static void gpe_tx_numbered(struct gpe_run *run, struct gpe_region *rgn,
  * is all that is in front of them. Large messages are held, too: they fill
  * datagrams by themselves, but these can then share a packet of the host.
  */
-static bool gpe_tx_hold(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
 
 	if (rgn->push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
-	    (rgn->streak >= GPE_STREAK ||
+	    (rgn->burst >= GPE_BURST ||
 	     rgn->tx_next > own->stable + GPE_ACK_EVERY) &&
-	    own->top - rgn->tx_next + 1 < GPE_BATCH) {
-		if (rgn->hold_at == U64_MAX) {
-			rgn->hold_at = run->now + GPE_HOLD_NS;
-			gpe_region_rearm(run, rgn);
+	    own->top - rgn->tx_next + 1 < GPE_CORK_ITEMS) {
+		if (rgn->uncork_at == U64_MAX) {
+			rgn->uncork_at = ctx->now + GPE_CORK_NS;
+			gpe_region_rearm(ctx, rgn);
 		}
 		return true;
 	}
-	rgn->hold_at = U64_MAX;
+	rgn->uncork_at = U64_MAX;
 	return false;
 }
 
-void gpe_region_append(struct gpe_run *run, struct gpe_region *rgn,
+void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg)
 {
 	struct gpe_stream *s = gpe_own_stream(rgn);
 
-	msg->rank = run->ep.self;
-	msg->epoch = run->ep.epoch;
+	msg->rank = ctx->ep.self;
+	msg->epoch = ctx->ep.epoch;
 	msg->first_seq = s->top + 1;
-	msg->got = msg->n_frags;
+	msg->n_received = msg->n_frags;
 	s->top += msg->n_frags;
 	s->cum = s->top;
 	if (gpe_item_is_ctl(msg->type))
 		rgn->inflight_ctl++;
 	else
 		rgn->inflight_data += msg->n_frags;
-	gpe_tx_numbered(run, rgn, msg);
+	gpe_tx_numbered(ctx, rgn, msg);
 	gpe_msg_insert(s, gpe_msg_last(s), msg);
 	if (rgn->n == 1) {
 		s->stable = s->top;
 		rgn->tx_next = s->top + 1;
 	}
-	gpe_set_add(&rgn->given, run->ep.self);
-	gpe_region_news(run, rgn, GPE_NEWS_ITEMS);
+	gpe_set_add(&rgn->ready, ctx->ep.self);
+	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
 	/* If it is held, it goes with later ones, or by the region's timer. */
-	if (rgn->n > 1 && !gpe_tx_hold(run, rgn))
-		gpe_region_work(run, rgn);
+	if (rgn->n > 1 && !gpe_tx_cork(ctx, rgn))
+		gpe_region_schedule(ctx, rgn);
 }
 
 /*
@@ -97,23 +97,23 @@ void gpe_region_append(struct gpe_run *run, struct gpe_region *rgn,
  * is full. Items that are not here are left out: a node may ask for more than
  * this one holds.
  */
-static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
+static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
 			 bool repair)
 {
 	u32 room = GPE_HDR_MAX, len, n = 0, body, bytes = 0, pad = 0;
-	u32 max = run->frag_len + GPE_FRAG_HDR;
+	u32 max = ctx->frag_len + GPE_FRAG_HDR;
 	struct gpe_stream *s = gpe_stream(rgn, origin);
 	u64 dst_inc = gpe_set_count(ranks) == 1 ?
-			      run->ep.seat[gpe_set_first(ranks)].inc :
+			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
 			      0;
-	u64 paths = gpe_paths_of_ranks(run, ranks), base = *from;
-	u8 *p = gpe_send_begin(run, paths, room);
+	u64 paths = gpe_paths_of_ranks(ctx, ranks), base = *from;
+	u8 *p = gpe_send_begin(ctx, paths, room);
 	struct gpe_msg *msg = NULL;
 
 	if (!p)
 		return false;
-	body = gpe_wire_open(run, p, GPE_PK_DATA, dst_inc);
+	body = gpe_wire_open(ctx, p, GPE_PK_DATA, dst_inc);
 	len = body + gpe_wire_body(p + body, GPE_SET_NONE, 0, 0, 0, 0, 0, 0);
 	while (*from <= to && n < GPE_ITEMS_MAX) {
 		struct gpe_seg seg = { NULL, 0, 0 };
@@ -139,7 +139,7 @@ static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
 		    (n && len + bytes + item + seg.len > max))
 			break;
 		len += gpe_wire_item(p + len, msg, idx);
-		gpe_send_seg(run, &seg);
+		gpe_send_seg(ctx, &seg);
 		bytes += seg.len;
 		pad = n ? 0 :
 			  gpe_wire_pad(idx, msg->n_frags, msg->frag_len,
@@ -148,160 +148,159 @@ static bool gpe_tx_items(struct gpe_run *run, struct gpe_region *rgn,
 		++*from;
 	}
 	if (pad)
-		gpe_send_pad(run, pad);
+		gpe_send_pad(ctx, pad);
 	gpe_wire_body(p + body, rgn->mask, base, s->stable, origin, rgn->dir,
 		      repair, n);
 	gpe_wire_close(p, len);
-	gpe_send_end(run, n && paths ? len : 0);
+	gpe_send_end(ctx, n && paths ? len : 0);
 	/* Callers pass &rgn->tx_next for new items, else a repair's range. */
-	run->counters[from == &rgn->tx_next ? GPE_CNT_TX_ITEMS :
-					      GPE_CNT_TX_REPAIRS] += n;
+	ctx->counters[from == &rgn->tx_next ? GPE_CNT_TX_ITEMS :
+					      GPE_CNT_TX_RETRANSMITS] += n;
 	return true;
 }
 
 /* Sends new items to all others, as far as the congestion window allows. */
-static bool gpe_tx_new(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
 
-	if (gpe_tx_hold(run, rgn))
+	if (gpe_tx_cork(ctx, rgn))
 		return true;
 	while (rgn->tx_next <= own->top &&
 	       rgn->tx_next - 1 - own->stable < rgn->cwnd) {
 		u64 to = min(own->top, own->stable + rgn->cwnd);
 
-		if (!gpe_tx_items(run, rgn, run->ep.self, &rgn->tx_next, to,
+		if (!gpe_tx_items(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
 				  gpe_others(rgn), false))
 			return false;
 		if (!rgn->rtt_seq) {
 			rgn->rtt_seq = rgn->tx_next - 1;
-			rgn->rtt_sent = run->now;
+			rgn->rtt_sent = ctx->now;
 		}
 		if (rgn->rto_at == U64_MAX) {
-			rgn->busy_ns = run->now;
-			rgn->rto_at = run->now + rgn->rto_ns;
-			gpe_region_rearm(run, rgn);
+			rgn->busy_ns = ctx->now;
+			rgn->rto_at = ctx->now + rgn->rto_ns;
+			gpe_region_rearm(ctx, rgn);
 		}
 	}
 	return true;
 }
 
 /* Sends items again to @rank, which has asked for them. */
-static bool gpe_tx_repair(struct gpe_run *run, struct gpe_region *rgn, u32 rank,
+static bool gpe_tx_repair(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 			  bool closing)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
-	while (pa->n_repair) {
-		u32 i = pa->n_repair - 1;
+	while (pa->n_rtx) {
+		u32 i = pa->n_rtx - 1;
 
-		if (!gpe_tx_items(run, rgn, pa->repair[i].origin,
-				  &pa->repair[i].from, pa->repair[i].to,
-				  gpe_set_of(rank), closing))
+		if (!gpe_tx_items(ctx, rgn, pa->rtx[i].origin, &pa->rtx[i].from,
+				  pa->rtx[i].to, gpe_set_of(rank), closing))
 			return false;
-		if (pa->repair[i].from > pa->repair[i].to)
-			pa->n_repair--;
+		if (pa->rtx[i].from > pa->rtx[i].to)
+			pa->n_rtx--;
 	}
 	return true;
 }
 
-static bool gpe_tx_repairs(struct gpe_run *run, struct gpe_region *rgn,
+static bool gpe_tx_repairs(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			   bool closing)
 {
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_others(rgn))
-		if (gpe_ack_of(rgn, rank)->n_repair &&
-		    !gpe_tx_repair(run, rgn, rank, closing))
+		if (gpe_ack_of(rgn, rank)->n_rtx &&
+		    !gpe_tx_repair(ctx, rgn, rank, closing))
 			return false;
 	return true;
 }
 
-static bool gpe_tx_ack(struct gpe_run *run, struct gpe_region *rgn, u32 rank)
+static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
 	struct gpe_range r[GPE_NACKS_MAX];
 	u32 n, i, len, body;
-	u8 *p = gpe_send_begin(run, gpe_paths_of_ranks(run, gpe_set_of(rank)),
+	u8 *p = gpe_send_begin(ctx, gpe_paths_of_ranks(ctx, gpe_set_of(rank)),
 			       GPE_HDR_MAX);
 
 	if (!p)
 		return false;
-	n = gpe_nack_list(run, rgn, rank, r);
-	gpe_region_rearm(run, rgn);
-	body = gpe_wire_open(run, p, GPE_PK_ACK, run->ep.seat[rank].inc);
+	n = gpe_nack_list(ctx, rgn, rank, r);
+	gpe_region_rearm(ctx, rgn);
+	body = gpe_wire_open(ctx, p, GPE_PK_ACK, ctx->ep.nodes[rank].inc);
 	len = body + gpe_wire_body(p + body, rgn->mask, s->cum, s->stable, n,
 				   rgn->dir, false, 0);
 	for (i = 0; i < n; i++)
 		len += gpe_wire_range(p + len, r[i].from, r[i].to);
 	gpe_wire_close(p, len);
-	gpe_send_end(run, gpe_paths_of_ranks(run, gpe_set_of(rank)) ? len : 0);
+	gpe_send_end(ctx, gpe_paths_of_ranks(ctx, gpe_set_of(rank)) ? len : 0);
 	s->ack_due = false;
 	s->unacked = 0;
 	return true;
 }
 
-static bool gpe_tx_status(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
-	u64 paths = gpe_paths_of_ranks(run, rgn->status_to);
+	u64 paths = gpe_paths_of_ranks(ctx, rgn->status_to);
 	u32 body, len;
 	u8 *p;
 
 	if (gpe_set_empty(rgn->status_to))
 		return true;
-	p = gpe_send_begin(run, paths, GPE_HDR_MAX);
+	p = gpe_send_begin(ctx, paths, GPE_HDR_MAX);
 	if (!p)
 		return false;
-	body = gpe_wire_open(run, p, GPE_PK_STATUS, 0);
+	body = gpe_wire_open(ctx, p, GPE_PK_STATUS, 0);
 	len = body + gpe_wire_body(p + body, rgn->mask, rgn->tx_next - 1,
 				   own->stable, 0, rgn->dir, false, 0);
 	gpe_wire_close(p, len);
-	gpe_send_end(run, paths ? len : 0);
+	gpe_send_end(ctx, paths ? len : 0);
 	rgn->status_to = GPE_SET_NONE;
 	return true;
 }
 
-static bool gpe_tx_acks(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_tx_acks(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		if (gpe_stream(rgn, rank)->ack_due &&
-		    !gpe_tx_ack(run, rgn, rank))
+		    !gpe_tx_ack(ctx, rgn, rank))
 			return false;
 	}
 	return true;
 }
 
 /* Writes all that is due in a region; false if the output is full. */
-static bool gpe_region_tx(struct gpe_run *run, struct gpe_region *rgn)
+static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (run->state != GPE_ST_NORMAL)
-		return gpe_fetch_missing(run, rgn) &&
-		       gpe_tx_repairs(run, rgn, true);
-	return gpe_tx_acks(run, rgn) && gpe_tx_status(run, rgn) &&
-	       gpe_tx_repairs(run, rgn, false) && gpe_tx_new(run, rgn);
+	if (ctx->state != GPE_ST_NORMAL)
+		return gpe_cut_fetch(ctx, rgn) &&
+		       gpe_tx_repairs(ctx, rgn, true);
+	return gpe_tx_acks(ctx, rgn) && gpe_tx_status(ctx, rgn) &&
+	       gpe_tx_repairs(ctx, rgn, false) && gpe_tx_new(ctx, rgn);
 }
 
-void gpe_region_pump(struct gpe_run *run)
+void gpe_region_pump(struct gpe_ctx *ctx)
 {
 	/* All stays due while the node is in doubt, or opens its epoch. */
-	if (run->state == GPE_ST_NORMAL && !gpe_moving(run))
+	if (ctx->state == GPE_ST_NORMAL && !gpe_data_enabled(ctx))
 		return;
-	while (!list_empty(&run->work_regions)) {
+	while (!list_empty(&ctx->work_regions)) {
 		struct gpe_region *rgn = list_first_entry(
-			&run->work_regions, struct gpe_region, work);
+			&ctx->work_regions, struct gpe_region, work);
 
-		if (!gpe_region_tx(run, rgn))
+		if (!gpe_region_tx(ctx, rgn))
 			return;
 		list_del_init(&rgn->work);
 	}
 }
 
-void gpe_tx_push(struct gpe_run *run, struct gpe_region *rgn)
+void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	rgn->push_seq = gpe_own_stream(rgn)->top;
-	rgn->hold_at = U64_MAX;
-	gpe_region_work(run, rgn);
+	rgn->uncork_at = U64_MAX;
+	gpe_region_schedule(ctx, rgn);
 }

@@ -9,19 +9,19 @@
 #include "gpe.h"
 
 struct gpe_region;
-struct gpe_run;
+struct gpe_ctx;
 
 /*
  * Makes @msg the next one of the own stream, and takes the caller's reference.
  * @msg has its n_frags, len, and buf or inl. The caller has found room by
- * gpe_region_room(). The groups of this node get the message as news of the
- * region, see enum gpe_news.
+ * gpe_region_has_window(). The groups of this node get the message as news of the
+ * region, see enum gpe_region_pending.
  */
-void gpe_region_append(struct gpe_run *run, struct gpe_region *rgn,
+void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg);
 /* Writes the datagrams that are due, for all regions. */
-void gpe_region_pump(struct gpe_run *run);
+void gpe_region_pump(struct gpe_ctx *ctx);
 /* Messages that are held for a batch are held no longer. */
-void gpe_tx_push(struct gpe_run *run, struct gpe_region *rgn);
+void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn);
 
 #endif /* GPE_STREAM_SEND_H */

@@ -57,20 +57,20 @@ struct gpe_msg *gpe_msg_follow(struct gpe_stream *s, struct gpe_msg *msg,
 	return msg && msg->first_seq == seq ? msg : NULL;
 }
 
-void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
+void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 		    struct gpe_msg *msg)
 {
 	if (s->hint == msg)
 		s->hint = gpe_msg_next(s, msg);
 	list_del_init(&msg->seq);
 	if (msg->refs > 1 && list_empty(&msg->q) && list_empty(&msg->tq))
-		gpe_msg_release(run, msg);
-	if (msg->buf && msg->rank == run->ep.self)
+		gpe_msg_uncharge(ctx, msg);
+	if (msg->buf && msg->rank == ctx->ep.self)
 		gpe_buf_sent(msg->buf);
-	gpe_msg_put(run, msg);
+	gpe_msg_put(ctx, msg);
 }
 
-void gpe_stream_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
+void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
 	bool own = s == gpe_own_stream(rgn);
@@ -87,18 +87,18 @@ void gpe_stream_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
 			rgn->inflight_ctl--;
 		else if (own)
 			rgn->inflight_data -= msg->n_frags;
-		hurry |= msg->hurry;
-		gpe_msg_unlink(run, s, msg);
+		hurry |= msg->urgent;
+		gpe_msg_unlink(ctx, s, msg);
 	}
 	if (change != s->stable_change) {
 		s->stable_change = change;
 		hurry = true;
-		gpe_region_news(run, rgn, GPE_NEWS_STABLE);
+		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
 	/* Views and safe messages of other nodes may wait to hear of this. */
 	if (hurry && own && rgn->n > 1) {
 		rgn->status_to = gpe_others(rgn);
-		gpe_region_work(run, rgn);
+		gpe_region_schedule(ctx, rgn);
 	}
 }
 
@@ -125,7 +125,7 @@ struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken)
 	}
 }
 
-bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it)
+bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)
 {
 	return msg->type == it->type && msg->level == it->level &&
 	       msg->n_frags == it->n_frags && msg->len == it->total &&
@@ -133,15 +133,15 @@ bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it)
 	       msg->gid == it->gid && msg->sender.port == it->port;
 }
 
-void gpe_rx_contiguous(struct gpe_stream *s)
+void gpe_stream_advance(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->cum + 1);
 	struct gpe_seg seg;
 
-	while (msg && msg->got) {
+	while (msg && msg->n_received) {
 		u64 last = gpe_msg_last_seq(msg);
 
-		if (msg->got == msg->n_frags)
+		if (msg->n_received == msg->n_frags)
 			s->cum = last;
 		while (s->cum < last &&
 		       gpe_msg_frag(msg, s->cum + 1 - msg->first_seq, &seg))
@@ -156,8 +156,8 @@ void gpe_rx_contiguous(struct gpe_stream *s)
 		s->top = s->cum;
 }
 
-u32 gpe_missing(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
-		u32 max)
+u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
+		    u32 max)
 {
 	struct gpe_seg seg;
 	u32 n = 0;
@@ -167,7 +167,7 @@ u32 gpe_missing(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 		u64 end;
 
 		if (at && gpe_msg_frag(at, seq - at->first_seq, &seg) &&
-		    at->got) {
+		    at->n_received) {
 			seq++;
 			continue;
 		}

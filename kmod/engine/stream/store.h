@@ -12,7 +12,7 @@
 
 struct gpe_item;
 struct gpe_range;
-struct gpe_run;
+struct gpe_ctx;
 
 static inline struct gpe_msg *gpe_msg_first(const struct gpe_stream *s)
 {
@@ -74,7 +74,7 @@ static inline void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *before,
 		s->hint = msg;
 }
 
-void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
+void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 		    struct gpe_msg *msg);
 /*
  * The next message in sequence that is complete and was not taken yet, or NULL.
@@ -83,32 +83,32 @@ void gpe_msg_unlink(struct gpe_run *run, struct gpe_stream *s,
  */
 struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken);
 /* The part of gpe_stream_trim() that is not inline. */
-void gpe_stream_trim_stable(struct gpe_run *run, struct gpe_region *rgn,
-		     struct gpe_stream *s);
+void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			    struct gpe_stream *s);
 
 /* Drops messages that are both stable and dispatched. */
-static inline void gpe_stream_trim(struct gpe_run *run, struct gpe_region *rgn,
-			    struct gpe_stream *s)
+static inline void gpe_stream_trim(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				   struct gpe_stream *s)
 {
 	const struct gpe_msg *first = gpe_msg_first(s);
 
 	if (first && gpe_msg_last_seq(first) <= s->stable)
-		gpe_stream_trim_stable(run, rgn, s);
+		gpe_stream_trim_stable(ctx, rgn, s);
 }
 
 /* Does @it agree with what other fragments have said about this message? */
-bool gpe_msg_fits(const struct gpe_msg *msg, const struct gpe_item *it);
+bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it);
 /*
  * Moves gpe_stream.cum over the items that have arrived. Fragments count one by
  * one: a message may be larger than the congestion window, so its first
  * fragments have to be acknowledged before the last ones are sent.
  */
-void gpe_rx_contiguous(struct gpe_stream *s);
+void gpe_stream_advance(struct gpe_stream *s);
 /*
  * The items from @seq to @to that are missing, in at most @max ranges; how
  * many.
  */
-u32 gpe_missing(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
-		u32 max);
+u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
+		    u32 max);
 
 #endif /* GPE_STREAM_STORE_H */

@@ -2,7 +2,7 @@
 /*
  * The bodies of control packets as bytes. Bytes from the network are not
  * trusted. A packet that passes the checks is within the limits on which other
- * files rely: ranks are below GPE_NODES_MAX, epochs below GPE_EPOCH_TOP, and
+ * files rely: ranks are below GPE_NODES_MAX, epochs below GPE_EPOCH_LIMIT, and
  * parts of a blob lie within it.
  */
 #include "wire/control.h"
@@ -12,7 +12,7 @@
 #define GPE_SHORT	(GPE_CNT_DROP_SHORT + 1)
 #define GPE_MALFORMED	(GPE_CNT_DROP_MALFORMED + 1)
 
-static_assert(GPE_WIRE_HDR + GPE_BEAT_LEN + GPE_NODES_MAX * GPE_HEARD_LEN +
+static_assert(GPE_WIRE_HDR + GPE_HB_LEN + GPE_NODES_MAX * GPE_HB_NODE_LEN +
 		      GPE_HOST_MAX <=
 	      GPE_HDR_MAX);
 static_assert(GPE_WIRE_HDR + GPE_BALLOT_LEN + GPE_BLOB_PART <= GPE_HDR_MAX);
@@ -27,9 +27,9 @@ bool gpe_host_ok(const char *host)
 	return i <= GPE_HOST_MAX;
 }
 
-u32 gpe_control_beat(u8 *p, const struct gpe_pkt_beat *beat)
+u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *beat)
 {
-	struct gpe_w_beat *w = (void *)p;
+	struct gpe_w_hb *w = (void *)p;
 	u32 i, host = strlen(beat->host);
 
 	w->max_epoch = cpu_to_be64(beat->max_epoch);
@@ -41,15 +41,15 @@ u32 gpe_control_beat(u8 *p, const struct gpe_pkt_beat *beat)
 	w->rank = beat->rank;
 	w->flags = beat->flags;
 	w->n = beat->n;
-	w->late_ms = cpu_to_be16(beat->late_ms);
-	w->slow_ms = cpu_to_be16(beat->slow_ms);
+	w->lag_ms = cpu_to_be16(beat->lag_ms);
+	w->response_ms = cpu_to_be16(beat->response_ms);
 	w->host_len = host;
 	for (i = 0; i < beat->n; i++) {
 		w->heard[i].id = cpu_to_be32(beat->heard[i].id);
 		w->heard[i].inc = cpu_to_be64(beat->heard[i].inc);
 	}
 	memcpy(w->heard + beat->n, beat->host, host);
-	return GPE_BEAT_LEN + beat->n * GPE_HEARD_LEN + host;
+	return GPE_HB_LEN + beat->n * GPE_HB_NODE_LEN + host;
 }
 
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
@@ -67,12 +67,12 @@ u32 gpe_control_refuse(u8 *p, u8 reason)
 	return 1;
 }
 
-static int gpe_beat_decode(const u8 *p, u32 len, struct gpe_pkt_beat *beat)
+static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *beat)
 {
-	const struct gpe_w_beat *w = (const void *)p;
+	const struct gpe_w_hb *w = (const void *)p;
 	u32 i, host;
 
-	if (len < GPE_BEAT_LEN)
+	if (len < GPE_HB_LEN)
 		return GPE_SHORT;
 	beat->max_epoch = be64_to_cpu(w->max_epoch);
 	beat->nonce = be64_to_cpu(w->nonce);
@@ -83,20 +83,20 @@ static int gpe_beat_decode(const u8 *p, u32 len, struct gpe_pkt_beat *beat)
 	beat->rank = w->rank;
 	beat->flags = w->flags;
 	beat->n = w->n;
-	beat->late_ms = be16_to_cpu(w->late_ms);
-	beat->slow_ms = be16_to_cpu(w->slow_ms);
+	beat->lag_ms = be16_to_cpu(w->lag_ms);
+	beat->response_ms = be16_to_cpu(w->response_ms);
 	host = w->host_len;
 	beat->reason = 0;
-	if (beat->max_epoch >= GPE_EPOCH_TOP || beat->votes > GPE_VOTES_MAX ||
+	if (beat->max_epoch >= GPE_EPOCH_LIMIT || beat->votes > GPE_VOTES_MAX ||
 	    beat->expected > GPE_EXPECTED_MAX ||
 	    beat->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    beat->state > GPE_ST_STOPPED || beat->rank >= GPE_NODES_MAX ||
-	    (beat->flags & ~GPE_BF_ALL) || beat->n > GPE_NODES_MAX)
+	    (beat->flags & ~GPE_HBF_ALL) || beat->n > GPE_NODES_MAX)
 		return GPE_MALFORMED;
 	if (host > GPE_HOST_MAX)
 		return GPE_MALFORMED;
-	if (len != GPE_BEAT_LEN + beat->n * GPE_HEARD_LEN + host)
-		return len < GPE_BEAT_LEN + beat->n * GPE_HEARD_LEN + host ?
+	if (len != GPE_HB_LEN + beat->n * GPE_HB_NODE_LEN + host)
+		return len < GPE_HB_LEN + beat->n * GPE_HB_NODE_LEN + host ?
 			       GPE_SHORT :
 			       GPE_MALFORMED;
 	for (i = 0; i < beat->n; i++) {
@@ -121,7 +121,7 @@ u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 	w->kind = v->kind;
 	w->flags = v->flags;
 	w->len = cpu_to_be16(v->len);
-	w->want = v->want;
+	w->parts = v->parts;
 	w->zero = 0;
 	w->zero2 = 0;
 	w->total = cpu_to_be32(v->total);
@@ -166,7 +166,7 @@ static bool gpe_ballot_ok(enum gpe_pkt_type type,
 			       !v->total && !v->off;
 		return !v->flags && gpe_part_ok(v);
 	case GPE_PK_GET:
-		return v->kind && v->kind < GPE_BK_N && !v->flags && v->want &&
+		return v->kind && v->kind < GPE_BK_N && !v->flags && v->parts &&
 		       !v->len && !v->total && v->off < GPE_BLOB_MAX &&
 		       !(v->off % GPE_BLOB_PART);
 	case GPE_PK_READY:
@@ -193,7 +193,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	v->kind = w->kind;
 	v->flags = w->flags;
 	v->len = be16_to_cpu(w->len);
-	v->want = w->want;
+	v->parts = w->parts;
 	v->total = be32_to_cpu(w->total);
 	v->off = be32_to_cpu(w->off);
 	v->nonce = be64_to_cpu(w->nonce);
@@ -202,10 +202,10 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return GPE_SHORT;
 	if (v->len != len - GPE_BALLOT_LEN)
 		return GPE_MALFORMED;
-	if (v->closing >= GPE_EPOCH_TOP || v->ballot.nr >= GPE_EPOCH_TOP ||
+	if (v->closing >= GPE_EPOCH_LIMIT || v->ballot.nr >= GPE_EPOCH_LIMIT ||
 	    w->zero || w->zero2 || !gpe_ballot_ok(pkt->type, v))
 		return GPE_MALFORMED;
-	if (v->want && pkt->type != GPE_PK_GET)
+	if (v->parts && pkt->type != GPE_PK_GET)
 		return GPE_MALFORMED;
 	/* Only a decision can be asked for without its ballot. */
 	if (!v->ballot.id && v->kind != GPE_BK_DECISION)
@@ -218,23 +218,23 @@ int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	const struct gpe_w_probe *probe = (const void *)p;
 
 	switch (pkt->type) {
-	case GPE_PK_BEAT:
-		return gpe_beat_decode(p, len, &pkt->beat);
+	case GPE_PK_HB:
+		return gpe_hb_decode(p, len, &pkt->hb);
 	case GPE_PK_PROBE:
 		if (len != GPE_PROBE_LEN)
 			return len < GPE_PROBE_LEN ? GPE_SHORT : GPE_MALFORMED;
-		pkt->beat.nonce = be64_to_cpu(probe->nonce);
-		pkt->beat.pad = be32_to_cpu(probe->pad);
-		pkt->beat.ask = pkt->beat.pad & GPE_PROBE_ASK;
-		pkt->beat.pad &= ~GPE_PROBE_ASK;
-		return pkt->beat.nonce ? 0 : GPE_MALFORMED;
+		pkt->hb.nonce = be64_to_cpu(probe->nonce);
+		pkt->hb.pad = be32_to_cpu(probe->pad);
+		pkt->hb.lease_req = pkt->hb.pad & GPE_PROBE_LEASE_REQ;
+		pkt->hb.pad &= ~GPE_PROBE_LEASE_REQ;
+		return pkt->hb.nonce ? 0 : GPE_MALFORMED;
 	case GPE_PK_GOODBYE:
 	case GPE_PK_HELLO:
 		return len ? GPE_MALFORMED : 0;
 	case GPE_PK_REFUSE:
 		if (len != 1)
 			return len ? GPE_MALFORMED : GPE_SHORT;
-		pkt->beat.reason = p[0];
+		pkt->hb.reason = p[0];
 		return p[0] == GPE_REFUSE_DUP_ID ? 0 : GPE_MALFORMED;
 	default:
 		return gpe_ballot_decode(p, len, pkt);

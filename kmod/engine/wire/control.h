@@ -10,12 +10,12 @@
 #include "wire/format.h"
 
 struct gpe_pkt;
-struct gpe_pkt_beat;
+struct gpe_pkt_hb;
 struct gpe_pkt_ballot;
 
 /* Bytes of a BEAT, of each node that it names, and of PREPARE to PART. */
-#define GPE_BEAT_LEN	GPE_LEN(beat)
-#define GPE_HEARD_LEN	GPE_LEN(node)
+#define GPE_HB_LEN GPE_LEN(hb)
+#define GPE_HB_NODE_LEN GPE_LEN(node)
 #define GPE_BALLOT_LEN	GPE_LEN(ballot)
 /* Is it a name of a host as struct gpe_cfg has it? */
 bool gpe_host_ok(const char *host);
@@ -25,9 +25,9 @@ bool gpe_host_ok(const char *host);
 #define GPE_EXPECTED_MAX	1024
 #define GPE_PROBE_LEN GPE_LEN(probe)
 /*
- * PROBE: asks for GPE_BF_WORD; in one field with the number of payload bytes.
+ * PROBE: asks for GPE_HBF_LEASE_GRANT; in one field with the number of payload bytes.
  */
-#define GPE_PROBE_ASK 0x1000000
+#define GPE_PROBE_LEASE_REQ 0x1000000
 
 /*
  * Decodes and checks the body of a control packet: @len bytes behind the common
@@ -35,10 +35,10 @@ bool gpe_host_ok(const char *host);
  */
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
 /* The other functions write a body at @p, and return its length. */
-u32 gpe_control_beat(u8 *p, const struct gpe_pkt_beat *beat);
+u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *beat);
 /*
  * @nonce is repeated in the answer, and not 0. @pad is the number of payload
- * bytes, and GPE_PROBE_ASK.
+ * bytes, and GPE_PROBE_LEASE_REQ.
  */
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
 u32 gpe_control_refuse(u8 *p, u8 reason);

@@ -51,7 +51,7 @@ struct gpe_w_head {
 /* ---- bodies ---- */
 
 /* The name of the host follows. */
-struct gpe_w_beat {
+struct gpe_w_hb {
 	__be64 max_epoch;
 	__be64 nonce;
 	__be16 votes;
@@ -61,15 +61,15 @@ struct gpe_w_beat {
 	u8 rank;
 	u8 flags;
 	u8 n;
-	__be16 late_ms;
-	__be16 slow_ms;
+	__be16 lag_ms;
+	__be16 response_ms;
 	u8 host_len;
 	struct gpe_w_node heard[];
 } __packed;
 
 struct gpe_w_probe {
 	__be64 nonce;
-	__be32 pad;		/* and GPE_PROBE_ASK */
+	__be32 pad; /* and GPE_PROBE_LEASE_REQ */
 } __packed;
 
 /* PREPARE to PART. */
@@ -80,7 +80,7 @@ struct gpe_w_ballot {
 	u8 kind;
 	u8 flags;
 	__be16 len;
-	u8 want;
+	u8 parts;
 	u8 zero;
 	__be16 zero2;
 	__be32 total;
@@ -110,7 +110,7 @@ struct gpe_w_credit {
 	__be64 change;
 	__be64 limit;
 	__be32 serial;
-	__be32 want;
+	__be32 need;
 	u8 kind;
 	u8 zero;
 	__be16 zero2;
@@ -139,7 +139,7 @@ struct gpe_w_lossy {
 
 /*
  * A message. Behind it stand, as far as it has them: the port of the one member that
- * it goes to, struct gpe_w_talk, struct gpe_w_frag. Last is struct gpe_w_ext.
+ * it goes to, struct gpe_w_rpc, struct gpe_w_frag. Last is struct gpe_w_ext.
  */
 struct gpe_w_msg {
 	u8 type;
@@ -151,9 +151,9 @@ struct gpe_w_msg {
 	__be32 port;
 } __packed;
 
-struct gpe_w_talk {
+struct gpe_w_rpc {
 	u8 kind;
-	__be32 number;
+	__be32 query_id;
 } __packed;
 
 struct gpe_w_frag {
@@ -194,7 +194,7 @@ struct gpe_w_props {
 	u8 order;
 	u8 orders;
 	u8 flags;		/* 1: resync, 2: founding */
-	u8 state_takers;
+	u8 max_recipients;
 	__be32 state_bytes;
 	__be32 msg_max;
 	__be32 uid;
@@ -211,29 +211,29 @@ struct gpe_w_ident {
 	char label[];
 } __packed;
 
-struct gpe_w_place {
+struct gpe_w_position {
 	struct gpe_w_vid vid;
 	__be64 position;
 } __packed;
 
 /*
- * Behind REQ stand: struct gpe_w_place for GPE_OP_COPY, or a user for GPE_OP_PERM; the
+ * Behind REQ stand: struct gpe_w_position for GPE_OP_XFER, or a user for GPE_OP_PERM; the
  * name; an identity; groups of users.
  */
 struct gpe_w_request {
 	u8 op;
 	u8 name_len;
-	__be16 why;		/* of a join, upper half: bytes of the identity */
+	__be16 reason; /* of a join, upper half: bytes of the identity */
 	__be32 port;
 	struct gpe_w_props props;
-	u8 rights;
-	u8 n_also;
+	u8 cred_flags;
+	u8 n_groups;
 } __packed;
 
-struct gpe_w_reply {
+struct gpe_w_reject {
 	__be32 port;
 	__be32 error;
-	__be32 why;
+	__be32 reason;
 } __packed;
 
 /* Behind LOG stand: properties and name, if it has a name; @n runs; identities. */
@@ -246,11 +246,11 @@ struct gpe_w_log {
 	__be64 gid;
 } __packed;
 
-struct gpe_w_run {
+struct gpe_w_port_range {
 	__be32 port;
 	u8 rank;
-	u8 more;
-	__be16 why;
+	u8 extra;
+	__be16 reason;
 } __packed;
 
 /* ---- blobs; the directory's is in directory/snapshot.c ---- */
@@ -265,7 +265,7 @@ struct gpe_w_cut {
 	u8 zero;
 } __packed;
 
-struct gpe_w_seat {
+struct gpe_w_epoch_node {
 	struct gpe_w_node node;
 	u8 votes;
 	u8 old_rank;
@@ -279,11 +279,11 @@ struct gpe_w_value {
 	__be32 expected;
 	u8 n;
 	u8 zero;
-	__be16 part_of;
-	struct gpe_w_set old;
+	__be16 minority_of;
+	struct gpe_w_set survivors;
 	struct gpe_w_set bye;
 	__be32 n_cut;
-	struct gpe_w_seat seat[];
+	struct gpe_w_epoch_node nodes[];
 } __packed;
 
 /* Entries as those of a cut follow, and then the value that was accepted. */

@@ -8,12 +8,14 @@
 /* The highest signal that the exit status of a process can name. */
 #define GPE_SIGNAL_MAX		127
 
-static_assert(GPE_LOG_HEAD + GPE_PROPS_LEN + GPE_NAME_MAX + GPE_LOG_RUN +
+static_assert(GPE_LOG_HEAD + GPE_PROPS_LEN + GPE_NAME_MAX + GPE_PORT_RANGE_LEN +
 		      GPE_IDENT_LEN <=
 	      GPE_INLINE_MAX);
-static_assert(sizeof(struct gpe_log) <= GPE_CELL_SIZE);
-static_assert(GPE_REQ_FIXED + GPE_REQ_HAD + GPE_NAME_MAX <= GPE_INLINE_MAX);
-static_assert(GPE_REQ_FIXED + GPE_NAME_MAX + GPE_IDENT_LEN + 4 * GPE_ALSO_MAX <=
+static_assert(sizeof(struct gpe_log_entry) <= GPE_CELL_SIZE);
+static_assert(GPE_REQ_FIXED + GPE_REQ_POSITION + GPE_NAME_MAX <=
+	      GPE_INLINE_MAX);
+static_assert(GPE_REQ_FIXED + GPE_NAME_MAX + GPE_IDENT_LEN +
+		      4 * GPE_CRED_GROUPS_MAX <=
 	      GPE_INLINE_MAX);
 
 int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
@@ -34,10 +36,10 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		body->c[i].change = be64_to_cpu(w->change);
 		body->c[i].limit = be64_to_cpu(w->limit);
 		body->c[i].serial = be32_to_cpu(w->serial);
-		body->c[i].want = be32_to_cpu(w->want);
-		body->c[i].ask = w->kind;
+		body->c[i].need = be32_to_cpu(w->need);
+		body->c[i].kind = w->kind;
 		if (w->kind > GPE_CREDIT_HELD || w->zero || w->zero2 ||
-		    body->c[i].want > GPE_MSG_MAX + GPE_RECORD_COST)
+		    body->c[i].need > GPE_MSG_MAX + GPE_RECORD_COST)
 			return GPE_CNT_DROP_MALFORMED + 1;
 	}
 	return 0;
@@ -47,8 +49,8 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
 	w->order = props->order;
 	w->orders = props->orders;
-	w->flags = props->resync | props->founding << 1;
-	w->state_takers = props->state_takers;
+	w->flags = props->resync | props->state_pending << 1;
+	w->max_recipients = props->max_recipients;
 	w->state_bytes = cpu_to_be32(props->state_bytes);
 	w->msg_max = cpu_to_be32(props->msg_max);
 	w->uid = cpu_to_be32(props->perm.uid);
@@ -63,8 +65,8 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->order = w->order;
 	props->orders = w->orders;
 	props->resync = w->flags & 1;
-	props->founding = w->flags & 2;
-	props->state_takers = w->state_takers;
+	props->state_pending = w->flags & 2;
+	props->max_recipients = w->max_recipients;
 	props->state_bytes = be32_to_cpu(w->state_bytes);
 	props->msg_max = be32_to_cpu(w->msg_max);
 	props->perm.uid = be32_to_cpu(w->uid);
@@ -76,7 +78,7 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 /* Where the name begins in a request for @op. */
 static u32 gpe_req_name(u8 op)
 {
-	return GPE_REQ_FIXED + (op == GPE_OP_COPY ? GPE_REQ_HAD :
+	return GPE_REQ_FIXED + (op == GPE_OP_XFER ? GPE_REQ_POSITION :
 				op == GPE_OP_PERM ? GPE_REQ_UID :
 						    0);
 }
@@ -84,11 +86,11 @@ static u32 gpe_req_name(u8 op)
 /* Bytes of the identity in a request. */
 static u32 gpe_req_ident(const struct gpe_w_request *w)
 {
-	return gpe_op_enters(w->op) ? be16_to_cpu(w->why) >> 8 : 0;
+	return gpe_op_enters(w->op) ? be16_to_cpu(w->reason) >> 8 : 0;
 }
 
 /* Does a request for @op say which groups its process is in? */
-static bool gpe_req_who(u8 op)
+static bool gpe_req_cred(u8 op)
 {
 	return gpe_op_enters(op) || op == GPE_OP_PERM;
 }
@@ -101,16 +103,16 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 
 	w->op = req->op;
 	w->name_len = name_len;
-	w->why = cpu_to_be16(req->why | ident_len << 8);
+	w->reason = cpu_to_be16(req->reason | ident_len << 8);
 	w->port = cpu_to_be32(req->port);
 	gpe_props_encode(&req->props, &w->props);
-	w->rights = req->who.any | req->who.more << 1;
-	w->n_also = req->who.n;
-	if (req->op == GPE_OP_COPY) {
-		struct gpe_w_place *had = (void *)(w + 1);
+	w->cred_flags = req->cred.privileged | req->cred.truncated << 1;
+	w->n_groups = req->cred.n_groups;
+	if (req->op == GPE_OP_XFER) {
+		struct gpe_w_position *had = (void *)(w + 1);
 
-		had->vid = gpe_vid_to_wire(req->had.vid);
-		had->position = cpu_to_be64(req->had.position);
+		had->vid = gpe_vid_to_wire(req->saved_pos.vid);
+		had->position = cpu_to_be64(req->saved_pos.position);
 	}
 	if (req->op == GPE_OP_PERM)
 		put_unaligned_be32(req->uid, p + GPE_REQ_FIXED);
@@ -118,8 +120,8 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	at += name_len;
 	memcpy(p + at, req->ident, ident_len);
 	at += ident_len;
-	for (i = 0; i < req->who.n; i++, at += 4)
-		put_unaligned_be32(req->who.also[i], p + at);
+	for (i = 0; i < req->cred.n_groups; i++, at += 4)
+		put_unaligned_be32(req->cred.groups[i], p + at);
 	return at;
 }
 
@@ -132,19 +134,19 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 
 	memset(req, 0, sizeof(*req));
 	req->op = w->op;
-	req->why = be16_to_cpu(w->why) - (gpe_req_ident(w) << 8);
+	req->reason = be16_to_cpu(w->reason) - (gpe_req_ident(w) << 8);
 	req->port = be32_to_cpu(w->port);
 	gpe_props_decode(&req->props, &w->props);
-	req->who.any = w->rights & 1;
-	req->who.more = w->rights >> 1;
-	req->who.n = w->n_also;
-	for (i = 0; i < req->who.n; i++)
-		req->who.also[i] = get_unaligned_be32(also + 4 * i);
-	if (req->op == GPE_OP_COPY) {
-		const struct gpe_w_place *had = (const void *)(w + 1);
+	req->cred.privileged = w->cred_flags & 1;
+	req->cred.truncated = w->cred_flags >> 1;
+	req->cred.n_groups = w->n_groups;
+	for (i = 0; i < req->cred.n_groups; i++)
+		req->cred.groups[i] = get_unaligned_be32(also + 4 * i);
+	if (req->op == GPE_OP_XFER) {
+		const struct gpe_w_position *had = (const void *)(w + 1);
 
-		req->had.vid = gpe_vid_from_wire(had->vid);
-		req->had.position = be64_to_cpu(had->position);
+		req->saved_pos.vid = gpe_vid_from_wire(had->vid);
+		req->saved_pos.position = be64_to_cpu(had->position);
 	}
 	if (req->op == GPE_OP_PERM)
 		req->uid = get_unaligned_be32(p + GPE_REQ_FIXED);
@@ -206,7 +208,7 @@ bool gpe_name_ok(const u8 *p, u32 len)
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
 	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
-	       w->flags <= 3 && w->state_takers <= GPE_TAKERS_MOST &&
+	       w->flags <= 3 && w->max_recipients <= GPE_RECIPIENTS_MAX &&
 	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
 	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }
@@ -215,33 +217,33 @@ bool gpe_props_ok(const struct gpe_w_props *w)
  * May a request have this reason? Not that a node is gone: each node finds that
  * out by itself when an epoch begins.
  */
-static bool gpe_why_ok(u8 op, u16 why)
+static bool gpe_reason_ok(u8 op, u16 why)
 {
-	u8 signal = GPE_WHY_SIGNAL(why);
+	u8 signal = GPE_REASON_SIGNAL(why);
 
 	if (gpe_op_enters(op))
-		return !why || why == GPE_WHY_MERGED;
-	if (op == GPE_OP_GOT)
-		return why <= GPE_GOT_SHED;
-	if (op == GPE_OP_COPY)
+		return !why || why == GPE_REASON_MERGED;
+	if (op == GPE_OP_XFER_END)
+		return why <= GPE_XFER_END_DISCARD;
+	if (op == GPE_OP_XFER)
 		return why <= 1;
 	if (op == GPE_OP_PERM)
-		return GPE_PERM_WHAT(why);
+		return GPE_PERM_MASK(why);
 	if (op != GPE_OP_LEAVE)
 		return false;
-	if (GPE_WHY(why) == GPE_WHY_KILLED)
+	if (GPE_REASON(why) == GPE_REASON_KILLED)
 		return signal && signal <= GPE_SIGNAL_MAX;
-	return why == GPE_WHY_LEAVE || why == GPE_WHY_OVERRUN ||
-	       why == GPE_WHY_EXIT;
+	return why == GPE_REASON_LEAVE || why == GPE_REASON_OVERRUN ||
+	       why == GPE_REASON_EXIT;
 }
 
 /* A roll call and its answer have their operation, and then @len - 1 zeros. */
-static bool gpe_is_call(const u8 *p, u32 len)
+static bool gpe_is_rollcall(const u8 *p, u32 len)
 {
 	while (--len)
 		if (p[len])
 			return false;
-	return *p == GPE_OP_CALL;
+	return *p == GPE_OP_ROLLCALL;
 }
 
 static bool gpe_request_check(const u8 *p, u32 len)
@@ -250,17 +252,17 @@ static bool gpe_request_check(const u8 *p, u32 len)
 	u32 ident, also, at;
 
 	if (len <= GPE_REQ_FIXED)
-		return len == GPE_REQ_FIXED && gpe_is_call(p, len);
-	also = w->n_also;
-	if (w->rights > 3 || also > GPE_ALSO_MAX ||
-	    (!gpe_req_who(w->op) && (w->rights || also)))
+		return len == GPE_REQ_FIXED && gpe_is_rollcall(p, len);
+	also = w->n_groups;
+	if (w->cred_flags > 3 || also > GPE_CRED_GROUPS_MAX ||
+	    (!gpe_req_cred(w->op) && (w->cred_flags || also)))
 		return false;
 	ident = gpe_req_ident(w);
 	at = gpe_req_name(w->op) + w->name_len;
 	if (len != at + ident + 4 * also ||
 	    (ident && gpe_ident_check(p + at, ident) != ident))
 		return false;
-	return gpe_why_ok(w->op, be16_to_cpu(w->why) - (ident << 8)) &&
+	return gpe_reason_ok(w->op, be16_to_cpu(w->reason) - (ident << 8)) &&
 	       w->port && gpe_props_ok(&w->props) &&
 	       gpe_name_ok(p + gpe_req_name(w->op), w->name_len);
 }
@@ -279,13 +281,13 @@ bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 		return gpe_log_check(inl, len);
 	case GPE_IT_REQ:
 		return gpe_request_check(inl, len);
-	case GPE_IT_REPLY:
-		return len == GPE_REPLY_LEN;
+	case GPE_IT_REJECT:
+		return len == GPE_REJECT_LEN;
 	}
 	return false;
 }
 
-u8 gpe_log_encode(const struct gpe_log *log, u8 *p)
+u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 {
 	struct gpe_w_log *w = (void *)p;
 	u32 name_len = strlen(log->name), i;
@@ -302,19 +304,19 @@ u8 gpe_log_encode(const struct gpe_log *log, u8 *p)
 		memcpy(at + GPE_PROPS_LEN, log->name, name_len);
 		at += GPE_PROPS_LEN + name_len;
 	}
-	for (i = 0; i < log->n; i++, at += GPE_LOG_RUN) {
-		struct gpe_w_run *run = (void *)at;
+	for (i = 0; i < log->n; i++, at += GPE_PORT_RANGE_LEN) {
+		struct gpe_w_port_range *run = (void *)at;
 
-		run->port = cpu_to_be32(log->run[i].port);
-		run->rank = log->run[i].rank;
-		run->more = log->run[i].more;
-		run->why = cpu_to_be16(log->run[i].why);
+		run->port = cpu_to_be32(log->range[i].port);
+		run->rank = log->range[i].rank;
+		run->extra = log->range[i].extra;
+		run->reason = cpu_to_be16(log->range[i].reason);
 	}
 	memcpy(at, log->ident, log->ident_len);
 	return at - p + log->ident_len;
 }
 
-void gpe_log_decode(struct gpe_log *log, const u8 *p)
+void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 {
 	const struct gpe_w_log *w = (const void *)p;
 	const u8 *at = p + GPE_LOG_HEAD;
@@ -331,14 +333,14 @@ void gpe_log_decode(struct gpe_log *log, const u8 *p)
 		memcpy(log->name, at + GPE_PROPS_LEN, w->name_len);
 		at += GPE_PROPS_LEN + w->name_len;
 	}
-	for (i = 0; i < log->n; i++, at += GPE_LOG_RUN) {
-		const struct gpe_w_run *run = (const void *)at;
+	for (i = 0; i < log->n; i++, at += GPE_PORT_RANGE_LEN) {
+		const struct gpe_w_port_range *run = (const void *)at;
 
-		log->run[i].port = be32_to_cpu(run->port);
-		log->run[i].rank = run->rank;
-		log->run[i].more = run->more;
-		log->run[i].why = be16_to_cpu(run->why);
-		log->members += log->run[i].more + 1;
+		log->range[i].port = be32_to_cpu(run->port);
+		log->range[i].rank = run->rank;
+		log->range[i].extra = run->extra;
+		log->range[i].reason = be16_to_cpu(run->reason);
+		log->members += log->range[i].extra + 1;
 	}
 	memcpy(log->ident, at, log->ident_len);
 }
@@ -364,13 +366,13 @@ static bool gpe_idents_ok(const u8 *p, u32 len, u8 want)
 /* Is entry @i of a change well formed, apart from its node and port? */
 static bool gpe_run_ok(u8 op, u32 i, u8 more, u16 why)
 {
-	u8 how = GPE_COPY_HOW(why);
+	u8 how = GPE_XFER_KIND(why);
 
-	if (op != GPE_OP_COPY)
-		return gpe_why_ok(op, why);
+	if (op != GPE_OP_XFER)
+		return gpe_reason_ok(op, why);
 	if (more || i % 2)
 		return !more && !why;
-	return how && how < GPE_COPY_N && why < GPE_COPY_WHY(0, 2);
+	return how && how < GPE_XFER_N && why < GPE_XFER_REASON(0, 2);
 }
 
 static bool gpe_op_ok(const struct gpe_w_log *w)
@@ -381,9 +383,9 @@ static bool gpe_op_ok(const struct gpe_w_log *w)
 	case GPE_OP_CONNECT:
 		return !w->name_len;
 	case GPE_OP_LEAVE:
-	case GPE_OP_GOT:
+	case GPE_OP_XFER_END:
 		return !w->name_len && !w->ident_len;
-	case GPE_OP_COPY:
+	case GPE_OP_XFER:
 		return !w->name_len && w->ident_len == GPE_TOKEN_LEN &&
 		       !(w->n % 2);
 	case GPE_OP_PERM:
@@ -398,10 +400,10 @@ bool gpe_log_check(const u8 *p, u32 len)
 	u32 at = GPE_LOG_HEAD, i;
 
 	if (len == GPE_LOG_HEAD)
-		return gpe_is_call(p, offsetof(struct gpe_w_log, change)) &&
+		return gpe_is_rollcall(p, offsetof(struct gpe_w_log, change)) &&
 		       !w->gid;
 	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
-	    w->n > GPE_RUNS_MAX)
+	    w->n > GPE_PORT_RANGES_MAX)
 		return false;
 	if (!gpe_op_ok(w))
 		return false;
@@ -411,35 +413,36 @@ bool gpe_log_check(const u8 *p, u32 len)
 		    !gpe_name_ok(p + at - w->name_len, w->name_len))
 			return false;
 	}
-	if (len != at + w->n * GPE_LOG_RUN + w->ident_len)
+	if (len != at + w->n * GPE_PORT_RANGE_LEN + w->ident_len)
 		return false;
-	for (i = 0; i < w->n; i++, at += GPE_LOG_RUN) {
-		const struct gpe_w_run *run = (const void *)(p + at);
+	for (i = 0; i < w->n; i++, at += GPE_PORT_RANGE_LEN) {
+		const struct gpe_w_port_range *run = (const void *)(p + at);
 		u32 port = be32_to_cpu(run->port);
-		u16 why = be16_to_cpu(run->why);
+		u16 why = be16_to_cpu(run->reason);
 
-		if (!port || port > U32_MAX - run->more ||
+		if (!port || port > U32_MAX - run->extra ||
 		    run->rank >= GPE_NODES_MAX)
 			return false;
 		if (gpe_op_enters(w->op)) {
 			if (!gpe_idents_ok(p + len - w->ident_len, w->ident_len,
 					   why >> 8))
 				return false;
-			why = GPE_WHY(why);
+			why = GPE_REASON(why);
 		}
-		if (!gpe_run_ok(w->op, i, run->more, why))
+		if (!gpe_run_ok(w->op, i, run->extra, why))
 			return false;
 	}
 	return true;
 }
 
-bool gpe_ports_addr(const struct gpe_epoch *ep, const struct gpe_ports *run,
-		    struct gpe_addr *addr)
+bool gpe_port_range_addr(const struct gpe_epoch *ep,
+			 const struct gpe_port_range *run,
+			 struct gpe_addr *addr)
 {
 	if (run->rank >= ep->n)
 		return false;
-	addr->node = ep->seat[run->rank].id;
-	addr->inc = ep->seat[run->rank].inc;
+	addr->node = ep->nodes[run->rank].id;
+	addr->inc = ep->nodes[run->rank].inc;
 	addr->port = run->port;
 	return true;
 }

@@ -17,7 +17,7 @@ struct gpe_pkt;
  * Kinds of entries in a CREDIT packet: a limit; a question for one; a limit
  * that includes a grant which was not used yet.
  */
-enum { GPE_CREDIT_TELL, GPE_CREDIT_ASK, GPE_CREDIT_HELD };
+enum { GPE_CREDIT_UPDATE, GPE_CREDIT_REQUEST, GPE_CREDIT_HELD };
 
 /* Bytes of such an entry. */
 #define GPE_CREDIT_LEN	GPE_LEN(credit)
@@ -29,25 +29,25 @@ enum { GPE_CREDIT_TELL, GPE_CREDIT_ASK, GPE_CREDIT_HELD };
 /**
  * struct gpe_request - a member asks for a change of the directory
  * @op: enum gpe_dir_op
- * @why: reason, see GPE_WHY(); of those that come: 0 or GPE_WHY_MERGED;
- *	GPE_OP_COPY: 1 if it can give the state to others later, else 0;
- *	GPE_OP_PERM: see GPE_PERM_WHY()
+ * @reason: reason, see GPE_REASON(); of those that come: 0 or GPE_REASON_MERGED;
+ *	GPE_OP_XFER: 1 if it can give the state to others later, else 0;
+ *	GPE_OP_PERM: see GPE_PERM_REASON()
  * @port: the member; it is on the node that sends the request
  * @props: of those that come: properties asked for; GPE_OP_PERM: owner and mode
- * @who: for joins and GPE_OP_PERM: the rights of the process
+ * @cred: for joins and GPE_OP_PERM: the rights of the process
  * @uid: GPE_OP_PERM: user of that process
- * @had: GPE_OP_COPY: the state that it has kept
+ * @saved_pos: GPE_OP_XFER: the state that it has kept
  * @name: the group
  * @ident: of those that come: the process, as gpe_ident_encode() writes it
  */
 struct gpe_request {
 	u8 op;
-	u16 why;
+	u16 reason;
 	u32 port;
 	struct gpe_props props;
-	struct gpe_who who;
+	struct gpe_cred cred;
 	u32 uid;
-	struct gpe_place had;
+	struct gpe_position saved_pos;
 	char name[GPE_NAME_MAX + 1];
 	u8 ident[GPE_IDENT_LEN];
 };
@@ -56,26 +56,26 @@ struct gpe_request {
 #define GPE_PROPS_LEN	GPE_LEN(props)
 
 /*
- * Bytes of a request without its name and identity, and what GPE_OP_COPY and
+ * Bytes of a request without its name and identity, and what GPE_OP_XFER and
  * GPE_OP_PERM have besides.
  */
 #define GPE_REQ_FIXED	GPE_LEN(request)
-#define GPE_REQ_HAD	GPE_LEN(place)
+#define GPE_REQ_POSITION GPE_LEN(position)
 #define GPE_REQ_UID	4
-#define GPE_REPLY_LEN	GPE_LEN(reply)
+#define GPE_REJECT_LEN GPE_LEN(reject)
 
 enum gpe_dir_op {
 	GPE_OP_JOIN = 1,
-	GPE_OP_CONNECT,		/* the same for clients */
-	GPE_OP_LEAVE,		/* members and clients leave */
-	GPE_OP_COPY,		/* members get the state of their group */
-	GPE_OP_GOT,		/* members have got it, or lost it */
-	GPE_OP_PERM,		/* a group gets another owner or mode */
-	GPE_OP_CALL,		/* a roll call, or its answer: names no group */
+	GPE_OP_CONNECT, /* the same for clients */
+	GPE_OP_LEAVE, /* members and clients leave */
+	GPE_OP_XFER, /* members get the state of their group */
+	GPE_OP_XFER_END, /* members have got it, or lost it */
+	GPE_OP_PERM, /* a group gets another owner or mode */
+	GPE_OP_ROLLCALL, /* a roll call, or its answer: names no group */
 };
 
-/* Reasons of GPE_OP_GOT: the member has the state, lacks it, or gives it up. */
-enum { GPE_GOT_ALL, GPE_GOT_NONE, GPE_GOT_SHED };
+/* Reasons of GPE_OP_XFER_END: the member has the state, lacks it, or gives it up. */
+enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
 
 /* These three are collected in drafts. */
 #define GPE_OPS		3
@@ -88,42 +88,43 @@ static inline bool gpe_op_enters(u8 op)
 
 /* Bytes of the head of a change, and of one run of members. */
 #define GPE_LOG_HEAD	GPE_LEN(log)
-#define GPE_LOG_RUN	GPE_LEN(run)
-#define GPE_RUNS_MAX	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_LOG_RUN)
+#define GPE_PORT_RANGE_LEN GPE_LEN(port_range)
+#define GPE_PORT_RANGES_MAX \
+	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_PORT_RANGE_LEN)
 
-/* Bytes of gpe_log.ident in GPE_OP_COPY: see gpe_copy_rec.token. */
+/* Bytes of gpe_log.ident in GPE_OP_XFER: see gpe_xfer_rec.token. */
 #define GPE_TOKEN_LEN	8
 
-/* gpe_ports.why in GPE_OP_PERM: mask of GPE_PERM_*, and a serial number. */
-#define GPE_PERM_WHY(what, nr)	((u16)((what) | (nr) << 3))
-#define GPE_PERM_WHAT(why)	((why) & GPE_PERM_ALL)
+/* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_*, and a serial number. */
+#define GPE_PERM_REASON(what, nr) ((u16)((what) | (nr) << 3))
+#define GPE_PERM_MASK(why) ((why)&GPE_PERM_ALL)
 
 /* Rank of a run that is void. */
 #define GPE_NO_RANK	0xff
 
-/* gpe_ports.why in GPE_OP_COPY: how it comes to the state, and can it give it? */
-#define GPE_COPY_WHY(how, gives)	((how) | (gives) << 8)
-#define GPE_COPY_HOW(why)		((why) & 0xff)
-#define GPE_COPY_GIVES(why)		(!!((why) >> 8))
+/* gpe_port_range.reason in GPE_OP_XFER: how it comes to the state, and can it give it? */
+#define GPE_XFER_REASON(how, gives) ((how) | (gives) << 8)
+#define GPE_XFER_KIND(why) ((why)&0xff)
+#define GPE_XFER_CAN_DONATE(why) (!!((why) >> 8))
 
 /**
- * struct gpe_ports - a run: members on one node with consecutive ports
+ * struct gpe_port_range - a run: members on one node with consecutive ports
  * @port: port of the first
- * @why: reason, see GPE_WHY(); of those that come, its upper half is for
- *	gpe_log_ident(); GPE_OP_COPY: see GPE_COPY_WHY(); GPE_OP_PERM: see
- *	GPE_PERM_WHY()
+ * @reason: reason, see GPE_REASON(); of those that come, its upper half is for
+ *	gpe_log_ident(); GPE_OP_XFER: see GPE_XFER_REASON(); GPE_OP_PERM: see
+ *	GPE_PERM_REASON()
  * @rank: their node, in the epoch of the log; GPE_NO_RANK: the run is void
- * @more: how many members follow the first
+ * @extra: how many members follow the first
  */
-struct gpe_ports {
+struct gpe_port_range {
 	u32 port;
-	u16 why;
+	u16 reason;
 	u8 rank;
-	u8 more;
+	u8 extra;
 };
 
 /**
- * struct gpe_log - a change of the directory: members join a group, leave it, or
+ * struct gpe_log_entry - a change of the directory: members join a group, leave it, or
  *	get its state; or it gets another owner or mode
  * @op: enum gpe_dir_op
  * @n: number of runs
@@ -132,13 +133,13 @@ struct gpe_ports {
  * @gid: the group
  * @props: properties of the group, if it is new; GPE_OP_PERM: owner and mode
  * @name: name of the group if it is new, and in GPE_OP_PERM; else empty
- * @run: the members. GPE_OP_COPY: pairs of a taker and its donor, which is the
+ * @range: the members. GPE_OP_XFER: pairs of a taker and its donor, which is the
  *	taker itself if nobody gives
  * @ident_len: bytes of @ident
  * @ident: of those that come: the processes that they belong to, one after the
- *	other. GPE_OP_COPY: a token
+ *	other. GPE_OP_XFER: a token
  */
-struct gpe_log {
+struct gpe_log_entry {
 	u8 op;
 	u8 n;
 	u8 ident_len;
@@ -147,18 +148,18 @@ struct gpe_log {
 	u64 gid;
 	struct gpe_props props;
 	char name[GPE_NAME_MAX + 1];
-	struct gpe_ports run[GPE_RUNS_MAX];
-	u8 ident[GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_LOG_RUN];
+	struct gpe_port_range range[GPE_PORT_RANGES_MAX];
+	u8 ident[GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_PORT_RANGE_LEN];
 };
 
 /*
  * Where the identity of a run begins in gpe_log.ident, from 1, is in the upper
  * half of its @why. NULL: it has none.
  */
-static inline const u8 *gpe_log_ident(const struct gpe_log *log,
-				      const struct gpe_ports *run)
+static inline const u8 *gpe_log_ident(const struct gpe_log_entry *log,
+				      const struct gpe_port_range *run)
 {
-	return run->why >> 8 ? log->ident + (run->why >> 8) - 1 : NULL;
+	return run->reason >> 8 ? log->ident + (run->reason >> 8) - 1 : NULL;
 }
 
 /*
@@ -180,11 +181,12 @@ bool gpe_log_check(const u8 *p, u32 len);
 /* Encoding returns the bytes written. Decoding is for what has been checked. */
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p);
 void gpe_request_decode(struct gpe_request *req, const u8 *p);
-u8 gpe_log_encode(const struct gpe_log *log, u8 *p);
-void gpe_log_decode(struct gpe_log *log, const u8 *p);
+u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p);
+void gpe_log_decode(struct gpe_log_entry *log, const u8 *p);
 /* The first member of @run. False: the run is void, or its node is not in @ep. */
-bool gpe_ports_addr(const struct gpe_epoch *ep, const struct gpe_ports *run,
-		    struct gpe_addr *addr);
+bool gpe_port_range_addr(const struct gpe_epoch *ep,
+			 const struct gpe_port_range *run,
+			 struct gpe_addr *addr);
 /*
  * Writes an identity, at most GPE_IDENT_LEN bytes: their number without this
  * byte, then pid, uid, gid and label; NULL is a single 0. Returns the bytes

@@ -23,7 +23,7 @@
 #define GPE_EXT_VEC	offsetof(struct gpe_w_ext, vec)
 #define GPE_BAD(reason) (GPE_CNT_DROP_##reason + 1)
 
-u32 gpe_wire_open(struct gpe_run *run, u8 *p, enum gpe_pkt_type type,
+u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc)
 {
 	struct gpe_w_head *w = (void *)p;
@@ -32,12 +32,12 @@ u32 gpe_wire_open(struct gpe_run *run, u8 *p, enum gpe_pkt_type type,
 	w->version = GPE_VERSION;
 	w->type = type;
 	w->zero = 0;
-	w->cluster = cpu_to_be64(run->cfg.cluster);
-	w->src = cpu_to_be32(run->cfg.id);
+	w->cluster = cpu_to_be64(ctx->cfg.cluster);
+	w->src = cpu_to_be32(ctx->cfg.id);
 	w->zero2 = 0;
-	w->src_inc = cpu_to_be64(run->inc);
+	w->src_inc = cpu_to_be64(ctx->inc);
 	w->dst_inc = cpu_to_be64(dst_inc);
-	w->epoch = cpu_to_be64(run->ep.epoch);
+	w->epoch = cpu_to_be64(ctx->ep.epoch);
 	return GPE_WIRE_HDR;
 }
 
@@ -94,8 +94,8 @@ u32 gpe_wire_item_len(const struct gpe_msg *msg)
 {
 	if (gpe_item_is_ctl(msg->type))
 		return GPE_LEN(ctl) + msg->inl_len;
-	return GPE_LEN(msg) + (msg->type == GPE_IT_ONE ? GPE_ITEM_TO : 0) +
-	       (msg->flags & GPE_MSG_TALK ? GPE_ITEM_TALK : 0) +
+	return GPE_LEN(msg) + (msg->type == GPE_IT_UNICAST ? GPE_ITEM_TO : 0) +
+	       (msg->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 	       (msg->n_frags > 1 ? GPE_LEN(frag) : 0) + gpe_ext_len(msg);
 }
 
@@ -105,7 +105,7 @@ static u8 *gpe_ext_put(u8 *p, const struct gpe_msg *msg, u32 len)
 
 	w->lamport = cpu_to_be64(msg->lamport);
 	if (len >= GPE_EXT_REC)
-		w->rec = cpu_to_be64(msg->after);
+		w->rec = cpu_to_be64(msg->dep_rec);
 	if (len >= GPE_EXT_VEC) {
 		w->ranks = gpe_set_to_wire(msg->vec->mask);
 		memcpy(w->vec, msg->vec->seq, len - GPE_EXT_VEC);
@@ -138,15 +138,15 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	w->gid = cpu_to_be64(msg->gid);
 	w->vid = gpe_vid_to_wire(msg->vid);
 	w->port = cpu_to_be32(msg->sender.port);
-	if (msg->type == GPE_IT_ONE) {
+	if (msg->type == GPE_IT_UNICAST) {
 		put_unaligned_be32(msg->dst_port, q);
 		q += GPE_ITEM_TO;
 	}
-	if (msg->flags & GPE_MSG_TALK) {
-		struct gpe_w_talk *talk = (void *)q;
+	if (msg->flags & GPE_MSG_RPC) {
+		struct gpe_w_rpc *talk = (void *)q;
 
-		talk->kind = msg->rec.talk;
-		talk->number = cpu_to_be32(msg->number);
+		talk->kind = msg->rec.rpc;
+		talk->query_id = cpu_to_be32(msg->query_id);
 		q += sizeof(*talk);
 	}
 	if (msg->n_frags > 1) {
@@ -197,7 +197,7 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 	if (len < GPE_EXT_LAMPORT)
 		return false;
 	it->lamport = be64_to_cpu(w->lamport);
-	if (it->lamport >= GPE_EPOCH_TOP)
+	if (it->lamport >= GPE_EPOCH_LIMIT)
 		return false;
 	it->rec = 0;
 	it->vec_mask = GPE_SET_NONE;
@@ -224,16 +224,16 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 }
 
 /* Decodes the kind and number of a question or an answer. */
-static bool gpe_decode_talk(const u8 *p, struct gpe_item *it)
+static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 {
-	const struct gpe_w_talk *w = (const void *)p;
+	const struct gpe_w_rpc *w = (const void *)p;
 
-	it->talk = w->kind;
-	it->number = be32_to_cpu(w->number);
+	it->rpc = w->kind;
+	it->query_id = be32_to_cpu(w->query_id);
 	/* Answers go to one member. */
-	return it->number && (it->talk == GPE_TALK_ASK ||
-			      (it->type == GPE_IT_ONE && it->talk &&
-			       it->talk <= GPE_TALK_DECLINE));
+	return it->query_id && (it->rpc == GPE_RPC_QUERY ||
+				(it->type == GPE_IT_UNICAST && it->rpc &&
+				 it->rpc <= GPE_RPC_DECLINE));
 }
 
 /*
@@ -262,22 +262,22 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->gid = be64_to_cpu(w->gid);
 	it->vid = gpe_vid_from_wire(w->vid);
 	it->port = be32_to_cpu(w->port);
-	if (len < used + (it->type == GPE_IT_ONE ? GPE_ITEM_TO : 0) +
-			  (it->flags & GPE_MSG_TALK ? GPE_ITEM_TALK : 0) +
+	if (len < used + (it->type == GPE_IT_UNICAST ? GPE_ITEM_TO : 0) +
+			  (it->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 			  (frag ? GPE_LEN(frag) : 0) + ext)
 		return -GPE_BAD(SHORT);
-	if (it->type == GPE_IT_ONE) {
+	if (it->type == GPE_IT_UNICAST) {
 		it->dst_port = get_unaligned_be32(p + used);
 		used += GPE_ITEM_TO;
 		if (!it->dst_port)
 			return -GPE_BAD(MALFORMED);
-	} else if (it->flags & GPE_MSG_FREE) {
+	} else if (it->flags & GPE_MSG_NO_CREDIT) {
 		return -GPE_BAD(MALFORMED);
 	}
-	if (it->flags & GPE_MSG_TALK) {
-		if (!gpe_decode_talk(p + used, it))
+	if (it->flags & GPE_MSG_RPC) {
+		if (!gpe_decode_rpc(p + used, it))
 			return -GPE_BAD(MALFORMED);
-		used += GPE_ITEM_TALK;
+		used += GPE_ITEM_RPC;
 	}
 	if (frag) {
 		if (!gpe_decode_frag(p + used, it))
@@ -316,12 +316,12 @@ static int gpe_decode_item(const u8 *p, u32 len, struct gpe_item *it)
 }
 
 /* Checks a trial, or its confirmation. A trial may have any payload. */
-static int gpe_decode_trial(const u8 *p, u32 len)
+static int gpe_decode_data_probe(const u8 *p, u32 len)
 {
 	const struct gpe_w_stream *w = (const void *)p;
 
-	if (!w->seq || w->upto || w->nr != GPE_TRIAL || w->flags || w->items ||
-	    w->zero)
+	if (!w->seq || w->upto || w->nr != GPE_DATA_PROBE || w->flags ||
+	    w->items || w->zero)
 		return GPE_BAD(MALFORMED);
 	return len == GPE_LEN(stream) ? 0 : GPE_BAD(SHORT);
 }
@@ -340,7 +340,7 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 	data->repair = w->flags & GPE_FLAG_REPAIR;
 	data->n = w->items;
 	if (gpe_set_empty(data->region))
-		return gpe_decode_trial(p, len);
+		return gpe_decode_data_probe(p, len);
 	if (w->flags > (GPE_FLAG_DIR | GPE_FLAG_REPAIR) || w->zero ||
 	    !data->n || data->n > GPE_ITEMS_MAX ||
 	    data->origin >= GPE_NODES_MAX || !data->base ||
@@ -440,14 +440,14 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 	l->port = be32_to_cpu(w->port);
 	l->dst_port = be32_to_cpu(w->dst_port);
 	l->flags = w->flags;
-	l->own = false;
+	l->own_copy = false;
 	l->len = payload;
 	l->off = off;
 	l->buf = pkt->buf;
 	return l->gid && l->vid.epoch && l->nr && l->port &&
-			       l->lamport < GPE_EPOCH_TOP &&
+			       l->lamport < GPE_EPOCH_LIMIT &&
 			       !(l->flags &
-				 ~(GPE_MSG_OTHER | GPE_MSG_CLIENT)) &&
+				 ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)) &&
 			       !w->zero && !w->zero2 &&
 			       payload <= GPE_LOSSY_MAX ?
 		       0 :
@@ -462,7 +462,7 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 	if (pkt->type == GPE_PK_PROBE) {
 		int bad = gpe_control_decode(p, len, pkt);
 
-		return bad || pkt->beat.pad == payload ? bad : GPE_BAD(SHORT);
+		return bad || pkt->hb.pad == payload ? bad : GPE_BAD(SHORT);
 	}
 	if (pkt->type == GPE_PK_LOSSY)
 		return gpe_decode_lossy(p, len, payload, off, pkt);
@@ -481,7 +481,7 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 		if (gpe_set_empty(gpe_set_from_wire(w->region))) {
 			memset(&pkt->ack, 0, sizeof(pkt->ack));
 			pkt->ack.cum = be64_to_cpu(w->seq);
-			return gpe_decode_trial(p, len);
+			return gpe_decode_data_probe(p, len);
 		}
 		fallthrough;
 	case GPE_PK_STATUS:
@@ -493,7 +493,7 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 	}
 }
 
-int gpe_wire_decode(struct gpe_run *run, const struct gpe_ev_packet *ev,
+int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt)
 {
 	const struct gpe_w_head *w = (const void *)ev->hdr;
@@ -504,7 +504,7 @@ int gpe_wire_decode(struct gpe_run *run, const struct gpe_ev_packet *ev,
 		return GPE_BAD(SHORT);
 	if (be16_to_cpu(w->magic) != GPE_MAGIC || w->version != GPE_VERSION)
 		return GPE_BAD(VERSION);
-	if (be64_to_cpu(w->cluster) != run->cfg.cluster)
+	if (be64_to_cpu(w->cluster) != ctx->cfg.cluster)
 		return GPE_BAD(CLUSTER);
 	if (!w->type || w->type >= GPE_PK_N)
 		return GPE_BAD(TYPE);
@@ -528,7 +528,7 @@ int gpe_wire_decode(struct gpe_run *run, const struct gpe_ev_packet *ev,
 			       ev->len - hdr_len, ev->off + hdr_len, pkt);
 }
 
-bool gpe_other_epoch(const struct gpe_run *run, const struct gpe_pkt *pkt)
+bool gpe_other_epoch(const struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 {
-	return pkt->epoch != run->ep.epoch;
+	return pkt->epoch != ctx->ep.epoch;
 }

@@ -11,7 +11,7 @@
 #include "base/set.h"
 #include "wire/format.h"
 
-struct gpe_run;
+struct gpe_ctx;
 
 /* The first two bytes of every packet. */
 #define GPE_MAGIC	0x4753
@@ -19,26 +19,26 @@ struct gpe_run;
 #define GPE_WIRE_HDR	GPE_LEN(head)
 /*
  * Header bytes of a datagram with one fragment of a message to all members. A
- * vector needs room besides, see gpe_vec_len().
+ * vector needs room besides, see gpe_vclock_len().
  */
 #define GPE_FRAG_HDR	(GPE_LEN(head) + GPE_LEN(stream) + GPE_LEN(msg) + \
 			 GPE_LEN(frag) + GPE_LEN(ext) - GPE_LEN(set))
 /* So does a question or an answer. */
-#define GPE_ITEM_TALK	GPE_LEN(talk)
+#define GPE_ITEM_RPC GPE_LEN(rpc)
 /*
  * A DATA packet without a region is a trial: it belongs to no stream, and shows
  * whether packets of this type arrive. An ACK without a region confirms it. The
  * fourth field of both is this.
  */
-#define GPE_TRIAL	0xff
+#define GPE_DATA_PROBE 0xff
 
 enum gpe_pkt_type {
-	GPE_PK_BEAT = 1,	/* heartbeat, also the answer to a probe */
+	GPE_PK_HB = 1, /* heartbeat, also the answer to a probe */
 	GPE_PK_PROBE,
 	GPE_PK_GOODBYE,
 	GPE_PK_REFUSE,
-	GPE_PK_HELLO,		/* by multicast, to nodes that are not known */
-	GPE_PK_PREPARE,		/* from here to PART: the next node view */
+	GPE_PK_HELLO, /* by multicast, to nodes that are not known */
+	GPE_PK_PREPARE, /* from here to PART: the next node view */
 	GPE_PK_PROMISE,
 	GPE_PK_PROPOSE,
 	GPE_PK_READY,
@@ -47,12 +47,12 @@ enum gpe_pkt_type {
 	GPE_PK_INSTALL,
 	GPE_PK_GET,
 	GPE_PK_PART,
-	GPE_PK_DATA,		/* from here to REPAIR: streams */
+	GPE_PK_DATA, /* from here to REPAIR: streams */
 	GPE_PK_ACK,
 	GPE_PK_STATUS,
-	GPE_PK_REPAIR,		/* asks for items of a closing epoch */
+	GPE_PK_REPAIR, /* asks for items of a closing epoch */
 	GPE_PK_CREDIT,
-	GPE_PK_LOSSY,		/* a message of level GPE_LOSSY */
+	GPE_PK_LOSSY, /* a message of level GPE_LOSSY */
 	GPE_PK_N
 };
 
@@ -63,7 +63,7 @@ struct gpe_item {
 	u8 type;
 	u8 level;
 	u8 flags;		/* gpe_msg.flags */
-	u8 talk;		/* with GPE_MSG_TALK: enum gpe_talk */
+	u8 rpc; /* with GPE_MSG_RPC: enum gpe_rpc_kind */
 	u8 inl_len;
 	u16 idx;
 	u16 n_frags;
@@ -74,11 +74,11 @@ struct gpe_item {
 	struct gpe_vid vid;
 	u32 port;
 	u32 dst_port;
-	u32 number;		/* likewise: of the question */
+	u32 query_id; /* likewise: of the question */
 	u32 off;		/* of the payload in the packet's buffer */
 	const u8 *inl;
 	u64 lamport;
-	u64 rec;		/* gpe_msg.after */
+	u64 rec; /* gpe_msg.dep_rec */
 	struct gpe_set vec_mask; /* gpe_vec.mask; empty: no vector */
 	const u8 *vec;
 };
@@ -130,10 +130,10 @@ struct gpe_pkt_credit {
 		u64 change;		/* since this change both are in the group */
 		u64 limit;	/* of all messages; ASK: sent so far */
 		u32 serial;	/* of the question */
-		u32 want;	/* ASK: of the message that waits, or 0;
+		u32 need; /* ASK: of the message that waits, or 0;
 				 * else not 0: senders wait for readers there
 				 */
-		u8 ask;		/* GPE_CREDIT_TELL, ASK or HELD */
+		u8 kind; /* GPE_CREDIT_UPDATE, ASK or HELD */
 	} c[GPE_CREDITS_MAX];
 };
 
@@ -142,8 +142,8 @@ struct gpe_pkt_credit {
  * @nr: from 1, among those of this node and view: to all, or to the members of one
  *	node
  * @dst_port: 0: to all
- * @flags: GPE_MSG_OTHER, GPE_MSG_CLIENT
- * @own: not on the wire: see gpe_rec.apart
+ * @flags: GPE_MSG_OTHER_USER, GPE_MSG_CLIENT
+ * @own_copy: not on the wire: see gpe_rec.own_copy
  * @buf: @len bytes from @off are the payload
  */
 struct gpe_lossy {
@@ -154,7 +154,7 @@ struct gpe_lossy {
 	u32 port;
 	u32 dst_port;
 	u8 flags;
-	bool own;
+	bool own_copy;
 	u32 len;
 	u32 off;
 	void *buf;
@@ -163,12 +163,14 @@ struct gpe_lossy {
 /* Its bytes on the wire, without the payload. */
 #define GPE_LOSSY_LEN	GPE_LEN(lossy)
 
-enum gpe_beat_flags {
-	GPE_BF_QUORATE = 1,	/* hears a quorum of its epoch */
-	GPE_BF_LEFT = 2,	/* accepted a formation: has left its chain */
-	GPE_BF_WORD = 4,	/* will not vote to leave out the node that asked */
-	GPE_BF_HOLDS = 8,	/* is in state normal, but accepts no data now */
-	GPE_BF_ALL = 15,
+enum gpe_hb_flags {
+	GPE_HBF_QUORATE = 1, /* hears a quorum of its epoch */
+	GPE_HBF_LEFT_CLUSTER = 2, /* accepted a formation: has left its chain */
+	GPE_HBF_LEASE_GRANT =
+		4, /* will not vote to leave out the node that asked */
+	GPE_HBF_DATA_PAUSED =
+		8, /* is in state normal, but accepts no data now */
+	GPE_HBF_ALL = 15,
 };
 
 enum gpe_refuse {
@@ -176,19 +178,19 @@ enum gpe_refuse {
 };
 
 /* The body of BEAT; PROBE and REFUSE use some of its fields. */
-struct gpe_pkt_beat {
+struct gpe_pkt_hb {
 	u64 max_epoch;
 	u64 nonce;		/* of the probe that it answers, 0: none */
 	u32 votes;
 	u32 expected;
 	u32 view_votes;		/* votes of all nodes in its node view */
-	u32 late_ms;		/* how late its node ran: asks for patience */
-	u32 slow_ms;		/* how long its slowest answer may take */
+	u32 lag_ms; /* how late its node ran: asks for patience */
+	u32 response_ms; /* how long its slowest answer may take */
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* own rank in its epoch */
 	u8 flags;
 	u8 reason;		/* REFUSE: enum gpe_refuse */
-	bool ask;		/* PROBE: asks for GPE_BF_WORD in the answer */
+	bool lease_req; /* PROBE: asks for GPE_HBF_LEASE_GRANT in the answer */
 	u32 pad;		/* PROBE: bytes of payload, without a meaning */
 	u8 n;
 	struct {
@@ -231,7 +233,7 @@ struct gpe_pkt_ballot {
 	struct gpe_ballot ballot;
 	u8 kind;		/* enum gpe_blob_kind */
 	u8 flags;
-	u8 want;		/* GET: parts wanted, bit 0 is the one at @off */
+	u8 parts; /* GET: parts wanted, bit 0 is the one at @off */
 	u32 total;		/* bytes of the whole blob */
 	u32 off;
 	u32 len;
@@ -254,7 +256,7 @@ struct gpe_pkt {
 		struct gpe_pkt_repair repair;
 		struct gpe_pkt_credit credit;
 		struct gpe_lossy lossy;
-		struct gpe_pkt_beat beat;
+		struct gpe_pkt_hb hb;
 		struct gpe_pkt_ballot view;
 	};
 };
@@ -269,8 +271,8 @@ static inline int gpe_ballot_cmp(const struct gpe_ballot *a,
 	return 0;
 }
 
-/* Is it a trial, or the confirmation of one? See GPE_TRIAL. */
-static inline bool gpe_pkt_is_trial(const struct gpe_pkt *pkt)
+/* Is it a trial, or the confirmation of one? See GPE_DATA_PROBE. */
+static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
 {
 	return (pkt->type == GPE_PK_DATA && gpe_set_empty(pkt->data.region)) ||
 	       (pkt->type == GPE_PK_ACK && gpe_set_empty(pkt->ack.region));
@@ -294,7 +296,7 @@ static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
  * Writes the common head at @p and returns its length. gpe_wire_close() enters
  * the length of the whole header part when that is known.
  */
-u32 gpe_wire_open(struct gpe_run *run, u8 *p, enum gpe_pkt_type type,
+u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc);
 void gpe_wire_close(u8 *p, u32 hdr_len);
 /*
@@ -302,7 +304,7 @@ void gpe_wire_close(u8 *p, u32 hdr_len);
  * cluster's name. Returns 0, or the counter of the reason to drop the packet,
  * plus 1.
  */
-int gpe_wire_decode(struct gpe_run *run, const struct gpe_ev_packet *ev,
+int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt);
 /*
  * Parts of packets about streams; each function returns the bytes that it has
@@ -318,6 +320,6 @@ u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
 /*
  * Is a packet from DATA on about another epoch? Then it changes nothing.
  */
-bool gpe_other_epoch(const struct gpe_run *run, const struct gpe_pkt *pkt);
+bool gpe_other_epoch(const struct gpe_ctx *ctx, const struct gpe_pkt *pkt);
 
 #endif /* GPE_WIRE_PACKET_H */

@@ -43,7 +43,8 @@ bool gpe_cut_get(const u8 *p, struct gpe_cut *cut)
 		return false;
 	return cut->rank < GPE_NODES_MAX && cut->holder < GPE_NODES_MAX &&
 	       w->flags <= GPE_CUT_EARLY && !w->zero &&
-	       cut->seq < GPE_EPOCH_TOP && cut->marked_change < GPE_EPOCH_TOP &&
+	       cut->seq < GPE_EPOCH_LIMIT &&
+	       cut->marked_change < GPE_EPOCH_LIMIT &&
 	       gpe_set_has(cut->region, cut->rank) &&
 	       gpe_set_has(cut->region, cut->holder);
 }
@@ -67,7 +68,7 @@ int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 
 u32 gpe_value_len(const struct gpe_value *val)
 {
-	return GPE_LEN(value) + val->next.n * GPE_LEN(seat) +
+	return GPE_LEN(value) + val->next.n * GPE_LEN(epoch_node) +
 	       val->n_cut * GPE_CUT_LEN;
 }
 
@@ -81,18 +82,18 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 	w->expected = cpu_to_be32(val->next.expected);
 	w->n = val->next.n;
 	w->zero = 0;
-	w->part_of = cpu_to_be16(val->next.part_of);
-	w->old = gpe_set_to_wire(val->old);
+	w->minority_of = cpu_to_be16(val->next.minority_of);
+	w->survivors = gpe_set_to_wire(val->survivors);
 	w->bye = gpe_set_to_wire(val->bye);
 	w->n_cut = cpu_to_be32(val->n_cut);
 	for (i = 0; i < val->next.n; i++)
-		w->seat[i] = (struct gpe_w_seat){
-			.node.id = cpu_to_be32(val->next.seat[i].id),
-			.node.inc = cpu_to_be64(val->next.seat[i].inc),
-			.votes = val->next.seat[i].votes,
+		w->nodes[i] = (struct gpe_w_epoch_node){
+			.node.id = cpu_to_be32(val->next.nodes[i].id),
+			.node.inc = cpu_to_be64(val->next.nodes[i].inc),
+			.votes = val->next.nodes[i].votes,
 			.old_rank = val->old_rank[i],
 		};
-	p = (u8 *)(w->seat + val->next.n);
+	p = (u8 *)(w->nodes + val->next.n);
 	for (i = 0; i < val->n_cut; i++, p += GPE_CUT_LEN)
 		gpe_cut_put(p, &val->cut[i]);
 }
@@ -104,18 +105,18 @@ static struct gpe_set gpe_value_stay(const struct gpe_value *val)
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++)
-		if (gpe_set_has(val->old, i))
+		if (gpe_set_has(val->survivors, i))
 			gpe_set_add(&stay, val->old_rank[i]);
 	return stay;
 }
 
-static bool gpe_seats_ok(const u8 *p, struct gpe_value *val)
+static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 {
-	const struct gpe_w_seat *w = (const void *)p;
+	const struct gpe_w_epoch_node *w = (const void *)p;
 	u32 i, j;
 
 	for (i = 0; i < val->next.n; i++, w++) {
-		struct gpe_seat *seat = &val->next.seat[i];
+		struct gpe_epoch_node *seat = &val->next.nodes[i];
 
 		seat->id = be32_to_cpu(w->node.id);
 		seat->inc = be64_to_cpu(w->node.inc);
@@ -126,13 +127,13 @@ static bool gpe_seats_ok(const u8 *p, struct gpe_value *val)
 		    w->old_rank >= GPE_NODES_MAX || w->zero)
 			return false;
 		for (j = 0; j < i; j++)
-			if (val->next.seat[j].id == seat->id)
+			if (val->next.nodes[j].id == seat->id)
 				return false;
 		/* Nodes that stay keep their order, so old ranks ascend. */
-		if (gpe_set_has(val->old, i) && i &&
+		if (gpe_set_has(val->survivors, i) && i &&
 		    val->old_rank[i] <= val->old_rank[i - 1])
 			return false;
-		if (!gpe_set_has(val->old, i) && val->old_rank[i])
+		if (!gpe_set_has(val->survivors, i) && val->old_rank[i])
 			return false;
 	}
 	return true;
@@ -164,22 +165,22 @@ static bool gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	val->next.epoch = be64_to_cpu(w->epoch);
 	val->next.expected = be32_to_cpu(w->expected);
 	val->next.n = w->n;
-	val->next.part_of = be16_to_cpu(w->part_of);
-	val->old = gpe_set_from_wire(w->old);
+	val->next.minority_of = be16_to_cpu(w->minority_of);
+	val->survivors = gpe_set_from_wire(w->survivors);
 	val->bye = gpe_set_from_wire(w->bye);
 	val->n_cut = be32_to_cpu(w->n_cut);
 	if (!val->next.n || val->next.n > GPE_NODES_MAX || w->zero ||
-	    val->next.part_of > GPE_VOTES_MAX * GPE_NODES_MAX ||
+	    val->next.minority_of > GPE_VOTES_MAX * GPE_NODES_MAX ||
 	    val->next.epoch <= val->closing ||
-	    val->next.epoch >= GPE_EPOCH_TOP ||
+	    val->next.epoch >= GPE_EPOCH_LIMIT ||
 	    val->next.expected > GPE_EXPECTED_MAX ||
 	    val->n_cut > GPE_BLOB_MAX / GPE_CUT_LEN)
 		return false;
-	if (!gpe_set_subset(val->old, gpe_all(&val->next)) ||
-	    !gpe_set_dense(val->old)) /* newcomers come last */
+	if (!gpe_set_subset(val->survivors, gpe_all(&val->next)) ||
+	    !gpe_set_dense(val->survivors)) /* newcomers come last */
 		return false;
-	if (val->closing ? gpe_set_empty(val->old) :
-			   !gpe_set_empty(val->old) || val->n_cut ||
+	if (val->closing ? gpe_set_empty(val->survivors) :
+			   !gpe_set_empty(val->survivors) || val->n_cut ||
 				   !gpe_set_empty(val->bye))
 		return false;
 	return len == gpe_value_len(val);
@@ -193,9 +194,10 @@ int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 	memset(val, 0, sizeof(*val));
 	if (!gpe_value_head(p, len, val))
 		return -EINVAL;
-	cuts = p + GPE_LEN(value) + val->next.n * GPE_LEN(seat);
-	if (!gpe_seats_ok(p + GPE_LEN(value), val) || !gpe_cuts_ok(cuts, val) ||
-	    gpe_set_meet(gpe_value_stay(val), val->bye))
+	cuts = p + GPE_LEN(value) + val->next.n * GPE_LEN(epoch_node);
+	if (!gpe_value_nodes_ok(p + GPE_LEN(value), val) ||
+	    !gpe_cuts_ok(cuts, val) ||
+	    gpe_set_intersects(gpe_value_stay(val), val->bye))
 		return -EINVAL;
 	if (!val->n_cut)
 		return 0;
@@ -250,8 +252,8 @@ int gpe_promise_get(const u8 *p, u32 len, struct gpe_promise *pr)
 	pr->value_len = be32_to_cpu(w->value_len);
 	pr->n_cut = be32_to_cpu(w->n_cut);
 	pr->cuts = p + GPE_LEN(promise);
-	if (pr->epoch >= GPE_EPOCH_TOP || pr->max_epoch >= GPE_EPOCH_TOP ||
-	    pr->accepted.nr >= GPE_EPOCH_TOP ||
+	if (pr->epoch >= GPE_EPOCH_LIMIT || pr->max_epoch >= GPE_EPOCH_LIMIT ||
+	    pr->accepted.nr >= GPE_EPOCH_LIMIT ||
 	    pr->n_cut > GPE_BLOB_MAX / GPE_CUT_LEN ||
 	    pr->value_len > GPE_BLOB_MAX || len != gpe_promise_len(pr) ||
 	    !pr->accepted.id != !pr->value_len)

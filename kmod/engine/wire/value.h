@@ -42,7 +42,7 @@ struct gpe_cut {
  * struct gpe_value - what a ballot decides: the next node view
  * @closing: the epoch that ends, 0: a formation
  * @next: the new epoch; @next.self and the paths are not part of the value
- * @old: ranks of @next that come from the closing epoch
+ * @survivors: ranks of @next that come from the closing epoch
  * @old_rank: their ranks in the closing epoch
  * @bye: ranks of the closing epoch that said goodbye
  * @cut: @n_cut entries
@@ -50,7 +50,7 @@ struct gpe_cut {
 struct gpe_value {
 	u64 closing;
 	struct gpe_epoch next;
-	struct gpe_set old;
+	struct gpe_set survivors;
 	u8 old_rank[GPE_NODES_MAX];
 	struct gpe_set bye;
 	u32 n_cut;

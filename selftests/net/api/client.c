@@ -115,7 +115,7 @@ TEST(does_not_wait)
 
 TEST(is_no_member)
 {
-	struct group_state state = { .flags = GROUP_TAKE_STATE };
+	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
 	int member = join("strict"), fd = group_socket();
 
 	EXPECT_EQ(-EISCONN, try_connect(member, "strict"));

@@ -119,7 +119,7 @@ static int refused(int type, const char *name)
 
 TEST(what_cannot_be)
 {
-	struct group_state state = { .flags = GROUP_TAKE_STATE };
+	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
 	int fd = socket(AF_GROUP, SOCK_DGRAM, 0), order = GROUP_ORDER_TOTAL;
 	struct group_props p = { .order = GROUP_ORDER_FIFO }, got;
 	static char text[GROUP_LOSSY_MAX + 1];

@@ -94,13 +94,13 @@ TEST(view_says_how_a_process_ended)
 
 	ASSERT_LE(0, a);
 	pid[0] = member("ends", calls_close);
-	EXPECT_LEFT(a, GROUP_WHY_LEAVE, 0);
+	EXPECT_LEFT(a, GROUP_REASON_LEAVE, 0);
 	pid[1] = member("ends", calls_exit);
-	EXPECT_LEFT(a, GROUP_WHY_EXIT, 0);
+	EXPECT_LEFT(a, GROUP_REASON_EXIT, 0);
 	pid[2] = member("ends", faults);
-	EXPECT_LEFT(a, GROUP_WHY_KILLED, SIGSEGV);
+	EXPECT_LEFT(a, GROUP_REASON_KILLED, SIGSEGV);
 	pid[3] = member("ends", calls_exec);
-	EXPECT_LEFT(a, GROUP_WHY_LEAVE, 0);
+	EXPECT_LEFT(a, GROUP_REASON_LEAVE, 0);
 	pid[4] = member("ends", NULL);
 	do {
 		struct group_event ev;
@@ -110,7 +110,7 @@ TEST(view_says_how_a_process_ended)
 			break;
 	} while (1);
 	kill(pid[4], SIGTERM);
-	EXPECT_LEFT(a, GROUP_WHY_KILLED, SIGTERM);
+	EXPECT_LEFT(a, GROUP_REASON_KILLED, SIGTERM);
 	for (i = 0; i < 5; i++) {
 		kill(pid[i], SIGKILL);
 		waitpid(pid[i], &status, 0);
@@ -193,7 +193,7 @@ TEST(view_names_the_end_of_the_process_that_used_it)
 			break;
 	}
 	kill(pid, SIGUSR1);
-	EXPECT_LEFT(a, GROUP_WHY_KILLED, SIGUSR1);
+	EXPECT_LEFT(a, GROUP_REASON_KILLED, SIGUSR1);
 	waitpid(pid, &status, 0);
 
 	ASSERT_EQ(0, socketpair(AF_UNIX, SOCK_STREAM, 0, sent_to));
@@ -205,10 +205,10 @@ TEST(view_names_the_end_of_the_process_that_used_it)
 	 */
 	close(sent_to[0]);
 	close(sent_to[1]);
-	EXPECT_LEFT(a, GROUP_WHY_EXIT, 0);
+	EXPECT_LEFT(a, GROUP_REASON_EXIT, 0);
 
 	pid = member("last", in_a_ring);
-	EXPECT_LEFT(a, GROUP_WHY_KILLED, SIGKILL);
+	EXPECT_LEFT(a, GROUP_REASON_KILLED, SIGKILL);
 	waitpid(pid, &status, 0);
 
 	/*
@@ -222,7 +222,7 @@ TEST(view_names_the_end_of_the_process_that_used_it)
 			pause();
 	close(b);
 	kill(pid, SIGKILL);
-	EXPECT_LEFT(a, GROUP_WHY_LEAVE, 0);
+	EXPECT_LEFT(a, GROUP_REASON_LEAVE, 0);
 	waitpid(pid, &status, 0);
 	close(a);
 }
@@ -245,7 +245,7 @@ TEST(last_member_reads_an_empty_view)
 	EXPECT_EQ(0, ev.members);
 	EXPECT_EQ(1, ev.left);
 	EXPECT_EQ(GROUP_LEFT, m.change);
-	EXPECT_EQ(GROUP_WHY_LEAVE, m.reason);
+	EXPECT_EQ(GROUP_REASON_LEAVE, m.reason);
 	EXPECT_EQ(0, next(fd, buf, sizeof(buf), &flags));
 	EXPECT_FALSE(flags & MSG_EOR);
 	close(fd);

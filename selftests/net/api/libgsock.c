@@ -198,22 +198,26 @@ TEST_F(two, sends_to_one_member_and_in_one_view)
 	EXPECT_EQ(gsock_send_to(self->a, &addr, "1", 1, GSOCK_ORDER_DEFAULT,
 				0), -EHOSTUNREACH);
 	ASSERT_EQ(gsock_get_view(self->a, &view, some, 2), 2);
-	EXPECT_EQ(gsock_send_some(self->a, some, 2, "12", 2, GROUP_ORDER_NONE,
-				  0), 0);
+	EXPECT_EQ(gsock_send_subset(self->a, some, 2, "12", 2, GROUP_ORDER_NONE,
+				    0),
+		  0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_rx_info(self->rx)->order, GROUP_ORDER_NONE);
-	EXPECT_EQ(gsock_send_some(self->a, some, 0, "1", 1, 0, 0), -EINVAL);
-	EXPECT_EQ(gsock_send_some(self->a, some, GROUP_TO_MAX + 1, "1", 1, 0,
-				  0), -EINVAL);
-	EXPECT_EQ(gsock_send_in(self->a, &id, "2", 1, GROUP_ORDER_FIFO, 0), 0);
+	EXPECT_EQ(gsock_send_subset(self->a, some, 0, "1", 1, 0, 0), -EINVAL);
+	EXPECT_EQ(gsock_send_subset(self->a, some, GROUP_TO_MAX + 1, "1", 1, 0,
+				    0),
+		  -EINVAL);
+	EXPECT_EQ(gsock_send_in_view(self->a, &id, "2", 1, GROUP_ORDER_FIFO, 0),
+		  0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_EQ(gsock_rx_info(self->rx)->order, GROUP_ORDER_FIFO);
 	ASSERT_EQ(close(self->b), 0);
 	self->b = -1;
 	ASSERT_EQ(view_of(self->a, self->rx, 1), 0);
-	EXPECT_EQ(gsock_rx_left(self->rx, &n)->reason, GROUP_WHY_LEAVE);
+	EXPECT_EQ(gsock_rx_left(self->rx, &n)->reason, GROUP_REASON_LEAVE);
 	EXPECT_EQ(n, 1);
-	EXPECT_EQ(gsock_send_in(self->a, &id, "3", 1, GSOCK_ORDER_DEFAULT, 0),
+	EXPECT_EQ(gsock_send_in_view(self->a, &id, "3", 1, GSOCK_ORDER_DEFAULT,
+				     0),
 		  -ESTALE);
 }
 
@@ -305,13 +309,14 @@ TEST(constants_have_names)
 	int i;
 
 	for (i = GROUP_ORDER_NONE; i <= GROUP_ORDER_LOSSY; i++)
-		EXPECT_EQ(gsock_order_of(gsock_order_name(i)), i);
-	EXPECT_EQ(gsock_order_of("tota"), -EINVAL);
+		EXPECT_EQ(gsock_order_from_name(gsock_order_name(i)), i);
+	EXPECT_EQ(gsock_order_from_name("tota"), -EINVAL);
 	EXPECT_STREQ(gsock_order_name(6), "unknown");
 	EXPECT_STREQ(gsock_order_name(-1), "unknown");
-	EXPECT_STREQ(gsock_why_name(GROUP_WHY_NODE_DOWN), "node down");
+	EXPECT_STREQ(gsock_reason_name(GROUP_REASON_NODE_DOWN), "node down");
 	EXPECT_STREQ(gsock_state_name(GROUP_ST_EVICTED), "evicted");
-	EXPECT_STREQ(gsock_node_state_name(GSOCK_NODE_STOPPED), "stopped");
+	EXPECT_STREQ(gsock_node_state_name(GSOCK_NODE_STATE_STOPPED),
+		     "stopped");
 	EXPECT_STREQ(gsock_node_state_name(99), "unknown");
 }
 
@@ -352,7 +357,7 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_STREQ(gsock_error_text(ctx), "");
 	EXPECT_EQ(gsock_error_attr(ctx), 0);
 	EXPECT_EQ(gsock_rec_cmd(rec), GSOCK_CMD_NODE_GET);
-	EXPECT_EQ(gsock_rec_num(rec, GSOCK_A_NODE_FAMILY), gsock_family());
+	EXPECT_EQ(gsock_rec_num(rec, GSOCK_A_NODE_ADDR_FAMILY), gsock_family());
 	EXPECT_EQ(gsock_rec_has(rec, GSOCK_A_PEER_NODE), 0);
 	EXPECT_EQ(gsock_rec_num(rec, GSOCK_A_PEER_NODE), 0);
 	EXPECT_STREQ(gsock_rec_str(rec, GSOCK_A_PEER_NODE), "");

@@ -55,7 +55,7 @@ static int refuse(const char *hook)
 
 TEST(each_hook_can_refuse)
 {
-	struct group_state st = { .flags = GROUP_GIVE_STATE };
+	struct group_state st = { .flags = GROUP_XFER_DONATE };
 	struct sockaddr_group addr = addr_of("lsm");
 	int a, b = group_socket(), client = group_socket(), end;
 	socklen_t len = sizeof(addr);

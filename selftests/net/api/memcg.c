@@ -146,7 +146,7 @@ TEST_F(charge, senders_that_have_waited_are_charged)
 /* Members are charged for the room of a state transfer. A client gets none. */
 TEST_F(charge, client_keeps_no_more_than_twice_its_room)
 {
-	struct group_state share = { .flags = GROUP_GIVE_STATE };
+	struct group_state share = { .flags = GROUP_XFER_DONATE };
 	struct group_props p = { .state_bytes = 64 * MB };
 	struct sockaddr_group to = addr_of("client");
 	int fd = group_socket(), client = group_socket(), i;

@@ -177,8 +177,8 @@ static int resolve(void)
 	ssize_t len;
 
 	begin(&r, GENL_ID_CTRL, CTRL_CMD_GETFAMILY, 0);
-	put(&r, CTRL_ATTR_FAMILY_NAME, GSOCK_GENL_NAME,
-	    sizeof(GSOCK_GENL_NAME));
+	put(&r, CTRL_ATTR_FAMILY_NAME, GSOCK_FAMILY_NAME,
+	    sizeof(GSOCK_FAMILY_NAME));
 	send(fd, &r, r.nlh.nlmsg_len, 0);
 	len = recv(fd, buf, sizeof(buf), 0);
 	close(fd);
@@ -332,7 +332,7 @@ TEST_F(nl, addresses_of_a_peer_are_added_together)
 		struct nlattr head;
 		uint8_t addr[4];
 	} also = { { 8, GSOCK_A_ADDR }, { 192, 0, 2, 2 } };
-	const int nest = GSOCK_A_PEER_ALSO | NLA_F_NESTED;
+	const int nest = GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED;
 	struct answer got;
 	struct req r;
 	int i;

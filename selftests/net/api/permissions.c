@@ -210,7 +210,7 @@ TEST_F(limit, socket_that_cannot_pay_loses_its_queue)
 /* The kernel declines a question for members that may not write: 1,100 and Bob's. */
 TEST_F(limit, declines_of_a_user)
 {
-	char control[CMSG_SPACE(sizeof(struct group_ask))] = {};
+	char control[CMSG_SPACE(sizeof(struct group_query))] = {};
 	struct msghdr msg = { .msg_control = control, .msg_controllen = sizeof(control) };
 	struct group_props p = { .msg_max = 1, .mode = 0644 };
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
@@ -230,9 +230,9 @@ TEST_F(limit, declines_of_a_user)
 	ASSERT_LE(0, fd = join_with("a", &p, 1));
 	ASSERT_EQ(0, getsockname(fd, (void *)&bob, &len));
 	be(0);
-	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_ask)), SOL_GROUP,
-				  GROUP_CMSG_ASK };
-	((struct group_ask *)CMSG_DATA(cmsg))->number = 1;
+	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_query)),
+				  SOL_GROUP, GROUP_CMSG_QUERY };
+	((struct group_query *)CMSG_DATA(cmsg))->id = 1;
 	ASSERT_EQ(0, sendmsg(asker, &msg, 0));
 	set_timeo(asker, SO_RCVTIMEO, DEADLINE_MS);
 	while (from.sgr_port != bob.sgr_port)
@@ -486,13 +486,13 @@ TEST_F(mode, umask_and_owner_of_a_new_group)
 /* A member that may not send is not waited for. */
 TEST_F(mode, question_to_a_member_that_may_only_read)
 {
-	char ctl[CMSG_SPACE(sizeof(struct group_ask))] = {}, text[8];
+	char ctl[CMSG_SPACE(sizeof(struct group_query))] = {}, text[8];
 	struct iovec iov = { text, 1 };
 	struct msghdr msg = { .msg_iov = &iov, .msg_iovlen = 1,
 			      .msg_control = ctl,
 			      .msg_controllen = sizeof(ctl) };
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
-	struct group_answer *ans = (void *)CMSG_DATA(cmsg);
+	struct group_reply *ans = (void *)CMSG_DATA(cmsg);
 	int fd, off = 0;
 
 	be(ALICE);
@@ -501,16 +501,17 @@ TEST_F(mode, question_to_a_member_that_may_only_read)
 	be(BOB);
 	ASSERT_LE(0, may_join("a"));
 	be(ALICE);
-	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_ask)), SOL_GROUP,
-				  GROUP_CMSG_ASK };
-	*(struct group_ask *)CMSG_DATA(cmsg) = (struct group_ask){ .number = 5 };
+	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_query)),
+				  SOL_GROUP, GROUP_CMSG_QUERY };
+	*(struct group_query *)CMSG_DATA(cmsg) =
+		(struct group_query){ .id = 5 };
 	ASSERT_EQ(1, sendmsg(fd, &msg, 0));
 	ASSERT_EQ(POLLIN, wait_for(fd, POLLIN));
 	ASSERT_EQ(0, recvmsg(fd, &msg, 0));
-	EXPECT_EQ(GROUP_CMSG_ANSWER, cmsg->cmsg_type);
-	EXPECT_EQ(5, ans->number);
-	EXPECT_EQ(GROUP_WHY_DECLINED, ans->why);
-	EXPECT_EQ(0, ans->left);
+	EXPECT_EQ(GROUP_CMSG_REPLY, cmsg->cmsg_type);
+	EXPECT_EQ(5, ans->id);
+	EXPECT_EQ(GROUP_REASON_DECLINED, ans->reason);
+	EXPECT_EQ(0, ans->remaining);
 }
 
 /* A process that is in more groups than a request has room for. */

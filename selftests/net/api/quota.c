@@ -145,15 +145,15 @@ TEST_F(quota, queues_of_clients)
 
 static int ask_all(int fd, int number)
 {
-	char control[CMSG_SPACE(sizeof(struct group_ask))] = {};
+	char control[CMSG_SPACE(sizeof(struct group_query))] = {};
 	struct msghdr msg = { .msg_control = control,
 			      .msg_controllen = sizeof(control) };
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
 
-	cmsg->cmsg_len = CMSG_LEN(sizeof(struct group_ask));
+	cmsg->cmsg_len = CMSG_LEN(sizeof(struct group_query));
 	cmsg->cmsg_level = SOL_GROUP;
-	cmsg->cmsg_type = GROUP_CMSG_ASK;
-	((struct group_ask *)CMSG_DATA(cmsg))->number = number;
+	cmsg->cmsg_type = GROUP_CMSG_QUERY;
+	((struct group_query *)CMSG_DATA(cmsg))->id = number;
 	return sendmsg(fd, &msg, MSG_DONTWAIT);
 }
 
@@ -164,7 +164,7 @@ TEST_F(quota, open_questions)
 
 	for (i = 0; i < 200 && (fd = join_with(nth(i), &p, 1)) >= 0; i++) {
 		set_int(fd, GROUP_LOOPBACK, 0);
-		for (k = 1; k <= GROUP_ASKS_MAX && !ask_all(fd, k); k++)
+		for (k = 1; k <= GROUP_QUERIES_MAX && !ask_all(fd, k); k++)
 			;
 	}
 	EXPECT_TRUE(within_limit());

@@ -273,12 +273,12 @@ TEST(unread_own_messages_have_a_limit)
 	EXPECT_EQ(0, polled(fd, POLLOUT));
 	EXPECT_EQ(-1, send(fd, buf, 1, 0));
 	EXPECT_EQ(EDEADLK, errno);
-	EXPECT_LE(GROUP_READ_FIRST_MS, now_ms() - t);
+	EXPECT_LE(GROUP_DEADLOCK_MS, now_ms() - t);
 	/* The next send fails without waiting again. */
 	t = now_ms();
 	EXPECT_EQ(-1, send(fd, buf, 1, 0));
 	EXPECT_EQ(EDEADLK, errno);
-	EXPECT_GT(GROUP_READ_FIRST_MS, now_ms() - t);
+	EXPECT_GT(GROUP_DEADLOCK_MS, now_ms() - t);
 	for (i = 0; i < n / 2; i++)
 		ASSERT_EQ(GROUP_MSG_MAX,
 			  recv(fd, buf, sizeof(buf), MSG_DONTWAIT));

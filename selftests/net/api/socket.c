@@ -629,7 +629,7 @@ static int send_some(int fd, const struct group_member *to, unsigned int n,
 			    .msg_control = &c, .msg_controllen = sizeof(c),
 			    .msg_name = (void *)name,
 			    .msg_namelen = name ? sizeof(*name) : 0 };
-	struct group_ask ask = { .number = 1 };
+	struct group_query ask = { .id = 1 };
 	struct cmsghdr *cm = CMSG_FIRSTHDR(&m);
 
 	cm->cmsg_level = SOL_GROUP;
@@ -691,7 +691,8 @@ TEST(message_to_some_members_reaches_only_these)
 	EXPECT_EQ(-EINVAL, send_some(fd[0], to, 0, 4, NULL, 0));
 	EXPECT_EQ(-EINVAL, send_some(fd[0], to, GROUP_TO_MAX + 1, 4, NULL, 0));
 	EXPECT_EQ(-EINVAL, send_some(fd[0], to, 2, 4, &a, 0));
-	EXPECT_EQ(-EOPNOTSUPP, send_some(fd[0], to, 2, 4, NULL, GROUP_CMSG_ASK));
+	EXPECT_EQ(-EOPNOTSUPP,
+		  send_some(fd[0], to, 2, 4, NULL, GROUP_CMSG_QUERY));
 	EXPECT_EQ(-EINVAL, send_some(fd[0], to, 2, 4, NULL, GROUP_CMSG_TO));
 	EXPECT_EQ(0, send_some(fd[3], to, 4, 0, NULL, 0));
 	EXPECT_STREQ("20", sizes(fd[0]));

@@ -40,7 +40,7 @@ static uint32_t state_of(int fd)
 
 static int talk(int fd, int kind, int type, const void *data, size_t len)
 {
-	char ctl[CMSG_SPACE(sizeof(struct group_ask))] = { 0 };
+	char ctl[CMSG_SPACE(sizeof(struct group_query))] = { 0 };
 	struct sockaddr_group to = { .sgr_family = AF_GROUP, .sgr_name = "talk",
 				     .sgr_kind = kind };
 	struct iovec iov = { "?", 1 };
@@ -59,24 +59,24 @@ static int talk(int fd, int kind, int type, const void *data, size_t len)
 
 static int ask(int fd, int kind, __u32 number, __u32 timeout, __u32 pad)
 {
-	struct group_ask in = { number, 0, timeout, pad };
+	struct group_query in = { number, 0, timeout, pad };
 
-	return talk(fd, kind, GROUP_CMSG_ASK, &in, sizeof(in));
+	return talk(fd, kind, GROUP_CMSG_QUERY, &in, sizeof(in));
 }
 
 TEST(questions_that_cannot_be_asked)
 {
-	struct group_answer ans = { .number = 1 };
+	struct group_reply ans = { .id = 1 };
 	int i, fd = join("talk");
 
 	EXPECT_EQ(-EINVAL, ask(fd, 0, 0, 0, 0));
 	EXPECT_EQ(-EINVAL, ask(fd, 0, 1, 0, 1));
 	EXPECT_EQ(-EINVAL, ask(fd, 0, 1, 1U << 31, 0));
-	EXPECT_EQ(-EINVAL, talk(fd, 0, GROUP_CMSG_ASK, &i, sizeof(i)));
-	EXPECT_EQ(-EINVAL, talk(fd, 0, GROUP_CMSG_ANSWER, &ans, sizeof(ans)));
+	EXPECT_EQ(-EINVAL, talk(fd, 0, GROUP_CMSG_QUERY, &i, sizeof(i)));
+	EXPECT_EQ(-EINVAL, talk(fd, 0, GROUP_CMSG_REPLY, &ans, sizeof(ans)));
 	/* It is alone. */
 	EXPECT_EQ(-EHOSTUNREACH, ask(fd, GROUP_ADDR_ANY, 1, 0, 0));
-	for (i = 1; i <= GROUP_ASKS_MAX; i++)
+	for (i = 1; i <= GROUP_QUERIES_MAX; i++)
 		ASSERT_EQ(0, ask(fd, 0, i, 0, 0));
 	EXPECT_EQ(-EALREADY, ask(fd, 0, 1, 0, 0));
 	EXPECT_EQ(-ENOBUFS, ask(fd, 0, i, 0, 0));

@@ -55,10 +55,11 @@ static void take_view(struct reader *r, const struct group_member *m)
 	unsigned int i;
 
 	for (i = 0; i < r->ev.left; i++)
-		r->down += m[r->ev.members + i].reason == GROUP_WHY_NODE_DOWN;
+		r->down += m[r->ev.members + i].reason ==
+			   GROUP_REASON_NODE_DOWN;
 	for (i = 0; i < r->ev.members; i++)
 		r->merged += m[i].change == GROUP_JOINED &&
-			     m[i].reason == GROUP_WHY_MERGED;
+			     m[i].reason == GROUP_REASON_MERGED;
 	r->views++;
 	if (!r->wrong)
 		r->wrong = follow_view(&r->list, m, r->ev.members,
@@ -88,7 +89,7 @@ static const char *read_up_to(struct reader *r, unsigned int n,
 		if (len != next_len || len != r->ev.len)
 			return "an event has another length than announced";
 		if (r->ev.type == GROUP_EV_RESUMED &&
-		    r->ev.resumed != GROUP_RESUMED_ANEW)
+		    r->ev.resumed != GROUP_RESUMED_REJOINED)
 			return "resumed as if the member had stayed";
 		r->resumed += r->ev.type == GROUP_EV_RESUMED;
 		if (r->ev.type == GROUP_EV_VIEW)

@@ -53,13 +53,13 @@ TEST(ports_wrap_and_skip_those_in_use)
 /* The control message of a query or an answer. Both begin with their number. */
 struct control {
 	struct cmsghdr head;
-	struct group_answer body;
+	struct group_reply body;
 };
 
 static int send_as(int fd, struct sockaddr_group *to, int type, uint32_t number)
 {
 	struct control c = { { CMSG_LEN(sizeof(c.body)), SOL_GROUP, type },
-			     { .number = number } };
+			     { .id = number } };
 	struct msghdr msg = { .msg_name = to, .msg_namelen = to ? sizeof(*to) : 0,
 			      .msg_control = &c, .msg_controllen = sizeof(c) };
 
@@ -74,7 +74,7 @@ static uint32_t read_as(int fd, int type)
 
 	if (!wait_for(fd, POLLIN) || recvmsg(fd, &msg, 0))
 		return 0;
-	return c.head.cmsg_type == type ? c.body.number : 0;
+	return c.head.cmsg_type == type ? c.body.id : 0;
 }
 
 FIXTURE(query) {
@@ -101,21 +101,22 @@ TEST_F(query, numbers_wrap_and_skip_those_in_use)
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(wire); i++) {
-		ASSERT_EQ(0, send_as(self->asker, NULL, GROUP_CMSG_ASK, 100 + i));
-		ASSERT_EQ(wire[i], read_as(self->member, GROUP_CMSG_ASK));
+		ASSERT_EQ(0, send_as(self->asker, NULL, GROUP_CMSG_QUERY,
+				     100 + i));
+		ASSERT_EQ(wire[i], read_as(self->member, GROUP_CMSG_QUERY));
 		if (!i)
 			ASSERT_EQ(0, continue_from(UINT32_MAX - 1));
 	}
 	while (i--) {
 		ASSERT_EQ(0, send_as(self->member, &self->addr,
-				     GROUP_CMSG_ANSWER, wire[i]));
-		EXPECT_EQ(100 + i, read_as(self->asker, GROUP_CMSG_ANSWER));
+				     GROUP_CMSG_REPLY, wire[i]));
+		EXPECT_EQ(100 + i, read_as(self->asker, GROUP_CMSG_REPLY));
 	}
 }
 
 static void *ask_second(void *fd)
 {
-	return (void *)(long)send_as(*(int *)fd, NULL, GROUP_CMSG_ASK, 102);
+	return (void *)(long)send_as(*(int *)fd, NULL, GROUP_CMSG_QUERY, 102);
 }
 
 /* The next view looks at a query whose sender has ended, and its stack with it. */
@@ -124,14 +125,14 @@ TEST_F(query, outlives_its_thread_after_a_wrap)
 	pthread_t thread;
 	void *err;
 
-	ASSERT_EQ(0, send_as(self->asker, NULL, GROUP_CMSG_ASK, 101));
+	ASSERT_EQ(0, send_as(self->asker, NULL, GROUP_CMSG_QUERY, 101));
 	ASSERT_EQ(0, continue_from(UINT32_MAX));
 	ASSERT_EQ(0, pthread_create(&thread, NULL, ask_second, &self->asker));
 	ASSERT_EQ(0, pthread_join(thread, &err));
 	ASSERT_EQ(NULL, err);
 	close(self->member);
-	EXPECT_EQ(101, read_as(self->asker, GROUP_CMSG_ANSWER));
-	EXPECT_EQ(102, read_as(self->asker, GROUP_CMSG_ANSWER));
+	EXPECT_EQ(101, read_as(self->asker, GROUP_CMSG_REPLY));
+	EXPECT_EQ(102, read_as(self->asker, GROUP_CMSG_REPLY));
 }
 
 TEST_HARNESS_MAIN

@@ -20,7 +20,7 @@
 
 static char block[65536], name[32];
 static struct group_props props;
-static struct group_state state = { .flags = GROUP_GIVE_STATE };
+static struct group_state state = { .flags = GROUP_XFER_DONATE };
 static struct group_event event;
 static int home;
 
@@ -88,7 +88,8 @@ static bool meet(int donor, int taker, int *to, int *from)
 	struct pollfd p[2] = { { donor, POLLPRI, 0 }, { taker, POLLPRI, 0 } };
 	int *end[2] = { to, from }, i;
 
-	if (told(donor) != GROUP_STATE_GIVE || told(taker) != GROUP_STATE_TAKE)
+	if (told(donor) != GROUP_STATE_DONOR ||
+	    told(taker) != GROUP_STATE_RECIPIENT)
 		return false;
 	while ((p[0].fd >= 0 || p[1].fd >= 0) && poll(p, 2, DEADLINE_MS) > 0) {
 		i = !p[0].revents;
@@ -301,19 +302,19 @@ TEST_F(copy, takers_wait_their_turn)
 	struct pollfd p = { .events = POLLIN };
 	int lazy;
 
-	props.state_takers = 1;
+	props.max_recipients = 1;
 	self->a = sharer(1);
 	ASSERT_EQ(GROUP_STATE_NONE, told(self->a));
-	state.flags = GROUP_TAKE_STATE;
+	state.flags = GROUP_XFER_RECEIVE;
 	lazy = sharer(variant->node);
-	ASSERT_EQ(GROUP_STATE_GIVE, told(self->a));
+	ASSERT_EQ(GROUP_STATE_DONOR, told(self->a));
 	p.fd = sharer(variant->node);
 	EXPECT_EQ(0, poll(&p, 1, 1000));
 	/* The first one does not accept, so it has declined. */
 	ASSERT_EQ(1, poll(&p, 1, 3 * DEADLINE_MS));
 	EXPECT_EQ(ECONNABORTED, accept(self->a, NULL, NULL) < 0 ? errno : 0);
 	EXPECT_TRUE(transfer(self->a, p.fd));
-	ASSERT_EQ(GROUP_STATE_TAKE, told(lazy));
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, told(lazy));
 	fcntl(lazy, F_SETFL, 0);
 	EXPECT_EQ(ECONNABORTED, accept(lazy, NULL, NULL) < 0 ? errno : 0);
 	fcntl(lazy, F_SETFL, O_NONBLOCK);
@@ -373,7 +374,7 @@ TEST_F(copy, slow_reader_takes_the_state_again)
 	int c;
 
 	props.slow_ms = 300 * time_scale();
-	props.slow = GROUP_SLOW_RESYNC;
+	props.slow_policy = GROUP_SLOW_RESYNC;
 	BEGIN();
 	ASSERT_TRUE(finish(self->to, self->from));
 	set_int(self->b, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
@@ -397,7 +398,7 @@ TEST_F(copy, slow_reader_takes_the_state_again)
 TEST_F(copy, one_of_two_slow_readers_keeps_the_state)
 {
 	props.slow_ms = 300;
-	props.slow = GROUP_SLOW_RESYNC;
+	props.slow_policy = GROUP_SLOW_RESYNC;
 	BEGIN();
 	ASSERT_TRUE(finish(self->to, self->from));
 	EXPECT_GT(3 * MIB, flood(sender(3), -1, 3 * MIB, 2000));
@@ -407,13 +408,14 @@ TEST_F(copy, one_of_two_slow_readers_keeps_the_state)
 /* The kernel declines for a member without the state, though the asker has no room. */
 TEST_F(copy, question_is_declined_later)
 {
-	struct { struct cmsghdr head; struct group_ask ask; } ctl = {
-		{ sizeof(ctl), SOL_GROUP, GROUP_CMSG_ASK }, { .number = 1 }
-	};
+	struct {
+		struct cmsghdr head;
+		struct group_query ask;
+	} ctl = { { sizeof(ctl), SOL_GROUP, GROUP_CMSG_QUERY }, { .id = 1 } };
 	struct msghdr msg = { .msg_control = &ctl,
 			      .msg_controllen = sizeof(ctl) };
 
-	state.flags = GROUP_TAKE_STATE;
+	state.flags = GROUP_XFER_RECEIVE;
 	self->a = sharer(1);
 	ASSERT_EQ(GROUP_STATE_NONE, told(self->a));
 	self->b = sharer(variant->node);
@@ -429,7 +431,7 @@ TEST_F(copy, question_is_declined_later)
 		ASSERT_TRUE(wait_for(self->a, POLLIN));
 		msg.msg_controllen = sizeof(ctl);
 	} while (!recvmsg(self->a, &msg, 0) && !msg.msg_controllen);
-	EXPECT_EQ(GROUP_CMSG_ANSWER, ctl.head.cmsg_type);
+	EXPECT_EQ(GROUP_CMSG_REPLY, ctl.head.cmsg_type);
 }
 
 /* ---- between nodes only ---- */
@@ -544,7 +546,7 @@ TEST_F(tcp, node_is_cut_off_and_comes_back)
 	int c, d;
 
 	BEGIN();
-	state.flags = GROUP_TAKE_STATE;
+	state.flags = GROUP_XFER_RECEIVE;
 	c = sharer(3);
 	ASSERT_TRUE(transfer(self->a, c));
 	set_int(self->a, GROUP_EVENTS, 1 << GROUP_EV_VIEW);

@@ -59,7 +59,7 @@ static int tour(void)
 {
 	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
 	struct sock_fprog filter = { 1, &drop };
-	struct group_ask ask = { .timeout_ms = 2000 };
+	struct group_query ask = { .timeout_ms = 2000 };
 	struct group_owner owner = { -1, -1, 0600 };
 	int a = member(1), b = member(2), on = 1, lossy = GROUP_ORDER_LOSSY, i;
 	struct sockaddr_group self;
@@ -80,9 +80,9 @@ static int tour(void)
 	MUST(set_int(a, GROUP_LOOPBACK, 0));
 	for (i = 0; i < 6; i++) {
 		drain(b);
-		ask.number = i + 1;
-		MUST(send_with(a, i % 2 ? GROUP_ADDR_ANY : 0, GROUP_CMSG_ASK, &ask,
-			       sizeof(ask)));
+		ask.id = i + 1;
+		MUST(send_with(a, i % 2 ? GROUP_ADDR_ANY : 0, GROUP_CMSG_QUERY,
+			       &ask, sizeof(ask)));
 		MUST(recv(a, &byte, 1, 0));
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}

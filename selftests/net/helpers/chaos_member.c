@@ -570,8 +570,8 @@ static int send_somehow(struct seat *s, size_t len, int order, int flags,
 	if (to)
 		return gsock_send_to(s->fd, to, me.data, len, order, flags);
 	if (in_view)
-		return gsock_send_in(s->fd, &s->view, me.data, len, order,
-				     flags);
+		return gsock_send_in_view(s->fd, &s->view, me.data, len, order,
+					  flags);
 	return gsock_send(s->fd, me.data, len, order, flags);
 }
 
@@ -691,16 +691,17 @@ static void note_epoch(const struct gsock_rec *rec)
 	int n;
 
 	if (!seat || !epoch || epoch == me.epoch ||
-	    gsock_rec_num(rec, GSOCK_A_NODE_STATE) != GSOCK_NODE_NORMAL)
+	    gsock_rec_num(rec, GSOCK_A_NODE_STATE) != GSOCK_NODE_STATE_NORMAL)
 		return;
 	me.epoch = epoch;
 	n = sprintf(line,
-		    "{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,\"before\":%llu,\"nodes\":[",
+		    "{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,"
+		    "\"before\":%llu,\"nodes\":[",
 		    (unsigned int)gsock_rec_num(rec, GSOCK_A_NODE_ID),
 		    (unsigned long long)gsock_rec_num(rec, GSOCK_A_NODE_INC),
 		    (unsigned long long)epoch,
-		    (unsigned long long)gsock_rec_num(
-			    rec, GSOCK_A_NODE_EPOCH_BEFORE));
+		    (unsigned long long)gsock_rec_num(rec,
+						      GSOCK_A_NODE_PREV_EPOCH));
 	for (; seat && n < LINE_MAX_LEN - 64; seat = gsock_rec_next(seat))
 		n += sprintf(line + n, "%s\"%u:%llx\"",
 			     line[n - 1] == '[' ? "" : ",",
@@ -915,7 +916,7 @@ static void take_orders(char *list)
 	int order;
 
 	for (word = strtok(list, " ,"); word; word = strtok(NULL, " ,")) {
-		order = gsock_order_of(word);
+		order = gsock_order_from_name(word);
 		if (order < 0)
 			die(word, order);
 		me.order[me.n_orders++ % 8] = order;

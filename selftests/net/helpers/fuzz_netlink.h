@@ -21,7 +21,7 @@ static void request_begin(struct request *r, int cmd)
 {
 	r->head = (struct nlmsghdr){ NLMSG_LENGTH(GENL_HDRLEN), family,
 				     NLM_F_REQUEST | NLM_F_ACK };
-	r->genl = (struct genlmsghdr){ cmd, GSOCK_GENL_VERSION };
+	r->genl = (struct genlmsghdr){ cmd, GSOCK_FAMILY_VERSION };
 }
 
 static struct nlattr *put(struct request *r, int type, const void *data, int len)
@@ -74,7 +74,7 @@ static bool find_family(void)
 
 	request_begin(&r, CTRL_CMD_GETFAMILY);
 	r.head.nlmsg_type = GENL_ID_CTRL;
-	put_string(&r, CTRL_ATTR_FAMILY_NAME, GSOCK_GENL_NAME);
+	put_string(&r, CTRL_ATTR_FAMILY_NAME, GSOCK_FAMILY_NAME);
 	if (request_run(&r))
 		return false;
 	for (attr = (void *)r.attrs; attr->nla_type != CTRL_ATTR_FAMILY_ID;)
@@ -117,7 +117,8 @@ static void put_any_setting(struct request *r)
 static void put_other_addresses(struct request *r, int n)
 {
 	while (n--) {
-		struct nlattr *nest = put(r, GSOCK_A_PEER_ALSO | NLA_F_NESTED, "", 0);
+		struct nlattr *nest =
+			put(r, GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED, "", 0);
 
 		put_any_address(r);
 		nest->nla_len = (char *)r + r->head.nlmsg_len - (char *)nest;
@@ -165,9 +166,10 @@ static bool call_configure(void)
 
 static void request_query(struct request *r)
 {
-	request_any(r, ONE_OF(GSOCK_CMD_NODE_GET, GSOCK_CMD_BEARER_GET, GSOCK_CMD_PEER_GET,
-			      GSOCK_CMD_GROUP_GET, GSOCK_CMD_MEMBER_GET, GSOCK_CMD_COUNTERS_GET,
-			      GSOCK_CMD_STRANGER_GET, GSOCK_CMD_LOSS_GET,
+	request_any(r, ONE_OF(GSOCK_CMD_NODE_GET, GSOCK_CMD_BEARER_GET,
+			      GSOCK_CMD_PEER_GET, GSOCK_CMD_GROUP_GET,
+			      GSOCK_CMD_MEMBER_GET, GSOCK_CMD_COUNTERS_GET,
+			      GSOCK_CMD_REJECTED_GET, GSOCK_CMD_FAULT_GET,
 			      below(GSOCK_CMD_MAX + 2)));
 	if (!one_in(3))
 		r->head.nlmsg_flags |= NLM_F_DUMP;

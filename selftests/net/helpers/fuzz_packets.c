@@ -337,7 +337,7 @@ static bool settled(void)
 		     rec = gsock_rec_next(rec))
 			n += gsock_rec_has(rec, GSOCK_A_NODE_ID);
 		if (gsock_rec_num(node, GSOCK_A_NODE_STATE) !=
-			    GSOCK_NODE_NORMAL ||
+			    GSOCK_NODE_STATE_NORMAL ||
 		    n != HOSTILE_NODES || (epoch && own != epoch))
 			n = -1;
 		epoch = own;

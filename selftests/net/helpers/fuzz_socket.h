@@ -42,10 +42,13 @@ static int set_number(int fd, int level, int opt, int val)
  */
 static void prepare(int fd, const char *name)
 {
-	struct group_props shared = { .msg_max = 20000, .slow_ms = 50,
-				      .slow = GROUP_SLOW_RESYNC, .state_bytes = 1 << 20 };
+	struct group_props shared = { .msg_max = 20000,
+				      .slow_ms = 50,
+				      .slow_policy = GROUP_SLOW_RESYNC,
+				      .state_bytes = 1 << 20 };
 	struct group_props small = { .msg_max = 2000, .mode = 0664, .slow_ms = 20 };
-	struct group_state state = { ONE_OF(GROUP_TAKE_STATE, GROUP_GIVE_STATE) };
+	struct group_state state = { ONE_OF(GROUP_XFER_RECEIVE,
+					    GROUP_XFER_DONATE) };
 	char label[GROUP_LABEL_MAX + 8] = "label";
 
 	if (*name == 'b' || *name == 'c')
@@ -138,8 +141,9 @@ static bool call_send(void)
 	int fd = any_socket(), order = below(GROUP_ORDER_LOSSY + 1);
 	struct heard last = heard[fd - FD_SOCKET];
 	struct sockaddr_group any = { AF_GROUP, GROUP_ADDR_ANY };
-	struct group_ask ask = { 1 + below(100), below(3), ONE_OF(0, 1, 50) };
-	struct group_answer answer = { last.query, ONE_OF(0, GROUP_WHY_DECLINED) };
+	struct group_query ask = { 1 + below(100), below(3), ONE_OF(0, 1, 50) };
+	struct group_reply answer = { last.query,
+				      ONE_OF(0, GROUP_REASON_DECLINED) };
 	size_t len = any_length(), head = below(len + 1);
 	struct iovec iov[] = { { area, head }, { any_buffer(len - head), len - head } };
 	uint64_t control[128];
@@ -153,9 +157,9 @@ static bool call_send(void)
 	if (one_in(16))
 		add_cmsg(&msg, GROUP_CMSG_VIEW, &last.view, sizeof(last.view));
 	if (msg.msg_name == &last.from && one_in(2))
-		add_cmsg(&msg, GROUP_CMSG_ANSWER, &answer, sizeof(answer));
+		add_cmsg(&msg, GROUP_CMSG_REPLY, &answer, sizeof(answer));
 	else if (one_in(5))
-		add_cmsg(&msg, GROUP_CMSG_ASK, &ask, sizeof(ask));
+		add_cmsg(&msg, GROUP_CMSG_QUERY, &ask, sizeof(ask));
 	else if (one_in(10))
 		add_receivers(&msg, fd);
 	damage(&last.from, sizeof(last.from));
@@ -174,7 +178,7 @@ static void remember(struct heard *last, struct msghdr *msg)
 			continue;
 		if (c->cmsg_type == GROUP_CMSG_INFO)
 			memcpy(&last->view, CMSG_DATA(c), sizeof(last->view));
-		if (c->cmsg_type == GROUP_CMSG_ASK)
+		if (c->cmsg_type == GROUP_CMSG_QUERY)
 			memcpy(&last->query, CMSG_DATA(c), sizeof(last->query));
 	}
 }

@@ -64,7 +64,7 @@ static int ask(int fd, const struct op *op, struct op *answer)
 		if (n <= 0)
 			return -1;
 		/* The node was cut off: the question may be lost. */
-		if (n == sizeof(ev) && ev.resumed == GROUP_RESUMED_ANEW) {
+		if (n == sizeof(ev) && ev.resumed == GROUP_RESUMED_REJOINED) {
 			fprintf(stderr, "asks again\n");
 			return ask(fd, op, answer);
 		}

@@ -114,7 +114,7 @@ static const char *why_text(const struct group_member *m)
 	static char text[64];
 
 	snprintf(text, sizeof(text), m->signal ? "%s by signal %u" : "%s",
-		 gsock_why_name(m->reason), m->signal);
+		 gsock_reason_name(m->reason), m->signal);
 	return text;
 }
 
@@ -196,8 +196,9 @@ static void take_event(const struct gsock_rx *rx)
 		me.suspended = false;
 		break;
 	case GROUP_EV_EVICTED:
-		fprintf(me.log, "evicted (%s)\n", gsock_why_name(ev->reason));
-		happened("evicted (%s)", gsock_why_name(ev->reason));
+		fprintf(me.log, "evicted (%s)\n",
+			gsock_reason_name(ev->reason));
+		happened("evicted (%s)", gsock_reason_name(ev->reason));
 		break;
 	}
 }
@@ -378,7 +379,7 @@ static void options(int argc, char **argv)
 			}
 			break;
 		case 'o':
-			me.order = gsock_order_of(optarg);
+			me.order = gsock_order_from_name(optarg);
 			if (me.order < 0)
 				die(optarg, me.order);
 			break;

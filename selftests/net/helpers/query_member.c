@@ -38,7 +38,7 @@ static void die(const char *what)
 static void say(const struct sockaddr_group *to, const char *text, int type,
 		const void *data, size_t len)
 {
-	char ctl[CMSG_SPACE(sizeof(struct group_ask))] = {};
+	char ctl[CMSG_SPACE(sizeof(struct group_query))] = {};
 	struct iovec iov = { (char *)text, strlen(text) };
 	struct msghdr msg = {
 		.msg_name = (void *)to, .msg_namelen = sizeof(*to),
@@ -53,7 +53,7 @@ static void say(const struct sockaddr_group *to, const char *text, int type,
 	memcpy(CMSG_DATA(cmsg), data, len);
 	/* A member that has all the answers that it wants may be gone. */
 	if (sendmsg(sock, &msg, 0) < 0 &&
-	    (type != GROUP_CMSG_ANSWER || errno != EHOSTUNREACH))
+	    (type != GROUP_CMSG_REPLY || errno != EHOSTUNREACH))
 		die("sendmsg");
 }
 
@@ -86,25 +86,25 @@ static int hear(struct sockaddr_group *from, char *text, size_t room, void *data
 static void answer(const char *label, const char *how)
 {
 	struct sockaddr_group from;
-	struct group_ask ask;
+	struct group_query ask;
 	char text[64];
 
 	for (;;) {
-		struct group_answer ans = {};
+		struct group_reply ans = {};
 
-		if (hear(&from, text, sizeof(text), &ask) != GROUP_CMSG_ASK)
+		if (hear(&from, text, sizeof(text), &ask) != GROUP_CMSG_QUERY)
 			continue;
 		printf("%s asked %s\n", label, text);
 		if (!strcmp(how, "mute"))
 			continue;
 		if (!strcmp(how, "die"))
 			raise(SIGKILL);
-		ans.number = ask.number;
+		ans.id = ask.id;
 		if (!strcmp(how, "decline"))
-			ans.why = GROUP_WHY_DECLINED;
-		say(&from, label, GROUP_CMSG_ANSWER, &ans, sizeof(ans));
+			ans.reason = GROUP_REASON_DECLINED;
+		say(&from, label, GROUP_CMSG_REPLY, &ans, sizeof(ans));
 		if (!strcmp(how, "twice"))
-			say(&from, label, GROUP_CMSG_ANSWER, &ans, sizeof(ans));
+			say(&from, label, GROUP_CMSG_REPLY, &ans, sizeof(ans));
 	}
 }
 
@@ -165,8 +165,8 @@ static void flush(void)
 int main(int argc, char **argv)
 {
 	struct sockaddr_group to, from;
-	struct group_ask ask = { .number = 7 };
-	struct group_answer ans = { .left = 1 };
+	struct group_query ask = { .id = 7 };
+	struct group_reply ans = { .remaining = 1 };
 	char text[64];
 
 	if (argc < 4)
@@ -185,21 +185,21 @@ int main(int argc, char **argv)
 	}
 	if (argc < 7)
 		return 2;
-	ask.answers = atoi(argv[4]);
+	ask.replies = atoi(argv[4]);
 	ask.timeout_ms = atoi(argv[5]);
 	to = group;
 	if (!strcmp(argv[6], "any"))
 		to.sgr_kind = GROUP_ADDR_ANY;
-	say(&to, "how are you?", GROUP_CMSG_ASK, &ask, sizeof(ask));
+	say(&to, "how are you?", GROUP_CMSG_QUERY, &ask, sizeof(ask));
 	/* It reads its own question as well. */
-	while (ans.left) {
-		struct group_answer in;
+	while (ans.remaining) {
+		struct group_reply in;
 
-		if (hear(&from, text, sizeof(text), &in) != GROUP_CMSG_ANSWER)
+		if (hear(&from, text, sizeof(text), &in) != GROUP_CMSG_REPLY)
 			continue;
 		ans = in;
-		printf("answer '%s' why %u left %u from %u\n", text, ans.why,
-		       ans.left, !!from.sgr_port);
+		printf("answer '%s' why %u left %u from %u\n", text, ans.reason,
+		       ans.remaining, !!from.sgr_port);
 	}
 	return 0;
 }

@@ -367,7 +367,7 @@ static void churn(int n)
 
 static void take_part(int fd)
 {
-	struct group_state st = { .flags = GROUP_TAKE_STATE };
+	struct group_state st = { .flags = GROUP_XFER_RECEIVE };
 	static int n;
 
 	/* Views pile up behind unread events, and count towards the user's limit. */
@@ -391,7 +391,7 @@ static void reasons(int fd, int n, uint32_t why)
 {
 	struct {
 		struct cmsghdr head;
-		struct group_answer answer;
+		struct group_reply answer;
 	} c;
 
 	while (n) {
@@ -400,9 +400,9 @@ static void reasons(int fd, int n, uint32_t why)
 
 		c.head.cmsg_type = 0;
 		AWAIT(recvmsg(fd, &m, MSG_DONTWAIT) >= 0);
-		if (c.head.cmsg_type != GROUP_CMSG_ANSWER)
+		if (c.head.cmsg_type != GROUP_CMSG_REPLY)
 			continue;
-		MUST(c.answer.why == why);
+		MUST(c.answer.reason == why);
 		n--;
 	}
 }
@@ -419,21 +419,21 @@ static void ask_all(int n)
 	close(remote);
 	AWAIT(view_size(member[0]) == n);
 	for (int i = 0; i < 256; i++) {
-		struct group_ask ask = { .number = i + 1 };
+		struct group_query ask = { .id = i + 1 };
 
-		ask.answers = i < GROUP_ASKS_MAX ? 1 : 0;
-		ask.timeout_ms = ask.answers * 1000;
-		send_with(member[i / GROUP_ASKS_MAX], NULL, GROUP_CMSG_ASK,
+		ask.replies = i < GROUP_QUERIES_MAX ? 1 : 0;
+		ask.timeout_ms = ask.replies * 1000;
+		send_with(member[i / GROUP_QUERIES_MAX], NULL, GROUP_CMSG_QUERY,
 			  &ask, sizeof(ask));
 	}
-	reasons(member[0], GROUP_ASKS_MAX, GROUP_WHY_LATE);
+	reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_TIMEOUT);
 	/* Without unread messages, nothing is left to the readers. */
 	for (int i = 1; i < 4; i++)
 		drain(member[i]);
 	for (int i = 4; i < 36; i++)
 		close(member[i]);
 	for (int i = 1; i < 4; i++)
-		reasons(member[i], 32 * GROUP_ASKS_MAX, GROUP_WHY_LEAVE);
+		reasons(member[i], 32 * GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
 }
 
 /* Half of the members have as many questions as they may to the others, which leave. */
@@ -442,17 +442,17 @@ static void ask_one(int n)
 	crowd(n, NULL);
 	for (int i = 0; i < n / 2; i++) {
 		struct sockaddr_group to = name_of(member[n / 2 + i]);
-		struct group_ask ask = {};
+		struct group_query ask = {};
 
-		while (ask.number++ < GROUP_ASKS_MAX)
-			send_with(member[i], &to, GROUP_CMSG_ASK, &ask,
+		while (ask.id++ < GROUP_QUERIES_MAX)
+			send_with(member[i], &to, GROUP_CMSG_QUERY, &ask,
 				  sizeof(ask));
 		drain(member[n / 2 + i]);
 	}
 	for (int i = n / 2; i < n; i++)
 		close(member[i]);
-	reasons(member[0], GROUP_ASKS_MAX, GROUP_WHY_LEAVE);
-	reasons(member[n / 2 - 1], GROUP_ASKS_MAX, GROUP_WHY_LEAVE);
+	reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
+	reasons(member[n / 2 - 1], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
 }
 
 /* Groups of four members. The user then runs the command THEN. */

@@ -131,9 +131,9 @@ static void told(const struct group_event *ev)
 {
 	if (ev->type != GROUP_EV_STATE)
 		return;
-	if (ev->state == GROUP_STATE_GIVE)
+	if (ev->state == GROUP_STATE_DONOR)
 		give();
-	else if (ev->state == GROUP_STATE_TAKE)
+	else if (ev->state == GROUP_STATE_RECIPIENT)
 		take();
 	else
 		printf(ev->state == GROUP_STATE_NONE ? "begins\n" : "waits\n");
@@ -141,7 +141,7 @@ static void told(const struct group_event *ev)
 
 static void joined(const char *name)
 {
-	struct group_state st = { .flags = GROUP_GIVE_STATE };
+	struct group_state st = { .flags = GROUP_XFER_DONATE };
 	struct sockaddr_group addr = { .sgr_family = AF_GROUP };
 
 	snprintf(addr.sgr_name, sizeof(addr.sgr_name), "%s", name);

@@ -77,8 +77,9 @@ static void check_bytes(const struct sim_node *n,
 		   streams * GPE_WINDOW_RX * GPE_CELL_SIZE;
 
 	if (n->bytes > most)
-		sim_bad("memory", "node %u holds %llu bytes, %llu are enough",
-			n->index, n->bytes, most);
+		sim_violation("memory",
+			      "node %u holds %llu bytes, %llu are enough",
+			      n->index, n->bytes, most);
 }
 
 /*
@@ -104,7 +105,9 @@ static void check_payload(const struct sim_node *n)
 	for (i = 0; i < ARRAY_SIZE(groups); i++)
 		most += each * hweight64(groups[i]);
 	if (n->payload > most)
-		sim_bad("memory", "node %u holds %llu bytes of messages, %llu are enough",
+		sim_violation(
+			"memory",
+			"node %u holds %llu bytes of messages, %llu are enough",
 			n->index, n->payload, most);
 }
 
@@ -123,8 +126,9 @@ static void check_shares(const struct sim_node *n,
 	while (!gpe_group_next(n->engine, grp.gid, &grp))
 		members += grp.view->n + grp.view->n_clients;
 	if (members != info->members)
-		sim_bad("table", "node %u counts %u members, there are %u",
-			n->index, info->members, members);
+		sim_violation("table",
+			      "node %u counts %u members, there are %u",
+			      n->index, info->members, members);
 }
 
 /*
@@ -141,8 +145,9 @@ static void check_owners(const struct sim_node *n,
 	while (!gpe_group_next(n->engine, grp.gid, &grp)) {
 		if (p->gid != strtoul(grp.name + 5, NULL, 10) ||
 		    p->mode != GPE_MODES)
-			sim_bad("owner", "node %u: %s has gid %u and mode %o",
-				n->index, grp.name, p->gid, p->mode);
+			sim_violation("owner",
+				      "node %u: %s has gid %u and mode %o",
+				      n->index, grp.name, p->gid, p->mode);
 		for (i = 0; i < n->index; i++) {
 			struct gpe_node *engine = S.node[i].engine;
 			struct gpe_node_info there;
@@ -153,8 +158,11 @@ static void check_owners(const struct sim_node *n,
 			if (there.epoch == info->epoch &&
 			    !gpe_group_find(engine, grp.name, &other) &&
 			    other.gid == grp.gid && p->uid != q->uid)
-				sim_bad("owner", "node %u: %s belongs to user %u, on node %u to %u",
-					n->index, grp.name, p->uid, i, q->uid);
+				sim_violation("owner",
+					      "node %u: %s belongs to user %u, "
+					      "on node %u to %u",
+					      n->index, grp.name, p->uid, i,
+					      q->uid);
 		}
 	}
 }
@@ -167,8 +175,10 @@ static void check_wishes(const struct sim_node *n)
 	for (i = 0; i < S.n_socks; i++)
 		if (n->sock[i].bound && !n->sock[i].closing &&
 		    gpe_perm_result(n->sock[i].local) == -EAGAIN)
-			sim_bad("owner", "n%u-%u has got no answer about its group's owner",
-				n->index + 1, n->sock[i].port);
+			sim_violation("owner",
+				      "n%u-%u has got no answer about its "
+				      "group's owner",
+				      n->index + 1, n->sock[i].port);
 }
 
 /* Called when all messages were read and are stable. */
@@ -181,11 +191,15 @@ void sim_bound_quiet(struct sim_node *n)
 	check_owners(n, &info);
 	check_wishes(n);
 	if (n->payload)
-		sim_bad("memory", "node %u holds %llu bytes of messages that all have read",
-			n->index, n->payload);
+		sim_violation("memory",
+			      "node %u holds %llu bytes of messages that all "
+			      "have read",
+			      n->index, n->payload);
 	if (n->bytes > quiet_bytes(&info))
-		sim_bad("memory", "node %u holds %llu bytes when all is quiet, %llu are enough",
-			n->index, n->bytes, quiet_bytes(&info));
+		sim_violation("memory",
+			      "node %u holds %llu bytes when all is quiet, "
+			      "%llu are enough",
+			      n->index, n->bytes, quiet_bytes(&info));
 }
 
 /*
@@ -201,7 +215,7 @@ u32 sim_bound_rounds(void)
  * Called after each step, while @n->last_epoch is still that of the step
  * before.
  */
-void sim_bound_look(struct sim_node *n, const struct gpe_node_info *info)
+void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	u32 i;
 

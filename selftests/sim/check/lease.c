@@ -41,15 +41,15 @@ void lease_epoch(const struct gpe_node_info *info)
 	for (i = 0; i < S.n_nodes; i++) {
 		struct sim_node *n = &S.node[i];
 
-		if (!info->before || n->last_epoch != info->before ||
-		    n->over_epoch == info->before)
+		if (!info->prev_epoch || n->last_epoch != info->prev_epoch ||
+		    n->over_epoch == info->prev_epoch)
 			continue;
 		for (k = 0; k < info->n_nodes; k++)
 			if (info->nodes[k].id == n->index + 1)
 				break;
 		if (k < info->n_nodes)
 			continue;
-		n->over_epoch = info->before;
+		n->over_epoch = info->prev_epoch;
 		n->over_at = S.now;
 	}
 }
@@ -59,6 +59,8 @@ void lease_total(const struct sim_node *n, u64 id)
 	if (id < SIM_MSGS && n->over_epoch &&
 	    n->over_epoch == n->last_epoch && sent_at[id] > n->over_at &&
 	    promised())
-		sim_bad("lease", "node %u gets total message %llu, sent %llu us after the others went on",
-			n->index, id, (sent_at[id] - n->over_at) / 1000);
+		sim_violation("lease",
+			      "node %u gets total message %llu, sent %llu us "
+			      "after the others went on",
+			      n->index, id, (sent_at[id] - n->over_at) / 1000);
 }

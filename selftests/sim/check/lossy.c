@@ -36,7 +36,7 @@ void lossy_sent(u64 id, const struct gpe_ev_submit *sub)
 	if (sub->ret)
 		return;
 	sent[id].vid = sub->vid;
-	sent[id].vid_at = sub->some ? sub->some[sub->n_some - 1].node : 0;
+	sent[id].vid_at = sub->dsts ? sub->dsts[sub->n_dsts - 1].node : 0;
 }
 
 /* Returns the view in which message @id was sent to @s, or NULL if unknown. */
@@ -59,19 +59,25 @@ void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 	if (id >= SIM_MSGS || !sent[id].order ||
 	    info->sender.node != sent[id].node + 1 ||
 	    info->sender.port != sent[id].port || info->len != sent[id].len) {
-		sim_bad("V3", "best-effort message %llu at port %u of node %u is not what was sent",
-			id, s->port, s->node->index);
+		sim_violation("V3",
+			      "best-effort message %llu at port %u of node %u "
+			      "is not what was sent",
+			      id, s->port, s->node->index);
 		return;
 	}
 	last = &s->lossy[!!info->dst_port][sent[id].node];
 	if (sent[id].order <= *last)
-		sim_bad("V3", "best-effort message %llu comes twice, or too late, at port %u of node %u",
-			id, s->port, s->node->index);
+		sim_violation("V3",
+			      "best-effort message %llu comes twice, or too "
+			      "late, at port %u of node %u",
+			      id, s->port, s->node->index);
 	*last = sent[id].order;
 	stamp = sent_in(s, id);
 	if (!s->client && (memcmp(&info->vid, view, sizeof(*view)) ||
 			   (stamp && memcmp(&info->vid, stamp, sizeof(*view)))))
-		sim_bad("V4", "best-effort message %llu of view %llu.%llu at port %u of node %u in view %llu.%llu",
-			id, info->vid.epoch, info->vid.seq, s->port,
-			s->node->index, view->epoch, view->seq);
+		sim_violation("V4",
+			      "best-effort message %llu of view %llu.%llu at "
+			      "port %u of node %u in view %llu.%llu",
+			      id, info->vid.epoch, info->vid.seq, s->port,
+			      s->node->index, view->epoch, view->seq);
 }

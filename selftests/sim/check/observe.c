@@ -14,7 +14,7 @@
 /* A member. The entry stays when its socket is gone. */
 struct sim_member {
 	struct sim_member *next;
-	struct judge_member *m;
+	struct checker_member *m;
 	struct sim_node *node;
 	u32 group;
 	u32 port;
@@ -40,7 +40,7 @@ enum { PLACES = 512 };
 
 /* @ended: the run is over, and what happens to members now does not count */
 struct sim_check {
-	struct judge *judge;
+	struct checker *judge;
 	struct sim_member *members;
 	struct sim_place place[PLACES];	/* the latest ones, a ring */
 	u32 n_places;
@@ -80,20 +80,20 @@ static const char *addr_text(const struct gpe_addr *addr)
 	return text;
 }
 
-static void report(void *ctx, const struct judge_report *r)
+static void report(void *ctx, const struct checker_report *r)
 {
 	(void)ctx;
-	sim_bad(r->property, "%s", r->text);
+	sim_violation(r->property, "%s", r->text);
 }
 
-static const struct judge_ops ops = { .report = report };
+static const struct checker_ops ops = { .report = report };
 
 void check_init(void)
 {
 	S.check = calloc(1, sizeof(*S.check));
 	if (!S.check)
 		abort();
-	S.check->judge = judge_new(&ops, NULL);
+	S.check->judge = checker_new(&ops, NULL);
 	sim_hist_start();
 }
 
@@ -102,7 +102,7 @@ void check_free(void)
 	struct sim_member *m;
 
 	sim_hist_stop();
-	judge_free(S.check->judge);
+	checker_free(S.check->judge);
 	while ((m = S.check->members)) {
 		S.check->members = m->next;
 		sim_follow_free(&m->each);
@@ -113,14 +113,14 @@ void check_free(void)
 	S.check = NULL;
 }
 
-static struct judge_vid vid_of(const struct gpe_vid *vid)
+static struct checker_vid vid_of(const struct gpe_vid *vid)
 {
-	return (struct judge_vid){ vid->epoch, vid->seq };
+	return (struct checker_vid){ vid->epoch, vid->seq };
 }
 
-static struct judge_addr addr_of(const struct gpe_addr *addr)
+static struct checker_addr addr_of(const struct gpe_addr *addr)
 {
-	return (struct judge_addr){ addr->inc, addr->node, addr->port };
+	return (struct checker_addr){ addr->inc, addr->node, addr->port };
 }
 
 struct sim_member *check_join(const struct sim_sock *s)
@@ -134,7 +134,7 @@ struct sim_member *check_join(const struct sim_sock *s)
 	m->port = s->port;
 	snprintf(m->name, sizeof(m->name), "n%u-%u", s->node->index + 1,
 		 s->port);
-	m->m = judge_join(S.check->judge, s->group, m->name);
+	m->m = checker_join(S.check->judge, s->group, m->name);
 	m->next = S.check->members;
 	S.check->members = m;
 	note(m, "join", ",\"g\":\"group%u\"", m->group);
@@ -143,20 +143,23 @@ struct sim_member *check_join(const struct sim_sock *s)
 
 void check_send(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 {
-	struct judge_send send = {
-		.len = sub->len, .to_one = sub->to_one,
-		.level = (enum judge_level)sub->level,
+	struct checker_send send = {
+		.len = sub->len,
+		.to_one = sub->unicast,
+		.level = (enum checker_level)sub->level,
 	};
 
-	if (sub->to_one)
+	if (sub->unicast)
 		send.dst = addr_of(&sub->dst);
-	judge_send(S.check->judge, m->m, id, &send);
+	checker_send(S.check->judge, m->m, id, &send);
 	sim_hist_try();
 	note(m, "send",
-	     ",\"g\":\"group%u\",\"id\":\"%llu\",\"order\":\"%s\",\"len\":%u%s%s%s",
+	     ",\"g\":\"group%u\",\"id\":\"%llu\",\"order\":\"%s\",\"len\":%u%s%"
+	     "s%s",
 	     m->group, id, levels[sub->level], sub->len,
-	     sub->to_one ? ",\"to\":\"" : "",
-	     sub->to_one ? addr_text(&sub->dst) : "", sub->to_one ? "\"" : "");
+	     sub->unicast ? ",\"to\":\"" : "",
+	     sub->unicast ? addr_text(&sub->dst) : "",
+	     sub->unicast ? "\"" : "");
 }
 
 void check_sent(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
@@ -171,13 +174,13 @@ void check_sent(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 		     sub->vid.epoch, sub->vid.seq);
 	}
 	if (sub->ret)
-		judge_refused(S.check->judge, id, false);
+		checker_refused(S.check->judge, id, false);
 	else
-		judge_sent(S.check->judge, id, vid_of(&sub->vid));
+		checker_sent(S.check->judge, id, vid_of(&sub->vid));
 }
 
 /* The caller frees the text. */
-static char *list_text(const struct judge_addr *addr, u32 n)
+static char *list_text(const struct checker_addr *addr, u32 n)
 {
 	char *list = calloc(n + 1, 64);
 	u32 i, at = 0;
@@ -191,7 +194,7 @@ static char *list_text(const struct judge_addr *addr, u32 n)
 }
 
 static void note_view(const struct sim_member *m, const struct gpe_addr *self,
-		      const struct judge_view_line *line)
+		      const struct checker_view_line *line)
 {
 	char *members, *joined, *left;
 
@@ -221,24 +224,28 @@ static void follow(struct sim_member *m, const struct gpe_view *v)
 		return;
 	sim_follow_read(&m->some, v);
 	if (m->some.wrong)
-		sim_bad("V1",
-			"%s has %u members by joins and leaves, not the %u of view %llu.%llu",
-			m->name, m->some.n, v->n, v->id.epoch, v->id.seq);
+		sim_violation("V1",
+			      "%s has %u members by joins and leaves, not the "
+			      "%u of view %llu.%llu",
+			      m->name, m->some.n, v->n, v->id.epoch, v->id.seq);
 }
 
 /*
  * A resumed member is told whether it goes on in the view that it has read
  * last, or in another one. Is that true?
  */
-void check_stayed(const struct sim_member *m, const struct gpe_note *note)
+void check_stayed(const struct sim_member *m, const struct gpe_quorum_rec *note)
 {
 	const struct gpe_vid *had = &m->each.told->id;
 	bool same = had->epoch == note->vid.epoch && had->seq == note->vid.seq;
 
-	if (same == note->moves)
-		sim_bad("V1", "%s goes on in view %llu.%llu and had %llu.%llu: said to be %s",
-			m->name, note->vid.epoch, note->vid.seq, had->epoch,
-			had->seq, note->moves ? "another" : "the same");
+	if (same == note->new_view)
+		sim_violation("V1",
+			      "%s goes on in view %llu.%llu and had %llu.%llu: "
+			      "said to be %s",
+			      m->name, note->vid.epoch, note->vid.seq,
+			      had->epoch, had->seq,
+			      note->new_view ? "another" : "the same");
 }
 
 /*
@@ -261,8 +268,11 @@ void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
 		    memcmp(&p->vid, &at.vid, sizeof(at.vid)))
 			continue;
 		if (p->position != at.position)
-			sim_bad("nodes", "%s is told epoch %llu after %llu messages, another one after %llu",
-				m->name, at.epoch, at.position, p->position);
+			sim_violation("nodes",
+				      "%s is told epoch %llu after %llu "
+				      "messages, another one after %llu",
+				      m->name, at.epoch, at.position,
+				      p->position);
 		return;
 	}
 	S.check->place[S.check->n_places++ % PLACES] = at;
@@ -272,7 +282,7 @@ void check_resumed(struct sim_member *m)
 {
 	m->away = false;
 	note(m, "resumed", "%s", "");
-	judge_resumed(S.check->judge, m->m);
+	checker_resumed(S.check->judge, m->m);
 }
 
 /*
@@ -298,8 +308,9 @@ static void check_idents(const struct sim_member *m, const struct gpe_view *v)
 		if (!a->ident || a->ident->pid != a->addr.port / 4 ||
 		    strlen(a->ident->label) != a->addr.port / 4 % 4 ||
 		    (k < S.n_nodes && a->ident->uid != k))
-			sim_bad("identity", "%s is told another process for %s",
-				m->name, addr_text(&a->addr));
+			sim_violation("identity",
+				      "%s is told another process for %s",
+				      m->name, addr_text(&a->addr));
 	}
 }
 
@@ -311,7 +322,7 @@ static void check_idents(const struct sim_member *m, const struct gpe_view *v)
 static void check_merged(const struct gpe_view *v, const struct gpe_member *a)
 {
 	const struct sim_member *m;
-	bool merged = a->why == GPE_WHY_MERGED;
+	bool merged = a->reason == GPE_REASON_MERGED;
 
 	for (m = S.check->members; m; m = m->next)
 		if (a->ident && m->node->index == a->ident->uid &&
@@ -321,21 +332,22 @@ static void check_merged(const struct gpe_view *v, const struct gpe_member *a)
 		return;
 	if (merged ? !m->first.epoch || m->first.epoch == v->id.epoch :
 		     m->first.epoch && m->first.epoch < v->id.epoch)
-		sim_bad("identity", "%s joins in view %llu.%llu as %s",
-			m->name, v->id.epoch, v->id.seq,
-			merged ? "one that was elsewhere" : "a new one");
+		sim_violation("identity", "%s joins in view %llu.%llu as %s",
+			      m->name, v->id.epoch, v->id.seq,
+			      merged ? "one that was elsewhere" : "a new one");
 }
 
 void check_view(struct sim_member *m, const struct gpe_view *v)
 {
-	struct judge_view_line line = { .vid = vid_of(&v->id), .n = v->n,
-					.told = true };
-	struct judge_addr *list;
+	struct checker_view_line line = { .vid = vid_of(&v->id),
+					  .n = v->n,
+					  .told = true };
+	struct checker_addr *list;
 	struct gpe_addr self;
 	u32 i, news;
 
-	sim_tell(m->group, "%s of group %u: view %llu.%llu, %u members",
-		 m->name, m->group, v->id.epoch, v->id.seq, v->n);
+	sim_trace_group(m->group, "%s of group %u: view %llu.%llu, %u members",
+			m->name, m->group, v->id.epoch, v->id.seq, v->n);
 	check_idents(m, v);
 	for (i = 0; i < v->n; i++)
 		if (v->m[i].change == 1)
@@ -349,7 +361,9 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	self.port = m->port;
 	/* If its node was out, all are new and the same. */
 	if (!news && m->inc == self.inc && !m->away && !copy_group(m->group))
-		sim_bad("V1", "%s is told view %llu.%llu, which has changed nothing",
+		sim_violation(
+			"V1",
+			"%s is told view %llu.%llu, which has changed nothing",
 			m->name, v->id.epoch, v->id.seq);
 	list = calloc(v->n + news + 1, sizeof(*list));
 	if (!list)
@@ -371,7 +385,7 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	if (m->away)
 		check_resumed(m);
 	note_view(m, &self, &line);
-	judge_view(S.check->judge, m->m, &line);
+	checker_view(S.check->judge, m->m, &line);
 	free(list);
 }
 
@@ -382,13 +396,13 @@ void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum)
 	sum &= BIT_ULL(53) - 1;
 	note(m, "state", ",\"view\":\"%llu.%llu\",\"sum\":%llu", vid->epoch,
 	     vid->seq, sum);
-	judge_state(S.check->judge, m->m, vid_of(vid), sum);
+	checker_state(S.check->judge, m->m, vid_of(vid), sum);
 }
 
 void check_gives(struct sim_member *m, const struct gpe_vid *vid)
 {
 	note(m, "gives", ",\"view\":\"%llu.%llu\"", vid->epoch, vid->seq);
-	judge_gives(S.check->judge, m->m, vid_of(vid));
+	checker_donor(S.check->judge, m->m, vid_of(vid));
 }
 
 /*
@@ -397,8 +411,8 @@ void check_gives(struct sim_member *m, const struct gpe_vid *vid)
  */
 void check_client(struct sim_member *m, const struct gpe_view *v)
 {
-	struct judge_vid vid = vid_of(&v->id);
-	struct judge_addr self;
+	struct checker_vid vid = vid_of(&v->id);
+	struct checker_addr self;
 	struct gpe_addr addr;
 
 	gpe_self(m->node->engine, &addr);
@@ -410,7 +424,7 @@ void check_client(struct sim_member *m, const struct gpe_view *v)
 	m->inc = addr.inc;
 	if (m->away)
 		check_resumed(m);
-	judge_client(S.check->judge, m->m, &self, vid);
+	checker_client(S.check->judge, m->m, &self, vid);
 }
 
 /* Are members told which process a client is that has sent to all of them? */
@@ -420,8 +434,9 @@ void check_sender(const struct sim_member *m, const struct gpe_msg_info *info)
 
 	if (info->client && !info->dst_port &&
 	    (!ident || ident->pid != info->sender.port / 4))
-		sim_bad("identity", "%s is told another process for client %s",
-			m->name, addr_text(&info->sender));
+		sim_violation("identity",
+			      "%s is told another process for client %s",
+			      m->name, addr_text(&info->sender));
 }
 
 static void note_deliver(const struct sim_member *m,
@@ -443,23 +458,27 @@ static void note_deliver(const struct sim_member *m,
 void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 		   u64 id)
 {
-	struct judge_deliver d = {
-		.from = addr_of(&info->sender), .vid = vid_of(&info->vid),
-		.pos = info->position, .lamport = info->lamport,
-		.len = info->len, .ok = true,
-		.level = (enum judge_level)info->level,
-		.to_one = info->dst_port != 0, .group = m->group,
+	struct checker_deliver d = {
+		.from = addr_of(&info->sender),
+		.vid = vid_of(&info->vid),
+		.pos = info->position,
+		.lamport = info->lamport,
+		.len = info->len,
+		.ok = true,
+		.level = (enum checker_level)info->level,
+		.to_one = info->dst_port != 0,
+		.group = m->group,
 	};
 
 	if (d.to_one && info->dst_port != m->port)
-		sim_bad("V3", "message %llu for another member at %s", id,
-			m->name);
-	sim_tell(m->group, "%s gets %llu from %u:%u", m->name, id,
-		 info->sender.node, info->sender.port);
+		sim_violation("V3", "message %llu for another member at %s", id,
+			      m->name);
+	sim_trace_group(m->group, "%s gets %llu from %u:%u", m->name, id,
+			info->sender.node, info->sender.port);
 	note_deliver(m, info, id);
 	if (info->position)
 		m->position = info->position;
-	judge_deliver(S.check->judge, m->m, id < U32_MAX ? id : U32_MAX, &d);
+	checker_deliver(S.check->judge, m->m, id < U32_MAX ? id : U32_MAX, &d);
 }
 
 /* Is it suspended, and has not been resumed? */
@@ -475,17 +494,17 @@ const struct gpe_vid *check_vid(const struct sim_member *m)
 
 void check_suspended(struct sim_member *m)
 {
-	sim_tell(m->group, "%s suspended", m->name);
+	sim_trace_group(m->group, "%s suspended", m->name);
 	m->away = true;
 	note(m, "suspended", "%s", "");
-	judge_suspended(S.check->judge, m->m);
+	checker_suspended(S.check->judge, m->m);
 }
 
 void check_left(struct sim_member *m)
 {
 	m->out = true;
 	note(m, "left", "%s", "");
-	judge_out(S.check->judge, m->m, JUDGE_LEFT);
+	checker_exit(S.check->judge, m->m, CHECKER_LEFT);
 }
 
 /* The member has crashed or was evicted. One that left is out already. */
@@ -495,7 +514,7 @@ void check_gone(struct sim_member *m)
 		return;
 	m->out = true;
 	note(m, "crash", "%s", "");
-	judge_out(S.check->judge, m->m, JUDGE_CRASHED);
+	checker_exit(S.check->judge, m->m, CHECKER_CRASHED);
 }
 
 static void note_epoch(const struct gpe_node_info *info)
@@ -511,9 +530,10 @@ static void note_epoch(const struct gpe_node_info *info)
 			       info->nodes[i].inc);
 	if (!S.mix.wall && !S.mix.jump)
 		snprintf(time, sizeof(time), ",\"at\":%llu", S.now);
-	sim_hist("{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,\"before\":%llu,\"nodes\":[%s]%s%s}",
-		 info->cfg.id, info->inc, info->epoch, info->before, list, time,
-		 S.none ? ",\"quorum\":false" : "");
+	sim_hist("{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,"
+		 "\"before\":%llu,\"nodes\":[%s]%s%s}",
+		 info->cfg.id, info->inc, info->epoch, info->prev_epoch, list,
+		 time, S.none ? ",\"quorum\":false" : "");
 }
 
 /*
@@ -522,9 +542,11 @@ static void note_epoch(const struct gpe_node_info *info)
  */
 void check_epoch(const struct gpe_node_info *info)
 {
-	struct judge_node node[GPE_NODES_MAX];
-	struct judge_epoch_line line = {
-		.epoch = info->epoch, .before = info->before, .n = info->n_nodes,
+	struct checker_node node[GPE_NODES_MAX];
+	struct checker_epoch_line line = {
+		.epoch = info->epoch,
+		.before = info->prev_epoch,
+		.n = info->n_nodes,
 		.node = node,
 		/* If clocks jump, a later epoch may have a lower number: all
 		 * nodes may have started anew since then.
@@ -539,7 +561,7 @@ void check_epoch(const struct gpe_node_info *info)
 		node[i].inc = info->nodes[i].inc;
 	}
 	note_epoch(info);
-	judge_epoch(S.check->judge, &line);
+	checker_epoch(S.check->judge, &line);
 }
 
 /* Writes to the history which members are still in. */
@@ -560,8 +582,8 @@ void check_end(void)
 	note_ends();
 	for (m = S.check->members; m; m = m->next)
 		if (!m->out)
-			judge_stays(S.check->judge, m->m);
-	judge_finish(S.check->judge);
+			checker_still_member(S.check->judge, m->m);
+	checker_finish(S.check->judge);
 }
 
 /*

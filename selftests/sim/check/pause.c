@@ -47,7 +47,7 @@ void pause_ran(struct sim_node *n)
 /* Called before the engine gets a packet that was sent at @sent. */
 void pause_heard(struct sim_node *n, u32 path, u64 sent)
 {
-	u32 from = sim_behind(path);
+	u32 from = sim_path_node(path);
 
 	if (n->woke_at && sent >= n->woke_at)
 		n->answered |= 1ULL << from;
@@ -86,7 +86,8 @@ void pause_acts(struct sim_node *n, const char *what)
 	if (!others_go_on(n))
 		n->woke_at = 0;
 	else
-		sim_bad("pause",
-			"node %u %s after it stood still, and has heard only %llx since",
-			n->index, what, n->answered);
+		sim_violation("pause",
+			      "node %u %s after it stood still, and has heard "
+			      "only %llx since",
+			      n->index, what, n->answered);
 }

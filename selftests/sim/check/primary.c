@@ -50,8 +50,8 @@ static struct chain_epoch *find(u64 number)
 
 static void learn(const struct gpe_node_info *info)
 {
-	const struct chain_epoch *last = find(info->before);
-	u64 root = last ? last->root : info->before;
+	const struct chain_epoch *last = find(info->prev_epoch);
+	u64 root = last ? last->root : info->prev_epoch;
 	struct chain_epoch *e;
 
 	if (n_epochs == size) {
@@ -142,16 +142,19 @@ static void check(void)
 		if (!S.node[i].engine || !e || !could_go_on(e))
 			continue;
 		if (one && one->root != e->root)
-			sim_bad("V10", "epochs %llu and %llu of two chains could both go on",
-				one->number, e->number);
+			sim_violation("V10",
+				      "epochs %llu and %llu of two chains "
+				      "could both go on",
+				      one->number, e->number);
 		one = e;
 	}
 	if (!one || one->root == goes_on)
 		return;
 	if (is_over(one->root))
-		sim_bad("V10",
-			"epoch %llu could go on again, after another chain could",
-			one->number);
+		sim_violation("V10",
+			      "epoch %llu could go on again, after another "
+			      "chain could",
+			      one->number);
 	if (goes_on)
 		end(goes_on);
 	goes_on = one->root;
@@ -163,9 +166,11 @@ static void check(void)
  */
 void chain_look(struct sim_node *n, const struct gpe_node_info *info)
 {
-	u64 epoch = info->left || info->state == GPE_ST_FRESH ||
-			    info->state == GPE_ST_STOPPED ||
-			    info->expected_votes <= 1 ? 0 : info->epoch;
+	u64 epoch = info->left_cluster || info->state == GPE_ST_JOINING ||
+				    info->state == GPE_ST_STOPPED ||
+				    info->expected_votes <= 1 ?
+			    0 :
+			    info->epoch;
 
 	if ((n->chain_epoch == epoch && n->chain_inc == info->inc) ||
 	    sim_hist_on())

@@ -59,17 +59,17 @@ bool copy_group(u32 group)
 /* Members that a donor of this group gives the state at once. */
 static u32 takers(u32 group)
 {
-	return (S.seed + group) % 2 ? 1 : GPE_TAKERS;
+	return (S.seed + group) % 2 ? 1 : GPE_RECIPIENTS_DEFAULT;
 }
 
 void copy_join(struct sim_sock *s, struct gpe_ev_join *join)
 {
 	if (!copy_group(s->group))
 		return;
-	s->copy.share = s->port % 4 == 3 ? GPE_SHARE_TAKE :
-					   GPE_SHARE_TAKE | GPE_SHARE_GIVE;
-	join->share = s->copy.share;
-	join->props.state_takers = takers(s->group);
+	s->copy.share = s->port % 4 == 3 ? GPE_XFER_RECEIVE :
+					   GPE_XFER_RECEIVE | GPE_XFER_DONATE;
+	join->xfer_flags = s->copy.share;
+	join->props.max_recipients = takers(s->group);
 }
 
 void copy_message(struct sim_sock *s, u64 id)
@@ -77,9 +77,9 @@ void copy_message(struct sim_sock *s, u64 id)
 	u64 x = (id + 1) * 0x9e3779b97f4a7c15ULL;
 
 	if (s->copy.first)
-		sim_bad("founding",
-			"n%u-%u reads a message before there is a state",
-			s->node->index + 1, s->port);
+		sim_violation("founding",
+			      "n%u-%u reads a message before there is a state",
+			      s->node->index + 1, s->port);
 	s->copy.sum += x ^ x >> 29;
 }
 
@@ -89,8 +89,8 @@ void copy_message(struct sim_sock *s, u64 id)
  */
 static bool is_shed(const struct sim_sock *s)
 {
-	return !s->local ||
-	       gpe_copy_facts(s->node->engine, s->local, GPE_COPY_IS_SHED);
+	return !s->local || gpe_xfer_status(s->node->engine, s->local,
+					    GPE_XFER_IS_DISCARDED);
 }
 
 /* @anew: the node was out of the cluster, and others went on without it. */
@@ -114,24 +114,25 @@ static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
 	return addr->port == s->port && gpe_is_self(s->node->engine, addr);
 }
 
-static void give_state(struct sim_sock *s, const struct gpe_copy_rec *rec)
+static void give_state(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
 	char name[GPE_NAME_MAX + 1];
 	u32 i, n = 0;
 
 	check_gives(s->member, &rec->vid);
 	all.gift = grow(all.gift, all.n_gifts, sizeof(*all.gift));
-	all.gift[all.n_gifts++] = (struct gift){
-		rec->vid, rec->taker, rec->donor, rec->token, s->copy.sum
-	};
+	all.gift[all.n_gifts++] = (struct gift){ rec->vid, rec->recipient,
+						 rec->donor, rec->token,
+						 s->copy.sum };
 	snprintf(name, sizeof(name), "group%u", s->group);
 	for (i = 0; i < all.n_gifts; i++)
-		n += gpe_same_addr(&all.gift[i].donor, &rec->donor) &&
-		     gpe_copy_stands(s->node->engine, name, &all.gift[i].taker,
-				     all.gift[i].token);
+		n += gpe_addr_equal(&all.gift[i].donor, &rec->donor) &&
+		     gpe_xfer_is_current(s->node->engine, name,
+					 &all.gift[i].taker, all.gift[i].token);
 	if (n > takers(s->group))
-		sim_bad("table", "n%u-%u gives the state to %u members at once",
-			s->node->index + 1, s->port, n);
+		sim_violation("table",
+			      "n%u-%u gives the state to %u members at once",
+			      s->node->index + 1, s->port, n);
 }
 
 static u64 epoch_of(const struct sim_node *n)
@@ -157,41 +158,43 @@ static void begins_empty(const struct sim_sock *s, u64 epoch)
 
 			if (t->bound && !t->closing && t->group == s->group &&
 			    t->copy.kept && t->copy.kept < epoch && !is_shed(t))
-				sim_bad("founding",
-					"n%u-%u begins with nothing, n%u-%u has kept a state",
-					s->node->index + 1, s->port, i + 1,
-					t->port);
+				sim_violation("founding",
+					      "n%u-%u begins with nothing, "
+					      "n%u-%u has kept a state",
+					      s->node->index + 1, s->port,
+					      i + 1, t->port);
 		}
 	}
 }
 
-void copy_told(struct sim_sock *s, const struct gpe_copy_rec *rec)
+void copy_told(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
-	if (is_sock(s, &rec->taker))
+	if (is_sock(s, &rec->recipient))
 		s->copy.stale = false;
-	if (rec->how == GPE_COPY_TAKE && is_sock(s, &rec->donor) &&
+	if (rec->kind == GPE_XFER_FROM_DONOR && is_sock(s, &rec->donor) &&
 	    !s->copy.stale && !is_shed(s))
 		give_state(s, rec);
-	if (!is_sock(s, &rec->taker))
+	if (!is_sock(s, &rec->recipient))
 		return;
-	sim_tell(s->group, "n%u-%u: state %s, cut at %llu.%llu",
-		 s->node->index + 1, s->port,
-		 rec->how == GPE_COPY_FOUND ? "begins" :
-		 rec->how == GPE_COPY_TAKE ? "is given" : "is with nobody",
-		 rec->vid.epoch, rec->vid.seq);
-	if (rec->how == GPE_COPY_FOUND && !s->copy.ever)
+	sim_trace_group(s->group, "n%u-%u: state %s, cut at %llu.%llu",
+			s->node->index + 1, s->port,
+			rec->kind == GPE_XFER_INITIAL	 ? "begins" :
+			rec->kind == GPE_XFER_FROM_DONOR ? "is given" :
+							   "is with nobody",
+			rec->vid.epoch, rec->vid.seq);
+	if (rec->kind == GPE_XFER_INITIAL && !s->copy.ever)
 		begins_empty(s, rec->vid.epoch);
-	s->copy.ever |= rec->how == GPE_COPY_FOUND;
-	s->copy.waits = rec->how == GPE_COPY_WAIT;
-	s->copy.takes = rec->how == GPE_COPY_TAKE;
-	s->copy.has = rec->how == GPE_COPY_FOUND;
+	s->copy.ever |= rec->kind == GPE_XFER_INITIAL;
+	s->copy.waits = rec->kind == GPE_XFER_WAIT;
+	s->copy.takes = rec->kind == GPE_XFER_FROM_DONOR;
+	s->copy.has = rec->kind == GPE_XFER_INITIAL;
 	s->copy.lost = false;
 	s->copy.vid = rec->vid;
 	if (!s->copy.takes)
 		return;
 	/* Messages that it has read before the cut are in the donor's state. */
 	s->copy.sum = 0;
-	s->copy.taker = rec->taker;
+	s->copy.taker = rec->recipient;
 	s->copy.since = S.now;
 }
 
@@ -202,7 +205,7 @@ static const struct gift *gift_for(const struct sim_sock *s)
 	for (i = all.n_gifts; i--;) {
 		const struct gift *g = &all.gift[i];
 
-		if (gpe_same_addr(&g->taker, &s->copy.taker) &&
+		if (gpe_addr_equal(&g->taker, &s->copy.taker) &&
 		    g->vid.seq == s->copy.vid.seq &&
 		    g->vid.epoch == s->copy.vid.epoch)
 			return g;
@@ -210,20 +213,20 @@ static const struct gift *gift_for(const struct sim_sock *s)
 	return NULL;
 }
 
-static void tell_engine(struct sim_sock *s, enum gpe_copy_result result)
+static void tell_engine(struct sim_sock *s, enum gpe_xfer_result result)
 {
-	struct gpe_event ev = { .type = GPE_EV_COPY };
+	struct gpe_event ev = { .type = GPE_EV_XFER };
 
-	ev.copy.local_at = &s->local;
-	ev.copy.vid = s->copy.vid;
-	ev.copy.result = result;
-	if (result != GPE_COPY_SHED) {
+	ev.xfer.handle = &s->local;
+	ev.xfer.vid = s->copy.vid;
+	ev.xfer.result = result;
+	if (result != GPE_XFER_DISCARD) {
 		s->copy.stale |= s->copy.has;
-		s->copy.ever |= result == GPE_COPY_GOT;
+		s->copy.ever |= result == GPE_XFER_COMPLETE;
 		s->copy.kept = 0;
 		s->copy.takes = false;
-		s->copy.has = result == GPE_COPY_GOT;
-		s->copy.lost = result == GPE_COPY_LOST;
+		s->copy.has = result == GPE_XFER_COMPLETE;
+		s->copy.lost = result == GPE_XFER_LOST;
 	}
 	sim_node_step(s->node, &ev);
 }
@@ -236,11 +239,11 @@ static void take_state(struct sim_sock *s)
 	    sim_luck(s->node, 950))
 		return;
 	if (!g || (S.faults && sim_luck(s->node, 200))) {
-		tell_engine(s, GPE_COPY_AGAIN);
+		tell_engine(s, GPE_XFER_RETRY);
 		return;
 	}
 	s->copy.sum += g->sum;
-	tell_engine(s, GPE_COPY_GOT);
+	tell_engine(s, GPE_XFER_COMPLETE);
 }
 
 /* Some of the node's copies end now. */
@@ -254,17 +257,17 @@ void copy_work(struct sim_node *n)
 		if (!s->bound || s->closing)
 			continue;
 		if (s->copy.has && s->local &&
-		    gpe_copy_facts(n->engine, s->local, GPE_COPY_IS_HELD))
+		    gpe_xfer_status(n->engine, s->local, GPE_XFER_HAS_STATE))
 			s->copy.kept = s->copy.vid.epoch;
 		if (s->copy.has && is_shed(s))
-			tell_engine(s, GPE_COPY_LOST);
+			tell_engine(s, GPE_XFER_LOST);
 		else if ((s->copy.has || s->copy.takes) && S.faults &&
 			 sim_luck(n, 2))
-			tell_engine(s, GPE_COPY_LOST);
+			tell_engine(s, GPE_XFER_LOST);
 		else if (s->copy.has && S.faults && sim_luck(n, 5))
-			tell_engine(s, GPE_COPY_SHED);
+			tell_engine(s, GPE_XFER_DISCARD);
 		else if (s->copy.lost && sim_luck(n, 100))
-			tell_engine(s, GPE_COPY_AGAIN);
+			tell_engine(s, GPE_XFER_RETRY);
 		else if (s->copy.takes)
 			take_state(s);
 	}

@@ -246,8 +246,8 @@ static void few_repairs(u64 repairs, u64 items)
 {
 	sim_trace("-- %llu items, %llu repairs", items, repairs);
 	if (!S.bad && repairs > 1000 + items / 4)
-		sim_bad("repairs", "%llu repairs for %llu items", repairs,
-			items);
+		sim_violation("repairs", "%llu repairs for %llu items", repairs,
+			      items);
 }
 
 /*
@@ -264,17 +264,17 @@ static void black_hole(void)
 	cluster();
 	bud = spend(all());
 	items = counted(all(), GPE_CNT_TX_ITEMS);
-	repairs = counted(all(), GPE_CNT_TX_REPAIRS);
-	S.link[a][b].hole = GPE_MTU_BASE +
-			    sim_rand(S.link[a][b].mtu - GPE_MTU_BASE);
+	repairs = counted(all(), GPE_CNT_TX_RETRANSMITS);
+	S.link[a][b].hole =
+		GPE_PMTU_BASE + sim_rand(S.link[a][b].mtu - GPE_PMTU_BASE);
 	sim_trace("-- from %u to %u datagrams above %u bytes are lost", a, b,
 		  S.link[a][b].hole);
 	pass(6000);
 	S.working = false;
 	pass(3000);
-	again = counted(all(), GPE_CNT_TX_REPAIRS);
+	again = counted(all(), GPE_CNT_TX_RETRANSMITS);
 	pass(2000);
-	if (!S.bad && counted(all(), GPE_CNT_TX_REPAIRS) != again) {
+	if (!S.bad && counted(all(), GPE_CNT_TX_RETRANSMITS) != again) {
 		failed("V11", "large messages never arrive");
 		check_unsettled();
 	}
@@ -306,7 +306,7 @@ static void same_id(void)
 	}
 	start(bit(i));
 	pass(1000);
-	if (!S.bad && !strstr(info_of(i).why, "in use by another node"))
+	if (!S.bad && !strstr(info_of(i).reason, "in use by another node"))
 		failed("duel", "a node is not told that its id is in use");
 	calm(rest, 5000, "the others should not notice it");
 	at_most(&b, 0, 0, "two nodes with one id");
@@ -382,7 +382,7 @@ static void stays_fresh(u32 mask, u32 ms)
 	while (!S.bad && S.now < end) {
 		pass(50);
 		for (i = 0; i < S.n_nodes && !S.bad; i++)
-			if ((mask & bit(i)) && !state_is(i, GPE_ST_FRESH))
+			if ((mask & bit(i)) && !state_is(i, GPE_ST_JOINING))
 				failed("V10", "half of the votes form a cluster");
 	}
 }
@@ -636,12 +636,12 @@ static void paused(void)
 	u64 doubts;
 
 	cluster();
-	doubts = counted(bit(i), GPE_CNT_DOUBTS);
+	doubts = counted(bit(i), GPE_CNT_REVALIDATIONS);
 	stand_still(bit(i), 10000);
 	settle(rest, BOUND, "the others should go on");
 	calm(rest, 5000, "the others should stay one view");
 	pass(10000 - BOUND);
-	if (counted(bit(i), GPE_CNT_DOUBTS) == doubts)
+	if (counted(bit(i), GPE_CNT_REVALIDATIONS) == doubts)
 		failed("pause", "a node that stood still has no doubt");
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
@@ -761,7 +761,7 @@ static void wall_clock(void)
 
 /* ---- all scenes ---- */
 
-static const struct sim_scene scenes[] = {
+static const struct sim_scenario scenes[] = {
 	{ "asymmetric", "one of two nodes does not hear the other", 3, 7,
 	  asymmetric },
 	{ "bad-cable", "two nodes do not hear each other", 3, 7, bad_cable },
@@ -826,14 +826,17 @@ static const struct sim_scene scenes[] = {
 	{ 0 }
 };
 
-static const struct sim_scene *const tables[] = {
-	scenes, sim_scenes_vote, sim_scenes_lost, sim_scenes_slow,
-	sim_scenes_rare, sim_scenes_lease, sim_scenes_way
-};
+static const struct sim_scenario *const tables[] = { scenes,
+						     sim_scenarios_paxos,
+						     sim_scenarios_crash,
+						     sim_scenarios_high_latency,
+						     sim_scenarios_regressions,
+						     sim_scenarios_lease,
+						     sim_scenarios_failover };
 
-const struct sim_scene *sim_scene_next(const struct sim_scene *scene)
+const struct sim_scenario *sim_scenario_next(const struct sim_scenario *scene)
 {
-	const struct sim_scene *sc;
+	const struct sim_scenario *sc;
 	bool found = !scene;
 	u32 i;
 
@@ -923,7 +926,7 @@ static const struct {
 	{ "STATE_HASTY", "slow-state" },
 };
 
-bool sim_scene_shows(const struct sim_scene *scene, const char *fault)
+bool sim_scenario_shows(const struct sim_scenario *scene, const char *fault)
 {
 	u32 i;
 
@@ -934,7 +937,7 @@ bool sim_scene_shows(const struct sim_scene *scene, const char *fault)
 	return false;
 }
 
-void sim_scene_play(const struct sim_scene *scene)
+void sim_scenario_play(const struct sim_scenario *scene)
 {
 	S.mix.loss = 0;
 	S.mix.dup = 0;

@@ -451,7 +451,7 @@ static void large_left(void)
 	S.mix.slow = 1000;
 	S.mix.big = 500;
 	S.mix.huge = 200;
-	S.link[0][1].hole = GPE_MTU_BASE;
+	S.link[0][1].hole = GPE_PMTU_BASE;
 	pass(3000);
 	S.mix.slow = 0;
 	healed(0);
@@ -479,7 +479,7 @@ static void afresh(void)
 	healed(FORM + (GPE_FLAP_MIN_NS / SIM_MS << 4));
 }
 
-const struct sim_scene sim_scenes_lost[] = {
+const struct sim_scenario sim_scenarios_crash[] = {
 	{ "late-data", "packets of an epoch arrive in the next one", 3, 5,
 	  late_data },
 	{ "late-acks", "confirmations of an epoch arrive in the next one", 3, 5,

@@ -90,7 +90,7 @@ void find_gone(void)
 	cluster();
 	crash(bit(gone));
 	settle(all() & ~bit(gone), FORM + BOUND, "the others should go on");
-	pass((GPE_FOUND_KEEP_NS + 2 * GPE_HELLO_NS) / SIM_MS);
+	pass((GPE_DISCOVERED_KEEP_NS + 2 * GPE_HELLO_NS) / SIM_MS);
 	for (i = 0; i < S.n_nodes && !S.bad; i++)
 		if (i != gone && known(i, gone))
 			failed("table", "a node that is gone keeps its place");

@@ -75,7 +75,7 @@ static void large_lost(void)
 	cluster();
 	two(&a, &b);
 	bud = spend(all());
-	S.link[a][b].hole = between(GPE_MTU_LEAST, GPE_MTU_BASE);
+	S.link[a][b].hole = between(GPE_PMTU_MIN, GPE_PMTU_BASE);
 	sim_trace("-- from %u to %u datagrams above %u bytes are lost", a, b,
 		  S.link[a][b].hole);
 	pass(tried() + 3000);
@@ -139,7 +139,7 @@ static void network_lost(void)
 	struct budget b;
 	u32 way;
 
-	S.n_ways = between(2, SIM_WAYS);
+	S.n_ways = between(2, SIM_NETWORKS);
 	cluster();
 	b = spend(all());
 	for (way = 0; way < S.n_ways; way++) {
@@ -153,14 +153,15 @@ static void network_lost(void)
 	healed(0);
 }
 
-const struct sim_scene sim_scenes_way[] = {
+const struct sim_scenario sim_scenarios_failover[] = {
 	{ "data-lost", "one node does not get data of another", 3, 7,
 	  data_lost },
 	{ "ack-lost", "one node does not get confirmations of another", 3, 7,
 	  ack_lost },
 	{ "large-lost", "a link carries the smallest datagrams only", 2, 5,
 	  large_lost },
-	{ "rate-lost", "a link drops data that is above a rate", 2, 5, rate_lost },
+	{ "rate-lost", "a link drops data that is above a rate", 2, 5,
+	  rate_lost },
 	{ "network-lost", "one of several networks fails, then the next", 2, 7,
 	  network_lost },
 	{ 0 }

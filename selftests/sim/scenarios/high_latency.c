@@ -176,7 +176,7 @@ static void slow_seeming(void)
 	}
 }
 
-const struct sim_scene sim_scenes_slow[] = {
+const struct sim_scenario sim_scenarios_high_latency[] = {
 	{ "slow-form", "packets take seconds, a cluster forms", 2, 7,
 	  slow_form },
 	{ "slow-death", "packets take seconds, a node dies", 3, 7, slow_death },

@@ -117,7 +117,7 @@ static void orderer_lossy(void)
 	healed(0);
 }
 
-const struct sim_scene sim_scenes_lease[] = {
+const struct sim_scenario sim_scenarios_lease[] = {
 	{ "orderer-cut", "the node that writes the total order is cut off", 3,
 	  7, orderer_cut },
 	{ "orderer-dropped", "the node that writes the total order is left out",

@@ -35,7 +35,7 @@ void kin_votes(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
-	S.n_ways = between(2, SIM_WAYS);
+	S.n_ways = between(2, SIM_NETWORKS);
 	S.own = sim_chance(500);
 	cluster();
 	crash(bit(dead));
@@ -52,7 +52,7 @@ void kin_dark(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
-	S.n_ways = between(2, SIM_WAYS);
+	S.n_ways = between(2, SIM_NETWORKS);
 	S.own = sim_chance(500);
 	S.together = true;
 	network(sim_rand(S.n_ways), all());
@@ -72,7 +72,7 @@ void kin_anew(void)
 {
 	u32 i = sim_rand(S.n_nodes), k;
 
-	S.n_ways = between(2, SIM_WAYS);
+	S.n_ways = between(2, SIM_NETWORKS);
 	S.together = sim_chance(500);
 	cluster();
 	crash(bit(i));

@@ -278,7 +278,7 @@ static void old_beats(void)
 	cluster();
 	for (k = 0; k < S.n_nodes; k++)
 		if (k != i)
-			tap(i, k, GPE_PK_BEAT, SIM_COPY);
+			tap(i, k, GPE_PK_HB, SIM_COPY);
 	pass(between(200, 600));
 	crash(bit(i));
 	tap_end();
@@ -291,7 +291,7 @@ static void old_beats(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-const struct sim_scene sim_scenes_vote[] = {
+const struct sim_scenario sim_scenarios_paxos[] = {
 	{ "old-prepare", "a question arrives after a later promise", 3, 3,
 	  old_prepare },
 	{ "old-accept", "a value arrives after a later promise", 3, 3,

@@ -268,15 +268,16 @@ static void old_acks(void)
 		failed("V11", "the last items should be sent again");
 }
 
-const struct sim_scene sim_scenes_rare[] = {
+const struct sim_scenario sim_scenarios_regressions[] = {
 	{ "voted-paused", "a node votes for a view, and stands still", 3, 3,
 	  voted_paused },
 	{ "formation-lost", "the leader of a formation dies", 3, 7,
 	  formation_lost },
-	{ "formation-large", "a formation that expects too many votes fails", 3, 7,
-	  formation_large },
-	{ "formation-twice", "a node has a seat in one formation, votes for another",
-	  5, 5, formation_twice },
+	{ "formation-large", "a formation that expects too many votes fails", 3,
+	  7, formation_large },
+	{ "formation-twice",
+	  "a node has a seat in one formation, votes for another", 5, 5,
+	  formation_twice },
 	{ "doubt-left", "policy none, no node can end a doubt", 3, 3,
 	  doubt_left },
 	{ "much-lacking", "a node lacks many items when another dies", 10, 10,

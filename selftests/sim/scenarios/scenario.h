@@ -4,13 +4,13 @@
 #define SIM_SCENARIO_H
 
 /**
- * struct sim_scene - a run with certain faults
+ * struct sim_scenario - a run with certain faults
  * @name: for --scene
  * @text: what happens
  * @least, @most: how many nodes there may be
  * @play: begins with all nodes down, ends with all links whole
  */
-struct sim_scene {
+struct sim_scenario {
 	const char *name;
 	const char *text;
 	u32 least;
@@ -22,18 +22,18 @@ struct sim_scene {
  * Returns the scene after @scene, or the first one for NULL; NULL after the
  * last.
  */
-const struct sim_scene *sim_scene_next(const struct sim_scene *scene);
+const struct sim_scenario *sim_scenario_next(const struct sim_scenario *scene);
 /* Is this the scene in which this deliberate fault shows soonest? */
-bool sim_scene_shows(const struct sim_scene *scene, const char *fault);
+bool sim_scenario_shows(const struct sim_scenario *scene, const char *fault);
 /* Plays the scene in the run that was set up. */
-void sim_scene_play(const struct sim_scene *scene);
+void sim_scenario_play(const struct sim_scenario *scene);
 
-extern const struct sim_scene sim_scenes_vote[];
-extern const struct sim_scene sim_scenes_lost[];
-extern const struct sim_scene sim_scenes_slow[];
-extern const struct sim_scene sim_scenes_rare[];
-extern const struct sim_scene sim_scenes_lease[];
-extern const struct sim_scene sim_scenes_way[];
+extern const struct sim_scenario sim_scenarios_paxos[];
+extern const struct sim_scenario sim_scenarios_crash[];
+extern const struct sim_scenario sim_scenarios_high_latency[];
+extern const struct sim_scenario sim_scenarios_regressions[];
+extern const struct sim_scenario sim_scenarios_lease[];
+extern const struct sim_scenario sim_scenarios_failover[];
 
 /* ---- scenarios/no_quorum.c ---- */
 

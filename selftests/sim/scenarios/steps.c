@@ -133,11 +133,11 @@ void failed(const char *property, const char *what)
 
 		at += snprintf(text + at, sizeof(text) - at, " %u:%u/%u %s", i,
 			       info.state, info.n_nodes,
-			       S.node[i].engine ? info.why : "down");
+			       S.node[i].engine ? info.reason : "down");
 	}
 	if (!strcmp(property, "V10") && sim_hist_on())
 		live_on();
-	sim_bad(property, "%s (node:state/nodes)%s", what, text);
+	sim_violation(property, "%s (node:state/nodes)%s", what, text);
 }
 
 /* Waits until these nodes are one view, and fails if that takes longer. */
@@ -227,7 +227,9 @@ void at_most(const struct budget *b, u32 views, u32 ballots, const char *what)
 			most = max(most, info_of(i).view_changes - b->views[i]);
 	sim_trace("-- %s: %llu views, %llu ballots", what, most, held);
 	if (!S.bad && (most > views || held > ballots))
-		sim_bad("duel", "%s: %llu views and %llu ballots, %u and %u are enough",
+		sim_violation(
+			"duel",
+			"%s: %llu views and %llu ballots, %u and %u are enough",
 			what, most, held, views, ballots);
 }
 

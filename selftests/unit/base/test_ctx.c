@@ -25,20 +25,21 @@ static void gpe_timer_set__earliest_first(void **state)
 		u_run(net, 100 * U_MS);
 	for (i = 0; i < 50; i++) {
 		gpe_timer_init(&tm[i], GPE_TM_CREDIT);
-		gpe_timer_set(&node->run, &tm[i], net->now + 1000 + i * 37 % 50);
+		gpe_timer_set(&node->ctx, &tm[i],
+			      net->now + 1000 + i * 37 % 50);
 	}
 	assert_true(gpe_next_deadline(node) == net->now + 1000);
-	/* gpe_timer_sooner() only moves a timer forward, gpe_timer_set() both
+	/* gpe_timer_reduce() only moves a timer forward, gpe_timer_set() both
 	 * ways.
 	 */
-	gpe_timer_sooner(&node->run, &tm[7], net->now + 5000);
-	gpe_timer_sooner(&node->run, &tm[7], net->now + 10);
+	gpe_timer_reduce(&node->ctx, &tm[7], net->now + 5000);
+	gpe_timer_reduce(&node->ctx, &tm[7], net->now + 10);
 	assert_true(gpe_next_deadline(node) == net->now + 10);
-	gpe_timer_set(&node->run, &tm[7], net->now + 5000);
+	gpe_timer_set(&node->ctx, &tm[7], net->now + 5000);
 	assert_true(gpe_next_deadline(node) == net->now + 1000);
 	for (i = 0; i < 50; i++) {
-		gpe_timer_cancel(&node->run, &tm[i]);
-		gpe_timer_cancel(&node->run, &tm[i]);
+		gpe_timer_cancel(&node->ctx, &tm[i]);
+		gpe_timer_cancel(&node->ctx, &tm[i]);
 	}
 	assert_true(gpe_next_deadline(node) == U64_MAX);
 	u_free(net);
@@ -55,7 +56,7 @@ static void gpe_timers_run__more_than_one_step_takes(void **state)
 	(void)state;
 	for (i = 0; i < 100; i++) {
 		gpe_timer_init(&tm[i], GPE_TM_CREDIT);
-		gpe_timer_set(&node->run, &tm[i], 1);
+		gpe_timer_set(&node->ctx, &tm[i], 1);
 	}
 	gpe_step(node, net->now, &ev, net->node[0].out);
 	assert_true(net->node[0].out->more);
@@ -73,12 +74,12 @@ static void gpe_step__time_never_goes_back(void **state)
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].engine;
 	struct gpe_event ev = { .type = GPE_EV_TICK };
-	u64 now = node->run.now;
+	u64 now = node->ctx.now;
 
 	(void)state;
 	gpe_step(node, now + 5, &ev, net->node[0].out);
 	gpe_step(node, now + 2, &ev, net->node[0].out);
-	assert_true(node->run.now == now + 5);
+	assert_true(node->ctx.now == now + 5);
 	u_free(net);
 }
 
@@ -89,10 +90,10 @@ static void gpe_random__spreads_below_its_bound(void **state)
 
 	(void)state;
 	for (i = 0; i < 10000; i++)
-		hits[gpe_random(&net->node[0].engine->run, 10)]++;
+		hits[gpe_random(&net->node[0].engine->ctx, 10)]++;
 	for (i = 0; i < 10; i++)
 		assert_true(hits[i] > 800 && hits[i] < 1200);
-	assert_int_equal(gpe_random(&net->node[0].engine->run, 1), 0);
+	assert_int_equal(gpe_random(&net->node[0].engine->ctx, 1), 0);
 	u_free(net);
 }
 
@@ -109,20 +110,20 @@ static void gpe_cell_get__reserve(void **state)
 		gpe_pool_add(node, gpe_alloc(GPE_CELL_SIZE));
 	assert_int_equal(gpe_pool_need(node), 0);
 	for (i = 0; i < GPE_STEP_CELLS; i++) {
-		cell[i] = gpe_cell_get(&node->run, GPE_CELL_SIZE);
+		cell[i] = gpe_cell_get(&node->ctx, GPE_CELL_SIZE);
 		bytes = cell[i];
 		assert_non_null(bytes);
 		/* A cell is zeroed, whatever was in it before. */
 		assert_int_equal(bytes[0] | bytes[GPE_CELL_SIZE - 1], 0);
 		memset(bytes, 0xff, GPE_CELL_SIZE);
 	}
-	assert_null(gpe_cell_get(&node->run, GPE_CELL_SIZE));
+	assert_null(gpe_cell_get(&node->ctx, GPE_CELL_SIZE));
 	assert_int_equal(gpe_pool_need(node), GPE_STEP_CELLS);
 	for (i = 0; i < GPE_STEP_CELLS; i++)
-		gpe_cell_put(&node->run, cell[i]);
-	bytes = gpe_cell_get(&node->run, GPE_CELL_SIZE);
+		gpe_cell_put(&node->ctx, cell[i]);
+	bytes = gpe_cell_get(&node->ctx, GPE_CELL_SIZE);
 	assert_int_equal(bytes[8] | bytes[GPE_CELL_SIZE - 1], 0);
-	gpe_cell_put(&node->run, bytes);
+	gpe_cell_put(&node->ctx, bytes);
 	u_free(net);
 }
 
@@ -247,7 +248,7 @@ static void gpe_node_info__of_a_cluster(void **state)
 	assert_int_equal(info.nodes[2].id, 3);
 	assert_int_equal(info.nodes[2].votes, 1);
 	assert_true(info.nodes[1].inc == info.inc);
-	assert_string_equal(info.why, "");
+	assert_string_equal(info.reason, "");
 	assert_true(info.view_changes >= 2);
 	gpe_self(net->node[1].engine, &self);
 	assert_true(gpe_is_self(net->node[1].engine, &self));

@@ -28,7 +28,7 @@ static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
 		v->m[i].addr.port = c | 32;
 		v->m[i].addr.inc = c;
 		v->m[i].change = i < n ? 0 : 2;
-		v->m[i].why = i < n ? 0 : GPE_WHY_OVERRUN;
+		v->m[i].reason = i < n ? 0 : GPE_REASON_OVERRUN;
 	}
 	return v;
 }
@@ -48,7 +48,7 @@ static const char *told(const struct gpe_view *old, const struct gpe_view *v,
 			text[at++] = m.change == 1 ? '+' : '-';
 		text[at++] = m.addr.inc;
 		if (m.change == 2)
-			text[at++] = '0' + m.why;
+			text[at++] = '0' + m.reason;
 	}
 	text[at] = 0;
 	assert_false(gpe_diff_next(&d, &m));
@@ -126,14 +126,14 @@ static void gpe_diff_next__merged(void **state)
 	u32 i, away;
 
 	(void)state;
-	v->m[0].why = GPE_WHY_MERGED;
-	v->m[2].why = GPE_WHY_MERGED;
+	v->m[0].reason = GPE_REASON_MERGED;
+	v->m[2].reason = GPE_REASON_MERGED;
 	for (away = 0; away < 2; away++) {
 		gpe_diff_begin(&d, old, v, away);
 		for (i = 0; i < 3; i++) {
 			assert_true(gpe_diff_next(&d, &m));
 			/* The reason that member 0 had when it joined is not repeated. */
-			assert_int_equal(m.why == GPE_WHY_MERGED,
+			assert_int_equal(m.reason == GPE_REASON_MERGED,
 					 i == 2 || (i == 1 && away));
 		}
 	}
@@ -176,7 +176,7 @@ static struct u_net *apart_and_back(u32 n, struct u_sock **s)
 	return net;
 }
 
-static void gpe_group_note__same_view_or_the_next(void **state)
+static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 {
 	struct u_sock *s[3];
 	struct u_net *net;
@@ -217,7 +217,8 @@ int main(void)
 		cmocka_unit_test(gpe_diff_next__any_two_views),
 		cmocka_unit_test(gpe_diff_next__merged),
 		cmocka_unit_test(gpe_diff_begin__marks_of_the_next_view),
-		cmocka_unit_test(gpe_group_note__same_view_or_the_next),
+		cmocka_unit_test(
+			gpe_group_notify_quorum__same_view_or_the_next),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -18,27 +18,28 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
  * No value at all, another incarnation, a wrong cut, a rank that does not
  * exist.
  */
-static void gpe_accept_value__that_does_not_fit(void **state)
+static void gpe_acceptor_rx_proposal__that_does_not_fit(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_node *e = net->node[0].engine;
-	struct gpe_value val = { .closing = e->run.ep.epoch, .old = U_SET(1) };
+	struct gpe_value val = { .closing = e->ctx.ep.epoch,
+				 .survivors = U_SET(1) };
 	struct gpe_cut cut = { .region = U_SET(1ULL << 40 | 1), .seq = 5 };
-	struct gpe_pkt_ballot v = { .closing = e->run.ep.epoch,
-				  .kind = GPE_BK_VALUE };
+	struct gpe_pkt_ballot v = { .closing = e->ctx.ep.epoch,
+				    .kind = GPE_BK_VALUE };
 	u8 p[256];
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
 		memset(p, 0xee, sizeof(p));
-		val.next = e->run.ep;
-		val.next.epoch = e->run.ep.epoch + 1;
+		val.next = e->ctx.ep;
+		val.next.epoch = e->ctx.ep.epoch + 1;
 		val.next.n = 1;
 		val.n_cut = 0;
 		val.cut = &cut;
 		if (i == 1)
-			val.next.seat[0].inc++;
+			val.next.nodes[0].inc++;
 		if (i == 2)
 			val.n_cut = 1;
 		if (i == 3)
@@ -59,10 +60,10 @@ static void gpe_accept_value__that_does_not_fit(void **state)
 	u_free(net);
 }
 
-static void gpe_accept_prepare__not_from_its_leader(void **state)
+static void gpe_acceptor_rx_prepare__not_from_its_leader(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	u64 epoch = net->node[0].engine->run.ep.epoch;
+	u64 epoch = net->node[0].engine->ctx.ep.epoch;
 	struct gpe_pkt_ballot v = { .closing = epoch,
 				    .ballot = { 1 << 20, 3 } };
 	u64 was = u_count(net, 0, GPE_CNT_DROP_EPOCH);
@@ -88,16 +89,17 @@ static void gpe_accept_prepare__not_from_its_leader(void **state)
 	assert_true(net->node[0].engine->cluster->acc[1].promised.nr ==
 		    1 << 20);
 	/* The ballot does not go on, so other nodes start one. */
-	u_wait(net, u_one_view(net, 7) &&
-	       net->node[0].engine->run.ep.epoch > epoch, 10000);
+	u_wait(net,
+	       u_one_view(net, 7) && net->node[0].engine->ctx.ep.epoch > epoch,
+	       10000);
 	u_free(net);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_accept_value__that_does_not_fit),
-		cmocka_unit_test(gpe_accept_prepare__not_from_its_leader),
+		cmocka_unit_test(gpe_acceptor_rx_proposal__that_does_not_fit),
+		cmocka_unit_test(gpe_acceptor_rx_prepare__not_from_its_leader),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -30,7 +30,7 @@ static struct gpe_epoch epoch_of(u32 n, const u32 *votes, u32 expected)
 	u32 i;
 
 	for (i = 0; i < n; i++)
-		ep.seat[i].votes = votes ? votes[i] : 1;
+		ep.nodes[i].votes = votes ? votes[i] : 1;
 	return ep;
 }
 
@@ -94,7 +94,7 @@ static void gpe_quorum__votes_differ(void **state)
 	}
 }
 
-static void gpe_old_enough__table(void **state)
+static void gpe_survivors_quorate__table(void **state)
 {
 	u32 n, expected;
 	u64 mask;
@@ -106,7 +106,7 @@ static void gpe_old_enough__table(void **state)
 
 			for (mask = 0; mask < 1ULL << n; mask++)
 				assert_int_equal(
-					gpe_old_enough(&ep, U_SET(mask)),
+					gpe_survivors_quorate(&ep, U_SET(mask)),
 					2 * hweight64(mask) > expected ||
 						(expected == 2 &&
 						 hweight64(mask) == 1));
@@ -126,7 +126,7 @@ static void gpe_votes__of_all_64(void **state)
 	assert_true(gpe_quorum(&ep, U_SET(0x1ffffffffULL << 31)));
 }
 
-static void gpe_backoff__doubles_up_to_a_bound(void **state)
+static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct gpe_node *node;
@@ -137,7 +137,7 @@ static void gpe_backoff__doubles_up_to_a_bound(void **state)
 	u_start_alone(net, 0);
 	node = net->node[0].engine;
 	for (i = 0; i < 12; i++) {
-		u64 ns = gpe_backoff(node);
+		u64 ns = gpe_paxos_backoff(node);
 
 		assert_true(ns >= least && ns < 3 * least);
 		least = min(2 * least, GPE_BACKOFF_MAX_NS / 2);
@@ -163,7 +163,7 @@ static struct u_net *members(u32 n)
 /* The node at this rank. Ranks need not follow the ids. */
 static u32 at_rank(const struct u_net *net, u32 rank)
 {
-	return net->node[0].engine->run.ep.seat[rank].id - 1;
+	return net->node[0].engine->ctx.ep.nodes[rank].id - 1;
 }
 
 static void goes_on(struct u_net *net, u32 mask, u64 ms)
@@ -181,7 +181,7 @@ static u32 bit(u32 i)
 	return 1 << i;
 }
 
-static void gpe_regular_consider__one_of_three_dies(void **state)
+static void gpe_election_check_epoch__one_of_three_dies(void **state)
 {
 	struct u_net *net = members(3);
 	u32 dead = at_rank(net, 2), i;
@@ -199,13 +199,13 @@ static void gpe_regular_consider__one_of_three_dies(void **state)
 			continue;
 		v = u_last_view(s[i])->view;
 		assert_int_equal(v->n_left, 1);
-		assert_int_equal(v->m[2].why, GPE_WHY_NODE_DOWN);
+		assert_int_equal(v->m[2].reason, GPE_REASON_NODE_DOWN);
 	}
 	u_check(net);
 	u_free(net);
 }
 
-static void gpe_regular_consider__most_senior_dies(void **state)
+static void gpe_election_check_epoch__most_senior_dies(void **state)
 {
 	struct u_net *net = members(3);
 	u32 dead = at_rank(net, 0);
@@ -217,7 +217,7 @@ static void gpe_regular_consider__most_senior_dies(void **state)
 	u_free(net);
 }
 
-static void gpe_regular_consider__two_of_five_die(void **state)
+static void gpe_election_check_epoch__two_of_five_die(void **state)
 {
 	struct u_net *net = members(5);
 	u32 a = at_rank(net, 0), b = at_rank(net, 3);
@@ -240,8 +240,8 @@ static void gpe_goodbye_rx__node_left_at_once(void **state)
 	goes_on(net, 7 & ~bit(gone), 100);
 	for (i = 0; i < 3; i++)
 		if (i != gone)
-			assert_int_equal(u_last_view(s[i])->view->m[2].why,
-					 GPE_WHY_NODE_LEFT);
+			assert_int_equal(u_last_view(s[i])->view->m[2].reason,
+					 GPE_REASON_NODE_LEFT);
 	assert_true(u_state_is(net, gone, GPE_ST_STOPPED));
 	assert_int_equal(u_send(net, s[gone], GPE_FIFO, 1, 1), -EPIPE);
 	u_check(net);
@@ -272,7 +272,7 @@ static u32 deaf_pair(u32 senior, u32 junior, u32 way)
 	return out == b ? junior : senior;
 }
 
-static void gpe_cluster_deaf__junior_of_two_is_left_out(void **state)
+static void gpe_cluster_asymmetric__junior_of_two_is_left_out(void **state)
 {
 	u32 way;
 
@@ -285,7 +285,7 @@ static void gpe_cluster_deaf__junior_of_two_is_left_out(void **state)
 }
 
 /* The first choice by rank has no quorum, so the next one is tried. */
-static void gpe_pick__next_choice_by_rank(void **state)
+static void gpe_clique_select__next_choice_by_rank(void **state)
 {
 	struct u_net *net = members(5);
 	u32 r[5], i;
@@ -304,7 +304,7 @@ static void gpe_pick__next_choice_by_rank(void **state)
  * Two nodes and a third one do not hear each other. More votes stay if the
  * third one is left out.
  */
-static void gpe_pick__most_votes_stay(void **state)
+static void gpe_clique_select__most_votes_stay(void **state)
 {
 	struct u_net *net = members(6);
 	u32 r[6], i;
@@ -322,7 +322,7 @@ static void gpe_pick__most_votes_stay(void **state)
 /*
  * Many links are bad, so there are many choices. The search ends all the same.
  */
-static void gpe_pick__bounded(void **state)
+static void gpe_clique_select__bounded(void **state)
 {
 	struct u_net *net = members(8);
 	struct gpe_node *node = net->node[at_rank(net, 0)].engine;
@@ -336,7 +336,7 @@ static void gpe_pick__bounded(void **state)
 				u_link(net, at_rank(net, i), at_rank(net, k),
 				       false);
 	u_wait(net, !node->quorate, 1000);
-	u_wait(net, node->run.state == GPE_ST_SUSPENDED, 1000);
+	u_wait(net, node->ctx.state == GPE_ST_SUSPENDED, 1000);
 	for (i = 0; i < 8; i++)
 		for (k = 0; k < 8; k++)
 			if (i != k)
@@ -392,7 +392,7 @@ static void gpe_unheard_leads__not_without_a_quorum(void **state)
 }
 
 /* A node that hears no other starts no ballot, even if all hear it. */
-static void gpe_ranks_heard__deaf_node_starts_no_ballot(void **state)
+static void gpe_ranks_reachable__deaf_node_starts_no_ballot(void **state)
 {
 	struct u_net *net = members(3);
 	u32 deaf = at_rank(net, 0), i;
@@ -412,7 +412,7 @@ static void gpe_ranks_heard__deaf_node_starts_no_ballot(void **state)
  * Nor does a node that hears all others and is not heard. It may start one
  * before the others have said that they do not hear it.
  */
-static void gpe_ranks_heard__mute_node_starts_no_ballot(void **state)
+static void gpe_ranks_reachable__mute_node_starts_no_ballot(void **state)
 {
 	struct u_net *net = members(3);
 	u32 mute = at_rank(net, 0), i;
@@ -466,7 +466,7 @@ static void gpe_led_by_other__next_epoch_is_heard_first(void **state)
  * A node that does not hear another one any more tells the others at once, so
  * that the next in rank need not wait.
  */
-static void gpe_path_up__junior_takes_over_at_once(void **state)
+static void gpe_path_set_up__junior_takes_over_at_once(void **state)
 {
 	struct u_net *net = members(3);
 	u32 a = at_rank(net, 0), b = at_rank(net, 1), c = at_rank(net, 2);
@@ -482,7 +482,7 @@ static void gpe_path_up__junior_takes_over_at_once(void **state)
 }
 
 /* The best choice is without the senior, so the senior cannot propose it. */
-static void gpe_first_heard__best_connected_leads(void **state)
+static void gpe_is_preferred_leader__best_connected_leads(void **state)
 {
 	struct u_net *net = members(5);
 	u32 senior = at_rank(net, 0);
@@ -495,7 +495,7 @@ static void gpe_first_heard__best_connected_leads(void **state)
 	u_free(net);
 }
 
-static void gpe_first_heard__lowest_rank_leads(void **state)
+static void gpe_is_preferred_leader__lowest_rank_leads(void **state)
 {
 	struct u_net *net = members(4);
 	u32 r[4], i;
@@ -557,13 +557,13 @@ static void gpe_cluster_suspend__minority_is_told_and_comes_back(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 2), i, other = at_rank(net, 1);
-	u64 inc = net->node[lone].engine->run.inc;
+	u64 inc = net->node[lone].engine->ctx.inc;
 
 	(void)state;
 	u_isolate(net, lone, true);
 	u_wait(net, u_recs(s[lone], GPE_REC_SUSPENDED) == 1, 1500);
 	assert_true(u_state_is(net, lone, GPE_ST_SUSPENDED));
-	assert_string_equal(u_why(net, lone), "no quorum is heard");
+	assert_string_equal(u_reason(net, lone), "no quorum is heard");
 	assert_int_equal(u_send(net, s[lone], GPE_FIFO, 10, 1), -EAGAIN);
 	assert_int_equal(s[lone]->block, GPE_BLOCK_SUSPENDED);
 	goes_on(net, 7 & ~bit(lone), 1000);
@@ -573,7 +573,7 @@ static void gpe_cluster_suspend__minority_is_told_and_comes_back(void **state)
 
 	u_isolate(net, lone, false);
 	goes_on(net, 7, 5000);
-	assert_true(net->node[lone].engine->run.inc != inc);
+	assert_true(net->node[lone].engine->ctx.inc != inc);
 	assert_true(s[lone]->bound && s[lone]->attached);
 	assert_int_equal(u_recs(s[lone], GPE_REC_SUSPENDED), 1);
 	for (i = 0; i < 3; i++)
@@ -593,7 +593,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 1), i;
-	u64 epoch = net->node[0].engine->run.ep.epoch;
+	u64 epoch = net->node[0].engine->ctx.ep.epoch;
 
 	(void)state;
 	u_isolate(net, lone, true);
@@ -601,7 +601,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 	u_isolate(net, lone, false);
 	u_run(net, 1000 * U_MS);
 	assert_true(u_one_view(net, 7));
-	assert_int_equal(net->node[0].engine->run.ep.epoch, epoch);
+	assert_int_equal(net->node[0].engine->ctx.ep.epoch, epoch);
 	for (i = 0; i < 3; i++)
 		assert_int_equal(u_members(s[i]), 3);
 	u_free(net);
@@ -639,8 +639,8 @@ static void gpe_form_enough__half_is_not_enough(void **state)
 	u_start(net, 0);
 	u_start(net, 1);
 	u_run(net, 5000 * U_MS);
-	assert_true(u_state_is(net, 0, GPE_ST_FRESH));
-	assert_true(u_state_is(net, 1, GPE_ST_FRESH));
+	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
+	assert_true(u_state_is(net, 1, GPE_ST_JOINING));
 	u_start(net, 3);
 	u_wait(net, u_one_view(net, 11), 5000);
 	u_start(net, 2);
@@ -648,7 +648,7 @@ static void gpe_form_enough__half_is_not_enough(void **state)
 	u_free(net);
 }
 
-static void gpe_form_consider__not_before_its_time(void **state)
+static void gpe_election_check_formation__not_before_its_time(void **state)
 {
 	struct u_net *net = u_new(2);
 	u64 at = net->now;
@@ -660,8 +660,8 @@ static void gpe_form_consider__not_before_its_time(void **state)
 	assert_true(net->now - at >= GPE_FORMATION_NS);
 	assert_true(net->now - at < GPE_FORMATION_NS + 500 * U_MS);
 	/* The first epoch gets its number from the wall clock. */
-	assert_true(net->node[0].engine->run.ep.epoch > 1700000000ULL * 1000 *
-						    U_MS);
+	assert_true(net->node[0].engine->ctx.ep.epoch >
+		    1700000000ULL * 1000 * U_MS);
 	u_free(net);
 }
 
@@ -701,11 +701,11 @@ static void gpe_flap_account__comes_and_goes(void **state)
 		u_run(net, 100 * U_MS);
 		gpe_peer_info(net->node[other].engine, odd, &info);
 		assert_true(info.up && !info.in_view);
-		until = info.hold_ns;
+		until = info.holddown_until;
 		u_wait(net, u_one_view(net, 7), 60000);
 		assert_true(net->now >= until && net->now < until + 1000 * U_MS);
 		gpe_peer_info(net->node[other].engine, odd, &info);
-		assert_int_equal(info.hold_ns, 0);
+		assert_int_equal(info.holddown_until, 0);
 		if (i > 1)
 			assert_true(net->now - at > gap);
 		gap = net->now - at;
@@ -759,18 +759,18 @@ static void gpe_begun_anew__wall_clock_is_slow(void **state)
 	/* It goes on alone, and nobody else learns the number of that epoch. */
 	u_isolate(net, 1, true);
 	u_wait(net, u_one_view(net, 2), 5000);
-	alone = net->node[1].engine->run.ep.epoch;
+	alone = net->node[1].engine->ctx.ep.epoch;
 	u_kill(net, 1);
 	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 3000);
 	u_run(net, 10 * U_MS);
 	net->node[1].slow = 3600000 * U_MS;
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 2), 5000);
-	assert_true(net->node[1].engine->run.ep.epoch <
-		    net->node[0].engine->run.ep.epoch);
+	assert_true(net->node[1].engine->ctx.ep.epoch <
+		    net->node[0].engine->ctx.ep.epoch);
 	u_isolate(net, 1, false);
 	u_wait(net, u_one_view(net, 3), 5000);
-	assert_true(net->node[0].engine->run.ep.epoch > alone);
+	assert_true(net->node[0].engine->ctx.ep.epoch > alone);
 	u_free(net);
 }
 
@@ -786,7 +786,7 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 	ev.config.wall_ns = 1700000000ULL * 1000 * U_MS;
 	u_event(net, 1, &ev);
 	assert_int_equal(ev.config.ret, 0);
-	u_wait(net, gpe_votes(&net->node[0].engine->run.ep, U_SET(7)) == 5,
+	u_wait(net, gpe_votes(&net->node[0].engine->ctx.ep, U_SET(7)) == 5,
 	       3000);
 	u_wait(net, u_one_view(net, 7), 1000);
 	/* Groups whose members are the same keep their view. */
@@ -840,7 +840,8 @@ static void vote_lost(struct u_net *net, u32 from, u32 to,
  * other three meet, and the old chain goes on. The senior has left that chain,
  * and has to come back.
  */
-static void gpe_cluster_wants__left_for_a_formation_that_failed(void **state)
+static void
+gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 {
 	struct u_net *net = members(5);
 	u32 r[5], i, k;
@@ -860,7 +861,7 @@ static void gpe_cluster_wants__left_for_a_formation_that_failed(void **state)
 	net->filter = vote_lost;
 	net->filter_arg = r[0];
 	u_start(net, r[4]);
-	u_wait(net, net->node[r[0]].engine->left, 5000);
+	u_wait(net, net->node[r[0]].engine->left_cluster, 5000);
 	u_isolate(net, r[0], true);
 	net->filter = NULL;
 	for (k = 2; k < 4; k++) {
@@ -868,7 +869,7 @@ static void gpe_cluster_wants__left_for_a_formation_that_failed(void **state)
 		u_link(net, r[4], r[k], true);
 	}
 	u_wait(net, u_one_view(net, 31 & ~bit(r[0])), 20000);
-	assert_true(net->node[r[0]].engine->left);
+	assert_true(net->node[r[0]].engine->left_cluster);
 	u_isolate(net, r[0], false);
 	u_wait(net, u_one_view(net, 31), 10000);
 	u_check(net);
@@ -899,7 +900,8 @@ static void gpe_flush_gone__ballot_goes_on(void **state)
 	u_wait(net, u_one_view(net, 3), 2000);
 	u_run(net, 1000 * U_MS);
 	u_start(net, 2);
-	u_wait(net, net->node[0].engine->cluster->lead.phase == GPE_PH_FLUSH,
+	u_wait(net,
+	       net->node[0].engine->cluster->proposer.phase == GPE_PH_FLUSH,
 	       5000);
 	/* The newcomer restarts now, and another node is not ready yet. */
 	net->filter = no_ready;
@@ -907,7 +909,7 @@ static void gpe_flush_gone__ballot_goes_on(void **state)
 	u_start(net, 2);
 	at = net->now;
 	u_run(net, 100 * U_MS);
-	assert_true(gpe_set_empty(net->node[0].engine->cluster->failed));
+	assert_true(gpe_set_empty(net->node[0].engine->cluster->flush_failed));
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 3), 2000);
 	assert_true(net->now - at < 200 * U_MS);
@@ -924,25 +926,28 @@ int main(void)
 		cmocka_unit_test(gpe_quorum__votes_differ),
 		cmocka_unit_test(gpe_quorum__of_two_the_senior_goes_on),
 		cmocka_unit_test(gpe_quorum__four_halved),
-		cmocka_unit_test(gpe_old_enough__table),
-		cmocka_unit_test(gpe_ranks_heard__deaf_node_starts_no_ballot),
-		cmocka_unit_test(gpe_ranks_heard__mute_node_starts_no_ballot),
-		cmocka_unit_test(gpe_cluster_deaf__junior_of_two_is_left_out),
+		cmocka_unit_test(gpe_survivors_quorate__table),
+		cmocka_unit_test(
+			gpe_ranks_reachable__deaf_node_starts_no_ballot),
+		cmocka_unit_test(
+			gpe_ranks_reachable__mute_node_starts_no_ballot),
+		cmocka_unit_test(
+			gpe_cluster_asymmetric__junior_of_two_is_left_out),
 		cmocka_unit_test(gpe_unheard_leads__not_without_a_quorum),
-		cmocka_unit_test(gpe_pick__next_choice_by_rank),
-		cmocka_unit_test(gpe_pick__most_votes_stay),
-		cmocka_unit_test(gpe_pick__bounded),
+		cmocka_unit_test(gpe_clique_select__next_choice_by_rank),
+		cmocka_unit_test(gpe_clique_select__most_votes_stay),
+		cmocka_unit_test(gpe_clique_select__bounded),
 		cmocka_unit_test(gpe_has_quorum__all_have_to_hear_each_other),
 		cmocka_unit_test(gpe_newcomer_waits__arrivals_are_gathered),
 		cmocka_unit_test(gpe_settings_differ__votes_change_with_a_view),
-		cmocka_unit_test(gpe_backoff__doubles_up_to_a_bound),
-		cmocka_unit_test(gpe_first_heard__best_connected_leads),
-		cmocka_unit_test(gpe_first_heard__lowest_rank_leads),
+		cmocka_unit_test(gpe_paxos_backoff__doubles_up_to_a_bound),
+		cmocka_unit_test(gpe_is_preferred_leader__best_connected_leads),
+		cmocka_unit_test(gpe_is_preferred_leader__lowest_rank_leads),
 		cmocka_unit_test(gpe_led_by_other__next_epoch_is_heard_first),
-		cmocka_unit_test(gpe_path_up__junior_takes_over_at_once),
-		cmocka_unit_test(gpe_regular_consider__one_of_three_dies),
-		cmocka_unit_test(gpe_regular_consider__most_senior_dies),
-		cmocka_unit_test(gpe_regular_consider__two_of_five_die),
+		cmocka_unit_test(gpe_path_set_up__junior_takes_over_at_once),
+		cmocka_unit_test(gpe_election_check_epoch__one_of_three_dies),
+		cmocka_unit_test(gpe_election_check_epoch__most_senior_dies),
+		cmocka_unit_test(gpe_election_check_epoch__two_of_five_die),
 		cmocka_unit_test(gpe_led_by_other__leader_restarts),
 		cmocka_unit_test(gpe_goodbye_rx__node_left_at_once),
 		cmocka_unit_test(
@@ -951,13 +956,14 @@ int main(void)
 		cmocka_unit_test(
 			gpe_cluster_suspend__all_apart_and_together_again),
 		cmocka_unit_test(gpe_form_enough__half_is_not_enough),
-		cmocka_unit_test(gpe_form_consider__not_before_its_time),
+		cmocka_unit_test(
+			gpe_election_check_formation__not_before_its_time),
 		cmocka_unit_test(gpe_flap_account__comes_and_goes),
 		cmocka_unit_test(gpe_flush_gone__ballot_goes_on),
 		cmocka_unit_test(gpe_foreign__fewer_votes_yield),
 		cmocka_unit_test(gpe_begun_anew__wall_clock_is_slow),
 		cmocka_unit_test(
-			gpe_cluster_wants__left_for_a_formation_that_failed),
+			gpe_cluster_needs_decision__left_for_a_formation_that_failed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

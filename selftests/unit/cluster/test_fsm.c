@@ -55,15 +55,15 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	net->node[0].cfg.expected_votes = 2;
 	u_start_alone(net, 0);
 	a = u_member(net, 0, "g");
-	inc = net->node[0].engine->run.inc;
+	inc = net->node[0].engine->ctx.inc;
 	bearers(net, 0, 1);
-	assert_true(u_state_is(net, 0, GPE_ST_FRESH));
-	assert_string_equal(u_why(net, 0), "looks for a cluster");
+	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
+	assert_string_equal(u_reason(net, 0), "looks for a cluster");
 	assert_int_equal(u_recs(a, GPE_REC_SUSPENDED), 1);
-	assert_true(net->node[0].engine->run.inc != inc);
+	assert_true(net->node[0].engine->ctx.inc != inc);
 	bearers(net, 0, 2);
 	u_run(net, 3000 * U_MS);
-	assert_true(u_state_is(net, 0, GPE_ST_FRESH));
+	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	bearers(net, 0, 0);
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
 	u_wait(net, u_recs(a, GPE_REC_VIEW) == 2, 1000);
@@ -74,7 +74,8 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 }
 
 /* A node without peers becomes a cluster of one. Its first peer ends that. */
-static void gpe_cluster_peers__first_peer_ends_the_cluster_of_one(void **state)
+static void
+gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -86,9 +87,9 @@ static void gpe_cluster_peers__first_peer_ends_the_cluster_of_one(void **state)
 	ev.peer.path = 1;
 	ev.peer.mtu = 1472;
 	u_event(net, 0, &ev);
-	assert_true(u_state_is(net, 0, GPE_ST_FRESH));
+	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	u_run(net, 3000 * U_MS);
-	assert_true(u_state_is(net, 0, GPE_ST_FRESH));
+	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
 	u_free(net);
@@ -144,10 +145,10 @@ static void no_install(struct u_net *net, u32 from, u32 to,
  * A view is decided, and one node is not told. It asks, and follows as an old
  * node.
  */
-static void gpe_cluster_behind__asks_what_was_decided(void **state)
+static void gpe_cluster_catch_up__asks_what_was_decided(void **state)
 {
 	struct u_net *net = members(4);
-	u64 inc = net->node[2].engine->run.inc;
+	u64 inc = net->node[2].engine->ctx.inc;
 	u32 i;
 
 	(void)state;
@@ -159,7 +160,7 @@ static void gpe_cluster_behind__asks_what_was_decided(void **state)
 	u_run(net, 100 * U_MS);
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 7), 1000);
-	assert_true(net->node[2].engine->run.inc == inc);
+	assert_true(net->node[2].engine->ctx.inc == inc);
 	assert_int_equal(u_recs(s[2], GPE_REC_SUSPENDED), 0);
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[i]) == 3, 1000);
@@ -199,10 +200,11 @@ int main(void)
 		cmocka_unit_test(gpe_cluster_init__cluster_of_one_at_once),
 		cmocka_unit_test(gpe_cluster_bearers__first_and_last_one),
 		cmocka_unit_test(
-			gpe_cluster_peers__first_peer_ends_the_cluster_of_one),
-		cmocka_unit_test(gpe_cluster_config__another_id_is_another_node),
+			gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one),
+		cmocka_unit_test(
+			gpe_cluster_config__another_id_is_another_node),
 		cmocka_unit_test(gpe_cluster_goodbye__stopped_for_good),
-		cmocka_unit_test(gpe_cluster_behind__asks_what_was_decided),
+		cmocka_unit_test(gpe_cluster_catch_up__asks_what_was_decided),
 		cmocka_unit_test(
 			gpe_install_old__suspended_goes_on_as_a_survivor),
 	};

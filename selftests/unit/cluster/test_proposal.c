@@ -86,7 +86,8 @@ static void gpe_cut_make__incomplete_is_void(void **state)
 	u_free(net);
 }
 
-static void gpe_seat_old__order_survives_newcomers_come_last(void **state)
+static void
+gpe_propose_survivor__order_survives_newcomers_come_last(void **state)
 {
 	struct u_net *net = u_new(5);
 	u32 order[] = { 3, 1, 4, 0, 2 }, i, k;
@@ -98,12 +99,12 @@ static void gpe_seat_old__order_survives_newcomers_come_last(void **state)
 		u_start(net, order[i]);
 	u_wait(net, u_one_view(net, 26), 5000);
 	/* A formation ranks by id. */
-	assert_int_equal(net->node[1].engine->run.ep.seat[0].id, 2);
-	assert_int_equal(net->node[1].engine->run.ep.seat[1].id, 4);
-	assert_int_equal(net->node[1].engine->run.ep.seat[2].id, 5);
+	assert_int_equal(net->node[1].engine->ctx.ep.nodes[0].id, 2);
+	assert_int_equal(net->node[1].engine->ctx.ep.nodes[1].id, 4);
+	assert_int_equal(net->node[1].engine->ctx.ep.nodes[2].id, 5);
 	u_start(net, 0);
 	u_wait(net, u_one_view(net, 27), 5000);
-	assert_int_equal(net->node[1].engine->run.ep.seat[3].id, 1);
+	assert_int_equal(net->node[1].engine->ctx.ep.nodes[3].id, 1);
 	u_kill(net, 1);
 	u_wait(net, u_one_view(net, 25), 5000);
 	u_start(net, 2);
@@ -112,13 +113,14 @@ static void gpe_seat_old__order_survives_newcomers_come_last(void **state)
 		static const u32 ids[] = { 4, 5, 1, 3 };
 
 		for (k = 0; k < 4 && i != 1; k++)
-			assert_int_equal(net->node[i].engine->run.ep.seat[k].id,
-					 ids[k]);
+			assert_int_equal(
+				net->node[i].engine->ctx.ep.nodes[k].id,
+				ids[k]);
 	}
 	u_free(net);
 }
 
-static void gpe_seat_newcomers__restart_is_another_node(void **state)
+static void gpe_propose_newcomers__restart_is_another_node(void **state)
 {
 	struct u_net *net = members(3);
 	u64 inc = net->node[1].inc;
@@ -128,7 +130,7 @@ static void gpe_seat_newcomers__restart_is_another_node(void **state)
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 7), 5000);
 	assert_true(net->node[1].inc != inc);
-	assert_int_equal(net->node[0].engine->run.ep.seat[2].id, 2);
+	assert_int_equal(net->node[0].engine->ctx.ep.nodes[2].id, 2);
 	u_free(net);
 }
 
@@ -196,8 +198,10 @@ static void gpe_cut_make__joins_leaves_and_a_death_under_loss(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_seat_old__order_survives_newcomers_come_last),
-		cmocka_unit_test(gpe_seat_newcomers__restart_is_another_node),
+		cmocka_unit_test(
+			gpe_propose_survivor__order_survives_newcomers_come_last),
+		cmocka_unit_test(
+			gpe_propose_newcomers__restart_is_another_node),
 		cmocka_unit_test(gpe_cut_make__what_one_survivor_holds_counts),
 		cmocka_unit_test(gpe_cut_make__incomplete_is_void),
 		cmocka_unit_test(

@@ -20,7 +20,7 @@ static struct u_net *members(u32 n)
 
 static u32 at_rank(const struct u_net *net, u32 rank)
 {
-	return net->node[0].engine->run.ep.seat[rank].id - 1;
+	return net->node[0].engine->ctx.ep.nodes[rank].id - 1;
 }
 
 /* The node that sends packet number (arg >> 8) of type (arg & 0xff) dies. */
@@ -110,7 +110,7 @@ static void die_at(enum gpe_pkt_type type, u32 nr)
 	u_free(net);
 }
 
-static void gpe_ballot_tick__one_more_dies_at_each_packet(void **state)
+static void gpe_proposer_tick__one_more_dies_at_each_packet(void **state)
 {
 	static const enum gpe_pkt_type types[] = {
 		GPE_PK_PREPARE, GPE_PK_PROMISE, GPE_PK_PROPOSE, GPE_PK_READY,
@@ -200,7 +200,7 @@ static void gpe_flush_expired__newcomer_dies(void **state)
  * All nodes start a ballot at once. The highest number wins, and no node is
  * stuck.
  */
-static void gpe_ballot_nak__two_leaders(void **state)
+static void gpe_proposer_rx_nack__two_leaders(void **state)
 {
 	struct u_net *net = members(5);
 	struct gpe_event ev = { .type = GPE_EV_TICK };
@@ -217,10 +217,10 @@ static void gpe_ballot_nak__two_leaders(void **state)
 		if (!e)
 			continue;
 		/* The engine has an output only during a step. */
-		e->run.out = net->node[i].out;
+		e->ctx.out = net->node[i].out;
 		net->node[i].out->n = 0;
-		gpe_ballot_start(e, e->run.ep.epoch);
-		e->run.out = NULL;
+		gpe_proposer_start(e, e->ctx.ep.epoch);
+		e->ctx.out = NULL;
 		u_event(net, i, &ev);
 	}
 	settled(net, 1);
@@ -257,11 +257,12 @@ static void gpe_flush_expired__one_cannot_repair(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_ballot_tick__one_more_dies_at_each_packet),
+		cmocka_unit_test(
+			gpe_proposer_tick__one_more_dies_at_each_packet),
 		cmocka_unit_test(gpe_ballot_repeat__each_packet_lost),
 		cmocka_unit_test(
 			gpe_ballot_repeat__each_packet_lost_at_the_start),
-		cmocka_unit_test(gpe_ballot_nak__two_leaders),
+		cmocka_unit_test(gpe_proposer_rx_nack__two_leaders),
 		cmocka_unit_test(gpe_flush_expired__newcomer_dies),
 		cmocka_unit_test(gpe_flush_expired__one_cannot_repair),
 	};

@@ -36,11 +36,11 @@ static void gpe_blob_set__references(void **state)
 	gpe_blob_put(a);
 	memcpy(holder->data, "abc", 3);
 	memcpy(b->data, "abc", 3);
-	assert_true(gpe_blob_same(holder, b));
+	assert_true(gpe_blob_equal(holder, b));
 	b->data[2] = 'x';
-	assert_false(gpe_blob_same(holder, b));
-	assert_false(gpe_blob_same(holder, NULL));
-	assert_false(gpe_blob_same(NULL, NULL));
+	assert_false(gpe_blob_equal(holder, b));
+	assert_false(gpe_blob_equal(holder, NULL));
+	assert_false(gpe_blob_equal(NULL, NULL));
 	gpe_blob_set(&holder, b);
 	gpe_blob_put(b);
 	gpe_blob_set(&holder, NULL);
@@ -65,11 +65,11 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
 	send_from(net, 1, type, v);
 }
 
-static void gpe_cluster_rx__not_asked_for(void **state)
+static void gpe_paxos_msg_rx__not_asked_for(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(3);
-	u64 epoch = net->node[0].engine->run.ep.epoch;
+	u64 epoch = net->node[0].engine->ctx.ep.epoch;
 	struct gpe_pkt_ballot v = { .closing = epoch, .ballot = { 1ULL << 40,
 								2 },
 				  .total = GPE_BLOB_MAX, .len = GPE_BLOB_PART,
@@ -96,7 +96,7 @@ static void gpe_cluster_rx__not_asked_for(void **state)
 	small.flags = GPE_VF_NAK;
 	send_view(net, GPE_PK_PROMISE, small);
 	small.flags = 0;
-	small.want = 255;
+	small.parts = 255;
 	for (kind = GPE_BK_PROMISE; kind < GPE_BK_N; kind++) {
 		small.kind = kind;
 		send_view(net, GPE_PK_GET, small);
@@ -108,14 +108,14 @@ static void gpe_cluster_rx__not_asked_for(void **state)
 }
 
 /* The assembly by which node 0 fetches from node @from. */
-static const struct gpe_rx *fetches(struct u_net *net, u32 from)
+static const struct gpe_reasm *fetches(struct u_net *net, u32 from)
 {
 	struct gpe_node *node = net->node[0].engine;
 	u32 i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		if (node->path[i].used && node->path[i].id == from + 1)
-			return &node->cluster->path[i].rx;
+			return &node->cluster->peer[i].reasm;
 	fail();
 	return NULL;
 }
@@ -124,12 +124,12 @@ static const struct gpe_rx *fetches(struct u_net *net, u32 from)
  * All nodes tell a node what was decided. It fetches that from one of them, and from
  * others as well only if that takes long.
  */
-static void gpe_rx_elsewhere__few_copies(void **state)
+static void gpe_reasm_is_redundant__few_copies(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(7);
 	struct gpe_pkt_ballot v = { .closing =
-					    net->node[0].engine->run.ep.epoch,
+					    net->node[0].engine->ctx.ep.epoch,
 				    .ballot = { 1ULL << 40, 2 },
 				    .kind = GPE_BK_DECISION,
 				    .total = GPE_BLOB_MAX,
@@ -152,7 +152,7 @@ static void gpe_rx_elsewhere__few_copies(void **state)
 }
 
 /* Damaged control packets do not break up a cluster. */
-static void gpe_cluster_rx__damaged(void **state)
+static void gpe_paxos_msg_rx__damaged(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct w_pkt w;
@@ -170,7 +170,7 @@ static void gpe_cluster_rx__damaged(void **state)
 		for (k = 0; k < body; k++)
 			w.p[GPE_WIRE_HDR + k] = w_random(5) ? 0 :
 							      w_random(256);
-		put_unaligned_be64(net->node[0].engine->run.ep.epoch,
+		put_unaligned_be64(net->node[0].engine->ctx.ep.epoch,
 				   w.p + GPE_WIRE_HDR);
 		put_unaligned_be16(body - 44, w.p + GPE_WIRE_HDR + 22);
 		put_unaligned_be32(body - 44, w.p + GPE_WIRE_HDR + 28);
@@ -189,9 +189,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_blob_new__limits),
 		cmocka_unit_test(gpe_blob_set__references),
-		cmocka_unit_test(gpe_cluster_rx__not_asked_for),
-		cmocka_unit_test(gpe_rx_elsewhere__few_copies),
-		cmocka_unit_test(gpe_cluster_rx__damaged),
+		cmocka_unit_test(gpe_paxos_msg_rx__not_asked_for),
+		cmocka_unit_test(gpe_reasm_is_redundant__few_copies),
+		cmocka_unit_test(gpe_paxos_msg_rx__damaged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,7 +12,7 @@ static struct u_net *alone(u32 finding)
 
 	u_start_alone(net, 0);
 	ev.bearers.count = 1;
-	ev.bearers.finding = finding;
+	ev.bearers.discovering = finding;
 	ev.bearers.wall_ns = WALL * 1000ULL * U_MS;
 	u_event(net, 0, &ev);
 	return net;
@@ -31,7 +31,7 @@ static struct word word(struct u_net *net, enum gpe_pkt_type type)
 	struct gpe_node *node = net->node[0].engine;
 	struct word w;
 
-	w.len = gpe_wire_open(&node->run, w.p, type, 0);
+	w.len = gpe_wire_open(&node->ctx, w.p, type, 0);
 	if (type == GPE_PK_PROBE)
 		w.len += gpe_control_probe(w.p + w.len, 1, 0);
 	put_unaligned_be32(77, w.p + 16);
@@ -57,10 +57,10 @@ static bool found(struct u_net *net, const struct word *w)
 	ev.packet.buf = buf;
 	u_event(net, 0, &ev);
 	gpe_buf_put(buf);
-	return ev.packet.found;
+	return ev.packet.discovered;
 }
 
-static void gpe_find_rx__own_cluster_only(void **state)
+static void gpe_discovery_rx__own_cluster_only(void **state)
 {
 	struct u_net *net = alone(1);
 	struct word w = word(net, GPE_PK_HELLO);
@@ -71,7 +71,7 @@ static void gpe_find_rx__own_cluster_only(void **state)
 	assert_false(found(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_CLUSTER), 1);
 	w = word(net, GPE_PK_HELLO);
-	put_unaligned_be64(net->node[0].engine->run.inc, w.p + 24);
+	put_unaligned_be64(net->node[0].engine->ctx.inc, w.p + 24);
 	assert_false(found(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF), 1);
 	w = word(net, GPE_PK_PROBE);
@@ -84,7 +84,7 @@ static void gpe_find_rx__own_cluster_only(void **state)
 	u_free(net);
 }
 
-static void gpe_find_rx__bearer_does_not_find_nodes(void **state)
+static void gpe_discovery_rx__bearer_does_not_find_nodes(void **state)
 {
 	struct u_net *net = alone(0);
 	struct word w = word(net, GPE_PK_HELLO);
@@ -101,12 +101,12 @@ static void add(struct u_net *net, u32 path, bool is_found)
 
 	ev.peer.path = path;
 	ev.peer.mtu = 1472;
-	ev.peer.found = is_found;
+	ev.peer.discovered = is_found;
 	u_event(net, 0, &ev);
 }
 
 /* A known node is heard by its heartbeats. Its HELLO proves nothing. */
-static void gpe_find_rx__hello_of_a_known_path(void **state)
+static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 {
 	struct u_net *net = alone(1);
 	struct word w = word(net, GPE_PK_HELLO);
@@ -132,14 +132,14 @@ static bool lost(struct u_net *net, u32 path, u32 ms)
 		net->now += 10 * U_MS;
 		u_event(net, 0, &tick);
 		for (i = 0; i < out->n; i++)
-			if (out->act[i].type == GPE_ACT_LOST &&
+			if (out->act[i].type == GPE_ACT_PEER_EXPIRED &&
 			    out->act[i].peer.path == path)
 				return true;
 	}
 	return false;
 }
 
-static void gpe_find_check__silent_paths_are_dropped(void **state)
+static void gpe_discovery_expire__silent_paths_are_dropped(void **state)
 {
 	struct u_net *net = alone(1);
 	struct gpe_path *p = &net->node[0].engine->path[3];
@@ -161,7 +161,8 @@ static void gpe_find_check__silent_paths_are_dropped(void **state)
 	u_free(net);
 }
 
-static void gpe_find_again__keeps_a_path_while_there_is_room(void **state)
+static void
+gpe_discovery_refresh__keeps_a_path_while_there_is_room(void **state)
 {
 	struct u_net *net = alone(1);
 	struct word w = word(net, GPE_PK_HELLO);
@@ -179,45 +180,48 @@ static void gpe_find_again__keeps_a_path_while_there_is_room(void **state)
 	u_free(net);
 }
 
-static void gpe_expected__none_where_nodes_are_found(void **state)
+static void gpe_expected_votes__none_where_nodes_are_found(void **state)
 {
 	struct u_net *net = alone(1);
 	struct gpe_node *node = net->node[0].engine;
 
 	(void)state;
 	add(net, 3, true);
-	assert_int_equal(gpe_expected(node), 0);
-	node->run.cfg.expected_votes = 3;
-	assert_int_equal(gpe_expected(node), 3);
-	node->run.cfg.expected_votes = 0;
+	assert_int_equal(gpe_expected_votes(node), 0);
+	node->ctx.cfg.expected_votes = 3;
+	assert_int_equal(gpe_expected_votes(node), 3);
+	node->ctx.cfg.expected_votes = 0;
 	/* A configured node counts. */
 	add(net, 4, false);
-	assert_int_equal(gpe_expected(node), 2);
+	assert_int_equal(gpe_expected_votes(node), 2);
 	/* A suspended node expects at least the votes of its last view. */
-	node->run.state = GPE_ST_SUSPENDED;
-	node->run.ep.n = 1;
-	node->run.ep.expected = 7;
-	node->run.ep.seat[0].votes = 5;
-	assert_int_equal(gpe_expected(node), 5);
-	node->run.ep.expected = 0;
-	assert_int_equal(gpe_expected(node), 2);
-	node->run.ep.n = 0;
-	node->run.state = GPE_ST_NORMAL;
-	node->n_finding = 0;
+	node->ctx.state = GPE_ST_SUSPENDED;
+	node->ctx.ep.n = 1;
+	node->ctx.ep.expected = 7;
+	node->ctx.ep.nodes[0].votes = 5;
+	assert_int_equal(gpe_expected_votes(node), 5);
+	node->ctx.ep.expected = 0;
+	assert_int_equal(gpe_expected_votes(node), 2);
+	node->ctx.ep.n = 0;
+	node->ctx.state = GPE_ST_NORMAL;
+	node->n_discovering = 0;
 	add(net, 4, true);
-	assert_int_equal(gpe_expected(node), 1);
+	assert_int_equal(gpe_expected_votes(node), 1);
 	u_free(net);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_find_rx__own_cluster_only),
-		cmocka_unit_test(gpe_find_rx__bearer_does_not_find_nodes),
-		cmocka_unit_test(gpe_find_rx__hello_of_a_known_path),
-		cmocka_unit_test(gpe_find_check__silent_paths_are_dropped),
-		cmocka_unit_test(gpe_find_again__keeps_a_path_while_there_is_room),
-		cmocka_unit_test(gpe_expected__none_where_nodes_are_found),
+		cmocka_unit_test(gpe_discovery_rx__own_cluster_only),
+		cmocka_unit_test(gpe_discovery_rx__bearer_does_not_find_nodes),
+		cmocka_unit_test(gpe_discovery_rx__hello_of_a_known_path),
+		cmocka_unit_test(
+			gpe_discovery_expire__silent_paths_are_dropped),
+		cmocka_unit_test(
+			gpe_discovery_refresh__keeps_a_path_while_there_is_room),
+		cmocka_unit_test(
+			gpe_expected_votes__none_where_nodes_are_found),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

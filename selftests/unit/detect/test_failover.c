@@ -14,7 +14,7 @@ static struct u_net *two_ways(u32 n, struct u_sock **s)
 		net->node[i].cfg.expected_votes = n;
 		u_start(net, i);
 	}
-	u_second(net);
+	u_add_second_network(net);
 	u_wait(net, u_one_view(net, (1U << n) - 1), 5000);
 	for (i = 0; i < n; i++)
 		s[i] = u_member(net, i, "g");
@@ -40,19 +40,19 @@ static const char *why(struct u_net *net, u32 i, u32 path)
 	struct gpe_peer_info info;
 
 	assert_int_equal(gpe_peer_info(net->node[i].engine, path, &info), 0);
-	return info.why;
+	return info.reason;
 }
 
 static u8 taken(struct u_net *net, u32 i, u32 rank)
 {
-	return net->node[i].engine->run.ep.seat[rank].path;
+	return net->node[i].engine->ctx.ep.nodes[rank].path;
 }
 
 /*
  * When a network fails, the other one is taken long before the detection time
  * is over.
  */
-static void gpe_ways_late__another_network(void **state)
+static void gpe_failover_check_silent__another_network(void **state)
 {
 	struct u_sock *s[2];
 	struct u_net *net = two_ways(2, s);
@@ -79,7 +79,7 @@ static void gpe_ways_late__another_network(void **state)
 }
 
 /* One network after the other fails, each when the other one is just back. */
-static void gpe_ways_late__one_after_the_other(void **state)
+static void gpe_failover_check_silent__one_after_the_other(void **state)
 {
 	struct u_sock *s[2];
 	struct u_net *net = two_ways(2, s);
@@ -100,7 +100,7 @@ static void gpe_ways_late__one_after_the_other(void **state)
 }
 
 /* The host says at once that there is no way. */
-static void gpe_detect_peer__cut(void **state)
+static void gpe_detect_update_peer__cut(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 	struct u_sock *s[2];
@@ -109,12 +109,12 @@ static void gpe_detect_peer__cut(void **state)
 	(void)state;
 	ev.peer.path = 1;
 	ev.peer.mtu = 1472;
-	ev.peer.cut = true;
+	ev.peer.unreachable = true;
 	u_event(net, 0, &ev);
 	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
 	assert_string_equal(why(net, 0, 1),
 			    "unreachable: the route or the link is down");
-	ev.peer.cut = false;
+	ev.peer.unreachable = false;
 	u_event(net, 0, &ev);
 	assert_int_equal(taken(net, 0, 1), 1);
 	u_free(net);
@@ -125,11 +125,11 @@ static void eats(struct u_net *net, u32 from, u32 to,
 		 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	if (from == 0 && to == 1 && buf->data[3] == GPE_PK_DATA &&
-	    net->filter_arg >> net->way & 1)
+	    net->filter_arg >> net->network & 1)
 		fate->copies = 0;
 }
 
-static void gpe_way_still__another_network(void **state)
+static void gpe_failover_stall__another_network(void **state)
 {
 	struct u_sock *s[2];
 	struct u_net *net = two_ways(2, s);
@@ -139,7 +139,7 @@ static void gpe_way_still__another_network(void **state)
 	net->filter = eats;
 	net->filter_arg = 1;
 	talk(net, s, 100, 1500);
-	assert_int_equal(u_count(net, 0, GPE_CNT_LAME), 1);
+	assert_int_equal(u_count(net, 0, GPE_CNT_BLACKHOLES), 1);
 	assert_string_equal(why(net, 0, 1), "heard, but data sent there is lost");
 	/* The path is tried, and is taken again when data gets through. */
 	u_run(net, 5000 * U_MS);
@@ -157,7 +157,7 @@ static void gpe_way_still__another_network(void **state)
  * Data gets through on no network. One of the two nodes is left out, and comes
  * back when that is over.
  */
-static void gpe_way_still__no_network_carries_data(void **state)
+static void gpe_failover_stall__no_network_carries_data(void **state)
 {
 	struct u_sock *s[3];
 	struct u_net *net = two_ways(3, s);
@@ -179,16 +179,16 @@ static void gpe_way_still__no_network_carries_data(void **state)
 
 static void still(struct gpe_node *node, u32 rank)
 {
-	node->run.still = gpe_set_of(rank);
-	node->run.ep.seat[rank].still_ns = 0;
-	gpe_ways_look(node);
+	node->ctx.stalled = gpe_set_of(rank);
+	node->ctx.ep.nodes[rank].stalled_ns = 0;
+	gpe_failover_check_stalled(node);
 }
 
 /*
  * A node may say that it takes in no data now. Then neither it nor the path is
  * at fault.
  */
-static void gpe_ways_look__not_while_it_holds(void **state)
+static void gpe_failover_check_stalled__not_while_it_holds(void **state)
 {
 	struct u_sock *s[2];
 	struct u_net *net = two_ways(2, s);
@@ -196,15 +196,15 @@ static void gpe_ways_look__not_while_it_holds(void **state)
 	struct gpe_path *p = &node->path[1];
 
 	(void)state;
-	p->flags |= GPE_BF_HOLDS;
+	p->hb_flags |= GPE_HBF_DATA_PAUSED;
 	still(node, 1);
-	assert_false(p->lame);
-	p->flags &= ~GPE_BF_HOLDS;
+	assert_false(p->blackhole);
+	p->hb_flags &= ~GPE_HBF_DATA_PAUSED;
 	still(node, 1);
-	assert_false(p->lame);
-	p->turn_ns = 0;
+	assert_false(p->blackhole);
+	p->stall_floor_ns = 0;
 	still(node, 1);
-	assert_true(p->lame);
+	assert_true(p->blackhole);
 	u_free(net);
 }
 
@@ -228,12 +228,12 @@ static void host_narrows(struct u_net *net, u32 ms)
 
 		u_turn(net, end);
 		for (i = 0; i < out->n; i++)
-			if (out->act[i].type == GPE_ACT_NARROW)
-				net->filter_arg = out->act[i].narrow.mtu;
+			if (out->act[i].type == GPE_ACT_PMTU_CLAMP)
+				net->filter_arg = out->act[i].clamp.mtu;
 	}
 }
 
-static void gpe_mtu_narrow__to_the_least(void **state)
+static void gpe_pmtu_clamp__to_the_least(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
@@ -244,7 +244,7 @@ static void gpe_mtu_narrow__to_the_least(void **state)
 	net->filter_arg = 1472;
 	u_push(net, a, GPE_TOTAL, 5000, 100);
 	host_narrows(net, 3000);
-	assert_int_equal(net->filter_arg, GPE_MTU_LEAST);
+	assert_int_equal(net->filter_arg, GPE_PMTU_MIN);
 	assert_true(u_got(b, 100));
 	assert_int_equal(views(net), was);
 	assert_string_equal(why(net, 0, 1),
@@ -255,13 +255,15 @@ static void gpe_mtu_narrow__to_the_least(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_ways_late__another_network),
-		cmocka_unit_test(gpe_ways_late__one_after_the_other),
-		cmocka_unit_test(gpe_detect_peer__cut),
-		cmocka_unit_test(gpe_way_still__another_network),
-		cmocka_unit_test(gpe_way_still__no_network_carries_data),
-		cmocka_unit_test(gpe_ways_look__not_while_it_holds),
-		cmocka_unit_test(gpe_mtu_narrow__to_the_least),
+		cmocka_unit_test(gpe_failover_check_silent__another_network),
+		cmocka_unit_test(
+			gpe_failover_check_silent__one_after_the_other),
+		cmocka_unit_test(gpe_detect_update_peer__cut),
+		cmocka_unit_test(gpe_failover_stall__another_network),
+		cmocka_unit_test(gpe_failover_stall__no_network_carries_data),
+		cmocka_unit_test(
+			gpe_failover_check_stalled__not_while_it_holds),
+		cmocka_unit_test(gpe_pmtu_clamp__to_the_least),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -34,8 +34,8 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	net->node[3].cfg.id = 2;	/* that of node 1 */
 	u_start(net, 3);
 	u_run(net, 3000 * U_MS);
-	assert_true(u_state_is(net, 3, GPE_ST_FRESH));
-	assert_string_equal(u_why(net, 3),
+	assert_true(u_state_is(net, 3, GPE_ST_JOINING));
+	assert_string_equal(u_reason(net, 3),
 			    "its node id is in use by another node");
 	for (i = 0; i < 4; i++)
 		assert_true(u_count(net, i, GPE_CNT_DROP_DUP_ID) > 0);
@@ -46,13 +46,13 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 
 		assert_int_equal(gpe_peer_info(net->node[i].engine, there,
 					       &info), 0);
-		assert_int_equal(info.twin, 2);
+		assert_int_equal(info.dup_id, 2);
 	}
 	/* When the other node is gone, the id is free. */
 	u_goodbye(net, 1);
 	u_run(net, 10 * U_MS);
 	u_kill(net, 1);
-	u_wait(net, net->node[3].engine->run.ep.n == 3, 10000);
+	u_wait(net, net->node[3].engine->ctx.ep.n == 3, 10000);
 	u_free(net);
 }
 
@@ -73,7 +73,7 @@ static void gpe_path_identify__two_newcomers_of_one_id(void **state)
 	assert_true(in <= 1);
 	/* When one of them is gone, the other one is let in at the latest. */
 	u_kill(net, u_state_is(net, 2, GPE_ST_NORMAL) ? 3 : 2);
-	u_wait(net, net->node[0].engine->run.ep.n == 3, 10000);
+	u_wait(net, net->node[0].engine->ctx.ep.n == 3, 10000);
 	u_free(net);
 }
 
@@ -90,7 +90,7 @@ static void gpe_wire_decode__other_cluster_is_dropped(void **state)
 	u_run(net, 1000 * U_MS);
 	assert_true(u_count(net, 0, GPE_CNT_DROP_CLUSTER) > 10);
 	assert_true(u_count(net, 2, GPE_CNT_DROP_CLUSTER) > 20);
-	assert_true(u_state_is(net, 2, GPE_ST_FRESH));
+	assert_true(u_state_is(net, 2, GPE_ST_JOINING));
 	assert_int_equal(net->node[0].engine->path[2].id, 0);
 	u_free(net);
 }
@@ -120,32 +120,31 @@ static u64 beats_late(struct u_net *net, u32 node, u32 from, u32 to)
 	u64 n = 0;
 
 	for (; from <= to; from++)
-		n += u_count(net, node, GPE_CNT_BEAT_64US + from);
+		n += u_count(net, node, GPE_CNT_HB_64US + from);
 	return n;
 }
 
-static void gpe_beat_late__buckets(void **state)
+static void gpe_hb_late__buckets(void **state)
 {
 	struct u_net *net = members(3);
 	u64 before, all;
 
 	(void)state;
-	assert_int_equal(GPE_CNT_BEAT_LATER - GPE_CNT_BEAT_64US,
-			 GPE_BEAT_LATE_N - 1);
+	assert_int_equal(GPE_CNT_HB_LATER - GPE_CNT_HB_64US, GPE_HB_LATE_N - 1);
 	/* All packets take the same time here, so no heartbeat is late. */
 	before = beats_late(net, 0, 0, 0);
 	u_run(net, 1000 * U_MS);
 	assert_in_range(beats_late(net, 0, 0, 0) - before, 18, 22);
-	assert_int_equal(beats_late(net, 0, 8, GPE_BEAT_LATE_N - 1), 0);
+	assert_int_equal(beats_late(net, 0, 8, GPE_HB_LATE_N - 1), 0);
 	/* Node 1 stands still. Its next heartbeat is late by that time, less
 	 * one period.
 	 */
-	all = beats_late(net, 0, 0, GPE_BEAT_LATE_N - 1);
+	all = beats_late(net, 0, 0, GPE_HB_LATE_N - 1);
 	net->node[1].paused_until = net->now + 140 * U_MS;
 	u_run(net, 300 * U_MS);
-	assert_true(beats_late(net, 0, 0, GPE_BEAT_LATE_N - 1) > all);
+	assert_true(beats_late(net, 0, 0, GPE_HB_LATE_N - 1) > all);
 	assert_in_range(beats_late(net, 0, 10, 12), 1, 2);
-	assert_int_equal(beats_late(net, 0, 13, GPE_BEAT_LATE_N - 1), 0);
+	assert_int_equal(beats_late(net, 0, 13, GPE_HB_LATE_N - 1), 0);
 	u_free(net);
 }
 
@@ -185,35 +184,35 @@ static void drop_beats(struct u_net *net, u32 from, u32 to,
 static void gpe_check__loss_is_no_death(void **state)
 {
 	struct u_net *net = members(3);
-	u64 epoch = net->node[0].engine->run.ep.epoch;
+	u64 epoch = net->node[0].engine->ctx.ep.epoch;
 
 	(void)state;
 	net->filter = drop_beats;
 	u_run(net, 60000 * U_MS);
-	assert_int_equal(net->node[0].engine->run.ep.epoch, epoch);
+	assert_int_equal(net->node[0].engine->ctx.ep.epoch, epoch);
 	assert_true(u_one_view(net, 7));
 	u_free(net);
 }
 
 /* ---- doubt ---- */
 
-static void gpe_detect_ran__clock_jumps_and_the_epoch_is_open(void **state)
+static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 {
 	struct u_net *net = members(3);
-	u64 epoch = net->node[1].engine->run.ep.epoch, was;
+	u64 epoch = net->node[1].engine->ctx.ep.epoch, was;
 	u32 wakes;
 
 	(void)state;
-	was = u_count(net, 1, GPE_CNT_DOUBTS);
+	was = u_count(net, 1, GPE_CNT_REVALIDATIONS);
 	net->node[1].skew += 10000 * U_MS;
 	/* A message that is sent first has to wait for an answer as well. */
 	net->cut[1][0] = true;
 	net->cut[1][2] = true;
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), -EAGAIN);
 	assert_int_equal(s[1]->block, GPE_BLOCK_VIEW);
-	assert_int_equal(u_count(net, 1, GPE_CNT_DOUBTS) - was, 1);
-	assert_true(net->node[1].engine->run.doubt);
-	assert_string_equal(u_why(net, 1),
+	assert_int_equal(u_count(net, 1, GPE_CNT_REVALIDATIONS) - was, 1);
+	assert_true(net->node[1].engine->ctx.revalidating);
+	assert_string_equal(u_reason(net, 1),
 			    "has not run: asks whether its epoch is open");
 	u_push(net, s[0], GPE_FIFO, 10, 2);
 	u_run(net, 20 * U_MS);
@@ -222,8 +221,8 @@ static void gpe_detect_ran__clock_jumps_and_the_epoch_is_open(void **state)
 	wakes = s[1]->host->wakes;
 	net->cut[1][0] = false;
 	net->cut[1][2] = false;
-	u_wait(net, !net->node[1].engine->run.doubt, 100);
-	assert_int_equal(net->node[1].engine->run.ep.epoch, epoch);
+	u_wait(net, !net->node[1].engine->ctx.revalidating, 100);
+	assert_int_equal(net->node[1].engine->ctx.ep.epoch, epoch);
 	u_wait(net, s[1]->host->wakes > wakes && u_got(s[1], 2), 500);
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), 0);
 	u_wait(net, u_got(s[0], 1), 500);
@@ -231,10 +230,10 @@ static void gpe_detect_ran__clock_jumps_and_the_epoch_is_open(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_ran__asleep_and_the_others_went_on(void **state)
+static void gpe_detect_on_time__asleep_and_the_others_went_on(void **state)
 {
 	struct u_net *net = members(3);
-	u64 inc = net->node[1].engine->run.inc;
+	u64 inc = net->node[1].engine->ctx.inc;
 	u32 msgs;
 
 	(void)state;
@@ -244,9 +243,9 @@ static void gpe_detect_ran__asleep_and_the_others_went_on(void **state)
 	u_push(net, s[2], GPE_TOTAL, 10, 1);
 	msgs = u_msgs(s[1]);
 	u_run(net, 9500 * U_MS);
-	u_wait(net, u_count(net, 1, GPE_CNT_DOUBTS), 1000);
+	u_wait(net, u_count(net, 1, GPE_CNT_REVALIDATIONS), 1000);
 	u_wait(net, u_one_view(net, 7), 5000);
-	assert_true(net->node[1].engine->run.inc != inc);
+	assert_true(net->node[1].engine->ctx.inc != inc);
 	assert_int_equal(u_recs(s[1], GPE_REC_SUSPENDED), 1);
 	assert_int_equal(u_msgs(s[1]), msgs);
 	u_wait(net, u_members(s[1]) == 3, 1000);
@@ -258,7 +257,7 @@ static void gpe_detect_ran__asleep_and_the_others_went_on(void **state)
  * The votes for the first view arrive while its leader stands still. When it
  * wakes it finds them, but the others may have gone on: it asks them first.
  */
-static void gpe_detect_ran__a_decision_that_waited(void **state)
+static void gpe_detect_on_time__a_decision_that_waited(void **state)
 {
 	struct u_net *net = u_new(3);
 	struct gpe_node *lead;
@@ -269,21 +268,21 @@ static void gpe_detect_ran__a_decision_that_waited(void **state)
 		u_start(net, i);
 	lead = net->node[0].engine;
 	s[0] = u_join(net, 0, "g");
-	u_wait(net, lead->cluster->lead.phase == GPE_PH_ACCEPT, 2000);
+	u_wait(net, lead->cluster->proposer.phase == GPE_PH_ACCEPT, 2000);
 	net->node[0].paused_until = net->now + 2000 * U_MS;
 	u_run(net, 1900 * U_MS);
-	assert_int_equal(lead->run.ep.n, 0);
-	u_wait(net, lead->run.ep.n == 3, 200);
-	assert_true(lead->run.doubt);
+	assert_int_equal(lead->ctx.ep.n, 0);
+	u_wait(net, lead->ctx.ep.n == 3, 200);
+	assert_true(lead->ctx.revalidating);
 	assert_int_equal(u_recs(s[0], GPE_REC_VIEW), 0);
 	u_wait(net, u_one_view(net, 7), 5000);
 	u_wait(net, u_members(s[0]) == 1, 1000);
-	assert_false(net->node[0].engine->run.doubt);
+	assert_false(net->node[0].engine->ctx.revalidating);
 	u_free(net);
 }
 
 /* All stand still together: nothing was decided meanwhile. */
-static void gpe_detect_ran__all_asleep(void **state)
+static void gpe_detect_on_time__all_asleep(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -301,7 +300,7 @@ static void gpe_detect_ran__all_asleep(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_ran__node_alone_need_not_ask(void **state)
+static void gpe_detect_on_time__node_alone_need_not_ask(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *one;
@@ -312,13 +311,13 @@ static void gpe_detect_ran__node_alone_need_not_ask(void **state)
 	net->node[0].skew += 100000 * U_MS;
 	assert_int_equal(u_send(net, one, GPE_TOTAL, 10, 1), 0);
 	assert_true(u_got(one, 1));
-	assert_int_equal(u_count(net, 0, GPE_CNT_DOUBTS), 0);
+	assert_int_equal(u_count(net, 0, GPE_CNT_REVALIDATIONS), 0);
 	u_free(net);
 }
 
 /* ---- configuration ---- */
 
-static void gpe_detect_peer__removed_and_added(void **state)
+static void gpe_detect_update_peer__removed_and_added(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_event ev = { .type = GPE_EV_PEER_DEL };
@@ -329,8 +328,10 @@ static void gpe_detect_peer__removed_and_added(void **state)
 	u_event(net, 0, &ev);
 	assert_int_equal(gpe_peer_info(net->node[0].engine, 2, &info),
 			 -ENOENT);
-	u_wait(net, net->node[0].engine->run.ep.n == 2 ||
-	       net->node[1].engine->run.ep.n == 2, 3000);
+	u_wait(net,
+	       net->node[0].engine->ctx.ep.n == 2 ||
+		       net->node[1].engine->ctx.ep.n == 2,
+	       3000);
 	u_run(net, 200 * U_MS);
 	assert_true(u_count(net, 0, GPE_CNT_DROP_PATH) > 0);
 	ev.type = GPE_EV_PEER_ADD;
@@ -348,21 +349,21 @@ static void gpe_detect_peer__removed_and_added(void **state)
 	u_free(net);
 }
 
-static void gpe_mtu_frag__least_of_all_paths(void **state)
+static void gpe_pmtu_update_frag_len__least_of_all_paths(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;
-	assert_int_equal(net->node[0].engine->run.frag_len, (1472 - 136) & ~7);
+	assert_int_equal(net->node[0].engine->ctx.frag_len, (1472 - 136) & ~7);
 	ev.peer.path = 1;
 	ev.peer.mtu = 9000;
 	u_event(net, 0, &ev);
-	assert_int_equal(net->node[0].engine->run.frag_len, (1472 - 136) & ~7);
+	assert_int_equal(net->node[0].engine->ctx.frag_len, (1472 - 136) & ~7);
 	ev.peer.path = 2;
 	ev.peer.mtu = 1250;
 	u_event(net, 0, &ev);
-	assert_int_equal(net->node[0].engine->run.frag_len, (1250 - 136) & ~7);
+	assert_int_equal(net->node[0].engine->ctx.frag_len, (1250 - 136) & ~7);
 	net->node[0].mtu = 1250;
 	/* Messages that were cut into fragments of the old size
 	 * still arrive.
@@ -373,7 +374,7 @@ static void gpe_mtu_frag__least_of_all_paths(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_heard__own_and_old_packets(void **state)
+static void gpe_detect_check_sender__own_and_old_packets(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_node *e = net->node[1].engine;
@@ -385,25 +386,25 @@ static void gpe_detect_heard__own_and_old_packets(void **state)
 
 	(void)state;
 	/* The node's own packet comes back. */
-	len = gpe_wire_open(&net->node[0].engine->run, p, GPE_PK_GOODBYE, 0);
+	len = gpe_wire_open(&net->node[0].engine->ctx, p, GPE_PK_GOODBYE, 0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF) - self, 1);
 	/* A packet for another incarnation. */
-	len = gpe_wire_open(&e->run, p, GPE_PK_GOODBYE, 12345);
+	len = gpe_wire_open(&e->ctx, p, GPE_PK_GOODBYE, 12345);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	/* A packet from an incarnation that does not exist. */
-	e->run.inc++;
-	len = gpe_wire_open(&e->run, p, GPE_PK_GOODBYE, 0);
-	e->run.inc--;
+	e->ctx.inc++;
+	len = gpe_wire_open(&e->ctx, p, GPE_PK_GOODBYE, 0);
+	e->ctx.inc--;
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_INC) - other, 2);
 	/* Stream data of the epoch before. */
-	e->run.ep.epoch--;
-	len = gpe_wire_open(&e->run, p, GPE_PK_ACK, 0);
-	e->run.ep.epoch++;
+	e->ctx.ep.epoch--;
+	len = gpe_wire_open(&e->ctx, p, GPE_PK_ACK, 0);
+	e->ctx.ep.epoch++;
 	len += gpe_wire_body(p + len, U_SET(7), 0, 0, 0, false, false, 0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
@@ -424,7 +425,7 @@ static void keep_beat(struct u_net *net, u32 from, u32 to,
 {
 	(void)to;
 	(void)fate;
-	if (from != net->filter_arg || buf->data[3] != GPE_PK_BEAT)
+	if (from != net->filter_arg || buf->data[3] != GPE_PK_HB)
 		return;
 	beat_len = buf->len;
 	memcpy(beat, buf->data, buf->len);
@@ -442,7 +443,7 @@ static void gpe_epoch_heard__not_from_the_far_future(void **state)
 	beat_len = 0;
 	u_wait(net, beat_len, 500);
 	net->filter = NULL;
-	put_unaligned_be64(GPE_EPOCH_TOP - 1, beat + GPE_WIRE_HDR);
+	put_unaligned_be64(GPE_EPOCH_LIMIT - 1, beat + GPE_WIRE_HDR);
 	u_inject(net, 0, 1, beat, beat_len);
 	/* The number of a cluster whose clocks are ahead by some years. */
 	put_unaligned_be64(gpe_wall(e) + GPE_EPOCH_AHEAD / 2,
@@ -450,7 +451,7 @@ static void gpe_epoch_heard__not_from_the_far_future(void **state)
 	u_inject(net, 0, 1, beat, beat_len);
 	u_kill(net, 3);
 	u_wait(net, u_one_view(net, 7), 2000);
-	assert_true(e->run.ep.epoch > gpe_wall(e) + GPE_EPOCH_AHEAD / 3);
+	assert_true(e->ctx.ep.epoch > gpe_wall(e) + GPE_EPOCH_AHEAD / 3);
 	u_check(net);
 	u_free(net);
 }
@@ -471,8 +472,8 @@ static void gpe_wall__far_in_the_future(void **state)
 	ev.bearers.count = 0;
 	u_event(net, 0, &ev);
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
-	assert_true(net->node[0].engine->run.ep.epoch < GPE_EPOCH_TOP -
-						    GPE_EPOCH_AHEAD);
+	assert_true(net->node[0].engine->ctx.ep.epoch <
+		    GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD);
 	u_free(net);
 }
 
@@ -488,13 +489,14 @@ static void gpe_paths_to__ids_in_one_bucket(void **state)
 		u_start(net, i);
 	}
 	e = net->node[0].engine;
-	u_wait(net, e->run.ep.n == 4, 5000);
+	u_wait(net, e->ctx.ep.n == 4, 5000);
 	for (i = 1; i < 4; i++) {
-		const struct gpe_run *run = &net->node[i].engine->run;
+		const struct gpe_ctx *ctx = &net->node[i].engine->ctx;
 
-		assert_int_equal(gpe_paths_to(e, run->cfg.id, run->inc), BIT(i));
-		assert_int_equal(gpe_paths_to(e, run->cfg.id, run->inc + 1), 0);
-		assert_int_equal(gpe_paths_to(e, 1, run->inc), 0);
+		assert_int_equal(gpe_paths_to(e, ctx->cfg.id, ctx->inc),
+				 BIT(i));
+		assert_int_equal(gpe_paths_to(e, ctx->cfg.id, ctx->inc + 1), 0);
+		assert_int_equal(gpe_paths_to(e, 1, ctx->inc), 0);
 	}
 	u_free(net);
 }
@@ -508,19 +510,20 @@ int main(void)
 		cmocka_unit_test(gpe_path_identify__id_in_use_is_refused),
 		cmocka_unit_test(gpe_path_identify__two_newcomers_of_one_id),
 		cmocka_unit_test(gpe_wire_decode__other_cluster_is_dropped),
-		cmocka_unit_test(gpe_detect_heard__own_and_old_packets),
+		cmocka_unit_test(gpe_detect_check_sender__own_and_old_packets),
 		cmocka_unit_test(gpe_path_leave__restart_is_noticed_at_once),
-		cmocka_unit_test(gpe_beat_late__buckets),
+		cmocka_unit_test(gpe_hb_late__buckets),
 		cmocka_unit_test(gpe_ranks_check__silence_is_suspected),
 		cmocka_unit_test(gpe_check__loss_is_no_death),
 		cmocka_unit_test(
-			gpe_detect_ran__clock_jumps_and_the_epoch_is_open),
-		cmocka_unit_test(gpe_detect_ran__asleep_and_the_others_went_on),
-		cmocka_unit_test(gpe_detect_ran__a_decision_that_waited),
-		cmocka_unit_test(gpe_detect_ran__all_asleep),
-		cmocka_unit_test(gpe_detect_ran__node_alone_need_not_ask),
-		cmocka_unit_test(gpe_detect_peer__removed_and_added),
-		cmocka_unit_test(gpe_mtu_frag__least_of_all_paths),
+			gpe_detect_on_time__clock_jumps_and_the_epoch_is_open),
+		cmocka_unit_test(
+			gpe_detect_on_time__asleep_and_the_others_went_on),
+		cmocka_unit_test(gpe_detect_on_time__a_decision_that_waited),
+		cmocka_unit_test(gpe_detect_on_time__all_asleep),
+		cmocka_unit_test(gpe_detect_on_time__node_alone_need_not_ask),
+		cmocka_unit_test(gpe_detect_update_peer__removed_and_added),
+		cmocka_unit_test(gpe_pmtu_update_frag_len__least_of_all_paths),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@ static struct u_sock *group_on_all(struct u_net *net)
 
 	for (i = 0; i < net->n; i++) {
 		s[i] = u_member(net, i, "g");
-		if (!net->node[i].engine->run.ep.self)
+		if (!net->node[i].engine->ctx.ep.self)
 			first = s[i];
 	}
 	for (i = 0; i < net->n; i++)
@@ -91,7 +91,7 @@ static void gpe_lease_update__heard_again_in_time(void **state)
 }
 
 /* The others remove the sequencer from their peers. Their word holds all the same. */
-static void gpe_word_until__peer_removed(void **state)
+static void gpe_lease_granted_until__peer_removed(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -109,7 +109,7 @@ static void gpe_word_until__peer_removed(void **state)
 }
 
 /* Another node answers at the sequencer's address. The others wait for its lease. */
-static void gpe_word_until__address_taken(void **state)
+static void gpe_lease_granted_until__address_taken(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i = group_on_all(net)->node->index;
@@ -117,11 +117,11 @@ static void gpe_word_until__address_taken(void **state)
 
 	(void)state;
 	u_run(net, 500 * U_MS);
-	lease = net->node[i].engine->run.lease_ns - net->node[i].skew;
+	lease = net->node[i].engine->ctx.lease_ns - net->node[i].skew;
 	u_kill(net, i);
 	net->node[i].cfg.id += 100;
 	u_start(net, i);
-	u_wait(net, net->node[(i + 1) % 3].engine->run.ep.seat[0].id != i + 1,
+	u_wait(net, net->node[(i + 1) % 3].engine->ctx.ep.nodes[0].id != i + 1,
 	       2000);
 	assert_true(net->now >= lease);
 	u_free(net);
@@ -178,10 +178,11 @@ static void gpe_backed_at__answers_take_longer(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_lease_update__ends_before_the_others_go_on),
+		cmocka_unit_test(
+			gpe_lease_update__ends_before_the_others_go_on),
 		cmocka_unit_test(gpe_lease_update__heard_again_in_time),
-		cmocka_unit_test(gpe_word_until__peer_removed),
-		cmocka_unit_test(gpe_word_until__address_taken),
+		cmocka_unit_test(gpe_lease_granted_until__peer_removed),
+		cmocka_unit_test(gpe_lease_granted_until__address_taken),
 		cmocka_unit_test(gpe_lease_update__senior_of_two),
 		cmocka_unit_test(gpe_backed_at__answers_take_longer),
 	};

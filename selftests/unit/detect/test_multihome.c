@@ -22,7 +22,7 @@ static void add(struct u_net *net, u32 path, u32 of)
 
 	ev.peer.path = path;
 	ev.peer.mtu = 1472;
-	ev.peer.of = of;
+	ev.peer.config_id = of;
 	u_event(net, 0, &ev);
 }
 
@@ -41,13 +41,13 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 
 	node->path[path].id = id;
 	node->path[path].inc = inc;
-	node->path[path].heard_ns = node->run.now;
-	gpe_kin_learn(node, path);
+	node->path[path].heard_ns = node->ctx.now;
+	gpe_multihome_learn(node, path);
 }
 
 static u32 expected(struct u_net *net)
 {
-	return gpe_expected(net->node[0].engine);
+	return gpe_expected_votes(net->node[0].engine);
 }
 
 static u32 first(struct u_net *net, u32 path)
@@ -55,10 +55,10 @@ static u32 first(struct u_net *net, u32 path)
 	struct gpe_peer_info info;
 
 	assert_int_equal(gpe_peer_info(net->node[0].engine, path, &info), 0);
-	return info.first;
+	return info.first_path;
 }
 
-static void gpe_kin_count__heard_at_two_addresses(void **state)
+static void gpe_multihome_count_nodes__heard_at_two_addresses(void **state)
 {
 	struct u_net *net = alone();
 
@@ -92,7 +92,8 @@ static void gpe_kin_count__heard_at_two_addresses(void **state)
  * A node restarts at an address that another one had. So its old address may
  * belong to a third node, though the id heard there last is the same.
  */
-static void gpe_kin_count__old_address_of_a_node_that_moved(void **state)
+static void
+gpe_multihome_count_nodes__old_address_of_a_node_that_moved(void **state)
 {
 	struct u_net *net = alone();
 
@@ -108,7 +109,7 @@ static void gpe_kin_count__old_address_of_a_node_that_moved(void **state)
 	u_free(net);
 }
 
-static void gpe_kin_count__configured_together(void **state)
+static void gpe_multihome_count_nodes__configured_together(void **state)
 {
 	struct u_net *net = alone();
 
@@ -144,14 +145,14 @@ static void own_probe(struct u_net *net, u64 nonce)
 {
 	struct gpe_node *node = net->node[0].engine;
 	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
-	u32 len = gpe_wire_open(&node->run, p, GPE_PK_PROBE, 0);
+	u32 len = gpe_wire_open(&node->ctx, p, GPE_PK_PROBE, 0);
 
 	len += gpe_control_probe(p + len, nonce, 0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 }
 
-static void gpe_kin_own__only_its_own_probes(void **state)
+static void gpe_multihome_check_own__only_its_own_probes(void **state)
 {
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].engine;
@@ -164,10 +165,10 @@ static void gpe_kin_own__only_its_own_probes(void **state)
 	assert_int_equal(expected(net), 3);
 	/* Any node could have made these probes. */
 	own_probe(net, 1);
-	own_probe(net, node->run.now);
-	own_probe(net, (node->run.now + U_MS) ^ node->path[1].salt);
+	own_probe(net, node->ctx.now);
+	own_probe(net, (node->ctx.now + U_MS) ^ node->path[1].salt);
 	assert_int_equal(expected(net), 3);
-	own_probe(net, node->run.now ^ node->path[1].salt);
+	own_probe(net, node->ctx.now ^ node->path[1].salt);
 	assert_int_equal(expected(net), 2);
 	assert_int_equal(gpe_peer_info(node, 1, &info), 0);
 	assert_true(info.own);
@@ -180,35 +181,35 @@ static void gpe_kin_own__only_its_own_probes(void **state)
 /*
  * A node has used an address that belongs to its peer, and has given it back.
  */
-static void gpe_kin_learn__its_old_owner_is_back(void **state)
+static void gpe_multihome_learn__its_old_owner_is_back(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_path *p = &net->node[0].engine->path[1];
 
 	(void)state;
-	p->own = true;
-	gpe_kin_count(net->node[0].engine);
+	p->own_addr = true;
+	gpe_multihome_count_nodes(net->node[0].engine);
 	assert_int_equal(expected(net), 1);
-	u_wait(net, !p->own, 1000);
+	u_wait(net, !p->own_addr, 1000);
 	assert_int_equal(expected(net), 2);
 	u_free(net);
 }
 
-static enum gpe_id_use claim(struct u_net *net, u32 path, u32 id, u64 inc)
+static enum gpe_id_status claim(struct u_net *net, u32 path, u32 id, u64 inc)
 {
 	struct gpe_node *node = net->node[0].engine;
 	struct gpe_pkt pkt = { .path = path, .src = id, .src_inc = inc };
 	struct gpe_path *p = &node->path[path];
 
-	if (p->new_inc != inc) {
-		p->new_id = id;
-		p->new_inc = inc;
-		p->new_ns = node->run.now;
+	if (p->claim_inc != inc) {
+		p->claim_id = id;
+		p->claim_inc = inc;
+		p->claim_ns = node->ctx.now;
 	}
-	return gpe_id_free(node, &pkt);
+	return gpe_multihome_check_id(node, &pkt);
 }
 
-static void gpe_id_free__the_same_node_begins_anew(void **state)
+static void gpe_multihome_check_id__the_same_node_begins_anew(void **state)
 {
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].engine;
@@ -220,25 +221,25 @@ static void gpe_id_free__the_same_node_begins_anew(void **state)
 	learn(net, 1, 7, 70);
 	learn(net, 2, 7, 70);
 	/* At any other address this would be another node. */
-	assert_int_equal(claim(net, 3, 7, 71), GPE_ID_TAKEN);
-	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_WAIT);
+	assert_int_equal(claim(net, 3, 7, 71), GPE_ID_IN_USE);
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_UNDECIDED);
 	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_FREE);
 	/* The old incarnation is heard once more, and may be silent from then
 	 * on, or not.
 	 */
-	node->run.now += 50 * U_MS;
-	node->path[2].heard_ns = node->run.now;
-	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_WAIT);
-	node->run.now += 151 * U_MS;
+	node->ctx.now += 50 * U_MS;
+	node->path[2].heard_ns = node->ctx.now;
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_UNDECIDED);
+	node->ctx.now += 151 * U_MS;
 	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_FREE);
-	node->run.now += node->run.cfg.detect_ns;
-	node->path[2].heard_ns = node->run.now;
-	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_TAKEN);
+	node->ctx.now += node->ctx.cfg.detect_ns;
+	node->path[2].heard_ns = node->ctx.now;
+	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_IN_USE);
 	u_free(net);
 }
 
 /* An address was found whose node is heard at another one. */
-static void gpe_find_check__second_address_of_a_node_in_view(void **state)
+static void gpe_discovery_expire__second_address_of_a_node_in_view(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_node *node = net->node[0].engine;
@@ -247,30 +248,33 @@ static void gpe_find_check__second_address_of_a_node_in_view(void **state)
 	(void)state;
 	ev.peer.path = 5;
 	ev.peer.mtu = 1472;
-	ev.peer.found = true;
+	ev.peer.discovered = true;
 	u_event(net, 0, &ev);
 	learn(net, 5, node->path[1].id, node->path[1].inc);
 	u_run(net, 29000 * U_MS);
-	gpe_find_check(node);
-	assert_int_equal(node->act_lost, 0);
+	gpe_discovery_expire(node);
+	assert_int_equal(node->act_expired, 0);
 	u_run(net, 2000 * U_MS);
-	gpe_find_check(node);
-	assert_int_equal(node->act_lost, BIT_ULL(5));
+	gpe_discovery_expire(node);
+	assert_int_equal(node->act_expired, BIT_ULL(5));
 	u_free(net);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_kin_count__heard_at_two_addresses),
 		cmocka_unit_test(
-			gpe_kin_count__old_address_of_a_node_that_moved),
-		cmocka_unit_test(gpe_kin_count__configured_together),
-		cmocka_unit_test(gpe_kin_own__only_its_own_probes),
-		cmocka_unit_test(gpe_kin_learn__its_old_owner_is_back),
-		cmocka_unit_test(gpe_id_free__the_same_node_begins_anew),
+			gpe_multihome_count_nodes__heard_at_two_addresses),
 		cmocka_unit_test(
-			gpe_find_check__second_address_of_a_node_in_view),
+			gpe_multihome_count_nodes__old_address_of_a_node_that_moved),
+		cmocka_unit_test(
+			gpe_multihome_count_nodes__configured_together),
+		cmocka_unit_test(gpe_multihome_check_own__only_its_own_probes),
+		cmocka_unit_test(gpe_multihome_learn__its_old_owner_is_back),
+		cmocka_unit_test(
+			gpe_multihome_check_id__the_same_node_begins_anew),
+		cmocka_unit_test(
+			gpe_discovery_expire__second_address_of_a_node_in_view),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

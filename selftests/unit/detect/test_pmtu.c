@@ -24,14 +24,14 @@ static u32 narrowed(struct u_net *net, u32 ms)
 
 		u_turn(net, end);
 		for (i = 0; i < out->n; i++)
-			if (out->act[i].type == GPE_ACT_NARROW &&
-			    out->act[i].narrow.path == 1)
-				return out->act[i].narrow.mtu;
+			if (out->act[i].type == GPE_ACT_PMTU_CLAMP &&
+			    out->act[i].clamp.path == 1)
+				return out->act[i].clamp.mtu;
 	}
 	return 0;
 }
 
-static void gpe_mtu_beat__holes_are_found(void **state)
+static void gpe_pmtu_tick__holes_are_found(void **state)
 {
 	struct u_net *net = u_cluster(2);
 
@@ -39,15 +39,15 @@ static void gpe_mtu_beat__holes_are_found(void **state)
 	assert_int_equal(narrowed(net, 10000), 0);
 	net->filter = hole;
 	net->filter_arg = 1300;
-	assert_int_equal(narrowed(net, 5000), GPE_MTU_BASE);
-	assert_int_equal(u_count(net, 0, GPE_CNT_NARROWED), 1);
+	assert_int_equal(narrowed(net, 5000), GPE_PMTU_BASE);
+	assert_int_equal(u_count(net, 0, GPE_CNT_PMTU_CLAMPED), 1);
 	assert_true(u_one_view(net, 3));
 	u_check(net);
 	u_free(net);
 }
 
 /* Nothing at all gets through: that is not a matter of size. */
-static void gpe_mtu_answer__not_when_all_is_lost(void **state)
+static void gpe_pmtu_probe_acked__not_when_all_is_lost(void **state)
 {
 	struct u_net *net = u_cluster(2);
 
@@ -71,7 +71,7 @@ static void measure(struct u_net *net, u32 from, u32 to,
 	largest = max(largest, buf->len);
 }
 
-static void gpe_big_send__full_size(void **state)
+static void gpe_pmtu_probe_send__full_size(void **state)
 {
 	struct u_net *net = u_cluster(2);
 
@@ -79,24 +79,24 @@ static void gpe_big_send__full_size(void **state)
 	largest = 0;
 	net->filter = measure;
 	u_run(net, 3000 * U_MS);
-	assert_int_equal(largest, net->node[0].engine->path[1].mtu);
+	assert_int_equal(largest, net->node[0].engine->path[1].pmtu_route);
 	u_free(net);
 }
 
 /*
  * A path that is narrow anyway is not probed, nor is one whose node is silent.
  */
-static void gpe_mtu_beat__only_if_needed(void **state)
+static void gpe_pmtu_tick__only_if_needed(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_path *p = &net->node[0].engine->path[1];
-	u64 last = p->big_ns;
+	u64 last = p->pmtu_probe_ns;
 
 	(void)state;
-	p->mtu = GPE_MTU_BASE;
+	p->pmtu_route = GPE_PMTU_BASE;
 	u_run(net, 5000 * U_MS);
-	assert_int_equal(p->big_ns, last);
-	p->mtu = 1472;
+	assert_int_equal(p->pmtu_probe_ns, last);
+	p->pmtu_route = 1472;
 	u_kill(net, 1);
 	assert_int_equal(narrowed(net, 10000), 0);
 	u_free(net);
@@ -105,10 +105,10 @@ static void gpe_mtu_beat__only_if_needed(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_mtu_beat__holes_are_found),
-		cmocka_unit_test(gpe_mtu_answer__not_when_all_is_lost),
-		cmocka_unit_test(gpe_big_send__full_size),
-		cmocka_unit_test(gpe_mtu_beat__only_if_needed),
+		cmocka_unit_test(gpe_pmtu_tick__holes_are_found),
+		cmocka_unit_test(gpe_pmtu_probe_acked__not_when_all_is_lost),
+		cmocka_unit_test(gpe_pmtu_probe_send__full_size),
+		cmocka_unit_test(gpe_pmtu_tick__only_if_needed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,89 +5,89 @@
  */
 #include "lib/cluster.h"
 
-static void gpe_rtt_add__as_rfc_6298(void **state)
+static void gpe_rtt_update__as_rfc_6298(void **state)
 {
 	struct gpe_path p = { 0 };
 	u32 i;
 
 	(void)state;
-	assert_int_equal(gpe_rtt_wait(&p), 0);
-	gpe_rtt_add(&p, 80 * U_MS);
-	assert_int_equal(gpe_rtt_wait(&p), (80 + 4 * 40) * U_MS);
-	gpe_rtt_add(&p, 160 * U_MS);
+	assert_int_equal(gpe_rtt_rto(&p), 0);
+	gpe_rtt_update(&p, 80 * U_MS);
+	assert_int_equal(gpe_rtt_rto(&p), (80 + 4 * 40) * U_MS);
+	gpe_rtt_update(&p, 160 * U_MS);
 	/* 7/8 of 80 and 1/8 of 160; 3/4 of 40 and 1/4 of 80. */
-	assert_int_equal(p.rtt_ns, 90 * U_MS);
+	assert_int_equal(p.rtt_smoothed_ns, 90 * U_MS);
 	assert_int_equal(p.rtt_var_ns, 50 * U_MS);
 	/* If answers suddenly take much longer, a single one is enough to know
 	 * it.
 	 */
-	gpe_rtt_add(&p, 2000 * U_MS);
-	assert_true(gpe_rtt_wait(&p) > 2000 * U_MS);
+	gpe_rtt_update(&p, 2000 * U_MS);
+	assert_true(gpe_rtt_rto(&p) > 2000 * U_MS);
 	for (i = 0; i < 60; i++)
-		gpe_rtt_add(&p, 10 * U_MS);
-	assert_in_range(gpe_rtt_wait(&p), 10 * U_MS, 15 * U_MS);
+		gpe_rtt_update(&p, 10 * U_MS);
+	assert_in_range(gpe_rtt_rto(&p), 10 * U_MS, 15 * U_MS);
 	/* If answers take a minute, the node still does not wait
 	 * for a minute.
 	 */
 	for (i = 0; i < 60; i++)
-		gpe_rtt_add(&p, 60000 * U_MS);
-	assert_int_equal(gpe_rtt_wait(&p), GPE_RTT_TOP_NS);
+		gpe_rtt_update(&p, 60000 * U_MS);
+	assert_int_equal(gpe_rtt_rto(&p), GPE_RTT_MAX_NS);
 }
 
-static void gpe_rtt_paused__pause_of_either_node(void **state)
+static void gpe_rtt_skewed_by_pause__pause_of_either_node(void **state)
 {
-	struct gpe_path p = { .rtt_ns = U_MS, .rtt_var_ns = U_MS / 4 };
-	struct gpe_node node = { .run.now = 1000000 * U_MS };
+	struct gpe_path p = { .rtt_smoothed_ns = U_MS, .rtt_var_ns = U_MS / 4 };
+	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 
 	(void)state;
-	node.run.cfg.detect_ns = 1000 * U_MS;
-	node.run.cfg.heartbeat_ns = 50 * U_MS;
-	assert_false(gpe_rtt_paused(&node, &p, 7000 * U_MS));
+	node.ctx.cfg.detect_ns = 1000 * U_MS;
+	node.ctx.cfg.heartbeat_ns = 50 * U_MS;
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
 	/* The node itself was paused. A few milliseconds more do not matter. */
-	gpe_late_note(&node, 6980 * U_MS);
-	assert_true(gpe_rtt_paused(&node, &p, 7000 * U_MS));
-	assert_false(gpe_rtt_paused(&node, &p, 8000 * U_MS));
+	gpe_lag_record(&node, 6980 * U_MS);
+	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 8000 * U_MS));
 	/* An answer that is as fast as ever counts all the same. */
-	assert_false(gpe_rtt_paused(&node, &p, U_MS));
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, U_MS));
 	/* It is the same for the first answer of a path. */
 	p = (struct gpe_path){ 0 };
-	assert_true(gpe_rtt_paused(&node, &p, 7000 * U_MS));
-	assert_false(gpe_rtt_paused(&node, &p, 400 * U_MS));
-	p.rtt_ns = U_MS;
-	node.run.now += 30000 * U_MS;
-	assert_false(gpe_rtt_paused(&node, &p, 7000 * U_MS));
+	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 400 * U_MS));
+	p.rtt_smoothed_ns = U_MS;
+	node.ctx.now += 30000 * U_MS;
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
 	/* The other node was paused, and says so. */
-	p.late_ns = 3000 * U_MS;
-	assert_true(gpe_rtt_paused(&node, &p, 3000 * U_MS));
+	p.hb_lag_ns = 3000 * U_MS;
+	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 3000 * U_MS));
 	/* A busy node is often a little late. */
-	p.late_ns = 400 * U_MS;
-	assert_false(gpe_rtt_paused(&node, &p, 300 * U_MS));
+	p.hb_lag_ns = 400 * U_MS;
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 }
 
 /* After a pause each answer still takes as long, so the path is slow. */
-static void gpe_rtt_paused__one_answer_after_the_other(void **state)
+static void gpe_rtt_skewed_by_pause__one_answer_after_the_other(void **state)
 {
-	struct gpe_node node = { .run.now = 1000000 * U_MS };
+	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 	struct gpe_path p = { 0 };
 	u32 i;
 
 	(void)state;
-	node.run.cfg.detect_ns = 200 * U_MS;
-	node.run.cfg.heartbeat_ns = 50 * U_MS;
-	gpe_late_note(&node, 900 * U_MS);
+	node.ctx.cfg.detect_ns = 200 * U_MS;
+	node.ctx.cfg.heartbeat_ns = 50 * U_MS;
+	gpe_lag_record(&node, 900 * U_MS);
 	/* Many probes may be under way when a node stops. */
 	for (i = 0; i < 20; i++) {
-		assert_true(gpe_rtt_paused(&node, &p, 300 * U_MS));
-		node.run.now += 10 * U_MS;
+		assert_true(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
+		node.ctx.now += 10 * U_MS;
 	}
-	node.run.now += 300 * U_MS;
-	assert_true(gpe_rtt_paused(&node, &p, 300 * U_MS));
-	node.run.now += 300 * U_MS;
-	assert_false(gpe_rtt_paused(&node, &p, 300 * U_MS));
+	node.ctx.now += 300 * U_MS;
+	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
+	node.ctx.now += 300 * U_MS;
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 	/* A fast answer in between: there was another pause. */
-	assert_false(gpe_rtt_paused(&node, &p, U_MS));
-	node.run.now += 300 * U_MS;
-	assert_true(gpe_rtt_paused(&node, &p, 300 * U_MS));
+	assert_false(gpe_rtt_skewed_by_pause(&node, &p, U_MS));
+	node.ctx.now += 300 * U_MS;
+	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 }
 
 /*
@@ -95,84 +95,85 @@ static void gpe_rtt_paused__one_answer_after_the_other(void **state)
  * of them. Simulator seed 36435: since each node took the path for so slow, a ballot
  * waited for a dead node for seven seconds.
  */
-static void gpe_rtt_answer__overtaken(void **state)
+static void gpe_rtt_probe_acked__overtaken(void **state)
 {
-	struct gpe_node node = { .run.now = 1000000 * U_MS };
-	struct gpe_path p = { .seat = GPE_NO_PATH };
-	u64 held_up = node.run.now;
+	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
+	struct gpe_path p = { .view_rank = GPE_NO_PATH };
+	u64 held_up = node.ctx.now;
 	u32 i;
 
 	(void)state;
-	node.run.cfg.detect_ns = 200 * U_MS;
-	node.run.cfg.heartbeat_ns = 50 * U_MS;
+	node.ctx.cfg.detect_ns = 200 * U_MS;
+	node.ctx.cfg.heartbeat_ns = 50 * U_MS;
 	for (i = 0; i < 3; i++) {
-		node.run.now += 800 * U_MS;
-		gpe_rtt_answer(&node, &p, node.run.now - U_MS);
+		node.ctx.now += 800 * U_MS;
+		gpe_rtt_probe_acked(&node, &p, node.ctx.now - U_MS);
 	}
-	gpe_rtt_answer(&node, &p, held_up);
-	assert_int_equal(p.rtt_ns, U_MS);
+	gpe_rtt_probe_acked(&node, &p, held_up);
+	assert_int_equal(p.rtt_smoothed_ns, U_MS);
 	/* If no later probe was answered, the path is slow. */
-	node.run.now += 2400 * U_MS;
-	gpe_rtt_answer(&node, &p, node.run.now - 2400 * U_MS + 1);
-	assert_true(gpe_rtt_wait(&p) > 2000 * U_MS);
+	node.ctx.now += 2400 * U_MS;
+	gpe_rtt_probe_acked(&node, &p, node.ctx.now - 2400 * U_MS + 1);
+	assert_true(gpe_rtt_rto(&p) > 2000 * U_MS);
 }
 
 /*
  * The last answer of a node took ten seconds, and then it died. Simulator seed 70179:
  * nobody could join for as long as the dead node was in the view.
  */
-static void gpe_slow_look__dead_nodes_do_not_count(void **state)
+static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_node *node = net->node[0].engine;
 
 	(void)state;
-	node->path[2].rtt_ns = 10000 * U_MS;
-	gpe_slow_look(node);
-	assert_int_equal(gpe_slowest(node), 10000 * U_MS);
+	node->path[2].rtt_smoothed_ns = 10000 * U_MS;
+	gpe_rtt_update_response_max(node);
+	assert_int_equal(gpe_response_time_max(node), 10000 * U_MS);
 	node->path[2].up = false;
-	gpe_slow_look(node);
-	assert_true(gpe_slowest(node) < 10 * U_MS);
+	gpe_rtt_update_response_max(node);
+	assert_true(gpe_response_time_max(node) < 10 * U_MS);
 	u_free(net);
 }
 
-static void gpe_late_note__worst_of_ten_seconds(void **state)
+static void gpe_lag_record__worst_of_ten_seconds(void **state)
 {
-	struct gpe_node node = { .run.now = 1000000 * U_MS };
+	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 
 	(void)state;
-	assert_int_equal(gpe_late_worst(&node), 0);
-	gpe_late_note(&node, 200 * U_MS);
-	node.run.now += 9000 * U_MS;
-	gpe_late_note(&node, 50 * U_MS);
-	assert_int_equal(gpe_late_worst(&node), 200 * U_MS);
-	node.run.now += 2000 * U_MS;
-	assert_int_equal(gpe_late_worst(&node), 200 * U_MS);
-	gpe_late_note(&node, 10 * U_MS);
-	assert_int_equal(gpe_late_worst(&node), 200 * U_MS);
-	node.run.now += 10000 * U_MS;
-	assert_int_equal(gpe_late_worst(&node), 10 * U_MS);
-	gpe_late_note(&node, 20 * U_MS);
-	assert_int_equal(gpe_late_worst(&node), 20 * U_MS);
-	node.run.now += 20000 * U_MS;
-	assert_int_equal(gpe_late_worst(&node), 0);
-	gpe_late_note(&node, 5 * U_MS);
-	assert_int_equal(gpe_late_worst(&node), 5 * U_MS);
+	assert_int_equal(gpe_lag_max(&node), 0);
+	gpe_lag_record(&node, 200 * U_MS);
+	node.ctx.now += 9000 * U_MS;
+	gpe_lag_record(&node, 50 * U_MS);
+	assert_int_equal(gpe_lag_max(&node), 200 * U_MS);
+	node.ctx.now += 2000 * U_MS;
+	assert_int_equal(gpe_lag_max(&node), 200 * U_MS);
+	gpe_lag_record(&node, 10 * U_MS);
+	assert_int_equal(gpe_lag_max(&node), 200 * U_MS);
+	node.ctx.now += 10000 * U_MS;
+	assert_int_equal(gpe_lag_max(&node), 10 * U_MS);
+	gpe_lag_record(&node, 20 * U_MS);
+	assert_int_equal(gpe_lag_max(&node), 20 * U_MS);
+	node.ctx.now += 20000 * U_MS;
+	assert_int_equal(gpe_lag_max(&node), 0);
+	gpe_lag_record(&node, 5 * U_MS);
+	assert_int_equal(gpe_lag_max(&node), 5 * U_MS);
 }
 
-static void gpe_silence_most__is_bounded(void **state)
+static void gpe_suspect_timeout__is_bounded(void **state)
 {
-	struct gpe_node node = { .run.now = 1000000 * U_MS };
-	struct gpe_path p = { .rtt_ns = 2000 * U_MS, .rtt_var_ns = U_MS / 2 };
+	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
+	struct gpe_path p = { .rtt_smoothed_ns = 2000 * U_MS,
+			      .rtt_var_ns = U_MS / 2 };
 
 	(void)state;
-	node.run.cfg.detect_ns = 300 * U_MS;
-	assert_int_equal(gpe_silence_most(&node, &p), 302 * U_MS);
-	gpe_late_note(&node, 100 * U_MS);
-	p.late_ns = 50 * U_MS;
-	assert_int_equal(gpe_silence_most(&node, &p), 452 * U_MS);
-	p.late_ns = 65000 * U_MS;
-	assert_int_equal(gpe_silence_most(&node, &p), 900 * U_MS);
+	node.ctx.cfg.detect_ns = 300 * U_MS;
+	assert_int_equal(gpe_suspect_timeout(&node, &p), 302 * U_MS);
+	gpe_lag_record(&node, 100 * U_MS);
+	p.hb_lag_ns = 50 * U_MS;
+	assert_int_equal(gpe_suspect_timeout(&node, &p), 452 * U_MS);
+	p.hb_lag_ns = 65000 * U_MS;
+	assert_int_equal(gpe_suspect_timeout(&node, &p), 900 * U_MS);
 }
 
 static u64 suspicions(const struct u_net *net)
@@ -186,7 +187,7 @@ static u64 suspicions(const struct u_net *net)
 }
 
 /* Node 1 stands still for less than the detection time, and then for longer. */
-static void gpe_late_note__others_are_told(void **state)
+static void gpe_lag_record__others_are_told(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	const struct gpe_path *p = &net->node[0].engine->path[1];
@@ -194,11 +195,11 @@ static void gpe_late_note__others_are_told(void **state)
 
 	(void)state;
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(p->late_ns, 0);
+	assert_int_equal(p->hb_lag_ns, 0);
 	was = suspicions(net);
 	net->node[1].paused_until = net->now + 180 * U_MS;
 	u_run(net, 400 * U_MS);
-	assert_in_range(p->late_ns, 100 * U_MS, 180 * U_MS);
+	assert_in_range(p->hb_lag_ns, 100 * U_MS, 180 * U_MS);
 	net->node[1].paused_until = net->now + 320 * U_MS;
 	u_run(net, 1000 * U_MS);
 	assert_int_equal(suspicions(net), was);
@@ -207,7 +208,7 @@ static void gpe_late_note__others_are_told(void **state)
 	 * a death.
 	 */
 	u_run(net, 21000 * U_MS);
-	assert_int_equal(p->late_ns, 0);
+	assert_int_equal(p->hb_lag_ns, 0);
 	net->node[1].paused_until = net->now + 420 * U_MS;
 	u_run(net, 410 * U_MS);
 	assert_true(suspicions(net) > was);
@@ -276,25 +277,27 @@ static struct u_net *slow_cluster(u32 ms)
 	return net;
 }
 
-static void gpe_why__detection_below_the_round_trip(void **state)
+static void gpe_reason__detection_below_the_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 
 	(void)state;
-	assert_non_null(strstr(u_why(net, 0),
-			       "the time of detection (300 ms) is shorter than the round trip to node "));
-	assert_non_null(strstr(u_why(net, 0), " (700 ms)"));
-	assert_in_range(gpe_slowest(net->node[0].engine), 700 * U_MS, 710 * U_MS);
+	assert_non_null(strstr(u_reason(net, 0),
+			       "the time of detection (300 ms) is shorter than "
+			       "the round trip to node "));
+	assert_non_null(strstr(u_reason(net, 0), " (700 ms)"));
+	assert_in_range(gpe_response_time_max(net->node[0].engine), 700 * U_MS,
+			710 * U_MS);
 	ev.config.cfg = net->node[0].cfg;
 	ev.config.cfg.detect_ns = 800 * U_MS;
 	u_event(net, 0, &ev);
-	assert_string_equal(u_why(net, 0), "");
+	assert_string_equal(u_reason(net, 0), "");
 	u_free(net);
 }
 
 /* A newcomer asks once for each part of the directory, and gets it once. */
-static void gpe_blob_tick__no_part_twice(void **state)
+static void gpe_paxos_msg_tick__no_part_twice(void **state)
 {
 	struct u_net *net = slow_cluster(200);
 	char name[16];
@@ -319,7 +322,7 @@ static void gpe_blob_tick__no_part_twice(void **state)
 /*
  * The sender gets room from one node after the other, and each takes a second.
  */
-static void gpe_credit_told__room_comes_late(void **state)
+static void gpe_credit_rx_update__room_comes_late(void **state)
 {
 	struct u_net *net = slow_cluster(1200);
 	struct u_sock *s[3];
@@ -355,7 +358,7 @@ static void gpe_nack_list__once_a_round_trip(void **state)
 	memset(said, 0, sizeof(said));
 	u_push(net, s[2], GPE_FIFO, 100, 2);
 	u_wait(net, u_got(s[1], 2), 3000);
-	assert_in_range(u_count(net, 2, GPE_CNT_TX_REPAIRS), 1, 2);
+	assert_in_range(u_count(net, 2, GPE_CNT_TX_RETRANSMITS), 1, 2);
 	assert_true(said[GPE_PK_ACK] < 20);
 	u_free(net);
 }
@@ -363,7 +366,7 @@ static void gpe_nack_list__once_a_round_trip(void **state)
 /*
  * The same if the sender has died, and only one of two nodes has the message.
  */
-static void gpe_fetch_missing__once_a_round_trip(void **state)
+static void gpe_cut_fetch__once_a_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
 	struct u_sock *s[3];
@@ -397,7 +400,7 @@ static void gpe_path_proved__answer_takes_longer_than_detection(void **state)
 	u_start(net, 2);
 	u_run(net, 3000 * U_MS);
 	assert_int_equal(net->node[0].engine->path[2].inc,
-			 net->node[2].engine->run.inc);
+			 net->node[2].engine->ctx.inc);
 	u_wait(net, u_one_view(net, 7), 60000);
 	u_free(net);
 }
@@ -405,20 +408,22 @@ static void gpe_path_proved__answer_takes_longer_than_detection(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_rtt_add__as_rfc_6298),
-		cmocka_unit_test(gpe_rtt_paused__pause_of_either_node),
-		cmocka_unit_test(gpe_rtt_paused__one_answer_after_the_other),
-		cmocka_unit_test(gpe_rtt_answer__overtaken),
-		cmocka_unit_test(gpe_slow_look__dead_nodes_do_not_count),
-		cmocka_unit_test(gpe_late_note__worst_of_ten_seconds),
-		cmocka_unit_test(gpe_silence_most__is_bounded),
-		cmocka_unit_test(gpe_late_note__others_are_told),
+		cmocka_unit_test(gpe_rtt_update__as_rfc_6298),
+		cmocka_unit_test(gpe_rtt_skewed_by_pause__pause_of_either_node),
+		cmocka_unit_test(
+			gpe_rtt_skewed_by_pause__one_answer_after_the_other),
+		cmocka_unit_test(gpe_rtt_probe_acked__overtaken),
+		cmocka_unit_test(
+			gpe_rtt_update_response_max__dead_nodes_do_not_count),
+		cmocka_unit_test(gpe_lag_record__worst_of_ten_seconds),
+		cmocka_unit_test(gpe_suspect_timeout__is_bounded),
+		cmocka_unit_test(gpe_lag_record__others_are_told),
 		cmocka_unit_test(gpe_ranks_check__fifty_ms),
-		cmocka_unit_test(gpe_why__detection_below_the_round_trip),
-		cmocka_unit_test(gpe_blob_tick__no_part_twice),
-		cmocka_unit_test(gpe_credit_told__room_comes_late),
+		cmocka_unit_test(gpe_reason__detection_below_the_round_trip),
+		cmocka_unit_test(gpe_paxos_msg_tick__no_part_twice),
+		cmocka_unit_test(gpe_credit_rx_update__room_comes_late),
 		cmocka_unit_test(gpe_nack_list__once_a_round_trip),
-		cmocka_unit_test(gpe_fetch_missing__once_a_round_trip),
+		cmocka_unit_test(gpe_cut_fetch__once_a_round_trip),
 		cmocka_unit_test(
 			gpe_path_proved__answer_takes_longer_than_detection),
 	};

@@ -12,7 +12,7 @@ enum { GROUPS = 3 * GPE_OPEN_SLICE };
 static struct u_net *closed(struct u_sock **s)
 {
 	struct u_net *net = u_new(2);
-	struct gpe_value val = { .old = U_SET(1) };
+	struct gpe_value val = { .survivors = U_SET(1) };
 	struct gpe_node *e;
 	char name[16];
 	u32 i;
@@ -23,11 +23,11 @@ static struct u_net *closed(struct u_sock **s)
 		s[i] = u_member(net, 0, name);
 	}
 	e = net->node[0].engine;
-	val.closing = e->run.ep.epoch;
-	val.next = e->run.ep;
+	val.closing = e->ctx.ep.epoch;
+	val.next = e->ctx.ep;
 	val.next.epoch++;
 	assert_int_equal(gpe_epoch_close(e, &val), 0);
-	e->run.ep = val.next;
+	e->ctx.ep = val.next;
 	return net;
 }
 
@@ -59,7 +59,7 @@ static int send_now(struct u_net *net, struct u_sock *s)
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(8);
 
-	ev.submit.local_at = &s->local;
+	ev.submit.handle = &s->local;
 	ev.submit.len = 8;
 	ev.submit.level = GPE_FIFO;
 	ev.submit.buf = buf;
@@ -78,15 +78,16 @@ static void gpe_epoch_open__nothing_moves_before_the_last(void **state)
 
 	(void)state;
 	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
-	while (e->run.opening.on) {
+	while (e->ctx.opening.active) {
 		/* The first group is open with the first slice. */
 		assert_int_equal(send_now(net, s[0]), -EAGAIN);
 		assert_int_equal(s[0]->block, GPE_BLOCK_VIEW);
-		assert_true(net->node[0].out->more || !e->run.opening.on);
-		assert_true(e->run.opening.gid <=
-			    s[0]->local->grp->gid + (steps + 1) * GPE_OPEN_SLICE);
+		assert_true(net->node[0].out->more || !e->ctx.opening.active);
+		assert_true(e->ctx.opening.gid <=
+			    s[0]->local->grp->gid +
+				    (steps + 1) * GPE_OPEN_SLICE);
 		steps++;
-		if (e->run.opening.on)
+		if (e->ctx.opening.active)
 			assert_int_equal(net->node[0].out->n, 0);
 	}
 	/* Steps for the groups, for the members, and to see that there are no
@@ -110,21 +111,21 @@ static void gpe_epoch_open__no_promise_before_the_last(void **state)
 	struct gpe_ballot ballot = { .nr = 1 << 20, .id = 2 };
 	struct u_node *n = &net->node[0];
 	struct gpe_node *e = n->engine;
-	u64 closing = e->run.ep.epoch;
+	u64 closing = e->ctx.ep.epoch;
 
 	(void)state;
 	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
 	one_tick(net);
-	assert_true(e->run.opening.on);
-	assert_false(gpe_accept_promise(e, closing, &ballot));
-	assert_false(gpe_accept_wants(e, closing, &ballot));
-	assert_false(gpe_accept_vote(e, closing, &ballot, NULL));
-	assert_int_equal(e->run.state, GPE_ST_NORMAL);
+	assert_true(e->ctx.opening.active);
+	assert_false(gpe_acceptor_promise(e, closing, &ballot));
+	assert_false(gpe_acceptor_can_use(e, closing, &ballot));
+	assert_false(gpe_acceptor_accept(e, closing, &ballot, NULL));
+	assert_int_equal(e->ctx.state, GPE_ST_NORMAL);
 	while (n->out->more)
 		one_tick(net);
-	assert_false(e->run.opening.on);
-	assert_true(gpe_accept_promise(e, closing, &ballot));
-	assert_int_equal(e->run.state, GPE_ST_WEDGED);
+	assert_false(e->ctx.opening.active);
+	assert_true(gpe_acceptor_promise(e, closing, &ballot));
+	assert_int_equal(e->ctx.state, GPE_ST_WEDGED);
 	u_free(net);
 }
 
@@ -134,24 +135,24 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 	struct u_net *net = closed(s);
 	struct u_node *n = &net->node[0];
 	struct gpe_node *e = n->engine;
-	u64 inc = e->run.inc;
+	u64 inc = e->ctx.inc;
 
 	(void)state;
 	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
 	one_tick(net);
-	assert_true(e->run.opening.on && e->run.opening.gid);
+	assert_true(e->ctx.opening.active && e->ctx.opening.gid);
 	/* Change a member, so that a new view has to be made for the last
 	 * group.
 	 */
 	s[GROUPS - 1]->local->grp->latest->m[0].addr.inc++;
 	gpe_shim_fail_in = -1;
-	while (n->out->more && e->run.inc == inc)
+	while (n->out->more && e->ctx.inc == inc)
 		one_tick(net);
 	gpe_shim_fail_in = 0;
 	/* The node has left its view, and is back in a new incarnation. The
 	 * members join again.
 	 */
-	assert_true(e->run.inc != inc);
+	assert_true(e->ctx.inc != inc);
 	u_wait(net, s[0]->local->grp && s[GROUPS - 1]->local->grp, 5000);
 	u_push(net, s[GROUPS - 1], GPE_FIFO, 100, 3);
 	u_free(net);

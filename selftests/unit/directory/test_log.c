@@ -8,10 +8,12 @@
 static void two_nodes(void)
 {
 	w_setup(NULL);
-	w_node->run.ep.epoch = 5;
-	w_node->run.ep.n = 2;
-	w_node->run.ep.seat[0] = (struct gpe_seat){ .id = 10, .inc = 100 };
-	w_node->run.ep.seat[1] = (struct gpe_seat){ .id = 11, .inc = 101 };
+	w_node->ctx.ep.epoch = 5;
+	w_node->ctx.ep.n = 2;
+	w_node->ctx.ep.nodes[0] =
+		(struct gpe_epoch_node){ .id = 10, .inc = 100 };
+	w_node->ctx.ep.nodes[1] =
+		(struct gpe_epoch_node){ .id = 11, .inc = 101 };
 }
 
 static void done(void)
@@ -42,23 +44,23 @@ static u32 change(u64 k, u8 op, const char *name, const struct who *who, u32 n)
 		memcpy(at + GPE_PROPS_LEN, name, strlen(name));
 		at += GPE_PROPS_LEN + strlen(name);
 	}
-	for (; n; n--, who++, at += GPE_LOG_RUN) {
+	for (; n; n--, who++, at += GPE_PORT_RANGE_LEN) {
 		put_unaligned_be32(who->port, at);
 		at[4] = who->rank;
 		at[5] = who->more;
-		at[7] = op == GPE_OP_LEAVE ? GPE_WHY_LEAVE :
+		at[7] = op == GPE_OP_LEAVE ? GPE_REASON_LEAVE :
 			op == GPE_OP_PERM  ? GPE_PERM_UID :
 					     0;
 	}
 	assert_int_equal(gpe_log_replay(w_node, p, at - p, &was), 0);
 	assert_true(was == k);
-	grp = gpe_group_by_gid(&w_node->run, 7);
+	grp = gpe_group_by_gid(&w_node->ctx, 7);
 	return grp ? grp->latest->n : 0;
 }
 
 static const struct gpe_view *latest(void)
 {
-	return gpe_group_by_gid(&w_node->run, 7)->latest;
+	return gpe_group_by_gid(&w_node->ctx, 7)->latest;
 }
 
 /* A newcomer fetches the directory, and then the changes since. */
@@ -70,9 +72,9 @@ static void gpe_log_replay__owner(void **state)
 	two_nodes();
 	assert_int_equal(change(1, GPE_OP_PERM, "g", &who, 1), 0);
 	assert_int_equal(change(2, GPE_OP_JOIN, "g", &who, 1), 1);
-	gpe_group_by_gid(&w_node->run, 7)->props.perm.uid = 4;
+	gpe_group_by_gid(&w_node->ctx, 7)->props.perm.uid = 4;
 	assert_int_equal(change(3, GPE_OP_PERM, "g", &who, 1), 1);
-	assert_int_equal(gpe_group_by_gid(&w_node->run, 7)->props.perm.uid, 0);
+	assert_int_equal(gpe_group_by_gid(&w_node->ctx, 7)->props.perm.uid, 0);
 	assert_int_equal(latest()->id.seq, 2);
 	done();
 }
@@ -103,7 +105,7 @@ static void gpe_view_with__several_at_once(void **state)
 	assert_int_equal(v->m[2].addr.port, 6);
 	assert_int_equal(v->m[3].addr.node, 11);
 	assert_int_equal(v->m[3].change, 2);
-	assert_int_equal(v->m[3].why, GPE_WHY_LEAVE);
+	assert_int_equal(v->m[3].reason, GPE_REASON_LEAVE);
 	done();
 }
 
@@ -150,7 +152,7 @@ static void gpe_view_without__last_members_leave_together(void **state)
 	two_nodes();
 	assert_int_equal(change(1, GPE_OP_JOIN, "g", who, 2), 4);
 	assert_int_equal(change(2, GPE_OP_LEAVE, "", who, 2), 0);
-	assert_int_equal(w_node->run.n_groups, 0);
+	assert_int_equal(w_node->ctx.n_groups, 0);
 	done();
 }
 
@@ -189,10 +191,10 @@ static void leave_all(struct u_net *net, u32 n, u32 step)
 /* How many changes there were, and so how many views. */
 static u64 views(const struct u_net *net)
 {
-	return net->node[0].engine->run.last_change;
+	return net->node[0].engine->ctx.last_change;
 }
 
-static void gpe_drafts_pump__a_crowd_shares_views(void **state)
+static void gpe_batches_pump__a_crowd_shares_views(void **state)
 {
 	struct u_net *net = u_new(1);
 	u64 was;
@@ -205,7 +207,7 @@ static void gpe_drafts_pump__a_crowd_shares_views(void **state)
 	was = views(net);
 	leave_all(net, CROWD, 1);
 	assert_in_range(views(net) - was, 1, 64 + 40);
-	assert_int_equal(net->node[0].engine->run.n_groups, 0);
+	assert_int_equal(net->node[0].engine->ctx.n_groups, 0);
 	/* In this order a change has room for fewer members, but some still
 	 * share one.
 	 */
@@ -220,7 +222,7 @@ static void gpe_drafts_pump__a_crowd_shares_views(void **state)
  * A member that joins or leaves alone does not wait, however large the group
  * is.
  */
-static void gpe_drafts_pump__one_does_not_wait(void **state)
+static void gpe_batches_pump__one_does_not_wait(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -247,7 +249,7 @@ static void gpe_drafts_pump__one_does_not_wait(void **state)
  * The member leaves before its join is written. It is in one view, and then
  * out.
  */
-static void gpe_draft_write__joins_go_first(void **state)
+static void gpe_batch_write__joins_go_first(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -285,8 +287,10 @@ static void gpe_gone_pump__name_is_used_again(void **state)
 	net->node[0].lazy = true;
 	for (i = 0; i < 200; i++)
 		u_leave(net, crowd[i]);
-	u_wait(net, !net->node[0].engine->run.n_groups ||
-		    RB_EMPTY_ROOT(&net->node[0].engine->run.groups_by_name), 100);
+	u_wait(net,
+	       !net->node[0].engine->ctx.n_groups ||
+		       RB_EMPTY_ROOT(&net->node[0].engine->ctx.groups_by_name),
+	       100);
 	assert_true(crowd[199]->bound);
 	s = u_join(net, 0, "g");
 	assert_false(s->attached);
@@ -339,7 +343,7 @@ static void gpe_dir_do__full_group(void **state)
 }
 
 /* Crowds on three nodes. u_check() looks at what they read. */
-static void gpe_drafts_pump__crowds_of_all_nodes(void **state)
+static void gpe_batches_pump__crowds_of_all_nodes(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3][60], *stays = u_member(net, 1, "g");
@@ -398,7 +402,7 @@ static void gpe_view_enter__identities(void **state)
 	s = u_member(net, 2, "g");
 	u_wait(net, u_members(s) == 102, 1000);
 	for (i = 0; i < 3; i++) {
-		v = gpe_group_by_name(&net->node[i].engine->run, "g")->latest;
+		v = gpe_group_by_name(&net->node[i].engine->ctx, "g")->latest;
 		for (k = 0; k < v->n; k++) {
 			assert_int_equal(v->m[k].ident->pid, v->m[k].addr.port);
 			assert_int_equal(v->m[k].ident->uid + 1,
@@ -419,13 +423,13 @@ int main(void)
 		cmocka_unit_test(gpe_log_coming__invalid_changes),
 		cmocka_unit_test(gpe_view_without__last_members_leave_together),
 		cmocka_unit_test(gpe_view_enter__identities),
-		cmocka_unit_test(gpe_drafts_pump__a_crowd_shares_views),
-		cmocka_unit_test(gpe_drafts_pump__one_does_not_wait),
-		cmocka_unit_test(gpe_draft_write__joins_go_first),
+		cmocka_unit_test(gpe_batches_pump__a_crowd_shares_views),
+		cmocka_unit_test(gpe_batches_pump__one_does_not_wait),
+		cmocka_unit_test(gpe_batch_write__joins_go_first),
 		cmocka_unit_test(gpe_gone_pump__name_is_used_again),
 		cmocka_unit_test(gpe_dir_pump__a_crowd_asks_as_an_epoch_begins),
 		cmocka_unit_test(gpe_dir_do__full_group),
-		cmocka_unit_test(gpe_drafts_pump__crowds_of_all_nodes),
+		cmocka_unit_test(gpe_batches_pump__crowds_of_all_nodes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
 /* A group gets another owner or mode. */
 #include "lib/packets.h"
 
-static const struct gpe_who root = { .any = true };
+static const struct gpe_cred root = { .privileged = true };
 
 /* A process of user @uid asks for what of @perm is in the mask @what. */
 static int own(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
@@ -10,12 +10,12 @@ static int own(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
-	ev.perm.local_at = &s->local;
-	ev.perm.what = what;
+	ev.perm.handle = &s->local;
+	ev.perm.mask = what;
 	ev.perm.to = to;
 	ev.perm.uid = uid;
 	if (!uid)
-		ev.perm.who = root;
+		ev.perm.cred = root;
 	u_event(net, s->node->index, &ev);
 	return ev.perm.ret;
 }
@@ -74,12 +74,12 @@ static void gpe_may_change__table(void **state)
 		{ GPE_PERM_GID, { .gid = 50 }, 5, 0, true },
 		{ GPE_PERM_ALL, { 6, 51, 0 }, 5, 51, false },
 	};
-	struct gpe_who who = { .n = 1 };
+	struct gpe_cred who = { .n_groups = 1 };
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
-		who.also[0] = table[i].in;
+		who.groups[0] = table[i].in;
 		assert_int_equal(gpe_may_change(&is, &table[i].to, table[i].what,
 						table[i].uid, &who),
 				 table[i].may);
@@ -88,7 +88,7 @@ static void gpe_may_change__table(void **state)
 	}
 }
 
-static void gpe_perm_ask__all_nodes_know(void **state)
+static void gpe_perm_submit__all_nodes_know(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 1, "g"), *b = u_member(net, 2, "g");
@@ -124,7 +124,7 @@ static void gpe_perm_ask__all_nodes_know(void **state)
 	assert_int_equal(set_mode(net, late, 2, 0640), 0);
 	u_wait(net, owned(net, 2, 7, 0640), 500);
 	/* Nodes without a member of the group have nobody to wake. */
-	assert_false(net->node[0].engine->run.wake_due);
+	assert_false(net->node[0].engine->ctx.wake_due);
 	u_check(net);
 	u_free(net);
 }
@@ -216,17 +216,17 @@ static void gpe_perm_do__joins_go_first(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b;
-	struct gpe_run *run = &net->node[0].engine->run;
+	struct gpe_ctx *ctx = &net->node[0].engine->ctx;
 
 	(void)state;
 	net->gid = 99;
-	run->state = GPE_ST_WEDGED;
+	ctx->state = GPE_ST_WEDGED;
 	b = u_join(net, 0, "g");
 	own(net, a, 0, GPE_PERM_ALL, (struct gpe_perm){ 50, 50, 0600 });
-	run->state = GPE_ST_NORMAL;
+	ctx->state = GPE_ST_NORMAL;
 	assert_int_equal(end(net, a), 0);
 	u_wait(net, b->attached, 500);
-	assert_int_equal(b->local->may, GPE_MAY_READ | GPE_MAY_WRITE);
+	assert_int_equal(b->local->access, GPE_MAY_READ | GPE_MAY_WRITE);
 	u_wait(net, owned(net, 50, 50, 0600), 500);
 	u_free(net);
 }
@@ -236,13 +236,13 @@ static void gpe_local_ask__taken_back(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 1, "g");
-	struct gpe_run *run = &net->node[1].engine->run;
+	struct gpe_ctx *ctx = &net->node[1].engine->ctx;
 
 	(void)state;
-	run->state = GPE_ST_WEDGED;
+	ctx->state = GPE_ST_WEDGED;
 	own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0600 });
 	own(net, a, 0, 0, (struct gpe_perm){ 0 });
-	run->state = GPE_ST_NORMAL;
+	ctx->state = GPE_ST_NORMAL;
 	u_run(net, 500 * U_MS);
 	assert_true(owned(net, 1, 7, GPE_MODES));
 	/* An answer to an earlier request does not count for the next one. */
@@ -261,7 +261,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_may_change__table),
-		cmocka_unit_test(gpe_perm_ask__all_nodes_know),
+		cmocka_unit_test(gpe_perm_submit__all_nodes_know),
 		cmocka_unit_test(gpe_join_check__owner_may_connect),
 		cmocka_unit_test(gpe_perm_due__asked_again),
 		cmocka_unit_test(gpe_locals_reset__wish_is_void),

@@ -20,7 +20,7 @@ static void gpe_dir_join__views_list_new_members(void **state)
 		assert_int_equal(r->view->m[i].addr.node, i % 3 + 1);
 		assert_int_equal(r->view->m[i].addr.port, s[i]->port);
 		assert_true(r->view->m[i].addr.inc ==
-			    net->node[i % 3].engine->run.inc);
+			    net->node[i % 3].engine->ctx.inc);
 	}
 	/* The first view that a member reads is the one in which it joined. */
 	assert_int_equal(u_recs(s[3], GPE_REC_VIEW), 1);
@@ -56,7 +56,7 @@ static void gpe_dir_leave__last_view_then_gone(void **state)
 	u_leave(net, b);
 	u_wait(net, !b->bound && u_members(a) == 2, 1000);
 	assert_int_equal(b->error, 0);
-	assert_int_equal(b->why, GPE_WHY_LEAVE);
+	assert_int_equal(b->reason, GPE_REASON_LEAVE);
 	/* All that was sent before is delivered first, also to the member that
 	 * leaves.
 	 */
@@ -65,7 +65,7 @@ static void gpe_dir_leave__last_view_then_gone(void **state)
 	assert_int_equal(v->n, 2);
 	assert_int_equal(v->n_left, 1);
 	assert_int_equal(v->m[2].change, 2);
-	assert_int_equal(v->m[2].why, GPE_WHY_LEAVE);
+	assert_int_equal(v->m[2].reason, GPE_REASON_LEAVE);
 	assert_int_equal(v->m[2].addr.port, b->port);
 	/* The last member of a node leaves in the same way. */
 	u_push(net, c, GPE_TOTAL, 100, 2);
@@ -112,9 +112,8 @@ static void gpe_dir_leave__last_member_reads_an_empty_view(void **state)
 
 static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
 {
-	static const u16 whys[] = { GPE_WHY_EXIT, GPE_KILLED_BY(9),
-				    GPE_KILLED_BY(127),
-				    GPE_WHY_LEAVE };
+	static const u16 whys[] = { GPE_REASON_EXIT, GPE_KILLED_BY(9),
+				    GPE_KILLED_BY(127), GPE_REASON_LEAVE };
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3], *out;
 	u32 i, k;
@@ -129,14 +128,14 @@ static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
 		out = u_member(net, k % 3, "g");
 		u_wait(net, u_members(s[0]) == 4 && u_members(s[1]) == 4 &&
 			    u_members(s[2]) == 4, 1000);
-		ev.leave.local_at = &out->local;
-		ev.leave.why = whys[k];
+		ev.leave.handle = &out->local;
+		ev.leave.reason = whys[k];
 		u_event(net, k % 3, &ev);
 		u_wait(net, u_members(s[0]) == 3 && u_members(s[1]) == 3 &&
 			    u_members(s[2]) == 3 && !out->bound, 1000);
-		assert_int_equal(out->why, whys[k]);
+		assert_int_equal(out->reason, whys[k]);
 		for (i = 0; i < 3; i++)
-			assert_int_equal(u_last_view(s[i])->view->m[3].why,
+			assert_int_equal(u_last_view(s[i])->view->m[3].reason,
 					 whys[k]);
 	}
 	u_free(net);
@@ -149,13 +148,13 @@ static void gpe_dir_leave__overrun_is_an_error(void **state)
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
 	(void)state;
-	ev.leave.local_at = &b->local;
-	ev.leave.why = GPE_WHY_OVERRUN;
+	ev.leave.handle = &b->local;
+	ev.leave.reason = GPE_REASON_OVERRUN;
 	u_event(net, 1, &ev);
 	u_wait(net, !b->bound && u_members(a) == 1, 1000);
 	assert_int_equal(b->error, -ECONNRESET);
-	assert_int_equal(b->why, GPE_WHY_OVERRUN);
-	assert_int_equal(u_last_view(a)->view->m[1].why, GPE_WHY_OVERRUN);
+	assert_int_equal(b->reason, GPE_REASON_OVERRUN);
+	assert_int_equal(u_last_view(a)->view->m[1].reason, GPE_REASON_OVERRUN);
 	u_free(net);
 }
 
@@ -242,7 +241,7 @@ static void gpe_props_match__defaults_may_be_named(void **state)
 		{ .order = GPE_TOTAL },
 		{ .orders = GPE_LEVELS },
 		{ .msg_max = GPE_MSG_MAX },
-		{ .state_takers = GPE_TAKERS },
+		{ .max_recipients = GPE_RECIPIENTS_DEFAULT },
 	};
 	u32 made, i;
 
@@ -302,21 +301,21 @@ static void gpe_dir_refuse__many_at_once(void **state)
 static void gpe_dir_refuse__same_port_on_rank_0(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	u32 senior = net->node[0].engine->run.ep.self;
+	u32 senior = net->node[0].engine->ctx.ep.self;
 	struct u_sock *waits, *refused;
 
 	(void)state;
 	u_member(net, senior, "g");
 	u_member(net, !senior, "g");
 	gpe_shim_crowd = 1;
-	net->node[senior].engine->crowd_at = U64_MAX / 2;
+	net->node[senior].engine->large_batch_at = U64_MAX / 2;
 	waits = u_join(net, senior, "g");
-	gpe_shim_crowd = GPE_CROWD_USUAL;
+	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
 	refused = u_connect(net, !senior, "none");
 	assert_int_equal(waits->port, refused->port);
 	u_wait(net, !refused->bound, 1000);
 	assert_true(waits->bound && !waits->attached);
-	net->node[senior].engine->crowd_at = 0;
+	net->node[senior].engine->large_batch_at = 0;
 	u_member(net, senior, "g");
 	assert_true(waits->attached);
 	u_free(net);
@@ -358,7 +357,7 @@ static void gpe_dir_join__longest_name(void **state)
 	u_free(net);
 }
 
-static void gpe_group_die__name_is_free_again(void **state)
+static void gpe_group_set_dead__name_is_free_again(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
@@ -391,7 +390,7 @@ static void gpe_group_die__name_is_free_again(void **state)
 	}
 	u_run(net, 100 * U_MS);
 	for (i = 0; i < 3; i++)
-		assert_int_equal(net->node[i].engine->run.n_groups, 0);
+		assert_int_equal(net->node[i].engine->ctx.n_groups, 0);
 	u_check(net);
 	u_free(net);
 }
@@ -450,7 +449,7 @@ static void gpe_join_check__groups_limit(void **state)
 		u_wait(net, s->bound == (i < GPE_GROUPS_MAX), 1000);
 	}
 	assert_int_equal(s->error, -ENOSPC);
-	assert_int_equal(net->node[0].engine->run.n_groups, GPE_GROUPS_MAX);
+	assert_int_equal(net->node[0].engine->ctx.n_groups, GPE_GROUPS_MAX);
 	u_free(net);
 }
 
@@ -479,16 +478,16 @@ static void gpe_may__owner_group_others(void **state)
 	u_wait(net, !s->bound, 1000);
 	assert_int_equal(s->error, -EACCES);
 	/* It is in that group, too. */
-	net->who.also[net->who.n++] = 9;
-	net->who.also[net->who.n++] = 7;
+	net->cred.groups[net->cred.n_groups++] = 9;
+	net->cred.groups[net->cred.n_groups++] = 7;
 	s = u_member(net, 0, "g");
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 3), -EACCES);
 	/* It may be in that group: this gives no right that others lack. */
-	net->who.n = 0;
-	net->who.more = true;
+	net->cred.n_groups = 0;
+	net->cred.truncated = true;
 	s = u_join(net, 0, "g");
 	u_wait(net, !s->bound, 1000);
-	net->who.any = true;
+	net->cred.privileged = true;
 	s = u_member(net, 0, "g");
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 4), 0);
 	u_wait(net, u_got(own, 4), 1000);
@@ -497,7 +496,7 @@ static void gpe_may__owner_group_others(void **state)
 }
 
 /* The owner stays when the group is made again by another member. */
-static void gpe_local_enter__owner_stays(void **state)
+static void gpe_local_joined__owner_stays(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
@@ -519,7 +518,7 @@ static void gpe_local_enter__owner_stays(void **state)
 }
 
 /* One node has all that a node may have: others still make groups and join. */
-static void gpe_share_left__others_have_room(void **state)
+static void gpe_quota_allows__others_have_room(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s, *last = NULL;
@@ -575,29 +574,29 @@ static void check_cases(u8 type, const u8 *p, u32 len, const struct w_case *c,
 static void gpe_item_check__requests(void **state)
 {
 	static const struct w_case cases[] = {
-		{ 0, 1, 0, 0 },		/* op */
+		{ 0, 1, 0, 0 }, /* op */
 		{ 0, 1, GPE_OP_CONNECT, 1 },
 		{ 0, 1, GPE_OP_LEAVE, 0 },
-		{ 0, 1, GPE_OP_COPY, 0 },
-		{ 1, 1, 2, 0 },		/* length of the name */
+		{ 0, 1, GPE_OP_XFER, 0 },
+		{ 1, 1, 2, 0 }, /* length of the name */
 		{ 1, 1, 4, 0 },
-		{ 2, 2, GPE_WHY_LEAVE, 0 },
-		{ 4, 4, 0, 0 },		/* port */
+		{ 2, 2, GPE_REASON_LEAVE, 0 },
+		{ 4, 4, 0, 0 }, /* port */
 		{ 4, 4, U32_MAX, 1 },
-		{ 8, 1, GPE_LOSSY, 1 },	/* order */
+		{ 8, 1, GPE_LOSSY, 1 }, /* order */
 		{ 8, 1, GPE_LOSSY + 1, 0 },
-		{ 9, 1, GPE_LEVELS, 1 },	/* orders */
+		{ 9, 1, GPE_LEVELS, 1 }, /* orders */
 		{ 9, 1, GPE_LEVELS + 1, 0 },
-		{ 10, 1, 3, 1 },	/* flags */
+		{ 10, 1, 3, 1 }, /* flags */
 		{ 10, 1, 4, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },
 		{ 16, 4, GPE_MSG_MAX + 1, 0 },
-		{ 28, 2, 0666, 1 },	/* mode */
+		{ 28, 2, 0666, 1 }, /* mode */
 		{ 28, 2, 0667, 0 },
 		{ 28, 2, 01666, 0 },
-		{ 34, 1, 3, 1 },	/* further rights */
+		{ 34, 1, 3, 1 }, /* further rights */
 		{ 34, 1, 4, 0 },
-		{ 35, 1, 1, 0 },	/* further groups */
+		{ 35, 1, 1, 0 }, /* further groups */
 		{ 36, 1, '/', 0 },
 		{ 38, 1, 0, 0 },
 	};
@@ -607,19 +606,19 @@ static void gpe_item_check__requests(void **state)
 		{ 1, 1, 2, 0 },
 		{ 2, 1, 0, 0 },
 		{ 2, 1, 13, 0 },
-		{ 3, 1, GPE_WHY_LEAVE, 0 },
-		{ 3, 1, GPE_WHY_MERGED, 1 },
+		{ 3, 1, GPE_REASON_LEAVE, 0 },
+		{ 3, 1, GPE_REASON_MERGED, 1 },
 		{ 39, 1, 12, 0 },
 		{ 39, 1, 14, 0 },
 		{ 39, 1, 0, 0 },
-		{ 40, 8, U64_MAX, 1 },	/* process and user */
+		{ 40, 8, U64_MAX, 1 }, /* process and user */
 		{ 52, 1, 0x7e, 1 },
 		{ 52, 1, 0x7f, 0 },
 	};
 	static const struct w_case also[] = {
 		{ 0, 1, GPE_OP_LEAVE, 0 },
 		{ 35, 1, 1, 0 },
-		{ 35, 1, GPE_ALSO_MAX + 1, 0 },
+		{ 35, 1, GPE_CRED_GROUPS_MAX + 1, 0 },
 		{ 53, 8, U64_MAX, 1 },
 	};
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 0, 0, 0, 0, 0, 1 };
@@ -647,18 +646,19 @@ static void gpe_item_check__reasons_of_a_leave(void **state)
 		/* Reasons that a member can have; a signal only if one killed
 		 * it.
 		 */
-		static const u8 why[] = { [GPE_WHY_LEAVE] = 1,
-					  [GPE_WHY_OVERRUN] = 1,
-					  [GPE_WHY_EXIT] = 1,
-					  [GPE_WHY_KILLED] = 1 };
+		static const u8 why[] = { [GPE_REASON_LEAVE] = 1,
+					  [GPE_REASON_OVERRUN] = 1,
+					  [GPE_REASON_EXIT] = 1,
+					  [GPE_REASON_KILLED] = 1 };
 		u8 nr = i, sig = i >> 8;
 
 		p[2] = sig;
 		p[3] = nr;
 		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 39),
 				 nr < sizeof(why) && why[nr] &&
-				 (nr == GPE_WHY_KILLED ? sig && sig < 128 :
-							 !sig));
+					 (nr == GPE_REASON_KILLED ?
+						  sig && sig < 128 :
+						  !sig));
 	}
 	assert_false(gpe_item_check(GPE_IT_DATA, p, 39));
 	assert_false(gpe_item_check(GPE_IT_N, p, 39));
@@ -672,20 +672,20 @@ static void gpe_request_encode__further_groups(void **state)
 	u8 len;
 
 	(void)state;
-	in.who.more = true;
-	in.who.n = 2;
-	in.who.also[0] = 5;
-	in.who.also[1] = U32_MAX;
+	in.cred.truncated = true;
+	in.cred.n_groups = 2;
+	in.cred.groups[0] = 5;
+	in.cred.groups[1] = U32_MAX;
 	len = gpe_request_encode(&in, p);
 	assert_true(gpe_item_check(GPE_IT_REQ, p, len));
 	gpe_request_decode(&out, p);
-	assert_memory_equal(&in.who, &out.who, sizeof(in.who));
+	assert_memory_equal(&in.cred, &out.cred, sizeof(in.cred));
 }
 
 /* A roll call and its answer have no field that could be used for anything else. */
-static void gpe_is_call__only_zeros(void **state)
+static void gpe_is_rollcall__only_zeros(void **state)
 {
-	u8 p[GPE_REQ_FIXED] = { GPE_OP_CALL };
+	u8 p[GPE_REQ_FIXED] = { GPE_OP_ROLLCALL };
 	u32 i;
 
 	(void)state;
@@ -704,31 +704,31 @@ static void gpe_is_call__only_zeros(void **state)
 static void gpe_log_check__malformed(void **state)
 {
 	static const struct w_case made[] = {
-		{ 0, 1, GPE_OP_LEAVE, 0 },	/* a leave makes no group */
+		{ 0, 1, GPE_OP_LEAVE, 0 }, /* a leave makes no group */
 		{ 0, 1, 3, 0 },
-		{ 1, 1, 2, 0 },		/* length of the name */
+		{ 1, 1, 2, 0 }, /* length of the name */
 		{ 1, 1, 0, 0 },
 		{ 1, 1, 255, 0 },
-		{ 2, 1, 0, 0 },		/* runs */
+		{ 2, 1, 0, 0 }, /* runs */
 		{ 2, 1, 2, 0 },
-		{ 2, 1, GPE_RUNS_MAX + 1, 0 },
+		{ 2, 1, GPE_PORT_RANGES_MAX + 1, 0 },
 		{ 3, 1, 1, 0 },
 		{ 20, 1, GPE_LOSSY + 1, 0 },
-		{ 40, 2, 1, 0 },	/* mode */
+		{ 40, 2, 1, 0 }, /* mode */
 		{ 46, 1, '/', 0 },
-		{ 49, 4, 0, 0 },	/* port */
+		{ 49, 4, 0, 0 }, /* port */
 		{ 49, 4, U32_MAX, 1 },
-		{ 49, 6, 0xffffffff0001, 0 },	/* next port too large */
+		{ 49, 6, 0xffffffff0001, 0 }, /* next port too large */
 		{ 53, 1, GPE_NODES_MAX, 0 },
 		{ 54, 1, 255, 1 },
-		{ 55, 2, GPE_WHY_LEAVE, 0 },
-		{ 55, 2, GPE_WHY_MERGED, 1 },
+		{ 55, 2, GPE_REASON_LEAVE, 0 },
+		{ 55, 2, GPE_REASON_MERGED, 1 },
 	};
 	static const struct w_case left[] = {
 		{ 0, 1, GPE_OP_JOIN, 0 },
 		{ 1, 1, 1, 0 },
-		{ 26, 2, GPE_WHY_OVERRUN, 1 },
-		{ 26, 2, GPE_WHY_NODE_LEFT, 0 },
+		{ 26, 2, GPE_REASON_OVERRUN, 1 },
+		{ 26, 2, GPE_REASON_NODE_LEFT, 0 },
 		{ 34, 2, 0, 0 },
 	};
 	/* Two runs at 20 and 28, and two identities of 13 and 14 bytes. */
@@ -757,7 +757,7 @@ static void gpe_log_check__malformed(void **state)
 	p[0] = GPE_OP_LEAVE;
 	p[2] = 2;
 	p[23] = p[31] = 1;
-	p[27] = p[35] = GPE_WHY_LEAVE;
+	p[27] = p[35] = GPE_REASON_LEAVE;
 	check_cases(GPE_IT_LOG, p, 36, left, ARRAY_SIZE(left));
 	p[0] = GPE_OP_JOIN;
 	p[3] = 13 + 14;
@@ -809,16 +809,16 @@ int main(void)
 		cmocka_unit_test(gpe_join_check__members_limit),
 		cmocka_unit_test(gpe_join_check__groups_limit),
 		cmocka_unit_test(gpe_may__owner_group_others),
-		cmocka_unit_test(gpe_local_enter__owner_stays),
-		cmocka_unit_test(gpe_share_left__others_have_room),
+		cmocka_unit_test(gpe_local_joined__owner_stays),
+		cmocka_unit_test(gpe_quota_allows__others_have_room),
 		cmocka_unit_test(gpe_dir_refuse__many_at_once),
 		cmocka_unit_test(gpe_name_ok__allowed_characters),
 		cmocka_unit_test(gpe_item_check__requests),
-		cmocka_unit_test(gpe_is_call__only_zeros),
+		cmocka_unit_test(gpe_is_rollcall__only_zeros),
 		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
 		cmocka_unit_test(gpe_request_encode__further_groups),
 		cmocka_unit_test(gpe_log_check__malformed),
-		cmocka_unit_test(gpe_group_die__name_is_free_again),
+		cmocka_unit_test(gpe_group_set_dead__name_is_free_again),
 		cmocka_unit_test(
 			gpe_group_waits__same_name_while_the_old_one_ends),
 		cmocka_unit_test(gpe_open_local__asks_again_in_the_next_epoch),

@@ -19,7 +19,7 @@ static int load(const u8 *p, u32 len)
 	assert_non_null(mem);
 	memcpy(mem, p, len);
 	gpe_epoch_drop(fresh);
-	ret = gpe_dir_load(fresh, mem, len, 5);
+	ret = gpe_snapshot_load(fresh, mem, len, 5);
 	free(mem);
 	return ret;
 }
@@ -44,7 +44,7 @@ static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 		if (i & 1)
 			u_join(net, 0, name);
 	}
-	*p = gpe_dir_snapshot(net->node[0].engine, len);
+	*p = gpe_snapshot_create(net->node[0].engine, len);
 	assert_non_null(*p);
 	return net;
 }
@@ -56,7 +56,7 @@ static void done(struct u_net *net, u8 *p)
 	u_free(net);
 }
 
-static void gpe_dir_load__round_trip(void **state)
+static void gpe_snapshot_load__round_trip(void **state)
 {
 	struct gpe_group_info info, was;
 	struct u_net *net;
@@ -87,12 +87,12 @@ static void gpe_dir_load__round_trip(void **state)
 		n++;
 	}
 	assert_int_equal(n, 20);
-	assert_true(fresh->run.next_gid == net->node[0].engine->run.next_gid);
+	assert_true(fresh->ctx.next_gid == net->node[0].engine->ctx.next_gid);
 	assert_int_equal(gpe_group_find(fresh, "nobody", &info), -ENOENT);
 	done(net, p);
 }
 
-static void gpe_dir_load__empty(void **state)
+static void gpe_snapshot_load__empty(void **state)
 {
 	struct u_net *net;
 	u32 len;
@@ -106,39 +106,39 @@ static void gpe_dir_load__empty(void **state)
 	done(net, p);
 }
 
-static void gpe_dir_load__malformed(void **state)
+static void gpe_snapshot_load__malformed(void **state)
 {
 	static const struct w_case cases[] = {
-		{ 16, 4, 1, 0 },		/* groups */
+		{ 16, 4, 1, 0 }, /* groups */
 		{ 16, 4, 3, 0 },
-		{ 16, 4, GPE_GROUPS_ALL + 1, 0 },
+		{ 16, 4, GPE_CLUSTER_GROUPS_MAX + 1, 0 },
 		{ 16, 4, U32_MAX, 0 },
-		{ 20, 4, 1, 0 },		/* changes */
+		{ 20, 4, 1, 0 }, /* changes */
 		{ 20, 4, U32_MAX, 0 },
-		{ 24, 4, 0, 0 },		/* nodes */
+		{ 24, 4, 0, 0 }, /* nodes */
 		{ 24, 4, 65, 0 },
 		{ 24, 4, U32_MAX, 0 },
-		{ GROUP, 8, 0, 0 },		/* number */
+		{ GROUP, 8, 0, 0 }, /* number */
 		{ GROUP, 8, U64_MAX, 0 },
-		{ GROUP + 24, 1, 0, 0 },	/* length of the name */
+		{ GROUP + 24, 1, 0, 0 }, /* length of the name */
 		{ GROUP + 24, 1, 64, 0 },
 		{ GROUP + 24, 1, 255, 0 },
-		{ GROUP + 25, 3, 0, 0 },	/* members */
+		{ GROUP + 25, 3, 0, 0 }, /* members */
 		{ GROUP + 25, 3, 2, 0 },
 		{ GROUP + 25, 3, 0xffffff, 0 },
 		{ GROUP + 28, 1, GPE_LOSSY + 1, 0 },
 		{ GROUP + 29, 1, GPE_LEVELS + 1, 0 },
 		{ GROUP + 36, 4, GPE_MSG_MAX + 1, 0 },
 		{ GROUP + 36, 4, GPE_MSG_MAX, 1 },
-		{ GROUP + 48, 2, 0777, 0 },	/* mode */
-		{ GROUP + 70, 4, 1, 0 },	/* clients */
+		{ GROUP + 48, 2, 0777, 0 }, /* mode */
+		{ GROUP + 70, 4, 1, 0 }, /* clients */
 		{ GROUP + 70, 4, GPE_CLIENTS_MAX + 1, 0 },
 		{ GROUP + 74, 1, '/', 0 },
-		{ GROUP + 79, 1, '1', 0 },	/* a name twice */
+		{ GROUP + 79, 1, '1', 0 }, /* a name twice */
 		{ GROUP + 79, 1, '7', 1 },
-		{ GROUP + 80, 1, 1, 0 },	/* rank of its node */
-		{ GROUP + 81, 4, 77, 1 },	/* port */
-		{ GROUP + 85, 1, 0, 0 },	/* identity: too short */
+		{ GROUP + 80, 1, 1, 0 }, /* rank of its node */
+		{ GROUP + 81, 4, 77, 1 }, /* port */
+		{ GROUP + 85, 1, 0, 0 }, /* identity: too short */
 		{ GROUP + 85, 1, 11, 0 },
 		{ GROUP + 85, 1, 12, 0 },
 		{ GROUP + 85, 1, 44, 0 },
@@ -174,7 +174,7 @@ static u32 change(u8 *p, u64 k, u64 gid, const char *name)
 {
 	u32 n = strlen(name);
 
-	memset(p, 0, 1 + GPE_LOG_HEAD + GPE_PROPS_LEN + n + GPE_LOG_RUN);
+	memset(p, 0, 1 + GPE_LOG_HEAD + GPE_PROPS_LEN + n + GPE_PORT_RANGE_LEN);
 	p[1] = GPE_OP_JOIN;
 	p[2] = n;
 	p[3] = 1;
@@ -183,7 +183,7 @@ static u32 change(u8 *p, u64 k, u64 gid, const char *name)
 	p[0] = GPE_LOG_HEAD + (n ? GPE_PROPS_LEN + n : 0);
 	memcpy(p + 1 + p[0] - n, name, n);
 	put_unaligned_be32(700, p + 1 + p[0]);
-	p[0] += GPE_LOG_RUN;
+	p[0] += GPE_PORT_RANGE_LEN;
 	return 1 + p[0];
 }
 
@@ -227,7 +227,7 @@ static void gpe_log_replay__changes_not_applied_yet(void **state)
 	done(net, p);
 }
 
-static void gpe_dir_load__random_bytes(void **state)
+static void gpe_snapshot_load__random_bytes(void **state)
 {
 	struct u_net *net;
 	u32 len, i, n;
@@ -245,7 +245,7 @@ static void gpe_dir_load__random_bytes(void **state)
 	done(net, p);
 }
 
-static void gpe_dir_load__no_memory(void **state)
+static void gpe_snapshot_load__no_memory(void **state)
 {
 	struct u_net *net;
 	long nr;
@@ -281,7 +281,7 @@ static void drop_third(struct u_net *net, u32 from, u32 to,
 /*
  * The directory is larger than a packet, so a newcomer fetches it part by part.
  */
-static void gpe_dir_snapshot__joiner_fetches_a_large_one(void **state)
+static void gpe_snapshot_create__joiner_fetches_a_large_one(void **state)
 {
 	struct u_net *net;
 	struct u_sock *s;
@@ -299,10 +299,10 @@ static void gpe_dir_snapshot__joiner_fetches_a_large_one(void **state)
 		u_run(net, 2 * U_MS);
 	}
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(net->node[0].engine->run.n_groups, 500);
+	assert_int_equal(net->node[0].engine->ctx.n_groups, 500);
 	net->filter = drop_third;
 	u_start(net, 2);
-	u_wait(net, net->node[2].engine->run.n_groups == 500, 120000);
+	u_wait(net, net->node[2].engine->ctx.n_groups == 500, 120000);
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 7), 20000);
 	s = u_member(net, 2, "a-rather-long-name-77");
@@ -314,7 +314,7 @@ static void gpe_dir_snapshot__joiner_fetches_a_large_one(void **state)
  * Members join and leave while a newcomer fetches the directory. It gets that
  * of the cut.
  */
-static void gpe_dir_snapshot__as_of_the_cut(void **state)
+static void gpe_snapshot_create__as_of_the_cut(void **state)
 {
 	struct u_net *net;
 	struct u_sock *s[200];
@@ -353,14 +353,15 @@ static void gpe_dir_snapshot__as_of_the_cut(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_dir_load__round_trip),
-		cmocka_unit_test(gpe_dir_load__empty),
-		cmocka_unit_test(gpe_dir_load__malformed),
+		cmocka_unit_test(gpe_snapshot_load__round_trip),
+		cmocka_unit_test(gpe_snapshot_load__empty),
+		cmocka_unit_test(gpe_snapshot_load__malformed),
 		cmocka_unit_test(gpe_log_replay__changes_not_applied_yet),
-		cmocka_unit_test(gpe_dir_load__random_bytes),
-		cmocka_unit_test(gpe_dir_load__no_memory),
-		cmocka_unit_test(gpe_dir_snapshot__joiner_fetches_a_large_one),
-		cmocka_unit_test(gpe_dir_snapshot__as_of_the_cut),
+		cmocka_unit_test(gpe_snapshot_load__random_bytes),
+		cmocka_unit_test(gpe_snapshot_load__no_memory),
+		cmocka_unit_test(
+			gpe_snapshot_create__joiner_fetches_a_large_one),
+		cmocka_unit_test(gpe_snapshot_create__as_of_the_cut),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

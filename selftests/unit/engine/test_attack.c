@@ -284,7 +284,7 @@ static void join(struct node *n, u32 g)
 	ev.join.port = ++n->next_port;
 	ev.join.limit = LIMIT;
 	ev.join.props.perm.mode = GPE_MODES;
-	ev.join.local_at = &n->member[g].local;
+	ev.join.handle = &n->member[g].local;
 	step(n, &ev);
 }
 
@@ -319,7 +319,7 @@ static bool say(struct node *n, u32 g)
 	}
 	buf = gpe_shim_buf_new(draw_len());
 	payload_make(buf, me, m->sent);
-	ev.submit.local_at = &m->local;
+	ev.submit.handle = &m->local;
 	ev.submit.buf = buf;
 	ev.submit.len = buf->len;
 	ev.submit.level = hostile_rand(&w.corpus, 2) ? GPE_FIFO : GPE_TOTAL;
@@ -420,7 +420,7 @@ static void settle(u32 ms)
 		gpe_node_info(w.node[i].engine, &info);
 		print_error("node %u: state %u, epoch %llu of %u nodes: %s\n",
 			    info.cfg.id, info.state, info.epoch, info.n_nodes,
-			    info.why);
+			    info.reason);
 	}
 	assert_true(settled());
 }

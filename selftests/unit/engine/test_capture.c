@@ -4,7 +4,7 @@
 #include "base/msg.h"
 #include "gpe_capture.h"
 
-static const struct gpe_record_made made = {
+static const struct gpe_capture_args made = {
 	.cfg = {
 		.id = 0x01020304, .cluster = 0x1112131415161718ULL,
 		.votes = 3, .expected_votes = 7,
@@ -18,15 +18,15 @@ static const struct gpe_record_made made = {
 
 /* ---- head ---- */
 
-static void gpe_record_head_get__what_was_written(void **state)
+static void gpe_capture_head_get__what_was_written(void **state)
 {
-	struct gpe_record_made got = { 0 };
-	u8 p[GPE_RECORD_HEAD];
+	struct gpe_capture_args got = { 0 };
+	u8 p[GPE_CAPTURE_HEAD];
 	u16 wire = 0;
 
 	(void)state;
-	gpe_record_head(p, &made);
-	assert_int_equal(gpe_record_head_get(p, sizeof(p), &got, &wire), 0);
+	gpe_capture_head(p, &made);
+	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire), 0);
 	assert_int_equal(wire, GPE_VERSION);
 	assert_int_equal(got.cfg.id, made.cfg.id);
 	assert_int_equal(got.cfg.cluster, made.cfg.cluster);
@@ -42,28 +42,28 @@ static void gpe_record_head_get__what_was_written(void **state)
 	assert_string_equal(got.cfg.host, "db3");
 }
 
-static void gpe_record_head_get__refuses_others(void **state)
+static void gpe_capture_head_get__refuses_others(void **state)
 {
-	struct gpe_record_made got;
-	u8 p[GPE_RECORD_HEAD];
+	struct gpe_capture_args got;
+	u8 p[GPE_CAPTURE_HEAD];
 	u16 wire = 0;
 
 	(void)state;
-	gpe_record_head(p, &made);
-	assert_int_equal(gpe_record_head_get(p, 7, &got, &wire), -EINVAL);
-	assert_int_equal(gpe_record_head_get(p, sizeof(p) - 1, &got, &wire),
+	gpe_capture_head(p, &made);
+	assert_int_equal(gpe_capture_head_get(p, 7, &got, &wire), -EINVAL);
+	assert_int_equal(gpe_capture_head_get(p, sizeof(p) - 1, &got, &wire),
 			 -EINVAL);
 	p[0] ^= 1;
-	assert_int_equal(gpe_record_head_get(p, sizeof(p), &got, &wire),
+	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire),
 			 -EINVAL);
-	gpe_record_head(p, &made);
+	gpe_capture_head(p, &made);
 	p[5]++;
-	assert_int_equal(gpe_record_head_get(p, sizeof(p), &got, &wire),
+	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire),
 			 -EPROTO);
 	/* The version is returned even if the rest cannot be read. */
-	gpe_record_head(p, &made);
+	gpe_capture_head(p, &made);
 	put_unaligned_be16(GPE_VERSION + 1, p + 6);
-	assert_int_equal(gpe_record_head_get(p, 8, &got, &wire), -EPROTO);
+	assert_int_equal(gpe_capture_head_get(p, 8, &got, &wire), -EPROTO);
 	assert_int_equal(wire, GPE_VERSION + 1);
 }
 
@@ -77,22 +77,22 @@ static u32 written(u8 *buf, const struct gpe_event *ev, const u8 **p)
 {
 	u32 len;
 
-	memset(buf, 0xee, GPE_RECORD_MAX);
-	len = gpe_record_event(buf, 0x0102030405060708ULL, 0x0a0b, ev);
+	memset(buf, 0xee, GPE_CAPTURE_MAX);
+	len = gpe_capture_event(buf, 0x0102030405060708ULL, 0x0a0b, ev);
 	assert_int_equal(get_unaligned_be32(buf), len);
 	assert_int_equal(buf[4], ev->type);
 	assert_int_equal(get_unaligned_be64(buf + 5), 0x0102030405060708ULL);
 	assert_int_equal(get_unaligned_be16(buf + 13), 0x0a0b);
-	assert_in_range(len, GPE_RECORD_EVENT, GPE_RECORD_MAX);
-	if (len < GPE_RECORD_MAX)
+	assert_in_range(len, GPE_CAPTURE_EVENT, GPE_CAPTURE_MAX);
+	if (len < GPE_CAPTURE_MAX)
 		assert_int_equal(buf[len], 0xee);
-	*p = buf + GPE_RECORD_EVENT;
-	return len - GPE_RECORD_EVENT;
+	*p = buf + GPE_CAPTURE_EVENT;
+	return len - GPE_CAPTURE_EVENT;
 }
 
-static void gpe_record_event__packet(void **state)
+static void gpe_capture_event__packet(void **state)
 {
-	u8 buf[GPE_RECORD_MAX], hdr[GPE_HDR_MAX];
+	u8 buf[GPE_CAPTURE_MAX], hdr[GPE_HDR_MAX];
 	struct gpe_event ev = {
 		.type = GPE_EV_PACKET,
 		.packet = {
@@ -111,18 +111,18 @@ static void gpe_record_event__packet(void **state)
 	assert_memory_equal(p + 12, hdr, sizeof(hdr));
 }
 
-static void gpe_record_event__submit(void **state)
+static void gpe_capture_event__submit(void **state)
 {
 	struct gpe_local local = { .port = 9 }, *at = &local;
-	struct gpe_addr some[GPE_SOME_MAX];
-	u8 buf[GPE_RECORD_MAX];
+	struct gpe_addr some[GPE_DSTS_MAX];
+	u8 buf[GPE_CAPTURE_MAX];
 	struct gpe_event ev = {
 		.type = GPE_EV_SUBMIT,
 		.submit = {
-			.local_at = &at, .len = 77, .level = GPE_SAFE,
+			.handle = &at, .len = 77, .level = GPE_SAFE,
 			.dst = { .inc = 11, .node = 12, .port = 13 },
-			.vid = { 14, 15 }, .spare = 16,
-			.talk = GPE_TALK_ASK, .number = 17,
+			.vid = { 14, 15 }, .local_space = 16,
+			.rpc = GPE_RPC_QUERY, .query_id = 17,
 		},
 	};
 	const u8 *p;
@@ -135,15 +135,15 @@ static void gpe_record_event__submit(void **state)
 	assert_int_equal(p[8], GPE_SAFE);
 	/* Fields that the engine does not look at are left out. */
 	assert_int_equal(p[9], 0);
-	assert_int_equal(p[10], GPE_TALK_ASK);
+	assert_int_equal(p[10], GPE_RPC_QUERY);
 	assert_int_equal(get_unaligned_be32(p + 11), 17);
 	assert_int_equal(get_unaligned_be32(p + 15), 16);
 	assert_int_equal(get_unaligned_be64(p + 19), 0);
 	assert_int_equal(get_unaligned_be64(p + 43), 0);
-	ev.submit.to_one = true;
-	ev.submit.demand = true;
-	ev.submit.own = true;
-	ev.submit.to_any = true;
+	ev.submit.unicast = true;
+	ev.submit.check_view = true;
+	ev.submit.own_copy = true;
+	ev.submit.anycast = true;
 	at = NULL;
 	assert_int_equal(written(buf, &ev, &p), 52);
 	assert_int_equal(get_unaligned_be32(p), 0);
@@ -155,22 +155,22 @@ static void gpe_record_event__submit(void **state)
 	assert_int_equal(get_unaligned_be64(p + 43), 15);
 	assert_int_equal(p[51], 0);
 	/* The longest list of receivers. */
-	for (i = 0; i < GPE_SOME_MAX; i++)
+	for (i = 0; i < GPE_DSTS_MAX; i++)
 		some[i] = (struct gpe_addr){ 100 + i, 200 + i, 300 + i };
-	ev.submit.some = some;
-	ev.submit.n_some = GPE_SOME_MAX;
-	assert_int_equal(written(buf, &ev, &p), 52 + 16 * GPE_SOME_MAX);
-	assert_int_equal(p[51], GPE_SOME_MAX);
-	p += 52 + 16 * (GPE_SOME_MAX - 1);
+	ev.submit.dsts = some;
+	ev.submit.n_dsts = GPE_DSTS_MAX;
+	assert_int_equal(written(buf, &ev, &p), 52 + 16 * GPE_DSTS_MAX);
+	assert_int_equal(p[51], GPE_DSTS_MAX);
+	p += 52 + 16 * (GPE_DSTS_MAX - 1);
 	assert_int_equal(get_unaligned_be64(p), 163);
 	assert_int_equal(get_unaligned_be32(p + 8), 263);
 	assert_int_equal(get_unaligned_be32(p + 12), 363);
 }
 
-static void gpe_record_event__members(void **state)
+static void gpe_capture_event__members(void **state)
 {
 	struct gpe_local local = { .port = 9 }, *at = &local;
-	u8 buf[GPE_RECORD_MAX];
+	u8 buf[GPE_CAPTURE_MAX];
 	struct gpe_event ev = {
 		.type = GPE_EV_JOIN,
 		.join = {
@@ -178,9 +178,9 @@ static void gpe_record_event__members(void **state)
 			.props = { .order = 1, .orders = 2,
 				   .msg_max = 3, .slow_ms = 4, .state_bytes = 5,
 				   .perm = { 21, 22, 0644 } },
-			.who = { .more = true, .n = 1, .also = { 23 } },
-			.share = GPE_SHARE_GIVE,
-			.had = { { 4, 5 }, 6 },
+			.cred = { .truncated = true, .n_groups = 1, .groups = { 23 } },
+			.xfer_flags = GPE_XFER_DONATE,
+			.saved_pos = { { 4, 5 }, 6 },
 		},
 	};
 	const u8 *p;
@@ -200,7 +200,7 @@ static void gpe_record_event__members(void **state)
 	assert_int_equal(p[42], 2);
 	assert_int_equal(p[43], 1);
 	assert_int_equal(get_unaligned_be32(p + 44), 23);
-	assert_int_equal(p[48], GPE_SHARE_GIVE);
+	assert_int_equal(p[48], GPE_XFER_DONATE);
 	assert_int_equal(get_unaligned_be64(p + 65), 6);
 	assert_memory_equal(p + 73, "\0name", 5);
 	ev.join.ident = gpe_ident_new(1, 2, 3, "web-3", 5);
@@ -214,14 +214,15 @@ static void gpe_record_event__members(void **state)
 
 	ev = (struct gpe_event){
 		.type = GPE_EV_LEAVE,
-		.leave = { &at, GPE_WHY_OVERRUN },
+		.leave = { &at, GPE_REASON_OVERRUN },
 	};
 	assert_int_equal(written(buf, &ev, &p), 8);
 	assert_int_equal(get_unaligned_be32(p), 9);
-	assert_int_equal(get_unaligned_be32(p + 4), GPE_WHY_OVERRUN);
+	assert_int_equal(get_unaligned_be32(p + 4), GPE_REASON_OVERRUN);
 
 	ev = (struct gpe_event){
-		.type = GPE_EV_COPY, .copy = { &at, { 4, 5 }, true },
+		.type = GPE_EV_XFER,
+		.xfer = { &at, { 4, 5 }, true },
 	};
 	assert_int_equal(written(buf, &ev, &p), 21);
 	assert_int_equal(get_unaligned_be32(p), 9);
@@ -230,7 +231,11 @@ static void gpe_record_event__members(void **state)
 
 	ev = (struct gpe_event){
 		.type = GPE_EV_PERM,
-		.perm = { &at, 5, { 100, 50, 0640 }, 1000, { .any = true } },
+		.perm = { &at,
+			  5,
+			  { 100, 50, 0640 },
+			  1000,
+			  { .privileged = true } },
 	};
 	assert_int_equal(written(buf, &ev, &p), 23);
 	assert_int_equal(get_unaligned_be32(p), 9);
@@ -248,13 +253,13 @@ static void gpe_record_event__members(void **state)
 	assert_int_equal(get_unaligned_be32(p + 4), 2000);
 }
 
-static void gpe_record_event__node(void **state)
+static void gpe_capture_event__node(void **state)
 {
 	struct gpe_event ev = {
 		.type = GPE_EV_CONFIG,
 		.config = { .cfg = made.cfg, .wall_ns = 21 },
 	};
-	u8 buf[GPE_RECORD_MAX];
+	u8 buf[GPE_CAPTURE_MAX];
 	const u8 *p;
 
 	(void)state;
@@ -278,13 +283,13 @@ static void gpe_record_event__node(void **state)
 	assert_int_equal(get_unaligned_be64(p + 8), 22);
 }
 
-static void gpe_record_event__peers_and_bare_ones(void **state)
+static void gpe_capture_event__peers_and_bare_ones(void **state)
 {
 	static const enum gpe_ev_type bare[] = {
 		GPE_EV_TICK, GPE_EV_CONSUMED, GPE_EV_GOODBYE, GPE_EV_READ,
 	};
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD, .peer = { 3, 1472, true, 9 } };
-	u8 buf[GPE_RECORD_MAX];
+	u8 buf[GPE_CAPTURE_MAX];
 	const u8 *p;
 	u32 i;
 
@@ -314,7 +319,7 @@ static u32 cookie_port(const void *cookie)
 	return *(const u32 *)cookie;
 }
 
-static const struct gpe_record_names names = { host_name, cookie_port };
+static const struct gpe_capture_names names = { host_name, cookie_port };
 
 /**
  * struct step - all that a step's hash is made of
@@ -324,7 +329,7 @@ struct step {
 	struct gpe_event ev;
 	struct gpe_out *out;
 	struct gpe_msg msg;
-	struct gpe_note note;
+	struct gpe_quorum_rec note;
 	struct gpe_view_rec view_rec;
 	struct gpe_view *view;
 	u32 cookie;
@@ -356,13 +361,13 @@ static void teardown(struct step *s)
 
 static u64 hash(const struct step *s)
 {
-	u8 p[GPE_RECORD_RESULT + 1];
+	u8 p[GPE_CAPTURE_RESULT + 1];
 
-	p[GPE_RECORD_RESULT] = 0xee;
-	gpe_record_result(p, &s->ev, s->out, &names);
+	p[GPE_CAPTURE_RESULT] = 0xee;
+	gpe_capture_result(p, &s->ev, s->out, &names);
 	assert_int_equal(get_unaligned_be16(p), s->out->n);
 	assert_int_equal(p[2], s->out->more);
-	assert_int_equal(p[GPE_RECORD_RESULT], 0xee);
+	assert_int_equal(p[GPE_CAPTURE_RESULT], 0xee);
 	return get_unaligned_be64(p + 3);
 }
 
@@ -387,7 +392,7 @@ static u64 hash(const struct step *s)
 	assert_int_equal(hash(s), was);			\
 } while (0)
 
-static void gpe_record_result__answers(void **state)
+static void gpe_capture_result__answers(void **state)
 {
 	struct step s;
 
@@ -402,13 +407,13 @@ static void gpe_record_result__answers(void **state)
 	s.ev = (struct gpe_event){ .type = GPE_EV_CONFIG };
 	CHANGES(&s, s.ev.config.ret);
 	s.ev = (struct gpe_event){ .type = GPE_EV_PACKET };
-	SHOWS(&s, s.ev.packet.found);
+	SHOWS(&s, s.ev.packet.discovered);
 	s.out->more = true;
 	hash(&s);
 	teardown(&s);
 }
 
-static void gpe_record_result__datagrams(void **state)
+static void gpe_capture_result__datagrams(void **state)
 {
 	struct gpe_act_send *send;
 	struct step s;
@@ -422,13 +427,13 @@ static void gpe_record_result__datagrams(void **state)
 	CHANGES(&s, send->paths);
 	CHANGES(&s, send->len);
 	CHANGES(&s, send->pad);
-	SHOWS(&s, send->all);
+	SHOWS(&s, send->mcast);
 	CHANGES(&s, s.hdr[0]);
 	CHANGES(&s, s.hdr[3]);
 	teardown(&s);
 }
 
-static void gpe_record_result__messages(void **state)
+static void gpe_capture_result__messages(void **state)
 {
 	struct gpe_act *act;
 	struct step s;
@@ -443,16 +448,16 @@ static void gpe_record_result__messages(void **state)
 	act->deliver.cookie = &s.cookie;
 	act->deliver.rec = &s.msg.rec;
 	CHANGES(&s, name[4]);
-	CHANGES(&s, s.msg.shown.epoch);
-	CHANGES(&s, s.msg.shown.seq);
+	CHANGES(&s, s.msg.user_vid.epoch);
+	CHANGES(&s, s.msg.user_vid.seq);
 	CHANGES(&s, s.msg.sender.inc);
 	CHANGES(&s, s.msg.sender.port);
 	CHANGES(&s, s.msg.position);
 	CHANGES(&s, s.msg.lamport);
 	CHANGES(&s, s.msg.dst_port);
-	CHANGES(&s, s.msg.rec.talk);
-	s.msg.flags = GPE_MSG_TALK;
-	CHANGES(&s, s.msg.number);
+	CHANGES(&s, s.msg.rec.rpc);
+	s.msg.flags = GPE_MSG_RPC;
+	CHANGES(&s, s.msg.query_id);
 	CHANGES(&s, s.msg.len);
 	to_all = hash(&s);
 	act->type = GPE_ACT_DELIVER_ONE;
@@ -462,7 +467,7 @@ static void gpe_record_result__messages(void **state)
 	teardown(&s);
 }
 
-static void gpe_record_result__views(void **state)
+static void gpe_capture_result__views(void **state)
 {
 	struct gpe_ident *ident = gpe_ident_new(1, 2, 3, "a", 1);
 	struct gpe_act *act;
@@ -495,13 +500,13 @@ static void gpe_record_result__views(void **state)
 	teardown(&s);
 }
 
-static void gpe_record_result__nodes_and_copies(void **state)
+static void gpe_capture_result__nodes_and_copies(void **state)
 {
 	struct gpe_nodes *nodes =
 		gpe_alloc(sizeof(*nodes) + sizeof(nodes->node[0]));
 	struct gpe_nodes_rec told = { .rec.type = GPE_REC_NODES,
 				      .nodes = nodes };
-	struct gpe_copy_rec copy = { .rec.type = GPE_REC_COPY };
+	struct gpe_xfer_rec copy = { .rec.type = GPE_REC_XFER };
 	struct gpe_act *act;
 	struct step s;
 
@@ -515,15 +520,15 @@ static void gpe_record_result__nodes_and_copies(void **state)
 	CHANGES(&s, nodes->epoch);
 	CHANGES(&s, nodes->node[0].votes);
 	act->deliver.rec = &copy.rec;
-	CHANGES(&s, copy.how);
+	CHANGES(&s, copy.kind);
 	CHANGES(&s, copy.vid.seq);
-	CHANGES(&s, copy.taker.port);
+	CHANGES(&s, copy.recipient.port);
 	CHANGES(&s, copy.donor.inc);
 	gpe_free(nodes);
 	teardown(&s);
 }
 
-static void gpe_record_result__others(void **state)
+static void gpe_capture_result__others(void **state)
 {
 	struct gpe_act *act;
 	char name[] = "group";
@@ -536,18 +541,18 @@ static void gpe_record_result__others(void **state)
 	act->gone.cookie = &s.cookie;
 	CHANGES(&s, s.cookie);
 	CHANGES(&s, act->gone.error);
-	CHANGES(&s, act->gone.why);
+	CHANGES(&s, act->gone.reason);
 	*act = (struct gpe_act){ .type = GPE_ACT_WAKE, .wake = { name } };
 	CHANGES(&s, name[0]);
 	*act = (struct gpe_act){ .type = GPE_ACT_PEER };
 	CHANGES(&s, act->peer.path);
 	act->peer.up = true;
 	hash(&s);
-	*act = (struct gpe_act){ .type = GPE_ACT_LOST };
+	*act = (struct gpe_act){ .type = GPE_ACT_PEER_EXPIRED };
 	CHANGES(&s, act->peer.path);
-	*act = (struct gpe_act){ .type = GPE_ACT_NARROW };
-	CHANGES(&s, act->narrow.path);
-	CHANGES(&s, act->narrow.mtu);
+	*act = (struct gpe_act){ .type = GPE_ACT_PMTU_CLAMP };
+	CHANGES(&s, act->clamp.path);
+	CHANGES(&s, act->clamp.mtu);
 	*act = (struct gpe_act){ .type = GPE_ACT_NODE };
 	CHANGES(&s, act->type);
 	/* The number of actions and their order show as well. */
@@ -560,19 +565,19 @@ static void gpe_record_result__others(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_record_head_get__what_was_written),
-		cmocka_unit_test(gpe_record_head_get__refuses_others),
-		cmocka_unit_test(gpe_record_event__packet),
-		cmocka_unit_test(gpe_record_event__submit),
-		cmocka_unit_test(gpe_record_event__members),
-		cmocka_unit_test(gpe_record_event__node),
-		cmocka_unit_test(gpe_record_event__peers_and_bare_ones),
-		cmocka_unit_test(gpe_record_result__answers),
-		cmocka_unit_test(gpe_record_result__datagrams),
-		cmocka_unit_test(gpe_record_result__messages),
-		cmocka_unit_test(gpe_record_result__views),
-		cmocka_unit_test(gpe_record_result__nodes_and_copies),
-		cmocka_unit_test(gpe_record_result__others),
+		cmocka_unit_test(gpe_capture_head_get__what_was_written),
+		cmocka_unit_test(gpe_capture_head_get__refuses_others),
+		cmocka_unit_test(gpe_capture_event__packet),
+		cmocka_unit_test(gpe_capture_event__submit),
+		cmocka_unit_test(gpe_capture_event__members),
+		cmocka_unit_test(gpe_capture_event__node),
+		cmocka_unit_test(gpe_capture_event__peers_and_bare_ones),
+		cmocka_unit_test(gpe_capture_result__answers),
+		cmocka_unit_test(gpe_capture_result__datagrams),
+		cmocka_unit_test(gpe_capture_result__messages),
+		cmocka_unit_test(gpe_capture_result__views),
+		cmocka_unit_test(gpe_capture_result__nodes_and_copies),
+		cmocka_unit_test(gpe_capture_result__others),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

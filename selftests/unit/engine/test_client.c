@@ -77,7 +77,7 @@ static void gpe_join_check__clients_limit(void **state)
 	u_free(net);
 }
 
-static void gpe_clients_out__last_member_leaves_or_dies(void **state)
+static void gpe_local_reset_clients__last_member_leaves_or_dies(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "h");
@@ -149,9 +149,9 @@ static void gpe_client_again__group_does_not_come(void **state)
 	d = u_member(net, 0, "other");
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
-	u_run(net, GPE_AGAIN_MOST_NS / 2);
+	u_run(net, GPE_RECONNECT_MAX_NS / 2);
 	assert_true(c->bound && d->bound);
-	u_wait(net, !c->bound, 2 * GPE_AGAIN_MOST_NS / GPE_MS);
+	u_wait(net, !c->bound, 2 * GPE_RECONNECT_MAX_NS / GPE_MS);
 	assert_int_equal(c->error, -ECONNRESET);
 	u_free(net);
 }
@@ -163,7 +163,8 @@ int main(void)
 		cmocka_unit_test(gpe_credit_check__clients_hold_nobody_back),
 		cmocka_unit_test(gpe_join_check__no_member_is_there),
 		cmocka_unit_test(gpe_join_check__clients_limit),
-		cmocka_unit_test(gpe_clients_out__last_member_leaves_or_dies),
+		cmocka_unit_test(
+			gpe_local_reset_clients__last_member_leaves_or_dies),
 		cmocka_unit_test(gpe_snap_group__has_clients),
 		cmocka_unit_test(gpe_client_again__group_does_not_come),
 	};

@@ -11,9 +11,9 @@ static struct u_net *net;
 static struct u_sock *member[3];
 static u32 evil, victim;
 
-static struct gpe_run *run_of(u32 i)
+static struct gpe_ctx *run_of(u32 i)
 {
-	return &net->node[i].engine->run;
+	return &net->node[i].engine->ctx;
 }
 
 static struct gpe_group *group(void)
@@ -37,7 +37,7 @@ static void begin(u32 liar, u32 target)
 
 static void end(void)
 {
-	gpe_shim_backlog = GPE_BACKLOG_USUAL;
+	gpe_shim_backlog = GPE_BACKLOG_DEFAULT;
 	u_free(net);
 }
 
@@ -98,7 +98,7 @@ static struct gpe_msg message(u8 level)
 				 .sender.port = member[evil]->port };
 }
 
-static void send_change(struct gpe_log *log)
+static void send_change(struct gpe_log_entry *log)
 {
 	struct gpe_msg msg = { .type = GPE_IT_LOG, .n_frags = 1 };
 
@@ -112,7 +112,7 @@ static struct gpe_value next_view(struct gpe_cut *cut)
 {
 	struct gpe_value val = { .closing = run_of(victim)->ep.epoch,
 				 .next = run_of(victim)->ep,
-				 .old = U_SET(7),
+				 .survivors = U_SET(7),
 				 .old_rank = { 0, 1, 2 },
 				 .n_cut = !!cut,
 				 .cut = cut };
@@ -179,17 +179,20 @@ static void gpe_epoch_close__empties_the_early_list(void **state)
 	node = net->node[victim].engine;
 	msg = message(GPE_NONE);
 	item_packet(&w, &msg, false, 1, 0);
-	ev.packet = (struct gpe_ev_packet){ .path = evil, .hdr = w.p, .len = w.len,
-					    .hdr_len = w.len, .follows = true };
-	gpe_step(node, node->run.now, &ev, net->node[victim].out);
+	ev.packet = (struct gpe_ev_packet){ .path = evil,
+					    .hdr = w.p,
+					    .len = w.len,
+					    .hdr_len = w.len,
+					    .more = true };
+	gpe_step(node, node->ctx.now, &ev, net->node[victim].out);
 	got = gpe_msg_last(stream(false));
 	assert_false(list_empty(&got->q));
 	gpe_msg_get(got);
-	node->run.state = GPE_ST_WEDGED;
+	node->ctx.state = GPE_ST_WEDGED;
 	val = next_view(NULL);
 	assert_int_equal(gpe_epoch_close(node, &val), 0);
 	assert_true(list_empty(&got->q));
-	gpe_msg_put(&node->run, got);
+	gpe_msg_put(&node->ctx, got);
 	end();
 }
 
@@ -221,8 +224,8 @@ static void gpe_stream_drain__cut_names_half_a_message(void **state)
 static void gpe_dir_refused__internal_error_number(void **state)
 {
 	enum { EIOCBQUEUED = 529 };
-	struct gpe_msg msg = { .type = GPE_IT_REPLY, .n_frags = 1 };
-	struct gpe_w_reply *reply = (void *)msg.inl;
+	struct gpe_msg msg = { .type = GPE_IT_REJECT, .n_frags = 1 };
+	struct gpe_w_reject *reply = (void *)msg.inl;
 	struct u_sock *s;
 
 	(void)state;
@@ -240,14 +243,15 @@ static void gpe_dir_refused__internal_error_number(void **state)
 /* It would stay in the group, and could send, after the last member has left. */
 static void gpe_log_locals__member_is_let_in_as_a_client(void **state)
 {
-	struct gpe_log log = { .op = GPE_OP_CONNECT, .n = 1 };
+	struct gpe_log_entry log = { .op = GPE_OP_CONNECT, .n = 1 };
 	struct u_sock *s;
 
 	(void)state;
 	begin(0, 1);
 	s = u_join(net, victim, "g");
 	log.gid = group()->gid;
-	log.run[0] = (struct gpe_ports){ .port = s->port, .rank = victim };
+	log.range[0] =
+		(struct gpe_port_range){ .port = s->port, .rank = victim };
 	send_change(&log);
 	assert_int_equal(group()->latest->n_clients, 1);
 	assert_null(s->local->grp);
@@ -255,7 +259,7 @@ static void gpe_log_locals__member_is_let_in_as_a_client(void **state)
 }
 
 /* The node would be in a group's view without a stage for it. */
-static void gpe_dir_load__names_the_newcomer(void **state)
+static void gpe_snapshot_load__names_the_newcomer(void **state)
 {
 	struct gpe_node *node;
 	u32 len;
@@ -264,9 +268,9 @@ static void gpe_dir_load__names_the_newcomer(void **state)
 	(void)state;
 	begin(0, 1);
 	node = net->node[victim].engine;
-	dir = gpe_dir_snapshot(net->node[evil].engine, &len);
+	dir = gpe_snapshot_create(net->node[evil].engine, &len);
 	gpe_epoch_drop(node);
-	assert_int_equal(gpe_dir_load(node, dir, len, 1), -EINVAL);
+	assert_int_equal(gpe_snapshot_load(node, dir, len, 1), -EINVAL);
 	gpe_free(dir);
 	end();
 }
@@ -289,16 +293,16 @@ static void gpe_some_find__member_is_listed_twice(void **state)
 /* ---- node views ---- */
 
 /* The leader would read the path with the index GPE_NO_PATH. */
-static void gpe_ballot_promise__voter_had_no_path(void **state)
+static void gpe_proposer_rx_promise__voter_had_no_path(void **state)
 {
-	struct gpe_lead *lead;
+	struct gpe_proposer *lead;
 	u64 epoch;
 
 	(void)state;
 	begin(2, 0);
 	epoch = run_of(victim)->ep.epoch;
-	lead = &net->node[victim].engine->cluster->lead;
-	gpe_ballot_start(net->node[victim].engine, epoch);
+	lead = &net->node[victim].engine->cluster->proposer;
+	gpe_proposer_start(net->node[victim].engine, epoch);
 	u_event(net, victim, &(struct gpe_event){ .type = GPE_EV_TICK });
 	lead->voter[evil].path = GPE_NO_PATH;
 	u_wait(net, run_of(victim)->ep.epoch > epoch, 100);
@@ -307,11 +311,11 @@ static void gpe_ballot_promise__voter_had_no_path(void **state)
 }
 
 /* One step looks at each stage of a group, and a peer chooses both numbers. */
-static void gpe_stage_broken__many_stages_and_a_long_cut(void **state)
+static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 {
 	struct gpe_opening op = { .survivors = U_SET(1),
 				  .n_cut = GPE_BLOB_MAX / GPE_CUT_LEN };
-	struct gpe_stage st = { .mask = U_SET(3), .past.n = 1 };
+	struct gpe_stage st = { .mask = U_SET(3), .marker_deps.n = 1 };
 	clock_t start = clock();
 	u32 i;
 
@@ -321,8 +325,11 @@ static void gpe_stage_broken__many_stages_and_a_long_cut(void **state)
 		op.cut[i] = (struct gpe_cut){ .region = U_SET(4 * i + 3), .rank = 1,
 					      .marked_change = i % 2 };
 	for (i = 0; i < op.n_cut; i++) {
-		st.past.hist[0] = (struct gpe_hist){ 1, op.cut[i].region, st.mask };
-		assert_int_equal(gpe_set_empty(gpe_stage_broken(&st, &op)), i % 2);
+		st.marker_deps.dep[0] =
+			(struct gpe_marker_dep){ 1, op.cut[i].region, st.mask };
+		assert_int_equal(
+			gpe_set_empty(gpe_marker_void_senders(&st, &op)),
+			i % 2);
 		assert_true(i % 1024 || clock() - start < 3 * CLOCKS_PER_SEC);
 	}
 	free(op.cut);
@@ -337,7 +344,7 @@ static void begin_small(u32 liar, u32 target)
 
 	begin(liar, target);
 	gpe_shim_backlog = 65536;
-	ev.limit.local_at = &member[victim]->local;
+	ev.limit.handle = &member[victim]->local;
 	ev.limit.limit = 16384;
 	u_event(net, victim, &ev);
 	net->quiet = true;
@@ -385,7 +392,7 @@ static void never_deliverable(u32 i)
 {
 	struct gpe_msg msg = message(GPE_CAUSAL);
 
-	msg.after = 1000 + i;
+	msg.dep_rec = 1000 + i;
 	send_item(&msg, false, 0, U64_MAX);
 }
 
@@ -400,20 +407,20 @@ static void refused_request(u32 i)
 
 static void new_group(u32 i)
 {
-	struct gpe_log log = { .op = GPE_OP_JOIN, .n = 1, .gid = 1 + i };
+	struct gpe_log_entry log = { .op = GPE_OP_JOIN, .n = 1, .gid = 1 + i };
 
 	snprintf(log.name, sizeof(log.name), "%u", i);
-	log.run[0].port = 100 + i;
+	log.range[0].port = 100 + i;
 	send_change(&log);
 }
 
 /* No node sends the markers that would end the view before. */
 static void unfinished_view(u32 i)
 {
-	struct gpe_log log = { .n = 1, .gid = group()->gid };
+	struct gpe_log_entry log = { .n = 1, .gid = group()->gid };
 
 	log.op = i % 2 ? GPE_OP_LEAVE : GPE_OP_JOIN;
-	log.run[0] = (struct gpe_ports){ .port = 100, .why = i % 2 };
+	log.range[0] = (struct gpe_port_range){ .port = 100, .reason = i % 2 };
 	send_change(&log);
 }
 
@@ -425,11 +432,11 @@ static void own_message(u32 i)
 
 	(void)i;
 	list_for_each_entry(cr, &group()->credits, list)
-		cr->limit = U64_MAX;
+		cr->tx_limit = U64_MAX;
 	region(false)->inflight_data = 0;
-	ev.submit.local_at = &member[victim]->local;
+	ev.submit.handle = &member[victim]->local;
 	ev.submit.level = GPE_TOTAL;
-	ev.submit.own = true;
+	ev.submit.own_copy = true;
 	u_event(net, victim, &ev);
 }
 
@@ -491,16 +498,20 @@ int main(void)
 		cmocka_unit_test(gpe_stream_drain__cut_names_half_a_message),
 		cmocka_unit_test(gpe_dir_refused__internal_error_number),
 		cmocka_unit_test(gpe_log_locals__member_is_let_in_as_a_client),
-		cmocka_unit_test(gpe_dir_load__names_the_newcomer),
+		cmocka_unit_test(gpe_snapshot_load__names_the_newcomer),
 		cmocka_unit_test(gpe_some_find__member_is_listed_twice),
-		cmocka_unit_test(gpe_ballot_promise__voter_had_no_path),
-		cmocka_unit_test(gpe_stage_broken__many_stages_and_a_long_cut),
+		cmocka_unit_test(gpe_proposer_rx_promise__voter_had_no_path),
+		cmocka_unit_test(
+			gpe_marker_void_senders__many_stages_and_a_long_cut),
 		cmocka_unit_test(gpe_backlog_full__items_are_never_stable),
-		cmocka_unit_test(gpe_backlog_full__messages_are_never_deliverable),
-		cmocka_unit_test(gpe_backlog_full__refusals_are_never_confirmed),
+		cmocka_unit_test(
+			gpe_backlog_full__messages_are_never_deliverable),
+		cmocka_unit_test(
+			gpe_backlog_full__refusals_are_never_confirmed),
 		cmocka_unit_test(gpe_backlog_full__groups_without_end),
 		cmocka_unit_test(gpe_backlog_full__views_are_never_finished),
-		cmocka_unit_test(gpe_backlog_full__own_messages_are_never_ordered),
+		cmocka_unit_test(
+			gpe_backlog_full__own_messages_are_never_ordered),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

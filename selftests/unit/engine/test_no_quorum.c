@@ -67,12 +67,12 @@ static void gpe_quorum_lost__both_parts_go_on(void **state)
 	 * trip or two.
 	 */
 	assert_true(net->now - at < 800 * U_MS);
-	assert_true(net->node[0].engine->run.ep.epoch !=
-		    net->node[3].engine->run.ep.epoch);
-	assert_int_equal(net->node[3].engine->run.ep.expected, 0);
+	assert_true(net->node[0].engine->ctx.ep.epoch !=
+		    net->node[3].engine->ctx.ep.epoch);
+	assert_int_equal(net->node[3].engine->ctx.ep.expected, 0);
 	/* The two know that they were five. */
 	for (i = 0; i < 5; i++)
-		assert_int_equal(net->node[i].engine->run.nodes->part_of,
+		assert_int_equal(net->node[i].engine->ctx.nodes->minority_of,
 				 i < 3 ? 0 : 5);
 	assert_int_equal(u_recs(s[0], GPE_REC_NODES), 1);
 	assert_int_equal(u_recs(s[3], GPE_REC_SUSPENDED), 1);
@@ -92,7 +92,7 @@ static void gpe_quorum_lost__both_parts_go_on(void **state)
 	u_wait(net, u_members(s[0]) == 5 && u_members(s[4]) == 5, 1000);
 	assert_in_range(u_recs(s[0], GPE_REC_VIEW) - i, 1, 2);
 	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 0);
-	assert_int_equal(net->node[4].engine->run.nodes->part_of, 0);
+	assert_int_equal(net->node[4].engine->ctx.nodes->minority_of, 0);
 	u_check(net);
 	u_free(net);
 }
@@ -115,8 +115,8 @@ static void gpe_next_epoch_number__chains_differ(void **state)
 		u_wait(net, u_one_view(net, bit(i)), 2000);
 	for (i = 0; i < 4; i++)
 		for (k = 0; k < i; k++)
-			assert_true(net->node[i].engine->run.ep.epoch !=
-				    net->node[k].engine->run.ep.epoch);
+			assert_true(net->node[i].engine->ctx.ep.epoch !=
+				    net->node[k].engine->ctx.ep.epoch);
 	for (i = 0; i < 4; i++)
 		u_isolate(net, i, false);
 	u_wait(net, u_one_view(net, 15), 6000);
@@ -127,7 +127,7 @@ static void gpe_next_epoch_number__chains_differ(void **state)
 }
 
 /* A node that hears another chain, and is not heard by it, stays in its own. */
-static void gpe_is_foreign__only_if_heard_both_ways(void **state)
+static void gpe_component_is_foreign__only_if_heard_both_ways(void **state)
 {
 	struct u_net *net = members(3);
 	u64 epoch;
@@ -136,11 +136,11 @@ static void gpe_is_foreign__only_if_heard_both_ways(void **state)
 	(void)state;
 	u_isolate(net, 2, true);
 	u_wait(net, u_one_view(net, 3) && u_one_view(net, 4), 3000);
-	epoch = net->node[2].engine->run.ep.epoch;
+	epoch = net->node[2].engine->ctx.ep.epoch;
 	for (i = 0; i < 2; i++)
 		net->cut[i][2] = false;
 	u_run(net, 5000 * U_MS);
-	assert_int_equal(net->node[2].engine->run.ep.epoch, epoch);
+	assert_int_equal(net->node[2].engine->ctx.ep.epoch, epoch);
 	assert_true(u_one_view(net, 4));
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
@@ -149,13 +149,13 @@ static void gpe_is_foreign__only_if_heard_both_ways(void **state)
 }
 
 /* If one node expects votes, all do. */
-static void gpe_expected__primary_wins(void **state)
+static void gpe_expected_votes__primary_wins(void **state)
 {
 	struct u_net *net = members(3);
 
 	(void)state;
 	configure(net, 2, GPE_PARTITION_PRIMARY, 0);
-	u_wait(net, net->node[0].engine->run.ep.expected == 3, 3000);
+	u_wait(net, net->node[0].engine->ctx.ep.expected == 3, 3000);
 	u_wait(net, u_one_view(net, 7), 1000);
 	u_isolate(net, 2, true);
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 3000);
@@ -167,13 +167,13 @@ static void gpe_expected__primary_wins(void **state)
 	configure(net, 2, GPE_PARTITION_N, -EINVAL);
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
-	assert_int_equal(net->node[2].engine->run.ep.expected, 0);
+	assert_int_equal(net->node[2].engine->ctx.ep.expected, 0);
 	u_check(net);
 	u_free(net);
 }
 
 /* A cluster of one node does not begin anew when it gets a peer. */
-static void gpe_cluster_peers__policy_none_goes_on(void **state)
+static void gpe_cluster_peers_changed__policy_none_goes_on(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -212,7 +212,7 @@ static void gpe_path_elsewhere__table(void **state)
 		{ GPE_ST_NORMAL, 0, false, true },
 		{ GPE_ST_NORMAL, 0, true, false },
 		{ GPE_ST_WEDGED, 0, true, true },
-		{ GPE_ST_FRESH, 0, true, true },
+		{ GPE_ST_JOINING, 0, true, true },
 		{ GPE_ST_NORMAL, 2, true, true },
 	};
 	struct u_net *net = members(2);
@@ -221,14 +221,14 @@ static void gpe_path_elsewhere__table(void **state)
 	u32 i;
 
 	(void)state;
-	while (p->seat >= node->run.ep.n)
+	while (p->view_rank >= node->ctx.ep.n)
 		p++;
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
-		p->state = table[i].state;
-		p->beat_epoch = node->run.ep.epoch - table[i].behind;
-		node->run.ep.expected = table[i].expected;
-		assert_int_equal(gpe_set_same(gpe_ranks_heard(node),
-					      gpe_set_of(node->run.ep.self)),
+		p->hb_state = table[i].state;
+		p->hb_epoch = node->ctx.ep.epoch - table[i].behind;
+		node->ctx.ep.expected = table[i].expected;
+		assert_int_equal(gpe_set_equal(gpe_ranks_reachable(node),
+					       gpe_set_of(node->ctx.ep.self)),
 				 !table[i].heard);
 	}
 	u_free(net);
@@ -239,9 +239,11 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_quorum_lost__both_parts_go_on),
 		cmocka_unit_test(gpe_next_epoch_number__chains_differ),
-		cmocka_unit_test(gpe_is_foreign__only_if_heard_both_ways),
-		cmocka_unit_test(gpe_expected__primary_wins),
-		cmocka_unit_test(gpe_cluster_peers__policy_none_goes_on),
+		cmocka_unit_test(
+			gpe_component_is_foreign__only_if_heard_both_ways),
+		cmocka_unit_test(gpe_expected_votes__primary_wins),
+		cmocka_unit_test(
+			gpe_cluster_peers_changed__policy_none_goes_on),
 		cmocka_unit_test(gpe_path_elsewhere__table),
 	};
 

@@ -13,7 +13,7 @@ static struct u_net *crowd(u8 share, struct u_sock **first)
 	u32 i;
 
 	*first = u_member(net, 0, "g");
-	net->share = share;
+	net->xfer_flags = share;
 	for (i = 0; i < CROWD; i++)
 		member[i] = u_join(net, 1, "g");
 	u_wait(net, u_members(*first) == CROWD + 1, 2000);
@@ -33,9 +33,9 @@ static void steps_were_short(struct u_net *net)
 	u32 i;
 
 	for (i = 0; i < 2; i++)
-		assert_in_range(net->node[i].most_work, 0,
+		assert_in_range(net->node[i].max_work, 0,
 				GPE_STEP_WORK + 2 * CROWD);
-	assert_true(net->node[1].most_work >= GPE_STEP_WORK);
+	assert_true(net->node[1].max_work >= GPE_STEP_WORK);
 	u_free(net);
 }
 
@@ -55,7 +55,7 @@ static void gpe_deliver__a_burst_takes_several_steps(void **state)
 	steps_were_short(net);
 }
 
-static void gpe_log_stream__changes_take_several_steps(void **state)
+static void gpe_log_apply_stream__changes_take_several_steps(void **state)
 {
 	struct u_sock *first;
 	struct u_net *net = crowd(0, &first);
@@ -74,23 +74,23 @@ static void gpe_log_stream__changes_take_several_steps(void **state)
 }
 
 /* Nobody can give the state: all members but one are told to wait, nine in a change. */
-static void gpe_wants_write__takes_several_steps(void **state)
+static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 {
 	struct u_sock *first;
-	struct u_net *net = crowd(GPE_SHARE_TAKE, &first);
+	struct u_net *net = crowd(GPE_XFER_RECEIVE, &first);
 	struct gpe_request stranger = { .port = 9999 };
 	struct gpe_node *rank0 = net->node[0].engine;
-	struct gpe_group *grp = gpe_group_by_name(&rank0->run, "g");
+	struct gpe_group *grp = gpe_group_by_name(&rank0->ctx, "g");
 	u32 i;
 
 	(void)state;
-	u_wait(net, u_recs(member[CROWD - 1], GPE_REC_COPY) >= CROWD, 3000);
+	u_wait(net, u_recs(member[CROWD - 1], GPE_REC_XFER) >= CROWD, 3000);
 	/* Only members wait: nothing would drop the want of another address. */
-	assert_true(gpe_want_add(rank0, grp, 1, &stranger));
+	assert_true(gpe_donor_request(rank0, grp, 1, &stranger));
 	for (i = 1; i < CROWD; i++)
 		u_leave(net, member[i]);
 	u_wait(net, u_members(first) == 2, 3000);
-	assert_true(list_empty(&grp->copies->wants));
+	assert_true(list_empty(&grp->xfer->reqs));
 	steps_were_short(net);
 }
 
@@ -98,8 +98,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_deliver__a_burst_takes_several_steps),
-		cmocka_unit_test(gpe_log_stream__changes_take_several_steps),
-		cmocka_unit_test(gpe_wants_write__takes_several_steps),
+		cmocka_unit_test(
+			gpe_log_apply_stream__changes_take_several_steps),
+		cmocka_unit_test(gpe_xfer_reqs_write__takes_several_steps),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,10 +5,10 @@
 /* The credit entry that node @i has for node @other in group "g". */
 static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
 {
-	struct gpe_run *run = &net->node[i].engine->run;
-	struct gpe_credit *cr = gpe_credit_of(gpe_group_by_name(run, "g"),
-					      net->node[other].cfg.id,
-					      net->node[other].engine->run.inc);
+	struct gpe_ctx *ctx = &net->node[i].engine->ctx;
+	struct gpe_credit *cr = gpe_credit_find(
+		gpe_group_by_name(ctx, "g"), net->node[other].cfg.id,
+		net->node[other].engine->ctx.inc);
 
 	assert_non_null(cr);
 	return cr;
@@ -21,12 +21,12 @@ static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
 static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	struct gpe_run *run = &net->node[0].engine->run;
+	struct gpe_ctx *ctx = &net->node[0].engine->ctx;
 	struct u_sock *reader, *sender;
 	u64 first;
 
 	(void)state;
-	run->credits = U32_MAX - 1;
+	ctx->credits = U32_MAX - 1;
 	reader = u_member(net, 0, "g");
 	sender = u_member(net, 1, "g");
 	u_wait(net, u_members(reader) == 2, 500);
@@ -36,7 +36,7 @@ static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
 	u_wait(net, u_got(reader, 1), 500);
 	u_leave(net, sender);
 	u_wait(net, u_members(reader) == 1 && !sender->bound, 500);
-	run->credits = first + U32_MAX;
+	ctx->credits = first + U32_MAX;
 	u_member(net, 1, "g");
 	u_wait(net, u_members(reader) == 2, 500);
 	assert_true(u_read(net, 0, U32_MAX));
@@ -54,20 +54,20 @@ static void return_grants(u32 serial)
 	for (i = 0; i < 3; i++)
 		s[i] = u_member(net, i, "g");
 	u_run(net, 100 * U_MS);
-	credit_of(net, 1, 0)->serial = serial;
-	credit_of(net, 0, 1)->their_serial = serial;
+	credit_of(net, 1, 0)->tx_serial = serial;
+	credit_of(net, 0, 1)->rx_serial = serial;
 	for (i = 1; i <= 2; i++) {
 		assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, i),
 				 -EAGAIN);
 		u_wait(net, credit_of(net, 0, 1)->granted, 500);
 		u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, i);
 		u_wait(net, u_got(s[0], i) && u_got(s[1], i), 5000);
-		assert_int_equal(credit_of(net, 0, 1)->their_serial, serial + i);
+		assert_int_equal(credit_of(net, 0, 1)->rx_serial, serial + i);
 	}
 	u_free(net);
 }
 
-static void gpe_credit_asked__serial_wraps(void **state)
+static void gpe_credit_rx_request__serial_wraps(void **state)
 {
 	(void)state;
 	return_grants(U32_MAX);
@@ -79,8 +79,8 @@ static void ask_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 what)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
-	ev.perm.local_at = &s->local;
-	ev.perm.what = what;
+	ev.perm.handle = &s->local;
+	ev.perm.mask = what;
 	ev.perm.to.mode = 0600;
 	ev.perm.uid = uid;
 	u_event(net, s->node->index, &ev);
@@ -94,35 +94,35 @@ static void ask_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 what)
 static void stale_reply(struct u_net *net, struct u_sock *s,
 			struct u_sock *other, u32 n)
 {
-	struct gpe_run *run = &s->node->engine->run;
+	struct gpe_ctx *ctx = &s->node->engine->ctx;
 	const struct gpe_node *leader = net->node[0].engine;
 	u64 written = leader->log_out;
 
 	ask_mode(net, s, s->node->index, GPE_PERM_MODE);
 	u_wait(net, leader->log_out > written, 100);
 	ask_mode(net, s, 0, 0);
-	run->state = GPE_ST_WEDGED;
+	ctx->state = GPE_ST_WEDGED;
 	while (n--) {
 		ask_mode(net, other, 9, GPE_PERM_MODE);
 		ask_mode(net, other, 0, 0);
 	}
-	run->state = GPE_ST_NORMAL;
+	ctx->state = GPE_ST_NORMAL;
 	ask_mode(net, s, 9, GPE_PERM_MODE);
 	assert_false(u_until(net, !gpe_perm_result(s->local), 200));
 	assert_int_equal(gpe_perm_result(s->local), -EPERM);
 	ask_mode(net, s, 0, 0);
 }
 
-static void gpe_perm_ask__serial_wraps(void **state)
+static void gpe_perm_submit__serial_wraps(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *s = u_member(net, 1, "g"), *other = u_member(net, 1, "g");
 
 	(void)state;
 	stale_reply(net, s, other, BIT(13) - 1);
-	s->local->wishes = BIT(13) - 2;
+	s->local->perm_serial = BIT(13) - 2;
 	stale_reply(net, s, other, 0);
-	s->local->wishes = U16_MAX - 1;
+	s->local->perm_serial = U16_MAX - 1;
 	stale_reply(net, s, other, 0);
 	u_free(net);
 }
@@ -157,7 +157,7 @@ static void join_across(u32 highest)
 	u_free(net);
 }
 
-static void gpe_draft_put__ports_wrap(void **state)
+static void gpe_batch_put__ports_wrap(void **state)
 {
 	(void)state;
 	/* The highest port of the module, and the highest one on the wire. */
@@ -169,9 +169,9 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_credit_read__entry_numbers_do_not_wrap),
-		cmocka_unit_test(gpe_credit_asked__serial_wraps),
-		cmocka_unit_test(gpe_perm_ask__serial_wraps),
-		cmocka_unit_test(gpe_draft_put__ports_wrap),
+		cmocka_unit_test(gpe_credit_rx_request__serial_wraps),
+		cmocka_unit_test(gpe_perm_submit__serial_wraps),
+		cmocka_unit_test(gpe_batch_put__ports_wrap),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

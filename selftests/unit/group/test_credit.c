@@ -46,8 +46,8 @@ static void gpe_credit_decode__round_trip(void **state)
 			assert_true(w_out.credit.c[i].limit ==
 				    0x0102030405060708ULL);
 			assert_int_equal(w_out.credit.c[i].serial, 30 + i);
-			assert_int_equal(w_out.credit.c[i].want, 40 + i);
-			assert_int_equal(w_out.credit.c[i].ask, i & 1);
+			assert_int_equal(w_out.credit.c[i].need, 40 + i);
+			assert_int_equal(w_out.credit.c[i].kind, i & 1);
 		}
 	}
 	w_teardown(state);
@@ -105,8 +105,8 @@ static void waits(struct u_net *net, u32 i, u32 reader, u32 asked_by)
 	struct gpe_group_info info;
 
 	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
-	assert_int_equal(info.waits_for, reader);
-	assert_int_equal(info.asked_by, asked_by);
+	assert_int_equal(info.blocked_by, reader);
+	assert_int_equal(info.blocking, asked_by);
 }
 
 /* Sends until a message is refused. Returns how many were accepted. */
@@ -325,7 +325,7 @@ static void gpe_credit_check__order_records_pass(void **state)
  * All send messages of the largest size, and try again when they are woken. All
  * messages get through.
  */
-static void gpe_grant_give__large_messages_of_all_get_through(void **state)
+static void gpe_grant_assign__large_messages_of_all_get_through(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 done[3] = { 0 }, seen[3], i;
@@ -424,25 +424,25 @@ static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
 	struct gpe_group *grp;
 	struct gpe_credit *cr;
 	struct gpe_stage *st;
-	struct gpe_run *run;
+	struct gpe_ctx *ctx;
 
 	(void)state;
 	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
-	run = &net->node[2].engine->run;
-	grp = gpe_group_by_name(run, "g");
-	st = gpe_stage_now(run, grp);
+	ctx = &net->node[2].engine->ctx;
+	grp = gpe_group_by_name(ctx, "g");
+	st = gpe_stage_current(ctx, grp);
 	cr = list_first_entry(&grp->credits, struct gpe_credit, list);
 	st->installed = false;
-	gpe_credit_sync(run, grp, true);
-	cr->their_want = GPE_MSG_MAX;
-	assert_null(gpe_grant_give(run, grp));
+	gpe_credit_sync(ctx, grp, true);
+	cr->rx_needed = GPE_MSG_MAX;
+	assert_null(gpe_grant_assign(ctx, grp));
 	st->installed = true;
-	gpe_credit_installed(run, grp, st->change);
+	gpe_credit_installed(ctx, grp, st->index);
 	assert_int_equal(cr->grant, GPE_MSG_MAX);
 	/* Nothing is left to deliver, so nothing is waited for. */
-	gpe_credit_sync(run, grp, true);
-	cr->their_want = GPE_MSG_MAX;
-	assert_ptr_equal(gpe_grant_give(run, grp), cr);
+	gpe_credit_sync(ctx, grp, true);
+	cr->rx_needed = GPE_MSG_MAX;
+	assert_ptr_equal(gpe_grant_assign(ctx, grp), cr);
 	u_free(net);
 }
 
@@ -495,7 +495,7 @@ static bool woken_send(struct u_net *net, u32 *seen)
  * it sends a smaller message, and that is not delivered yet when the grant
  * becomes free. Once it is, the sender must be woken.
  */
-static void gpe_grant_back__wakes_the_next_sender(void **state)
+static void gpe_grant_finish_return__wakes_the_next_sender(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 large = GPE_MSG_MAX + GPE_LIMIT_SLACK, i, seen = U32_MAX;
@@ -534,12 +534,12 @@ static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
 
-	ev.limit.local_at = &sock->local;
+	ev.limit.handle = &sock->local;
 	ev.limit.limit = limit;
 	u_event(net, sock->node->index, &ev);
 }
 
-static void gpe_credit_limit__higher_one_wakes_senders(void **state)
+static void gpe_grant_set_limit__higher_one_wakes_senders(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 wakes, n, k;
@@ -556,7 +556,7 @@ static void gpe_credit_limit__higher_one_wakes_senders(void **state)
 	u_free(net);
 }
 
-static void gpe_credit_limit__of_a_member_that_left(void **state)
+static void gpe_grant_set_limit__of_a_member_that_left(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *tight;
@@ -591,7 +591,7 @@ static void no_credit(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void gpe_credit_told__lost_packets_are_asked_for(void **state)
+static void gpe_credit_rx_update__lost_packets_are_asked_for(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i;
@@ -612,7 +612,7 @@ static void gpe_credit_slow__many_groups(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
-	struct u_sock *s[GPE_CREDIT_SLOW_MOST + 20], *r;
+	struct u_sock *s[GPE_CREDIT_SLOW_MAX + 20], *r;
 	u32 i, k, known = 0;
 	char name[16];
 
@@ -656,15 +656,17 @@ int main(void)
 		cmocka_unit_test(gpe_credit_check__joins_and_leaves_pass),
 		cmocka_unit_test(gpe_credit_check__order_records_pass),
 		cmocka_unit_test(
-			gpe_grant_give__large_messages_of_all_get_through),
+			gpe_grant_assign__large_messages_of_all_get_through),
 		cmocka_unit_test(gpe_credit_idle__grant_not_used_is_given_back),
 		cmocka_unit_test(gpe_credit_sync__grant_of_a_member_that_left),
 		cmocka_unit_test(gpe_credit_sync__grant_of_the_epoch_before),
 		cmocka_unit_test(gpe_credit_unread__message_is_still_to_come),
-		cmocka_unit_test(gpe_grant_back__wakes_the_next_sender),
-		cmocka_unit_test(gpe_credit_limit__higher_one_wakes_senders),
-		cmocka_unit_test(gpe_credit_limit__of_a_member_that_left),
-		cmocka_unit_test(gpe_credit_told__lost_packets_are_asked_for),
+		cmocka_unit_test(
+			gpe_grant_finish_return__wakes_the_next_sender),
+		cmocka_unit_test(gpe_grant_set_limit__higher_one_wakes_senders),
+		cmocka_unit_test(gpe_grant_set_limit__of_a_member_that_left),
+		cmocka_unit_test(
+			gpe_credit_rx_update__lost_packets_are_asked_for),
 		cmocka_unit_test(gpe_credit_slow__many_groups),
 	};
 

@@ -48,7 +48,7 @@ static void loses(struct u_net *net, u32 from, u32 to)
 	net->filter = lose;
 }
 
-static void gpe_take_early__order_none_does_not_wait(void **state)
+static void gpe_dispatch_early__order_none_does_not_wait(void **state)
 {
 	struct u_net *net = members(3);
 
@@ -88,7 +88,7 @@ static void keep(struct u_net *net, u32 from, u32 to,
  * The second message comes first, and then the other one with the same packet of the
  * host, so that the engine takes both in one go.
  */
-static void gpe_take_item__not_early_any_more(void **state)
+static void gpe_dispatch_item__not_early_any_more(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -108,7 +108,7 @@ static void gpe_take_item__not_early_any_more(void **state)
 		ev.packet.hdr_len = min(kept[i]->len, GPE_HDR_MAX);
 		ev.packet.len = kept[i]->len;
 		ev.packet.buf = kept[i];
-		ev.packet.follows = i;
+		ev.packet.more = i;
 		u_event(net, 2, &ev);
 		gpe_buf_put(kept[i]);
 		kept[i] = NULL;
@@ -121,7 +121,7 @@ static void gpe_take_item__not_early_any_more(void **state)
 /*
  * A large message of order none waits for all its parts, and for nothing else.
  */
-static void gpe_take_early__whole_messages_only(void **state)
+static void gpe_dispatch_early__whole_messages_only(void **state)
 {
 	struct u_net *net = members(3);
 
@@ -141,7 +141,7 @@ static void gpe_take_early__whole_messages_only(void **state)
  * Only node 2 has a message of order none, without the one before it. Its
  * sender dies.
  */
-static void gpe_early_find__in_the_cut_without_the_one_before(void **state)
+static void gpe_cut_find_early__in_the_cut_without_the_one_before(void **state)
 {
 	struct u_net *net = members(5);
 	u32 i;
@@ -214,7 +214,7 @@ static void gpe_recs_met__causal_waits_for_records(void **state)
 /*
  * Messages of other groups that the same record orders need only have arrived.
  */
-static void gpe_waits_run__record_of_another_group(void **state)
+static void gpe_stages_wake__record_of_another_group(void **state)
 {
 	struct u_net *net = members(4);
 	struct u_sock *h[4];
@@ -306,7 +306,7 @@ static void gpe_safe_met__a_cut_makes_stable(void **state)
  * Nodes join a group. Each time a safe message waits until all have opened the
  * view.
  */
-static void gpe_stage_open__safe_message_in_each_new_view(void **state)
+static void gpe_stage_queue_open__safe_message_in_each_new_view(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i, k;
@@ -413,7 +413,7 @@ static void gpe_props_level__default_of_the_group(void **state)
 		assert_int_equal(u_try_join(net, 0, "g", &c[i].props, 0,
 					    &s[0]), 0);
 		u_wait(net, u_members(s[0]) == 1, 1000);
-		u_push(net, s[0], GPE_GROUPS_OWN, 10, 1);
+		u_push(net, s[0], GPE_LEVEL_DEFAULT, 10, 1);
 		u_wait(net, u_got(s[0], 1), 1000);
 		assert_int_equal(u_msg(s[0], 0)->level, c[i].level);
 		u_free(net);
@@ -423,17 +423,19 @@ static void gpe_props_level__default_of_the_group(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_take_early__order_none_does_not_wait),
-		cmocka_unit_test(gpe_take_early__whole_messages_only),
-		cmocka_unit_test(gpe_take_item__not_early_any_more),
-		cmocka_unit_test(gpe_early_find__in_the_cut_without_the_one_before),
+		cmocka_unit_test(gpe_dispatch_early__order_none_does_not_wait),
+		cmocka_unit_test(gpe_dispatch_early__whole_messages_only),
+		cmocka_unit_test(gpe_dispatch_item__not_early_any_more),
+		cmocka_unit_test(
+			gpe_cut_find_early__in_the_cut_without_the_one_before),
 		cmocka_unit_test(gpe_vec_met__effect_waits_for_its_cause),
 		cmocka_unit_test(gpe_recs_met__causal_waits_for_records),
-		cmocka_unit_test(gpe_waits_run__record_of_another_group),
+		cmocka_unit_test(gpe_stages_wake__record_of_another_group),
 		cmocka_unit_test(gpe_safe_met__waits_until_all_have_it),
 		cmocka_unit_test(gpe_hold__predecessors_are_stable_too),
 		cmocka_unit_test(gpe_safe_met__a_cut_makes_stable),
-		cmocka_unit_test(gpe_stage_open__safe_message_in_each_new_view),
+		cmocka_unit_test(
+			gpe_stage_queue_open__safe_message_in_each_new_view),
 		cmocka_unit_test(gpe_force_one__answers_to_a_lost_message),
 		cmocka_unit_test(gpe_submit__vector_and_large_message),
 		cmocka_unit_test(gpe_props_level__default_of_the_group),

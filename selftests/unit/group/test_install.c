@@ -17,7 +17,7 @@ static void members(u32 n)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 500 * U_MS);
 	for (i = 0; i < n; i++)
-		r[i] = net->node[0].engine->run.ep.seat[i].id - 1;
+		r[i] = net->node[0].engine->ctx.ep.nodes[i].id - 1;
 }
 
 static bool is_data(const struct gpe_shim_buf *buf)
@@ -113,7 +113,7 @@ static void jitter(struct u_net *n, u32 from, u32 to,
 	fate->copies = u_random(n, 10) != 0;
 }
 
-static void gpe_group_change__joins_and_leaves_amid_traffic(void **state)
+static void gpe_view_change__joins_and_leaves_amid_traffic(void **state)
 {
 	u64 tag = 0;
 	u32 i, k;
@@ -170,7 +170,7 @@ static void gpe_set_region__subsets(void **state)
 			if (x[set][i])
 				assert_int_equal(u_msgs(x[set][i]),
 						 hweight64(set));
-	assert_true(net->node[0].engine->run.n_regions >= 9);
+	assert_true(net->node[0].engine->ctx.n_regions >= 9);
 	u_check(net);
 	u_free(net);
 }
@@ -196,8 +196,8 @@ static void gpe_group_pump__more_than_one_step_holds(void **state)
 	u_wait(net, u_one_view(net, 1), 3000);
 	for (i = 0; i < 300; i++) {
 		u_wait(net, u_members(x[i]) == 1, 100);
-		assert_int_equal(u_last_view(x[i])->view->m[1].why,
-				 GPE_WHY_NODE_DOWN);
+		assert_int_equal(u_last_view(x[i])->view->m[1].reason,
+				 GPE_REASON_NODE_DOWN);
 	}
 	u_check(net);
 	u_free(net);
@@ -233,7 +233,7 @@ int main(void)
 		cmocka_unit_test(gpe_stage_done__markers_must_be_stable),
 		cmocka_unit_test(gpe_stage_done__earlier_messages_come_first),
 		cmocka_unit_test(
-			gpe_group_change__joins_and_leaves_amid_traffic),
+			gpe_view_change__joins_and_leaves_amid_traffic),
 		cmocka_unit_test(
 			gpe_stage_retag__unchanged_groups_keep_their_view),
 		cmocka_unit_test(gpe_set_region__subsets),

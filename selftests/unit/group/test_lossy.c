@@ -90,7 +90,7 @@ static void gpe_lossy_stage__only_in_its_view(void **state)
 	u_run(net, U_MS);
 	assert_int_equal(u_msgs(b), 2997);
 	assert_int_equal(u_msgs(c), 0);
-	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_PLACE), 1);
+	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_MISMATCH), 1);
 	/* In the new view it counts from 1 again. */
 	assert_int_equal(u_send(net, a, GPE_LOSSY, 0, 0), 0);
 	u_wait(net, u_msgs(b) == 2998, 1000);
@@ -103,10 +103,10 @@ static int send_one(struct u_net *net, struct u_sock *s, struct u_sock *to, u64 
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.local_at = &s->local;
+	ev.submit.handle = &s->local;
 	ev.submit.level = GPE_LOSSY;
 	ev.submit.len = 8;
-	ev.submit.to_one = true;
+	ev.submit.unicast = true;
 	ev.submit.dst = u_addr(to);
 	ev.submit.buf = gpe_shim_buf_new(8);
 	put_unaligned_be64(tag, ((struct gpe_shim_buf *)ev.submit.buf)->data);
@@ -170,10 +170,10 @@ static void gpe_some_lossy__a_view_for_each_copy(void **state)
 	u_run(net, 20 * U_MS);
 	to[0] = u_addr(b);
 	to[1] = u_addr(c);
-	ev.submit.local_at = &a->local;
+	ev.submit.handle = &a->local;
 	ev.submit.level = GPE_LOSSY;
-	ev.submit.some = to;
-	ev.submit.n_some = 2;
+	ev.submit.dsts = to;
+	ev.submit.n_dsts = 2;
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, 0);
 	u_wait(net, u_msgs(b) == 1, 100);
@@ -194,19 +194,19 @@ static void gpe_lossy_submit__refusals(void **state)
 	assert_int_equal(u_send(net, a, GPE_LOSSY, GPE_LOSSY_MAX, 1), 0);
 	assert_int_equal(u_send(net, a, GPE_LOSSY, GPE_LOSSY_MAX + 1, 2),
 			 -EMSGSIZE);
-	ev.submit.local_at = &a->local;
+	ev.submit.handle = &a->local;
 	ev.submit.level = GPE_LOSSY;
 	/* Only in the view that it demands. */
-	ev.submit.demand = true;
+	ev.submit.check_view = true;
 	ev.submit.vid = u_last_view(a)->vid;
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, 0);
 	ev.submit.vid.seq--;
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, -ESTALE);
-	ev.submit.demand = false;
-	ev.submit.talk = GPE_TALK_ASK;
-	ev.submit.number = 1;
+	ev.submit.check_view = false;
+	ev.submit.rpc = GPE_RPC_QUERY;
+	ev.submit.query_id = 1;
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, -EOPNOTSUPP);
 	u_free(net);

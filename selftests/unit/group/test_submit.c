@@ -49,7 +49,7 @@ static void gpe_submit_check__levels(void **state)
 	net = pair(NULL);
 	for (level = GPE_NONE; level <= GPE_SAFE; level++)
 		assert_int_equal(u_send(net, a, level, 1, level), 0);
-	assert_int_equal(u_send(net, a, GPE_GROUPS_OWN + 1, 1, 1), -EINVAL);
+	assert_int_equal(u_send(net, a, GPE_LEVEL_DEFAULT + 1, 1, 1), -EINVAL);
 	assert_int_equal(u_send(net, a, 255, 1, 1), -EINVAL);
 	u_wait(net, u_msgs(b) == 5, 1000);
 	u_free(net);
@@ -270,7 +270,7 @@ static u32 questions(const struct u_sock *s)
 	u32 i, n = 0;
 
 	for (i = 0; i < u_msgs(s); i++)
-		n += u_msg(s, i)->talk == GPE_TALK_ASK &&
+		n += u_msg(s, i)->rpc == GPE_RPC_QUERY &&
 		     u_msg(s, i)->number == 7;
 	return n;
 }
@@ -286,17 +286,17 @@ static void gpe_submit_any__most_room(void **state)
 	(void)state;
 	c = u_member(net, 0, "g");
 	u_wait(net, u_members(a) == 3, 1000);
-	assert_int_equal(u_ask(net, a, false, 7, 10, 1000), 0);
-	assert_int_equal(a->asked, 3);
+	assert_int_equal(u_query(net, a, false, 7, 10, 1000), 0);
+	assert_int_equal(a->query_number, 3);
 	u_wait(net, questions(a) && questions(b) && questions(c), 1000);
 	for (i = 0; i < 10; i++)
-		assert_int_equal(u_ask(net, a, true, 7, 20000, 2000 + i), 0);
-	assert_int_equal(a->asked, 0);
+		assert_int_equal(u_query(net, a, true, 7, 20000, 2000 + i), 0);
+	assert_int_equal(a->query_number, 0);
 	u_run(net, 100 * U_MS);
 	assert_int_equal(questions(b) + questions(c), 12);
 	net->node[1].hold = true;
 	for (i = 0; i < 40; i++) {
-		assert_int_equal(u_ask(net, a, true, 7, 20000, i + 1), 0);
+		assert_int_equal(u_query(net, a, true, 7, 20000, i + 1), 0);
 		u_run(net, 20 * U_MS);
 	}
 	assert_int_equal(questions(a), 1);
@@ -307,7 +307,7 @@ static void gpe_submit_any__most_room(void **state)
 	net->node[0].hold = true;
 	i = questions(b);
 	for (tag = 100; tag < 120; tag++) {
-		assert_int_equal(u_ask(net, a, true, 7, 20000, tag), 0);
+		assert_int_equal(u_query(net, a, true, 7, 20000, tag), 0);
 		u_run(net, 20 * U_MS);
 	}
 	assert_true(questions(b) > i + 10);
@@ -316,11 +316,11 @@ static void gpe_submit_any__most_room(void **state)
 	u_leave(net, c);
 	u_wait(net, u_members(a) == 2, 1000);
 	/* More than fits into one datagram. */
-	assert_int_equal(u_ask(net, a, true, 7, 50000, 200), 0);
+	assert_int_equal(u_query(net, a, true, 7, 50000, 200), 0);
 	u_wait(net, u_got(b, 200), 1000);
 	u_leave(net, b);
 	u_wait(net, u_members(a) == 1, 1000);
-	assert_int_equal(u_ask(net, a, true, 7, 1, 201), -EHOSTUNREACH);
+	assert_int_equal(u_query(net, a, true, 7, 1, 201), -EHOSTUNREACH);
 	u_free(net);
 }
 
@@ -337,7 +337,7 @@ static void gpe_submit_any__members_take_turns(void **state)
 	client = u_connect(net, 0, "g");
 	u_run(net, 100 * U_MS);
 	for (i = 0; i < 3000; i++) {
-		assert_int_equal(u_ask(net, client, true, 7, 8, i + 1), 0);
+		assert_int_equal(u_query(net, client, true, 7, 8, i + 1), 0);
 		u_run(net, U_MS);
 	}
 	for (i = 0; i < 3; i++)
@@ -362,7 +362,7 @@ static void gpe_submit_any__room_is_short(void **state)
 	assert_int_equal(u_send_to(net, s[0], &slow, 150000, 100), 0);
 	for (i = 0; i < 6; i++) {
 		u_run(net, 100 * U_MS);
-		assert_int_equal(u_ask(net, s[0], true, 7, 100000, i + 1), 0);
+		assert_int_equal(u_query(net, s[0], true, 7, 100000, i + 1), 0);
 	}
 	u_wait(net, questions(s[1]) == 6, 1000);
 	u_free(net);
@@ -377,14 +377,14 @@ static void gpe_submit_any__member_without_state_comes_last(void **state)
 
 	(void)state;
 	u_wait(net, u_members(a) == 3, 1000);
-	grp = gpe_group_by_name(&net->node[0].engine->run, "g");
-	gpe_holder_get(gpe_copies_get(grp), &near);
-	assert_int_equal(u_ask(net, a, true, 7, 8, 1), 0);
-	assert_int_equal(u_ask(net, a, true, 7, 8, 2), 0);
+	grp = gpe_group_by_name(&net->node[0].engine->ctx, "g");
+	gpe_replica_get(gpe_xfer_group_get(grp), &near);
+	assert_int_equal(u_query(net, a, true, 7, 8, 1), 0);
+	assert_int_equal(u_query(net, a, true, 7, 8, 2), 0);
 	u_wait(net, u_got(b, 1) && u_got(b, 2), 1000);
 	u_leave(net, b);
 	u_wait(net, u_members(a) == 2, 1000);
-	assert_int_equal(u_ask(net, a, true, 7, 8, 3), 0);
+	assert_int_equal(u_query(net, a, true, 7, 8, 3), 0);
 	u_wait(net, u_got(c, 3), 1000);
 	u_free(net);
 }
@@ -393,7 +393,7 @@ static void gpe_submit_any__member_without_state_comes_last(void **state)
  * The receiver has left before the message comes. It is dropped, and nothing
  * waits for it.
  */
-static void gpe_take_one__receiver_has_left(void **state)
+static void gpe_dispatch_one__receiver_has_left(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct u_sock *c = u_member(net, 1, "g");
@@ -487,8 +487,9 @@ int main(void)
 		cmocka_unit_test(gpe_submit_any__most_room),
 		cmocka_unit_test(gpe_submit_any__members_take_turns),
 		cmocka_unit_test(gpe_submit_any__room_is_short),
-		cmocka_unit_test(gpe_submit_any__member_without_state_comes_last),
-		cmocka_unit_test(gpe_take_one__receiver_has_left),
+		cmocka_unit_test(
+			gpe_submit_any__member_without_state_comes_last),
+		cmocka_unit_test(gpe_dispatch_one__receiver_has_left),
 		cmocka_unit_test(gpe_submit_msg__no_cell),
 	};
 

@@ -37,7 +37,7 @@ static void jitter(struct u_net *net, u32 from, u32 to,
 	fate->copies = u_random(net, 20) != 0;
 }
 
-static void gpe_order_run__three_senders_equal_at_all(void **state)
+static void gpe_order_apply__three_senders_equal_at_all(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i, k;
@@ -126,7 +126,7 @@ static void gpe_order_add__own_of_the_sequencer_need_no_record(void **state)
 	u_free(net);
 }
 
-static void gpe_record_write__many_messages_to_a_record(void **state)
+static void gpe_order_record_write__many_messages_to_a_record(void **state)
 {
 	struct u_net *net = members(3);
 	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
@@ -169,7 +169,7 @@ static void gpe_order_finish__sequencer_dies(void **state)
  * A record orders messages of two groups, of which one changes its view
  * meanwhile.
  */
-static void gpe_order_run__groups_share_records(void **state)
+static void gpe_order_apply__groups_share_records(void **state)
 {
 	struct u_net *net = members(3);
 	struct u_sock *h[3];
@@ -196,14 +196,15 @@ static void gpe_order_run__groups_share_records(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_order_run__three_senders_equal_at_all),
-		cmocka_unit_test(gpe_order_run__groups_share_records),
+		cmocka_unit_test(gpe_order_apply__three_senders_equal_at_all),
+		cmocka_unit_test(gpe_order_apply__groups_share_records),
 		cmocka_unit_test(gpe_order_add__waits_for_its_record),
 		cmocka_unit_test(
 			gpe_order_add__own_of_the_sequencer_need_no_record),
 		cmocka_unit_test(
 			gpe_drain_slot__fifo_stays_behind_total_of_its_sender),
-		cmocka_unit_test(gpe_record_write__many_messages_to_a_record),
+		cmocka_unit_test(
+			gpe_order_record_write__many_messages_to_a_record),
 		cmocka_unit_test(gpe_order_finish__sequencer_dies),
 	};
 

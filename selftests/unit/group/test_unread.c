@@ -49,7 +49,7 @@ static void bearers(struct u_net *net, u32 count)
  * V13: the node starts afresh several times, and the members' queues stay as
  * full as they were.
  */
-static void gpe_unread_tie__fresh_start(void **state)
+static void gpe_unread_attach__fresh_start(void **state)
 {
 	static const u32 sizes[] = { 1000, 100000, 1000000 };
 	u32 i, k;
@@ -105,7 +105,7 @@ static void gpe_credit_old__senders_that_come_and_go(void **state)
 }
 
 /* Records that hold back no sender any more are kept, and handed back later. */
-static void gpe_credit_kept__room_comes_back_once(void **state)
+static void gpe_grant_read__room_comes_back_once(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
@@ -120,12 +120,12 @@ static void gpe_credit_kept__room_comes_back_once(void **state)
 	once = unread(a);
 	ev.read.recs = recs;
 	list_for_each_entry(rec, &a->host->log, link) {
-		assert_true(rec->owed || rec->type != GPE_REC_MSG);
+		assert_true(rec->holds_credit || rec->type != GPE_REC_MSG);
 		recs[ev.read.n++] = rec;
 	}
 	u_event(net, 0, &ev);
 	list_for_each_entry(rec, &a->host->log, link)
-		assert_false(rec->owed);
+		assert_false(rec->holds_credit);
 	fill(net, b, 1000);
 	assert_true(unread(a) > 2 * once - 3000);
 	assert_true(unread(a) < 2 * once + 3000);
@@ -152,12 +152,12 @@ static int submit_own(struct u_net *net, struct u_sock *s, u8 level,
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.local_at = &s->local;
+	ev.submit.handle = &s->local;
 	ev.submit.buf = buf;
 	ev.submit.len = buf->len;
 	ev.submit.level = level;
-	ev.submit.own = true;
-	ev.submit.spare = spare;
+	ev.submit.own_copy = true;
+	ev.submit.local_space = spare;
 	u_event(net, s->node->index, &ev);
 	s->block = ev.submit.block;
 	return ev.submit.ret;
@@ -201,8 +201,9 @@ static void gpe_credit_apart__own_copies_need_no_room(void **state)
 	net->node[0].hold = true;
 	for (i = 0; i < 1000; i++) {
 		push_own(net, a, i % 50 ? 1000 : GPE_MSG_MAX, 0);
-		assert_false(list_last_entry(&a->host->log, struct gpe_rec,
-					     link)->owed);
+		assert_false(
+			list_last_entry(&a->host->log, struct gpe_rec, link)
+				->holds_credit);
 	}
 	assert_true(unread(a) > 10 * LIMIT);
 	/* Another member of the same node does need room. */
@@ -303,7 +304,7 @@ static void gpe_buf_sent__once_it_is_stable(void **state)
 	net->node[0].hold = true;
 	net->node[1].hold = true;
 	watched = content(1000);
-	ev.submit.local_at = &a->local;
+	ev.submit.handle = &a->local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
 	ev.submit.level = GPE_FIFO;
@@ -334,11 +335,11 @@ static void gpe_buf_sent__for_each_copy(void **state)
 	(void)state;
 	u_run(net, 100 * U_MS);
 	watched = content(1000);
-	ev.submit.local_at = &a->local;
+	ev.submit.handle = &a->local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
-	ev.submit.some = some;
-	ev.submit.n_some = 2;
+	ev.submit.dsts = some;
+	ev.submit.n_dsts = 2;
 	net->filter = no_acks;
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, 0);
@@ -362,7 +363,7 @@ static void gpe_buf_sent__when_its_epoch_is_over(void **state)
 	u_member(net, 1, "g");
 	u_run(net, 100 * U_MS);
 	watched = content(1000);
-	ev.submit.local_at = &a->local;
+	ev.submit.handle = &a->local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
 	ev.submit.level = GPE_TOTAL;
@@ -378,9 +379,9 @@ static void gpe_buf_sent__when_its_epoch_is_over(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_unread_tie__fresh_start),
+		cmocka_unit_test(gpe_unread_attach__fresh_start),
 		cmocka_unit_test(gpe_credit_old__senders_that_come_and_go),
-		cmocka_unit_test(gpe_credit_kept__room_comes_back_once),
+		cmocka_unit_test(gpe_grant_read__room_comes_back_once),
 		cmocka_unit_test(gpe_credit_apart__own_copies_need_no_room),
 		cmocka_unit_test(gpe_credit_apart__one_large_message_at_a_time),
 		cmocka_unit_test(

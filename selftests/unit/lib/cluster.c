@@ -83,19 +83,22 @@ static void transmit(struct u_node *n, const struct gpe_act_send *send)
 		struct u_fate fate = { 1, 0 };
 		u32 to = __ffs64(paths) % U_NODES;
 
-		net->way = __ffs64(paths) / U_NODES;
+		net->network = __ffs64(paths) / U_NODES;
 		net->sent++;
 		if (to >= net->n || net->cut[n->index][to] ||
-		    net->dead >> net->way & 1)
+		    net->dead >> net->network & 1)
 			continue;
 		if (net->filter)
 			net->filter(net, n->index, to, buf, &fate);
 		while (fate.copies--) {
 			gpe_buf_get(buf);
 			heap_add(net, (struct u_packet){
-				.at = net->now + U_LATENCY + fate.delay_ns,
-				.from = n->index + U_NODES * net->way,
-				.to = to, .buf = buf });
+					      .at = net->now + U_LATENCY +
+						    fate.delay_ns,
+					      .from = n->index +
+						      U_NODES * net->network,
+					      .to = to,
+					      .buf = buf });
 		}
 	}
 	gpe_buf_put(buf);
@@ -158,9 +161,9 @@ static void keep(struct u_sock *s, const struct gpe_rec *rec)
 		gpe_msg_info(rec, &info);
 		r->level = info.level;
 		r->lamport = info.lamport;
-		r->talk = rec->talk;
+		r->rpc = rec->rpc;
 		r->lost = rec->lost;
-		r->number = info.number;
+		r->number = info.query_id;
 		r->len = info.len;
 		r->position = info.position;
 		r->vid = info.vid;
@@ -174,13 +177,14 @@ static void keep(struct u_sock *s, const struct gpe_rec *rec)
 		break;
 	case GPE_REC_NODES:
 		break;
-	case GPE_REC_COPY:
-		r->copy = *container_of(rec, struct gpe_copy_rec, rec);
-		r->vid = r->copy.vid;
+	case GPE_REC_XFER:
+		r->xfer = *container_of(rec, struct gpe_xfer_rec, rec);
+		r->vid = r->xfer.vid;
 		break;
 	default:
-		r->vid = container_of(rec, struct gpe_note, rec)->vid;
-		r->moves = container_of(rec, struct gpe_note, rec)->moves;
+		r->vid = container_of(rec, struct gpe_quorum_rec, rec)->vid;
+		r->moves =
+			container_of(rec, struct gpe_quorum_rec, rec)->new_view;
 		break;
 	}
 }
@@ -256,8 +260,8 @@ static void deliver(struct u_node *n, struct u_host *host,
 		if (s->client)
 			deliver_client(s, view, rec);
 		if (s->client ||
-		    (view && container_of(rec, struct gpe_view_rec,
-					  rec)->quiet))
+		    (view &&
+		     container_of(rec, struct gpe_view_rec, rec)->clients_only))
 			continue;
 		if (view)
 			s->attached = n->net->quiet ? holds_quiet(s, view) :
@@ -284,7 +288,7 @@ static void gone(struct u_sock *s, const struct gpe_act *act)
 	s->attached = false;
 	s->local = NULL;
 	s->error = act->gone.error;
-	s->why = act->gone.why;
+	s->reason = act->gone.reason;
 }
 
 /* ---- steps ---- */
@@ -349,7 +353,7 @@ static bool one_step(struct u_node *n, struct gpe_event *ev)
 	gpe_shim_fail_in = 0;
 	if (was && !n->fail_in)
 		n->failed = true;
-	n->most_work = max(n->most_work, n->out->work);
+	n->max_work = max(n->max_work, n->out->work);
 	assert_true(n->out->n <= GPE_ACTS_MAX);
 	assert_true(n->out->used <= GPE_ARENA);
 	for (i = 0; i < n->out->n; i++)
@@ -465,7 +469,7 @@ static void arrive(struct u_net *net)
 		ev.packet.hdr_len = min(pkt.buf->len, GPE_HDR_MAX);
 		ev.packet.len = pkt.buf->len;
 		ev.packet.buf = pkt.buf;
-		ev.packet.follows = follows(net, &pkt);
+		ev.packet.more = follows(net, &pkt);
 		u_event(net, pkt.to, &ev);
 	}
 	gpe_buf_put(pkt.buf);
@@ -569,7 +573,7 @@ void u_start(struct u_net *net, u32 i)
 	}
 }
 
-void u_second(struct u_net *net)
+void u_add_second_network(struct u_net *net)
 {
 	u32 i, k;
 
@@ -699,7 +703,7 @@ u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c)
 
 bool u_state_is(const struct u_net *net, u32 i, enum gpe_state state)
 {
-	return net->node[i].engine && net->node[i].engine->run.state == state;
+	return net->node[i].engine && net->node[i].engine->ctx.state == state;
 }
 
 bool u_one_view(const struct u_net *net, u32 mask)
@@ -712,23 +716,23 @@ bool u_one_view(const struct u_net *net, u32 mask)
 
 		if (!(mask >> i & 1))
 			continue;
-		if (!e || e->run.state != GPE_ST_NORMAL || e->run.doubt ||
-		    e->run.ep.n != hweight64(mask) ||
-		    (epoch && e->run.ep.epoch != epoch))
+		if (!e || e->ctx.state != GPE_ST_NORMAL ||
+		    e->ctx.revalidating || e->ctx.ep.n != hweight64(mask) ||
+		    (epoch && e->ctx.ep.epoch != epoch))
 			return false;
-		epoch = e->run.ep.epoch;
-		for (k = 0; k < e->run.ep.n; k++)
-			if (e->run.ep.seat[k].id > net->n ||
-			    !(mask >> (e->run.ep.seat[k].id - 1) & 1))
+		epoch = e->ctx.ep.epoch;
+		for (k = 0; k < e->ctx.ep.n; k++)
+			if (e->ctx.ep.nodes[k].id > net->n ||
+			    !(mask >> (e->ctx.ep.nodes[k].id - 1) & 1))
 				return false;
 	}
 	return true;
 }
 
-const char *u_why(const struct u_net *net, u32 i)
+const char *u_reason(const struct u_net *net, u32 i)
 {
 	static struct gpe_node_info info;
 
 	gpe_node_info(net->node[i].engine, &info);
-	return info.why;
+	return info.reason;
 }

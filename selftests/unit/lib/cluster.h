@@ -5,7 +5,7 @@
  * delivered.
  *
  * Path p of each node leads to node p. If there is a second network
- * (u_second()), path U_NODES + p leads to node p by that one. Nothing is random
+ * (u_add_second_network()), path U_NODES + p leads to node p by that one. Nothing is random
  * unless the filter of a test makes it so.
  */
 #ifndef UNIT_CLUSTER_H
@@ -93,14 +93,14 @@ struct u_rec {
 	u64 hash;		/* of all bytes */
 	u64 position;
 	u64 lamport;
-	u8 talk;		/* enum gpe_talk */
+	u8 rpc; /* enum gpe_rpc_kind */
 	u32 number;
 	u32 lost;		/* gpe_rec.lost */
 	struct gpe_vid vid;
 	struct gpe_addr sender;
 	struct gpe_view *view;	/* with a reference */
 	bool moves;		/* resumed: another view follows */
-	struct gpe_copy_rec copy;
+	struct gpe_xfer_rec xfer;
 };
 
 struct u_sock {
@@ -115,8 +115,8 @@ struct u_sock {
 	bool attached;		/* reads: between its first and last view */
 	bool closing;
 	int error;		/* of GONE */
-	u32 asked;		/* see u_ask() */
-	u16 why;		/* of GONE */
+	u32 query_number; /* see u_query() */
+	u16 reason; /* of GONE */
 	enum gpe_block block;	/* of the last send */
 	struct gpe_vid vid;	/* of the last send */
 	struct u_rec *rec;
@@ -144,7 +144,7 @@ struct u_node {
 	bool hold;		/* programs do not read */
 	bool lazy;		/* what does not fit into a step is left */
 	bool more;		/* something was left so */
-	u32 most_work;		/* highest gpe_out.work so far */
+	u32 max_work; /* highest gpe_out.work so far */
 	u32 mtu;
 	u32 next_port;
 	struct u_host *hosts;
@@ -186,16 +186,16 @@ struct u_net {
 	bool quiet;		/* sockets keep no records */
 	bool apart;		/* each socket has a process of its own */
 	bool client;		/* sockets that join are clients */
-	u8 share;		/* GPE_SHARE_* of sockets that join */
-	struct gpe_place had;	/* the same */
+	u8 xfer_flags; /* GPE_QUOTA_* of sockets that join */
+	struct gpe_position saved_pos; /* the same */
 	u16 umask;		/* bits that new groups do not have */
-	struct gpe_who who;	/* rights of sockets that join */
+	struct gpe_cred cred; /* rights of sockets that join */
 	u32 gid;		/* their group, 0: 7 */
 	u64 rng;
 	struct u_node node[U_NODES];
 	bool cut[U_NODES][U_NODES];
 	u32 dead;		/* networks that carry nothing, a mask */
-	u32 way;		/* for a filter: the packet's network */
+	u32 network; /* for a filter: the packet's network */
 	u_filter *filter;
 	u64 filter_arg;
 	struct u_packet *heap;
@@ -207,7 +207,7 @@ struct u_net {
 /* Makes nodes 0 to @n - 1, which do not run yet. */
 struct u_net *u_new(u32 n);
 /* Adds a second network for all nodes that run. */
-void u_second(struct u_net *net);
+void u_add_second_network(struct u_net *net);
 /* Frees everything, and checks that no allocation and no buffer is left. */
 void u_free(struct u_net *net);
 /* Runs @n nodes until they are one view. */
@@ -244,7 +244,7 @@ u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c);
 bool u_state_is(const struct u_net *net, u32 i, enum gpe_state state);
 /* These nodes (a mask), and no others, are one node view, at each of them. */
 bool u_one_view(const struct u_net *net, u32 mask);
-const char *u_why(const struct u_net *net, u32 i);
+const char *u_reason(const struct u_net *net, u32 i);
 
 /* ---- programs ---- */
 
@@ -279,8 +279,8 @@ int u_decline(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
  * Asks all members question @number, or @any other one. @s->asked is then how many
  * it was for, if to all.
  */
-int u_ask(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
-	  u64 tag);
+int u_query(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
+	    u64 tag);
 struct gpe_addr u_addr(const struct u_sock *s);
 /* Tries again after each WAKE until the message is accepted. */
 void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag);

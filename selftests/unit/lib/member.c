@@ -43,13 +43,13 @@ int u_try_join(struct u_net *net, u32 i, const char *name,
 	ev.join.props.perm.uid = i;
 	ev.join.props.perm.gid = 7;
 	ev.join.props.perm.mode = GPE_MODES & ~net->umask;
-	ev.join.who = net->who;
+	ev.join.cred = net->cred;
 	ev.join.port = s->port;
 	ev.join.limit = limit ? limit : GPE_MSG_MAX + GPE_LIMIT_SLACK;
-	ev.join.local_at = &s->local;
+	ev.join.handle = &s->local;
 	ev.join.client = net->client;
-	ev.join.share = net->share;
-	ev.join.had = net->had;
+	ev.join.xfer_flags = net->xfer_flags;
+	ev.join.saved_pos = net->saved_pos;
 	ident = gpe_ident_new(net->apart ? s->port : 1, i, net->gid ? net->gid : 7, "unit",
 			      net->apart ? s->port % 5 : 1);
 	assert_non_null(ident);
@@ -93,8 +93,8 @@ void u_leave(struct u_net *net, struct u_sock *s)
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
 	s->closing = true;
-	ev.leave.local_at = &s->local;
-	ev.leave.why = GPE_WHY_LEAVE;
+	ev.leave.handle = &s->local;
+	ev.leave.reason = GPE_REASON_LEAVE;
 	u_event(net, s->node->index, &ev);
 }
 
@@ -107,15 +107,15 @@ static int submit(struct u_net *net, struct u_sock *s, struct gpe_event *ev,
 	for (i = 0; i < ev->submit.len; i++)
 		buf->data[i] = i < 8 ? tag >> (56 - 8 * i) : tag * 31 + i * 7;
 	ev->type = GPE_EV_SUBMIT;
-	ev->submit.local_at = &s->local;
+	ev->submit.handle = &s->local;
 	ev->submit.buf = buf;
 	u_event(net, s->node->index, ev);
 	gpe_buf_put(buf);
 	s->block = ev->submit.block;
 	s->vid = ev->submit.vid;
-	s->asked = 0;
+	s->query_number = 0;
 	if (ev->submit.view) {
-		s->asked = ev->submit.view->n;
+		s->query_number = ev->submit.view->n;
 		gpe_view_put(ev->submit.view);
 	}
 	return ev->submit.ret;
@@ -132,7 +132,7 @@ int u_send_in(struct u_net *net, struct u_sock *s, const struct gpe_vid *vid)
 {
 	struct gpe_event ev = { .submit = { .len = 8, .level = GPE_FIFO } };
 
-	ev.submit.demand = true;
+	ev.submit.check_view = true;
 	ev.submit.vid = *vid;
 	return submit(net, s, &ev, 1);
 }
@@ -142,7 +142,7 @@ int u_send_to(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
 {
 	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
 
-	ev.submit.to_one = true;
+	ev.submit.unicast = true;
 	ev.submit.dst = *to;
 	return submit(net, s, &ev, tag);
 }
@@ -152,8 +152,8 @@ int u_send_some(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
 {
 	struct gpe_event ev = { .submit = { .len = len, .level = level } };
 
-	ev.submit.some = to;
-	ev.submit.n_some = n;
+	ev.submit.dsts = to;
+	ev.submit.n_dsts = n;
 	return submit(net, s, &ev, tag);
 }
 
@@ -162,21 +162,21 @@ int u_decline(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
 {
 	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
 
-	ev.submit.to_one = true;
+	ev.submit.unicast = true;
 	ev.submit.dst = *to;
-	ev.submit.talk = GPE_TALK_DECLINE;
-	ev.submit.number = 1;
+	ev.submit.rpc = GPE_RPC_DECLINE;
+	ev.submit.query_id = 1;
 	return submit(net, s, &ev, 1);
 }
 
-int u_ask(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
-	  u64 tag)
+int u_query(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
+	    u64 tag)
 {
 	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
 
-	ev.submit.to_any = any;
-	ev.submit.talk = GPE_TALK_ASK;
-	ev.submit.number = number;
+	ev.submit.anycast = any;
+	ev.submit.rpc = GPE_RPC_QUERY;
+	ev.submit.query_id = number;
 	return submit(net, s, &ev, tag);
 }
 
@@ -223,7 +223,7 @@ void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag)
 		if (!u_until(net, s->host->wakes != wakes, 10000))
 			fail_msg("no wake: node %u len %u block %d state %d",
 				 s->node->index, len, s->block,
-				 s->node->engine->run.state);
+				 s->node->engine->ctx.state);
 	}
 }
 
@@ -430,30 +430,30 @@ static void check_pair(const struct u_sock *a, const struct u_sock *b)
 /* Rank 0 has counted the members and groups of each node correctly. */
 static void check_shares(const struct gpe_node *node)
 {
-	struct gpe_shares s = { 0 };
+	struct gpe_quotas s = { 0 };
 	struct gpe_group *grp;
 	u64 gid = 0;
 	u32 i;
 
-	if (node->run.ep.self || !node->run.ep.n || node->run.opening.on)
+	if (node->ctx.ep.self || !node->ctx.ep.n || node->ctx.opening.active)
 		return;
-	while ((grp = gpe_group_after(&node->run, gid))) {
+	while ((grp = gpe_group_after(&node->ctx, gid))) {
 		const struct gpe_view *view = grp->latest;
 
 		gid = grp->gid;
 		if (view->n)
-			s.of[gpe_share_rank(node, view)].groups++;
+			s.node[gpe_quota_rank(node, view)].groups++;
 		for (i = 0; i < gpe_users(view); i++, s.members++) {
 			const struct gpe_addr *addr = &gpe_user(view, i)->addr;
 
-			s.of[gpe_rank_of(&node->run, addr->node, addr->inc)]
+			s.node[gpe_rank_of(&node->ctx, addr->node, addr->inc)]
 				.members++;
 		}
 		for (i = GPE_OP_JOIN; i <= GPE_OP_CONNECT; i++)
-			if (grp->draft[i - 1])
-				s.joining += grp->draft[i - 1]->members;
+			if (grp->batch[i - 1])
+				s.joining += grp->batch[i - 1]->members;
 	}
-	assert_memory_equal(&s, &node->shares, sizeof(s));
+	assert_memory_equal(&s, &node->quotas, sizeof(s));
 }
 
 void u_check(struct u_net *net)

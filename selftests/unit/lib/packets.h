@@ -56,7 +56,7 @@ static inline int w_decode_at(const u8 *p, u32 hdr_len, u32 len, u32 off)
 	assert_non_null(w_mem);
 	memcpy(w_mem, p, hdr_len);
 	ev.hdr = w_mem;
-	return gpe_wire_decode(&w_node->run, &ev, &w_out);
+	return gpe_wire_decode(&w_node->ctx, &ev, &w_out);
 }
 
 static inline int w_decode(const struct w_pkt *w)
@@ -75,7 +75,7 @@ static inline void w_put(u8 *p, u32 size, u64 val)
 static inline void w_open(struct w_pkt *w, enum gpe_pkt_type type, u64 dst)
 {
 	memset(w, 0, sizeof(*w));
-	w->hdr_len = gpe_wire_open(&w_node->run, w->p, type, dst);
+	w->hdr_len = gpe_wire_open(&w_node->ctx, w->p, type, dst);
 }
 
 static inline void w_close(struct w_pkt *w, u32 body, u32 payload)

@@ -17,7 +17,7 @@ static void members(u32 n)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 500 * U_MS);
 	for (i = 0; i < n; i++)
-		r[i] = net->node[0].engine->run.ep.seat[i].id - 1;
+		r[i] = net->node[0].engine->ctx.ep.nodes[i].id - 1;
 }
 
 static bool is_data(const struct gpe_shim_buf *buf, bool dir)
@@ -42,7 +42,7 @@ static void keep_back(struct u_net *n, u32 from, u32 to,
 	}
 }
 
-static void gpe_rx_gate__late_data_is_not_taken_in(void **state)
+static void gpe_rx_allowed__late_data_is_not_taken_in(void **state)
 {
 	u64 was;
 	u32 i;
@@ -134,7 +134,7 @@ static void to_first(struct u_net *n, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void gpe_fetch_missing__fetched_from_the_holder_under_loss(void **state)
+static void gpe_cut_fetch__fetched_from_the_holder_under_loss(void **state)
 {
 	u32 i, k;
 
@@ -151,7 +151,7 @@ static void gpe_fetch_missing__fetched_from_the_holder_under_loss(void **state)
 		u_wait(net, u_members(s[r[i]]) == 4, 10000);
 	for (i = 0; i < 4; i++)
 		assert_int_equal(u_msgs(s[r[i]]), 30);
-	assert_true(u_count(net, r[0], GPE_CNT_TX_REPAIRS) >= 3 * 30);
+	assert_true(u_count(net, r[0], GPE_CNT_TX_RETRANSMITS) >= 3 * 30);
 	u_check(net);
 	u_free(net);
 }
@@ -175,12 +175,12 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 	assert_int_equal(u_count(net, r[0], GPE_CNT_DROP_WEDGED) - was, 1);
 	u_kill(net, r[2]);
 	u_wait(net, u_state_is(net, r[0], GPE_ST_WEDGED), 2000);
-	was = u_count(net, r[0], GPE_CNT_TX_REPAIRS);
+	was = u_count(net, r[0], GPE_CNT_TX_RETRANSMITS);
 	u_inject(net, r[0], r[1], w.p, w.len);
 	/* The same for a stream that is not in the region. */
 	w.p[GPE_WIRE_HDR + 24] = 9;
 	u_inject(net, r[0], r[1], w.p, w.len);
-	assert_true(u_count(net, r[0], GPE_CNT_TX_REPAIRS) - was < 20);
+	assert_true(u_count(net, r[0], GPE_CNT_TX_RETRANSMITS) - was < 20);
 	u_wait(net, u_members(s[r[0]]) == 2 && u_members(s[r[1]]) == 2, 2000);
 	u_free(net);
 }
@@ -213,7 +213,7 @@ static void two_proposals(struct u_net *n, u32 from, u32 to,
  * first proposal is taken over. Its cut has nothing of that stream, so neither
  * rank 0 nor rank 1 delivers it.
  */
-static void gpe_region_set_cut__fetched_for_another_proposal(void **state)
+static void gpe_cut_set__fetched_for_another_proposal(void **state)
 {
 	struct gpe_region *rgn;
 	u32 i;
@@ -229,7 +229,7 @@ static void gpe_region_set_cut__fetched_for_another_proposal(void **state)
 	u_wait(net, net->filter_arg == 2, 2000);
 	u_isolate(net, r[0], true);
 	u_link(net, r[1], r[2], true);
-	rgn = gpe_region_find(&net->node[r[1]].engine->run, U_SET(7), false);
+	rgn = gpe_region_find(&net->node[r[1]].engine->ctx, U_SET(7), false);
 	assert_non_null(rgn);
 	u_wait(net, gpe_stream(rgn, 2)->cum > gpe_stream(rgn, 2)->stable, 2000);
 	u_kill(net, r[2]);
@@ -257,7 +257,7 @@ static void no_log_no_data(struct u_net *n, u32 from, u32 to,
 
 static struct gpe_view *latest(u32 rank, const char *name)
 {
-	return gpe_group_by_name(&net->node[r[rank]].engine->run, name)->latest;
+	return gpe_group_by_name(&net->node[r[rank]].engine->ctx, name)->latest;
 }
 
 /*
@@ -366,12 +366,12 @@ static void gpe_marks_lost__more_changes_than_remembered(void **state)
 	(void)state;
 	ask(&old, &answers);
 	u_push(net, answers, GPE_CAUSAL, 50, 2);
-	for (i = 0; i <= GPE_HIST; i++) {
+	for (i = 0; i <= GPE_MARKER_DEPS; i++) {
 		u_join(net, r[1], "h");
 		u_wait(net, latest(3, "h")->n == 4 + i, 100);
 		u_push(net, answers, GPE_CAUSAL, 50, 3 + i);
 	}
-	nobody_has_it(old, 2 + GPE_HIST);
+	nobody_has_it(old, 2 + GPE_MARKER_DEPS);
 	u_check(net);
 	u_free(net);
 }
@@ -380,7 +380,7 @@ static void gpe_marks_lost__more_changes_than_remembered(void **state)
  * The same while the nodes change: the first change is forgotten. A message that was
  * sent before that is void, and no later one is accepted until the view is installed.
  */
-static void gpe_past_add__senders_wait(void **state)
+static void gpe_marker_deps_add__senders_wait(void **state)
 {
 	struct u_sock *old, *answers;
 	u32 dies, i;
@@ -407,7 +407,7 @@ static void gpe_past_add__senders_wait(void **state)
 		u_check(net);
 		u_free(net);
 	}
-	gpe_shim_hist = GPE_HIST_USUAL;
+	gpe_shim_hist = GPE_MARKER_DEPS_DEFAULT;
 }
 
 int main(void)
@@ -415,15 +415,14 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_marks_lost__answer_without_its_question),
 		cmocka_unit_test(gpe_marks_lost__more_changes_than_remembered),
-		cmocka_unit_test(gpe_past_add__senders_wait),
+		cmocka_unit_test(gpe_marker_deps_add__senders_wait),
 		cmocka_unit_test(
 			gpe_mark_lost__unknown_to_a_node_that_is_behind),
-		cmocka_unit_test(
-			gpe_region_set_cut__fetched_for_another_proposal),
-		cmocka_unit_test(gpe_rx_gate__late_data_is_not_taken_in),
+		cmocka_unit_test(gpe_cut_set__fetched_for_another_proposal),
+		cmocka_unit_test(gpe_rx_allowed__late_data_is_not_taken_in),
 		cmocka_unit_test(gpe_stream_drain__log_comes_with_the_cut),
 		cmocka_unit_test(
-			gpe_fetch_missing__fetched_from_the_holder_under_loss),
+			gpe_cut_fetch__fetched_from_the_holder_under_loss),
 		cmocka_unit_test(gpe_region_rx_repair__too_large_a_request),
 	};
 

@@ -75,7 +75,7 @@ static void no_acks(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void gpe_form_consider__one_to_five_nodes(void **state)
+static void gpe_election_check_formation__one_to_five_nodes(void **state)
 {
 	u32 n;
 
@@ -87,7 +87,7 @@ static void gpe_form_consider__one_to_five_nodes(void **state)
 static void sizes_with(u_filter *filter, u64 arg)
 {
 	struct u_net *net = three();
-	u32 frag = net->node[0].engine->run.frag_len, i, k, at;
+	u32 frag = net->node[0].engine->ctx.frag_len, i, k, at;
 	u32 sizes[] = { 0, 1, 7, frag - 1, frag, frag + 1, GPE_MSG_MAX, 2 };
 
 	net->filter = filter;
@@ -138,7 +138,7 @@ static void gpe_region_append__all_sizes_shuffled(void **state)
 static void gpe_region_timer__last_item_lost(void **state)
 {
 	struct u_net *net = three();
-	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS);
+	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
 
 	(void)state;
 	net->filter = drop_first_data;
@@ -148,14 +148,14 @@ static void gpe_region_timer__last_item_lost(void **state)
 	assert_int_equal(net->filter_arg, 0);
 	assert_false(u_got(s[1], 1));
 	u_wait(net, u_got(s[1], 1) && u_got(s[2], 1), 200);
-	assert_int_equal(u_count(net, 0, GPE_CNT_TX_REPAIRS) - was, 2);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was, 2);
 	u_free(net);
 }
 
 static void gpe_region_rx_ack__repair_goes_to_the_node_that_asks(void **state)
 {
 	struct u_net *net = three();
-	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS), began;
+	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS), began;
 
 	(void)state;
 	net->filter = drop_first_data;
@@ -167,7 +167,7 @@ static void gpe_region_rx_ack__repair_goes_to_the_node_that_asks(void **state)
 	u_wait(net, u_got(s[1], 2) && u_got(s[2], 2), 1000);
 	assert_true(net->now - began < 5 * U_MS);
 	u_run(net, 200 * U_MS);
-	assert_int_equal(u_count(net, 0, GPE_CNT_TX_REPAIRS) - was, 1);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was, 1);
 	u_check(net);
 	u_free(net);
 }
@@ -190,7 +190,7 @@ static void gpe_region_rx_data__duplicates_are_counted(void **state)
 	u_free(net);
 }
 
-static void gpe_region_room__full_window_blocks_and_wakes(void **state)
+static void gpe_region_has_window__full_window_blocks_and_wakes(void **state)
 {
 	struct u_net *net = three();
 	u32 n, wakes;
@@ -215,7 +215,7 @@ static void gpe_region_room__full_window_blocks_and_wakes(void **state)
 }
 
 /* A send waits for any marker that is due, so also for one of another region. */
-static void gpe_region_room__marker_of_another_group(void **state)
+static void gpe_region_has_window__marker_of_another_group(void **state)
 {
 	struct u_net *net = u_cluster(4);
 	struct gpe_region *all;
@@ -229,7 +229,7 @@ static void gpe_region_room__marker_of_another_group(void **state)
 			h = u_member(net, 2 - i, "three");
 	}
 	u_run(net, 200 * U_MS);
-	all = gpe_region_find(&net->node[0].engine->run, U_SET(15), false);
+	all = gpe_region_find(&net->node[0].engine->ctx, U_SET(15), false);
 	assert_ptr_equal(h->node, &net->node[0]);
 	net->filter = no_acks;
 	u_push(net, m[0], GPE_FIFO, 8, 1);
@@ -248,7 +248,7 @@ static void gpe_region_room__marker_of_another_group(void **state)
 	u_free(net);
 }
 
-static void gpe_region_room__empty_window_takes_the_largest(void **state)
+static void gpe_region_has_window__empty_window_takes_the_largest(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct u_sock *a, *b;
@@ -262,7 +262,7 @@ static void gpe_region_room__empty_window_takes_the_largest(void **state)
 	net->node[0].mtu = GPE_DGRAM_MAX;
 	net->node[1].mtu = GPE_DGRAM_MAX;
 	u_wait(net, u_one_view(net, 3), 5000);
-	assert_int_equal(net->node[0].engine->run.frag_len, GPE_FRAG_MIN);
+	assert_int_equal(net->node[0].engine->ctx.frag_len, GPE_FRAG_MIN);
 	a = u_member(net, 0, "g");
 	b = u_member(net, 1, "g");
 	u_push(net, a, GPE_FIFO, GPE_MSG_MAX, 1);
@@ -283,7 +283,8 @@ static void gpe_region_timer__settled_streams_cost_nothing(void **state)
 		u_push(net, s[i % 3], GPE_TOTAL, 3000, i + 1);
 	u_run(net, 1000 * U_MS);
 	for (i = 0; i < 3; i++) {
-		list_for_each_entry(rgn, &net->node[i].engine->run.regions, all) {
+		list_for_each_entry(rgn, &net->node[i].engine->ctx.regions,
+				    all) {
 			assert_false(rgn->timer.armed);
 			assert_int_equal(rgn->inflight_data, 0);
 			assert_int_equal(rgn->inflight_ctl, 0);
@@ -329,7 +330,7 @@ static void gpe_region_rx_data__strangers_are_dropped(void **state)
 	struct u_net *net = three();
 	u64 region = u_count(net, 0, GPE_CNT_DROP_REGION);
 	u64 wedged = u_count(net, 0, GPE_CNT_DROP_WEDGED);
-	u64 place = u_count(net, 0, GPE_CNT_DROP_PLACE);
+	u64 place = u_count(net, 0, GPE_CNT_DROP_MISMATCH);
 	u64 window = u_count(net, 0, GPE_CNT_DROP_WINDOW);
 
 	(void)state;
@@ -345,7 +346,7 @@ static void gpe_region_rx_data__strangers_are_dropped(void **state)
 	data_to(net, 0, 1, 7, GPE_WINDOW_RX + 5, 1, false, false, 0);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_WINDOW) - window, 1);
 	data_to(net, 0, 1, 7, 1, 1, true, false, 0);	/* not of the log */
-	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PLACE) - place, 1);
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MISMATCH) - place, 1);
 	u_free(net);
 }
 
@@ -392,7 +393,7 @@ static void gpe_flush_expired__leader_was_lied_about(void **state)
 	u_push(net, s[1], GPE_FIFO, 10, 1);
 	u_wait(net, u_got(s[2], 1), 100);
 	u_run(net, 10 * U_MS);
-	rgn = gpe_region_find(&net->node[1].engine->run, U_SET(7), false);
+	rgn = gpe_region_find(&net->node[1].engine->ctx, U_SET(7), false);
 	assert_non_null(rgn);
 	w_as(net, 0);
 	w_open(&w, GPE_PK_ACK, 0);
@@ -477,7 +478,7 @@ static bool is_held(struct u_net *net, u64 pause, u32 len)
 	return u_count(net, 0, GPE_CNT_TX_ITEMS) == was;
 }
 
-static void gpe_tx_hold__streaks_and_pauses(void **state)
+static void gpe_tx_cork__streaks_and_pauses(void **state)
 {
 	static const u32 sizes[] = { 64, 8000 };
 	struct u_net *net = three();
@@ -489,8 +490,8 @@ static void gpe_tx_hold__streaks_and_pauses(void **state)
 		/* Messages that come now and then are sent at once. */
 		for (i = 0; i < 20; i++)
 			assert_false(is_held(net, U_MS, sizes[k]));
-		for (i = 0; i < 2 * GPE_STREAK; i++)
-			is_held(net, GPE_HOLD_NS + 1, sizes[k]);
+		for (i = 0; i < 2 * GPE_BURST; i++)
+			is_held(net, GPE_CORK_NS + 1, sizes[k]);
 		/* A pause does not end a streak, a long one does. */
 		assert_true(is_held(net, 2 * U_MS, sizes[k]));
 		assert_false(is_held(net, 20 * U_MS, sizes[k]));
@@ -501,14 +502,17 @@ static void gpe_tx_hold__streaks_and_pauses(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_form_consider__one_to_five_nodes),
+		cmocka_unit_test(
+			gpe_election_check_formation__one_to_five_nodes),
 		cmocka_unit_test(gpe_region_append__all_sizes),
 		cmocka_unit_test(gpe_region_append__all_sizes_under_loss),
 		cmocka_unit_test(gpe_region_append__all_sizes_shuffled),
-		cmocka_unit_test(gpe_region_room__full_window_blocks_and_wakes),
-		cmocka_unit_test(gpe_region_room__marker_of_another_group),
 		cmocka_unit_test(
-			gpe_region_room__empty_window_takes_the_largest),
+			gpe_region_has_window__full_window_blocks_and_wakes),
+		cmocka_unit_test(
+			gpe_region_has_window__marker_of_another_group),
+		cmocka_unit_test(
+			gpe_region_has_window__empty_window_takes_the_largest),
 		cmocka_unit_test(gpe_region_rx_data__duplicates_are_counted),
 		cmocka_unit_test(gpe_region_rx_data__strangers_are_dropped),
 		cmocka_unit_test(
@@ -518,7 +522,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_region_timer__settled_streams_cost_nothing),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
-		cmocka_unit_test(gpe_tx_hold__streaks_and_pauses),
+		cmocka_unit_test(gpe_tx_cork__streaks_and_pauses),
 		cmocka_unit_test(gpe_flush_expired__leader_was_lied_about),
 		cmocka_unit_test(gpe_rx__damaged_packets),
 	};

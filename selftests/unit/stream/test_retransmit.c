@@ -54,7 +54,7 @@ static void hole(struct u_net *net, u32 from, u32 to,
 static u64 again_after(u64 ns)
 {
 	struct u_net *net = cluster(3);
-	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS);
+	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
 
 	net->filter = late;
 	net->filter_arg = ns;
@@ -62,7 +62,7 @@ static u64 again_after(u64 ns)
 	u_push(net, s[0], GPE_FIFO, 100, 2);
 	u_wait(net, u_got(s[1], 2) && u_got(s[2], 2), 1000);
 	u_run(net, 100 * U_MS);
-	was = u_count(net, 0, GPE_CNT_TX_REPAIRS) - was;
+	was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was;
 	u_check(net);
 	u_free(net);
 	return was;
@@ -91,7 +91,7 @@ static void gpe_nack_list__asks_in_one_packet(void **state)
 static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
 {
 	struct u_net *net = cluster(3);
-	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS), sent;
+	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS), sent;
 	u32 i;
 
 	(void)state;
@@ -99,13 +99,13 @@ static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
 	for (i = 1; i <= 60; i++)
 		u_push(net, s[0], GPE_FIFO, 1000, i);
 	u_run(net, 2000 * U_MS);
-	sent = u_count(net, 0, GPE_CNT_TX_REPAIRS) - was;
+	sent = u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was;
 	assert_true(u_got(s[2], 60) && !u_got(s[1], 1));
 	assert_in_range(sent, 60, 2 * 60 + 25 * GPE_ACK_EVERY);
 	net->filter = NULL;
 	/* The next try arrives, and then everything else at once. */
 	u_wait(net, u_got(s[1], 60), 700);
-	sent = u_count(net, 0, GPE_CNT_TX_REPAIRS) - was - sent;
+	sent = u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was - sent;
 	assert_in_range(sent, 60, 2 * 60);
 	u_check(net);
 	u_free(net);
@@ -114,13 +114,13 @@ static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
 static void gpe_tx_items__one_receiver_is_no_repair(void **state)
 {
 	struct u_net *net = cluster(2);
-	u64 was = u_count(net, 0, GPE_CNT_TX_REPAIRS);
+	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
 	u64 items = u_count(net, 0, GPE_CNT_TX_ITEMS);
 
 	(void)state;
 	u_push(net, s[0], GPE_FIFO, 100, 1);
 	u_wait(net, u_got(s[1], 1), 1000);
-	assert_int_equal(u_count(net, 0, GPE_CNT_TX_REPAIRS), was);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_RETRANSMITS), was);
 	assert_int_equal(u_count(net, 0, GPE_CNT_TX_ITEMS), items + 1);
 	u_free(net);
 }

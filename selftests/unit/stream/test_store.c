@@ -31,7 +31,7 @@ static void begin(void)
 
 static struct gpe_msg *add(u64 first, u32 n_frags, u64 have)
 {
-	struct gpe_msg *msg = gpe_msg_new(&w_node->run, GPE_IT_DATA);
+	struct gpe_msg *msg = gpe_msg_new(&w_node->ctx, GPE_IT_DATA);
 	u32 i;
 
 	assert_non_null(msg);
@@ -39,9 +39,9 @@ static struct gpe_msg *add(u64 first, u32 n_frags, u64 have)
 	msg->n_frags = n_frags;
 	msg->len = n_frags > 1 ? n_frags * 1024 : 0;
 	msg->frag_len = 1024;
-	msg->got = hweight64(have);
+	msg->n_received = hweight64(have);
 	if (n_frags > 1) {
-		msg->blk = gpe_cell_get(&w_node->run, GPE_CELL_SIZE);
+		msg->blk = gpe_cell_get(&w_node->ctx, GPE_CELL_SIZE);
 		for (i = 0; i < n_frags; i++) {
 			if (!(have >> i & 1))
 				continue;
@@ -58,7 +58,7 @@ static void end(void)
 	struct gpe_msg *msg;
 
 	while ((msg = gpe_msg_first(&stream)))
-		gpe_msg_unlink(&w_node->run, &stream, msg);
+		gpe_msg_unlink(&w_node->ctx, &stream, msg);
 	assert_int_equal(gpe_shim_bufs, 0);
 }
 
@@ -88,7 +88,7 @@ static void gpe_msg_at__between_and_beyond(void **state)
 	end();
 }
 
-static void gpe_missing__ranges(void **state)
+static void gpe_stream_gaps__ranges(void **state)
 {
 	struct gpe_range r[8];
 
@@ -97,20 +97,24 @@ static void gpe_missing__ranges(void **state)
 	stream.cum = 2;
 	add(5, 4, 0x5);		/* 5 and 7 are here, 6 and 8 are not */
 	add(12, 1, 1);
-	assert_int_equal(gpe_missing(&stream, (&stream)->cum + 1, 2, r, 8), 0);
-	assert_int_equal(gpe_missing(&stream, (&stream)->cum + 1, 14, r, 8), 4);
+	assert_int_equal(gpe_stream_gaps(&stream, (&stream)->cum + 1, 2, r, 8),
+			 0);
+	assert_int_equal(gpe_stream_gaps(&stream, (&stream)->cum + 1, 14, r, 8),
+			 4);
 	assert_true(r[0].from == 3 && r[0].to == 4);
 	assert_true(r[1].from == 6 && r[1].to == 6);
 	assert_true(r[2].from == 8 && r[2].to == 11);
 	assert_true(r[3].from == 13 && r[3].to == 14);
-	assert_int_equal(gpe_missing(&stream, (&stream)->cum + 1, 14, r, 2), 2);
-	assert_int_equal(gpe_missing(&stream, (&stream)->cum + 1, 3, r, 8), 1);
+	assert_int_equal(gpe_stream_gaps(&stream, (&stream)->cum + 1, 14, r, 2),
+			 2);
+	assert_int_equal(gpe_stream_gaps(&stream, (&stream)->cum + 1, 3, r, 8),
+			 1);
 	assert_true(r[0].from == 3 && r[0].to == 3);
 	end();
 }
 
 /* Random streams: the ranges are exactly what a plain table lacks. */
-static void gpe_missing__against_a_table(void **state)
+static void gpe_stream_gaps__against_a_table(void **state)
 {
 	u32 round;
 
@@ -139,7 +143,7 @@ static void gpe_missing__against_a_table(void **state)
 		while (here[stream.cum + 1])
 			stream.cum++;
 		to = stream.cum + w_random(15);
-		n = gpe_missing(&stream, (&stream)->cum + 1, to, r, 64);
+		n = gpe_stream_gaps(&stream, (&stream)->cum + 1, to, r, 64);
 		for (i = 0; i < n; i++) {
 			assert_true(r[i].from <= r[i].to);
 			assert_true(!i || r[i].from > r[i - 1].to + 1);
@@ -161,22 +165,22 @@ static void gpe_stream_trim__stable_and_dispatched(void **state)
 
 	(void)state;
 	begin();
-	w_node->run.ep.self = 1;
+	w_node->ctx.ep.self = 1;
 	a = add(1, 2, 3);
 	b = add(3, 1, 1);
 	c = add(4, 1, 1);
 	stream.stable = 1;
 	a->dispatched = true;
-	gpe_stream_trim(&w_node->run, &rgn, &stream);
+	gpe_stream_trim(&w_node->ctx, &rgn, &stream);
 	assert_ptr_equal(gpe_msg_first(&stream), a);
 	stream.stable = 4;
 	c->dispatched = true;
-	gpe_stream_trim(&w_node->run, &rgn, &stream);
+	gpe_stream_trim(&w_node->ctx, &rgn, &stream);
 	assert_ptr_equal(gpe_msg_first(&stream), b);
 	b->dispatched = true;
-	gpe_stream_trim(&w_node->run, &rgn, &stream);
+	gpe_stream_trim(&w_node->ctx, &rgn, &stream);
 	assert_null(gpe_msg_first(&stream));
-	w_node->run.ep.self = 0;
+	w_node->ctx.ep.self = 0;
 	rgn.mask = mask;
 	end();
 }
@@ -185,8 +189,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_msg_at__between_and_beyond),
-		cmocka_unit_test(gpe_missing__ranges),
-		cmocka_unit_test(gpe_missing__against_a_table),
+		cmocka_unit_test(gpe_stream_gaps__ranges),
+		cmocka_unit_test(gpe_stream_gaps__against_a_table),
 		cmocka_unit_test(gpe_stream_trim__stable_and_dispatched),
 	};
 

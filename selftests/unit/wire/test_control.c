@@ -8,19 +8,24 @@
 
 static void beat_fill(struct w_pkt *w, u32 n)
 {
-	struct gpe_pkt_beat beat = { .max_epoch = 1000, .nonce = 5, .votes = 1,
-				     .expected = 3, .view_votes = 2,
-				     .state = GPE_ST_WEDGED, .rank = 1,
-				     .flags = GPE_BF_QUORATE, .n = n,
-				     .host = "db3.example" };
+	struct gpe_pkt_hb beat = { .max_epoch = 1000,
+				   .nonce = 5,
+				   .votes = 1,
+				   .expected = 3,
+				   .view_votes = 2,
+				   .state = GPE_ST_WEDGED,
+				   .rank = 1,
+				   .flags = GPE_HBF_QUORATE,
+				   .n = n,
+				   .host = "db3.example" };
 	u32 i;
 
 	for (i = 0; i < n; i++) {
 		beat.heard[i].id = i + 1;
 		beat.heard[i].inc = 100 + i;
 	}
-	w_open(w, GPE_PK_BEAT, 0);
-	w_close(w, gpe_control_beat(w->p + BODY, &beat), 0);
+	w_open(w, GPE_PK_HB, 0);
+	w_close(w, gpe_control_hb(w->p + BODY, &beat), 0);
 }
 
 static void view_fill(struct w_pkt *w, enum gpe_pkt_type type,
@@ -54,7 +59,7 @@ static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 		break;
 	case GPE_PK_GET:
 		v.kind = GPE_BK_VALUE;
-		v.want = 0x81;
+		v.parts = 0x81;
 		v.off = 2 * GPE_BLOB_PART;
 		break;
 	default:
@@ -68,9 +73,9 @@ static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 	view_fill(w, type, &v);
 }
 
-static void gpe_control_beat__round_trip(void **state)
+static void gpe_control_hb__round_trip(void **state)
 {
-	const struct gpe_pkt_beat *b = &w_out.beat;
+	const struct gpe_pkt_hb *b = &w_out.hb;
 	struct w_pkt w;
 	u32 n;
 
@@ -85,7 +90,7 @@ static void gpe_control_beat__round_trip(void **state)
 		assert_int_equal(b->view_votes, 2);
 		assert_int_equal(b->state, GPE_ST_WEDGED);
 		assert_int_equal(b->rank, 1);
-		assert_int_equal(b->flags, GPE_BF_QUORATE);
+		assert_int_equal(b->flags, GPE_HBF_QUORATE);
 		assert_int_equal(b->n, n);
 		assert_string_equal(b->host, "db3.example");
 		if (n)
@@ -98,39 +103,39 @@ static void gpe_control_beat__round_trip(void **state)
 static void gpe_control_decode__beat_ranges(void **state)
 {
 	static const struct w_case cases[] = {
-		{ BODY, 8, 0, 1 },			/* max_epoch */
+		{ BODY, 8, 0, 1 }, /* max_epoch */
 		{ BODY, 8, (1ULL << 62) - 1, 1 },
 		{ BODY, 8, 1ULL << 62, 0 },
 		{ BODY, 8, U64_MAX, 0 },
-		{ BODY + 8, 8, U64_MAX, 1 },		/* nonce */
-		{ BODY + 16, 2, 0, 1 },			/* votes */
+		{ BODY + 8, 8, U64_MAX, 1 }, /* nonce */
+		{ BODY + 16, 2, 0, 1 }, /* votes */
 		{ BODY + 16, 2, 16, 1 },
 		{ BODY + 16, 2, 17, 0 },
-		{ BODY + 18, 2, 0, 1 },			/* expected */
+		{ BODY + 18, 2, 0, 1 }, /* expected */
 		{ BODY + 18, 2, 1, 1 },
 		{ BODY + 18, 2, 1024, 1 },
 		{ BODY + 18, 2, 1025, 0 },
-		{ BODY + 20, 2, 1024, 1 },		/* view_votes */
+		{ BODY + 20, 2, 1024, 1 }, /* view_votes */
 		{ BODY + 20, 2, 1025, 0 },
-		{ BODY + 22, 1, GPE_ST_STOPPED, 1 },	/* state */
+		{ BODY + 22, 1, GPE_ST_STOPPED, 1 }, /* state */
 		{ BODY + 22, 1, GPE_ST_STOPPED + 1, 0 },
-		{ BODY + 23, 1, 63, 1 },		/* rank */
+		{ BODY + 23, 1, 63, 1 }, /* rank */
 		{ BODY + 23, 1, 64, 0 },
-		{ BODY + 24, 1, GPE_BF_ALL, 1 },	/* flags */
-		{ BODY + 24, 1, GPE_BF_ALL + 1, 0 },
-		{ BODY + 25, 1, 1, 0 },			/* n */
+		{ BODY + 24, 1, GPE_HBF_ALL, 1 }, /* flags */
+		{ BODY + 24, 1, GPE_HBF_ALL + 1, 0 },
+		{ BODY + 25, 1, 1, 0 }, /* n */
 		{ BODY + 25, 1, 3, 0 },
 		{ BODY + 25, 1, 65, 0 },
 		{ BODY + 25, 1, 255, 0 },
-		{ BODY + 26, 2, 65535, 1 },		/* late_ms */
-		{ BODY + 28, 2, 65535, 1 },		/* slow_ms */
-		{ BODY + 30, 1, 10, 0 },		/* bytes of host */
+		{ BODY + 26, 2, 65535, 1 }, /* late_ms */
+		{ BODY + 28, 2, 65535, 1 }, /* slow_ms */
+		{ BODY + 30, 1, 10, 0 }, /* bytes of host */
 		{ BODY + 30, 1, 12, 0 },
 		{ BODY + 30, 1, 255, 0 },
-		{ HEARD, 4, 0, 0 },			/* id */
-		{ HEARD + 4, 8, 0, 0 },			/* incarnation */
+		{ HEARD, 4, 0, 0 }, /* id */
+		{ HEARD + 4, 8, 0, 0 }, /* incarnation */
 		{ HEARD + 12, 4, 0, 0 },
-		{ HEARD + 24, 1, '!', 1 },		/* host */
+		{ HEARD + 24, 1, '!', 1 }, /* host */
 		{ HEARD + 24, 1, '~', 1 },
 		{ HEARD + 24, 1, ' ', 0 },
 		{ HEARD + 24, 1, 0x7f, 0 },
@@ -162,9 +167,9 @@ static void gpe_control_decode__host_length(void **state)
 {
 	(void)state;
 	assert_int_equal(host_decode(0), 0);
-	assert_string_equal(w_out.beat.host, "");
+	assert_string_equal(w_out.hb.host, "");
 	assert_int_equal(host_decode(63), 0);
-	assert_int_equal(strlen(w_out.beat.host), 63);
+	assert_int_equal(strlen(w_out.hb.host), 63);
 	assert_int_equal(host_decode(64), GPE_CNT_DROP_MALFORMED + 1);
 }
 
@@ -193,7 +198,7 @@ static void gpe_control_probe__round_trip(void **state)
 	small_fill(&w, GPE_PK_PROBE);
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 	assert_int_equal(w_decode(&w), 0);
-	assert_true(w_out.beat.nonce == 0x1234567812345678ULL);
+	assert_true(w_out.hb.nonce == 0x1234567812345678ULL);
 	/* As much padding as it says. */
 	gpe_control_probe(w.p + BODY, 1, 1400);
 	w.len += 1400;
@@ -215,7 +220,7 @@ static void gpe_control_refuse__round_trip(void **state)
 	small_fill(&w, GPE_PK_REFUSE);
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 	assert_int_equal(w_decode(&w), 0);
-	assert_int_equal(w_out.beat.reason, GPE_REFUSE_DUP_ID);
+	assert_int_equal(w_out.hb.reason, GPE_REFUSE_DUP_ID);
 }
 
 static void gpe_control_ballot__round_trip(void **state)
@@ -239,14 +244,14 @@ static void gpe_control_ballot__round_trip(void **state)
 		    o->ballot.nr == v.ballot.nr && o->ballot.id == 7);
 	assert_int_equal(o->kind, GPE_BK_DIR);
 	assert_int_equal(o->flags, 0);
-	assert_int_equal(o->want, 0);
+	assert_int_equal(o->parts, 0);
 	assert_int_equal(o->total, v.total);
 	assert_int_equal(o->off, v.off);
 	assert_int_equal(o->len, GPE_BLOB_PART);
 	assert_memory_equal(o->part, bytes, GPE_BLOB_PART);
 	view_good(&w, GPE_PK_GET);
 	assert_int_equal(w_decode(&w), 0);
-	assert_int_equal(o->want, 0x81);
+	assert_int_equal(o->parts, 0x81);
 	assert_int_equal(o->off, 2 * GPE_BLOB_PART);
 }
 
@@ -357,7 +362,7 @@ static void gpe_control_decode__answers_without_a_part(void **state)
 	/* Asked for without knowing the ballot. */
 	v.kind = GPE_BK_DECISION;
 	v.flags = 0;
-	v.want = 1;
+	v.parts = 1;
 	view_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
 	v.off = GPE_BLOB_MAX / GPE_BLOB_PART * GPE_BLOB_PART;
@@ -396,10 +401,10 @@ static void gpe_control_decode__random_bytes(void **state)
 	(void)state;
 	beat_fill(&w, 3);
 	w_fuzz(&w, 20000);
-	for (type = GPE_PK_BEAT; type <= GPE_PK_PART; type++) {
+	for (type = GPE_PK_HB; type <= GPE_PK_PART; type++) {
 		if (type >= GPE_PK_PREPARE)
 			view_good(&w, type);
-		else if (type > GPE_PK_BEAT)
+		else if (type > GPE_PK_HB)
 			small_fill(&w, type);
 		w_fuzz(&w, 8000);
 	}
@@ -436,16 +441,22 @@ static struct gpe_cut cuts[] = {
 /* Of three nodes ranks 0 and 2 stay, and one comes. */
 static u32 value_fill(u8 *p)
 {
-	struct gpe_value val = { .closing = 50, .old = U_SET(3), .bye = U_SET(2),
-				 .old_rank = { 0, 2, 0 }, .n_cut = 4,
+	struct gpe_value val = { .closing = 50,
+				 .survivors = U_SET(3),
+				 .bye = U_SET(2),
+				 .old_rank = { 0, 2, 0 },
+				 .n_cut = 4,
 				 .cut = cuts };
 
 	val.next.epoch = 51;
 	val.next.n = 3;
 	val.next.expected = 3;
-	val.next.seat[0] = (struct gpe_seat){ .id = 4, .inc = 40, .votes = 1 };
-	val.next.seat[1] = (struct gpe_seat){ .id = 2, .inc = 20, .votes = 16 };
-	val.next.seat[2] = (struct gpe_seat){ .id = 9, .inc = 90, .votes = 0 };
+	val.next.nodes[0] =
+		(struct gpe_epoch_node){ .id = 4, .inc = 40, .votes = 1 };
+	val.next.nodes[1] =
+		(struct gpe_epoch_node){ .id = 2, .inc = 20, .votes = 16 };
+	val.next.nodes[2] =
+		(struct gpe_epoch_node){ .id = 9, .inc = 90, .votes = 0 };
 	gpe_value_put(p, &val);
 	return gpe_value_len(&val);
 }
@@ -463,15 +474,15 @@ static void gpe_value_get__round_trip(void **state)
 	assert_int_equal(val.next.epoch, 51);
 	assert_int_equal(val.next.n, 3);
 	assert_int_equal(val.next.expected, 3);
-	assert_true(gpe_set_same(val.old, U_SET(3)));
-	assert_true(gpe_set_same(val.bye, U_SET(2)));
+	assert_true(gpe_set_equal(val.survivors, U_SET(3)));
+	assert_true(gpe_set_equal(val.bye, U_SET(2)));
 	assert_int_equal(val.old_rank[1], 2);
-	assert_int_equal(val.next.seat[1].id, 2);
-	assert_int_equal(val.next.seat[1].inc, 20);
-	assert_int_equal(val.next.seat[1].votes, 16);
+	assert_int_equal(val.next.nodes[1].id, 2);
+	assert_int_equal(val.next.nodes[1].inc, 20);
+	assert_int_equal(val.next.nodes[1].votes, 16);
 	assert_int_equal(val.n_cut, 4);
 	for (i = 0; i < 4; i++) {
-		assert_true(gpe_set_same(val.cut[i].region, cuts[i].region));
+		assert_true(gpe_set_equal(val.cut[i].region, cuts[i].region));
 		assert_int_equal(val.cut[i].seq, cuts[i].seq);
 		assert_int_equal(val.cut[i].marked_change,
 				 cuts[i].marked_change);
@@ -615,19 +626,19 @@ static void gpe_value_get__formation(void **state)
 
 	(void)state;
 	for (i = 0; i < 64; i++) {
-		val.next.seat[i].id = 64 - i;
-		val.next.seat[i].inc = 1;
-		val.next.seat[i].votes = 1;
+		val.next.nodes[i].id = 64 - i;
+		val.next.nodes[i].inc = 1;
+		val.next.nodes[i].votes = 1;
 	}
 	gpe_value_put(p, &val);
 	assert_int_equal(value_try(p, sizeof(p), &out), 0);
 	assert_null(out.cut);
 	assert_int_equal(out.next.n, 64);
 	gpe_value_free(&out);
-	val.old = gpe_set_below(64);
+	val.survivors = gpe_set_below(64);
 	gpe_value_put(p, &val);
 	assert_int_equal(value_try(p, sizeof(p), &out), -EINVAL);
-	val.old = GPE_SET_NONE;
+	val.survivors = GPE_SET_NONE;
 	val.bye = U_SET(1);
 	gpe_value_put(p, &val);
 	assert_int_equal(value_try(p, sizeof(p), &out), -EINVAL);
@@ -774,7 +785,7 @@ static void gpe_promise_get__random_bytes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_control_beat__round_trip),
+		cmocka_unit_test(gpe_control_hb__round_trip),
 		cmocka_unit_test(gpe_control_decode__host_length),
 		cmocka_unit_test(gpe_control_probe__round_trip),
 		cmocka_unit_test(gpe_control_refuse__round_trip),

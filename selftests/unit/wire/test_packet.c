@@ -18,7 +18,7 @@ static void msg_fill(struct gpe_msg *msg, u8 type)
 	msg->vid.epoch = 0x1112131415161718ULL;
 	msg->vid.seq = 0x2122232425262728ULL;
 	msg->sender.port = 0x31323334;
-	msg->dst_port = type == GPE_IT_ONE ? 0x41424344 : 0;
+	msg->dst_port = type == GPE_IT_UNICAST ? 0x41424344 : 0;
 }
 
 /* Two fragments of a message and an order record. */
@@ -62,7 +62,7 @@ static void gpe_wire_open__head(void **state)
 	struct w_pkt w;
 
 	(void)state;
-	w_node->run.ep.epoch = 0x99;
+	w_node->ctx.ep.epoch = 0x99;
 	w_open(&w, GPE_PK_GOODBYE, 0x55);
 	w_close(&w, 0, 0);
 	assert_int_equal(w_decode(&w), 0);
@@ -153,7 +153,7 @@ static void gpe_wire_item__message_round_trip(void **state)
 	assert_int_equal(w_decode_at(w.p, w.hdr_len, w.len, 17), 0);
 	assert_int_equal(w_out.type, GPE_PK_DATA);
 	assert_int_equal(w_out.dst_inc, 77);
-	assert_true(gpe_set_same(d->region, U_SET(0xf0)));
+	assert_true(gpe_set_equal(d->region, U_SET(0xf0)));
 	assert_int_equal(d->base, 100);
 	assert_int_equal(d->stable, 50);
 	assert_int_equal(d->origin, 6);
@@ -191,7 +191,7 @@ static void gpe_wire_item__to_one_round_trip(void **state)
 	u32 n;
 
 	(void)state;
-	msg_fill(&msg, GPE_IT_ONE);
+	msg_fill(&msg, GPE_IT_UNICAST);
 	msg.level = GPE_FIFO;
 	msg.n_frags = 1;
 	msg.len = GPE_FRAG_MAX;
@@ -203,7 +203,7 @@ static void gpe_wire_item__to_one_round_trip(void **state)
 	w_close(&w, n, GPE_FRAG_MAX);
 	assert_int_equal(w_decode(&w), 0);
 	assert_false(w_out.data.dir || w_out.data.repair);
-	assert_int_equal(w_out.data.item[0].type, GPE_IT_ONE);
+	assert_int_equal(w_out.data.item[0].type, GPE_IT_UNICAST);
 	assert_int_equal(w_out.data.item[0].dst_port, 0x41424344);
 	assert_int_equal(w_out.data.item[0].len, GPE_FRAG_MAX);
 	assert_int_equal(w_out.data.item[0].frag_len, 0);
@@ -221,11 +221,11 @@ static void gpe_wire_item__question_round_trip(void **state)
 	u32 n;
 
 	(void)state;
-	for (talk = GPE_TALK_ASK; talk <= GPE_TALK_DECLINE; talk++) {
-		msg_fill(&msg, GPE_IT_ONE);
-		msg.flags = GPE_MSG_TALK | GPE_MSG_OTHER;
-		msg.rec.talk = talk;
-		msg.number = 0x51525354;
+	for (talk = GPE_RPC_QUERY; talk <= GPE_RPC_DECLINE; talk++) {
+		msg_fill(&msg, GPE_IT_UNICAST);
+		msg.flags = GPE_MSG_RPC | GPE_MSG_OTHER_USER;
+		msg.rec.rpc = talk;
+		msg.query_id = 0x51525354;
 		assert_int_equal(gpe_wire_item_len(&msg), 61);
 		w_open(&w, GPE_PK_DATA, 0);
 		n = gpe_wire_body(w.p + BODY, U_SET(3), 9, 0, 0, false, false,
@@ -234,14 +234,14 @@ static void gpe_wire_item__question_round_trip(void **state)
 		w_close(&w, n, 2000);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(w_out.data.item[0].flags, msg.flags);
-		assert_int_equal(w_out.data.item[0].talk, talk);
-		assert_int_equal(w_out.data.item[0].number, 0x51525354);
+		assert_int_equal(w_out.data.item[0].rpc, talk);
+		assert_int_equal(w_out.data.item[0].query_id, 0x51525354);
 		assert_int_equal(w_out.data.item[0].level, GPE_TOTAL);
 		w_put(w.p + ITEM + 41, 4, 0);
 		assert_int_equal(w_decode(&w), BAD(MALFORMED));
 		w_put(w.p + ITEM + 41, 4, 1);
 		assert_int_equal(w_decode(&w), 0);
-		w_put(w.p + ITEM + 40, 1, GPE_TALK_DECLINE + 1);
+		w_put(w.p + ITEM + 40, 1, GPE_RPC_DECLINE + 1);
 		assert_int_equal(w_decode(&w), BAD(MALFORMED));
 	}
 }
@@ -259,8 +259,8 @@ static void ext_fill(struct w_pkt *w, u8 level, u64 mask)
 	msg.level = level;
 	msg.n_frags = 1;
 	msg.len = 10;
-	msg.lamport = GPE_EPOCH_TOP - 1;
-	msg.after = 0x99;
+	msg.lamport = GPE_EPOCH_LIMIT - 1;
+	msg.dep_rec = 0x99;
 	msg.vec = mask ? &vec : NULL;
 	w_open(w, GPE_PK_DATA, 0);
 	n = gpe_wire_body(w->p + BODY, U_SET(3), 1, 0, 0, false, false, 1);
@@ -280,9 +280,9 @@ static void gpe_wire_item__vector_round_trip(void **state)
 		ext_fill(&w, GPE_CAUSAL, masks[i]);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(it->level, GPE_CAUSAL);
-		assert_true(it->lamport == GPE_EPOCH_TOP - 1);
+		assert_true(it->lamport == GPE_EPOCH_LIMIT - 1);
 		assert_int_equal(it->rec, 0x99);
-		assert_true(gpe_set_same(it->vec_mask, U_SET(masks[i])));
+		assert_true(gpe_set_equal(it->vec_mask, U_SET(masks[i])));
 		for (k = 0; k < 6U * hweight64(masks[i]); k++)
 			assert_int_equal(it->vec[k], (u8)(k + 1));
 	}
@@ -292,7 +292,7 @@ static void gpe_wire_decode__extension_ranges(void **state)
 {
 	/* After the head of 36: lamport 8, record 8, mask 8, 2 times 6. */
 	static const struct w_case cases[] = {
-		{ ITEM + 1, 1, GPE_FIFO, 0 },	/* those carry no vector */
+		{ ITEM + 1, 1, GPE_FIFO, 0 }, /* those carry no vector */
 		{ ITEM + 1, 1, GPE_NONE, 0 },
 		{ ITEM + 1, 1, GPE_SAFE, 1 },
 		{ ITEM + 2, 2, 0, 0 },
@@ -302,7 +302,7 @@ static void gpe_wire_decode__extension_ranges(void **state)
 		{ ITEM + 2, 2, 30, 0 },
 		{ ITEM + 2, 2, 37, 0 },
 		{ ITEM + 2, 2, 0xffff, 0 },
-		{ ITEM + 36, 8, GPE_EPOCH_TOP, 0 },
+		{ ITEM + 36, 8, GPE_EPOCH_LIMIT, 0 },
 		{ ITEM + 44, 8, 0, 1 },
 		{ ITEM + 44, 8, U64_MAX, 1 },
 		{ ITEM + 52, 8, 0, 0 },
@@ -354,41 +354,42 @@ static void gpe_wire_decode__data_ranges(void **state)
 static void gpe_wire_decode__item_ranges(void **state)
 {
 	static const struct w_case cases[] = {
-		{ ITEM, 1, 0, 0 },		/* type */
-		{ ITEM, 1, GPE_IT_ONE, 0 },	/* without destination */
+		{ ITEM, 1, 0, 0 }, /* type */
+		{ ITEM, 1, GPE_IT_UNICAST, 0 }, /* without destination */
 		{ ITEM, 1, GPE_IT_N, 0 },
 		{ ITEM, 1, 255, 0 },
-		{ ITEM + 1, 1, 0x80 | GPE_NONE, 0 },	/* level: shorter extension */
+		{ ITEM + 1, 1, 0x80 | GPE_NONE,
+		  0 }, /* level: shorter extension */
 		{ ITEM + 1, 1, 0x80 | GPE_SAFE, 1 },
 		{ ITEM + 1, 1, 0x80 | (GPE_SAFE + 1), 0 },
 		{ ITEM + 1, 1, 255, 0 },
-		{ ITEM + 1, 1, GPE_TOTAL, 0 },	/* not of several */
-		{ ITEM + 2, 2, 8, 0 },		/* extension cut off */
+		{ ITEM + 1, 1, GPE_TOTAL, 0 }, /* not of several */
+		{ ITEM + 2, 2, 8, 0 }, /* extension cut off */
 		{ ITEM + 2, 2, 0xffff, 0 },
-		{ ITEM + 4, 4, 0, 0 },		/* message length */
+		{ ITEM + 4, 4, 0, 0 }, /* message length */
 		{ ITEM + 4, 4, 4000, 0 },
 		{ ITEM + 4, 4, 4001, 1 },
 		{ ITEM + 4, 4, 6000, 1 },
 		{ ITEM + 4, 4, 6001, 0 },
 		{ ITEM + 4, 4, GPE_MSG_MAX + 1, 0 },
 		{ ITEM + 4, 4, U32_MAX, 0 },
-		{ ITEM + 8, 8, 0, 0 },		/* gid */
+		{ ITEM + 8, 8, 0, 0 }, /* gid */
 		{ ITEM + 8, 8, U64_MAX, 1 },
-		{ ITEM + 16, 8, 0, 0 },		/* view */
+		{ ITEM + 16, 8, 0, 0 }, /* view */
 		{ ITEM + 16, 8, U64_MAX, 1 },
 		{ ITEM + 24, 8, 0, 1 },
 		{ ITEM + 24, 8, U64_MAX, 1 },
-		{ ITEM + 32, 4, 0, 0 },		/* port */
+		{ ITEM + 32, 4, 0, 0 }, /* port */
 		{ ITEM + 32, 4, U32_MAX, 1 },
-		{ ITEM + 36, 2, 0, 1 },		/* index */
-		{ ITEM + 36, 2, 2, 0 },		/* the last one is shorter */
+		{ ITEM + 36, 2, 0, 1 }, /* index */
+		{ ITEM + 36, 2, 2, 0 }, /* the last one is shorter */
 		{ ITEM + 36, 2, 3, 0 },
 		{ ITEM + 36, 2, 0xffff, 0 },
-		{ ITEM + 38, 2, 0, 0 },		/* fragments */
+		{ ITEM + 38, 2, 0, 0 }, /* fragments */
 		{ ITEM + 38, 2, 1, 0 },
 		{ ITEM + 38, 2, 2, 0 },
 		{ ITEM + 38, 2, 4, 0 },
-		{ ITEM + 40, 4, 0, 0 },		/* fragment length */
+		{ ITEM + 40, 4, 0, 0 }, /* fragment length */
 		{ ITEM + 40, 4, GPE_FRAG_MIN - 1, 0 },
 		{ ITEM + 40, 4, GPE_FRAG_MAX + 1, 0 },
 		{ ITEM + 40, 4, U32_MAX, 0 },
@@ -462,14 +463,14 @@ static void gpe_wire_decode__control_items(void **state)
 		u8 type, len;
 		bool ok;
 	} c[] = {
-		{ GPE_IT_ORDER, 0, false },  { GPE_IT_ORDER, 2, false },
-		{ GPE_IT_ORDER, 3, true },   { GPE_IT_ORDER, 4, false },
-		{ GPE_IT_ORDER, 192, true }, { GPE_IT_ORDER, 193, false },
+		{ GPE_IT_ORDER, 0, false },   { GPE_IT_ORDER, 2, false },
+		{ GPE_IT_ORDER, 3, true },    { GPE_IT_ORDER, 4, false },
+		{ GPE_IT_ORDER, 192, true },  { GPE_IT_ORDER, 193, false },
 		{ GPE_IT_ORDER, 195, false }, { GPE_IT_MARK, 7, false },
-		{ GPE_IT_MARK, 8, true },    { GPE_IT_MARK, 9, false },
-		{ GPE_IT_OPEN, 15, false },  { GPE_IT_OPEN, 16, true },
-		{ GPE_IT_OPEN, 17, false },  { GPE_IT_REPLY, 11, false },
-		{ GPE_IT_REPLY, 12, true },  { GPE_IT_REPLY, 13, false },
+		{ GPE_IT_MARK, 8, true },     { GPE_IT_MARK, 9, false },
+		{ GPE_IT_OPEN, 15, false },   { GPE_IT_OPEN, 16, true },
+		{ GPE_IT_OPEN, 17, false },   { GPE_IT_REJECT, 11, false },
+		{ GPE_IT_REJECT, 12, true },  { GPE_IT_REJECT, 13, false },
 	};
 	struct w_pkt w;
 	u32 i, n;
@@ -489,16 +490,18 @@ static void gpe_wire_decode__control_items(void **state)
 	}
 }
 
-static void gpe_whose__told_apart(void **state)
+static void gpe_pkt_origin__told_apart(void **state)
 {
 	struct gpe_addr sender;
 	struct w_pkt w;
 
 	(void)state;
 	ack_fill(&w, GPE_PK_ACK);
-	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NONE);
+	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
+			 GPE_PKT_ORIGIN_NONE);
 	w_put(w.p + 24, 8, 77);		/* incarnation */
-	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NODE);
+	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
+			 GPE_PKT_ORIGIN_NODE);
 	w_put(w.p + 16, 4, 5);		/* node id */
 	assert_false(gpe_hdr_lossy(w.p));
 	gpe_wire_close(w.p, 300);
@@ -509,13 +512,14 @@ static void gpe_whose__told_apart(void **state)
 	assert_int_equal(sender.node, 5);
 	assert_int_equal(sender.inc, 77);
 	w_put(w.p + 8, 8, 1);		/* cluster */
-	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }),
-			 GPE_WHOSE_CLUSTER);
+	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
+			 GPE_PKT_ORIGIN_CLUSTER);
 	w_put(w.p + 2, 1, GPE_VERSION + 1);
-	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }),
-			 GPE_WHOSE_VERSION);
+	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
+			 GPE_PKT_ORIGIN_VERSION);
 	w_put(w.p, 2, 0);
-	assert_int_equal(gpe_whose(w_node, w.p, &(u64){ 0 }), GPE_WHOSE_NONE);
+	assert_int_equal(gpe_pkt_origin(w_node, w.p, &(u64){ 0 }),
+			 GPE_PKT_ORIGIN_NONE);
 }
 
 static void gpe_wire_range__ack_round_trip(void **state)
@@ -528,7 +532,7 @@ static void gpe_wire_range__ack_round_trip(void **state)
 		ack_fill(&w, type);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(w_out.type, type);
-		assert_true(gpe_set_same(w_out.ack.region, U_SET(7)));
+		assert_true(gpe_set_equal(w_out.ack.region, U_SET(7)));
 		assert_int_equal(w_out.ack.cum, 40);
 		assert_int_equal(w_out.ack.stable, 30);
 		assert_true(w_out.ack.dir);
@@ -596,7 +600,7 @@ static void gpe_wire_body__repair_round_trip(void **state)
 	(void)state;
 	repair_fill(&w);
 	assert_int_equal(w_decode(&w), 0);
-	assert_true(gpe_set_same(w_out.repair.region, U_SET(7)));
+	assert_true(gpe_set_equal(w_out.repair.region, U_SET(7)));
 	assert_int_equal(w_out.repair.from, 4);
 	assert_int_equal(w_out.repair.to, 9);
 	assert_int_equal(w_out.repair.origin, 2);
@@ -684,7 +688,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_wire_open__head),
-		cmocka_unit_test(gpe_whose__told_apart),
+		cmocka_unit_test(gpe_pkt_origin__told_apart),
 		cmocka_unit_test(gpe_wire_range__ack_round_trip),
 		cmocka_unit_test(gpe_wire_body__repair_round_trip),
 		cmocka_unit_test(gpe_wire_item__message_round_trip),

@@ -136,9 +136,9 @@ static int send_lines(struct cat *cat)
 	int ret;
 
 	while (cat->line >= 0 && !cat->stale) {
-		ret = gsock_send_in(cat->fd, &cat->view, cat->buf + cat->from,
-				    cat->line, cat->call->order,
-				    MSG_DONTWAIT);
+		ret = gsock_send_in_view(cat->fd, &cat->view,
+					 cat->buf + cat->from, cat->line,
+					 cat->call->order, MSG_DONTWAIT);
 		if (ret == -EAGAIN) {
 			cat->blocked = true;
 			return 0;
@@ -196,7 +196,7 @@ static void text_member(struct cat *cat, const struct group_member *m)
 static void text_left(struct cat *cat, const struct group_member *m)
 {
 	text_member(cat, m);
-	printf(" (%s", gsock_why_name(m->reason));
+	printf(" (%s", gsock_reason_name(m->reason));
 	if (m->signal)
 		printf(" by signal %u", m->signal);
 	putchar(')');
@@ -265,7 +265,7 @@ static void text_event(struct cat *cat, const struct group_event *ev)
 	if (ev->type == GROUP_EV_RESUMED)
 		printf(": %s", gsock_resumed_name(ev->resumed));
 	if (ev->type == GROUP_EV_EVICTED)
-		printf(": %s", gsock_why_name(ev->reason));
+		printf(": %s", gsock_reason_name(ev->reason));
 	putchar('\n');
 }
 
@@ -319,7 +319,7 @@ static struct json_object *member_json(struct cat *cat,
 
 	add_member(cat, obj, m->node, m->inc, m->port);
 	if (m->change == GROUP_LEFT) {
-		add_str(obj, "why", gsock_why_name(m->reason));
+		add_str(obj, "why", gsock_reason_name(m->reason));
 		if (m->signal)
 			add_num(obj, "signal", m->signal);
 		return obj;
@@ -329,7 +329,7 @@ static struct json_object *member_json(struct cat *cat,
 			       json_object_new_boolean(m->change ==
 						       GROUP_JOINED));
 	if (m->reason)
-		add_str(obj, "why", gsock_why_name(m->reason));
+		add_str(obj, "why", gsock_reason_name(m->reason));
 	return obj;
 }
 
@@ -355,7 +355,7 @@ static void json_event(struct cat *cat, const struct group_event *ev)
 	add_id(obj, "epoch", ev->view.epoch);
 	add_num(obj, "seq", ev->view.seq);
 	if (ev->type == GROUP_EV_EVICTED)
-		add_str(obj, "why", gsock_why_name(ev->reason));
+		add_str(obj, "why", gsock_reason_name(ev->reason));
 	if (ev->type == GROUP_EV_RESUMED)
 		add_str(obj, "how", gsock_resumed_name(ev->resumed));
 	if (ev->type == GROUP_EV_VIEW) {

@@ -19,7 +19,7 @@ const struct field group_fields[] = {
 	{ "epoch", GSOCK_A_GROUP_EPOCH, FIELD_ID },
 	{ "seq", GSOCK_A_GROUP_SEQ, FIELD_NUM },
 	{ "members", GSOCK_A_GROUP_MEMBERS, FIELD_NUM },
-	{ "locals", GSOCK_A_GROUP_LOCALS, FIELD_NUM },
+	{ "locals", GSOCK_A_GROUP_LOCAL_SOCKETS, FIELD_NUM },
 	{ "clients", GSOCK_A_GROUP_CLIENTS, FIELD_NUM },
 	{ "order", GSOCK_A_GROUP_ORDER, FIELD_ORDER },
 	{ "msg_max", GSOCK_A_GROUP_MSG_MAX, FIELD_NUM },
@@ -29,27 +29,27 @@ const struct field group_fields[] = {
 	{ "backlog", GSOCK_A_GROUP_BACKLOG, FIELD_NUM },
 	{ "queued", GSOCK_A_GROUP_QUEUED, FIELD_NUM },
 	{ "queued_bytes", GSOCK_A_GROUP_QUEUED_BYTES, FIELD_NUM },
-	{ "reader", GSOCK_A_GROUP_READER, FIELD_NUM },
-	{ "idle_ms", GSOCK_A_GROUP_IDLE_MS, FIELD_NUM },
-	{ "waits_for", GSOCK_A_GROUP_WAITS_FOR, FIELD_NUM },
-	{ "asked_by", GSOCK_A_GROUP_ASKED_BY, FIELD_NUM },
-	{ "slow", GSOCK_A_GROUP_SLOW, FIELD_NUM },
-	{ "state_tries", GSOCK_A_GROUP_STATE_TRIES, FIELD_NUM },
-	{ "state_to", GSOCK_A_GROUP_STATE_TO, FIELD_NUM },
-	{ "state_lost", GSOCK_A_GROUP_STATE_LOST, FIELD_NUM },
-	{ "state_from", GSOCK_A_GROUP_STATE_FROM, FIELD_NUM },
+	{ "reader", GSOCK_A_GROUP_SLOWEST_PID, FIELD_NUM },
+	{ "idle_ms", GSOCK_A_GROUP_SLOWEST_IDLE_MS, FIELD_NUM },
+	{ "waits_for", GSOCK_A_GROUP_BLOCKED_BY, FIELD_NUM },
+	{ "asked_by", GSOCK_A_GROUP_BLOCKING, FIELD_NUM },
+	{ "slow", GSOCK_A_GROUP_SLOW_NODE, FIELD_NUM },
+	{ "state_tries", GSOCK_A_GROUP_XFER_TRIES, FIELD_NUM },
+	{ "state_to", GSOCK_A_GROUP_XFER_RECIPIENT, FIELD_NUM },
+	{ "state_lost", GSOCK_A_GROUP_STATE_DISCARDED, FIELD_NUM },
+	{ "state_from", GSOCK_A_GROUP_XFER_DONOR, FIELD_NUM },
 	{ "delivered", GSOCK_A_GROUP_DELIVERED, FIELD_NUM },
 	{ "sent", GSOCK_A_GROUP_SENT, FIELD_NUM },
-	{ }
+	{}
 };
 
 /* Members of this node wait, or only those of others. */
 static void show_waits(struct table *t, const struct gsock_rec *group)
 {
-	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_WAITS_FOR);
+	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
 
 	if (!node)
-		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
+		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
 	if (node)
 		table_cell(t, "waits for a reader on node %" PRIu64, node);
 	else
@@ -83,7 +83,7 @@ static void show_groups(const struct gsock_rec *rec)
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS));
 		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(rec, GSOCK_A_GROUP_LOCALS));
+			   gsock_rec_num(rec, GSOCK_A_GROUP_LOCAL_SOCKETS));
 		table_cell(t, "%s", gsock_order_name(gsock_rec_num(
 					    rec, GSOCK_A_GROUP_ORDER)));
 		table_cell(t, "%" PRIu64,

@@ -73,7 +73,7 @@ static void show_json(const struct gsock_rec *rec)
 
 static void show_node(const struct gsock_rec *rec, bool details)
 {
-	const char *why = gsock_rec_str(rec, GSOCK_A_NODE_WHY);
+	const char *why = gsock_rec_str(rec, GSOCK_A_NODE_REASON);
 	struct gsock_rec *seat;
 	char text[NODE_TEXT_MAX];
 
@@ -116,7 +116,7 @@ static void show_group(const struct gsock_rec *rec, bool details)
 	printf("%" PRIu64 ", %" PRIu64 " members, %" PRIu64 " here",
 	       gsock_rec_num(rec, GSOCK_A_GROUP_SEQ),
 	       gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS),
-	       gsock_rec_num(rec, GSOCK_A_GROUP_LOCALS));
+	       gsock_rec_num(rec, GSOCK_A_GROUP_LOCAL_SOCKETS));
 }
 
 static void show_text(const struct gsock_rec *rec, bool details)

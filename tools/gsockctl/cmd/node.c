@@ -13,24 +13,24 @@ const struct field node_fields[] = {
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
 	{ "cluster", GSOCK_A_NODE_CLUSTER, FIELD_STR },
 	{ "state", GSOCK_A_NODE_STATE, FIELD_STATE },
-	{ "why", GSOCK_A_NODE_WHY, FIELD_STR },
+	{ "why", GSOCK_A_NODE_REASON, FIELD_STR },
 	{ "epoch", GSOCK_A_NODE_EPOCH, FIELD_ID },
-	{ "epoch_before", GSOCK_A_NODE_EPOCH_BEFORE, FIELD_ID },
+	{ "epoch_before", GSOCK_A_NODE_PREV_EPOCH, FIELD_ID },
 	{ "quorate", GSOCK_A_NODE_QUORATE, FIELD_BOOL },
 	{ "votes", GSOCK_A_NODE_VOTES, FIELD_NUM },
 	{ "expected_votes", GSOCK_A_NODE_EXPECTED_VOTES, FIELD_NUM },
 	{ "expected_decided", GSOCK_A_NODE_EXPECTED_DECIDED, FIELD_NUM },
-	{ "votes_here", GSOCK_A_NODE_VOTES_HERE, FIELD_NUM },
-	{ "votes_of", GSOCK_A_NODE_VOTES_OF, FIELD_NUM },
-	{ "expects", GSOCK_A_NODE_EXPECTS, FIELD_NUM },
+	{ "votes_here", GSOCK_A_NODE_TOTAL_VOTES, FIELD_NUM },
+	{ "votes_of", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
+	{ "expects", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
 	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
 	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
-	{ "family", GSOCK_A_NODE_FAMILY, FIELD_NUM },
+	{ "family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
 	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
 	{ "ballots", GSOCK_A_NODE_BALLOTS, FIELD_NUM },
 	{ "view_changes", GSOCK_A_NODE_VIEW_CHANGES, FIELD_NUM },
-	{ }
+	{}
 };
 
 static const struct field seat_fields[] = {
@@ -66,7 +66,7 @@ static void show_quorum(const struct gsock_rec *node)
 	char votes[VOTES_TEXT_MAX];
 
 	printf("quorum        %s: %s\n", quorum_word(node),
-	       votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF),
+	       votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE),
 			  votes));
 	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64 "%s\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_VOTES), set,
@@ -113,7 +113,7 @@ static void show_seats(const struct gsock_rec *node, bool details)
 
 static void show_epoch(const struct gsock_rec *node)
 {
-	uint64_t before = gsock_rec_num(node, GSOCK_A_NODE_EPOCH_BEFORE);
+	uint64_t before = gsock_rec_num(node, GSOCK_A_NODE_PREV_EPOCH);
 
 	printf("epoch         %" PRIu64,
 	       gsock_rec_num(node, GSOCK_A_NODE_EPOCH));
@@ -132,12 +132,12 @@ static void show_node_details(const struct gsock_rec *node)
 	       gsock_rec_num(node, GSOCK_A_NODE_VIEW_CHANGES),
 	       gsock_rec_num(node, GSOCK_A_NODE_BALLOTS));
 	printf("family        %" PRIu64 "\n",
-	       gsock_rec_num(node, GSOCK_A_NODE_FAMILY));
+	       gsock_rec_num(node, GSOCK_A_NODE_ADDR_FAMILY));
 }
 
 static void show_node(const struct gsock_rec *node, bool details)
 {
-	const char *why = gsock_rec_str(node, GSOCK_A_NODE_WHY);
+	const char *why = gsock_rec_str(node, GSOCK_A_NODE_REASON);
 	char text[NODE_TEXT_MAX];
 
 	printf("node          %s\n",

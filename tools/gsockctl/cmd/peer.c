@@ -66,7 +66,7 @@ void warn_if_alone(struct gsock_ctx *ctx)
 	if (!gsock_bearer_list(ctx, &bearers) && !bearers &&
 	    !gsock_group_list(ctx, &groups))
 		g = groups;
-	while (g && !gsock_rec_num(g, GSOCK_A_GROUP_LOCALS))
+	while (g && !gsock_rec_num(g, GSOCK_A_GROUP_LOCAL_SOCKETS))
 		g = gsock_rec_next(g);
 	if (g)
 		fputs("gsockctl: warning: while there is no bearer, the members here go on alone, without a quorum;\n"
@@ -211,16 +211,16 @@ const struct field peer_fields[] = {
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
 	{ "incarnation", GSOCK_A_PEER_INC, FIELD_ID },
 	{ "up", GSOCK_A_PEER_UP, FIELD_BOOL },
-	{ "hears", GSOCK_A_PEER_HEARS, FIELD_BOOL },
-	{ "sends", GSOCK_A_PEER_SENDS, FIELD_BOOL },
-	{ "found", GSOCK_A_PEER_FOUND, FIELD_BOOL },
+	{ "hears", GSOCK_A_PEER_TWO_WAY, FIELD_BOOL },
+	{ "sends", GSOCK_A_PEER_UNCONFIRMED, FIELD_BOOL },
+	{ "found", GSOCK_A_PEER_DISCOVERED, FIELD_BOOL },
 	{ "self", GSOCK_A_PEER_SELF, FIELD_BOOL },
-	{ "first", GSOCK_A_PEER_FIRST, FIELD_NUM },
-	{ "why", GSOCK_A_PEER_WHY, FIELD_STR },
-	{ "twin", GSOCK_A_PEER_TWIN, FIELD_NUM },
-	{ "expects", GSOCK_A_PEER_EXPECTS, FIELD_NUM },
-	{ "hold_ms", GSOCK_A_PEER_HOLD_MS, FIELD_NUM },
-	{ "heard_ms", GSOCK_A_PEER_HEARD_MS, FIELD_NUM },
+	{ "first", GSOCK_A_PEER_FIRST_PATH, FIELD_NUM },
+	{ "why", GSOCK_A_PEER_REASON, FIELD_STR },
+	{ "twin", GSOCK_A_PEER_DUP_ID, FIELD_NUM },
+	{ "expects", GSOCK_A_PEER_EXPECTED_VOTES, FIELD_NUM },
+	{ "hold_ms", GSOCK_A_PEER_DAMPING_MS, FIELD_NUM },
+	{ "heard_ms", GSOCK_A_PEER_LAST_SEEN_MS, FIELD_NUM },
 	{ "rtt_us", GSOCK_A_PEER_RTT_US, FIELD_NUM },
 	{ "mtu", GSOCK_A_PEER_MTU, FIELD_NUM },
 	{ "tx_packets", GSOCK_A_PEER_TX_PACKETS, FIELD_NUM },
@@ -228,7 +228,7 @@ const struct field peer_fields[] = {
 	{ "tx_drops", GSOCK_A_PEER_TX_DROPS, FIELD_NUM },
 	{ "rx_packets", GSOCK_A_PEER_RX_PACKETS, FIELD_NUM },
 	{ "rx_bytes", GSOCK_A_PEER_RX_BYTES, FIELD_NUM },
-	{ }
+	{}
 };
 
 static void show_bearers(const struct gsock_rec *rec)
@@ -273,7 +273,7 @@ static void show_peer_state(struct table *t, const struct gsock_rec *rec)
 		table_cell(t, "%s", gsock_rec_num(rec, GSOCK_A_PEER_UP) ?
 					    "up" : "down");
 		table_cell(t, "%" PRIu64 " ms",
-			   gsock_rec_num(rec, GSOCK_A_PEER_HEARD_MS));
+			   gsock_rec_num(rec, GSOCK_A_PEER_LAST_SEEN_MS));
 	} else {
 		table_cell(t, "-");
 		table_cell(t, "-");
@@ -295,8 +295,8 @@ static void show_peer_state(struct table *t, const struct gsock_rec *rec)
 static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 			   const struct gsock_rec *all)
 {
-	uint64_t first = gsock_rec_num(rec, GSOCK_A_PEER_FIRST);
-	const char *why = gsock_rec_str(rec, GSOCK_A_PEER_WHY);
+	uint64_t first = gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH);
+	const char *why = gsock_rec_str(rec, GSOCK_A_PEER_REASON);
 	const char *with = "", *found = "";
 	char buf[ADDR_TEXT_MAX] = "";
 
@@ -306,12 +306,12 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 		with = "with ";
 		addr_text(all, buf);
 	}
-	if (gsock_rec_num(rec, GSOCK_A_PEER_FOUND))
+	if (gsock_rec_num(rec, GSOCK_A_PEER_DISCOVERED))
 		found = *buf ? ", found" : "found";
 	if (!*why && gsock_rec_num(rec, GSOCK_A_PEER_UP) &&
-	    !gsock_rec_num(rec, GSOCK_A_PEER_HEARS))
+	    !gsock_rec_num(rec, GSOCK_A_PEER_TWO_WAY))
 		why = "does not hear this node";
-	if (gsock_rec_num(rec, GSOCK_A_PEER_TWIN))
+	if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID))
 		why = "has the id of another node";
 	table_cell(t, "%s%s%s%s%s", with, buf, found,
 		   *why && (*buf || *found) ? ": " : "", why);

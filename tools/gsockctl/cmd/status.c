@@ -38,8 +38,8 @@ static int look_take(struct gsock_ctx *ctx, struct look *l)
 	l->ctx = ctx;
 	ret = ret ? ret : gsock_bearer_list(ctx, &l->bearers);
 	ret = ret ? ret : gsock_peer_list(ctx, &l->peers);
-	ret = ret ? ret : gsock_stranger_list(ctx, &l->strangers);
-	ret = ret ? ret : gsock_loss_list(ctx, &l->losses);
+	ret = ret ? ret : gsock_rejected_list(ctx, &l->strangers);
+	ret = ret ? ret : gsock_fault_list(ctx, &l->losses);
 	return ret ? ret : gsock_group_list(ctx, &l->groups);
 }
 
@@ -162,9 +162,9 @@ static struct json_object *report_json(const struct report *r)
 
 	json_object_object_add(obj, "status",
 			       json_object_new_string(status_name(r)));
-	json_object_object_add(obj, "votes_here",
-			       json_num(gsock_rec_num(
-				       node, GSOCK_A_NODE_VOTES_HERE)));
+	json_object_object_add(
+		obj, "votes_here",
+		json_num(gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES)));
 	json_object_object_add(obj, "votes_of", json_num(r->votes_of));
 	json_object_object_add(obj, "problems", json_object_get(r->problems));
 	json_object_object_add(obj, "notes", json_object_get(r->notes));

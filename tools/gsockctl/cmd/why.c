@@ -11,9 +11,9 @@ static const struct field loss_fields[] = {
 	{ "node", GSOCK_A_NODE_ID, FIELD_NUM },
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
 	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
-	{ "ago_ms", GSOCK_A_LOSS_MS, FIELD_NUM },
-	{ "why", GSOCK_A_LOSS_WHY, FIELD_STR },
-	{ }
+	{ "ago_ms", GSOCK_A_FAULT_AGE_MS, FIELD_NUM },
+	{ "why", GSOCK_A_FAULT_REASON, FIELD_STR },
+	{}
 };
 
 /* The kernel's records about nodes. */
@@ -79,7 +79,7 @@ static void show_now(const struct gsock_rec *peers, uint32_t id)
 		if (gsock_rec_num(peers, GSOCK_A_PEER_NODE) != id ||
 		    gsock_rec_num(peers, GSOCK_A_PEER_SELF))
 			continue;
-		ago_text(gsock_rec_num(peers, GSOCK_A_PEER_HEARD_MS), ago);
+		ago_text(gsock_rec_num(peers, GSOCK_A_PEER_LAST_SEEN_MS), ago);
 		printf("at %s it was heard last %s ago: %s\n",
 		       addr_text(peers, addr), ago,
 		       gsock_rec_num(peers, GSOCK_A_PEER_UP) ? "up" : "down");
@@ -105,8 +105,8 @@ static int say_why(const struct call *call, const struct known *k)
 		printf("node %s, %s ago: %s\n",
 		       node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
 				 text),
-		       ago_text(gsock_rec_num(loss, GSOCK_A_LOSS_MS), ago),
-		       gsock_rec_str(loss, GSOCK_A_LOSS_WHY));
+		       ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS), ago),
+		       gsock_rec_str(loss, GSOCK_A_FAULT_REASON));
 	else
 		printf("node %u: this node has not suspected or lost it\n", id);
 	if (loss && node_in(gsock_rec_nested(k->node), id) &&
@@ -128,7 +128,7 @@ int why(struct call *call)
 		return ret;
 	ret = gsock_node_get(ctx, &k.node);
 	if (!ret)
-		ret = gsock_loss_list(ctx, &k.losses);
+		ret = gsock_fault_list(ctx, &k.losses);
 	if (!ret)
 		ret = gsock_peer_list(ctx, &k.peers);
 	ret = ret ? refused(call, ctx, ret) : say_why(call, &k);

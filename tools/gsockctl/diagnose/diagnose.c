@@ -66,10 +66,10 @@ static const struct gsock_rec *find_addr(const struct gsock_rec *list,
 /* Votes that the node at @peer expects; 0: none, or it is not in touch with this one. */
 static unsigned int expects_at(const struct gsock_rec *peer)
 {
-	if (!gsock_rec_num(peer, GSOCK_A_PEER_HEARS) ||
-	    gsock_rec_num(peer, GSOCK_A_PEER_TWIN))
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) ||
+	    gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
 		return 0;
-	return gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS);
+	return gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
 }
 
 /*
@@ -79,21 +79,21 @@ static unsigned int expects_at(const struct gsock_rec *peer)
  */
 static unsigned int votes_of(const struct look *l)
 {
-	unsigned int of = gsock_rec_num(l->node, GSOCK_A_NODE_VOTES_OF);
+	unsigned int of = gsock_rec_num(l->node, GSOCK_A_NODE_QUORUM_BASE);
 	const struct gsock_rec *p = l->peers;
 
 	if (gsock_rec_num(l->node, GSOCK_A_NODE_QUORATE))
 		return of;
 	for (; p; p = gsock_rec_next(p))
 		of = MAX(of, expects_at(p));
-	return MAX(of, gsock_rec_num(l->node, GSOCK_A_NODE_EXPECTS));
+	return MAX(of, gsock_rec_num(l->node, GSOCK_A_NODE_EXPECTED_LOCAL));
 }
 
 /* Are the votes here too few only because some nodes expect more than others? */
 static bool is_outbid(const struct report *r)
 {
-	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_VOTES_HERE);
-	uint64_t own = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES);
+	uint64_t own = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
 	const struct gsock_rec *p = r->now->peers;
 
 	for (; p && 2 * here <= r->votes_of; p = gsock_rec_next(p))
@@ -103,10 +103,10 @@ static bool is_outbid(const struct report *r)
 	return false;
 }
 
-static void judge_node(struct report *r)
+static void checker_node(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
-	const char *why = gsock_rec_str(node, GSOCK_A_NODE_WHY);
+	const char *why = gsock_rec_str(node, GSOCK_A_NODE_REASON);
 	bool quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
 
 	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
@@ -131,7 +131,8 @@ static bool has_stand_in(const struct report *r, const struct gsock_rec *bearer)
 	gsock_rec_addr(bearer, &family);
 	for (; b; b = gsock_rec_next(b))
 		if (gsock_rec_addr(b, &other) && other == family &&
-		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) == GSOCK_BEARER_READY)
+		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) ==
+			    GSOCK_BEARER_STATE_READY)
 			return true;
 	return false;
 }
@@ -165,12 +166,12 @@ static void judge_bearer(struct report *r, const struct gsock_rec *bearer)
 
 	place(bearer, at);
 	switch (gsock_rec_num(bearer, GSOCK_A_BEARER_STATE)) {
-	case GSOCK_BEARER_READY:
+	case GSOCK_BEARER_STATE_READY:
 		break;
-	case GSOCK_BEARER_DUPLICATE:
+	case GSOCK_BEARER_STATE_DUPLICATE:
 		say(r->problems, "another host has the address %s, too", at);
 		break;
-	case GSOCK_BEARER_GONE:
+	case GSOCK_BEARER_STATE_REMOVED:
 		judge_gone(r, bearer, at);
 		break;
 	default:
@@ -192,8 +193,9 @@ static const struct gsock_rec *find_misnamed(const struct report *r)
 		    find_addr(r->now->bearers, p, 0))
 			continue;
 		for (q = r->now->peers; q; q = gsock_rec_next(q))
-			if (q != p && gsock_rec_num(q, GSOCK_A_PEER_OF) ==
-					      gsock_rec_num(p, GSOCK_A_PEER_OF))
+			if (q != p &&
+			    gsock_rec_num(q, GSOCK_A_PEER_CONFIG_ID) ==
+				    gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID))
 				return p;
 	}
 	return NULL;
@@ -216,7 +218,7 @@ static void judge_no_bearer(struct report *r)
 	bool others = has_others(r);
 
 	if (others || gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >
-			      gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF))
+			      gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE))
 		say(r->problems,
 		    "no bearer: this node expects others, but its groups go on alone, without a quorum: gsockctl bearer add ADDRESS%s",
 		    others ? "" : " discover on");
@@ -264,7 +266,7 @@ static const struct gsock_rec *find_seat(const struct gsock_rec *node,
 static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
 {
 	return !gsock_rec_num(peer, GSOCK_A_PEER_NODE) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_FOUND) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED) &&
 	       find_addr(r->now->bearers, peer, 0);
 }
 
@@ -272,7 +274,7 @@ static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
 static bool is_configured(const struct gsock_rec *peer)
 {
 	return !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_FOUND);
+	       !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
 }
 
 /* A configured peer where a node with the id of @stranger was heard last, or NULL. */
@@ -314,8 +316,8 @@ static bool is_strange(const struct report *r, const struct gsock_rec *peer)
 			return true;
 	rec = find_addr(r->now->strangers, peer, 0);
 	return rec && (port_of(rec) != port_of(peer) ||
-		       gsock_rec_num(rec, GSOCK_A_STRANGER) !=
-			       GSOCK_STRANGER_NODE);
+		       gsock_rec_num(rec, GSOCK_A_REJECTED_REASON) !=
+			       GSOCK_REJECT_REASON_NOT_PEER);
 }
 
 /*
@@ -356,7 +358,8 @@ static bool has_left(const struct report *r, unsigned int node)
 
 	while (loss && gsock_rec_num(loss, GSOCK_A_NODE_ID) != node)
 		loss = gsock_rec_next(loss);
-	return loss && strstr(gsock_rec_str(loss, GSOCK_A_LOSS_WHY), "it left");
+	return loss &&
+	       strstr(gsock_rec_str(loss, GSOCK_A_FAULT_REASON), "it left");
 }
 
 /*
@@ -367,18 +370,18 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 			 const char *at)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
-	bool found = gsock_rec_num(peer, GSOCK_A_PEER_FOUND);
+	bool found = gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
 	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX];
 
 	if (r->deaf || is_strange(r, peer))
 		return;
 	node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST), text);
-	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_HEARD_MS), ago);
+	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
 	if (!node && found)
 		say(r->problems,
 		    "%s was found, but does not answer: is UDP port %u open there?",
 		    at, port_of(peer));
-	else if (gsock_rec_num(peer, GSOCK_A_PEER_SENDS))
+	else if (gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED))
 		say(r->problems,
 		    "%s sends, but does not answer: is UDP port %u open there?",
 		    at, port_of(peer));
@@ -408,7 +411,7 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 static void judge_outside(struct report *r, const struct gsock_rec *peer,
 			  const char *at)
 {
-	uint64_t hold = gsock_rec_num(peer, GSOCK_A_PEER_HOLD_MS);
+	uint64_t hold = gsock_rec_num(peer, GSOCK_A_PEER_DAMPING_MS);
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	const struct gsock_rec *p = r->now->peers;
 	char text[NODE_TEXT_MAX];
@@ -421,7 +424,7 @@ static void judge_outside(struct report *r, const struct gsock_rec *peer,
 		return;
 	}
 	while (p != peer && !(gsock_rec_num(p, GSOCK_A_PEER_NODE) == node &&
-			      gsock_rec_num(p, GSOCK_A_PEER_HOLD_MS)))
+			      gsock_rec_num(p, GSOCK_A_PEER_DAMPING_MS)))
 		p = gsock_rec_next(p);
 	if (p == peer)
 		say(r->problems,
@@ -432,14 +435,14 @@ static void judge_outside(struct report *r, const struct gsock_rec *peer,
 static void judge_peer(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
-	const char *why = gsock_rec_str(peer, GSOCK_A_PEER_WHY);
+	const char *why = gsock_rec_str(peer, GSOCK_A_PEER_REASON);
 	char at[PLACE_MAX];
 
 	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
 	place(peer, at);
-	if (gsock_rec_num(peer, GSOCK_A_PEER_TWIN))
-		judge_twin(r, gsock_rec_num(peer, GSOCK_A_PEER_TWIN), at);
+	if (gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
+		judge_twin(r, gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID), at);
 	else if (is_this_host(r, peer))
 		say(r->problems,
 		    "peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes look for it there",
@@ -448,7 +451,8 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 		say(r->problems, "%s: %s", at, why);
 	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		judge_silent(r, peer, at);
-	else if (!gsock_rec_num(peer, GSOCK_A_PEER_HEARS) && !r->twin && !r->mute)
+	else if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) && !r->twin &&
+		 !r->mute)
 		say(r->problems,
 		    "%s does not hear this node: is UDP port %u open there?",
 		    at, port_of(peer));
@@ -464,7 +468,7 @@ static unsigned int counted(const struct report *r)
 {
 	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES))
 		return 0;
-	return gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	return gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
 }
 
 /* The node there is heard, and expects other votes than this one. */
@@ -472,9 +476,9 @@ static bool is_other(const struct report *r, const struct gsock_rec *peer)
 {
 	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
 	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_TWIN) &&
-	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS) !=
-		       gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	       !gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) !=
+		       gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
 }
 
 /* Does a peer before this one expect the same? Then one line is enough. */
@@ -482,17 +486,19 @@ static bool is_told(const struct report *r, const struct gsock_rec *peer)
 {
 	const struct gsock_rec *p = r->now->peers;
 
-	while (p != peer && !(is_other(r, p) &&
-			      gsock_rec_num(p, GSOCK_A_PEER_EXPECTS) ==
-				      gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS)))
+	while (p != peer &&
+	       !(is_other(r, p) &&
+		 gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) ==
+			 gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES)))
 		p = gsock_rec_next(p);
 	return p != peer;
 }
 
 static void say_expects(struct report *r, const struct gsock_rec *peer)
 {
-	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTS);
-	unsigned int here = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTS);
+	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
+	unsigned int here =
+		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
 	char text[NODE_TEXT_MAX], votes[2][16] = { "no", "none" };
 	bool told = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES) ||
 		    gsock_rec_num(r->now->node, GSOCK_A_NODE_PARTITION);
@@ -525,7 +531,7 @@ static void judge_expects(struct report *r, bool missing)
 	const struct gsock_rec *p = r->now->peers;
 
 	for (; p; p = gsock_rec_next(p)) {
-		uint64_t there = gsock_rec_num(p, GSOCK_A_PEER_EXPECTS);
+		uint64_t there = gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES);
 
 		if (is_other(r, p) && !is_told(r, p) &&
 		    missing == (there && there < counted(r)))
@@ -579,8 +585,8 @@ static const struct gsock_rec *find_unheard(const struct report *r)
 			continue;
 		for (q = r->now->peers; q; q = gsock_rec_next(q))
 			if (gsock_rec_num(q, GSOCK_A_PEER_UP) &&
-			    gsock_rec_num(q, GSOCK_A_PEER_FIRST) ==
-				    gsock_rec_num(p, GSOCK_A_PEER_FIRST))
+			    gsock_rec_num(q, GSOCK_A_PEER_FIRST_PATH) ==
+				    gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH))
 				break;
 		if (!q)
 			return p;
@@ -595,7 +601,7 @@ static const struct gsock_rec *find_unheard(const struct report *r)
 static void judge_unknown(struct report *r, const struct gsock_rec *rec,
 			  const char *at)
 {
-	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_VOTES_HERE);
+	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES);
 	const struct gsock_rec *old = find_unheard(r);
 	char was[PLACE_MAX], join[JOIN_MAX];
 
@@ -651,8 +657,8 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 	const struct gsock_rec *peer = find_addr(r->now->peers, rec, 0);
 	const struct gsock_rec *node = r->now->node;
 	bool missed = r->alone || peer ||
-		      gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE) <
-			      gsock_rec_num(node, GSOCK_A_NODE_VOTES_OF);
+		      gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) <
+			      gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE);
 	/* Several clusters may share a network. */
 	struct json_object *list = missed ? r->problems : r->notes;
 	const struct gsock_rec *same = find_addr(peer, rec, port_of(rec));
@@ -661,12 +667,12 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 	if (same && gsock_rec_num(same, GSOCK_A_PEER_UP))
 		return;
 	place(rec, at);
-	switch (gsock_rec_num(rec, GSOCK_A_STRANGER)) {
-	case GSOCK_STRANGER_CLUSTER:
+	switch (gsock_rec_num(rec, GSOCK_A_REJECTED_REASON)) {
+	case GSOCK_REJECT_REASON_CLUSTER:
 		judge_name(r, list, at,
 			   gsock_rec_str(rec, GSOCK_A_NODE_CLUSTER));
 		break;
-	case GSOCK_STRANGER_VERSION:
+	case GSOCK_REJECT_REASON_VERSION:
 		say(list,
 		    "another version of gsock at %s: install the same on all nodes",
 		    at);
@@ -689,7 +695,7 @@ static bool is_mute(const struct report *r)
 		if (!gsock_rec_num(p, GSOCK_A_PEER_UP) ||
 		    gsock_rec_num(p, GSOCK_A_PEER_SELF))
 			continue;
-		if (gsock_rec_num(p, GSOCK_A_PEER_HEARS))
+		if (gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY))
 			return false;
 		if (!first)
 			first = gsock_rec_num(p, GSOCK_A_PEER_NODE);
@@ -710,9 +716,10 @@ static void judge_others(struct report *r)
 		here += is_this_host(r, p);
 		/* A known reason, such as a link that is down, beats a guess. */
 		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
-		      gsock_rec_num(p, GSOCK_A_PEER_SENDS) ||
-		      strstr(gsock_rec_str(p, GSOCK_A_PEER_WHY), "link is down");
-		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_TWIN) ==
+		      gsock_rec_num(p, GSOCK_A_PEER_UNCONFIRMED) ||
+		      strstr(gsock_rec_str(p, GSOCK_A_PEER_REASON),
+			     "link is down");
+		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_DUP_ID) ==
 			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 	}
 	/* A suspended node still has the other nodes in its last view. */
@@ -742,7 +749,7 @@ static void judge_others(struct report *r)
 static void judge_joining(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
-	uint64_t here = gsock_rec_num(node, GSOCK_A_NODE_VOTES_HERE);
+	uint64_t here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
 
 	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->twin &&
 		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
@@ -811,11 +818,11 @@ static unsigned int port_at(const struct report *r, unsigned int node)
 }
 
 /* A member does not get the group's state, though others have it. */
-static void judge_state(struct report *r, const struct gsock_rec *group)
+static void checker_state(struct report *r, const struct gsock_rec *group)
 {
-	unsigned int tries = gsock_rec_num(group, GSOCK_A_GROUP_STATE_TRIES);
-	unsigned int to = gsock_rec_num(group, GSOCK_A_GROUP_STATE_TO);
-	unsigned int from = gsock_rec_num(group, GSOCK_A_GROUP_STATE_FROM);
+	unsigned int tries = gsock_rec_num(group, GSOCK_A_GROUP_XFER_TRIES);
+	unsigned int to = gsock_rec_num(group, GSOCK_A_GROUP_XFER_RECIPIENT);
+	unsigned int from = gsock_rec_num(group, GSOCK_A_GROUP_XFER_DONOR);
 	const struct gsock_rec *a = find_seat(r->now->node, to);
 	const struct gsock_rec *b = find_seat(r->now->node, from);
 	char taker[NODE_TEXT_MAX], donor[NODE_TEXT_MAX];
@@ -847,7 +854,7 @@ static void judge_state(struct report *r, const struct gsock_rec *group)
 /* A slow reader's queue was dropped: the group has one copy of its state less. */
 static void judge_dropped(struct report *r, const struct gsock_rec *group)
 {
-	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_STATE_LOST);
+	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_STATE_DISCARDED);
 	const struct gsock_rec *seat = find_seat(r->now->node, node);
 	char text[NODE_TEXT_MAX];
 
@@ -878,29 +885,31 @@ static void judge_reader(struct report *r, const char *group, unsigned int node)
 		    group, text);
 }
 
-static void judge_group(struct report *r, const struct gsock_rec *group)
+static void checker_group(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int self = gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
-	unsigned int waits = gsock_rec_num(group, GSOCK_A_GROUP_WAITS_FOR);
-	unsigned int asked = gsock_rec_num(group, GSOCK_A_GROUP_ASKED_BY);
-	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_READER);
+	unsigned int waits = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
+	unsigned int asked = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKING);
+	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_PID);
 	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
 	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
 
-	judge_state(r, group);
+	checker_state(r, group);
 	judge_dropped(r, group);
 	/* Members of other nodes may wait, and none of this one. */
 	if (!waits)
-		waits = gsock_rec_num(group, GSOCK_A_GROUP_SLOW);
+		waits = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
 	if (!(waits || asked) || group_moves(r, group))
 		return;
 	if (waits && waits != self)
 		judge_reader(r, name, waits);
 	if ((asked || waits == self) && pid)
 		say(r->problems,
-		    "group %s waits for a slow reader: process %u (%s) here has not read for %s: let it go on, or end it",
+		    "group %s waits for a slow reader: process %u (%s) here "
+		    "has not read for %s: let it go on, or end it",
 		    name, pid, process_text(pid, process),
-		    ago_text(gsock_rec_num(group, GSOCK_A_GROUP_IDLE_MS),
+		    ago_text(gsock_rec_num(group,
+					   GSOCK_A_GROUP_SLOWEST_IDLE_MS),
 			     ago));
 }
 
@@ -916,11 +925,14 @@ static void say_lost(const struct report *r, struct json_object *list)
 		if (!find_seat(r->now->node, id) &&
 		    (list == r->problems || !has_left(r, id)))
 			say(list,
-			    "node %s is missing; %s ago: %s. If it runs, see gsockctl status there",
-			    node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
+			    "node %s is missing; %s ago: %s. If it runs, see "
+			    "gsockctl status there",
+			    node_text(id,
+				      gsock_rec_str(loss, GSOCK_A_NODE_HOST),
 				      text),
-			    ago_text(gsock_rec_num(loss, GSOCK_A_LOSS_MS), ago),
-			    gsock_rec_str(loss, GSOCK_A_LOSS_WHY));
+			    ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS),
+				     ago),
+			    gsock_rec_str(loss, GSOCK_A_FAULT_REASON));
 	}
 }
 
@@ -950,7 +962,7 @@ void report_make(struct report *r, const struct look *now,
 	r->port = now->bearers ? port_of(now->bearers) : GSOCK_PORT_DEFAULT;
 	r->alone = !seat || !gsock_rec_next(seat);
 	r->votes_of = votes_of(now);
-	judge_node(r);
+	checker_node(r);
 	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
 		judge_bearer(r, rec);
 	if (now->bearers) {
@@ -961,14 +973,14 @@ void report_make(struct report *r, const struct look *now,
 	}
 	judge_joining(r);
 	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
-		judge_group(r, rec);
+		checker_group(r, rec);
 	if (!json_object_array_length(r->problems) &&
-	    gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_HERE) <
-		    gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_OF))
+	    gsock_rec_num(now->node, GSOCK_A_NODE_TOTAL_VOTES) <
+		    gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
 		judge_missing(r);
 	/* Where no votes are expected, a lost node may go on by itself. */
 	if (!json_object_array_length(r->problems) &&
-	    !gsock_rec_num(now->node, GSOCK_A_NODE_VOTES_OF))
+	    !gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))
 		say_lost(r, r->notes);
 }
 
