@@ -172,6 +172,7 @@ def host_tests():
         make('sim/asan', 'sim-asan', 'build/sim-asan'),
         make('layers', 'layers', 'build/unit/engine.a build/6.1/gsock.ko'),
         Test('install', 'selftests/packaging/install.sh', 'lib tools'),
+        Test('no-apt', 'selftests/packaging/no_apt.sh'),
         Test('runner', 'selftests/test_check.py'),
     ] + [
         Test(name, f'build/{name}', f'build/{name}')
@@ -193,7 +194,7 @@ def host_tests():
         make('checker', 'checker', f'build/checker {sims}'),
         Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),
         make('model', 'model', '', limit=7200),
-        make('dkms', 'dkms-test', '', limit=3600),
+        make('dkms', 'check-dkms', '', limit=3600),
     ])
 
 
@@ -213,7 +214,7 @@ def driver_tests():
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
-        make('arm64/tests', 'test-arm64',
+        make('arm64/tests', 'check-arm64',
              'build/kernels/arm64/release build/arm64/gsock.ko build/linux/stamp lib tools'),
     ])
 

@@ -1,17 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0
-# The fuzzers; included by the top Makefile.
+# The libFuzzer targets.
 .PHONY: fuzz fuzz-programs fuzz-coverage
 F := $(B)/fuzz
-fuzz_hdr := $(engine_hdr) $(wildcard selftests/fuzz/*.h)
 fuzz_step_src := selftests/fuzz/fuzz_step.c $(wildcard selftests/fuzz/step_*.c)
 FUZZ_WRAP := -Wl,--wrap=gpe_cell_put
 
 # Only the engine's branches guide libFuzzer. Comparisons are not traced: that
 # is several times slower, and makes runs depend on addresses.
 $(F)/obj/kmod/%.o: FUZZ_GUIDE := -fsanitize-coverage=inline-8bit-counters,pc-table
-$(F)/obj/%.o: %.c $(fuzz_hdr) | $(B)/deps.stamp
-	@mkdir -p $(@D)
-	@clang $(SAN) -gline-tables-only $(FUZZ_GUIDE) $(WARN) $(ENGINE_INC) -c $< -o $@
+$(eval $(call compile_rule,$(F)/obj, \
+	@clang $(SAN) -gline-tables-only $$(FUZZ_GUIDE) $(WARN) $(ENGINE_INC),$(test_deps)))
 $(F)/fuzz_decode: $(F)/obj/selftests/fuzz/fuzz_decode.o
 $(F)/fuzz_step: $(patsubst %.c,$(F)/obj/%.o,$(fuzz_step_src) selftests/fuzz/mutate.c)
 $(F)/fuzz_step: FUZZ_LINK := $(FUZZ_WRAP)
@@ -26,14 +24,12 @@ $(F)/seeds/stamp: $(B)/sim
 	@touch $@
 
 fuzz-programs: $(F)/fuzz_decode $(F)/fuzz_step $(F)/seeds/stamp
-fuzz: fuzz-programs
+fuzz: fuzz-programs ### fuzz the decoder and the engine; FUZZ_SECONDS=n FUZZERS=decode|step
 	@selftests/fuzz/run.sh $(F) '$(FUZZ_SECONDS)' $(FUZZERS)
 
-$(F)/gcov/%.o: %.c $(fuzz_hdr)
-	@mkdir -p $(@D)
-	@$(CC) -O0 --coverage $(WARN) $(ENGINE_INC) -c $< -o $@
+$(eval $(call compile_rule,$(F)/gcov,@$$(CC) -O0 --coverage $(WARN) $(ENGINE_INC)))
 $(F)/replay_step: $(patsubst %.c,$(F)/gcov/%.o,$(engine_src) $(shim_src) \
 		$(fuzz_step_src) selftests/fuzz/replay.c)
 	@$(CC) --coverage $(FUZZ_WRAP) $^ -o $@
-fuzz-coverage: fuzz $(F)/replay_step
+fuzz-coverage: fuzz $(F)/replay_step ### the same; fails below 80 % of the engine's lines
 	@selftests/fuzz/coverage.sh $(F) 80

@@ -40,6 +40,8 @@ example() {
 ok 'an example can be built with what is installed' example
 ok 'the help texts agree with man gsockctl' \
 	selftests/static/help.sh "$to/usr/bin/gsockctl"
+ok 'library, header and man gsock list the same functions' \
+	selftests/static/symbols.sh "$to/usr/lib/libgsock.so"
 ok 'etc/gsock.conf is installed' test -s "$to/etc/gsock.conf"
 
 # systemd looks for the programs and for the units that it needs at least.

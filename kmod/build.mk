@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: GPL-2.0
+# The module. Each kernel has its own copy of the sources in $(B)/KERNEL, and
+# $(B)/kernels/KERNEL describes that kernel. selftests/vm/build.mk adds the test kernels.
+.PHONY: module dkms-install install-docs
+
+HOST := $(shell uname -r)
+MODULES_DIR := /lib/modules
+# The releases whose headers are installed.
+INSTALLED := $(patsubst $(MODULES_DIR)/%/build/Makefile,%, \
+	$(wildcard $(MODULES_DIR)/*/build/Makefile))
+kmod_files := Kbuild $(wildcard kmod/*.[ch] kmod/*/*.[ch] kmod/engine/*/*.[ch] uapi/linux/*.h)
+
+# $(call kdir,KERNEL): its build directory, for the shell.
+kdir = $$(readlink -e $(B)/kernels/$(1)/build || \
+	echo $(MODULES_DIR)/$$(cat $(B)/kernels/$(1)/release)/build)
+# $(call kbuild,KERNEL): the command that runs its kbuild.
+kbuild = $(or $(kbuild-$(1)),$(MAKE) -C $(call kdir,$(1))) --no-print-directory
+
+# $(eval $(call module_rule,KERNEL,ARGUMENTS,FRAGMENT)): build with these arguments for
+# kbuild, and with FRAGMENT appended to Kbuild. With ARGUMENTS, a warning is an error.
+define module_rule
+$(B)/$(1)/gsock.ko: $$(kmod_files) $(3) $(B)/kernels/$(1)/release
+	@for f in $$(filter-out Kbuild,$$(kmod_files)); do \
+		cmp -s $$$$f $$(@D)/$$$$f || install -D -m 644 $$$$f $$(@D)/$$$$f; done
+	@cat Kbuild $(3) >$$(@D)/Kbuild
+	@cd $$(@D) && find kmod -name '*.[ch]' ! -name '*.mod.c' | \
+		while read f; do [ -e $(CURDIR)/$$$$f ] || rm $$$$f; done
+	+@$$(call kbuild,$(1)) M=$$(abspath $$(@D)) $(2) modules >$$(@D).log 2>&1 || \
+		{ cat $$(@D).log; exit 1; }
+	@$(if $(2),! grep -i warning $$(@D).log)
+	@touch $$@
+endef
+
+$(foreach k,$(INSTALLED),$(eval $(call module_rule,$(k))))
+$(INSTALLED:%=$(B)/kernels/%/release): | $(B)/deps-build.stamp
+	@mkdir -p $(@D)
+	@echo $(notdir $(@D)) >$@
+
+# A container often has no headers for the running kernel. Use the newest installed ones.
+module: | $(B)/deps-build.stamp ### build the module for the running kernel
+	+@release=$(HOST); \
+	if [ ! -e $(MODULES_DIR)/$$release/build/Makefile ]; then \
+		echo 'Missing package (Debian name): linux-headers-$(HOST)' >&2; \
+		release=$$(printf '%s\n' $(INSTALLED) | sort -V | tail -n 1); \
+		[ -n "$$release" ] || { \
+			echo 'Install it, or on Debian run `make deps-build` as root.' >&2; exit 1; }; \
+		echo "Building the module for $$release instead of the running kernel." >&2; \
+	fi; \
+	$(MAKE) --no-print-directory $(B)/$$release/gsock.ko
+
+# DKMS runs make with its own -j, which would warn about our jobserver.
+dkms-install: | $(B)/deps-build.stamp ## install the module with DKMS, also for future kernels
+	@$(packages) dkms $(B)
+	@MAKEFLAGS= tools/packaging/dkms.sh install $(VERSION) $(kmod_files)
+
+install-docs:
+	install -D -m 644 -t $(dest)/share/man/man7 kmod/docs/group.7

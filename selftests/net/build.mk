@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: GPL-2.0
+# The programs that guests run, in $(B)/bin: api/NAME.c becomes api_NAME, and
+# helpers/NAME.c becomes NAME.
+.PHONY: selftests
+
+NET_CFLAGS := $(WARN) -Wno-unused-parameter -Wno-sign-compare $(LIB_INC) -Iselftests/net/lib \
+	-I$(B)/linux/tools/testing/selftests
+api_bin := $(patsubst selftests/net/api/%.c,$(B)/bin/api_%,$(wildcard selftests/net/api/*.c))
+helper_bin := $(patsubst selftests/net/helpers/%.c,$(B)/bin/%, \
+	$(wildcard selftests/net/helpers/*.c))
+copied_bin := $(addprefix $(B)/bin/,sim checker gsockctl.bash)
+
+selftests: tools examples $(api_bin) $(helper_bin) $(copied_bin) $(B)/guest/gsockctl \
+	$(B)/bin/api_abi_layout32 $(B)/bin/readme
+
+$(eval $(call compile_rule,$(B)/obj/net, \
+	@$$(CC) $$(CFLAGS) $(NET_CFLAGS) $$(NL_CFLAGS),$(B)/linux/stamp))
+$(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
+$(helper_bin): $(B)/bin/%: $(B)/obj/net/selftests/net/helpers/%.o
+$(B)/bin/api_lsm: NET_LIBS := -lbpf
+$(api_bin) $(helper_bin): $(B)/lib/libgsock.a
+	@mkdir -p $(@D)
+	@$(CC) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(NL_LIBS) -lpthread $(NET_LIBS)
+
+# Static, because the guest has no 32-bit libraries.
+$(eval $(call compile_rule,$(B)/obj/net32,@$$(CC) -m32 $$(CFLAGS) $(NET_CFLAGS),$(B)/linux/stamp))
+$(B)/bin/api_abi_layout32: $(B)/obj/net32/selftests/net/api/abi_layout.o
+	@mkdir -p $(@D)
+	@$(CC) -m32 -static $^ -o $@
+
+# Tests start gsockctl thousands of times, and under emulation dynamic linking takes two
+# thirds of its run time. The log hides the linker's warnings about getpwnam() etc.
+$(B)/guest/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
+	@mkdir -p $(@D)
+	@$(CC) -static -s $^ -o $@ $(shell pkg-config --static --libs libnl-genl-3.0 json-c) \
+		2>$@.log || { cat $@.log; exit 1; }
+
+# Guests replay their own captures and check their own histories.
+$(B)/bin/sim $(B)/bin/checker: $(B)/bin/%: $(B)/%
+$(B)/bin/gsockctl.bash: tools/gsockctl/completion.bash
+$(copied_bin):
+	@mkdir -p $(@D)
+	@cp $^ $@
+
+$(B)/bin/readme: README.md kmod/docs/group.7 libgsock/man/gsock.3 $(B)/lib/libgsock.so \
+		selftests/lib/extract_examples.sh
+	@selftests/lib/extract_examples.sh

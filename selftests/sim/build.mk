@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-2.0
+# The simulator and its variants.
+.PHONY: sim sim-scenarios sim-slices sim-asan sim-big sim-pauses sim-long sim-self \
+	sim-faults sim-mutants
+
+SIM_INC := $(ENGINE_INC) -Iselftests/sim -Iselftests/checker
+sim_src := $(wildcard selftests/sim/*.c selftests/sim/*/*.c)
+sim_lib_src := $(engine_src) $(shim_src) $(checker_src)
+
+# $(eval $(call sim_rule,NAME,FLAGS,SOURCES,OBJECTS)): build $(B)/NAME from SOURCES and
+# from OBJECTS that it shares with another program.
+define sim_rule
+$(call compile_rule,$(B)/obj/$(1),@$$(CC) $(2) $(WARN) $(SIM_INC))
+$(B)/$(1): $(call objects,$(B)/obj/$(1),$(3)) $(4)
+	@$$(CC) $(2) $$^ -o $$@
+endef
+
+# Link-time optimization saves a quarter of the hours that sim-long takes.
+SIM_CFLAGS := -O2 -g -flto=auto $(POPCNT)
+$(eval $(call sim_rule,sim,$(SIM_CFLAGS),$(sim_src) $(sim_lib_src)))
+
+# These variants open one group of a new epoch per step, so that any event can occur
+# between two groups.
+slice_src := $(shell grep -l GPE_OPEN_SLICE $(sim_src) $(sim_lib_src))
+$(eval $(call sim_rule,sim-slices,$(SIM_CFLAGS) -DGPE_OPEN_SLICE=1,$(slice_src), \
+	$(call objects,$(B)/obj/sim,$(filter-out $(slice_src),$(sim_src) $(sim_lib_src)))))
+$(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1,$(sort $(slice_src) $(sim_src)), \
+	$(call objects,$(B)/unit/obj,$(filter-out $(slice_src),$(sim_lib_src)))))
+
+# sim-faults is built from a copy of the engine to which the mutants are applied.
+mutant_src := $(engine_src:kmod/engine/%=$(B)/faults/engine/%)
+$(B)/faults/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
+		selftests/sim/mutants/*.patch) selftests/sim/mutants/patch.sh
+	@selftests/sim/mutants/patch.sh make $(@D)
+	@touch $@
+$(mutant_src): $(B)/faults/stamp ;
+$(call objects,$(B)/obj/sim-faults,$(sim_src) $(shim_src)): $(B)/faults/stamp
+$(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h \
+	-I$(B)/faults/engine,$(sim_src) $(mutant_src) $(shim_src) $(checker_src)))
+
+SEEDS ?= 500
+FIRST ?= 1
+SCENARIO ?= all
+SCENARIO_SEEDS ?= 10
+LONG ?= 300000
+sim: $(B)/sim ### random runs in the simulator; SEEDS=n FIRST=seed
+	@$< --seeds $(SEEDS) --first $(FIRST)
+sim-scenarios: $(B)/sim ### scripted failures; SCENARIO=name SCENARIO_SEEDS=n
+	@$< --scenario $(SCENARIO) --seeds $(SCENARIO_SEEDS) --first $(FIRST)
+sim-slices: $(B)/sim-slices ### like sim, but an epoch opens one group per step
+	@$< --seeds $(SEEDS) --first $(FIRST)
+sim-asan: $(B)/sim-asan ### 60 seeds under ASan and UBSan
+	@$< --seeds 60 --first 10001
+# Only one seed in 300,000 reaches these sizes by itself.
+sim-big: $(B)/sim ### the largest clusters: 64 nodes, 200 groups
+	@set -o pipefail; $< --nodes 64 --groups 200 --seeds 2 --first 3 | tee $(B)/sim-big.log
+	@grep -q 'up to 64 nodes, 200 groups' $(B)/sim-big.log
+	@$< --nodes 24 --groups 200 --seeds 20
+sim-pauses: $(B)/sim ### false suspicions and detection latency for several timeouts
+	@$< --pauses
+# $(B)/sim-long.FIRST records the progress.
+sim-long: $(B)/sim ### 300,000 seeds, resumable; FIRST= LONG=seeds JOBS= PIECES=minutes
+	@FIRST=$(FIRST) SEEDS=$(LONG) selftests/sim/long.sh $< $(B)/sim-long.$(FIRST)
+sim-self: $(B)/sim $(B)/sim-faults ### test the simulator's options and failure reports
+	@selftests/sim/test_sim.sh $^
+sim-faults: $(B)/sim-faults ### check that random runs catch the common mutants
+	@$< --faults --seeds 1500
+sim-mutants: $(B)/sim $(B)/sim-faults ### check that each mutant is caught; MUTANTS="NAME ..."
+	@selftests/sim/mutants/run.sh $^ $(MUTANTS)

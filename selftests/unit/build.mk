@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-2.0
+# Unit tests: selftests/unit/DIR/test_FILE.c becomes $(B)/unit/DIR/test_FILE.
+.PHONY: unit coverage
+
+UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit sim checker) -Itools/gsockctl $(LIB_INC)
+unit_src := $(wildcard selftests/unit/*/test_*.c)
+unit_lib_src := $(wildcard selftests/unit/lib/*.c)
+unit_bin := $(unit_src:selftests/unit/%.c=$(B)/unit/%)
+unit_obj := $(call objects,$(B)/unit/obj,$(engine_src) $(shim_src) $(checker_src) $(unit_lib_src))
+# A test that is marked "unit: standalone" includes the sources that it needs.
+unit_standalone := $(patsubst selftests/unit/%.c,$(B)/unit/%, \
+	$(shell grep -l 'unit: standalone' $(unit_src)))
+
+$(eval $(call compile_rule,$(B)/unit/obj,@$$(CC) $(SAN) $(WARN) $(UNIT_INC),$(test_deps)))
+$(B)/unit/engine.a: $(unit_obj)
+	@rm -f $@
+	@$(AR) rcs $@ $^
+
+$(unit_bin): $(B)/unit/%: $(B)/unit/obj/selftests/unit/%.o
+$(unit_standalone): $(call objects,$(B)/unit/obj,$(shim_src))
+$(filter-out $(unit_standalone),$(unit_bin)): $(B)/unit/engine.a
+$(B)/unit/checker/test_checker: \
+	$(call objects,$(B)/unit/obj,selftests/checker/test_checker.c $(checker_src))
+$(unit_bin) $(B)/unit/checker/test_checker:
+	@mkdir -p $(@D)
+	@$(CC) $(SAN) $^ -o $@ -lcmocka
+
+unit: $(unit_bin) $(B)/unit/checker/test_checker ### run the unit tests
+	@set -e; for t in $^; do $$t; done
+
+COVSIM ?= 300
+coverage: $(test_deps) ### line coverage of the engine; fails below 95 %; COVSIM=seeds
+	@selftests/unit/coverage.sh $(B)/coverage $(COVSIM) 95

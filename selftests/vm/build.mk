@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-2.0
+# The test kernels, the module for each of them, and the targets that boot guests.
+.PHONY: module-tests module-others sparse vm demo play check-arm64 two-guests
+
+# Debian's kernels; see kernel.sh.
+KERNELS := 6.1 6.12
+# Other configurations; see headers.sh. Only 6.1-rt is booted.
+BUILD_KERNELS := 6.1-rt 6.12-rt 6.1-i386 6.1-noipv6
+# The newest kernel of Debian's backports; see newest.sh.
+NEWEST_KERNELS := newest newest-rt arm64
+# Built from source; see ../debug/kernel.sh.
+DEBUG_KERNELS := kasan kcsan
+VMKERNEL ?= 6.1
+
+# Kernels are unpacked below $(B), once, and are not installed.
+$(KERNELS:%=$(B)/kernels/%/release): | $(test_deps)
+	@selftests/vm/kernel.sh $(notdir $(@D)) $(@D)
+$(BUILD_KERNELS:%=$(B)/kernels/%/release): | $(test_deps)
+	@[ $(notdir $(@D)) != 6.1-rt ] || selftests/vm/kernel.sh 6.1-rt $(@D)
+	@selftests/vm/headers.sh $(notdir $(@D)) $(@D)
+# If the download fails, the file `unavailable` beside the target has the reason.
+$(NEWEST_KERNELS:%=$(B)/kernels/%/release): | $(test_deps)
+	@selftests/vm/newest.sh fetch $(notdir $(@D)) $(@D)
+$(foreach k,$(NEWEST_KERNELS), \
+	$(eval kbuild-$(k) := selftests/vm/newest.sh run $(B)/kernels/$(k) make -C /kernel))
+
+# Debug information takes 40 % of the build time. KDEBUG=-g includes it.
+KDEBUG ?= -g0
+cflags-6.1-noipv6 := -include $(CURDIR)/selftests/vm/noipv6.h
+# Without tail calls, a stack trace shows the function that allocates.
+cflags-kasan := -fno-optimize-sibling-calls
+# Three kernels use precompiled headers; the others use Kbuild as it is shipped.
+$(foreach k,$(KERNELS) $(BUILD_KERNELS) $(NEWEST_KERNELS) $(DEBUG_KERNELS), \
+	$(eval $(call module_rule,$(k),W=1 GSOCK_CFLAGS='$(strip -Werror $(KDEBUG) $(cflags-$(k)))', \
+		$(if $(filter $(KERNELS) newest,$(k)),selftests/vm/pch.mk))))
+
+module-tests: $(KERNELS:%=$(B)/%/gsock.ko) ### build the module for 6.1 and 6.12; KDEBUG=-g
+module-others: $(BUILD_KERNELS:%=$(B)/%/gsock.ko) ### for PREEMPT_RT, i386 and without IPv6
+
+sparse: module-tests ### run sparse on the module
+	@for k in $(KERNELS); do \
+		$(MAKE) --no-print-directory -C $(call kdir,$$k) M=$(abspath $(B))/$$k W=1 \
+			GSOCK_CFLAGS='-Werror $(KDEBUG)' C=2 CF=-D__CHECK_ENDIAN__ modules \
+			>$(B)/sparse-$$k.log 2>&1 || { cat $(B)/sparse-$$k.log; exit 1; }; \
+		if grep -E 'kmod/.*(warning|error):' $(B)/sparse-$$k.log; then exit 1; fi; \
+		echo "sparse: $$k clean"; \
+	done
+
+# $(call helper_module,KERNEL): build the prerequisites under selftests/ as a module.
+helper_module = mkdir -p $(@D) && cp $(filter selftests/%,$^) $(@D) && \
+	{ $(call kbuild,$(1)) M=$(abspath $(@D)) W=1 KCFLAGS=-Werror modules >$(@D).log 2>&1 || \
+	{ cat $(@D).log; exit 1; }; }
+
+# Works around a QEMU bug in guests whose CPUs run in parallel.
+$(B)/%/int3/stale_int3.ko: $(wildcard selftests/vm/int3/*) $(B)/kernels/%/release
+	+@$(call helper_module,$*)
+
+# These targets print no commands, and the first build is long.
+ifneq ($(filter demo play,$(MAKECMDGOALS)),)
+ifeq ($(wildcard $(B)/$(VMKERNEL)/gsock.ko),)
+$(info Building the module, the tools and a guest first; this takes a few minutes.)
+endif
+endif
+demo: $(B)/linux/stamp | $(test_deps) ## watch three nodes in a QEMU guest survive a crash
+	+@selftests/demo/demo.sh
+play: | $(test_deps) ## get a shell on each of three nodes in a QEMU guest
+	@selftests/demo/play.sh
+
+# VMTESTS: the targets that the guest needs besides the library and the tools.
+VMTESTS ?= selftests
+VMDEPS := $(B)/kernels/$(VMKERNEL)/release lib tools $(VMTESTS)
+ifneq ($(VMLOAD),0)
+VMDEPS += $(B)/$(VMKERNEL)/gsock.ko
+endif
+ifeq ($(VMICOUNT)$(filter 1,$(VMSMP))$(filter arm64 $(DEBUG_KERNELS),$(VMKERNEL)),)
+VMDEPS += $(B)/$(VMKERNEL)/int3/stale_int3.ko
+endif
+export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD \
+	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMNET VMIN VMPID VMPROGRAMS
+vm: | $(test_deps) ## run RUN='command' in a QEMU guest that has the module loaded
+	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \
+		{ cat $(B)/vm-build.log; exit 1; }
+	@selftests/vm/vmrun.sh
+
+two-guests: module-tests lib selftests ### a cluster of two guests, one of which is paused
+	@selftests/vm/two.sh
+
+# The arm64 guest runs the API tests that need one node and no library.
+arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem filter identity \
+	abi_layout flow_control permissions netlink sockopt slow_consumer)
+$(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/net/*/*.h) \
+		$(B)/linux/stamp $(B)/kernels/arm64/release
+	@mkdir -p $(@D)
+	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
+check-arm64: $(test_deps) $(B)/deps-arm64.stamp ### the single-node tests on arm64
+	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
+		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%)' \
+		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'
