@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * States of a node in an instance:
- *
- *   instance E, at a node of epoch E:
+ * Paxos acceptor. States of a node of epoch E in instance E:
  *
  *             PREPARE b >= promised          PROPOSE b        complete
  *   [open] ------------------------> [wedged] -------> [fetches] ------> [ready]
@@ -14,19 +12,18 @@
  *                                         v not, in the proposal or not)   |
  *      next epoch <-- INSTALL ----- [accepted] <---------------------------+
  *
- *   at a newcomer:  [fresh] --PROPOSE--> [fetches the directory] --> [ready]
- *                                        --INSTALL--> next epoch
+ *   a newcomer:  [joining] --PROPOSE--> [fetches the snapshot] --> [ready]
+ *                                       --INSTALL--> next epoch
  *
- *   instance 0 (formation) goes from the promise straight to ACCEPT.
+ * Instance 0 (formation) has no flush: ACCEPT follows the promise.
  *
- * The rules are those of single-decree Paxos (Lamport, Paxos made simple,
- * SIGACT News 2001), with two differences. First, a promise wedges the node,
- * and says what it holds of each stream. That is the flush of Birman and Joseph
- * (Exploiting virtual synchrony, SOSP 1987), but here it comes before the vote
- * and not after it, so a decided view never waits for a message. Second,
- * nothing is on stable storage: a node that restarts is a new incarnation,
- * which has no vote (compare Liskov and Cowling, Viewstamped replication
- * revisited, 2012).
+ * This is single-decree Paxos (Lamport, Paxos made simple, SIGACT News 2001)
+ * with two differences. First, a promise wedges the node, which stops its
+ * streams, and reports how much of each stream it holds. This is the flush of
+ * Birman and Joseph (Exploiting virtual synchrony, SOSP 1987), placed before
+ * the vote so that a decided view never waits for a message. Second, there is
+ * no stable storage: a restarted node is a new incarnation without a vote
+ * (compare Liskov and Cowling, Viewstamped replication revisited, 2012).
  */
 #include "cluster/acceptor.h"
 #include "base/epoch.h"
@@ -44,8 +41,8 @@
 /* ---- promises ---- */
 
 /*
- * May this node promise in the instance, in its present state? Not while it
- * opens its epoch. The leader repeats its question until then.
+ * Return true if this node is an acceptor of instance @closing. It is not while
+ * it opens its epoch; the proposer retransmits until that is done.
  */
 static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 {
@@ -69,8 +66,8 @@ static void gpe_report_cuts(struct gpe_node *node, u8 *p, u32 n,
 }
 
 /*
- * Encodes a promise: what this node holds now, and the value that it has
- * accepted. NULL: no memory, or it is too large.
+ * Encode a promise: the stream positions of this node and its accepted value.
+ * Return NULL if memory is short or the promise is too large.
  */
 static struct gpe_blob *gpe_report(struct gpe_node *node,
 				   const struct gpe_acceptor *acc, u64 closing)
@@ -138,8 +135,8 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 	    gpe_ballot_cmp(&cl->proposer.ballot, ballot) < 0)
 		gpe_proposer_abort(node);
 	/*
-	 * The cut of an earlier proposal is void. Stop fetching for it: items
-	 * that arrive from now on are not in the report.
+	 * Stop fetching for the cut of an earlier proposal: items that arrive
+	 * from now on would be missing from the promise.
 	 */
 	if (cl->prop.blob && !cl->prop.newcomer)
 		gpe_proposal_drop(node);
@@ -171,10 +168,7 @@ void gpe_acceptor_rx_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_count(&node->ctx, GPE_CNT_DROP_STATE);
 		return;
 	}
-	/*
-	 * Only a node of this epoch may lead a ballot, and only under its own
-	 * id.
-	 */
+	/* The proposer must be in this epoch, and use its own node id. */
 	if (v->ballot.id != pkt->src ||
 	    (v->closing && node->path[pkt->path].view_rank >= node->ctx.ep.n)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
@@ -208,7 +202,7 @@ bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
 
-	/* A newcomer has promised nothing, so it takes the latest proposal. */
+	/* A newcomer makes no promises, and follows the latest proposal. */
 	if (closing && node->ctx.state == GPE_ST_JOINING)
 		return !cl->prop.blob || closing > cl->prop.closing ||
 		       (closing == cl->prop.closing &&
@@ -228,7 +222,7 @@ static int gpe_value_find(const struct gpe_value *val, u32 id, u64 inc)
 	return -ENOENT;
 }
 
-/* Are the ranks in the value those of this node's epoch? */
+/* Return true if the ranks in @val are consistent with the current epoch. */
 static bool gpe_value_fits(const struct gpe_node *node,
 			   const struct gpe_value *val)
 {
@@ -253,8 +247,8 @@ static bool gpe_value_fits(const struct gpe_node *node,
 }
 
 /*
- * Finds out whether this node is in the proposed view, and as what. An old node
- * begins to fetch what the cut names. False: the value does not fit.
+ * Determine this node's role in the proposed view; a survivor starts fetching
+ * up to the cut. Return false if the value cannot be used.
  */
 static bool gpe_proposal_enter(struct gpe_node *node,
 			       const struct gpe_value *val)
@@ -301,7 +295,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 		return false;
 	if (gpe_value_get(blob->data, blob->len, &cl->val))
 		return false;
-	/* A directory belongs to one cut. Keep it only if the value is the same. */
+	/* A snapshot belongs to one cut: reuse it only for an equal value. */
 	if (prop->snapshot && gpe_blob_equal(prop->blob, blob))
 		dir = gpe_blob_get(prop->snapshot);
 	gpe_proposal_drop(node);
@@ -326,7 +320,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 	return ok;
 }
 
-/* ---- getting ready ---- */
+/* ---- flush ---- */
 
 void gpe_acceptor_check_ready(struct gpe_node *node)
 {
@@ -379,10 +373,7 @@ bool gpe_acceptor_starved(struct gpe_node *node)
 	const struct gpe_proposal *prop = &cl->prop;
 	u64 at;
 
-	/*
-	 * Without a quorum the items may be at nodes that cannot be reached
-	 * now. That time does not count.
-	 */
+	/* Time without a quorum does not count: holders may be unreachable. */
 	if (!node->quorate)
 		cl->starved_ns = 0;
 	if (!node->quorate || !prop->cut_set)
@@ -412,17 +403,14 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 	acc->promised = *ballot;
 	acc->accepted = *ballot;
 	gpe_blob_set(&acc->value, blob);
-	/*
-	 * The report names the value accepted before. It is made anew when a
-	 * leader asks for it.
-	 */
+	/* The cached promise names the previous value; rebuild it on demand. */
 	gpe_blob_set(&acc->report, NULL);
 	if (!closing && node->ctx.ep.epoch && !node->left_cluster) {
 		node->left_cluster = true;
 		gpe_acceptor_clear(&cl->acc[1]);
 		/*
-		 * A quorum of the old chain does not count any more. If this
-		 * formation fails, the node has to be free for another one.
+		 * The old component's quorum no longer counts. If this
+		 * formation fails, the node must be free for another one.
 		 */
 		node->quorate = false;
 		node->act_node = true;

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Which nodes of an epoch can be the old nodes of the next view.
+ * Selection of the primary component, and split brain detection.
  *
- * All of them have to hear each other, since each sends to all others: they are
- * a clique. They also need a quorum. Of the cliques that have one, the one with
- * the most votes is taken. So the node with the fault is left out, and not
- * those that it cannot reach. If two nodes do not hear each other, and all else
- * is equal, the senior one stays.
+ * Every node sends to every other, so the survivors of a view change must be a
+ * clique in the graph of two-way links, and they must have a quorum. Of such
+ * cliques the one with the most votes wins. This excludes the faulty node
+ * rather than the nodes that it cannot reach. Ties favor the senior node.
  *
- * Links are judged by what both ends say in their heartbeats (compare Suresh
- * and others, Rapid, USENIX ATC 2018, where several observers decide).
+ * A link counts only if the heartbeats of both nodes report it (compare Suresh
+ * et al., Rapid, USENIX ATC 2018, where several observers decide).
  */
 #include "cluster/clique.h"
 #include "base/epoch.h"
@@ -18,19 +17,15 @@
 #include "detect/path.h"
 #include "cluster/paxos.h"
 
-/*
- * Limit for gpe_clique_search(), which would take very long if links failed in
- * the worst way.
- */
+/* Bound on gpe_clique_search(), which is exponential in the worst case. */
 #define GPE_CLIQUE_STEPS 1024
 
 /* ---- links ---- */
 
 /*
- * Does the node at @p go on in another epoch? Where no votes are expected, two
- * formations that both count on one node can be decided, and it enters only one
- * of them. A node that is still on its way into this epoch is not meant: it has
- * promised, so its state is not normal.
+ * Return true if the node at @p is operating in another epoch. Without expected
+ * votes, two formations that share a node can both be decided, and that node
+ * enters only one. A node that is about to enter our epoch is not NORMAL.
  */
 static bool gpe_path_elsewhere(const struct gpe_node *node,
 			       const struct gpe_path *p)
@@ -80,7 +75,7 @@ u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask)
 	return paths;
 }
 
-/* Do the nodes at paths @a and @b hear each other, as their heartbeats say? */
+/* Return true if the nodes at paths @a and @b list each other as reachable. */
 static bool gpe_paths_mutual(const struct gpe_node *node, u32 a, u32 b)
 {
 	return a == b || ((node->path[a].reaches & BIT_ULL(b)) &&
@@ -126,9 +121,9 @@ bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths)
 	return p->up && p->two_way && gpe_path_linked_to_all(node, path, paths);
 }
 
-/* ---- the best clique ---- */
+/* ---- maximum-weight clique ---- */
 
-/* The path to a rank, GPE_NO_PATH if it is not heard both ways. */
+/* Return the path to @rank, or GPE_NO_PATH if the link is not two-way. */
 static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
 {
 	u8 path = node->ctx.ep.nodes[rank].path;
@@ -139,7 +134,7 @@ static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
 	return path;
 }
 
-/* Notes for each rank of @there which of the others it hears both ways. */
+/* Build the adjacency sets of the ranks in @ranks. */
 static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set there)
 {
 	struct gpe_clique *pick = &node->cluster->clique;
@@ -169,9 +164,8 @@ u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set)
 }
 
 /*
- * Branch and bound. A choice with the lowest rank is tried before the one
- * without it. So of choices that weigh the same, the most senior one is found
- * first.
+ * Find the heaviest quorate clique by branch and bound. The branch that
+ * includes the lowest rank is searched first, so ties favor senior nodes.
  */
 static struct gpe_set gpe_clique_search(const struct gpe_node *node,
 					struct gpe_set there)
@@ -230,7 +224,7 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 	return gpe_clique_search(node, there);
 }
 
-/* ---- newcomers, and foreign chains ---- */
+/* ---- newcomers and split brain ---- */
 
 bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 {
@@ -245,11 +239,10 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 }
 
 /*
- * Has a node with most of the votes begun a new chain, while this one is suspended? If
- * that node had lost all, and its wall clock is slow, the new epoch has a lower number
- * than ours, so it does not count as later: see gpe_cluster_catch_up(). A chain with fewer
- * votes is no reason to give up ours: one that never had anything to do with ours may
- * have a quorum of its own.
+ * Return true if a majority of the votes has formed a new component while this
+ * node is suspended. After a total restart with a slow wall clock the new epoch
+ * number is below ours, so gpe_cluster_catch_up() does not apply. Fewer votes
+ * are no reason to yield: an unrelated cluster may have a quorum of its own.
  */
 static bool gpe_begun_anew(const struct gpe_node *node,
 			   const struct gpe_path *p)
@@ -260,9 +253,9 @@ static bool gpe_begun_anew(const struct gpe_node *node,
 }
 
 /*
- * Is this node in a chain that could have to yield? One that has not run for a while
- * finds out first whether it still is, unless it is suspended: the nodes that could
- * tell it may be dead.
+ * Return true if this node is in a component that could have to yield. After a
+ * pause it must revalidate first, unless it is suspended: the nodes that could
+ * confirm its epoch may be dead.
  */
 static bool gpe_in_chain(const struct gpe_node *node)
 {
@@ -283,9 +276,8 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 }
 
 /*
- * Do this node and all nodes of the chain at @p hear each other? Otherwise that
- * chain would not let it in. Compares votes, so nodes without votes do not
- * count.
+ * Return true if this node is linked to all voting nodes of the component at
+ * @p. Otherwise that component would not admit it.
  */
 static bool gpe_hears_chain(const struct gpe_node *node,
 			    const struct gpe_path *p)

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * A ballot for the current epoch is started by a node that hears a quorum and
- * is heard by it: at once by the first of these nodes, see gpe_is_preferred_leader().
- * The others wait. If nothing has come of it, each of them tries after a random
- * time, so that two leaders do not overtake each other for ever. A formation
- * (instance 0) works in the same way, among nodes that are in no chain or
- * cannot go on in theirs.
+ * Leader election. Only a node in a quorate clique starts a ballot. The
+ * preferred leader (gpe_is_preferred_leader()) starts at once. The other nodes
+ * start after a randomized timeout, so that dueling proposers do not livelock.
+ * A formation (instance 0) elects its proposer likewise, among the joining and
+ * suspended nodes.
  */
 #include "cluster/election.h"
 #include "base/epoch.h"
@@ -20,12 +19,9 @@
 #include "cluster/fsm.h"
 #include "cluster/paxos.h"
 
-/* ---- reasons for a ballot ---- */
+/* ---- conditions for a ballot ---- */
 
-/*
- * Are there two nodes of the view that do not hear each other, neither
- * suspected?
- */
+/* Return true if two unsuspected nodes of the view lack a two-way link. */
 static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
@@ -38,9 +34,8 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 }
 
 /*
- * Does a node that is heard say that it hears nobody of the view? Then the
- * fault is on its side, and it is not necessary to wait for what the others
- * say.
+ * Return true if a live peer reports that it receives from no node of the view.
+ * The fault is then on its side, and no further reports are needed.
  */
 static bool gpe_one_deaf(const struct gpe_node *node)
 {
@@ -69,8 +64,8 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	if (!cl->asymmetric_ns)
 		cl->asymmetric_ns = node->ctx.now;
 	/*
-	 * A peer reports a loss only after the detection time. Wait half of it
-	 * again, so that all nodes have the same reports.
+	 * A peer reports a loss only after the detection time. Wait another
+	 * half of that, so that all nodes have the same reports.
 	 */
 	return 2 * (node->ctx.now - cl->asymmetric_ns) >
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
@@ -90,7 +85,7 @@ static bool gpe_newcomer_waits(const struct gpe_node *node)
 	return false;
 }
 
-/* Votes and expected votes change only with a view. Do they ask for a new one? */
+/* Return true if changed votes or expected votes require a new view. */
 static bool gpe_settings_differ(const struct gpe_node *node)
 {
 	u32 expected = gpe_expected_votes(node), i;
@@ -117,14 +112,14 @@ static bool gpe_settings_differ(const struct gpe_node *node)
 	       node->ctx.ep.expected;
 }
 
-/* Has the leader that this node promised to made no progress for too long? */
+/* Return true if the proposer of the promised ballot has stalled. */
 static bool gpe_contact_lost(const struct gpe_node *node)
 {
 	return node->ctx.now - node->cluster->contact_ns >
 	       2 * gpe_ballot_timeout(node);
 }
 
-/* Does another node make progress with a ballot that this one has promised? */
+/* Return true if another node is making progress with a ballot we promised. */
 static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 {
 	const struct gpe_cluster *cl = node->cluster;
@@ -148,8 +143,8 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 }
 
 /*
- * Is a node of this epoch already in a later one? Then it was asked for the
- * decision, and its answer is on the way.
+ * Return true if a node of our epoch is already in a later one. The decision
+ * has then been requested from that node.
  */
 static bool gpe_decision_comes(const struct gpe_node *node)
 {
@@ -168,17 +163,14 @@ static bool gpe_decision_comes(const struct gpe_node *node)
 	return false;
 }
 
-/* Does the current epoch need a successor, with nobody else at work on it? */
+/* Return true if the epoch needs a successor and no other node proposes one. */
 static bool gpe_ballot_reason(struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	bool rested = node->ctx.now - cl->last_join_ns >=
 		      GPE_REJOIN_NS + node->response_max_ns;
 
-	/*
-	 * While groups are being opened, this node could not promise its own
-	 * ballot.
-	 */
+	/* A node cannot promise its own ballot while it opens the epoch. */
 	if (node->ctx.opening.active)
 		return false;
 	if (node->ctx.state == GPE_ST_WEDGED ||
@@ -195,7 +187,7 @@ static bool gpe_ballot_reason(struct gpe_node *node)
 	       (gpe_newcomer_waits(node) || gpe_settings_differ(node));
 }
 
-/* ---- whose turn it is ---- */
+/* ---- choice of the proposer ---- */
 
 u64 gpe_random_ns(struct gpe_node *node, u64 below)
 {
@@ -203,12 +195,11 @@ u64 gpe_random_ns(struct gpe_node *node, u64 below)
 }
 
 /*
- * May this node start a ballot now? The first one may at once. The others have
- * to give it time, and then wait for a random time.
+ * Return true if this node may start a ballot now. The preferred leader
+ * (@first) may at once; other nodes wait for it, plus a random time.
  *
- * Both deadlines allow for the slowest answer, and one packet that was late can
- * make that seconds for a while. So a deadline that is later than any that could
- * be set now is brought forward.
+ * Both deadlines include the largest RTO, which one delayed packet can inflate
+ * to seconds. So a deadline beyond what could be set now is brought forward.
  */
 static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 {
@@ -234,10 +225,10 @@ static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 }
 
 /*
- * Is the senior node @rank about to lead, though it and this node do not hear
- * each other? If its heartbeats arrive here, they say whether it hears a
- * quorum. If not, some of the nodes in @heard have to say that they hear it.
- * These, and all nodes that are not in @heard, have to make up a quorum.
+ * Return true if the senior node @rank, which is not linked to this node, is
+ * expected to lead. If its heartbeats arrive, they show whether it is quorate.
+ * Otherwise some nodes in @reachable must list it, and together with all nodes
+ * outside @reachable they must form a quorum.
  */
 static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
 			      struct gpe_set heard)
@@ -267,9 +258,8 @@ static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
 }
 
 /*
- * Ranks on the side of the node at @path: those that it hears, and that hear
- * it. Where this node does not hear one of them, it believes what the node at
- * @path says.
+ * Return the ranks linked to the node at @path. For a rank whose heartbeats do
+ * not arrive here, trust the report of the node at @path.
  */
 static struct gpe_set gpe_ranks_of(const struct gpe_node *node, u32 path)
 {
@@ -289,12 +279,11 @@ static struct gpe_set gpe_ranks_of(const struct gpe_node *node, u32 path)
 }
 
 /*
- * Is this node the first to start a ballot? Of the nodes that hear a quorum,
- * that is the one that hears the most; of equal ones, the lowest in rank. A
- * node that does not hear all of the best choice could not propose it. So if
- * this node does not hear a node that another one still hears, the other one
- * leads, and finds out whether the node is dead or a link is. Of two nodes that
- * do not hear each other, the junior lets the senior lead, and is left out.
+ * Return true if this node is the preferred leader: the quorate node whose
+ * links have the greatest weight, then the lowest rank. A proposer must reach
+ * every node of the best clique. So a node that still reaches a peer which we
+ * have lost leads, and finds out whether the peer or only a link has failed.
+ * Across a broken link the senior node leads, and the junior is excluded.
  */
 static bool gpe_is_preferred_leader(const struct gpe_node *node)
 {
@@ -334,9 +323,8 @@ static void gpe_quorate_set(struct gpe_node *node, bool quorate)
 }
 
 /*
- * No quorum is heard. Suspends the node if that lasts. Where no votes are
- * expected it does not wait for long, since the nodes that are left form a
- * chain of their own.
+ * Suspend the node if the loss of quorum persists. Without expected votes the
+ * wait is short, because the remaining nodes form a component of their own.
  */
 static void gpe_quorum_lost(struct gpe_node *node)
 {
@@ -352,7 +340,7 @@ static void gpe_quorum_lost(struct gpe_node *node)
 	    node->ctx.now - cl->quorum_lost_ns < wait)
 		return;
 	gpe_cluster_suspend(node, "no quorum is heard");
-	/* Give the others on this side time to find out as well. */
+	/* Let the other nodes of this partition notice the loss too. */
 	if (alone)
 		cl->form_after = node->ctx.now + node->ctx.cfg.heartbeat_ns +
 				 node->response_max_ns;
@@ -381,10 +369,7 @@ void gpe_election_check_epoch(struct gpe_node *node)
 
 /* ---- formations ---- */
 
-/*
- * Is there a cluster that goes on? It takes newcomers in, so no other one is
- * needed.
- */
+/* Return true if a primary component is reachable, which this node can join. */
 static bool gpe_chain_heard(const struct gpe_node *node)
 {
 	u32 i;
@@ -402,8 +387,8 @@ static bool gpe_chain_heard(const struct gpe_node *node)
 }
 
 /*
- * Is this node about to be let in? The nodes that let it in may have entered
- * their next view just now, and do not know yet that it has a quorum.
+ * Return true if this node is about to be admitted. The admitting nodes may
+ * have just installed their view, and not be advertising a quorum yet.
  */
 static bool gpe_join_comes(const struct gpe_node *node)
 {
@@ -415,8 +400,7 @@ static bool gpe_join_comes(const struct gpe_node *node)
 }
 
 /*
- * Does the node at @p come before this one in a formation? As in
- * gpe_voter_before().
+ * Return true if the node at @p outranks this node, as in gpe_voter_before().
  */
 static bool gpe_form_before(const struct gpe_node *node,
 			    const struct gpe_path *p)

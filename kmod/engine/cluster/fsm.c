@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * States of a node:
+ * Node state machine:
  *
- *          formation decided, or let in by a cluster
- *   FRESH ------------------------------------------> NORMAL <--------.
+ *          formation decided, or admitted by a cluster
+ *   JOINING ----------------------------------------> NORMAL <--------.
  *     ^                                               |  | promised   |
- *     |            no quorum heard for twice the      |  v            | decided
+ *     |            no quorum for twice the            |  v            | decided
  *     |            detection time                     |  WEDGED ------+
  *     |       .---------------------------------------'  |            |
  *     |       v                                          | no quorum  |
  *     |   SUSPENDED <------------------------------------'            |
- *     |       |  |        quorum heard again: the next view, or a     |
+ *     |       |  |        quorum regained: the next view, or a        |
  *     |       |  '------------------- formation ----------------------'
- *     '-------' decided without this node, under a new incarnation
+ *     '-------' excluded from the view: rejoin as a new incarnation
  *
- * From each of them GPE_EV_GOODBYE leads to STOPPED, for good. A node without a
- * bearer is a cluster of one, and NORMAL at once.
+ * GPE_EV_GOODBYE leads from any state to STOPPED, which is final. A node
+ * without a bearer is a singleton cluster, and NORMAL at once.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"
@@ -51,7 +51,9 @@ static u64 gpe_new_inc(struct gpe_node *node)
 	       (gpe_random(&node->ctx, U32_MAX) + 1);
 }
 
-/* Forgets all ballots and proposals: their instance has ended, or was left. */
+/*
+ * Discard all ballots and proposals of an instance that is over for this node.
+ */
 static void gpe_cluster_reset(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -78,9 +80,8 @@ static void gpe_cluster_reset(struct gpe_node *node)
 }
 
 /*
- * Enters the view in node->run.ep, and begins to open its groups. @bye: ranks of
- * the closing epoch that said goodbye. @resume: members were told that nothing
- * moves.
+ * Enter the view in ctx.ep and start opening its groups. @bye: ranks of the
+ * closing epoch that sent GOODBYE. @resume: local members were suspended.
  */
 static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
 			     bool resume)
@@ -141,10 +142,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, const char *why)
 	node->act_node = true;
 	gpe_cluster_reset(node);
 	memset(&cl->acc[0].promised, 0, sizeof(cl->acc[0].promised));
-	/*
-	 * First the others have to hear of the new incarnation, and to say so
-	 * in their heartbeats.
-	 */
+	/* Let the peers list the new incarnation in their heartbeats first. */
 	cl->form_after =
 		node->ctx.now + GPE_REJOIN_NS + 2 * node->response_max_ns;
 	gpe_detect_new_epoch(node);
@@ -177,7 +175,7 @@ void gpe_cluster_suspend(struct gpe_node *node, const char *why)
 	gpe_paxos_arm_timer(node);
 }
 
-/* ---- entering the next view ---- */
+/* ---- view installation ---- */
 
 static int gpe_self_in(const struct gpe_node *node, const struct gpe_value *val)
 {
@@ -198,9 +196,8 @@ static void gpe_epoch_take(struct gpe_node *node, const struct gpe_value *val,
 }
 
 /*
- * Enters the next view as an old node. For that it needs all items up to the
- * cut. A node that is still opening its epoch has not promised, so it cannot be
- * in a view that follows.
+ * Install the next view as a survivor, which needs all items up to the cut. A
+ * node that is still opening its epoch has not promised, and cannot be one.
  */
 static int gpe_install_old(struct gpe_node *node, struct gpe_value *val,
 			   u32 rank)
@@ -262,14 +259,14 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 
 	if (val->closing && node->left_cluster) {
 		/*
-		 * This node has accepted a formation, and so left the old
-		 * chain. That goes on after all, so begin anew.
+		 * This node left its component by accepting a formation, but
+		 * the component has survived: rejoin it.
 		 */
 		gpe_cluster_rejoin(node, "has left the chain that goes on");
 		return;
 	}
 	if (rank < 0) {
-		/* A node that is in no view ignores the view of others. */
+		/* A joining node ignores views that do not include it. */
 		if (node->ctx.state != GPE_ST_JOINING && val->closing)
 			gpe_cluster_rejoin(node,
 					   "was left out of the node view");
@@ -303,10 +300,9 @@ bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing)
 }
 
 /*
- * Has this node voted for another formation, in a higher ballot? Two formations
- * can be decided, since one does not end the other, and the higher one may have
- * been decided with this vote. So the node must not enter the lower one: it
- * would go on there, while its vote counts in the other.
+ * Return true if this node has accepted a different formation in a higher
+ * ballot. Both formations can be decided, the higher one with this node's vote.
+ * Entering the lower one would make that vote count in two components.
  */
 static bool gpe_formation_bound(const struct gpe_node *node,
 				const struct gpe_ballot *ballot,
@@ -319,10 +315,9 @@ static bool gpe_formation_bound(const struct gpe_node *node,
 }
 
 /*
- * This node has a seat in a formation that it must not enter. The others count on
- * it, and may wait for its vote for ever. So it gives up the seat by a new
- * incarnation. The formation that it has voted for gets some time first; the others
- * repeat their decision meanwhile.
+ * Withdraw from a decided formation that this node must not enter, by taking a
+ * new incarnation; its nodes could otherwise wait for our vote forever. First
+ * allow time for the accepted formation, while the decision is retransmitted.
  */
 static void gpe_formation_refuse(struct gpe_node *node)
 {
@@ -343,10 +338,7 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 	if (!gpe_cluster_needs_decision(node, closing) ||
 	    gpe_value_get(blob->data, blob->len, &cl->val))
 		return;
-	/*
-	 * Ignore a decision that is already installed: its epoch is not later
-	 * than ours.
-	 */
+	/* Ignore a decision that is already installed. */
 	news = cl->val.closing == closing &&
 	       cl->val.next.epoch > node->ctx.ep.epoch;
 	if (news && !closing && gpe_formation_bound(node, ballot, blob)) {
@@ -360,7 +352,7 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 	gpe_value_free(&cl->val);
 }
 
-/* ---- nodes that are behind, ahead, or in another chain ---- */
+/* ---- catching up, and split brain ---- */
 
 void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 {
@@ -369,10 +361,7 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 	if (!closing || closing != node->ctx.ep.epoch ||
 	    node->ctx.state == GPE_ST_JOINING || p->hb_epoch <= closing)
 		return;
-	/*
-	 * This node goes on as well, so two chains have met. gpe_foreign()
-	 * decides which one yields.
-	 */
+	/* Both are quorate: leave this to gpe_resolve_split_brain(). */
 	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
 	    node->quorate && !node->ctx.revalidating)
 		return;
@@ -392,8 +381,8 @@ void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
 }
 
 /*
- * Notes how long the node at @p has been in a foreign chain. After three
- * detection times this node yields to it, if it is the one that has to.
+ * Resolve a split brain: if the node at @p has been in a foreign component for
+ * three detection times and ours is the one to yield, rejoin.
  */
 static void gpe_foreign(struct gpe_node *node, struct gpe_path *p)
 {
@@ -409,7 +398,7 @@ static void gpe_foreign(struct gpe_node *node, struct gpe_path *p)
 		gpe_cluster_rejoin(node, "yields to another cluster");
 }
 
-/* Sends a decision to the sender of @pkt, which does not know it yet. */
+/* Send @dec, if any, to the sender of @pkt, which has not learned it. */
 static void gpe_offer_decision(struct gpe_node *node, const struct gpe_pkt *pkt,
 			       const struct gpe_decision *dec)
 {
@@ -439,10 +428,7 @@ void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 	    p->view_rank < node->ctx.ep.n && pkt->epoch == node->ctx.ep.epoch &&
 	    p->hb_state != GPE_ST_NORMAL && (p->hb_flags & GPE_HBF_QUORATE))
 		cl->contact_ns = node->ctx.now;
-	/*
-	 * The leader is still at work: a newcomer waits for other nodes that
-	 * are not ready.
-	 */
+	/* The proposer is alive: as a newcomer, keep waiting for the flush. */
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
 	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
 		cl->contact_ns = node->ctx.now;
@@ -472,7 +458,7 @@ bool gpe_cluster_has_accepted(const struct gpe_node *node)
 	return node->cluster->acc[0].value || node->cluster->acc[1].value;
 }
 
-/* ---- news, and time ---- */
+/* ---- events and timers ---- */
 
 void gpe_cluster_check_election(struct gpe_node *node)
 {
@@ -574,10 +560,7 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 		gpe_alone_form(node);
 		return;
 	}
-	/*
-	 * A newcomer drops its proposal when it hears nothing more of that
-	 * cluster.
-	 */
+	/* A newcomer drops its proposal when the proposer falls silent. */
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
 	    node->ctx.now - cl->contact_ns > 4 * gpe_ballot_timeout(node))
 		gpe_proposal_drop(node);
@@ -592,11 +575,10 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 		gpe_paxos_arm_timer(node);
 }
 
-/* ---- settings, start and end ---- */
+/* ---- configuration, setup and teardown ---- */
 
 /*
- * Sends GOODBYE once, before our identity changes. It is not repeated; peers
- * that miss it time out.
+ * Send GOODBYE once, under the current identity. Peers that miss it time out.
  */
 static void gpe_goodbye_send(struct gpe_node *node)
 {
@@ -618,8 +600,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
 }
 
 /*
- * Begins to look for a cluster. Does not form one at once, since more peers may
- * be about to be configured.
+ * Start joining. Delay any formation, since more peers may be configured soon.
  */
 static void gpe_cluster_seek(struct gpe_node *node)
 {

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * The state of this node, and how it enters and leaves node views. May use all
- * layers below. Fresh: in no view, and looking for one. Suspended: no quorum is
- * heard, so nothing moves. Cluster of one: the view of a node without a bearer.
- */
+/* Node state machine: joining, installing node views, suspension, rejoining. */
 #ifndef GPE_CLUSTER_FSM_H
 #define GPE_CLUSTER_FSM_H
 
@@ -16,52 +12,39 @@ struct gpe_pkt;
 struct gpe_timer;
 
 /*
- * @blob has the value that was decided for instance @closing. Remembers it, and
- * enters its view, if this node can use it.
+ * Learn the value decided for instance @closing, and install it if it applies.
  */
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 		      const struct gpe_ballot *ballot, struct gpe_blob *blob);
-/*
- * Can this node use the decision of instance @closing? Yes if it closes the
- * node's epoch, or if the node is looking for a view.
- */
+/* Return true if the decision of instance @closing applies to this node. */
 bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing);
 /*
- * Leaves the node view, or the search for one, for good, and takes a new
- * incarnation. Members are told that they are suspended; they return when the
- * node is in a view again. @why: text for people.
+ * Abandon the node view and join again as a new incarnation. Local members are
+ * suspended until the node is in a view again.
  */
 void gpe_cluster_rejoin(struct gpe_node *node, const char *why);
 /*
- * The node at @path is in a later epoch, and knows neither this node nor what
- * was decided for its epoch @closing. Then the cluster has gone on without this
- * node, which starts afresh.
+ * Rejoin, because the node at @path is in a later epoch without this node and
+ * no longer has the decision of instance @closing.
  */
 void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing);
-/* Nothing moves until there is a quorum again. @why: text for people. */
+/* Suspend sending and delivery until the node has a quorum again. */
 void gpe_cluster_suspend(struct gpe_node *node, const char *why);
-/*
- * Called by the node that has led the ballot: tells the decision to the nodes
- * of the view that may not know it yet.
- */
+/* Send the decision, as its proposer, to nodes that have not installed it. */
 void gpe_cluster_send_install(struct gpe_node *node);
 /*
- * Allocates the state of the consensus, and forms a cluster of one. 0 or
- * -ENOMEM.
+ * Allocate the Paxos state and form a singleton cluster. Return 0 or -ENOMEM.
  */
 int gpe_cluster_init(struct gpe_node *node);
 void gpe_cluster_destroy(struct gpe_node *node);
-/* Repeats packets, and does what had to wait for time to pass. */
+/* Run the retransmissions and timeouts of the membership protocol. */
 void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm);
-/*
- * Called when other nodes came, went, are suspected, or hear each other
- * differently. Starts a ballot if that is due.
- */
+/* Reevaluate the need for a ballot after a change in reachability. */
 void gpe_cluster_check_election(struct gpe_node *node);
 /*
- * Takes in what the detector and the streams have noted in node->run.heard,
- * node->run.still and node->turned. Has to be called in the same step, while the
- * packet that they speak about is there.
+ * Process the events that the failure detector and the streams have left in
+ * ctx.pending, ctx.stalled and node->path_changed. Must run in the same step,
+ * while node->pkt is still valid.
  */
 void gpe_cluster_handle_pending(struct gpe_node *node);
 
@@ -72,47 +55,34 @@ static inline void gpe_cluster_poll(struct gpe_node *node)
 		gpe_cluster_handle_pending(node);
 }
 
-/*
- * The settings have changed. With another id or cluster name the node starts
- * afresh. 0 or -EINVAL.
- */
+/* Apply settings; rejoin on a new id or cluster name. Return 0 or -EINVAL. */
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev);
-/*
- * Bearers came or went. The first one ends the cluster of one; when the last
- * one goes, there is a cluster of one again.
- */
+/* Start joining with the first bearer; become a singleton without any. */
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev);
-/* Says GOODBYE to the others, and stops the node for good. */
+/* Send GOODBYE to all peers and stop the node permanently. */
 void gpe_cluster_goodbye(struct gpe_node *node);
-/* A packet of a later epoch than ours: asks its sender what was decided. */
+/* Request our epoch's decision from the sender of @pkt, which is ahead. */
 void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt);
-/*
- * A stream of the closing epoch has come up to its cut. This node may be ready
- * now.
- */
+/* Recheck the flush after a stream of the closing epoch has reached its cut. */
 void gpe_cluster_cut_reached(struct gpe_node *node);
-/* Starts afresh, since there is no memory to go on in the view. */
+/* Rejoin after an allocation failure that the view cannot survive. */
 void gpe_cluster_nomem(struct gpe_node *node);
 /*
- * Peers came or went; @before is node->n_told from before that. With its first
- * peer, a node that is alone looks for a cluster.
+ * Leave a singleton cluster when the first peer is configured. @before is the
+ * previous value of node->n_configured.
  */
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before);
 /*
- * A heartbeat has come. If its sender is behind, tells it what was decided; if
- * this node is behind, asks for that. Also notes foreign chains.
+ * Compare epochs with the sender of a heartbeat: offer or request a missing
+ * decision, and check for a split brain.
  */
 void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt);
-/* Another node uses our id: no formation for a while. */
+/* Postpone formations, because another node is using our id. */
 void gpe_cluster_id_refused(struct gpe_node *node);
-/*
- * Number of the epoch before the current one. 0: the current one was formed, or
- * there is none.
- */
+/* Return the previous epoch, or 0 if the current one came from a formation. */
 u64 gpe_cluster_prev_epoch(const struct gpe_node *node);
 /*
- * Has this node voted for what is to follow its epoch? Then that may have been
- * decided, and the epoch may be over.
+ * Return true if this node has accepted a value, which may have been decided.
  */
 bool gpe_cluster_has_accepted(const struct gpe_node *node);
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/* Helpers shared by the Paxos roles: blobs, backoff and the decision cache. */
 #include "cluster/paxos.h"
 #include "base/epoch.h"
 #include "base/node.h"
@@ -126,10 +127,7 @@ void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 	struct gpe_decision *dec = NULL;
 	u32 i;
 
-	/*
-	 * One decision for an instance is enough. So of formations only the
-	 * latest is kept.
-	 */
+	/* Keep one decision per instance, and so only the latest formation. */
 	for (i = 0; i < GPE_DECISIONS; i++)
 		if (cl->decision[i].blob && cl->decision[i].closing == closing)
 			dec = &cl->decision[i];

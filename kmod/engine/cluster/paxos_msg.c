@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Promises, values, decisions and directories may be larger than a packet: they
- * are blobs, and travel in parts. The first part comes with the packet that
- * announces the blob (PROMISE, PROPOSE, ACCEPT, INSTALL). The receiver fetches
- * the rest, if it needs it:
+ * Paxos messages. Promises, values, decisions and directory snapshots are blobs
+ * that may exceed one packet. The announcing packet (PROMISE, PROPOSE, ACCEPT,
+ * INSTALL) carries the first part, and the receiver pulls the rest:
  *
  *      receiver                          sender
- *         | <--- announcement, part 0 ----- |   repeated until answered
- *         | ---- GET base, 8 bits --------> |   repeated when nothing comes,
- *         | <--- PART, PART, ... ---------- |   at once when the window moves
+ *         | <--- announcement, part 0 ----- |   retransmitted until replied to
+ *         | ---- GET base, 8 bits --------> |   when the window advances,
+ *         | <--- PART, PART, ... ---------- |   and after a timeout
  *
- * The sender keeps no state for this. A GET names the blob, and is answered if
- * the blob is still there. The receiver has one assembly for each path, and
- * begins it only for a blob that it can use. So a stranger cannot make it
- * allocate memory.
+ * The sender keeps no transfer state: a GET names the blob, and is served if
+ * the blob still exists. The receiver has one reassembly per path and starts it
+ * only for a blob that it can use, so unsolicited blobs allocate no memory.
  *
- * A mask says what is due to a path. A packet is made from the present state,
- * when the output has room. So a packet that has become pointless is not sent.
+ * Packets are queued as bits of a per-path mask and built from the current
+ * state at transmit time, so an obsolete packet is never sent.
  */
 #include "cluster/paxos_msg.h"
 #include "base/node.h"
@@ -31,9 +29,9 @@
 #include "cluster/reasm.h"
 #include "cluster/paxos.h"
 
-/* ---- packets in ---- */
+/* ---- receive ---- */
 
-/* Can this node use the blob now? */
+/* Return true if this node can use the given blob in its current state. */
 static bool gpe_reasm_wanted(struct gpe_node *node, u8 path, u8 kind,
 			     u64 closing, const struct gpe_ballot *ballot)
 {
@@ -58,7 +56,7 @@ static bool gpe_reasm_wanted(struct gpe_node *node, u8 path, u8 kind,
 	return false;
 }
 
-/* A blob is complete. Hands it to the side that it is for. */
+/* Pass a reassembled blob to the proposer, the acceptor or the learner. */
 static void gpe_reasm_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
 			   u64 closing, const struct gpe_ballot *ballot,
 			   struct gpe_blob *blob)
@@ -86,7 +84,7 @@ static void gpe_reasm_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
 	}
 }
 
-/* An announcement or a PART. Keeps the part, and acts when the blob is complete. */
+/* Store the part in an announcement or PART, and deliver a complete blob. */
 static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
@@ -120,7 +118,7 @@ static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (!gpe_reasm_add(node, rx, v) && v->off)
 		return;
 	if (rx->base < gpe_blob_parts(v->total)) {
-		/* A promise that comes in many parts counts as progress. */
+		/* Each part of a promise counts as progress of the ballot. */
 		if (v->kind == GPE_BK_PROMISE)
 			node->cluster->proposer.progress_ns = node->ctx.now;
 		gpe_paxos_queue(node, pkt->path, GPE_DUE_GET);
@@ -161,10 +159,7 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	const struct gpe_pkt_ballot *v = &pkt->view;
 	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
 
-	/*
-	 * Without a ballot, the question is what was decided for an epoch. The
-	 * sender does not know whether anything was.
-	 */
+	/* A GET without a ballot asks whether an instance was decided. */
 	if (v->kind == GPE_BK_DECISION && !v->ballot.id) {
 		if (gpe_decision(node, v->closing)) {
 			vp->decision = v->closing;
@@ -185,7 +180,7 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_PART);
 }
 
-/* Handles a PROPOSE or ACCEPT whose value is here already. False: it is not. */
+/* Handle a PROPOSE or ACCEPT of the current proposal; else return false. */
 static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
@@ -211,8 +206,8 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 }
 
 /*
- * Handles a PROPOSE or ACCEPT that comes too late: its instance was decided, or
- * a higher ballot was promised. False: it is not late.
+ * Reply to a stale PROPOSE or ACCEPT with the decision, or with a NACK if a
+ * higher ballot was promised. Return false if the packet is not stale.
  */
 static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
@@ -280,7 +275,7 @@ void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 }
 
-/* ---- packets out ---- */
+/* ---- transmit ---- */
 
 static bool gpe_cluster_send(struct gpe_node *node, u32 path,
 			     enum gpe_pkt_type type,
@@ -307,7 +302,7 @@ static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
 	v->part = blob->data + v->off;
 }
 
-/* The blob that was asked for, NULL: it is not here any more. */
+/* Return the blob that @peer has requested, or NULL if it no longer exists. */
 static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 					  const struct gpe_paxos_peer *vp)
 {
@@ -364,7 +359,7 @@ static bool gpe_send_parts(struct gpe_node *node, u32 path)
 static bool gpe_send_get(struct gpe_node *node, u32 path)
 {
 	struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
-	/* Parts that were asked for before are on their way. */
+	/* Do not request parts that are still in flight. */
 	u32 way = rx->requested > rx->base ? rx->requested - rx->base : 0;
 	struct gpe_pkt_ballot v = {
 		.closing = rx->closing,

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Packets of ballots, in and out: PREPARE to PART (enum gpe_pkt_type). May use
- * all layers below.
+ * Reception and transmission of Paxos packets, GPE_PK_PREPARE to GPE_PK_PART.
  */
 #ifndef GPE_CLUSTER_PAXOS_MSG_H
 #define GPE_CLUSTER_PAXOS_MSG_H
@@ -10,11 +9,11 @@
 
 struct gpe_pkt;
 
-/* Asks again for parts that did not come. */
+/* Request missing blob parts again, and drop obsolete reassemblies. */
 void gpe_paxos_msg_tick(struct gpe_node *node);
-/* Handles a packet that has passed gpe_detect_check_sender(). */
+/* Handle a Paxos packet that has passed gpe_detect_check_sender(). */
 void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt);
-/* Sends what is due. */
+/* Send the queued Paxos packets until the output is full. */
 void gpe_paxos_msg_pump(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_PAXOS_MSG_H */

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Nodes: those of the closing epoch that promised, as gpe_clique_select() chooses, from
- * the most senior down. Newcomers follow.
+ * Construction of the proposer's own value.
  *
- * The cut: for each stream the longest prefix that a node of the proposal
- * holds. That node becomes the holder, from which the others fetch what they
- * lack.
+ * Nodes: the survivors, which gpe_clique_select() picks among the nodes that
+ * have promised, in order of seniority; then the newcomers.
+ *
+ * Cut: for each stream, the longest prefix that any survivor holds. That
+ * survivor becomes the holder, from which the others fetch missing items.
  */
 #include "cluster/proposal.h"
 #include "base/epoch.h"
@@ -20,9 +21,8 @@
 /* ---- nodes ---- */
 
 /*
- * The old nodes of the proposal; none if no choice has a quorum. Nodes that
- * were not ready in time before are taken only if there is no quorum without
- * them.
+ * Return the survivors, or the empty set if no clique has a quorum. Include
+ * nodes that failed an earlier flush only if the quorum needs them.
  */
 static struct gpe_set gpe_survivors(struct gpe_node *node)
 {
@@ -70,10 +70,9 @@ static bool gpe_proposed(const struct gpe_value *val, u32 id)
 }
 
 /*
- * The next epoch must follow the last one of each newcomer, even if a wrong
- * clock gave that a number which gpe_epoch_heard() ignores. Newcomers send no
- * promise, so take the number from the heartbeat, unless it is higher than
- * gpe_wall() lets any clock make it.
+ * Keep the next epoch above a newcomer's last one, even if a wrong clock gave
+ * that a number which gpe_note_max_epoch() ignores. Newcomers send no promise,
+ * so use the heartbeat, unless its number is beyond the range of gpe_wall().
  */
 static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 {
@@ -115,7 +114,7 @@ static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 	}
 }
 
-/* Forgets the newcomers of an earlier try in the same ballot. */
+/* Remove the newcomers of an earlier attempt in the same ballot. */
 static void gpe_newcomers_forget(struct gpe_proposer *lead)
 {
 	u32 i, n = 0;
@@ -130,7 +129,7 @@ static void gpe_newcomers_forget(struct gpe_proposer *lead)
 
 /* ---- the cut ---- */
 
-/* Sorts by stream. Of one stream, the longest prefix comes first. */
+/* Order cut entries by stream, then longest prefix first. */
 static int gpe_held_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 {
 	int c = gpe_cut_cmp(a, b);
@@ -164,7 +163,7 @@ static void gpe_cuts_sift(struct gpe_cut *cut, u32 i, u32 n)
 	cut[i] = moved;
 }
 
-/* Heapsort: in place, and no input makes it slow. */
+/* Sort the cut entries by heapsort: in place, and O(n log n) for any input. */
 static void gpe_cuts_sort(struct gpe_cut *cut, u32 n)
 {
 	u32 i;
@@ -181,8 +180,8 @@ static void gpe_cuts_sort(struct gpe_cut *cut, u32 n)
 }
 
 /*
- * Copies the entries of a promise, and names its node as their holder. Drops
- * those of regions that the node is not in.
+ * Copy the cut entries of @voter's promise to @cut, with @voter as the holder,
+ * skipping regions that it is not in. Return the number of entries.
  */
 static u32 gpe_cuts_collect(const struct gpe_node *node,
 			    const struct gpe_voter *voter, struct gpe_cut *cut)
@@ -210,7 +209,7 @@ static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 	       a->rank == b->rank;
 }
 
-/* Fills the value's cut from the promises of its old nodes. */
+/* Compute the cut from the promises of the survivors. */
 static int gpe_cut_make(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -237,8 +236,7 @@ static int gpe_cut_make(struct gpe_node *node)
 					      val->cut + n);
 	gpe_cuts_sort(val->cut, n);
 	/*
-	 * Keep the longest prefix of each stream, and the single messages of
-	 * order none beyond it.
+	 * Keep each stream's longest prefix, and unordered messages beyond it.
 	 */
 	for (i = 0; i < n; i++) {
 		const struct gpe_cut *c = &val->cut[i];
@@ -259,9 +257,9 @@ static int gpe_cut_make(struct gpe_node *node)
 /* ---- the value ---- */
 
 /*
- * Without expected votes both halves of a split cluster may pick the same next
- * number. Add a random offset. The same goes if this node has heard of a later epoch
- * than its own: others may have counted on from there, and have lost all since.
+ * Set the next epoch number. Add a random offset where another component could
+ * choose the same number: without expected votes, or if a later epoch than ours
+ * is known, whose nodes may have counted on and then crashed.
  */
 static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
 {
@@ -273,8 +271,8 @@ static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
 }
 
 /*
- * The order of nodes in a formation: the latest epoch first, in it the lowest
- * rank, then the lowest id.
+ * Rank the nodes of a formation: latest epoch, then lowest rank, then lowest
+ * id.
  */
 static bool gpe_voter_before(const struct gpe_voter *a,
 			     const struct gpe_voter *b)
@@ -359,9 +357,9 @@ static int gpe_propose_regular(struct gpe_node *node)
 }
 
 /*
- * The votes of the whole cluster, if the proposal is a part of it without a
- * majority; else 0. Such parts go on only where no votes are expected. A part
- * that goes on from a majority is one: a quorum decides on it.
+ * Return the votes of the last primary component if @val is a minority of it,
+ * else 0. Minorities exist only without expected votes. The regular successor
+ * of a primary component is primary, since a quorum decides it.
  */
 static u32 gpe_part_of(const struct gpe_node *node, const struct gpe_value *val)
 {

@@ -1,27 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Phases of a ballot, as its leader sees it:
+ * Paxos proposer. Phases of a ballot:
  *
- *                 a quorum promised, all unsuspected
- *                 answered or 100 ms later
+ *                 a quorum promised, and all unsuspected
+ *                 nodes did or 100 ms have passed
  *   [idle] --> [prepare] ------------------> [flush] --> [accept] --> decided
  *     ^            |  \                         |  all READY   ^  a quorum
  *     |            |   \ formation, or a value  |              |  accepted
  *     |            |    \ accepted earlier      |              |
  *     |            |     `----------------------|--------------'
- *     |            | a higher ballot, or        | no progress for 1 s:
- *     '------------+ no quorum in time          | again without those
+ *     |            | a higher ballot, or        | no progress for 1 s: retry
+ *     '------------+ no quorum in time          | without the slow nodes
  *                  '----------------------------'
  *
  * This is single-decree Paxos (Lamport, The part-time parliament, TOCS 1998),
- * one instance for each epoch, with two additions. The leader asks for votes
- * only when every node of the proposal says that it holds all of the cut. So
- * each node of a decided view can install it without the others. And the leader
- * may leave out nodes that have promised. So a node that does not get ready
- * costs a second, and does not stop the cluster.
+ * one instance per epoch, with two additions. ACCEPT is sent only after every
+ * proposed node holds the whole cut, so each can install the decided view on
+ * its own. And the proposer may exclude nodes that have promised, so a node
+ * that cannot complete the flush costs a second and does not block the cluster.
  *
- * Ballot numbers end in 16 random bits. A node that restarts under its id does
- * not know its old ballots, and must not use a number again.
+ * The low 16 bits of a ballot number are random, because a restarted node has
+ * forgotten its ballots and must not reuse a number.
  */
 #include "cluster/proposer.h"
 #include "base/epoch.h"
@@ -40,7 +39,7 @@
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"
 
-/* Gives up for now, and tries again after a random time. */
+/* Abort the ballot, and allow the next one after a random backoff. */
 static void gpe_ballot_back_off(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -191,9 +190,9 @@ static bool gpe_decided(const struct gpe_node *node)
 }
 
 /*
- * This node has led a formation that it had taken over, and is not in it
- * itself. Tell the nodes that are in it: they know no epoch that they could ask
- * about. If these packets are lost, the formation is decided once more.
+ * Send the decision of an adopted formation that excludes this node. Its nodes
+ * have no epoch whose decision they could request; if these packets are lost,
+ * the formation is decided again.
  */
 static void gpe_formed_tell(struct gpe_node *node, u64 paths)
 {
@@ -254,8 +253,8 @@ static void gpe_vote_begin(struct gpe_node *node)
 		return;
 	}
 	/*
-	 * This node has given its word to a sequencer that is left out. It
-	 * votes when the word has expired: the next tick comes here again.
+	 * A lease grant to an excluded sequencer is still valid. Retry from the
+	 * timer when the grant expires.
 	 */
 	if (node->ctx.now < node->cluster->prop.lease_until) {
 		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
@@ -295,12 +294,9 @@ void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
 	gpe_vote_check(node);
 }
 
-/* ---- FLUSH: nodes get ready ---- */
+/* ---- FLUSH: nodes fetch up to the cut ---- */
 
-/*
- * Makes the directory as of the cut, for newcomers. Called when the leader has
- * the log up to the cut.
- */
+/* Snapshot the directory for newcomers, once the log is complete to the cut. */
 static void gpe_proposer_snapshot(struct gpe_node *node)
 {
 	struct gpe_proposer *lead = &node->cluster->proposer;
@@ -317,8 +313,7 @@ static void gpe_proposer_snapshot(struct gpe_node *node)
 		gpe_blob_put(lead->snapshot);
 		lead->snapshot = blob;
 		/*
-		 * Newcomers have asked for it before, and may be far away. Do
-		 * not make them ask again.
+		 * Serve the newcomers' earlier GETs now, to save a round trip.
 		 */
 		for (i = 0; i < lead->n; i++)
 			if (lead->voter[i].included &&
@@ -395,10 +390,7 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u8 path,
 
 /* ---- PREPARE: promises ---- */
 
-/*
- * Does the participant say that it does not hear this node? Then it has not got
- * PREPARE either, and there is no promise to wait for.
- */
+/* Return true if @voter reports that our packets do not reach it. */
 static bool gpe_voter_deaf(const struct gpe_node *node,
 			   const struct gpe_voter *voter)
 {
@@ -407,8 +399,8 @@ static bool gpe_voter_deaf(const struct gpe_node *node,
 }
 
 /*
- * Has a quorum promised? @all: nobody is left whose promise is worth waiting
- * for.
+ * Return true if a quorum has promised. Set *@all if no further promise is
+ * worth waiting for.
  */
 static bool gpe_promised_enough(const struct gpe_node *node, bool *all)
 {
@@ -437,7 +429,7 @@ static bool gpe_promised_enough(const struct gpe_node *node, bool *all)
 	return gpe_majority(votes, expected, false);
 }
 
-/* Is a node that has promised in the value, with its present incarnation? */
+/* Return true if @val contains an incarnation that has promised. */
 static bool gpe_value_alive(const struct gpe_proposer *lead,
 			    const struct gpe_value *val)
 {
@@ -455,12 +447,11 @@ static bool gpe_value_alive(const struct gpe_proposer *lead,
 }
 
 /*
- * Takes over the value that was accepted in the highest ballot, if there is
- * one. An accepted formation binds nobody if a participant is already in the
- * epoch that it made, or in a later one; if no participant is in it; or if the
- * participants are too few to decide it, since it expects more votes than they do
- * now. That is safe: more than half of the expected votes accept the new formation
- * and then never enter the old one, so too few are left to go on in it.
+ * Adopt the value accepted in the highest ballot, if any. An accepted formation
+ * is not binding if a participant is already in its epoch or a later one, if it
+ * contains no participant, or if it expects more votes than the participants
+ * can supply. This is safe: a majority of the expected votes accepts the new
+ * formation and never enters the old one, which thus cannot become quorate.
  */
 static int gpe_inherit(struct gpe_node *node)
 {
@@ -520,8 +511,8 @@ static void gpe_prepare_check(struct gpe_node *node)
 	if (!lead->quorum_ns)
 		lead->quorum_ns = node->ctx.now;
 	/*
-	 * Wait for the other promises for a while. A promise that comes in many
-	 * parts gets more time, but only some round trips.
+	 * Wait briefly for the remaining promises. A multi-part promise that is
+	 * still arriving extends the wait, by a few round trips at most.
 	 */
 	if (!all &&
 	    node->ctx.now - max(lead->quorum_ns, lead->progress_ns) <
@@ -560,7 +551,7 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 		return;
 	}
 	node->max_epoch = max(node->max_epoch, pr.max_epoch);
-	/* Its node may have had no path when the ballot began. */
+	/* The node may have had no path when the ballot started. */
 	if (voter->path == GPE_NO_PATH)
 		voter->path = path;
 	voter->promised = true;
@@ -583,11 +574,10 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 	gpe_ballot_back_off(node);
 }
 
-/* ---- time limits ---- */
+/* ---- timeouts ---- */
 
 /*
- * Some nodes were not ready in time, and hold up all others. Tries again
- * without them.
+ * Restart the ballot without the nodes that did not finish the flush in time.
  */
 static void gpe_flush_expired(struct gpe_node *node)
 {
@@ -608,10 +598,9 @@ static void gpe_flush_expired(struct gpe_node *node)
 			gpe_flap_hold_off(node, &node->path[voter->path]);
 	}
 	/*
-	 * If the leader itself lacks an item, its holder is probably gone, and
-	 * a new ballot makes a new cut. If that does not help, the holder has
-	 * dropped the item: a forged confirmation said that it was here. Then
-	 * this node cannot follow, and others have to lead.
+	 * If the proposer itself lacks an item, the holder has probably failed,
+	 * and a new ballot computes a new cut. A second failure means that the
+	 * holder freed the item on a forged ACK: this node must rejoin.
 	 */
 	if (failed && !cl->prop.ready)
 		gpe_cluster_rejoin(node, "lacks what nobody has any more");
@@ -620,9 +609,8 @@ static void gpe_flush_expired(struct gpe_node *node)
 }
 
 /*
- * Newcomers of the proposal that have joined elsewhere, or have restarted, will
- * not get ready. Tries again without them at once. Other nodes do not count as
- * failed, since they had no time yet.
+ * Restart the ballot at once if a proposed newcomer has restarted or joined
+ * elsewhere. The other nodes have not timed out, and are not marked as failed.
  */
 static void gpe_flush_gone(struct gpe_node *node)
 {

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Windowed blob reassembly, one per path. paxos_msg.c describes the protocol.
+ */
 #include "cluster/reasm.h"
 #include "base/node.h"
 #include "wire/packet.h"
 #include "detect/timeout.h"
 #include "cluster/paxos.h"
 
-/* An assembly gives way to another blob after so many waits for an answer. */
+/* RTOs without progress after which another blob may replace a reassembly. */
 #define GPE_RX_STALL	5
-/* After so many, a decision is fetched from one more node, from so many at most. */
+/*
+ * RTOs after which a decision gets another source; maximum number of sources.
+ */
 #define GPE_RX_LATE	5
 #define GPE_RX_COPIES	4
 

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Control messages that are larger than a packet are fetched in parts. May use
- * all layers below. Blob: such a message. Assembly: the blob that is coming by
- * a path (struct gpe_reasm).
- */
+/* Reassembly of blobs, the Paxos payloads that may exceed one packet. */
 #ifndef GPE_CLUSTER_REASM_H
 #define GPE_CLUSTER_REASM_H
 
@@ -13,34 +9,31 @@ struct gpe_ballot;
 struct gpe_pkt_ballot;
 struct gpe_reasm;
 
-/* Asks for a blob of the present proposal, unless the assembly is busy. */
+/* Start fetching a blob of the current proposal, unless @path is busy. */
 void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind);
-/* Parts of the assembly of @path that are here. */
+/* Return the number of parts received in the reassembly on @path. */
 u64 gpe_reasm_progress(const struct gpe_node *node, u8 path);
-/* Drops all assemblies, and all packets that are due. */
+/* Drop all reassemblies and all queued Paxos packets. */
 void gpe_reasm_drop_all(struct gpe_node *node);
 void gpe_reasm_drop(struct gpe_reasm *rx);
-/* Is the packet about the blob that is being assembled? */
+/* Return true if @v refers to the blob that @rx is reassembling. */
 bool gpe_reasm_matches(const struct gpe_reasm *rx,
 		       const struct gpe_pkt_ballot *v);
 void gpe_reasm_begin(struct gpe_node *node, struct gpe_reasm *rx, u8 kind,
 		     u64 closing, const struct gpe_ballot *ballot);
-/* May the blob of @v take the place of the one that comes by @path? */
+/* Return true if the blob of @v may replace the one in progress on @path. */
 bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
 			   const struct gpe_pkt_ballot *v);
 /*
- * Does the decision of @v come from another node already? All nodes of an epoch offer
- * it to one that lacks it, and each copy may have 5 MB. If a copy takes long, one more
- * node may send it: the first one may be slow, or broken.
+ * Return true if the decision in @v is already being fetched on other paths.
+ * Every node of an epoch offers it, and it can be 5 MB. One more source is
+ * allowed whenever all current ones are slow.
  */
 bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
 			    const struct gpe_pkt_ballot *v);
-/* Number of parts of a blob of @total bytes. */
+/* Return the number of parts in a blob of @total bytes. */
 u32 gpe_blob_parts(u32 total);
-/*
- * Puts a part in its place. True: all parts before it are here as well, so more
- * can be asked for.
- */
+/* Store a part. Return true if the receive window has advanced. */
 bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 		   const struct gpe_pkt_ballot *v);
 

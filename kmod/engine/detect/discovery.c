@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Some bearers can reach nodes that are not configured (multicast). There a
- * node says HELLO: with each heartbeat while it looks for a cluster, every
- * second later. If a HELLO of the same cluster comes from an address that is
- * not a path, the host makes it one. All else the two nodes tell each other by
- * heartbeats, so a HELLO proves nothing.
+ * Discovery. A node multicasts HELLO on its discovering bearers: with every
+ * heartbeat while it is joining, then once a second. A HELLO of the same
+ * cluster from an unknown address makes the host add a path. Identity and
+ * liveness are then established by heartbeats; a HELLO proves neither.
  *
- * A found path is removed when it was silent for long and its node is in no
- * view, and sooner if no node ever answered there. So strangers and forged
- * addresses fill the table for a short time only. While half of the table is
- * free, each HELLO keeps its path: the operator has to see a node that is found
- * and does not answer.
+ * A discovered path expires after a long silence unless the view needs it, and
+ * sooner if no node ever replied on it. Forged addresses therefore occupy the
+ * table only briefly. While half of the table is free, every HELLO renews its
+ * path, so that the operator can see a node that is discovered but mute.
  */
 #include "detect/discovery.h"
 #include "base/epoch.h"
@@ -54,7 +52,7 @@ void gpe_discovery_tick(struct gpe_node *node)
 	node->hello_due = true;
 }
 
-/* Is this path used for a node of the view? It is not if there is a better one. */
+/* Return true if @path is the best path to a node of the view. */
 static bool gpe_discovery_needed(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];

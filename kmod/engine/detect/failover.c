@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * A heartbeat proves that its node lives. It does not prove that data arrives
- * there. Data may be lost for its size, for its rate, or because a device that
- * should cut it into packets does not. It would be sent again for ever, and all
- * would wait. So the path of a stream is examined if the stream stands still
- * though its receiver is heard, and says that it accepts data:
+ * Path failover and black hole detection.
  *
- *	after 3 detection times	another path to the node is taken, if any
- *	      5			trials begin, which the node confirms
- *	      7			only the smallest datagrams are sent there
- *	     10			the path is lame if trials fail
- *	     20			it is lame, whatever the trials say
+ * Streams use the first working path to a node. A path that falls silent while
+ * another path still delivers heartbeats fails over at once, and is used again
+ * after it has worked for a hold-down of GPE_HOLDDOWN detection times.
  *
- * A node with only lame paths counts as not heard, and heartbeats say so. Then
- * the next view leaves out one of the two nodes, as if the link was cut. Trials
- * go on until data gets through.
+ * Heartbeats do not prove that data arrives: it may be dropped for its size or
+ * rate, or by broken segmentation offload, and be retransmitted forever. If a
+ * stream stalls although its receiver is up and accepts data, escalate:
  *
- * Of several paths to a node, the first one that works is used. A path that
- * falls silent, while the node is heard by another one, is left at once. It is
- * used again when it has worked for GPE_HOLDDOWN detection times.
+ *	after 3 detection times	fail over to another path, if there is one
+ *	      5			start data probes, which the peer acknowledges
+ *	      7			clamp the MTU to the minimum
+ *	     10			declare a black hole if data probes fail
+ *	     20			declare a black hole regardless
+ *
+ * A node whose paths are all black holes counts as unreachable, also in our
+ * heartbeats, so the next view excludes one of the two nodes. Data probes
+ * continue until the path recovers.
  */
 #include "detect/failover.h"
 #include "base/node.h"
@@ -29,30 +29,26 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 
-/* Detection times, see above. */
+/* Thresholds in detection times, see above. */
 enum {
 	GPE_STALL_OTHER = 3,
 	GPE_STALL_TRY = 5,
 	GPE_STALL_SMALL = 7,
 	GPE_STALL_BLACKHOLE = 10,
 	GPE_STALL_END = 20,
-	/* A path that was left has to work for this long. */
 	GPE_HOLDDOWN = 10,
 };
 
-/*
- * A shorter detection time counts as this long here. A lost item may be sent
- * again only when the retransmission timer ends, and that can take as long.
- */
+/* Lower bound of the unit above: a retransmission timeout can be this long. */
 #define GPE_STALL_MIN_NS (300 * GPE_MS)
 /*
- * A lame path is judged after this many trials at the earliest. At
- * GPE_DATA_PROBES_MAX the numbers are halved, so that later trials count for more.
+ * A black hole needs at least MIN data probes to recover. At MAX both counts
+ * are halved, which gives recent probes more weight.
  */
 #define GPE_DATA_PROBES_MIN 16
 #define GPE_DATA_PROBES_MAX 32
 
-/* How good a path is, compared to others to the same node. */
+/* Path states, in ascending order of preference. */
 enum {
 	GPE_PATH_DOWN,
 	GPE_PATH_BLACKHOLE,
@@ -61,7 +57,7 @@ enum {
 	GPE_PATH_ACTIVE
 };
 
-/* ---- which path is the best ---- */
+/* ---- path selection ---- */
 
 static u32 gpe_path_state(const struct gpe_node *node, const struct gpe_path *p)
 {
@@ -70,8 +66,8 @@ static u32 gpe_path_state(const struct gpe_node *node, const struct gpe_path *p)
 	if (p->blackhole)
 		return GPE_PATH_BLACKHOLE;
 	/*
-	 * A path that was lame or silent is used again when its node says that
-	 * it hears us. Before that the node would count as deaf.
+	 * Do not return to a recovered path before the peer lists us as
+	 * reachable, or the link would appear asymmetric.
 	 */
 	if (p->unreachable || !p->two_way)
 		return GPE_PATH_UNREACHABLE;
@@ -89,7 +85,7 @@ bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
 				p->holddown_until < than->holddown_until;
 }
 
-/* Is there another path to the node at @p that is up, and not lame? */
+/* Return true if the node at @p has another live path that is no black hole. */
 static bool gpe_path_has_backup(const struct gpe_node *node,
 				const struct gpe_path *p)
 {
@@ -106,9 +102,9 @@ static bool gpe_path_has_backup(const struct gpe_node *node,
 }
 
 /*
- * Heartbeats leave by all paths at once, and a path on which one was missed has
- * been probed. So @p has failed if its node was @heard by another path more
- * than 1.5 heartbeats later. True: it is newly left.
+ * Put @p into hold-down if its node's last packet on any path, at time @latest,
+ * is over 1.5 heartbeat intervals newer than the last on @p. Heartbeats are
+ * sent on all paths together, so @p has failed. Return true if this is new.
  */
 static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 			    u64 heard)
@@ -146,7 +142,7 @@ bool gpe_failover_check_silent(struct gpe_node *node)
 	return turn;
 }
 
-/* ---- streams that stand still ---- */
+/* ---- stalled streams ---- */
 
 static void gpe_data_probes_begin(struct gpe_node *node, struct gpe_path *p)
 {
@@ -166,22 +162,19 @@ static void gpe_failover_blackhole(struct gpe_node *node, struct gpe_path *p,
 	if (lame)
 		gpe_count(&node->ctx, GPE_CNT_BLACKHOLES);
 	node->act_peers |= BIT_ULL(p - node->path);
-	/*
-	 * Streams may change paths now, and a heartbeat tells all whom this
-	 * node hears.
-	 */
+	/* Reselect paths, and advertise the change in reachability. */
 	gpe_path_update_ranks(node);
 	gpe_detect_restart(node);
 }
 
-/* The detection time, but not less than an answer takes. */
+/* Return the unit of the stall thresholds: the detection time or the RTO. */
 static u64 gpe_stall_unit(const struct gpe_node *node, const struct gpe_path *p)
 {
 	return max(max_t(u64, node->ctx.cfg.detect_ns, GPE_STALL_MIN_NS),
 		   gpe_rtt_rto(p));
 }
 
-/* Does the node at @p accept data, and so confirm it? */
+/* Return true if the node at @p should be acknowledging stream data. */
 static bool gpe_path_accepts_data(const struct gpe_node *node,
 				  const struct gpe_path *p)
 {
@@ -234,7 +227,7 @@ void gpe_failover_check_stalled(struct gpe_node *node)
 	}
 }
 
-/* ---- trials ---- */
+/* ---- data probes ---- */
 
 void gpe_failover_tick(struct gpe_node *node)
 {
@@ -251,7 +244,7 @@ void gpe_failover_tick(struct gpe_node *node)
 			gpe_failover_blackhole(node, p, false);
 			continue;
 		}
-		/* The stream moves again. */
+		/* The stream is no longer stalled. */
 		if (!p->blackhole && node->ctx.now - p->stall_seen_ns >
 					     2 * gpe_stall_unit(node, p)) {
 			p->data_probing = false;
@@ -284,10 +277,7 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	return true;
 }
 
-/*
- * Sends a trial, or confirms one. Every other trial is of full size, since the
- * size may matter.
- */
+/* Send a data probe or its ACK. Every second probe is padded to the MTU. */
 static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool confirm)
 {
 	struct gpe_path *to = &node->path[path];

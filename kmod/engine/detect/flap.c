@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/* Flap damping with exponential hold-off (compare RFC 2439). */
 #include "detect/flap.h"
 #include "base/epoch.h"
 #include "base/node.h"
 #include "detect/path.h"
 
-/*
- * A node that was in the view for less than this is held off. After a longer
- * stay the hold-off begins at its minimum again.
- */
+/* A shorter stay in the view is a flap; a longer one resets the hold-off. */
 #define GPE_FLAP_RESET_NS (60000 * GPE_MS)
 
 void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)

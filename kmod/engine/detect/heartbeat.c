@@ -1,39 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The failure detector: heartbeats, probes, silence, and the doubt of a node
- * that has not run itself.
+ * Failure detector: heartbeats, probes, suspicion and revalidation.
  *
- * States of a path, as this node sees it:
+ * States of a path:
  *
- *               beat of a new (id, inc)            1.5 heartbeats silent
+ *            heartbeat of a new (id, inc)        1.5 intervals silent
  *   [unknown] ------------------------> [up] <----------------------> [probed]
  *       ^                                 ^  any packet                    |
  *       | peer removed                    |                                |
- *       |                                 | any packet     detection time  |
+ *       |                                 | any packet         silent for  |
  *       +---------------- [left] <--------+------ [suspected] <------------+
- *                  goodbye, or another          silent
+ *                  GOODBYE, or another                   the suspicion timeout
  *                  incarnation on the path
- *                  answers a probe
+ *                  replies to a probe
  *
- * [left] is final: that incarnation never comes back. A [suspected] node is
- * [up] again as soon as it is heard. If a ballot has begun meanwhile, the node
- * may still be in the next view, provided that it promises.
+ * [left] is final for that incarnation. A suspected node is [up] again with its
+ * next packet, and can still be in the next view if it promises the ballot.
  *
- * Safety never depends on the detector, which is of the class "eventually
- * perfect" at best (Chandra and Toueg, Unreliable failure detectors for
- * reliable distributed systems, JACM 1996). Each heartbeat lists the nodes that
- * its sender hears. So a link that works in one direction only can be told from
- * a dead node.
+ * The detector is at best "eventually perfect" (Chandra and Toueg, Unreliable
+ * failure detectors for reliable distributed systems, JACM 1996), so safety
+ * never depends on it. Each heartbeat lists the nodes that its sender receives
+ * from, which distinguishes an asymmetric link from a dead node.
  *
- * Doubt: a guest that was stopped may wake up in an epoch that has ended
- * meanwhile. So it sends probes, and delivers nothing until a quorum has
- * answered. Only answers to probes sent after it woke count; the time that has
- * passed proves nothing (Gray and Cheriton, Leases, SOSP 1989). A doubt lasts
- * until it is resolved, also into the next epoch. A node that is in no epoch
- * can be in doubt as well: the view that it is about to enter may be over.
+ * Revalidation: a paused virtual machine may resume in an epoch that has ended.
+ * The node then delivers nothing until a quorum has replied to probes sent
+ * after the pause; elapsed time alone proves nothing (Gray and Cheriton,
+ * Leases, SOSP 1989). Revalidation carries over into the next epoch, and also
+ * applies to a joining node, whose pending view may already be obsolete.
  *
- * A probe carries the time when it was sent, combined with a secret. So any
- * number of probes may be on their way, and none has to be remembered.
+ * The nonce of a probe is its send time XOR a per-path salt, so that probes in
+ * flight need no state.
  */
 #include "detect/heartbeat.h"
 #include "base/epoch.h"
@@ -50,12 +46,9 @@
 #include "detect/timeout.h"
 #include "detect/failover.h"
 
-/*
- * A node that was silent for this many detection times is not probed any more.
- * It still gets heartbeats.
- */
+/* After this many detection times of silence, send heartbeats but no probes. */
 #define GPE_PROBE_ROUNDS 20
-/* Heartbeats for each probe that measures the round trip to a node that is up. */
+/* Heartbeat intervals between RTT probes on a stable path. */
 #define GPE_RTT_EVERY 10
 
 static u64 gpe_probe_gap(const struct gpe_node *node)
@@ -74,7 +67,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	det->revalidate_acks = GPE_SET_NONE;
 	det->silence_floor_ns = node->ctx.now;
 	gpe_path_update_ranks(node);
-	/* These sets hold ranks of the epoch before. */
+	/* These sets hold ranks of the previous epoch. */
 	node->path_changed = GPE_SET_NONE;
 	node->ctx.stalled = GPE_SET_NONE;
 	for (i = 0; i < node->paths_end; i++) {
@@ -88,7 +81,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	gpe_lease_reset(node);
 	node->ctx.revalidating |= det->revalidate_again;
 	det->revalidate_again = false;
-	/* No doubt if the epoch cannot have ended without this node. */
+	/* Revalidation is needless if the epoch cannot close without us. */
 	if (node->ctx.ep.n <= 1 ||
 	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)))
 		node->ctx.revalidating = false;
@@ -117,7 +110,7 @@ void gpe_detect_announce(struct gpe_node *node)
 			node->detect->hb_due |= BIT_ULL(i);
 }
 
-/* ---- packets that come in ---- */
+/* ---- receive ---- */
 
 static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 {
@@ -125,7 +118,9 @@ static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 	return false;
 }
 
-/* Stream packets count only if they are about our epoch, from a node in it. */
+/*
+ * Accept a stream packet only from a node of the current epoch, for that epoch.
+ */
 static bool gpe_heard_data(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_path *p = &node->path[pkt->path];
@@ -154,10 +149,7 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
 	if (!node->n_bearers)
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
-	/*
-	 * HELLO is sent by multicast. It does not prove that packets to this
-	 * node alone arrive.
-	 */
+	/* A multicast HELLO does not prove that unicast packets arrive. */
 	if (pkt->type == GPE_PK_HELLO) {
 		gpe_discovery_refresh(node, pkt->path);
 		return gpe_drop(node, GPE_CNT_DROP_STATE);
@@ -176,10 +168,7 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 	return true;
 }
 
-/*
- * Notes whether the sender hears us, and which of the nodes behind our paths it
- * hears.
- */
+/* Record which nodes, including this one, the heartbeat lists as reachable. */
 static void gpe_hb_heard(struct gpe_node *node, struct gpe_path *p,
 			 const struct gpe_pkt_hb *beat)
 {
@@ -198,11 +187,10 @@ static void gpe_hb_heard(struct gpe_node *node, struct gpe_path *p,
 }
 
 /*
- * An answer to a probe that this node has sent in doubt. A node that has
- * promised a ballot does not prove that the epoch is still open, so its answer
- * does not count. It does count if this node is wedged itself: then it delivers
- * nothing anyway. But such answers say nothing about the next epoch, so the
- * doubt begins again there (@doubt_on).
+ * Count a probe reply towards revalidation. A peer that has promised a ballot
+ * cannot vouch that the epoch is open, so its reply counts only if this node is
+ * wedged too and delivers nothing anyway. In that case revalidation is repeated
+ * in the next epoch.
  */
 static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
 			       u64 sent)
@@ -246,11 +234,10 @@ static void gpe_hb_answer(struct gpe_node *node, struct gpe_pkt *pkt)
 }
 
 /*
- * Epoch numbers follow the wall clock, so a number from far in the future is
- * damaged or forged. If one node believed it, it would spread to all, and use
- * up the numbers that later epochs need. If clocks really are wrong by years,
- * the leader of a ballot learns the highest number from the promises, and from
- * the newcomers that it admits.
+ * Track the highest known epoch. Epoch numbers follow the wall clock, so one
+ * from the far future is corrupt or forged; it would spread to all nodes and
+ * exhaust the number space. If clocks really are years off, the proposer learns
+ * the highest number from promises and from newcomers instead.
  */
 static void gpe_epoch_heard(struct gpe_node *node, u64 epoch)
 {
@@ -258,10 +245,7 @@ static void gpe_epoch_heard(struct gpe_node *node, u64 epoch)
 		node->max_epoch = max(node->max_epoch, epoch);
 }
 
-/*
- * Counts by how much a heartbeat is late. The buckets double, from 64 us.
- * Answers to probes are not counted, since they are not due at any time.
- */
+/* Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). */
 static void gpe_hb_late(struct gpe_node *node, struct gpe_path *p)
 {
 	u64 due = p->hb_rx_ns + node->ctx.cfg.heartbeat_ns;
@@ -307,9 +291,8 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	else
 		gpe_hb_late(node, p);
 	/*
-	 * This node has no lease now. The sender may have entered the epoch
-	 * only after our last probe, which it could not answer with its word
-	 * then. So probe it again.
+	 * The lease has expired. The sender may have entered the epoch after
+	 * our last probe and so could not grant it: probe again.
 	 */
 	if (!beat->nonce && node->ctx.now >= node->ctx.lease_ns &&
 	    gpe_lease_should_request(node, p))
@@ -330,7 +313,7 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 }
 
-/* Another node says that this one's id is in use. */
+/* Handle REFUSE: the sender reports that our node id is a duplicate. */
 static void gpe_refused(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	if (pkt->src == node->ctx.cfg.id)
@@ -356,14 +339,14 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_goodbye_rx(node, pkt);
 		break;
 	default:
-		/* REFUSE counts only if it names this very incarnation. */
+		/* Ignore a REFUSE that is meant for another incarnation. */
 		if (pkt->dst_inc == node->ctx.inc)
 			gpe_refused(node, pkt);
 		break;
 	}
 }
 
-/* ---- silent nodes, and timers ---- */
+/* ---- suspicion and timers ---- */
 
 static u64 gpe_path_silence(const struct gpe_node *node,
 			    const struct gpe_path *p)
@@ -386,10 +369,7 @@ static void gpe_ranks_check(struct gpe_node *node)
 	}
 	if (gpe_failover_check_silent(node))
 		gpe_path_update_ranks(node);
-	/*
-	 * A rank may have no path yet. Give it the detection time to be found,
-	 * too.
-	 */
+	/* Allow one detection time to find a path to each rank. */
 	if (node->ctx.now - det->silence_floor_ns <= node->ctx.cfg.detect_ns)
 		alive = gpe_all(&node->ctx.ep);
 	silent = gpe_set_minus(gpe_all(&node->ctx.ep), alive);
@@ -451,10 +431,7 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	gpe_discovery_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
-	/*
-	 * Send a small probe with each full-size one. If only the small one is
-	 * answered, the path drops large datagrams.
-	 */
+	/* Pair each PMTU probe with a small one, to detect loss by size. */
 	det->probe_due |= node->pmtu_probe_due;
 	for (i = 0; i < node->paths_end; i++) {
 		if (!node->path[i].used)
@@ -472,10 +449,7 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 bool gpe_detect_on_time(struct gpe_node *node)
 {
 	u64 gap = node->ctx.now - node->last_run;
-	/*
-	 * gpe_check() runs at least this often. A longer gap means that we were
-	 * late.
-	 */
+	/* The check timer fires at least this often; any excess is lag. */
 	u64 idle = div_u64(node->ctx.cfg.heartbeat_ns, 2);
 
 	node->last_run = node->ctx.now;
@@ -491,10 +465,9 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 	u64 half = div_u64(node->ctx.cfg.detect_ns, 2), now = node->ctx.now;
 
 	/*
-	 * If nothing can be decided without this node, its epoch has not ended,
-	 * unless it had voted. A node that has voted, or is in no epoch, may
-	 * find a decision waiting, and the view that it would enter may be
-	 * over. So that node has to ask.
+	 * If no view can be decided without this node, its epoch is still open.
+	 * A node that has voted, or is in no epoch, may however find a queued
+	 * decision for a view that has ended since.
 	 */
 	if (node->ctx.ep.n &&
 	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)) &&
@@ -502,23 +475,22 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 		return;
 	gpe_count(&node->ctx, GPE_CNT_REVALIDATIONS);
 	/*
-	 * All nodes seem to have been silent during the pause, since the
-	 * packets that came meanwhile have yet to be read. Allow half a
-	 * detection time for that.
+	 * Packets from the pause are still queued, so every peer seems silent.
+	 * Allow half a detection time to process them.
 	 */
 	det->silence_floor_ns = max(det->silence_floor_ns, now - half);
 	node->ctx.revalidating = true;
 	if (node->ctx.state == GPE_ST_NORMAL)
 		node->reason = "has not run: asks whether its epoch is open";
 	node->act_node = true;
-	/* Small probes carry even times, and are compared with this. */
+	/* Round down: ordinary probes carry even timestamps. */
 	det->revalidate_ns = now & ~1ULL;
 	det->revalidate_acks = GPE_SET_NONE;
 	gpe_timer_set(&node->ctx, &det->check_timer, now);
 	gpe_timer_set(&node->ctx, &det->hb_timer, now);
 }
 
-/* ---- packets that go out ---- */
+/* ---- transmit ---- */
 
 static void gpe_hb_fill(struct gpe_node *node)
 {
@@ -593,10 +565,7 @@ static bool gpe_small_send(struct gpe_node *node, u32 path,
 	return true;
 }
 
-/*
- * The incarnation that a probe or a refusal is addressed to. It depends on why
- * the packet is due.
- */
+/* Return the destination incarnation for a packet from the mask @due. */
 static u64 gpe_small_dst(const struct gpe_node *node, const u64 *due, u32 path)
 {
 	if (due == &node->detect->challenge_due)
@@ -606,7 +575,7 @@ static u64 gpe_small_dst(const struct gpe_node *node, const u64 *due, u32 path)
 	return node->path[path].inc;
 }
 
-/* Sends one kind of packet, path by path. False: the output is full. */
+/* Send @type on each path in *@due. Return false if the output is full. */
 static bool gpe_pump_each(struct gpe_node *node, u64 *due,
 			  enum gpe_pkt_type type)
 {
@@ -669,10 +638,7 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		u64 keep = ~BIT_ULL(ev->path);
 		u32 i;
 
-		/*
-		 * The address was removed from our settings. That is no reason
-		 * to suspect its node: only silence is.
-		 */
+		/* Removing an address does not make its node a suspect. */
 		gpe_multihome_unlink(node, ev->path);
 		det->orphan_grant_ns =
 			max(det->orphan_grant_ns, p->lease_granted_ns);
@@ -709,10 +675,7 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 	gpe_pmtu_update_frag_len(node);
 	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
-	/*
-	 * A discovered peer gets a heartbeat of its own; do not send one to
-	 * everybody.
-	 */
+	/* Discovery triggers a heartbeat on the new path only, not on all. */
 	if (!ev->discovered)
 		gpe_detect_restart(node);
 	else if (add)

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * How long a sequencer that is cut off may go on writing the total order.
+ * Sequencer lease (Gray and Cheriton, Leases, SOSP 1989): bounds how long a
+ * partitioned sequencer can keep extending the total order.
  *
  *	sequencer		another node of the view
- *	  PROBE, asks	------>	  is in the same epoch, has promised no ballot
- *	  may order for	<------	  BEAT with its word: no vote for a view without
- *	  L since PROBE		  the sequencer for W from now on
+ *	  PROBE, request ----->	  is in the same epoch, has promised no ballot
+ *	  may order for	 <-----	  heartbeat with a grant: accepts no view
+ *	  L since PROBE		  without the sequencer for G from now on
  *
- * A view without the sequencer needs the votes of a quorum, and any two quorums
- * have a node in common. L is shorter than W. So if clocks run nearly alike, a
- * sequencer that is cut off stops before the others go on: a lease (Gray and
- * Cheriton, Leases, SOSP 1989). L begins when the probe is sent, since the
- * sequencer does not know when the word was given. Packets that others send do
- * not prolong it: they do not prove that the sequencer is heard.
+ * A view without the sequencer needs a quorum, any two quorums intersect, and L
+ * < G. With bounded clock drift a partitioned sequencer therefore stops before
+ * the others install that view. L starts when the probe is sent, since the time
+ * of the grant is unknown. Other packets do not extend the lease: they do not
+ * prove that the sequencer's own packets arrive.
  *
- * W is shorter than the detection time, so that a silent node is left out
- * without delay. A sequencer that hears nothing itself does not ask for words.
- * It could not get them, and they would only hold up the others.
+ * G is below the detection time, so grants never delay the exclusion of a
+ * silent node. A sequencer requests no grant from a silent peer: it would not
+ * receive the reply, and the grant would only delay the other nodes.
  *
- * There is no such guarantee where an answer takes too long. A node at such a
- * path counts as standing by the sequencer as long as both hear each other.
+ * The guarantee does not hold on paths whose RTT exceeds L / 2. Such a peer
+ * counts as granting for as long as the link is two-way.
  */
 #include "detect/lease.h"
 #include "base/epoch.h"
@@ -27,13 +27,13 @@
 #include "detect/heartbeat.h"
 #include "detect/path.h"
 
-/* L above. W is longer by an eighth, for clocks that differ. */
+/* Return L. G is longer by an eighth, to allow for clock drift. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
 	return div_u64(node->ctx.cfg.detect_ns, 2);
 }
 
-/* W above. */
+/* Return G. */
 static u64 gpe_lease_grant_len(const struct gpe_node *node)
 {
 	return div_u64(9 * node->ctx.cfg.detect_ns, 16);
@@ -51,10 +51,7 @@ static bool gpe_silent(const struct gpe_node *node, const struct gpe_path *p)
 	       3 * node->ctx.cfg.heartbeat_ns;
 }
 
-/*
- * When the last probe was sent that the node at @p has answered with its word.
- * 0: there is none in this epoch.
- */
+/* Return the send time of the last probe granted by @p in this epoch, or 0. */
 static u64 gpe_backed_at(const struct gpe_node *node, const struct gpe_path *p)
 {
 	if (!p->used || !p->up || p->view_rank >= node->ctx.ep.n)
@@ -64,10 +61,7 @@ static u64 gpe_backed_at(const struct gpe_node *node, const struct gpe_path *p)
 	return p->lease_acked_ns;
 }
 
-/*
- * The latest time since which a quorum has given its word, counted by when the
- * probes were sent. 0: no quorum has.
- */
+/* Return the latest time since which a quorum has granted the lease, or 0. */
 static u64 gpe_lease_supporters(const struct gpe_node *node)
 {
 	u64 at[GPE_PATHS_MAX], best = 0;
@@ -100,7 +94,7 @@ static void gpe_lease_update(struct gpe_node *node)
 		since = node->ctx.sequencing ? gpe_lease_supporters(node) : 0;
 		node->ctx.lease_ns = since ? since + gpe_lease_len(node) : 0;
 	}
-	/* The lease is back: wake the senders that were refused without it. */
+	/* The lease is regained: wake the senders that were blocked on it. */
 	if (node->ctx.now >= was && node->ctx.now < node->ctx.lease_ns)
 		node->ctx.pending |= GPE_PENDING_WAKE;
 }
@@ -174,7 +168,7 @@ u64 gpe_lease_granted_until(const struct gpe_node *node,
 	u64 until = 0;
 	u32 i, k;
 
-	/* It is not known any more which node has got this word. */
+	/* The holder of this grant is no longer known, so always honor it. */
 	if (node->detect->orphan_grant_ns)
 		until = node->detect->orphan_grant_ns +
 			gpe_lease_grant_len(node);

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * How many votes are to be expected, if nobody has said so? One for each node.
- * So a node that was configured with several addresses counts once, and this
- * node's own address among its peers does not count.
+ * Multihoming. Unless expected votes are configured, a node expects one vote
+ * per node. A peer with several addresses must therefore count once, and a
+ * local address in the peer list not at all.
  *
- * Two addresses belong to one node if the host was told so, or if one
- * incarnation was heard at both. That stays valid while the node is
- * silent, until another node is heard at one of the two. The same node id alone
- * is not enough: a node may come back at an address that was another node's,
- * and that other node would not be counted any more.
+ * Two paths are aliases if they were configured as one node, or if the same
+ * incarnation was seen on both. They remain so, even if silent, until another
+ * node appears on one of them. An equal node id is not enough: a node may
+ * restart at another node's address, and that node would no longer be counted.
  *
- * An address of which nothing is known counts as a node. So the number may be
- * too large for a while; at worst that costs a quorum. It is never too small:
- * then two chains could go on.
+ * An unidentified address counts as a node. The count can thus be too high for
+ * a while, which at worst costs the quorum. It is never too low, which could
+ * cause a split brain.
  */
 #include "detect/multihome.h"
 #include "base/node.h"
@@ -21,10 +20,7 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 
-/*
- * @path, and the paths that were configured as the same node or where the same
- * incarnation was heard.
- */
+/* Return @path and its direct aliases, whether configured or learned. */
 static u64 gpe_alias_near(const struct gpe_node *node, u32 path)
 {
 	u64 near = node->path[path].aliases | BIT_ULL(path);
@@ -50,9 +46,8 @@ u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
 }
 
 /*
- * Number of other nodes behind the paths of one kin. That is one, except in two
- * cases: more if the host was told wrongly that they are one node, none if they
- * are addresses of this node.
+ * Count the remote nodes behind the alias set @paths: normally 1, more if the
+ * configuration wrongly groups them, 0 if the addresses are local.
  */
 static u32 gpe_alias_nodes(const struct gpe_node *node, u64 paths)
 {
@@ -92,10 +87,7 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 		seen |= paths;
 		node->n_configured += gpe_alias_nodes(node, paths);
 	}
-	/*
-	 * Heartbeats say how many votes a node expects. Send them now:
-	 * otherwise the next view may still expect the old number.
-	 */
+	/* Advertise the new expected votes before the next view is proposed. */
 	if (node->n_configured != before)
 		gpe_detect_announce(node);
 }
@@ -116,8 +108,7 @@ void gpe_multihome_learn(struct gpe_node *node, u32 path)
 	u32 i;
 
 	/*
-	 * All paths of one kin were last heard under the same id. If this one
-	 * has another id now, it leaves them.
+	 * Aliases share a node id: a path whose id has changed leaves the set.
 	 */
 	left = p->aliases & ~kin;
 	if (left && node->path[__ffs64(left)].id != p->id)
@@ -150,8 +141,8 @@ bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt)
 }
 
 /*
- * Is the old incarnation at @p over? Yes if the new one, which has sent @pkt,
- * was heard there since, or if the old one was silent for 1.5 heartbeats.
+ * Return true if the old incarnation at @p has ended: the sender of @pkt has
+ * since been seen on @p, or @p was silent for 1.5 heartbeat intervals.
  */
 static bool gpe_alias_over(const struct gpe_node *node,
 			   const struct gpe_path *p, const struct gpe_pkt *pkt)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/* Path table: lookup by node, and identification of the node on each path. */
 #include "detect/path.h"
 #include "base/epoch.h"
 #include "base/node.h"
@@ -10,7 +11,7 @@
 #include "detect/timeout.h"
 #include "detect/failover.h"
 
-/* ---- which path leads to a node ---- */
+/* ---- lookup ---- */
 
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
 {
@@ -78,11 +79,11 @@ void gpe_path_update_ranks(struct gpe_node *node)
 	}
 }
 
-/* ---- which node is behind a path ---- */
+/* ---- identification ---- */
 
 /*
- * Another incarnation has taken the place of the one at @p. If no other path
- * leads to the old one, it is gone for good.
+ * Remove the incarnation at @p, which another one replaces. If this was its
+ * last path, suspect it permanently.
  */
 static void gpe_path_leave(struct gpe_node *node, struct gpe_path *p)
 {
@@ -101,7 +102,7 @@ static void gpe_path_leave(struct gpe_node *node, struct gpe_path *p)
 	}
 }
 
-/* Each heartbeat of such a node shows it again. */
+/* Return true if the duplicate id was seen within four heartbeat intervals. */
 static bool gpe_dup_id_seen(const struct gpe_node *node,
 			    const struct gpe_path *p)
 {
@@ -160,10 +161,9 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 }
 
 /*
- * A heartbeat of an incarnation that is not known here may be a late packet,
- * from one that ended long ago. If it was believed, the living one would count
- * as dead. So a probe is sent to the new incarnation. Only an answer to that,
- * which no old packet can be, lets it take the path.
+ * Challenge an unknown incarnation with a probe; return true once it has
+ * replied. Its heartbeat alone could be a delayed packet of a long-dead
+ * incarnation, and believing that would declare the live one dead.
  */
 static bool gpe_path_proved(struct gpe_node *node, struct gpe_path *p,
 			    const struct gpe_pkt *pkt)
@@ -179,10 +179,7 @@ static bool gpe_path_proved(struct gpe_node *node, struct gpe_path *p,
 	return false;
 }
 
-/*
- * May the sender of @pkt be the node at @p? If another node has its id, refuses
- * it.
- */
+/* Return true if the sender of @pkt may occupy @p. Refuse a duplicate id. */
 static bool gpe_path_free(struct gpe_node *node, struct gpe_path *p,
 			  struct gpe_pkt *pkt)
 {
@@ -191,7 +188,7 @@ static bool gpe_path_free(struct gpe_node *node, struct gpe_path *p,
 	if (p->claim_id != pkt->src || p->claim_inc != pkt->src_inc) {
 		p->claim_id = pkt->src;
 		p->claim_inc = pkt->src_inc;
-		/* Small probes carry even times, and are compared with this. */
+		/* Round down: ordinary probes carry even timestamps. */
 		p->claim_ns = node->ctx.now & ~1ULL;
 	}
 	use = gpe_multihome_check_id(node, pkt);
@@ -209,10 +206,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	u32 i;
 
 	if (pkt->src == node->ctx.cfg.id) {
-		/*
-		 * Our own address: a late packet, from before we had this
-		 * incarnation.
-		 */
+		/* A looped-back packet of our previous incarnation. */
 		if (p->own_addr)
 			return false;
 		if (node->ctx.state == GPE_ST_JOINING)
@@ -227,7 +221,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 	if (!gpe_path_free(node, p, pkt))
 		return false;
-	/* A node whose address was taken by another one may still run. */
+	/* The node that lost this address may still be using our grant. */
 	if (p->id != pkt->src)
 		node->detect->orphan_grant_ns =
 			max(node->detect->orphan_grant_ns, p->lease_granted_ns);
@@ -241,7 +235,9 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	by_id[p->id % GPE_PATHS_MAX] |= BIT_ULL(pkt->path);
 	gpe_multihome_learn(node, pkt->path);
 	node->detect->probe_due |= BIT_ULL(pkt->path);
-	/* It does not know us yet. Do not let it wait for the next heartbeat. */
+	/*
+	 * Introduce ourselves now instead of with the next periodic heartbeat.
+	 */
 	node->detect->hb_due |= BIT_ULL(pkt->path);
 	return true;
 }
@@ -256,8 +252,8 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 	gpe_pmtu_confirm(node, p);
 	if (!up) {
 		/*
-		 * Tell the others at once. As long as somebody hears a senior
-		 * node, they wait for it to lead a ballot.
+		 * Report the loss at once: the other nodes wait for a senior
+		 * node to lead the ballot while any node lists it as reachable.
 		 */
 		if (p->view_rank < node->ctx.ep.n)
 			gpe_detect_announce(node);

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The host knows its routes, and learns by ICMP that a path is narrower. If
- * ICMP is filtered, or a switch drops packets that are too long for it,
- * heartbeats pass and messages never do. So each path is probed now and then
- * with a datagram of full size, as in Packetization Layer Path MTU Discovery
- * (RFC 8899). If only small ones arrive, the host is told to cut all datagrams
- * to GPE_PMTU_BASE bytes, and if these are lost as well, to GPE_PMTU_MIN.
+ * Path MTU black hole detection. The host knows the route's MTU and processes
+ * ICMP. But if ICMP is filtered, or a switch silently drops large frames,
+ * heartbeats pass and messages never do. So each path is probed periodically
+ * with a full-size datagram, as in Packetization Layer PMTU Discovery (RFC
+ * 8899). If only small probes arrive, the MTU is clamped to GPE_PMTU_BASE, and
+ * if that size is lost too, to GPE_PMTU_MIN.
  *
- * Probes carry the time when they were sent: an odd number marks one of full
- * size, an even number a small one. A small probe goes with each one of full
- * size. If only the small one is answered, the size was the reason.
+ * A PMTU probe carries an odd timestamp, and is paired with a small probe that
+ * carries an even one. A reply to the small probe alone indicates loss by size.
  */
 #include "detect/pmtu.h"
 #include "base/node.h"
@@ -48,10 +47,7 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 	node->act_clamp |= BIT_ULL(p - node->path);
 }
 
-/*
- * Does the path drop datagrams for their size? Where a stream stands still
- * (@still), fewer lost probes are enough to say so.
- */
+/* Return true if @p drops by size. A @stalled stream lowers the threshold. */
 static bool gpe_pmtu_hole(const struct gpe_node *node, const struct gpe_path *p,
 			  bool still)
 {

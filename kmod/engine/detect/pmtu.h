@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * How large a datagram may be on each path. Uses base/ and wire/ only. Full
- * size: as large as the host says the path carries. A narrow path loses such
- * datagrams.
- */
+/* Path MTU probing and black hole detection (RFC 8899). */
 #ifndef GPE_DETECT_PMTU_H
 #define GPE_DETECT_PMTU_H
 
@@ -12,33 +8,20 @@
 struct gpe_path;
 
 /*
- * Called with each heartbeat. Decides which paths to probe at full size, and
- * which ones are narrow.
+ * Schedule PMTU probes, and clamp the paths that lose them. Runs periodically.
  */
 void gpe_pmtu_tick(struct gpe_node *node);
-/*
- * Forgets the probes of full size that were lost: the path is up, or carries
- * them.
- */
+/* Treat the current MTU of @p as confirmed, and reset the loss count. */
 void gpe_pmtu_confirm(struct gpe_node *node, struct gpe_path *p);
-/*
- * A probe was answered. @sent is the time that it carried; an odd value marks
- * one of full size. An answer to that proves that the path carries it.
- */
+/* Account for the reply to a probe with timestamp @sent (odd: a PMTU probe). */
 void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent);
-/* Sends probes of full size that are due. */
+/* Send the PMTU probes that are due. */
 void gpe_pmtu_pump(struct gpe_node *node);
-/*
- * Paths came, went or changed. Sets node->run.frag_len so that a fragment fits into
- * one datagram on each of them, but not below GPE_FRAG_MIN.
- */
+/* Size message fragments for the smallest route MTU, at least GPE_FRAG_MIN. */
 void gpe_pmtu_update_frag_len(struct gpe_node *node);
-/* Bytes of the largest datagram that the path is used for. */
+/* Return the effective MTU of @p: the clamp if set, else the route's MTU. */
 u32 gpe_pmtu_size(const struct gpe_path *p);
-/*
- * Datagrams larger than @size are lost there. Tells the host to cut them,
- * unless it does so already.
- */
+/* Lower the MTU of @p to @size bytes, and ask the host to fragment to that. */
 void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size);
 
 #endif /* GPE_DETECT_PMTU_H */

@@ -1,34 +1,29 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Answers. Probes measure the round trip of each path. It is smoothed, with its
- * variance, as in RFC 6298. A packet that is not answered is sent again after
- * the time that an answer may take. Steps that need several nodes (promises,
- * votes, repairs, newcomers) get as much time more as the slowest path between
- * any two nodes takes. For that, each node says in its heartbeats how long its
- * own slowest path takes.
+ * Retransmission timeouts. Probes sample the RTT of each path, which is
+ * smoothed as in RFC 6298. Steps that involve several nodes (promises, votes,
+ * flush, admission) have their timeouts extended by the largest RTO between any
+ * two nodes. Each node advertises its own largest RTO in heartbeats.
  *
- * Silence. A silent node may be alive and late: its machine is busy, or another
- * guest has the processor. A node that was late itself cannot judge others, and
- * asks them for patience (Dadgar and others, Lifeguard: Local Health Awareness
- * for More Accurate Failure Detection, DSN-W 2018). So a node is suspected when
- * it was silent for
+ * Suspicion timeout. A silent node may be alive but not scheduled, and a node
+ * that lags itself cannot trust its own timers (Dadgar et al., Lifeguard: Local
+ * Health Awareness for More Accurate Failure Detection, DSN-W 2018). So nodes
+ * advertise their lag, and a peer is suspected after a silence of
  *
- *	the detection time + how late it was + how late this node was
- *	+ how much the round trip between them varies
+ *	detection time + peer's lag + local lag + 4 * RTT variation
  *
- * "Late" means the worst of the last ten to twenty seconds: a machine that
- * stood still once may do so again. All that is added is limited to twice the
- * detection time, and a round trip counts for GPE_RTT_MAX_NS at most. So no
- * node is waited for without end, however broken it is.
+ * Lag is the maximum of the last 10 to 20 seconds, since a machine that has
+ * paused once may pause again. The extension is capped at two detection times
+ * and the RTT at GPE_RTT_MAX_NS, so that every failure is detected.
  */
 #include "detect/timeout.h"
 #include "base/node.h"
 #include "detect/path.h"
 
-/* So many answers in a row are not late because of pauses. */
+/* This many long RTT samples in a row indicate a slow path, not a pause. */
 #define GPE_PAUSES 3
 
-/* ---- answers ---- */
+/* ---- RTT and RTO ---- */
 
 void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 {
@@ -51,7 +46,7 @@ bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 {
 	u64 late = gpe_lag_max(node) + p->hb_lag_ns;
 
-	/* Busy nodes are late by a little all the time, and that is measured. */
+	/* The small, constant lag of a busy node belongs in the RTT. */
 	if (2 * rtt <= node->ctx.cfg.detect_ns || rtt <= gpe_rtt_rto(p) ||
 	    rtt > late + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
 		p->rtt_pauses = 0;
@@ -69,8 +64,7 @@ void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 	u64 rtt = node->ctx.now - sent;
 
 	/*
-	 * An answer that was overtaken by a later one was held up alone, and does
-	 * not say how long others take.
+	 * A reordered reply was delayed on its own, and is not representative.
 	 */
 	if (sent <= p->rtt_sampled_ns)
 		return;
@@ -115,10 +109,7 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 		seat->rtt_ns = node->path[seat->path].rtt_smoothed_ns;
 }
 
-/*
- * The slowest node of the view, if its round trip is longer than the detection
- * time. NULL: there is none.
- */
+/* Return the view's slowest path if its RTT exceeds the detection time. */
 static const struct gpe_path *gpe_path_far(const struct gpe_node *node)
 {
 	const struct gpe_path *far = NULL;
@@ -144,10 +135,7 @@ void gpe_rtt_update_response_max(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		/*
-		 * A silent node is not waited for. Its last round trip may be
-		 * wrong, and nothing would correct it.
-		 */
+		/* Skip silent nodes: nothing would correct a bad estimate. */
 		if (!p->used || !p->id || p->departed || !p->up)
 			continue;
 		own = max(own, gpe_rtt_rto(p));
@@ -187,7 +175,7 @@ u64 gpe_ballot_timeout(const struct gpe_node *node)
 	return GPE_READY_WAIT_NS + 2 * node->response_max_ns;
 }
 
-/* ---- silence ---- */
+/* ---- lag and suspicion timeout ---- */
 
 void gpe_lag_record(struct gpe_node *node, u64 late)
 {
