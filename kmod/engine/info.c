@@ -34,7 +34,7 @@ static u32 gpe_votes_here(const struct gpe_node *node)
 		/* A node counts once, at the best of its paths. */
 		if (p->used && p->up && p->two_way &&
 		    gpe_path_lookup(node, p->id, p->inc) == i)
-			votes += p->hb_votes;
+			votes += p->hb.votes;
 	}
 	return votes;
 }
@@ -96,7 +96,7 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == id &&
 		    node->path[i].inc == inc)
-			return node->path[i].hb_host;
+			return node->path[i].hb.host;
 	return "";
 }
 
@@ -124,14 +124,14 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->bye = p->departed;
 	info->heard_ns = p->heard_ns;
 	info->timeout_ns = gpe_suspect_timeout(node, p);
-	info->rtt_ns = p->rtt_smoothed_ns;
-	info->mtu = p->pmtu_route;
+	info->rtt_ns = p->rtt.smoothed_ns;
+	info->mtu = p->pmtu.route;
 	info->in_view = p->view_rank < node->ctx.ep.n;
-	info->holddown_until = info->in_view ? 0 : p->flap_until;
-	info->own = p->own_addr;
+	info->holddown_until = info->in_view ? 0 : p->flap.until;
+	info->own = p->mh.own_addr;
 	info->first_path = __ffs64(gpe_multihome_aliases(node, path));
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
-	info->expected_votes = p->up ? p->hb_expected : 0;
+	info->expected_votes = p->up ? p->hb.expected : 0;
 	info->reason = gpe_failover_reason(node, p);
 	return 0;
 }

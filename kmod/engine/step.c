@@ -236,7 +236,7 @@ static void gpe_notify_pump(struct gpe_node *node)
 		if (!act)
 			return;
 		act->clamp.path = __ffs64(node->act_clamp);
-		act->clamp.mtu = node->path[act->clamp.path].pmtu_clamp;
+		act->clamp.mtu = node->path[act->clamp.path].pmtu.clamp;
 		node->act_clamp &= node->act_clamp - 1;
 	}
 	if (node->act_node && gpe_act_new(&node->ctx, GPE_ACT_NODE))

@@ -4,11 +4,32 @@
 #define GPE_CLUSTER_ACCEPTOR_H
 
 #include "gpe.h"
+#include "wire/packet.h"
 
-struct gpe_acceptor;
-struct gpe_ballot;
 struct gpe_blob;
-struct gpe_pkt;
+
+/* What this node has promised and accepted in one Paxos instance. */
+struct gpe_acceptor {
+	u64 closing;			/* the instance */
+	struct gpe_ballot promised;	/* lower ballots are rejected */
+	struct gpe_ballot accepted;	/* ballot of @value; id 0 if none */
+	struct gpe_blob *value;
+	struct gpe_blob *report;	/* cached PROMISE body, or NULL */
+};
+
+/* The proposal that this node takes part in, and the state of its flush. */
+struct gpe_proposal {
+	u64 closing;
+	struct gpe_ballot ballot;
+	struct gpe_blob *blob;		/* the value; NULL if there is none */
+	struct gpe_blob *snapshot;	/* newcomer: directory as of the cut */
+	u8 path;			/* to the proposer, or GPE_NO_PATH */
+	bool newcomer;			/* this node is being admitted */
+	bool included;			/* this node is in the proposed view */
+	bool cut_set;			/* the streams are fetching the cut */
+	bool ready;			/* the flush is complete at this node */
+	u64 lease_until;		/* no vote before: lease granted */
+};
 
 /*
  * Promise @ballot and wedge the node. Return false if a higher ballot was

@@ -30,16 +30,16 @@
 static bool gpe_path_elsewhere(const struct gpe_node *node,
 			       const struct gpe_path *p)
 {
-	return !node->ctx.ep.expected && p->hb_state == GPE_ST_NORMAL &&
-	       p->hb_epoch != node->ctx.ep.epoch;
+	return !node->ctx.ep.expected && p->hb.state == GPE_ST_NORMAL &&
+	       p->hb.epoch != node->ctx.ep.epoch;
 }
 
 bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p)
 {
 	return p->used && p->up && !p->departed &&
 	       p->view_rank < node->ctx.ep.n &&
-	       p->hb_epoch <= node->ctx.ep.epoch &&
-	       !(p->hb_flags & GPE_HBF_LEFT_CLUSTER) &&
+	       p->hb.epoch <= node->ctx.ep.epoch &&
+	       !(p->hb.flags & GPE_HBF_LEFT_CLUSTER) &&
 	       !gpe_path_elsewhere(node, p);
 }
 
@@ -109,8 +109,8 @@ bool gpe_formation_candidate(const struct gpe_node *node, u32 path)
 
 	return p->used && p->up && !p->departed && p->two_way && p->id &&
 	       p->id != node->ctx.cfg.id &&
-	       (p->hb_state == GPE_ST_JOINING ||
-		p->hb_state == GPE_ST_SUSPENDED) &&
+	       (p->hb.state == GPE_ST_JOINING ||
+		p->hb.state == GPE_ST_SUSPENDED) &&
 	       gpe_path_lookup(node, p->id, p->inc) == path;
 }
 
@@ -231,11 +231,11 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 	const struct gpe_path *p = &node->path[path];
 
 	return p->used && p->up && !p->departed && p->two_way &&
-	       p->hb_state == GPE_ST_JOINING &&
+	       p->hb.state == GPE_ST_JOINING &&
 	       p->view_rank >= node->ctx.ep.n && p->id != node->ctx.cfg.id &&
-	       p->hb_joining_ns &&
-	       node->ctx.now - p->hb_joining_ns >= GPE_GATHER_NS &&
-	       node->ctx.now >= p->flap_until;
+	       p->hb.joining_ns &&
+	       node->ctx.now - p->hb.joining_ns >= GPE_GATHER_NS &&
+	       node->ctx.now >= p->flap.until;
 }
 
 /*
@@ -248,8 +248,8 @@ static bool gpe_begun_anew(const struct gpe_node *node,
 			   const struct gpe_path *p)
 {
 	return node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected &&
-	       p->hb_epoch < node->ctx.ep.epoch &&
-	       2 * p->hb_view_votes > node->ctx.ep.expected;
+	       p->hb.epoch < node->ctx.ep.epoch &&
+	       2 * p->hb.view_votes > node->ctx.ep.expected;
 }
 
 /*
@@ -269,10 +269,10 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
 	return (gpe_in_chain(node) || gpe_begun_anew(node, p)) &&
-	       p->view_rank >= node->ctx.ep.n && p->hb_state == GPE_ST_NORMAL &&
-	       (p->hb_flags & GPE_HBF_QUORATE) && p->hb_epoch &&
-	       p->hb_epoch != node->ctx.ep.epoch &&
-	       !gpe_decision(node, p->hb_epoch);
+	       p->view_rank >= node->ctx.ep.n && p->hb.state == GPE_ST_NORMAL &&
+	       (p->hb.flags & GPE_HBF_QUORATE) && p->hb.epoch &&
+	       p->hb.epoch != node->ctx.ep.epoch &&
+	       !gpe_decision(node, p->hb.epoch);
 }
 
 /*
@@ -288,11 +288,11 @@ static bool gpe_hears_chain(const struct gpe_node *node,
 		const struct gpe_path *q = &node->path[i];
 
 		if (q->used && q->up && q->two_way &&
-		    q->hb_epoch == p->hb_epoch &&
+		    q->hb.epoch == p->hb.epoch &&
 		    gpe_path_lookup(node, q->id, q->inc) == i)
-			votes += q->hb_votes;
+			votes += q->hb.votes;
 	}
-	return p->two_way && votes >= p->hb_view_votes;
+	return p->two_way && votes >= p->hb.view_votes;
 }
 
 bool gpe_component_yields_to(const struct gpe_node *node,
@@ -303,8 +303,8 @@ bool gpe_component_yields_to(const struct gpe_node *node,
 	if (!node->ctx.ep.expected && !gpe_hears_chain(node, p))
 		return false;
 	return node->ctx.state == GPE_ST_SUSPENDED ||
-	       p->hb_view_votes > votes ||
-	       (p->hb_view_votes == votes && p->hb_epoch > node->ctx.ep.epoch);
+	       p->hb.view_votes > votes ||
+	       (p->hb.view_votes == votes && p->hb.epoch > node->ctx.ep.epoch);
 }
 
 bool gpe_component_must_yield(const struct gpe_node *node)

@@ -12,6 +12,16 @@
 
 struct gpe_path;
 
+/*
+ * Scratch space of gpe_clique_select(): the link graph by rank, and the search
+ * stack of partial cliques (@set) with the ranks that can extend them (@cand).
+ */
+struct gpe_clique {
+	struct gpe_set adjacent[GPE_NODES_MAX];
+	struct gpe_set set[GPE_NODES_MAX + 1];
+	struct gpe_set cand[GPE_NODES_MAX + 1];
+};
+
 /* Return true if the joining node at @path may be admitted now. */
 bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path);
 /* Return true if the node at @path is linked to this node and to @paths. */

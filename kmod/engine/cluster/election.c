@@ -45,7 +45,7 @@ static bool gpe_one_deaf(const struct gpe_node *node)
 		const struct gpe_path *p = &node->path[__ffs64(left)];
 
 		if (gpe_path_in_epoch(node, p) && !p->two_way &&
-		    p->hb_epoch == node->ctx.ep.epoch && !(p->reaches & paths))
+		    p->hb.epoch == node->ctx.ep.epoch && !(p->reaches & paths))
 			return true;
 	}
 	return false;
@@ -58,16 +58,16 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	if (gpe_one_deaf(node))
 		return true;
 	if (!gpe_cluster_asymmetric(node)) {
-		cl->asymmetric_ns = 0;
+		cl->elect.asymmetric_ns = 0;
 		return false;
 	}
-	if (!cl->asymmetric_ns)
-		cl->asymmetric_ns = node->ctx.now;
+	if (!cl->elect.asymmetric_ns)
+		cl->elect.asymmetric_ns = node->ctx.now;
 	/*
 	 * A peer reports a loss only after the detection time. Wait another
 	 * half of that, so that all nodes have the same reports.
 	 */
-	return 2 * (node->ctx.now - cl->asymmetric_ns) >
+	return 2 * (node->ctx.now - cl->elect.asymmetric_ns) >
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
 }
 
@@ -102,11 +102,11 @@ static bool gpe_settings_differ(const struct gpe_node *node)
 		if (seat->path >= GPE_PATHS_MAX)
 			return false;
 		p = &node->path[seat->path];
-		if (!p->up || p->hb_epoch != node->ctx.ep.epoch)
+		if (!p->up || p->hb.epoch != node->ctx.ep.epoch)
 			return false;
-		if (seat->votes != p->hb_votes)
+		if (seat->votes != p->hb.votes)
 			return true;
-		expected = max(expected, p->hb_expected);
+		expected = max(expected, p->hb.expected);
 	}
 	return gpe_expected_min(&node->ctx.ep, expected) !=
 	       node->ctx.ep.expected;
@@ -157,7 +157,7 @@ static bool gpe_decision_comes(const struct gpe_node *node)
 
 		if (p->used && p->up && p->two_way &&
 		    p->view_rank < node->ctx.ep.n &&
-		    p->hb_epoch > node->ctx.ep.epoch)
+		    p->hb.epoch > node->ctx.ep.epoch)
 			return true;
 	}
 	return false;
@@ -167,7 +167,7 @@ static bool gpe_decision_comes(const struct gpe_node *node)
 static bool gpe_ballot_reason(struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
-	bool rested = node->ctx.now - cl->last_join_ns >=
+	bool rested = node->ctx.now - cl->elect.last_join_ns >=
 		      GPE_REJOIN_NS + node->response_max_ns;
 
 	/* A node cannot promise its own ballot while it opens the epoch. */
@@ -207,20 +207,22 @@ static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 	u64 least = 2 * (node->ctx.cfg.detect_ns + node->response_max_ns);
 	u64 spread = GPE_BACKOFF_MAX_NS / 8 + node->response_max_ns;
 
-	cl->backoff_until = min(cl->backoff_until,
-				node->ctx.now + gpe_paxos_backoff_max(node));
-	if (node->ctx.now < cl->backoff_until)
+	cl->elect.backoff_until =
+		min(cl->elect.backoff_until,
+		    node->ctx.now + gpe_paxos_backoff_max(node));
+	if (node->ctx.now < cl->elect.backoff_until)
 		return false;
-	if (!first && (!cl->defer_until ||
-		       cl->defer_until > node->ctx.now + least + spread)) {
-		cl->defer_until =
+	if (!first &&
+	    (!cl->elect.defer_until ||
+	     cl->elect.defer_until > node->ctx.now + least + spread)) {
+		cl->elect.defer_until =
 			node->ctx.now + least + gpe_random_ns(node, spread);
 		return false;
 	}
-	if (!first && node->ctx.now < cl->defer_until)
+	if (!first && node->ctx.now < cl->elect.defer_until)
 		return false;
-	cl->defer_until = 0;
-	cl->backoff_until = 0;
+	cl->elect.defer_until = 0;
+	cl->elect.backoff_until = 0;
 	return true;
 }
 
@@ -241,8 +243,8 @@ static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
 	if (path >= GPE_PATHS_MAX || node->path[path].departed)
 		return false;
 	if (node->path[path].up)
-		return node->path[path].hb_epoch == node->ctx.ep.epoch &&
-		       (node->path[path].hb_flags & GPE_HBF_QUORATE);
+		return node->path[path].hb.epoch == node->ctx.ep.epoch &&
+		       (node->path[path].hb.flags & GPE_HBF_QUORATE);
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
@@ -300,8 +302,8 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 
 		if (!p->used || p->view_rank >= node->ctx.ep.n ||
 		    !gpe_set_has(heard, p->view_rank) ||
-		    p->hb_epoch != node->ctx.ep.epoch ||
-		    !(p->hb_flags & GPE_HBF_QUORATE))
+		    p->hb.epoch != node->ctx.ep.epoch ||
+		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;
 		theirs = gpe_clique_weight(
 			node, gpe_set_minus(gpe_ranks_of(node, i), byes));
@@ -334,16 +336,17 @@ static void gpe_quorum_lost(struct gpe_node *node)
 		node->response_max_ns + (alone ? node->ctx.cfg.heartbeat_ns :
 						 2 * node->ctx.cfg.detect_ns);
 
-	if (!cl->quorum_lost_ns)
-		cl->quorum_lost_ns = node->ctx.now;
+	if (!cl->elect.quorum_lost_ns)
+		cl->elect.quorum_lost_ns = node->ctx.now;
 	if (node->ctx.state == GPE_ST_SUSPENDED ||
-	    node->ctx.now - cl->quorum_lost_ns < wait)
+	    node->ctx.now - cl->elect.quorum_lost_ns < wait)
 		return;
 	gpe_cluster_suspend(node, "no quorum is heard");
 	/* Let the other nodes of this partition notice the loss too. */
 	if (alone)
-		cl->form_after = node->ctx.now + node->ctx.cfg.heartbeat_ns +
-				 node->response_max_ns;
+		cl->elect.form_after = node->ctx.now +
+				       node->ctx.cfg.heartbeat_ns +
+				       node->response_max_ns;
 }
 
 void gpe_election_check_epoch(struct gpe_node *node)
@@ -356,11 +359,11 @@ void gpe_election_check_epoch(struct gpe_node *node)
 		gpe_quorum_lost(node);
 		return;
 	}
-	cl->quorum_lost_ns = 0;
+	cl->elect.quorum_lost_ns = 0;
 	if (cl->proposer.phase != GPE_PH_IDLE)
 		return;
 	if (!gpe_ballot_reason(node)) {
-		cl->defer_until = 0;
+		cl->elect.defer_until = 0;
 		return;
 	}
 	if (gpe_may_lead_now(node, gpe_is_preferred_leader(node)))
@@ -378,9 +381,9 @@ static bool gpe_chain_heard(const struct gpe_node *node)
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->up && !p->departed && p->two_way &&
-		    (p->hb_state == GPE_ST_NORMAL ||
-		     p->hb_state == GPE_ST_WEDGED) &&
-		    (p->hb_flags & GPE_HBF_QUORATE))
+		    (p->hb.state == GPE_ST_NORMAL ||
+		     p->hb.state == GPE_ST_WEDGED) &&
+		    (p->hb.flags & GPE_HBF_QUORATE))
 			return true;
 	}
 	return false;
@@ -405,10 +408,10 @@ static bool gpe_join_comes(const struct gpe_node *node)
 static bool gpe_form_before(const struct gpe_node *node,
 			    const struct gpe_path *p)
 {
-	if (p->hb_epoch != node->ctx.ep.epoch)
-		return p->hb_epoch > node->ctx.ep.epoch;
-	if (p->hb_epoch && p->hb_rank != node->ctx.ep.self)
-		return p->hb_rank < node->ctx.ep.self;
+	if (p->hb.epoch != node->ctx.ep.epoch)
+		return p->hb.epoch > node->ctx.ep.epoch;
+	if (p->hb.epoch && p->hb.rank != node->ctx.ep.self)
+		return p->hb.rank < node->ctx.ep.self;
 	return p->id < node->ctx.cfg.id;
 }
 
@@ -430,8 +433,8 @@ static bool gpe_form_enough(const struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		if (!gpe_formation_candidate(node, i))
 			continue;
-		votes += node->path[i].hb_votes;
-		expected = max(expected, node->path[i].hb_expected);
+		votes += node->path[i].hb.votes;
+		expected = max(expected, node->path[i].hb.expected);
 	}
 	return gpe_majority(votes, expected, false);
 }
@@ -440,13 +443,13 @@ void gpe_election_check_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (node->ctx.now < cl->form_after ||
-	    node->ctx.now < cl->refused_until ||
+	if (node->ctx.now < cl->elect.form_after ||
+	    node->ctx.now < cl->elect.refused_until ||
 	    cl->proposer.phase != GPE_PH_IDLE)
 		return;
 	if (gpe_chain_heard(node) || gpe_join_comes(node) ||
 	    !gpe_form_enough(node) || gpe_led_by_other(node, 0)) {
-		cl->defer_until = 0;
+		cl->elect.defer_until = 0;
 		return;
 	}
 	if (gpe_may_lead_now(node, gpe_form_first(node)))

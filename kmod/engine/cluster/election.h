@@ -5,6 +5,18 @@
 
 #include "gpe.h"
 
+/* Timers that decide when this node starts a ballot. 0 means not set. */
+struct gpe_election {
+	u64 backoff_until;	/* no ballot before this: the last one failed */
+	u64 backoff_ns;		/* base of the next backoff */
+	u64 defer_until;	/* no ballot before this: not our turn */
+	u64 form_after;		/* no formation before this */
+	u64 refused_until;	/* no formation before this: duplicate id */
+	u64 quorum_lost_ns;	/* since when this node has had no quorum */
+	u64 asymmetric_ns;	/* since when the view has not been a clique */
+	u64 last_join_ns;	/* last admission of newcomers */
+};
+
 /* Start a formation if one is needed and it is our turn. Needs a bearer. */
 void gpe_election_check_formation(struct gpe_node *node);
 /*

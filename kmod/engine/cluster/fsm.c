@@ -67,13 +67,13 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	cl->acc[1].closing = node->ctx.ep.epoch;
 	node->left_cluster = false;
 	cl->suspend_reported = false;
-	cl->backoff_until = 0;
-	cl->defer_until = 0;
+	cl->elect.backoff_until = 0;
+	cl->elect.defer_until = 0;
 	cl->contact_ns = 0;
 	cl->conflict_ns = 0;
-	cl->quorum_lost_ns = 0;
-	cl->asymmetric_ns = 0;
-	cl->backoff_ns = 0;
+	cl->elect.quorum_lost_ns = 0;
+	cl->elect.asymmetric_ns = 0;
+	cl->elect.backoff_ns = 0;
 	cl->flush_failed = GPE_SET_NONE;
 	cl->starved_ns = 0;
 	cl->install_pending = GPE_SET_NONE;
@@ -143,7 +143,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, const char *why)
 	gpe_cluster_reset(node);
 	memset(&cl->acc[0].promised, 0, sizeof(cl->acc[0].promised));
 	/* Let the peers list the new incarnation in their heartbeats first. */
-	cl->form_after =
+	cl->elect.form_after =
 		node->ctx.now + GPE_REJOIN_NS + 2 * node->response_max_ns;
 	gpe_detect_new_epoch(node);
 	gpe_paxos_arm_timer(node);
@@ -285,7 +285,7 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 	else if (ret)
 		gpe_cluster_rejoin(node, "cannot follow into the node view");
 	else if (newcomers)
-		node->cluster->last_join_ns = node->ctx.now;
+		node->cluster->elect.last_join_ns = node->ctx.now;
 }
 
 bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing)
@@ -359,7 +359,7 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 	const struct gpe_path *p = &node->path[path];
 
 	if (!closing || closing != node->ctx.ep.epoch ||
-	    node->ctx.state == GPE_ST_JOINING || p->hb_epoch <= closing)
+	    node->ctx.state == GPE_ST_JOINING || p->hb.epoch <= closing)
 		return;
 	/* Both are quorate: leave this to gpe_resolve_split_brain(). */
 	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
@@ -426,7 +426,7 @@ void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 	}
 	if (pkt->src == cl->acc[1].promised.id &&
 	    p->view_rank < node->ctx.ep.n && pkt->epoch == node->ctx.ep.epoch &&
-	    p->hb_state != GPE_ST_NORMAL && (p->hb_flags & GPE_HBF_QUORATE))
+	    p->hb.state != GPE_ST_NORMAL && (p->hb.flags & GPE_HBF_QUORATE))
 		cl->contact_ns = node->ctx.now;
 	/* The proposer is alive: as a newcomer, keep waiting for the flush. */
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
@@ -439,7 +439,7 @@ void gpe_cluster_id_refused(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	cl->refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
+	cl->elect.refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
 	if (node->ctx.state != GPE_ST_JOINING)
 		return;
 	node->reason = "its node id is in use by another node";
@@ -605,7 +605,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
 static void gpe_cluster_seek(struct gpe_node *node)
 {
 	gpe_cluster_rejoin(node, "looks for a cluster");
-	node->cluster->form_after = node->ctx.now + GPE_FORMATION_NS;
+	node->cluster->elect.form_after = node->ctx.now + GPE_FORMATION_NS;
 }
 
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)

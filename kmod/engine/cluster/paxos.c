@@ -81,17 +81,17 @@ bool gpe_blob_equal(const struct gpe_blob *a, const struct gpe_blob *b)
 u64 gpe_paxos_backoff(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	u64 least = clamp_t(u64, cl->backoff_ns, GPE_BACKOFF_MIN_NS,
+	u64 least = clamp_t(u64, cl->elect.backoff_ns, GPE_BACKOFF_MIN_NS,
 			    GPE_BACKOFF_MAX_NS / 2);
 
-	cl->backoff_ns = 2 * least;
+	cl->elect.backoff_ns = 2 * least;
 	return least + node->response_max_ns +
 	       gpe_random_ns(node, 2 * least + node->response_max_ns);
 }
 
 u64 gpe_paxos_backoff_max(const struct gpe_node *node)
 {
-	u64 least = node->cluster->backoff_ns / 2;
+	u64 least = node->cluster->elect.backoff_ns / 2;
 
 	return 3 * least + 2 * node->response_max_ns;
 }

@@ -6,8 +6,42 @@
 #define GPE_CLUSTER_PAXOS_MSG_H
 
 #include "gpe.h"
+#include "cluster/reasm.h"
 
-struct gpe_pkt;
+/* Packets that can be queued for a path. */
+enum gpe_due {
+	GPE_DUE_PREPARE = 1,
+	GPE_DUE_PROMISE = 2,
+	GPE_DUE_NACK = 4,
+	GPE_DUE_PROPOSE = 8,
+	GPE_DUE_READY = 0x10,
+	GPE_DUE_ACCEPT = 0x20,
+	GPE_DUE_ACCEPTED = 0x40,
+	GPE_DUE_DECISION = 0x80,
+	GPE_DUE_GONE = 0x100,
+	GPE_DUE_DECISION_REQ = 0x200,
+	GPE_DUE_GET = 0x400,
+	GPE_DUE_PART = 0x800,
+	GPE_DUE_N = 12,
+};
+
+/* Per-path Paxos state: queued packets, their arguments, and reassembly. */
+struct gpe_paxos_peer {
+	u32 due;		/* mask of enum gpe_due */
+	bool formation;		/* PROMISE, NACK, ACCEPTED: instance 0 */
+	struct gpe_ballot nack;	/* NACK: the rejected ballot */
+	u64 decision;		/* DECISION: the instance to send */
+	u64 gone;		/* GONE: the unknown instance */
+	u64 decision_req;	/* DECISION_REQ: the instance to request */
+	u64 decision_req_ns;	/* time of the last such request */
+	u8 tx_kind;		/* PART: tx_* describe the peer's GET */
+	u8 tx_mask;		/* bit i: send part @tx_base + i */
+	u32 tx_base;
+	u64 tx_closing;
+	struct gpe_ballot tx_ballot;
+	u64 sent_ns[GPE_DUE_N];	/* last transmission, by bit of @due */
+	struct gpe_reasm reasm;
+};
 
 /* Request missing blob parts again, and drop obsolete reassemblies. */
 void gpe_paxos_msg_tick(struct gpe_node *node);

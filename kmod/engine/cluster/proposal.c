@@ -50,8 +50,8 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank)
 	*seat = node->ctx.ep.nodes[rank];
 	seat->votes = node->ctx.cfg.votes;
 	if (!voter->self) {
-		seat->votes = node->path[voter->path].hb_votes;
-		expected = node->path[voter->path].hb_expected;
+		seat->votes = node->path[voter->path].hb.votes;
+		expected = node->path[voter->path].hb.expected;
 	}
 	val->next.expected = max(val->next.expected, expected);
 	gpe_set_add(&val->survivors, val->next.n);
@@ -76,8 +76,8 @@ static bool gpe_proposed(const struct gpe_value *val, u32 id)
  */
 static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 {
-	if (p->hb_max_epoch < GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD)
-		node->max_epoch = max(node->max_epoch, p->hb_max_epoch);
+	if (p->hb.max_epoch < GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD)
+		node->max_epoch = max(node->max_epoch, p->hb.max_epoch);
 }
 
 static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
@@ -100,9 +100,9 @@ static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 			continue;
 		seat->id = p->id;
 		seat->inc = p->inc;
-		seat->votes = p->hb_votes;
+		seat->votes = p->hb.votes;
 		val->next.n++;
-		val->next.expected = max(val->next.expected, p->hb_expected);
+		val->next.expected = max(val->next.expected, p->hb.expected);
 		gpe_newcomer_epoch(node, p);
 		memset(voter, 0, sizeof(*voter));
 		voter->id = p->id;

@@ -45,7 +45,7 @@ static void gpe_ballot_back_off(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 
 	gpe_proposer_abort(node);
-	cl->backoff_until = node->ctx.now + gpe_paxos_backoff(node);
+	cl->elect.backoff_until = node->ctx.now + gpe_paxos_backoff(node);
 }
 
 bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,
@@ -124,10 +124,10 @@ static void gpe_voters_formation(struct gpe_node *node)
 			continue;
 		voter = gpe_voter_add(lead, p->id, p->inc);
 		voter->path = i;
-		voter->votes = p->hb_votes;
-		voter->expected = p->hb_expected;
-		voter->epoch = p->hb_epoch;
-		voter->rank = p->hb_rank;
+		voter->votes = p->hb.votes;
+		voter->expected = p->hb.expected;
+		voter->epoch = p->hb.epoch;
+		voter->rank = p->hb.rank;
 	}
 }
 
@@ -145,7 +145,8 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 	ballot.id = node->ctx.cfg.id;
 	if (ballot.nr >= GPE_EPOCH_LIMIT ||
 	    !gpe_acceptor_promise(node, closing, &ballot)) {
-		cl->backoff_until = node->ctx.now + gpe_paxos_backoff(node);
+		cl->elect.backoff_until =
+			node->ctx.now + gpe_paxos_backoff(node);
 		return;
 	}
 	node->ballots++;
@@ -202,7 +203,7 @@ static void gpe_formed_tell(struct gpe_node *node, u64 paths)
 		cl->peer[__ffs64(paths)].decision = 0;
 		gpe_paxos_queue(node, __ffs64(paths), GPE_DUE_DECISION);
 	}
-	cl->backoff_until = node->ctx.now + gpe_paxos_backoff(node);
+	cl->elect.backoff_until = node->ctx.now + gpe_paxos_backoff(node);
 }
 
 static u64 gpe_proposer_paths(const struct gpe_proposer *lead)
@@ -626,7 +627,7 @@ static void gpe_flush_gone(struct gpe_node *node)
 			continue;
 		p = &node->path[voter->path];
 		if (p->id == voter->id && p->inc == voter->inc &&
-		    p->hb_state == GPE_ST_JOINING)
+		    p->hb.state == GPE_ST_JOINING)
 			continue;
 		gpe_flap_hold_off(node, p);
 		gone = true;

@@ -4,7 +4,53 @@
 #define GPE_CLUSTER_PROPOSER_H
 
 #include "gpe.h"
-#include "cluster/paxos.h"
+#include "wire/packet.h"
+
+struct gpe_blob;
+
+enum gpe_phase {
+	GPE_PH_IDLE,
+	GPE_PH_PREPARE,	/* Paxos phase 1: collecting promises */
+	GPE_PH_FLUSH,	/* proposed nodes fetch up to the cut */
+	GPE_PH_ACCEPT,	/* Paxos phase 2: collecting votes */
+};
+
+/* The proposer's record of one participant of its ballot. */
+struct gpe_voter {
+	u32 id;
+	u32 votes;
+	u32 expected;
+	u64 inc;
+	u64 epoch;	/* formation: the node's last epoch */
+	u64 progress;	/* its last gpe_acceptor_progress() */
+	struct gpe_blob *promise;
+	u8 path;	/* GPE_NO_PATH: the proposer, or unknown */
+	u8 rank;	/* in the closing epoch, or in @epoch */
+	bool self;	/* the node is the proposer */
+	bool incumbent;	/* the node is in the closing epoch */
+	bool promised;
+	bool included;	/* the node is in the proposed view */
+	bool ready;
+	bool accepted;
+};
+
+#define GPE_VOTERS_MAX (2 * GPE_NODES_MAX)
+
+/* The ballot that this node runs as Paxos proposer. */
+struct gpe_proposer {
+	enum gpe_phase phase;
+	u64 closing;			/* the instance */
+	struct gpe_ballot ballot;
+	u64 start_ns;
+	u64 quorum_ns;			/* when a quorum had promised, or 0 */
+	u64 progress_ns;		/* last progress in this phase */
+	struct gpe_blob *value;
+	struct gpe_blob *snapshot;	/* directory for the newcomers */
+	bool adopted;			/* @value is from an earlier ballot */
+	u32 expected;			/* formation: base of the majority */
+	u32 n;				/* entries of @voter */
+	struct gpe_voter voter[GPE_VOTERS_MAX];
+};
 
 /* Start a ballot for instance @closing; back off if the local promise fails. */
 void gpe_proposer_start(struct gpe_node *node, u64 closing);

@@ -4,10 +4,26 @@
 #define GPE_CLUSTER_REASM_H
 
 #include "gpe.h"
+#include "wire/packet.h"
 
-struct gpe_ballot;
-struct gpe_pkt_ballot;
-struct gpe_reasm;
+struct gpe_blob;
+
+/* Receive window, in parts. */
+#define GPE_BLOB_WINDOW 8
+
+/* A blob that is being reassembled from one path. */
+struct gpe_reasm {
+	u8 kind;		/* enum gpe_blob_kind; 0 if idle */
+	u8 type;		/* packet type that announced the blob */
+	u8 received;		/* bit i: part @base + i has arrived */
+	u32 base;		/* all parts below this have arrived */
+	u32 requested;		/* all parts below this were requested */
+	u64 closing;
+	struct gpe_ballot ballot;
+	struct gpe_blob *blob;
+	u64 progress_ns;	/* arrival of the last part */
+	u64 start_ns;
+};
 
 /* Start fetching a blob of the current proposal, unless @path is busy. */
 void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind);

@@ -63,16 +63,16 @@ static u32 gpe_path_state(const struct gpe_node *node, const struct gpe_path *p)
 {
 	if (!p->up)
 		return GPE_PATH_DOWN;
-	if (p->blackhole)
+	if (p->fo.blackhole)
 		return GPE_PATH_BLACKHOLE;
 	/*
 	 * Do not return to a recovered path before the peer lists us as
 	 * reachable, or the link would appear asymmetric.
 	 */
-	if (p->unreachable || !p->two_way)
+	if (p->fo.unreachable || !p->two_way)
 		return GPE_PATH_UNREACHABLE;
-	return node->ctx.now < p->holddown_until ? GPE_PATH_DEMOTED :
-						   GPE_PATH_ACTIVE;
+	return node->ctx.now < p->fo.holddown_until ? GPE_PATH_DEMOTED :
+						      GPE_PATH_ACTIVE;
 }
 
 bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
@@ -82,7 +82,7 @@ bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
 
 	return a != b ? a > b :
 			a == GPE_PATH_DEMOTED &&
-				p->holddown_until < than->holddown_until;
+				p->fo.holddown_until < than->fo.holddown_until;
 }
 
 /* Return true if the node at @p has another live path that is no black hole. */
@@ -109,12 +109,12 @@ static bool gpe_path_has_backup(const struct gpe_node *node,
 static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 			    u64 heard)
 {
-	bool was = node->ctx.now < p->holddown_until;
+	bool was = node->ctx.now < p->fo.holddown_until;
 
 	if (!p->up ||
 	    2 * heard <= 2 * p->heard_ns + 3 * node->ctx.cfg.heartbeat_ns)
 		return false;
-	p->holddown_until =
+	p->fo.holddown_until =
 		node->ctx.now + GPE_HOLDDOWN * node->ctx.cfg.detect_ns;
 	return !was;
 }
@@ -146,18 +146,18 @@ bool gpe_failover_check_silent(struct gpe_node *node)
 
 static void gpe_data_probes_begin(struct gpe_node *node, struct gpe_path *p)
 {
-	p->data_probes_sent = 0;
-	p->data_probes_acked = 0;
-	p->data_probe_start_ns = node->ctx.now;
+	p->fo.probes_sent = 0;
+	p->fo.probes_acked = 0;
+	p->fo.probe_start_ns = node->ctx.now;
 }
 
 static void gpe_failover_blackhole(struct gpe_node *node, struct gpe_path *p,
 				   bool lame)
 {
-	p->blackhole = lame;
-	p->data_probing = lame;
+	p->fo.blackhole = lame;
+	p->fo.probing = lame;
 	p->two_way = p->two_way && !lame;
-	p->stall_floor_ns = node->ctx.now;
+	p->fo.stall_floor_ns = node->ctx.now;
 	gpe_data_probes_begin(node, p);
 	if (lame)
 		gpe_count(&node->ctx, GPE_CNT_BLACKHOLES);
@@ -179,9 +179,9 @@ static bool gpe_path_accepts_data(const struct gpe_node *node,
 				  const struct gpe_path *p)
 {
 	return gpe_data_enabled(&node->ctx) && p->up &&
-	       p->hb_state == GPE_ST_NORMAL &&
-	       p->hb_epoch == node->ctx.ep.epoch &&
-	       !(p->hb_flags & GPE_HBF_DATA_PAUSED);
+	       p->hb.state == GPE_ST_NORMAL &&
+	       p->hb.epoch == node->ctx.ep.epoch &&
+	       !(p->hb.flags & GPE_HBF_DATA_PAUSED);
 }
 
 static void gpe_failover_stall(struct gpe_node *node, u32 rank, u64 since)
@@ -194,25 +194,25 @@ static void gpe_failover_stall(struct gpe_node *node, u32 rank, u64 since)
 		return;
 	p = &node->path[path];
 	if (!gpe_path_accepts_data(node, p))
-		p->stall_floor_ns = node->ctx.now;
+		p->fo.stall_floor_ns = node->ctx.now;
 	unit = gpe_stall_unit(node, p);
-	still = node->ctx.now - max(since, p->stall_floor_ns);
-	if (p->blackhole || still < unit)
+	still = node->ctx.now - max(since, p->fo.stall_floor_ns);
+	if (p->fo.blackhole || still < unit)
 		return;
-	p->stall_seen_ns = node->ctx.now;
+	p->fo.stall_seen_ns = node->ctx.now;
 	if (still >= GPE_STALL_OTHER * unit && gpe_path_has_backup(node, p)) {
 		gpe_failover_blackhole(node, p, true);
 		return;
 	}
-	if (still >= GPE_STALL_TRY * unit && !p->data_probing) {
-		p->data_probing = true;
+	if (still >= GPE_STALL_TRY * unit && !p->fo.probing) {
+		p->fo.probing = true;
 		gpe_data_probes_begin(node, p);
 	}
 	if (still >= GPE_STALL_SMALL * unit)
 		gpe_pmtu_clamp(node, p, GPE_PMTU_MIN);
 	if (still >= GPE_STALL_END * unit ||
 	    (still >= GPE_STALL_BLACKHOLE * unit &&
-	     4 * p->data_probes_acked < p->data_probes_sent))
+	     4 * p->fo.probes_acked < p->fo.probes_sent))
 		gpe_failover_blackhole(node, p, true);
 }
 
@@ -236,23 +236,23 @@ void gpe_failover_tick(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 
-		if (!p->used || !p->up || !p->data_probing)
+		if (!p->used || !p->up || !p->fo.probing)
 			continue;
-		if (p->blackhole &&
-		    p->data_probes_sent >= GPE_DATA_PROBES_MIN &&
-		    8 * p->data_probes_acked >= 5 * p->data_probes_sent) {
+		if (p->fo.blackhole &&
+		    p->fo.probes_sent >= GPE_DATA_PROBES_MIN &&
+		    8 * p->fo.probes_acked >= 5 * p->fo.probes_sent) {
 			gpe_failover_blackhole(node, p, false);
 			continue;
 		}
 		/* The stream is no longer stalled. */
-		if (!p->blackhole && node->ctx.now - p->stall_seen_ns >
-					     2 * gpe_stall_unit(node, p)) {
-			p->data_probing = false;
+		if (!p->fo.blackhole && node->ctx.now - p->fo.stall_seen_ns >
+						2 * gpe_stall_unit(node, p)) {
+			p->fo.probing = false;
 			continue;
 		}
-		if (p->data_probes_sent >= GPE_DATA_PROBES_MAX) {
-			p->data_probes_sent /= 2;
-			p->data_probes_acked /= 2;
+		if (p->fo.probes_sent >= GPE_DATA_PROBES_MAX) {
+			p->fo.probes_sent /= 2;
+			p->fo.probes_acked /= 2;
 		}
 		node->data_probe_due |= BIT_ULL(i);
 	}
@@ -266,14 +266,14 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (!gpe_pkt_is_data_probe(pkt))
 		return false;
 	if (pkt->type == GPE_PK_DATA) {
-		p->data_probe_nonce = pkt->data.base;
+		p->fo.probe_nonce = pkt->data.base;
 		node->data_probe_ack_due |= BIT_ULL(pkt->path);
 		return true;
 	}
 	sent = pkt->ack.cum ^ p->salt;
-	if (sent >= p->data_probe_start_ns && sent <= node->ctx.now &&
-	    p->data_probes_acked < p->data_probes_sent)
-		p->data_probes_acked++;
+	if (sent >= p->fo.probe_start_ns && sent <= node->ctx.now &&
+	    p->fo.probes_acked < p->fo.probes_sent)
+		p->fo.probes_acked++;
 	return true;
 }
 
@@ -283,7 +283,7 @@ static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool confirm)
 	struct gpe_path *to = &node->path[path];
 	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path), GPE_HDR_MAX);
 	struct gpe_act_send *send;
-	u64 nonce = confirm ? to->data_probe_nonce : node->ctx.now ^ to->salt;
+	u64 nonce = confirm ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
 	u32 len;
 
 	if (!p)
@@ -293,7 +293,7 @@ static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool confirm)
 			    to->inc);
 	len += gpe_wire_body(p + len, GPE_SET_NONE, nonce, 0, GPE_DATA_PROBE,
 			     false, false, 0);
-	if (!confirm && to->data_probes_sent++ % 2)
+	if (!confirm && to->fo.probes_sent++ % 2)
 		send->pad = min_t(u32, gpe_pmtu_size(to), GPE_DGRAM_MAX) - len;
 	send->len = send->pad;
 	gpe_wire_close(p, len);
@@ -319,15 +319,15 @@ void gpe_failover_pump(struct gpe_node *node)
 const char *gpe_failover_reason(const struct gpe_node *node,
 				const struct gpe_path *p)
 {
-	if (p->unreachable)
+	if (p->fo.unreachable)
 		return "unreachable: the route or the link is down";
 	if (!p->up)
 		return "";
-	if (p->blackhole)
+	if (p->fo.blackhole)
 		return "heard, but data sent there is lost";
-	if (node->ctx.now < p->holddown_until)
+	if (node->ctx.now < p->fo.holddown_until)
 		return "was silent while another way was not";
-	if (p->pmtu_clamp)
+	if (p->pmtu.clamp)
 		return "large datagrams sent there are lost";
 	return "";
 }

@@ -11,6 +11,20 @@
 struct gpe_path;
 struct gpe_pkt;
 
+/* Failover and black hole state of a path. */
+struct gpe_path_failover {
+	bool unreachable;	/* the host reports the link or route as down */
+	bool blackhole;		/* heartbeats arrive, but stream data is lost */
+	bool probing;		/* data probes are being sent */
+	u64 holddown_until;	/* other paths are preferred until this time */
+	u64 stall_floor_ns;	/* stall time before this is ignored */
+	u64 stall_seen_ns;	/* when a stream was last seen stalled here */
+	u32 probes_sent;	/* data probes since @probe_start_ns */
+	u32 probes_acked;
+	u64 probe_start_ns;
+	u64 probe_nonce;	/* of the peer's last data probe, for our ACK */
+};
+
 /*
  * Return true if @p is strictly better than @than, a path to the same node. Of
  * two paths in hold-down, the one whose hold-down ends first is better.

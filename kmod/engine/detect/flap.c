@@ -10,22 +10,22 @@
 
 void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)
 {
-	p->flap_holdoff_ns = clamp_t(u64, 2 * p->flap_holdoff_ns,
+	p->flap.holdoff_ns = clamp_t(u64, 2 * p->flap.holdoff_ns,
 				     GPE_FLAP_MIN_NS, GPE_FLAP_MAX_NS);
-	p->flap_until = node->ctx.now + p->flap_holdoff_ns;
+	p->flap.until = node->ctx.now + p->flap.holdoff_ns;
 }
 
 void gpe_flap_account(struct gpe_node *node, struct gpe_path *p)
 {
 	bool in = p->view_rank != GPE_NO_PATH;
 
-	if (in && !p->flap_in_view)
-		p->flap_joined_ns = node->ctx.now;
-	if (!in && p->flap_in_view) {
-		if (node->ctx.now - p->flap_joined_ns >= GPE_FLAP_RESET_NS)
-			p->flap_holdoff_ns = 0;
+	if (in && !p->flap.in_view)
+		p->flap.joined_ns = node->ctx.now;
+	if (!in && p->flap.in_view) {
+		if (node->ctx.now - p->flap.joined_ns >= GPE_FLAP_RESET_NS)
+			p->flap.holdoff_ns = 0;
 		else
 			gpe_flap_hold_off(node, p);
 	}
-	p->flap_in_view = in;
+	p->flap.in_view = in;
 }

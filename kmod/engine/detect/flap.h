@@ -7,6 +7,14 @@
 
 struct gpe_path;
 
+/* Flap damping state of the node on a path. */
+struct gpe_path_flap {
+	bool in_view;	/* the node was in the view when the epoch began */
+	u64 joined_ns;	/* when the node last joined the view */
+	u64 holdoff_ns;	/* length of the last hold-off */
+	u64 until;	/* the node is not admitted before this time */
+};
+
 /*
  * Start a hold-off for the node at @p, during which it cannot join. Successive
  * hold-offs double from GPE_FLAP_MIN_NS to GPE_FLAP_MAX_NS.

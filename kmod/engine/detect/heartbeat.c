@@ -181,7 +181,7 @@ static void gpe_hb_heard(struct gpe_node *node, struct gpe_path *p,
 		u64 inc = beat->heard[i].inc;
 
 		if (id == node->ctx.cfg.id && inc == node->ctx.inc)
-			p->two_way = !p->blackhole;
+			p->two_way = !p->fo.blackhole;
 		p->reaches |= gpe_paths_to(node, id, inc);
 	}
 }
@@ -248,15 +248,15 @@ static void gpe_epoch_heard(struct gpe_node *node, u64 epoch)
 /* Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). */
 static void gpe_hb_late(struct gpe_node *node, struct gpe_path *p)
 {
-	u64 due = p->hb_rx_ns + node->ctx.cfg.heartbeat_ns;
+	u64 due = p->hb.rx_ns + node->ctx.cfg.heartbeat_ns;
 	u64 late = node->ctx.now > due ? div_u64(node->ctx.now - due, 1000) : 0;
 	u32 bucket = fls64(late >> 6);
 
-	if (p->hb_rx_ns)
+	if (p->hb.rx_ns)
 		gpe_count(&node->ctx,
 			  GPE_CNT_HB_64US +
 				  min_t(u32, bucket, GPE_HB_LATE_N - 1));
-	p->hb_rx_ns = node->ctx.now;
+	p->hb.rx_ns = node->ctx.now;
 }
 
 static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -267,25 +267,25 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!gpe_path_identify(node, pkt))
 		return;
 	p->heard_ns = node->ctx.now;
-	p->hb_state = beat->state;
-	p->hb_rank = beat->rank;
-	p->hb_flags = beat->flags;
-	p->hb_votes = beat->votes;
-	p->hb_expected = beat->expected;
-	p->hb_view_votes = beat->view_votes;
-	p->hb_lag_ns = beat->lag_ms * GPE_MS;
-	p->hb_response_ns = beat->response_ms * GPE_MS;
-	memcpy(p->hb_host, beat->host, sizeof(p->hb_host));
-	p->hb_epoch = pkt->epoch;
-	p->hb_max_epoch = max(beat->max_epoch, pkt->epoch);
-	gpe_epoch_heard(node, p->hb_max_epoch);
+	p->hb.state = beat->state;
+	p->hb.rank = beat->rank;
+	p->hb.flags = beat->flags;
+	p->hb.votes = beat->votes;
+	p->hb.expected = beat->expected;
+	p->hb.view_votes = beat->view_votes;
+	p->hb.lag_ns = beat->lag_ms * GPE_MS;
+	p->hb.response_ns = beat->response_ms * GPE_MS;
+	memcpy(p->hb.host, beat->host, sizeof(p->hb.host));
+	p->hb.epoch = pkt->epoch;
+	p->hb.max_epoch = max(beat->max_epoch, pkt->epoch);
+	gpe_epoch_heard(node, p->hb.max_epoch);
 	gpe_path_set_up(node, pkt->path, true);
 	gpe_path_update_ranks(node);
 	gpe_hb_heard(node, p, beat);
-	if (p->hb_state != GPE_ST_JOINING || !p->two_way)
-		p->hb_joining_ns = 0;
-	else if (!p->hb_joining_ns)
-		p->hb_joining_ns = node->ctx.now;
+	if (p->hb.state != GPE_ST_JOINING || !p->two_way)
+		p->hb.joining_ns = 0;
+	else if (!p->hb.joining_ns)
+		p->hb.joining_ns = node->ctx.now;
 	if (beat->nonce)
 		gpe_hb_answer(node, pkt);
 	else
@@ -331,8 +331,8 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_hb_rx(node, pkt);
 		break;
 	case GPE_PK_PROBE:
-		p->echo_nonce = pkt->hb.nonce;
-		p->lease_requested = pkt->hb.lease_req;
+		p->hb.echo_nonce = pkt->hb.nonce;
+		p->lease.requested = pkt->hb.lease_req;
 		node->detect->echo_due |= BIT_ULL(pkt->path);
 		break;
 	case GPE_PK_GOODBYE:
@@ -514,7 +514,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (!p->used || !p->up || p->blackhole ||
+		if (!p->used || !p->up || p->fo.blackhole ||
 		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
 			continue;
 		beat->heard[beat->n].id = p->id;
@@ -585,7 +585,7 @@ static bool gpe_pump_each(struct gpe_node *node, u64 *due,
 
 		if (type == GPE_PK_HB)
 			sent = gpe_hb_send(node, BIT_ULL(path),
-					   node->path[path].echo_nonce);
+					   node->path[path].hb.echo_nonce);
 		else
 			sent = gpe_small_send(node, path, type,
 					      gpe_small_dst(node, due, path));
@@ -641,7 +641,7 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		/* Removing an address does not make its node a suspect. */
 		gpe_multihome_unlink(node, ev->path);
 		det->orphan_grant_ns =
-			max(det->orphan_grant_ns, p->lease_granted_ns);
+			max(det->orphan_grant_ns, p->lease.granted_ns);
 		memset(p, 0, sizeof(*p));
 		det->hb_due &= keep;
 		det->probe_due &= keep;
@@ -667,10 +667,10 @@ void gpe_detect_update_peer(struct gpe_node *node, const struct gpe_ev_peer *ev,
 		node->paths_end = max_t(u32, node->paths_end, ev->path + 1);
 	}
 	if (add) {
-		p->pmtu_route = ev->mtu;
+		p->pmtu.route = ev->mtu;
 		p->discovered = ev->discovered;
-		p->config_id = ev->config_id;
-		p->unreachable = ev->unreachable;
+		p->mh.config_id = ev->config_id;
+		p->fo.unreachable = ev->unreachable;
 	}
 	gpe_pmtu_update_frag_len(node);
 	gpe_multihome_count_nodes(node);

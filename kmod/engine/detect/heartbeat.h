@@ -11,6 +11,24 @@
 struct gpe_pkt;
 struct gpe_timer;
 
+/* What the last heartbeat on a path reported about its sender. */
+struct gpe_path_hb {
+	u8 state;		/* enum gpe_state */
+	u8 rank;		/* in the sender's own epoch */
+	u8 flags;		/* GPE_HBF_* */
+	u32 votes;
+	u32 expected;		/* expected votes */
+	u32 view_votes;		/* total votes of the sender's node view */
+	u64 epoch;
+	u64 max_epoch;		/* highest epoch known to the sender */
+	u64 lag_ns;		/* the sender's recent scheduling lag */
+	u64 response_ns;	/* largest RTO of the sender's paths */
+	u64 rx_ns;		/* last periodic heartbeat, or 0 */
+	u64 joining_ns;		/* since when it is JOINING and two-way, or 0 */
+	u64 echo_nonce;		/* nonce of its last probe, for our reply */
+	char host[GPE_HOST_MAX + 1];
+};
+
 /* Allocate the failure detector and the path table. Return 0 or -ENOMEM. */
 int gpe_detect_init(struct gpe_node *node);
 void gpe_detect_destroy(struct gpe_node *node);

@@ -56,9 +56,9 @@ static u64 gpe_backed_at(const struct gpe_node *node, const struct gpe_path *p)
 {
 	if (!p->used || !p->up || p->view_rank >= node->ctx.ep.n)
 		return 0;
-	if (p->rtt_smoothed_ns > gpe_lease_len(node) / 2 && p->two_way)
+	if (p->rtt.smoothed_ns > gpe_lease_len(node) / 2 && p->two_way)
 		return node->ctx.now;
-	return p->lease_acked_ns;
+	return p->lease.acked_ns;
 }
 
 /* Return the latest time since which a quorum has granted the lease, or 0. */
@@ -113,7 +113,7 @@ void gpe_lease_reset(struct gpe_node *node)
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
-		node->path[i].lease_acked_ns = 0;
+		node->path[i].lease.acked_ns = 0;
 	node->ctx.sequencing = false;
 	node->detect->was_sequencer = false;
 	node->ctx.lease_ns = 0;
@@ -122,7 +122,7 @@ void gpe_lease_reset(struct gpe_node *node)
 
 void gpe_lease_rx_grant(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
-	p->lease_acked_ns = max(p->lease_acked_ns, sent);
+	p->lease.acked_ns = max(p->lease.acked_ns, sent);
 	gpe_lease_update(node);
 }
 
@@ -155,10 +155,10 @@ bool gpe_lease_should_request(const struct gpe_node *node,
 
 bool gpe_lease_grant(struct gpe_node *node, struct gpe_path *p)
 {
-	if (!p->lease_requested || node->ctx.state != GPE_ST_NORMAL ||
+	if (!p->lease.requested || node->ctx.state != GPE_ST_NORMAL ||
 	    p->view_rank >= node->ctx.ep.n)
 		return false;
-	p->lease_granted_ns = node->ctx.now;
+	p->lease.granted_ns = node->ctx.now;
 	return true;
 }
 
@@ -175,16 +175,16 @@ u64 gpe_lease_granted_until(const struct gpe_node *node,
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		if (!p->used || !p->lease_granted_ns || p->departed ||
-		    (p->hb_state != GPE_ST_NORMAL &&
-		     p->hb_epoch == node->ctx.ep.epoch))
+		if (!p->used || !p->lease.granted_ns || p->departed ||
+		    (p->hb.state != GPE_ST_NORMAL &&
+		     p->hb.epoch == node->ctx.ep.epoch))
 			continue;
 		for (k = 0; k < next->n; k++)
 			if (next->nodes[k].id == p->id &&
 			    next->nodes[k].inc == p->inc)
 				break;
 		if (k == next->n)
-			until = max(until, p->lease_granted_ns +
+			until = max(until, p->lease.granted_ns +
 						   gpe_lease_grant_len(node));
 	}
 	return until;

@@ -13,6 +13,13 @@
 struct gpe_epoch;
 struct gpe_path;
 
+/* Lease grants exchanged on a path. */
+struct gpe_path_lease {
+	bool requested;	/* the peer's last probe requested a grant */
+	u64 granted_ns;	/* when this node last granted the peer's lease */
+	u64 acked_ns;	/* send time of our last probe that won a grant */
+};
+
 /* Return true if @ep cannot be closed without the vote of a node in @mask. */
 bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask);
 /* Request a lease at once if this node has become a sequencer in this step. */

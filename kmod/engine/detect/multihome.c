@@ -23,11 +23,11 @@
 /* Return @path and its direct aliases, whether configured or learned. */
 static u64 gpe_alias_near(const struct gpe_node *node, u32 path)
 {
-	u64 near = node->path[path].aliases | BIT_ULL(path);
-	u32 of = node->path[path].config_id, i;
+	u64 near = node->path[path].mh.aliases | BIT_ULL(path);
+	u32 of = node->path[path].mh.config_id, i;
 
 	for (i = 0; of && i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].config_id == of)
+		if (node->path[i].used && node->path[i].mh.config_id == of)
 			near |= BIT_ULL(i);
 	return near;
 }
@@ -59,8 +59,8 @@ static u32 gpe_alias_nodes(const struct gpe_node *node, u64 paths)
 		u32 i = __ffs64(left);
 		u64 others = seen;
 
-		own |= node->path[i].own_addr;
-		if (node->path[i].own_addr || !node->path[i].id)
+		own |= node->path[i].mh.own_addr;
+		if (node->path[i].mh.own_addr || !node->path[i].id)
 			continue;
 		while (others &&
 		       node->path[__ffs64(others)].id != node->path[i].id)
@@ -96,9 +96,9 @@ void gpe_multihome_unlink(struct gpe_node *node, u32 path)
 {
 	u64 left;
 
-	for (left = node->path[path].aliases; left; left &= left - 1)
-		node->path[__ffs64(left)].aliases &= ~BIT_ULL(path);
-	node->path[path].aliases = 0;
+	for (left = node->path[path].mh.aliases; left; left &= left - 1)
+		node->path[__ffs64(left)].mh.aliases &= ~BIT_ULL(path);
+	node->path[path].mh.aliases = 0;
 }
 
 void gpe_multihome_learn(struct gpe_node *node, u32 path)
@@ -110,16 +110,16 @@ void gpe_multihome_learn(struct gpe_node *node, u32 path)
 	/*
 	 * Aliases share a node id: a path whose id has changed leaves the set.
 	 */
-	left = p->aliases & ~kin;
+	left = p->mh.aliases & ~kin;
 	if (left && node->path[__ffs64(left)].id != p->id)
 		gpe_multihome_unlink(node, path);
 	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == p->id &&
 		    node->path[i].inc == p->inc)
-			kin |= node->path[i].aliases | BIT_ULL(i);
+			kin |= node->path[i].mh.aliases | BIT_ULL(i);
 	for (left = kin; left; left &= left - 1)
-		node->path[__ffs64(left)].aliases = kin;
-	p->own_addr = false;
+		node->path[__ffs64(left)].mh.aliases = kin;
+	p->mh.own_addr = false;
 	gpe_multihome_count_nodes(node);
 }
 
@@ -128,14 +128,14 @@ bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt)
 	struct gpe_path *p = &node->path[pkt->path];
 	u64 sent;
 
-	if (p->own_addr || p->up)
+	if (p->mh.own_addr || p->up)
 		return true;
 	if (pkt->type != GPE_PK_PROBE)
 		return false;
 	sent = pkt->hb.nonce ^ p->salt;
 	if (sent > node->ctx.now || sent < (p->added_ns & ~1ULL))
 		return false;
-	p->own_addr = true;
+	p->mh.own_addr = true;
 	gpe_multihome_count_nodes(node);
 	return true;
 }

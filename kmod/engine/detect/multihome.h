@@ -10,6 +10,13 @@
 
 struct gpe_pkt;
 
+/* How a path relates to the other addresses of its node. */
+struct gpe_path_multihome {
+	u64 aliases;	/* paths on which the same incarnation was seen */
+	u32 config_id;	/* if not 0, shared by paths configured as one node */
+	bool own_addr;	/* the path loops back to this node */
+};
+
 enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
 
 /* Return the mask of all aliases of @path, including @path. */

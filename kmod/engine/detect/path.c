@@ -143,20 +143,20 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->departed = false;
 	p->two_way = false;
 	p->reaches = 0;
-	p->hb_joining_ns = 0;
+	p->hb.joining_ns = 0;
 	p->foreign_ns = 0;
-	p->hb_rx_ns = 0;
-	p->hb_epoch = 0;
-	p->hb_max_epoch = 0;
-	p->rtt_smoothed_ns = 0;
-	p->rtt_var_ns = 0;
-	p->rtt_sampled_ns = 0;
-	p->rtt_pauses = 0;
-	p->rtt_paused_ns = 0;
-	p->hb_lag_ns = 0;
-	p->hb_response_ns = 0;
-	p->lease_granted_ns = 0;
-	p->lease_acked_ns = 0;
+	p->hb.rx_ns = 0;
+	p->hb.epoch = 0;
+	p->hb.max_epoch = 0;
+	p->rtt.smoothed_ns = 0;
+	p->rtt.var_ns = 0;
+	p->rtt.sampled_ns = 0;
+	p->rtt.pauses = 0;
+	p->rtt.paused_ns = 0;
+	p->hb.lag_ns = 0;
+	p->hb.response_ns = 0;
+	p->lease.granted_ns = 0;
+	p->lease.acked_ns = 0;
 	p->salt = gpe_random64(&node->ctx);
 }
 
@@ -207,7 +207,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	if (pkt->src == node->ctx.cfg.id) {
 		/* A looped-back packet of our previous incarnation. */
-		if (p->own_addr)
+		if (p->mh.own_addr)
 			return false;
 		if (node->ctx.state == GPE_ST_JOINING)
 			node->ctx.pending |= GPE_PENDING_REFUSED;
@@ -215,7 +215,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 		return false;
 	}
 	if (p->id == pkt->src && p->inc == pkt->src_inc) {
-		if (p->own_addr)
+		if (p->mh.own_addr)
 			gpe_multihome_learn(node, pkt->path);
 		return !p->departed;
 	}
@@ -224,7 +224,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	/* The node that lost this address may still be using our grant. */
 	if (p->id != pkt->src)
 		node->detect->orphan_grant_ns =
-			max(node->detect->orphan_grant_ns, p->lease_granted_ns);
+			max(node->detect->orphan_grant_ns, p->lease.granted_ns);
 	if (p->id)
 		gpe_path_leave(node, p);
 	gpe_path_reset(node, p);
@@ -259,8 +259,8 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 			gpe_detect_announce(node);
 		p->two_way = false;
 		p->reaches = 0;
-		p->hb_rx_ns = 0;
-		p->hb_joining_ns = 0;
+		p->hb.rx_ns = 0;
+		p->hb.joining_ns = 0;
 		p->foreign_ns = 0;
 	}
 	node->act_peers |= BIT_ULL(path);

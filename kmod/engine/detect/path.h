@@ -1,170 +1,71 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Paths: which node is behind a remote address, and which path leads to a node.
- * Uses base/ and wire/ only. Seat: the place of a node in the current epoch;
- * its index is the rank.
- */
+/* Paths: the remote addresses of peers, and the node identified on each. */
 #ifndef GPE_DETECT_PATH_H
 #define GPE_DETECT_PATH_H
 
 #include "gpe.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
+#include "detect/failover.h"
+#include "detect/flap.h"
+#include "detect/heartbeat.h"
+#include "detect/lease.h"
+#include "detect/multihome.h"
+#include "detect/pmtu.h"
+#include "detect/timeout.h"
 
-struct gpe_pkt;
-
-/**
- * struct gpe_path - a remote address, and the node that was heard there
- * @discovered: not configured, but found by a HELLO
- * @own_addr: it is an address of this very node
- * @up: its node is heard
- * @departed: its node said goodbye
- * @two_way: its last heartbeat lists our present incarnation as heard
- * @flap_in_view: its node had a seat when the current epoch began
- * @view_rank: rank of @id, @inc in the current epoch, or GPE_NO_PATH
- * @hb_state, @hb_rank, @hb_flags: from its last heartbeat, see struct gpe_pkt_hb
- * @dup_id, @dup_first_ns, @dup_last_ns: id that a node there has, and another node as well;
- *	since when that was seen again and again, and when last
- * @refuse_reason, @refuse_inc: reason of a refusal that is due, and for whom
- * @pmtu_route: bytes of the largest datagram that it carries, as the host says
- * @id: node last heard there, 0: none was ever heard
- * @config_id: not 0: paths with the same number were configured as one node
- * @hb_votes, @hb_expected, @hb_view_votes: from its last heartbeat
- * @hb_host: name of its host, from its last heartbeat
- * @heard_ns: when the last packet came from its node
- * @hb_rx_ns: when its last heartbeat came, 0: none since it is up
- * @rtt_smoothed_ns, @rtt_var_ns: round trip, smoothed, and how much it varies
- * @rtt_sampled_ns: when the latest probe was sent that was answered
- * @rtt_pauses: answers in a row that took long because of a pause, as it seems, each
- *	to a probe sent after the answer before had come
- * @rtt_paused_ns: when the last of these answers came
- * @hb_lag_ns: how late its node was lately, as it says
- * @hb_response_ns: how long the slowest answer to its node may take, as it says
- * @reaches: our paths whose nodes it hears as well
- * @aliases: paths where the same incarnation was heard, with this one
- * @hb_epoch: epoch of its node, from its last heartbeat
- * @hb_max_epoch: the highest epoch that its node knows of
- * @hb_joining_ns: since when its node is fresh and hears us, 0: it is not
- * @flap_joined_ns: when its node came into the node view
- * @salt: secret that makes the times in our probes unguessable
- * @echo_nonce: of its last probe, to be sent back with the answer
- * @claim_id, @claim_inc: a node that claims to be there, and has yet to prove it
- * @claim_ns: since when it claims that
- * @foreign_ns: since when its node goes on in another chain, 0: it does not
- * @flap_holdoff_ns: last hold-off of its node, see detect/flap.h
- * @flap_until: its node is not let in before
- * @lease_requested: its last probe asked for this node's word, see detect/lease.h
- * @lease_granted_ns: when this node last gave its word there
- * @lease_acked_ns: when the last probe was sent that was answered with a word
- * @added_ns: when the path was made
- * @hello_ns: when it was made, or a HELLO has last renewed it; see find.c
- * @pmtu_confirmed_ns: when a probe of full size was last answered, or the path came up
- * @pmtu_probe_ns: when the last probe of full size was sent
- * @pmtu_probes_lost: how many of them were lost since @pmtu_confirmed_ns, while the small probe
- *	that went with each was answered
- * @pmtu_clamp: datagrams larger than this are lost, 0: none are, as far as we know
- * @unreachable: the host says that nothing can be sent there now
- * @blackhole: streams lose data there, though heartbeats arrive. If all paths to a
- *	node are lame, it counts as not heard
- * @data_probing: trials are sent, see detect/failover.h
- * @holddown_until: until then another path to its node is used, if there is one
- * @stall_floor_ns: a stream that stands still does so since then at the earliest: the
- *	path became lame or whole, or its node took no data
- * @stall_seen_ns: when a stream that uses it was last seen to stand still
- * @data_probes_sent, @data_probes_acked: trials since @data_probe_start_ns, and how many were confirmed
- * @data_probe_nonce: of the last trial of the other side, to be confirmed
- */
+/* A remote address, and the node that was last identified there. */
 struct gpe_path {
 	bool used;
-	bool discovered;
-	bool own_addr;
-	bool up;
-	bool departed;
-	bool two_way;
-	bool flap_in_view;
-	u8 view_rank;
-	u8 hb_state;
-	u8 hb_rank;
-	u8 hb_flags;
-	u8 refuse_reason;
-	u32 pmtu_route;
-	u32 id;
-	u32 config_id;
-	u32 hb_votes;
-	u32 hb_expected;
-	u32 hb_view_votes;
-	u64 inc;
-	u64 heard_ns;
-	u64 hb_rx_ns;
-	u64 rtt_smoothed_ns;
-	u64 rtt_var_ns;
-	u64 rtt_sampled_ns;
-	u32 rtt_pauses;
-	u64 rtt_paused_ns;
-	u64 hb_lag_ns;
-	u64 hb_response_ns;
-	u64 reaches;
-	u64 aliases;
-	u64 hb_epoch;
-	u64 hb_max_epoch;
-	u64 hb_joining_ns;
-	u64 flap_joined_ns;
-	u64 salt;
-	u64 echo_nonce;
-	u64 refuse_inc;
-	u32 dup_id;
-	u64 dup_first_ns;
-	u64 dup_last_ns;
-	u32 claim_id;
+	bool discovered;	/* added by a HELLO, not by configuration */
+	bool up;		/* the node is not suspected on this path */
+	bool departed;		/* the node has sent GOODBYE */
+	bool two_way;		/* its heartbeats list this node as reachable */
+	u8 view_rank;		/* rank in the current epoch, or GPE_NO_PATH */
+	u32 id;			/* node id; 0 until a node is identified */
+	u64 inc;		/* incarnation */
+	u64 heard_ns;		/* arrival of the node's last packet */
+	u64 reaches;		/* our paths to the nodes that it lists */
+	u64 salt;		/* makes the nonces of our probes unguessable */
+	u64 added_ns;		/* creation of the path */
+	u64 hello_ns;		/* creation, or the last renewal by a HELLO */
+	u64 foreign_ns;		/* in a foreign component since, or 0 */
+
+	u32 claim_id;		/* a new node, yet to pass the challenge */
 	u64 claim_inc;
-	u64 claim_ns;
-	u64 foreign_ns;
-	u64 flap_holdoff_ns;
-	u64 flap_until;
-	bool lease_requested;
-	u64 lease_granted_ns;
-	u64 lease_acked_ns;
-	u64 added_ns;
-	u64 hello_ns;
-	u64 pmtu_confirmed_ns;
-	u64 pmtu_probe_ns;
-	u32 pmtu_probes_lost;
-	u32 pmtu_clamp;
-	bool unreachable;
-	bool blackhole;
-	bool data_probing;
-	u64 holddown_until;
-	u64 stall_floor_ns;
-	u64 stall_seen_ns;
-	u32 data_probes_sent;
-	u32 data_probes_acked;
-	u64 data_probe_start_ns;
-	u64 data_probe_nonce;
-	char hb_host[GPE_HOST_MAX + 1];
+	u64 claim_ns;		/* first heartbeat of that node */
+	u32 dup_id;		/* duplicate node id seen on this path */
+	u64 dup_first_ns;	/* first and last sighting of that conflict */
+	u64 dup_last_ns;
+	u8 refuse_reason;	/* of the pending REFUSE */
+	u64 refuse_inc;		/* destination of the pending REFUSE */
+
+	struct gpe_path_hb hb;
+	struct gpe_path_rtt rtt;
+	struct gpe_path_multihome mh;
+	struct gpe_path_failover fo;
+	struct gpe_path_pmtu pmtu;
+	struct gpe_path_lease lease;
+	struct gpe_path_flap flap;
 };
 
 /**
- * struct gpe_detect - state of the detector, besides the paths
- * @hb_timer: next heartbeat
- * @check_timer: next look for silent nodes
- * @hb_due, @probe_due, @echo_due, @refuse_due: paths to which a heartbeat, a
- *	probe, the answer to one, or a refusal is due
- * @challenge_due: paths where a new incarnation has to answer a probe
- * @silence_floor_ns: silence before this does not count: a new epoch, or a pause
- * @revalidate_ns: when the doubt began; only answers to later probes count
- * @orphan_grant_ns: the latest gpe_path.lease_granted_ns of the paths that were removed, or that
- *	lead to another node now
- * @silent: ranks that were silent for too long
- * @restarted: ranks whose node has restarted: another incarnation is there
- * @departed: ranks that said goodbye
- * @revalidate_acks: ranks that have answered since the doubt began
- * @hb_count: heartbeats sent
- * @was_sequencer: gpe_ctx.sequencing in the step before
- * @revalidate_again: a doubt ended while the epoch was closing, so it begins again with
- *	the next one
- * @by_id: hash table of the paths by their node's id, a mask for each bucket.
- *	A path that has lost its node stays in its bucket until it gets another one
- * @hb: scratch, too large for the stack
+ * struct gpe_detect - per-node state of the failure detector
+ * @hb_due, @probe_due, @echo_due, @refuse_due: paths with a pending heartbeat,
+ *	probe, probe reply or REFUSE
+ * @challenge_due: paths with a pending probe for a new incarnation
+ * @silence_floor_ns: silence before this time (new epoch, pause) is ignored
+ * @revalidate_ns: start of revalidation; only later probes count
+ * @orphan_grant_ns: latest lease grant on a path since removed or reassigned
+ * @silent: ranks that have exceeded the suspicion timeout
+ * @restarted: ranks that another incarnation has replaced
+ * @departed: ranks that have sent GOODBYE
+ * @revalidate_acks: ranks that have replied since @revalidate_ns
+ * @was_sequencer: gpe_ctx.sequencing in the previous step
+ * @revalidate_again: revalidation completed in a closing epoch, and must be
+ *	repeated in the next one
+ * @by_id: path masks hashed by node id; may contain stale paths
+ * @hb: the outgoing heartbeat, too large for the stack
  */
 struct gpe_detect {
 	struct gpe_timer hb_timer;
@@ -188,32 +89,29 @@ struct gpe_detect {
 	struct gpe_pkt_hb hb;
 };
 
-/* Ranks of the current epoch that are silent, have restarted or said goodbye. */
+/* Return the suspected ranks: those that are silent, restarted or departed. */
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
-/* Ranks of the current epoch that said goodbye. */
+/* Return the ranks that have sent GOODBYE. */
 struct gpe_set gpe_detect_departed(const struct gpe_node *node);
-/*
- * Paths have become better or worse. Finds out again which rank is behind each
- * of them, and the best path to each rank.
- */
+/* Recompute the rank on each path, and the best path to each rank. */
 void gpe_path_update_ranks(struct gpe_node *node);
-/* All paths to a node, as a mask. */
+/* Return the mask of all paths to the given incarnation. */
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc);
-/* The best path to a node, GPE_NO_PATH if there is none. */
+/* Return the best path to the given incarnation, or GPE_NO_PATH. */
 u8 gpe_path_lookup(const struct gpe_node *node, u32 id, u64 inc);
-/* The sender of @pkt has the id of another node, or of this one. */
+/* Record that the sender of @pkt has a duplicate node id. */
 void gpe_path_note_dup_id(struct gpe_node *node, const struct gpe_pkt *pkt);
 /*
- * Is that so now? A node that comes back at another address has its own id twice, until
- * it is silent at the old one.
+ * Return true if a duplicate id persists on @p. A brief conflict is normal when
+ * a node restarts at another address.
  */
 bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
 /*
- * A heartbeat says which node is behind its path. False: ignore it. That node
- * may not be there, or has yet to answer a probe.
+ * Identify the node on a path from its heartbeat. Return false to ignore the
+ * heartbeat: its sender is refused, or has yet to pass the challenge.
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
-/* The node at @path is heard again (@up), or not any more. */
+/* Mark @path as up or down, and notify the host of a change. */
 void gpe_path_set_up(struct gpe_node *node, u32 path, bool up);
 
 #endif /* GPE_DETECT_PATH_H */

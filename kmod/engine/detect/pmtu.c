@@ -20,28 +20,28 @@
 
 void gpe_pmtu_confirm(struct gpe_node *node, struct gpe_path *p)
 {
-	p->pmtu_confirmed_ns = node->ctx.now;
-	p->pmtu_probes_lost = 0;
+	p->pmtu.confirmed_ns = node->ctx.now;
+	p->pmtu.probes_lost = 0;
 }
 
 void gpe_pmtu_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
 	if (sent & 1)
 		gpe_pmtu_confirm(node, p);
-	else if (sent == p->pmtu_probe_ns)
-		p->pmtu_probes_lost++;
+	else if (sent == p->pmtu.probe_ns)
+		p->pmtu.probes_lost++;
 }
 
 u32 gpe_pmtu_size(const struct gpe_path *p)
 {
-	return p->pmtu_clamp ? p->pmtu_clamp : p->pmtu_route;
+	return p->pmtu.clamp ? p->pmtu.clamp : p->pmtu.route;
 }
 
 void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 {
 	if (gpe_pmtu_size(p) <= size)
 		return;
-	p->pmtu_clamp = size;
+	p->pmtu.clamp = size;
 	gpe_pmtu_confirm(node, p);
 	gpe_count(&node->ctx, GPE_CNT_PMTU_CLAMPED);
 	node->act_clamp |= BIT_ULL(p - node->path);
@@ -51,9 +51,9 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 static bool gpe_pmtu_hole(const struct gpe_node *node, const struct gpe_path *p,
 			  bool still)
 {
-	return still ? p->pmtu_probes_lost >= GPE_PMTU_HOLE_STALL :
-		       p->pmtu_probes_lost >= GPE_PMTU_HOLE_PROBES &&
-			       node->ctx.now - p->pmtu_confirmed_ns >
+	return still ? p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL :
+		       p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES &&
+			       node->ctx.now - p->pmtu.confirmed_ns >
 				       GPE_PMTU_HOLE_NS;
 }
 
@@ -64,16 +64,16 @@ void gpe_pmtu_tick(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 		u32 size = gpe_pmtu_size(p);
-		bool still = p->stall_seen_ns &&
-			     node->ctx.now - p->stall_seen_ns <
+		bool still = p->fo.stall_seen_ns &&
+			     node->ctx.now - p->fo.stall_seen_ns <
 				     2 * GPE_RTO_MAX_NS;
 
 		if (!p->used || !p->up || size <= GPE_PMTU_MIN ||
-		    node->ctx.now - p->pmtu_probe_ns < gpe_path_rto(node, i))
+		    node->ctx.now - p->pmtu.probe_ns < gpe_path_rto(node, i))
 			continue;
 		if (!still &&
 		    (size <= GPE_PMTU_BASE ||
-		     node->ctx.now - p->pmtu_confirmed_ns < GPE_PMTU_PROBE_NS))
+		     node->ctx.now - p->pmtu.confirmed_ns < GPE_PMTU_PROBE_NS))
 			continue;
 		if (gpe_pmtu_hole(node, p, still))
 			gpe_pmtu_clamp(node, p,
@@ -103,7 +103,7 @@ static bool gpe_pmtu_probe_send(struct gpe_node *node, u32 path)
 				 send->pad);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->ctx, len);
-	to->pmtu_probe_ns = node->ctx.now & ~1ULL;
+	to->pmtu.probe_ns = node->ctx.now & ~1ULL;
 	return true;
 }
 
@@ -123,7 +123,7 @@ void gpe_pmtu_update_frag_len(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		if (!node->path[i].used)
 			continue;
-		mtu = node->path[i].pmtu_route;
+		mtu = node->path[i].pmtu.route;
 		frag = min_t(u32, frag, mtu - min_t(u32, mtu, GPE_FRAG_HDR));
 	}
 	node->ctx.frag_len = max_t(u32, frag, GPE_FRAG_MIN) & ~7U;

@@ -7,6 +7,15 @@
 
 struct gpe_path;
 
+/* Path MTU state. Sizes are datagram payloads in bytes. */
+struct gpe_path_pmtu {
+	u32 route;		/* MTU of the route, as reported by the host */
+	u32 clamp;		/* lower MTU found by probing, or 0 */
+	u32 probes_lost;	/* probes lost by size since @confirmed_ns */
+	u64 confirmed_ns;	/* last PMTU probe reply, or path up event */
+	u64 probe_ns;		/* send time of the last PMTU probe */
+};
+
 /*
  * Schedule PMTU probes, and clamp the paths that lose them. Runs periodically.
  */

@@ -30,33 +30,33 @@ void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 	u64 off;
 
 	rtt = min_t(u64, rtt, GPE_RTT_MAX_NS);
-	if (!p->rtt_smoothed_ns) {
-		p->rtt_smoothed_ns = rtt;
-		p->rtt_var_ns = rtt / 2;
+	if (!p->rtt.smoothed_ns) {
+		p->rtt.smoothed_ns = rtt;
+		p->rtt.var_ns = rtt / 2;
 		return;
 	}
-	off = rtt > p->rtt_smoothed_ns ? rtt - p->rtt_smoothed_ns :
-					 p->rtt_smoothed_ns - rtt;
-	p->rtt_var_ns = (3 * p->rtt_var_ns + off) / 4;
-	p->rtt_smoothed_ns = (7 * p->rtt_smoothed_ns + rtt) / 8;
+	off = rtt > p->rtt.smoothed_ns ? rtt - p->rtt.smoothed_ns :
+					 p->rtt.smoothed_ns - rtt;
+	p->rtt.var_ns = (3 * p->rtt.var_ns + off) / 4;
+	p->rtt.smoothed_ns = (7 * p->rtt.smoothed_ns + rtt) / 8;
 }
 
 bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 			     u64 rtt)
 {
-	u64 late = gpe_lag_max(node) + p->hb_lag_ns;
+	u64 late = gpe_lag_max(node) + p->hb.lag_ns;
 
 	/* The small, constant lag of a busy node belongs in the RTT. */
 	if (2 * rtt <= node->ctx.cfg.detect_ns || rtt <= gpe_rtt_rto(p) ||
 	    rtt > late + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
-		p->rtt_pauses = 0;
+		p->rtt.pauses = 0;
 		return false;
 	}
-	if (node->ctx.now - rtt >= p->rtt_paused_ns) {
-		p->rtt_pauses++;
-		p->rtt_paused_ns = node->ctx.now;
+	if (node->ctx.now - rtt >= p->rtt.paused_ns) {
+		p->rtt.pauses++;
+		p->rtt.paused_ns = node->ctx.now;
 	}
-	return p->rtt_pauses < GPE_PAUSES;
+	return p->rtt.pauses < GPE_PAUSES;
 }
 
 void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
@@ -66,9 +66,9 @@ void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 	/*
 	 * A reordered reply was delayed on its own, and is not representative.
 	 */
-	if (sent <= p->rtt_sampled_ns)
+	if (sent <= p->rtt.sampled_ns)
 		return;
-	p->rtt_sampled_ns = sent;
+	p->rtt.sampled_ns = sent;
 	if (gpe_rtt_skewed_by_pause(node, p, rtt))
 		return;
 	gpe_rtt_update(p, rtt);
@@ -77,14 +77,14 @@ void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 
 u64 gpe_rtt_rto(const struct gpe_path *p)
 {
-	return min_t(u64, p->rtt_smoothed_ns + 4 * p->rtt_var_ns,
+	return min_t(u64, p->rtt.smoothed_ns + 4 * p->rtt.var_ns,
 		     GPE_RTT_MAX_NS);
 }
 
 bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return !p->rtt_smoothed_ns ||
-	       4 * p->rtt_var_ns > node->ctx.cfg.heartbeat_ns;
+	return !p->rtt.smoothed_ns ||
+	       4 * p->rtt.var_ns > node->ctx.cfg.heartbeat_ns;
 }
 
 u64 gpe_path_rto(const struct gpe_node *node, u8 path)
@@ -106,7 +106,7 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 	seat->wait_ns = gpe_path_rto(node, seat->path);
 	seat->rtt_ns = 0;
 	if (seat->path < GPE_PATHS_MAX)
-		seat->rtt_ns = node->path[seat->path].rtt_smoothed_ns;
+		seat->rtt_ns = node->path[seat->path].rtt.smoothed_ns;
 }
 
 /* Return the view's slowest path if its RTT exceeds the detection time. */
@@ -119,7 +119,7 @@ static const struct gpe_path *gpe_path_far(const struct gpe_node *node)
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->up && p->view_rank < node->ctx.ep.n &&
-		    p->rtt_smoothed_ns > (far ? far->rtt_smoothed_ns :
+		    p->rtt.smoothed_ns > (far ? far->rtt.smoothed_ns :
 						node->ctx.cfg.detect_ns))
 			far = p;
 	}
@@ -139,7 +139,7 @@ void gpe_rtt_update_response_max(struct gpe_node *node)
 		if (!p->used || !p->id || p->departed || !p->up)
 			continue;
 		own = max(own, gpe_rtt_rto(p));
-		told = max(told, p->hb_response_ns);
+		told = max(told, p->hb.response_ns);
 	}
 	node->response_own_ns = own;
 	node->response_max_ns = min_t(u64, max(own, told), GPE_RTT_MAX_NS);
@@ -161,8 +161,8 @@ void gpe_reason(const struct gpe_node *node, char *text, size_t size)
 			 "the time of detection (%llu ms) is shorter than the "
 			 "round trip to node %u on %.20s (%llu ms)",
 			 div_u64(node->ctx.cfg.detect_ns, GPE_MS), far->id,
-			 far->hb_host[0] ? far->hb_host : "another host",
-			 div_u64(far->rtt_smoothed_ns, GPE_MS));
+			 far->hb.host[0] ? far->hb.host : "another host",
+			 div_u64(far->rtt.smoothed_ns, GPE_MS));
 }
 
 u64 gpe_response_time_max(const struct gpe_node *node)
@@ -203,7 +203,7 @@ u64 gpe_lag_max(const struct gpe_node *node)
 
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
 {
-	u64 late = gpe_lag_max(node) + p->hb_lag_ns + 4 * p->rtt_var_ns;
+	u64 late = gpe_lag_max(node) + p->hb.lag_ns + 4 * p->rtt.var_ns;
 
 	return node->ctx.cfg.detect_ns +
 	       min(late, GPE_SUSPECT_SLACK * node->ctx.cfg.detect_ns);

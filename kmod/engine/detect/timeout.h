@@ -10,6 +10,15 @@
 
 struct gpe_path;
 
+/* RTT estimator of a path (RFC 6298). */
+struct gpe_path_rtt {
+	u64 smoothed_ns;	/* SRTT; 0 before the first sample */
+	u64 var_ns;		/* RTTVAR */
+	u64 sampled_ns;		/* send time of the newest acknowledged probe */
+	u64 paused_ns;		/* last sample counted in @pauses */
+	u32 pauses;		/* successive round trips blamed on a pause */
+};
+
 /* Maximum extension of the suspicion timeout, in detection times. */
 #define GPE_SUSPECT_SLACK 2
 

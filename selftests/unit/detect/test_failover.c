@@ -196,15 +196,15 @@ static void gpe_failover_check_stalled__not_while_it_holds(void **state)
 	struct gpe_path *p = &node->path[1];
 
 	(void)state;
-	p->hb_flags |= GPE_HBF_DATA_PAUSED;
+	p->hb.flags |= GPE_HBF_DATA_PAUSED;
 	still(node, 1);
-	assert_false(p->blackhole);
-	p->hb_flags &= ~GPE_HBF_DATA_PAUSED;
+	assert_false(p->fo.blackhole);
+	p->hb.flags &= ~GPE_HBF_DATA_PAUSED;
 	still(node, 1);
-	assert_false(p->blackhole);
-	p->stall_floor_ns = 0;
+	assert_false(p->fo.blackhole);
+	p->fo.stall_floor_ns = 0;
 	still(node, 1);
-	assert_true(p->blackhole);
+	assert_true(p->fo.blackhole);
 	u_free(net);
 }
 

@@ -187,10 +187,10 @@ static void gpe_multihome_learn__its_old_owner_is_back(void **state)
 	struct gpe_path *p = &net->node[0].engine->path[1];
 
 	(void)state;
-	p->own_addr = true;
+	p->mh.own_addr = true;
 	gpe_multihome_count_nodes(net->node[0].engine);
 	assert_int_equal(expected(net), 1);
-	u_wait(net, !p->own_addr, 1000);
+	u_wait(net, !p->mh.own_addr, 1000);
 	assert_int_equal(expected(net), 2);
 	u_free(net);
 }

@@ -79,7 +79,7 @@ static void gpe_pmtu_probe_send__full_size(void **state)
 	largest = 0;
 	net->filter = measure;
 	u_run(net, 3000 * U_MS);
-	assert_int_equal(largest, net->node[0].engine->path[1].pmtu_route);
+	assert_int_equal(largest, net->node[0].engine->path[1].pmtu.route);
 	u_free(net);
 }
 
@@ -90,13 +90,13 @@ static void gpe_pmtu_tick__only_if_needed(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_path *p = &net->node[0].engine->path[1];
-	u64 last = p->pmtu_probe_ns;
+	u64 last = p->pmtu.probe_ns;
 
 	(void)state;
-	p->pmtu_route = GPE_PMTU_BASE;
+	p->pmtu.route = GPE_PMTU_BASE;
 	u_run(net, 5000 * U_MS);
-	assert_int_equal(p->pmtu_probe_ns, last);
-	p->pmtu_route = 1472;
+	assert_int_equal(p->pmtu.probe_ns, last);
+	p->pmtu.route = 1472;
 	u_kill(net, 1);
 	assert_int_equal(narrowed(net, 10000), 0);
 	u_free(net);

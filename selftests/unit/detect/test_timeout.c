@@ -16,8 +16,8 @@ static void gpe_rtt_update__as_rfc_6298(void **state)
 	assert_int_equal(gpe_rtt_rto(&p), (80 + 4 * 40) * U_MS);
 	gpe_rtt_update(&p, 160 * U_MS);
 	/* 7/8 of 80 and 1/8 of 160; 3/4 of 40 and 1/4 of 80. */
-	assert_int_equal(p.rtt_smoothed_ns, 90 * U_MS);
-	assert_int_equal(p.rtt_var_ns, 50 * U_MS);
+	assert_int_equal(p.rtt.smoothed_ns, 90 * U_MS);
+	assert_int_equal(p.rtt.var_ns, 50 * U_MS);
 	/* If answers suddenly take much longer, a single one is enough to know
 	 * it.
 	 */
@@ -36,7 +36,7 @@ static void gpe_rtt_update__as_rfc_6298(void **state)
 
 static void gpe_rtt_skewed_by_pause__pause_of_either_node(void **state)
 {
-	struct gpe_path p = { .rtt_smoothed_ns = U_MS, .rtt_var_ns = U_MS / 4 };
+	struct gpe_path p = { .rtt.smoothed_ns = U_MS, .rtt.var_ns = U_MS / 4 };
 	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 
 	(void)state;
@@ -53,14 +53,14 @@ static void gpe_rtt_skewed_by_pause__pause_of_either_node(void **state)
 	p = (struct gpe_path){ 0 };
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 400 * U_MS));
-	p.rtt_smoothed_ns = U_MS;
+	p.rtt.smoothed_ns = U_MS;
 	node.ctx.now += 30000 * U_MS;
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
 	/* The other node was paused, and says so. */
-	p.hb_lag_ns = 3000 * U_MS;
+	p.hb.lag_ns = 3000 * U_MS;
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 3000 * U_MS));
 	/* A busy node is often a little late. */
-	p.hb_lag_ns = 400 * U_MS;
+	p.hb.lag_ns = 400 * U_MS;
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 }
 
@@ -110,7 +110,7 @@ static void gpe_rtt_probe_acked__overtaken(void **state)
 		gpe_rtt_probe_acked(&node, &p, node.ctx.now - U_MS);
 	}
 	gpe_rtt_probe_acked(&node, &p, held_up);
-	assert_int_equal(p.rtt_smoothed_ns, U_MS);
+	assert_int_equal(p.rtt.smoothed_ns, U_MS);
 	/* If no later probe was answered, the path is slow. */
 	node.ctx.now += 2400 * U_MS;
 	gpe_rtt_probe_acked(&node, &p, node.ctx.now - 2400 * U_MS + 1);
@@ -127,7 +127,7 @@ static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 	struct gpe_node *node = net->node[0].engine;
 
 	(void)state;
-	node->path[2].rtt_smoothed_ns = 10000 * U_MS;
+	node->path[2].rtt.smoothed_ns = 10000 * U_MS;
 	gpe_rtt_update_response_max(node);
 	assert_int_equal(gpe_response_time_max(node), 10000 * U_MS);
 	node->path[2].up = false;
@@ -163,16 +163,16 @@ static void gpe_lag_record__worst_of_ten_seconds(void **state)
 static void gpe_suspect_timeout__is_bounded(void **state)
 {
 	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
-	struct gpe_path p = { .rtt_smoothed_ns = 2000 * U_MS,
-			      .rtt_var_ns = U_MS / 2 };
+	struct gpe_path p = { .rtt.smoothed_ns = 2000 * U_MS,
+			      .rtt.var_ns = U_MS / 2 };
 
 	(void)state;
 	node.ctx.cfg.detect_ns = 300 * U_MS;
 	assert_int_equal(gpe_suspect_timeout(&node, &p), 302 * U_MS);
 	gpe_lag_record(&node, 100 * U_MS);
-	p.hb_lag_ns = 50 * U_MS;
+	p.hb.lag_ns = 50 * U_MS;
 	assert_int_equal(gpe_suspect_timeout(&node, &p), 452 * U_MS);
-	p.hb_lag_ns = 65000 * U_MS;
+	p.hb.lag_ns = 65000 * U_MS;
 	assert_int_equal(gpe_suspect_timeout(&node, &p), 900 * U_MS);
 }
 
@@ -195,11 +195,11 @@ static void gpe_lag_record__others_are_told(void **state)
 
 	(void)state;
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(p->hb_lag_ns, 0);
+	assert_int_equal(p->hb.lag_ns, 0);
 	was = suspicions(net);
 	net->node[1].paused_until = net->now + 180 * U_MS;
 	u_run(net, 400 * U_MS);
-	assert_in_range(p->hb_lag_ns, 100 * U_MS, 180 * U_MS);
+	assert_in_range(p->hb.lag_ns, 100 * U_MS, 180 * U_MS);
 	net->node[1].paused_until = net->now + 320 * U_MS;
 	u_run(net, 1000 * U_MS);
 	assert_int_equal(suspicions(net), was);
@@ -208,7 +208,7 @@ static void gpe_lag_record__others_are_told(void **state)
 	 * a death.
 	 */
 	u_run(net, 21000 * U_MS);
-	assert_int_equal(p->hb_lag_ns, 0);
+	assert_int_equal(p->hb.lag_ns, 0);
 	net->node[1].paused_until = net->now + 420 * U_MS;
 	u_run(net, 410 * U_MS);
 	assert_true(suspicions(net) > was);

@@ -224,8 +224,8 @@ static void gpe_path_elsewhere__table(void **state)
 	while (p->view_rank >= node->ctx.ep.n)
 		p++;
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
-		p->hb_state = table[i].state;
-		p->hb_epoch = node->ctx.ep.epoch - table[i].behind;
+		p->hb.state = table[i].state;
+		p->hb.epoch = node->ctx.ep.epoch - table[i].behind;
 		node->ctx.ep.expected = table[i].expected;
 		assert_int_equal(gpe_set_equal(gpe_ranks_reachable(node),
 					       gpe_set_of(node->ctx.ep.self)),
