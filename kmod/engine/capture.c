@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Writes recordings, in the format that gpe_capture.h describes. */
+/* Serialisation of events and hashing of actions; gpe_capture.h has the format. */
 #include "gpe_capture.h"
 #include "group/local.h"
 #include "wire/control.h"
@@ -7,7 +7,7 @@
 
 static const u8 gpe_capture_magic[4] = { 'G', 'P', 'E', 'R' };
 
-/* The parts of a recording that have a fixed size. */
+/* Fixed-size parts of a capture. */
 struct gpe_capture_cfg {
 	__be32 id;
 	__be64 cluster;
@@ -116,7 +116,7 @@ static u8 *gpe_put64(u8 *p, u64 val)
 	return p + 8;
 }
 
-/* Port of the member that an event is about, 0: it is gone. */
+/* Return the port of the member behind @handle, or 0 if it has been removed. */
 static u32 gpe_port_at(struct gpe_local *const *local_at)
 {
 	return *local_at ? (*local_at)->port : 0;
@@ -269,7 +269,7 @@ u32 gpe_capture_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev)
 
 /* ---- results ---- */
 
-/* FNV-1a (Fowler, Noll, Vo). It has to show differences, and no more. */
+/* FNV-1a (Fowler, Noll, Vo): detects divergence, not tampering. */
 static u64 gpe_hash_bytes(u64 h, const void *p, u32 len)
 {
 	const u8 *b = p;

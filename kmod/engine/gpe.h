@@ -1,17 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * The engine's interface to its host, which is the kernel module or a test. The
- * module includes this header, those that it includes, and gpe_capture.h, and no
- * others of the engine.
+ * Interface between the protocol engine and its host (the kernel module or a
+ * test). The module includes only the headers that are directly in engine/.
  *
- * struct gpe_node is one node: a state machine that does no I/O. The host calls
- * gpe_step() with the time and an event. The step returns actions, which the
- * host carries out in their order. The host serialises all calls for one node
- * (the kernel: one spinlock, softirqs off). Different nodes share nothing.
+ * struct gpe_node is the state machine of one node. It does no I/O: the host
+ * calls gpe_step() with the time and an event, and executes the returned
+ * actions in order. The host serialises all calls for one node (in the kernel:
+ * one spinlock, softirqs disabled). Nodes share no state.
  *
  * The engine's folders are layers: base < wire < stream and detect < group <
- * directory < cluster. Each uses only itself and the layers below it; stream
- * and detect do not use each other.
+ * directory < cluster. Each uses only the layers below it; stream and detect do
+ * not use each other.
  */
 #ifndef GPE_H
 #define GPE_H
@@ -24,7 +23,7 @@
 struct gpe_node;
 struct gpe_local;
 
-/* Order levels; the values are those of GROUP_ORDER_* in the uapi header. */
+/* Delivery order levels; same values as GROUP_ORDER_* in the uapi header. */
 enum gpe_level {
 	GPE_NONE,
 	GPE_FIFO,
@@ -32,10 +31,10 @@ enum gpe_level {
 	GPE_TOTAL,
 	GPE_SAFE,
 	GPE_LOSSY, /* best effort, see group/lossy.c */
-	GPE_LEVEL_DEFAULT, /* in a submit: the group's default */
+	GPE_LEVEL_DEFAULT, /* submit only: use the group's default */
 };
 
-/* Why a member left or joined; the values are those of GROUP_REASON_*. */
+/* Reason for a member's join or leave; same values as GROUP_REASON_*. */
 enum gpe_reason {
 	GPE_REASON_NONE,
 	GPE_REASON_LEAVE,
@@ -45,30 +44,33 @@ enum gpe_reason {
 	GPE_REASON_EXIT,
 	GPE_REASON_KILLED,
 	GPE_REASON_MISSED,
-	GPE_REASON_MERGED, /* joined: it was in another part before */
+	GPE_REASON_MERGED, /* joined from another partition */
 };
 
 /*
- * A reason has 16 bits: the lower 8 are enum gpe_reason, the upper 8 are the
- * signal's number if that is GPE_REASON_KILLED, else 0.
+ * A reason code has 16 bits: enum gpe_reason in the low byte, and in the high
+ * byte the signal number for GPE_REASON_KILLED, else 0.
  */
 #define GPE_REASON(why) ((why)&0xff)
 #define GPE_REASON_SIGNAL(why) ((why) >> 8)
 #define GPE_KILLED_BY(signal) (GPE_REASON_KILLED | (signal) << 8)
 
 /**
- * struct gpe_props - properties of a group, zero means default
+ * struct gpe_props - group properties; zero selects the default
  * @order: default order level
- * @orders: mask of 1 << level that may be used
- * @msg_max: bytes
- * @slow_ms: for the host: how long a member may hold up senders
- * @state_bytes: for the host: room for messages while the state is transferred
- * @max_recipients: members that one donor gives the state at once; GPE_RECIPIENTS_DEFAULT
- * @resync: for the host: a member that holds up senders loses its queue, and stays
- * @state_pending: set by the engine: the first member takes part in state transfer, and no
- *	state has begun yet. Messages to all wait, since they would be in no state
- * @perm: who may use it. Only the one who makes the group says that, and then
- *	zero means zero
+ * @orders: mask of the permitted levels, 1 << level
+ * @msg_max: maximum message size, bytes
+ * @slow_ms: used by the host: how long a slow consumer may block senders
+ * @state_bytes: used by the host: buffer space for messages during state
+ *	transfer
+ * @max_recipients: concurrent state transfers per donor
+ * @resync: used by the host: drop a slow consumer's queue instead of evicting
+ *	it
+ * @state_pending: set by the engine: the first member uses state transfer and
+ *	no initial state has been chosen. Multicasts block, as no state would
+ *	include them
+ * @perm: owner and mode. Set by the group's creator only; zero is not a default
+ *	here
  */
 struct gpe_props {
 	u32 order;
@@ -88,12 +90,12 @@ static inline u32 gpe_props_max_recipients(const struct gpe_props *props)
 				       GPE_RECIPIENTS_DEFAULT;
 }
 
-/* All levels that a message can have, as a mask. */
+/* Mask of all valid order levels of a message. */
 #define GPE_LEVELS		(2 * BIT(GPE_LOSSY) - 1)
 
 /*
- * The default order level of a group. If @order is 0, that is total, or none if
- * @orders does not allow total.
+ * Return the default order level of a group. If @order is 0 this is total
+ * order, or none if @orders forbids total order.
  */
 static inline u8 gpe_props_level(const struct gpe_props *props)
 {
@@ -103,7 +105,7 @@ static inline u8 gpe_props_level(const struct gpe_props *props)
 								    GPE_NONE;
 }
 
-/* ---- records: what is delivered ---- */
+/* ---- records: messages and events delivered to the host ---- */
 
 enum gpe_rec_type {
 	GPE_REC_MSG, /* struct gpe_msg */
@@ -115,23 +117,20 @@ enum gpe_rec_type {
 };
 
 /**
- * struct gpe_rec - common head of all records in a group's log
- * @link: free for the host to use once the record is delivered
+ * struct gpe_rec - common header of the records in a group's delivery log
+ * @link: private to the host after delivery
  * @type: enum gpe_rec_type
- * @holds_credit: a message that uses its sender's credit, until the host names it in
- *	GPE_EV_READ or GPE_EV_CONSUMED
- * @own_copy: a message from a member of this node, and the host keeps the sender's
- *	own copy apart, see gpe_ev_submit.own_copy
- * @rpc: enum gpe_rpc_kind, of a message
- * @lossy: a message of level GPE_LOSSY: the host may drop it
- * @lost: how many such messages of its sender's node are missing before it
- * @host_u64: free for the host to use: position in the log and the like
+ * @holds_credit: the message still consumes its sender's flow control credit
+ * @own_copy: sent by a local member; see gpe_ev_submit.own_copy
+ * @rpc: enum gpe_rpc_kind of a message
+ * @lossy: best-effort message (GPE_LOSSY), which the host may drop
+ * @lost: best-effort messages from the sender's node lost just before this one
+ * @host_u64: private to the host, e.g. for the position in the log
  *
- * The host owns a delivered record. A message with @holds_credit holds back its sender
- * until the members that count for that have read it. Then the host tells the
- * engine: by GPE_EV_CONSUMED if nobody else will read the message, which hands
- * the record back, or by GPE_EV_READ if the host keeps it. Records without
- * @holds_credit go back by gpe_rec_free(), under the lock that serialises gpe_step().
+ * The host owns a delivered record. Once the local members have read a message
+ * with @holds_credit, the host returns the credit: by GPE_EV_CONSUMED, which
+ * also frees the record, or by GPE_EV_READ if the host keeps it. Other records
+ * are freed by gpe_rec_free(), under the lock that serialises gpe_step().
  */
 struct gpe_rec {
 	struct list_head link;
@@ -144,23 +143,20 @@ struct gpe_rec {
 	u64 host_u64[5];
 };
 
-/**
- * struct gpe_nodes_rec - the node view has changed, and the group's view has not;
- *	or its next view follows
- */
+/* The node view has changed. A new group view, if any, follows separately. */
 struct gpe_nodes_rec {
 	struct gpe_rec rec;
 	struct gpe_nodes *nodes;
 };
 
 /**
- * struct gpe_view_rec - a view
- * @nodes: the node view in which it was agreed
- * @first: the first view of the group that the host gets, or the first since
- *	this node was out of the cluster: local members that it does not list
- *	are in no view yet. For later views, the marks say all that has changed
- * @clients_only: only clients have come or gone, some of this node among them. Members
- *	are not told
+ * struct gpe_view_rec - a new group view
+ * @nodes: the node view in which @view was agreed
+ * @first: first view of this group for the host, or the first after this node
+ *	has rejoined the cluster. Local members not listed are in no view yet.
+ *	In later views, gpe_member.change describes all changes
+ * @clients_only: only clients have connected or disconnected, some of them
+ *	local. Members are not notified
  */
 struct gpe_view_rec {
 	struct gpe_rec rec;
@@ -171,9 +167,10 @@ struct gpe_view_rec {
 };
 
 /**
- * struct gpe_quorum_rec - the node is suspended, or it goes on and has missed nothing
- * @vid: the view in which that happens; GPE_REC_RESUMED: in which it goes on
- * @new_view: GPE_REC_RESUMED: that is a new view, whose record follows
+ * struct gpe_quorum_rec - the node has lost quorum, or resumes without message
+ *	loss
+ * @vid: the view in which the node is suspended, or in which it resumes
+ * @new_view: GPE_REC_RESUMED: @vid is a new view, whose record follows
  */
 struct gpe_quorum_rec {
 	struct gpe_rec rec;
@@ -181,26 +178,22 @@ struct gpe_quorum_rec {
 	bool new_view;
 };
 
-/* How a member comes to the state of its group; the values are those of
- * GROUP_STATE_*.
- */
+/* How a member obtains the group's state; same values as GROUP_STATE_*. */
 enum gpe_xfer_kind {
-	GPE_XFER_INITIAL = 1, /* there was none: it begins one */
-	GPE_XFER_FROM_DONOR, /* from a member that has it */
-	GPE_XFER_WAIT, /* nobody who has it can give it now */
+	GPE_XFER_INITIAL = 1, /* no state exists: it supplies the first */
+	GPE_XFER_FROM_DONOR, /* by transfer from a donor */
+	GPE_XFER_WAIT, /* no donor is available now */
 	GPE_XFER_N
 };
 
 /**
- * struct gpe_xfer_rec - state transfer: what a member begins with
- * @vid: the view that this record follows; it names the copy
+ * struct gpe_xfer_rec - start of a state transfer, for recipient and donor only
+ * @vid: the view that this record follows; identifies the transfer
  * @kind: enum gpe_xfer_kind
- * @recipient: the member that has asked for the state
- * @donor: the member that gives it, if @kind is GPE_XFER_FROM_DONOR; else @recipient
- * @token: random number that only the nodes know, for the connection between the
- *	two
- *
- * Only these two members are told.
+ * @recipient: the member that has requested the state
+ * @donor: the sending member for GPE_XFER_FROM_DONOR, else equal to @recipient
+ * @token: random number, known to the nodes only, that authenticates the
+ *	connection between donor and recipient
  */
 struct gpe_xfer_rec {
 	struct gpe_rec rec;
@@ -211,85 +204,80 @@ struct gpe_xfer_rec {
 	u64 token;
 };
 
-/**
- * struct gpe_msg_info - what a host may read of a delivered message
- */
+/* Metadata of a delivered message. */
 struct gpe_msg_info {
 	struct gpe_addr sender;
 	struct gpe_vid vid;
-	u64 position;	/* from 1 within the view; 0: to one member */
-	u64 lamport;	/* grows along happened-before, in all groups */
+	u64 position;	/* in the view, from 1; 0 for a unicast */
+	u64 lamport;	/* Lamport timestamp, common to all groups */
 	u32 len;
-	u32 dst_port;	/* 0: to all */
+	u32 dst_port;	/* 0: multicast */
 	u8 level;
 	bool other_user; /* see gpe_ev_submit.other_user */
 	u32 query_id; /* see gpe_ev_submit.query_id */
-	bool client;	/* a client has sent it */
-	const struct gpe_ident *ident; /* of that client; NULL: not known */
+	bool client;	/* sent by a client */
+	const struct gpe_ident *ident; /* of that client, or NULL */
 };
 
-/* The rest of struct gpe_msg is the engine's own. */
+/* Opaque to the host. */
 struct gpe_msg;
 
 void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info);
-/* Only its length in bytes, and in *@port that of its sender. */
+/* Return the payload length of a message, and its sender's port in *@port. */
 u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port);
-/* Range @i of the payload, from 0; false behind the last one. */
+/* Get payload segment @i, counted from 0. Return false past the last segment. */
 bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 		 u32 *len);
 void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec);
 
-/* ---- events: what happened ---- */
+/* ---- events: input of a step ---- */
 
 enum gpe_ev_type {
-	GPE_EV_TICK, /* a deadline passed; also after out->more */
-	GPE_EV_PACKET, /* a datagram came */
-	GPE_EV_SUBMIT, /* a member sends */
+	GPE_EV_TICK, /* deadline expired, or gpe_out.more set */
+	GPE_EV_PACKET, /* datagram received */
+	GPE_EV_SUBMIT, /* a member sends a message */
 	GPE_EV_JOIN, /* a socket was bound */
 	GPE_EV_LEAVE, /* a member leaves, or is evicted */
-	GPE_EV_CONSUMED, /* records were read by all local members */
-	GPE_EV_LIMIT, /* a member's limit changed */
+	GPE_EV_CONSUMED, /* all local members have read records */
+	GPE_EV_LIMIT, /* a member's receive limit changed */
 	GPE_EV_CONFIG, /* node settings changed */
 	GPE_EV_BEARERS, /* number of bearers changed */
 	GPE_EV_PEER_ADD, /* a remote address was configured */
 	GPE_EV_PEER_DEL,
-	GPE_EV_GOODBYE, /* the node ends: tell the others, then stop */
-	GPE_EV_READ, /* records were read, and the host keeps them */
-	GPE_EV_XFER, /* how a copy of the state has ended */
-	GPE_EV_PERM, /* a group gets another owner or mode */
+	GPE_EV_GOODBYE, /* shutdown: notify the peers, then stop */
+	GPE_EV_READ, /* as CONSUMED; the host keeps the records */
+	GPE_EV_XFER, /* outcome of a state transfer */
+	GPE_EV_PERM, /* change a group's owner or mode */
 };
 
 /**
- * struct gpe_position - up to where a member has delivered messages
- * @vid: the view that it was in
- * @position: how many messages to all it has delivered in that view
+ * struct gpe_position - a point in a member's delivery history
+ * @vid: the view that the member was in
+ * @position: number of multicasts that it had delivered in that view
  */
 struct gpe_position {
 	struct gpe_vid vid;
 	u64 position;
 };
 
-/* Whether a member takes part in state transfer; GPE_XFER_DONATE implies the
- * other one.
- */
-#define GPE_XFER_RECEIVE 1 /* it asks for the state when it has joined */
-#define GPE_XFER_DONATE 2 /* it gives the state to others, once it has it */
+/* A member's roles in state transfer. GPE_XFER_DONATE implies GPE_XFER_RECEIVE. */
+#define GPE_XFER_RECEIVE 1 /* requests the state after joining */
+#define GPE_XFER_DONATE 2 /* serves as donor once it has the state */
 
 /**
- * struct gpe_ev_packet - a datagram
- * @path: index of the peer address it came from; GPE_PATHS_MAX: no peer has it
- * @hdr: its first @hdr_len bytes: at least min(@len, gpe_hdr_len()). The engine
- *	validates fields in place and reads them again later, so these bytes must
- *	not change during the step
- * @len: bytes of the datagram
- * @buf: handle of the packet that holds it, valid during the step. The engine
- *	only passes it to gpe_buf_from_packet()
- * @off: where in that packet the datagram starts
- * @more: another event follows at once, such as the next datagram of a
- *	super-packet. This step then only takes in what has come, and leaves
- *	what is due to that one
- * @discovered: out, if no peer has the address: a node of this cluster is there, so
- *	the host should make the address a path
+ * struct gpe_ev_packet - a received datagram
+ * @path: index of the source address; GPE_PATHS_MAX if it is not a known peer
+ * @hdr: the first @hdr_len bytes, at least min(@len, gpe_hdr_len()). The engine
+ *	validates fields in place and rereads them, so the bytes must not change
+ *	during the step
+ * @len: datagram length, bytes
+ * @buf: the host's packet buffer, valid during the step. The engine only passes
+ *	it to gpe_buf_from_packet()
+ * @off: offset of the datagram in @buf
+ * @more: another event follows immediately, e.g. the next segment of a GRO
+ *	packet. Delivery and transmission are deferred to that step
+ * @discovered: out, for an unknown source: it is a node of this cluster, so the
+ *	host should add the address as a path
  */
 struct gpe_ev_packet {
 	u32 path;
@@ -302,10 +290,7 @@ struct gpe_ev_packet {
 	bool discovered;
 };
 
-/*
- * Kinds of messages: questions, and answers to them. The engine carries the kind
- * from the sender's host to the receivers'.
- */
+/* Role of a message in group RPC. The engine only carries it between hosts. */
 enum gpe_rpc_kind {
 	GPE_RPC_NONE,
 	GPE_RPC_QUERY,
@@ -313,47 +298,45 @@ enum gpe_rpc_kind {
 	GPE_RPC_DECLINE,
 };
 
-/* Why a message cannot be sent now. */
+/* Reason for which a send would block. */
 enum gpe_block {
 	GPE_BLOCK_NONE,
 	GPE_BLOCK_JOINING,
 	GPE_BLOCK_VIEW,		/* wedged: the node view is changing */
 	GPE_BLOCK_SUSPENDED,
-	GPE_BLOCK_WINDOW,	/* too much that was sent is not stable yet */
-	GPE_BLOCK_CREDIT,	/* a receiver has no room */
-	GPE_BLOCK_SELF,		/* only receivers on this node have no room */
+	GPE_BLOCK_WINDOW,	/* send window full of unstable items */
+	GPE_BLOCK_CREDIT,	/* flow control: no credit at a receiver */
+	GPE_BLOCK_SELF,		/* no credit at local receivers only */
 };
 
 /**
- * struct gpe_ev_submit - a message
- * @handle: where the host keeps the sender's handle
+ * struct gpe_ev_submit - send a message
+ * @handle: location of the sender's handle, see struct gpe_ev_join
  * @buf: payload; the engine takes a reference on success only
  * @len: bytes, 0 to the group's msg_max
- * @level: enum gpe_level; out: the level that the message has
+ * @level: enum gpe_level; out: the effective level
  * @unicast: send to @dst only
- * @anycast: send to one other member: they take turns, and where room is short the
- *	one with the most is chosen. Out: @dst
+ * @anycast: send to one other member, round robin, or to the member with the
+ *	most credit if credit is scarce. Out: @dst
  * @dst: a member of the current view
- * @dsts: send to these only, each listed once; NULL: see @unicast
- * @n_dsts: how many they are, 1 to GPE_DSTS_MAX
+ * @dsts: if not NULL, send to these distinct members only
+ * @n_dsts: entries in @dsts, 1 to GPE_DSTS_MAX
  * @check_view: fail with -ESTALE unless @vid is the current view
- * @own_copy: the host keeps the sender's own copy apart, and limits by itself how
- *	much that is: only the other members of this node need room for the
- *	message
- * @other_user: another user sends it than the one in the identity of the member
+ * @own_copy: the host queues and limits the sender's loopback copy separately,
+ *	so only the other local members need credit for the message
+ * @other_user: the sending user differs from the one in the member's identity
  * @rpc: enum gpe_rpc_kind
- * @query_id: with @rpc: of the question, not 0
- * @local_space: with @own_copy, after a refusal with GPE_BLOCK_SELF: bytes for which each
- *	of these other members has room, as the host has found; 0: not known. If
- *	the message fits, only what the sender itself has not read was in the
- *	way, and the message is sent
- * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL,
- *	-EACCES, -EPIPE, -ENOMEM
- * @block: out: with -EAGAIN, the reason
- * @vid: in: the view demanded; out: the view that the message is sent in. With
- *	@dsts and GPE_LOSSY each copy has a view of its own, and this is the last
- *	copy's: while a view changes, only copies to new nodes get the next one.
- * @view: out: with GPE_RPC_QUERY, to all: that view, with a reference
+ * @query_id: with @rpc: identifies the query, not 0
+ * @local_space: with @own_copy, on a retry after GPE_BLOCK_SELF: bytes free at
+ *	each of the other local members, or 0 if unknown. If the message fits,
+ *	only the sender's own unread messages had blocked it, and it is sent
+ * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL, -EACCES,
+ *	-EPIPE, -ENOMEM
+ * @block: out: the reason for -EAGAIN
+ * @vid: in: see @check_view; out: the sending view. With @dsts and GPE_LOSSY,
+ *	that of the last copy: during a view change, only copies to new nodes
+ *	are sent in the next view
+ * @view: out: for a multicast GPE_RPC_QUERY, a reference to the sending view
  */
 struct gpe_ev_submit {
 	struct gpe_local *const *handle;
@@ -384,30 +367,28 @@ struct gpe_ev_read {
 };
 
 /**
- * struct gpe_ev_join - a local socket joins
- * @host: the host's object for this group, the same for all local members of
- *	the group. Actions name it until GPE_ACT_GONE of the last of these
- *	members
+ * struct gpe_ev_join - a local socket joins a group
+ * @host: the host's object for the group, shared by all its local members.
+ *	Actions refer to it until GPE_ACT_GONE of the last of these members
  * @cookie: the host's object for the socket
- * @name: group name, checked by the caller, zero-terminated
- * @props: properties asked for; a field that is 0 asks for nothing
+ * @name: group name, validated by the caller, NUL-terminated
+ * @props: requested properties; a zero field accepts any value
  * @port: number of the socket, unique on this node, never 0
- * @limit: unread bytes from which senders are held back
- * @client: it becomes a client of the group, not a member: it gets only messages
- *	that are sent to it alone, and holds no sender back. @xfer_flags is 0
- * @xfer_flags: mask of GPE_QUOTA_*, 0: no state transfer
- * @saved_pos: with @xfer_flags: the state that it has kept from before, all 0: none. If no
- *	member has the present state, the one that had most begins with its own
- * @ident: its process; the engine takes a reference. NULL: not known
- * @cred: what that process may do
- * @handle: where the host keeps the engine's handle of the member. The engine
- *	writes the handle before the host carries out any action of this step;
- *	the host sets it to NULL at GPE_ACT_GONE
+ * @limit: receive limit: unread bytes at which senders are blocked
+ * @client: connect as a client instead of a member. A client receives only
+ *	unicasts and exerts no backpressure. @xfer_flags must be 0
+ * @xfer_flags: GPE_XFER_RECEIVE, GPE_XFER_DONATE; 0: no state transfer
+ * @saved_pos: with @xfer_flags: position of a state saved earlier, or all 0. If
+ *	no member has the current state, the most recent saved state is used
+ * @ident: identity of the process, or NULL; the engine takes a reference
+ * @cred: further credentials of the process
+ * @handle: where the host stores the engine's handle of the member. The engine
+ *	sets it during this step; the host clears it at GPE_ACT_GONE
  * @ret: out: 0, -ENOMEM, -ENOSPC
  *
- * Later events point to the place of the handle and do not carry it. The engine
- * reads it inside the step, so a handle cannot be used after its end. If it is
- * NULL by then, the event fails with -EPIPE or does nothing.
+ * Later events pass the location of the handle, not its value. The engine reads
+ * the location inside the step, which rules out use after free: if the handle
+ * is NULL by then, the event fails with -EPIPE or has no effect.
  */
 struct gpe_ev_join {
 	void *host;
@@ -425,10 +406,9 @@ struct gpe_ev_join {
 	int ret;
 };
 
-/**
- * struct gpe_ev_leave - a local socket leaves
- * @handle: where the host keeps its handle
- * @reason: reason, see GPE_REASON(): leave, overrun, exit or killed
+/*
+ * A local socket leaves. @reason: leave, overrun, exit or killed; see
+ * GPE_REASON().
  */
 struct gpe_ev_leave {
 	struct gpe_local *const *handle;
@@ -441,23 +421,18 @@ struct gpe_ev_limit {
 };
 
 enum gpe_xfer_result {
-	GPE_XFER_RETRY, /* the member lacks the state, and wants a copy */
-	GPE_XFER_COMPLETE, /* it has read all of the state */
-	GPE_XFER_LOST, /* it lacks the state, and its program is not ready
-				 * for a copy: GPE_XFER_RETRY follows when it is
-				 */
-	GPE_XFER_DISCARD, /* it wants to give up its state. Rank 0 agrees if
-				 * another member can give it: GPE_XFER_IS_DISCARDED. A
-				 * refusal is not told
-				 */
+	GPE_XFER_RETRY, /* failed: request another transfer */
+	GPE_XFER_COMPLETE, /* the member has read the whole state */
+	GPE_XFER_LOST, /* no state; RETRY follows when the program is ready */
+	GPE_XFER_DISCARD, /* offer to drop the state; see GPE_XFER_IS_DISCARDED */
 };
 
 /**
- * struct gpe_ev_xfer - a member has the state that it was to take, or lacks it
- * @handle: where the host keeps its handle
- * @vid: view of the copy, see gpe_xfer_rec.vid. If another one was begun since,
- *	the event has no effect
- * @result: enum gpe_xfer_result
+ * struct gpe_ev_xfer - outcome of a state transfer at its recipient
+ * @vid: see gpe_xfer_rec.vid. The event is ignored if a later transfer has
+ *	begun
+ * @result: enum gpe_xfer_result. The coordinator accepts GPE_XFER_DISCARD only
+ *	if another donor exists, and does not report a refusal
  */
 struct gpe_ev_xfer {
 	struct gpe_local *const *handle;
@@ -466,19 +441,19 @@ struct gpe_ev_xfer {
 };
 
 /**
- * struct gpe_ev_perm - a group gets another owner or mode
- * @handle: a member or client of it, where the host keeps its handle
- * @mask: mask of GPE_PERM_*: what changes; 0: the host does not wait for the last
- *	such event any more
+ * struct gpe_ev_perm - change the owner or mode of a group
+ * @handle: the requesting member or client
+ * @mask: GPE_PERM_* to change; 0: the host stops waiting for the previous
+ *	request
  * @to: the new values
- * @uid: user of the process that asks
- * @cred: its further rights, see gpe_may_change()
- * @ret: result: 0, -ENOTCONN, -ENOMEM, or -EALREADY: the last such event was not
- *	ended by one with @mask 0
+ * @uid: user of the requesting process
+ * @cred: its further credentials, see gpe_may_change()
+ * @ret: out: 0, -ENOTCONN, -ENOMEM, or -EALREADY if the previous request was
+ *	not closed by an event with @mask 0
  *
- * Rank 0 decides, since only there the present owner is known for certain. See
- * gpe_perm_result(). As with files, members that are in the group already keep their
- * rights.
+ * The coordinator decides, because only it knows the current owner for certain;
+ * see gpe_perm_result(). As with open files, existing members keep their
+ * access.
  */
 struct gpe_ev_perm {
 	struct gpe_local *const *handle;
@@ -489,26 +464,25 @@ struct gpe_ev_perm {
 	int ret;
 };
 
-/* Policy for a part of the cluster without a quorum; as GSOCK_PARTITION_*. */
+/* Policy for a partition without quorum; same values as GSOCK_PARTITION_*. */
 enum gpe_partition {
-	GPE_PARTITION_PRIMARY,	/* it is suspended */
-	GPE_PARTITION_NONE,		/* it forms a cluster of its own, at once */
+	GPE_PARTITION_PRIMARY,	/* suspend: only the primary component runs */
+	GPE_PARTITION_NONE,		/* form a separate cluster immediately */
 	GPE_PARTITION_N
 };
 
 /**
- * struct gpe_cfg - settings of a node
+ * struct gpe_cfg - node configuration
  * @id: node id, not 0
- * @cluster: hash of the cluster's name
+ * @cluster: hash of the cluster name
  * @votes: votes of this node, 0 to 16
  * @expected_votes: votes of the whole cluster. 0: one for this node and one for
- *	each node that was configured as a peer; if there is no such peer and a
- *	bearer finds nodes, no votes are expected
- * @partition: enum gpe_partition; GPE_PARTITION_NONE: no votes are expected
- * @heartbeat_ns: 10 ms to 10 s
- * @detect_ns: silence before suspicion, at least 3 heartbeats
- * @host: name of the host, which other nodes show to people: printable ASCII
- *	without spaces, zero-terminated, or ""
+ *	each configured peer node; none if there are no configured peers and a
+ *	bearer uses discovery
+ * @partition: enum gpe_partition; with GPE_PARTITION_NONE no votes are expected
+ * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
+ * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
+ * @host: host name for display: printable ASCII without spaces, may be empty
  */
 struct gpe_cfg {
 	u32 id;
@@ -523,14 +497,14 @@ struct gpe_cfg {
 
 struct gpe_ev_config {
 	struct gpe_cfg cfg;
-	u64 wall_ns;	/* wall clock, for a new chain's first epoch */
+	u64 wall_ns;	/* wall clock; numbers a new cluster's first epoch */
 	int ret;	/* out: 0 or -EINVAL */
 };
 
 /**
- * struct gpe_ev_bearers - bearers came or went
- * @count: how many there are
- * @discovering: how many of them also reach nodes that are not peers (multicast)
+ * struct gpe_ev_bearers - bearers were added or removed
+ * @count: number of bearers
+ * @discovering: how many of them use multicast discovery
  * @wall_ns: wall clock
  */
 struct gpe_ev_bearers {
@@ -543,11 +517,11 @@ struct gpe_ev_bearers {
  * struct gpe_ev_peer - a remote address
  * @path: index chosen by the host, 0 to GPE_PATHS_MAX - 1
  * @mtu: largest datagram that passes unfragmented, bytes
- * @discovered: found, not configured: removed when it is silent (GPE_ACT_PEER_EXPIRED)
- * @config_id: not 0: paths with this number lead to one node, which has one vote
- * @unreachable: nothing can be sent there now: no route, or the link is down
+ * @discovered: not configured, so it expires when silent (GPE_ACT_PEER_EXPIRED)
+ * @config_id: paths with the same nonzero id lead to one multihomed node
+ * @unreachable: there is no route, or the link is down
  *
- * GPE_EV_PEER_ADD for a path that is in use changes its other fields.
+ * GPE_EV_PEER_ADD for an existing path updates its other fields.
  */
 struct gpe_ev_peer {
 	u32 path;
@@ -571,23 +545,23 @@ struct gpe_event {
 		struct gpe_ev_read read;
 		struct gpe_ev_xfer xfer;
 		struct gpe_ev_perm perm;
-		/* GPE_EV_CONSUMED: struct gpe_rec, by link; out: empty */
+		/* GPE_EV_CONSUMED: list of struct gpe_rec; emptied by the step */
 		struct list_head *consumed;
 	};
 };
 
-/* ---- actions: what must be done ---- */
+/* ---- actions: output of a step ---- */
 
 enum gpe_act_type {
-	GPE_ACT_SEND, /* a datagram to a set of paths */
+	GPE_ACT_SEND, /* send a datagram on a set of paths */
 	GPE_ACT_DELIVER, /* append a record to a group's log */
-	GPE_ACT_DELIVER_ONE, /* a message for one member */
-	GPE_ACT_GONE, /* a local member is out */
-	GPE_ACT_WAKE, /* refused senders of a group may try again */
+	GPE_ACT_DELIVER_ONE, /* deliver a unicast to one member */
+	GPE_ACT_GONE, /* a local member has been removed */
+	GPE_ACT_WAKE, /* wake the blocked senders of a group */
 	GPE_ACT_NODE, /* node state or node view changed: notify */
 	GPE_ACT_PEER, /* a peer went up or down: notify */
-	GPE_ACT_PEER_EXPIRED, /* a path that was found is to be removed */
-	GPE_ACT_PMTU_CLAMP, /* a path loses datagrams above this size */
+	GPE_ACT_PEER_EXPIRED, /* remove a discovered path */
+	GPE_ACT_PMTU_CLAMP, /* a path drops datagrams above this size */
 };
 
 struct gpe_seg {
@@ -597,17 +571,17 @@ struct gpe_seg {
 };
 
 /**
- * struct gpe_act_send - a datagram
- * @paths: mask of paths; the same bytes go to each
- * @mcast: to no path, but by multicast, on all bearers that find nodes
- * @lossy: a message that nobody repeats, and no credit limits: it may be dropped, and
- *	has to be where it would hold up other datagrams
+ * struct gpe_act_send - a datagram to transmit
+ * @paths: mask of paths; each gets the same bytes
+ * @mcast: ignore @paths and multicast on all bearers that use discovery
+ * @lossy: best-effort message, neither retransmitted nor flow controlled. The
+ *	host must drop it rather than let it delay other datagrams
  * @hdr: @hdr_len bytes of header, in gpe_out.arena
- * @segs: @n_segs ranges of payload, which follow the header
- * @pad: zero bytes that follow the payload
- * @len: bytes of the whole datagram
+ * @segs: @n_segs payload segments, which follow the header
+ * @pad: number of zero bytes after the payload
+ * @len: length of the whole datagram
  *
- * Header and ranges are valid until the next gpe_step() of this node.
+ * Header and segments are valid until the next gpe_step() of this node.
  */
 struct gpe_act_send {
 	u64 paths;
@@ -632,18 +606,18 @@ struct gpe_act {
 		} deliver;
 		struct {
 			void *cookie;
-			/* 0: left as asked; else refused or evicted */
+			/* 0: left on request; else rejected or evicted */
 			int error;
 			u16 reason; /* see GPE_REASON() */
 		} gone;
 		struct {
 			void *host;
-			bool perm; /* the group has another owner or mode */
+			bool perm; /* the group's owner or mode has changed */
 		} wake;
 		struct {
 			u32 path;
 			bool up;
-		} peer;		/* LOST: its path only */
+		} peer;		/* PEER_EXPIRED: @path only */
 		struct {
 			u32 path;
 			u32 mtu;
@@ -654,15 +628,15 @@ struct gpe_act {
 /**
  * struct gpe_out - result of a step
  * @n: number of actions
- * @more: there is more to do than fits in here: carry out these actions, then
- *	call gpe_step() again with GPE_EV_TICK before any other event
+ * @more: work is left over: execute these actions, then call gpe_step() with
+ *	GPE_EV_TICK before any other event
  * @used: bytes of @arena in use
- * @work: estimate of the work that grows with the size of groups, in this step and in
- *	its actions. The unit is to give one record to one member
+ * @work: estimated cost of the step and its actions, as far as it grows with
+ *	group size. One unit is the delivery of one record to one member
  *
- * When GPE_ACT_DELIVER brings a view, local members that it marks as joined, and
- * the clients that are new in it, start reading with this record. For members that
- * it marks as left it is the last record, and GPE_ACT_GONE follows.
+ * A delivered view is the first record for the local members that it marks as
+ * joined, and for its new clients. It is the last record for members that it
+ * marks as left; GPE_ACT_GONE follows.
  */
 struct gpe_out {
 	u32 n;
@@ -674,54 +648,50 @@ struct gpe_out {
 };
 
 /**
- * gpe_node_create() - a node without bearers and peers, a cluster of its own
- * @cfg: settings
+ * gpe_node_create() - create a single-node cluster without bearers or peers
+ * @cfg: configuration
  * @inc: incarnation: random, never used before, not 0
- * @seed: for the engine's own random numbers
- * @now_ns: time since boot, suspend included
+ * @seed: seed of the engine's pseudo-random generator
+ * @now_ns: time since boot, including suspend
  * @wall_ns: wall clock
  *
- * Return: the node, or NULL without memory. The caller owns it.
+ * Return: the node, owned by the caller, or NULL if out of memory.
  */
 struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 				 u64 now_ns, u64 wall_ns);
 
-/**
- * gpe_node_free() - free a node and everything it holds
- *
- * The host frees all records that it still owns before, by gpe_rec_free().
- */
+/* Free @node. The host must first release all its records by gpe_rec_free(). */
 void gpe_node_free(struct gpe_node *node);
 
 /**
- * gpe_step() - handle timers that are due, then one event
+ * gpe_step() - run the expired timers, then handle one event
  * @node: the node
- * @now_ns: time since boot, never less than in the call before
+ * @now_ns: time since boot, monotonic
  * @ev: the event; its result fields are written
- * @out: out: the actions
+ * @out: filled with the actions
  *
  * An event is handled completely or not at all. A packet that cannot be handled
- * is dropped and counted; other events are refused by their result field.
+ * is dropped and counted; other events report failure in their result field.
  */
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	      struct gpe_out *out);
 
-/* When to call gpe_step() with GPE_EV_TICK at the latest; U64_MAX: never. */
+/* Return the time by which the host must send GPE_EV_TICK, or U64_MAX. */
 u64 gpe_next_deadline(const struct gpe_node *node);
 
 /*
- * The engine has a reserve of memory cells. Before a step, the host adds cells
- * of GPE_CELL_SIZE bytes, from the allocator behind gpe_alloc(), until
- * gpe_pool_need() is 0. If there are too few, the step drops its packet, or
- * refuses its event with -ENOMEM.
+ * The engine allocates messages from a pool of cells. Before each step the host
+ * adds cells of GPE_CELL_SIZE bytes, from the allocator behind gpe_alloc(),
+ * until gpe_pool_need() returns 0. With too few cells, a step drops its packet
+ * or fails its event with -ENOMEM.
  */
 u32 gpe_pool_need(const struct gpe_node *node);
 void gpe_pool_add(struct gpe_node *node, void *cell);
 
-/* ---- the state of a node, to be read under the same lock ---- */
+/* ---- inspection ---- */
 
 enum gpe_state {
-	GPE_ST_JOINING, /* in no view, looking for a cluster */
+	GPE_ST_JOINING, /* in no node view, looking for a cluster */
 	GPE_ST_NORMAL,
 	GPE_ST_WEDGED, /* promised a ballot: the view is changing */
 	GPE_ST_SUSPENDED, /* no quorum */
@@ -729,19 +699,18 @@ enum gpe_state {
 };
 
 /**
- * struct gpe_node_info - a node's own state and view
- * @prev_epoch: the epoch that @epoch follows, 0: a new cluster was formed
- * @left_cluster: the node has accepted the formation of a new cluster, and so takes no
- *	more part in @epoch
- * @total_votes: votes of the view; without a quorum, those of this node and of
- *	all nodes that it hears and that hear it
- * @quorum_base: votes of which @total_votes have to be a majority, 0: none are
+ * struct gpe_node_info - state and node view of this node
+ * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
+ * @left_cluster: the node has accepted the formation of a new cluster and no
+ *	longer takes part in @epoch
+ * @total_votes: votes of the node view; without quorum, the votes of this node
+ *	and of all nodes with a two-way link to it
+ * @quorum_base: votes of which @total_votes must be a majority, 0: none
  *	expected
- * @members: members of all groups, as rank 0 counts them; 0 on other nodes
- * @late_ns: the longest time for which this node did not run when it should
- *	have, in the last ten to twenty seconds
- * @reason: text for people: why the node is suspended or waits, which of its
- *	settings does not fit the network, or ""
+ * @members: members of all groups; counted on the coordinator only, else 0
+ * @lag_ns: this node's worst scheduling lag in the last 10 to 20 seconds
+ * @reason: diagnostic text, or "": the cause of a suspension or wait, or a
+ *	setting that does not suit the network
  */
 struct gpe_node_info {
 	struct gpe_cfg cfg;
@@ -751,10 +720,10 @@ struct gpe_node_info {
 	enum gpe_state state;
 	bool left_cluster;
 	bool quorate;
-	u32 expected_votes;	/* as decided with the view, 0: none are */
+	u32 expected_votes;	/* agreed with the node view, 0: none */
 	u32 total_votes;
 	u32 quorum_base;
-	u32 expected_local; /* by this node itself, 0: none */
+	u32 expected_local; /* by this node's configuration, 0: none */
 	u64 late_ns;
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
@@ -767,87 +736,89 @@ struct gpe_node_info {
 };
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
-/* The settings alone. Valid under the lock. */
+/* Return the node's configuration. */
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
-/*
- * The name of the host that a node runs on, as that node says, or "" if it is not
- * known. Valid under the lock.
- */
+/* Return the host name that a node has advertised, or "" if unknown. */
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc);
-/* The longest time that an answer may take in this node's view, ns. */
+/* Return the worst-case response time between nodes of the node view, in ns. */
 u64 gpe_response_time_max(const struct gpe_node *node);
-/* Is @addr of this node, in its present incarnation? */
+/* Return true if @addr belongs to the current incarnation of this node. */
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
 /*
- * May the member or client at @port send? It may decline questions in any case. This
- * takes no handle, since a later action of the same step may have ended that already.
+ * Return true if the member or client at @port may send; declining a query is
+ * always allowed. Takes a port because a later action of the same step may
+ * already have freed the member's handle.
  */
 bool gpe_may_send(const struct gpe_node *node, u32 port);
 
 /*
- * The result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN: @loc is not in the
- * group, -ECONNRESET: its node was cut off, and the others went on without it, or
- * -EAGAIN: not known yet. GPE_ACT_WAKE tells when it is.
+ * Return the result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN if
+ * @loc is not in the group, -ECONNRESET if its node was excluded from the
+ * cluster, or -EAGAIN while undecided. GPE_ACT_WAKE signals the decision.
  */
 int gpe_perm_result(const struct gpe_local *loc);
 
 enum gpe_xfer_status_flag {
-	GPE_XFER_HAS_STATE = 1, /* the member has the state of its group */
+	GPE_XFER_HAS_STATE = 1, /* the member has the group's state */
 	GPE_XFER_IS_DISCARDED =
-		2, /* it has to give it up; GPE_ACT_WAKE tells of that */
-	GPE_XFER_IS_DONATING = 4, /* another member takes it from this one */
-	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can give it */
+		2, /* it must drop the state; see GPE_ACT_WAKE */
+	GPE_XFER_IS_DONATING = 4, /* it is the donor of a transfer */
+	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can donate */
 	GPE_XFER_NODE_ACTIVE =
-		16, /* any member of this node takes or gives it */
+		16, /* a local member is donor or recipient */
 };
 
-/* Those facts of the mask @ask that hold for @loc. The last three look at all members. */
+/*
+ * Return the flags of @mask that hold for @loc. The last three scan all
+ * replicas.
+ */
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
 		    u32 ask);
-/* This node's own id and incarnation; port 0. */
+/* Fill @addr with this node's id and incarnation, and port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
 struct gpe_peer_info {
 	u32 path;
-	u32 node;		/* 0: never heard */
+	u32 node;		/* 0: nothing received yet */
 	u64 inc;
 	bool up;
-	bool two_way; /* it hears this node, too */
-	bool bye;		/* it has said goodbye */
-	u64 heard_ns;		/* when last heard */
-	u64 timeout_ns; /* it may be silent for so long */
+	bool two_way; /* the peer receives from this node */
+	bool bye;		/* the peer has sent GOODBYE */
+	u64 heard_ns;		/* time of the last packet received */
+	u64 timeout_ns; /* suspicion timeout */
 	u64 rtt_ns;		/* 0: unknown */
 	u32 mtu;
-	bool in_view;		/* that node is in this node's view */
+	bool in_view;		/* the peer is in the node view */
 	bool own;		/* the address is this node's own */
-	u32 first_path; /* lowest path of the same node */
-	u32 dup_id; /* a node there has this id, and so has another one */
-	u32 expected_votes; /* votes that it expects, 0: none, or it is not up */
-	u64 holddown_until; /* it is not let into the view before, 0: it is in */
-	const char *reason; /* text for people: what is wrong there, or "" */
+	u32 first_path; /* lowest path to the same node */
+	u32 dup_id; /* node id that the peer shares with another node */
+	u32 expected_votes; /* by the peer; 0: none, or it is down */
+	u64 holddown_until; /* not admitted before then; 0 if in the view */
+	const char *reason; /* diagnostic text, or "" */
 };
 
-/* -ENOENT if there is no such path. */
+/* Fill @info for @path. Return 0, or -ENOENT if the path is unused. */
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info);
 
 /**
- * struct gpe_group_info - a group as the directory has it
- * @view: latest agreed view; the caller takes a reference if it keeps it
+ * struct gpe_group_info - directory entry and local state of a group
+ * @view: latest agreed view; the caller must take a reference to keep it
  * @host: the host's object for the group, NULL without local members
- * @installed: id of the view that local members are in
- * @backlog: messages held for order or for a later view
- * @blocked_by: a node whose members have to read before members of this node can
- *	send, 0: none
- * @blocking: a node whose members wait for members of this node to read, 0: none
- * @slow: a node whose members have held up a sender of any node for a second or more,
- *	since they do not read, 0: none
- * @state_lost: a node with a member that has given up its state, 0: none
- * @xfer_tries: how many members were to give the state to one that still lacks it,
- *	0: no copy has begun lately; if there are several such members, this and
- *	what follows is about the one with most
- * @xfer_recipient: the node of that member
- * @xfer_donor: the node of the member that was to give it last
+ * @installed: id of the view that the local members are in
+ * @backlog: messages held back for ordering or for a later view
+ * @blocked_by: a node that withholds credit from local senders
+ * @blocking: a node whose senders wait for credit from this node
+ * @slow: a node with a slow consumer that has blocked any sender for a second
+ *	or more
+ * @state_lost: a node with a member that has discarded its state
+ * @xfer_tries: transfer attempts for a recipient that still lacks the state, 0
+ *	if none began recently. Of several recipients, the one with the most is
+ *	shown
+ * @xfer_recipient: the node of that recipient
+ * @xfer_donor: the node of its latest donor
+ *
+ * A node id of 0 means none.
  */
 struct gpe_group_info {
 	u64 gid;
@@ -868,44 +839,44 @@ struct gpe_group_info {
 	u64 sent;
 };
 
-/* Finds a group by its name: 0 or -ENOENT. */
+/* Look up a group by name. Return 0 or -ENOENT. */
 int gpe_group_find(const struct gpe_node *node, const char *name,
 		   struct gpe_group_info *info);
-/* The first group whose gid is above @after_gid; -ENOENT: there is none. */
+/* Look up the first group with a gid above @after_gid. Return 0 or -ENOENT. */
 int gpe_group_next(const struct gpe_node *node, u64 after_gid,
 		   struct gpe_group_info *info);
 
 /*
- * Does the member @taker of the group still wait for the copy with this token?
- * Not if it has left, or if another copy was begun since.
+ * Return true if @recipient still waits for the state transfer with @token,
+ * false if it has left or a later transfer has begun.
  */
 bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
 			 const struct gpe_addr *taker, u64 token);
 
-/* The sender of a datagram, as far as its first GPE_PKT_ORIGIN_LEN bytes tell. */
+/* Classification of a datagram by its first GPE_PKT_ORIGIN_LEN bytes. */
 enum gpe_pkt_origin {
-	GPE_PKT_ORIGIN_NONE, /* not a node, or this very node */
+	GPE_PKT_ORIGIN_NONE, /* not this protocol, or our own packet */
 	GPE_PKT_ORIGIN_NODE, /* a node of this cluster */
 	GPE_PKT_ORIGIN_CLUSTER, /* a node of another cluster */
-	GPE_PKT_ORIGIN_VERSION, /* a node with another version of the packets */
+	GPE_PKT_ORIGIN_VERSION, /* a node with another wire version */
 };
 
 #define GPE_PKT_ORIGIN_LEN 32
 enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 				   u64 *cluster);
-/* The id and incarnation that such bytes name as their sender. */
+/* Fill @addr with the source node id and incarnation of a packet header. */
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
-/* The length of the header part that such bytes state, at most GPE_HDR_MAX. */
+/* Return the header length that a packet claims, at most GPE_HDR_MAX. */
 u32 gpe_hdr_len(const u8 *hdr);
-/* Do such bytes begin a best-effort message, which the host may drop? */
+/* Return true if the packet is a best-effort message, which the host may drop. */
 bool gpe_hdr_lossy(const u8 *hdr);
 
 /*
- * Counters. Their names are those in sysfs and netlink.
+ * Event counters: identifier, name in sysfs and netlink, description.
  *
- * beat_late_* count heartbeats by how late they came. A heartbeat is due one
- * period of this node's own heartbeats after the one before, and counts in the
- * first line whose limit it does not reach.
+ * hb_late_* is a histogram of heartbeat lateness. A heartbeat is expected one
+ * local heartbeat interval after its predecessor, and counts in the first
+ * bucket whose bound exceeds its delay.
  */
 #define GPE_HB_LATE_N 16
 #define GPE_COUNTERS(X)                                                      \

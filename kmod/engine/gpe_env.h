@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * All that the engine uses from outside. In user space,
- * selftests/shim/gpe_shim.h replaces the kernel's headers. So the module, the
- * unit tests, the simulator and the fuzzers are built from the same engine
- * files.
+ * The engine's external dependencies. In user space, selftests/shim/gpe_shim.h
+ * replaces the kernel headers, so the module, the unit tests, the simulator and
+ * the fuzzers are all built from the same engine sources.
  */
 #ifndef GPE_ENV_H
 #define GPE_ENV_H
@@ -32,8 +31,8 @@
 #endif
 
 /*
- * If @cond is false the engine has a bug: warn once, and go on. The value is
- * true in that case, so that the caller can avoid harm.
+ * Warn once if the invariant @cond is violated. Evaluates to true in that case,
+ * so that the caller can bail out.
  */
 #define GPE_ASSERT(cond) WARN_ON_ONCE(!(cond))
 #else
@@ -42,29 +41,30 @@
 
 struct gpe_seg;
 
-/* The host's part of a received message: its buffer, or room for a small one. */
+/* Host storage in a received message: a buffer, or a small payload inline. */
 union gpe_store {
 	void *buf;
 	u64 data[20];
 };
 
 /*
- * Functions that the host supplies. gpe_alloc() returns zeroed memory or NULL,
- * and never sleeps. A buffer holds payload, which the engine passes on and
- * never reads; the host counts its references. The engine calls gpe_buf_sent()
- * once for each message that it has accepted by GPE_EV_SUBMIT, or for each copy of
- * one to some members, when that will not be sent again: all nodes have it, or its
- * epoch is over.
+ * Functions supplied by the host. None of them may sleep.
  *
- * gpe_alloc_shared() is gpe_alloc() for views and their parts. Any local member can
- * keep these in use, long after the event that has made them.
+ * gpe_alloc() returns zeroed memory or NULL. gpe_alloc_shared() does the same
+ * for views and identities, which any local member can pin long after the event
+ * that created them.
  *
- * The host copies received payload by gpe_buf_from_packet(), which never sleeps and
- * returns false without memory. @seg is a range of gpe_ev_packet.buf, at least one
- * byte: those from offset @at on of a message of @total bytes. On success @seg is the
- * range of a buffer with the same bytes, and has a reference to that. @store is the
- * same for all fragments of the message. Its @buf is NULL at first, and the engine keeps
- * it until it has put all these references.
+ * A buffer holds payload, which the engine never reads; the host counts its
+ * references. The engine calls gpe_buf_sent() once for each message accepted by
+ * GPE_EV_SUBMIT (with a destination list, once for each copy) when no
+ * retransmission can follow: the message is stable, or its epoch has ended.
+ *
+ * gpe_buf_from_packet() copies received payload, and returns false if out of
+ * memory. @seg is a non-empty range of gpe_ev_packet.buf that belongs at offset
+ * @at of a message of @total bytes. On success @seg refers to the copy and
+ * holds a reference to its buffer. All fragments of a message share @store; its
+ * @buf is NULL at first, and it stays valid until the engine has put all these
+ * references.
  */
 void *gpe_alloc(size_t size);
 void *gpe_alloc_shared(size_t size);

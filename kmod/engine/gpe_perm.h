@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Permissions. A group has an owner, a group of users and a mode, as a file has:
- * to read it means to join it and to look at it, to write means to send.
+ * Access control. Like a file, a group has an owner, a Unix group and a mode.
+ * Read permission allows joining and inspecting the group, write permission
+ * sending.
  *
- * Rank 0 checks it when it writes the join into the log: there the group exists,
- * or is made with this very join, so there is no time in between. Only the
- * kernel of the member's node knows which further groups its user is in. So the
- * request names them (struct gpe_cred).
+ * The coordinator checks access when it writes the join to the log. At that
+ * point the group exists or is created by this join, so the check cannot race.
+ * Only the member's node knows the supplementary groups, so the request carries
+ * them.
  */
 #ifndef GPE_PERM_H
 #define GPE_PERM_H
@@ -15,28 +16,28 @@
 
 #define GPE_MAY_READ	4
 #define GPE_MAY_WRITE	2
-/* The bits that a mode can have: each of the two, for owner, group and others. */
+/* Valid mode bits: read and write for owner, group and others. */
 #define GPE_MODES	0666
 
-/* A mask of these says which of user, group and mode change. */
+/* Attributes that a permission change sets. */
 #define GPE_PERM_UID	1
 #define GPE_PERM_GID	2
 #define GPE_PERM_MODE	4
 #define GPE_PERM_ALL	7
 
-/* User and group of a process that is not known. */
+/* Uid and gid of an unknown process. */
 #define GPE_NOBODY	U32_MAX
 
-/* Further groups that a request has room for. */
+/* Supplementary groups that fit into a request. */
 #define GPE_CRED_GROUPS_MAX 12
 
 /**
- * struct gpe_cred - rights of a process, besides those of its user and group
- * @privileged: it may do all
- * @truncated: it is in more groups than @groups has room for
- * @n_groups: how many of @groups there are
- * @groups: groups that it is in, as numbers of the initial user namespace. If there
- *	are too many, the one that decides has to be the first
+ * struct gpe_cred - credentials of a process, besides its uid and gid
+ * @privileged: bypasses all permission checks
+ * @truncated: the process has more supplementary groups than fit into @groups
+ * @n_groups: entries in @groups
+ * @groups: supplementary gids in the initial user namespace. If @truncated, the
+ *	gid that decides the check must come first
  */
 struct gpe_cred {
 	bool privileged;
@@ -45,11 +46,9 @@ struct gpe_cred {
 	u32 groups[GPE_CRED_GROUPS_MAX];
 };
 
-/**
- * struct gpe_perm - owner and mode of a group
- * @uid: its owner, as a number of the initial user namespace
- * @gid: its group, likewise
- * @mode: mask of GPE_MODES
+/*
+ * Owner and mode (within GPE_MODES) of a group; ids of the initial user
+ * namespace.
  */
 struct gpe_perm {
 	u32 uid;
@@ -57,12 +56,7 @@ struct gpe_perm {
 	u16 mode;
 };
 
-/**
- * gpe_perm_set() - change owner and mode
- * @perm: those of a group
- * @to: new values
- * @what: mask of GPE_PERM_*: which of them count
- */
+/* Copy the attributes selected by @mask (GPE_PERM_*) from @to to @perm. */
 static inline void gpe_perm_set(struct gpe_perm *perm,
 				const struct gpe_perm *to, u8 what)
 {
@@ -74,31 +68,18 @@ static inline void gpe_perm_set(struct gpe_perm *perm,
 		perm->mode = to->mode;
 }
 
-/**
- * gpe_may_change() - may a process give a group another owner or mode?
- * @is: of the group
- * @to: new values
- * @what: mask of GPE_PERM_*: which of them count
- * @uid: user of the process
- * @who: its further rights; of @also only @to->gid counts
- *
- * As with files: the owner may change the mode, and hand the group to another group
- * of users that he is in.
+/*
+ * Return true if the process with @uid and @cred may change the attributes in
+ * @mask from @cur to @to. As with files, the owner may change the mode, and may
+ * change the gid to one of the owner's supplementary groups.
  */
 bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
 		    u8 what, u32 uid, const struct gpe_cred *who);
 
-/**
- * gpe_may() - what a process may do with a group
- * @perm: of the group
- * @uid: user of the process
- * @gid: its group
- * @who: its further rights
- *
- * If the process is in groups that @who does not name, it may do what both the
- * group and all others may.
- *
- * Return: mask of GPE_MAY_*.
+/*
+ * Return the access (GPE_MAY_*) that @perm grants to a process. If its group
+ * list is truncated and has no match, return what both "group" and "others" may
+ * do.
  */
 u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
 	   const struct gpe_cred *who);

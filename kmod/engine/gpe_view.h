@@ -1,21 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Members of groups, and views: part of the interface of gpe.h. */
+/* Member addresses, group views and node views; part of the host interface. */
 #ifndef GPE_VIEW_H
 #define GPE_VIEW_H
 
 #include "gpe_env.h"
 
-/**
- * struct gpe_vid - id of a group view: see struct group_view_id
- */
+/* Id of a group view, see struct group_view_id. */
 struct gpe_vid {
 	u64 epoch;
 	u64 seq;
 };
 
-/**
- * struct gpe_addr - a member: one socket of one incarnation of one node
- */
+/* Address of a member: one socket of one incarnation of one node. */
 struct gpe_addr {
 	u64 inc;
 	u32 node;
@@ -29,15 +25,15 @@ static inline bool gpe_addr_equal(const struct gpe_addr *a,
 }
 
 /**
- * struct gpe_ident - the process that a member belongs to
- * @refs: references: gpe_ident_get() and gpe_ident_put()
- * @pid: its number, as it sees it itself
- * @uid: its user, as a number of the initial user namespace
- * @gid: its group, likewise
- * @label: given by the program, zero-terminated; ""
+ * struct gpe_ident - identity of the process behind a member
+ * @refs: see gpe_ident_get() and gpe_ident_put()
+ * @pid: process id in the process's own pid namespace
+ * @uid: user id in the initial user namespace
+ * @gid: group id in the initial user namespace
+ * @label: chosen by the program, NUL-terminated, may be empty
  *
- * The member's node has filled it in. It does not change. Members of a process
- * that follow each other in a view share one.
+ * Filled in by the member's node, and immutable. Consecutive members of a view
+ * that belong to one process share an instance.
  */
 struct gpe_ident {
 	refcount_t refs;
@@ -47,19 +43,22 @@ struct gpe_ident {
 	char label[];
 };
 
-/* With one reference; NULL without memory. @label has @len bytes. */
+/*
+ * Allocate an identity with one reference, or return NULL. @label has @len
+ * bytes.
+ */
 struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 				u32 len);
-/* Both do nothing for NULL; gpe_ident_get() returns @ident. */
+/* Both accept NULL. gpe_ident_get() returns @ident. */
 struct gpe_ident *gpe_ident_get(struct gpe_ident *ident);
 void gpe_ident_put(struct gpe_ident *ident);
 
 /**
  * struct gpe_member - an entry of a view
- * @change: 0 stayed, 1 joined, 2 left (as GROUP_STAYED and so on)
- * @reason: the reason if the member left, see GPE_REASON(); of all others: with which
- *	reason they have joined, 0 or GPE_REASON_MERGED
- * @ident: its process, NULL: not known
+ * @change: 0 stayed, 1 joined, 2 left (as GROUP_STAYED etc.)
+ * @reason: for a member that left, see GPE_REASON(); for the others the reason
+ *	of their join, 0 or GPE_REASON_MERGED
+ * @ident: the member's process, or NULL if unknown
  */
 struct gpe_member {
 	struct gpe_addr addr;
@@ -69,20 +68,18 @@ struct gpe_member {
 };
 
 /**
- * struct gpe_view - the members of a group, as all nodes have agreed
- * @refs: references: gpe_view_get() and gpe_view_put()
- * @prev: the view before this one; the marks say what has changed since then
+ * struct gpe_view - agreed membership of a group; immutable once published
+ * @refs: see gpe_view_get() and gpe_view_put()
+ * @prev: the preceding view, to which gpe_member.change refers
  * @n: number of members
- * @n_left: number of members that left since @prev
- * @n_joined: number of members that joined since @prev; they are the last of @n
- * @stamp: the change that made this object. Messages are stamped with it. If
- *	only clients have come or gone, @id is that of the view before
- * @n_clients: number of clients: sockets that use the group and are no members
- * @n_new_clients: how many of these are new; they are the last ones
- * @host_u64: for the host's own use; 0 at first
- * @m: the members in order of rank, then those that left, then the clients
- *
- * The engine does not change a view once it is published.
+ * @n_left: members that have left since @prev
+ * @n_joined: members that have joined since @prev; the last ones of @n
+ * @stamp: the log entry that created this object; messages carry it. If only
+ *	clients have changed, @id remains that of the preceding view
+ * @n_clients: number of clients: connected sockets that are not members
+ * @n_new_clients: clients that are new; the last ones of @n_clients
+ * @host_u64: private to the host, initially 0
+ * @m: the members by rank, then the members that left, then the clients
  */
 struct gpe_view {
 	refcount_t refs;
@@ -98,26 +95,26 @@ struct gpe_view {
 	struct gpe_member m[];
 };
 
-/* The clients in @view. */
+/* Return the array of clients of @view. */
 static inline const struct gpe_member *gpe_clients(const struct gpe_view *view)
 {
 	return view->m + view->n + view->n_left;
 }
 
-/* Entry @i of those that use the group: members by rank, then clients. */
+/* Return user @i of the group. Users are the members by rank, then the clients. */
 static inline const struct gpe_member *gpe_user(const struct gpe_view *view,
 						u32 i)
 {
 	return &view->m[i < view->n ? i : i + view->n_left];
 }
 
-/* How many they are. */
+/* Return the number of members and clients. */
 static inline u32 gpe_users(const struct gpe_view *view)
 {
 	return view->n + view->n_clients;
 }
 
-/* Entries of gpe_view.m. */
+/* Return the number of entries in gpe_view.m. */
 static inline u32 gpe_view_len(const struct gpe_view *view)
 {
 	return view->n + view->n_left + view->n_clients;
@@ -130,11 +127,11 @@ struct gpe_node_entry {
 };
 
 /**
- * struct gpe_nodes - a node view, as members are told
- * @refs: references: gpe_nodes_get() and gpe_nodes_put()
- * @epoch: its number
- * @minority_of: 0: it goes on for the whole cluster; else it is a part without a
- *	majority, and these are the votes of the whole
+ * struct gpe_nodes - a node view as reported to members
+ * @refs: see gpe_nodes_get() and gpe_nodes_put()
+ * @epoch: number of the node view
+ * @minority_of: 0 in the majority partition; else the votes of the whole
+ *	cluster
  * @n: number of nodes
  * @node: the nodes by rank
  */
@@ -146,29 +143,28 @@ struct gpe_nodes {
 	struct gpe_node_entry node[];
 };
 
-/* Both do nothing for NULL; gpe_nodes_get() returns @nodes. */
+/* Both accept NULL. gpe_nodes_get() returns @nodes. */
 struct gpe_nodes *gpe_nodes_get(struct gpe_nodes *nodes);
 void gpe_nodes_put(struct gpe_nodes *nodes);
 
 void gpe_view_get(struct gpe_view *view);
 void gpe_view_put(struct gpe_view *view);
 
-/* ---- gpe_diff: what has changed between two views ---- */
+/* ---- difference between two views ---- */
 
 #define GPE_DIFF_INCS 8
 
 /**
- * struct gpe_diff - a comparison of two views, entry by entry
- * @consecutive: @view follows @old directly, or @old is NULL: the marks in @view
- *	already say what has changed
- * @i: the next entry
- * @at: where in a list of members the next search begins
- * @at_left: the same in @view's list of members that left
- * @old_incs, @incs: incarnations of the nodes in @old and in @view, as a set of
- *	bits: if an incarnation's bit is 0, no member of it is in the view
+ * struct gpe_diff - iterator over the difference between two views
+ * @consecutive: @view directly follows @old, or @old is NULL, so
+ *	gpe_member.change in @view is already correct
+ * @i: index of the next entry
+ * @at: search hint: where the next search in a member list starts
+ * @at_left: the same for the list of members that left @view
+ * @old_incs, @incs: Bloom filters of the incarnations in @old and @view
  *
- * The other fields are the arguments of gpe_diff_begin(). An entry takes at
- * most one look at each member of a view.
+ * The other fields are the arguments of gpe_diff_begin(). Each entry costs at
+ * most one pass over a view.
  */
 struct gpe_diff {
 	const struct gpe_view *old;
@@ -183,25 +179,20 @@ struct gpe_diff {
 };
 
 /**
- * gpe_diff_begin() - compare the view that a reader gets with the one before
- * @d: the comparison, filled in
- * @old: the view that the reader has read last; NULL: none, so that its list of
- *	members begins with @view
- * @view: the view that it reads now
- * @away: this node was out of the cluster between the two
+ * gpe_diff_begin() - start comparing a view with the last one a member has read
+ * @d: the iterator to initialise
+ * @old: the view read last, or NULL if @view is the first
+ * @view: the view being read
+ * @rejoined: this node was excluded from the cluster between the two
  *
- * Both views have to stay as long as @d is in use.
+ * Both views must stay valid while @d is in use.
  */
 void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 		    const struct gpe_view *view, bool away);
-/**
- * gpe_diff_next() - the next entry of what the reader is told
- * @d: the comparison
- * @m: out: a member of the view, in order of rank, marked as stayed or joined;
- *	after the last of these, a member that has left. Those that have stayed
- *	have no reason
- *
- * Return: false behind the last entry.
+/*
+ * Store the next entry in @m, or return false at the end. The members of the
+ * view come first, by rank, marked as stayed (without a reason) or joined. The
+ * members that have left follow.
  */
 bool gpe_diff_next(struct gpe_diff *d, struct gpe_member *m);
 

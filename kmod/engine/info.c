@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Answers to the host: state of the node, its peers, groups and counters.
- * Uses all layers; no layer uses it.
- */
+/* Read-only access to a node's state, peers, groups and counters for the host. */
 #include "base/node.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
@@ -31,7 +28,7 @@ static u32 gpe_votes_here(const struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
-		/* A node counts once, at the best of its paths. */
+		/* Count a multihomed node once, at its best path. */
 		if (p->used && p->up && p->two_way &&
 		    gpe_path_lookup(node, p->id, p->inc) == i)
 			votes += p->hb.votes;
@@ -136,7 +133,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	return 0;
 }
 
-/* Looks for messages that wait until members have read. */
+/* Report the nodes between which flow control blocks senders. */
 static void gpe_group_waits(const struct gpe_node *node,
 			    const struct gpe_group *grp,
 			    struct gpe_group_info *info)
@@ -159,7 +156,7 @@ static void gpe_group_waits(const struct gpe_node *node,
 	}
 }
 
-/* Looks for members that do not get the state. */
+/* Report discarded states and failing state transfers. */
 static void gpe_group_lacks(const struct gpe_node *node,
 			    const struct gpe_group *grp,
 			    struct gpe_group_info *info)
@@ -226,15 +223,9 @@ int gpe_group_next(const struct gpe_node *node, u64 after_gid,
 	return 0;
 }
 
-/**
- * gpe_pkt_origin() - who has sent a datagram?
- * @node: the node that it came to
- * @hdr: its first GPE_PKT_ORIGIN_LEN bytes
- * @cluster: out: gpe_cfg.cluster of its sender
- *
- * This is for people who look for a fault. The bytes may be forged.
- *
- * Return: enum gpe_pkt_origin.
+/*
+ * Classify the sender of a datagram, and store its gpe_cfg.cluster in
+ * *@cluster. For diagnostics only: the header may be forged.
  */
 enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 				   u64 *cluster)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The roof of the engine: gives each event, packet and deadline to the part
- * that it is for, and then lets the parts send what is due. Also makes and
- * frees nodes. Uses all layers; no layer uses it.
+ * Top level of the engine: dispatches events, packets and timers to the layers,
+ * then collects their pending output. Also creates and frees nodes.
  */
 #include "base/node.h"
 #include "base/ctx.h"
@@ -33,7 +32,7 @@
 #include "cluster/paxos.h"
 #include "cluster/paxos_msg.h"
 
-/* Most timers in one step; then the host is asked for another step. */
+/* Timers run per step; if more have expired, the step sets gpe_out.more. */
 #define GPE_TIMERS_STEP 64
 
 const char *const gpe_counter_names[GPE_CNT_N] = {
@@ -42,7 +41,7 @@ const char *const gpe_counter_names[GPE_CNT_N] = {
 #undef GPE_X
 };
 
-/* ---- deadlines, packets, events ---- */
+/* ---- timers, packets, events ---- */
 
 static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 {
@@ -113,7 +112,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_count(&node->ctx, reason - 1);
 		return;
 	}
-	/* Items of the datagrams before this one may still wait to be taken. */
+	/* Dispatch the items that gpe_ev_packet.more has deferred. */
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);
 	heard = gpe_detect_check_sender(node, pkt);
@@ -209,7 +208,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 
 /* ---- a step ---- */
 
-/* Notifications are kept as flags, so none is lost when the output is full. */
+/* Emit pending notifications. They are flags, so a full output loses none. */
 static void gpe_notify_pump(struct gpe_node *node)
 {
 	struct gpe_act *act;
@@ -244,10 +243,10 @@ static void gpe_notify_pump(struct gpe_node *node)
 }
 
 /*
- * If something found no memory cell, it has to be tried again. @whole: the
- * reserve was full when the step began. Then the host can fill it again, so ask
- * for another step at once. Otherwise the host has no memory either: try again
- * after a while, or it would be asked for ever.
+ * Schedule a retry if a cell allocation failed in this step. If the pool was
+ * full at the start, the host can refill it, so request another step
+ * immediately. Otherwise the host is out of memory too: retry by timer, to
+ * avoid a busy loop.
  */
 static void gpe_cells_end(struct gpe_node *node, bool whole)
 {
@@ -260,7 +259,7 @@ static void gpe_cells_end(struct gpe_node *node, bool whole)
 		gpe_dir_retry(node);
 }
 
-/* Does detect/ have anything to send? */
+/* Return true if the failure detector has packets to send. */
 static bool gpe_paths_due(const struct gpe_node *node)
 {
 	const struct gpe_detect *det = node->detect;
@@ -272,8 +271,8 @@ static bool gpe_paths_due(const struct gpe_node *node)
 }
 
 /*
- * Turns all that is due into actions. The output may get full. The parts that
- * are called first get room first.
+ * Turn all pending work into actions. The output may fill up, so the order of
+ * the calls is their priority.
  */
 static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 {
@@ -348,7 +347,7 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 	gpe_rec_drop(&node->ctx, rec);
 }
 
-/* ---- make and free a node ---- */
+/* ---- node creation and destruction ---- */
 
 static void gpe_node_lists(struct gpe_node *node)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* The rights of a process in a group; see gpe_perm.h. */
+/* Permission checks for groups; see gpe_perm.h. */
 #include "gpe_perm.h"
 
 u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* A node's timers, random numbers, reserve of cells, and output. */
+/*
+ * Engine services: timers, pseudo-random numbers, the cell pool and action
+ * output.
+ */
 #include "base/ctx.h"
 
 u32 gpe_random(struct gpe_ctx *ctx, u32 below)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Ranks, votes and quorums of an epoch. Nothing here changes state. */
+/*
+ * Ranks, votes and quorum arithmetic of an epoch. No function here changes
+ * state.
+ */
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
@@ -67,7 +70,7 @@ int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
 	return near->rank;
 }
 
-/* The nodes of the first @n users of @view, see gpe_user(). */
+/* Return the nodes of the first @n users of @view, see gpe_user(). */
 static struct gpe_set gpe_users_mask(const struct gpe_ctx *ctx,
 				     const struct gpe_view *view, u32 n)
 {

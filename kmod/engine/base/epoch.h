@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * An epoch: one view of the cluster's nodes, their votes and quorums. The rank
- * of a node is its place in the view, 0 is the most senior. Part of base/, which
- * uses no other part of the engine.
+ * Epochs. An epoch is one agreed node view: the cluster's nodes and their
+ * votes. A node's rank is its index in the view, by seniority; the first is the
+ * coordinator.
  */
 #ifndef GPE_BASE_EPOCH_H
 #define GPE_BASE_EPOCH_H
@@ -16,12 +16,12 @@ struct gpe_ctx;
 #define GPE_NO_PATH 0xff
 
 /**
- * struct gpe_epoch_node - a node of an epoch; its index is its rank
- * @path: the path to it; GPE_NO_PATH: it is this node, or none is known yet
- * @rtt_ns: smoothed round trip by that path, 0: unknown
- * @wait_ns: how long an answer may take
- * @stalled_ns: if it is in gpe_ctx.stalled: since when it has not
- *	confirmed what streams have sent it
+ * struct gpe_epoch_node - a node of an epoch, indexed by rank
+ * @path: active path to the node; GPE_NO_PATH for this node, or if none is
+ *	known
+ * @rtt_ns: smoothed RTT of that path, 0: unknown
+ * @wait_ns: timeout for a reply from the node
+ * @stalled_ns: if the node is in gpe_ctx.stalled: start of its ACK stall
  */
 struct gpe_epoch_node {
 	u32 id;
@@ -34,11 +34,11 @@ struct gpe_epoch_node {
 };
 
 /**
- * struct gpe_epoch - a view of the cluster's nodes
+ * struct gpe_epoch - a node view
  * @epoch: its number, 0: none
  * @n: number of nodes
  * @self: this node's rank
- * @expected: expected votes of the cluster, as decided with the view
+ * @expected: expected votes of the cluster, agreed with the view
  * @minority_of: see struct gpe_nodes
  */
 struct gpe_epoch {
@@ -51,18 +51,16 @@ struct gpe_epoch {
 };
 
 /**
- * struct gpe_opening - how far this node has opened a new epoch
- * @active: some group or local member is not in the epoch yet, so no stream moves
- * @groups_done: all groups are in it; the local members come next
- * @resume: local members were told that the node is suspended: tell them that
- *	it goes on
- * @bye: ranks of the closing epoch that said goodbye
- * @gid: groups up to this number are in the epoch
- * @port: local members up to this port have been looked at
- * @survivors: ranks of the closing epoch that are in this one
- * @cut: what belongs to the closing epoch, @n_cut entries
- * @recs: the last order record of each of its regions, @n_recs entries,
- *	ascending
+ * struct gpe_opening - progress of the incremental switch to a new epoch
+ * @active: groups or local members remain to be moved; all streams are paused
+ * @groups_done: all groups have been moved; the local members are next
+ * @resume: local members have seen GPE_REC_SUSPENDED and need GPE_REC_RESUMED
+ * @bye: ranks of the closing epoch that sent GOODBYE
+ * @gid: cursor: groups up to this gid have been moved
+ * @port: cursor: local members up to this port have been moved
+ * @survivors: ranks of the closing epoch that are in the new one
+ * @cut: the cut of the closing epoch, @n_cut entries
+ * @recs: last order record of each of its regions, @n_recs entries, sorted
  */
 struct gpe_opening {
 	bool active;
@@ -81,10 +79,7 @@ struct gpe_opening {
 	} *recs;
 };
 
-/*
- * The node that was looked up last, and its rank: members that follow each
- * other in a view are often on the same node.
- */
+/* Last result of gpe_rank_cached(); adjacent members often share a node. */
 struct gpe_rank_cache {
 	u32 node;
 	u64 inc;
@@ -92,20 +87,19 @@ struct gpe_rank_cache {
 };
 
 /*
- * Epochs and numbers of ballots stay below this, so that one more still fits.
+ * Exclusive bound of epoch and ballot numbers, so that an increment cannot
+ * overflow.
  */
 #define GPE_EPOCH_LIMIT BIT_ULL(62)
-/*
- * Nine years, in ns: an epoch further ahead of the wall clock is not believed.
- */
+/* Nine years in ns. An epoch further ahead of the wall clock is implausible. */
 #define GPE_EPOCH_AHEAD BIT_ULL(58)
 /*
- * Two parts of a cluster might choose the same number for their next epoch.
- * Where that can happen, each adds a random number below this.
+ * Range of the random offset that a partition adds to its next epoch number, so
+ * that two partitions do not choose the same number.
  */
 #define GPE_EPOCH_SPREAD BIT(24)
 
-/* The set of all nodes of @ep. */
+/* Return the set of all nodes of @ep. */
 static inline struct gpe_set gpe_all(const struct gpe_epoch *ep)
 {
 	return gpe_set_below(ep->n);
@@ -121,50 +115,49 @@ static inline int gpe_vid_cmp(const struct gpe_vid *a, const struct gpe_vid *b)
 }
 
 /*
- * Are @votes more than half of @total? If @half is set, exactly half is enough.
+ * Return true if @votes is over half of @total, or exactly half and @half is
+ * set.
  */
 bool gpe_majority(u32 votes, u32 total, bool half);
-/* The votes of which more than half have to accept the formation of @next. */
+/* Return the votes of which a majority must accept the formation of @next. */
 u32 gpe_form_votes(const struct gpe_epoch *next);
 /*
- * The votes that view @ep has to expect, if its nodes are told to expect
- * @expected: at least as many as its nodes have. Else one half of these could
- * be a quorum, while the other half is enough to form another chain. If
- * @expected is 0, no votes are expected.
+ * Return @expected, raised to the total votes of @ep unless it is 0. With a
+ * lower value, one half of the nodes could keep quorum while the other half
+ * forms a second cluster (split brain).
  */
 u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected);
 /*
- * The nodes of a group's view that are in the current epoch: those with members
- * or clients, and those with members.
+ * Return the nodes of the current epoch that have members or clients in @view
+ * (gpe_view_mask()), or that have members (gpe_view_member_mask()).
  */
 struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
 			     const struct gpe_view *view);
 struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
 				    const struct gpe_view *view);
-/* The rank of a node in the current epoch, or -ENOENT. */
+/* Return the rank of a node in the current epoch, or -ENOENT. */
 int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc);
-/* The sum of the votes of the nodes in @mask. */
+/* Return the sum of the votes of the nodes in @mask. */
 u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
- * Are the nodes in @mask a quorum of @ep? They need more than half of its
- * votes, or half of them with the lowest rank that has votes.
+ * Return true if the nodes in @mask are a quorum of @ep: more than half of its
+ * votes, or exactly half including the lowest rank that has votes.
  */
 bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
- * May a chain go on from the closing epoch @ep with only these of its nodes?
- * They need more than half of the expected votes, so that no second chain can
- * be formed beside it. Half is enough only if two votes are expected: with
- * more, two chains could have one half each. kmod/docs/protocol.rst has an
- * example (Half only of two).
+ * Return true if the survivors @mask of the closing epoch @ep may continue as
+ * the primary component. They need more than half of the expected votes, so
+ * that no second cluster can form. Exactly half suffices only if two votes are
+ * expected; protocol.rst shows a split brain for larger numbers.
  */
 bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
- * The rank of the node of @addr in the current epoch, or -ENOENT. For the first
- * call, @near is { .rank = -ENOENT }.
+ * Return the rank of the node of @addr in the current epoch, or -ENOENT.
+ * Initialise @cache to { .rank = -ENOENT }.
  */
 int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
 		    struct gpe_rank_cache *near);
-/* The longest round trip to any of these ranks, ns; 0: unknown. */
+/* Return the longest RTT to any of @ranks in ns, or 0 if unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
 
 #endif /* GPE_BASE_EPOCH_H */

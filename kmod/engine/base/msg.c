@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Messages and views of groups: their memory, and what the host can read. */
+/* Lifetime and accessors of messages, views and identities. */
 #include "base/msg.h"
 #include "base/epoch.h"
 #include "base/ctx.h"

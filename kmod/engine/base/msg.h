@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Messages and control items, as long as the engine holds them. An item is one
- * numbered part of a stream: a fragment of a message, or a control item. Part
- * of base/, which uses no other part of the engine.
+ * In-memory form of messages and control items. An item is the unit of
+ * sequencing in a stream: a message fragment or a control item.
  */
 #ifndef GPE_BASE_MSG_H
 #define GPE_BASE_MSG_H
@@ -16,77 +15,80 @@ struct gpe_sender;
 struct gpe_unread;
 
 /*
- * Types of items, as on the wire. Those from GPE_IT_ORDER on are control items:
- * each is one item, has its content in the packet's header part, and counts in
- * a window apart from messages.
+ * Item types, with their wire values. From GPE_IT_ORDER on they are control
+ * items, which are never fragmented, carry their content in the packet's header
+ * part, and have their own send window.
  */
 enum gpe_item_type {
-	GPE_IT_DATA = 1, /* message to all members */
-	GPE_IT_UNICAST, /* message to one member, in a pair's region */
-	GPE_IT_ORDER, /* record: which total messages are next */
-	GPE_IT_MARK, /* marker: its sender has applied a change */
-	GPE_IT_OPEN, /* a group's view is installed at the sender */
-	GPE_IT_LOG, /* a change of the directory */
-	GPE_IT_REQ, /* request for a change, to rank 0 */
-	GPE_IT_REJECT, /* refusal of a request */
+	GPE_IT_DATA = 1, /* multicast to all members */
+	GPE_IT_UNICAST, /* to one member, in a two-node region */
+	GPE_IT_ORDER, /* order record of the sequencer */
+	GPE_IT_MARK, /* marker: sender has applied a log entry */
+	GPE_IT_OPEN, /* sender has installed a group view */
+	GPE_IT_LOG, /* directory log entry */
+	GPE_IT_REQ, /* directory request to the coordinator */
+	GPE_IT_REJECT, /* rejection of a directory request */
 	GPE_IT_N
 };
 
-/* Flags of a message, with the values that they have on the wire. */
+/* Message flags, with their wire values. */
 #define GPE_MSG_OTHER_USER 0x40 /* see gpe_ev_submit.other_user */
-#define GPE_MSG_CLIENT	0x20	/* a client has sent it */
-#define GPE_MSG_NO_CREDIT 0x10 /* it is to a client, and has taken no credit */
-#define GPE_MSG_RPC 0x08 /* question or answer: it has a number */
+#define GPE_MSG_CLIENT	0x20	/* sent by a client */
+#define GPE_MSG_NO_CREDIT 0x10 /* to a client; not flow controlled */
+#define GPE_MSG_RPC 0x08 /* query or reply: has a query id */
 #define GPE_MSG_FLAGS	0x78
 
-/* Fragments in a block. A block is one cell; a message has a list of them. */
+/*
+ * Fragments per reassembly block. A block is one cell; a message has a list of
+ * them.
+ */
 #define GPE_BLK_FRAGS 26
 
 struct gpe_fragblk {
 	struct gpe_fragblk *next;
-	u32 have;	/* mask of the fragments that are here */
+	u32 have;	/* mask of the fragments received */
 	u32 nr;		/* first fragment / GPE_BLK_FRAGS */
 	struct gpe_seg frag[GPE_BLK_FRAGS];
 };
 
 /**
- * struct gpe_msg - a message, or a control item of a stream
- * @rec: head as a delivered record
- * @refs: references: of the stream until the message is stable, of the stage
- *	until it is delivered, of the log until it is read. The host's lock
- *	protects them, so this is a plain number
+ * struct gpe_msg - a message or control item of a stream
+ * @rec: header for delivery to the host
+ * @refs: held by the stream until the message is stable, by the stage until it
+ *	is delivered, and by the host until it is read. Protected by the host's
+ *	lock
  * @type: enum gpe_item_type
  * @level: enum gpe_level
- * @rank: rank of the stream's sender, in the epoch of the stream
- * @dispatched: the groups or the directory have taken it from the stream
- * @early: of order none, and taken before its turn in the stream
- * @ordered: has its place in the stage's list of total messages
- * @urgent: other nodes wait until it is stable, so they are told at once
- * @charged: it counts in gpe_ctx.backlog
+ * @rank: rank of the sending node in @epoch
+ * @dispatched: handed from the stream to its group or to the directory
+ * @early: of order none, and dispatched out of sequence
+ * @ordered: has a position in the stage's total order queue
+ * @urgent: other nodes wait for it to become stable, so announce that
+ *	immediately
+ * @charged: counted in gpe_ctx.backlog
  * @flags: mask of GPE_MSG_*
  * @epoch: epoch of its stream
- * @first_seq: number of its first item in the stream
- * @n_frags: number of its fragments; @n_received of them are here
+ * @first_seq: sequence number of its first item
+ * @n_frags: number of fragments, of which @n_received have arrived
  * @frag_len: bytes of every fragment but the last
  * @len: payload bytes of the whole message
- * @unread: where the message counts as unread while it is owed (gpe_rec.holds_credit)
- * @credit: number of the credit entry in which it counts as unread
- * @lamport: Lamport clock of its sender
- * @dep_rec: place of the last order record that its sender had used in this view
- * @rec_seq: place of the record that orders it, 0: none yet
- * @vec: what else its sender had delivered, NULL: nothing new
- * @seq: entry in the stream's list, which is in order of @first_seq
- * @q: entry in the queue of its sender in a stage, or in another list of items
- *	that wait
- * @tq: entry in the stage's list of total messages, or before that in the
- *	stream's list of messages without a record
- * @from: its sender in the stage where it waits, NULL: @q is in another list
- * @buf: payload of an own message, or of one that has a single fragment: @len
- *	bytes from @off. NULL if several fragments were received: they are in
- *	@blk
- * @ident: once it is delivered: of the client that has sent it, NULL: not known
- * @user_vid: once it is delivered: id of the view that its readers are in
- * @store: of a received message: see gpe_buf_from_packet()
+ * @unread: the account charged while gpe_rec.holds_credit is set
+ * @credit: number of the credit entry that the message is charged to
+ * @lamport: Lamport timestamp
+ * @dep_rec: sequence number of the last order record that the sender had used
+ *	in this view
+ * @rec_seq: sequence number of the order record for this message, 0: none yet
+ * @vec: other causal dependencies, or NULL if they are unchanged
+ * @seq: link in gpe_stream.msgs
+ * @q: link in its sender's queue in a stage, or in another list of waiting
+ *	items
+ * @tq: link in gpe_stream.unordered, later in the stage's total order queue
+ * @from: its sender in the stage that queues it; NULL if @q is in another list
+ * @buf: payload, @len bytes at @off. NULL if it was received as several
+ *	fragments, which are in @blk
+ * @ident: after delivery: identity of the sending client, or NULL
+ * @user_vid: after delivery: the view id that members see
+ * @store: of a received message, see gpe_buf_from_packet()
  * @inl: content of a control item, @inl_len bytes
  */
 struct gpe_msg {
@@ -137,24 +139,21 @@ struct gpe_msg {
 	};
 };
 
-/* Bytes of one entry of a vector: a sequence number. */
+/* Bytes of a vector clock entry, which is a sequence number. */
 #define GPE_VEC_SEQ 6
 
 /**
- * struct gpe_vec - what the sender of a causal message had delivered before it
- * @mask: the senders, by rank, of which it had delivered more than its last
- *	message said
- * @seq: for each node in @mask, where the last message of that sender ends that
- *	has order causal or above: a 48-bit number, big-endian, as on the wire
+ * struct gpe_vec - delta-compressed vector clock of a causal message
+ * @mask: ranks whose entries have changed since the sender's previous message
+ * @seq: for each rank in @mask, the last sequence number of the latest message
+ *	of order causal or above delivered from that rank; 48 bits, big-endian
  *
- * A vector counts only messages of the same group and view. If it counted all
- * items of a stream, a causal message could wait for a total one of another
- * group, which may wait for it. gpe_msg.dep_rec says what the sender had
- * delivered in total order.
+ * The vector covers only messages of the same group and view. If it covered all
+ * items of a stream, a causal message and a total message of another group
+ * could deadlock. Dependencies on the total order are in gpe_msg.dep_rec.
  *
- * The algorithm is that of Birman, Schiper and Stephenson (Lightweight causal
- * and atomic group multicast, 1991), with places in streams instead of
- * counters.
+ * This is CBCAST (Birman, Schiper and Stephenson, Lightweight causal and atomic
+ * group multicast, 1991), with stream sequence numbers instead of counters.
  */
 struct gpe_vec {
 	struct gpe_set mask;
@@ -171,20 +170,20 @@ static inline u64 gpe_msg_last_seq(const struct gpe_msg *msg)
 	return msg->first_seq + msg->n_frags - 1;
 }
 
-/* The credit that a message with @len bytes of payload needs at a receiver. */
+/* Return the flow control credit that a payload of @len bytes consumes. */
 static inline u32 gpe_cost(u32 len)
 {
 	return len + GPE_RECORD_COST;
 }
 
-/* Counts @msg in the backlog, until gpe_msg_uncharge() or its last reference. */
+/* Add @msg to the backlog, until gpe_msg_uncharge() or the last gpe_msg_put(). */
 static inline void gpe_msg_charge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	msg->charged = true;
 	ctx->backlog += gpe_cost(msg->len);
 }
 
-/* @msg has left its stream and its stage: at most the host still has it. */
+/* Remove @msg from the backlog once no stream or stage holds it. */
 static inline void gpe_msg_uncharge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	if (msg->charged)
@@ -192,7 +191,7 @@ static inline void gpe_msg_uncharge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 	msg->charged = false;
 }
 
-/* A message with one reference; NULL if no cell is left. */
+/* Allocate a message with one reference; return NULL if the pool is empty. */
 struct gpe_msg *gpe_msg_new(struct gpe_ctx *ctx, u8 type);
 static inline void gpe_msg_get(struct gpe_msg *msg)
 {
@@ -200,27 +199,27 @@ static inline void gpe_msg_get(struct gpe_msg *msg)
 }
 
 void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg);
-/* The payload of fragment @idx; false if it is not here. */
+/* Get the payload of fragment @idx; return false if it has not arrived. */
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);
-/* The node view @ep, with one reference; NULL without memory. */
+/* Allocate the host's form of @ep with one reference, or return NULL. */
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep);
-/* A view with one reference, and room for its entries; or NULL. */
+/* Allocate a view with one reference and zeroed entries, or return NULL. */
 struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients);
 
-/* Bytes of @view, without identities. */
+/* Return the size of @view in bytes, excluding identities. */
 static inline u32 gpe_view_size(const struct gpe_view *view)
 {
 	return sizeof(*view) + gpe_view_len(view) * sizeof(view->m[0]);
 }
 
-/* Has @view the same members as the one before, and the same id? */
+/* Return true if @view has the members and id of its predecessor. */
 static inline bool gpe_view_clients_only(const struct gpe_view *view)
 {
 	return view->id.epoch != view->stamp.epoch ||
 	       view->id.seq != view->stamp.seq;
 }
 
-/* Index of @addr in @view, for gpe_user(); gpe_users() if it is not there. */
+/* Return the gpe_user() index of @addr in @view, or gpe_users() if absent. */
 static inline u32 gpe_user_find(const struct gpe_view *view,
 				const struct gpe_addr *addr)
 {
@@ -232,7 +231,7 @@ static inline u32 gpe_user_find(const struct gpe_view *view,
 	return i;
 }
 
-/* Enters a member of another view, as one that has stayed. */
+/* Copy a member from another view, marked as stayed. */
 static inline void gpe_member_copy(struct gpe_member *to,
 				   const struct gpe_member *from)
 {

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * The state of one node, which all parts of the engine share. Part of base/,
- * which uses no other part of the engine. An epoch is one view of the cluster's
- * nodes; a region is a set of nodes of an epoch, with a stream from each to all
- * others.
- */
+/* The complete protocol state of one node. */
 #ifndef GPE_BASE_NODE_H
 #define GPE_BASE_NODE_H
 
@@ -19,10 +14,10 @@ struct gpe_path;
 struct gpe_pkt;
 
 /**
- * struct gpe_quotas - members and groups of each node, counted by rank 0
- * @members: of all nodes
- * @joining: further ones, in drafts
- * @node: those of each rank
+ * struct gpe_quotas - directory usage, counted by the coordinator
+ * @members: members on all nodes
+ * @joining: further members in batches that are not written yet
+ * @node: usage of each rank
  */
 struct gpe_quotas {
 	u32 members;
@@ -34,13 +29,13 @@ struct gpe_quotas {
 };
 
 /**
- * struct gpe_rollcall - the roll call before a state begins, see directory/donor.c
- * @missing: rank 0: nodes that have not answered the last call
- * @sent_ns: rank 0: when it has made that call
- * @done_ns: rank 0: when it has made the last one that all have answered, 0: none
- * @rx_ns: when this node has heard the last call
- * @port: local members up to this port have been looked at since
- * @due: this node has not answered yet
+ * struct gpe_rollcall - barrier before an initial state is chosen (donor.c)
+ * @missing: coordinator: nodes that have not replied to the last roll call
+ * @sent_ns: coordinator: when it sent that roll call
+ * @done_ns: coordinator: when it sent the last completed roll call, 0: none
+ * @rx_ns: when this node received the last roll call
+ * @port: cursor: local members up to this port have been checked since then
+ * @due: this node has yet to reply
  */
 struct gpe_rollcall {
 	struct gpe_set missing;
@@ -51,69 +46,65 @@ struct gpe_rollcall {
 	bool due;
 };
 
-/**
- * struct gpe_node - a node: all state of the protocol
- * @ctx: the part that streams and groups use
- *
- * The host's lock protects all of it.
+/*
+ * State of a node, protected by the host's lock. Streams and groups see only
+ * @ctx.
  */
 struct gpe_node {
 	struct gpe_ctx ctx;
-	u64 wall_off;		/* wall clock minus @run.now, when last told */
-	const char *reason; /* text for people */
-	struct gpe_pkt *pkt;	/* the packet that is being handled */
+	u64 wall_off;		/* wall clock minus @ctx.now */
+	const char *reason; /* diagnostic text */
+	struct gpe_pkt *pkt;	/* the packet being processed */
 	bool act_node;		/* GPE_ACT_NODE is due */
 
-	/* paths and the detector */
+	/* paths and failure detector */
 	struct gpe_path *path;	/* GPE_PATHS_MAX of them */
-	u32 paths_end;		/* no path from this index on was ever used */
+	u32 paths_end;		/* highest path index ever used, plus 1 */
 	struct gpe_detect *detect;
 	u32 n_bearers;
-	u32 n_discovering; /* of these: bearers that find nodes */
-	u32 n_configured; /* other nodes that are configured as peers */
-	u64 hello_ns;		/* when the node has last said HELLO */
+	u32 n_discovering; /* bearers that use discovery */
+	u32 n_configured; /* other nodes configured as peers */
+	u64 hello_ns;		/* when the last HELLO was sent */
 	bool hello_due;
 	struct gpe_set
-		path_changed; /* ranks that are now reached by another path */
-	u64 last_run;		/* when the last step ran */
+		path_changed; /* ranks that have just failed over */
+	u64 last_run;		/* time of the last step */
 	struct gpe_lag lag;
-	u64 response_max_ns; /* longest time that an answer may take */
-	u64 response_own_ns; /* the same, if this node asks */
-	bool high_rtt; /* a round trip takes longer than detection */
-	u64 pmtu_probe_due; /* paths to be probed at full size */
-	u64 data_probe_due; /* paths to be tried with stream packets */
-	u64 data_probe_ack_due; /* paths whose trial is to be confirmed */
+	u64 response_max_ns; /* worst response time between any nodes */
+	u64 response_own_ns; /* worst response time to this node */
+	bool high_rtt; /* an RTT exceeds the detection time */
+	u64 pmtu_probe_due; /* paths that need a PMTU probe */
+	u64 data_probe_due; /* paths that need a data probe */
+	u64 data_probe_ack_due; /* paths whose data probe needs an ACK */
 	u64 act_peers;		/* GPE_ACT_PEER is due for these paths */
 	u64 act_expired; /* GPE_ACT_PEER_EXPIRED */
 	u64 act_clamp; /* GPE_ACT_PMTU_CLAMP */
 
 	/* the directory */
-	u64 log_out;		/* rank 0: last change written */
-	u64 large_batch_at; /* when the next large group has its turn */
-	u64 large_batch_ns; /* time of the last step, if one had it then */
-	struct list_head rejects; /* refusals to be sent */
+	u64 log_out;		/* coordinator: last log index written */
+	u64 large_batch_at; /* earliest next entry for a large group */
+	u64 large_batch_ns; /* time of the last step, if it wrote one */
+	struct list_head rejects; /* rejections to send */
 	struct gpe_quotas quotas;
 	struct list_head
-		reconnects; /* clients that ask once more at @dir_timer */
-	struct list_head xfer_reqs; /* rank 0: groups whose state is asked for */
+		reconnects; /* clients that retry at the next timeout */
+	struct list_head xfer_reqs; /* coordinator: groups with state requests */
 	struct gpe_rollcall rollcall;
-	bool xfer_reqs_due; /* their time has come, see gpe_donor_pump() */
-	bool deferred_due; /* items that waited for a change may go on */
+	bool xfer_reqs_due; /* see gpe_donor_pump() */
+	bool deferred_due; /* retry the items that waited for the log */
 	struct gpe_timer dir_timer;
 
-	/* the view of nodes */
+	/* node membership */
 	struct gpe_cluster *cluster;
 	bool quorate;
-	bool left_cluster; /* accepted a formation: its old chain is over */
-	u64 max_epoch;		/* highest epoch heard of */
-	u32 primary_votes; /* votes of the last node view with a majority */
+	bool left_cluster; /* accepted the formation of a new cluster */
+	u64 max_epoch;		/* highest epoch number seen */
+	u32 primary_votes; /* votes of the last majority node view */
 	u64 ballots;
 	u64 view_changes;
 };
 
-/*
- * The wall clock; if that is far in the future, a time that leaves epochs room.
- */
+/* Return the wall clock, clamped so that epoch numbers cannot reach their limit. */
 static inline u64 gpe_wall(const struct gpe_node *node)
 {
 	return min_t(u64, node->ctx.now + node->wall_off,

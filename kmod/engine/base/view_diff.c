@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Tells the reader of a view which members have joined and which have left.
+ * Computes the joins and leaves to report with a view.
  *
- * The marks in a view say what has changed since the view before. The reader
- * may not have read that one: its node was out of the cluster, or it did not
- * ask for views. So it is told the difference from the view that it has read
- * last. If it changes its own list of members accordingly, the list always
- * agrees with the view.
+ * A view marks the changes since its predecessor, but a member may have missed
+ * that one: its node was excluded from the cluster, or it had view events
+ * disabled. So the member gets the difference from the last view that it has
+ * read. Applying the differences to its own member list always yields the view.
  */
 #include "base/epoch.h"
 
@@ -16,8 +15,8 @@ static bool gpe_diff_same(const struct gpe_addr *a, const struct gpe_addr *b)
 }
 
 /*
- * Finds a member in a list, or NULL. Members that stay keep their order, so the
- * search begins behind the one that was found last (*@at).
+ * Find @addr in the member list @m, or return NULL. Members that stay keep
+ * their order, so the search starts after the previous match (*@at).
  */
 static const struct gpe_member *gpe_diff_find(const struct gpe_member *m, u32 n,
 					      const struct gpe_addr *addr,
@@ -36,7 +35,7 @@ static const struct gpe_member *gpe_diff_find(const struct gpe_member *m, u32 n,
 	return NULL;
 }
 
-/* Enters the incarnations of the view's nodes into the set @incs. */
+/* Add the incarnations of the members of @view to the Bloom filter @incs. */
 static void gpe_diff_incs(const struct gpe_view *view, u64 *incs)
 {
 	u32 i;
@@ -49,8 +48,8 @@ static void gpe_diff_incs(const struct gpe_view *view, u64 *incs)
 }
 
 /*
- * Is this member in @view? If it is not, most often its whole node is not,
- * which @incs shows without a search.
+ * Return true if @addr is a member of @view. Usually an absent member's whole
+ * node is absent, which the filter @incs shows without a search.
  */
 static bool gpe_diff_in(struct gpe_diff *d, const struct gpe_view *view,
 			const u64 *incs, const struct gpe_addr *addr)
@@ -74,7 +73,10 @@ void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 	gpe_diff_incs(view, d->incs);
 }
 
-/* Why a member has left. The view itself says so if it has left since @prev. */
+/*
+ * Return the reason for which @addr left. The view has it only for recent
+ * leaves.
+ */
 static u16 gpe_diff_reason(struct gpe_diff *d, const struct gpe_addr *addr)
 {
 	const struct gpe_view *view = d->view;
@@ -97,7 +99,7 @@ bool gpe_diff_next(struct gpe_diff *d, struct gpe_member *m)
 			m->change = !gpe_diff_in(d, old, d->old_incs, &m->addr);
 		if (!m->change)
 			m->reason = 0;
-		/* A member that is new to a node that comes back was elsewhere. */
+		/* After a rejoin, unknown members come from the other partition. */
 		if (m->change == 1 && !d->consecutive && d->rejoined)
 			m->reason = GPE_REASON_MERGED;
 		return true;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Acknowledgements of the own stream, the timers of a region, and receivers
- * that make no progress.
+ * ACK processing at the sender: stable mark, RTT estimate, congestion window
+ * growth, retransmission and delayed ACK timers, and detection of stalled
+ * receivers.
  */
 #include "stream/ack.h"
 #include "base/ctx.h"
@@ -13,7 +14,7 @@
 #include "stream/store.h"
 
 #define GPE_CWND_MAX	(GPE_WINDOW_DATA + GPE_WINDOW_CTL)
-/* How often the sender looks for receivers that make no progress. */
+/* Interval of the check for stalled receivers. */
 #define GPE_LOOK_NS	(50 * GPE_MS)
 
 static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
@@ -24,7 +25,10 @@ static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
 	rgn->srtt_ns = rgn->srtt_ns ? (7 * rgn->srtt_ns + rtt) / 8 : rtt;
 }
 
-/* The ranks that have not confirmed all items sent, or not the stable mark. */
+/*
+ * Return the ranks that have not acknowledged all sent items and the stable
+ * mark.
+ */
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
@@ -41,7 +45,7 @@ static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 	return lag;
 }
 
-/* A receiver has confirmed more items: are these stable now? */
+/* Advance the stable mark to the lowest cumulative ACK, and grow the cwnd. */
 static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
@@ -57,7 +61,7 @@ static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 					    stable - own->stable;
 	rgn->cwnd = min_t(u32, rgn->cwnd, GPE_CWND_MAX);
 	own->stable = stable;
-	/* A round trip is over when the slowest receiver has answered. */
+	/* The RTT of a region is that of its slowest receiver. */
 	if (rgn->rtt_seq && stable >= rgn->rtt_seq)
 		gpe_rtt_sample(rgn, ctx->now);
 	gpe_stream_trim(ctx, rgn, own);
@@ -68,8 +72,8 @@ static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 /*
- * @rank has made no progress since @since. The detector then looks whether data
- * gets through to it.
+ * Report to the failure detector that @rank has made no progress since @since.
+ * The detector then tests whether the path carries data.
  */
 static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
 {
@@ -81,9 +85,8 @@ static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
 }
 
 /*
- * Every GPE_LOOK_NS, notes since when each receiver in @lag has made no
- * progress. It does not matter whether such a node answers that items are
- * missing, or not at all.
+ * Record since when each receiver in @lag has made no progress, at most once
+ * per GPE_STALL_CHECK_NS. A receiver that sends only NACKs is stalled, too.
  */
 static void gpe_lag_look(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_set lag)
@@ -136,8 +139,8 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	gpe_rx_nacks(ctx, rgn, pa, ack);
 	lag = gpe_lagging(rgn);
 	/*
-	 * Only progress restarts the timer (RFC 6298, 5.3). Copies of old
-	 * acknowledgements must not put off the repair of a lost last item.
+	 * Only progress restarts the timer (RFC 6298, 5.3). Duplicate ACKs must
+	 * not postpone recovery from a tail loss.
 	 */
 	if (gpe_set_empty(lag))
 		rgn->rto_at = U64_MAX;
@@ -149,7 +152,10 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	gpe_region_rearm(ctx, rgn);
 }
 
-/* Delayed acknowledgements are due. */
+/*
+ * Handle the delayed ACK timeout: schedule an ACK for each stream that needs
+ * one.
+ */
 static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 i;
@@ -195,8 +201,9 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		if (!gpe_set_empty(lag)) {
 			rgn->status_to = gpe_set_or(rgn->status_to, lag);
 			/*
-			 * If answers take longer than the timeout, no round
-			 * trip is ever measured here. Probes have measured it.
+			 * If the RTT exceeds the RTO, the stream never gets a
+			 * sample. Use the RTT that the failure detector has
+			 * measured.
 			 */
 			rgn->srtt_ns =
 				max(rgn->srtt_ns, gpe_ranks_rtt(&ctx->ep, lag));

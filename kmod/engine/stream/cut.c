@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The streams of a closing epoch: reports what this node holds, keeps the cut,
- * and fetches missing items from their holders. kmod/docs/protocol.rst has the
- * rules (Cut, What is held).
+ * Flush of the streams of a closing epoch: reports what this node holds for its
+ * promise, applies the proposed cut, and fetches missing items from their
+ * holders. See the rule "Cut" in kmod/docs/protocol.rst.
  */
 #include "stream/cut.h"
 #include "base/epoch.h"
@@ -13,7 +13,10 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* The highest change of a marker that is here, dispatched or not. */
+/*
+ * Return the highest log index of any marker received in order, dispatched or
+ * not.
+ */
 static u64 gpe_held_mark(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
@@ -29,10 +32,10 @@ static u64 gpe_held_mark(struct gpe_stream *s)
 }
 
 /*
- * Does a promise need an entry for this stream? If there is none, that means:
- * all that the node has is known to be stable, and no marker has arrived in
- * this epoch. Whether the node waits for markers does not matter, since a node
- * that is behind in the log does not know yet that it will.
+ * Return true if a promise needs an entry for @s. No entry means that all
+ * received items are known to be stable and that no marker has arrived in this
+ * epoch. Markers are reported even if no stage waits for them, because this
+ * node may be behind in the log.
  */
 static bool gpe_to_report(struct gpe_stream *s)
 {
@@ -50,7 +53,7 @@ static struct gpe_cut gpe_report_entry(const struct gpe_ctx *ctx,
 	return cut;
 }
 
-/* Adds entries for messages of order none that were taken before their turn. */
+/* Append entries for the early messages of a stream; return the new count. */
 static u32 gpe_report_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, struct gpe_cut *cut, u32 n, u32 max)
 {
@@ -104,8 +107,8 @@ static void gpe_early_free(struct gpe_ctx *ctx)
 }
 
 /*
- * Keeps the entries for single messages in regions that this node is in. They
- * stay in their order, which gpe_cut_find_early() searches by.
+ * Store the cut's entries for early messages in this node's regions. They stay
+ * sorted, for the binary search in gpe_cut_find_early().
  */
 static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 {
@@ -159,7 +162,7 @@ const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 	return NULL;
 }
 
-/* Is this single message here? By now it may be part of what has no gap. */
+/* Return true if the early message of @entry has been received completely. */
 static bool gpe_early_here(struct gpe_stream *s, const struct gpe_cut *one)
 {
 	struct gpe_msg *msg;
@@ -185,7 +188,7 @@ static bool gpe_early_complete(struct gpe_ctx *ctx)
 	return true;
 }
 
-/* The next round of requests begins with the first stream. */
+/* Restart the repair requests at the first stream. */
 static void gpe_round_begin(struct gpe_region *rgn)
 {
 	rgn->fetched = GPE_SET_NONE;
@@ -194,10 +197,10 @@ static void gpe_round_begin(struct gpe_region *rgn)
 }
 
 /*
- * Streams without an entry in the cut end at their stable mark. No old node of
- * the proposal has reported such a stream, so each has it up to that mark and
- * not further, and the mark has not moved since the first promise. Items beyond
- * it were fetched for another proposal.
+ * Cut all streams at their stable mark, the default for streams without an
+ * entry. No survivor has reported such a stream, so each has exactly the items
+ * up to the mark, which has not moved since the first promise. Items beyond the
+ * mark were fetched for another proposal.
  */
 static void gpe_region_cut_rest(struct gpe_region *rgn)
 {
@@ -227,8 +230,8 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 		rgn = gpe_region_find(ctx, cut[i].region, cut[i].dir);
 		if (!rgn) {
 			/*
-			 * This node has nothing of the region. Make it, with
-			 * all streams cut at 0 until their entries come.
+			 * Nothing was received in this region. Create it with
+			 * all streams cut at 0; their entries override that.
 			 */
 			rgn = gpe_region_get(ctx, cut[i].region, cut[i].dir);
 			if (!rgn)
@@ -277,7 +280,10 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 	return gpe_early_complete(ctx);
 }
 
-/* Asks @holder for missing items of a range; false if the output is full. */
+/*
+ * Request the missing items of a range from @holder; false if the output is
+ * full.
+ */
 static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, u32 holder, u64 from, u64 to)
 {
@@ -302,7 +308,7 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-/* The next round waits until the slowest holder may have answered. */
+/* Delay the next round of requests until @holder has had time to reply. */
 static void gpe_fetch_wait(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 			   u32 holder)
 {

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * The streams of an epoch that ends. The cut says which items belong to the
- * epoch; items that are missing here are fetched from nodes that hold them.
- * Part of stream/, which uses only base/ and wire/.
+ * Flush of a closing epoch. The cut defines which items belong to the epoch;
+ * missing items are fetched from the nodes that hold them.
  */
 #ifndef GPE_STREAM_CUT_H
 #define GPE_STREAM_CUT_H
@@ -14,32 +13,27 @@ struct gpe_region;
 struct gpe_ctx;
 
 /*
- * Reports what this node holds, for a promise: an entry for each stream that is
- * not known to be stable or has had a marker in this epoch, and for each
- * message that was taken early. Writes up to @max entries, and returns how many
- * there are.
+ * Describe this node's streams for a promise: one entry for each stream that is
+ * not known to be stable or has had a marker in this epoch, and one for each
+ * early message. Write up to @max entries and return the number needed.
  */
 u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max);
 /*
- * Sets the cut, @n entries, and begins to fetch missing items. May be called
- * again with the cut of another proposal. Returns 0 or -ENOMEM.
+ * Apply a cut of @n entries, replacing that of an earlier proposal, and start
+ * fetching missing items. Return 0 or -ENOMEM.
  */
 int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n);
-/* Are all items of the cut here? */
+/* Return true if this node has all items of the cut. */
 bool gpe_cut_complete(struct gpe_ctx *ctx);
-/* Forgets the cut, since another ballot was promised. */
+/* Discard the cut after promising another ballot. */
 void gpe_cut_clear(struct gpe_ctx *ctx);
-/*
- * If item @seq is of a message that the cut names by itself (gpe_cut.early): its
- * entry, else NULL.
- */
+/* Return the cut's entry for the early message that contains item @seq, or NULL. */
 const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 					 const struct gpe_region *rgn, u32 rank,
 					 u64 seq);
 /*
- * Asks the holders for missing items, for a few ranges of each stream in a
- * round. Returns false if the output is full; the next step then goes on with
- * the next stream.
+ * Send REPAIR requests to the holders, a few ranges per stream and round.
+ * Return false if the output is full; the next step resumes the round.
  */
 bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn);
 

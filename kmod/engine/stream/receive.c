@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Packets about streams that arrive: DATA, STATUS and REPAIR. region.c says how
- * streams work.
+ * Receive path for DATA, STATUS and REPAIR: fragment reassembly, duplicate
+ * detection and ACK scheduling. region.c has an overview of the stream
+ * protocol.
  */
 #include "stream/receive.h"
 #include "base/epoch.h"
@@ -13,21 +14,27 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* Makes the message that the item @it is of, whose first item is @first. */
+/*
+ * Create the message that item @it belongs to, starting at sequence number
+ * @first.
+ */
 static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 				  u32 origin, u64 first,
 				  const struct gpe_item *it)
 {
 	struct gpe_msg *msg, *before = gpe_msg_last(s);
 
-	/* No other message may overlap with this one. */
+	/* The sequence ranges of messages must not overlap. */
 	if (!gpe_msg_beyond(s, first))
 		before = gpe_msg_floor(s, first + it->n_frags - 1);
 	if (before && gpe_msg_last_seq(before) >= first) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return NULL;
 	}
-	/* Only a closing epoch has a cut, and its items may use the reserve. */
+	/*
+	 * Repairs in a closing epoch, which has a cut, may use the backlog
+	 * reserve.
+	 */
 	msg = gpe_backlog_full(ctx, s->cut != U64_MAX) ?
 		      NULL :
 		      gpe_msg_new(ctx, it->type);
@@ -62,12 +69,15 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 	return msg;
 }
 
-/* Takes over what only the first fragment carries; false without memory. */
+/* Store the ordering extension of the first fragment; false if out of memory. */
 static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		       const struct gpe_item *it)
 {
 	if (!gpe_set_empty(it->vec_mask)) {
-		/* An earlier attempt may have failed to copy the payload. */
+		/*
+		 * Already allocated if an earlier attempt failed to copy the
+		 * payload.
+		 */
 		msg->vec = msg->vec ?: gpe_cell_get(ctx, sizeof(*msg->vec));
 		if (!msg->vec) {
 			gpe_count(ctx, GPE_CNT_DROP_NOMEM);
@@ -82,7 +92,7 @@ static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	return true;
 }
 
-/* The block that fragment @idx of @msg belongs to; NULL without memory. */
+/* Find or allocate the block for fragment @idx of @msg; NULL if out of memory. */
 static struct gpe_fragblk *gpe_rx_blk(struct gpe_ctx *ctx, struct gpe_msg *msg,
 				      u32 idx)
 {
@@ -102,7 +112,7 @@ static struct gpe_fragblk *gpe_rx_blk(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	return blk;
 }
 
-/* Adds a fragment to @msg; false if it was there, or without memory. */
+/* Add a fragment to @msg. Return false for a duplicate, or if out of memory. */
 static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 			const struct gpe_item *it, void *packet)
 {
@@ -184,9 +194,9 @@ bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
 		return false;
 	}
 	/*
-	 * A node in doubt still accepts repairs: it is wedged, so it delivers
-	 * none of them yet. A packet that comes before all groups are open is dropped,
-	 * and will be sent again.
+	 * A revalidating node still accepts repairs: it is wedged and delivers
+	 * none of them yet. Packets that arrive before all groups have been
+	 * moved to the epoch are dropped, and recovered by retransmission.
 	 */
 	if ((ctx->revalidating && !repair) || ctx->opening.active ||
 	    (ctx->state == GPE_ST_NORMAL) == repair) {
@@ -212,11 +222,11 @@ struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 	return rgn;
 }
 
-/* The sender of @s has told its stable mark. */
+/* Apply the stable mark that the sender of @s has announced. */
 static void gpe_told_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s, u64 stable)
 {
-	/* An item that is missing here cannot be stable. */
+	/* An item that this node lacks cannot be stable. */
 	if (stable > s->cum)
 		stable = s->cum;
 	if (stable > s->stable) {
@@ -226,7 +236,7 @@ static void gpe_told_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 }
 
-/* Decides when to acknowledge the items that have arrived. */
+/* Schedule an immediate or a delayed ACK for the items received. */
 static void gpe_rx_ack_when(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
@@ -243,8 +253,9 @@ static void gpe_rx_ack_when(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Messages of order none may be delivered in any sequence. So the groups get
- * them as soon as they are complete, even if earlier items are missing.
+ * Queue complete messages of order none for dispatch even though earlier items
+ * are missing. They have no ordering constraint, so this avoids head-of-line
+ * blocking.
  */
 static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 			 const struct gpe_pkt_data *d)
@@ -256,7 +267,7 @@ static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 
 		if (d->base + i <= s->cum)
 			continue;
-		/* The stored message counts: the item may contradict it. */
+		/* Trust the stored message: the item may contradict it. */
 		msg = gpe_msg_at(s, d->base + i);
 		if (msg && msg->type == GPE_IT_DATA && msg->level == GPE_NONE &&
 		    msg->n_received == msg->n_frags && !msg->dispatched &&

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Packets about streams that arrive: items, how far a stream goes, and requests
- * for repairs. Part of stream/, which uses only base/ and wire/.
- */
+/* Receive path of streams: DATA, STATUS and REPAIR packets. */
 #ifndef GPE_STREAM_RECEIVE_H
 #define GPE_STREAM_RECEIVE_H
 
@@ -17,14 +14,15 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 /*
- * May this packet change streams now? Packets with @repair are for a closing
- * epoch, all others for an open one. A packet that may not is counted.
+ * Return true if @pkt may change stream state now; otherwise count it as
+ * dropped. @repair packets are valid only while the epoch is closing, all
+ * others only while it is open.
  */
 bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 		    bool repair);
 /*
- * The region that a packet is about, which is made if necessary, and the rank
- * of the packet's sender; NULL if the sender or this node is not in it.
+ * Find or create the region of a packet, and store the sender's rank in *@rank.
+ * Return NULL on failure, or if the sender or this node is not in the region.
  */
 struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 				 struct gpe_set mask, bool dir, u32 *rank);

@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Regions: finding, making and freeing them, and how much room they have.
+ * Reliable multicast within a region: the region table and the send window.
  *
- * In a region, each node has a stream to all others: reliable, numbered items,
- * within one epoch. A receiver acknowledges the items that it has without a
- * gap, and names those that are missing beyond (as in RFC 2018). The sender
- * sends these again, to the nodes that have asked. The lowest acknowledgement
- * of all receivers is the stable mark; no node keeps items below it. After the
- * last item, the sender tells the mark by a STATUS, and repeats that until
- * every receiver has confirmed it. Then the stream is settled: it needs neither
- * timers nor packets.
+ * In a region, each node has a stream of sequenced items to all the others,
+ * valid for one epoch. A receiver sends cumulative ACKs with NACK ranges for
+ * the gaps (compare RFC 2018). The sender retransmits to the receivers that
+ * have sent NACKs. The lowest cumulative ACK is the stable mark; no node
+ * buffers items up to it for retransmission. After the last item, the sender
+ * announces the mark by STATUS until every receiver has acknowledged it. The
+ * stream is then idle and needs neither timers nor packets.
  *
- *	numbered ----> sent ----> acknowledged by all = stable ----> settled
- *	   window        cwnd                           STATUS until confirmed
+ *	sequenced ----> sent ----> acknowledged by all = stable ----> idle
+ *	  send window    cwnd                            STATUS until acknowledged
  *
- * The retransmission timer is that of RFC 6298, with Karn's rule. The
- * congestion window grows and shrinks as in RFC 5681, but not below a minimum,
- * since packets are lost by noise as often as by congestion.
+ * The retransmission timer follows RFC 6298, with Karn's algorithm. Congestion
+ * control follows RFC 5681, but with a high minimum window, because random loss
+ * is as common here as congestion.
  */
 #include "stream/region.h"
 #include "base/epoch.h"
@@ -25,7 +24,7 @@
 #include "stream/cut.h"
 #include "stream/store.h"
 
-/* The congestion window of a new region, items. */
+/* Initial congestion window, items. */
 #define GPE_CWND_INIT	64
 
 static_assert(GPE_FRAG_MIN * GPE_WINDOW_DATA >= GPE_MSG_MAX);
@@ -209,7 +208,7 @@ u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks)
 	return paths;
 }
 
-/* Drops messages that wait for total order. */
+/* Release a list of messages that wait for the total order. */
 static void gpe_list_put(struct gpe_ctx *ctx, struct list_head *list)
 {
 	struct gpe_msg *msg, *next;
@@ -226,7 +225,7 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u32 i;
 
 	gpe_timer_cancel(ctx, &rgn->timer);
-	/* Stages that wait for this region go on by the end of the epoch. */
+	/* Detach waiting stages; the end of the epoch completes them. */
 	while (!list_empty(&rgn->closing))
 		list_del_init(rgn->closing.next);
 	while (!list_empty(&rgn->waits))

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Regions. A region is a set of nodes of the current epoch; each of them has a
- * stream of numbered items to all others. Part of stream/, which uses only
- * base/ and wire/.
+ * Regions and streams. A region is a set of nodes of the current epoch, each of
+ * which has a reliable stream of sequenced items to all the others.
  */
 #ifndef GPE_STREAM_REGION_H
 #define GPE_STREAM_REGION_H
@@ -12,31 +11,26 @@
 #include "base/ctx.h"
 
 /**
- * struct gpe_stream - the items of one sender to one region
- * @msgs: messages, received or own, until they are both stable and dispatched
+ * struct gpe_stream - the items of one sender in one region
+ * @msgs: messages in sequence order, kept until both stable and dispatched
  * @hint: the message that was looked up last
- * @cum: all items up to this one are here
- * @next: the first item that is not dispatched yet. An item is dispatched when
- *	the groups or the directory have taken it
- * @stable: the stable mark: every node of the region has all items up to it.
- *	The sender knows it from acknowledgements, the others are told
- * @top: the highest item that is known to exist
- * @marked_change: highest change of a marker that was dispatched
- * @stable_change: highest change of a marker that is stable: all nodes have the
- *	marker and all items before it
- * @unordered: total messages that were dispatched and have no record yet, in
- *	sequence
- * @n_to_order: at the sequencer: how many of these are still to be put into a
- *	record
- * @to_order_safe: one of @n_to_order is safe
- * @n_early: messages that were taken before their turn, and are still beyond
- *	@next
- * @cut: closing epoch: last item that belongs to it; else U64_MAX
- * @holder: closing epoch: rank of a node that holds all items up to @cut
- * @ack_due: an acknowledgement is to be sent now
- * @deferred: the next item waits for a change of the directory, or for memory
- * @unacked: items received since the last acknowledgement
- * @nack_high, @nack_at: from @nack_at on, missing items up to @nack_high are asked for
+ * @cum: cumulative ACK point: all items up to this one have been received
+ * @next: first item not yet dispatched to its group or to the directory
+ * @stable: stable mark: every node of the region has all items up to this one.
+ *	The sender derives it from ACKs and announces it to the receivers
+ * @top: highest sequence number known to exist
+ * @marked_change: highest log index of a dispatched marker
+ * @stable_change: highest log index of a stable marker
+ * @unordered: dispatched total messages without an order record, in sequence
+ * @n_to_order: sequencer: how many of those still need an order record
+ * @to_order_safe: one of the @n_to_order messages is safe
+ * @n_early: messages dispatched out of sequence that are still beyond @next
+ * @cut: last item that belongs to the closing epoch; U64_MAX while it is open
+ * @holder: closing epoch: rank of a node that has all items up to @cut
+ * @ack_due: send an ACK now
+ * @deferred: the next item waits for a log entry or for memory
+ * @unacked: items received since the last ACK
+ * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
  */
 struct gpe_stream {
 	struct list_head msgs;
@@ -53,7 +47,7 @@ struct gpe_stream {
 	u32 n_early;
 	u64 cut;
 	u8 holder;
-	/* of other senders only */
+	/* remote senders only */
 	bool ack_due;
 	bool deferred;
 	u32 unacked;
@@ -62,17 +56,17 @@ struct gpe_stream {
 };
 
 /**
- * struct gpe_peerack - what another node has said about the own stream
- * @cum: it has all items up to this one
- * @stable: the stable mark that it has confirmed
- * @progress_ns: when one of these grew, or when the node had confirmed everything
- * @nack_high: highest missing item that it has asked for
- * @rtx_cum, @rtx_missing: @cum, and the number of missing items, at the last
- *	repair
- * @backoff: repairs in a row that have changed neither of them
- * @rtx_at: items that were sent again are not repeated before this time
- * @rtx: items to be sent again, @n_rtx ranges. In a closing epoch they
- *	may be of any stream: @rtx.origin is the rank of its sender
+ * struct gpe_peerack - the sender's state for one receiver of its stream
+ * @cum: the receiver's cumulative ACK
+ * @stable: the stable mark that the receiver has acknowledged
+ * @progress_ns: when @cum or @stable last advanced, or nothing was outstanding
+ * @nack_high: highest item that the receiver has NACKed
+ * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
+ *	retransmission
+ * @backoff: consecutive retransmissions that have improved neither of the two
+ * @rtx_at: earliest time for retransmitting an item again
+ * @rtx: retransmission queue, @n_rtx ranges. In a closing epoch a range may be
+ *	of any stream; @rtx.origin is the rank of its sender
  */
 struct gpe_peerack {
 	u64 cum;
@@ -92,14 +86,13 @@ struct gpe_peerack {
 };
 
 /**
- * enum gpe_region_pending - what the streams of a region have for the groups
- * @GPE_PENDING_ITEMS: items in sequence, in the streams that gpe_region.ready
- *	names
- * @GPE_PENDING_STABLE: the stable mark of a stream has moved
- * @GPE_PENDING_WINDOW: the own stream has room again
+ * enum gpe_region_pending - events of a region for group/
+ * @GPE_PENDING_ITEMS: the streams in gpe_region.ready have items to dispatch
+ * @GPE_PENDING_STABLE: the stable mark of a stream has advanced
+ * @GPE_PENDING_WINDOW: the send window has opened
  *
- * Streams only note this. The groups fetch it in the same step, by
- * gpe_dispatch_poll().
+ * Streams do not call up into group/; gpe_dispatch_poll() collects these flags
+ * in the same step.
  */
 enum gpe_region_pending {
 	GPE_PENDING_ITEMS = 1,
@@ -108,33 +101,31 @@ enum gpe_region_pending {
 };
 
 /**
- * struct gpe_region - a set of nodes of the current epoch
- * @rb: in the node's tree, by @mask and @dir
- * @mask: its nodes by rank. Together with @dir this is also the region's id, so
- *	nodes need not agree on one
- * @dir: the directory's region, which carries its log; @mask is all nodes
- * @stream: one for each node in @mask, by gpe_set_index()
- * @ack: for each of these nodes, what it has confirmed of the own stream
+ * struct gpe_region - a set of nodes of the current epoch, with their streams
+ * @rb: node in the region tree, keyed by @mask and @dir
+ * @mask: the ranks. With @dir this is also the region's id on the wire, so no
+ *	id has to be negotiated
+ * @dir: the region of the directory log; @mask is all nodes
+ * @stream: one per node in @mask, indexed by gpe_set_index()
+ * @ack: per node in @mask, its acknowledgement state for this node's stream
  * @pending: enum gpe_region_pending
- * @ready: ranks whose streams have items in sequence that were not taken yet
- * @early: complete messages of order none that have items missing before them,
- *	by gpe_msg.q
- * @recs: items of the total order, not applied yet, in sequence: the
- *	sequencer's records, and its own total messages, which need none
+ * @ready: ranks whose streams have in-order items to dispatch
+ * @early: complete messages of order none behind a gap, linked by gpe_msg.q
+ * @recs: unapplied items of the total order, in sequence: the sequencer's order
+ *	records, and its own total messages, which need no record
  * @rec_pos: offset of the next entry in the first record of @recs
- * @rec_left: messages that this entry still orders, 0: it was not begun
- * @rec_done: place in the sequencer's stream of the last record that is done
- * @waits: stages that wait for a record, or for something to be stable
- * @mark_change: the change that the next marker in the own stream has to name
- * @closing: stages that wait for markers of this region before they close, by
- *	change
+ * @rec_left: messages that this entry has yet to order, 0: not started
+ * @rec_done: sequence number of the last fully applied order record
+ * @waits: stages that wait for an order record or for stability
+ * @mark_change: log index for the next marker in this node's stream
+ * @closing: closing stages that wait for markers of this region, by log index
  */
 struct gpe_region {
 	struct rb_node rb;
-	struct list_head all; /* in ctx->regions */
-	struct list_head work; /* in ctx->work_regions when it has work */
+	struct list_head all; /* in gpe_region_table.list */
+	struct list_head work; /* in gpe_region_table.work */
 	struct list_head
-		pending_link; /* in ctx->fresh_regions while there are @news */
+		pending_link; /* in gpe_region_table.pending */
 	struct list_head early;
 	u8 pending;
 	struct gpe_timer timer;
@@ -144,10 +135,10 @@ struct gpe_region {
 	bool dir;
 	u32 n;
 	struct gpe_stream *stream;
-	struct gpe_stream *own; /* of these, the one of this node */
+	struct gpe_stream *own; /* this node's entry in @stream */
 	struct gpe_peerack *ack;
 
-	/* order and markers: only group/ uses these */
+	/* total order and markers: used by group/ only */
 	struct list_head recs;
 	u32 rec_pos;
 	u32 rec_left;
@@ -158,34 +149,31 @@ struct gpe_region {
 	struct list_head mark_work; /* in ctx->mark_regions */
 	struct list_head closing;
 
-	/* sending the own stream */
+	/* transmit state of this node's stream */
 	u64 tx_next;		/* first item not yet sent */
-	u64 push_seq;		/* items up to this one are not held */
-	u64 uncork_at; /* when held items are sent, U64_MAX: none are */
-	u64 sent_at;		/* when the last message was numbered */
-	u32 burst; /* messages numbered in quick succession, with
-				 * none received in between; see
-				 * gpe_tx_numbered()
-				 */
-	u32 inflight_data;	/* numbered and not stable */
+	u64 push_seq;		/* items up to this one bypass the cork */
+	u64 uncork_at; /* cork timeout, U64_MAX: not corked */
+	u64 sent_at;		/* when the last message was queued */
+	u32 burst; /* recent sends; reset by a received message */
+	u32 inflight_data;	/* sequenced items that are not stable */
 	u32 inflight_ctl;
-	u32 cwnd;		/* congestion window: items sent, not stable */
-	u64 recover;		/* a loss before this item leaves @cwnd as it is */
-	u64 srtt_ns;		/* smoothed round trip, 0: no sample yet */
+	u32 cwnd;		/* congestion window, items */
+	u64 recover;		/* losses before this item leave @cwnd alone */
+	u64 srtt_ns;		/* smoothed RTT, 0: no sample yet */
 	u64 rto_ns;
 	u64 rtt_seq;		/* item being timed, 0: none */
 	u64 rtt_sent;
-	struct gpe_set status_to; /* ranks to send a STATUS to */
-	u64 rto_at;		/* U64_MAX: all is confirmed */
-	u64 busy_ns;		/* since when not all is confirmed */
-	u64 stall_check_at; /* next look for nodes that confirm nothing */
-	u64 ack_at;		/* delayed acknowledgements, U64_MAX: none */
+	struct gpe_set status_to; /* ranks that need a STATUS */
+	u64 rto_at;		/* expiry; U64_MAX: nothing outstanding */
+	u64 busy_ns;		/* since when items are outstanding */
+	u64 stall_check_at; /* next check for stalled receivers */
+	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
 
-	/* closing epoch: fetching what is missing, in rounds */
-	u64 repair_at;		/* when the next round begins, U64_MAX: none */
-	struct gpe_set fetched; /* streams that this round is done with */
-	u32 n_fetched; /* the same: entries of ctx->early */
-	u64 fetch_wait_ns; /* how long answers may take, 0: none missing */
+	/* closing epoch: rounds of REPAIR requests */
+	u64 repair_at;		/* start of the next round, U64_MAX: none */
+	struct gpe_set fetched; /* streams already handled in this round */
+	u32 n_fetched; /* early messages handled in this round */
+	u64 fetch_wait_ns; /* longest reply timeout, 0: nothing missing */
 };
 
 static inline struct gpe_stream *gpe_stream(struct gpe_region *rgn, u32 rank)
@@ -193,54 +181,53 @@ static inline struct gpe_stream *gpe_stream(struct gpe_region *rgn, u32 rank)
 	return &rgn->stream[gpe_set_index(rgn->mask, rank)];
 }
 
-/* State of the own stream at @rank, as far as that has confirmed it. */
+/* Return the acknowledgement state of receiver @rank for this node's stream. */
 static inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn, u32 rank)
 {
 	return &rgn->ack[gpe_set_index(rgn->mask, rank)];
 }
 
-/* This node's own stream. */
 static inline struct gpe_stream *gpe_own_stream(struct gpe_region *rgn)
 {
 	return rgn->own;
 }
 
-/* All ranks of the region but this node's. */
+/* Return the ranks of the region other than this node. */
 static inline struct gpe_set gpe_others(const struct gpe_region *rgn)
 {
 	return gpe_set_minus(rgn->mask, gpe_set_of(rgn->self));
 }
 
 /*
- * Finds a region, or makes it. NULL: there is no memory, there are too many
- * regions, or this node is not in @mask.
+ * Find or create a region. Return NULL if out of memory, if the table is full,
+ * or if this node is not in @mask.
  */
 struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 				  bool dir);
 struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 				   bool dir);
-/* Is there room to number @n more items now? @ctl: they are control items. */
+/* Return true if the send window admits @n more data items, or control items. */
 bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
 /*
- * Acknowledges items of @s at once: views or safe messages wait until something
- * in it is known to be stable.
+ * Acknowledge @s immediately, because a view change or a safe message waits for
+ * its items to become stable.
  */
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s);
-/* Frees all regions, since their epoch is over. */
+/* Free all regions at the end of their epoch. */
 void gpe_region_free_all(struct gpe_ctx *ctx);
-/* Notes @news for the groups. */
+/* Raise the events @flags (enum gpe_region_pending) for group/. */
 void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u8 news);
-/* Notes that the region has something to send. */
+/* Queue @rgn for gpe_region_pump(): it has packets to send. */
 void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* Sets the region's timer to the earliest of its times. */
+/* Set the region's timer to the earliest of its timeouts. */
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* The paths to these ranks, as a mask. */
+/* Return the mask of the active paths to @ranks. */
 u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks);
 /*
- * The retransmission timeout without back-off, ns: three round trips, or a
- * little more than one if round trips are long.
+ * Return the retransmission timeout without backoff, in ns: three RTTs, falling
+ * to little more than one RTT on slow networks.
  */
 u64 gpe_rto_base(const struct gpe_region *rgn);
 

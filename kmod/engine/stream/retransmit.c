@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Lost items: when they are asked for, and when they are sent again. */
+/*
+ * Loss recovery: NACK generation, retransmission backoff and congestion
+ * response.
+ */
 #include "stream/retransmit.h"
 #include "base/epoch.h"
 #include "base/ctx.h"
@@ -7,12 +10,9 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* The congestion window is never smaller, items. */
+/* Minimum congestion window, items. */
 #define GPE_CWND_MIN	32
-/*
- * The pauses between repairs without an effect grow up to the one of this
- * number.
- */
+/* Maximum of gpe_peerack.backoff; the interval doubles every second step. */
 #define GPE_TRIES_MAX	20
 
 bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -64,7 +64,7 @@ void gpe_rtx_add(struct gpe_peerack *pa, u64 from, u64 to, u8 origin)
 	pa->n_rtx++;
 }
 
-/* How many items an acknowledgement names as missing. */
+/* Return the number of items that @ack reports as missing. */
 static u64 gpe_nack_sum(const struct gpe_pkt_ack *ack)
 {
 	u64 sum = 0;
@@ -76,9 +76,10 @@ static u64 gpe_nack_sum(const struct gpe_pkt_ack *ack)
 }
 
 /*
- * May items that were sent again be sent once more? Not before an answer can
- * have arrived. As long as repairs have no effect, the pause between them
- * grows: a path may lose all large datagrams until it is known to be narrow.
+ * Return true if items that were already retransmitted may be retransmitted
+ * again. That takes at least one RTT, and backs off exponentially while
+ * retransmissions have no effect: a PMTU black hole drops all large datagrams
+ * until it is detected.
  */
 static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 			    struct gpe_peerack *pa,
@@ -101,7 +102,7 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 	return true;
 }
 
-/* Reduces the congestion window, once for all losses of the same time. */
+/* Reduce the congestion window, once per window of data (RFC 6582). */
 static void gpe_cwnd_cut(struct gpe_region *rgn, u64 lost)
 {
 	if (lost < rgn->recover)
@@ -118,10 +119,10 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	if (!ack->n)
 		return;
-	/* If not, send only items that were not asked for before. */
+	/* During backoff, serve only items that are NACKed for the first time. */
 	if (!gpe_rtx_backoff(ctx, rgn, pa, ack))
 		have = max(have, pa->nack_high);
-	/* If repairs had no effect, a few items show whether any arrive. */
+	/* If retransmissions have had no effect, probe with a few items only. */
 	if (pa->backoff > 1)
 		last = min(last, pa->cum + GPE_ACK_EVERY);
 	for (i = 0; i < ack->n; i++) {
@@ -135,7 +136,10 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		first = first ?: from;
 	}
 	if (first) {
-		/* Karn's rule: the answer may be one to the repair. */
+		/*
+		 * Karn's algorithm: the next ACK is ambiguous, so take no
+		 * sample.
+		 */
 		rgn->rtt_seq = 0;
 		gpe_cwnd_cut(rgn, first);
 		gpe_region_schedule(ctx, rgn);

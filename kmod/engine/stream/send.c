@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Numbers new items of the own stream, and writes all datagrams about streams.
+ * Transmit path of streams: sequencing, corking, and DATA, ACK and STATUS
+ * output.
  */
 #include "stream/send.h"
 #include "base/epoch.h"
@@ -13,10 +14,10 @@
 #include "stream/store.h"
 
 /*
- * Notes whether @msg may be held for a batch, see gpe_tx_cork(). A pause does
- * not end a streak, but shortens it by one for each GPE_BURST_NS. Otherwise a
- * sender that has to wait while its last batch is delivered, as on a machine
- * with few processors, would begin each batch with GPE_BURST single messages.
+ * Update the burst estimate that gpe_tx_cork() uses. A pause does not end a
+ * burst but decays it by one per GPE_BURST_NS. Otherwise a sender that is
+ * descheduled while its last batch is delivered, as on a machine with few CPUs,
+ * would start each batch with GPE_BURST single-message datagrams.
  */
 static void gpe_tx_numbered(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    const struct gpe_msg *msg)
@@ -36,14 +37,14 @@ static void gpe_tx_numbered(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Are new messages to be held, so that many small ones share a datagram? They
- * are in two cases: if they follow each other too quickly to be answers; or if
- * so many items are not stable yet that receivers acknowledge without delay,
- * and that releases the messages (Nagle's rule, RFC 896).
+ * Return true if new messages should be delayed so that several share a
+ * datagram. That is so in a burst, which is too fast to be request-response
+ * traffic, and when enough items are in flight to trigger an immediate ACK,
+ * which then uncorks the stream (Nagle's algorithm, RFC 896).
  *
- * Control items are sent at once, since views and order depend on them, and so
- * is all that is in front of them. Large messages are held, too: they fill
- * datagrams by themselves, but these can then share a packet of the host.
+ * A control item flushes the stream, since views and ordering wait for it.
+ * Large messages are corked too, so that their datagrams can share a GSO
+ * packet.
  */
 static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -86,16 +87,16 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 	gpe_set_add(&rgn->ready, ctx->ep.self);
 	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
-	/* If it is held, it goes with later ones, or by the region's timer. */
+	/* A corked message is sent with later ones, or by the region's timer. */
 	if (rgn->n > 1 && !gpe_tx_cork(ctx, rgn))
 		gpe_region_schedule(ctx, rgn);
 }
 
 /*
- * Writes one datagram with items of the stream of @origin: from *@from on, at
- * most up to @to, as many as fit. *@from moves on. Returns false if the output
- * is full. Items that are not here are left out: a node may ask for more than
- * this one holds.
+ * Send one datagram to @ranks with as many items of the stream of @origin as
+ * fit, from *@from to at most @to, and advance *@from. Skip items that this
+ * node lacks: a peer may request more than it holds. Return false if the output
+ * is full.
  */
 static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
@@ -153,13 +154,13 @@ static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		      repair, n);
 	gpe_wire_close(p, len);
 	gpe_send_end(ctx, n && paths ? len : 0);
-	/* Callers pass &rgn->tx_next for new items, else a repair's range. */
+	/* Callers pass &rgn->tx_next for new items only. */
 	ctx->counters[from == &rgn->tx_next ? GPE_CNT_TX_ITEMS :
 					      GPE_CNT_TX_RETRANSMITS] += n;
 	return true;
 }
 
-/* Sends new items to all others, as far as the congestion window allows. */
+/* Multicast new items, as far as the congestion window allows. */
 static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
@@ -186,7 +187,7 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
-/* Sends items again to @rank, which has asked for them. */
+/* Retransmit the items that @rank has requested. */
 static bool gpe_tx_repair(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 			  bool closing)
 {
@@ -273,7 +274,7 @@ static bool gpe_tx_acks(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
-/* Writes all that is due in a region; false if the output is full. */
+/* Send all pending packets of @rgn; return false if the output is full. */
 static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (ctx->state != GPE_ST_NORMAL)
@@ -285,7 +286,7 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 void gpe_region_pump(struct gpe_ctx *ctx)
 {
-	/* All stays due while the node is in doubt, or opens its epoch. */
+	/* Keep the work queued while the node revalidates or opens its epoch. */
 	if (ctx->state == GPE_ST_NORMAL && !gpe_data_enabled(ctx))
 		return;
 	while (!list_empty(&ctx->work_regions)) {

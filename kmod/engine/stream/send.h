@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Sending: new items get their numbers, and all packets about streams are
- * written. Part of stream/, which uses only base/ and wire/.
- */
+/* Transmit path of streams. */
 #ifndef GPE_STREAM_SEND_H
 #define GPE_STREAM_SEND_H
 
@@ -12,16 +9,16 @@ struct gpe_region;
 struct gpe_ctx;
 
 /*
- * Makes @msg the next one of the own stream, and takes the caller's reference.
- * @msg has its n_frags, len, and buf or inl. The caller has found room by
- * gpe_region_has_window(). The groups of this node get the message as news of the
- * region, see enum gpe_region_pending.
+ * Append @msg to this node's stream, consuming the caller's reference. The
+ * caller has set n_frags, len, and buf or inl, and has checked
+ * gpe_region_has_window(). Local groups get the message through
+ * GPE_PENDING_ITEMS.
  */
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg);
-/* Writes the datagrams that are due, for all regions. */
+/* Send the pending packets of all regions. */
 void gpe_region_pump(struct gpe_ctx *ctx);
-/* Messages that are held for a batch are held no longer. */
+/* Uncork @rgn: transmit the messages that were delayed for batching. */
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn);
 
 #endif /* GPE_STREAM_SEND_H */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The messages that a stream holds: a list in order of sequence numbers.
+ * Reassembly and retransmission buffer of a stream: a list of messages sorted
+ * by sequence number.
  *
- * Items arrive, are taken and become stable in this order. So the next message
- * that is looked up is mostly the last one, or a neighbour of the one that was
- * looked up before.
+ * Items mostly arrive, are dispatched and become stable in order, so a lookup
+ * nearly always hits the tail or a neighbour of the previous lookup.
  */
 #include "stream/store.h"
 #include "base/epoch.h"
@@ -13,7 +13,7 @@
 #include "wire/packet.h"
 #include "stream/region.h"
 
-/* A message that is likely to be near @seq, to begin the search there. */
+/* Return the best starting point for a search for @seq: head, tail or hint. */
 static struct gpe_msg *gpe_msg_near(struct gpe_stream *s, u64 seq)
 {
 	struct gpe_msg *first, *last;
@@ -95,7 +95,10 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		hurry = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
-	/* Views and safe messages of other nodes may wait to hear of this. */
+	/*
+	 * Announce the mark: views or safe messages on other nodes may wait for
+	 * it.
+	 */
 	if (hurry && own && rgn->n > 1) {
 		rgn->status_to = gpe_others(rgn);
 		gpe_region_schedule(ctx, rgn);
@@ -119,7 +122,7 @@ struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken)
 			return NULL;
 		if (!msg->early)
 			return msg;
-		/* This one was taken before its turn. */
+		/* Skip a message that was already dispatched out of sequence. */
 		msg->early = false;
 		s->n_early--;
 	}
@@ -174,7 +177,7 @@ u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 		if (at) {
 			end = seq;
 		} else {
-			/* All is missing up to the next message here. */
+			/* The gap extends to the next stored message. */
 			msg = gpe_msg_floor(s, seq);
 			msg = msg ? gpe_msg_next(s, msg) : gpe_msg_first(s);
 			end = msg ? min(to, msg->first_seq - 1) : to;

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * The messages that a stream holds. Part of stream/, which uses only base/ and
- * wire/.
- */
+/* Reassembly and retransmission buffer of a stream. */
 #ifndef GPE_STREAM_STORE_H
 #define GPE_STREAM_STORE_H
 
@@ -36,7 +33,7 @@ static inline struct gpe_msg *gpe_msg_next(const struct gpe_stream *s,
 		       list_entry(msg->seq.next, struct gpe_msg, seq);
 }
 
-/* Is nothing here from item @seq on? So it is if items arrive in order. */
+/* Return true if no stored message reaches @seq, as when items arrive in order. */
 static inline bool gpe_msg_beyond(const struct gpe_stream *s, u64 seq)
 {
 	const struct gpe_msg *last = gpe_msg_last(s);
@@ -44,12 +41,9 @@ static inline bool gpe_msg_beyond(const struct gpe_stream *s, u64 seq)
 	return !last || gpe_msg_last_seq(last) < seq;
 }
 
-/*
- * The message that item @seq belongs to, or else the last one before it; or
- * NULL.
- */
+/* Return the last message that starts at or before @seq, or NULL. */
 struct gpe_msg *gpe_msg_floor(struct gpe_stream *s, u64 seq);
-/* The message that item @seq belongs to, or NULL. */
+/* Return the message that contains item @seq, or NULL. */
 static inline struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
 {
 	struct gpe_msg *msg = gpe_msg_beyond(s, seq) ? NULL :
@@ -58,18 +52,15 @@ static inline struct gpe_msg *gpe_msg_at(struct gpe_stream *s, u64 seq)
 	return msg && gpe_msg_last_seq(msg) >= seq ? msg : NULL;
 }
 
-/*
- * The message that item @seq belongs to, or NULL. @msg is the one that the item
- * before belongs to, or NULL if that is not known.
- */
+/* Like gpe_msg_at(), for iteration: @msg contains the previous item, or is NULL. */
 struct gpe_msg *gpe_msg_follow(struct gpe_stream *s, struct gpe_msg *msg,
 			       u64 seq);
-/* Enters @msg behind @before, the last one in front of it, or NULL. */
+/* Insert @msg after @before, or at the head if @before is NULL. */
 static inline void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *before,
 				  struct gpe_msg *msg)
 {
 	list_add(&msg->seq, before ? &before->seq : &s->msgs);
-	/* This message, or the one before it, will be looked up next. */
+	/* The next lookup will be for this message or its predecessor. */
 	if (!s->hint)
 		s->hint = msg;
 }
@@ -77,16 +68,15 @@ static inline void gpe_msg_insert(struct gpe_stream *s, struct gpe_msg *before,
 void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 		    struct gpe_msg *msg);
 /*
- * The next message in sequence that is complete and was not taken yet, or NULL.
- * @taken: the one that this function has returned before, which is taken now;
- * NULL at the beginning.
+ * Mark @done as dispatched, and return the next complete in-order message, or
+ * NULL. @done is the result of the previous call, or NULL to start.
  */
 struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken);
-/* The part of gpe_stream_trim() that is not inline. */
+/* Slow path of gpe_stream_trim(). */
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s);
 
-/* Drops messages that are both stable and dispatched. */
+/* Release the messages that are both stable and dispatched. */
 static inline void gpe_stream_trim(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				   struct gpe_stream *s)
 {
@@ -96,18 +86,15 @@ static inline void gpe_stream_trim(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_stream_trim_stable(ctx, rgn, s);
 }
 
-/* Does @it agree with what other fragments have said about this message? */
+/* Return true if fragment @it is consistent with the earlier fragments of @msg. */
 bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it);
 /*
- * Moves gpe_stream.cum over the items that have arrived. Fragments count one by
- * one: a message may be larger than the congestion window, so its first
- * fragments have to be acknowledged before the last ones are sent.
+ * Advance gpe_stream.cum over the contiguous items received. Fragments count
+ * individually: a message may exceed the congestion window, so its first
+ * fragments must be acknowledged before the last ones can be sent.
  */
 void gpe_stream_advance(struct gpe_stream *s);
-/*
- * The items from @seq to @to that are missing, in at most @max ranges; how
- * many.
- */
+/* Fill @r with up to @max gaps between @seq and @to; return their number. */
 u32 gpe_stream_gaps(struct gpe_stream *s, u64 seq, u64 to, struct gpe_range *r,
 		    u32 max);
 

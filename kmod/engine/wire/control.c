@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The bodies of control packets as bytes. Bytes from the network are not
- * trusted. A packet that passes the checks is within the limits on which other
- * files rely: ranks are below GPE_NODES_MAX, epochs below GPE_EPOCH_LIMIT, and
- * parts of a blob lie within it.
+ * Encoding and validation of control packets. Input from the network is
+ * untrusted. Other files rely on the checks here: ranks are below
+ * GPE_NODES_MAX, epochs are below GPE_EPOCH_LIMIT, and a part lies within its
+ * blob.
  */
 #include "wire/control.h"
 #include "base/epoch.h"
@@ -132,7 +132,7 @@ u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 	return GPE_BALLOT_LEN + v->len;
 }
 
-/* Does the part fit the whole blob? Parts begin at multiples of their size. */
+/* Return true if the part is aligned, within its blob, and of the right length. */
 static bool gpe_part_ok(const struct gpe_pkt_ballot *v)
 {
 	if (!v->total || v->total > GPE_BLOB_MAX || v->off >= v->total ||
@@ -141,7 +141,7 @@ static bool gpe_part_ok(const struct gpe_pkt_ballot *v)
 	return v->len == min_t(u32, v->total - v->off, GPE_BLOB_PART);
 }
 
-/* Are the fields set that this type of packet uses, and all others 0? */
+/* Return true if @v sets the fields that packet @type requires, and no others. */
 static bool gpe_ballot_ok(enum gpe_pkt_type type,
 			  const struct gpe_pkt_ballot *v)
 {
@@ -207,7 +207,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return GPE_MALFORMED;
 	if (v->parts && pkt->type != GPE_PK_GET)
 		return GPE_MALFORMED;
-	/* Only a decision can be asked for without its ballot. */
+	/* Only a decision can be requested without knowing its ballot. */
 	if (!v->ballot.id && v->kind != GPE_BK_DECISION)
 		return GPE_MALFORMED;
 	return 0;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * The layout of packets. kmod/docs/packets.rst says what the fields mean, and which
- * values they may have. Fields named zero must be 0. Each change here raises
- * GPE_VERSION.
+ * Wire format. kmod/docs/packets.rst gives the meaning and range of each field.
+ * Fields named zero must be 0. Any change here increments GPE_VERSION.
  */
 #ifndef GPE_WIRE_FORMAT_H
 #define GPE_WIRE_FORMAT_H
@@ -10,7 +9,7 @@
 #include "gpe.h"
 #include "wire/set.h"
 
-/* Bytes of struct gpe_w_@name, as an int: a size_t would widen each sum. */
+/* Size of struct gpe_w_@name, as an int so that sums are not widened to size_t. */
 #define GPE_LEN(name) ((int)sizeof(struct gpe_w_##name))
 
 struct gpe_w_vid {
@@ -33,7 +32,10 @@ struct gpe_w_node {
 	__be64 inc;
 } __packed;
 
-/* A datagram is this head and a body, @hdr_len bytes together, and then payload. */
+/*
+ * A datagram is this header and a body, together @hdr_len bytes, then the
+ * payload.
+ */
 struct gpe_w_head {
 	__be16 magic;
 	u8 version;
@@ -50,7 +52,7 @@ struct gpe_w_head {
 
 /* ---- bodies ---- */
 
-/* The name of the host follows. */
+/* Heartbeat; followed by the host name. */
 struct gpe_w_hb {
 	__be64 max_epoch;
 	__be64 nonce;
@@ -72,7 +74,7 @@ struct gpe_w_probe {
 	__be32 pad; /* and GPE_PROBE_LEASE_REQ */
 } __packed;
 
-/* PREPARE to PART. */
+/* Paxos messages, PREPARE to PART. */
 struct gpe_w_ballot {
 	__be64 closing;
 	__be64 nr;
@@ -94,14 +96,17 @@ struct gpe_w_range {
 	__be64 to;
 } __packed;
 
-/* DATA, with the heads of its items behind; ACK and STATUS, with ranges; REPAIR. */
+/*
+ * DATA (followed by item headers), ACK (followed by NACK ranges), STATUS,
+ * REPAIR.
+ */
 struct gpe_w_stream {
 	struct gpe_w_set region;
-	__be64 seq;		/* first item; ACK, STATUS: last one */
-	__be64 upto;		/* last stable item; REPAIR: last one wanted */
-	u8 nr;			/* rank of the origin; ACK, STATUS: ranges */
+	__be64 seq;		/* first item; ACK, STATUS: last item */
+	__be64 upto;		/* stable mark; REPAIR: last item requested */
+	u8 nr;			/* origin's rank; ACK, STATUS: range count */
 	u8 flags;
-	u8 items;		/* 0 but in DATA */
+	u8 items;		/* DATA only, else 0 */
 	u8 zero;
 } __packed;
 
@@ -138,8 +143,9 @@ struct gpe_w_lossy {
 /* ---- items of DATA ---- */
 
 /*
- * A message. Behind it stand, as far as it has them: the port of the one member that
- * it goes to, struct gpe_w_rpc, struct gpe_w_frag. Last is struct gpe_w_ext.
+ * Message header. Followed, where applicable, by the destination port of a
+ * unicast, struct gpe_w_rpc and struct gpe_w_frag, and always by struct
+ * gpe_w_ext.
  */
 struct gpe_w_msg {
 	u8 type;
@@ -162,7 +168,7 @@ struct gpe_w_frag {
 	__be32 len;
 } __packed;
 
-/* Ends before @rec or before @ranks if the message has no use for them. */
+/* Ordering extension; truncated before @rec or @ranks if those are not needed. */
 struct gpe_w_ext {
 	__be64 lamport;
 	__be64 rec;
@@ -170,7 +176,7 @@ struct gpe_w_ext {
 	u8 vec[];
 } __packed;
 
-/* Any other item. The content of MARK is a __be64, that of the others follows. */
+/* Control item. The content of MARK is a __be64; the other contents are below. */
 struct gpe_w_ctl {
 	u8 type;
 	u8 zero;
@@ -179,7 +185,7 @@ struct gpe_w_ctl {
 	u8 content[];
 } __packed;
 
-/* ORDER is a list of these: the next @n messages of @rank. */
+/* An order record is a list of these: the next @n messages come from @rank. */
 struct gpe_w_order {
 	u8 rank;
 	__be16 n;
@@ -193,7 +199,7 @@ struct gpe_w_open {
 struct gpe_w_props {
 	u8 order;
 	u8 orders;
-	u8 flags;		/* 1: resync, 2: founding */
+	u8 flags;		/* 1: resync, 2: state_pending */
 	u8 max_recipients;
 	__be32 state_bytes;
 	__be32 msg_max;
@@ -204,7 +210,7 @@ struct gpe_w_props {
 } __packed;
 
 struct gpe_w_ident {
-	u8 len;			/* bytes that follow; 0: there is no identity */
+	u8 len;			/* bytes that follow; 0: no identity */
 	__be32 pid;
 	__be32 uid;
 	__be32 gid;
@@ -217,13 +223,13 @@ struct gpe_w_position {
 } __packed;
 
 /*
- * Behind REQ stand: struct gpe_w_position for GPE_OP_XFER, or a user for GPE_OP_PERM; the
- * name; an identity; groups of users.
+ * Followed by struct gpe_w_position (GPE_OP_XFER) or a uid (GPE_OP_PERM), the
+ * group name, an identity, and the supplementary gids.
  */
 struct gpe_w_request {
 	u8 op;
 	u8 name_len;
-	__be16 reason; /* of a join, upper half: bytes of the identity */
+	__be16 reason; /* join: high byte is the identity's length */
 	__be32 port;
 	struct gpe_w_props props;
 	u8 cred_flags;
@@ -236,7 +242,10 @@ struct gpe_w_reject {
 	__be32 reason;
 } __packed;
 
-/* Behind LOG stand: properties and name, if it has a name; @n runs; identities. */
+/*
+ * Followed by properties and name (if @name_len), @n port ranges, and
+ * identities.
+ */
 struct gpe_w_log {
 	u8 op;
 	u8 name_len;
@@ -253,7 +262,7 @@ struct gpe_w_port_range {
 	__be16 reason;
 } __packed;
 
-/* ---- blobs; the directory's is in directory/snapshot.c ---- */
+/* ---- blobs; the directory snapshot is in directory/snapshot.c ---- */
 
 struct gpe_w_cut {
 	struct gpe_w_set region;
@@ -272,7 +281,7 @@ struct gpe_w_epoch_node {
 	__be16 zero;
 } __packed;
 
-/* The entries of the cut follow. */
+/* Paxos value; followed by the entries of the cut. */
 struct gpe_w_value {
 	__be64 closing;
 	__be64 epoch;
@@ -286,7 +295,7 @@ struct gpe_w_value {
 	struct gpe_w_epoch_node nodes[];
 } __packed;
 
-/* Entries as those of a cut follow, and then the value that was accepted. */
+/* Followed by @n_cut cut entries, then the previously accepted value. */
 struct gpe_w_promise {
 	__be64 epoch;
 	__be64 max_epoch;

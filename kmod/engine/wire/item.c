@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* The contents of control items and CREDIT packets as bytes. */
+/* Encoding and validation of control items and CREDIT packets. */
 #include "wire/item.h"
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "wire/packet.h"
 
-/* The highest signal that the exit status of a process can name. */
+/* The highest signal number that fits into a wait status. */
 #define GPE_SIGNAL_MAX		127
 
 static_assert(GPE_LOG_HEAD + GPE_PROPS_LEN + GPE_NAME_MAX + GPE_PORT_RANGE_LEN +
@@ -75,7 +75,7 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->slow_ms = be32_to_cpu(w->slow_ms);
 }
 
-/* Where the name begins in a request for @op. */
+/* Return the offset of the group name in a request for @op. */
 static u32 gpe_req_name(u8 op)
 {
 	return GPE_REQ_FIXED + (op == GPE_OP_XFER ? GPE_REQ_POSITION :
@@ -83,13 +83,13 @@ static u32 gpe_req_name(u8 op)
 						    0);
 }
 
-/* Bytes of the identity in a request. */
+/* Return the length of the identity in a request. */
 static u32 gpe_req_ident(const struct gpe_w_request *w)
 {
 	return gpe_op_enters(w->op) ? be16_to_cpu(w->reason) >> 8 : 0;
 }
 
-/* Does a request for @op say which groups its process is in? */
+/* Return true if a request for @op carries credentials. */
 static bool gpe_req_cred(u8 op)
 {
 	return gpe_op_enters(op) || op == GPE_OP_PERM;
@@ -214,8 +214,8 @@ bool gpe_props_ok(const struct gpe_w_props *w)
 }
 
 /*
- * May a request have this reason? Not that a node is gone: each node finds that
- * out by itself when an epoch begins.
+ * Return true if @reason is valid for @op. A node's departure never is: each
+ * node derives that from the new epoch.
  */
 static bool gpe_reason_ok(u8 op, u16 why)
 {
@@ -237,7 +237,10 @@ static bool gpe_reason_ok(u8 op, u16 why)
 	       why == GPE_REASON_EXIT;
 }
 
-/* A roll call and its answer have their operation, and then @len - 1 zeros. */
+/*
+ * Return true for a roll call or its reply: the opcode, then @len - 1 zero
+ * bytes.
+ */
 static bool gpe_is_rollcall(const u8 *p, u32 len)
 {
 	while (--len)
@@ -346,8 +349,8 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 }
 
 /*
- * Are the @len bytes at @p identities, one after the other, and does one begin at
- * @want? See gpe_log_ident().
+ * Return true if the @len bytes at @p are a sequence of valid identities, and
+ * @ref is 0 or refers to the start of one; see gpe_log_ident().
  */
 static bool gpe_idents_ok(const u8 *p, u32 len, u8 want)
 {
@@ -363,7 +366,7 @@ static bool gpe_idents_ok(const u8 *p, u32 len, u8 want)
 	return found;
 }
 
-/* Is entry @i of a change well formed, apart from its node and port? */
+/* Validate port range @i of a log entry, except for its rank and port. */
 static bool gpe_run_ok(u8 op, u32 i, u8 more, u16 why)
 {
 	u8 how = GPE_XFER_KIND(why);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Packets as bytes: their common head, and packets about streams. Packets from
- * the network are checked byte by byte, here and in the decoders of control.c
- * and item.c, before any state is read. The result is a struct gpe_pkt.
+ * Encoding and validation of the common header and of stream packets. A
+ * received packet is fully validated, here and in control.c and item.c, before
+ * any protocol state is read. The result is a struct gpe_pkt.
  */
 #include "wire/packet.h"
 #include "base/epoch.h"
@@ -17,7 +17,7 @@
 #define GPE_LEVEL_FRAG	0x80
 /* The other bits are GPE_MSG_FLAGS. */
 #define GPE_LEVEL	0x07
-/* Bytes of an extension up to the end of each of its fields. */
+/* Length of the ordering extension up to and including each field. */
 #define GPE_EXT_LAMPORT	offsetof(struct gpe_w_ext, rec)
 #define GPE_EXT_REC	offsetof(struct gpe_w_ext, ranks)
 #define GPE_EXT_VEC	offsetof(struct gpe_w_ext, vec)
@@ -78,8 +78,8 @@ static bool gpe_ordered_level(u8 type, u8 level)
 }
 
 /*
- * Bytes of the extension. Each fragment has it, although the first one is enough
- * to read it: datagrams of one size travel together, as one packet of the host.
+ * Return the length of the ordering extension. Only the first fragment needs
+ * it, but all carry it: datagrams of equal size can be sent as one GSO packet.
  */
 static u32 gpe_ext_len(const struct gpe_msg *msg)
 {
@@ -168,7 +168,7 @@ static bool gpe_zero(const u8 *p, u32 n)
 	return true;
 }
 
-/* Decodes which of several fragments of its message this one is. */
+/* Decode the fragment header; return false if it is inconsistent. */
 static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 {
 	const struct gpe_w_frag *w = (const void *)p;
@@ -188,7 +188,7 @@ static bool gpe_decode_frag(const u8 *p, struct gpe_item *it)
 	return true;
 }
 
-/* Decodes the extension, @len bytes, of a message whose head is in @it. */
+/* Decode the @len bytes of the ordering extension; return false if malformed. */
 static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 {
 	const struct gpe_w_ext *w = (const void *)p;
@@ -223,22 +223,22 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 	return true;
 }
 
-/* Decodes the kind and number of a question or an answer. */
+/* Decode the RPC header; return false if malformed. */
 static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 {
 	const struct gpe_w_rpc *w = (const void *)p;
 
 	it->rpc = w->kind;
 	it->query_id = be32_to_cpu(w->query_id);
-	/* Answers go to one member. */
+	/* Replies are always unicast. */
 	return it->query_id && (it->rpc == GPE_RPC_QUERY ||
 				(it->type == GPE_IT_UNICAST && it->rpc &&
 				 it->rpc <= GPE_RPC_DECLINE));
 }
 
 /*
- * Decodes the head of a message, which has at most @len bytes. Returns its
- * length, or minus the reason to drop the packet.
+ * Decode a message header from at most @len bytes. Return its length, or the
+ * negated drop reason.
  */
 static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 {
@@ -290,7 +290,7 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	return used + ext;
 }
 
-/* The same for the head of any item. */
+/* Decode the header of any item. Return as gpe_decode_msg() does. */
 static int gpe_decode_item(const u8 *p, u32 len, struct gpe_item *it)
 {
 	const struct gpe_w_ctl *w = (const void *)p;
@@ -315,7 +315,7 @@ static int gpe_decode_item(const u8 *p, u32 len, struct gpe_item *it)
 	return GPE_LEN(ctl) + it->inl_len;
 }
 
-/* Checks a trial, or its confirmation. A trial may have any payload. */
+/* Validate a data probe or its ACK. A data probe may have any payload. */
 static int gpe_decode_data_probe(const u8 *p, u32 len)
 {
 	const struct gpe_w_stream *w = (const void *)p;

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Packets: their decoded form, and the functions that write and read them. Part
- * of wire/, which keeps no state and uses only base/. kmod/docs/packets.rst
- * describes every field.
+ * Decoded form of packets, with their encoders and decoder.
+ * kmod/docs/packets.rst describes every field.
  */
 #ifndef GPE_WIRE_PACKET_H
 #define GPE_WIRE_PACKET_H
@@ -15,30 +14,30 @@ struct gpe_ctx;
 
 /* The first two bytes of every packet. */
 #define GPE_MAGIC	0x4753
-/* Common head of every packet, bytes. */
+/* Size of the common header. */
 #define GPE_WIRE_HDR	GPE_LEN(head)
 /*
- * Header bytes of a datagram with one fragment of a message to all members. A
- * vector needs room besides, see gpe_vclock_len().
+ * Header bytes of a datagram that carries one fragment of a multicast. A vector
+ * clock adds gpe_vclock_len().
  */
 #define GPE_FRAG_HDR	(GPE_LEN(head) + GPE_LEN(stream) + GPE_LEN(msg) + \
 			 GPE_LEN(frag) + GPE_LEN(ext) - GPE_LEN(set))
-/* So does a question or an answer. */
+/* Additional header bytes of a query or reply. */
 #define GPE_ITEM_RPC GPE_LEN(rpc)
 /*
- * A DATA packet without a region is a trial: it belongs to no stream, and shows
- * whether packets of this type arrive. An ACK without a region confirms it. The
- * fourth field of both is this.
+ * A DATA packet with an empty region is a data probe: it belongs to no stream
+ * and tests whether a path carries DATA. An ACK with an empty region confirms
+ * it. Both have this value in gpe_w_stream.nr.
  */
 #define GPE_DATA_PROBE 0xff
 
 enum gpe_pkt_type {
-	GPE_PK_HB = 1, /* heartbeat, also the answer to a probe */
+	GPE_PK_HB = 1, /* heartbeat; also the reply to a probe */
 	GPE_PK_PROBE,
 	GPE_PK_GOODBYE,
 	GPE_PK_REFUSE,
-	GPE_PK_HELLO, /* by multicast, to nodes that are not known */
-	GPE_PK_PREPARE, /* from here to PART: the next node view */
+	GPE_PK_HELLO, /* multicast, for discovery */
+	GPE_PK_PREPARE, /* PREPARE to PART: Paxos */
 	GPE_PK_PROMISE,
 	GPE_PK_PROPOSE,
 	GPE_PK_READY,
@@ -47,18 +46,16 @@ enum gpe_pkt_type {
 	GPE_PK_INSTALL,
 	GPE_PK_GET,
 	GPE_PK_PART,
-	GPE_PK_DATA, /* from here to REPAIR: streams */
+	GPE_PK_DATA, /* DATA to REPAIR: streams */
 	GPE_PK_ACK,
 	GPE_PK_STATUS,
-	GPE_PK_REPAIR, /* asks for items of a closing epoch */
+	GPE_PK_REPAIR, /* requests items of a closing epoch */
 	GPE_PK_CREDIT,
-	GPE_PK_LOSSY, /* a message of level GPE_LOSSY */
+	GPE_PK_LOSSY, /* best-effort message */
 	GPE_PK_N
 };
 
-/*
- * An item of a DATA packet. The last four fields are those of fragment 0 only.
- */
+/* An item of a DATA packet. The last four fields are used from fragment 0 only. */
 struct gpe_item {
 	u8 type;
 	u8 level;
@@ -74,7 +71,7 @@ struct gpe_item {
 	struct gpe_vid vid;
 	u32 port;
 	u32 dst_port;
-	u32 query_id; /* likewise: of the question */
+	u32 query_id; /* with GPE_MSG_RPC */
 	u32 off;		/* of the payload in the packet's buffer */
 	const u8 *inl;
 	u64 lamport;
@@ -88,7 +85,7 @@ struct gpe_pkt_data {
 	u64 base;		/* sequence number of the first item */
 	u64 stable;
 	bool dir;
-	bool repair;		/* of a closing epoch, from its holder */
+	bool repair;		/* closing epoch: retransmitted by a holder */
 	u8 origin;		/* rank of the stream's sender */
 	u8 n;
 	struct gpe_item item[GPE_ITEMS_MAX];
@@ -99,14 +96,11 @@ struct gpe_range {
 	u64 to;
 };
 
-/*
- * An ACK is about the stream of the node that it goes to, a STATUS about the
- * stream of the node that sends it.
- */
+/* ACK, about the destination's stream, or STATUS, about the source's stream. */
 struct gpe_pkt_ack {
 	struct gpe_set region;
 	bool dir;
-	u64 cum;		/* all up to this are here; STATUS: last item */
+	u64 cum;		/* cumulative ACK; STATUS: last item sent */
 	u64 stable;
 	u8 n;
 	struct gpe_range nack[GPE_NACKS_MAX];
@@ -120,31 +114,29 @@ struct gpe_pkt_repair {
 	u64 to;
 };
 
-/* Entries of a CREDIT packet. All amounts are costs, see gpe_cost(). */
+/* Entries per CREDIT packet. All amounts are in units of gpe_cost(). */
 #define GPE_CREDITS_MAX 20
 
 struct gpe_pkt_credit {
 	u8 n;
 	struct {
 		u64 gid;
-		u64 change;		/* since this change both are in the group */
-		u64 limit;	/* of all messages; ASK: sent so far */
-		u32 serial;	/* of the question */
-		u32 need; /* ASK: of the message that waits, or 0;
-				 * else not 0: senders wait for readers there
-				 */
+		u64 change;		/* log index since which both are in the group */
+		u64 limit;	/* cumulative limit; REQUEST: total sent */
+		u32 serial;	/* of the latest request */
+		u32 need; /* REQUEST: blocked message; else slow consumer flag */
 		u8 kind; /* GPE_CREDIT_UPDATE, ASK or HELD */
 	} c[GPE_CREDITS_MAX];
 };
 
 /**
- * struct gpe_lossy - a message of level GPE_LOSSY
- * @nr: from 1, among those of this node and view: to all, or to the members of one
- *	node
- * @dst_port: 0: to all
+ * struct gpe_lossy - a best-effort message
+ * @nr: sequence number from 1, per sending node and view; multicasts and the
+ *	unicasts to each node are numbered separately
+ * @dst_port: 0 for a multicast
  * @flags: GPE_MSG_OTHER_USER, GPE_MSG_CLIENT
- * @own_copy: not on the wire: see gpe_rec.own_copy
- * @buf: @len bytes from @off are the payload
+ * @own_copy: not on the wire, see gpe_rec.own_copy
+ * @buf: payload, @len bytes at @off
  */
 struct gpe_lossy {
 	u64 gid;
@@ -160,16 +152,16 @@ struct gpe_lossy {
 	void *buf;
 };
 
-/* Its bytes on the wire, without the payload. */
+/* Size of the LOSSY body. */
 #define GPE_LOSSY_LEN	GPE_LEN(lossy)
 
 enum gpe_hb_flags {
-	GPE_HBF_QUORATE = 1, /* hears a quorum of its epoch */
-	GPE_HBF_LEFT_CLUSTER = 2, /* accepted a formation: has left its chain */
+	GPE_HBF_QUORATE = 1, /* reaches a quorum of its epoch */
+	GPE_HBF_LEFT_CLUSTER = 2, /* has accepted a new formation */
 	GPE_HBF_LEASE_GRANT =
-		4, /* will not vote to leave out the node that asked */
+		4, /* grants the lease that was requested */
 	GPE_HBF_DATA_PAUSED =
-		8, /* is in state normal, but accepts no data now */
+		8, /* state normal, but accepts no data */
 	GPE_HBF_ALL = 15,
 };
 
@@ -177,38 +169,36 @@ enum gpe_refuse {
 	GPE_REFUSE_DUP_ID = 1,
 };
 
-/* The body of BEAT; PROBE and REFUSE use some of its fields. */
+/* Body of a heartbeat; PROBE and REFUSE use some of the fields. */
 struct gpe_pkt_hb {
 	u64 max_epoch;
-	u64 nonce;		/* of the probe that it answers, 0: none */
+	u64 nonce;		/* of the probe being acknowledged, or 0 */
 	u32 votes;
 	u32 expected;
 	u32 view_votes;		/* votes of all nodes in its node view */
-	u32 lag_ms; /* how late its node ran: asks for patience */
-	u32 response_ms; /* how long its slowest answer may take */
+	u32 lag_ms; /* sender's lag; extends its timeout */
+	u32 response_ms; /* sender's worst response time */
 	u8 state;		/* enum gpe_state */
-	u8 rank;		/* own rank in its epoch */
+	u8 rank;		/* sender's rank in its epoch */
 	u8 flags;
 	u8 reason;		/* REFUSE: enum gpe_refuse */
-	bool lease_req; /* PROBE: asks for GPE_HBF_LEASE_GRANT in the answer */
-	u32 pad;		/* PROBE: bytes of payload, without a meaning */
+	bool lease_req; /* PROBE: requests a lease grant */
+	u32 pad;		/* PROBE: bytes of padding */
 	u8 n;
 	struct {
 		u32 id;
 		u64 inc;
 	} heard[GPE_NODES_MAX];
-	char host[GPE_HOST_MAX + 1];	/* name of its host, or "" */
+	char host[GPE_HOST_MAX + 1];	/* sender's host name, or "" */
 };
 
-/* A ballot: its number, and the node that leads it. */
+/* A Paxos ballot: its number and its proposer's node id. */
 struct gpe_ballot {
 	u64 nr;
 	u32 id;
 };
 
-/*
- * Blobs: contents that may need more than one packet, and then travel in parts.
- */
+/* A blob is a Paxos payload that may exceed one packet and is sent in parts. */
 enum gpe_blob_kind {
 	GPE_BK_NONE,
 	GPE_BK_PROMISE,
@@ -218,22 +208,22 @@ enum gpe_blob_kind {
 	GPE_BK_N
 };
 
-/* Bytes of one part: with both heads it fits into GPE_HDR_MAX. */
+/* Size of a part; with both headers it fits into GPE_HDR_MAX. */
 #define GPE_BLOB_PART 928
 
 enum gpe_view_flags {
-	GPE_VF_NAK = 1,		/* PROMISE: refused; @nonce is promised */
-	GPE_VF_DONE = 2,	/* READY: it is so; else @nonce is the progress */
-	GPE_VF_GONE = 4,	/* PART: neither epoch nor asker are known here */
+	GPE_VF_NAK = 1,		/* PROMISE: NACK; @nonce is the promised ballot */
+	GPE_VF_DONE = 2,	/* READY: flush done; else @nonce is progress */
+	GPE_VF_GONE = 4,	/* PART: epoch and requester are both unknown */
 };
 
-/* The body of PREPARE to PART. */
+/* Body of the Paxos messages, PREPARE to PART. */
 struct gpe_pkt_ballot {
-	u64 closing;		/* the epoch that ends, 0: a formation */
+	u64 closing;		/* the closing epoch, 0: a formation */
 	struct gpe_ballot ballot;
 	u8 kind;		/* enum gpe_blob_kind */
 	u8 flags;
-	u8 parts; /* GET: parts wanted, bit 0 is the one at @off */
+	u8 parts; /* GET: mask of parts, bit 0 is at @off */
 	u32 total;		/* bytes of the whole blob */
 	u32 off;
 	u32 len;
@@ -271,7 +261,7 @@ static inline int gpe_ballot_cmp(const struct gpe_ballot *a,
 	return 0;
 }
 
-/* Is it a trial, or the confirmation of one? See GPE_DATA_PROBE. */
+/* Return true for a data probe or its ACK, see GPE_DATA_PROBE. */
 static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
 {
 	return (pkt->type == GPE_PK_DATA && gpe_set_empty(pkt->data.region)) ||
@@ -279,11 +269,10 @@ static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
 }
 
 /*
- * Bytes of padding behind fragment @idx of a message of @len bytes, if it is
- * alone in its datagram. The last fragment gets what it lacks to be as long as
- * the others, if that is less than one byte for each of them. The host puts
- * datagrams of one length into one packet, which ends with the first one that
- * is shorter. So without padding each message would need a packet of its own.
+ * Return the padding after fragment @idx of a message of @len bytes, if the
+ * fragment is alone in its datagram. The last fragment is padded to full length
+ * if that costs less than one byte per fragment. A short segment ends a GSO
+ * packet, so without padding every message would need a GSO packet of its own.
  */
 static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
 {
@@ -293,23 +282,21 @@ static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
 }
 
 /*
- * Writes the common head at @p and returns its length. gpe_wire_close() enters
- * the length of the whole header part when that is known.
+ * Write the common header at @p and return its length. gpe_wire_close() fills
+ * in the length of the whole header part.
  */
 u32 gpe_wire_open(struct gpe_ctx *ctx, u8 *p, enum gpe_pkt_type type,
 		  u64 dst_inc);
 void gpe_wire_close(u8 *p, u32 hdr_len);
 /*
- * Decodes a packet and checks all of it. Of the node's state it reads only the
- * cluster's name. Returns 0, or the counter of the reason to drop the packet,
- * plus 1.
+ * Decode and validate a packet; the only node state read is the cluster name.
+ * Return 0, or the drop reason: its enum gpe_counter plus 1.
  */
 int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 		    struct gpe_pkt *pkt);
 /*
- * Parts of packets about streams; each function returns the bytes that it has
- * written. gpe_wire_body() writes what DATA, ACK, STATUS and REPAIR have in
- * common, see struct gpe_w_stream. @idx is a fragment of @msg.
+ * Encoders for parts of stream packets; each returns the bytes written.
+ * gpe_wire_body() writes struct gpe_w_stream. @idx selects a fragment of @msg.
  */
 u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
 		  bool dir, bool repair, u8 n);
@@ -317,9 +304,7 @@ u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_item_len(const struct gpe_msg *msg);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
-/*
- * Is a packet from DATA on about another epoch? Then it changes nothing.
- */
+/* Return true if @pkt belongs to another epoch; such stream packets are ignored. */
 bool gpe_other_epoch(const struct gpe_ctx *ctx, const struct gpe_pkt *pkt);
 
 #endif /* GPE_WIRE_PACKET_H */

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * A set of nodes as bytes: a big-endian mask. With more than 64 nodes it takes
- * more than 8 bytes, which moves the fields behind it. Part of wire/, which
- * keeps no state and uses only base/.
+ * Wire form of a node set: a big-endian bitmap. More than 64 nodes would widen
+ * it and move the fields that follow.
  */
 #ifndef GPE_WIRE_SET_H
 #define GPE_WIRE_SET_H

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Values, entries of the cut, and promises as bytes.
+ * Encoding and validation of Paxos values, cut entries and promises.
  *
- * Bytes from the network are not trusted. In a value that passes the checks,
- * sets of nodes lie within their view, and node ids are unique.
+ * Input from the network is untrusted. In a validated value, all node sets lie
+ * within their view and node ids are unique.
  */
 #include "wire/value.h"
 #include "base/epoch.h"
 #include "wire/control.h"
 
-/* Flags of an entry. */
+/* Flags of a cut entry. */
 #define GPE_CUT_DIR	1
 #define GPE_CUT_EARLY	2
 
@@ -98,7 +98,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 		gpe_cut_put(p, &val->cut[i]);
 }
 
-/* Ranks of the closing epoch that are in the next one. */
+/* Return the survivors of @val as ranks of the closing epoch. */
 static struct gpe_set gpe_value_stay(const struct gpe_value *val)
 {
 	struct gpe_set stay = GPE_SET_NONE;
@@ -129,7 +129,7 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 		for (j = 0; j < i; j++)
 			if (val->next.nodes[j].id == seat->id)
 				return false;
-		/* Nodes that stay keep their order, so old ranks ascend. */
+		/* Survivors keep their relative order, so old ranks ascend. */
 		if (gpe_set_has(val->survivors, i) && i &&
 		    val->old_rank[i] <= val->old_rank[i - 1])
 			return false;

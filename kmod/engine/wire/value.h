@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Contents of ballots: the value, which is the next node view with the cut of
- * the closing epoch, and the promise of a node. Part of wire/, which uses
- * only base/ and allocates nothing but the cut of a value.
+ * Paxos payloads: the value (next node view and cut of the closing epoch) and
+ * the promise. The only allocation is for the cut of a decoded value.
  */
 #ifndef GPE_WIRE_VALUE_H
 #define GPE_WIRE_VALUE_H
@@ -12,17 +11,17 @@
 #include "wire/packet.h"
 
 /**
- * struct gpe_cut - an entry of the cut: what of a stream belongs to its epoch
+ * struct gpe_cut - cut entry: the part of a stream that belongs to its epoch
  * @region: the nodes of the region; with @dir it is the directory's region
- * @rank: the stream's sender, in the ranks of the closing epoch
- * @holder: a node of the proposal that holds all of it
+ * @rank: the stream's sender, as a rank of the closing epoch
+ * @holder: a survivor that has all the items
  * @seq: last item
- * @marked_change: highest change of a marker up to @seq
- * @early: a single message of order none, beyond the end of the stream: its items
- *	are @first to @seq
+ * @marked_change: highest log index of a marker up to @seq
+ * @early: the entry is for one early message beyond the stream's contiguous
+ *	prefix, with items @first to @seq
  *
- * In a promise, an entry says what a node holds of the stream. If a stream has
- * no entry in the cut, it ends at its stable mark: all old nodes have exactly
+ * In a promise, an entry describes what the acceptor holds of the stream. A
+ * stream without an entry ends at its stable mark: all survivors have exactly
  * that much.
  */
 struct gpe_cut {
@@ -39,12 +38,12 @@ struct gpe_cut {
 };
 
 /**
- * struct gpe_value - what a ballot decides: the next node view
+ * struct gpe_value - the value that Paxos decides: the next node view
  * @closing: the epoch that ends, 0: a formation
  * @next: the new epoch; @next.self and the paths are not part of the value
- * @survivors: ranks of @next that come from the closing epoch
+ * @survivors: ranks of @next that were in the closing epoch
  * @old_rank: their ranks in the closing epoch
- * @bye: ranks of the closing epoch that said goodbye
+ * @bye: ranks of the closing epoch that sent GOODBYE
  * @cut: @n_cut entries
  */
 struct gpe_value {
@@ -57,9 +56,9 @@ struct gpe_value {
 	struct gpe_cut *cut;
 };
 
-/* The body of a promise. */
+/* Decoded promise (Paxos phase 1b). */
 struct gpe_promise {
-	u64 epoch;		/* current epoch of its node, 0: none */
+	u64 epoch;		/* acceptor's current epoch, 0: none */
 	u64 max_epoch;
 	struct gpe_ballot accepted;
 	u32 n_cut;
@@ -71,44 +70,36 @@ struct gpe_promise {
 #define GPE_CUT_LEN GPE_LEN(cut)
 
 void gpe_cut_put(u8 *p, const struct gpe_cut *cut);
-/* Decodes GPE_CUT_LEN bytes; false if a field is out of its range. */
+/* Decode GPE_CUT_LEN bytes; return false if a field is out of range. */
 bool gpe_cut_get(const u8 *p, struct gpe_cut *cut);
 /*
- * The order of entries: the directory's region first, then by region and
- * sender. Of one stream, its contiguous part comes first, then single messages
- * beyond it.
+ * Compare cut entries: the directory's region sorts first, then by region and
+ * sender. Within a stream, the contiguous prefix precedes the early messages.
  */
 int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b);
-/*
- * Bytes of an encoded value. It cannot be sent if that is above GPE_BLOB_MAX.
- */
+/* Return the encoded size of @val. Above GPE_BLOB_MAX it cannot be sent. */
 u32 gpe_value_len(const struct gpe_value *val);
-/* Encodes a value into gpe_value_len() bytes. */
+/* Encode @val into gpe_value_len() bytes. */
 void gpe_value_put(u8 *p, const struct gpe_value *val);
-/**
- * gpe_value_get() - decode and check a value
- * @p: its bytes
- * @len: how many
- * @val: out: the value, to be freed by gpe_value_free()
- *
- * Return: 0, -EINVAL, or -ENOMEM; only after 0 there is something to free.
+/*
+ * Decode and validate the value in @len bytes at @p. Return 0, -EINVAL or
+ * -ENOMEM. On success the caller must release @val by gpe_value_free().
  */
 int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val);
 void gpe_value_free(struct gpe_value *val);
-/* Bytes of an encoded promise; only @pr->n_cut and @pr->value_len are read. */
+/*
+ * Return the encoded size of a promise; reads only @pr->n_cut and
+ * @pr->value_len.
+ */
 u32 gpe_promise_len(const struct gpe_promise *pr);
 /*
- * Encodes a promise, but not its entries, into gpe_promise_len() bytes. Returns
- * where the caller has to put the @pr->n_cut entries.
+ * Encode a promise into gpe_promise_len() bytes, except for its cut entries.
+ * Return where the caller must write those @pr->n_cut entries.
  */
 u8 *gpe_promise_put(u8 *p, const struct gpe_promise *pr);
-/**
- * gpe_promise_get() - decode and check a promise
- * @p: its bytes
- * @len: how many
- * @pr: out: the promise, which points into @p; its value is not checked yet
- *
- * Return: 0 or -EINVAL.
+/*
+ * Decode and validate a promise; return 0 or -EINVAL. @pr points into @p, and
+ * the accepted value in it is not validated yet.
  */
 int gpe_promise_get(const u8 *p, u32 len, struct gpe_promise *pr);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The base of the engine: timers, random numbers, cells, ranges of payload,
- * names of counters, settings.
+ * Engine services: timers, random numbers, cell pool, fragments, counter names
+ * and configuration.
  */
 #include "lib/cluster.h"
 
@@ -29,8 +29,9 @@ static void gpe_timer_set__earliest_first(void **state)
 			      net->now + 1000 + i * 37 % 50);
 	}
 	assert_true(gpe_next_deadline(node) == net->now + 1000);
-	/* gpe_timer_reduce() only moves a timer forward, gpe_timer_set() both
-	 * ways.
+	/*
+	 * gpe_timer_reduce() only shortens a timer; gpe_timer_set() may extend
+	 * it.
 	 */
 	gpe_timer_reduce(&node->ctx, &tm[7], net->now + 5000);
 	gpe_timer_reduce(&node->ctx, &tm[7], net->now + 10);
@@ -113,7 +114,7 @@ static void gpe_cell_get__reserve(void **state)
 		cell[i] = gpe_cell_get(&node->ctx, GPE_CELL_SIZE);
 		bytes = cell[i];
 		assert_non_null(bytes);
-		/* A cell is zeroed, whatever was in it before. */
+		/* A reused cell is zeroed. */
 		assert_int_equal(bytes[0] | bytes[GPE_CELL_SIZE - 1], 0);
 		memset(bytes, 0xff, GPE_CELL_SIZE);
 	}

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Joins and leaves that a reader is told of with a view, depending on the last
- * view that it has read.
- */
+/* Joins and leaves reported with a view, relative to the last view read. */
 #include "lib/cluster.h"
 
 /*
- * Makes a view with a member for each letter of @names. Those behind a '-' have
- * left. The letter is the number of the node and of the port.
+ * Build a view with one member per letter of @names; letters after '-' have
+ * left. The letter is both the node id and the port.
  */
 static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
 {
@@ -21,9 +18,7 @@ static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
 	for (i = 0; i < n + left; i++) {
 		char c = names[i < n ? i : i + 1];
 
-		/* A capital: the same member, after its node has
-		 * started anew.
-		 */
+		/* Upper case: the same member under a new incarnation. */
 		v->m[i].addr.node = c | 32;
 		v->m[i].addr.port = c | 32;
 		v->m[i].addr.inc = c;
@@ -33,7 +28,7 @@ static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
 	return v;
 }
 
-/* "ab+c-d1": a and b stayed, c joined, d left for reason 1. */
+/* Format a difference. "ab+c-d1": a and b stayed, c joined, d left for reason 1. */
 static const char *told(const struct gpe_view *old, const struct gpe_view *v,
 			bool away)
 {
@@ -69,17 +64,15 @@ static void gpe_diff_next__any_two_views(void **state)
 		{ "abc", "acde", false, "ac+d+e-b7" },
 		{ "abc", "a-bc", false, "a-b4-c4" },
 		{ "abc", "de", false, "+d+e-a7-b7-c7" },
-		/* Cut off, and back: the member's own old address has left,
-		 * too.
-		 */
+		/* After a rejoin, the member's own old address has left, too. */
 		{ "abc", "abC", true, "ab+C-c2" },
 		{ "abc", "aC-b", true, "a+C-b4-c2" },
-		/* The other nodes are gone, with policy none. */
+		/* Partition policy none: the other nodes are gone. */
 		{ "abc", "c", true, "c-a2-b2" },
-		/* All have started anew, and the order has changed. */
+		/* All nodes have rejoined, and the ranks have changed. */
 		{ "abc", "cba", true, "cba" },
 		{ "abcd", "dxbya", true, "d+xb+ya-c2" },
-		/* The reader is out for good, and so are all others. */
+		/* The reader and all other members have left. */
 		{ "abc", "-c", false, "-a7-b7-c4" },
 	};
 	u32 i;
@@ -96,10 +89,7 @@ static void gpe_diff_next__any_two_views(void **state)
 	}
 }
 
-/*
- * If a view follows the one read last, or is the first one, its own marks are
- * used.
- */
+/* The first view, and a direct successor of the last one read, keep their marks. */
 static void gpe_diff_begin__marks_of_the_next_view(void **state)
 {
 	struct gpe_view *old = view_of(5, 1, "ab");
@@ -116,7 +106,7 @@ static void gpe_diff_begin__marks_of_the_next_view(void **state)
 	gpe_view_put(v);
 }
 
-/* Members that are new to a node that comes back were in another part. */
+/* After a rejoin, unknown members are reported as merged from another partition. */
 static void gpe_diff_next__merged(void **state)
 {
 	struct gpe_view *old = view_of(5, 1, "ab");
@@ -132,7 +122,10 @@ static void gpe_diff_next__merged(void **state)
 		gpe_diff_begin(&d, old, v, away);
 		for (i = 0; i < 3; i++) {
 			assert_true(gpe_diff_next(&d, &m));
-			/* The reason that member 0 had when it joined is not repeated. */
+			/*
+			 * Member 0 has stayed, so its join reason is not
+			 * repeated.
+			 */
 			assert_int_equal(m.reason == GPE_REASON_MERGED,
 					 i == 2 || (i == 1 && away));
 		}
@@ -141,7 +134,7 @@ static void gpe_diff_next__merged(void **state)
 	gpe_view_put(v);
 }
 
-/* The latest resumed event of @s; NULL: none. */
+/* Return the latest GPE_REC_RESUMED of @s, or NULL. */
 static const struct u_rec *resumed(const struct u_sock *s)
 {
 	u32 i;
@@ -153,8 +146,8 @@ static const struct u_rec *resumed(const struct u_sock *s)
 }
 
 /*
- * Nodes 0 to 2 of @n have a member each. All nodes are cut off from each other,
- * and then the links among these three are restored.
+ * Create @n nodes with one member each on nodes 0 to 2. Isolate all nodes, then
+ * restore the links among those three.
  */
 static struct u_net *apart_and_back(u32 n, struct u_sock **s)
 {
@@ -183,9 +176,7 @@ static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 	u32 i;
 
 	(void)state;
-	/* Three of five nodes are a quorum, and the group has members on these
-	 * three only.
-	 */
+	/* Three of five nodes are a quorum, and they have all the members. */
 	net = apart_and_back(5, s);
 	for (i = 0; i < 3; i++) {
 		assert_non_null(resumed(s[i]));
@@ -194,9 +185,7 @@ static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 					     &u_last_view(s[i])->vid), 0);
 	}
 	u_free(net);
-	/* Two of three nodes are enough. The first two go on
-	 * without the third.
-	 */
+	/* Two of three nodes are a quorum, and resume without the third. */
 	net = apart_and_back(3, s);
 	for (i = 0; i < 2; i++) {
 		const struct u_rec *r = resumed(s[i]);

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Hostile datagrams against engines in one process. Three nodes on a virtual
- * network have members that send all the time, and a stranger sends in the name
- * of one of them. Its datagrams are changed copies of real ones.
- * ../net/fuzz_packets.h describes the two sets of changes, and what each of them may
- * do.
+ * Spoofed datagrams against three engines on a virtual network. Members send
+ * continuously while an attacker injects mutated copies of real datagrams in
+ * the name of one node. ../../net/hostile.h describes the two sets of mutations
+ * and their permitted effects.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -28,8 +27,8 @@ enum {
 
 /*
  * A member of a group.
- * @next: the number of the next message from each sender
- * @lost: messages that were damaged or not in order
+ * @next: expected message number from each sender
+ * @lost: messages that were corrupt or out of order
  */
 struct member {
 	struct gpe_local *local;
@@ -60,12 +59,12 @@ static struct {
 	u64 now;
 	struct node node[NODES];
 	struct flight flight[FLIGHT];
-	u32 first, last; /* of the ring; all packets take the same time */
+	u32 first, last; /* of the ring; latency is constant */
 	struct hostile_corpus corpus;
-	bool race; /* changed copies come before the datagrams */
+	bool race; /* mutated copies overtake their originals */
 } w;
 
-/* ---- messages: sender, number, and bytes that follow from these ---- */
+/* ---- payload: sender, number, and a pattern derived from both ---- */
 
 static u8 content(u32 from, u64 n, u32 i)
 {
@@ -214,8 +213,8 @@ static void packet(u32 to, u32 path, struct gpe_shim_buf *buf)
 }
 
 /*
- * Delivers a changed copy before the datagram itself. Ballots are rare, so a
- * larger part of them is copied.
+ * Deliver a mutated copy before the original. Paxos messages are rare, so a
+ * larger share of them is mutated.
  */
 static void overtake(const struct flight *f)
 {
@@ -302,10 +301,7 @@ static u32 draw_len(void)
 	}
 }
 
-/*
- * Sends a message. False: it was refused for now, and the next try uses its
- * number.
- */
+/* Send a message. Return false if it would block; the retry reuses its number. */
 static bool say(struct node *n, u32 g)
 {
 	struct member *m = &n->member[g];
@@ -323,7 +319,7 @@ static bool say(struct node *n, u32 g)
 	ev.submit.buf = buf;
 	ev.submit.len = buf->len;
 	ev.submit.level = hostile_rand(&w.corpus, 2) ? GPE_FIFO : GPE_TOTAL;
-	/* Count it before the step, in which it may come back. */
+	/* Count the message first: the step may deliver it locally. */
 	m->sent++;
 	step(n, &ev);
 	if (ev.submit.ret)
@@ -351,8 +347,8 @@ static const char *const hows[] = {
 };
 
 /*
- * Sends one hostile datagram. One of the strict set has to be dropped, and
- * counted once.
+ * Inject one hostile datagram. If it is from the strict set, check that it is
+ * dropped and counted exactly once.
  */
 static void attack(u64 *made, bool strict)
 {
@@ -373,7 +369,7 @@ static void attack(u64 *made, bool strict)
 	fail();
 }
 
-/* Members send for @ms, with so many hostile datagrams in each. */
+/* Run member traffic for @ms, with @hostile injected datagrams per millisecond. */
 static void traffic(u32 ms, u32 hostile, bool strict)
 {
 	u64 made[HOSTILE_N] = { 0 };
@@ -386,12 +382,12 @@ static void traffic(u32 ms, u32 hostile, bool strict)
 			attack(made, strict);
 		run(w.now + MS);
 	}
-	/* In a long run there was each kind. */
+	/* A long run must have covered every mutation. */
 	for (i = 0; ms * hostile > 10000 && i < HOSTILE_STRICT; i++)
 		assert_true(made[i]);
 }
 
-/* ---- looking ---- */
+/* ---- inspection ---- */
 
 static bool settled(void)
 {
@@ -449,7 +445,7 @@ static u64 lost(void)
 	return sum;
 }
 
-/* ---- up and down ---- */
+/* ---- setup and teardown ---- */
 
 static void up(u32 seed)
 {
@@ -507,7 +503,7 @@ static void down(void)
 	assert_int_equal(gpe_shim_bufs, 0);
 }
 
-/* Members count messages from 0 again. */
+/* Restart the members' message numbers at 0. */
 static void count_anew(void)
 {
 	u32 i, g;
@@ -530,7 +526,7 @@ static void cut_for(u32 i, u32 ms)
 	w.node[i].cut = false;
 }
 
-/* Changes the view once, so that there are packets of view changes to copy. */
+/* Force one view change, so that the corpus includes Paxos messages. */
 static void learn(void)
 {
 	u32 t, i;
@@ -541,9 +537,7 @@ static void learn(void)
 	memcpy(w.corpus.since, w.corpus.seen, sizeof(w.corpus.seen));
 	run(w.now + 3000 * MS);
 	count_anew();
-	/* This is long enough for all heartbeats that are kept to be of this
-	 * view.
-	 */
+	/* Run until all heartbeats in the corpus are from the current view. */
 	for (t = 0; t < 70; t++)
 		traffic(100, 0, true);
 	for (i = 1; i < HOSTILE_TYPES; i++)
@@ -571,7 +565,7 @@ static void gpe_step__strict_set_does_no_harm(void **state)
 	allocs = gpe_shim_allocs;
 	bufs = gpe_shim_bufs;
 	traffic(200000 / HOSTILE_A_MS, HOSTILE_A_MS, true);
-	/* Nothing is lost, late or altered, and no view changes. */
+	/* No message is lost, late or altered, and the view does not change. */
 	for (ms = 0; ms < 5000 && !all_here(); ms++)
 		run(w.now + MS);
 	assert_true(all_here());
@@ -585,16 +579,17 @@ static void gpe_step__strict_set_does_no_harm(void **state)
 }
 
 /*
- * Checks that the nodes are one view, and that new messages arrive, all of them
- * and in order.
+ * Check that all nodes converge on one view and deliver all new messages in
+ * order.
  */
 static void goes_on(void)
 {
 	u32 ms;
 
-	/* A lie about a stream has effects until the epoch ends, so end it by
-	 * cutting a node off. Nodes that cannot follow into the next epoch come
-	 * back as newcomers.
+	/*
+	 * Forged stream state lasts until the epoch ends, so end it by
+	 * isolating a node. Nodes that cannot complete the flush rejoin as
+	 * newcomers.
 	 */
 	run(w.now + 2000 * MS);
 	cut_for(1, 1500);
@@ -624,7 +619,7 @@ static void gpe_step__recovers_from_the_free_set(void **state)
 	}
 }
 
-/* Views change, while changed copies of the packets that do so arrive first. */
+/* Change views while mutated Paxos messages overtake their originals. */
 static void gpe_step__recovers_from_lies_in_ballots(void **state)
 {
 	u32 seed, i;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Recordings: what is written of an event, and what changes a step's hash. */
+/* Captures: serialisation of events, and the inputs of a step's hash. */
 #include "lib/cluster.h"
 #include "base/msg.h"
 #include "gpe_capture.h"
@@ -16,7 +16,7 @@ static const struct gpe_capture_args made = {
 	.now = 0x4142434445464748ULL, .wall = 0x5152535455565758ULL,
 };
 
-/* ---- head ---- */
+/* ---- header ---- */
 
 static void gpe_capture_head_get__what_was_written(void **state)
 {
@@ -70,8 +70,8 @@ static void gpe_capture_head_get__refuses_others(void **state)
 /* ---- events ---- */
 
 /*
- * Writes an event, and checks the head of the entry. Returns the length of its
- * fields, which are at @p.
+ * Serialise @ev and check the step header. Point *@p at the event's fields and
+ * return their length.
  */
 static u32 written(u8 *buf, const struct gpe_event *ev, const u8 **p)
 {
@@ -133,7 +133,7 @@ static void gpe_capture_event__submit(void **state)
 	assert_int_equal(get_unaligned_be32(p), 9);
 	assert_int_equal(get_unaligned_be32(p + 4), 77);
 	assert_int_equal(p[8], GPE_SAFE);
-	/* Fields that the engine does not look at are left out. */
+	/* Fields that the engine ignores are captured as 0. */
 	assert_int_equal(p[9], 0);
 	assert_int_equal(p[10], GPE_RPC_QUERY);
 	assert_int_equal(get_unaligned_be32(p + 11), 17);
@@ -154,7 +154,7 @@ static void gpe_capture_event__submit(void **state)
 	assert_int_equal(get_unaligned_be64(p + 35), 14);
 	assert_int_equal(get_unaligned_be64(p + 43), 15);
 	assert_int_equal(p[51], 0);
-	/* The longest list of receivers. */
+	/* The longest destination list. */
 	for (i = 0; i < GPE_DSTS_MAX; i++)
 		some[i] = (struct gpe_addr){ 100 + i, 200 + i, 300 + i };
 	ev.submit.dsts = some;
@@ -321,10 +321,7 @@ static u32 cookie_port(const void *cookie)
 
 static const struct gpe_capture_names names = { host_name, cookie_port };
 
-/**
- * struct step - all that a step's hash is made of
- * @view: with room for its members
- */
+/* All inputs of a step's hash. @view has space for MEMBERS entries. */
 struct step {
 	struct gpe_event ev;
 	struct gpe_out *out;
@@ -371,7 +368,7 @@ static u64 hash(const struct step *s)
 	return get_unaligned_be64(p + 3);
 }
 
-/* The hash changes with @what, and only with that. */
+/* Check that the hash is deterministic and depends on @what. */
 #define CHANGES(s, what) do {				\
 	u64 was = hash(s);				\
 							\
@@ -555,7 +552,7 @@ static void gpe_capture_result__others(void **state)
 	CHANGES(&s, act->clamp.mtu);
 	*act = (struct gpe_act){ .type = GPE_ACT_NODE };
 	CHANGES(&s, act->type);
-	/* The number of actions and their order show as well. */
+	/* The hash covers the actions after the first, too. */
 	s.out->n = 2;
 	s.out->act[1].type = GPE_ACT_PEER;
 	CHANGES(&s, s.out->act[1].peer.path);

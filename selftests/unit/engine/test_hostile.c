@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Packets of a running cluster are captured, damaged behind their common head,
- * and sent again while the cluster works. Nodes may believe them, since packets
- * are not authenticated. But nothing may crash, run for ever, or leak memory.
+ * Packets of a running cluster are captured, corrupted after the common header,
+ * and replayed. Nodes may accept them, since packets are not authenticated, but
+ * must not crash, loop forever or leak memory.
  */
 #include "lib/packets.h"
 
@@ -35,8 +35,8 @@ static void capture(struct u_net *net, u32 from, u32 to,
 }
 
 /*
- * Sends one of the last packets: flipped, overwritten, spliced, cut, or as it
- * was.
+ * Replay a recent packet with bits flipped, overwritten, spliced, truncated or
+ * intact.
  */
 static void shoot(struct u_net *net)
 {

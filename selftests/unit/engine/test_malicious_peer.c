@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A member of the cluster sends packets that are well formed, and break the rules of
- * the protocol. These are the faults that selftests/fuzz and audits have found.
+ * A Byzantine cluster node sends well-formed packets that violate the protocol.
+ * Each case guards against a class of crash, hang or unbounded memory use.
  */
 #include <time.h>
 #include "lib/packets.h"
 
-/* Three nodes with one member each in a group. Node @evil lies to node @victim. */
+/* Three nodes with one member each. Node @evil sends forged packets to @victim. */
 static struct u_net *net;
 static struct u_sock *member[3];
 static u32 evil, victim;
@@ -48,7 +48,7 @@ static struct gpe_region *region(bool dir)
 	return gpe_region_get(run_of(victim), U_SET(7), dir);
 }
 
-/* The stream of the liar, as the victim has it. */
+/* Return the victim's copy of the attacker's stream. */
 static struct gpe_stream *stream(bool dir)
 {
 	return gpe_stream(region(dir), evil);
@@ -66,7 +66,10 @@ static void inject(struct w_pkt *w, u32 body, u32 payload)
 	u_inject(net, victim, evil, w->p, w->len);
 }
 
-/* The first item of @msg, @gap items behind the next one that the victim expects. */
+/*
+ * Build the first item of @msg, @gap items beyond the one that the victim
+ * expects.
+ */
 static void item_packet(struct w_pkt *w, const struct gpe_msg *msg, bool dir,
 			u32 gap, u64 stable)
 {
@@ -87,7 +90,7 @@ static void send_item(const struct gpe_msg *msg, bool dir, u32 gap, u64 stable)
 	u_inject(net, victim, evil, w.p, w.len);
 }
 
-/* An empty message to the group. */
+/* Return an empty multicast to the group. */
 static struct gpe_msg message(u8 level)
 {
 	return (struct gpe_msg){ .type = GPE_IT_DATA,
@@ -107,7 +110,7 @@ static void send_change(struct gpe_log_entry *log)
 	send_item(&msg, true, 0, U64_MAX);
 }
 
-/* The next node view, of the same nodes. @cut: one entry, or NULL. */
+/* Return a Paxos value with the same nodes. @cut is one entry, or NULL. */
 static struct gpe_value next_view(struct gpe_cut *cut)
 {
 	struct gpe_value val = { .closing = run_of(victim)->ep.epoch,
@@ -136,9 +139,9 @@ static void send_decision(const struct gpe_value *val)
 	inject(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
 }
 
-/* ---- messages that are taken before their turn ---- */
+/* ---- early messages ---- */
 
-/* Nothing takes messages from that list, so it would keep them after their end. */
+/* The log region's early list is never drained, so entries would dangle. */
 static void gpe_rx_early__not_in_the_directory(void **state)
 {
 	struct gpe_msg msg;
@@ -165,7 +168,7 @@ static void gpe_rx_early__item_contradicts_its_message(void **state)
 	end();
 }
 
-/* A timer can close the epoch between two datagrams of a super-packet. */
+/* A timer can close the epoch between two segments of a GRO packet. */
 static void gpe_epoch_close__empties_the_early_list(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET };
@@ -220,7 +223,7 @@ static void gpe_stream_drain__cut_names_half_a_message(void **state)
 
 /* ---- the directory ---- */
 
-/* sendmsg() would return it, and the socket layer has a BUG_ON() for that. */
+/* sendmsg() would return EIOCBQUEUED, which hits a BUG_ON() in the socket layer. */
 static void gpe_dir_refused__internal_error_number(void **state)
 {
 	enum { EIOCBQUEUED = 529 };
@@ -240,7 +243,7 @@ static void gpe_dir_refused__internal_error_number(void **state)
 	end();
 }
 
-/* It would stay in the group, and could send, after the last member has left. */
+/* The socket would stay in the group, able to send, after the last member left. */
 static void gpe_log_locals__member_is_let_in_as_a_client(void **state)
 {
 	struct gpe_log_entry log = { .op = GPE_OP_CONNECT, .n = 1 };
@@ -275,7 +278,7 @@ static void gpe_snapshot_load__names_the_newcomer(void **state)
 	end();
 }
 
-/* The second receiver would count as found, on rank 0. */
+/* The second destination would count as found, on the coordinator's node. */
 static void gpe_some_find__member_is_listed_twice(void **state)
 {
 	struct gpe_addr to[2];
@@ -292,7 +295,7 @@ static void gpe_some_find__member_is_listed_twice(void **state)
 
 /* ---- node views ---- */
 
-/* The leader would read the path with the index GPE_NO_PATH. */
+/* The proposer would index the path array with GPE_NO_PATH. */
 static void gpe_proposer_rx_promise__voter_had_no_path(void **state)
 {
 	struct gpe_proposer *lead;
@@ -310,7 +313,7 @@ static void gpe_proposer_rx_promise__voter_had_no_path(void **state)
 	end();
 }
 
-/* One step looks at each stage of a group, and a peer chooses both numbers. */
+/* A peer controls both the stage count and the cut size: avoid quadratic time. */
 static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 {
 	struct gpe_opening op = { .survivors = U_SET(1),
@@ -337,7 +340,7 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 
 /* ---- memory ---- */
 
-/* Makes the limit of the victim's backlog 80 KiB. */
+/* Start a cluster in which the victim's backlog limit is 80 KiB. */
 static void begin_small(u32 liar, u32 target)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
@@ -350,13 +353,13 @@ static void begin_small(u32 liar, u32 target)
 	net->quiet = true;
 }
 
-/* Repeats @lie until the victim's memory stops growing, which it has to. */
+/* Call @forge repeatedly, and check that the victim's memory stops growing. */
 static void flood(void (*lie)(u32 i))
 {
 	long bytes = 0;
 	u32 i;
 
-	/* The victim's answers would count as memory while they are in flight. */
+	/* The victim's replies would count as memory while they are in flight. */
 	u_isolate(net, victim, true);
 	for (i = 0; i < 3000; i++) {
 		if (i == 2000)
@@ -367,7 +370,7 @@ static void flood(void (*lie)(u32 i))
 	u_isolate(net, victim, false);
 }
 
-/* Without the liar, the other two nodes work again. */
+/* Check that the other two nodes recover once the attacker is gone. */
 static void recovers(void)
 {
 	u32 other = 3 - evil - victim;
@@ -414,7 +417,7 @@ static void new_group(u32 i)
 	send_change(&log);
 }
 
-/* No node sends the markers that would end the view before. */
+/* No node sends the markers that would close the previous view. */
 static void unfinished_view(u32 i)
 {
 	struct gpe_log_entry log = { .n = 1, .gid = group()->gid };
@@ -424,7 +427,7 @@ static void unfinished_view(u32 i)
 	send_change(&log);
 }
 
-/* The liar is the sequencer, and gives credit and acknowledges, but orders nothing. */
+/* The attacker is the sequencer: it gives credit and ACKs, but orders nothing. */
 static void own_message(u32 i)
 {
 	struct gpe_credit *cr;

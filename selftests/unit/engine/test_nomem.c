@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Allocations that fail. The same scenario is played over and over, and each
- * time another allocation of one node fails. That node may leave the view. But
- * nothing crashes or leaks, the others agree, and in the end all nodes are
- * together again.
+ * Allocation failure injection. One scenario is repeated, and each time a
+ * different allocation of one node fails. That node may drop out of the view,
+ * but nothing may crash or leak, the other nodes must agree, and all nodes must
+ * converge in the end.
  */
 #include "lib/cluster.h"
 
 struct play {
 	struct u_net *net;
-	u32 who;		/* whose memory fails */
-	long nr;		/* the n-th, 0: none */
+	u32 who;		/* the node whose allocation fails */
+	long nr;		/* index of that allocation, 0: none */
 	struct u_sock *s[4];	/* of nodes 0, 1, 2, and a second group's */
 	u64 tag;
 };
 
-/* A program that meets ENOMEM tries again a little later. */
+/* Join a group, retrying after ENOMEM as a program would. */
 static struct u_sock *join(struct play *p, u32 i, const char *name)
 {
 	struct u_sock *s;
@@ -25,7 +25,7 @@ static struct u_sock *join(struct play *p, u32 i, const char *name)
 	return s;
 }
 
-/* Sends until it is accepted. False: the node is dead, or the socket is out. */
+/* Retry a send until it succeeds. Return false if the member has been removed. */
 static bool push(struct play *p, struct u_sock *s, u8 level, u32 len)
 {
 	u64 end = p->net->now + 20000 * U_MS;
@@ -75,9 +75,9 @@ static void burst(struct play *p, u32 mask)
 }
 
 /*
- * Members join and send, a second group comes and goes, and a node dies and
- * comes back. Then the node in question is cut off for so long that it has to
- * come back as well.
+ * Members join and send, a second group is created and destroyed, and a node
+ * crashes and restarts. Then the node under test is isolated until it must
+ * rejoin.
  */
 static void scenario(struct play *p)
 {
@@ -127,10 +127,7 @@ static void settle(struct play *p)
 	u_check(net);
 }
 
-/*
- * Plays it with allocation @nr failing. False: the scenario has fewer
- * allocations.
- */
+/* Run with allocation @nr failing. Return false if there are fewer allocations. */
 static bool play(u32 who, long nr)
 {
 	struct play p = { .who = who, .nr = nr };
@@ -161,7 +158,7 @@ static void each(u32 who)
 	assert_true(nr > 100);
 }
 
-/* A cluster of one has no heartbeats whose steps would try things again. */
+/* A single node has no heartbeats, whose steps could hide a missing retry. */
 static bool play_alone(long nr)
 {
 	struct play p = { .nr = nr };
@@ -199,8 +196,8 @@ static void gpe_alloc__each_fails_once_alone(void **state)
 }
 
 /*
- * Memory is short from @from_ms on, for @ms. False: the scenario was over by
- * then.
+ * Fail all allocations for @ms from @from_ms on. Return false if the scenario
+ * ends before that.
  */
 static bool shortage(u32 who, u64 from_ms, u64 ms, bool cells)
 {
@@ -264,9 +261,7 @@ static void gpe_alloc__each_fails_once_at_rank_2(void **state)
 	each(2);
 }
 
-/*
- * The engine asks its host for another step only if that step can do something.
- */
+/* The engine requests another step only if that step can make progress. */
 static void gpe_dir_pump__without_cells_is_no_loop(void **state)
 {
 	struct u_net *net = u_new(1);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The work of one step is limited, whatever waits for a large group. */
+/* The work of one step is bounded, however much is queued for a large group. */
 #include "lib/cluster.h"
 
 enum { CROWD = 300 };
 
 static struct u_sock *member[CROWD];
 
-/* Two nodes; node 1 has CROWD members of the group "g", and node 0 has @first. */
+/* Create group "g" with LARGE members on node 1 and @first on node 0. */
 static struct u_net *crowd(u8 share, struct u_sock **first)
 {
 	struct u_net *net = u_cluster(2);
@@ -20,14 +20,17 @@ static struct u_net *crowd(u8 share, struct u_sock **first)
 	return net;
 }
 
-/* Node 1 gets nothing for a while, and then all at once. */
+/* Restore the link after a while, so that node 1 gets its backlog at once. */
 static void pile_up(struct u_net *net)
 {
 	u_run(net, 60 * U_MS);
 	u_link(net, 0, 1, true);
 }
 
-/* The last operation of a step visits the group, and so may the wake-up of senders. */
+/*
+ * A step may overrun its budget by two passes: its last operation and the
+ * wakeup.
+ */
 static void steps_were_short(struct u_net *net)
 {
 	u32 i;
@@ -73,7 +76,7 @@ static void gpe_log_apply_stream__changes_take_several_steps(void **state)
 	steps_were_short(net);
 }
 
-/* Nobody can give the state: all members but one are told to wait, nine in a change. */
+/* No donor exists, so all members but one get GPE_XFER_WAIT, nine per log entry. */
 static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 {
 	struct u_sock *first;
@@ -85,7 +88,7 @@ static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 
 	(void)state;
 	u_wait(net, u_recs(member[CROWD - 1], GPE_REC_XFER) >= CROWD, 3000);
-	/* Only members wait: nothing would drop the want of another address. */
+	/* Requests of non-members are ignored: nothing would ever remove them. */
 	assert_true(gpe_donor_request(rank0, grp, 1, &stranger));
 	for (i = 1; i < CROWD; i++)
 		u_leave(net, member[i]);

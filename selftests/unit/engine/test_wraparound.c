@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Identifiers that start just below their wrap: see kmod/docs/identifiers.rst. */
+/* Wraparound of identifiers; see kmod/docs/identifiers.rst. */
 #include "lib/cluster.h"
 
-/* The credit entry that node @i has for node @other in group "g". */
+/* Return the credit entry of node @i for node @other in group "g". */
 static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
 {
 	struct gpe_ctx *ctx = &net->node[i].engine->ctx;
@@ -15,8 +15,8 @@ static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
 }
 
 /*
- * A message stays unread while its sender's node leaves the group and comes back,
- * 2^32 entries later. The new entry has never counted the message.
+ * A message stays unread while its sender's node leaves the group and rejoins,
+ * 2^32 credit entries later. Reading the message must not affect the new entry.
  */
 static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
 {
@@ -74,7 +74,7 @@ static void gpe_credit_rx_request__serial_wraps(void **state)
 	return_grants(U32_MAX / 2);
 }
 
-/* User @uid asks for another mode; with @what 0 the request is withdrawn. */
+/* Request a mode change as user @uid, or withdraw the request if @mask is 0. */
 static void ask_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 what)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
@@ -88,8 +88,8 @@ static void ask_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 what)
 }
 
 /*
- * The owner withdraws a request whose reply is on its way. That must not count for the
- * next request of the socket, though @other makes @n requests in between.
+ * The owner withdraws a request whose reply is in flight. The reply must not
+ * match the socket's next request, even if @other makes @n requests in between.
  */
 static void stale_reply(struct u_net *net, struct u_sock *s,
 			struct u_sock *other, u32 n)
@@ -127,7 +127,10 @@ static void gpe_perm_submit__serial_wraps(void **state)
 	u_free(net);
 }
 
-/* One change lists members by runs of consecutive ports, and a run ends at the wrap. */
+/*
+ * Log entries list members as port ranges, and a range must end at the
+ * wraparound.
+ */
 static void join_across(u32 highest)
 {
 	struct u_net *net = u_cluster(2);

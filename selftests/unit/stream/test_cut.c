@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The end of an epoch: what late packets do, what is fetched, what is void. */
+/* Flush of a closing epoch: late packets, repairs and void messages. */
 #include "lib/packets.h"
 
 static struct u_sock *s[U_NODES];
@@ -28,7 +28,7 @@ static bool is_data(const struct gpe_shim_buf *buf, bool dir)
 
 static struct w_pkt kept;
 
-/* Data of node (arg) is lost. The packet to rank 1 is kept for later. */
+/* Drop the data of node @filter_arg, but save the packet to rank 1 for replay. */
 static void keep_back(struct u_net *n, u32 from, u32 to,
 		      const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -62,10 +62,10 @@ static void gpe_rx_allowed__late_data_is_not_taken_in(void **state)
 	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_WEDGED) - was, 1);
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[r[i]]) == 3, 2000);
-	/* No node had said that it has the message, so no node delivers it. */
+	/* No promise has reported the message, so no node delivers it. */
 	for (i = 0; i < 3; i++)
 		assert_int_equal(u_msgs(s[r[i]]), 0);
-	/* In the new epoch it is dropped as well. */
+	/* The packet is dropped in the new epoch as well. */
 	was = u_count(net, r[1], GPE_CNT_DROP_INC) +
 	      u_count(net, r[1], GPE_CNT_DROP_EPOCH);
 	u_inject(net, r[1], r[3], kept.p, kept.len);
@@ -75,7 +75,7 @@ static void gpe_rx_allowed__late_data_is_not_taken_in(void **state)
 	u_free(net);
 }
 
-/* The log does not arrive at rank 1. */
+/* Drop the directory log on its way to rank 1, except for repairs. */
 static void no_log(struct u_net *n, u32 from, u32 to,
 		   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -86,10 +86,7 @@ static void no_log(struct u_net *n, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * Messages that waited for a change of the log are all delivered, since the cut
- * has that change.
- */
+/* Messages deferred for a log entry are delivered, since the cut has that entry. */
 static void gpe_stream_drain__log_comes_with_the_cut(void **state)
 {
 	struct u_sock *more;
@@ -119,8 +116,8 @@ static void gpe_stream_drain__log_comes_with_the_cut(void **state)
 }
 
 /*
- * First, data of the node that dies arrives at rank 0 only. Later, (arg)
- * percent of all packets are lost.
+ * At first, deliver the data of rank 4 to the coordinator only. Once
+ * @filter_arg is set, drop that percentage of all packets instead.
  */
 static void to_first(struct u_net *n, u32 from, u32 to,
 		     const struct gpe_shim_buf *buf, struct u_fate *fate)
@@ -169,7 +166,7 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), 1, U64_MAX, 0, false,
 			  false, 0);
 	w_close(&w, n, 0);
-	/* No epoch is closing, so it is dropped. */
+	/* No epoch is closing, so the request is dropped. */
 	was = u_count(net, r[0], GPE_CNT_DROP_WEDGED);
 	u_inject(net, r[0], r[1], w.p, w.len);
 	assert_int_equal(u_count(net, r[0], GPE_CNT_DROP_WEDGED) - was, 1);
@@ -177,7 +174,7 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 	u_wait(net, u_state_is(net, r[0], GPE_ST_WEDGED), 2000);
 	was = u_count(net, r[0], GPE_CNT_TX_RETRANSMITS);
 	u_inject(net, r[0], r[1], w.p, w.len);
-	/* The same for a stream that is not in the region. */
+	/* Repeat for a stream that is not in the region. */
 	w.p[GPE_WIRE_HDR + 24] = 9;
 	u_inject(net, r[0], r[1], w.p, w.len);
 	assert_true(u_count(net, r[0], GPE_CNT_TX_RETRANSMITS) - was < 20);
@@ -186,9 +183,8 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 }
 
 /*
- * Data of rank 2 arrives only as repairs. The first proposal is not heard by
- * the others, since ACCEPT is lost. For the second one, READY of rank 2 is
- * lost.
+ * Deliver the data of rank 2 only as repairs. Drop the ACCEPT of the first
+ * proposal, and the READY of rank 2 for the second.
  */
 static void two_proposals(struct u_net *n, u32 from, u32 to,
 			  const struct gpe_shim_buf *buf, struct u_fate *fate)
@@ -208,10 +204,10 @@ static void two_proposals(struct u_net *n, u32 from, u32 to,
 }
 
 /*
- * Ranks 0 and 1 are proposed, and only rank 0 accepts that. Then ranks 1 and 2
- * are proposed, so rank 1 fetches what only rank 2 has; and rank 2 dies. The
- * first proposal is taken over. Its cut has nothing of that stream, so neither
- * rank 0 nor rank 1 delivers it.
+ * The first proposal has ranks 0 and 1, and only its proposer accepts it. The
+ * second has ranks 1 and 2, so rank 1 fetches items that only rank 2 has. Then
+ * rank 2 crashes and the first proposal is adopted. Its cut excludes those
+ * items, so neither survivor may deliver them.
  */
 static void gpe_cut_set__fetched_for_another_proposal(void **state)
 {
@@ -245,7 +241,7 @@ static void gpe_cut_set__fetched_for_another_proposal(void **state)
 	u_free(net);
 }
 
-/* Rank 1 gets neither the log nor data of rank 2. */
+/* Drop both the log and the data of rank 2 on their way to rank 1. */
 static void no_log_no_data(struct u_net *n, u32 from, u32 to,
 			   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -261,10 +257,10 @@ static struct gpe_view *latest(u32 rank, const char *name)
 }
 
 /*
- * Rank 2 sends in the old view, marks the change, sends in the new view, and
- * dies. Rank 1 has not applied the change. So it waits for no marker, and knows
- * of nothing that is not stable. Only the newcomer has the last message, and
- * the one before that is lost.
+ * Rank 2 sends a message in the old view, its marker, and a message in the new
+ * view, and crashes. Rank 1 has not applied the log entry, so it waits for no
+ * marker and knows of no unstable item. Only the new member's node has the
+ * second message, and the first is lost.
  */
 static void gpe_mark_lost__unknown_to_a_node_that_is_behind(void **state)
 {
@@ -294,7 +290,7 @@ static void gpe_mark_lost__unknown_to_a_node_that_is_behind(void **state)
 	u_free(net);
 }
 
-/* Data of rank 4 arrives at rank 3 only, except for the log. */
+/* Deliver the data of rank 4 to rank 3 only, except for the log and repairs. */
 static void two_alone(struct u_net *n, u32 from, u32 to,
 		      const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -304,7 +300,7 @@ static void two_alone(struct u_net *n, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* A member sends a question that only @answers gets. */
+/* Send a query that only @responder receives. */
 static void ask(struct u_sock **old, struct u_sock **answers)
 {
 	struct u_sock *asks;
@@ -321,8 +317,8 @@ static void ask(struct u_sock **old, struct u_sock **answers)
 }
 
 /*
- * Both nodes that have the question die. Then the view of @old has @left
- * members, and no message was delivered there.
+ * Crash both nodes that have the query. Check that @old ends up in a view of
+ * @left members without having delivered a message.
  */
 static void nobody_has_it(struct u_sock *old, u32 left)
 {
@@ -334,9 +330,9 @@ static void nobody_has_it(struct u_sock *old, u32 left)
 }
 
 /*
- * The answer is sent in the next view, and all messages and markers of its
- * sender are there. The question is lost, and was sent in the view before. A
- * newcomer cannot know that it lacks it.
+ * The reply is sent in the next view, and all messages and markers of its
+ * sender arrive. The query, from the previous view, is lost, which a new member
+ * cannot detect by itself.
  */
 static void gpe_marks_lost__answer_without_its_question(void **state)
 {
@@ -355,8 +351,8 @@ static void gpe_marks_lost__answer_without_its_question(void **state)
 }
 
 /*
- * The same while the nodes stay and members join, more often than a group can
- * remember. Messages that were sent after the first change are void as well.
+ * As above, with more joins on the same nodes than a group has marker
+ * dependencies. Messages sent after the first join are void as well.
  */
 static void gpe_marks_lost__more_changes_than_remembered(void **state)
 {
@@ -377,8 +373,9 @@ static void gpe_marks_lost__more_changes_than_remembered(void **state)
 }
 
 /*
- * The same while the nodes change: the first change is forgotten. A message that was
- * sent before that is void, and no later one is accepted until the view is installed.
+ * As above, but the node set changes, so the first marker dependency is
+ * evicted. Earlier messages are void, and sends block until the view is
+ * installed.
  */
 static void gpe_marker_deps_add__senders_wait(void **state)
 {

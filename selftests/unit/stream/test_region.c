@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Streams among whole nodes: loss, duplicates, order, the window, and packets
- * that belong to no stream.
+ * Streams between complete nodes: loss, duplication, reordering, the send
+ * window, corking, and invalid packets.
  */
 #include "lib/packets.h"
 
@@ -43,7 +43,7 @@ static void shuffle(struct u_net *net, u32 from, u32 to,
 	fate->copies *= 1 + u_random(net, 2);
 }
 
-/* The first @filter_arg DATA packets of node 0 are lost. */
+/* Drop the first @filter_arg DATA packets of node 0. */
 static void drop_first_data(struct u_net *net, u32 from, u32 to,
 			    const struct gpe_shim_buf *buf,
 			    struct u_fate *fate)
@@ -98,9 +98,7 @@ static void sizes_with(u_filter *filter, u64 arg)
 			       sizes[k], i * 100 + k + 1);
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_msgs(s[i]) == 3 * ARRAY_SIZE(sizes), 120000);
-	/* All messages of one sender, in the order sent, with the
-	 * right bytes.
-	 */
+	/* Each member has all messages of one sender, in order and intact. */
 	for (i = 0; i < 3; i++) {
 		for (k = 0, at = 0; k < u_msgs(s[i]); k++) {
 			const struct u_rec *r = u_msg(s[i], k);
@@ -214,7 +212,7 @@ static void gpe_region_has_window__full_window_blocks_and_wakes(void **state)
 	u_free(net);
 }
 
-/* A send waits for any marker that is due, so also for one of another region. */
+/* A send waits for every pending marker, including one for another region. */
 static void gpe_region_has_window__marker_of_another_group(void **state)
 {
 	struct u_net *net = u_cluster(4);
@@ -233,7 +231,7 @@ static void gpe_region_has_window__marker_of_another_group(void **state)
 	assert_ptr_equal(h->node, &net->node[0]);
 	net->filter = no_acks;
 	u_push(net, m[0], GPE_FIFO, 8, 1);
-	/* As if so many markers were under way. */
+	/* Pretend that the control window is full of markers. */
 	all->inflight_ctl += GPE_WINDOW_CTL;
 	u_join(net, 1, "all");
 	u_run(net, 50 * U_MS);
@@ -256,7 +254,7 @@ static void gpe_region_has_window__empty_window_takes_the_largest(void **state)
 
 	(void)state;
 	for (i = 0; i < 2; i++) {
-		net->node[i].mtu = 500;	/* fragments of the least size */
+		net->node[i].mtu = 500;	/* minimum fragment size */
 		u_start(net, i);
 	}
 	net->node[0].mtu = GPE_DGRAM_MAX;
@@ -270,7 +268,7 @@ static void gpe_region_has_window__empty_window_takes_the_largest(void **state)
 	u_free(net);
 }
 
-/* Settled streams need neither timers nor packets. Only the detector sends. */
+/* Idle streams need neither timers nor packets; only the failure detector sends. */
 static void gpe_region_timer__settled_streams_cost_nothing(void **state)
 {
 	struct u_net *net = three();
@@ -292,15 +290,15 @@ static void gpe_region_timer__settled_streams_cost_nothing(void **state)
 	}
 	sent = net->sent;
 	u_run(net, 1000 * U_MS);
-	/* Three nodes send ten heartbeats to two others each, and two probes.
-	 * Besides, the node that writes the order asks the others for their
-	 * word every 75 ms (detect/lease.c).
+	/*
+	 * Each of three nodes sends ten heartbeats and two probes to two peers.
+	 * The sequencer also renews its lease every 75 ms (detect/lease.c).
 	 */
 	assert_true(net->sent - sent <= 3 * 2 * (11 + 4) + 2 * 2 * 14);
 	u_free(net);
 }
 
-/* ---- packets of a node of the cluster that belong to no stream ---- */
+/* ---- invalid stream packets from a cluster node ---- */
 
 static void w_as(struct u_net *net, u32 i)
 {
@@ -337,15 +335,15 @@ static void gpe_region_rx_data__strangers_are_dropped(void **state)
 	data_to(net, 0, 1, 8, 1, 1, false, false, 0);	/* no such node */
 	data_to(net, 0, 1, 6, 1, 1, false, false, 0);	/* without this node */
 	data_to(net, 0, 1, 5, 1, 1, false, false, 0);	/* without the sender */
-	data_to(net, 0, 1, 3, 1, 1, true, false, 0);	/* log of a few nodes */
+	data_to(net, 0, 1, 3, 1, 1, true, false, 0);	/* log region not all nodes */
 	data_to(net, 0, 1, 7, 1, 0, false, false, 0);	/* this node's stream */
 	data_to(net, 0, 1, 7, 1, 2, false, false, 0);	/* a third node's */
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_REGION) - region, 6);
-	data_to(net, 0, 1, 7, 1, 1, false, true, 0);	/* no epoch closes */
+	data_to(net, 0, 1, 7, 1, 1, false, true, 0);	/* repair in an open epoch */
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_WEDGED) - wedged, 1);
 	data_to(net, 0, 1, 7, GPE_WINDOW_RX + 5, 1, false, false, 0);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_WINDOW) - window, 1);
-	data_to(net, 0, 1, 7, 1, 1, true, false, 0);	/* not of the log */
+	data_to(net, 0, 1, 7, 1, 1, true, false, 0);	/* message in the log region */
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MISMATCH) - place, 1);
 	u_free(net);
 }
@@ -378,8 +376,8 @@ static void gpe_region_rx_ack__items_that_were_not_sent(void **state)
 }
 
 /*
- * A forged acknowledgement makes the sender drop an item that the leader lacks.
- * So the leader cannot follow into the next view, and other nodes lead.
+ * A forged ACK makes the sender release an item that the preferred proposer
+ * lacks. That node cannot complete the flush, so another node must propose.
  */
 static void gpe_flush_expired__leader_was_lied_about(void **state)
 {
@@ -405,9 +403,7 @@ static void gpe_flush_expired__leader_was_lied_about(void **state)
 	u_run(net, 100 * U_MS);
 	assert_false(u_got(s[0], 1));
 	u_kill(net, 2);
-	/* This message is not stable, so the cut reaches beyond the one that is
-	 * missing.
-	 */
+	/* This message is unstable, so the cut extends beyond the missing item. */
 	u_push(net, s[1], GPE_FIFO, 10, 3);
 	u_wait(net, u_one_view(net, 3), 20000);
 	u_wait(net, u_members(s[0]) == 2 && u_members(s[1]) == 2, 2000);
@@ -438,7 +434,7 @@ static void gpe_rx__damaged_packets(void **state)
 	u_free(net);
 }
 
-/* @filter_arg: length of the DATA packets of node 0; 1: they have several */
+/* Record the length of node 0's DATA packets in @filter_arg, or 1 if it varies. */
 static void one_length(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -467,7 +463,7 @@ static void gpe_wire_pad__large_messages_share_a_packet(void **state)
 	u_free(net);
 }
 
-/* Sends a message after a pause: was it held? */
+/* Send a message after @pause, and return true if it was corked. */
 static bool is_held(struct u_net *net, u64 pause, u32 len)
 {
 	u64 was;
@@ -487,12 +483,12 @@ static void gpe_tx_cork__streaks_and_pauses(void **state)
 	(void)state;
 	for (k = 0; k < ARRAY_SIZE(sizes); k++) {
 		u_run(net, 1000 * U_MS);
-		/* Messages that come now and then are sent at once. */
+		/* Sporadic messages are sent immediately. */
 		for (i = 0; i < 20; i++)
 			assert_false(is_held(net, U_MS, sizes[k]));
 		for (i = 0; i < 2 * GPE_BURST; i++)
 			is_held(net, GPE_CORK_NS + 1, sizes[k]);
-		/* A pause does not end a streak, a long one does. */
+		/* A short pause does not end a burst; a long pause does. */
 		assert_true(is_held(net, 2 * U_MS, sizes[k]));
 		assert_false(is_held(net, 20 * U_MS, sizes[k]));
 	}

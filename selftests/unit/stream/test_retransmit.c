@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Missing items: when they are asked for, and how often they are sent again. */
+/* Loss recovery: NACK timing and retransmission backoff. */
 #include "lib/packets.h"
 
 static struct u_sock *s[3];
@@ -17,7 +17,7 @@ static struct u_net *cluster(u32 n)
 	return net;
 }
 
-/* The next DATA packet of node 0 is late by @filter_arg ns. */
+/* Delay the next DATA packet of node 0 by @filter_arg ns. */
 static void late(struct u_net *net, u32 from, u32 to,
 		 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -28,7 +28,7 @@ static void late(struct u_net *net, u32 from, u32 to,
 	net->filter_arg = 0;
 }
 
-/* Node 1 misses the first DATA packet; its answers are counted. */
+/* Drop the first DATA packet to node 1, and count the ACKs of node 1. */
 static void count_acks(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -41,7 +41,7 @@ static void count_acks(struct u_net *net, u32 from, u32 to,
 		net->filter_arg++;
 }
 
-/* No DATA gets from node 0 to node 1. */
+/* Drop all DATA from node 0 to node 1. */
 static void hole(struct u_net *net, u32 from, u32 to,
 		 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -50,7 +50,7 @@ static void hole(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* How many items are sent again if the first of two messages is @ns late. */
+/* Delay the first of two messages by @ns, and return the retransmission count. */
 static u64 again_after(u64 ns)
 {
 	struct u_net *net = cluster(3);
@@ -103,7 +103,7 @@ static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
 	assert_true(u_got(s[2], 60) && !u_got(s[1], 1));
 	assert_in_range(sent, 60, 2 * 60 + 25 * GPE_ACK_EVERY);
 	net->filter = NULL;
-	/* The next try arrives, and then everything else at once. */
+	/* After the next retransmission, the rest follows without backoff. */
 	u_wait(net, u_got(s[1], 60), 700);
 	sent = u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was - sent;
 	assert_in_range(sent, 60, 2 * 60);

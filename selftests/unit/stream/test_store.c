@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * The messages of one stream: how they are found, which are missing, and which
- * are dropped. A plain table serves for comparison.
- */
+/* The message store of a stream: lookup, gap detection and trimming. */
 #include "lib/packets.h"
 
 static struct gpe_stream stream;
@@ -95,7 +92,7 @@ static void gpe_stream_gaps__ranges(void **state)
 	(void)state;
 	begin();
 	stream.cum = 2;
-	add(5, 4, 0x5);		/* 5 and 7 are here, 6 and 8 are not */
+	add(5, 4, 0x5);		/* has 5 and 7, lacks 6 and 8 */
 	add(12, 1, 1);
 	assert_int_equal(gpe_stream_gaps(&stream, (&stream)->cum + 1, 2, r, 8),
 			 0);
@@ -113,7 +110,7 @@ static void gpe_stream_gaps__ranges(void **state)
 	end();
 }
 
-/* Random streams: the ranges are exactly what a plain table lacks. */
+/* In random streams, the gaps must match those of a reference array. */
 static void gpe_stream_gaps__against_a_table(void **state)
 {
 	u32 round;

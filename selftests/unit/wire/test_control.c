@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Control packets and blobs: what is written is read, and nothing else. */
+/*
+ * Control packets and Paxos blobs: round trips, and rejection of malformed
+ * input.
+ */
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
 #define HEARD (BODY + 31)
-#define SEATS 44	/* of a value */
+#define SEATS 44	/* offset of the nodes in a value */
 
 static void beat_fill(struct w_pkt *w, u32 n)
 {
@@ -37,7 +40,7 @@ static void view_fill(struct w_pkt *w, enum gpe_pkt_type type,
 
 static const u8 bytes[GPE_BLOB_PART + 1] = { 1, 2, 3 };
 
-/* A good packet of each type from PREPARE to PART. */
+/* Build a valid Paxos message of @type, PREPARE to PART. */
 static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 {
 	struct gpe_pkt_ballot v = { .closing = 77, .ballot = { 9, 2 },
@@ -127,8 +130,8 @@ static void gpe_control_decode__beat_ranges(void **state)
 		{ BODY + 25, 1, 3, 0 },
 		{ BODY + 25, 1, 65, 0 },
 		{ BODY + 25, 1, 255, 0 },
-		{ BODY + 26, 2, 65535, 1 }, /* late_ms */
-		{ BODY + 28, 2, 65535, 1 }, /* slow_ms */
+		{ BODY + 26, 2, 65535, 1 }, /* lag_ms */
+		{ BODY + 28, 2, 65535, 1 }, /* response_ms */
 		{ BODY + 30, 1, 10, 0 }, /* bytes of host */
 		{ BODY + 30, 1, 12, 0 },
 		{ BODY + 30, 1, 255, 0 },
@@ -150,7 +153,7 @@ static void gpe_control_decode__beat_ranges(void **state)
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
-/* A heartbeat from a host whose name has @n characters. */
+/* Decode a heartbeat with a host name of @n characters. */
 static int host_decode(u32 n)
 {
 	struct w_pkt w;
@@ -199,7 +202,7 @@ static void gpe_control_probe__round_trip(void **state)
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 	assert_int_equal(w_decode(&w), 0);
 	assert_true(w_out.hb.nonce == 0x1234567812345678ULL);
-	/* As much padding as it says. */
+	/* The payload must be exactly the announced padding. */
 	gpe_control_probe(w.p + BODY, 1, 1400);
 	w.len += 1400;
 	assert_int_equal(w_decode(&w), 0);
@@ -290,9 +293,7 @@ static void gpe_control_decode__view_ranges(void **state)
 
 		view_good(&w, type);
 		assert_int_equal(w_decode(&w), 0);
-		/* A field that is wrong in a packet with a part is wrong in all
-		 * others.
-		 */
+		/* These fields are invalid with or without a blob part. */
 		for (i = 0; i < ARRAY_SIZE(cases); i++) {
 			if (cases[i].off == BODY + 32 && type == GPE_PK_GET)
 				continue;
@@ -313,10 +314,13 @@ static void gpe_control_decode__fields_of_other_types(void **state)
 	(void)state;
 	for (type = GPE_PK_PREPARE; type <= GPE_PK_PART; type++) {
 		view_good(&w, type);
-		/* Only GET says what it wants. */
+		/* Only GET has a mask of requested parts. */
 		w.p[BODY + 24] = type == GPE_PK_GET ? 0 : 1;
 		assert_int_not_equal(w_decode(&w), 0);
-		/* Each type has its own kind, or any but none. */
+		/*
+		 * The blob kind must match the type; GET and PART accept any
+		 * but 0.
+		 */
 		view_good(&w, type);
 		if (type == GPE_PK_GET || type == GPE_PK_PART)
 			w.p[BODY + 20] = 0;
@@ -359,7 +363,7 @@ static void gpe_control_decode__answers_without_a_part(void **state)
 	view_fill(&w, GPE_PK_PART, &v);
 	assert_int_not_equal(w_decode(&w), 0);
 
-	/* Asked for without knowing the ballot. */
+	/* A decision can be requested without knowing its ballot. */
 	v.kind = GPE_BK_DECISION;
 	v.flags = 0;
 	v.parts = 1;
@@ -438,7 +442,10 @@ static struct gpe_cut cuts[] = {
 	{ .region = U_SET(0x7), .seq = 6, .marked_change = 0, .rank = 1, .holder = 2 },
 };
 
-/* Of three nodes ranks 0 and 2 stay, and one comes. */
+/*
+ * Encode a value in which ranks 0 and 2 of three nodes survive and one node
+ * joins.
+ */
 static u32 value_fill(u8 *p)
 {
 	struct gpe_value val = { .closing = 50,
@@ -518,7 +525,7 @@ static void gpe_value_get__malformed_head(void **state)
 {
 	static const struct w_case cases[] = {
 		{ 0, 8, 51, 0 },		/* closing, not below epoch */
-		{ 0, 8, 0, 0 },			/* a formation has no old */
+		{ 0, 8, 0, 0 },			/* formation with survivors */
 		{ 8, 8, 50, 0 },		/* epoch */
 		{ 8, 8, (1ULL << 62) - 1, 1 },
 		{ 8, 8, 1ULL << 62, 0 },
@@ -529,14 +536,14 @@ static void gpe_value_get__malformed_head(void **state)
 		{ 20, 1, 2, 0 },
 		{ 20, 1, 65, 0 },
 		{ 21, 1, 1, 0 },
-		{ 22, 2, 1024, 1 },		/* part of */
+		{ 22, 2, 1024, 1 },		/* minority_of */
 		{ 22, 2, 1025, 0 },
-		{ 24, 8, 0, 0 },		/* old: none of them */
+		{ 24, 8, 0, 0 },		/* survivors: none */
 		{ 24, 8, 1, 0 },		/* a newcomer with an old rank */
 		{ 24, 8, 2, 0 },		/* newcomers come last */
 		{ 24, 8, 5, 0 },
-		{ 24, 8, 0xf, 0 },		/* more than there are */
-		{ 32, 8, 1, 0 },		/* bye: one that stays */
+		{ 24, 8, 0xf, 0 },		/* more survivors than nodes */
+		{ 32, 8, 1, 0 },		/* bye: a survivor */
 		{ 32, 8, 4, 0 },
 		{ 32, 8, 0, 1 },
 		{ 40, 4, 3, 0 },		/* cuts */
@@ -555,7 +562,7 @@ static void gpe_value_get__malformed_seats(void **state)
 {
 	static const struct w_case cases[] = {
 		{ SEATS, 4, 0, 0 },		/* id */
-		{ SEATS, 4, 2, 0 },		/* twice the same */
+		{ SEATS, 4, 2, 0 },		/* duplicate id */
 		{ SEATS + 32, 4, 4, 0 },
 		{ SEATS + 4, 8, 0, 0 },		/* incarnation */
 		{ SEATS + 12, 1, 16, 1 },	/* votes */
@@ -563,9 +570,9 @@ static void gpe_value_get__malformed_seats(void **state)
 		{ SEATS + 16 + 13, 1, 0, 0 },	/* old ranks ascend */
 		{ SEATS + 13, 1, 2, 0 },
 		{ SEATS + 13, 1, 3, 0 },
-		{ SEATS + 16 + 13, 1, 63, 0 },	/* holder is not among them */
+		{ SEATS + 16 + 13, 1, 63, 0 },	/* holder does not survive */
 		{ SEATS + 16 + 13, 1, 64, 0 },
-		{ SEATS + 32 + 13, 1, 1, 0 },	/* a newcomer has none */
+		{ SEATS + 32 + 13, 1, 1, 0 },	/* newcomer with an old rank */
 		{ SEATS + 14, 1, 1, 0 },
 		{ SEATS + 15, 1, 1, 0 },
 	};
@@ -588,12 +595,12 @@ static void gpe_value_get__malformed_cuts(void **state)
 		{ CUT + 8, 8, 1ULL << 62, 0 },
 		{ CUT + 16, 8, 1ULL << 62, 0 },	/* marked_change */
 		{ CUT + 24, 1, 64, 0 },		/* rank */
-		{ CUT + 25, 1, 1, 0 },		/* holder that goes */
+		{ CUT + 25, 1, 1, 0 },		/* holder does not survive */
 		{ CUT + 25, 1, 64, 0 },
 		{ CUT + 26, 1, 2, 0 },		/* dir */
 		{ CUT + 26, 1, 0, 0 },		/* the log comes first */
 		{ CUT + 27, 1, 1, 0 },
-		{ CUT + LEN + 24, 1, 1, 0 },	/* twice the same stream */
+		{ CUT + LEN + 24, 1, 1, 0 },	/* duplicate stream */
 		{ CUT + 2 * LEN + 24, 1, 0, 0 },
 		{ CUT + 3 * LEN, 8, 0x2, 0 },	/* regions ascend */
 		{ CUT + 3 * LEN + 26, 1, 1, 0 },

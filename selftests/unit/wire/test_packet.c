@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Packets of streams: what is written is read, and nothing else is taken. */
+/* Stream packets: encoding round trips, and rejection of malformed input. */
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
@@ -21,7 +21,7 @@ static void msg_fill(struct gpe_msg *msg, u8 type)
 	msg->dst_port = type == GPE_IT_UNICAST ? 0x41424344 : 0;
 }
 
-/* Two fragments of a message and an order record. */
+/* Build a DATA packet with two fragments of a message and an order record. */
 static void data_fill(struct w_pkt *w)
 {
 	struct gpe_msg msg, rec = { .type = GPE_IT_ORDER, .inl_len = 3,
@@ -134,7 +134,7 @@ static void gpe_wire_decode__header_of_the_largest_size(void **state)
 	w_close(&w, n, 0);
 	assert_int_equal(w.hdr_len, 1005);
 	assert_int_equal(w_decode(&w), 0);
-	/* One item more would pass all checks but that of the header part. */
+	/* One more item violates only the size limit of the header part. */
 	w.p[BODY + 26] = 6;
 	rec.inl_len = 18;
 	gpe_wire_item(w.p + w.hdr_len, &rec, 0);
@@ -246,7 +246,7 @@ static void gpe_wire_item__question_round_trip(void **state)
 	}
 }
 
-/* A message of one fragment; its vector has entries for @mask. */
+/* Build an unfragmented message whose vector clock has entries for @mask. */
 static void ext_fill(struct w_pkt *w, u8 level, u64 mask)
 {
 	struct gpe_vec vec = { .mask = U_SET(mask) };
@@ -290,9 +290,9 @@ static void gpe_wire_item__vector_round_trip(void **state)
 
 static void gpe_wire_decode__extension_ranges(void **state)
 {
-	/* After the head of 36: lamport 8, record 8, mask 8, 2 times 6. */
+	/* After 36 header bytes: lamport 8, record 8, mask 8, 2 entries of 6. */
 	static const struct w_case cases[] = {
-		{ ITEM + 1, 1, GPE_FIFO, 0 }, /* those carry no vector */
+		{ ITEM + 1, 1, GPE_FIFO, 0 }, /* no vector clock allowed */
 		{ ITEM + 1, 1, GPE_NONE, 0 },
 		{ ITEM + 1, 1, GPE_SAFE, 1 },
 		{ ITEM + 2, 2, 0, 0 },
@@ -363,8 +363,8 @@ static void gpe_wire_decode__item_ranges(void **state)
 		{ ITEM + 1, 1, 0x80 | GPE_SAFE, 1 },
 		{ ITEM + 1, 1, 0x80 | (GPE_SAFE + 1), 0 },
 		{ ITEM + 1, 1, 255, 0 },
-		{ ITEM + 1, 1, GPE_TOTAL, 0 }, /* not of several */
-		{ ITEM + 2, 2, 8, 0 }, /* extension cut off */
+		{ ITEM + 1, 1, GPE_TOTAL, 0 }, /* fragment flag missing */
+		{ ITEM + 2, 2, 8, 0 }, /* extension truncated */
 		{ ITEM + 2, 2, 0xffff, 0 },
 		{ ITEM + 4, 4, 0, 0 }, /* message length */
 		{ ITEM + 4, 4, 4000, 0 },
