@@ -59,9 +59,9 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 		info->nodes[i].inc = node->ctx.ep.nodes[i].inc;
 		info->nodes[i].votes = node->ctx.ep.nodes[i].votes;
 	}
-	info->groups = node->ctx.n_groups;
-	info->members = node->quotas.members;
-	info->regions = node->ctx.n_regions;
+	info->groups = node->ctx.groups.n;
+	info->members = node->dir.quotas.members;
+	info->regions = node->ctx.regions.n;
 	info->ballots = node->ballots;
 	info->view_changes = node->view_changes;
 	gpe_reason(node, info->reason, sizeof(info->reason));

@@ -250,9 +250,9 @@ static void gpe_notify_pump(struct gpe_node *node)
  */
 static void gpe_cells_end(struct gpe_node *node, bool whole)
 {
-	if (!node->ctx.pool_exhausted)
+	if (!node->ctx.pool.exhausted)
 		return;
-	node->ctx.pool_exhausted = false;
+	node->ctx.pool.exhausted = false;
 	if (whole)
 		node->ctx.out->more = true;
 	else
@@ -292,7 +292,7 @@ static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 		gpe_pmtu_pump(node);
 		gpe_failover_pump(node);
 	}
-	if (!list_empty(&node->ctx.work_regions))
+	if (!list_empty(&node->ctx.regions.work))
 		gpe_region_pump(&node->ctx);
 	if (gpe_credit_pending(&node->ctx))
 		gpe_credit_pump(&node->ctx);
@@ -352,36 +352,36 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 static void gpe_node_lists(struct gpe_node *node)
 {
 	node->ctx.timers = RB_ROOT;
-	node->ctx.region_tree = RB_ROOT;
-	node->ctx.groups_by_name = RB_ROOT;
-	node->ctx.groups_by_gid = RB_ROOT;
-	node->ctx.ports = RB_ROOT;
-	node->ctx.dying = RB_ROOT;
+	node->ctx.regions.tree = RB_ROOT;
+	node->ctx.groups.by_name = RB_ROOT;
+	node->ctx.groups.by_gid = RB_ROOT;
+	node->ctx.locals.by_port = RB_ROOT;
+	node->ctx.groups.dying = RB_ROOT;
 	node->ctx.unread = RB_ROOT;
-	INIT_LIST_HEAD(&node->ctx.regions);
-	INIT_LIST_HEAD(&node->ctx.work_regions);
-	INIT_LIST_HEAD(&node->ctx.pending_regions);
+	INIT_LIST_HEAD(&node->ctx.regions.list);
+	INIT_LIST_HEAD(&node->ctx.regions.work);
+	INIT_LIST_HEAD(&node->ctx.regions.pending);
 	INIT_LIST_HEAD(&node->ctx.seq_regions);
 	INIT_LIST_HEAD(&node->ctx.mark_regions);
-	INIT_LIST_HEAD(&node->ctx.work_groups);
+	INIT_LIST_HEAD(&node->ctx.groups.work);
 	INIT_LIST_HEAD(&node->ctx.batches);
 	INIT_LIST_HEAD(&node->ctx.large_batches);
-	INIT_LIST_HEAD(&node->ctx.locals);
-	INIT_LIST_HEAD(&node->ctx.work_locals);
-	INIT_LIST_HEAD(&node->ctx.waiting);
-	INIT_LIST_HEAD(&node->ctx.gone);
+	INIT_LIST_HEAD(&node->ctx.locals.list);
+	INIT_LIST_HEAD(&node->ctx.locals.work);
+	INIT_LIST_HEAD(&node->ctx.groups.blocked);
+	INIT_LIST_HEAD(&node->ctx.locals.gone);
 	INIT_LIST_HEAD(&node->ctx.quorum_recs);
 	INIT_LIST_HEAD(&node->ctx.reqs);
-	INIT_LIST_HEAD(&node->rejects);
-	INIT_LIST_HEAD(&node->reconnects);
-	INIT_LIST_HEAD(&node->xfer_reqs);
+	INIT_LIST_HEAD(&node->dir.rejects);
+	INIT_LIST_HEAD(&node->dir.reconnects);
+	INIT_LIST_HEAD(&node->dir.xfer_reqs);
 	INIT_LIST_HEAD(&node->ctx.rejected);
 	INIT_LIST_HEAD(&node->ctx.opens);
-	INIT_LIST_HEAD(&node->ctx.work_credit);
-	INIT_LIST_HEAD(&node->ctx.request_credit);
-	INIT_LIST_HEAD(&node->ctx.held_credit);
-	gpe_timer_init(&node->dir_timer, GPE_TM_DIR);
-	gpe_timer_init(&node->ctx.credit_timer, GPE_TM_CREDIT);
+	INIT_LIST_HEAD(&node->ctx.credit.updates);
+	INIT_LIST_HEAD(&node->ctx.credit.requests);
+	INIT_LIST_HEAD(&node->ctx.credit.grants);
+	gpe_timer_init(&node->dir.timer, GPE_TM_DIR);
+	gpe_timer_init(&node->ctx.credit.timer, GPE_TM_CREDIT);
 }
 
 struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
@@ -411,7 +411,7 @@ err_detect:
 	gpe_detect_destroy(node);
 err_free:
 	gpe_free(node->pkt);
-	gpe_free(node->ctx.sets);
+	gpe_free(node->ctx.groups.sets);
 	gpe_free(node);
 	return NULL;
 }
@@ -421,7 +421,7 @@ void gpe_node_free(struct gpe_node *node)
 	struct gpe_local *loc, *next;
 
 	gpe_epoch_drop(node);
-	list_for_each_entry_safe(loc, next, &node->ctx.locals, list) {
+	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list) {
 		list_del(&loc->list);
 		gpe_unread_put(&node->ctx, loc->unread);
 		gpe_ident_put(loc->ident);
@@ -439,13 +439,13 @@ void gpe_node_free(struct gpe_node *node)
 	GPE_ASSERT(!node->ctx.backlog);
 	gpe_cluster_destroy(node);
 	gpe_detect_destroy(node);
-	while (node->ctx.pool) {
-		struct gpe_cell *cell = node->ctx.pool;
+	while (node->ctx.pool.free) {
+		struct gpe_cell *cell = node->ctx.pool.free;
 
-		node->ctx.pool = cell->next;
+		node->ctx.pool.free = cell->next;
 		gpe_free(cell);
 	}
 	gpe_free(node->pkt);
-	gpe_free(node->ctx.sets);
+	gpe_free(node->ctx.groups.sets);
 	gpe_free(node);
 }

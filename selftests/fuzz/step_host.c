@@ -58,7 +58,7 @@ static void check_memory(const struct host *h)
 					 GPE_CELL_SIZE / GPE_RECORD_COST;
 	u32 i;
 
-	most += node->ctx.n_regions * GPE_NODES_MAX *
+	most += node->ctx.regions.n * GPE_NODES_MAX *
 		(sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
 	for (i = 0; i < FUZZ_PATHS; i++)
 		if (node->cluster->peer[i].reasm.blob)

@@ -87,12 +87,12 @@ void check_state(const struct gpe_node *node)
 	u32 n;
 
 	check_voters(&node->cluster->proposer);
-	list_for_each_entry(rgn, &ctx->regions, all)
+	list_for_each_entry(rgn, &ctx->regions.list, all)
 		check_region(rgn);
 	if (ctx->opening.active)
 		return;
 	for (n = 0; grp && n < SMALL; n++, grp = gpe_group_next_by_gid(grp))
 		check_group(ctx, grp);
-	list_for_each_entry(loc, &ctx->locals, list)
+	list_for_each_entry(loc, &ctx->locals.list, list)
 		check_local(node, loc);
 }

@@ -57,7 +57,7 @@ static u64 known_number(const struct host *to, u8 which)
 		GPE_MSG_MAX,
 		ctx->ep.epoch,
 		ctx->last_change,
-		ctx->next_gid,
+		ctx->groups.next_gid,
 		grp ? grp->gid : 1,
 	};
 

@@ -56,28 +56,28 @@ void gpe_cell_add(struct gpe_ctx *ctx, void *cell)
 {
 	struct gpe_cell *first = cell;
 
-	first->next = ctx->pool;
-	ctx->pool = first;
-	ctx->n_pool++;
+	first->next = ctx->pool.free;
+	ctx->pool.free = first;
+	ctx->pool.n++;
 }
 
 void *gpe_cell_get(struct gpe_ctx *ctx, size_t size)
 {
-	struct gpe_cell *cell = ctx->pool;
+	struct gpe_cell *cell = ctx->pool.free;
 
 	if (!cell) {
-		ctx->pool_exhausted = true;
+		ctx->pool.exhausted = true;
 		return NULL;
 	}
-	ctx->pool = cell->next;
-	ctx->n_pool--;
+	ctx->pool.free = cell->next;
+	ctx->pool.n--;
 	memset(cell, 0, size);
 	return cell;
 }
 
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 {
-	if (ctx->n_pool >= GPE_POOL_MAX) {
+	if (ctx->pool.n >= GPE_POOL_MAX) {
 		gpe_free(cell);
 		return;
 	}

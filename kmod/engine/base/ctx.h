@@ -11,12 +11,12 @@
 #include "base/epoch.h"
 
 enum gpe_timer_kind {
-	GPE_TM_REGION, /* gpe_region.timer */
-	GPE_TM_CREDIT, /* gpe_ctx.credit.timer */
-	GPE_TM_DIR, /* gpe_node.dir.timer */
-	GPE_TM_HB, /* gpe_detect.hb_timer: next heartbeat */
-	GPE_TM_CHECK, /* gpe_detect.check_timer: silent paths */
-	GPE_TM_VIEW, /* gpe_cluster.timer: ballots */
+	GPE_TM_REGION,		/* gpe_region.timer */
+	GPE_TM_CREDIT,		/* gpe_ctx.credit.timer */
+	GPE_TM_DIR,		/* gpe_node.dir.timer */
+	GPE_TM_HB,		/* gpe_detect.hb_timer: next heartbeat */
+	GPE_TM_CHECK,		/* gpe_detect.check_timer: silent paths */
+	GPE_TM_VIEW,		/* gpe_cluster.timer: ballots */
 };
 
 struct gpe_cut;
@@ -65,6 +65,57 @@ enum gpe_node_pending {
 	GPE_PENDING_CUT = 0x20,
 };
 
+/* The regions of the current epoch; owned by stream/region.c. */
+struct gpe_region_table {
+	struct rb_root tree;
+	struct list_head list;
+	u32 n;
+	struct list_head work;	/* with packets to send */
+	struct list_head pending; /* with events for group/ */
+};
+
+/* The groups of the directory; owned by group/table.c. */
+struct gpe_group_table {
+	struct rb_root by_name;
+	struct rb_root by_gid;
+	u32 n;
+	u64 next_gid;
+	struct list_head work;
+	struct rb_root dying;	/* dead groups that are not freed yet */
+	struct list_head blocked; /* groups with a blocked sender */
+	bool wake_due;		/* one of those has gpe_group.wake_due set */
+	u32 n_sets;
+	struct gpe_set *sets;	/* agreed node sets with regions, sorted */
+};
+
+/* The members and clients on this node; owned by group/local.c. */
+struct gpe_local_table {
+	struct list_head list;
+	struct rb_root by_port;
+	struct list_head work;
+	u32 n;
+	struct list_head gone;	/* local members whose GPE_ACT_GONE is due */
+};
+
+/* Flow control state of the node; owned by group/credit.c. */
+struct gpe_credit_state {
+	struct list_head updates; /* entries that need a credit update */
+	struct list_head requests; /* entries that need a credit request */
+	u64 request_ns;		/* when the next request is due */
+	struct list_head grants; /* entries with an unused grant */
+	u64 slow_ns;		/* start of the rate limit period, and */
+	u32 n_slow;		/* slow consumer reports sent in it */
+	struct gpe_timer timer;
+	u64 last_nr;		/* number of the last entry created */
+};
+
+/* Preallocated cells; owned by ctx.c. */
+struct gpe_pool {
+	struct gpe_cell *free;
+	u32 n;
+	bool exhausted;		/* an allocation failed in this step */
+};
+
 /*
  * The state that streams and groups use. Paths and ballots are in struct
  * gpe_node, which only the layers above see. @out is valid during a step only.
@@ -76,80 +127,57 @@ struct gpe_ctx {
 	u32 work;		/* see gpe_out.work */
 	struct rb_root timers;
 	u64 rng;
-	struct gpe_cell *pool;	/* free cells */
-	u32 n_pool;
-	bool pool_exhausted; /* an allocation failed in this step */
+	struct gpe_pool pool;
 	u64 backlog;		/* bytes, see gpe_backlog_full() */
 	u64 limits;		/* sum of gpe_local.limit */
 	u64 counters[GPE_CNT_N];
-	u8 pending; /* enum gpe_node_pending */
+	u8 pending;		/* enum gpe_node_pending */
 
 	/* node and epoch; written by the layers above */
 	struct gpe_cfg cfg;
 	u64 inc;
 	enum gpe_state state;
-	bool revalidating; /* has paused; awaits replies from a quorum */
-	bool sequencing; /* is the sequencer for other nodes */
+	bool revalidating;	/* has paused; awaits replies from a quorum */
+	bool sequencing;	/* is the sequencer for other nodes */
 	u64 lease_ns;		/* expiry of its lease; U64_MAX: none needed */
 	struct gpe_epoch ep;	/* current; ep.epoch 0: none */
 	struct gpe_nodes *nodes; /* the same, as reported to members */
 	struct gpe_epoch closed; /* the previous epoch, for leave reasons */
 	struct gpe_opening opening;
 	bool draining;		/* the epoch is being closed */
-	struct gpe_set
-		stalled; /* ranks whose ACKs make no progress */
+	struct gpe_set stalled;	/* ranks whose ACKs make no progress */
 	u32 frag_len;		/* payload bytes of a fragment */
 
 	/* regions and their streams */
-	struct rb_root region_tree;
-	struct list_head regions;
-	u32 n_regions;
-	struct list_head work_regions;	/* with packets to send */
-	struct list_head pending_regions; /* with events for group/ */
-	struct list_head seq_regions;	/* regions that need an order record */
-	struct list_head mark_regions;	/* regions that need a marker */
+	struct gpe_region_table regions;
+	struct list_head seq_regions; /* regions that need an order record */
+	struct list_head mark_regions; /* regions that need a marker */
 	bool mark_waited;	/* a send is blocked behind a marker */
 	u32 n_early;
-	struct gpe_cut *early; /* closing epoch: early messages in the cut */
+	struct gpe_cut *early;	/* closing epoch: early messages in the cut */
 
 	/* groups and local members */
 	u64 lamport;		/* Lamport clock, shared by all groups */
-	struct rb_root groups_by_name;
-	struct rb_root groups_by_gid;
-	u32 n_groups;
-	u64 next_gid;
-	u64 last_change;		/* last log index applied in this epoch */
+	struct gpe_group_table groups;
+	u64 last_change;	/* last log index applied in this epoch */
 	bool log_due;		/* log entries may have arrived */
-	struct list_head work_groups;
 	struct list_head batches; /* coordinator: groups with unwritten entries */
-	struct list_head
-		large_batches; /* the same, rate-limited large groups */
-	struct rb_root dying;	/* dead groups that are not freed yet */
-	struct list_head locals;
+	struct list_head large_batches; /* the same, rate-limited large groups */
+	struct gpe_local_table locals;
 	struct rb_root unread;	/* struct gpe_unread by name */
-	struct rb_root ports;	/* local members by port */
-	struct list_head work_locals;
-	u32 n_locals;
-	struct list_head waiting; /* groups with a blocked sender */
-	bool wake_due;		/* one of those has gpe_group.wake_due set */
-	struct list_head gone;	/* local members whose GPE_ACT_GONE is due */
 	struct list_head quorum_recs; /* struct gpe_quorum_rec to deliver */
 	struct list_head reqs;	/* coordinator: requests to process */
 	struct list_head rejected; /* rejections received */
 	struct list_head opens;	/* stages whose OPEN is to be sent */
-	u32 n_sets;
-	struct gpe_set *sets; /* agreed node sets with regions, sorted */
 
-	/* flow control */
-	struct list_head work_credit;	/* entries that need a credit update */
-	struct list_head request_credit; /* entries that need a credit request */
-	u64 request_ns; /* when the next request is due */
-	struct list_head held_credit;	/* entries with an unused grant */
-	u64 slow_ns;		/* start of the rate limit period, and */
-	u32 n_slow;		/* slow consumer reports sent in it */
-	struct gpe_timer credit_timer;
-	u64 credits;		/* number of the last entry created */
+	struct gpe_credit_state credit;
 };
+
+/* Return true if this node is the coordinator, which writes the directory log. */
+static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
+{
+	return !ctx->ep.self;
+}
 
 static inline void gpe_count(struct gpe_ctx *ctx, enum gpe_counter c)
 {
@@ -233,7 +261,7 @@ void gpe_cell_add(struct gpe_ctx *ctx, void *cell);
 /* Return how many more cells the pool needs for a step. */
 static inline u32 gpe_cells_needed(const struct gpe_ctx *ctx)
 {
-	return ctx->n_pool < GPE_STEP_CELLS ? GPE_STEP_CELLS - ctx->n_pool : 0;
+	return ctx->pool.n < GPE_STEP_CELLS ? GPE_STEP_CELLS - ctx->pool.n : 0;
 }
 
 /* Return a nonzero 64-bit pseudo-random number. */

@@ -46,6 +46,21 @@ struct gpe_rollcall {
 	bool due;
 };
 
+/* Pending work on the directory; owned by directory/. */
+struct gpe_dir_state {
+	u64 log_out;		/* coordinator: last log index written */
+	u64 large_batch_at;	/* earliest next entry for a large group */
+	u64 large_batch_ns;	/* time of the last step, if it wrote one */
+	struct list_head rejects; /* rejections to send */
+	struct gpe_quotas quotas;
+	struct list_head reconnects; /* clients that retry at the next timeout */
+	struct list_head xfer_reqs; /* coordinator: groups with state requests */
+	struct gpe_rollcall rollcall;
+	bool xfer_reqs_due;	/* see gpe_donor_pump() */
+	bool deferred_due;	/* retry the items that waited for the log */
+	struct gpe_timer timer;
+};
+
 /*
  * State of a node, protected by the host's lock. Streams and groups see only
  * @ctx.
@@ -53,7 +68,7 @@ struct gpe_rollcall {
 struct gpe_node {
 	struct gpe_ctx ctx;
 	u64 wall_off;		/* wall clock minus @ctx.now */
-	const char *reason; /* diagnostic text */
+	const char *reason;	/* diagnostic text */
 	struct gpe_pkt *pkt;	/* the packet being processed */
 	bool act_node;		/* GPE_ACT_NODE is due */
 
@@ -62,44 +77,32 @@ struct gpe_node {
 	u32 paths_end;		/* highest path index ever used, plus 1 */
 	struct gpe_detect *detect;
 	u32 n_bearers;
-	u32 n_discovering; /* bearers that use discovery */
-	u32 n_configured; /* other nodes configured as peers */
+	u32 n_discovering;	/* bearers that use discovery */
+	u32 n_configured;	/* other nodes configured as peers */
 	u64 hello_ns;		/* when the last HELLO was sent */
 	bool hello_due;
-	struct gpe_set
-		path_changed; /* ranks that have just failed over */
+	struct gpe_set path_changed; /* ranks that have just failed over */
 	u64 last_run;		/* time of the last step */
 	struct gpe_lag lag;
-	u64 response_max_ns; /* worst response time between any nodes */
-	u64 response_own_ns; /* worst response time to this node */
-	bool high_rtt; /* an RTT exceeds the detection time */
-	u64 pmtu_probe_due; /* paths that need a PMTU probe */
-	u64 data_probe_due; /* paths that need a data probe */
-	u64 data_probe_ack_due; /* paths whose data probe needs an ACK */
+	u64 response_max_ns;	/* worst response time between any nodes */
+	u64 response_own_ns;	/* worst response time to this node */
+	bool high_rtt;		/* an RTT exceeds the detection time */
+	u64 pmtu_probe_due;	/* paths that need a PMTU probe */
+	u64 data_probe_due;	/* paths that need a data probe */
+	u64 data_probe_ack_due;	/* paths whose data probe needs an ACK */
 	u64 act_peers;		/* GPE_ACT_PEER is due for these paths */
-	u64 act_expired; /* GPE_ACT_PEER_EXPIRED */
-	u64 act_clamp; /* GPE_ACT_PMTU_CLAMP */
+	u64 act_expired;	/* GPE_ACT_PEER_EXPIRED */
+	u64 act_clamp;		/* GPE_ACT_PMTU_CLAMP */
 
 	/* the directory */
-	u64 log_out;		/* coordinator: last log index written */
-	u64 large_batch_at; /* earliest next entry for a large group */
-	u64 large_batch_ns; /* time of the last step, if it wrote one */
-	struct list_head rejects; /* rejections to send */
-	struct gpe_quotas quotas;
-	struct list_head
-		reconnects; /* clients that retry at the next timeout */
-	struct list_head xfer_reqs; /* coordinator: groups with state requests */
-	struct gpe_rollcall rollcall;
-	bool xfer_reqs_due; /* see gpe_donor_pump() */
-	bool deferred_due; /* retry the items that waited for the log */
-	struct gpe_timer dir_timer;
+	struct gpe_dir_state dir;
 
 	/* node membership */
 	struct gpe_cluster *cluster;
 	bool quorate;
-	bool left_cluster; /* accepted the formation of a new cluster */
+	bool left_cluster;	/* accepted the formation of a new cluster */
 	u64 max_epoch;		/* highest epoch number seen */
-	u32 primary_votes; /* votes of the last majority node view */
+	u32 primary_votes;	/* votes of the last majority node view */
 	u64 ballots;
 	u64 view_changes;
 };

@@ -360,7 +360,7 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 
 	if (prop->newcomer)
 		return gpe_reasm_progress(node, prop->path);
-	list_for_each_entry(rgn, &node->ctx.regions, all)
+	list_for_each_entry(rgn, &node->ctx.regions.list, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i].cut != U64_MAX)
 				sum += rgn->stream[i].cum;

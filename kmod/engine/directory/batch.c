@@ -19,13 +19,13 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log)
 	struct gpe_msg *msg;
 
 	if (!dir || !gpe_region_has_window(dir, 1, true) ||
-	    node->log_out != node->ctx.last_change ||
+	    node->dir.log_out != node->ctx.last_change ||
 	    gpe_work_exhausted(&node->ctx))
 		return false;
 	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
 	if (!msg)
 		return false;
-	log->change = ++node->log_out;
+	log->change = ++node->dir.log_out;
 	msg->inl_len = gpe_log_encode(log, msg->inl);
 	gpe_region_append(&node->ctx, dir, msg);
 	/* Apply it now: the next change depends on it. */
@@ -84,9 +84,9 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 {
 	struct gpe_log_entry log = { .op = GPE_OP_JOIN, .props = req->props };
 
-	if (!node->ctx.next_gid)
-		node->ctx.next_gid = node->ctx.ep.epoch;
-	log.gid = node->ctx.next_gid;
+	if (!node->ctx.groups.next_gid)
+		node->ctx.groups.next_gid = node->ctx.ep.epoch;
+	log.gid = node->ctx.groups.next_gid;
 	memcpy(log.name, req->name, sizeof(log.name));
 	gpe_batch_put(&log, *run, req->ident);
 	return gpe_log_write(node, &log);
@@ -112,7 +112,7 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 	struct gpe_log_entry **log = &grp->batch[op - 1];
 
 	if (*log && gpe_batch_put(*log, *run, ident)) {
-		node->quotas.joining += gpe_op_enters(op);
+		node->dir.quotas.joining += gpe_op_enters(op);
 		return true;
 	}
 	/* The draft is full: write it, and begin another one. */
@@ -124,7 +124,7 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 	(*log)->op = op;
 	(*log)->gid = grp->gid;
 	gpe_batch_put(*log, *run, ident);
-	node->quotas.joining += gpe_op_enters(op);
+	node->dir.quotas.joining += gpe_op_enters(op);
 	if (list_empty(&grp->batch_link))
 		list_add_tail(&grp->batch_link,
 			      gpe_users(grp->latest) < GPE_LARGE_GROUP ?
@@ -149,15 +149,15 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 		if (!gpe_log_write(node, *log))
 			return false;
 		if (gpe_op_enters(i + 1))
-			node->quotas.joining -= (*log)->members;
+			node->dir.quotas.joining -= (*log)->members;
 		gpe_cell_put(&node->ctx, *log);
 		*log = NULL;
 	}
 	list_del_init(&grp->batch_link);
 	if (worth >= GPE_LARGE_GROUP) {
-		node->large_batch_at =
+		node->dir.large_batch_at =
 			node->ctx.now + worth * GPE_LARGE_GROUP_NS;
-		node->large_batch_ns = node->ctx.now;
+		node->dir.large_batch_ns = node->ctx.now;
 		node->ctx.out->more = true;
 	}
 	return true;
@@ -171,11 +171,11 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
  */
 static void gpe_large_group_took(struct gpe_node *node)
 {
-	u64 took = node->ctx.now - node->large_batch_ns;
-	u64 worth = node->large_batch_at - node->large_batch_ns;
+	u64 took = node->ctx.now - node->dir.large_batch_ns;
+	u64 worth = node->dir.large_batch_at - node->dir.large_batch_ns;
 
-	node->large_batch_ns = 0;
-	node->large_batch_at =
+	node->dir.large_batch_ns = 0;
+	node->dir.large_batch_at =
 		node->ctx.now + clamp(GPE_LARGE_GROUP_IDLE_FACTOR * took, worth,
 				      GPE_LARGE_GROUP_DELAY_FACTOR * worth);
 }
@@ -193,26 +193,26 @@ void gpe_batches_drop(struct gpe_node *node)
 	while (!list_empty(&node->ctx.large_batches))
 		gpe_group_free_batches(
 			&node->ctx, gpe_batch_first(&node->ctx.large_batches));
-	node->large_batch_at = 0;
-	node->large_batch_ns = 0;
+	node->dir.large_batch_at = 0;
+	node->dir.large_batch_ns = 0;
 }
 
 void gpe_batches_pump(struct gpe_node *node)
 {
 	bool room = true;
 
-	if (node->large_batch_ns)
+	if (node->dir.large_batch_ns)
 		gpe_large_group_took(node);
 	while (room && !list_empty(&node->ctx.batches))
 		room = gpe_batch_write(node,
 				       gpe_batch_first(&node->ctx.batches));
 	while (room && !list_empty(&node->ctx.large_batches) &&
-	       node->ctx.now >= node->large_batch_at)
+	       node->ctx.now >= node->dir.large_batch_at)
 		room = gpe_batch_write(
 			node, gpe_batch_first(&node->ctx.large_batches));
 	if (!room)
 		gpe_dir_retry(node);
 	else if (!list_empty(&node->ctx.large_batches))
-		gpe_timer_reduce(&node->ctx, &node->dir_timer,
-				 node->large_batch_at);
+		gpe_timer_reduce(&node->ctx, &node->dir.timer,
+				 node->dir.large_batch_at);
 }

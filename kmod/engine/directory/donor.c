@@ -84,7 +84,7 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	w->retry_ns = w->request_ns + gpe_xfer_req_pause(copies, &addr);
 	list_add_tail(&w->list, &copies->reqs);
 	if (list_empty(&copies->pending_link))
-		list_add_tail(&copies->pending_link, &node->xfer_reqs);
+		list_add_tail(&copies->pending_link, &node->dir.xfer_reqs);
 	return true;
 }
 
@@ -126,21 +126,22 @@ void gpe_donor_drop_requests(struct gpe_node *node)
 	struct gpe_xfer_group *copies, *next;
 	struct gpe_xfer_req *w, *then;
 
-	list_for_each_entry_safe(copies, next, &node->xfer_reqs, pending_link) {
+	list_for_each_entry_safe(copies, next, &node->dir.xfer_reqs,
+				 pending_link) {
 		list_for_each_entry_safe(w, then, &copies->reqs, list)
 			gpe_xfer_req_free(&node->ctx, w);
 		list_del_init(&copies->pending_link);
 	}
-	memset(&node->rollcall, 0, sizeof(node->rollcall));
+	memset(&node->dir.rollcall, 0, sizeof(node->dir.rollcall));
 }
 
 /* ---- the roll call ---- */
 
 void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 {
-	gpe_set_del(&node->rollcall.missing, rank);
-	if (gpe_set_empty(node->rollcall.missing))
-		node->rollcall.done_ns = node->rollcall.sent_ns;
+	gpe_set_del(&node->dir.rollcall.missing, rank);
+	if (gpe_set_empty(node->dir.rollcall.missing))
+		node->dir.rollcall.done_ns = node->dir.rollcall.sent_ns;
 }
 
 /*
@@ -151,9 +152,9 @@ void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 static bool gpe_all_asked(struct gpe_node *node, u64 at,
 			  struct gpe_log_entry *log)
 {
-	if (node->rollcall.done_ns >= at)
+	if (node->dir.rollcall.done_ns >= at)
 		return true;
-	if (!gpe_set_empty(node->rollcall.missing))
+	if (!gpe_set_empty(node->dir.rollcall.missing))
 		return false;
 	memset(log, 0, sizeof(*log));
 	log->op = GPE_OP_ROLLCALL;
@@ -161,8 +162,8 @@ static bool gpe_all_asked(struct gpe_node *node, u64 at,
 		gpe_dir_retry(node);
 		return false;
 	}
-	node->rollcall.missing = gpe_all(&node->ctx.ep);
-	node->rollcall.sent_ns = node->ctx.now;
+	node->dir.rollcall.missing = gpe_all(&node->ctx.ep);
+	node->dir.rollcall.sent_ns = node->ctx.now;
 	/* This node answers in its next step. */
 	node->ctx.out->more = true;
 	return false;
@@ -393,7 +394,7 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 		put_unaligned_be64(gpe_random64(&node->ctx), log.ident);
 		at = gpe_xfer_reqs_log(node, copies, &log);
 		if (at)
-			gpe_timer_reduce(&node->ctx, &node->dir_timer, at);
+			gpe_timer_reduce(&node->ctx, &node->dir.timer, at);
 		if (!log.n)
 			return true;
 		if (!gpe_log_write(node, &log))
@@ -408,7 +409,8 @@ void gpe_donor_pump(struct gpe_node *node)
 {
 	struct gpe_xfer_group *copies, *next;
 
-	list_for_each_entry_safe(copies, next, &node->xfer_reqs, pending_link)
+	list_for_each_entry_safe(copies, next, &node->dir.xfer_reqs,
+				 pending_link)
 		if (!gpe_xfer_reqs_write(node, copies)) {
 			gpe_dir_retry(node);
 			return;

@@ -45,16 +45,16 @@ static void gpe_msgs_drop(struct gpe_node *node, struct list_head *list)
 static void gpe_epoch_clear(struct gpe_node *node)
 {
 	gpe_msgs_drop(node, &node->ctx.reqs);
-	gpe_msgs_drop(node, &node->rejects);
+	gpe_msgs_drop(node, &node->dir.rejects);
 	gpe_msgs_drop(node, &node->ctx.rejected);
 	gpe_batches_drop(node);
 	gpe_donor_drop_requests(node);
 	gpe_quotas_clear(node);
 	node->ctx.last_change = 0;
-	node->log_out = 0;
-	node->ctx.n_sets = 0;
+	node->dir.log_out = 0;
+	node->ctx.groups.n_sets = 0;
 	node->ctx.log_due = false;
-	node->deferred_due = false;
+	node->dir.deferred_due = false;
 }
 
 static void gpe_opening_end(struct gpe_node *node)
@@ -73,7 +73,7 @@ static void gpe_recs_note(struct gpe_node *node)
 	struct gpe_opening *op = &node->ctx.opening;
 	struct rb_node *p;
 
-	for (p = rb_first(&node->ctx.region_tree); p; p = rb_next(p)) {
+	for (p = rb_first(&node->ctx.regions.tree); p; p = rb_next(p)) {
 		struct gpe_region *rgn = rb_entry(p, struct gpe_region, rb);
 
 		if (rgn->dir || !rgn->rec_done)
@@ -118,7 +118,7 @@ static int gpe_region_drain(struct gpe_node *node)
 	int dir;
 
 	for (dir = 1; dir >= 0; dir--) {
-		list_for_each_entry(rgn, &node->ctx.regions, all) {
+		list_for_each_entry(rgn, &node->ctx.regions.list, all) {
 			if (rgn->dir != dir)
 				continue;
 			gpe_set_for_each(rank, rgn->mask)
@@ -143,7 +143,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 
 	/* Empties gpe_region.early, which has no references to its messages. */
 	gpe_dispatch_poll(&node->ctx);
-	op->recs = gpe_alloc((node->ctx.n_regions + 1) * sizeof(op->recs[0]));
+	op->recs = gpe_alloc((node->ctx.regions.n + 1) * sizeof(op->recs[0]));
 	if (!op->recs)
 		return -ENOMEM;
 	node->ctx.draining = true;
@@ -177,7 +177,7 @@ static void gpe_locals_reset(struct gpe_node *node)
 {
 	struct gpe_local *loc, *next;
 
-	list_for_each_entry_safe(loc, next, &node->ctx.locals, list) {
+	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list) {
 		if (loc->state == GPE_LS_GONE)
 			continue;
 		loc->rejoining |= !loc->awaits_view;
@@ -197,7 +197,7 @@ static void gpe_locals_reset(struct gpe_node *node)
 		gpe_local_schedule(&node->ctx, loc);
 	}
 	/* Members whose GPE_ACT_GONE is due may still name a group. */
-	list_for_each_entry(loc, &node->ctx.gone, work) {
+	list_for_each_entry(loc, &node->ctx.locals.gone, work) {
 		loc->grp = NULL;
 		list_del_init(&loc->group_link);
 		list_del_init(&loc->first_view_link);
@@ -213,7 +213,7 @@ static void gpe_locals_place(struct gpe_node *node)
 	const struct gpe_stage *st;
 	struct gpe_local *loc;
 
-	list_for_each_entry(loc, &node->ctx.locals, list) {
+	list_for_each_entry(loc, &node->ctx.locals.list, list) {
 		/* A member keeps its old state until it has all of a new one. */
 		if (!loc->grp || loc->xfer_state <= GPE_LX_RECEIVING ||
 		    list_empty(&loc->grp->stages))
@@ -243,7 +243,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 	gpe_locals_reset(node);
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
-	node->ctx.next_gid = 0;
+	node->ctx.groups.next_gid = 0;
 	gpe_opening_end(node);
 	gpe_nodes_put(node->ctx.nodes);
 	node->ctx.nodes = NULL;
@@ -426,10 +426,10 @@ static int gpe_open_slice(struct gpe_node *node)
 
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume)
 {
-	if (!node->ctx.sets)
-		node->ctx.sets =
-			gpe_alloc(GPE_REGIONS_MAX * sizeof(node->ctx.sets[0]));
-	if (!node->ctx.sets)
+	if (!node->ctx.groups.sets)
+		node->ctx.groups.sets = gpe_alloc(
+			GPE_REGIONS_MAX * sizeof(node->ctx.groups.sets[0]));
+	if (!node->ctx.groups.sets)
 		return -ENOMEM;
 	gpe_nodes_put(node->ctx.nodes);
 	node->ctx.nodes = gpe_nodes_new(&node->ctx.ep);

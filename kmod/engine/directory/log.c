@@ -557,7 +557,7 @@ static enum gpe_verdict gpe_log_take(struct gpe_node *node, struct gpe_msg *msg)
 		return GPE_DEFERRED;
 	}
 	node->ctx.last_change = log.change;
-	node->deferred_due = true;
+	node->dir.deferred_due = true;
 	return GPE_DISPATCHED;
 }
 
@@ -582,7 +582,7 @@ void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 	while ((msg = gpe_stream_next(s, msg))) {
 		/* The next step goes on, see gpe_dir_pump(). */
 		if (!node->ctx.draining && gpe_work_exhausted(&node->ctx)) {
-			node->deferred_due = true;
+			node->dir.deferred_due = true;
 			return;
 		}
 		/* Changes are in order. One that stalls lacks memory. */

@@ -12,7 +12,7 @@ static_assert(GPE_CLUSTER_MEMBERS_MAX ==
 
 void gpe_quotas_clear(struct gpe_node *node)
 {
-	memset(&node->quotas, 0, sizeof(node->quotas));
+	memset(&node->dir.quotas, 0, sizeof(node->dir.quotas));
 }
 
 int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
@@ -34,8 +34,8 @@ static void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
 
 		if (rank < 0)
 			continue;
-		node->quotas.node[rank].members += by;
-		node->quotas.members += by;
+		node->dir.quotas.node[rank].members += by;
+		node->dir.quotas.members += by;
 	}
 }
 
@@ -51,9 +51,9 @@ void gpe_quota_add_group(struct gpe_node *node, const struct gpe_group *grp)
 {
 	int rank = gpe_quota_rank(node, grp->latest);
 
-	if (node->ctx.ep.self || rank < 0)
+	if (!gpe_is_coordinator(&node->ctx) || rank < 0)
 		return;
-	node->quotas.node[rank].groups++;
+	node->dir.quotas.node[rank].groups++;
 	gpe_quota_count(node, grp->latest, 0, grp->latest->n, 1);
 	gpe_quota_clients(node, grp->latest, 1);
 }
@@ -63,12 +63,12 @@ void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
 {
 	int was = gpe_quota_rank(node, old), rank = gpe_quota_rank(node, view);
 
-	if (node->ctx.ep.self)
+	if (!gpe_is_coordinator(&node->ctx))
 		return;
 	if (was >= 0)
-		node->quotas.node[was].groups--;
+		node->dir.quotas.node[was].groups--;
 	if (rank >= 0)
-		node->quotas.node[rank].groups++;
+		node->dir.quotas.node[rank].groups++;
 	gpe_quota_count(node, view, view->n - view->n_joined, view->n, 1);
 	gpe_quota_count(node, view, view->n, view->n + view->n_left, -1);
 	if (old->n_clients == view->n_clients)
@@ -85,10 +85,11 @@ static bool gpe_quota_more(u32 held, u32 all, u32 top)
 
 bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
 {
-	return gpe_quota_more(node->quotas.node[rank].members,
-			      node->quotas.members + node->quotas.joining,
+	return gpe_quota_more(node->dir.quotas.node[rank].members,
+			      node->dir.quotas.members +
+				      node->dir.quotas.joining,
 			      GPE_CLUSTER_MEMBERS_MAX) &&
 	       (!create ||
-		gpe_quota_more(node->quotas.node[rank].groups,
-			       node->ctx.n_groups, GPE_CLUSTER_GROUPS_MAX));
+		gpe_quota_more(node->dir.quotas.node[rank].groups,
+			       node->ctx.groups.n, GPE_CLUSTER_GROUPS_MAX));
 }

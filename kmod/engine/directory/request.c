@@ -54,7 +54,7 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	struct gpe_local *loc;
 
 	ev->ret = -ENOSPC;
-	if (node->ctx.n_locals >= GPE_LOCALS_MAX ||
+	if (node->ctx.locals.n >= GPE_LOCALS_MAX ||
 	    node->ctx.state == GPE_ST_STOPPED)
 		return;
 	ev->ret = -ENOMEM;
@@ -129,15 +129,15 @@ void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 
 void gpe_dir_retry(struct gpe_node *node)
 {
-	gpe_timer_reduce(&node->ctx, &node->dir_timer,
+	gpe_timer_reduce(&node->ctx, &node->dir.timer,
 			 node->ctx.now + GPE_DIR_RETRY_NS);
 }
 
 void gpe_dir_timer(struct gpe_node *node)
 {
-	node->deferred_due = true;
-	node->xfer_reqs_due = !list_empty(&node->xfer_reqs);
-	list_splice_tail_init(&node->reconnects, &node->ctx.work_locals);
+	node->dir.deferred_due = true;
+	node->dir.xfer_reqs_due = !list_empty(&node->dir.xfer_reqs);
+	list_splice_tail_init(&node->dir.reconnects, &node->ctx.locals.work);
 }
 
 /* ---- rank 0 decides ---- */
@@ -160,7 +160,7 @@ static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 	w->reason = cpu_to_be32(req->op == GPE_OP_PERM ? req->reason : 0);
 	msg->inl_len = GPE_REJECT_LEN;
 	gpe_msg_charge(&node->ctx, msg);
-	list_add_tail(&msg->q, &node->rejects);
+	list_add_tail(&msg->q, &node->dir.rejects);
 	return true;
 }
 
@@ -270,7 +270,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	int err;
 
 	/* A change that is written but not applied may alter the answer. */
-	if (node->log_out != node->ctx.last_change ||
+	if (node->dir.log_out != node->ctx.last_change ||
 	    gpe_work_exhausted(&node->ctx))
 		return false;
 	if (req->op == GPE_OP_ROLLCALL) {
@@ -316,9 +316,9 @@ static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
 		loc->rejected_ns = now;
 	if (now - loc->rejected_ns >= GPE_RECONNECT_MAX_NS)
 		return false;
-	gpe_timer_reduce(&node->ctx, &node->dir_timer, now + GPE_RECONNECT_NS);
+	gpe_timer_reduce(&node->ctx, &node->dir.timer, now + GPE_RECONNECT_NS);
 	loc->state = GPE_LS_JOIN_DUE;
-	list_move_tail(&loc->work, &node->reconnects);
+	list_move_tail(&loc->work, &node->dir.reconnects);
 	return true;
 }
 
@@ -462,7 +462,7 @@ static bool gpe_request_send(struct gpe_node *node,
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
 
-	if (!node->ctx.ep.self)
+	if (gpe_is_coordinator(&node->ctx))
 		return gpe_dir_do(node, 0, req);
 	rgn = gpe_region_pair(node, 0);
 	if (!rgn || !gpe_region_has_window(rgn, 1, true))
@@ -497,9 +497,9 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 
 void gpe_rollcall_rx(struct gpe_node *node)
 {
-	node->rollcall.due = true;
-	node->rollcall.rx_ns = node->ctx.now;
-	node->rollcall.port = 0;
+	node->dir.rollcall.due = true;
+	node->dir.rollcall.rx_ns = node->ctx.now;
+	node->dir.rollcall.port = 0;
 }
 
 /* Is @loc about to ask for the state of its group? */
@@ -518,7 +518,7 @@ static bool gpe_local_comes(const struct gpe_local *loc)
 static void gpe_rollcall_pump(struct gpe_node *node)
 {
 	static const struct gpe_request answer = { .op = GPE_OP_ROLLCALL };
-	struct gpe_rollcall *call = &node->rollcall;
+	struct gpe_rollcall *call = &node->dir.rollcall;
 	struct gpe_local *loc = gpe_local_after(&node->ctx, call->port);
 	u32 seen = 0;
 
@@ -552,7 +552,7 @@ static void gpe_reqs_pump(struct gpe_node *node)
 		list_del_init(&msg->q);
 		gpe_msg_put(&node->ctx, msg);
 	}
-	list_for_each_entry_safe(msg, next, &node->rejects, q) {
+	list_for_each_entry_safe(msg, next, &node->dir.rejects, q) {
 		rgn = gpe_region_pair(node, msg->rank);
 		if (!rgn || !gpe_region_has_window(rgn, 1, true))
 			break;
@@ -563,7 +563,7 @@ static void gpe_reqs_pump(struct gpe_node *node)
 
 static void gpe_asks_pump(struct gpe_node *node)
 {
-	struct list_head *due = &node->ctx.work_locals;
+	struct list_head *due = &node->ctx.locals.work;
 	struct gpe_local *loc;
 	u32 asked = 0;
 
@@ -588,8 +588,8 @@ static void gpe_asks_pump(struct gpe_node *node)
 
 void gpe_dir_pump(struct gpe_node *node)
 {
-	if (node->deferred_due) {
-		node->deferred_due = false;
+	if (node->dir.deferred_due) {
+		node->dir.deferred_due = false;
 		node->ctx.log_due = true;
 		gpe_log_poll(node);
 		gpe_dispatch_deferred(&node->ctx);
@@ -600,18 +600,18 @@ void gpe_dir_pump(struct gpe_node *node)
 	gpe_reqs_pump(node);
 	gpe_asks_pump(node);
 	gpe_batches_pump(node);
-	if (node->rollcall.due)
+	if (node->dir.rollcall.due)
 		gpe_rollcall_pump(node);
-	node->xfer_reqs_due = false;
+	node->dir.xfer_reqs_due = false;
 	gpe_donor_pump(node);
 	/* Rank 0 may just have refused a request of its own members. */
-	if (!list_empty(&node->rejects)) {
+	if (!list_empty(&node->dir.rejects)) {
 		gpe_reqs_pump(node);
 		gpe_log_poll(node);
 		gpe_dir_process_rejects(node);
 	}
 	/* Some are left. A node alone has no other timer that leads here. */
-	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->rejects) ||
-	    !list_empty(&node->ctx.work_locals))
+	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->dir.rejects) ||
+	    !list_empty(&node->ctx.locals.work))
 		gpe_dir_retry(node);
 }

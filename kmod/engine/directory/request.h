@@ -20,11 +20,12 @@ void gpe_rollcall_rx(struct gpe_node *node);
 /* Is there anything to do for gpe_dir_pump()? */
 static inline bool gpe_dir_pending(const struct gpe_node *node)
 {
-	return node->deferred_due || node->xfer_reqs_due ||
-	       node->large_batch_ns || node->rollcall.due ||
+	return node->dir.deferred_due || node->dir.xfer_reqs_due ||
+	       node->dir.large_batch_ns || node->dir.rollcall.due ||
 	       !list_empty(&node->ctx.rejected) ||
-	       !list_empty(&node->ctx.reqs) || !list_empty(&node->rejects) ||
-	       !list_empty(&node->ctx.work_locals) ||
+	       !list_empty(&node->ctx.reqs) ||
+	       !list_empty(&node->dir.rejects) ||
+	       !list_empty(&node->ctx.locals.work) ||
 	       !list_empty(&node->ctx.batches) ||
 	       !list_empty(&node->ctx.large_batches);
 }

@@ -231,7 +231,7 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 	if (!buf)
 		return NULL;
 	w = (void *)buf;
-	w->next_gid = cpu_to_be64(node->ctx.next_gid);
+	w->next_gid = cpu_to_be64(node->ctx.groups.next_gid);
 	w->last_change = cpu_to_be64(node->ctx.last_change);
 	w->n_groups = cpu_to_be32(n_groups);
 	w->n_changes = cpu_to_be32(n_changes);
@@ -441,7 +441,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 		off += ret;
 	}
 	/* Loading has moved next_gid beyond all groups: never go back. */
-	node->ctx.next_gid = max(node->ctx.next_gid, next_gid);
+	node->ctx.groups.next_gid = max(node->ctx.groups.next_gid, next_gid);
 	return gpe_snap_changes(node, p + off, len - off,
 				be32_to_cpu(w->n_changes),
 				be64_to_cpu(w->last_change));

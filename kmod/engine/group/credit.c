@@ -120,7 +120,7 @@ static int gpe_credit_add(struct gpe_ctx *ctx, struct gpe_group *grp, u32 rank,
 	cr->id = ctx->ep.nodes[rank].id;
 	cr->inc = ctx->ep.nodes[rank].inc;
 	cr->since_index = change;
-	cr->nr = ++ctx->credits;
+	cr->nr = ++ctx->credit.last_nr;
 	list_add_tail(&cr->list, &grp->credits);
 	gpe_credit_queue_update(ctx, cr);
 	return 0;
@@ -301,13 +301,13 @@ static void gpe_credit_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	    ctx->now < cr->rx_blocked_ns + GPE_CREDIT_SLOW_NS ||
 	    ctx->now < grp->slow_ns + GPE_CREDIT_SLOW_NS)
 		return;
-	if (ctx->now >= ctx->slow_ns + GPE_CREDIT_SLOW_NS / 5) {
-		ctx->slow_ns = ctx->now;
-		ctx->n_slow = 0;
+	if (ctx->now >= ctx->credit.slow_ns + GPE_CREDIT_SLOW_NS / 5) {
+		ctx->credit.slow_ns = ctx->now;
+		ctx->credit.n_slow = 0;
 	}
-	if (ctx->n_slow == GPE_CREDIT_SLOW_MAX)
+	if (ctx->credit.n_slow == GPE_CREDIT_SLOW_MAX)
 		return;
-	ctx->n_slow++;
+	ctx->credit.n_slow++;
 	grp->slow_ns = ctx->now;
 	grp->slow_node = 0;
 	gpe_credit_announce(ctx, grp);
@@ -346,10 +346,10 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	if (!list_empty(&cr->request_link) && !more)
 		return;
 	if (list_empty(&cr->request_link))
-		list_add_tail(&cr->request_link, &ctx->request_credit);
+		list_add_tail(&cr->request_link, &ctx->credit.requests);
 	cr->request_interval = GPE_CREDIT_REQUEST_NS;
 	cr->request_ns = 0;
-	ctx->request_ns = 0;
+	ctx->credit.request_ns = 0;
 }
 
 /*
@@ -362,10 +362,10 @@ static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	cr->tx_serial++;
 	cr->tx_limit = cr->tx_bytes;
 	cr->request_ns = 0;
-	ctx->request_ns = 0;
+	ctx->credit.request_ns = 0;
 	cr->request_interval = GPE_CREDIT_REQUEST_NS;
 	if (list_empty(&cr->request_link))
-		list_add_tail(&cr->request_link, &ctx->request_credit);
+		list_add_tail(&cr->request_link, &ctx->credit.requests);
 }
 
 /*
@@ -662,9 +662,9 @@ static bool gpe_credit_reachable(const struct gpe_ctx *ctx,
  */
 static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 {
-	while (!list_empty(&ctx->work_credit)) {
+	while (!list_empty(&ctx->credit.updates)) {
 		struct gpe_credit *cr = list_first_entry(
-			&ctx->work_credit, struct gpe_credit, update_link);
+			&ctx->credit.updates, struct gpe_credit, update_link);
 		u32 rank = cr->rank, n = 0, len;
 		u8 *pkt;
 
@@ -676,8 +676,9 @@ static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 		pkt = gpe_credit_begin(ctx, cr, &len);
 		if (!pkt)
 			return false;
-		while (n < GPE_CREDITS_MAX && !list_empty(&ctx->work_credit)) {
-			cr = list_first_entry(&ctx->work_credit,
+		while (n < GPE_CREDITS_MAX &&
+		       !list_empty(&ctx->credit.updates)) {
+			cr = list_first_entry(&ctx->credit.updates,
 					      struct gpe_credit, update_link);
 			if (cr->rank != rank)
 				break;
@@ -722,7 +723,8 @@ static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
 	u32 len;
 	u8 *pkt;
 
-	list_for_each_entry_safe(cr, next, &ctx->request_credit, request_link) {
+	list_for_each_entry_safe(cr, next, &ctx->credit.requests,
+				 request_link) {
 		gpe_credit_idle(ctx, cr);
 		if (gpe_credit_is_self(ctx, cr)) {
 			/*
@@ -753,9 +755,9 @@ static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
 		}
 		at = min_t(u64, at, cr->request_ns + gpe_credit_gap(ctx, cr));
 	}
-	ctx->request_ns = at;
+	ctx->credit.request_ns = at;
 	if (at != U64_MAX)
-		gpe_timer_set(ctx, &ctx->credit_timer,
+		gpe_timer_set(ctx, &ctx->credit.timer,
 			      max_t(u64, at,
 				    ctx->now + GPE_CREDIT_REQUEST_NS / 2));
 	return true;
@@ -769,7 +771,7 @@ void gpe_credit_timer(struct gpe_ctx *ctx)
 	 * Repeat which grants are held. Questions are repeated by
 	 * gpe_credit_pump(), in the same step.
 	 */
-	list_for_each_entry(cr, &ctx->held_credit, grant_link)
+	list_for_each_entry(cr, &ctx->credit.grants, grant_link)
 		gpe_credit_queue_update(ctx, cr);
 }
 
@@ -777,17 +779,17 @@ void gpe_credit_pump(struct gpe_ctx *ctx)
 {
 	if (!gpe_data_enabled(ctx))
 		return;
-	if (gpe_credit_update_pump(ctx) && !list_empty(&ctx->request_credit)) {
+	if (gpe_credit_update_pump(ctx) && !list_empty(&ctx->credit.requests)) {
 		/* Not in each step: thousands of groups may have a sender that
 		 * waits.
 		 */
-		if (ctx->now >= ctx->request_ns)
+		if (ctx->now >= ctx->credit.request_ns)
 			gpe_credit_request_pump(ctx);
 		else
-			gpe_timer_reduce(ctx, &ctx->credit_timer,
-					 ctx->request_ns);
+			gpe_timer_reduce(ctx, &ctx->credit.timer,
+					 ctx->credit.request_ns);
 	}
-	if (!list_empty(&ctx->held_credit))
-		gpe_timer_reduce(ctx, &ctx->credit_timer,
+	if (!list_empty(&ctx->credit.grants))
+		gpe_timer_reduce(ctx, &ctx->credit.timer,
 				 ctx->now + GPE_CREDIT_REQUEST_MAX_NS);
 }

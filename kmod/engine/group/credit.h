@@ -48,9 +48,10 @@ struct gpe_pkt;
  */
 struct gpe_credit {
 	struct list_head list;
-	struct list_head update_link; /* in ctx->work_credit: to be told */
+	struct list_head update_link; /* in ctx->credit.updates: to be told */
 	struct list_head request_link; /* in ctx->ask_credit while asking */
-	struct list_head grant_link; /* in ctx->held_credit: grant not used yet */
+	struct list_head
+		grant_link; /* in ctx->credit.grants: grant not used yet */
 	struct gpe_group *grp;
 	u32 id;
 	u8 rank;
@@ -127,9 +128,9 @@ bool gpe_credit_peer_blocked(const struct gpe_credit *cr);
 /* Is there anything to do for gpe_credit_pump()? */
 static inline bool gpe_credit_pending(const struct gpe_ctx *ctx)
 {
-	return !list_empty(&ctx->work_credit) ||
-	       !list_empty(&ctx->request_credit) ||
-	       !list_empty(&ctx->held_credit);
+	return !list_empty(&ctx->credit.updates) ||
+	       !list_empty(&ctx->credit.requests) ||
+	       !list_empty(&ctx->credit.grants);
 }
 
 #endif /* GPE_GROUP_CREDIT_H */

@@ -209,7 +209,7 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 * When an epoch ends, requests that are left are dropped. Their
 		 * nodes ask again in the next one.
 		 */
-		if (!ctx->ep.self && ctx->state == GPE_ST_NORMAL &&
+		if (gpe_is_coordinator(ctx) && ctx->state == GPE_ST_NORMAL &&
 		    !ctx->draining && msg->rank)
 			gpe_dispatch_later(msg, &ctx->reqs);
 		return GPE_DISPATCHED;
@@ -218,7 +218,7 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 * Rank 0 also takes the refusals that it sends to others. The
 		 * ports that these name are not its own.
 		 */
-		if (!msg->rank && (ctx->ep.self || rgn->n == 1))
+		if (!msg->rank && (!gpe_is_coordinator(ctx) || rgn->n == 1))
 			gpe_dispatch_later(msg, &ctx->rejected);
 		return GPE_DISPATCHED;
 	}
@@ -264,7 +264,7 @@ void gpe_dispatch_deferred(struct gpe_ctx *ctx)
 	struct gpe_region *rgn;
 	u32 i;
 
-	list_for_each_entry(rgn, &ctx->regions, all) {
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		for (i = 0; i < rgn->n && !rgn->dir; i++) {
 			if (!rgn->stream[i].deferred)
 				continue;
@@ -295,9 +295,9 @@ static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 void gpe_dispatch_pending(struct gpe_ctx *ctx)
 {
-	while (!list_empty(&ctx->pending_regions)) {
+	while (!list_empty(&ctx->regions.pending)) {
 		struct gpe_region *rgn = list_first_entry(
-			&ctx->pending_regions, struct gpe_region, pending_link);
+			&ctx->regions.pending, struct gpe_region, pending_link);
 		u8 news = rgn->pending;
 
 		rgn->pending = 0;

@@ -23,7 +23,7 @@ void gpe_dispatch_pending(struct gpe_ctx *ctx);
  */
 static inline void gpe_dispatch_poll(struct gpe_ctx *ctx)
 {
-	if (!list_empty(&ctx->pending_regions))
+	if (!list_empty(&ctx->regions.pending))
 		gpe_dispatch_pending(ctx);
 }
 

@@ -56,7 +56,7 @@ struct gpe_credit *gpe_credit_find(const struct gpe_group *grp, u32 id, u64 inc)
 void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (list_empty(&cr->update_link) && !gpe_credit_is_self(ctx, cr))
-		list_add_tail(&cr->update_link, &ctx->work_credit);
+		list_add_tail(&cr->update_link, &ctx->credit.updates);
 }
 
 void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
@@ -64,7 +64,7 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 	if (list_empty(&grp->blocked_link))
 		return;
 	grp->wake_due = true;
-	ctx->wake_due = true;
+	ctx->groups.wake_due = true;
 }
 
 /* ---- grants ---- */
@@ -97,7 +97,7 @@ struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp)
 	best->grant = best->rx_needed;
 	best->granted = true;
 	if (!gpe_credit_is_self(ctx, best))
-		list_move_tail(&best->grant_link, &ctx->held_credit);
+		list_move_tail(&best->grant_link, &ctx->credit.grants);
 	gpe_credit_queue_update(ctx, best);
 	return best;
 }

@@ -201,7 +201,7 @@ static void gpe_gone_pump(struct gpe_ctx *ctx)
 	struct gpe_local *loc, *next;
 	struct gpe_act *act;
 
-	list_for_each_entry_safe(loc, next, &ctx->gone, work) {
+	list_for_each_entry_safe(loc, next, &ctx->locals.gone, work) {
 		struct gpe_group *grp = loc->grp;
 
 		act = gpe_act_new(ctx, GPE_ACT_GONE);
@@ -217,7 +217,7 @@ static void gpe_gone_pump(struct gpe_ctx *ctx)
 			list_del_init(&grp->blocked_link);
 			gpe_group_reap(ctx, grp);
 			/* A node alone may have no other reason to go on. */
-			ctx->out->more |= !list_empty(&ctx->work_groups);
+			ctx->out->more |= !list_empty(&ctx->groups.work);
 		}
 	}
 }
@@ -287,9 +287,10 @@ static void gpe_wake_pump(struct gpe_ctx *ctx)
 	bool left = false;
 
 	/* Thousands of groups may have a sender that waits. */
-	if (!ctx->wake_due)
+	if (!ctx->groups.wake_due)
 		return;
-	list_for_each_entry_safe(grp, next, &ctx->waiting, blocked_link) {
+	list_for_each_entry_safe(grp, next, &ctx->groups.blocked,
+				 blocked_link) {
 		struct gpe_act *act;
 
 		if (!grp->wake_due || !grp->host) {
@@ -307,7 +308,7 @@ static void gpe_wake_pump(struct gpe_ctx *ctx)
 		grp->wake_due = false;
 		list_del_init(&grp->blocked_link);
 	}
-	ctx->wake_due = left;
+	ctx->groups.wake_due = left;
 }
 
 void gpe_group_pump(struct gpe_ctx *ctx)
@@ -322,9 +323,9 @@ void gpe_group_pump(struct gpe_ctx *ctx)
 		if (!list_empty(&ctx->seq_regions))
 			gpe_sequencer_pump(ctx);
 		gpe_dispatch_poll(ctx);
-		while (!list_empty(&ctx->work_groups)) {
+		while (!list_empty(&ctx->groups.work)) {
 			struct gpe_group *grp = list_first_entry(
-				&ctx->work_groups, struct gpe_group, work);
+				&ctx->groups.work, struct gpe_group, work);
 
 			if (budget++ >= GPE_ACTS_MAX) {
 				ctx->out->more = true;
@@ -332,7 +333,7 @@ void gpe_group_pump(struct gpe_ctx *ctx)
 			}
 			/* A group with a backlog must not hold up the others. */
 			if (!gpe_group_advance(ctx, grp)) {
-				list_move_tail(&grp->work, &ctx->work_groups);
+				list_move_tail(&grp->work, &ctx->groups.work);
 				break;
 			}
 			list_del_init(&grp->work);

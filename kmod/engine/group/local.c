@@ -35,13 +35,13 @@ void gpe_local_limit_del(struct gpe_local *loc)
 void gpe_local_schedule(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	if (list_empty(&loc->work))
-		list_add_tail(&loc->work, &ctx->work_locals);
+		list_add_tail(&loc->work, &ctx->locals.work);
 }
 
 void gpe_local_gone(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	loc->state = GPE_LS_GONE;
-	list_move_tail(&loc->work, &ctx->gone);
+	list_move_tail(&loc->work, &ctx->locals.gone);
 }
 
 static bool gpe_port_less(struct rb_node *a, const struct rb_node *b)
@@ -52,15 +52,15 @@ static bool gpe_port_less(struct rb_node *a, const struct rb_node *b)
 
 void gpe_local_link(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
-	rb_add(&loc->by_port, &ctx->ports, gpe_port_less);
-	list_add_tail(&loc->list, &ctx->locals);
-	ctx->n_locals++;
+	rb_add(&loc->by_port, &ctx->locals.by_port, gpe_port_less);
+	list_add_tail(&loc->list, &ctx->locals.list);
+	ctx->locals.n++;
 	ctx->limits += loc->limit;
 }
 
 void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
-	rb_erase(&loc->by_port, &ctx->ports);
+	rb_erase(&loc->by_port, &ctx->locals.by_port);
 	list_del(&loc->list);
 	list_del(&loc->work);
 	list_del(&loc->group_link);
@@ -71,7 +71,7 @@ void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 		gpe_local_limit_del(loc);
 		gpe_grant_update_all(ctx, loc->grp);
 	}
-	ctx->n_locals--;
+	ctx->locals.n--;
 	ctx->limits -= loc->limit;
 	gpe_unread_put(ctx, loc->unread);
 	gpe_ident_put(loc->ident);
@@ -88,7 +88,8 @@ static int gpe_port_above(const void *port, const struct rb_node *at)
 
 struct gpe_local *gpe_local_after(const struct gpe_ctx *ctx, u32 port)
 {
-	return rb_entry_safe(rb_find_first(&port, &ctx->ports, gpe_port_above),
+	return rb_entry_safe(rb_find_first(&port, &ctx->locals.by_port,
+					   gpe_port_above),
 			     struct gpe_local, by_port);
 }
 

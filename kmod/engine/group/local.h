@@ -57,10 +57,10 @@ struct gpe_perm_req {
 
 /**
  * struct gpe_local - a local socket in a group
- * @list: in ctx->locals, from GPE_EV_JOIN to GPE_ACT_GONE
- * @by_port: in ctx->ports, for the same time
- * @work: in ctx->work_locals while a request is due, in gpe_group.leaving while
- *	it waits for its last view, in ctx->gone while GPE_ACT_GONE is due
+ * @list: in ctx->locals.list, from GPE_EV_JOIN to GPE_ACT_GONE
+ * @by_port: in ctx->locals.by_port, for the same time
+ * @work: in ctx->locals.work while a request is due, in gpe_group.leaving while
+ *	it waits for its last view, in ctx->locals.gone while GPE_ACT_GONE is due
  * @group_link: in gpe_group.locals or gpe_group.clients
  * @first_view_link: in gpe_group.joining until it has had its first view
  * @by_limit: in gpe_group.limits, if it is a member

@@ -150,7 +150,7 @@ static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (block == GPE_BLOCK_CREDIT || block == GPE_BLOCK_SELF)
 		gpe_count(ctx, GPE_CNT_BLOCKED_CREDIT);
 	if (grp && list_empty(&grp->blocked_link))
-		list_add_tail(&grp->blocked_link, &ctx->waiting);
+		list_add_tail(&grp->blocked_link, &ctx->groups.blocked);
 	ev->block = block;
 	return -EAGAIN;
 }
@@ -430,8 +430,8 @@ static int gpe_some_room(struct gpe_ctx *ctx, struct gpe_group *grp,
 	block = gpe_credit_check(ctx, grp, some->readers, ev);
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
-	if (ctx->n_pool < ev->n_dsts) {
-		ctx->pool_exhausted = true;
+	if (ctx->pool.n < ev->n_dsts) {
+		ctx->pool.exhausted = true;
 		return -ENOMEM;
 	}
 	return 0;

@@ -35,19 +35,19 @@ static int gpe_name_cmp(const void *name, const struct rb_node *at)
 
 struct gpe_group *gpe_group_by_gid(const struct gpe_ctx *ctx, u64 gid)
 {
-	return rb_entry_safe(rb_find(&gid, &ctx->groups_by_gid, gpe_gid_cmp),
+	return rb_entry_safe(rb_find(&gid, &ctx->groups.by_gid, gpe_gid_cmp),
 			     struct gpe_group, by_gid);
 }
 
 struct gpe_group *gpe_group_by_name(const struct gpe_ctx *ctx, const char *name)
 {
-	return rb_entry_safe(rb_find(name, &ctx->groups_by_name, gpe_name_cmp),
+	return rb_entry_safe(rb_find(name, &ctx->groups.by_name, gpe_name_cmp),
 			     struct gpe_group, by_name);
 }
 
 struct gpe_group *gpe_group_after(const struct gpe_ctx *ctx, u64 gid)
 {
-	return rb_entry_safe(rb_find_first(&gid, &ctx->groups_by_gid,
+	return rb_entry_safe(rb_find_first(&gid, &ctx->groups.by_gid,
 					   gpe_gid_above),
 			     struct gpe_group, by_gid);
 }
@@ -60,7 +60,8 @@ struct gpe_group *gpe_group_next_by_gid(const struct gpe_group *grp)
 struct gpe_group *gpe_group_first_dead(const struct gpe_ctx *ctx,
 				       const char *name)
 {
-	return rb_entry_safe(rb_find_first(name, &ctx->dying, gpe_name_cmp),
+	return rb_entry_safe(rb_find_first(name, &ctx->groups.dying,
+					   gpe_name_cmp),
 			     struct gpe_group, by_name);
 }
 
@@ -93,9 +94,9 @@ static bool gpe_gid_less(struct rb_node *a, const struct rb_node *b)
 
 static void gpe_group_link(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	rb_add(&grp->by_name, &ctx->groups_by_name, gpe_name_less);
-	rb_add(&grp->by_gid, &ctx->groups_by_gid, gpe_gid_less);
-	ctx->n_groups++;
+	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
+	rb_add(&grp->by_gid, &ctx->groups.by_gid, gpe_gid_less);
+	ctx->groups.n++;
 	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 }
 
@@ -128,8 +129,8 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 gid, const char *name,
 	gpe_grant_set_window(grp);
 	memcpy(grp->name, name, strlen(name));
 	gpe_group_link(ctx, grp);
-	if (gid >= ctx->next_gid)
-		ctx->next_gid = gid + 1;
+	if (gid >= ctx->groups.next_gid)
+		ctx->groups.next_gid = gid + 1;
 	return grp;
 }
 
@@ -146,8 +147,8 @@ void gpe_group_set_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
 	if (grp->dead)
 		return;
 	grp->dead = true;
-	rb_erase(&grp->by_name, &ctx->groups_by_name);
-	rb_add(&grp->by_name, &ctx->dying, gpe_name_less);
+	rb_erase(&grp->by_name, &ctx->groups.by_name);
+	rb_add(&grp->by_name, &ctx->groups.dying, gpe_name_less);
 	gpe_group_schedule(ctx, grp);
 }
 
@@ -157,8 +158,9 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_credit_free(ctx, grp);
 	gpe_group_free_batches(ctx, grp);
 	gpe_xfer_group_free(ctx, grp);
-	rb_erase(&grp->by_name, grp->dead ? &ctx->dying : &ctx->groups_by_name);
-	rb_erase(&grp->by_gid, &ctx->groups_by_gid);
+	rb_erase(&grp->by_name,
+		 grp->dead ? &ctx->groups.dying : &ctx->groups.by_name);
+	rb_erase(&grp->by_gid, &ctx->groups.by_gid);
 	list_del(&grp->work);
 	list_del(&grp->blocked_link);
 	gpe_unread_detach(ctx, grp);
@@ -167,7 +169,7 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_free(grp->quorum_recs[0]);
 	gpe_free(grp->quorum_recs[1]);
 	gpe_free(grp);
-	ctx->n_groups--;
+	ctx->groups.n--;
 }
 
 void gpe_group_reap(struct gpe_ctx *ctx, struct gpe_group *grp)
@@ -186,17 +188,17 @@ bool gpe_gid_available(const struct gpe_ctx *ctx, u64 gid)
 void gpe_group_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	grp->wake_due = true;
-	ctx->wake_due = true;
+	ctx->groups.wake_due = true;
 	if (list_empty(&grp->blocked_link))
-		list_add_tail(&grp->blocked_link, &ctx->waiting);
+		list_add_tail(&grp->blocked_link, &ctx->groups.blocked);
 }
 
 void gpe_group_wake_all(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp;
 
-	ctx->wake_due = true;
-	list_for_each_entry(grp, &ctx->waiting, blocked_link)
+	ctx->groups.wake_due = true;
+	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
 		grp->wake_due = true;
 }
 
@@ -208,8 +210,8 @@ void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	 * Messages to one member go through a region of two nodes. Any group
 	 * may have waited for room there.
 	 */
-	ctx->wake_due = true;
-	list_for_each_entry(grp, &ctx->waiting, blocked_link)
+	ctx->groups.wake_due = true;
+	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
 		if (gpe_set_equal(grp->region, rgn->mask) || rgn->n <= 2)
 			grp->wake_due = true;
 }

@@ -46,9 +46,10 @@ struct gpe_unread;
  *	here yet; 0: none. Until then this node sends no message to all
  */
 struct gpe_group {
-	struct rb_node by_name; /* in ctx->groups_by_name; dead: ctx->dying */
+	struct rb_node
+		by_name; /* in ctx->groups.by_name; dead: ctx->groups.dying */
 	struct rb_node by_gid;
-	struct list_head work; /* in ctx->work_groups */
+	struct list_head work; /* in ctx->groups.work */
 	u64 gid;
 	struct gpe_props props;
 	struct gpe_view *latest;
@@ -76,7 +77,8 @@ struct gpe_group {
 	u64 grant_barrier; /* no grant before this change is installed */
 	struct gpe_marker_deps marker_deps;
 	u64 evicted_dep;
-	struct list_head blocked_link; /* in ctx->waiting: a submit was refused */
+	struct list_head
+		blocked_link; /* in ctx->groups.blocked: a submit was refused */
 	u64 woken_ns;		/* when its senders were last woken */
 	u64 slow_ns;		/* when others were told last that members here
 				 * do not read; 0: never
@@ -123,7 +125,7 @@ static inline void gpe_group_schedule(struct gpe_ctx *ctx,
 				      struct gpe_group *grp)
 {
 	if (list_empty(&grp->work))
-		list_add_tail(&grp->work, &ctx->work_groups);
+		list_add_tail(&grp->work, &ctx->groups.work);
 }
 
 /* Wakes the senders in all groups whose messages were refused. */
@@ -179,7 +181,7 @@ void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
 /* Frees the drafts of @grp, which were not written. */
 void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*
- * Wakes the senders of @grp, also if it is not in ctx->waiting: a member that
+ * Wakes the senders of @grp, also if it is not in ctx->groups.blocked: a member that
  * was still joining had no group when its message was refused.
  */
 void gpe_group_wake(struct gpe_ctx *ctx, struct gpe_group *grp);

@@ -116,7 +116,7 @@ void gpe_order_finish(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn;
 
-	list_for_each_entry(rgn, &ctx->regions, all)
+	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_recs_run(ctx, rgn);
 }
 

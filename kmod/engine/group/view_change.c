@@ -22,11 +22,11 @@
  */
 static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 {
-	u32 lo = 0, hi = ctx->n_sets;
+	u32 lo = 0, hi = ctx->groups.n_sets;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
-		int c = gpe_set_cmp(ctx->sets[mid], mask);
+		int c = gpe_set_cmp(ctx->groups.sets[mid], mask);
 
 		if (!c)
 			return mask;
@@ -35,12 +35,12 @@ static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 		else
 			hi = mid;
 	}
-	if (ctx->n_sets >= GPE_SETS_MAX)
+	if (ctx->groups.n_sets >= GPE_SETS_MAX)
 		return gpe_all(&ctx->ep);
-	memmove(&ctx->sets[lo + 1], &ctx->sets[lo],
-		(ctx->n_sets - lo) * sizeof(ctx->sets[0]));
-	ctx->sets[lo] = mask;
-	ctx->n_sets++;
+	memmove(&ctx->groups.sets[lo + 1], &ctx->groups.sets[lo],
+		(ctx->groups.n_sets - lo) * sizeof(ctx->groups.sets[0]));
+	ctx->groups.sets[lo] = mask;
+	ctx->groups.n_sets++;
 	return mask;
 }
 

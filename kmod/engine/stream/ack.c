@@ -19,10 +19,11 @@
 
 static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
 {
-	u64 rtt = now - rgn->rtt_sent;
+	u64 rtt = now - rgn->rtx.rtt_sent;
 
-	rgn->rtt_seq = 0;
-	rgn->srtt_ns = rgn->srtt_ns ? (7 * rgn->srtt_ns + rtt) / 8 : rtt;
+	rgn->rtx.rtt_seq = 0;
+	rgn->rtx.srtt_ns = rgn->rtx.srtt_ns ? (7 * rgn->rtx.srtt_ns + rtt) / 8 :
+					      rtt;
 }
 
 /*
@@ -62,7 +63,7 @@ static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	rgn->cwnd = min_t(u32, rgn->cwnd, GPE_CWND_MAX);
 	own->stable = stable;
 	/* The RTT of a region is that of its slowest receiver. */
-	if (rgn->rtt_seq && stable >= rgn->rtt_seq)
+	if (rgn->rtx.rtt_seq && stable >= rgn->rtx.rtt_seq)
 		gpe_rtt_sample(rgn, ctx->now);
 	gpe_stream_trim(ctx, rgn, own);
 	gpe_region_set_pending(ctx, rgn,
@@ -93,15 +94,15 @@ static void gpe_lag_look(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	u32 rank;
 
-	if (ctx->now < rgn->stall_check_at)
+	if (ctx->now < rgn->rtx.stall_check_at)
 		return;
-	rgn->stall_check_at = ctx->now + GPE_LOOK_NS;
+	rgn->rtx.stall_check_at = ctx->now + GPE_LOOK_NS;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
 		if (gpe_set_has(lag, rank))
 			gpe_rank_stall(ctx, rank,
-				       max(pa->progress_ns, rgn->busy_ns));
+				       max(pa->progress_ns, rgn->rtx.busy_ns));
 		else
 			pa->progress_ns = ctx->now;
 	}
@@ -134,7 +135,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (ack->cum > pa->cum) {
 		pa->cum = ack->cum;
 		gpe_own_stable(ctx, rgn);
-		rgn->rto_ns = gpe_rto_base(rgn);
+		rgn->rtx.rto_ns = gpe_rto_base(rgn);
 	}
 	gpe_rx_nacks(ctx, rgn, pa, ack);
 	lag = gpe_lagging(rgn);
@@ -143,11 +144,12 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	 * not postpone recovery from a tail loss.
 	 */
 	if (gpe_set_empty(lag))
-		rgn->rto_at = U64_MAX;
+		rgn->rtx.rto_at = U64_MAX;
 	else if (gpe_own_stream(rgn)->stable == rgn->tx_next - 1)
-		rgn->rto_at = min(rgn->rto_at, ctx->now + GPE_ACK_DELAY_NS);
-	else if (moved || rgn->rto_at == U64_MAX)
-		rgn->rto_at = ctx->now + rgn->rto_ns;
+		rgn->rtx.rto_at =
+			min(rgn->rtx.rto_at, ctx->now + GPE_ACK_DELAY_NS);
+	else if (moved || rgn->rtx.rto_at == U64_MAX)
+		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
 	gpe_lag_look(ctx, rgn, lag);
 	gpe_region_rearm(ctx, rgn);
 }
@@ -177,14 +179,14 @@ void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 	struct gpe_region *rgn;
 	u32 rank;
 
-	list_for_each_entry(rgn, &ctx->regions, all) {
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		if (!gpe_set_intersects(rgn->mask, ranks) ||
-		    rgn->rto_at == U64_MAX)
+		    rgn->rtx.rto_at == U64_MAX)
 			continue;
 		gpe_set_for_each(rank, gpe_set_and(rgn->mask, ranks))
 			gpe_ack_of(rgn, rank)->rtx_at = ctx->now;
-		rgn->rto_ns = gpe_rto_base(rgn);
-		rgn->rto_at = ctx->now;
+		rgn->rtx.rto_ns = gpe_rto_base(rgn);
+		rgn->rtx.rto_at = ctx->now;
 		gpe_region_rearm(ctx, rgn);
 	}
 }
@@ -193,11 +195,11 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (ctx->now >= rgn->ack_at)
 		gpe_ack_timer(ctx, rgn);
-	if (ctx->now >= rgn->rto_at) {
+	if (ctx->now >= rgn->rtx.rto_at) {
 		struct gpe_set lag = gpe_lagging(rgn);
 
-		rgn->rto_at = U64_MAX;
-		rgn->rtt_seq = 0;
+		rgn->rtx.rto_at = U64_MAX;
+		rgn->rtx.rtt_seq = 0;
 		if (!gpe_set_empty(lag)) {
 			rgn->status_to = gpe_set_or(rgn->status_to, lag);
 			/*
@@ -205,19 +207,19 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 			 * sample. Use the RTT that the failure detector has
 			 * measured.
 			 */
-			rgn->srtt_ns =
-				max(rgn->srtt_ns, gpe_ranks_rtt(&ctx->ep, lag));
-			rgn->rto_at = ctx->now + rgn->rto_ns;
-			rgn->rto_ns = min_t(u64, 2 * rgn->rto_ns,
-					    max_t(u64, GPE_RTO_MAX_NS,
-						  gpe_rto_base(rgn)));
+			rgn->rtx.srtt_ns = max(rgn->rtx.srtt_ns,
+					       gpe_ranks_rtt(&ctx->ep, lag));
+			rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
+			rgn->rtx.rto_ns = min_t(u64, 2 * rgn->rtx.rto_ns,
+						max_t(u64, GPE_RTO_MAX_NS,
+						      gpe_rto_base(rgn)));
 		}
 		gpe_lag_look(ctx, rgn, lag);
 		gpe_region_schedule(ctx, rgn);
 	}
-	if (ctx->now >= rgn->uncork_at)
+	if (ctx->now >= rgn->cork.expires)
 		gpe_tx_uncork(ctx, rgn);
-	if (ctx->now >= rgn->repair_at)
+	if (ctx->now >= rgn->fetch.next_at)
 		gpe_region_schedule(ctx, rgn);
 	gpe_region_rearm(ctx, rgn);
 }

@@ -81,7 +81,7 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 	struct gpe_region *rgn;
 	u32 rank, n = 0;
 
-	list_for_each_entry(rgn, &ctx->regions, all) {
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		gpe_set_for_each(rank, rgn->mask) {
 			struct gpe_stream *s = gpe_stream(rgn, rank);
 
@@ -191,9 +191,9 @@ static bool gpe_early_complete(struct gpe_ctx *ctx)
 /* Restart the repair requests at the first stream. */
 static void gpe_round_begin(struct gpe_region *rgn)
 {
-	rgn->fetched = GPE_SET_NONE;
-	rgn->n_fetched = 0;
-	rgn->fetch_wait_ns = 0;
+	rgn->fetch.done = GPE_SET_NONE;
+	rgn->fetch.n_early = 0;
+	rgn->fetch.wait_ns = 0;
 }
 
 /*
@@ -218,7 +218,7 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 
 	if (gpe_early_set(ctx, cut, n))
 		return -ENOMEM;
-	list_for_each_entry(rgn, &ctx->regions, all)
+	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_region_cut_rest(rgn);
 	for (i = 0; i < n; i++) {
 		struct gpe_stream *s;
@@ -247,7 +247,7 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 			here = s->cum >= s->cut;
 		}
 		if (!here) {
-			rgn->repair_at = ctx->now;
+			rgn->fetch.next_at = ctx->now;
 			gpe_region_schedule(ctx, rgn);
 		}
 	}
@@ -260,8 +260,8 @@ void gpe_cut_clear(struct gpe_ctx *ctx)
 	u32 i;
 
 	gpe_early_free(ctx);
-	list_for_each_entry(rgn, &ctx->regions, all) {
-		rgn->repair_at = U64_MAX;
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
+		rgn->fetch.next_at = U64_MAX;
 		for (i = 0; i < rgn->n; i++)
 			rgn->stream[i].cut = U64_MAX;
 	}
@@ -272,7 +272,7 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 	struct gpe_region *rgn;
 	u32 i;
 
-	list_for_each_entry(rgn, &ctx->regions, all)
+	list_for_each_entry(rgn, &ctx->regions.list, all)
 		for (i = 0; i < rgn->n; i++)
 			if (rgn->stream[i].cut != U64_MAX &&
 			    rgn->stream[i].cum < rgn->stream[i].cut)
@@ -312,14 +312,15 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 static void gpe_fetch_wait(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 			   u32 holder)
 {
-	rgn->fetch_wait_ns =
-		max(rgn->fetch_wait_ns, ctx->ep.nodes[holder].wait_ns);
+	rgn->fetch.wait_ns =
+		max(rgn->fetch.wait_ns, ctx->ep.nodes[holder].wait_ns);
 }
 
 static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	for (; rgn->n_fetched < ctx->n_early && !rgn->dir; rgn->n_fetched++) {
-		const struct gpe_cut *one = &ctx->early[rgn->n_fetched];
+	for (; rgn->fetch.n_early < ctx->n_early && !rgn->dir;
+	     rgn->fetch.n_early++) {
+		const struct gpe_cut *one = &ctx->early[rgn->fetch.n_early];
 
 		if (!gpe_set_equal(one->region, rgn->mask) ||
 		    one->holder >= ctx->ep.n ||
@@ -337,7 +338,7 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
 
-	gpe_set_for_each(rank, gpe_set_minus(rgn->mask, rgn->fetched)) {
+	gpe_set_for_each(rank, gpe_set_minus(rgn->mask, rgn->fetch.done)) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
 		if (s->cut != U64_MAX && s->cum < s->cut &&
@@ -347,19 +348,19 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 					     s->cum + 1, s->cut))
 				return false;
 		}
-		gpe_set_add(&rgn->fetched, rank);
+		gpe_set_add(&rgn->fetch.done, rank);
 	}
 	return true;
 }
 
 bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (ctx->now < rgn->repair_at)
+	if (ctx->now < rgn->fetch.next_at)
 		return true;
 	if (!gpe_fetch_streams(ctx, rgn) || !gpe_fetch_early(ctx, rgn))
 		return false;
-	rgn->repair_at = rgn->fetch_wait_ns ? ctx->now + rgn->fetch_wait_ns :
-					      U64_MAX;
+	rgn->fetch.next_at =
+		rgn->fetch.wait_ns ? ctx->now + rgn->fetch.wait_ns : U64_MAX;
 	gpe_round_begin(rgn);
 	gpe_region_rearm(ctx, rgn);
 	return true;

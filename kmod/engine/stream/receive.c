@@ -181,7 +181,7 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
 	if (!gpe_item_is_ctl(it->type))
-		rgn->burst = 0;
+		rgn->cork.burst = 0;
 	s->unacked++;
 	if (seq > s->top)
 		s->top = seq;

@@ -58,15 +58,15 @@ struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 {
 	const struct gpe_region_key key = { mask, dir };
 
-	return rb_entry_safe(rb_find(&key, &ctx->region_tree, gpe_region_cmp),
+	return rb_entry_safe(rb_find(&key, &ctx->regions.tree, gpe_region_cmp),
 			     struct gpe_region, rb);
 }
 
 static void gpe_region_link(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	rb_add(&rgn->rb, &ctx->region_tree, gpe_region_less);
-	list_add_tail(&rgn->all, &ctx->regions);
-	ctx->n_regions++;
+	rb_add(&rgn->rb, &ctx->regions.tree, gpe_region_less);
+	list_add_tail(&rgn->all, &ctx->regions.list);
+	ctx->regions.n++;
 }
 
 static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
@@ -79,11 +79,11 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->n = gpe_set_count(mask);
 	rgn->tx_next = 1;
 	rgn->cwnd = GPE_CWND_INIT;
-	rgn->rto_ns = GPE_RTO_INIT_NS;
-	rgn->rto_at = U64_MAX;
+	rgn->rtx.rto_ns = GPE_RTO_INIT_NS;
+	rgn->rtx.rto_at = U64_MAX;
 	rgn->ack_at = U64_MAX;
-	rgn->repair_at = U64_MAX;
-	rgn->uncork_at = U64_MAX;
+	rgn->fetch.next_at = U64_MAX;
+	rgn->cork.expires = U64_MAX;
 	INIT_LIST_HEAD(&rgn->work);
 	INIT_LIST_HEAD(&rgn->pending_link);
 	INIT_LIST_HEAD(&rgn->early);
@@ -105,12 +105,12 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 
 u64 gpe_rto_base(const struct gpe_region *rgn)
 {
-	u64 least = rgn->srtt_ns + rgn->srtt_ns / 4 + GPE_ACK_DELAY_NS;
+	u64 least = rgn->rtx.srtt_ns + rgn->rtx.srtt_ns / 4 + GPE_ACK_DELAY_NS;
 
-	if (!rgn->srtt_ns)
+	if (!rgn->rtx.srtt_ns)
 		return GPE_RTO_INIT_NS;
 	return max_t(u64, least,
-		     clamp_t(u64, 3 * rgn->srtt_ns + GPE_ACK_DELAY_NS,
+		     clamp_t(u64, 3 * rgn->rtx.srtt_ns + GPE_ACK_DELAY_NS,
 			     GPE_RTO_MIN_NS, GPE_RTO_MAX_NS));
 }
 
@@ -126,7 +126,7 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 	    !gpe_set_has(mask, ctx->ep.self) ||
 	    (dir && !gpe_set_equal(mask, gpe_all(&ctx->ep))))
 		return NULL;
-	if (ctx->n_regions >= GPE_REGIONS_MAX) {
+	if (ctx->regions.n >= GPE_REGIONS_MAX) {
 		gpe_count(ctx, GPE_CNT_DROP_LIMIT);
 		return NULL;
 	}
@@ -145,8 +145,8 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 	gpe_region_init(rgn, mask, dir);
 	rgn->self = ctx->ep.self;
 	rgn->own = gpe_stream(rgn, rgn->self);
-	rgn->srtt_ns = gpe_ranks_rtt(&ctx->ep, mask);
-	rgn->rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
+	rgn->rtx.srtt_ns = gpe_ranks_rtt(&ctx->ep, mask);
+	rgn->rtx.rto_ns = max_t(u64, GPE_RTO_INIT_NS, gpe_rto_base(rgn));
 	gpe_region_link(ctx, rgn);
 	return rgn;
 }
@@ -154,7 +154,7 @@ struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
 void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (list_empty(&rgn->work))
-		list_add_tail(&rgn->work, &ctx->work_regions);
+		list_add_tail(&rgn->work, &ctx->regions.work);
 }
 
 void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -162,13 +162,13 @@ void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	rgn->pending |= news;
 	if (list_empty(&rgn->pending_link))
-		list_add_tail(&rgn->pending_link, &ctx->pending_regions);
+		list_add_tail(&rgn->pending_link, &ctx->regions.pending);
 }
 
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u64 at = min(min(rgn->rto_at, rgn->uncork_at),
-		     min(rgn->ack_at, rgn->repair_at));
+	u64 at = min(min(rgn->rtx.rto_at, rgn->cork.expires),
+		     min(rgn->ack_at, rgn->fetch.next_at));
 
 	if (at == U64_MAX)
 		gpe_timer_cancel(ctx, &rgn->timer);
@@ -243,8 +243,8 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	list_del(&rgn->pending_link);
 	list_del(&rgn->seq_work);
 	list_del(&rgn->mark_work);
-	rb_erase(&rgn->rb, &ctx->region_tree);
-	ctx->n_regions--;
+	rb_erase(&rgn->rb, &ctx->regions.tree);
+	ctx->regions.n--;
 	gpe_free(rgn->stream);
 	gpe_free(rgn->ack);
 	gpe_free(rgn);
@@ -253,7 +253,7 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 void gpe_region_free_all(struct gpe_ctx *ctx)
 {
 	gpe_cut_clear(ctx);
-	while (!list_empty(&ctx->regions))
-		gpe_region_free(ctx, list_first_entry(&ctx->regions,
+	while (!list_empty(&ctx->regions.list))
+		gpe_region_free(ctx, list_first_entry(&ctx->regions.list,
 						      struct gpe_region, all));
 }

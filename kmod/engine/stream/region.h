@@ -100,6 +100,33 @@ enum gpe_region_pending {
 	GPE_PENDING_WINDOW = 4,
 };
 
+/* Batching of new messages; owned by send.c. */
+struct gpe_cork {
+	u64 push_seq;		/* items up to this one bypass the cork */
+	u64 expires;		/* cork timeout, U64_MAX: not corked */
+	u64 last_ns;		/* when the last message was queued */
+	u32 burst;		/* recent sends; reset by a received message */
+};
+
+/* Rounds of REPAIR requests in a closing epoch; owned by cut.c. */
+struct gpe_fetch {
+	u64 next_at;		/* start of the next round, U64_MAX: none */
+	struct gpe_set done;	/* streams already handled in this round */
+	u32 n_early;		/* early messages handled in this round */
+	u64 wait_ns;		/* longest reply timeout, 0: nothing missing */
+};
+
+/* RTT estimate and retransmission timer (RFC 6298); owned by ack.c. */
+struct gpe_rtx_timer {
+	u64 srtt_ns;		/* smoothed RTT, 0: no sample yet */
+	u64 rto_ns;
+	u64 rtt_seq;		/* item being timed, 0: none */
+	u64 rtt_sent;
+	u64 rto_at;		/* expiry; U64_MAX: nothing outstanding */
+	u64 busy_ns;		/* since when items are outstanding */
+	u64 stall_check_at;	/* next check for stalled receivers */
+};
+
 /**
  * struct gpe_region - a set of nodes of the current epoch, with their streams
  * @rb: node in the region tree, keyed by @mask and @dir
@@ -122,10 +149,9 @@ enum gpe_region_pending {
  */
 struct gpe_region {
 	struct rb_node rb;
-	struct list_head all; /* in gpe_region_table.list */
-	struct list_head work; /* in gpe_region_table.work */
-	struct list_head
-		pending_link; /* in gpe_region_table.pending */
+	struct list_head all;	/* in gpe_region_table.list */
+	struct list_head work;	/* in gpe_region_table.work */
+	struct list_head pending_link; /* in gpe_region_table.pending */
 	struct list_head early;
 	u8 pending;
 	struct gpe_timer timer;
@@ -135,7 +161,7 @@ struct gpe_region {
 	bool dir;
 	u32 n;
 	struct gpe_stream *stream;
-	struct gpe_stream *own; /* this node's entry in @stream */
+	struct gpe_stream *own;	/* this node's entry in @stream */
 	struct gpe_peerack *ack;
 
 	/* total order and markers: used by group/ only */
@@ -151,29 +177,17 @@ struct gpe_region {
 
 	/* transmit state of this node's stream */
 	u64 tx_next;		/* first item not yet sent */
-	u64 push_seq;		/* items up to this one bypass the cork */
-	u64 uncork_at; /* cork timeout, U64_MAX: not corked */
-	u64 sent_at;		/* when the last message was queued */
-	u32 burst; /* recent sends; reset by a received message */
+	struct gpe_cork cork;
 	u32 inflight_data;	/* sequenced items that are not stable */
 	u32 inflight_ctl;
 	u32 cwnd;		/* congestion window, items */
 	u64 recover;		/* losses before this item leave @cwnd alone */
-	u64 srtt_ns;		/* smoothed RTT, 0: no sample yet */
-	u64 rto_ns;
-	u64 rtt_seq;		/* item being timed, 0: none */
-	u64 rtt_sent;
+	struct gpe_rtx_timer rtx;
 	struct gpe_set status_to; /* ranks that need a STATUS */
-	u64 rto_at;		/* expiry; U64_MAX: nothing outstanding */
-	u64 busy_ns;		/* since when items are outstanding */
-	u64 stall_check_at; /* next check for stalled receivers */
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
 
 	/* closing epoch: rounds of REPAIR requests */
-	u64 repair_at;		/* start of the next round, U64_MAX: none */
-	struct gpe_set fetched; /* streams already handled in this round */
-	u32 n_fetched; /* early messages handled in this round */
-	u64 fetch_wait_ns; /* longest reply timeout, 0: nothing missing */
+	struct gpe_fetch fetch;
 };
 
 static inline struct gpe_stream *gpe_stream(struct gpe_region *rgn, u32 rank)

@@ -42,7 +42,7 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	s->nack_high = s->top;
 	s->nack_at = ctx->now +
 		     max_t(u64, GPE_NACK_GAP_NS,
-			   max(rgn->srtt_ns,
+			   max(rgn->rtx.srtt_ns,
 			       gpe_ranks_rtt(&ctx->ep, gpe_set_of(rank))));
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
 	return n;
@@ -85,7 +85,7 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 			    struct gpe_peerack *pa,
 			    const struct gpe_pkt_ack *ack)
 {
-	u64 gap = max_t(u64, rgn->srtt_ns, GPE_NACK_GAP_NS / 2);
+	u64 gap = max_t(u64, rgn->rtx.srtt_ns, GPE_NACK_GAP_NS / 2);
 	u64 missing = gpe_nack_sum(ack);
 	bool moved = pa->cum > pa->rtx_cum || missing < pa->rtx_missing;
 
@@ -140,7 +140,7 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 * Karn's algorithm: the next ACK is ambiguous, so take no
 		 * sample.
 		 */
-		rgn->rtt_seq = 0;
+		rgn->rtx.rtt_seq = 0;
 		gpe_cwnd_cut(rgn, first);
 		gpe_region_schedule(ctx, rgn);
 	}

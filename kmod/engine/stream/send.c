@@ -25,15 +25,15 @@ static void gpe_tx_numbered(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u64 pause;
 
 	if (gpe_item_is_ctl(msg->type)) {
-		rgn->push_seq = gpe_msg_last_seq(msg);
+		rgn->cork.push_seq = gpe_msg_last_seq(msg);
 		return;
 	}
-	pause = div_u64(ctx->now - rgn->sent_at, GPE_BURST_NS);
+	pause = div_u64(ctx->now - rgn->cork.last_ns, GPE_BURST_NS);
 	if (pause)
-		rgn->burst -= min_t(u64, rgn->burst, pause);
-	else if (rgn->burst < 2 * GPE_BURST)
-		rgn->burst++;
-	rgn->sent_at = ctx->now;
+		rgn->cork.burst -= min_t(u64, rgn->cork.burst, pause);
+	else if (rgn->cork.burst < 2 * GPE_BURST)
+		rgn->cork.burst++;
+	rgn->cork.last_ns = ctx->now;
 }
 
 /*
@@ -50,17 +50,17 @@ static bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
 
-	if (rgn->push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
-	    (rgn->burst >= GPE_BURST ||
+	if (rgn->cork.push_seq < rgn->tx_next && rgn->tx_next <= own->top &&
+	    (rgn->cork.burst >= GPE_BURST ||
 	     rgn->tx_next > own->stable + GPE_ACK_EVERY) &&
 	    own->top - rgn->tx_next + 1 < GPE_CORK_ITEMS) {
-		if (rgn->uncork_at == U64_MAX) {
-			rgn->uncork_at = ctx->now + GPE_CORK_NS;
+		if (rgn->cork.expires == U64_MAX) {
+			rgn->cork.expires = ctx->now + GPE_CORK_NS;
 			gpe_region_rearm(ctx, rgn);
 		}
 		return true;
 	}
-	rgn->uncork_at = U64_MAX;
+	rgn->cork.expires = U64_MAX;
 	return false;
 }
 
@@ -174,13 +174,13 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		if (!gpe_tx_items(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
 				  gpe_others(rgn), false))
 			return false;
-		if (!rgn->rtt_seq) {
-			rgn->rtt_seq = rgn->tx_next - 1;
-			rgn->rtt_sent = ctx->now;
+		if (!rgn->rtx.rtt_seq) {
+			rgn->rtx.rtt_seq = rgn->tx_next - 1;
+			rgn->rtx.rtt_sent = ctx->now;
 		}
-		if (rgn->rto_at == U64_MAX) {
-			rgn->busy_ns = ctx->now;
-			rgn->rto_at = ctx->now + rgn->rto_ns;
+		if (rgn->rtx.rto_at == U64_MAX) {
+			rgn->rtx.busy_ns = ctx->now;
+			rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
 			gpe_region_rearm(ctx, rgn);
 		}
 	}
@@ -289,9 +289,9 @@ void gpe_region_pump(struct gpe_ctx *ctx)
 	/* Keep the work queued while the node revalidates or opens its epoch. */
 	if (ctx->state == GPE_ST_NORMAL && !gpe_data_enabled(ctx))
 		return;
-	while (!list_empty(&ctx->work_regions)) {
+	while (!list_empty(&ctx->regions.work)) {
 		struct gpe_region *rgn = list_first_entry(
-			&ctx->work_regions, struct gpe_region, work);
+			&ctx->regions.work, struct gpe_region, work);
 
 		if (!gpe_region_tx(ctx, rgn))
 			return;
@@ -301,7 +301,7 @@ void gpe_region_pump(struct gpe_ctx *ctx)
 
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	rgn->push_seq = gpe_own_stream(rgn)->top;
-	rgn->uncork_at = U64_MAX;
+	rgn->cork.push_seq = gpe_own_stream(rgn)->top;
+	rgn->cork.expires = U64_MAX;
 	gpe_region_schedule(ctx, rgn);
 }

@@ -152,7 +152,7 @@ static void gpe_view_without__last_members_leave_together(void **state)
 	two_nodes();
 	assert_int_equal(change(1, GPE_OP_JOIN, "g", who, 2), 4);
 	assert_int_equal(change(2, GPE_OP_LEAVE, "", who, 2), 0);
-	assert_int_equal(w_node->ctx.n_groups, 0);
+	assert_int_equal(w_node->ctx.groups.n, 0);
 	done();
 }
 
@@ -207,7 +207,7 @@ static void gpe_batches_pump__a_crowd_shares_views(void **state)
 	was = views(net);
 	leave_all(net, CROWD, 1);
 	assert_in_range(views(net) - was, 1, 64 + 40);
-	assert_int_equal(net->node[0].engine->ctx.n_groups, 0);
+	assert_int_equal(net->node[0].engine->ctx.groups.n, 0);
 	/* In this order a change has room for fewer members, but some still
 	 * share one.
 	 */
@@ -288,8 +288,8 @@ static void gpe_gone_pump__name_is_used_again(void **state)
 	for (i = 0; i < 200; i++)
 		u_leave(net, crowd[i]);
 	u_wait(net,
-	       !net->node[0].engine->ctx.n_groups ||
-		       RB_EMPTY_ROOT(&net->node[0].engine->ctx.groups_by_name),
+	       !net->node[0].engine->ctx.groups.n ||
+		       RB_EMPTY_ROOT(&net->node[0].engine->ctx.groups.by_name),
 	       100);
 	assert_true(crowd[199]->bound);
 	s = u_join(net, 0, "g");

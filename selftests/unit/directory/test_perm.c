@@ -124,7 +124,7 @@ static void gpe_perm_submit__all_nodes_know(void **state)
 	assert_int_equal(set_mode(net, late, 2, 0640), 0);
 	u_wait(net, owned(net, 2, 7, 0640), 500);
 	/* Nodes without a member of the group have nobody to wake. */
-	assert_false(net->node[0].engine->ctx.wake_due);
+	assert_false(net->node[0].engine->ctx.groups.wake_due);
 	u_check(net);
 	u_free(net);
 }

@@ -308,14 +308,14 @@ static void gpe_dir_refuse__same_port_on_rank_0(void **state)
 	u_member(net, senior, "g");
 	u_member(net, !senior, "g");
 	gpe_shim_crowd = 1;
-	net->node[senior].engine->large_batch_at = U64_MAX / 2;
+	net->node[senior].engine->dir.large_batch_at = U64_MAX / 2;
 	waits = u_join(net, senior, "g");
 	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
 	refused = u_connect(net, !senior, "none");
 	assert_int_equal(waits->port, refused->port);
 	u_wait(net, !refused->bound, 1000);
 	assert_true(waits->bound && !waits->attached);
-	net->node[senior].engine->large_batch_at = 0;
+	net->node[senior].engine->dir.large_batch_at = 0;
 	u_member(net, senior, "g");
 	assert_true(waits->attached);
 	u_free(net);
@@ -390,7 +390,7 @@ static void gpe_group_set_dead__name_is_free_again(void **state)
 	}
 	u_run(net, 100 * U_MS);
 	for (i = 0; i < 3; i++)
-		assert_int_equal(net->node[i].engine->ctx.n_groups, 0);
+		assert_int_equal(net->node[i].engine->ctx.groups.n, 0);
 	u_check(net);
 	u_free(net);
 }
@@ -449,7 +449,7 @@ static void gpe_join_check__groups_limit(void **state)
 		u_wait(net, s->bound == (i < GPE_GROUPS_MAX), 1000);
 	}
 	assert_int_equal(s->error, -ENOSPC);
-	assert_int_equal(net->node[0].engine->ctx.n_groups, GPE_GROUPS_MAX);
+	assert_int_equal(net->node[0].engine->ctx.groups.n, GPE_GROUPS_MAX);
 	u_free(net);
 }
 

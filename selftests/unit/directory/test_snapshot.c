@@ -87,7 +87,7 @@ static void gpe_snapshot_load__round_trip(void **state)
 		n++;
 	}
 	assert_int_equal(n, 20);
-	assert_true(fresh->ctx.next_gid == net->node[0].engine->ctx.next_gid);
+	assert_true(fresh->ctx.groups.next_gid == net->node[0].engine->ctx.groups.next_gid);
 	assert_int_equal(gpe_group_find(fresh, "nobody", &info), -ENOENT);
 	done(net, p);
 }
@@ -299,10 +299,10 @@ static void gpe_snapshot_create__joiner_fetches_a_large_one(void **state)
 		u_run(net, 2 * U_MS);
 	}
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(net->node[0].engine->ctx.n_groups, 500);
+	assert_int_equal(net->node[0].engine->ctx.groups.n, 500);
 	net->filter = drop_third;
 	u_start(net, 2);
-	u_wait(net, net->node[2].engine->ctx.n_groups == 500, 120000);
+	u_wait(net, net->node[2].engine->ctx.groups.n == 500, 120000);
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 7), 20000);
 	s = u_member(net, 2, "a-rather-long-name-77");

@@ -26,7 +26,7 @@ static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
 	u64 first;
 
 	(void)state;
-	ctx->credits = U32_MAX - 1;
+	ctx->credit.last_nr = U32_MAX - 1;
 	reader = u_member(net, 0, "g");
 	sender = u_member(net, 1, "g");
 	u_wait(net, u_members(reader) == 2, 500);
@@ -36,7 +36,7 @@ static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
 	u_wait(net, u_got(reader, 1), 500);
 	u_leave(net, sender);
 	u_wait(net, u_members(reader) == 1 && !sender->bound, 500);
-	ctx->credits = first + U32_MAX;
+	ctx->credit.last_nr = first + U32_MAX;
 	u_member(net, 1, "g");
 	u_wait(net, u_members(reader) == 2, 500);
 	assert_true(u_read(net, 0, U32_MAX));
@@ -96,10 +96,10 @@ static void stale_reply(struct u_net *net, struct u_sock *s,
 {
 	struct gpe_ctx *ctx = &s->node->engine->ctx;
 	const struct gpe_node *leader = net->node[0].engine;
-	u64 written = leader->log_out;
+	u64 written = leader->dir.log_out;
 
 	ask_mode(net, s, s->node->index, GPE_PERM_MODE);
-	u_wait(net, leader->log_out > written, 100);
+	u_wait(net, leader->dir.log_out > written, 100);
 	ask_mode(net, s, 0, 0);
 	ctx->state = GPE_ST_WEDGED;
 	while (n--) {

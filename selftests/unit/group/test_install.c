@@ -170,7 +170,7 @@ static void gpe_set_region__subsets(void **state)
 			if (x[set][i])
 				assert_int_equal(u_msgs(x[set][i]),
 						 hweight64(set));
-	assert_true(net->node[0].engine->ctx.n_regions >= 9);
+	assert_true(net->node[0].engine->ctx.regions.n >= 9);
 	u_check(net);
 	u_free(net);
 }

@@ -214,7 +214,7 @@ static void gpe_rollcall__no_room_for_the_answer(void **state)
 	for (i = 0; i < GPE_WINDOW_CTL; i++)
 		u_join(net, 2, "h");
 	u_run(net, 2 * GPE_XFER_GATHER_NS);
-	assert_true(net->node[2].engine->rollcall.due);
+	assert_true(net->node[2].engine->dir.rollcall.due);
 	assert_null(told(a));
 	net->filter = NULL;
 	u_wait(net, is_told(a, GPE_XFER_INITIAL), 5000);

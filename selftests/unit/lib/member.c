@@ -435,7 +435,7 @@ static void check_shares(const struct gpe_node *node)
 	u64 gid = 0;
 	u32 i;
 
-	if (node->ctx.ep.self || !node->ctx.ep.n || node->ctx.opening.active)
+	if (!gpe_is_coordinator(&node->ctx) || !node->ctx.ep.n || node->ctx.opening.active)
 		return;
 	while ((grp = gpe_group_after(&node->ctx, gid))) {
 		const struct gpe_view *view = grp->latest;
@@ -453,7 +453,7 @@ static void check_shares(const struct gpe_node *node)
 			if (grp->batch[i - 1])
 				s.joining += grp->batch[i - 1]->members;
 	}
-	assert_memory_equal(&s, &node->quotas, sizeof(s));
+	assert_memory_equal(&s, &node->dir.quotas, sizeof(s));
 }
 
 void u_check(struct u_net *net)

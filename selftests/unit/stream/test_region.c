@@ -281,7 +281,7 @@ static void gpe_region_timer__settled_streams_cost_nothing(void **state)
 		u_push(net, s[i % 3], GPE_TOTAL, 3000, i + 1);
 	u_run(net, 1000 * U_MS);
 	for (i = 0; i < 3; i++) {
-		list_for_each_entry(rgn, &net->node[i].engine->ctx.regions,
+		list_for_each_entry(rgn, &net->node[i].engine->ctx.regions.list,
 				    all) {
 			assert_false(rgn->timer.armed);
 			assert_int_equal(rgn->inflight_data, 0);
