@@ -15,7 +15,9 @@
 #include <net/net_namespace.h>
 #include <net/netns/generic.h>
 #include <linux/group.h>
-#include "gpe.h"
+#include "gpe_info.h"
+#include "gpe_step.h"
+#include "gpe_view_diff.h"
 
 struct ctl_table_header;
 struct gsk_bearers;

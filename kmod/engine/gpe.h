@@ -15,9 +15,10 @@
 #ifndef GPE_H
 #define GPE_H
 
+#include "gpe_access.h"
 #include "gpe_env.h"
 #include "gpe_limits.h"
-#include "gpe_perm.h"
+#include "gpe_stats.h"
 #include "gpe_view.h"
 
 struct gpe_node;
@@ -30,8 +31,17 @@ enum gpe_level {
 	GPE_CAUSAL,
 	GPE_TOTAL,
 	GPE_SAFE,
-	GPE_LOSSY, /* best effort, see group/lossy.c */
-	GPE_LEVEL_DEFAULT, /* submit only: use the group's default */
+	GPE_LOSSY,		/* best effort, see group/lossy.c */
+	GPE_LEVEL_DEFAULT,	/* submit only: use the group's default */
+};
+
+/* State of a node, see cluster/fsm.c. */
+enum gpe_state {
+	GPE_ST_JOINING,		/* in no node view, looking for a cluster */
+	GPE_ST_NORMAL,
+	GPE_ST_WEDGED,		/* promised a ballot: the view is changing */
+	GPE_ST_SUSPENDED,	/* no quorum */
+	GPE_ST_STOPPED,		/* after GPE_EV_GOODBYE */
 };
 
 /* Reason for a member's join or leave; same values as GROUP_REASON_*. */
@@ -44,7 +54,7 @@ enum gpe_reason {
 	GPE_REASON_EXIT,
 	GPE_REASON_KILLED,
 	GPE_REASON_MISSED,
-	GPE_REASON_MERGED, /* joined from another partition */
+	GPE_REASON_MERGED,	/* joined from another partition */
 };
 
 /*
@@ -108,12 +118,12 @@ static inline u8 gpe_props_level(const struct gpe_props *props)
 /* ---- records: messages and events delivered to the host ---- */
 
 enum gpe_rec_type {
-	GPE_REC_MSG, /* struct gpe_msg */
-	GPE_REC_VIEW, /* struct gpe_view_rec */
-	GPE_REC_SUSPENDED, /* struct gpe_quorum_rec */
-	GPE_REC_RESUMED, /* struct gpe_quorum_rec */
-	GPE_REC_XFER, /* struct gpe_xfer_rec */
-	GPE_REC_NODES, /* struct gpe_nodes_rec */
+	GPE_REC_MSG,		/* struct gpe_msg */
+	GPE_REC_VIEW,		/* struct gpe_view_rec */
+	GPE_REC_SUSPENDED,	/* struct gpe_quorum_rec */
+	GPE_REC_RESUMED,	/* struct gpe_quorum_rec */
+	GPE_REC_XFER,		/* struct gpe_xfer_rec */
+	GPE_REC_NODES,		/* struct gpe_nodes_rec */
 };
 
 /**
@@ -180,9 +190,9 @@ struct gpe_quorum_rec {
 
 /* How a member obtains the group's state; same values as GROUP_STATE_*. */
 enum gpe_xfer_kind {
-	GPE_XFER_INITIAL = 1, /* no state exists: it supplies the first */
-	GPE_XFER_FROM_DONOR, /* by transfer from a donor */
-	GPE_XFER_WAIT, /* no donor is available now */
+	GPE_XFER_INITIAL = 1,	/* no state exists: it supplies the first */
+	GPE_XFER_FROM_DONOR,	/* by transfer from a donor */
+	GPE_XFER_WAIT,		/* no donor is available now */
 	GPE_XFER_N
 };
 
@@ -208,14 +218,14 @@ struct gpe_xfer_rec {
 struct gpe_msg_info {
 	struct gpe_addr sender;
 	struct gpe_vid vid;
-	u64 position;	/* in the view, from 1; 0 for a unicast */
-	u64 lamport;	/* Lamport timestamp, common to all groups */
+	u64 position;		/* in the view, from 1; 0 for a unicast */
+	u64 lamport;		/* Lamport timestamp, common to all groups */
 	u32 len;
-	u32 dst_port;	/* 0: multicast */
+	u32 dst_port;		/* 0: multicast */
 	u8 level;
-	bool other_user; /* see gpe_ev_submit.other_user */
-	u32 query_id; /* see gpe_ev_submit.query_id */
-	bool client;	/* sent by a client */
+	bool other_user;	/* see gpe_ev_submit.other_user */
+	u32 query_id;		/* see gpe_ev_submit.query_id */
+	bool client;		/* sent by a client */
 	const struct gpe_ident *ident; /* of that client, or NULL */
 };
 
@@ -228,26 +238,25 @@ u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port);
 /* Get payload segment @i, counted from 0. Return false past the last segment. */
 bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 		 u32 *len);
-void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec);
 
 /* ---- events: input of a step ---- */
 
 enum gpe_ev_type {
-	GPE_EV_TICK, /* deadline expired, or gpe_out.more set */
-	GPE_EV_PACKET, /* datagram received */
-	GPE_EV_SUBMIT, /* a member sends a message */
-	GPE_EV_JOIN, /* a socket was bound */
-	GPE_EV_LEAVE, /* a member leaves, or is evicted */
-	GPE_EV_CONSUMED, /* all local members have read records */
-	GPE_EV_LIMIT, /* a member's receive limit changed */
-	GPE_EV_CONFIG, /* node settings changed */
-	GPE_EV_BEARERS, /* number of bearers changed */
-	GPE_EV_PEER_ADD, /* a remote address was configured */
+	GPE_EV_TICK,		/* deadline expired, or gpe_out.more set */
+	GPE_EV_PACKET,		/* datagram received */
+	GPE_EV_SUBMIT,		/* a member sends a message */
+	GPE_EV_JOIN,		/* a socket was bound */
+	GPE_EV_LEAVE,		/* a member leaves, or is evicted */
+	GPE_EV_CONSUMED,	/* all local members have read records */
+	GPE_EV_LIMIT,		/* a member's receive limit changed */
+	GPE_EV_CONFIG,		/* node settings changed */
+	GPE_EV_BEARERS,		/* number of bearers changed */
+	GPE_EV_PEER_ADD,	/* a remote address was configured */
 	GPE_EV_PEER_DEL,
-	GPE_EV_GOODBYE, /* shutdown: notify the peers, then stop */
-	GPE_EV_READ, /* as CONSUMED; the host keeps the records */
-	GPE_EV_XFER, /* outcome of a state transfer */
-	GPE_EV_PERM, /* change a group's owner or mode */
+	GPE_EV_GOODBYE,		/* shutdown: notify the peers, then stop */
+	GPE_EV_READ,		/* as CONSUMED; the host keeps the records */
+	GPE_EV_XFER,		/* outcome of a state transfer */
+	GPE_EV_PERM,		/* change a group's owner or mode */
 };
 
 /**
@@ -421,8 +430,8 @@ struct gpe_ev_limit {
 };
 
 enum gpe_xfer_result {
-	GPE_XFER_RETRY, /* failed: request another transfer */
-	GPE_XFER_COMPLETE, /* the member has read the whole state */
+	GPE_XFER_RETRY,		/* failed: request another transfer */
+	GPE_XFER_COMPLETE,	/* the member has read the whole state */
 	GPE_XFER_LOST, /* no state; RETRY follows when the program is ready */
 	GPE_XFER_DISCARD, /* offer to drop the state; see GPE_XFER_IS_DISCARDED */
 };
@@ -467,7 +476,7 @@ struct gpe_ev_perm {
 /* Policy for a partition without quorum; same values as GSOCK_PARTITION_*. */
 enum gpe_partition {
 	GPE_PARTITION_PRIMARY,	/* suspend: only the primary component runs */
-	GPE_PARTITION_NONE,		/* form a separate cluster immediately */
+	GPE_PARTITION_NONE,	/* form a separate cluster immediately */
 	GPE_PARTITION_N
 };
 
@@ -497,8 +506,8 @@ struct gpe_cfg {
 
 struct gpe_ev_config {
 	struct gpe_cfg cfg;
-	u64 wall_ns;	/* wall clock; numbers a new cluster's first epoch */
-	int ret;	/* out: 0 or -EINVAL */
+	u64 wall_ns; /* wall clock; numbers a new cluster's first epoch */
+	int ret;		/* out: 0 or -EINVAL */
 };
 
 /**
@@ -553,15 +562,15 @@ struct gpe_event {
 /* ---- actions: output of a step ---- */
 
 enum gpe_act_type {
-	GPE_ACT_SEND, /* send a datagram on a set of paths */
-	GPE_ACT_DELIVER, /* append a record to a group's log */
-	GPE_ACT_DELIVER_ONE, /* deliver a unicast to one member */
-	GPE_ACT_GONE, /* a local member has been removed */
-	GPE_ACT_WAKE, /* wake the blocked senders of a group */
-	GPE_ACT_NODE, /* node state or node view changed: notify */
-	GPE_ACT_PEER, /* a peer went up or down: notify */
-	GPE_ACT_PEER_EXPIRED, /* remove a discovered path */
-	GPE_ACT_PMTU_CLAMP, /* a path drops datagrams above this size */
+	GPE_ACT_SEND,		/* send a datagram on a set of paths */
+	GPE_ACT_DELIVER,	/* append a record to a group's log */
+	GPE_ACT_DELIVER_ONE,	/* deliver a unicast to one member */
+	GPE_ACT_GONE,		/* a local member has been removed */
+	GPE_ACT_WAKE,		/* wake the blocked senders of a group */
+	GPE_ACT_NODE,		/* node state or node view changed: notify */
+	GPE_ACT_PEER,		/* a peer went up or down: notify */
+	GPE_ACT_PEER_EXPIRED,	/* remove a discovered path */
+	GPE_ACT_PMTU_CLAMP,	/* a path drops datagrams above this size */
 };
 
 struct gpe_seg {
@@ -600,8 +609,8 @@ struct gpe_act {
 	union {
 		struct gpe_act_send send;
 		struct {
-			void *host;	/* of the group */
-			void *cookie;	/* DELIVER_ONE: of the socket */
+			void *host; /* of the group */
+			void *cookie; /* DELIVER_ONE: of the socket */
 			struct gpe_rec *rec;
 		} deliver;
 		struct {
@@ -646,310 +655,5 @@ struct gpe_out {
 	struct gpe_act act[GPE_ACTS_MAX];
 	u8 arena[GPE_ARENA];
 };
-
-/**
- * gpe_node_create() - create a single-node cluster without bearers or peers
- * @cfg: configuration
- * @inc: incarnation: random, never used before, not 0
- * @seed: seed of the engine's pseudo-random generator
- * @now_ns: time since boot, including suspend
- * @wall_ns: wall clock
- *
- * Return: the node, owned by the caller, or NULL if out of memory.
- */
-struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
-				 u64 now_ns, u64 wall_ns);
-
-/* Free @node. The host must first release all its records by gpe_rec_free(). */
-void gpe_node_free(struct gpe_node *node);
-
-/**
- * gpe_step() - run the expired timers, then handle one event
- * @node: the node
- * @now_ns: time since boot, monotonic
- * @ev: the event; its result fields are written
- * @out: filled with the actions
- *
- * An event is handled completely or not at all. A packet that cannot be handled
- * is dropped and counted; other events report failure in their result field.
- */
-void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
-	      struct gpe_out *out);
-
-/* Return the time by which the host must send GPE_EV_TICK, or U64_MAX. */
-u64 gpe_next_deadline(const struct gpe_node *node);
-
-/*
- * The engine allocates messages from a pool of cells. Before each step the host
- * adds cells of GPE_CELL_SIZE bytes, from the allocator behind gpe_alloc(),
- * until gpe_pool_need() returns 0. With too few cells, a step drops its packet
- * or fails its event with -ENOMEM.
- */
-u32 gpe_pool_need(const struct gpe_node *node);
-void gpe_pool_add(struct gpe_node *node, void *cell);
-
-/* ---- inspection ---- */
-
-enum gpe_state {
-	GPE_ST_JOINING, /* in no node view, looking for a cluster */
-	GPE_ST_NORMAL,
-	GPE_ST_WEDGED, /* promised a ballot: the view is changing */
-	GPE_ST_SUSPENDED, /* no quorum */
-	GPE_ST_STOPPED, /* after GPE_EV_GOODBYE */
-};
-
-/**
- * struct gpe_node_info - state and node view of this node
- * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
- * @left_cluster: the node has accepted the formation of a new cluster and no
- *	longer takes part in @epoch
- * @total_votes: votes of the node view; without quorum, the votes of this node
- *	and of all nodes with a two-way link to it
- * @quorum_base: votes of which @total_votes must be a majority, 0: none
- *	expected
- * @members: members of all groups; counted on the coordinator only, else 0
- * @lag_ns: this node's worst scheduling lag in the last 10 to 20 seconds
- * @reason: diagnostic text, or "": the cause of a suspension or wait, or a
- *	setting that does not suit the network
- */
-struct gpe_node_info {
-	struct gpe_cfg cfg;
-	u64 inc;
-	u64 epoch;
-	u64 prev_epoch;
-	enum gpe_state state;
-	bool left_cluster;
-	bool quorate;
-	u32 expected_votes;	/* agreed with the node view, 0: none */
-	u32 total_votes;
-	u32 quorum_base;
-	u32 expected_local; /* by this node's configuration, 0: none */
-	u64 late_ns;
-	u32 n_nodes;
-	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
-	u32 groups;
-	u32 members;
-	u32 regions;
-	u64 ballots;		/* started by this node */
-	u64 view_changes;
-	char reason[120];
-};
-
-void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
-/* Return the node's configuration. */
-const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
-/* Return the host name that a node has advertised, or "" if unknown. */
-const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc);
-/* Return the worst-case response time between nodes of the node view, in ns. */
-u64 gpe_response_time_max(const struct gpe_node *node);
-/* Return true if @addr belongs to the current incarnation of this node. */
-bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
-/*
- * Return true if the member or client at @port may send; declining a query is
- * always allowed. Takes a port because a later action of the same step may
- * already have freed the member's handle.
- */
-bool gpe_may_send(const struct gpe_node *node, u32 port);
-
-/*
- * Return the result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN if
- * @loc is not in the group, -ECONNRESET if its node was excluded from the
- * cluster, or -EAGAIN while undecided. GPE_ACT_WAKE signals the decision.
- */
-int gpe_perm_result(const struct gpe_local *loc);
-
-enum gpe_xfer_status_flag {
-	GPE_XFER_HAS_STATE = 1, /* the member has the group's state */
-	GPE_XFER_IS_DISCARDED =
-		2, /* it must drop the state; see GPE_ACT_WAKE */
-	GPE_XFER_IS_DONATING = 4, /* it is the donor of a transfer */
-	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can donate */
-	GPE_XFER_NODE_ACTIVE =
-		16, /* a local member is donor or recipient */
-};
-
-/*
- * Return the flags of @mask that hold for @loc. The last three scan all
- * replicas.
- */
-u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
-		    u32 ask);
-/* Fill @addr with this node's id and incarnation, and port 0. */
-void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
-
-struct gpe_peer_info {
-	u32 path;
-	u32 node;		/* 0: nothing received yet */
-	u64 inc;
-	bool up;
-	bool two_way; /* the peer receives from this node */
-	bool bye;		/* the peer has sent GOODBYE */
-	u64 heard_ns;		/* time of the last packet received */
-	u64 timeout_ns; /* suspicion timeout */
-	u64 rtt_ns;		/* 0: unknown */
-	u32 mtu;
-	bool in_view;		/* the peer is in the node view */
-	bool own;		/* the address is this node's own */
-	u32 first_path; /* lowest path to the same node */
-	u32 dup_id; /* node id that the peer shares with another node */
-	u32 expected_votes; /* by the peer; 0: none, or it is down */
-	u64 holddown_until; /* not admitted before then; 0 if in the view */
-	const char *reason; /* diagnostic text, or "" */
-};
-
-/* Fill @info for @path. Return 0, or -ENOENT if the path is unused. */
-int gpe_peer_info(const struct gpe_node *node, u32 path,
-		  struct gpe_peer_info *info);
-
-/**
- * struct gpe_group_info - directory entry and local state of a group
- * @view: latest agreed view; the caller must take a reference to keep it
- * @host: the host's object for the group, NULL without local members
- * @installed: id of the view that the local members are in
- * @backlog: messages held back for ordering or for a later view
- * @blocked_by: a node that withholds credit from local senders
- * @blocking: a node whose senders wait for credit from this node
- * @slow: a node with a slow consumer that has blocked any sender for a second
- *	or more
- * @state_lost: a node with a member that has discarded its state
- * @xfer_tries: transfer attempts for a recipient that still lacks the state, 0
- *	if none began recently. Of several recipients, the one with the most is
- *	shown
- * @xfer_recipient: the node of that recipient
- * @xfer_donor: the node of its latest donor
- *
- * A node id of 0 means none.
- */
-struct gpe_group_info {
-	u64 gid;
-	char name[GPE_NAME_MAX + 1];
-	struct gpe_props props;
-	struct gpe_view *view;
-	void *host;
-	struct gpe_vid installed;
-	u32 backlog;
-	u32 blocked_by;
-	u32 blocking;
-	u32 slow;
-	u32 state_lost;
-	u32 xfer_tries;
-	u32 xfer_recipient;
-	u32 xfer_donor;
-	u64 delivered;
-	u64 sent;
-};
-
-/* Look up a group by name. Return 0 or -ENOENT. */
-int gpe_group_find(const struct gpe_node *node, const char *name,
-		   struct gpe_group_info *info);
-/* Look up the first group with a gid above @after_gid. Return 0 or -ENOENT. */
-int gpe_group_next(const struct gpe_node *node, u64 after_gid,
-		   struct gpe_group_info *info);
-
-/*
- * Return true if @recipient still waits for the state transfer with @token,
- * false if it has left or a later transfer has begun.
- */
-bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
-			 const struct gpe_addr *taker, u64 token);
-
-/* Classification of a datagram by its first GPE_PKT_ORIGIN_LEN bytes. */
-enum gpe_pkt_origin {
-	GPE_PKT_ORIGIN_NONE, /* not this protocol, or our own packet */
-	GPE_PKT_ORIGIN_NODE, /* a node of this cluster */
-	GPE_PKT_ORIGIN_CLUSTER, /* a node of another cluster */
-	GPE_PKT_ORIGIN_VERSION, /* a node with another wire version */
-};
-
-#define GPE_PKT_ORIGIN_LEN 32
-enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
-				   u64 *cluster);
-/* Fill @addr with the source node id and incarnation of a packet header. */
-void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
-/* Return the header length that a packet claims, at most GPE_HDR_MAX. */
-u32 gpe_hdr_len(const u8 *hdr);
-/* Return true if the packet is a best-effort message, which the host may drop. */
-bool gpe_hdr_lossy(const u8 *hdr);
-
-/*
- * Event counters: identifier, name in sysfs and netlink, description.
- *
- * hb_late_* is a histogram of heartbeat lateness. A heartbeat is expected one
- * local heartbeat interval after its predecessor, and counts in the first
- * bucket whose bound exceeds its delay.
- */
-#define GPE_HB_LATE_N 16
-#define GPE_COUNTERS(X)                                                      \
-	X(RX_PACKETS, "rx_packets", "datagrams taken in")                    \
-	X(TX_PACKETS, "tx_packets", "datagrams sent, each path counted")     \
-	X(RX_ITEMS, "rx_items", "stream items received in full")             \
-	X(TX_ITEMS, "tx_items", "stream items sent for the first time")      \
-	X(TX_RETRANSMITS, "tx_repairs", "stream items sent again")           \
-	X(RX_DUPLICATES, "rx_duplicates", "stream items that were here")     \
-	X(MSG_SENT, "msg_sent", "messages accepted from local members")      \
-	X(MSG_DELIVERED, "msg_delivered", "messages put into logs")          \
-	X(MSG_LOST, "msg_lost", "best-effort messages that did not come")    \
-	X(MSG_FILTERED, "msg_filtered", "messages that a filter dropped")    \
-	X(MSG_VOID, "msg_void", "messages dropped by all at a cut")          \
-	X(VIEW_CHANGES, "view_changes", "node views installed")              \
-	X(BALLOTS, "ballots", "ballots started here")                        \
-	X(SUSPICIONS, "suspicions", "nodes of the view suspected")           \
-	X(PMTU_CLAMPED, "narrowed", "paths that lost what is large")         \
-	X(BLACKHOLES, "lame", "paths that lost data, not heartbeats")        \
-	X(REVALIDATIONS, "doubts", "times this node had not run and asked")  \
-	X(HB_64US, "beat_late_64us", "heartbeats late by less")              \
-	X(HB_128US, "beat_late_128us", "heartbeats late by less")            \
-	X(HB_256US, "beat_late_256us", "heartbeats late by less")            \
-	X(HB_512US, "beat_late_512us", "heartbeats late by less")            \
-	X(HB_1024US, "beat_late_1024us", "heartbeats late by less")          \
-	X(HB_2048US, "beat_late_2048us", "heartbeats late by less")          \
-	X(HB_4096US, "beat_late_4096us", "heartbeats late by less")          \
-	X(HB_8192US, "beat_late_8192us", "heartbeats late by less")          \
-	X(HB_16384US, "beat_late_16384us", "heartbeats late by less")        \
-	X(HB_32768US, "beat_late_32768us", "heartbeats late by less")        \
-	X(HB_65536US, "beat_late_65536us", "heartbeats late by less")        \
-	X(HB_131072US, "beat_late_131072us", "heartbeats late by less")      \
-	X(HB_262144US, "beat_late_262144us", "heartbeats late by less")      \
-	X(HB_524288US, "beat_late_524288us", "heartbeats late by less")      \
-	X(HB_1048576US, "beat_late_1048576us", "heartbeats late by less")    \
-	X(HB_LATER, "beat_late_more", "heartbeats late by more")             \
-	X(BLOCKED_CREDIT, "blocked_credit", "sends held for a receiver")     \
-	X(BLOCKED_WINDOW, "blocked_window", "sends held for the window")     \
-	X(STATE_QUEUED, "state_queued", "takers that found all donors busy") \
-	X(LIMIT_DIR, "limit_directory", "joins refused: no place is left")   \
-	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")      \
-	X(LIMIT_USER, "limit_user", "joins refused: a user's limit")         \
-	X(LIMIT_QUERIES, "limit_questions", "questions beyond a limit")      \
-	X(STATE_REFUSED, "state_refused", "connections for no copy")         \
-	X(STATE_STALLED, "state_stalled", "copies that did not move")        \
-	X(SLOW_EVICTED, "slow_evicted", "slow readers evicted")              \
-	X(SLOW_RESYNCED, "slow_resynced", "slow readers' queues dropped")    \
-	X(DROP_SHORT, "drop_short", "datagram or field cut off")             \
-	X(DROP_VERSION, "drop_version", "other wire version or magic")       \
-	X(DROP_CLUSTER, "drop_cluster", "other cluster name")                \
-	X(DROP_TYPE, "drop_type", "unknown packet type")                     \
-	X(DROP_MALFORMED, "drop_malformed", "a field out of its range")      \
-	X(DROP_PATH, "drop_path", "from a path that is not configured")      \
-	X(DROP_SELF, "drop_self", "carries this node's own identity")        \
-	X(DROP_DUP_ID, "drop_dup_id", "node id in use by another node")      \
-	X(DROP_INC, "drop_inc", "for or from another incarnation")           \
-	X(DROP_EPOCH, "drop_epoch", "of another epoch")                      \
-	X(DROP_WEDGED, "drop_wedged", "stream data while wedged")            \
-	X(DROP_REGION, "drop_region", "region without sender or receiver")   \
-	X(DROP_WINDOW, "drop_window", "beyond the receive window")           \
-	X(DROP_MISMATCH, "drop_place", "in sequence, but fits nothing here") \
-	X(DROP_NOMEM, "drop_nomem", "no memory, will be sent again")         \
-	X(DROP_STATE, "drop_state", "control message for another state")     \
-	X(DROP_LIMIT, "drop_limit", "a table is full")
-
-enum gpe_counter {
-#define GPE_X(id, name, text) GPE_CNT_##id,
-	GPE_COUNTERS(GPE_X)
-#undef GPE_X
-	GPE_CNT_N
-};
-
-extern const char *const gpe_counter_names[GPE_CNT_N];
-const u64 *gpe_counters(const struct gpe_node *node);
 
 #endif /* GPE_H */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /* Read-only access to a node's state, peers, groups and counters for the host. */
+#include "gpe_info.h"
 #include "base/node.h"
 #include "detect/multihome.h"
 #include "detect/path.h"

@@ -3,6 +3,7 @@
  * Top level of the engine: dispatches events, packets and timers to the layers,
  * then collects their pending output. Also creates and frees nodes.
  */
+#include "gpe_step.h"
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/item.h"

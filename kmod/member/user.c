@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Users: their rights in a group (engine/gpe_perm.h), and their limits.
+ * Users: their rights in a group (engine/gpe_access.h), and their limits.
  *
  * The members and groups of each user in a namespace are counted, and the memory for
  * what these members have yet to read, so that no user can have all that others need.

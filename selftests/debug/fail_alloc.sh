@@ -190,7 +190,7 @@ gaps() {
 	wait_for 20 one_view
 }
 
-narrowed() { in_node 1 gsockctl counters show | grep -q '^narrowed '; }
+narrowed() { in_node 1 gsockctl counters show | grep -q '^pmtu_clamped '; }
 
 # Large datagrams are lost, and no ICMP message tells: the node has to notice by
 # itself. The route is replaced first, since narrow() has locked its MTU.

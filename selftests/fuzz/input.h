@@ -3,7 +3,9 @@
 #ifndef FUZZ_INPUT_H
 #define FUZZ_INPUT_H
 
-#include "gpe.h"
+#include "gpe_info.h"
+#include "gpe_step.h"
+#include "gpe_view_diff.h"
 
 /* gpe_cfg.cluster of all nodes, as in the simulator. */
 #define FUZZ_CLUSTER 7

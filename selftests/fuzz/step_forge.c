@@ -160,7 +160,8 @@ u8 forge_change(struct forger *f, u64 change, u8 *p)
 	if (log.op == GPE_OP_PERM || (log.op == GPE_OP_JOIN && one_in(f, 2)))
 		some_name(f, log.name, change);
 	if (log.op == GPE_OP_JOIN && *log.name)
-		log.gid = one_in(f, 2) ? change : f->ctx->groups.next_gid + change;
+		log.gid = one_in(f, 2) ? change :
+					 f->ctx->groups.next_gid + change;
 	if (log.op == GPE_OP_XFER) {
 		log.n += log.n % 2;
 		log.ident_len = GPE_TOKEN_LEN;

@@ -64,11 +64,11 @@ histogram() {
 	local us=64 n
 	echo '# heartbeats, by how late they came:'
 	while [ $us -le 1048576 ]; do
-		n=$(grown beat_late_${us}us)
+		n=$(grown hb_late_${us}us)
 		[ "$n" = 0 ] || printf '# %9s us  %s\n' "< $us" "$n"
 		us=$((us * 2))
 	done
-	printf '# %9s     %s\n' later "$(grown beat_late_more)"
+	printf '# %9s     %s\n' later "$(grown hb_late_more)"
 }
 
 # No node was suspected since the file "before", and all are in the epoch they
@@ -81,7 +81,7 @@ unchanged() {
 beats_came() {
 	local n=0 us=64
 	while [ $us -le 1048576 ]; do
-		n=$((n + $(grown beat_late_${us}us)))
+		n=$((n + $(grown hb_late_${us}us)))
 		us=$((us * 2))
 	done
 	[ $n -ge $((seconds * 9 * nodes * (nodes - 1))) ]
@@ -95,7 +95,7 @@ check "64 spinning processes, $((nodes * senders)) senders for $seconds s" \
 counters after
 cat "$dir/watch"
 histogram
-echo "# suspicions $(grown suspicions), doubts $(grown doubts)"
+echo "# suspicions $(grown suspicions), revalidations $(grown revalidations)"
 if [ "$still" = 1 ] && ! unchanged; then
 	ok 'no node was suspected # SKIP the host has stopped the guest' 0
 else

@@ -8,7 +8,8 @@
 #ifndef SIM_H
 #define SIM_H
 
-#include "gpe.h"
+#include "gpe_info.h"
+#include "gpe_step.h"
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,

@@ -136,7 +136,7 @@ go_suspend() { run_on && answer b; }
 still() {
 	local epoch before after
 	both together || return
-	doubts=$(at b counter 3 doubts)
+	doubts=$(at b counter 3 revalidations)
 	epoch=$(at b epoch 3)
 	before=$(at b clock)
 	"stop_$1" || return
@@ -148,7 +148,7 @@ still() {
 # come back into the view of all.
 back() {
 	local now before more
-	"go_$1" && now=$(at b clock) && more=$(at b counter 3 doubts) || return
+	"go_$1" && now=$(at b clock) && more=$(at b counter 3 revalidations) || return
 	read -r _ _ before < <(tail -n 1 "$tmp/stills")
 	echo "its clock ran on by $((now - before)) ms"
 	[ $((now - before)) -ge 10000 ] || return

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Permission checks for groups; see gpe_perm.h. */
-#include "gpe_perm.h"
+/* Permission checks for groups; see gpe_access.h. */
+#include "gpe_access.h"
 
 u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
 	   const struct gpe_cred *who)

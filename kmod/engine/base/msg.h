@@ -20,14 +20,14 @@ struct gpe_unread;
  * part, and have their own send window.
  */
 enum gpe_item_type {
-	GPE_IT_DATA = 1, /* multicast to all members */
-	GPE_IT_UNICAST, /* to one member, in a two-node region */
-	GPE_IT_ORDER, /* order record of the sequencer */
-	GPE_IT_MARK, /* marker: sender has applied a log entry */
-	GPE_IT_OPEN, /* sender has installed a group view */
-	GPE_IT_LOG, /* directory log entry */
-	GPE_IT_REQ, /* directory request to the coordinator */
-	GPE_IT_REJECT, /* rejection of a directory request */
+	GPE_IT_DATA = 1,	/* multicast to all members */
+	GPE_IT_UNICAST,		/* to one member, in a two-node region */
+	GPE_IT_ORDER,		/* order record of the sequencer */
+	GPE_IT_MARK,		/* marker: sender has applied a log entry */
+	GPE_IT_OPEN,		/* sender has installed a group view */
+	GPE_IT_LOG,		/* directory log entry */
+	GPE_IT_REQ,		/* directory request to the coordinator */
+	GPE_IT_REJECT,		/* rejection of a directory request */
 	GPE_IT_N
 };
 
@@ -46,8 +46,8 @@ enum gpe_item_type {
 
 struct gpe_fragblk {
 	struct gpe_fragblk *next;
-	u32 have;	/* mask of the fragments received */
-	u32 nr;		/* first fragment / GPE_BLK_FRAGS */
+	u32 have;		/* mask of the fragments received */
+	u32 nr;			/* first fragment / GPE_BLK_FRAGS */
 	struct gpe_seg frag[GPE_BLK_FRAGS];
 };
 

@@ -7,6 +7,7 @@
  * disabled. So the member gets the difference from the last view that it has
  * read. Applying the differences to its own member list always yields the view.
  */
+#include "gpe_view_diff.h"
 #include "base/epoch.h"
 
 static bool gpe_diff_same(const struct gpe_addr *a, const struct gpe_addr *b)

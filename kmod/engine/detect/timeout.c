@@ -17,6 +17,7 @@
  * and the RTT at GPE_RTT_MAX_NS, so that every failure is detected.
  */
 #include "detect/timeout.h"
+#include "gpe_info.h"
 #include "base/node.h"
 #include "detect/path.h"
 

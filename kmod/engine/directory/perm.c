@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 #include "directory/perm.h"
+#include "gpe_info.h"
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/node.h"

@@ -71,7 +71,7 @@ struct gpe_w_hb {
 
 struct gpe_w_probe {
 	__be64 nonce;
-	__be32 pad; /* and GPE_PROBE_LEASE_REQ */
+	__be32 pad;		/* and GPE_PROBE_LEASE_REQ */
 } __packed;
 
 /* Paxos messages, PREPARE to PART. */
@@ -229,7 +229,7 @@ struct gpe_w_position {
 struct gpe_w_request {
 	u8 op;
 	u8 name_len;
-	__be16 reason; /* join: high byte is the identity's length */
+	__be16 reason;		/* join: high byte is the identity's length */
 	__be32 port;
 	struct gpe_w_props props;
 	u8 cred_flags;

@@ -60,12 +60,12 @@ struct gpe_request {
 
 enum gpe_dir_op {
 	GPE_OP_JOIN = 1,
-	GPE_OP_CONNECT, /* clients connect */
-	GPE_OP_LEAVE, /* members or clients leave */
-	GPE_OP_XFER, /* state transfers start */
-	GPE_OP_XFER_END, /* state transfer done, or state lost */
-	GPE_OP_PERM, /* change of owner or mode */
-	GPE_OP_ROLLCALL, /* roll call or its reply; has no group */
+	GPE_OP_CONNECT,		/* clients connect */
+	GPE_OP_LEAVE,		/* members or clients leave */
+	GPE_OP_XFER,		/* state transfers start */
+	GPE_OP_XFER_END,	/* state transfer done, or state lost */
+	GPE_OP_PERM,		/* change of owner or mode */
+	GPE_OP_ROLLCALL,	/* roll call or its reply; has no group */
 };
 
 /* Reason codes of GPE_OP_XFER_END: the member has, lacks or discards the state. */

@@ -32,12 +32,12 @@ struct gpe_ctx;
 #define GPE_DATA_PROBE 0xff
 
 enum gpe_pkt_type {
-	GPE_PK_HB = 1, /* heartbeat; also the reply to a probe */
+	GPE_PK_HB = 1,		/* heartbeat; also the reply to a probe */
 	GPE_PK_PROBE,
 	GPE_PK_GOODBYE,
 	GPE_PK_REFUSE,
-	GPE_PK_HELLO, /* multicast, for discovery */
-	GPE_PK_PREPARE, /* PREPARE to PART: Paxos */
+	GPE_PK_HELLO,		/* multicast, for discovery */
+	GPE_PK_PREPARE,		/* PREPARE to PART: Paxos */
 	GPE_PK_PROMISE,
 	GPE_PK_PROPOSE,
 	GPE_PK_READY,
@@ -46,12 +46,12 @@ enum gpe_pkt_type {
 	GPE_PK_INSTALL,
 	GPE_PK_GET,
 	GPE_PK_PART,
-	GPE_PK_DATA, /* DATA to REPAIR: streams */
+	GPE_PK_DATA,		/* DATA to REPAIR: streams */
 	GPE_PK_ACK,
 	GPE_PK_STATUS,
-	GPE_PK_REPAIR, /* requests items of a closing epoch */
+	GPE_PK_REPAIR,		/* requests items of a closing epoch */
 	GPE_PK_CREDIT,
-	GPE_PK_LOSSY, /* best-effort message */
+	GPE_PK_LOSSY,		/* best-effort message */
 	GPE_PK_N
 };
 
@@ -60,7 +60,7 @@ struct gpe_item {
 	u8 type;
 	u8 level;
 	u8 flags;		/* gpe_msg.flags */
-	u8 rpc; /* with GPE_MSG_RPC: enum gpe_rpc_kind */
+	u8 rpc;			/* with GPE_MSG_RPC: enum gpe_rpc_kind */
 	u8 inl_len;
 	u16 idx;
 	u16 n_frags;
@@ -71,11 +71,11 @@ struct gpe_item {
 	struct gpe_vid vid;
 	u32 port;
 	u32 dst_port;
-	u32 query_id; /* with GPE_MSG_RPC */
+	u32 query_id;		/* with GPE_MSG_RPC */
 	u32 off;		/* of the payload in the packet's buffer */
 	const u8 *inl;
 	u64 lamport;
-	u64 rec; /* gpe_msg.dep_rec */
+	u64 rec;		/* gpe_msg.dep_rec */
 	struct gpe_set vec_mask; /* gpe_vec.mask; empty: no vector */
 	const u8 *vec;
 };
@@ -121,11 +121,11 @@ struct gpe_pkt_credit {
 	u8 n;
 	struct {
 		u64 gid;
-		u64 change;		/* log index since which both are in the group */
+		u64 change;	/* log index since which both are in the group */
 		u64 limit;	/* cumulative limit; REQUEST: total sent */
 		u32 serial;	/* of the latest request */
 		u32 need; /* REQUEST: blocked message; else slow consumer flag */
-		u8 kind; /* GPE_CREDIT_UPDATE, ASK or HELD */
+		u8 kind;	/* GPE_CREDIT_UPDATE, ASK or HELD */
 	} c[GPE_CREDITS_MAX];
 };
 
@@ -156,12 +156,12 @@ struct gpe_lossy {
 #define GPE_LOSSY_LEN	GPE_LEN(lossy)
 
 enum gpe_hb_flags {
-	GPE_HBF_QUORATE = 1, /* reaches a quorum of its epoch */
+	GPE_HBF_QUORATE = 1,	/* reaches a quorum of its epoch */
 	GPE_HBF_LEFT_CLUSTER = 2, /* has accepted a new formation */
 	GPE_HBF_LEASE_GRANT =
-		4, /* grants the lease that was requested */
+		4,		/* grants the lease that was requested */
 	GPE_HBF_DATA_PAUSED =
-		8, /* state normal, but accepts no data */
+		8,		/* state normal, but accepts no data */
 	GPE_HBF_ALL = 15,
 };
 
@@ -176,20 +176,20 @@ struct gpe_pkt_hb {
 	u32 votes;
 	u32 expected;
 	u32 view_votes;		/* votes of all nodes in its node view */
-	u32 lag_ms; /* sender's lag; extends its timeout */
-	u32 response_ms; /* sender's worst response time */
+	u32 lag_ms;		/* sender's lag; extends its timeout */
+	u32 response_ms;	/* sender's worst response time */
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* sender's rank in its epoch */
 	u8 flags;
 	u8 reason;		/* REFUSE: enum gpe_refuse */
-	bool lease_req; /* PROBE: requests a lease grant */
+	bool lease_req;		/* PROBE: requests a lease grant */
 	u32 pad;		/* PROBE: bytes of padding */
 	u8 n;
 	struct {
 		u32 id;
 		u64 inc;
 	} heard[GPE_NODES_MAX];
-	char host[GPE_HOST_MAX + 1];	/* sender's host name, or "" */
+	char host[GPE_HOST_MAX + 1]; /* sender's host name, or "" */
 };
 
 /* A Paxos ballot: its number and its proposer's node id. */
@@ -223,7 +223,7 @@ struct gpe_pkt_ballot {
 	struct gpe_ballot ballot;
 	u8 kind;		/* enum gpe_blob_kind */
 	u8 flags;
-	u8 parts; /* GET: mask of parts, bit 0 is at @off */
+	u8 parts;		/* GET: mask of parts, bit 0 is at @off */
 	u32 total;		/* bytes of the whole blob */
 	u32 off;
 	u32 len;

@@ -3,6 +3,7 @@
 #define SIM_VIEW_DIFF_H
 
 #include "gpe.h"
+#include "gpe_view_diff.h"
 
 /**
  * struct sim_follow - a program that keeps a list of members

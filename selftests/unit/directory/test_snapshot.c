@@ -87,7 +87,8 @@ static void gpe_snapshot_load__round_trip(void **state)
 		n++;
 	}
 	assert_int_equal(n, 20);
-	assert_true(fresh->ctx.groups.next_gid == net->node[0].engine->ctx.groups.next_gid);
+	assert_true(fresh->ctx.groups.next_gid ==
+		    net->node[0].engine->ctx.groups.next_gid);
 	assert_int_equal(gpe_group_find(fresh, "nobody", &info), -ENOENT);
 	done(net, p);
 }

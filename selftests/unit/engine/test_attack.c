@@ -10,7 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
-#include "gpe.h"
+#include "gpe_info.h"
+#include "gpe_step.h"
 #include "../../net/helpers/fuzz_packets.h"
 
 #define MS 1000000ULL

@@ -17,6 +17,9 @@
 #include <stdint.h>
 #include <cmocka.h>
 
+#include "gpe_info.h"
+#include "gpe_step.h"
+#include "gpe_view_diff.h"
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/node.h"

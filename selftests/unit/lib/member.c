@@ -435,7 +435,8 @@ static void check_shares(const struct gpe_node *node)
 	u64 gid = 0;
 	u32 i;
 
-	if (!gpe_is_coordinator(&node->ctx) || !node->ctx.ep.n || node->ctx.opening.active)
+	if (!gpe_is_coordinator(&node->ctx) || !node->ctx.ep.n ||
+	    node->ctx.opening.active)
 		return;
 	while ((grp = gpe_group_after(&node->ctx, gid))) {
 		const struct gpe_view *view = grp->latest;

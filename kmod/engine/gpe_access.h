@@ -9,8 +9,8 @@
  * Only the member's node knows the supplementary groups, so the request carries
  * them.
  */
-#ifndef GPE_PERM_H
-#define GPE_PERM_H
+#ifndef GPE_ACCESS_H
+#define GPE_ACCESS_H
 
 #include "gpe_env.h"
 
@@ -84,4 +84,4 @@ bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
 u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
 	   const struct gpe_cred *who);
 
-#endif /* GPE_PERM_H */
+#endif /* GPE_ACCESS_H */

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
+/*
+ * Read-only access to a node's state, peers and groups. The caller holds the lock
+ * that serialises gpe_step(); returned pointers are valid only under that lock.
+ */
+#ifndef GPE_INFO_H
+#define GPE_INFO_H
+
+#include "gpe.h"
+
+/**
+ * struct gpe_node_info - state and node view of this node
+ * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
+ * @left_cluster: the node has accepted the formation of a new cluster and no
+ *	longer takes part in @epoch
+ * @total_votes: votes of the node view; without quorum, the votes of this node
+ *	and of all nodes with a two-way link to it
+ * @quorum_base: votes of which @total_votes must be a majority, 0: none
+ *	expected
+ * @members: members of all groups; counted on the coordinator only, else 0
+ * @lag_ns: this node's worst scheduling lag in the last 10 to 20 seconds
+ * @reason: diagnostic text, or "": the cause of a suspension or wait, or a
+ *	setting that does not suit the network
+ */
+struct gpe_node_info {
+	struct gpe_cfg cfg;
+	u64 inc;
+	u64 epoch;
+	u64 prev_epoch;
+	enum gpe_state state;
+	bool left_cluster;
+	bool quorate;
+	u32 expected_votes;	/* agreed with the node view, 0: none */
+	u32 total_votes;
+	u32 quorum_base;
+	u32 expected_local;	/* by this node's configuration, 0: none */
+	u64 late_ns;
+	u32 n_nodes;
+	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
+	u32 groups;
+	u32 members;
+	u32 regions;
+	u64 ballots;		/* started by this node */
+	u64 view_changes;
+	char reason[120];
+};
+
+void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
+/* Return the node's configuration. */
+const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
+/* Return the array of counters, indexed by enum gpe_counter. */
+const u64 *gpe_counters(const struct gpe_node *node);
+/* Return the host name that a node has advertised, or "" if unknown. */
+const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc);
+/* Return the worst-case response time between nodes of the node view, in ns. */
+u64 gpe_response_time_max(const struct gpe_node *node);
+/* Return true if @addr belongs to the current incarnation of this node. */
+bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
+/*
+ * Return true if the member or client at @port may send; declining a query is
+ * always allowed. Takes a port because a later action of the same step may
+ * already have freed the member's handle.
+ */
+bool gpe_may_send(const struct gpe_node *node, u32 port);
+
+/*
+ * Return the result of the last GPE_EV_PERM of @loc: 0, -EPERM, -ENOTCONN if
+ * @loc is not in the group, -ECONNRESET if its node was excluded from the
+ * cluster, or -EAGAIN while undecided. GPE_ACT_WAKE signals the decision.
+ */
+int gpe_perm_result(const struct gpe_local *loc);
+
+enum gpe_xfer_status_flag {
+	GPE_XFER_HAS_STATE = 1,	/* the member has the group's state */
+	GPE_XFER_IS_DISCARDED =
+		2,		/* it must drop the state; see GPE_ACT_WAKE */
+	GPE_XFER_IS_DONATING = 4, /* it is the donor of a transfer */
+	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can donate */
+	GPE_XFER_NODE_ACTIVE =
+		16,		/* a local member is donor or recipient */
+};
+
+/*
+ * Return the flags of @mask that hold for @loc. The last three scan all
+ * replicas.
+ */
+u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
+		    u32 ask);
+/* Fill @addr with this node's id and incarnation, and port 0. */
+void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
+
+struct gpe_peer_info {
+	u32 path;
+	u32 node;		/* 0: nothing received yet */
+	u64 inc;
+	bool up;
+	bool two_way;		/* the peer receives from this node */
+	bool bye;		/* the peer has sent GOODBYE */
+	u64 heard_ns;		/* time of the last packet received */
+	u64 timeout_ns;		/* suspicion timeout */
+	u64 rtt_ns;		/* 0: unknown */
+	u32 mtu;
+	bool in_view;		/* the peer is in the node view */
+	bool own;		/* the address is this node's own */
+	u32 first_path;		/* lowest path to the same node */
+	u32 dup_id;		/* node id that the peer shares with another node */
+	u32 expected_votes;	/* by the peer; 0: none, or it is down */
+	u64 holddown_until;	/* not admitted before then; 0 if in the view */
+	const char *reason;	/* diagnostic text, or "" */
+};
+
+/* Fill @info for @path. Return 0, or -ENOENT if the path is unused. */
+int gpe_peer_info(const struct gpe_node *node, u32 path,
+		  struct gpe_peer_info *info);
+
+/**
+ * struct gpe_group_info - directory entry and local state of a group
+ * @view: latest agreed view; the caller must take a reference to keep it
+ * @host: the host's object for the group, NULL without local members
+ * @installed: id of the view that the local members are in
+ * @backlog: messages held back for ordering or for a later view
+ * @blocked_by: a node that withholds credit from local senders
+ * @blocking: a node whose senders wait for credit from this node
+ * @slow: a node with a slow consumer that has blocked any sender for a second
+ *	or more
+ * @state_lost: a node with a member that has discarded its state
+ * @xfer_tries: transfer attempts for a recipient that still lacks the state, 0
+ *	if none began recently. Of several recipients, the one with the most is
+ *	shown
+ * @xfer_recipient: the node of that recipient
+ * @xfer_donor: the node of its latest donor
+ *
+ * A node id of 0 means none.
+ */
+struct gpe_group_info {
+	u64 gid;
+	char name[GPE_NAME_MAX + 1];
+	struct gpe_props props;
+	struct gpe_view *view;
+	void *host;
+	struct gpe_vid installed;
+	u32 backlog;
+	u32 blocked_by;
+	u32 blocking;
+	u32 slow;
+	u32 state_lost;
+	u32 xfer_tries;
+	u32 xfer_recipient;
+	u32 xfer_donor;
+	u64 delivered;
+	u64 sent;
+};
+
+/* Look up a group by name. Return 0 or -ENOENT. */
+int gpe_group_find(const struct gpe_node *node, const char *name,
+		   struct gpe_group_info *info);
+/* Look up the first group with a gid above @after_gid. Return 0 or -ENOENT. */
+int gpe_group_next(const struct gpe_node *node, u64 after_gid,
+		   struct gpe_group_info *info);
+
+/*
+ * Return true if @recipient still waits for the state transfer with @token,
+ * false if it has left or a later transfer has begun.
+ */
+bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
+			 const struct gpe_addr *taker, u64 token);
+
+/* Classification of a datagram by its first GPE_PKT_ORIGIN_LEN bytes. */
+enum gpe_pkt_origin {
+	GPE_PKT_ORIGIN_NONE,	/* not this protocol, or our own packet */
+	GPE_PKT_ORIGIN_NODE,	/* a node of this cluster */
+	GPE_PKT_ORIGIN_CLUSTER,	/* a node of another cluster */
+	GPE_PKT_ORIGIN_VERSION,	/* a node with another wire version */
+};
+
+#define GPE_PKT_ORIGIN_LEN 32
+enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
+				   u64 *cluster);
+/* Fill @addr with the source node id and incarnation of a packet header. */
+void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
+/* Return the header length that a packet claims, at most GPE_HDR_MAX. */
+u32 gpe_hdr_len(const u8 *hdr);
+/* Return true if the packet is a best-effort message, which the host may drop. */
+bool gpe_hdr_lossy(const u8 *hdr);
+
+#endif /* GPE_INFO_H */

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
+/* Entry points of the engine: create a node, run a step, supply memory. */
+#ifndef GPE_STEP_H
+#define GPE_STEP_H
+
+#include "gpe.h"
+
+/**
+ * gpe_node_create() - create a single-node cluster without bearers or peers
+ * @cfg: configuration
+ * @inc: incarnation: random, never used before, not 0
+ * @seed: seed of the engine's pseudo-random generator
+ * @now_ns: time since boot, including suspend
+ * @wall_ns: wall clock
+ *
+ * Return: the node, owned by the caller, or NULL if out of memory.
+ */
+struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
+				 u64 now_ns, u64 wall_ns);
+
+/* Free a delivered record that holds no credit, see struct gpe_rec. */
+void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec);
+/* Free @node. The host must first release all its records by gpe_rec_free(). */
+void gpe_node_free(struct gpe_node *node);
+
+/**
+ * gpe_step() - run the expired timers, then handle one event
+ * @node: the node
+ * @now_ns: time since boot, monotonic
+ * @ev: the event; its result fields are written
+ * @out: filled with the actions
+ *
+ * An event is handled completely or not at all. A packet that cannot be handled
+ * is dropped and counted; other events report failure in their result field.
+ */
+void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
+	      struct gpe_out *out);
+
+/* Return the time by which the host must send GPE_EV_TICK, or U64_MAX. */
+u64 gpe_next_deadline(const struct gpe_node *node);
+
+/*
+ * The engine allocates messages from a pool of cells. Before each step the host
+ * adds cells of GPE_CELL_SIZE bytes, from the allocator behind gpe_alloc(),
+ * until gpe_pool_need() returns 0. With too few cells, a step drops its packet
+ * or fails its event with -ENOMEM.
+ */
+u32 gpe_pool_need(const struct gpe_node *node);
+void gpe_pool_add(struct gpe_node *node, void *cell);
+
+#endif /* GPE_STEP_H */
