@@ -141,7 +141,8 @@ static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return -EISCONN;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
-	gsk->xfer_flags = st.flags;
+	gsk->xfer_flags = (st.flags & GROUP_XFER_RECEIVE ? GPE_XFER_RECEIVE : 0) |
+			  (st.flags & GROUP_XFER_DONATE ? GPE_XFER_DONATE : 0);
 	gsk->saved_pos.vid.epoch = st.view.epoch;
 	gsk->saved_pos.vid.seq = st.view.seq;
 	gsk->saved_pos.position = st.position;

@@ -645,8 +645,8 @@ struct group_event {
 #define GROUP_XFER_ACCEPT_MS 10000
 #define GROUP_RECIPIENTS_MAX 64
 
-#define GROUP_XFER_RECEIVE 1 /* wants the state when it has joined */
-#define GROUP_XFER_DONATE 2 /* the same, and gives it to others later */
+#define GROUP_XFER_RECEIVE 0x100 /* wants the state when it has joined */
+#define GROUP_XFER_DONATE 0x200 /* the same, and gives it to others later */
 
 /**
  * struct group_state - how a member takes part in state transfer

@@ -198,6 +198,35 @@ TEST(options_refuse_wrong_values)
 	close(fd);
 }
 
+static int set_xfer_flags(int fd, unsigned int flags)
+{
+	struct group_state st = { .flags = flags };
+
+	return setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)) ? -errno : 0;
+}
+
+/* A GROUP_STATE_* value that is mistaken for a flag must not select a role. */
+TEST(state_event_kinds_are_not_xfer_flags)
+{
+	static const unsigned int kinds[] = {
+		GROUP_STATE_NONE, GROUP_STATE_RECIPIENT, GROUP_STATE_WAIT,
+		GROUP_STATE_DONOR, GROUP_STATE_LOST,
+	};
+	const unsigned int both = GROUP_XFER_RECEIVE | GROUP_XFER_DONATE;
+	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
+	size_t i;
+
+	for (i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		EXPECT_EQ(-EINVAL, set_xfer_flags(fd, kinds[i]));
+		EXPECT_EQ(-EINVAL, set_xfer_flags(fd, kinds[i] | GROUP_XFER_RECEIVE));
+		EXPECT_EQ(-EINVAL, set_xfer_flags(fd, kinds[i] | GROUP_XFER_DONATE));
+	}
+	EXPECT_EQ(0, set_xfer_flags(fd, GROUP_XFER_RECEIVE));
+	EXPECT_EQ(0, set_xfer_flags(fd, GROUP_XFER_DONATE));
+	EXPECT_EQ(0, set_xfer_flags(fd, both));
+	close(fd);
+}
+
 TEST(first_member_sets_the_properties)
 {
 	struct group_props p = { .msg_max = 100 };
