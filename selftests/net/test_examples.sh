@@ -111,7 +111,7 @@ asks() {
 	start 3 load3 man_query
 	wait_for 20 three_answer
 }
-three_answer() { [ "$(in_node 2 man_query ask)" = '3 have answered' ]; }
+three_answer() { [ "$(in_node 2 man_query query)" = '3 replies' ]; }
 check 'man 7 group: all members answer a question' asks
 greet() {
 	start 2 old man_greet
