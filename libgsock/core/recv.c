@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Reading from a group socket. gsock_recv() reads one message or event, and the
- * gsock_rx_* functions return its parts. The pointers that they return stay
- * valid until the next gsock_recv() into the same object.
+ * Receiving from a group socket, accessors for the received record, and the names of
+ * uapi constants. gsock.h specifies the arguments and results.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -10,49 +9,43 @@
 #include "gsock.h"
 
 struct gsock_rx {
-	size_t room;
+	size_t size;
 	size_t len;
 	enum gsock_kind kind;
 	int truncated;
 	int has_info;
 	struct sockaddr_group sender;
 	struct group_msg_info info;
-	struct group_query ask;
-	struct group_reply answer;
+	struct group_query query;
+	struct group_reply reply;
 	struct group_event event;
 	char *buf;
 };
 
-/**
- * gsock_rx_new() - make an object to receive into
- * @rx: set to the new object; free it by gsock_rx_free()
- * @room: bytes of its buffer; longer messages and events are cut. 0:
- *	GROUP_MSG_MAX, enough for every message and for views of 40,000 members
- *
- * Return: 0 or -ENOMEM.
+/*
+ * gsock_rx_new() - allocate a receive buffer that holds at least an event header
  */
-int gsock_rx_new(struct gsock_rx **rx, size_t room)
+int gsock_rx_new(struct gsock_rx **rx, size_t size)
 {
-	if (!room)
-		room = GROUP_MSG_MAX;
-	if (room < sizeof(struct group_event))
-		room = sizeof(struct group_event);
+	if (!size)
+		size = GROUP_MSG_MAX;
+	if (size < sizeof(struct group_event))
+		size = sizeof(struct group_event);
 	*rx = calloc(1, sizeof(**rx));
 	if (!*rx)
 		return -ENOMEM;
-	(*rx)->buf = malloc(room);
+	(*rx)->buf = malloc(size);
 	if (!(*rx)->buf) {
 		free(*rx);
 		*rx = NULL;
 		return -ENOMEM;
 	}
-	(*rx)->room = room;
+	(*rx)->size = size;
 	return 0;
 }
 
-/**
- * gsock_rx_free() - free the object and what was read into it
- * @rx: may be NULL
+/*
+ * gsock_rx_free() - free a receive buffer
  */
 void gsock_rx_free(struct gsock_rx *rx)
 {
@@ -62,8 +55,8 @@ void gsock_rx_free(struct gsock_rx *rx)
 	free(rx);
 }
 
-/* Copies a control message to @to, if it is of @type. Returns whether it is. */
-static int take_cmsg(const struct cmsghdr *c, int type, void *to, size_t len)
+/* If @c is of @type, copy its payload to @to and return 1; otherwise return 0. */
+static int get_cmsg(const struct cmsghdr *c, int type, void *to, size_t len)
 {
 	if (c->cmsg_level != SOL_GROUP || c->cmsg_type != type ||
 	    c->cmsg_len < CMSG_LEN(len))
@@ -72,35 +65,28 @@ static int take_cmsg(const struct cmsghdr *c, int type, void *to, size_t len)
 	return 1;
 }
 
-static void take_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
+static void get_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 {
 	struct cmsghdr *c;
 
 	for (c = CMSG_FIRSTHDR(msg); c; c = CMSG_NXTHDR(msg, c)) {
-		rx->has_info |= take_cmsg(c, GROUP_CMSG_INFO, &rx->info,
-					  sizeof(rx->info));
-		take_cmsg(c, GROUP_CMSG_QUERY, &rx->ask, sizeof(rx->ask));
-		take_cmsg(c, GROUP_CMSG_REPLY, &rx->answer, sizeof(rx->answer));
+		rx->has_info |= get_cmsg(c, GROUP_CMSG_INFO, &rx->info,
+					 sizeof(rx->info));
+		get_cmsg(c, GROUP_CMSG_QUERY, &rx->query, sizeof(rx->query));
+		get_cmsg(c, GROUP_CMSG_REPLY, &rx->reply, sizeof(rx->reply));
 	}
 }
 
-/**
- * gsock_recv() - read the next message or event
- * @fd: a socket that has joined
- * @rx: where to; its former content is lost
- * @flags: 0, or a mask of MSG_DONTWAIT and MSG_PEEK
- *
- * Return: GSOCK_MESSAGE, GSOCK_EVENT or GSOCK_END (0); -EAGAIN, -EINTR,
- * -ENOTCONN (not joined), -ECONNRESET (evicted, and everything has been
- * read), or the errno with which the join was refused.
+/*
+ * gsock_recv() - call recvmsg(2), classify the record and parse its control messages
  */
 int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 {
 	union {
 		struct cmsghdr align;
-		char room[CMSG_SPACE(sizeof(struct group_msg_info)) + 128];
+		char buf[CMSG_SPACE(sizeof(struct group_msg_info)) + 128];
 	} ctl;
-	struct iovec iov = { rx->buf, rx->room };
+	struct iovec iov = { rx->buf, rx->size };
 	struct msghdr msg = {
 		.msg_name = &rx->sender,
 		.msg_namelen = sizeof(rx->sender),
@@ -113,8 +99,8 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	ssize_t n;
 
 	memset(&rx->sender, 0, sizeof(rx->sender));
-	memset(&rx->ask, 0, sizeof(rx->ask));
-	memset(&rx->answer, 0, sizeof(rx->answer));
+	memset(&rx->query, 0, sizeof(rx->query));
+	memset(&rx->reply, 0, sizeof(rx->reply));
 	rx->has_info = 0;
 	rx->len = 0;
 	rx->truncated = 0;
@@ -130,7 +116,7 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	if (!n && !(msg.msg_flags & MSG_EOR))
 		return GSOCK_END;
 	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
-		take_cmsgs(rx, &msg);
+		get_cmsgs(rx, &msg);
 		rx->kind = GSOCK_MESSAGE;
 		return rx->kind;
 	}
@@ -141,24 +127,16 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	return rx->kind;
 }
 
-/**
- * gsock_rx_truncated() - was the record longer than the room?
- * @rx: the message or event that was read
- *
- * Return: 1 if so: the rest of the message, or of the list of members, is
- * lost; else 0.
+/*
+ * gsock_rx_truncated() - return whether recvmsg(2) set MSG_TRUNC
  */
 int gsock_rx_truncated(const struct gsock_rx *rx)
 {
 	return rx->truncated;
 }
 
-/**
- * gsock_rx_data() - the bytes of a message
- * @rx: the message or event that was read
- * @len: set to their number
- *
- * Return: the bytes, without a zero at the end; NULL if no message was read.
+/*
+ * gsock_rx_data() - return the payload of a message
  */
 const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len)
 {
@@ -166,64 +144,47 @@ const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len)
 	return rx->kind == GSOCK_MESSAGE ? rx->buf : NULL;
 }
 
-/**
- * gsock_rx_sender() - who sent a message
- * @rx: the message or event that was read
- *
- * Return: the member's address; NULL if no message was read.
+/*
+ * gsock_rx_sender() - return the source address of a message
  */
 const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_MESSAGE ? &rx->sender : NULL;
 }
 
-/**
- * gsock_rx_info() - view, position and order of a message
- * @rx: the message or event that was read
- *
- * Return: the information; NULL if no message was read, or if gsock_set_info()
- * has not asked for it.
+/*
+ * gsock_rx_info() - return GROUP_CMSG_INFO of a message
  */
 const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_MESSAGE && rx->has_info ? &rx->info : NULL;
 }
 
-/**
- * gsock_rx_query_id() - is it a question?
- * @rx: the message or event that was read
- *
- * Return: its number; 0 if it is none.
+/*
+ * gsock_rx_query_id() - return the id from GROUP_CMSG_QUERY; valid ids are nonzero
  */
 unsigned int gsock_rx_query_id(const struct gsock_rx *rx)
 {
-	return rx->ask.id;
+	return rx->query.id;
 }
 
-/**
- * gsock_rx_reply() - is it an answer?
- * @rx: the message or event that was read
- *
- * Return: number of the question, reason if there is no answer, and how many are
- * to come; NULL if it is none.
+/*
+ * gsock_rx_reply() - return GROUP_CMSG_REPLY; valid ids are nonzero
  */
 const struct group_reply *gsock_rx_reply(const struct gsock_rx *rx)
 {
-	return rx->answer.id ? &rx->answer : NULL;
+	return rx->reply.id ? &rx->reply : NULL;
 }
 
-/**
- * gsock_rx_event() - the head of an event
- * @rx: the message or event that was read
- *
- * Return: the head; NULL if no event was read.
+/*
+ * gsock_rx_event() - return the header of an event
  */
 const struct group_event *gsock_rx_event(const struct gsock_rx *rx)
 {
 	return rx->kind == GSOCK_EVENT ? &rx->event : NULL;
 }
 
-/* Entries @from to @to of a view's list, as far as they were read. */
+/* Return entries [@from, @to) of a view event's list, clamped to what was received. */
 static const struct group_member *rx_list(const struct gsock_rx *rx,
 					  size_t from, size_t to,
 					  unsigned int *n)
@@ -243,13 +204,8 @@ static const struct group_member *rx_list(const struct gsock_rx *rx,
 	return (const struct group_member *)list + from;
 }
 
-/**
- * gsock_rx_members() - the members of a view, in rank order
- * @rx: the message or event that was read
- * @n: set to how many entries there are: fewer than the event says if
- *	gsock_rx_truncated()
- *
- * Return: the entries; NULL if no view was read.
+/*
+ * gsock_rx_members() - return the first part of a view event's list: the members
  */
 const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 					    unsigned int *n)
@@ -257,12 +213,8 @@ const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 	return rx_list(rx, 0, rx->event.members, n);
 }
 
-/**
- * gsock_rx_left() - who left since the view event read before, and why
- * @rx: the message or event that was read
- * @n: set to how many entries there are
- *
- * Return: the entries; NULL if no view was read.
+/*
+ * gsock_rx_left() - return the second part of a view event's list: those that left
  */
 const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 					 unsigned int *n)
@@ -272,13 +224,8 @@ const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 	return rx_list(rx, members, members + rx->event.left, n);
 }
 
-/**
- * gsock_rx_nodes() - the nodes of a node view, in rank order
- * @rx: the message or event that was read
- * @n: set to how many entries there are: fewer than the event says if
- *	gsock_rx_truncated()
- *
- * Return: the entries; NULL if no node view was read.
+/*
+ * gsock_rx_nodes() - return the list of a GROUP_EV_NODES event
  */
 const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 					unsigned int *n)
@@ -290,7 +237,7 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 	return (const struct group_node *)(rx->buf + sizeof(rx->event));
 }
 
-/* ---- words for numbers ---- */
+/* ---- names of constants ---- */
 
 static const char *const orders[] = {
 	[GROUP_ORDER_NONE] = "none",
@@ -301,7 +248,7 @@ static const char *const orders[] = {
 	[GROUP_ORDER_LOSSY] = "lossy",
 };
 
-static const char *const whys[] = {
+static const char *const reasons[] = {
 	[GROUP_REASON_NONE] = "none",
 	[GROUP_REASON_LEAVE] = "leave",
 	[GROUP_REASON_NODE_DOWN] = "node down",
@@ -312,14 +259,14 @@ static const char *const whys[] = {
 	[GROUP_REASON_MISSED] = "missed",
 	[GROUP_REASON_MERGED] = "merged",
 	[GROUP_REASON_DECLINED] = "declined",
-	[GROUP_REASON_TIMEOUT] = "late",
-	[GROUP_REASON_NO_MEMBERS] = "nobody",
+	[GROUP_REASON_TIMEOUT] = "timeout",
+	[GROUP_REASON_NO_MEMBERS] = "no members",
 };
 
 static const char *const resumes[] = {
 	[GROUP_RESUMED_SAME] = "same view",
 	[GROUP_RESUMED_NEXT] = "next view",
-	[GROUP_RESUMED_REJOINED] = "anew",
+	[GROUP_RESUMED_REJOINED] = "rejoined",
 };
 
 static const char *const states[] = {
@@ -335,27 +282,21 @@ static const char *const states[] = {
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
-static const char *word(const char *const *words, size_t n, int i)
+static const char *lookup(const char *const *names, size_t n, int i)
 {
-	return i >= 0 && (size_t)i < n ? words[i] : "unknown";
+	return i >= 0 && (size_t)i < n ? names[i] : "unknown";
 }
 
-/**
- * gsock_order_name() - the word for an order
- * @order: GROUP_ORDER_*
- *
- * Return: a constant, "unknown" for any other number.
+/*
+ * gsock_order_name() - map GROUP_ORDER_* to its name
  */
 const char *gsock_order_name(int order)
 {
-	return word(orders, COUNT(orders), order);
+	return lookup(orders, COUNT(orders), order);
 }
 
-/**
- * gsock_order_from_name() - the order that a word stands for
- * @name: as gsock_order_name() gives it
- *
- * Return: GROUP_ORDER_* or -EINVAL.
+/*
+ * gsock_order_from_name() - map a name to GROUP_ORDER_*
  */
 int gsock_order_from_name(const char *name)
 {
@@ -367,35 +308,26 @@ int gsock_order_from_name(const char *name)
 	return -EINVAL;
 }
 
-/**
- * gsock_reason_name() - why a member left or joined, in words
- * @why: GROUP_REASON_*
- *
- * Return: a constant, "unknown" for any other number.
+/*
+ * gsock_reason_name() - map GROUP_REASON_* to its name
  */
-const char *gsock_reason_name(int why)
+const char *gsock_reason_name(int reason)
 {
-	return word(whys, COUNT(whys), why);
+	return lookup(reasons, COUNT(reasons), reason);
 }
 
-/**
- * gsock_resumed_name() - how a member goes on after it was suspended, in words
- * @resumed: GROUP_RESUMED_*
- *
- * Return: a constant, "unknown" for any other number.
+/*
+ * gsock_resumed_name() - map GROUP_RESUMED_* to its name; 0 has no name
  */
 const char *gsock_resumed_name(int resumed)
 {
-	return resumed ? word(resumes, COUNT(resumes), resumed) : "unknown";
+	return resumed ? lookup(resumes, COUNT(resumes), resumed) : "unknown";
 }
 
-/**
- * gsock_state_name() - the word for a socket's state
- * @state: GROUP_ST_*
- *
- * Return: a constant, "unknown" for any other number.
+/*
+ * gsock_state_name() - map GROUP_ST_* to its name
  */
 const char *gsock_state_name(int state)
 {
-	return word(states, COUNT(states), state);
+	return lookup(states, COUNT(states), state);
 }

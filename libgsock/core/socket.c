@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Functions that open a group socket, join, send and set options. Reading is in
- * core/recv.c. Nothing here needs netlink.
+ * Wrappers for the system calls on a group socket: join, options and sending. gsock.h
+ * specifies their arguments and results. This file does not depend on libnl.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,25 +12,20 @@
 #include <unistd.h>
 #include "gsock.h"
 
-/* Where the module shows the family number that it was loaded with. */
 #define FAMILY_FILE "/sys/module/gsock/parameters/family"
 
 /*
- * Milliseconds after which gsock_join_wait() looks at the socket again. A new
- * member has nothing to read if it does not want events, and cannot send while
- * another member has no room; then poll() does not tell that it has joined.
+ * Interval at which gsock_join_wait() rechecks the socket state. poll() alone is not
+ * enough: a new member is not readable unless it has subscribed to events, and not
+ * writable while another member applies backpressure.
  */
-#define JOIN_LOOK_MS 100
+#define JOIN_POLL_MS 100
 
-/**
- * gsock_family() - number of the address family in use
+/*
+ * gsock_family() - read the address family number from sysfs
  *
- * Reads it from /sys each time, since the module may be loaded again with
- * another number. In a container without /sys, gsock_node_get() returns it as
- * well (GSOCK_A_NODE_ADDR_FAMILY).
- *
- * Return: the number; -EAFNOSUPPORT when the module is not loaded; AF_GROUP
- * when /sys cannot be read.
+ * The value is not cached, because the module may be reloaded with another number.
+ * In a container without sysfs, gsock_node_get() also reports the number.
  */
 int gsock_family(void)
 {
@@ -40,7 +35,7 @@ int gsock_family(void)
 	long num;
 
 	if (fd < 0) {
-		/* Is the module not loaded, or is there no /sys? */
+		/* Distinguish an unloaded module from a missing sysfs. */
 		num = access("/sys/module", F_OK) ? AF_GROUP : -EAFNOSUPPORT;
 		errno = saved;
 		return num;
@@ -55,12 +50,8 @@ int gsock_family(void)
 	return num > 0 && num < 256 ? num : AF_GROUP;
 }
 
-/**
- * gsock_open() - a new group socket, not yet in a group
- * @flags: 0 or a mask of SOCK_CLOEXEC, SOCK_NONBLOCK and SOCK_DGRAM
- *
- * Return: a file descriptor, to be closed by the caller; -EAFNOSUPPORT when
- * the module is not loaded; else -errno of socket(2).
+/*
+ * gsock_open() - call socket(2); the type defaults to SOCK_SEQPACKET
  */
 int gsock_open(int flags)
 {
@@ -87,9 +78,9 @@ static int sock_family(int fd)
 	return family;
 }
 
-/* Gives the address of the group to @call: bind or connect. */
-static int use_name(int fd, const char *name,
-		    int (*call)(int, const struct sockaddr *, socklen_t))
+/* Pass the address of the group @name to @call, which is bind() or connect(). */
+static int call_with_name(int fd, const char *name,
+			  int (*call)(int, const struct sockaddr *, socklen_t))
 {
 	struct sockaddr_group a = { .sgr_kind = GROUP_ADDR_NAME };
 	size_t len = strlen(name);
@@ -108,44 +99,24 @@ out:
 	return ret;
 }
 
-/**
- * gsock_join() - join a group by its name
- * @fd: a socket of gsock_open()
- * @name: 1 to 63 bytes in the range 0x21 to 0x7e, without '/'
- *
- * Returns at once; gsock_join_wait() waits until the join is done. Set events,
- * properties and other options before.
- *
- * Return: 0; -EINVAL (a bad name, or joined already), -ENAMETOOLONG, and the
- * other errors that <linux/group.h> lists for bind.
+/*
+ * gsock_join() - bind(2) to the group name
  */
 int gsock_join(int fd, const char *name)
 {
-	return use_name(fd, name, bind);
+	return call_with_name(fd, name, bind);
 }
 
-/**
- * gsock_connect() - become a client of a group
- * @fd: a socket of gsock_open()
- * @name: as for gsock_join()
- *
- * Return: 0; -ECONNREFUSED, -EUSERS, and the other errors that <linux/group.h>
- * lists for connect.
+/*
+ * gsock_connect() - connect(2) to the group name
  */
 int gsock_connect(int fd, const char *name)
 {
-	return use_name(fd, name, connect);
+	return call_with_name(fd, name, connect);
 }
 
-/**
- * gsock_leave() - leave the group
- * @fd: a socket that has joined
- *
- * Messages sent before are still delivered. The socket's queue can
- * still be read; after that gsock_recv() returns GSOCK_END. To close the socket
- * leaves the group as well.
- *
- * Return: 0; -ENOTCONN before gsock_join().
+/*
+ * gsock_leave() - call shutdown(2) with SHUT_WR
  */
 int gsock_leave(int fd)
 {
@@ -155,13 +126,8 @@ int gsock_leave(int fd)
 	return ret;
 }
 
-/**
- * gsock_self() - a socket's own address as a member
- * @fd: a socket that has joined
- * @addr: filled in. The incarnation changes when the node joins its cluster
- *	anew, the node id when it is set to another one.
- *
- * Return: 0 or -errno of getsockname(2).
+/*
+ * gsock_self() - call getsockname(2)
  */
 int gsock_self(int fd, struct sockaddr_group *addr)
 {
@@ -174,13 +140,8 @@ int gsock_self(int fd, struct sockaddr_group *addr)
 	return ret;
 }
 
-/**
- * gsock_member_addr() - the address of a member that a view lists
- * @fd: a socket in the same group
- * @member: an entry of gsock_rx_members() or gsock_get_view()
- * @addr: filled in, as gsock_send_to() takes it
- *
- * Return: 0; -ENOTCONN before gsock_join().
+/*
+ * gsock_member_addr() - combine a view entry with the socket's family and group name
  */
 int gsock_member_addr(int fd, const struct group_member *member,
 		      struct sockaddr_group *addr)
@@ -219,74 +180,48 @@ static int get_opt(int fd, int opt, void *val, socklen_t len)
 	return ret;
 }
 
-/**
- * gsock_set_events() - choose the events to be read
- * @fd: the socket
- * @mask: 1 << GROUP_EV_* for each event wanted, added up; 0: messages only
- *
- * Return: 0; -EINVAL for a bit that stands for no event.
+/*
+ * gsock_set_events() - set the option GROUP_EVENTS
  */
 int gsock_set_events(int fd, unsigned int mask)
 {
 	return set_opt(fd, GROUP_EVENTS, &mask, sizeof(mask));
 }
 
-/**
- * gsock_set_order() - choose the default order of messages that this socket
- *	sends
- * @fd: the socket
- * @order: GROUP_ORDER_*
- *
- * Return: 0 or -EINVAL.
+/*
+ * gsock_set_order() - set the option GROUP_ORDER
  */
 int gsock_set_order(int fd, int order)
 {
 	return set_opt(fd, GROUP_ORDER, &order, sizeof(order));
 }
 
-/**
- * gsock_set_loopback() - choose whether the socket reads its own messages
- * @fd: the socket
- * @on: 0 or 1; 1 is the default
- *
- * Return: 0 or -EINVAL.
+/*
+ * gsock_set_loopback() - set the option GROUP_LOOPBACK
  */
 int gsock_set_loopback(int fd, int on)
 {
 	return set_opt(fd, GROUP_LOOPBACK, &on, sizeof(on));
 }
 
-/**
- * gsock_set_info() - choose whether messages come with gsock_rx_info()
- * @fd: the socket
- * @on: 0 or 1; 0 is the default
- *
- * Return: 0 or -EINVAL.
+/*
+ * gsock_set_info() - set the option GROUP_INFO
  */
 int gsock_set_info(int fd, int on)
 {
 	return set_opt(fd, GROUP_INFO, &on, sizeof(on));
 }
 
-/**
- * gsock_set_props() - ask for properties of the group; before gsock_join()
- * @fd: the socket
- * @props: 0 in a field: whatever the group has, or the default if it is new
- *
- * Return: 0; -EINVAL, -EISCONN (joined already).
+/*
+ * gsock_set_props() - set the option GROUP_PROPS
  */
 int gsock_set_props(int fd, const struct group_props *props)
 {
 	return set_opt(fd, GROUP_PROPS, props, sizeof(*props));
 }
 
-/**
- * gsock_get_props() - the properties of the socket's group
- * @fd: the socket
- * @props: filled in. As long as the socket is not a member: what it asks for,
- *	0 where it asks for nothing.
- *
- * Return: 0 or -errno.
+/*
+ * gsock_get_props() - get the option GROUP_PROPS
  */
 int gsock_get_props(int fd, struct group_props *props)
 {
@@ -295,12 +230,8 @@ int gsock_get_props(int fd, struct group_props *props)
 	return ret < 0 ? ret : 0;
 }
 
-/**
- * gsock_get_status() - state and figures of a socket
- * @fd: the socket
- * @status: filled in; see struct group_status for the units
- *
- * Return: 0 or -errno.
+/*
+ * gsock_get_status() - get the option GROUP_STATUS
  */
 int gsock_get_status(int fd, struct group_status *status)
 {
@@ -309,26 +240,18 @@ int gsock_get_status(int fd, struct group_status *status)
 	return ret < 0 ? ret : 0;
 }
 
-/**
- * gsock_get_view() - the view that this socket has read last
- * @fd: the socket
- * @view: filled in; @view->members counts all members, also those for which
- *	there is no room
- * @members: filled in rank order as far as there is room; may be NULL
- * @room: entries that fit into @members
- *
- * Return: how many entries were filled in; -ENOTCONN as long as the socket has
- * not got past its first view; -ENOMEM.
+/*
+ * gsock_get_view() - get the option GROUP_VIEW, and split it into header and entries
  */
 int gsock_get_view(int fd, struct group_view *view,
-		   struct group_member *members, unsigned int room)
+		   struct group_member *members, unsigned int max)
 {
 	size_t len = sizeof(*view);
 	char *buf;
 	int ret;
 
 	if (members)
-		len += (size_t)room * sizeof(*members);
+		len += (size_t)max * sizeof(*members);
 	if (len > INT32_MAX)
 		return -EINVAL;
 	buf = malloc(len);
@@ -346,12 +269,8 @@ int gsock_get_view(int fd, struct group_view *view,
 	return ret;
 }
 
-/**
- * gsock_get_owner() - owner and mode of the socket's group
- * @fd: a socket that has joined
- * @owner: filled in
- *
- * Return: 0; -ENOTCONN when it is not a member.
+/*
+ * gsock_get_owner() - get the option GROUP_OWNER
  */
 int gsock_get_owner(int fd, struct group_owner *owner)
 {
@@ -360,43 +279,24 @@ int gsock_get_owner(int fd, struct group_owner *owner)
 	return ret < 0 ? ret : 0;
 }
 
-/**
- * gsock_set_owner() - give the socket's group another owner or mode
- * @fd: a member or client of the group
- * @owner: UINT32_MAX in a field: that stays as it is
- *
- * Members of the group keep their rights. Waits until the change is made, for
- * SO_SNDTIMEO at most.
- *
- * Return: 0; -EPERM: the owner of the group may change its mode, and hand it to
- * another group of users that he is in, all else needs CAP_NET_ADMIN; -EINVAL: no
- * such user, or no such mode; -EAGAIN, -EINTR: it may still change.
+/*
+ * gsock_set_owner() - set the option GROUP_OWNER
  */
 int gsock_set_owner(int fd, const struct group_owner *owner)
 {
 	return set_opt(fd, GROUP_OWNER, owner, sizeof(*owner));
 }
 
-/**
- * gsock_set_label() - give the socket a label; before gsock_join()
- * @fd: the socket
- * @label: up to 31 bytes in the range 0x21 to 0x7e
- *
- * Return: 0; -EINVAL, -ENAMETOOLONG, -EISCONN (joined already).
+/*
+ * gsock_set_label() - set the option GROUP_LABEL
  */
 int gsock_set_label(int fd, const char *label)
 {
 	return set_opt(fd, GROUP_LABEL, label, strlen(label));
 }
 
-/**
- * gsock_get_identity() - the process that a member belongs to
- * @fd: a socket in the same group
- * @member: address of the member
- * @identity: filled in; see struct group_identity
- *
- * Return: 0; -EHOSTUNREACH when the view that this socket has read last does not
- * name the member; -ENOTCONN before the first view.
+/*
+ * gsock_get_identity() - get the option GROUP_IDENTITY; @member may alias @identity
  */
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
 		       struct group_identity *identity)
@@ -410,17 +310,11 @@ int gsock_get_identity(int fd, const struct sockaddr_group *member,
 	return 0;
 }
 
-/**
- * gsock_get_nodes() - the node view at the place that this socket has read up to
- * @fd: the socket
- * @view: filled in; @view->nodes counts all nodes
- * @nodes: filled in rank order as far as there is room; may be NULL
- * @room: entries that fit into @nodes
- *
- * Return: how many entries were filled in; -ENOTCONN before the first view.
+/*
+ * gsock_get_nodes() - get the option GROUP_NODES, and split it into header and entries
  */
 int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
-		    unsigned int room)
+		    unsigned int max)
 {
 	struct {
 		struct group_nodes head;
@@ -433,8 +327,8 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 		return ret;
 	*view = buf.head;
 	n = nodes ? (ret - sizeof(buf.head)) / sizeof(*nodes) : 0;
-	if (n > room)
-		n = room;
+	if (n > max)
+		n = max;
 	if (n)
 		memcpy(nodes, buf.node, n * sizeof(*nodes));
 	return n;
@@ -442,7 +336,7 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 
 /* ---- waiting for the join ---- */
 
-/* 0: it is a member; 1: it is joining; else why it is no member. */
+/* Return 0 if the socket has joined, 1 if the join is in progress, or -errno. */
 static int join_state(int fd)
 {
 	struct group_status st;
@@ -474,31 +368,24 @@ static int64_t now_ms(void)
 	return t.tv_sec * INT64_C(1000) + t.tv_nsec / 1000000;
 }
 
-/**
- * gsock_join_wait() - wait until the join is done
- * @fd: a socket for which gsock_join() was called
- * @timeout_ms: how long at most; -1: as long as it takes
- *
- * Return: 0 when the socket is a member. If the join was refused: -EPROTOTYPE,
- * -ENOSPC and others that <linux/group.h> lists for bind as late. -ETIMEDOUT and
- * -EINTR: the join goes on, and this function may be called again. -ENOTCONN
- * before gsock_join(), -EPIPE after gsock_leave().
+/*
+ * gsock_join_wait() - poll until GROUP_STATUS shows that the join has completed or failed
  */
 int gsock_join_wait(int fd, int timeout_ms)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN | POLLOUT };
-	int64_t end = now_ms() + timeout_ms, left = JOIN_LOOK_MS;
+	int64_t deadline = now_ms() + timeout_ms, left = JOIN_POLL_MS;
 	int saved = errno, ret;
 
 	while ((ret = join_state(fd)) == 1) {
 		if (timeout_ms >= 0)
-			left = end - now_ms();
+			left = deadline - now_ms();
 		if (left <= 0) {
 			ret = -ETIMEDOUT;
 			break;
 		}
-		if (left > JOIN_LOOK_MS)
-			left = JOIN_LOOK_MS;
+		if (left > JOIN_POLL_MS)
+			left = JOIN_POLL_MS;
 		if (poll(&p, 1, left) < 0) {
 			ret = -errno;
 			break;
@@ -508,7 +395,7 @@ int gsock_join_wait(int fd, int timeout_ms)
 	return ret;
 }
 
-/* ---- send ---- */
+/* ---- sending ---- */
 
 static void add_cmsg(struct msghdr *msg, int type, const void *val,
 		     size_t len)
@@ -523,7 +410,7 @@ static void add_cmsg(struct msghdr *msg, int type, const void *val,
 	msg->msg_controllen += CMSG_SPACE(len);
 }
 
-/* A control message besides the order, @type 0: none. */
+/* A control message to send in addition to the order; type 0 means none. */
 struct extra {
 	int type;
 	const void *val;
@@ -535,8 +422,8 @@ static int send_msg(int fd, const struct sockaddr_group *to, struct extra extra,
 {
 	union {
 		struct cmsghdr align;
-		char room[CMSG_SPACE(sizeof(int)) +
-			  CMSG_SPACE(GROUP_TO_MAX * sizeof(struct group_member))];
+		char buf[CMSG_SPACE(sizeof(int)) +
+			 CMSG_SPACE(GROUP_TO_MAX * sizeof(struct group_member))];
 	} ctl = {};
 	struct iovec iov = { (void *)data, len };
 	struct msghdr msg = {
@@ -559,35 +446,16 @@ static int send_msg(int fd, const struct sockaddr_group *to, struct extra extra,
 	return ret;
 }
 
-/**
- * gsock_send() - send one message to all members of the current view
- * @fd: a socket that has joined
- * @data: the message; the caller may reuse the memory after the call
- * @len: its length in bytes, 0 to GROUP_MSG_MAX
- * @order: GROUP_ORDER_*, or GSOCK_ORDER_DEFAULT
- * @flags: 0 or MSG_DONTWAIT
- *
- * Either the whole message is sent or nothing. The call raises no SIGPIPE.
- *
- * Return: 0; -EAGAIN (poll for POLLOUT), -EMSGSIZE, -EPIPE (left, evicted),
- * and the other errors that <linux/group.h> lists for send.
+/*
+ * gsock_send() - call sendmsg(2) without a destination address
  */
 int gsock_send(int fd, const void *data, size_t len, int order, int flags)
 {
 	return send_msg(fd, NULL, (struct extra){}, data, len, order, flags);
 }
 
-/**
- * gsock_send_to() - send one message to one member
- * @fd: a socket that has joined
- * @member: its address, as gsock_rx_sender() gives it
- * @data: the message
- * @len: its length in bytes
- * @order: as for gsock_send()
- * @flags: as for gsock_send()
- *
- * Return: as gsock_send(); -EHOSTUNREACH when no member of the current view
- * has this address.
+/*
+ * gsock_send_to() - call sendmsg(2) with a member's address
  */
 int gsock_send_to(int fd, const struct sockaddr_group *member,
 		  const void *data, size_t len, int order, int flags)
@@ -595,17 +463,8 @@ int gsock_send_to(int fd, const struct sockaddr_group *member,
 	return send_msg(fd, member, (struct extra){}, data, len, order, flags);
 }
 
-/**
- * gsock_send_subset() - send one message to some members, or to none of them
- * @fd: a socket that has joined
- * @to: the members, as a view lists them
- * @n: how many they are, 1 to GROUP_TO_MAX
- * @data: the message
- * @len: its length in bytes
- * @order: as for gsock_send()
- * @flags: as for gsock_send()
- *
- * Return: as gsock_send_to(); -EINVAL when there are too many members, or none.
+/*
+ * gsock_send_subset() - call sendmsg(2) with GROUP_CMSG_TO
  */
 int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
 		      const void *data, size_t len, int order, int flags)
@@ -617,16 +476,8 @@ int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
 	return send_msg(fd, NULL, extra, data, len, order, flags);
 }
 
-/**
- * gsock_send_in_view() - send one message, but only if a view is still current
- * @fd: a socket that has joined
- * @view: the view that must be the current one
- * @data: the message
- * @len: its length in bytes
- * @order: as for gsock_send()
- * @flags: as for gsock_send()
- *
- * Return: as gsock_send(); -ESTALE when @view is not current any more.
+/*
+ * gsock_send_in_view() - call sendmsg(2) with GROUP_CMSG_VIEW
  */
 int gsock_send_in_view(int fd, const struct group_view_id *view,
 		       const void *data, size_t len, int order, int flags)
@@ -636,61 +487,41 @@ int gsock_send_in_view(int fd, const struct group_view_id *view,
 	return send_msg(fd, NULL, extra, data, len, order, flags);
 }
 
-/**
- * gsock_flush() - wait until every node of the group has all that was sent
- * @fd: a socket that has joined
- * @timeout_ms: how long at most; -1: as long as it takes
- *
- * Return: 0; -EAGAIN when the time is over; -EINTR; -ECONNRESET when the node was
- * cut off, and the others went on without it.
+/*
+ * gsock_flush() - set the option GROUP_FLUSH
  */
 int gsock_flush(int fd, int timeout_ms)
 {
 	return set_opt(fd, GROUP_FLUSH, &timeout_ms, sizeof(timeout_ms));
 }
 
-/* ---- questions ---- */
+/* ---- queries and replies ---- */
 
-/**
- * gsock_query() - ask other members
- * @fd: a socket that has joined
- * @to: one member, or an address of kind GROUP_ADDR_ANY; NULL: all others
- * @ask: number of the question, how many answers it wants, and how long it waits
- * @data: the question
- * @len: its length in bytes
- * @flags: 0 or MSG_DONTWAIT
- *
- * Return: as gsock_send(); -EALREADY, -ENOBUFS, -EHOSTUNREACH.
+/*
+ * gsock_query() - call sendmsg(2) with GROUP_CMSG_QUERY
  */
 int gsock_query(int fd, const struct sockaddr_group *to,
-		const struct group_query *ask, const void *data, size_t len,
+		const struct group_query *query, const void *data, size_t len,
 		int flags)
 {
-	struct extra extra = { GROUP_CMSG_QUERY, ask, sizeof(*ask) };
+	struct extra extra = { GROUP_CMSG_QUERY, query, sizeof(*query) };
 
 	return send_msg(fd, to, extra, data, len, GSOCK_ORDER_DEFAULT, flags);
 }
 
-/**
- * gsock_reply() - answer a question
- * @fd: the socket that it was read from
- * @rx: the question
- * @data: the answer; NULL: none, so that the other one need not wait for it
- * @len: its length in bytes
- * @flags: 0 or MSG_DONTWAIT
- *
- * Return: as gsock_send_to(); -EINVAL when @rx is no question.
+/*
+ * gsock_reply() - call sendmsg(2) with GROUP_CMSG_REPLY, addressed to the requester
  */
 int gsock_reply(int fd, const struct gsock_rx *rx, const void *data, size_t len,
 		int flags)
 {
-	struct group_reply answer = {
+	struct group_reply reply = {
 		.id = gsock_rx_query_id(rx),
 		.reason = data ? 0 : GROUP_REASON_DECLINED,
 	};
-	struct extra extra = { GROUP_CMSG_REPLY, &answer, sizeof(answer) };
+	struct extra extra = { GROUP_CMSG_REPLY, &reply, sizeof(reply) };
 
-	if (!answer.id)
+	if (!reply.id)
 		return -EINVAL;
 	return send_msg(fd, gsock_rx_sender(rx), extra, data, data ? len : 0,
 			GSOCK_ORDER_DEFAULT, flags);

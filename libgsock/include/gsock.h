@@ -1,24 +1,22 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * libgsock: group sockets and their configuration.
+ * libgsock: convenience functions for AF_GROUP sockets, and node administration.
  *
- * The library has two halves, and neither needs the other. The socket half
- * works on file descriptors: it sends messages, and reads messages and events.
- * The netlink half shows and changes the node. That is the network namespace
- * in which the caller was when it called gsock_ctx_new().
+ * The library has two independent parts. The socket functions operate on file
+ * descriptors: they send messages, and receive messages and events. The netlink
+ * functions inspect and configure a node, which is the network namespace of the
+ * thread that called gsock_ctx_new().
  *
- * A function that fails returns -errno; otherwise it returns 0, or what its
- * description says. The descriptions name the errors that a program may want to
- * tell apart. A function does not change errno. The library prints nothing, and
- * keeps no state except in the objects that the caller makes. Only one thread
- * at a time may use an object; different threads may use different objects at
- * once. Several threads may use one descriptor at once, as with any socket.
+ * Functions return -errno on failure, and 0 on success unless described
+ * otherwise. The descriptions list the errors that a program is likely to handle;
+ * group(7) lists all errors of the socket calls. No function modifies errno or
+ * prints anything. The library has no global state. An object must be used by
+ * only one thread at a time, but a descriptor can be shared like any socket.
  *
- * <linux/group_netlink.h> describes the attributes (GSOCK_A_*) with their
- * units, and the commands (GSOCK_CMD_*). <linux/group.h> describes options,
- * orders and events.
+ * <linux/group.h> declares the options, orders and events, and
+ * <linux/group_netlink.h> the netlink commands and attributes.
  *
- * gsock(3) has the same descriptions; functions.awk writes them there.
+ * functions.awk generates the function list of gsock(3) from the comments below.
  */
 #ifndef GSOCK_H
 #define GSOCK_H
@@ -36,311 +34,290 @@ extern "C" {
 /* ---- Joining and leaving ---- */
 
 /*
- * Returns the number of the address family that the module was loaded with.
- * -EAFNOSUPPORT: the module is not loaded.
+ * Return the address family number with which the module was loaded, or AF_GROUP
+ * if sysfs is not available. -EAFNOSUPPORT: the module is not loaded.
  */
 int gsock_family(void);
 /*
- * Makes a socket that is in no group yet. flags is 0, or a mask of SOCK_CLOEXEC,
- * SOCK_NONBLOCK, and SOCK_DGRAM for a group in which all messages are best effort.
- * Returns a descriptor, which the caller closes.
- * -EAFNOSUPPORT: the module is not loaded.
+ * Create an unbound group socket and return its descriptor, which the caller
+ * closes. flags is a mask of SOCK_CLOEXEC, SOCK_NONBLOCK and, for a best-effort
+ * group, SOCK_DGRAM. -EAFNOSUPPORT: the module is not loaded.
  */
 int gsock_open(int flags);
 /*
- * Joins the group of this name; if there is none, it is made. A name has 1 to
- * 63 printable ASCII characters, without spaces and '/'. Returns before the
- * join is done, and gsock_join_wait() waits for that. Set events, properties
- * and other options before. -EINVAL: a bad name, or the socket has joined
- * already.
+ * Join the named group, and create it if it does not exist. A name has 1 to 63
+ * printable ASCII characters, excluding space and '/'. The join is asynchronous;
+ * gsock_join_wait() waits for its completion. Set events, properties and other
+ * options first. -EINVAL: the name is invalid, or the socket is already bound.
+ * -ENAMETOOLONG: the name is too long.
  */
 int gsock_join(int fd, const char *name);
 /*
- * Waits until the join is done, for at most so many milliseconds; -1: for as
- * long as it takes. Returns 0 when the socket is a member. -EPROTOTYPE:
- * refused, since the group has other properties than gsock_set_props() asked
- * for. -ENOSPC: refused, since the group is full or there are too many groups.
- * -ETIMEDOUT, -EINTR: the join goes on; call again to wait on. -ENOTCONN:
- * gsock_join() was not called.
+ * Wait until the join is complete, for up to timeout_ms milliseconds, or
+ * indefinitely if that is -1. Return 0 once the socket is a member. -EPROTOTYPE:
+ * the group's properties differ from those passed to gsock_set_props(). -ENOSPC:
+ * the group is full, or there are too many groups. -ETIMEDOUT, -EINTR: the join
+ * is still in progress; the call can be repeated. -ENOTCONN: gsock_join() was not
+ * called. -EPIPE: the socket has already left.
  */
 int gsock_join_wait(int fd, int timeout_ms);
 /*
- * Makes the socket a client of the group instead of a member: it can send, ask, and
- * read what is sent to it alone. Waits until that is done. -ECONNREFUSED: the
- * group has no members. -EUSERS: it has too many clients.
+ * Connect to the named group as a client, and wait for completion. A client can
+ * send messages and queries, and receives only unicasts. -ECONNREFUSED: the group
+ * has no members. -EUSERS: the group has too many clients.
  */
 int gsock_connect(int fd, const char *name);
 /*
- * Leaves the group. To close the socket does the same. Messages sent before are
- * still delivered, and what is in the queue can still be read. -ENOTCONN: the
- * socket has not joined.
+ * Leave the group without closing the socket. Messages that were sent earlier are
+ * still delivered. Queued records can still be read, and then gsock_recv()
+ * returns GSOCK_END. -ENOTCONN: the socket is not bound.
  */
 int gsock_leave(int fd);
 /*
- * Fills in the socket's own address as a member. The address changes when the
- * socket's node was cut off and has joined its cluster anew.
+ * Store the socket's own member address in addr. The address changes when the
+ * node rejoins its cluster after a partition, or is given another node id.
  */
 int gsock_self(int fd, struct sockaddr_group *addr);
 /*
- * Fills in the address of a member that a view lists, as gsock_send_to() takes
- * it. fd is a socket in the same group. -ENOTCONN: it has not joined.
+ * Convert a view entry into an address for gsock_send_to(). fd is a socket in the
+ * same group. -ENOTCONN: the socket is not bound.
  */
 int gsock_member_addr(int fd, const struct group_member *member,
 		      struct sockaddr_group *addr);
 
 /* ---- Options ---- */
 
-/* As an order: the default order of the socket. */
+/* Value for an order argument: use the socket's default order. */
 #define GSOCK_ORDER_DEFAULT	(-1)
 
 /*
- * Chooses the events that the socket reads: the sum of 1 << GROUP_EV_* for each
- * of them. Without this call it reads messages only. -EINVAL: no such event.
+ * Subscribe to events. mask has the bit 1 << GROUP_EV_* set for each event type.
+ * By default a socket receives only messages. -EINVAL: unknown event type.
  */
 int gsock_set_events(int fd, unsigned int mask);
 /*
- * Chooses the order of the messages that the socket sends, GROUP_ORDER_*.
- * Without this call they have the order of the group. -EINVAL: no such order.
+ * Set the order, GROUP_ORDER_*, of the messages that the socket sends. By default
+ * the group's order applies. -EINVAL: unknown order.
  */
 int gsock_set_order(int fd, int order);
-/* Chooses whether the socket reads its own messages: 1, the default, or 0. */
+/* Enable (1, the default) or disable (0) delivery of the socket's own messages. */
 int gsock_set_loopback(int fd, int on);
-/*
- * Chooses whether gsock_rx_info() returns something for each message: 1, or 0,
- * the default.
- */
+/* Enable (1) or disable (0, the default) the metadata for gsock_rx_info(). */
 int gsock_set_info(int fd, int on);
 /*
- * Asks for properties of the group, before gsock_join(). A field that is 0 asks
- * for nothing. The first member sets the properties; a later one that asks for
- * others is refused. But the mode of a group that exists stays as it is: see
- * gsock_get_owner(). -EINVAL: the properties contradict each other. -EISCONN:
- * the socket has joined already.
+ * Request group properties, before gsock_join(). A field of 0 requests nothing.
+ * The first member determines the properties, and a later member that requests
+ * different values is refused. The exception is the mode, which is ignored if the
+ * group exists; see gsock_get_owner(). -EINVAL: the properties contradict each
+ * other. -EISCONN: the socket is already bound.
  */
 int gsock_set_props(int fd, const struct group_props *props);
 /*
- * Fills in the properties of the socket's group: its default order, the orders
- * that it allows, and its largest message in bytes. As long as the socket is
- * not a member, these are the ones that it asks for.
+ * Get the properties of the socket's group or, while the socket is not a member,
+ * the properties that it has requested.
  */
 int gsock_get_props(int fd, struct group_props *props);
 /*
- * Fills in the owner of the socket's group, and its mode, which says who may join
+ * Get the owner of the socket's group, and the mode that controls who may join
  * and send. -ENOTCONN: the socket is not a member.
  */
 int gsock_get_owner(int fd, struct group_owner *owner);
 /*
- * Gives the socket's group another owner or mode, as chown() and chmod() do with a
- * file; -1 leaves a field as it is. Those who are in the group keep their rights.
- * -EPERM: the owner may change the mode, and a new owner needs CAP_NET_ADMIN.
- * -EAGAIN: SO_SNDTIMEO is over; it may still change.
+ * Change the owner or mode of the socket's group, like chown() and chmod(), and
+ * wait for the change. A field of -1 is left unchanged. Existing members and
+ * clients keep their rights. -EPERM: without CAP_NET_ADMIN, only the owner may
+ * change the mode, or the user group to another that the owner belongs to.
+ * -EINVAL: invalid user or mode. -EAGAIN, -EINTR: SO_SNDTIMEO expired or a signal
+ * arrived; the change may still take effect.
  */
 int gsock_set_owner(int fd, const struct group_owner *owner);
-/*
- * Fills in the state of the socket and its figures. Their units are in
- * <linux/group.h>.
- */
+/* Get the state and statistics of the socket; <linux/group.h> gives the units. */
 int gsock_get_status(int fd, struct group_status *status);
 /*
- * Fills in the view that the socket has read last and, in rank order, as many
- * of its members as there is room for. members may be NULL. Returns how many
- * members were filled in; view->members is how many there are. -ENOTCONN: the
- * socket has not read a view yet.
+ * Get the last view that the socket has read, and up to max of its members in
+ * rank order. members may be NULL. Return the number of entries stored;
+ * view->members is the total. -ENOTCONN: the socket has not read a view yet.
  */
 int gsock_get_view(int fd, struct group_view *view,
-		   struct group_member *members, unsigned int room);
+		   struct group_member *members, unsigned int max);
 
 /*
- * Gives the socket a label, before gsock_join(): up to 31 printable ASCII
- * characters without spaces, such as "web-3". The others read it by
- * gsock_get_identity(). -EINVAL: it has another character. -EISCONN: the socket
- * has joined already.
+ * Set the member's label, before gsock_join(): up to 31 printable ASCII
+ * characters without spaces, such as "web-3". Other members read the label with
+ * gsock_get_identity(). -EINVAL: invalid character. -ENAMETOOLONG: the label is
+ * too long. -EISCONN: the socket is already bound.
  */
 int gsock_set_label(int fd, const char *label);
 /*
- * Fills in the process, user, label and host of a member. Its address comes
- * from gsock_rx_sender() or gsock_member_addr(), and may be identity->member.
- * -EHOSTUNREACH: neither is it in the view that this socket has read last, nor
- * has it left with that view.
+ * Get the process, user, label and host of a member. The address comes from
+ * gsock_rx_sender() or gsock_member_addr(), and may alias identity->member.
+ * -EHOSTUNREACH: the member is not in the last view that the socket has read, and
+ * did not leave in that view. -ENOTCONN: the socket has not read a view yet.
  */
 int gsock_get_identity(int fd, const struct sockaddr_group *member,
 		       struct group_identity *identity);
 
 /*
- * Fills in the node view at the place that the socket has read up to, and as
- * many of its nodes as there is room for. nodes may be NULL. Returns how many
- * were filled in; view->nodes is how many there are. -ENOTCONN: the socket has
- * not read a view yet.
+ * Get the node view at the position up to which the socket has been read, and up
+ * to max of its nodes in rank order. nodes may be NULL. Return the number of
+ * entries stored; view->nodes is the total. -ENOTCONN: the socket has not read a
+ * view yet.
  */
 int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
-		    unsigned int room);
+		    unsigned int max);
 
 /* ---- Sending ---- */
 
 /*
- * Sends len bytes as one message to all members, this one included. order is
- * GROUP_ORDER_* or GSOCK_ORDER_DEFAULT, flags is 0 or MSG_DONTWAIT. Waits until
- * there is room for the whole message. The data stays the caller's, who may
- * change it after the call. -EAGAIN: there is no room; poll for POLLOUT.
- * -EDEADLK: read from this socket first. -EMSGSIZE: longer than the group
- * allows. -EPIPE: the socket is no member any more.
+ * Multicast len bytes as one message to all members, including the sender. order
+ * is GROUP_ORDER_* or GSOCK_ORDER_DEFAULT; flags is 0 or MSG_DONTWAIT. The call
+ * blocks until flow control admits the whole message, and never raises SIGPIPE.
+ * The data is copied. -EAGAIN: the call would block; poll for POLLOUT. -EDEADLK:
+ * read from this socket first. -EMSGSIZE: the message exceeds the group's maximum
+ * size. -EPIPE: the socket is no longer a member.
  */
 int gsock_send(int fd, const void *data, size_t len, int order, int flags);
 /*
- * Sends a message to one member. Its address comes from gsock_rx_sender() or
- * gsock_member_addr(). All else is as for gsock_send(). -EHOSTUNREACH: the
- * current view has no such member.
+ * Unicast a message to one member, whose address comes from gsock_rx_sender() or
+ * gsock_member_addr(). Otherwise like gsock_send(). -EHOSTUNREACH: the member is
+ * not in the current view.
  */
 int gsock_send_to(int fd, const struct sockaddr_group *member,
 		  const void *data, size_t len, int order, int flags);
 /*
- * Sends a message to n members, at most GROUP_TO_MAX, which a view lists. Either all
- * of them are sent it or none; but if this node fails at that moment, some may read
- * it and others not. All else is as for gsock_send_to(). -EINVAL: too many
- * members, or none.
+ * Send a message to n members, given as view entries. The message is sent to all
+ * of them or to none, but if the local node fails during the send, only some may
+ * receive it. Otherwise like gsock_send_to(). -EINVAL: n is 0 or greater than
+ * GROUP_TO_MAX.
  */
 int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
 		      const void *data, size_t len, int order, int flags);
 /*
- * Sends a message to all members, but only if this view is still the current
- * one. All else is as for gsock_send(). -ESTALE: there is a later view.
+ * Multicast a message only if view is still the current view. Otherwise like
+ * gsock_send(). -ESTALE: a later view has been installed.
  */
 int gsock_send_in_view(int fd, const struct group_view_id *view,
 		       const void *data, size_t len, int order, int flags);
 
 /*
- * Waits until every node of the group has all that this socket has sent, so that
- * it is not lost if this node crashes. timeout_ms: the longest time to wait; -1:
- * as long as it takes. -EAGAIN: the time is over. -ECONNRESET: the node was cut
- * off, so that it may be lost.
+ * Wait until all messages that the socket has sent are stable: every node of the
+ * group has them, so they survive a crash of the local node. timeout_ms is -1 to
+ * wait indefinitely. -EAGAIN: the timeout expired. -ECONNRESET: the node was
+ * partitioned and excluded, so messages may be lost.
  */
 int gsock_flush(int fd, int timeout_ms);
 
-/* ---- Questions ---- */
+/* ---- Queries and replies ---- */
 
 struct gsock_rx;
 
 /*
- * Asks one member, or any (an address with only its family and sgr_kind
- * GROUP_ADDR_ANY set); to is NULL: all others. ask has a number that the caller
- * chooses, how many answers it wants, and how long it waits. data and flags are as
- * for gsock_send(). The answers are read by gsock_recv(): see gsock_rx_reply().
- * -EALREADY: a question with this number is not over yet. -ENOBUFS: too many are
- * not. -EHOSTUNREACH: there is no such member.
+ * Send a query to one member, to any member (an address with only the family and
+ * the kind GROUP_ADDR_ANY set) or, if to is NULL, to all other members. query
+ * holds an id of the caller's choice, the number of replies to collect and a
+ * timeout. data and flags are as for gsock_send(). Replies arrive through
+ * gsock_recv(); see gsock_rx_reply(). -EALREADY: a query with this id is
+ * outstanding. -ENOBUFS: too many queries are outstanding. -EHOSTUNREACH: there
+ * is no such member.
  */
 int gsock_query(int fd, const struct sockaddr_group *to,
-		const struct group_query *ask, const void *data, size_t len,
+		const struct group_query *query, const void *data, size_t len,
 		int flags);
 /*
- * Answers the question that was read into rx. data is NULL: declines to answer.
- * All else is as for gsock_send(). -EINVAL: it is no question. -EHOSTUNREACH: the
- * member that has asked is gone.
+ * Reply to the query in rx, or decline the query if data is NULL. Otherwise like
+ * gsock_send(). -EINVAL: rx holds no query. -EHOSTUNREACH: the requester has left.
  */
-int gsock_reply(int fd, const struct gsock_rx *rx, const void *data, size_t len,
-		int flags);
+int gsock_reply(int fd, const struct gsock_rx *rx, const void *data,
+		size_t len, int flags);
 /*
- * Returns the number of the question, or 0 if something else was read. A socket
- * also reads the questions that it has asked itself.
+ * Return the id of the query in rx, or 0 if the record is not a query. A socket
+ * also receives its own queries.
  */
 unsigned int gsock_rx_query_id(const struct gsock_rx *rx);
 /*
- * Returns what there is to know of an answer besides its bytes: the number of the
- * question, the reason if there is no answer, and how many are to come. It
- * belongs to rx, and is valid until the next gsock_recv() into it. NULL: something
- * else was read.
+ * Return the metadata of the reply in rx: the id of the query, the reason if the
+ * reply is negative, and the number of replies still to come. Return NULL if the
+ * record is not a reply.
  */
 const struct group_reply *gsock_rx_reply(const struct gsock_rx *rx);
 
-/* ---- Reading ---- */
+/* ---- Receiving ---- */
 
-/* The kind of record that gsock_recv() has read. */
+/* Return values of gsock_recv() */
 enum gsock_kind {
-	GSOCK_END,	/* the member has left; nothing more comes */
+	GSOCK_END,	/* end of file: the member has left */
 	GSOCK_MESSAGE,
 	GSOCK_EVENT
 };
 
 /*
- * Makes an object to read into. room is the size of its buffer in bytes; 0:
- * enough for every message. The caller frees it by gsock_rx_free().
+ * Allocate a receive buffer of size bytes, which the caller frees with
+ * gsock_rx_free(). A size of 0 selects GROUP_MSG_MAX, which holds any message and
+ * a view of 40,000 members. Pointers that the gsock_rx_*() functions return point
+ * into this object, and are valid until the next gsock_recv() into it.
  */
-int gsock_rx_new(struct gsock_rx **rx, size_t room);
-/* Frees the object with all that was read into it. rx may be NULL. */
+int gsock_rx_new(struct gsock_rx **rx, size_t size);
+/* Free a receive buffer. rx may be NULL. */
 void gsock_rx_free(struct gsock_rx *rx);
 /*
- * Reads the next message or event into rx, and waits for it. flags is 0, or a
- * mask of MSG_DONTWAIT and MSG_PEEK. Returns GSOCK_MESSAGE or GSOCK_EVENT, or
- * GSOCK_END when the member has left and all was read. -EAGAIN: there is
- * nothing to read now. -ECONNRESET: the member was evicted, and all was read.
- * If the join was refused: the same error as from gsock_join_wait().
+ * Receive the next message or event into rx. flags is a mask of MSG_DONTWAIT and
+ * MSG_PEEK. Return GSOCK_MESSAGE, GSOCK_EVENT, or GSOCK_END (0) if the member has
+ * left and its queue is empty. -EAGAIN: the call would block. -ECONNRESET: the
+ * member was evicted and its queue is empty. After a refused join, return the
+ * same error as gsock_join_wait().
  */
 int gsock_recv(int fd, struct gsock_rx *rx, int flags);
 /*
- * Returns 1 if the message or event was longer than the buffer, so that its end
- * is lost; else 0.
+ * Return 1 if the record was longer than the buffer, so that the rest of its
+ * payload or list is lost, and 0 otherwise.
  */
 int gsock_rx_truncated(const struct gsock_rx *rx);
 /*
- * Returns the bytes of the message, and sets len to their number. No zero byte
- * follows them. They belong to rx, and are valid until the next gsock_recv()
- * into it. NULL: an event was read.
+ * Return the payload of the message, which is not null-terminated, and store its
+ * length in len. Return NULL if the record is not a message.
  */
 const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len);
-/*
- * Returns the address of the member that has sent the message. It belongs to
- * rx, and is valid until the next gsock_recv() into it. NULL: an event was
- * read.
- */
+/* Return the sender's address, or NULL if the record is not a message. */
 const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx);
 /*
- * Returns the view, position and order of the message. They belong to rx, and
- * are valid until the next gsock_recv() into it. NULL: an event was read, or
- * gsock_set_info() was not called.
+ * Return the view, position and order of the message. Return NULL if the record
+ * is not a message, or if gsock_set_info() has not enabled this metadata.
  */
 const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx);
-/*
- * Returns the event. It belongs to rx, and is valid until the next gsock_recv()
- * into it. NULL: a message was read.
- */
+/* Return the event header, or NULL if the record is not an event. */
 const struct group_event *gsock_rx_event(const struct gsock_rx *rx);
 /*
- * Returns the members of the view that was read, in rank order, and sets n to
- * their number. They belong to rx, and are valid until the next gsock_recv()
- * into it. NULL: something else than a view was read.
+ * Return the members of a view event in rank order, and store their number in n;
+ * if the record was truncated, that is fewer than the header states. Return NULL
+ * if the record is not a view event.
  */
 const struct group_member *gsock_rx_members(const struct gsock_rx *rx,
 					    unsigned int *n);
 /*
- * Returns the members that have left since the view that this socket read
- * before, each with the reason, and sets n to their number. They belong to rx,
- * as those of gsock_rx_members() do.
+ * Return the members that left since the socket's previous view event, each with
+ * its reason. Otherwise like gsock_rx_members().
  */
 const struct group_member *gsock_rx_left(const struct gsock_rx *rx,
 					 unsigned int *n);
 
 /*
- * Returns the nodes of the node view that was read, in rank order, and sets n to
- * their number. They belong to rx, as those of gsock_rx_members() do. NULL:
- * something else than GROUP_EV_NODES was read.
+ * Return the nodes of a GROUP_EV_NODES event in rank order, and store their number
+ * in n. Return NULL for any other record.
  */
 const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
 					unsigned int *n);
 
-/* ---- Words for numbers ---- */
+/* ---- Names of constants ---- */
 
-/*
- * Returns the word for GROUP_ORDER_*, a constant; "unknown" if there is none.
- */
+/* Return the name of a GROUP_ORDER_* value as a static string, or "unknown". */
 const char *gsock_order_name(int order);
-/* Returns GROUP_ORDER_* for its word. -EINVAL: no order has this name. */
+/* Return the GROUP_ORDER_* value with this name. -EINVAL: unknown name. */
 int gsock_order_from_name(const char *name);
-/* Returns words for GROUP_REASON_*, a constant; "unknown" if there are none. */
-const char *gsock_reason_name(int why);
-/*
- * Returns words for GROUP_RESUMED_*, a constant; "unknown" if there are none.
- */
+/* Return the name of a GROUP_REASON_* value as a static string, or "unknown". */
+const char *gsock_reason_name(int reason);
+/* Return the name of a GROUP_RESUMED_* value as a static string, or "unknown". */
 const char *gsock_resumed_name(int resumed);
-/* Returns the word for GROUP_ST_*, a constant; "unknown" if there is none. */
+/* Return the name of a GROUP_ST_* value as a static string, or "unknown". */
 const char *gsock_state_name(int state);
 /*
  * Returns the word for the state of a node, enum gsock_node_state, a constant;

@@ -170,7 +170,7 @@ cut_test() {
 	within 20 has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
 	out=$(cat "$tmp/c3")
 	report 'cat: says how many lines were lost' $?
-	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: anew view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
+	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: rejoined view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
 	report 'cat: says that it is resumed, then shows the view' $?
 	echo after >&4
 	exec 4>&-

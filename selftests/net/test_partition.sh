@@ -295,8 +295,8 @@ p5_merge() {
 	wait_for 6 views 3 1 2 3 || return
 	n=$(count 1 '^view')
 	both_ways keep '1 2 3' '4 5' && all_back &&
-		wait_for 10 has 4 '^resumed (anew)' &&
-		wait_for 10 has 5 '^resumed (anew)' &&
+		wait_for 10 has 4 '^resumed (rejoined)' &&
+		wait_for 10 has 5 '^resumed (rejoined)' &&
 		wait_for 10 one_last_view 1 2 3 4 5 &&
 		[ $(($(count 1 '^view') - n)) -le 2 ] && flows 5 1 2 3 4 5
 }
