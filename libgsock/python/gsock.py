@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Group sockets (AF_GROUP) in Python, through libgsock.
+"""Python binding for AF_GROUP sockets, on top of libgsock.
 
-A member of a group reads messages and events, each as an object:
+A member of a group receives each message and event as an object:
 
     import gsock
 
@@ -13,19 +13,19 @@ A member of a group reads messages and events, each as an object:
             elif isinstance(record, gsock.View):
                 print("members:", *record.members)
 
-A program of asyncio reads by ``async for record in group``, and sends by
+With asyncio, receive with ``async for record in group`` and send with
 ``await group.asend(b"hello")``.
 
-Most of this page is methods that the classes inherit. So begin with these:
+Much of this page lists inherited methods. The main entry points are:
 
-    pydoc3 gsock.join     how to join, also with the state of the group
-    pydoc3 gsock.Group    how to send, ask, answer and read
-    pydoc3 gsock.State    how to take the state from a member, and give it
-    pydoc3 gsock.connect  how to use a group without being a member
+    pydoc3 gsock.join     joining a group, with or without state transfer
+    pydoc3 gsock.Group    sending, receiving, queries and replies
+    pydoc3 gsock.State    acting as the donor or recipient of a state transfer
+    pydoc3 gsock.connect  using a group as a client
 
-man 7 group says what members can rely on, and what to do on each event. All
-functions raise OSError; <linux/group.h> lists the errors of each call. One
-thread at a time may read from a group. Others may send meanwhile.
+group(7) describes the guarantees, the events and the errors. Errors are raised
+as OSError. Only one thread at a time may receive from a Group; other threads
+may send concurrently.
 """
 from __future__ import annotations
 
@@ -40,32 +40,32 @@ from ctypes import c_uint8, c_uint16, c_uint32, c_uint64
 from typing import Any, BinaryIO, Collection, Dict, Iterator, NamedTuple
 from typing import Optional, Tuple, Union
 
-# ---- numbers of <linux/group.h> ----
-
 __all__ = [
-    "join", "connect", "Group", "Props", "Owner", "Order", "Why", "How", "What",
-    "Member", "ViewId", "Answer", "Message", "Left", "Identity", "View",
-    "Suspended", "Resumed", "Nodes", "Evicted", "State", "Record",
+    "join", "connect", "Group", "Props", "Owner", "Order", "Reason", "ResumeKind",
+    "StateKind", "Xfer", "Member", "ViewId", "Reply", "Message", "Left", "Identity",
+    "View", "Suspended", "Resumed", "Nodes", "Evicted", "State", "Record",
 ]
 
+# ---- constants of <linux/group.h> ----
 
-class _Number(enum.IntEnum):
-    """A number that has a name. One without a name becomes UNKNOWN."""
+
+class _Constant(enum.IntEnum):
+    """An integer constant. Values without a name map to UNKNOWN."""
 
     @classmethod
     def _missing_(cls, value: object) -> Any:
         return cls.__members__.get("UNKNOWN")
 
 
-class Order(_Number):
-    """Order of a message.
+class Order(_Constant):
+    """Delivery order of a message.
 
-    NONE    as it arrives
-    FIFO    as its sender sent them
-    CAUSAL  after what its sender had read
-    TOTAL   one order for all members
-    SAFE    total, once all nodes have it
-    LOSSY   best effort: it may get lost
+    NONE    reliable, unordered
+    FIFO    in the order of each sender
+    CAUSAL  after all messages that the sender had received
+    TOTAL   in the same order at all members
+    SAFE    total order, and only once all nodes have the message
+    LOSSY   best effort: never retransmitted
     """
 
     UNKNOWN = -1
@@ -77,20 +77,20 @@ class Order(_Number):
     LOSSY = 5
 
 
-class Why(_Number):
-    """Why a member left or joined.
+class Reason(_Constant):
+    """Reason for a membership change or a negative reply.
 
-    LEAVE      it closed its socket, or shut it down
-    NODE_DOWN  its node crashed or was cut off
-    NODE_LEFT  its node said goodbye
-    OVERRUN    it read too slowly
-    EXIT       its process ended
-    KILLED     its process was killed by a signal
-    MISSED     this socket has not read the view that said why
-    MERGED     joined, but is not new: it was in another part of the cluster
-    DECLINED   no answer: it will not answer
-    LATE       no answer: not in time
-    NOBODY     no answer: there is no other member
+    LEAVE       the socket was closed or shut down
+    NODE_DOWN   the member's node crashed or was partitioned
+    NODE_LEFT   the member's node left the cluster gracefully
+    OVERRUN     the member was evicted as a slow consumer
+    EXIT        the member's process exited
+    KILLED      the member's process was killed by a signal
+    MISSED      this socket missed the view that gave the reason
+    MERGED      the member joined from another partition
+    DECLINED    the member declined the query
+    TIMEOUT     the query timed out
+    NO_MEMBERS  there is no other member to query
     """
 
     UNKNOWN = -1
@@ -104,43 +104,54 @@ class Why(_Number):
     MISSED = 7
     MERGED = 8
     DECLINED = 9
-    LATE = 10
-    NOBODY = 11
+    TIMEOUT = 10
+    NO_MEMBERS = 11
 
 
-class How(_Number):
-    """How a member goes on after it was suspended.
+class ResumeKind(_Constant):
+    """How a member continues after a suspension.
 
-    SAME  in the same view; nothing was missed
-    NEXT  in a new view, which follows; nothing was missed
-    ANEW  messages were missed: fetch the state again
+    SAME      in the same view; nothing was missed
+    NEXT      in a new view, which follows; nothing was missed
+    REJOINED  after missing messages: the state must be fetched again
     """
 
     UNKNOWN = -1
     SAME = 1
     NEXT = 2
-    ANEW = 3
+    REJOINED = 3
 
 
-class What(_Number):
-    """A member's part in a transfer of the group's state.
+class StateKind(_Constant):
+    """Kind of a State event.
 
-    NONE  no other member has it: go on with your own, and do not clear it
-    TAKE  read it from State.open()
-    WAIT  nobody can give it now; another event follows
-    GIVE  another member needs it as it is now: write it to State.open()
-    LOST  this member was too slow and has missed messages; another event follows
+    NONE       no other member has the state: keep the local state
+    RECIPIENT  read the snapshot from State.open()
+    WAIT       no donor is available yet; another event follows
+    DONOR      write a snapshot of the current state to State.open()
+    LOST       this slow consumer has missed messages; another event follows
     """
 
     UNKNOWN = -1
     NONE = 1
-    TAKE = 2
+    RECIPIENT = 2
     WAIT = 3
-    GIVE = 4
+    DONOR = 4
     LOST = 5
 
 
-# ---- what is read ----
+class Xfer(enum.IntEnum):
+    """Participation in state transfer, for join().
+
+    RECEIVE  request the state after joining
+    DONATE   likewise, and donate it to later members
+    """
+
+    RECEIVE = 0x100
+    DONATE = 0x200
+
+
+# ---- records ----
 
 
 class Member(NamedTuple):
@@ -155,31 +166,30 @@ class Member(NamedTuple):
 
 
 class ViewId(NamedTuple):
-    """Number of a view. Of two views of a group the later one is greater."""
+    """Id of a view. A later view of the same group compares greater."""
 
     epoch: int
     seq: int
 
 
-class Answer(NamedTuple):
-    """The question that a message answers.
+class Reply(NamedTuple):
+    """Metadata of a reply.
 
-    question: the number that ask() has returned. why: NONE, or the reason why the
-    sender gives no answer. left: how many answers are still to come.
+    id: the value that Group.query() returned. reason: NONE, or the reason for a
+    negative reply. remaining: the number of replies still to come.
     """
 
-    question: int
-    why: Why
-    left: int
+    id: int
+    reason: Reason
+    remaining: int
 
 
 class Message(NamedTuple):
     """A message.
 
-    position: its number among the messages to all members in this view, from 1;
-    0 if it was sent to this member alone. gap: messages before it were missed.
-    question: not 0 if its sender wants an answer, see Group.answer(). answer: set
-    if it is one.
+    position: its number among the multicasts of the view, from 1; 0 for a unicast.
+    gap: earlier messages were missed. query_id: nonzero if the message is a query;
+    see Group.reply(). reply: set if the message is a reply.
     """
 
     data: bytes
@@ -188,23 +198,23 @@ class Message(NamedTuple):
     position: int
     order: Order
     gap: bool
-    question: int = 0
-    answer: Optional[Answer] = None
+    query_id: int = 0
+    reply: Optional[Reply] = None
 
 
 class Left(NamedTuple):
-    """A member that left. signal is the one that has killed its process, or 0."""
+    """A member that left. signal is the signal that killed its process, or 0."""
 
     member: Member
-    why: Why
+    reason: Reason
     signal: int
 
 
 class Identity(NamedTuple):
-    """The process that a member belongs to.
+    """The process that bound a member.
 
-    pid: as that process sees it; it cannot be signalled from another host or
-    container. uid and gid: its user and group. host: of its node, or "".
+    pid: valid only on that host and in that PID namespace, so not for sending
+    signals. uid, gid: effective IDs. host: the host name of its node, or "".
     """
 
     label: str
@@ -215,11 +225,11 @@ class Identity(NamedTuple):
 
 
 class View(NamedTuple):
-    """A new list of members, the longest in the group first.
+    """A new view. members is in rank order, oldest first.
 
-    joined and left tell what has changed since the view that was read before. me
-    is this member; None in the view that says that it has left. merged: those in
-    joined that are not new, but were in another part of the cluster.
+    joined, left: the changes since the previous View that was read. me: this
+    member, or None in the final view after it has left. merged: the members in
+    joined that return from another partition.
     """
 
     id: ViewId
@@ -231,23 +241,23 @@ class View(NamedTuple):
 
 
 class Suspended(NamedTuple):
-    """This node does not hear enough others: nothing is sent or read."""
+    """The node has lost its quorum: nothing is sent or delivered."""
 
     view: ViewId
 
 
 class Resumed(NamedTuple):
-    """This node hears enough others again."""
+    """The node has a quorum again."""
 
     view: ViewId
-    how: How
+    kind: ResumeKind
 
 
 class Nodes(NamedTuple):
-    """Other nodes are in the cluster now.
+    """A node view.
 
-    nodes: their ids. majority: they are more than half of it; where each part of a
-    cluster goes on by itself, that may be False.
+    nodes: the node ids. majority: the nodes have more than half of the votes. That
+    can be False only in a cluster whose partitions all continue to operate.
     """
 
     epoch: int
@@ -256,77 +266,78 @@ class Nodes(NamedTuple):
 
 
 class Evicted(NamedTuple):
-    """This member was put out of the group."""
+    """This member was evicted from the group."""
 
     view: ViewId
-    why: Why
+    reason: Reason
 
 
 class State(NamedTuple):
-    """This member takes the state of the group, or gives it to another one.
+    """A state transfer event.
 
-    Only members that have joined with state read this. With a table as the state:
+    Only members that joined with state= receive this. With a table as the state:
 
         try:
-            if record.what == gsock.What.TAKE:
+            if record.kind == gsock.StateKind.RECIPIENT:
                 with record.open() as file:
                     table = json.load(file)
-            elif record.what == gsock.What.GIVE:
+            elif record.kind == gsock.StateKind.DONOR:
                 with record.open() as file:
                     file.write(json.dumps(table).encode())
         except OSError:
-            pass  # the other member is gone: read on
+            pass  # the peer has failed: keep reading
 
-    At What.NONE keep the table as it is: it is the only copy. That comes to the first
-    member of a group, and again when all that have the state were cut off and are back.
+    On StateKind.NONE, keep the table: it is the only replica. The first member of a
+    group receives NONE, and so does a member that returns from a partition when no
+    member outside that partition has the state.
     """
 
-    what: What
+    kind: StateKind
     group: Group
 
     @contextlib.contextmanager
     def open(self) -> Iterator[BinaryIO]:
-        """Opens a file to read or write the state, for a with statement.
+        """Open a file to read or write the snapshot, for use in a with statement.
 
-        The state is whole when that statement ends without an error. If the giver
-        fails before, or leaves the statement by an exception, the taker gets an
-        OSError. Then it forgets what it has read, and reads on from the group:
-        another State follows. Call this within ten seconds. It waits for the other
-        member, so a program of asyncio calls it in a thread.
+        The snapshot is complete only if the statement finishes without an error. If
+        the donor fails first, or leaves its statement by an exception, the recipient
+        gets an OSError. The recipient must then discard the partial snapshot and keep
+        reading from the group; another State follows. Call this method within ten
+        seconds of the event. It blocks until the peer connects, so with asyncio call
+        it in a thread.
         """
-        # Imported here, since most programs do without it.
+        # Imported lazily: most programs do not need it.
         import socket
 
-        if self.what not in (What.TAKE, What.GIVE):
-            raise ValueError("there is no state to take or give now")
+        if self.kind not in (StateKind.RECIPIENT, StateKind.DONOR):
+            raise ValueError("this member is neither donor nor recipient")
         fd = _call(_accept, self.group.fileno(), None, None, _SOCK_CLOEXEC)
-        with socket.socket(fileno=fd) as end:
-            if self.what == What.TAKE:
-                with end.makefile("rb") as source:
+        with socket.socket(fileno=fd) as conn:
+            if self.kind == StateKind.RECIPIENT:
+                with conn.makefile("rb") as source:
                     yield source
-                    # Only the end of the file says that the state was whole.
+                    # Only end of file proves that the snapshot is complete.
                     while source.read(65536):
                         pass
             else:
-                with end.makefile("wb") as target:
+                with conn.makefile("wb") as target:
                     yield target
-                end.shutdown(socket.SHUT_WR)
+                conn.shutdown(socket.SHUT_WR)
 
 
 Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, State]
 
 
 class Props(NamedTuple):
-    """Properties of a group. In a request, 0 asks for nothing.
+    """Properties of a group. In a request, 0 requests nothing.
 
-    orders: the sum of 1 << Order for each that is allowed. msg_max: the largest
-    message, in bytes. mode: who may use a new group, as for a file: to read means
-    to join, to write means to send. It counts only if the join makes the group;
-    otherwise the group keeps the mode that it has, and its owner: check Group.owner
-    after joining. slow_ms: a member that holds up senders for so long, and reads
-    nothing, is evicted; with resync it reads What.LOST instead, and takes the state
-    again. state_bytes: room for messages while the state is transferred.
-    state_takers: members that one member gives the state at once.
+    orders: the mask of permitted orders, 1 << Order for each. msg_max: the maximum
+    message size in bytes. mode: permission bits; read allows joining, and write
+    allows sending. The mode applies only if the join creates the group, so check
+    Group.owner after joining. slow_ms: a member that blocks senders and reads
+    nothing for this long is evicted; with resync it receives StateKind.LOST and a
+    new snapshot instead. state_bytes: the receive buffer size during a state
+    transfer. max_recipients: the number of concurrent transfers from one donor.
     """
 
     order: int = 0
@@ -336,18 +347,18 @@ class Props(NamedTuple):
     slow_ms: int = 0
     resync: bool = False
     state_bytes: int = 0
-    state_takers: int = 0
+    max_recipients: int = 0
 
 
 class Owner(NamedTuple):
-    """User and group that a group belongs to, and its mode, as those of a file."""
+    """Owner and mode of a group, as for a file."""
 
     uid: int
     gid: int
     mode: int
 
 
-# ---- the library ----
+# ---- ctypes declarations ----
 
 
 class _ViewId(ctypes.Structure):
@@ -400,7 +411,7 @@ class _Node(ctypes.Structure):
 
 
 class _Nodes(ctypes.Structure):
-    _fields_ = [("epoch", c_uint64), ("nodes", c_uint32), ("part", c_uint32)]
+    _fields_ = [("epoch", c_uint64), ("nodes", c_uint32), ("partition", c_uint32)]
 
 
 class _Info(ctypes.Structure):
@@ -420,9 +431,9 @@ class _Props(ctypes.Structure):
         ("msg_max", c_uint32),
         ("mode", c_uint32),
         ("slow_ms", c_uint32),
-        ("slow", c_uint32),
+        ("slow_policy", c_uint32),
         ("state_bytes", c_uint32),
-        ("state_takers", c_uint32),
+        ("max_recipients", c_uint32),
         ("pad", c_uint32),
     ]
 
@@ -440,20 +451,20 @@ class _State(ctypes.Structure):
     ]
 
 
-class _Ask(ctypes.Structure):
+class _Query(ctypes.Structure):
     _fields_ = [
-        ("number", c_uint32),
-        ("answers", c_uint32),
+        ("id", c_uint32),
+        ("replies", c_uint32),
         ("timeout_ms", c_uint32),
         ("pad", c_uint32),
     ]
 
 
-class _Answer(ctypes.Structure):
+class _Reply(ctypes.Structure):
     _fields_ = [
-        ("number", c_uint32),
-        ("why", c_uint32),
-        ("left", c_uint32),
+        ("id", c_uint32),
+        ("reason", c_uint32),
+        ("remaining", c_uint32),
         ("pad", c_uint32),
     ]
 
@@ -482,7 +493,7 @@ def _function(name: str, result: Any, *args: Any) -> Any:
 
 
 def _system_call(name: str, *args: Any) -> Any:
-    """A function of libc that returns -errno, as those of libgsock do."""
+    """Wrap a libc function so that it returns -errno, as libgsock does."""
     function = getattr(_libc, name)
     function.argtypes = args
 
@@ -517,23 +528,25 @@ _get_identity = _function(
 _DATA = (c_void_p, c_size_t, c_int, c_int)
 _send = _function("gsock_send", c_int, c_int, *_DATA)
 _send_to = _function("gsock_send_to", c_int, c_int, POINTER(_Address), *_DATA)
-_send_some = _function(
+_send_subset = _function(
     "gsock_send_subset", c_int, c_int, POINTER(_Member), c_uint, *_DATA
 )
-_send_in = _function("gsock_send_in_view", c_int, c_int, POINTER(_ViewId), *_DATA)
-_ASKED = (c_void_p, c_size_t, c_int)
-_ask = _function(
-    "gsock_query", c_int, c_int, POINTER(_Address), POINTER(_Ask), *_ASKED
+_send_in_view = _function(
+    "gsock_send_in_view", c_int, c_int, POINTER(_ViewId), *_DATA
 )
-_answer = _function("gsock_reply", c_int, c_int, c_void_p, *_ASKED)
+_PAYLOAD = (c_void_p, c_size_t, c_int)
+_query = _function(
+    "gsock_query", c_int, c_int, POINTER(_Address), POINTER(_Query), *_PAYLOAD
+)
+_reply = _function("gsock_reply", c_int, c_int, c_void_p, *_PAYLOAD)
 _rx_new = _function("gsock_rx_new", c_int, POINTER(c_void_p), c_size_t)
 _rx_free = _function("gsock_rx_free", None, c_void_p)
 _recv = _function("gsock_recv", c_int, c_int, c_void_p, c_int)
 _rx_data = _function("gsock_rx_data", c_void_p, c_void_p, POINTER(c_size_t))
 _rx_sender = _function("gsock_rx_sender", POINTER(_Address), c_void_p)
 _rx_info = _function("gsock_rx_info", POINTER(_Info), c_void_p)
-_rx_question = _function("gsock_rx_query_id", c_uint, c_void_p)
-_rx_answer = _function("gsock_rx_reply", POINTER(_Answer), c_void_p)
+_rx_query_id = _function("gsock_rx_query_id", c_uint, c_void_p)
+_rx_reply = _function("gsock_rx_reply", POINTER(_Reply), c_void_p)
 _rx_event = _function("gsock_rx_event", POINTER(_Event), c_void_p)
 _LIST = (c_void_p, POINTER(c_uint))
 _rx_members = _function("gsock_rx_members", POINTER(_Member), *_LIST)
@@ -543,7 +556,7 @@ _get_nodes = _function(
     "gsock_get_nodes", c_int, c_int, POINTER(_Nodes), POINTER(_Node), c_uint
 )
 
-_MESSAGE, _EVENT = 1, 2  # what gsock_recv() returns
+_MESSAGE, _EVENT = 1, 2  # return values of gsock_recv()
 _EV_VIEW, _EV_SUSPENDED, _EV_RESUMED, _EV_NODES, _EV_STATE = 0, 1, 2, 4, 5
 _ALL_EVENTS = 31
 _MAJORITY = 1
@@ -552,11 +565,10 @@ _ADDR_ANY = 2
 _GAP = 1
 _TO_MAX = 64
 _SOL_GROUP, _STATE = 318, 11
-_STATE_FLAGS = {None: 0, What.TAKE: 0x100, What.GIVE: 0x200}
 _SOCK_CLOEXEC = os.O_CLOEXEC
 _MSG_DONTWAIT = 0x40
 
-# Errors whose usual text would not help.
+# Errors for which the text of strerror() would be misleading.
 _TEXTS = {
     errno.EAFNOSUPPORT: "the gsock module is not loaded",
     errno.EDEADLK: "read from this group first",
@@ -567,7 +579,7 @@ _TEXTS = {
 
 
 def _call(function: Any, *args: Any) -> int:
-    """Calls a function of the library again when a signal has ended it."""
+    """Call a library function, retry on EINTR, and raise OSError on failure."""
     ret = -errno.EINTR
     while ret == -errno.EINTR:
         ret = function(*args)
@@ -580,12 +592,12 @@ def _view_id(view: _ViewId) -> ViewId:
     return ViewId(view.epoch, view.seq)
 
 
-def _member(of: Union[_Address, _Member]) -> Member:
-    return Member(of.node, of.port, of.inc)
+def _member(entry: Union[_Address, _Member]) -> Member:
+    return Member(entry.node, entry.port, entry.inc)
 
 
 def _entries(members: Collection[Member]) -> Any:
-    """Members as gsock_send_subset() takes them."""
+    """Convert members into an array for gsock_send_subset()."""
     if not 0 < len(members) <= _TO_MAX:
         raise ValueError(f"{len(members)} receivers: not 1 to {_TO_MAX}")
     for member in members:
@@ -596,11 +608,11 @@ def _entries(members: Collection[Member]) -> Any:
     )
 
 
-# ---- a member ----
+# ---- sockets ----
 
 
 class Group:
-    """A member or client of a group, with its socket: see join() and connect()."""
+    """The socket of a member or client; see join() and connect()."""
 
     def __init__(
         self,
@@ -610,14 +622,14 @@ class Group:
         props: Props,
         label: str = "",
         client: bool = False,
-        state: Optional[What] = None,
-        kept: Optional[Tuple[ViewId, int]] = None,
+        state: Optional[Xfer] = None,
+        saved: Optional[Tuple[ViewId, int]] = None,
     ):
         self._fd = -1
-        self._asked = 0
+        self._query_id = 0
         self._waits: Dict[bool, Any] = {}
-        if state not in _STATE_FLAGS:
-            raise ValueError(f"state is neither What.TAKE nor What.GIVE: {state!r}")
+        if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
+            raise ValueError(f"state must be Xfer.RECEIVE or Xfer.DONATE: {state!r}")
         rx = c_void_p()
         _call(_rx_new, byref(rx), 0)
         self._rx = rx
@@ -628,23 +640,23 @@ class Group:
         _call(_set_loopback, self._fd, loopback)
         _call(_set_props, self._fd, byref(_Props(*props)))
         _call(_set_label, self._fd, label.encode())
-        if state or kept:
-            view, position = kept or ((0, 0), 0)
-            share = _State(_STATE_FLAGS[state], 0, _ViewId(*view), position)
-            size = ctypes.sizeof(share)
-            _call(_setsockopt, self._fd, _SOL_GROUP, _STATE, byref(share), size)
+        if state or saved:
+            view, position = saved or ((0, 0), 0)
+            option = _State(state or 0, 0, _ViewId(*view), position)
+            size = ctypes.sizeof(option)
+            _call(_setsockopt, self._fd, _SOL_GROUP, _STATE, byref(option), size)
         _call(_connect if client else _join, self._fd, name.encode())
 
     def fileno(self) -> int:
-        """The descriptor of the socket, for poll and select; -1 once closed."""
+        """Return the descriptor for poll and select, or -1 once closed."""
         return self._fd
 
     def leave(self) -> None:
-        """Leaves the group. Records received before can still be read."""
+        """Leave the group. Queued records can still be read."""
         _call(_leave, self._fd)
 
     def close(self) -> None:
-        """Closes the socket, and so leaves the group."""
+        """Close the socket, which leaves the group."""
         for write in list(self._waits):
             self._wake(write)
         fd, self._fd = self._fd, -1
@@ -674,7 +686,7 @@ class Group:
         _call(_get_props, self._fd, byref(props))
         return Props(
             props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
-            bool(props.slow), props.state_bytes, props.state_takers,
+            bool(props.slow_policy), props.state_bytes, props.max_recipients,
         )
 
     @property
@@ -685,21 +697,21 @@ class Group:
         return Owner(owner.uid, owner.gid, owner.mode)
 
     def identity(self, member: Member) -> Identity:
-        """The process of a member that is in the view read last, or left with it."""
+        """Return the identity of a member of the last view, even if it has left."""
         entry = _Member(node=member.node, port=member.port, inc=member.inc)
-        address, of = _Address(), _Identity()
+        address, ident = _Address(), _Identity()
         _call(_member_addr, self._fd, byref(entry), byref(address))
-        _call(_get_identity, self._fd, byref(address), byref(of))
-        label, host = of.label.decode(), of.host.decode()
-        return Identity(label, of.pid, of.uid, of.gid, host)
+        _call(_get_identity, self._fd, byref(address), byref(ident))
+        label, host = ident.label.decode(), ident.host.decode()
+        return Identity(label, ident.pid, ident.uid, ident.gid, host)
 
     @property
     def nodes(self) -> Nodes:
-        """The nodes of the cluster, at the place that was read last."""
+        """The node view at the position up to which the socket has been read."""
         view, entries = _Nodes(), (_Node * 64)()
         n = _call(_get_nodes, self._fd, byref(view), entries, 64)
         ids = tuple(entries[i].node for i in range(n))
-        return Nodes(view.epoch, ids, view.part == _MAJORITY)
+        return Nodes(view.epoch, ids, view.partition == _MAJORITY)
 
     # ---- sending ----
 
@@ -712,17 +724,17 @@ class Group:
         order: Optional[Order] = None,
         wait: bool = True,
     ) -> None:
-        """Sends one message to all members, this one included.
+        """Multicast a message to all members, including this member.
 
-        to: to this member alone, or to those of a list, at most 64: all of them are
-        sent it, or none. view: only if this is still the current view, else it
-        raises ESTALE. order: instead of the group's. wait: until there is room for
-        it; else it raises BlockingIOError.
+        to: send only to this member, or to a collection of up to 64 members (to all
+        of them or to none). view: send only if this is still the current view, and
+        raise ESTALE otherwise. order: override the group's default order. wait: if
+        False, raise BlockingIOError instead of blocking on flow control.
         """
         if not isinstance(data, bytes):
             data = bytes(memoryview(data))
-        level = -1 if order is None else int(order)
-        rest = (data, len(data), level, 0 if wait else _MSG_DONTWAIT)
+        order_arg = -1 if order is None else int(order)
+        rest = (data, len(data), order_arg, 0 if wait else _MSG_DONTWAIT)
         if to is not None and view:
             raise ValueError("a message has either a receiver or a view")
         if isinstance(to, Member):
@@ -731,9 +743,9 @@ class Group:
             _call(_member_addr, self._fd, byref(entry), byref(address))
             _call(_send_to, self._fd, byref(address), *rest)
         elif to is not None:
-            _call(_send_some, self._fd, _entries(to), len(to), *rest)
+            _call(_send_subset, self._fd, _entries(to), len(to), *rest)
         elif view:
-            _call(_send_in, self._fd, byref(_ViewId(*view)), *rest)
+            _call(_send_in_view, self._fd, byref(_ViewId(*view)), *rest)
         else:
             _call(_send, self._fd, *rest)
 
@@ -745,7 +757,7 @@ class Group:
         view: Optional[ViewId] = None,
         order: Optional[Order] = None,
     ) -> None:
-        """Sends as send() does, and lets other tasks run while it waits."""
+        """Send like send(), but let other tasks run while waiting."""
         while True:
             try:
                 self.send(data, to=to, view=view, order=order, wait=False)
@@ -753,25 +765,25 @@ class Group:
             except BlockingIOError:
                 await self._ready(True)
 
-    # ---- questions ----
+    # ---- queries and replies ----
 
-    def ask(
+    def query(
         self,
         data: bytes,
         *,
         to: Optional[Member] = None,
         any: bool = False,
-        answers: int = 0,
+        replies: int = 0,
         timeout: Optional[float] = None,
     ) -> int:
-        """Asks all other members, and returns the number of the question.
+        """Send a query to all other members, and return its id.
 
-        The answers are messages with Message.answer. to: asks this member alone.
-        any: asks one member that has room for messages. answers: how many are
-        wanted; 0: one from each member. timeout: seconds to wait for them.
+        Replies arrive as messages with Message.reply set. to: query only this member.
+        any: query one member that has flow control credit. replies: the number of
+        replies to collect; 0 means one from each member. timeout: in seconds.
         """
-        self._asked = self._asked % 0xFFFFFFFF + 1
-        ask = _Ask(self._asked, answers, int((timeout or 0) * 1000))
+        self._query_id = self._query_id % 0xFFFFFFFF + 1
+        query = _Query(self._query_id, replies, int((timeout or 0) * 1000))
         address = None
         if to is not None:
             entry = _Member(node=to.node, port=to.port, inc=to.inc)
@@ -782,20 +794,20 @@ class Group:
             _call(_self, self._fd, byref(address))
             address.kind = _ADDR_ANY
             address.node = address.inc = address.port = 0
-        _call(_ask, self._fd, address, byref(ask), data, len(data), 0)
-        return self._asked
+        _call(_query, self._fd, address, byref(query), data, len(data), 0)
+        return self._query_id
 
-    def answer(self, data: Optional[bytes]) -> None:
-        """Answers the question that was read last. None: declines to answer."""
-        _call(_answer, self._fd, self._rx, data, len(data or b""), 0)
+    def reply(self, data: Optional[bytes]) -> None:
+        """Reply to the query that was read last, or decline it if data is None."""
+        _call(_reply, self._fd, self._rx, data, len(data or b""), 0)
 
-    # ---- reading ----
+    # ---- receiving ----
 
     def recv(self, wait: bool = True) -> Optional[Record]:
-        """Reads the next message or event.
+        """Receive the next message or event.
 
-        None: this member has left, and all was read. Without wait, and if there
-        is nothing to read now, it raises BlockingIOError.
+        Return None if this member has left and its queue is empty. If wait is False,
+        raise BlockingIOError instead of blocking.
         """
         kind = _call(_recv, self._fd, self._rx, 0 if wait else _MSG_DONTWAIT)
         if kind == _MESSAGE:
@@ -805,7 +817,7 @@ class Group:
         return None
 
     async def arecv(self) -> Optional[Record]:
-        """Reads as recv() does, and lets other tasks run while it waits."""
+        """Receive like recv(), but let other tasks run while waiting."""
         while True:
             try:
                 return self.recv(wait=False)
@@ -833,10 +845,10 @@ class Group:
     def _message(self) -> Message:
         size = c_size_t()
         data = _rx_data(self._rx, byref(size))
-        # Only a missing answer has none.
+        # Only a negative reply from the kernel has no metadata.
         info = _rx_info(self._rx)
         info = info.contents if info else _Info()
-        answer = _rx_answer(self._rx)
+        reply = _rx_reply(self._rx)
         return Message(
             ctypes.string_at(data, size.value),
             _member(_rx_sender(self._rx).contents),
@@ -844,13 +856,13 @@ class Group:
             info.position,
             Order(info.order),
             bool(info.flags & _GAP),
-            _rx_question(self._rx),
-            Answer(
-                answer.contents.number,
-                Why(answer.contents.why),
-                answer.contents.left,
+            _rx_query_id(self._rx),
+            Reply(
+                reply.contents.id,
+                Reason(reply.contents.reason),
+                reply.contents.remaining,
             )
-            if answer
+            if reply
             else None,
         )
 
@@ -862,15 +874,15 @@ class Group:
         if event.type == _EV_SUSPENDED:
             return Suspended(view)
         if event.type == _EV_RESUMED:
-            return Resumed(view, How(event.resumed))
+            return Resumed(view, ResumeKind(event.resumed))
         if event.type == _EV_NODES:
             n = c_uint()
             entries = _rx_nodes(self._rx, byref(n))
             ids = tuple(entries[i].node for i in range(n.value))
             return Nodes(view.epoch, ids, event.reason == _MAJORITY)
         if event.type == _EV_STATE:
-            return State(What(event.state), self)
-        return Evicted(view, Why(event.reason))
+            return State(StateKind(event.state), self)
+        return Evicted(view, Reason(event.reason))
 
     def _view(self, view: ViewId, rank: int) -> View:
         n = c_uint()
@@ -884,10 +896,10 @@ class Group:
         )
         entries = _rx_left(self._rx, byref(n))
         left = tuple(
-            Left(_member(e), Why(e.reason), e.signal)
+            Left(_member(e), Reason(e.reason), e.signal)
             for e in (entries[i] for i in range(n.value))
         )
-        # A view that this member is not in has rank 0, too.
+        # The rank is also 0 in the final view, which lacks this member.
         me = members[rank] if rank < len(members) else None
         if me and me[:2] != self.me[:2]:
             me = None
@@ -896,12 +908,12 @@ class Group:
     # ---- asyncio ----
 
     async def _ready(self, write: bool) -> None:
-        """Waits until the socket can be written or read.
+        """Wait until the socket is writable or readable.
 
-        All tasks that wait for the same share one future, since a loop has one
-        callback for each.
+        Tasks that wait for the same direction share a future, because an event loop
+        has only one callback for each descriptor and direction.
         """
-        # Imported here, since it takes long and most programs do without it.
+        # Imported lazily: the import is slow, and most programs do not need it.
         import asyncio
 
         loop = asyncio.get_running_loop()
@@ -927,29 +939,29 @@ def join(
     loopback: bool = True,
     props: Props = Props(),
     label: str = "",
-    state: Optional[What] = None,
-    kept: Optional[Tuple[ViewId, int]] = None,
+    state: Optional[Xfer] = None,
+    saved: Optional[Tuple[ViewId, int]] = None,
     timeout: Optional[float] = None,
 ) -> Group:
-    """Joins a group, and returns when this socket is a member.
+    """Join a group, and return when the socket is a member.
 
-    events: also read views and other events, not only messages. loopback: also
-    read the messages that this member has sent. props: properties that the group
-    must have. label: what others call this member, see Group.identity(); up to
-    31 characters without spaces. timeout: seconds after which it raises
-    TimeoutError; 0: returns at once, and the first view tells that the join is done.
+    events: receive views and other events as well as messages. loopback: receive
+    this member's own messages. props: the properties that the group must have.
+    label: a name for this member, up to 31 characters without spaces; see
+    Group.identity(). timeout: seconds after which TimeoutError is raised; with 0,
+    return immediately, and the first view signals that the join is complete.
 
-    state: What.GIVE: takes the state of the group from another member, and gives it
-    to others later; What.TAKE: only takes it. Then a State is read before any
-    message to all. kept: the view and position of the last message in the state that
-    this program has on disk; if all members have failed, the one that has kept most
-    of it begins.
+    state: Xfer.DONATE to receive the group's state and donate it to later members,
+    or Xfer.RECEIVE only to receive it. A State event then precedes all multicasts.
+    saved: the view and position of the last message in the state that the program
+    has on disk. After a failure of all members, the group restarts from the most
+    recent saved state.
     """
-    group = Group(name, events, loopback, props, label, state=state, kept=kept)
+    group = Group(name, events, loopback, props, label, state=state, saved=saved)
     if timeout != 0:
-        left = -1 if timeout is None else int(timeout * 1000)
+        timeout_ms = -1 if timeout is None else int(timeout * 1000)
         try:
-            _call(_join_wait, group.fileno(), left)
+            _call(_join_wait, group.fileno(), timeout_ms)
         except BaseException:
             group.close()
             raise
@@ -957,8 +969,8 @@ def join(
 
 
 def connect(name: str, *, events: bool = False) -> Group:
-    """Becomes a client of a group: it sends and asks, and is no member.
+    """Connect to a group as a client, which can send messages and queries.
 
-    It reads only what is sent to it alone. events: also Suspended and Resumed.
+    A client receives only unicasts. events: also receive Suspended and Resumed.
     """
     return Group(name, events, True, Props(), client=True)

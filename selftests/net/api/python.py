@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-"""Tests gsock.py as a program uses it. Prints TAP."""
+"""Test the Python binding through its public interface. Prints TAP."""
 import asyncio
 import errno
 import inspect
@@ -15,23 +15,23 @@ import gsock
 
 
 def view_of(group, n):
-    """Reads up to a view of so many members."""
+    """Read up to a view with n members, and return that view."""
     for record in group:
         if isinstance(record, gsock.View) and len(record.members) == n:
             return record
 
 
-def refused(number, call, *args, **how):
-    """Checks that a call raises OSError with this number."""
+def refused(code, call, *args, **kwargs):
+    """Check that call() raises OSError with this errno."""
     try:
-        call(*args, **how)
+        call(*args, **kwargs)
     except OSError as error:
-        assert error.errno == number, error
+        assert error.errno == code, error
         return error
     raise AssertionError("no error was raised")
 
 
-def test_message_has_its_sender_and_place():
+def test_message_has_sender_view_and_position():
     with gsock.join("py", timeout=10) as group:
         view = view_of(group, 1)
         assert view.me == group.me == view.members[0] == view.joined[0]
@@ -44,20 +44,20 @@ def test_message_has_its_sender_and_place():
         assert two.data == b"" and two.order == gsock.Order.TOTAL
 
 
-def test_view_says_who_joined_and_left():
+def test_view_lists_joined_and_left_members():
     with gsock.join("py") as a:
         view_of(a, 1)
         b = gsock.join("py")
         view = view_of(a, 2)
         assert view.joined == (b.me,) and view.left == ()
         assert view.members == (a.me, b.me) and view.me == a.me
-        left = gsock.Left(b.me, gsock.Why.LEAVE, 0)
+        left = gsock.Left(b.me, gsock.Reason.LEAVE, 0)
         b.close()
         assert b.fileno() == -1
         assert view_of(a, 1).left == (left,)
 
 
-def test_killed_process_is_named():
+def test_view_reports_the_fatal_signal():
     # Members of earlier tests may still be in the first view of "py".
     with gsock.join("py-killed") as group:
         child = os.fork()
@@ -68,21 +68,21 @@ def test_killed_process_is_named():
         os.kill(child, signal.SIGKILL)
         os.waitpid(child, 0)
         (left,) = view_of(group, 1).left
-        assert (left.why, left.signal) == (gsock.Why.KILLED, signal.SIGKILL)
+        assert (left.reason, left.signal) == (gsock.Reason.KILLED, signal.SIGKILL)
 
 
 def test_member_has_an_identity():
     with gsock.join("py", label="py-1") as a, gsock.join("py") as b:
         view_of(a, 2)
-        who = a.identity(a.me)
-        assert who[:4] == ("py-1", os.getpid(), os.geteuid(), os.getegid())
-        assert a.identity(b.me) == who._replace(label="")
+        ident = a.identity(a.me)
+        assert ident[:4] == ("py-1", os.getpid(), os.geteuid(), os.getegid())
+        assert a.identity(b.me) == ident._replace(label="")
         refused(errno.EHOSTUNREACH, a.identity, a.me._replace(port=999999))
         assert len(a.nodes.nodes) == 1 and a.nodes.majority
     refused(errno.EINVAL, gsock.join, "py", label="two words")
 
 
-def test_mode_counts_for_a_new_group():
+def test_mode_applies_only_to_a_new_group():
     umask = os.umask(0o022)
     with gsock.join("py", props=gsock.Props(mode=0o660)) as a:
         os.umask(umask)
@@ -91,32 +91,32 @@ def test_mode_counts_for_a_new_group():
             assert b.owner == a.owner
 
 
-def test_members_answer_a_client():
+def test_queries_and_replies():
     with gsock.join("py") as a, gsock.join("py") as b:
         view_of(a, 2)
         view_of(b, 2)
         with gsock.connect("py") as client:
-            number = client.ask(b"how many?")
-            for member, answer in ((a, b"one"), (b, None)):
-                question = next(member)
-                assert question.data == b"how many?" and question.question
-                member.answer(answer)
+            query_id = client.query(b"how many?")
+            for member, reply in ((a, b"one"), (b, None)):
+                query = next(member)
+                assert query.data == b"how many?" and query.query_id
+                member.reply(reply)
             got = {next(client), next(client)}
-            assert {(m.data, m.answer.why) for m in got} == {
-                (b"one", gsock.Why.NONE),
-                (b"", gsock.Why.DECLINED),
+            assert {(m.data, m.reply.reason) for m in got} == {
+                (b"one", gsock.Reason.NONE),
+                (b"", gsock.Reason.DECLINED),
             }
-            assert {m.answer.question for m in got} == {number}
-            assert {m.answer.left for m in got} == {0, 1}
-        a.ask(b"anybody?", any=True)
-        assert next(b).question
+            assert {m.reply.id for m in got} == {query_id}
+            assert {m.reply.remaining for m in got} == {0, 1}
+        a.query(b"anybody?", any=True)
+        assert next(b).query_id
         b.close()
         view_of(a, 1)
-        assert next(a).answer.why == gsock.Why.LEAVE
+        assert next(a).reply.reason == gsock.Reason.LEAVE
     refused(errno.ECONNREFUSED, gsock.connect, "py")
 
 
-def test_message_goes_to_one_member_or_in_one_view():
+def test_unicast_and_send_in_view():
     with gsock.join("py") as a, gsock.join("py", events=False) as b:
         view = view_of(a, 2)
         a.send(b"private", to=b.me)
@@ -130,16 +130,16 @@ def test_message_goes_to_one_member_or_in_one_view():
         refused(errno.EHOSTUNREACH, a.send, b"late", to=view.members[1])
 
 
-def raises(kind, call, *args, **how):
-    """Checks that a call raises an error of this kind."""
+def raises(kind, call, *args, **kwargs):
+    """Check that call() raises this type of exception, and return its text."""
     try:
-        call(*args, **how)
+        call(*args, **kwargs)
     except kind as error:
         return str(error)
     raise AssertionError("no error was raised")
 
 
-def test_message_goes_to_some_members():
+def test_send_to_subset():
     with gsock.join("py") as a, gsock.join("py") as b, gsock.join("py") as c:
         for group in (a, b, c):
             members = view_of(group, 3).members
@@ -147,13 +147,13 @@ def test_message_goes_to_some_members():
         asyncio.run(a.asend(b"set", to=set(members) - {b.me}))
         a.send(b"all")
         got = [[next(g).data for _ in range(n)] for g, n in ((a, 2), (b, 2), (c, 3))]
-        # There is no order between messages to some and to all.
+        # Subset messages are not ordered relative to multicasts.
         assert [sorted(g) for g in got] == [
             [b"all", b"set"],
             [b"all", b"some"],
             [b"all", b"set", b"some"],
         ], got
-        # An empty list must not mean all.
+        # An empty list must not be treated as a multicast.
         assert "0 receivers" in raises(ValueError, a.send, b"", to=[])
         assert "65" in raises(ValueError, a.send, b"", to=[b.me] * 65)
         assert "not a Member" in raises(TypeError, a.send, b"", to=[b.me, 7])
@@ -167,86 +167,88 @@ def test_message_goes_to_some_members():
         assert next(b).data == b"end"
 
 
-def state_of(group, what):
-    """Reads up to the next State, which must say this."""
+def state_of(group, kind):
+    """Read up to the next State, which must be of this kind, and return it."""
     state = next(r for r in group if isinstance(r, gsock.State))
-    assert state.what == what, state
+    assert state.kind == kind, state
     return state
 
 
-def give(group, data, fail=False):
-    with state_of(group, gsock.What.GIVE).open() as file:
+def donate(group, data, fail=False):
+    with state_of(group, gsock.StateKind.DONOR).open() as file:
         file.write(data)
         if fail:
-            raise KeyError("the giver fails")
+            raise KeyError("the donor fails")
 
 
-def take(group, size=-1):
-    with state_of(group, gsock.What.TAKE).open() as file:
+def receive(group, size=-1):
+    with state_of(group, gsock.StateKind.RECIPIENT).open() as file:
         return file.read(size)
 
 
-def test_new_member_takes_the_state():
-    # More than the buffers of a socket have room for.
+def test_state_transfer_to_new_member():
+    # Larger than the socket buffers.
     table = bytes(range(256)) * 8000
-    with gsock.join("py", state=gsock.What.GIVE) as a, ThreadPoolExecutor() as pool:
-        none = state_of(a, gsock.What.NONE)
+    with gsock.join("py", state=gsock.Xfer.DONATE) as a, ThreadPoolExecutor() as pool:
+        none = state_of(a, gsock.StateKind.NONE)
         raises(ValueError, none.open().__enter__)
         a.send(b"before")
-        with gsock.join("py", events=False, state=gsock.What.TAKE) as b:
-            giver = pool.submit(give, a, table)
-            assert take(b) == table
-            giver.result(10)
+        with gsock.join("py", events=False, state=gsock.Xfer.RECEIVE) as b:
+            donor = pool.submit(donate, a, table)
+            assert receive(b) == table
+            donor.result(10)
             a.send(b"after")
             assert next(b).data == b"after"
 
 
-def test_half_a_state_is_an_error():
-    with gsock.join("py", state=gsock.What.GIVE) as a, ThreadPoolExecutor() as pool:
-        state_of(a, gsock.What.NONE)
-        with gsock.join("py", state=gsock.What.GIVE) as b:
-            # Also if the taker has read all that it wants.
+def test_partial_snapshot_is_an_error():
+    with gsock.join("py", state=gsock.Xfer.DONATE) as a, ThreadPoolExecutor() as pool:
+        state_of(a, gsock.StateKind.NONE)
+        with gsock.join("py", state=gsock.Xfer.DONATE) as b:
+            # The error is raised even if the recipient stops reading early.
             for size in (-1, 2):
-                giver = pool.submit(give, a, b"half", fail=True)
-                refused(errno.ECONNRESET, take, b, size)
-                assert isinstance(giver.exception(10), KeyError)
-            giver = pool.submit(give, a, b"whole")
-            assert take(b, 2) == b"wh"
-            giver.result(10)
-            # Now the second member has it, and can give it.
+                donor = pool.submit(donate, a, b"half", fail=True)
+                refused(errno.ECONNRESET, receive, b, size)
+                assert isinstance(donor.exception(10), KeyError)
+            donor = pool.submit(donate, a, b"whole")
+            assert receive(b, 2) == b"wh"
+            donor.result(10)
+            # The second member now has the state and can donate it.
             a.close()
-            with gsock.join("py", state=gsock.What.TAKE) as c:
-                giver = pool.submit(give, b, b"")
-                assert take(c) == b""
-                giver.result(10)
+            with gsock.join("py", state=gsock.Xfer.RECEIVE) as c:
+                donor = pool.submit(donate, b, b"")
+                assert receive(c) == b""
+                donor.result(10)
 
 
-def as_documented(group, what, table):
-    """Runs the example of State on the next State. Returns the table after it."""
+def as_documented(group, kind, table):
+    """Run the docstring example of State on the next State; return the table."""
     example = textwrap.dedent(inspect.getdoc(gsock.State).split("\n\n")[2])
-    names = dict(gsock=gsock, json=json, record=state_of(group, what), table=table)
+    names = dict(gsock=gsock, json=json, record=state_of(group, kind), table=table)
     exec(example, names)
     return names["table"]
 
 
-def test_example_of_state_keeps_the_table():
-    with gsock.join("py", state=gsock.What.GIVE) as a, ThreadPoolExecutor() as pool:
-        table = as_documented(a, gsock.What.NONE, {"x": 1})
-        with gsock.join("py", state=gsock.What.GIVE) as b:
-            giver = pool.submit(as_documented, a, gsock.What.GIVE, table)
-            assert as_documented(b, gsock.What.TAKE, {}) == {"x": 1}
-            giver.result(10)
+def test_docstring_example_transfers_the_table():
+    with gsock.join("py", state=gsock.Xfer.DONATE) as a, ThreadPoolExecutor() as pool:
+        table = as_documented(a, gsock.StateKind.NONE, {"x": 1})
+        with gsock.join("py", state=gsock.Xfer.DONATE) as b:
+            donor = pool.submit(as_documented, a, gsock.StateKind.DONOR, table)
+            assert as_documented(b, gsock.StateKind.RECIPIENT, {}) == {"x": 1}
+            donor.result(10)
 
 
-def test_state_on_disk_is_named():
-    kept = (gsock.ViewId(1, 2), 3)
-    with gsock.join("py", state=gsock.What.GIVE, kept=kept) as group:
-        state_of(group, gsock.What.NONE)
-    refused(errno.EINVAL, gsock.join, "py", kept=kept)
+def test_saved_state_is_declared():
+    saved = (gsock.ViewId(1, 2), 3)
+    with gsock.join("py", state=gsock.Xfer.DONATE, saved=saved) as group:
+        state_of(group, gsock.StateKind.NONE)
+    refused(errno.EINVAL, gsock.join, "py", saved=saved)
     assert "True" in raises(ValueError, gsock.join, "py", state=True)
+    for kind in gsock.StateKind:
+        assert "Xfer" in raises(ValueError, gsock.join, "py", state=kind)
 
 
-def test_refusals_are_errors():
+def test_errors_raise_oserror():
     props = gsock.Props(msg_max=10)
     with gsock.join("small", props=props) as group:
         assert group.props.msg_max == 10
@@ -261,19 +263,19 @@ def test_refusals_are_errors():
     refused(errno.EBADF, group.send, b"closed")
 
 
-def test_reading_ends_after_the_last_view():
+def test_iteration_ends_after_the_final_view():
     with gsock.join("py") as group:
         group.send(b"last")
         group.leave()
         records = list(group)
         assert records[1].data == b"last"
-        assert records[-1].left[0].why == gsock.Why.LEAVE
+        assert records[-1].left[0].reason == gsock.Reason.LEAVE
         assert records[-1].me is None
         refused(errno.EPIPE, group.send, b"late")
 
 
 async def echo(group):
-    """Sends back what it reads, until a message is empty."""
+    """Echo messages in upper case, until an empty message arrives."""
     async for record in group:
         if not isinstance(record, gsock.Message) or record.sender == group.me:
             continue
@@ -282,12 +284,12 @@ async def echo(group):
         await group.asend(record.data.upper(), to=record.sender)
 
 
-async def talk():
+async def exchange():
     with gsock.join("py", timeout=0) as a, gsock.join("py", timeout=0) as b:
         task = asyncio.ensure_future(echo(b))
         while len((await a.arecv()).members) < 2:
             pass
-        # Several tasks may wait for room at the same time.
+        # Several tasks may wait for credit at the same time.
         await asyncio.gather(*(a.asend(b"%d x" % i) for i in range(20)))
         got = set()
         async for record in a:
@@ -300,8 +302,8 @@ async def talk():
         assert await task == "ended"
 
 
-def test_tasks_of_asyncio_talk():
-    asyncio.run(asyncio.wait_for(talk(), 60))
+def test_asyncio_tasks_exchange_messages():
+    asyncio.run(asyncio.wait_for(exchange(), 60))
 
 
 def main():
