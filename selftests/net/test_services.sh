@@ -133,12 +133,12 @@ queue() {
 		[ "$(grep -o 'is [0-9]*$' "$dir/client.log" | sort -u | wc -l)" = 100 ]
 }
 check 'jobs: all are done, though one worker dies and one is cut off' queue
-again() { has_line client '.*: again, its worker is gone'; }
+again() { has_line client '.*: worker failed, retrying'; }
 check 'jobs: those of the dead worker are given to another one' again
 
 gives_up() {
 	in_node 3 timeout $((40 * scale)) map values get color 2>&1 |
-		grep '^map: values: no answer in time'
+		grep '^map: values: timed out'
 }
 check 'map: a client on a node that is cut off gives up' gives_up
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* chat GROUP NAME: a chat that shows who is there. The name is the member's label. */
+/* chat GROUP NAME: a chat with presence notifications. NAME is the member's label. */
 #include <ctype.h>
 #include <err.h>
 #include <poll.h>
@@ -8,35 +8,38 @@
 #include <sys/socket.h>
 #include <linux/group.h>
 
-static const char *const why[16] = {
+static const char *const reasons[16] = {
 	[GROUP_REASON_LEAVE] = "leave",
 	[GROUP_REASON_KILLED] = "killed",
 	[GROUP_REASON_EXIT] = "exit",
 	[GROUP_REASON_NODE_DOWN] = "node down",
 };
-static struct group_identity who = { .member.sgr_family = AF_GROUP };
+static struct group_identity ident = { .member.sgr_family = AF_GROUP };
 static int fd, views;
 
 static const char *name(__u32 node, __u64 inc, __u32 port)
 {
-	socklen_t len = sizeof(who);
+	socklen_t len = sizeof(ident);
 
-	who.member.sgr_kind = GROUP_ADDR_MEMBER;
-	who.member.sgr_node = node;
-	who.member.sgr_inc = inc;
-	who.member.sgr_port = port;
-	return getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &who, &len) ? "?" : who.label;
+	ident.member.sgr_kind = GROUP_ADDR_MEMBER;
+	ident.member.sgr_node = node;
+	ident.member.sgr_inc = inc;
+	ident.member.sgr_port = port;
+	return getsockopt(fd, SOL_GROUP, GROUP_IDENTITY, &ident, &len) ?
+		       "?" :
+		       ident.label;
 }
 
 static void show_event(const struct group_event *ev, size_t len)
 {
 	const struct group_member *list = (void *)(ev + 1), *m;
 
-	/* Backwards: a member that was cut off leaves first, and then joins again. */
+	/* In reverse, so that a rejoining member is shown as leaving before joining. */
 	for (m = list + (len - sizeof(*ev)) / sizeof(*m); m-- > list;)
 		if (m->change == GROUP_LEFT)
-			printf("* %s has left: %s\n", name(m->node, m->inc, m->port),
-			       why[m->reason % 16] ?: "gone");
+			printf("* %s has left: %s\n",
+			       name(m->node, m->inc, m->port),
+			       reasons[m->reason % 16] ?: "gone");
 		else if (m->change == GROUP_JOINED || !views)
 			printf("* %s is here\n", name(m->node, m->inc, m->port));
 	views += ev->type == GROUP_EV_VIEW;
@@ -48,7 +51,7 @@ static void show_event(const struct group_event *ev, size_t len)
 							       "nothing");
 }
 
-/* Shows a message or an event. Returns 0 when this member has left. */
+/* Print the next message or event. Return 0 at end of file. */
 static int show(void)
 {
 	static union { char text[65536]; struct group_event ev; } in;
@@ -62,7 +65,7 @@ static int show(void)
 	if (msg.msg_flags & MSG_NOTIFICATION) {
 		show_event(&in.ev, len);
 	} else if (len) {
-		/* Control characters of others must not reach the terminal. */
+		/* Do not pass remote control characters to the terminal. */
 		for (int i = 0; i < len; i++)
 			in.text[i] = iscntrl((unsigned char)in.text[i]) ? '?' : in.text[i];
 		printf("%s: %.*s\n", name(from.sgr_node, from.sgr_inc, from.sgr_port),
@@ -79,13 +82,14 @@ int main(int argc, char **argv)
 
 	if (argc != 3)
 		errx(2, "usage: chat GROUP NAME");
-	strncpy(who.member.sgr_name, argv[1], GROUP_NAME_MAX);
+	strncpy(ident.member.sgr_name, argv[1], GROUP_NAME_MAX);
 	p[1].fd = fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
-	if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_LABEL, argv[2], strlen(argv[2])) ||
+	if (fd < 0 ||
+	    setsockopt(fd, SOL_GROUP, GROUP_LABEL, argv[2], strlen(argv[2])) ||
 	    setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &events, sizeof(events)) ||
-	    bind(fd, (void *)&who.member, sizeof(who.member)))
+	    bind(fd, (void *)&ident.member, sizeof(ident.member)))
 		err(1, "%s", argv[1]);
-	/* Without a buffer, poll() tells of every line that was not read yet. */
+	/* Unbuffered, so that poll() sees every unread line. */
 	setvbuf(stdin, NULL, _IONBF, 0);
 	while (poll(p, 2, -1) > 0 && (!p[1].revents || show())) {
 		if (p[1].revents)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A queue of jobs.	./jobs QUEUE COMMAND (a worker)		./jobs QUEUE <FILE
+ * A job queue.		./jobs QUEUE COMMAND (a worker)		./jobs QUEUE <FILE
  *
- * For each line of FILE a worker runs "COMMAND LINE", and answers with the first line
- * that this prints. The job of a worker that dies is given to another one. So a job is
- * done at least once, and may be done twice. If no worker is left, the program fails.
+ * For each line of FILE, a worker runs "COMMAND LINE" and replies with the first line of
+ * its output. The job of a failed worker is reassigned, so each job runs at least once,
+ * and possibly twice. The program fails if no worker is left.
  */
 #include <err.h>
 #include <stdio.h>
@@ -13,46 +13,48 @@
 #include <sys/socket.h>
 #include <linux/group.h>
 
-#define AT_ONCE 16
-static char text[256], job[AT_ONCE + 1][256]; /* by the number of its question */
+#define WINDOW 16
+static char text[256], job[WINDOW + 1][256]; /* indexed by query id */
 static struct sockaddr_group peer = { .sgr_family = AF_GROUP };
-/* Questions and answers both begin with their number, and have the same size. */
-struct talk {
+/* struct group_query has the same size as group_reply, and also begins with the id. */
+struct rpc {
 	struct cmsghdr head;
 	struct group_reply body;
 };
 static int fd;
 
-/* Sends @line to @peer, as a question or as an answer. */
-static int say(int type, unsigned int number, char *line)
+/* Send @line to @peer. @type selects a query or a reply. */
+static int rpc_send(int type, unsigned int id, char *line)
 {
-	struct talk talk = { { sizeof(talk), SOL_GROUP, type },
-			     { .id = number } };
+	struct rpc rpc = { { sizeof(rpc), SOL_GROUP, type }, { .id = id } };
 	struct iovec iov = { line, strcspn(line, "\n") };
-	struct msghdr msg = { &peer, sizeof(peer), &iov, 1, &talk, sizeof(talk), 0 };
+	struct msghdr msg = {
+		&peer, sizeof(peer), &iov, 1, &rpc, sizeof(rpc), 0
+	};
 
 	line[iov.iov_len] = 0;
 	return sendmsg(fd, &msg, 0);
 }
 
-/* Reads the next question or answer into @text, and its sender into @peer. */
-static struct group_reply hear(int type)
+/* Receive the next message of @type into @text, and its sender into @peer. */
+static struct group_reply rpc_recv(int type)
 {
 	for (;;) {
-		struct talk talk = { 0 };
+		struct rpc rpc = { 0 };
 		struct iovec iov = { memset(text, 0, sizeof(text)), sizeof(text) - 1 };
-		struct msghdr msg = { &peer, sizeof(peer), &iov, 1, &talk, sizeof(talk), 0 };
+		struct msghdr msg = { &peer, sizeof(peer), &iov, 1,
+				      &rpc,  sizeof(rpc),  0 };
 
 		if (recvmsg(fd, &msg, 0) < 0)
 			err(1, "recv");
-		if (talk.head.cmsg_type == type)
-			return talk.body;
+		if (rpc.head.cmsg_type == type)
+			return rpc.body;
 	}
 }
 
 static void work(const char *command)
 {
-	unsigned int number = hear(GROUP_CMSG_QUERY).id;
+	unsigned int id = rpc_recv(GROUP_CMSG_QUERY).id;
 	FILE *result;
 
 	setenv("COMMAND", command, 1);
@@ -60,21 +62,21 @@ static void work(const char *command)
 	result = popen("$COMMAND \"$JOB\"", "r");
 	if (!result)
 		err(1, "%s", command);
-	say(GROUP_CMSG_REPLY, number,
-	    fgets(text, sizeof(text), result) ?: strcpy(text, ""));
+	rpc_send(GROUP_CMSG_REPLY, id,
+		 fgets(text, sizeof(text), result) ?: strcpy(text, ""));
 	pclose(result);
 }
 
-/* Gives a job to any worker that has room: the next one, or the same one @again. */
-static int give(unsigned int number, int again)
+/* Anycast the next job, or the same job if @retry is set. Return 0 at end of input. */
+static int submit(unsigned int id, int retry)
 {
-	if (!again && !fgets(job[number], sizeof(job[0]), stdin))
+	if (!retry && !fgets(job[id], sizeof(job[0]), stdin))
 		return 0;
-	if (strcspn(job[number], "\n") == sizeof(job[0]) - 1)
+	if (strcspn(job[id], "\n") == sizeof(job[0]) - 1)
 		errx(1, "a line is too long");
 	peer = (struct sockaddr_group){ .sgr_family = AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
-	if (say(GROUP_CMSG_QUERY, number, job[number]) < 0)
-		err(1, "%s", job[number]);
+	if (rpc_send(GROUP_CMSG_QUERY, id, job[id]) < 0)
+		err(1, "%s", job[id]);
 	return 1;
 }
 
@@ -90,14 +92,14 @@ int main(int argc, char **argv)
 		err(1, "%s", argv[1]);
 	while (argc == 3)
 		work(argv[2]);
-	while (busy < AT_ONCE && give(busy + 1, 0))
+	while (busy < WINDOW && submit(busy + 1, 0))
 		busy++;
 	while (busy) {
-		struct group_reply answer = hear(GROUP_CMSG_REPLY);
+		struct group_reply reply = rpc_recv(GROUP_CMSG_REPLY);
 
-		dprintf(answer.reason ? 2 : 1, "%s: %s\n", job[answer.id],
-			answer.reason ? "again, its worker is gone" : text);
-		busy -= !give(answer.id, answer.reason);
+		dprintf(reply.reason ? 2 : 1, "%s: %s\n", job[reply.id],
+			reply.reason ? "worker failed, retrying" : text);
+		busy -= !submit(reply.id, reply.reason);
 	}
 	return 0;
 }

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * One member of a group is the leader, and only the leader writes to a disk that
- * all can reach. To build and run it:
+ * Leader election with fencing: only the leader writes to a shared disk.
  *
  *	cc leader.c -o leader $(pkg-config --cflags --libs gsock)
  *	./leader GROUP NAME DISK
  *
- * The first member of a view is the leader: all members agree on that without
- * another message. But a leader can stand still just before it writes, and wake
- * up when there is another one. So the disk has to know, too: it keeps the number
- * of the latest view that was written in, and refuses those who come from an
- * earlier one. This is called fencing. Here, the disk is a file.
+ * The first member of a view is the leader; all members agree on that without
+ * exchanging messages. But a leader can be paused just before a write, and resume
+ * after it has been replaced. The view id therefore serves as a fencing token: the
+ * disk stores the view of the latest write, and rejects writes from earlier views.
+ * In this example the disk is a file.
  */
 #include <fcntl.h>
 #include <poll.h>
@@ -20,7 +19,7 @@
 #include <unistd.h>
 #include <gsock.h>
 
-/* The content of the disk: the view of the last writer, and its name. */
+/* The contents of the disk: the view and the name of the last writer. */
 struct block {
 	struct group_view_id view;
 	char name[32];
@@ -32,8 +31,8 @@ static int earlier(const struct group_view_id *a, const struct group_view_id *b)
 }
 
 /*
- * The disk's part. A real one compares and writes in one step as well, for example
- * by a reservation, or by a condition of the write. Returns 0 if it refuses.
+ * Compare the token and write, atomically. Real storage does this with a reservation
+ * or a conditional write. Return 0 if the write is rejected.
  */
 static int disk_write(const char *path, const struct block *new)
 {
@@ -68,7 +67,7 @@ int main(int argc, char **argv)
 	for (;;) {
 		const struct group_event *ev;
 
-		/* The leader works while nothing happens. */
+		/* The leader writes whenever no event is pending. */
 		if (!poll(&p, 1, leads ? 200 : -1)) {
 			if (disk_write(argv[3], &block))
 				continue;
@@ -85,7 +84,7 @@ int main(int argc, char **argv)
 			block.view = ev->view;
 			first = ev->rank == 0;
 		}
-		/* The others went on without this member: its rank is void. */
+		/* This member was excluded, so its old rank is obsolete. */
 		if (ev->type == GROUP_EV_RESUMED &&
 		    ev->resumed == GROUP_RESUMED_REJOINED)
 			first = 0;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A map that all members have. It is there as long as one that has it lives on a node
- * of the quorum. If the quorum has none, a member there begins with what it has, which
- * may be nothing, and those that were cut off get that map when they are back.
+ * A replicated map. The map survives as long as one replica is in the primary component.
+ * Otherwise a member there continues with its own, possibly empty, map, and partitioned
+ * members adopt that map when they rejoin.
  *
  *	map NAME (a member)	map NAME set KEY VALUE		map NAME get KEY
  *
- * All members read the same commands in the same order, so they have the same map. A
- * get takes its place in that order, too, so no member answers with an old value.
+ * All members apply the same commands in total order (state machine replication). A get
+ * is ordered like a set, so no member returns a stale value.
  */
 #include <err.h>
 #include <errno.h>
@@ -18,11 +18,13 @@
 #include <linux/group.h>
 
 #define PAIRS 10000
-static struct pair { char key[32], value[96]; } map[PAIRS], taken[PAIRS];
+static struct pair {
+	char key[32], value[96];
+} map[PAIRS], snapshot[PAIRS];
 static size_t pairs;
 static union { char text[160]; struct group_event ev; } in;
 
-/* Carries out a command, and returns the answer to it. */
+/* Apply a command and return the response. */
 static const char *apply(const char *command)
 {
 	struct pair new = { 0 }, *p = map;
@@ -41,24 +43,24 @@ static const char *apply(const char *command)
 }
 
 /*
- * Gives the map to a new member, or takes it. If that fails, another event follows. The
- * old map stays until the new one is whole: it may be the last one that is left.
+ * Transfer the map as donor or recipient. After a failure, another event follows. Keep
+ * the old map until the snapshot is complete: it may be the last surviving replica.
  */
-static void transfer(int end, int give)
+static void transfer(int conn, int donor)
 {
 	ssize_t len = pairs * sizeof(*map);
-	char more;
+	char extra;
 
-	if (give && write(end, map, len) == len)
-		shutdown(end, SHUT_WR);
-	if (!give) {
-		len = recv(end, taken, sizeof(taken), MSG_WAITALL);
-		if (len >= 0 && !read(end, &more, 1)) {
-			memcpy(map, taken, len);
+	if (donor && write(conn, map, len) == len)
+		shutdown(conn, SHUT_WR);
+	if (!donor) {
+		len = recv(conn, snapshot, sizeof(snapshot), MSG_WAITALL);
+		if (len >= 0 && !read(conn, &extra, 1)) {
+			memcpy(map, snapshot, len);
 			pairs = len / sizeof(*map);
 		}
 	}
-	close(end);
+	close(conn);
 }
 
 static void serve(int fd)
@@ -66,13 +68,14 @@ static void serve(int fd)
 	struct sockaddr_group from;
 	struct iovec iov = { memset(&in, 0, sizeof(in)), sizeof(in) - 1 };
 	struct msghdr msg = { &from, sizeof(from), &iov, .msg_iovlen = 1 };
-	const char *answer;
+	const char *response;
 
 	if (recvmsg(fd, &msg, 0) < 0)
 		err(1, "recv");
 	if (!(msg.msg_flags & MSG_NOTIFICATION)) {
-		answer = apply(in.text);
-		sendto(fd, answer, strlen(answer), 0, (void *)&from, sizeof(from));
+		response = apply(in.text);
+		sendto(fd, response, strlen(response), 0, (void *)&from,
+		       sizeof(from));
 	} else if (in.ev.state == GROUP_STATE_DONOR ||
 		   in.ev.state == GROUP_STATE_RECIPIENT) {
 		transfer(accept(fd, NULL, NULL),
@@ -84,7 +87,7 @@ int main(int argc, char **argv)
 {
 	struct sockaddr_group group = { .sgr_family = AF_GROUP };
 	struct group_state state = { .flags = GROUP_XFER_DONATE };
-	struct timeval patience = { .tv_sec = 15 };
+	struct timeval timeout = { .tv_sec = 15 };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0), safe = GROUP_ORDER_SAFE;
 
 	if (argc != 2 && argc != 4 && argc != 5)
@@ -97,14 +100,20 @@ int main(int argc, char **argv)
 		for (;;)
 			serve(fd);
 	}
-	/* A client. Each member answers once all nodes have the command: one will do. */
-	if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) ||
+	/* Client: all members respond once the command is stable. Use the first response. */
+	if (fd < 0 ||
+	    setsockopt(fd, SOL_GROUP, GROUP_ORDER, &safe, sizeof(safe)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
+		       sizeof(timeout)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
+		       sizeof(timeout)) ||
 	    connect(fd, (void *)&group, sizeof(group)) ||
-	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3], argc > 4 ? argv[4] : "") < 0 ||
+	    dprintf(fd, "%.3s %.31s %.95s", argv[2], argv[3],
+		    argc > 4 ? argv[4] : "") < 0 ||
 	    recv(fd, in.text, sizeof(in.text) - 1, 0) < 0)
-		errx(1, "%s: %s", argv[1], errno != EAGAIN && errno != EINPROGRESS ?
-		     strerror(errno) : "no answer in time: see gsockctl status");
+		errx(1, "%s: %s", argv[1],
+		     errno != EAGAIN && errno != EINPROGRESS ?
+			     strerror(errno) :
+			     "timed out: see gsockctl status");
 	return puts(in.text) < 0;
 }
