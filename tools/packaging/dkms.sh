@@ -1,16 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Gives the module to DKMS, which builds it for each kernel that is installed
-# now or later; or takes it back:
+# Register the module with DKMS, which builds it for all current and future
+# kernels, or unregister it:
 #
 #	dkms.sh install VERSION SOURCE...
 #	dkms.sh remove
 #
-# An older module stays until the new one is built.
+# A previous version stays installed until the new version has been built.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-# Versions of the module that DKMS has.
+# Print the versions of the module that are registered with DKMS.
 versions() {
 	dkms status gsock | sed -nE 's|^gsock/([^,:]+).*|\1|p' | sort -u
 }
@@ -20,7 +20,7 @@ remove() {
 	rm -rf "/usr/src/gsock-$1"
 }
 
-# Kernels with headers.
+# Print the installed kernels that have headers.
 kernels() {
 	local dir
 	for dir in /lib/modules/*/build; do
@@ -32,11 +32,11 @@ install_module() {
 	local version=$1 kernel old built=()
 	shift
 	[ -n "$(kernels)" ] || {
-		echo "dkms.sh: no kernel has headers here; install the package linux-headers-$(uname -r)" >&2
+		echo "dkms.sh: no kernel headers found; install the package linux-headers-$(uname -r)" >&2
 		exit 1
 	}
-	# Other sources are another version. So the old module can stay while
-	# the new one is built.
+	# Append a checksum of the sources to the version, so that the old and the
+	# new module can coexist during the build.
 	version=$version.$(cat "$@" | cksum | cut -d ' ' -f 1)
 	old=$(versions | grep -vxF "$version" || true)
 	if ! versions | grep -qxF "$version"; then
@@ -54,7 +54,7 @@ install_module() {
 			built=()
 			break
 		else
-			echo "dkms.sh: there will be no module for $kernel" >&2
+			echo "dkms.sh: the build for $kernel failed; skipping that kernel" >&2
 		fi
 	done
 	if [ ${#built[@]} = 0 ]; then
@@ -78,7 +78,7 @@ remove)
 	for version in $(versions); do remove "$version"; done
 	;;
 *)
-	echo 'dkms.sh: install VERSION SOURCE..., or remove' >&2
+	echo 'usage: dkms.sh install VERSION SOURCE... | dkms.sh remove' >&2
 	exit 2
 	;;
 esac
