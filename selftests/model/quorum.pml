@@ -1,49 +1,45 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Chains of epochs: which nodes may decide what follows an epoch, which may
- * form a new chain, and what becomes of nodes that restart
- * (kmod/docs/protocol.rst, "Rules of quorum"). Messages of members are in
- * viewchange.pml and not here; of the flush there is only READY.
+ * Quorum rules against split brain: which nodes may decide the successor of an
+ * epoch, which may form a new primary component, and what a restart does
+ * (kmod/docs/protocol.rst, "Rules of quorum"). Member messages are modeled in
+ * viewchange.pml; here the flush is reduced to READY.
  *
- * A ballot b belongs to an instance: the epoch that it closes, or the formation
- * of a new chain. If it proposes a value of its own, that opens epoch b; epoch
- * 1 is there from the beginning. Ballots begin in the order of their numbers.
- * With -DANY_ORDER a number only has to be above those that its leader knows.
+ * A ballot b belongs to a Paxos instance: the epoch that it closes, or a
+ * formation. If b proposes its own value, that value opens epoch b; epoch 1
+ * exists initially. Ballots start in numerical order. With -DANY_ORDER a number
+ * only has to exceed those that its proposer knows.
  *
- * A packet that was sent can be read at any later time, or never, and a node
- * may stop at any point. No node has to hear another one. So any node may be
- * suspended and take part in a formation at any time, and safety rests on votes
- * alone. A value is decided when the leader has counted the votes; from then on
- * any node may know it.
+ * A packet can be received at any later time or never, and a node may stop at
+ * any point. So any node may be suspended and join a formation at any time, and
+ * safety rests on votes alone. A value is decided when the proposer has counted
+ * the votes; from then on any node may learn it.
  *
- * Rules, each of which -DNO_<rule> takes away:
+ * Rules, each of which -DNO_<rule> disables:
  *
  * QUORUM_CLOSING	the successor of an epoch is promised and accepted by
  *			more than half of its votes, or by half with
  * TIE_LOWEST_RANK	its lowest-ranked voting node
- * OLD_HALF_EXPECTED	nodes that stay hold at least half of the expected
- *			votes,
- * HALF_ONLY_OF_TWO	where half is enough only if two votes are expected;
- *			else two chains could have one half each
- * JOINERS_DO_NOT_COUNT	newcomers do not count for that
- * FORMATION_MAJORITY	a chain is formed with more than half of the expected
- *			votes; half is not enough
- * FORMATION_LEAVES_OLD	a node that accepts a formation takes no more part in
- *			its old chain,
- * LEFT_STAYS_OUT	does not enter an epoch of that chain, even if it was
- *			decided before,
- * ACCEPTED_BINDS	and does not enter another formation that began before
- * NEW_INCARNATION	a node that has restarted has no vote in an epoch that
- *			it was in
- * TAKE_HIGHEST_ACCEPTED a leader takes over the value accepted for the epoch
- * FLUSH_BEFORE_VOTE	ACCEPT goes out when all nodes of the proposal are
- *			READY; a node that has left the chain never is
+ * OLD_HALF_EXPECTED	survivors hold at least half of the expected votes,
+ * HALF_ONLY_OF_TWO	where half suffices only if two votes are expected;
+ *			otherwise two components could have one half each
+ * JOINERS_DO_NOT_COUNT	newcomers do not count towards that
+ * FORMATION_MAJORITY	a formation needs more than half of the expected votes
+ * FORMATION_LEAVES_OLD	a node that accepts a formation stops voting in its
+ *			old component,
+ * LEFT_STAYS_OUT	enters no epoch of that component, even one that was
+ *			decided earlier,
+ * ACCEPTED_BINDS	and enters no formation that started earlier
+ * NEW_INCARNATION	a restarted node has no vote in its former epoch
+ * TAKE_HIGHEST_ACCEPTED a proposer adopts the value accepted for the epoch
+ * FLUSH_BEFORE_VOTE	ACCEPT is sent when all proposed nodes are READY; a
+ *			node that has left the component never is
  *
- * Checked: AGREEMENT (an epoch has one successor) and V10: no two chains go on
- * at the same time, and a chain that another one has taken over from never goes
- * on again. A chain goes on as long as the nodes in its last epoch can decide
- * what follows. (An old chain may still decide an epoch by votes that were
- * given before, but too few nodes install that to decide another one.)
+ * Invariants: AGREEMENT (an epoch has one successor) and V10: no two components
+ * are quorate at the same time, and a superseded component never becomes
+ * quorate again. A component is quorate while the nodes of its last epoch can
+ * decide a successor. (An old component may still decide one epoch with votes
+ * cast earlier, but too few nodes install it to decide another.)
  */
 #ifndef N
 #define N 3
@@ -55,7 +51,7 @@
 #define RESTARTS 2
 #endif
 #ifndef FIRST
-#define FIRST 7			/* nodes of epoch 1; all others are fresh */
+#define FIRST 7			/* nodes of epoch 1; the others are joining */
 #endif
 #ifndef VOTES_2
 #define VOTES_2 1		/* votes of node 2; all others have one */
@@ -71,12 +67,12 @@
 
 #define UNUSED 0		/* instance: no ballot yet, */
 #define FORMATION 100		/* a formation, */
-#define GIVEN_UP 101		/* given up, else the epoch that it closes */
+#define GIVEN_UP 101		/* aborted, or else the closing epoch */
 #define NOBODY N
 
-/* Nodes. Nothing is kept over a restart. */
+/* Node state. Nothing survives a restart. */
 byte inc[N] = 1;
-byte ep[N];			/* epoch, 0: fresh */
+byte ep[N];			/* epoch, 0: joining */
 byte rprom[N];			/* for the epoch: ballot promised */
 byte racc[N];			/* and accepted */
 byte fprom[N];			/* the same for a formation */
@@ -90,12 +86,12 @@ byte rank[(B + 1) * N];
 byte nodes[B + 1];		/* its nodes, as bits */
 byte lowest[B + 1];		/* its voting node that ranks first, as a bit */
 byte before[B + 1];		/* epoch it closes, 0: none */
-byte root[B + 1];		/* epoch its chain was formed in */
+byte root[B + 1];		/* first epoch of its component */
 byte succ[B + 1];		/* decided successor */
-byte old[B + 1];		/* nodes that were in the epoch before */
+byte old[B + 1];		/* survivors of the previous epoch */
 short decided = 2;		/* epochs, as bits */
-byte goes_on = 1;		/* root of the chain that went on last */
-byte over;			/* roots of those that did before, as bits */
+byte goes_on = 1;		/* root of the latest quorate component */
+byte over;			/* roots of superseded components, as bits */
 
 /* Packets of a ballot */
 byte inst[B + 1];
@@ -105,10 +101,10 @@ byte pacc[(B + 1) * N];		/* what each has accepted, */
 byte pep[(B + 1) * N];		/* for a formation: its epoch */
 byte pinc[(B + 1) * N];		/* and its incarnation */
 byte val[B + 1];		/* PROPOSE: this epoch */
-byte rdy[B + 1];		/* READY: nodes that said it */
+byte rdy[B + 1];		/* READY: its senders */
 bit asked[B + 1];		/* ACCEPT */
 byte voted[B + 1];		/* ACCEPTED: nodes that voted; */
-bit counts[B + 1];		/* its leader still counts them */
+bit counts[B + 1];		/* the proposer still counts votes */
 
 hidden byte i;
 hidden byte k;
@@ -169,30 +165,30 @@ hidden byte SEEN;
 #endif
 #define GOES_ON(e) (QUORUM(e, ACTIVE(e)) && ENOUGH(ACTIVE(e), 0))
 
-/* ---- runs that have to be possible, looked for one at a time ---- */
+/* ---- reachability checks, one per run ---- */
 
 #define SAW(what) assert(SEEN || !(what));
 
-#ifdef SEE_TIE			/* half of the votes and the lowest rank go on */
+#ifdef SEE_TIE			/* half of the votes win by the lowest rank */
 #define SAW_DECISION(v) SAW(before[v] && HALF(before[v], old[v]))
-#elif defined(SEE_FORMED_LATE)	/* a chain that was left goes one step on */
+#elif defined(SEE_FORMED_LATE)	/* a superseded component decides once more */
 #define SAW_DECISION(v) SAW(before[v] && root[v] != goes_on)
 #else
 #define SAW_DECISION(v)
 #endif
 
-#ifdef SEE_NEWCOMER		/* a restarted node is let in again */
+#ifdef SEE_NEWCOMER		/* a restarted node is readmitted */
 #define SAW_GOING(e) SAW(before[e] && (nodes[e] & ~old[e] & FIRST))
 #elif defined(SEE_MIXED)	/* a suspended node and a restarted one form */
 #define SAW_GOING(e) \
 	SAW(!before[e] && (nodes[e] & old[e]) && (nodes[e] & ~old[e]))
 #elif defined(SEE_TOTAL)	/* all have restarted, and form again */
 #define SAW_GOING(e) SAW(!before[e] && nodes[e] == 7 && !old[e])
-#elif defined(SEE_GOES_ON)	/* a formed chain goes on */
+#elif defined(SEE_GOES_ON)	/* a formed component changes its view */
 #define SAW_GOING(e) SAW(before[e] && root[e] != 1)
-#elif defined(SEE_TWICE)	/* the first chain goes on twice */
+#elif defined(SEE_TWICE)	/* the first component changes views twice */
 #define SAW_GOING(e) SAW(before[e] && before[before[e]])
-#elif defined(SEE_REFORMED)	/* a third chain goes on after a second */
+#elif defined(SEE_REFORMED)	/* a third component supersedes a second */
 #define SAW_GOING(e) SAW((over & ~2) != 0)
 #else
 #define SAW_GOING(e)
@@ -218,7 +214,7 @@ inline decide(v)
 	fi
 }
 
-/* ---- a leader gives up: promises to it do not count any more ---- */
+/* ---- aborting a ballot discards its promises ---- */
 
 inline forget(b)
 {
@@ -231,8 +227,7 @@ inline forget(b)
 }
 
 /*
- * Gives up all ballots below b that n leads: of instance w, or of any if w is
- * 0.
+ * Abort the ballots of n below b in instance w, or in any instance if w is 0.
  */
 inline give_up(n, b, w)
 {
@@ -306,10 +301,7 @@ inline begin(n, b, w)
 	promise(n, b)
 }
 
-/*
- * Finds the highest ballot that nodes in p have accepted, best, and the highest
- * epoch that they are in, top.
- */
+/* Set best to the highest accepted ballot and top to the highest epoch in p. */
 inline highest(b, p)
 {
 	i = 0;
@@ -328,7 +320,7 @@ inline highest(b, p)
 	od
 }
 
-/* Finds the voting node of epoch e that ranks first. */
+/* Find the lowest-ranked voting node of epoch e. */
 inline name_lowest(e)
 {
 	k = 0;
@@ -375,7 +367,7 @@ inline give_ranks(b, p, j)
 	od
 }
 
-/* Nodes in p have promised and stay, nodes in j are newcomers. */
+/* Propose the survivors p, which have promised, and the newcomers j. */
 inline propose(n, b, p, j)
 {
 	highest(b, p);
@@ -411,20 +403,16 @@ inline propose(n, b, p, j)
 	forget(b)
 }
 
-/*
- * Does k rank before i? The one of the later epoch does; in one epoch that of
- * lower rank; without an epoch that of lower id.
- */
+/* True if k ranks before i: by later epoch, then lower rank, then lower id. */
 #define FORMED_BEFORE(b, k, i) \
 	(pep[EN(b, k)] > pep[EN(b, i)] || (pep[EN(b, k)] == pep[EN(b, i)] && \
 	 ((pep[EN(b, k)] && rank[EN(pep[EN(b, k)], k)] < \
 	   rank[EN(pep[EN(b, i)], i)]) || (!pep[EN(b, k)] && k < i))))
 
 /*
- * A formation that was accepted before does not bind the leader when a node
- * that has promised is in its epoch or a later one, or when none of them is in
- * its value. (V10 would hold if it never did. This only saves nodes that have
- * installed it another formation.)
+ * An accepted formation does not bind the proposer if a promising node is in
+ * its epoch or a later one, or if it contains no promising node. (V10 holds
+ * even without adoption, which only spares its nodes another formation.)
  */
 inline form(n, b, p)
 {
@@ -513,7 +501,7 @@ inline accept(n, b)
 	fi
 }
 
-/* ---- installation, and the opposite ---- */
+/* ---- installation and restart ---- */
 
 inline enter(n, e)
 {
@@ -562,7 +550,7 @@ inline restart(n)
 	left[n] = 0
 }
 
-/* A leader that has left the chain meanwhile starts afresh. */
+/* Count the votes. A proposer that has left the component meanwhile rejoins. */
 inline count(n, b)
 {
 	decide(val[b]);
@@ -573,7 +561,7 @@ inline count(n, b)
 	fi
 }
 
-/* ---- what a node may do ---- */
+/* ---- guards ---- */
 
 #ifdef NO_LEFT_STAYS_OUT
 #define FOLLOWS(n) true
@@ -589,7 +577,7 @@ inline count(n, b)
 #define NEXT(b) (inst[b] == UNUSED && inst[b - 1] != UNUSED)
 #endif
 
-/* An old node has to promise before it is ready, a newcomer does not. */
+/* A survivor must promise before it is ready; a newcomer need not. */
 #define IS_READY(n, b) \
 	(((old[b] & BIT(n)) && OPEN(n, b) && rprom[n] == b) || \
 	 (!(old[b] & BIT(n)) && einc[EN(b, n)] == inc[n] && ep[n] == 0))
@@ -611,7 +599,7 @@ inline count(n, b)
 	  (ep[n] == before[v] && FOLLOWS(n)) || \
 	  (ep[n] == 0 && !(old[v] & BIT(n))) : FREE(n, v)))
 
-/* ---- forget values that no step can use any more: fewer states ---- */
+/* ---- state space reduction: clear dead variables ---- */
 
 #define NAMES(n, b) (racc[n] == (b) || facc[n] == (b))
 #define TOLD(n, b) (pacc[EN(k, n)] == (b))
@@ -619,7 +607,7 @@ inline count(n, b)
 
 inline tidy_ballot(b)
 {
-	x = 0;			/* nodes that can still say READY, or vote */
+	x = 0;			/* nodes that can still send READY or vote */
 	k = 0;
 	do
 	:: k < N ->
@@ -730,7 +718,7 @@ inline tidy()
 		   BELOW(b, q, 3))
 #endif
 
-/* All steps that are possible, with their ballots: one of them is taken. */
+/* The enabled steps with their ballots; spin picks one. */
 #define MAY(when, a, w) :: d_step { (when) -> what = a; b = w }
 #define BALLOT(w) \
 	MAY(NEXT(w) && ep[me] && !left[me] && ep[me] < w && rprom[me] < w, \
@@ -750,7 +738,7 @@ inline tidy()
 	     QUORUM(inst[w], voted[w])), COUNT_VOTES, w) \
 	MAY(MAY_ENTER(me, w), ENTER, w)
 
-/* Any of the nodes that promised may stay, and any fresh node may come in. */
+/* Any promising node may survive, and any joining node may be admitted. */
 #define PICK(n) \
 	if \
 	:: what != PROPOSE && what != FORM \

@@ -1,63 +1,57 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
  * One view change: the nodes of an epoch send, crash, flush, and agree on the
- * nodes of the next epoch and on the messages with which this one ends
- * (kmod/docs/protocol.rst, "Rules of node views").
+ * next epoch's nodes and on the cut (kmod/docs/protocol.rst, "Rules of node
+ * views").
  *
- * A message that was sent can be read at any later time, by each receiver any
- * number of times or never. So it can be lost, late, doubled and out of order,
- * also after its sender has crashed, and the model needs no channels. A node
- * that has crashed makes no more steps. If it comes back it has a new
- * incarnation, which is no node of this epoch. That a message was lost counts
- * only if a living node needs it: MAY_COMPLETE.
+ * Each receiver can read a sent message at any later time, repeatedly or never.
+ * This models loss, delay, duplication and reordering without channels, also
+ * after the sender has crashed. A crashed node takes no more steps; after a
+ * restart it is a new incarnation outside this epoch. A loss matters only if a
+ * live node needs the message: MAY_COMPLETE.
  *
- * Rules, each of which -DNO_<rule> takes away:
+ * Rules, each of which -DNO_<rule> disables:
  *
- * WEDGE		a node that has promised takes nothing in and delivers
- *			nothing until INSTALL, but for repairs up to the cut
- * EPOCH_CLOSED		after INSTALL nothing of the old epoch is taken in
- * REPORT_ALL		a promise names all messages that the node holds, but
- *			for those that all are known to hold,
- * REPORT_SINGLES	also those of order none that were delivered before
- *			their turn,
- * REPORT_ACCEPTED	and the value accepted last
- * CUT_LONGEST_PREFIX	the cut has of each stream the longest prefix that an
- *			old node of the proposal holds,
- * CUT_SINGLES		and beyond it each message of order none that one of
- *			them has delivered
- * VOID_WITHOUT_CAUSE	all nodes drop a message of the cut whose predecessor is
- *			not in it
+ * WEDGE		a node that has promised receives and delivers nothing
+ *			until INSTALL, except repairs up to the cut
+ * EPOCH_CLOSED		after INSTALL nothing of the old epoch is received
+ * REPORT_ALL		a promise lists all messages that the node holds,
+ *			except those known to be stable,
+ * REPORT_SINGLES	including unordered messages delivered out of sequence,
+ * REPORT_ACCEPTED	and the last accepted value
+ * CUT_LONGEST_PREFIX	the cut has the longest prefix of each stream that a
+ *			survivor holds,
+ * CUT_SINGLES		and beyond it each unordered message that a survivor
+ *			has delivered
+ * VOID_WITHOUT_CAUSE	all nodes drop a message of the cut whose causal
+ *			predecessor is outside the cut
  * STABLE_IS_ALL	a message is stable when every node of the region has
- *			it, and not only a quorum
- * SAFE_WHEN_STABLE	a safe message waits until all are known to hold it
- * PROMISE_HIGHER	a node that has promised a ballot takes no more part in
- *			a lower one
- * TAKE_HIGHEST_ACCEPTED a leader takes over a value that its promises name as
+ *			it, not just a quorum
+ * SAFE_WHEN_STABLE	a safe message is delivered only when it is stable
+ * PROMISE_HIGHER	a node that has promised a ballot ignores lower ones
+ * TAKE_HIGHEST_ACCEPTED a proposer adopts a value that a promise reports as
  *			accepted,
- * TAKE_THE_HIGHEST	of several such values that of the highest ballot,
- * TAKEN_UNCHANGED	and does not change it, nor its cut
- * QUORUM_CLOSING	promises and votes are those of a quorum of the closing
+ * TAKE_THE_HIGHEST	of several values that of the highest ballot,
+ * TAKEN_UNCHANGED	and changes neither its nodes nor its cut
+ * QUORUM_CLOSING	promises and votes come from a quorum of the closing
  *			view
- * FLUSH_BEFORE_VOTE	ACCEPT goes out when all nodes of the proposal hold all
- *			of the cut
- * READY_NAMES_BALLOT	READY counts only for the proposal that it was said for
- * DIRECTORY_OF_CUT	a newcomer is ready when it has the directory as of the
- *			cut of this proposal, and not of another
- * OLD_OR_OUT		a node that is not in the value starts afresh
- * NEW_INCARNATION	a node that has lost its memory is another node
+ * FLUSH_BEFORE_VOTE	ACCEPT is sent when all proposed nodes hold the cut
+ * READY_NAMES_BALLOT	READY counts only for the ballot that it names
+ * DIRECTORY_OF_CUT	a newcomer is ready when it has the directory snapshot
+ *			for the cut of this very proposal
+ * OLD_OR_OUT		a node that is not in the value rejoins
+ * NEW_INCARNATION	a node that has lost its memory is a different node
  * With -DLIVE also
- * ACCEPT_BY_ANY	any node of the closing view votes, in the proposal or
- *			not
- * INSTALL_ANSWERS	a node that knows a decision answers with it
- * NEXT_BALLOT		when a proposal does not get ready a higher ballot
- *			follows, without the nodes that are missing
+ * ACCEPT_BY_ANY	every node of the closing view votes, proposed or not
+ * INSTALL_ANSWERS	a node that knows a decision replies with it
+ * NEXT_BALLOT		after a flush timeout a higher ballot follows, without
+ *			the nodes that were not ready
  *
- * Checked: AGREEMENT (all decided ballots have one value), V2 (all nodes that
- * install have delivered the same), NOT_BEYOND (none of them has delivered a
- * message that is not in the cut), MAY_COMPLETE (a living node of a decided
- * value holds all of the cut), V6 (no message without its cause), V8 (safe
- * messages are in every cut), and with -DLIVE that all living nodes come to an
- * end when there are no more faults.
+ * Invariants: AGREEMENT (all decided ballots have one value), V2 (all nodes
+ * that install have delivered the same messages), NOT_BEYOND (none of them has
+ * delivered a message outside the cut), MAY_COMPLETE (a live node of a decided
+ * value holds the whole cut), V6 (causal order) and V8 (safe messages are in
+ * every cut). With -DLIVE: all live nodes terminate once faults stop.
  */
 #ifndef N
 #define N 3			/* nodes of the epoch; rank is number */
@@ -95,7 +89,7 @@
 #define QUORUM(m) HALF_UP(m)
 #endif
 
-/* Messages are bits. PREFIX() has those that no earlier one is missing for. */
+/* Messages are bits. PREFIX() is the contiguous prefix of a mask. */
 #define PREFIX(m) (((m) & 1) * (m))
 #define IN_ORDER(m) (PREFIX(m) | ((m) & SINGLES))
 
@@ -136,9 +130,9 @@ byte lead[B + 1] = NOBODY;
 byte pm[B + 1];			/* PROMISE: nodes that gave it, */
 byte pacc[(B + 1) * N];		/* the ballot that each has accepted, */
 byte phas[(B + 1) * N * S];	/* its prefixes and singles */
-byte vold[B + 1];		/* PROPOSE: old nodes, */
+byte vold[B + 1];		/* PROPOSE: survivors, */
 byte vcut[(B + 1) * S];		/* and the cut */
-byte rdy[B + 1];		/* READY: nodes that said it */
+byte rdy[B + 1];		/* READY: its senders */
 bit asked[B + 1];		/* ACCEPT */
 byte voted[B + 1];		/* ACCEPTED: nodes that voted */
 byte chose;			/* first ballot that a quorum accepted */
@@ -147,7 +141,7 @@ bit known;			/* DECISION */
 bit vnew[B + 1];		/* a newcomer is in the proposal too */
 bit nrdy[B + 1];		/* its READY */
 byte nprop;			/* ballot whose proposal it has */
-byte ndir;			/* ballot as of whose cut it has the directory */
+byte ndir;			/* ballot whose snapshot it has */
 bit nin;			/* it has installed */
 #endif
 #ifdef LIVE
@@ -172,7 +166,7 @@ hidden byte NOT_BEYOND;
 hidden byte MAY_COMPLETE;
 hidden byte SEEN;
 
-/* ---- runs that have to be possible, looked for one at a time ---- */
+/* ---- reachability checks, one per run ---- */
 
 #define SAW(what) assert(SEEN || !(what));
 
@@ -193,7 +187,7 @@ hidden byte SEEN;
 #endif
 #ifdef SEE_SAFE			/* a safe message was delivered in time */
 #define SAW_INSTALL SAW(safe_seen && chose == B)
-#elif defined(SEE_INHERITED)	/* a value is decided that an earlier leader made */
+#elif defined(SEE_INHERITED)	/* an adopted value is decided */
 #define SAW_INSTALL SAW(inherited)
 #elif defined(SEE_LAST)		/* the last ballot decides */
 #define SAW_INSTALL SAW(chose == B)
@@ -204,19 +198,19 @@ hidden byte SEEN;
 #else
 #define SAW_INSTALL
 #endif
-#ifdef SEE_OUT			/* a node left out delivered what is void */
+#ifdef SEE_OUT			/* an excluded node delivered a void message */
 #define SAW_END SAW(st[n] == OUT && (del[AT(n, 0)] & ~vcut[BS(chose, 0)]))
 #else
 #define SAW_END
 #endif
 
-/* ---- what is checked of a decision ---- */
+/* ---- invariants of a decision ---- */
 
 #ifdef CAUSAL
 #define VOID_1(a, b) (((b) & 1) && cause && !((a) & 1))
 #endif
 
-/* Sets x to what node n will have delivered of stream s when it installs. */
+/* Set x to the messages of stream s that node n delivers on installation. */
 inline final(n, cut)
 {
 	x = cut;
@@ -231,8 +225,8 @@ inline final(n, cut)
 }
 
 /*
- * No living node of a decided value may lack a message of the cut. Without a
- * flush it may, as long as a living node can still give it the message.
+ * No live node of a decided value may lack a message of the cut. Without a
+ * flush it may, as long as some live node can still retransmit the message.
  */
 inline may_complete()
 {
@@ -335,9 +329,7 @@ inline take_in(n, from, m)
 	deliver(n)
 }
 
-/*
- * ---- the leader forgets a ballot: promises to it do not count any more ----
- */
+/* ---- aborting a ballot discards its promises ---- */
 
 inline forget(b)
 {
@@ -420,7 +412,7 @@ inline promise(n, b)
 
 /* ---- proposal ---- */
 
-/* Makes the cut of ballot b from what the nodes in p have reported. */
+/* Compute the cut of ballot b from the promises of the nodes in p. */
 inline make_cut(b, p)
 {
 	s = 0;
@@ -462,7 +454,7 @@ inline make_cut(b, p)
 	od;
 }
 
-/* Finds the highest ballot that nodes in p have accepted, best. */
+/* Set best to the highest ballot that a node in p has accepted. */
 inline highest(b, p)
 {
 	i = 0;
@@ -494,10 +486,7 @@ inline highest(b, p)
 #endif
 }
 
-/*
- * Node n leads ballot b and has promises of the nodes in p, a quorum with n in
- * it.
- */
+/* Node n proposes in ballot b with the promises of p, a quorum including n. */
 inline propose(n, b, p, w)
 {
 	printf("%d proposes in ballot %d nodes %d\n", n, b, p);
@@ -522,7 +511,7 @@ inline propose(n, b, p, w)
 		:: else -> break
 		od;
 #endif
-		/* All were ready when it was accepted. */
+		/* The flush was complete when this value was accepted. */
 		asked[b] = 1;
 	:: else ->
 		vold[b] = p;
@@ -687,7 +676,7 @@ inline crash(n)
 	printf("%d crashes\n", n);
 	crashes++;
 #ifdef NO_NEW_INCARNATION
-	/* The node is back at once, and has forgotten all. */
+	/* The node restarts at once, with no memory. */
 	st[n] = NORMAL;
 	prom[n] = 0;
 	acc[n] = 0;
@@ -706,10 +695,7 @@ inline crash(n)
 /* ---- a node ---- */
 
 #ifdef LIVE
-/*
- * When there are no more faults the first living node leads, in the last
- * ballot.
- */
+/* Once faults have stopped, the first live node proposes the last ballot. */
 #ifdef NO_NEXT_BALLOT
 #define MAY_LEAD(n, b) (b != B)
 #else
@@ -723,7 +709,7 @@ inline crash(n)
 #define HEARD(b, p) true
 #endif
 
-/* A step: a condition and what is done then, at once. */
+/* An atomic guarded step. */
 #define STEP(when, what) :: d_step { (when) -> what; skip }
 
 #define LEADS(n, b) (IN_EPOCH(n) && lead[b] == (n) && prom[n] == (b))
@@ -852,7 +838,7 @@ end:	do
 #if S != 1
 #error NEWCOMER is for one stream, the log
 #endif
-/* Takes the newest proposal, and the directory as of its cut. */
+/* Follow the newest proposal, and drop a snapshot of a different cut. */
 inline take_proposal(b)
 {
 	printf("newcomer takes the proposal of ballot %d\n", b);
@@ -907,7 +893,7 @@ end:	do
 #endif
 
 #ifdef LIVE
-/* The network loses packets for as long as it likes; each is sent again. */
+/* Packets are lost for an arbitrary finite time, and always retransmitted. */
 active proctype network()
 {
 end:	do

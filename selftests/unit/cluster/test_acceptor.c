@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Nodes that promise and accept: which packets they refuse. */
+/* Paxos acceptor: packets that must be rejected. */
 #include "lib/packets.h"
 
-/* From node 1 to node 0. */
+/* Inject a Paxos packet from node 1 into node 0. */
 static void send_view(struct u_net *net, enum gpe_pkt_type type,
 		      struct gpe_pkt_ballot v)
 {
@@ -14,10 +14,7 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
 	u_inject(net, 0, 1, w.p, w.len);
 }
 
-/*
- * No value at all, another incarnation, a wrong cut, a rank that does not
- * exist.
- */
+/* Garbage, a wrong incarnation, a bad cut, and a nonexistent rank. */
 static void gpe_acceptor_rx_proposal__that_does_not_fit(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -53,7 +50,7 @@ static void gpe_acceptor_rx_proposal__that_does_not_fit(void **state)
 		v.ballot.id = 2;
 		send_view(net, GPE_PK_ACCEPT, v);
 	}
-	/* It has promised these ballots, and has accepted nothing. */
+	/* The node has promised these ballots, but accepted no value. */
 	assert_true(u_state_is(net, 0, GPE_ST_WEDGED));
 	assert_int_equal(e->cluster->acc[1].accepted.id, 0);
 	u_wait(net, u_one_view(net, 7) && net->node[0].engine == e, 10000);
@@ -70,7 +67,7 @@ static void gpe_acceptor_rx_prepare__not_from_its_leader(void **state)
 	u64 other = u_count(net, 0, GPE_CNT_DROP_STATE);
 
 	(void)state;
-	send_view(net, GPE_PK_PREPARE, v);	/* its leader is another node */
+	send_view(net, GPE_PK_PREPARE, v);	/* not from the proposer */
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_EPOCH) - was, 1);
 	v.ballot.id = 2;
 	v.closing = epoch + 1;			/* not the epoch of this node */
@@ -88,7 +85,7 @@ static void gpe_acceptor_rx_prepare__not_from_its_leader(void **state)
 	send_view(net, GPE_PK_PREPARE, v);
 	assert_true(net->node[0].engine->cluster->acc[1].promised.nr ==
 		    1 << 20);
-	/* The ballot does not go on, so other nodes start one. */
+	/* The ballot stalls, so another node starts one. */
 	u_wait(net,
 	       u_one_view(net, 7) && net->node[0].engine->ctx.ep.epoch > epoch,
 	       10000);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Quorums, which node may start a ballot, and formations. */
+/* Quorum, leader election, clique selection and formation. */
 #include "lib/cluster.h"
 
 static struct u_sock *s[U_NODES];
@@ -49,9 +49,7 @@ static void gpe_quorum__one_vote_each(void **state)
 
 			assert_int_equal(gpe_quorum(&ep, U_SET(mask)),
 					 2 * have > n || tie);
-			/* A set of nodes and all others never both have a
-			 * quorum.
-			 */
+			/* A set and its complement never both have a quorum. */
 			assert_false(
 				gpe_quorum(&ep, U_SET(mask)) &&
 				gpe_quorum(&ep, gpe_set_minus(gpe_all(&ep),
@@ -145,7 +143,7 @@ static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 	u_free(net);
 }
 
-/* ---- which nodes start a ballot, and which go on ---- */
+/* ---- leader election and clique selection ---- */
 
 static struct u_net *members(u32 n)
 {
@@ -160,7 +158,7 @@ static struct u_net *members(u32 n)
 	return net;
 }
 
-/* The node at this rank. Ranks need not follow the ids. */
+/* Return the index of the node at @rank. Ranks need not follow ids. */
 static u32 at_rank(const struct u_net *net, u32 rank)
 {
 	return net->node[0].engine->ctx.ep.nodes[rank].id - 1;
@@ -249,8 +247,8 @@ static void gpe_goodbye_rx__node_left_at_once(void **state)
 }
 
 /*
- * Cuts a link: both ways, only from the senior, or only from the junior.
- * Returns the rank that is left out.
+ * Break a link in both directions (@dir 0), from the senior (1) or from the
+ * junior (2). Return the rank that is excluded.
  */
 static u32 deaf_pair(u32 senior, u32 junior, u32 way)
 {
@@ -284,7 +282,7 @@ static void gpe_cluster_asymmetric__junior_of_two_is_left_out(void **state)
 	}
 }
 
-/* The first choice by rank has no quorum, so the next one is tried. */
+/* The most senior clique has no quorum, so the next one is chosen. */
 static void gpe_clique_select__next_choice_by_rank(void **state)
 {
 	struct u_net *net = members(5);
@@ -300,10 +298,7 @@ static void gpe_clique_select__next_choice_by_rank(void **state)
 	u_free(net);
 }
 
-/*
- * Two nodes and a third one do not hear each other. More votes stay if the
- * third one is left out.
- */
+/* One node has lost its links to two others; excluding it keeps more votes. */
 static void gpe_clique_select__most_votes_stay(void **state)
 {
 	struct u_net *net = members(6);
@@ -319,9 +314,7 @@ static void gpe_clique_select__most_votes_stay(void **state)
 	u_free(net);
 }
 
-/*
- * Many links are bad, so there are many choices. The search ends all the same.
- */
+/* The search terminates when many broken links create many cliques. */
 static void gpe_clique_select__bounded(void **state)
 {
 	struct u_net *net = members(8);
@@ -329,7 +322,7 @@ static void gpe_clique_select__bounded(void **state)
 	u32 i, k;
 
 	(void)state;
-	/* No three of these seven nodes hear each other. */
+	/* These seven nodes contain no clique of three. */
 	for (i = 1; i < 8; i++)
 		for (k = 1; k < 8; k++)
 			if ((i + k) % 2 == 0 && i != k)
@@ -346,7 +339,7 @@ static void gpe_clique_select__bounded(void **state)
 	u_free(net);
 }
 
-/* Each hears a quorum, but there is none in which all hear each other. */
+/* Every node reaches a quorum, but no clique is a quorum. */
 static void gpe_has_quorum__all_have_to_hear_each_other(void **state)
 {
 	struct u_net *net = members(5);
@@ -375,9 +368,7 @@ static void gpe_has_quorum__all_have_to_hear_each_other(void **state)
 	u_free(net);
 }
 
-/*
- * A senior that only one other node hears cannot lead, so no node waits for it.
- */
+/* No node waits for a senior that has only one link and so cannot lead. */
 static void gpe_unheard_leads__not_without_a_quorum(void **state)
 {
 	struct u_net *net = members(5);
@@ -391,7 +382,7 @@ static void gpe_unheard_leads__not_without_a_quorum(void **state)
 	u_free(net);
 }
 
-/* A node that hears no other starts no ballot, even if all hear it. */
+/* A node that receives nothing starts no ballot, even if its packets arrive. */
 static void gpe_ranks_reachable__deaf_node_starts_no_ballot(void **state)
 {
 	struct u_net *net = members(3);
@@ -409,8 +400,8 @@ static void gpe_ranks_reachable__deaf_node_starts_no_ballot(void **state)
 }
 
 /*
- * Nor does a node that hears all others and is not heard. It may start one
- * before the others have said that they do not hear it.
+ * A node whose packets are all lost starts at most one ballot, before the
+ * heartbeats of its peers report the loss.
  */
 static void gpe_ranks_reachable__mute_node_starts_no_ballot(void **state)
 {
@@ -428,7 +419,7 @@ static void gpe_ranks_reachable__mute_node_starts_no_ballot(void **state)
 	u_free(net);
 }
 
-/* Heartbeats overtake the decision by (arg) nanoseconds. */
+/* Delay INSTALL by filter_arg ns, so that heartbeats overtake it. */
 static void late_install(struct u_net *net, u32 from, u32 to,
 			 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -439,8 +430,7 @@ static void late_install(struct u_net *net, u32 from, u32 to,
 }
 
 /*
- * A node that hears of the next epoch asks for the decision, and starts no
- * ballot.
+ * A node that sees the next epoch requests the decision, and starts no ballot.
  */
 static void gpe_led_by_other__next_epoch_is_heard_first(void **state)
 {
@@ -462,17 +452,14 @@ static void gpe_led_by_other__next_epoch_is_heard_first(void **state)
 	u_free(net);
 }
 
-/*
- * A node that does not hear another one any more tells the others at once, so
- * that the next in rank need not wait.
- */
+/* A lost peer is reported at once, so the next in rank need not wait. */
 static void gpe_path_set_up__junior_takes_over_at_once(void **state)
 {
 	struct u_net *net = members(3);
 	u32 a = at_rank(net, 0), b = at_rank(net, 1), c = at_rank(net, 2);
 
 	(void)state;
-	/* Both others notice the death at about the same time. */
+	/* Both survivors detect the crash at about the same time. */
 	u_kill(net, a);
 	u_wait(net, !net->node[b].engine->path[a].up &&
 		    !net->node[c].engine->path[a].up, 500);
@@ -481,7 +468,7 @@ static void gpe_path_set_up__junior_takes_over_at_once(void **state)
 	u_free(net);
 }
 
-/* The best choice is without the senior, so the senior cannot propose it. */
+/* The best clique excludes the senior, so another node must propose. */
 static void gpe_is_preferred_leader__best_connected_leads(void **state)
 {
 	struct u_net *net = members(5);
@@ -585,10 +572,7 @@ static void gpe_cluster_suspend__minority_is_told_and_comes_back(void **state)
 	u_free(net);
 }
 
-/*
- * A node is cut off for less time than the others need to go on. Nothing
- * changes.
- */
+/* A partition shorter than the detection time changes nothing. */
 static void gpe_cluster_suspend__healed_in_time(void **state)
 {
 	struct u_net *net = members(3);
@@ -607,7 +591,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 	u_free(net);
 }
 
-/* All are suspended, and then a quorum hears each other again. */
+/* All nodes are suspended, and then the partition heals. */
 static void gpe_cluster_suspend__all_apart_and_together_again(void **state)
 {
 	struct u_net *net = members(3);
@@ -714,7 +698,7 @@ static void gpe_flap_account__comes_and_goes(void **state)
 	u_free(net);
 }
 
-/* There are two chains, which is possible only with wrong settings. */
+/* A split brain, caused by expected votes that are set too low. */
 static void gpe_foreign__fewer_votes_yield(void **state)
 {
 	struct u_net *net = u_new(3);
@@ -739,9 +723,9 @@ static void gpe_foreign__fewer_votes_yield(void **state)
 }
 
 /*
- * A node with most of the votes restarts, and its wall clock has lost an hour, as on
- * boards without a battery. It does not hear the other node, and begins a new chain,
- * whose epoch has a lower number. The other node has to see that this chain goes on.
+ * A node with a majority of the votes restarts with its wall clock an hour
+ * behind, as on boards without a battery. While partitioned it forms a new
+ * component with a lower epoch number. The other node must still yield to it.
  */
 static void gpe_begun_anew__wall_clock_is_slow(void **state)
 {
@@ -756,7 +740,7 @@ static void gpe_begun_anew__wall_clock_is_slow(void **state)
 		u_start(net, i);
 	}
 	u_wait(net, u_one_view(net, 3), 5000);
-	/* It goes on alone, and nobody else learns the number of that epoch. */
+	/* Node 1 continues alone, in an epoch that node 0 never sees. */
 	u_isolate(net, 1, true);
 	u_wait(net, u_one_view(net, 2), 5000);
 	alone = net->node[1].engine->ctx.ep.epoch;
@@ -803,8 +787,7 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 }
 
 /*
- * Nodes have promised a ballot, and its leader restarts. Now it has no seat in
- * the epoch.
+ * The proposer restarts after the promises, and so is no longer in the epoch.
  */
 static void gpe_led_by_other__leader_restarts(void **state)
 {
@@ -815,7 +798,7 @@ static void gpe_led_by_other__leader_restarts(void **state)
 	u_wait(net, u_state_is(net, 1, GPE_ST_WEDGED) &&
 		    u_state_is(net, 2, GPE_ST_WEDGED), 2000);
 	u_kill(net, 0);
-	/* The next in rank does not hear of the restart, and waits. */
+	/* The next in rank misses the restart, and waits. */
 	u_link(net, 0, 1, false);
 	u_start(net, 0);
 	u_run(net, 500 * U_MS);
@@ -825,7 +808,7 @@ static void gpe_led_by_other__leader_restarts(void **state)
 	u_free(net);
 }
 
-/* Node (arg) asks for votes, and that is lost. */
+/* Drop the ACCEPT packets of node filter_arg. */
 static void vote_lost(struct u_net *net, u32 from, u32 to,
 		      const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -835,10 +818,9 @@ static void vote_lost(struct u_net *net, u32 from, u32 to,
 }
 
 /*
- * Four of five nodes are suspended, two by two. The senior of one half has
- * accepted a formation with the fifth node, and nothing came of it. Then the
- * other three meet, and the old chain goes on. The senior has left that chain,
- * and has to come back.
+ * Four of five nodes are suspended in two pairs. The senior of one pair accepts
+ * a formation with the fifth node, which fails. The other three then continue
+ * the old component. The senior has left it, and must rejoin.
  */
 static void
 gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
@@ -885,10 +867,7 @@ static void no_ready(struct u_net *n, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * A ballot waits for a newcomer that has restarted. It goes on at once, and not
- * after a second.
- */
+/* A ballot whose newcomer has restarted is retried without a flush timeout. */
 static void gpe_flush_gone__ballot_goes_on(void **state)
 {
 	struct u_net *net = u_cluster(3);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The states of a node: alone, fresh, in a view, wedged, suspended, stopped. */
+/*
+ * Node state machine: singleton, joining, normal, wedged, suspended, stopped.
+ */
 #include "lib/cluster.h"
 
 static struct u_sock *s[U_NODES];
@@ -73,7 +75,7 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	u_free(net);
 }
 
-/* A node without peers becomes a cluster of one. Its first peer ends that. */
+/* A node without peers forms a singleton cluster, until it gets a peer. */
 static void
 gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
 {
@@ -141,10 +143,7 @@ static void no_install(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * A view is decided, and one node is not told. It asks, and follows as an old
- * node.
- */
+/* A node that misses INSTALL requests the decision, and remains a survivor. */
 static void gpe_cluster_catch_up__asks_what_was_decided(void **state)
 {
 	struct u_net *net = members(4);
@@ -168,10 +167,7 @@ static void gpe_cluster_catch_up__asks_what_was_decided(void **state)
 	u_free(net);
 }
 
-/*
- * A node is cut off when a view with it is decided. Later it goes on in that
- * view.
- */
+/* A node is partitioned while its view is decided, and installs it later. */
 static void gpe_install_old__suspended_goes_on_as_a_survivor(void **state)
 {
 	struct u_net *net = members(4);

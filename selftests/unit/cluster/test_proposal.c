@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Proposals of a leader: ranks, and the cut that survivors agree on. */
+/* Proposals: the ranks of the next view, and the cut. */
 #include "lib/cluster.h"
 
 static struct u_sock *s[U_NODES];
@@ -26,9 +26,7 @@ static void to_one(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * A node dies, and only one of the others has its messages. Then all get them.
- */
+/* All survivors deliver the messages that only one of them had received. */
 static void gpe_cut_make__what_one_survivor_holds_counts(void **state)
 {
 	u32 from, holder, i, n;
@@ -134,7 +132,7 @@ static void gpe_propose_newcomers__restart_is_another_node(void **state)
 	u_free(net);
 }
 
-/* ---- a little of everything, at random times ---- */
+/* ---- joins, leaves and a crash at random times ---- */
 
 static void storm(struct u_net *net, u32 from, u32 to,
 		  const struct gpe_shim_buf *buf, struct u_fate *fate)

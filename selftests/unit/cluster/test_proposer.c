@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Ballots in which a node dies, or packets are lost, at each point. */
+/* Paxos proposer: crashes and packet loss at every point of a ballot. */
 #include "lib/cluster.h"
 
 static struct u_sock *s[U_NODES];
@@ -49,9 +49,7 @@ static void lossy(struct u_net *net, u32 from, u32 to,
 	fate->copies = 0;
 }
 
-/*
- * Waits until all nodes that run are one view, and get each other's messages.
- */
+/* Wait until all live nodes share a view and exchange messages. */
 static void settled(struct u_net *net, u64 tag)
 {
 	u32 mask = 0, i, k;
@@ -146,7 +144,7 @@ static void gpe_ballot_repeat__each_packet_lost(void **state)
 	}
 }
 
-/* Packets are lost while a cluster forms, and while a newcomer is let in. */
+/* Packets are lost during a formation and during an admission. */
 static void gpe_ballot_repeat__each_packet_lost_at_the_start(void **state)
 {
 	enum gpe_pkt_type type;
@@ -168,7 +166,7 @@ static void gpe_ballot_repeat__each_packet_lost_at_the_start(void **state)
 	}
 }
 
-/* A newcomer that is proposed and dies does not hold the others up. */
+/* A proposed newcomer that crashes does not block the cluster. */
 static void gpe_flush_expired__newcomer_dies(void **state)
 {
 	struct u_net *net = u_new(4);
@@ -196,10 +194,7 @@ static void gpe_flush_expired__newcomer_dies(void **state)
 	u_free(net);
 }
 
-/*
- * All nodes start a ballot at once. The highest number wins, and no node is
- * stuck.
- */
+/* Dueling proposers: the highest ballot wins, and no node is left wedged. */
 static void gpe_proposer_rx_nack__two_leaders(void **state)
 {
 	struct u_net *net = members(5);
@@ -209,7 +204,7 @@ static void gpe_proposer_rx_nack__two_leaders(void **state)
 	(void)state;
 	for (i = 0; i < 5; i++)
 		u_event(net, i, &ev);
-	/* All begin at the same moment, as if it was their turn. */
+	/* Bypass the election and start all ballots at the same time. */
 	u_kill(net, at_rank(net, 4));
 	for (i = 0; i < 5; i++) {
 		struct gpe_node *e = net->node[i].engine;
@@ -227,7 +222,7 @@ static void gpe_proposer_rx_nack__two_leaders(void **state)
 	u_free(net);
 }
 
-/* Repairs never arrive at one node, so the next ballot is without it. */
+/* Drop all DATA to one node, so that it cannot complete the flush. */
 static void no_repairs(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {

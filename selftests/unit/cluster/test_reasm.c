@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Blobs: references, comparison, and packets about blobs that were not asked
- * for.
- */
+/* Blobs and their reassembly: references, limits and unsolicited packets. */
 #include "lib/packets.h"
 
 static void gpe_blob_new__limits(void **state)
@@ -47,7 +44,7 @@ static void gpe_blob_set__references(void **state)
 	assert_int_equal(gpe_shim_allocs, 0);
 }
 
-/* Sends a packet from node @from to node 0. */
+/* Inject a Paxos packet from node @from into node 0. */
 static void send_from(struct u_net *net, u32 from, enum gpe_pkt_type type,
 		      struct gpe_pkt_ballot v)
 {
@@ -89,7 +86,7 @@ static void gpe_paxos_msg_rx__not_asked_for(void **state)
 			send_view(net, GPE_PK_PART, v);
 	}
 	assert_true(u_count(net, 0, GPE_CNT_DROP_STATE) - was >= 3);
-	/* Blobs that were not asked for take no memory. */
+	/* Unsolicited blobs allocate no memory. */
 	assert_int_equal(gpe_shim_allocs, allocs);
 	send_view(net, GPE_PK_READY, small);
 	send_view(net, GPE_PK_ACCEPTED, small);
@@ -107,7 +104,7 @@ static void gpe_paxos_msg_rx__not_asked_for(void **state)
 	u_free(net);
 }
 
-/* The assembly by which node 0 fetches from node @from. */
+/* Return node 0's reassembly for the path to node @from. */
 static const struct gpe_reasm *fetches(struct u_net *net, u32 from)
 {
 	struct gpe_node *node = net->node[0].engine;
@@ -120,10 +117,7 @@ static const struct gpe_reasm *fetches(struct u_net *net, u32 from)
 	return NULL;
 }
 
-/*
- * All nodes tell a node what was decided. It fetches that from one of them, and from
- * others as well only if that takes long.
- */
+/* All nodes offer a decision. Sources are added only while all are slow. */
 static void gpe_reasm_is_redundant__few_copies(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
@@ -151,7 +145,7 @@ static void gpe_reasm_is_redundant__few_copies(void **state)
 	u_free(net);
 }
 
-/* Damaged control packets do not break up a cluster. */
+/* Corrupt control packets do not break up a cluster. */
 static void gpe_paxos_msg_rx__damaged(void **state)
 {
 	struct u_net *net = u_cluster(3);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Nodes that are found, and not configured. */
+/* Discovery of unconfigured nodes. */
 #include "lib/cluster.h"
 
 enum { WALL = 1700000000 };
 
-/* A node without peers. With @finding, its bearer finds other nodes. */
+/* Create a node without peers, whose bearer discovers if @discovering. */
 static struct u_net *alone(u32 finding)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
@@ -18,9 +18,7 @@ static struct u_net *alone(u32 finding)
 	return net;
 }
 
-/*
- * A datagram from another node of the same cluster. Tests change some fields.
- */
+/* A datagram from another node of the same cluster. */
 struct word {
 	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
 	u32 len;
@@ -40,10 +38,7 @@ static struct word word(struct u_net *net, enum gpe_pkt_type type)
 	return w;
 }
 
-/*
- * Delivers it from an address that is no path. Returns whether that has to
- * become one.
- */
+/* Deliver @w from an unknown address. Return true if a path is requested. */
 static bool found(struct u_net *net, const struct word *w)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET };
@@ -105,7 +100,7 @@ static void add(struct u_net *net, u32 path, bool is_found)
 	u_event(net, 0, &ev);
 }
 
-/* A known node is heard by its heartbeats. Its HELLO proves nothing. */
+/* A HELLO neither identifies the node on a path nor proves that it is alive. */
 static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 {
 	struct u_net *net = alone(1);
@@ -119,7 +114,7 @@ static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 	u_free(net);
 }
 
-/* Does the engine ask to remove this path within @ms? */
+/* Return true if the engine expires @path within @ms. */
 static bool lost(struct u_net *net, u32 path, u32 ms)
 {
 	u64 end = net->now + ms * U_MS;
@@ -148,9 +143,7 @@ static void gpe_discovery_expire__silent_paths_are_dropped(void **state)
 	add(net, 3, true);
 	assert_false(lost(net, 3, 9900));
 	assert_true(lost(net, 3, 500));
-	/* A node that has said who it is stays longer, a configured one for
-	 * ever.
-	 */
+	/* An identified path lasts longer; a configured one never expires. */
 	p->id = 77;
 	p->inc = 777;
 	p->heard_ns = net->now;

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Several paths to one node: which one is taken, and whether data gets through.
- */
+/* Path failover and black hole detection. */
 #include "lib/cluster.h"
 
-/* @n nodes on two networks, with a member each. */
+/* Create @n nodes on two networks, each with one member. */
 static struct u_net *two_ways(u32 n, struct u_sock **s)
 {
 	struct u_net *net = u_new(n);
@@ -27,7 +25,7 @@ static u64 views(struct u_net *net)
 	return u_count(net, 0, GPE_CNT_VIEW_CHANGES);
 }
 
-/* Two members send a message each, and both arrive within @ms. */
+/* Send one message in each direction, and expect both within @ms. */
 static void talk(struct u_net *net, struct u_sock **s, u64 tag, u32 ms)
 {
 	u_push(net, s[0], GPE_TOTAL, 3000, tag);
@@ -48,10 +46,7 @@ static u8 taken(struct u_net *net, u32 i, u32 rank)
 	return net->node[i].engine->ctx.ep.nodes[rank].path;
 }
 
-/*
- * When a network fails, the other one is taken long before the detection time
- * is over.
- */
+/* Failover completes before the detection time has passed. */
 static void gpe_failover_check_silent__another_network(void **state)
 {
 	struct u_sock *s[2];
@@ -65,7 +60,7 @@ static void gpe_failover_check_silent__another_network(void **state)
 	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
 	assert_string_equal(why(net, 0, 1),
 			    "was silent while another way was not");
-	/* The first network is not taken again at its first heartbeat. */
+	/* The recovered network stays in hold-down. */
 	net->dead = 0;
 	u_run(net, 1000 * U_MS);
 	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
@@ -78,7 +73,7 @@ static void gpe_failover_check_silent__another_network(void **state)
 	u_free(net);
 }
 
-/* One network after the other fails, each when the other one is just back. */
+/* The networks fail in turn, each just after the other has recovered. */
 static void gpe_failover_check_silent__one_after_the_other(void **state)
 {
 	struct u_sock *s[2];
@@ -99,7 +94,7 @@ static void gpe_failover_check_silent__one_after_the_other(void **state)
 	u_free(net);
 }
 
-/* The host says at once that there is no way. */
+/* A link-down report from the host causes an immediate failover. */
 static void gpe_detect_update_peer__cut(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -120,7 +115,7 @@ static void gpe_detect_update_peer__cut(void **state)
 	u_free(net);
 }
 
-/* Data is lost from node 0 to node 1, by the networks in @filter_arg. */
+/* Drop DATA from node 0 to node 1 on the networks in the mask filter_arg. */
 static void eats(struct u_net *net, u32 from, u32 to,
 		 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -141,7 +136,7 @@ static void gpe_failover_stall__another_network(void **state)
 	talk(net, s, 100, 1500);
 	assert_int_equal(u_count(net, 0, GPE_CNT_BLACKHOLES), 1);
 	assert_string_equal(why(net, 0, 1), "heard, but data sent there is lost");
-	/* The path is tried, and is taken again when data gets through. */
+	/* Data probes restore the path once it carries data again. */
 	u_run(net, 5000 * U_MS);
 	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
 	net->filter_arg = 0;
@@ -153,10 +148,7 @@ static void gpe_failover_stall__another_network(void **state)
 	u_free(net);
 }
 
-/*
- * Data gets through on no network. One of the two nodes is left out, and comes
- * back when that is over.
- */
+/* All paths are black holes: one node is excluded until they recover. */
 static void gpe_failover_stall__no_network_carries_data(void **state)
 {
 	struct u_sock *s[3];
@@ -184,10 +176,7 @@ static void still(struct gpe_node *node, u32 rank)
 	gpe_failover_check_stalled(node);
 }
 
-/*
- * A node may say that it takes in no data now. Then neither it nor the path is
- * at fault.
- */
+/* A stall is not the path's fault while the peer has paused data reception. */
 static void gpe_failover_check_stalled__not_while_it_holds(void **state)
 {
 	struct u_sock *s[2];
@@ -208,7 +197,7 @@ static void gpe_failover_check_stalled__not_while_it_holds(void **state)
 	u_free(net);
 }
 
-/* Datagrams above 600 bytes are lost. As pieces of 548 bytes they arrive. */
+/* Drop datagrams above 600 bytes, unless they are fragmented to fit. */
 static void small_only(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -217,7 +206,7 @@ static void small_only(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* Runs for @ms. Like a host, it then sends larger datagrams in pieces. */
+/* Run for @ms, applying PMTU clamps as the host would. */
 static void host_narrows(struct u_net *net, u32 ms)
 {
 	u64 end = net->now + ms * U_MS;

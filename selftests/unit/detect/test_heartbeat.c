@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Which node is behind a path, which nodes are silent, and when a node is in
- * doubt.
- */
+/* Failure detector: node identification, suspicion and revalidation. */
 #include "lib/cluster.h"
 #include "detect/path.h"
 
@@ -31,7 +28,7 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, 7), 5000);
-	net->node[3].cfg.id = 2;	/* that of node 1 */
+	net->node[3].cfg.id = 2;	/* same id as node 1 */
 	u_start(net, 3);
 	u_run(net, 3000 * U_MS);
 	assert_true(u_state_is(net, 3, GPE_ST_JOINING));
@@ -40,7 +37,7 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	for (i = 0; i < 4; i++)
 		assert_true(u_count(net, i, GPE_CNT_DROP_DUP_ID) > 0);
 	assert_true(u_one_view(net, 7));
-	/* All know between which addresses the conflict is. */
+	/* Every node reports the duplicate id on the conflicting path. */
 	for (i = 0; i < 4; i++) {
 		u32 there = i == 3 ? 1 : 3;
 
@@ -48,7 +45,7 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 					       &info), 0);
 		assert_int_equal(info.dup_id, 2);
 	}
-	/* When the other node is gone, the id is free. */
+	/* The id becomes free when its first user leaves. */
 	u_goodbye(net, 1);
 	u_run(net, 10 * U_MS);
 	u_kill(net, 1);
@@ -62,7 +59,7 @@ static void gpe_path_identify__two_newcomers_of_one_id(void **state)
 	u32 i, in;
 
 	(void)state;
-	net->node[3].cfg.id = 3;	/* that of node 2 */
+	net->node[3].cfg.id = 3;	/* same id as node 2 */
 	for (i = 0; i < 4; i++) {
 		net->node[i].cfg.expected_votes = 3;
 		u_start(net, i);
@@ -71,7 +68,7 @@ static void gpe_path_identify__two_newcomers_of_one_id(void **state)
 	in = u_state_is(net, 2, GPE_ST_NORMAL) +
 	     u_state_is(net, 3, GPE_ST_NORMAL);
 	assert_true(in <= 1);
-	/* When one of them is gone, the other one is let in at the latest. */
+	/* Once one duplicate is gone, the other must be admitted. */
 	u_kill(net, u_state_is(net, 2, GPE_ST_NORMAL) ? 3 : 2);
 	u_wait(net, net->node[0].engine->ctx.ep.n == 3, 10000);
 	u_free(net);
@@ -95,9 +92,7 @@ static void gpe_wire_decode__other_cluster_is_dropped(void **state)
 	u_free(net);
 }
 
-/*
- * A node restarts at once. Its old incarnation counts as dead without any wait.
- */
+/* A quick restart ends the old incarnation without a suspicion timeout. */
 static void gpe_path_leave__restart_is_noticed_at_once(void **state)
 {
 	struct u_net *net = members(3);
@@ -131,14 +126,12 @@ static void gpe_hb_late__buckets(void **state)
 
 	(void)state;
 	assert_int_equal(GPE_CNT_HB_LATER - GPE_CNT_HB_64US, GPE_HB_LATE_N - 1);
-	/* All packets take the same time here, so no heartbeat is late. */
+	/* The latency is constant, so no heartbeat is delayed. */
 	before = beats_late(net, 0, 0, 0);
 	u_run(net, 1000 * U_MS);
 	assert_in_range(beats_late(net, 0, 0, 0) - before, 18, 22);
 	assert_int_equal(beats_late(net, 0, 8, GPE_HB_LATE_N - 1), 0);
-	/* Node 1 stands still. Its next heartbeat is late by that time, less
-	 * one period.
-	 */
+	/* A pause delays the next heartbeat by its length less one interval. */
 	all = beats_late(net, 0, 0, GPE_HB_LATE_N - 1);
 	net->node[1].paused_until = net->now + 140 * U_MS;
 	u_run(net, 300 * U_MS);
@@ -194,7 +187,7 @@ static void gpe_check__loss_is_no_death(void **state)
 	u_free(net);
 }
 
-/* ---- doubt ---- */
+/* ---- revalidation ---- */
 
 static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 {
@@ -205,7 +198,7 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 	(void)state;
 	was = u_count(net, 1, GPE_CNT_REVALIDATIONS);
 	net->node[1].skew += 10000 * U_MS;
-	/* A message that is sent first has to wait for an answer as well. */
+	/* A send that is the first event after the pause must block too. */
 	net->cut[1][0] = true;
 	net->cut[1][2] = true;
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), -EAGAIN);
@@ -217,7 +210,7 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 	u_push(net, s[0], GPE_FIFO, 10, 2);
 	u_run(net, 20 * U_MS);
 	assert_false(u_got(s[1], 2));
-	/* So far no node has heard its question. */
+	/* No peer has received a revalidation probe so far. */
 	wakes = s[1]->host->wakes;
 	net->cut[1][0] = false;
 	net->cut[1][2] = false;
@@ -254,8 +247,8 @@ static void gpe_detect_on_time__asleep_and_the_others_went_on(void **state)
 }
 
 /*
- * The votes for the first view arrive while its leader stands still. When it
- * wakes it finds them, but the others may have gone on: it asks them first.
+ * The votes for the first view arrive while the proposer is paused. On resuming
+ * it must revalidate, because the others may have left that view.
  */
 static void gpe_detect_on_time__a_decision_that_waited(void **state)
 {
@@ -281,7 +274,7 @@ static void gpe_detect_on_time__a_decision_that_waited(void **state)
 	u_free(net);
 }
 
-/* All stand still together: nothing was decided meanwhile. */
+/* All nodes pause together, so nothing is decided meanwhile. */
 static void gpe_detect_on_time__all_asleep(void **state)
 {
 	struct u_net *net = members(3);
@@ -338,7 +331,7 @@ static void gpe_detect_update_peer__removed_and_added(void **state)
 	ev.peer.mtu = 1472;
 	u_event(net, 0, &ev);
 	u_wait(net, u_one_view(net, 7), 20000);
-	/* A path that is out of range changes nothing. */
+	/* An out-of-range path is ignored. */
 	ev.peer.path = GPE_PATHS_MAX;
 	u_event(net, 0, &ev);
 	ev.type = GPE_EV_PEER_DEL;
@@ -365,9 +358,7 @@ static void gpe_pmtu_update_frag_len__least_of_all_paths(void **state)
 	u_event(net, 0, &ev);
 	assert_int_equal(net->node[0].engine->ctx.frag_len, (1250 - 136) & ~7);
 	net->node[0].mtu = 1250;
-	/* Messages that were cut into fragments of the old size
-	 * still arrive.
-	 */
+	/* Messages with the old fragment size still arrive. */
 	u_push(net, s[0], GPE_TOTAL, 50000, 1);
 	u_push(net, s[1], GPE_TOTAL, 50000, 2);
 	u_wait(net, u_got(s[2], 1) && u_got(s[2], 2), 1000);
@@ -385,7 +376,7 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	u32 len;
 
 	(void)state;
-	/* The node's own packet comes back. */
+	/* A looped-back packet. */
 	len = gpe_wire_open(&net->node[0].engine->ctx, p, GPE_PK_GOODBYE, 0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
@@ -401,7 +392,7 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_INC) - other, 2);
-	/* Stream data of the epoch before. */
+	/* Stream data of the previous epoch. */
 	e->ctx.ep.epoch--;
 	len = gpe_wire_open(&e->ctx, p, GPE_PK_ACK, 0);
 	e->ctx.ep.epoch++;
@@ -431,7 +422,7 @@ static void keep_beat(struct u_net *net, u32 from, u32 to,
 	memcpy(beat, buf->data, buf->len);
 }
 
-/* One damaged epoch number must not use up the numbers of all later epochs. */
+/* A corrupt epoch number must not exhaust the number space. */
 static void gpe_epoch_heard__not_from_the_far_future(void **state)
 {
 	struct u_net *net = members(4);
@@ -445,7 +436,7 @@ static void gpe_epoch_heard__not_from_the_far_future(void **state)
 	net->filter = NULL;
 	put_unaligned_be64(GPE_EPOCH_LIMIT - 1, beat + GPE_WIRE_HDR);
 	u_inject(net, 0, 1, beat, beat_len);
-	/* The number of a cluster whose clocks are ahead by some years. */
+	/* A plausible number: the clocks of a cluster are a few years ahead. */
 	put_unaligned_be64(gpe_wall(e) + GPE_EPOCH_AHEAD / 2,
 			   beat + GPE_WIRE_HDR);
 	u_inject(net, 0, 1, beat, beat_len);
@@ -456,9 +447,7 @@ static void gpe_epoch_heard__not_from_the_far_future(void **state)
 	u_free(net);
 }
 
-/*
- * If the wall clock is set to the year 2200, there are numbers for epochs left.
- */
+/* A wall clock in the year 2200 still leaves epoch numbers available. */
 static void gpe_wall__far_in_the_future(void **state)
 {
 	struct u_net *net = u_new(2);

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* For how long a node that is cut off goes on writing the total order. */
+/* Sequencer lease: how long a partitioned node extends the total order. */
 #include "lib/cluster.h"
 
-/*
- * A group with a member on each node. Returns that of rank 0, which writes the
- * order.
- */
+/* Join a group on every node. Return the member on the sequencer. */
 static struct u_sock *group_on_all(struct u_net *net)
 {
 	struct u_sock *s[U_NODES], *first = NULL;
@@ -22,8 +19,7 @@ static struct u_sock *group_on_all(struct u_net *net)
 }
 
 /*
- * Tries to send. False: it has to wait for the view, which includes the right
- * to write the order.
+ * Try to send. Return false if blocked on the view, which includes the lease.
  */
 static bool may_send(struct u_net *net, struct u_sock *s, u8 level)
 {
@@ -45,13 +41,11 @@ static void gpe_lease_update__ends_before_the_others_go_on(void **state)
 	u_isolate(net, i, true);
 	cut = net->now;
 	u_wait(net, !may_send(net, s, GPE_TOTAL), 1000);
-	/* The node notices only at its next event that the time is over. */
+	/* The node notices the expiry only at its next event. */
 	assert_in_range(net->now - cut, U_DETECT_NS / 4,
 			U_DETECT_NS / 2 + 20 * U_MS);
 	assert_false(u_one_view(net, others));
-	/* Messages that need no place in the total order are accepted as
-	 * before.
-	 */
+	/* Messages outside the total order need no lease. */
 	assert_true(may_send(net, s, GPE_FIFO));
 	u_wait(net, u_one_view(net, others), 1000);
 	assert_in_range(net->now - cut, U_DETECT_NS / 2, 2 * U_DETECT_NS);
@@ -59,10 +53,7 @@ static void gpe_lease_update__ends_before_the_others_go_on(void **state)
 	u_free(net);
 }
 
-/*
- * Was the sender woken since the last call, and can it send now? There are
- * other reasons to wake a sender.
- */
+/* Return true if the sender was woken since the last call and can now send. */
 static bool woken_to_send(struct u_net *net, struct u_sock *s, u32 *wakes)
 {
 	if (s->host->wakes == *wakes)
@@ -90,7 +81,7 @@ static void gpe_lease_update__heard_again_in_time(void **state)
 	u_free(net);
 }
 
-/* The others remove the sequencer from their peers. Their word holds all the same. */
+/* Grants stay valid when the sequencer is removed from the peer lists. */
 static void gpe_lease_granted_until__peer_removed(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -108,7 +99,7 @@ static void gpe_lease_granted_until__peer_removed(void **state)
 	u_free(net);
 }
 
-/* Another node answers at the sequencer's address. The others wait for its lease. */
+/* Grants stay valid when another node takes the sequencer's address. */
 static void gpe_lease_granted_until__address_taken(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -127,10 +118,7 @@ static void gpe_lease_granted_until__address_taken(void **state)
 	u_free(net);
 }
 
-/*
- * The senior of two can decide the next view alone, so it needs no word of the
- * other.
- */
+/* The senior of two nodes is a quorum by itself, and needs no grant. */
 static void gpe_lease_update__senior_of_two(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -156,7 +144,7 @@ static void slowly(struct u_net *net, u32 from, u32 to,
 	fate->delay_ns = 60 * U_MS;
 }
 
-/* No answer can come in time, and the order is written all the same. */
+/* Ordering continues on paths that are too slow for any grant to be in time. */
 static void gpe_backed_at__answers_take_longer(void **state)
 {
 	struct u_net *net = u_cluster(3);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Which addresses belong to one node, and how many nodes there are. */
+/* Multihoming: alias detection and the count of expected votes. */
 #include "lib/cluster.h"
 
-/* A node with a bearer; its peers are what the test adds. */
+/* Create a node with a bearer and no peers. */
 static struct u_net *alone(void)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
@@ -15,7 +15,7 @@ static struct u_net *alone(void)
 	return net;
 }
 
-/* @of: number of the node that it belongs to by the settings, 0: none */
+/* Add @path. Paths with an equal nonzero @config_id are one configured node. */
 static void add(struct u_net *net, u32 path, u32 of)
 {
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -34,7 +34,7 @@ static void del(struct u_net *net, u32 path)
 	u_event(net, 0, &ev);
 }
 
-/* Node @id is heard there. */
+/* Identify the node on @path, as a heartbeat would. */
 static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 {
 	struct gpe_node *node = net->node[0].engine;
@@ -72,12 +72,10 @@ static void gpe_multihome_count_nodes__heard_at_two_addresses(void **state)
 	learn(net, 6, 7, 70);
 	assert_int_equal(expected(net), 3);
 	assert_int_equal(first(net, 6), 4);
-	/* The node restarts, and is heard at one of them: it is
-	 * still one node.
-	 */
+	/* A restart seen on one alias keeps the alias set. */
 	learn(net, 6, 7, 71);
 	assert_int_equal(expected(net), 3);
-	/* Another node has that address now, and then no node. */
+	/* Another node takes the address; then an alias is removed. */
 	learn(net, 6, 8, 80);
 	assert_int_equal(expected(net), 4);
 	assert_int_equal(first(net, 6), 6);
@@ -89,8 +87,8 @@ static void gpe_multihome_count_nodes__heard_at_two_addresses(void **state)
 }
 
 /*
- * A node restarts at an address that another one had. So its old address may
- * belong to a third node, though the id heard there last is the same.
+ * A node restarts at another node's address. Its old address may now belong to
+ * a third node, although the id last seen there is the same.
  */
 static void
 gpe_multihome_count_nodes__old_address_of_a_node_that_moved(void **state)
@@ -120,27 +118,23 @@ static void gpe_multihome_count_nodes__configured_together(void **state)
 	add(net, 4, 6);
 	assert_int_equal(expected(net), 3);
 	assert_int_equal(first(net, 4), 3);
-	/* One node is heard at an address of each pair, so all four belong to
-	 * it.
-	 */
+	/* One node appears in both pairs, so all four are aliases. */
 	learn(net, 2, 7, 70);
 	learn(net, 3, 7, 70);
 	assert_int_equal(expected(net), 2);
 	assert_int_equal(first(net, 4), 1);
-	/* Another node is heard at one of them, which counts more than the
-	 * settings.
-	 */
+	/* A second node on an alias overrides the configuration. */
 	learn(net, 3, 8, 80);
 	assert_int_equal(expected(net), 3);
 	learn(net, 4, 9, 90);
 	assert_int_equal(expected(net), 4);
-	/* The settings have changed. */
+	/* The configuration is corrected. */
 	add(net, 4, 0);
 	assert_int_equal(expected(net), 4);
 	u_free(net);
 }
 
-/* A probe that comes by path 1 from the node itself. */
+/* Inject a looped-back probe on path 1. */
 static void own_probe(struct u_net *net, u64 nonce)
 {
 	struct gpe_node *node = net->node[0].engine;
@@ -163,7 +157,7 @@ static void gpe_multihome_check_own__only_its_own_probes(void **state)
 	add(net, 2, 3);
 	add(net, 3, 4);
 	assert_int_equal(expected(net), 3);
-	/* Any node could have made these probes. */
+	/* These nonces prove nothing: any node could have made them. */
 	own_probe(net, 1);
 	own_probe(net, node->ctx.now);
 	own_probe(net, (node->ctx.now + U_MS) ^ node->path[1].salt);
@@ -178,9 +172,7 @@ static void gpe_multihome_check_own__only_its_own_probes(void **state)
 	u_free(net);
 }
 
-/*
- * A node has used an address that belongs to its peer, and has given it back.
- */
+/* An address that was local for a while returns to the peer. */
 static void gpe_multihome_learn__its_old_owner_is_back(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -220,13 +212,11 @@ static void gpe_multihome_check_id__the_same_node_begins_anew(void **state)
 	add(net, 3, 0);
 	learn(net, 1, 7, 70);
 	learn(net, 2, 7, 70);
-	/* At any other address this would be another node. */
+	/* On a path that is not an alias, the id is a duplicate. */
 	assert_int_equal(claim(net, 3, 7, 71), GPE_ID_IN_USE);
 	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_UNDECIDED);
 	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_FREE);
-	/* The old incarnation is heard once more, and may be silent from then
-	 * on, or not.
-	 */
+	/* The old incarnation sends again, then falls silent, then resumes. */
 	node->ctx.now += 50 * U_MS;
 	node->path[2].heard_ns = node->ctx.now;
 	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_UNDECIDED);
@@ -238,7 +228,7 @@ static void gpe_multihome_check_id__the_same_node_begins_anew(void **state)
 	u_free(net);
 }
 
-/* An address was found whose node is heard at another one. */
+/* A discovered alias of a node in the view expires. */
 static void gpe_discovery_expire__second_address_of_a_node_in_view(void **state)
 {
 	struct u_net *net = u_cluster(2);

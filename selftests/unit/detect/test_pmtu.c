@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Paths that carry less than their hosts say. */
+/* Path MTU probing and black hole detection. */
 #include "lib/cluster.h"
 
-/* Two nodes. Datagrams above @filter_arg bytes to node 1 are lost. */
+/* Drop datagrams to node 1 that are larger than filter_arg bytes. */
 static void hole(struct u_net *net, u32 from, u32 to,
 		 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -11,9 +11,7 @@ static void hole(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * The new size that node 0 reports for its path to node 1 within @ms; 0: none.
- */
+/* Return the clamp that node 0 sets for node 1 within @ms, or 0. */
 static u32 narrowed(struct u_net *net, u32 ms)
 {
 	u64 end = net->now + ms * U_MS;
@@ -46,7 +44,7 @@ static void gpe_pmtu_tick__holes_are_found(void **state)
 	u_free(net);
 }
 
-/* Nothing at all gets through: that is not a matter of size. */
+/* Total loss is not loss by size. */
 static void gpe_pmtu_probe_acked__not_when_all_is_lost(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -83,9 +81,7 @@ static void gpe_pmtu_probe_send__full_size(void **state)
 	u_free(net);
 }
 
-/*
- * A path that is narrow anyway is not probed, nor is one whose node is silent.
- */
+/* Neither a path at the base MTU nor a silent path is probed. */
 static void gpe_pmtu_tick__only_if_needed(void **state)
 {
 	struct u_net *net = u_cluster(2);

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * How long answers may take, how long a node may be silent, and what follows
- * for nodes that wait.
- */
+/* RTT estimation, the suspicion timeout, and behavior on slow networks. */
 #include "lib/cluster.h"
 
 static void gpe_rtt_update__as_rfc_6298(void **state)
@@ -18,17 +15,13 @@ static void gpe_rtt_update__as_rfc_6298(void **state)
 	/* 7/8 of 80 and 1/8 of 160; 3/4 of 40 and 1/4 of 80. */
 	assert_int_equal(p.rtt.smoothed_ns, 90 * U_MS);
 	assert_int_equal(p.rtt.var_ns, 50 * U_MS);
-	/* If answers suddenly take much longer, a single one is enough to know
-	 * it.
-	 */
+	/* One long sample is enough to raise the RTO above it. */
 	gpe_rtt_update(&p, 2000 * U_MS);
 	assert_true(gpe_rtt_rto(&p) > 2000 * U_MS);
 	for (i = 0; i < 60; i++)
 		gpe_rtt_update(&p, 10 * U_MS);
 	assert_in_range(gpe_rtt_rto(&p), 10 * U_MS, 15 * U_MS);
-	/* If answers take a minute, the node still does not wait
-	 * for a minute.
-	 */
+	/* The RTO is capped. */
 	for (i = 0; i < 60; i++)
 		gpe_rtt_update(&p, 60000 * U_MS);
 	assert_int_equal(gpe_rtt_rto(&p), GPE_RTT_MAX_NS);
@@ -43,28 +36,30 @@ static void gpe_rtt_skewed_by_pause__pause_of_either_node(void **state)
 	node.ctx.cfg.detect_ns = 1000 * U_MS;
 	node.ctx.cfg.heartbeat_ns = 50 * U_MS;
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
-	/* The node itself was paused. A few milliseconds more do not matter. */
+	/*
+	 * A local pause explains the sample, give or take a few milliseconds.
+	 */
 	gpe_lag_record(&node, 6980 * U_MS);
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 8000 * U_MS));
-	/* An answer that is as fast as ever counts all the same. */
+	/* A normal sample still counts. */
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, U_MS));
-	/* It is the same for the first answer of a path. */
+	/* The first sample of a path is treated alike. */
 	p = (struct gpe_path){ 0 };
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 400 * U_MS));
 	p.rtt.smoothed_ns = U_MS;
 	node.ctx.now += 30000 * U_MS;
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 7000 * U_MS));
-	/* The other node was paused, and says so. */
+	/* The peer advertises a pause. */
 	p.hb.lag_ns = 3000 * U_MS;
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 3000 * U_MS));
-	/* A busy node is often a little late. */
+	/* The small lag of a busy node is part of the RTT. */
 	p.hb.lag_ns = 400 * U_MS;
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 }
 
-/* After a pause each answer still takes as long, so the path is slow. */
+/* Samples that remain long after a pause indicate a slow path. */
 static void gpe_rtt_skewed_by_pause__one_answer_after_the_other(void **state)
 {
 	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
@@ -75,7 +70,7 @@ static void gpe_rtt_skewed_by_pause__one_answer_after_the_other(void **state)
 	node.ctx.cfg.detect_ns = 200 * U_MS;
 	node.ctx.cfg.heartbeat_ns = 50 * U_MS;
 	gpe_lag_record(&node, 900 * U_MS);
-	/* Many probes may be under way when a node stops. */
+	/* Many probes can be in flight when a node pauses. */
 	for (i = 0; i < 20; i++) {
 		assert_true(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 		node.ctx.now += 10 * U_MS;
@@ -84,16 +79,15 @@ static void gpe_rtt_skewed_by_pause__one_answer_after_the_other(void **state)
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 	node.ctx.now += 300 * U_MS;
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
-	/* A fast answer in between: there was another pause. */
+	/* After a short sample, the next long one counts as a new pause. */
 	assert_false(gpe_rtt_skewed_by_pause(&node, &p, U_MS));
 	node.ctx.now += 300 * U_MS;
 	assert_true(gpe_rtt_skewed_by_pause(&node, &p, 300 * U_MS));
 }
 
 /*
- * The answers to three probes come after 1 ms, and one to an earlier probe after all
- * of them. Simulator seed 36435: since each node took the path for so slow, a ballot
- * waited for a dead node for seven seconds.
+ * Three replies take 1 ms; the reply to an earlier probe arrives after them. In
+ * simulator seed 36435 that sample made a ballot wait 7 s for a dead node.
  */
 static void gpe_rtt_probe_acked__overtaken(void **state)
 {
@@ -111,15 +105,15 @@ static void gpe_rtt_probe_acked__overtaken(void **state)
 	}
 	gpe_rtt_probe_acked(&node, &p, held_up);
 	assert_int_equal(p.rtt.smoothed_ns, U_MS);
-	/* If no later probe was answered, the path is slow. */
+	/* A long sample that is not reordered counts. */
 	node.ctx.now += 2400 * U_MS;
 	gpe_rtt_probe_acked(&node, &p, node.ctx.now - 2400 * U_MS + 1);
 	assert_true(gpe_rtt_rto(&p) > 2000 * U_MS);
 }
 
 /*
- * The last answer of a node took ten seconds, and then it died. Simulator seed 70179:
- * nobody could join for as long as the dead node was in the view.
+ * A node dies after an RTT sample of 10 s. In simulator seed 70179 no node
+ * could join while the dead node was in the view.
  */
 static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 {
@@ -186,7 +180,7 @@ static u64 suspicions(const struct u_net *net)
 	return n;
 }
 
-/* Node 1 stands still for less than the detection time, and then for longer. */
+/* Advertised lag extends the suspicion timeout for a later, longer pause. */
 static void gpe_lag_record__others_are_told(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -204,8 +198,8 @@ static void gpe_lag_record__others_are_told(void **state)
 	u_run(net, 1000 * U_MS);
 	assert_int_equal(suspicions(net), was);
 	assert_true(u_one_view(net, 7));
-	/* After twenty seconds that is forgotten, and such a pause is taken for
-	 * a death.
+	/*
+	 * The lag ages out after 20 s, and the same pause causes a suspicion.
 	 */
 	u_run(net, 21000 * U_MS);
 	assert_int_equal(p->hb.lag_ns, 0);
@@ -215,10 +209,7 @@ static void gpe_lag_record__others_are_told(void **state)
 	u_free(net);
 }
 
-/*
- * With settings for machines that have their processors to themselves, a death
- * is noticed so soon.
- */
+/* With timers for dedicated CPUs, a crash is handled within 80 ms. */
 static void gpe_ranks_check__fifty_ms(void **state)
 {
 	struct u_net *net = u_new(3);
@@ -241,12 +232,12 @@ static void gpe_ranks_check__fifty_ms(void **state)
 	u_free(net);
 }
 
-/* ---- packets take long ---- */
+/* ---- high latency ---- */
 
 static u32 said[GPE_PK_N];	/* packets of each type */
-static u32 deaf;		/* gets no DATA of node 2, but repairs */
+static u32 deaf;		/* node that loses the DATA of node 2 */
 
-/* Each takes filter_arg ns longer. */
+/* Delay every packet by filter_arg ns, and count it. */
 static void far(struct u_net *net, u32 from, u32 to,
 		const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -258,7 +249,7 @@ static void far(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* Three nodes whose answers take @ms, and which know that. */
+/* Create a cluster of three nodes that have measured an RTT of @ms. */
 static struct u_net *slow_cluster(u32 ms)
 {
 	struct u_net *net = u_new(4);
@@ -296,7 +287,7 @@ static void gpe_reason__detection_below_the_round_trip(void **state)
 	u_free(net);
 }
 
-/* A newcomer asks once for each part of the directory, and gets it once. */
+/* A newcomer requests and receives each snapshot part only once. */
 static void gpe_paxos_msg_tick__no_part_twice(void **state)
 {
 	struct u_net *net = slow_cluster(200);
@@ -319,9 +310,7 @@ static void gpe_paxos_msg_tick__no_part_twice(void **state)
 	u_free(net);
 }
 
-/*
- * The sender gets room from one node after the other, and each takes a second.
- */
+/* Credit arrives from one node after another, each after a second. */
 static void gpe_credit_rx_update__room_comes_late(void **state)
 {
 	struct u_net *net = slow_cluster(1200);
@@ -338,7 +327,7 @@ static void gpe_credit_rx_update__room_comes_late(void **state)
 	u_free(net);
 }
 
-/* A lost item is asked for, and sent again, once a round trip. */
+/* A lost item is NACKed and retransmitted at most once per round trip. */
 static void gpe_nack_list__once_a_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
@@ -363,9 +352,7 @@ static void gpe_nack_list__once_a_round_trip(void **state)
 	u_free(net);
 }
 
-/*
- * The same if the sender has died, and only one of two nodes has the message.
- */
+/* The same holds in a flush, when the sender has crashed. */
 static void gpe_cut_fetch__once_a_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
@@ -390,7 +377,7 @@ static void gpe_cut_fetch__once_a_round_trip(void **state)
 	u_free(net);
 }
 
-/* A node restarts before the others have missed it. */
+/* A node restarts before its peers suspect it. */
 static void gpe_path_proved__answer_takes_longer_than_detection(void **state)
 {
 	struct u_net *net = slow_cluster(1400);
