@@ -2,18 +2,18 @@
 /*
  * Paxos acceptor. States of a node of epoch E in instance E:
  *
- *             PREPARE b >= promised          PROPOSE b        complete
- *   [open] ------------------------> [wedged] -------> [fetches] ------> [ready]
- *                                     ^   |                                |
- *                                     |   | PREPARE of a higher ballot     |
- *                                     +---+----------------<---------------+
- *                                         |                                |
- *                                         | ACCEPT b >= promised (ready or |
- *                                         v not, in the proposal or not)   |
- *      next epoch <-- INSTALL ----- [accepted] <---------------------------+
+ *            PREPARE b >= promised          PROPOSE b        complete
+ *  [open] ------------------------> [wedged] -------> [fetches] ------> [ready]
+ *                                    ^   |                                |
+ *                                    |   | PREPARE of a higher ballot     |
+ *                                    +---+----------------<---------------+
+ *                                        |                                |
+ *                                        | ACCEPT b >= promised (ready or |
+ *                                        v not, in the proposal or not)   |
+ *     next epoch <-- INSTALL ----- [accepted] <---------------------------+
  *
- *   a newcomer:  [joining] --PROPOSE--> [fetches the snapshot] --> [ready]
- *                                       --INSTALL--> next epoch
+ *  a newcomer:  [joining] --PROPOSE--> [fetches the snapshot] --> [ready]
+ *                                      --INSTALL--> next epoch
  *
  * Instance 0 (formation) has no flush: ACCEPT follows the promise.
  *
@@ -69,8 +69,9 @@ static void gpe_report_cuts(struct gpe_node *node, u8 *p, u32 n,
  * Encode a promise: the stream positions of this node and its accepted value.
  * Return NULL if memory is short or the promise is too large.
  */
-static struct gpe_blob *gpe_report(struct gpe_node *node,
-				   const struct gpe_acceptor *acc, u64 closing)
+static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
+					  const struct gpe_acceptor *acc,
+					  u64 closing)
 {
 	struct gpe_promise pr = { .epoch = node->ctx.ep.epoch };
 	struct gpe_cut *cut = NULL;
@@ -127,7 +128,7 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 		return false;
 	if (!cmp && acc->report && acc->closing == closing)
 		return true;
-	report = gpe_report(node, acc, closing);
+	report = gpe_promise_build(node, acc, closing);
 	if (!report)
 		return false;
 	if (cl->proposer.phase != GPE_PH_IDLE &&
@@ -156,11 +157,11 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 void gpe_acceptor_rx_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
+	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
 	if (v->closing && gpe_decision(node, v->closing)) {
-		vp->decision = v->closing;
+		peer->decision = v->closing;
 		gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
 		return;
 	}
@@ -174,9 +175,9 @@ void gpe_acceptor_rx_prepare(struct gpe_node *node, struct gpe_pkt *pkt)
 		gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
 		return;
 	}
-	vp->formation = !v->closing;
+	peer->formation = !v->closing;
 	if (gpe_ballot_cmp(&v->ballot, &acc->promised) < 0) {
-		vp->nack = v->ballot;
+		peer->nack = v->ballot;
 		gpe_paxos_queue(node, pkt->path, GPE_DUE_NACK);
 		return;
 	}
@@ -223,21 +224,21 @@ static int gpe_value_find(const struct gpe_value *val, u32 id, u64 inc)
 }
 
 /* Return true if the ranks in @val are consistent with the current epoch. */
-static bool gpe_value_fits(const struct gpe_node *node,
-			   const struct gpe_value *val)
+static bool gpe_value_matches_epoch(const struct gpe_node *node,
+				    const struct gpe_value *val)
 {
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_set all = gpe_all(ep);
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++) {
-		const struct gpe_epoch_node *seat = &val->next.nodes[i];
+		const struct gpe_epoch_node *enode = &val->next.nodes[i];
 
 		if (!gpe_set_has(val->survivors, i))
 			continue;
 		if (val->old_rank[i] >= ep->n ||
-		    ep->nodes[val->old_rank[i]].id != seat->id ||
-		    ep->nodes[val->old_rank[i]].inc != seat->inc)
+		    ep->nodes[val->old_rank[i]].id != enode->id ||
+		    ep->nodes[val->old_rank[i]].inc != enode->inc)
 			return false;
 	}
 	for (i = 0; i < val->n_cut; i++)
@@ -265,7 +266,7 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 				 !gpe_set_has(val->survivors, rank);
 		return prop->newcomer;
 	}
-	if (!gpe_value_fits(node, val))
+	if (!gpe_value_matches_epoch(node, val))
 		return false;
 	if (!prop->included)
 		return true;
@@ -284,7 +285,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposal *prop = &cl->prop;
-	struct gpe_blob *dir = NULL;
+	struct gpe_blob *snapshot = NULL;
 	bool ok;
 
 	if (prop->blob && prop->closing == closing &&
@@ -297,21 +298,21 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 		return false;
 	/* A snapshot belongs to one cut: reuse it only for an equal value. */
 	if (prop->snapshot && gpe_blob_equal(prop->blob, blob))
-		dir = gpe_blob_get(prop->snapshot);
+		snapshot = gpe_blob_get(prop->snapshot);
 	gpe_proposal_drop(node);
 	ok = cl->val.closing == closing && gpe_proposal_enter(node, &cl->val);
 	if (ok) {
 		prop->closing = closing;
 		prop->ballot = *ballot;
 		prop->blob = gpe_blob_get(blob);
-		prop->snapshot = dir;
+		prop->snapshot = snapshot;
 		prop->path = path;
 		prop->lease_until =
 			gpe_lease_granted_until(node, &cl->val.next);
 		cl->contact_ns = node->ctx.now;
 		gpe_paxos_arm_timer(node);
 	} else {
-		gpe_blob_put(dir);
+		gpe_blob_put(snapshot);
 		gpe_proposal_drop(node);
 	}
 	gpe_value_free(&cl->val);

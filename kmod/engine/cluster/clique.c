@@ -27,8 +27,8 @@
  * votes, two formations that share a node can both be decided, and that node
  * enters only one. A node that is about to enter our epoch is not NORMAL.
  */
-static bool gpe_path_elsewhere(const struct gpe_node *node,
-			       const struct gpe_path *p)
+static bool gpe_path_in_other_epoch(const struct gpe_node *node,
+				    const struct gpe_path *p)
 {
 	return !node->ctx.ep.expected && p->hb.state == GPE_ST_NORMAL &&
 	       p->hb.epoch != node->ctx.ep.epoch;
@@ -40,21 +40,21 @@ bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p)
 	       p->view_rank < node->ctx.ep.n &&
 	       p->hb.epoch <= node->ctx.ep.epoch &&
 	       !(p->hb.flags & GPE_HBF_LEFT_CLUSTER) &&
-	       !gpe_path_elsewhere(node, p);
+	       !gpe_path_in_other_epoch(node, p);
 }
 
 struct gpe_set gpe_ranks_reachable(const struct gpe_node *node)
 {
-	struct gpe_set heard = GPE_SET_NONE;
+	struct gpe_set reachable = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
 		if (gpe_path_in_epoch(node, &node->path[i]) &&
 		    node->path[i].two_way)
-			gpe_set_add(&heard, node->path[i].view_rank);
-	heard = gpe_set_minus(heard, gpe_detect_suspects(node));
-	gpe_set_add(&heard, node->ctx.ep.self);
-	return heard;
+			gpe_set_add(&reachable, node->path[i].view_rank);
+	reachable = gpe_set_minus(reachable, gpe_detect_suspects(node));
+	gpe_set_add(&reachable, node->ctx.ep.self);
+	return reachable;
 }
 
 bool gpe_has_quorum(const struct gpe_node *node)
@@ -76,7 +76,7 @@ u64 gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask)
 }
 
 /* Return true if the nodes at paths @a and @b list each other as reachable. */
-static bool gpe_paths_mutual(const struct gpe_node *node, u32 a, u32 b)
+static bool gpe_paths_linked(const struct gpe_node *node, u32 a, u32 b)
 {
 	return a == b || ((node->path[a].reaches & BIT_ULL(b)) &&
 			  (node->path[b].reaches & BIT_ULL(a)));
@@ -85,17 +85,17 @@ static bool gpe_paths_mutual(const struct gpe_node *node, u32 a, u32 b)
 bool gpe_path_linked_to_all(const struct gpe_node *node, u32 path, u64 paths)
 {
 	for (; paths; paths &= paths - 1)
-		if (!gpe_paths_mutual(node, path, __ffs64(paths)))
+		if (!gpe_paths_linked(node, path, __ffs64(paths)))
 			return false;
 	return true;
 }
 
 bool gpe_paths_are_clique(const struct gpe_node *node, u64 paths)
 {
-	u64 left;
+	u64 rest;
 
-	for (left = paths; left; left &= left - 1) {
-		u32 path = __ffs64(left);
+	for (rest = paths; rest; rest &= rest - 1) {
+		u32 path = __ffs64(rest);
 
 		if (paths & ~(node->path[path].reaches | BIT_ULL(path)))
 			return false;
@@ -135,23 +135,23 @@ static u32 gpe_rank_path(const struct gpe_node *node, u32 rank)
 }
 
 /* Build the adjacency sets of the ranks in @ranks. */
-static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set there)
+static void gpe_clique_graph(const struct gpe_node *node, struct gpe_set ranks)
 {
-	struct gpe_clique *pick = &node->cluster->clique;
+	struct gpe_clique *clique = &node->cluster->clique;
 	u32 rank, other;
 
-	gpe_set_for_each(rank, there) {
+	gpe_set_for_each(rank, ranks) {
 		u32 path = node->ctx.ep.nodes[rank].path;
 
-		pick->adjacent[rank] = GPE_SET_NONE;
-		gpe_set_for_each(other, there)
-			if (gpe_paths_mutual(node, path,
+		clique->adjacent[rank] = GPE_SET_NONE;
+		gpe_set_for_each(other, ranks)
+			if (gpe_paths_linked(node, path,
 					     node->ctx.ep.nodes[other].path))
-				gpe_set_add(&pick->adjacent[rank], other);
+				gpe_set_add(&clique->adjacent[rank], other);
 	}
 }
 
-static bool gpe_clique_ok(const struct gpe_node *node, struct gpe_set set)
+static bool gpe_clique_quorate(const struct gpe_node *node, struct gpe_set set)
 {
 	return gpe_quorum(&node->ctx.ep, set) &&
 	       gpe_survivors_quorate(&node->ctx.ep, set);
@@ -168,37 +168,37 @@ u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set)
  * includes the lowest rank is searched first, so ties favor senior nodes.
  */
 static struct gpe_set gpe_clique_search(const struct gpe_node *node,
-					struct gpe_set there)
+					struct gpe_set ranks)
 {
-	struct gpe_clique *pick = &node->cluster->clique;
-	u32 n = 1, steps = 0, most = 0;
+	struct gpe_clique *clique = &node->cluster->clique;
+	u32 n = 1, steps = 0, best_weight = 0;
 	struct gpe_set best = GPE_SET_NONE;
 
-	pick->set[0] = gpe_set_of(node->ctx.ep.self);
-	pick->cand[0] = there;
+	clique->set[0] = gpe_set_of(node->ctx.ep.self);
+	clique->cand[0] = ranks;
 	while (n && steps++ < GPE_CLIQUE_STEPS) {
-		struct gpe_set set = pick->set[n - 1];
-		struct gpe_set left = pick->cand[n - 1];
-		struct gpe_set all = gpe_set_or(set, left);
+		struct gpe_set set = clique->set[n - 1];
+		struct gpe_set rest = clique->cand[n - 1];
+		struct gpe_set all = gpe_set_or(set, rest);
 		u32 first;
 
-		if (gpe_clique_weight(node, all) <= most ||
-		    !gpe_clique_ok(node, all)) {
+		if (gpe_clique_weight(node, all) <= best_weight ||
+		    !gpe_clique_quorate(node, all)) {
 			n--;
 			continue;
 		}
-		if (gpe_set_empty(left)) {
+		if (gpe_set_empty(rest)) {
 			best = set;
-			most = gpe_clique_weight(node, set);
+			best_weight = gpe_clique_weight(node, set);
 			n--;
 			continue;
 		}
-		first = gpe_set_first(left);
-		gpe_set_del(&left, first);
+		first = gpe_set_first(rest);
+		gpe_set_del(&rest, first);
 		gpe_set_add(&set, first);
-		pick->cand[n - 1] = left;
-		pick->set[n] = set;
-		pick->cand[n] = gpe_set_and(left, pick->adjacent[first]);
+		clique->cand[n - 1] = rest;
+		clique->set[n] = set;
+		clique->cand[n] = gpe_set_and(rest, clique->adjacent[first]);
 		n++;
 	}
 	return best;
@@ -207,21 +207,21 @@ static struct gpe_set gpe_clique_search(const struct gpe_node *node,
 struct gpe_set gpe_clique_select(const struct gpe_node *node,
 				 struct gpe_set cand)
 {
-	struct gpe_set there = GPE_SET_NONE, set;
+	struct gpe_set ranks = GPE_SET_NONE, set;
 	u32 rank;
 
 	gpe_set_del(&cand, node->ctx.ep.self);
 	gpe_set_for_each(rank, cand)
 		if (gpe_rank_path(node, rank) != GPE_NO_PATH)
-			gpe_set_add(&there, rank);
-	set = there;
+			gpe_set_add(&ranks, rank);
+	set = ranks;
 	gpe_set_add(&set, node->ctx.ep.self);
-	if (!gpe_clique_ok(node, set))
+	if (!gpe_clique_quorate(node, set))
 		return GPE_SET_NONE;
-	if (gpe_paths_are_clique(node, gpe_ranks_paths(node, there)))
+	if (gpe_paths_are_clique(node, gpe_ranks_paths(node, ranks)))
 		return set;
-	gpe_clique_graph(node, there);
-	return gpe_clique_search(node, there);
+	gpe_clique_graph(node, ranks);
+	return gpe_clique_search(node, ranks);
 }
 
 /* ---- newcomers and split brain ---- */
@@ -244,8 +244,8 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
  * number is below ours, so gpe_cluster_catch_up() does not apply. Fewer votes
  * are no reason to yield: an unrelated cluster may have a quorum of its own.
  */
-static bool gpe_begun_anew(const struct gpe_node *node,
-			   const struct gpe_path *p)
+static bool gpe_component_reformed(const struct gpe_node *node,
+				   const struct gpe_path *p)
 {
 	return node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected &&
 	       p->hb.epoch < node->ctx.ep.epoch &&
@@ -257,7 +257,7 @@ static bool gpe_begun_anew(const struct gpe_node *node,
  * pause it must revalidate first, unless it is suspended: the nodes that could
  * confirm its epoch may be dead.
  */
-static bool gpe_in_chain(const struct gpe_node *node)
+static bool gpe_in_component(const struct gpe_node *node)
 {
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return !node->ctx.ep.expected;
@@ -268,7 +268,7 @@ static bool gpe_in_chain(const struct gpe_node *node)
 bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
-	return (gpe_in_chain(node) || gpe_begun_anew(node, p)) &&
+	return (gpe_in_component(node) || gpe_component_reformed(node, p)) &&
 	       p->view_rank >= node->ctx.ep.n && p->hb.state == GPE_ST_NORMAL &&
 	       (p->hb.flags & GPE_HBF_QUORATE) && p->hb.epoch &&
 	       p->hb.epoch != node->ctx.ep.epoch &&
@@ -279,8 +279,8 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
  * Return true if this node is linked to all voting nodes of the component at
  * @p. Otherwise that component would not admit it.
  */
-static bool gpe_hears_chain(const struct gpe_node *node,
-			    const struct gpe_path *p)
+static bool gpe_reaches_component(const struct gpe_node *node,
+				  const struct gpe_path *p)
 {
 	u32 i, votes = 0;
 
@@ -300,7 +300,7 @@ bool gpe_component_yields_to(const struct gpe_node *node,
 {
 	u32 votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
 
-	if (!node->ctx.ep.expected && !gpe_hears_chain(node, p))
+	if (!node->ctx.ep.expected && !gpe_reaches_component(node, p))
 		return false;
 	return node->ctx.state == GPE_ST_SUSPENDED ||
 	       p->hb.view_votes > votes ||

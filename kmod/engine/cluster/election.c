@@ -25,24 +25,24 @@
 static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 {
 	struct gpe_set suspects = gpe_detect_suspects(node);
-	struct gpe_set heard = gpe_ranks_reachable(node);
+	struct gpe_set reachable = gpe_ranks_reachable(node);
 
 	if (!gpe_set_subset(gpe_all(&node->ctx.ep),
-			    gpe_set_or(heard, suspects)))
+			    gpe_set_or(reachable, suspects)))
 		return true;
-	return !gpe_paths_are_clique(node, gpe_ranks_paths(node, heard));
+	return !gpe_paths_are_clique(node, gpe_ranks_paths(node, reachable));
 }
 
 /*
  * Return true if a live peer reports that it receives from no node of the view.
  * The fault is then on its side, and no further reports are needed.
  */
-static bool gpe_one_deaf(const struct gpe_node *node)
+static bool gpe_peer_reaches_none(const struct gpe_node *node)
 {
-	u64 paths = gpe_ranks_paths(node, gpe_all(&node->ctx.ep)), left;
+	u64 paths = gpe_ranks_paths(node, gpe_all(&node->ctx.ep)), rest;
 
-	for (left = paths; left; left &= left - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(left)];
+	for (rest = paths; rest; rest &= rest - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(rest)];
 
 		if (gpe_path_in_epoch(node, p) && !p->two_way &&
 		    p->hb.epoch == node->ctx.ep.epoch && !(p->reaches & paths))
@@ -55,7 +55,7 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
-	if (gpe_one_deaf(node))
+	if (gpe_peer_reaches_none(node))
 		return true;
 	if (!gpe_cluster_asymmetric(node)) {
 		cl->elect.asymmetric_ns = 0;
@@ -71,7 +71,7 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
 }
 
-static bool gpe_newcomer_waits(const struct gpe_node *node)
+static bool gpe_newcomer_pending(const struct gpe_node *node)
 {
 	u64 paths = gpe_ranks_paths(node, gpe_ranks_reachable(node));
 	u32 i;
@@ -91,20 +91,20 @@ static bool gpe_settings_differ(const struct gpe_node *node)
 	u32 expected = gpe_expected_votes(node), i;
 
 	for (i = 0; i < node->ctx.ep.n; i++) {
-		const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[i];
+		const struct gpe_epoch_node *enode = &node->ctx.ep.nodes[i];
 		const struct gpe_path *p;
 
 		if (i == node->ctx.ep.self) {
-			if (seat->votes != node->ctx.cfg.votes)
+			if (enode->votes != node->ctx.cfg.votes)
 				return true;
 			continue;
 		}
-		if (seat->path >= GPE_PATHS_MAX)
+		if (enode->path >= GPE_PATHS_MAX)
 			return false;
-		p = &node->path[seat->path];
+		p = &node->path[enode->path];
 		if (!p->up || p->hb.epoch != node->ctx.ep.epoch)
 			return false;
-		if (seat->votes != p->hb.votes)
+		if (enode->votes != p->hb.votes)
 			return true;
 		expected = max(expected, p->hb.expected);
 	}
@@ -146,7 +146,7 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
  * Return true if a node of our epoch is already in a later one. The decision
  * has then been requested from that node.
  */
-static bool gpe_decision_comes(const struct gpe_node *node)
+static bool gpe_decision_pending(const struct gpe_node *node)
 {
 	u32 i;
 
@@ -164,11 +164,11 @@ static bool gpe_decision_comes(const struct gpe_node *node)
 }
 
 /* Return true if the epoch needs a successor and no other node proposes one. */
-static bool gpe_ballot_reason(struct gpe_node *node)
+static bool gpe_ballot_needed(struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
-	bool rested = node->ctx.now - cl->elect.last_join_ns >=
-		      GPE_REJOIN_NS + node->response_max_ns;
+	bool may_admit = node->ctx.now - cl->elect.last_join_ns >=
+			 GPE_REJOIN_NS + node->response_max_ns;
 
 	/* A node cannot promise its own ballot while it opens the epoch. */
 	if (node->ctx.opening.active)
@@ -176,15 +176,15 @@ static bool gpe_ballot_reason(struct gpe_node *node)
 	if (node->ctx.state == GPE_ST_WEDGED ||
 	    node->ctx.state == GPE_ST_SUSPENDED)
 		return !gpe_led_by_other(node, node->ctx.ep.epoch) &&
-		       !gpe_decision_comes(node);
+		       !gpe_decision_pending(node);
 	if (node->ctx.revalidating)
 		return false;
 	if (gpe_set_intersects(gpe_detect_suspects(node),
 			       gpe_all(&node->ctx.ep)) ||
 	    gpe_asymmetry_settled(node))
 		return true;
-	return rested &&
-	       (gpe_newcomer_waits(node) || gpe_settings_differ(node));
+	return may_admit &&
+	       (gpe_newcomer_pending(node) || gpe_settings_differ(node));
 }
 
 /* ---- choice of the proposer ---- */
@@ -204,7 +204,7 @@ u64 gpe_random_ns(struct gpe_node *node, u64 below)
 static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 {
 	struct gpe_cluster *cl = node->cluster;
-	u64 least = 2 * (node->ctx.cfg.detect_ns + node->response_max_ns);
+	u64 delay = 2 * (node->ctx.cfg.detect_ns + node->response_max_ns);
 	u64 spread = GPE_BACKOFF_MAX_NS / 8 + node->response_max_ns;
 
 	cl->elect.backoff_until =
@@ -214,9 +214,9 @@ static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 		return false;
 	if (!first &&
 	    (!cl->elect.defer_until ||
-	     cl->elect.defer_until > node->ctx.now + least + spread)) {
+	     cl->elect.defer_until > node->ctx.now + delay + spread)) {
 		cl->elect.defer_until =
-			node->ctx.now + least + gpe_random_ns(node, spread);
+			node->ctx.now + delay + gpe_random_ns(node, spread);
 		return false;
 	}
 	if (!first && node->ctx.now < cl->elect.defer_until)
@@ -232,11 +232,11 @@ static bool gpe_may_lead_now(struct gpe_node *node, bool first)
  * Otherwise some nodes in @reachable must list it, and together with all nodes
  * outside @reachable they must form a quorum.
  */
-static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
-			      struct gpe_set heard)
+static bool gpe_unlinked_senior_leads(const struct gpe_node *node, u32 rank,
+				      struct gpe_set reachable)
 {
 	u8 path = node->ctx.ep.nodes[rank].path;
-	struct gpe_set set = gpe_set_minus(gpe_all(&node->ctx.ep), heard);
+	struct gpe_set set = gpe_set_minus(gpe_all(&node->ctx.ep), reachable);
 	bool alive = false;
 	u32 i;
 
@@ -249,7 +249,7 @@ static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
 		const struct gpe_path *p = &node->path[i];
 
 		if (!p->used || p->view_rank >= node->ctx.ep.n ||
-		    !gpe_set_has(heard, p->view_rank) ||
+		    !gpe_set_has(reachable, p->view_rank) ||
 		    !(p->reaches & BIT_ULL(path)))
 			continue;
 		gpe_set_add(&set, p->view_rank);
@@ -263,15 +263,15 @@ static bool gpe_unheard_leads(const struct gpe_node *node, u32 rank,
  * Return the ranks linked to the node at @path. For a rank whose heartbeats do
  * not arrive here, trust the report of the node at @path.
  */
-static struct gpe_set gpe_ranks_of(const struct gpe_node *node, u32 path)
+static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node, u32 path)
 {
 	const struct gpe_path *p = &node->path[path];
 	struct gpe_set mask = gpe_set_of(p->view_rank);
-	u64 left;
+	u64 rest;
 
 	gpe_set_add(&mask, node->ctx.ep.self);
-	for (left = p->reaches; left; left &= left - 1) {
-		const struct gpe_path *to = &node->path[__ffs64(left)];
+	for (rest = p->reaches; rest; rest &= rest - 1) {
+		const struct gpe_path *to = &node->path[__ffs64(rest)];
 
 		if (to->view_rank < node->ctx.ep.n &&
 		    (!to->up || (to->reaches & BIT_ULL(path))))
@@ -289,26 +289,28 @@ static struct gpe_set gpe_ranks_of(const struct gpe_node *node, u32 path)
  */
 static bool gpe_is_preferred_leader(const struct gpe_node *node)
 {
-	struct gpe_set heard = gpe_ranks_reachable(node);
-	struct gpe_set byes = gpe_detect_departed(node);
-	u32 mine = gpe_clique_weight(node, heard), i;
+	struct gpe_set reachable = gpe_ranks_reachable(node);
+	struct gpe_set departed = gpe_detect_departed(node);
+	u32 own_weight = gpe_clique_weight(node, reachable), i;
 
 	for (i = 0; i < node->ctx.ep.self; i++)
-		if (!gpe_set_has(heard, i) && gpe_unheard_leads(node, i, heard))
+		if (!gpe_set_has(reachable, i) &&
+		    gpe_unlinked_senior_leads(node, i, reachable))
 			return false;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
-		u32 theirs;
+		u32 weight;
 
 		if (!p->used || p->view_rank >= node->ctx.ep.n ||
-		    !gpe_set_has(heard, p->view_rank) ||
+		    !gpe_set_has(reachable, p->view_rank) ||
 		    p->hb.epoch != node->ctx.ep.epoch ||
 		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;
-		theirs = gpe_clique_weight(
-			node, gpe_set_minus(gpe_ranks_of(node, i), byes));
-		if (theirs > mine ||
-		    (theirs == mine && p->view_rank < node->ctx.ep.self))
+		weight = gpe_clique_weight(
+			node,
+			gpe_set_minus(gpe_ranks_linked_to(node, i), departed));
+		if (weight > own_weight ||
+		    (weight == own_weight && p->view_rank < node->ctx.ep.self))
 			return false;
 	}
 	return true;
@@ -331,10 +333,10 @@ static void gpe_quorate_set(struct gpe_node *node, bool quorate)
 static void gpe_quorum_lost(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	bool alone = !node->ctx.ep.expected && !gpe_expected_votes(node);
-	u64 wait =
-		node->response_max_ns + (alone ? node->ctx.cfg.heartbeat_ns :
-						 2 * node->ctx.cfg.detect_ns);
+	bool may_split = !node->ctx.ep.expected && !gpe_expected_votes(node);
+	u64 wait = node->response_max_ns +
+		   (may_split ? node->ctx.cfg.heartbeat_ns :
+				2 * node->ctx.cfg.detect_ns);
 
 	if (!cl->elect.quorum_lost_ns)
 		cl->elect.quorum_lost_ns = node->ctx.now;
@@ -343,7 +345,7 @@ static void gpe_quorum_lost(struct gpe_node *node)
 		return;
 	gpe_cluster_suspend(node, "no quorum is heard");
 	/* Let the other nodes of this partition notice the loss too. */
-	if (alone)
+	if (may_split)
 		cl->elect.form_after = node->ctx.now +
 				       node->ctx.cfg.heartbeat_ns +
 				       node->response_max_ns;
@@ -362,7 +364,7 @@ void gpe_election_check_epoch(struct gpe_node *node)
 	cl->elect.quorum_lost_ns = 0;
 	if (cl->proposer.phase != GPE_PH_IDLE)
 		return;
-	if (!gpe_ballot_reason(node)) {
+	if (!gpe_ballot_needed(node)) {
 		cl->elect.defer_until = 0;
 		return;
 	}
@@ -373,7 +375,7 @@ void gpe_election_check_epoch(struct gpe_node *node)
 /* ---- formations ---- */
 
 /* Return true if a primary component is reachable, which this node can join. */
-static bool gpe_chain_heard(const struct gpe_node *node)
+static bool gpe_primary_reachable(const struct gpe_node *node)
 {
 	u32 i;
 
@@ -393,7 +395,7 @@ static bool gpe_chain_heard(const struct gpe_node *node)
  * Return true if this node is about to be admitted. The admitting nodes may
  * have just installed their view, and not be advertising a quorum yet.
  */
-static bool gpe_join_comes(const struct gpe_node *node)
+static bool gpe_join_pending(const struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
 
@@ -405,8 +407,8 @@ static bool gpe_join_comes(const struct gpe_node *node)
 /*
  * Return true if the node at @p outranks this node, as in gpe_voter_before().
  */
-static bool gpe_form_before(const struct gpe_node *node,
-			    const struct gpe_path *p)
+static bool gpe_formation_precedes(const struct gpe_node *node,
+				   const struct gpe_path *p)
 {
 	if (p->hb.epoch != node->ctx.ep.epoch)
 		return p->hb.epoch > node->ctx.ep.epoch;
@@ -415,18 +417,18 @@ static bool gpe_form_before(const struct gpe_node *node,
 	return p->id < node->ctx.cfg.id;
 }
 
-static bool gpe_form_first(const struct gpe_node *node)
+static bool gpe_formation_preferred(const struct gpe_node *node)
 {
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++)
 		if (gpe_formation_candidate(node, i) &&
-		    gpe_form_before(node, &node->path[i]))
+		    gpe_formation_precedes(node, &node->path[i]))
 			return false;
 	return true;
 }
 
-static bool gpe_form_enough(const struct gpe_node *node)
+static bool gpe_formation_quorate(const struct gpe_node *node)
 {
 	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node), i;
 
@@ -447,11 +449,11 @@ void gpe_election_check_formation(struct gpe_node *node)
 	    node->ctx.now < cl->elect.refused_until ||
 	    cl->proposer.phase != GPE_PH_IDLE)
 		return;
-	if (gpe_chain_heard(node) || gpe_join_comes(node) ||
-	    !gpe_form_enough(node) || gpe_led_by_other(node, 0)) {
+	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
+	    !gpe_formation_quorate(node) || gpe_led_by_other(node, 0)) {
 		cl->elect.defer_until = 0;
 		return;
 	}
-	if (gpe_may_lead_now(node, gpe_form_first(node)))
+	if (gpe_may_lead_now(node, gpe_formation_preferred(node)))
 		gpe_proposer_start(node, 0);
 }

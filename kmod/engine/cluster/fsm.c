@@ -105,7 +105,7 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
 	return gpe_epoch_open(node, bye, resume);
 }
 
-static int gpe_alone_form(struct gpe_node *node)
+static int gpe_form_singleton(struct gpe_node *node)
 {
 	int ret;
 
@@ -148,7 +148,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, const char *why)
 	gpe_detect_new_epoch(node);
 	gpe_paxos_arm_timer(node);
 	if (!node->n_bearers)
-		gpe_alone_form(node);
+		gpe_form_singleton(node);
 }
 
 void gpe_cluster_nomem(struct gpe_node *node)
@@ -177,7 +177,8 @@ void gpe_cluster_suspend(struct gpe_node *node, const char *why)
 
 /* ---- view installation ---- */
 
-static int gpe_self_in(const struct gpe_node *node, const struct gpe_value *val)
+static int gpe_own_rank_in(const struct gpe_node *node,
+			   const struct gpe_value *val)
 {
 	u32 i;
 
@@ -188,8 +189,8 @@ static int gpe_self_in(const struct gpe_node *node, const struct gpe_value *val)
 	return -ENOENT;
 }
 
-static void gpe_epoch_take(struct gpe_node *node, const struct gpe_value *val,
-			   u32 rank)
+static void gpe_epoch_assign(struct gpe_node *node, const struct gpe_value *val,
+			     u32 rank)
 {
 	node->ctx.ep = val->next;
 	node->ctx.ep.self = rank;
@@ -199,10 +200,10 @@ static void gpe_epoch_take(struct gpe_node *node, const struct gpe_value *val,
  * Install the next view as a survivor, which needs all items up to the cut. A
  * node that is still opening its epoch has not promised, and cannot be one.
  */
-static int gpe_install_old(struct gpe_node *node, struct gpe_value *val,
-			   u32 rank)
+static int gpe_install_survivor(struct gpe_node *node, struct gpe_value *val,
+				u32 rank)
 {
-	bool told = node->cluster->suspend_reported;
+	bool resume = node->cluster->suspend_reported;
 	int ret;
 
 	if (!gpe_set_has(val->survivors, rank) ||
@@ -216,8 +217,8 @@ static int gpe_install_old(struct gpe_node *node, struct gpe_value *val,
 		ret = gpe_epoch_close(node, val);
 	if (ret)
 		return ret;
-	gpe_epoch_take(node, val, rank);
-	return gpe_cluster_enter(node, val->bye, told);
+	gpe_epoch_assign(node, val, rank);
+	return gpe_cluster_enter(node, val->bye, resume);
 }
 
 static int gpe_install_newcomer(struct gpe_node *node,
@@ -225,19 +226,20 @@ static int gpe_install_newcomer(struct gpe_node *node,
 				const struct gpe_blob *blob)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
-	struct gpe_blob *dir;
+	struct gpe_blob *snapshot;
 	int ret;
 
 	if (!prop->newcomer || !prop->snapshot ||
 	    !gpe_blob_equal(prop->blob, blob))
 		return -ENODATA;
-	dir = gpe_blob_get(prop->snapshot);
+	snapshot = gpe_blob_get(prop->snapshot);
 	gpe_epoch_drop(node);
-	ret = gpe_snapshot_load(node, dir->data, dir->len, val->closing);
-	gpe_blob_put(dir);
+	ret = gpe_snapshot_load(node, snapshot->data, snapshot->len,
+				val->closing);
+	gpe_blob_put(snapshot);
 	if (ret)
 		return ret;
-	gpe_epoch_take(node, val, rank);
+	gpe_epoch_assign(node, val, rank);
 	return gpe_cluster_enter(node, val->bye, false);
 }
 
@@ -247,14 +249,14 @@ static int gpe_install_formed(struct gpe_node *node,
 	if (!node->cluster->suspend_reported)
 		gpe_groups_suspend(&node->ctx);
 	gpe_epoch_drop(node);
-	gpe_epoch_take(node, val, rank);
+	gpe_epoch_assign(node, val, rank);
 	return gpe_cluster_enter(node, GPE_SET_NONE, false);
 }
 
 static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 			struct gpe_blob *blob)
 {
-	int rank = gpe_self_in(node, val), ret;
+	int rank = gpe_own_rank_in(node, val), ret;
 	bool newcomers = !gpe_set_subset(gpe_all(&val->next), val->survivors);
 
 	if (val->closing && node->left_cluster) {
@@ -277,7 +279,7 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 	else if (node->ctx.state == GPE_ST_JOINING)
 		ret = gpe_install_newcomer(node, val, rank, blob);
 	else
-		ret = gpe_install_old(node, val, rank);
+		ret = gpe_install_survivor(node, val, rank);
 	if (ret == -ENOMEM)
 		gpe_cluster_nomem(node);
 	else if (ret == -ENODATA && node->ctx.state != GPE_ST_JOINING)
@@ -304,9 +306,9 @@ bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing)
  * ballot. Both formations can be decided, the higher one with this node's vote.
  * Entering the lower one would make that vote count in two components.
  */
-static bool gpe_formation_bound(const struct gpe_node *node,
-				const struct gpe_ballot *ballot,
-				const struct gpe_blob *blob)
+static bool gpe_formation_conflicts(const struct gpe_node *node,
+				    const struct gpe_ballot *ballot,
+				    const struct gpe_blob *blob)
 {
 	const struct gpe_acceptor *acc = &node->cluster->acc[0];
 
@@ -333,18 +335,18 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
 	struct gpe_cluster *cl = node->cluster;
-	bool news;
+	bool is_new;
 
 	if (!gpe_cluster_needs_decision(node, closing) ||
 	    gpe_value_get(blob->data, blob->len, &cl->val))
 		return;
 	/* Ignore a decision that is already installed. */
-	news = cl->val.closing == closing &&
-	       cl->val.next.epoch > node->ctx.ep.epoch;
-	if (news && !closing && gpe_formation_bound(node, ballot, blob)) {
-		if (gpe_self_in(node, &cl->val) >= 0)
+	is_new = cl->val.closing == closing &&
+		 cl->val.next.epoch > node->ctx.ep.epoch;
+	if (is_new && !closing && gpe_formation_conflicts(node, ballot, blob)) {
+		if (gpe_own_rank_in(node, &cl->val) >= 0)
 			gpe_formation_refuse(node);
-	} else if (news) {
+	} else if (is_new) {
 		gpe_decision_store(node, closing, cl->val.next.epoch, ballot,
 				   blob);
 		gpe_install(node, &cl->val, blob);
@@ -370,13 +372,14 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 
 void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
+	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 
 	if (!node->ctx.ep.epoch || node->ctx.state == GPE_ST_JOINING ||
-	    node->ctx.now - vp->decision_req_ns < gpe_path_rto(node, pkt->path))
+	    node->ctx.now - peer->decision_req_ns <
+		    gpe_path_rto(node, pkt->path))
 		return;
-	vp->decision_req_ns = node->ctx.now;
-	vp->decision_req = node->ctx.ep.epoch;
+	peer->decision_req_ns = node->ctx.now;
+	peer->decision_req = node->ctx.ep.epoch;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION_REQ);
 }
 
@@ -384,7 +387,7 @@ void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
  * Resolve a split brain: if the node at @p has been in a foreign component for
  * three detection times and ours is the one to yield, rejoin.
  */
-static void gpe_foreign(struct gpe_node *node, struct gpe_path *p)
+static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 {
 	if (!gpe_component_is_foreign(node, p)) {
 		p->foreign_ns = 0;
@@ -432,7 +435,7 @@ void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
 	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
 		cl->contact_ns = node->ctx.now;
-	gpe_foreign(node, p);
+	gpe_resolve_split_brain(node, p);
 }
 
 void gpe_cluster_id_refused(struct gpe_node *node)
@@ -490,7 +493,7 @@ void gpe_cluster_cut_reached(struct gpe_node *node)
 
 void gpe_cluster_handle_pending(struct gpe_node *node)
 {
-	u8 heard;
+	u8 pending;
 
 	if (!gpe_set_empty(node->ctx.stalled))
 		gpe_failover_check_stalled(node);
@@ -498,19 +501,19 @@ void gpe_cluster_handle_pending(struct gpe_node *node)
 		gpe_region_path_changed(&node->ctx, node->path_changed);
 		node->path_changed = GPE_SET_NONE;
 	}
-	heard = node->ctx.pending;
+	pending = node->ctx.pending;
 	node->ctx.pending = 0;
-	if (heard & GPE_PENDING_WAKE)
+	if (pending & GPE_PENDING_WAKE)
 		gpe_group_wake_all(&node->ctx);
-	if (heard & GPE_PENDING_REFUSED)
+	if (pending & GPE_PENDING_REFUSED)
 		gpe_cluster_id_refused(node);
-	if (heard & GPE_PENDING_LATER_EPOCH)
+	if (pending & GPE_PENDING_LATER_EPOCH)
 		gpe_cluster_catch_up(node, node->pkt);
-	if (heard & GPE_PENDING_HB)
+	if (pending & GPE_PENDING_HB)
 		gpe_cluster_rx_hb(node, node->pkt);
-	if (heard & GPE_PENDING_CHANGE)
+	if (pending & GPE_PENDING_CHANGE)
 		gpe_cluster_check_election(node);
-	if (heard & GPE_PENDING_CUT)
+	if (pending & GPE_PENDING_CUT)
 		gpe_cluster_cut_reached(node);
 }
 
@@ -532,7 +535,7 @@ void gpe_cluster_send_install(struct gpe_node *node)
 	}
 }
 
-static bool gpe_cluster_waits(const struct gpe_node *node)
+static bool gpe_cluster_busy(const struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
 	u32 i;
@@ -557,7 +560,7 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (node->ctx.state == GPE_ST_JOINING && !node->n_bearers) {
-		gpe_alone_form(node);
+		gpe_form_singleton(node);
 		return;
 	}
 	/* A newcomer drops its proposal when the proposer falls silent. */
@@ -571,7 +574,7 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 	gpe_proposer_tick(node);
 	gpe_cluster_send_install(node);
 	gpe_cluster_check_election(node);
-	if (gpe_cluster_waits(node))
+	if (gpe_cluster_busy(node))
 		gpe_paxos_arm_timer(node);
 }
 
@@ -602,7 +605,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
 /*
  * Start joining. Delay any formation, since more peers may be configured soon.
  */
-static void gpe_cluster_seek(struct gpe_node *node)
+static void gpe_cluster_start_joining(struct gpe_node *node)
 {
 	gpe_cluster_rejoin(node, "looks for a cluster");
 	node->cluster->elect.form_after = node->ctx.now + GPE_FORMATION_NS;
@@ -620,7 +623,7 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (!was && ev->count)
-		gpe_cluster_seek(node);
+		gpe_cluster_start_joining(node);
 	else if (was && !ev->count)
 		gpe_cluster_rejoin(node, "");
 }
@@ -631,7 +634,7 @@ void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 	    !gpe_expected_votes(node) || node->ctx.cfg.expected_votes ||
 	    node->ctx.ep.n != 1)
 		return;
-	gpe_cluster_seek(node);
+	gpe_cluster_start_joining(node);
 }
 
 static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
@@ -647,19 +650,19 @@ static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 {
 	const struct gpe_cfg *cfg = &ev->cfg;
-	bool other = cfg->id != node->ctx.cfg.id ||
-		     cfg->cluster != node->ctx.cfg.cluster;
+	bool new_identity = cfg->id != node->ctx.cfg.id ||
+			    cfg->cluster != node->ctx.cfg.cluster;
 
 	if (!gpe_cfg_ok(cfg))
 		return -EINVAL;
-	if (other)
+	if (new_identity)
 		gpe_goodbye_send(node);
 	node->ctx.cfg = *cfg;
 	node->wall_off = ev->wall_ns - node->ctx.now;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return 0;
-	if (other)
-		gpe_cluster_seek(node);
+	if (new_identity)
+		gpe_cluster_start_joining(node);
 	else if (!node->n_bearers && node->ctx.ep.n == 1)
 		node->ctx.ep.nodes[0].votes = cfg->votes;
 	gpe_detect_restart(node);
@@ -684,7 +687,7 @@ int gpe_cluster_init(struct gpe_node *node)
 		return -ENOMEM;
 	gpe_timer_init(&node->cluster->timer, GPE_TM_VIEW);
 	node->cluster->prop.path = GPE_NO_PATH;
-	ret = gpe_alone_form(node);
+	ret = gpe_form_singleton(node);
 	if (ret)
 		gpe_cluster_destroy(node);
 	return ret;

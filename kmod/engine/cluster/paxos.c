@@ -27,15 +27,15 @@ void gpe_proposal_drop(struct gpe_node *node)
 
 void gpe_proposer_abort(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	u32 i;
 
-	for (i = 0; i < lead->n; i++)
-		gpe_blob_set(&lead->voter[i].promise, NULL);
-	gpe_blob_set(&lead->value, NULL);
-	gpe_blob_set(&lead->snapshot, NULL);
-	lead->n = 0;
-	lead->phase = GPE_PH_IDLE;
+	for (i = 0; i < proposer->n; i++)
+		gpe_blob_set(&proposer->voter[i].promise, NULL);
+	gpe_blob_set(&proposer->value, NULL);
+	gpe_blob_set(&proposer->snapshot, NULL);
+	proposer->n = 0;
+	proposer->phase = GPE_PH_IDLE;
 }
 
 struct gpe_blob *gpe_blob_new(u32 len)
@@ -81,19 +81,19 @@ bool gpe_blob_equal(const struct gpe_blob *a, const struct gpe_blob *b)
 u64 gpe_paxos_backoff(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	u64 least = clamp_t(u64, cl->elect.backoff_ns, GPE_BACKOFF_MIN_NS,
-			    GPE_BACKOFF_MAX_NS / 2);
+	u64 base = clamp_t(u64, cl->elect.backoff_ns, GPE_BACKOFF_MIN_NS,
+			   GPE_BACKOFF_MAX_NS / 2);
 
-	cl->elect.backoff_ns = 2 * least;
-	return least + node->response_max_ns +
-	       gpe_random_ns(node, 2 * least + node->response_max_ns);
+	cl->elect.backoff_ns = 2 * base;
+	return base + node->response_max_ns +
+	       gpe_random_ns(node, 2 * base + node->response_max_ns);
 }
 
 u64 gpe_paxos_backoff_max(const struct gpe_node *node)
 {
-	u64 least = node->cluster->elect.backoff_ns / 2;
+	u64 base = node->cluster->elect.backoff_ns / 2;
 
-	return 3 * least + 2 * node->response_max_ns;
+	return 3 * base + 2 * node->response_max_ns;
 }
 
 const struct gpe_decision *gpe_decision(const struct gpe_node *node,

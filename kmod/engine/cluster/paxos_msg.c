@@ -157,26 +157,26 @@ void gpe_paxos_msg_tick(struct gpe_node *node)
 static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
+	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 
 	/* A GET without a ballot asks whether an instance was decided. */
 	if (v->kind == GPE_BK_DECISION && !v->ballot.id) {
 		if (gpe_decision(node, v->closing)) {
-			vp->decision = v->closing;
+			peer->decision = v->closing;
 			gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
 		} else if (v->closing && v->closing < node->ctx.ep.epoch &&
 			   node->ctx.state == GPE_ST_NORMAL && node->quorate &&
 			   node->path[pkt->path].view_rank >= node->ctx.ep.n) {
-			vp->gone = v->closing;
+			peer->gone = v->closing;
 			gpe_paxos_queue(node, pkt->path, GPE_DUE_GONE);
 		}
 		return;
 	}
-	vp->tx_kind = v->kind;
-	vp->tx_closing = v->closing;
-	vp->tx_ballot = v->ballot;
-	vp->tx_base = v->off / GPE_BLOB_PART;
-	vp->tx_mask = v->parts;
+	peer->tx_kind = v->kind;
+	peer->tx_closing = v->closing;
+	peer->tx_ballot = v->ballot;
+	peer->tx_base = v->off / GPE_BLOB_PART;
+	peer->tx_mask = v->parts;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_PART);
 }
 
@@ -209,14 +209,14 @@ static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
  * Reply to a stale PROPOSE or ACCEPT with the decision, or with a NACK if a
  * higher ballot was promised. Return false if the packet is not stale.
  */
-static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
+static bool gpe_value_stale(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
-	struct gpe_paxos_peer *vp = &node->cluster->peer[pkt->path];
+	struct gpe_paxos_peer *peer = &node->cluster->peer[pkt->path];
 	const struct gpe_acceptor *acc = gpe_acceptor(node, v->closing);
 
 	if (v->closing && gpe_decision(node, v->closing)) {
-		vp->decision = v->closing;
+		peer->decision = v->closing;
 		gpe_paxos_queue(node, pkt->path, GPE_DUE_DECISION);
 		return true;
 	}
@@ -225,8 +225,8 @@ static bool gpe_value_late(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (!gpe_acceptor_preempted(acc, &v->ballot) ||
 	    (v->closing && acc->closing != v->closing))
 		return false;
-	vp->formation = !v->closing;
-	vp->nack = v->ballot;
+	peer->formation = !v->closing;
+	peer->nack = v->ballot;
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_NACK);
 	return true;
 }
@@ -251,7 +251,7 @@ void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		if (v->ballot.id != pkt->src)
 			gpe_count(&node->ctx, GPE_CNT_DROP_EPOCH);
 		else if (!gpe_known_value(node, pkt) &&
-			 !gpe_value_late(node, pkt))
+			 !gpe_value_stale(node, pkt))
 			gpe_blob_rx(node, pkt);
 		break;
 	case GPE_PK_READY:
@@ -277,9 +277,9 @@ void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 /* ---- transmit ---- */
 
-static bool gpe_cluster_send(struct gpe_node *node, u32 path,
-			     enum gpe_pkt_type type,
-			     const struct gpe_pkt_ballot *v)
+static bool gpe_paxos_send(struct gpe_node *node, u32 path,
+			   enum gpe_pkt_type type,
+			   const struct gpe_pkt_ballot *v)
 {
 	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path), GPE_HDR_MAX);
 	u32 len;
@@ -304,54 +304,54 @@ static void gpe_part_fill(struct gpe_pkt_ballot *v, const struct gpe_blob *blob,
 
 /* Return the blob that @peer has requested, or NULL if it no longer exists. */
 static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
-					  const struct gpe_paxos_peer *vp)
+					  const struct gpe_paxos_peer *peer)
 {
 	const struct gpe_cluster *cl = node->cluster;
-	const struct gpe_acceptor *acc = &cl->acc[vp->tx_closing != 0];
+	const struct gpe_acceptor *acc = &cl->acc[peer->tx_closing != 0];
 	const struct gpe_decision *dec;
-	bool lead = cl->proposer.phase != GPE_PH_IDLE &&
-		    cl->proposer.closing == vp->tx_closing &&
-		    !gpe_ballot_cmp(&cl->proposer.ballot, &vp->tx_ballot);
+	bool current = cl->proposer.phase != GPE_PH_IDLE &&
+		       cl->proposer.closing == peer->tx_closing &&
+		       !gpe_ballot_cmp(&cl->proposer.ballot, &peer->tx_ballot);
 
-	switch (vp->tx_kind) {
+	switch (peer->tx_kind) {
 	case GPE_BK_PROMISE:
-		return acc->closing == vp->tx_closing &&
+		return acc->closing == peer->tx_closing &&
 				       !gpe_ballot_cmp(&acc->promised,
-						       &vp->tx_ballot) ?
+						       &peer->tx_ballot) ?
 			       acc->report :
 			       NULL;
 	case GPE_BK_VALUE:
-		return lead ? cl->proposer.value : NULL;
+		return current ? cl->proposer.value : NULL;
 	case GPE_BK_DECISION:
-		dec = gpe_decision(node, vp->tx_closing);
-		return dec && !gpe_ballot_cmp(&dec->ballot, &vp->tx_ballot) ?
+		dec = gpe_decision(node, peer->tx_closing);
+		return dec && !gpe_ballot_cmp(&dec->ballot, &peer->tx_ballot) ?
 			       dec->blob :
 			       NULL;
 	case GPE_BK_DIR:
-		return lead ? cl->proposer.snapshot : NULL;
+		return current ? cl->proposer.snapshot : NULL;
 	}
 	return NULL;
 }
 
 static bool gpe_send_parts(struct gpe_node *node, u32 path)
 {
-	struct gpe_paxos_peer *vp = &node->cluster->peer[path];
-	const struct gpe_blob *blob = gpe_tx_blob(node, vp);
+	struct gpe_paxos_peer *peer = &node->cluster->peer[path];
+	const struct gpe_blob *blob = gpe_tx_blob(node, peer);
 	struct gpe_pkt_ballot v = {
-		.closing = vp->tx_closing,
-		.ballot = vp->tx_ballot,
-		.kind = vp->tx_kind,
+		.closing = peer->tx_closing,
+		.ballot = peer->tx_ballot,
+		.kind = peer->tx_kind,
 	};
 
-	while (blob && vp->tx_mask) {
-		u32 nr = vp->tx_base + __ffs64(vp->tx_mask);
+	while (blob && peer->tx_mask) {
+		u32 nr = peer->tx_base + __ffs64(peer->tx_mask);
 
 		if (nr < gpe_blob_parts(blob->len)) {
 			gpe_part_fill(&v, blob, nr);
-			if (!gpe_cluster_send(node, path, GPE_PK_PART, &v))
+			if (!gpe_paxos_send(node, path, GPE_PK_PART, &v))
 				return false;
 		}
-		vp->tx_mask &= vp->tx_mask - 1;
+		peer->tx_mask &= peer->tx_mask - 1;
 	}
 	return true;
 }
@@ -360,67 +360,67 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 {
 	struct gpe_reasm *rx = &node->cluster->peer[path].reasm;
 	/* Do not request parts that are still in flight. */
-	u32 way = rx->requested > rx->base ? rx->requested - rx->base : 0;
+	u32 in_flight = rx->requested > rx->base ? rx->requested - rx->base : 0;
 	struct gpe_pkt_ballot v = {
 		.closing = rx->closing,
 		.ballot = rx->ballot,
 		.kind = rx->kind,
 		.off = rx->base * GPE_BLOB_PART,
-		.parts = ~rx->received & (U8_MAX << way),
+		.parts = ~rx->received & (U8_MAX << in_flight),
 	};
 	bool sent;
 
 	if (!rx->kind || !v.parts)
 		return true;
-	sent = gpe_cluster_send(node, path, GPE_PK_GET, &v);
+	sent = gpe_paxos_send(node, path, GPE_PK_GET, &v);
 	if (sent)
 		rx->requested = rx->base + GPE_BLOB_WINDOW;
 	return sent;
 }
 
-static bool gpe_send_lead(struct gpe_node *node, u32 path, u32 what)
+static bool gpe_send_proposer(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_proposer *lead = &node->cluster->proposer;
+	const struct gpe_proposer *current = &node->cluster->proposer;
 	struct gpe_pkt_ballot v = {
-		.closing = lead->closing,
-		.ballot = lead->ballot,
+		.closing = current->closing,
+		.ballot = current->ballot,
 	};
 
 	if (what == GPE_DUE_PREPARE)
-		return lead->phase != GPE_PH_PREPARE ||
-		       gpe_cluster_send(node, path, GPE_PK_PREPARE, &v);
-	if (!lead->value || lead->phase == GPE_PH_IDLE)
+		return current->phase != GPE_PH_PREPARE ||
+		       gpe_paxos_send(node, path, GPE_PK_PREPARE, &v);
+	if (!current->value || current->phase == GPE_PH_IDLE)
 		return true;
 	v.kind = GPE_BK_VALUE;
-	gpe_part_fill(&v, lead->value, 0);
-	return gpe_cluster_send(
+	gpe_part_fill(&v, current->value, 0);
+	return gpe_paxos_send(
 		node, path,
 		what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT : GPE_PK_PROPOSE, &v);
 }
 
 static bool gpe_send_acceptor(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_paxos_peer *vp = &node->cluster->peer[path];
-	const struct gpe_acceptor *acc = &node->cluster->acc[!vp->formation];
+	const struct gpe_paxos_peer *peer = &node->cluster->peer[path];
+	const struct gpe_acceptor *acc = &node->cluster->acc[!peer->formation];
 	struct gpe_pkt_ballot v = { .closing = acc->closing };
 
 	if (what == GPE_DUE_NACK) {
-		v.ballot = vp->nack;
+		v.ballot = peer->nack;
 		v.flags = GPE_VF_NAK;
 		v.nonce = acc->promised.nr;
-		return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
+		return gpe_paxos_send(node, path, GPE_PK_PROMISE, &v);
 	}
 	if (what == GPE_DUE_ACCEPTED) {
 		v.ballot = acc->accepted;
 		return !v.ballot.id ||
-		       gpe_cluster_send(node, path, GPE_PK_ACCEPTED, &v);
+		       gpe_paxos_send(node, path, GPE_PK_ACCEPTED, &v);
 	}
 	if (!acc->report)
 		return true;
 	v.ballot = acc->promised;
 	v.kind = GPE_BK_PROMISE;
 	gpe_part_fill(&v, acc->report, 0);
-	return gpe_cluster_send(node, path, GPE_PK_PROMISE, &v);
+	return gpe_paxos_send(node, path, GPE_PK_PROMISE, &v);
 }
 
 static bool gpe_send_ready(struct gpe_node *node, u32 path)
@@ -437,32 +437,32 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 		v.flags = GPE_VF_DONE;
 	else
 		v.nonce = gpe_acceptor_progress(node);
-	return gpe_cluster_send(node, path, GPE_PK_READY, &v);
+	return gpe_paxos_send(node, path, GPE_PK_READY, &v);
 }
 
 static bool gpe_send_decision(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_paxos_peer *vp = &node->cluster->peer[path];
+	const struct gpe_paxos_peer *peer = &node->cluster->peer[path];
 	const struct gpe_decision *dec;
 	struct gpe_pkt_ballot v = { .kind = GPE_BK_DECISION };
 
 	if (what == GPE_DUE_GONE) {
-		v.closing = vp->gone;
+		v.closing = peer->gone;
 		v.flags = GPE_VF_GONE;
-		return gpe_cluster_send(node, path, GPE_PK_PART, &v);
+		return gpe_paxos_send(node, path, GPE_PK_PART, &v);
 	}
 	if (what == GPE_DUE_DECISION_REQ) {
-		v.closing = vp->decision_req;
+		v.closing = peer->decision_req;
 		v.parts = 1;
-		return gpe_cluster_send(node, path, GPE_PK_GET, &v);
+		return gpe_paxos_send(node, path, GPE_PK_GET, &v);
 	}
-	dec = gpe_decision(node, vp->decision);
+	dec = gpe_decision(node, peer->decision);
 	if (!dec)
 		return true;
 	v.closing = dec->closing;
 	v.ballot = dec->ballot;
 	gpe_part_fill(&v, dec->blob, 0);
-	return gpe_cluster_send(node, path, GPE_PK_INSTALL, &v);
+	return gpe_paxos_send(node, path, GPE_PK_INSTALL, &v);
 }
 
 static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
@@ -471,7 +471,7 @@ static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
 	case GPE_DUE_PREPARE:
 	case GPE_DUE_PROPOSE:
 	case GPE_DUE_ACCEPT:
-		return gpe_send_lead(node, path, what);
+		return gpe_send_proposer(node, path, what);
 	case GPE_DUE_PROMISE:
 	case GPE_DUE_NACK:
 	case GPE_DUE_ACCEPTED:
@@ -493,18 +493,18 @@ void gpe_paxos_msg_pump(struct gpe_node *node)
 
 	while (cl->due) {
 		u32 i = __ffs64(cl->due);
-		struct gpe_paxos_peer *vp = &cl->peer[i];
+		struct gpe_paxos_peer *peer = &cl->peer[i];
 
 		if (!node->path[i].used || !node->n_bearers ||
 		    node->ctx.state == GPE_ST_STOPPED || !node->path[i].id)
-			vp->due = 0;
-		while (vp->due) {
-			u32 what = vp->due & -vp->due;
+			peer->due = 0;
+		while (peer->due) {
+			u32 what = peer->due & -peer->due;
 
 			if (!gpe_send_due(node, i, what))
 				return;
-			vp->due &= ~what;
-			vp->sent_ns[__ffs64(what)] = node->ctx.now;
+			peer->due &= ~what;
+			peer->sent_ns[__ffs64(what)] = node->ctx.now;
 		}
 		cl->due &= cl->due - 1;
 	}

@@ -44,13 +44,13 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_voter *voter = &cl->proposer.voter[rank];
 	struct gpe_value *val = &cl->val;
-	struct gpe_epoch_node *seat = &val->next.nodes[val->next.n];
+	struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
 	u32 expected = gpe_expected_votes(node);
 
-	*seat = node->ctx.ep.nodes[rank];
-	seat->votes = node->ctx.cfg.votes;
+	*enode = node->ctx.ep.nodes[rank];
+	enode->votes = node->ctx.cfg.votes;
 	if (!voter->self) {
-		seat->votes = node->path[voter->path].hb.votes;
+		enode->votes = node->path[voter->path].hb.votes;
 		expected = node->path[voter->path].hb.expected;
 	}
 	val->next.expected = max(val->next.expected, expected);
@@ -83,24 +83,25 @@ static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
+	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
-		struct gpe_epoch_node *seat = &val->next.nodes[val->next.n];
-		struct gpe_voter *voter = &lead->voter[lead->n];
+		struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
+		struct gpe_voter *voter = &proposer->voter[proposer->n];
 
-		if (val->next.n >= GPE_NODES_MAX || lead->n >= GPE_VOTERS_MAX)
+		if (val->next.n >= GPE_NODES_MAX ||
+		    proposer->n >= GPE_VOTERS_MAX)
 			return;
 		if (!gpe_newcomer_admissible(node, i) ||
 		    gpe_proposed(val, p->id) ||
 		    !gpe_clique_can_add(node, i, paths))
 			continue;
-		seat->id = p->id;
-		seat->inc = p->inc;
-		seat->votes = p->hb.votes;
+		enode->id = p->id;
+		enode->inc = p->inc;
+		enode->votes = p->hb.votes;
 		val->next.n++;
 		val->next.expected = max(val->next.expected, p->hb.expected);
 		gpe_newcomer_epoch(node, p);
@@ -109,22 +110,22 @@ static void gpe_propose_newcomers(struct gpe_node *node, u64 paths)
 		voter->inc = p->inc;
 		voter->path = i;
 		voter->included = true;
-		lead->n++;
+		proposer->n++;
 		paths |= BIT_ULL(i);
 	}
 }
 
 /* Remove the newcomers of an earlier attempt in the same ballot. */
-static void gpe_newcomers_forget(struct gpe_proposer *lead)
+static void gpe_newcomers_forget(struct gpe_proposer *proposer)
 {
 	u32 i, n = 0;
 
-	for (i = 0; i < lead->n; i++) {
-		lead->voter[i].included = false;
-		if (lead->voter[i].incumbent)
+	for (i = 0; i < proposer->n; i++) {
+		proposer->voter[i].included = false;
+		if (proposer->voter[i].incumbent)
 			n = i + 1;
 	}
-	lead->n = n;
+	proposer->n = n;
 }
 
 /* ---- the cut ---- */
@@ -213,16 +214,17 @@ static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 static int gpe_cut_make(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	const struct gpe_proposer *lead = &cl->proposer;
+	const struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	const struct gpe_cut *prefix = NULL;
 	struct gpe_promise pr;
 	u32 i, n = 0, kept = 0;
 
-	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].included && lead->voter[i].incumbent &&
-		    !gpe_promise_get(lead->voter[i].promise->data,
-				     lead->voter[i].promise->len, &pr))
+	for (i = 0; i < proposer->n; i++)
+		if (proposer->voter[i].included &&
+		    proposer->voter[i].incumbent &&
+		    !gpe_promise_get(proposer->voter[i].promise->data,
+				     proposer->voter[i].promise->len, &pr))
 			n += pr.n_cut;
 	if (!n)
 		return 0;
@@ -230,9 +232,9 @@ static int gpe_cut_make(struct gpe_node *node)
 	if (!val->cut)
 		return -ENOMEM;
 	n = 0;
-	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].included && lead->voter[i].incumbent)
-			n += gpe_cuts_collect(node, &lead->voter[i],
+	for (i = 0; i < proposer->n; i++)
+		if (proposer->voter[i].included && proposer->voter[i].incumbent)
+			n += gpe_cuts_collect(node, &proposer->voter[i],
 					      val->cut + n);
 	gpe_cuts_sort(val->cut, n);
 	/*
@@ -284,32 +286,33 @@ static bool gpe_voter_before(const struct gpe_voter *a,
 	return a->id < b->id;
 }
 
-static void gpe_voters_sort(struct gpe_proposer *lead)
+static void gpe_voters_sort(struct gpe_proposer *proposer)
 {
 	u32 i, j;
 
-	for (i = 1; i < lead->n; i++) {
-		struct gpe_voter voter = lead->voter[i];
+	for (i = 1; i < proposer->n; i++) {
+		struct gpe_voter voter = proposer->voter[i];
 
-		for (j = i; j && gpe_voter_before(&voter, &lead->voter[j - 1]);
+		for (j = i;
+		     j && gpe_voter_before(&voter, &proposer->voter[j - 1]);
 		     j--)
-			lead->voter[j] = lead->voter[j - 1];
-		lead->voter[j] = voter;
+			proposer->voter[j] = proposer->voter[j - 1];
+		proposer->voter[j] = voter;
 	}
 }
 
 static int gpe_propose_formation(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
+	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
 	u32 i, votes = 0;
 	u64 paths = 0;
 
-	gpe_voters_sort(lead);
-	for (i = 0; i < lead->n; i++) {
-		struct gpe_voter *voter = &lead->voter[i];
-		struct gpe_epoch_node *seat = &val->next.nodes[val->next.n];
+	gpe_voters_sort(proposer);
+	for (i = 0; i < proposer->n; i++) {
+		struct gpe_voter *voter = &proposer->voter[i];
+		struct gpe_epoch_node *enode = &val->next.nodes[val->next.n];
 
 		voter->included =
 			voter->self ||
@@ -319,9 +322,9 @@ static int gpe_propose_formation(struct gpe_node *node)
 			continue;
 		if (!voter->self)
 			paths |= BIT_ULL(voter->path);
-		seat->id = voter->id;
-		seat->inc = voter->inc;
-		seat->votes = voter->votes;
+		enode->id = voter->id;
+		enode->inc = voter->inc;
+		enode->votes = voter->votes;
 		votes += voter->votes;
 		val->next.n++;
 		val->next.expected = max(val->next.expected, voter->expected);
@@ -361,7 +364,8 @@ static int gpe_propose_regular(struct gpe_node *node)
  * else 0. Minorities exist only without expected votes. The regular successor
  * of a primary component is primary, since a quorum decides it.
  */
-static u32 gpe_part_of(const struct gpe_node *node, const struct gpe_value *val)
+static u32 gpe_minority_of(const struct gpe_node *node,
+			   const struct gpe_value *val)
 {
 	if (val->next.expected || (val->closing && !node->ctx.ep.minority_of) ||
 	    gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
@@ -373,25 +377,25 @@ static u32 gpe_part_of(const struct gpe_node *node, const struct gpe_value *val)
 int gpe_proposal_build(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
+	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_blob *blob;
 	int ret;
 
 	memset(&cl->val, 0, sizeof(cl->val));
-	ret = lead->closing ? gpe_propose_regular(node) :
-			      gpe_propose_formation(node);
+	ret = proposer->closing ? gpe_propose_regular(node) :
+				  gpe_propose_formation(node);
 	cl->val.next.expected =
 		gpe_expected_min(&cl->val.next, cl->val.next.expected);
-	cl->val.next.minority_of = gpe_part_of(node, &cl->val);
+	cl->val.next.minority_of = gpe_minority_of(node, &cl->val);
 	if (!ret && gpe_value_len(&cl->val) > GPE_BLOB_MAX)
 		ret = -E2BIG;
 	if (!ret) {
 		blob = gpe_blob_new(gpe_value_len(&cl->val));
 		if (blob) {
 			gpe_value_put(blob->data, &cl->val);
-			gpe_blob_put(lead->value);
-			lead->value = blob;
-			lead->expected = gpe_form_votes(&cl->val.next);
+			gpe_blob_put(proposer->value);
+			proposer->value = blob;
+			proposer->expected = gpe_form_votes(&cl->val.next);
 		} else {
 			ret = -ENOMEM;
 		}

@@ -40,7 +40,7 @@
 #include "cluster/paxos.h"
 
 /* Abort the ballot, and allow the next one after a random backoff. */
-static void gpe_ballot_back_off(struct gpe_node *node)
+static void gpe_proposer_back_off(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 
@@ -52,31 +52,32 @@ bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,
 			   const struct gpe_ballot *ballot,
 			   enum gpe_phase phase)
 {
-	const struct gpe_proposer *lead = &node->cluster->proposer;
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
 
-	return lead->phase == phase && lead->closing == closing &&
-	       !gpe_ballot_cmp(&lead->ballot, ballot);
+	return proposer->phase == phase && proposer->closing == closing &&
+	       !gpe_ballot_cmp(&proposer->ballot, ballot);
 }
 
 struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_path *p = &node->path[path];
 	u32 i;
 
-	if (lead->phase == GPE_PH_IDLE)
+	if (proposer->phase == GPE_PH_IDLE)
 		return NULL;
-	for (i = 0; i < lead->n; i++)
-		if (!lead->voter[i].self && lead->voter[i].id == p->id &&
-		    lead->voter[i].inc == p->inc)
-			return &lead->voter[i];
+	for (i = 0; i < proposer->n; i++)
+		if (!proposer->voter[i].self &&
+		    proposer->voter[i].id == p->id &&
+		    proposer->voter[i].inc == p->inc)
+			return &proposer->voter[i];
 	return NULL;
 }
 
-static struct gpe_voter *gpe_voter_add(struct gpe_proposer *lead, u32 id,
+static struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id,
 				       u64 inc)
 {
-	struct gpe_voter *voter = &lead->voter[lead->n++];
+	struct gpe_voter *voter = &proposer->voter[proposer->n++];
 
 	memset(voter, 0, sizeof(*voter));
 	voter->id = id;
@@ -87,29 +88,29 @@ static struct gpe_voter *gpe_voter_add(struct gpe_proposer *lead, u32 id,
 
 static void gpe_voters_regular(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 i;
 
 	for (i = 0; i < ep->n; i++) {
-		const struct gpe_epoch_node *seat = &ep->nodes[i];
+		const struct gpe_epoch_node *enode = &ep->nodes[i];
 		struct gpe_voter *voter =
-			gpe_voter_add(lead, seat->id, seat->inc);
+			gpe_voter_add(proposer, enode->id, enode->inc);
 
 		voter->rank = i;
 		voter->incumbent = true;
 		voter->self = i == ep->self;
 		if (!voter->self)
 			voter->path =
-				gpe_path_lookup(node, seat->id, seat->inc);
+				gpe_path_lookup(node, enode->id, enode->inc);
 	}
 }
 
 static void gpe_voters_formation(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter =
-		gpe_voter_add(lead, node->ctx.cfg.id, node->ctx.inc);
+		gpe_voter_add(proposer, node->ctx.cfg.id, node->ctx.inc);
 	u32 i;
 
 	voter->self = true;
@@ -117,12 +118,12 @@ static void gpe_voters_formation(struct gpe_node *node)
 	voter->expected = gpe_expected_votes(node);
 	voter->epoch = node->ctx.ep.epoch;
 	voter->rank = node->ctx.ep.self;
-	for (i = 0; i < GPE_PATHS_MAX && lead->n < GPE_NODES_MAX; i++) {
+	for (i = 0; i < GPE_PATHS_MAX && proposer->n < GPE_NODES_MAX; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!gpe_formation_candidate(node, i))
 			continue;
-		voter = gpe_voter_add(lead, p->id, p->inc);
+		voter = gpe_voter_add(proposer, p->id, p->inc);
 		voter->path = i;
 		voter->votes = p->hb.votes;
 		voter->expected = p->hb.expected;
@@ -134,7 +135,7 @@ static void gpe_voters_formation(struct gpe_node *node)
 void gpe_proposer_start(struct gpe_node *node, u64 closing)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
+	struct gpe_proposer *proposer = &cl->proposer;
 	const struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	struct gpe_ballot ballot;
 	u64 nr = max(cl->max_ballot_nr, acc->promised.nr);
@@ -151,20 +152,20 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 	}
 	node->ballots++;
 	gpe_count(&node->ctx, GPE_CNT_BALLOTS);
-	lead->closing = closing;
-	lead->ballot = ballot;
-	lead->start_ns = node->ctx.now;
-	lead->progress_ns = node->ctx.now;
-	lead->quorum_ns = 0;
-	lead->adopted = false;
-	lead->phase = GPE_PH_PREPARE;
+	proposer->closing = closing;
+	proposer->ballot = ballot;
+	proposer->start_ns = node->ctx.now;
+	proposer->progress_ns = node->ctx.now;
+	proposer->quorum_ns = 0;
+	proposer->adopted = false;
+	proposer->phase = GPE_PH_PREPARE;
 	if (closing)
 		gpe_voters_regular(node);
 	else
 		gpe_voters_formation(node);
-	for (i = 0; i < lead->n; i++)
-		if (!lead->voter[i].self)
-			gpe_paxos_queue(node, lead->voter[i].path,
+	for (i = 0; i < proposer->n; i++)
+		if (!proposer->voter[i].self)
+			gpe_paxos_queue(node, proposer->voter[i].path,
 					GPE_DUE_PREPARE);
 	gpe_paxos_arm_timer(node);
 	gpe_proposer_rx_promise(node, GPE_NO_PATH, acc->report);
@@ -174,20 +175,20 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 
 static bool gpe_decided(const struct gpe_node *node)
 {
-	const struct gpe_proposer *lead = &node->cluster->proposer;
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	u32 i, votes = 0;
 	struct gpe_set mask = GPE_SET_NONE;
 
-	for (i = 0; i < lead->n; i++) {
-		if (!lead->voter[i].accepted)
+	for (i = 0; i < proposer->n; i++) {
+		if (!proposer->voter[i].accepted)
 			continue;
-		if (lead->closing)
-			gpe_set_add(&mask, lead->voter[i].rank);
-		votes += lead->voter[i].votes;
+		if (proposer->closing)
+			gpe_set_add(&mask, proposer->voter[i].rank);
+		votes += proposer->voter[i].votes;
 	}
-	if (lead->closing)
+	if (proposer->closing)
 		return gpe_quorum(&node->ctx.ep, mask);
-	return gpe_majority(votes, lead->expected, false);
+	return gpe_majority(votes, proposer->expected, false);
 }
 
 /*
@@ -195,7 +196,7 @@ static bool gpe_decided(const struct gpe_node *node)
  * have no epoch whose decision they could request; if these packets are lost,
  * the formation is decided again.
  */
-static void gpe_formed_tell(struct gpe_node *node, u64 paths)
+static void gpe_formation_announce(struct gpe_node *node, u64 paths)
 {
 	struct gpe_cluster *cl = node->cluster;
 
@@ -206,14 +207,14 @@ static void gpe_formed_tell(struct gpe_node *node, u64 paths)
 	cl->elect.backoff_until = node->ctx.now + gpe_paxos_backoff(node);
 }
 
-static u64 gpe_proposer_paths(const struct gpe_proposer *lead)
+static u64 gpe_proposer_paths(const struct gpe_proposer *proposer)
 {
 	u64 paths = 0;
 	u32 i;
 
-	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].path < GPE_PATHS_MAX)
-			paths |= BIT_ULL(lead->voter[i].path);
+	for (i = 0; i < proposer->n; i++)
+		if (proposer->voter[i].path < GPE_PATHS_MAX)
+			paths |= BIT_ULL(proposer->voter[i].path);
 	return paths;
 }
 
@@ -238,19 +239,19 @@ static void gpe_vote_check(struct gpe_node *node)
 		gpe_set_del(&cl->install_pending, node->ctx.ep.self);
 		gpe_cluster_send_install(node);
 	} else if (!closing) {
-		gpe_formed_tell(node, paths);
+		gpe_formation_announce(node, paths);
 	}
 }
 
 static void gpe_vote_begin(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
-	struct gpe_ballot ballot = lead->ballot;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_ballot ballot = proposer->ballot;
 	u32 i;
 
-	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, lead->closing, &ballot,
-				      lead->value)) {
-		gpe_ballot_back_off(node);
+	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
+				      &ballot, proposer->value)) {
+		gpe_proposer_back_off(node);
 		return;
 	}
 	/*
@@ -262,18 +263,19 @@ static void gpe_vote_begin(struct gpe_node *node)
 				 node->cluster->prop.lease_until);
 		return;
 	}
-	if (!gpe_acceptor_accept(node, lead->closing, &ballot, lead->value)) {
-		gpe_ballot_back_off(node);
+	if (!gpe_acceptor_accept(node, proposer->closing, &ballot,
+				 proposer->value)) {
+		gpe_proposer_back_off(node);
 		return;
 	}
-	lead->phase = GPE_PH_ACCEPT;
-	lead->progress_ns = node->ctx.now;
-	for (i = 0; i < lead->n; i++) {
-		struct gpe_voter *voter = &lead->voter[i];
+	proposer->phase = GPE_PH_ACCEPT;
+	proposer->progress_ns = node->ctx.now;
+	for (i = 0; i < proposer->n; i++) {
+		struct gpe_voter *voter = &proposer->voter[i];
 
 		if (voter->self)
 			voter->accepted = true;
-		else if (voter->incumbent || !lead->closing)
+		else if (voter->incumbent || !proposer->closing)
 			gpe_paxos_queue(node, voter->path, GPE_DUE_ACCEPT);
 	}
 	gpe_vote_check(node);
@@ -300,7 +302,7 @@ void gpe_proposer_rx_accepted(struct gpe_node *node, u8 path,
 /* Snapshot the directory for newcomers, once the log is complete to the cut. */
 static void gpe_proposer_snapshot(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_blob *blob;
 	u32 len = 0, i;
 	u8 *p;
@@ -311,15 +313,15 @@ static void gpe_proposer_snapshot(struct gpe_node *node)
 	blob = gpe_blob_new(len);
 	if (blob) {
 		memcpy(blob->data, p, len);
-		gpe_blob_put(lead->snapshot);
-		lead->snapshot = blob;
+		gpe_blob_put(proposer->snapshot);
+		proposer->snapshot = blob;
 		/*
 		 * Serve the newcomers' earlier GETs now, to save a round trip.
 		 */
-		for (i = 0; i < lead->n; i++)
-			if (lead->voter[i].included &&
-			    !lead->voter[i].incumbent)
-				gpe_paxos_queue(node, lead->voter[i].path,
+		for (i = 0; i < proposer->n; i++)
+			if (proposer->voter[i].included &&
+			    !proposer->voter[i].incumbent)
+				gpe_paxos_queue(node, proposer->voter[i].path,
 						GPE_DUE_PART);
 	}
 	gpe_free(p);
@@ -327,25 +329,25 @@ static void gpe_proposer_snapshot(struct gpe_node *node)
 
 static void gpe_flush_check(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool all = true, newcomers = false;
 	u32 i;
 
-	if (lead->phase != GPE_PH_FLUSH)
+	if (proposer->phase != GPE_PH_FLUSH)
 		return;
-	for (i = 0; i < lead->n; i++) {
-		struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		struct gpe_voter *voter = &proposer->voter[i];
 
 		if (!voter->included)
 			continue;
 		if (voter->self && node->cluster->prop.ready && !voter->ready) {
 			voter->ready = true;
-			lead->progress_ns = node->ctx.now;
+			proposer->progress_ns = node->ctx.now;
 		}
 		newcomers |= !voter->incumbent;
 		all &= voter->ready;
 	}
-	if (newcomers && !lead->snapshot && node->cluster->prop.ready)
+	if (newcomers && !proposer->snapshot && node->cluster->prop.ready)
 		gpe_proposer_snapshot(node);
 	if (all)
 		gpe_vote_begin(node);
@@ -353,20 +355,20 @@ static void gpe_flush_check(struct gpe_node *node)
 
 static void gpe_flush_begin(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
-	struct gpe_ballot ballot = lead->ballot;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_ballot ballot = proposer->ballot;
 	u32 i;
 
-	lead->phase = GPE_PH_FLUSH;
-	lead->progress_ns = node->ctx.now;
-	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, lead->closing, &ballot,
-				      lead->value)) {
-		gpe_ballot_back_off(node);
+	proposer->phase = GPE_PH_FLUSH;
+	proposer->progress_ns = node->ctx.now;
+	if (!gpe_acceptor_rx_proposal(node, GPE_NO_PATH, proposer->closing,
+				      &ballot, proposer->value)) {
+		gpe_proposer_back_off(node);
 		return;
 	}
-	for (i = 0; i < lead->n; i++)
-		if (lead->voter[i].included && !lead->voter[i].self)
-			gpe_paxos_queue(node, lead->voter[i].path,
+	for (i = 0; i < proposer->n; i++)
+		if (proposer->voter[i].included && !proposer->voter[i].self)
+			gpe_paxos_queue(node, proposer->voter[i].path,
 					GPE_DUE_PROPOSE);
 	gpe_flush_check(node);
 }
@@ -375,14 +377,14 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u8 path,
 			   const struct gpe_pkt_ballot *v)
 {
 	struct gpe_voter *voter = gpe_proposer_find_voter(node, path);
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 
 	if (!voter || !voter->included ||
 	    !gpe_proposer_in_phase(node, v->closing, &v->ballot, GPE_PH_FLUSH))
 		return;
 	if (!voter->ready &&
 	    ((v->flags & GPE_VF_DONE) || voter->progress != v->nonce))
-		lead->progress_ns = node->ctx.now;
+		proposer->progress_ns = node->ctx.now;
 	voter->progress = v->nonce;
 	if (v->flags & GPE_VF_DONE)
 		voter->ready = true;
@@ -392,8 +394,8 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u8 path,
 /* ---- PREPARE: promises ---- */
 
 /* Return true if @voter reports that our packets do not reach it. */
-static bool gpe_voter_deaf(const struct gpe_node *node,
-			   const struct gpe_voter *voter)
+static bool gpe_voter_unreachable(const struct gpe_node *node,
+				  const struct gpe_voter *voter)
 {
 	return voter->path < GPE_PATHS_MAX && node->path[voter->path].up &&
 	       !node->path[voter->path].two_way;
@@ -403,41 +405,41 @@ static bool gpe_voter_deaf(const struct gpe_node *node,
  * Return true if a quorum has promised. Set *@all if no further promise is
  * worth waiting for.
  */
-static bool gpe_promised_enough(const struct gpe_node *node, bool *all)
+static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 {
-	const struct gpe_proposer *lead = &node->cluster->proposer;
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_set suspects = gpe_detect_suspects(node);
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i, votes = 0, expected = 0;
 
 	*all = true;
-	for (i = 0; i < lead->n; i++) {
-		const struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		const struct gpe_voter *voter = &proposer->voter[i];
 
 		expected = max(expected, voter->expected);
 		if (voter->promised) {
 			votes += voter->votes;
-			if (lead->closing)
+			if (proposer->closing)
 				gpe_set_add(&mask, voter->rank);
-		} else if ((!lead->closing ||
+		} else if ((!proposer->closing ||
 			    !gpe_set_has(suspects, voter->rank)) &&
-			   !gpe_voter_deaf(node, voter)) {
+			   !gpe_voter_unreachable(node, voter)) {
 			*all = false;
 		}
 	}
-	if (lead->closing)
+	if (proposer->closing)
 		return gpe_quorum(&node->ctx.ep, mask);
 	return gpe_majority(votes, expected, false);
 }
 
 /* Return true if @val contains an incarnation that has promised. */
-static bool gpe_value_alive(const struct gpe_proposer *lead,
-			    const struct gpe_value *val)
+static bool gpe_value_has_promiser(const struct gpe_proposer *proposer,
+				   const struct gpe_value *val)
 {
 	u32 i, k;
 
-	for (i = 0; i < lead->n; i++) {
-		const struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		const struct gpe_voter *voter = &proposer->voter[i];
 
 		for (k = 0; voter->promised && k < val->next.n; k++)
 			if (val->next.nodes[k].id == voter->id &&
@@ -454,17 +456,17 @@ static bool gpe_value_alive(const struct gpe_proposer *lead,
  * can supply. This is safe: a majority of the expected votes accepts the new
  * formation and never enters the old one, which thus cannot become quorate.
  */
-static int gpe_inherit(struct gpe_node *node)
+static int gpe_adopt_value(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
+	struct gpe_proposer *proposer = &cl->proposer;
 	const struct gpe_voter *best = NULL;
 	struct gpe_promise pr, top = { .epoch = 0 };
 	u32 i, votes = 0;
 	u64 epoch = 0;
 
-	for (i = 0; i < lead->n; i++) {
-		const struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		const struct gpe_voter *voter = &proposer->voter[i];
 
 		if (!voter->promised ||
 		    gpe_promise_get(voter->promise->data, voter->promise->len,
@@ -483,49 +485,49 @@ static int gpe_inherit(struct gpe_node *node)
 		return 0;
 	if (gpe_value_get(top.value, top.value_len, &cl->val))
 		return -EINVAL;
-	lead->expected = gpe_form_votes(&cl->val.next);
-	lead->adopted =
-		cl->val.closing == lead->closing &&
-		(lead->closing || (cl->val.next.epoch > epoch &&
-				   gpe_value_alive(lead, &cl->val) &&
-				   gpe_majority(votes, lead->expected, false)));
+	proposer->expected = gpe_form_votes(&cl->val.next);
+	proposer->adopted = cl->val.closing == proposer->closing &&
+			    (proposer->closing ||
+			     (cl->val.next.epoch > epoch &&
+			      gpe_value_has_promiser(proposer, &cl->val) &&
+			      gpe_majority(votes, proposer->expected, false)));
 	gpe_value_free(&cl->val);
-	if (!lead->adopted)
+	if (!proposer->adopted)
 		return 0;
-	gpe_blob_put(lead->value);
-	lead->value = gpe_blob_new(top.value_len);
-	if (!lead->value)
+	gpe_blob_put(proposer->value);
+	proposer->value = gpe_blob_new(top.value_len);
+	if (!proposer->value)
 		return -ENOMEM;
-	memcpy(lead->value->data, top.value, top.value_len);
+	memcpy(proposer->value->data, top.value, top.value_len);
 	return 0;
 }
 
 static void gpe_prepare_check(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool all;
 
-	if (lead->phase != GPE_PH_PREPARE)
+	if (proposer->phase != GPE_PH_PREPARE)
 		return;
-	if (!gpe_promised_enough(node, &all))
+	if (!gpe_promise_quorum(node, &all))
 		return;
-	if (!lead->quorum_ns)
-		lead->quorum_ns = node->ctx.now;
+	if (!proposer->quorum_ns)
+		proposer->quorum_ns = node->ctx.now;
 	/*
 	 * Wait briefly for the remaining promises. A multi-part promise that is
 	 * still arriving extends the wait, by a few round trips at most.
 	 */
 	if (!all &&
-	    node->ctx.now - max(lead->quorum_ns, lead->progress_ns) <
+	    node->ctx.now - max(proposer->quorum_ns, proposer->progress_ns) <
 		    GPE_PROMISE_WAIT_NS + node->response_max_ns &&
-	    node->ctx.now - lead->quorum_ns <
+	    node->ctx.now - proposer->quorum_ns <
 		    GPE_PROMISE_WAIT_NS + 4 * node->response_max_ns)
 		return;
-	if (gpe_inherit(node))
+	if (gpe_adopt_value(node))
 		return;
-	if (!lead->adopted && gpe_proposal_build(node))
+	if (!proposer->adopted && gpe_proposal_build(node))
 		return;
-	if (lead->adopted || !lead->closing)
+	if (proposer->adopted || !proposer->closing)
 		gpe_vote_begin(node);
 	else
 		gpe_flush_begin(node);
@@ -534,7 +536,7 @@ static void gpe_prepare_check(struct gpe_node *node)
 void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 			     struct gpe_blob *blob)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_voter *voter = NULL;
 	struct gpe_promise pr;
 	u32 i;
@@ -542,10 +544,10 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 	if (path != GPE_NO_PATH)
 		voter = gpe_proposer_find_voter(node, path);
 	else
-		for (i = 0; i < lead->n; i++)
-			if (lead->voter[i].self)
-				voter = &lead->voter[i];
-	if (!voter || voter->promised || lead->phase != GPE_PH_PREPARE)
+		for (i = 0; i < proposer->n; i++)
+			if (proposer->voter[i].self)
+				voter = &proposer->voter[i];
+	if (!voter || voter->promised || proposer->phase != GPE_PH_PREPARE)
 		return;
 	if (gpe_promise_get(blob->data, blob->len, &pr)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_MALFORMED);
@@ -557,7 +559,7 @@ void gpe_proposer_rx_promise(struct gpe_node *node, u8 path,
 		voter->path = path;
 	voter->promised = true;
 	voter->promise = gpe_blob_get(blob);
-	lead->progress_ns = node->ctx.now;
+	proposer->progress_ns = node->ctx.now;
 	gpe_prepare_check(node);
 }
 
@@ -572,7 +574,7 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 	    nr >= GPE_EPOCH_LIMIT)
 		return;
 	cl->max_ballot_nr = max(cl->max_ballot_nr, nr);
-	gpe_ballot_back_off(node);
+	gpe_proposer_back_off(node);
 }
 
 /* ---- timeouts ---- */
@@ -583,13 +585,13 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 static void gpe_flush_expired(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
+	struct gpe_proposer *proposer = &cl->proposer;
 	bool failed = gpe_set_has(cl->flush_failed, node->ctx.ep.self);
-	u64 closing = lead->closing;
+	u64 closing = proposer->closing;
 	u32 i;
 
-	for (i = 0; i < lead->n; i++) {
-		const struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		const struct gpe_voter *voter = &proposer->voter[i];
 
 		if (!voter->included || voter->ready)
 			continue;
@@ -613,14 +615,14 @@ static void gpe_flush_expired(struct gpe_node *node)
  * Restart the ballot at once if a proposed newcomer has restarted or joined
  * elsewhere. The other nodes have not timed out, and are not marked as failed.
  */
-static void gpe_flush_gone(struct gpe_node *node)
+static void gpe_flush_check_newcomers(struct gpe_node *node)
 {
-	const struct gpe_proposer *lead = &node->cluster->proposer;
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool gone = false;
 	u32 i;
 
-	for (i = 0; i < lead->n; i++) {
-		const struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		const struct gpe_voter *voter = &proposer->voter[i];
 		struct gpe_path *p;
 
 		if (!voter->included || voter->incumbent || voter->ready)
@@ -633,31 +635,31 @@ static void gpe_flush_gone(struct gpe_node *node)
 		gone = true;
 	}
 	if (gone)
-		gpe_proposer_start(node, lead->closing);
+		gpe_proposer_start(node, proposer->closing);
 }
 
-static void gpe_ballot_repeat(struct gpe_node *node)
+static void gpe_proposer_retransmit(struct gpe_node *node)
 {
-	struct gpe_proposer *lead = &node->cluster->proposer;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 	u32 i;
 
-	for (i = 0; i < lead->n; i++) {
-		struct gpe_voter *voter = &lead->voter[i];
+	for (i = 0; i < proposer->n; i++) {
+		struct gpe_voter *voter = &proposer->voter[i];
 
 		if (voter->self)
 			continue;
 		if (voter->incumbent && voter->path == GPE_NO_PATH)
 			voter->path =
 				gpe_path_lookup(node, voter->id, voter->inc);
-		if (lead->phase == GPE_PH_PREPARE && !voter->promised)
+		if (proposer->phase == GPE_PH_PREPARE && !voter->promised)
 			gpe_paxos_retransmit(node, voter->path,
 					     GPE_DUE_PREPARE);
-		if (lead->phase == GPE_PH_FLUSH && voter->included &&
+		if (proposer->phase == GPE_PH_FLUSH && voter->included &&
 		    !voter->ready)
 			gpe_paxos_retransmit(node, voter->path,
 					     GPE_DUE_PROPOSE);
-		if (lead->phase == GPE_PH_ACCEPT && !voter->accepted &&
-		    (voter->incumbent || !lead->closing))
+		if (proposer->phase == GPE_PH_ACCEPT && !voter->accepted &&
+		    (voter->incumbent || !proposer->closing))
 			gpe_paxos_retransmit(node, voter->path, GPE_DUE_ACCEPT);
 	}
 }
@@ -665,30 +667,30 @@ static void gpe_ballot_repeat(struct gpe_node *node)
 void gpe_proposer_tick(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
-	struct gpe_proposer *lead = &cl->proposer;
-	u64 idle = node->ctx.now - lead->progress_ns;
+	struct gpe_proposer *proposer = &cl->proposer;
+	u64 idle = node->ctx.now - proposer->progress_ns;
 
-	if (lead->phase == GPE_PH_IDLE)
+	if (proposer->phase == GPE_PH_IDLE)
 		return;
-	gpe_ballot_repeat(node);
-	if (lead->phase == GPE_PH_PREPARE) {
+	gpe_proposer_retransmit(node);
+	if (proposer->phase == GPE_PH_PREPARE) {
 		gpe_prepare_check(node);
-		if (lead->phase != GPE_PH_PREPARE)
+		if (proposer->phase != GPE_PH_PREPARE)
 			return;
-		if (lead->closing && idle > 2 * (node->ctx.cfg.detect_ns +
-						 node->response_max_ns))
+		if (proposer->closing && idle > 2 * (node->ctx.cfg.detect_ns +
+						     node->response_max_ns))
 			gpe_cluster_suspend(node, "no quorum promises");
-		else if (!lead->closing && idle > gpe_ballot_timeout(node))
-			gpe_ballot_back_off(node);
-	} else if (lead->phase == GPE_PH_FLUSH) {
+		else if (!proposer->closing && idle > gpe_ballot_timeout(node))
+			gpe_proposer_back_off(node);
+	} else if (proposer->phase == GPE_PH_FLUSH) {
 		gpe_flush_check(node);
-		if (lead->phase != GPE_PH_FLUSH)
+		if (proposer->phase != GPE_PH_FLUSH)
 			return;
 		if (idle > gpe_ballot_timeout(node))
 			gpe_flush_expired(node);
 		else
-			gpe_flush_gone(node);
+			gpe_flush_check_newcomers(node);
 	} else if (idle > gpe_ballot_timeout(node)) {
-		gpe_ballot_back_off(node);
+		gpe_proposer_back_off(node);
 	}
 }

@@ -9,12 +9,12 @@
 #include "cluster/paxos.h"
 
 /* RTOs without progress after which another blob may replace a reassembly. */
-#define GPE_RX_STALL	5
+#define GPE_REASM_STALL 5
 /*
  * RTOs after which a decision gets another source; maximum number of sources.
  */
-#define GPE_RX_LATE	5
-#define GPE_RX_COPIES	4
+#define GPE_REASM_SLOW 5
+#define GPE_REASM_SOURCES 4
 
 void gpe_reasm_drop(struct gpe_reasm *rx)
 {
@@ -47,7 +47,7 @@ bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
 
 	return !rx->kind || v->kind == GPE_BK_DECISION ||
 	       node->ctx.now - rx->progress_ns >
-		       GPE_RX_STALL * gpe_path_rto(node, path) ||
+		       GPE_REASM_STALL * gpe_path_rto(node, path) ||
 	       (rx->closing == v->closing &&
 		gpe_ballot_cmp(&v->ballot, &rx->ballot) > 0);
 }
@@ -55,8 +55,8 @@ bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
 bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
 			    const struct gpe_pkt_ballot *v)
 {
-	u32 i, copies = 0;
-	bool late = true;
+	u32 i, sources = 0;
+	bool slow = true;
 
 	if (v->kind != GPE_BK_DECISION)
 		return false;
@@ -65,11 +65,11 @@ bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,
 
 		if (i == path || !gpe_reasm_matches(rx, v))
 			continue;
-		copies++;
-		late &= node->ctx.now - rx->start_ns >
-			GPE_RX_LATE * gpe_path_rto(node, i);
+		sources++;
+		slow &= node->ctx.now - rx->start_ns >
+			GPE_REASM_SLOW * gpe_path_rto(node, i);
 	}
-	return !late || copies >= GPE_RX_COPIES;
+	return !slow || sources >= GPE_REASM_SOURCES;
 }
 
 u32 gpe_blob_parts(u32 total)
@@ -100,7 +100,7 @@ bool gpe_reasm_add(struct gpe_node *node, struct gpe_reasm *rx,
 void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
-	struct gpe_pkt_ballot want = {
+	struct gpe_pkt_ballot req = {
 		.kind = kind,
 		.closing = prop->closing,
 		.ballot = prop->ballot,
@@ -110,8 +110,8 @@ void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind)
 	if (path >= GPE_PATHS_MAX)
 		return;
 	rx = &node->cluster->peer[path].reasm;
-	if (gpe_reasm_matches(rx, &want) ||
-	    !gpe_reasm_can_replace(node, path, &want))
+	if (gpe_reasm_matches(rx, &req) ||
+	    !gpe_reasm_can_replace(node, path, &req))
 		return;
 	gpe_reasm_begin(node, rx, kind, prop->closing, &prop->ballot);
 	gpe_paxos_queue(node, path, GPE_DUE_GET);
@@ -120,13 +120,13 @@ void gpe_reasm_fetch(struct gpe_node *node, u8 path, u8 kind)
 u64 gpe_reasm_progress(const struct gpe_node *node, u8 path)
 {
 	const struct gpe_reasm *rx;
-	u64 have;
+	u64 received;
 
 	if (path >= GPE_PATHS_MAX)
 		return 0;
 	rx = &node->cluster->peer[path].reasm;
-	have = rx->received;
-	return rx->base + hweight64(have);
+	received = rx->received;
+	return rx->base + hweight64(received);
 }
 
 void gpe_reasm_drop_all(struct gpe_node *node)

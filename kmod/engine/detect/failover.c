@@ -31,11 +31,11 @@
 
 /* Thresholds in detection times, see above. */
 enum {
-	GPE_STALL_OTHER = 3,
-	GPE_STALL_TRY = 5,
-	GPE_STALL_SMALL = 7,
+	GPE_STALL_FAILOVER = 3,
+	GPE_STALL_PROBE = 5,
+	GPE_STALL_CLAMP = 7,
 	GPE_STALL_BLACKHOLE = 10,
-	GPE_STALL_END = 20,
+	GPE_STALL_LIMIT = 20,
 	GPE_HOLDDOWN = 10,
 };
 
@@ -107,12 +107,12 @@ static bool gpe_path_has_backup(const struct gpe_node *node,
  * sent on all paths together, so @p has failed. Return true if this is new.
  */
 static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
-			    u64 heard)
+			    u64 latest)
 {
 	bool was = node->ctx.now < p->fo.holddown_until;
 
 	if (!p->up ||
-	    2 * heard <= 2 * p->heard_ns + 3 * node->ctx.cfg.heartbeat_ns)
+	    2 * latest <= 2 * p->heard_ns + 3 * node->ctx.cfg.heartbeat_ns)
 		return false;
 	p->fo.holddown_until =
 		node->ctx.now + GPE_HOLDDOWN * node->ctx.cfg.detect_ns;
@@ -121,25 +121,26 @@ static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 
 bool gpe_failover_check_silent(struct gpe_node *node)
 {
-	u64 heard[GPE_NODES_MAX] = { 0 };
-	bool turn = false;
+	u64 latest[GPE_NODES_MAX] = { 0 };
+	bool changed = false;
 	u32 i;
 
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->view_rank < node->ctx.ep.n && !p->departed)
-			heard[p->view_rank] =
-				max(heard[p->view_rank], p->heard_ns);
+			latest[p->view_rank] =
+				max(latest[p->view_rank], p->heard_ns);
 	}
 
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 
 		if (p->used && p->view_rank < node->ctx.ep.n && !p->departed)
-			turn |= gpe_path_demote(node, p, heard[p->view_rank]);
+			changed |=
+				gpe_path_demote(node, p, latest[p->view_rank]);
 	}
-	return turn;
+	return changed;
 }
 
 /* ---- stalled streams ---- */
@@ -151,15 +152,15 @@ static void gpe_data_probes_begin(struct gpe_node *node, struct gpe_path *p)
 	p->fo.probe_start_ns = node->ctx.now;
 }
 
-static void gpe_failover_blackhole(struct gpe_node *node, struct gpe_path *p,
-				   bool lame)
+static void gpe_path_set_blackhole(struct gpe_node *node, struct gpe_path *p,
+				   bool blackhole)
 {
-	p->fo.blackhole = lame;
-	p->fo.probing = lame;
-	p->two_way = p->two_way && !lame;
+	p->fo.blackhole = blackhole;
+	p->fo.probing = blackhole;
+	p->two_way = p->two_way && !blackhole;
 	p->fo.stall_floor_ns = node->ctx.now;
 	gpe_data_probes_begin(node, p);
-	if (lame)
+	if (blackhole)
 		gpe_count(&node->ctx, GPE_CNT_BLACKHOLES);
 	node->act_peers |= BIT_ULL(p - node->path);
 	/* Reselect paths, and advertise the change in reachability. */
@@ -184,11 +185,11 @@ static bool gpe_path_accepts_data(const struct gpe_node *node,
 	       !(p->hb.flags & GPE_HBF_DATA_PAUSED);
 }
 
-static void gpe_failover_stall(struct gpe_node *node, u32 rank, u64 since)
+static void gpe_failover_escalate(struct gpe_node *node, u32 rank, u64 since)
 {
 	u8 path = node->ctx.ep.nodes[rank].path;
 	struct gpe_path *p;
-	u64 still, unit;
+	u64 stalled, unit;
 
 	if (path >= GPE_PATHS_MAX)
 		return;
@@ -196,24 +197,25 @@ static void gpe_failover_stall(struct gpe_node *node, u32 rank, u64 since)
 	if (!gpe_path_accepts_data(node, p))
 		p->fo.stall_floor_ns = node->ctx.now;
 	unit = gpe_stall_unit(node, p);
-	still = node->ctx.now - max(since, p->fo.stall_floor_ns);
-	if (p->fo.blackhole || still < unit)
+	stalled = node->ctx.now - max(since, p->fo.stall_floor_ns);
+	if (p->fo.blackhole || stalled < unit)
 		return;
 	p->fo.stall_seen_ns = node->ctx.now;
-	if (still >= GPE_STALL_OTHER * unit && gpe_path_has_backup(node, p)) {
-		gpe_failover_blackhole(node, p, true);
+	if (stalled >= GPE_STALL_FAILOVER * unit &&
+	    gpe_path_has_backup(node, p)) {
+		gpe_path_set_blackhole(node, p, true);
 		return;
 	}
-	if (still >= GPE_STALL_TRY * unit && !p->fo.probing) {
+	if (stalled >= GPE_STALL_PROBE * unit && !p->fo.probing) {
 		p->fo.probing = true;
 		gpe_data_probes_begin(node, p);
 	}
-	if (still >= GPE_STALL_SMALL * unit)
+	if (stalled >= GPE_STALL_CLAMP * unit)
 		gpe_pmtu_clamp(node, p, GPE_PMTU_MIN);
-	if (still >= GPE_STALL_END * unit ||
-	    (still >= GPE_STALL_BLACKHOLE * unit &&
+	if (stalled >= GPE_STALL_LIMIT * unit ||
+	    (stalled >= GPE_STALL_BLACKHOLE * unit &&
 	     4 * p->fo.probes_acked < p->fo.probes_sent))
-		gpe_failover_blackhole(node, p, true);
+		gpe_path_set_blackhole(node, p, true);
 }
 
 void gpe_failover_check_stalled(struct gpe_node *node)
@@ -222,8 +224,8 @@ void gpe_failover_check_stalled(struct gpe_node *node)
 		u32 rank = gpe_set_first(node->ctx.stalled);
 
 		gpe_set_del(&node->ctx.stalled, rank);
-		gpe_failover_stall(node, rank,
-				   node->ctx.ep.nodes[rank].stalled_ns);
+		gpe_failover_escalate(node, rank,
+				      node->ctx.ep.nodes[rank].stalled_ns);
 	}
 }
 
@@ -241,7 +243,7 @@ void gpe_failover_tick(struct gpe_node *node)
 		if (p->fo.blackhole &&
 		    p->fo.probes_sent >= GPE_DATA_PROBES_MIN &&
 		    8 * p->fo.probes_acked >= 5 * p->fo.probes_sent) {
-			gpe_failover_blackhole(node, p, false);
+			gpe_path_set_blackhole(node, p, false);
 			continue;
 		}
 		/* The stream is no longer stalled. */
@@ -278,22 +280,22 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 }
 
 /* Send a data probe or its ACK. Every second probe is padded to the MTU. */
-static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool confirm)
+static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool ack)
 {
 	struct gpe_path *to = &node->path[path];
 	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path), GPE_HDR_MAX);
 	struct gpe_act_send *send;
-	u64 nonce = confirm ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
+	u64 nonce = ack ? to->fo.probe_nonce : node->ctx.now ^ to->salt;
 	u32 len;
 
 	if (!p)
 		return false;
 	send = &node->ctx.out->act[node->ctx.out->n - 1].send;
-	len = gpe_wire_open(&node->ctx, p, confirm ? GPE_PK_ACK : GPE_PK_DATA,
+	len = gpe_wire_open(&node->ctx, p, ack ? GPE_PK_ACK : GPE_PK_DATA,
 			    to->inc);
 	len += gpe_wire_body(p + len, GPE_SET_NONE, nonce, 0, GPE_DATA_PROBE,
 			     false, false, 0);
-	if (!confirm && to->fo.probes_sent++ % 2)
+	if (!ack && to->fo.probes_sent++ % 2)
 		send->pad = min_t(u32, gpe_pmtu_size(to), GPE_DGRAM_MAX) - len;
 	send->len = send->pad;
 	gpe_wire_close(p, len);

@@ -51,7 +51,7 @@
 /* Heartbeat intervals between RTT probes on a stable path. */
 #define GPE_RTT_EVERY 10
 
-static u64 gpe_probe_gap(const struct gpe_node *node)
+static u64 gpe_probe_interval(const struct gpe_node *node)
 {
 	return div_u64(node->ctx.cfg.detect_ns, 15);
 }
@@ -121,7 +121,7 @@ static bool gpe_drop(struct gpe_node *node, enum gpe_counter c)
 /*
  * Accept a stream packet only from a node of the current epoch, for that epoch.
  */
-static bool gpe_heard_data(struct gpe_node *node, struct gpe_pkt *pkt)
+static bool gpe_check_data_epoch(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_path *p = &node->path[pkt->path];
 
@@ -164,21 +164,21 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!known)
 		return gpe_drop(node, GPE_CNT_DROP_INC);
 	if (pkt->type >= GPE_PK_DATA)
-		return gpe_heard_data(node, pkt);
+		return gpe_check_data_epoch(node, pkt);
 	return true;
 }
 
 /* Record which nodes, including this one, the heartbeat lists as reachable. */
-static void gpe_hb_heard(struct gpe_node *node, struct gpe_path *p,
-			 const struct gpe_pkt_hb *beat)
+static void gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
+				const struct gpe_pkt_hb *hb)
 {
 	u32 i;
 
 	p->reaches = 0;
 	p->two_way = false;
-	for (i = 0; i < beat->n; i++) {
-		u32 id = beat->heard[i].id;
-		u64 inc = beat->heard[i].inc;
+	for (i = 0; i < hb->n; i++) {
+		u32 id = hb->heard[i].id;
+		u64 inc = hb->heard[i].inc;
 
 		if (id == node->ctx.cfg.id && inc == node->ctx.inc)
 			p->two_way = !p->fo.blackhole;
@@ -197,7 +197,7 @@ static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
 {
 	struct gpe_detect *det = node->detect;
 	const struct gpe_path *p = &node->path[pkt->path];
-	struct gpe_set have;
+	struct gpe_set acks;
 
 	if (!node->ctx.revalidating || sent < det->revalidate_ns ||
 	    p->view_rank >= node->ctx.ep.n || pkt->epoch != node->ctx.ep.epoch)
@@ -205,9 +205,9 @@ static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
 	if (pkt->hb.state != GPE_ST_NORMAL && node->ctx.state == GPE_ST_NORMAL)
 		return;
 	gpe_set_add(&det->revalidate_acks, p->view_rank);
-	have = det->revalidate_acks;
-	gpe_set_add(&have, node->ctx.ep.self);
-	if (!gpe_epoch_pinned_by(&node->ctx.ep, have))
+	acks = det->revalidate_acks;
+	gpe_set_add(&acks, node->ctx.ep.self);
+	if (!gpe_epoch_pinned_by(&node->ctx.ep, acks))
 		return;
 	node->ctx.revalidating = false;
 	det->revalidate_again = node->ctx.state != GPE_ST_NORMAL;
@@ -217,7 +217,7 @@ static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
 	node->ctx.pending |= GPE_PENDING_WAKE;
 }
 
-static void gpe_hb_answer(struct gpe_node *node, struct gpe_pkt *pkt)
+static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 	u64 sent = pkt->hb.nonce ^ p->salt;
@@ -239,18 +239,19 @@ static void gpe_hb_answer(struct gpe_node *node, struct gpe_pkt *pkt)
  * exhaust the number space. If clocks really are years off, the proposer learns
  * the highest number from promises and from newcomers instead.
  */
-static void gpe_epoch_heard(struct gpe_node *node, u64 epoch)
+static void gpe_note_max_epoch(struct gpe_node *node, u64 epoch)
 {
 	if (epoch <= gpe_wall(node) + GPE_EPOCH_AHEAD)
 		node->max_epoch = max(node->max_epoch, epoch);
 }
 
 /* Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). */
-static void gpe_hb_late(struct gpe_node *node, struct gpe_path *p)
+static void gpe_hb_count_delay(struct gpe_node *node, struct gpe_path *p)
 {
 	u64 due = p->hb.rx_ns + node->ctx.cfg.heartbeat_ns;
-	u64 late = node->ctx.now > due ? div_u64(node->ctx.now - due, 1000) : 0;
-	u32 bucket = fls64(late >> 6);
+	u64 delay = node->ctx.now > due ? div_u64(node->ctx.now - due, 1000) :
+					  0;
+	u32 bucket = fls64(delay >> 6);
 
 	if (p->hb.rx_ns)
 		gpe_count(&node->ctx,
@@ -261,40 +262,40 @@ static void gpe_hb_late(struct gpe_node *node, struct gpe_path *p)
 
 static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
-	const struct gpe_pkt_hb *beat = &pkt->hb;
+	const struct gpe_pkt_hb *hb = &pkt->hb;
 	struct gpe_path *p = &node->path[pkt->path];
 
 	if (!gpe_path_identify(node, pkt))
 		return;
 	p->heard_ns = node->ctx.now;
-	p->hb.state = beat->state;
-	p->hb.rank = beat->rank;
-	p->hb.flags = beat->flags;
-	p->hb.votes = beat->votes;
-	p->hb.expected = beat->expected;
-	p->hb.view_votes = beat->view_votes;
-	p->hb.lag_ns = beat->lag_ms * GPE_MS;
-	p->hb.response_ns = beat->response_ms * GPE_MS;
-	memcpy(p->hb.host, beat->host, sizeof(p->hb.host));
+	p->hb.state = hb->state;
+	p->hb.rank = hb->rank;
+	p->hb.flags = hb->flags;
+	p->hb.votes = hb->votes;
+	p->hb.expected = hb->expected;
+	p->hb.view_votes = hb->view_votes;
+	p->hb.lag_ns = hb->lag_ms * GPE_MS;
+	p->hb.response_ns = hb->response_ms * GPE_MS;
+	memcpy(p->hb.host, hb->host, sizeof(p->hb.host));
 	p->hb.epoch = pkt->epoch;
-	p->hb.max_epoch = max(beat->max_epoch, pkt->epoch);
-	gpe_epoch_heard(node, p->hb.max_epoch);
+	p->hb.max_epoch = max(hb->max_epoch, pkt->epoch);
+	gpe_note_max_epoch(node, p->hb.max_epoch);
 	gpe_path_set_up(node, pkt->path, true);
 	gpe_path_update_ranks(node);
-	gpe_hb_heard(node, p, beat);
+	gpe_hb_update_reach(node, p, hb);
 	if (p->hb.state != GPE_ST_JOINING || !p->two_way)
 		p->hb.joining_ns = 0;
 	else if (!p->hb.joining_ns)
 		p->hb.joining_ns = node->ctx.now;
-	if (beat->nonce)
-		gpe_hb_answer(node, pkt);
+	if (hb->nonce)
+		gpe_probe_reply_rx(node, pkt);
 	else
-		gpe_hb_late(node, p);
+		gpe_hb_count_delay(node, p);
 	/*
 	 * The lease has expired. The sender may have entered the epoch after
 	 * our last probe and so could not grant it: probe again.
 	 */
-	if (!beat->nonce && node->ctx.now >= node->ctx.lease_ns &&
+	if (!hb->nonce && node->ctx.now >= node->ctx.lease_ns &&
 	    gpe_lease_should_request(node, p))
 		node->detect->probe_due |= BIT_ULL(pkt->path);
 	if (p->view_rank < node->ctx.ep.n)
@@ -314,7 +315,7 @@ static void gpe_goodbye_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 }
 
 /* Handle REFUSE: the sender reports that our node id is a duplicate. */
-static void gpe_refused(struct gpe_node *node, const struct gpe_pkt *pkt)
+static void gpe_refuse_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	if (pkt->src == node->ctx.cfg.id)
 		gpe_path_note_dup_id(node, pkt);
@@ -341,7 +342,7 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	default:
 		/* Ignore a REFUSE that is meant for another incarnation. */
 		if (pkt->dst_inc == node->ctx.inc)
-			gpe_refused(node, pkt);
+			gpe_refuse_rx(node, pkt);
 		break;
 	}
 }
@@ -354,7 +355,7 @@ static u64 gpe_path_silence(const struct gpe_node *node,
 	return node->ctx.now - max(p->heard_ns, node->detect->silence_floor_ns);
 }
 
-static void gpe_ranks_check(struct gpe_node *node)
+static void gpe_update_suspects(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	struct gpe_set alive = gpe_set_of(node->ctx.ep.self), silent;
@@ -378,7 +379,7 @@ static void gpe_ranks_check(struct gpe_node *node)
 	det->silent = silent;
 }
 
-static void gpe_check(struct gpe_node *node)
+static void gpe_detect_check(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 	bool busy = node->ctx.revalidating;
@@ -401,14 +402,14 @@ static void gpe_check(struct gpe_node *node)
 		busy = true;
 	}
 	det->probe_due |= gpe_lease_renew(node, &busy);
-	gpe_ranks_check(node);
+	gpe_update_suspects(node);
 	gpe_rtt_update_response_max(node);
 	gpe_discovery_expire(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
 	gpe_timer_reduce(
 		&node->ctx, &det->check_timer,
 		node->ctx.now +
-			(busy ? gpe_probe_gap(node) :
+			(busy ? gpe_probe_interval(node) :
 				div_u64(node->ctx.cfg.heartbeat_ns, 2)));
 }
 
@@ -420,7 +421,7 @@ void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm)
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 	if (tm->kind == GPE_TM_CHECK) {
-		gpe_check(node);
+		gpe_detect_check(node);
 		return;
 	}
 	gpe_timer_set(&node->ctx, &det->hb_timer,
@@ -494,55 +495,55 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 
 static void gpe_hb_fill(struct gpe_node *node)
 {
-	struct gpe_pkt_hb *beat = &node->detect->hb;
+	struct gpe_pkt_hb *hb = &node->detect->hb;
 	u32 i;
 
-	beat->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
-	beat->nonce = 0;
-	beat->votes = node->ctx.cfg.votes;
-	beat->expected = gpe_expected_votes(node);
-	beat->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
-	beat->state = node->ctx.state;
-	beat->rank = node->ctx.ep.epoch ? node->ctx.ep.self : 0;
-	beat->flags = (node->quorate ? GPE_HBF_QUORATE : 0) |
-		      (node->left_cluster ? GPE_HBF_LEFT_CLUSTER : 0) |
-		      (gpe_data_enabled(&node->ctx) ? 0 : GPE_HBF_DATA_PAUSED);
-	beat->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
-	beat->response_ms = div_u64(node->response_own_ns, GPE_MS);
-	memcpy(beat->host, node->ctx.cfg.host, sizeof(beat->host));
-	beat->n = 0;
+	hb->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
+	hb->nonce = 0;
+	hb->votes = node->ctx.cfg.votes;
+	hb->expected = gpe_expected_votes(node);
+	hb->view_votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	hb->state = node->ctx.state;
+	hb->rank = node->ctx.ep.epoch ? node->ctx.ep.self : 0;
+	hb->flags = (node->quorate ? GPE_HBF_QUORATE : 0) |
+		    (node->left_cluster ? GPE_HBF_LEFT_CLUSTER : 0) |
+		    (gpe_data_enabled(&node->ctx) ? 0 : GPE_HBF_DATA_PAUSED);
+	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
+	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
+	memcpy(hb->host, node->ctx.cfg.host, sizeof(hb->host));
+	hb->n = 0;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
 		if (!p->used || !p->up || p->fo.blackhole ||
 		    gpe_path_silence(node, p) > gpe_suspect_timeout(node, p))
 			continue;
-		beat->heard[beat->n].id = p->id;
-		beat->heard[beat->n++].inc = p->inc;
+		hb->heard[hb->n].id = p->id;
+		hb->heard[hb->n++].inc = p->inc;
 	}
 }
 
 static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 {
-	struct gpe_pkt_hb *beat = &node->detect->hb;
+	struct gpe_pkt_hb *hb = &node->detect->hb;
 	u8 *p = gpe_send_begin(&node->ctx, paths, GPE_HDR_MAX);
 	u32 len;
 
 	if (!p)
 		return false;
-	beat->nonce = nonce;
-	beat->flags &= ~GPE_HBF_LEASE_GRANT;
+	hb->nonce = nonce;
+	hb->flags &= ~GPE_HBF_LEASE_GRANT;
 	if (nonce && gpe_lease_grant(node, &node->path[__ffs64(paths)]))
-		beat->flags |= GPE_HBF_LEASE_GRANT;
+		hb->flags |= GPE_HBF_LEASE_GRANT;
 	len = gpe_wire_open(&node->ctx, p, GPE_PK_HB, 0);
-	len += gpe_control_hb(p + len, beat);
+	len += gpe_control_hb(p + len, hb);
 	gpe_wire_close(p, len);
 	gpe_send_end(&node->ctx, len);
 	return true;
 }
 
-static bool gpe_small_send(struct gpe_node *node, u32 path,
-			   enum gpe_pkt_type type, u64 dst_inc)
+static bool gpe_unicast_send(struct gpe_node *node, u32 path,
+			     enum gpe_pkt_type type, u64 dst_inc)
 {
 	const struct gpe_path *to = &node->path[path];
 	u8 *p = gpe_send_begin(&node->ctx, BIT_ULL(path),
@@ -566,7 +567,8 @@ static bool gpe_small_send(struct gpe_node *node, u32 path,
 }
 
 /* Return the destination incarnation for a packet from the mask @due. */
-static u64 gpe_small_dst(const struct gpe_node *node, const u64 *due, u32 path)
+static u64 gpe_unicast_dst(const struct gpe_node *node, const u64 *due,
+			   u32 path)
 {
 	if (due == &node->detect->challenge_due)
 		return node->path[path].claim_inc;
@@ -587,8 +589,9 @@ static bool gpe_pump_each(struct gpe_node *node, u64 *due,
 			sent = gpe_hb_send(node, BIT_ULL(path),
 					   node->path[path].hb.echo_nonce);
 		else
-			sent = gpe_small_send(node, path, type,
-					      gpe_small_dst(node, due, path));
+			sent = gpe_unicast_send(node, path, type,
+						gpe_unicast_dst(node, due,
+								path));
 		if (!sent)
 			return false;
 		*due &= *due - 1;

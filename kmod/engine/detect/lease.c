@@ -45,14 +45,16 @@ bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask)
 					gpe_set_equal(mask, gpe_all(ep)));
 }
 
-static bool gpe_silent(const struct gpe_node *node, const struct gpe_path *p)
+static bool gpe_missed_heartbeat(const struct gpe_node *node,
+				 const struct gpe_path *p)
 {
 	return 2 * (node->ctx.now - p->heard_ns) >=
 	       3 * node->ctx.cfg.heartbeat_ns;
 }
 
 /* Return the send time of the last probe granted by @p in this epoch, or 0. */
-static u64 gpe_backed_at(const struct gpe_node *node, const struct gpe_path *p)
+static u64 gpe_lease_grant_time(const struct gpe_node *node,
+				const struct gpe_path *p)
 {
 	if (!p->used || !p->up || p->view_rank >= node->ctx.ep.n)
 		return 0;
@@ -62,14 +64,14 @@ static u64 gpe_backed_at(const struct gpe_node *node, const struct gpe_path *p)
 }
 
 /* Return the latest time since which a quorum has granted the lease, or 0. */
-static u64 gpe_lease_supporters(const struct gpe_node *node)
+static u64 gpe_lease_quorum_time(const struct gpe_node *node)
 {
 	u64 at[GPE_PATHS_MAX], best = 0;
 	struct gpe_set mask;
 	u32 i, k;
 
 	for (i = 0; i < node->paths_end; i++)
-		at[i] = gpe_backed_at(node, &node->path[i]);
+		at[i] = gpe_lease_grant_time(node, &node->path[i]);
 	for (i = 0; i < node->paths_end; i++) {
 		if (at[i] <= best)
 			continue;
@@ -91,7 +93,7 @@ static void gpe_lease_update(struct gpe_node *node)
 	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self))) {
 		node->ctx.lease_ns = U64_MAX;
 	} else {
-		since = node->ctx.sequencing ? gpe_lease_supporters(node) : 0;
+		since = node->ctx.sequencing ? gpe_lease_quorum_time(node) : 0;
 		node->ctx.lease_ns = since ? since + gpe_lease_len(node) : 0;
 	}
 	/* The lease is regained: wake the senders that were blocked on it. */
@@ -128,15 +130,15 @@ void gpe_lease_rx_grant(struct gpe_node *node, struct gpe_path *p, u64 sent)
 
 u64 gpe_lease_renew(struct gpe_node *node, bool *soon)
 {
-	u64 len = gpe_lease_len(node), left = 0, paths = 0;
+	u64 len = gpe_lease_len(node), remaining = 0, paths = 0;
 	u32 i;
 
 	if (!node->ctx.sequencing || node->ctx.state != GPE_ST_NORMAL)
 		return 0;
 	gpe_lease_update(node);
 	if (node->ctx.lease_ns > node->ctx.now)
-		left = node->ctx.lease_ns - node->ctx.now;
-	if (3 * left > 2 * len)
+		remaining = node->ctx.lease_ns - node->ctx.now;
+	if (3 * remaining > 2 * len)
 		return 0;
 	*soon = true;
 	for (i = 0; i < node->paths_end; i++)
@@ -150,7 +152,7 @@ bool gpe_lease_should_request(const struct gpe_node *node,
 {
 	return node->ctx.sequencing && node->ctx.state == GPE_ST_NORMAL &&
 	       p->used && p->up && p->view_rank < node->ctx.ep.n &&
-	       !gpe_silent(node, p);
+	       !gpe_missed_heartbeat(node, p);
 }
 
 bool gpe_lease_grant(struct gpe_node *node, struct gpe_path *p)

@@ -21,26 +21,27 @@
 #include "detect/timeout.h"
 
 /* Return @path and its direct aliases, whether configured or learned. */
-static u64 gpe_alias_near(const struct gpe_node *node, u32 path)
+static u64 gpe_direct_aliases(const struct gpe_node *node, u32 path)
 {
-	u64 near = node->path[path].mh.aliases | BIT_ULL(path);
-	u32 of = node->path[path].mh.config_id, i;
+	u64 direct = node->path[path].mh.aliases | BIT_ULL(path);
+	u32 config_id = node->path[path].mh.config_id, i;
 
-	for (i = 0; of && i < node->paths_end; i++)
-		if (node->path[i].used && node->path[i].mh.config_id == of)
-			near |= BIT_ULL(i);
-	return near;
+	for (i = 0; config_id && i < node->paths_end; i++)
+		if (node->path[i].used &&
+		    node->path[i].mh.config_id == config_id)
+			direct |= BIT_ULL(i);
+	return direct;
 }
 
 u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
 {
-	u64 left = BIT_ULL(path), all = 0;
+	u64 rest = BIT_ULL(path), all = 0;
 
-	while (left) {
-		u32 i = __ffs64(left);
+	while (rest) {
+		u32 i = __ffs64(rest);
 
 		all |= BIT_ULL(i);
-		left = (left | gpe_alias_near(node, i)) & ~all;
+		rest = (rest | gpe_direct_aliases(node, i)) & ~all;
 	}
 	return all;
 }
@@ -49,14 +50,14 @@ u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
  * Count the remote nodes behind the alias set @paths: normally 1, more if the
  * configuration wrongly groups them, 0 if the addresses are local.
  */
-static u32 gpe_alias_nodes(const struct gpe_node *node, u64 paths)
+static u32 gpe_count_distinct(const struct gpe_node *node, u64 paths)
 {
-	u64 left, seen = 0;
+	u64 rest, seen = 0;
 	bool own = false;
 	u32 n = 0;
 
-	for (left = paths; left; left &= left - 1) {
-		u32 i = __ffs64(left);
+	for (rest = paths; rest; rest &= rest - 1) {
+		u32 i = __ffs64(rest);
 		u64 others = seen;
 
 		own |= node->path[i].mh.own_addr;
@@ -85,7 +86,7 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 			continue;
 		paths = gpe_multihome_aliases(node, i);
 		seen |= paths;
-		node->n_configured += gpe_alias_nodes(node, paths);
+		node->n_configured += gpe_count_distinct(node, paths);
 	}
 	/* Advertise the new expected votes before the next view is proposed. */
 	if (node->n_configured != before)
@@ -94,31 +95,31 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 
 void gpe_multihome_unlink(struct gpe_node *node, u32 path)
 {
-	u64 left;
+	u64 rest;
 
-	for (left = node->path[path].mh.aliases; left; left &= left - 1)
-		node->path[__ffs64(left)].mh.aliases &= ~BIT_ULL(path);
+	for (rest = node->path[path].mh.aliases; rest; rest &= rest - 1)
+		node->path[__ffs64(rest)].mh.aliases &= ~BIT_ULL(path);
 	node->path[path].mh.aliases = 0;
 }
 
 void gpe_multihome_learn(struct gpe_node *node, u32 path)
 {
 	struct gpe_path *p = &node->path[path];
-	u64 kin = BIT_ULL(path), left;
+	u64 aliases = BIT_ULL(path), rest;
 	u32 i;
 
 	/*
 	 * Aliases share a node id: a path whose id has changed leaves the set.
 	 */
-	left = p->mh.aliases & ~kin;
-	if (left && node->path[__ffs64(left)].id != p->id)
+	rest = p->mh.aliases & ~aliases;
+	if (rest && node->path[__ffs64(rest)].id != p->id)
 		gpe_multihome_unlink(node, path);
 	for (i = 0; i < node->paths_end; i++)
 		if (node->path[i].used && node->path[i].id == p->id &&
 		    node->path[i].inc == p->inc)
-			kin |= node->path[i].mh.aliases | BIT_ULL(i);
-	for (left = kin; left; left &= left - 1)
-		node->path[__ffs64(left)].mh.aliases = kin;
+			aliases |= node->path[i].mh.aliases | BIT_ULL(i);
+	for (rest = aliases; rest; rest &= rest - 1)
+		node->path[__ffs64(rest)].mh.aliases = aliases;
 	p->mh.own_addr = false;
 	gpe_multihome_count_nodes(node);
 }
@@ -144,8 +145,9 @@ bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt)
  * Return true if the old incarnation at @p has ended: the sender of @pkt has
  * since been seen on @p, or @p was silent for 1.5 heartbeat intervals.
  */
-static bool gpe_alias_over(const struct gpe_node *node,
-			   const struct gpe_path *p, const struct gpe_pkt *pkt)
+static bool gpe_incarnation_ended(const struct gpe_node *node,
+				  const struct gpe_path *p,
+				  const struct gpe_pkt *pkt)
 {
 	return (p->claim_id == pkt->src && p->claim_inc == pkt->src_inc &&
 		p->claim_ns >= p->heard_ns) ||
@@ -157,12 +159,12 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt)
 {
 	const struct gpe_path *here = &node->path[pkt->path];
-	u64 kin = gpe_multihome_aliases(node, pkt->path);
-	enum gpe_id_status use = GPE_ID_FREE;
+	u64 aliases = gpe_multihome_aliases(node, pkt->path);
+	enum gpe_id_status status = GPE_ID_FREE;
 	u32 i;
 
 	if (node->ctx.now - here->claim_ns > gpe_suspect_timeout(node, here))
-		kin = 0;
+		aliases = 0;
 	for (i = 0; i < node->paths_end; i++) {
 		const struct gpe_path *p = &node->path[i];
 
@@ -170,12 +172,12 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 		    p->inc == pkt->src_inc || p->departed ||
 		    node->ctx.now - p->heard_ns > gpe_suspect_timeout(node, p))
 			continue;
-		if (!(kin & BIT_ULL(i)))
+		if (!(aliases & BIT_ULL(i)))
 			return GPE_ID_IN_USE;
-		if (!gpe_alias_over(node, p, pkt))
-			use = GPE_ID_UNDECIDED;
+		if (!gpe_incarnation_ended(node, p, pkt))
+			status = GPE_ID_UNDECIDED;
 	}
-	return use;
+	return status;
 }
 
 u32 gpe_expected_votes(const struct gpe_node *node)

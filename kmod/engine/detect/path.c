@@ -15,13 +15,13 @@
 
 u64 gpe_paths_to(const struct gpe_node *node, u32 id, u64 inc)
 {
-	u64 paths = node->detect->by_id[id % GPE_PATHS_MAX], left;
+	u64 paths = node->detect->by_id[id % GPE_PATHS_MAX], rest;
 
-	for (left = paths; left; left &= left - 1) {
-		const struct gpe_path *p = &node->path[__ffs64(left)];
+	for (rest = paths; rest; rest &= rest - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(rest)];
 
 		if (!p->used || p->id != id || p->inc != inc)
-			paths &= ~BIT_ULL(__ffs64(left));
+			paths &= ~BIT_ULL(__ffs64(rest));
 	}
 	return paths;
 }
@@ -63,17 +63,17 @@ void gpe_path_update_ranks(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++)
 		node->path[i].view_rank = GPE_NO_PATH;
 	for (i = 0; i < node->ctx.ep.n; i++) {
-		struct gpe_epoch_node *seat = &node->ctx.ep.nodes[i];
-		u64 paths = gpe_paths_to(node, seat->id, seat->inc), left;
-		u8 was = seat->path;
+		struct gpe_epoch_node *enode = &node->ctx.ep.nodes[i];
+		u64 paths = gpe_paths_to(node, enode->id, enode->inc), rest;
+		u8 was = enode->path;
 
-		for (left = paths; left; left &= left - 1)
-			node->path[__ffs64(left)].view_rank = i;
-		seat->path = i == node->ctx.ep.self ?
-				     GPE_NO_PATH :
-				     gpe_paths_best(node, paths);
-		if (seat->path != was && was != GPE_NO_PATH &&
-		    seat->path != GPE_NO_PATH)
+		for (rest = paths; rest; rest &= rest - 1)
+			node->path[__ffs64(rest)].view_rank = i;
+		enode->path = i == node->ctx.ep.self ?
+				      GPE_NO_PATH :
+				      gpe_paths_best(node, paths);
+		if (enode->path != was && was != GPE_NO_PATH &&
+		    enode->path != GPE_NO_PATH)
 			gpe_set_add(&node->path_changed, i);
 		gpe_rtt_publish(node, i);
 	}
@@ -85,19 +85,19 @@ void gpe_path_update_ranks(struct gpe_node *node)
  * Remove the incarnation at @p, which another one replaces. If this was its
  * last path, suspect it permanently.
  */
-static void gpe_path_leave(struct gpe_node *node, struct gpe_path *p)
+static void gpe_path_evict(struct gpe_node *node, struct gpe_path *p)
 {
 	u32 id = p->id;
 	u64 inc = p->inc;
-	u8 seat = p->view_rank;
+	u8 enode = p->view_rank;
 
 	p->id = 0;
 	p->inc = 0;
-	if (seat == GPE_NO_PATH ||
+	if (enode == GPE_NO_PATH ||
 	    gpe_path_lookup(node, id, inc) != GPE_NO_PATH)
 		return;
-	if (!gpe_set_has(node->detect->restarted, seat)) {
-		gpe_set_add(&node->detect->restarted, seat);
+	if (!gpe_set_has(node->detect->restarted, enode)) {
+		gpe_set_add(&node->detect->restarted, enode);
 		gpe_count(&node->ctx, GPE_CNT_SUSPICIONS);
 	}
 }
@@ -165,8 +165,8 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
  * replied. Its heartbeat alone could be a delayed packet of a long-dead
  * incarnation, and believing that would declare the live one dead.
  */
-static bool gpe_path_proved(struct gpe_node *node, struct gpe_path *p,
-			    const struct gpe_pkt *pkt)
+static bool gpe_path_challenge(struct gpe_node *node, struct gpe_path *p,
+			       const struct gpe_pkt *pkt)
 {
 	u64 sent = pkt->hb.nonce ^ p->salt;
 
@@ -180,10 +180,10 @@ static bool gpe_path_proved(struct gpe_node *node, struct gpe_path *p,
 }
 
 /* Return true if the sender of @pkt may occupy @p. Refuse a duplicate id. */
-static bool gpe_path_free(struct gpe_node *node, struct gpe_path *p,
-			  struct gpe_pkt *pkt)
+static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
+			   struct gpe_pkt *pkt)
 {
-	enum gpe_id_status use;
+	enum gpe_id_status status;
 
 	if (p->claim_id != pkt->src || p->claim_inc != pkt->src_inc) {
 		p->claim_id = pkt->src;
@@ -191,12 +191,13 @@ static bool gpe_path_free(struct gpe_node *node, struct gpe_path *p,
 		/* Round down: ordinary probes carry even timestamps. */
 		p->claim_ns = node->ctx.now & ~1ULL;
 	}
-	use = gpe_multihome_check_id(node, pkt);
-	if (use == GPE_ID_IN_USE)
+	status = gpe_multihome_check_id(node, pkt);
+	if (status == GPE_ID_IN_USE)
 		gpe_refuse(node, pkt);
-	else if (use == GPE_ID_UNDECIDED)
+	else if (status == GPE_ID_UNDECIDED)
 		gpe_count(&node->ctx, GPE_CNT_DROP_INC);
-	return use == GPE_ID_FREE && (!p->id || gpe_path_proved(node, p, pkt));
+	return status == GPE_ID_FREE &&
+	       (!p->id || gpe_path_challenge(node, p, pkt));
 }
 
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
@@ -219,14 +220,14 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 			gpe_multihome_learn(node, pkt->path);
 		return !p->departed;
 	}
-	if (!gpe_path_free(node, p, pkt))
+	if (!gpe_path_claim(node, p, pkt))
 		return false;
 	/* The node that lost this address may still be using our grant. */
 	if (p->id != pkt->src)
 		node->detect->orphan_grant_ns =
 			max(node->detect->orphan_grant_ns, p->lease.granted_ns);
 	if (p->id)
-		gpe_path_leave(node, p);
+		gpe_path_evict(node, p);
 	gpe_path_reset(node, p);
 	p->id = pkt->src;
 	p->inc = pkt->src_inc;

@@ -48,13 +48,13 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 }
 
 /* Return true if @p drops by size. A @stalled stream lowers the threshold. */
-static bool gpe_pmtu_hole(const struct gpe_node *node, const struct gpe_path *p,
-			  bool still)
+static bool gpe_pmtu_blackhole(const struct gpe_node *node,
+			       const struct gpe_path *p, bool stalled)
 {
-	return still ? p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL :
-		       p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES &&
-			       node->ctx.now - p->pmtu.confirmed_ns >
-				       GPE_PMTU_HOLE_NS;
+	return stalled ? p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL :
+			 p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES &&
+				 node->ctx.now - p->pmtu.confirmed_ns >
+					 GPE_PMTU_HOLE_NS;
 }
 
 void gpe_pmtu_tick(struct gpe_node *node)
@@ -64,18 +64,18 @@ void gpe_pmtu_tick(struct gpe_node *node)
 	for (i = 0; i < node->paths_end; i++) {
 		struct gpe_path *p = &node->path[i];
 		u32 size = gpe_pmtu_size(p);
-		bool still = p->fo.stall_seen_ns &&
-			     node->ctx.now - p->fo.stall_seen_ns <
-				     2 * GPE_RTO_MAX_NS;
+		bool stalled = p->fo.stall_seen_ns &&
+			       node->ctx.now - p->fo.stall_seen_ns <
+				       2 * GPE_RTO_MAX_NS;
 
 		if (!p->used || !p->up || size <= GPE_PMTU_MIN ||
 		    node->ctx.now - p->pmtu.probe_ns < gpe_path_rto(node, i))
 			continue;
-		if (!still &&
+		if (!stalled &&
 		    (size <= GPE_PMTU_BASE ||
 		     node->ctx.now - p->pmtu.confirmed_ns < GPE_PMTU_PROBE_NS))
 			continue;
-		if (gpe_pmtu_hole(node, p, still))
+		if (gpe_pmtu_blackhole(node, p, stalled))
 			gpe_pmtu_clamp(node, p,
 				       size > GPE_PMTU_BASE ? GPE_PMTU_BASE :
 							      GPE_PMTU_MIN);

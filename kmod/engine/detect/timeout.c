@@ -45,11 +45,11 @@ void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 			     u64 rtt)
 {
-	u64 late = gpe_lag_max(node) + p->hb.lag_ns;
+	u64 lag = gpe_lag_max(node) + p->hb.lag_ns;
 
 	/* The small, constant lag of a busy node belongs in the RTT. */
 	if (2 * rtt <= node->ctx.cfg.detect_ns || rtt <= gpe_rtt_rto(p) ||
-	    rtt > late + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
+	    rtt > lag + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
 		p->rtt.pauses = 0;
 		return false;
 	}
@@ -90,24 +90,24 @@ bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p)
 
 u64 gpe_path_rto(const struct gpe_node *node, u8 path)
 {
-	u64 wait = 0;
+	u64 rto = 0;
 
 	if (path < GPE_PATHS_MAX)
-		wait = gpe_rtt_rto(&node->path[path]);
-	return max_t(u64, GPE_CTL_RTX_NS, wait);
+		rto = gpe_rtt_rto(&node->path[path]);
+	return max_t(u64, GPE_CTL_RTX_NS, rto);
 }
 
 void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 {
-	struct gpe_epoch_node *seat;
+	struct gpe_epoch_node *enode;
 
 	if (rank >= node->ctx.ep.n)
 		return;
-	seat = &node->ctx.ep.nodes[rank];
-	seat->wait_ns = gpe_path_rto(node, seat->path);
-	seat->rtt_ns = 0;
-	if (seat->path < GPE_PATHS_MAX)
-		seat->rtt_ns = node->path[seat->path].rtt.smoothed_ns;
+	enode = &node->ctx.ep.nodes[rank];
+	enode->wait_ns = gpe_path_rto(node, enode->path);
+	enode->rtt_ns = 0;
+	if (enode->path < GPE_PATHS_MAX)
+		enode->rtt_ns = node->path[enode->path].rtt.smoothed_ns;
 }
 
 /* Return the view's slowest path if its RTT exceeds the detection time. */
@@ -129,7 +129,7 @@ static const struct gpe_path *gpe_path_far(const struct gpe_node *node)
 
 void gpe_rtt_update_response_max(struct gpe_node *node)
 {
-	u64 own = 0, told = 0;
+	u64 own = 0, advertised = 0;
 	bool far;
 	u32 i;
 
@@ -140,10 +140,11 @@ void gpe_rtt_update_response_max(struct gpe_node *node)
 		if (!p->used || !p->id || p->departed || !p->up)
 			continue;
 		own = max(own, gpe_rtt_rto(p));
-		told = max(told, p->hb.response_ns);
+		advertised = max(advertised, p->hb.response_ns);
 	}
 	node->response_own_ns = own;
-	node->response_max_ns = min_t(u64, max(own, told), GPE_RTT_MAX_NS);
+	node->response_max_ns =
+		min_t(u64, max(own, advertised), GPE_RTT_MAX_NS);
 	far = !!gpe_path_far(node);
 	if (far != node->high_rtt)
 		node->act_node = true;
@@ -178,7 +179,7 @@ u64 gpe_ballot_timeout(const struct gpe_node *node)
 
 /* ---- lag and suspicion timeout ---- */
 
-void gpe_lag_record(struct gpe_node *node, u64 late)
+void gpe_lag_record(struct gpe_node *node, u64 lag)
 {
 	struct gpe_lag *l = &node->lag;
 	u64 age = node->ctx.now - l->since_ns;
@@ -188,7 +189,7 @@ void gpe_lag_record(struct gpe_node *node, u64 late)
 		l->max_ns = 0;
 		l->since_ns = node->ctx.now;
 	}
-	l->max_ns = max(l->max_ns, late);
+	l->max_ns = max(l->max_ns, lag);
 }
 
 u64 gpe_lag_max(const struct gpe_node *node)
@@ -204,8 +205,8 @@ u64 gpe_lag_max(const struct gpe_node *node)
 
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
 {
-	u64 late = gpe_lag_max(node) + p->hb.lag_ns + 4 * p->rtt.var_ns;
+	u64 lag = gpe_lag_max(node) + p->hb.lag_ns + 4 * p->rtt.var_ns;
 
 	return node->ctx.cfg.detect_ns +
-	       min(late, GPE_SUSPECT_SLACK * node->ctx.cfg.detect_ns);
+	       min(lag, GPE_SUSPECT_SLACK * node->ctx.cfg.detect_ns);
 }

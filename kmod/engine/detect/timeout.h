@@ -53,7 +53,7 @@ void gpe_reason(const struct gpe_node *node, char *text, size_t size);
 /* Return how long a ballot may stall: enough for one lost request or reply. */
 u64 gpe_ballot_timeout(const struct gpe_node *node);
 /* Record that this node was scheduled @lag later than it should have been. */
-void gpe_lag_record(struct gpe_node *node, u64 late);
+void gpe_lag_record(struct gpe_node *node, u64 lag);
 /* Return this node's largest scheduling lag of the last 10 to 20 seconds. */
 u64 gpe_lag_max(const struct gpe_node *node);
 /* Return the silence after which the node at @p is suspected. */

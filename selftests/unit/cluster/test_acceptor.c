@@ -15,7 +15,7 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
 }
 
 /* Garbage, a wrong incarnation, a bad cut, and a nonexistent rank. */
-static void gpe_acceptor_rx_proposal__that_does_not_fit(void **state)
+static void gpe_acceptor_rx_proposal__inconsistent_value(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_node *e = net->node[0].engine;
@@ -57,7 +57,7 @@ static void gpe_acceptor_rx_proposal__that_does_not_fit(void **state)
 	u_free(net);
 }
 
-static void gpe_acceptor_rx_prepare__not_from_its_leader(void **state)
+static void gpe_acceptor_rx_prepare__not_from_the_proposer(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u64 epoch = net->node[0].engine->ctx.ep.epoch;
@@ -95,8 +95,9 @@ static void gpe_acceptor_rx_prepare__not_from_its_leader(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_acceptor_rx_proposal__that_does_not_fit),
-		cmocka_unit_test(gpe_acceptor_rx_prepare__not_from_its_leader),
+		cmocka_unit_test(gpe_acceptor_rx_proposal__inconsistent_value),
+		cmocka_unit_test(
+			gpe_acceptor_rx_prepare__not_from_the_proposer),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -128,7 +128,7 @@ static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct gpe_node *node;
-	u64 least = GPE_BACKOFF_MIN_NS;
+	u64 base = GPE_BACKOFF_MIN_NS;
 	u32 i;
 
 	(void)state;
@@ -137,8 +137,8 @@ static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 	for (i = 0; i < 12; i++) {
 		u64 ns = gpe_paxos_backoff(node);
 
-		assert_true(ns >= least && ns < 3 * least);
-		least = min(2 * least, GPE_BACKOFF_MAX_NS / 2);
+		assert_true(ns >= base && ns < 3 * base);
+		base = min(2 * base, GPE_BACKOFF_MAX_NS / 2);
 	}
 	u_free(net);
 }
@@ -164,7 +164,7 @@ static u32 at_rank(const struct u_net *net, u32 rank)
 	return net->node[0].engine->ctx.ep.nodes[rank].id - 1;
 }
 
-static void goes_on(struct u_net *net, u32 mask, u64 ms)
+static void expect_view(struct u_net *net, u32 mask, u64 ms)
 {
 	u32 i;
 
@@ -188,7 +188,7 @@ static void gpe_election_check_epoch__one_of_three_dies(void **state)
 	(void)state;
 	u_kill(net, dead);
 	at = net->now;
-	goes_on(net, 7 & ~bit(dead), 600);
+	expect_view(net, 7 & ~bit(dead), 600);
 	assert_true(net->now - at > 200 * U_MS);
 	for (i = 0; i < 3; i++) {
 		const struct gpe_view *v;
@@ -210,7 +210,7 @@ static void gpe_election_check_epoch__most_senior_dies(void **state)
 
 	(void)state;
 	u_kill(net, dead);
-	goes_on(net, 7 & ~bit(dead), 600);
+	expect_view(net, 7 & ~bit(dead), 600);
 	u_check(net);
 	u_free(net);
 }
@@ -223,7 +223,7 @@ static void gpe_election_check_epoch__two_of_five_die(void **state)
 	(void)state;
 	u_kill(net, a);
 	u_kill(net, b);
-	goes_on(net, 31 & ~bit(a) & ~bit(b), 2000);
+	expect_view(net, 31 & ~bit(a) & ~bit(b), 2000);
 	u_check(net);
 	u_free(net);
 }
@@ -235,7 +235,7 @@ static void gpe_goodbye_rx__node_left_at_once(void **state)
 
 	(void)state;
 	u_goodbye(net, gone);
-	goes_on(net, 7 & ~bit(gone), 100);
+	expect_view(net, 7 & ~bit(gone), 100);
 	for (i = 0; i < 3; i++)
 		if (i != gone)
 			assert_int_equal(u_last_view(s[i])->view->m[2].reason,
@@ -250,35 +250,35 @@ static void gpe_goodbye_rx__node_left_at_once(void **state)
  * Break a link in both directions (@dir 0), from the senior (1) or from the
  * junior (2). Return the rank that is excluded.
  */
-static u32 deaf_pair(u32 senior, u32 junior, u32 way)
+static u32 break_link(u32 senior, u32 junior, u32 dir)
 {
 	struct u_net *net = members(3);
 	u32 a = at_rank(net, senior), b = at_rank(net, junior), out;
 
-	net->cut[a][b] = way != 2;
-	net->cut[b][a] = way != 1;
+	net->cut[a][b] = dir != 2;
+	net->cut[b][a] = dir != 1;
 	assert_true(u_until(net, u_one_view(net, 7 & ~bit(b)) ||
 			    u_one_view(net, 7 & ~bit(a)), 4000));
 	out = u_one_view(net, 7 & ~bit(b)) ? b : a;
-	goes_on(net, 7 & ~bit(out), 1000);
+	expect_view(net, 7 & ~bit(out), 1000);
 	u_run(net, 1000 * U_MS);
 	assert_true(u_one_view(net, 7 & ~bit(out)));
 	u_link(net, a, b, true);
-	goes_on(net, 7, 10000);
+	expect_view(net, 7, 10000);
 	u_check(net);
 	u_free(net);
 	return out == b ? junior : senior;
 }
 
-static void gpe_cluster_asymmetric__junior_of_two_is_left_out(void **state)
+static void gpe_cluster_asymmetric__junior_is_excluded(void **state)
 {
-	u32 way;
+	u32 dir;
 
 	(void)state;
-	for (way = 0; way < 3; way++) {
-		assert_int_equal(deaf_pair(1, 2, way), 2);
-		assert_int_equal(deaf_pair(0, 2, way), 2);
-		assert_int_equal(deaf_pair(0, 1, way), 1);
+	for (dir = 0; dir < 3; dir++) {
+		assert_int_equal(break_link(1, 2, dir), 2);
+		assert_int_equal(break_link(0, 2, dir), 2);
+		assert_int_equal(break_link(0, 1, dir), 1);
 	}
 }
 
@@ -293,13 +293,13 @@ static void gpe_clique_select__next_choice_by_rank(void **state)
 		r[i] = at_rank(net, i);
 	for (i = 2; i < 5; i++)
 		u_link(net, r[1], r[i], false);
-	goes_on(net, 31 & ~bit(r[1]), 5000);
+	expect_view(net, 31 & ~bit(r[1]), 5000);
 	u_check(net);
 	u_free(net);
 }
 
 /* One node has lost its links to two others; excluding it keeps more votes. */
-static void gpe_clique_select__most_votes_stay(void **state)
+static void gpe_clique_select__maximizes_votes(void **state)
 {
 	struct u_net *net = members(6);
 	u32 r[6], i;
@@ -309,7 +309,7 @@ static void gpe_clique_select__most_votes_stay(void **state)
 		r[i] = at_rank(net, i);
 	u_link(net, r[1], r[2], false);
 	net->cut[r[3]][r[1]] = true;
-	goes_on(net, 63 & ~bit(r[1]), 5000);
+	expect_view(net, 63 & ~bit(r[1]), 5000);
 	u_check(net);
 	u_free(net);
 }
@@ -334,13 +334,13 @@ static void gpe_clique_select__bounded(void **state)
 		for (k = 0; k < 8; k++)
 			if (i != k)
 				u_link(net, i, k, true);
-	goes_on(net, 255, 10000);
+	expect_view(net, 255, 10000);
 	u_check(net);
 	u_free(net);
 }
 
 /* Every node reaches a quorum, but no clique is a quorum. */
-static void gpe_has_quorum__all_have_to_hear_each_other(void **state)
+static void gpe_has_quorum__needs_a_clique(void **state)
 {
 	struct u_net *net = members(5);
 	u64 was = u_count(net, 0, GPE_CNT_BALLOTS);
@@ -359,7 +359,7 @@ static void gpe_has_quorum__all_have_to_hear_each_other(void **state)
 	for (i = 0; i < 5; i++)
 		for (k = 0; k < i; k++)
 			u_link(net, i, k, true);
-	goes_on(net, 31, 5000);
+	expect_view(net, 31, 5000);
 	for (i = 0; i < 5; i++)
 		u_push(net, s[i], GPE_TOTAL, 10, 1 + i);
 	for (i = 0; i < 5; i++)
@@ -369,7 +369,7 @@ static void gpe_has_quorum__all_have_to_hear_each_other(void **state)
 }
 
 /* No node waits for a senior that has only one link and so cannot lead. */
-static void gpe_unheard_leads__not_without_a_quorum(void **state)
+static void gpe_unlinked_senior_leads__not_without_a_quorum(void **state)
 {
 	struct u_net *net = members(5);
 	u32 lone = at_rank(net, 0), i;
@@ -377,24 +377,24 @@ static void gpe_unheard_leads__not_without_a_quorum(void **state)
 	(void)state;
 	for (i = 1; i < 4; i++)
 		u_link(net, lone, at_rank(net, i), false);
-	goes_on(net, 31 & ~bit(lone), 600);
+	expect_view(net, 31 & ~bit(lone), 600);
 	u_check(net);
 	u_free(net);
 }
 
 /* A node that receives nothing starts no ballot, even if its packets arrive. */
-static void gpe_ranks_reachable__deaf_node_starts_no_ballot(void **state)
+static void gpe_ranks_reachable__no_ballot_without_reception(void **state)
 {
 	struct u_net *net = members(3);
-	u32 deaf = at_rank(net, 0), i;
-	u64 was = u_count(net, deaf, GPE_CNT_BALLOTS);
+	u32 no_rx = at_rank(net, 0), i;
+	u64 was = u_count(net, no_rx, GPE_CNT_BALLOTS);
 
 	(void)state;
 	for (i = 0; i < 3; i++)
-		net->cut[i][deaf] = i != deaf;
+		net->cut[i][no_rx] = i != no_rx;
 	u_run(net, 3000 * U_MS);
-	assert_int_equal(u_count(net, deaf, GPE_CNT_BALLOTS), was);
-	assert_true(u_one_view(net, 7 & ~bit(deaf)));
+	assert_int_equal(u_count(net, no_rx, GPE_CNT_BALLOTS), was);
+	assert_true(u_one_view(net, 7 & ~bit(no_rx)));
 	u_check(net);
 	u_free(net);
 }
@@ -403,18 +403,18 @@ static void gpe_ranks_reachable__deaf_node_starts_no_ballot(void **state)
  * A node whose packets are all lost starts at most one ballot, before the
  * heartbeats of its peers report the loss.
  */
-static void gpe_ranks_reachable__mute_node_starts_no_ballot(void **state)
+static void gpe_ranks_reachable__no_ballot_without_transmission(void **state)
 {
 	struct u_net *net = members(3);
-	u32 mute = at_rank(net, 0), i;
-	u64 was = u_count(net, mute, GPE_CNT_BALLOTS);
+	u32 no_tx = at_rank(net, 0), i;
+	u64 was = u_count(net, no_tx, GPE_CNT_BALLOTS);
 
 	(void)state;
 	for (i = 0; i < 3; i++)
-		net->cut[mute][i] = i != mute;
+		net->cut[no_tx][i] = i != no_tx;
 	u_run(net, 3000 * U_MS);
-	assert_true(u_count(net, mute, GPE_CNT_BALLOTS) <= was + 1);
-	assert_true(u_one_view(net, 7 & ~bit(mute)));
+	assert_true(u_count(net, no_tx, GPE_CNT_BALLOTS) <= was + 1);
+	assert_true(u_one_view(net, 7 & ~bit(no_tx)));
 	u_check(net);
 	u_free(net);
 }
@@ -432,7 +432,7 @@ static void late_install(struct u_net *net, u32 from, u32 to,
 /*
  * A node that sees the next epoch requests the decision, and starts no ballot.
  */
-static void gpe_led_by_other__next_epoch_is_heard_first(void **state)
+static void gpe_led_by_other__heartbeat_overtakes_install(void **state)
 {
 	struct u_net *net = members(4);
 	u32 dead = at_rank(net, 3), i;
@@ -444,7 +444,7 @@ static void gpe_led_by_other__next_epoch_is_heard_first(void **state)
 	net->filter = late_install;
 	net->filter_arg = 150 * U_MS;
 	u_kill(net, dead);
-	goes_on(net, 15 & ~bit(dead), 1500);
+	expect_view(net, 15 & ~bit(dead), 1500);
 	for (i = 0; i < 4; i++)
 		sum += i == dead ? 0 : u_count(net, i, GPE_CNT_BALLOTS);
 	assert_int_equal(sum, was + 1);
@@ -477,7 +477,7 @@ static void gpe_is_preferred_leader__best_connected_leads(void **state)
 	(void)state;
 	u_link(net, senior, at_rank(net, 1), false);
 	net->cut[senior][at_rank(net, 2)] = true;
-	goes_on(net, 31 & ~bit(senior), 1500);
+	expect_view(net, 31 & ~bit(senior), 1500);
 	u_check(net);
 	u_free(net);
 }
@@ -494,26 +494,26 @@ static void gpe_is_preferred_leader__lowest_rank_leads(void **state)
 		was[i] = u_count(net, r[i], GPE_CNT_BALLOTS);
 	}
 	u_kill(net, r[3]);
-	goes_on(net, 15 & ~bit(r[3]), 1000);
+	expect_view(net, 15 & ~bit(r[3]), 1000);
 	assert_int_equal(u_count(net, r[0], GPE_CNT_BALLOTS), was[0] + 1);
 	assert_int_equal(u_count(net, r[1], GPE_CNT_BALLOTS), was[1]);
 	assert_int_equal(u_count(net, r[2], GPE_CNT_BALLOTS), was[2]);
 	u_free(net);
 }
 
-static void gpe_quorum__of_two_the_senior_goes_on(void **state)
+static void gpe_quorum__senior_of_two_survives(void **state)
 {
 	struct u_net *net = members(2);
 	u32 a = at_rank(net, 0), b = at_rank(net, 1);
 
 	(void)state;
 	u_link(net, a, b, false);
-	goes_on(net, bit(a), 2000);
+	expect_view(net, bit(a), 2000);
 	u_run(net, 2000 * U_MS);
 	assert_true(u_one_view(net, bit(a)));
 	assert_true(u_state_is(net, b, GPE_ST_SUSPENDED));
 	u_link(net, a, b, true);
-	goes_on(net, 3, 5000);
+	expect_view(net, 3, 5000);
 	u_check(net);
 	u_free(net);
 }
@@ -535,12 +535,12 @@ static void gpe_quorum__four_halved(void **state)
 	for (i = 0; i < 4; i++)
 		for (k = 0; k < 4; k++)
 			u_link(net, i, k, true);
-	goes_on(net, 15, 5000);
+	expect_view(net, 15, 5000);
 	u_check(net);
 	u_free(net);
 }
 
-static void gpe_cluster_suspend__minority_is_told_and_comes_back(void **state)
+static void gpe_cluster_suspend__minority_suspends_and_rejoins(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 2), i, other = at_rank(net, 1);
@@ -553,13 +553,13 @@ static void gpe_cluster_suspend__minority_is_told_and_comes_back(void **state)
 	assert_string_equal(u_reason(net, lone), "no quorum is heard");
 	assert_int_equal(u_send(net, s[lone], GPE_FIFO, 10, 1), -EAGAIN);
 	assert_int_equal(s[lone]->block, GPE_BLOCK_SUSPENDED);
-	goes_on(net, 7 & ~bit(lone), 1000);
+	expect_view(net, 7 & ~bit(lone), 1000);
 	u_push(net, s[other], GPE_TOTAL, 10, 5);
 	u_run(net, 2000 * U_MS);
 	assert_false(u_got(s[lone], 5));
 
 	u_isolate(net, lone, false);
-	goes_on(net, 7, 5000);
+	expect_view(net, 7, 5000);
 	assert_true(net->node[lone].engine->ctx.inc != inc);
 	assert_true(s[lone]->bound && s[lone]->attached);
 	assert_int_equal(u_recs(s[lone], GPE_REC_SUSPENDED), 1);
@@ -592,7 +592,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 }
 
 /* All nodes are suspended, and then the partition heals. */
-static void gpe_cluster_suspend__all_apart_and_together_again(void **state)
+static void gpe_cluster_suspend__full_partition_heals(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -604,7 +604,7 @@ static void gpe_cluster_suspend__all_apart_and_together_again(void **state)
 		u_wait(net, u_recs(s[i], GPE_REC_SUSPENDED) == 1, 2000);
 	for (i = 0; i < 3; i++)
 		u_isolate(net, i, false);
-	goes_on(net, 7, 10000);
+	expect_view(net, 7, 10000);
 	for (i = 0; i < 3; i++)
 		u_push(net, s[i], GPE_TOTAL, 10, 1 + i);
 	for (i = 0; i < 3; i++)
@@ -615,7 +615,7 @@ static void gpe_cluster_suspend__all_apart_and_together_again(void **state)
 
 /* ---- formations ---- */
 
-static void gpe_form_enough__half_is_not_enough(void **state)
+static void gpe_formation_quorate__half_is_not_enough(void **state)
 {
 	struct u_net *net = u_new(4);
 
@@ -649,7 +649,7 @@ static void gpe_election_check_formation__not_before_its_time(void **state)
 	u_free(net);
 }
 
-static void gpe_newcomer_waits__arrivals_are_gathered(void **state)
+static void gpe_newcomer_pending__arrivals_are_gathered(void **state)
 {
 	struct u_net *net = u_new(5);
 	u64 was;
@@ -669,26 +669,26 @@ static void gpe_newcomer_waits__arrivals_are_gathered(void **state)
 	u_free(net);
 }
 
-static void gpe_flap_account__comes_and_goes(void **state)
+static void gpe_flap_account__hold_off_doubles(void **state)
 {
 	struct u_net *net = members(3);
-	u32 odd = at_rank(net, 2), other = at_rank(net, 0), i;
+	u32 flapper = at_rank(net, 2), other = at_rank(net, 0), i;
 	struct gpe_peer_info info;
 	u64 gap = 0, at, until;
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
-		u_kill(net, odd);
-		u_wait(net, u_one_view(net, 7 & ~bit(odd)), 2000);
+		u_kill(net, flapper);
+		u_wait(net, u_one_view(net, 7 & ~bit(flapper)), 2000);
 		at = net->now;
-		u_start(net, odd);
+		u_start(net, flapper);
 		u_run(net, 100 * U_MS);
-		gpe_peer_info(net->node[other].engine, odd, &info);
+		gpe_peer_info(net->node[other].engine, flapper, &info);
 		assert_true(info.up && !info.in_view);
 		until = info.holddown_until;
 		u_wait(net, u_one_view(net, 7), 60000);
 		assert_true(net->now >= until && net->now < until + 1000 * U_MS);
-		gpe_peer_info(net->node[other].engine, odd, &info);
+		gpe_peer_info(net->node[other].engine, flapper, &info);
 		assert_int_equal(info.holddown_until, 0);
 		if (i > 1)
 			assert_true(net->now - at > gap);
@@ -699,7 +699,7 @@ static void gpe_flap_account__comes_and_goes(void **state)
 }
 
 /* A split brain, caused by expected votes that are set too low. */
-static void gpe_foreign__fewer_votes_yield(void **state)
+static void gpe_resolve_split_brain__fewer_votes_yield(void **state)
 {
 	struct u_net *net = u_new(3);
 	u32 i;
@@ -715,7 +715,7 @@ static void gpe_foreign__fewer_votes_yield(void **state)
 		s[i] = u_join(net, i, "g");
 	u_wait(net, u_members(s[0]) == 2 && u_members(s[2]) == 1, 1000);
 	u_isolate(net, 2, false);
-	goes_on(net, 7, 10000);
+	expect_view(net, 7, 10000);
 	assert_int_equal(u_recs(s[2], GPE_REC_SUSPENDED), 1);
 	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 0);
 	u_check(net);
@@ -727,7 +727,7 @@ static void gpe_foreign__fewer_votes_yield(void **state)
  * behind, as on boards without a battery. While partitioned it forms a new
  * component with a lower epoch number. The other node must still yield to it.
  */
-static void gpe_begun_anew__wall_clock_is_slow(void **state)
+static void gpe_component_reformed__wall_clock_is_slow(void **state)
 {
 	struct u_net *net = u_new(2);
 	u64 alone;
@@ -781,7 +781,7 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 	u_wait(net, u_got(s[2], 1), 1000);
 	/* Now this node is a quorum by itself. */
 	u_isolate(net, 1, true);
-	goes_on(net, 2, 3000);
+	expect_view(net, 2, 3000);
 	u_check(net);
 	u_free(net);
 }
@@ -789,7 +789,7 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 /*
  * The proposer restarts after the promises, and so is no longer in the epoch.
  */
-static void gpe_led_by_other__leader_restarts(void **state)
+static void gpe_led_by_other__proposer_restarts(void **state)
 {
 	struct u_net *net = members(5);
 
@@ -809,8 +809,8 @@ static void gpe_led_by_other__leader_restarts(void **state)
 }
 
 /* Drop the ACCEPT packets of node filter_arg. */
-static void vote_lost(struct u_net *net, u32 from, u32 to,
-		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void drop_accept(struct u_net *net, u32 from, u32 to,
+			const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
 	if (from == net->filter_arg && buf->data[3] == GPE_PK_ACCEPT)
@@ -832,7 +832,7 @@ gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 	for (i = 0; i < 5; i++)
 		r[i] = at_rank(net, i);
 	u_kill(net, r[4]);
-	goes_on(net, 31 & ~bit(r[4]), 2000);
+	expect_view(net, 31 & ~bit(r[4]), 2000);
 	for (i = 0; i < 2; i++)
 		for (k = 2; k < 4; k++)
 			u_link(net, r[i], r[k], false);
@@ -840,7 +840,7 @@ gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 		u_link(net, r[i], r[4], false);
 	for (i = 0; i < 4; i++)
 		u_wait(net, u_state_is(net, r[i], GPE_ST_SUSPENDED), 3000);
-	net->filter = vote_lost;
+	net->filter = drop_accept;
 	net->filter_arg = r[0];
 	u_start(net, r[4]);
 	u_wait(net, net->node[r[0]].engine->left_cluster, 5000);
@@ -858,8 +858,8 @@ gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 	u_free(net);
 }
 
-static void no_ready(struct u_net *n, u32 from, u32 to,
-		     const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void drop_ready(struct u_net *n, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)n;
 	(void)to;
@@ -868,7 +868,7 @@ static void no_ready(struct u_net *n, u32 from, u32 to,
 }
 
 /* A ballot whose newcomer has restarted is retried without a flush timeout. */
-static void gpe_flush_gone__ballot_goes_on(void **state)
+static void gpe_flush_check_newcomers__restart_retries_ballot(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u64 at;
@@ -883,7 +883,7 @@ static void gpe_flush_gone__ballot_goes_on(void **state)
 	       net->node[0].engine->cluster->proposer.phase == GPE_PH_FLUSH,
 	       5000);
 	/* The newcomer restarts now, and another node is not ready yet. */
-	net->filter = no_ready;
+	net->filter = drop_ready;
 	u_kill(net, 2);
 	u_start(net, 2);
 	at = net->now;
@@ -903,44 +903,44 @@ int main(void)
 		cmocka_unit_test(gpe_votes__of_all_64),
 		cmocka_unit_test(gpe_quorum__one_vote_each),
 		cmocka_unit_test(gpe_quorum__votes_differ),
-		cmocka_unit_test(gpe_quorum__of_two_the_senior_goes_on),
+		cmocka_unit_test(gpe_quorum__senior_of_two_survives),
 		cmocka_unit_test(gpe_quorum__four_halved),
 		cmocka_unit_test(gpe_survivors_quorate__table),
 		cmocka_unit_test(
-			gpe_ranks_reachable__deaf_node_starts_no_ballot),
+			gpe_ranks_reachable__no_ballot_without_reception),
 		cmocka_unit_test(
-			gpe_ranks_reachable__mute_node_starts_no_ballot),
+			gpe_ranks_reachable__no_ballot_without_transmission),
+		cmocka_unit_test(gpe_cluster_asymmetric__junior_is_excluded),
 		cmocka_unit_test(
-			gpe_cluster_asymmetric__junior_of_two_is_left_out),
-		cmocka_unit_test(gpe_unheard_leads__not_without_a_quorum),
+			gpe_unlinked_senior_leads__not_without_a_quorum),
 		cmocka_unit_test(gpe_clique_select__next_choice_by_rank),
-		cmocka_unit_test(gpe_clique_select__most_votes_stay),
+		cmocka_unit_test(gpe_clique_select__maximizes_votes),
 		cmocka_unit_test(gpe_clique_select__bounded),
-		cmocka_unit_test(gpe_has_quorum__all_have_to_hear_each_other),
-		cmocka_unit_test(gpe_newcomer_waits__arrivals_are_gathered),
+		cmocka_unit_test(gpe_has_quorum__needs_a_clique),
+		cmocka_unit_test(gpe_newcomer_pending__arrivals_are_gathered),
 		cmocka_unit_test(gpe_settings_differ__votes_change_with_a_view),
 		cmocka_unit_test(gpe_paxos_backoff__doubles_up_to_a_bound),
 		cmocka_unit_test(gpe_is_preferred_leader__best_connected_leads),
 		cmocka_unit_test(gpe_is_preferred_leader__lowest_rank_leads),
-		cmocka_unit_test(gpe_led_by_other__next_epoch_is_heard_first),
+		cmocka_unit_test(gpe_led_by_other__heartbeat_overtakes_install),
 		cmocka_unit_test(gpe_path_set_up__junior_takes_over_at_once),
 		cmocka_unit_test(gpe_election_check_epoch__one_of_three_dies),
 		cmocka_unit_test(gpe_election_check_epoch__most_senior_dies),
 		cmocka_unit_test(gpe_election_check_epoch__two_of_five_die),
-		cmocka_unit_test(gpe_led_by_other__leader_restarts),
+		cmocka_unit_test(gpe_led_by_other__proposer_restarts),
 		cmocka_unit_test(gpe_goodbye_rx__node_left_at_once),
 		cmocka_unit_test(
-			gpe_cluster_suspend__minority_is_told_and_comes_back),
+			gpe_cluster_suspend__minority_suspends_and_rejoins),
 		cmocka_unit_test(gpe_cluster_suspend__healed_in_time),
-		cmocka_unit_test(
-			gpe_cluster_suspend__all_apart_and_together_again),
-		cmocka_unit_test(gpe_form_enough__half_is_not_enough),
+		cmocka_unit_test(gpe_cluster_suspend__full_partition_heals),
+		cmocka_unit_test(gpe_formation_quorate__half_is_not_enough),
 		cmocka_unit_test(
 			gpe_election_check_formation__not_before_its_time),
-		cmocka_unit_test(gpe_flap_account__comes_and_goes),
-		cmocka_unit_test(gpe_flush_gone__ballot_goes_on),
-		cmocka_unit_test(gpe_foreign__fewer_votes_yield),
-		cmocka_unit_test(gpe_begun_anew__wall_clock_is_slow),
+		cmocka_unit_test(gpe_flap_account__hold_off_doubles),
+		cmocka_unit_test(
+			gpe_flush_check_newcomers__restart_retries_ballot),
+		cmocka_unit_test(gpe_resolve_split_brain__fewer_votes_yield),
+		cmocka_unit_test(gpe_component_reformed__wall_clock_is_slow),
 		cmocka_unit_test(
 			gpe_cluster_needs_decision__left_for_a_formation_that_failed),
 	};

@@ -115,7 +115,7 @@ static void gpe_cluster_config__another_id_is_another_node(void **state)
 	u_free(net);
 }
 
-static void gpe_cluster_goodbye__stopped_for_good(void **state)
+static void gpe_cluster_goodbye__stop_is_final(void **state)
 {
 	struct u_net *net = members(3);
 	struct u_sock *late;
@@ -144,7 +144,7 @@ static void no_install(struct u_net *net, u32 from, u32 to,
 }
 
 /* A node that misses INSTALL requests the decision, and remains a survivor. */
-static void gpe_cluster_catch_up__asks_what_was_decided(void **state)
+static void gpe_cluster_catch_up__requests_the_decision(void **state)
 {
 	struct u_net *net = members(4);
 	u64 inc = net->node[2].engine->ctx.inc;
@@ -168,7 +168,7 @@ static void gpe_cluster_catch_up__asks_what_was_decided(void **state)
 }
 
 /* A node is partitioned while its view is decided, and installs it later. */
-static void gpe_install_old__suspended_goes_on_as_a_survivor(void **state)
+static void gpe_install_survivor__after_suspension(void **state)
 {
 	struct u_net *net = members(4);
 
@@ -199,10 +199,9 @@ int main(void)
 			gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one),
 		cmocka_unit_test(
 			gpe_cluster_config__another_id_is_another_node),
-		cmocka_unit_test(gpe_cluster_goodbye__stopped_for_good),
-		cmocka_unit_test(gpe_cluster_catch_up__asks_what_was_decided),
-		cmocka_unit_test(
-			gpe_install_old__suspended_goes_on_as_a_survivor),
+		cmocka_unit_test(gpe_cluster_goodbye__stop_is_final),
+		cmocka_unit_test(gpe_cluster_catch_up__requests_the_decision),
+		cmocka_unit_test(gpe_install_survivor__after_suspension),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -144,7 +144,7 @@ static void storm(struct u_net *net, u32 from, u32 to,
 	fate->delay_ns = u_random(net, 2000000);
 }
 
-static void epoch_ends_amid(u64 seed)
+static void crash_under_load(u64 seed)
 {
 	struct u_net *net = members(4);
 	u32 dead = seed % 4, i, k;
@@ -190,7 +190,7 @@ static void gpe_cut_make__joins_leaves_and_a_death_under_loss(void **state)
 
 	(void)state;
 	for (seed = 1; seed <= 60; seed++)
-		epoch_ends_amid(seed);
+		crash_under_load(seed);
 }
 
 int main(void)

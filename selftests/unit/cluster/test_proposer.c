@@ -24,8 +24,8 @@ static u32 at_rank(const struct u_net *net, u32 rank)
 }
 
 /* The node that sends packet number (arg >> 8) of type (arg & 0xff) dies. */
-static void deadly(struct u_net *net, u32 from, u32 to,
-		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void pick_victim(struct u_net *net, u32 from, u32 to,
+			const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
 	(void)fate;
@@ -91,7 +91,7 @@ static void die_at(enum gpe_pkt_type type, u32 nr)
 	u64 tag = 0, end;
 
 	victim = U32_MAX;
-	net->filter = deadly;
+	net->filter = pick_victim;
 	net->filter_arg = type | nr << 8;
 	traffic(net, &tag);
 	u_run(net, U_MS / 5);
@@ -123,7 +123,7 @@ static void gpe_proposer_tick__one_more_dies_at_each_packet(void **state)
 			die_at(types[i], nr);
 }
 
-static void gpe_ballot_repeat__each_packet_lost(void **state)
+static void gpe_proposer_retransmit__each_packet_lost(void **state)
 {
 	enum gpe_pkt_type type;
 	u32 nr;
@@ -145,7 +145,7 @@ static void gpe_ballot_repeat__each_packet_lost(void **state)
 }
 
 /* Packets are lost during a formation and during an admission. */
-static void gpe_ballot_repeat__each_packet_lost_at_the_start(void **state)
+static void gpe_proposer_retransmit__each_packet_lost_at_the_start(void **state)
 {
 	enum gpe_pkt_type type;
 	u32 i;
@@ -181,7 +181,7 @@ static void gpe_flush_expired__newcomer_dies(void **state)
 		s[i] = u_join(net, i, "g");
 	u_run(net, 1000 * U_MS);
 	victim = U32_MAX;
-	net->filter = deadly;
+	net->filter = pick_victim;
 	net->filter_arg = GPE_PK_GET;
 	u_start(net, 3);
 	end = net->now + 5000 * U_MS;
@@ -195,7 +195,7 @@ static void gpe_flush_expired__newcomer_dies(void **state)
 }
 
 /* Dueling proposers: the highest ballot wins, and no node is left wedged. */
-static void gpe_proposer_rx_nack__two_leaders(void **state)
+static void gpe_proposer_rx_nack__dueling_proposers(void **state)
 {
 	struct u_net *net = members(5);
 	struct gpe_event ev = { .type = GPE_EV_TICK };
@@ -254,10 +254,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			gpe_proposer_tick__one_more_dies_at_each_packet),
-		cmocka_unit_test(gpe_ballot_repeat__each_packet_lost),
+		cmocka_unit_test(gpe_proposer_retransmit__each_packet_lost),
 		cmocka_unit_test(
-			gpe_ballot_repeat__each_packet_lost_at_the_start),
-		cmocka_unit_test(gpe_proposer_rx_nack__two_leaders),
+			gpe_proposer_retransmit__each_packet_lost_at_the_start),
+		cmocka_unit_test(gpe_proposer_rx_nack__dueling_proposers),
 		cmocka_unit_test(gpe_flush_expired__newcomer_dies),
 		cmocka_unit_test(gpe_flush_expired__one_cannot_repair),
 	};

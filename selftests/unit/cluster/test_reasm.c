@@ -62,7 +62,7 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
 	send_from(net, 1, type, v);
 }
 
-static void gpe_paxos_msg_rx__not_asked_for(void **state)
+static void gpe_paxos_msg_rx__unsolicited(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(3);
@@ -105,7 +105,7 @@ static void gpe_paxos_msg_rx__not_asked_for(void **state)
 }
 
 /* Return node 0's reassembly for the path to node @from. */
-static const struct gpe_reasm *fetches(struct u_net *net, u32 from)
+static const struct gpe_reasm *reasm_from(struct u_net *net, u32 from)
 {
 	struct gpe_node *node = net->node[0].engine;
 	u32 i;
@@ -118,7 +118,7 @@ static const struct gpe_reasm *fetches(struct u_net *net, u32 from)
 }
 
 /* All nodes offer a decision. Sources are added only while all are slow. */
-static void gpe_reasm_is_redundant__few_copies(void **state)
+static void gpe_reasm_is_redundant__bounded_sources(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(7);
@@ -130,15 +130,15 @@ static void gpe_reasm_is_redundant__few_copies(void **state)
 				    .len = GPE_BLOB_PART,
 				    .part = bytes };
 	long before = gpe_shim_bytes;
-	u32 i, k, copies;
+	u32 i, k, sources;
 
 	(void)state;
 	for (k = 1; k <= 5; k++) {
 		for (i = 1; i < 7; i++)
 			send_from(net, i, GPE_PK_INSTALL, v);
-		for (copies = 0, i = 1; i < 7; i++)
-			copies += fetches(net, i)->kind == GPE_BK_DECISION;
-		assert_int_equal(copies, min(k, 4U));
+		for (sources = 0, i = 1; i < 7; i++)
+			sources += reasm_from(net, i)->kind == GPE_BK_DECISION;
+		assert_int_equal(sources, min(k, 4U));
 		u_run(net, 500 * U_MS);
 	}
 	assert_true(gpe_shim_bytes - before < 4 * GPE_BLOB_MAX + 65536);
@@ -146,7 +146,7 @@ static void gpe_reasm_is_redundant__few_copies(void **state)
 }
 
 /* Corrupt control packets do not break up a cluster. */
-static void gpe_paxos_msg_rx__damaged(void **state)
+static void gpe_paxos_msg_rx__corrupt_packets(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct w_pkt w;
@@ -183,9 +183,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_blob_new__limits),
 		cmocka_unit_test(gpe_blob_set__references),
-		cmocka_unit_test(gpe_paxos_msg_rx__not_asked_for),
-		cmocka_unit_test(gpe_reasm_is_redundant__few_copies),
-		cmocka_unit_test(gpe_paxos_msg_rx__damaged),
+		cmocka_unit_test(gpe_paxos_msg_rx__unsolicited),
+		cmocka_unit_test(gpe_reasm_is_redundant__bounded_sources),
+		cmocka_unit_test(gpe_paxos_msg_rx__corrupt_packets),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

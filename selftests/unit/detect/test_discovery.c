@@ -5,29 +5,29 @@
 enum { WALL = 1700000000 };
 
 /* Create a node without peers, whose bearer discovers if @discovering. */
-static struct u_net *alone(u32 finding)
+static struct u_net *singleton(u32 discovering)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	struct u_net *net = u_new(1);
 
 	u_start_alone(net, 0);
 	ev.bearers.count = 1;
-	ev.bearers.discovering = finding;
+	ev.bearers.discovering = discovering;
 	ev.bearers.wall_ns = WALL * 1000ULL * U_MS;
 	u_event(net, 0, &ev);
 	return net;
 }
 
 /* A datagram from another node of the same cluster. */
-struct word {
+struct datagram {
 	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
 	u32 len;
 };
 
-static struct word word(struct u_net *net, enum gpe_pkt_type type)
+static struct datagram make_datagram(struct u_net *net, enum gpe_pkt_type type)
 {
 	struct gpe_node *node = net->node[0].engine;
-	struct word w;
+	struct datagram w;
 
 	w.len = gpe_wire_open(&node->ctx, w.p, type, 0);
 	if (type == GPE_PK_PROBE)
@@ -39,7 +39,7 @@ static struct word word(struct u_net *net, enum gpe_pkt_type type)
 }
 
 /* Deliver @w from an unknown address. Return true if a path is requested. */
-static bool found(struct u_net *net, const struct word *w)
+static bool discovers(struct u_net *net, const struct datagram *w)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET };
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(w->len);
@@ -57,54 +57,54 @@ static bool found(struct u_net *net, const struct word *w)
 
 static void gpe_discovery_rx__own_cluster_only(void **state)
 {
-	struct u_net *net = alone(1);
-	struct word w = word(net, GPE_PK_HELLO);
+	struct u_net *net = singleton(1);
+	struct datagram w = make_datagram(net, GPE_PK_HELLO);
 
 	(void)state;
-	assert_true(found(net, &w));
+	assert_true(discovers(net, &w));
 	w.p[8] ^= 1;
-	assert_false(found(net, &w));
+	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_CLUSTER), 1);
-	w = word(net, GPE_PK_HELLO);
+	w = make_datagram(net, GPE_PK_HELLO);
 	put_unaligned_be64(net->node[0].engine->ctx.inc, w.p + 24);
-	assert_false(found(net, &w));
+	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF), 1);
-	w = word(net, GPE_PK_PROBE);
-	assert_false(found(net, &w));
+	w = make_datagram(net, GPE_PK_PROBE);
+	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PATH), 1);
-	w = word(net, GPE_PK_HELLO);
+	w = make_datagram(net, GPE_PK_HELLO);
 	w.len++;
-	assert_false(found(net, &w));
+	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MALFORMED), 1);
 	u_free(net);
 }
 
-static void gpe_discovery_rx__bearer_does_not_find_nodes(void **state)
+static void gpe_discovery_rx__bearer_without_discovery(void **state)
 {
-	struct u_net *net = alone(0);
-	struct word w = word(net, GPE_PK_HELLO);
+	struct u_net *net = singleton(0);
+	struct datagram w = make_datagram(net, GPE_PK_HELLO);
 
 	(void)state;
-	assert_false(found(net, &w));
+	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PATH), 1);
 	u_free(net);
 }
 
-static void add(struct u_net *net, u32 path, bool is_found)
+static void add(struct u_net *net, u32 path, bool discovered)
 {
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	ev.peer.path = path;
 	ev.peer.mtu = 1472;
-	ev.peer.discovered = is_found;
+	ev.peer.discovered = discovered;
 	u_event(net, 0, &ev);
 }
 
 /* A HELLO neither identifies the node on a path nor proves that it is alive. */
 static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 {
-	struct u_net *net = alone(1);
-	struct word w = word(net, GPE_PK_HELLO);
+	struct u_net *net = singleton(1);
+	struct datagram w = make_datagram(net, GPE_PK_HELLO);
 
 	(void)state;
 	add(net, 5, true);
@@ -115,7 +115,7 @@ static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 }
 
 /* Return true if the engine expires @path within @ms. */
-static bool lost(struct u_net *net, u32 path, u32 ms)
+static bool expires(struct u_net *net, u32 path, u32 ms)
 {
 	u64 end = net->now + ms * U_MS;
 
@@ -136,46 +136,45 @@ static bool lost(struct u_net *net, u32 path, u32 ms)
 
 static void gpe_discovery_expire__silent_paths_are_dropped(void **state)
 {
-	struct u_net *net = alone(1);
+	struct u_net *net = singleton(1);
 	struct gpe_path *p = &net->node[0].engine->path[3];
 
 	(void)state;
 	add(net, 3, true);
-	assert_false(lost(net, 3, 9900));
-	assert_true(lost(net, 3, 500));
+	assert_false(expires(net, 3, 9900));
+	assert_true(expires(net, 3, 500));
 	/* An identified path lasts longer; a configured one never expires. */
 	p->id = 77;
 	p->inc = 777;
 	p->heard_ns = net->now;
-	assert_false(lost(net, 3, 29000));
-	assert_true(lost(net, 3, 2000));
+	assert_false(expires(net, 3, 29000));
+	assert_true(expires(net, 3, 2000));
 	add(net, 3, false);
-	assert_false(lost(net, 3, 60000));
+	assert_false(expires(net, 3, 60000));
 	u_free(net);
 }
 
-static void
-gpe_discovery_refresh__keeps_a_path_while_there_is_room(void **state)
+static void gpe_discovery_refresh__only_while_table_is_half_free(void **state)
 {
-	struct u_net *net = alone(1);
-	struct word w = word(net, GPE_PK_HELLO);
+	struct u_net *net = singleton(1);
+	struct datagram w = make_datagram(net, GPE_PK_HELLO);
 	u32 i;
 
 	(void)state;
 	add(net, 3, true);
-	assert_false(lost(net, 3, 9000));
+	assert_false(expires(net, 3, 9000));
 	u_inject(net, 0, 3, w.p, w.len);
-	assert_false(lost(net, 3, 9000));
+	assert_false(expires(net, 3, 9000));
 	for (i = 0; i < GPE_PATHS_MAX / 2; i++)
 		add(net, 4 + i, true);
 	u_inject(net, 0, 3, w.p, w.len);
-	assert_true(lost(net, 3, 2000));
+	assert_true(expires(net, 3, 2000));
 	u_free(net);
 }
 
-static void gpe_expected_votes__none_where_nodes_are_found(void **state)
+static void gpe_expected_votes__none_with_discovery(void **state)
 {
-	struct u_net *net = alone(1);
+	struct u_net *net = singleton(1);
 	struct gpe_node *node = net->node[0].engine;
 
 	(void)state;
@@ -207,14 +206,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_discovery_rx__own_cluster_only),
-		cmocka_unit_test(gpe_discovery_rx__bearer_does_not_find_nodes),
+		cmocka_unit_test(gpe_discovery_rx__bearer_without_discovery),
 		cmocka_unit_test(gpe_discovery_rx__hello_of_a_known_path),
 		cmocka_unit_test(
 			gpe_discovery_expire__silent_paths_are_dropped),
 		cmocka_unit_test(
-			gpe_discovery_refresh__keeps_a_path_while_there_is_room),
-		cmocka_unit_test(
-			gpe_expected_votes__none_where_nodes_are_found),
+			gpe_discovery_refresh__only_while_table_is_half_free),
+		cmocka_unit_test(gpe_expected_votes__none_with_discovery),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 #include "lib/cluster.h"
 
 /* Create @n nodes on two networks, each with one member. */
-static struct u_net *two_ways(u32 n, struct u_sock **s)
+static struct u_net *two_networks(u32 n, struct u_sock **s)
 {
 	struct u_net *net = u_new(n);
 	u32 i;
@@ -26,14 +26,14 @@ static u64 views(struct u_net *net)
 }
 
 /* Send one message in each direction, and expect both within @ms. */
-static void talk(struct u_net *net, struct u_sock **s, u64 tag, u32 ms)
+static void exchange(struct u_net *net, struct u_sock **s, u64 tag, u32 ms)
 {
 	u_push(net, s[0], GPE_TOTAL, 3000, tag);
 	u_push(net, s[1], GPE_TOTAL, 3000, tag + 1);
 	u_wait(net, u_got(s[0], tag + 1) && u_got(s[1], tag), ms);
 }
 
-static const char *why(struct u_net *net, u32 i, u32 path)
+static const char *path_reason(struct u_net *net, u32 i, u32 path)
 {
 	struct gpe_peer_info info;
 
@@ -41,7 +41,7 @@ static const char *why(struct u_net *net, u32 i, u32 path)
 	return info.reason;
 }
 
-static u8 taken(struct u_net *net, u32 i, u32 rank)
+static u8 active_path(struct u_net *net, u32 i, u32 rank)
 {
 	return net->node[i].engine->ctx.ep.nodes[rank].path;
 }
@@ -50,41 +50,41 @@ static u8 taken(struct u_net *net, u32 i, u32 rank)
 static void gpe_failover_check_silent__another_network(void **state)
 {
 	struct u_sock *s[2];
-	struct u_net *net = two_ways(2, s);
+	struct u_net *net = two_networks(2, s);
 	u64 was = views(net);
 
 	(void)state;
-	assert_int_equal(taken(net, 0, 1), 1);
+	assert_int_equal(active_path(net, 0, 1), 1);
 	net->dead = 1;
-	talk(net, s, 100, 250);
-	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
-	assert_string_equal(why(net, 0, 1),
+	exchange(net, s, 100, 250);
+	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
+	assert_string_equal(path_reason(net, 0, 1),
 			    "was silent while another way was not");
 	/* The recovered network stays in hold-down. */
 	net->dead = 0;
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
+	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
 	u_run(net, 3000 * U_MS);
-	assert_int_equal(taken(net, 0, 1), 1);
+	assert_int_equal(active_path(net, 0, 1), 1);
 	net->dead = 2;
-	talk(net, s, 200, 50);
+	exchange(net, s, 200, 50);
 	assert_int_equal(views(net), was);
 	u_check(net);
 	u_free(net);
 }
 
 /* The networks fail in turn, each just after the other has recovered. */
-static void gpe_failover_check_silent__one_after_the_other(void **state)
+static void gpe_failover_check_silent__networks_fail_in_turn(void **state)
 {
 	struct u_sock *s[2];
-	struct u_net *net = two_ways(2, s);
+	struct u_net *net = two_networks(2, s);
 	u64 was = views(net);
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
 		net->dead = 2 - i % 2;
-		talk(net, s, 100 + 10 * i, 250);
+		exchange(net, s, 100 + 10 * i, 250);
 		u_run(net, 1000 * U_MS);
 		net->dead = 0;
 		u_run(net, 150 * U_MS);
@@ -95,67 +95,68 @@ static void gpe_failover_check_silent__one_after_the_other(void **state)
 }
 
 /* A link-down report from the host causes an immediate failover. */
-static void gpe_detect_update_peer__cut(void **state)
+static void gpe_detect_update_peer__link_down(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 	struct u_sock *s[2];
-	struct u_net *net = two_ways(2, s);
+	struct u_net *net = two_networks(2, s);
 
 	(void)state;
 	ev.peer.path = 1;
 	ev.peer.mtu = 1472;
 	ev.peer.unreachable = true;
 	u_event(net, 0, &ev);
-	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
-	assert_string_equal(why(net, 0, 1),
+	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
+	assert_string_equal(path_reason(net, 0, 1),
 			    "unreachable: the route or the link is down");
 	ev.peer.unreachable = false;
 	u_event(net, 0, &ev);
-	assert_int_equal(taken(net, 0, 1), 1);
+	assert_int_equal(active_path(net, 0, 1), 1);
 	u_free(net);
 }
 
 /* Drop DATA from node 0 to node 1 on the networks in the mask filter_arg. */
-static void eats(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void drop_data(struct u_net *net, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	if (from == 0 && to == 1 && buf->data[3] == GPE_PK_DATA &&
 	    net->filter_arg >> net->network & 1)
 		fate->copies = 0;
 }
 
-static void gpe_failover_stall__another_network(void **state)
+static void gpe_failover_escalate__another_network(void **state)
 {
 	struct u_sock *s[2];
-	struct u_net *net = two_ways(2, s);
+	struct u_net *net = two_networks(2, s);
 	u64 was = views(net);
 
 	(void)state;
-	net->filter = eats;
+	net->filter = drop_data;
 	net->filter_arg = 1;
-	talk(net, s, 100, 1500);
+	exchange(net, s, 100, 1500);
 	assert_int_equal(u_count(net, 0, GPE_CNT_BLACKHOLES), 1);
-	assert_string_equal(why(net, 0, 1), "heard, but data sent there is lost");
+	assert_string_equal(path_reason(net, 0, 1),
+			    "heard, but data sent there is lost");
 	/* Data probes restore the path once it carries data again. */
 	u_run(net, 5000 * U_MS);
-	assert_int_equal(taken(net, 0, 1), U_NODES + 1);
+	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
 	net->filter_arg = 0;
-	u_wait(net, taken(net, 0, 1) == 1, 5000);
-	assert_string_equal(why(net, 0, 1), "");
-	talk(net, s, 200, 50);
+	u_wait(net, active_path(net, 0, 1) == 1, 5000);
+	assert_string_equal(path_reason(net, 0, 1), "");
+	exchange(net, s, 200, 50);
 	assert_int_equal(views(net), was);
 	u_check(net);
 	u_free(net);
 }
 
 /* All paths are black holes: one node is excluded until they recover. */
-static void gpe_failover_stall__no_network_carries_data(void **state)
+static void gpe_failover_escalate__no_network_carries_data(void **state)
 {
 	struct u_sock *s[3];
-	struct u_net *net = two_ways(3, s);
+	struct u_net *net = two_networks(3, s);
 
 	(void)state;
-	net->filter = eats;
+	net->filter = drop_data;
 	net->filter_arg = 3;
 	u_push(net, s[0], GPE_SAFE, 100, 100);
 	u_push(net, s[2], GPE_SAFE, 100, 101);
@@ -169,7 +170,7 @@ static void gpe_failover_stall__no_network_carries_data(void **state)
 	u_free(net);
 }
 
-static void still(struct gpe_node *node, u32 rank)
+static void report_stall(struct gpe_node *node, u32 rank)
 {
 	node->ctx.stalled = gpe_set_of(rank);
 	node->ctx.ep.nodes[rank].stalled_ns = 0;
@@ -177,22 +178,22 @@ static void still(struct gpe_node *node, u32 rank)
 }
 
 /* A stall is not the path's fault while the peer has paused data reception. */
-static void gpe_failover_check_stalled__not_while_it_holds(void **state)
+static void gpe_failover_check_stalled__not_while_peer_pauses_data(void **state)
 {
 	struct u_sock *s[2];
-	struct u_net *net = two_ways(2, s);
+	struct u_net *net = two_networks(2, s);
 	struct gpe_node *node = net->node[0].engine;
 	struct gpe_path *p = &node->path[1];
 
 	(void)state;
 	p->hb.flags |= GPE_HBF_DATA_PAUSED;
-	still(node, 1);
+	report_stall(node, 1);
 	assert_false(p->fo.blackhole);
 	p->hb.flags &= ~GPE_HBF_DATA_PAUSED;
-	still(node, 1);
+	report_stall(node, 1);
 	assert_false(p->fo.blackhole);
 	p->fo.stall_floor_ns = 0;
-	still(node, 1);
+	report_stall(node, 1);
 	assert_true(p->fo.blackhole);
 	u_free(net);
 }
@@ -207,7 +208,7 @@ static void small_only(struct u_net *net, u32 from, u32 to,
 }
 
 /* Run for @ms, applying PMTU clamps as the host would. */
-static void host_narrows(struct u_net *net, u32 ms)
+static void run_with_clamp(struct u_net *net, u32 ms)
 {
 	u64 end = net->now + ms * U_MS;
 	u32 i;
@@ -222,7 +223,7 @@ static void host_narrows(struct u_net *net, u32 ms)
 	}
 }
 
-static void gpe_pmtu_clamp__to_the_least(void **state)
+static void gpe_pmtu_clamp__to_the_minimum(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
@@ -232,11 +233,11 @@ static void gpe_pmtu_clamp__to_the_least(void **state)
 	net->filter = small_only;
 	net->filter_arg = 1472;
 	u_push(net, a, GPE_TOTAL, 5000, 100);
-	host_narrows(net, 3000);
+	run_with_clamp(net, 3000);
 	assert_int_equal(net->filter_arg, GPE_PMTU_MIN);
 	assert_true(u_got(b, 100));
 	assert_int_equal(views(net), was);
-	assert_string_equal(why(net, 0, 1),
+	assert_string_equal(path_reason(net, 0, 1),
 			    "large datagrams sent there are lost");
 	u_free(net);
 }
@@ -246,13 +247,14 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_failover_check_silent__another_network),
 		cmocka_unit_test(
-			gpe_failover_check_silent__one_after_the_other),
-		cmocka_unit_test(gpe_detect_update_peer__cut),
-		cmocka_unit_test(gpe_failover_stall__another_network),
-		cmocka_unit_test(gpe_failover_stall__no_network_carries_data),
+			gpe_failover_check_silent__networks_fail_in_turn),
+		cmocka_unit_test(gpe_detect_update_peer__link_down),
+		cmocka_unit_test(gpe_failover_escalate__another_network),
 		cmocka_unit_test(
-			gpe_failover_check_stalled__not_while_it_holds),
-		cmocka_unit_test(gpe_pmtu_clamp__to_the_least),
+			gpe_failover_escalate__no_network_carries_data),
+		cmocka_unit_test(
+			gpe_failover_check_stalled__not_while_peer_pauses_data),
+		cmocka_unit_test(gpe_pmtu_clamp__to_the_minimum),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

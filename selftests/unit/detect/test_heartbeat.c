@@ -39,10 +39,10 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	assert_true(u_one_view(net, 7));
 	/* Every node reports the duplicate id on the conflicting path. */
 	for (i = 0; i < 4; i++) {
-		u32 there = i == 3 ? 1 : 3;
+		u32 path = i == 3 ? 1 : 3;
 
-		assert_int_equal(gpe_peer_info(net->node[i].engine, there,
-					       &info), 0);
+		assert_int_equal(
+			gpe_peer_info(net->node[i].engine, path, &info), 0);
 		assert_int_equal(info.dup_id, 2);
 	}
 	/* The id becomes free when its first user leaves. */
@@ -93,7 +93,7 @@ static void gpe_wire_decode__other_cluster_is_dropped(void **state)
 }
 
 /* A quick restart ends the old incarnation without a suspicion timeout. */
-static void gpe_path_leave__restart_is_noticed_at_once(void **state)
+static void gpe_path_evict__restart_is_noticed_at_once(void **state)
 {
 	struct u_net *net = members(3);
 	u64 at;
@@ -110,7 +110,7 @@ static void gpe_path_leave__restart_is_noticed_at_once(void **state)
 	u_free(net);
 }
 
-static u64 beats_late(struct u_net *net, u32 node, u32 from, u32 to)
+static u64 hb_delays(struct u_net *net, u32 node, u32 from, u32 to)
 {
 	u64 n = 0;
 
@@ -119,7 +119,7 @@ static u64 beats_late(struct u_net *net, u32 node, u32 from, u32 to)
 	return n;
 }
 
-static void gpe_hb_late__buckets(void **state)
+static void gpe_hb_count_delay__buckets(void **state)
 {
 	struct u_net *net = members(3);
 	u64 before, all;
@@ -127,21 +127,21 @@ static void gpe_hb_late__buckets(void **state)
 	(void)state;
 	assert_int_equal(GPE_CNT_HB_LATER - GPE_CNT_HB_64US, GPE_HB_LATE_N - 1);
 	/* The latency is constant, so no heartbeat is delayed. */
-	before = beats_late(net, 0, 0, 0);
+	before = hb_delays(net, 0, 0, 0);
 	u_run(net, 1000 * U_MS);
-	assert_in_range(beats_late(net, 0, 0, 0) - before, 18, 22);
-	assert_int_equal(beats_late(net, 0, 8, GPE_HB_LATE_N - 1), 0);
+	assert_in_range(hb_delays(net, 0, 0, 0) - before, 18, 22);
+	assert_int_equal(hb_delays(net, 0, 8, GPE_HB_LATE_N - 1), 0);
 	/* A pause delays the next heartbeat by its length less one interval. */
-	all = beats_late(net, 0, 0, GPE_HB_LATE_N - 1);
+	all = hb_delays(net, 0, 0, GPE_HB_LATE_N - 1);
 	net->node[1].paused_until = net->now + 140 * U_MS;
 	u_run(net, 300 * U_MS);
-	assert_true(beats_late(net, 0, 0, GPE_HB_LATE_N - 1) > all);
-	assert_in_range(beats_late(net, 0, 10, 12), 1, 2);
-	assert_int_equal(beats_late(net, 0, 13, GPE_HB_LATE_N - 1), 0);
+	assert_true(hb_delays(net, 0, 0, GPE_HB_LATE_N - 1) > all);
+	assert_in_range(hb_delays(net, 0, 10, 12), 1, 2);
+	assert_int_equal(hb_delays(net, 0, 13, GPE_HB_LATE_N - 1), 0);
 	u_free(net);
 }
 
-static void gpe_ranks_check__silence_is_suspected(void **state)
+static void gpe_update_suspects__silence_is_suspected(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_peer_info info;
@@ -164,8 +164,8 @@ static void gpe_ranks_check__silence_is_suspected(void **state)
 	u_free(net);
 }
 
-static void drop_beats(struct u_net *net, u32 from, u32 to,
-		       const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void drop_randomly(struct u_net *net, u32 from, u32 to,
+			  const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)from;
 	(void)to;
@@ -174,13 +174,13 @@ static void drop_beats(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void gpe_check__loss_is_no_death(void **state)
+static void gpe_detect_check__packet_loss_is_tolerated(void **state)
 {
 	struct u_net *net = members(3);
 	u64 epoch = net->node[0].engine->ctx.ep.epoch;
 
 	(void)state;
-	net->filter = drop_beats;
+	net->filter = drop_randomly;
 	u_run(net, 60000 * U_MS);
 	assert_int_equal(net->node[0].engine->ctx.ep.epoch, epoch);
 	assert_true(u_one_view(net, 7));
@@ -223,7 +223,7 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_on_time__asleep_and_the_others_went_on(void **state)
+static void gpe_detect_on_time__excluded_during_pause(void **state)
 {
 	struct u_net *net = members(3);
 	u64 inc = net->node[1].engine->ctx.inc;
@@ -250,23 +250,23 @@ static void gpe_detect_on_time__asleep_and_the_others_went_on(void **state)
  * The votes for the first view arrive while the proposer is paused. On resuming
  * it must revalidate, because the others may have left that view.
  */
-static void gpe_detect_on_time__a_decision_that_waited(void **state)
+static void gpe_detect_on_time__decision_queued_during_pause(void **state)
 {
 	struct u_net *net = u_new(3);
-	struct gpe_node *lead;
+	struct gpe_node *proposer;
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
-	lead = net->node[0].engine;
+	proposer = net->node[0].engine;
 	s[0] = u_join(net, 0, "g");
-	u_wait(net, lead->cluster->proposer.phase == GPE_PH_ACCEPT, 2000);
+	u_wait(net, proposer->cluster->proposer.phase == GPE_PH_ACCEPT, 2000);
 	net->node[0].paused_until = net->now + 2000 * U_MS;
 	u_run(net, 1900 * U_MS);
-	assert_int_equal(lead->ctx.ep.n, 0);
-	u_wait(net, lead->ctx.ep.n == 3, 200);
-	assert_true(lead->ctx.revalidating);
+	assert_int_equal(proposer->ctx.ep.n, 0);
+	u_wait(net, proposer->ctx.ep.n == 3, 200);
+	assert_true(proposer->ctx.revalidating);
 	assert_int_equal(u_recs(s[0], GPE_REC_VIEW), 0);
 	u_wait(net, u_one_view(net, 7), 5000);
 	u_wait(net, u_members(s[0]) == 1, 1000);
@@ -275,7 +275,7 @@ static void gpe_detect_on_time__a_decision_that_waited(void **state)
 }
 
 /* All nodes pause together, so nothing is decided meanwhile. */
-static void gpe_detect_on_time__all_asleep(void **state)
+static void gpe_detect_on_time__all_paused(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -293,7 +293,7 @@ static void gpe_detect_on_time__all_asleep(void **state)
 	u_free(net);
 }
 
-static void gpe_detect_on_time__node_alone_need_not_ask(void **state)
+static void gpe_detect_on_time__singleton_skips_revalidation(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *one;
@@ -342,7 +342,7 @@ static void gpe_detect_update_peer__removed_and_added(void **state)
 	u_free(net);
 }
 
-static void gpe_pmtu_update_frag_len__least_of_all_paths(void **state)
+static void gpe_pmtu_update_frag_len__minimum_of_all_paths(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -408,38 +408,38 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	u_free(net);
 }
 
-static u8 beat[GPE_HDR_MAX];
-static u32 beat_len;
+static u8 saved_hb[GPE_HDR_MAX];
+static u32 saved_hb_len;
 
-static void keep_beat(struct u_net *net, u32 from, u32 to,
-		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void save_hb(struct u_net *net, u32 from, u32 to,
+		    const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
 	(void)fate;
 	if (from != net->filter_arg || buf->data[3] != GPE_PK_HB)
 		return;
-	beat_len = buf->len;
-	memcpy(beat, buf->data, buf->len);
+	saved_hb_len = buf->len;
+	memcpy(saved_hb, buf->data, buf->len);
 }
 
 /* A corrupt epoch number must not exhaust the number space. */
-static void gpe_epoch_heard__not_from_the_far_future(void **state)
+static void gpe_note_max_epoch__not_from_the_far_future(void **state)
 {
 	struct u_net *net = members(4);
 	struct gpe_node *e = net->node[0].engine;
 
 	(void)state;
-	net->filter = keep_beat;
+	net->filter = save_hb;
 	net->filter_arg = 1;
-	beat_len = 0;
-	u_wait(net, beat_len, 500);
+	saved_hb_len = 0;
+	u_wait(net, saved_hb_len, 500);
 	net->filter = NULL;
-	put_unaligned_be64(GPE_EPOCH_LIMIT - 1, beat + GPE_WIRE_HDR);
-	u_inject(net, 0, 1, beat, beat_len);
+	put_unaligned_be64(GPE_EPOCH_LIMIT - 1, saved_hb + GPE_WIRE_HDR);
+	u_inject(net, 0, 1, saved_hb, saved_hb_len);
 	/* A plausible number: the clocks of a cluster are a few years ahead. */
 	put_unaligned_be64(gpe_wall(e) + GPE_EPOCH_AHEAD / 2,
-			   beat + GPE_WIRE_HDR);
-	u_inject(net, 0, 1, beat, beat_len);
+			   saved_hb + GPE_WIRE_HDR);
+	u_inject(net, 0, 1, saved_hb, saved_hb_len);
 	u_kill(net, 3);
 	u_wait(net, u_one_view(net, 7), 2000);
 	assert_true(e->ctx.ep.epoch > gpe_wall(e) + GPE_EPOCH_AHEAD / 3);
@@ -494,25 +494,27 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_paths_to__ids_in_one_bucket),
-		cmocka_unit_test(gpe_epoch_heard__not_from_the_far_future),
+		cmocka_unit_test(gpe_note_max_epoch__not_from_the_far_future),
 		cmocka_unit_test(gpe_wall__far_in_the_future),
 		cmocka_unit_test(gpe_path_identify__id_in_use_is_refused),
 		cmocka_unit_test(gpe_path_identify__two_newcomers_of_one_id),
 		cmocka_unit_test(gpe_wire_decode__other_cluster_is_dropped),
 		cmocka_unit_test(gpe_detect_check_sender__own_and_old_packets),
-		cmocka_unit_test(gpe_path_leave__restart_is_noticed_at_once),
-		cmocka_unit_test(gpe_hb_late__buckets),
-		cmocka_unit_test(gpe_ranks_check__silence_is_suspected),
-		cmocka_unit_test(gpe_check__loss_is_no_death),
+		cmocka_unit_test(gpe_path_evict__restart_is_noticed_at_once),
+		cmocka_unit_test(gpe_hb_count_delay__buckets),
+		cmocka_unit_test(gpe_update_suspects__silence_is_suspected),
+		cmocka_unit_test(gpe_detect_check__packet_loss_is_tolerated),
 		cmocka_unit_test(
 			gpe_detect_on_time__clock_jumps_and_the_epoch_is_open),
+		cmocka_unit_test(gpe_detect_on_time__excluded_during_pause),
 		cmocka_unit_test(
-			gpe_detect_on_time__asleep_and_the_others_went_on),
-		cmocka_unit_test(gpe_detect_on_time__a_decision_that_waited),
-		cmocka_unit_test(gpe_detect_on_time__all_asleep),
-		cmocka_unit_test(gpe_detect_on_time__node_alone_need_not_ask),
+			gpe_detect_on_time__decision_queued_during_pause),
+		cmocka_unit_test(gpe_detect_on_time__all_paused),
+		cmocka_unit_test(
+			gpe_detect_on_time__singleton_skips_revalidation),
 		cmocka_unit_test(gpe_detect_update_peer__removed_and_added),
-		cmocka_unit_test(gpe_pmtu_update_frag_len__least_of_all_paths),
+		cmocka_unit_test(
+			gpe_pmtu_update_frag_len__minimum_of_all_paths),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

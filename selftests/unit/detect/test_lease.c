@@ -28,7 +28,7 @@ static bool may_send(struct u_net *net, struct u_sock *s, u8 level)
 	return !u_send(net, s, level, 8, tag++) || s->block != GPE_BLOCK_VIEW;
 }
 
-static void gpe_lease_update__ends_before_the_others_go_on(void **state)
+static void gpe_lease_update__expires_before_the_next_view(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -62,7 +62,7 @@ static bool woken_to_send(struct u_net *net, struct u_sock *s, u32 *wakes)
 	return may_send(net, s, GPE_TOTAL);
 }
 
-static void gpe_lease_update__heard_again_in_time(void **state)
+static void gpe_lease_update__regained_after_short_partition(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
@@ -134,8 +134,8 @@ static void gpe_lease_update__senior_of_two(void **state)
 	u_free(net);
 }
 
-static void slowly(struct u_net *net, u32 from, u32 to,
-		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void add_latency(struct u_net *net, u32 from, u32 to,
+			const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
 	(void)from;
@@ -145,14 +145,14 @@ static void slowly(struct u_net *net, u32 from, u32 to,
 }
 
 /* Ordering continues on paths that are too slow for any grant to be in time. */
-static void gpe_backed_at__answers_take_longer(void **state)
+static void gpe_lease_grant_time__rtt_exceeds_lease(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s = group_on_all(net);
 	u64 end;
 
 	(void)state;
-	net->filter = slowly;
+	net->filter = add_latency;
 	u_run(net, 3000 * U_MS);
 	assert_true(u_one_view(net, 7));
 	for (end = net->now + 1000 * U_MS; net->now < end;) {
@@ -167,12 +167,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
-			gpe_lease_update__ends_before_the_others_go_on),
-		cmocka_unit_test(gpe_lease_update__heard_again_in_time),
+			gpe_lease_update__expires_before_the_next_view),
+		cmocka_unit_test(
+			gpe_lease_update__regained_after_short_partition),
 		cmocka_unit_test(gpe_lease_granted_until__peer_removed),
 		cmocka_unit_test(gpe_lease_granted_until__address_taken),
 		cmocka_unit_test(gpe_lease_update__senior_of_two),
-		cmocka_unit_test(gpe_backed_at__answers_take_longer),
+		cmocka_unit_test(gpe_lease_grant_time__rtt_exceeds_lease),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 #include "lib/cluster.h"
 
 /* Create a node with a bearer and no peers. */
-static struct u_net *alone(void)
+static struct u_net *singleton(void)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	struct u_net *net = u_new(1);
@@ -16,13 +16,13 @@ static struct u_net *alone(void)
 }
 
 /* Add @path. Paths with an equal nonzero @config_id are one configured node. */
-static void add(struct u_net *net, u32 path, u32 of)
+static void add(struct u_net *net, u32 path, u32 config_id)
 {
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	ev.peer.path = path;
 	ev.peer.mtu = 1472;
-	ev.peer.config_id = of;
+	ev.peer.config_id = config_id;
 	u_event(net, 0, &ev);
 }
 
@@ -58,9 +58,9 @@ static u32 first(struct u_net *net, u32 path)
 	return info.first_path;
 }
 
-static void gpe_multihome_count_nodes__heard_at_two_addresses(void **state)
+static void gpe_multihome_count_nodes__one_node_at_two_addresses(void **state)
 {
-	struct u_net *net = alone();
+	struct u_net *net = singleton();
 
 	(void)state;
 	add(net, 4, 0);
@@ -93,7 +93,7 @@ static void gpe_multihome_count_nodes__heard_at_two_addresses(void **state)
 static void
 gpe_multihome_count_nodes__old_address_of_a_node_that_moved(void **state)
 {
-	struct u_net *net = alone();
+	struct u_net *net = singleton();
 
 	(void)state;
 	add(net, 1, 0);
@@ -109,7 +109,7 @@ gpe_multihome_count_nodes__old_address_of_a_node_that_moved(void **state)
 
 static void gpe_multihome_count_nodes__configured_together(void **state)
 {
-	struct u_net *net = alone();
+	struct u_net *net = singleton();
 
 	(void)state;
 	add(net, 1, 5);
@@ -148,7 +148,7 @@ static void own_probe(struct u_net *net, u64 nonce)
 
 static void gpe_multihome_check_own__only_its_own_probes(void **state)
 {
-	struct u_net *net = alone();
+	struct u_net *net = singleton();
 	struct gpe_node *node = net->node[0].engine;
 	struct gpe_peer_info info;
 
@@ -173,7 +173,7 @@ static void gpe_multihome_check_own__only_its_own_probes(void **state)
 }
 
 /* An address that was local for a while returns to the peer. */
-static void gpe_multihome_learn__its_old_owner_is_back(void **state)
+static void gpe_multihome_learn__own_address_returns_to_peer(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_path *p = &net->node[0].engine->path[1];
@@ -201,9 +201,9 @@ static enum gpe_id_status claim(struct u_net *net, u32 path, u32 id, u64 inc)
 	return gpe_multihome_check_id(node, &pkt);
 }
 
-static void gpe_multihome_check_id__the_same_node_begins_anew(void **state)
+static void gpe_multihome_check_id__multihomed_node_restarts(void **state)
 {
-	struct u_net *net = alone();
+	struct u_net *net = singleton();
 	struct gpe_node *node = net->node[0].engine;
 
 	(void)state;
@@ -254,15 +254,16 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
-			gpe_multihome_count_nodes__heard_at_two_addresses),
+			gpe_multihome_count_nodes__one_node_at_two_addresses),
 		cmocka_unit_test(
 			gpe_multihome_count_nodes__old_address_of_a_node_that_moved),
 		cmocka_unit_test(
 			gpe_multihome_count_nodes__configured_together),
 		cmocka_unit_test(gpe_multihome_check_own__only_its_own_probes),
-		cmocka_unit_test(gpe_multihome_learn__its_old_owner_is_back),
 		cmocka_unit_test(
-			gpe_multihome_check_id__the_same_node_begins_anew),
+			gpe_multihome_learn__own_address_returns_to_peer),
+		cmocka_unit_test(
+			gpe_multihome_check_id__multihomed_node_restarts),
 		cmocka_unit_test(
 			gpe_discovery_expire__second_address_of_a_node_in_view),
 	};

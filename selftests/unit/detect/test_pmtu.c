@@ -3,8 +3,8 @@
 #include "lib/cluster.h"
 
 /* Drop datagrams to node 1 that are larger than filter_arg bytes. */
-static void hole(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void drop_large(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)from;
 	if (to == 1 && buf->len > net->filter_arg)
@@ -12,7 +12,7 @@ static void hole(struct u_net *net, u32 from, u32 to,
 }
 
 /* Return the clamp that node 0 sets for node 1 within @ms, or 0. */
-static u32 narrowed(struct u_net *net, u32 ms)
+static u32 wait_for_clamp(struct u_net *net, u32 ms)
 {
 	u64 end = net->now + ms * U_MS;
 	u32 i;
@@ -29,15 +29,15 @@ static u32 narrowed(struct u_net *net, u32 ms)
 	return 0;
 }
 
-static void gpe_pmtu_tick__holes_are_found(void **state)
+static void gpe_pmtu_tick__black_hole_is_detected(void **state)
 {
 	struct u_net *net = u_cluster(2);
 
 	(void)state;
-	assert_int_equal(narrowed(net, 10000), 0);
-	net->filter = hole;
+	assert_int_equal(wait_for_clamp(net, 10000), 0);
+	net->filter = drop_large;
 	net->filter_arg = 1300;
-	assert_int_equal(narrowed(net, 5000), GPE_PMTU_BASE);
+	assert_int_equal(wait_for_clamp(net, 5000), GPE_PMTU_BASE);
 	assert_int_equal(u_count(net, 0, GPE_CNT_PMTU_CLAMPED), 1);
 	assert_true(u_one_view(net, 3));
 	u_check(net);
@@ -50,9 +50,9 @@ static void gpe_pmtu_probe_acked__not_when_all_is_lost(void **state)
 	struct u_net *net = u_cluster(2);
 
 	(void)state;
-	net->filter = hole;
+	net->filter = drop_large;
 	net->filter_arg = 0;
-	assert_int_equal(narrowed(net, 10000), 0);
+	assert_int_equal(wait_for_clamp(net, 10000), 0);
 	u_free(net);
 }
 
@@ -94,14 +94,14 @@ static void gpe_pmtu_tick__only_if_needed(void **state)
 	assert_int_equal(p->pmtu.probe_ns, last);
 	p->pmtu.route = 1472;
 	u_kill(net, 1);
-	assert_int_equal(narrowed(net, 10000), 0);
+	assert_int_equal(wait_for_clamp(net, 10000), 0);
 	u_free(net);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_pmtu_tick__holes_are_found),
+		cmocka_unit_test(gpe_pmtu_tick__black_hole_is_detected),
 		cmocka_unit_test(gpe_pmtu_probe_acked__not_when_all_is_lost),
 		cmocka_unit_test(gpe_pmtu_probe_send__full_size),
 		cmocka_unit_test(gpe_pmtu_tick__only_if_needed),

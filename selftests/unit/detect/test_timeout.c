@@ -60,7 +60,7 @@ static void gpe_rtt_skewed_by_pause__pause_of_either_node(void **state)
 }
 
 /* Samples that remain long after a pause indicate a slow path. */
-static void gpe_rtt_skewed_by_pause__one_answer_after_the_other(void **state)
+static void gpe_rtt_skewed_by_pause__series_of_long_samples(void **state)
 {
 	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 	struct gpe_path p = { 0 };
@@ -89,11 +89,11 @@ static void gpe_rtt_skewed_by_pause__one_answer_after_the_other(void **state)
  * Three replies take 1 ms; the reply to an earlier probe arrives after them. In
  * simulator seed 36435 that sample made a ballot wait 7 s for a dead node.
  */
-static void gpe_rtt_probe_acked__overtaken(void **state)
+static void gpe_rtt_probe_acked__reordered(void **state)
 {
 	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 	struct gpe_path p = { .view_rank = GPE_NO_PATH };
-	u64 held_up = node.ctx.now;
+	u64 delayed = node.ctx.now;
 	u32 i;
 
 	(void)state;
@@ -103,7 +103,7 @@ static void gpe_rtt_probe_acked__overtaken(void **state)
 		node.ctx.now += 800 * U_MS;
 		gpe_rtt_probe_acked(&node, &p, node.ctx.now - U_MS);
 	}
-	gpe_rtt_probe_acked(&node, &p, held_up);
+	gpe_rtt_probe_acked(&node, &p, delayed);
 	assert_int_equal(p.rtt.smoothed_ns, U_MS);
 	/* A long sample that is not reordered counts. */
 	node.ctx.now += 2400 * U_MS;
@@ -130,7 +130,7 @@ static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 	u_free(net);
 }
 
-static void gpe_lag_record__worst_of_ten_seconds(void **state)
+static void gpe_lag_record__maximum_over_two_periods(void **state)
 {
 	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
 
@@ -181,7 +181,7 @@ static u64 suspicions(const struct u_net *net)
 }
 
 /* Advertised lag extends the suspicion timeout for a later, longer pause. */
-static void gpe_lag_record__others_are_told(void **state)
+static void gpe_lag_record__advertised_to_peers(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	const struct gpe_path *p = &net->node[0].engine->path[1];
@@ -210,7 +210,7 @@ static void gpe_lag_record__others_are_told(void **state)
 }
 
 /* With timers for dedicated CPUs, a crash is handled within 80 ms. */
-static void gpe_ranks_check__fifty_ms(void **state)
+static void gpe_update_suspects__fifty_ms(void **state)
 {
 	struct u_net *net = u_new(3);
 	u64 at;
@@ -234,18 +234,18 @@ static void gpe_ranks_check__fifty_ms(void **state)
 
 /* ---- high latency ---- */
 
-static u32 said[GPE_PK_N];	/* packets of each type */
-static u32 deaf;		/* node that loses the DATA of node 2 */
+static u32 n_sent[GPE_PK_N]; /* packets of each type */
+static u32 lossy_node; /* node that loses the DATA of node 2 */
 
 /* Delay every packet by filter_arg ns, and count it. */
-static void far(struct u_net *net, u32 from, u32 to,
-		const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void add_latency(struct u_net *net, u32 from, u32 to,
+			const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	u8 type = buf->data[3];
 
-	said[type]++;
+	n_sent[type]++;
 	fate->delay_ns = net->filter_arg;
-	if (type == GPE_PK_DATA && to == deaf && from == 2)
+	if (type == GPE_PK_DATA && to == lossy_node && from == 2)
 		fate->copies = 0;
 }
 
@@ -255,8 +255,8 @@ static struct u_net *slow_cluster(u32 ms)
 	struct u_net *net = u_new(4);
 	u32 i;
 
-	deaf = U32_MAX;
-	net->filter = far;
+	lossy_node = U32_MAX;
+	net->filter = add_latency;
 	net->filter_arg = ms * U_MS / 2;
 	for (i = 0; i < 3; i++) {
 		net->node[i].cfg.expected_votes = 3;
@@ -264,7 +264,7 @@ static struct u_net *slow_cluster(u32 ms)
 	}
 	u_wait(net, u_one_view(net, 7), 5000 + 20 * ms);
 	u_run(net, 30000 * U_MS);
-	memset(said, 0, sizeof(said));
+	memset(n_sent, 0, sizeof(n_sent));
 	return net;
 }
 
@@ -300,18 +300,18 @@ static void gpe_paxos_msg_tick__no_part_twice(void **state)
 		u_join(net, 0, name);
 	}
 	u_run(net, 3000 * U_MS);
-	memset(said, 0, sizeof(said));
+	memset(n_sent, 0, sizeof(n_sent));
 	u_start(net, 3);
 	u_wait(net, u_one_view(net, 15), 30000);
 	/* A group takes 40 bytes, besides its name and members. */
 	parts = 300 * 40 / GPE_BLOB_PART;
-	assert_in_range(said[GPE_PK_PART], parts, 4 * parts);
-	assert_true(said[GPE_PK_GET] < 6 * parts);
+	assert_in_range(n_sent[GPE_PK_PART], parts, 4 * parts);
+	assert_true(n_sent[GPE_PK_GET] < 6 * parts);
 	u_free(net);
 }
 
 /* Credit arrives from one node after another, each after a second. */
-static void gpe_credit_rx_update__room_comes_late(void **state)
+static void gpe_credit_rx_update__credit_arrives_late(void **state)
 {
 	struct u_net *net = slow_cluster(1200);
 	struct u_sock *s[3];
@@ -340,15 +340,15 @@ static void gpe_nack_list__once_a_round_trip(void **state)
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[i]) == 3, 20000);
 	u_run(net, 5000 * U_MS);
-	deaf = 1;
+	lossy_node = 1;
 	u_push(net, s[2], GPE_FIFO, 100, 1);
 	u_run(net, 5 * U_MS);
-	deaf = U32_MAX;
-	memset(said, 0, sizeof(said));
+	lossy_node = U32_MAX;
+	memset(n_sent, 0, sizeof(n_sent));
 	u_push(net, s[2], GPE_FIFO, 100, 2);
 	u_wait(net, u_got(s[1], 2), 3000);
 	assert_in_range(u_count(net, 2, GPE_CNT_TX_RETRANSMITS), 1, 2);
-	assert_true(said[GPE_PK_ACK] < 20);
+	assert_true(n_sent[GPE_PK_ACK] < 20);
 	u_free(net);
 }
 
@@ -365,20 +365,20 @@ static void gpe_cut_fetch__once_a_round_trip(void **state)
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[i]) == 3, 20000);
 	u_run(net, 5000 * U_MS);
-	deaf = 1;
+	lossy_node = 1;
 	u_push(net, s[2], GPE_FIFO, 100, 1);
 	u_run(net, U_MS);
 	u_kill(net, 2);
-	memset(said, 0, sizeof(said));
+	memset(n_sent, 0, sizeof(n_sent));
 	u_wait(net, u_one_view(net, 3), 10000);
 	u_wait(net, u_got(s[0], 1) && u_got(s[1], 1), 1000);
-	assert_in_range(said[GPE_PK_REPAIR], 1, 3);
-	assert_true(said[GPE_PK_PREPARE] < 5 && said[GPE_PK_PROPOSE] < 5);
+	assert_in_range(n_sent[GPE_PK_REPAIR], 1, 3);
+	assert_true(n_sent[GPE_PK_PREPARE] < 5 && n_sent[GPE_PK_PROPOSE] < 5);
 	u_free(net);
 }
 
 /* A node restarts before its peers suspect it. */
-static void gpe_path_proved__answer_takes_longer_than_detection(void **state)
+static void gpe_path_challenge__rtt_exceeds_detection_time(void **state)
 {
 	struct u_net *net = slow_cluster(1400);
 
@@ -398,21 +398,21 @@ int main(void)
 		cmocka_unit_test(gpe_rtt_update__as_rfc_6298),
 		cmocka_unit_test(gpe_rtt_skewed_by_pause__pause_of_either_node),
 		cmocka_unit_test(
-			gpe_rtt_skewed_by_pause__one_answer_after_the_other),
-		cmocka_unit_test(gpe_rtt_probe_acked__overtaken),
+			gpe_rtt_skewed_by_pause__series_of_long_samples),
+		cmocka_unit_test(gpe_rtt_probe_acked__reordered),
 		cmocka_unit_test(
 			gpe_rtt_update_response_max__dead_nodes_do_not_count),
-		cmocka_unit_test(gpe_lag_record__worst_of_ten_seconds),
+		cmocka_unit_test(gpe_lag_record__maximum_over_two_periods),
 		cmocka_unit_test(gpe_suspect_timeout__is_bounded),
-		cmocka_unit_test(gpe_lag_record__others_are_told),
-		cmocka_unit_test(gpe_ranks_check__fifty_ms),
+		cmocka_unit_test(gpe_lag_record__advertised_to_peers),
+		cmocka_unit_test(gpe_update_suspects__fifty_ms),
 		cmocka_unit_test(gpe_reason__detection_below_the_round_trip),
 		cmocka_unit_test(gpe_paxos_msg_tick__no_part_twice),
-		cmocka_unit_test(gpe_credit_rx_update__room_comes_late),
+		cmocka_unit_test(gpe_credit_rx_update__credit_arrives_late),
 		cmocka_unit_test(gpe_nack_list__once_a_round_trip),
 		cmocka_unit_test(gpe_cut_fetch__once_a_round_trip),
 		cmocka_unit_test(
-			gpe_path_proved__answer_takes_longer_than_detection),
+			gpe_path_challenge__rtt_exceeds_detection_time),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

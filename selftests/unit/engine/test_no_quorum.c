@@ -201,7 +201,7 @@ static void gpe_cluster_peers_changed__policy_none_goes_on(void **state)
  * A node that goes on in another chain counts as not heard. One that is between
  * two epochs counts as heard.
  */
-static void gpe_path_elsewhere__table(void **state)
+static void gpe_path_in_other_epoch__table(void **state)
 {
 	static const struct {
 		u32 state;
@@ -244,7 +244,7 @@ int main(void)
 		cmocka_unit_test(gpe_expected_votes__primary_wins),
 		cmocka_unit_test(
 			gpe_cluster_peers_changed__policy_none_goes_on),
-		cmocka_unit_test(gpe_path_elsewhere__table),
+		cmocka_unit_test(gpe_path_in_other_epoch__table),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
