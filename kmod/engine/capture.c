@@ -34,7 +34,7 @@ struct gpe_capture_step {
 	__be32 len;
 	u8 type;
 	__be64 now;
-	__be16 lack;
+	__be16 need;
 } __packed;
 
 struct gpe_capture_result {
@@ -58,22 +58,22 @@ static void gpe_put_cfg(struct gpe_capture_cfg *to, const struct gpe_cfg *cfg)
 	to->detect_ns = cpu_to_be64(cfg->detect_ns);
 }
 
-void gpe_capture_head(u8 *p, const struct gpe_capture_args *made)
+void gpe_capture_head(u8 *p, const struct gpe_capture_args *args)
 {
 	struct gpe_capture_head *head = (void *)p;
 
 	memcpy(head->magic, gpe_capture_magic, sizeof(head->magic));
 	head->version = cpu_to_be16(GPE_CAPTURE_VERSION);
 	head->wire = cpu_to_be16(GPE_VERSION);
-	gpe_put_cfg(&head->cfg, &made->cfg);
-	head->inc = cpu_to_be64(made->inc);
-	head->seed = cpu_to_be64(made->seed);
-	head->now = cpu_to_be64(made->now);
-	head->wall = cpu_to_be64(made->wall);
-	memcpy(head->host, made->cfg.host, sizeof(head->host));
+	gpe_put_cfg(&head->cfg, &args->cfg);
+	head->inc = cpu_to_be64(args->inc);
+	head->seed = cpu_to_be64(args->seed);
+	head->now = cpu_to_be64(args->now);
+	head->wall = cpu_to_be64(args->wall);
+	memcpy(head->host, args->cfg.host, sizeof(head->host));
 }
 
-int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *made,
+int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
 			 u16 *wire)
 {
 	const struct gpe_capture_head *head = (const void *)p;
@@ -87,19 +87,19 @@ int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *made,
 		return -EPROTO;
 	if (len < GPE_CAPTURE_HEAD)
 		return -EINVAL;
-	made->cfg.id = be32_to_cpu(head->cfg.id);
-	made->cfg.cluster = be64_to_cpu(head->cfg.cluster);
-	made->cfg.votes = be32_to_cpu(head->cfg.votes);
-	made->cfg.expected_votes = be32_to_cpu(head->cfg.expected_votes);
-	made->cfg.partition = be32_to_cpu(head->cfg.partition);
-	made->cfg.heartbeat_ns = be64_to_cpu(head->cfg.heartbeat_ns);
-	made->cfg.detect_ns = be64_to_cpu(head->cfg.detect_ns);
-	made->inc = be64_to_cpu(head->inc);
-	made->seed = be64_to_cpu(head->seed);
-	made->now = be64_to_cpu(head->now);
-	made->wall = be64_to_cpu(head->wall);
-	memcpy(made->cfg.host, head->host, sizeof(made->cfg.host));
-	return gpe_host_ok(made->cfg.host) ? 0 : -EINVAL;
+	args->cfg.id = be32_to_cpu(head->cfg.id);
+	args->cfg.cluster = be64_to_cpu(head->cfg.cluster);
+	args->cfg.votes = be32_to_cpu(head->cfg.votes);
+	args->cfg.expected_votes = be32_to_cpu(head->cfg.expected_votes);
+	args->cfg.partition = be32_to_cpu(head->cfg.partition);
+	args->cfg.heartbeat_ns = be64_to_cpu(head->cfg.heartbeat_ns);
+	args->cfg.detect_ns = be64_to_cpu(head->cfg.detect_ns);
+	args->inc = be64_to_cpu(head->inc);
+	args->seed = be64_to_cpu(head->seed);
+	args->now = be64_to_cpu(head->now);
+	args->wall = be64_to_cpu(head->wall);
+	memcpy(args->cfg.host, head->host, sizeof(args->cfg.host));
+	return gpe_host_ok(args->cfg.host) ? 0 : -EINVAL;
 }
 
 /* ---- events ---- */
@@ -117,9 +117,9 @@ static u8 *gpe_put64(u8 *p, u64 val)
 }
 
 /* Return the port of the member behind @handle, or 0 if it has been removed. */
-static u32 gpe_port_at(struct gpe_local *const *local_at)
+static u32 gpe_port_at(struct gpe_local *const *handle)
 {
-	return *local_at ? (*local_at)->port : 0;
+	return *handle ? (*handle)->port : 0;
 }
 
 static u8 *gpe_put_packet(u8 *p, const struct gpe_ev_packet *pkt)
@@ -160,14 +160,14 @@ static u8 *gpe_put_submit(u8 *p, const struct gpe_ev_submit *sub)
 	return p;
 }
 
-static u8 *gpe_put_cred(u8 *p, const struct gpe_cred *who)
+static u8 *gpe_put_cred(u8 *p, const struct gpe_cred *cred)
 {
 	u32 i;
 
-	*p++ = who->privileged | who->truncated << 1;
-	*p++ = who->n_groups;
-	for (i = 0; i < who->n_groups; i++)
-		p = gpe_put32(p, who->groups[i]);
+	*p++ = cred->privileged | cred->truncated << 1;
+	*p++ = cred->n_groups;
+	for (i = 0; i < cred->n_groups; i++)
+		p = gpe_put32(p, cred->groups[i]);
 	return p;
 }
 
@@ -255,7 +255,7 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 	return p;
 }
 
-u32 gpe_capture_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev)
+u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev)
 {
 	struct gpe_capture_step *step = (void *)p;
 	u32 len = gpe_put_fields(p + sizeof(*step), ev) - p;
@@ -263,7 +263,7 @@ u32 gpe_capture_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev)
 	step->len = cpu_to_be32(len);
 	step->type = ev->type;
 	step->now = cpu_to_be64(now);
-	step->lack = cpu_to_be16(lack);
+	step->need = cpu_to_be16(need);
 	return len;
 }
 

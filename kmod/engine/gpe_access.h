@@ -58,13 +58,13 @@ struct gpe_perm {
 
 /* Copy the attributes selected by @mask (GPE_PERM_*) from @to to @perm. */
 static inline void gpe_perm_set(struct gpe_perm *perm,
-				const struct gpe_perm *to, u8 what)
+				const struct gpe_perm *to, u8 mask)
 {
-	if (what & GPE_PERM_UID)
+	if (mask & GPE_PERM_UID)
 		perm->uid = to->uid;
-	if (what & GPE_PERM_GID)
+	if (mask & GPE_PERM_GID)
 		perm->gid = to->gid;
-	if (what & GPE_PERM_MODE)
+	if (mask & GPE_PERM_MODE)
 		perm->mode = to->mode;
 }
 
@@ -73,8 +73,8 @@ static inline void gpe_perm_set(struct gpe_perm *perm,
  * @mask from @cur to @to. As with files, the owner may change the mode, and may
  * change the gid to one of the owner's supplementary groups.
  */
-bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
-		    u8 what, u32 uid, const struct gpe_cred *who);
+bool gpe_may_change(const struct gpe_perm *cur, const struct gpe_perm *to,
+		    u8 mask, u32 uid, const struct gpe_cred *cred);
 
 /*
  * Return the access (GPE_MAY_*) that @perm grants to a process. If its group
@@ -82,6 +82,6 @@ bool gpe_may_change(const struct gpe_perm *is, const struct gpe_perm *to,
  * do.
  */
 u8 gpe_may(const struct gpe_perm *perm, u32 uid, u32 gid,
-	   const struct gpe_cred *who);
+	   const struct gpe_cred *cred);
 
 #endif /* GPE_ACCESS_H */

@@ -53,12 +53,12 @@ struct gpe_capture_args {
 };
 
 /* Write the capture header, GPE_CAPTURE_HEAD bytes. */
-void gpe_capture_head(u8 *p, const struct gpe_capture_args *made);
+void gpe_capture_head(u8 *p, const struct gpe_capture_args *args);
 /*
  * Parse the capture header, and store its wire version in *@wire. Return 0,
  * -EINVAL if this is not a capture, or -EPROTO for a version mismatch.
  */
-int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *made,
+int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
 			 u16 *wire);
 
 /*
@@ -67,7 +67,7 @@ int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *made,
  * GPE_EV_READ the host must append the record numbers, 8 bytes each, and adjust
  * the length field.
  */
-u32 gpe_capture_event(u8 *p, u64 now, u32 lack, const struct gpe_event *ev);
+u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev);
 /*
  * Write a step's result, GPE_CAPTURE_RESULT bytes, before its actions are
  * executed.

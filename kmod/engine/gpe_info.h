@@ -85,7 +85,7 @@ enum gpe_xfer_status_flag {
  * replicas.
  */
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
-		    u32 ask);
+		    u32 mask);
 /* Fill @addr with this node's id and incarnation, and port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 

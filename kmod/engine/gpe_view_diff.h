@@ -41,7 +41,7 @@ struct gpe_diff {
  * Both views must stay valid while @d is in use.
  */
 void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
-		    const struct gpe_view *view, bool away);
+		    const struct gpe_view *view, bool rejoined);
 /*
  * Store the next entry in @m, or return false at the end. The members of the
  * view come first, by rank, marked as stayed (without a reason) or joined. The

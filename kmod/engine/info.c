@@ -20,7 +20,7 @@ const u64 *gpe_counters(const struct gpe_node *node)
 	return node->ctx.counters;
 }
 
-static u32 gpe_votes_here(const struct gpe_node *node)
+static u32 gpe_total_votes(const struct gpe_node *node)
 {
 	u32 i, votes = node->ctx.cfg.votes;
 
@@ -49,7 +49,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->left_cluster = node->left_cluster;
 	info->quorate = node->quorate;
 	info->expected_votes = node->ctx.ep.expected;
-	info->total_votes = gpe_votes_here(node);
+	info->total_votes = gpe_total_votes(node);
 	info->quorum_base = node->ctx.ep.n ? node->ctx.ep.expected :
 					     gpe_expected_votes(node);
 	info->expected_local = gpe_expected_votes(node);
@@ -135,9 +135,9 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 }
 
 /* Report the nodes between which flow control blocks senders. */
-static void gpe_group_waits(const struct gpe_node *node,
-			    const struct gpe_group *grp,
-			    struct gpe_group_info *info)
+static void gpe_group_fill_credit(const struct gpe_node *node,
+				  const struct gpe_group *grp,
+				  struct gpe_group_info *info)
 {
 	const struct gpe_credit *cr;
 
@@ -158,23 +158,23 @@ static void gpe_group_waits(const struct gpe_node *node,
 }
 
 /* Report discarded states and failing state transfers. */
-static void gpe_group_lacks(const struct gpe_node *node,
-			    const struct gpe_group *grp,
-			    struct gpe_group_info *info)
+static void gpe_group_fill_xfer(const struct gpe_node *node,
+				const struct gpe_group *grp,
+				struct gpe_group_info *info)
 {
-	const struct gpe_replica *h;
+	const struct gpe_replica *rep;
 
 	if (!grp->xfer)
 		return;
-	list_for_each_entry(h, &grp->xfer->replicas, list) {
-		if (h->discarded)
-			info->state_lost = h->addr.node;
-		if (h->synced || h->tries <= info->xfer_tries ||
-		    node->ctx.now - h->assigned_ns > GPE_XFER_ATTEMPT_NS)
+	list_for_each_entry(rep, &grp->xfer->replicas, list) {
+		if (rep->discarded)
+			info->state_lost = rep->addr.node;
+		if (rep->synced || rep->tries <= info->xfer_tries ||
+		    node->ctx.now - rep->assigned_ns > GPE_XFER_ATTEMPT_NS)
 			continue;
-		info->xfer_tries = h->tries;
-		info->xfer_recipient = h->addr.node;
-		info->xfer_donor = h->donor.node;
+		info->xfer_tries = rep->tries;
+		info->xfer_recipient = rep->addr.node;
+		info->xfer_donor = rep->donor.node;
 	}
 }
 
@@ -196,8 +196,8 @@ static void gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 		if (st->installed)
 			info->installed = st->visible_vid;
 	}
-	gpe_group_waits(node, grp, info);
-	gpe_group_lacks(node, grp, info);
+	gpe_group_fill_credit(node, grp, info);
+	gpe_group_fill_xfer(node, grp, info);
 }
 
 int gpe_group_find(const struct gpe_node *node, const char *name,
@@ -265,37 +265,39 @@ bool gpe_hdr_lossy(const u8 *hdr)
 }
 
 bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
-			 const struct gpe_addr *taker, u64 token)
+			 const struct gpe_addr *recipient, u64 token)
 {
 	const struct gpe_group *grp = gpe_group_by_name(&node->ctx, name);
-	const struct gpe_replica *h =
-		grp && grp->xfer ? gpe_replica_find(grp->xfer, taker) : NULL;
+	const struct gpe_replica *rep =
+		grp && grp->xfer ? gpe_replica_find(grp->xfer, recipient) :
+				   NULL;
 
-	return h && h->receiving && h->token == token;
+	return rep && rep->receiving && rep->token == token;
 }
 
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
-		    u32 ask)
+		    u32 mask)
 {
-	u32 facts =
+	u32 status =
 		(loc->xfer_state > GPE_LX_RECEIVING ? GPE_XFER_HAS_STATE : 0) |
 		(loc->xfer_state == GPE_LX_DISCARDED ? GPE_XFER_IS_DISCARDED :
 						       0);
-	const struct gpe_replica *h;
+	const struct gpe_replica *rep;
 
-	if (ask < GPE_XFER_IS_DONATING || !loc->grp || !loc->grp->xfer)
-		return facts & ask;
-	list_for_each_entry(h, &loc->grp->xfer->replicas, list) {
-		bool here = gpe_is_self(node, &h->addr);
-		bool from_here = h->receiving && gpe_is_self(node, &h->donor);
+	if (mask < GPE_XFER_IS_DONATING || !loc->grp || !loc->grp->xfer)
+		return status & mask;
+	list_for_each_entry(rep, &loc->grp->xfer->replicas, list) {
+		bool local = gpe_is_self(node, &rep->addr);
+		bool local_donor = rep->receiving &&
+				   gpe_is_self(node, &rep->donor);
 
-		if (from_here && h->donor.port == loc->port)
-			facts |= GPE_XFER_IS_DONATING;
-		if (h->synced && h->can_donate &&
-		    !(here && h->addr.port == loc->port))
-			facts |= GPE_XFER_HAS_OTHER_DONOR;
-		if (from_here || (h->receiving && here))
-			facts |= GPE_XFER_NODE_ACTIVE;
+		if (local_donor && rep->donor.port == loc->port)
+			status |= GPE_XFER_IS_DONATING;
+		if (rep->synced && rep->can_donate &&
+		    !(local && rep->addr.port == loc->port))
+			status |= GPE_XFER_HAS_OTHER_DONOR;
+		if (local_donor || (rep->receiving && local))
+			status |= GPE_XFER_NODE_ACTIVE;
 	}
-	return facts & ask;
+	return status & mask;
 }

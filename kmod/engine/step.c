@@ -90,7 +90,7 @@ static void gpe_timers_run(struct gpe_node *node)
 static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	struct gpe_pkt *pkt = node->pkt;
-	bool heard;
+	bool accepted;
 	int reason;
 
 	gpe_count(&node->ctx, GPE_CNT_RX_PACKETS);
@@ -116,9 +116,9 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	/* Dispatch the items that gpe_ev_packet.more has deferred. */
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);
-	heard = gpe_detect_check_sender(node, pkt);
+	accepted = gpe_detect_check_sender(node, pkt);
 	gpe_cluster_poll(node);
-	if (!heard || gpe_failover_rx(node, pkt))
+	if (!accepted || gpe_failover_rx(node, pkt))
 		return;
 	switch (pkt->type) {
 	case GPE_PK_HB:
@@ -156,7 +156,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 
 static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 {
-	u32 told;
+	u32 configured;
 
 	switch (ev->type) {
 	case GPE_EV_TICK:
@@ -196,10 +196,10 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
-		told = node->n_configured;
+		configured = node->n_configured;
 		gpe_detect_update_peer(node, &ev->peer,
 				       ev->type == GPE_EV_PEER_ADD);
-		gpe_cluster_peers_changed(node, told);
+		gpe_cluster_peers_changed(node, configured);
 		break;
 	case GPE_EV_GOODBYE:
 		gpe_cluster_goodbye(node);
@@ -249,12 +249,12 @@ static void gpe_notify_pump(struct gpe_node *node)
  * immediately. Otherwise the host is out of memory too: retry by timer, to
  * avoid a busy loop.
  */
-static void gpe_cells_end(struct gpe_node *node, bool whole)
+static void gpe_pool_retry(struct gpe_node *node, bool pool_full)
 {
 	if (!node->ctx.pool.exhausted)
 		return;
 	node->ctx.pool.exhausted = false;
-	if (whole)
+	if (pool_full)
 		node->ctx.out->more = true;
 	else
 		gpe_dir_retry(node);
@@ -275,7 +275,7 @@ static bool gpe_paths_due(const struct gpe_node *node)
  * Turn all pending work into actions. The output may fill up, so the order of
  * the calls is their priority.
  */
-static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
+static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool pool_full)
 {
 	if (node->cluster->due)
 		gpe_paxos_msg_pump(node);
@@ -298,13 +298,13 @@ static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool whole)
 	if (gpe_credit_pending(&node->ctx))
 		gpe_credit_pump(&node->ctx);
 	gpe_notify_pump(node);
-	gpe_cells_end(node, whole);
+	gpe_pool_retry(node, pool_full);
 }
 
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	      struct gpe_out *out)
 {
-	bool whole = !gpe_cells_needed(&node->ctx);
+	bool pool_full = !gpe_cells_needed(&node->ctx);
 
 	out->n = 0;
 	out->used = 0;
@@ -320,7 +320,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	gpe_cluster_poll(node);
 	if (ev->type != GPE_EV_PACKET || !ev->packet.more) {
 		gpe_log_poll(node);
-		gpe_pump(node, out, whole);
+		gpe_pump(node, out, pool_full);
 	}
 	out->work = node->ctx.work;
 	node->ctx.out = NULL;

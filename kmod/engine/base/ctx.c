@@ -98,13 +98,13 @@ struct gpe_act *gpe_act_new(struct gpe_ctx *ctx, enum gpe_act_type type)
 	return act;
 }
 
-u8 *gpe_send_begin(struct gpe_ctx *ctx, u64 paths, u32 room)
+u8 *gpe_send_begin(struct gpe_ctx *ctx, u64 paths, u32 size)
 {
 	struct gpe_out *out = ctx->out;
 	struct gpe_act_send *send;
 	struct gpe_act *act;
 
-	if (out->used + room > GPE_ARENA) {
+	if (out->used + size > GPE_ARENA) {
 		out->more = true;
 		return NULL;
 	}

@@ -243,7 +243,7 @@ struct gpe_act *gpe_act_new(struct gpe_ctx *ctx, enum gpe_act_type type);
  * payload. gpe_send_end() completes the datagram, or cancels it if @hdr_len is
  * 0.
  */
-u8 *gpe_send_begin(struct gpe_ctx *ctx, u64 paths, u32 room);
+u8 *gpe_send_begin(struct gpe_ctx *ctx, u64 paths, u32 size);
 void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg);
 /* Mark the current datagram as best effort, see gpe_act_send.lossy. */
 void gpe_send_lossy(struct gpe_ctx *ctx);

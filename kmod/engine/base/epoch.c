@@ -60,27 +60,27 @@ u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
 }
 
 int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
-		    struct gpe_rank_cache *near)
+		    struct gpe_rank_cache *cache)
 {
-	if (addr->node != near->node || addr->inc != near->inc) {
-		near->node = addr->node;
-		near->inc = addr->inc;
-		near->rank = gpe_rank_of(ctx, addr->node, addr->inc);
+	if (addr->node != cache->node || addr->inc != cache->inc) {
+		cache->node = addr->node;
+		cache->inc = addr->inc;
+		cache->rank = gpe_rank_of(ctx, addr->node, addr->inc);
 	}
-	return near->rank;
+	return cache->rank;
 }
 
 /* Return the nodes of the first @n users of @view, see gpe_user(). */
 static struct gpe_set gpe_users_mask(const struct gpe_ctx *ctx,
 				     const struct gpe_view *view, u32 n)
 {
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < n; i++) {
 		int rank =
-			gpe_rank_cached(ctx, &gpe_user(view, i)->addr, &near);
+			gpe_rank_cached(ctx, &gpe_user(view, i)->addr, &cache);
 
 		if (rank >= 0)
 			gpe_set_add(&mask, rank);

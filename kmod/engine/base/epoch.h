@@ -156,7 +156,7 @@ bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
  * Initialise @cache to { .rank = -ENOENT }.
  */
 int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
-		    struct gpe_rank_cache *near);
+		    struct gpe_rank_cache *cache);
 /* Return the longest RTT to any of @ranks in ns, or 0 if unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
 

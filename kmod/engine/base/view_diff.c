@@ -61,12 +61,12 @@ static bool gpe_diff_in(struct gpe_diff *d, const struct gpe_view *view,
 }
 
 void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
-		    const struct gpe_view *view, bool away)
+		    const struct gpe_view *view, bool rejoined)
 {
 	memset(d, 0, sizeof(*d));
 	d->old = old;
 	d->view = view;
-	d->rejoined = away;
+	d->rejoined = rejoined;
 	d->consecutive = !old || !gpe_vid_cmp(&old->id, &view->prev);
 	if (d->consecutive)
 		return;

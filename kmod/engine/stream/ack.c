@@ -15,7 +15,7 @@
 
 #define GPE_CWND_MAX	(GPE_WINDOW_DATA + GPE_WINDOW_CTL)
 /* Interval of the check for stalled receivers. */
-#define GPE_LOOK_NS	(50 * GPE_MS)
+#define GPE_STALL_CHECK_NS (50 * GPE_MS)
 
 static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
 {
@@ -47,7 +47,7 @@ static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 }
 
 /* Advance the stable mark to the lowest cumulative ACK, and grow the cwnd. */
-static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
+static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
 	u64 stable = own->top;
@@ -78,10 +78,10 @@ static void gpe_own_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
  */
 static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
 {
-	struct gpe_epoch_node *seat = &ctx->ep.nodes[rank];
+	struct gpe_epoch_node *en = &ctx->ep.nodes[rank];
 
-	if (!gpe_set_has(ctx->stalled, rank) || since < seat->stalled_ns)
-		seat->stalled_ns = since;
+	if (!gpe_set_has(ctx->stalled, rank) || since < en->stalled_ns)
+		en->stalled_ns = since;
 	gpe_set_add(&ctx->stalled, rank);
 }
 
@@ -89,14 +89,14 @@ static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
  * Record since when each receiver in @lag has made no progress, at most once
  * per GPE_STALL_CHECK_NS. A receiver that sends only NACKs is stalled, too.
  */
-static void gpe_lag_look(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			 struct gpe_set lag)
+static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			    struct gpe_set lag)
 {
 	u32 rank;
 
 	if (ctx->now < rgn->rtx.stall_check_at)
 		return;
-	rgn->rtx.stall_check_at = ctx->now + GPE_LOOK_NS;
+	rgn->rtx.stall_check_at = ctx->now + GPE_STALL_CHECK_NS;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
@@ -114,7 +114,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	struct gpe_region *rgn;
 	struct gpe_peerack *pa;
 	struct gpe_set lag;
-	bool moved;
+	bool progress;
 	u32 rank;
 
 	if (!gpe_rx_allowed(ctx, pkt, false))
@@ -127,14 +127,14 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		return;
 	}
 	pa = gpe_ack_of(rgn, rank);
-	moved = ack->stable > pa->stable || ack->cum > pa->cum;
-	if (moved)
+	progress = ack->stable > pa->stable || ack->cum > pa->cum;
+	if (progress)
 		pa->progress_ns = ctx->now;
 	if (ack->stable > pa->stable)
 		pa->stable = ack->stable;
 	if (ack->cum > pa->cum) {
 		pa->cum = ack->cum;
-		gpe_own_stable(ctx, rgn);
+		gpe_stable_update(ctx, rgn);
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
 	}
 	gpe_rx_nacks(ctx, rgn, pa, ack);
@@ -148,9 +148,9 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	else if (gpe_own_stream(rgn)->stable == rgn->tx_next - 1)
 		rgn->rtx.rto_at =
 			min(rgn->rtx.rto_at, ctx->now + GPE_ACK_DELAY_NS);
-	else if (moved || rgn->rtx.rto_at == U64_MAX)
+	else if (progress || rgn->rtx.rto_at == U64_MAX)
 		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
-	gpe_lag_look(ctx, rgn, lag);
+	gpe_stall_check(ctx, rgn, lag);
 	gpe_region_rearm(ctx, rgn);
 }
 
@@ -214,7 +214,7 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 						max_t(u64, GPE_RTO_MAX_NS,
 						      gpe_rto_base(rgn)));
 		}
-		gpe_lag_look(ctx, rgn, lag);
+		gpe_stall_check(ctx, rgn, lag);
 		gpe_region_schedule(ctx, rgn);
 	}
 	if (ctx->now >= rgn->cork.expires)

@@ -17,7 +17,7 @@
  * Return the highest log index of any marker received in order, dispatched or
  * not.
  */
-static u64 gpe_held_mark(struct gpe_stream *s)
+static u64 gpe_highest_marker(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
 	u64 marked_change = s->marked_change;
@@ -37,9 +37,9 @@ static u64 gpe_held_mark(struct gpe_stream *s)
  * epoch. Markers are reported even if no stage waits for them, because this
  * node may be behind in the log.
  */
-static bool gpe_to_report(struct gpe_stream *s)
+static bool gpe_must_report(struct gpe_stream *s)
 {
-	return s->cum > s->stable || gpe_held_mark(s);
+	return s->cum > s->stable || gpe_highest_marker(s);
 }
 
 static struct gpe_cut gpe_report_entry(const struct gpe_ctx *ctx,
@@ -86,12 +86,12 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 			struct gpe_stream *s = gpe_stream(rgn, rank);
 
 			n = gpe_report_early(ctx, rgn, rank, cut, n, max);
-			if (!gpe_to_report(s))
+			if (!gpe_must_report(s))
 				continue;
 			if (n < max) {
 				cut[n] = gpe_report_entry(ctx, rgn, rank);
 				cut[n].seq = s->cum;
-				cut[n].marked_change = gpe_held_mark(s);
+				cut[n].marked_change = gpe_highest_marker(s);
 			}
 			n++;
 		}
@@ -112,14 +112,14 @@ static void gpe_early_free(struct gpe_ctx *ctx)
  */
 static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 {
-	u32 i, ones = 0;
+	u32 i, n_early = 0;
 
 	gpe_early_free(ctx);
 	for (i = 0; i < n; i++)
-		ones += cut[i].early;
-	if (!ones)
+		n_early += cut[i].early;
+	if (!n_early)
 		return 0;
-	ctx->early = gpe_alloc(ones * sizeof(*cut));
+	ctx->early = gpe_alloc(n_early * sizeof(*cut));
 	if (!ctx->early)
 		return -ENOMEM;
 	for (i = 0; i < n; i++)
@@ -128,18 +128,18 @@ static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	return 0;
 }
 
-static int gpe_early_cmp(const struct gpe_cut *one,
+static int gpe_early_cmp(const struct gpe_cut *entry,
 			 const struct gpe_region *rgn, u32 rank, u64 seq)
 {
-	int c = gpe_set_cmp(one->region, rgn->mask);
+	int c = gpe_set_cmp(entry->region, rgn->mask);
 
 	if (c)
 		return c;
-	if (one->rank != rank)
-		return one->rank < rank ? -1 : 1;
-	if (one->seq < seq)
+	if (entry->rank != rank)
+		return entry->rank < rank ? -1 : 1;
+	if (entry->seq < seq)
 		return -1;
-	return one->first > seq;
+	return entry->first > seq;
 }
 
 const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
@@ -163,13 +163,14 @@ const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 }
 
 /* Return true if the early message of @entry has been received completely. */
-static bool gpe_early_here(struct gpe_stream *s, const struct gpe_cut *one)
+static bool gpe_early_received(struct gpe_stream *s,
+			       const struct gpe_cut *entry)
 {
 	struct gpe_msg *msg;
 
-	if (s->cum >= one->seq)
+	if (s->cum >= entry->seq)
 		return true;
-	msg = gpe_msg_at(s, one->seq);
+	msg = gpe_msg_at(s, entry->seq);
 	return msg && msg->n_received == msg->n_frags;
 }
 
@@ -179,10 +180,11 @@ static bool gpe_early_complete(struct gpe_ctx *ctx)
 	u32 i;
 
 	for (i = 0; i < ctx->n_early; i++) {
-		const struct gpe_cut *one = &ctx->early[i];
+		const struct gpe_cut *entry = &ctx->early[i];
 
-		rgn = gpe_region_find(ctx, one->region, false);
-		if (!rgn || !gpe_early_here(gpe_stream(rgn, one->rank), one))
+		rgn = gpe_region_find(ctx, entry->region, false);
+		if (!rgn ||
+		    !gpe_early_received(gpe_stream(rgn, entry->rank), entry))
 			return false;
 	}
 	return true;
@@ -202,7 +204,7 @@ static void gpe_round_begin(struct gpe_region *rgn)
  * up to the mark, which has not moved since the first promise. Items beyond the
  * mark were fetched for another proposal.
  */
-static void gpe_region_cut_rest(struct gpe_region *rgn)
+static void gpe_cut_at_stable(struct gpe_region *rgn)
 {
 	u32 i;
 
@@ -219,10 +221,10 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	if (gpe_early_set(ctx, cut, n))
 		return -ENOMEM;
 	list_for_each_entry(rgn, &ctx->regions.list, all)
-		gpe_region_cut_rest(rgn);
+		gpe_cut_at_stable(rgn);
 	for (i = 0; i < n; i++) {
 		struct gpe_stream *s;
-		bool here;
+		bool complete;
 
 		if (!gpe_set_has(cut[i].region, ctx->ep.self) ||
 		    !gpe_set_has(cut[i].region, cut[i].rank))
@@ -236,17 +238,17 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 			rgn = gpe_region_get(ctx, cut[i].region, cut[i].dir);
 			if (!rgn)
 				return -ENOMEM;
-			gpe_region_cut_rest(rgn);
+			gpe_cut_at_stable(rgn);
 		}
 		s = gpe_stream(rgn, cut[i].rank);
 		if (cut[i].early) {
-			here = gpe_early_here(s, &cut[i]);
+			complete = gpe_early_received(s, &cut[i]);
 		} else {
 			s->cut = cut[i].seq;
 			s->holder = cut[i].holder;
-			here = s->cum >= s->cut;
+			complete = s->cum >= s->cut;
 		}
-		if (!here) {
+		if (!complete) {
 			rgn->fetch.next_at = ctx->now;
 			gpe_region_schedule(ctx, rgn);
 		}
@@ -320,15 +322,15 @@ static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	for (; rgn->fetch.n_early < ctx->n_early && !rgn->dir;
 	     rgn->fetch.n_early++) {
-		const struct gpe_cut *one = &ctx->early[rgn->fetch.n_early];
+		const struct gpe_cut *entry = &ctx->early[rgn->fetch.n_early];
 
-		if (!gpe_set_equal(one->region, rgn->mask) ||
-		    one->holder >= ctx->ep.n ||
-		    gpe_early_here(gpe_stream(rgn, one->rank), one))
+		if (!gpe_set_equal(entry->region, rgn->mask) ||
+		    entry->holder >= ctx->ep.n ||
+		    gpe_early_received(gpe_stream(rgn, entry->rank), entry))
 			continue;
-		gpe_fetch_wait(ctx, rgn, one->holder);
-		if (!gpe_fetch_range(ctx, rgn, one->rank, one->holder,
-				     one->first, one->seq))
+		gpe_fetch_wait(ctx, rgn, entry->holder);
+		if (!gpe_fetch_range(ctx, rgn, entry->rank, entry->holder,
+				     entry->first, entry->seq))
 			return false;
 	}
 	return true;

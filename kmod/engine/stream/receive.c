@@ -223,8 +223,8 @@ struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 }
 
 /* Apply the stable mark that the sender of @s has announced. */
-static void gpe_told_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    struct gpe_stream *s, u64 stable)
+static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			  struct gpe_stream *s, u64 stable)
 {
 	/* An item that this node lacks cannot be stable. */
 	if (stable > s->cum)
@@ -237,8 +237,8 @@ static void gpe_told_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /* Schedule an immediate or a delayed ACK for the items received. */
-static void gpe_rx_ack_when(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    struct gpe_stream *s)
+static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			     struct gpe_stream *s)
 {
 	if (gpe_nack_due(ctx, rgn, s) || s->unacked >= GPE_ACK_EVERY)
 		s->ack_due = true;
@@ -315,8 +315,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	if (s->top > s->cum && !rgn->dir)
 		gpe_rx_early(rgn, s, d);
-	gpe_told_stable(ctx, rgn, s, d->stable);
-	gpe_rx_ack_when(ctx, rgn, s);
+	gpe_rx_stable(ctx, rgn, s, d->stable);
+	gpe_ack_schedule(ctx, rgn, s);
 }
 
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
@@ -337,7 +337,7 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	if (pkt->ack.cum > s->top)
 		s->top = pkt->ack.cum;
-	gpe_told_stable(ctx, rgn, s, pkt->ack.stable);
+	gpe_rx_stable(ctx, rgn, s, pkt->ack.stable);
 	s->ack_due = true;
 	gpe_region_schedule(ctx, rgn);
 }

@@ -105,11 +105,12 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 
 u64 gpe_rto_base(const struct gpe_region *rgn)
 {
-	u64 least = rgn->rtx.srtt_ns + rgn->rtx.srtt_ns / 4 + GPE_ACK_DELAY_NS;
+	u64 floor_ns =
+		rgn->rtx.srtt_ns + rgn->rtx.srtt_ns / 4 + GPE_ACK_DELAY_NS;
 
 	if (!rgn->rtx.srtt_ns)
 		return GPE_RTO_INIT_NS;
-	return max_t(u64, least,
+	return max_t(u64, floor_ns,
 		     clamp_t(u64, 3 * rgn->rtx.srtt_ns + GPE_ACK_DELAY_NS,
 			     GPE_RTO_MIN_NS, GPE_RTO_MAX_NS));
 }
@@ -158,9 +159,9 @@ void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    u8 news)
+			    u8 flags)
 {
-	rgn->pending |= news;
+	rgn->pending |= flags;
 	if (list_empty(&rgn->pending_link))
 		list_add_tail(&rgn->pending_link, &ctx->regions.pending);
 }

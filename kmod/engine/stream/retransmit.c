@@ -13,7 +13,7 @@
 /* Minimum congestion window, items. */
 #define GPE_CWND_MIN	32
 /* Maximum of gpe_peerack.backoff; the interval doubles every second step. */
-#define GPE_TRIES_MAX	20
+#define GPE_RTX_BACKOFF_MAX 20
 
 bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_stream *s)
@@ -87,13 +87,14 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 {
 	u64 gap = max_t(u64, rgn->rtx.srtt_ns, GPE_NACK_GAP_NS / 2);
 	u64 missing = gpe_nack_sum(ack);
-	bool moved = pa->cum > pa->rtx_cum || missing < pa->rtx_missing;
+	bool progress = pa->cum > pa->rtx_cum || missing < pa->rtx_missing;
 
-	if (pa->n_rtx || (ctx->now < pa->rtx_at && !(moved && pa->backoff > 1)))
+	if (pa->n_rtx ||
+	    (ctx->now < pa->rtx_at && !(progress && pa->backoff > 1)))
 		return false;
-	if (moved)
+	if (progress)
 		pa->backoff = 0;
-	else if (pa->backoff < GPE_TRIES_MAX)
+	else if (pa->backoff < GPE_RTX_BACKOFF_MAX)
 		pa->backoff++;
 	pa->rtx_cum = pa->cum;
 	pa->rtx_missing = missing;
@@ -103,7 +104,7 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 }
 
 /* Reduce the congestion window, once per window of data (RFC 6582). */
-static void gpe_cwnd_cut(struct gpe_region *rgn, u64 lost)
+static void gpe_cwnd_reduce(struct gpe_region *rgn, u64 lost)
 {
 	if (lost < rgn->recover)
 		return;
@@ -141,7 +142,7 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 * sample.
 		 */
 		rgn->rtx.rtt_seq = 0;
-		gpe_cwnd_cut(rgn, first);
+		gpe_cwnd_reduce(rgn, first);
 		gpe_region_schedule(ctx, rgn);
 	}
 }

@@ -19,8 +19,8 @@
  * descheduled while its last batch is delivered, as on a machine with few CPUs,
  * would start each batch with GPE_BURST single-message datagrams.
  */
-static void gpe_tx_numbered(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    const struct gpe_msg *msg)
+static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				const struct gpe_msg *msg)
 {
 	u64 pause;
 
@@ -79,7 +79,7 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->inflight_ctl++;
 	else
 		rgn->inflight_data += msg->n_frags;
-	gpe_tx_numbered(ctx, rgn, msg);
+	gpe_tx_update_burst(ctx, rgn, msg);
 	gpe_msg_insert(s, gpe_msg_last(s), msg);
 	if (rgn->n == 1) {
 		s->stable = s->top;
@@ -102,14 +102,14 @@ static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
 			 bool repair)
 {
-	u32 room = GPE_HDR_MAX, len, n = 0, body, bytes = 0, pad = 0;
+	u32 hdr_max = GPE_HDR_MAX, len, n = 0, body, bytes = 0, pad = 0;
 	u32 max = ctx->frag_len + GPE_FRAG_HDR;
 	struct gpe_stream *s = gpe_stream(rgn, origin);
 	u64 dst_inc = gpe_set_count(ranks) == 1 ?
 			      ctx->ep.nodes[gpe_set_first(ranks)].inc :
 			      0;
 	u64 paths = gpe_paths_of_ranks(ctx, ranks), base = *from;
-	u8 *p = gpe_send_begin(ctx, paths, room);
+	u8 *p = gpe_send_begin(ctx, paths, hdr_max);
 	struct gpe_msg *msg = NULL;
 
 	if (!p)
@@ -136,7 +136,7 @@ static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			base = ++*from;
 			continue;
 		}
-		if (len + item > room ||
+		if (len + item > hdr_max ||
 		    (n && len + bytes + item + seg.len > max))
 			break;
 		len += gpe_wire_item(p + len, msg, idx);
@@ -188,8 +188,8 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 /* Retransmit the items that @rank has requested. */
-static bool gpe_tx_repair(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
-			  bool closing)
+static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      u32 rank, bool closing)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
@@ -205,14 +205,14 @@ static bool gpe_tx_repair(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	return true;
 }
 
-static bool gpe_tx_repairs(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			   bool closing)
+static bool gpe_tx_retransmits(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			       bool closing)
 {
 	u32 rank;
 
 	gpe_set_for_each(rank, gpe_others(rgn))
 		if (gpe_ack_of(rgn, rank)->n_rtx &&
-		    !gpe_tx_repair(ctx, rgn, rank, closing))
+		    !gpe_tx_retransmit(ctx, rgn, rank, closing))
 			return false;
 	return true;
 }
@@ -279,9 +279,9 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	if (ctx->state != GPE_ST_NORMAL)
 		return gpe_cut_fetch(ctx, rgn) &&
-		       gpe_tx_repairs(ctx, rgn, true);
+		       gpe_tx_retransmits(ctx, rgn, true);
 	return gpe_tx_acks(ctx, rgn) && gpe_tx_status(ctx, rgn) &&
-	       gpe_tx_repairs(ctx, rgn, false) && gpe_tx_new(ctx, rgn);
+	       gpe_tx_retransmits(ctx, rgn, false) && gpe_tx_new(ctx, rgn);
 }
 
 void gpe_region_pump(struct gpe_ctx *ctx)

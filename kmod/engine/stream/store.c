@@ -74,7 +74,7 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
 	bool own = s == gpe_own_stream(rgn);
-	bool hurry = false;
+	bool urgent = false;
 	u64 change = s->stable_change;
 	struct gpe_msg *msg;
 
@@ -87,28 +87,28 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			rgn->inflight_ctl--;
 		else if (own)
 			rgn->inflight_data -= msg->n_frags;
-		hurry |= msg->urgent;
+		urgent |= msg->urgent;
 		gpe_msg_unlink(ctx, s, msg);
 	}
 	if (change != s->stable_change) {
 		s->stable_change = change;
-		hurry = true;
+		urgent = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
 	/*
 	 * Announce the mark: views or safe messages on other nodes may wait for
 	 * it.
 	 */
-	if (hurry && own && rgn->n > 1) {
+	if (urgent && own && rgn->n > 1) {
 		rgn->status_to = gpe_others(rgn);
 		gpe_region_schedule(ctx, rgn);
 	}
 }
 
-struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken)
+struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done)
 {
 	u64 end = min(s->cum, s->cut);
-	struct gpe_msg *msg = taken;
+	struct gpe_msg *msg = done;
 
 	for (;;) {
 		if (msg) {

@@ -71,7 +71,7 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
  * Mark @done as dispatched, and return the next complete in-order message, or
  * NULL. @done is the result of the previous call, or NULL to start.
  */
-struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *taken);
+struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done);
 /* Slow path of gpe_stream_trim(). */
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s);

@@ -27,29 +27,29 @@ bool gpe_host_ok(const char *host)
 	return i <= GPE_HOST_MAX;
 }
 
-u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *beat)
+u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 {
 	struct gpe_w_hb *w = (void *)p;
-	u32 i, host = strlen(beat->host);
+	u32 i, host = strlen(hb->host);
 
-	w->max_epoch = cpu_to_be64(beat->max_epoch);
-	w->nonce = cpu_to_be64(beat->nonce);
-	w->votes = cpu_to_be16(beat->votes);
-	w->expected = cpu_to_be16(beat->expected);
-	w->view_votes = cpu_to_be16(beat->view_votes);
-	w->state = beat->state;
-	w->rank = beat->rank;
-	w->flags = beat->flags;
-	w->n = beat->n;
-	w->lag_ms = cpu_to_be16(beat->lag_ms);
-	w->response_ms = cpu_to_be16(beat->response_ms);
+	w->max_epoch = cpu_to_be64(hb->max_epoch);
+	w->nonce = cpu_to_be64(hb->nonce);
+	w->votes = cpu_to_be16(hb->votes);
+	w->expected = cpu_to_be16(hb->expected);
+	w->view_votes = cpu_to_be16(hb->view_votes);
+	w->state = hb->state;
+	w->rank = hb->rank;
+	w->flags = hb->flags;
+	w->n = hb->n;
+	w->lag_ms = cpu_to_be16(hb->lag_ms);
+	w->response_ms = cpu_to_be16(hb->response_ms);
 	w->host_len = host;
-	for (i = 0; i < beat->n; i++) {
-		w->heard[i].id = cpu_to_be32(beat->heard[i].id);
-		w->heard[i].inc = cpu_to_be64(beat->heard[i].inc);
+	for (i = 0; i < hb->n; i++) {
+		w->heard[i].id = cpu_to_be32(hb->heard[i].id);
+		w->heard[i].inc = cpu_to_be64(hb->heard[i].inc);
 	}
-	memcpy(w->heard + beat->n, beat->host, host);
-	return GPE_HB_LEN + beat->n * GPE_HB_NODE_LEN + host;
+	memcpy(w->heard + hb->n, hb->host, host);
+	return GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host;
 }
 
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad)
@@ -67,48 +67,49 @@ u32 gpe_control_refuse(u8 *p, u8 reason)
 	return 1;
 }
 
-static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *beat)
+static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 {
 	const struct gpe_w_hb *w = (const void *)p;
 	u32 i, host;
 
 	if (len < GPE_HB_LEN)
 		return GPE_SHORT;
-	beat->max_epoch = be64_to_cpu(w->max_epoch);
-	beat->nonce = be64_to_cpu(w->nonce);
-	beat->votes = be16_to_cpu(w->votes);
-	beat->expected = be16_to_cpu(w->expected);
-	beat->view_votes = be16_to_cpu(w->view_votes);
-	beat->state = w->state;
-	beat->rank = w->rank;
-	beat->flags = w->flags;
-	beat->n = w->n;
-	beat->lag_ms = be16_to_cpu(w->lag_ms);
-	beat->response_ms = be16_to_cpu(w->response_ms);
+	hb->max_epoch = be64_to_cpu(w->max_epoch);
+	hb->nonce = be64_to_cpu(w->nonce);
+	hb->votes = be16_to_cpu(w->votes);
+	hb->expected = be16_to_cpu(w->expected);
+	hb->view_votes = be16_to_cpu(w->view_votes);
+	hb->state = w->state;
+	hb->rank = w->rank;
+	hb->flags = w->flags;
+	hb->n = w->n;
+	hb->lag_ms = be16_to_cpu(w->lag_ms);
+	hb->response_ms = be16_to_cpu(w->response_ms);
 	host = w->host_len;
-	beat->reason = 0;
-	if (beat->max_epoch >= GPE_EPOCH_LIMIT || beat->votes > GPE_VOTES_MAX ||
-	    beat->expected > GPE_EXPECTED_MAX ||
-	    beat->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
-	    beat->state > GPE_ST_STOPPED || beat->rank >= GPE_NODES_MAX ||
-	    (beat->flags & ~GPE_HBF_ALL) || beat->n > GPE_NODES_MAX)
+	hb->reason = 0;
+	if (hb->max_epoch >= GPE_EPOCH_LIMIT || hb->votes > GPE_VOTES_MAX ||
+	    hb->expected > GPE_EXPECTED_MAX ||
+	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX ||
+	    hb->state > GPE_ST_STOPPED || hb->rank >= GPE_NODES_MAX ||
+	    (hb->flags & ~GPE_HBF_ALL) || hb->n > GPE_NODES_MAX)
 		return GPE_MALFORMED;
 	if (host > GPE_HOST_MAX)
 		return GPE_MALFORMED;
-	if (len != GPE_HB_LEN + beat->n * GPE_HB_NODE_LEN + host)
-		return len < GPE_HB_LEN + beat->n * GPE_HB_NODE_LEN + host ?
+	if (len != GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host)
+		return len < GPE_HB_LEN + hb->n * GPE_HB_NODE_LEN + host ?
 			       GPE_SHORT :
 			       GPE_MALFORMED;
-	for (i = 0; i < beat->n; i++) {
-		beat->heard[i].id = be32_to_cpu(w->heard[i].id);
-		beat->heard[i].inc = be64_to_cpu(w->heard[i].inc);
-		if (!beat->heard[i].id || !beat->heard[i].inc)
+	for (i = 0; i < hb->n; i++) {
+		hb->heard[i].id = be32_to_cpu(w->heard[i].id);
+		hb->heard[i].inc = be64_to_cpu(w->heard[i].inc);
+		if (!hb->heard[i].id || !hb->heard[i].inc)
 			return GPE_MALFORMED;
 	}
-	memset(beat->host, 0, sizeof(beat->host));
-	memcpy(beat->host, w->heard + beat->n, host);
-	return strlen(beat->host) == host && gpe_host_ok(beat->host) ?
-		       0 : GPE_MALFORMED;
+	memset(hb->host, 0, sizeof(hb->host));
+	memcpy(hb->host, w->heard + hb->n, host);
+	return strlen(hb->host) == host && gpe_host_ok(hb->host) ?
+		       0 :
+		       GPE_MALFORMED;
 }
 
 u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)

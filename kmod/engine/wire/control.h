@@ -30,7 +30,7 @@ bool gpe_host_ok(const char *host);
  */
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
 /* The encoders write a body at @p and return its length. */
-u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *beat);
+u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb);
 /* The reply echoes @nonce, which is not 0. @pad may include GPE_PROBE_LEASE_REQ. */
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
 u32 gpe_control_refuse(u8 *p, u8 reason);

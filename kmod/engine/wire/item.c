@@ -109,10 +109,10 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	w->cred_flags = req->cred.privileged | req->cred.truncated << 1;
 	w->n_groups = req->cred.n_groups;
 	if (req->op == GPE_OP_XFER) {
-		struct gpe_w_position *had = (void *)(w + 1);
+		struct gpe_w_position *pos = (void *)(w + 1);
 
-		had->vid = gpe_vid_to_wire(req->saved_pos.vid);
-		had->position = cpu_to_be64(req->saved_pos.position);
+		pos->vid = gpe_vid_to_wire(req->saved_pos.vid);
+		pos->position = cpu_to_be64(req->saved_pos.position);
 	}
 	if (req->op == GPE_OP_PERM)
 		put_unaligned_be32(req->uid, p + GPE_REQ_FIXED);
@@ -128,8 +128,8 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 void gpe_request_decode(struct gpe_request *req, const u8 *p)
 {
 	const struct gpe_w_request *w = (const void *)p;
-	const u8 *also = p + gpe_req_name(w->op) + w->name_len +
-			 gpe_req_ident(w);
+	const u8 *groups =
+		p + gpe_req_name(w->op) + w->name_len + gpe_req_ident(w);
 	u32 i;
 
 	memset(req, 0, sizeof(*req));
@@ -141,12 +141,12 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 	req->cred.truncated = w->cred_flags >> 1;
 	req->cred.n_groups = w->n_groups;
 	for (i = 0; i < req->cred.n_groups; i++)
-		req->cred.groups[i] = get_unaligned_be32(also + 4 * i);
+		req->cred.groups[i] = get_unaligned_be32(groups + 4 * i);
 	if (req->op == GPE_OP_XFER) {
-		const struct gpe_w_position *had = (const void *)(w + 1);
+		const struct gpe_w_position *pos = (const void *)(w + 1);
 
-		req->saved_pos.vid = gpe_vid_from_wire(had->vid);
-		req->saved_pos.position = be64_to_cpu(had->position);
+		req->saved_pos.vid = gpe_vid_from_wire(pos->vid);
+		req->saved_pos.position = be64_to_cpu(pos->position);
 	}
 	if (req->op == GPE_OP_PERM)
 		req->uid = get_unaligned_be32(p + GPE_REQ_FIXED);
@@ -184,9 +184,9 @@ u32 gpe_ident_check(const u8 *p, u32 len)
 struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 {
 	const struct gpe_w_ident *w = (const void *)p;
-	u8 was[GPE_IDENT_LEN];
+	u8 prev[GPE_IDENT_LEN];
 
-	if (gpe_ident_encode(was, last) == 1u + *p && !memcmp(was, p, 1 + *p))
+	if (gpe_ident_encode(prev, last) == 1u + *p && !memcmp(prev, p, 1 + *p))
 		return gpe_ident_get(last);
 	return gpe_ident_new(be32_to_cpu(w->pid), be32_to_cpu(w->uid),
 			     be32_to_cpu(w->gid), w->label,
@@ -217,24 +217,24 @@ bool gpe_props_ok(const struct gpe_w_props *w)
  * Return true if @reason is valid for @op. A node's departure never is: each
  * node derives that from the new epoch.
  */
-static bool gpe_reason_ok(u8 op, u16 why)
+static bool gpe_reason_ok(u8 op, u16 reason)
 {
-	u8 signal = GPE_REASON_SIGNAL(why);
+	u8 signal = GPE_REASON_SIGNAL(reason);
 
 	if (gpe_op_enters(op))
-		return !why || why == GPE_REASON_MERGED;
+		return !reason || reason == GPE_REASON_MERGED;
 	if (op == GPE_OP_XFER_END)
-		return why <= GPE_XFER_END_DISCARD;
+		return reason <= GPE_XFER_END_DISCARD;
 	if (op == GPE_OP_XFER)
-		return why <= 1;
+		return reason <= 1;
 	if (op == GPE_OP_PERM)
-		return GPE_PERM_MASK(why);
+		return GPE_PERM_MASK(reason);
 	if (op != GPE_OP_LEAVE)
 		return false;
-	if (GPE_REASON(why) == GPE_REASON_KILLED)
+	if (GPE_REASON(reason) == GPE_REASON_KILLED)
 		return signal && signal <= GPE_SIGNAL_MAX;
-	return why == GPE_REASON_LEAVE || why == GPE_REASON_OVERRUN ||
-	       why == GPE_REASON_EXIT;
+	return reason == GPE_REASON_LEAVE || reason == GPE_REASON_OVERRUN ||
+	       reason == GPE_REASON_EXIT;
 }
 
 /*
@@ -252,17 +252,17 @@ static bool gpe_is_rollcall(const u8 *p, u32 len)
 static bool gpe_request_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_request *w = (const void *)p;
-	u32 ident, also, at;
+	u32 ident, groups, at;
 
 	if (len <= GPE_REQ_FIXED)
 		return len == GPE_REQ_FIXED && gpe_is_rollcall(p, len);
-	also = w->n_groups;
-	if (w->cred_flags > 3 || also > GPE_CRED_GROUPS_MAX ||
-	    (!gpe_req_cred(w->op) && (w->cred_flags || also)))
+	groups = w->n_groups;
+	if (w->cred_flags > 3 || groups > GPE_CRED_GROUPS_MAX ||
+	    (!gpe_req_cred(w->op) && (w->cred_flags || groups)))
 		return false;
 	ident = gpe_req_ident(w);
 	at = gpe_req_name(w->op) + w->name_len;
-	if (len != at + ident + 4 * also ||
+	if (len != at + ident + 4 * groups ||
 	    (ident && gpe_ident_check(p + at, ident) != ident))
 		return false;
 	return gpe_reason_ok(w->op, be16_to_cpu(w->reason) - (ident << 8)) &&
@@ -308,12 +308,12 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 		at += GPE_PROPS_LEN + name_len;
 	}
 	for (i = 0; i < log->n; i++, at += GPE_PORT_RANGE_LEN) {
-		struct gpe_w_port_range *run = (void *)at;
+		struct gpe_w_port_range *range = (void *)at;
 
-		run->port = cpu_to_be32(log->range[i].port);
-		run->rank = log->range[i].rank;
-		run->extra = log->range[i].extra;
-		run->reason = cpu_to_be16(log->range[i].reason);
+		range->port = cpu_to_be32(log->range[i].port);
+		range->rank = log->range[i].rank;
+		range->extra = log->range[i].extra;
+		range->reason = cpu_to_be16(log->range[i].reason);
 	}
 	memcpy(at, log->ident, log->ident_len);
 	return at - p + log->ident_len;
@@ -337,12 +337,12 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 		at += GPE_PROPS_LEN + w->name_len;
 	}
 	for (i = 0; i < log->n; i++, at += GPE_PORT_RANGE_LEN) {
-		const struct gpe_w_port_range *run = (const void *)at;
+		const struct gpe_w_port_range *range = (const void *)at;
 
-		log->range[i].port = be32_to_cpu(run->port);
-		log->range[i].rank = run->rank;
-		log->range[i].extra = run->extra;
-		log->range[i].reason = be16_to_cpu(run->reason);
+		log->range[i].port = be32_to_cpu(range->port);
+		log->range[i].rank = range->rank;
+		log->range[i].extra = range->extra;
+		log->range[i].reason = be16_to_cpu(range->reason);
 		log->members += log->range[i].extra + 1;
 	}
 	memcpy(log->ident, at, log->ident_len);
@@ -352,13 +352,13 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
  * Return true if the @len bytes at @p are a sequence of valid identities, and
  * @ref is 0 or refers to the start of one; see gpe_log_ident().
  */
-static bool gpe_idents_ok(const u8 *p, u32 len, u8 want)
+static bool gpe_idents_ok(const u8 *p, u32 len, u8 ref)
 {
-	bool found = !want;
+	bool found = !ref;
 	u32 at, n;
 
 	for (at = 0; at < len; at += n) {
-		found |= want == at + 1;
+		found |= ref == at + 1;
 		n = gpe_ident_check(p + at, len - at);
 		if (!n)
 			return false;
@@ -367,15 +367,15 @@ static bool gpe_idents_ok(const u8 *p, u32 len, u8 want)
 }
 
 /* Validate port range @i of a log entry, except for its rank and port. */
-static bool gpe_run_ok(u8 op, u32 i, u8 more, u16 why)
+static bool gpe_port_range_ok(u8 op, u32 i, u8 extra, u16 reason)
 {
-	u8 how = GPE_XFER_KIND(why);
+	u8 kind = GPE_XFER_KIND(reason);
 
 	if (op != GPE_OP_XFER)
-		return gpe_reason_ok(op, why);
-	if (more || i % 2)
-		return !more && !why;
-	return how && how < GPE_XFER_N && why < GPE_XFER_REASON(0, 2);
+		return gpe_reason_ok(op, reason);
+	if (extra || i % 2)
+		return !extra && !reason;
+	return kind && kind < GPE_XFER_N && reason < GPE_XFER_REASON(0, 2);
 }
 
 static bool gpe_op_ok(const struct gpe_w_log *w)
@@ -419,33 +419,33 @@ bool gpe_log_check(const u8 *p, u32 len)
 	if (len != at + w->n * GPE_PORT_RANGE_LEN + w->ident_len)
 		return false;
 	for (i = 0; i < w->n; i++, at += GPE_PORT_RANGE_LEN) {
-		const struct gpe_w_port_range *run = (const void *)(p + at);
-		u32 port = be32_to_cpu(run->port);
-		u16 why = be16_to_cpu(run->reason);
+		const struct gpe_w_port_range *range = (const void *)(p + at);
+		u32 port = be32_to_cpu(range->port);
+		u16 reason = be16_to_cpu(range->reason);
 
-		if (!port || port > U32_MAX - run->extra ||
-		    run->rank >= GPE_NODES_MAX)
+		if (!port || port > U32_MAX - range->extra ||
+		    range->rank >= GPE_NODES_MAX)
 			return false;
 		if (gpe_op_enters(w->op)) {
 			if (!gpe_idents_ok(p + len - w->ident_len, w->ident_len,
-					   why >> 8))
+					   reason >> 8))
 				return false;
-			why = GPE_REASON(why);
+			reason = GPE_REASON(reason);
 		}
-		if (!gpe_run_ok(w->op, i, run->extra, why))
+		if (!gpe_port_range_ok(w->op, i, range->extra, reason))
 			return false;
 	}
 	return true;
 }
 
 bool gpe_port_range_addr(const struct gpe_epoch *ep,
-			 const struct gpe_port_range *run,
+			 const struct gpe_port_range *range,
 			 struct gpe_addr *addr)
 {
-	if (run->rank >= ep->n)
+	if (range->rank >= ep->n)
 		return false;
-	addr->node = ep->nodes[run->rank].id;
-	addr->inc = ep->nodes[run->rank].inc;
-	addr->port = run->port;
+	addr->node = ep->nodes[range->rank].id;
+	addr->inc = ep->nodes[range->rank].inc;
+	addr->port = range->port;
 	return true;
 }

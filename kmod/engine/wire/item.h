@@ -151,9 +151,10 @@ struct gpe_log_entry {
  * of its reason is the offset in gpe_log_entry.ident, plus 1.
  */
 static inline const u8 *gpe_log_ident(const struct gpe_log_entry *log,
-				      const struct gpe_port_range *run)
+				      const struct gpe_port_range *range)
 {
-	return run->reason >> 8 ? log->ident + (run->reason >> 8) - 1 : NULL;
+	return range->reason >> 8 ? log->ident + (range->reason >> 8) - 1 :
+				    NULL;
 }
 
 /* Decode and validate the body of CREDIT. Return as gpe_wire_decode() does. */
@@ -177,7 +178,7 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p);
 void gpe_log_decode(struct gpe_log_entry *log, const u8 *p);
 /* Get the first member of @range; return false if its rank is not in @ep. */
 bool gpe_port_range_addr(const struct gpe_epoch *ep,
-			 const struct gpe_port_range *run,
+			 const struct gpe_port_range *range,
 			 struct gpe_addr *addr);
 /*
  * Encode an identity as length byte, pid, uid, gid and label, or NULL as a

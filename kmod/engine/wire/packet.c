@@ -13,7 +13,7 @@
 
 #define GPE_FLAG_DIR	1
 #define GPE_FLAG_REPAIR	2
-#define GPE_ITEM_TO	4
+#define GPE_ITEM_DST 4
 #define GPE_LEVEL_FRAG	0x80
 /* The other bits are GPE_MSG_FLAGS. */
 #define GPE_LEVEL	0x07
@@ -94,7 +94,7 @@ u32 gpe_wire_item_len(const struct gpe_msg *msg)
 {
 	if (gpe_item_is_ctl(msg->type))
 		return GPE_LEN(ctl) + msg->inl_len;
-	return GPE_LEN(msg) + (msg->type == GPE_IT_UNICAST ? GPE_ITEM_TO : 0) +
+	return GPE_LEN(msg) + (msg->type == GPE_IT_UNICAST ? GPE_ITEM_DST : 0) +
 	       (msg->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 	       (msg->n_frags > 1 ? GPE_LEN(frag) : 0) + gpe_ext_len(msg);
 }
@@ -140,14 +140,14 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	w->port = cpu_to_be32(msg->sender.port);
 	if (msg->type == GPE_IT_UNICAST) {
 		put_unaligned_be32(msg->dst_port, q);
-		q += GPE_ITEM_TO;
+		q += GPE_ITEM_DST;
 	}
 	if (msg->flags & GPE_MSG_RPC) {
-		struct gpe_w_rpc *talk = (void *)q;
+		struct gpe_w_rpc *rpc = (void *)q;
 
-		talk->kind = msg->rec.rpc;
-		talk->query_id = cpu_to_be32(msg->query_id);
-		q += sizeof(*talk);
+		rpc->kind = msg->rec.rpc;
+		rpc->query_id = cpu_to_be32(msg->query_id);
+		q += sizeof(*rpc);
 	}
 	if (msg->n_frags > 1) {
 		struct gpe_w_frag *frag = (void *)q;
@@ -262,13 +262,13 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->gid = be64_to_cpu(w->gid);
 	it->vid = gpe_vid_from_wire(w->vid);
 	it->port = be32_to_cpu(w->port);
-	if (len < used + (it->type == GPE_IT_UNICAST ? GPE_ITEM_TO : 0) +
+	if (len < used + (it->type == GPE_IT_UNICAST ? GPE_ITEM_DST : 0) +
 			  (it->flags & GPE_MSG_RPC ? GPE_ITEM_RPC : 0) +
 			  (frag ? GPE_LEN(frag) : 0) + ext)
 		return -GPE_BAD(SHORT);
 	if (it->type == GPE_IT_UNICAST) {
 		it->dst_port = get_unaligned_be32(p + used);
-		used += GPE_ITEM_TO;
+		used += GPE_ITEM_DST;
 		if (!it->dst_port)
 			return -GPE_BAD(MALFORMED);
 	} else if (it->flags & GPE_MSG_NO_CREDIT) {

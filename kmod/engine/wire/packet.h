@@ -276,9 +276,9 @@ static inline bool gpe_pkt_is_data_probe(const struct gpe_pkt *pkt)
  */
 static inline u32 gpe_wire_pad(u32 idx, u32 n_frags, u32 frag_len, u32 len)
 {
-	u32 lack = n_frags * frag_len - len;
+	u32 pad = n_frags * frag_len - len;
 
-	return n_frags > 1 && idx == n_frags - 1 && lack < n_frags ? lack : 0;
+	return n_frags > 1 && idx == n_frags - 1 && pad < n_frags ? pad : 0;
 }
 
 /*

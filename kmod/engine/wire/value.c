@@ -99,15 +99,15 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 }
 
 /* Return the survivors of @val as ranks of the closing epoch. */
-static struct gpe_set gpe_value_stay(const struct gpe_value *val)
+static struct gpe_set gpe_value_survivors(const struct gpe_value *val)
 {
-	struct gpe_set stay = GPE_SET_NONE;
+	struct gpe_set survivors = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < val->next.n; i++)
 		if (gpe_set_has(val->survivors, i))
-			gpe_set_add(&stay, val->old_rank[i]);
-	return stay;
+			gpe_set_add(&survivors, val->old_rank[i]);
+	return survivors;
 }
 
 static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
@@ -116,18 +116,18 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 	u32 i, j;
 
 	for (i = 0; i < val->next.n; i++, w++) {
-		struct gpe_epoch_node *seat = &val->next.nodes[i];
+		struct gpe_epoch_node *en = &val->next.nodes[i];
 
-		seat->id = be32_to_cpu(w->node.id);
-		seat->inc = be64_to_cpu(w->node.inc);
-		seat->votes = w->votes;
-		seat->path = GPE_NO_PATH;
+		en->id = be32_to_cpu(w->node.id);
+		en->inc = be64_to_cpu(w->node.inc);
+		en->votes = w->votes;
+		en->path = GPE_NO_PATH;
 		val->old_rank[i] = w->old_rank;
-		if (!seat->id || !seat->inc || w->votes > GPE_VOTES_MAX ||
+		if (!en->id || !en->inc || w->votes > GPE_VOTES_MAX ||
 		    w->old_rank >= GPE_NODES_MAX || w->zero)
 			return false;
 		for (j = 0; j < i; j++)
-			if (val->next.nodes[j].id == seat->id)
+			if (val->next.nodes[j].id == en->id)
 				return false;
 		/* Survivors keep their relative order, so old ranks ascend. */
 		if (gpe_set_has(val->survivors, i) && i &&
@@ -142,11 +142,12 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 static bool gpe_cuts_ok(const u8 *p, const struct gpe_value *val)
 {
 	struct gpe_cut cut, prev;
-	struct gpe_set stay = gpe_value_stay(val);
+	struct gpe_set survivors = gpe_value_survivors(val);
 	u32 i;
 
 	for (i = 0; i < val->n_cut; i++, p += GPE_CUT_LEN) {
-		if (!gpe_cut_get(p, &cut) || !gpe_set_has(stay, cut.holder))
+		if (!gpe_cut_get(p, &cut) ||
+		    !gpe_set_has(survivors, cut.holder))
 			return false;
 		if (i && gpe_cut_cmp(&prev, &cut) >= 0)
 			return false;
@@ -197,7 +198,7 @@ int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 	cuts = p + GPE_LEN(value) + val->next.n * GPE_LEN(epoch_node);
 	if (!gpe_value_nodes_ok(p + GPE_LEN(value), val) ||
 	    !gpe_cuts_ok(cuts, val) ||
-	    gpe_set_intersects(gpe_value_stay(val), val->bye))
+	    gpe_set_intersects(gpe_value_survivors(val), val->bye))
 		return -EINVAL;
 	if (!val->n_cut)
 		return 0;

@@ -46,7 +46,7 @@ static void gpe_timer_set__earliest_first(void **state)
 	u_free(net);
 }
 
-static void gpe_timers_run__more_than_one_step_takes(void **state)
+static void gpe_timers_run__limit_per_step(void **state)
 {
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].engine;
@@ -98,7 +98,7 @@ static void gpe_random__spreads_below_its_bound(void **state)
 	u_free(net);
 }
 
-static void gpe_cell_get__reserve(void **state)
+static void gpe_cell_get__pool(void **state)
 {
 	struct u_net *net = alone();
 	struct gpe_node *node = net->node[0].engine;
@@ -197,7 +197,7 @@ static void gpe_cluster_config__ranges(void **state)
 	struct u_net *net = alone();
 	struct gpe_cfg good = net->node[0].cfg, cfg;
 	struct gpe_node_info info;
-	u64 beats[] = { 10 * U_MS - 1, 10000 * U_MS + 1 };
+	u64 intervals[] = { 10 * U_MS - 1, 10000 * U_MS + 1 };
 	u32 i;
 
 	(void)state;
@@ -212,8 +212,8 @@ static void gpe_cluster_config__ranges(void **state)
 	assert_int_equal(config(net, &cfg), -EINVAL);
 	for (i = 0; i < 2; i++) {
 		cfg = good;
-		cfg.heartbeat_ns = beats[i];
-		cfg.detect_ns = 3 * beats[i];
+		cfg.heartbeat_ns = intervals[i];
+		cfg.detect_ns = 3 * intervals[i];
 		assert_int_equal(config(net, &cfg), -EINVAL);
 	}
 	cfg = good;
@@ -264,8 +264,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_random__spreads_below_its_bound),
 		cmocka_unit_test(gpe_timer_set__earliest_first),
-		cmocka_unit_test(gpe_timers_run__more_than_one_step_takes),
-		cmocka_unit_test(gpe_cell_get__reserve),
+		cmocka_unit_test(gpe_timers_run__limit_per_step),
+		cmocka_unit_test(gpe_cell_get__pool),
 		cmocka_unit_test(gpe_msg_frag__of_one_buffer),
 		cmocka_unit_test(gpe_msg_frag__of_blocks),
 		cmocka_unit_test(gpe_counters__named_and_different),

@@ -29,15 +29,15 @@ static struct gpe_view *view_of(u64 epoch, u64 seq, const char *names)
 }
 
 /* Format a difference. "ab+c-d1": a and b stayed, c joined, d left for reason 1. */
-static const char *told(const struct gpe_view *old, const struct gpe_view *v,
-			bool away)
+static const char *diff_text(const struct gpe_view *old,
+			     const struct gpe_view *v, bool rejoined)
 {
 	static char text[64];
 	struct gpe_member m;
 	struct gpe_diff d;
 	u32 at = 0;
 
-	gpe_diff_begin(&d, old, v, away);
+	gpe_diff_begin(&d, old, v, rejoined);
 	while (gpe_diff_next(&d, &m)) {
 		if (m.change)
 			text[at++] = m.change == 1 ? '+' : '-';
@@ -55,8 +55,8 @@ static void gpe_diff_next__any_two_views(void **state)
 	static const struct {
 		const char *old;
 		const char *view;
-		bool away;
-		const char *told;
+		bool rejoined;
+		const char *diff_text;
 	} cases[] = {
 		{ "abc", "abc", false, "abc" },
 		{ "abc", "ac", false, "ac-b7" },
@@ -82,8 +82,8 @@ static void gpe_diff_next__any_two_views(void **state)
 		struct gpe_view *old = view_of(5, 1, cases[i].old);
 		struct gpe_view *v = view_of(5, 9, cases[i].view);
 
-		assert_string_equal(told(old, v, cases[i].away),
-				    cases[i].told);
+		assert_string_equal(diff_text(old, v, cases[i].rejoined),
+				    cases[i].diff_text);
 		gpe_view_put(old);
 		gpe_view_put(v);
 	}
@@ -98,10 +98,10 @@ static void gpe_diff_begin__marks_of_the_next_view(void **state)
 	(void)state;
 	v->m[2].change = 1;
 	v->prev = old->id;
-	assert_string_equal(told(old, v, false), "ab+c-x4");
-	assert_string_equal(told(NULL, v, true), "ab+c-x4");
+	assert_string_equal(diff_text(old, v, false), "ab+c-x4");
+	assert_string_equal(diff_text(NULL, v, true), "ab+c-x4");
 	v->prev.seq = 7;
-	assert_string_equal(told(old, v, false), "ab+c");
+	assert_string_equal(diff_text(old, v, false), "ab+c");
 	gpe_view_put(old);
 	gpe_view_put(v);
 }
@@ -113,13 +113,13 @@ static void gpe_diff_next__merged(void **state)
 	struct gpe_view *v = view_of(5, 9, "aBc");
 	struct gpe_member m;
 	struct gpe_diff d;
-	u32 i, away;
+	u32 i, rejoined;
 
 	(void)state;
 	v->m[0].reason = GPE_REASON_MERGED;
 	v->m[2].reason = GPE_REASON_MERGED;
-	for (away = 0; away < 2; away++) {
-		gpe_diff_begin(&d, old, v, away);
+	for (rejoined = 0; rejoined < 2; rejoined++) {
+		gpe_diff_begin(&d, old, v, rejoined);
 		for (i = 0; i < 3; i++) {
 			assert_true(gpe_diff_next(&d, &m));
 			/*
@@ -127,7 +127,7 @@ static void gpe_diff_next__merged(void **state)
 			 * repeated.
 			 */
 			assert_int_equal(m.reason == GPE_REASON_MERGED,
-					 i == 2 || (i == 1 && away));
+					 i == 2 || (i == 1 && rejoined));
 		}
 	}
 	gpe_view_put(old);
@@ -149,7 +149,7 @@ static const struct u_rec *resumed(const struct u_sock *s)
  * Create @n nodes with one member each on nodes 0 to 2. Isolate all nodes, then
  * restore the links among those three.
  */
-static struct u_net *apart_and_back(u32 n, struct u_sock **s)
+static struct u_net *partition_and_heal(u32 n, struct u_sock **s)
 {
 	struct u_net *net = u_cluster(n);
 	u32 i;
@@ -177,7 +177,7 @@ static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 
 	(void)state;
 	/* Three of five nodes are a quorum, and they have all the members. */
-	net = apart_and_back(5, s);
+	net = partition_and_heal(5, s);
 	for (i = 0; i < 3; i++) {
 		assert_non_null(resumed(s[i]));
 		assert_false(resumed(s[i])->moves);
@@ -186,7 +186,7 @@ static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 	}
 	u_free(net);
 	/* Two of three nodes are a quorum, and resume without the third. */
-	net = apart_and_back(3, s);
+	net = partition_and_heal(3, s);
 	for (i = 0; i < 2; i++) {
 		const struct u_rec *r = resumed(s[i]);
 

@@ -87,7 +87,7 @@ static void payload_read(struct member *m, const struct gpe_rec *rec)
 	struct gpe_msg_info info;
 	u8 head[9] = { 0 };
 	u32 i, k, off, len, pos = 0;
-	bool whole = true;
+	bool intact = true;
 	void *buf;
 	u64 n = 0;
 
@@ -99,13 +99,13 @@ static void payload_read(struct member *m, const struct gpe_rec *rec)
 			if (pos < 9)
 				head[pos] = p[k];
 			else if (p[k] != content(head[0], n, pos))
-				whole = false;
+				intact = false;
 			if (pos == 8)
 				n = get_unaligned_be64(head + 1);
 		}
 	}
 	m->got++;
-	if (!whole || pos != info.len || head[0] >= NODES ||
+	if (!intact || pos != info.len || head[0] >= NODES ||
 	    n != m->next[head[0]])
 		m->lost++;
 	else
@@ -116,7 +116,7 @@ static void payload_read(struct member *m, const struct gpe_rec *rec)
 
 static void step(struct node *n, struct gpe_event *ev);
 
-static void fly(struct node *from, const struct gpe_act_send *send)
+static void transmit(struct node *from, const struct gpe_act_send *send)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(send->len);
 	u32 i, at = send->hdr_len, me = from - w.node, mask = 0;
@@ -154,7 +154,7 @@ static void act(struct node *n, const struct gpe_act *a)
 
 	switch (a->type) {
 	case GPE_ACT_SEND:
-		fly(n, &a->send);
+		transmit(n, &a->send);
 		break;
 	case GPE_ACT_DELIVER:
 	case GPE_ACT_DELIVER_ONE:
@@ -303,7 +303,7 @@ static u32 draw_len(void)
 }
 
 /* Send a message. Return false if it would block; the retry reuses its number. */
-static bool say(struct node *n, u32 g)
+static bool send_one(struct node *n, u32 g)
 {
 	struct member *m = &n->member[g];
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -341,7 +341,7 @@ static u64 drops(u32 i)
 	return sum;
 }
 
-static const char *const hows[] = {
+static const char *const mutation_names[] = {
 #define X(id, text) [HOSTILE_##id] = text,
 	HOSTILE_HOWS(X)
 #undef X
@@ -365,8 +365,8 @@ static void attack(u64 *made, bool strict)
 	packet(to, to ? 1 : 0, buf);
 	if (!strict || how == HOSTILE_REPLAY || drops(to) == before + 1)
 		return;
-	print_error("%s, type %u: %llu drops\n", hows[how], pkt.data[3],
-		    drops(to) - before);
+	print_error("%s, type %u: %llu drops\n", mutation_names[how],
+		    pkt.data[3], drops(to) - before);
 	fail();
 }
 
@@ -378,7 +378,7 @@ static void traffic(u32 ms, u32 hostile, bool strict)
 
 	for (t = 0; t < ms; t++) {
 		for (i = 0; i < NODES * GROUPS && t % SEND_EVERY == 0; i++)
-			say(&w.node[i / GROUPS], i % GROUPS);
+			send_one(&w.node[i / GROUPS], i % GROUPS);
 		for (i = 0; i < hostile; i++)
 			attack(made, strict);
 		run(w.now + MS);
@@ -422,7 +422,7 @@ static void settle(u32 ms)
 	assert_true(settled());
 }
 
-static bool all_here(void)
+static bool all_delivered(void)
 {
 	u32 i, g, s;
 
@@ -505,7 +505,7 @@ static void down(void)
 }
 
 /* Restart the members' message numbers at 0. */
-static void count_anew(void)
+static void reset_counts(void)
 {
 	u32 i, g;
 
@@ -520,7 +520,7 @@ static void count_anew(void)
 	}
 }
 
-static void cut_for(u32 i, u32 ms)
+static void isolate_for(u32 i, u32 ms)
 {
 	w.node[i].cut = true;
 	run(w.now + ms * MS);
@@ -528,16 +528,16 @@ static void cut_for(u32 i, u32 ms)
 }
 
 /* Force one view change, so that the corpus includes Paxos messages. */
-static void learn(void)
+static void build_corpus(void)
 {
 	u32 t, i;
 
 	traffic(300, 0, true);
-	cut_for(2, 1500);
+	isolate_for(2, 1500);
 	settle(40000);
 	memcpy(w.corpus.since, w.corpus.seen, sizeof(w.corpus.seen));
 	run(w.now + 3000 * MS);
-	count_anew();
+	reset_counts();
 	/* Run until all heartbeats in the corpus are from the current view. */
 	for (t = 0; t < 70; t++)
 		traffic(100, 0, true);
@@ -559,17 +559,17 @@ static void gpe_step__strict_set_does_no_harm(void **state)
 
 	(void)state;
 	up(1);
-	learn();
+	build_corpus();
 	run(w.now + 3000 * MS);
-	assert_true(all_here());
+	assert_true(all_delivered());
 	gpe_node_info(w.node[0].engine, &before);
 	allocs = gpe_shim_allocs;
 	bufs = gpe_shim_bufs;
 	traffic(200000 / HOSTILE_A_MS, HOSTILE_A_MS, true);
 	/* No message is lost, late or altered, and the view does not change. */
-	for (ms = 0; ms < 5000 && !all_here(); ms++)
+	for (ms = 0; ms < 5000 && !all_delivered(); ms++)
 		run(w.now + MS);
-	assert_true(all_here());
+	assert_true(all_delivered());
 	assert_int_equal(lost(), 0);
 	gpe_node_info(w.node[0].engine, &after);
 	assert_int_equal(before.epoch, after.epoch);
@@ -583,7 +583,7 @@ static void gpe_step__strict_set_does_no_harm(void **state)
  * Check that all nodes converge on one view and deliver all new messages in
  * order.
  */
-static void goes_on(void)
+static void check_recovery(void)
 {
 	u32 ms;
 
@@ -593,16 +593,16 @@ static void goes_on(void)
 	 * newcomers.
 	 */
 	run(w.now + 2000 * MS);
-	cut_for(1, 1500);
+	isolate_for(1, 1500);
 	settle(120000);
 	traffic(2000, 0, true);
 	run(w.now + 40000 * MS);
 	settle(60000);
-	count_anew();
+	reset_counts();
 	traffic(2000, 0, true);
-	for (ms = 0; ms < 20000 && !all_here(); ms++)
+	for (ms = 0; ms < 20000 && !all_delivered(); ms++)
 		run(w.now + MS);
-	assert_true(all_here());
+	assert_true(all_delivered());
 	assert_int_equal(lost(), 0);
 	down();
 }
@@ -614,28 +614,28 @@ static void gpe_step__recovers_from_the_free_set(void **state)
 	(void)state;
 	for (seed = 1; seed <= 10; seed++) {
 		up(seed);
-		learn();
+		build_corpus();
 		traffic(20000 / HOSTILE_A_MS, HOSTILE_A_MS, false);
-		goes_on();
+		check_recovery();
 	}
 }
 
 /* Change views while mutated Paxos messages overtake their originals. */
-static void gpe_step__recovers_from_lies_in_ballots(void **state)
+static void gpe_step__recovers_from_forged_ballots(void **state)
 {
 	u32 seed, i;
 
 	(void)state;
 	for (seed = 201; seed <= 206; seed++) {
 		up(seed);
-		learn();
+		build_corpus();
 		w.race = true;
 		for (i = 0; i < 10; i++) {
 			traffic(250, HOSTILE_A_MS, false);
-			cut_for(hostile_rand(&w.corpus, NODES), 800);
+			isolate_for(hostile_rand(&w.corpus, NODES), 800);
 		}
 		w.race = false;
-		goes_on();
+		check_recovery();
 	}
 }
 
@@ -644,7 +644,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_step__strict_set_does_no_harm),
 		cmocka_unit_test(gpe_step__recovers_from_the_free_set),
-		cmocka_unit_test(gpe_step__recovers_from_lies_in_ballots),
+		cmocka_unit_test(gpe_step__recovers_from_forged_ballots),
 	};
 
 	return cmocka_run_group_tests_name("gpe_attack", tests, NULL, NULL);

@@ -4,7 +4,7 @@
 #include "base/msg.h"
 #include "gpe_capture.h"
 
-static const struct gpe_capture_args made = {
+static const struct gpe_capture_args args = {
 	.cfg = {
 		.id = 0x01020304, .cluster = 0x1112131415161718ULL,
 		.votes = 3, .expected_votes = 7,
@@ -18,50 +18,50 @@ static const struct gpe_capture_args made = {
 
 /* ---- header ---- */
 
-static void gpe_capture_head_get__what_was_written(void **state)
+static void gpe_capture_head_get__round_trip(void **state)
 {
 	struct gpe_capture_args got = { 0 };
 	u8 p[GPE_CAPTURE_HEAD];
 	u16 wire = 0;
 
 	(void)state;
-	gpe_capture_head(p, &made);
+	gpe_capture_head(p, &args);
 	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire), 0);
 	assert_int_equal(wire, GPE_VERSION);
-	assert_int_equal(got.cfg.id, made.cfg.id);
-	assert_int_equal(got.cfg.cluster, made.cfg.cluster);
-	assert_int_equal(got.cfg.votes, made.cfg.votes);
-	assert_int_equal(got.cfg.expected_votes, made.cfg.expected_votes);
-	assert_int_equal(got.cfg.partition, made.cfg.partition);
-	assert_int_equal(got.cfg.heartbeat_ns, made.cfg.heartbeat_ns);
-	assert_int_equal(got.cfg.detect_ns, made.cfg.detect_ns);
-	assert_int_equal(got.inc, made.inc);
-	assert_int_equal(got.seed, made.seed);
-	assert_int_equal(got.now, made.now);
-	assert_int_equal(got.wall, made.wall);
+	assert_int_equal(got.cfg.id, args.cfg.id);
+	assert_int_equal(got.cfg.cluster, args.cfg.cluster);
+	assert_int_equal(got.cfg.votes, args.cfg.votes);
+	assert_int_equal(got.cfg.expected_votes, args.cfg.expected_votes);
+	assert_int_equal(got.cfg.partition, args.cfg.partition);
+	assert_int_equal(got.cfg.heartbeat_ns, args.cfg.heartbeat_ns);
+	assert_int_equal(got.cfg.detect_ns, args.cfg.detect_ns);
+	assert_int_equal(got.inc, args.inc);
+	assert_int_equal(got.seed, args.seed);
+	assert_int_equal(got.now, args.now);
+	assert_int_equal(got.wall, args.wall);
 	assert_string_equal(got.cfg.host, "db3");
 }
 
-static void gpe_capture_head_get__refuses_others(void **state)
+static void gpe_capture_head_get__rejects_other_formats(void **state)
 {
 	struct gpe_capture_args got;
 	u8 p[GPE_CAPTURE_HEAD];
 	u16 wire = 0;
 
 	(void)state;
-	gpe_capture_head(p, &made);
+	gpe_capture_head(p, &args);
 	assert_int_equal(gpe_capture_head_get(p, 7, &got, &wire), -EINVAL);
 	assert_int_equal(gpe_capture_head_get(p, sizeof(p) - 1, &got, &wire),
 			 -EINVAL);
 	p[0] ^= 1;
 	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire),
 			 -EINVAL);
-	gpe_capture_head(p, &made);
+	gpe_capture_head(p, &args);
 	p[5]++;
 	assert_int_equal(gpe_capture_head_get(p, sizeof(p), &got, &wire),
 			 -EPROTO);
 	/* The version is returned even if the rest cannot be read. */
-	gpe_capture_head(p, &made);
+	gpe_capture_head(p, &args);
 	put_unaligned_be16(GPE_VERSION + 1, p + 6);
 	assert_int_equal(gpe_capture_head_get(p, 8, &got, &wire), -EPROTO);
 	assert_int_equal(wire, GPE_VERSION + 1);
@@ -114,7 +114,7 @@ static void gpe_capture_event__packet(void **state)
 static void gpe_capture_event__submit(void **state)
 {
 	struct gpe_local local = { .port = 9 }, *at = &local;
-	struct gpe_addr some[GPE_DSTS_MAX];
+	struct gpe_addr dsts[GPE_DSTS_MAX];
 	u8 buf[GPE_CAPTURE_MAX];
 	struct gpe_event ev = {
 		.type = GPE_EV_SUBMIT,
@@ -156,8 +156,8 @@ static void gpe_capture_event__submit(void **state)
 	assert_int_equal(p[51], 0);
 	/* The longest destination list. */
 	for (i = 0; i < GPE_DSTS_MAX; i++)
-		some[i] = (struct gpe_addr){ 100 + i, 200 + i, 300 + i };
-	ev.submit.dsts = some;
+		dsts[i] = (struct gpe_addr){ 100 + i, 200 + i, 300 + i };
+	ev.submit.dsts = dsts;
 	ev.submit.n_dsts = GPE_DSTS_MAX;
 	assert_int_equal(written(buf, &ev, &p), 52 + 16 * GPE_DSTS_MAX);
 	assert_int_equal(p[51], GPE_DSTS_MAX);
@@ -257,20 +257,20 @@ static void gpe_capture_event__node(void **state)
 {
 	struct gpe_event ev = {
 		.type = GPE_EV_CONFIG,
-		.config = { .cfg = made.cfg, .wall_ns = 21 },
+		.config = { .cfg = args.cfg, .wall_ns = 21 },
 	};
 	u8 buf[GPE_CAPTURE_MAX];
 	const u8 *p;
 
 	(void)state;
 	assert_int_equal(written(buf, &ev, &p), 48 + GPE_HOST_MAX + 1);
-	assert_int_equal(get_unaligned_be32(p), made.cfg.id);
-	assert_int_equal(get_unaligned_be64(p + 4), made.cfg.cluster);
-	assert_int_equal(get_unaligned_be32(p + 12), made.cfg.votes);
-	assert_int_equal(get_unaligned_be32(p + 16), made.cfg.expected_votes);
-	assert_int_equal(get_unaligned_be32(p + 20), made.cfg.partition);
-	assert_int_equal(get_unaligned_be64(p + 24), made.cfg.heartbeat_ns);
-	assert_int_equal(get_unaligned_be64(p + 32), made.cfg.detect_ns);
+	assert_int_equal(get_unaligned_be32(p), args.cfg.id);
+	assert_int_equal(get_unaligned_be64(p + 4), args.cfg.cluster);
+	assert_int_equal(get_unaligned_be32(p + 12), args.cfg.votes);
+	assert_int_equal(get_unaligned_be32(p + 16), args.cfg.expected_votes);
+	assert_int_equal(get_unaligned_be32(p + 20), args.cfg.partition);
+	assert_int_equal(get_unaligned_be64(p + 24), args.cfg.heartbeat_ns);
+	assert_int_equal(get_unaligned_be64(p + 32), args.cfg.detect_ns);
 	assert_int_equal(get_unaligned_be64(p + 40), 21);
 	assert_string_equal((const char *)p + 48, "db3");
 
@@ -283,7 +283,7 @@ static void gpe_capture_event__node(void **state)
 	assert_int_equal(get_unaligned_be64(p + 8), 22);
 }
 
-static void gpe_capture_event__peers_and_bare_ones(void **state)
+static void gpe_capture_event__peers_and_empty_events(void **state)
 {
 	static const enum gpe_ev_type bare[] = {
 		GPE_EV_TICK, GPE_EV_CONSUMED, GPE_EV_GOODBYE, GPE_EV_READ,
@@ -380,16 +380,17 @@ static u64 hash(const struct step *s)
 } while (0)
 
 /* The same for a bool. */
-#define SHOWS(s, what) do {				\
-	u64 was = hash(s);				\
-							\
-	(what) = !(what);				\
-	assert_int_not_equal(hash(s), was);		\
-	(what) = !(what);				\
-	assert_int_equal(hash(s), was);			\
-} while (0)
+#define TOGGLES(s, what)                            \
+	do {                                        \
+		u64 was = hash(s);                  \
+                                                    \
+		(what) = !(what);                   \
+		assert_int_not_equal(hash(s), was); \
+		(what) = !(what);                   \
+		assert_int_equal(hash(s), was);     \
+	} while (0)
 
-static void gpe_capture_result__answers(void **state)
+static void gpe_capture_result__event_results(void **state)
 {
 	struct step s;
 
@@ -404,7 +405,7 @@ static void gpe_capture_result__answers(void **state)
 	s.ev = (struct gpe_event){ .type = GPE_EV_CONFIG };
 	CHANGES(&s, s.ev.config.ret);
 	s.ev = (struct gpe_event){ .type = GPE_EV_PACKET };
-	SHOWS(&s, s.ev.packet.discovered);
+	TOGGLES(&s, s.ev.packet.discovered);
 	s.out->more = true;
 	hash(&s);
 	teardown(&s);
@@ -424,7 +425,7 @@ static void gpe_capture_result__datagrams(void **state)
 	CHANGES(&s, send->paths);
 	CHANGES(&s, send->len);
 	CHANGES(&s, send->pad);
-	SHOWS(&s, send->mcast);
+	TOGGLES(&s, send->mcast);
 	CHANGES(&s, s.hdr[0]);
 	CHANGES(&s, s.hdr[3]);
 	teardown(&s);
@@ -435,7 +436,7 @@ static void gpe_capture_result__messages(void **state)
 	struct gpe_act *act;
 	struct step s;
 	char name[] = "group";
-	u64 to_all;
+	u64 multicast;
 
 	(void)state;
 	setup(&s);
@@ -456,9 +457,9 @@ static void gpe_capture_result__messages(void **state)
 	s.msg.flags = GPE_MSG_RPC;
 	CHANGES(&s, s.msg.query_id);
 	CHANGES(&s, s.msg.len);
-	to_all = hash(&s);
+	multicast = hash(&s);
 	act->type = GPE_ACT_DELIVER_ONE;
-	assert_int_not_equal(hash(&s), to_all);
+	assert_int_not_equal(hash(&s), multicast);
 	CHANGES(&s, s.cookie);
 	CHANGES(&s, s.msg.len);
 	teardown(&s);
@@ -497,13 +498,13 @@ static void gpe_capture_result__views(void **state)
 	teardown(&s);
 }
 
-static void gpe_capture_result__nodes_and_copies(void **state)
+static void gpe_capture_result__nodes_and_transfers(void **state)
 {
 	struct gpe_nodes *nodes =
 		gpe_alloc(sizeof(*nodes) + sizeof(nodes->node[0]));
-	struct gpe_nodes_rec told = { .rec.type = GPE_REC_NODES,
-				      .nodes = nodes };
-	struct gpe_xfer_rec copy = { .rec.type = GPE_REC_XFER };
+	struct gpe_nodes_rec nodes_rec = { .rec.type = GPE_REC_NODES,
+					   .nodes = nodes };
+	struct gpe_xfer_rec xfer = { .rec.type = GPE_REC_XFER };
 	struct gpe_act *act;
 	struct step s;
 
@@ -512,15 +513,15 @@ static void gpe_capture_result__nodes_and_copies(void **state)
 	act = &s.out->act[0];
 	act->type = GPE_ACT_DELIVER;
 	act->deliver.host = "group";
-	act->deliver.rec = &told.rec;
+	act->deliver.rec = &nodes_rec.rec;
 	nodes->n = 1;
 	CHANGES(&s, nodes->epoch);
 	CHANGES(&s, nodes->node[0].votes);
-	act->deliver.rec = &copy.rec;
-	CHANGES(&s, copy.kind);
-	CHANGES(&s, copy.vid.seq);
-	CHANGES(&s, copy.recipient.port);
-	CHANGES(&s, copy.donor.inc);
+	act->deliver.rec = &xfer.rec;
+	CHANGES(&s, xfer.kind);
+	CHANGES(&s, xfer.vid.seq);
+	CHANGES(&s, xfer.recipient.port);
+	CHANGES(&s, xfer.donor.inc);
 	gpe_free(nodes);
 	teardown(&s);
 }
@@ -562,18 +563,18 @@ static void gpe_capture_result__others(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_capture_head_get__what_was_written),
-		cmocka_unit_test(gpe_capture_head_get__refuses_others),
+		cmocka_unit_test(gpe_capture_head_get__round_trip),
+		cmocka_unit_test(gpe_capture_head_get__rejects_other_formats),
 		cmocka_unit_test(gpe_capture_event__packet),
 		cmocka_unit_test(gpe_capture_event__submit),
 		cmocka_unit_test(gpe_capture_event__members),
 		cmocka_unit_test(gpe_capture_event__node),
-		cmocka_unit_test(gpe_capture_event__peers_and_bare_ones),
-		cmocka_unit_test(gpe_capture_result__answers),
+		cmocka_unit_test(gpe_capture_event__peers_and_empty_events),
+		cmocka_unit_test(gpe_capture_result__event_results),
 		cmocka_unit_test(gpe_capture_result__datagrams),
 		cmocka_unit_test(gpe_capture_result__messages),
 		cmocka_unit_test(gpe_capture_result__views),
-		cmocka_unit_test(gpe_capture_result__nodes_and_copies),
+		cmocka_unit_test(gpe_capture_result__nodes_and_transfers),
 		cmocka_unit_test(gpe_capture_result__others),
 	};
 

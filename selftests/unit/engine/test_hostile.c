@@ -8,20 +8,20 @@
 
 enum { RING = 64 };
 
-struct shot {
+struct sample {
 	u32 from;
 	u32 to;
 	u32 len;
 	u8 p[1472];
 };
 
-static struct shot ring[RING];
-static u32 n_shots;
+static struct sample ring[RING];
+static u32 n_samples;
 
 static void capture(struct u_net *net, u32 from, u32 to,
 		    const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
-	struct shot *s = &ring[n_shots % RING];
+	struct sample *s = &ring[n_samples % RING];
 
 	(void)net;
 	(void)fate;
@@ -31,17 +31,17 @@ static void capture(struct u_net *net, u32 from, u32 to,
 	s->to = to;
 	s->len = buf->len;
 	memcpy(s->p, buf->data, buf->len);
-	n_shots++;
+	n_samples++;
 }
 
 /*
  * Replay a recent packet with bits flipped, overwritten, spliced, truncated or
  * intact.
  */
-static void shoot(struct u_net *net)
+static void inject(struct u_net *net)
 {
-	struct shot s = ring[w_random(RING)];
-	const struct shot *other = &ring[w_random(RING)];
+	struct sample s = ring[w_random(RING)];
+	const struct sample *other = &ring[w_random(RING)];
 	u32 n = 1 + w_random(3), at;
 
 	if (!s.len || !net->node[s.to].engine)
@@ -69,7 +69,7 @@ static void shoot(struct u_net *net)
 	u_inject(net, s.to, s.from, s.p, s.len);
 }
 
-static void busy(struct u_net *net, struct u_sock **s, u64 *tag)
+static void workload(struct u_net *net, struct u_sock **s, u64 *tag)
 {
 	u32 i = w_random(3);
 
@@ -84,57 +84,57 @@ static void busy(struct u_net *net, struct u_sock **s, u64 *tag)
 		       8 + w_random(4000), ++*tag);
 }
 
-static void siege(u32 shots, bool deaths)
+static void attack(u32 rounds, bool crashes)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3] = { NULL };
 	u64 tag = 0;
-	u32 i, who;
+	u32 i, node;
 
-	n_shots = 0;
+	n_samples = 0;
 	memset(ring, 0, sizeof(ring));
 	net->quiet = true;
 	net->filter = capture;
-	for (i = 0; i < shots; i++) {
-		busy(net, s, &tag);
-		shoot(net);
-		shoot(net);
+	for (i = 0; i < rounds; i++) {
+		workload(net, s, &tag);
+		inject(net);
+		inject(net);
 		u_run(net, w_random(3) * U_MS / 4);
-		if (deaths && i % 500 == 499) {
-			who = w_random(3);
-			if (net->node[who].engine)
-				u_kill(net, who);
+		if (crashes && i % 500 == 499) {
+			node = w_random(3);
+			if (net->node[node].engine)
+				u_kill(net, node);
 			else
-				u_start(net, who);
-			s[who] = NULL;
+				u_start(net, node);
+			s[node] = NULL;
 		}
 	}
 	u_free(net);
 }
 
-static void gpe_step__damaged_packets_at_work(void **state)
+static void gpe_step__corrupt_packets_under_load(void **state)
 {
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < 60; i++)
-		siege(500, false);
+		attack(500, false);
 }
 
-static void gpe_step__damaged_packets_and_deaths(void **state)
+static void gpe_step__corrupt_packets_and_crashes(void **state)
 {
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < 15; i++)
-		siege(3000, true);
+		attack(3000, true);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_step__damaged_packets_at_work),
-		cmocka_unit_test(gpe_step__damaged_packets_and_deaths),
+		cmocka_unit_test(gpe_step__corrupt_packets_under_load),
+		cmocka_unit_test(gpe_step__corrupt_packets_and_crashes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,27 +11,27 @@ static struct u_net *net;
 static struct u_sock *member[3];
 static u32 evil, victim;
 
-static struct gpe_ctx *run_of(u32 i)
+static struct gpe_ctx *ctx_of(u32 i)
 {
 	return &net->node[i].engine->ctx;
 }
 
 static struct gpe_group *group(void)
 {
-	return gpe_group_by_name(run_of(victim), "g");
+	return gpe_group_by_name(ctx_of(victim), "g");
 }
 
-static void begin(u32 liar, u32 target)
+static void begin(u32 attacker, u32 target)
 {
 	u32 i;
 
 	net = u_cluster(3);
 	for (i = 0; i < 3; i++) {
-		assert_int_equal(run_of(i)->ep.self, i);
+		assert_int_equal(ctx_of(i)->ep.self, i);
 		member[i] = u_member(net, i, "g");
 	}
 	u_run(net, 50 * U_MS);
-	evil = liar;
+	evil = attacker;
 	victim = target;
 }
 
@@ -45,7 +45,7 @@ static void end(void)
 
 static struct gpe_region *region(bool dir)
 {
-	return gpe_region_get(run_of(victim), U_SET(7), dir);
+	return gpe_region_get(ctx_of(victim), U_SET(7), dir);
 }
 
 /* Return the victim's copy of the attacker's stream. */
@@ -57,7 +57,7 @@ static struct gpe_stream *stream(bool dir)
 static void open_packet(struct w_pkt *w, enum gpe_pkt_type type)
 {
 	memset(w, 0, sizeof(*w));
-	w->hdr_len = gpe_wire_open(run_of(evil), w->p, type, 0);
+	w->hdr_len = gpe_wire_open(ctx_of(evil), w->p, type, 0);
 }
 
 static void inject(struct w_pkt *w, u32 body, u32 payload)
@@ -101,11 +101,11 @@ static struct gpe_msg message(u8 level)
 				 .sender.port = member[evil]->port };
 }
 
-static void send_change(struct gpe_log_entry *log)
+static void send_log_entry(struct gpe_log_entry *log)
 {
 	struct gpe_msg msg = { .type = GPE_IT_LOG, .n_frags = 1 };
 
-	log->change = run_of(victim)->last_change + 1;
+	log->change = ctx_of(victim)->last_change + 1;
 	msg.inl_len = gpe_log_encode(log, msg.inl);
 	send_item(&msg, true, 0, U64_MAX);
 }
@@ -113,8 +113,8 @@ static void send_change(struct gpe_log_entry *log)
 /* Return a Paxos value with the same nodes. @cut is one entry, or NULL. */
 static struct gpe_value next_view(struct gpe_cut *cut)
 {
-	struct gpe_value val = { .closing = run_of(victim)->ep.epoch,
-				 .next = run_of(victim)->ep,
+	struct gpe_value val = { .closing = ctx_of(victim)->ep.epoch,
+				 .next = ctx_of(victim)->ep,
 				 .survivors = U_SET(7),
 				 .old_rank = { 0, 1, 2 },
 				 .n_cut = !!cut,
@@ -216,7 +216,7 @@ static void gpe_stream_drain__cut_names_half_a_message(void **state)
 	cut.seq = cut.first;
 	val = next_view(&cut);
 	send_decision(&val);
-	assert_int_equal(run_of(victim)->ep.epoch, val.next.epoch);
+	assert_int_equal(ctx_of(victim)->ep.epoch, val.next.epoch);
 	assert_int_equal(u_count(net, victim, GPE_CNT_MSG_DELIVERED), 0);
 	end();
 }
@@ -244,7 +244,7 @@ static void gpe_dir_refused__internal_error_number(void **state)
 }
 
 /* The socket would stay in the group, able to send, after the last member left. */
-static void gpe_log_locals__member_is_let_in_as_a_client(void **state)
+static void gpe_log_locals__member_is_admitted_as_client(void **state)
 {
 	struct gpe_log_entry log = { .op = GPE_OP_CONNECT, .n = 1 };
 	struct u_sock *s;
@@ -255,7 +255,7 @@ static void gpe_log_locals__member_is_let_in_as_a_client(void **state)
 	log.gid = group()->gid;
 	log.range[0] =
 		(struct gpe_port_range){ .port = s->port, .rank = victim };
-	send_change(&log);
+	send_log_entry(&log);
 	assert_int_equal(group()->latest->n_clients, 1);
 	assert_null(s->local->grp);
 	end();
@@ -298,18 +298,18 @@ static void gpe_some_find__member_is_listed_twice(void **state)
 /* The proposer would index the path array with GPE_NO_PATH. */
 static void gpe_proposer_rx_promise__voter_had_no_path(void **state)
 {
-	struct gpe_proposer *lead;
+	struct gpe_proposer *proposer;
 	u64 epoch;
 
 	(void)state;
 	begin(2, 0);
-	epoch = run_of(victim)->ep.epoch;
-	lead = &net->node[victim].engine->cluster->proposer;
+	epoch = ctx_of(victim)->ep.epoch;
+	proposer = &net->node[victim].engine->cluster->proposer;
 	gpe_proposer_start(net->node[victim].engine, epoch);
 	u_event(net, victim, &(struct gpe_event){ .type = GPE_EV_TICK });
-	lead->voter[evil].path = GPE_NO_PATH;
-	u_wait(net, run_of(victim)->ep.epoch > epoch, 100);
-	assert_int_equal(run_of(victim)->ep.n, 3);
+	proposer->voter[evil].path = GPE_NO_PATH;
+	u_wait(net, ctx_of(victim)->ep.epoch > epoch, 100);
+	assert_int_equal(ctx_of(victim)->ep.n, 3);
 	end();
 }
 
@@ -341,11 +341,11 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 /* ---- memory ---- */
 
 /* Start a cluster in which the victim's backlog limit is 80 KiB. */
-static void begin_small(u32 liar, u32 target)
+static void begin_small(u32 attacker, u32 target)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
 
-	begin(liar, target);
+	begin(attacker, target);
 	gpe_shim_backlog = 65536;
 	ev.limit.handle = &member[victim]->local;
 	ev.limit.limit = 16384;
@@ -354,7 +354,7 @@ static void begin_small(u32 liar, u32 target)
 }
 
 /* Call @forge repeatedly, and check that the victim's memory stops growing. */
-static void flood(void (*lie)(u32 i))
+static void flood(void (*forge)(u32 i))
 {
 	long bytes = 0;
 	u32 i;
@@ -364,7 +364,7 @@ static void flood(void (*lie)(u32 i))
 	for (i = 0; i < 3000; i++) {
 		if (i == 2000)
 			bytes = gpe_shim_bytes;
-		lie(i);
+		forge(i);
 	}
 	assert_true(gpe_shim_bytes <= bytes);
 	u_isolate(net, victim, false);
@@ -399,7 +399,7 @@ static void never_deliverable(u32 i)
 	send_item(&msg, false, 0, U64_MAX);
 }
 
-static void refused_request(u32 i)
+static void rejected_request(u32 i)
 {
 	struct gpe_request req = { .op = GPE_OP_CONNECT, .port = 1 + i, .name = "x" };
 	struct gpe_msg msg = { .type = GPE_IT_REQ, .n_frags = 1 };
@@ -414,7 +414,7 @@ static void new_group(u32 i)
 
 	snprintf(log.name, sizeof(log.name), "%u", i);
 	log.range[0].port = 100 + i;
-	send_change(&log);
+	send_log_entry(&log);
 }
 
 /* No node sends the markers that would close the previous view. */
@@ -424,7 +424,7 @@ static void unfinished_view(u32 i)
 
 	log.op = i % 2 ? GPE_OP_LEAVE : GPE_OP_JOIN;
 	log.range[0] = (struct gpe_port_range){ .port = 100, .reason = i % 2 };
-	send_change(&log);
+	send_log_entry(&log);
 }
 
 /* The attacker is the sequencer: it gives credit and ACKs, but orders nothing. */
@@ -459,15 +459,15 @@ static void gpe_backlog_full__messages_are_never_deliverable(void **state)
 	recovers();
 }
 
-static void gpe_backlog_full__refusals_are_never_confirmed(void **state)
+static void gpe_backlog_full__rejects_are_never_acked(void **state)
 {
 	(void)state;
 	begin_small(2, 0);
-	flood(refused_request);
+	flood(rejected_request);
 	recovers();
 }
 
-static void gpe_backlog_full__groups_without_end(void **state)
+static void gpe_backlog_full__unbounded_groups(void **state)
 {
 	(void)state;
 	begin_small(0, 1);
@@ -500,7 +500,7 @@ int main(void)
 		cmocka_unit_test(gpe_epoch_close__empties_the_early_list),
 		cmocka_unit_test(gpe_stream_drain__cut_names_half_a_message),
 		cmocka_unit_test(gpe_dir_refused__internal_error_number),
-		cmocka_unit_test(gpe_log_locals__member_is_let_in_as_a_client),
+		cmocka_unit_test(gpe_log_locals__member_is_admitted_as_client),
 		cmocka_unit_test(gpe_snapshot_load__names_the_newcomer),
 		cmocka_unit_test(gpe_some_find__member_is_listed_twice),
 		cmocka_unit_test(gpe_proposer_rx_promise__voter_had_no_path),
@@ -509,9 +509,8 @@ int main(void)
 		cmocka_unit_test(gpe_backlog_full__items_are_never_stable),
 		cmocka_unit_test(
 			gpe_backlog_full__messages_are_never_deliverable),
-		cmocka_unit_test(
-			gpe_backlog_full__refusals_are_never_confirmed),
-		cmocka_unit_test(gpe_backlog_full__groups_without_end),
+		cmocka_unit_test(gpe_backlog_full__rejects_are_never_acked),
+		cmocka_unit_test(gpe_backlog_full__unbounded_groups),
 		cmocka_unit_test(gpe_backlog_full__views_are_never_finished),
 		cmocka_unit_test(
 			gpe_backlog_full__own_messages_are_never_ordered),

@@ -9,7 +9,7 @@
 
 struct play {
 	struct u_net *net;
-	u32 who;		/* the node whose allocation fails */
+	u32 victim; /* the node whose allocation fails */
 	long nr;		/* index of that allocation, 0: none */
 	struct u_sock *s[4];	/* of nodes 0, 1, 2, and a second group's */
 	u64 tag;
@@ -82,13 +82,13 @@ static void burst(struct play *p, u32 mask)
 static void scenario(struct play *p)
 {
 	struct u_net *net = p->net;
-	u32 i, dead = p->who == 2 ? 1 : 2;
+	u32 i, dead = p->victim == 2 ? 1 : 2;
 
 	for (i = 0; i < 3; i++)
 		p->s[i] = join(p, i, "first");
 	u_wait(net, all_in(p, 7, 3), 20000);
 	burst(p, 7);
-	p->s[3] = join(p, p->who, "second");
+	p->s[3] = join(p, p->victim, "second");
 	burst(p, 7);
 	u_leave(net, p->s[3]);
 	u_wait(net, !p->s[3]->bound, 20000);
@@ -100,9 +100,9 @@ static void scenario(struct play *p)
 	p->s[dead] = join(p, dead, "first");
 	u_wait(net, all_in(p, 7, 3), 30000);
 	burst(p, 7);
-	u_isolate(net, p->who, true);
+	u_isolate(net, p->victim, true);
 	u_run(net, 1500 * U_MS);
-	u_isolate(net, p->who, false);
+	u_isolate(net, p->victim, false);
 	u_wait(net, all_in(p, 7, 3), 30000);
 	burst(p, 7);
 }
@@ -128,32 +128,32 @@ static void settle(struct play *p)
 }
 
 /* Run with allocation @nr failing. Return false if there are fewer allocations. */
-static bool play(u32 who, long nr)
+static bool play(u32 victim, long nr)
 {
-	struct play p = { .who = who, .nr = nr };
+	struct play p = { .victim = victim, .nr = nr };
 	bool failed;
 	u32 i;
 
 	p.net = u_new(3);
 	for (i = 0; i < 3; i++) {
 		u_start(p.net, i);
-		p.net->node[i].fail_in = i == who ? nr : 0;
+		p.net->node[i].fail_in = i == victim ? nr : 0;
 	}
 	u_wait(p.net, u_one_view(p.net, 7), 20000);
 	scenario(&p);
 	settle(&p);
-	failed = p.net->node[who].failed;
+	failed = p.net->node[victim].failed;
 	u_free(p.net);
 	return failed;
 }
 
-static void each(u32 who)
+static void each(u32 victim)
 {
 	long nr;
 
-	for (nr = 1; play(who, nr); nr++)
+	for (nr = 1; play(victim, nr); nr++)
 		;
-	printf("rank %u: %ld allocations failed, one at a time\n", who,
+	printf("rank %u: %ld allocations failed, one at a time\n", victim,
 	       nr - 1);
 	assert_true(nr > 100);
 }
@@ -199,15 +199,15 @@ static void gpe_alloc__each_fails_once_alone(void **state)
  * Fail all allocations for @ms from @from_ms on. Return false if the scenario
  * ends before that.
  */
-static bool shortage(u32 who, u64 from_ms, u64 ms, bool cells)
+static bool shortage(u32 victim, u64 from_ms, u64 ms, bool cells)
 {
-	struct play p = { .who = who, .nr = from_ms };
+	struct play p = { .victim = victim, .nr = from_ms };
 	struct u_node *n;
 	bool reached;
 	u32 i;
 
 	p.net = u_new(3);
-	n = &p.net->node[who];
+	n = &p.net->node[victim];
 	for (i = 0; i < 3; i++)
 		u_start(p.net, i);
 	n->short_from = p.net->now + from_ms * U_MS;
@@ -223,11 +223,11 @@ static bool shortage(u32 who, u64 from_ms, u64 ms, bool cells)
 
 static void shortages(bool cells)
 {
-	u32 who;
+	u32 victim;
 	u64 at;
 
-	for (who = 0; who < 3; who++)
-		for (at = 900; shortage(who, at, 60, cells); at += 17)
+	for (victim = 0; victim < 3; victim++)
+		for (at = 900; shortage(victim, at, 60, cells); at += 17)
 			;
 }
 
@@ -243,7 +243,7 @@ static void gpe_pool_add__no_cells_for_a_while(void **state)
 	shortages(true);
 }
 
-static void gpe_alloc__each_fails_once_at_rank_0(void **state)
+static void gpe_alloc__each_fails_once_at_coordinator(void **state)
 {
 	(void)state;
 	each(0);
@@ -329,7 +329,7 @@ int main(void)
 		cmocka_unit_test(gpe_buf_from_packet__fails_for_a_while),
 		cmocka_unit_test(gpe_dir_pump__without_cells_is_no_loop),
 		cmocka_unit_test(gpe_alloc__each_fails_once_alone),
-		cmocka_unit_test(gpe_alloc__each_fails_once_at_rank_0),
+		cmocka_unit_test(gpe_alloc__each_fails_once_at_coordinator),
 		cmocka_unit_test(gpe_alloc__each_fails_once_at_rank_1),
 		cmocka_unit_test(gpe_alloc__each_fails_once_at_rank_2),
 		cmocka_unit_test(gpe_alloc__none_for_a_while),

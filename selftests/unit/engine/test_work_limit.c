@@ -2,21 +2,21 @@
 /* The work of one step is bounded, however much is queued for a large group. */
 #include "lib/cluster.h"
 
-enum { CROWD = 300 };
+enum { LARGE = 300 };
 
-static struct u_sock *member[CROWD];
+static struct u_sock *member[LARGE];
 
 /* Create group "g" with LARGE members on node 1 and @first on node 0. */
-static struct u_net *crowd(u8 share, struct u_sock **first)
+static struct u_net *large_group(u8 xfer_flags, struct u_sock **first)
 {
 	struct u_net *net = u_cluster(2);
 	u32 i;
 
 	*first = u_member(net, 0, "g");
-	net->xfer_flags = share;
-	for (i = 0; i < CROWD; i++)
+	net->xfer_flags = xfer_flags;
+	for (i = 0; i < LARGE; i++)
 		member[i] = u_join(net, 1, "g");
-	u_wait(net, u_members(*first) == CROWD + 1, 2000);
+	u_wait(net, u_members(*first) == LARGE + 1, 2000);
 	return net;
 }
 
@@ -37,7 +37,7 @@ static void steps_were_short(struct u_net *net)
 
 	for (i = 0; i < 2; i++)
 		assert_in_range(net->node[i].max_work, 0,
-				GPE_STEP_WORK + 2 * CROWD);
+				GPE_STEP_WORK + 2 * LARGE);
 	assert_true(net->node[1].max_work >= GPE_STEP_WORK);
 	u_free(net);
 }
@@ -45,7 +45,7 @@ static void steps_were_short(struct u_net *net)
 static void gpe_deliver__a_burst_takes_several_steps(void **state)
 {
 	struct u_sock *from;
-	struct u_net *net = crowd(0, &from);
+	struct u_net *net = large_group(0, &from);
 	u32 i;
 
 	(void)state;
@@ -54,14 +54,14 @@ static void gpe_deliver__a_burst_takes_several_steps(void **state)
 	for (i = 0; i < 40; i++)
 		assert_int_equal(u_send(net, from, GPE_FIFO, 8, i), 0);
 	pile_up(net);
-	u_wait(net, u_msgs(member[CROWD - 1]) == 40, 1000);
+	u_wait(net, u_msgs(member[LARGE - 1]) == 40, 1000);
 	steps_were_short(net);
 }
 
 static void gpe_log_apply_stream__changes_take_several_steps(void **state)
 {
 	struct u_sock *first;
-	struct u_net *net = crowd(0, &first);
+	struct u_net *net = large_group(0, &first);
 	u32 i;
 
 	(void)state;
@@ -72,7 +72,7 @@ static void gpe_log_apply_stream__changes_take_several_steps(void **state)
 		u_run(net, 3 * U_MS);
 	}
 	pile_up(net);
-	u_wait(net, u_members(member[0]) == CROWD + 17, 1000);
+	u_wait(net, u_members(member[0]) == LARGE + 17, 1000);
 	steps_were_short(net);
 }
 
@@ -80,17 +80,17 @@ static void gpe_log_apply_stream__changes_take_several_steps(void **state)
 static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 {
 	struct u_sock *first;
-	struct u_net *net = crowd(GPE_XFER_RECEIVE, &first);
-	struct gpe_request stranger = { .port = 9999 };
-	struct gpe_node *rank0 = net->node[0].engine;
-	struct gpe_group *grp = gpe_group_by_name(&rank0->ctx, "g");
+	struct u_net *net = large_group(GPE_XFER_RECEIVE, &first);
+	struct gpe_request non_member = { .port = 9999 };
+	struct gpe_node *coordinator = net->node[0].engine;
+	struct gpe_group *grp = gpe_group_by_name(&coordinator->ctx, "g");
 	u32 i;
 
 	(void)state;
-	u_wait(net, u_recs(member[CROWD - 1], GPE_REC_XFER) >= CROWD, 3000);
+	u_wait(net, u_recs(member[LARGE - 1], GPE_REC_XFER) >= LARGE, 3000);
 	/* Requests of non-members are ignored: nothing would ever remove them. */
-	assert_true(gpe_donor_request(rank0, grp, 1, &stranger));
-	for (i = 1; i < CROWD; i++)
+	assert_true(gpe_donor_request(coordinator, grp, 1, &non_member));
+	for (i = 1; i < LARGE; i++)
 		u_leave(net, member[i]);
 	u_wait(net, u_members(first) == 2, 3000);
 	assert_true(list_empty(&grp->xfer->reqs));

@@ -75,12 +75,12 @@ static void gpe_credit_rx_request__serial_wraps(void **state)
 }
 
 /* Request a mode change as user @uid, or withdraw the request if @mask is 0. */
-static void ask_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 what)
+static void request_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 mask)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
 	ev.perm.handle = &s->local;
-	ev.perm.mask = what;
+	ev.perm.mask = mask;
 	ev.perm.to.mode = 0600;
 	ev.perm.uid = uid;
 	u_event(net, s->node->index, &ev);
@@ -95,22 +95,22 @@ static void stale_reply(struct u_net *net, struct u_sock *s,
 			struct u_sock *other, u32 n)
 {
 	struct gpe_ctx *ctx = &s->node->engine->ctx;
-	const struct gpe_node *leader = net->node[0].engine;
-	u64 written = leader->dir.log_out;
+	const struct gpe_node *coordinator = net->node[0].engine;
+	u64 written = coordinator->dir.log_out;
 
-	ask_mode(net, s, s->node->index, GPE_PERM_MODE);
-	u_wait(net, leader->dir.log_out > written, 100);
-	ask_mode(net, s, 0, 0);
+	request_mode(net, s, s->node->index, GPE_PERM_MODE);
+	u_wait(net, coordinator->dir.log_out > written, 100);
+	request_mode(net, s, 0, 0);
 	ctx->state = GPE_ST_WEDGED;
 	while (n--) {
-		ask_mode(net, other, 9, GPE_PERM_MODE);
-		ask_mode(net, other, 0, 0);
+		request_mode(net, other, 9, GPE_PERM_MODE);
+		request_mode(net, other, 0, 0);
 	}
 	ctx->state = GPE_ST_NORMAL;
-	ask_mode(net, s, 9, GPE_PERM_MODE);
+	request_mode(net, s, 9, GPE_PERM_MODE);
 	assert_false(u_until(net, !gpe_perm_result(s->local), 200));
 	assert_int_equal(gpe_perm_result(s->local), -EPERM);
-	ask_mode(net, s, 0, 0);
+	request_mode(net, s, 0, 0);
 }
 
 static void gpe_perm_submit__serial_wraps(void **state)

@@ -26,39 +26,39 @@ static bool is_data(const struct gpe_shim_buf *buf, bool dir)
 	       !(buf->data[GPE_WIRE_HDR + 25] & 1) == !dir;
 }
 
-static struct w_pkt kept;
+static struct w_pkt saved;
 
 /* Drop the data of node @filter_arg, but save the packet to rank 1 for replay. */
-static void keep_back(struct u_net *n, u32 from, u32 to,
-		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void drop_and_save(struct u_net *n, u32 from, u32 to,
+			  const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	if (from != n->filter_arg || !is_data(buf, false))
 		return;
 	fate->copies = 0;
 	if (to == r[1]) {
-		assert_true(buf->len <= sizeof(kept.p));
-		memcpy(kept.p, buf->data, buf->len);
-		kept.len = buf->len;
+		assert_true(buf->len <= sizeof(saved.p));
+		memcpy(saved.p, buf->data, buf->len);
+		saved.len = buf->len;
 	}
 }
 
-static void gpe_rx_allowed__late_data_is_not_taken_in(void **state)
+static void gpe_rx_allowed__late_data_is_dropped(void **state)
 {
 	u64 was;
 	u32 i;
 
 	(void)state;
 	members(4);
-	net->filter = keep_back;
+	net->filter = drop_and_save;
 	net->filter_arg = r[3];
 	u_push(net, s[r[3]], GPE_FIFO, 50, 1);
 	u_run(net, U_MS);
-	assert_true(kept.len > 0);
+	assert_true(saved.len > 0);
 	net->filter = NULL;
 	u_kill(net, r[3]);
 	u_wait(net, u_state_is(net, r[1], GPE_ST_WEDGED), 2000);
 	was = u_count(net, r[1], GPE_CNT_DROP_WEDGED);
-	u_inject(net, r[1], r[3], kept.p, kept.len);
+	u_inject(net, r[1], r[3], saved.p, saved.len);
 	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_WEDGED) - was, 1);
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[r[i]]) == 3, 2000);
@@ -68,7 +68,7 @@ static void gpe_rx_allowed__late_data_is_not_taken_in(void **state)
 	/* The packet is dropped in the new epoch as well. */
 	was = u_count(net, r[1], GPE_CNT_DROP_INC) +
 	      u_count(net, r[1], GPE_CNT_DROP_EPOCH);
-	u_inject(net, r[1], r[3], kept.p, kept.len);
+	u_inject(net, r[1], r[3], saved.p, saved.len);
 	assert_int_equal(u_count(net, r[1], GPE_CNT_DROP_INC) +
 			 u_count(net, r[1], GPE_CNT_DROP_EPOCH) - was, 1);
 	u_check(net);
@@ -264,7 +264,7 @@ static struct gpe_view *latest(u32 rank, const char *name)
  */
 static void gpe_mark_lost__unknown_to_a_node_that_is_behind(void **state)
 {
-	struct u_sock *old, *dead, *fresh;
+	struct u_sock *old, *dead, *joiner;
 
 	(void)state;
 	members(4);
@@ -274,25 +274,26 @@ static void gpe_mark_lost__unknown_to_a_node_that_is_behind(void **state)
 	u_run(net, 200 * U_MS);
 	net->filter = no_log_no_data;
 	u_push(net, dead, GPE_FIFO, 50, 1);
-	fresh = u_join(net, r[3], "h");
+	joiner = u_join(net, r[3], "h");
 	u_wait(net, latest(2, "h")->n == 3, 100);
 	u_push(net, dead, GPE_FIFO, 50, 2);
 	u_run(net, 5 * U_MS);
 	assert_int_equal(latest(1, "h")->n, 2);
 	u_kill(net, r[2]);
-	u_wait(net, u_members(fresh) == 2 &&
-		    u_last_view(fresh)->view->n_left == 1, 3000);
+	u_wait(net,
+	       u_members(joiner) == 2 && u_last_view(joiner)->view->n_left == 1,
+	       3000);
 	u_wait(net, u_members(old) == 2 &&
 		    u_last_view(old)->view->n_left == 1, 1000);
 	assert_int_equal(u_msgs(old), 0);
-	assert_int_equal(u_msgs(fresh), 0);
+	assert_int_equal(u_msgs(joiner), 0);
 	u_check(net);
 	u_free(net);
 }
 
 /* Deliver the data of rank 4 to rank 3 only, except for the log and repairs. */
-static void two_alone(struct u_net *n, u32 from, u32 to,
-		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void to_rank3_only(struct u_net *n, u32 from, u32 to,
+			  const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)n;
 	if (from == r[4] && to != r[3] && is_data(buf, false) &&
@@ -301,26 +302,26 @@ static void two_alone(struct u_net *n, u32 from, u32 to,
 }
 
 /* Send a query that only @responder receives. */
-static void ask(struct u_sock **old, struct u_sock **answers)
+static void send_query(struct u_sock **old, struct u_sock **responder)
 {
-	struct u_sock *asks;
+	struct u_sock *requester;
 
 	members(5);
 	*old = u_member(net, r[1], "h");
-	*answers = u_member(net, r[3], "h");
-	asks = u_member(net, r[4], "h");
+	*responder = u_member(net, r[3], "h");
+	requester = u_member(net, r[4], "h");
 	u_wait(net, u_members(*old) == 3, 1000);
 	u_run(net, 200 * U_MS);
-	net->filter = two_alone;
-	u_push(net, asks, GPE_CAUSAL, 50, 1);
-	u_wait(net, u_msgs(*answers) == 1, 100);
+	net->filter = to_rank3_only;
+	u_push(net, requester, GPE_CAUSAL, 50, 1);
+	u_wait(net, u_msgs(*responder) == 1, 100);
 }
 
 /*
  * Crash both nodes that have the query. Check that @old ends up in a view of
  * @left members without having delivered a message.
  */
-static void nobody_has_it(struct u_sock *old, u32 left)
+static void lose_query(struct u_sock *old, u32 left)
 {
 	u_run(net, 5 * U_MS);
 	u_kill(net, r[3]);
@@ -334,18 +335,18 @@ static void nobody_has_it(struct u_sock *old, u32 left)
  * sender arrive. The query, from the previous view, is lost, which a new member
  * cannot detect by itself.
  */
-static void gpe_marks_lost__answer_without_its_question(void **state)
+static void gpe_marks_lost__reply_without_its_query(void **state)
 {
-	struct u_sock *old, *answers, *fresh;
+	struct u_sock *old, *responder, *joiner;
 
 	(void)state;
-	ask(&old, &answers);
-	fresh = u_join(net, r[2], "h");
+	send_query(&old, &responder);
+	joiner = u_join(net, r[2], "h");
 	u_wait(net, latest(3, "h")->n == 4, 100);
-	u_push(net, answers, GPE_CAUSAL, 50, 2);
-	nobody_has_it(old, 2);
-	u_wait(net, u_members(fresh) == 2, 1000);
-	assert_int_equal(u_msgs(fresh), 0);
+	u_push(net, responder, GPE_CAUSAL, 50, 2);
+	lose_query(old, 2);
+	u_wait(net, u_members(joiner) == 2, 1000);
+	assert_int_equal(u_msgs(joiner), 0);
 	u_check(net);
 	u_free(net);
 }
@@ -354,20 +355,20 @@ static void gpe_marks_lost__answer_without_its_question(void **state)
  * As above, with more joins on the same nodes than a group has marker
  * dependencies. Messages sent after the first join are void as well.
  */
-static void gpe_marks_lost__more_changes_than_remembered(void **state)
+static void gpe_marks_lost__more_views_than_deps(void **state)
 {
-	struct u_sock *old, *answers;
+	struct u_sock *old, *responder;
 	u32 i;
 
 	(void)state;
-	ask(&old, &answers);
-	u_push(net, answers, GPE_CAUSAL, 50, 2);
+	send_query(&old, &responder);
+	u_push(net, responder, GPE_CAUSAL, 50, 2);
 	for (i = 0; i <= GPE_MARKER_DEPS; i++) {
 		u_join(net, r[1], "h");
 		u_wait(net, latest(3, "h")->n == 4 + i, 100);
-		u_push(net, answers, GPE_CAUSAL, 50, 3 + i);
+		u_push(net, responder, GPE_CAUSAL, 50, 3 + i);
 	}
-	nobody_has_it(old, 2 + GPE_MARKER_DEPS);
+	lose_query(old, 2 + GPE_MARKER_DEPS);
 	u_check(net);
 	u_free(net);
 }
@@ -379,26 +380,26 @@ static void gpe_marks_lost__more_changes_than_remembered(void **state)
  */
 static void gpe_marker_deps_add__senders_wait(void **state)
 {
-	struct u_sock *old, *answers;
+	struct u_sock *old, *responder;
 	u32 dies, i;
 
 	(void)state;
 	gpe_shim_hist = 2;
 	for (dies = 0; dies < 2; dies++) {
-		ask(&old, &answers);
+		send_query(&old, &responder);
 		for (i = 0; i < 3; i++) {
-			u_push(net, answers, GPE_CAUSAL, 50, 2 + i);
+			u_push(net, responder, GPE_CAUSAL, 50, 2 + i);
 			u_join(net, r[i ? 0 : 2], "h");
 			u_wait(net, latest(3, "h")->n == 4 + i, 100);
 		}
-		assert_int_equal(u_send(net, answers, GPE_CAUSAL, 50, 5),
+		assert_int_equal(u_send(net, responder, GPE_CAUSAL, 50, 5),
 				 -EAGAIN);
-		assert_int_equal(answers->block, GPE_BLOCK_VIEW);
+		assert_int_equal(responder->block, GPE_BLOCK_VIEW);
 		if (dies) {
-			nobody_has_it(old, 4);
+			lose_query(old, 4);
 		} else {
 			net->filter = NULL;
-			u_push(net, answers, GPE_CAUSAL, 50, 5);
+			u_push(net, responder, GPE_CAUSAL, 50, 5);
 			u_wait(net, u_msgs(old) == 5, 1000);
 		}
 		u_check(net);
@@ -410,13 +411,13 @@ static void gpe_marker_deps_add__senders_wait(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_marks_lost__answer_without_its_question),
-		cmocka_unit_test(gpe_marks_lost__more_changes_than_remembered),
+		cmocka_unit_test(gpe_marks_lost__reply_without_its_query),
+		cmocka_unit_test(gpe_marks_lost__more_views_than_deps),
 		cmocka_unit_test(gpe_marker_deps_add__senders_wait),
 		cmocka_unit_test(
 			gpe_mark_lost__unknown_to_a_node_that_is_behind),
 		cmocka_unit_test(gpe_cut_set__fetched_for_another_proposal),
-		cmocka_unit_test(gpe_rx_allowed__late_data_is_not_taken_in),
+		cmocka_unit_test(gpe_rx_allowed__late_data_is_dropped),
 		cmocka_unit_test(gpe_stream_drain__log_comes_with_the_cut),
 		cmocka_unit_test(
 			gpe_cut_fetch__fetched_from_the_holder_under_loss),

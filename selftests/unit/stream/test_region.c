@@ -127,13 +127,13 @@ static void gpe_region_append__all_sizes_under_loss(void **state)
 	sizes_with(drop_some, 20);
 }
 
-static void gpe_region_append__all_sizes_shuffled(void **state)
+static void gpe_region_append__all_sizes_reordered(void **state)
 {
 	(void)state;
 	sizes_with(shuffle, 10);
 }
 
-static void gpe_region_timer__last_item_lost(void **state)
+static void gpe_region_timer__tail_loss(void **state)
 {
 	struct u_net *net = three();
 	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
@@ -150,7 +150,7 @@ static void gpe_region_timer__last_item_lost(void **state)
 	u_free(net);
 }
 
-static void gpe_region_rx_ack__repair_goes_to_the_node_that_asks(void **state)
+static void gpe_region_rx_ack__retransmit_is_unicast(void **state)
 {
 	struct u_net *net = three();
 	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS), began;
@@ -246,7 +246,7 @@ static void gpe_region_has_window__marker_of_another_group(void **state)
 	u_free(net);
 }
 
-static void gpe_region_has_window__empty_window_takes_the_largest(void **state)
+static void gpe_region_has_window__empty_window_fits_max_message(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct u_sock *a, *b;
@@ -269,7 +269,7 @@ static void gpe_region_has_window__empty_window_takes_the_largest(void **state)
 }
 
 /* Idle streams need neither timers nor packets; only the failure detector sends. */
-static void gpe_region_timer__settled_streams_cost_nothing(void **state)
+static void gpe_region_timer__idle_streams_cost_nothing(void **state)
 {
 	struct u_net *net = three();
 	struct gpe_region *rgn;
@@ -323,12 +323,12 @@ static void data_to(struct u_net *net, u32 to, u32 from, u64 mask, u64 base,
 	u_inject(net, to, from, w.p, w.len);
 }
 
-static void gpe_region_rx_data__strangers_are_dropped(void **state)
+static void gpe_region_rx_data__invalid_packets_are_dropped(void **state)
 {
 	struct u_net *net = three();
 	u64 region = u_count(net, 0, GPE_CNT_DROP_REGION);
 	u64 wedged = u_count(net, 0, GPE_CNT_DROP_WEDGED);
-	u64 place = u_count(net, 0, GPE_CNT_DROP_MISMATCH);
+	u64 mismatch = u_count(net, 0, GPE_CNT_DROP_MISMATCH);
 	u64 window = u_count(net, 0, GPE_CNT_DROP_WINDOW);
 
 	(void)state;
@@ -344,7 +344,7 @@ static void gpe_region_rx_data__strangers_are_dropped(void **state)
 	data_to(net, 0, 1, 7, GPE_WINDOW_RX + 5, 1, false, false, 0);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_WINDOW) - window, 1);
 	data_to(net, 0, 1, 7, 1, 1, true, false, 0);	/* message in the log region */
-	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MISMATCH) - place, 1);
+	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MISMATCH) - mismatch, 1);
 	u_free(net);
 }
 
@@ -379,7 +379,7 @@ static void gpe_region_rx_ack__items_that_were_not_sent(void **state)
  * A forged ACK makes the sender release an item that the preferred proposer
  * lacks. That node cannot complete the flush, so another node must propose.
  */
-static void gpe_flush_expired__leader_was_lied_about(void **state)
+static void gpe_flush_expired__forged_ack(void **state)
 {
 	struct u_net *net = three();
 	struct gpe_region *rgn;
@@ -464,7 +464,7 @@ static void gpe_wire_pad__large_messages_share_a_packet(void **state)
 }
 
 /* Send a message after @pause, and return true if it was corked. */
-static bool is_held(struct u_net *net, u64 pause, u32 len)
+static bool is_corked(struct u_net *net, u64 pause, u32 len)
 {
 	u64 was;
 
@@ -474,7 +474,7 @@ static bool is_held(struct u_net *net, u64 pause, u32 len)
 	return u_count(net, 0, GPE_CNT_TX_ITEMS) == was;
 }
 
-static void gpe_tx_cork__streaks_and_pauses(void **state)
+static void gpe_tx_cork__bursts_and_pauses(void **state)
 {
 	static const u32 sizes[] = { 64, 8000 };
 	struct u_net *net = three();
@@ -485,12 +485,12 @@ static void gpe_tx_cork__streaks_and_pauses(void **state)
 		u_run(net, 1000 * U_MS);
 		/* Sporadic messages are sent immediately. */
 		for (i = 0; i < 20; i++)
-			assert_false(is_held(net, U_MS, sizes[k]));
+			assert_false(is_corked(net, U_MS, sizes[k]));
 		for (i = 0; i < 2 * GPE_BURST; i++)
-			is_held(net, GPE_CORK_NS + 1, sizes[k]);
+			is_corked(net, GPE_CORK_NS + 1, sizes[k]);
 		/* A short pause does not end a burst; a long pause does. */
-		assert_true(is_held(net, 2 * U_MS, sizes[k]));
-		assert_false(is_held(net, 20 * U_MS, sizes[k]));
+		assert_true(is_corked(net, 2 * U_MS, sizes[k]));
+		assert_false(is_corked(net, 20 * U_MS, sizes[k]));
 	}
 	u_free(net);
 }
@@ -502,24 +502,23 @@ int main(void)
 			gpe_election_check_formation__one_to_five_nodes),
 		cmocka_unit_test(gpe_region_append__all_sizes),
 		cmocka_unit_test(gpe_region_append__all_sizes_under_loss),
-		cmocka_unit_test(gpe_region_append__all_sizes_shuffled),
+		cmocka_unit_test(gpe_region_append__all_sizes_reordered),
 		cmocka_unit_test(
 			gpe_region_has_window__full_window_blocks_and_wakes),
 		cmocka_unit_test(
 			gpe_region_has_window__marker_of_another_group),
 		cmocka_unit_test(
-			gpe_region_has_window__empty_window_takes_the_largest),
+			gpe_region_has_window__empty_window_fits_max_message),
 		cmocka_unit_test(gpe_region_rx_data__duplicates_are_counted),
-		cmocka_unit_test(gpe_region_rx_data__strangers_are_dropped),
 		cmocka_unit_test(
-			gpe_region_rx_ack__repair_goes_to_the_node_that_asks),
+			gpe_region_rx_data__invalid_packets_are_dropped),
+		cmocka_unit_test(gpe_region_rx_ack__retransmit_is_unicast),
 		cmocka_unit_test(gpe_region_rx_ack__items_that_were_not_sent),
-		cmocka_unit_test(gpe_region_timer__last_item_lost),
-		cmocka_unit_test(
-			gpe_region_timer__settled_streams_cost_nothing),
+		cmocka_unit_test(gpe_region_timer__tail_loss),
+		cmocka_unit_test(gpe_region_timer__idle_streams_cost_nothing),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
-		cmocka_unit_test(gpe_tx_cork__streaks_and_pauses),
-		cmocka_unit_test(gpe_flush_expired__leader_was_lied_about),
+		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
+		cmocka_unit_test(gpe_flush_expired__forged_ack),
 		cmocka_unit_test(gpe_rx__damaged_packets),
 	};
 

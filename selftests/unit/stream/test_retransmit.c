@@ -18,8 +18,8 @@ static struct u_net *cluster(u32 n)
 }
 
 /* Delay the next DATA packet of node 0 by @filter_arg ns. */
-static void late(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void delay_next(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)to;
 	if (from || buf->data[3] != GPE_PK_DATA)
@@ -42,8 +42,8 @@ static void count_acks(struct u_net *net, u32 from, u32 to,
 }
 
 /* Drop all DATA from node 0 to node 1. */
-static void hole(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+static void black_hole(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
 	if (!from && to == 1 && buf->data[3] == GPE_PK_DATA)
@@ -51,12 +51,12 @@ static void hole(struct u_net *net, u32 from, u32 to,
 }
 
 /* Delay the first of two messages by @ns, and return the retransmission count. */
-static u64 again_after(u64 ns)
+static u64 retransmits_after(u64 ns)
 {
 	struct u_net *net = cluster(3);
 	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
 
-	net->filter = late;
+	net->filter = delay_next;
 	net->filter_arg = ns;
 	u_push(net, s[0], GPE_FIFO, 100, 1);
 	u_push(net, s[0], GPE_FIFO, 100, 2);
@@ -68,14 +68,14 @@ static u64 again_after(u64 ns)
 	return was;
 }
 
-static void gpe_nack_due__overtaken_is_not_lost(void **state)
+static void gpe_nack_due__reordering_is_not_loss(void **state)
 {
 	(void)state;
-	assert_int_equal(again_after(GPE_REORDER_NS / 2), 0);
-	assert_int_equal(again_after(10 * U_MS), 1);
+	assert_int_equal(retransmits_after(GPE_REORDER_NS / 2), 0);
+	assert_int_equal(retransmits_after(10 * U_MS), 1);
 }
 
-static void gpe_nack_list__asks_in_one_packet(void **state)
+static void gpe_nack_list__one_nack_per_gap(void **state)
 {
 	struct u_net *net = cluster(3);
 
@@ -88,14 +88,14 @@ static void gpe_nack_list__asks_in_one_packet(void **state)
 	u_free(net);
 }
 
-static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
+static void gpe_rx_nacks__backoff_on_black_hole(void **state)
 {
 	struct u_net *net = cluster(3);
 	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS), sent;
 	u32 i;
 
 	(void)state;
-	net->filter = hole;
+	net->filter = black_hole;
 	for (i = 1; i <= 60; i++)
 		u_push(net, s[0], GPE_FIFO, 1000, i);
 	u_run(net, 2000 * U_MS);
@@ -111,7 +111,7 @@ static void gpe_rx_nacks__lost_for_good_is_sent_rarely(void **state)
 	u_free(net);
 }
 
-static void gpe_tx_items__one_receiver_is_no_repair(void **state)
+static void gpe_tx_items__single_receiver_is_no_retransmit(void **state)
 {
 	struct u_net *net = cluster(2);
 	u64 was = u_count(net, 0, GPE_CNT_TX_RETRANSMITS);
@@ -128,10 +128,11 @@ static void gpe_tx_items__one_receiver_is_no_repair(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_nack_due__overtaken_is_not_lost),
-		cmocka_unit_test(gpe_nack_list__asks_in_one_packet),
-		cmocka_unit_test(gpe_rx_nacks__lost_for_good_is_sent_rarely),
-		cmocka_unit_test(gpe_tx_items__one_receiver_is_no_repair),
+		cmocka_unit_test(gpe_nack_due__reordering_is_not_loss),
+		cmocka_unit_test(gpe_nack_list__one_nack_per_gap),
+		cmocka_unit_test(gpe_rx_nacks__backoff_on_black_hole),
+		cmocka_unit_test(
+			gpe_tx_items__single_receiver_is_no_retransmit),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

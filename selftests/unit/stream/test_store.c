@@ -118,7 +118,7 @@ static void gpe_stream_gaps__against_a_table(void **state)
 	(void)state;
 	for (round = 0; round < 2000; round++) {
 		struct gpe_range r[64];
-		bool here[80] = { false };
+		bool received[80] = { false };
 		u64 seq = 1, to;
 		u32 n, i;
 
@@ -132,12 +132,13 @@ static void gpe_stream_gaps__against_a_table(void **state)
 				if (have) {
 					add(seq, frags, have);
 					for (i = 0; i < frags; i++)
-						here[seq + i] = have >> i & 1;
+						received[seq + i] = have >> i &
+								    1;
 				}
 			}
 			seq += frags;
 		}
-		while (here[stream.cum + 1])
+		while (received[stream.cum + 1])
 			stream.cum++;
 		to = stream.cum + w_random(15);
 		n = gpe_stream_gaps(&stream, (&stream)->cum + 1, to, r, 64);
@@ -145,12 +146,12 @@ static void gpe_stream_gaps__against_a_table(void **state)
 			assert_true(r[i].from <= r[i].to);
 			assert_true(!i || r[i].from > r[i - 1].to + 1);
 			for (seq = r[i].from; seq <= r[i].to; seq++) {
-				assert_false(here[seq]);
-				here[seq] = true;
+				assert_false(received[seq]);
+				received[seq] = true;
 			}
 		}
 		for (seq = stream.cum + 1; seq <= to; seq++)
-			assert_true(here[seq]);
+			assert_true(received[seq]);
 		end();
 	}
 }

@@ -7,32 +7,32 @@
 
 #define BODY GPE_WIRE_HDR
 #define HEARD (BODY + 31)
-#define SEATS 44	/* offset of the nodes in a value */
+#define NODES 44 /* offset of the nodes in a value */
 
-static void beat_fill(struct w_pkt *w, u32 n)
+static void hb_fill(struct w_pkt *w, u32 n)
 {
-	struct gpe_pkt_hb beat = { .max_epoch = 1000,
-				   .nonce = 5,
-				   .votes = 1,
-				   .expected = 3,
-				   .view_votes = 2,
-				   .state = GPE_ST_WEDGED,
-				   .rank = 1,
-				   .flags = GPE_HBF_QUORATE,
-				   .n = n,
-				   .host = "db3.example" };
+	struct gpe_pkt_hb hb = { .max_epoch = 1000,
+				 .nonce = 5,
+				 .votes = 1,
+				 .expected = 3,
+				 .view_votes = 2,
+				 .state = GPE_ST_WEDGED,
+				 .rank = 1,
+				 .flags = GPE_HBF_QUORATE,
+				 .n = n,
+				 .host = "db3.example" };
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		beat.heard[i].id = i + 1;
-		beat.heard[i].inc = 100 + i;
+		hb.heard[i].id = i + 1;
+		hb.heard[i].inc = 100 + i;
 	}
 	w_open(w, GPE_PK_HB, 0);
-	w_close(w, gpe_control_hb(w->p + BODY, &beat), 0);
+	w_close(w, gpe_control_hb(w->p + BODY, &hb), 0);
 }
 
-static void view_fill(struct w_pkt *w, enum gpe_pkt_type type,
-		      const struct gpe_pkt_ballot *v)
+static void paxos_fill(struct w_pkt *w, enum gpe_pkt_type type,
+		       const struct gpe_pkt_ballot *v)
 {
 	w_open(w, type, 0);
 	w_close(w, gpe_control_ballot(w->p + BODY, v), 0);
@@ -41,7 +41,7 @@ static void view_fill(struct w_pkt *w, enum gpe_pkt_type type,
 static const u8 bytes[GPE_BLOB_PART + 1] = { 1, 2, 3 };
 
 /* Build a valid Paxos message of @type, PREPARE to PART. */
-static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
+static void paxos_valid(struct w_pkt *w, enum gpe_pkt_type type)
 {
 	struct gpe_pkt_ballot v = { .closing = 77, .ballot = { 9, 2 },
 				  .nonce = 0 };
@@ -73,7 +73,7 @@ static void view_good(struct w_pkt *w, enum gpe_pkt_type type)
 		v.len = 10;
 		v.part = bytes;
 	}
-	view_fill(w, type, &v);
+	paxos_fill(w, type, &v);
 }
 
 static void gpe_control_hb__round_trip(void **state)
@@ -84,7 +84,7 @@ static void gpe_control_hb__round_trip(void **state)
 
 	(void)state;
 	for (n = 0; n <= GPE_NODES_MAX; n++) {
-		beat_fill(&w, n);
+		hb_fill(&w, n);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(b->max_epoch, 1000);
 		assert_int_equal(b->nonce, 5);
@@ -103,7 +103,7 @@ static void gpe_control_hb__round_trip(void **state)
 	}
 }
 
-static void gpe_control_decode__beat_ranges(void **state)
+static void gpe_control_decode__heartbeat_ranges(void **state)
 {
 	static const struct w_case cases[] = {
 		{ BODY, 8, 0, 1 }, /* max_epoch */
@@ -149,7 +149,7 @@ static void gpe_control_decode__beat_ranges(void **state)
 	struct w_pkt w;
 
 	(void)state;
-	beat_fill(&w, 2);
+	hb_fill(&w, 2);
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
@@ -158,7 +158,7 @@ static int host_decode(u32 n)
 {
 	struct w_pkt w;
 
-	beat_fill(&w, 0);
+	hb_fill(&w, 0);
 	memset(w.p + HEARD, 'a', n);
 	w.p[HEARD - 1] = n;
 	w.hdr_len = HEARD;
@@ -240,7 +240,7 @@ static void gpe_control_ballot__round_trip(void **state)
 	struct w_pkt w;
 
 	(void)state;
-	view_fill(&w, GPE_PK_PART, &v);
+	paxos_fill(&w, GPE_PK_PART, &v);
 	assert_true(w.hdr_len <= GPE_HDR_MAX);
 	assert_int_equal(w_decode(&w), 0);
 	assert_true(o->closing == v.closing && o->nonce == v.nonce &&
@@ -252,13 +252,13 @@ static void gpe_control_ballot__round_trip(void **state)
 	assert_int_equal(o->off, v.off);
 	assert_int_equal(o->len, GPE_BLOB_PART);
 	assert_memory_equal(o->part, bytes, GPE_BLOB_PART);
-	view_good(&w, GPE_PK_GET);
+	paxos_valid(&w, GPE_PK_GET);
 	assert_int_equal(w_decode(&w), 0);
 	assert_int_equal(o->parts, 0x81);
 	assert_int_equal(o->off, 2 * GPE_BLOB_PART);
 }
 
-static void gpe_control_decode__view_ranges(void **state)
+static void gpe_control_decode__paxos_ranges(void **state)
 {
 	static const struct w_case cases[] = {
 		{ BODY, 8, 0, 1 },			/* closing */
@@ -291,7 +291,7 @@ static void gpe_control_decode__view_ranges(void **state)
 	for (type = GPE_PK_PREPARE; type <= GPE_PK_PART; type++) {
 		u32 i;
 
-		view_good(&w, type);
+		paxos_valid(&w, type);
 		assert_int_equal(w_decode(&w), 0);
 		/* These fields are invalid with or without a blob part. */
 		for (i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -313,7 +313,7 @@ static void gpe_control_decode__fields_of_other_types(void **state)
 
 	(void)state;
 	for (type = GPE_PK_PREPARE; type <= GPE_PK_PART; type++) {
-		view_good(&w, type);
+		paxos_valid(&w, type);
 		/* Only GET has a mask of requested parts. */
 		w.p[BODY + 24] = type == GPE_PK_GET ? 0 : 1;
 		assert_int_not_equal(w_decode(&w), 0);
@@ -321,59 +321,59 @@ static void gpe_control_decode__fields_of_other_types(void **state)
 		 * The blob kind must match the type; GET and PART accept any
 		 * but 0.
 		 */
-		view_good(&w, type);
+		paxos_valid(&w, type);
 		if (type == GPE_PK_GET || type == GPE_PK_PART)
 			w.p[BODY + 20] = 0;
 		else
 			w.p[BODY + 20] = GPE_BK_DIR;
 		assert_int_not_equal(w_decode(&w), 0);
-		view_good(&w, type);
+		paxos_valid(&w, type);
 		w.p[BODY + 21] = GPE_VF_NAK | GPE_VF_DONE;
 		assert_int_not_equal(w_decode(&w), 0);
 	}
 }
 
-static void gpe_control_decode__answers_without_a_part(void **state)
+static void gpe_control_decode__replies_without_a_part(void **state)
 {
 	struct gpe_pkt_ballot v = { .closing = 5, .ballot = { 1, 1 },
 				  .flags = GPE_VF_NAK, .nonce = 7 };
 	struct w_pkt w;
 
 	(void)state;
-	view_fill(&w, GPE_PK_PROMISE, &v);
+	paxos_fill(&w, GPE_PK_PROMISE, &v);
 	assert_int_equal(w_decode(&w), 0);
 	assert_int_equal(w_out.view.nonce, 7);
 	v.total = 1;
-	view_fill(&w, GPE_PK_PROMISE, &v);
+	paxos_fill(&w, GPE_PK_PROMISE, &v);
 	assert_int_not_equal(w_decode(&w), 0);
 
 	v.total = 0;
 	v.flags = GPE_VF_DONE;
-	view_fill(&w, GPE_PK_READY, &v);
+	paxos_fill(&w, GPE_PK_READY, &v);
 	assert_int_equal(w_decode(&w), 0);
-	view_fill(&w, GPE_PK_ACCEPTED, &v);
+	paxos_fill(&w, GPE_PK_ACCEPTED, &v);
 	assert_int_not_equal(w_decode(&w), 0);
 
 	v.flags = GPE_VF_GONE;
 	v.kind = GPE_BK_DECISION;
 	v.ballot.id = 0;
-	view_fill(&w, GPE_PK_PART, &v);
+	paxos_fill(&w, GPE_PK_PART, &v);
 	assert_int_equal(w_decode(&w), 0);
 	v.kind = GPE_BK_DIR;
-	view_fill(&w, GPE_PK_PART, &v);
+	paxos_fill(&w, GPE_PK_PART, &v);
 	assert_int_not_equal(w_decode(&w), 0);
 
 	/* A decision can be requested without knowing its ballot. */
 	v.kind = GPE_BK_DECISION;
 	v.flags = 0;
 	v.parts = 1;
-	view_fill(&w, GPE_PK_GET, &v);
+	paxos_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
 	v.off = GPE_BLOB_MAX / GPE_BLOB_PART * GPE_BLOB_PART;
-	view_fill(&w, GPE_PK_GET, &v);
+	paxos_fill(&w, GPE_PK_GET, &v);
 	assert_int_equal(w_decode(&w), 0);
 	v.off += GPE_BLOB_PART;
-	view_fill(&w, GPE_PK_GET, &v);
+	paxos_fill(&w, GPE_PK_GET, &v);
 	assert_int_not_equal(w_decode(&w), 0);
 }
 
@@ -383,7 +383,7 @@ static void gpe_control_decode__truncated(void **state)
 	struct w_pkt w;
 
 	(void)state;
-	beat_fill(&w, 3);
+	hb_fill(&w, 3);
 	w_truncate(&w);
 	small_fill(&w, GPE_PK_PROBE);
 	w_truncate(&w);
@@ -392,7 +392,7 @@ static void gpe_control_decode__truncated(void **state)
 	small_fill(&w, GPE_PK_REFUSE);
 	w_truncate(&w);
 	for (type = GPE_PK_PREPARE; type <= GPE_PK_PART; type++) {
-		view_good(&w, type);
+		paxos_valid(&w, type);
 		w_truncate(&w);
 	}
 }
@@ -403,11 +403,11 @@ static void gpe_control_decode__random_bytes(void **state)
 	struct w_pkt w;
 
 	(void)state;
-	beat_fill(&w, 3);
+	hb_fill(&w, 3);
 	w_fuzz(&w, 20000);
 	for (type = GPE_PK_HB; type <= GPE_PK_PART; type++) {
 		if (type >= GPE_PK_PREPARE)
-			view_good(&w, type);
+			paxos_valid(&w, type);
 		else if (type > GPE_PK_HB)
 			small_fill(&w, type);
 		w_fuzz(&w, 8000);
@@ -558,23 +558,23 @@ static void gpe_value_get__malformed_head(void **state)
 	value_cases(p, len, cases, ARRAY_SIZE(cases));
 }
 
-static void gpe_value_get__malformed_seats(void **state)
+static void gpe_value_get__malformed_nodes(void **state)
 {
 	static const struct w_case cases[] = {
-		{ SEATS, 4, 0, 0 },		/* id */
-		{ SEATS, 4, 2, 0 },		/* duplicate id */
-		{ SEATS + 32, 4, 4, 0 },
-		{ SEATS + 4, 8, 0, 0 },		/* incarnation */
-		{ SEATS + 12, 1, 16, 1 },	/* votes */
-		{ SEATS + 12, 1, 17, 0 },
-		{ SEATS + 16 + 13, 1, 0, 0 },	/* old ranks ascend */
-		{ SEATS + 13, 1, 2, 0 },
-		{ SEATS + 13, 1, 3, 0 },
-		{ SEATS + 16 + 13, 1, 63, 0 },	/* holder does not survive */
-		{ SEATS + 16 + 13, 1, 64, 0 },
-		{ SEATS + 32 + 13, 1, 1, 0 },	/* newcomer with an old rank */
-		{ SEATS + 14, 1, 1, 0 },
-		{ SEATS + 15, 1, 1, 0 },
+		{ NODES, 4, 0, 0 }, /* id */
+		{ NODES, 4, 2, 0 }, /* duplicate id */
+		{ NODES + 32, 4, 4, 0 },
+		{ NODES + 4, 8, 0, 0 }, /* incarnation */
+		{ NODES + 12, 1, 16, 1 }, /* votes */
+		{ NODES + 12, 1, 17, 0 },
+		{ NODES + 16 + 13, 1, 0, 0 }, /* old ranks ascend */
+		{ NODES + 13, 1, 2, 0 },
+		{ NODES + 13, 1, 3, 0 },
+		{ NODES + 16 + 13, 1, 63, 0 }, /* holder does not survive */
+		{ NODES + 16 + 13, 1, 64, 0 },
+		{ NODES + 32 + 13, 1, 1, 0 }, /* newcomer with an old rank */
+		{ NODES + 14, 1, 1, 0 },
+		{ NODES + 15, 1, 1, 0 },
 	};
 	u8 p[512];
 	u32 len = value_fill(p);
@@ -585,7 +585,7 @@ static void gpe_value_get__malformed_seats(void **state)
 
 static void gpe_value_get__malformed_cuts(void **state)
 {
-	enum { CUT = SEATS + 3 * 16, LEN = GPE_CUT_LEN };
+	enum { CUT = NODES + 3 * 16, LEN = GPE_CUT_LEN };
 	static const struct w_case cases[] = {
 		{ CUT, 8, 0, 0 },		/* region without sender */
 		{ CUT, 8, 6, 0 },
@@ -797,17 +797,17 @@ int main(void)
 		cmocka_unit_test(gpe_control_probe__round_trip),
 		cmocka_unit_test(gpe_control_refuse__round_trip),
 		cmocka_unit_test(gpe_control_ballot__round_trip),
-		cmocka_unit_test(gpe_control_decode__beat_ranges),
-		cmocka_unit_test(gpe_control_decode__view_ranges),
+		cmocka_unit_test(gpe_control_decode__heartbeat_ranges),
+		cmocka_unit_test(gpe_control_decode__paxos_ranges),
 		cmocka_unit_test(gpe_control_decode__fields_of_other_types),
-		cmocka_unit_test(gpe_control_decode__answers_without_a_part),
+		cmocka_unit_test(gpe_control_decode__replies_without_a_part),
 		cmocka_unit_test(gpe_control_decode__truncated),
 		cmocka_unit_test(gpe_control_decode__random_bytes),
 		cmocka_unit_test(gpe_cut_cmp__order_of_streams),
 		cmocka_unit_test(gpe_value_get__round_trip),
 		cmocka_unit_test(gpe_value_get__formation),
 		cmocka_unit_test(gpe_value_get__malformed_head),
-		cmocka_unit_test(gpe_value_get__malformed_seats),
+		cmocka_unit_test(gpe_value_get__malformed_nodes),
 		cmocka_unit_test(gpe_value_get__malformed_cuts),
 		cmocka_unit_test(gpe_value_get__truncated),
 		cmocka_unit_test(gpe_value_get__no_memory),

@@ -184,7 +184,7 @@ static void gpe_wire_item__message_round_trip(void **state)
 	assert_memory_equal(d->item[2].inl, "\1\0\5", 3);
 }
 
-static void gpe_wire_item__to_one_round_trip(void **state)
+static void gpe_wire_item__unicast_round_trip(void **state)
 {
 	struct gpe_msg msg;
 	struct w_pkt w;
@@ -213,18 +213,18 @@ static void gpe_wire_item__to_one_round_trip(void **state)
 	assert_int_equal(w_decode(&w), BAD(MALFORMED));
 }
 
-static void gpe_wire_item__question_round_trip(void **state)
+static void gpe_wire_item__rpc_round_trip(void **state)
 {
 	struct gpe_msg msg;
 	struct w_pkt w;
-	u8 talk;
+	u8 rpc;
 	u32 n;
 
 	(void)state;
-	for (talk = GPE_RPC_QUERY; talk <= GPE_RPC_DECLINE; talk++) {
+	for (rpc = GPE_RPC_QUERY; rpc <= GPE_RPC_DECLINE; rpc++) {
 		msg_fill(&msg, GPE_IT_UNICAST);
 		msg.flags = GPE_MSG_RPC | GPE_MSG_OTHER_USER;
-		msg.rec.rpc = talk;
+		msg.rec.rpc = rpc;
 		msg.query_id = 0x51525354;
 		assert_int_equal(gpe_wire_item_len(&msg), 61);
 		w_open(&w, GPE_PK_DATA, 0);
@@ -234,7 +234,7 @@ static void gpe_wire_item__question_round_trip(void **state)
 		w_close(&w, n, 2000);
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(w_out.data.item[0].flags, msg.flags);
-		assert_int_equal(w_out.data.item[0].rpc, talk);
+		assert_int_equal(w_out.data.item[0].rpc, rpc);
 		assert_int_equal(w_out.data.item[0].query_id, 0x51525354);
 		assert_int_equal(w_out.data.item[0].level, GPE_TOTAL);
 		w_put(w.p + ITEM + 41, 4, 0);
@@ -490,7 +490,7 @@ static void gpe_wire_decode__control_items(void **state)
 	}
 }
 
-static void gpe_pkt_origin__told_apart(void **state)
+static void gpe_pkt_origin__classification(void **state)
 {
 	struct gpe_addr sender;
 	struct w_pkt w;
@@ -577,7 +577,7 @@ static void gpe_wire_decode__ack_ranges(void **state)
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
-static void gpe_wire_decode__most_ranges(void **state)
+static void gpe_wire_decode__max_nack_ranges(void **state)
 {
 	struct w_pkt w;
 	u32 i, n;
@@ -688,12 +688,12 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_wire_open__head),
-		cmocka_unit_test(gpe_pkt_origin__told_apart),
+		cmocka_unit_test(gpe_pkt_origin__classification),
 		cmocka_unit_test(gpe_wire_range__ack_round_trip),
 		cmocka_unit_test(gpe_wire_body__repair_round_trip),
 		cmocka_unit_test(gpe_wire_item__message_round_trip),
-		cmocka_unit_test(gpe_wire_item__to_one_round_trip),
-		cmocka_unit_test(gpe_wire_item__question_round_trip),
+		cmocka_unit_test(gpe_wire_item__unicast_round_trip),
+		cmocka_unit_test(gpe_wire_item__rpc_round_trip),
 		cmocka_unit_test(gpe_wire_item__vector_round_trip),
 		cmocka_unit_test(gpe_wire_decode__extension_ranges),
 		cmocka_unit_test(gpe_wire_decode__head_ranges),
@@ -703,7 +703,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_decode__fragments),
 		cmocka_unit_test(gpe_wire_decode__control_items),
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
-		cmocka_unit_test(gpe_wire_decode__most_ranges),
+		cmocka_unit_test(gpe_wire_decode__max_nack_ranges),
 		cmocka_unit_test(gpe_wire_decode__repair_ranges),
 		cmocka_unit_test(gpe_wire_decode__truncated),
 		cmocka_unit_test(gpe_wire_decode__payload_to_control),
