@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Rank 0 turns requests into changes of the log; see directory/log.c. */
+/* Log writing on the coordinator, with batching and rate limit; see directory/log.c. */
 #include "directory/batch.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -28,15 +28,12 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log)
 	log->change = ++node->dir.log_out;
 	msg->inl_len = gpe_log_encode(log, msg->inl);
 	gpe_region_append(&node->ctx, dir, msg);
-	/* Apply it now: the next change depends on it. */
+	/* Apply the entry now, since the next entry depends on its result. */
 	gpe_log_poll(node);
 	return true;
 }
 
-/*
- * Adds one member to a change, with the process @ident that it belongs to; NULL:
- * it leaves. False: the change is full.
- */
+/* Add @member to @entry; @ident is NULL for a leave. Return false if @entry is full. */
 static bool gpe_batch_put(struct gpe_log_entry *log, struct gpe_port_range one,
 			  const u8 *ident)
 {
@@ -57,8 +54,8 @@ static bool gpe_batch_put(struct gpe_log_entry *log, struct gpe_port_range one,
 		    run->extra == U8_MAX)
 			continue;
 		/*
-		 * Ports that follow each other share a run. Sockets are often
-		 * closed in the order they were made, or in reverse.
+		 * Merge adjacent ports into one range, in either direction:
+		 * sockets are often closed in order of creation, or in reverse.
 		 */
 		if (one.port == run->port + run->extra + 1 ||
 		    one.port + 1 == run->port) {
@@ -115,7 +112,7 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 		node->dir.quotas.joining += gpe_op_enters(op);
 		return true;
 	}
-	/* The draft is full: write it, and begin another one. */
+	/* The batch is full: write it and start a new batch. */
 	if (*log && (!gpe_batch_write(node, grp) || grp->dead))
 		return false;
 	*log = gpe_cell_get(&node->ctx, sizeof(**log));
@@ -164,10 +161,9 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 }
 
 /*
- * Called in the step after a large group's change was written. The host has
- * worked on that view until now. If that is longer than expected,
- * wait longer before the next such change: otherwise a slow host would have no
- * time for anything else.
+ * Extend the delay before the next large-group batch if the host took long to
+ * process the last view, so that a slow host has time for other work. Called in
+ * the step after a large group's batch was written.
  */
 static void gpe_large_group_took(struct gpe_node *node)
 {

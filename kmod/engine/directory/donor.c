@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Chooses who gives the state of a group, on rank 0. The choice is written into
- * the log, so the other nodes need not make it as well.
+ * Donor selection for state transfer. Only the coordinator decides; the other
+ * nodes learn the result from the log. The cases are:
  *
- *	some members have the state, and can give it: they take turns. A member
- *	    whose copy has failed gets another donor, if there is one
- *	each of them serves as many takers as it may: the others wait their turn
- *	some have it, and none of them can give it: those that want it are told,
- *	    and wait
- *	nobody has it, but some are about to get it from a member that has left:
- *	    wait until that has succeeded or failed. Otherwise there could be two
- *	    states
- *	nobody has it: the member that had kept most of an older state begins with
- *	    that. First programs have GPE_XFER_GATHER_NS to start. Then a roll call
- *	    in the log finds the members whose requests are still on their way: each
- *	    node answers it when its members have asked. One call serves all groups
+ * - Synced replicas can donate: use them round robin. After a failed transfer,
+ *   prefer another donor. If all donors are at their recipient limit, queue the
+ *   request.
+ * - Replicas are synced but none can donate: notify the requesters that they
+ *   must wait.
+ * - No replica is synced, but a transfer from a departed donor is in progress:
+ *   wait for its result, or two divergent states could arise.
+ * - No replica is synced: the requester with the most recent saved state
+ *   provides the initial state. First wait GPE_XFER_GATHER_NS for applications
+ *   to start. Then a roll call in the log flushes the requests in flight: each
+ *   node replies after its members' requests. One roll call serves all groups.
  */
 #include "directory/donor.h"
 #include "base/epoch.h"
@@ -27,10 +26,10 @@
 #include "directory/batch.h"
 #include "directory/request.h"
 
-/* Most members that get the state with one change: each takes two runs. */
+/* Maximum number of transfers in one log entry; each needs two port ranges. */
 #define GPE_RECIPIENTS_PER_ENTRY (GPE_PORT_RANGES_MAX / 2)
 
-/* How long a member has to wait for its next donor. */
+/* Return the backoff, in ns, before @recipient is assigned its next donor. */
 static u64 gpe_xfer_req_pause(const struct gpe_xfer_group *copies,
 			      const struct gpe_addr *taker)
 {
@@ -60,10 +59,10 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 
 	if (!copies)
 		return false;
-	/* A want is dropped when its member leaves, so only members may have one. */
+	/* Accept requests only from members: nothing else would ever remove them. */
 	if (gpe_user_find(grp->latest, &addr) >= grp->latest->n)
 		return true;
-	/* A member that asks again is no donor, and keeps none busy. */
+	/* A replica that requests again stops being a donor, and releases its donor. */
 	h = gpe_replica_find(copies, &addr);
 	if (h && (h->synced || h->receiving) &&
 	    !gpe_donor_xfer_end(node, grp, rank, req->port,
@@ -89,8 +88,9 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 }
 
 /*
- * Can another member give the state? Only rank 0 knows: two members that stand still
- * together would each count on the other one.
+ * Return true if a replica other than @addr can donate. The coordinator must
+ * decide this, or two stalled replicas could each rely on the other and both
+ * discard.
  */
 static bool gpe_may_discard(const struct gpe_xfer_group *copies,
 			    const struct gpe_addr *addr)
@@ -135,7 +135,7 @@ void gpe_donor_drop_requests(struct gpe_node *node)
 	memset(&node->dir.rollcall, 0, sizeof(node->dir.rollcall));
 }
 
-/* ---- the roll call ---- */
+/* ---- roll call ---- */
 
 void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 {
@@ -145,9 +145,9 @@ void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 }
 
 /*
- * Have all members asked that were bound at @at, on any node? If that is not known,
- * makes a call, unless one is under way. The call is written by way of the caller's
- * empty @log, since two of these do not fit on the stack.
+ * Return true if all members bound by time @at, on any node, have sent their
+ * state requests. Otherwise start a roll call, unless one is in progress. The
+ * caller's empty @entry serves as scratch space, to save stack.
  */
 static bool gpe_all_asked(struct gpe_node *node, u64 at,
 			  struct gpe_log_entry *log)
@@ -164,14 +164,14 @@ static bool gpe_all_asked(struct gpe_node *node, u64 at,
 	}
 	node->dir.rollcall.missing = gpe_all(&node->ctx.ep);
 	node->dir.rollcall.sent_ns = node->ctx.now;
-	/* This node answers in its next step. */
+	/* This node sends its own reply in the next step. */
 	node->ctx.out->more = true;
 	return false;
 }
 
-/* ---- the choice ---- */
+/* ---- donor selection ---- */
 
-/* Counts the takers of each donor. Returns whether any member can give the state. */
+/* Recount each donor's recipients. Return true if any replica can donate. */
 static bool gpe_donors_count(struct gpe_xfer_group *copies)
 {
 	struct gpe_replica *h, *donor;
@@ -189,7 +189,7 @@ static bool gpe_donors_count(struct gpe_xfer_group *copies)
 	return any;
 }
 
-/* Can @h give the state to one more member, and is it another one than @not? */
+/* Return true if @replica can serve another recipient, and is not @avoid. */
 static bool gpe_donor_free(const struct gpe_xfer_group *copies,
 			   const struct gpe_replica *h,
 			   const struct gpe_addr * not )
@@ -211,10 +211,7 @@ static u32 gpe_donors(const struct gpe_xfer_group *copies,
 	return n;
 }
 
-/*
- * The donor for @taker, or NULL. If it has failed with one before, that one is
- * taken again only if there is no other.
- */
+/* Select a donor for @recipient, its previous donor only as a last resort; or NULL. */
 static const struct gpe_replica *gpe_donor(struct gpe_xfer_group *copies,
 					   const struct gpe_addr *taker)
 {
@@ -266,7 +263,7 @@ static int gpe_position_cmp(const struct gpe_position *a,
 	return a->position < b->position ? -1 : 1;
 }
 
-/* The member that had kept most; of equals, the first one in rank and port. */
+/* Return the request with the most recent saved state; lowest rank and port win ties. */
 static struct gpe_xfer_req *
 gpe_xfer_most_recent(const struct gpe_xfer_group *copies)
 {
@@ -285,7 +282,7 @@ gpe_xfer_most_recent(const struct gpe_xfer_group *copies)
 	return best;
 }
 
-/* Adds @w to a change. @donor: NULL if nobody gives it the state. */
+/* Add a (recipient, donor) pair for @xreq to @entry. @donor is NULL if there is none. */
 static void gpe_recipient_put(const struct gpe_node *node,
 			      struct gpe_log_entry *log,
 			      const struct gpe_xfer_req *w, u8 how,
@@ -306,8 +303,8 @@ static void gpe_recipient_put(const struct gpe_node *node,
 }
 
 /*
- * Puts the members that want the state into @log, as many as fit. Returns when
- * to look again if it is too early for some of them, else 0.
+ * Add as many waiting recipients to @entry as fit. Return the time at which to
+ * try again if some must wait for a timeout, otherwise 0.
  */
 static u64 gpe_xfer_reqs_log(struct gpe_node *node,
 			     struct gpe_xfer_group *copies,
@@ -356,7 +353,7 @@ static u64 gpe_xfer_reqs_log(struct gpe_node *node,
 	return later;
 }
 
-/* @log is written: its members stop waiting, unless they were told to wait. */
+/* Free the requests that the written @entry satisfies; GPE_XFER_WAIT keeps a request. */
 static void gpe_xfer_reqs_done(struct gpe_node *node,
 			       struct gpe_xfer_group *copies,
 			       const struct gpe_log_entry *log)
@@ -378,7 +375,7 @@ static void gpe_xfer_reqs_done(struct gpe_node *node,
 	}
 }
 
-/* False: the log has no room now. */
+/* Write log entries for the state requests of one group. Return false to retry later. */
 static bool gpe_xfer_reqs_write(struct gpe_node *node,
 				struct gpe_xfer_group *copies)
 {

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Rank 0 decides which member gives the state of a group to those that ask for
- * it; see group/xfer.c.
- * Layer directory: may use group and all layers below it.
- */
+/* State transfer: donor selection by the coordinator. See also group/xfer.c. */
 #ifndef GPE_DIRECTORY_DONOR_H
 #define GPE_DIRECTORY_DONOR_H
 
@@ -12,17 +8,20 @@
 struct gpe_group;
 struct gpe_request;
 
-/* A member of @grp on node @rank asks for the state. False: no memory now. */
+/* Queue the state request of a member on node @rank. Return false to retry later. */
 bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		       const struct gpe_request *req);
-/* A member of @grp has got it, or lost it: GPE_GOT_*. False: no room in the log. */
+/*
+ * Log that a member has gained or lost the state: @reason is a GPE_XFER_END_*
+ * value. Return false to retry later.
+ */
 bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			u32 port, u16 why);
-/* Node @rank has answered the roll call. */
+/* Record the roll call reply of node @rank. */
 void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank);
-/* The epoch is over: the members that wait ask again. */
+/* Free all state requests at the end of an epoch; the members will repeat them. */
 void gpe_donor_drop_requests(struct gpe_node *node);
-/* Writes which members get the state, and from whom. */
+/* Assign donors to waiting recipients, and write the assignments to the log. */
 void gpe_donor_pump(struct gpe_node *node);
 
 #endif /* GPE_DIRECTORY_DONOR_H */

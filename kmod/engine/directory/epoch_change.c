@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Closes an epoch, or drops it, and opens the next one.
+ * Epoch change: close or drop the old epoch, then open the next.
  *
- * Groups are opened GPE_OPEN_SLICE at a time, one slice in each step: otherwise
- * a step would take longer the more groups there are. Until the last one is
- * open, nothing moves in the new epoch: the streams' items are not taken, sends
- * are refused, no request goes out and no view is delivered. Other nodes hear
- * this one as a member of the epoch, but it promises no ballot, so a further
- * epoch has to wait for it.
+ * To bound the duration of a step, each step opens only GPE_OPEN_SLICE groups.
+ * Until all groups are open, the node dispatches no items, refuses sends, sends
+ * no requests and delivers no views. It sends heartbeats as a node of the epoch
+ * but promises no ballot, so a further epoch change has to wait.
  */
 #include "directory/epoch_change.h"
 #include "base/epoch.h"
@@ -29,7 +27,7 @@
 #include "directory/quota.h"
 #include "directory/donor.h"
 
-/* ---- close ---- */
+/* ---- closing an epoch ---- */
 
 static void gpe_msgs_drop(struct gpe_node *node, struct list_head *list)
 {
@@ -41,7 +39,7 @@ static void gpe_msgs_drop(struct gpe_node *node, struct list_head *list)
 	}
 }
 
-/* Requests, drafts and numbers are valid within one epoch. */
+/* Reset the per-epoch state of the directory: requests, batches and log indexes. */
 static void gpe_epoch_clear(struct gpe_node *node)
 {
 	gpe_msgs_drop(node, &node->ctx.reqs);
@@ -64,10 +62,7 @@ static void gpe_opening_end(struct gpe_node *node)
 	memset(&node->ctx.opening, 0, sizeof(node->ctx.opening));
 }
 
-/*
- * Notes where total order ends in each region: forced stages need that when the
- * streams are gone.
- */
+/* Save each region's last order record, which stages need after the streams are freed. */
 static void gpe_recs_note(struct gpe_node *node)
 {
 	struct gpe_opening *op = &node->ctx.opening;
@@ -83,7 +78,7 @@ static void gpe_recs_note(struct gpe_node *node)
 	}
 }
 
-/* Takes the items of a stream that are in the cut. Other messages are void. */
+/* Dispatch the items of @s that are in the cut, and discard the rest as void. */
 static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 			     struct gpe_stream *s)
 {
@@ -108,8 +103,8 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 }
 
 /*
- * Takes all items in the cut, those of region 0 first: messages may need its
- * changes. Returns 0 or -ENOMEM.
+ * Dispatch all items in the cut, starting with the directory region, whose log
+ * entries create the views of the messages. Return 0 or -ENOMEM.
  */
 static int gpe_region_drain(struct gpe_node *node)
 {
@@ -125,8 +120,8 @@ static int gpe_region_drain(struct gpe_node *node)
 				gpe_stream_drain(node, rgn,
 						 gpe_stream(rgn, rank));
 			/*
-			 * Items of the log are always in order. If one stalls
-			 * here, applying it failed with -ENOMEM.
+			 * A log entry is deferred only if applying it ran out
+			 * of memory.
 			 */
 			if (rgn->dir && gpe_stream(rgn, 0)->deferred)
 				return -ENOMEM;
@@ -141,7 +136,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	int ret;
 	u32 i;
 
-	/* Empties gpe_region.early, which has no references to its messages. */
+	/* Empty the gpe_region.early lists, which hold no message references. */
 	gpe_dispatch_poll(&node->ctx);
 	op->recs = gpe_alloc((node->ctx.regions.n + 1) * sizeof(op->recs[0]));
 	if (!op->recs)
@@ -155,7 +150,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	gpe_dir_process_rejects(node);
 	gpe_order_finish(&node->ctx);
 	gpe_recs_note(node);
-	/* gpe_open_group() needs the cut when it forces the stages. */
+	/* gpe_view_close_epoch() needs the cut to detect lost markers. */
 	op->cut = val->cut;
 	op->n_cut = val->n_cut;
 	val->cut = NULL;
@@ -170,9 +165,9 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	return 0;
 }
 
-/* ---- drop ---- */
+/* ---- dropping an epoch ---- */
 
-/* The groups are gone: local members join again, unless they were leaving. */
+/* Make the local members rejoin after all groups were freed, unless they are leaving. */
 static void gpe_locals_reset(struct gpe_node *node)
 {
 	struct gpe_local *loc, *next;
@@ -182,7 +177,10 @@ static void gpe_locals_reset(struct gpe_node *node)
 			continue;
 		loc->rejoining |= !loc->awaits_view;
 		loc->grp = NULL;
-		/* Another owner was meant for the group that is gone. */
+		/*
+		 * An owner or mode request must not apply to a later group of
+		 * that name.
+		 */
 		if (loc->perm_req && loc->perm_req->error == -EAGAIN)
 			loc->perm_req->error = -ECONNRESET;
 		loc->xfer_state = GPE_LX_NONE;
@@ -196,7 +194,7 @@ static void gpe_locals_reset(struct gpe_node *node)
 		loc->state = GPE_LS_JOIN_DUE;
 		gpe_local_schedule(&node->ctx, loc);
 	}
-	/* Members whose GPE_ACT_GONE is due may still name a group. */
+	/* Members with a pending GPE_ACT_GONE may still point to a freed group. */
 	list_for_each_entry(loc, &node->ctx.locals.gone, work) {
 		loc->grp = NULL;
 		list_del_init(&loc->group_link);
@@ -205,8 +203,8 @@ static void gpe_locals_reset(struct gpe_node *node)
 }
 
 /*
- * Remembers up to where each local member has the state of its group: if the
- * next cluster has to choose who gives it, the member that has most does.
+ * Save the delivery position of each local replica. If the next cluster has no
+ * synced replica, the most recent saved position selects the initial state.
  */
 static void gpe_locals_place(struct gpe_node *node)
 {
@@ -214,13 +212,16 @@ static void gpe_locals_place(struct gpe_node *node)
 	struct gpe_local *loc;
 
 	list_for_each_entry(loc, &node->ctx.locals.list, list) {
-		/* A member keeps its old state until it has all of a new one. */
+		/* A recipient keeps its old state until the transfer is complete. */
 		if (!loc->grp || loc->xfer_state <= GPE_LX_RECEIVING ||
 		    list_empty(&loc->grp->stages))
 			continue;
 		st = list_first_entry(&loc->grp->stages, struct gpe_stage,
 				      list);
-		/* It was chosen to begin, and has not been told: it has no new state. */
+		/*
+		 * Chosen to provide the initial state but not notified: no new
+		 * state yet.
+		 */
 		if (gpe_vid_cmp(&st->visible_vid, &loc->xfer_vid) < 0)
 			continue;
 		loc->saved_pos.vid = st->visible_vid;
@@ -251,9 +252,9 @@ void gpe_epoch_drop(struct gpe_node *node)
 	memset(&node->ctx.closed, 0, sizeof(node->ctx.closed));
 }
 
-/* ---- open ---- */
+/* ---- opening an epoch ---- */
 
-/* Why has a member left whose node is not in the new epoch? */
+/* Return the leave reason for member @addr, whose node is not in the new epoch. */
 static u16 gpe_reason_left(const struct gpe_node *node,
 			   const struct gpe_addr *addr, struct gpe_set bye)
 {
@@ -268,8 +269,8 @@ static u16 gpe_reason_left(const struct gpe_node *node,
 }
 
 /*
- * The latest view without members whose nodes are gone. NULL: there is no memory
- * (*@ret is -ENOMEM), or nobody is gone (0).
+ * Return the latest view without the members and clients of departed nodes.
+ * Return NULL with *@ret 0 if there are none, or with *@ret -ENOMEM.
  */
 static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 					const struct gpe_group *grp,
@@ -303,7 +304,7 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 	return out.view;
 }
 
-/* Are local members to be told a view that they have not had yet? */
+/* Return true if a new view is pending for the local members of @grp. */
 static bool gpe_view_comes(const struct gpe_group *grp)
 {
 	const struct gpe_stage *st;
@@ -316,8 +317,8 @@ static bool gpe_view_comes(const struct gpe_group *grp)
 }
 
 /*
- * Takes @grp into the new epoch, without the members of nodes that are gone.
- * May free @grp. Returns 0 or -ENOMEM.
+ * Move @grp into the new epoch, removing the members of departed nodes. This
+ * may free @grp. Return 0 or -ENOMEM.
  */
 static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 {
@@ -350,7 +351,7 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	return 0;
 }
 
-/* Repeats requests that the closed epoch has left open. */
+/* Requeue the requests of @loc that were outstanding when the epoch closed. */
 static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 {
 	switch (loc->state) {
@@ -386,8 +387,8 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 }
 
 /*
- * Opens some groups; after the last one, looks at some local members. Returns
- * 0, or -ENOMEM: the node cannot go on in the epoch.
+ * Open the next slice of groups or, after the last group, of local members.
+ * Return 0, or -ENOMEM if the node cannot stay in the epoch.
  */
 static int gpe_open_slice(struct gpe_node *node)
 {
@@ -404,7 +405,7 @@ static int gpe_open_slice(struct gpe_node *node)
 			break;
 		}
 		op->gid = grp->gid;
-		/* A large group counts as several small ones. */
+		/* A large group counts as several small groups. */
 		left -= min(left - 1,
 			    gpe_users(grp->latest) / GPE_LARGE_GROUP_DEFAULT);
 		ret = gpe_open_group(node, grp);

@@ -1,23 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Applies the changes of the log. Rank 0 makes them out of requests. A change
- * concerns one group: it adds members, removes members, or gives them the state
- * of the group (group/xfer.c); and it makes one view.
+ * The directory as a replicated state machine: apply the coordinator's log. An
+ * entry that adds members to a group, removes members, or starts state
+ * transfers (group/xfer.c) creates one view:
  *
- *	request --> draft of its group --> change k --> view (epoch, k)
- *	            at the end of the step, or
- *	            when a large group has its turn
+ *	request --> the group's batch --> log entry k --> view (epoch, k)
  *
- * A view costs each node time in proportion to its members. So when rank 0 has
- * written a change of a large group (GPE_LARGE_GROUP), the next change of any large
- * group has to wait. If a program with thousands of sockets dies, they leave in
- * a few views instead of one by one. A single member that comes or goes does
- * not wait.
+ * A batch is normally written at the end of the step. But a view costs each
+ * node time proportional to its size, so entries for large groups
+ * (GPE_LARGE_GROUP) share one rate limit. When a process with thousands of
+ * sockets exits, they leave in a few views instead of one by one. An isolated
+ * join or leave is not delayed.
  *
- * No change has both joins and leaves. Nodes that are new in a view wait for
- * the nodes that were in the view before and stay; with both in one change
- * there might be none. Joins are written first: otherwise the leave of a member
- * whose join is still in a draft would be lost.
+ * No entry has both joins and leaves: nodes that are new in a view wait for the
+ * nodes that remain from the previous view, and there must be such a node.
+ * Joins are written first, or the leave of a member whose join is still batched
+ * would be lost.
  */
 #include "directory/log.h"
 #include "base/epoch.h"
@@ -36,15 +34,10 @@
 #include "directory/request.h"
 #include "directory/quota.h"
 
-/**
- * struct gpe_runs - the runs of a change, sorted, so that each member of a large view
- *	can be looked up
- * @log: the change
- * @at: indices of its runs, by rank and port
- */
+/* A sorted index of an entry's port ranges, to look up each member of a large view. */
 struct gpe_runs {
 	const struct gpe_log_entry *log;
-	u8 at[GPE_PORT_RANGES_MAX];
+	u8 at[GPE_PORT_RANGES_MAX]; /* indexes of the ranges, sorted by rank and port */
 };
 
 static bool gpe_run_above(const struct gpe_port_range *run, int rank, u32 port)
@@ -68,7 +61,7 @@ static void gpe_runs_sort(struct gpe_runs *runs,
 	}
 }
 
-/* The run that has @port of the node @rank, or NULL. */
+/* Return the range that contains @port of node @rank, or NULL. */
 static const struct gpe_port_range *gpe_runs_find(const struct gpe_runs *runs,
 						  int rank, u32 port)
 {
@@ -92,7 +85,7 @@ static const struct gpe_port_range *gpe_runs_find(const struct gpe_runs *runs,
 		       NULL;
 }
 
-/* The run that a member is in, or NULL. */
+/* Return the range that contains member @addr, or NULL. */
 static const struct gpe_port_range *gpe_ports_of(const struct gpe_node *node,
 						 const struct gpe_runs *runs,
 						 const struct gpe_addr *addr,
@@ -102,7 +95,7 @@ static const struct gpe_port_range *gpe_ports_of(const struct gpe_node *node,
 			     addr->port);
 }
 
-/* Do two runs have a member in common? */
+/* Return true if ranges @a and @b have a member in common. */
 static bool gpe_ports_meet(const struct gpe_port_range *a,
 			   const struct gpe_port_range *b)
 {
@@ -111,10 +104,10 @@ static bool gpe_ports_meet(const struct gpe_port_range *a,
 }
 
 /*
- * Counts the members or clients that come. Marks runs as void whose node is not
- * in the epoch, or that have one which is in the group already, is named twice,
- * or is one too many. All nodes get the same result, even if the writer of the
- * log made a mistake.
+ * Return the number of members or clients that @entry adds. Invalidate ranges
+ * that have an unknown node, overlap an earlier range, contain an existing
+ * member, or exceed the group's size limit. So all nodes agree even if the
+ * coordinator is faulty.
  */
 static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
 			  struct gpe_log_entry *log)
@@ -155,12 +148,9 @@ static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
 	return n;
 }
 
-/* ---- the next view of a group ---- */
+/* ---- building the next view ---- */
 
-/*
- * Enters the members of a run into @view, from entry @n on. False: there is no
- * memory for their identity.
- */
+/* Store the members of @range in @view from index @n. Return false if out of memory. */
 static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
 			   u32 n, const struct gpe_log_entry *log,
 			   const struct gpe_port_range *run)
@@ -206,7 +196,7 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 		*ret = come ? -ENOMEM : 0;
 		return NULL;
 	}
-	/* New members stand between the old ones and the clients. */
+	/* New members go between the old members and the clients. */
 	n = clients ? gpe_users(old) : old->n;
 	for (i = 0; i < gpe_users(old); i++)
 		gpe_member_copy(&view->m[i < n ? i : i + come],
@@ -233,7 +223,7 @@ bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 {
 	const struct gpe_view *old = grp->latest;
 
-	/* The clients of a group leave it with its last member. */
+	/* All clients leave with the last member. */
 	if (left == old->n)
 		clients = old->n_clients;
 	out->old = old;
@@ -294,8 +284,8 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 }
 
 /*
- * The same members again: the next view is only a place between messages, at
- * which members get the state. Marks pairs as void that are not two members.
+ * Return a view with unchanged membership, as the boundary for state transfers.
+ * Invalidate each (recipient, donor) pair unless both are members.
  */
 static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 				       const struct gpe_group *grp,
@@ -339,8 +329,8 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 }
 
 /*
- * The next view of @grp. NULL: there is no memory (*@ret is -ENOMEM), or the
- * change has no effect (0).
+ * Return the view that @entry creates. Return NULL if it creates none, and then
+ * set *@ret to -ENOMEM if memory was the reason.
  */
 static struct gpe_view *gpe_log_view(struct gpe_node *node,
 				     const struct gpe_group *grp,
@@ -357,7 +347,7 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 	if (view) {
 		view->stamp.epoch = node->ctx.ep.epoch;
 		view->stamp.seq = log->change;
-		/* Members are not told if only clients come or go. */
+		/* If only clients change, members see no new view id. */
 		view->id = log->op == GPE_OP_CONNECT ||
 					   (log->op == GPE_OP_LEAVE &&
 					    !view->n_left) ?
@@ -367,11 +357,11 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 	return view;
 }
 
-/* ---- apply a change ---- */
+/* ---- applying an entry ---- */
 
 /*
- * The group that @log is about, made if it is new. NULL: there is no memory
- * (*@ret is -ENOMEM), or the change is void (0).
+ * Find or create the group of @entry. Return NULL with *@ret 0 if the entry is
+ * invalid, or with *@ret -ENOMEM.
  */
 static struct gpe_group *
 gpe_log_group(struct gpe_node *node, const struct gpe_log_entry *log, int *ret)
@@ -391,10 +381,7 @@ gpe_log_group(struct gpe_node *node, const struct gpe_log_entry *log, int *ret)
 	return grp;
 }
 
-/*
- * Enters local members that have joined into @grp, and takes out those that
- * have left.
- */
+/* Apply @entry to the local members and clients that it lists. */
 static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 			   const struct gpe_log_entry *log)
 {
@@ -409,7 +396,7 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 		loc = gpe_local_after(&node->ctx, run->port - 1);
 		for (; loc && loc->port - run->port <= run->extra;
 		     loc = gpe_local_next(loc)) {
-			/* A socket enters only as what it has asked to be. */
+			/* A socket joins only in the role that it requested. */
 			if (log->op ==
 			    (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
 				gpe_local_joined(&node->ctx, loc, grp);
@@ -424,7 +411,7 @@ static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
 	}
 }
 
-/* Members that leave do not wait for the state any more. */
+/* Cancel the state requests of the members that leave with @entry. */
 static void gpe_log_wants(struct gpe_node *node, struct gpe_group *grp,
 			  const struct gpe_log_entry *log)
 {
@@ -439,7 +426,7 @@ static void gpe_log_wants(struct gpe_node *node, struct gpe_group *grp,
 			gpe_xfer_req_free(&node->ctx, w);
 }
 
-/* A group needs its notes before a local member joins: gpe_group_alloc_quorum_recs(). */
+/* Preallocate the quorum records if a local member joins. False if out of memory. */
 static bool gpe_log_notes(const struct gpe_node *node, struct gpe_group *grp,
 			  const struct gpe_log_entry *log)
 {
@@ -451,7 +438,7 @@ static bool gpe_log_notes(const struct gpe_node *node, struct gpe_group *grp,
 	return true;
 }
 
-/* Notes what @log says about the state of @grp, if it does. 0 or -ENOMEM. */
+/* Update the replicas of @grp if @entry concerns state transfer. Return 0 or -ENOMEM. */
 static int gpe_log_xfers(struct gpe_node *node, struct gpe_group *grp,
 			 const struct gpe_log_entry *log)
 {
@@ -460,13 +447,13 @@ static int gpe_log_xfers(struct gpe_node *node, struct gpe_group *grp,
 	return gpe_xfer_apply_entry(&node->ctx, grp, log);
 }
 
-/* Is this node loading the directory of an epoch that it is not in? */
+/* Return true while a joining node replays the log entries of a snapshot. */
 static bool gpe_is_newcomer(const struct gpe_node *node)
 {
 	return node->ctx.ep.self == GPE_NODES_MAX;
 }
 
-/* Gives @grp its next view. Returns 0, or -ENOMEM: then it has the old one. */
+/* Make @view the latest view of @grp. Return 0, or -ENOMEM with @grp unchanged. */
 static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 			  const struct gpe_log_entry *log,
 			  struct gpe_view *view)
@@ -476,7 +463,7 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 	struct gpe_stage *st;
 	int ret = -ENOMEM;
 
-	/* A newcomer is not in the closing epoch: it delivers nothing of it. */
+	/* A joining node is not in the closing epoch, and delivers nothing from it. */
 	if (gpe_is_newcomer(node)) {
 		gpe_xfer_view_change(grp, view);
 		gpe_group_set_view(&node->ctx, grp, view);
@@ -499,7 +486,7 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 	return ret;
 }
 
-/* Returns 0, or -ENOMEM: then nothing has changed. */
+/* Apply @entry to the directory. Return 0, or -ENOMEM if it must be applied again. */
 static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *log)
 {
 	struct gpe_group *grp;
@@ -561,11 +548,11 @@ static enum gpe_verdict gpe_log_take(struct gpe_node *node, struct gpe_msg *msg)
 	return GPE_DISPATCHED;
 }
 
-/* ---- changes from the stream, or from a snapshot ---- */
+/* ---- sources of entries: the log stream and snapshots ---- */
 
 enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg)
 {
-	/* Region 0 carries the log and nothing else. */
+	/* The directory region carries only log entries. */
 	if (msg->type == GPE_IT_LOG)
 		return gpe_log_take(node, msg);
 	gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
@@ -580,12 +567,12 @@ void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 		return;
 	s->deferred = false;
 	while ((msg = gpe_stream_next(s, msg))) {
-		/* The next step goes on, see gpe_dir_pump(). */
+		/* gpe_dir_pump() continues in the next step. */
 		if (!node->ctx.draining && gpe_work_exhausted(&node->ctx)) {
 			node->dir.deferred_due = true;
 			return;
 		}
-		/* Changes are in order. One that stalls lacks memory. */
+		/* Entries arrive in order, so a deferral means out of memory. */
 		if (gpe_log_apply_item(node, msg) == GPE_DEFERRED) {
 			s->deferred = true;
 			return;
@@ -621,7 +608,7 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
 	if (log.change != *change + 1)
 		return 0;
 	*change = log.change;
-	/* No run has this rank, so no change is taken for one of a local member. */
+	/* Use a rank that no range has, so that no entry matches a local member. */
 	node->ctx.ep.self = GPE_NODES_MAX;
 	ret = gpe_log_apply(node, &log);
 	node->ctx.ep.self = self;

@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * The log: changes of the directory, written by rank 0 and applied by all nodes
- * in one order.
- * Layer directory: may use group and all layers below it.
- */
+/* The directory log: written by the coordinator, applied in order by every node. */
 #ifndef GPE_DIRECTORY_LOG_H
 #define GPE_DIRECTORY_LOG_H
 
@@ -13,13 +9,10 @@
 struct gpe_group;
 struct gpe_stream;
 
-/* Applies the changes of the log that have come. */
+/* Apply all log entries that have arrived. */
 void gpe_log_apply_all(struct gpe_node *node);
 
-/*
- * Takes what has come in the streams: applies the changes of the log, and gives
- * all other items to the groups.
- */
+/* Dispatch received items to the groups, and apply received log entries. */
 static inline void gpe_log_poll(struct gpe_node *node)
 {
 	gpe_dispatch_poll(&node->ctx);
@@ -27,41 +20,33 @@ static inline void gpe_log_poll(struct gpe_node *node)
 		gpe_log_apply_all(node);
 }
 
-/**
- * struct gpe_leave_iter - makes a view without those who leave
- * @old: the view before
- * @view: the new one
- * @i: the next user of @old, see gpe_user()
- * @n: where the next member of @view stands
- * @left: the same for those who leave
- * @clients: the same for clients
- */
+/* Iterator that builds a view from its predecessor, without those that leave. */
 struct gpe_leave_iter {
 	const struct gpe_view *old;
 	struct gpe_view *view;
-	u32 i;
-	u32 n;
-	u32 left;
-	u32 clients;
+	u32 i; /* next entry of old, as an index for gpe_user() */
+	u32 n; /* next slot in view->m[] for a member that stays */
+	u32 left; /* next slot for a member that leaves */
+	u32 clients; /* next slot for a client */
 };
 
 /*
- * @left members and @clients clients leave the latest view of @grp. Without
- * members there are no clients either. False without memory.
+ * Allocate the view that follows when @left members and @clients clients leave
+ * @grp. All clients leave with the last member. Return false if out of memory.
  */
 bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 		     u32 left, u32 clients);
-/* The next user of the view before: does it leave, and why? */
+/* Copy the next member or client of the old view, as staying or leaving with @reason. */
 void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 why);
 
-/* Applies the changes in one stream of region 0, in their order. */
+/* Apply, in order, the log entries in stream @s of the directory region. */
 void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s);
-/* Takes one item of region 0. GPE_DEFERRED: there is no memory for it. */
+/* Apply one item of the directory region. Return GPE_DEFERRED if out of memory. */
 enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg);
 /*
- * For a newcomer that has loaded the directory as of *@change: applies the
- * next change of the closing epoch, which node->run.ep must be, and moves *@change on.
- * Returns 0, -EINVAL or -ENOMEM.
+ * On a joining node whose snapshot is as of log index *@index, apply the next
+ * entry and advance *@index. node->ctx.ep must be the closing epoch. Return 0,
+ * -EINVAL or -ENOMEM.
  */
 int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change);
 

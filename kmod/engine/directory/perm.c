@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/* Changing the owner or mode of a group; see directory/perm.h. */
 #include "directory/perm.h"
 #include "gpe_info.h"
 #include "base/epoch.h"

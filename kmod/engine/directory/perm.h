@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * A group gets another owner or mode. A member or client asks for it, and rank 0
- * compares the rights of its process with the owner that the group has then:
+ * Changing the owner or mode of a group. The coordinator checks the requester's
+ * credentials against the owner at the time of the log entry:
  *
- *	GPE_EV_PERM --request--> rank 0 --change--> all nodes
- *	                            '----reply----> -EPERM
+ *	GPE_EV_PERM --request--> coordinator --log entry--> all nodes
+ *	                              '--------reject-----> -EPERM
  *
- * If the epoch ends first, the member's node asks again (struct gpe_perm_req).
- * Layer directory: may use group and all layers below it.
+ * If the epoch ends first, the member's node repeats the request.
  */
 #ifndef GPE_DIRECTORY_PERM_H
 #define GPE_DIRECTORY_PERM_H
@@ -18,23 +17,24 @@ struct gpe_group;
 struct gpe_log_entry;
 struct gpe_request;
 
-/* GPE_EV_PERM. */
+/* Handle GPE_EV_PERM: queue a request, or cancel it if @ev->mask is 0. */
 void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev);
-/* Is a request for another owner or mode due? */
+/* Return true if @loc has an owner or mode request to send. */
 bool gpe_perm_due(const struct gpe_local *loc);
-/* Fills in that request. */
+/* Fill in @req from the pending owner or mode request of @loc. */
 void gpe_perm_fill_request(const struct gpe_local *loc,
 			   struct gpe_request *req);
 /*
- * Rank 0: may the member @req->port on node @rank change @grp like that? 0, -EPERM,
- * or -ENOTCONN: it is not in the group, which may be another one of the same name.
+ * On the coordinator, check request @req from node @rank. Return 0, -EPERM, or
+ * -ENOTCONN if the requester is not in @grp (which may only share its group's
+ * name).
  */
 int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 		   u32 rank, const struct gpe_request *req);
-/* Writes the change. False: there is no room now. */
+/* Write the GPE_OP_PERM log entry for @req. Return false to retry later. */
 bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		    const struct gpe_request *req);
-/* Applies @log, if it is such a change. */
+/* Apply @entry to @grp if it is a GPE_OP_PERM entry. */
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 		    const struct gpe_log_entry *log);
 

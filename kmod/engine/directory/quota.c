@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* How much of the directory each node has caused; see share.h. */
+/* Per-node quotas for groups and members in the directory; see directory/quota.h. */
 #include "directory/quota.h"
 #include "base/epoch.h"
 #include "group/table.h"
 
-/* One node alone gets what its host may ask for. */
+/* The quota lets a single node reach its local limits. */
 static_assert(GPE_CLUSTER_GROUPS_MAX ==
 	      GPE_GROUPS_MAX + GPE_GROUPS_MAX / GPE_QUOTA_FACTOR);
 static_assert(GPE_CLUSTER_MEMBERS_MAX ==
@@ -22,7 +22,7 @@ int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
 			 -ENOENT;
 }
 
-/* Counts the entries of @view from @from up to @to, or no longer. */
+/* Add @by to the usage of the nodes of @view->m[@from] to @view->m[@to - 1]. */
 static void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
 			    u32 from, u32 to, int by)
 {
@@ -77,7 +77,7 @@ void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
 	gpe_quota_clients(node, view, 1);
 }
 
-/* Of @top places @all are taken, @held of them by one node. May it take more? */
+/* Return true if a node that holds @held of the @used slots, out of @max, may add one. */
 static bool gpe_quota_more(u32 held, u32 all, u32 top)
 {
 	return all < top && held < GPE_QUOTA_FACTOR * (top - all);

@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * How much of the directory each node has caused, as rank 0 counts it. All nodes
- * keep the whole directory, so none may fill it: a node may have GPE_QUOTA_FACTOR times
- * as many groups as are left free, and the same holds for members, among which
- * clients count.
- * Layer directory: may use group and all layers below it.
+ * Per-node directory quotas, enforced by the coordinator. Every node stores the
+ * whole directory, so no node may fill it: a node's groups are limited to
+ * GPE_QUOTA_FACTOR times the free slots, and likewise its members plus clients.
  */
 #ifndef GPE_DIRECTORY_QUOTA_H
 #define GPE_DIRECTORY_QUOTA_H
@@ -13,19 +11,20 @@
 
 struct gpe_group;
 
-/* The epoch is over: all counts are 0. */
+/* Reset all usage counts at the end of an epoch. */
 void gpe_quotas_clear(struct gpe_node *node);
-/* Counts @grp, which is in the new epoch now. */
+/* Count @grp and its members when the group enters a new epoch. */
 void gpe_quota_add_group(struct gpe_node *node, const struct gpe_group *grp);
 /*
- * The rank that a group with the members @view counts for: that of its most
- * senior member, since all nodes know it. Negative: there is none.
+ * Return the rank that is charged for a group: the node of the most senior
+ * member of @view, which every node can determine. Negative if there is no such
+ * node.
  */
 int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view);
-/* In a group, @view comes after @old. */
+/* Update the usage counts for a group's view change from @old to @view. */
 void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
 			   const struct gpe_view *view);
-/* May the node @rank have one member more, and one group more if @create? */
+/* Return true if node @rank may add a member and, with @create, a group. */
 bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create);
 
 #endif /* GPE_DIRECTORY_QUOTA_H */

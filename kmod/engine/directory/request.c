@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Requests of local members, and how rank 0 decides on them. The states of a
- * local member (enum gpe_local_state):
+ * Directory requests of local members, and their handling by the coordinator.
+ * The states of a local member (GPE_LS_*) are:
  *
- *	ASK --request--> ASKED --log: join--> IN --close--> LEAVE
- *	 ^                 |                                  | request
- *	 +---new epoch-----+                                  v
- *	                     GONE <--last view-- OUT <--log-- LEFT
+ *	JOIN_DUE --request--> JOIN_SENT --log--> JOINED --close--> LEAVE_DUE
+ *	   ^                      |                                    | request
+ *	   +------new epoch-------+                                    v
+ *	                      GONE <--last view-- REMOVED <--log-- LEAVE_SENT
  *
- * A member that takes part in state transfer has a second row of states while it
- * is IN (enum gpe_local_xfer_state):
+ * While JOINED, a replica also has a state transfer state (GPE_LX_*):
  *
- *	ASK --request--> ASKED --log: take--> TAKES --got it--> TELL
- *	 ^                 |                    |                | request
- *	 +---new epoch-----+      +--failed-----+                v
- *	 +------------------------+       HAS <------log------- TOLD
+ *	REQ_DUE --request--> REQ_SENT --log--> RECEIVING --complete--> DONE_DUE
+ *	   ^                    |                  |                      | request
+ *	   +-----new epoch------+                  |                      v
+ *	   +-----------------failed----------------+   SYNCED <--log-- DONE_SENT
  *
- * From TAKES on, the host can take the state from it: LOSE --request--> LOST. It
- * goes back to ASK when its program is ready. A slow reader asks first:
- * OFFER --request--> HAS --log, if rank 0 agrees--> SHED.
+ * From RECEIVING on, the host can report the state as lost (LOST_DUE,
+ * LOST_SENT), and returns to REQ_DUE when the application is ready. A slow
+ * consumer needs permission: DISCARD_DUE --request--> SYNCED --log, if the
+ * coordinator agrees--> DISCARDED.
  *
- * Requests go to rank 0 in the stream of the two nodes, so each one arrives
- * once, and in order. If the epoch ends before a request has become a change,
- * the member's node asks again in the next epoch.
+ * Requests travel in the two-node stream to the coordinator, so they arrive
+ * exactly once and in order. A request that is not logged when its epoch ends
+ * is repeated.
  */
 #include "directory/request.h"
 #include "base/epoch.h"
@@ -42,12 +42,12 @@
 #include "directory/quota.h"
 #include "directory/donor.h"
 
-/* A change that found no memory is tried again after this. */
+/* Delay before retrying an operation that lacked memory or window space. */
 #define GPE_DIR_RETRY_NS	(5 * GPE_MS)
-/* Most requests of local members in one step. */
+/* Maximum number of local members to process in one step. */
 #define GPE_ASKS_MAX		256
 
-/* ---- events of the host ---- */
+/* ---- host events ---- */
 
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 {
@@ -140,9 +140,9 @@ void gpe_dir_timer(struct gpe_node *node)
 	list_splice_tail_init(&node->dir.reconnects, &node->ctx.locals.work);
 }
 
-/* ---- rank 0 decides ---- */
+/* ---- request handling on the coordinator ---- */
 
-/* Queues a refusal. False: there is no memory for it, so the request stays. */
+/* Queue a rejection of @req. Return false if out of memory; the request is retried. */
 static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 			   const struct gpe_request *req, int err)
 {
@@ -165,16 +165,15 @@ static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
 }
 
 /*
- * Does a group with properties @have suit a member that asks for @want? 0
- * stands for anything in @want, and for the default in @have. Bits of levels
- * that do not exist do not count.
+ * Return true if a group with properties @have satisfies a join with
+ * @requested. A zero field means "any" in @requested, and the default in @have.
  */
 static bool gpe_props_match(const struct gpe_props *want,
 			    const struct gpe_props *have)
 {
 	u32 orders = have->orders ? have->orders : GPE_LEVELS;
 
-	/* A program has to know that all messages may be lost. */
+	/* An application must opt in to a group with only best-effort delivery. */
 	if (orders == BIT(GPE_LOSSY) && !want->orders)
 		return false;
 	return (!want->order || want->order == gpe_props_level(have)) &&
@@ -188,7 +187,7 @@ static bool gpe_props_match(const struct gpe_props *want,
 		want->msg_max == (have->msg_max ? have->msg_max : GPE_MSG_MAX));
 }
 
-/* The user of the member that asks. */
+/* Return the user id of the requester. */
 static u32 gpe_request_uid(const struct gpe_request *req)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
@@ -196,7 +195,7 @@ static u32 gpe_request_uid(const struct gpe_request *req)
 	return w->len ? be32_to_cpu(w->uid) : GPE_NOBODY;
 }
 
-/* The rights in @grp of the member that asks: a mask of GPE_MAY_*. */
+/* Return the requester's access rights to @grp, as a mask of GPE_MAY_*. */
 static u8 gpe_request_may(const struct gpe_request *req,
 			  const struct gpe_group *grp)
 {
@@ -206,7 +205,7 @@ static u8 gpe_request_may(const struct gpe_request *req,
 		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
 }
 
-/* Are there as many members or clients as there may be, with those to come? */
+/* Return true if @grp, with its batched joins, has no slot left for join type @op. */
 static bool gpe_group_full(const struct gpe_group *grp, u8 op)
 {
 	return op == GPE_OP_CONNECT ?
@@ -223,8 +222,9 @@ static int gpe_join_check(const struct gpe_node *node,
 	if (!grp && client)
 		return -ECONNREFUSED;
 	/*
-	 * A client reads only what is sent to it alone. The owner may always connect:
-	 * that is how he changes a mode that lets nobody send.
+	 * A client reads only its own unicasts, so it needs only write access.
+	 * The owner may always connect, in order to change a mode that lets
+	 * nobody send.
 	 */
 	if (grp &&
 	    !(gpe_request_may(req, grp) &
@@ -239,8 +239,8 @@ static int gpe_join_check(const struct gpe_node *node,
 }
 
 /*
- * Members whose join was accepted under the present mode come in before another one
- * is written.
+ * Handle an owner or mode request, after logging the joins accepted under the
+ * old mode.
  */
 static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			const struct gpe_request *req)
@@ -256,10 +256,7 @@ static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	       (grp->dead || gpe_perm_write(node, grp, rank, req));
 }
 
-/*
- * Handles one request. True: it is in a draft, was refused, or has no effect.
- * False: there is no room for it yet.
- */
+/* Handle a request from node @rank. Return false if it must be retried later. */
 static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 		       const struct gpe_request *req)
 {
@@ -269,7 +266,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	struct gpe_group *grp = gpe_group_by_name(&node->ctx, req->name);
 	int err;
 
-	/* A change that is written but not applied may alter the answer. */
+	/* An entry that is written but not applied could change the outcome. */
 	if (node->dir.log_out != node->ctx.last_change ||
 	    gpe_work_exhausted(&node->ctx))
 		return false;
@@ -288,7 +285,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 					  req->reason);
 	if (req->op == GPE_OP_PERM)
 		return gpe_perm_do(node, grp, rank, req);
-	/* The group is full. Write its drafts: leaves make room. */
+	/* Write the batches of a full group: their leaves may free slots. */
 	if (grp && gpe_group_full(grp, req->op)) {
 		if (!gpe_batch_write(node, grp))
 			return false;
@@ -301,12 +298,12 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 		     gpe_log_create_group(node, req, &run);
 }
 
-/* ---- requests of local members ---- */
+/* ---- sending the requests of local members ---- */
 
 /*
- * A client was connected before, and its node is in another cluster now. Members
- * of its group may be about to join there, so it asks once more. False: it has
- * done so for long enough.
+ * Schedule another connect attempt for a client whose node has changed
+ * clusters: the members of its group may be about to rejoin. Return false after
+ * the time limit.
  */
 static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
 {
@@ -323,8 +320,9 @@ static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
 }
 
 /*
- * The errors of gpe_join_check(). Programs get the number, and a forged one could be
- * an internal one of the kernel, such as EIOCBQUEUED.
+ * Return true if gpe_join_check() can return -@err. The value reaches user
+ * space, so a forged packet must not inject a kernel-internal errno such as
+ * EIOCBQUEUED.
  */
 static bool gpe_join_error(u32 err)
 {
@@ -369,7 +367,7 @@ void gpe_dir_process_rejects(struct gpe_node *node)
 	}
 }
 
-/* Does a member that has joined have a request to make? */
+/* Return true if the joined member @loc has a request to send. */
 static bool gpe_local_due(const struct gpe_local *loc)
 {
 	return loc->xfer_state == GPE_LX_REQ_DUE ||
@@ -399,7 +397,7 @@ static void gpe_local_request(const struct gpe_local *loc,
 				      GPE_XFER_END_DISCARD;
 	} else {
 		req->op = GPE_OP_XFER;
-		/* To give others the state is to write. */
+		/* Donating the state requires write access. */
 		if (loc->access & GPE_MAY_WRITE) {
 			req->reason = !!(loc->xfer_flags & GPE_XFER_DONATE);
 			req->saved_pos = loc->saved_pos;
@@ -415,7 +413,7 @@ static void gpe_local_request(const struct gpe_local *loc,
 	}
 }
 
-/* The request @op of @loc was sent, or is still to be sent. */
+/* Move @loc to the state in which its request @op is @sent, or still pending. */
 static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
 {
 	switch (op) {
@@ -446,7 +444,7 @@ static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
 	}
 }
 
-/* The region of two nodes, through which this one sends to @rank alone. */
+/* Return the two-node region for unicasts to @rank, or NULL if out of memory. */
 static struct gpe_region *gpe_region_pair(struct gpe_node *node, u32 rank)
 {
 	struct gpe_set pair = gpe_set_of(rank);
@@ -455,7 +453,7 @@ static struct gpe_region *gpe_region_pair(struct gpe_node *node, u32 rank)
 	return gpe_region_get(&node->ctx, pair, false);
 }
 
-/* Hands @req to rank 0. False: there is no room for it yet. */
+/* Send @req to the coordinator. Return false if it must be retried later. */
 static bool gpe_request_send(struct gpe_node *node,
 			     const struct gpe_request *req)
 {
@@ -479,7 +477,7 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 {
 	struct gpe_request req;
 
-	/* Its process may not want any more what it was to ask for. */
+	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_due(loc))
 		return true;
 	gpe_local_request(loc, &req);
@@ -493,7 +491,7 @@ static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
 	return true;
 }
 
-/* ---- the answer to a roll call ---- */
+/* ---- replying to a roll call ---- */
 
 void gpe_rollcall_rx(struct gpe_node *node)
 {
@@ -502,7 +500,7 @@ void gpe_rollcall_rx(struct gpe_node *node)
 	node->dir.rollcall.port = 0;
 }
 
-/* Is @loc about to ask for the state of its group? */
+/* Return true if @loc has yet to send its state request. */
 static bool gpe_local_comes(const struct gpe_local *loc)
 {
 	if (loc->state == GPE_LS_JOINED)
@@ -511,9 +509,9 @@ static bool gpe_local_comes(const struct gpe_local *loc)
 }
 
 /*
- * Answers when all local members have asked for their state, so the answer arrives
- * behind their requests. Those that were bound after the call are not waited for: there
- * might always be one.
+ * Reply to the roll call once all local members have sent their state requests,
+ * so that the reply arrives after them. Ignore members bound after the roll
+ * call, or the reply could be delayed indefinitely.
  */
 static void gpe_rollcall_pump(struct gpe_node *node)
 {
@@ -536,7 +534,7 @@ static void gpe_rollcall_pump(struct gpe_node *node)
 		gpe_dir_retry(node);
 }
 
-/* ---- each step ---- */
+/* ---- per-step work ---- */
 
 static void gpe_reqs_pump(struct gpe_node *node)
 {
@@ -568,18 +566,16 @@ static void gpe_asks_pump(struct gpe_node *node)
 	u32 asked = 0;
 
 	while (!list_empty(due)) {
-		/* When an epoch begins, thousands may ask at once. */
+		/* Thousands of requests may be pending when an epoch begins. */
 		if (asked++ == GPE_ASKS_MAX) {
 			node->ctx.out->more = true;
 			break;
 		}
 		loc = list_first_entry(due, struct gpe_local, work);
-		/* Rank 0 may do what it asks for at once, and then it may have
-		 * to ask for more.
-		 */
+		/* Dequeue first: on the coordinator, the request may requeue @loc. */
 		list_del_init(&loc->work);
 		if (!gpe_local_ask(node, loc)) {
-			/* The rest waits as well, to keep the order. */
+			/* Stop here to keep the requests in order. */
 			list_add(&loc->work, due);
 			break;
 		}
@@ -604,13 +600,13 @@ void gpe_dir_pump(struct gpe_node *node)
 		gpe_rollcall_pump(node);
 	node->dir.xfer_reqs_due = false;
 	gpe_donor_pump(node);
-	/* Rank 0 may just have refused a request of its own members. */
+	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {
 		gpe_reqs_pump(node);
 		gpe_log_poll(node);
 		gpe_dir_process_rejects(node);
 	}
-	/* Some are left. A node alone has no other timer that leads here. */
+	/* Arm the timer for what remains: a single node has no other cause for a step. */
 	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->dir.rejects) ||
 	    !list_empty(&node->ctx.locals.work))
 		gpe_dir_retry(node);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Writes the directory as bytes, and reads it at a newcomer. */
+/* Serialization of the directory, and loading of the snapshot on a joining node. */
 #include "directory/snapshot.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -12,9 +12,9 @@
 #include "directory/log.h"
 
 /*
- * Behind this head stand the groups, and then each change up to the cut that is not
- * applied, with its length in a byte before it. The node that writes a snapshot is
- * wedged, so it cannot apply these changes itself.
+ * Snapshot header. The groups follow, then the unapplied log entries up to the
+ * cut, each with a length byte. The sender is wedged, so it cannot apply these
+ * entries.
  */
 struct gpe_w_dir {
 	__be64 next_gid;
@@ -22,10 +22,10 @@ struct gpe_w_dir {
 	__be32 n_groups;
 	__be32 n_changes;
 	__be32 n_nodes;
-	struct gpe_w_node node[];	/* of the closing epoch */
+	struct gpe_w_node node[];	/* nodes of the closing epoch */
 } __packed;
 
-/* Behind it: name, members, clients, the number of holders as __be16, holders. */
+/* Followed by the name, members, clients, a __be16 replica count and the replicas. */
 struct gpe_w_group {
 	__be64 gid;
 	struct gpe_w_vid id;
@@ -37,15 +37,15 @@ struct gpe_w_group {
 	__be32 n_clients;
 } __packed;
 
-/* An identity follows, or GPE_SNAP_SAME for that of the member before. */
+/* Followed by an identity, or by GPE_SNAP_SAME to repeat the previous identity. */
 struct gpe_w_member {
 	u8 rank;
 	__be32 port;
 } __packed;
 
-/* A member that takes part in state transfer, see struct gpe_replica. */
+/* Wire form of struct gpe_replica. */
 struct gpe_w_replica {
-	__be16 at;			/* place in the view */
+	__be16 at;			/* index of the member in the view */
 	u8 flags;
 } __packed;
 
@@ -56,7 +56,7 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_TAKES	2
 #define GPE_SNAP_GIVES	4
 
-/* A full directory can be sent: else no node could join its cluster. */
+/* A full directory must fit in a snapshot, or no node could join the cluster. */
 static_assert(
 	GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
 		GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX + 2) +
@@ -65,9 +65,9 @@ static_assert(
 		GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
 	GPE_BLOB_MAX);
 
-/* ---- write ---- */
+/* ---- serializing ---- */
 
-/* The first change of the log that is not applied, or NULL. */
+/* Return the first unapplied log entry, or NULL, and its stream in *@s. */
 static struct gpe_msg *gpe_snap_log(struct gpe_node *node,
 				    struct gpe_stream **s)
 {
@@ -78,7 +78,7 @@ static struct gpe_msg *gpe_snap_log(struct gpe_node *node,
 	return rgn ? gpe_msg_at(*s, (*s)->next) : NULL;
 }
 
-/* @msg, or NULL if it is not in the cut. */
+/* Return @msg if it is in the cut, otherwise NULL. */
 static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 				     struct gpe_msg *msg)
 {
@@ -87,7 +87,7 @@ static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 	return msg;
 }
 
-/* Writes user @i of a view, see gpe_user(). Returns the bytes written. */
+/* Serialize gpe_user(@view, @i) at @p. Return the number of bytes written. */
 static u32 gpe_snap_member(const struct gpe_node *node,
 			   const struct gpe_view *view, u32 i,
 			   struct gpe_rank_cache *near, u8 *p)
@@ -117,7 +117,7 @@ static u32 gpe_snap_members(const struct gpe_node *node,
 	return size;
 }
 
-/* How many members of @grp take part in state transfer. */
+/* Return the number of replicas in @grp. */
 static u32 gpe_snap_replicas(const struct gpe_group *grp)
 {
 	const struct gpe_replica *h;
@@ -156,7 +156,7 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 	return size;
 }
 
-/* Writes which members have the state of the group. */
+/* Serialize the replicas of @grp at @p. Return the end of the data. */
 static u8 *gpe_snap_replicas_put(const struct gpe_group *grp, u8 *p)
 {
 	const struct gpe_view *view = grp->latest;
@@ -252,12 +252,9 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 	return buf;
 }
 
-/* ---- load ---- */
+/* ---- loading ---- */
 
-/*
- * Loads user @i of a view, as gpe_snap_member() has written it. Returns the
- * bytes used, or a negative errno.
- */
+/* Parse member or client @i of @view. Return the bytes consumed or a negative errno. */
 static int gpe_snap_member_get(const struct gpe_node *node,
 			       struct gpe_view *view, u32 i, const u8 *p,
 			       u32 len)
@@ -286,7 +283,7 @@ static int gpe_snap_member_get(const struct gpe_node *node,
 	return GPE_LEN(member) + n;
 }
 
-/* Loads all of them. Returns the bytes used, or a negative errno. */
+/* Parse all members and clients. Return the bytes consumed or a negative errno. */
 static int gpe_snap_members_get(const struct gpe_node *node,
 				struct gpe_view *view, const u8 *p, u32 len)
 {
@@ -303,10 +300,7 @@ static int gpe_snap_members_get(const struct gpe_node *node,
 	return used;
 }
 
-/*
- * Loads which members have the state of the group. Returns the bytes used, or a
- * negative errno.
- */
+/* Parse the replicas of @grp. Return the bytes consumed or a negative errno. */
 static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 {
 	const struct gpe_view *view = grp->latest;
@@ -339,7 +333,7 @@ static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 	return 2 + n * GPE_LEN(replica);
 }
 
-/* Loads one group. Returns the bytes used, or a negative errno. */
+/* Parse and create one group. Return the bytes consumed or a negative errno. */
 static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 {
 	const struct gpe_w_group *w = (const void *)p;
@@ -385,7 +379,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 	return used < 0 ? used : (int)head + used;
 }
 
-/* Applies the changes behind the groups. Returns 0 or a negative errno. */
+/* Apply the @n log entries that follow the groups. Return 0 or a negative errno. */
 static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
 			    u64 change)
 {
@@ -416,7 +410,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	n = be32_to_cpu(w->n_nodes);
 	if (n > GPE_NODES_MAX || len < GPE_LEN(dir) + n * GPE_LEN(node))
 		return -EINVAL;
-	/* Changes name members by ranks of the closing epoch. */
+	/* The snapshot identifies nodes by their ranks in the closing epoch. */
 	node->ctx.ep.epoch = closing;
 	for (node->ctx.ep.n = 0; node->ctx.ep.n < n; off += GPE_LEN(node)) {
 		const struct gpe_w_node *from = &w->node[node->ctx.ep.n];
@@ -425,7 +419,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 
 		seat->id = be32_to_cpu(from->id);
 		seat->inc = be64_to_cpu(from->inc);
-		/* Members of this node enter groups only by changes of the log. */
+		/* Local members may enter groups only through log entries. */
 		if (!seat->id || !seat->inc ||
 		    (seat->id == node->ctx.cfg.id &&
 		     seat->inc == node->ctx.inc))
@@ -440,7 +434,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 			return ret;
 		off += ret;
 	}
-	/* Loading has moved next_gid beyond all groups: never go back. */
+	/* Creating the groups has advanced next_gid, which must never decrease. */
 	node->ctx.groups.next_gid = max(node->ctx.groups.next_gid, next_gid);
 	return gpe_snap_changes(node, p + off, len - off,
 				be32_to_cpu(w->n_changes),

@@ -1,46 +1,46 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Credit: room in the receivers' queues. A sender takes it before its message
- * gets a place in a stream. Each node with members in a group tells each node
- * that sends there how much the messages of that node may cost in all:
+ * Credit-based flow control, which gives end-to-end backpressure: a sender must
+ * have credit at every receiving node before its message gets a sequence
+ * number. For each group, a receiving node advertises to each sending node a
+ * limit on the cumulative cost of its messages (compare MAX_DATA in QUIC, RFC
+ * 9000):
  *
- *	limit = got + base + grant - unread - old
+ *	limit = rx_bytes + window + grant - unread - unattributed
  *
- *	got	cost of what was delivered from that node in this epoch
- *	base	the usual room: an equal share of half the members' limit
- *	grant	room for one message that costs more than the base
- *	unread	cost of its messages that the slowest member has yet to read
- *	old	an equal share of the unread messages that count for no node:
- *		their senders have left, or this node has started afresh.
- *		Otherwise newcomers, or all senders after each fresh start,
- *		could fill the same queues once more
+ *	rx_bytes      cost of the sender's messages delivered in this epoch
+ *	window        an equal part of half the smallest receive limit
+ *	grant         extra credit for one message larger than the window
+ *	unread        the sender's messages that the slowest member has not read
+ *	unattributed  an equal part of the unread messages that have no credit
+ *	              entry, because their sender left or this node rejoined.
+ *	              Without it, new senders could fill the same queues again.
  *
- * A message that costs more than the base needs a grant, which comes out of the
- * other half of the members' limit. For each group a node gives one grant at a
- * time, as large as the message. It gives none while more than half of the
- * limit is unread, nor while a message may still come from a node that has left
- * with a grant. So less than twice the limit can be unread. (A message to one
- * member may come after the view in which its sender left. That one is not
- * waited for. Nor are further copies of a message to some members: the grant ends
- * when the first one is read, and another node may get the next grant meanwhile.)
+ * Grants come out of the other half of the receive limit. A node gives one
+ * grant per group at a time. It gives none while more than half of the limit is
+ * unread, or while a message may still arrive from a node that left with a
+ * grant (the grant barrier). So less than twice the limit is unread, with two
+ * exceptions: a unicast can arrive after the view in which its sender left, and
+ * the grant for a message with several destinations ends when the first copy
+ * has been read.
  *
- * A sender asks for grants in order of rank, and has to get one before it asks
- * for the next. Resources that all take in the same order cannot deadlock
- * (Havender 1968).
+ * To avoid deadlock, a sender acquires grants one at a time, in order of rank
+ * (resource ordering, Havender 1968).
  *
- * Limits are sums, not differences, so a packet that is lost, late or doubled
- * does no harm. A blocked sender repeats its question until it is answered.
+ * Limits are cumulative, so lost, reordered and duplicated packets are
+ * harmless. A blocked sender retransmits its credit request until it has
+ * credit.
  *
- * A sender that does not need its grant any more gives it back, with a new
- * serial number, so that late answers to older questions do not count. It also
- * says how much it has sent: the grant ends when all of that has come, since a
- * message that uses it may be on its way. A receiver repeats that a grant is
- * held until it is used. If it was given for a question that came later than
- * the message itself, the sender notices by that, and gives it back.
+ * A sender returns an unneeded grant by incrementing its serial number, which
+ * invalidates updates for older requests. It also reports tx_bytes, and the
+ * grant ends when that much is delivered, since a message in flight may be
+ * using it. The receiver repeats GPE_CREDIT_HELD while a grant is unused. So
+ * the sender also returns a grant that was given for a request which arrived
+ * after its message.
  *
- * A node that does not send learns nothing by this, though its group may stand still
- * for the sake of one reader. So when a message has waited for readers of a node for
- * long, that node says so in the limits that it tells to all nodes.
+ * A slow consumer can stall a group without the idle nodes noticing. So when a
+ * sender has been blocked for GPE_CREDIT_SLOW_NS, the receiver sends an update
+ * with the slow-consumer flag to all nodes of the group.
  */
 #include "group/credit.h"
 #include "base/epoch.h"
@@ -54,7 +54,7 @@
 #include "group/table.h"
 #include "group/unread.h"
 
-/* ---- entries: one for each node of the latest view ---- */
+/* ---- credit entries: one for each node of the latest view ---- */
 
 static void gpe_credit_del(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
@@ -85,7 +85,7 @@ void gpe_credit_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	grp->grant_rank = 0xff;
 }
 
-/* A new epoch: all counts but @unread begin anew. */
+/* Reset @cr for a new epoch. Unread messages remain queued, so @cr->unread stays. */
 static void gpe_credit_restart(struct gpe_credit *cr)
 {
 	cr->since_index = 0;
@@ -158,10 +158,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 	gpe_grant_set_window(grp);
 	if (new_epoch) {
 		grp->grant_rank = 0xff;
-		/*
-		 * Messages of the epoch before may still have to be delivered, and
-		 * one of them may have had the grant.
-		 */
+		/* An undelivered message of the previous epoch may hold the grant. */
 		grp->grant_barrier = gpe_stage_current(ctx, grp) ?
 					     0 :
 					     GPE_GRANT_BARRIER_EPOCH;
@@ -180,7 +177,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 			gpe_credit_restart(cr);
 		gpe_credit_queue_update(ctx, cr);
 	}
-	/* When a new epoch is open, all groups are woken in any case. */
+	/* For a new epoch, gpe_open_slice() wakes all groups. */
 	if (!new_epoch)
 		gpe_credit_wake(ctx, grp);
 }
@@ -194,11 +191,10 @@ void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return;
 	grp->grant_barrier = 0;
 	gpe_grant_next(ctx, grp);
-	/* A local sender may pass gpe_credit_apart() now. */
+	/* gpe_credit_own_copy_fits() may now admit a local sender. */
 	gpe_credit_wake(ctx, grp);
 }
 
-/* ---- room for a message of this node ---- */
 
 static struct gpe_credit *gpe_credit_rank(const struct gpe_group *grp, u32 rank)
 {
@@ -210,7 +206,7 @@ static struct gpe_credit *gpe_credit_rank(const struct gpe_group *grp, u32 rank)
 	return NULL;
 }
 
-/* The highest value of @cr->sent that its node allows. */
+/* Return the limit on @cr->tx_bytes that the node of @cr has set. */
 static u64 gpe_credit_max(const struct gpe_ctx *ctx,
 			  const struct gpe_credit *cr)
 {
@@ -233,7 +229,7 @@ u64 gpe_credit_available_at(const struct gpe_ctx *ctx, struct gpe_group *grp,
 	return cr ? gpe_credit_room(ctx, cr) : 0;
 }
 
-/* ---- readers that hold up senders ---- */
+/* ---- slow consumers ---- */
 
 bool gpe_credit_peer_blocked(const struct gpe_credit *cr)
 {
@@ -241,7 +237,7 @@ bool gpe_credit_peer_blocked(const struct gpe_credit *cr)
 	       gpe_credit_rx_limit(cr) < cr->rx_bytes + cr->rx_needed;
 }
 
-/* Is a limit to say that members of this node hold up senders? */
+/* Return true if credit updates must carry the slow-consumer flag. */
 static bool gpe_credit_local_slow(const struct gpe_ctx *ctx,
 				  const struct gpe_group *grp)
 {
@@ -270,7 +266,7 @@ static void gpe_credit_end(struct gpe_ctx *ctx, u8 *pkt, u32 len, u32 n)
 	gpe_send_end(ctx, len);
 }
 
-/* Tells the nodes outside of @grp that members here do not read, if the output has room. */
+/* Report a slow consumer to the nodes outside @grp, unless the output is full. */
 static void gpe_credit_announce(struct gpe_ctx *ctx,
 				const struct gpe_group *grp)
 {
@@ -284,7 +280,7 @@ static void gpe_credit_announce(struct gpe_ctx *ctx,
 		return;
 	len = gpe_wire_open(ctx, pkt, GPE_PK_CREDIT, 0);
 	body = (void *)(pkt + len);
-	/* No entry has this change, so no node takes it for a limit. */
+	/* No credit entry has this index, so no node mistakes it for an update. */
 	body->entry[0] = (struct gpe_w_credit){
 		.gid = cpu_to_be64(grp->gid),
 		.change = cpu_to_be64(U64_MAX),
@@ -292,7 +288,10 @@ static void gpe_credit_announce(struct gpe_ctx *ctx,
 	gpe_credit_end(ctx, pkt, len, 1);
 }
 
-/* If the node of @cr has waited for room for long, all nodes of the group are told. */
+/*
+ * Report a slow consumer to all nodes if the node of @cr has been blocked for
+ * GPE_CREDIT_SLOW_NS. Reports are rate-limited per group and per node.
+ */
 static void gpe_credit_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	struct gpe_group *grp = cr->grp;
@@ -315,7 +314,7 @@ static void gpe_credit_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 		gpe_credit_queue_update(ctx, cr);
 }
 
-/* The node of @cr waits for room for a message of cost @want. */
+/* Record that the node of @cr is blocked on a message that costs @needed. */
 static void gpe_credit_wanted(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			      u32 want)
 {
@@ -325,7 +324,7 @@ static void gpe_credit_wanted(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		cr->rx_needed = want;
 }
 
-/* Asks the node of @cr for room for a message of @cost. */
+/* Request credit for a message of @cost from the node of @cr. */
 static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       u32 cost)
 {
@@ -335,14 +334,11 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	if (more)
 		cr->tx_needed = cost;
 	if (gpe_credit_is_self(ctx, cr)) {
-		/*
-		 * No wake-up needed: the caller checks for room again when this
-		 * returns.
-		 */
+		/* No wake-up is needed: the caller rechecks its credit. */
 		gpe_credit_wanted(ctx, cr, cost);
 		gpe_grant_assign(ctx, cr->grp);
 	}
-	/* It was asked already: ask at once only for a larger message. */
+	/* With a request outstanding, only a larger message restarts the backoff. */
 	if (!list_empty(&cr->request_link) && !more)
 		return;
 	if (list_empty(&cr->request_link))
@@ -352,10 +348,7 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	ctx->credit.request_ns = 0;
 }
 
-/*
- * Gives its grant back to the other node, and repeats that until it is
- * answered.
- */
+/* Return our grant to the node of @cr; retransmitted until that node replies. */
 static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	cr->tx_needed = 0;
@@ -369,9 +362,9 @@ static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /*
- * The sender has to wait for @rank, so it gives back the grants of all higher
- * ranks. It can have some: a smaller message of another socket may have used up
- * room at @rank that was there before.
+ * Return the grants of all ranks above @rank, on which the sender must wait.
+ * Such grants exist if another socket has used up credit at @rank that was
+ * there before.
  */
 static void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
 			       u32 rank)
@@ -391,8 +384,9 @@ static void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * This node has no room for a message of its own. Would there be room if local
- * members read what has come?
+ * Return true if local members would unblock a local sender just by reading
+ * what was delivered to them. @cr is this node's own entry, and lacks @cost of
+ * credit.
  */
 static bool gpe_credit_unread(const struct gpe_group *grp,
 			      const struct gpe_credit *cr, u32 cost)
@@ -403,20 +397,17 @@ static bool gpe_credit_unread(const struct gpe_group *grp,
 
 	if (under_way + cost <= grp->window + cr->grant)
 		return true;
-	/*
-	 * It needs the grant. Reading frees that only if the message that it
-	 * was given for has come.
-	 */
+	/* The message needs the grant, which reading frees only if it was used. */
 	return holder ? holder->grant_used : !grp->grant_barrier;
 }
 
 /*
- * @cr is the entry of this node itself, and has no room left. Is that only
- * because the sender has not read its own messages? Then it may go on: its host
- * limits those (gpe_ev_submit.own_copy). @ev->spare is the room that the host has
- * found at all other local members. A small message has to leave half of their
- * limit free for a large one; a large message uses that half, so no other node
- * may have the grant for it.
+ * Return true if this node's own entry @cr lacks credit only because the sender
+ * has not read its own messages, which the host limits separately
+ * (gpe_ev_submit.own_copy). @ev->local_space is the free space of the other
+ * local members. A small message must leave half of their limit for a large
+ * message. A large message uses that half, so no other node may hold an unused
+ * grant.
  */
 static bool gpe_credit_apart(const struct gpe_group *grp,
 			     const struct gpe_credit *cr,
@@ -437,7 +428,7 @@ static bool gpe_credit_apart(const struct gpe_group *grp,
 	return need <= ev->local_space;
 }
 
-/* The usual case: is there room at all nodes in @mask, and does none wait for it? */
+/* Fast path: return true if all of @mask have credit and no request is outstanding. */
 static bool gpe_credit_fits(const struct gpe_ctx *ctx,
 			    const struct gpe_group *grp, struct gpe_set mask,
 			    u32 cost)
@@ -472,19 +463,22 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 		if (GPE_ASSERT(cr))
 			return GPE_BLOCK_CREDIT;
-		/* The sender still waits: keep what it was granted. */
+		/* The sender is still waiting, so its grant must not time out. */
 		if (cr->tx_needed)
 			cr->needed_ns = ctx->now;
 		if (gpe_credit_room(ctx, cr) >= cost ||
 		    (gpe_credit_is_self(ctx, cr) &&
 		     gpe_credit_apart(grp, cr, ev)))
 			continue;
-		/* Ask only the lowest rank without room: see above. */
+		/*
+		 * Request only from the lowest rank without credit: deadlock
+		 * avoidance.
+		 */
 		if (!asked) {
 			gpe_credit_release(ctx, grp, cr->rank);
 			gpe_credit_request(ctx, cr, cost);
 		}
-		/* This node may have given itself the grant just now. */
+		/* The request may have made this node give itself the grant. */
 		if (gpe_credit_is_self(ctx, cr) &&
 		    gpe_credit_room(ctx, cr) >= cost)
 			continue;
@@ -499,8 +493,9 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * A large message has passed gpe_credit_apart() without a grant. Takes the
- * grant for it, so that no other large message comes before it was read.
+ * Take the grant for a large message that gpe_credit_own_copy_fits() admitted
+ * without it, so that no other large message arrives before this message is
+ * read.
  */
 static void gpe_grant_seize(struct gpe_group *grp, struct gpe_credit *cr,
 			    u32 cost)
@@ -523,10 +518,7 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (cost > grp->window && gpe_credit_is_self(ctx, cr) &&
 		    !cr->granted && !gpe_group_one_local(grp))
 			gpe_grant_seize(grp, cr, cost);
-		/*
-		 * If a larger message has asked for room, that is kept until it
-		 * is sent, or until the room is given back.
-		 */
+		/* Keep a request that was made for a larger message. */
 		if (cr->tx_needed && cost >= cr->tx_needed) {
 			cr->tx_needed = 0;
 			list_del_init(&cr->request_link);
@@ -534,13 +526,13 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 }
 
-/* ---- packets in ---- */
+/* ---- receiving CREDIT packets ---- */
 
-/* The other node asks for room, or gives its grant back. */
+/* Handle a credit request. A new @serial also returns the peer's grant. */
 static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				  u32 serial, u32 want, u64 sent)
 {
-	/* Serials only grow within an epoch: this question is an old one. */
+	/* Serial numbers only grow within an epoch: ignore a stale request. */
 	if ((s32)(serial - cr->rx_serial) < 0)
 		return;
 	if (serial != cr->rx_serial) {
@@ -557,7 +549,7 @@ static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	gpe_credit_queue_update(ctx, cr);
 }
 
-/* The other node tells its limit. @held: it holds a grant for this node. */
+/* Handle a credit update. @held means that the peer holds an unused grant for us. */
 static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				 u32 serial, u64 limit, bool held)
 {
@@ -593,8 +585,8 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 			grp->slow_ns = ctx->now;
 		}
 		/*
-		 * A group that is not open yet in this epoch would forget it.
-		 * The other node repeats it if it needs an answer.
+		 * Opening the group in this epoch would reset the entry, so
+		 * skip unopened groups. The peer retransmits its requests.
 		 */
 		if (grp &&
 		    !(ctx->opening.active && grp->gid > ctx->opening.gid))
@@ -615,7 +607,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 }
 
-/* ---- packets out ---- */
+/* ---- sending CREDIT packets ---- */
 
 static void gpe_credit_put(const struct gpe_ctx *ctx,
 			   const struct gpe_credit *cr,
@@ -638,7 +630,7 @@ static void gpe_credit_put(const struct gpe_ctx *ctx,
 	w->zero2 = 0;
 }
 
-/* Begins a packet to the node of @cr. NULL: the output is full. */
+/* Start a CREDIT packet to the node of @cr. Return NULL if the output is full. */
 static u8 *gpe_credit_begin(struct gpe_ctx *ctx, const struct gpe_credit *cr,
 			    u32 *len)
 {
@@ -657,8 +649,8 @@ static bool gpe_credit_reachable(const struct gpe_ctx *ctx,
 }
 
 /*
- * Tells new limits; those in a row for the same node share a packet. False: the
- * output is full.
+ * Send the queued credit updates; consecutive updates for one node share a
+ * packet. Return false if the output is full.
  */
 static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 {
@@ -668,7 +660,7 @@ static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 		u32 rank = cr->rank, n = 0, len;
 		u8 *pkt;
 
-		/* There is no path to that node yet. It will ask. */
+		/* No path to the peer yet; it will request credit when needed. */
 		if (!gpe_credit_reachable(ctx, cr)) {
 			list_del_init(&cr->update_link);
 			continue;
@@ -692,10 +684,7 @@ static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 	return true;
 }
 
-/*
- * Gives a grant back that was not used for GPE_CREDIT_IDLE_NS after its sender
- * was woken: the sender has given up.
- */
+/* Return a grant that is still unused GPE_CREDIT_IDLE_NS after its sender was woken. */
 static void gpe_credit_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (!cr->tx_needed || !list_empty(&cr->grp->blocked_link) ||
@@ -708,14 +697,14 @@ static void gpe_credit_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
 		gpe_credit_return_grant(ctx, cr);
 }
 
-/* Time between two questions, ns: at least as long as an answer may take. */
+/* Return the retransmission interval of a request, in ns: at least the response time. */
 static u64 gpe_credit_gap(const struct gpe_ctx *ctx,
 			  const struct gpe_credit *cr)
 {
 	return max(cr->request_interval, ctx->ep.nodes[cr->rank].wait_ns);
 }
 
-/* Sends the questions that are due. False: the output is full. */
+/* Send the credit requests that are due. Return false if the output is full. */
 static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr, *next;
@@ -727,11 +716,7 @@ static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
 				 request_link) {
 		gpe_credit_idle(ctx, cr);
 		if (gpe_credit_is_self(ctx, cr)) {
-			/*
-			 * This entry is for our own node. It is on the list so
-			 * that gpe_credit_idle() sees it; no packet is sent to
-			 * ask.
-			 */
+			/* Our own entry needs no packet, only the timeouts. */
 			gpe_credit_slow(ctx, cr);
 			if (!cr->tx_needed)
 				list_del_init(&cr->request_link);
@@ -767,10 +752,7 @@ void gpe_credit_timer(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr;
 
-	/*
-	 * Repeat which grants are held. Questions are repeated by
-	 * gpe_credit_pump(), in the same step.
-	 */
+	/* Repeat GPE_CREDIT_HELD. gpe_credit_pump() retransmits requests in this step. */
 	list_for_each_entry(cr, &ctx->credit.grants, grant_link)
 		gpe_credit_queue_update(ctx, cr);
 }
@@ -780,9 +762,7 @@ void gpe_credit_pump(struct gpe_ctx *ctx)
 	if (!gpe_data_enabled(ctx))
 		return;
 	if (gpe_credit_update_pump(ctx) && !list_empty(&ctx->credit.requests)) {
-		/* Not in each step: thousands of groups may have a sender that
-		 * waits.
-		 */
+		/* Avoid a scan in every step: thousands of groups may be blocked. */
 		if (ctx->now >= ctx->credit.request_ns)
 			gpe_credit_request_pump(ctx);
 		else

@@ -1,34 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Decides which messages of a stage may be delivered, and when.
+ * Ordered delivery. A message is delivered from its stage as follows:
  *
- *	none	at once, even if items before it are missing in the stream
- *	fifo	when it is the first one in its sender's queue
- *	causal	the same, and everything that its vector names is delivered: of
- *		each sender up to a message, of total order up to a record
- *	total	when it is the first one in its sender's queue and in total
- *		order, and the messages that its vector names are delivered.
- *		It need not wait for the record named there: its own is later
- *	safe	the same, and it is stable, as are its record and all that was
- *		delivered before it, and all nodes of its view have sent OPEN
+ *	none	at once, even if earlier items of the stream are missing
+ *	fifo	when it is at the head of its sender's queue
+ *	causal	as fifo, and its dependencies are delivered: the messages in its
+ *		vector clock, and the total order up to its order record dep_rec
+ *	total	as fifo, and it is next in the total order, and the messages in
+ *		its vector clock are delivered
+ *	safe	as total, and the message, its order record and all earlier
+ *		deliveries are stable, and all nodes of the view have sent OPEN
  *
- * So no cut can lack a safe message that was delivered: all nodes of the region
- * hold it, with all that it depends on. Without the OPENs, the survivors could
- * hold the message but lack the change of the log that made its view.
+ * So a delivered safe message is in every possible cut, with all its
+ * dependencies (uniform delivery). Without the OPENs, the survivors could have
+ * the message but lack the log entry that created its view.
  *
- * In a forced stage nothing more will come. All nodes get the same result by
- * these steps:
+ * When the epoch has ended, nothing more arrives. All survivors then empty the
+ * stage by the same deterministic procedure:
  *
- *  1. Deliver all that the rules above allow, in any order of the senders: a
- *     delivery only ever allows others.
- *  2. If messages are left that have a place in total order, the first of them
- *     waits for something that the cut lacks. Drop all that is left of its
- *     sender, and go on with step 1.
- *  3. Total messages without a record: of those that depend on nothing missing,
- *     deliver the one of the lowest rank, and go on with step 1.
- *  4. All that is left depends on messages that the cut lacks: drop it.
+ *  1. Deliver what the rules above allow. The order of senders does not matter,
+ *     since a delivery never makes another message undeliverable.
+ *  2. If sequenced messages remain, the first of them depends on something outside
+ *     the cut. Discard all remaining messages of its sender, and go to step 1.
+ *  3. Of the total messages without an order record whose dependencies are met,
+ *     deliver the one from the lowest rank, and go to step 1.
+ *  4. Discard the rest, which depends on messages outside the cut.
  *
- * No survivor can have delivered a message that is dropped here.
+ * No survivor can have delivered a message that is discarded here.
  */
 #include "group/deliver.h"
 #include "base/epoch.h"
@@ -41,14 +39,13 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/* ---- deliver a message ---- */
 
 static struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 {
 	return &st->sender[gpe_set_index(st->mask, rank)];
 }
 
-/* Notes that @msg is delivered: later messages of this node depend on it. */
+/* Advance the Lamport clock and the vector clock past the delivered @msg. */
 static void gpe_note_delivered(struct gpe_ctx *ctx, struct gpe_stage *st,
 			       const struct gpe_msg *msg)
 {
@@ -61,8 +58,9 @@ static void gpe_note_delivered(struct gpe_ctx *ctx, struct gpe_stage *st,
 		st->next_safe = NULL;
 	sender->delivered = gpe_msg_last_seq(msg);
 	/*
-	 * Vectors name total messages as well. The last record used does not
-	 * say which of its messages had come, and a cut may lack one of them.
+	 * The vector clock covers total messages too: an order record does not
+	 * show which of its messages had arrived, and the cut may lack one of
+	 * them.
 	 */
 	if (msg->level >= GPE_CAUSAL) {
 		sender->vclock = sender->delivered;
@@ -71,10 +69,7 @@ static void gpe_note_delivered(struct gpe_ctx *ctx, struct gpe_stage *st,
 	st->order_delivered = max(st->order_delivered, msg->rec_seq);
 }
 
-/*
- * Is the sender the only local member, and does the host keep its own messages
- * apart? Then @msg takes up no credit.
- */
+/* Return true if the only local member sent @msg and the host limits its own copy. */
 static bool gpe_only_own(const struct gpe_group *grp, const struct gpe_msg *msg)
 {
 	return msg->rec.own_copy && gpe_group_one_local(grp) &&
@@ -95,8 +90,8 @@ void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg)
 }
 
 /*
- * Returns the credit of @msg if nobody here has to read it. A message to a client
- * has taken none, nor has one to all at a node that has only clients.
+ * Pass the delivered @msg to flow control. Unicasts to a client use no credit,
+ * nor do multicasts at a node that has only clients.
  */
 static void gpe_note_credit(struct gpe_ctx *ctx, const struct gpe_stage *st,
 			    struct gpe_msg *msg, bool read)
@@ -111,13 +106,13 @@ u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
 {
 	u32 work = msg->type == GPE_IT_UNICAST ? 1 : st->grp->n_local;
 
-	/* A client, and the sender of an answer, are searched in the view. */
+	/* The sender of a client message or of an RPC is looked up in the view. */
 	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_RPC))
 		work += gpe_users(st->view) / GPE_WORK_ENTRIES;
 	return work;
 }
 
-/* Gives @msg to the host, if anybody reads it. False: the output is full. */
+/* Pass @msg to the host, or free it if it has no reader. False if the output is full. */
 static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 			struct gpe_msg *msg)
 {
@@ -147,7 +142,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	gpe_stage_del(st, msg);
 	if (list_empty(&msg->seq))
 		gpe_msg_uncharge(ctx, msg);
-	/* The host is told the view that members have read. */
+	/* Report the view id that members know, not the stage's stamp. */
 	msg->user_vid = st->visible_vid;
 	if (msg->flags & GPE_MSG_CLIENT)
 		gpe_deliver_set_client(st, msg);
@@ -163,7 +158,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
-/* ---- what a message waits for ---- */
+/* ---- delivery conditions ---- */
 
 static u64 gpe_vec_seq(const struct gpe_vec *vec, u32 i)
 {
@@ -172,13 +167,13 @@ static u64 gpe_vec_seq(const struct gpe_vec *vec, u32 i)
 	return (u64)get_unaligned_be16(p) << 32 | get_unaligned_be32(p + 2);
 }
 
-/* Is all delivered that @vec names? */
+/* Return true if all messages in the vector clock @vec have been delivered. */
 static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
 {
 	u32 rank, i = 0;
 
 	gpe_set_for_each(rank, vec->mask) {
-		/* A node that works names only nodes of the view. */
+		/* Only a faulty sender lists a node outside the view. */
 		if (!gpe_set_has(st->mask, rank) ||
 		    gpe_sender_of(st, rank)->delivered < gpe_vec_seq(vec, i++))
 			return false;
@@ -187,9 +182,9 @@ static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
 }
 
 /*
- * Is everything in @st delivered that records up to @rec order? Messages of
- * other groups need only have arrived: they may be waiting for one of this
- * group.
+ * Return true if all messages of @st that are ordered by records up to @rec
+ * have been delivered. Messages of other groups need only have arrived: waiting
+ * for their delivery could deadlock.
  */
 static bool gpe_recs_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 {
@@ -209,7 +204,7 @@ static bool gpe_recs_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 	return false;
 }
 
-/* Is all delivered that @msg depends on? It has no place in total order. */
+/* Return true if the causal dependencies of the unsequenced @msg are delivered. */
 static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
@@ -217,7 +212,7 @@ static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	       gpe_recs_met(ctx, st, msg->dep_rec);
 }
 
-/* Is the stream of @rank stable up to @seq? If not, @st waits for that. */
+/* Return true if the stream of @rank is stable up to @seq; otherwise make @st wait. */
 static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 			    u32 rank, u64 seq)
 {
@@ -230,9 +225,9 @@ static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 }
 
 /*
- * @msg is the next one in total order. Notes what was delivered before it,
- * which must become stable as well. Later deliveries do not
- * count: otherwise causal messages could hold @msg up for ever.
+ * Record the deliveries that precede the safe @msg, which must also become
+ * stable. Later deliveries do not count, or a flow of causal messages could
+ * starve @msg.
  */
 static void gpe_hold(struct gpe_stage *st, const struct gpe_msg *msg)
 {
@@ -270,7 +265,7 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
-/* @msg is first in its sender's queue: may it go without a record? */
+/* Return true if @msg, the head of a sender's queue, is deliverable as fifo or causal. */
 static bool gpe_free_to_go(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   const struct gpe_msg *msg)
 {
@@ -281,11 +276,11 @@ static bool gpe_free_to_go(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return false;
 }
 
-/* ---- deliver all that the rules allow ---- */
+/* ---- draining the hold-back queues ---- */
 
 /*
- * Delivers messages from the head of one sender's queue, up to one that has to
- * wait. Sets *@moved if there was any. False: the output is full.
+ * Deliver fifo and causal messages from the head of @sender's queue, and set
+ * *@progress if there were any. Return false if the output is full.
  */
 static bool gpe_drain_slot(struct gpe_ctx *ctx, struct gpe_stage *st,
 			   struct gpe_sender *sender, bool *moved)
@@ -314,8 +309,9 @@ static bool gpe_drain_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /*
- * @msg is the next one in total order: may it go? It need not wait for the
- * record that it names, since its own is later.
+ * Return true if @msg, the next message in the total order, is deliverable. Its
+ * own order record is later than @msg->dep_rec, so that dependency is already
+ * met.
  */
 static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  const struct gpe_msg *msg)
@@ -326,9 +322,8 @@ static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /*
- * Delivers messages in total order, up to one that has to wait. That may be for
- * an earlier message of its sender: gpe_drain_all() comes back when that is
- * delivered.
+ * Deliver messages in total order until one must wait. If it waits for an
+ * earlier message of its sender, gpe_drain_all() calls this function again.
  */
 static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 			     bool *moved)
@@ -346,7 +341,7 @@ static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
-/* Delivers until nothing moves any more, since a delivery may allow others. */
+/* Deliver until there is no progress, since one delivery can enable others. */
 static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	bool moved;
@@ -363,7 +358,7 @@ static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
-/* ---- forced stages ---- */
+/* ---- the end of an epoch; the steps are at the top of this file ---- */
 
 static void gpe_void_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  struct list_head *list, struct gpe_set ranks)
@@ -397,7 +392,7 @@ void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 	gpe_void_list(ctx, st, &st->unordered_q, ranks);
 }
 
-/* The message for step 3 above: the one of the lowest rank, or NULL. */
+/* Return the message to deliver in step 3, or NULL. */
 static struct gpe_msg *gpe_unordered_next(struct gpe_ctx *ctx,
 					  struct gpe_stage *st)
 {
@@ -414,7 +409,7 @@ static struct gpe_msg *gpe_unordered_next(struct gpe_ctx *ctx,
 	return NULL;
 }
 
-/* One of the steps 2 to 4 above. False: the output is full. */
+/* Perform one of steps 2 to 4. Return false if the output is full. */
 static bool gpe_force_one(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg;
@@ -444,9 +439,9 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
-/* ---- vectors of messages that this node sends ---- */
+/* ---- vector clocks of outgoing messages ---- */
 
-/* The senders that the next vector has to name. */
+/* Return the other senders whose entries changed since our last vector clock. */
 static struct gpe_set gpe_vec_mask(const struct gpe_ctx *ctx,
 				   const struct gpe_stage *st)
 {

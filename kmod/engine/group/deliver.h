@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Delivers the messages of a stage when their order allows it.
- * Layer group: may use base, wire, stream.
- */
+/* Ordered delivery from a stage's hold-back queues, and vector clocks. */
 #ifndef GPE_GROUP_DELIVER_H
 #define GPE_GROUP_DELIVER_H
 
@@ -14,24 +11,19 @@ struct gpe_ctx;
 struct gpe_stage;
 struct gpe_vec;
 
-/* Delivers what may be delivered now. False: the output is full. */
+/* Deliver every deliverable message of @st. Return false if the output is full. */
 bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st);
-/*
- * Notes for the host which client has sent @msg: members do not know the clients.
- */
+/* Attach the sending client's identity to @msg: members cannot look up clients. */
 void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg);
-/* Messages that @ranks have sent to all members are void: drops them. */
+/* Discard as void the queued multicasts that the nodes @ranks have sent. */
 void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 struct gpe_set ranks);
-/*
- * The vector of the next message that this node sends in @st: its bytes on the
- * wire, and the vector itself.
- */
+/* Return the wire length of, or build, the vector clock for our next message in @st. */
 u32 gpe_vclock_len(const struct gpe_ctx *ctx, const struct gpe_stage *st);
 void gpe_vclock_fill(struct gpe_ctx *ctx, struct gpe_stage *st,
 		     struct gpe_vec *vec);
 
-/* The work to deliver @msg, see gpe_out.work. */
+/* Return the cost of delivering @msg, in the units of gpe_out.work. */
 u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg);
 
 #endif /* GPE_GROUP_DELIVER_H */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Items enter the stages of groups, in the order of their stream. */
+/* Dispatch: pass the items of each stream, in order, to their stages and handlers. */
 #include "group/dispatch.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -11,16 +11,16 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/* Was this view made by a change that is not applied here yet? */
+/* Return true if view @vid comes from a log entry that is not applied here yet. */
 static bool gpe_ahead(const struct gpe_ctx *ctx, const struct gpe_vid *vid)
 {
 	return vid->epoch == ctx->ep.epoch && vid->seq > ctx->last_change;
 }
 
 /*
- * A safe message waits until all nodes have it and its record, and have sent
- * OPEN. So send what the others need from this node at once: OPEN, and the
- * acknowledgement of the message.
+ * Send our OPEN and a quick ACK for the safe @msg: no node can deliver the
+ * message until it and its order record are stable and all nodes have sent
+ * OPEN.
  */
 static void gpe_stage_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			   struct gpe_stage *st, struct gpe_msg *msg)
@@ -31,7 +31,7 @@ static void gpe_stage_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
 }
 
-/* The stage that @msg belongs to, or NULL. */
+/* Return the stage that @msg belongs to, or NULL. */
 static struct gpe_stage *gpe_dispatch_stage(struct gpe_ctx *ctx,
 					    struct gpe_region *rgn,
 					    const struct gpe_msg *msg)
@@ -54,14 +54,15 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	struct gpe_stage *st = NULL;
 
 	/*
-	 * It may be waiting in gpe_region.early, though the items before it have come
-	 * since: several datagrams are taken in before any item is.
+	 * Several datagrams are received before dispatch runs, so the message
+	 * may be on gpe_region.early although the gap before it has since been
+	 * filled.
 	 */
 	if (msg->level == GPE_NONE)
 		list_del_init(&msg->q);
 	/*
-	 * At the end of an epoch, the change may be missing in the cut. Then
-	 * the message is void, but it keeps its place in the total order.
+	 * If the cut lacks the log entry of the message's view, the message is
+	 * void, but it keeps its position in the total order.
 	 */
 	if (!gpe_ahead(ctx, &msg->vid))
 		st = gpe_dispatch_stage(ctx, rgn, msg);
@@ -74,7 +75,7 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 		if (msg->level == GPE_SAFE)
 			gpe_stage_safe(ctx, rgn, st, msg);
 	}
-	/* A total message has its place even if no member here reads it. */
+	/* Order records count total messages even if no local member reads them. */
 	if (msg->level >= GPE_TOTAL)
 		gpe_order_add(ctx, rgn, msg);
 	else if (st)
@@ -83,10 +84,9 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 }
 
 /*
- * Takes a message of order none although items before it are missing. The view
- * that it is stamped with must be the one being delivered: then no marker that
- * it depends on is missing. Promises name each such message, so a stream may
- * only have GPE_EARLY_MAX of them.
+ * Dispatch an unordered message ahead of a gap in its stream. Its view must be
+ * the current view, so that no marker it depends on can be missing. Promises
+ * list each early message, hence the limit of GPE_EARLY_MAX per stream.
  */
 static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			       struct gpe_msg *msg)
@@ -118,7 +118,7 @@ static enum gpe_verdict gpe_dispatch_one(struct gpe_ctx *ctx,
 
 	if (gpe_ahead(ctx, &msg->vid))
 		return GPE_DEFERRED;
-	/* This node has sent it to a member of another node. */
+	/* Skip our own unicast to a member on another node. */
 	if (msg->rank == ctx->ep.self && rgn->n > 1)
 		return GPE_DISPATCHED;
 	grp = gpe_group_by_gid(ctx, msg->gid);
@@ -183,7 +183,7 @@ static enum gpe_verdict gpe_dispatch_record(struct gpe_ctx *ctx,
 	return GPE_DISPATCHED;
 }
 
-/* Leaves @msg on @list, where the directory fetches it. */
+/* Queue @msg on @list for the directory layer, taking a reference. */
 static void gpe_dispatch_later(struct gpe_msg *msg, struct list_head *list)
 {
 	gpe_msg_get(msg);
@@ -205,18 +205,15 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	case GPE_IT_OPEN:
 		return gpe_dispatch_open(ctx, msg);
 	case GPE_IT_REQ:
-		/*
-		 * When an epoch ends, requests that are left are dropped. Their
-		 * nodes ask again in the next one.
-		 */
+		/* Drop requests at the end of an epoch; their nodes will repeat them. */
 		if (gpe_is_coordinator(ctx) && ctx->state == GPE_ST_NORMAL &&
 		    !ctx->draining && msg->rank)
 			gpe_dispatch_later(msg, &ctx->reqs);
 		return GPE_DISPATCHED;
 	case GPE_IT_REJECT:
 		/*
-		 * Rank 0 also takes the refusals that it sends to others. The
-		 * ports that these name are not its own.
+		 * The coordinator also sees the rejections that it sends to
+		 * other nodes, and must not apply them to its own ports.
 		 */
 		if (!msg->rank && (!gpe_is_coordinator(ctx) || rgn->n == 1))
 			gpe_dispatch_later(msg, &ctx->rejected);
@@ -229,9 +226,9 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 bool gpe_may_dispatch(const struct gpe_ctx *ctx)
 {
 	/*
-	 * While a node view is being decided, this node fetches items for a
-	 * proposal that may fail. So nothing enters the groups or the directory
-	 * before the decision.
+	 * During a node view change, items are fetched for a proposal that may
+	 * fail. They must not reach the groups or the directory before the
+	 * decision.
 	 */
 	return ctx->state == GPE_ST_NORMAL || ctx->draining;
 }
@@ -246,15 +243,12 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return;
 	s->deferred = false;
 	while (!s->deferred && (msg = gpe_stream_next(s, msg))) {
-		/*
-		 * A change that the cut lacks will never come. The item that
-		 * waits for it is void: go on with the items behind it.
-		 */
+		/* When draining, an item whose log entry is not in the cut is void. */
 		s->deferred = gpe_dispatch_item(ctx, rgn, msg) ==
 				      GPE_DEFERRED &&
 			      !ctx->draining;
 	}
-	/* Groups may wait for a record that is done now. */
+	/* Stages may be waiting for an order record that was just applied. */
 	if (rgn->rec_done != rec && !list_empty(&rgn->waits))
 		gpe_stages_wake(ctx, rgn);
 }

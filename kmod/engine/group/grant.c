@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Credit for the nodes that send to this one: who gets the grant, and how
- * reading gives room back.
- */
+/* Flow control, receiver side: assign grants, and return credit as members read. */
 #include "group/grant.h"
 #include "base/msg.h"
 #include "base/ctx.h"
@@ -11,7 +8,7 @@
 #include "group/table.h"
 #include "group/unread.h"
 
-/* gpe_msg.credit of a message whose sender has no entry. */
+/* Value of gpe_msg.credit if the sender has no credit entry. */
 #define GPE_CREDIT_NOBODY	0
 
 void gpe_grant_set_window(struct gpe_group *grp)
@@ -23,7 +20,7 @@ void gpe_grant_set_window(struct gpe_group *grp)
 	grp->window = max_t(u32, grp->window, 4 * GPE_RECORD_COST);
 }
 
-/* Each sending node's share of the unread bytes that no entry counts. */
+/* Return each sender's part of the unread bytes that no credit entry accounts for. */
 static u64 gpe_credit_old(const struct gpe_group *grp)
 {
 	const struct gpe_unread *u = grp->unread;
@@ -67,9 +64,9 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 	ctx->groups.wake_due = true;
 }
 
-/* ---- grants ---- */
+/* ---- grants for large messages ---- */
 
-/* Can a new grant be given in this group? */
+/* Return true if a new grant can be given in @grp. */
 static bool gpe_grant_free(const struct gpe_group *grp)
 {
 	return grp->grant_rank == 0xff && !grp->grant_barrier &&
@@ -118,7 +115,7 @@ static void gpe_grant_end(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	cr->granted = false;
 	cr->grant_used = false;
 	cr->returning = false;
-	/* Other nodes repeat what they want; this one does not ask itself. */
+	/* Peers retransmit their requests, but this node sends none to itself. */
 	cr->rx_needed = gpe_credit_is_self(ctx, cr) ? cr->tx_needed : 0;
 	cr->rx_blocked_ns = ctx->now;
 	list_del_init(&cr->grant_link);
@@ -127,7 +124,7 @@ static void gpe_grant_end(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	gpe_grant_next(ctx, grp);
 }
 
-/* Ends the grant of @cr if its message was read. */
+/* End the grant of @cr if the message that used it has been read. */
 static void gpe_grant_check(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (cr->granted && cr->grant_used && cr->unread <= cr->grp->window)
@@ -154,7 +151,7 @@ void gpe_grant_return_own(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	gpe_grant_finish_return(ctx, cr);
 }
 
-/* ---- messages were delivered, or read ---- */
+/* ---- returning credit ---- */
 
 void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
@@ -187,22 +184,19 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (!cr)
 		return;
 	/*
-	 * Count the message only if the sender has counted it in the same
-	 * entry. That is not so if it was sent before both nodes were in the
-	 * group, or before one of them left it and came back.
+	 * Count the message only if the sender charged it to the matching
+	 * entry: not if it was sent before both nodes were in the group, or
+	 * before a node rejoined.
 	 */
 	if (msg->epoch == ctx->ep.epoch &&
 	    (!cr->since_index ||
 	     (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since_index)))
 		cr->rx_bytes += cost;
-	/*
-	 * Is this the message that the grant was for? It may cost less than the
-	 * base, which can have grown since.
-	 */
+	/* The granted message may be smaller than the window, which can have grown. */
 	if (cr->granted && (cost > grp->window || cost >= cr->grant)) {
 		cr->grant_used = true;
 		list_del_init(&cr->grant_link);
-		/* A local sender may pass gpe_credit_apart() now. */
+		/* gpe_credit_own_copy_fits() may now admit a local sender. */
 		gpe_credit_wake(ctx, grp);
 	}
 	if (cost >= cr->rx_needed)
@@ -219,10 +213,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_grant_update(ctx, cr);
 }
 
-/*
- * Messages from the node of @cr were read, so that there is room for more: from
- * it, or a large one from any node. Called once for each batch of them.
- */
+/* Reassign the grant and update the limit, once per batch of messages read from @cr. */
 static void gpe_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	gpe_grant_next(ctx, cr->grp);
@@ -230,9 +221,9 @@ static void gpe_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /*
- * All members that hold back the sender of @msg have read it: gives its room
- * back to its entry, and returns that entry. @last is the one that was returned
- * for the message before, or NULL.
+ * Return the credit of @msg, which all members have read, to its sender's
+ * entry. Pass the result as @last for the next message of the batch; initially
+ * NULL.
  */
 static struct gpe_credit *gpe_credit_read(struct gpe_ctx *ctx,
 					  struct gpe_msg *msg,
@@ -248,7 +239,7 @@ static struct gpe_credit *gpe_credit_read(struct gpe_ctx *ctx,
 	if (!cr || cr->nr != msg->credit)
 		cr = gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
 	if (!cr || cr->nr != msg->credit) {
-		/* No entry counts it any more: it took room from all senders. */
+		/* The message was unattributed, so all senders gain credit. */
 		gpe_grant_next(ctx, grp);
 		gpe_grant_update_all(ctx, grp);
 		return last;

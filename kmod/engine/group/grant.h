@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * The receivers' side of credit: limits and grants for the nodes that send. The
- * rules are in group/credit.c.
- * Layer group: may use base, wire, stream.
- */
+/* Credit-based flow control, receiver side. group/credit.c describes the protocol. */
 #ifndef GPE_GROUP_GRANT_H
 #define GPE_GROUP_GRANT_H
 
@@ -12,62 +8,49 @@
 #include "group/credit.h"
 
 /*
- * @msg was delivered. @read: it holds its sender back no more, since no member
- * that counts has yet to read it.
+ * Account for the delivery of @msg. @read is true if no local member has to
+ * read the message, so that its credit is returned at once.
  */
 void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_msg *msg, bool read);
-/* GPE_EV_CONSUMED: frees records, and returns the credit of messages. */
+/* Handle GPE_EV_CONSUMED: free the records and return the credit of messages. */
 void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs);
-/* GPE_EV_READ: returns the credit of messages that the host keeps. */
+/* Handle GPE_EV_READ: return the credit of messages that the host still keeps. */
 void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev);
-/* GPE_EV_LIMIT: a local member has a new limit. */
+/* Handle GPE_EV_LIMIT: change the receive limit of a local member. */
 void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev);
-/*
- * The local members of @grp, or their limits, have changed: tells senders that
- * have more room now.
- */
+/* Call gpe_grant_update() for all nodes, after local members or their limits changed. */
 void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp);
-/* Computes @grp->base from @grp->limit and @grp->mask. */
+/* Recompute the credit window from the smallest receive limit and the node count. */
 void gpe_grant_set_window(struct gpe_group *grp);
-/* The limit for the node of @cr, as group/credit.c defines it. */
+/* Return the limit to advertise to the node of @cr; the formula is in credit.c. */
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr);
-/* The entry of a node, or NULL. */
+/* Return the credit entry of node @id with incarnation @inc, or NULL. */
 struct gpe_credit *gpe_credit_find(const struct gpe_group *grp, u32 id,
 				   u64 inc);
-/* Is this the entry of this node itself? */
+/* Return true if @cr is the local node's entry for itself. */
 static inline bool gpe_credit_is_self(const struct gpe_ctx *ctx,
 				      const struct gpe_credit *cr)
 {
 	return cr->id == ctx->cfg.id && cr->inc == ctx->inc;
 }
 
-/* The node of @cr is to be told its limit. */
+/* Queue a credit update to the node of @cr. */
 void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/* Wakes the senders of @grp whose messages were refused. */
+/* Wake the blocked senders of @grp, if there are any. */
 void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*
- * Gives the grant, if it is free, to the lowest rank that waits for it. The
- * node that has it may get a larger one until it is used. Returns the entry
- * that has more room now, or NULL.
+ * Give the group's grant, if free, to the lowest rank that needs it, or enlarge
+ * an unused grant. Return the entry that gained credit, or NULL.
  */
 struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp);
-/* The same; wakes local senders if this node itself has more room. */
+/* Call gpe_grant_assign(), and wake local senders if this node gained credit. */
 void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp);
-/*
- * The node of @cr has given its grant back. Ends it, if all has come that the
- * node had sent before.
- */
+/* End a returned grant once all messages sent before its return are delivered. */
 void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/*
- * Gives back the grant that this node has given itself. It ends when no message
- * on its way can use it.
- */
+/* Return this node's grant to itself. It ends when no message in flight can use it. */
 void gpe_grant_return_own(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/*
- * Tells the node of @cr its limit, if that has grown by a quarter of the base
- * since the last time.
- */
+/* Queue a credit update if the peer's limit has grown by a quarter of the window. */
 void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
 
 #endif /* GPE_GROUP_GRANT_H */

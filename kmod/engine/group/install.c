@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Installs the views of a group. Each view is a stage, and messages enter the
- * stage of the view that they are stamped with. Stages are worked off in their
- * order:
+ * View installation. Messages enter the stage of the view that they are stamped
+ * with, and the stages of a group are processed in order:
  *
- *	made by a change of the log, waits
+ *	created by a log entry
  *	  |
- *	  |  This node was in the view before: it has finished that stage,
- *	  |  see gpe_stage_done(). Otherwise: all nodes that were in the view
- *	  |  before, and stay, have sent OPEN.
+ *	  |  If this node was in the previous view: that stage is finished, see
+ *	  |  gpe_stage_done(). Otherwise: all nodes that are in both views have
+ *	  |  sent OPEN.
  *	  v
- *	installed: members read the view, then its messages
+ *	installed: members receive the view, then its messages
  *	  |
- *	  |  There is a next view, and this stage is finished.
+ *	  |  A next view exists, and this stage is finished.
  *	  v
  *	freed
  *
- * When an epoch ends its stages are forced: nothing more will come, so
- * gpe_deliver_stage() empties them and every view that waits is installed.
+ * When an epoch ends, gpe_deliver_stage() empties its stages, and every pending
+ * view is installed without further waiting.
  */
 #include "group/install.h"
 #include "base/epoch.h"
@@ -34,10 +33,10 @@
 #include "group/dispatch.h"
 
 /*
- * Is @st finished: is there a next stage, is everything delivered, and does
- * every node have it? Without the last condition, a node that is cut off now
- * could go on to the next view with messages, or in an order, that the others
- * never see (V2 and V7 in kmod/docs/protocol.rst).
+ * Return true if @st has a successor, and all its messages are delivered and
+ * stable. Without stability, a partitioned node could enter the next view with
+ * messages, or an order, that the other nodes never see (V2 and V7 in
+ * kmod/docs/protocol.rst).
  */
 static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
@@ -67,9 +66,8 @@ static bool gpe_may_install(const struct gpe_stage *st)
 }
 
 /*
- * The view of @st is installed. Members that waited for it, or for a view
- * before it, may send now if it is their first one, and are gone if it is their
- * last one.
+ * Update the local members that waited for the installed view @st or an earlier
+ * view: joining members may now send, and leaving members are gone.
  */
 static void gpe_stage_locals(struct gpe_ctx *ctx, const struct gpe_stage *st)
 {
@@ -90,7 +88,7 @@ static void gpe_stage_locals(struct gpe_ctx *ctx, const struct gpe_stage *st)
 	}
 }
 
-/* Delivers @rec to all local members. False: the output is full. */
+/* Deliver @rec to all local members. Return false if the output is full. */
 static bool gpe_group_tell(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_rec *rec)
 {
@@ -107,7 +105,7 @@ static bool gpe_group_tell(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return true;
 }
 
-/* Tells members the node view of @st, if it is new. False: the output is full. */
+/* Deliver the node view record of @st, if any. Return false if the output is full. */
 static bool gpe_stage_tell_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	if (!st->nodes_rec || !st->grp->host)
@@ -118,7 +116,7 @@ static bool gpe_stage_tell_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
-/* Tells local members of the view, and which of them get the state with it. */
+/* Deliver the view and its state transfer records. Return false if the output is full. */
 static bool gpe_stage_tell(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_xfer_rec *copy, *next;
@@ -164,9 +162,9 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 }
 
 /*
- * Must @grp wait for a dead group of the same name? That is so while local
- * members of the dead one have not had their last view. Both use the same
- * object of the host, so members of @grp would read messages of the dead group.
+ * Return true if a dead group of the same name has local members that have not
+ * received their last view. @grp must then wait: both groups share one host
+ * object, so members of @grp would read the dead group's messages.
  */
 static bool gpe_group_waits(const struct gpe_ctx *ctx,
 			    const struct gpe_group *grp)
@@ -179,7 +177,7 @@ static bool gpe_group_waits(const struct gpe_ctx *ctx,
 	return false;
 }
 
-/* Looks at the groups that may have waited for @old, see gpe_group_waits(). */
+/* Schedule the groups that gpe_group_awaits_dead() may have blocked behind @old. */
 static void gpe_group_heirs(struct gpe_ctx *ctx, const struct gpe_group *old)
 {
 	struct gpe_group *grp = gpe_group_by_name(ctx, old->name);
@@ -193,8 +191,8 @@ static void gpe_group_heirs(struct gpe_ctx *ctx, const struct gpe_group *old)
 }
 
 /*
- * Tells the host which members are gone. From then on their objects are not
- * named any more, nor is the object of a group whose last local member is gone.
+ * Emit the pending GPE_ACT_GONE actions. No later action refers to the host
+ * object of such a member, or of a group that has lost its last local member.
  */
 static void gpe_gone_pump(struct gpe_ctx *ctx)
 {
@@ -216,15 +214,15 @@ static void gpe_gone_pump(struct gpe_ctx *ctx)
 			grp->host = NULL;
 			list_del_init(&grp->blocked_link);
 			gpe_group_reap(ctx, grp);
-			/* A node alone may have no other reason to go on. */
+			/* On a single node, no packet or timer may cause another step. */
 			ctx->out->more |= !list_empty(&ctx->groups.work);
 		}
 	}
 }
 
 /*
- * Installs views of @grp and delivers their messages, as far as possible.
- * False: the output is full, and @grp must be looked at again.
+ * Install the views of @grp and deliver their messages, as far as possible.
+ * Return false if the output is full and @grp must stay scheduled.
  */
 static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
@@ -246,7 +244,7 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (!gpe_stage_tell_nodes(ctx, st))
 			return false;
 		if (!st->view) {
-			/* An end stage: this node has left the group. */
+			/* End stage: this node has left the group. */
 			gpe_stage_free(ctx, st);
 			continue;
 		}
@@ -263,7 +261,7 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 	}
 }
 
-/* Delivers the notes, suspended and resumed, in any state of the node. */
+/* Deliver the "suspended" and "resumed" records; this runs in every node state. */
 static bool gpe_notes_pump(struct gpe_ctx *ctx)
 {
 	while (!list_empty(&ctx->quorum_recs)) {
@@ -286,7 +284,7 @@ static void gpe_wake_pump(struct gpe_ctx *ctx)
 	struct gpe_group *grp, *next;
 	bool left = false;
 
-	/* Thousands of groups may have a sender that waits. */
+	/* Avoid a needless scan: thousands of groups may be blocked. */
 	if (!ctx->groups.wake_due)
 		return;
 	list_for_each_entry_safe(grp, next, &ctx->groups.blocked,
@@ -331,7 +329,7 @@ void gpe_group_pump(struct gpe_ctx *ctx)
 				ctx->out->more = true;
 				break;
 			}
-			/* A group with a backlog must not hold up the others. */
+			/* Round robin, so that a busy group cannot starve the others. */
 			if (!gpe_group_advance(ctx, grp)) {
 				list_move_tail(&grp->work, &ctx->groups.work);
 				break;
@@ -347,7 +345,7 @@ void gpe_group_pump(struct gpe_ctx *ctx)
 	gpe_wake_pump(ctx);
 }
 
-/* Has any of these had its first view? */
+/* Return true if any member on the list @locals has received its first view. */
 static bool gpe_locals_seen(const struct list_head *locals)
 {
 	const struct gpe_local *loc;
@@ -362,10 +360,7 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp = gpe_group_after(ctx, 0);
 
-	/*
-	 * Groups that are not open yet in this epoch were not told that they
-	 * resume. They just stay suspended.
-	 */
+	/* Groups not yet opened in this epoch have not resumed, and stay suspended. */
 	ctx->opening.resume = false;
 	for (; grp; grp = gpe_group_next_by_gid(grp))
 		if (grp->host && !grp->suspended &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Finds local members, enters them into groups and takes them out again. */
+/* Local members: lookup by port, and state changes caused by log entries. */
 #include "group/local.h"
 #include "base/ctx.h"
 #include "wire/item.h"
@@ -79,7 +79,7 @@ void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 	gpe_free(loc);
 }
 
-/* For rb_find_first(): all members above *@port match. */
+/* Comparator for rb_find_first(): match all members with a port above *@port. */
 static int gpe_port_above(const void *port, const struct rb_node *at)
 {
 	return rb_entry(at, struct gpe_local, by_port)->port <=
@@ -105,7 +105,7 @@ struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port)
 	return loc && loc->port == port ? loc : NULL;
 }
 
-/* Tells the host that a wish may have ended, or that the owner or mode is new. */
+/* Notify the host that the owner or mode changed, or that such a request completed. */
 static void gpe_perm_news(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	if (!grp->host)
@@ -133,8 +133,9 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 			      loc->ident ? loc->ident->uid : GPE_NOBODY,
 			      loc->ident ? loc->ident->gid : GPE_NOBODY,
 			      &loc->cred);
-	/* If the group has to be made again, in another cluster, it keeps its
-	 * owner, whichever member is first there.
+	/*
+	 * Preserve the owner in case this member recreates the group in another
+	 * cluster.
 	 */
 	loc->props.perm = grp->props.perm;
 	loc->inc = ctx->inc;
@@ -149,7 +150,7 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (!loc->client)
 		gpe_local_limit_add(loc);
 	gpe_unread_attach(ctx, grp, loc->unread);
-	/* Its wish has ended with its last group, which could not tell the host. */
+	/* A request failed when the previous group was lost; notify the host only now. */
 	if (loc->perm_req)
 		gpe_perm_news(ctx, grp);
 }
@@ -197,7 +198,10 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (why == GPE_XFER_END_OK && loc->xfer_state == GPE_LX_DONE_SENT)
 		loc->xfer_state = GPE_LX_SYNCED;
 	if (why == GPE_XFER_END_DISCARD && loc->xfer_state >= GPE_LX_SYNCED) {
-		/* Its program keeps a state that is at least as new as its cut. */
+		/*
+		 * The application keeps a state at least as recent as its last
+		 * transfer.
+		 */
 		loc->saved_pos = (struct gpe_position){ .vid = loc->xfer_vid };
 		loc->xfer_state = GPE_LX_DISCARDED;
 		gpe_group_wake(ctx, grp);

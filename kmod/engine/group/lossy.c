@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Best effort: messages of level GPE_LOSSY. Each is one datagram to every node of
- * its view. It belongs to no stream: it is never repeated, waits for nothing, and
- * uses no credit. A receiver delivers it at once, if it is in the view that the
- * message is stamped with, and drops it otherwise. So such a message never crosses
- * a change of the view, like any other message to all.
+ * Best-effort (GPE_LOSSY) messages. Each is a single datagram to every node of
+ * its view, outside the streams: no retransmission, hold-back or flow control.
+ * A receiver delivers the message at once if it is stamped with the current
+ * view, and drops it otherwise. So, like any multicast, it never crosses a view
+ * change.
  *
- * The sender's node counts its messages in each view. By these numbers a receiver
- * drops what comes twice or has been overtaken, and tells its members how many
- * messages are missing.
+ * Sequence numbers, per sending node and view, let a receiver drop duplicated
+ * and reordered messages and report the number of lost messages to its members.
  */
 #include "group/lossy.h"
 #include "base/epoch.h"
@@ -21,19 +20,13 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/**
- * struct gpe_lossy_seq - lossy messages of a stage
- * @sent: how many this node has sent to all
- * @node: for each node in gpe_stage.mask: number of the last message to all that
- *	came from it; how many were sent to a member there; and number of the last
- *	one from there to a member here
- */
+/* Sequence numbers of a stage's best-effort messages: the last sent and received. */
 struct gpe_lossy_seq {
-	u64 sent;
+	u64 sent; /* multicast */
 	struct {
-		u64 got;
-		u64 one_sent;
-		u64 one_got;
+		u64 got; /* multicast from that node */
+		u64 one_sent; /* unicast to that node */
+		u64 one_got; /* unicast from that node */
 	} node[];
 };
 
@@ -48,9 +41,9 @@ static struct gpe_lossy_seq *gpe_lossy_seq(struct gpe_stage *st)
 }
 
 /*
- * The stage that a message belongs to. This is the one being delivered: the other
- * nodes may need a while until they install the latest view. But the program may
- * demand that one, or send to a member that is new in it.
+ * Return the stage to send in. Prefer the current stage, because other nodes
+ * may not have installed the latest view yet. Use the latest view if the sender
+ * has demanded it, or if the destination is new in it.
  */
 static struct gpe_stage *gpe_lossy_own(const struct gpe_ctx *ctx,
 				       struct gpe_group *grp,
@@ -103,7 +96,7 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 	return msg;
 }
 
-/* Delivers a message of node @rank, if somebody here reads it. */
+/* Deliver a best-effort message from node @rank, if it has a local reader. */
 static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 			      u32 rank, const struct gpe_lossy *l)
 {
@@ -140,7 +133,7 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return;
 	}
 	gpe_work_add(ctx, gpe_deliver_work(st, msg));
-	/* A message that is missing may have been for another member. */
+	/* Report gaps only for multicasts: a lost unicast may be another member's. */
 	if (!loc)
 		msg->rec.lost = min_t(u64, l->nr - *got - 1, U16_MAX);
 	ctx->counters[GPE_CNT_MSG_LOST] += msg->rec.lost;
@@ -162,7 +155,7 @@ static void gpe_lossy_tx(struct gpe_ctx *ctx, struct gpe_set to,
 	u8 *p = gpe_send_begin(ctx, paths, GPE_WIRE_HDR + GPE_LOSSY_LEN);
 	u32 len;
 
-	/* If the output is full the message is lost. */
+	/* If the output is full, the message is lost. */
 	if (!p)
 		return;
 	gpe_send_lossy(ctx);
@@ -191,7 +184,7 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		.buf = ev->buf,
 	};
 
-	/* An answer could get lost, and who has asked would wait for ever. */
+	/* If a query or reply were lost, the caller would wait forever. */
 	if (ev->rpc)
 		return -EOPNOTSUPP;
 	if (ev->len > GPE_LOSSY_MAX ||

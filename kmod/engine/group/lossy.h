@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Best effort: messages of level GPE_LOSSY.
- * Layer group: may use base, wire, stream.
- */
+/* Best-effort (GPE_LOSSY) messages. */
 #ifndef GPE_GROUP_LOSSY_H
 #define GPE_GROUP_LOSSY_H
 
@@ -14,9 +11,8 @@ struct gpe_pkt;
 struct gpe_ctx;
 
 /*
- * Sends a message to all members on the nodes in @to, or to the one in @ev, and
- * delivers it if this node is among them. @flags: GPE_MSG_ flags. The result is
- * for gpe_ev_submit.ret.
+ * Send message @ev with GPE_MSG_* @flags to the nodes @to, and deliver it
+ * locally if this node is in @to. Return the value for gpe_ev_submit.ret.
  */
 int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     struct gpe_ev_submit *ev, struct gpe_set to, u8 flags);

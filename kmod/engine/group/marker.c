@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Puts markers and OPENs into the streams, and finds out which messages are
- * void when a marker is lost.
+ * The flush protocol for group view changes, and recovery from lost markers.
  *
- * A marker (MARK) names a change of the log: items behind it in the stream are
- * stamped with views up to that change. It is the flush message of Birman &
- * Joseph (1987), but one marker serves all groups that the changes touch. An
- * OPEN tells the other nodes that its sender has installed a view: newcomers in
- * the view and safe messages wait for it.
+ * A marker (MARK item) carries a log index: its sender has applied the log up
+ * to that entry, and sends no more messages in the views that these entries
+ * ended. It is the flush message of Birman and Joseph (1987), except that one
+ * marker serves all affected groups. An OPEN item announces that its sender has
+ * installed a view; nodes that are new in the view, and safe messages, wait for
+ * it.
  */
 #include "group/marker.h"
 #include "base/epoch.h"
@@ -76,10 +76,7 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
 		all &= gpe_mark_write(ctx, rgn);
 	list_for_each_entry_safe(st, st_next, &ctx->opens, open_link)
 		gpe_open_write(ctx, st);
-	/*
-	 * A message was refused because a marker had to go first, in whatever
-	 * region. So wake the senders of all groups.
-	 */
+	/* A send in some group was refused because a marker had to precede it. */
 	if (all && ctx->mark_waited) {
 		ctx->mark_waited = false;
 		gpe_group_wake_all(ctx);
@@ -88,8 +85,9 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
 }
 
 /*
- * An earlier change with the same nodes and region is not needed any more: its markers
- * are in the same streams, so if one of them is lost, that of @h is lost as well.
+ * @dep replaces an earlier entry with the same nodes and region: their markers
+ * share streams, so if an earlier marker is lost, the marker for @dep is lost
+ * too.
  */
 u64 gpe_marker_deps_add(struct gpe_marker_deps *past,
 			const struct gpe_marker_dep *h)
@@ -115,8 +113,9 @@ u64 gpe_marker_deps_add(struct gpe_marker_deps *past,
 }
 
 /*
- * Does the cut lack @rank's marker for @change? If the cut has no entry for
- * that stream, no old node has received a marker in it in this epoch.
+ * Return true if the cut lacks @rank's marker for log entry @index. A stream
+ * has no entry in the cut if no survivor has received a marker from it in this
+ * epoch.
  */
 static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
 			  u32 rank, u64 change)
@@ -138,7 +137,7 @@ static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
 	return true;
 }
 
-/* Dead ranks whose marker for change @h is not in the cut. */
+/* Return the failed ranks whose marker for @dep is not in the cut. */
 static struct gpe_set gpe_marks_lost(const struct gpe_marker_dep *h,
 				     const struct gpe_opening *op)
 {
@@ -155,14 +154,14 @@ static struct gpe_set gpe_marks_lost(const struct gpe_marker_dep *h,
 }
 
 /*
- * A view is installed only when all markers before it are there. So if one is
- * lost, no survivor has installed @st, or delivered a message of it. Messages
- * of dead nodes in @st are then void: they may depend on others that are lost
- * too, and a member that is new in the view could not notice that. All nodes
- * find the same result, since the cut tells them which markers are there.
+ * A view is installed only after all preceding markers have arrived. So if a
+ * marker is lost, no survivor has installed @st or delivered any of its
+ * messages. Messages of failed nodes in @st are then void: they may depend on
+ * lost messages, and a member that is new in the view could not detect that.
+ * The cut lists the markers, so all nodes reach the same result.
  *
- * Changes that @st has forgotten do not matter: a node that has sent in @st had
- * installed their views, so their markers are not lost.
+ * Evicted dependencies do not matter: a node that sent in @st had installed
+ * their views, so their markers are not lost.
  */
 struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op)

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Stages: make and free them, put messages in and take them out, and wait for
- * records or for stable streams.
- */
+/* Stages: allocation, hold-back queues, and waits for order records and stability. */
 #include "group/stage.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -217,8 +214,9 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	for (i = 0; i < rgn->n; i++)
 		change = max(change, rgn->stream[i].stable_change);
 	/*
-	 * The list is sorted by closing_change, and may have thousands of entries.
-	 * From here on they wait for markers that are not stable yet.
+	 * The list may have thousands of entries, but is sorted by
+	 * closing_index: stop at the first stage whose markers cannot be stable
+	 * yet.
 	 */
 	list_for_each_entry(st, &rgn->closing, closing) {
 		if (st->closing_index > change)

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * A local member sends a message. All checks come first, and room is taken at
- * the receivers. Then the message gets its place in a stream: from there on it
- * is delivered, whatever the receiving programs do.
+ * The send path. All checks, including flow control, come first. Once a message
+ * has its sequence number, it is delivered regardless of what the receivers do.
  */
 #include "group/submit.h"
 #include "base/epoch.h"
@@ -21,7 +20,7 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/* Why this member can send nothing at all now, or GPE_BLOCK_NONE. */
+/* Return the reason that @loc cannot send any message now, or GPE_BLOCK_NONE. */
 static enum gpe_block gpe_submit_state(const struct gpe_ctx *ctx,
 				       const struct gpe_local *loc)
 {
@@ -54,9 +53,9 @@ static int gpe_submit_check(const struct gpe_group *grp,
 }
 
 /*
- * Rank of the node where member or client @dst of the latest view is, or
- * -EHOSTUNREACH. *@client: it is a client.
- * Begins to search at the last receiver: often it is the same one, or the next.
+ * Return the node rank of @dst in the latest view, or -EHOSTUNREACH. Set
+ * *@client if @dst is a client. The search starts at the previous destination,
+ * since the next destination is often the same member or its successor.
  */
 static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			  const struct gpe_addr *dst, bool *client)
@@ -83,9 +82,9 @@ static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Notes in @msg what this node has delivered since its last message; @st is the
- * latest view. Messages of earlier views need no mention, since all members
- * read them before this view. False without memory.
+ * Store the causal dependencies of @msg: the vector clock and last order record
+ * of @st, the latest view. Earlier views need no entries, since all members
+ * deliver their messages before this view. Return false if out of memory.
  */
 static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_msg *msg, u32 vec_len)
@@ -99,7 +98,7 @@ static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return msg->vec;
 }
 
-/* @to_client: it is to a client alone. */
+/* Return the GPE_MSG_* flags for @ev. @to_client marks a unicast to a client. */
 static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool to_client)
 {
 	return (ev->other_user ? GPE_MSG_OTHER_USER : 0) |
@@ -124,7 +123,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->rec.rpc = ev->rpc;
 	msg->rec.own_copy = ev->own_copy;
 	msg->n_frags = n_frags;
-	/* All of about the same length, see gpe_wire_pad(). */
+	/* Make the fragments about equal in length; see gpe_wire_pad(). */
 	msg->frag_len = max_t(u32, DIV_ROUND_UP(ev->len, n_frags),
 			      GPE_FRAG_MIN - GPE_FRAG_VEC);
 	msg->len = ev->len;
@@ -155,7 +154,7 @@ static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return -EAGAIN;
 }
 
-/* A member that waits for the state reads no message for a long time. */
+/* Return true if member @addr awaits a state transfer, and so is not reading. */
 static bool gpe_awaits_state(const struct gpe_group *grp,
 			     const struct gpe_addr *addr)
 {
@@ -166,12 +165,12 @@ static bool gpe_awaits_state(const struct gpe_group *grp,
 }
 
 /*
- * Chooses a member for @ev->to_any. It looks at some members at a time, since a
- * view may have thousands, from the one behind the last receiver on.
- * Members with plenty of room take turns. More room than that does not tell who reads
- * faster: nodes say their limits seldom, and never take back what they have granted.
- * Otherwise the one with the most room is chosen, near ones first.
- * -EHOSTUNREACH: the sender is alone.
+ * Anycast: set @ev->dst to another member, or return -EHOSTUNREACH if there is
+ * none. A view may be large, so examine only GPE_ANYCAST_CANDIDATES members,
+ * starting after the previous choice. Members with ample credit are used round
+ * robin: credit beyond that does not show who reads faster, since updates are
+ * infrequent and credit is never revoked. Otherwise choose the most credit,
+ * preferring local members.
  */
 static int gpe_submit_any(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev)
@@ -203,7 +202,7 @@ static int gpe_submit_any(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 	if (!best)
 		return -EHOSTUNREACH;
-	/* gpe_submit_dst() looks there first. */
+	/* gpe_submit_dst() starts its search here. */
 	grp->dst_hint = grp->anycast_last;
 	ev->dst = *best;
 	ev->unicast = true;
@@ -211,8 +210,8 @@ static int gpe_submit_any(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * A message of a new view must stand behind the marker for that view: if the cut
- * of an epoch lacks the marker, what is stamped after it is void.
+ * Send the pending markers; return false if some remain. A message must follow
+ * the marker for its view, because it is void if the cut lacks that marker.
  */
 static bool gpe_submit_marked(struct gpe_ctx *ctx)
 {
@@ -222,20 +221,20 @@ static bool gpe_submit_marked(struct gpe_ctx *ctx)
 	return false;
 }
 
-/* How many items of @rgn a message takes. */
+/* Return the number of fragments that message @ev needs in @rgn. */
 static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 vec_len)
 {
 	u32 room = ctx->frag_len - vec_len - (ev->rpc ? GPE_ITEM_RPC : 0);
 
-	/* Nothing is sent if this node is alone. */
+	/* A single-node region sends no packets. */
 	if (rgn->n == 1 || ev->len <= room)
 		return 1;
 	return DIV_ROUND_UP(ev->len, room);
 }
 
-/* Appends a message, for which there is room, to the stream of @rgn. */
+/* Charge credit at the nodes @mask and append @msg, which has passed all checks. */
 static void gpe_submit_put(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_region *rgn, struct gpe_set mask,
 			   struct gpe_msg *msg)
@@ -248,9 +247,9 @@ static void gpe_submit_put(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Puts a message into the stream of its region, if there is room. @dst: if
- * @ev->to_one, the rank of the receiver's node; @client: the receiver is a
- * client.
+ * Append a reliable message to its stream, if window and credit allow. For a
+ * unicast, @dst is the rank of the destination, and @client is true if that is
+ * a client.
  */
 static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev, int dst, bool client)
@@ -264,16 +263,14 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (ev->unicast) {
 		region = gpe_set_of(dst);
-		/* A client that does not read holds up no sender. */
+		/* Clients exert no backpressure. */
 		mask = client ? GPE_SET_NONE : region;
 		gpe_set_add(&region, ctx->ep.self);
 	}
 	rgn = gpe_region_get(ctx, region, false);
 	if (!rgn)
 		return -ENOMEM;
-	/*
-	 * The sequencer needs its lease: to send is to write the total order.
-	 */
+	/* The sequencer's own total messages assign the order, so they need the lease. */
 	if (ev->level == GPE_TOTAL && !ev->unicast &&
 	    gpe_sequencer(region) == ctx->ep.self && !gpe_may_order(ctx, rgn))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
@@ -304,30 +301,22 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* ---- to some members ---- */
+/* ---- messages to a list of destinations ---- */
 
 #define GPE_SOME_SLOTS (2 * GPE_DSTS_MAX)
 
-/**
- * struct gpe_some - where the receivers of a message to some members are
- * @nodes: the ranks of all
- * @readers: the ranks of those that are no clients
- * @clients: mask of the receivers that are clients
- * @n: for each rank, how many receivers are there
- * @rank: of each receiver
- * @slot: hash table of the receivers: index in gpe_ev_submit.dsts + 1, 0: free
- */
+/* The resolved destinations of gpe_ev_submit.dsts. */
 struct gpe_some {
-	struct gpe_set nodes;
-	struct gpe_set readers;
-	u64 clients;
-	u8 n[GPE_NODES_MAX];
-	u8 rank[GPE_DSTS_MAX];
-	u8 slot[GPE_SOME_SLOTS];
+	struct gpe_set nodes; /* ranks of all destinations */
+	struct gpe_set readers; /* ranks of the destinations that are members */
+	u64 clients; /* bitmap of the destinations that are clients */
+	u8 n[GPE_NODES_MAX]; /* number of destinations on each rank */
+	u8 rank[GPE_DSTS_MAX]; /* rank of each destination */
+	u8 slot[GPE_SOME_SLOTS]; /* hash table: index in ev->dsts + 1, or 0 */
 };
 
 static_assert(GPE_DSTS_MAX <= 64);
-/* All copies for one node fit into the window of its stream. */
+/* All copies for one node must fit into the receive window of its stream. */
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL);
 
 static u32 gpe_some_slot(const struct gpe_addr *addr)
@@ -335,7 +324,7 @@ static u32 gpe_some_slot(const struct gpe_addr *addr)
 	return (31 * addr->node + addr->port) % GPE_SOME_SLOTS;
 }
 
-/* Which receiver is @addr? Its index in @ev->some, or -ENOENT. */
+/* Return the index of @addr in @ev->dsts, or -ENOENT. */
 static int gpe_some_at(const struct gpe_ev_submit *ev,
 		       const struct gpe_some *some, const struct gpe_addr *addr)
 {
@@ -359,10 +348,7 @@ static void gpe_some_hash(const struct gpe_ev_submit *ev, struct gpe_some *some)
 	}
 }
 
-/*
- * Finds all receivers: 0 or -EHOSTUNREACH. Goes through the view only once, since it may
- * have thousands of members.
- */
+/* Resolve all destinations in one pass over the view. Return 0 or -EHOSTUNREACH. */
 static int gpe_some_find(const struct gpe_ctx *ctx, struct gpe_group *grp,
 			 const struct gpe_ev_submit *ev, struct gpe_some *some)
 {
@@ -375,7 +361,7 @@ static int gpe_some_find(const struct gpe_ctx *ctx, struct gpe_group *grp,
 		const struct gpe_addr *addr = &gpe_user(view, i)->addr;
 		int at = gpe_some_at(ev, some, addr), rank = -ENOENT;
 
-		/* A forged directory can list a member twice. */
+		/* A forged snapshot can list a member twice. */
 		if (at >= 0 && !(found & BIT_ULL(at)))
 			rank = gpe_rank_of(ctx, addr->node, addr->inc);
 		if (rank < 0)
@@ -402,9 +388,9 @@ static struct gpe_region *gpe_some_region(struct gpe_ctx *ctx, u32 rank)
 }
 
 /*
- * Is there room for all copies, in the streams and at the receivers? Each
- * receiver reads one copy, so a node needs the credit of one, however many of
- * them are there.
+ * Check window space, credit and memory for all copies; return 0 or a negative
+ * errno. Each member reads only one copy, so credit for one copy per node is
+ * enough.
  */
 static int gpe_some_room(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_ev_submit *ev, const struct gpe_some *some)
@@ -437,7 +423,7 @@ static int gpe_some_room(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Best-effort copies need no room: a copy that does not fit is lost. */
+/* Send best-effort copies, which need neither window space nor credit. */
 static int gpe_some_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_some *some)
 {
@@ -450,14 +436,14 @@ static int gpe_some_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
 		ev->dst = ev->dsts[i];
 		ret = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(some->rank[i]),
 				       gpe_submit_flags(ev, false));
-		/* A later one is lost: those before it are on their way. */
+		/* After the first copy is sent, a failure counts as a loss. */
 		if (ret && !i)
 			return ret;
 	}
 	return 0;
 }
 
-/* Sends copy @i. gpe_some_room() has found room, a region and a cell for it. */
+/* Send copy @i. This cannot fail after gpe_dsts_check(). */
 static void gpe_some_put(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_ev_submit *ev, const struct gpe_some *some,
 			 u32 i)
@@ -473,10 +459,7 @@ static void gpe_some_put(struct gpe_ctx *ctx, struct gpe_group *grp,
 		       client ? GPE_SET_NONE : gpe_set_of(some->rank[i]), msg);
 }
 
-/*
- * Sends a copy to each receiver, as a message to one, or none at all. The copies
- * share the payload.
- */
+/* Send one unicast per destination, all or none. The copies share the payload. */
 static int gpe_submit_some(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_ev_submit *ev)
 {
@@ -514,7 +497,10 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 	block = gpe_submit_state(ctx, loc);
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
-	/* The others need not wait for an answer that it may not give. */
+	/*
+	 * Without write access a member may still decline a query, to unblock
+	 * its caller.
+	 */
 	if (!(loc->access & GPE_MAY_WRITE) &&
 	    (ev->rpc != GPE_RPC_DECLINE || ev->len))
 		return -EACCES;

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * A local member sends a message.
- * Layer group: may use base, wire, stream.
- */
+/* The send path: admission of a local member's message to a stream. */
 #ifndef GPE_GROUP_SUBMIT_H
 #define GPE_GROUP_SUBMIT_H
 
@@ -10,7 +7,7 @@
 
 struct gpe_ctx;
 
-/* The result is in @ev, see struct gpe_ev_submit. */
+/* Handle GPE_EV_SUBMIT. The result is returned in @ev. */
 void gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev);
 
 #endif /* GPE_GROUP_SUBMIT_H */

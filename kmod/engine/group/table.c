@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Trees of groups, by name and by number, and lists of those with work. */
+/* The group table: lookup by name and id, lifetime, and wake-up of blocked senders. */
 #include "group/table.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -12,7 +12,6 @@
 #include "group/stage.h"
 #include "group/unread.h"
 
-/* ---- find ---- */
 
 static int gpe_gid_cmp(const void *key, const struct rb_node *at)
 {
@@ -22,7 +21,7 @@ static int gpe_gid_cmp(const void *key, const struct rb_node *at)
 	return a == b ? 0 : a < b ? -1 : 1;
 }
 
-/* For rb_find_first(): all groups above *@gid match. */
+/* Comparator for rb_find_first(): match all groups with an id above *@gid. */
 static int gpe_gid_above(const void *gid, const struct rb_node *at)
 {
 	return gpe_gid_cmp(gid, at) >= 0;
@@ -74,9 +73,8 @@ struct gpe_group *gpe_group_next_dead(const struct gpe_group *grp)
 	return next && !strcmp(next->name, grp->name) ? next : NULL;
 }
 
-/* ---- make and free ---- */
 
-/* Groups of one name are sorted by number. Only dead ones can share a name. */
+/* Order by name, then by id: dead groups can share a name. */
 static bool gpe_name_less(struct rb_node *a, const struct rb_node *b)
 {
 	const struct gpe_group *x = rb_entry(a, struct gpe_group, by_name);
@@ -183,7 +181,6 @@ bool gpe_gid_available(const struct gpe_ctx *ctx, u64 gid)
 	return gid && gid < GPE_EPOCH_LIMIT && !gpe_group_by_gid(ctx, gid);
 }
 
-/* ---- work that is due ---- */
 
 void gpe_group_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
@@ -206,10 +203,7 @@ void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_group *grp;
 
-	/*
-	 * Messages to one member go through a region of two nodes. Any group
-	 * may have waited for room there.
-	 */
+	/* Unicasts use two-node regions, so any group may be blocked on such a region. */
 	ctx->groups.wake_due = true;
 	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)
 		if (gpe_set_equal(grp->region, rgn->mask) || rgn->n <= 2)
@@ -228,7 +222,6 @@ void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp)
 	list_del_init(&grp->batch_link);
 }
 
-/* ---- suspended and resumed ---- */
 
 bool gpe_group_alloc_quorum_recs(struct gpe_group *grp)
 {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * The sequencer writes records into its own stream. A record has entries of
- * three bytes, a rank and a number n: the next n total messages of that sender
- * come now. Total messages of the sequencer itself need no record: their place
- * in its stream is their place in the order. After Birman, Schiper & Stephenson
+ * Total order by a fixed sequencer, after Birman, Schiper and Stephenson
  * (1991).
+ *
+ * The sequencer writes order records into its own stream. Each three-byte entry
+ * (rank, n) appends that sender's next n total messages to the order. The
+ * sequencer's own messages need no record: their position in its stream orders
+ * them.
  */
 #include "group/total_order.h"
 #include "base/epoch.h"
@@ -15,12 +17,8 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/* ---- carry out records ---- */
 
-/*
- * @msg is the next one in total order; its record is item @seq. Takes no
- * reference.
- */
+/* Append @msg to the total order, as assigned by the sequencer's item @seq. */
 static void gpe_order_place(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_msg *msg, u64 seq)
 {
@@ -33,15 +31,13 @@ static void gpe_order_place(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		list_add_tail(&msg->tq, &st->total_q);
 		gpe_group_schedule(ctx, st->grp);
 	}
-	/*
-	 * Safe messages wait until the record is stable: confirm it at once.
-	 */
+	/* Safe delivery waits until the order record is stable: send a quick ACK. */
 	if (msg->level == GPE_SAFE && !ctx->draining)
 		gpe_region_quickack(ctx, rgn,
 				    gpe_stream(rgn, gpe_sequencer(rgn->mask)));
 }
 
-/* The same for a message that is on a list of the region or of its stream. */
+/* Dequeue @msg from its region or stream, append it, and drop the queue's reference. */
 static void gpe_place_waiting(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_msg *msg, u64 seq)
 {
@@ -50,7 +46,7 @@ static void gpe_place_waiting(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_msg_put(ctx, msg);
 }
 
-/* Carries out one record. False: a message that it orders has not come yet. */
+/* Apply order record @rec. Return false if a message that it orders is missing. */
 static bool gpe_order_record_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				   struct gpe_msg *rec)
 {
@@ -105,8 +101,9 @@ static void gpe_recs_run(struct gpe_ctx *ctx, struct gpe_region *rgn)
 void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	/*
-	 * Streams are drained one after the other, so what is missing may be in
-	 * a later one. gpe_order_finish() is called when all are done.
+	 * At the end of an epoch, a missing message may be in a stream that is
+	 * not drained yet. gpe_order_finish() applies the records after all
+	 * streams.
 	 */
 	if (!ctx->draining)
 		gpe_recs_run(ctx, rgn);
@@ -120,12 +117,12 @@ void gpe_order_finish(struct gpe_ctx *ctx)
 		gpe_recs_run(ctx, rgn);
 }
 
-/* ---- write records ---- */
+/* ---- the sequencer ---- */
 
 /*
- * Writes one record for all messages that have come. The order of the senders
- * is free: if one of them had seen a message of another, that message has a
- * record already.
+ * Write one order record for all unsequenced messages. Any order of senders
+ * respects causality: a total message that a sender had delivered has a record
+ * already.
  */
 static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -176,7 +173,7 @@ void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u32 seqr = gpe_sequencer(rgn->mask);
 	struct gpe_stream *s;
 
-	/* The sequencer's own message needs no record. */
+	/* The sequencer's own messages need no order record. */
 	if (msg->rank == seqr && list_empty(&rgn->recs) && !ctx->draining) {
 		rgn->rec_done = msg->first_seq;
 		gpe_order_place(ctx, rgn, msg, msg->first_seq);

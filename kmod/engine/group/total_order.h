@@ -1,9 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Total order in a region. The sequencer, its lowest rank, writes it down in
- * records.
- * Layer group: may use base, wire, stream.
- */
+/* Total order multicast with a fixed sequencer, the lowest rank of each region. */
 #ifndef GPE_GROUP_TOTAL_ORDER_H
 #define GPE_GROUP_TOTAL_ORDER_H
 
@@ -12,8 +8,9 @@
 #include "stream/region.h"
 
 /*
- * This node is the sequencer of @rgn: may it write the order now? It needs a
- * lease for that, see detect/lease.c.
+ * Return true if this node, as sequencer of @rgn, may assign the total order
+ * now. That needs the lease (detect/lease.c) unless the region has only one
+ * node.
  */
 static inline bool gpe_may_order(const struct gpe_ctx *ctx,
 				 const struct gpe_region *rgn)
@@ -21,23 +18,14 @@ static inline bool gpe_may_order(const struct gpe_ctx *ctx,
 	return ctx->now < ctx->lease_ns || rgn->n == 1;
 }
 
-/*
- * @msg, a total message, has come in its stream: it gets its place in the
- * order, or waits for its record.
- */
+/* Append the received @msg to the total order, or queue it until its order record. */
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg);
-/*
- * Carries out the records of @rgn, up to one that orders a message which has
- * not come yet.
- */
+/* Apply the order records of @rgn, up to the first that needs a missing message. */
 void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* Writes the records that are due, where this node is the sequencer. */
+/* Write the pending order records of the regions in which this node is sequencer. */
 void gpe_sequencer_pump(struct gpe_ctx *ctx);
-/*
- * Ends an epoch: carries out all records that are left. Messages that have not
- * come will never come, and are skipped.
- */
+/* Apply all remaining order records at the end of an epoch, skipping missing messages. */
 void gpe_order_finish(struct gpe_ctx *ctx);
 
 #endif /* GPE_GROUP_TOTAL_ORDER_H */

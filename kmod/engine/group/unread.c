@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Counts unread messages, and frees delivered records. How these counts limit
- * the senders is in group/credit.c.
- */
+/* Accounting of unread messages for flow control; see group/credit.c. */
 #include "group/unread.h"
 #include "base/msg.h"
 #include "base/ctx.h"
@@ -62,7 +59,7 @@ void gpe_unread_detach(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	if (!u)
 		return;
-	/* Another group of this name may use @u by now. */
+	/* A later group of the same name may have taken over @u. */
 	if (u->grp == grp) {
 		u->grp = NULL;
 		u->attributed = 0;
@@ -89,10 +86,6 @@ void gpe_unread_sub(struct gpe_ctx *ctx, struct gpe_msg *msg)
 	gpe_unread_put(ctx, u);
 }
 
-/*
- * Frees a delivered record. If it still held its sender back, the sender gets
- * no credit for it; gpe_grant_consumed() returns credit.
- */
 void gpe_rec_drop(struct gpe_ctx *ctx, struct gpe_rec *rec)
 {
 	struct gpe_view_rec *vrec;

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Counts what local members have yet to read, by the name of their group.
- * Layer group: may use base, wire, stream.
- */
+/* Flow control: accounting of delivered messages that local members have not read. */
 #ifndef GPE_GROUP_UNREAD_H
 #define GPE_GROUP_UNREAD_H
 
@@ -11,44 +8,33 @@
 struct gpe_group;
 struct gpe_ctx;
 
-/**
- * struct gpe_unread - what the local members of one group have yet to read
- * @rb: in ctx->unread, by @name
- * @refs: held by the group, by local members, and by messages counted in @bytes
- * @grp: the group of that name that the members are in, or NULL
- * @bytes: cost of the messages that hold their senders back
- * @attributed: part of @bytes that is counted in credit entries of @grp
- * @name: of the group
- *
- * A node that starts afresh forgets its groups, but its members keep their
- * queues. So this object outlives the group, and the next group of that name
- * finds it.
+/*
+ * Unread messages of the local members of one group name. A node that rejoins
+ * the cluster frees its groups, but its sockets keep their receive queues. So
+ * this object outlives the group, and the next group of that name inherits it.
  */
 struct gpe_unread {
-	struct rb_node rb;
-	u32 refs;
-	struct gpe_group *grp;
-	u64 bytes;
-	u64 attributed;
+	struct rb_node rb; /* in ctx->unread, by name */
+	u32 refs; /* held by the group, local members and unread messages */
+	struct gpe_group *grp; /* current group of that name, or NULL */
+	u64 bytes; /* cost of the unread messages that hold credit */
+	u64 attributed; /* part of bytes that the credit entries of grp account for */
 	char name[GPE_NAME_MAX + 1];
 };
 
-/* Finds or makes the entry, and takes a reference. NULL without memory. */
+/* Find or create the entry for @name and take a reference. NULL if out of memory. */
 struct gpe_unread *gpe_unread_get(struct gpe_ctx *ctx, const char *name);
 void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u);
-/* The local members that are counted in @u are in @grp from now on. */
+/* Count the unread messages of @u against the credit of @grp from now on. */
 void gpe_unread_attach(struct gpe_ctx *ctx, struct gpe_group *grp,
 		       struct gpe_unread *u);
-/* Undoes that: @grp ends, or gets another entry. */
+/* Undo gpe_unread_attach(), because @grp is freed or gets another entry. */
 void gpe_unread_detach(struct gpe_ctx *ctx, struct gpe_group *grp);
-/*
- * @msg was delivered. It counts, and holds its sender back, until
- * gpe_unread_sub() is called for it.
- */
+/* Count the delivered @msg as unread. It holds credit until gpe_unread_sub(). */
 void gpe_unread_add(struct gpe_unread *u, struct gpe_msg *msg);
 void gpe_unread_sub(struct gpe_ctx *ctx, struct gpe_msg *msg);
 
-/* The host has no use for the record any more. */
+/* Free a delivered record without returning its credit; compare gpe_grant_consumed(). */
 void gpe_rec_drop(struct gpe_ctx *ctx, struct gpe_rec *rec);
 
 #endif /* GPE_GROUP_UNREAD_H */

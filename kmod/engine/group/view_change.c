@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * The next view of a group: chooses its region, makes its stage, and has the
- * view before it closed.
- */
+/* Group view change: choose the region, create the stage, and flush the previous view. */
 #include "group/view_change.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -16,9 +13,9 @@
 #include "group/table.h"
 
 /*
- * The region for groups on the nodes @mask: the one of just these nodes, or the
- * one of all nodes if the epoch has had GPE_SETS_MAX sets before. All nodes
- * must choose the same region, so the choice depends on the log alone.
+ * Return the region for a group on the nodes @mask: exactly these nodes, or all
+ * nodes once the epoch has used GPE_SETS_MAX node sets. The choice depends only
+ * on the log, so that all nodes agree on it.
  */
 static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 {
@@ -44,7 +41,7 @@ static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 	return mask;
 }
 
-/* Remembers @change, and the view that it ends. */
+/* Record that later views of @grp depend on the markers for log entry @index. */
 static void gpe_group_hist(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   u64 change)
 {
@@ -59,9 +56,9 @@ static void gpe_group_hist(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * @change ends the view before it. That view is done when all nodes of
- * gpe_marker_senders() have sent a marker for @change; this node sends its own. @st is the
- * stage of that view, NULL if this node is not in it.
+ * Queue our marker for log entry @index, which ends the view of @st. That view
+ * is finished when all gpe_marker_senders() have sent their markers. @st is
+ * NULL if this node is only the view's sequencer.
  */
 static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_region *rgn, u64 change)
@@ -75,10 +72,7 @@ static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
 		list_add_tail(&rgn->mark_work, &ctx->mark_regions);
 }
 
-/*
- * The stages of the new view are made, so the group is in it from now on. @view:
- * NULL if it goes on unchanged. @new_epoch: the order of messages begins anew.
- */
+/* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
 static void gpe_group_enter(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_view *view, struct gpe_set mask,
 			    struct gpe_set region, bool new_epoch)
@@ -101,8 +95,8 @@ static void gpe_group_enter(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Is the host told of @view? If only clients have come or gone, that is so where
- * one of them has come.
+ * Return true if the host must receive @view: members changed or a local client
+ * is new.
  */
 static bool gpe_view_told(const struct gpe_ctx *ctx,
 			  const struct gpe_view *view)
@@ -138,9 +132,9 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return -ENOMEM;
 	if (was_in || is_in) {
 		/*
-		 * If no member is left here this is an end stage, which needs
-		 * no queues. The member that left last still reads the view
-		 * without itself.
+		 * If this node leaves the group, create an end stage without
+		 * queues, so that its last member still receives the view that
+		 * excludes it.
 		 */
 		st = gpe_stage_new(ctx, grp, view, is_in ? mask : GPE_SET_NONE,
 				   region, gpe_view_told(ctx, view));
@@ -161,10 +155,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/*
- * Moves a stage into the new epoch, if its view is the same and nothing is
- * pending in it. False: a new stage is needed.
- */
+/* Move the idle stage @st into the new epoch. Return false if a new stage is needed. */
 static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_set mask, struct gpe_set region)
 {
@@ -211,10 +202,7 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return -ENOMEM;
 	grp->marker_deps.n = 0;
 	grp->evicted_dep = 0;
-	/*
-	 * If the last member is gone, its clients are out: for them there is an
-	 * end stage.
-	 */
+	/* If the last member is gone, the local clients get an end stage. */
 	if (last && last->view) {
 		if (!view && gpe_stage_retag(ctx, last, mask, region)) {
 			st = last;
@@ -234,7 +222,7 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Item of the last record in a region of the closed epoch, 0: none. */
+/* Return the last order record of @region in the closed epoch, or 0 if it has none. */
 static u64 gpe_recs_end(const struct gpe_opening *op, struct gpe_set region)
 {
 	u32 lo = 0, hi = op->n_recs;

@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Gives a group its next view, after a change of the log or with a new epoch.
- * Layer group: may use base, wire, stream.
- */
+/* Group view changes, caused by a log entry or by a new epoch. */
 #ifndef GPE_GROUP_VIEW_CHANGE_H
 #define GPE_GROUP_VIEW_CHANGE_H
 
@@ -13,19 +10,19 @@ struct gpe_group;
 struct gpe_ctx;
 
 /*
- * Makes @view the latest view of @grp. Its nodes are @mask; @change of the
- * log has made it. Returns 0 and takes over the reference to @view, or -ENOMEM:
- * then the group is as before.
+ * Make @view, on the nodes @mask and created by log entry @index, the latest
+ * view of @grp. Return 0 and consume the reference to @view, or -ENOMEM with
+ * @grp unchanged.
  */
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		    struct gpe_view *view, struct gpe_set mask, u64 change);
 /*
- * Takes @grp into a new epoch, where its nodes are @mask. @view: its members
- * without those that are gone; NULL if nobody is gone. Result as above.
+ * Move @grp into a new epoch, on the nodes @mask. @view omits the members of
+ * departed nodes, and is NULL if there are none. Return as gpe_view_change().
  */
 int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_view *view, struct gpe_set mask);
-/* The epoch before is closed: nothing more will come for its stages. */
+/* Mark the stages of the closed epoch as ended, and discard their void messages. */
 void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp);
 
 #endif /* GPE_GROUP_VIEW_CHANGE_H */

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * State transfer: a member gets what the others have built up from messages
- * that were sent before it came.
+ * State transfer: a joining member obtains the application state that results
+ * from the messages sent before it joined.
  *
- * It is cut at a view: a change of the log names the taker and the donor, and
- * makes a view with the same members as before. All messages of the views before
- * are in the donor's state, and the taker reads those that follow. That holds
- * for messages of every order, since no message crosses a view.
+ * A transfer takes place at a view boundary. A log entry names the recipient
+ * and the donor, and creates a view with unchanged membership. The donor's
+ * state includes all messages of earlier views, and the recipient receives all
+ * later messages. This holds for every ordering level, since no message crosses
+ * a view change.
  *
- *	taker --request--> rank 0 --change--> view, "take" and "give" behind it
- *	                                                 |
- *	      <--another change if that fails--  the bytes, by way of the host
- *	                                                 |
- *	taker --"has it"--> rank 0 --change--> may be a donor from now on
- *
- * The engine moves no bytes. It decides where the cut is, who gives, and that
- * what was given before another cut is void.
+ *  1. The recipient sends a state request to the coordinator.
+ *  2. The coordinator logs GPE_OP_XFER. Donor and recipient receive the view, and
+ *     then a struct gpe_xfer_rec.
+ *  3. Their hosts move the data; the engine does not see it. After a failure the
+ *     recipient discards the partial state and returns to step 1.
+ *  4. The recipient reports completion, and the coordinator logs GPE_OP_XFER_END.
+ *     The recipient can now be a donor.
  */
 #include "group/xfer.h"
 #include "base/epoch.h"
@@ -117,7 +117,10 @@ int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 		struct gpe_replica *h;
 		struct gpe_addr addr;
 
-		/* GOT is not compared with the view, so it must add no holder. */
+		/*
+		 * XFER_END is not validated against the view, so it must add no
+		 * replica.
+		 */
 		if (!gpe_port_range_addr(&ctx->ep, ports, &addr) ||
 		    (log->op == GPE_OP_XFER_END &&
 		     !gpe_replica_find(copies, &addr)))
@@ -137,7 +140,7 @@ int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 		h->synced = GPE_XFER_KIND(ports->reason) == GPE_XFER_INITIAL;
 		h->receiving = GPE_XFER_KIND(ports->reason) ==
 			       GPE_XFER_FROM_DONOR;
-		/* A change that found no memory is applied again. */
+		/* Count once: an entry is applied again after an allocation failure. */
 		if (h->token != get_unaligned_be64(log->ident))
 			h->tries += h->receiving;
 		h->discarded = false;
@@ -153,8 +156,10 @@ void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view)
 	struct gpe_replica *h;
 	u32 i;
 
-	/* The state begins with a view in which nobody comes or goes. Without the
-	 * first member there may never be one.
+	/*
+	 * The initial state is chosen at a view with unchanged membership. Stop
+	 * waiting for it if the first member leaves, since there may then never
+	 * be a state.
 	 */
 	if (view->n_left ? gpe_addr_equal(&view->m[view->n].addr,
 					  &grp->latest->m[0].addr) :
@@ -201,7 +206,7 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *log,
 		rec->vid = *vid;
 		rec->kind = GPE_XFER_KIND(taker->reason);
 		rec->token = get_unaligned_be64(log->ident);
-		/* Pairs that are void have no rank, so these two are there. */
+		/* Cannot fail: in an invalid pair both ranks are GPE_NO_RANK. */
 		gpe_port_range_addr(&ctx->ep, taker, &rec->recipient);
 		gpe_port_range_addr(&ctx->ep, donor, &rec->donor);
 		list_add_tail(&rec->rec.link, recs);
