@@ -67,7 +67,7 @@
 
 #define UNUSED 0		/* instance: no ballot yet, */
 #define FORMATION 100		/* a formation, */
-#define GIVEN_UP 101		/* aborted, or else the closing epoch */
+#define ABORTED 101		/* aborted, or else the closing epoch */
 #define NOBODY N
 
 /* Node state. Nothing survives a restart. */
@@ -90,8 +90,8 @@ byte root[B + 1];		/* first epoch of its component */
 byte succ[B + 1];		/* decided successor */
 byte old[B + 1];		/* survivors of the previous epoch */
 short decided = 2;		/* epochs, as bits */
-byte goes_on = 1;		/* root of the latest quorate component */
-byte over;			/* roots of superseded components, as bits */
+byte primary = 1;		/* root of the latest quorate component */
+byte superseded;			/* roots of superseded components, as bits */
 
 /* Packets of a ballot */
 byte inst[B + 1];
@@ -111,7 +111,7 @@ hidden byte k;
 hidden byte x;
 hidden byte best;
 hidden byte top;
-hidden byte bonds;
+hidden byte bound;
 
 /* Never set: they name the property in an assertion that fails. */
 hidden byte AGREEMENT;
@@ -163,7 +163,7 @@ hidden byte SEEN;
 		   8 * IS_IN(3, e))
 #define ANY(what, x) (what(0, x) || what(1, x) || what(2, x) || what(3, x))
 #endif
-#define GOES_ON(e) (QUORUM(e, ACTIVE(e)) && ENOUGH(ACTIVE(e), 0))
+#define QUORATE(e) (QUORUM(e, ACTIVE(e)) && ENOUGH(ACTIVE(e), 0))
 
 /* ---- reachability checks, one per run ---- */
 
@@ -172,26 +172,26 @@ hidden byte SEEN;
 #ifdef SEE_TIE			/* half of the votes win by the lowest rank */
 #define SAW_DECISION(v) SAW(before[v] && HALF(before[v], old[v]))
 #elif defined(SEE_FORMED_LATE)	/* a superseded component decides once more */
-#define SAW_DECISION(v) SAW(before[v] && root[v] != goes_on)
+#define SAW_DECISION(v) SAW(before[v] && root[v] != primary)
 #else
 #define SAW_DECISION(v)
 #endif
 
 #ifdef SEE_NEWCOMER		/* a restarted node is readmitted */
-#define SAW_GOING(e) SAW(before[e] && (nodes[e] & ~old[e] & FIRST))
+#define SAW_QUORATE(e) SAW(before[e] && (nodes[e] & ~old[e] & FIRST))
 #elif defined(SEE_MIXED)	/* a suspended node and a restarted one form */
-#define SAW_GOING(e) \
+#define SAW_QUORATE(e) \
 	SAW(!before[e] && (nodes[e] & old[e]) && (nodes[e] & ~old[e]))
 #elif defined(SEE_TOTAL)	/* all have restarted, and form again */
-#define SAW_GOING(e) SAW(!before[e] && nodes[e] == 7 && !old[e])
-#elif defined(SEE_GOES_ON)	/* a formed component changes its view */
-#define SAW_GOING(e) SAW(before[e] && root[e] != 1)
+#define SAW_QUORATE(e) SAW(!before[e] && nodes[e] == 7 && !old[e])
+#elif defined(SEE_FORMED_SUCC)	/* a formed component changes its view */
+#define SAW_QUORATE(e) SAW(before[e] && root[e] != 1)
 #elif defined(SEE_TWICE)	/* the first component changes views twice */
-#define SAW_GOING(e) SAW(before[e] && before[before[e]])
+#define SAW_QUORATE(e) SAW(before[e] && before[before[e]])
 #elif defined(SEE_REFORMED)	/* a third component supersedes a second */
-#define SAW_GOING(e) SAW((over & ~2) != 0)
+#define SAW_QUORATE(e) SAW((superseded & ~2) != 0)
 #else
-#define SAW_GOING(e)
+#define SAW_QUORATE(e)
 #endif
 
 /* ---- what is decided ---- */
@@ -229,7 +229,7 @@ inline forget(b)
 /*
  * Abort the ballots of n below b in instance w, or in any instance if w is 0.
  */
-inline give_up(n, b, w)
+inline abort_below(n, b, w)
 {
 	i = 2;
 	do
@@ -243,7 +243,7 @@ inline give_up(n, b, w)
 			:: else -> break
 			od;
 			lead[i] = NOBODY;
-			inst[i] = GIVEN_UP
+			inst[i] = ABORTED
 		:: lead[i] == n && val[i] && (w == 0 || inst[i] == w) ->
 			counts[i] = 0
 		:: else
@@ -259,7 +259,7 @@ inline promise(n, b)
 {
 	printf("%d.%d promises ballot %d of instance %d\n", n, inc[n], b,
 	       inst[b]);
-	give_up(n, b, inst[b]);
+	abort_below(n, b, inst[b]);
 	if
 	:: inst[b] == FORMATION ->
 		fprom[n] = b;
@@ -285,7 +285,7 @@ inline promise(n, b)
 inline begin(n, b, w)
 {
 	printf("%d.%d leads ballot %d\n", n, inc[n], b);
-	give_up(n, B + 1, 0);
+	abort_below(n, B + 1, 0);
 	lead[b] = n;
 	counts[b] = 1;
 	inst[b] = w;
@@ -417,7 +417,7 @@ inline propose(n, b, p, j)
 inline form(n, b, p)
 {
 	highest(b, p);
-	bonds = 0;
+	bound = 0;
 	if
 	:: best && val[best] > top ->
 		i = 0;
@@ -425,7 +425,7 @@ inline form(n, b, p)
 		:: i < N ->
 			if
 			:: ((p) & BIT(i)) &&
-			   einc[EN(val[best], i)] == pinc[EN(b, i)] -> bonds = 1
+			   einc[EN(val[best], i)] == pinc[EN(b, i)] -> bound = 1
 			:: else
 			fi;
 			i++
@@ -434,7 +434,7 @@ inline form(n, b, p)
 	:: else
 	fi;
 	if
-	:: bonds -> val[b] = val[best]
+	:: bound -> val[b] = val[best]
 	:: else ->
 		val[b] = b;
 		root[b] = b;
@@ -483,7 +483,7 @@ inline ready(n, b)
 inline accept(n, b)
 {
 	printf("%d.%d accepts ballot %d\n", n, inc[n], b);
-	give_up(n, b, inst[b]);
+	abort_below(n, b, inst[b]);
 	voted[b] = voted[b] | BIT(n);
 	if
 	:: inst[b] == FORMATION ->
@@ -506,30 +506,30 @@ inline accept(n, b)
 inline enter(n, e)
 {
 	printf("%d.%d installs epoch %d\n", n, inc[n], e);
-	give_up(n, B + 1, 0);
+	abort_below(n, B + 1, 0);
 	ep[n] = e;
 	rprom[n] = 0;
 	racc[n] = 0;
 	facc[n] = 0;
 	left[n] = 0;
 	if
-	:: GOES_ON(e) ->
-		assert(V10 || !(over & BIT(root[e])));
+	:: QUORATE(e) ->
+		assert(V10 || !(superseded & BIT(root[e])));
 		i = 1;
 		do
 		:: i <= B ->
-			x = root[i] != root[e] && GOES_ON(i);
+			x = root[i] != root[e] && QUORATE(i);
 			assert(V10 || !x);
 			i++
 		:: else -> break
 		od;
 		if
-		:: goes_on != root[e] ->
-			over = over | BIT(goes_on);
-			goes_on = root[e]
+		:: primary != root[e] ->
+			superseded = superseded | BIT(primary);
+			primary = root[e]
 		:: else
 		fi;
-		SAW_GOING(e)
+		SAW_QUORATE(e)
 	:: else
 	fi
 }
@@ -538,7 +538,7 @@ inline restart(n)
 {
 	printf("%d.%d restarts\n", n, inc[n]);
 	restarts++;
-	give_up(n, B + 1, 0);
+	abort_below(n, B + 1, 0);
 #ifndef NO_NEW_INCARNATION
 	inc[n] = inc[n] + 1;
 	ep[n] = 0;
@@ -602,7 +602,7 @@ inline count(n, b)
 /* ---- state space reduction: clear dead variables ---- */
 
 #define NAMES(n, b) (racc[n] == (b) || facc[n] == (b))
-#define TOLD(n, b) (pacc[EN(k, n)] == (b))
+#define REPORTED(n, b) (pacc[EN(k, n)] == (b))
 #define IN_IT(n, e) (ep[n] == (e))
 
 inline tidy_ballot(b)
@@ -620,10 +620,10 @@ inline tidy_ballot(b)
 		k++
 	:: else -> break
 	od;
-	bonds = ANY(NAMES, b);
+	bound = ANY(NAMES, b);
 	k = 2;
 	do
-	:: k <= B -> bonds = bonds || ANY(TOLD, b); k++
+	:: k <= B -> bound = bound || ANY(REPORTED, b); k++
 	:: else -> break
 	od;
 	if
@@ -650,13 +650,13 @@ inline tidy_ballot(b)
 			:: k < N -> pinc[EN(b, k)] = 0; k++
 			:: else -> break
 			od;
-			val[b] = (bonds -> val[b] : 0)
+			val[b] = (bound -> val[b] : 0)
 		:: else
 		fi
 	fi;
 	if
 	:: val[b] == 0 ->
-		inst[b] = GIVEN_UP;
+		inst[b] = ABORTED;
 		lead[b] = NOBODY;
 		asked[b] = 0;
 		counts[b] = 0;
@@ -805,7 +805,7 @@ end:	do
 init {
 	d_step {
 		root[1] = 1;
-		inst[1] = GIVEN_UP;
+		inst[1] = ABORTED;
 		i = 0;
 		do
 		:: i < N ->

@@ -1,23 +1,23 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# run.sh [DIRECTORY]: checks the models with spin. Then it takes away one rule
-# at a time, and the property named has to fail. Prints TAP; the last line sums
-# up. DIRECTORY gets the logs, and for what failed a trail to read.
-# MODEL_ONLY=word: only the cases whose line has this word in it.
+# run.sh [DIRECTORY]: verify the Promela models with spin, then disable one rule
+# at a time and expect the named property to fail. Prints TAP and a summary.
+# DIRECTORY receives the logs, and a counterexample trail for each failure.
+# MODEL_ONLY=word runs only the cases whose line contains the word.
 set -u
 here=$(realpath "$(dirname "$0")")
 work=$(realpath -m "${1:-build/model}")
 only=${MODEL_ONLY:-}
 memory=3800	# MB for a case; two run at a time
-seconds=200	# of processor time for a case
+seconds=200	# CPU time limit for a case
 
 # kind | model | options | property that has to fail
-#   all	    all states are good, and every line of the model is reached
-#   live	    what must happen in the end does, under weak fairness
-#   large   the same as all, for as many states as a table of bits can mark
-#   unfair  must fail without fairness: else "in the end" would mean nothing
-#   see	    such a run is possible
-#   not	    a rule is taken away, and the property fails
+#   all	    exhaustive search finds no error, and reaches every line of the model
+#   live	    the liveness property holds under weak fairness
+#   large   bitstate search of a larger model finds no error
+#   unfair  liveness must fail without fairness, or the property is vacuous
+#   see	    the given situation is reachable
+#   not	    with a rule disabled, the property fails
 cases() {
 	cat <<'END'
 all | viewchange | K=2 |
@@ -34,7 +34,7 @@ all | quorum | B=3 RESTARTS=2 EXPECTED=2 VOTES_2=0 |
 all | quorum | B=3 RESTARTS=2 EXPECTED=4 VOTES_2=2 |
 live | viewchange | LIVE K=1 CRASHES=1 B=2 |
 see | viewchange | K=1 SEE_REPAIRED |
-see | viewchange | K=1 SEE_INHERITED |
+see | viewchange | K=1 SEE_ADOPTED |
 see | viewchange | K=1 SEE_LAST |
 see | viewchange | K=1 SEE_ALONE |
 see | viewchange | K=1 SEE_OUT |
@@ -46,12 +46,12 @@ see | viewchange | K=1 NEWCOMER SEE_NEWCOMER |
 see | quorum | B=3 SEE_NEWCOMER |
 see | quorum | B=3 SEE_MIXED |
 see | quorum | B=3 RESTARTS=3 SEE_TOTAL |
-see | quorum | B=3 SEE_GOES_ON |
+see | quorum | B=3 SEE_FORMED_SUCC |
 see | quorum | B=3 SEE_TWICE |
 see | quorum | B=3 SEE_REFORMED |
 see | quorum | B=3 SEE_FORMED_LATE |
 see | quorum | B=3 EXPECTED=2 VOTES_2=0 SEE_TIE |
-unfair | viewchange | LIVE K=1 CRASHES=1 B=2 | decided_in_the_end
+unfair | viewchange | LIVE K=1 CRASHES=1 B=2 | eventually_decided
 not | viewchange | K=1 NO_WEDGE | NOT_BEYOND
 not | viewchange | K=1 NO_EPOCH_CLOSED | V2
 not | viewchange | K=1 NO_REPORT_ALL | NOT_BEYOND
@@ -72,9 +72,9 @@ not | viewchange | K=1 NO_READY_NAMES_BALLOT | MAY_COMPLETE
 not | viewchange | K=1 NEWCOMER NO_DIRECTORY_OF_CUT | V2
 not | viewchange | K=1 NO_OLD_OR_OUT | NOT_BEYOND
 not | viewchange | K=1 NO_NEW_INCARNATION | AGREEMENT
-not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_ACCEPT_BY_ANY | decided_in_the_end
-not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_INSTALL_ANSWERS | decided_in_the_end
-not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_NEXT_BALLOT | decided_in_the_end
+not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_ACCEPT_BY_ANY | eventually_decided
+not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_INSTALL_REPLIES | eventually_decided
+not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_NEXT_BALLOT | eventually_decided
 not | quorum | B=3 NO_QUORUM_CLOSING | AGREEMENT
 not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_TIE_LOWEST_RANK | AGREEMENT
 not | quorum | B=3 FIRST=3 NO_OLD_HALF_EXPECTED | V10
@@ -94,7 +94,7 @@ large | quorum | B=3 RESTARTS=2 N=4 EXPECTED=4 |
 END
 }
 
-# Every line of the model was reached, but for the ends of processes.
+# Succeed if the search reached every line, except the ends of processes.
 all_reached() {
 	! awk '/^unreached in/ { on = 1; next } /^$/ { on = 0 }
 		on && /state [0-9]+/ && !/-end-/ { print; bad = 1 }
@@ -115,7 +115,7 @@ verdict() {
 	see) grep -qE 'assertion violated \(*SEEN\|' "$3" ;;
 	unfair) grep -q 'acceptance cycle' "$3" ;;
 	not)
-		if [ "$2" = decided_in_the_end ]; then
+		if [ "$2" = eventually_decided ]; then
 			grep -q 'acceptance cycle' "$3"
 		else
 			grep -qE "assertion violated \(*$2\|" "$3"
@@ -124,7 +124,7 @@ verdict() {
 	esac
 }
 
-# one NUMBER KIND MODEL OPTIONS WANTED: its result in NUMBER/line.
+# one NUMBER KIND MODEL OPTIONS WANTED: run a case; its result goes to NUMBER/line.
 one() {
 	local kind=$2 wanted=$5 dir=$work/$1 start=$SECONDS states ok=ok
 	local options=() compile=(-O1) run=(-m20000)
@@ -169,7 +169,7 @@ one() {
 	mv "$dir/result" "$dir/line"
 }
 
-# Prints the results that are there, in order, and counts them.
+# Print and count the finished results, in order.
 show() {
 	local line
 	while [ -s "$work/$shown/line" ]; do

@@ -43,7 +43,7 @@
  * NEW_INCARNATION	a node that has lost its memory is a different node
  * With -DLIVE also
  * ACCEPT_BY_ANY	every node of the closing view votes, proposed or not
- * INSTALL_ANSWERS	a node that knows a decision replies with it
+ * INSTALL_REPLIES	a node that knows a decision replies with it
  * NEXT_BALLOT		after a flush timeout a higher ballot follows, without
  *			the nodes that were not ready
  *
@@ -147,8 +147,8 @@ bit nin;			/* it has installed */
 #ifdef LIVE
 bit calm;			/* no more faults */
 #endif
-#ifdef SEE_INHERITED
-bit inherited;
+#ifdef SEE_ADOPTED
+bit adopted;
 #endif
 
 /* Scratch variables, each used within one step only. */
@@ -187,8 +187,8 @@ hidden byte SEEN;
 #endif
 #ifdef SEE_SAFE			/* a safe message was delivered in time */
 #define SAW_INSTALL SAW(safe_seen && chose == B)
-#elif defined(SEE_INHERITED)	/* an adopted value is decided */
-#define SAW_INSTALL SAW(inherited)
+#elif defined(SEE_ADOPTED)	/* an adopted value is decided */
+#define SAW_INSTALL SAW(adopted)
 #elif defined(SEE_LAST)		/* the last ballot decides */
 #define SAW_INSTALL SAW(chose == B)
 #elif defined(SEE_ALONE)	/* all others have crashed meanwhile */
@@ -322,9 +322,9 @@ inline deliver(n)
 	od
 }
 
-inline take_in(n, from, m)
+inline receive(n, from, m)
 {
-	printf("%d takes in message %d of %d\n", n, m, from);
+	printf("%d receives message %d of %d\n", n, m, from);
 	held[AT(n, from)] = held[AT(n, from)] | (m);
 	deliver(n)
 }
@@ -497,8 +497,8 @@ inline propose(n, b, p, w)
 #ifdef NEWCOMER
 		vnew[b] = vnew[best];
 #endif
-#ifdef SEE_INHERITED
-		inherited = 1;
+#ifdef SEE_ADOPTED
+		adopted = 1;
 #endif
 #ifdef NO_TAKEN_UNCHANGED
 		make_cut(b, p);
@@ -526,15 +526,15 @@ inline propose(n, b, p, w)
 /* ---- flush ---- */
 
 /* Messages of stream s that n lacks and that are in the cut it has promised. */
-#define WANTS(n, s) (vcut[BS(prom[n], s)] & ~held[AT(n, s)])
+#define MISSING(n, s) (vcut[BS(prom[n], s)] & ~held[AT(n, s)])
 #define IN_PROPOSAL(n, b) ((vold[b] & BIT(n)) && prom[n] == (b))
 
 #if S == 1
-#define LACKS(n) WANTS(n, 0)
+#define LACKS(n) MISSING(n, 0)
 #elif S == 2
-#define LACKS(n) (WANTS(n, 0) | WANTS(n, 1))
+#define LACKS(n) (MISSING(n, 0) | MISSING(n, 1))
 #else
-#define LACKS(n) (WANTS(n, 0) | WANTS(n, 1) | WANTS(n, 2))
+#define LACKS(n) (MISSING(n, 0) | MISSING(n, 1) | MISSING(n, 2))
 #endif
 
 #ifdef STABLE
@@ -614,14 +614,14 @@ inline vote(n, b)
 #endif
 
 #ifdef LIVE
-#ifdef NO_INSTALL_ANSWERS
-#define TOLD false
+#ifdef NO_INSTALL_REPLIES
+#define LEARNABLE false
 #else
 #define KNOWER(n) (st[n] == INSTALLED || st[n] == OUT)
-#define TOLD (KNOWER(0) || KNOWER(1) || KNOWER(2))
+#define LEARNABLE (KNOWER(0) || KNOWER(1) || KNOWER(2))
 #endif
 #else
-#define TOLD known
+#define LEARNABLE known
 #endif
 
 inline install(n)
@@ -703,10 +703,10 @@ inline crash(n)
 #endif
 #define FIRST(n) ((n) == 0 || (!ALIVE(0) && ((n) == 1 || !ALIVE(1))))
 #define LIVING ((ALIVE(0) * 1) | (ALIVE(1) * 2) | (ALIVE(2) * 4))
-#define HEARD(b, p) (b < B || (p) == LIVING)
+#define REACHED(b, p) (b < B || (p) == LIVING)
 #else
 #define MAY_LEAD(n, b) true
-#define HEARD(b, p) true
+#define REACHED(b, p) true
 #endif
 
 /* An atomic guarded step. */
@@ -716,7 +716,7 @@ inline crash(n)
 
 #define PROPOSE_WITH(b, p, w) \
 	STEP(LEADS(_pid, b) && !vold[b] && QUORUM(p) && ((p) & BIT(_pid)) && \
-	     (pm[b] & (p)) == (p) && HEARD(b, p), propose(_pid, b, p, w))
+	     (pm[b] & (p)) == (p) && REACHED(b, p), propose(_pid, b, p, w))
 #ifdef NEWCOMER
 #define PROPOSE(b, p) PROPOSE_WITH(b, p, 0) PROPOSE_WITH(b, p, 1)
 #else
@@ -767,9 +767,9 @@ inline crash(n)
 
 #define ITEM(s, m) \
 	STEP(OPEN(_pid) && (sent[s] & (m)) && !(held[AT(_pid, s)] & (m)), \
-	     take_in(_pid, s, m)) \
+	     receive(_pid, s, m)) \
 	STEP(st[_pid] == WEDGED && IN_PROPOSAL(_pid, prom[_pid]) && \
-	     (WANTS(_pid, s) & (m)) && HOLDER(s, m), fetch(_pid, s, m))
+	     (MISSING(_pid, s) & (m)) && HOLDER(s, m), fetch(_pid, s, m))
 
 #ifdef STABLE
 #if N != 3
@@ -829,7 +829,7 @@ end:	do
 	STEP(st[_pid] == NORMAL && (held[AT(_pid, 0)] & 1) && !safe_seen &&
 	     HELD_BY_ALL, safe_seen = 1)
 #endif
-	STEP(IN_EPOCH(_pid) && chose && (TOLD || LED_ANY(_pid)), install(_pid))
+	STEP(IN_EPOCH(_pid) && chose && (LEARNABLE || LED_ANY(_pid)), install(_pid))
 	STEP(ALIVE(_pid) && crashes < CRASHES && FAULTS, crash(_pid))
 	od
 }
@@ -839,7 +839,7 @@ end:	do
 #error NEWCOMER is for one stream, the log
 #endif
 /* Follow the newest proposal, and drop a snapshot of a different cut. */
-inline take_proposal(b)
+inline follow_proposal(b)
 {
 	printf("newcomer takes the proposal of ballot %d\n", b);
 	nprop = b;
@@ -851,7 +851,7 @@ inline take_proposal(b)
 #endif
 }
 
-inline take_directory(b)
+inline fetch_snapshot(b)
 {
 	printf("newcomer is ready for ballot %d\n", b);
 	if
@@ -861,7 +861,7 @@ inline take_directory(b)
 	nrdy[b] = 1
 }
 
-inline come_in()
+inline newcomer_install()
 {
 	printf("newcomer installs\n");
 	nin = 1;
@@ -873,9 +873,9 @@ inline come_in()
 }
 
 #define NEWCOMER_BALLOT(b) \
-	STEP(!nin && vold[b] && vnew[b] && nprop < b, take_proposal(b)) \
+	STEP(!nin && vold[b] && vnew[b] && nprop < b, follow_proposal(b)) \
 	STEP(!nin && nprop == b && !nrdy[b] && !asked[b] && \
-	     (ndir || (rdy[b] & BIT(lead[b]))), take_directory(b))
+	     (ndir || (rdy[b] & BIT(lead[b]))), fetch_snapshot(b))
 
 active proctype newcomer()
 {
@@ -887,7 +887,7 @@ end:	do
 #if B > 2
 	NEWCOMER_BALLOT(3)
 #endif
-	STEP(!nin && known && vnew[chose], come_in())
+	STEP(!nin && known && vnew[chose], newcomer_install())
 	od
 }
 #endif
@@ -903,5 +903,5 @@ end:	do
 }
 
 #define DONE(n) (!IN_EPOCH(n))
-ltl decided_in_the_end { [] (calm -> <> (DONE(0) && DONE(1) && DONE(2))) }
+ltl eventually_decided { [] (calm -> <> (DONE(0) && DONE(1) && DONE(2))) }
 #endif
