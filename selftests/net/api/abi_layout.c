@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The interface has one layout for all programs. This test is compiled for 64
- * bits and for 32 bits (group_layout32), and both are run: they join, send and
- * receive with control messages, and ask for the queue lengths.
+ * ABI layout: the uapi structures are identical for 32-bit and 64-bit programs.
+ * This test is built and run for both (api_abi_layout32). Each build joins,
+ * sends and receives with control messages, and uses the queue length ioctls.
  */
 #include <stddef.h>
 #include <stdio.h>

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Clients of a group: what connect does, and what a client cannot do. */
+/*
+ * Clients: connect(), unicast responses, and the operations that are denied to
+ * a client.
+ */
 #include "harness.h"
 #include "sockets.h"
 
@@ -28,7 +31,7 @@ static int error_of(int fd)
 	return err;
 }
 
-TEST(asks_and_is_answered)
+TEST(client_sends_and_receives_a_response)
 {
 	int member = join_events("clients"), fd = group_socket();
 	struct sockaddr_group a = addr_of("clients"), b;
@@ -45,18 +48,18 @@ TEST(asks_and_is_answered)
 	EXPECT_EQ(0, getpeername(fd, (struct sockaddr *)&b, &len));
 	EXPECT_EQ(0, memcmp(&a, &b, sizeof(a)));
 	EXPECT_EQ(POLLOUT, polled(fd, POLLIN | POLLOUT));
-	ASSERT_EQ(3, send(fd, "ask", 3, 0));
-	/* The member has read no event before this. */
+	ASSERT_EQ(3, send(fd, "get", 3, 0));
+	/* The client caused no event: its message is the member's next record. */
 	ASSERT_EQ(3, recvfrom(member, buf, sizeof(buf), 0,
 			      (struct sockaddr *)&b, &len));
-	EXPECT_EQ(6, sendto(member, "answer", 6, 0, (struct sockaddr *)&b,
+	EXPECT_EQ(6, sendto(member, "result", 6, 0, (struct sockaddr *)&b,
 			    sizeof(b)));
 	ASSERT_EQ(6, recvfrom(fd, buf, sizeof(buf), 0, (struct sockaddr *)&b,
 			      &len));
-	/* To one member alone. */
+	/* A client can send a unicast. */
 	EXPECT_EQ(2, sendto(fd, "ok", 2, 0, (struct sockaddr *)&b, sizeof(b)));
 	EXPECT_EQ(2, recv(member, buf, sizeof(buf), 0));
-	/* It gets nothing that is sent to all, not even by itself. */
+	/* A client receives no multicasts, not even its own. */
 	EXPECT_EQ(3, send(member, "all", 3, 0));
 	EXPECT_EQ(3, recv(member, buf, sizeof(buf), 0));
 	EXPECT_EQ(-1, recv(fd, buf, sizeof(buf), MSG_DONTWAIT));
@@ -67,7 +70,7 @@ TEST(asks_and_is_answered)
 	close(member);
 }
 
-TEST(nobody_is_there)
+TEST(connect_to_an_empty_group_is_refused)
 {
 	int fd = group_socket();
 
@@ -76,7 +79,7 @@ TEST(nobody_is_there)
 	close(fd);
 }
 
-TEST(last_member_leaves)
+TEST(client_is_reset_when_the_last_member_leaves)
 {
 	int member = join("ending"), fd = group_socket();
 	char byte;
@@ -93,7 +96,7 @@ TEST(last_member_leaves)
 	close(fd);
 }
 
-TEST(does_not_wait)
+TEST(nonblocking_connect)
 {
 	int member = join("later"), fd = socket(AF_GROUP, SOCK_SEQPACKET |
 						SOCK_NONBLOCK, 0);
@@ -113,7 +116,7 @@ TEST(does_not_wait)
 	close(member);
 }
 
-TEST(is_no_member)
+TEST(client_is_not_a_member)
 {
 	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
 	int member = join("strict"), fd = group_socket();
@@ -134,8 +137,8 @@ TEST(is_no_member)
 	close(member);
 }
 
-/* A client that reads no answers is evicted, and nobody waits for it. */
-TEST(reads_no_answers)
+/* A client that does not read is evicted instead of blocking the sender. */
+TEST(client_that_does_not_read_is_evicted)
 {
 	static char big[GROUP_MSG_MAX];
 	int member = join("slow"), fd = group_socket(), i;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Best effort: sockets of type SOCK_DGRAM, and messages of order GROUP_ORDER_LOSSY.
- * Without arguments, tests on one node. With them, a member for test_dgram.sh:
+ * Best-effort delivery: SOCK_DGRAM sockets and GROUP_ORDER_LOSSY. Without
+ * arguments, run the single-node tests. With arguments, act as a member for
+ * test_dgram.sh:
  *
- *	api_dgram send NAME N		waits for another member, and sends N numbers
- *	api_dgram read NAME N		reads up to number N or a later one
- *	api_dgram flood NAME N	sends as fast as it can, for N ms
+ *	api_dgram send NAME N	wait for a second member, then send N sequence numbers
+ *	api_dgram read NAME N	read until sequence number N or higher
+ *	api_dgram flood NAME N	send at full speed for N ms
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,10 +25,10 @@ static int dgram(const char *name)
 }
 
 /*
- * Reads a message, and notes how many were missed so far. Returns its number, -1 if
- * there is none.
+ * Receive a message and store its SO_RXQ_OVFL count in @missed. Return the
+ * sequence number in the payload, or -1 if there is no message.
  */
-static long number(int fd, unsigned int *missed, int flags)
+static long recv_seq(int fd, unsigned int *missed, int flags)
 {
 	char ctl[256], text[GROUP_LOSSY_MAX];
 	struct iovec iov = { text, sizeof(text) };
@@ -45,7 +46,7 @@ static long number(int fd, unsigned int *missed, int flags)
 	return nr;
 }
 
-static int put_number(int fd, long nr, size_t size)
+static int send_seq(int fd, long nr, size_t size)
 {
 	char text[GROUP_LOSSY_MAX] = "";
 
@@ -53,8 +54,8 @@ static int put_number(int fd, long nr, size_t size)
 	return send(fd, text, size, 0) == (ssize_t)size ? 0 : -errno;
 }
 
-/* A member that does not read holds nobody up, and knows what it has missed. */
-TEST(slow_reader_misses_messages)
+/* A member that does not read blocks no sender, and its drops are counted. */
+TEST(slow_consumer_drops_messages)
 {
 	int a = dgram("slow"), b = dgram("slow"), off = 0, i, round, read = 0;
 	unsigned int missed = 0;
@@ -66,10 +67,10 @@ TEST(slow_reader_misses_messages)
 	setsockopt(a, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off));
 	for (round = 0; round < 6; round++) {
 		for (i = 0; i < 3000; i++)
-			ASSERT_EQ(0, put_number(a, round * 3000 + i, 1000));
-		/* All in the last round, else a part. */
+			ASSERT_EQ(0, send_seq(a, round * 3000 + i, 1000));
+		/* Read part of the queue, and all of it in the last round. */
 		for (i = 0; i < 500 || round == 5; i++) {
-			nr = number(b, &missed, MSG_DONTWAIT);
+			nr = recv_seq(b, &missed, MSG_DONTWAIT);
 			if (nr < 0)
 				break;
 			ASSERT_LT(last, nr);
@@ -77,7 +78,7 @@ TEST(slow_reader_misses_messages)
 			read++;
 		}
 	}
-	/* It has switched its own messages off. */
+	/* The sender has loopback off, so its queue is empty. */
 	ASSERT_EQ(0, status_of(a, &st));
 	EXPECT_EQ(0, st.queued);
 	EXPECT_LT(1000, read);
@@ -90,14 +91,14 @@ TEST(slow_reader_misses_messages)
 	close(b);
 }
 
-TEST(own_messages_do_not_stop_a_sender)
+TEST(own_messages_do_not_block_a_sender)
 {
 	int fd = dgram("own"), i;
 	struct group_status st;
 
 	ASSERT_LE(0, fd);
 	for (i = 0; i < 5000; i++)
-		ASSERT_EQ(0, put_number(fd, i, 1000));
+		ASSERT_EQ(0, send_seq(fd, i, 1000));
 	i = drain(fd);
 	ASSERT_EQ(0, status_of(fd, &st));
 	EXPECT_LT(0, i);
@@ -105,7 +106,7 @@ TEST(own_messages_do_not_stop_a_sender)
 	close(fd);
 }
 
-/* The errno with which the group refuses a socket of this type. */
+/* Return the errno with which the group refuses a socket of @type. */
 static int refused(int type, const char *name)
 {
 	int fd = socket(AF_GROUP, type, 0), err = try_join(fd, name);
@@ -117,7 +118,7 @@ static int refused(int type, const char *name)
 	return err;
 }
 
-TEST(what_cannot_be)
+TEST(unsupported_operations_are_rejected)
 {
 	struct group_state state = { .flags = GROUP_XFER_RECEIVE };
 	int fd = socket(AF_GROUP, SOCK_DGRAM, 0), order = GROUP_ORDER_TOTAL;
@@ -144,7 +145,7 @@ TEST(what_cannot_be)
 	EXPECT_EQ(GROUP_ORDER_LOSSY, got.order);
 	EXPECT_EQ(1 << GROUP_ORDER_LOSSY, got.orders);
 	EXPECT_EQ(GROUP_LOSSY_MAX, got.msg_max);
-	/* Neither type joins a group of the other one. */
+	/* Neither socket type can join a group of the other type. */
 	EXPECT_EQ(EPROTOTYPE, refused(SOCK_SEQPACKET, "not"));
 	stream = join("stream");
 	EXPECT_EQ(EPROTOTYPE, refused(SOCK_DGRAM, "stream"));
@@ -152,8 +153,8 @@ TEST(what_cannot_be)
 	close(fd);
 }
 
-/* In other groups it is one of the orders: it does not wait for a slow reader. */
-TEST(an_order_of_other_groups)
+/* In a SOCK_SEQPACKET group, best-effort messages also bypass flow control. */
+TEST(lossy_order_in_a_seqpacket_group)
 {
 	int a = join("mixed"), b = join("mixed"), off = 0, i, n;
 	static char text[GROUP_LOSSY_MAX];
@@ -189,9 +190,9 @@ static int send_numbers(int fd, long n)
 		usleep(1000);
 		getsockopt(fd, SOL_GROUP, GROUP_VIEW, &view, &len);
 	}
-	/* The last ones may get lost, so it goes on for a while. */
+	/* Send extra messages, because the last ones may be lost. */
 	for (i = 0; i < n + 100; i++) {
-		if (put_number(fd, i, 100))
+		if (send_seq(fd, i, 100))
 			return 1;
 		usleep(i < n ? 100 : 10000);
 	}
@@ -204,7 +205,7 @@ static int read_numbers(int fd, long n)
 	long nr, last = -1, read = 0;
 
 	do {
-		nr = number(fd, &missed, 0);
+		nr = recv_seq(fd, &missed, 0);
 		if (nr <= last)
 			return 1;
 		last = nr;
@@ -220,7 +221,7 @@ static int flood(int fd, long ms)
 	long i;
 
 	for (i = 0; now_ms() < end; i++)
-		if (put_number(fd, i, 1000))
+		if (send_seq(fd, i, 1000))
 			return 1;
 	printf("sent %ld\n", i);
 	return 0;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * One user tries to monopolize what all users of a node share: its worker, and the
- * receive queue of its bearer. test_quota.sh runs it, with two nodes.
+ * Fairness: one user tries to monopolize resources that all users of a node
+ * share, the worker and the bearer's receive queue. test_quota.sh runs this on
+ * two nodes.
  */
 #define _GNU_SOURCE
 #include <signal.h>
@@ -28,7 +29,10 @@ FIXTURE_TEARDOWN(starve)
 		waitpid(self->attacker, NULL, 0);
 }
 
-/* Changes groups for ever, with so many listeners that notifications are slow. */
+/*
+ * Create and destroy groups forever, with enough netlink listeners to slow
+ * notifications.
+ */
 static void churn(int ready)
 {
 	struct sockaddr_nl all = { .nl_family = AF_NETLINK, .nl_groups = ~0U };
@@ -36,7 +40,7 @@ static void churn(int ready)
 	char name[16];
 	int i, fd, bit;
 
-	/* The groups that this user may listen to. */
+	/* Find the netlink multicast groups that this user may subscribe to. */
 	for (bit = 0; bit < 32; bit++) {
 		struct sockaddr_nl one = { .nl_family = AF_NETLINK, .nl_groups = 1U << bit };
 
@@ -99,8 +103,8 @@ static int lossy_member(void)
 	return try_join(fd, "flood") ?: fd;
 }
 
-/* Each instruction of the filters runs the flow dissector: delivery is slow. */
-TEST_F(starve, best_effort_flood_leaves_room_for_heartbeats)
+/* Each filter instruction runs the flow dissector, which makes delivery slow. */
+TEST_F(starve, best_effort_flood_does_not_starve_heartbeats)
 {
 	struct sock_filter code[200];
 	struct sock_fprog prog = { 200, code };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Socket filters. Messages begin with a letter, and the reader's filter lets one
- * letter through. The sender is on this node, or on that of the namespace that
- * the variable SENDER names.
+ * Socket filters. Each message begins with a letter, and the receiver's filter
+ * accepts one letter. The sender is on this node, or in the network namespace
+ * that the environment variable SENDER names.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -17,8 +17,8 @@
 
 static char buf[GROUP_MSG_MAX];
 
-/* Lets messages through whose byte at @at is @letter. */
-static int want(int fd, char letter, unsigned int at)
+/* Attach a filter that accepts messages whose byte at offset @at is @letter. */
+static int attach_filter(int fd, char letter, unsigned int at)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, at),
@@ -37,7 +37,7 @@ static int sol(int fd, int opt, int val)
 	return setsockopt(fd, SOL_SOCKET, opt, &val, sizeof(val)) ? -errno : 0;
 }
 
-/* A member on the sender's node that does not read its own messages. */
+/* Join on the sender's node, with loopback off. */
 static int sender(const char *group)
 {
 	const char *name = getenv("SENDER");
@@ -59,24 +59,24 @@ static int sender(const char *group)
 	return fd < 0 || set_int(fd, GROUP_LOOPBACK, 0) ? -1 : fd;
 }
 
-/* Sends a message of @len bytes that begins with @letter. */
-static int say(int fd, char letter, size_t len)
+/* Send a message of @len bytes, all of which are @letter. */
+static int send_letter(int fd, char letter, size_t len)
 {
 	memset(buf, letter, len);
 	return send(fd, buf, len, 0) == (ssize_t)len ? 0 : -errno;
 }
 
-/* The first letter of the next message, -EAGAIN: there is none now. */
-static int heard(int fd)
+/* Return the first byte of the next message, or -EAGAIN if the queue is empty. */
+static int try_recv_letter(int fd)
 {
 	char c;
 
 	return recv(fd, &c, 1, MSG_DONTWAIT) == 1 ? c : -errno;
 }
 
-static int hear(int fd)
+static int recv_letter(int fd)
 {
-	return wait_for(fd, POLLIN) & POLLIN ? heard(fd) : -ETIMEDOUT;
+	return wait_for(fd, POLLIN) & POLLIN ? try_recv_letter(fd) : -ETIMEDOUT;
 }
 
 static long filtered(int fd)
@@ -93,7 +93,7 @@ static long queued(int fd)
 	return status_of(fd, &st) ? -1 : (long)st.queued;
 }
 
-/* Waits until the filter has dropped @n messages. */
+/* Wait until the filter has dropped @n messages. */
 static bool dropped(int fd, long n)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
@@ -110,12 +110,12 @@ FIXTURE(filter) {
 	int to;
 };
 
-/* @to wants messages that begin with "y". */
+/* The filter of @to accepts messages that begin with "y". */
 FIXTURE_SETUP(filter)
 {
 	snprintf(self->name, sizeof(self->name), "filter%d", getpid());
 	self->to = group_socket();
-	ASSERT_EQ(0, want(self->to, 'y', 0));
+	ASSERT_EQ(0, attach_filter(self->to, 'y', 0));
 	ASSERT_EQ(0, try_join(self->to, self->name));
 	ASSERT_TRUE(wait_for(self->to, POLLOUT) & POLLOUT);
 	self->from = sender(self->name);
@@ -131,28 +131,28 @@ FIXTURE_TEARDOWN(filter)
 
 TEST_F(filter, drops_before_a_reader_is_woken)
 {
-	ASSERT_EQ(0, say(self->from, 'n', 9));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 9));
 	ASSERT_TRUE(dropped(self->to, 1));
 	EXPECT_EQ(0, polled(self->to, POLLIN));
-	EXPECT_EQ(-EAGAIN, heard(self->to));
+	EXPECT_EQ(-EAGAIN, try_recv_letter(self->to));
 	EXPECT_EQ(0, queued(self->to));
-	ASSERT_EQ(0, say(self->from, 'n', 9));
-	ASSERT_EQ(0, say(self->from, 'y', 9));
-	EXPECT_EQ('y', hear(self->to));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 9));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 9));
+	EXPECT_EQ('y', recv_letter(self->to));
 	EXPECT_EQ(2, filtered(self->to));
-	/* Without a byte the program has nothing to load. */
+	/* An empty message is dropped, because the load is out of bounds. */
 	ASSERT_EQ(0, send(self->from, "", 0, 0));
 	EXPECT_TRUE(dropped(self->to, 3));
 }
 
-TEST_F(filter, is_for_own_messages_too_and_not_for_events)
+TEST_F(filter, applies_to_own_messages_but_not_to_events)
 {
 	struct group_event ev;
 
 	ASSERT_EQ(0, set_int(self->to, GROUP_EVENTS, 15));
-	ASSERT_EQ(0, say(self->to, 'n', 1));
-	ASSERT_EQ(0, say(self->to, 'y', 1));
-	EXPECT_EQ('y', hear(self->to));
+	ASSERT_EQ(0, send_letter(self->to, 'n', 1));
+	ASSERT_EQ(0, send_letter(self->to, 'y', 1));
+	EXPECT_EQ('y', recv_letter(self->to));
 	EXPECT_EQ(1, filtered(self->to));
 	close(self->from);
 	self->from = -1;
@@ -160,7 +160,7 @@ TEST_F(filter, is_for_own_messages_too_and_not_for_events)
 	EXPECT_EQ(1, ev.members);
 }
 
-TEST_F(filter, is_for_messages_to_one_member)
+TEST_F(filter, applies_to_unicasts)
 {
 	struct sockaddr_group to;
 	socklen_t len = sizeof(to);
@@ -169,11 +169,11 @@ TEST_F(filter, is_for_messages_to_one_member)
 	to.sgr_kind = GROUP_ADDR_MEMBER;
 	ASSERT_EQ(1, sendto(self->from, "n", 1, 0, (void *)&to, len));
 	ASSERT_EQ(1, sendto(self->from, "y", 1, 0, (void *)&to, len));
-	EXPECT_EQ('y', hear(self->to));
+	EXPECT_EQ('y', recv_letter(self->to));
 	EXPECT_EQ(1, filtered(self->to));
 }
 
-TEST_F(filter, sees_the_first_bytes_and_does_not_cut)
+TEST_F(filter, sees_the_first_bytes_and_does_not_truncate)
 {
 	struct sock_filter longer[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_LEN, 0),
@@ -183,54 +183,54 @@ TEST_F(filter, sees_the_first_bytes_and_does_not_cut)
 	};
 	struct sock_fprog prog = { 4, longer };
 
-	ASSERT_EQ(0, want(self->to, 'y', GROUP_FILTER_MAX - 1));
-	ASSERT_EQ(0, say(self->from, 'y', GROUP_FILTER_MAX - 1));
+	ASSERT_EQ(0, attach_filter(self->to, 'y', GROUP_FILTER_MAX - 1));
+	ASSERT_EQ(0, send_letter(self->from, 'y', GROUP_FILTER_MAX - 1));
 	ASSERT_TRUE(dropped(self->to, 1));
-	ASSERT_EQ(0, say(self->from, 'y', 100000));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 100000));
 	EXPECT_EQ(100000, next(self->to, buf, sizeof(buf), NULL));
-	ASSERT_EQ(0, want(self->to, 'y', GROUP_FILTER_MAX));
-	ASSERT_EQ(0, say(self->from, 'y', 100000));
+	ASSERT_EQ(0, attach_filter(self->to, 'y', GROUP_FILTER_MAX));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 100000));
 	ASSERT_TRUE(dropped(self->to, 2));
 	ASSERT_EQ(0, setsockopt(self->to, SOL_SOCKET, SO_ATTACH_FILTER, &prog,
 				sizeof(prog)));
-	ASSERT_EQ(0, say(self->from, 'n', 70000));
-	ASSERT_EQ(0, say(self->from, 'n', 70001));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 70000));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 70001));
 	EXPECT_EQ(70001, next(self->to, buf, sizeof(buf), NULL));
 	EXPECT_EQ(3, filtered(self->to));
 }
 
-/* Three times the limit from which on unread messages hold senders back. */
-TEST_F(filter, dropped_messages_hold_no_sender_back)
+/* The dropped messages amount to three times the receive buffer. */
+TEST_F(filter, dropped_messages_hold_no_credit)
 {
 	int i;
 
-	ASSERT_EQ(0, say(self->from, 'y', 10));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 10));
 	for (i = 0; i < 400; i++)
-		ASSERT_EQ(0, say(self->from, 'n', 8000));
-	ASSERT_EQ(0, say(self->from, 'y', 10));
+		ASSERT_EQ(0, send_letter(self->from, 'n', 8000));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 10));
 	ASSERT_TRUE(dropped(self->to, 400));
-	EXPECT_EQ('y', hear(self->to));
-	EXPECT_EQ('y', hear(self->to));
-	EXPECT_EQ(-EAGAIN, heard(self->to));
+	EXPECT_EQ('y', recv_letter(self->to));
+	EXPECT_EQ('y', recv_letter(self->to));
+	EXPECT_EQ(-EAGAIN, try_recv_letter(self->to));
 }
 
 /*
- * More gaps between unread messages than the kernel notes. A second reader keeps
- * all messages in the log.
+ * Create more dropped ranges between unread messages than the kernel tracks
+ * (256). A second member keeps all messages in the shared log.
  */
-TEST_F(filter, reads_the_right_messages_at_the_limit)
+TEST_F(filter, is_correct_beyond_the_range_limit)
 {
 	int i, all = join(self->name), n = 300;
 
 	ASSERT_LE(0, all);
 	for (i = 0; i < n; i++) {
-		ASSERT_EQ(0, say(self->from, 'n', 1));
-		ASSERT_EQ(0, say(self->from, 'y', i + 1));
+		ASSERT_EQ(0, send_letter(self->from, 'n', 1));
+		ASSERT_EQ(0, send_letter(self->from, 'y', i + 1));
 	}
-	ASSERT_EQ(0, say(self->from, 'n', 1));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 1));
 	for (i = 0; i < n; i++) {
 		if (i == n / 2)
-			ASSERT_EQ(0, say(self->from, 'n', 1));
+			ASSERT_EQ(0, send_letter(self->from, 'n', 1));
 		ASSERT_EQ(i + 1, next(self->to, buf, sizeof(buf), NULL));
 		ASSERT_EQ('y', *buf);
 	}
@@ -238,10 +238,10 @@ TEST_F(filter, reads_the_right_messages_at_the_limit)
 	EXPECT_EQ(0, polled(self->to, POLLIN));
 	EXPECT_EQ(0, queued(self->to));
 	for (i = 0; i < 2 * n + 2; i++)
-		ASSERT_LT(0, hear(all));
-	/* From here on it drops on delivery again. */
-	ASSERT_EQ(0, say(self->from, 'y', 1));
-	ASSERT_EQ(0, say(self->from, 'n', 1));
+		ASSERT_LT(0, recv_letter(all));
+	/* With the ranges freed, filtering happens at delivery again. */
+	ASSERT_EQ(0, send_letter(self->from, 'y', 1));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 1));
 	ASSERT_TRUE(dropped(self->to, n + 3));
 	EXPECT_EQ(1, queued(self->to));
 	close(all);
@@ -249,27 +249,27 @@ TEST_F(filter, reads_the_right_messages_at_the_limit)
 
 TEST_F(filter, can_be_changed_removed_and_locked)
 {
-	/* A message that waits already is not filtered again. */
-	ASSERT_EQ(0, say(self->from, 'y', 1));
+	/* A message that is already queued is not filtered again. */
+	ASSERT_EQ(0, send_letter(self->from, 'y', 1));
 	ASSERT_TRUE(wait_for(self->to, POLLIN) & POLLIN);
-	ASSERT_EQ(0, want(self->to, 'z', 0));
-	ASSERT_EQ(0, say(self->from, 'y', 1));
-	ASSERT_EQ(0, say(self->from, 'z', 1));
-	EXPECT_EQ('y', hear(self->to));
-	EXPECT_EQ('z', hear(self->to));
+	ASSERT_EQ(0, attach_filter(self->to, 'z', 0));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 1));
+	ASSERT_EQ(0, send_letter(self->from, 'z', 1));
+	EXPECT_EQ('y', recv_letter(self->to));
+	EXPECT_EQ('z', recv_letter(self->to));
 	ASSERT_EQ(0, sol(self->to, SO_DETACH_FILTER, 0));
 	EXPECT_EQ(-ENOENT, sol(self->to, SO_DETACH_FILTER, 0));
-	ASSERT_EQ(0, say(self->from, 'n', 1));
-	EXPECT_EQ('n', hear(self->to));
-	ASSERT_EQ(0, want(self->to, 'y', 0));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 1));
+	EXPECT_EQ('n', recv_letter(self->to));
+	ASSERT_EQ(0, attach_filter(self->to, 'y', 0));
 	ASSERT_EQ(0, sol(self->to, SO_LOCK_FILTER, 1));
 	EXPECT_EQ(-EPERM, sol(self->to, SO_LOCK_FILTER, 0));
 	EXPECT_EQ(-EPERM, sol(self->to, SO_DETACH_FILTER, 0));
-	EXPECT_EQ(-EPERM, want(self->to, 'z', 0));
+	EXPECT_EQ(-EPERM, attach_filter(self->to, 'z', 0));
 }
 
-/* Members whose filters drop every message, and use up the budget of its delivery. */
-static bool crowd_joins(const char *name, int *fd, int n)
+/* Join @n members whose filters drop everything and exhaust a delivery's time budget. */
+static bool join_slow_filters(const char *name, int *fd, int n)
 {
 	static struct sock_filter code[400];
 	struct sock_fprog prog = { ARRAY_SIZE(code), code };
@@ -287,8 +287,8 @@ static bool crowd_joins(const char *name, int *fd, int n)
 	return true;
 }
 
-/* Sends "n" to the members @fd, in this order. */
-static int say_to(int from, const int *fd, int n)
+/* Send "n" as a subset message to the members @fd, in that order. */
+static int send_subset(int from, const int *fd, int n)
 {
 	char control[CMSG_SPACE(GROUP_TO_MAX * sizeof(struct group_member))]
 		__attribute__((aligned(8))) = {};
@@ -312,40 +312,43 @@ static int say_to(int from, const int *fd, int n)
 	return sendmsg(from, &m, 0) == 1 ? 0 : -errno;
 }
 
-/* The youngest member comes last in each delivery, so the worker runs its filter. */
+/*
+ * The youngest member is last in each delivery, so its filter is deferred to
+ * the worker.
+ */
 TEST_F(filter, has_the_same_effect_when_it_is_deferred)
 {
-	enum { CROWD = 16 };
-	int i, all[CROWD + 1], fd = group_socket();
+	enum { N_SLOW = 16 };
+	int i, all[N_SLOW + 1], fd = group_socket();
 
-	ASSERT_TRUE(crowd_joins(self->name, all, CROWD));
-	all[CROWD] = fd;
-	ASSERT_EQ(0, want(fd, 'y', 0));
+	ASSERT_TRUE(join_slow_filters(self->name, all, N_SLOW));
+	all[N_SLOW] = fd;
+	ASSERT_EQ(0, attach_filter(fd, 'y', 0));
 	ASSERT_EQ(0, try_join(fd, self->name));
 	ASSERT_TRUE(wait_for(fd, POLLOUT) & POLLOUT);
-	ASSERT_EQ(0, say(self->from, 'n', 1));
-	ASSERT_EQ(0, say_to(self->from, all, CROWD + 1));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 1));
+	ASSERT_EQ(0, send_subset(self->from, all, N_SLOW + 1));
 	EXPECT_EQ(0, polled(fd, POLLIN));
-	EXPECT_EQ(-EAGAIN, heard(fd));
+	EXPECT_EQ(-EAGAIN, try_recv_letter(fd));
 	for (i = 1; i <= 8; i++) {
-		ASSERT_EQ(0, say(self->from, 'y', i));
-		ASSERT_EQ(0, say(self->from, 'n', 1));
-		ASSERT_EQ(0, say_to(self->from, all, CROWD + 1));
+		ASSERT_EQ(0, send_letter(self->from, 'y', i));
+		ASSERT_EQ(0, send_letter(self->from, 'n', 1));
+		ASSERT_EQ(0, send_subset(self->from, all, N_SLOW + 1));
 	}
-	/* Dropped messages leave the queue although nothing is read. */
+	/* Dropped messages leave the queue without a read. */
 	ASSERT_TRUE(dropped(fd, 2 + 16));
 	for (i = 1; i <= 8; i++)
 		ASSERT_EQ(i, next(fd, buf, sizeof(buf), NULL));
 	EXPECT_EQ(0, queued(fd));
 	close(fd);
-	for (i = 0; i < CROWD; i++) {
+	for (i = 0; i < N_SLOW; i++) {
 		EXPECT_TRUE(dropped(all[i], 2 + 24));
 		EXPECT_EQ(0, polled(all[i], POLLIN));
 		close(all[i]);
 	}
 }
 
-/* r0 = the first byte of the message is "y" */
+/* Load an eBPF filter that accepts messages whose first byte is "y". */
 static int program_new(void)
 {
 	struct bpf_insn code[] = {
@@ -365,7 +368,7 @@ static int program_new(void)
 	return syscall(SYS_bpf, BPF_PROG_LOAD, &attr, sizeof(attr));
 }
 
-TEST_F(filter, may_be_a_program_of_bpf)
+TEST_F(filter, accepts_an_ebpf_program)
 {
 	int prog = program_new();
 
@@ -373,9 +376,9 @@ TEST_F(filter, may_be_a_program_of_bpf)
 	EXPECT_EQ(-EINVAL, sol(self->to, SO_ATTACH_BPF, self->from));
 	ASSERT_EQ(0, sol(self->to, SO_ATTACH_BPF, prog));
 	close(prog);
-	ASSERT_EQ(0, say(self->from, 'n', 1));
-	ASSERT_EQ(0, say(self->from, 'y', 1));
-	EXPECT_EQ('y', hear(self->to));
+	ASSERT_EQ(0, send_letter(self->from, 'n', 1));
+	ASSERT_EQ(0, send_letter(self->from, 'y', 1));
+	EXPECT_EQ('y', recv_letter(self->to));
 	EXPECT_EQ(1, filtered(self->to));
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Limits and waiting on one node: which senders have to wait and for how long,
- * what wakes them, and what poll says of a full queue.
+ * Flow control and limits on one node: when senders block, what wakes them, and
+ * what poll() reports for a full queue.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -19,7 +19,7 @@
 #include "sockets.h"
 #include "harness.h"
 
-/* A send in a thread of its own, and its result. */
+/* A send() that runs in its own thread, and its result. */
 struct sender {
 	pthread_t thread;
 	int fd;
@@ -47,10 +47,13 @@ static int sender_start(struct sender *s, int fd, size_t len)
 	return pthread_create(&s->thread, NULL, send_one, s);
 }
 
-/* Says whether a thread of this process sleeps in a function with that name. */
+/*
+ * Return true if a thread of @pid sleeps in a kernel function whose name
+ * contains @where.
+ */
 static bool thread_sleeps(pid_t pid, const char *where)
 {
-	char path[320], what[64];
+	char path[320], wchan[64];
 	bool found = false;
 	struct dirent *d;
 	DIR *dir;
@@ -64,7 +67,7 @@ static bool thread_sleeps(pid_t pid, const char *where)
 		f = fopen(path, "r");
 		if (!f)
 			continue;
-		found = fgets(what, sizeof(what), f) && strstr(what, where);
+		found = fgets(wchan, sizeof(wchan), f) && strstr(wchan, where);
 		fclose(f);
 	}
 	if (dir)
@@ -72,7 +75,7 @@ static bool thread_sleeps(pid_t pid, const char *where)
 	return found;
 }
 
-static int sender_end(struct sender *s)
+static int sender_wait(struct sender *s)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
 
@@ -86,14 +89,14 @@ static int sender_end(struct sender *s)
 }
 
 /*
- * A message was refused since a receiver has no room for it. POLLOUT must wait
- * until there is.
+ * After EAGAIN due to a full receiver, POLLOUT must wait until the refused
+ * message fits.
  */
 TEST(pollout_waits_for_a_receiver)
 {
 	enum { SIZE = 60000 };
 	char *buf = calloc(1, SIZE);
-	int fd = join("want"), slow = join("want"), n, i;
+	int fd = join("pollout"), slow = join("pollout"), n, i;
 
 	n = fill(fd, SIZE);
 	EXPECT_LT(3, n);
@@ -111,7 +114,7 @@ TEST(pollout_waits_for_a_receiver)
 	free(buf);
 }
 
-/* Two messages were refused. POLLOUT waits for the last one only. */
+/* After two refused messages, POLLOUT depends only on the size of the second. */
 TEST(pollout_is_for_the_message_refused_last)
 {
 	static char big[GROUP_MSG_MAX];
@@ -129,8 +132,8 @@ TEST(pollout_is_for_the_message_refused_last)
 	close(fd);
 }
 
-/* epoll reports the end also to a program that has asked for no events. */
-TEST(epoll_for_nothing_sees_hup)
+/* epoll reports EPOLLHUP even with an empty event mask. */
+TEST(epoll_with_an_empty_mask_reports_hup)
 {
 	struct epoll_event e = { 0 }, got = { 0 };
 	int ep = epoll_create1(0), fd = join("hup");
@@ -139,8 +142,8 @@ TEST(epoll_for_nothing_sees_hup)
 	ASSERT_EQ(0, epoll_wait(ep, &got, 1, 0));
 	if (!fork()) {
 		/*
-		 * This comes before or after the parent begins to wait: both
-		 * must work.
+		 * The shutdown races with the parent's epoll_wait(); either
+		 * order must work.
 		 */
 		_exit(shutdown(fd, SHUT_WR));
 	}
@@ -151,7 +154,7 @@ TEST(epoll_for_nothing_sees_hup)
 	close(fd);
 }
 
-TEST(epoll_works_by_level_and_by_edge)
+TEST(epoll_level_and_edge_triggered)
 {
 	struct epoll_event lt = { .events = EPOLLIN }, got;
 	struct epoll_event et = { .events = EPOLLIN | EPOLLET };
@@ -165,9 +168,7 @@ TEST(epoll_works_by_level_and_by_edge)
 	ASSERT_EQ(1, epoll_wait(a, &got, 1, 0));
 	ASSERT_EQ(1, epoll_wait(b, &got, 1, DEADLINE_MS));
 	ASSERT_EQ(0, epoll_wait(b, &got, 1, 0));
-	/*
-	 * A second message is a new edge, though the first has not been read.
-	 */
+	/* A second message is a new edge, although the first is still unread. */
 	ASSERT_EQ(1, send(fd, "y", 1, 0));
 	ASSERT_EQ(1, epoll_wait(b, &got, 1, DEADLINE_MS));
 	ASSERT_EQ(1, recv(fd, &c, 1, 0));
@@ -179,57 +180,55 @@ TEST(epoll_works_by_level_and_by_edge)
 }
 
 /*
- * A send waits for a neighbour that does not read, however long that takes,
- * when its own socket has nothing to be read.
+ * A send blocks indefinitely on another member that does not read, provided
+ * that the sender's own queue is empty.
  */
-TEST(slow_neighbour_is_waited_for)
+TEST(send_blocks_on_a_slow_consumer)
 {
 	struct sender s;
 	int fd = join("slow"), other = join("slow");
 
 	ASSERT_LT(10, fill(fd, 1000));
 	ASSERT_LT(10, drain(fd));
-	/* The neighbour's queue is full, this one's is not. */
+	/* The other member's queue is full, and the sender's is empty. */
 	set_timeo(fd, SO_SNDTIMEO, 50);
 	ASSERT_EQ(0, sender_start(&s, fd, 1000));
-	EXPECT_EQ(-EAGAIN, sender_end(&s));
+	EXPECT_EQ(-EAGAIN, sender_wait(&s));
 	EXPECT_EQ(0, polled(fd, POLLOUT));
 	set_timeo(fd, SO_SNDTIMEO, DEADLINE_MS);
 	ASSERT_EQ(0, sender_start(&s, fd, 1000));
 	EXPECT_LT(10, drain(other));
-	EXPECT_EQ(1000, sender_end(&s));
+	EXPECT_EQ(1000, sender_wait(&s));
 	close(fd);
 	close(other);
 }
 
 /*
- * The queues of both are full, and the neighbour reads all. Messages that the
- * sender has not read itself must not keep it from sending.
+ * Both queues are full, and then the other member drains its queue. The
+ * sender's own unread messages must not keep it blocked.
  */
-TEST(sender_goes_on_when_the_neighbour_is_done)
+TEST(sender_resumes_when_the_receiver_drains)
 {
 	struct sender s;
 	int fd = join("late"), other = join_events("late");
 
-	/*
-	 * The neighbour has asked for views, so its queue has one more record.
-	 */
+	/* The other member subscribes to views, so its queue has one more record. */
 	ASSERT_TRUE(wait_for(other, POLLOUT) & POLLOUT);
 	ASSERT_LT(10, fill(fd, 1));
 	ASSERT_EQ(0, sender_start(&s, fd, 1));
 	while (!thread_sleeps(getpid(), "gsk_send"))
 		sched_yield();
 	EXPECT_LT(10, drain(other));
-	EXPECT_EQ(1, sender_end(&s));
+	EXPECT_EQ(1, sender_wait(&s));
 	close(fd);
 	close(other);
 }
 
 /*
- * Waits until the group has its directory: the worker makes it, and then has
- * nothing more to do for a new group.
+ * Wait until the group's sysfs directory exists. Creating the directory is the
+ * worker's last task for a new group.
  */
-static int shown(const char *name)
+static int wait_sysfs(const char *name)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
 	char path[128];
@@ -243,35 +242,33 @@ static int shown(const char *name)
 	return 0;
 }
 
-/* Messages that no member has to read give their room back without a reader. */
-TEST(own_messages_that_are_not_wanted_take_no_room)
+/* Messages that no member will read return their credit without a read. */
+TEST(loopback_off_returns_credit_without_a_read)
 {
 	static char big[GROUP_MSG_MAX];
 	int fd = join("mute"), n;
 
 	ASSERT_EQ(0, set_int(fd, GROUP_LOOPBACK, 0));
-	ASSERT_EQ(0, shown("mute"));
-	/* So little that the worker is not started for it alone. */
+	ASSERT_EQ(0, wait_sysfs("mute"));
+	/* Too little consumed data to schedule the worker by itself. */
 	ASSERT_EQ(40000, send(fd, big, 40000, 0));
 	set_timeo(fd, SO_SNDTIMEO, DEADLINE_MS);
 	EXPECT_EQ(GROUP_MSG_MAX, send(fd, big, sizeof(big), 0));
 	close(fd);
 
-	fd = join("deaf");
+	fd = join("unread");
 	n = fill(fd, 1000000);
 	ASSERT_LT(10, n);
 	ASSERT_EQ(0, polled(fd, POLLOUT));
-	ASSERT_EQ(0, shown("deaf"));
-	/*
-	 * With loopback off all own messages in the queue are skipped at once.
-	 */
+	ASSERT_EQ(0, wait_sysfs("unread"));
+	/* Turning loopback off discards all queued own messages at once. */
 	ASSERT_EQ(0, set_int(fd, GROUP_LOOPBACK, 0));
 	EXPECT_TRUE(wait_for(fd, POLLOUT) & POLLOUT);
 	EXPECT_EQ(1000, send(fd, big, 1000, MSG_DONTWAIT));
 	close(fd);
 }
 
-/* Small messages have to wait for credit, larger ones for the send buffer. */
+/* The small message blocks on credit, and the large message on the send buffer. */
 TEST(shutdown_wakes_a_blocked_sender)
 {
 	static const size_t sizes[] = { 1, 10000 };
@@ -287,13 +284,13 @@ TEST(shutdown_wakes_a_blocked_sender)
 		while (!thread_sleeps(getpid(), "gsk_send"))
 			sched_yield();
 		ASSERT_EQ(0, shutdown(fd, SHUT_WR));
-		EXPECT_EQ(-EPIPE, sender_end(&s));
+		EXPECT_EQ(-EPIPE, sender_wait(&s));
 		close(fd);
 		close(other);
 	}
 }
 
-TEST(sigkill_ends_a_blocked_send)
+TEST(sigkill_interrupts_a_blocked_send)
 {
 	struct group_event ev;
 	int watch = join_events("sigkill"), other, status;
@@ -320,7 +317,7 @@ TEST(sigkill_ends_a_blocked_send)
 	kill(pid, SIGKILL);
 	ASSERT_EQ(pid, waitpid(pid, &status, 0));
 	EXPECT_TRUE(WIFSIGNALED(status));
-	/* Its messages are delivered first, then it is out. */
+	/* The killed member's messages are delivered before the view that removes it. */
 	do {
 		char buf[2048];
 		int flags;
@@ -335,7 +332,7 @@ TEST(sigkill_ends_a_blocked_send)
 	close(other);
 }
 
-TEST(receive_buffer_has_room_for_one_message_at_least)
+TEST(receive_buffer_holds_at_least_one_message)
 {
 	struct group_props p = { .msg_max = 100 };
 	static char big[GROUP_MSG_MAX];
@@ -349,7 +346,7 @@ TEST(receive_buffer_has_room_for_one_message_at_least)
 	EXPECT_EQ(GROUP_MSG_MAX + 4096, st.limit_bytes);
 	EXPECT_EQ(GROUP_MSG_MAX, send(fd, big, sizeof(big), 0));
 	EXPECT_EQ(GROUP_MSG_MAX, next(fd, big, sizeof(big), NULL));
-	/* In a group of small messages a small buffer is used as it is. */
+	/* With a small msg_max, the minimum buffer size is small as well. */
 	setsockopt(small, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
 	setsockopt(small, SOL_SOCKET, SO_RCVBUF, &val, sizeof(val));
 	ASSERT_EQ(0, try_join(small, "small"));
@@ -384,7 +381,7 @@ TEST(receive_buffer_can_be_changed_later)
 	EXPECT_EQ(4 << 20, st.limit_bytes);
 	after = fill(from, 1);
 	EXPECT_LT(2 * before, after);
-	/* Messages queued under the old limit do not evict their reader. */
+	/* Shrinking the buffer below the queued bytes must not evict the member. */
 	val = 4096;
 	ASSERT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &val, sizeof(val)));
 	ASSERT_EQ(1, next(fd, &c, 1, NULL));
@@ -399,8 +396,8 @@ TEST(receive_buffer_can_be_changed_later)
 }
 
 /*
- * One thread reads while another one changes which records the socket gets. The
- * record that is being read must not be freed.
+ * Toggle the options that select records while another thread reads. The record
+ * that is being read must not be freed.
  */
 static void *flip(void *arg)
 {
@@ -460,7 +457,7 @@ TEST(descriptor_in_flight_keeps_the_member)
 	cm->cmsg_type = SCM_RIGHTS;
 	cm->cmsg_len = CMSG_LEN(sizeof(int));
 	memcpy(CMSG_DATA(cm), &b, sizeof(b));
-	/* A group cannot pass a descriptor on. */
+	/* A group socket cannot carry SCM_RIGHTS. */
 	EXPECT_EQ(-1, sendmsg(b, &m, 0));
 	EXPECT_EQ(EOPNOTSUPP, errno);
 	ASSERT_EQ(1, sendmsg(pair[0], &m, 0));
@@ -476,7 +473,7 @@ TEST(descriptor_in_flight_keeps_the_member)
 	close(b);
 }
 
-TEST(ioctl_tells_the_queue_lengths)
+TEST(ioctls_return_the_queue_lengths)
 {
 	char buf[256];
 	struct group_event *ev = (void *)buf;
@@ -485,7 +482,7 @@ TEST(ioctl_tells_the_queue_lengths)
 	ASSERT_TRUE(wait_for(fd, POLLIN));
 	ASSERT_EQ(0, ioctl(fd, SIOCINQ, &val));
 	EXPECT_EQ((int)(sizeof(*ev) + sizeof(struct group_member)), val);
-	/* MSG_TRUNC gives the whole length of an event, as of a message. */
+	/* MSG_TRUNC returns the full length of an event, as it does for a message. */
 	EXPECT_EQ(val, recv(fd, buf, sizeof(*ev), MSG_PEEK | MSG_TRUNC));
 	EXPECT_EQ(val, (int)ev->len);
 	EXPECT_EQ(val, recv(fd, buf, sizeof(buf), 0));
@@ -495,7 +492,7 @@ TEST(ioctl_tells_the_queue_lengths)
 	ASSERT_TRUE(wait_for(fd, POLLIN));
 	ASSERT_EQ(0, ioctl(fd, SIOCINQ, &val));
 	EXPECT_EQ(77, val);
-	/* All nodes have the message: there is only this one. */
+	/* On a single node, a message is stable immediately. */
 	ASSERT_EQ(0, ioctl(fd, SIOCOUTQ, &val));
 	EXPECT_EQ(0, val);
 	ASSERT_EQ(77, recv(fd, buf, sizeof(buf), 0));
@@ -504,7 +501,7 @@ TEST(ioctl_tells_the_queue_lengths)
 	close(fd);
 }
 
-TEST(calls_that_make_no_sense_are_refused)
+TEST(unsupported_calls_are_rejected)
 {
 	int fd = join("none"), pair[2];
 	char c;
@@ -515,7 +512,7 @@ TEST(calls_that_make_no_sense_are_refused)
 	EXPECT_EQ(EOPNOTSUPP, errno);
 	EXPECT_EQ(-1, recv(fd, &c, 1, MSG_ERRQUEUE));
 	EXPECT_EQ(EOPNOTSUPP, errno);
-	/* No event says that the state of the group is to be given. */
+	/* No state transfer is pending. */
 	EXPECT_EQ(-1, accept(fd, NULL, NULL));
 	EXPECT_EQ(EINVAL, errno);
 	EXPECT_EQ(-1, socketpair(AF_GROUP, SOCK_SEQPACKET, 0, pair));
@@ -527,8 +524,8 @@ TEST(calls_that_make_no_sense_are_refused)
 	close(fd);
 }
 
-/* Properties that contradict themselves. */
-TEST(wrong_properties_are_refused)
+/* Properties that are out of range or contradict each other. */
+TEST(invalid_properties_are_rejected)
 {
 	static const struct {
 		struct group_props p;
@@ -566,9 +563,7 @@ static int sysctl_write(const char *val)
 	return put_file("/proc/sys/net/group/max_members", val);
 }
 
-/*
- * Runs in a namespace of its own, with a limit below that of the initial one.
- */
+/* Use a new network namespace, with a limit below that of the initial namespace. */
 TEST(number_of_members_has_a_limit)
 {
 	int fd[4], i;
@@ -583,7 +578,7 @@ TEST(number_of_members_has_a_limit)
 	EXPECT_EQ(-ENOSPC, try_join(fd[3], "limit"));
 	EXPECT_EQ(-ENOSPC, try_join(fd[3], "another"));
 	close(fd[0]);
-	/* The member counts until the view without it is there. */
+	/* A closed member counts until the view that removes it is installed. */
 	for (i = 0; i < DEADLINE_MS && try_join(fd[3], "limit"); i++)
 		poll(NULL, 0, 1);
 	EXPECT_TRUE(wait_for(fd[3], POLLOUT) & POLLOUT);
@@ -591,7 +586,7 @@ TEST(number_of_members_has_a_limit)
 		close(fd[i]);
 }
 
-/* A member that asks for views and does not read them may keep only so many. */
+/* The memory of unread view events is bounded for each member. */
 FIXTURE(many) { int unused; };
 
 FIXTURE_SETUP(many)
@@ -614,7 +609,7 @@ TEST_F(many, member_with_too_many_unread_views_is_evicted)
 		ASSERT_LE(0, fd[i] = join("churn"));
 	slow = join_events("churn");
 	ASSERT_LE(0, slow);
-	/* 800 members, 24 bytes each: 32 MiB are some 1,740 views. */
+	/* With 800 members of 24 bytes each, 32 MiB holds about 1,740 views. */
 	for (i = 0; i < 900; i++) {
 		int one = join("churn");
 
@@ -629,9 +624,7 @@ TEST_F(many, member_with_too_many_unread_views_is_evicted)
 	ASSERT_EQ(0, status_of(slow, &st));
 	EXPECT_EQ(GROUP_ST_EVICTED, st.state);
 	EXPECT_EQ(ECONNRESET, st.error);
-	/*
-	 * Earlier records can still be read, then the reason, then the error.
-	 */
+	/* The queued records are read first, then GROUP_EV_EVICTED, then the error. */
 	EXPECT_LT(800, drain(slow));
 	EXPECT_EQ(ECONNRESET, errno);
 	close(slow);
@@ -639,7 +632,7 @@ TEST_F(many, member_with_too_many_unread_views_is_evicted)
 		close(fd[i]);
 }
 
-TEST(time_that_a_thousand_members_take)
+TEST(timing_of_a_thousand_members)
 {
 	struct rlimit lim = { 4096, 4096 };
 	static int fd[1000];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Labels, and the process that a member belongs to, as other members read them.
- * The tests between nodes are in test_identity.sh.
+ * Labels, identities and credentials of members, as other members see them.
+ * test_identity.sh has the tests with several nodes.
  */
 #define _GNU_SOURCE /* struct ucred */
 #include <signal.h>
@@ -70,7 +70,7 @@ TEST(label_is_set_before_bind)
 	close(fd);
 }
 
-TEST(identity_is_refused_for_what_is_no_member)
+TEST(identity_of_a_non_member_is_rejected)
 {
 	int fd = group_socket(), other = join("others");
 	struct group_identity id;
@@ -100,7 +100,7 @@ TEST(identity_is_refused_for_what_is_no_member)
 	close(other);
 }
 
-/* Joins a group to which all users can send. */
+/* Join with a umask of 0, so that all users can send to a new group. */
 static int join_open(const char *name)
 {
 	mode_t mask = umask(0);
@@ -110,8 +110,8 @@ static int join_open(const char *name)
 	return fd;
 }
 
-/* Another user's process joins, says a word, and waits to be killed. */
-static void be_member(void)
+/* Join as another user, send one byte, and wait to be killed. */
+static void run_member(void)
 {
 	int fd = group_socket();
 
@@ -129,13 +129,13 @@ TEST(identity_is_that_of_the_other_process)
 	struct group_identity id;
 	struct group_event ev;
 	pid_t child = fork();
-	char word;
+	char byte;
 
 	if (!child)
-		be_member();
+		run_member();
 	ASSERT_LE(0, fd);
 	ASSERT_TRUE(wait_for(fd, POLLIN));
-	ASSERT_EQ(1, recvfrom(fd, &word, 1, 0, (struct sockaddr *)&from, &len));
+	ASSERT_EQ(1, recvfrom(fd, &byte, 1, 0, (struct sockaddr *)&from, &len));
 	ASSERT_EQ(0, identity(fd, &from, &id));
 	EXPECT_EQ(0, memcmp(&id.member, &from, sizeof(from)));
 	EXPECT_EQ(child, id.pid);
@@ -144,7 +144,7 @@ TEST(identity_is_that_of_the_other_process)
 	EXPECT_EQ(0, id.pad);
 	EXPECT_EQ(0, strcmp(id.label, "web-3"));
 	EXPECT_EQ('\0', id.label[GROUP_LABEL_MAX]);
-	/* It can still be read when the member has left. */
+	/* The identity is still available after the member has left. */
 	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
 	kill(child, SIGKILL);
 	ASSERT_EQ(child, waitpid(child, &status, 0));
@@ -155,8 +155,8 @@ TEST(identity_is_that_of_the_other_process)
 	close(fd);
 }
 
-/* The credentials of the next message, which is @word; uid 0 if it has none. */
-static struct ucred creds_of(int fd, char word)
+/* Return the credentials of the next message, which must be @byte; all zero if none. */
+static struct ucred creds_of(int fd, char byte)
 {
 	union {
 		char buf[CMSG_SPACE(sizeof(struct ucred))];
@@ -169,7 +169,7 @@ static struct ucred creds_of(int fd, char word)
 	struct cmsghdr *cm;
 	struct ucred creds = { 0 };
 
-	if (wait_for(fd, POLLIN) && recvmsg(fd, &m, 0) == 1 && got == word) {
+	if (wait_for(fd, POLLIN) && recvmsg(fd, &m, 0) == 1 && got == byte) {
 		cm = CMSG_FIRSTHDR(&m);
 		if (cm && cm->cmsg_level == SOL_SOCKET &&
 		    cm->cmsg_type == SCM_CREDENTIALS)
@@ -188,14 +188,14 @@ TEST(messages_have_credentials_on_request)
 	ASSERT_EQ(0, set_int(fd, GROUP_PASSCRED, 1));
 	child = fork();
 	if (!child)
-		be_member();
+		run_member();
 	creds = creds_of(fd, 'x');
 	EXPECT_EQ(child, creds.pid);
 	EXPECT_EQ(USER, creds.uid);
 	EXPECT_EQ(GROUP, creds.gid);
 	kill(child, SIGKILL);
 	ASSERT_EQ(child, waitpid(child, &status, 0));
-	/* The user who has joined is not the one who sends. */
+	/* The sending user differs from the user who joined. */
 	child = fork();
 	if (!child)
 		_exit(setgid(GROUP) || setuid(USER) || send(fd, "y", 1, 0) != 1);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * How members end, and what the others are told: that the socket was closed or
- * shut down, that its process has exited or was killed, and by which signal;
- * also when another process closes the last descriptor.
+ * Leave reasons: the view reports whether a socket was closed or shut down, or
+ * its process exited or was killed, and by which signal. This also holds when
+ * another process closes the last descriptor.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -16,11 +16,8 @@
 #include "sockets.h"
 #include "harness.h"
 
-/*
- * Reads up to a view that one member has left; @m says why, and by which
- * signal.
- */
-static int who_left(int fd, struct group_member *m)
+/* Read up to a view in which one member has left, and store that member's entry in @m. */
+static int next_left(int fd, struct group_member *m)
 {
 	static char buf[4096];
 	struct group_event ev;
@@ -37,17 +34,17 @@ static int who_left(int fd, struct group_member *m)
 	return ev.left == 1 && m->change == GROUP_LEFT && !m->rank ? 0 : -1;
 }
 
-#define EXPECT_LEFT(fd, why, sig)					\
-	do {								\
-		struct group_member m_ = { 0 };				\
-									\
-		ASSERT_EQ(0, who_left(fd, &m_));			\
-		EXPECT_EQ(why, m_.reason);				\
-		EXPECT_EQ(sig, m_.signal);				\
+#define EXPECT_LEFT(fd, expected, sig)            \
+	do {                                      \
+		struct group_member m_ = { 0 };   \
+                                                  \
+		ASSERT_EQ(0, next_left(fd, &m_)); \
+		EXPECT_EQ(expected, m_.reason);   \
+		EXPECT_EQ(sig, m_.signal);        \
 	} while (0)
 
-/* A process that is a member and does @what, or waits to be killed. */
-static pid_t member(const char *group, void (*what)(int fd))
+/* Fork a process that joins @group, calls @action if set, and waits to be killed. */
+static pid_t member(const char *group, void (*action)(int fd))
 {
 	pid_t pid = fork();
 	int fd;
@@ -56,8 +53,8 @@ static pid_t member(const char *group, void (*what)(int fd))
 		return pid;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	fd = join(group);
-	if (fd >= 0 && what)
-		what(fd);
+	if (fd >= 0 && action)
+		action(fd);
 	for (;;)
 		pause();
 }
@@ -79,14 +76,14 @@ static void faults(int fd)
 	raise(SIGSEGV + 0 * fd);
 }
 
-/* A socket that exec closes counts as closed by its process. */
+/* A close-on-exec counts as an ordinary close. */
 static void calls_exec(int fd)
 {
 	fcntl(fd, F_SETFD, FD_CLOEXEC);
 	execlp("sleep", "sleep", "1000", NULL);
 }
 
-TEST(view_says_how_a_process_ended)
+TEST(view_reports_how_a_process_ended)
 {
 	int a = join_events("ends"), status;
 	pid_t pid[5];
@@ -119,9 +116,9 @@ TEST(view_says_how_a_process_ended)
 }
 
 /*
- * A child has a copy of the socket and closes it last. The others are told how
- * the process ended that has used the socket, not the child. That can still be
- * found out while the process has not been reaped.
+ * Fork a child that inherits the socket and closes it last. The view must
+ * report the fate of the parent, which used the socket; its exit status is
+ * available until it is reaped.
  */
 static void has_child(int fd)
 {
@@ -130,14 +127,14 @@ static void has_child(int fd)
 
 	if (pipe(life) || fork())
 		return;
-	/* Returns when the parent, which has the other end, is gone. */
+	/* read() returns when the parent, which holds the write end, has died. */
 	close(life[1]);
 	if (read(life[0], &byte, 1) == 0)
 		close(fd);
 	_exit(0);
 }
 
-/* Sends a descriptor through a unix socket. */
+/* Pass a descriptor over a UNIX socket. */
 static void send_fd(int unix_fd, int fd)
 {
 	union {
@@ -159,14 +156,17 @@ static void send_fd(int unix_fd, int fd)
 
 static int sent_to[2];
 
-static void sends_it(int fd)
+static void passes_fd(int fd)
 {
 	send_fd(sent_to[1], fd);
 	raise(SIGKILL);
 }
 
-/* An io_uring holds the socket. A worker of the kernel closes it later. */
-static void in_a_ring(int fd)
+/*
+ * Leave the last reference in an io_uring, so that a kernel worker releases the
+ * socket.
+ */
+static void registers_in_ring(int fd)
 {
 	struct io_uring_params p = { 0 };
 	int ring = syscall(__NR_io_uring_setup, 4, &p);
@@ -178,7 +178,7 @@ static void in_a_ring(int fd)
 	raise(SIGKILL);
 }
 
-TEST(view_names_the_end_of_the_process_that_used_it)
+TEST(reason_follows_the_last_user_of_the_socket)
 {
 	int a = join_events("last"), b, status;
 	pid_t pid;
@@ -197,24 +197,21 @@ TEST(view_names_the_end_of_the_process_that_used_it)
 	waitpid(pid, &status, 0);
 
 	ASSERT_EQ(0, socketpair(AF_UNIX, SOCK_STREAM, 0, sent_to));
-	pid = member("last", sends_it);
+	pid = member("last", passes_fd);
 	waitpid(pid, &status, 0);
 	/*
-	 * The process that used the socket is gone and reaped: it is not known
-	 * how it ended.
+	 * The process that used the socket has been reaped, so its exit status
+	 * is unknown.
 	 */
 	close(sent_to[0]);
 	close(sent_to[1]);
 	EXPECT_LEFT(a, GROUP_REASON_EXIT, 0);
 
-	pid = member("last", in_a_ring);
+	pid = member("last", registers_in_ring);
 	EXPECT_LEFT(a, GROUP_REASON_KILLED, SIGKILL);
 	waitpid(pid, &status, 0);
 
-	/*
-	 * The other way round: a child is killed that has never used the
-	 * socket.
-	 */
+	/* The converse: the last holder is killed, but never used the socket. */
 	b = join("last");
 	pid = fork();
 	if (!pid)

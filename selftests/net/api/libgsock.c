@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Tests libgsock as a program uses it: sockets, the messages and events read
- * from them, records of netlink, and refusals. Other functions for netlink are
- * tested through gsockctl.
+ * libgsock through its public interface: sockets, received messages and events,
+ * netlink records, and errors. The other netlink functions are tested through
+ * gsockctl.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -22,7 +22,7 @@ FIXTURE(two)
 	struct gsock_rx *rx;
 };
 
-/* Waits for the next record and reads it. */
+/* Wait for the next record and receive it. */
 static int next(int fd, struct gsock_rx *rx)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };
@@ -32,7 +32,7 @@ static int next(int fd, struct gsock_rx *rx)
 	return gsock_recv(fd, rx, MSG_DONTWAIT);
 }
 
-/* Reads up to a view of @n members. */
+/* Read up to a view with @n members. */
 static int view_of(int fd, struct gsock_rx *rx, unsigned int n)
 {
 	int kind;
@@ -84,7 +84,7 @@ TEST_F(two, fields_of_a_view_can_be_read)
 	unsigned int n;
 	size_t len;
 
-	/* b's own first view is what was read last. */
+	/* The last record read is b's first view. */
 	ASSERT_NE(ev, NULL);
 	EXPECT_EQ(ev->type, GROUP_EV_VIEW);
 	EXPECT_EQ(ev->joined, 1);
@@ -136,7 +136,7 @@ TEST_F(two, fields_of_a_message_can_be_read)
 	EXPECT_EQ(info->order, GROUP_ORDER_FIFO);
 	EXPECT_EQ(info->position, 1);
 
-	/* An empty message is a message. */
+	/* An empty message is not end of file. */
 	ASSERT_EQ(gsock_send(self->a, NULL, 0, GSOCK_ORDER_DEFAULT, 0), 0);
 	ASSERT_EQ(next(self->b, self->rx), GSOCK_MESSAGE);
 	EXPECT_NE(gsock_rx_data(self->rx, &len), NULL);
@@ -144,7 +144,7 @@ TEST_F(two, fields_of_a_message_can_be_read)
 	EXPECT_EQ(gsock_rx_info(self->rx)->order, GROUP_ORDER_TOTAL);
 }
 
-TEST_F(two, record_larger_than_the_buffer_is_cut)
+TEST_F(two, record_larger_than_the_buffer_is_truncated)
 {
 	struct gsock_rx *rx;
 	unsigned int n;
@@ -159,7 +159,7 @@ TEST_F(two, record_larger_than_the_buffer_is_cut)
 	EXPECT_EQ(gsock_rx_truncated(rx), 1);
 	gsock_rx_data(rx, &len);
 	EXPECT_EQ(len, 100);
-	/* A view of one member and one that left, with room for the first. */
+	/* The view has two entries, one member and one that left; only the first fits. */
 	gsock_rx_free(rx);
 	ASSERT_EQ(gsock_rx_new(&rx, sizeof(struct group_event) +
 					 sizeof(struct group_member)), 0);
@@ -176,7 +176,7 @@ TEST_F(two, record_larger_than_the_buffer_is_cut)
 	gsock_rx_free(rx);
 }
 
-TEST_F(two, sends_to_one_member_and_in_one_view)
+TEST_F(two, unicast_subset_and_send_in_view)
 {
 	struct group_view_id id = gsock_rx_event(self->rx)->view;
 	struct group_member some[2];
@@ -221,7 +221,7 @@ TEST_F(two, sends_to_one_member_and_in_one_view)
 		  -ESTALE);
 }
 
-TEST_F(two, options_can_be_set_until_the_end)
+TEST_F(two, options_status_and_leave)
 {
 	struct group_props props = { .msg_max = 10 };
 	struct group_status st;
@@ -268,7 +268,7 @@ TEST(join_can_be_waited_for)
 	EXPECT_EQ(gsock_join_wait(a, DEADLINE_MS), 0);
 	EXPECT_EQ(gsock_join_wait(a, 0), 0);
 
-	/* Another member learns the properties that the first one has set. */
+	/* A later member inherits the properties that the first member set. */
 	ASSERT_EQ(gsock_get_props(b, &props), 0);
 	EXPECT_EQ(props.msg_max, 0);
 	ASSERT_EQ(gsock_join(b, "wait"), 0);

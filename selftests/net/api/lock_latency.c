@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * All groups of a node share one lock. These tests measure how much later the
- * messages of one group come while a neighbour makes the node work for another one.
- * The limits are times, so they are only for guests in counted time (VMICOUNT=2).
+ * Latency isolation: all groups of a node share one lock. These tests measure
+ * the added latency in one group while another group keeps the node busy. The
+ * bounds are times, so they hold only in guests whose clock counts instructions
+ * (VMICOUNT=2).
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -12,18 +13,18 @@
 #include "sockets.h"
 #include "harness.h"
 
-/* How much later than on an idle node messages may come, microseconds. */
+/* Permitted latency increase over an idle node, in microseconds. */
 enum { MEAN_US = 1000, WORST_US = 10000 };
 
 /**
- * struct probe - a member that sends itself a message each millisecond
- * @thread: has real-time priority, so that it waits only for the kernel, and not for
- *	the end of a neighbour's time slice
- * @fd: its socket
- * @stop: tells @thread to end
- * @n: messages that came
- * @sum_us: their delays, each from when the message was due to be sent
- * @worst_us: the longest of these
+ * struct probe - a member that sends itself a message every millisecond
+ * @thread: has real-time priority, so that it waits only for the kernel and not
+ *	for another task's time slice
+ * @fd: the member's socket
+ * @stop: set to terminate @thread
+ * @n: number of messages received
+ * @sum_us: total latency, measured from each message's scheduled send time
+ * @worst_us: maximum latency
  */
 struct probe {
 	pthread_t thread;
@@ -100,7 +101,8 @@ FIXTURE_TEARDOWN(delay)
 {
 }
 
-static void hardly_later(struct __test_metadata *_metadata, FIXTURE_DATA(delay) *self)
+static void check_latency(struct __test_metadata *_metadata,
+			  FIXTURE_DATA(delay) *self)
 {
 	const struct probe *a = &self->alone, *b = &self->beside;
 
@@ -111,30 +113,30 @@ static void hardly_later(struct __test_metadata *_metadata, FIXTURE_DATA(delay) 
 	EXPECT_GT(WORST_US, b->worst_us - a->worst_us);
 }
 
-/* A member that costs little: the smallest queue. */
-static int cheap(const char *name)
+/* Join with the smallest possible receive buffer. */
+static int join_small(const char *name)
 {
 	struct group_props p = { .msg_max = 1 };
 
 	return join_with(name, &p, 1);
 }
 
-TEST_F(delay, members_come_and_go_in_a_crowd)
+TEST_F(delay, churn_in_a_large_group)
 {
 	int i;
 
-	for (i = 0; i < 1500 && cheap("crowd") >= 0; i++)
+	for (i = 0; i < 1500 && join_small("crowd") >= 0; i++)
 		;
 	ASSERT_EQ(1500, i);
 	probe_start(_metadata, &self->beside);
-	for (i = 0; i < 100 && !close(cheap("crowd")); i++)
+	for (i = 0; i < 100 && !close(join_small("crowd")); i++)
 		;
 	EXPECT_EQ(100, i);
-	hardly_later(_metadata, self);
+	check_latency(_metadata, self);
 }
 
-/* The member has left with a long queue, which is freed only when it closes. */
-TEST_F(delay, member_that_has_left_closes_late)
+/* The member has left with a long queue, which close() has to free. */
+TEST_F(delay, close_with_a_long_queue)
 {
 	int i, fd = join("late");
 
@@ -145,7 +147,7 @@ TEST_F(delay, member_that_has_left_closes_late)
 	ASSERT_TRUE(wait_for(fd, POLLHUP) & POLLHUP);
 	probe_start(_metadata, &self->beside);
 	close(fd);
-	hardly_later(_metadata, self);
+	check_latency(_metadata, self);
 }
 
 TEST_HARNESS_MAIN

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A security module can refuse each call of a group socket, and the call then has no
- * effect. The module here is a BPF program at one hook, which refuses this process.
+ * LSM hooks: a security module can deny each call on a group socket, and a
+ * denied call has no effect. The tests attach a BPF LSM program that denies
+ * this process at one hook.
  */
 #include <bpf/bpf.h>
 #include <bpf/btf.h>
@@ -9,12 +10,12 @@
 #include "harness.h"
 #include "sockets.h"
 
-/* No call of the family gives this errno by itself. */
+/* An errno that AF_GROUP never returns by itself. */
 #define REFUSED EKEYREJECTED
 
 static struct btf *btf;
 
-/* Refuses calls at @hook, until the descriptor that it returns is closed. */
+/* Deny calls at @hook until the returned descriptor is closed. */
 static int refuse(const char *hook)
 {
 	const struct bpf_insn code[] = {
@@ -47,17 +48,17 @@ static int refuse(const char *hook)
 	close(link);					\
 } while (0)
 
-/* The same, and without the program the call succeeds. */
+/* Check that the call is denied with the program attached, and succeeds without it. */
 #define HOOKED(hook, call) do {		\
 	IS_REFUSED(hook, call);		\
 	EXPECT_LE(0, call);		\
 } while (0)
 
-TEST(each_hook_can_refuse)
+TEST(each_hook_can_deny)
 {
 	struct group_state st = { .flags = GROUP_XFER_DONATE };
 	struct sockaddr_group addr = addr_of("lsm");
-	int a, b = group_socket(), client = group_socket(), end;
+	int a, b = group_socket(), client = group_socket(), conn;
 	socklen_t len = sizeof(addr);
 	struct group_status status;
 	struct group_event ev;
@@ -79,14 +80,14 @@ TEST(each_hook_can_refuse)
 	EXPECT_EQ(1, next(a, &ev, sizeof(ev), NULL));
 	EXPECT_EQ(0, drain(a));
 
-	/* The sockets of a state transfer are made for the program, too. */
+	/* The sockets of a state transfer are subject to the hooks as well. */
 	setsockopt(b, SOL_GROUP, GROUP_STATE, &st, sizeof(st));
 	ASSERT_EQ(0, try_join(b, "lsm"));
 	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
 	IS_REFUSED("socketpair", accept(b, NULL, NULL));
 	ASSERT_LT(0, next(b, &ev, sizeof(ev), NULL));
-	HOOKED("accept", end = accept(b, NULL, NULL));
-	IS_REFUSED("recvmsg", recv(end, &ev, 1, MSG_DONTWAIT));
+	HOOKED("accept", conn = accept(b, NULL, NULL));
+	IS_REFUSED("recvmsg", recv(conn, &ev, 1, MSG_DONTWAIT));
 	HOOKED("shutdown", shutdown(a, SHUT_WR));
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Members of a group share messages and member lists. Each memory cgroup is charged
- * for those that its own sockets keep, and never for those that only others keep.
+ * Memory cgroup accounting. The members of a group share messages and member
+ * lists. A cgroup must be charged for those that its own sockets pin, and never
+ * for those that only other cgroups pin.
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -19,7 +20,7 @@ enum { MB = 1 << 20 };
 
 static char buf[MB];
 
-/* The path of a file of the cgroup @name. Each test has cgroups of its own. */
+/* Return the path of a file in the cgroup @name. Each test has its own cgroups. */
 static const char *path_of(const char *name, const char *file)
 {
 	static char path[128];
@@ -28,7 +29,7 @@ static const char *path_of(const char *name, const char *file)
 	return path;
 }
 
-/* From now on this process and its new sockets belong to @name; NULL: to the root. */
+/* Move this process, and so its new sockets, to the cgroup @name; NULL is the root. */
 static int enter(const char *name)
 {
 	if (!name)
@@ -37,8 +38,8 @@ static int enter(const char *name)
 	return put_file(path_of(name, "cgroup.procs"), "0");
 }
 
-/* The number that @format finds in a file of the cgroup, or -1. */
-static long figure(const char *name, const char *file, const char *format)
+/* Return the number that @format matches in a file of the cgroup, or -1. */
+static long read_stat(const char *name, const char *file, const char *format)
 {
 	FILE *f = fopen(path_of(name, file), "r");
 	long n = -1;
@@ -52,15 +53,15 @@ static long figure(const char *name, const char *file, const char *format)
 
 static long used(const char *name)
 {
-	return figure(name, "memory.current", "%ld");
+	return read_stat(name, "memory.current", "%ld");
 }
 
-/* Waits until the cgroup's charge is between these two. */
-static bool comes_to(const char *name, long least, long most)
+/* Wait until the cgroup's usage is between @min and @max. Return false on timeout. */
+static bool wait_usage(const char *name, long min, long max)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
 
-	while (used(name) < least || used(name) > most) {
+	while (used(name) < min || used(name) > max) {
 		if (now_ms() > end) {
 			printf("# cgroup %s has %ld bytes\n", name, used(name));
 			return false;
@@ -97,8 +98,8 @@ static bool leave(int fd)
 	return !shutdown(fd, SHUT_WR) && wait_for(fd, POLLRDHUP) & POLLHUP;
 }
 
-/* Thirty sockets leave one after the other, each with 420 kB of other messages. */
-TEST_F(charge, sender_does_not_pay_for_sockets_that_have_left)
+/* Thirty sockets leave in turn, each with a different 420 kB of unread messages. */
+TEST_F(charge, sender_is_not_charged_for_departed_members)
 {
 	int sender, fd, i, k;
 
@@ -115,8 +116,8 @@ TEST_F(charge, sender_does_not_pay_for_sockets_that_have_left)
 		ASSERT_EQ(7, k);
 		ASSERT_TRUE(leave(fd));
 	}
-	EXPECT_TRUE(comes_to("a", MB, 4 * MB));
-	EXPECT_TRUE(comes_to("b", 30 * MB, 40 * MB));
+	EXPECT_TRUE(wait_usage("a", MB, 4 * MB));
+	EXPECT_TRUE(wait_usage("b", 30 * MB, 40 * MB));
 }
 
 static void *send_one(void *fd)
@@ -124,8 +125,8 @@ static void *send_one(void *fd)
 	return send(*(int *)fd, buf, MB, 0) == MB ? NULL : fd;
 }
 
-/* Twenty threads wait in send for a member that does not read, until it closes. */
-TEST_F(charge, senders_that_have_waited_are_charged)
+/* Twenty threads block in send() until the slow consumer is closed. */
+TEST_F(charge, blocked_senders_are_charged)
 {
 	int slow = join("wait"), fd, i;
 	pthread_t thread[20];
@@ -135,18 +136,18 @@ TEST_F(charge, senders_that_have_waited_are_charged)
 	fill(fd, MB);
 	for (i = 0; i < 20; i++)
 		pthread_create(&thread[i], NULL, send_one, &fd);
-	/* Threads that come later are charged in any case. */
+	/* Let the threads block. A thread that is late is charged anyway. */
 	poll(NULL, 0, 200);
 	close(slow);
 	for (i = 0; i < 20; i++)
 		pthread_join(thread[i], NULL);
-	EXPECT_TRUE(comes_to("a", 20 * MB, 30 * MB));
+	EXPECT_TRUE(wait_usage("a", 20 * MB, 30 * MB));
 }
 
-/* Members are charged for the room of a state transfer. A client gets none. */
-TEST_F(charge, client_keeps_no_more_than_twice_its_room)
+/* Members are charged for the state_bytes buffer. A client must not get that buffer. */
+TEST_F(charge, client_queue_is_limited_to_twice_rcvbuf)
 {
-	struct group_state share = { .flags = GROUP_XFER_DONATE };
+	struct group_state state = { .flags = GROUP_XFER_DONATE };
 	struct group_props p = { .state_bytes = 64 * MB };
 	struct sockaddr_group to = addr_of("client");
 	int fd = group_socket(), client = group_socket(), i;
@@ -154,7 +155,8 @@ TEST_F(charge, client_keeps_no_more_than_twice_its_room)
 	struct group_status st;
 
 	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p)));
-	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &share, sizeof(share)));
+	ASSERT_EQ(0, setsockopt(fd, SOL_GROUP, GROUP_STATE, &state,
+				sizeof(state)));
 	ASSERT_EQ(0, try_join(fd, "client"));
 	ASSERT_TRUE(wait_for(fd, POLLIN) & POLLIN);
 	ASSERT_EQ(0, connect(client, (void *)&to, len));
@@ -166,122 +168,123 @@ TEST_F(charge, client_keeps_no_more_than_twice_its_room)
 	EXPECT_GT(4 * MB, st.queued_bytes);
 }
 
-/* A member of a group with tiny messages, with @room bytes for its queue. */
-static int small(const char *name, int room)
+/* Join a group with one-byte messages, with SO_RCVBUF set to @rcvbuf. */
+static int join_small(const char *name, int rcvbuf)
 {
 	struct group_props p = { .msg_max = 1 };
 
-	return join_with(name, &p, room);
+	return join_with(name, &p, rcvbuf);
 }
 
-static int come_and_go(const char *name, int n)
+static int churn(const char *name, int n)
 {
 	int i, fd;
 
-	for (i = 0; i < n && leave(fd = small(name, 1)); i++)
+	for (i = 0; i < n && leave(fd = join_small(name, 1)); i++)
 		close(fd);
 	return i;
 }
 
-static int reads_views(const char *name)
+static int join_views(const char *name)
 {
-	int fd = small(name, 200000);
+	int fd = join_small(name, 200000);
 
 	return set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW) ?: fd;
 }
 
-/* Members in a and in b do not read 500 lists of 8 kB, which a program in c causes. */
-TEST_F(charge, unread_lists_are_paid_once_by_a_socket_that_keeps_them)
+/* Members in cgroups a and b leave 500 lists of 8 kB unread, which churn in c creates. */
+TEST_F(charge, unread_views_are_charged_to_one_holder)
 {
 	int a, b, i;
 
-	for (i = 0; i < 200 && small("unread", 1) >= 0; i++)
+	for (i = 0; i < 200 && join_small("unread", 1) >= 0; i++)
 		;
 	ASSERT_EQ(0, enter("a"));
-	ASSERT_LE(0, a = reads_views("unread"));
+	ASSERT_LE(0, a = join_views("unread"));
 	ASSERT_EQ(0, enter("b"));
-	ASSERT_LE(0, b = reads_views("unread"));
+	ASSERT_LE(0, b = join_views("unread"));
 	ASSERT_EQ(0, enter("c"));
-	ASSERT_EQ(250, come_and_go("unread", 250));
+	ASSERT_EQ(250, churn("unread", 250));
 	ASSERT_EQ(0, enter(NULL));
-	EXPECT_TRUE(comes_to("a", 4 * MB, 6 * MB));
-	EXPECT_TRUE(comes_to("b", 0, 2 * MB));
-	EXPECT_TRUE(comes_to("c", 0, 3 * MB / 2));
+	EXPECT_TRUE(wait_usage("a", 4 * MB, 6 * MB));
+	EXPECT_TRUE(wait_usage("b", 0, 2 * MB));
+	EXPECT_TRUE(wait_usage("c", 0, 3 * MB / 2));
 	drain(a);
-	EXPECT_TRUE(comes_to("a", 0, 2 * MB));
-	EXPECT_TRUE(comes_to("b", 4 * MB, 6 * MB));
-	/* It pays also when it has left, until it has read them. */
+	EXPECT_TRUE(wait_usage("a", 0, 2 * MB));
+	EXPECT_TRUE(wait_usage("b", 4 * MB, 6 * MB));
+	/* The charge remains after the member has left, until the views are read. */
 	ASSERT_TRUE(leave(b));
-	EXPECT_TRUE(comes_to("b", 4 * MB, 6 * MB));
+	EXPECT_TRUE(wait_usage("b", 4 * MB, 6 * MB));
 	while (recv(b, buf, sizeof(buf), 0) > 0)
 		;
-	EXPECT_TRUE(comes_to("b", 0, 2 * MB));
+	EXPECT_TRUE(wait_usage("b", 0, 2 * MB));
 }
 
-/* Each socket has a message unread, and reads views for a time: no two keep the same. */
-TEST_F(charge, sockets_that_have_dropped_views_pay_for_the_others)
+/* Each socket has an unread message and subscribes to a different range of views. */
+TEST_F(charge, disjoint_views_are_charged_to_each_holder)
 {
 	int fd[5], i;
 
-	for (i = 0; i < 200 && small("thin", 1) >= 0; i++)
+	for (i = 0; i < 200 && join_small("thin", 1) >= 0; i++)
 		;
 	ASSERT_EQ(0, enter("a"));
 	for (i = 0; i < 5; i++) {
-		ASSERT_LE(0, fd[i] = small("thin", 100000));
+		ASSERT_LE(0, fd[i] = join_small("thin", 100000));
 		ASSERT_EQ(1, send(fd[i], "x", 1, 0));
 		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, 1 << GROUP_EV_VIEW));
-		ASSERT_EQ(100, come_and_go("thin", 100));
+		ASSERT_EQ(100, churn("thin", 100));
 		ASSERT_EQ(0, set_int(fd[i], GROUP_EVENTS, 0));
 	}
-	EXPECT_TRUE(comes_to("a", 8 * MB, 12 * MB));
+	EXPECT_TRUE(wait_usage("a", 8 * MB, 12 * MB));
 }
 
-/* Its cgroup is nearly full, and lists come one at a time. */
+/* The member's cgroup is nearly full, and member lists arrive one at a time. */
 TEST_F(charge, member_in_a_full_cgroup_is_evicted_and_not_killed)
 {
 	struct group_status st = {};
-	char most[32];
+	char max[32];
 	int i, fd;
 
-	for (i = 0; i < 200 && small("full", 1) >= 0; i++)
+	for (i = 0; i < 200 && join_small("full", 1) >= 0; i++)
 		;
 	ASSERT_EQ(0, enter("a"));
-	ASSERT_LE(0, fd = small("full", 20000));
+	ASSERT_LE(0, fd = join_small("full", 20000));
 	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
 	ASSERT_EQ(0, enter(NULL));
-	snprintf(most, sizeof(most), "%ld", used("a") + MB / 8);
-	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), most));
+	snprintf(max, sizeof(max), "%ld", used("a") + MB / 8);
+	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), max));
 	for (i = 0; i < 70 && st.state != GROUP_ST_EVICTED; i++) {
-		come_and_go("full", 1);
-		/* Each charge is to be a small one: the worker counts after 100 ms. */
+		churn("full", 1);
+		/* Keep each charge small: the worker recomputes charges after 100 ms. */
 		poll(&(struct pollfd){ .fd = fd }, 1, 150);
 		status_of(fd, &st);
 	}
 	EXPECT_EQ(GROUP_ST_EVICTED, st.state);
-	EXPECT_EQ(0, figure("a", "memory.events", "low %*d high %*d max %*d oom %ld"));
+	EXPECT_EQ(0, read_stat("a", "memory.events",
+			       "low %*d high %*d max %*d oom %ld"));
 }
 
-/* Sockets of a leave one by one, and each keeps its last view, of 32 kB. */
-TEST_F(charge, last_views_are_paid_by_sockets_that_have_left)
+/* The sockets of cgroup a leave in turn, and each pins its last view of 32 kB. */
+TEST_F(charge, last_view_is_charged_to_the_departed_member)
 {
 	enum { LEAVE = 200 };
 	int fd[LEAVE], i;
 	long before;
 
-	for (i = 0; i < 520 && small("last", 1) >= 0; i++)
+	for (i = 0; i < 520 && join_small("last", 1) >= 0; i++)
 		;
 	ASSERT_EQ(0, enter("a"));
 	for (i = 0; i < LEAVE; i++)
-		fd[i] = small("last", 1);
+		fd[i] = join_small("last", 1);
 	ASSERT_EQ(0, enter("b"));
-	ASSERT_LE(0, small("last", 1));
+	ASSERT_LE(0, join_small("last", 1));
 	ASSERT_EQ(0, enter(NULL));
 	before = used("a");
 	for (i = 0; i < LEAVE && leave(fd[i]); i++)
 		;
 	ASSERT_EQ(LEAVE, i);
-	EXPECT_TRUE(comes_to("a", before + 4 * MB, before + 8 * MB));
-	EXPECT_TRUE(comes_to("b", 0, MB));
+	EXPECT_TRUE(wait_usage("a", before + 4 * MB, before + 8 * MB));
+	EXPECT_TRUE(wait_usage("b", 0, MB));
 }
 
 TEST_HARNESS_MAIN

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Bind and send without memory: at the limit of a memory cgroup they fail with
- * ENOMEM and change nothing. Needs cgroup2, which is mounted if it is not.
+ * Allocation failure: at the limit of a memory cgroup, bind() and send() fail
+ * with ENOMEM and have no effect. The tests mount cgroup2 if necessary.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -30,7 +30,7 @@ static long long get_number(const char *path)
 
 FIXTURE(cg) { int unused; };
 
-/* Moves the test into a cgroup of 24 MiB. */
+/* Move the test into a cgroup that is limited to 24 MiB. */
 FIXTURE_SETUP(cg)
 {
 	mkdir(ROOT, 0755);
@@ -48,7 +48,7 @@ FIXTURE_TEARDOWN(cg)
 	rmdir(GROUP_DIR);
 }
 
-/* A member's queue is charged in bind, about 1 MiB each. */
+/* bind() charges the receive buffer, about 1 MiB. */
 TEST_F(cg, bind_charges_the_queue)
 {
 	long long before = get_number(GROUP_DIR "/memory.current"), used;
@@ -59,12 +59,12 @@ TEST_F(cg, bind_charges_the_queue)
 	used = get_number(GROUP_DIR "/memory.current") - before;
 	EXPECT_LE(GROUP_MSG_MAX, used);
 	close(fd);
-	/* Charges are given back in batches. */
+	/* The cgroup uncharges in batches, so allow some slack. */
 	used = get_number(GROUP_DIR "/memory.current") - before;
 	EXPECT_GT(GROUP_MSG_MAX / 2, used);
 }
 
-/* Such a charge would not count for the user. */
+/* An SO_RESERVE_MEM charge would bypass the per-user limit. */
 TEST_F(cg, memory_cannot_be_reserved)
 {
 	int val = 8 << 20;
@@ -91,12 +91,12 @@ TEST_F(cg, bind_without_memory_changes_nothing)
 	ASSERT_GT(64, n);
 	EXPECT_LT(8, n);
 	EXPECT_EQ(-ENOMEM, try_join(fd[n], "bind0"));
-	/* The failed call has left nothing: no address, no member, no group. */
+	/* The failed bind() left no address, member or group behind. */
 	ASSERT_EQ(0, status_of(fd[n], &st));
 	EXPECT_EQ(GROUP_ST_UNBOUND, st.state);
 	EXPECT_EQ(-1, send(fd[n], "x", 1, 0));
 	EXPECT_EQ(ENOTCONN, errno);
-	/* The others go on, and so does this one when there is memory. */
+	/* Other members are unaffected, and the bind() succeeds once memory is freed. */
 	EXPECT_TRUE(wait_for(fd[0], POLLOUT) & POLLOUT);
 	EXPECT_EQ(1, send(fd[0], "x", 1, 0));
 	close(fd[1]);
@@ -110,7 +110,7 @@ TEST_F(cg, bind_without_memory_changes_nothing)
 			close(fd[n]);
 }
 
-/* A message that was sent and not read is charged to its sender. */
+/* An unread message is charged to its sender. */
 TEST_F(cg, send_without_memory_loses_nothing)
 {
 	struct group_props p = { .msg_max = 65536 };
@@ -120,7 +120,7 @@ TEST_F(cg, send_without_memory_loses_nothing)
 	ssize_t len;
 
 	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
-	/* Credit and send buffer for much more than the cgroup has. */
+	/* Make the buffers large, so that the cgroup limit is hit before flow control. */
 	ASSERT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &val,
 				sizeof(val)));
 	val = 7 << 20;
@@ -129,10 +129,7 @@ TEST_F(cg, send_without_memory_loses_nothing)
 	ASSERT_EQ(0, try_join(fd, "send"));
 	ASSERT_TRUE(wait_for(fd, POLLOUT) & POLLOUT);
 	ASSERT_EQ(0, put_file(GROUP_DIR "/memory.max", "19922944"));
-	/*
-	 * Use this memory now: later the program's own page faults would meet
-	 * the limit.
-	 */
+	/* Fault this buffer in now, before the cgroup reaches its limit. */
 	memset(in, 1, sizeof(in));
 	do {
 		memset(buf, n + 1, sizeof(buf));
@@ -146,8 +143,8 @@ TEST_F(cg, send_without_memory_loses_nothing)
 	EXPECT_EQ(n, (int)st.sent);
 	EXPECT_EQ(n, (int)st.queued);
 	/*
-	 * All messages can be read, whole and in order, and then there is room
-	 * again.
+	 * All accepted messages are intact and in order, and reading them frees
+	 * memory.
 	 */
 	for (int i = 0; i < n; i++) {
 		ASSERT_EQ((ssize_t)sizeof(in),
@@ -160,7 +157,7 @@ TEST_F(cg, send_without_memory_loses_nothing)
 	close(fd);
 }
 
-/* A program has no descriptor left for another socket. */
+/* socket() fails with EMFILE when the descriptor table is full. */
 TEST(socket_fails_without_descriptors)
 {
 	struct rlimit lim = { 16, 16 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Rights of users to join, to send and to look, and limits of their members and
- * groups. Runs as root, which becomes other users for single calls. Each test has a
- * network namespace of its own.
+ * Permissions to join and send, and per-user limits on members, groups and
+ * memory. The tests run as root and switch the effective user for individual
+ * calls. Each test has its own network namespace.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -18,16 +18,16 @@
 
 #define ALICE	1001
 #define BOB	1002
-#define STAFF	50	/* a group that a process can be in besides its own */
+#define STAFF 50 /* a supplementary group */
 
-/* From here on calls are those of another user: without rights, unless it is 0. */
-static void be(uid_t uid)
+/* Switch the effective user and group ID. Only user 0 is privileged. */
+static void become(uid_t uid)
 {
 	if (seteuid(0) || setegid(uid) || seteuid(uid))
 		abort();
 }
 
-/* Joins, and returns the socket or a negative errno. */
+/* Join and return the socket, or -errno. */
 static int may_join(const char *name)
 {
 	int fd = group_socket(), err = fd < 0 ? -errno : try_join(fd, name);
@@ -38,7 +38,7 @@ static int may_join(const char *name)
 	return err ? err : -ETIMEDOUT;
 }
 
-/* The same, until it is not refused any more with EDQUOT. */
+/* Like may_join(), but retry while the join fails with EDQUOT. */
 static int join_soon(const char *name)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
@@ -58,7 +58,7 @@ FIXTURE_SETUP(limit)
 
 FIXTURE_TEARDOWN(limit)
 {
-	be(0);
+	become(0);
 }
 
 TEST_F(limit, members_of_a_user)
@@ -66,24 +66,24 @@ TEST_F(limit, members_of_a_user)
 	int fd[3], i;
 
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_members", "3"));
-	be(ALICE);
+	become(ALICE);
 	for (i = 0; i < 3; i++)
 		ASSERT_LE(0, fd[i] = may_join("a"));
 	EXPECT_EQ(-EDQUOT, may_join("a"));
 	EXPECT_EQ(-EDQUOT, may_join("b"));
-	be(BOB);
+	become(BOB);
 	EXPECT_LE(0, may_join("a"));
-	be(0);
+	become(0);
 	for (i = 0; i < 4; i++)
 		EXPECT_LE(0, may_join("a"));
-	be(ALICE);
+	become(ALICE);
 	EXPECT_EQ(-EDQUOT, may_join("a"));
 	close(fd[1]);
 	EXPECT_LE(0, join_soon("b"));
 	EXPECT_EQ(-EDQUOT, may_join("b"));
 }
 
-/* A member is charged for at least the largest message, which has 1 MiB. */
+/* Each member is charged for at least the maximum message size, 1 MiB. */
 TEST_F(limit, memory_of_a_user)
 {
 	int large = 3000000, fd;
@@ -91,33 +91,36 @@ TEST_F(limit, memory_of_a_user)
 	socklen_t len = sizeof(st);
 	char c;
 
-	/* Not even one fits. That does not hold for root. */
+	/* The limit is too low for one member, but root is exempt. */
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "1"));
-	be(ALICE);
+	become(ALICE);
 	EXPECT_EQ(-EDQUOT, may_join("a"));
-	be(0);
+	become(0);
 	fd = may_join("a");
 	EXPECT_LE(0, fd);
 	close(fd);
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2500"));
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, fd = may_join("a"));
 	ASSERT_LE(0, may_join("a"));
 	EXPECT_EQ(-EDQUOT, may_join("a"));
-	be(BOB);
+	become(BOB);
 	EXPECT_LE(0, may_join("a"));
-	be(0);
+	become(0);
 	EXPECT_LE(0, may_join("a"));
-	/* A higher SO_RCVBUF counts with the next read, if there is room. */
+	/*
+	 * A larger SO_RCVBUF takes effect at the next read only if the quota
+	 * allows it.
+	 */
 	ASSERT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &large,
 				sizeof(large)));
-	be(ALICE);
+	become(ALICE);
 	ASSERT_EQ(1, send(fd, "m", 1, 0));
 	ASSERT_EQ(1, recv(fd, &c, 1, 0));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
 	EXPECT_GT(1500000, st.limit_bytes);
-	/* Nor can a set-user-ID program that reads the socket make room. */
-	be(0);
+	/* A privileged reader, such as a set-user-ID program, does not lift the limit. */
+	become(0);
 	ASSERT_EQ(1, send(fd, "m", 1, 0));
 	ASSERT_EQ(1, recv(fd, &c, 1, 0));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
@@ -128,23 +131,23 @@ TEST_F(limit, memory_of_a_user)
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2500"));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_STATUS, &st, &len));
 	EXPECT_LT(1500000, st.limit_bytes);
-	/* When a member leaves, its memory no longer counts. */
+	/* Closing a member releases its charge. */
 	close(fd);
-	be(ALICE);
+	become(ALICE);
 	EXPECT_LE(0, join_soon("a"));
 	EXPECT_EQ(-EDQUOT, may_join("a"));
 }
 
-/* A member of a group with tiny messages, with @room bytes for its queue. */
-static int small_join(const char *name, int room)
+/* Join a group with one-byte messages, with SO_RCVBUF set to @rcvbuf. */
+static int small_join(const char *name, int rcvbuf)
 {
 	struct group_props p = { .msg_max = 1, .mode = 0666 };
 
-	return join_with(name, &p, room);
+	return join_with(name, &p, rcvbuf);
 }
 
-/* Makes 2 * @n views. */
-static void come_and_go(const char *name, int n)
+/* Cause 2 * @n view changes. */
+static void churn(const char *name, int n)
 {
 	while (n--)
 		close(small_join(name, 1));
@@ -166,36 +169,36 @@ TEST_F(limit, member_lists_of_a_user)
 {
 	int i, fd;
 
-	be(BOB);
+	become(BOB);
 	for (i = 0; i < 200; i++)
 		ASSERT_LE(0, small_join("a", 1));
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, fd = small_join("a", 200000));
 	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 15));
-	be(0);
+	become(0);
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
-	come_and_go("a", 250);
+	churn("a", 250);
 	EXPECT_TRUE(evicted_soon(fd));
-	be(ALICE);
+	become(ALICE);
 	EXPECT_LE(0, join_soon("b"));
 }
 
-/* Alice's socket has left, and keeps lists that Bob has paid for until he closes. */
-TEST_F(limit, socket_that_cannot_pay_loses_its_queue)
+/* Alice's socket has left, and pins lists that are charged to Bob until he closes. */
+TEST_F(limit, failed_charge_discards_the_queue)
 {
 	int i, alice, bob, events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_EVICTED;
 	struct group_event ev;
 
 	for (i = 0; i < 200; i++)
 		ASSERT_LE(0, small_join("a", 1));
-	be(BOB);
+	become(BOB);
 	ASSERT_LE(0, bob = small_join("a", 200000));
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, alice = small_join("a", 200000));
-	be(0);
+	become(0);
 	ASSERT_EQ(0, set_int(bob, GROUP_EVENTS, events));
 	ASSERT_EQ(0, set_int(alice, GROUP_EVENTS, events));
-	come_and_go("a", 250);
+	churn("a", 250);
 	ASSERT_EQ(0, shutdown(alice, SHUT_WR));
 	ASSERT_TRUE(wait_for(alice, POLLRDHUP) & POLLHUP);
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
@@ -207,7 +210,10 @@ TEST_F(limit, socket_that_cannot_pay_loses_its_queue)
 	EXPECT_EQ(ECONNRESET, errno);
 }
 
-/* The kernel declines a question for members that may not write: 1,100 and Bob's. */
+/*
+ * The kernel declines a query for read-only members. Alice's 1,100 must not
+ * crowd out Bob's.
+ */
 TEST_F(limit, declines_of_a_user)
 {
 	char control[CMSG_SPACE(sizeof(struct group_query))] = {};
@@ -216,68 +222,69 @@ TEST_F(limit, declines_of_a_user)
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
 	struct sockaddr_group bob, from = {};
 	socklen_t len = sizeof(bob);
-	int i, fd, asker;
+	int i, fd, requester;
 
 	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 2048, 2048 }));
-	ASSERT_LE(0, asker = join_with("a", &p, 200000));
-	be(ALICE);
+	ASSERT_LE(0, requester = join_with("a", &p, 200000));
+	become(ALICE);
 	for (i = 0; i < 1100; i++) {
 		fd = group_socket();
 		setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
 		ASSERT_EQ(0, try_join(fd, "a"));
 	}
-	be(BOB);
+	become(BOB);
 	ASSERT_LE(0, fd = join_with("a", &p, 1));
 	ASSERT_EQ(0, getsockname(fd, (void *)&bob, &len));
-	be(0);
+	become(0);
 	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_query)),
 				  SOL_GROUP, GROUP_CMSG_QUERY };
 	((struct group_query *)CMSG_DATA(cmsg))->id = 1;
-	ASSERT_EQ(0, sendmsg(asker, &msg, 0));
-	set_timeo(asker, SO_RCVTIMEO, DEADLINE_MS);
+	ASSERT_EQ(0, sendmsg(requester, &msg, 0));
+	set_timeo(requester, SO_RCVTIMEO, DEADLINE_MS);
 	while (from.sgr_port != bob.sgr_port)
-		ASSERT_EQ(0, recvfrom(asker, NULL, 0, 0, (void *)&from, &len));
+		ASSERT_EQ(0,
+			  recvfrom(requester, NULL, 0, 0, (void *)&from, &len));
 }
 
-/* A group counts for the user whose member has been there for longest. */
+/* A group counts against the user of its oldest member. */
 TEST_F(limit, groups_of_a_user)
 {
 	int a, b;
 
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_groups", "2"));
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, a = may_join("a"));
 	ASSERT_LE(0, b = may_join("b"));
 	EXPECT_EQ(-EDQUOT, may_join("c"));
 	EXPECT_LE(0, may_join("b"));
-	be(BOB);
+	become(BOB);
 	EXPECT_LE(0, may_join("a"));
 	EXPECT_LE(0, may_join("b"));
 	EXPECT_LE(0, may_join("c"));
 	EXPECT_LE(0, may_join("d"));
 	EXPECT_EQ(-EDQUOT, may_join("e"));
-	be(ALICE);
-	/* This one has another member of Alice. */
+	become(ALICE);
+	/* Group b still has another member of Alice. */
 	close(b);
-	/* This one is Bob's now. */
+	/* Group a now counts against Bob. */
 	close(a);
 	EXPECT_LE(0, join_soon("e"));
 	EXPECT_EQ(-EDQUOT, may_join("f"));
-	be(0);
+	become(0);
 	EXPECT_LE(0, may_join("f"));
 	EXPECT_LE(0, may_join("g"));
 	EXPECT_LE(0, may_join("h"));
 }
 
 /*
- * Alice's child makes a user namespace in which it has two user ids, and becomes
- * the second one. @go: closed when the parent has given it both.
+ * As Alice, create a user namespace with two user IDs, switch to the second ID,
+ * and try to join. The parent closes @go once it has written the ID map.
  */
 static int in_user_namespace(int ready, int go)
 {
 	char c;
 
-	be(0);
+	become(0);
 	if (setresgid(ALICE, ALICE, ALICE) || setresuid(ALICE, ALICE, ALICE) ||
 	    unshare(CLONE_NEWUSER) || write(ready, "x", 1) != 1 ||
 	    read(go, &c, 1) || setresuid(1, 1, 1))
@@ -285,7 +292,7 @@ static int in_user_namespace(int ready, int go)
 	return may_join("a") == -EDQUOT ? 0 : 2;
 }
 
-TEST_F(limit, user_ids_of_a_user_namespace_count_as_its_maker)
+TEST_F(limit, user_namespace_is_charged_to_its_creator)
 {
 	int ready[2], go[2], status;
 	char path[64], c;
@@ -294,9 +301,9 @@ TEST_F(limit, user_ids_of_a_user_namespace_count_as_its_maker)
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_members", "1"));
 	ASSERT_EQ(0, pipe(ready));
 	ASSERT_EQ(0, pipe(go));
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, may_join("a"));
-	be(0);
+	become(0);
 	pid = fork();
 	if (!pid) {
 		close(go[1]);
@@ -313,7 +320,7 @@ TEST_F(limit, user_ids_of_a_user_namespace_count_as_its_maker)
 
 /* ---- owner and mode ---- */
 
-/* Joins, and asks for a mode in case that makes the group. */
+/* Join, and request @mode in case the join creates the group. */
 static int join_mode(const char *name, unsigned int mode)
 {
 	struct group_props p = { .mode = mode };
@@ -325,26 +332,26 @@ static int join_mode(const char *name, unsigned int mode)
 	return fd;
 }
 
-/* The caller's rights in a group: "rw", "r-", or "--" if a join gives EACCES. */
+/* Return the caller's rights in a group: "rw", "r-", or "--" if the join gets EACCES. */
 static const char *rights(const char *name)
 {
 	int fd = group_socket(), err = 0;
-	const char *what = "??";
+	const char *result = "??";
 	socklen_t len = sizeof(err);
 
 	if (try_join(fd, name))
-		return what;
+		return result;
 	if (wait_for(fd, POLLOUT) & POLLERR) {
 		if (!getsockopt(fd, SOL_SOCKET, SO_ERROR, &err, &len) &&
 		    err == EACCES)
-			what = "--";
+			result = "--";
 	} else if (send(fd, "m", 1, 0) == 1) {
-		what = "rw";
+		result = "rw";
 	} else if (errno == EACCES) {
-		what = "r-";
+		result = "r-";
 	}
 	close(fd);
-	return what;
+	return result;
 }
 
 FIXTURE(mode) { mode_t umask; };
@@ -357,7 +364,7 @@ FIXTURE_SETUP(mode)
 
 FIXTURE_TEARDOWN(mode)
 {
-	be(0);
+	become(0);
 	setgroups(0, NULL);
 	umask(self->umask);
 }
@@ -385,24 +392,25 @@ TEST_F(mode, owner_group_and_others)
 		int fd;
 
 		name[1] += i;
-		be(ALICE);
+		become(ALICE);
 		fd = join_mode(name, c[i].mode);
 		ASSERT_LE(0, fd);
 		EXPECT_STREQ(c[i].owner, rights(name));
-		be(BOB);
+		become(BOB);
 		EXPECT_STREQ(c[i].others, rights(name));
-		be(0);
+		become(0);
 		ASSERT_EQ(0, setgroups(1, &in));
-		be(BOB);
+		become(BOB);
 		EXPECT_STREQ(c[i].group, rights(name));
-		be(0);
+		become(0);
 		ASSERT_EQ(0, setgroups(0, NULL));
 		EXPECT_STREQ("rw", rights(name));
 		close(fd);
 	}
 }
 
-static int give(int fd, unsigned int uid, unsigned int gid, unsigned int mode)
+static int set_owner(int fd, unsigned int uid, unsigned int gid,
+		     unsigned int mode)
 {
 	struct group_owner o = { uid, gid, mode };
 
@@ -417,42 +425,48 @@ TEST_F(mode, owner_and_mode_change)
 	gid_t in[] = { 50 };
 	int a, b;
 
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, a = join_mode("a", 0666));
-	be(BOB);
+	become(BOB);
 	ASSERT_LE(0, b = may_join("a"));
-	/* Others may change nothing. */
-	EXPECT_EQ(-EPERM, give(b, -1, -1, 0600));
-	EXPECT_EQ(-EPERM, give(b, BOB, -1, -1));
-	EXPECT_EQ(-EPERM, give(b, -1, BOB, -1));
-	/* The owner may change the mode, and the group to one he is in. */
-	be(0);
+	/* A user other than the owner can change nothing. */
+	EXPECT_EQ(-EPERM, set_owner(b, -1, -1, 0600));
+	EXPECT_EQ(-EPERM, set_owner(b, BOB, -1, -1));
+	EXPECT_EQ(-EPERM, set_owner(b, -1, BOB, -1));
+	/*
+	 * The owner can change the mode, and the user group to one of the
+	 * owner's groups.
+	 */
+	become(0);
 	ASSERT_EQ(0, setgroups(1, in));
-	be(ALICE);
-	EXPECT_EQ(0, give(a, -1, -1, 0600));
-	EXPECT_EQ(-EPERM, give(a, -1, 51, 0666));
-	EXPECT_EQ(-EPERM, give(a, BOB, -1, 0666));
-	EXPECT_EQ(-EINVAL, give(a, -1, -1, 0777));
-	EXPECT_EQ(0, give(a, ALICE, 50, 0640));
-	EXPECT_EQ(0, give(a, -1, -1, -1));
+	become(ALICE);
+	EXPECT_EQ(0, set_owner(a, -1, -1, 0600));
+	EXPECT_EQ(-EPERM, set_owner(a, -1, 51, 0666));
+	EXPECT_EQ(-EPERM, set_owner(a, BOB, -1, 0666));
+	EXPECT_EQ(-EINVAL, set_owner(a, -1, -1, 0777));
+	EXPECT_EQ(0, set_owner(a, ALICE, 50, 0640));
+	EXPECT_EQ(0, set_owner(a, -1, -1, -1));
 	ASSERT_EQ(0, getsockopt(a, SOL_GROUP, GROUP_OWNER, &o, &len));
 	EXPECT_EQ(ALICE, o.uid);
 	EXPECT_EQ(50, o.gid);
 	EXPECT_EQ(0640, o.mode);
-	be(0);
+	become(0);
 	ASSERT_EQ(0, setgroups(0, NULL));
-	be(BOB);
-	/* Those who are in keep their rights, others need the new ones. */
+	become(BOB);
+	/*
+	 * Existing members keep their rights; a new join is checked against the
+	 * new mode.
+	 */
 	EXPECT_EQ(1, send(b, "m", 1, 0));
 	EXPECT_STREQ("--", rights("a"));
-	/* Root may do all. */
-	be(0);
-	EXPECT_EQ(0, give(b, BOB, -1, 0600));
-	be(ALICE);
+	/* Root can change everything. */
+	become(0);
+	EXPECT_EQ(0, set_owner(b, BOB, -1, 0600));
+	become(ALICE);
 	EXPECT_STREQ("--", rights("a"));
-	be(BOB);
+	become(BOB);
 	EXPECT_STREQ("rw", rights("a"));
-	EXPECT_EQ(-ENOTCONN, give(group_socket(), -1, -1, 0600));
+	EXPECT_EQ(-ENOTCONN, set_owner(group_socket(), -1, -1, 0600));
 	close(a);
 	close(b);
 }
@@ -465,7 +479,7 @@ TEST_F(mode, umask_and_owner_of_a_new_group)
 	int fd;
 
 	umask(027);
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, fd = may_join("a"));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, &len));
 	EXPECT_EQ(0640, p.mode);
@@ -483,8 +497,8 @@ TEST_F(mode, umask_and_owner_of_a_new_group)
 	close(fd);
 }
 
-/* A member that may not send is not waited for. */
-TEST_F(mode, question_to_a_member_that_may_only_read)
+/* A query does not wait for a member that lacks write permission. */
+TEST_F(mode, read_only_member_declines_queries)
 {
 	char ctl[CMSG_SPACE(sizeof(struct group_query))] = {}, text[8];
 	struct iovec iov = { text, 1 };
@@ -492,15 +506,15 @@ TEST_F(mode, question_to_a_member_that_may_only_read)
 			      .msg_control = ctl,
 			      .msg_controllen = sizeof(ctl) };
 	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
-	struct group_reply *ans = (void *)CMSG_DATA(cmsg);
+	struct group_reply *reply = (void *)CMSG_DATA(cmsg);
 	int fd, off = 0;
 
-	be(ALICE);
+	become(ALICE);
 	ASSERT_LE(0, fd = join_mode("a", 0644));
 	setsockopt(fd, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off));
-	be(BOB);
+	become(BOB);
 	ASSERT_LE(0, may_join("a"));
-	be(ALICE);
+	become(ALICE);
 	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_query)),
 				  SOL_GROUP, GROUP_CMSG_QUERY };
 	*(struct group_query *)CMSG_DATA(cmsg) =
@@ -509,13 +523,13 @@ TEST_F(mode, question_to_a_member_that_may_only_read)
 	ASSERT_EQ(POLLIN, wait_for(fd, POLLIN));
 	ASSERT_EQ(0, recvmsg(fd, &msg, 0));
 	EXPECT_EQ(GROUP_CMSG_REPLY, cmsg->cmsg_type);
-	EXPECT_EQ(5, ans->id);
-	EXPECT_EQ(GROUP_REASON_DECLINED, ans->reason);
-	EXPECT_EQ(0, ans->remaining);
+	EXPECT_EQ(5, reply->id);
+	EXPECT_EQ(GROUP_REASON_DECLINED, reply->reason);
+	EXPECT_EQ(0, reply->remaining);
 }
 
-/* A process that is in more groups than a request has room for. */
-TEST_F(mode, many_groups_of_a_user)
+/* The process has more supplementary groups than fit in a join request. */
+TEST_F(mode, many_supplementary_groups)
 {
 	gid_t in[40];
 	int i;
@@ -523,15 +537,15 @@ TEST_F(mode, many_groups_of_a_user)
 	for (i = 0; i < 40; i++)
 		in[i] = 2000 + i;
 	in[39] = STAFF;
-	be(0);
+	become(0);
 	ASSERT_EQ(0, setegid(STAFF));
 	ASSERT_EQ(0, seteuid(ALICE));
 	ASSERT_LE(0, join_mode("staff", 0660));
-	be(BOB);
+	become(BOB);
 	EXPECT_STREQ("--", rights("staff"));
-	be(0);
+	become(0);
 	ASSERT_EQ(0, setgroups(40, in));
-	be(BOB);
+	become(BOB);
 	EXPECT_STREQ("rw", rights("staff"));
 }
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A user tries to pin more kernel memory than net.group.max_user_kbytes. Each test
- * measures how much memory the host has lost, and not what the module counts.
- * test_quota.sh runs it, with two nodes.
+ * Per-user memory quota: a user tries to pin more kernel memory than
+ * net.group.max_user_kbytes. Each test measures the drop in the host's free
+ * memory, not the module's own accounting. test_quota.sh runs this on two
+ * nodes.
  */
 #define _GNU_SOURCE
 #include <sys/resource.h>
@@ -10,13 +11,13 @@
 #include "userns.h"
 #include "harness.h"
 
-/* SLACK is for the caches of the allocators. A kernel with KASAN needs far more. */
+/* SLACK allows for allocator caches. A KASAN kernel needs far more. */
 enum { ALICE = 1001, LIMIT = 12 << 10, SLACK = 4 << 10 };
 
 static char buf[GROUP_MSG_MAX];
 static long free_before;
 
-/* KiB that are free, the lists of each processor included. */
+/* Return the free memory in KiB, including the per-CPU page lists. */
 static long free_kbytes(void)
 {
 	FILE *f = fopen("/proc/zoneinfo", "r");
@@ -31,7 +32,7 @@ static long free_kbytes(void)
 	return pages * (getpagesize() / 1024);
 }
 
-/* Waits until the memory lost is within the limit: some is charged by a worker. */
+/* Wait until the pinned memory is within the limit; some is charged later by a worker. */
 static bool within_limit(void)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
@@ -59,7 +60,10 @@ FIXTURE_SETUP(quota)
 	struct rlimit files = { 8192, 8192 };
 
 	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &files));
-	/* Each test is another user, since the last one's sockets may still count. */
+	/*
+	 * Use a new user for each test: the previous test's sockets may still
+	 * be charged.
+	 */
 	enter(1);
 	memset(buf, 1, sizeof(buf));
 	free_before = free_kbytes();
@@ -82,12 +86,12 @@ TEST_F(quota, own_messages)
 		EXPECT_EQ(EDQUOT, errno);
 	}
 	EXPECT_TRUE(within_limit());
-	/* Nothing was evicted, and reading makes room again. */
+	/* The member was not evicted, and reading releases quota. */
 	EXPECT_LT(100, drain(fd[0]));
 	EXPECT_EQ(GROUP_MSG_MAX, send(fd[1], buf, GROUP_MSG_MAX, 0));
 }
 
-/* The record of a message takes more memory than flow control counts. */
+/* A message's record takes more memory than flow control accounts for. */
 TEST_F(quota, tiny_messages)
 {
 	struct group_props p = { .msg_max = 1 };
@@ -105,7 +109,7 @@ TEST_F(quota, tiny_messages)
 	EXPECT_TRUE(within_limit());
 }
 
-/* Members that share a full queue are not asked to pay for it several times. */
+/* Messages that several members share are charged to their user only once. */
 TEST_F(quota, shared_messages_count_once)
 {
 	struct group_props p = { .msg_max = 1 };
@@ -116,13 +120,13 @@ TEST_F(quota, shared_messages_count_once)
 	ASSERT_EQ(EDQUOT, errno);
 	set_int(fd[0], GROUP_LOOPBACK, 0);
 	ASSERT_LT(700, sent = fill(fd[0], 1));
-	/* An eviction would come within 100 ms. */
+	/* An eviction would happen within 100 ms. */
 	EXPECT_EQ(0, poll(&(struct pollfd){ .fd = fd[1] }, 1, 300));
 	for (i = 1; i < n; i++)
 		EXPECT_EQ(sent, drain(fd[i]));
 }
 
-/* No flow control holds back messages to a client. */
+/* Messages to a client are not subject to flow control. */
 TEST_F(quota, queues_of_clients)
 {
 	struct sockaddr_group to[64];
@@ -143,7 +147,7 @@ TEST_F(quota, queues_of_clients)
 	EXPECT_TRUE(within_limit());
 }
 
-static int ask_all(int fd, int number)
+static int query_all(int fd, int id)
 {
 	char control[CMSG_SPACE(sizeof(struct group_query))] = {};
 	struct msghdr msg = { .msg_control = control,
@@ -153,24 +157,24 @@ static int ask_all(int fd, int number)
 	cmsg->cmsg_len = CMSG_LEN(sizeof(struct group_query));
 	cmsg->cmsg_level = SOL_GROUP;
 	cmsg->cmsg_type = GROUP_CMSG_QUERY;
-	((struct group_query *)CMSG_DATA(cmsg))->id = number;
+	((struct group_query *)CMSG_DATA(cmsg))->id = id;
 	return sendmsg(fd, &msg, MSG_DONTWAIT);
 }
 
-TEST_F(quota, open_questions)
+TEST_F(quota, outstanding_queries)
 {
 	struct group_props p = { .msg_max = 1 };
 	int i, k, fd;
 
 	for (i = 0; i < 200 && (fd = join_with(nth(i), &p, 1)) >= 0; i++) {
 		set_int(fd, GROUP_LOOPBACK, 0);
-		for (k = 1; k <= GROUP_QUERIES_MAX && !ask_all(fd, k); k++)
+		for (k = 1; k <= GROUP_QUERIES_MAX && !query_all(fd, k); k++)
 			;
 	}
 	EXPECT_TRUE(within_limit());
 }
 
-/* Sockets with the smallest queues, each in a group of its own. */
+/* Sockets with the smallest receive buffers, each in its own group. */
 TEST_F(quota, members_and_groups)
 {
 	struct group_props p = { .msg_max = 1, .mode = 0666 };
@@ -182,7 +186,7 @@ TEST_F(quota, members_and_groups)
 	EXPECT_TRUE(within_limit());
 }
 
-/* The user is privileged in each namespace, and each has a limit of its own. */
+/* The user is privileged in each namespace, so only the host-wide total limits it. */
 TEST_F(quota, many_namespaces)
 {
 	uid_t uid = geteuid();
@@ -200,7 +204,10 @@ TEST_F(quota, many_namespaces)
 	EXPECT_TRUE(within_limit());
 }
 
-/* Each byte that the user leaves unread arrives in a packet full of others' data. */
+/*
+ * Each unread one-byte message arrives in a packet that is full of another
+ * user's data.
+ */
 TEST_F(quota, bytes_among_other_traffic)
 {
 	struct group_props p = { .mode = 0666 };

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Which senders have to wait because a member has not read, and which not, on
- * one node. test_slow_consumer.sh has tests with several nodes.
+ * Slow consumers on one node: which unread messages block senders, eviction,
+ * and deadlock detection. test_slow_consumer.sh has the tests with several
+ * nodes.
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -13,8 +14,8 @@
 
 static char buf[GROUP_MSG_MAX];
 
-/* Sends and reads @n messages; returns how many of them were taken in time. */
-static int talk(int fd, int n, size_t size)
+/* Send @n messages and read them back. Return the number sent before the deadline. */
+static int send_and_drain(int fd, int n, size_t size)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
 	int i = 0;
@@ -26,8 +27,8 @@ static int talk(int fd, int n, size_t size)
 	return i;
 }
 
-/* A member that costs little: the smallest queue, for messages up to @max. */
-static int cheap(const char *name, int max)
+/* Join with the smallest receive buffer that holds a message of @max bytes. */
+static int join_small(const char *name, int max)
 {
 	struct group_props p = { .msg_max = max };
 
@@ -42,8 +43,8 @@ static uint32_t state_of(int fd)
 	return st.state;
 }
 
-/* The member has left, and keeps its socket with something unread in it. */
-TEST(member_that_has_left_does_not_hold_up_senders)
+/* A member has left, but its socket is still open and has an unread message. */
+TEST(departed_member_does_not_block_senders)
 {
 	int a = join("left"), b = join("left"), i;
 
@@ -51,9 +52,9 @@ TEST(member_that_has_left_does_not_hold_up_senders)
 	ASSERT_TRUE(wait_for(a, POLLIN) & POLLIN);
 	ASSERT_EQ(0, shutdown(a, SHUT_WR));
 	ASSERT_TRUE(wait_for(a, POLLHUP) & POLLHUP);
-	/* Three times as much as its queue may have. */
-	EXPECT_EQ(300, talk(b, 300, 10000));
-	/* It can still read what it had not read. */
+	/* Send three times the size of its receive buffer. */
+	EXPECT_EQ(300, send_and_drain(b, 300, 10000));
+	/* The unread message is still there. */
 	for (i = 0; recv(a, buf, sizeof(buf), 0) == 1000; i++)
 		;
 	EXPECT_EQ(1, i);
@@ -61,8 +62,8 @@ TEST(member_that_has_left_does_not_hold_up_senders)
 	close(b);
 }
 
-/* The queue of a member is full when it leaves: that gives its room back. */
-TEST(member_that_leaves_gives_back_its_full_queue)
+/* A member that leaves with a full queue returns the credit for that queue. */
+TEST(departing_member_returns_its_credit)
 {
 	int a = join("full"), b = join("full"), n;
 
@@ -72,8 +73,8 @@ TEST(member_that_leaves_gives_back_its_full_queue)
 	ASSERT_EQ(0, polled(b, POLLOUT));
 	ASSERT_EQ(0, shutdown(a, SHUT_WR));
 	EXPECT_TRUE(wait_for(b, POLLOUT) & POLLOUT);
-	EXPECT_EQ(5000, talk(b, 5000, 100));
-	/* 0 bytes: the end. */
+	EXPECT_EQ(5000, send_and_drain(b, 5000, 100));
+	/* Read up to end of file. */
 	while (recv(a, buf, sizeof(buf), 0) > 0)
 		n--;
 	EXPECT_EQ(0, n);
@@ -81,15 +82,15 @@ TEST(member_that_leaves_gives_back_its_full_queue)
 	close(b);
 }
 
-TEST(evicted_member_does_not_hold_up_senders)
+TEST(evicted_member_does_not_block_senders)
 {
-	int a = cheap("evicted", 1000), b = cheap("evicted", 1000), i;
+	int a = join_small("evicted", 1000), b = join_small("evicted", 1000), i;
 
 	ASSERT_EQ(0, set_int(a, GROUP_EVENTS, 15));
 	for (i = 0; i < 500 && state_of(a) != GROUP_ST_EVICTED; i++)
-		close(cheap("evicted", 1000));
+		close(join_small("evicted", 1000));
 	ASSERT_EQ(GROUP_ST_EVICTED, state_of(a));
-	EXPECT_EQ(100, talk(b, 100, 1000));
+	EXPECT_EQ(100, send_and_drain(b, 100, 1000));
 	close(a);
 	close(b);
 }
@@ -103,12 +104,13 @@ static uint64_t view_seq(int fd)
 	return v.id.seq;
 }
 
-/* Views do not pile up behind its unread messages, and those to all have their views. */
-TEST(member_that_reads_no_views_keeps_few)
+/* Views are coalesced between unread messages, but each multicast keeps its view. */
+TEST(unsubscribed_views_are_coalesced)
 {
 	enum { RUNS = 5 };
 	struct group_props p = { .msg_max = 1 };
-	int a = join_with("thin", &p, 8192), b = cheap("thin", 1), i, k, fd;
+	int a = join_with("thin", &p, 8192), b = join_small("thin", 1), i, k,
+	    fd;
 	uint64_t seq[RUNS];
 	struct sockaddr_group to;
 	socklen_t len = sizeof(to);
@@ -116,14 +118,14 @@ TEST(member_that_reads_no_views_keeps_few)
 
 	ASSERT_EQ(0, getsockname(a, (void *)&to, &len));
 	for (i = 0; i < RUNS; i++) {
-		/* Every other message is to it alone. */
+		/* Alternate between multicasts and unicasts. */
 		ASSERT_EQ(1, i % 2 ? sendto(b, "x", 1, 0, (void *)&to, len) :
 				     send(a, "x", 1, 0));
 		ASSERT_TRUE(i % 2 || wait_for(b, POLLIN) & POLLIN);
 		seq[i] = view_seq(b);
 		drain(b);
 		for (k = 0; k < 100; k++) {
-			fd = cheap("thin", 1);
+			fd = join_small("thin", 1);
 			shutdown(fd, SHUT_WR);
 			wait_for(fd, POLLHUP);
 			close(fd);
@@ -141,18 +143,18 @@ TEST(member_that_reads_no_views_keeps_few)
 	close(b);
 }
 
-/* A member of a group in which senders wait 100 ms for one that reads nothing. */
-static int impatient(const char *name)
+/* Join a group that evicts a slow consumer after 100 ms. */
+static int join_slow_ms(const char *name)
 {
 	struct group_props p = { .slow_ms = 100 };
 
 	return join_with(name, &p, 0);
 }
 
-/* Peeking makes no room, so it does not count as reading. */
+/* MSG_PEEK returns no credit, so it does not count as progress. */
 TEST(member_that_only_peeks_is_evicted)
 {
-	int a = impatient("peek"), b = impatient("peek");
+	int a = join_slow_ms("peek"), b = join_slow_ms("peek");
 	uint64_t end = now_ms() + DEADLINE_MS;
 
 	while (state_of(a) != GROUP_ST_EVICTED && now_ms() < end) {
@@ -162,15 +164,15 @@ TEST(member_that_only_peeks_is_evicted)
 	}
 	ASSERT_EQ(GROUP_ST_EVICTED, state_of(a));
 	EXPECT_EQ(10000, recv(a, buf, sizeof(buf), MSG_PEEK));
-	EXPECT_EQ(300, talk(b, 300, 10000));
+	EXPECT_EQ(300, send_and_drain(b, 300, 10000));
 	close(a);
 	close(b);
 }
 
-/* The only descriptor of a member waits in a Unix socket, where nobody takes it. */
-TEST(member_that_is_passed_to_nobody_is_evicted)
+/* The member's only descriptor is in flight on a UNIX socket that is not being read. */
+TEST(member_with_descriptor_in_flight_is_evicted)
 {
-	int a = impatient("nobody"), b = impatient("nobody"), pair[2];
+	int a = join_slow_ms("nobody"), b = join_slow_ms("nobody"), pair[2];
 	union {
 		char buf[CMSG_SPACE(sizeof(int))];
 		struct cmsghdr align;
@@ -183,7 +185,7 @@ TEST(member_that_is_passed_to_nobody_is_evicted)
 	memcpy(CMSG_DATA(&c.align), &a, sizeof(a));
 	ASSERT_EQ(1, sendmsg(pair[0], &m, 0));
 	close(a);
-	EXPECT_EQ(300, talk(b, 300, 10000));
+	EXPECT_EQ(300, send_and_drain(b, 300, 10000));
 	ASSERT_EQ(1, recvmsg(pair[1], &m, 0));
 	memcpy(&a, CMSG_DATA(&c.align), sizeof(a));
 	EXPECT_EQ(GROUP_ST_EVICTED, state_of(a));
@@ -207,8 +209,8 @@ static long slab_kb(void)
 	return kb;
 }
 
-/* A member that has left keeps no member lists of later views. */
-TEST(member_that_has_left_keeps_no_views)
+/* A member that has left must not pin the member lists of later views. */
+TEST(departed_member_pins_no_later_views)
 {
 	enum { MEMBERS = 500, ROUNDS = 500 };
 	struct rlimit lim = { 4096, 4096 };
@@ -216,27 +218,24 @@ TEST(member_that_has_left_keeps_no_views)
 	long before;
 
 	setrlimit(RLIMIT_NOFILE, &lim);
-	gone = cheap("pin", 1);
+	gone = join_small("pin", 1);
 	for (i = 0; i < MEMBERS; i++)
-		ASSERT_LE(0, fd[i] = cheap("pin", 1));
+		ASSERT_LE(0, fd[i] = join_small("pin", 1));
 	set_int(gone, GROUP_EVENTS, 15);
-	close(cheap("pin", 1));
+	close(join_small("pin", 1));
 	ASSERT_EQ(0, shutdown(gone, SHUT_WR));
 	ASSERT_TRUE(wait_for(gone, POLLHUP) & POLLHUP);
 	before = slab_kb();
 	for (i = 0; i < ROUNDS; i++)
-		close(cheap("pin", 1));
-	/*
-	 * If it did, these would be 1,000 lists of 12 kB, which take 16 kB
-	 * each.
-	 */
+		close(join_small("pin", 1));
+	/* A leak would pin 1,000 lists of 12 kB, each in a 16 kB allocation. */
 	EXPECT_GT(8000, slab_kb() - before);
 	close(gone);
 	for (i = 0; i < MEMBERS; i++)
 		close(fd[i]);
 }
 
-/* A program sends in a loop, and reads all of it afterwards. */
+/* A program can send in a loop and read its own messages afterwards. */
 TEST(own_messages_can_be_read_after_many_sends)
 {
 	struct group_status st;
@@ -259,8 +258,8 @@ TEST(own_messages_can_be_read_after_many_sends)
 }
 
 /*
- * Own messages may wait until they take GROUP_OWN_MAX bytes. After that a send
- * fails, since its program has to read first.
+ * Own messages can be queued up to GROUP_OWN_MAX bytes. Beyond that, a blocking
+ * send fails with EDEADLK.
  */
 TEST(unread_own_messages_have_a_limit)
 {
@@ -274,7 +273,7 @@ TEST(unread_own_messages_have_a_limit)
 	EXPECT_EQ(-1, send(fd, buf, 1, 0));
 	EXPECT_EQ(EDEADLK, errno);
 	EXPECT_LE(GROUP_DEADLOCK_MS, now_ms() - t);
-	/* The next send fails without waiting again. */
+	/* The next send fails immediately. */
 	t = now_ms();
 	EXPECT_EQ(-1, send(fd, buf, 1, 0));
 	EXPECT_EQ(EDEADLK, errno);
@@ -288,7 +287,7 @@ TEST(unread_own_messages_have_a_limit)
 	close(fd);
 }
 
-/* With loopback off all own messages in the queue are skipped. */
+/* Turning loopback off discards the queued own messages. */
 TEST(loopback_off_skips_own_messages)
 {
 	struct group_status st;
@@ -306,44 +305,45 @@ TEST(loopback_off_skips_own_messages)
 struct reader {
 	pthread_t thread;
 	int fd;
-	int want;
+	int target;
 	int got;
+	int err;
 };
 
-/* Reads in a thread that waits in poll, and never in recv. */
+/* Read in a thread that blocks in poll(), never in recv(). */
 static void *polling_reader(void *arg)
 {
 	static char in[20000];
 	struct reader *r = arg;
 
-	while (r->got < r->want && wait_for(r->fd, POLLIN) & POLLIN)
+	while (r->got < r->target && wait_for(r->fd, POLLIN) & POLLIN)
 		while (recv(r->fd, in, sizeof(in), MSG_DONTWAIT) > 0)
 			r->got++;
 	return NULL;
 }
 
 /*
- * More messages than may wait: the sender has to wait for the reader, and no
- * send fails.
+ * The messages exceed GROUP_OWN_MAX, so the sender blocks on the reading
+ * thread. That must not be mistaken for a deadlock.
  */
 TEST(no_send_fails_while_a_thread_reads)
 {
-	struct reader r = { .fd = join("thread"), .want = 5000 };
+	struct reader r = { .fd = join("thread"), .target = 5000 };
 	int i;
 
 	ASSERT_EQ(0, pthread_create(&r.thread, NULL, polling_reader, &r));
-	for (i = 0; i < r.want; i++)
+	for (i = 0; i < r.target; i++)
 		ASSERT_EQ(20000, send(r.fd, buf, 20000, 0));
 	pthread_join(r.thread, NULL);
-	EXPECT_EQ(r.want, r.got);
+	EXPECT_EQ(r.target, r.got);
 	close(r.fd);
 }
 
 /*
- * Member b has filled the queue of a, which does not read. b reads itself, so a
- * can send.
+ * Member b fills the queue of member a, and drains its own queue. Member a must
+ * still be able to send without reading.
  */
-static void sends_all_the_same(struct __test_metadata *_metadata, size_t size)
+static void send_with_full_queue(struct __test_metadata *_metadata, size_t size)
 {
 	int a = join("near"), b = join("near"), n;
 
@@ -360,32 +360,32 @@ static void sends_all_the_same(struct __test_metadata *_metadata, size_t size)
 
 TEST(member_can_send_though_its_own_queue_is_full)
 {
-	sends_all_the_same(_metadata, 100);
-	sends_all_the_same(_metadata, 20000);
+	send_with_full_queue(_metadata, 100);
+	send_with_full_queue(_metadata, 20000);
 }
 
-/* Sends until a send fails. Two members that do so wait for each other. */
-static void *sending_neighbour(void *arg)
+/* Send until a send fails. Two members that both do so deadlock. */
+static void *send_until_error(void *arg)
 {
 	struct reader *r = arg;
 
 	while (send(r->fd, buf, 1000, 0) == 1000)
 		r->got++;
-	r->want = errno;
+	r->err = errno;
 	return NULL;
 }
 
-TEST(two_that_only_send_are_told_to_read)
+TEST(mutually_blocked_senders_get_edeadlk)
 {
 	struct reader a = { .fd = join("both") }, b = { .fd = join("both") };
 
-	ASSERT_EQ(0, pthread_create(&a.thread, NULL, sending_neighbour, &a));
-	ASSERT_EQ(0, pthread_create(&b.thread, NULL, sending_neighbour, &b));
+	ASSERT_EQ(0, pthread_create(&a.thread, NULL, send_until_error, &a));
+	ASSERT_EQ(0, pthread_create(&b.thread, NULL, send_until_error, &b));
 	pthread_join(a.thread, NULL);
-	EXPECT_EQ(EDEADLK, a.want);
+	EXPECT_EQ(EDEADLK, a.err);
 	drain(a.fd);
 	pthread_join(b.thread, NULL);
-	EXPECT_EQ(EDEADLK, b.want);
+	EXPECT_EQ(EDEADLK, b.err);
 	drain(a.fd);
 	EXPECT_EQ(a.got + b.got, drain(b.fd));
 	close(a.fd);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The socket interface on one node: calls, errors, views, order, waiting and
- * flow control, as uapi/linux/group.h promises them. No test sleeps: every wait
- * is a poll with a deadline.
+ * The socket interface on one node, as group(7) specifies it: calls, errors,
+ * views, ordering, blocking and flow control. No test sleeps: every wait is a
+ * poll with a deadline.
  *
  * check: VMICOUNT= VMSMP=2
  */
@@ -72,7 +72,7 @@ static int wait_for(int fd, short what)
 	return poll(&p, 1, DEADLINE_MS) == 1 ? p.revents : 0;
 }
 
-/* The next record; flags of recvmsg in *flags. */
+/* Wait for the next record and read it. Store msg_flags in @flags unless that is NULL. */
 static ssize_t next(int fd, void *buf, size_t len, int *flags)
 {
 	struct iovec iov = { buf, len };
@@ -99,7 +99,7 @@ static int next_view(int fd, struct group_event *ev)
 	return ev->type == GROUP_EV_VIEW ? 0 : -1;
 }
 
-TEST(other_socket_types_are_refused)
+TEST(unsupported_socket_types_are_rejected)
 {
 	EXPECT_EQ(-1, socket(AF_GROUP, SOCK_STREAM, 0));
 	EXPECT_EQ(ESOCKTNOSUPPORT, errno);
@@ -109,7 +109,7 @@ TEST(other_socket_types_are_refused)
 	EXPECT_EQ(EPROTONOSUPPORT, errno);
 }
 
-TEST(bind_refuses_wrong_addresses)
+TEST(bind_rejects_invalid_addresses)
 {
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
 	struct sockaddr_group a = addr_of("g");
@@ -168,7 +168,7 @@ TEST(calls_before_bind_fail)
 	close(fd);
 }
 
-TEST(options_refuse_wrong_values)
+TEST(options_reject_invalid_values)
 {
 	struct group_props p = { .msg_max = 100 };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
@@ -313,7 +313,7 @@ TEST(message_comes_with_sender_and_info)
 	close(fd);
 }
 
-TEST(joins_and_leaves_make_views)
+TEST(joins_and_leaves_install_views)
 {
 	struct group_event ev;
 	int a = join_events("views"), b, c;
@@ -378,11 +378,11 @@ TEST(fork_keeps_the_member)
 	pid = fork();
 	if (!pid) {
 		close(pipefd[1]);
-		/* Keep b open until the parent has looked. */
+		/* Keep b open until the parent has checked the view. */
 		_exit(read(pipefd[0], &byte, 1));
 	}
 	close(b);
-	/* The view of a third member must still list the second one. */
+	/* The view that adds a third member must still list the second member. */
 	b = join("fork");
 	ASSERT_EQ(0, next_view(a, &ev));
 	EXPECT_EQ(3, ev.members);
@@ -420,7 +420,7 @@ TEST(messages_of_all_sizes_are_unchanged)
 	free(in);
 }
 
-TEST(message_can_be_peeked_at_and_cut)
+TEST(message_peek_and_truncation)
 {
 	char buf[16];
 	int flags, fd = join("peek");
@@ -437,7 +437,7 @@ TEST(message_can_be_peeked_at_and_cut)
 	close(fd);
 }
 
-TEST(event_is_cut_to_the_buffer)
+TEST(event_is_truncated_to_whole_entries)
 {
 	char buf[sizeof(struct group_event) + sizeof(struct group_member) - 1];
 	struct group_event ev;
@@ -445,10 +445,7 @@ TEST(event_is_cut_to_the_buffer)
 
 	ASSERT_EQ(0, next_view(b, &ev));
 	EXPECT_EQ(-EMSGSIZE, next(a, buf, sizeof(ev) - 1, &flags));
-	/*
-	 * The event stays. A buffer for its head alone gets that, and a flag
-	 * says that there was more.
-	 */
+	/* The event stays queued. A buffer that holds only the header gets MSG_TRUNC. */
 	EXPECT_EQ((ssize_t)sizeof(ev), next(a, buf, sizeof(buf), &flags));
 	EXPECT_TRUE(flags & MSG_TRUNC);
 	EXPECT_TRUE(flags & MSG_NOTIFICATION);
@@ -511,7 +508,7 @@ TEST(send_in_an_old_view_is_refused)
 	close(b);
 }
 
-/* One message of @order; 0 or -errno. */
+/* Send one message with @order. Return 0 or -errno. */
 static int send_order(int fd, int order)
 {
 	union {
@@ -530,7 +527,7 @@ static int send_order(int fd, int order)
 	return sendmsg(fd, &m, 0) == 1 ? 0 : -errno;
 }
 
-/* Returns the info of the next message; position 0: none has come. */
+/* Return the group_msg_info of the next message; position is 0 if none arrives. */
 static struct group_msg_info next_info(int fd)
 {
 	union {
@@ -598,9 +595,7 @@ TEST(orders_that_the_group_forbids_are_refused)
 	for (order = GROUP_ORDER_NONE; order <= GROUP_ORDER_SAFE; order++)
 		EXPECT_EQ(some >> order & 1 ? 0 : -EINVAL,
 			  send_order(plain, order));
-	/*
-	 * A member that names no order sends in the default order of the group.
-	 */
+	/* A member that sets no order uses the group's default order. */
 	EXPECT_EQ(1, send(plain, "x", 1, 0));
 	EXPECT_EQ(GROUP_ORDER_FIFO, next_info(plain).order);
 	EXPECT_EQ(GROUP_ORDER_SAFE, next_info(plain).order);
@@ -616,7 +611,7 @@ TEST(orders_that_the_group_forbids_are_refused)
 	close(fd);
 }
 
-TEST(message_to_one_member_reaches_only_that)
+TEST(unicast_reaches_only_its_destination)
 {
 	struct sockaddr_group a = addr_of("other"), to;
 	socklen_t len = sizeof(to);
@@ -644,9 +639,13 @@ TEST(message_to_one_member_reaches_only_that)
 	close(y);
 }
 
-/* A message of @len bytes to the @n members in @to, by a control message; 0 or -errno. */
-static int send_some(int fd, const struct group_member *to, unsigned int n,
-		     size_t len, const struct sockaddr_group *name, int more)
+/*
+ * Send @len bytes to the @n members in @to with GROUP_CMSG_TO. @name is an
+ * optional destination address, and @extra the type of an optional second
+ * control message. Return 0 or -errno.
+ */
+static int send_subset(int fd, const struct group_member *to, unsigned int n,
+		       size_t len, const struct sockaddr_group *name, int extra)
 {
 	static char text[GROUP_MSG_MAX];
 	union {
@@ -658,7 +657,7 @@ static int send_some(int fd, const struct group_member *to, unsigned int n,
 			    .msg_control = &c, .msg_controllen = sizeof(c),
 			    .msg_name = (void *)name,
 			    .msg_namelen = name ? sizeof(*name) : 0 };
-	struct group_query ask = { .id = 1 };
+	struct group_query query = { .id = 1 };
 	struct cmsghdr *cm = CMSG_FIRSTHDR(&m);
 
 	cm->cmsg_level = SOL_GROUP;
@@ -666,18 +665,18 @@ static int send_some(int fd, const struct group_member *to, unsigned int n,
 	cm->cmsg_len = CMSG_LEN(n * sizeof(*to));
 	memcpy(CMSG_DATA(cm), to, n * sizeof(*to));
 	m.msg_controllen = CMSG_SPACE(n * sizeof(*to));
-	if (more) {
+	if (extra) {
 		cm = (struct cmsghdr *)(c.buf + m.msg_controllen);
 		cm->cmsg_level = SOL_GROUP;
-		cm->cmsg_type = more;
-		cm->cmsg_len = CMSG_LEN(sizeof(ask));
-		memcpy(CMSG_DATA(cm), &ask, sizeof(ask));
-		m.msg_controllen += CMSG_SPACE(sizeof(ask));
+		cm->cmsg_type = extra;
+		cm->cmsg_len = CMSG_LEN(sizeof(query));
+		memcpy(CMSG_DATA(cm), &query, sizeof(query));
+		m.msg_controllen += CMSG_SPACE(sizeof(query));
 	}
 	return sendmsg(fd, &m, MSG_DONTWAIT) == (ssize_t)len ? 0 : -errno;
 }
 
-/* The sizes of the messages that wait in the socket, as digits. */
+/* Drain the socket, and return the message sizes as a string of digits. */
 static const char *sizes(int fd)
 {
 	static char got[20], buf[10];
@@ -690,7 +689,7 @@ static const char *sizes(int fd)
 	return got;
 }
 
-TEST(message_to_some_members_reaches_only_these)
+TEST(subset_message_reaches_only_its_destinations)
 {
 	struct group_member to[GROUP_TO_MAX + 1] = {}, gone;
 	struct sockaddr_group a;
@@ -704,32 +703,36 @@ TEST(message_to_some_members_reaches_only_these)
 		to[i] = (struct group_member){
 			.node = a.sgr_node, .port = a.sgr_port, .inc = a.sgr_inc };
 	}
-	EXPECT_EQ(0, send_some(fd[0], to + 1, 2, 1, NULL, 0));
-	EXPECT_EQ(0, send_some(fd[0], to, 1, 2, NULL, 0));
-	/* One that is listed twice gets it once. */
+	EXPECT_EQ(0, send_subset(fd[0], to + 1, 2, 1, NULL, 0));
+	EXPECT_EQ(0, send_subset(fd[0], to, 1, 2, NULL, 0));
+	/* A member that is listed twice receives the message once. */
 	to[4] = to[1];
 	to[5] = to[3];
-	EXPECT_EQ(0, send_some(fd[0], to + 1, 5, 3, NULL, 0));
-	/* If one receiver is gone, the others get nothing either. */
+	EXPECT_EQ(0, send_subset(fd[0], to + 1, 5, 3, NULL, 0));
+	/* If one destination has left, no destination receives the message. */
 	gone = to[3];
 	to[3].port += 1000;
-	EXPECT_EQ(-EHOSTUNREACH, send_some(fd[0], to, 4, 4, NULL, 0));
+	EXPECT_EQ(-EHOSTUNREACH, send_subset(fd[0], to, 4, 4, NULL, 0));
 	to[3] = gone;
-	EXPECT_EQ(-EMSGSIZE, send_some(fd[0], to, 2, GROUP_MSG_MAX / 2 + 1, NULL,
-				       0));
-	EXPECT_EQ(-EINVAL, send_some(fd[0], to, 0, 4, NULL, 0));
-	EXPECT_EQ(-EINVAL, send_some(fd[0], to, GROUP_TO_MAX + 1, 4, NULL, 0));
-	EXPECT_EQ(-EINVAL, send_some(fd[0], to, 2, 4, &a, 0));
+	EXPECT_EQ(-EMSGSIZE,
+		  send_subset(fd[0], to, 2, GROUP_MSG_MAX / 2 + 1, NULL, 0));
+	EXPECT_EQ(-EINVAL, send_subset(fd[0], to, 0, 4, NULL, 0));
+	EXPECT_EQ(-EINVAL,
+		  send_subset(fd[0], to, GROUP_TO_MAX + 1, 4, NULL, 0));
+	EXPECT_EQ(-EINVAL, send_subset(fd[0], to, 2, 4, &a, 0));
 	EXPECT_EQ(-EOPNOTSUPP,
-		  send_some(fd[0], to, 2, 4, NULL, GROUP_CMSG_QUERY));
-	EXPECT_EQ(-EINVAL, send_some(fd[0], to, 2, 4, NULL, GROUP_CMSG_TO));
-	EXPECT_EQ(0, send_some(fd[3], to, 4, 0, NULL, 0));
+		  send_subset(fd[0], to, 2, 4, NULL, GROUP_CMSG_QUERY));
+	EXPECT_EQ(-EINVAL, send_subset(fd[0], to, 2, 4, NULL, GROUP_CMSG_TO));
+	EXPECT_EQ(0, send_subset(fd[3], to, 4, 0, NULL, 0));
 	EXPECT_STREQ("20", sizes(fd[0]));
 	EXPECT_STREQ("130", sizes(fd[1]));
 	EXPECT_STREQ("130", sizes(fd[2]));
 	EXPECT_STREQ("30", sizes(fd[3]));
-	/* One that does not read: it gets as many as the others. */
-	for (i = 0; !send_some(fd[0], to + 1, 2, 100000, NULL, 0); i++)
+	/*
+	 * Under backpressure from one destination, all destinations receive the
+	 * same messages.
+	 */
+	for (i = 0; !send_subset(fd[0], to + 1, 2, 100000, NULL, 0); i++)
 		EXPECT_EQ(10, recv(fd[1], &a, 10, 0));
 	EXPECT_EQ(EAGAIN, errno);
 	EXPECT_STREQ("", sizes(fd[1]));
@@ -741,7 +744,7 @@ TEST(message_to_some_members_reaches_only_these)
 		close(fd[i]);
 }
 
-TEST(loopback_off_keeps_own_messages_away)
+TEST(loopback_off_suppresses_own_messages)
 {
 	char buf[8];
 	int x = join("loop"), y = join("loop");
@@ -771,7 +774,7 @@ TEST(queue_can_be_read_after_shutdown)
 	EXPECT_EQ(EOPNOTSUPP, errno);
 	ASSERT_EQ(0, shutdown(fd, SHUT_WR));
 	EXPECT_EQ(4, next(fd, buf, sizeof(buf), &flags));
-	/* The end: 0 bytes without MSG_EOR. */
+	/* End of file: 0 bytes without MSG_EOR. */
 	while (next(fd, buf, sizeof(buf), &flags) > 0)
 		EXPECT_TRUE(flags & MSG_NOTIFICATION);
 	EXPECT_FALSE(flags & MSG_EOR);
@@ -803,7 +806,7 @@ static void alarm_off(void)
 	setitimer(ITIMER_REAL, &it, NULL);
 }
 
-/* Sends until the queues are full; returns how many messages were taken. */
+/* Send until a message is refused. Return the number of messages accepted. */
 static int fill(int fd, size_t size)
 {
 	static char buf[65536];
@@ -814,7 +817,7 @@ static int fill(int fd, size_t size)
 	return n;
 }
 
-TEST(signal_ends_waits)
+TEST(signal_interrupts_blocking_calls)
 {
 	char buf[8], big[1000] = "";
 	int fd = join("signal"), other = join("signal");
@@ -831,7 +834,7 @@ TEST(signal_ends_waits)
 	close(other);
 }
 
-TEST(receive_ends_at_its_timeout)
+TEST(receive_times_out)
 {
 	struct timeval tv = { .tv_usec = 30000 };
 	char buf[8];
@@ -844,7 +847,7 @@ TEST(receive_ends_at_its_timeout)
 	close(fd);
 }
 
-TEST(slow_reader_holds_up_a_sender_until_it_reads)
+TEST(slow_consumer_applies_backpressure)
 {
 	struct group_status st;
 	socklen_t len = sizeof(st);
@@ -879,7 +882,7 @@ static void *reader(void *arg)
 	return (void *)n;
 }
 
-TEST(blocked_sender_goes_on)
+TEST(blocked_sender_resumes)
 {
 	static char buf[1000];
 	pthread_t thread;
@@ -928,8 +931,8 @@ TEST(epoll_reports_an_edge_once)
 	close(fd);
 }
 
-/* A socket that has not asked for views must not become readable by one. */
-TEST(unwanted_events_do_not_wake_a_reader)
+/* A view must not make a socket readable that has not subscribed to views. */
+TEST(unsubscribed_events_do_not_wake_a_reader)
 {
 	struct pollfd p;
 	int a = join("quiet"), b;
@@ -969,7 +972,7 @@ TEST(message_reaches_a_thousand_members)
 		close(fd[i]);
 }
 
-TEST(all_members_read_one_order)
+TEST(all_members_see_one_total_order)
 {
 	enum { MEMBERS = 4, EACH = 200 };
 	int fd[MEMBERS], i, k, n;

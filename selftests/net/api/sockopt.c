@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Features of every socket: options of SOL_SOCKET, which work or are refused;
- * SO_ERROR; and two ways to wait beside poll(), signals and AIO.
+ * Generic socket features: SOL_SOCKET options, which either work or are
+ * rejected; SO_ERROR; and readiness notification by signals and AIO.
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -19,8 +19,11 @@ static int set_sol(int fd, int opt, const void *val, socklen_t len)
 	return setsockopt(fd, SOL_SOCKET, opt, val, len) ? -errno : 0;
 }
 
-/* Linux 6.1 sets these options without asking the family of the socket. */
-static bool family_is_asked(void)
+/*
+ * Return true if SOL_SOCKET options reach the address family; on Linux 6.1 they
+ * do not.
+ */
+static bool family_is_consulted(void)
 {
 	struct utsname u;
 
@@ -38,8 +41,9 @@ TEST(options_without_effect_are_refused)
 	int zero = 0, one = 1, fd = join("options");
 	size_t i;
 
-	if (!family_is_asked())
-		SKIP(return, "this kernel does not ask the family");
+	if (!family_is_consulted())
+		SKIP(return, "this kernel does not pass these options to the "
+			     "address family");
 	for (i = 0; i < sizeof(flags) / sizeof(*flags); i++) {
 		EXPECT_EQ(-EOPNOTSUPP,
 			  set_sol(fd, flags[i], &one, sizeof(one)));
@@ -59,11 +63,11 @@ TEST(options_without_effect_are_refused)
 	close(fd);
 }
 
-/* Sends a message to the socket itself. Returns the type of its control message, or 0. */
+/* Send and receive one message. Return the type of its control message, or 0. */
 static int control_type(int fd)
 {
 	union {
-		char room[CMSG_SPACE(sizeof(struct ucred))];
+		char buf[CMSG_SPACE(sizeof(struct ucred))];
 		struct cmsghdr head;
 	} control;
 	struct msghdr msg = {
@@ -81,7 +85,7 @@ TEST(only_group_passcred_adds_credentials)
 	int fd = join("passcred"), one = 1, on = -1;
 	socklen_t len = sizeof(on);
 
-	EXPECT_EQ(family_is_asked() ? -EOPNOTSUPP : 0,
+	EXPECT_EQ(family_is_consulted() ? -EOPNOTSUPP : 0,
 		  set_sol(fd, SO_PASSCRED, &one, sizeof(one)));
 	EXPECT_EQ(0, control_type(fd));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_PASSCRED, &on, &len));
@@ -98,7 +102,7 @@ TEST(only_group_passcred_adds_credentials)
 	close(fd);
 }
 
-TEST(so_error_says_why_a_join_was_refused)
+TEST(so_error_reports_a_refused_join)
 {
 	struct group_props p = { .msg_max = 7 };
 	int fd = join("refused"), late = group_socket(), err = -1;
@@ -117,7 +121,7 @@ TEST(so_error_says_why_a_join_was_refused)
 	close(fd);
 }
 
-/* Waits for a signal of @set with this code; returns its descriptor, or -1. */
+/* Wait for a signal in @set with this si_code. Return its descriptor, or -1. */
 static int signalled(const sigset_t *set, int code)
 {
 	struct timespec wait = { DEADLINE_MS / 1000, 0 };
@@ -129,7 +133,7 @@ static int signalled(const sigset_t *set, int code)
 	return -1;
 }
 
-TEST(signal_comes_when_there_is_room_to_send)
+TEST(async_signal_when_writable)
 {
 	int fd = join("signals"), sig = SIGRTMIN;
 	sigset_t set;
@@ -139,8 +143,8 @@ TEST(signal_comes_when_there_is_room_to_send)
 	sigaddset(&set, sig);
 	ASSERT_EQ(0, sigprocmask(SIG_BLOCK, &set, NULL));
 	/*
-	 * Fill the queue before signals are turned on: each message would send
-	 * one.
+	 * Fill the queue before enabling O_ASYNC, or each message would raise a
+	 * signal.
 	 */
 	ASSERT_LT(0, fill(fd, 8000));
 	ASSERT_EQ(0, fcntl(fd, F_SETOWN, getpid()));
@@ -154,7 +158,7 @@ TEST(signal_comes_when_there_is_room_to_send)
 	close(fd);
 }
 
-TEST(aio_reports_that_a_message_has_come)
+TEST(aio_poll_reports_a_message)
 {
 	struct iocb cb = { .aio_lio_opcode = IOCB_CMD_POLL }, *cbs = &cb;
 	struct timespec wait = { DEADLINE_MS / 1000, 0 };

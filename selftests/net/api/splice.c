@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * An unprivileged user owns two nodes, and relays their datagrams. Selected
- * datagrams travel by vmsplice() and splice(), so the user can still write to their
- * pages when the receiving node has them.
+ * Time-of-check to time-of-use attack on received packets. An unprivileged user
+ * owns two nodes and relays their datagrams. Selected datagrams are sent with
+ * vmsplice() and splice(), so the user can still write to their pages while the
+ * receiving node parses them.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -36,7 +37,7 @@ static void pin(int cpu)
 	sched_setaffinity(0, sizeof(set), &set);
 }
 
-/* The host may run one emulated processor at a time: waits until both run. */
+/* Wait until flip() is running: the host may run only one emulated CPU at a time. */
 static void await_flips(void)
 {
 	uint64_t end = now_ms() + 100;
@@ -80,13 +81,16 @@ static void *relay(void *unused)
 			mark = n <= PAGE ? memmem(buf, n, MARK, strlen(MARK)) : NULL;
 			if (mark)
 				splice_to(wire[!i], buf, n, mark - buf);
-			/* In case the spliced datagram was rejected. */
+			/*
+			 * Also send a plain copy, in case the spliced datagram
+			 * was rejected.
+			 */
 			send(wire[!i], buf, n, 0);
 		}
 	return NULL;
 }
 
-/* Makes node @i in a new namespace. Its only peer is the relay. */
+/* Create node @i in a new namespace, with the relay as its only peer. */
 static bool node_up(int i)
 {
 	struct sockaddr_in addr = { .sin_family = AF_INET,
@@ -146,7 +150,7 @@ TEST_F(relayed, delivered_payload_does_not_change)
 	EXPECT_EQ(0, memcmp(sent, got, sizeof(sent)));
 }
 
-/* Toggles the field in front of the group's name in a join request: an array's length. */
+/* Toggle the array length that precedes the group name in a join request. */
 static void *flip(void *unused)
 {
 	unsigned char *byte;
@@ -161,8 +165,8 @@ static void *flip(void *unused)
 	return NULL;
 }
 
-/* A kernel that reads the length twice overwrites its stack, and panics. */
-TEST_F(relayed, header_that_changes_is_harmless)
+/* A kernel that fetches the length twice overruns its stack and panics. */
+TEST_F(relayed, header_is_not_fetched_twice)
 {
 	pthread_t thread;
 	int i, fd;

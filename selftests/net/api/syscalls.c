@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Calls and options that programs know from other sockets: several messages in
- * one call, io_uring, time stamps; and what cannot be had.
+ * System calls and options beyond send() and recv(): query errors, GROUP_FLUSH,
+ * sendmmsg() and recvmmsg(), io_uring, timestamps, and unsupported features.
  */
 #define _GNU_SOURCE
 #include <time.h>
@@ -36,12 +36,13 @@ static uint32_t state_of(int fd)
 	return st.state;
 }
 
-/* ---- questions, and waiting for stability ---- */
+/* ---- queries and GROUP_FLUSH ---- */
 
-static int talk(int fd, int kind, int type, const void *data, size_t len)
+static int send_rpc(int fd, int kind, int type, const void *data, size_t len)
 {
 	char ctl[CMSG_SPACE(sizeof(struct group_query))] = { 0 };
-	struct sockaddr_group to = { .sgr_family = AF_GROUP, .sgr_name = "talk",
+	struct sockaddr_group to = { .sgr_family = AF_GROUP,
+				     .sgr_name = "rpc",
 				     .sgr_kind = kind };
 	struct iovec iov = { "?", 1 };
 	struct msghdr msg = { .msg_name = &to, .msg_namelen = sizeof(to),
@@ -57,45 +58,46 @@ static int talk(int fd, int kind, int type, const void *data, size_t len)
 	return sendmsg(fd, &msg, 0) < 0 ? -errno : 0;
 }
 
-static int ask(int fd, int kind, __u32 number, __u32 timeout, __u32 pad)
+static int query(int fd, int kind, __u32 id, __u32 timeout, __u32 pad)
 {
-	struct group_query in = { number, 0, timeout, pad };
+	struct group_query in = { id, 0, timeout, pad };
 
-	return talk(fd, kind, GROUP_CMSG_QUERY, &in, sizeof(in));
+	return send_rpc(fd, kind, GROUP_CMSG_QUERY, &in, sizeof(in));
 }
 
-TEST(questions_that_cannot_be_asked)
+TEST(invalid_queries_are_rejected)
 {
-	struct group_reply ans = { .id = 1 };
-	int i, fd = join("talk");
+	struct group_reply reply = { .id = 1 };
+	int i, fd = join("rpc");
 
-	EXPECT_EQ(-EINVAL, ask(fd, 0, 0, 0, 0));
-	EXPECT_EQ(-EINVAL, ask(fd, 0, 1, 0, 1));
-	EXPECT_EQ(-EINVAL, ask(fd, 0, 1, 1U << 31, 0));
-	EXPECT_EQ(-EINVAL, talk(fd, 0, GROUP_CMSG_QUERY, &i, sizeof(i)));
-	EXPECT_EQ(-EINVAL, talk(fd, 0, GROUP_CMSG_REPLY, &ans, sizeof(ans)));
-	/* It is alone. */
-	EXPECT_EQ(-EHOSTUNREACH, ask(fd, GROUP_ADDR_ANY, 1, 0, 0));
+	EXPECT_EQ(-EINVAL, query(fd, 0, 0, 0, 0));
+	EXPECT_EQ(-EINVAL, query(fd, 0, 1, 0, 1));
+	EXPECT_EQ(-EINVAL, query(fd, 0, 1, 1U << 31, 0));
+	EXPECT_EQ(-EINVAL, send_rpc(fd, 0, GROUP_CMSG_QUERY, &i, sizeof(i)));
+	EXPECT_EQ(-EINVAL,
+		  send_rpc(fd, 0, GROUP_CMSG_REPLY, &reply, sizeof(reply)));
+	/* There is no other member. */
+	EXPECT_EQ(-EHOSTUNREACH, query(fd, GROUP_ADDR_ANY, 1, 0, 0));
 	for (i = 1; i <= GROUP_QUERIES_MAX; i++)
-		ASSERT_EQ(0, ask(fd, 0, i, 0, 0));
-	EXPECT_EQ(-EALREADY, ask(fd, 0, 1, 0, 0));
-	EXPECT_EQ(-ENOBUFS, ask(fd, 0, i, 0, 0));
+		ASSERT_EQ(0, query(fd, 0, i, 0, 0));
+	EXPECT_EQ(-EALREADY, query(fd, 0, 1, 0, 0));
+	EXPECT_EQ(-ENOBUFS, query(fd, 0, i, 0, 0));
 	close(fd);
 }
 
 /*
- * The core looks for an error of the socket before recvmmsg() reads. That error comes
- * after the reason why there is no answer.
+ * recvmmsg() checks sk_err before it reads. The client's ECONNRESET must not
+ * overtake the negative reply.
  */
-TEST(reasons_are_read_before_the_end)
+TEST(negative_reply_precedes_econnreset)
 {
-	struct sockaddr_group a = addr_of("talk");
+	struct sockaddr_group a = addr_of("rpc");
 	struct iovec iov = { &a, sizeof(a) };
 	struct mmsghdr m = { .msg_hdr = { .msg_iov = &iov, .msg_iovlen = 1 } };
-	int member = join("talk"), fd = group_socket();
+	int member = join("rpc"), fd = group_socket();
 
 	ASSERT_EQ(0, connect(fd, (struct sockaddr *)&a, sizeof(a)));
-	ASSERT_EQ(0, ask(fd, 0, 1, 0, 0));
+	ASSERT_EQ(0, query(fd, 0, 1, 0, 0));
 	ASSERT_EQ(1, recv(member, &a, sizeof(a), 0));
 	close(member);
 	while (state_of(fd) != GROUP_ST_LEFT)
@@ -114,7 +116,7 @@ static int flush(int fd, int ms)
 		       -errno : 0;
 }
 
-TEST(flush_waits_for_what_was_sent)
+TEST(flush_waits_for_stability)
 {
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
 
@@ -127,10 +129,10 @@ TEST(flush_waits_for_what_was_sent)
 	close(fd);
 }
 
-/* ---- slow readers ---- */
+/* ---- slow consumers ---- */
 
-/* More than fits into its queue: the sender would wait for ever. */
-TEST(slow_reader_is_evicted)
+/* Send more than the slow consumer can queue; without eviction the sender would hang. */
+TEST(slow_consumer_is_evicted)
 {
 	struct group_props p = { .msg_max = 10000, .slow_ms = 300 };
 	int i, slow, off = 0, fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
@@ -150,7 +152,7 @@ TEST(slow_reader_is_evicted)
 	close(fd);
 }
 
-/* ---- several messages ---- */
+/* ---- sendmmsg() and recvmmsg() ---- */
 
 TEST(several_messages_in_one_call)
 {
@@ -194,8 +196,11 @@ static int small_member(void)
 	return fd;
 }
 
-/* The kernel looks at the socket's error before it reads the first one. */
-TEST(what_is_left_is_read_before_the_error)
+/*
+ * recvmmsg() checks sk_err before it reads, so sk_err must stay 0 until the
+ * queue is empty.
+ */
+TEST(queue_is_read_before_the_error)
 {
 	static char buf[65536];
 	struct iovec iov = { buf, sizeof(buf) };
@@ -239,8 +244,8 @@ static bool ring_new(struct ring *r)
 	return r->map != MAP_FAILED && (void *)r->sqe != MAP_FAILED;
 }
 
-static void ring_start(struct ring *r, int op, int fd, void *buf,
-		       unsigned int n)
+static void ring_submit(struct ring *r, int op, int fd, void *buf,
+			unsigned int n)
 {
 	unsigned int *tail = (void *)(r->map + r->p.sq_off.tail);
 	unsigned int i = *tail % r->p.sq_entries;
@@ -254,8 +259,8 @@ static void ring_start(struct ring *r, int op, int fd, void *buf,
 	syscall(SYS_io_uring_enter, r->fd, 1, 0, 0, NULL, 0);
 }
 
-/* The result of the next operation that is done; it has to be @op. */
-static int ring_end(struct ring *r, int op)
+/* Return the result of the next completion, which must belong to @op. */
+static int ring_wait(struct ring *r, int op)
 {
 	struct io_uring_cqe *cqe = (void *)(r->map + r->p.cq_off.cqes);
 	unsigned int *head = (void *)(r->map + r->p.cq_off.head);
@@ -274,39 +279,39 @@ TEST(io_uring_waits_and_reads_one_record)
 	struct ring r;
 
 	ASSERT_TRUE(ring_new(&r));
-	ring_start(&r, IORING_OP_RECV, fd, buf, sizeof(buf));
+	ring_submit(&r, IORING_OP_RECV, fd, buf, sizeof(buf));
 	EXPECT_EQ(0, polled(r.fd, POLLIN));
 	ASSERT_EQ(3, send(fd, "one", 3, 0));
-	EXPECT_EQ(3, ring_end(&r, IORING_OP_RECV));
+	EXPECT_EQ(3, ring_wait(&r, IORING_OP_RECV));
 	EXPECT_STREQ("one", buf);
-	ring_start(&r, IORING_OP_SEND, fd, "two", 3);
-	EXPECT_EQ(3, ring_end(&r, IORING_OP_SEND));
-	ring_start(&r, IORING_OP_RECV, fd, buf, sizeof(buf));
-	EXPECT_EQ(3, ring_end(&r, IORING_OP_RECV));
+	ring_submit(&r, IORING_OP_SEND, fd, "two", 3);
+	EXPECT_EQ(3, ring_wait(&r, IORING_OP_SEND));
+	ring_submit(&r, IORING_OP_RECV, fd, buf, sizeof(buf));
+	EXPECT_EQ(3, ring_wait(&r, IORING_OP_RECV));
 	EXPECT_STREQ("two", buf);
 	close(r.fd);
 	close(fd);
 }
 
-TEST(io_uring_sends_when_there_is_room)
+TEST(io_uring_send_waits_for_credit)
 {
-	int fd = join("room"), slow = join("room");
+	int fd = join("credit"), slow = join("credit");
 	static char buf[1000];
 	struct ring r;
 
 	ASSERT_TRUE(ring_new(&r));
 	ASSERT_EQ(0, set_int(fd, GROUP_LOOPBACK, 0));
 	ASSERT_LT(0, fill(fd, sizeof(buf)));
-	ring_start(&r, IORING_OP_SEND, fd, buf, sizeof(buf));
+	ring_submit(&r, IORING_OP_SEND, fd, buf, sizeof(buf));
 	EXPECT_EQ(0, polled(r.fd, POLLIN));
 	ASSERT_LT(0, drain(slow));
-	EXPECT_EQ((int)sizeof(buf), ring_end(&r, IORING_OP_SEND));
+	EXPECT_EQ((int)sizeof(buf), ring_wait(&r, IORING_OP_SEND));
 	close(r.fd);
 	close(slow);
 	close(fd);
 }
 
-/* ---- time stamps ---- */
+/* ---- timestamps ---- */
 
 static int64_t real_ns(void)
 {
@@ -316,7 +321,7 @@ static int64_t real_ns(void)
 	return t.tv_sec * 1000000000LL + t.tv_nsec;
 }
 
-/* Reads a message; its stamp in ns, -1 if it has none of this type. */
+/* Read a message and return its timestamp in ns, or -1 if it has none of @type. */
 static int64_t stamp_of(int fd, int type)
 {
 	char control[CMSG_SPACE(sizeof(struct scm_timestamping))], c;
@@ -339,25 +344,25 @@ static int64_t stamp_of(int fd, int type)
 	return t.tv_sec * 1000000000LL + t.tv_nsec;
 }
 
-/* The stamp is the time of delivery: after sending, and before reading. */
+/* Check that the timestamp is the delivery time: after the send and before the read. */
 static bool stamps(int fd, int opt, int val)
 {
-	int64_t sent, there, stamp;
+	int64_t sent, readable, stamp;
 
 	if (set_sol(fd, opt, val))
 		return false;
 	sent = real_ns();
 	if (send(fd, "x", 1, 0) != 1 || !(wait_for(fd, POLLIN) & POLLIN))
 		return false;
-	there = real_ns();
+	readable = real_ns();
 	stamp = stamp_of(fd, opt);
 	if (set_sol(fd, opt, 0))
 		return false;
-	/* One of the forms counts microseconds. */
-	return stamp > sent - 1000 && stamp <= there + 1;
+	/* SO_TIMESTAMP has only microsecond resolution. */
+	return stamp > sent - 1000 && stamp <= readable + 1;
 }
 
-TEST(messages_have_the_time_of_their_delivery)
+TEST(timestamp_is_the_delivery_time)
 {
 	int soft = SOF_TIMESTAMPING_RX_SOFTWARE | SOF_TIMESTAMPING_SOFTWARE;
 	int fd = join("stamps");
@@ -369,14 +374,14 @@ TEST(messages_have_the_time_of_their_delivery)
 	ASSERT_EQ(1, send(fd, "x", 1, 0));
 	EXPECT_EQ(-1, stamp_of(fd, SO_TIMESTAMPING));
 	uname(&u);
-	/* Linux 6.1 does not ask the family. */
+	/* Linux 6.1 does not pass this option to the address family. */
 	if (strverscmp(u.release, "6.12") >= 0)
 		EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_TIMESTAMPING,
 					       SOF_TIMESTAMPING_TX_SOFTWARE));
 	close(fd);
 }
 
-/* ---- refused ---- */
+/* ---- unsupported features ---- */
 
 TEST(descriptors_cannot_be_sent)
 {
@@ -397,7 +402,7 @@ TEST(descriptors_cannot_be_sent)
 	close(fd);
 }
 
-TEST(there_is_no_offset_for_peeking)
+TEST(peek_offset_is_unsupported)
 {
 	int fd = join("peek"), val;
 

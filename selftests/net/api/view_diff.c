@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A program that follows joins and leaves by events has the right list of
- * members, also after its node was cut off. A program that reads no events sees
- * by a flag where messages may be missing. The node is cut off by giving it a
- * bearer, with which it looks for other nodes. When that is removed it comes
- * back, as a new incarnation.
+ * View differences and gap detection. A program that applies the joins and
+ * leaves of view events has the correct member list, even after its node
+ * rejoins. A program without events detects the gap by GROUP_MSG_GAP. To force
+ * a rejoin, the tests add a bearer, which makes the node search for peers, and
+ * then remove the bearer, which brings the node back with a new incarnation.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -17,32 +17,29 @@
 #include "sockets.h"
 #include "harness.h"
 
-/* A reader: its list of members, and what it was told last. */
+/* A member's reconstructed member list, last event and event counts. */
 struct reader {
 	int fd;
 	struct follow list;
 	struct group_event ev;
-	unsigned int resumed;	/* times, as a new member */
+	unsigned int resumed; /* GROUP_RESUMED_REJOINED events */
 	unsigned int views;
-	unsigned int merged;	/* joined, but were there before */
-	unsigned int down;	/* left since their node, or its own, was cut off */
-	const char *wrong;
+	unsigned int merged; /* joins with GROUP_REASON_MERGED */
+	unsigned int down; /* leaves with GROUP_REASON_NODE_DOWN */
+	const char *error;
 };
 
 static struct gsock_ctx *ctx;
 
-/*
- * Uses a namespace of its own, without a bearer: the node of other tests is not
- * disturbed.
- */
-static int alone(void)
+/* Enter a new network namespace, so that the node of other tests is not disturbed. */
+static int new_node(void)
 {
 	if (unshare(CLONE_NEWNET) || system("ip link set lo up"))
 		return -1;
 	return gsock_ctx_new(&ctx);
 }
 
-static int away_and_back(void)
+static int force_rejoin(void)
 {
 	struct in_addr lo = { htonl(INADDR_LOOPBACK) };
 	int err = gsock_bearer_add(ctx, AF_INET, &lo, 7018);
@@ -50,7 +47,7 @@ static int away_and_back(void)
 	return err ? err : gsock_bearer_del(ctx, AF_INET, &lo, 7018);
 }
 
-static void take_view(struct reader *r, const struct group_member *m)
+static void apply_view(struct reader *r, const struct group_member *m)
 {
 	unsigned int i;
 
@@ -61,14 +58,14 @@ static void take_view(struct reader *r, const struct group_member *m)
 		r->merged += m[i].change == GROUP_JOINED &&
 			     m[i].reason == GROUP_REASON_MERGED;
 	r->views++;
-	if (!r->wrong)
-		r->wrong = follow_view(&r->list, m, r->ev.members,
+	if (!r->error)
+		r->error = follow_view(&r->list, m, r->ev.members,
 				       m + r->ev.members, r->ev.left);
 }
 
 /*
- * Reads events up to a view of @n members, after the member was resumed
- * @resumed times. Returns what is wrong, or an empty text.
+ * Read events up to a view of @n members that follows at least @resumed
+ * rejoins. Return an error message, or "" on success.
  */
 static const char *read_up_to(struct reader *r, unsigned int n,
 			      unsigned int resumed)
@@ -80,33 +77,33 @@ static const char *read_up_to(struct reader *r, unsigned int n,
 	do {
 		if (!wait_for(r->fd, POLLIN) ||
 		    ioctl(r->fd, SIOCINQ, &next_len))
-			return "no event has come";
+			return "timed out waiting for an event";
 		len = next(r->fd, buf, sizeof(buf), &flags);
 		if (len < (ssize_t)sizeof(r->ev) ||
 		    !(flags & MSG_NOTIFICATION))
-			return "a record is no event";
+			return "a record is not an event";
 		memcpy(&r->ev, buf, sizeof(r->ev));
 		if (len != next_len || len != r->ev.len)
-			return "an event has another length than announced";
+			return "event length differs from SIOCINQ or from its "
+			       "header";
 		if (r->ev.type == GROUP_EV_RESUMED &&
 		    r->ev.resumed != GROUP_RESUMED_REJOINED)
-			return "resumed as if the member had stayed";
+			return "resumed without GROUP_RESUMED_REJOINED";
 		r->resumed += r->ev.type == GROUP_EV_RESUMED;
 		if (r->ev.type == GROUP_EV_VIEW)
-			take_view(r, (void *)(buf + sizeof(r->ev)));
-	} while (!r->wrong &&
-		 (r->ev.type != GROUP_EV_VIEW || r->ev.members != n ||
-		  r->resumed < resumed));
-	return r->wrong ? r->wrong : "";
+			apply_view(r, (void *)(buf + sizeof(r->ev)));
+	} while (!r->error && (r->ev.type != GROUP_EV_VIEW ||
+			       r->ev.members != n || r->resumed < resumed));
+	return r->error ? r->error : "";
 }
 
-TEST(events_lead_to_the_list_of_members)
+TEST(view_events_reconstruct_the_member_list)
 {
 	struct reader a = { 0 }, b = { 0 }, c = { 0 };
 	unsigned int i;
 	int d;
 
-	ASSERT_EQ(0, alone());
+	ASSERT_EQ(0, new_node());
 	a.fd = join_events("follow");
 	b.fd = join_events("follow");
 	c.fd = join_events("follow");
@@ -116,12 +113,12 @@ TEST(events_lead_to_the_list_of_members)
 	ASSERT_STREQ("", read_up_to(&b, 4, 0));
 	ASSERT_STREQ("", read_up_to(&c, 4, 0));
 	/*
-	 * a reads each event, b reads all of them later, c asks for no events
-	 * meanwhile.
+	 * Member a reads each event promptly, b reads all events later, and c
+	 * unsubscribes for the duration.
 	 */
 	ASSERT_EQ(0, set_int(c.fd, GROUP_EVENTS, 0));
 	for (i = 1; i <= 5; i++) {
-		ASSERT_EQ(0, away_and_back());
+		ASSERT_EQ(0, force_rejoin());
 		ASSERT_STREQ("", read_up_to(&a, 4, i));
 		/* All four members have left with their old addresses. */
 		EXPECT_EQ(4 * i, a.down);
@@ -134,10 +131,7 @@ TEST(events_lead_to_the_list_of_members)
 	close(d);
 	ASSERT_STREQ("", read_up_to(&c, 3, 0));
 	EXPECT_EQ(4, c.down);
-	/*
-	 * This time c was not cut off while it asked for no events: it missed
-	 * only views.
-	 */
+	/* This time c misses only views while it is unsubscribed; there is no rejoin. */
 	ASSERT_EQ(0, set_int(c.fd, GROUP_EVENTS, 0));
 	d = join("follow");
 	close(b.fd);
@@ -154,7 +148,10 @@ TEST(events_lead_to_the_list_of_members)
 	close(d);
 }
 
-/* Returns the flags of the next message, or -1 if its text is not @text. */
+/*
+ * Return the group_msg_info flags of the next message, or -1 if its payload is
+ * not @text.
+ */
 static int flags_of(int fd, const char *text, int peek)
 {
 	union {
@@ -174,13 +171,13 @@ static int flags_of(int fd, const char *text, int peek)
 	return info.flags;
 }
 
-static int say(int fd, const char *text)
+static int send_text(int fd, const char *text)
 {
 	set_timeo(fd, SO_SNDTIMEO, DEADLINE_MS);
 	return send(fd, text, strlen(text), 0) < 0 ? -errno : 0;
 }
 
-static int say_to(int fd, int to, const char *text)
+static int send_text_to(int fd, int to, const char *text)
 {
 	struct sockaddr_group a;
 	socklen_t len = sizeof(a);
@@ -196,38 +193,35 @@ TEST(first_message_after_a_gap_has_a_flag)
 {
 	int a, b;
 
-	ASSERT_EQ(0, alone());
+	ASSERT_EQ(0, new_node());
 	a = join("gap");
 	b = join("gap");
 	ASSERT_LE(0, b);
 	ASSERT_EQ(0, set_int(b, GROUP_INFO, 1));
-	ASSERT_EQ(0, say(a, "1"));
+	ASSERT_EQ(0, send_text(a, "1"));
 	EXPECT_EQ(0, flags_of(b, "1", 0));
-	/*
-	 * Messages from before have no flag. Of those after the gap only the
-	 * first has it.
-	 */
-	ASSERT_EQ(0, say(a, "2"));
-	ASSERT_EQ(0, away_and_back());
-	ASSERT_EQ(0, say(b, "3"));
-	ASSERT_EQ(0, say(b, "4"));
+	/* Only the first message after the gap has the flag. */
+	ASSERT_EQ(0, send_text(a, "2"));
+	ASSERT_EQ(0, force_rejoin());
+	ASSERT_EQ(0, send_text(b, "3"));
+	ASSERT_EQ(0, send_text(b, "4"));
 	EXPECT_EQ(0, flags_of(b, "2", 0));
 	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "3", MSG_PEEK));
 	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "3", 0));
 	EXPECT_EQ(0, flags_of(b, "4", 0));
-	/* Two gaps without a message between them are one. */
-	ASSERT_EQ(0, away_and_back());
-	ASSERT_EQ(0, away_and_back());
-	ASSERT_EQ(0, say(b, "5"));
+	/* Two gaps with no message between them are reported as one. */
+	ASSERT_EQ(0, force_rejoin());
+	ASSERT_EQ(0, force_rejoin());
+	ASSERT_EQ(0, send_text(b, "5"));
 	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "5", 0));
-	/* Messages to this member alone have the flag in the same places. */
-	ASSERT_EQ(0, say_to(b, b, "6"));
-	ASSERT_EQ(0, away_and_back());
-	ASSERT_EQ(0, say(b, "7"));
-	ASSERT_EQ(0, away_and_back());
+	/* Unicasts carry the flag at the same positions. */
+	ASSERT_EQ(0, send_text_to(b, b, "6"));
+	ASSERT_EQ(0, force_rejoin());
+	ASSERT_EQ(0, send_text(b, "7"));
+	ASSERT_EQ(0, force_rejoin());
 	ASSERT_TRUE(wait_for(b, POLLOUT) & POLLOUT);
-	ASSERT_EQ(0, say_to(b, b, "8"));
-	ASSERT_EQ(0, say(b, "9"));
+	ASSERT_EQ(0, send_text_to(b, b, "8"));
+	ASSERT_EQ(0, send_text(b, "9"));
 	EXPECT_EQ(0, flags_of(b, "6", 0));
 	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "7", 0));
 	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "8", 0));

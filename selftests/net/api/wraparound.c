@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Ports and query numbers at their wrap: see kmod/docs/identifiers.rst. Each test
- * has a network namespace of its own, so that others see the usual ports.
+ * Wraparound of port numbers and query ids; see kmod/docs/identifiers.rst. Each
+ * test has its own network namespace, so that other tests see ordinary port
+ * numbers.
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -9,7 +10,7 @@
 #include "harness.h"
 #include "sockets.h"
 
-/* The next identifier that the module allocates follows @id. */
+/* Make the module allocate the identifier after @id next. */
 static int continue_from(uint32_t id)
 {
 	char text[16];
@@ -50,23 +51,23 @@ TEST(ports_wrap_and_skip_those_in_use)
 	}
 }
 
-/* The control message of a query or an answer. Both begin with their number. */
+/* The control message of a query or a reply. Both begin with the id. */
 struct control {
 	struct cmsghdr head;
 	struct group_reply body;
 };
 
-static int send_as(int fd, struct sockaddr_group *to, int type, uint32_t number)
+static int send_as(int fd, struct sockaddr_group *to, int type, uint32_t id)
 {
 	struct control c = { { CMSG_LEN(sizeof(c.body)), SOL_GROUP, type },
-			     { .id = number } };
+			     { .id = id } };
 	struct msghdr msg = { .msg_name = to, .msg_namelen = to ? sizeof(*to) : 0,
 			      .msg_control = &c, .msg_controllen = sizeof(c) };
 
 	return sendmsg(fd, &msg, 0) ? -errno : 0;
 }
 
-/* The number of the next message, or 0 if no message of this @type comes. */
+/* Return the id in the next message, or 0 if no message of @type arrives. */
 static uint32_t read_as(int fd, int type)
 {
 	struct control c = {};
@@ -78,30 +79,30 @@ static uint32_t read_as(int fd, int type)
 }
 
 FIXTURE(query) {
-	int asker, member;
+	int requester, member;
 	struct sockaddr_group addr;
 };
 
 FIXTURE_SETUP(query)
 {
 	ASSERT_EQ(0, unshare(CLONE_NEWNET));
-	self->asker = join("wrap");
+	self->requester = join("wrap");
 	self->member = join("wrap");
-	self->addr = name_of(self->asker);
-	ASSERT_EQ(0, set_int(self->asker, GROUP_LOOPBACK, 0));
+	self->addr = name_of(self->requester);
+	ASSERT_EQ(0, set_int(self->requester, GROUP_LOOPBACK, 0));
 }
 
 FIXTURE_TEARDOWN(query)
 {
 }
 
-TEST_F(query, numbers_wrap_and_skip_those_in_use)
+TEST_F(query, ids_wrap_and_skip_those_in_use)
 {
 	static const uint32_t wire[] = { 1, UINT32_MAX, 2, 3 };
 	int i;
 
 	for (i = 0; i < ARRAY_SIZE(wire); i++) {
-		ASSERT_EQ(0, send_as(self->asker, NULL, GROUP_CMSG_QUERY,
+		ASSERT_EQ(0, send_as(self->requester, NULL, GROUP_CMSG_QUERY,
 				     100 + i));
 		ASSERT_EQ(wire[i], read_as(self->member, GROUP_CMSG_QUERY));
 		if (!i)
@@ -110,29 +111,30 @@ TEST_F(query, numbers_wrap_and_skip_those_in_use)
 	while (i--) {
 		ASSERT_EQ(0, send_as(self->member, &self->addr,
 				     GROUP_CMSG_REPLY, wire[i]));
-		EXPECT_EQ(100 + i, read_as(self->asker, GROUP_CMSG_REPLY));
+		EXPECT_EQ(100 + i, read_as(self->requester, GROUP_CMSG_REPLY));
 	}
 }
 
-static void *ask_second(void *fd)
+static void *send_second_query(void *fd)
 {
 	return (void *)(long)send_as(*(int *)fd, NULL, GROUP_CMSG_QUERY, 102);
 }
 
-/* The next view looks at a query whose sender has ended, and its stack with it. */
+/* A view change visits a query whose sending thread has exited and freed its stack. */
 TEST_F(query, outlives_its_thread_after_a_wrap)
 {
 	pthread_t thread;
 	void *err;
 
-	ASSERT_EQ(0, send_as(self->asker, NULL, GROUP_CMSG_QUERY, 101));
+	ASSERT_EQ(0, send_as(self->requester, NULL, GROUP_CMSG_QUERY, 101));
 	ASSERT_EQ(0, continue_from(UINT32_MAX));
-	ASSERT_EQ(0, pthread_create(&thread, NULL, ask_second, &self->asker));
+	ASSERT_EQ(0, pthread_create(&thread, NULL, send_second_query,
+				    &self->requester));
 	ASSERT_EQ(0, pthread_join(thread, &err));
 	ASSERT_EQ(NULL, err);
 	close(self->member);
-	EXPECT_EQ(101, read_as(self->asker, GROUP_CMSG_REPLY));
-	EXPECT_EQ(102, read_as(self->asker, GROUP_CMSG_REPLY));
+	EXPECT_EQ(101, read_as(self->requester, GROUP_CMSG_REPLY));
+	EXPECT_EQ(102, read_as(self->requester, GROUP_CMSG_REPLY));
 }
 
 TEST_HARNESS_MAIN

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The descriptor of a state transfer, its limits, and slow readers that take the state
- * again. One process is all members. Each test runs with donor and taker on one node,
- * and on two. test_xfer_ipv6.sh makes the nodes n1 to n3.
+ * State transfer: the transfer descriptor, donor selection, buffering, and
+ * resynchronization of slow consumers. One process owns all members. The "xfer"
+ * tests run with donor and recipient on one node and on two nodes.
+ * test_xfer_ipv6.sh creates the nodes n1 to n3.
  */
 #define _GNU_SOURCE
 #include <stdio.h>
@@ -29,14 +30,14 @@ static int shell(const char *command)
 	return setns(home, CLONE_NEWNET) || system(command);
 }
 
-/* The number behind the word @key in a file, or -1. */
-static long figure(const char *path, const char *key)
+/* Return the number after @key in a file (the first number if @key is empty), or -1. */
+static long read_stat(const char *path, const char *key)
 {
 	FILE *f = fopen(path, "r");
-	char word[64];
+	char token[64];
 	long n = -1;
 
-	while (f && *key && fscanf(f, "%63s", word) == 1 && strcmp(word, key))
+	while (f && *key && fscanf(f, "%63s", token) == 1 && strcmp(token, key))
 		;
 	if (f && fscanf(f, "%ld", &n) != 1)
 		n = -1;
@@ -45,8 +46,8 @@ static long figure(const char *path, const char *key)
 	return n;
 }
 
-/* A member with @props and @state. Its calls do not wait. */
-static int sharer(int node)
+/* Join on @node with @props and @state, and return a nonblocking socket. */
+static int xfer_member(int node)
 {
 	int fd;
 
@@ -59,7 +60,7 @@ static int sharer(int node)
 	return fd;
 }
 
-/* A member without a state that reads nothing. */
+/* Join on @node without state transfer and with loopback off. */
 static int sender(int node)
 {
 	int fd;
@@ -70,8 +71,8 @@ static int sender(int node)
 	return fd;
 }
 
-/* Reads up to the next event about the state: GROUP_STATE_*, or a negative errno. */
-static int told(int fd)
+/* Read up to the next GROUP_EV_STATE. Return its GROUP_STATE_* kind, or -errno. */
+static int next_state(int fd)
 {
 	int flags, n;
 
@@ -82,31 +83,35 @@ static int told(int fd)
 	return n < 0 ? n : (int)event.state;
 }
 
-/* Donor and taker read their events, and accept. Returns whether both have an end. */
-static bool meet(int donor, int taker, int *to, int *from)
+/*
+ * Read both state events and accept the transfer on both sides. Return true on
+ * success.
+ */
+static bool accept_both(int donor, int recipient, int *to, int *from)
 {
-	struct pollfd p[2] = { { donor, POLLPRI, 0 }, { taker, POLLPRI, 0 } };
-	int *end[2] = { to, from }, i;
+	struct pollfd p[2] = { { donor, POLLPRI, 0 },
+			       { recipient, POLLPRI, 0 } };
+	int *conn[2] = { to, from }, i;
 
-	if (told(donor) != GROUP_STATE_DONOR ||
-	    told(taker) != GROUP_STATE_RECIPIENT)
+	if (next_state(donor) != GROUP_STATE_DONOR ||
+	    next_state(recipient) != GROUP_STATE_RECIPIENT)
 		return false;
 	while ((p[0].fd >= 0 || p[1].fd >= 0) && poll(p, 2, DEADLINE_MS) > 0) {
 		i = !p[0].revents;
-		*end[i] = accept(p[i].fd, NULL, NULL);
-		if (*end[i] < 0 && errno != EAGAIN)
+		*conn[i] = accept(p[i].fd, NULL, NULL);
+		if (*conn[i] < 0 && errno != EAGAIN)
 			return false;
-		if (*end[i] < 0)
+		if (*conn[i] < 0)
 			continue;
 		p[i].fd = -1;
-		set_timeo(*end[i], i ? SO_RCVTIMEO : SO_SNDTIMEO,
+		set_timeo(*conn[i], i ? SO_RCVTIMEO : SO_SNDTIMEO,
 			  2 * DEADLINE_MS);
 	}
 	return p[0].fd < 0 && p[1].fd < 0;
 }
 
-/* Reads a state: its bytes, or a negative errno. */
-static long slurp(int from)
+/* Read a snapshot up to end of file. Return its size, or -errno. */
+static long read_snapshot(int from)
 {
 	long sum = 0, n;
 
@@ -118,27 +123,27 @@ static long slurp(int from)
 static bool finish(int to, int from)
 {
 	return write(to, "state", 5) == 5 && !shutdown(to, SHUT_WR) &&
-	       slurp(from) == 5;
+	       read_snapshot(from) == 5;
 }
 
-static bool transfer(int donor, int taker)
+static bool transfer(int donor, int recipient)
 {
 	int to, from;
 
-	return meet(donor, taker, &to, &from) && finish(to, from) &&
+	return accept_both(donor, recipient, &to, &from) && finish(to, from) &&
 	       !close(to) && !close(from);
 }
 
 /*
- * Sends up to @most bytes, until it has had to wait for @ms; @reader reads them, unless
- * it is -1. Returns the bytes sent.
+ * Send up to @max bytes, and stop if the send is blocked for @ms. Drain @reader
+ * meanwhile, unless it is -1. Return the number of bytes sent.
  */
-static long flood(int fd, int reader, long most, int ms)
+static long flood(int fd, int reader, long max, int ms)
 {
 	struct pollfd p[2] = { { fd, POLLOUT, 0 }, { reader, POLLIN, 0 } };
 	long sum = 0;
 
-	while (sum < most && poll(p, 2, ms * time_scale()) > 0) {
+	while (sum < max && poll(p, 2, ms * time_scale()) > 0) {
 		if (p[1].revents && !drain(reader))
 			break;
 		if (send(fd, block, sizeof(block), MSG_DONTWAIT) > 0)
@@ -155,40 +160,54 @@ static struct group_status status(int fd)
 	return st;
 }
 
-/* @a on node 1 is the donor, and writes to @to. @b reads from @from. */
-FIXTURE(copy) { int a, b, to, from; };
-FIXTURE_VARIANT(copy) { int node; };
-FIXTURE_VARIANT_ADD(copy, near) { .node = 1 };
-FIXTURE_VARIANT_ADD(copy, far) { .node = 2 };
+/*
+ * @a, on node 1, is the donor and writes to @to. The recipient @b reads from
+ * @from.
+ */
+FIXTURE(xfer)
+{
+	int a, b, to, from;
+};
+FIXTURE_VARIANT(xfer)
+{
+	int node;
+};
+FIXTURE_VARIANT_ADD(xfer, same_node) { .node = 1 };
+FIXTURE_VARIANT_ADD(xfer, two_nodes) { .node = 2 };
 
 static void prepare(void)
 {
 	home = open("/proc/self/ns/net", O_RDONLY);
-	snprintf(name, sizeof(name), "copy%d", getpid());
+	snprintf(name, sizeof(name), "xfer%d", getpid());
 }
 
-FIXTURE_SETUP(copy) { prepare(); }
+FIXTURE_SETUP(xfer)
+{
+	prepare();
+}
 
-FIXTURE_TEARDOWN(copy)
+FIXTURE_TEARDOWN(xfer)
 {
 	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "30000");
 	put_file(SYSCTL "max_state_kbytes", "65536");
 }
 
-#define BEGIN() do {							\
-	self->a = sharer(1);						\
-	ASSERT_EQ(GROUP_STATE_NONE, told(self->a));			\
-	self->b = sharer(variant->node);				\
-	ASSERT_TRUE(meet(self->a, self->b, &self->to, &self->from));	\
-} while (0)
+#define BEGIN()                                                      \
+	do {                                                         \
+		self->a = xfer_member(1);                            \
+		ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));    \
+		self->b = xfer_member(variant->node);                \
+		ASSERT_TRUE(accept_both(self->a, self->b, &self->to, \
+					&self->from));               \
+	} while (0)
 
 /* ---- the descriptor ---- */
 
-TEST_F(copy, is_a_stream_that_holds_the_module)
+TEST_F(xfer, descriptor_is_a_stream_that_pins_the_module)
 {
 	socklen_t len = sizeof(int);
-	long refs = figure("/sys/module/gsock/refcnt", "");
+	long refs = read_stat("/sys/module/gsock/refcnt", "");
 	int type = 0;
 
 	BEGIN();
@@ -198,18 +217,18 @@ TEST_F(copy, is_a_stream_that_holds_the_module)
 	getsockopt(self->to, SOL_SOCKET, SO_TYPE, &type, &len);
 	EXPECT_EQ(SOCK_STREAM, type);
 	EXPECT_EQ(EOPNOTSUPP, write(self->from, "x", 1) < 0 ? errno : 0);
-	EXPECT_EQ(-EOPNOTSUPP, slurp(self->to));
-	/* The transfer goes on without its members. */
+	EXPECT_EQ(-EOPNOTSUPP, read_snapshot(self->to));
+	/* The transfer continues after both group sockets are closed. */
 	close(self->a);
 	close(self->b);
-	EXPECT_EQ(refs + 2, figure("/sys/module/gsock/refcnt", ""));
+	EXPECT_EQ(refs + 2, read_stat("/sys/module/gsock/refcnt", ""));
 	EXPECT_TRUE(finish(self->to, self->from));
 	close(self->to);
 	close(self->from);
-	EXPECT_EQ(refs, figure("/sys/module/gsock/refcnt", ""));
+	EXPECT_EQ(refs, read_stat("/sys/module/gsock/refcnt", ""));
 }
 
-TEST_F(copy, child_gives_by_sendfile_and_splice)
+TEST_F(xfer, child_donates_by_sendfile_and_splice)
 {
 	int file = memfd_create("state", 0), pipes[2], result;
 
@@ -221,13 +240,13 @@ TEST_F(copy, child_gives_by_sendfile_and_splice)
 		      splice(pipes[0], NULL, self->to, NULL, 3, 0) != 3 ||
 		      shutdown(self->to, SHUT_WR));
 	close(self->to);
-	EXPECT_EQ(MIB + 3, slurp(self->from));
+	EXPECT_EQ(MIB + 3, read_snapshot(self->from));
 	EXPECT_EQ(0, splice(self->from, NULL, pipes[1], NULL, 1, 0));
 	wait(&result);
 	EXPECT_EQ(0, result);
 }
 
-TEST_F(copy, half_a_state_never_reads_as_0)
+TEST_F(xfer, partial_snapshot_never_reads_as_eof)
 {
 	int pipes[2];
 
@@ -235,31 +254,31 @@ TEST_F(copy, half_a_state_never_reads_as_0)
 	ASSERT_EQ(0, pipe(pipes));
 	ASSERT_EQ(4, write(self->to, "half", 4));
 	close(self->to);
-	EXPECT_EQ(-ECONNRESET, slurp(self->from));
-	EXPECT_EQ(-ECONNRESET, slurp(self->from));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
 	EXPECT_EQ(-1, splice(self->from, NULL, pipes[1], NULL, 1, 0));
 	EXPECT_TRUE(transfer(self->a, self->b));
 }
 
-TEST_F(copy, taker_can_give_before_it_has_closed)
+TEST_F(xfer, recipient_can_donate_before_it_closes)
 {
 	BEGIN();
 	close(self->a);
 	ASSERT_TRUE(finish(self->to, self->from));
-	EXPECT_TRUE(transfer(self->b, sharer(1)));
+	EXPECT_TRUE(transfer(self->b, xfer_member(1)));
 }
 
-TEST_F(copy, donor_stalls)
+TEST_F(xfer, donor_stalls)
 {
 	setns(home, CLONE_NEWNET);
 	put_file(SYSCTL "max_state_idle_ms", "2000");
 	BEGIN();
-	EXPECT_EQ(-ECONNRESET, slurp(self->from));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
 	EXPECT_TRUE(transfer(self->a, self->b));
 }
 
-/* SIGPIPE would end this test. */
-TEST_F(copy, taker_stalls)
+/* A SIGPIPE would kill this test. */
+TEST_F(xfer, recipient_stalls)
 {
 	int file = memfd_create("state", 0);
 
@@ -272,58 +291,58 @@ TEST_F(copy, taker_stalls)
 	ASSERT_EQ(0, ftruncate(file, 1));
 	EXPECT_EQ(-1, sendfile(self->to, file, NULL, 1));
 	shutdown(self->to, SHUT_WR);
-	EXPECT_EQ(-ECONNRESET, slurp(self->from));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
 	EXPECT_TRUE(transfer(self->a, self->b));
 }
 
-/* ---- who gives, and when ---- */
+/* ---- donor selection and scheduling ---- */
 
-TEST_F(copy, member_that_has_kept_most_begins)
+TEST_F(xfer, most_recent_saved_state_wins)
 {
 	state.view.epoch = 5;
-	self->b = sharer(1);
+	self->b = xfer_member(1);
 	state.position = 1;
-	self->a = sharer(variant->node);
-	EXPECT_EQ(GROUP_STATE_NONE, told(self->a));
+	self->a = xfer_member(variant->node);
+	EXPECT_EQ(GROUP_STATE_NONE, next_state(self->a));
 	EXPECT_TRUE(transfer(self->a, self->b));
 }
 
-TEST_F(copy, first_message_is_in_the_first_state)
+TEST_F(xfer, first_message_is_in_the_first_state)
 {
-	self->a = sharer(1);
+	self->a = xfer_member(1);
 	ASSERT_TRUE(wait_for(self->a, POLLOUT));
 	ASSERT_EQ(5, send(sender(variant->node), "early", 5, 0));
-	EXPECT_EQ(GROUP_STATE_NONE, told(self->a));
+	EXPECT_EQ(GROUP_STATE_NONE, next_state(self->a));
 	EXPECT_EQ(5, next(self->a, block, sizeof(block), NULL));
 }
 
-TEST_F(copy, takers_wait_their_turn)
+TEST_F(xfer, max_recipients_queues_further_recipients)
 {
 	struct pollfd p = { .events = POLLIN };
 	int lazy;
 
 	props.max_recipients = 1;
-	self->a = sharer(1);
-	ASSERT_EQ(GROUP_STATE_NONE, told(self->a));
+	self->a = xfer_member(1);
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
 	state.flags = GROUP_XFER_RECEIVE;
-	lazy = sharer(variant->node);
-	ASSERT_EQ(GROUP_STATE_DONOR, told(self->a));
-	p.fd = sharer(variant->node);
+	lazy = xfer_member(variant->node);
+	ASSERT_EQ(GROUP_STATE_DONOR, next_state(self->a));
+	p.fd = xfer_member(variant->node);
 	EXPECT_EQ(0, poll(&p, 1, 1000));
-	/* The first one does not accept, so it has declined. */
+	/* The first recipient misses the accept() deadline, and so declines. */
 	ASSERT_EQ(1, poll(&p, 1, 3 * DEADLINE_MS));
 	EXPECT_EQ(ECONNABORTED, accept(self->a, NULL, NULL) < 0 ? errno : 0);
 	EXPECT_TRUE(transfer(self->a, p.fd));
-	ASSERT_EQ(GROUP_STATE_RECIPIENT, told(lazy));
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(lazy));
 	fcntl(lazy, F_SETFL, 0);
 	EXPECT_EQ(ECONNABORTED, accept(lazy, NULL, NULL) < 0 ? errno : 0);
 	fcntl(lazy, F_SETFL, O_NONBLOCK);
 	EXPECT_TRUE(transfer(self->a, lazy));
 }
 
-/* ---- messages meanwhile ---- */
+/* ---- messages during a transfer ---- */
 
-TEST_F(copy, messages_wait_within_a_bound_of_their_own)
+TEST_F(xfer, state_bytes_bounds_queued_messages)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
 	long sent;
@@ -348,7 +367,7 @@ TEST_F(copy, messages_wait_within_a_bound_of_their_own)
 	EXPECT_LT(status(self->b).limit_bytes, 2 * MIB);
 }
 
-TEST_F(copy, nobody_is_evicted_for_a_transfer_that_moves)
+TEST_F(xfer, no_eviction_while_a_transfer_progresses)
 {
 	int c, i;
 
@@ -369,7 +388,7 @@ TEST_F(copy, nobody_is_evicted_for_a_transfer_that_moves)
 	EXPECT_EQ(GROUP_ST_EVICTED, status(self->b).state);
 }
 
-TEST_F(copy, slow_reader_takes_the_state_again)
+TEST_F(xfer, slow_consumer_is_resynchronized)
 {
 	int c;
 
@@ -383,11 +402,11 @@ TEST_F(copy, slow_reader_takes_the_state_again)
 	EXPECT_EQ(0, status(self->b).queued);
 	enter(3);
 	EXPECT_EQ(0, system("gsockctl status | grep -q 'has lost the state'"));
-	/* The last member that has the state is waited for. */
+	/* Senders keep waiting for the last replica, which must not be discarded. */
 	EXPECT_GT(3 * MIB, flood(c, -1, 3 * MIB, 1500));
 	drain(self->a);
-	EXPECT_EQ(GROUP_STATE_LOST, told(self->b));
-	/* The next view makes up for the one that was dropped. */
+	EXPECT_EQ(GROUP_STATE_LOST, next_state(self->b));
+	/* The next view event includes the changes of the discarded view. */
 	ASSERT_EQ(0, next_view(self->b, &event));
 	EXPECT_EQ(3, event.members);
 	ASSERT_TRUE(transfer(self->a, self->b));
@@ -395,7 +414,7 @@ TEST_F(copy, slow_reader_takes_the_state_again)
 	EXPECT_EQ(4, next(self->b, block, sizeof(block), NULL));
 }
 
-TEST_F(copy, one_of_two_slow_readers_keeps_the_state)
+TEST_F(xfer, one_of_two_slow_consumers_keeps_the_state)
 {
 	props.slow_ms = 300;
 	props.slow_policy = GROUP_SLOW_RESYNC;
@@ -405,21 +424,24 @@ TEST_F(copy, one_of_two_slow_readers_keeps_the_state)
 	EXPECT_EQ(1, !status(self->a).queued + !status(self->b).queued);
 }
 
-/* The kernel declines for a member without the state, though the asker has no room. */
-TEST_F(copy, question_is_declined_later)
+/*
+ * The kernel's negative reply for a member without state is retried until it
+ * has credit.
+ */
+TEST_F(xfer, decline_is_retried_when_credit_returns)
 {
 	struct {
 		struct cmsghdr head;
-		struct group_query ask;
+		struct group_query query;
 	} ctl = { { sizeof(ctl), SOL_GROUP, GROUP_CMSG_QUERY }, { .id = 1 } };
 	struct msghdr msg = { .msg_control = &ctl,
 			      .msg_controllen = sizeof(ctl) };
 
 	state.flags = GROUP_XFER_RECEIVE;
-	self->a = sharer(1);
-	ASSERT_EQ(GROUP_STATE_NONE, told(self->a));
-	self->b = sharer(variant->node);
-	ASSERT_EQ(GROUP_STATE_WAIT, told(self->b));
+	self->a = xfer_member(1);
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	self->b = xfer_member(variant->node);
+	ASSERT_EQ(GROUP_STATE_WAIT, next_state(self->b));
 	set_int(self->a, GROUP_LOOPBACK, 0);
 	flood(self->b, -1, 32 * MIB, 200);
 	do {
@@ -434,15 +456,15 @@ TEST_F(copy, question_is_declined_later)
 	EXPECT_EQ(GROUP_CMSG_REPLY, ctl.head.cmsg_type);
 }
 
-/* ---- between nodes only ---- */
+/* ---- transfers between nodes only ---- */
 
 FIXTURE(tcp) { int a, b, to, from; };
 FIXTURE_VARIANT(tcp) { int node; };
-FIXTURE_VARIANT_ADD(tcp, far) { .node = 2 };
+FIXTURE_VARIANT_ADD(tcp, two_nodes) { .node = 2 };
 FIXTURE_SETUP(tcp) { prepare(); }
 FIXTURE_TEARDOWN(tcp) {}
 
-TEST_F(tcp, donor_pays_for_its_end)
+TEST_F(tcp, connection_is_charged_to_the_donor)
 {
 	long before;
 
@@ -451,20 +473,24 @@ TEST_F(tcp, donor_pays_for_its_end)
 	put_file("/tmp/cg2/cgroup.subtree_control", "+memory");
 	mkdir("/tmp/cg2/donor", 0700);
 	ASSERT_EQ(0, put_file("/tmp/cg2/donor/cgroup.procs", "0"));
-	self->a = sharer(1);
+	self->a = xfer_member(1);
 	ASSERT_EQ(0, put_file("/tmp/cg2/cgroup.procs", "0"));
-	ASSERT_EQ(GROUP_STATE_NONE, told(self->a));
-	ASSERT_TRUE(meet(self->a, sharer(2), &self->to, &self->from));
-	before = figure("/tmp/cg2/donor/memory.current", "");
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	ASSERT_TRUE(
+		accept_both(self->a, xfer_member(2), &self->to, &self->from));
+	before = read_stat("/tmp/cg2/donor/memory.current", "");
 	setsockopt(self->to, SOL_SOCKET, SO_SNDBUFFORCE, &(int){ 2 * MIB },
 		   sizeof(int));
 	fill(self->to, sizeof(block));
-	EXPECT_GT(figure("/tmp/cg2/donor/memory.current", ""), before + MIB);
+	EXPECT_GT(read_stat("/tmp/cg2/donor/memory.current", ""), before + MIB);
 	rmdir("/tmp/cg2/donor");
 }
 
-/* Connects from @node to the port of the donor's end @to, and sends @len bytes. */
-static int stranger(int node, int to, int len)
+/*
+ * Connect from @node to the TCP port of the donor's descriptor @to, and send
+ * @len bytes.
+ */
+static int connect_unauth(int node, int to, int len)
 {
 	struct sockaddr_storage port;
 	socklen_t size = sizeof(port);
@@ -476,24 +502,24 @@ static int stranger(int node, int to, int len)
 	return connect(fd, (void *)&port, size) || write(fd, block, len) != len ? -1 : fd;
 }
 
-TEST_F(tcp, strangers_get_nothing_and_hold_up_nobody)
+TEST_F(tcp, unauthenticated_connections_are_harmless)
 {
 	int i, fd = -1;
 
 	BEGIN();
 	for (i = 0; i < 100; i++) {
-		fd = stranger(3, self->to, 0);
+		fd = connect_unauth(3, self->to, 0);
 		ASSERT_LE(0, fd);
 	}
-	/* The last one begins as a taker does, and has no token. */
+	/* The last connection sends the handshake's magic, but no valid token. */
 	strcpy(block, "gsock_st");
 	ASSERT_EQ(40, write(fd, block, 40));
-	EXPECT_EQ(-ECONNRESET, slurp(fd));
-	EXPECT_TRUE(transfer(self->a, sharer(3)));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(fd));
+	EXPECT_TRUE(transfer(self->a, xfer_member(3)));
 	EXPECT_TRUE(wait_for(fd - 1, POLLIN) || wait_for(fd - 1, POLLIN));
 }
 
-TEST_F(tcp, message_to_any_avoids_a_member_that_takes_the_state)
+TEST_F(tcp, anycast_avoids_a_recipient)
 {
 	struct sockaddr_group any = { AF_GROUP, .sgr_kind = GROUP_ADDR_ANY };
 	int i, d;
@@ -506,24 +532,24 @@ TEST_F(tcp, message_to_any_avoids_a_member_that_takes_the_state)
 	}
 }
 
-TEST_F(tcp, stranger_pushes_out_only_its_own_connections)
+TEST_F(tcp, unauthenticated_limit_is_per_address)
 {
 	struct pollfd other = { .events = POLLIN };
 	int i, first;
 
 	BEGIN();
-	other.fd = stranger(2, self->to, 1);
+	other.fd = connect_unauth(2, self->to, 1);
 	ASSERT_LE(0, other.fd);
-	first = stranger(3, self->to, 1);
+	first = connect_unauth(3, self->to, 1);
 	for (i = 0; i < 8; i++)
-		ASSERT_LE(0, stranger(3, self->to, 1));
-	EXPECT_EQ(-ECONNRESET, slurp(first));
+		ASSERT_LE(0, connect_unauth(3, self->to, 1));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(first));
 	EXPECT_EQ(0, poll(&other, 1, 0));
-	EXPECT_EQ(-ECONNRESET, slurp(other.fd));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(other.fd));
 }
 
-/* With SYN cookies the listener gets a connection before its first bytes. */
-TEST_F(tcp, taker_is_served_while_strangers_fill_the_queue)
+/* With SYN cookies, the listener accepts a connection before its first bytes arrive. */
+TEST_F(tcp, recipient_is_served_with_syn_cookies)
 {
 	static const char cookies[] = "/proc/sys/net/ipv4/tcp_syncookies";
 	int c;
@@ -533,26 +559,26 @@ TEST_F(tcp, taker_is_served_while_strangers_fill_the_queue)
 	if (put_file(cookies, "2"))
 		SKIP(return, "this kernel has no SYN cookies");
 	ASSERT_EQ(0, shell("/usr/bin/tc qdisc add dev v1 root netem rate 200kbit"));
-	c = sharer(3);
-	EXPECT_TRUE(meet(self->a, c, &self->to, &self->from));
+	c = xfer_member(3);
+	EXPECT_TRUE(accept_both(self->a, c, &self->to, &self->from));
 	shell("/usr/bin/tc qdisc del dev v1 root");
 	enter(1);
 	put_file(cookies, "1");
 }
 
-/* It reads no views, and used to lose its state with each view after its return. */
-TEST_F(tcp, node_is_cut_off_and_comes_back)
+/* Regression: a rejoined member without view events lost its state at each later view. */
+TEST_F(tcp, state_is_transferred_once_after_a_rejoin)
 {
 	int c, d;
 
 	BEGIN();
 	state.flags = GROUP_XFER_RECEIVE;
-	c = sharer(3);
+	c = xfer_member(3);
 	ASSERT_TRUE(transfer(self->a, c));
 	set_int(self->a, GROUP_EVENTS, 1 << GROUP_EV_VIEW);
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v3 down"));
 	EXPECT_EQ(0, next_view(self->a, &event));
-	/* A transfer between two other nodes goes on. */
+	/* A transfer between the two other nodes is not affected. */
 	EXPECT_TRUE(finish(self->to, self->from));
 	close(self->b);
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v3 up"));
@@ -564,8 +590,8 @@ TEST_F(tcp, node_is_cut_off_and_comes_back)
 	EXPECT_EQ(2, next(c, block, 9, NULL));
 }
 
-/* Last, since it ends node 1. The donor's end is all that holds the namespace. */
-TEST_F(tcp, node_of_the_donor_goes)
+/* Must run last: it deletes node 1, whose namespace only the donor's descriptor pins. */
+TEST_F(tcp, donor_node_fails)
 {
 	BEGIN();
 	close(self->a);
@@ -574,8 +600,8 @@ TEST_F(tcp, node_of_the_donor_goes)
 	ASSERT_EQ(1, write(self->to, "x", 1));
 	ASSERT_EQ(1, read(self->from, block, 1));
 	ASSERT_EQ(0, shell("/usr/bin/ip link set v1 down"));
-	EXPECT_EQ(-ECONNRESET, slurp(self->from));
-	EXPECT_EQ(GROUP_STATE_NONE, told(self->b));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
+	EXPECT_EQ(GROUP_STATE_NONE, next_state(self->b));
 }
 
 TEST_HARNESS_MAIN
