@@ -335,11 +335,11 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_EQ(gsock_peer_add(ctx, AF_UNIX, &any, 0), -EINVAL);
 	EXPECT_EQ(gsock_peer_del(ctx, AF_INET, &lo, 9), -ENOENT);
 	EXPECT_STREQ(gsock_error_text(ctx), "no such peer");
-	/* A dump that is refused says so at its end. */
+	/* A failed dump reports its error in NLMSG_DONE. */
 	EXPECT_EQ(gsock_member_list(ctx, "nobody", &rec), -ENOENT);
 	EXPECT_EQ(rec, NULL);
 	EXPECT_STREQ(gsock_error_text(ctx), "no such group");
-	/* Linux 6.1 sends only the text then. */
+	/* Linux 6.1 omits the offending attribute there. */
 	if (gsock_error_attr(ctx))
 		EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_GROUP_NAME);
 	EXPECT_EQ(gsock_group_get(ctx, "nobody", &rec), -ENOENT);
@@ -352,7 +352,7 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_NODE_VOTES);
 	gsock_set_free(set);
 
-	/* After a success the context has no error. */
+	/* A successful request clears the error in the context. */
 	ASSERT_EQ(gsock_node_get(ctx, &rec), 0);
 	EXPECT_STREQ(gsock_error_text(ctx), "");
 	EXPECT_EQ(gsock_error_attr(ctx), 0);

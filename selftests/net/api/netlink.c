@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Requests to generic netlink with wrong, missing and unknown attributes, made
- * byte by byte. A refusal has an errno and a text, and names the attribute that
- * is wrong or missing. Nothing changes by a request that is refused.
+ * Generic netlink requests with invalid, missing and unknown attributes, built
+ * without libnl. A rejected request returns an errno and an extended ACK with a
+ * message and the offending attribute, and has no effect.
  */
 #define _GNU_SOURCE
 #include <sched.h>
@@ -20,19 +20,19 @@
 #define NLMSGERR_ATTR_MISS_TYPE 5
 #endif
 
-/* A request under construction, and what came back. */
+/* A request under construction. */
 struct req {
 	struct nlmsghdr nlh;
 	struct genlmsghdr genl;
 	char attrs[4096];
 };
 
-struct answer {
-	int err;		/* 0, or negative errno */
-	char text[256];		/* of the kernel */
-	int bad;		/* type of the attribute at fault, 0: none */
-	int missing;		/* type of the attribute that is missing */
-	int replies;		/* messages that are not the status */
+struct response {
+	int err; /* 0 or -errno */
+	char text[256]; /* extended ACK message */
+	int bad; /* type of the offending attribute, or 0 */
+	int missing; /* type of the missing attribute, or 0 */
+	int replies; /* messages other than the final status */
 };
 
 static int family;
@@ -45,7 +45,7 @@ static int nl_open(void)
 	if (fd < 0 || bind(fd, (struct sockaddr *)&a, sizeof(a)))
 		return -1;
 	setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
-	/* 6.1 and 6.12 check the header of dumps only when asked to. */
+	/* Linux 6.1 and 6.12 validate dump headers only with this option. */
 	setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &one, sizeof(one));
 	set_timeo(fd, SO_RCVTIMEO, DEADLINE_MS);
 	return fd;
@@ -77,9 +77,9 @@ static void put_u32(struct req *r, int type, uint32_t val)
 	put(r, type, &val, sizeof(val));
 }
 
-/* The attributes of an error: text, which is at fault, which is missing. */
+/* Parse NLMSG_ERROR and its extended ACK: message, offending and missing attribute. */
 static void read_error(const struct nlmsghdr *n, const struct req *r,
-		       struct answer *out)
+		       struct response *out)
 {
 	const struct nlmsgerr *e = NLMSG_DATA(n);
 	int off = NLMSG_HDRLEN + sizeof(*e);
@@ -109,8 +109,8 @@ static void read_error(const struct nlmsghdr *n, const struct req *r,
 	}
 }
 
-/* A dump ends with its status in NLMSG_DONE. */
-static void read_done(const struct nlmsghdr *n, struct answer *out)
+/* Parse NLMSG_DONE, which carries the status and extended ACK of a dump. */
+static void read_done(const struct nlmsghdr *n, struct response *out)
 {
 	const char *end = (const char *)n + n->nlmsg_len;
 	const struct nlattr *a = (void *)((char *)NLMSG_DATA(n) + 4);
@@ -133,10 +133,10 @@ static void read_done(const struct nlmsghdr *n, struct answer *out)
 	}
 }
 
-/* Sends a request through the socket @fd, and closes that. */
-static struct answer ask_by(int fd, struct req *r)
+/* Send a request on @fd, collect the response, and close @fd. */
+static struct response transact_on(int fd, struct req *r)
 {
-	struct answer out = { .err = -ETIMEDOUT };
+	struct response out = { .err = -ETIMEDOUT };
 	char buf[65536] __attribute__((aligned(8)));
 	ssize_t len;
 
@@ -162,12 +162,12 @@ end:
 	return out;
 }
 
-static struct answer ask(struct req *r)
+static struct response transact(struct req *r)
 {
-	return ask_by(nl_open(), r);
+	return transact_on(nl_open(), r);
 }
 
-/* Number of the family, or -1. */
+/* Return the generic netlink family id, or -1. */
 static int resolve(void)
 {
 	char buf[8192] __attribute__((aligned(8)));
@@ -203,25 +203,24 @@ FIXTURE_TEARDOWN(nl)
 {
 }
 
-/*
- * The request is refused with errno @e and a text; @b is the wrong attribute,
- * or 0.
- */
-#define REFUSED(r, e, b) do {						\
-	struct answer got = ask(r);					\
-	EXPECT_EQ(-(e), got.err);					\
-	EXPECT_EQ(b, got.bad);						\
-	EXPECT_NE(0, strlen(got.text));					\
-	EXPECT_EQ(0, got.replies);					\
-} while (0)
+/* Expect errno @e with a message. @b is the offending attribute, or 0. */
+#define REFUSED(r, e, b)                           \
+	do {                                       \
+		struct response got = transact(r); \
+		EXPECT_EQ(-(e), got.err);          \
+		EXPECT_EQ(b, got.bad);             \
+		EXPECT_NE(0, strlen(got.text));    \
+		EXPECT_EQ(0, got.replies);         \
+	} while (0)
 
-#define MISSING(r, m) do {						\
-	struct answer got = ask(r);					\
-	EXPECT_EQ(-EINVAL, got.err);					\
-	EXPECT_EQ(m, got.missing);					\
-	EXPECT_NE(0, strlen(got.text));					\
-	EXPECT_EQ(0, got.replies);					\
-} while (0)
+#define MISSING(r, m)                              \
+	do {                                       \
+		struct response got = transact(r); \
+		EXPECT_EQ(-EINVAL, got.err);       \
+		EXPECT_EQ(m, got.missing);         \
+		EXPECT_NE(0, strlen(got.text));    \
+		EXPECT_EQ(0, got.replies);         \
+	} while (0)
 
 TEST_F(nl, node_settings_out_of_range_are_refused)
 {
@@ -252,14 +251,12 @@ TEST_F(nl, heartbeat_too_slow_for_the_detection_is_refused)
 {
 	struct req r;
 
-	/*
-	 * Heartbeats of 500 ms are too slow for a detection time of 1,200 ms.
-	 */
+	/* A heartbeat interval of 500 ms is too long for a detection time of 1,200 ms. */
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put_u32(&r, GSOCK_A_NODE_HEARTBEAT_MS, 500);
 	REFUSED(&r, ERANGE, GSOCK_A_NODE_HEARTBEAT_MS);
 	put_u32(&r, GSOCK_A_NODE_DETECT_MS, 1500);
-	EXPECT_EQ(0, ask(&r).err);
+	EXPECT_EQ(0, transact(&r).err);
 }
 
 TEST_F(nl, wrong_cluster_names_are_refused)
@@ -277,7 +274,7 @@ TEST_F(nl, wrong_cluster_names_are_refused)
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put(&r, GSOCK_A_NODE_CLUSTER, longest, sizeof(longest));
 	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
-	/* Without its zero byte. */
+	/* The terminating NUL is missing. */
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put(&r, GSOCK_A_NODE_CLUSTER, "abc", 3);
 	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
@@ -313,7 +310,7 @@ TEST_F(nl, wrong_addresses_are_refused)
 		put(&r, GSOCK_A_ADDR, v4, 4);
 		put_u32(&r, GSOCK_A_PORT, 0);
 		REFUSED(&r, ERANGE, GSOCK_A_PORT);
-		/* Two bytes are no u32. */
+		/* The port attribute is too short. */
 		begin(&r, family, cmds[i], 0);
 		put(&r, GSOCK_A_ADDR, v4, 4);
 		put(&r, GSOCK_A_PORT, zero, 2);
@@ -321,10 +318,7 @@ TEST_F(nl, wrong_addresses_are_refused)
 	}
 }
 
-/*
- * A peer may have several addresses. All are checked before one of them is
- * added.
- */
+/* All addresses of a multihomed peer are validated before any is added. */
 TEST_F(nl, addresses_of_a_peer_are_added_together)
 {
 	static const uint8_t v4[4] = { 192, 0, 2, 1 };
@@ -333,7 +327,7 @@ TEST_F(nl, addresses_of_a_peer_are_added_together)
 		uint8_t addr[4];
 	} also = { { 8, GSOCK_A_ADDR }, { 192, 0, 2, 2 } };
 	const int nest = GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED;
-	struct answer got;
+	struct response got;
 	struct req r;
 	int i;
 
@@ -345,7 +339,7 @@ TEST_F(nl, addresses_of_a_peer_are_added_together)
 	put(&r, GSOCK_A_ADDR, v4, 4);
 	also.head.nla_type = GSOCK_A_NODE_ID;
 	put(&r, nest, &also, sizeof(also));
-	EXPECT_EQ(-EINVAL, ask(&r).err);
+	EXPECT_EQ(-EINVAL, transact(&r).err);
 	also.head.nla_type = GSOCK_A_ADDR;
 	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
 	put(&r, GSOCK_A_ADDR, v4, 4);
@@ -353,62 +347,60 @@ TEST_F(nl, addresses_of_a_peer_are_added_together)
 		also.addr[3] = i + 2;
 		put(&r, nest, &also, sizeof(also));
 	}
-	got = ask(&r);
+	got = transact(&r);
 	EXPECT_EQ(-E2BIG, got.err);
 	EXPECT_NE(0, strlen(got.text));
 	begin(&r, family, GSOCK_CMD_PEER_GET, NLM_F_DUMP);
-	EXPECT_EQ(0, ask(&r).replies);
+	EXPECT_EQ(0, transact(&r).replies);
 	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
 	put(&r, GSOCK_A_ADDR, v4, 4);
 	put(&r, nest, &also, sizeof(also));
-	EXPECT_EQ(0, ask(&r).err);
-	EXPECT_EQ(-EEXIST, ask(&r).err);
+	EXPECT_EQ(0, transact(&r).err);
+	EXPECT_EQ(-EEXIST, transact(&r).err);
 	begin(&r, family, GSOCK_CMD_PEER_GET, NLM_F_DUMP);
-	EXPECT_EQ(2, ask(&r).replies);
+	EXPECT_EQ(2, transact(&r).replies);
 }
 
 TEST_F(nl, unknown_objects_and_commands_are_refused)
 {
 	static const uint8_t v4[4] = { 127, 0, 0, 1 };
-	struct answer got;
+	struct response got;
 	struct req r;
 
 	begin(&r, family, GSOCK_CMD_BEARER_DEL, 0);
 	put(&r, GSOCK_A_ADDR, v4, 4);
-	EXPECT_EQ(-ENOENT, ask(&r).err);
-	EXPECT_NE(0, strlen(ask(&r).text));
+	EXPECT_EQ(-ENOENT, transact(&r).err);
+	EXPECT_NE(0, strlen(transact(&r).text));
 	begin(&r, family, GSOCK_CMD_PEER_DEL, 0);
 	put(&r, GSOCK_A_ADDR, v4, 4);
-	EXPECT_EQ(-ENOENT, ask(&r).err);
-	EXPECT_NE(0, strlen(ask(&r).text));
+	EXPECT_EQ(-ENOENT, transact(&r).err);
+	EXPECT_NE(0, strlen(transact(&r).text));
 	begin(&r, family, GSOCK_CMD_GROUP_GET, 0);
 	MISSING(&r, GSOCK_A_GROUP_NAME);
 	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
 	REFUSED(&r, ENOENT, GSOCK_A_GROUP_NAME);
 	begin(&r, family, GSOCK_CMD_MEMBER_GET, NLM_F_DUMP);
-	/*
-	 * Linux 6.1 has room only for the text in the last message of a dump.
-	 */
-	got = ask(&r);
+	/* Linux 6.1 puts only the message, not the attribute, into NLMSG_DONE. */
+	got = transact(&r);
 	EXPECT_EQ(-EINVAL, got.err);
 	EXPECT_TRUE(got.missing == GSOCK_A_GROUP_NAME ||
 		    strstr(got.text, "GROUP_NAME"));
 	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
-	got = ask(&r);
+	got = transact(&r);
 	EXPECT_EQ(-ENOENT, got.err);
 	EXPECT_STREQ("no such group", got.text);
 	EXPECT_EQ(0, got.replies);
-	/* A dump is the only way to ask for members. */
+	/* Members can only be dumped. */
 	begin(&r, family, GSOCK_CMD_MEMBER_GET, 0);
 	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
-	EXPECT_EQ(-EOPNOTSUPP, ask(&r).err);
+	EXPECT_EQ(-EOPNOTSUPP, transact(&r).err);
 	begin(&r, family, __GSOCK_CMD_MAX + 5, 0);
-	EXPECT_EQ(-EOPNOTSUPP, ask(&r).err);
+	EXPECT_EQ(-EOPNOTSUPP, transact(&r).err);
 	begin(&r, family, GSOCK_CMD_NODE_NTF, 0);
-	EXPECT_EQ(-EOPNOTSUPP, ask(&r).err);
+	EXPECT_EQ(-EOPNOTSUPP, transact(&r).err);
 }
 
-/* An attribute of another command is refused, and named. */
+/* An attribute of another command is rejected, and the extended ACK names it. */
 TEST_F(nl, attributes_of_other_commands_are_refused)
 {
 	static const struct {
@@ -437,14 +429,14 @@ TEST_F(nl, attributes_of_other_commands_are_refused)
 	}
 }
 
-/* Without privilege a program may look, and change nothing. */
+/* An unprivileged process can read the configuration but not change it. */
 TEST_F(nl, changes_need_a_privilege)
 {
 	static const int cmds[] = { GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
 				    GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
 				    GSOCK_CMD_PEER_DEL };
 	static const uint8_t v4[4] = { 127, 0, 0, 1 };
-	struct answer got;
+	struct response got;
 	struct req r;
 	int i;
 
@@ -453,27 +445,28 @@ TEST_F(nl, changes_need_a_privilege)
 		begin(&r, family, cmds[i], 0);
 		if (i)
 			put(&r, GSOCK_A_ADDR, v4, 4);
-		EXPECT_EQ(-EPERM, ask(&r).err);
+		EXPECT_EQ(-EPERM, transact(&r).err);
 	}
 	begin(&r, family, GSOCK_CMD_NODE_GET, 0);
-	got = ask(&r);
+	got = transact(&r);
 	EXPECT_EQ(0, got.err);
 	EXPECT_EQ(1, got.replies);
 	begin(&r, family, GSOCK_CMD_COUNTERS_GET, 0);
-	EXPECT_EQ(0, ask(&r).err);
+	EXPECT_EQ(0, transact(&r).err);
 	/*
-	 * In a user namespace of its own it may change things, and only there.
+	 * A new user namespace grants privilege only over the network
+	 * namespaces it owns.
 	 */
 	ASSERT_EQ(0, unshare(CLONE_NEWUSER));
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put_u32(&r, GSOCK_A_NODE_ID, 5);
-	EXPECT_EQ(-EPERM, ask(&r).err);
+	EXPECT_EQ(-EPERM, transact(&r).err);
 	ASSERT_EQ(0, unshare(CLONE_NEWNET));
-	EXPECT_EQ(0, ask(&r).err);
-	ASSERT_EQ(0, ask(&r).err);
+	EXPECT_EQ(0, transact(&r).err);
+	ASSERT_EQ(0, transact(&r).err);
 }
 
-/* As with a set-user-ID program whose standard output is its caller's socket. */
+/* Models a set-user-ID program whose standard output is its caller's netlink socket. */
 TEST_F(nl, opener_of_the_socket_decides_what_is_shown)
 {
 	static const int how[][2] = { { GSOCK_CMD_GROUP_GET, 0 },
@@ -487,15 +480,15 @@ TEST_F(nl, opener_of_the_socket_decides_what_is_shown)
 	for (i = 0; i < 3; i++) {
 		begin(&r, family, how[i][0], how[i][1]);
 		put(&r, GSOCK_A_GROUP_NAME, "private", sizeof("private"));
-		EXPECT_EQ(1, ask(&r).replies);
+		EXPECT_EQ(1, transact(&r).replies);
 		ASSERT_EQ(0, seteuid(65534));
 		fd = nl_open();
 		ASSERT_EQ(0, seteuid(0));
-		EXPECT_EQ(0, ask_by(fd, &r).replies);
+		EXPECT_EQ(0, transact_on(fd, &r).replies);
 	}
 }
 
-/* The 32-bit attribute @type of the next notification about a group, or -1. */
+/* Return the u32 attribute @type of the next group notification, or -1. */
 static long notified(int fd, int type)
 {
 	struct req r;
@@ -519,7 +512,7 @@ TEST_F(nl, notification_has_the_user_ids_of_the_container)
 	ASSERT_EQ(0, become_tenant(1234));
 	ASSERT_EQ(0, unshare(CLONE_NEWNET));
 	ASSERT_LE(0, fd = nl_open());
-	/* The family's multicast group is one of these. */
+	/* Subscribe to all low multicast group ids, which include the family's. */
 	for (group = 1; group < 64; group++)
 		setsockopt(fd, SOL_NETLINK, NETLINK_ADD_MEMBERSHIP, &group, sizeof(group));
 	ASSERT_LE(0, join("ours"));
@@ -529,7 +522,7 @@ TEST_F(nl, notification_has_the_user_ids_of_the_container)
 TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
 {
 	static const uint8_t v4[4] = { 127, 0, 0, 1 };
-	struct answer got;
+	struct response got;
 	struct req r;
 	int sysctl;
 
@@ -542,7 +535,7 @@ TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
 		if (become_tenant(65534) || unshare(CLONE_NEWNET) ||
 		    !access("/proc/sys/net/group/userns_bearers", F_OK))
 			_exit(2);
-		got = ask(&r);
+		got = transact(&r);
 		_exit(got.err != -EPERM ||
 		      !strstr(got.text, "net.group.userns_bearers"));
 	}
@@ -554,7 +547,7 @@ TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
 TEST_F(nl, refused_request_changes_nothing)
 {
 	struct req r;
-	struct answer got;
+	struct response got;
 	int fd = join("same");
 	struct sockaddr_group before, after;
 	socklen_t len = sizeof(before);
@@ -571,7 +564,7 @@ TEST_F(nl, refused_request_changes_nothing)
 	ASSERT_EQ(0, getsockname(fd, (struct sockaddr *)&after, &len));
 	EXPECT_EQ(0, memcmp(&before, &after, sizeof(before)));
 	begin(&r, family, GSOCK_CMD_GROUP_GET, NLM_F_DUMP);
-	got = ask(&r);
+	got = transact(&r);
 	EXPECT_EQ(0, got.err);
 	EXPECT_EQ(1, got.replies);
 	close(fd);
