@@ -12,7 +12,7 @@
 #include "directory/log.h"
 #include "directory/request.h"
 
-bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log)
+bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 {
 	struct gpe_region *dir =
 		gpe_region_get(&node->ctx, gpe_all(&node->ctx.ep), true);
@@ -25,8 +25,8 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log)
 	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
 	if (!msg)
 		return false;
-	log->change = ++node->dir.log_out;
-	msg->inl_len = gpe_log_encode(log, msg->inl);
+	entry->change = ++node->dir.log_out;
+	msg->inl_len = gpe_log_encode(entry, msg->inl);
 	gpe_region_append(&node->ctx, dir, msg);
 	/* Apply the entry now, since the next entry depends on its result. */
 	gpe_log_poll(node);
@@ -34,59 +34,59 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log)
 }
 
 /* Add @member to @entry; @ident is NULL for a leave. Return false if @entry is full. */
-static bool gpe_batch_put(struct gpe_log_entry *log, struct gpe_port_range one,
-			  const u8 *ident)
+static bool gpe_batch_put(struct gpe_log_entry *entry,
+			  struct gpe_port_range member, const u8 *ident)
 {
-	u32 new_len = log->ident_len, at = 0, i;
-	struct gpe_port_range *run;
+	u32 new_len = entry->ident_len, at = 0, i;
+	struct gpe_port_range *range;
 
 	if (ident && *ident) {
-		while (at < log->ident_len &&
-		       memcmp(log->ident + at, ident, 1 + *ident))
-			at += 1 + log->ident[at];
-		if (at == log->ident_len)
+		while (at < entry->ident_len &&
+		       memcmp(entry->ident + at, ident, 1 + *ident))
+			at += 1 + entry->ident[at];
+		if (at == entry->ident_len)
 			new_len += 1 + *ident;
-		one.reason |= (at + 1) << 8;
+		member.reason |= (at + 1) << 8;
 	}
-	for (i = 0; i < log->n; i++) {
-		run = &log->range[i];
-		if (run->rank != one.rank || run->reason != one.reason ||
-		    run->extra == U8_MAX)
+	for (i = 0; i < entry->n; i++) {
+		range = &entry->range[i];
+		if (range->rank != member.rank ||
+		    range->reason != member.reason || range->extra == U8_MAX)
 			continue;
 		/*
 		 * Merge adjacent ports into one range, in either direction:
 		 * sockets are often closed in order of creation, or in reverse.
 		 */
-		if (one.port == run->port + run->extra + 1 ||
-		    one.port + 1 == run->port) {
-			run->port = min(run->port, one.port);
-			run->extra++;
-			log->members++;
+		if (member.port == range->port + range->extra + 1 ||
+		    member.port + 1 == range->port) {
+			range->port = min(range->port, member.port);
+			range->extra++;
+			entry->members++;
 			return true;
 		}
 	}
-	if (GPE_LOG_HEAD + (log->n + 1) * GPE_PORT_RANGE_LEN + new_len >
+	if (GPE_LOG_HEAD + (entry->n + 1) * GPE_PORT_RANGE_LEN + new_len >
 	    GPE_INLINE_MAX)
 		return false;
-	if (new_len > log->ident_len)
-		memcpy(log->ident + at, ident, 1 + *ident);
-	log->ident_len = new_len;
-	log->range[log->n++] = one;
-	log->members++;
+	if (new_len > entry->ident_len)
+		memcpy(entry->ident + at, ident, 1 + *ident);
+	entry->ident_len = new_len;
+	entry->range[entry->n++] = member;
+	entry->members++;
 	return true;
 }
 
 bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
-			  const struct gpe_port_range *run)
+			  const struct gpe_port_range *range)
 {
-	struct gpe_log_entry log = { .op = GPE_OP_JOIN, .props = req->props };
+	struct gpe_log_entry entry = { .op = GPE_OP_JOIN, .props = req->props };
 
 	if (!node->ctx.groups.next_gid)
 		node->ctx.groups.next_gid = node->ctx.ep.epoch;
-	log.gid = node->ctx.groups.next_gid;
-	memcpy(log.name, req->name, sizeof(log.name));
-	gpe_batch_put(&log, *run, req->ident);
-	return gpe_log_write(node, &log);
+	entry.gid = node->ctx.groups.next_gid;
+	memcpy(entry.name, req->name, sizeof(entry.name));
+	gpe_batch_put(&entry, *range, req->ident);
+	return gpe_log_write(node, &entry);
 }
 
 u32 gpe_batch_n_members(const struct gpe_group *grp)
@@ -98,29 +98,29 @@ u32 gpe_batch_n_members(const struct gpe_group *grp)
 
 u32 gpe_batch_n_clients(const struct gpe_group *grp)
 {
-	const struct gpe_log_entry *come = grp->batch[GPE_OP_CONNECT - 1];
+	const struct gpe_log_entry *connects = grp->batch[GPE_OP_CONNECT - 1];
 
-	return grp->latest->n_clients + (come ? come->members : 0);
+	return grp->latest->n_clients + (connects ? connects->members : 0);
 }
 
 bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
-		   const struct gpe_port_range *run, const u8 *ident)
+		   const struct gpe_port_range *range, const u8 *ident)
 {
-	struct gpe_log_entry **log = &grp->batch[op - 1];
+	struct gpe_log_entry **entry = &grp->batch[op - 1];
 
-	if (*log && gpe_batch_put(*log, *run, ident)) {
+	if (*entry && gpe_batch_put(*entry, *range, ident)) {
 		node->dir.quotas.joining += gpe_op_enters(op);
 		return true;
 	}
 	/* The batch is full: write it and start a new batch. */
-	if (*log && (!gpe_batch_write(node, grp) || grp->dead))
+	if (*entry && (!gpe_batch_write(node, grp) || grp->dead))
 		return false;
-	*log = gpe_cell_get(&node->ctx, sizeof(**log));
-	if (!*log)
+	*entry = gpe_cell_get(&node->ctx, sizeof(**entry));
+	if (!*entry)
 		return false;
-	(*log)->op = op;
-	(*log)->gid = grp->gid;
-	gpe_batch_put(*log, *run, ident);
+	(*entry)->op = op;
+	(*entry)->gid = grp->gid;
+	gpe_batch_put(*entry, *range, ident);
 	node->dir.quotas.joining += gpe_op_enters(op);
 	if (list_empty(&grp->batch_link))
 		list_add_tail(&grp->batch_link,
@@ -132,28 +132,28 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 
 bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 {
-	u64 worth = 0;
+	u64 cost = 0;
 	u32 i;
 
 	if (list_empty(&grp->batch_link))
 		return true;
 	for (i = 0; i < GPE_OPS; i++) {
-		struct gpe_log_entry **log = &grp->batch[i];
+		struct gpe_log_entry **entry = &grp->batch[i];
 
-		if (!*log)
+		if (!*entry)
 			continue;
-		worth += gpe_users(grp->latest);
-		if (!gpe_log_write(node, *log))
+		cost += gpe_users(grp->latest);
+		if (!gpe_log_write(node, *entry))
 			return false;
 		if (gpe_op_enters(i + 1))
-			node->dir.quotas.joining -= (*log)->members;
-		gpe_cell_put(&node->ctx, *log);
-		*log = NULL;
+			node->dir.quotas.joining -= (*entry)->members;
+		gpe_cell_put(&node->ctx, *entry);
+		*entry = NULL;
 	}
 	list_del_init(&grp->batch_link);
-	if (worth >= GPE_LARGE_GROUP) {
+	if (cost >= GPE_LARGE_GROUP) {
 		node->dir.large_batch_at =
-			node->ctx.now + worth * GPE_LARGE_GROUP_NS;
+			node->ctx.now + cost * GPE_LARGE_GROUP_NS;
 		node->dir.large_batch_ns = node->ctx.now;
 		node->ctx.out->more = true;
 	}
@@ -165,15 +165,16 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
  * process the last view, so that a slow host has time for other work. Called in
  * the step after a large group's batch was written.
  */
-static void gpe_large_group_took(struct gpe_node *node)
+static void gpe_large_group_adjust_delay(struct gpe_node *node)
 {
-	u64 took = node->ctx.now - node->dir.large_batch_ns;
-	u64 worth = node->dir.large_batch_at - node->dir.large_batch_ns;
+	u64 elapsed = node->ctx.now - node->dir.large_batch_ns;
+	u64 cost = node->dir.large_batch_at - node->dir.large_batch_ns;
 
 	node->dir.large_batch_ns = 0;
 	node->dir.large_batch_at =
-		node->ctx.now + clamp(GPE_LARGE_GROUP_IDLE_FACTOR * took, worth,
-				      GPE_LARGE_GROUP_DELAY_FACTOR * worth);
+		node->ctx.now + clamp(GPE_LARGE_GROUP_IDLE_FACTOR * elapsed,
+				      cost,
+				      GPE_LARGE_GROUP_DELAY_FACTOR * cost);
 }
 
 static struct gpe_group *gpe_batch_first(const struct list_head *list)
@@ -195,18 +196,18 @@ void gpe_batches_drop(struct gpe_node *node)
 
 void gpe_batches_pump(struct gpe_node *node)
 {
-	bool room = true;
+	bool written = true;
 
 	if (node->dir.large_batch_ns)
-		gpe_large_group_took(node);
-	while (room && !list_empty(&node->ctx.batches))
-		room = gpe_batch_write(node,
-				       gpe_batch_first(&node->ctx.batches));
-	while (room && !list_empty(&node->ctx.large_batches) &&
+		gpe_large_group_adjust_delay(node);
+	while (written && !list_empty(&node->ctx.batches))
+		written = gpe_batch_write(node,
+					  gpe_batch_first(&node->ctx.batches));
+	while (written && !list_empty(&node->ctx.large_batches) &&
 	       node->ctx.now >= node->dir.large_batch_at)
-		room = gpe_batch_write(
+		written = gpe_batch_write(
 			node, gpe_batch_first(&node->ctx.large_batches));
-	if (!room)
+	if (!written)
 		gpe_dir_retry(node);
 	else if (!list_empty(&node->ctx.large_batches))
 		gpe_timer_reduce(&node->ctx, &node->dir.timer,

@@ -18,16 +18,16 @@ u32 gpe_batch_n_clients(const struct gpe_group *grp);
  * full, memory or the step's work budget is short, or the previous entry is not
  * applied.
  */
-bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *log);
+bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry);
 /* Log the creation of group @req->name with first member @range, as gpe_log_write(). */
 bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
-			  const struct gpe_port_range *run);
+			  const struct gpe_port_range *range);
 /*
  * Add the member or client @range to the batch for @op. @ident is the encoded
  * identity of a joining process. Return false if the caller must retry later.
  */
 bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
-		   const struct gpe_port_range *run, const u8 *ident);
+		   const struct gpe_port_range *range, const u8 *ident);
 /* Write the batches of @grp now, ignoring the rate limit. Return false if some remain. */
 bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp);
 /* Free all batches at the end of an epoch. */

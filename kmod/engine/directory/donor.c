@@ -30,60 +30,60 @@
 #define GPE_RECIPIENTS_PER_ENTRY (GPE_PORT_RANGES_MAX / 2)
 
 /* Return the backoff, in ns, before @recipient is assigned its next donor. */
-static u64 gpe_xfer_req_pause(const struct gpe_xfer_group *copies,
-			      const struct gpe_addr *taker)
+static u64 gpe_xfer_backoff(const struct gpe_xfer_group *xfer,
+			    const struct gpe_addr *recipient)
 {
-	const struct gpe_replica *h = gpe_replica_find(copies, taker);
+	const struct gpe_replica *replica = gpe_replica_find(xfer, recipient);
 
-	if (!h || h->tries < 2)
+	if (!replica || replica->tries < 2)
 		return 0;
-	return min_t(u32, h->tries - 1, GPE_XFER_BACKOFF_STEPS) *
+	return min_t(u32, replica->tries - 1, GPE_XFER_BACKOFF_STEPS) *
 	       GPE_XFER_BACKOFF_NS;
 }
 
 static struct gpe_addr gpe_xfer_req_addr(const struct gpe_node *node, u32 rank,
 					 u32 port)
 {
-	const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[rank];
+	const struct gpe_epoch_node *epoch_node = &node->ctx.ep.nodes[rank];
 
-	return (struct gpe_addr){ seat->inc, seat->id, port };
+	return (struct gpe_addr){ epoch_node->inc, epoch_node->id, port };
 }
 
 bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		       const struct gpe_request *req)
 {
 	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, req->port);
-	struct gpe_xfer_group *copies = gpe_xfer_group_get(grp);
-	const struct gpe_replica *h;
-	struct gpe_xfer_req *w, *next;
+	struct gpe_xfer_group *xfer = gpe_xfer_group_get(grp);
+	const struct gpe_replica *replica;
+	struct gpe_xfer_req *xreq, *next;
 
-	if (!copies)
+	if (!xfer)
 		return false;
 	/* Accept requests only from members: nothing else would ever remove them. */
 	if (gpe_user_find(grp->latest, &addr) >= grp->latest->n)
 		return true;
 	/* A replica that requests again stops being a donor, and releases its donor. */
-	h = gpe_replica_find(copies, &addr);
-	if (h && (h->synced || h->receiving) &&
+	replica = gpe_replica_find(xfer, &addr);
+	if (replica && (replica->synced || replica->receiving) &&
 	    !gpe_donor_xfer_end(node, grp, rank, req->port,
 				GPE_XFER_END_FAILED))
 		return false;
-	list_for_each_entry_safe(w, next, &copies->reqs, list)
-		if (w->port == req->port && w->rank == rank)
-			gpe_xfer_req_free(&node->ctx, w);
+	list_for_each_entry_safe(xreq, next, &xfer->reqs, list)
+		if (xreq->port == req->port && xreq->rank == rank)
+			gpe_xfer_req_free(&node->ctx, xreq);
 	gpe_work_add(&node->ctx, grp->latest->n / GPE_WORK_ENTRIES);
-	w = gpe_cell_get(&node->ctx, sizeof(*w));
-	if (!w)
+	xreq = gpe_cell_get(&node->ctx, sizeof(*xreq));
+	if (!xreq)
 		return false;
-	w->port = req->port;
-	w->rank = rank;
-	w->can_donate = req->reason;
-	w->saved_pos = req->saved_pos;
-	w->request_ns = node->ctx.now;
-	w->retry_ns = w->request_ns + gpe_xfer_req_pause(copies, &addr);
-	list_add_tail(&w->list, &copies->reqs);
-	if (list_empty(&copies->pending_link))
-		list_add_tail(&copies->pending_link, &node->dir.xfer_reqs);
+	xreq->port = req->port;
+	xreq->rank = rank;
+	xreq->can_donate = req->reason;
+	xreq->saved_pos = req->saved_pos;
+	xreq->request_ns = node->ctx.now;
+	xreq->retry_ns = xreq->request_ns + gpe_xfer_backoff(xfer, &addr);
+	list_add_tail(&xreq->list, &xfer->reqs);
+	if (list_empty(&xfer->pending_link))
+		list_add_tail(&xfer->pending_link, &node->dir.xfer_reqs);
 	return true;
 }
 
@@ -92,45 +92,46 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
  * decide this, or two stalled replicas could each rely on the other and both
  * discard.
  */
-static bool gpe_may_discard(const struct gpe_xfer_group *copies,
+static bool gpe_may_discard(const struct gpe_xfer_group *xfer,
 			    const struct gpe_addr *addr)
 {
-	const struct gpe_replica *h;
+	const struct gpe_replica *replica;
 
-	if (copies)
-		list_for_each_entry(h, &copies->replicas, list)
-			if (h->synced && h->can_donate &&
-			    !gpe_addr_equal(&h->addr, addr))
+	if (xfer)
+		list_for_each_entry(replica, &xfer->replicas, list)
+			if (replica->synced && replica->can_donate &&
+			    !gpe_addr_equal(&replica->addr, addr))
 				return true;
 	return false;
 }
 
 bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-			u32 port, u16 why)
+			u32 port, u16 reason)
 {
-	struct gpe_log_entry log = { .op = GPE_OP_XFER_END,
-				     .n = 1,
-				     .gid = grp->gid };
+	struct gpe_log_entry entry = { .op = GPE_OP_XFER_END,
+				       .n = 1,
+				       .gid = grp->gid };
 	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, port);
 
-	if (why == GPE_XFER_END_DISCARD && !gpe_may_discard(grp->xfer, &addr))
+	if (reason == GPE_XFER_END_DISCARD &&
+	    !gpe_may_discard(grp->xfer, &addr))
 		return true;
-	log.range[0].port = port;
-	log.range[0].rank = rank;
-	log.range[0].reason = why;
-	return gpe_log_write(node, &log);
+	entry.range[0].port = port;
+	entry.range[0].rank = rank;
+	entry.range[0].reason = reason;
+	return gpe_log_write(node, &entry);
 }
 
 void gpe_donor_drop_requests(struct gpe_node *node)
 {
-	struct gpe_xfer_group *copies, *next;
-	struct gpe_xfer_req *w, *then;
+	struct gpe_xfer_group *xfer, *next;
+	struct gpe_xfer_req *xreq, *tmp;
 
-	list_for_each_entry_safe(copies, next, &node->dir.xfer_reqs,
+	list_for_each_entry_safe(xfer, next, &node->dir.xfer_reqs,
 				 pending_link) {
-		list_for_each_entry_safe(w, then, &copies->reqs, list)
-			gpe_xfer_req_free(&node->ctx, w);
-		list_del_init(&copies->pending_link);
+		list_for_each_entry_safe(xreq, tmp, &xfer->reqs, list)
+			gpe_xfer_req_free(&node->ctx, xreq);
+		list_del_init(&xfer->pending_link);
 	}
 	memset(&node->dir.rollcall, 0, sizeof(node->dir.rollcall));
 }
@@ -149,16 +150,16 @@ void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
  * state requests. Otherwise start a roll call, unless one is in progress. The
  * caller's empty @entry serves as scratch space, to save stack.
  */
-static bool gpe_all_asked(struct gpe_node *node, u64 at,
-			  struct gpe_log_entry *log)
+static bool gpe_rollcall_complete(struct gpe_node *node, u64 at,
+				  struct gpe_log_entry *entry)
 {
 	if (node->dir.rollcall.done_ns >= at)
 		return true;
 	if (!gpe_set_empty(node->dir.rollcall.missing))
 		return false;
-	memset(log, 0, sizeof(*log));
-	log->op = GPE_OP_ROLLCALL;
-	if (!gpe_log_write(node, log)) {
+	memset(entry, 0, sizeof(*entry));
+	entry->op = GPE_OP_ROLLCALL;
+	if (!gpe_log_write(node, entry)) {
 		gpe_dir_retry(node);
 		return false;
 	}
@@ -172,83 +173,84 @@ static bool gpe_all_asked(struct gpe_node *node, u64 at,
 /* ---- donor selection ---- */
 
 /* Recount each donor's recipients. Return true if any replica can donate. */
-static bool gpe_donors_count(struct gpe_xfer_group *copies)
+static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
 {
-	struct gpe_replica *h, *donor;
+	struct gpe_replica *replica, *donor;
 	bool any = false;
 
-	list_for_each_entry(h, &copies->replicas, list)
-		h->n_recipients = 0;
-	list_for_each_entry(h, &copies->replicas, list) {
-		donor = h->receiving ? gpe_replica_find(copies, &h->donor) :
-				       NULL;
+	list_for_each_entry(replica, &xfer->replicas, list)
+		replica->n_recipients = 0;
+	list_for_each_entry(replica, &xfer->replicas, list) {
+		donor = replica->receiving ?
+				gpe_replica_find(xfer, &replica->donor) :
+				NULL;
 		if (donor)
 			donor->n_recipients++;
-		any |= h->synced && h->can_donate;
+		any |= replica->synced && replica->can_donate;
 	}
 	return any;
 }
 
 /* Return true if @replica can serve another recipient, and is not @avoid. */
-static bool gpe_donor_free(const struct gpe_xfer_group *copies,
-			   const struct gpe_replica *h,
-			   const struct gpe_addr * not )
+static bool gpe_donor_available(const struct gpe_xfer_group *xfer,
+				const struct gpe_replica *replica,
+				const struct gpe_addr *avoid)
 {
-	return h->synced && h->can_donate &&
-	       h->n_recipients <
-		       gpe_props_max_recipients(&copies->grp->props) &&
-	       !(not &&gpe_addr_equal(&h->addr, not ));
+	return replica->synced && replica->can_donate &&
+	       replica->n_recipients <
+		       gpe_props_max_recipients(&xfer->grp->props) &&
+	       !(avoid && gpe_addr_equal(&replica->addr, avoid));
 }
 
-static u32 gpe_donors(const struct gpe_xfer_group *copies,
-		      const struct gpe_addr * not )
+static u32 gpe_donors_available(const struct gpe_xfer_group *xfer,
+				const struct gpe_addr *avoid)
 {
-	const struct gpe_replica *h;
+	const struct gpe_replica *replica;
 	u32 n = 0;
 
-	list_for_each_entry(h, &copies->replicas, list)
-		n += gpe_donor_free(copies, h, not);
+	list_for_each_entry(replica, &xfer->replicas, list)
+		n += gpe_donor_available(xfer, replica, avoid);
 	return n;
 }
 
 /* Select a donor for @recipient, its previous donor only as a last resort; or NULL. */
-static const struct gpe_replica *gpe_donor(struct gpe_xfer_group *copies,
-					   const struct gpe_addr *taker)
+static const struct gpe_replica *
+gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_addr *recipient)
 {
-	struct gpe_replica *h = gpe_replica_find(copies, taker);
-	const struct gpe_addr *not = h ? &h->donor : NULL;
-	u32 n = gpe_donors(copies, not);
+	struct gpe_replica *replica = gpe_replica_find(xfer, recipient);
+	const struct gpe_addr *avoid = replica ? &replica->donor : NULL;
+	u32 n = gpe_donors_available(xfer, avoid);
 
 	if (!n) {
-		not = NULL;
-		n = gpe_donors(copies, NULL);
+		avoid = NULL;
+		n = gpe_donors_available(xfer, NULL);
 	}
 	if (!n)
 		return NULL;
-	n = copies->next_donor++ % n;
-	list_for_each_entry(h, &copies->replicas, list)
-		if (gpe_donor_free(copies, h, not) && !n--)
+	n = xfer->next_donor++ % n;
+	list_for_each_entry(replica, &xfer->replicas, list)
+		if (gpe_donor_available(xfer, replica, avoid) && !n--)
 			break;
-	h->n_recipients++;
-	return h;
+	replica->n_recipients++;
+	return replica;
 }
 
-static bool gpe_anyone_has(const struct gpe_xfer_group *copies)
+static bool gpe_any_synced(const struct gpe_xfer_group *xfer)
 {
-	const struct gpe_replica *h;
+	const struct gpe_replica *replica;
 
-	list_for_each_entry(h, &copies->replicas, list)
-		if (h->synced)
+	list_for_each_entry(replica, &xfer->replicas, list)
+		if (replica->synced)
 			return true;
 	return false;
 }
 
-static bool gpe_anyone_takes(const struct gpe_xfer_group *copies)
+static bool gpe_any_receiving(const struct gpe_xfer_group *xfer)
 {
-	const struct gpe_replica *h;
+	const struct gpe_replica *replica;
 
-	list_for_each_entry(h, &copies->replicas, list)
-		if (h->receiving)
+	list_for_each_entry(replica, &xfer->replicas, list)
+		if (replica->receiving)
 			return true;
 	return false;
 }
@@ -265,150 +267,150 @@ static int gpe_position_cmp(const struct gpe_position *a,
 
 /* Return the request with the most recent saved state; lowest rank and port win ties. */
 static struct gpe_xfer_req *
-gpe_xfer_most_recent(const struct gpe_xfer_group *copies)
+gpe_xfer_most_recent(const struct gpe_xfer_group *xfer)
 {
-	struct gpe_xfer_req *w, *best = NULL;
+	struct gpe_xfer_req *xreq, *best = NULL;
 
-	list_for_each_entry(w, &copies->reqs, list) {
-		int c = best ? gpe_position_cmp(&w->saved_pos,
+	list_for_each_entry(xreq, &xfer->reqs, list) {
+		int c = best ? gpe_position_cmp(&xreq->saved_pos,
 						&best->saved_pos) :
 			       1;
 
-		if (c > 0 || (!c && (w->rank < best->rank ||
-				     (w->rank == best->rank &&
-				      w->port < best->port))))
-			best = w;
+		if (c > 0 || (!c && (xreq->rank < best->rank ||
+				     (xreq->rank == best->rank &&
+				      xreq->port < best->port))))
+			best = xreq;
 	}
 	return best;
 }
 
 /* Add a (recipient, donor) pair for @xreq to @entry. @donor is NULL if there is none. */
 static void gpe_recipient_put(const struct gpe_node *node,
-			      struct gpe_log_entry *log,
-			      const struct gpe_xfer_req *w, u8 how,
+			      struct gpe_log_entry *entry,
+			      const struct gpe_xfer_req *xreq, u8 kind,
 			      const struct gpe_addr *donor)
 {
-	struct gpe_port_range *run = &log->range[log->n];
+	struct gpe_port_range *pair = &entry->range[entry->n];
 
-	run[0].port = w->port;
-	run[0].rank = w->rank;
-	run[0].reason = GPE_XFER_REASON(how, w->can_donate);
-	run[1] = run[0];
-	run[1].reason = 0;
+	pair[0].port = xreq->port;
+	pair[0].rank = xreq->rank;
+	pair[0].reason = GPE_XFER_REASON(kind, xreq->can_donate);
+	pair[1] = pair[0];
+	pair[1].reason = 0;
 	if (donor) {
-		run[1].port = donor->port;
-		run[1].rank = gpe_rank_of(&node->ctx, donor->node, donor->inc);
+		pair[1].port = donor->port;
+		pair[1].rank = gpe_rank_of(&node->ctx, donor->node, donor->inc);
 	}
-	log->n += 2;
+	entry->n += 2;
 }
 
 /*
  * Add as many waiting recipients to @entry as fit. Return the time at which to
  * try again if some must wait for a timeout, otherwise 0.
  */
-static u64 gpe_xfer_reqs_log(struct gpe_node *node,
-			     struct gpe_xfer_group *copies,
-			     struct gpe_log_entry *log)
+static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
+			    struct gpe_log_entry *entry)
 {
-	struct gpe_xfer_req *w =
-		list_first_entry(&copies->reqs, struct gpe_xfer_req, list);
+	struct gpe_xfer_req *xreq =
+		list_first_entry(&xfer->reqs, struct gpe_xfer_req, list);
 	const struct gpe_replica *donor;
-	bool any = gpe_donors_count(copies), busy = false;
-	u64 later = 0;
+	bool any = gpe_donors_count_recipients(xfer), busy = false;
+	u64 retry_ns = 0;
 
-	if (!gpe_anyone_has(copies)) {
-		if (gpe_anyone_takes(copies))
+	if (!gpe_any_synced(xfer)) {
+		if (gpe_any_receiving(xfer))
 			return 0;
-		if (node->ctx.now < w->request_ns + GPE_XFER_GATHER_NS)
-			return w->request_ns + GPE_XFER_GATHER_NS;
-		if (gpe_all_asked(node, w->request_ns + GPE_XFER_GATHER_NS,
-				  log))
-			gpe_recipient_put(node, log,
-					  gpe_xfer_most_recent(copies),
+		if (node->ctx.now < xreq->request_ns + GPE_XFER_GATHER_NS)
+			return xreq->request_ns + GPE_XFER_GATHER_NS;
+		if (gpe_rollcall_complete(
+			    node, xreq->request_ns + GPE_XFER_GATHER_NS, entry))
+			gpe_recipient_put(node, entry,
+					  gpe_xfer_most_recent(xfer),
 					  GPE_XFER_INITIAL, NULL);
 		return 0;
 	}
-	list_for_each_entry(w, &copies->reqs, list) {
+	list_for_each_entry(xreq, &xfer->reqs, list) {
 		struct gpe_addr addr =
-			gpe_xfer_req_addr(node, w->rank, w->port);
+			gpe_xfer_req_addr(node, xreq->rank, xreq->port);
 
-		if (log->n / 2 == GPE_RECIPIENTS_PER_ENTRY)
+		if (entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY)
 			break;
-		if (w->retry_ns > node->ctx.now) {
-			later = later ? min(later, w->retry_ns) : w->retry_ns;
+		if (xreq->retry_ns > node->ctx.now) {
+			retry_ns = retry_ns ? min(retry_ns, xreq->retry_ns) :
+					      xreq->retry_ns;
 			continue;
 		}
-		donor = busy ? NULL : gpe_donor(copies, &addr);
+		donor = busy ? NULL : gpe_donor_select(xfer, &addr);
 		busy = !donor;
 		if (donor) {
-			gpe_recipient_put(node, log, w, GPE_XFER_FROM_DONOR,
-					  &donor->addr);
-		} else if (!any && !w->wait_notified) {
-			gpe_recipient_put(node, log, w, GPE_XFER_WAIT, NULL);
-		} else if (any && !w->queued) {
-			w->queued = true;
+			gpe_recipient_put(node, entry, xreq,
+					  GPE_XFER_FROM_DONOR, &donor->addr);
+		} else if (!any && !xreq->wait_notified) {
+			gpe_recipient_put(node, entry, xreq, GPE_XFER_WAIT,
+					  NULL);
+		} else if (any && !xreq->queued) {
+			xreq->queued = true;
 			gpe_count(&node->ctx, GPE_CNT_STATE_QUEUED);
 		}
 	}
-	return later;
+	return retry_ns;
 }
 
 /* Free the requests that the written @entry satisfies; GPE_XFER_WAIT keeps a request. */
 static void gpe_xfer_reqs_done(struct gpe_node *node,
-			       struct gpe_xfer_group *copies,
-			       const struct gpe_log_entry *log)
+			       struct gpe_xfer_group *xfer,
+			       const struct gpe_log_entry *entry)
 {
-	struct gpe_xfer_req *w, *next;
+	struct gpe_xfer_req *xreq, *next;
 	u32 i;
 
-	list_for_each_entry_safe(w, next, &copies->reqs, list) {
-		for (i = 0; i < log->n; i += 2)
-			if (log->range[i].port == w->port &&
-			    log->range[i].rank == w->rank)
+	list_for_each_entry_safe(xreq, next, &xfer->reqs, list) {
+		for (i = 0; i < entry->n; i += 2)
+			if (entry->range[i].port == xreq->port &&
+			    entry->range[i].rank == xreq->rank)
 				break;
-		if (i >= log->n)
+		if (i >= entry->n)
 			continue;
-		if (GPE_XFER_KIND(log->range[i].reason) == GPE_XFER_WAIT)
-			w->wait_notified = true;
+		if (GPE_XFER_KIND(entry->range[i].reason) == GPE_XFER_WAIT)
+			xreq->wait_notified = true;
 		else
-			gpe_xfer_req_free(&node->ctx, w);
+			gpe_xfer_req_free(&node->ctx, xreq);
 	}
 }
 
 /* Write log entries for the state requests of one group. Return false to retry later. */
 static bool gpe_xfer_reqs_write(struct gpe_node *node,
-				struct gpe_xfer_group *copies)
+				struct gpe_xfer_group *xfer)
 {
 	u64 at;
 
-	while (!list_empty(&copies->reqs)) {
-		struct gpe_log_entry log = { .op = GPE_OP_XFER,
-					     .gid = copies->grp->gid,
-					     .ident_len = GPE_TOKEN_LEN };
+	while (!list_empty(&xfer->reqs)) {
+		struct gpe_log_entry entry = { .op = GPE_OP_XFER,
+					       .gid = xfer->grp->gid,
+					       .ident_len = GPE_TOKEN_LEN };
 
 		if (gpe_work_exhausted(&node->ctx))
 			return false;
-		put_unaligned_be64(gpe_random64(&node->ctx), log.ident);
-		at = gpe_xfer_reqs_log(node, copies, &log);
+		put_unaligned_be64(gpe_random64(&node->ctx), entry.ident);
+		at = gpe_donor_assign(node, xfer, &entry);
 		if (at)
 			gpe_timer_reduce(&node->ctx, &node->dir.timer, at);
-		if (!log.n)
+		if (!entry.n)
 			return true;
-		if (!gpe_log_write(node, &log))
+		if (!gpe_log_write(node, &entry))
 			return false;
-		gpe_xfer_reqs_done(node, copies, &log);
+		gpe_xfer_reqs_done(node, xfer, &entry);
 	}
-	list_del_init(&copies->pending_link);
+	list_del_init(&xfer->pending_link);
 	return true;
 }
 
 void gpe_donor_pump(struct gpe_node *node)
 {
-	struct gpe_xfer_group *copies, *next;
+	struct gpe_xfer_group *xfer, *next;
 
-	list_for_each_entry_safe(copies, next, &node->dir.xfer_reqs,
-				 pending_link)
-		if (!gpe_xfer_reqs_write(node, copies)) {
+	list_for_each_entry_safe(xfer, next, &node->dir.xfer_reqs, pending_link)
+		if (!gpe_xfer_reqs_write(node, xfer)) {
 			gpe_dir_retry(node);
 			return;
 		}

@@ -63,7 +63,7 @@ static void gpe_opening_end(struct gpe_node *node)
 }
 
 /* Save each region's last order record, which stages need after the streams are freed. */
-static void gpe_recs_note(struct gpe_node *node)
+static void gpe_order_end_save(struct gpe_node *node)
 {
 	struct gpe_opening *op = &node->ctx.opening;
 	struct rb_node *p;
@@ -149,7 +149,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	}
 	gpe_dir_process_rejects(node);
 	gpe_order_finish(&node->ctx);
-	gpe_recs_note(node);
+	gpe_order_end_save(node);
 	/* gpe_view_close_epoch() needs the cut to detect lost markers. */
 	op->cut = val->cut;
 	op->n_cut = val->n_cut;
@@ -206,7 +206,7 @@ static void gpe_locals_reset(struct gpe_node *node)
  * Save the delivery position of each local replica. If the next cluster has no
  * synced replica, the most recent saved position selects the initial state.
  */
-static void gpe_locals_place(struct gpe_node *node)
+static void gpe_locals_save_position(struct gpe_node *node)
 {
 	const struct gpe_stage *st;
 	struct gpe_local *loc;
@@ -233,7 +233,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 {
 	struct gpe_group *grp;
 
-	gpe_locals_place(node);
+	gpe_locals_save_position(node);
 	while ((grp = gpe_group_after(&node->ctx, 0))) {
 		list_del_init(&grp->locals);
 		list_del_init(&grp->clients);
@@ -277,13 +277,13 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 					struct gpe_set bye, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	u32 i, gone = 0, clients = 0;
 	struct gpe_leave_iter out;
 
 	for (i = 0; i < gpe_users(old); i++)
 		if (gpe_rank_cached(&node->ctx, &gpe_user(old, i)->addr,
-				    &near) < 0)
+				    &cache) < 0)
 			*(i < old->n ? &gone : &clients) += 1;
 	*ret = 0;
 	if (!gone && !clients)
@@ -294,7 +294,7 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 	}
 	for (i = 0; i < gpe_users(old); i++) {
 		const struct gpe_addr *addr = &gpe_user(old, i)->addr;
-		bool leaves = gpe_rank_cached(&node->ctx, addr, &near) < 0;
+		bool leaves = gpe_rank_cached(&node->ctx, addr, &cache) < 0;
 
 		gpe_leave_next(&out, leaves,
 			       leaves ? gpe_reason_left(node, addr, bye) : 0);
@@ -305,7 +305,7 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 }
 
 /* Return true if a new view is pending for the local members of @grp. */
-static bool gpe_view_comes(const struct gpe_group *grp)
+static bool gpe_view_pending(const struct gpe_group *grp)
 {
 	const struct gpe_stage *st;
 
@@ -342,7 +342,7 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	gpe_quota_add_group(node, grp);
 	if (node->ctx.opening.resume && grp->host && grp->suspended)
 		gpe_group_notify_quorum(&node->ctx, grp, false,
-					gpe_view_comes(grp));
+					gpe_view_pending(grp));
 	if (!grp->latest->n) {
 		gpe_local_reset_clients(grp);
 		gpe_group_set_dead(&node->ctx, grp);

@@ -35,69 +35,71 @@
 #include "directory/quota.h"
 
 /* A sorted index of an entry's port ranges, to look up each member of a large view. */
-struct gpe_runs {
-	const struct gpe_log_entry *log;
+struct gpe_range_index {
+	const struct gpe_log_entry *entry;
 	u8 at[GPE_PORT_RANGES_MAX]; /* indexes of the ranges, sorted by rank and port */
 };
 
-static bool gpe_run_above(const struct gpe_port_range *run, int rank, u32 port)
+static bool gpe_range_above(const struct gpe_port_range *range, int rank,
+			    u32 port)
 {
-	return run->rank != rank ? run->rank > rank : run->port > port;
+	return range->rank != rank ? range->rank > rank : range->port > port;
 }
 
-static void gpe_runs_sort(struct gpe_runs *runs,
-			  const struct gpe_log_entry *log)
+static void gpe_ranges_sort(struct gpe_range_index *ranges,
+			    const struct gpe_log_entry *entry)
 {
 	u32 i, j;
 
-	runs->log = log;
-	for (i = 0; i < log->n; i++) {
+	ranges->entry = entry;
+	for (i = 0; i < entry->n; i++) {
 		for (j = i;
-		     j && gpe_run_above(&log->range[runs->at[j - 1]],
-					log->range[i].rank, log->range[i].port);
+		     j && gpe_range_above(&entry->range[ranges->at[j - 1]],
+					  entry->range[i].rank,
+					  entry->range[i].port);
 		     j--)
-			runs->at[j] = runs->at[j - 1];
-		runs->at[j] = i;
+			ranges->at[j] = ranges->at[j - 1];
+		ranges->at[j] = i;
 	}
 }
 
 /* Return the range that contains @port of node @rank, or NULL. */
-static const struct gpe_port_range *gpe_runs_find(const struct gpe_runs *runs,
-						  int rank, u32 port)
+static const struct gpe_port_range *
+gpe_ranges_find(const struct gpe_range_index *ranges, int rank, u32 port)
 {
-	const struct gpe_port_range *run = NULL;
-	u32 lo = 0, hi = runs->log->n;
+	const struct gpe_port_range *range = NULL;
+	u32 lo = 0, hi = ranges->entry->n;
 
 	while (lo < hi) {
 		u32 mid = (lo + hi) / 2;
 		const struct gpe_port_range *at =
-			&runs->log->range[runs->at[mid]];
+			&ranges->entry->range[ranges->at[mid]];
 
-		if (gpe_run_above(at, rank, port)) {
+		if (gpe_range_above(at, rank, port)) {
 			hi = mid;
 		} else {
-			run = at;
+			range = at;
 			lo = mid + 1;
 		}
 	}
-	return run && run->rank == rank && port - run->port <= run->extra ?
-		       run :
+	return range && range->rank == rank &&
+			       port - range->port <= range->extra ?
+		       range :
 		       NULL;
 }
 
 /* Return the range that contains member @addr, or NULL. */
-static const struct gpe_port_range *gpe_ports_of(const struct gpe_node *node,
-						 const struct gpe_runs *runs,
-						 const struct gpe_addr *addr,
-						 struct gpe_rank_cache *near)
+static const struct gpe_port_range *
+gpe_range_of(const struct gpe_node *node, const struct gpe_range_index *ranges,
+	     const struct gpe_addr *addr, struct gpe_rank_cache *cache)
 {
-	return gpe_runs_find(runs, gpe_rank_cached(&node->ctx, addr, near),
-			     addr->port);
+	return gpe_ranges_find(ranges, gpe_rank_cached(&node->ctx, addr, cache),
+			       addr->port);
 }
 
 /* Return true if ranges @a and @b have a member in common. */
-static bool gpe_ports_meet(const struct gpe_port_range *a,
-			   const struct gpe_port_range *b)
+static bool gpe_ranges_overlap(const struct gpe_port_range *a,
+			       const struct gpe_port_range *b)
 {
 	return a->rank == b->rank && a->port <= b->port + b->extra &&
 	       b->port <= a->port + a->extra;
@@ -109,41 +111,43 @@ static bool gpe_ports_meet(const struct gpe_port_range *a,
  * member, or exceed the group's size limit. So all nodes agree even if the
  * coordinator is faulty.
  */
-static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
-			  struct gpe_log_entry *log)
+static u32 gpe_log_validate_joins(struct gpe_node *node,
+				  const struct gpe_view *old,
+				  struct gpe_log_entry *entry)
 {
-	bool client = log->op == GPE_OP_CONNECT;
+	bool client = entry->op == GPE_OP_CONNECT;
 	u32 left = client ? GPE_CLIENTS_MAX - old->n_clients :
 			    GPE_MEMBERS_MAX - old->n;
-	struct gpe_rank_cache near = { .rank = -ENOENT };
-	struct gpe_runs runs;
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
+	struct gpe_range_index ranges;
 	u32 i, j, n = 0;
 	u64 known = 0;
 
-	for (i = 0; i < log->n; i++) {
-		if (log->range[i].rank >= node->ctx.ep.n)
-			log->range[i].rank = GPE_NO_RANK;
+	for (i = 0; i < entry->n; i++) {
+		if (entry->range[i].rank >= node->ctx.ep.n)
+			entry->range[i].rank = GPE_NO_RANK;
 		for (j = 0; j < i; j++)
-			if (gpe_ports_meet(&log->range[i], &log->range[j]))
-				log->range[i].rank = GPE_NO_RANK;
+			if (gpe_ranges_overlap(&entry->range[i],
+					       &entry->range[j]))
+				entry->range[i].rank = GPE_NO_RANK;
 	}
-	gpe_runs_sort(&runs, log);
+	gpe_ranges_sort(&ranges, entry);
 	for (i = 0; i < gpe_users(old); i++) {
-		const struct gpe_port_range *run = gpe_ports_of(
-			node, &runs, &gpe_user(old, i)->addr, &near);
+		const struct gpe_port_range *range = gpe_range_of(
+			node, &ranges, &gpe_user(old, i)->addr, &cache);
 
-		if (run)
-			known |= BIT_ULL(run - log->range);
+		if (range)
+			known |= BIT_ULL(range - entry->range);
 	}
-	for (i = 0; i < log->n; i++) {
-		struct gpe_port_range *run = &log->range[i];
+	for (i = 0; i < entry->n; i++) {
+		struct gpe_port_range *range = &entry->range[i];
 
-		if ((known & BIT_ULL(i)) || n + run->extra + 1 > left)
-			run->rank = GPE_NO_RANK;
-		if (run->rank == GPE_NO_RANK)
+		if ((known & BIT_ULL(i)) || n + range->extra + 1 > left)
+			range->rank = GPE_NO_RANK;
+		if (range->rank == GPE_NO_RANK)
 			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		else
-			n += run->extra + 1;
+			n += range->extra + 1;
 	}
 	return n;
 }
@@ -151,12 +155,14 @@ static u32 gpe_log_coming(struct gpe_node *node, const struct gpe_view *old,
 /* ---- building the next view ---- */
 
 /* Store the members of @range in @view from index @n. Return false if out of memory. */
-static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
-			   u32 n, const struct gpe_log_entry *log,
-			   const struct gpe_port_range *run)
+static bool gpe_view_add_range(const struct gpe_node *node,
+			       struct gpe_view *view, u32 n,
+			       const struct gpe_log_entry *entry,
+			       const struct gpe_port_range *range)
 {
-	const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[run->rank];
-	const u8 *bytes = gpe_log_ident(log, run);
+	const struct gpe_epoch_node *epoch_node =
+		&node->ctx.ep.nodes[range->rank];
+	const u8 *bytes = gpe_log_ident(entry, range);
 	struct gpe_ident *ident = NULL;
 	struct gpe_member *m;
 	u32 i;
@@ -167,14 +173,14 @@ static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
 		if (!ident)
 			return false;
 	}
-	for (i = 0; i <= run->extra; i++) {
+	for (i = 0; i <= range->extra; i++) {
 		m = &view->m[n + i];
-		m->addr.node = seat->id;
-		m->addr.inc = seat->inc;
-		m->addr.port = run->port + i;
+		m->addr.node = epoch_node->id;
+		m->addr.inc = epoch_node->inc;
+		m->addr.port = range->port + i;
 		m->ident = gpe_ident_get(ident);
 		m->change = 1;
-		m->reason = GPE_REASON(run->reason);
+		m->reason = GPE_REASON(range->reason);
 	}
 	gpe_ident_put(ident);
 	return true;
@@ -182,38 +188,38 @@ static bool gpe_view_enter(const struct gpe_node *node, struct gpe_view *view,
 
 static struct gpe_view *gpe_view_with(struct gpe_node *node,
 				      const struct gpe_group *grp,
-				      struct gpe_log_entry *log, int *ret)
+				      struct gpe_log_entry *entry, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	u32 come = gpe_log_coming(node, old, log), i, n;
-	u32 clients = log->op == GPE_OP_CONNECT ? come : 0;
+	u32 n_new = gpe_log_validate_joins(node, old, entry), i, n;
+	u32 clients = entry->op == GPE_OP_CONNECT ? n_new : 0;
 	struct gpe_view *view = NULL;
 
-	if (come)
-		view = gpe_view_new(old->n + come - clients, 0,
+	if (n_new)
+		view = gpe_view_new(old->n + n_new - clients, 0,
 				    old->n_clients + clients);
 	if (!view) {
-		*ret = come ? -ENOMEM : 0;
+		*ret = n_new ? -ENOMEM : 0;
 		return NULL;
 	}
 	/* New members go between the old members and the clients. */
 	n = clients ? gpe_users(old) : old->n;
 	for (i = 0; i < gpe_users(old); i++)
-		gpe_member_copy(&view->m[i < n ? i : i + come],
+		gpe_member_copy(&view->m[i < n ? i : i + n_new],
 				gpe_user(old, i));
-	for (i = 0; i < log->n; i++) {
-		const struct gpe_port_range *run = &log->range[i];
+	for (i = 0; i < entry->n; i++) {
+		const struct gpe_port_range *range = &entry->range[i];
 
-		if (run->rank == GPE_NO_RANK)
+		if (range->rank == GPE_NO_RANK)
 			continue;
-		if (!gpe_view_enter(node, view, n, log, run)) {
+		if (!gpe_view_add_range(node, view, n, entry, range)) {
 			gpe_view_put(view);
 			*ret = -ENOMEM;
 			return NULL;
 		}
-		n += run->extra + 1;
+		n += range->extra + 1;
 	}
-	view->n_joined = come - clients;
+	view->n_joined = n_new - clients;
 	view->n_new_clients = clients;
 	return view;
 }
@@ -235,7 +241,7 @@ bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 	return out->view;
 }
 
-void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 why)
+void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 reason)
 {
 	const struct gpe_member *from = gpe_user(out->old, out->i);
 	struct gpe_member *m;
@@ -249,23 +255,24 @@ void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 why)
 	gpe_member_copy(m, from);
 	if (leaves) {
 		m->change = 2;
-		m->reason = why;
+		m->reason = reason;
 	}
 }
 
 static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 					 const struct gpe_group *grp,
-					 struct gpe_log_entry *log, int *ret)
+					 struct gpe_log_entry *entry, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	u32 i, left = 0, clients = 0;
 	struct gpe_leave_iter out;
-	struct gpe_runs runs;
+	struct gpe_range_index ranges;
 
-	gpe_runs_sort(&runs, log);
+	gpe_ranges_sort(&ranges, entry);
 	for (i = 0; i < gpe_users(old); i++)
-		if (gpe_ports_of(node, &runs, &gpe_user(old, i)->addr, &near))
+		if (gpe_range_of(node, &ranges, &gpe_user(old, i)->addr,
+				 &cache))
 			*(i < old->n ? &left : &clients) += 1;
 	*ret = 0;
 	if (!left && !clients)
@@ -275,10 +282,10 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 		return NULL;
 	}
 	for (i = 0; i < gpe_users(old); i++) {
-		const struct gpe_port_range *run = gpe_ports_of(
-			node, &runs, &gpe_user(old, i)->addr, &near);
+		const struct gpe_port_range *range = gpe_range_of(
+			node, &ranges, &gpe_user(old, i)->addr, &cache);
 
-		gpe_leave_next(&out, run, run ? run->reason : 0);
+		gpe_leave_next(&out, range, range ? range->reason : 0);
 	}
 	return out.view;
 }
@@ -287,12 +294,12 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
  * Return a view with unchanged membership, as the boundary for state transfers.
  * Invalidate each (recipient, donor) pair unless both are members.
  */
-static struct gpe_view *gpe_view_again(const struct gpe_node *node,
-				       const struct gpe_group *grp,
-				       struct gpe_log_entry *log, int *ret)
+static struct gpe_view *gpe_view_for_xfer(const struct gpe_node *node,
+					  const struct gpe_group *grp,
+					  struct gpe_log_entry *entry, int *ret)
 {
 	const struct gpe_view *old = grp->latest;
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_view *view;
 	u64 found = 0;
 	u32 i, good = 0;
@@ -300,23 +307,23 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
 	for (i = 0; i < old->n; i++) {
 		u32 at;
 
-		for (at = 0; at < log->n; at++) {
-			const struct gpe_port_range *run = &log->range[at];
+		for (at = 0; at < entry->n; at++) {
+			const struct gpe_port_range *range = &entry->range[at];
 
-			if (run->port == old->m[i].addr.port &&
-			    run->rank == gpe_rank_cached(&node->ctx,
-							 &old->m[i].addr,
-							 &near))
+			if (range->port == old->m[i].addr.port &&
+			    range->rank == gpe_rank_cached(&node->ctx,
+							   &old->m[i].addr,
+							   &cache))
 				found |= BIT_ULL(at);
 		}
 	}
-	for (i = 0; i < log->n; i += 2) {
+	for (i = 0; i < entry->n; i += 2) {
 		if ((found >> i & 3) == 3) {
 			good++;
 			continue;
 		}
-		log->range[i].rank = GPE_NO_RANK;
-		log->range[i + 1].rank = GPE_NO_RANK;
+		entry->range[i].rank = GPE_NO_RANK;
+		entry->range[i + 1].rank = GPE_NO_RANK;
 	}
 	view = good ? gpe_view_new(old->n, 0, old->n_clients) : NULL;
 	if (!view) {
@@ -334,22 +341,22 @@ static struct gpe_view *gpe_view_again(const struct gpe_node *node,
  */
 static struct gpe_view *gpe_log_view(struct gpe_node *node,
 				     const struct gpe_group *grp,
-				     struct gpe_log_entry *log, int *ret)
+				     struct gpe_log_entry *entry, int *ret)
 {
 	struct gpe_view *view = NULL;
 
-	if (gpe_op_enters(log->op))
-		view = gpe_view_with(node, grp, log, ret);
-	else if (log->op == GPE_OP_LEAVE)
-		view = gpe_view_without(node, grp, log, ret);
-	else if (log->op == GPE_OP_XFER)
-		view = gpe_view_again(node, grp, log, ret);
+	if (gpe_op_enters(entry->op))
+		view = gpe_view_with(node, grp, entry, ret);
+	else if (entry->op == GPE_OP_LEAVE)
+		view = gpe_view_without(node, grp, entry, ret);
+	else if (entry->op == GPE_OP_XFER)
+		view = gpe_view_for_xfer(node, grp, entry, ret);
 	if (view) {
 		view->stamp.epoch = node->ctx.ep.epoch;
-		view->stamp.seq = log->change;
+		view->stamp.seq = entry->change;
 		/* If only clients change, members see no new view id. */
-		view->id = log->op == GPE_OP_CONNECT ||
-					   (log->op == GPE_OP_LEAVE &&
+		view->id = entry->op == GPE_OP_CONNECT ||
+					   (entry->op == GPE_OP_LEAVE &&
 					    !view->n_left) ?
 				   grp->latest->id :
 				   view->stamp;
@@ -363,19 +370,20 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
  * Find or create the group of @entry. Return NULL with *@ret 0 if the entry is
  * invalid, or with *@ret -ENOMEM.
  */
-static struct gpe_group *
-gpe_log_group(struct gpe_node *node, const struct gpe_log_entry *log, int *ret)
+static struct gpe_group *gpe_log_group(struct gpe_node *node,
+				       const struct gpe_log_entry *entry,
+				       int *ret)
 {
-	struct gpe_group *grp = gpe_group_by_gid(&node->ctx, log->gid);
+	struct gpe_group *grp = gpe_group_by_gid(&node->ctx, entry->gid);
 
 	*ret = 0;
 	if (grp)
 		return grp->dead ? NULL : grp;
-	if (!*log->name || log->op != GPE_OP_JOIN ||
-	    !gpe_gid_available(&node->ctx, log->gid) ||
-	    gpe_group_by_name(&node->ctx, log->name))
+	if (!*entry->name || entry->op != GPE_OP_JOIN ||
+	    !gpe_gid_available(&node->ctx, entry->gid) ||
+	    gpe_group_by_name(&node->ctx, entry->name))
 		return NULL;
-	grp = gpe_group_new(&node->ctx, log->gid, log->name, &log->props);
+	grp = gpe_group_new(&node->ctx, entry->gid, entry->name, &entry->props);
 	if (!grp)
 		*ret = -ENOMEM;
 	return grp;
@@ -383,80 +391,82 @@ gpe_log_group(struct gpe_node *node, const struct gpe_log_entry *log, int *ret)
 
 /* Apply @entry to the local members and clients that it lists. */
 static void gpe_log_locals(struct gpe_node *node, struct gpe_group *grp,
-			   const struct gpe_log_entry *log)
+			   const struct gpe_log_entry *entry)
 {
 	u32 i;
 
-	for (i = 0; i < log->n; i++) {
-		const struct gpe_port_range *run = &log->range[i];
+	for (i = 0; i < entry->n; i++) {
+		const struct gpe_port_range *range = &entry->range[i];
 		struct gpe_local *loc;
 
-		if (run->rank != node->ctx.ep.self)
+		if (range->rank != node->ctx.ep.self)
 			continue;
-		loc = gpe_local_after(&node->ctx, run->port - 1);
-		for (; loc && loc->port - run->port <= run->extra;
+		loc = gpe_local_after(&node->ctx, range->port - 1);
+		for (; loc && loc->port - range->port <= range->extra;
 		     loc = gpe_local_next(loc)) {
 			/* A socket joins only in the role that it requested. */
-			if (log->op ==
+			if (entry->op ==
 			    (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
 				gpe_local_joined(&node->ctx, loc, grp);
-			else if (log->op == GPE_OP_LEAVE)
-				gpe_local_removed(loc, grp, run->reason);
-			else if (log->op == GPE_OP_XFER_END)
+			else if (entry->op == GPE_OP_LEAVE)
+				gpe_local_removed(loc, grp, range->reason);
+			else if (entry->op == GPE_OP_XFER_END)
 				gpe_local_xfer_end(&node->ctx, loc, grp,
-						   run->reason);
-			else if (log->op == GPE_OP_XFER && !(i % 2))
-				gpe_local_xfer_begin(loc, grp, run->reason);
+						   range->reason);
+			else if (entry->op == GPE_OP_XFER && !(i % 2))
+				gpe_local_xfer_begin(loc, grp, range->reason);
 		}
 	}
 }
 
 /* Cancel the state requests of the members that leave with @entry. */
-static void gpe_log_wants(struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log_entry *log)
+static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
+				     struct gpe_group *grp,
+				     const struct gpe_log_entry *entry)
 {
-	struct gpe_xfer_req *w, *next;
-	struct gpe_runs runs;
+	struct gpe_xfer_req *xreq, *next;
+	struct gpe_range_index ranges;
 
 	if (!grp->xfer)
 		return;
-	gpe_runs_sort(&runs, log);
-	list_for_each_entry_safe(w, next, &grp->xfer->reqs, list)
-		if (gpe_runs_find(&runs, w->rank, w->port))
-			gpe_xfer_req_free(&node->ctx, w);
+	gpe_ranges_sort(&ranges, entry);
+	list_for_each_entry_safe(xreq, next, &grp->xfer->reqs, list)
+		if (gpe_ranges_find(&ranges, xreq->rank, xreq->port))
+			gpe_xfer_req_free(&node->ctx, xreq);
 }
 
 /* Preallocate the quorum records if a local member joins. False if out of memory. */
-static bool gpe_log_notes(const struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log_entry *log)
+static bool gpe_log_alloc_quorum_recs(const struct gpe_node *node,
+				      struct gpe_group *grp,
+				      const struct gpe_log_entry *entry)
 {
 	u32 i;
 
-	for (i = 0; gpe_op_enters(log->op) && i < log->n; i++)
-		if (log->range[i].rank == node->ctx.ep.self)
+	for (i = 0; gpe_op_enters(entry->op) && i < entry->n; i++)
+		if (entry->range[i].rank == node->ctx.ep.self)
 			return gpe_group_alloc_quorum_recs(grp);
 	return true;
 }
 
 /* Update the replicas of @grp if @entry concerns state transfer. Return 0 or -ENOMEM. */
 static int gpe_log_xfers(struct gpe_node *node, struct gpe_group *grp,
-			 const struct gpe_log_entry *log)
+			 const struct gpe_log_entry *entry)
 {
-	if (log->op != GPE_OP_XFER && log->op != GPE_OP_XFER_END)
+	if (entry->op != GPE_OP_XFER && entry->op != GPE_OP_XFER_END)
 		return 0;
-	return gpe_xfer_apply_entry(&node->ctx, grp, log);
+	return gpe_xfer_apply_entry(&node->ctx, grp, entry);
 }
 
 /* Return true while a joining node replays the log entries of a snapshot. */
-static bool gpe_is_newcomer(const struct gpe_node *node)
+static bool gpe_is_replaying(const struct gpe_node *node)
 {
 	return node->ctx.ep.self == GPE_NODES_MAX;
 }
 
 /* Make @view the latest view of @grp. Return 0, or -ENOMEM with @grp unchanged. */
-static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
-			  const struct gpe_log_entry *log,
-			  struct gpe_view *view)
+static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
+			       const struct gpe_log_entry *entry,
+			       struct gpe_view *view)
 {
 	struct gpe_view *old = grp->latest;
 	struct list_head recs;
@@ -464,18 +474,18 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 	int ret = -ENOMEM;
 
 	/* A joining node is not in the closing epoch, and delivers nothing from it. */
-	if (gpe_is_newcomer(node)) {
+	if (gpe_is_replaying(node)) {
 		gpe_xfer_view_change(grp, view);
 		gpe_group_set_view(&node->ctx, grp, view);
 		return 0;
 	}
 	gpe_view_get(old);
 	INIT_LIST_HEAD(&recs);
-	if (gpe_log_notes(node, grp, log) &&
-	    !gpe_xfer_recs_alloc(&node->ctx, log, &view->id, &recs))
+	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
+	    !gpe_xfer_recs_alloc(&node->ctx, entry, &view->id, &recs))
 		ret = gpe_view_change(&node->ctx, grp, view,
 				      gpe_view_mask(&node->ctx, view),
-				      log->change);
+				      entry->change);
 	st = gpe_stage_last(grp);
 	if (!ret && st)
 		list_splice_tail_init(&recs, &st->xfer_recs);
@@ -487,63 +497,64 @@ static int gpe_log_change(struct gpe_node *node, struct gpe_group *grp,
 }
 
 /* Apply @entry to the directory. Return 0, or -ENOMEM if it must be applied again. */
-static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *log)
+static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 {
 	struct gpe_group *grp;
 	struct gpe_view *view;
-	bool made;
+	bool created;
 	int ret;
 
-	if (log->op == GPE_OP_ROLLCALL) {
+	if (entry->op == GPE_OP_ROLLCALL) {
 		gpe_rollcall_rx(node);
 		return 0;
 	}
 	if (gpe_backlog_full(&node->ctx, true))
 		return -ENOMEM;
-	grp = gpe_log_group(node, log, &ret);
+	grp = gpe_log_group(node, entry, &ret);
 	if (!grp) {
 		if (!ret)
 			gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		return ret;
 	}
-	made = !grp->latest->n;
+	created = !grp->latest->n;
 	gpe_work_add(&node->ctx, GPE_WORK_REQUEST + gpe_users(grp->latest));
-	view = gpe_log_view(node, grp, log, &ret);
+	view = gpe_log_view(node, grp, entry, &ret);
 	if (!ret)
-		ret = gpe_log_xfers(node, grp, log);
+		ret = gpe_log_xfers(node, grp, entry);
 	if (view && !ret)
-		ret = gpe_log_change(node, grp, log, view);
+		ret = gpe_log_view_change(node, grp, entry, view);
 	if (view && ret)
 		gpe_view_put(view);
-	if (!ret && (view || log->op == GPE_OP_XFER_END))
-		gpe_log_locals(node, grp, log);
-	if (!ret && log->op == GPE_OP_LEAVE)
-		gpe_log_wants(node, grp, log);
-	gpe_perm_apply(node, grp, log);
+	if (!ret && (view || entry->op == GPE_OP_XFER_END))
+		gpe_log_locals(node, grp, entry);
+	if (!ret && entry->op == GPE_OP_LEAVE)
+		gpe_log_cancel_xfer_reqs(node, grp, entry);
+	gpe_perm_apply(node, grp, entry);
 	if (!grp->latest->n) {
 		gpe_local_reset_clients(grp);
 		gpe_group_set_dead(&node->ctx, grp);
 	}
-	if (grp->dead && (made || gpe_is_newcomer(node)))
+	if (grp->dead && (created || gpe_is_replaying(node)))
 		gpe_group_reap(&node->ctx, grp);
 	return ret;
 }
 
-static enum gpe_verdict gpe_log_take(struct gpe_node *node, struct gpe_msg *msg)
+static enum gpe_verdict gpe_log_apply_msg(struct gpe_node *node,
+					  struct gpe_msg *msg)
 {
-	struct gpe_log_entry log;
+	struct gpe_log_entry entry;
 
-	gpe_log_decode(&log, msg->inl);
-	if (msg->rank || log.change != node->ctx.last_change + 1) {
+	gpe_log_decode(&entry, msg->inl);
+	if (msg->rank || entry.change != node->ctx.last_change + 1) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
-	if (gpe_log_apply(node, &log)) {
+	if (gpe_log_apply(node, &entry)) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_NOMEM);
 		gpe_dir_retry(node);
 		return GPE_DEFERRED;
 	}
-	node->ctx.last_change = log.change;
+	node->ctx.last_change = entry.change;
 	node->dir.deferred_due = true;
 	return GPE_DISPATCHED;
 }
@@ -554,7 +565,7 @@ enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg)
 {
 	/* The directory region carries only log entries. */
 	if (msg->type == GPE_IT_LOG)
-		return gpe_log_take(node, msg);
+		return gpe_log_apply_msg(node, msg);
 	gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 	return GPE_DISPATCHED;
 }
@@ -596,21 +607,21 @@ void gpe_log_apply_all(struct gpe_node *node)
 	}
 }
 
-int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change)
+int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *index)
 {
 	u32 self = node->ctx.ep.self;
-	struct gpe_log_entry log;
+	struct gpe_log_entry entry;
 	int ret;
 
 	if (!gpe_log_check(inl, len))
 		return -EINVAL;
-	gpe_log_decode(&log, inl);
-	if (log.change != *change + 1)
+	gpe_log_decode(&entry, inl);
+	if (entry.change != *index + 1)
 		return 0;
-	*change = log.change;
+	*index = entry.change;
 	/* Use a rank that no range has, so that no entry matches a local member. */
 	node->ctx.ep.self = GPE_NODES_MAX;
-	ret = gpe_log_apply(node, &log);
+	ret = gpe_log_apply(node, &entry);
 	node->ctx.ep.self = self;
 	return ret;
 }

@@ -37,7 +37,7 @@ struct gpe_leave_iter {
 bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 		     u32 left, u32 clients);
 /* Copy the next member or client of the old view, as staying or leaving with @reason. */
-void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 why);
+void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 reason);
 
 /* Apply, in order, the log entries in stream @s of the directory region. */
 void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s);
@@ -48,6 +48,6 @@ enum gpe_verdict gpe_log_apply_item(struct gpe_node *node, struct gpe_msg *msg);
  * entry and advance *@index. node->ctx.ep must be the closing epoch. Return 0,
  * -EINVAL or -ENOMEM.
  */
-int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *change);
+int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *index);
 
 #endif /* GPE_DIRECTORY_LOG_H */

@@ -13,7 +13,7 @@
 void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev)
 {
 	struct gpe_local *loc = *ev->handle;
-	struct gpe_perm_req *wish;
+	struct gpe_perm_req *perm_req;
 
 	ev->ret = 0;
 	if (!ev->mask) {
@@ -30,15 +30,15 @@ void gpe_perm_submit(struct gpe_node *node, struct gpe_ev_perm *ev)
 	if (loc->perm_req)
 		return;
 	ev->ret = -ENOMEM;
-	wish = gpe_alloc(sizeof(*wish));
-	if (!wish)
+	perm_req = gpe_alloc(sizeof(*perm_req));
+	if (!perm_req)
 		return;
-	wish->to = ev->to;
-	wish->uid = ev->uid;
-	wish->cred = ev->cred;
-	wish->tag = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
-	wish->error = -EAGAIN;
-	loc->perm_req = wish;
+	perm_req->to = ev->to;
+	perm_req->uid = ev->uid;
+	perm_req->cred = ev->cred;
+	perm_req->tag = GPE_PERM_REASON(ev->mask, ++loc->perm_serial);
+	perm_req->error = -EAGAIN;
+	loc->perm_req = perm_req;
 	gpe_local_schedule(&node->ctx, loc);
 	ev->ret = 0;
 }
@@ -50,28 +50,28 @@ int gpe_perm_result(const struct gpe_local *loc)
 
 bool gpe_perm_due(const struct gpe_local *loc)
 {
-	const struct gpe_perm_req *wish = loc->perm_req;
+	const struct gpe_perm_req *perm_req = loc->perm_req;
 
-	return wish && !wish->sent && wish->error == -EAGAIN;
+	return perm_req && !perm_req->sent && perm_req->error == -EAGAIN;
 }
 
 void gpe_perm_fill_request(const struct gpe_local *loc, struct gpe_request *req)
 {
-	const struct gpe_perm_req *wish = loc->perm_req;
+	const struct gpe_perm_req *perm_req = loc->perm_req;
 
 	req->op = GPE_OP_PERM;
-	req->reason = wish->tag;
-	req->props.perm = wish->to;
-	req->uid = wish->uid;
-	req->cred = wish->cred;
+	req->reason = perm_req->tag;
+	req->props.perm = perm_req->to;
+	req->uid = perm_req->uid;
+	req->cred = perm_req->cred;
 }
 
 int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 		   u32 rank, const struct gpe_request *req)
 {
-	const struct gpe_epoch_node *seat = &node->ctx.ep.nodes[rank];
-	const struct gpe_addr addr = { .node = seat->id,
-				       .inc = seat->inc,
+	const struct gpe_epoch_node *epoch_node = &node->ctx.ep.nodes[rank];
+	const struct gpe_addr addr = { .node = epoch_node->id,
+				       .inc = epoch_node->inc,
 				       .port = req->port };
 
 	if (gpe_user_find(grp->latest, &addr) == gpe_users(grp->latest))
@@ -86,7 +86,7 @@ int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		    const struct gpe_request *req)
 {
-	struct gpe_log_entry log = {
+	struct gpe_log_entry entry = {
 		.op = GPE_OP_PERM,
 		.n = 1,
 		.gid = grp->gid,
@@ -96,22 +96,22 @@ bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			      .rank = rank },
 	};
 
-	memcpy(log.name, req->name, sizeof(log.name));
-	return gpe_log_write(node, &log);
+	memcpy(entry.name, req->name, sizeof(entry.name));
+	return gpe_log_write(node, &entry);
 }
 
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
-		    const struct gpe_log_entry *log)
+		    const struct gpe_log_entry *entry)
 {
-	const struct gpe_port_range *run = &log->range[0];
+	const struct gpe_port_range *range = &entry->range[0];
 
-	if (log->op != GPE_OP_PERM)
+	if (entry->op != GPE_OP_PERM)
 		return;
-	gpe_perm_set(&grp->props.perm, &log->props.perm,
-		     GPE_PERM_MASK(run->reason));
+	gpe_perm_set(&grp->props.perm, &entry->props.perm,
+		     GPE_PERM_MASK(range->reason));
 	gpe_local_perm_changed(&node->ctx, grp);
-	if (run->rank == node->ctx.ep.self)
+	if (range->rank == node->ctx.ep.self)
 		gpe_local_perm_done(&node->ctx,
-				    gpe_local_by_port(&node->ctx, run->port),
-				    run->reason, 0);
+				    gpe_local_by_port(&node->ctx, range->port),
+				    range->reason, 0);
 }

@@ -36,6 +36,6 @@ bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		    const struct gpe_request *req);
 /* Apply @entry to @grp if it is a GPE_OP_PERM entry. */
 void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
-		    const struct gpe_log_entry *log);
+		    const struct gpe_log_entry *entry);
 
 #endif /* GPE_DIRECTORY_PERM_H */

@@ -26,11 +26,11 @@ int gpe_quota_rank(const struct gpe_node *node, const struct gpe_view *view)
 static void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
 			    u32 from, u32 to, int by)
 {
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 
 	for (; from < to; from++) {
-		int rank =
-			gpe_rank_cached(&node->ctx, &view->m[from].addr, &near);
+		int rank = gpe_rank_cached(&node->ctx, &view->m[from].addr,
+					   &cache);
 
 		if (rank < 0)
 			continue;
@@ -61,12 +61,13 @@ void gpe_quota_add_group(struct gpe_node *node, const struct gpe_group *grp)
 void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
 			   const struct gpe_view *view)
 {
-	int was = gpe_quota_rank(node, old), rank = gpe_quota_rank(node, view);
+	int old_rank = gpe_quota_rank(node, old),
+	    rank = gpe_quota_rank(node, view);
 
 	if (!gpe_is_coordinator(&node->ctx))
 		return;
-	if (was >= 0)
-		node->dir.quotas.node[was].groups--;
+	if (old_rank >= 0)
+		node->dir.quotas.node[old_rank].groups--;
 	if (rank >= 0)
 		node->dir.quotas.node[rank].groups++;
 	gpe_quota_count(node, view, view->n - view->n_joined, view->n, 1);
@@ -78,18 +79,18 @@ void gpe_quota_view_change(struct gpe_node *node, const struct gpe_view *old,
 }
 
 /* Return true if a node that holds @held of the @used slots, out of @max, may add one. */
-static bool gpe_quota_more(u32 held, u32 all, u32 top)
+static bool gpe_quota_below(u32 held, u32 used, u32 max)
 {
-	return all < top && held < GPE_QUOTA_FACTOR * (top - all);
+	return used < max && held < GPE_QUOTA_FACTOR * (max - used);
 }
 
 bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
 {
-	return gpe_quota_more(node->dir.quotas.node[rank].members,
-			      node->dir.quotas.members +
-				      node->dir.quotas.joining,
-			      GPE_CLUSTER_MEMBERS_MAX) &&
+	return gpe_quota_below(node->dir.quotas.node[rank].members,
+			       node->dir.quotas.members +
+				       node->dir.quotas.joining,
+			       GPE_CLUSTER_MEMBERS_MAX) &&
 	       (!create ||
-		gpe_quota_more(node->dir.quotas.node[rank].groups,
-			       node->ctx.groups.n, GPE_CLUSTER_GROUPS_MAX));
+		gpe_quota_below(node->dir.quotas.node[rank].groups,
+				node->ctx.groups.n, GPE_CLUSTER_GROUPS_MAX));
 }

@@ -45,7 +45,7 @@
 /* Delay before retrying an operation that lacked memory or window space. */
 #define GPE_DIR_RETRY_NS	(5 * GPE_MS)
 /* Maximum number of local members to process in one step. */
-#define GPE_ASKS_MAX		256
+#define GPE_LOCALS_PER_STEP 256
 
 /* ---- host events ---- */
 
@@ -143,7 +143,7 @@ void gpe_dir_timer(struct gpe_node *node)
 /* ---- request handling on the coordinator ---- */
 
 /* Queue a rejection of @req. Return false if out of memory; the request is retried. */
-static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
+static bool gpe_dir_reject(struct gpe_node *node, u32 rank,
 			   const struct gpe_request *req, int err)
 {
 	struct gpe_msg *msg = gpe_msg_new(&node->ctx, GPE_IT_REJECT);
@@ -168,23 +168,26 @@ static bool gpe_dir_refuse(struct gpe_node *node, u32 rank,
  * Return true if a group with properties @have satisfies a join with
  * @requested. A zero field means "any" in @requested, and the default in @have.
  */
-static bool gpe_props_match(const struct gpe_props *want,
+static bool gpe_props_match(const struct gpe_props *requested,
 			    const struct gpe_props *have)
 {
 	u32 orders = have->orders ? have->orders : GPE_LEVELS;
 
 	/* An application must opt in to a group with only best-effort delivery. */
-	if (orders == BIT(GPE_LOSSY) && !want->orders)
+	if (orders == BIT(GPE_LOSSY) && !requested->orders)
 		return false;
-	return (!want->order || want->order == gpe_props_level(have)) &&
-	       (!want->orders || want->orders == orders) &&
-	       (!want->slow_ms || want->slow_ms == have->slow_ms) &&
-	       (!want->resync || have->resync) &&
-	       (!want->state_bytes || want->state_bytes == have->state_bytes) &&
-	       (!want->max_recipients ||
-		want->max_recipients == gpe_props_max_recipients(have)) &&
-	       (!want->msg_max ||
-		want->msg_max == (have->msg_max ? have->msg_max : GPE_MSG_MAX));
+	return (!requested->order ||
+		requested->order == gpe_props_level(have)) &&
+	       (!requested->orders || requested->orders == orders) &&
+	       (!requested->slow_ms || requested->slow_ms == have->slow_ms) &&
+	       (!requested->resync || have->resync) &&
+	       (!requested->state_bytes ||
+		requested->state_bytes == have->state_bytes) &&
+	       (!requested->max_recipients ||
+		requested->max_recipients == gpe_props_max_recipients(have)) &&
+	       (!requested->msg_max ||
+		requested->msg_max ==
+			(have->msg_max ? have->msg_max : GPE_MSG_MAX));
 }
 
 /* Return the user id of the requester. */
@@ -196,8 +199,8 @@ static u32 gpe_request_uid(const struct gpe_request *req)
 }
 
 /* Return the requester's access rights to @grp, as a mask of GPE_MAY_*. */
-static u8 gpe_request_may(const struct gpe_request *req,
-			  const struct gpe_group *grp)
+static u8 gpe_request_access(const struct gpe_request *req,
+			     const struct gpe_group *grp)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
 
@@ -227,7 +230,7 @@ static int gpe_join_check(const struct gpe_node *node,
 	 * nobody send.
 	 */
 	if (grp &&
-	    !(gpe_request_may(req, grp) &
+	    !(gpe_request_access(req, grp) &
 	      (client ? GPE_MAY_WRITE : GPE_MAY_READ)) &&
 	    !(client && gpe_request_uid(req) == grp->props.perm.uid))
 		return -EACCES;
@@ -242,27 +245,27 @@ static int gpe_join_check(const struct gpe_node *node,
  * Handle an owner or mode request, after logging the joins accepted under the
  * old mode.
  */
-static bool gpe_perm_do(struct gpe_node *node, struct gpe_group *grp, u32 rank,
-			const struct gpe_request *req)
+static bool gpe_perm_handle(struct gpe_node *node, struct gpe_group *grp,
+			    u32 rank, const struct gpe_request *req)
 {
 	int err = gpe_perm_check(node, grp, rank, req);
 
 	if (err) {
 		gpe_work_add(&node->ctx,
 			     gpe_users(grp->latest) / GPE_WORK_ENTRIES);
-		return gpe_dir_refuse(node, rank, req, err);
+		return gpe_dir_reject(node, rank, req, err);
 	}
 	return gpe_batch_write(node, grp) &&
 	       (grp->dead || gpe_perm_write(node, grp, rank, req));
 }
 
 /* Handle a request from node @rank. Return false if it must be retried later. */
-static bool gpe_dir_do(struct gpe_node *node, u32 rank,
-		       const struct gpe_request *req)
+static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
+				   const struct gpe_request *req)
 {
-	struct gpe_port_range run = { .port = req->port,
-				      .reason = req->reason,
-				      .rank = rank };
+	struct gpe_port_range range = { .port = req->port,
+					.reason = req->reason,
+					.rank = rank };
 	struct gpe_group *grp = gpe_group_by_name(&node->ctx, req->name);
 	int err;
 
@@ -277,14 +280,14 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	if (!gpe_op_enters(req->op) && !grp)
 		return true;
 	if (req->op == GPE_OP_LEAVE)
-		return gpe_batch_add(node, grp, GPE_OP_LEAVE, &run, NULL);
+		return gpe_batch_add(node, grp, GPE_OP_LEAVE, &range, NULL);
 	if (req->op == GPE_OP_XFER)
 		return gpe_donor_request(node, grp, rank, req);
 	if (req->op == GPE_OP_XFER_END)
 		return gpe_donor_xfer_end(node, grp, rank, req->port,
 					  req->reason);
 	if (req->op == GPE_OP_PERM)
-		return gpe_perm_do(node, grp, rank, req);
+		return gpe_perm_handle(node, grp, rank, req);
 	/* Write the batches of a full group: their leaves may free slots. */
 	if (grp && gpe_group_full(grp, req->op)) {
 		if (!gpe_batch_write(node, grp))
@@ -293,9 +296,9 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
 	}
 	err = gpe_join_check(node, grp, rank, req);
 	if (err)
-		return gpe_dir_refuse(node, rank, req, err);
-	return grp ? gpe_batch_add(node, grp, req->op, &run, req->ident) :
-		     gpe_log_create_group(node, req, &run);
+		return gpe_dir_reject(node, rank, req, err);
+	return grp ? gpe_batch_add(node, grp, req->op, &range, req->ident) :
+		     gpe_log_create_group(node, req, &range);
 }
 
 /* ---- sending the requests of local members ---- */
@@ -305,7 +308,7 @@ static bool gpe_dir_do(struct gpe_node *node, u32 rank,
  * clusters: the members of its group may be about to rejoin. Return false after
  * the time limit.
  */
-static bool gpe_client_again(struct gpe_node *node, struct gpe_local *loc)
+static bool gpe_client_reconnect(struct gpe_node *node, struct gpe_local *loc)
 {
 	u64 now = node->ctx.now;
 
@@ -330,18 +333,18 @@ static bool gpe_join_error(u32 err)
 	       err == EUSERS || err == ENOSPC;
 }
 
-static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
+static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 {
 	const struct gpe_w_reject *w = (const void *)msg->inl;
 	struct gpe_local *loc =
 		gpe_local_by_port(&node->ctx, be32_to_cpu(w->port));
 	u32 err = be32_to_cpu(w->error);
-	u32 why = be32_to_cpu(w->reason);
+	u32 reason = be32_to_cpu(w->reason);
 
-	if (why)
-		gpe_local_perm_done(&node->ctx, loc, why,
+	if (reason)
+		gpe_local_perm_done(&node->ctx, loc, reason,
 				    err == ENOTCONN ? -ENOTCONN : -EPERM);
-	if (!loc || loc->grp || why)
+	if (!loc || loc->grp || reason)
 		return;
 	if (loc->state != GPE_LS_JOIN_SENT && loc->state != GPE_LS_LEAVE_DUE &&
 	    loc->state != GPE_LS_LEAVE_SENT)
@@ -349,7 +352,7 @@ static void gpe_dir_refused(struct gpe_node *node, const struct gpe_msg *msg)
 	loc->error = -(int)(gpe_join_error(err) ? err : EPROTOTYPE);
 	if (loc->client && loc->rejoining && err == ECONNREFUSED) {
 		if (loc->state == GPE_LS_JOIN_SENT &&
-		    gpe_client_again(node, loc))
+		    gpe_client_reconnect(node, loc))
 			return;
 		loc->error = -ECONNRESET;
 	}
@@ -362,13 +365,13 @@ void gpe_dir_process_rejects(struct gpe_node *node)
 
 	list_for_each_entry_safe(msg, next, &node->ctx.rejected, q) {
 		list_del_init(&msg->q);
-		gpe_dir_refused(node, msg);
+		gpe_dir_reject_rx(node, msg);
 		gpe_msg_put(&node->ctx, msg);
 	}
 }
 
 /* Return true if the joined member @loc has a request to send. */
-static bool gpe_local_due(const struct gpe_local *loc)
+static bool gpe_local_has_request(const struct gpe_local *loc)
 {
 	return loc->xfer_state == GPE_LX_REQ_DUE ||
 	       loc->xfer_state == GPE_LX_DONE_DUE ||
@@ -376,8 +379,8 @@ static bool gpe_local_due(const struct gpe_local *loc)
 	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc);
 }
 
-static void gpe_local_request(const struct gpe_local *loc,
-			      struct gpe_request *req)
+static void gpe_local_fill_request(const struct gpe_local *loc,
+				   struct gpe_request *req)
 {
 	memset(req, 0, sizeof(*req));
 	if (loc->state == GPE_LS_JOIN_DUE) {
@@ -414,7 +417,7 @@ static void gpe_local_request(const struct gpe_local *loc,
 }
 
 /* Move @loc to the state in which its request @op is @sent, or still pending. */
-static void gpe_local_asked(struct gpe_local *loc, u8 op, bool sent)
+static void gpe_local_set_sent(struct gpe_local *loc, u8 op, bool sent)
 {
 	switch (op) {
 	case GPE_OP_JOIN:
@@ -461,7 +464,7 @@ static bool gpe_request_send(struct gpe_node *node,
 	struct gpe_msg *msg;
 
 	if (gpe_is_coordinator(&node->ctx))
-		return gpe_dir_do(node, 0, req);
+		return gpe_dir_handle_request(node, 0, req);
 	rgn = gpe_region_pair(node, 0);
 	if (!rgn || !gpe_region_has_window(rgn, 1, true))
 		return false;
@@ -473,20 +476,20 @@ static bool gpe_request_send(struct gpe_node *node,
 	return true;
 }
 
-static bool gpe_local_ask(struct gpe_node *node, struct gpe_local *loc)
+static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 {
 	struct gpe_request req;
 
 	/* The request may have been cancelled since it was scheduled. */
-	if (loc->state == GPE_LS_JOINED && !gpe_local_due(loc))
+	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
-	gpe_local_request(loc, &req);
-	gpe_local_asked(loc, req.op, true);
+	gpe_local_fill_request(loc, &req);
+	gpe_local_set_sent(loc, req.op, true);
 	if (!gpe_request_send(node, &req)) {
-		gpe_local_asked(loc, req.op, false);
+		gpe_local_set_sent(loc, req.op, false);
 		return false;
 	}
-	if (loc->state == GPE_LS_JOINED && gpe_local_due(loc))
+	if (loc->state == GPE_LS_JOINED && gpe_local_has_request(loc))
 		gpe_local_schedule(&node->ctx, loc);
 	return true;
 }
@@ -501,7 +504,7 @@ void gpe_rollcall_rx(struct gpe_node *node)
 }
 
 /* Return true if @loc has yet to send its state request. */
-static bool gpe_local_comes(const struct gpe_local *loc)
+static bool gpe_local_will_request_state(const struct gpe_local *loc)
 {
 	if (loc->state == GPE_LS_JOINED)
 		return loc->xfer_state == GPE_LX_REQ_DUE;
@@ -515,22 +518,23 @@ static bool gpe_local_comes(const struct gpe_local *loc)
  */
 static void gpe_rollcall_pump(struct gpe_node *node)
 {
-	static const struct gpe_request answer = { .op = GPE_OP_ROLLCALL };
-	struct gpe_rollcall *call = &node->dir.rollcall;
-	struct gpe_local *loc = gpe_local_after(&node->ctx, call->port);
+	static const struct gpe_request reply = { .op = GPE_OP_ROLLCALL };
+	struct gpe_rollcall *rollcall = &node->dir.rollcall;
+	struct gpe_local *loc = gpe_local_after(&node->ctx, rollcall->port);
 	u32 seen = 0;
 
 	for (; loc; loc = gpe_local_next(loc)) {
-		if (loc->bound_ns <= call->rx_ns && gpe_local_comes(loc))
+		if (loc->bound_ns <= rollcall->rx_ns &&
+		    gpe_local_will_request_state(loc))
 			return;
-		if (seen++ == GPE_ASKS_MAX) {
+		if (seen++ == GPE_LOCALS_PER_STEP) {
 			node->ctx.out->more = true;
 			return;
 		}
-		call->port = loc->port;
+		rollcall->port = loc->port;
 	}
-	call->due = !gpe_request_send(node, &answer);
-	if (call->due)
+	rollcall->due = !gpe_request_send(node, &reply);
+	if (rollcall->due)
 		gpe_dir_retry(node);
 }
 
@@ -544,7 +548,7 @@ static void gpe_reqs_pump(struct gpe_node *node)
 
 	list_for_each_entry_safe(msg, next, &node->ctx.reqs, q) {
 		gpe_request_decode(&req, msg->inl);
-		if (!gpe_dir_do(node, msg->rank, &req))
+		if (!gpe_dir_handle_request(node, msg->rank, &req))
 			break;
 		gpe_work_add(&node->ctx, GPE_WORK_REQUEST);
 		list_del_init(&msg->q);
@@ -559,22 +563,22 @@ static void gpe_reqs_pump(struct gpe_node *node)
 	}
 }
 
-static void gpe_asks_pump(struct gpe_node *node)
+static void gpe_locals_pump(struct gpe_node *node)
 {
 	struct list_head *due = &node->ctx.locals.work;
 	struct gpe_local *loc;
-	u32 asked = 0;
+	u32 n = 0;
 
 	while (!list_empty(due)) {
 		/* Thousands of requests may be pending when an epoch begins. */
-		if (asked++ == GPE_ASKS_MAX) {
+		if (n++ == GPE_LOCALS_PER_STEP) {
 			node->ctx.out->more = true;
 			break;
 		}
 		loc = list_first_entry(due, struct gpe_local, work);
 		/* Dequeue first: on the coordinator, the request may requeue @loc. */
 		list_del_init(&loc->work);
-		if (!gpe_local_ask(node, loc)) {
+		if (!gpe_local_send_request(node, loc)) {
 			/* Stop here to keep the requests in order. */
 			list_add(&loc->work, due);
 			break;
@@ -594,7 +598,7 @@ void gpe_dir_pump(struct gpe_node *node)
 	if (!gpe_data_enabled(&node->ctx))
 		return;
 	gpe_reqs_pump(node);
-	gpe_asks_pump(node);
+	gpe_locals_pump(node);
 	gpe_batches_pump(node);
 	if (node->dir.rollcall.due)
 		gpe_rollcall_pump(node);

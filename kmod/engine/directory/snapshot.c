@@ -18,9 +18,9 @@
  */
 struct gpe_w_dir {
 	__be64 next_gid;
-	__be64 last_change;
+	__be64 last_index;
 	__be32 n_groups;
-	__be32 n_changes;
+	__be32 n_entries;
 	__be32 n_nodes;
 	struct gpe_w_node node[];	/* nodes of the closing epoch */
 } __packed;
@@ -52,9 +52,9 @@ struct gpe_w_replica {
 static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 
 #define GPE_SNAP_SAME	0xff
-#define GPE_SNAP_HAS	1
-#define GPE_SNAP_TAKES	2
-#define GPE_SNAP_GIVES	4
+#define GPE_SNAP_SYNCED 1
+#define GPE_SNAP_RECEIVING 2
+#define GPE_SNAP_CAN_DONATE 4
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
 static_assert(
@@ -90,12 +90,12 @@ static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 /* Serialize gpe_user(@view, @i) at @p. Return the number of bytes written. */
 static u32 gpe_snap_member(const struct gpe_node *node,
 			   const struct gpe_view *view, u32 i,
-			   struct gpe_rank_cache *near, u8 *p)
+			   struct gpe_rank_cache *cache, u8 *p)
 {
 	struct gpe_w_member *w = (void *)p;
 	const struct gpe_member *m = gpe_user(view, i);
 
-	w->rank = gpe_rank_cached(&node->ctx, &m->addr, near);
+	w->rank = gpe_rank_cached(&node->ctx, &m->addr, cache);
 	w->port = cpu_to_be32(m->addr.port);
 	p += GPE_LEN(member);
 	if (i && m->ident && m->ident == gpe_user(view, i - 1)->ident) {
@@ -108,28 +108,28 @@ static u32 gpe_snap_member(const struct gpe_node *node,
 static u32 gpe_snap_members(const struct gpe_node *node,
 			    const struct gpe_view *view)
 {
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	u8 p[GPE_LEN(member) + GPE_IDENT_LEN];
 	u32 i, size = 0;
 
 	for (i = 0; i < gpe_users(view); i++)
-		size += gpe_snap_member(node, view, i, &near, p);
+		size += gpe_snap_member(node, view, i, &cache, p);
 	return size;
 }
 
 /* Return the number of replicas in @grp. */
 static u32 gpe_snap_replicas(const struct gpe_group *grp)
 {
-	const struct gpe_replica *h;
+	const struct gpe_replica *replica;
 	u32 n = 0;
 
 	if (grp->xfer)
-		list_for_each_entry(h, &grp->xfer->replicas, list)
+		list_for_each_entry(replica, &grp->xfer->replicas, list)
 			n++;
 	return n;
 }
 
-static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
+static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_entries)
 {
 	u32 size = GPE_LEN(dir) + node->ctx.ep.n * GPE_LEN(node);
 	struct gpe_group *grp;
@@ -138,7 +138,7 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 	u64 gid = 0;
 
 	*n_groups = 0;
-	*n_changes = 0;
+	*n_entries = 0;
 	while ((grp = gpe_group_after(&node->ctx, gid))) {
 		gid = grp->gid;
 		if (grp->dead)
@@ -151,7 +151,7 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_changes)
 	msg = gpe_snap_log(node, &s);
 	for (; s && (msg = gpe_snap_next(s, msg)); msg = gpe_msg_next(s, msg)) {
 		size += 1 + msg->inl_len;
-		++*n_changes;
+		++*n_entries;
 	}
 	return size;
 }
@@ -161,22 +161,22 @@ static u8 *gpe_snap_replicas_put(const struct gpe_group *grp, u8 *p)
 {
 	const struct gpe_view *view = grp->latest;
 	u32 n = gpe_snap_replicas(grp), i;
-	const struct gpe_replica *h;
+	const struct gpe_replica *replica;
 
 	put_unaligned_be16(n, p);
 	p += 2;
 	if (!n)
 		return p;
-	list_for_each_entry(h, &grp->xfer->replicas, list) {
+	list_for_each_entry(replica, &grp->xfer->replicas, list) {
 		struct gpe_w_replica *w = (void *)p;
 
 		for (i = 0; i < view->n; i++)
-			if (gpe_addr_equal(&view->m[i].addr, &h->addr))
+			if (gpe_addr_equal(&view->m[i].addr, &replica->addr))
 				break;
 		w->at = cpu_to_be16(i);
-		w->flags = (h->synced ? GPE_SNAP_HAS : 0) |
-			   (h->receiving ? GPE_SNAP_TAKES : 0) |
-			   (h->can_donate ? GPE_SNAP_GIVES : 0);
+		w->flags = (replica->synced ? GPE_SNAP_SYNCED : 0) |
+			   (replica->receiving ? GPE_SNAP_RECEIVING : 0) |
+			   (replica->can_donate ? GPE_SNAP_CAN_DONATE : 0);
 		p += GPE_LEN(replica);
 	}
 	return p;
@@ -186,7 +186,7 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 			const struct gpe_group *grp, u8 *p)
 {
 	struct gpe_w_group *w = (void *)p;
-	struct gpe_rank_cache near = { .rank = -ENOENT };
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	const struct gpe_view *view = grp->latest;
 	u32 name_len = strlen(grp->name), i;
 
@@ -201,7 +201,7 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 	memcpy(p, grp->name, name_len);
 	p += name_len;
 	for (i = 0; i < gpe_users(view); i++)
-		p += gpe_snap_member(node, view, i, &near, p);
+		p += gpe_snap_member(node, view, i, &cache, p);
 	return gpe_snap_replicas_put(grp, p);
 }
 
@@ -218,8 +218,8 @@ static u8 *gpe_snap_nodes(const struct gpe_node *node, struct gpe_w_node *w)
 
 u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 {
-	u32 n_groups, n_changes;
-	u32 size = gpe_snap_size(node, &n_groups, &n_changes);
+	u32 n_groups, n_entries;
+	u32 size = gpe_snap_size(node, &n_groups, &n_entries);
 	struct gpe_group *grp;
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
@@ -232,9 +232,9 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 		return NULL;
 	w = (void *)buf;
 	w->next_gid = cpu_to_be64(node->ctx.groups.next_gid);
-	w->last_change = cpu_to_be64(node->ctx.last_change);
+	w->last_index = cpu_to_be64(node->ctx.last_change);
 	w->n_groups = cpu_to_be32(n_groups);
-	w->n_changes = cpu_to_be32(n_changes);
+	w->n_entries = cpu_to_be32(n_entries);
 	w->n_nodes = cpu_to_be32(node->ctx.ep.n);
 	p = gpe_snap_nodes(node, w->node);
 	while ((grp = gpe_group_after(&node->ctx, gid))) {
@@ -304,8 +304,8 @@ static int gpe_snap_members_get(const struct gpe_node *node,
 static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 {
 	const struct gpe_view *view = grp->latest;
-	struct gpe_xfer_group *copies;
-	struct gpe_replica *h;
+	struct gpe_xfer_group *xfer;
+	struct gpe_replica *replica;
 	u32 n, i;
 
 	if (len < 2)
@@ -313,22 +313,23 @@ static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 	n = get_unaligned_be16(p);
 	if (n > view->n || len < 2 + n * GPE_LEN(replica))
 		return -EINVAL;
-	copies = n ? gpe_xfer_group_get(grp) : NULL;
-	if (n && !copies)
+	xfer = n ? gpe_xfer_group_get(grp) : NULL;
+	if (n && !xfer)
 		return -ENOMEM;
 	for (i = 0, p += 2; i < n; i++, p += GPE_LEN(replica)) {
 		const struct gpe_w_replica *w = (const void *)p;
 		u32 at = be16_to_cpu(w->at);
 
 		if (at >= view->n ||
-		    w->flags > (GPE_SNAP_HAS | GPE_SNAP_TAKES | GPE_SNAP_GIVES))
+		    w->flags > (GPE_SNAP_SYNCED | GPE_SNAP_RECEIVING |
+				GPE_SNAP_CAN_DONATE))
 			return -EINVAL;
-		h = gpe_replica_get(copies, &view->m[at].addr);
-		if (!h)
+		replica = gpe_replica_get(xfer, &view->m[at].addr);
+		if (!replica)
 			return -ENOMEM;
-		h->synced = w->flags & GPE_SNAP_HAS;
-		h->receiving = w->flags & GPE_SNAP_TAKES;
-		h->can_donate = w->flags & GPE_SNAP_GIVES;
+		replica->synced = w->flags & GPE_SNAP_SYNCED;
+		replica->receiving = w->flags & GPE_SNAP_RECEIVING;
+		replica->can_donate = w->flags & GPE_SNAP_CAN_DONATE;
 	}
 	return 2 + n * GPE_LEN(replica);
 }
@@ -380,8 +381,8 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 }
 
 /* Apply the @n log entries that follow the groups. Return 0 or a negative errno. */
-static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
-			    u64 change)
+static int gpe_snap_entries(struct gpe_node *node, const u8 *p, u32 len, u32 n,
+			    u64 index)
 {
 	u32 off = 0;
 	int ret;
@@ -389,7 +390,7 @@ static int gpe_snap_changes(struct gpe_node *node, const u8 *p, u32 len, u32 n,
 	for (; n; n--) {
 		if (off >= len || p[off] > len - off - 1)
 			return -EINVAL;
-		ret = gpe_log_replay(node, p + off + 1, p[off], &change);
+		ret = gpe_log_replay(node, p + off + 1, p[off], &index);
 		if (ret)
 			return ret;
 		off += 1 + p[off];
@@ -414,15 +415,15 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	node->ctx.ep.epoch = closing;
 	for (node->ctx.ep.n = 0; node->ctx.ep.n < n; off += GPE_LEN(node)) {
 		const struct gpe_w_node *from = &w->node[node->ctx.ep.n];
-		struct gpe_epoch_node *seat =
+		struct gpe_epoch_node *epoch_node =
 			&node->ctx.ep.nodes[node->ctx.ep.n++];
 
-		seat->id = be32_to_cpu(from->id);
-		seat->inc = be64_to_cpu(from->inc);
+		epoch_node->id = be32_to_cpu(from->id);
+		epoch_node->inc = be64_to_cpu(from->inc);
 		/* Local members may enter groups only through log entries. */
-		if (!seat->id || !seat->inc ||
-		    (seat->id == node->ctx.cfg.id &&
-		     seat->inc == node->ctx.inc))
+		if (!epoch_node->id || !epoch_node->inc ||
+		    (epoch_node->id == node->ctx.cfg.id &&
+		     epoch_node->inc == node->ctx.inc))
 			return -EINVAL;
 	}
 	n = be32_to_cpu(w->n_groups);
@@ -436,7 +437,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	}
 	/* Creating the groups has advanced next_gid, which must never decrease. */
 	node->ctx.groups.next_gid = max(node->ctx.groups.next_gid, next_gid);
-	return gpe_snap_changes(node, p + off, len - off,
-				be32_to_cpu(w->n_changes),
-				be64_to_cpu(w->last_change));
+	return gpe_snap_entries(node, p + off, len - off,
+				be32_to_cpu(w->n_entries),
+				be64_to_cpu(w->last_index));
 }

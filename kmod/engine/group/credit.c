@@ -106,7 +106,7 @@ static void gpe_credit_restart(struct gpe_credit *cr)
 }
 
 static int gpe_credit_add(struct gpe_ctx *ctx, struct gpe_group *grp, u32 rank,
-			  u64 change)
+			  u64 index)
 {
 	struct gpe_credit *cr = gpe_alloc(sizeof(*cr));
 
@@ -119,7 +119,7 @@ static int gpe_credit_add(struct gpe_ctx *ctx, struct gpe_group *grp, u32 rank,
 	cr->rank = rank;
 	cr->id = ctx->ep.nodes[rank].id;
 	cr->inc = ctx->ep.nodes[rank].inc;
-	cr->since_index = change;
+	cr->since_index = index;
 	cr->nr = ++ctx->credit.last_nr;
 	list_add_tail(&cr->list, &grp->credits);
 	gpe_credit_queue_update(ctx, cr);
@@ -127,11 +127,11 @@ static int gpe_credit_add(struct gpe_ctx *ctx, struct gpe_group *grp, u32 rank,
 }
 
 int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
-		       struct gpe_set mask, u64 change)
+		       struct gpe_set mask, u64 index)
 {
 	struct gpe_set have = GPE_SET_NONE;
 	struct gpe_credit *cr;
-	u32 seat;
+	u32 node;
 	int ret;
 
 	if (!gpe_set_has(mask, ctx->ep.self))
@@ -142,8 +142,8 @@ int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (rank >= 0)
 			gpe_set_add(&have, rank);
 	}
-	gpe_set_for_each(seat, gpe_set_minus(mask, have)) {
-		ret = gpe_credit_add(ctx, grp, seat, change);
+	gpe_set_for_each(node, gpe_set_minus(mask, have)) {
+		ret = gpe_credit_add(ctx, grp, node, index);
 		if (ret)
 			return ret;
 	}
@@ -182,11 +182,10 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 		gpe_credit_wake(ctx, grp);
 }
 
-void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  u64 change)
+void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 {
 	if (!grp->grant_barrier ||
-	    (change < grp->grant_barrier &&
+	    (index < grp->grant_barrier &&
 	     grp->grant_barrier != GPE_GRANT_BARRIER_EPOCH))
 		return;
 	grp->grant_barrier = 0;
@@ -207,16 +206,17 @@ static struct gpe_credit *gpe_credit_rank(const struct gpe_group *grp, u32 rank)
 }
 
 /* Return the limit on @cr->tx_bytes that the node of @cr has set. */
-static u64 gpe_credit_max(const struct gpe_ctx *ctx,
-			  const struct gpe_credit *cr)
+static u64 gpe_credit_tx_limit(const struct gpe_ctx *ctx,
+			       const struct gpe_credit *cr)
 {
 	return gpe_credit_is_self(ctx, cr) ? gpe_credit_rx_limit(cr) :
 					     cr->tx_limit;
 }
 
-static u64 gpe_credit_room(const struct gpe_ctx *ctx, struct gpe_credit *cr)
+static u64 gpe_credit_available(const struct gpe_ctx *ctx,
+				struct gpe_credit *cr)
 {
-	u64 limit = gpe_credit_max(ctx, cr);
+	u64 limit = gpe_credit_tx_limit(ctx, cr);
 
 	return limit > cr->tx_bytes ? limit - cr->tx_bytes : 0;
 }
@@ -226,7 +226,7 @@ u64 gpe_credit_available_at(const struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_credit *cr = gpe_credit_rank(grp, rank);
 
-	return cr ? gpe_credit_room(ctx, cr) : 0;
+	return cr ? gpe_credit_available(ctx, cr) : 0;
 }
 
 /* ---- slow consumers ---- */
@@ -258,7 +258,7 @@ bool gpe_credit_is_slow(const struct gpe_ctx *ctx, const struct gpe_credit *cr)
 	return cr->slow_ns && ctx->now < cr->slow_ns + 3 * GPE_CREDIT_SLOW_NS;
 }
 
-static void gpe_credit_end(struct gpe_ctx *ctx, u8 *pkt, u32 len, u32 n)
+static void gpe_credit_pkt_end(struct gpe_ctx *ctx, u8 *pkt, u32 len, u32 n)
 {
 	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
 	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
@@ -285,14 +285,14 @@ static void gpe_credit_announce(struct gpe_ctx *ctx,
 		.gid = cpu_to_be64(grp->gid),
 		.change = cpu_to_be64(U64_MAX),
 	};
-	gpe_credit_end(ctx, pkt, len, 1);
+	gpe_credit_pkt_end(ctx, pkt, len, 1);
 }
 
 /*
  * Report a slow consumer to all nodes if the node of @cr has been blocked for
  * GPE_CREDIT_SLOW_NS. Reports are rate-limited per group and per node.
  */
-static void gpe_credit_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
+static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	struct gpe_group *grp = cr->grp;
 
@@ -315,31 +315,31 @@ static void gpe_credit_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /* Record that the node of @cr is blocked on a message that costs @needed. */
-static void gpe_credit_wanted(struct gpe_ctx *ctx, struct gpe_credit *cr,
-			      u32 want)
+static void gpe_credit_set_rx_needed(struct gpe_ctx *ctx, struct gpe_credit *cr,
+				     u32 needed)
 {
 	if (!cr->rx_needed)
 		cr->rx_blocked_ns = ctx->now;
-	if (want > cr->rx_needed)
-		cr->rx_needed = want;
+	if (needed > cr->rx_needed)
+		cr->rx_needed = needed;
 }
 
 /* Request credit for a message of @cost from the node of @cr. */
 static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       u32 cost)
 {
-	bool more = cost > cr->tx_needed;
+	bool larger = cost > cr->tx_needed;
 
 	cr->needed_ns = ctx->now;
-	if (more)
+	if (larger)
 		cr->tx_needed = cost;
 	if (gpe_credit_is_self(ctx, cr)) {
 		/* No wake-up is needed: the caller rechecks its credit. */
-		gpe_credit_wanted(ctx, cr, cost);
+		gpe_credit_set_rx_needed(ctx, cr, cost);
 		gpe_grant_assign(ctx, cr->grp);
 	}
 	/* With a request outstanding, only a larger message restarts the backoff. */
-	if (!list_empty(&cr->request_link) && !more)
+	if (!list_empty(&cr->request_link) && !larger)
 		return;
 	if (list_empty(&cr->request_link))
 		list_add_tail(&cr->request_link, &ctx->credit.requests);
@@ -366,8 +366,8 @@ static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
  * Such grants exist if another socket has used up credit at @rank that was
  * there before.
  */
-static void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
-			       u32 rank)
+static void gpe_credit_return_above(struct gpe_ctx *ctx, struct gpe_group *grp,
+				    u32 rank)
 {
 	struct gpe_credit *cr;
 
@@ -388,14 +388,14 @@ static void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
  * what was delivered to them. @cr is this node's own entry, and lacks @cost of
  * credit.
  */
-static bool gpe_credit_unread(const struct gpe_group *grp,
-			      const struct gpe_credit *cr, u32 cost)
+static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp,
+					 const struct gpe_credit *cr, u32 cost)
 {
 	const struct gpe_credit *holder = gpe_credit_rank(grp, grp->grant_rank);
-	u64 under_way =
+	u64 in_flight =
 		cr->tx_bytes > cr->rx_bytes ? cr->tx_bytes - cr->rx_bytes : 0;
 
-	if (under_way + cost <= grp->window + cr->grant)
+	if (in_flight + cost <= grp->window + cr->grant)
 		return true;
 	/* The message needs the grant, which reading frees only if it was used. */
 	return holder ? holder->grant_used : !grp->grant_barrier;
@@ -409,9 +409,9 @@ static bool gpe_credit_unread(const struct gpe_group *grp,
  * message. A large message uses that half, so no other node may hold an unused
  * grant.
  */
-static bool gpe_credit_apart(const struct gpe_group *grp,
-			     const struct gpe_credit *cr,
-			     const struct gpe_ev_submit *ev)
+static bool gpe_credit_own_copy_fits(const struct gpe_group *grp,
+				     const struct gpe_credit *cr,
+				     const struct gpe_ev_submit *ev)
 {
 	const struct gpe_credit *holder = gpe_credit_rank(grp, grp->grant_rank);
 	u64 need = gpe_cost(ev->len);
@@ -440,7 +440,7 @@ static bool gpe_credit_fits(const struct gpe_ctx *ctx,
 		if (!gpe_set_has(mask, cr->rank))
 			continue;
 		if (cr->tx_needed ||
-		    cr->tx_bytes + cost > gpe_credit_max(ctx, cr))
+		    cr->tx_bytes + cost > gpe_credit_tx_limit(ctx, cr))
 			return false;
 		n++;
 	}
@@ -453,7 +453,7 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	enum gpe_block block = GPE_BLOCK_NONE;
 	u32 cost = gpe_cost(ev->len);
-	bool asked = false;
+	bool requested = false;
 	u32 rank;
 
 	if (gpe_credit_fits(ctx, grp, mask, cost))
@@ -466,25 +466,25 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 		/* The sender is still waiting, so its grant must not time out. */
 		if (cr->tx_needed)
 			cr->needed_ns = ctx->now;
-		if (gpe_credit_room(ctx, cr) >= cost ||
+		if (gpe_credit_available(ctx, cr) >= cost ||
 		    (gpe_credit_is_self(ctx, cr) &&
-		     gpe_credit_apart(grp, cr, ev)))
+		     gpe_credit_own_copy_fits(grp, cr, ev)))
 			continue;
 		/*
 		 * Request only from the lowest rank without credit: deadlock
 		 * avoidance.
 		 */
-		if (!asked) {
-			gpe_credit_release(ctx, grp, cr->rank);
+		if (!requested) {
+			gpe_credit_return_above(ctx, grp, cr->rank);
 			gpe_credit_request(ctx, cr, cost);
 		}
 		/* The request may have made this node give itself the grant. */
 		if (gpe_credit_is_self(ctx, cr) &&
-		    gpe_credit_room(ctx, cr) >= cost)
+		    gpe_credit_available(ctx, cr) >= cost)
 			continue;
-		asked = true;
+		requested = true;
 		if (block == GPE_BLOCK_NONE && gpe_credit_is_self(ctx, cr) &&
-		    gpe_credit_unread(grp, cr, cost))
+		    gpe_credit_blocked_by_unread(grp, cr, cost))
 			block = GPE_BLOCK_SELF;
 		else
 			block = GPE_BLOCK_CREDIT;
@@ -530,7 +530,7 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 /* Handle a credit request. A new @serial also returns the peer's grant. */
 static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
-				  u32 serial, u32 want, u64 sent)
+				  u32 serial, u32 needed, u64 sent)
 {
 	/* Serial numbers only grow within an epoch: ignore a stale request. */
 	if ((s32)(serial - cr->rx_serial) < 0)
@@ -542,10 +542,10 @@ static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		cr->returning = true;
 		gpe_grant_finish_return(ctx, cr);
 	}
-	gpe_credit_wanted(ctx, cr, want);
+	gpe_credit_set_rx_needed(ctx, cr, needed);
 	if (!cr->returning)
 		gpe_grant_next(ctx, cr->grp);
-	gpe_credit_slow(ctx, cr);
+	gpe_credit_report_slow(ctx, cr);
 	gpe_credit_queue_update(ctx, cr);
 }
 
@@ -611,17 +611,18 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 static void gpe_credit_put(const struct gpe_ctx *ctx,
 			   const struct gpe_credit *cr,
-			   struct gpe_w_credits *body, u32 i, bool ask)
+			   struct gpe_w_credits *body, u32 i, bool request)
 {
 	struct gpe_w_credit *w = &body->entry[i];
 
 	w->gid = cpu_to_be64(cr->grp->gid);
 	w->change = cpu_to_be64(cr->since_index);
-	w->limit = cpu_to_be64(ask ? cr->tx_bytes : gpe_credit_rx_limit(cr));
-	w->serial = cpu_to_be32(ask ? cr->tx_serial : cr->rx_serial);
-	w->need = cpu_to_be32(ask ? cr->tx_needed :
-				    gpe_credit_local_slow(ctx, cr->grp));
-	if (ask)
+	w->limit =
+		cpu_to_be64(request ? cr->tx_bytes : gpe_credit_rx_limit(cr));
+	w->serial = cpu_to_be32(request ? cr->tx_serial : cr->rx_serial);
+	w->need = cpu_to_be32(request ? cr->tx_needed :
+					gpe_credit_local_slow(ctx, cr->grp));
+	if (request)
 		w->kind = GPE_CREDIT_REQUEST;
 	else
 		w->kind = list_empty(&cr->grant_link) ? GPE_CREDIT_UPDATE :
@@ -631,14 +632,14 @@ static void gpe_credit_put(const struct gpe_ctx *ctx,
 }
 
 /* Start a CREDIT packet to the node of @cr. Return NULL if the output is full. */
-static u8 *gpe_credit_begin(struct gpe_ctx *ctx, const struct gpe_credit *cr,
-			    u32 *len)
+static u8 *gpe_credit_pkt_begin(struct gpe_ctx *ctx,
+				const struct gpe_credit *cr, u32 *len)
 {
-	const struct gpe_epoch_node *seat = &ctx->ep.nodes[cr->rank];
-	u8 *pkt = gpe_send_begin(ctx, BIT_ULL(seat->path), GPE_HDR_MAX);
+	const struct gpe_epoch_node *node = &ctx->ep.nodes[cr->rank];
+	u8 *pkt = gpe_send_begin(ctx, BIT_ULL(node->path), GPE_HDR_MAX);
 
 	if (pkt)
-		*len = gpe_wire_open(ctx, pkt, GPE_PK_CREDIT, seat->inc);
+		*len = gpe_wire_open(ctx, pkt, GPE_PK_CREDIT, node->inc);
 	return pkt;
 }
 
@@ -665,7 +666,7 @@ static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 			list_del_init(&cr->update_link);
 			continue;
 		}
-		pkt = gpe_credit_begin(ctx, cr, &len);
+		pkt = gpe_credit_pkt_begin(ctx, cr, &len);
 		if (!pkt)
 			return false;
 		while (n < GPE_CREDITS_MAX &&
@@ -679,13 +680,13 @@ static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
 			list_del_init(&cr->update_link);
 			n++;
 		}
-		gpe_credit_end(ctx, pkt, len, n);
+		gpe_credit_pkt_end(ctx, pkt, len, n);
 	}
 	return true;
 }
 
 /* Return a grant that is still unused GPE_CREDIT_IDLE_NS after its sender was woken. */
-static void gpe_credit_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
+static void gpe_credit_return_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (!cr->tx_needed || !list_empty(&cr->grp->blocked_link) ||
 	    ctx->now <=
@@ -698,8 +699,8 @@ static void gpe_credit_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /* Return the retransmission interval of a request, in ns: at least the response time. */
-static u64 gpe_credit_gap(const struct gpe_ctx *ctx,
-			  const struct gpe_credit *cr)
+static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
+				   const struct gpe_credit *cr)
 {
 	return max(cr->request_interval, ctx->ep.nodes[cr->rank].wait_ns);
 }
@@ -714,10 +715,10 @@ static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
 
 	list_for_each_entry_safe(cr, next, &ctx->credit.requests,
 				 request_link) {
-		gpe_credit_idle(ctx, cr);
+		gpe_credit_return_idle(ctx, cr);
 		if (gpe_credit_is_self(ctx, cr)) {
 			/* Our own entry needs no packet, only the timeouts. */
-			gpe_credit_slow(ctx, cr);
+			gpe_credit_report_slow(ctx, cr);
 			if (!cr->tx_needed)
 				list_del_init(&cr->request_link);
 			else
@@ -726,19 +727,21 @@ static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
 						   GPE_CREDIT_REQUEST_MAX_NS);
 			continue;
 		}
-		if (cr->request_ns + gpe_credit_gap(ctx, cr) <= ctx->now &&
+		if (cr->request_ns + gpe_credit_rtx_interval(ctx, cr) <=
+			    ctx->now &&
 		    gpe_credit_reachable(ctx, cr)) {
-			pkt = gpe_credit_begin(ctx, cr, &len);
+			pkt = gpe_credit_pkt_begin(ctx, cr, &len);
 			if (!pkt)
 				return false;
 			gpe_credit_put(ctx, cr, (void *)(pkt + len), 0, true);
-			gpe_credit_end(ctx, pkt, len, 1);
+			gpe_credit_pkt_end(ctx, pkt, len, 1);
 			cr->request_ns = ctx->now;
 			cr->request_interval = min_t(u64,
 						     cr->request_interval * 2,
 						     GPE_CREDIT_REQUEST_MAX_NS);
 		}
-		at = min_t(u64, at, cr->request_ns + gpe_credit_gap(ctx, cr));
+		at = min_t(u64, at,
+			   cr->request_ns + gpe_credit_rtx_interval(ctx, cr));
 	}
 	ctx->credit.request_ns = at;
 	if (at != U64_MAX)

@@ -65,7 +65,7 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
  * @index is the view's log index, or 0 for a new epoch. Return 0 or -ENOMEM.
  */
 int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
-		       struct gpe_set mask, u64 change);
+		       struct gpe_set mask, u64 index);
 /*
  * After a view change, free the entries of departed nodes. With @new_epoch,
  * reset the counters; otherwise wake blocked senders, whose receiver may have
@@ -78,7 +78,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp,
  * earlier messages, including any that held a grant, have now been delivered.
  */
 void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  u64 change);
+			  u64 index);
 void gpe_credit_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_credit_timer(struct gpe_ctx *ctx);

@@ -46,8 +46,9 @@ static struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 }
 
 /* Advance the Lamport clock and the vector clock past the delivered @msg. */
-static void gpe_note_delivered(struct gpe_ctx *ctx, struct gpe_stage *st,
-			       const struct gpe_msg *msg)
+static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
+				       struct gpe_stage *st,
+				       const struct gpe_msg *msg)
 {
 	struct gpe_sender *sender = msg->from;
 
@@ -70,7 +71,8 @@ static void gpe_note_delivered(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /* Return true if the only local member sent @msg and the host limits its own copy. */
-static bool gpe_only_own(const struct gpe_group *grp, const struct gpe_msg *msg)
+static bool gpe_sole_member_sent(const struct gpe_group *grp,
+				 const struct gpe_msg *msg)
 {
 	return msg->rec.own_copy && gpe_group_one_local(grp) &&
 	       list_first_entry(&grp->locals, struct gpe_local, group_link)
@@ -93,13 +95,13 @@ void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg)
  * Pass the delivered @msg to flow control. Unicasts to a client use no credit,
  * nor do multicasts at a node that has only clients.
  */
-static void gpe_note_credit(struct gpe_ctx *ctx, const struct gpe_stage *st,
-			    struct gpe_msg *msg, bool read)
+static void gpe_deliver_credit(struct gpe_ctx *ctx, const struct gpe_stage *st,
+			       struct gpe_msg *msg, bool read)
 {
 	if (!(msg->flags & GPE_MSG_NO_CREDIT) &&
 	    (msg->type == GPE_IT_UNICAST || st->has_members))
 		gpe_grant_delivered(ctx, st->grp, msg,
-				    read || gpe_only_own(st->grp, msg));
+				    read || gpe_sole_member_sent(st->grp, msg));
 }
 
 u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
@@ -138,7 +140,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		act->deliver.cookie = loc ? loc->cookie : NULL;
 		act->deliver.rec = &msg->rec;
 	}
-	gpe_note_delivered(ctx, st, msg);
+	gpe_deliver_advance_clocks(ctx, st, msg);
 	gpe_stage_del(st, msg);
 	if (list_empty(&msg->seq))
 		gpe_msg_uncharge(ctx, msg);
@@ -148,7 +150,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		gpe_deliver_set_client(st, msg);
 	if (msg->type == GPE_IT_DATA)
 		msg->position = ++st->position;
-	gpe_note_credit(ctx, st, msg, read);
+	gpe_deliver_credit(ctx, st, msg, read);
 	if (read) {
 		gpe_msg_put(ctx, msg);
 		return true;
@@ -160,7 +162,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 
 /* ---- delivery conditions ---- */
 
-static u64 gpe_vec_seq(const struct gpe_vec *vec, u32 i)
+static u64 gpe_vclock_entry(const struct gpe_vec *vec, u32 i)
 {
 	const u8 *p = vec->seq + i * GPE_VEC_SEQ;
 
@@ -168,14 +170,15 @@ static u64 gpe_vec_seq(const struct gpe_vec *vec, u32 i)
 }
 
 /* Return true if all messages in the vector clock @vec have been delivered. */
-static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
+static bool gpe_vclock_met(struct gpe_stage *st, const struct gpe_vec *vec)
 {
 	u32 rank, i = 0;
 
 	gpe_set_for_each(rank, vec->mask) {
 		/* Only a faulty sender lists a node outside the view. */
 		if (!gpe_set_has(st->mask, rank) ||
-		    gpe_sender_of(st, rank)->delivered < gpe_vec_seq(vec, i++))
+		    gpe_sender_of(st, rank)->delivered <
+			    gpe_vclock_entry(vec, i++))
 			return false;
 	}
 	return true;
@@ -186,7 +189,7 @@ static bool gpe_vec_met(struct gpe_stage *st, const struct gpe_vec *vec)
  * have been delivered. Messages of other groups need only have arrived: waiting
  * for their delivery could deadlock.
  */
-static bool gpe_recs_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
+static bool gpe_order_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 {
 	struct gpe_region *rgn;
 
@@ -208,8 +211,8 @@ static bool gpe_recs_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 const struct gpe_msg *msg)
 {
-	return (!msg->vec || gpe_vec_met(st, msg->vec)) &&
-	       gpe_recs_met(ctx, st, msg->dep_rec);
+	return (!msg->vec || gpe_vclock_met(st, msg->vec)) &&
+	       gpe_order_met(ctx, st, msg->dep_rec);
 }
 
 /* Return true if the stream of @rank is stable up to @seq; otherwise make @st wait. */
@@ -229,7 +232,7 @@ static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
  * stable. Later deliveries do not count, or a flow of causal messages could
  * starve @msg.
  */
-static void gpe_hold(struct gpe_stage *st, const struct gpe_msg *msg)
+static void gpe_safe_set_next(struct gpe_stage *st, const struct gpe_msg *msg)
 {
 	u32 i;
 
@@ -253,7 +256,7 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return false;
 	if (st->index && !gpe_set_subset(st->mask, st->opens))
 		return false;
-	gpe_hold(st, msg);
+	gpe_safe_set_next(st, msg);
 	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
 		return false;
 	if (!gpe_stable_wait(rgn, st, gpe_sequencer(rgn->mask), msg->rec_seq))
@@ -266,8 +269,8 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /* Return true if @msg, the head of a sender's queue, is deliverable as fifo or causal. */
-static bool gpe_free_to_go(struct gpe_ctx *ctx, struct gpe_stage *st,
-			   const struct gpe_msg *msg)
+static bool gpe_fifo_causal_met(struct gpe_ctx *ctx, struct gpe_stage *st,
+				const struct gpe_msg *msg)
 {
 	if (msg->level == GPE_FIFO)
 		return true;
@@ -282,17 +285,17 @@ static bool gpe_free_to_go(struct gpe_ctx *ctx, struct gpe_stage *st,
  * Deliver fifo and causal messages from the head of @sender's queue, and set
  * *@progress if there were any. Return false if the output is full.
  */
-static bool gpe_drain_slot(struct gpe_ctx *ctx, struct gpe_stage *st,
-			   struct gpe_sender *sender, bool *moved)
+static bool gpe_drain_sender(struct gpe_ctx *ctx, struct gpe_stage *st,
+			     struct gpe_sender *sender, bool *progress)
 {
 	struct gpe_msg *msg, *next;
 
 	list_for_each_entry_safe(msg, next, &sender->q, q) {
-		if (!gpe_free_to_go(ctx, st, msg))
+		if (!gpe_fifo_causal_met(ctx, st, msg))
 			break;
 		if (!gpe_deliver(ctx, st, msg))
 			return false;
-		*moved = true;
+		*progress = true;
 	}
 	return true;
 }
@@ -317,7 +320,7 @@ static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  const struct gpe_msg *msg)
 {
 	return list_first_entry(&msg->from->q, struct gpe_msg, q) == msg &&
-	       (!msg->vec || gpe_vec_met(st, msg->vec)) &&
+	       (!msg->vec || gpe_vclock_met(st, msg->vec)) &&
 	       (msg->level != GPE_SAFE || gpe_safe_met(ctx, st, msg));
 }
 
@@ -326,7 +329,7 @@ static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
  * earlier message of its sender, gpe_drain_all() calls this function again.
  */
 static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
-			     bool *moved)
+			     bool *progress)
 {
 	while (!list_empty(&st->total_q)) {
 		struct gpe_msg *msg =
@@ -336,7 +339,7 @@ static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 			break;
 		if (!gpe_deliver(ctx, st, msg))
 			return false;
-		*moved = true;
+		*progress = true;
 	}
 	return true;
 }
@@ -344,17 +347,18 @@ static bool gpe_drain_totals(struct gpe_ctx *ctx, struct gpe_stage *st,
 /* Deliver until there is no progress, since one delivery can enable others. */
 static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	bool moved;
+	bool progress;
 	u32 nr;
 
 	do {
-		moved = false;
-		if (!gpe_drain_totals(ctx, st, &moved))
+		progress = false;
+		if (!gpe_drain_totals(ctx, st, &progress))
 			return false;
 		gpe_set_for_each(nr, st->ready)
-			if (!gpe_drain_slot(ctx, st, &st->sender[nr], &moved))
+			if (!gpe_drain_sender(ctx, st, &st->sender[nr],
+					      &progress))
 				return false;
-	} while (moved && !gpe_set_empty(st->ready));
+	} while (progress && !gpe_set_empty(st->ready));
 	return true;
 }
 
@@ -376,8 +380,8 @@ static void gpe_void_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 	}
 }
 
-static void gpe_void_slots(struct gpe_ctx *ctx, struct gpe_stage *st,
-			   struct gpe_set ranks)
+static void gpe_void_senders(struct gpe_ctx *ctx, struct gpe_stage *st,
+			     struct gpe_set ranks)
 {
 	u32 rank;
 
@@ -388,13 +392,13 @@ static void gpe_void_slots(struct gpe_ctx *ctx, struct gpe_stage *st,
 void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 struct gpe_set ranks)
 {
-	gpe_void_slots(ctx, st, ranks);
+	gpe_void_senders(ctx, st, ranks);
 	gpe_void_list(ctx, st, &st->unordered_q, ranks);
 }
 
 /* Return the message to deliver in step 3, or NULL. */
-static struct gpe_msg *gpe_unordered_next(struct gpe_ctx *ctx,
-					  struct gpe_stage *st)
+static struct gpe_msg *gpe_unsequenced_next(struct gpe_ctx *ctx,
+					    struct gpe_stage *st)
 {
 	u32 nr;
 
@@ -410,19 +414,19 @@ static struct gpe_msg *gpe_unordered_next(struct gpe_ctx *ctx,
 }
 
 /* Perform one of steps 2 to 4. Return false if the output is full. */
-static bool gpe_force_one(struct gpe_ctx *ctx, struct gpe_stage *st)
+static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg;
 
 	if (!list_empty(&st->total_q)) {
 		msg = list_first_entry(&st->total_q, struct gpe_msg, tq);
-		gpe_void_slots(ctx, st, gpe_set_of(msg->rank));
+		gpe_void_senders(ctx, st, gpe_set_of(msg->rank));
 		return true;
 	}
-	msg = gpe_unordered_next(ctx, st);
+	msg = gpe_unsequenced_next(ctx, st);
 	if (msg)
 		return gpe_deliver(ctx, st, msg);
-	gpe_void_slots(ctx, st, st->mask);
+	gpe_void_senders(ctx, st, st->mask);
 	return true;
 }
 
@@ -434,7 +438,7 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 	    !gpe_drain_all(ctx, st))
 		return false;
 	while (st->epoch_ended && !gpe_set_empty(st->ready))
-		if (!gpe_force_one(ctx, st) || !gpe_drain_all(ctx, st))
+		if (!gpe_resolve_at_cut(ctx, st) || !gpe_drain_all(ctx, st))
 			return false;
 	return true;
 }
@@ -442,15 +446,15 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 /* ---- vector clocks of outgoing messages ---- */
 
 /* Return the other senders whose entries changed since our last vector clock. */
-static struct gpe_set gpe_vec_mask(const struct gpe_ctx *ctx,
-				   const struct gpe_stage *st)
+static struct gpe_set gpe_vclock_mask(const struct gpe_ctx *ctx,
+				      const struct gpe_stage *st)
 {
 	return gpe_set_minus(st->vclock_dirty, gpe_set_of(ctx->ep.self));
 }
 
 u32 gpe_vclock_len(const struct gpe_ctx *ctx, const struct gpe_stage *st)
 {
-	struct gpe_set mask = gpe_vec_mask(ctx, st);
+	struct gpe_set mask = gpe_vclock_mask(ctx, st);
 
 	return gpe_set_empty(mask) ?
 		       0 :
@@ -463,7 +467,7 @@ void gpe_vclock_fill(struct gpe_ctx *ctx, struct gpe_stage *st,
 	u8 *p = vec->seq;
 	u32 rank;
 
-	vec->mask = gpe_vec_mask(ctx, st);
+	vec->mask = gpe_vclock_mask(ctx, st);
 	gpe_set_for_each(rank, vec->mask) {
 		struct gpe_sender *sender = gpe_sender_of(st, rank);
 

@@ -12,7 +12,8 @@
 #include "group/table.h"
 
 /* Return true if view @vid comes from a log entry that is not applied here yet. */
-static bool gpe_ahead(const struct gpe_ctx *ctx, const struct gpe_vid *vid)
+static bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
+			     const struct gpe_vid *vid)
 {
 	return vid->epoch == ctx->ep.epoch && vid->seq > ctx->last_change;
 }
@@ -22,8 +23,8 @@ static bool gpe_ahead(const struct gpe_ctx *ctx, const struct gpe_vid *vid)
  * message until it and its order record are stable and all nodes have sent
  * OPEN.
  */
-static void gpe_stage_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			   struct gpe_stage *st, struct gpe_msg *msg)
+static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			      struct gpe_stage *st, struct gpe_msg *msg)
 {
 	msg->urgent = true;
 	st->has_safe = true;
@@ -64,7 +65,7 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	 * If the cut lacks the log entry of the message's view, the message is
 	 * void, but it keeps its position in the total order.
 	 */
-	if (!gpe_ahead(ctx, &msg->vid))
+	if (!gpe_ahead_of_log(ctx, &msg->vid))
 		st = gpe_dispatch_stage(ctx, rgn, msg);
 	else if (ctx->draining)
 		gpe_count(ctx, GPE_CNT_MSG_VOID);
@@ -73,7 +74,7 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	if (st) {
 		gpe_stage_add(st, msg);
 		if (msg->level == GPE_SAFE)
-			gpe_stage_safe(ctx, rgn, st, msg);
+			gpe_dispatch_safe(ctx, rgn, st, msg);
 	}
 	/* Order records count total messages even if no local member reads them. */
 	if (msg->level >= GPE_TOTAL)
@@ -109,14 +110,14 @@ static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_group_schedule(ctx, grp);
 }
 
-static enum gpe_verdict gpe_dispatch_one(struct gpe_ctx *ctx,
-					 struct gpe_region *rgn,
-					 struct gpe_msg *msg)
+static enum gpe_verdict gpe_dispatch_unicast(struct gpe_ctx *ctx,
+					     struct gpe_region *rgn,
+					     struct gpe_msg *msg)
 {
 	struct gpe_group *grp;
 	struct gpe_stage *st;
 
-	if (gpe_ahead(ctx, &msg->vid))
+	if (gpe_ahead_of_log(ctx, &msg->vid))
 		return GPE_DEFERRED;
 	/* Skip our own unicast to a member on another node. */
 	if (msg->rank == ctx->ep.self && rgn->n > 1)
@@ -136,16 +137,16 @@ static enum gpe_verdict gpe_dispatch_one(struct gpe_ctx *ctx,
 	return GPE_DISPATCHED;
 }
 
-static enum gpe_verdict gpe_dispatch_mark(struct gpe_ctx *ctx,
-					  struct gpe_region *rgn,
-					  struct gpe_msg *msg)
+static enum gpe_verdict gpe_dispatch_marker(struct gpe_ctx *ctx,
+					    struct gpe_region *rgn,
+					    struct gpe_msg *msg)
 {
-	u64 change = get_unaligned_be64(msg->inl);
+	u64 index = get_unaligned_be64(msg->inl);
 	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
 
-	if (change > ctx->last_change)
+	if (index > ctx->last_change)
 		return GPE_DEFERRED;
-	s->marked_change = max(s->marked_change, change);
+	s->marked_change = max(s->marked_change, index);
 	gpe_region_quickack(ctx, rgn, s);
 	return GPE_DISPATCHED;
 }
@@ -158,7 +159,7 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 	struct gpe_group *grp;
 	struct gpe_stage *st;
 
-	if (gpe_ahead(ctx, &vid))
+	if (gpe_ahead_of_log(ctx, &vid))
 		return GPE_DEFERRED;
 	grp = gpe_group_by_gid(ctx, be64_to_cpu(w->gid));
 	st = grp ? gpe_stage_find(ctx, grp, &vid) : NULL;
@@ -169,9 +170,9 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 	return GPE_DISPATCHED;
 }
 
-static enum gpe_verdict gpe_dispatch_record(struct gpe_ctx *ctx,
-					    struct gpe_region *rgn,
-					    struct gpe_msg *msg)
+static enum gpe_verdict gpe_dispatch_order_record(struct gpe_ctx *ctx,
+						  struct gpe_region *rgn,
+						  struct gpe_msg *msg)
 {
 	if (msg->rank != gpe_sequencer(rgn->mask)) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
@@ -184,7 +185,7 @@ static enum gpe_verdict gpe_dispatch_record(struct gpe_ctx *ctx,
 }
 
 /* Queue @msg on @list for the directory layer, taking a reference. */
-static void gpe_dispatch_later(struct gpe_msg *msg, struct list_head *list)
+static void gpe_dispatch_to_dir(struct gpe_msg *msg, struct list_head *list)
 {
 	gpe_msg_get(msg);
 	list_add_tail(&msg->q, list);
@@ -197,18 +198,18 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	case GPE_IT_DATA:
 		return gpe_dispatch_data(ctx, rgn, msg);
 	case GPE_IT_UNICAST:
-		return gpe_dispatch_one(ctx, rgn, msg);
+		return gpe_dispatch_unicast(ctx, rgn, msg);
 	case GPE_IT_ORDER:
-		return gpe_dispatch_record(ctx, rgn, msg);
+		return gpe_dispatch_order_record(ctx, rgn, msg);
 	case GPE_IT_MARK:
-		return gpe_dispatch_mark(ctx, rgn, msg);
+		return gpe_dispatch_marker(ctx, rgn, msg);
 	case GPE_IT_OPEN:
 		return gpe_dispatch_open(ctx, msg);
 	case GPE_IT_REQ:
 		/* Drop requests at the end of an epoch; their nodes will repeat them. */
 		if (gpe_is_coordinator(ctx) && ctx->state == GPE_ST_NORMAL &&
 		    !ctx->draining && msg->rank)
-			gpe_dispatch_later(msg, &ctx->reqs);
+			gpe_dispatch_to_dir(msg, &ctx->reqs);
 		return GPE_DISPATCHED;
 	case GPE_IT_REJECT:
 		/*
@@ -216,7 +217,7 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		 * other nodes, and must not apply them to its own ports.
 		 */
 		if (!msg->rank && (!gpe_is_coordinator(ctx) || rgn->n == 1))
-			gpe_dispatch_later(msg, &ctx->rejected);
+			gpe_dispatch_to_dir(msg, &ctx->rejected);
 		return GPE_DISPATCHED;
 	}
 	gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
@@ -271,11 +272,11 @@ void gpe_dispatch_deferred(struct gpe_ctx *ctx)
 static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_msg *msg, *next;
-	struct gpe_set given = rgn->ready;
+	struct gpe_set ready = rgn->ready;
 	u32 rank;
 
 	rgn->ready = GPE_SET_NONE;
-	gpe_set_for_each(rank, given) {
+	gpe_set_for_each(rank, ready) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
 		gpe_dispatch_stream(ctx, rgn, s);
@@ -292,17 +293,17 @@ void gpe_dispatch_pending(struct gpe_ctx *ctx)
 	while (!list_empty(&ctx->regions.pending)) {
 		struct gpe_region *rgn = list_first_entry(
 			&ctx->regions.pending, struct gpe_region, pending_link);
-		u8 news = rgn->pending;
+		u8 pending = rgn->pending;
 
 		rgn->pending = 0;
 		list_del_init(&rgn->pending_link);
-		if ((news & GPE_PENDING_ITEMS) && rgn->dir)
+		if ((pending & GPE_PENDING_ITEMS) && rgn->dir)
 			ctx->log_due = true;
-		else if (news & GPE_PENDING_ITEMS)
+		else if (pending & GPE_PENDING_ITEMS)
 			gpe_dispatch_streams(ctx, rgn);
-		if (news & GPE_PENDING_STABLE)
+		if (pending & GPE_PENDING_STABLE)
 			gpe_stages_stable(ctx, rgn);
-		if (news & GPE_PENDING_WINDOW)
+		if (pending & GPE_PENDING_WINDOW)
 			gpe_group_wake_region(ctx, rgn);
 	}
 }

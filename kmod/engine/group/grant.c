@@ -9,7 +9,7 @@
 #include "group/unread.h"
 
 /* Value of gpe_msg.credit if the sender has no credit entry. */
-#define GPE_CREDIT_NOBODY	0
+#define GPE_CREDIT_NO_ENTRY 0
 
 void gpe_grant_set_window(struct gpe_group *grp)
 {
@@ -21,7 +21,7 @@ void gpe_grant_set_window(struct gpe_group *grp)
 }
 
 /* Return each sender's part of the unread bytes that no credit entry accounts for. */
-static u64 gpe_credit_old(const struct gpe_group *grp)
+static u64 gpe_grant_unattributed(const struct gpe_group *grp)
 {
 	const struct gpe_unread *u = grp->unread;
 	u32 n;
@@ -34,10 +34,10 @@ static u64 gpe_credit_old(const struct gpe_group *grp)
 
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr)
 {
-	u64 room = cr->grp->window + cr->grant;
-	u64 used = cr->unread + gpe_credit_old(cr->grp);
+	u64 credit = cr->grp->window + cr->grant;
+	u64 used = cr->unread + gpe_grant_unattributed(cr->grp);
 
-	return cr->rx_bytes + (room > used ? room - used : 0);
+	return cr->rx_bytes + (credit > used ? credit - used : 0);
 }
 
 struct gpe_credit *gpe_credit_find(const struct gpe_group *grp, u32 id, u64 inc)
@@ -67,7 +67,7 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 /* ---- grants for large messages ---- */
 
 /* Return true if a new grant can be given in @grp. */
-static bool gpe_grant_free(const struct gpe_group *grp)
+static bool gpe_grant_available(const struct gpe_group *grp)
 {
 	return grp->grant_rank == 0xff && !grp->grant_barrier &&
 	       (!grp->unread || grp->unread->bytes <= grp->limit / 2);
@@ -75,14 +75,14 @@ static bool gpe_grant_free(const struct gpe_group *grp)
 
 struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	u64 base = grp->window;
+	u64 window = grp->window;
 	struct gpe_credit *cr, *best = NULL;
-	bool is_free = gpe_grant_free(grp);
+	bool is_free = gpe_grant_available(grp);
 
 	list_for_each_entry(cr, &grp->credits, list) {
 		if (cr->granted && cr->rank == grp->grant_rank)
 			best = cr;
-		if (is_free && !cr->returning && cr->rx_needed > base &&
+		if (is_free && !cr->returning && cr->rx_needed > window &&
 		    (!best || cr->rank < best->rank))
 			best = cr;
 	}
@@ -179,7 +179,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (!read) {
 		gpe_unread_add(grp->unread, msg);
-		msg->credit = cr ? cr->nr : GPE_CREDIT_NOBODY;
+		msg->credit = cr ? cr->nr : GPE_CREDIT_NO_ENTRY;
 	}
 	if (!cr)
 		return;
@@ -214,7 +214,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /* Reassign the grant and update the limit, once per batch of messages read from @cr. */
-static void gpe_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
+static void gpe_grant_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	gpe_grant_next(ctx, cr->grp);
 	gpe_grant_update(ctx, cr);
@@ -225,9 +225,9 @@ static void gpe_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
  * entry. Pass the result as @last for the next message of the batch; initially
  * NULL.
  */
-static struct gpe_credit *gpe_credit_read(struct gpe_ctx *ctx,
-					  struct gpe_msg *msg,
-					  struct gpe_credit *last)
+static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
+					     struct gpe_msg *msg,
+					     struct gpe_credit *last)
 {
 	struct gpe_group *grp = msg->unread->grp;
 	struct gpe_credit *cr = last;
@@ -245,7 +245,7 @@ static struct gpe_credit *gpe_credit_read(struct gpe_ctx *ctx,
 		return last;
 	}
 	if (last && cr != last)
-		gpe_credit_freed(ctx, last);
+		gpe_grant_credit_freed(ctx, last);
 	cr->unread -= cost;
 	grp->unread->attributed -= cost;
 	gpe_grant_check(ctx, cr);
@@ -263,14 +263,14 @@ void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs)
 			struct gpe_msg *msg =
 				container_of(rec, struct gpe_msg, rec);
 
-			last = gpe_credit_read(ctx, msg, last);
+			last = gpe_grant_msg_read(ctx, msg, last);
 			gpe_msg_put(ctx, msg);
 		} else {
 			gpe_rec_drop(ctx, rec);
 		}
 	}
 	if (last)
-		gpe_credit_freed(ctx, last);
+		gpe_grant_credit_freed(ctx, last);
 }
 
 void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev)
@@ -280,12 +280,12 @@ void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev)
 
 	for (i = 0; i < ev->n; i++)
 		if (ev->recs[i]->holds_credit)
-			last = gpe_credit_read(
+			last = gpe_grant_msg_read(
 				ctx,
 				container_of(ev->recs[i], struct gpe_msg, rec),
 				last);
 	if (last)
-		gpe_credit_freed(ctx, last);
+		gpe_grant_credit_freed(ctx, last);
 }
 
 void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev)

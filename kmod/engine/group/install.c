@@ -69,7 +69,8 @@ static bool gpe_may_install(const struct gpe_stage *st)
  * Update the local members that waited for the installed view @st or an earlier
  * view: joining members may now send, and leaving members are gone.
  */
-static void gpe_stage_locals(struct gpe_ctx *ctx, const struct gpe_stage *st)
+static void gpe_stage_update_locals(struct gpe_ctx *ctx,
+				    const struct gpe_stage *st)
 {
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc, *next;
@@ -89,8 +90,8 @@ static void gpe_stage_locals(struct gpe_ctx *ctx, const struct gpe_stage *st)
 }
 
 /* Deliver @rec to all local members. Return false if the output is full. */
-static bool gpe_group_tell(struct gpe_ctx *ctx, struct gpe_group *grp,
-			   struct gpe_rec *rec)
+static bool gpe_group_deliver_rec(struct gpe_ctx *ctx, struct gpe_group *grp,
+				  struct gpe_rec *rec)
 {
 	struct gpe_act *act = gpe_work_exhausted(ctx) ?
 				      NULL :
@@ -106,35 +107,35 @@ static bool gpe_group_tell(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /* Deliver the node view record of @st, if any. Return false if the output is full. */
-static bool gpe_stage_tell_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
+static bool gpe_stage_deliver_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	if (!st->nodes_rec || !st->grp->host)
 		return true;
-	if (!gpe_group_tell(ctx, st->grp, &st->nodes_rec->rec))
+	if (!gpe_group_deliver_rec(ctx, st->grp, &st->nodes_rec->rec))
 		return false;
 	st->nodes_rec = NULL;
 	return true;
 }
 
 /* Deliver the view and its state transfer records. Return false if the output is full. */
-static bool gpe_stage_tell(struct gpe_ctx *ctx, struct gpe_stage *st)
+static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
-	struct gpe_xfer_rec *copy, *next;
+	struct gpe_xfer_rec *xfer_rec, *next;
 	struct gpe_group *grp = st->grp;
 
 	if (!grp->host)
 		return true;
 	if (st->view_rec) {
-		if (!gpe_group_tell(ctx, grp, &st->view_rec->rec))
+		if (!gpe_group_deliver_rec(ctx, grp, &st->view_rec->rec))
 			return false;
 		st->view_rec->first = !grp->view_delivered;
 		grp->view_delivered = true;
 		st->view_rec = NULL;
 	}
-	list_for_each_entry_safe(copy, next, &st->xfer_recs, rec.link) {
-		if (!gpe_group_tell(ctx, grp, &copy->rec))
+	list_for_each_entry_safe(xfer_rec, next, &st->xfer_recs, rec.link) {
+		if (!gpe_group_deliver_rec(ctx, grp, &xfer_rec->rec))
 			return false;
-		list_del_init(&copy->rec.link);
+		list_del_init(&xfer_rec->rec.link);
 	}
 	return true;
 }
@@ -143,7 +144,7 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_group *grp = st->grp;
 
-	if (!gpe_stage_tell(ctx, st))
+	if (!gpe_stage_deliver_view(ctx, st))
 		return false;
 	st->installed = true;
 	if (st->epoch == ctx->ep.epoch)
@@ -153,7 +154,7 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 		grp->evicted_dep = 0;
 		gpe_credit_wake(ctx, grp);
 	}
-	gpe_stage_locals(ctx, st);
+	gpe_stage_update_locals(ctx, st);
 	if (st->has_safe ||
 	    (st->prev_done && gpe_set_has(st->prev_mask, ctx->ep.self) &&
 	     !gpe_set_subset(st->mask, st->prev_mask)))
@@ -166,8 +167,8 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
  * received their last view. @grp must then wait: both groups share one host
  * object, so members of @grp would read the dead group's messages.
  */
-static bool gpe_group_waits(const struct gpe_ctx *ctx,
-			    const struct gpe_group *grp)
+static bool gpe_group_awaits_dead(const struct gpe_ctx *ctx,
+				  const struct gpe_group *grp)
 {
 	const struct gpe_group *old = gpe_group_first_dead(ctx, grp->name);
 
@@ -178,7 +179,8 @@ static bool gpe_group_waits(const struct gpe_ctx *ctx,
 }
 
 /* Schedule the groups that gpe_group_awaits_dead() may have blocked behind @old. */
-static void gpe_group_heirs(struct gpe_ctx *ctx, const struct gpe_group *old)
+static void gpe_group_schedule_successors(struct gpe_ctx *ctx,
+					  const struct gpe_group *old)
 {
 	struct gpe_group *grp = gpe_group_by_name(ctx, old->name);
 
@@ -210,7 +212,7 @@ static void gpe_gone_pump(struct gpe_ctx *ctx)
 		act->gone.reason = loc->reason;
 		gpe_local_free(ctx, loc);
 		if (grp && gpe_group_no_locals(grp)) {
-			gpe_group_heirs(ctx, grp);
+			gpe_group_schedule_successors(ctx, grp);
 			grp->host = NULL;
 			list_del_init(&grp->blocked_link);
 			gpe_group_reap(ctx, grp);
@@ -233,15 +235,16 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 			return true;
 		st = list_first_entry(&grp->stages, struct gpe_stage, list);
 		if (!st->installed) {
-			if (!gpe_may_install(st) || gpe_group_waits(ctx, grp))
+			if (!gpe_may_install(st) ||
+			    gpe_group_awaits_dead(ctx, grp))
 				return true;
 			if (gpe_work_exhausted(ctx) ||
-			    !gpe_stage_tell_nodes(ctx, st) ||
+			    !gpe_stage_deliver_nodes(ctx, st) ||
 			    !gpe_stage_install(ctx, st))
 				return false;
 			continue;
 		}
-		if (!gpe_stage_tell_nodes(ctx, st))
+		if (!gpe_stage_deliver_nodes(ctx, st))
 			return false;
 		if (!st->view) {
 			/* End stage: this node has left the group. */
@@ -262,19 +265,19 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 }
 
 /* Deliver the "suspended" and "resumed" records; this runs in every node state. */
-static bool gpe_notes_pump(struct gpe_ctx *ctx)
+static bool gpe_quorum_recs_pump(struct gpe_ctx *ctx)
 {
 	while (!list_empty(&ctx->quorum_recs)) {
-		struct gpe_quorum_rec *note = list_first_entry(
+		struct gpe_quorum_rec *qrec = list_first_entry(
 			&ctx->quorum_recs, struct gpe_quorum_rec, rec.link);
 		struct gpe_act *act = gpe_act_new(ctx, GPE_ACT_DELIVER);
 
 		if (!act)
 			return false;
-		list_del_init(&note->rec.link);
-		act->deliver.host = (void *)(uintptr_t)note->rec.host_u64[0];
+		list_del_init(&qrec->rec.link);
+		act->deliver.host = (void *)(uintptr_t)qrec->rec.host_u64[0];
 		act->deliver.cookie = NULL;
-		act->deliver.rec = &note->rec;
+		act->deliver.rec = &qrec->rec;
 	}
 	return true;
 }
@@ -282,7 +285,7 @@ static bool gpe_notes_pump(struct gpe_ctx *ctx)
 static void gpe_wake_pump(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp, *next;
-	bool left = false;
+	bool pending = false;
 
 	/* Avoid a needless scan: thousands of groups may be blocked. */
 	if (!ctx->groups.wake_due)
@@ -292,7 +295,7 @@ static void gpe_wake_pump(struct gpe_ctx *ctx)
 		struct gpe_act *act;
 
 		if (!grp->wake_due || !grp->host) {
-			left |= grp->wake_due;
+			pending |= grp->wake_due;
 			continue;
 		}
 		act = gpe_act_new(ctx, GPE_ACT_WAKE);
@@ -306,14 +309,14 @@ static void gpe_wake_pump(struct gpe_ctx *ctx)
 		grp->wake_due = false;
 		list_del_init(&grp->blocked_link);
 	}
-	ctx->groups.wake_due = left;
+	ctx->groups.wake_due = pending;
 }
 
 void gpe_group_pump(struct gpe_ctx *ctx)
 {
 	u32 budget = 0;
 
-	if (!gpe_notes_pump(ctx))
+	if (!gpe_quorum_recs_pump(ctx))
 		return;
 	if (gpe_data_enabled(ctx)) {
 		if (gpe_markers_pending(ctx))
@@ -346,7 +349,7 @@ void gpe_group_pump(struct gpe_ctx *ctx)
 }
 
 /* Return true if any member on the list @locals has received its first view. */
-static bool gpe_locals_seen(const struct list_head *locals)
+static bool gpe_any_has_view(const struct list_head *locals)
 {
 	const struct gpe_local *loc;
 
@@ -364,7 +367,7 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 	ctx->opening.resume = false;
 	for (; grp; grp = gpe_group_next_by_gid(grp))
 		if (grp->host && !grp->suspended &&
-		    (gpe_locals_seen(&grp->locals) ||
-		     gpe_locals_seen(&grp->clients)))
+		    (gpe_any_has_view(&grp->locals) ||
+		     gpe_any_has_view(&grp->clients)))
 			gpe_group_notify_quorum(ctx, grp, true, false);
 }

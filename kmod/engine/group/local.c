@@ -22,12 +22,12 @@ void gpe_local_limit_add(struct gpe_local *loc)
 
 void gpe_local_limit_del(struct gpe_local *loc)
 {
-	struct rb_node *least;
+	struct rb_node *first;
 
 	rb_erase(&loc->by_limit, &loc->grp->limits);
-	least = rb_first(&loc->grp->limits);
+	first = rb_first(&loc->grp->limits);
 	loc->grp->limit =
-		least ? rb_entry(least, struct gpe_local, by_limit)->limit :
+		first ? rb_entry(first, struct gpe_local, by_limit)->limit :
 			U32_MAX;
 	gpe_grant_set_window(loc->grp);
 }
@@ -106,7 +106,7 @@ struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port)
 }
 
 /* Notify the host that the owner or mode changed, or that such a request completed. */
-static void gpe_perm_news(struct gpe_ctx *ctx, struct gpe_group *grp)
+static void gpe_perm_notify(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	if (!grp->host)
 		return;
@@ -152,16 +152,16 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	gpe_unread_attach(ctx, grp, loc->unread);
 	/* A request failed when the previous group was lost; notify the host only now. */
 	if (loc->perm_req)
-		gpe_perm_news(ctx, grp);
+		gpe_perm_notify(ctx, grp);
 }
 
-void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 why)
+void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason)
 {
 	if (loc->grp != grp || loc->state >= GPE_LS_REMOVED)
 		return;
 	loc->state = GPE_LS_REMOVED;
 	loc->last_vid = grp->latest->stamp;
-	loc->error = why == GPE_REASON_OVERRUN ? -ECONNRESET : 0;
+	loc->error = reason == GPE_REASON_OVERRUN ? -ECONNRESET : 0;
 	list_move_tail(&loc->work, &grp->leaving);
 }
 
@@ -170,34 +170,35 @@ void gpe_local_reset_clients(struct gpe_group *grp)
 	struct gpe_local *loc;
 
 	list_for_each_entry(loc, &grp->clients, group_link) {
-		bool asked = loc->state >= GPE_LS_LEAVE_DUE;
+		bool leaving = loc->state >= GPE_LS_LEAVE_DUE;
 
 		gpe_local_removed(loc, grp, 0);
-		if (!asked)
+		if (!leaving)
 			loc->error = -ECONNRESET;
 	}
 }
 
 void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
-			  u16 why)
+			  u16 reason)
 {
 	if (loc->grp != grp || !loc->xfer_flags)
 		return;
 	loc->xfer_vid = grp->latest->id;
-	if (GPE_XFER_KIND(why) == GPE_XFER_INITIAL)
+	if (GPE_XFER_KIND(reason) == GPE_XFER_INITIAL)
 		loc->xfer_state = GPE_LX_SYNCED;
-	else if (GPE_XFER_KIND(why) == GPE_XFER_FROM_DONOR)
+	else if (GPE_XFER_KIND(reason) == GPE_XFER_FROM_DONOR)
 		loc->xfer_state = GPE_LX_RECEIVING;
 }
 
 void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
-			struct gpe_group *grp, u16 why)
+			struct gpe_group *grp, u16 reason)
 {
 	if (loc->grp != grp)
 		return;
-	if (why == GPE_XFER_END_OK && loc->xfer_state == GPE_LX_DONE_SENT)
+	if (reason == GPE_XFER_END_OK && loc->xfer_state == GPE_LX_DONE_SENT)
 		loc->xfer_state = GPE_LX_SYNCED;
-	if (why == GPE_XFER_END_DISCARD && loc->xfer_state >= GPE_LX_SYNCED) {
+	if (reason == GPE_XFER_END_DISCARD &&
+	    loc->xfer_state >= GPE_LX_SYNCED) {
 		/*
 		 * The application keeps a state at least as recent as its last
 		 * transfer.
@@ -216,14 +217,14 @@ void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp)
 		loc->props.perm = grp->props.perm;
 	list_for_each_entry(loc, &grp->clients, group_link)
 		loc->props.perm = grp->props.perm;
-	gpe_perm_news(ctx, grp);
+	gpe_perm_notify(ctx, grp);
 }
 
-void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 why,
+void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,
 			 int error)
 {
-	if (!loc || !loc->grp || !loc->perm_req || loc->perm_req->tag != why)
+	if (!loc || !loc->grp || !loc->perm_req || loc->perm_req->tag != tag)
 		return;
 	loc->perm_req->error = error;
-	gpe_perm_news(ctx, loc->grp);
+	gpe_perm_notify(ctx, loc->grp);
 }

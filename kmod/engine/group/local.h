@@ -107,18 +107,18 @@ struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port);
 void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 		      struct gpe_group *grp);
 /* Mark @loc as removed by the latest view. GPE_ACT_GONE follows its installation. */
-void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 why);
+void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason);
 /* Remove the local clients of @grp, which has no members left, with -ECONNRESET. */
 void gpe_local_reset_clients(struct gpe_group *grp);
 /* Apply a GPE_OP_XFER or GPE_OP_XFER_END log entry, with its @reason, to @loc. */
 void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
-			  u16 why);
+			  u16 reason);
 void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
-			struct gpe_group *grp, u16 why);
+			struct gpe_group *grp, u16 reason);
 /* Copy the new owner and mode of @grp to its local members, and notify the host. */
 void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Complete the owner or mode request @tag of @loc with @error, unless it is stale. */
-void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 why,
+void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,
 			 int error);
 /* Add or remove the receive limit of @loc, and recompute its group's credit window. */
 void gpe_local_limit_add(struct gpe_local *loc);

@@ -22,11 +22,11 @@
 
 /* Sequence numbers of a stage's best-effort messages: the last sent and received. */
 struct gpe_lossy_seq {
-	u64 sent; /* multicast */
+	u64 mcast_tx; /* multicast */
 	struct {
-		u64 got; /* multicast from that node */
-		u64 one_sent; /* unicast to that node */
-		u64 one_got; /* unicast from that node */
+		u64 mcast_rx; /* multicast from that node */
+		u64 unicast_tx; /* unicast to that node */
+		u64 unicast_rx; /* unicast from that node */
 	} node[];
 };
 
@@ -45,9 +45,10 @@ static struct gpe_lossy_seq *gpe_lossy_seq(struct gpe_stage *st)
  * may not have installed the latest view yet. Use the latest view if the sender
  * has demanded it, or if the destination is new in it.
  */
-static struct gpe_stage *gpe_lossy_own(const struct gpe_ctx *ctx,
-				       struct gpe_group *grp,
-				       const struct gpe_ev_submit *ev, u32 dst)
+static struct gpe_stage *gpe_lossy_stage(const struct gpe_ctx *ctx,
+					 struct gpe_group *grp,
+					 const struct gpe_ev_submit *ev,
+					 u32 dst)
 {
 	struct gpe_stage *st = gpe_stage_current(ctx, grp);
 
@@ -102,10 +103,10 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 {
 	struct gpe_group *grp = st->grp;
 	struct gpe_local *loc = NULL;
-	struct gpe_lossy_seq *tally;
+	struct gpe_lossy_seq *seq;
 	struct gpe_act *act;
 	struct gpe_msg *msg;
-	u64 *got;
+	u64 *last;
 
 	if (l->dst_port) {
 		loc = gpe_local_by_port(ctx, l->dst_port);
@@ -114,13 +115,13 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	} else if (!st->has_members) {
 		return;
 	}
-	tally = grp->host ? gpe_lossy_seq(st) : NULL;
-	if (!tally)
+	seq = grp->host ? gpe_lossy_seq(st) : NULL;
+	if (!seq)
 		return;
-	got = &tally->node[gpe_set_index(st->mask, rank)].got;
+	last = &seq->node[gpe_set_index(st->mask, rank)].mcast_rx;
 	if (l->dst_port)
-		got = &tally->node[gpe_set_index(st->mask, rank)].one_got;
-	if (l->nr <= *got) {
+		last = &seq->node[gpe_set_index(st->mask, rank)].unicast_rx;
+	if (l->nr <= *last) {
 		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return;
 	}
@@ -135,9 +136,9 @@ static void gpe_lossy_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	gpe_work_add(ctx, gpe_deliver_work(st, msg));
 	/* Report gaps only for multicasts: a lost unicast may be another member's. */
 	if (!loc)
-		msg->rec.lost = min_t(u64, l->nr - *got - 1, U16_MAX);
+		msg->rec.lost = min_t(u64, l->nr - *last - 1, U16_MAX);
 	ctx->counters[GPE_CNT_MSG_LOST] += msg->rec.lost;
-	*got = l->nr;
+	*last = l->nr;
 	ctx->lamport = max(ctx->lamport, l->lamport);
 	act->deliver.host = grp->host;
 	act->deliver.cookie = loc ? loc->cookie : NULL;
@@ -171,9 +172,9 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     struct gpe_ev_submit *ev, struct gpe_set to, u8 flags)
 {
 	u32 dst = gpe_set_first(to);
-	struct gpe_stage *st = gpe_lossy_own(ctx, grp, ev, dst);
+	struct gpe_stage *st = gpe_lossy_stage(ctx, grp, ev, dst);
 	struct gpe_set others = gpe_set_minus(to, gpe_set_of(ctx->ep.self));
-	struct gpe_lossy_seq *tally = gpe_lossy_seq(st);
+	struct gpe_lossy_seq *seq = gpe_lossy_seq(st);
 	struct gpe_lossy l = {
 		.gid = grp->gid,
 		.vid = st->vid,
@@ -191,13 +192,13 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 	    ev->len + GPE_LOSSY_LEN >
 		    ctx->frag_len + GPE_FRAG_HDR - GPE_WIRE_HDR)
 		return -EMSGSIZE;
-	if (!tally)
+	if (!seq)
 		return -ENOMEM;
 	if (ev->unicast) {
 		l.dst_port = ev->dst.port;
-		l.nr = ++tally->node[gpe_set_index(st->mask, dst)].one_sent;
+		l.nr = ++seq->node[gpe_set_index(st->mask, dst)].unicast_tx;
 	} else {
-		l.nr = ++tally->sent;
+		l.nr = ++seq->mcast_tx;
 	}
 	l.lamport = ++ctx->lamport;
 	ev->vid = st->visible_vid;

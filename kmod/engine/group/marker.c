@@ -27,7 +27,7 @@ struct gpe_set gpe_marker_senders(struct gpe_set mask, struct gpe_set region)
 	return mask;
 }
 
-static bool gpe_mark_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
+static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_msg *msg;
 
@@ -73,7 +73,7 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
 	if (!gpe_data_enabled(ctx))
 		return false;
 	list_for_each_entry_safe(rgn, next, &ctx->mark_regions, mark_work)
-		all &= gpe_mark_write(ctx, rgn);
+		all &= gpe_marker_write(ctx, rgn);
 	list_for_each_entry_safe(st, st_next, &ctx->opens, open_link)
 		gpe_open_write(ctx, st);
 	/* A send in some group was refused because a marker had to precede it. */
@@ -89,27 +89,27 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
  * share streams, so if an earlier marker is lost, the marker for @dep is lost
  * too.
  */
-u64 gpe_marker_deps_add(struct gpe_marker_deps *past,
-			const struct gpe_marker_dep *h)
+u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
+			const struct gpe_marker_dep *dep)
 {
-	u64 forgotten = 0;
+	u64 evicted = 0;
 	u32 i;
 
-	for (i = 0; i < past->n; i++)
-		if (gpe_set_equal(past->dep[i].prev_mask, h->prev_mask) &&
-		    gpe_set_equal(past->dep[i].prev_region, h->prev_region))
+	for (i = 0; i < deps->n; i++)
+		if (gpe_set_equal(deps->dep[i].prev_mask, dep->prev_mask) &&
+		    gpe_set_equal(deps->dep[i].prev_region, dep->prev_region))
 			break;
 	if (i == GPE_MARKER_DEPS) {
 		i = 0;
-		forgotten = past->dep[0].index;
+		evicted = deps->dep[0].index;
 	}
-	if (i < past->n) {
-		past->n--;
-		memmove(&past->dep[i], &past->dep[i + 1],
-			(past->n - i) * sizeof(*h));
+	if (i < deps->n) {
+		deps->n--;
+		memmove(&deps->dep[i], &deps->dep[i + 1],
+			(deps->n - i) * sizeof(*dep));
 	}
-	past->dep[past->n++] = *h;
-	return forgotten;
+	deps->dep[deps->n++] = *dep;
+	return evicted;
 }
 
 /*
@@ -117,8 +117,8 @@ u64 gpe_marker_deps_add(struct gpe_marker_deps *past,
  * has no entry in the cut if no survivor has received a marker from it in this
  * epoch.
  */
-static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
-			  u32 rank, u64 change)
+static bool gpe_marker_lost(const struct gpe_opening *op, struct gpe_set region,
+			    u32 rank, u64 index)
 {
 	const struct gpe_cut key = { .region = region, .rank = rank };
 	u32 lo = 0, hi = op->n_cut;
@@ -128,7 +128,7 @@ static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
 		int c = gpe_cut_cmp(&op->cut[mid], &key);
 
 		if (!c)
-			return op->cut[mid].marked_change < change;
+			return op->cut[mid].marked_change < index;
 		if (c < 0)
 			lo = mid + 1;
 		else
@@ -138,17 +138,18 @@ static bool gpe_mark_lost(const struct gpe_opening *op, struct gpe_set region,
 }
 
 /* Return the failed ranks whose marker for @dep is not in the cut. */
-static struct gpe_set gpe_marks_lost(const struct gpe_marker_dep *h,
-				     const struct gpe_opening *op)
+static struct gpe_set gpe_markers_lost(const struct gpe_marker_dep *dep,
+				       const struct gpe_opening *op)
 {
-	struct gpe_set ranks = gpe_marker_senders(h->prev_mask, h->prev_region);
+	struct gpe_set ranks =
+		gpe_marker_senders(dep->prev_mask, dep->prev_region);
 	struct gpe_set lost = GPE_SET_NONE;
 	u32 rank;
 
-	if (!gpe_set_intersects(h->prev_mask, op->survivors))
+	if (!gpe_set_intersects(dep->prev_mask, op->survivors))
 		return lost;
 	gpe_set_for_each(rank, gpe_set_minus(ranks, op->survivors))
-		if (gpe_mark_lost(op, h->prev_region, rank, h->index))
+		if (gpe_marker_lost(op, dep->prev_region, rank, dep->index))
 			gpe_set_add(&lost, rank);
 	return lost;
 }
@@ -170,8 +171,8 @@ struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 	u32 i;
 
 	for (i = 0; i < st->marker_deps.n; i++)
-		lost = gpe_set_or(lost,
-				  gpe_marks_lost(&st->marker_deps.dep[i], op));
+		lost = gpe_set_or(
+			lost, gpe_markers_lost(&st->marker_deps.dep[i], op));
 	return gpe_set_empty(lost) ? lost :
 				     gpe_set_minus(st->mask, op->survivors);
 }

@@ -23,8 +23,8 @@ struct gpe_marker_deps {
 };
 
 /* Append @dep. Return the log index of an entry evicted for lack of space, or 0. */
-u64 gpe_marker_deps_add(struct gpe_marker_deps *past,
-			const struct gpe_marker_dep *h);
+u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
+			const struct gpe_marker_dep *dep);
 /* Return true if gpe_markers_send() has work. */
 static inline bool gpe_markers_pending(const struct gpe_ctx *ctx)
 {

@@ -110,7 +110,7 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 	st->n_msgs--;
 }
 
-static void gpe_stage_empty(struct gpe_ctx *ctx, struct gpe_stage *st,
+static void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct list_head *list)
 {
 	struct gpe_msg *msg, *next;
@@ -126,9 +126,9 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	u32 i;
 
 	for (i = 0; i < gpe_set_count(st->mask); i++)
-		gpe_stage_empty(ctx, st, &st->sender[i].q);
-	gpe_stage_empty(ctx, st, &st->unicast_q);
-	gpe_stage_empty(ctx, st, &st->unordered_q);
+		gpe_stage_purge(ctx, st, &st->sender[i].q);
+	gpe_stage_purge(ctx, st, &st->unicast_q);
+	gpe_stage_purge(ctx, st, &st->unordered_q);
 	list_del(&st->list);
 	list_del(&st->closing);
 	list_del(&st->open_link);
@@ -208,18 +208,18 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stage *st;
-	u64 change = 0;
+	u64 index = 0;
 	u32 i;
 
 	for (i = 0; i < rgn->n; i++)
-		change = max(change, rgn->stream[i].stable_change);
+		index = max(index, rgn->stream[i].stable_change);
 	/*
 	 * The list may have thousands of entries, but is sorted by
 	 * closing_index: stop at the first stage whose markers cannot be stable
 	 * yet.
 	 */
 	list_for_each_entry(st, &rgn->closing, closing) {
-		if (st->closing_index > change)
+		if (st->closing_index > index)
 			break;
 		gpe_group_schedule(ctx, st->grp);
 	}

@@ -158,10 +158,10 @@ static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 static bool gpe_awaits_state(const struct gpe_group *grp,
 			     const struct gpe_addr *addr)
 {
-	const struct gpe_replica *holder =
+	const struct gpe_replica *replica =
 		grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
 
-	return holder && !holder->synced;
+	return replica && !replica->synced;
 }
 
 /*
@@ -172,32 +172,32 @@ static bool gpe_awaits_state(const struct gpe_group *grp,
  * infrequent and credit is never revoked. Otherwise choose the most credit,
  * preferring local members.
  */
-static int gpe_submit_any(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  struct gpe_ev_submit *ev)
+static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
+			      struct gpe_ev_submit *ev)
 {
 	const struct gpe_view *view = grp->latest;
 	u32 left = min_t(u32, view->n, GPE_ANYCAST_CANDIDATES),
 	    i = grp->anycast_last;
-	u64 plenty = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
+	u64 ample = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
 	const struct gpe_addr *best = NULL;
-	u64 most = 0;
+	u64 best_score = 0;
 
-	while (left-- && most <= 2 * plenty) {
+	while (left-- && best_score <= 2 * ample) {
 		const struct gpe_addr *addr = &view->m[++i % view->n].addr;
 		int rank = gpe_rank_of(ctx, addr->node, addr->inc);
-		u64 room;
+		u64 score;
 
 		if (rank < 0 || ((u32)rank == ctx->ep.self &&
 				 addr->port == (*ev->handle)->port))
 			continue;
-		room = 1 + 2 * gpe_credit_available_at(ctx, grp, rank) +
-		       ((u32)rank == ctx->ep.self);
-		if (room > most && gpe_awaits_state(grp, addr))
-			room = 0;
-		if (best && room <= most)
+		score = 1 + 2 * gpe_credit_available_at(ctx, grp, rank) +
+			((u32)rank == ctx->ep.self);
+		if (score > best_score && gpe_awaits_state(grp, addr))
+			score = 0;
+		if (best && score <= best_score)
 			continue;
 		best = addr;
-		most = room;
+		best_score = score;
 		grp->anycast_last = i % view->n;
 	}
 	if (!best)
@@ -213,7 +213,7 @@ static int gpe_submit_any(struct gpe_ctx *ctx, struct gpe_group *grp,
  * Send the pending markers; return false if some remain. A message must follow
  * the marker for its view, because it is void if the cut lacks that marker.
  */
-static bool gpe_submit_marked(struct gpe_ctx *ctx)
+static bool gpe_submit_flush_markers(struct gpe_ctx *ctx)
 {
 	if (list_empty(&ctx->mark_regions) || gpe_markers_send(ctx))
 		return true;
@@ -226,18 +226,18 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_region *rgn,
 			    const struct gpe_ev_submit *ev, u32 vec_len)
 {
-	u32 room = ctx->frag_len - vec_len - (ev->rpc ? GPE_ITEM_RPC : 0);
+	u32 space = ctx->frag_len - vec_len - (ev->rpc ? GPE_ITEM_RPC : 0);
 
 	/* A single-node region sends no packets. */
-	if (rgn->n == 1 || ev->len <= room)
+	if (rgn->n == 1 || ev->len <= space)
 		return 1;
-	return DIV_ROUND_UP(ev->len, room);
+	return DIV_ROUND_UP(ev->len, space);
 }
 
 /* Charge credit at the nodes @mask and append @msg, which has passed all checks. */
-static void gpe_submit_put(struct gpe_ctx *ctx, struct gpe_group *grp,
-			   struct gpe_region *rgn, struct gpe_set mask,
-			   struct gpe_msg *msg)
+static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
+			      struct gpe_region *rgn, struct gpe_set mask,
+			      struct gpe_msg *msg)
 {
 	gpe_credit_charge(ctx, grp, mask, gpe_cost(msg->len));
 	grp->sent++;
@@ -297,69 +297,72 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		ev->view = grp->latest;
 		gpe_view_get(ev->view);
 	}
-	gpe_submit_put(ctx, grp, rgn, mask, msg);
+	gpe_submit_append(ctx, grp, rgn, mask, msg);
 	return 0;
 }
 
 /* ---- messages to a list of destinations ---- */
 
-#define GPE_SOME_SLOTS (2 * GPE_DSTS_MAX)
+#define GPE_DSTS_SLOTS (2 * GPE_DSTS_MAX)
 
 /* The resolved destinations of gpe_ev_submit.dsts. */
-struct gpe_some {
+struct gpe_dsts {
 	struct gpe_set nodes; /* ranks of all destinations */
-	struct gpe_set readers; /* ranks of the destinations that are members */
+	struct gpe_set
+		member_nodes; /* ranks of the destinations that are members */
 	u64 clients; /* bitmap of the destinations that are clients */
 	u8 n[GPE_NODES_MAX]; /* number of destinations on each rank */
 	u8 rank[GPE_DSTS_MAX]; /* rank of each destination */
-	u8 slot[GPE_SOME_SLOTS]; /* hash table: index in ev->dsts + 1, or 0 */
+	u8 slot[GPE_DSTS_SLOTS]; /* hash table: index in ev->dsts + 1, or 0 */
 };
 
 static_assert(GPE_DSTS_MAX <= 64);
 /* All copies for one node must fit into the receive window of its stream. */
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_DSTS_MAX + GPE_WINDOW_CTL);
 
-static u32 gpe_some_slot(const struct gpe_addr *addr)
+static u32 gpe_dsts_slot(const struct gpe_addr *addr)
 {
-	return (31 * addr->node + addr->port) % GPE_SOME_SLOTS;
+	return (31 * addr->node + addr->port) % GPE_DSTS_SLOTS;
 }
 
 /* Return the index of @addr in @ev->dsts, or -ENOENT. */
-static int gpe_some_at(const struct gpe_ev_submit *ev,
-		       const struct gpe_some *some, const struct gpe_addr *addr)
+static int gpe_dsts_index(const struct gpe_ev_submit *ev,
+			  const struct gpe_dsts *set,
+			  const struct gpe_addr *addr)
 {
-	u32 s = gpe_some_slot(addr);
+	u32 s = gpe_dsts_slot(addr);
 
-	for (; some->slot[s]; s = (s + 1) % GPE_SOME_SLOTS)
-		if (gpe_addr_equal(addr, &ev->dsts[some->slot[s] - 1]))
-			return some->slot[s] - 1;
+	for (; set->slot[s]; s = (s + 1) % GPE_DSTS_SLOTS)
+		if (gpe_addr_equal(addr, &ev->dsts[set->slot[s] - 1]))
+			return set->slot[s] - 1;
 	return -ENOENT;
 }
 
-static void gpe_some_hash(const struct gpe_ev_submit *ev, struct gpe_some *some)
+static void gpe_dsts_hash(const struct gpe_ev_submit *ev, struct gpe_dsts *set)
 {
 	u32 i, s;
 
 	for (i = 0; i < ev->n_dsts; i++) {
-		s = gpe_some_slot(&ev->dsts[i]);
-		while (some->slot[s])
-			s = (s + 1) % GPE_SOME_SLOTS;
-		some->slot[s] = i + 1;
+		s = gpe_dsts_slot(&ev->dsts[i]);
+		while (set->slot[s])
+			s = (s + 1) % GPE_DSTS_SLOTS;
+		set->slot[s] = i + 1;
 	}
 }
 
 /* Resolve all destinations in one pass over the view. Return 0 or -EHOSTUNREACH. */
-static int gpe_some_find(const struct gpe_ctx *ctx, struct gpe_group *grp,
-			 const struct gpe_ev_submit *ev, struct gpe_some *some)
+static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
+			    const struct gpe_ev_submit *ev,
+			    struct gpe_dsts *set)
 {
 	const struct gpe_view *view = grp->latest;
 	u32 i, left = ev->n_dsts;
 	u64 found = 0;
 
-	gpe_some_hash(ev, some);
+	gpe_dsts_hash(ev, set);
 	for (i = 0; i < gpe_users(view) && left; i++) {
 		const struct gpe_addr *addr = &gpe_user(view, i)->addr;
-		int at = gpe_some_at(ev, some, addr), rank = -ENOENT;
+		int at = gpe_dsts_index(ev, set, addr), rank = -ENOENT;
 
 		/* A forged snapshot can list a member twice. */
 		if (at >= 0 && !(found & BIT_ULL(at)))
@@ -367,19 +370,19 @@ static int gpe_some_find(const struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (rank < 0)
 			continue;
 		found |= BIT_ULL(at);
-		some->rank[at] = rank;
-		some->n[rank]++;
-		gpe_set_add(&some->nodes, rank);
+		set->rank[at] = rank;
+		set->n[rank]++;
+		gpe_set_add(&set->nodes, rank);
 		if (i >= view->n)
-			some->clients |= BIT_ULL(at);
+			set->clients |= BIT_ULL(at);
 		else
-			gpe_set_add(&some->readers, rank);
+			gpe_set_add(&set->member_nodes, rank);
 		left--;
 	}
 	return left ? -EHOSTUNREACH : 0;
 }
 
-static struct gpe_region *gpe_some_region(struct gpe_ctx *ctx, u32 rank)
+static struct gpe_region *gpe_dsts_region(struct gpe_ctx *ctx, u32 rank)
 {
 	struct gpe_set pair = gpe_set_of(rank);
 
@@ -392,28 +395,28 @@ static struct gpe_region *gpe_some_region(struct gpe_ctx *ctx, u32 rank)
  * errno. Each member reads only one copy, so credit for one copy per node is
  * enough.
  */
-static int gpe_some_room(struct gpe_ctx *ctx, struct gpe_group *grp,
-			 struct gpe_ev_submit *ev, const struct gpe_some *some)
+static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
+			  struct gpe_ev_submit *ev, const struct gpe_dsts *set)
 {
 	enum gpe_block block;
 	u32 rank;
 
-	gpe_set_for_each(rank, some->nodes)
-		if ((u64)some->n[rank] * ev->len > GPE_MSG_MAX)
+	gpe_set_for_each(rank, set->nodes)
+		if ((u64)set->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
-	gpe_set_for_each(rank, some->nodes) {
-		struct gpe_region *rgn = gpe_some_region(ctx, rank);
+	gpe_set_for_each(rank, set->nodes) {
+		struct gpe_region *rgn = gpe_dsts_region(ctx, rank);
 
 		if (!rgn)
 			return -ENOMEM;
 		if (!gpe_region_has_window(
 			    rgn,
-			    some->n[rank] * gpe_submit_frags(ctx, rgn, ev, 0),
+			    set->n[rank] * gpe_submit_frags(ctx, rgn, ev, 0),
 			    false))
 			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}
-	block = gpe_credit_check(ctx, grp, some->readers, ev);
+	block = gpe_credit_check(ctx, grp, set->member_nodes, ev);
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
 	if (ctx->pool.n < ev->n_dsts) {
@@ -424,8 +427,9 @@ static int gpe_some_room(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /* Send best-effort copies, which need neither window space nor credit. */
-static int gpe_some_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
-			  struct gpe_ev_submit *ev, const struct gpe_some *some)
+static int gpe_dsts_send_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
+			       struct gpe_ev_submit *ev,
+			       const struct gpe_dsts *set)
 {
 	u32 i;
 
@@ -434,7 +438,7 @@ static int gpe_some_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
 		int ret;
 
 		ev->dst = ev->dsts[i];
-		ret = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(some->rank[i]),
+		ret = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(set->rank[i]),
 				       gpe_submit_flags(ev, false));
 		/* After the first copy is sent, a failure counts as a loss. */
 		if (ret && !i)
@@ -444,41 +448,42 @@ static int gpe_some_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /* Send copy @i. This cannot fail after gpe_dsts_check(). */
-static void gpe_some_put(struct gpe_ctx *ctx, struct gpe_group *grp,
-			 struct gpe_ev_submit *ev, const struct gpe_some *some,
-			 u32 i)
+static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
+			  struct gpe_ev_submit *ev, const struct gpe_dsts *set,
+			  u32 i)
 {
-	struct gpe_region *rgn = gpe_some_region(ctx, some->rank[i]);
-	bool client = some->clients >> i & 1;
+	struct gpe_region *rgn = gpe_dsts_region(ctx, set->rank[i]);
+	bool client = set->clients >> i & 1;
 	struct gpe_msg *msg;
 
 	ev->dst = ev->dsts[i];
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
-	gpe_submit_put(ctx, grp, rgn,
-		       client ? GPE_SET_NONE : gpe_set_of(some->rank[i]), msg);
+	gpe_submit_append(ctx, grp, rgn,
+			  client ? GPE_SET_NONE : gpe_set_of(set->rank[i]),
+			  msg);
 }
 
 /* Send one unicast per destination, all or none. The copies share the payload. */
-static int gpe_submit_some(struct gpe_ctx *ctx, struct gpe_group *grp,
+static int gpe_submit_dsts(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_ev_submit *ev)
 {
-	struct gpe_some some = { .clients = 0 };
-	int ret = gpe_some_find(ctx, grp, ev, &some);
+	struct gpe_dsts set = { .clients = 0 };
+	int ret = gpe_dsts_resolve(ctx, grp, ev, &set);
 	u32 i;
 
 	if (ret)
 		return ret;
 	if (ev->level == GPE_LOSSY)
-		return gpe_some_lossy(ctx, grp, ev, &some);
-	if (!gpe_submit_marked(ctx))
+		return gpe_dsts_send_lossy(ctx, grp, ev, &set);
+	if (!gpe_submit_flush_markers(ctx))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
-	ret = gpe_some_room(ctx, grp, ev, &some);
+	ret = gpe_dsts_check(ctx, grp, ev, &set);
 	if (ret)
 		return ret;
 	ev->unicast = true;
 	for (i = 0; i < ev->n_dsts; i++)
-		gpe_some_put(ctx, grp, ev, &some, i);
+		gpe_dsts_send(ctx, grp, ev, &set, i);
 	ev->vid = grp->latest->id;
 	return 0;
 }
@@ -508,11 +513,11 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 		return -ENOMEM;
 	ret = gpe_submit_check(grp, ev);
 	if (!ret && ev->anycast)
-		ret = gpe_submit_any(ctx, grp, ev);
+		ret = gpe_submit_anycast(ctx, grp, ev);
 	if (ret)
 		return ret;
 	if (ev->dsts)
-		return gpe_submit_some(ctx, grp, ev);
+		return gpe_submit_dsts(ctx, grp, ev);
 	if (ev->unicast) {
 		dst = gpe_submit_dst(ctx, grp, &ev->dst, &client);
 		if (dst < 0)
@@ -525,7 +530,7 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 					ev->unicast ? gpe_set_of(dst) :
 						      grp->member_nodes,
 					gpe_submit_flags(ev, false));
-	if (!gpe_submit_marked(ctx))
+	if (!gpe_submit_flush_markers(ctx))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	return gpe_submit_stream(ctx, grp, ev, dst, client);
 }

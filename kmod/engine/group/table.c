@@ -238,17 +238,17 @@ bool gpe_group_alloc_quorum_recs(struct gpe_group *grp)
 }
 
 void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
-			     bool suspended, bool moves)
+			     bool suspended, bool new_view)
 {
-	struct gpe_quorum_rec *note = grp->quorum_recs[!suspended];
+	struct gpe_quorum_rec *qrec = grp->quorum_recs[!suspended];
 
 	grp->suspended = suspended;
-	if (GPE_ASSERT(note))
+	if (GPE_ASSERT(qrec))
 		return;
-	grp->quorum_recs[!suspended] = gpe_alloc(sizeof(*note));
-	note->rec.type = suspended ? GPE_REC_SUSPENDED : GPE_REC_RESUMED;
-	note->rec.host_u64[0] = (u64)(uintptr_t)grp->host;
-	note->vid = grp->latest->id;
-	note->new_view = moves;
-	list_add_tail(&note->rec.link, &ctx->quorum_recs);
+	grp->quorum_recs[!suspended] = gpe_alloc(sizeof(*qrec));
+	qrec->rec.type = suspended ? GPE_REC_SUSPENDED : GPE_REC_RESUMED;
+	qrec->rec.host_u64[0] = (u64)(uintptr_t)grp->host;
+	qrec->vid = grp->latest->id;
+	qrec->new_view = new_view;
+	list_add_tail(&qrec->rec.link, &ctx->quorum_recs);
 }

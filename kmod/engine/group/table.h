@@ -137,7 +137,7 @@ bool gpe_group_alloc_quorum_recs(struct gpe_group *grp);
  * view.
  */
 void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
-			     bool suspended, bool moves);
+			     bool suspended, bool new_view);
 /* Free the unwritten batches of @grp. */
 void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*

@@ -19,8 +19,8 @@
 
 
 /* Append @msg to the total order, as assigned by the sequencer's item @seq. */
-static void gpe_order_place(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    struct gpe_msg *msg, u64 seq)
+static void gpe_order_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			     struct gpe_msg *msg, u64 seq)
 {
 	struct gpe_stage *st = msg->from ? msg->from->stage : NULL;
 
@@ -38,11 +38,11 @@ static void gpe_order_place(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /* Dequeue @msg from its region or stream, append it, and drop the queue's reference. */
-static void gpe_place_waiting(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			      struct gpe_msg *msg, u64 seq)
+static void gpe_order_append_queued(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				    struct gpe_msg *msg, u64 seq)
 {
 	list_del_init(&msg->tq);
-	gpe_order_place(ctx, rgn, msg, seq);
+	gpe_order_append(ctx, rgn, msg, seq);
 	gpe_msg_put(ctx, msg);
 }
 
@@ -67,10 +67,11 @@ static bool gpe_order_record_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				rgn->rec_left = 0;
 				break;
 			}
-			gpe_place_waiting(ctx, rgn,
-					  list_first_entry(&s->unordered,
-							   struct gpe_msg, tq),
-					  rec->first_seq);
+			gpe_order_append_queued(ctx, rgn,
+						list_first_entry(&s->unordered,
+								 struct gpe_msg,
+								 tq),
+						rec->first_seq);
 			rgn->rec_left--;
 		}
 		rgn->rec_pos += sizeof(*w);
@@ -79,7 +80,7 @@ static bool gpe_order_record_apply(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-static void gpe_recs_run(struct gpe_ctx *ctx, struct gpe_region *rgn)
+static void gpe_order_apply_records(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	while (!list_empty(&rgn->recs)) {
 		struct gpe_msg *msg =
@@ -87,7 +88,7 @@ static void gpe_recs_run(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 		if (msg->type == GPE_IT_DATA) {
 			rgn->rec_done = msg->first_seq;
-			gpe_place_waiting(ctx, rgn, msg, msg->first_seq);
+			gpe_order_append_queued(ctx, rgn, msg, msg->first_seq);
 			continue;
 		}
 		if (!gpe_order_record_apply(ctx, rgn, msg))
@@ -106,7 +107,7 @@ void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	 * streams.
 	 */
 	if (!ctx->draining)
-		gpe_recs_run(ctx, rgn);
+		gpe_order_apply_records(ctx, rgn);
 }
 
 void gpe_order_finish(struct gpe_ctx *ctx)
@@ -114,7 +115,7 @@ void gpe_order_finish(struct gpe_ctx *ctx)
 	struct gpe_region *rgn;
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
-		gpe_recs_run(ctx, rgn);
+		gpe_order_apply_records(ctx, rgn);
 }
 
 /* ---- the sequencer ---- */
@@ -170,24 +171,25 @@ void gpe_sequencer_pump(struct gpe_ctx *ctx)
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		   struct gpe_msg *msg)
 {
-	u32 seqr = gpe_sequencer(rgn->mask);
+	u32 sequencer = gpe_sequencer(rgn->mask);
 	struct gpe_stream *s;
 
 	/* The sequencer's own messages need no order record. */
-	if (msg->rank == seqr && list_empty(&rgn->recs) && !ctx->draining) {
+	if (msg->rank == sequencer && list_empty(&rgn->recs) &&
+	    !ctx->draining) {
 		rgn->rec_done = msg->first_seq;
-		gpe_order_place(ctx, rgn, msg, msg->first_seq);
+		gpe_order_append(ctx, rgn, msg, msg->first_seq);
 		return;
 	}
 	gpe_msg_get(msg);
-	if (msg->rank == seqr) {
+	if (msg->rank == sequencer) {
 		list_add_tail(&msg->tq, &rgn->recs);
 		gpe_order_apply(ctx, rgn);
 		return;
 	}
 	s = gpe_stream(rgn, msg->rank);
 	list_add_tail(&msg->tq, &s->unordered);
-	if (ctx->ep.self == seqr) {
+	if (ctx->ep.self == sequencer) {
 		s->n_to_order++;
 		s->to_order_safe |= msg->level == GPE_SAFE;
 		if (list_empty(&rgn->seq_work))

@@ -42,17 +42,17 @@ static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 }
 
 /* Record that later views of @grp depend on the markers for log entry @index. */
-static void gpe_group_hist(struct gpe_ctx *ctx, struct gpe_group *grp,
-			   u64 change)
+static void gpe_view_add_marker_dep(struct gpe_ctx *ctx, struct gpe_group *grp,
+				    u64 index)
 {
-	const struct gpe_marker_dep h = { .index = change,
-					  .prev_region = grp->region,
-					  .prev_mask = grp->mask };
-	const struct gpe_stage *now = gpe_stage_current(ctx, grp);
-	u64 forgotten = gpe_marker_deps_add(&grp->marker_deps, &h);
+	const struct gpe_marker_dep dep = { .index = index,
+					    .prev_region = grp->region,
+					    .prev_mask = grp->mask };
+	const struct gpe_stage *cur = gpe_stage_current(ctx, grp);
+	u64 evicted = gpe_marker_deps_add(&grp->marker_deps, &dep);
 
-	if (forgotten > (now ? now->index : 0))
-		grp->evicted_dep = forgotten;
+	if (evicted > (cur ? cur->index : 0))
+		grp->evicted_dep = evicted;
 }
 
 /*
@@ -61,19 +61,19 @@ static void gpe_group_hist(struct gpe_ctx *ctx, struct gpe_group *grp,
  * NULL if this node is only the view's sequencer.
  */
 static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
-			    struct gpe_region *rgn, u64 change)
+			    struct gpe_region *rgn, u64 index)
 {
 	if (st) {
-		st->closing_index = change;
+		st->closing_index = index;
 		list_move_tail(&st->closing, &rgn->closing);
 	}
-	rgn->mark_change = change;
+	rgn->mark_change = index;
 	if (list_empty(&rgn->mark_work))
 		list_add_tail(&rgn->mark_work, &ctx->mark_regions);
 }
 
 /* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
-static void gpe_group_enter(struct gpe_ctx *ctx, struct gpe_group *grp,
+static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_view *view, struct gpe_set mask,
 			    struct gpe_set region, bool new_epoch)
 {
@@ -98,8 +98,8 @@ static void gpe_group_enter(struct gpe_ctx *ctx, struct gpe_group *grp,
  * Return true if the host must receive @view: members changed or a local client
  * is new.
  */
-static bool gpe_view_told(const struct gpe_ctx *ctx,
-			  const struct gpe_view *view)
+static bool gpe_view_is_reported(const struct gpe_ctx *ctx,
+				 const struct gpe_view *view)
 {
 	const struct gpe_member *m = gpe_clients(view) + view->n_clients;
 	u32 i;
@@ -113,7 +113,7 @@ static bool gpe_view_told(const struct gpe_ctx *ctx,
 }
 
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
-		    struct gpe_view *view, struct gpe_set mask, u64 change)
+		    struct gpe_view *view, struct gpe_set mask, u64 index)
 {
 	bool was_in = gpe_set_has(grp->mask, ctx->ep.self);
 	bool is_in = gpe_set_has(mask, ctx->ep.self);
@@ -128,7 +128,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (!old || (was_in && GPE_ASSERT(last)))
 			return -ENOMEM;
 	}
-	if (gpe_credit_prepare(ctx, grp, mask, change))
+	if (gpe_credit_prepare(ctx, grp, mask, index))
 		return -ENOMEM;
 	if (was_in || is_in) {
 		/*
@@ -137,21 +137,21 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		 * excludes it.
 		 */
 		st = gpe_stage_new(ctx, grp, view, is_in ? mask : GPE_SET_NONE,
-				   region, gpe_view_told(ctx, view));
+				   region, gpe_view_is_reported(ctx, view));
 		if (!st)
 			return -ENOMEM;
 	}
-	gpe_group_hist(ctx, grp, change);
+	gpe_view_add_marker_dep(ctx, grp, index);
 	if (st) {
-		st->index = change;
+		st->index = index;
 		st->silent = gpe_view_clients_only(view);
 		st->prev_mask = grp->mask;
 		st->marker_deps = grp->marker_deps;
 		list_add_tail(&st->list, &grp->stages);
 	}
 	if (old)
-		gpe_stage_close(ctx, last, old, change);
-	gpe_group_enter(ctx, grp, view, mask, region, false);
+		gpe_stage_close(ctx, last, old, index);
+	gpe_view_commit(ctx, grp, view, mask, region, false);
 	return 0;
 }
 
@@ -218,12 +218,13 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (in && !gpe_stage_add_nodes_rec(ctx, st))
 			return -ENOMEM;
 	}
-	gpe_group_enter(ctx, grp, view, mask, region, true);
+	gpe_view_commit(ctx, grp, view, mask, region, true);
 	return 0;
 }
 
 /* Return the last order record of @region in the closed epoch, or 0 if it has none. */
-static u64 gpe_recs_end(const struct gpe_opening *op, struct gpe_set region)
+static u64 gpe_order_end_find(const struct gpe_opening *op,
+			      struct gpe_set region)
 {
 	u32 lo = 0, hi = op->n_recs;
 
@@ -249,7 +250,7 @@ void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (st->epoch != ctx->closed.epoch)
 			continue;
 		st->epoch_ended = true;
-		st->order_end = gpe_recs_end(&ctx->opening, st->region);
+		st->order_end = gpe_order_end_find(&ctx->opening, st->region);
 		list_del_init(&st->open_link);
 		list_del_init(&st->closing);
 		if (st->index && st->view)

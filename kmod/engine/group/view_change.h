@@ -15,7 +15,7 @@ struct gpe_ctx;
  * @grp unchanged.
  */
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
-		    struct gpe_view *view, struct gpe_set mask, u64 change);
+		    struct gpe_view *view, struct gpe_set mask, u64 index);
 /*
  * Move @grp into a new epoch, on the nodes @mask. @view omits the members of
  * departed nodes, and is NULL if there are none. Return as gpe_view_change().

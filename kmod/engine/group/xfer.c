@@ -26,43 +26,43 @@
 
 struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp)
 {
-	struct gpe_xfer_group *copies = grp->xfer;
+	struct gpe_xfer_group *xfer = grp->xfer;
 
-	if (copies)
-		return copies;
-	copies = gpe_alloc(sizeof(*copies));
-	if (!copies)
+	if (xfer)
+		return xfer;
+	xfer = gpe_alloc(sizeof(*xfer));
+	if (!xfer)
 		return NULL;
-	copies->grp = grp;
-	INIT_LIST_HEAD(&copies->replicas);
-	copies->by_addr = RB_ROOT;
-	INIT_LIST_HEAD(&copies->reqs);
-	INIT_LIST_HEAD(&copies->pending_link);
-	grp->xfer = copies;
-	return copies;
+	xfer->grp = grp;
+	INIT_LIST_HEAD(&xfer->replicas);
+	xfer->by_addr = RB_ROOT;
+	INIT_LIST_HEAD(&xfer->reqs);
+	INIT_LIST_HEAD(&xfer->pending_link);
+	grp->xfer = xfer;
+	return xfer;
 }
 
 void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	struct gpe_xfer_group *copies = grp->xfer;
-	struct gpe_replica *h, *next;
-	struct gpe_xfer_req *w, *then;
+	struct gpe_xfer_group *xfer = grp->xfer;
+	struct gpe_replica *replica, *next;
+	struct gpe_xfer_req *xreq, *tmp;
 
-	if (!copies)
+	if (!xfer)
 		return;
-	list_for_each_entry_safe(h, next, &copies->replicas, list)
-		gpe_free(h);
-	list_for_each_entry_safe(w, then, &copies->reqs, list)
-		gpe_cell_put(ctx, w);
-	list_del(&copies->pending_link);
-	gpe_free(copies);
+	list_for_each_entry_safe(replica, next, &xfer->replicas, list)
+		gpe_free(replica);
+	list_for_each_entry_safe(xreq, tmp, &xfer->reqs, list)
+		gpe_cell_put(ctx, xreq);
+	list_del(&xfer->pending_link);
+	gpe_free(xfer);
 	grp->xfer = NULL;
 }
 
-void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *w)
+void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *xreq)
 {
-	list_del(&w->list);
-	gpe_cell_put(ctx, w);
+	list_del(&xreq->list);
+	gpe_cell_put(ctx, xreq);
 }
 
 static int gpe_replica_cmp(const void *addr, const struct rb_node *at)
@@ -81,79 +81,81 @@ static bool gpe_replica_less(struct rb_node *a, const struct rb_node *b)
 	       0;
 }
 
-struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *copies,
+struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *xfer,
 				     const struct gpe_addr *addr)
 {
-	return rb_entry_safe(rb_find(addr, &copies->by_addr, gpe_replica_cmp),
+	return rb_entry_safe(rb_find(addr, &xfer->by_addr, gpe_replica_cmp),
 			     struct gpe_replica, rb);
 }
 
-struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *copies,
+struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *xfer,
 				    const struct gpe_addr *addr)
 {
-	struct gpe_replica *h = gpe_replica_find(copies, addr);
+	struct gpe_replica *replica = gpe_replica_find(xfer, addr);
 
-	if (h)
-		return h;
-	h = gpe_alloc(sizeof(*h));
-	if (!h)
+	if (replica)
+		return replica;
+	replica = gpe_alloc(sizeof(*replica));
+	if (!replica)
 		return NULL;
-	h->addr = *addr;
-	list_add_tail(&h->list, &copies->replicas);
-	rb_add(&h->rb, &copies->by_addr, gpe_replica_less);
-	return h;
+	replica->addr = *addr;
+	list_add_tail(&replica->list, &xfer->replicas);
+	rb_add(&replica->rb, &xfer->by_addr, gpe_replica_less);
+	return replica;
 }
 
 int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
-			 const struct gpe_log_entry *log)
+			 const struct gpe_log_entry *entry)
 {
-	struct gpe_xfer_group *copies = gpe_xfer_group_get(grp);
-	u32 i, step = log->op == GPE_OP_XFER ? 2 : 1;
+	struct gpe_xfer_group *xfer = gpe_xfer_group_get(grp);
+	u32 i, step = entry->op == GPE_OP_XFER ? 2 : 1;
 
-	if (!copies)
+	if (!xfer)
 		return -ENOMEM;
-	for (i = 0; i < log->n; i += step) {
-		const struct gpe_port_range *ports = &log->range[i];
-		struct gpe_replica *h;
+	for (i = 0; i < entry->n; i += step) {
+		const struct gpe_port_range *range = &entry->range[i];
+		struct gpe_replica *replica;
 		struct gpe_addr addr;
 
 		/*
 		 * XFER_END is not validated against the view, so it must add no
 		 * replica.
 		 */
-		if (!gpe_port_range_addr(&ctx->ep, ports, &addr) ||
-		    (log->op == GPE_OP_XFER_END &&
-		     !gpe_replica_find(copies, &addr)))
+		if (!gpe_port_range_addr(&ctx->ep, range, &addr) ||
+		    (entry->op == GPE_OP_XFER_END &&
+		     !gpe_replica_find(xfer, &addr)))
 			continue;
-		h = gpe_replica_get(copies, &addr);
-		if (!h)
+		replica = gpe_replica_get(xfer, &addr);
+		if (!replica)
 			return -ENOMEM;
-		if (log->op == GPE_OP_XFER_END) {
-			h->synced = !ports->reason;
-			h->receiving = false;
-			if (h->synced)
-				h->tries = 0;
-			h->discarded |= ports->reason == GPE_XFER_END_DISCARD;
+		if (entry->op == GPE_OP_XFER_END) {
+			replica->synced = !range->reason;
+			replica->receiving = false;
+			if (replica->synced)
+				replica->tries = 0;
+			replica->discarded |= range->reason ==
+					      GPE_XFER_END_DISCARD;
 			continue;
 		}
-		h->can_donate = GPE_XFER_CAN_DONATE(ports->reason);
-		h->synced = GPE_XFER_KIND(ports->reason) == GPE_XFER_INITIAL;
-		h->receiving = GPE_XFER_KIND(ports->reason) ==
-			       GPE_XFER_FROM_DONOR;
+		replica->can_donate = GPE_XFER_CAN_DONATE(range->reason);
+		replica->synced = GPE_XFER_KIND(range->reason) ==
+				  GPE_XFER_INITIAL;
+		replica->receiving = GPE_XFER_KIND(range->reason) ==
+				     GPE_XFER_FROM_DONOR;
 		/* Count once: an entry is applied again after an allocation failure. */
-		if (h->token != get_unaligned_be64(log->ident))
-			h->tries += h->receiving;
-		h->discarded = false;
-		h->assigned_ns = ctx->now;
-		h->token = get_unaligned_be64(log->ident);
-		gpe_port_range_addr(&ctx->ep, ports + 1, &h->donor);
+		if (replica->token != get_unaligned_be64(entry->ident))
+			replica->tries += replica->receiving;
+		replica->discarded = false;
+		replica->assigned_ns = ctx->now;
+		replica->token = get_unaligned_be64(entry->ident);
+		gpe_port_range_addr(&ctx->ep, range + 1, &replica->donor);
 	}
 	return 0;
 }
 
 void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view)
 {
-	struct gpe_replica *h;
+	struct gpe_replica *replica;
 	u32 i;
 
 	/*
@@ -166,12 +168,12 @@ void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view)
 			   !view->n_joined && !gpe_view_clients_only(view))
 		grp->props.state_pending = false;
 	for (i = view->n; grp->xfer && i < view->n + view->n_left; i++) {
-		h = gpe_replica_find(grp->xfer, &view->m[i].addr);
-		if (!h)
+		replica = gpe_replica_find(grp->xfer, &view->m[i].addr);
+		if (!replica)
 			continue;
-		list_del(&h->list);
-		rb_erase(&h->rb, &grp->xfer->by_addr);
-		gpe_free(h);
+		list_del(&replica->list);
+		rb_erase(&replica->rb, &grp->xfer->by_addr);
+		gpe_free(replica);
 	}
 }
 
@@ -184,18 +186,19 @@ void gpe_xfer_recs_free(struct list_head *recs)
 	INIT_LIST_HEAD(recs);
 }
 
-int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *log,
+int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs)
 {
 	u32 i;
 
 	INIT_LIST_HEAD(recs);
-	for (i = 0; log->op == GPE_OP_XFER && i < log->n; i += 2) {
-		const struct gpe_port_range *taker = &log->range[i],
-					    *donor = taker + 1;
+	for (i = 0; entry->op == GPE_OP_XFER && i < entry->n; i += 2) {
+		const struct gpe_port_range *recipient = &entry->range[i],
+					    *donor = recipient + 1;
 		struct gpe_xfer_rec *rec;
 
-		if (taker->rank != ctx->ep.self && donor->rank != ctx->ep.self)
+		if (recipient->rank != ctx->ep.self &&
+		    donor->rank != ctx->ep.self)
 			continue;
 		rec = gpe_alloc(sizeof(*rec));
 		if (!rec) {
@@ -204,10 +207,10 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *log,
 		}
 		rec->rec.type = GPE_REC_XFER;
 		rec->vid = *vid;
-		rec->kind = GPE_XFER_KIND(taker->reason);
-		rec->token = get_unaligned_be64(log->ident);
+		rec->kind = GPE_XFER_KIND(recipient->reason);
+		rec->token = get_unaligned_be64(entry->ident);
 		/* Cannot fail: in an invalid pair both ranks are GPE_NO_RANK. */
-		gpe_port_range_addr(&ctx->ep, taker, &rec->recipient);
+		gpe_port_range_addr(&ctx->ep, recipient, &rec->recipient);
 		gpe_port_range_addr(&ctx->ep, donor, &rec->donor);
 		list_add_tail(&rec->rec.link, recs);
 	}

@@ -55,16 +55,16 @@ struct gpe_xfer_group {
 /* Return @grp->xfer, allocating it if necessary. NULL if out of memory. */
 struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp);
 void gpe_xfer_group_free(struct gpe_ctx *ctx, struct gpe_group *grp);
-void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *w);
+void gpe_xfer_req_free(struct gpe_ctx *ctx, struct gpe_xfer_req *xreq);
 /* Return the replica with address @addr, or NULL. */
-struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *copies,
+struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *xfer,
 				     const struct gpe_addr *addr);
 /* Find or create the replica with address @addr. NULL if out of memory. */
-struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *copies,
+struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *xfer,
 				    const struct gpe_addr *addr);
 /* Update the replicas from a state transfer entry; idempotent. Return 0 or -ENOMEM. */
 int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
-			 const struct gpe_log_entry *log);
+			 const struct gpe_log_entry *entry);
 /* Remove the replicas that leave in the next @view, and update props.state_pending. */
 void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view);
 /*
@@ -72,7 +72,7 @@ void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view);
  * recipient, for delivery after view @vid. Return 0, or -ENOMEM with @recs
  * empty.
  */
-int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *log,
+int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs);
 void gpe_xfer_recs_free(struct list_head *recs);
 
