@@ -61,7 +61,8 @@ static struct gpe_group *some_group(struct forger *f)
 		.latest = &empty,
 		.name = "a",
 		.stages = { &none.stages, &none.stages },
-		.credits = { &none.credits, &none.credits },
+		.credit.entries = { &none.credit.entries,
+				    &none.credit.entries },
 	};
 	struct gpe_group *grp = gpe_group_after(f->ctx, 0), *next;
 

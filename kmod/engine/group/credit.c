@@ -67,8 +67,8 @@ static void gpe_credit_del(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	list_del(&cr->update_link);
 	list_del(&cr->request_link);
 	list_del(&cr->grant_link);
-	if (granted && grp->grant_rank == cr->rank) {
-		grp->grant_rank = 0xff;
+	if (granted && grp->credit.grant_rank == cr->rank) {
+		grp->credit.grant_rank = 0xff;
 		gpe_grant_next(ctx, grp);
 	}
 	gpe_free(cr);
@@ -78,11 +78,11 @@ void gpe_credit_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_credit *cr, *next;
 
-	list_for_each_entry_safe(cr, next, &grp->credits, list) {
+	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
 		cr->granted = false;
 		gpe_credit_del(ctx, cr);
 	}
-	grp->grant_rank = 0xff;
+	grp->credit.grant_rank = 0xff;
 }
 
 /* Reset @cr for a new epoch. Unread messages remain queued, so @cr->unread stays. */
@@ -121,7 +121,7 @@ static int gpe_credit_add(struct gpe_ctx *ctx, struct gpe_group *grp, u32 rank,
 	cr->inc = ctx->ep.nodes[rank].inc;
 	cr->since_index = index;
 	cr->nr = ++ctx->credit.last_nr;
-	list_add_tail(&cr->list, &grp->credits);
+	list_add_tail(&cr->list, &grp->credit.entries);
 	gpe_credit_queue_update(ctx, cr);
 	return 0;
 }
@@ -136,7 +136,7 @@ int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (!gpe_set_has(mask, ctx->ep.self))
 		return 0;
-	list_for_each_entry(cr, &grp->credits, list) {
+	list_for_each_entry(cr, &grp->credit.entries, list) {
 		int rank = gpe_rank_of(ctx, cr->id, cr->inc);
 
 		if (rank >= 0)
@@ -157,18 +157,19 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 
 	gpe_grant_set_window(grp);
 	if (new_epoch) {
-		grp->grant_rank = 0xff;
+		grp->credit.grant_rank = 0xff;
 		/* An undelivered message of the previous epoch may hold the grant. */
-		grp->grant_barrier = gpe_stage_current(ctx, grp) ?
-					     0 :
-					     GPE_GRANT_BARRIER_EPOCH;
+		grp->credit.grant_barrier = gpe_stage_current(ctx, grp) ?
+						    0 :
+						    GPE_GRANT_BARRIER_EPOCH;
 	}
-	list_for_each_entry_safe(cr, next, &grp->credits, list) {
+	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
 		int rank = gpe_rank_of(ctx, cr->id, cr->inc);
 
 		if (!in || rank < 0 || !gpe_set_has(grp->mask, rank)) {
 			if (cr->granted && !cr->grant_used && !new_epoch)
-				grp->grant_barrier = grp->latest->stamp.seq;
+				grp->credit.grant_barrier =
+					grp->latest->stamp.seq;
 			gpe_credit_del(ctx, cr);
 			continue;
 		}
@@ -184,11 +185,11 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 
 void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 {
-	if (!grp->grant_barrier ||
-	    (index < grp->grant_barrier &&
-	     grp->grant_barrier != GPE_GRANT_BARRIER_EPOCH))
+	if (!grp->credit.grant_barrier ||
+	    (index < grp->credit.grant_barrier &&
+	     grp->credit.grant_barrier != GPE_GRANT_BARRIER_EPOCH))
 		return;
-	grp->grant_barrier = 0;
+	grp->credit.grant_barrier = 0;
 	gpe_grant_next(ctx, grp);
 	/* gpe_credit_own_copy_fits() may now admit a local sender. */
 	gpe_credit_wake(ctx, grp);
@@ -199,7 +200,7 @@ static struct gpe_credit *gpe_credit_rank(const struct gpe_group *grp, u32 rank)
 {
 	struct gpe_credit *cr;
 
-	list_for_each_entry(cr, &grp->credits, list)
+	list_for_each_entry(cr, &grp->credit.entries, list)
 		if (cr->rank == rank)
 			return cr;
 	return NULL;
@@ -243,9 +244,10 @@ static bool gpe_credit_local_slow(const struct gpe_ctx *ctx,
 {
 	const struct gpe_credit *cr;
 
-	if (!grp->slow_ns || ctx->now >= grp->slow_ns + 2 * GPE_CREDIT_SLOW_NS)
+	if (!grp->credit.slow_ns ||
+	    ctx->now >= grp->credit.slow_ns + 2 * GPE_CREDIT_SLOW_NS)
 		return false;
-	list_for_each_entry(cr, &grp->credits, list)
+	list_for_each_entry(cr, &grp->credit.entries, list)
 		if (gpe_credit_peer_blocked(cr))
 			return true;
 	return false;
@@ -298,7 +300,7 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 
 	if (!gpe_credit_peer_blocked(cr) ||
 	    ctx->now < cr->rx_blocked_ns + GPE_CREDIT_SLOW_NS ||
-	    ctx->now < grp->slow_ns + GPE_CREDIT_SLOW_NS)
+	    ctx->now < grp->credit.slow_ns + GPE_CREDIT_SLOW_NS)
 		return;
 	if (ctx->now >= ctx->credit.slow_ns + GPE_CREDIT_SLOW_NS / 5) {
 		ctx->credit.slow_ns = ctx->now;
@@ -307,10 +309,10 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	if (ctx->credit.n_slow == GPE_CREDIT_SLOW_MAX)
 		return;
 	ctx->credit.n_slow++;
-	grp->slow_ns = ctx->now;
+	grp->credit.slow_ns = ctx->now;
 	grp->slow_node = 0;
 	gpe_credit_announce(ctx, grp);
-	list_for_each_entry(cr, &grp->credits, list)
+	list_for_each_entry(cr, &grp->credit.entries, list)
 		gpe_credit_queue_update(ctx, cr);
 }
 
@@ -371,7 +373,7 @@ static void gpe_credit_return_above(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_credit *cr;
 
-	list_for_each_entry(cr, &grp->credits, list) {
+	list_for_each_entry(cr, &grp->credit.entries, list) {
 		if (cr->rank <= rank)
 			continue;
 		if (!cr->tx_needed)
@@ -391,14 +393,15 @@ static void gpe_credit_return_above(struct gpe_ctx *ctx, struct gpe_group *grp,
 static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp,
 					 const struct gpe_credit *cr, u32 cost)
 {
-	const struct gpe_credit *holder = gpe_credit_rank(grp, grp->grant_rank);
+	const struct gpe_credit *holder =
+		gpe_credit_rank(grp, grp->credit.grant_rank);
 	u64 in_flight =
 		cr->tx_bytes > cr->rx_bytes ? cr->tx_bytes - cr->rx_bytes : 0;
 
-	if (in_flight + cost <= grp->window + cr->grant)
+	if (in_flight + cost <= grp->credit.window + cr->grant)
 		return true;
 	/* The message needs the grant, which reading frees only if it was used. */
-	return holder ? holder->grant_used : !grp->grant_barrier;
+	return holder ? holder->grant_used : !grp->credit.grant_barrier;
 }
 
 /*
@@ -413,14 +416,15 @@ static bool gpe_credit_own_copy_fits(const struct gpe_group *grp,
 				     const struct gpe_credit *cr,
 				     const struct gpe_ev_submit *ev)
 {
-	const struct gpe_credit *holder = gpe_credit_rank(grp, grp->grant_rank);
+	const struct gpe_credit *holder =
+		gpe_credit_rank(grp, grp->credit.grant_rank);
 	u64 need = gpe_cost(ev->len);
 
 	if (!ev->own_copy || gpe_group_one_local(grp))
 		return ev->own_copy;
-	if (need <= grp->window)
-		need += grp->limit / 2;
-	else if (grp->grant_barrier ||
+	if (need <= grp->credit.window)
+		need += grp->credit.limit / 2;
+	else if (grp->credit.grant_barrier ||
 		 (holder && holder != cr && !holder->grant_used))
 		return false;
 	if (cr->tx_bytes > cr->rx_bytes)
@@ -436,7 +440,7 @@ static bool gpe_credit_fits(const struct gpe_ctx *ctx,
 	struct gpe_credit *cr;
 	u32 n = 0;
 
-	list_for_each_entry(cr, &grp->credits, list) {
+	list_for_each_entry(cr, &grp->credit.entries, list) {
 		if (!gpe_set_has(mask, cr->rank))
 			continue;
 		if (cr->tx_needed ||
@@ -503,7 +507,7 @@ static void gpe_grant_seize(struct gpe_group *grp, struct gpe_credit *cr,
 	cr->grant = cost;
 	cr->granted = true;
 	cr->grant_used = false;
-	grp->grant_rank = cr->rank;
+	grp->credit.grant_rank = cr->rank;
 }
 
 void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
@@ -511,11 +515,11 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 {
 	struct gpe_credit *cr;
 
-	list_for_each_entry(cr, &grp->credits, list) {
+	list_for_each_entry(cr, &grp->credit.entries, list) {
 		if (!gpe_set_has(mask, cr->rank))
 			continue;
 		cr->tx_bytes += cost;
-		if (cost > grp->window && gpe_credit_is_self(ctx, cr) &&
+		if (cost > grp->credit.window && gpe_credit_is_self(ctx, cr) &&
 		    !cr->granted && !gpe_group_one_local(grp))
 			gpe_grant_seize(grp, cr, cost);
 		/* Keep a request that was made for a larger message. */
@@ -582,7 +586,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 		if (grp && pkt->credit.c[i].change == U64_MAX) {
 			grp->slow_node = pkt->src;
-			grp->slow_ns = ctx->now;
+			grp->credit.slow_ns = ctx->now;
 		}
 		/*
 		 * Opening the group in this epoch would reset the entry, so

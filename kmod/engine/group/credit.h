@@ -9,6 +9,20 @@
 struct gpe_group;
 struct gpe_pkt;
 
+/* Grant barrier that lasts until any view of the current epoch is installed. */
+#define GPE_GRANT_BARRIER_EPOCH U64_MAX
+
+/* Flow control state of one group at this node; owned by credit.c and grant.c. */
+struct gpe_group_credit {
+	struct list_head entries; /* struct gpe_credit for each node of the latest view */
+	struct rb_root limits; /* local members, sorted by receive limit */
+	u32 limit; /* smallest receive limit of a local member */
+	u32 window; /* credit window of each sending node, bytes */
+	u8 grant_rank; /* rank that holds the grant, or 0xff */
+	u64 grant_barrier; /* no grant until the view with this log index is installed */
+	u64 slow_ns; /* time of the last slow-consumer report, or 0 */
+};
+
 /*
  * Flow control state between this node and one peer node in one group. "tx" is
  * this node's traffic to the peer, "rx" the reverse. Bytes are costs, see
@@ -16,7 +30,7 @@ struct gpe_pkt;
  * entry for itself, too.
  */
 struct gpe_credit {
-	struct list_head list; /* on the group's list of credit entries */
+	struct list_head list; /* on gpe_group_credit.entries */
 	struct list_head update_link; /* on ctx->credit.updates: update pending */
 	struct list_head request_link; /* on ctx->credit.requests: request outstanding */
 	struct list_head grant_link; /* on ctx->credit.grants: grant unused */

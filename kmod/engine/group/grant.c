@@ -15,9 +15,11 @@ void gpe_grant_set_window(struct gpe_group *grp)
 {
 	u32 n = gpe_set_count(grp->mask);
 
-	grp->window = grp->limit == U32_MAX ? GPE_LIMIT_SLACK :
-					      grp->limit / 2 / (n ? n : 1);
-	grp->window = max_t(u32, grp->window, 4 * GPE_RECORD_COST);
+	grp->credit.window = grp->credit.limit == U32_MAX ?
+				     GPE_LIMIT_SLACK :
+				     grp->credit.limit / 2 / (n ? n : 1);
+	grp->credit.window =
+		max_t(u32, grp->credit.window, 4 * GPE_RECORD_COST);
 }
 
 /* Return each sender's part of the unread bytes that no credit entry accounts for. */
@@ -34,7 +36,7 @@ static u64 gpe_grant_unattributed(const struct gpe_group *grp)
 
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr)
 {
-	u64 credit = cr->grp->window + cr->grant;
+	u64 credit = cr->grp->credit.window + cr->grant;
 	u64 used = cr->unread + gpe_grant_unattributed(cr->grp);
 
 	return cr->rx_bytes + (credit > used ? credit - used : 0);
@@ -44,7 +46,7 @@ struct gpe_credit *gpe_credit_find(const struct gpe_group *grp, u32 id, u64 inc)
 {
 	struct gpe_credit *cr;
 
-	list_for_each_entry(cr, &grp->credits, list)
+	list_for_each_entry(cr, &grp->credit.entries, list)
 		if (cr->id == id && cr->inc == inc)
 			return cr;
 	return NULL;
@@ -69,18 +71,18 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 /* Return true if a new grant can be given in @grp. */
 static bool gpe_grant_available(const struct gpe_group *grp)
 {
-	return grp->grant_rank == 0xff && !grp->grant_barrier &&
-	       (!grp->unread || grp->unread->bytes <= grp->limit / 2);
+	return grp->credit.grant_rank == 0xff && !grp->credit.grant_barrier &&
+	       (!grp->unread || grp->unread->bytes <= grp->credit.limit / 2);
 }
 
 struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	u64 window = grp->window;
+	u64 window = grp->credit.window;
 	struct gpe_credit *cr, *best = NULL;
 	bool is_free = gpe_grant_available(grp);
 
-	list_for_each_entry(cr, &grp->credits, list) {
-		if (cr->granted && cr->rank == grp->grant_rank)
+	list_for_each_entry(cr, &grp->credit.entries, list) {
+		if (cr->granted && cr->rank == grp->credit.grant_rank)
 			best = cr;
 		if (is_free && !cr->returning && cr->rx_needed > window &&
 		    (!best || cr->rank < best->rank))
@@ -90,7 +92,7 @@ struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp)
 	    (best->granted &&
 	     (best->grant_used || best->grant >= best->rx_needed)))
 		return NULL;
-	grp->grant_rank = best->rank;
+	grp->credit.grant_rank = best->rank;
 	best->grant = best->rx_needed;
 	best->granted = true;
 	if (!gpe_credit_is_self(ctx, best))
@@ -119,15 +121,16 @@ static void gpe_grant_end(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	cr->rx_needed = gpe_credit_is_self(ctx, cr) ? cr->tx_needed : 0;
 	cr->rx_blocked_ns = ctx->now;
 	list_del_init(&cr->grant_link);
-	if (grp->grant_rank == cr->rank)
-		grp->grant_rank = 0xff;
+	if (grp->credit.grant_rank == cr->rank)
+		grp->credit.grant_rank = 0xff;
 	gpe_grant_next(ctx, grp);
 }
 
 /* End the grant of @cr if the message that used it has been read. */
 static void gpe_grant_check(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	if (cr->granted && cr->grant_used && cr->unread <= cr->grp->window)
+	if (cr->granted && cr->grant_used &&
+	    cr->unread <= cr->grp->credit.window)
 		gpe_grant_end(ctx, cr);
 }
 
@@ -158,7 +161,7 @@ void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	if (gpe_credit_is_self(ctx, cr))
 		gpe_credit_wake(ctx, cr->grp);
 	else if (gpe_credit_rx_limit(cr) >=
-		 cr->rx_advertised + cr->grp->window / 4)
+		 cr->rx_advertised + cr->grp->credit.window / 4)
 		gpe_credit_queue_update(ctx, cr);
 }
 
@@ -166,7 +169,7 @@ void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_credit *cr;
 
-	list_for_each_entry(cr, &grp->credits, list)
+	list_for_each_entry(cr, &grp->credit.entries, list)
 		gpe_grant_update(ctx, cr);
 }
 
@@ -193,7 +196,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	     (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since_index)))
 		cr->rx_bytes += cost;
 	/* The granted message may be smaller than the window, which can have grown. */
-	if (cr->granted && (cost > grp->window || cost >= cr->grant)) {
+	if (cr->granted && (cost > grp->credit.window || cost >= cr->grant)) {
 		cr->grant_used = true;
 		list_del_init(&cr->grant_link);
 		/* gpe_credit_own_copy_fits() may now admit a local sender. */

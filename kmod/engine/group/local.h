@@ -58,7 +58,7 @@ struct gpe_local {
 	struct list_head work;
 	struct list_head group_link; /* on gpe_group.locals or .clients */
 	struct list_head first_view_link; /* on gpe_group.joining */
-	struct rb_node by_limit; /* members only: in the group's tree of receive limits */
+	struct rb_node by_limit; /* members only: in gpe_group_credit.limits */
 	void *host;
 	void *cookie;
 	struct gpe_group *grp; /* NULL until the join is in the log */

@@ -117,13 +117,13 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 gid, const char *name,
 	INIT_LIST_HEAD(&grp->leaving);
 	INIT_LIST_HEAD(&grp->batch_link);
 	INIT_LIST_HEAD(&grp->stages);
-	INIT_LIST_HEAD(&grp->credits);
+	INIT_LIST_HEAD(&grp->credit.entries);
 	INIT_LIST_HEAD(&grp->blocked_link);
-	grp->limits = RB_ROOT;
+	grp->credit.limits = RB_ROOT;
 	grp->gid = gid;
 	grp->props = *props;
-	grp->grant_rank = 0xff;
-	grp->limit = U32_MAX;
+	grp->credit.grant_rank = 0xff;
+	grp->credit.limit = U32_MAX;
 	gpe_grant_set_window(grp);
 	memcpy(grp->name, name, strlen(name));
 	gpe_group_link(ctx, grp);

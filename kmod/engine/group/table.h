@@ -7,14 +7,12 @@
 #include "base/epoch.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "group/credit.h"
 #include "group/marker.h"
 
 struct gpe_xfer_group;
 struct gpe_region;
 struct gpe_unread;
-
-/* Grant barrier that lasts until any view of the current epoch is installed. */
-#define GPE_GRANT_BARRIER_EPOCH U64_MAX
 
 /*
  * A group of the directory. @stages and the credit entries exist only while the
@@ -40,23 +38,17 @@ struct gpe_group {
 	u32 n_local; /* length of locals plus clients */
 	struct list_head joining; /* locals and clients awaiting their first view */
 	struct list_head leaving; /* locals and clients awaiting their last view */
-	struct rb_root limits; /* local members, sorted by receive limit */
 	struct gpe_log_entry *batch[GPE_OPS]; /* coordinator: unwritten entries */
 	struct list_head batch_link; /* on ctx->batches or ctx->large_batches */
 	struct list_head stages; /* views that are not finished at this node */
-	struct list_head credits; /* struct gpe_credit for each node of the latest view */
-	u32 limit; /* smallest receive limit of a local member */
-	u32 window; /* credit window of each sending node, bytes */
+	struct gpe_group_credit credit;
 	struct gpe_unread *unread; /* NULL if it never had local members */
 	struct gpe_xfer_group *xfer; /* NULL without state transfer */
-	u8 grant_rank; /* rank that holds the grant, or 0xff */
-	u64 grant_barrier; /* no grant until the view with this log index is installed */
 	struct gpe_marker_deps marker_deps; /* view changes of this epoch up to latest */
 	u64 evicted_dep;
 	struct list_head blocked_link; /* on ctx->groups.blocked while a sender is blocked */
 	u64 woken_ns; /* time when its senders were last woken */
-	u64 slow_ns; /* time of the last slow-consumer report, or 0 */
-	u32 slow_node; /* without local members: the node that sent that report */
+	u32 slow_node; /* without local members: the node that reported at credit.slow_ns */
 	bool wake_due;
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
 	bool dead; /* has no members; freed after its last stage */

@@ -434,7 +434,7 @@ static void own_message(u32 i)
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
 	(void)i;
-	list_for_each_entry(cr, &group()->credits, list)
+	list_for_each_entry(cr, &group()->credit.entries, list)
 		cr->tx_limit = U64_MAX;
 	region(false)->inflight_data = 0;
 	ev.submit.handle = &member[victim]->local;

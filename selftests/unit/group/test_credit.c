@@ -431,7 +431,7 @@ static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
 	ctx = &net->node[2].engine->ctx;
 	grp = gpe_group_by_name(ctx, "g");
 	st = gpe_stage_current(ctx, grp);
-	cr = list_first_entry(&grp->credits, struct gpe_credit, list);
+	cr = list_first_entry(&grp->credit.entries, struct gpe_credit, list);
 	st->installed = false;
 	gpe_credit_sync(ctx, grp, true);
 	cr->rx_needed = GPE_MSG_MAX;
