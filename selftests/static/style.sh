@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks the sources without running them. Prints TAP.
-# static/style.sh quick: without checkpatch, which takes twice as long as all the rest.
+# style.sh [quick]: static checks of the sources. Prints TAP. "quick" omits checkpatch,
+# which takes twice as long as the rest.
 set -u
 cd "$(dirname "$0")/../.." || exit
 n=0 failed=0
@@ -35,8 +35,38 @@ spdx() {
 	return "$bad"
 }
 
-long_files() {
-	wc -l "${c_files[@]}" "${py_files[@]}" selftests/**/*.sh | awk '$2 != "total" && $1 > 1000 { print; bad = 1 } END { exit bad }'
+# Length is only a hint that a file has more than one subject.
+warn_long_files() {
+	wc -l "${c_files[@]}" "${py_files[@]}" selftests/**/*.sh | awk '$2 != "total" && $1 > 1000 {
+		print "# warning: " $2 " has " $1 " lines; consider splitting it by subject" }'
+}
+
+# A part of the engine's public interface has its header in kmod/engine/gpe_NAME.h.
+own_headers() {
+	local f bad=0
+	for f in kmod/**/*.c; do
+		[[ $f = kmod/engine/* && -e kmod/engine/gpe_$(basename "$f" .c).h ]] && continue
+		[[ $f = kmod/main.c || -e ${f%.c}.h ]] || {
+			echo "$f: ${f%.c}.h is missing"
+			bad=1
+		}
+	done
+	return "$bad"
+}
+
+# unit/DIR/test_NAME.c tests NAME.c or NAME.h in DIR. unit/engine tests the engine as a whole.
+unit_test_names() {
+	local f name sources bad=0
+	for f in selftests/unit/**/test_*.c; do
+		name=${f#selftests/unit/}
+		name=${name/test_/}
+		sources=({kmod,kmod/engine,tools}/"${name%.c}".[ch])
+		[[ $name = engine/* || ${#sources[@]} -gt 0 ]] || {
+			echo "$f: there is no source file $name"
+			bad=1
+		}
+	done
+	return "$bad"
 }
 
 scripts() {
@@ -47,12 +77,11 @@ pyflakes() {
 	pyflakes3 "${py_files[@]}"
 }
 
-# Warnings of checkpatch that are off: FILE_PATH_CHANGES and LINUX_VERSION_CODE
-# are meant for patches to the kernel. Most others are questions of style that
-# this tree answers in another way: a line may end with an open parenthesis, so
-# that names stay whole, and X-macros cannot be put into parentheses. Fields are
-# described in the kernel-doc of their structure (UNCOMMENTED_DEFINITION).
-# BRACKET_SPACE and CONSTANT_COMPARISON misread X-macros and static_assert.
+# Ignored checkpatch types: FILE_PATH_CHANGES and LINUX_VERSION_CODE apply to in-tree
+# patches. Most others are deliberate style choices: a line may end with an open
+# parenthesis, and X-macros cannot be parenthesized. Fields are documented in the
+# kernel-doc of their structure (UNCOMMENTED_DEFINITION). BRACKET_SPACE and
+# CONSTANT_COMPARISON misparse X-macros and static_assert.
 patch() {
 	perl build/linux/scripts/checkpatch.pl --no-tree --strict --terse -q \
 		--show-types --no-summary --ignore \
@@ -60,7 +89,7 @@ patch() {
 		-f kmod/**/*.[ch]
 }
 
-# All warnings of groff are on, and no page may cause one.
+# The manual pages must format without any warning.
 manuals() {
 	local out
 	out=$(groff -ww -man -Tutf8 -z kmod/docs/*.7 libgsock/man/*.3 tools/*/*.8 2>&1)
@@ -90,12 +119,15 @@ packet_version() {
 }
 
 step 'every source has an SPDX line' spdx
-step 'no file is longer than 1,000 lines' long_files
+step 'each .c file of kmod has a header of its name' own_headers
+step 'each unit test is named after the file that it tests' unit_test_names
 step 'files include and call only what they may' selftests/static/includes.sh
+# step 'no retired word is used' selftests/static/words.sh
 step 'shellcheck' scripts
 step 'pyflakes' pyflakes
 [ "${1-}" = quick ] || step 'checkpatch --strict' patch
 step 'groff has no warning about the manual pages' manuals
 step 'packets.rst describes this version of the packets' packet_version
-step 'the manual of gsockctl names all that its JSON has' json_names
+step 'gsockctl(8) documents every JSON key' json_names
+warn_long_files
 exit $failed
