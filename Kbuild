@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# `make module` copies the sources for each kernel, and builds each copy by this
-# file.
+# `make module` builds a copy of the sources for each kernel with this file.
 obj-m := gsock.o
 
 # src is relative to the directory that make runs in, which differs between kernels.
@@ -12,8 +11,8 @@ ccflags-y := -I$(gsock-dir)/uapi -I$(gsock-dir)/kmod \
 	     -I$(gsock-dir)/kmod/engine -Wframe-larger-than=1024 \
 	     -include $(gsock-dir)/kmod/compat/compat.h $(GSOCK_CFLAGS)
 
-# Looks into the kernel's headers for what it has. Version numbers do not tell,
-# since stable kernels get changes of later ones.
+# Probe the kernel's headers for interface changes. Version numbers are unreliable,
+# since stable kernels receive backports.
 gsock-has = $(if $(shell grep -E '$(1)' $(srctree)/include/$(2) 2>/dev/null),-D$(3))
 ccflags-y += $(call gsock-has,get_unaligned,linux/unaligned.h,GSK_HAVE_LINUX_UNALIGNED)
 ccflags-y += $(call gsock-has,struct genl_info info;,net/genetlink.h,GSK_HAVE_DUMP_INFO)

@@ -73,7 +73,7 @@ class Job:
 
 
 def make_jobs(tests):
-    """Deals the tests that can share a guest out to as few guests as possible."""
+    """Distributes the tests that can share a guest over as few guests as possible."""
     groups = {}
     for t in tests:
         settings = sorted(item for item in (t.env or {}).items() if item[0] not in CONTENTS)
@@ -155,7 +155,7 @@ def summary(cases):
 
 
 def explain(lines, log):
-    """Prints what led to the first failures, and the end of the log."""
+    """Prints the context of the first failures, and the end of the log."""
     first = [i for i, line in enumerate(lines) if FAILED.match(line)][:3]
     shown = {j for i in first for j in range(max(i - 20, 0), i + 1)}
     shown.update([i for i, line in enumerate(lines) if re.search('violated|rror', line)][:10])
@@ -214,7 +214,7 @@ class Runner:
             self.built.update(job.needs)
             self.ready.append(job)
             return
-        # The script that fetches a kernel leaves the reason if it is not to be had.
+        # The script that fetches a kernel leaves the reason if the kernel is unavailable.
         for release in (Path(n) for n in job.needs if n.endswith('/release')):
             reason = release.with_name('unavailable')
             if reason.exists() and not release.exists():

@@ -1,19 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The tests that take too long for `make check`: half an hour of random faults, ten
-# minutes of full load, then large states, on both kernels at the same time. The load runs
-# on slow processors whose clock counts instructions (VMICOUNT), so other work
-# on this machine does not change the result. Progress is printed as it comes;
-# the last line says how many test cases passed and failed.
-# SEED is that of the random faults; CHAOS_SECONDS and LOAD_SECONDS say how long
-# each part takes, KERNELS which kernels are tested. The histories of all rounds
-# are kept in build/check-long/*.out; the checker reads them here, after the
-# guests have ended.
+# `make check-long`: half an hour of random faults, ten minutes of full load, and large
+# state transfers, on all KERNELS concurrently. The load test runs in virtual time on a
+# slow CPU, so host load does not affect it. The last line has the totals.
+#
+# SEED selects the random faults; CHAOS_SECONDS and LOAD_SECONDS set the durations. The
+# histories are saved in build/check-long/*.out, and checked after the guests exit.
 set -u
 cd "$(dirname "$0")/.." || exit
 chaos=${CHAOS_SECONDS:-1800}
 load=${LOAD_SECONDS:-600}
-# The default seed is made of the date: it changes every day.
+# The default seed changes daily.
 seed=${SEED:-$(date +%Y%m%d)00}
 for n in "$chaos" "$load" "$seed"; do
 	[[ $n =~ ^[0-9]+$ ]] || {
@@ -39,7 +36,7 @@ guest() {
 		cp "build/vm/long-$2-$1.out" "$logs/$2-$1.out"
 }
 
-# count KERNEL NAME: adds the results in this log to those so far
+# count KERNEL NAME: add the results of this log to the totals
 count() {
 	local ok bad
 	ok=$(grep -cE '^ok [0-9]' "$logs/$2-$1.log")

@@ -5,7 +5,7 @@ These files are tests without an entry here:
   unit/*/test_*.c a unit test
   net/test_*.sh   a script for the guest
   net/api/*.c     a program for the guest, unless a script or an entry runs it
-A guest has one processor and counted time. To change that, put a line such as
+A guest has one CPU and runs in virtual time. To change that, put a line such as
 "check: VMICOUNT=0" or "check: VMICOUNT= VMSMP=2" into the file's first comment.
 "check: extended" leaves the test to `make check-all`.
 
@@ -26,10 +26,10 @@ REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
 # The module is only built for these.
 CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
 
-# Counted time: the guest's clock counts its instructions. Other work on the host
-# makes nothing late, and waiting takes no time.
+# Virtual time: the guest's clock counts instructions. Host load causes no timeouts,
+# and idle time is skipped.
 COUNTED = {'VMICOUNT': '2', 'VMSMP': '1'}
-# Two processors that run at the same time, by the host's clock.
+# Two CPUs that run in parallel, in real time.
 PARALLEL = {'VMICOUNT': '', 'VMSMP': '2'}
 # A user may have a quarter of the memory, and 4,096 members need that much.
 STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
@@ -102,7 +102,7 @@ def net_test(kernel, path):
     realtime = not settings['VMICOUNT']
     command = path.name if path.suffix == '.sh' else test_name(path)
     needs, env = guest_needs(kernel, command, settings)
-    # Each look at a condition takes the guest's time, and waiting does not.
+    # In virtual time, polling is expensive and sleeping is free.
     env['RUN'] = ('' if realtime else 'POLL_MS=400 ') + '/selftests/net/run.sh'
     if kernel == MAIN:
         env['RUN'] = 'VOLUME_DIV=4 ' + env['RUN']
@@ -150,7 +150,7 @@ def kernel_tests(kernel):
 
 
 def smoke_tests(kernel, names):
-    """Tests in counted time, whatever their files ask for."""
+    """Tests in virtual time, whatever their files specify."""
     files = [f'{n}.sh' if n.startswith('test_') else n for n in names]
     return guest(kernel, 'smoke', f'POLL_MS=200 /selftests/net/run.sh {" ".join(files)}', COUNTED)
 
@@ -219,11 +219,11 @@ def driver_tests():
     ])
 
 
-def debug_guest(kernel, name, run, limit, files='', checked=False, **settings):
-    """A guest whose kernel looks for faults. vmrun.sh knows how to emulate these."""
+def debug_guest(kernel, name, run, limit, files='', check_history=False, **settings):
+    """A guest with a debug kernel. vmrun.sh knows how to emulate these."""
     poll = 2000 if kernel == 'kasan' else 500
     command = 'selftests/vm/vmrun.sh'
-    if checked:
+    if check_history:
         command += f' && selftests/checker/guest_histories.sh build/checker build/vm/{kernel}-{name}.out'
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug build/readme.py {files}', **settings,
@@ -241,16 +241,16 @@ def debug_tests():
     scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
     return [
         debug_guest('kasan', 'scripts', ' '.join([run] + scripts), 5400,
-                    'build/kasan/failsite/nolockdep.ko', checked=True),
+                    'build/kasan/failsite/nolockdep.ko', check_history=True),
         # Each allocation of the module fails once.
-        debug_guest('kasan', 'walk',
+        debug_guest('kasan', 'fail-alloc',
                     'bash /root/debug/fail_alloc.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
                     'build/kasan/failsite/failsite.ko build/kasan/sites', VMSCARCE='1'),
         # This guest has lockdep. The KCSAN kernel cannot run test_mem_fragmented.sh.
         debug_guest('kasan', 'bearer', f'{run} api_socket test_bearer.sh test_mem_fragmented.sh', 3600),
         make('kasan/random', 'check-random', 'build/kasan/gsock.ko build/bin/fuzz_syscalls lib tools',
              limit=13000),
-        debug_guest('kcsan', 'scripts', run, 5400, checked=True),
+        debug_guest('kcsan', 'scripts', run, 5400, check_history=True),
     ]
 
 

@@ -20,7 +20,7 @@ build/broken:
 build/far/release:
 \tmkdir -p $(@D); echo no mirror >$(@D)/unavailable; false
 '''
-# Stands in for a guest: runs the commands as net/run.sh would, then ends with $END.
+# A stub for a guest: runs the commands as net/run.sh would, then ends with $END.
 VMRUN = '''#!/bin/bash
 for t in $RUN; do echo "# begin $t"; $t; echo "# end $t: status $?, 0 s"; done
 exit $END

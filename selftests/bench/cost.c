@@ -1,35 +1,37 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The load that `make cost` counts instructions of: four nodes of lib/cluster.h, one
- * group with a member on each. The member of the first node sends, as in `make
- * figures`; its node also decides the total order, so no records of order are sent.
+ * The workload of `make cost`: four nodes (unit/lib/cluster.h) and one group
+ * with a member on each. The member on the first node sends, as in `make
+ * bench`. That node is also the sequencer, so no order records are sent.
  *
- * It sends a message every 10 us on average, and packets take 100 us. The programs
- * read after every 64 messages. When a message is refused, the sender waits until it
- * is woken, and the others read meanwhile.
+ * A message is sent every 10 us on average, and the network delay is 100 us.
+ * Members read after every 64 messages. When flow control blocks the sender,
+ * the others read until it is woken.
  *
- * Each order and size has a cluster of its own and one file from callgrind. The first
- * messages are not in it: windows and the engine's reserve have to settle.
+ * Each combination of order and size has its own cluster and callgrind dump.
+ * The warm-up messages, during which windows and reserves settle, are not
+ * counted.
  */
 #include <valgrind/callgrind.h>
 #include "lib/cluster.h"
 
 #define NODES 4
-/* Between two messages at most. The gaps are random: with equal ones messages would
- * always be sent right when packets arrive.
+/*
+ * Maximum gap between messages. Gaps are random, since a fixed period would
+ * synchronize sends with packet arrivals.
  */
 #define GAP_NS 20000
-/* As many as a reader in the kernel returns at once: GSK_BATCH. */
+/* Messages whose credit the module returns at once; see GSK_BATCH. */
 #define BATCH 64
 #define WARM_UP 8
 #define BATCHES 16
 
-/* ---- a function for each node and kind of event, for callgrind to tell apart ---- */
+/* ---- one function per node and event class, as labels for callgrind ---- */
 
 typedef void step_fn(struct gpe_node *node, u64 now, struct gpe_event *ev,
 		     struct gpe_out *out);
 
-/* With --wrap=gpe_step the linker makes calls of gpe_step() go to the second. */
+/* With --wrap=gpe_step the linker redirects gpe_step() to the wrapper. */
 step_fn __real_gpe_step, __wrap_gpe_step;
 
 /* The empty asm keeps the compiler from replacing the call by a jump. */
@@ -75,7 +77,7 @@ void __wrap_gpe_step(struct gpe_node *node, u64 now, struct gpe_event *ev,
 
 	while (i < NODES - 1 && net && net->node[i].engine != node)
 		i++;
-	/* A step that goes on with an event belongs to that event. */
+	/* Attribute a continuation step to the event that started it. */
 	if (!out->more)
 		part[i] = part_of(ev->type);
 	step[i][part[i]](node, now, ev, out);
@@ -92,7 +94,7 @@ static void read_all(void)
 			;
 }
 
-/* Asks the engine as gsk_send_msg() does. */
+/* Submit @buf to the engine, as gsk_send_msg() does. */
 static int try_send(struct u_sock *s, u8 level, struct gpe_shim_buf *buf)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };

@@ -1,22 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Counts the instructions that the engine takes for one message, with callgrind, and
-# compares them with selftests/bench/cost.txt. Fails if a figure is more than 5 % and 20
-# instructions above the one there. With COST_KEEP=1 it writes that file instead.
+# Counts the engine's instructions per message with callgrind, and compares them with
+# cost.txt. Fails if a count exceeds the baseline by more than 5 % and 20 instructions.
+# With COST_KEEP=1, updates the baseline instead.
 #
-#	cost.sh PROGRAM		selftests/bench/cost.c, which says under which load
+#	cost.sh PROGRAM		PROGRAM is built from cost.c
 #
-# The columns: a message is submitted; packets are received, acknowledgements too, and
-# timers expire; messages that were read are handed back. The rows: the sender's node,
-# the node of each receiver, and all four together.
+# Columns: submitting a message; receiving packets, including ACKs and timers;
+# returning consumed messages. Rows: the sender's node, each receiver's node, and their
+# sum.
 #
-# Counted are gpe_step() and all that it calls. Not counted are the rest of the module,
-# UDP, and copies of payload. The engine is built for a program, with -O2: to count the
-# bits of a node set takes a call here (a tenth of all instructions for 64 bytes) and
-# one instruction in the kernel, and trees and lists are those of selftests/shim. Each
-# compiler gives figures of its own.
+# Only gpe_step() and its callees are counted, not the rest of the module, UDP, or
+# payload copies. The engine is built for user space with -O2, and uses the trees and
+# lists of selftests/shim. The counts depend on the compiler.
 #
-# Which functions they are spent in:
+# For a profile by function:
 #	callgrind_annotate --threshold=100 --auto=no build/cost/out.1
 set -eu
 cd "$(dirname "$0")/../.." || exit
@@ -28,8 +26,8 @@ rm -f "$dir"/out*
 valgrind -q --tool=callgrind --callgrind-out-file="$dir/out" \
 	"$prog" >"$dir/log" 2>&1 || { cat "$dir/log"; exit 1; }
 
-# In these files a name has a number, and is written out once. The line after
-# "calls=" has the instructions of the function called.
+# Callgrind spells out a function name once and then refers to it by number. The line
+# after "calls=" has the inclusive cost of the callee.
 awk '
 	FNR == 1 { delete name }
 	/^desc: Trigger: Client Request: / {
@@ -101,7 +99,7 @@ awk '
 		for (i = 1; i <= n; i++)
 			print "cost: more instructions: " worse[i]
 		if (better)
-			print "cost: " better " figures are more than 5 % lower;" \
-				" make cost COST_KEEP=1 keeps the new table"
+			print "cost: " better " counts are more than 5 % lower;" \
+				" make cost COST_KEEP=1 updates the baseline"
 		exit n > 0
 	}' $kept "$dir/table"

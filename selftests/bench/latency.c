@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Measures how long a message takes, and tells when a command was started.
+ * Latency benchmark. Sender and receivers must share a machine, and so a clock.
  *
- *	bench_latency send GROUP COUNT MEMBERS	waits until the group has MEMBERS
- *					members, then sends a message of 64 B
- *					every millisecond or so, with the time
- *					in it; the variable ORDER can be a
- *					GROUP_ORDER_*
- *	bench_latency recv GROUP COUNT		prints median and 99th percentile, in
- *					microseconds
- *	bench_latency at COMMAND...		prints the time (seconds of
- *					CLOCK_MONOTONIC), then runs COMMAND
- *
- * Sender and receiver are on one machine, so that one clock serves both.
+ * bench_latency send GROUP COUNT MEMBERS
+ *	Wait for MEMBERS members, then send a timestamped 64-byte message
+ *	about every millisecond. $ORDER can select a GROUP_ORDER_*.
+ * bench_latency recv GROUP COUNT
+ *	Print the median and the 99th percentile in microseconds.
+ * bench_latency at COMMAND...
+ *	Print CLOCK_MONOTONIC in seconds, then execute COMMAND.
  */
 #include <errno.h>
 #include <stdint.h>
@@ -38,7 +34,7 @@ static void die(const char *what)
 	exit(2);
 }
 
-/* @events are set before bind(), since the first view is one of them. */
+/* Join a group. Set @events before bind(), which queues the first view. */
 static int join(const char *name, int loopback, int events)
 {
 	struct sockaddr_group a = { .sgr_family = AF_GROUP };
@@ -53,7 +49,7 @@ static int join(const char *name, int loopback, int events)
 	return fd;
 }
 
-/* Reads views until there is one of so many members. */
+/* Read views until one has at least @members members. */
 static void wait_members(int fd, unsigned int members)
 {
 	char buf[65536];

@@ -1,11 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# `make bench` runs this in the guest: a sender and three receivers, on four
-# nodes, which are namespaces. Groups, TIPC and UDP are measured one after the
-# other, in one boot. Unless `make bench` was told otherwise, the guest's
-# clock counts its instructions; each takes 2^COUNTED ns. So the ratios compare
-# how many instructions a message takes on all four nodes. They differ by some
-# 2 % from run to run. Absolute figures say little.
+# The guest side of `make bench`: one sender and three receivers in four network
+# namespaces. AF_GROUP, TIPC and UDP are measured in turn during one boot. By default
+# the guest runs in virtual time, with 2^COUNTED ns per instruction. The ratios then
+# compare the instructions per message on all four nodes, and vary by about 2 % between
+# runs. The absolute rates mean little.
 . /selftests/net/lib.sh
 dir=/tmp/bench
 mkdir -p $dir
@@ -39,7 +38,7 @@ group_rate() {
 	rate
 }
 
-# The nodes of TIPC find each other on the bridge.
+# TIPC nodes discover each other on the bridge.
 tipc_up() {
 	local i
 	for i in 1 2 3 4; do
@@ -79,14 +78,14 @@ udp_rate() {
 }
 
 rates() {
-	local size total safe tipc=0 udp there=1
-	tipc_up >$dir/tipc 2>&1 || there=0
+	local size total safe tipc=0 udp have_tipc=1
+	tipc_up >$dir/tipc 2>&1 || have_tipc=0
 	echo "messages/s at the slowest receiver:"
 	echo " bytes   total    safe    TIPC     UDP  total/TIPC  total/UDP  safe/total"
 	for size in 64 1000 8000; do
 		total=$(group_rate $size)
 		safe=$(ORDER=4 group_rate $size)
-		[ $there = 0 ] || tipc=$(tipc_rate $size)
+		[ $have_tipc = 0 ] || tipc=$(tipc_rate $size)
 		udp=$(udp_rate $size)
 		awk -v size=$size -v total="$total" -v safe="$safe" \
 			-v tipc="$tipc" -v udp="$udp" '
@@ -100,7 +99,7 @@ rates() {
 					ratio(total, udp), ratio(safe, total)
 			}'
 	done
-	if [ $there = 1 ]; then
+	if [ $have_tipc = 1 ]; then
 		tipc_down
 	else
 		echo "no TIPC here: $(head -n 1 $dir/tipc)"
@@ -111,16 +110,15 @@ rates() {
 latency() {
 	local i p=()
 	for i in 2 3 4; do
-		ip netns exec "n$i" bench_latency recv "$1" 2000 >"$dir/lag.$i" &
+		ip netns exec "n$i" bench_latency recv "$1" 2000 >"$dir/latency.$i" &
 		p+=($!)
 	done
 	in_node 1 bench_latency send "$1" 2000 4
 	wait "${p[@]}"
-	cat $dir/lag.*
+	cat $dir/latency.*
 }
 
-# since TIME FILE PATTERN: prints how long after TIME the first such line was
-# written
+# since TIME FILE PATTERN: print the delay from TIME to the first matching line.
 since() {
 	awk -v t="$1" -v p="$3" '$0 ~ p { printf "%.1f ms\n", ($1 - t) * 1000; exit }' \
 		"$2"
@@ -137,15 +135,15 @@ members() {
 }
 
 nodes_up 4 || fail "no cluster of four"
-time="this machine's time"
-[ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns an instruction"
+time="real time"
+[ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns per instruction"
 echo "$(uname -r), $(nproc) CPU, $time; one sender, three receivers"
 rates
 echo
 echo "one message of 64 B, total order, idle (median, 99 %; microseconds), each receiver:"
-latency lag
+latency idle
 echo "the same, safe:"
-ORDER=4 latency lag-safe
+ORDER=4 latency idle-safe
 echo
 members
 # Otherwise the shell prints that it was killed.
@@ -156,4 +154,4 @@ echo "SIGKILL to the view at another node: $(since "$(cat $dir/at)" $dir/t2 'lef
 bench_latency at ip link set v3 down >$dir/at
 wait_for 5 grep -q 'left (node down)' $dir/t2 || fail "no view after the cut"
 echo "link cut to the view at another node: $(since "$(cat $dir/at)" $dir/t2 'left .node down')"
-nodes_down || fail "something is left over"
+nodes_down || fail "a namespace is left over"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Sends messages as fast as possible, and counts how many arrive: in groups
- * and, to compare with, in groups of TIPC and by plain UDP to each receiver in
- * turn.
+ * Throughput benchmark for AF_GROUP and, for comparison, for TIPC groups and
+ * for UDP unicast to each receiver.
  *
  *	bench_throughput send GROUP SIZE SECONDS [MEMBERS [COUNT]]
  *	bench_throughput recv GROUP
@@ -11,12 +10,11 @@
  *	bench_throughput udpsend PORT SIZE SECONDS ADDR...
  *	bench_throughput udprecv PORT
  *
- * A sender waits until the group has MEMBERS members. It stops after SECONDS,
- * after COUNT messages, or by SIGTERM, and then sends an empty message as the
- * end. Messages have the group's order, or that of the variable ORDER, which is
- * a GROUP_ORDER_*. Each message is numbered, and its bytes follow from its
- * number. So a receiver notices if one is lost, repeated, changed or out of
- * order, and has exit status 1.
+ * A sender waits for MEMBERS members. It stops after SECONDS, after COUNT
+ * messages or on SIGTERM, and then sends an empty message as the end marker.
+ * $ORDER, a GROUP_ORDER_*, overrides the group's order. The payload derives
+ * from a sequence number, so a receiver detects loss, duplication, corruption
+ * and reordering, and then exits with status 1.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -33,7 +31,7 @@
 #include <linux/tipc.h>
 
 #define SIZE_MAX_BYTES GROUP_MSG_MAX
-/* A receiver that hears nothing for so long gives up. */
+/* Receive timeout. */
 #define SILENCE_MS 20000
 
 static unsigned char pattern[SIZE_MAX_BYTES + 256];
@@ -53,7 +51,7 @@ static void die(const char *what)
 	exit(2);
 }
 
-/* Message @seq: its number, then bytes of the pattern from there on. */
+/* Build message @seq: the sequence number, then the pattern at that offset. */
 static void fill(uint64_t seq, size_t size)
 {
 	memcpy(buf, pattern + (seq & 255), size);
@@ -61,7 +59,7 @@ static void fill(uint64_t seq, size_t size)
 		memcpy(buf, &seq, sizeof(seq));
 }
 
-static int good(uint64_t seq, size_t size)
+static int is_intact(uint64_t seq, size_t size)
 {
 	if (size < sizeof(seq))
 		return !memcmp(buf, pattern + (seq & 255), size);
@@ -120,11 +118,11 @@ static void send_one(int fd, size_t size)
 		die("send");
 }
 
-static volatile sig_atomic_t enough;
+static volatile sig_atomic_t terminated;
 
 static void on_term(int sig)
 {
-	enough = sig;
+	terminated = sig;
 }
 
 static void set_order(int fd)
@@ -146,7 +144,7 @@ static void send_all(int fd, size_t size, double seconds, uint64_t count)
 		send_one(fd, size);
 		seq++;
 	} while ((seq % 16 || now() - start < seconds) &&
-		 (!count || seq < count) && !enough);
+		 (!count || seq < count) && !terminated);
 	took = now() - start;
 	printf("bench_throughput: sent %llu of %zu B, %.0f/s\n", (unsigned long long)seq,
 	       size, seq / took);
@@ -161,7 +159,7 @@ static int send_group(const char *name, size_t size, double seconds,
 	wait_members(fd, members);
 	set_order(fd);
 	signal(SIGTERM, on_term);
-	/* Events that are queued and never read would hold the sender back. */
+	/* Unread events would block the sender through flow control. */
 	if (setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &none, sizeof(none)))
 		die("events");
 	send_all(fd, size, seconds, count);
@@ -197,7 +195,7 @@ static int recv_group(const char *name)
 			break;
 		if (!n)
 			start = now();
-		wrong += !good(n, len);
+		wrong += !is_intact(n, len);
 		n++;
 	}
 	return report(n, wrong, now() - start);
@@ -231,7 +229,10 @@ static int send_tipc(int type, size_t size, double seconds, int members)
 	return 0;
 }
 
-/* Reads until a message of one byte comes, since TIPC drops empty ones. */
+/*
+ * Read until the end marker, which has one byte because TIPC drops empty
+ * messages.
+ */
 static int recv_plain(int fd, int reliable)
 {
 	uint64_t n = 0, wrong = 0;
@@ -242,7 +243,7 @@ static int recv_plain(int fd, int reliable)
 	while ((len = next(fd, &flags)) > 1) {
 		if (!n)
 			start = now();
-		wrong += reliable && !good(n, len);
+		wrong += reliable && !is_intact(n, len);
 		n++;
 	}
 	if (len < 0)
@@ -281,10 +282,7 @@ static int send_udp(int port, size_t size, double seconds, char **addr, int n)
 	return 0;
 }
 
-/*
- * Lost messages are no error here. The rate is that of the messages that
- * arrive.
- */
+/* Report the rate of the datagrams that arrive; loss is not an error. */
 static int recv_udp(int port)
 {
 	struct sockaddr_in a = { .sin_family = AF_INET,

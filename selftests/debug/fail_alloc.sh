@@ -1,18 +1,17 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# fail_alloc.sh MODULE FAILSITE SITES: lets every allocation of the module fail once,
-# in a guest, and checks that the module gets over it. Prints TAP. WALK_SECONDS
-# (30) is how long the random faults of a round last.
+# fail_alloc.sh MODULE FAILSITE SITES: fails every allocation site of the module once,
+# in a guest, and checks that the module recovers. Prints TAP. FAULT_SECONDS (30) is
+# the duration of the random faults in each round.
 #
-# A round loads the module, forms a cluster, brings random faults on it and its
-# members (chaos.sh), and unloads the module; a checker reads what the members
-# saw. A command that fails for lack of memory is tried again.
+# A round loads the module, forms a cluster, injects random faults (chaos.sh), checks
+# the members' histories, and unloads the module. Commands that fail for lack of memory
+# are retried.
 #
-# A path is a way from the module to an allocator, through some of its
-# functions. In the first rounds each path fails when it is used for the first
-# time. They end when every allocation of the module has failed, and fewer than
-# one in twenty of the known paths are new. In the next round each path fails at
-# its fifth use, when all is set up. In the last round nothing fails.
+# A path is a call chain from the module to an allocator. In the first rounds, each
+# path fails on its first use. These rounds end when every allocation site has failed
+# and fewer than 5 % of the known paths are new. In the next round each path fails on
+# its fifth use, after initialization. In the last round nothing fails.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh
@@ -25,20 +24,19 @@ here=$(dirname "$0")
 work=$(mktemp -d)
 rounds_max=8
 nodes=3
-# Half of the messages are of order none: since they wait for no others they are
-# delivered in the most different ways.
+# Half of the messages are unordered: they wait for no other message, so they exercise
+# the most delivery paths.
 orders='none none none none fifo causal total safe'
-# The faults of chaos.sh but for those that take processors or memory from the
-# guest.
+# The faults of chaos.sh, except those that starve the guest of CPU or memory.
 kinds=(noise noise noise mute deaf cut cut cut pair split kill kill stop gone
 	bearer)
 
-# ---- commands that are tried again ----
+# ---- retried commands ----
 
-# persist COMMAND...: tries again as long as it fails for lack of memory. It may
-# have done its work although its answer was lost. Then the next try finds that
-# the thing exists already, or that it is gone: that is a success, too.
-persist() {
+# retry COMMAND...: repeat the command while it fails for lack of memory. A request may
+# take effect although its reply is lost, so "exists already" and "no such bearer"
+# count as success on a retry.
+retry() {
 	local i out
 	for i in $(seq 100); do
 		out=$("$@" 2>&1) && {
@@ -59,14 +57,13 @@ in_node() {
 	local i=$1
 	shift
 	if [[ " $* " = *" gsockctl "* ]]; then
-		persist /bin/nsenter "-n/run/netns/n$i" "$@"
+		retry /bin/nsenter "-n/run/netns/n$i" "$@"
 	else
 		ip netns exec "n$i" "$@"
 	fi
 }
 
-# The function of lib.sh, tried again until it succeeds. The remains of a failed
-# try are removed first.
+# Wrap link_up() of lib.sh: remove the remains of a failed attempt, and retry.
 eval "$(declare -f link_up | sed '1s/link_up/link_up_once/')"
 link_up() {
 	local i
@@ -79,9 +76,9 @@ link_up() {
 	return 1
 }
 
-# The function of lib.sh, and a second bearer for each node: by IPv6, or one
-# that discovers. Only one node discovers by each family, so that none is found
-# and the paths stay as they are.
+# Wrap node_config() of lib.sh: add a second bearer, either IPv6 or with discovery.
+# Only one node per address family uses discovery, so no peer is discovered and the set
+# of paths does not change.
 eval "$(declare -f node_config | sed '1s/node_config/node_config_v4/')"
 node_config() {
 	node_config_v4 "$@" || return
@@ -95,7 +92,7 @@ node_config() {
 	esac
 }
 
-# The function of chaos.sh. It also ends the other processes of the node, which would
+# Wrap members_kill() of chaos.sh: also kill the node's other processes, which would
 # keep a deleted namespace alive.
 declare -A others=()
 eval "$(declare -f members_kill | sed '1s/members_kill/members_kill_only/')"
@@ -108,24 +105,23 @@ members_kill() {
 
 # ---- one round ----
 
-# Loads the module, with recordings of its nodes. If there is no memory for the
-# file that turns them on the module is loaded without it, so it is unloaded and
-# loaded again.
-record=/sys/kernel/debug/gsock/record
-ask_recordings() { echo $((1 << 20)) >$record; }
+# Load the module and enable captures. The module also loads if it cannot allocate the
+# debugfs file that enables them; reload it in that case.
+capture=/sys/kernel/debug/gsock/record
+enable_capture() { echo $((1 << 20)) >$capture; }
 load() {
 	local i
 	for i in $(seq 50); do
-		persist insmod "$module" || return
-		[ ! -e $record ] || break
+		retry insmod "$module" || return
+		[ ! -e $capture ] || break
 		wait_for 10 rmmod gsock || return
 	done
-	persist ask_recordings
+	retry enable_capture
 }
 
-# Asks for all that gsockctl shows, while a monitor listens. The monitor may
-# miss notifications, since memory for them may be refused.
-ask() {
+# Run every show command of gsockctl while a monitor listens. The monitor may miss
+# notifications whose allocation fails.
+show_all() {
 	local what
 	ip netns exec n1 gsockctl monitor >/dev/null 2>&1 &
 	others[1]+=" $!"
@@ -137,9 +133,9 @@ ask() {
 	done
 }
 
-# Members take the state on their donor's node, and on another one. They stay during
-# the faults, so that nodes which come back are told who has it.
-states() {
+# Transfer state to a recipient on the donor's node and to one on another node. The
+# members stay during the faults, so that snapshots for rejoining nodes list replicas.
+transfer_state() {
 	local i
 	for i in 1 2 3; do
 		ip netns exec "n$((1 + i / 3))" state_member state 1000 0 \
@@ -151,11 +147,11 @@ states() {
 	done
 }
 
-# Makes the paths of node 1 narrow and wide again while packets wait that no longer fit.
-# At 600 bytes datagrams are sent in fragments.
-narrow() {
+# Lower and raise the path MTU of node 1 while packets of the old size are queued. At
+# 600 bytes, datagrams need IP fragmentation.
+vary_mtu() {
 	local mtu
-	babble
+	flood
 	for mtu in 600 1500 1300 1500 600 1500 1300 1500; do
 		pause 1
 		quietly ip -n n1 route replace 10.0.0.0/24 dev eth0 \
@@ -164,16 +160,16 @@ narrow() {
 	kill $!
 }
 
-# Starts a member of node 1 that sends as fast as it can, and waits for nothing.
-babble() {
-	ip netns exec n1 member -g babble -l /dev/null -o none -p \
+# Start a member on node 1 that sends unordered messages at full speed.
+flood() {
+	ip netns exec n1 member -g flood -l /dev/null -o none -p \
 		-z 20000 -r 1000000 >/dev/null 2>&1 &
 }
 
-# Lets a message of order none overtake one that is too large for the link, and then
-# cuts its node off. Such a message has to be named by itself when the view ends, and
-# that takes memory, but only if its sender is gone.
-gaps() {
+# Let an unordered message overtake one that exceeds the link MTU, then disconnect the
+# sender. The cut of the view change must list such a message individually, which
+# allocates memory only if the sender has left.
+out_of_order_cut() {
 	{
 		echo first
 		wait_for 5 grep first "$dir/read2"
@@ -185,45 +181,45 @@ gaps() {
 		link_cut 1
 		wait_for 5 view_is 2 $((nodes - 1))
 		ip link set v1 mtu 1500 up
-	} | quietly ip netns exec n1 timeout 200 gsockctl cat -o none babble
+	} | quietly ip netns exec n1 timeout 200 gsockctl cat -o none flood
 	ip link set v1 mtu 1500 up
 	wait_for 20 one_view
 }
 
-narrowed() { in_node 1 gsockctl counters show | grep -q '^pmtu_clamped '; }
+mtu_clamped() { in_node 1 gsockctl counters show | grep -q '^pmtu_clamped '; }
 
-# Large datagrams are lost, and no ICMP message tells: the node has to notice by
-# itself. The route is replaced first, since narrow() has locked its MTU.
-hole() {
+# Drop large datagrams without an ICMP error, so that the node must detect the black
+# hole. Replace the route first, because vary_mtu() has locked its MTU.
+pmtu_black_hole() {
 	ip -n n1 route replace 10.0.0.0/24 dev eth0 src 10.0.0.1
 	ip link set v1 mtu 1300
-	babble
-	wait_for 5 narrowed
+	flood
+	wait_for 5 mtu_clamped
 	kill $!
 	ip link set v1 mtu 1500
 }
 
-# Has an allocation of the function $1 never failed?
-is_left() { grep -q "^$1+" "$work/left"; }
+# Succeed if function $1 has an allocation site that has not failed yet.
+never_failed() { grep -q "^$1+" "$work/left"; }
 
-# Scenarios for the allocations that random faults seldom come to. They are slow, so each
-# is played only until it has done its work.
+# Reach the allocation sites that random faults rarely hit. These scenarios are slow,
+# so each runs only until its sites have failed.
 scenarios() {
 	local i
-	reckon >/dev/null
+	update_progress >/dev/null
 	[ -s "$work/left" ] || return
 	links_whole
 	wait_for 60 one_view
 	for i in $(seq $nodes); do
-		ip netns exec "n$i" gsockctl cat -k babble </dev/null >"$dir/read$i" 2>&1 &
+		ip netns exec "n$i" gsockctl cat -k flood </dev/null >"$dir/read$i" 2>&1 &
 		disown
 	done
-	! is_left gpe_cut_set || gaps
-	! is_left gsk_udp_send || { narrow; hole; }
-	! is_left gsk_reserve_work || api_tour crowd
+	! never_failed gpe_cut_set || out_of_order_cut
+	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
+	! never_failed gsk_reserve_work || api_tour crowd
 }
 
-weather() {
+inject_faults() {
 	storm "$seconds"
 	touch "$dir/calm"
 	scenarios
@@ -234,7 +230,7 @@ no_errors() {
 	[ ! -s "$dir/errors" ]
 }
 
-checked() {
+history_ok() {
 	cat "$dir"/*.log >"$work/history"
 	checker "$work/history"
 }
@@ -250,17 +246,17 @@ round() {
 	RANDOM=$seed
 	check "$1: the module is loaded" load
 	check "$1: three nodes form a cluster" nodes_up $nodes
-	check "$1: gsockctl shows all that there is" ask
-	check "$1: questions, filters and other options work" api_tour
-	check "$1: new members get the state" states
-	weather
+	check "$1: the show commands of gsockctl work" show_all
+	check "$1: queries, filters and other options work" api_tour
+	check "$1: new members receive the state" transfer_state
+	inject_faults
 	check "$1: after the faults all nodes are in one view" \
 		wait_for 60 one_view
 	check "$1: the last message of each member reaches all others" \
 		come_to_rest
 	members_end
 	check "$1: no member had an error" no_errors
-	check "$1: the checker finds nothing wrong" checked
+	check "$1: the checker finds no violation" history_ok
 	check "$1: all nodes can be removed" nodes_down
 	check "$1: the module can be unloaded" wait_for 10 rmmod gsock
 	[ $fails = "$was" ] || keep "$work/history"
@@ -272,47 +268,46 @@ round() {
 paths() { tail -n +2 $debug/paths; }
 n_paths() { paths | wc -l; }
 
-# Sorts the allocations of the module: $work/done has those that have failed,
-# $work/left the others. $work/strange has functions that are in neither of the
-# two lists.
-reckon() {
+# Classify the allocation sites: $work/done lists those that have failed, $work/left
+# the rest. $work/unlisted has the allocating functions that are in neither list.
+update_progress() {
 	paths | awk '$2 > 0 { for (i = 5; i <= NF; i++) print $i }' |
-		sed 's,/0x[0-9a-f]*$,,' | sort -u >"$work/refused"
+		sed 's,/0x[0-9a-f]*$,,' | sort -u >"$work/failed"
 	awk '{ print $1 }' "$sites" | sort -u >"$work/sites"
-	grep -xFf "$work/refused" "$work/sites" >"$work/done"
-	grep -vxFf "$work/refused" "$work/sites" >"$work/left"
+	grep -xFf "$work/failed" "$work/sites" >"$work/done"
+	grep -vxFf "$work/failed" "$work/sites" >"$work/left"
 	echo "# $(wc -l <"$work/done") of $(wc -l <"$work/sites") allocation" \
-		"sites refused, on $(paths | awk '$2 > 0' | wc -l) of" \
+		"sites failed, on $(paths | awk '$2 > 0' | wc -l) of" \
 		"$(n_paths) paths, $(paths |
 			awk '$2 > 0 && $3 == "softirq"' | wc -l) in softirqs"
 	grep -wFf "$work/left" "$sites" | sed 's/^/# left: /'
 	paths | awk '{ sub(/\.cold$/, "", $4); print $4 }' | sort -u |
 		grep -vxFf "$here/allocators" |
-		grep -vxFf "$here/callees" >"$work/strange"
-	sed 's/^/# in neither list: /' "$work/strange"
+		grep -vxFf "$here/callees" >"$work/unlisted"
+	sed 's/^/# in neither list: /' "$work/unlisted"
 }
-all_refused() {
+all_sites_failed() {
 	echo 'these never failed:'
 	grep -wFf "$work/left" "$sites"
 	[ ! -s "$work/left" ]
 }
-no_stranger() {
+all_allocators_listed() {
 	echo 'these allocate, and are neither in allocators nor in callees:'
-	cat "$work/strange"
-	[ ! -s "$work/strange" ]
+	cat "$work/unlisted"
+	[ ! -s "$work/unlisted" ]
 }
 
-seconds=${WALK_SECONDS:-30}
+seconds=${FAULT_SECONDS:-30}
 seed=0
 insmod "$failsite" || exit 1
 rmmod gsock 2>/dev/null
 echo 1 >$nth
-turn=0
-while [ $turn -lt $rounds_max ]; do
-	turn=$((turn + 1))
+round_nr=0
+while [ $round_nr -lt $rounds_max ]; do
+	round_nr=$((round_nr + 1))
 	seen=$(n_paths)
-	round "first uses fail, round $turn"
-	reckon
+	round "first uses fail, round $round_nr"
+	update_progress
 	met=$(n_paths)
 	[ -s "$work/left" ] || [ $((20 * (met - seen))) -ge "$met" ] || break
 done
@@ -322,9 +317,9 @@ round 'fifth uses fail'
 echo 0 >$nth
 round 'nothing fails'
 explain() { :; }
-check "each of $(wc -l <"$sites") allocations has failed once" all_refused
-check 'every function that allocates is in one of the lists' no_stranger
-reckon
+check "each of $(wc -l <"$sites") allocations has failed once" all_sites_failed
+check 'every function that allocates is in one of the lists' all_allocators_listed
+update_progress
 paths | sort -n >/tmp/paths
 rmmod failsite
 rm -rf "$work"

@@ -1,18 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# guest.sh COMMAND...: runs the tests in a guest of `make check-debug`. After COMMAND the
-# module is unloaded; then kmemleak, in a kernel that has it, must find nothing.
-# Prints the TAP of the command, and of these two checks. One look at the end is
-# enough, though it takes a minute: memory that was lost before is still lost
-# then.
+# guest.sh COMMAND...: runs COMMAND in a guest of `make check-debug`, unloads the
+# module, and runs kmemleak if the kernel has it. Prints TAP. A scan takes a minute,
+# and one at the end suffices, because leaked memory stays leaked.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh
 leaks=/sys/kernel/debug/kmemleak
 status=0
 
-# Prints the reason if the module still cannot be unloaded after 10 s.
-goes() { wait_for 10 rmmod gsock || rmmod gsock; }
+# Print the error if the module still cannot be unloaded after 10 s.
+unload() { wait_for 10 rmmod gsock || rmmod gsock; }
 
 # kmemleak reports only memory that is older than 5 s, and that two scans have
 # found.
@@ -23,10 +21,10 @@ no_leak() {
 	[ -z "$(cat $leaks)" ]
 }
 
-# An emulated processor may have to wait for the host. That is no stall.
+# A virtual CPU may wait long for the host; do not report that as an RCU stall.
 echo 300 >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 [ ! -e /root/nolockdep.ko ] || insmod /root/nolockdep.ko
 "$@" || status=1
-! grep -q '^gsock ' /proc/modules || check 'the module can be unloaded' goes
-[ ! -e $leaks ] || check 'kmemleak finds no lost memory' no_leak
+! grep -q '^gsock ' /proc/modules || check 'the module can be unloaded' unload
+[ ! -e $leaks ] || check 'kmemleak finds no leak' no_leak
 finish && exit $status

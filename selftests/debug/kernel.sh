@@ -1,10 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Builds a kernel with debugging checks for the guest: kernel.sh kasan|kcsan DIR
-# Leaves DIR/vmlinuz, DIR/release and DIR/build, against which modules are
-# built. The source is Debian's package linux-source-6.1. A kernel is built anew
-# when its configuration, the source or the compiler changes; a build that was
-# interrupted goes on where it was.
+# kernel.sh kasan|kcsan DIR: builds a debug kernel from Debian's linux-source-6.1.
+# Creates DIR/vmlinuz, DIR/release and DIR/build, against which modules are built. The
+# kernel is rebuilt when the configuration, the source or the compiler changes. An
+# interrupted build resumes.
 set -euo pipefail
 
 variant=$1
@@ -19,9 +18,9 @@ kasan | kcsan) ;;
 	exit 2
 	;;
 esac
-# KCSAN watches only the module's accesses to memory, so every report is about
-# the module, and the kernel stays fast. The kernel's barriers are shown to
-# KCSAN all the same: without them it would not see that locks protect anything.
+# KCSAN instruments only the module's memory accesses, so every report concerns the
+# module and the kernel stays fast. The kernel's barriers are instrumented too; without
+# them KCSAN would not see the ordering that locks provide.
 flags=()
 # shellcheck disable=SC2016
 [ "$variant" != kcsan ] || flags=(KCSAN_SANITIZE=n
@@ -43,7 +42,7 @@ dir=$(cd "$dir" && pwd)
 source=$(dirname "$dir")/source-$version
 out=$dir/out
 
-# Unpacks the source, but for drivers and architectures that no guest has.
+# Unpack the source without the drivers and architectures that guests do not use.
 unpack() {
 	local p skip=()
 	for p in Documentation sound drivers/gpu drivers/net/ethernet \
@@ -65,16 +64,16 @@ unpack() {
 	mv "$source.new" "$source"
 }
 
-# Checks that all options are in the configuration: one that depends on another
-# that is off is left out without a message.
-granted() {
+# Check that every requested option is set: Kconfig silently drops options whose
+# dependencies are off.
+verify_config() {
 	local line bad=0
 	while read -r line; do
 		case $line in
 		*=n) ! grep -q "^${line%n}" "$out/.config" ;;
 		*) grep -qxF "$line" "$out/.config" ;;
 		esac && continue
-		echo "kernel.sh: this source does not take $line" >&2
+		echo "kernel.sh: Kconfig did not accept $line" >&2
 		bad=1
 	done <<<"$options"
 	return $bad
@@ -90,9 +89,9 @@ kbuild() {
 	}
 }
 : >"$dir/build.log"
-echo "building a kernel ($variant): some ten minutes on two processors" >&2
+echo "building a kernel ($variant): about ten minutes on two CPUs" >&2
 kbuild KCONFIG_ALLCONFIG="$dir/options" allnoconfig
-granted
+verify_config
 kbuild -j"$(nproc)" "${flags[@]}" bzImage modules
 cp "$out/arch/x86/boot/bzImage" "$dir/vmlinuz"
 # Modules need headers, scripts and Module.symvers.

@@ -15,7 +15,6 @@ cat $linux/Documentation/admin-guide/{kernel-parameters.txt,cgroup-v2.rst} \
 cat $linux/Documentation/{virt/kvm/api.rst,networking/ip-sysctl.rst} \
 	>$texts/kvm.txt
 
-# The guest's clock counts its instructions (VMICOUNT), so nothing in it is late
-# because this machine is busy.
+# The guest runs in virtual time (VMICOUNT), so load on the host causes no timeouts.
 exec make -s vm VMTESTS=build/bin/member RUN='bash /root/demo_guest.sh' VMTIMEOUT="${VMTIMEOUT:-290}" \
 	VMICOUNT=2 VMSMP=1 VMNAME=demo VMFILES="selftests/demo/demo_guest.sh $texts/licences.txt $texts/kernel.txt $texts/kvm.txt"

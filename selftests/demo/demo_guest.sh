@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs in the guest, with three nodes. Five members of one group write down all
-# that they read. bert on node 2 sends a file in total order. Meanwhile dora joins
-# on node 1 and emil on node 2. Then anna on node 1 and cleo on node 3 send their
-# files, too. emil is killed, and node 3 is cut off. The logs of the survivors
-# (anna, bert and dora) must be the same, byte by byte.
+# The guest side of `make demo`. Five members of one group on three nodes log all that
+# they read. bert on node 2 sends a file in total order while dora joins on node 1 and
+# emil on node 2. Then anna on node 1 and cleo on node 3 send their files too. emil is
+# killed, and node 3 is disconnected. The logs of the survivors (anna, bert and dora)
+# must be identical.
 . /selftests/net/lib.sh
 cd /tmp || exit
 log=/tmp/logs
@@ -18,7 +18,7 @@ fail() {
 }
 
 now() { awk '{printf "%.3f", $1}' /proc/uptime; }
-did() { echo "$(now) -- $*" >>$log/scenario.time; }
+note() { echo "$(now) -- $*" >>$log/scenario.time; }
 
 # member NODE NAME OPTIONS...: starts a member (selftests/net/helpers/member.c)
 member() {
@@ -30,45 +30,45 @@ member() {
 	eval "pid_$name=$!"
 }
 
-# heard NAME NODE N: does the log of NAME have at least N messages of node NODE?
-heard() {
+# received NAME NODE N: succeed if NAME has logged at least N messages from NODE.
+received() {
 	[ "$(grep -c "^message [^ ]* [0-9]* total $2/" $log/"$1".log)" -ge "$3" ]
 }
 saw_view() { grep -q "^view .*$2" $log/"$1".log; }
 
 start=$(now)
 nodes_up 3 || fail "three nodes do not form a cluster"
-did 'three nodes are one cluster'
+note 'three nodes are one cluster'
 member 1 anna -f /root/licences.txt -m /tmp/all-sent -b /tmp/all-joined
 wait_for 20 saw_view anna members || fail "anna has no view"
 member 2 bert -f /root/kernel.txt
 member 3 cleo -f /root/kvm.txt -b /tmp/all-joined
-wait_for 20 heard anna 2 200 || fail "no messages come"
+wait_for 20 received anna 2 200 || fail "no messages arrive"
 member 1 dora
-wait_for 20 heard anna 2 500 || fail "no messages come while dora joins"
+wait_for 20 received anna 2 500 || fail "no messages arrive while dora joins"
 member 2 emil
 wait_for 20 saw_view emil members || fail "emil has no view"
 touch /tmp/all-joined
-wait_for 20 heard emil '[123]' 100 || fail "emil hears nothing"
-did 'emil is killed (SIGKILL)'
+wait_for 20 received emil '[123]' 100 || fail "emil receives nothing"
+note 'emil is killed (SIGKILL)'
 # shellcheck disable=SC2154
 kill -9 "$pid_emil"
 wait "$pid_emil" 2>/dev/null
-wait_for 20 heard anna 3 4000 || fail "node 3 is too slow"
-did 'node 3 is cut off: its link is down'
+wait_for 20 received anna 3 4000 || fail "node 3 is too slow"
+note 'node 3 is cut off: its link is down'
 link_cut 3
 wait_for 20 saw_view anna 'left 3/' || fail "no view without node 3"
 wait_for 20 grep -q '^suspended' $log/cleo.log || fail "node 3 is not suspended"
 n1=$(wc -l </root/licences.txt) n2=$(wc -l </root/kernel.txt)
-wait_for 60 heard anna 1 "$n1" || fail "the file of node 1 has not arrived"
-wait_for 60 heard anna 2 "$n2" || fail "the file of node 2 has not arrived"
+wait_for 60 received anna 1 "$n1" || fail "the file of node 1 has not arrived"
+wait_for 60 received anna 2 "$n2" || fail "the file of node 2 has not arrived"
 touch /tmp/all-sent
 for name in anna bert dora; do
 	p=pid_$name
-	wait_for 20 grep -q 'the end$' $log/$name.log || fail "$name sees no end"
+	wait_for 20 grep -q 'the end$' $log/$name.log || fail "$name misses the last message"
 	wait "${!p}" || fail "$name: exit status $?"
 done
-did 'anna, bert and dora have read the last message'
+note 'anna, bert and dora have read the last message'
 
 # ---- the logs ----
 
@@ -101,8 +101,8 @@ n=$(wc -l <$log/emil.log)
 cmp <(from_view_of emil | head -n "$n") $log/emil.log ||
 	fail "emil differs before its end"
 echo "emil, who was killed: $n lines, identical up to its end"
-# cleo's log is the same up to its last view, and in that view up to a message:
-# what was sent after its node was cut off was read on one side only.
+# cleo's log matches up to a message in her last view. Messages sent after node 3 was
+# disconnected were delivered on one side of the partition only.
 sed '/^suspended$/,$d' $log/cleo.log >$log/cleo.before
 last=$(grep -n '^view' $log/cleo.before | tail -n 1 | cut -d: -f1)
 cmp <(head -n "$last" $log/cleo.before) <(from_view_of cleo | head -n "$last") ||
@@ -112,11 +112,11 @@ same=$(cmp $log/cleo.before <(from_view_of cleo) 2>&1 |
 same=$((${same:-$(($(wc -l <$log/cleo.before) + 1))} - 1))
 [ "$same" -gt 4000 ] || fail "cleo differs at line $same"
 echo "cleo, who was cut off: $same of $(wc -l <$log/cleo.before) lines identical; the others never saw the rest"
-cmp <(text anna 1) /root/licences.txt || fail "the file of node 1 is damaged"
-cmp <(text anna 2) /root/kernel.txt || fail "the file of node 2 is damaged"
+cmp <(text anna 1) /root/licences.txt || fail "the file of node 1 is corrupt"
+cmp <(text anna 2) /root/kernel.txt || fail "the file of node 2 is corrupt"
 n3=$(text anna 3 | wc -l)
 cmp <(text anna 3) <(head -n "$n3" /root/kvm.txt) ||
-	fail "the file of node 3 is damaged"
+	fail "the file of node 3 is corrupt"
 echo "files: all $n1 and $n2 lines of nodes 1 and 2, $n3 lines of node 3 before it was cut off"
 
 messages=$(grep -c '^message' $log/anna.log)

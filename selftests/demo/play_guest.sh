@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# make play, in the guest: a cluster of three nodes, and a terminal that shows a
-# prompt on each. Ends when the terminal is detached or no prompt is left.
+# The guest side of `make play`: a three-node cluster, and a tmux pane with a shell on
+# each node. Exits when the user detaches or the last shell exits.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh
 
-# pane N: the shell on node N. "gsockctl cat chat" stands at its prompt.
+# pane N: the shell on node N. "gsockctl cat chat" is pre-typed at the prompt.
 cat >/root/pane <<'EOF'
 #!/bin/bash
 cat >"/tmp/rc$1" <<-END
@@ -15,8 +15,8 @@ cat >"/tmp/rc$1" <<-END
 END
 case $1 in
 1) echo "Press Enter in all three, then type: each node reads the same lines in the same order." ;;
-2) echo "gsockctl status: is all well?  gsockctl group show: the groups and their members." ;;
-3) echo "ip link set eth0 down: this node is cut off, and the other two go on." ;;
+2) echo "gsockctl status: cluster health.  gsockctl group show: the groups and their members." ;;
+3) echo "ip link set eth0 down: this node is cut off, and the other two continue." ;;
 esac
 exec ip netns exec "n$1" bash --rcfile "/tmp/rc$1"
 EOF
@@ -33,7 +33,7 @@ set -g status-right 'another node: click it, or Ctrl-B and an arrow   end: Ctrl-
 EOF
 
 if ! nodes_up 3; then
-	echo "the nodes have not found each other"
+	echo "the nodes did not form a cluster"
 	in_node 1 gsockctl status
 	exit 1
 fi

@@ -1,7 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs `make play` as a person would: presses keys, and reads the screen. Prints
-# TAP.
+# Tests `make play` by sending keys to tmux and reading the screen. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
 tmux="tmux -L gsock-play-$$ -f /dev/null"
@@ -10,7 +9,7 @@ n=0 fails=0
 
 keys() { $tmux send-keys "$@"; }
 
-# shows NAME HOW_MANY PATTERN: so many lines of the screen match, in time.
+# shows NAME COUNT PATTERN: wait until exactly COUNT lines of the screen match.
 shows() {
 	local end=$((SECONDS + 120))
 	n=$((n + 1))

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Takes the programs out of README.md and the manual pages, for the guest to run
-# them: build/bin/readme is the C program of the README, build/readme.py the
-# Python program. In a manual page, a comment before a program has its name.
+# Extracts and builds the example programs of README.md and the manual pages, for
+# guests to run. The README's become build/bin/readme and build/readme.py. In a manual
+# page, a comment "program: NAME" precedes each program.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 mkdir -p build/bin

@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# For test scripts that run on the host: $tmp is a directory for their files,
-# which is removed at the end; results are printed as TAP.
+# TAP output for test scripts on the host. $tmp is a scratch directory, removed on
+# exit.
 tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 n=0 failed=0
 
-# result STATUS NAME: prints the result of a test. If it failed, the beginning
-# of $tmp/out is printed first, to say why.
+# result STATUS NAME: print a test result, preceded on failure by the head of $tmp/out.
 result() {
 	n=$((n + 1))
 	if [ "$1" = 0 ]; then

@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Installs everything in a fresh Debian 12 below build/dkms: each kernel gets its
-# module, also one that is installed later, and `make uninstall` leaves nothing.
-# Takes some minutes; needs root and a Debian mirror (MIRROR). Prints TAP.
+# Tests installation in a fresh Debian 12 under build/dkms: every kernel gets the
+# module, including one installed later, and `make uninstall` removes everything. Takes
+# several minutes; needs root and a Debian mirror (MIRROR). Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
-# The mounts are seen only by this script, and gone when it ends.
+# Keep the mounts in a private namespace.
 [ "${1-}" = inside ] || exec unshare -m --propagation private "$0" inside
 top=$PWD/build/dkms
 root=$top/root
@@ -61,7 +61,7 @@ install_all() { in_root make -s -C /gsock install dkms-install; }
 version() { in_root dkms status gsock | cut -d , -f 1 | sort -u; }
 
 ok 'there is a fresh Debian with the headers of 6.1' fresh
-# The first output that a new user sees has no warning of make.
+# A new user must not be greeted by a warning from make.
 quietly() { install_all && ! grep -q 'make.*: warning:' "$log"; }
 ok 'make install dkms-install succeeds, without a warning' quietly
 ok 'it needs no package of the tests' \
@@ -81,7 +81,7 @@ newer() {
 ok 'new sources replace the old module' newer
 
 ok 'the headers of 6.12 can be installed' add linux-headers-6.12-cloud-amd64
-ok '6.12 has its module by itself' module 6.12
+ok '6.12 gets its module automatically' module 6.12
 gone() {
 	in_root make -s -C /gsock uninstall || return
 	in_root find / -xdev -path /gsock -prune -o -path /proc -prune -o \

@@ -30,7 +30,7 @@ for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
 done
 ok 'etc/modprobe.d/gsock.conf is installed' \
 	test -s "$to/etc/modprobe.d/gsock.conf"
-# Builds an example as its first lines say.
+# Build an example with the command that its header comment gives.
 example() {
 	local -x PKG_CONFIG_PATH=$to/usr/lib/pkgconfig PKG_CONFIG_SYSROOT_DIR=$to
 	# shellcheck disable=SC2046
@@ -44,7 +44,7 @@ ok 'library, header and man gsock list the same functions' \
 	selftests/static/symbols.sh "$to/usr/lib/libgsock.so"
 ok 'etc/gsock.conf is installed' test -s "$to/etc/gsock.conf"
 
-# systemd looks for the programs and for the units that it needs at least.
+# Verify the unit in a minimal root that has the programs and targets it refers to.
 unit() {
 	local sys=$to.systemd/usr/lib/systemd/system
 	mkdir -p "$sys" "$to.systemd/usr/bin"
@@ -57,19 +57,19 @@ unit() {
 		2>&1 | grep -F gsock.service
 }
 if command -v systemd-analyze >/dev/null; then
-	ok 'systemd finds no fault with gsock.service' unit
+	ok 'systemd accepts gsock.service' unit
 fi
 
 echo 'node set cluster mine' >"$to/etc/gsock.conf"
-again() {
+reinstall() {
 	make -s install DESTDIR="$to" PREFIX=/usr &&
 		grep -qx 'node set cluster mine' "$to/etc/gsock.conf"
 }
-ok 'make install leaves a configuration that was changed' again
-gone() {
+ok 'make install keeps a modified configuration' reinstall
+uninstall() {
 	python3 -m py_compile "$to/usr/lib/python3/dist-packages/gsock.py" &&
 		make -s uninstall DESTDIR="$to" PREFIX=/usr &&
 		[ "$(cd "$to" && find etc usr ! -type d)" = etc/gsock.conf ]
 }
-ok 'make uninstall removes all but that' gone
+ok 'make uninstall removes everything else' uninstall
 exit $failed

@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that the help texts of gsockctl and its manual page agree: both have the
-# same commands with the same words, and each word and number that a help text
-# explains is in the manual page. Prints what differs.
+# Checks that `gsockctl help` agrees with gsockctl(8): both have the same synopsis, and
+# each keyword and number in a help text occurs in the manual page.
 set -u
 cd "$(dirname "$0")/../.." || exit
 ctl=${1:-build/bin/gsockctl}
@@ -13,7 +12,7 @@ bad=0
 groff -man -Tascii -P-c -P-b -P-o -P-u -rLL=300n tools/gsockctl/gsockctl.8 >"$tmp/page"
 tr -s ' \n' ' ' <"$tmp/page" >"$tmp/text"
 
-# commands: makes one line of each command, which may go on in the lines below.
+# Join the continuation lines of each command.
 commands() {
 	awk '/^ *gsockctl/ { if (all) print all; all = "" }
 		{ all = all " " $0 }
@@ -34,8 +33,7 @@ while read -r option; do
 	bad=1
 done < <("$ctl" help | sed -nE 's/^  (-[a-zA-Z]), --.*/\1/p')
 
-# explained: the words that a help text explains, each at the beginning of a
-# line, and the numbers in it.
+# Print the keywords that a help text defines at the start of a line, and its numbers.
 explained() {
 	sed '/^Example/,$d; /gsockctl/d' | tee "$tmp/one" |
 		sed -n 's/^  \([^ ][^ ]*\( [^ ]\{1,\}\)*\)  .*/\1/p'

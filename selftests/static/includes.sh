@@ -1,13 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks the walls between the parts of the tree: what each of them may include,
-# call and name.
+# Checks the boundaries between the parts of the tree: what each may include and use.
 set -u
 cd "${1:-$(dirname "$0")/../..}" || exit
 bad=0
 
-# forbid WHAT PATTERN FILES...: no line of FILES may match PATTERN. WHAT is the
-# rule, in words.
+# forbid RULE PATTERN FILES...: report each line of FILES that matches PATTERN.
 forbid() {
 	local what=$1 pattern=$2 hits
 	shift 2
@@ -49,9 +47,9 @@ fi
 forbid 'engine names a kernel object' \
 	'struct sk_buff|struct sock[^a-z_]|struct net[^a-z_]|jiffies|spin_lock|printk|pr_(err|warn|info)|GFP_|ktime_|kmalloc|kfree' \
 	"${engine[@]}"
-# A bit operation on a set of nodes: the argument is named as such sets and ranks are.
+# Bit operations on node sets are recognized by the name of their argument.
 forbid 'only set.h knows how a set of nodes is stored' \
-	'(\.|->)bits\>|struct gpe_set\)|1U?LL <<|(hweight64|ffs64|fls64|BIT_ULL)\(([^()]*(\.|->))?(rank|ranks|seat|self|origin|mask|region|set)\)' \
+	'(\.|->)bits\>|struct gpe_set\)|1U?LL <<|(hweight64|ffs64|fls64|BIT_ULL)\(([^()]*(\.|->))?(rank|ranks|view_rank|self|origin|mask|region|set)\)' \
 	"${not_set[@]}"
 data_path=(kmod/engine/wire/*.[ch] kmod/engine/stream/*.[ch] kmod/engine/group/*.[ch])
 forbid 'packets, streams and groups know struct gpe_ctx, and no node' \

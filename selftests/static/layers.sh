@@ -89,10 +89,9 @@ check() {
 	}' "$tmp/levels" -
 }
 
-# reach FUNCTION MOST: how many functions of the engine it can call, directly or
-# not; fails above MOST. gcc gives an inline function of a header a new name in
-# each file that includes it, so these names are made plain: it counts once. The
-# operations on sets of nodes do not count, as little as an & or a | does.
+# reach FUNCTION MAX: fail if FUNCTION can reach more than MAX functions of the engine.
+# gcc names each instance of an inline function differently; these count once.
+# Operations on node sets do not count, since they replace plain bit operators.
 reach() {
 	local f
 	for f in kmod/engine/*.c kmod/engine/*/*.c; do
@@ -101,7 +100,7 @@ reach() {
 			-fcallgraph-info -c "$f" -o "$tmp/$(basename "$f" .c).o" ||
 			return 1
 	done
-	cat "$tmp"/*.ci | awk -F'"' -v from="$1" -v most="$2" '
+	cat "$tmp"/*.ci | awk -F'"' -v from="$1" -v max="$2" '
 	function name_of(title) {
 		return title in plain ? plain[title] : title
 	}
@@ -126,9 +125,9 @@ reach() {
 				if (to[j] ~ /gpe_/ && !seen[to[j]]++)
 					queue[++n] = to[j]
 		}
-		printf "layers: %d functions can be reached from %s(), at most %d may\n",
-			n - 1, from, most
-		exit n == 1 || n - 1 > most
+		printf "layers: %d functions can be reached from %s(), the limit is %d\n",
+			n - 1, from, max
+		exit n == 1 || n - 1 > max
 	}'
 }
 
@@ -136,5 +135,5 @@ uses >"$tmp/uses" || exit 1
 check 'uses of symbols' <"$tmp/uses" || bad=1
 includes | check includes || bad=1
 grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
-reach gpe_detect_rx "${REACH_MOST:-59}" || bad=1
+reach gpe_detect_rx "${REACH_MAX:-59}" || bad=1
 exit $bad

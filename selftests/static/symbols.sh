@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that the library's version script, its shared object, the header, the
-# comments at the functions and the manual page all name the same functions, and
-# that header and manual page describe them in the same words.
+# Checks that the version script, the shared object, gsock.h, the kernel-doc comments
+# and gsock(3) list the same functions, and that header and manual page have the same
+# text.
 set -u
 cd "$(dirname "$0")/../.." || exit
 lib=${1:-build/lib/libgsock.so}
@@ -10,8 +10,8 @@ tmp=$(mktemp -d)
 trap 'rm -r "$tmp"' EXIT
 bad=0
 
-# same WHAT FILE: reports names that are in only one of FILE and the version
-# script. WHAT says where the names in FILE come from.
+# same WHAT FILE: report the names that are in only one of FILE and the version script.
+# WHAT describes the origin of FILE.
 same() {
 	if ! diff "$tmp/sym" "$2" >"$tmp/diff"; then
 		echo "symbols: gsock.sym (<) and $1 (>) differ:"

@@ -22,8 +22,8 @@ series() {
 		sort -V | tail -n 1 | sed 's/^linux-headers-//; s/-common$//'
 }
 
-# foreign ARCHITECTURE: lets apt-get download packages of this architecture,
-# too. Their lists are kept in DIR, and those of this machine stay as they are.
+# foreign ARCHITECTURE: let apt-get download packages of this architecture too. The
+# package lists are kept in DIR; those of the host do not change.
 foreign() {
 	mkdir -p "$dir"/apt/{lists,cache/archives}/partial
 	apt=(-o APT::Architectures::=amd64 -o "APT::Architectures::=$1"
@@ -41,9 +41,8 @@ fetch() {
 	rm -rf "$tmp"
 }
 
-# The headers name files of other packages by their place in the system. They
-# are changed to name those in DIR, and for scripts and tools the installed
-# ones.
+# The headers refer to other packages by absolute path. Point these references into
+# DIR, and the links to scripts and tools at the installed kbuild.
 relocate() {
 	local src link
 	for src in "$dir"/usr/src/*; do

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Fetches a packaged kernel image without installing it (an installation would
-# build a boot image for this machine): kernel.sh 6.1|6.12|6.1-rt DIR
-# Leaves DIR/vmlinuz, DIR/lib/modules/RELEASE and DIR/release.
+# kernel.sh 6.1|6.12|6.1-rt DIR: downloads and unpacks a Debian kernel image.
+# Installing the package would build a boot image for this machine. Creates
+# DIR/vmlinuz, DIR/lib/modules/RELEASE and DIR/release.
 set -euo pipefail
 
 series=$1
@@ -18,8 +18,7 @@ case $series in
 	exit 2
 	;;
 esac
-# The image has to be of the same release as the installed headers. The meta
-# package names it.
+# The image must match the installed headers. The metapackage names that release.
 pkg=$(apt-cache depends "$meta" | awk '/Depends: linux-image-6/{print $2; exit}')
 [ -n "$pkg" ] || {
 	echo "kernel.sh: apt knows no package behind $meta; run apt-get update" >&2

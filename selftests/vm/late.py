@@ -1,24 +1,22 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""Checks that a node that stood still delivered nothing late.
+"""Checks that a paused node delivered no stale message after it resumed.
 
-    late.py HISTORY STILLS
+    late.py HISTORY PAUSES
 
-Node 3 has a machine to itself, which stood still several times while the
-other nodes went on. STILLS has a line for each time: the epoch that ended by
-it, a time after node 3 had stopped, by the clock of the other machine, and a
-time before, by the clock of node 3. A message that was sent to that epoch
-after node 3 had stopped may be delivered to the others, but not to members on
-node 3: when it runs again the epoch is over.
+Node 3 runs alone in a guest that was paused several times while the other nodes
+continued. PAUSES has a line for each pause: the epoch that the pause ended, a time
+just after the pause began (on the other guest's clock), and a time just before (on
+the clock of node 3). A message sent in that epoch after the pause began may be
+delivered on the other nodes, but not on node 3, which resumes after the epoch ended.
 """
 
 import json
 import sys
 
-# In ms: how exactly the clocks are read, and how long node 3 stands still at
-# least.
+# The resolution of the clocks and the minimum length of a pause, in ms.
 TICK = 10
-STOOD_STILL = 10000
+MIN_PAUSE = 10000
 
 
 def main() -> int:
@@ -26,32 +24,32 @@ def main() -> int:
     with open(sys.argv[1], "rb") as stream:
         lines = [json.loads(line) for line in stream]
     with open(sys.argv[2], "rb") as stream:
-        stills = [[int(word) for word in line.split()] for line in stream]
+        pauses = [[int(word) for word in line.split()] for line in stream]
     sent = {line["id"]: line for line in lines if line["e"] == "send"}
-    tried = False
+    exercised = False
     status = 0
-    for epoch, others, own in stills:
+    for epoch, others, own in pauses:
         late = {ident for ident, line in sent.items()
-                if line["ms"] > (own + STOOD_STILL if is_on_3(line)
+                if line["ms"] > (own + MIN_PAUSE if is_on_3(line)
                                  else others + TICK)}
-        came = [line for line in lines if line["e"] == "deliver"
+        delivered = [line for line in lines if line["e"] == "deliver"
                 and line["id"] in late
                 and line["view"].startswith(f"{epoch}.")]
-        wrong = [line for line in came if is_on_3(line)]
+        wrong = [line for line in delivered if is_on_3(line)]
         print(f"messages sent to epoch {epoch} after node 3 had stopped:"
-              f" {len(came) - len(wrong)} deliveries to others,"
+              f" {len(delivered) - len(wrong)} deliveries to others,"
               f" {len(wrong)} to its members")
         for line in wrong[:10]:
             print(json.dumps(line))
-        tried = tried or bool(came)
+        exercised = exercised or bool(delivered)
         if wrong:
             status = 1
     # Without any such message nothing was tested.
-    return status if tried else 1
+    return status if exercised else 1
 
 
 def is_on_3(line: dict) -> bool:
-    """Says whether a line is of a member on node 3."""
+    """Returns true if the line comes from a member on node 3."""
     return line["m"].startswith("n3-")
 
 

@@ -51,7 +51,7 @@ required() {
 		unavailable "cannot $what: $(grep -v '^W:' "$apt/errors" | head -n 1)"
 }
 
-# Gives apt package lists of its own, from the mirror that the host uses.
+# Give apt private package lists, from the host's mirror.
 configure_apt() {
 	local mirror
 	# shellcheck disable=SC2016

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Builds the module as if the kernel had no IPv6: included after the kernel's
- * configuration and before all other headers. Options that need IPv6 are off as
- * well, as far as headers ask for them.
+ * Build the module as if the kernel had no IPv6. This file is included after
+ * the kernel's configuration and before all other headers. It also undefines
+ * the dependent options that headers test.
  */
 #undef CONFIG_IPV6
 #undef CONFIG_IPV6_MODULE

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Appended to Kbuild when the module is built for the tests. Halves the time of
-# that build, most of which is spent parsing the same kernel headers for each file.
+# that build, most of which goes into parsing the same kernel headers for each file.
 #
 # A precompiled header hides a missing #include. Sparse does not read it, and
 # reports the undeclared names.

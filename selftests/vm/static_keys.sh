@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# static_keys.sh [SECONDS]: runs in a guest with two processors. One switches the static
-# keys of the allocators' tracepoints while the other runs that code, until the emulator
-# has kept a stale translation. Without int3/stale_int3.c the kernel then dies with
-# "Oops: int3". Prints TAP.
+# static_keys.sh [SECONDS]: tests int3/stale_int3.c in a guest with two CPUs. One CPU
+# toggles the static keys of the kmem tracepoints while the other executes that code,
+# until QEMU keeps a stale translation. Without the workaround, the kernel then dies
+# with "Oops: int3". Prints TAP.
 set -u
 name='the kernel survives a stale translation'
 mount -t tracefs tracefs /sys/kernel/tracing || exit

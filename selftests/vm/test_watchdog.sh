@@ -1,16 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that vmrun.sh excuses a stall of the emulator, and no other one. Prints TAP.
+# Checks that vmrun.sh ignores stall reports caused by a paused emulator, and no
+# others. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 kmsg=build/vm/watchdog.kmsg
 
-# First the guest keeps a processor busy while the host stops the emulator, until the
-# kernel has reported a soft lockup. When the excuse for that is over, a real-time task
-# keeps the watchdog from its processor. Its timer interrupts go on, so a report from
-# that time has no excuse.
+# First the guest spins while the host stops QEMU, until the kernel reports a soft
+# lockup. After the grace period of that pause, a real-time task starves watchdog.sh.
+# Timer interrupts continue meanwhile, so a report from that period must count.
 cat >"$tmp/guest.sh" <<'END'
 spin() { for ((end = SECONDS + $1; SECONDS < end; )); do :; done; }
 echo 1 >/proc/sys/kernel/watchdog_thresh
@@ -23,13 +23,13 @@ echo -1 >/proc/sys/kernel/sched_rt_runtime_us
 sleep 4
 chrt -f 1 taskset -c 1 bash -c "$(declare -f spin); spin 5
 	echo 'rcu: INFO: a stall of our own' >/dev/kmsg"
-# The watchdog has checked that time when it has gone to sleep twice since.
-naps() { awk '/^voluntary/ { print $2 }' "/proc/$watchdog/status"; }
+# After two more context switches, watchdog.sh has evaluated that period.
+switches() { awk '/^voluntary/ { print $2 }' "/proc/$watchdog/status"; }
 for p in /proc/[0-9]*; do
 	[ "$(tr '\0' ' ' <"$p/cmdline")" != 'bash /watchdog.sh 1 ' ] || watchdog=${p#/proc/}
 done 2>/dev/null
-had=$(naps) || exit
-until (($(naps) >= had + 2)); do sleep 0.2; done
+before=$(switches) || exit
+until (($(switches) >= before + 2)); do sleep 0.2; done
 END
 touch "$tmp/out"
 mkfifo "$tmp/in"
@@ -53,9 +53,9 @@ wait $guest
 status=$?
 
 grep -q 'BUG: soft lockup' $kmsg
-result $? 'the kernel takes a stopped emulator for a lockup'
-grep -q 'stood still' "$tmp/out" && ! grep -q 'soft lockup\|Call Trace' "$tmp/out"
-result $? 'that is told as a pause of the emulator, and not as trouble'
+result $? 'the kernel reports a stopped emulator as a lockup'
+grep -q 'was paused' "$tmp/out" && ! grep -q 'soft lockup\|Call Trace' "$tmp/out"
+result $? 'vmrun.sh reports a pause of the emulator, and no error'
 [ $status = 92 ] && grep -q 'a stall of our own' "$tmp/out"
-result $? 'a stall of a processor that runs is trouble'
+result $? 'a stall of a running CPU is an error'
 finish

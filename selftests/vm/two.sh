@@ -1,25 +1,23 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The test of `make two-guests`: two guests with different kernels on one
-# network. One of them stands still for 10 s, first because QEMU is stopped
-# (SIGSTOP), then because the machine is suspended to memory. The nodes of the
-# other guest have to go on. The node that stood still may deliver nothing of
-# the epoch that is over, and has to come back. The checker reads what all members
-# saw. Guest a has nodes 1 and 2, guest b has node 3. Prints TAP.
+# `make two-guests`: a cluster of two guests with different kernels. Guest a has nodes
+# 1 and 2, guest b has node 3. Guest b is paused for 10 s, first by SIGSTOP to QEMU,
+# then by suspend to RAM. Nodes 1 and 2 must continue. Node 3 must deliver nothing from
+# the epoch that has ended, and must rejoin. Finally the checker reads the histories of
+# all members. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
 tmp=$(mktemp -d)
 declare -A in=() out=()
 began=$SECONDS tests=0 fails=0
 
-# The network is a pair of UDP sockets, on an address of the loopback that no
-# other run on this machine uses. Datagrams are lost when a guest that stands
-# still has no room for them, as on a real network.
+# The network is a pair of UDP sockets on a loopback address that is unique to this
+# run. Datagrams to a paused guest are dropped when its buffer is full, as on a real
+# network.
 net=127.$(($$ >> 16)).$(($$ >> 8 & 255)).$(($$ & 255))
 
-# boot a|b KERNEL FROM TO NODE...: starts a guest that has these nodes, sends
-# from port FROM and to port TO. The guest answers when it is ready, and once
-# more when it ends.
+# boot a|b KERNEL FROM TO NODE...: start a guest with these nodes, which sends from UDP
+# port FROM to port TO. The guest replies once when it is ready and once when it exits.
 boot() {
 	local g=$1 kernel=$2 from=$3 to=$4 fd
 	shift 4
@@ -39,44 +37,44 @@ boot() {
 	} >"$tmp/$g.out" &
 }
 
-# tell a|b COMMAND...: lets the guest run a command.
-# answer a|b: prints the output of the command, and has its status.
-# at: both of these. both: the same in both guests, at the same time.
-tell() {
+# request a|b COMMAND...: make the guest run a command.
+# reply a|b: print the command's output and return its status.
+# at: request, then reply. both: the same in both guests concurrently.
+request() {
 	local g=$1
 	shift
 	echo "$*" >&"${in[$g]}"
 }
-answer() {
-	local line patience=150
-	[ ! -e "$tmp/$1.end" ] || patience=1
-	while IFS= read -rt $patience -u "${out[$1]}" line; do
+reply() {
+	local line timeout=150
+	[ ! -e "$tmp/$1.end" ] || timeout=1
+	while IFS= read -rt $timeout -u "${out[$1]}" line; do
 		[[ $line = '= '* ]] && return "${line#= }"
 		echo "$line"
 	done
-	echo "guest $1 does not answer"
+	echo "guest $1 does not reply"
 	return 1
 }
 at() {
-	tell "$@"
-	answer "$1"
+	request "$@"
+	reply "$1"
 }
 both() {
-	tell a "$@"
-	tell b "$@"
-	answer a
+	request a "$@"
+	request b "$@"
+	reply a
 	local status=$?
-	answer b && return $status
+	reply b && return $status
 }
 
 check() {
 	local name=$1 status=ok
 	shift
-	"$@" >"$tmp/said" 2>&1 || {
+	"$@" >"$tmp/output" 2>&1 || {
 		fails=$((fails + 1))
 		status='not ok'
 	}
-	sed 's/^/# /' "$tmp/said"
+	sed 's/^/# /' "$tmp/output"
 	tests=$((tests + 1))
 	echo "$status $tests - $name ($((SECONDS - began)) s)"
 }
@@ -84,7 +82,7 @@ check() {
 end() {
 	local g
 	for g in a b; do
-		# A process that is stopped reacts to no other signal.
+		# A stopped process reacts only to SIGKILL.
 		[ ! -s "$tmp/$g.pid" ] || kill -9 "$(cat "$tmp/$g.pid")"
 	done
 	wait
@@ -95,10 +93,10 @@ trap end EXIT
 # ---- the tests ----
 
 cluster() {
-	answer a && answer b && both nodes_here && both together
+	reply a && reply b && both nodes_here && both together
 }
 
-talk() {
+traffic() {
 	both members_here && at a wait_for 30 heard '\"from\":\"3:' 20 &&
 		at b wait_for 30 heard '\"from\":\"[12]:' 20
 }
@@ -111,74 +109,71 @@ halt() {
 		[ $((SECONDS - since)) -lt 10 ] || return
 	done
 }
-run_on() { kill -CONT "$(cat "$tmp/b.pid")"; }
+resume() { kill -CONT "$(cat "$tmp/b.pid")"; }
 
-# stop_HOW: stops guest b with node 3. $after is a time on the clock of guest a
-# after that.
-# go_HOW: lets guest b run again.
+# stop_HOW: pause guest b, then set $after to the time in guest a.
+# resume_HOW: resume guest b.
 stop_signal() { halt && after=$(at a clock); }
-go_signal() {
+resume_signal() {
 	local left=$((since + 11 - SECONDS))
 	[ $left -le 0 ] || sleep $left
-	run_on
+	resume
 }
-# When the guest sleeps QEMU is stopped as well. On a slow host the guest's
-# alarm could wake it before the other nodes have been checked.
+# Also stop QEMU once the guest is suspended. On a slow host, the guest's alarm could
+# otherwise wake it before the other nodes have been checked.
 stop_suspend() {
-	tell b suspend 12
+	request b suspend 12
 	after=$(at a 'wait_for 10 silent && clock') && halt
 }
-go_suspend() { run_on && answer b; }
+resume_suspend() { resume && reply b; }
 
-# still HOW: stops node 3 and checks that the others go on. Adds a line to
-# $tmp/stills (late.py): the epoch that is over, the clock of guest a after the
-# stop, that of guest b before it.
-still() {
+# pause_node HOW: pause node 3 and check that the others continue. Append a line for
+# late.py to $tmp/pauses.
+pause_node() {
 	local epoch before after
 	both together || return
-	doubts=$(at b counter 3 revalidations)
+	revalidations=$(at b counter 3 revalidations)
 	epoch=$(at b epoch 3)
 	before=$(at b clock)
 	"stop_$1" || return
-	echo "$epoch $after $before" >>"$tmp/stills"
-	at a goes_on "$epoch"
+	echo "$epoch $after $before" >>"$tmp/pauses"
+	at a continues_without_3 "$epoch"
 }
 
-# back HOW: lets node 3 run again. It has to notice that it stood still, and to
-# come back into the view of all.
-back() {
+# resume_node HOW: resume node 3, which must detect the pause and rejoin.
+resume_node() {
 	local now before more
-	"go_$1" && now=$(at b clock) && more=$(at b counter 3 revalidations) || return
-	read -r _ _ before < <(tail -n 1 "$tmp/stills")
-	echo "its clock ran on by $((now - before)) ms"
+	"resume_$1" && now=$(at b clock) && more=$(at b counter 3 revalidations) || return
+	read -r _ _ before < <(tail -n 1 "$tmp/pauses")
+	echo "its clock advanced by $((now - before)) ms"
 	[ $((now - before)) -ge 10000 ] || return
-	echo "doubts: $doubts before, $more now"
-	[ "$more" -gt "$doubts" ] && both together
+	echo "revalidations: $revalidations before, $more now"
+	[ "$more" -gt "$revalidations" ] && both together
 }
 
 rest() {
 	both rest calm calm && both rest fence 'done' && both rest end ended &&
-		both hand_over || return
+		both send_history || return
 	gzip -dc build/vm/two-a.out build/vm/two-b.out >"$tmp/history"
 }
 
-late() { python3 selftests/vm/late.py "$tmp/history" "$tmp/stills"; }
+late() { python3 selftests/vm/late.py "$tmp/history" "$tmp/pauses"; }
 
-over() {
+shut_down() {
 	both exit 0
 }
 
 boot a 6.1 7001 7002 1 2
 boot b 6.12 7002 7001 3
 check 'three nodes on two kernels form a cluster' cluster
-check 'members on all three nodes get messages of the others' talk
+check 'members on all three nodes receive from the other nodes' traffic
 for how in signal suspend; do
-	check "$how: the other nodes go on without node 3" still $how
-	check "$how: node 3 notices its pause, and comes back" back $how
+	check "$how: the other nodes continue without node 3" pause_node $how
+	check "$how: node 3 detects its pause and rejoins" resume_node $how
 done
 check 'the last message of each member reaches all others' rest
-check 'node 3 delivered nothing of an epoch that was over' late
-check 'the checker finds nothing wrong' build/checker "$tmp/history"
-check 'both guests end, and their kernels report no trouble' over
+check 'node 3 delivered nothing from an epoch that had ended' late
+check 'the checker finds no violation' build/checker "$tmp/history"
+check 'both guests exit, and their kernel logs have no errors' shut_down
 echo "1..$tests"
 [ $fails = 0 ]

@@ -1,18 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Boots a packaged kernel under QEMU and runs a command in it as root; see
-# `make help`. Prints the command's output, ends with its exit status; 124 when
-# the time is over, 92 when the kernel's log shows trouble. The command's
-# output to /dev/ttyS3 is in build/vm/NAME.out afterwards, byte for byte.
+# Boots a kernel under QEMU and runs $RUN in it as root. kmod/docs/testing.rst
+# describes the VM* variables. Prints the command's output and exits with its status,
+# or with 124 on a timeout, or with 92 if the kernel log has an error. What the command
+# writes to /dev/ttyS3 is saved in build/vm/NAME.out.
 #
-# Guests are emulated (TCG): some machines have /dev/kvm, and guests hang on it
-# all the same.
-# VMICOUNT=N: an instruction takes 2^N ns of the guest's time, and that time
-# stands still while the host does not run the guest. So no result depends on
-# the host.
-# VMNET: a network card, as QEMU's option -nic takes it. VMIN: a file that the
-# guest reads as /dev/ttyS1. VMPID: a file for the process id of QEMU.
-# VMPROGRAMS: the programs of build/bin that the guest gets, as patterns; all by default.
+# Guests are always emulated (TCG): on some machines /dev/kvm exists but guests hang.
 set -euo pipefail
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
@@ -50,7 +43,7 @@ put_libraries() {
 		grep -o '/[^ ]*' | grep -v "^$build" || true)
 }
 
-# Nothing is compressed, since the emulator would take seconds to undo that.
+# Do not compress: decompression takes seconds under emulation.
 pack() {
 	(cd "$1" && find . -print0 | cpio -0 -o -H newc --quiet)
 }
@@ -101,8 +94,8 @@ make_base() {
 	rm -rf "$root"
 }
 
-# The part of the initramfs that changes: our own files and the command.
-make_ours() {
+# Create the part of the initramfs that changes: the build results and the command.
+make_overlay() {
 	local root=$1 f programs
 	mkdir -p "$root"/{lib,root,usr/bin,usr/lib}
 	[ "${VMLOAD:-1}" = 0 ] || cp "$build/$ver/gsock.ko" "$root/lib/gsock.ko"
@@ -112,7 +105,7 @@ make_ours() {
 		cp -L "${programs[@]}" "$root/usr/bin/"
 		put_libraries "$root" "${programs[@]}"
 	fi
-	[ -z "$one_by_one" ] || cp "$build/$ver/int3/stale_int3.ko" "$root/lib/"
+	[ -z "$late_smp" ] || cp "$build/$ver/int3/stale_int3.ko" "$root/lib/"
 	if [ "$ver" != arm64 ] && [ -e "$build/guest/gsockctl" ] &&
 		[ -z "$(find "$build"/obj/{tools,lib} -newer "$build/guest/gsockctl")" ]; then
 		cp "$build/guest/gsockctl" "$root/usr/bin/"
@@ -150,12 +143,12 @@ put_python() {
 	done
 }
 
-# without_pauses LOG: the log without reports of stalls from the times in which the
-# emulator stood still (watchdog.sh), or from two seconds after them.
+# without_pauses LOG: print the log without the stall reports from periods in which the
+# emulator was paused (watchdog.sh), and from the two seconds after each.
 without_pauses() {
 	awk '{ at = substr($0, 2) + 0 }
 		FNR == NR {
-			if (/vm: processor [0-9]+ stood still/) {
+			if (/vm: CPU [0-9]+ was paused/) {
 				from[++n] = at - $(NF - 1)
 				to[n] = at + 2
 			}
@@ -171,12 +164,11 @@ without_pauses() {
 
 check_log() {
 	local log=$1 bad stacks='|Call Trace'
-	# With VMSCARCE=1 allocations fail on purpose, and the kernel prints a
-	# call trace for each. Real trouble prints another line as well.
+	# With VMSCARCE=1, allocations fail on purpose and each prints a call trace. A
+	# real error also prints one of the other patterns.
 	[ -z "${VMSCARCE:-}" ] || stacks=
-	# When memory runs out the kernel prints call traces, too. The only
-	# process that it may kill for that is chaos_hog, a test's program that
-	# takes all memory.
+	# Running out of memory prints call traces too. The only acceptable victim of
+	# the OOM killer is chaos_hog, which exhausts memory on purpose.
 	bad=$(without_pauses "$log" |
 		sed -E '/invoked oom-killer|page allocation failure/,/Mem-Info:/{
 			s/Call Trace//}
@@ -185,16 +177,15 @@ check_log() {
 		grep -nE 'Out of memory|WARNING:|BUG:|Oops|Kernel panic|rcu.*(stall|self-detected)|blocked for more than|unregister_netdevice: waiting|possible (circular|recursive)|leaked|refcount_t:|general protection|UBSAN:|ODEBUG|INFO: |suspicious|inconsistent lock|kmemleak: [1-9]|kmemleak: (Kernel memory leak detector disabled|Cannot)|lockdep is turned off'"$stacks" |
 		head -n 5 || true)
 	if [ -n "$bad" ]; then
-		echo "vm: trouble in the kernel's log ($log):" >&2
+		echo "vm: errors in the kernel log ($log):" >&2
 		echo "$bad" >&2
 		return 1
 	fi
-	# When it is unloaded the module prints how many objects it has made and
-	# given back. The two numbers have to be the same.
+	# On unload, the module logs how many objects it created and destroyed.
 	bad=$(grep -oE 'gsock: objects .* created [0-9]+ destroyed [0-9]+' "$log" |
 		awk '$(NF-2) != $NF' || true)
 	if [ -n "$bad" ]; then
-		echo "vm: the module has not given back all objects:" >&2
+		echo "vm: the module leaked objects:" >&2
 		echo "$bad" >&2
 		return 1
 	fi
@@ -210,10 +201,9 @@ kmsg=$vmdir/$name.kmsg
 console=console=ttyS0
 icount=${VMICOUNT:-}
 smp=2
-# In kernels that look for faults the messages go out through earlyprintk, which
-# takes no lock. With the usual console lockdep reports that driver's lock, as
-# one that a real-time kernel could not take everywhere, and then nothing else.
-# These kernels are up to twenty times slower, so the watchdog waits longer.
+# Debug kernels log through earlyprintk, which takes no lock. With the serial console,
+# lockdep reports the driver's lock as invalid for PREEMPT_RT and then disables itself.
+# These kernels are up to twenty times slower, so the lockup threshold is higher.
 case $ver in
 kasan | kcsan)
 	console="earlyprintk=ttyS0,keep console=tty0 watchdog_thresh=60"
@@ -221,13 +211,11 @@ kasan | kcsan)
 esac
 accel=tcg,thread=multi clock=()
 case $ver in
-# KASAN: each instruction takes 2 ns of the guest's time, and idle time passes
-# at once. So nothing is late because the host is busy, and waiting takes no
-# time. There is one processor, since a second one would not run while the first
-# is busy.
+# KASAN: virtual time, with 2 ns per instruction. There is one CPU, because a second
+# one would not run while the first is busy.
 kasan) icount=1 smp=1 ;;
-# KCSAN: one thread emulates two processors in turn. KCSAN stops one of them at
-# an access and waits for a race; meanwhile the other one runs.
+# KCSAN: one thread emulates two CPUs in turn. While KCSAN stalls one CPU at a
+# watchpoint, the other runs.
 kcsan) accel=tcg,thread=single ;;
 esac
 [ -z "$icount" ] ||
@@ -235,15 +223,15 @@ esac
 # With a thread for each processor, QEMU may miss the kernel's changes to its own code
 # ("Oops: int3"). So the kernel boots on one processor, and init starts the others when
 # it has loaded int3/stale_int3.c.
-one_by_one=
+late_smp=
 [[ $accel != *multi || ${VMSMP:-$smp} = 1 || $ver = arm64 ]] ||
-	one_by_one='maxcpus=1 noreplace-smp'
-mkdir "$tmp/ours"
-make_ours "$tmp/ours"
-{ cat "$base" && pack "$tmp/ours"; } >"$tmp/initrd"
+	late_smp='maxcpus=1 noreplace-smp'
+mkdir "$tmp/overlay"
+make_overlay "$tmp/overlay"
+{ cat "$base" && pack "$tmp/overlay"; } >"$tmp/initrd"
 
-# QEMU translates code anew for each address that it runs at, so programs start much
-# faster at fixed addresses. Clearing pages and testing ciphers is slow there, too.
+# QEMU translates code again for each load address, so programs start much faster
+# without ASLR. Clearing pages and cipher self-tests are slow under emulation too.
 quick='mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests'
 # These kernels preempt khugepaged inside an RCU section. Under load that thread, which
 # has the lowest priority, then causes reports of stalls.
@@ -259,7 +247,7 @@ else
 		-serial chardev:status -serial chardev:out)
 fi
 
-# With a terminal as VMIN the keys are the guest's, Ctrl-C too.
+# If VMIN is a terminal, the guest receives all keys, including Ctrl-C.
 boot() {
 	timeout --foreground -k 5 "${VMTIMEOUT:-300}" "${qemu[@]}" \
 		-accel $accel "${clock[@]}" -smp "${VMSMP:-$smp}" \
@@ -269,21 +257,21 @@ boot() {
 		-chardev "file,id=status,path=$tmp/status" \
 		-chardev "file,id=out,path=$vmdir/$name.out" \
 		-monitor none -kernel "$kdir/vmlinuz" -initrd "$tmp/initrd" \
-		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check $one_by_one ${VMAPPEND:-}" \
+		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check $late_smp ${VMAPPEND:-}" \
 		<"${VMIN:-/dev/null}"
 }
 
 rc=0
 boot || rc=$?
 [ -z "${VMVERBOSE:-}" ] || cat "$kmsg" >&2
-grep -o 'vm: processor .* stood still.* s' "$kmsg" |
-	sed 's/$/: the host has not run the emulator/' >&2 || true
+grep -o 'vm: CPU .* was paused.* s' "$kmsg" |
+	sed 's/$/: the host did not run the emulator/' >&2 || true
 status=$(tr -d '\r' <"$tmp/status" 2>/dev/null | awk '/^vm-status/{print $2}')
 if [ -z "$status" ]; then
 	if [ $rc = 124 ] || [ $rc = 137 ]; then
-		echo "vm: the guest was ended after ${VMTIMEOUT:-300} s" >&2
+		echo "vm: the guest timed out after ${VMTIMEOUT:-300} s" >&2
 	else
-		echo "vm: the guest ended early" >&2
+		echo "vm: the guest exited prematurely" >&2
 	fi
 	tail -n 30 "$kmsg" >&2
 	exit 124

@@ -1,18 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Tells a stalled emulator from a stalled kernel: watchdog.sh CPU runs in the guest, on
-# that processor, and wakes twice a second. If it is a second late, it looks at the
-# processor's timer interrupts. They go on while the kernel keeps the processor, also
-# with softirqs off. So if there were hardly any, the host has not run the processor.
-# That is written to the kernel's log, for vmrun.sh.
+# watchdog.sh CPU: distinguishes a paused emulator from a stalled kernel. It runs in
+# the guest on CPU, and wakes twice a second. If it wakes a second late, it checks the
+# CPU's timer interrupts, which continue during a kernel stall, even with softirqs
+# disabled. If there were hardly any, the host did not run the virtual CPU; that is
+# logged for vmrun.sh.
 #
-# A kernel that spins with interrupts off looks the same. Guests in counted time have
-# no watchdog, and report that, too.
+# A kernel that spins with interrupts disabled looks the same. Guests in virtual time
+# run no watchdog, and so detect that case too.
 cpu=$1
 
-# look: sets $now, in hundredths of a second, and $ticks. Starts no process, since
-# tests use up all memory.
-look() {
+# Set $now, in hundredths of a second, and $ticks. Do not fork: some tests exhaust
+# memory.
+sample() {
 	local text
 	local -a counts
 	read -r now _ </proc/uptime
@@ -23,14 +23,14 @@ look() {
 }
 
 exec 9<> <(:)
-look
+sample
 while :; do
-	was=$now had=$ticks
+	prev_time=$now prev_ticks=$ticks
 	read -rt 0.5 -u 9
-	look
+	sample
 	# The slowest tick of a kernel is 100 Hz; allow a quarter of that.
-	if ((now - was > 150 && ticks - had < (now - was) / 4)); then
-		echo "vm: processor $cpu stood still for $(((now - was) / 100 + 1)) s" \
+	if ((now - prev_time > 150 && ticks - prev_ticks < (now - prev_time) / 4)); then
+		echo "vm: CPU $cpu was paused for $(((now - prev_time) / 100 + 1)) s" \
 			>/dev/kmsg
 	fi
 done

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Fails each allocation of one module once, in whatever context it is made.
+ * Fault injection that fails each allocation path of one module once, in any
+ * context.
  *
- * The kernel asks two functions before it gives out memory, should_failslab()
- * and should_fail_alloc_page(). Probes at both let the allocation fail. A path
- * is the way from the module to the allocator: some functions of the module, as
- * they are on the stack. The parameter "nth" says which use of each path fails,
- * 0: none. The paths seen are in debugfs, failsite/paths. They are known by
- * their offsets in the module, so they are still the same after it has been
- * unloaded and loaded again.
+ * Kprobes on should_failslab() and should_fail_alloc_page() make the allocation
+ * fail. A path is the call chain from the module to the allocator. The
+ * parameter "nth" selects which use of each path fails (0: none).
+ * failsite/paths in debugfs lists the paths seen. Paths are identified by
+ * offsets into the module, so they survive a reload.
  *
- * The kernel's own fault injection does not do: its filter by stack is not
- * there on x86-64, and fail-nth of a task does not reach softirqs and workers.
+ * The kernel's own fault injection is not enough: its stack trace filter is
+ * unavailable on x86-64, and the per-task fail-nth does not reach softirqs and
+ * workers.
  *
- * A probe may run in any context, as an NMI does: nothing here takes a lock.
+ * A probe can run in any context, like an NMI, so this code takes no locks.
  */
 #include <linux/debugfs.h>
 #include <linux/gfp.h>
@@ -27,10 +27,7 @@
 
 #define SITE_PATHS	(1 << 13)
 #define SITE_FRAMES	64
-/*
- * How many of the module's functions make up a path: wrappers, and their
- * callers.
- */
+/* Module frames that identify a path: allocation wrappers and their callers. */
 #define SITE_DEPTH	3
 #define SITE_NAME	96
 
@@ -42,13 +39,13 @@ module_param(nth, uint, 0644);
 MODULE_PARM_DESC(nth, "which use of each path fails; 0: none");
 
 /**
- * struct site_path - a way from the module to an allocator
+ * struct site_path - a call chain from the module to an allocator
  * @key: hash of its addresses, set once; 0: the entry is free
  * @known: all other fields are set
  * @ignored: leads through one of site_tools[]: never fails, and is not shown
  * @softirq: its first use was in a softirq
- * @hits: how often it was used
- * @failed: how many of them were refused
+ * @hits: number of uses
+ * @failed: number of injected failures
  * @frame: the module's return addresses as text, innermost first
  * @callee: the kernel's function that the module called
  */
@@ -65,10 +62,10 @@ struct site_path {
 
 /**
  * struct site_walk - a stack, from the allocator up
- * @n: how many addresses of the kernel lie between the allocator and the module
- * @n_mod: how many addresses of the module follow
- * @addr: all of them
- * @key: their hash
+ * @n: number of kernel frames between the allocator and the module
+ * @n_mod: number of module frames that follow
+ * @addr: return addresses of all these frames
+ * @key: hash of @addr
  */
 struct site_walk {
 	unsigned int n;
@@ -78,15 +75,15 @@ struct site_walk {
 };
 
 static struct site_path site_paths[SITE_PATHS];
-static atomic_t site_lost;
+static atomic_t site_overflows;
 static struct module *site_mod;
 static struct dentry *site_dir;
 
 /*
- * Functions of the kernel whose allocations do not fail. Debugging tools turn
- * themselves off when they get no memory. Softirqs run other work on the
- * stack of the module. The last two, of Linux 6.1, lose a name when there is no
- * memory for the directory of that name.
+ * Allocations made under these functions never fail. Debugging tools disable
+ * themselves when they run out of memory. Softirqs run unrelated work on the
+ * module's stack. In Linux 6.1, the last two leak a name if the allocation of
+ * its directory fails.
  */
 static const char *const site_tools[] = {
 	"kmemleak", "__kmemleak", "kasan", "__kasan", "stack_depot",
@@ -95,7 +92,7 @@ static const char *const site_tools[] = {
 	"handle_softirqs", "kset_register", "sysfs_slab_add",
 };
 
-/* The offset of an address in the module, plus 1; 0: it is not in it. */
+/* Return the offset of @addr in the module plus 1, or 0 if it is outside. */
 static unsigned long site_offset(unsigned long addr)
 {
 	const struct module *mod = READ_ONCE(site_mod);
@@ -117,7 +114,7 @@ static u64 site_mix(u64 key, u64 val)
 	return hash_64(key ^ val, 64) + val;
 }
 
-/* Reads the stack up to the module's functions. False: there are none on it. */
+/* Unwind the stack into @w. Return false if it has no frame of the module. */
 static bool site_walk(struct pt_regs *regs, struct site_walk *w)
 {
 	struct unwind_state state;
@@ -137,8 +134,7 @@ static bool site_walk(struct pt_regs *regs, struct site_walk *w)
 		if (!addr)
 			break;
 		/*
-		 * An interrupt: the code that it interrupted has not asked for
-		 * memory.
+		 * Stop at an interrupt: the interrupted code did not allocate.
 		 */
 		if (n > 1 && unwind_get_entry_regs(&state, NULL))
 			break;
@@ -167,7 +163,7 @@ static bool site_is_tool(const char *name)
 	return false;
 }
 
-/* Names may be longer than what is kept of them. */
+/* Store the symbol name of @addr, truncated to SITE_NAME bytes. */
 static void site_name(char *to, unsigned long addr, bool offset)
 {
 	char name[KSYM_SYMBOL_LEN];
@@ -179,7 +175,7 @@ static void site_name(char *to, unsigned long addr, bool offset)
 	strscpy(to, name, SITE_NAME);
 }
 
-static void site_learn(struct site_path *p, const struct site_walk *w)
+static void site_init_path(struct site_path *p, const struct site_walk *w)
 {
 	unsigned int i;
 
@@ -203,15 +199,15 @@ static struct site_path *site_find(const struct site_walk *w)
 		u64 was = cmpxchg64(&p->key, 0, w->key);
 
 		if (!was)
-			site_learn(p, w);
+			site_init_path(p, w);
 		if (!was || was == w->key)
 			return p;
 	}
-	atomic_inc(&site_lost);
+	atomic_inc(&site_overflows);
 	return NULL;
 }
 
-static bool site_refuse(struct pt_regs *regs)
+static bool site_should_fail(struct pt_regs *regs)
 {
 	unsigned int when = READ_ONCE(nth);
 	struct site_path *p;
@@ -228,7 +224,7 @@ static bool site_refuse(struct pt_regs *regs)
 	return true;
 }
 
-/* Returns from the probed function as if that had returned @val. */
+/* Skip the probed function, and return @val to its caller. */
 static int site_return(struct pt_regs *regs, unsigned long val)
 {
 	regs->ax = val;
@@ -243,7 +239,7 @@ static int site_slab(struct kprobe *kp, struct pt_regs *regs)
 
 	if (gfp & __GFP_NOFAIL)
 		return 0;
-	return site_refuse(regs) ? site_return(regs, -ENOMEM) : 0;
+	return site_should_fail(regs) ? site_return(regs, -ENOMEM) : 0;
 }
 
 static int site_page(struct kprobe *kp, struct pt_regs *regs)
@@ -252,18 +248,18 @@ static int site_page(struct kprobe *kp, struct pt_regs *regs)
 
 	if (gfp & __GFP_NOFAIL)
 		return 0;
-	return site_refuse(regs) ? site_return(regs, true) : 0;
+	return site_should_fail(regs) ? site_return(regs, true) : 0;
 }
 
 /* Per-CPU memory has no such hook, so the allocator itself returns NULL. */
 static int site_percpu(struct kprobe *kp, struct pt_regs *regs)
 {
-	return site_refuse(regs) ? site_return(regs, 0) : 0;
+	return site_should_fail(regs) ? site_return(regs, 0) : 0;
 }
 
 /*
- * Does nothing, but a probe that has such a handler is not optimised into a
- * jump. Only from one that is not can site_return() return.
+ * An empty post handler keeps the kprobe from being optimized into a jump. An
+ * optimized probe would ignore the change of regs->ip in site_return().
  */
 static void site_after(struct kprobe *kp, struct pt_regs *regs,
 		       unsigned long flags)
@@ -305,7 +301,7 @@ static int paths_show(struct seq_file *m, void *unused)
 {
 	unsigned int i, k;
 
-	seq_printf(m, "lost %d\n", atomic_read(&site_lost));
+	seq_printf(m, "lost %d\n", atomic_read(&site_overflows));
 	for (i = 0; i < SITE_PATHS; i++) {
 		struct site_path *p = &site_paths[i];
 
@@ -322,7 +318,7 @@ static int paths_show(struct seq_file *m, void *unused)
 }
 DEFINE_SHOW_ATTRIBUTE(paths);
 
-/* Counts the uses of each path from 0 again. */
+/* Reset the use count of every path. */
 static ssize_t again_write(struct file *file, const char __user *buf,
 			   size_t len, loff_t *pos)
 {

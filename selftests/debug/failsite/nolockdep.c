@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Turns lockdep off until the next boot; the kernel has no switch for that. Under
- * KASAN it takes much of a guest's time. Each test runs with it in another guest,
- * mostly in that of KCSAN, whose kernel does not check the nesting of raw locks.
+ * Disable lockdep until the next boot; the kernel has no switch for that. Under
+ * KASAN, lockdep takes much of a guest's time. Each test also runs with lockdep
+ * in another guest, usually the KCSAN one, which does not check raw lock
+ * nesting.
  */
 #include <linux/debug_locks.h>
 #include <linux/module.h>
