@@ -64,7 +64,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_run_timer_exit(gn);
 	cancel_work_sync(&gn->work);
 	cancel_delayed_work_sync(&gn->orphan_work);
-	cancel_delayed_work_sync(&gn->charge_work);
+	cancel_delayed_work_sync(&gn->charge.work);
 	gsk_xfer_conns_exit(gn);
 	gsk_sysfs_net_exit(gn);
 
@@ -73,9 +73,9 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_consumed_purge(gn);
 	gsk_query_purge_declines(gn);
 	node = gn->node;
-	out = gn->out;
+	out = gn->run.out;
 	rec = gn->capture;
-	gn->out = NULL;
+	gn->run.out = NULL;
 	WRITE_ONCE(gn->node, NULL);
 	spin_unlock_bh(&gn->lock);
 	/* Without the lock, since there may be much to free, and the engine
@@ -87,7 +87,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_capture_end(rec);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota);
-	kfree_skb(gn->filter_skb);
+	kfree_skb(gn->filter.skb);
 	gsk_faultlog_free(gn);
 	kvfree(out);
 }
@@ -130,20 +130,20 @@ static void gsk_net_work(struct work_struct *work)
 	gsk_consume_work(gn);
 	gsk_net_announce(gn);
 	gsk_peers_update(gn);
-	if (xchg(&gn->mtu_changed, 0))
+	if (xchg(&gn->changed.mtu, 0))
 		gsk_bearer_update_mtu(gn);
-	if (xchg(&gn->addrs_changed, 0))
+	if (xchg(&gn->changed.addrs, 0))
 		gsk_bearer_check_addrs(gn);
-	if (xchg(&gn->donors_changed, 0)) {
+	if (xchg(&gn->xfer.donors_changed, 0)) {
 		mutex_lock(&gn->cfg_lock);
 		gsk_listen_sync(gn);
 		mutex_unlock(&gn->cfg_lock);
 	}
 	spin_lock_bh(&gn->lock);
-	node = gn->node_changed;
-	due = gn->peers_changed;
-	gn->node_changed = false;
-	gn->peers_changed = 0;
+	node = gn->changed.node;
+	due = gn->changed.peers;
+	gn->changed.node = false;
+	gn->changed.peers = 0;
 	spin_unlock_bh(&gn->lock);
 	gsk_faultlog_update(gn, node, due);
 	if (node)
@@ -159,13 +159,13 @@ static int __net_init gsk_net_enter(struct net *net)
 	gn->net = net;
 	spin_lock_init(&gn->lock);
 	mutex_init(&gn->cfg_lock);
-	mutex_init(&gn->sysfs_lock);
-	INIT_LIST_HEAD(&gn->sysfs);
+	mutex_init(&gn->sysfs.lock);
+	INIT_LIST_HEAD(&gn->sysfs.devs);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
 	gn->users = RB_ROOT;
 	gn->peers_gen = GSK_GEN_INITIAL;
-	INIT_LIST_HEAD(&gn->changed_groups);
+	INIT_LIST_HEAD(&gn->changed.groups);
 	INIT_LIST_HEAD(&gn->evict_list);
 	INIT_LIST_HEAD(&gn->deferred);
 	INIT_LIST_HEAD(&gn->declines);

@@ -19,6 +19,7 @@
 #include "admin/netlink.h"
 #include "admin/netlink_fill.h"
 #include "admin/peer.h"
+#include "member/sock.h"
 #include "member/user.h"
 #include "node/setup.h"
 #include "transport/addr.h"

@@ -5,6 +5,7 @@
  */
 #include "admin/netlink_fill.h"
 #include "member/group.h"
+#include "member/sock.h"
 
 static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 {

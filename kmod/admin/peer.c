@@ -107,7 +107,8 @@ static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 	}
 	/* The next peers in these slots are not lost. */
 	spin_lock_bh(&gn->lock);
-	WRITE_ONCE(gn->peers_expired, gn->peers_expired & ~paths);
+	WRITE_ONCE(gn->changed.peers_expired,
+		   gn->changed.peers_expired & ~paths);
 	spin_unlock_bh(&gn->lock);
 }
 
@@ -336,15 +337,16 @@ void gsk_peers_update(struct gsk_net *gn)
 	u32 i, n;
 	u64 lost;
 
-	if (!READ_ONCE(b->n_discovered) && !READ_ONCE(gn->peers_expired))
+	if (!READ_ONCE(b->n_discovered) &&
+	    !READ_ONCE(gn->changed.peers_expired))
 		return;
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
 	n = b->n_discovered;
 	memcpy(found, b->discovered, n * sizeof(found[0]));
 	b->n_discovered = 0;
-	lost = gn->peers_expired;
-	gn->peers_expired = 0;
+	lost = gn->changed.peers_expired;
+	gn->changed.peers_expired = 0;
 	spin_unlock_bh(&gn->lock);
 	gsk_peers_lost(gn, lost);
 	for (i = 0; i < n; i++)

@@ -9,6 +9,7 @@
  * removed in the namespace's exit, before the engine, whose figures they show.
  */
 #include <linux/device.h>
+#include <linux/netdevice.h>
 #include <linux/slab.h>
 #include "admin/sysfs.h"
 #include "member/group.h"
@@ -240,8 +241,8 @@ static struct gsk_dev *gsk_dev_find(struct gsk_net *gn, const char *name)
 {
 	struct gsk_dev *gd;
 
-	lockdep_assert_held(&gn->sysfs_lock);
-	list_for_each_entry(gd, &gn->sysfs, list)
+	lockdep_assert_held(&gn->sysfs.lock);
+	list_for_each_entry(gd, &gn->sysfs.devs, list)
 		if (!strcmp(gd->name, name))
 			return gd;
 	return NULL;
@@ -269,15 +270,15 @@ static int gsk_dev_add(struct gsk_net *gn, const char *name)
 		put_device(&gd->dev);
 		return err;
 	}
-	list_add_tail(&gd->list, &gn->sysfs);
-	gn->n_sysfs += !!*name;
+	list_add_tail(&gd->list, &gn->sysfs.devs);
+	gn->sysfs.n += !!*name;
 	return 0;
 }
 
 static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 {
 	list_del(&gd->list);
-	gn->n_sysfs -= !!*gd->name;
+	gn->sysfs.n -= !!*gd->name;
 	device_unregister(&gd->dev);
 }
 
@@ -296,16 +297,16 @@ int gsk_sysfs_add(struct gsk_net *gn, const char *name)
 	struct gsk_dev *gd;
 	int err = 0;
 
-	mutex_lock(&gn->sysfs_lock);
+	mutex_lock(&gn->sysfs.lock);
 	if (!gsk_dev_find(gn, ""))
 		err = gsk_dev_add(gn, "");
 	gd = gsk_dev_find(gn, name);
 	if (gd && !shown)
 		gsk_dev_del(gn, gd);
 	else if (!gd && shown && !err)
-		err = gn->n_sysfs < GSK_SYSFS_MAX ? gsk_dev_add(gn, name) :
+		err = gn->sysfs.n < GSK_SYSFS_MAX ? gsk_dev_add(gn, name) :
 						    -ENOSPC;
-	mutex_unlock(&gn->sysfs_lock);
+	mutex_unlock(&gn->sysfs.lock);
 	return err;
 }
 
@@ -320,11 +321,11 @@ void gsk_sysfs_del(struct gsk_net *gn, const char *name)
 {
 	struct gsk_dev *gd;
 
-	mutex_lock(&gn->sysfs_lock);
+	mutex_lock(&gn->sysfs.lock);
 	gd = gsk_dev_find(gn, name);
 	if (gd)
 		gsk_dev_del(gn, gd);
-	mutex_unlock(&gn->sysfs_lock);
+	mutex_unlock(&gn->sysfs.lock);
 }
 
 /**
@@ -335,10 +336,10 @@ void gsk_sysfs_net_exit(struct gsk_net *gn)
 {
 	struct gsk_dev *gd, *next;
 
-	mutex_lock(&gn->sysfs_lock);
-	list_for_each_entry_safe(gd, next, &gn->sysfs, list)
+	mutex_lock(&gn->sysfs.lock);
+	list_for_each_entry_safe(gd, next, &gn->sysfs.devs, list)
 		gsk_dev_del(gn, gd);
-	mutex_unlock(&gn->sysfs_lock);
+	mutex_unlock(&gn->sysfs.lock);
 }
 
 /**

@@ -24,6 +24,7 @@ struct gsk_bearers;
 struct gsk_faultlog;
 struct gsk_quota;
 struct gsk_reserves;
+struct gsk_sock;
 
 /*
  * Objects that are counted when they are made and freed; the counts are logged
@@ -54,150 +55,157 @@ enum gsk_limit {
 	GSK_LIMITS
 };
 
+/*
+ * The parts of struct gsk_net. Each belongs to the file that its comment names,
+ * and is defined here because that file is in a higher layer. Fields are under
+ * gsk_net.lock unless stated otherwise.
+ */
+
+/* node/run.c: execution of the engine. */
+struct gsk_net_run {
+	struct gpe_out *out; /* actions of the current step */
+	struct hrtimer timer; /* the engine's next deadline; schedules @tick */
+	struct tasklet_struct tick;
+	u32 cells_needed; /* shortfall of the cell reserve at the last unlock */
+	bool busy; /* work is left: a tick precedes any other event */
+};
+
+/* member/consumed.c: messages whose credit has yet to be returned. */
+struct gsk_net_consumed {
+	struct gpe_rec *head; /* linked by gsk_rec_cb.next */
+	struct gpe_rec *tail;
+	u32 n;
+	u32 bytes; /* sum of their costs */
+};
+
+/* member/view_charge.c: groups whose charges @work has to recompute. */
+struct gsk_net_charge {
+	struct list_head groups;
+	struct delayed_work work;
+	u64 gen; /* stamps each view that a recomputation has counted */
+};
+
+/* member/filter.c: the skb on which all socket filters of the node run. */
+struct gsk_net_filter {
+	struct sk_buff *skb; /* allocated and freed with the engine */
+	struct gpe_rec *rec; /* the message that was last copied into @skb */
+	u64 dropped; /* messages that filters have dropped */
+};
+
+/* xfer/listen.c: incoming state transfer connections, oldest first. */
+struct gsk_net_xfer {
+	struct list_head conns; /* authenticated, and waiting for accept() */
+	struct list_head unauth; /* no token received yet; private to @work */
+	struct delayed_work work; /* accepts and expires connections */
+	u32 n_conns;
+	u32 n_donors; /* sockets that can donate their group's state */
+	int donors_changed; /* @n_donors has become 0 or 1; cleared by xchg() */
+};
+
+/* admin/sysfs.c: the groups that have a directory in sysfs. */
+struct gsk_net_sysfs {
+	struct mutex lock; /* protects this structure */
+	struct list_head devs; /* struct gsk_dev */
+	u32 n;
+};
+
+/* pernet.c: changes that gsk_net.work has yet to process or announce. */
+struct gsk_net_changed {
+	struct list_head groups; /* with a new view, owner or mode */
+	u64 peers; /* mask of paths whose state has changed */
+	u64 peers_expired; /* mask of discovered paths to be removed */
+	int mtu; /* a path's MTU or reachability; cleared by xchg() */
+	int addrs; /* the addresses of this host; cleared by xchg() */
+	bool node; /* the node's state or view */
+};
+
 /**
- * struct gsk_net - a node: one network namespace
- * @net: the namespace; no reference, since pernet exit runs before it is freed
- * @lock: serialises the engine and everything that it delivers into: groups,
- *	their logs, and the queues of members. Taken with softirqs off;
- *	kmod/docs/locking.rst has the order of locks
- * @node: the engine; NULL until the first socket or bearer
- * @out: result of the step under way, under @lock
- * @now: time of that step, of CLOCK_BOOTTIME, under @lock
- * @cost: work done under the present hold of @lock, see gsk_lock_budget_exhausted()
- * @timer: hrtimer at the engine's next deadline
- * @tick: started by @timer: tells the engine the time
- * @cfg_lock: configuration: bearers, peers, node settings; may sleep;
- *	order: @cfg_lock, then @lock
- * @cluster: cluster name, under @cfg_lock
- * @bearers: bearers, peers and their transmit queues; made with @node, freed
+ * struct gsk_net - a node: the state of one network namespace
+ * @net: the namespace; not referenced, as pernet exit runs before it is freed
+ * @lock: the node lock: serialises the engine, groups, delivery logs and
+ *	receive queues. Taken with softirqs off; see kmod/docs/locking.rst
+ * @node: the engine; NULL until the first member or bearer is added
+ * @now: time of the current step of the engine, CLOCK_BOOTTIME in ns
+ * @cost: work done in the current critical section, see GSK_LOCK_BUDGET
+ * @cfg_lock: protects bearers, peers and node settings; taken before @lock
+ * @cluster: name of the cluster; under @cfg_lock
+ * @bearers: bearers, peers and transmit queues; allocated with @node and freed
  *	after it. See gsk_bearers()
- * @reserves: memory for the engine, see spare.c; made and freed with @node
- * @quota: of the user who has made the user namespace that owns @net, charged for
- *	the node itself; NULL if that is root. Set and dropped with @node
- * @groups: struct gsk_group by name, under @lock
- * @changed_groups: groups that changed: @work shows them in sysfs and notifies;
- *	under @lock
- * @consumed: messages whose credit is to be returned, linked by their tags; under
- *	@lock
- * @consumed_tail: the last one of them
- * @n_consumed: how many there are
- * @consumed_bytes: their cost
- * @last_port: port number given last, under @lock
- * @socks: members by port, changed under @lock; a port may be reserved without
- * @n_members: sockets in @groups, under @lock
- * @users: struct gsk_user by user, under @lock
- * @limit: how many members and groups there may be, see sysctl.c
- * @sysctl: its files in /proc/sys
- * @engine_busy: the engine has left work to do: it gets a tick before any other event;
- *	under @lock
- * @cells_needed: cells that the engine's reserve lacked when the lock was dropped
- *	last; written under @lock
- * @wake_list: sockets to be woken once the lock is dropped
- * @work: does what softirqs may not do: sysfs, notifications, evictions
- * @evict_list: sockets that @work is to evict, and those of members that are gone
- *	and still hold senders back; under @lock
- * @deferred: sockets for which a hold of @lock had no budget left: @work catches
- *	up. Under @lock; no reference, since close takes a socket out
- * @declines: struct gsk_decline: questions that @work declines; under @lock
- * @n_declines: how many they are
- * @orphans: closed sockets that the engine has yet to let go, oldest first,
- *	under @lock
- * @orphan_work: ends their hold on the namespace
- * @charge_groups: groups whose member lists @charge_work has to count; under @lock
- * @charge_work: see lists.c
- * @charge_gen: number of its last count; under @lock
- * @xfer_conns: connections that wait for a program to accept them, oldest first; see
- *	listen.c. Under @lock
- * @n_xfer_conns: how many they are
- * @unauth: connections that have not shown a token yet, oldest first; only
- *	@xfer_conn_work uses them
- * @xfer_conn_work: accepts new ones, and closes old ones
- * @n_donors: sockets that can give the state of their group; under @lock
- * @donors_changed: @n_donors was 0, or is 0 now: @work opens or closes listeners
- * @node_changed: the node's state or view changed: @work notifies
- * @peers_changed: mask of paths whose state changed: @work notifies
- * @peers_expired: mask of paths that were found and are lost: @work removes them
- * @peers_gen: raised under @lock when a peer goes: a path that was looked up
- *	before that may belong to another peer now
- * @mtu_changed: a path has another MTU, was cut off or is back: @work tells the
- *	engine
- * @addrs_changed: this host's addresses changed: @work checks those of bearers and
- *	peers
- * @sysfs_lock: guards @sysfs and @n_sysfs
- * @sysfs: list of struct gsk_dev
- * @n_sysfs: groups shown
- * @capture: recording of what the engine was given, NULL: none is made; set with
- *	@node, under @lock
- * @filter_skb: what socket filters look at, see filter.c; made and freed with @node,
- *	under @lock
- * @filter_rec: the message that is in it
- * @stats: GSK_GLUE_COUNTERS counters of the glue, see gsk_inc_stat(); set with @node
- * @filtered: messages that filters have dropped, under @lock
- * @faultlog: nodes that were lost, and why: see loss.c; NULL until a view has
- *	changed. Set under @lock
- * @dead: the namespace ends: no new engine, no new work; under @lock
+ * @reserves: memory reserved for the engine; allocated and freed with @node
+ * @quota: pays for @node: that of the user who created the user namespace of
+ *	@net, or NULL if that is root
+ * @groups: struct gsk_group by name
+ * @users: struct gsk_user by uid
+ * @socks: members by port; a port may be reserved without @lock
+ * @last_port: the port that was allocated last
+ * @n_members: number of sockets in @groups
+ * @limit: values of the sysctls; read with gsk_limit()
+ * @peers_gen: incremented when a peer is removed, since a path that was looked
+ *	up earlier may then belong to another peer
+ * @sysctl: the files in /proc/sys/net/group
+ * @wake_list: sockets to be woken once @lock is dropped; lock-free
+ * @work: does what cannot be done in softirq context, or exceeds its budget
+ * @evict_list: sockets that @work has to evict, or whose unread messages it has
+ *	to discard or to release the credit of
+ * @deferred: sockets with deferred work, see member/deferred.c; holds no
+ *	reference, since close removes the socket
+ * @declines: struct gsk_decline, for @work to send
+ * @n_declines: length of @declines
+ * @dead: the namespace is exiting: no engine is created and no work is queued
+ * @orphans: closed sockets that the engine has not released, oldest first
+ * @orphan_work: drops the orphans' references to @net when they expire
+ * @capture: capture of the engine's input, or NULL; set with @node
+ * @stats: GSK_GLUE_COUNTERS counters, see gsk_inc_stat(); set with @node
+ * @faultlog: recent node failures and their reasons; NULL until a view change
+ * @run: execution of the engine
+ * @consumed: credit to be returned
+ * @charge: pending recomputation of memory charges
+ * @filter: socket filters
+ * @xfer: state transfer connections
+ * @sysfs: sysfs directories
+ * @changed: input for @work
+ *
+ * Fields that change are under @lock unless stated otherwise. Every namespace
+ * has this structure, even if it never uses AF_GROUP: keep it within 1 KiB.
  */
 struct gsk_net {
 	struct net *net;
 	spinlock_t lock;
 	struct gpe_node *node;
-	struct gpe_out *out;
 	u64 now;
 	u64 cost;
-	struct hrtimer timer;
-	struct tasklet_struct tick;
 	struct mutex cfg_lock;
 	char cluster[GROUP_NAME_MAX + 1];
 	struct gsk_bearers *bearers;
 	struct gsk_reserves *reserves;
 	struct gsk_quota *quota;
 	struct rb_root groups;
-	struct list_head changed_groups;
-	struct gpe_rec *consumed;
-	struct gpe_rec *consumed_tail;
-	u32 n_consumed;
-	u32 consumed_bytes;
-	u32 last_port;
-	struct xarray socks;
-	u32 n_members;
 	struct rb_root users;
+	struct xarray socks;
+	u32 last_port;
+	u32 n_members;
 	unsigned int limit[GSK_LIMITS];
+	u32 peers_gen;
 	struct ctl_table_header *sysctl;
-	bool engine_busy;
-	u32 cells_needed;
 	struct llist_head wake_list;
 	struct work_struct work;
 	struct list_head evict_list;
 	struct list_head deferred;
 	struct list_head declines;
 	u32 n_declines;
+	bool dead;
 	struct list_head orphans;
 	struct delayed_work orphan_work;
-	struct list_head charge_groups;
-	struct delayed_work charge_work;
-	u64 charge_gen;
-	struct list_head xfer_conns;
-	u32 n_xfer_conns;
-	struct list_head unauth;
-	struct delayed_work xfer_conn_work;
-	u32 n_donors;
-	int donors_changed;
-	bool node_changed;
-	u64 peers_changed;
-	u64 peers_expired;
-	u32 peers_gen;
-	int mtu_changed;
-	int addrs_changed;
-	struct mutex sysfs_lock;
-	struct list_head sysfs;
-	u32 n_sysfs;
 	struct gsk_capture *capture;
-	struct sk_buff *filter_skb;
-	struct gpe_rec *filter_rec;
-	u64 filtered;
 	u64 *stats;
 	struct gsk_faultlog *faultlog;
-	bool dead;
+	struct gsk_net_run run;
+	struct gsk_net_consumed consumed;
+	struct gsk_net_charge charge;
+	struct gsk_net_filter filter;
+	struct gsk_net_xfer xfer;
+	struct gsk_net_sysfs sysfs;
+	struct gsk_net_changed changed;
 };
 
 extern unsigned int gsk_net_id;

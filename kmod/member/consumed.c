@@ -17,15 +17,15 @@ void gsk_consumed_add(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gn->lock);
 	gsk_rec_cb(rec)->next = NULL;
-	if (gn->consumed)
-		gsk_rec_cb(gn->consumed_tail)->next = rec;
+	if (gn->consumed.head)
+		gsk_rec_cb(gn->consumed.tail)->next = rec;
 	else
-		gn->consumed = rec;
-	gn->consumed_tail = rec;
+		gn->consumed.head = rec;
+	gn->consumed.tail = rec;
 	/* gsk_consume_after_read() reads both without the lock. */
-	WRITE_ONCE(gn->n_consumed, gn->n_consumed + 1);
-	WRITE_ONCE(gn->consumed_bytes,
-		   gn->consumed_bytes + gsk_rec_cb(rec)->cost);
+	WRITE_ONCE(gn->consumed.n, gn->consumed.n + 1);
+	WRITE_ONCE(gn->consumed.bytes,
+		   gn->consumed.bytes + gsk_rec_cb(rec)->cost);
 }
 
 /**
@@ -42,21 +42,21 @@ u32 gsk_consumed_dequeue(struct gsk_net *gn, struct list_head *read,
 	u32 n, n_kept = 0;
 
 	lockdep_assert_held(&gn->lock);
-	for (n = 0;
-	     gn->consumed && n < GSK_BATCH && !gsk_lock_budget_exhausted(gn);
+	for (n = 0; gn->consumed.head && n < GSK_BATCH &&
+		    !gsk_lock_budget_exhausted(gn);
 	     n++) {
-		struct gpe_rec *rec = gn->consumed;
+		struct gpe_rec *rec = gn->consumed.head;
 
 		gn->cost += gsk_rec_free_cost(rec);
-		gn->consumed = gsk_rec_cb(rec)->next;
-		WRITE_ONCE(gn->consumed_bytes,
-			   gn->consumed_bytes - gsk_rec_cb(rec)->cost);
+		gn->consumed.head = gsk_rec_cb(rec)->next;
+		WRITE_ONCE(gn->consumed.bytes,
+			   gn->consumed.bytes - gsk_rec_cb(rec)->cost);
 		if (gsk_rec_cb(rec)->refs)
 			kept[n_kept++] = rec;
 		else
 			list_add_tail(&rec->link, read);
 	}
-	WRITE_ONCE(gn->n_consumed, gn->n_consumed - n);
+	WRITE_ONCE(gn->consumed.n, gn->consumed.n - n);
 	return n_kept;
 }
 
@@ -72,7 +72,7 @@ void gsk_consumed_purge(struct gsk_net *gn)
 	LIST_HEAD(read);
 
 	lockdep_assert_held(&gn->lock);
-	while (gn->consumed) {
+	while (gn->consumed.head) {
 		gsk_lock_yield(gn);
 		/* None is kept: all sockets are closed, and have passed all
 		 * their records.

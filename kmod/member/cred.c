@@ -24,8 +24,8 @@ struct gpe_ident *gsk_cred_new_ident(struct gsk_sock *gsk)
 	gsk->gid = current_egid();
 	return gpe_ident_new(task_tgid_vnr(current),
 			     from_kuid(&init_user_ns, gsk->uid),
-			     from_kgid(&init_user_ns, gsk->gid), gsk->label,
-			     strlen(gsk->label));
+			     from_kgid(&init_user_ns, gsk->gid), gsk->opt.label,
+			     strlen(gsk->opt.label));
 }
 
 /**
@@ -99,7 +99,7 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	struct ucred creds = {};
 
 	spin_lock_bh(&gsk->gn->lock);
-	view = gsk->view;
+	view = gsk->rxq.view;
 	if (view)
 		gpe_view_get(view);
 	if (gsk->gn->node)

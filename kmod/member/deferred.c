@@ -6,6 +6,7 @@
  */
 #include "member/deferred.h"
 #include "member/filter.h"
+#include "member/log.h"
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/wake.h"
@@ -15,10 +16,10 @@ static bool gsk_catch_up_ones(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
 
-	while ((rec = gsk->unfiltered_unicast) &&
+	while ((rec = gsk->filter.unfiltered_unicast) &&
 	       !gsk_lock_budget_exhausted(gsk->gn)) {
 		gsk->gn->cost += GSK_COST_VISIT;
-		gsk->unfiltered_unicast = gsk_unicast_next(gsk, rec);
+		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
 		if (rec->rpc > GPE_RPC_QUERY || gsk_filter_run(gsk, rec))
 			continue;
 		gsk_query_decline(gsk, rec);
@@ -35,7 +36,8 @@ static bool gsk_catch_up_log(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
 
-	while ((rec = gsk->unfiltered) && !gsk_lock_budget_exhausted(gsk->gn)) {
+	while ((rec = gsk->filter.unfiltered) &&
+	       !gsk_lock_budget_exhausted(gsk->gn)) {
 		bool msg = rec->type == GPE_REC_MSG && gsk_rec_queued(gsk, rec);
 
 		if (msg && !gsk_filter_can_record(gsk, rec))
@@ -46,7 +48,8 @@ static bool gsk_catch_up_log(struct gsk_sock *gsk)
 			gsk_rec_put(gsk->gn, gsk->grp, rec,
 				    gsk_rec_holds_credit(gsk, rec));
 		}
-		gsk_mark_set(gsk, &gsk->unfiltered, gsk_log_next(gsk, rec));
+		gsk_mark_set(gsk, &gsk->filter.unfiltered,
+			     gsk_log_next(gsk, rec));
 	}
 	return !rec;
 }
@@ -59,15 +62,15 @@ static void gsk_catch_up(struct gsk_sock *gsk)
 	lockdep_assert_held(&gn->lock);
 	gn->cost += GSK_COST_VISIT;
 	if (gsk_catch_up_ones(gsk) && gsk_queue_seek(gsk) && gsk_catch_up_log(gsk))
-		list_del_init(&gsk->deferred_node);
+		list_del_init(&gsk->rxq.deferred_node);
 	else
-		list_move_tail(&gsk->deferred_node, &gn->deferred);
+		list_move_tail(&gsk->rxq.deferred_node, &gn->deferred);
 	gsk_queue_space_freed(gsk);
 	if (gsk->gone)
 		gsk_queue_set_error(gsk);
 	if (gsk_queue_peek(gsk) || gsk->gone)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
-	if (gn->n_consumed)
+	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
 }
 
@@ -84,7 +87,7 @@ void gsk_deferred_run_sock(struct gsk_sock *gsk)
 	struct gsk_net *gn = gsk->gn;
 
 	spin_lock_bh(&gn->lock);
-	while (!list_empty(&gsk->deferred_node) && !gsk_queue_peek(gsk) &&
+	while (!list_empty(&gsk->rxq.deferred_node) && !gsk_queue_peek(gsk) &&
 	       !signal_pending(current)) {
 		gsk_lock_budget_reset(gn);
 		gsk_catch_up(gsk);
@@ -108,7 +111,7 @@ void gsk_deferred_run(struct gsk_net *gn)
 	gsk_lock_budget_reset(gn);
 	while (!list_empty(&gn->deferred) && !gsk_lock_budget_exhausted(gn))
 		gsk_catch_up(list_first_entry(&gn->deferred, struct gsk_sock,
-					      deferred_node));
+					      rxq.deferred_node));
 	if (!list_empty(&gn->deferred))
 		gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);

@@ -9,6 +9,7 @@
  * between which positions it has dropped such messages, to step over them later.
  */
 #include "member/dgram.h"
+#include "member/sock.h"
 
 /* The properties of a group in which all messages are best effort: SOCK_DGRAM. */
 const struct gpe_props gsk_dgram_props = {
@@ -23,7 +24,7 @@ const struct gpe_props gsk_dgram_props = {
  */
 static u64 gsk_lossy_limit(const struct gsk_sock *gsk)
 {
-	return gsk_is_dgram(gsk) ? gsk->limit : gsk->limit / 2;
+	return gsk_is_dgram(gsk) ? gsk->rxq.limit : gsk->rxq.limit / 2;
 }
 
 /* Forgets what the cursor has passed. */
@@ -31,14 +32,14 @@ static void gsk_dgram_ranges_trim(struct gsk_sock *gsk)
 {
 	u32 n = 0;
 
-	while (n < gsk->n_dgram_ranges && gsk->cursor &&
-	       gsk->dgram_ranges[n].to <= gsk_rec_pos(gsk->cursor))
+	while (n < gsk->dgram.n_ranges && gsk->rxq.cursor &&
+	       gsk->dgram.ranges[n].to <= gsk_rec_pos(gsk->rxq.cursor))
 		n++;
-	if (!gsk->cursor)
-		n = gsk->n_dgram_ranges;
-	gsk->n_dgram_ranges -= n;
-	memmove(gsk->dgram_ranges, gsk->dgram_ranges + n,
-		gsk->n_dgram_ranges * sizeof(gsk->dgram_ranges[0]));
+	if (!gsk->rxq.cursor)
+		n = gsk->dgram.n_ranges;
+	gsk->dgram.n_ranges -= n;
+	memmove(gsk->dgram.ranges, gsk->dgram.ranges + n,
+		gsk->dgram.n_ranges * sizeof(gsk->dgram.ranges[0]));
 }
 
 /*
@@ -47,12 +48,12 @@ static void gsk_dgram_ranges_trim(struct gsk_sock *gsk)
  */
 static bool gsk_lossy_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	u64 bytes = gsk->queued_bytes + gsk->own_bytes;
+	u64 bytes = gsk->rxq.bytes + gsk->rxq.own_bytes;
 	u64 limit = gsk_lossy_limit(gsk);
 
-	if (!gsk->dropping)
+	if (!gsk->dgram.dropping)
 		return bytes + gsk_rec_cb(rec)->cost > limit;
-	return bytes > limit / 2 || gsk->n_dgram_ranges == GSK_DGRAM_RANGES;
+	return bytes > limit / 2 || gsk->dgram.n_ranges == GSK_DGRAM_RANGES;
 }
 
 /**
@@ -68,18 +69,18 @@ bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_dgram_ranges_trim(gsk);
-	gsk->dropping = gsk_lossy_full(gsk, rec);
-	gsk->dgram_range_open &= gsk->dropping && gsk->n_dgram_ranges;
-	if (!gsk->dropping)
+	gsk->dgram.dropping = gsk_lossy_full(gsk, rec);
+	gsk->dgram.range_open &= gsk->dgram.dropping && gsk->dgram.n_ranges;
+	if (!gsk->dgram.dropping)
 		return false;
-	gsk->missed++;
-	if (one || !gsk->cursor)
+	gsk->dgram.missed++;
+	if (one || !gsk->rxq.cursor)
 		return true;
-	if (!gsk->dgram_range_open)
-		gsk->dgram_ranges[gsk->n_dgram_ranges++].from =
+	if (!gsk->dgram.range_open)
+		gsk->dgram.ranges[gsk->dgram.n_ranges++].from =
 			gsk_rec_pos(rec);
-	gsk->dgram_range_open = true;
-	gsk->dgram_ranges[gsk->n_dgram_ranges - 1].to = gsk_rec_pos(rec) + 1;
+	gsk->dgram.range_open = true;
+	gsk->dgram.ranges[gsk->dgram.n_ranges - 1].to = gsk_rec_pos(rec) + 1;
 	return true;
 }
 
@@ -94,9 +95,9 @@ bool gsk_dgram_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i;
 
-	for (i = 0; rec->lossy && i < gsk->n_dgram_ranges; i++)
-		if (gsk_rec_pos(rec) >= gsk->dgram_ranges[i].from &&
-		    gsk_rec_pos(rec) < gsk->dgram_ranges[i].to)
+	for (i = 0; rec->lossy && i < gsk->dgram.n_ranges; i++)
+		if (gsk_rec_pos(rec) >= gsk->dgram.ranges[i].from &&
+		    gsk_rec_pos(rec) < gsk->dgram.ranges[i].to)
 			return true;
 	return false;
 }

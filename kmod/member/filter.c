@@ -18,6 +18,7 @@
 #include <linux/sched/clock.h>
 #include <linux/slab.h>
 #include "member/filter.h"
+#include "member/sock.h"
 
 /* Most parts of the log that a member notes: one page. */
 #define GSK_FILTER_RANGES_MAX 256
@@ -66,13 +67,13 @@ static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
 	u32 len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
 	u32 head = min_t(u32, len, GROUP_FILTER_MAX);
 	u32 at = 0, i, off, n;
-	struct sk_buff *skb = gn->filter_skb;
+	struct sk_buff *skb = gn->filter.skb;
 	void *buf;
 
 	/* The flag is of this very message: its memory may have been another
 	 * one's before.
 	 */
-	if (gn->filter_rec == rec && gsk_rec_cb(rec)->in_filter_skb)
+	if (gn->filter.rec == rec && gsk_rec_cb(rec)->in_filter_skb)
 		return skb;
 	skb->data_len = 0;
 	__skb_trim(skb, head);
@@ -88,7 +89,7 @@ static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
 		*last = skb->data[--head];
 	}
 	skb->data_len = len - head;
-	gn->filter_rec = rec;
+	gn->filter.rec = rec;
 	gsk_rec_cb(rec)->in_filter_skb = true;
 	return skb;
 }
@@ -126,8 +127,8 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 	}
 	rcu_read_unlock();
 	if (!takes) {
-		gsk->filtered++;
-		gn->filtered++;
+		gsk->filter.dropped++;
+		gn->filter.dropped++;
 	}
 	return takes;
 }
@@ -149,7 +150,7 @@ void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
 			      GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
 	/* Another reader may have been faster. */
-	if (drops && cmpxchg(&gsk->filter_ranges, NULL, drops))
+	if (drops && cmpxchg(&gsk->filter.ranges, NULL, drops))
 		kfree(drops);
 }
 
@@ -164,37 +165,37 @@ void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
  */
 bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gsk_filter_range *drops = READ_ONCE(gsk->filter_ranges);
+	struct gsk_filter_range *drops = READ_ONCE(gsk->filter.ranges);
 	u64 pos = gsk_rec_pos(rec);
 	u32 n = 0;
 
-	if (!gsk->cursor) {
-		gsk->n_filter_ranges = 0;
+	if (!gsk->rxq.cursor) {
+		gsk->filter.n_ranges = 0;
 		return true;
 	}
 	if (!drops)
 		return false;
-	if (gsk->n_filter_ranges < GSK_FILTER_RANGES_MAX ||
-	    drops[gsk->n_filter_ranges - 1].to == pos)
+	if (gsk->filter.n_ranges < GSK_FILTER_RANGES_MAX ||
+	    drops[gsk->filter.n_ranges - 1].to == pos)
 		return true;
-	while (n < gsk->n_filter_ranges &&
-	       drops[n].to <= gsk_rec_pos(gsk->cursor))
+	while (n < gsk->filter.n_ranges &&
+	       drops[n].to <= gsk_rec_pos(gsk->rxq.cursor))
 		n++;
 	if (!n)
 		return false;
-	gsk->gn->cost += gsk->n_filter_ranges * GSK_COST_ENTRY;
-	gsk->n_filter_ranges -= n;
-	memmove(drops, drops + n, gsk->n_filter_ranges * sizeof(*drops));
+	gsk->gn->cost += gsk->filter.n_ranges * GSK_COST_ENTRY;
+	gsk->filter.n_ranges -= n;
+	memmove(drops, drops + n, gsk->filter.n_ranges * sizeof(*drops));
 	return true;
 }
 
 static void gsk_filter_range_add(struct gsk_sock *gsk, u64 pos)
 {
 	struct gsk_filter_range *last =
-		gsk->filter_ranges + gsk->n_filter_ranges - 1;
+		gsk->filter.ranges + gsk->filter.n_ranges - 1;
 
-	if (!gsk->n_filter_ranges || last->to != pos) {
-		gsk->n_filter_ranges++;
+	if (!gsk->filter.n_ranges || last->to != pos) {
+		gsk->filter.n_ranges++;
 		last++;
 		last->from = pos;
 	}
@@ -212,7 +213,7 @@ bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (gsk_filter_run(gsk, rec))
 		return false;
-	if (gsk->cursor)
+	if (gsk->rxq.cursor)
 		gsk_filter_range_add(gsk, gsk_rec_pos(rec));
 	return true;
 }
@@ -226,17 +227,17 @@ bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec)
  */
 bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	u32 low = 0, high = gsk->n_filter_ranges;
+	u32 low = 0, high = gsk->filter.n_ranges;
 	u64 pos = gsk_rec_pos(rec);
 
 	while (low < high) {
 		u32 mid = (low + high) / 2;
 
-		if (gsk->filter_ranges[mid].to <= pos)
+		if (gsk->filter.ranges[mid].to <= pos)
 			low = mid + 1;
 		else
 			high = mid;
 	}
-	return low < gsk->n_filter_ranges &&
-	       gsk->filter_ranges[low].from <= pos;
+	return low < gsk->filter.n_ranges &&
+	       gsk->filter.ranges[low].from <= pos;
 }

@@ -2,19 +2,31 @@
 #ifndef GSK_MEMBER_FILTER_H
 #define GSK_MEMBER_FILTER_H
 
-#include "member/sock.h"
+#include "core/net.h"
+
+/**
+ * struct gsk_sock_filter - socket filter state, under gn->lock
+ * @dropped: number of messages that the filter has dropped
+ * @unfiltered: mark at the first log record that has yet to be filtered, or
+ *	NULL; see gsk_mark_set()
+ * @unfiltered_unicast: the same in the unicast list; holds no reference
+ * @n_ranges: entries in @ranges
+ * @ranges: messages after the cursor that the filter has dropped. The array is
+ *	allocated once, without the lock
+ */
+struct gsk_sock_filter {
+	u64 dropped;
+	struct gpe_rec *unfiltered;
+	struct gpe_rec *unfiltered_unicast;
+	u32 n_ranges;
+	struct gsk_filter_range *ranges;
+};
 
 struct sk_buff *gsk_filter_alloc_skb(void);
-
 bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_filter_alloc_ranges(struct gsk_sock *gsk);
 bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
-
-static inline bool gsk_filter_attached(const struct gsk_sock *gsk)
-{
-	return unlikely(rcu_access_pointer(gsk->sk.sk_filter));
-}
 
 #endif /* GSK_MEMBER_FILTER_H */

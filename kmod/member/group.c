@@ -11,6 +11,7 @@
 #include "member/group.h"
 #include "member/query.h"
 #include "member/queue.h"
+#include "member/sock.h"
 #include "member/stable.h"
 #include "member/user.h"
 #include "member/wake.h"
@@ -22,7 +23,7 @@ static void gsk_group_due(struct gsk_net *gn, struct gsk_group *grp)
 {
 	lockdep_assert_held(&gn->lock);
 	if (list_empty(&grp->changed_node))
-		list_add_tail(&grp->changed_node, &gn->changed_groups);
+		list_add_tail(&grp->changed_node, &gn->changed.groups);
 	gsk_net_schedule_locked(gn);
 }
 
@@ -96,7 +97,7 @@ static void gsk_group_listed(struct gsk_net *gn, struct gsk_group *grp,
 	/* A client reads no view that says that it is new. */
 	if (gsk->client && gsk->joined && m->change == GROUP_JOINED)
 		gsk->suspended = true;
-	if (!gsk->attached)
+	if (!gsk->rxq.attached)
 		gsk_queue_attach(gsk, rec);
 	else if (gsk->suspended && m->change == GROUP_JOINED)
 		gsk_queue_rejoin(gsk, rec);
@@ -136,7 +137,7 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!first)
 			break;
-		if (gsk->attached && gsk->seen_gen != gen)
+		if (gsk->rxq.attached && gsk->seen_gen != gen)
 			gsk_queue_detach(gsk, gsk_rec_pos(rec));
 	}
 	gsk_group_due(gn, grp);
@@ -180,7 +181,7 @@ static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_rec_cb(old)->superseded = true;
 	gsk_rec_cb(old)->refs++;
 	list_for_each_entry(gsk, &grp->members, group_node)
-		if (gsk->attached)
+		if (gsk->rxq.attached)
 			gsk_queue_coalesce_view(gsk, old);
 	grp->last_superseded = gsk_rec_pos(old);
 	gsk_queue_rec_done(gn, grp, old);
@@ -198,12 +199,12 @@ static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
 /* Compares the socket's questions with a view: now, or when its cursor gets there. */
 static void gsk_group_asks(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	bool behind = gsk->cursor &&
-		      gsk_rec_pos(gsk->cursor) <= gsk->unchecked_view;
+	bool behind = gsk->rxq.cursor &&
+		      gsk_rec_pos(gsk->rxq.cursor) <= gsk->query.unchecked_view;
 	int ret = behind ? -EAGAIN : gsk_query_check_view(gsk, rec);
 
 	if (ret < 0)
-		gsk->unchecked_view = gsk_rec_pos(rec);
+		gsk->query.unchecked_view = gsk_rec_pos(rec);
 	else if (ret)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
@@ -229,7 +230,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 		gsk_group_room(gn, grp);
 	}
 	list_for_each_entry(gsk, &grp->members, group_node) {
-		if (!gsk->attached)
+		if (!gsk->rxq.attached)
 			continue;
 		if (rec->type == GPE_REC_SUSPENDED)
 			gsk->suspended = true;
@@ -245,7 +246,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 		gsk_group_view_left(gn, grp, rec);
 	gsk_queue_rec_done(gn, grp, rec);
 	/* Readers return credit as they read. The worker returns the rest. */
-	if (gn->n_consumed > GSK_BATCH || gn->consumed_bytes > SZ_64K)
+	if (gn->consumed.n > GSK_BATCH || gn->consumed.bytes > SZ_64K)
 		gsk_net_schedule_locked(gn);
 }
 
@@ -265,7 +266,7 @@ void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
 	lockdep_assert_held(&gn->lock);
 	gsk_queue_rec_init(grp, rec, grp->next_pos, gn->now);
 	INIT_LIST_HEAD(&rec->link);
-	if (gsk->attached && !gsk->closed)
+	if (gsk->rxq.attached && !gsk->closed)
 		gsk_queue_deliver_unicast(gsk, rec);
 	gsk_queue_rec_done(gn, grp, rec);
 }
@@ -299,11 +300,11 @@ void gsk_sock_put_views(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	/* A reader uses them while it copies a record. */
-	if (gsk->reading)
+	if (gsk->rxq.reading)
 		return;
-	gsk_view_forget(&gsk->view);
-	gsk_view_forget(&gsk->view_read);
-	gsk_view_forget(&gsk->view_read_prev);
+	gsk_view_forget(&gsk->rxq.view);
+	gsk_view_forget(&gsk->rxq.view_read);
+	gsk_view_forget(&gsk->rxq.view_read_prev);
 }
 
 /**
@@ -319,21 +320,21 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	struct gsk_net *gn = gsk->gn;
 
 	lockdep_assert_held(&gn->lock);
-	if (!grp || !gsk->closed || gsk->local || gsk->cursor ||
-	    !list_empty(&gsk->unicast))
+	if (!grp || !gsk->closed || gsk->local || gsk->rxq.cursor ||
+	    !list_empty(&gsk->rxq.unicast))
 		return;
 	gsk_queue_detach(gsk, grp->next_pos);
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->group_node);
-	list_del_init(&gsk->detached_node);
-	if (gsk->view_share)
+	list_del_init(&gsk->view_charge.detached_node);
+	if (gsk->view_charge.share)
 		gsk_view_charge_schedule(gn, grp);
 	gn->n_members--;
 	gsk->grp = NULL;
 	gsk_sock_put_views(gsk);
-	gpe_nodes_put(gsk->nodes);
-	gsk->nodes = NULL;
+	gpe_nodes_put(gsk->rxq.nodes);
+	gsk->rxq.nodes = NULL;
 	if (!list_empty(&grp->members))
 		return;
 	/* The worker removes the group from sysfs before it frees it. */
@@ -358,7 +359,7 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error, u16 why)
 	gsk->local = NULL;
 	gsk->error = error;
 	gsk->reason = why;
-	gsk->evicted_pending = why == GPE_REASON_OVERRUN;
+	gsk->rxq.evicted_pending = why == GPE_REASON_OVERRUN;
 	/* gsk_send_over() reads it without the lock. */
 	WRITE_ONCE(gsk->gone, true);
 	gsk_queue_set_error(gsk);
@@ -425,7 +426,7 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
 	/* gsk_net_stop() waits for the worker and removes all groups itself. */
 	grp = gn->dead ?
 		      NULL :
-		      list_first_entry_or_null(&gn->changed_groups,
+		      list_first_entry_or_null(&gn->changed.groups,
 					       struct gsk_group, changed_node);
 	if (grp) {
 		list_del_init(&grp->changed_node);
@@ -463,13 +464,13 @@ bool gsk_group_stats(struct gsk_net *gn, void *host, struct gsk_group_stats *f)
 		if (gsk->client || gsk->gone)
 			continue;
 		f->locals++;
-		if (gsk->queued && gsk->queued_bytes >= f->queued_bytes) {
+		if (gsk->rxq.len && gsk->rxq.bytes >= f->queued_bytes) {
 			f->reader_pid = pid_vnr(gsk->task);
 			f->idle_ms = jiffies64_to_msecs(get_jiffies_64() -
-							gsk->last_read);
+							gsk->rxq.last_read);
 		}
-		f->queued = max(f->queued, gsk->queued);
-		f->queued_bytes = max(f->queued_bytes, gsk->queued_bytes);
+		f->queued = max(f->queued, gsk->rxq.len);
+		f->queued_bytes = max(f->queued_bytes, gsk->rxq.bytes);
 	}
 	return true;
 }

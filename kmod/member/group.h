@@ -2,17 +2,85 @@
 #ifndef GSK_MEMBER_GROUP_H
 #define GSK_MEMBER_GROUP_H
 
-#include "member/sock.h"
+#include "core/net.h"
 
-/* Called by run.c under @lock for each action. */
+/**
+ * struct gsk_group - the local members of a group, and their delivery log
+ * @node: in gn->groups
+ * @members: sockets by gsk_sock.group_node, oldest first; clients included
+ * @log: delivered records that are still referenced, oldest first
+ * @next_pos: log position of the next record; the first is 1
+ * @log_cost: cost of the records in @log and in the sockets' unicast lists
+ * @n_blocked: senders that are blocked only by local members' full queues
+ * @in_sysfs: the group is in sysfs, or its namespace is being destroyed
+ * @changed_node: in gn->changed.groups
+ * @detached: sockets that have been detached, the most recent first
+ * @view_bytes: running total of the memory of all membership views delivered
+ * @charge_node: in gn->charge.groups
+ * @last_superseded: log position of the last view that was marked superseded
+ * @view_gen: number of views delivered, see gsk_group_view()
+ * @n_queries: open multicast queries of all local sockets
+ * @slow_timeout: jiffies for which a member may block senders; 0: no limit
+ * @resync: a slow consumer is resynchronised by state transfer, not evicted
+ * @state_bytes: group_props.state_bytes
+ * @xfer_limit: minimum queue limit of the local members while a state transfer
+ *	involves this node, else 0. Also read without the lock
+ * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
+ *	for that much, so overrun is measured against it
+ * @xfer_checked: jiffies of the last check whether a transfer is in progress
+ * @name: of the group
+ *
+ * Protected by gn->lock. The first bind creates the group. It is freed when its
+ * last socket is unlinked: at once, or by the worker if sysfs has or will get
+ * an entry. The engine does not use it after GPE_ACT_GONE of its last member.
+ */
+struct gsk_group {
+	struct rb_node node;
+	struct list_head members;
+	struct list_head log;
+	u64 next_pos;
+	u64 log_cost;
+	u32 n_blocked;
+	bool in_sysfs;
+	struct list_head changed_node;
+	struct list_head detached;
+	u64 view_bytes;
+	struct list_head charge_node;
+	u64 last_superseded;
+	u64 view_gen;
+	u32 n_queries;
+	unsigned long slow_timeout;
+	bool resync;
+	u32 state_bytes;
+	u32 xfer_limit;
+	u32 xfer_limit_max;
+	unsigned long xfer_checked;
+	char name[GROUP_NAME_MAX + 1];
+};
+
+/**
+ * struct gsk_group_stats - receive queue statistics of a group's local members
+ * @locals: number of local members
+ * @queued: records in the longest queue
+ * @queued_bytes: cost of the fullest queue
+ * @reader_pid: process that uses the member with the fullest queue, in the
+ *	caller's pid namespace; 0: all queues are empty, or it is not visible
+ * @idle_ms: time since that member last read
+ */
+struct gsk_group_stats {
+	u32 locals;
+	u32 queued;
+	u64 queued_bytes;
+	u32 reader_pid;
+	u64 idle_ms;
+};
+
 void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec);
 void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
 			       struct gpe_rec *rec);
-void gsk_slow_discard_agreed(struct gsk_net *gn, void *host);
 void gsk_group_perm_changed(struct gsk_net *gn, void *host);
 void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 			   u16 why);
-
 bool gsk_is_self(struct gsk_net *gn, const struct gpe_addr *addr);
 bool gsk_group_stats(struct gsk_net *gn, void *host, struct gsk_group_stats *f);
 void gsk_sock_put_views(struct gsk_sock *gsk);

@@ -9,10 +9,11 @@
  * The core charges a memory cgroup only through a struct sock, under that
  * socket's lock. A program can hold the lock of its own socket for ever, in a page
  * fault, so a worker must not wait for it. Therefore each socket has a second
- * struct sock, gsk_sock.memcg_sk, which only this file uses.
+ * struct sock, gsk_sock.charge.sk, which only this file uses.
  */
 #include <linux/sizes.h>
 #include "member/memcg.h"
+#include "member/sock.h"
 #include "member/user.h"
 #include "member/user_quota.h"
 
@@ -39,7 +40,7 @@ static struct proto gsk_memory_proto = {
 };
 
 /**
- * gsk_memcg_sock_alloc() - make the gsk_sock.memcg_sk of a new socket
+ * gsk_memcg_sock_alloc() - make the gsk_sock.charge.sk of a new socket
  * @net: its namespace
  * @family: its address family
  *
@@ -60,7 +61,8 @@ struct sock *gsk_memcg_sock_alloc(struct net *net, int family)
  */
 u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 {
-	u32 msg_max = gsk->props.msg_max ? gsk->props.msg_max : GPE_MSG_MAX;
+	u32 msg_max = gsk->opt.props.msg_max ? gsk->opt.props.msg_max :
+					       GPE_MSG_MAX;
 	u32 rcvbuf = min_t(u32, READ_ONCE(gsk->sk.sk_rcvbuf), SZ_1G);
 
 	if (gsk->grp && !gsk->client)
@@ -75,9 +77,9 @@ u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
 	int more = bytes - *charge, err;
-	struct sock *sk = gsk->memcg_sk;
+	struct sock *sk = gsk->charge.sk;
 
-	lockdep_assert_held(&gsk->charge_lock);
+	lockdep_assert_held(&gsk->charge.lock);
 	err = gsk_user_charge(gsk, more);
 	if (err)
 		return err;
@@ -105,15 +107,15 @@ static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
  */
 int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 {
-	int more = PAGE_ALIGN(limit) - gsk->charged, err;
+	int more = PAGE_ALIGN(limit) - gsk->charge.rcvbuf, err;
 
 	if (more <= 0)
 		return 0;
-	mutex_lock(&gsk->charge_lock);
-	err = gsk_charge(gsk, &gsk->charged, PAGE_ALIGN(limit));
-	mutex_unlock(&gsk->charge_lock);
+	mutex_lock(&gsk->charge.lock);
+	err = gsk_charge(gsk, &gsk->charge.rcvbuf, PAGE_ALIGN(limit));
+	mutex_unlock(&gsk->charge.lock);
 	if (!err && gsk->grp && limit == READ_ONCE(gsk->grp->xfer_limit))
-		WRITE_ONCE(gsk->xfer_charged, gsk->xfer_charged + more);
+		WRITE_ONCE(gsk->charge.xfer, gsk->charge.xfer + more);
 	return err;
 }
 
@@ -124,25 +126,26 @@ int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 {
 	lock_sock(&gsk->sk);
-	mutex_lock(&gsk->charge_lock);
-	gsk_charge(gsk, &gsk->charged,
-		   max_t(u32, gsk->charged - gsk->xfer_charged,
-			 PAGE_ALIGN(gsk->limit)));
-	mutex_unlock(&gsk->charge_lock);
-	WRITE_ONCE(gsk->xfer_charged, 0);
+	mutex_lock(&gsk->charge.lock);
+	gsk_charge(gsk, &gsk->charge.rcvbuf,
+		   max_t(u32, gsk->charge.rcvbuf - gsk->charge.xfer,
+			 PAGE_ALIGN(gsk->rxq.limit)));
+	mutex_unlock(&gsk->charge.lock);
+	WRITE_ONCE(gsk->charge.xfer, 0);
 	release_sock(&gsk->sk);
 }
 
 /* Memory of own messages that are not read or not stable, and of open questions. */
 static u32 gsk_own_kept(const struct gsk_sock *gsk)
 {
-	return READ_ONCE(gsk->own_truesize) + atomic_read(&gsk->acct->bytes);
+	return READ_ONCE(gsk->rxq.own_truesize) +
+	       atomic_read(&gsk->acct->bytes);
 }
 
 /* Bytes to be charged for that. The charge made in bind covers the first few. */
 static u32 gsk_own_need(const struct gsk_sock *gsk)
 {
-	u32 covered = min_t(u32, READ_ONCE(gsk->limit) / 4, SZ_256K);
+	u32 covered = min_t(u32, READ_ONCE(gsk->rxq.limit) / 4, SZ_256K);
 	u32 bytes = gsk_own_kept(gsk);
 
 	return bytes > covered ? ALIGN(bytes - covered, GSK_CHARGE_STEP) : 0;
@@ -152,9 +155,9 @@ static int gsk_own_charge(struct gsk_sock *gsk)
 {
 	int err;
 
-	mutex_lock(&gsk->charge_lock);
-	err = gsk_charge(gsk, &gsk->own_charged, gsk_own_need(gsk));
-	mutex_unlock(&gsk->charge_lock);
+	mutex_lock(&gsk->charge.lock);
+	err = gsk_charge(gsk, &gsk->charge.own, gsk_own_need(gsk));
+	mutex_unlock(&gsk->charge.lock);
 	return err;
 }
 
@@ -166,7 +169,7 @@ static int gsk_own_charge(struct gsk_sock *gsk)
  */
 int gsk_memcg_charge_own(struct gsk_sock *gsk)
 {
-	if (likely(gsk_own_need(gsk) <= READ_ONCE(gsk->own_charged)))
+	if (likely(gsk_own_need(gsk) <= READ_ONCE(gsk->charge.own)))
 		return 0;
 	return gsk_own_charge(gsk);
 }
@@ -177,7 +180,7 @@ int gsk_memcg_charge_own(struct gsk_sock *gsk)
  */
 void gsk_memcg_uncharge_own(struct gsk_sock *gsk)
 {
-	if (gsk_own_need(gsk) < READ_ONCE(gsk->own_charged))
+	if (gsk_own_need(gsk) < READ_ONCE(gsk->charge.own))
 		gsk_own_charge(gsk);
 }
 
@@ -193,10 +196,10 @@ int gsk_memcg_charge_excess(struct gsk_sock *gsk, u32 bytes)
 {
 	int err = 0;
 
-	mutex_lock(&gsk->charge_lock);
+	mutex_lock(&gsk->charge.lock);
 	if (!sock_flag(&gsk->sk, SOCK_DEAD))
-		err = gsk_charge(gsk, &gsk->excess_charged, bytes);
-	mutex_unlock(&gsk->charge_lock);
+		err = gsk_charge(gsk, &gsk->charge.excess, bytes);
+	mutex_unlock(&gsk->charge.lock);
 	return err;
 }
 
@@ -209,14 +212,14 @@ void gsk_memcg_uncharge(struct gsk_sock *gsk)
 {
 	u32 all;
 
-	mutex_lock(&gsk->charge_lock);
-	all = gsk->own_charged + gsk->charged + gsk->excess_charged;
-	WRITE_ONCE(gsk->charged, 0);
-	WRITE_ONCE(gsk->excess_charged, 0);
-	WRITE_ONCE(gsk->own_charged, all);
-	gsk_charge(gsk, &gsk->own_charged,
+	mutex_lock(&gsk->charge.lock);
+	all = gsk->charge.own + gsk->charge.rcvbuf + gsk->charge.excess;
+	WRITE_ONCE(gsk->charge.rcvbuf, 0);
+	WRITE_ONCE(gsk->charge.excess, 0);
+	WRITE_ONCE(gsk->charge.own, all);
+	gsk_charge(gsk, &gsk->charge.own,
 		   min_t(u32, all, PAGE_ALIGN(gsk_own_kept(gsk))));
-	mutex_unlock(&gsk->charge_lock);
+	mutex_unlock(&gsk->charge.lock);
 }
 
 /**
@@ -225,7 +228,7 @@ void gsk_memcg_uncharge(struct gsk_sock *gsk)
  */
 void gsk_memcg_destruct(struct gsk_sock *gsk)
 {
-	sk_mem_uncharge(gsk->memcg_sk, gsk->own_charged);
-	sk_free(gsk->memcg_sk);
-	gsk_quota_put(gsk->quota);
+	sk_mem_uncharge(gsk->charge.sk, gsk->charge.own);
+	sk_free(gsk->charge.sk);
+	gsk_quota_put(gsk->usage.quota);
 }

@@ -2,7 +2,26 @@
 #ifndef GSK_MEMBER_MEMCG_H
 #define GSK_MEMBER_MEMCG_H
 
-#include "member/sock.h"
+#include "core/net.h"
+
+/**
+ * struct gsk_sock_charge - bytes charged to a socket's memory cgroup and user
+ * @sk: private struct sock through which the cgroup is charged
+ * @lock: protects @sk, and changes of @rcvbuf, @own and @excess
+ * @rcvbuf: prepaid for rxq.limit; changes also need the socket lock
+ * @xfer: the part of @rcvbuf that only gsk_group.xfer_limit requires; under
+ *	the socket lock
+ * @own: for rxq.own_truesize, and for sent messages that are not stable
+ * @excess: for queue memory beyond @rcvbuf, see view_charge.c
+ */
+struct gsk_sock_charge {
+	struct sock *sk;
+	struct mutex lock;
+	u32 rcvbuf;
+	u32 xfer;
+	u32 own;
+	u32 excess;
+};
 
 struct sock *gsk_memcg_sock_alloc(struct net *net, int family);
 u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk);

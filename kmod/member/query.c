@@ -17,6 +17,7 @@
 #include <linux/jiffies.h>
 #include <linux/slab.h>
 #include "member/query.h"
+#include "member/sock.h"
 
 /* States of a member that a question was for, 4 bits each; else GROUP_REASON_*. */
 #define GSK_QUERY_OPEN 0 /* it may answer */
@@ -53,7 +54,7 @@
  * @view: members that it was for, NULL: only @one was asked, or nobody is there
  * @one: if @to_one: that member
  * @at: where the next search for a reason begins
- * @memory: bytes that it counts for in gsk_sock.own_truesize, @view included
+ * @memory: bytes that it counts for in gsk_sock.rxq.own_truesize, @view included
  * @state: of each member
  */
 struct gsk_query {
@@ -108,7 +109,7 @@ static struct gsk_query *gsk_query_find(const struct gsk_sock *gsk, u32 nr)
 {
 	struct gsk_query *ask;
 
-	list_for_each_entry(ask, &gsk->queries, list)
+	list_for_each_entry(ask, &gsk->query.list, list)
 		if (ask->nr == nr)
 			return ask;
 	return NULL;
@@ -119,14 +120,14 @@ static void gsk_query_charge(struct gsk_sock *gsk, struct gsk_query *ask,
 			     int bytes)
 {
 	ask->memory += bytes;
-	WRITE_ONCE(gsk->own_truesize, gsk->own_truesize + bytes);
+	WRITE_ONCE(gsk->rxq.own_truesize, gsk->rxq.own_truesize + bytes);
 }
 
 static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *ask)
 {
 	list_del(&ask->list);
 	gsk_query_charge(gsk, ask, -ask->memory);
-	gsk->n_queries--;
+	gsk->query.n--;
 	gsk->grp->n_queries -= !ask->to_one;
 	if (ask->view)
 		gpe_view_put(ask->view);
@@ -209,10 +210,10 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 	ask->left = ask->want;
 	ask->n_open = one;
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry(other, &gsk->queries, list)
+	list_for_each_entry(other, &gsk->query.list, list)
 		if (other->number == in->id)
 			err = -EALREADY;
-	if (!err && (gsk->n_queries == GROUP_QUERIES_MAX ||
+	if (!err && (gsk->query.n == GROUP_QUERIES_MAX ||
 		     (!one && gsk->grp->n_queries == GSK_GROUP_QUERIES_MAX)))
 		err = -ENOBUFS;
 	if (err == -ENOBUFS)
@@ -220,12 +221,12 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 	if (!err) {
 		ask->seen = gsk->grp->next_pos - 1;
 		do {
-			ask->nr = gsk_id_next(&gsk->last_query_id, U32_MAX);
+			ask->nr = gsk_id_next(&gsk->query.last_id, U32_MAX);
 		} while (gsk_query_find(gsk, ask->nr));
 		ev->query_id = ask->nr;
-		list_add_tail(&ask->list, &gsk->queries);
+		list_add_tail(&ask->list, &gsk->query.list);
 		gsk_query_charge(gsk, ask, ksize(ask));
-		gsk->n_queries++;
+		gsk->query.n++;
 		gsk->grp->n_queries += !one;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
@@ -237,9 +238,9 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 /* Sets the timer to end at @due, unless it ends before. */
 static void gsk_query_wait(struct gsk_sock *gsk, unsigned long due)
 {
-	if (!timer_pending(&gsk->query_timer) ||
-	    time_before(due, gsk->query_timer.expires))
-		sk_reset_timer(&gsk->sk, &gsk->query_timer, due);
+	if (!timer_pending(&gsk->query.timer) ||
+	    time_before(due, gsk->query.timer.expires))
+		sk_reset_timer(&gsk->sk, &gsk->query.timer, due);
 }
 
 bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
@@ -306,7 +307,7 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	bool told = false;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->queries, list) {
+	list_for_each_entry(ask, &gsk->query.list, list) {
 		u32 n_why = ask->n_why;
 
 		if (ask->seen >= gsk_rec_pos(rec))
@@ -418,7 +419,7 @@ bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
 	struct gsk_query *ask;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->queries, list) {
+	list_for_each_entry(ask, &gsk->query.list, list) {
 		if (!ask->n_why || ask->pos >= pos)
 			continue;
 		if (out)
@@ -430,11 +431,11 @@ bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
 
 void gsk_query_timeout(struct timer_list *t)
 {
-	struct gsk_sock *gsk = timer_container_of(gsk, t, query_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, query.timer);
 	struct gsk_query *ask;
 
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->queries, list) {
+	list_for_each_entry(ask, &gsk->query.list, list) {
 		if (!ask->timed)
 			continue;
 		if (time_before(jiffies, ask->due)) {
@@ -453,13 +454,13 @@ void gsk_query_purge(struct gsk_sock *gsk)
 	spin_lock_bh(&gsk->gn->lock);
 	/* Each question may be the last one that keeps a large view. */
 	while (gsk_has_queries(gsk)) {
-		gsk_query_free(gsk, list_first_entry(&gsk->queries,
+		gsk_query_free(gsk, list_first_entry(&gsk->query.list,
 						     struct gsk_query, list));
 		gsk_lock_yield(gsk->gn);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	/* The node may end soon after this, and the timer takes its lock. */
-	sk_stop_timer_sync(&gsk->sk, &gsk->query_timer);
+	sk_stop_timer_sync(&gsk->sk, &gsk->query.timer);
 }
 
 /* ---- questions that are not read ---- */
@@ -475,7 +476,7 @@ void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	    gsk_rec_cb(rec)->local_port == gsk->port || gsk->gone)
 		return;
 	if (gn->n_declines >= GSK_DECLINES ||
-	    gsk->user->n_declines >= GSK_USER_DECLINES) {
+	    gsk->usage.user->n_declines >= GSK_USER_DECLINES) {
 		gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
 		return;
 	}
@@ -488,8 +489,8 @@ void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	decline->number = info.query_id;
 	list_add_tail(&decline->list, &gn->declines);
 	gn->n_declines++;
-	gsk->n_declines++;
-	gsk->user->n_declines++;
+	gsk->query.n_declines++;
+	gsk->usage.user->n_declines++;
 	gsk_net_schedule_locked(gn);
 }
 

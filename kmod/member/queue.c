@@ -23,6 +23,7 @@
 #include "member/consumed.h"
 #include "member/dgram.h"
 #include "member/filter.h"
+#include "member/log.h"
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/wake.h"
@@ -31,8 +32,8 @@ static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i;
 
-	for (i = 0; i < gsk->n_rejoins; i++)
-		if (gsk->rejoin[i].to == gsk_rec_cb(rec)->pos)
+	for (i = 0; i < gsk->rxq.n_rejoins; i++)
+		if (gsk->rxq.rejoin[i].to == gsk_rec_cb(rec)->pos)
 			break;
 	return i;
 }
@@ -48,10 +49,10 @@ bool gsk_queue_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i;
 
-	if (rec->type != GPE_REC_VIEW || !gsk->n_rejoins)
+	if (rec->type != GPE_REC_VIEW || !gsk->rxq.n_rejoins)
 		return false;
 	i = gsk_rejoin_at(gsk, rec);
-	return i < gsk->n_rejoins && gsk->rejoin[i].resumed;
+	return i < gsk->rxq.n_rejoins && gsk->rxq.rejoin[i].resumed;
 }
 
 /**
@@ -64,8 +65,8 @@ void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	u32 i = gsk_rejoin_at(gsk, rec);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (i < gsk->n_rejoins)
-		gsk->rejoin[i].resumed = false;
+	if (i < gsk->rxq.n_rejoins)
+		gsk->rxq.rejoin[i].resumed = false;
 }
 
 /**
@@ -78,7 +79,8 @@ void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec)
 bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	return gsk->rejoined || gsk_rejoin_at(gsk, rec) < gsk->n_rejoins;
+	return gsk->rxq.rejoined ||
+	       gsk_rejoin_at(gsk, rec) < gsk->rxq.n_rejoins;
 }
 
 /* Forgets returns to the group that the cursor has passed. */
@@ -86,11 +88,11 @@ static void gsk_rejoins_drop(struct gsk_sock *gsk, u64 pos)
 {
 	u32 n = 0;
 
-	while (n < gsk->n_rejoins && gsk->rejoin[n].to <= pos)
+	while (n < gsk->rxq.n_rejoins && gsk->rxq.rejoin[n].to <= pos)
 		n++;
-	gsk->n_rejoins -= n;
-	memmove(gsk->rejoin, gsk->rejoin + n,
-		gsk->n_rejoins * sizeof(*gsk->rejoin));
+	gsk->rxq.n_rejoins -= n;
+	memmove(gsk->rxq.rejoin, gsk->rxq.rejoin + n,
+		gsk->rxq.n_rejoins * sizeof(*gsk->rxq.rejoin));
 }
 
 /* ---- passing ---- */
@@ -98,25 +100,25 @@ static void gsk_rejoins_drop(struct gsk_sock *gsk, u64 pos)
 /* Moves the cursor to the next record of the queue, or parks it on the way there. */
 static void gsk_cursor_advance(struct gsk_sock *gsk)
 {
-	struct gpe_rec *rec = gsk->cursor;
+	struct gpe_rec *rec = gsk->rxq.cursor;
 
 	do {
 		rec = gsk_log_next(gsk, rec);
-		gsk->parked = rec && !gsk_rec_queued(gsk, rec);
-	} while (gsk->parked && !gsk_lock_budget_exhausted(gsk->gn));
-	if (gsk->parked)
+		gsk->rxq.parked = rec && !gsk_rec_queued(gsk, rec);
+	} while (gsk->rxq.parked && !gsk_lock_budget_exhausted(gsk->gn));
+	if (gsk->rxq.parked)
 		gsk_rec_cb(rec)->refs++;
-	gsk->cursor = rec;
-	gsk_mark_follow(gsk, &gsk->release_mark);
-	gsk_mark_follow(gsk, &gsk->unfiltered);
+	gsk->rxq.cursor = rec;
+	gsk_mark_follow(gsk, &gsk->rxq.release_mark);
+	gsk_mark_follow(gsk, &gsk->filter.unfiltered);
 }
 
 /* Notes the node view at the record that the socket has passed. */
 static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gpe_nodes *old = gsk->nodes;
+	struct gpe_nodes *old = gsk->rxq.nodes;
 
-	gsk->nodes = gpe_nodes_get(gsk_rec_nodes(rec));
+	gsk->rxq.nodes = gpe_nodes_get(gsk_rec_nodes(rec));
 	gpe_nodes_put(old);
 }
 
@@ -127,11 +129,11 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		container_of(rec, const struct gpe_view_rec, rec)->view;
 
 	gpe_view_get(view);
-	if (gsk->view)
-		gsk_view_put(gsk->gn, gsk->view);
-	gsk->view = view;
+	if (gsk->rxq.view)
+		gsk_view_put(gsk->gn, gsk->rxq.view);
+	gsk->rxq.view = view;
 	/* Another socket may be the last one now that keeps the lists before. */
-	if (gsk->view_share)
+	if (gsk->view_charge.share)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	gsk_queue_set_nodes(gsk, rec);
 }
@@ -139,20 +141,20 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* Subtracts @rec from the queue's figures. */
 void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	WRITE_ONCE(gsk->queued, gsk->queued - 1);
+	WRITE_ONCE(gsk->rxq.len, gsk->rxq.len - 1);
 	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
-		WRITE_ONCE(gsk->n_own, gsk->n_own - 1);
-		WRITE_ONCE(gsk->own_bytes, gsk->own_bytes -
-						   gsk_rec_cb(rec)->cost -
-						   GSK_OWN_OVERHEAD);
-		WRITE_ONCE(gsk->own_truesize,
-			   gsk->own_truesize - gsk_rec_own_truesize(rec));
+		WRITE_ONCE(gsk->rxq.n_own, gsk->rxq.n_own - 1);
+		WRITE_ONCE(gsk->rxq.own_bytes, gsk->rxq.own_bytes -
+						       gsk_rec_cb(rec)->cost -
+						       GSK_OWN_OVERHEAD);
+		WRITE_ONCE(gsk->rxq.own_truesize,
+			   gsk->rxq.own_truesize - gsk_rec_own_truesize(rec));
 		return;
 	}
-	gsk->queued_bytes -= gsk_rec_cb(rec)->cost;
-	gsk->n_credited -= rec->type == GPE_REC_MSG && !rec->lossy;
+	gsk->rxq.bytes -= gsk_rec_cb(rec)->cost;
+	gsk->rxq.n_credited -= rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
-		gsk->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
+		gsk->rxq.view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 }
 
 /* From this record on the socket reads messages again, if it gets the state. */
@@ -164,19 +166,19 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 	if (copy->kind == GPE_XFER_WAIT ||
 	    !gsk_sock_has_addr(gsk, &copy->recipient))
 		return;
-	gsk->xfer_vid = copy->vid;
-	gsk->needs_state = copy->kind == GPE_XFER_FROM_DONOR &&
-			   gsk_xfer_rx_state_at(gsk, &copy->vid) ==
-				   GSK_XFER_RX_NONE;
-	if (gsk->discarding)
+	gsk->xfer.vid = copy->vid;
+	gsk->xfer.needs_state = copy->kind == GPE_XFER_FROM_DONOR &&
+				gsk_xfer_rx_state_at(gsk, &copy->vid) ==
+					GSK_XFER_RX_NONE;
+	if (gsk->xfer.discarding)
 		gsk_queue_lose_state(gsk, &copy->vid);
 }
 
 /* Moves the cursor past its record, which may free the record. */
 static void gsk_queue_step(struct gsk_sock *gsk)
 {
-	struct gpe_rec *rec = gsk->cursor;
-	bool held = gsk_rec_holds_credit(gsk, rec), parked = gsk->parked;
+	struct gpe_rec *rec = gsk->rxq.cursor;
+	bool held = gsk_rec_holds_credit(gsk, rec), parked = gsk->rxq.parked;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_cursor_advance(gsk);
@@ -187,10 +189,11 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	gsk_queue_account_del(gsk, rec);
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_queue_set_view(gsk, rec);
-		gsk->rejoined = gsk_queue_rejoined(gsk, rec);
+		gsk->rxq.rejoined = gsk_queue_rejoined(gsk, rec);
 		/* Others went on without it: it is given the state again. */
-		if (gsk->xfer_flags && gsk_rejoin_at(gsk, rec) < gsk->n_rejoins)
-			gsk->needs_state = true;
+		if (gsk->opt.xfer_flags &&
+		    gsk_rejoin_at(gsk, rec) < gsk->rxq.n_rejoins)
+			gsk->xfer.needs_state = true;
 		gsk_rejoins_drop(gsk, gsk_rec_pos(rec));
 	} else if (rec->type == GPE_REC_XFER) {
 		gsk_queue_xfer_passed(gsk, rec);
@@ -203,18 +206,18 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 /* The view that was passed just now has been read as an event. */
 static void gsk_queue_view_read(struct gsk_sock *gsk)
 {
-	struct gpe_view *old = gsk->view_read;
+	struct gpe_view *old = gsk->rxq.view_read;
 
-	gpe_view_get(gsk->view);
-	gsk->view_read = gsk->view;
-	gsk->rejoined = false;
-	if (gsk->view_read_prev)
-		gpe_view_put(gsk->view_read_prev);
-	gsk->view_read_prev = old;
-	if (old && old->id.epoch == gsk->view_read->prev.epoch &&
-	    old->id.seq == gsk->view_read->prev.seq) {
+	gpe_view_get(gsk->rxq.view);
+	gsk->rxq.view_read = gsk->rxq.view;
+	gsk->rxq.rejoined = false;
+	if (gsk->rxq.view_read_prev)
+		gpe_view_put(gsk->rxq.view_read_prev);
+	gsk->rxq.view_read_prev = old;
+	if (old && old->id.epoch == gsk->rxq.view_read->prev.epoch &&
+	    old->id.seq == gsk->rxq.view_read->prev.seq) {
 		gpe_view_put(old);
-		gsk->view_read_prev = NULL;
+		gsk->rxq.view_read_prev = NULL;
 	}
 }
 
@@ -226,10 +229,11 @@ static void gsk_holes_drop(struct gsk_sock *gsk, u64 pos)
 {
 	u32 n = 0;
 
-	while (n < gsk->n_gaps && gsk->gaps[n] < pos)
+	while (n < gsk->rxq.n_gaps && gsk->rxq.gaps[n] < pos)
 		n++;
-	gsk->n_gaps -= n;
-	memmove(gsk->gaps, gsk->gaps + n, gsk->n_gaps * sizeof(gsk->gaps[0]));
+	gsk->rxq.n_gaps -= n;
+	memmove(gsk->rxq.gaps, gsk->rxq.gaps + n,
+		gsk->rxq.n_gaps * sizeof(gsk->rxq.gaps[0]));
 }
 
 /*
@@ -238,19 +242,19 @@ static void gsk_holes_drop(struct gsk_sock *gsk, u64 pos)
  */
 static void gsk_hole_add(struct gsk_sock *gsk, u64 pos)
 {
-	if (!gsk->queued)
-		gsk->n_gaps = 0;
-	else if (gsk->n_gaps == GSK_REJOINS_MAX)
-		gsk->n_gaps--;
-	gsk->gaps[gsk->n_gaps++] = pos;
+	if (!gsk->rxq.len)
+		gsk->rxq.n_gaps = 0;
+	else if (gsk->rxq.n_gaps == GSK_REJOINS_MAX)
+		gsk->rxq.n_gaps--;
+	gsk->rxq.gaps[gsk->rxq.n_gaps++] = pos;
 }
 
 void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	if (gsk->release_unicast == rec)
-		gsk->release_unicast = gsk_unicast_next(gsk, rec);
-	if (gsk->unfiltered_unicast == rec)
-		gsk->unfiltered_unicast = gsk_unicast_next(gsk, rec);
+	if (gsk->rxq.release_unicast == rec)
+		gsk->rxq.release_unicast = gsk_unicast_next(gsk, rec);
+	if (gsk->filter.unfiltered_unicast == rec)
+		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
 	gsk_queue_account_del(gsk, rec);
 	gsk_rec_put(gsk->gn, gsk->grp, rec, gsk_rec_cb(rec)->credit_refs);
 }
@@ -258,10 +262,10 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 /* Filters the record at the cursor, which is unfiltered. True: it is to be read. */
 static bool gsk_cursor_filter(struct gsk_sock *gsk)
 {
-	struct gpe_rec *rec = gsk->cursor;
+	struct gpe_rec *rec = gsk->rxq.cursor;
 
 	/* Without a filter, messages that wait stay, also if there is one again. */
-	gsk_mark_set(gsk, &gsk->unfiltered,
+	gsk_mark_set(gsk, &gsk->filter.unfiltered,
 		     gsk_filter_attached(gsk) ? gsk_log_next(gsk, rec) : NULL);
 	return rec->type != GPE_REC_MSG || gsk_filter_run(gsk, rec);
 }
@@ -272,14 +276,14 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 	struct gpe_rec *rec;
 	u32 n;
 
-	for (n = 0; (rec = gsk->cursor) && rec != gsk->reading; n++) {
-		bool skip = gsk->parked || gsk_rec_excluded(gsk, rec);
+	for (n = 0; (rec = gsk->rxq.cursor) && rec != gsk->rxq.reading; n++) {
+		bool skip = gsk->rxq.parked || gsk_rec_excluded(gsk, rec);
 
-		if (unlikely(gsk_rec_pos(rec) <= gsk->unchecked_view) &&
-		    !gsk->parked && rec->type == GPE_REC_VIEW &&
+		if (unlikely(gsk_rec_pos(rec) <= gsk->query.unchecked_view) &&
+		    !gsk->rxq.parked && rec->type == GPE_REC_VIEW &&
 		    gsk_query_check_view(gsk, rec) < 0)
 			return false;
-		if (!skip && rec != gsk->unfiltered)
+		if (!skip && rec != gsk->filter.unfiltered)
 			break;
 		/* One unwanted record is always passed: most deliveries need no more. */
 		if (n == GSK_BATCH ||
@@ -287,7 +291,7 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 			return false;
 		if (!skip && gsk_cursor_filter(gsk))
 			break;
-		if (!gsk->parked)
+		if (!gsk->rxq.parked)
 			gsk_query_decline(gsk, rec);
 		gsk_queue_step(gsk);
 	}
@@ -297,7 +301,8 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 /* Wakes readers, unless all that they waited for was passed over. */
 static void gsk_queue_wake(struct gsk_sock *gsk)
 {
-	if (gsk->queued || gsk->gone || gsk->discarding || gsk_has_queries(gsk))
+	if (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
+	    gsk_has_queries(gsk))
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
@@ -306,9 +311,9 @@ bool gsk_queue_seek(struct gsk_sock *gsk)
 {
 	bool done = gsk_cursor_seek(gsk);
 
-	if (done && gsk->skipping)
+	if (done && gsk->rxq.skipping)
 		gsk_queue_wake(gsk);
-	gsk->skipping = !done;
+	gsk->rxq.skipping = !done;
 	return done;
 }
 
@@ -348,7 +353,7 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 		return true;
 	done = gsk_queue_skip(gsk);
 	gsk_queue_progress(gsk);
-	if (gsk->gn->n_consumed)
+	if (gsk->gn->consumed.n)
 		gsk_net_schedule_locked(gsk->gn);
 	return done;
 }
@@ -363,10 +368,11 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 void gsk_queue_set_error(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->queued &&
+	if (!gsk->rxq.len &&
 	    !(gsk_has_queries(gsk) &&
 	      gsk_query_next_failure(gsk, U64_MAX, NULL, false)) &&
-	    !(gsk->evicted_pending && (gsk->events & BIT(GROUP_EV_EVICTED))))
+	    !(gsk->rxq.evicted_pending &&
+	      (gsk->opt.events & BIT(GROUP_EV_EVICTED))))
 		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }
 
@@ -376,20 +382,23 @@ static bool gsk_queue_let(struct gsk_sock *gsk)
 	struct gsk_net *gn = gsk->gn;
 	struct gpe_rec *rec;
 
-	while ((rec = gsk->release_mark) && !gsk_lock_budget_exhausted(gn)) {
+	while ((rec = gsk->rxq.release_mark) &&
+	       !gsk_lock_budget_exhausted(gn)) {
 		if (gsk_rec_holds_credit(gsk, rec) && gsk_rec_queued(gsk, rec))
 			gsk_rec_put_credit(gn, rec);
-		gsk_mark_set(gsk, &gsk->release_mark, gsk_log_next(gsk, rec));
+		gsk_mark_set(gsk, &gsk->rxq.release_mark,
+			     gsk_log_next(gsk, rec));
 	}
-	while ((rec = gsk->release_unicast) && !gsk_lock_budget_exhausted(gn)) {
+	while ((rec = gsk->rxq.release_unicast) &&
+	       !gsk_lock_budget_exhausted(gn)) {
 		gn->cost += GSK_COST_VISIT;
-		gsk->release_unicast = gsk_unicast_next(gsk, rec);
+		gsk->rxq.release_unicast = gsk_unicast_next(gsk, rec);
 		if (gsk_rec_cb(rec)->credit_refs)
 			gsk_rec_put_credit(gn, rec);
 	}
-	if (gn->n_consumed)
+	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
-	return !gsk->release_mark && !gsk->release_unicast;
+	return !gsk->rxq.release_mark && !gsk->rxq.release_unicast;
 }
 
 /**
@@ -401,9 +410,9 @@ static bool gsk_queue_let(struct gsk_sock *gsk)
 bool gsk_queue_release_begin(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk_mark_set(gsk, &gsk->release_mark, gsk->cursor);
-	gsk->release_unicast =
-		list_first_entry_or_null(&gsk->unicast, struct gpe_rec, link);
+	gsk_mark_set(gsk, &gsk->rxq.release_mark, gsk->rxq.cursor);
+	gsk->rxq.release_unicast = list_first_entry_or_null(
+		&gsk->rxq.unicast, struct gpe_rec, link);
 	return gsk_queue_let(gsk);
 }
 
@@ -428,17 +437,18 @@ bool gsk_queue_release_more(struct gsk_sock *gsk)
 struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk->purged || (gsk->discarding && gsk->skipping))
+	if (gsk->rxq.purged || (gsk->xfer.discarding && gsk->rxq.skipping))
 		return NULL;
-	if (!list_empty(&gsk->unicast)) {
-		struct gpe_rec *one =
-			list_first_entry(&gsk->unicast, struct gpe_rec, link);
+	if (!list_empty(&gsk->rxq.unicast)) {
+		struct gpe_rec *one = list_first_entry(&gsk->rxq.unicast,
+						       struct gpe_rec, link);
 
-		if (!gsk->cursor ||
-		    gsk_rec_cb(one)->pos <= gsk_rec_cb(gsk->cursor)->pos)
-			return one == gsk->unfiltered_unicast ? NULL : one;
+		if (!gsk->rxq.cursor ||
+		    gsk_rec_cb(one)->pos <= gsk_rec_cb(gsk->rxq.cursor)->pos)
+			return one == gsk->filter.unfiltered_unicast ? NULL :
+								       one;
 	}
-	return gsk->skipping ? NULL : gsk->cursor;
+	return gsk->rxq.skipping ? NULL : gsk->rxq.cursor;
 }
 
 /**
@@ -449,24 +459,25 @@ struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->reading = rec;
-	gsk->reading_unicast = rec != gsk->cursor;
-	gsk->after_gap = gsk->n_gaps && gsk->gaps[0] < gsk_rec_pos(rec) &&
-			 rec->type == GPE_REC_MSG;
+	gsk->rxq.reading = rec;
+	gsk->rxq.reading_unicast = rec != gsk->rxq.cursor;
+	gsk->rxq.after_gap = gsk->rxq.n_gaps &&
+			     gsk->rxq.gaps[0] < gsk_rec_pos(rec) &&
+			     rec->type == GPE_REC_MSG;
 	gsk_rec_cb(rec)->refs++;
 }
 
 /* The queue has become shorter: lets senders go on that waited for that. */
 void gsk_queue_space_freed(struct gsk_sock *gsk)
 {
-	if (unlikely(READ_ONCE(gsk->excess_charged)))
+	if (unlikely(READ_ONCE(gsk->charge.excess)))
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
-	if (gsk->own_full && gsk->own_bytes <= GROUP_OWN_MAX / 4 * 3) {
-		gsk->own_full = false;
+	if (gsk->snd.own_full && gsk->rxq.own_bytes <= GROUP_OWN_MAX / 4 * 3) {
+		gsk->snd.own_full = false;
 		gsk_wake_senders(gsk);
 	}
 	/* Its queue does not hold local senders back any more. */
-	if (gsk->grp->n_blocked && gsk->queued_bytes <= gsk->limit / 4)
+	if (gsk->grp->n_blocked && gsk->rxq.bytes <= gsk->rxq.limit / 4)
 		gsk_wake_blocked(gsk->grp);
 }
 
@@ -477,8 +488,8 @@ void gsk_queue_space_freed(struct gsk_sock *gsk)
 void gsk_queue_progress(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->last_read = get_jiffies_64();
-	gsk->deadlocked = false;
+	gsk->rxq.last_read = get_jiffies_64();
+	gsk->snd.deadlocked = false;
 	gsk_queue_space_freed(gsk);
 }
 
@@ -491,15 +502,15 @@ void gsk_queue_progress(struct gsk_sock *gsk)
  */
 bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 {
-	struct gpe_rec *rec = gsk->reading;
+	struct gpe_rec *rec = gsk->rxq.reading;
 
 	gsk_lock_budget_reset(gsk->gn);
-	gsk->reading = NULL;
-	if (pass && gsk->after_gap)
+	gsk->rxq.reading = NULL;
+	if (pass && gsk->rxq.after_gap)
 		gsk_holes_drop(gsk, gsk_rec_pos(rec));
-	if (pass && gsk->reading_unicast) {
+	if (pass && gsk->rxq.reading_unicast) {
 		gsk_queue_del_unicast(gsk, rec);
-	} else if (pass && rec == gsk->cursor) {
+	} else if (pass && rec == gsk->rxq.cursor) {
 		gsk_queue_step(gsk);
 		if (rec->type == GPE_REC_VIEW)
 			gsk_queue_view_read(gsk);
@@ -523,11 +534,11 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 	lockdep_assert_held(&gsk->gn->lock);
 	list_for_each_entry(other, &gsk->grp->members, group_node) {
-		if (other == gsk || !other->attached || other->client)
+		if (other == gsk || !other->rxq.attached || other->client)
 			continue;
-		if (other->queued_bytes >= other->limit)
+		if (other->rxq.bytes >= other->rxq.limit)
 			return 0;
-		spare = min_t(u64, spare, other->limit - other->queued_bytes);
+		spare = min_t(u64, spare, other->rxq.limit - other->rxq.bytes);
 	}
 	return spare;
 }
@@ -564,7 +575,7 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
  */
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 {
-	sk_reset_timer(&gsk->sk, &gsk->slow_timer,
+	sk_reset_timer(&gsk->sk, &gsk->slow.timer,
 		       jiffies +
 			       max(gsk->grp->slow_timeout / 4,
 				   (unsigned long)HZ / 10) +
@@ -581,14 +592,14 @@ void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk_vid_equal(&gsk->xfer_rx_vid, vid))
-		gsk->xfer_rx_state = GSK_XFER_RX_NONE;
-	if (gsk_vid_equal(&gsk->xfer_vid, vid))
-		gsk->needs_state = true;
+	if (gsk_vid_equal(&gsk->xfer.rx_vid, vid))
+		gsk->xfer.rx_state = GSK_XFER_RX_NONE;
+	if (gsk_vid_equal(&gsk->xfer.vid, vid))
+		gsk->xfer.needs_state = true;
 	if (gsk->closed)
 		return;
-	gsk->lost_vid = *vid;
-	gsk->lost_pending = true;
+	gsk->xfer.lost_vid = *vid;
+	gsk->xfer.lost_pending = true;
 	gsk_queue_schedule_evict(gsk);
 }
 
@@ -605,10 +616,10 @@ bool gsk_queue_discard(struct gsk_sock *gsk)
 	struct gpe_rec *rec, *next;
 	u32 budget = GSK_BATCH;
 
-	list_for_each_entry_safe(rec, next, &gsk->unicast, link) {
-		if (!gsk->discarding || !budget)
+	list_for_each_entry_safe(rec, next, &gsk->rxq.unicast, link) {
+		if (!gsk->xfer.discarding || !budget)
 			break;
-		if (rec->rpc > GPE_RPC_QUERY || rec == gsk->reading)
+		if (rec->rpc > GPE_RPC_QUERY || rec == gsk->rxq.reading)
 			continue;
 		budget--;
 		gsk_query_decline(gsk, rec);
@@ -623,7 +634,7 @@ bool gsk_queue_discard(struct gsk_sock *gsk)
  */
 void gsk_queue_state_lost_read(struct gsk_sock *gsk)
 {
-	gsk->discarding = false;
+	gsk->xfer.discarding = false;
 	gsk_hole_add(gsk, gsk->grp->next_pos - 1);
 }
 
@@ -634,45 +645,45 @@ static void gsk_queue_offered(struct gsk_sock *gsk,
 	if (copy->kind != GPE_XFER_FROM_DONOR ||
 	    !gsk_sock_has_addr(gsk, &copy->recipient))
 		return;
-	gsk->xfer_rx_vid = copy->vid;
-	gsk->xfer_rx_state = GSK_XFER_RX_OFFERED;
-	sk_reset_timer(&gsk->sk, &gsk->accept_timer,
+	gsk->xfer.rx_vid = copy->vid;
+	gsk->xfer.rx_state = GSK_XFER_RX_OFFERED;
+	sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
 		       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 }
 
 /* The most room that senders were told of. A client gets none for a state transfer. */
 static u32 gsk_queue_max(const struct gsk_sock *gsk)
 {
-	return gsk->client ? gsk->limit_max :
-			     max(gsk->limit_max, gsk->grp->xfer_limit_max);
+	return gsk->client ? gsk->rxq.limit_max :
+			     max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
 }
 
 static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	if (!gsk->queued)
-		gsk->last_read = get_jiffies_64();
+	if (!gsk->rxq.len)
+		gsk->rxq.last_read = get_jiffies_64();
 	/* Readers and senders look at @queued and @n_own without the lock. */
-	WRITE_ONCE(gsk->queued, gsk->queued + 1);
+	WRITE_ONCE(gsk->rxq.len, gsk->rxq.len + 1);
 	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
-		WRITE_ONCE(gsk->n_own, gsk->n_own + 1);
-		WRITE_ONCE(gsk->own_bytes, gsk->own_bytes +
-						   gsk_rec_cb(rec)->cost +
-						   GSK_OWN_OVERHEAD);
-		WRITE_ONCE(gsk->own_truesize,
-			   gsk->own_truesize + gsk_rec_own_truesize(rec));
+		WRITE_ONCE(gsk->rxq.n_own, gsk->rxq.n_own + 1);
+		WRITE_ONCE(gsk->rxq.own_bytes, gsk->rxq.own_bytes +
+						       gsk_rec_cb(rec)->cost +
+						       GSK_OWN_OVERHEAD);
+		WRITE_ONCE(gsk->rxq.own_truesize,
+			   gsk->rxq.own_truesize + gsk_rec_own_truesize(rec));
 		return;
 	}
-	gsk->queued_bytes += gsk_rec_cb(rec)->cost;
-	gsk->n_credited += rec->type == GPE_REC_MSG && !rec->lossy;
+	gsk->rxq.bytes += gsk_rec_cb(rec)->cost;
+	gsk->rxq.n_credited += rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
-		gsk->view_bytes += gsk_view_truesize(gsk_rec_view(rec));
-	if (gsk_cost_truesize(gsk->queued_bytes) > gsk->limit)
+		gsk->rxq.view_bytes += gsk_view_truesize(gsk_rec_view(rec));
+	if (gsk_cost_truesize(gsk->rxq.bytes) > gsk->rxq.limit)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
-	if (gsk->view_bytes > GSK_VIEW_BYTES_MAX ||
-	    gsk->queued_bytes > 2ULL * gsk_queue_max(gsk))
+	if (gsk->rxq.view_bytes > GSK_VIEW_BYTES_MAX ||
+	    gsk->rxq.bytes > 2ULL * gsk_queue_max(gsk))
 		gsk_queue_overrun(gsk);
-	if (gsk->grp->slow_timeout && gsk->n_credited && !gsk->closed &&
-	    !timer_pending(&gsk->slow_timer))
+	if (gsk->grp->slow_timeout && gsk->rxq.n_credited && !gsk->closed &&
+	    !timer_pending(&gsk->slow.timer))
 		gsk_queue_arm_slow_timer(gsk);
 }
 
@@ -719,14 +730,15 @@ void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 	u64 pos = gsk_rec_pos(old);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->cursor || gsk_rec_pos(gsk->cursor) >= pos || gsk->n_rejoins ||
-	    gsk_sock_reads_views(gsk) || pos <= gsk->unchecked_view)
+	if (!gsk->rxq.cursor || gsk_rec_pos(gsk->rxq.cursor) >= pos ||
+	    gsk->rxq.n_rejoins || gsk_sock_reads_views(gsk) ||
+	    pos <= gsk->query.unchecked_view)
 		return;
-	if (gsk_rec_pos(gsk->cursor) > gsk->coalesced_to)
-		gsk->coalesced_from = pos;
-	else if (gsk->coalesced_to != gsk->grp->last_superseded)
+	if (gsk_rec_pos(gsk->rxq.cursor) > gsk->rxq.coalesced_to)
+		gsk->rxq.coalesced_from = pos;
+	else if (gsk->rxq.coalesced_to != gsk->grp->last_superseded)
 		return;
-	gsk->coalesced_to = pos;
+	gsk->rxq.coalesced_to = pos;
 	gsk_queue_account_del(gsk, old);
 	gsk_rec_put(gsk->gn, gsk->grp, old, false);
 }
@@ -738,8 +750,8 @@ static void gsk_queue_defer(struct gsk_sock *gsk)
 
 	if (list_empty(&gn->deferred))
 		gsk_net_schedule_locked(gn);
-	if (list_empty(&gsk->deferred_node))
-		list_add_tail(&gsk->deferred_node, &gn->deferred);
+	if (list_empty(&gsk->rxq.deferred_node))
+		list_add_tail(&gsk->rxq.deferred_node, &gn->deferred);
 }
 
 /* Adds a record of the log to the queue. @unfiltered: the filter has yet to see it. */
@@ -749,12 +761,12 @@ static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 	gsk_rec_cb(rec)->refs++;
 	gsk_rec_cb(rec)->credit_refs += gsk_rec_holds_credit(gsk, rec);
 	gsk_queue_grown(gsk, rec);
-	if (unlikely(unfiltered) && !gsk->unfiltered) {
-		gsk_mark_set(gsk, &gsk->unfiltered, rec);
+	if (unlikely(unfiltered) && !gsk->filter.unfiltered) {
+		gsk_mark_set(gsk, &gsk->filter.unfiltered, rec);
 		gsk_queue_defer(gsk);
 	}
-	if (!gsk->cursor) {
-		gsk->cursor = rec;
+	if (!gsk->rxq.cursor) {
+		gsk->rxq.cursor = rec;
 		if (!gsk_queue_seek(gsk))
 			gsk_queue_defer(gsk);
 	}
@@ -776,23 +788,25 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk_rec_is_for(gsk, rec))
 		return;
-	gsk->missed += rec->lost;
+	gsk->dgram.missed += rec->lost;
 	/* A member without unread records that wants no views passes this one
 	 * at once. There may be a thousand such members.
 	 */
-	if (rec->type == GPE_REC_VIEW && !gsk->cursor && !gsk->n_rejoins &&
-	    !gsk_sock_reads_views(gsk) && gsk->unchecked_view != tag->pos) {
+	if (rec->type == GPE_REC_VIEW && !gsk->rxq.cursor &&
+	    !gsk->rxq.n_rejoins && !gsk_sock_reads_views(gsk) &&
+	    gsk->query.unchecked_view != tag->pos) {
 		gsk_queue_set_view(gsk, rec);
 		return;
 	}
-	if (tag->local_port == gsk->port && !gsk->loopback) {
+	if (tag->local_port == gsk->port && !gsk->opt.loopback) {
 		tag->no_loopback = true;
 		return;
 	}
 	defer = filter &&
-		(gsk->unfiltered || gsk_lock_budget_exhausted(gsk->gn) ||
+		(gsk->filter.unfiltered || gsk_lock_budget_exhausted(gsk->gn) ||
 		 !gsk_filter_can_record(gsk, rec));
-	if ((rec->type == GPE_REC_MSG && gsk->needs_state && !gsk->cursor) ||
+	if ((rec->type == GPE_REC_MSG && gsk->xfer.needs_state &&
+	     !gsk->rxq.cursor) ||
 	    (filter && !defer && gsk_filter_try_drop(gsk, rec))) {
 		gsk_query_decline(gsk, rec);
 		return;
@@ -833,7 +847,7 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	bool filter = gsk_filter_attached(gsk) && rec->rpc <= GPE_RPC_QUERY;
-	bool defer = filter && (gsk->unfiltered_unicast ||
+	bool defer = filter && (gsk->filter.unfiltered_unicast ||
 				gsk_lock_budget_exhausted(gsk->gn));
 
 	lockdep_assert_held(&gsk->gn->lock);
@@ -845,7 +859,7 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (rec->rpc > GPE_RPC_QUERY) {
 		if (!gsk_query_match_reply(gsk, rec))
 			return;
-	} else if (gsk->discarding ||
+	} else if (gsk->xfer.discarding ||
 		   (filter && !defer && !gsk_filter_run(gsk, rec))) {
 		gsk_query_decline(gsk, rec);
 		return;
@@ -855,13 +869,13 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_query_check_access(gsk, rec);
 	gsk_rec_cb(rec)->refs++;
 	gsk_rec_cb(rec)->credit_refs = gsk_rec_holds_credit(gsk, rec);
-	list_add_tail(&rec->link, &gsk->unicast);
+	list_add_tail(&rec->link, &gsk->rxq.unicast);
 	gsk_queue_grown(gsk, rec);
-	if (unlikely(defer) && !gsk->unfiltered_unicast) {
-		gsk->unfiltered_unicast = rec;
+	if (unlikely(defer) && !gsk->filter.unfiltered_unicast) {
+		gsk->filter.unfiltered_unicast = rec;
 		gsk_queue_defer(gsk);
 	}
-	if (!gsk->unfiltered_unicast)
+	if (!gsk->filter.unfiltered_unicast)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
@@ -877,16 +891,16 @@ static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
 	struct gsk_rejoin *back;
 
 	/* Nothing before the gap is unread: go on with this view. */
-	if (!gsk->cursor)
+	if (!gsk->rxq.cursor)
 		from = pos;
 	if (from == pos && !gsk->suspended)
 		return true;
-	if (gsk->n_rejoins == GSK_REJOINS_MAX) {
+	if (gsk->rxq.n_rejoins == GSK_REJOINS_MAX) {
 		gsk_queue_overrun(gsk);
 		return false;
 	}
 	gsk_hole_add(gsk, pos);
-	back = &gsk->rejoin[gsk->n_rejoins++];
+	back = &gsk->rxq.rejoin[gsk->rxq.n_rejoins++];
 	back->from = from;
 	back->to = pos;
 	back->resumed = gsk->suspended;
@@ -921,11 +935,11 @@ void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec)
 void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk_rejoin_add(gsk, gsk->end_pos, rec))
+	if (!gsk_rejoin_add(gsk, gsk->rxq.end_pos, rec))
 		return;
-	gsk->end_pos = 0;
-	gsk->attached = true;
-	list_del_init(&gsk->detached_node);
+	gsk->rxq.end_pos = 0;
+	gsk->rxq.attached = true;
+	list_del_init(&gsk->view_charge.detached_node);
 	gsk->suspended = false;
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
@@ -938,12 +952,12 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->attached)
+	if (!gsk->rxq.attached)
 		return;
-	gsk->attached = false;
-	gsk->end_pos = end_pos;
-	gsk->view_bytes_end = gsk->grp->view_bytes;
-	list_add(&gsk->detached_node, &gsk->grp->detached);
+	gsk->rxq.attached = false;
+	gsk->rxq.end_pos = end_pos;
+	gsk->view_charge.end = gsk->grp->view_bytes;
+	list_add(&gsk->view_charge.detached_node, &gsk->grp->detached);
 }
 
 /**
@@ -960,15 +974,15 @@ bool gsk_queue_purge(struct gsk_sock *gsk, u32 budget)
 	struct gpe_rec *rec, *next;
 
 	gsk_lock_budget_reset(gsk->gn);
-	for (; gsk->cursor && budget; budget--) {
+	for (; gsk->rxq.cursor && budget; budget--) {
 		if (gsk_lock_budget_exhausted(gsk->gn))
 			return false;
 		gsk_queue_step(gsk);
 	}
-	list_for_each_entry_safe(rec, next, &gsk->unicast, link) {
+	list_for_each_entry_safe(rec, next, &gsk->rxq.unicast, link) {
 		if (!budget)
 			break;
-		if (rec == gsk->reading)
+		if (rec == gsk->rxq.reading)
 			continue;
 		gsk_queue_del_unicast(gsk, rec);
 		budget--;

@@ -1,14 +1,112 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/*
- * Which records of its group's log are in a socket's queue, and how it lets go of them.
- * For queue.c and defer.c; everything here is called under gn->lock.
- */
 #ifndef GSK_MEMBER_QUEUE_H
 #define GSK_MEMBER_QUEUE_H
 
-#include "member/consumed.h"
-#include "member/dgram.h"
-#include "member/filter.h"
+#include "member/group.h"
+
+/*
+ * Maximum memory of unread views, beyond which a member is evicted: enough for
+ * a thousand members that join one by one.
+ */
+#define GSK_VIEW_BYTES_MAX (32 << 20)
+
+/* Maximum number of unread rejoins, beyond which a member is evicted. */
+#define GSK_REJOINS_MAX 8
+
+/* Added to an own message's cost in GROUP_OWN_MAX, for the rest of its cell. */
+#define GSK_OWN_OVERHEAD 256
+
+struct gsk_rejoin {
+	u64 from;
+	u64 to;
+	bool resumed;
+};
+
+/**
+ * struct gsk_rxq - the receive queue of a socket, under gn->lock
+ * @cursor: next record of the delivery log to be read, or NULL
+ * @unicast: messages addressed to this socket alone, by gpe_rec.link
+ * @reading: the record that a reader is copying without the lock
+ * @reading_unicast: @reading is in @unicast
+ * @attached: newly delivered records are added to the queue
+ * @parked: the search for the next queued record ran out of budget at @cursor,
+ *	which is not in the queue but is referenced
+ * @skipping: excluded records at @cursor are being skipped; the log cannot be
+ *	read until that is done
+ * @purged: the member is gone, and its queue was dropped as a charge failed
+ * @evicted_pending: the final record, GROUP_EV_EVICTED, has yet to be read
+ * @rejoined: @cursor has passed a rejoin since the event of @view_read
+ * @after_gap: @reading is the first message after one of @gaps
+ * @end_pos: if detached, the first log position that is not in the queue
+ * @len: number of queued records
+ * @n_credited: queued messages that withhold their senders' credit
+ * @bytes: cost of the queued records, except for own messages
+ * @view_bytes: memory of the queued views
+ * @limit: value of @bytes at which flow control blocks senders; changes also
+ *	need the socket lock
+ * @limit_max: maximum of @limit so far; the member is evicted at twice that
+ * @n_own: queued messages that this socket has sent itself
+ * @own_bytes: their size for GROUP_OWN_MAX
+ * @own_truesize: their memory, plus that of the socket's open queries
+ * @received: number of messages read
+ * @last_read: jiffies_64 of the last read, or when the queue became non-empty
+ * @view: the last view that @cursor has passed
+ * @view_read: the last view whose event was read, or NULL; holders of rd_lock
+ *	may use it without gn->lock
+ * @view_read_prev: the view whose event was read before @view_read, if other
+ *	views came in between; else NULL, as @view_read lists all who left
+ * @nodes: the node view at @cursor; NULL before the first view
+ * @release_mark: once the member is gone, a mark at the first log record whose
+ *	credit has not been released yet; see gsk_mark_set()
+ * @release_unicast: the same in @unicast; holds no reference
+ * @deferred_node: in gn->deferred; close removes it
+ * @n_rejoins: entries in @rejoin
+ * @rejoin: log ranges from which the member was absent, since its node was out
+ *	of the cluster. Each ends at the view of the rejoin, and may be empty
+ * @n_gaps: entries in @gaps
+ * @gaps: log positions at which the member has missed messages; the next
+ *	message that it reads carries GROUP_MSG_GAP
+ * @coalesced_from: first superseded view that was removed from the queue
+ * @coalesced_to: the last; all superseded views in between were removed, too
+ */
+struct gsk_rxq {
+	struct gpe_rec *cursor;
+	struct list_head unicast;
+	struct gpe_rec *reading;
+	bool reading_unicast;
+	bool attached;
+	bool parked;
+	bool skipping;
+	bool purged;
+	bool evicted_pending;
+	bool rejoined;
+	bool after_gap;
+	u64 end_pos;
+	u32 len;
+	u32 n_credited;
+	u64 bytes;
+	u32 view_bytes;
+	u32 limit;
+	u32 limit_max;
+	u32 n_own;
+	u32 own_bytes;
+	u32 own_truesize;
+	u64 received;
+	u64 last_read;
+	struct gpe_view *view;
+	struct gpe_view *view_read;
+	struct gpe_view *view_read_prev;
+	struct gpe_nodes *nodes;
+	struct gpe_rec *release_mark;
+	struct gpe_rec *release_unicast;
+	struct list_head deferred_node;
+	u32 n_rejoins;
+	struct gsk_rejoin rejoin[GSK_REJOINS_MAX];
+	u32 n_gaps;
+	u64 gaps[GSK_REJOINS_MAX];
+	u64 coalesced_from;
+	u64 coalesced_to;
+};
 
 struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk);
 void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
@@ -41,188 +139,6 @@ void gsk_queue_state_lost_read(struct gsk_sock *gsk);
 void gsk_queue_schedule_evict(struct gsk_sock *gsk);
 bool gsk_queue_apply_options(struct gsk_sock *gsk);
 void gsk_queue_set_error(struct gsk_sock *gsk);
-
-static inline bool gsk_rec_in_rejoin_gap(const struct gsk_sock *gsk,
-					 const struct gpe_rec *rec)
-{
-	u64 pos = gsk_rec_cb(rec)->pos;
-	u32 i;
-
-	for (i = 0; i < gsk->n_rejoins; i++)
-		if (pos >= gsk->rejoin[i].from && pos < gsk->rejoin[i].to)
-			return true;
-	return false;
-}
-
-/* Was the message sent by this socket? */
-static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
-				  const struct gpe_rec *rec)
-{
-	return gsk_rec_cb(rec)->local_port == gsk->port;
-}
-
-/* Is it the present address of this socket? */
-static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
-				     const struct gpe_addr *addr)
-{
-	return addr->port == gsk->port && addr->node == gsk->self.node &&
-	       addr->inc == gsk->self.inc;
-}
-
-/*
- * Is a record of the log for this socket at all? Clients get no messages to all.
- * Members are not told which clients there are.
- */
-static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
-				  const struct gpe_rec *rec)
-{
-	return gsk->client ?
-		       rec->type != GPE_REC_MSG && rec->type != GPE_REC_XFER :
-		       !gsk_rec_clients_only(rec);
-}
-
-/* Does it read views? A client is in none. */
-static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
-{
-	return (gsk->events & BIT(GROUP_EV_VIEW)) && !gsk->client;
-}
-
-/* Do the socket's options exclude this record? */
-static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
-				    const struct gpe_rec *rec)
-{
-	if (unlikely(gsk->discarding))
-		return true;
-	switch ((enum gpe_rec_type)rec->type) {
-	case GPE_REC_MSG:
-		return gsk->needs_state ||
-		       (!gsk->loopback && gsk_rec_is_own(gsk, rec));
-	case GPE_REC_XFER:
-		/* A donor may have lost the state since it was chosen. */
-		return !gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->recipient) &&
-		       (gsk->needs_state ||
-			!gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->donor));
-	case GPE_REC_VIEW:
-		if (gsk_queue_resumes_at(gsk, rec) &&
-		    (gsk->events & BIT(GROUP_EV_RESUMED)))
-			return false;
-		return !gsk_sock_reads_views(gsk);
-	case GPE_REC_NODES:
-		return !(gsk->events & BIT(GROUP_EV_NODES));
-	case GPE_REC_SUSPENDED:
-		return !(gsk->events & BIT(GROUP_EV_SUSPENDED));
-	case GPE_REC_RESUMED:
-		return !(gsk->events & BIT(GROUP_EV_RESUMED));
-	}
-	return false;
-}
-
-/*
- * Was it sent by this socket, at a time when that did not read its own
- * messages?
- */
-static inline bool gsk_rec_not_looped(const struct gsk_sock *gsk,
-				      const struct gpe_rec *rec)
-{
-	return gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec);
-}
-
-/* Is the sender of @rec held back until this socket has read it? */
-static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
-					const struct gpe_rec *rec)
-{
-	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec))
-		return false;
-	return !gsk->gone ||
-	       (gsk->release_mark &&
-		gsk_rec_cb(rec)->pos >= gsk_rec_cb(gsk->release_mark)->pos);
-}
-
-/* Has gsk_queue_coalesce_view() taken this record out of the socket's queue? */
-static inline bool gsk_view_coalesced(const struct gsk_sock *gsk,
-				      const struct gpe_rec *rec)
-{
-	return gsk_rec_cb(rec)->superseded &&
-	       gsk_rec_pos(rec) >= gsk->coalesced_from &&
-	       gsk_rec_pos(rec) <= gsk->coalesced_to;
-}
-
-/* Is a record of the log, behind the cursor, in the socket's queue? */
-static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
-				  const struct gpe_rec *rec)
-{
-	return gsk_rec_is_for(gsk, rec) && !gsk_rec_in_rejoin_gap(gsk, rec) &&
-	       !gsk_rec_not_looped(gsk, rec) && !gsk_view_coalesced(gsk, rec) &&
-	       !(gsk->n_filter_ranges && gsk_filter_dropped(gsk, rec)) &&
-	       !(gsk->n_dgram_ranges && gsk_dgram_dropped(gsk, rec));
-}
-
-/* The record behind @rec; NULL where the log ends, or the socket was detached. */
-static inline struct gpe_rec *gsk_log_next(const struct gsk_sock *gsk,
-					   struct gpe_rec *rec)
-{
-	gsk->gn->cost += GSK_COST_VISIT;
-	if (list_is_last(&rec->link, &gsk->grp->log))
-		return NULL;
-	rec = list_next_entry(rec, link);
-	return gsk->end_pos && gsk_rec_pos(rec) >= gsk->end_pos ? NULL : rec;
-}
-
-static inline struct gpe_rec *gsk_unicast_next(const struct gsk_sock *gsk,
-					       struct gpe_rec *rec)
-{
-	return list_is_last(&rec->link, &gsk->unicast) ?
-		       NULL :
-		       list_next_entry(rec, link);
-}
-
-/* One member less holds the sender of @rec back. */
-static inline void gsk_rec_put_credit(struct gsk_net *gn, struct gpe_rec *rec)
-{
-	if (!--gsk_rec_cb(rec)->credit_refs && rec->holds_credit)
-		gsk_consumed_add(gn, rec);
-}
-
-/* One reader less: the last one takes it out of its list, and frees it. */
-static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
-			       struct gpe_rec *rec, bool held)
-{
-	if (held)
-		gsk_rec_put_credit(gn, rec);
-	if (--gsk_rec_cb(rec)->refs)
-		return;
-	list_del_init(&rec->link);
-	grp->log_cost -= gsk_rec_cb(rec)->cost;
-	gn->cost += gsk_rec_free_cost(rec);
-	/* An owed message is in gn->spent: the engine gets it back with its
-	 * credit.
-	 */
-	if (!rec->holds_credit)
-		gpe_rec_free(gn->node, rec);
-}
-
-/*
- * Moves a mark to @rec, or clears it. A mark is a place in the log, at or behind the
- * cursor. Its record need not be in the socket's queue, so the mark counts as a reader.
- */
-static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
-				struct gpe_rec *rec)
-{
-	if (rec)
-		gsk_rec_cb(rec)->refs++;
-	if (*mark)
-		gsk_rec_put(gsk->gn, gsk->grp, *mark, false);
-	*mark = rec;
-}
-
-/* The cursor has moved: it takes along a mark that it has overtaken. */
-static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
-{
-	if (*mark &&
-	    (!gsk->cursor || gsk_rec_pos(*mark) < gsk_rec_pos(gsk->cursor)))
-		gsk_mark_set(gsk, mark, gsk->cursor);
-}
-
 void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec);
 void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_seek(struct gsk_sock *gsk);

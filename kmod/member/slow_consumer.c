@@ -11,6 +11,7 @@
 #include "member/group.h"
 #include "member/queue.h"
 #include "member/slow_consumer.h"
+#include "member/sock.h"
 
 /* Does the member have unread messages, and does a sender wait for members of this node? */
 static bool gsk_holds_up(const struct gsk_sock *gsk)
@@ -19,7 +20,7 @@ static bool gsk_holds_up(const struct gsk_sock *gsk)
 	struct gpe_group_info info;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->n_credited || !node ||
+	if (!gsk->rxq.n_credited || !node ||
 	    gpe_group_find(node, gsk->grp->name, &info))
 		return false;
 	return info.blocking || info.blocked_by == gsk->self.node ||
@@ -32,11 +33,11 @@ static bool gsk_holds_up(const struct gsk_sock *gsk)
  */
 static bool gsk_transfers(struct gsk_sock *gsk)
 {
-	enum gsk_xfer_rx_state take = gsk_xfer_rx_state_at(gsk, &gsk->xfer_vid);
+	enum gsk_xfer_rx_state take = gsk_xfer_rx_state_at(gsk, &gsk->xfer.vid);
 
 	return take == GSK_XFER_RX_OFFERED || take == GSK_XFER_RX_ACTIVE ||
-	       ((gsk->n_xfers || atomic_read(&gsk->n_donor_fds) ||
-		 mutex_is_locked(&gsk->accept_lock)) &&
+	       ((gsk->xfer.n_pending || atomic_read(&gsk->xfer.n_donor_fds) ||
+		 mutex_is_locked(&gsk->xfer.accept_lock)) &&
 		gpe_xfer_status(gsk->gn->node, gsk->local,
 				GPE_XFER_IS_DONATING));
 }
@@ -45,9 +46,9 @@ static bool gsk_transfers(struct gsk_sock *gsk)
 static void gsk_slow_lag(struct gsk_sock *gsk)
 {
 	gsk_inc_stat(gsk->gn, GPE_CNT_SLOW_RESYNCED);
-	gsk->discarding = true;
-	gsk->skipping = true;
-	gsk_queue_lose_state(gsk, &gsk->xfer_vid);
+	gsk->xfer.discarding = true;
+	gsk->rxq.skipping = true;
+	gsk_queue_lose_state(gsk, &gsk->xfer.vid);
 }
 
 /**
@@ -65,7 +66,7 @@ void gsk_slow_discard_agreed(struct gsk_net *gn, void *host)
 	if (!grp->resync)
 		return;
 	list_for_each_entry(gsk, &grp->members, group_node)
-		if (gsk->local && !gsk->closed && !gsk->discarding &&
+		if (gsk->local && !gsk->closed && !gsk->xfer.discarding &&
 		    gpe_xfer_status(gn->node, gsk->local,
 				    GPE_XFER_IS_DISCARDED))
 			gsk_slow_lag(gsk);
@@ -78,12 +79,12 @@ static void gsk_slow_act(struct gsk_sock *gsk)
 		gpe_xfer_status(gsk->gn->node, gsk->local,
 				GPE_XFER_HAS_STATE | GPE_XFER_HAS_OTHER_DONOR);
 
-	if (!gsk->grp->resync || !gsk->xfer_flags) {
+	if (!gsk->grp->resync || !gsk->opt.xfer_flags) {
 		gsk_queue_overrun(gsk);
-	} else if (gsk->discarding) {
+	} else if (gsk->xfer.discarding) {
 		/* Answers are not dropped. They may use up a sender's share. */
 		if (list_empty(&gsk->evict_node) &&
-		    gsk->queued_bytes > gsk->limit / (4 * GPE_NODES_MAX))
+		    gsk->rxq.bytes > gsk->rxq.limit / (4 * GPE_NODES_MAX))
 			gsk_queue_overrun(gsk);
 	} else if (facts == GPE_XFER_HAS_OTHER_DONOR) {
 		gsk_slow_lag(gsk);
@@ -99,23 +100,24 @@ static void gsk_slow_act(struct gsk_sock *gsk)
  */
 void gsk_slow_consumer_timer(struct timer_list *t)
 {
-	struct gsk_sock *gsk = timer_container_of(gsk, t, slow_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, slow.timer);
 	struct gsk_net *gn = gsk->gn;
 	unsigned long most;
 	bool held;
 
 	spin_lock_bh(&gn->lock);
-	most = gsk->attached && gsk->local && !gsk->closed ?
+	most = gsk->rxq.attached && gsk->local && !gsk->closed ?
 		       gsk->grp->slow_timeout :
 		       0;
-	held = gsk->slow;
-	gsk->slow = most && gsk_holds_up(gsk) && !gsk_transfers(gsk);
-	if (gsk->slow && !held)
-		gsk->slow_since = jiffies;
-	if (gsk->slow && time_after_eq(jiffies, gsk->slow_since + most) &&
-	    time_after_eq64(get_jiffies_64(), gsk->last_read + most))
+	held = gsk->slow.blocking;
+	gsk->slow.blocking = most && gsk_holds_up(gsk) && !gsk_transfers(gsk);
+	if (gsk->slow.blocking && !held)
+		gsk->slow.since = jiffies;
+	if (gsk->slow.blocking &&
+	    time_after_eq(jiffies, gsk->slow.since + most) &&
+	    time_after_eq64(get_jiffies_64(), gsk->rxq.last_read + most))
 		gsk_slow_act(gsk);
-	if (most && gsk->n_credited && !gsk->overrun)
+	if (most && gsk->rxq.n_credited && !gsk->overrun)
 		gsk_queue_arm_slow_timer(gsk);
 	spin_unlock_bh(&gn->lock);
 	sock_put(&gsk->sk);
@@ -128,7 +130,7 @@ void gsk_slow_consumer_timer(struct timer_list *t)
 void gsk_slow_abort_xfer(struct gsk_sock *gsk)
 {
 	gsk_inc_stat(gsk->gn, GPE_CNT_STATE_STALLED);
-	gsk_queue_lose_state(gsk, &gsk->xfer_rx_vid);
+	gsk_queue_lose_state(gsk, &gsk->xfer.rx_vid);
 }
 
 /**
@@ -137,11 +139,11 @@ void gsk_slow_abort_xfer(struct gsk_sock *gsk)
  */
 void gsk_slow_accept_timer(struct timer_list *t)
 {
-	struct gsk_sock *gsk = timer_container_of(gsk, t, accept_timer);
+	struct gsk_sock *gsk = timer_container_of(gsk, t, xfer.accept_timer);
 
 	spin_lock_bh(&gsk->gn->lock);
 	/* The timer runs again if another copy was offered just now. */
-	if (gsk->xfer_rx_state == GSK_XFER_RX_OFFERED && !timer_pending(t))
+	if (gsk->xfer.rx_state == GSK_XFER_RX_OFFERED && !timer_pending(t))
 		gsk_slow_abort_xfer(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	sock_put(&gsk->sk);

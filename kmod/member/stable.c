@@ -4,6 +4,7 @@
  * then. A program can wait for that, or read an event.
  */
 #include <linux/sched/signal.h>
+#include "member/sock.h"
 #include "member/stable.h"
 
 /* Do all nodes of the group have what the socket has sent? */
@@ -34,13 +35,13 @@ static bool gsk_stable_await(struct gsk_sock *gsk)
  */
 bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
 {
-	u64 sent = atomic64_read(&gsk->sent);
+	u64 sent = atomic64_read(&gsk->snd.sent);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (sent == gsk->stable_sent || !gsk_stable_await(gsk))
+	if (sent == gsk->stable.reported || !gsk_stable_await(gsk))
 		return false;
 	if (pass)
-		gsk->stable_sent = sent;
+		gsk->stable.reported = sent;
 	return true;
 }
 
@@ -52,17 +53,17 @@ bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
  */
 void gsk_stable_lost(struct gsk_sock *gsk)
 {
-	u64 sent = atomic64_read(&gsk->sent);
+	u64 sent = atomic64_read(&gsk->snd.sent);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk->unstable_lost |= sent != gsk->stable_sent;
-	gsk->stable_sent = sent;
+	gsk->stable.lost |= sent != gsk->stable.reported;
+	gsk->stable.reported = sent;
 }
 
 /* Is the wait over? Then *@err says how. */
 static bool gsk_flushed(struct gsk_sock *gsk, int *err)
 {
-	u64 sent = atomic64_read(&gsk->sent);
+	u64 sent = atomic64_read(&gsk->snd.sent);
 	bool over;
 
 	spin_lock_bh(&gsk->gn->lock);
@@ -71,12 +72,12 @@ static bool gsk_flushed(struct gsk_sock *gsk, int *err)
 	if (over)
 		gsk_stable_lost(gsk);
 	*err = -EAGAIN;
-	if (gsk->unstable_lost) {
+	if (gsk->stable.lost) {
 		*err = -ECONNRESET;
-		gsk->unstable_lost = false;
+		gsk->stable.lost = false;
 	} else if (over || gsk_stable_await(gsk)) {
 		*err = 0;
-		gsk->stable_sent = sent;
+		gsk->stable.reported = sent;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return *err != -EAGAIN;

@@ -18,6 +18,7 @@
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include "core/sysctl.h"
+#include "member/sock.h"
 #include "member/user.h"
 #include "member/user_quota.h"
 
@@ -55,12 +56,13 @@ struct gsk_user *gsk_user_new(struct gsk_sock *gsk)
 {
 	struct gsk_user *user;
 
-	gsk->privileged = gsk_user_privileged(gsk->gn);
-	gsk_quota_put(gsk->quota);
-	gsk->quota = NULL;
+	gsk->usage.privileged = gsk_user_privileged(gsk->gn);
+	gsk_quota_put(gsk->usage.quota);
+	gsk->usage.quota = NULL;
 	if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN)) {
-		gsk->quota = gsk_quota_get(current_user_ns(), current_euid());
-		if (!gsk->quota)
+		gsk->usage.quota =
+			gsk_quota_get(current_user_ns(), current_euid());
+		if (!gsk->usage.quota)
 			return NULL;
 	}
 	user = kzalloc(sizeof(*user), GFP_KERNEL_ACCOUNT);
@@ -99,11 +101,11 @@ static void gsk_user_put(struct gsk_net *gn, struct gsk_user *user)
 static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbytes)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if ((kbytes > 0 && !gsk->privileged &&
+	if ((kbytes > 0 && !gsk->usage.privileged &&
 	     user->kbytes + kbytes > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES)) ||
-	    gsk_quota_charge(gsk->quota, kbytes))
+	    gsk_quota_charge(gsk->usage.quota, kbytes))
 		return -EDQUOT;
-	gsk->user_kbytes += kbytes;
+	gsk->usage.kbytes += kbytes;
 	user->kbytes += kbytes;
 	return 0;
 }
@@ -123,8 +125,9 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 	bool full = user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS) ||
 		    (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS));
 
-	if ((full && !gsk->privileged) ||
-	    gsk_user_count(gsk, user, GSK_MEMBER_KBYTES + gsk->charged / SZ_1K)) {
+	if ((full && !gsk->usage.privileged) ||
+	    gsk_user_count(gsk, user,
+			   GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K)) {
 		/* It would be the first one of its user. */
 		if (user == *fresh)
 			rb_erase(&user->node, &gn->users);
@@ -134,7 +137,7 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 		*fresh = NULL;
 	user->members++;
 	user->groups += first;
-	gsk->user = user;
+	gsk->usage.user = user;
 	return 0;
 }
 
@@ -150,7 +153,9 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	int err;
 
 	spin_lock_bh(&gsk->gn->lock);
-	err = gsk->user ? gsk_user_count(gsk, gsk->user, bytes / SZ_1K) : 0;
+	err = gsk->usage.user ?
+		      gsk_user_count(gsk, gsk->usage.user, bytes / SZ_1K) :
+		      0;
 	if (err)
 		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_USER);
 	spin_unlock_bh(&gsk->gn->lock);
@@ -164,18 +169,18 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 void gsk_user_leave(struct gsk_sock *gsk)
 {
 	struct list_head *members = &gsk->grp->members;
-	struct gsk_user *user = gsk->user;
+	struct gsk_user *user = gsk->usage.user;
 
 	if (members->next == &gsk->group_node) {
 		user->groups--;
 		if (!list_is_last(&gsk->group_node, members))
-			list_next_entry(gsk, group_node)->user->groups++;
+			list_next_entry(gsk, group_node)->usage.user->groups++;
 	}
 	user->members--;
-	user->n_declines -= gsk->n_declines;
-	gsk->n_declines = 0;
-	gsk_user_count(gsk, user, -gsk->user_kbytes);
-	gsk->user = NULL;
+	user->n_declines -= gsk->query.n_declines;
+	gsk->query.n_declines = 0;
+	gsk_user_count(gsk, user, -gsk->usage.kbytes);
+	gsk->usage.user = NULL;
 	gsk_user_put(gsk->gn, user);
 }
 
@@ -237,7 +242,8 @@ void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *who)
  */
 struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
 {
-	u16 mode = gsk->props.perm.mode ? gsk->props.perm.mode : GPE_MODES;
+	u16 mode = gsk->opt.props.perm.mode ? gsk->opt.props.perm.mode :
+					      GPE_MODES;
 
 	return (struct gpe_perm){
 		.uid = from_kuid(&init_user_ns, current_euid()),

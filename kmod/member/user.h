@@ -2,7 +2,41 @@
 #ifndef GSK_MEMBER_USER_H
 #define GSK_MEMBER_USER_H
 
-#include "member/sock.h"
+#include "core/net.h"
+
+/**
+ * struct gsk_user - resource usage of one user in one network namespace
+ * @node: in gn->users
+ * @uid: the user
+ * @members: number of the user's members and clients
+ * @groups: number of groups whose oldest local socket is the user's
+ * @n_declines: sum of query.n_declines over the user's sockets
+ * @kbytes: sum of usage.kbytes over the user's sockets
+ *
+ * Protected by gn->lock. Freed with the user's last member.
+ */
+struct gsk_user {
+	struct rb_node node;
+	kuid_t uid;
+	u32 members;
+	u32 groups;
+	u32 n_declines;
+	u64 kbytes;
+};
+
+/**
+ * struct gsk_sock_usage - the user to whom a socket is accounted, from bind on
+ * @user: usage in this namespace; NULL outside of a group. Under gn->lock
+ * @quota: usage in all namespaces; NULL for the host's administrator
+ * @kbytes: the socket's part of both; under gn->lock
+ * @privileged: the limits of this namespace are not enforced for the socket
+ */
+struct gsk_sock_usage {
+	struct gsk_user *user;
+	struct gsk_quota *quota;
+	int kbytes;
+	bool privileged;
+};
 
 struct gsk_user *gsk_user_new(struct gsk_sock *gsk);
 int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first);

@@ -23,6 +23,7 @@
 #include "member/group.h"
 #include "member/memcg.h"
 #include "member/queue.h"
+#include "member/sock.h"
 #include "member/view_charge.h"
 #include "member/wake.h"
 
@@ -61,12 +62,13 @@ static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
 	const struct gsk_sock *last = count->apart;
 
 	count->apart = gsk;
-	if (last && last->cursor == gsk->cursor &&
-	    last->client == gsk->client && last->end_pos == gsk->end_pos &&
-	    last->coalesced_from == gsk->coalesced_from &&
-	    last->coalesced_to == gsk->coalesced_to)
+	if (last && last->rxq.cursor == gsk->rxq.cursor &&
+	    last->client == gsk->client &&
+	    last->rxq.end_pos == gsk->rxq.end_pos &&
+	    last->rxq.coalesced_from == gsk->rxq.coalesced_from &&
+	    last->rxq.coalesced_to == gsk->rxq.coalesced_to)
 		return 0;
-	return gsk->view_bytes;
+	return gsk->rxq.view_bytes;
 }
 
 /*
@@ -76,11 +78,12 @@ static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
 static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 			    u64 end)
 {
-	u64 from = end - gsk->view_bytes, to = min(end, count->covered);
+	u64 from = end - gsk->rxq.view_bytes, to = min(end, count->covered);
 
-	if (!gsk->view_bytes)
+	if (!gsk->rxq.view_bytes)
 		return 0;
-	if (gsk->client || gsk_rec_pos(gsk->cursor) <= gsk->coalesced_to)
+	if (gsk->client ||
+	    gsk_rec_pos(gsk->rxq.cursor) <= gsk->rxq.coalesced_to)
 		return gsk_count_apart(count, gsk);
 	if (from >= to)
 		return 0;
@@ -91,14 +94,14 @@ static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 /* Memory of a socket's queue that its charge for room covers. */
 static u32 gsk_room_used(const struct gsk_sock *gsk)
 {
-	return min_t(u64, gsk_cost_truesize(gsk->queued_bytes),
-		     READ_ONCE(gsk->charged));
+	return min_t(u64, gsk_cost_truesize(gsk->rxq.bytes),
+		     READ_ONCE(gsk->charge.rcvbuf));
 }
 
 /* Memory of the rest of its queue, unless other sockets have paid for that. */
 static u32 gsk_count_records(struct gsk_count *count, const struct gsk_sock *gsk)
 {
-	u64 bytes = gsk_cost_truesize(gsk->queued_bytes) - gsk_room_used(gsk);
+	u64 bytes = gsk_cost_truesize(gsk->rxq.bytes) - gsk_room_used(gsk);
 
 	bytes = min3(bytes, count->unpaid, (u64)SZ_1G);
 	count->unpaid -= bytes;
@@ -108,34 +111,34 @@ static u32 gsk_count_records(struct gsk_count *count, const struct gsk_sock *gsk
 /* Finds the share of a socket, and adds a bill if it is charged for another one. */
 static void gsk_count_sock(struct gsk_count *count, struct gsk_sock *gsk, u64 end)
 {
-	u32 bytes, room, charged = READ_ONCE(gsk->excess_charged);
+	u32 bytes, room, charged = READ_ONCE(gsk->charge.excess);
 
 	if (gsk->closed)
 		return;
-	bytes = gsk_count_passed(count, gsk->view);
+	bytes = gsk_count_passed(count, gsk->rxq.view);
 	/* The present view is the node's: it would be kept without this socket. */
-	if (gsk->attached && !gsk->view_bytes)
+	if (gsk->rxq.attached && !gsk->rxq.view_bytes)
 		bytes = 0;
-	bytes += gsk_count_passed(count, gsk->view_read);
-	bytes += gsk_count_passed(count, gsk->view_read_prev);
+	bytes += gsk_count_passed(count, gsk->rxq.view_read);
+	bytes += gsk_count_passed(count, gsk->rxq.view_read_prev);
 	bytes += gsk_count_unread(count, gsk, end);
-	gsk->view_share = bytes;
+	gsk->view_charge.share = bytes;
 	/* The free room of its queue is charged already. */
-	room = gsk->limit - min(gsk->limit, gsk_room_used(gsk));
-	gsk->charge_change.bytes = PAGE_ALIGN(bytes - min(bytes, room) +
-					      gsk_count_records(count, gsk));
-	if (gsk->charge_change.bytes == charged)
+	room = gsk->rxq.limit - min(gsk->rxq.limit, gsk_room_used(gsk));
+	gsk->view_charge.change.bytes = PAGE_ALIGN(
+		bytes - min(bytes, room) + gsk_count_records(count, gsk));
+	if (gsk->view_charge.change.bytes == charged)
 		return;
 	sock_hold(&gsk->sk);
-	list_add(&gsk->charge_change.link, gsk->charge_change.bytes < charged ?
-						   count->bills :
-						   count->bills->prev);
+	list_add(&gsk->view_charge.change.link,
+		 gsk->view_charge.change.bytes < charged ? count->bills :
+							   count->bills->prev);
 }
 
 static void gsk_count_group(struct gsk_net *gn, struct gsk_group *grp,
 			    struct list_head *bills)
 {
-	struct gsk_count count = { .mark = ++gn->charge_gen,
+	struct gsk_count count = { .mark = ++gn->charge.gen,
 				   .covered = grp->view_bytes,
 				   .bills = bills };
 	struct gsk_sock *gsk;
@@ -145,10 +148,10 @@ static void gsk_count_group(struct gsk_net *gn, struct gsk_group *grp,
 	list_for_each_entry(gsk, &grp->members, group_node)
 		count.unpaid -= min_t(u64, count.unpaid, gsk_room_used(gsk));
 	list_for_each_entry(gsk, &grp->members, group_node)
-		if (gsk->attached)
+		if (gsk->rxq.attached)
 			gsk_count_sock(&count, gsk, grp->view_bytes);
-	list_for_each_entry(gsk, &grp->detached, detached_node)
-		gsk_count_sock(&count, gsk, gsk->view_bytes_end);
+	list_for_each_entry(gsk, &grp->detached, view_charge.detached_node)
+		gsk_count_sock(&count, gsk, gsk->view_charge.end);
 }
 
 /*
@@ -160,15 +163,15 @@ static bool gsk_view_charge_drop(struct gsk_sock *gsk)
 	struct gsk_net *gn = gsk->gn;
 	bool done;
 
-	if (gsk->queued && !gsk->purged) {
-		gsk->purged = true;
+	if (gsk->rxq.len && !gsk->rxq.purged) {
+		gsk->rxq.purged = true;
 		gsk->reason = GPE_REASON_OVERRUN;
-		gsk->evicted_pending = true;
+		gsk->rxq.evicted_pending = true;
 		/* A reader returns it without the lock. */
 		WRITE_ONCE(gsk->error, -ECONNRESET);
 	}
 	done = gsk_queue_purge(gsk, GSK_BATCH);
-	if (gn->n_consumed)
+	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
 	if (!done)
 		return false;
@@ -180,7 +183,8 @@ static bool gsk_view_charge_drop(struct gsk_sock *gsk)
 
 static void gsk_view_charge_change_pay(struct gsk_sock *gsk)
 {
-	bool done = !gsk_memcg_charge_excess(gsk, gsk->charge_change.bytes);
+	bool done =
+		!gsk_memcg_charge_excess(gsk, gsk->view_charge.change.bytes);
 	struct gsk_net *gn = gsk->gn;
 
 	while (!done) {
@@ -200,14 +204,14 @@ static void gsk_view_charge_change_pay(struct gsk_sock *gsk)
 static void gsk_view_charge_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(to_delayed_work(work), struct gsk_net,
-					  charge_work);
+					  charge.work);
 	struct gsk_sock *gsk, *next;
 	struct gsk_group *grp;
 	LIST_HEAD(groups);
 
 	/* A group that becomes due again meanwhile waits for the next run. */
 	spin_lock_bh(&gn->lock);
-	list_splice_init(&gn->charge_groups, &groups);
+	list_splice_init(&gn->charge.groups, &groups);
 	while (!list_empty(&groups)) {
 		LIST_HEAD(bills);
 
@@ -216,8 +220,8 @@ static void gsk_view_charge_work(struct work_struct *work)
 		gsk_count_group(gn, grp, &bills);
 		spin_unlock_bh(&gn->lock);
 		list_for_each_entry_safe(gsk, next, &bills,
-					 charge_change.link) {
-			list_del(&gsk->charge_change.link);
+					 view_charge.change.link) {
+			list_del(&gsk->view_charge.change.link);
 			gsk_view_charge_change_pay(gsk);
 			sock_put(&gsk->sk);
 			cond_resched();
@@ -234,6 +238,6 @@ static void gsk_view_charge_work(struct work_struct *work)
  */
 void gsk_view_charge_init(struct gsk_net *gn)
 {
-	INIT_LIST_HEAD(&gn->charge_groups);
-	INIT_DELAYED_WORK(&gn->charge_work, gsk_view_charge_work);
+	INIT_LIST_HEAD(&gn->charge.groups);
+	INIT_DELAYED_WORK(&gn->charge.work, gsk_view_charge_work);
 }

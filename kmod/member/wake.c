@@ -3,6 +3,7 @@
  * Waking sockets. Under gn->lock a socket is only marked. It is woken once the
  * lock is dropped, once for all marks.
  */
+#include "member/sock.h"
 #include "member/wake.h"
 
 /* Most sockets that are woken at once with softirqs off; the worker wakes the rest. */
@@ -16,10 +17,10 @@
 void gsk_wake_sock(struct gsk_sock *gsk, int what)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (atomic_fetch_or(what, &gsk->wake))
+	if (atomic_fetch_or(what, &gsk->wake.flags))
 		return;
 	sock_hold(&gsk->sk);
-	llist_add(&gsk->wake_node, &gsk->gn->wake_list);
+	llist_add(&gsk->wake.node, &gsk->gn->wake_list);
 }
 
 /* Leaves the sockets of @list to the worker. False: the namespace ends. */
@@ -49,15 +50,16 @@ void gsk_wake_flush(struct gsk_net *gn)
 	struct gsk_sock *gsk, *next;
 	u32 n = 0;
 
-	llist_for_each_entry_safe(gsk, next, list, wake_node) {
+	llist_for_each_entry_safe(gsk, next, list, wake.node)
+	{
 		struct sock *sk = &gsk->sk;
 		int what;
 
 		if (n++ == GSK_SOFT_WAKES && softirq_count() &&
-		    gsk_wake_later(gn, &gsk->wake_node))
+		    gsk_wake_later(gn, &gsk->wake.node))
 			return;
 		/* If it is marked from here on, it is woken once more. */
-		what = atomic_xchg(&gsk->wake, 0);
+		what = atomic_xchg(&gsk->wake.flags, 0);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
 		if (what & GSK_WAKE_WRITE)
@@ -76,8 +78,8 @@ void gsk_wake_flush(struct gsk_net *gn)
 void gsk_wake_senders(struct gsk_sock *gsk)
 {
 	/* A waiting sender reads it without the lock. */
-	WRITE_ONCE(gsk->wake_gen, gsk->wake_gen + 1);
-	gsk->refused = false;
+	WRITE_ONCE(gsk->wake.gen, gsk->wake.gen + 1);
+	gsk->snd.refused = false;
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
 
@@ -93,13 +95,13 @@ void gsk_wake_group(struct gsk_net *gn, void *host)
 
 	lockdep_assert_held(&gn->lock);
 	list_for_each_entry(gsk, &grp->members, group_node) {
-		if (gsk->refused)
+		if (gsk->snd.refused)
 			gsk_wake_senders(gsk);
 		else
 			/* This also ends a refusal that its sender has not
 			 * noted yet.
 			 */
-			WRITE_ONCE(gsk->wake_gen, gsk->wake_gen + 1);
+			WRITE_ONCE(gsk->wake.gen, gsk->wake.gen + 1);
 	}
 }
 
@@ -114,7 +116,7 @@ void gsk_wake_blocked(struct gsk_group *grp)
 
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		gsk->gn->cost += GSK_COST_ENTRY;
-		if (gsk->n_blocked)
+		if (gsk->snd.n_blocked)
 			gsk_wake_senders(gsk);
 	}
 }

@@ -2,13 +2,26 @@
 #ifndef GSK_MEMBER_WAKE_H
 #define GSK_MEMBER_WAKE_H
 
-#include "member/sock.h"
+#include "member/group.h"
 
-/* GPE_ACT_WAKE, under @lock. */
+#define GSK_WAKE_READ 1 /* sk_data_ready() */
+#define GSK_WAKE_WRITE 2 /* sk_write_space() */
+#define GSK_WAKE_STATE 4 /* sk_state_change() */
+
+/**
+ * struct gsk_sock_wake - pending wake-ups of a socket
+ * @node: in gn->wake_list while @flags is not 0; holds the socket
+ * @flags: mask of GSK_WAKE_*
+ * @gen: incremented under gn->lock whenever a refused send is worth retrying
+ */
+struct gsk_sock_wake {
+	struct llist_node node;
+	atomic_t flags;
+	u32 gen;
+};
+
 void gsk_wake_group(struct gsk_net *gn, void *host);
-/* Once the lock is dropped: wakes the sockets that were marked under it. */
 void gsk_wake_flush(struct gsk_net *gn);
-
 void gsk_wake_sock(struct gsk_sock *gsk, int what);
 void gsk_wake_senders(struct gsk_sock *gsk);
 void gsk_wake_request_space(struct gsk_sock *gsk);

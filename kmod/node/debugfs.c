@@ -311,14 +311,14 @@ void gsk_capture_result(struct gsk_net *gn, const struct gpe_event *ev)
 	lockdep_assert_held(&gn->lock);
 	if (rec->full)
 		return;
-	gpe_capture_result(result, ev, gn->out, &gsk_capture_names);
+	gpe_capture_result(result, ev, gn->run.out, &gsk_capture_names);
 	gsk_capture_put(rec, result, sizeof(result));
 	if (rec->full)
 		return;
 	/* Pairs with smp_load_acquire() in gsk_capture_read(). */
 	smp_store_release(&rec->used, rec->at);
-	for (i = 0; i < gn->out->n; i++) {
-		const struct gpe_act *act = &gn->out->act[i];
+	for (i = 0; i < gn->run.out->n; i++) {
+		const struct gpe_act *act = &gn->run.out->act[i];
 
 		if (act->type != GPE_ACT_DELIVER &&
 		    act->type != GPE_ACT_DELIVER_ONE)

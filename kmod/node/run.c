@@ -10,6 +10,7 @@
 #include "member/consumed.h"
 #include "member/group.h"
 #include "member/query.h"
+#include "member/sock.h"
 #include "member/wake.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
@@ -51,11 +52,11 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 			gsk_group_perm_changed(gn, act->wake.host);
 		break;
 	case GPE_ACT_NODE:
-		gn->node_changed = true;
+		gn->changed.node = true;
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PEER:
-		gn->peers_changed |= BIT_ULL(act->peer.path);
+		gn->changed.peers |= BIT_ULL(act->peer.path);
 		gsk_peer_set_up(gn, act->peer.path, act->peer.up);
 		gsk_net_schedule_locked(gn);
 		break;
@@ -63,8 +64,8 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_peer_clamp_mtu(gn, act->clamp.path, act->clamp.mtu);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		WRITE_ONCE(gn->peers_expired,
-			   gn->peers_expired | BIT_ULL(act->peer.path));
+		WRITE_ONCE(gn->changed.peers_expired,
+			   gn->changed.peers_expired | BIT_ULL(act->peer.path));
 		gsk_net_schedule_locked(gn);
 		break;
 	}
@@ -80,7 +81,7 @@ static void gsk_cells_get(struct gsk_net *gn, struct list_head *cells)
 {
 	u32 n;
 
-	for (n = READ_ONCE(gn->cells_needed); n; n--) {
+	for (n = READ_ONCE(gn->run.cells_needed); n; n--) {
 		struct list_head *cell = kmalloc(GPE_CELL_SIZE,
 						 GFP_KERNEL | __GFP_NOWARN);
 
@@ -142,15 +143,15 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	gn->now = now;
 	if (unlikely(gn->capture))
 		gsk_capture_event(gn, now, ev);
-	gpe_step(gn->node, now, ev, gn->out);
+	gpe_step(gn->node, now, ev, gn->run.out);
 	if (unlikely(gn->capture))
 		gsk_capture_result(gn, ev);
 	if (ev->type == GPE_EV_SUBMIT && ev->submit.rpc == GPE_RPC_QUERY)
 		gsk_run_asked(&ev->submit);
-	gn->engine_busy = gn->out->more;
-	for (i = 0; i < gn->out->n; i++)
-		gsk_run_act(gn, &gn->out->act[i]);
-	gn->cost += gn->out->work * GSK_COST_VISIT;
+	gn->run.busy = gn->run.out->more;
+	for (i = 0; i < gn->run.out->n; i++)
+		gsk_run_act(gn, &gn->run.out->act[i]);
+	gn->cost += gn->run.out->work * GSK_COST_VISIT;
 }
 
 static void gsk_run_rearm(struct gsk_net *gn)
@@ -160,13 +161,13 @@ static void gsk_run_rearm(struct gsk_net *gn)
 	if (gn->dead)
 		return;
 	if (at == U64_MAX)
-		hrtimer_try_to_cancel(&gn->timer);
+		hrtimer_try_to_cancel(&gn->run.timer);
 	/* A timer that fires too early costs one idle step. Setting it costs
 	 * time in every step.
 	 */
-	else if (!hrtimer_is_queued(&gn->timer) ||
-		 ktime_to_ns(hrtimer_get_expires(&gn->timer)) > at)
-		hrtimer_start(&gn->timer, ns_to_ktime(at),
+	else if (!hrtimer_is_queued(&gn->run.timer) ||
+		 ktime_to_ns(hrtimer_get_expires(&gn->run.timer)) > at)
+		hrtimer_start(&gn->run.timer, ns_to_ktime(at),
 			      HRTIMER_MODE_ABS_HARD);
 }
 
@@ -180,7 +181,7 @@ static void gsk_run_more(struct gsk_net *gn, u64 now)
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 	int rounds;
 
-	for (rounds = 0; gn->engine_busy && rounds < GSK_ROUNDS; rounds++) {
+	for (rounds = 0; gn->run.busy && rounds < GSK_ROUNDS; rounds++) {
 		u64 at = ktime_get_boottime_ns();
 
 		if (at - now >= GSK_HOLD_NS || gsk_lock_budget_exhausted(gn))
@@ -215,13 +216,13 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
 	/* A backlog of large steps is the worker's: an event must not wait for one. */
-	if (gn->engine_busy && gn->out->work < GPE_STEP_WORK)
+	if (gn->run.busy && gn->run.out->work < GPE_STEP_WORK)
 		gsk_run_more(gn, now);
 	if (ev->type == GPE_EV_CONSUMED)
 		gsk_run_consumed(gn, now, ev);
 	else
 		gsk_run_step(gn, now, ev);
-	if (gn->engine_busy)
+	if (gn->run.busy)
 		gsk_run_more(gn, now);
 }
 
@@ -229,9 +230,9 @@ static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 static void gsk_run_settle(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
-	if (gn->engine_busy)
+	if (gn->run.busy)
 		gsk_net_schedule_locked(gn);
-	WRITE_ONCE(gn->cells_needed, gpe_pool_need(gn->node));
+	WRITE_ONCE(gn->run.cells_needed, gpe_pool_need(gn->node));
 	gsk_run_rearm(gn);
 }
 
@@ -256,7 +257,7 @@ static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
 		gsk_run_settle(gn);
 		gsk_reserve_exit();
-		more = gn->engine_busy;
+		more = gn->run.busy;
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_run_after(gn);
@@ -339,13 +340,13 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 			if (unlikely(rx->congested) &&
 			    pkt->hdr_len >= GPE_PKT_ORIGIN_LEN &&
 			    gpe_hdr_lossy(pkt->hdr))
-				gn->engine_busy = true;
+				gn->run.busy = true;
 			else
 				gsk_run_event(gn, now, &ev);
 			found |= pkt->discovered;
 		}
 		/* The last step may have left its work to a datagram that waits now. */
-		gn->engine_busy |= pkt->more;
+		gn->run.busy |= pkt->more;
 		rx->off = pkt->off;
 		rx->cost += gn->cost;
 		gsk_run_settle(gn);
@@ -358,7 +359,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 
 static void gsk_run_tick(struct tasklet_struct *tick)
 {
-	struct gsk_net *gn = from_tasklet(gn, tick, tick);
+	struct gsk_net *gn = from_tasklet(gn, tick, run.tick);
 	struct gpe_event ev = { .type = GPE_EV_TICK };
 
 	/* Heartbeats must not wait for a task. */
@@ -375,21 +376,21 @@ static void gsk_run_tick(struct tasklet_struct *tick)
  */
 static enum hrtimer_restart gsk_run_timer(struct hrtimer *timer)
 {
-	struct gsk_net *gn = container_of(timer, struct gsk_net, timer);
+	struct gsk_net *gn = container_of(timer, struct gsk_net, run.timer);
 
-	tasklet_hi_schedule(&gn->tick);
+	tasklet_hi_schedule(&gn->run.tick);
 	return HRTIMER_NORESTART;
 }
 
 void gsk_run_timer_init(struct gsk_net *gn)
 {
-	tasklet_setup(&gn->tick, gsk_run_tick);
-	hrtimer_setup(&gn->timer, gsk_run_timer, CLOCK_BOOTTIME,
+	tasklet_setup(&gn->run.tick, gsk_run_tick);
+	hrtimer_setup(&gn->run.timer, gsk_run_timer, CLOCK_BOOTTIME,
 		      HRTIMER_MODE_ABS_HARD);
 }
 
 void gsk_run_timer_exit(struct gsk_net *gn)
 {
-	hrtimer_cancel(&gn->timer);
-	tasklet_kill(&gn->tick);
+	hrtimer_cancel(&gn->run.timer);
+	tasklet_kill(&gn->run.tick);
 }

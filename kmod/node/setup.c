@@ -13,6 +13,7 @@
 #include <linux/user_namespace.h>
 #include <linux/utsname.h>
 #include "member/filter.h"
+#include "member/sock.h"
 #include "member/user_quota.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
@@ -43,7 +44,7 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	spin_lock_bh(&gn->lock);
 	if (gn->node)
 		memcpy(val, gpe_counters(gn->node), GPE_CNT_N * sizeof(*val));
-	val[GPE_CNT_MSG_FILTERED] = gn->filtered;
+	val[GPE_CNT_MSG_FILTERED] = gn->filter.dropped;
 	for (i = 0; gn->stats && i < GSK_GLUE_COUNTERS; i++)
 		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->stats[i];
 	spin_unlock_bh(&gn->lock);
@@ -155,10 +156,10 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 	if (gn->dead) {
 		err = -ESHUTDOWN;
 	} else if (!gn->node) {
-		gn->out = out;
+		gn->run.out = out;
 		gn->capture = rec;
 		gn->reserves = spares;
-		gn->filter_skb = packet;
+		gn->filter.skb = packet;
 		gn->stats = b->stats;
 		swap(gn->quota, *quota);
 		WRITE_ONCE(gn->node, node);

@@ -49,13 +49,13 @@ static int gsk_bind_locked(struct gsk_sock *gsk, const char *name)
 	if (gsk->bound)
 		return -EINVAL;
 	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !gsk->filter_ranges)
+	if (gsk_filter_attached(gsk) && !gsk->filter.ranges)
 		gsk_filter_alloc_ranges(gsk);
 	err = gsk_memcg_charge_rcvbuf(gsk, limit);
 	if (err)
 		return err;
-	gsk->limit = limit;
-	gsk->limit_max = limit;
+	gsk->rxq.limit = limit;
+	gsk->rxq.limit_max = limit;
 	err = gsk_member_join(gsk, name);
 	if (err)
 		gsk_memcg_uncharge(gsk);
@@ -108,7 +108,7 @@ static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 	if (gsk->bound)
 		return flags & O_NONBLOCK ? -EALREADY : 0;
 	/* It has no state to take or to give. */
-	if (gsk->xfer_flags)
+	if (gsk->opt.xfer_flags)
 		return -EINVAL;
 	gsk->client = true;
 	err = gsk_bind_locked(gsk, name);
@@ -187,7 +187,7 @@ static void gsk_write_space(struct sock *sk)
 	__poll_t events = EPOLLOUT | EPOLLWRNORM | EPOLLWRBAND;
 	struct socket_wq *wq;
 
-	if (READ_ONCE(gsk_sk(sk)->events) & BIT(GROUP_EV_STABLE))
+	if (READ_ONCE(gsk_sk(sk)->opt.events) & BIT(GROUP_EV_STABLE))
 		events |= EPOLLIN | EPOLLRDNORM;
 	rcu_read_lock();
 	wq = rcu_dereference(sk->sk_wq);
@@ -207,8 +207,8 @@ static bool gsk_writable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	return gsk->joined && !gsk->suspended && !gsk->leaving &&
-	       !gsk->refused &&
-	       gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->sndbuf_needed),
+	       !gsk->snd.refused &&
+	       gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->snd.needed),
 				  READ_ONCE(gsk->sk.sk_sndbuf));
 }
 
@@ -296,7 +296,7 @@ static void gsk_destruct(struct sock *sk)
 	gsk_memcg_destruct(gsk_sk(sk));
 	gsk_acct_put(gsk_sk(sk)->acct);
 	put_pid(gsk_sk(sk)->task);
-	kfree(gsk_sk(sk)->filter_ranges);
+	kfree(gsk_sk(sk)->filter.ranges);
 	gsk_obj_destroyed(GSK_OBJ_SOCK);
 }
 
@@ -317,8 +317,8 @@ static int gsk_release(struct socket *sock)
 		gsk_xfer_conns_leave(gsk_sk(sk));
 		gsk_member_leave(gsk_sk(sk), true);
 		/* It is closed, so the timers are not started again. */
-		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow_timer);
-		sk_stop_timer_sync(sk, &gsk_sk(sk)->accept_timer);
+		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow.timer);
+		sk_stop_timer_sync(sk, &gsk_sk(sk)->xfer.accept_timer);
 	}
 	gsk_memcg_uncharge(gsk_sk(sk));
 	sock_put(sk);
@@ -381,31 +381,31 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk = gsk_sk(sk);
 	gsk->gn = gsk_net(get_net(net));
 	gsk->acct = acct;
-	gsk->memcg_sk = memory;
-	mutex_init(&gsk->charge_lock);
+	gsk->charge.sk = memory;
+	mutex_init(&gsk->charge.lock);
 	acct->gfp = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 :
 								 __GFP_ACCOUNT;
 	acct->write_space_deferred = gsk_write_space_later;
 	gsk_acct_set_sock(acct, sk);
 	mutex_init(&gsk->rd_lock);
-	gsk->order = GPE_LEVEL_DEFAULT;
+	gsk->opt.order = GPE_LEVEL_DEFAULT;
 	if (sock->type == SOCK_DGRAM)
-		gsk->props = gsk_dgram_props;
-	gsk->loopback = true;
-	gsk->wake_gen = GSK_GEN_INITIAL;
+		gsk->opt.props = gsk_dgram_props;
+	gsk->opt.loopback = true;
+	gsk->wake.gen = GSK_GEN_INITIAL;
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
-	INIT_LIST_HEAD(&gsk->deferred_node);
-	INIT_LIST_HEAD(&gsk->detached_node);
+	INIT_LIST_HEAD(&gsk->rxq.deferred_node);
+	INIT_LIST_HEAD(&gsk->view_charge.detached_node);
 	INIT_LIST_HEAD(&gsk->orphan_node);
-	INIT_LIST_HEAD(&gsk->unicast);
-	INIT_LIST_HEAD(&gsk->xfers);
-	mutex_init(&gsk->accept_lock);
+	INIT_LIST_HEAD(&gsk->rxq.unicast);
+	INIT_LIST_HEAD(&gsk->xfer.pending);
+	mutex_init(&gsk->xfer.accept_lock);
 	timer_setup(&sk->sk_timer, gsk_xfer_timeout, 0);
-	INIT_LIST_HEAD(&gsk->queries);
-	timer_setup(&gsk->query_timer, gsk_query_timeout, 0);
-	timer_setup(&gsk->slow_timer, gsk_slow_consumer_timer, 0);
-	timer_setup(&gsk->accept_timer, gsk_slow_accept_timer, 0);
+	INIT_LIST_HEAD(&gsk->query.list);
+	timer_setup(&gsk->query.timer, gsk_query_timeout, 0);
+	timer_setup(&gsk->slow.timer, gsk_slow_consumer_timer, 0);
+	timer_setup(&gsk->xfer.accept_timer, gsk_slow_accept_timer, 0);
 	gsk_obj_created(GSK_OBJ_SOCK);
 	return 0;
 

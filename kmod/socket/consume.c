@@ -20,7 +20,7 @@ static bool gsk_credit_return(struct gsk_net *gn)
 	struct gpe_event ev = { .type = GPE_EV_CONSUMED };
 
 	gsk_run_task(gn, &ev);
-	return READ_ONCE(gn->n_consumed) && !READ_ONCE(gn->dead);
+	return READ_ONCE(gn->consumed.n) && !READ_ONCE(gn->dead);
 }
 
 /**
@@ -33,10 +33,11 @@ static bool gsk_credit_return(struct gsk_net *gn)
 void gsk_consume_after_read(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
-	u32 n = READ_ONCE(gn->n_consumed), i;
+	u32 n = READ_ONCE(gn->consumed.n), i;
 
-	if (!n || (n <= GSK_BATCH && READ_ONCE(gsk->queued) &&
-		   READ_ONCE(gn->consumed_bytes) <= READ_ONCE(gsk->limit) / 8))
+	if (!n ||
+	    (n <= GSK_BATCH && READ_ONCE(gsk->rxq.len) &&
+	     READ_ONCE(gn->consumed.bytes) <= READ_ONCE(gsk->rxq.limit) / 8))
 		return;
 	for (i = 0; i < GSK_SETTLES; i++)
 		if (!gsk_credit_return(gn))
@@ -55,7 +56,7 @@ void gsk_consume_work(struct gsk_net *gn)
 	u32 n;
 
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
-		if (!READ_ONCE(gn->n_consumed) || !gsk_credit_return(gn))
+		if (!READ_ONCE(gn->consumed.n) || !gsk_credit_return(gn))
 			return;
 		cond_resched();
 	}

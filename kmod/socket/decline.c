@@ -5,6 +5,7 @@
  */
 #include <linux/slab.h>
 #include "member/query.h"
+#include "member/sock.h"
 #include "node/run.h"
 #include "socket/decline.h"
 
@@ -50,8 +51,8 @@ void gsk_declines_send(struct gsk_net *gn)
 	list_for_each_entry_safe(decline, next, &due, list) {
 		gsk = xa_load(&gn->socks, decline->port);
 		if (gsk &&
-		    (!decline->refused || decline->gen != gsk->wake_gen)) {
-			decline->gen = gsk->wake_gen;
+		    (!decline->refused || decline->gen != gsk->wake.gen)) {
+			decline->gen = gsk->wake.gen;
 			sock_hold(&gsk->sk);
 			spin_unlock_bh(&gn->lock);
 			decline->refused = !gsk_decline_send(gsk, decline);
@@ -63,13 +64,13 @@ void gsk_declines_send(struct gsk_net *gn)
 		}
 		if (gsk && decline->refused) {
 			if (kept++ < GSK_DECLINES_KEPT ||
-			    gsk->user->n_declines <= GSK_DECLINES_FEW)
+			    gsk->usage.user->n_declines <= GSK_DECLINES_FEW)
 				continue;
 			gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
 		}
-		if (gsk && gsk->n_declines) {
-			gsk->n_declines--;
-			gsk->user->n_declines--;
+		if (gsk && gsk->query.n_declines) {
+			gsk->query.n_declines--;
+			gsk->usage.user->n_declines--;
 		}
 		list_del(&decline->list);
 		gn->n_declines--;

@@ -62,12 +62,12 @@ static void gsk_donors_changed(struct gsk_sock *gsk, int by)
 {
 	struct gsk_net *gn = gsk->gn;
 
-	if (!(gsk->xfer_flags & GPE_XFER_DONATE))
+	if (!(gsk->opt.xfer_flags & GPE_XFER_DONATE))
 		return;
-	WRITE_ONCE(gn->n_donors, gn->n_donors + by);
-	if (gn->n_donors > (by > 0))
+	WRITE_ONCE(gn->xfer.n_donors, gn->xfer.n_donors + by);
+	if (gn->xfer.n_donors > (by > 0))
 		return;
-	WRITE_ONCE(gn->donors_changed, 1);
+	WRITE_ONCE(gn->xfer.donors_changed, 1);
 	gsk_net_schedule_locked(gn);
 }
 
@@ -103,7 +103,7 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
 	/* The engine's reference, dropped with GPE_ACT_GONE. */
 	sock_hold(&gsk->sk);
-	gsk->needs_state = gsk->xfer_flags;
+	gsk->xfer.needs_state = gsk->opt.xfer_flags;
 	gsk_donors_changed(gsk, 1);
 out:
 	spin_unlock_bh(&gn->lock);
@@ -143,14 +143,14 @@ static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
 	ev.join.host = gsk->grp;
 	ev.join.cookie = gsk;
 	ev.join.name = name;
-	ev.join.props = gsk->props;
+	ev.join.props = gsk->opt.props;
 	ev.join.props.perm = gsk_user_initial_perm(gsk);
 	gsk_user_cred(gsk->gn, name, &ev.join.cred);
 	ev.join.client = gsk->client;
-	ev.join.xfer_flags = gsk->xfer_flags;
-	ev.join.saved_pos = gsk->saved_pos;
+	ev.join.xfer_flags = gsk->opt.xfer_flags;
+	ev.join.saved_pos = gsk->opt.saved_pos;
 	ev.join.port = gsk->port;
-	ev.join.limit = gsk->limit;
+	ev.join.limit = gsk->rxq.limit;
 	ev.join.handle = &gsk->local;
 	ev.join.ret = -ESHUTDOWN;
 	gsk_run_task(gsk->gn, &ev);
@@ -256,7 +256,7 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 	gsk->closed = true;
 	gsk_donors_changed(gsk, -1);
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
-	list_del_init(&gsk->deferred_node);
+	list_del_init(&gsk->rxq.deferred_node);
 	if (!list_empty(&gsk->evict_node)) {
 		list_del_init(&gsk->evict_node);
 		__sock_put(&gsk->sk);
@@ -305,10 +305,10 @@ static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
 	} else {
 		ev->type = GPE_EV_XFER;
 		ev->xfer.handle = &gsk->local;
-		ev->xfer.vid = gsk->lost_vid;
-		ev->xfer.result = gsk->lost_pending ? GPE_XFER_LOST :
-						      GPE_XFER_DISCARD;
-		gsk->lost_pending = false;
+		ev->xfer.vid = gsk->xfer.lost_vid;
+		ev->xfer.result = gsk->xfer.lost_pending ? GPE_XFER_LOST :
+							   GPE_XFER_DISCARD;
+		gsk->xfer.lost_pending = false;
 	}
 	return !gsk->gone;
 }
@@ -332,7 +332,8 @@ void gsk_members_evict(struct gsk_net *gn)
 		spin_lock_bh(&gn->lock);
 		gsk = list_first_entry_or_null(&gn->evict_list, struct gsk_sock,
 					       evict_node);
-		done = gsk && (!gsk->needs_state || gsk_queue_discard(gsk)) &&
+		done = gsk &&
+		       (!gsk->xfer.needs_state || gsk_queue_discard(gsk)) &&
 		       (!gsk->gone || gsk_queue_release_more(gsk));
 		if (done)
 			list_del_init(&gsk->evict_node);

@@ -38,26 +38,29 @@ enum gsk_recv_kind {
 static enum gsk_recv_kind gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	/* The record at the cursor may not be readable yet. */
-	const struct gpe_rec *first = rec || gsk->purged ? rec : gsk->cursor;
+	const struct gpe_rec *first = rec || gsk->rxq.purged ? rec :
+							       gsk->rxq.cursor;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if ((gsk->events & BIT(GROUP_EV_STABLE)) &&
+	if ((gsk->opt.events & BIT(GROUP_EV_STABLE)) &&
 	    gsk_stable_event_pending(gsk, false))
 		return GSK_STABLE;
 	if (gsk_has_queries(gsk) &&
 	    gsk_query_next_failure(gsk, first ? gsk_rec_pos(first) : U64_MAX,
 				   NULL, false))
 		return GSK_REASON;
-	if (unlikely(gsk->discarding) && !gsk->skipping)
+	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
 		return GSK_LOST;
 	if (rec)
 		return gsk_queue_resumes_at(gsk, rec) &&
-				       (gsk->events & BIT(GROUP_EV_RESUMED)) ?
+				       (gsk->opt.events &
+					BIT(GROUP_EV_RESUMED)) ?
 			       GSK_RESUME :
 			       GSK_CAPTURE;
-	if (!gsk->gone || gsk->skipping || gsk->unfiltered_unicast)
+	if (!gsk->gone || gsk->rxq.skipping || gsk->filter.unfiltered_unicast)
 		return GSK_NOTHING;
-	return gsk->evicted_pending && (gsk->events & BIT(GROUP_EV_EVICTED)) ?
+	return gsk->rxq.evicted_pending &&
+			       (gsk->opt.events & BIT(GROUP_EV_EVICTED)) ?
 		       GSK_EVICTED :
 		       GSK_XFER_FD;
 }
@@ -142,7 +145,7 @@ static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 	spin_lock_bh(&gsk->gn->lock);
 	away = gsk_queue_rejoined(gsk, rec);
 	spin_unlock_bh(&gsk->gn->lock);
-	gpe_diff_begin(diff, gsk->view_read, view, away);
+	gpe_diff_begin(diff, gsk->rxq.view_read, view, away);
 	ev->joined = view->n_joined;
 	ev->left = view->n_left;
 	if (!diff->consecutive) {
@@ -153,7 +156,7 @@ static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 			ev->left += m.change == GROUP_LEFT;
 			cond_resched();
 		}
-		gpe_diff_begin(diff, gsk->view_read, view, away);
+		gpe_diff_begin(diff, gsk->rxq.view_read, view, away);
 	}
 	ev->len = sizeof(*ev) +
 		  (view->n + ev->left) * sizeof(struct group_member);
@@ -386,7 +389,7 @@ static void gsk_recv_missed(struct gsk_sock *gsk, struct msghdr *msg)
 	u32 missed;
 
 	spin_lock_bh(&gsk->gn->lock);
-	missed = gsk->missed;
+	missed = gsk->dgram.missed;
 	spin_unlock_bh(&gsk->gn->lock);
 	if (missed)
 		put_cmsg(msg, SOL_SOCKET, SO_RXQ_OVFL, sizeof(missed), &missed);
@@ -410,13 +413,13 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		msg->msg_namelen = sizeof(struct sockaddr_group);
 	}
 	/* The option may be changed at the same time. */
-	if (READ_ONCE(gsk->info)) {
+	if (READ_ONCE(gsk->opt.info)) {
 		struct group_msg_info out = {
 			.view = { info.vid.epoch, info.vid.seq },
 			.position = info.position,
 			.lamport = info.lamport,
 			.order = info.level,
-			.flags = gsk->after_gap ? GROUP_MSG_GAP : 0,
+			.flags = gsk->rxq.after_gap ? GROUP_MSG_GAP : 0,
 		};
 
 		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_INFO, sizeof(out), &out);
@@ -429,7 +432,7 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		gsk_recv_stamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
-	if (READ_ONCE(gsk->passcred))
+	if (READ_ONCE(gsk->opt.passcred))
 		gsk_cred_put_cmsg(gsk, msg, &info);
 	if (flags & MSG_TRUNC)
 		return info.len;
@@ -491,7 +494,7 @@ static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		return ret;
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_queue_state_lost_read(gsk);
-	cut = gsk->xfer_vid;
+	cut = gsk->xfer.vid;
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_xfer_finish(gsk, &cut, false);
 	return ret;
@@ -507,13 +510,13 @@ static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len
 
 	spin_lock_bh(&gsk->gn->lock);
 	ev.reason = gsk->reason;
-	if (gsk->view)
-		vid = gsk->view->id;
+	if (gsk->rxq.view)
+		vid = gsk->rxq.view->id;
 	spin_unlock_bh(&gsk->gn->lock);
 	ret = gsk_recv_plain(msg, len, &vid, &ev);
 	if (ret > 0 && pass) {
 		spin_lock_bh(&gsk->gn->lock);
-		gsk->evicted_pending = false;
+		gsk->rxq.evicted_pending = false;
 		gsk_queue_set_error(gsk);
 		spin_unlock_bh(&gsk->gn->lock);
 	}
@@ -545,12 +548,12 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind found,
 	if (pass && found == GSK_RESUME)
 		gsk_queue_resumed_read(gsk, rec);
 	if (pass && found == GSK_CAPTURE && rec->type == GPE_REC_MSG)
-		gsk->received++;
+		gsk->rxq.received++;
 	done = gsk_queue_read_end(gsk, pass && found == GSK_CAPTURE);
 	/* A reader that does not pass a record does not return credit: the
 	 * worker does.
 	 */
-	if (!pass && gn->n_consumed)
+	if (!pass && gn->consumed.n)
 		gsk_net_schedule_locked(gn);
 	while (!done) {
 		gsk_lock_yield(gn);
@@ -604,7 +607,7 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	int ret = 0;
 
 	for (;;) {
-		if (unlikely(!list_empty(&gsk->deferred_node)))
+		if (unlikely(!list_empty(&gsk->rxq.deferred_node)))
 			gsk_deferred_run_sock(gsk);
 		/* Held for as long as one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
@@ -678,11 +681,11 @@ static void gsk_recv_relimit(struct gsk_sock *gsk)
 
 	lock_sock(&gsk->sk);
 	limit = gsk_sock_rcvbuf_limit(gsk);
-	if (limit != gsk->limit && !gsk_memcg_charge_rcvbuf(gsk, limit)) {
+	if (limit != gsk->rxq.limit && !gsk_memcg_charge_rcvbuf(gsk, limit)) {
 		spin_lock_bh(&gsk->gn->lock);
 		/* gsk_recvmsg() reads it without the lock. */
-		WRITE_ONCE(gsk->limit, limit);
-		gsk->limit_max = max(gsk->limit_max, limit);
+		WRITE_ONCE(gsk->rxq.limit, limit);
+		gsk->rxq.limit_max = max(gsk->rxq.limit_max, limit);
 		spin_unlock_bh(&gsk->gn->lock);
 		ev.limit.handle = &gsk->local;
 		ev.limit.limit = limit;
@@ -713,18 +716,18 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter_ranges))
+	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges))
 		gsk_filter_alloc_ranges(gsk);
 	ret = gsk_recv_wait(gsk, msg, len, flags, &timeo);
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;
-	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->limit))
+	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->rxq.limit))
 		gsk_recv_relimit(gsk);
 	gsk_consume_after_read(gsk);
-	if (unlikely(READ_ONCE(gsk->xfer_charged)) && !READ_ONCE(gsk->queued) &&
+	if (unlikely(READ_ONCE(gsk->charge.xfer)) && !READ_ONCE(gsk->rxq.len) &&
 	    !READ_ONCE(gsk->grp->xfer_limit))
 		gsk_memcg_uncharge_xfer(gsk);
-	if (READ_ONCE(gsk->own_charged) && !READ_ONCE(gsk->n_own))
+	if (READ_ONCE(gsk->charge.own) && !READ_ONCE(gsk->rxq.n_own))
 		gsk_memcg_uncharge_own(gsk);
 	return ret;
 }

@@ -208,14 +208,14 @@ static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 			send->ev->block == GPE_BLOCK_SELF);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!send->own_full && !(readers && gsk->n_credited))
+	if (!send->own_full && !(readers && gsk->rxq.n_credited))
 		return false;
-	if (!gsk->deadlocked &&
+	if (!gsk->snd.deadlocked &&
 	    (time_before64(get_jiffies_64(),
-			   gsk->last_read + GSK_DEADLOCK_TIME) ||
+			   gsk->rxq.last_read + GSK_DEADLOCK_TIME) ||
 	     time_before(jiffies, send->began + GSK_DEADLOCK_TIME)))
 		return false;
-	gsk->deadlocked = true;
+	gsk->snd.deadlocked = true;
 	return true;
 }
 
@@ -250,28 +250,28 @@ static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 		send->began = jiffies;
 	send->waited = true;
 	spin_lock_bh(&gn->lock);
-	if (gsk->wake_gen != send->gen || gsk_send_apart(gsk, send)) {
+	if (gsk->wake.gen != send->gen || gsk_send_apart(gsk, send)) {
 		ret = 1;
 	} else if (!send->nonblock && gsk_send_deadlocked(gsk, send)) {
 		ret = -EDEADLK;
 	} else {
-		gsk->refused = true;
+		gsk->snd.refused = true;
 		sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
-		gsk->own_full |= send->own_full;
+		gsk->snd.own_full |= send->own_full;
 		/* Replaces the size of a message that the send buffer had no
 		 * room for before.
 		 */
-		WRITE_ONCE(gsk->sndbuf_needed, send->ev->len);
+		WRITE_ONCE(gsk->snd.needed, send->ev->len);
 		/* So that the next local member that has read its queue wakes
 		 * this sender.
 		 */
 		send->blocked = send->ev->block == GPE_BLOCK_SELF;
-		gsk->n_blocked += send->blocked;
+		gsk->snd.n_blocked += send->blocked;
 		gsk->grp->n_blocked += send->blocked;
 		/* The credit of messages that were read here lets other members
 		 * send meanwhile.
 		 */
-		if (gn->n_consumed)
+		if (gn->consumed.n)
 			gsk_net_schedule_locked(gn);
 	}
 	spin_unlock_bh(&gn->lock);
@@ -284,7 +284,7 @@ static void gsk_send_unblocked(struct gsk_sock *gsk, struct gsk_send *send)
 		return;
 	send->blocked = false;
 	spin_lock_bh(&gsk->gn->lock);
-	gsk->n_blocked--;
+	gsk->snd.n_blocked--;
 	gsk->grp->n_blocked--;
 	spin_unlock_bh(&gsk->gn->lock);
 }
@@ -300,7 +300,7 @@ static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 
 		left = wait_event_interruptible_timeout(
 			*sk_sleep(&gsk->sk),
-			READ_ONCE(gsk->wake_gen) != send->gen, slice);
+			READ_ONCE(gsk->wake.gen) != send->gen, slice);
 		if (left < 0)
 			return sock_intr_errno(send->timeo);
 		if (send->timeo != MAX_SCHEDULE_TIMEOUT)
@@ -336,13 +336,13 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 	int err;
 
 	for (;;) {
-		send->gen = READ_ONCE(gsk->wake_gen);
+		send->gen = READ_ONCE(gsk->wake.gen);
 		/* Pairs with the lock under which @own_bytes falls. */
 		smp_rmb();
 		err = gsk_send_over(gsk);
 		if (err)
 			return err;
-		send->own_full = READ_ONCE(gsk->own_bytes) >= GROUP_OWN_MAX;
+		send->own_full = READ_ONCE(gsk->rxq.own_bytes) >= GROUP_OWN_MAX;
 		ev->submit.ret = send->own_full ? -EAGAIN : -EPIPE;
 		if (!send->own_full)
 			gsk_run_task(gsk->gn, ev);
@@ -407,7 +407,7 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 	if (charged)
 		return 0;
 	/* POLLOUT is off until so much fits in. */
-	WRITE_ONCE(gsk->sndbuf_needed, len);
+	WRITE_ONCE(gsk->snd.needed, len);
 	if (send->nonblock || !send->timeo)
 		return gsk_send_charge_or_await(gsk, len) ? 0 : -EAGAIN;
 	left = wait_event_interruptible_timeout(
@@ -454,10 +454,10 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	if (buf)
 		gpe_buf_put(buf);
 	if (!err) {
-		WRITE_ONCE(gsk->sndbuf_needed, 0);
-		atomic64_inc(&gsk->sent);
+		WRITE_ONCE(gsk->snd.needed, 0);
+		atomic64_inc(&gsk->snd.sent);
 		/* It may be stable by now. */
-		if (unlikely(READ_ONCE(gsk->events) & BIT(GROUP_EV_STABLE)))
+		if (unlikely(READ_ONCE(gsk->opt.events) & BIT(GROUP_EV_STABLE)))
 			gsk->sk.sk_write_space(&gsk->sk);
 	} else {
 		/* io_uring tries again with the same iterator. */
@@ -478,7 +478,7 @@ static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
 	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.len = len;
 	/* The option may be changed at the same time. */
-	ev.submit.level = READ_ONCE(gsk->order);
+	ev.submit.level = READ_ONCE(gsk->opt.order);
 	send.nonblock = msg->msg_flags & MSG_DONTWAIT;
 	send.timeo = sock_sndtimeo(&gsk->sk, send.nonblock);
 	err = gsk_send_addr(gsk, msg, &ev.submit);

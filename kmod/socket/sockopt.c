@@ -25,7 +25,7 @@ static int gsk_set_order(struct gsk_sock *gsk, int val)
 	    (gsk_is_dgram(gsk) && val != GROUP_ORDER_LOSSY))
 		return -EINVAL;
 	/* A sender reads it without a lock. */
-	WRITE_ONCE(gsk->order, val);
+	WRITE_ONCE(gsk->opt.order, val);
 	return 0;
 }
 
@@ -54,16 +54,16 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 		else if (gsk_is_dgram(gsk) && val & BIT(GROUP_EV_STABLE))
 			err = -EOPNOTSUPP;
 		else
-			WRITE_ONCE(gsk->events, val);
+			WRITE_ONCE(gsk->opt.events, val);
 		break;
 	case GROUP_LOOPBACK:
-		err = gsk_set_bool(&gsk->loopback, val);
+		err = gsk_set_bool(&gsk->opt.loopback, val);
 		break;
 	case GROUP_INFO:
-		err = gsk_set_bool(&gsk->info, val);
+		err = gsk_set_bool(&gsk->opt.info, val);
 		break;
 	case GROUP_PASSCRED:
-		err = gsk_set_bool(&gsk->passcred, val);
+		err = gsk_set_bool(&gsk->opt.passcred, val);
 		break;
 	default:
 		err = -ENOPROTOOPT;
@@ -120,9 +120,9 @@ static int gsk_set_props(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return err;
 	if (gsk->bound)
 		return -EISCONN;
-	gsk->props = props;
+	gsk->opt.props = props;
 	if (p.order)
-		WRITE_ONCE(gsk->order, p.order);
+		WRITE_ONCE(gsk->opt.order, p.order);
 	return 0;
 }
 
@@ -141,11 +141,12 @@ static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return -EISCONN;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
-	gsk->xfer_flags = (st.flags & GROUP_XFER_RECEIVE ? GPE_XFER_RECEIVE : 0) |
-			  (st.flags & GROUP_XFER_DONATE ? GPE_XFER_DONATE : 0);
-	gsk->saved_pos.vid.epoch = st.view.epoch;
-	gsk->saved_pos.vid.seq = st.view.seq;
-	gsk->saved_pos.position = st.position;
+	gsk->opt.xfer_flags =
+		(st.flags & GROUP_XFER_RECEIVE ? GPE_XFER_RECEIVE : 0) |
+		(st.flags & GROUP_XFER_DONATE ? GPE_XFER_DONATE : 0);
+	gsk->opt.saved_pos.vid.epoch = st.view.epoch;
+	gsk->opt.saved_pos.vid.seq = st.view.seq;
+	gsk->opt.saved_pos.position = st.position;
 	return 0;
 }
 
@@ -167,7 +168,7 @@ static int gsk_set_label(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 			return -EINVAL;
 	if (gsk->bound)
 		return -EISCONN;
-	memcpy(gsk->label, label, sizeof(label));
+	memcpy(gsk->opt.label, label, sizeof(label));
 	return 0;
 }
 
@@ -284,14 +285,14 @@ static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
 	spin_lock_bh(&gsk->gn->lock);
 	st.state = gsk_state(gsk);
 	st.error = -gsk->error;
-	st.queued = gsk->queued;
-	st.own_bytes = gsk->own_bytes;
-	st.queued_bytes = gsk->queued_bytes;
-	st.limit_bytes = gsk->limit;
-	st.sent = atomic64_read(&gsk->sent);
-	st.received = gsk->received;
-	st.filtered = gsk->filtered;
-	st.missed = gsk->missed;
+	st.queued = gsk->rxq.len;
+	st.own_bytes = gsk->rxq.own_bytes;
+	st.queued_bytes = gsk->rxq.bytes;
+	st.limit_bytes = gsk->rxq.limit;
+	st.sent = atomic64_read(&gsk->snd.sent);
+	st.received = gsk->rxq.received;
+	st.filtered = gsk->filter.dropped;
+	st.missed = gsk->dgram.missed;
 	spin_unlock_bh(&gsk->gn->lock);
 	return copy_to_user(val, &st, len) ? -EFAULT : len;
 }
@@ -303,7 +304,7 @@ static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
  */
 static struct gpe_props gsk_group_props(struct gsk_sock *gsk)
 {
-	struct gpe_props props = gsk->props;
+	struct gpe_props props = gsk->opt.props;
 	struct gsk_net *gn = gsk->gn;
 	struct gpe_group_info info;
 
@@ -402,7 +403,7 @@ static int gsk_get_view(struct gsk_sock *gsk, char __user *val, int len)
 	if (len < sizeof(struct group_view))
 		return -EINVAL;
 	spin_lock_bh(&gsk->gn->lock);
-	view = gsk->view;
+	view = gsk->rxq.view;
 	if (view)
 		gpe_view_get(view);
 	spin_unlock_bh(&gsk->gn->lock);
@@ -416,7 +417,7 @@ static int gsk_get_view(struct gsk_sock *gsk, char __user *val, int len)
 static int gsk_get_label(struct gsk_sock *gsk, char __user *val, int len)
 {
 	char label[GROUP_LABEL_MAX + 1];
-	int n = strscpy(label, gsk->label, sizeof(label)) + 1;
+	int n = strscpy(label, gsk->opt.label, sizeof(label)) + 1;
 
 	if (len < n)
 		return -EINVAL;
@@ -434,7 +435,7 @@ static int gsk_get_nodes(struct gsk_sock *gsk, char __user *val, int len)
 	if (len < used)
 		return -EINVAL;
 	spin_lock_bh(&gsk->gn->lock);
-	nodes = gpe_nodes_get(gsk->nodes);
+	nodes = gpe_nodes_get(gsk->rxq.nodes);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!nodes)
 		return -ENOTCONN;
@@ -513,10 +514,10 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 	if (strcmp(id.member.sgr_name, gsk->grp->name))
 		return -EISCONN;
 	spin_lock_bh(&gn->lock);
-	view = gsk->view;
+	view = gsk->rxq.view;
 	if (view)
 		gpe_view_get(view);
-	past = gsk->view_read_prev;
+	past = gsk->rxq.view_read_prev;
 	if (past)
 		gpe_view_get(past);
 	if (gn->node)
@@ -549,23 +550,23 @@ static int gsk_get_int(struct gsk_sock *gsk, int opt, char __user *val,
 
 	switch (opt) {
 	case GROUP_EVENTS:
-		num = gsk->events;
+		num = gsk->opt.events;
 		break;
 	case GROUP_ORDER:
-		num = gsk->order;
+		num = gsk->opt.order;
 		if (num == GPE_LEVEL_DEFAULT) {
 			props = gsk_group_props(gsk);
 			num = gpe_props_level(&props);
 		}
 		break;
 	case GROUP_LOOPBACK:
-		num = gsk->loopback;
+		num = gsk->opt.loopback;
 		break;
 	case GROUP_INFO:
-		num = gsk->info;
+		num = gsk->opt.info;
 		break;
 	case GROUP_PASSCRED:
-		num = gsk->passcred;
+		num = gsk->opt.passcred;
 		break;
 	default:
 		return -ENOPROTOOPT;

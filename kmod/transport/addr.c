@@ -154,7 +154,7 @@ static void gsk_addr_changed(struct net *net)
 	struct gsk_net *gn = gsk_net(net);
 
 	if (gsk_bearers(gn))
-		gsk_net_schedule_flag(gn, &gn->addrs_changed);
+		gsk_net_schedule_flag(gn, &gn->changed.addrs);
 }
 
 static int gsk_addr_v4_event(struct notifier_block *nb, unsigned long event,

@@ -69,7 +69,7 @@ static void gsk_udp_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 	if (READ_ONCE(out->peer->route_mtu) == mtu)
 		return;
 	WRITE_ONCE(out->peer->route_mtu, mtu);
-	gsk_net_schedule_flag(brr->gn, &brr->gn->mtu_changed);
+	gsk_net_schedule_flag(brr->gn, &brr->gn->changed.mtu);
 }
 
 /* Sets the key. Returns the bytes of headers in front of a datagram. */
@@ -153,7 +153,7 @@ static void gsk_udp_set_unreachable(struct gsk_net *gn, struct gsk_peer *peer,
 		return;
 	WRITE_ONCE(peer->unreachable, cut);
 	peer->src_expires = 0;
-	gsk_net_schedule_flag(gn, &gn->mtu_changed);
+	gsk_net_schedule_flag(gn, &gn->changed.mtu);
 }
 
 /* Finds the route. The peer keeps it for other bursts in the same tick. */

@@ -150,12 +150,13 @@ int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec)
 	copy->until = jiffies + GSK_XFER_CONN_TIME;
 	spin_lock_bh(&gsk->gn->lock);
 	/* A member that takes the state has none to give, whatever it was told. */
-	while (gsk->n_xfers >= (copy->is_recipient ? 1 : GSK_XFERS_MAX)) {
-		list_move(gsk->xfers.next, &old);
-		gsk->n_xfers--;
+	while (gsk->xfer.n_pending >=
+	       (copy->is_recipient ? 1 : GSK_XFERS_MAX)) {
+		list_move(gsk->xfer.pending.next, &old);
+		gsk->xfer.n_pending--;
 	}
-	list_add_tail(&copy->list, &gsk->xfers);
-	gsk->n_xfers++;
+	list_add_tail(&copy->list, &gsk->xfer.pending);
+	gsk->xfer.n_pending++;
 	gsk_wake_sock(gsk, GSK_WAKE_STATE);
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_wake_flush(gsk->gn);
@@ -206,8 +207,8 @@ static bool gsk_xfer_due(struct gsk_sock *gsk, const struct gsk_xfer *copy)
 
 bool gsk_xfer_ready(struct gsk_sock *gsk)
 {
-	struct gsk_xfer *copy =
-		list_first_entry_or_null(&gsk->xfers, struct gsk_xfer, list);
+	struct gsk_xfer *copy = list_first_entry_or_null(&gsk->xfer.pending,
+							 struct gsk_xfer, list);
 
 	return copy && gsk_xfer_due(gsk, copy);
 }
@@ -217,9 +218,9 @@ void gsk_xfers_drop(struct gsk_sock *gsk)
 	struct gsk_xfer *copy, *next;
 
 	sk_stop_timer(&gsk->sk, &gsk->sk.sk_timer);
-	list_for_each_entry_safe(copy, next, &gsk->xfers, list)
+	list_for_each_entry_safe(copy, next, &gsk->xfer.pending, list)
 		gsk_xfer_free(copy);
-	INIT_LIST_HEAD(&gsk->xfers);
+	INIT_LIST_HEAD(&gsk->xfer.pending);
 }
 
 /* ---- accept ---- */
@@ -360,10 +361,11 @@ static struct gsk_xfer *gsk_xfer_first(struct gsk_sock *gsk)
 	struct gsk_xfer *copy;
 
 	spin_lock_bh(&gsk->gn->lock);
-	copy = list_first_entry_or_null(&gsk->xfers, struct gsk_xfer, list);
+	copy = list_first_entry_or_null(&gsk->xfer.pending, struct gsk_xfer,
+					list);
 	if (copy) {
 		list_del(&copy->list);
-		gsk->n_xfers--;
+		gsk->xfer.n_pending--;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	return copy;
@@ -415,8 +417,8 @@ static int gsk_xfer_accept_next(struct gsk_sock *gsk, struct socket *newsock,
 	}
 	if (err == -EAGAIN || err == -ERESTARTSYS) {
 		spin_lock_bh(&gsk->gn->lock);
-		list_add(&copy->list, &gsk->xfers);
-		gsk->n_xfers++;
+		list_add(&copy->list, &gsk->xfer.pending);
+		gsk->xfer.n_pending++;
 		spin_unlock_bh(&gsk->gn->lock);
 		return err;
 	}
@@ -442,13 +444,14 @@ int gsk_xfer_accept(struct gsk_sock *gsk, struct socket *newsock, int flags)
 	int err;
 
 	if (!(flags & O_NONBLOCK))
-		err = mutex_lock_interruptible(&gsk->accept_lock) ?
-			      -ERESTARTSYS : 0;
+		err = mutex_lock_interruptible(&gsk->xfer.accept_lock) ?
+			      -ERESTARTSYS :
+			      0;
 	else
-		err = mutex_trylock(&gsk->accept_lock) ? 0 : -EAGAIN;
+		err = mutex_trylock(&gsk->xfer.accept_lock) ? 0 : -EAGAIN;
 	if (err)
 		return err;
 	err = gsk_xfer_accept_next(gsk, newsock, flags);
-	mutex_unlock(&gsk->accept_lock);
+	mutex_unlock(&gsk->xfer.accept_lock);
 	return err;
 }

@@ -73,13 +73,13 @@ bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 
 	spin_lock_bh(&gn->lock);
 	got &= gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_ACTIVE;
-	if (gsk_vid_equal(&gsk->xfer_rx_vid, vid))
-		gsk->xfer_rx_state = got ? GSK_XFER_RX_DONE : GSK_XFER_RX_NONE;
+	if (gsk_vid_equal(&gsk->xfer.rx_vid, vid))
+		gsk->xfer.rx_state = got ? GSK_XFER_RX_DONE : GSK_XFER_RX_NONE;
 	/* It reads no messages until it is given another copy, unless that has
 	 * happened since.
 	 */
-	if (!got && gsk_vid_equal(&gsk->xfer_vid, vid))
-		gsk->needs_state = true;
+	if (!got && gsk_vid_equal(&gsk->xfer.vid, vid))
+		gsk->xfer.needs_state = true;
 	while (!gsk_queue_apply_options(gsk)) {
 		spin_unlock_bh(&gn->lock);
 		cond_resched();
@@ -227,7 +227,7 @@ static int gsk_xfer_fd_release(struct socket *sock)
 		remove_wait_queue(&sock->wq.wait, &end->woken);
 		gsk_xfer_fd_finish(end);
 	} else {
-		atomic_dec(&end->gsk->n_donor_fds);
+		atomic_dec(&end->gsk->xfer.n_donor_fds);
 	}
 	lock_sock(sk);
 	sk->sk_user_data = NULL;
@@ -419,7 +419,7 @@ static bool gsk_xfer_fd_accepted(struct gsk_sock *gsk,
 	spin_lock_bh(&gsk->gn->lock);
 	offered = gsk_xfer_rx_state_at(gsk, vid) == GSK_XFER_RX_OFFERED;
 	if (offered)
-		gsk->xfer_rx_state = GSK_XFER_RX_ACTIVE;
+		gsk->xfer.rx_state = GSK_XFER_RX_ACTIVE;
 	spin_unlock_bh(&gsk->gn->lock);
 	return offered;
 }
@@ -459,7 +459,7 @@ int gsk_xfer_fd_graft(struct gsk_sock *gsk, const struct gsk_xfer *copy,
 	if (end->takes)
 		gsk_xfer_fd_watch(end);
 	else
-		atomic_inc(&gsk->n_donor_fds);
+		atomic_inc(&gsk->xfer.n_donor_fds);
 	return 0;
 }
 

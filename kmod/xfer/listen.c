@@ -89,7 +89,7 @@ static struct gsk_xfer_conn *gsk_xfer_conn_find(struct gsk_net *gn,
 	struct gsk_xfer_conn *call;
 
 	lockdep_assert_held(&gn->lock);
-	list_for_each_entry(call, &gn->xfer_conns, list)
+	list_for_each_entry(call, &gn->xfer.conns, list)
 		if (call->taker == taker && gsk_xfer_id_equal(&call->cut, cut))
 			return call;
 	return NULL;
@@ -108,7 +108,7 @@ static struct socket *gsk_xfer_conn_end(struct gsk_net *gn,
 
 	lockdep_assert_held(&gn->lock);
 	list_del(&call->list);
-	gn->n_xfer_conns--;
+	gn->xfer.n_conns--;
 	call->conn = NULL;
 	return conn;
 }
@@ -160,14 +160,14 @@ static bool gsk_xfer_conn_keep(struct gsk_net *gn, struct gsk_xfer_conn *call)
 	struct gsk_sock *gsk = gsk_xfer_conn_sock(gn, call);
 
 	lockdep_assert_held(&gn->lock);
-	if (!gsk || gn->n_xfer_conns == GSK_XFER_CONNS_MAX || gn->dead ||
+	if (!gsk || gn->xfer.n_conns == GSK_XFER_CONNS_MAX || gn->dead ||
 	    gsk_xfer_conn_find(gn, &call->cut, call->taker))
 		return false;
 	call->until = jiffies + GSK_XFER_CONN_TIME;
-	list_add_tail(&call->list, &gn->xfer_conns);
-	gn->n_xfer_conns++;
+	list_add_tail(&call->list, &gn->xfer.conns);
+	gn->xfer.n_conns++;
 	gsk_wake_sock(gsk, GSK_WAKE_STATE);
-	queue_delayed_work(gsk_wq, &gn->xfer_conn_work, HZ);
+	queue_delayed_work(gsk_wq, &gn->xfer.work, HZ);
 	return true;
 }
 
@@ -273,7 +273,7 @@ static void gsk_listen_ready(struct sock *sk)
 	gn = __locked_read_sk_user_data_with_flags(sk, 0);
 	/* A new connection has this callback too, and no user data. */
 	if (gn)
-		mod_delayed_work(gsk_wq, &gn->xfer_conn_work, 0);
+		mod_delayed_work(gsk_wq, &gn->xfer.work, 0);
 	read_unlock_bh(&sk->sk_callback_lock);
 }
 
@@ -336,7 +336,7 @@ static bool gsk_listen_open(struct gsk_bearer *brr)
 
 void gsk_listen_sync(struct gsk_net *gn)
 {
-	bool gives = READ_ONCE(gn->n_donors);
+	bool gives = READ_ONCE(gn->xfer.n_donors);
 	int i;
 
 	lockdep_assert_held(&gn->cfg_lock);
@@ -349,7 +349,7 @@ void gsk_listen_sync(struct gsk_net *gn)
 			 brr->state == GSOCK_BEARER_STATE_READY &&
 			 !gsk_listen_open(brr))
 			/* The port may be free then, or there may be memory. */
-			queue_delayed_work(gsk_wq, &gn->xfer_conn_work, HZ);
+			queue_delayed_work(gsk_wq, &gn->xfer.work, HZ);
 	}
 }
 
@@ -417,7 +417,7 @@ static void gsk_unauth_limit(struct gsk_net *gn, const struct sock *sk)
 	u32 all = 0, same = 0;
 	struct gsk_xfer_conn *call;
 
-	list_for_each_entry_reverse(call, &gn->unauth, list)
+	list_for_each_entry_reverse(call, &gn->xfer.unauth, list)
 	{
 		same += gsk_same_caller(call->conn->sk, sk);
 		if (same > GSK_UNAUTH_EACH || ++all > GSK_UNAUTH_MAX) {
@@ -431,7 +431,7 @@ static void gsk_unauth_look(struct gsk_net *gn)
 {
 	struct gsk_xfer_conn *call, *next;
 
-	list_for_each_entry_safe(call, next, &gn->unauth, list)
+	list_for_each_entry_safe(call, next, &gn->xfer.unauth, list)
 		if (!gsk_unauth_waits(call))
 			gsk_unauth_end(gn, call);
 }
@@ -451,7 +451,7 @@ static void gsk_listen_take(struct gsk_bearer *brr, struct socket *conn)
 	}
 	call->conn = conn;
 	call->until = jiffies + GSK_LISTEN_DEFER * HZ;
-	list_add_tail(&call->list, &gn->unauth);
+	list_add_tail(&call->list, &gn->xfer.unauth);
 	if (gsk_unauth_waits(call))
 		gsk_unauth_limit(gn, sk);
 	else
@@ -465,18 +465,18 @@ static void gsk_xfer_conns_expire(struct gsk_net *gn, bool all)
 
 	for (;;) {
 		spin_lock_bh(&gn->lock);
-		call = list_first_entry_or_null(&gn->xfer_conns,
+		call = list_first_entry_or_null(&gn->xfer.conns,
 						struct gsk_xfer_conn, list);
 		if (call && !all && time_before(jiffies, call->until)) {
 			/* No later: a failed listener is retried by this work. */
-			queue_delayed_work(gsk_wq, &gn->xfer_conn_work,
+			queue_delayed_work(gsk_wq, &gn->xfer.work,
 					   min_t(long, call->until - jiffies,
 						 HZ));
 			call = NULL;
 		}
 		if (call) {
 			list_del(&call->list);
-			gn->n_xfer_conns--;
+			gn->xfer.n_conns--;
 		}
 		spin_unlock_bh(&gn->lock);
 		if (!call)
@@ -493,11 +493,11 @@ void gsk_xfer_conns_leave(struct gsk_sock *gsk)
 
 	INIT_LIST_HEAD(&gone);
 	spin_lock_bh(&gn->lock);
-	list_for_each_entry_safe(call, next, &gn->xfer_conns, list) {
+	list_for_each_entry_safe(call, next, &gn->xfer.conns, list) {
 		if (gsk_xfer_conn_port(call) != gsk->port)
 			continue;
 		list_move(&call->list, &gone);
-		gn->n_xfer_conns--;
+		gn->xfer.n_conns--;
 	}
 	spin_unlock_bh(&gn->lock);
 	list_for_each_entry_safe(call, next, &gone, list)
@@ -506,8 +506,8 @@ void gsk_xfer_conns_leave(struct gsk_sock *gsk)
 
 static void gsk_xfer_conns_work(struct work_struct *work)
 {
-	struct gsk_net *gn = container_of(to_delayed_work(work), struct gsk_net,
-					  xfer_conn_work);
+	struct gsk_net *gn =
+		container_of(to_delayed_work(work), struct gsk_net, xfer.work);
 	struct socket *conn;
 	bool more = false;
 	int i, n;
@@ -526,24 +526,24 @@ static void gsk_xfer_conns_work(struct work_struct *work)
 	mutex_unlock(&gn->cfg_lock);
 	gsk_unauth_look(gn);
 	gsk_xfer_conns_expire(gn, false);
-	if (more || !list_empty(&gn->unauth))
-		mod_delayed_work(gsk_wq, &gn->xfer_conn_work,
+	if (more || !list_empty(&gn->xfer.unauth))
+		mod_delayed_work(gsk_wq, &gn->xfer.work,
 				 more ? 1 : GSK_UNAUTH_LOOK);
 }
 
 void gsk_xfer_conns_init(struct gsk_net *gn)
 {
-	INIT_LIST_HEAD(&gn->xfer_conns);
-	INIT_LIST_HEAD(&gn->unauth);
-	INIT_DELAYED_WORK(&gn->xfer_conn_work, gsk_xfer_conns_work);
+	INIT_LIST_HEAD(&gn->xfer.conns);
+	INIT_LIST_HEAD(&gn->xfer.unauth);
+	INIT_DELAYED_WORK(&gn->xfer.work, gsk_xfer_conns_work);
 }
 
 void gsk_xfer_conns_exit(struct gsk_net *gn)
 {
 	struct gsk_xfer_conn *call, *next;
 
-	cancel_delayed_work_sync(&gn->xfer_conn_work);
-	list_for_each_entry_safe(call, next, &gn->unauth, list) {
+	cancel_delayed_work_sync(&gn->xfer.work);
+	list_for_each_entry_safe(call, next, &gn->xfer.unauth, list) {
 		list_del(&call->list);
 		gsk_xfer_conn_free(call);
 	}

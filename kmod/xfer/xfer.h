@@ -36,7 +36,7 @@ struct gsk_xfer_id {
 
 /**
  * struct gsk_xfer - a copy that a program was told of, and has not accepted yet
- * @list: in gsk_sock.xfers, in the order in which the events were read
+ * @list: in gsk_sock.xfer.pending, in the order in which the events were read
  * @id: its name
  * @is_recipient: this member is the taker
  * @until: jiffies when it is given up

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * The delivery log: which of its records are in a socket's receive queue, and
+ * their reference counts. For queue.c and deferred.c, under gn->lock.
+ */
+#ifndef GSK_MEMBER_LOG_H
+#define GSK_MEMBER_LOG_H
+
+#include "member/consumed.h"
+#include "member/sock.h"
+
+static inline bool gsk_rec_in_rejoin_gap(const struct gsk_sock *gsk,
+					 const struct gpe_rec *rec)
+{
+	u64 pos = gsk_rec_cb(rec)->pos;
+	u32 i;
+
+	for (i = 0; i < gsk->rxq.n_rejoins; i++)
+		if (pos >= gsk->rxq.rejoin[i].from &&
+		    pos < gsk->rxq.rejoin[i].to)
+			return true;
+	return false;
+}
+
+/* Was the message sent by this socket? */
+static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
+				  const struct gpe_rec *rec)
+{
+	return gsk_rec_cb(rec)->local_port == gsk->port;
+}
+
+/* Is it the present address of this socket? */
+static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
+				     const struct gpe_addr *addr)
+{
+	return addr->port == gsk->port && addr->node == gsk->self.node &&
+	       addr->inc == gsk->self.inc;
+}
+
+/*
+ * Is a record of the log for this socket at all? Clients get no messages to all.
+ * Members are not told which clients there are.
+ */
+static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
+				  const struct gpe_rec *rec)
+{
+	return gsk->client ?
+		       rec->type != GPE_REC_MSG && rec->type != GPE_REC_XFER :
+		       !gsk_rec_clients_only(rec);
+}
+
+/* Does it read views? A client is in none. */
+static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
+{
+	return (gsk->opt.events & BIT(GROUP_EV_VIEW)) && !gsk->client;
+}
+
+/* Do the socket's options exclude this record? */
+static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
+				    const struct gpe_rec *rec)
+{
+	if (unlikely(gsk->xfer.discarding))
+		return true;
+	switch ((enum gpe_rec_type)rec->type) {
+	case GPE_REC_MSG:
+		return gsk->xfer.needs_state ||
+		       (!gsk->opt.loopback && gsk_rec_is_own(gsk, rec));
+	case GPE_REC_XFER:
+		/* A donor may have lost the state since it was chosen. */
+		return !gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->recipient) &&
+		       (gsk->xfer.needs_state ||
+			!gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->donor));
+	case GPE_REC_VIEW:
+		if (gsk_queue_resumes_at(gsk, rec) &&
+		    (gsk->opt.events & BIT(GROUP_EV_RESUMED)))
+			return false;
+		return !gsk_sock_reads_views(gsk);
+	case GPE_REC_NODES:
+		return !(gsk->opt.events & BIT(GROUP_EV_NODES));
+	case GPE_REC_SUSPENDED:
+		return !(gsk->opt.events & BIT(GROUP_EV_SUSPENDED));
+	case GPE_REC_RESUMED:
+		return !(gsk->opt.events & BIT(GROUP_EV_RESUMED));
+	}
+	return false;
+}
+
+/*
+ * Was it sent by this socket, at a time when that did not read its own
+ * messages?
+ */
+static inline bool gsk_rec_not_looped(const struct gsk_sock *gsk,
+				      const struct gpe_rec *rec)
+{
+	return gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec);
+}
+
+/* Is the sender of @rec held back until this socket has read it? */
+static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
+					const struct gpe_rec *rec)
+{
+	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec))
+		return false;
+	return !gsk->gone ||
+	       (gsk->rxq.release_mark &&
+		gsk_rec_cb(rec)->pos >= gsk_rec_cb(gsk->rxq.release_mark)->pos);
+}
+
+/* Has gsk_queue_coalesce_view() taken this record out of the socket's queue? */
+static inline bool gsk_view_coalesced(const struct gsk_sock *gsk,
+				      const struct gpe_rec *rec)
+{
+	return gsk_rec_cb(rec)->superseded &&
+	       gsk_rec_pos(rec) >= gsk->rxq.coalesced_from &&
+	       gsk_rec_pos(rec) <= gsk->rxq.coalesced_to;
+}
+
+/* Is a record of the log, behind the cursor, in the socket's queue? */
+static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
+				  const struct gpe_rec *rec)
+{
+	return gsk_rec_is_for(gsk, rec) && !gsk_rec_in_rejoin_gap(gsk, rec) &&
+	       !gsk_rec_not_looped(gsk, rec) && !gsk_view_coalesced(gsk, rec) &&
+	       !(gsk->filter.n_ranges && gsk_filter_dropped(gsk, rec)) &&
+	       !(gsk->dgram.n_ranges && gsk_dgram_dropped(gsk, rec));
+}
+
+/* The record behind @rec; NULL where the log ends, or the socket was detached. */
+static inline struct gpe_rec *gsk_log_next(const struct gsk_sock *gsk,
+					   struct gpe_rec *rec)
+{
+	gsk->gn->cost += GSK_COST_VISIT;
+	if (list_is_last(&rec->link, &gsk->grp->log))
+		return NULL;
+	rec = list_next_entry(rec, link);
+	return gsk->rxq.end_pos && gsk_rec_pos(rec) >= gsk->rxq.end_pos ? NULL :
+									  rec;
+}
+
+static inline struct gpe_rec *gsk_unicast_next(const struct gsk_sock *gsk,
+					       struct gpe_rec *rec)
+{
+	return list_is_last(&rec->link, &gsk->rxq.unicast) ?
+		       NULL :
+		       list_next_entry(rec, link);
+}
+
+/* One member less holds the sender of @rec back. */
+static inline void gsk_rec_put_credit(struct gsk_net *gn, struct gpe_rec *rec)
+{
+	if (!--gsk_rec_cb(rec)->credit_refs && rec->holds_credit)
+		gsk_consumed_add(gn, rec);
+}
+
+/* One reader less: the last one takes it out of its list, and frees it. */
+static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
+			       struct gpe_rec *rec, bool held)
+{
+	if (held)
+		gsk_rec_put_credit(gn, rec);
+	if (--gsk_rec_cb(rec)->refs)
+		return;
+	list_del_init(&rec->link);
+	grp->log_cost -= gsk_rec_cb(rec)->cost;
+	gn->cost += gsk_rec_free_cost(rec);
+	/* An owed message is in gn->spent: the engine gets it back with its
+	 * credit.
+	 */
+	if (!rec->holds_credit)
+		gpe_rec_free(gn->node, rec);
+}
+
+/*
+ * Moves a mark to @rec, or clears it. A mark is a place in the log, at or behind the
+ * cursor. Its record need not be in the socket's queue, so the mark counts as a reader.
+ */
+static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
+				struct gpe_rec *rec)
+{
+	if (rec)
+		gsk_rec_cb(rec)->refs++;
+	if (*mark)
+		gsk_rec_put(gsk->gn, gsk->grp, *mark, false);
+	*mark = rec;
+}
+
+/* The cursor has moved: it takes along a mark that it has overtaken. */
+static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
+{
+	if (*mark && (!gsk->rxq.cursor ||
+		      gsk_rec_pos(*mark) < gsk_rec_pos(gsk->rxq.cursor)))
+		gsk_mark_set(gsk, mark, gsk->rxq.cursor);
+}
+
+/* Decline @rec if it is a query and the member lacks the right to reply. */
+static inline void gsk_query_check_access(struct gsk_sock *gsk,
+					  const struct gpe_rec *rec)
+{
+	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
+	    !gpe_may_send(gsk->gn->node, gsk->port))
+		gsk_query_decline(gsk, rec);
+}
+
+#endif /* GSK_MEMBER_LOG_H */
