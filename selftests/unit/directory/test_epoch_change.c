@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The next epoch is opened some groups at a time. */
+/* Opening an epoch in slices of groups. */
 #include "lib/packets.h"
 
 enum { GROUPS = 3 * GPE_OPEN_SLICE };
 
 /*
- * Node 0 is alone, has many groups, and has just closed its epoch. The tests
- * open the next one step by step, since the steps of lib/cluster.c would not stop
- * in between.
+ * Return a single node with many groups that has just closed its epoch. The
+ * tests open the next epoch step by step, since lib/cluster.c would run it to
+ * completion.
  */
 static struct u_net *closed(struct u_sock **s)
 {
@@ -31,10 +31,7 @@ static struct u_net *closed(struct u_sock **s)
 	return net;
 }
 
-/*
- * Runs one step, and frees the records that it delivers: members are suspended,
- * or told the node view.
- */
+/* Run one step, and free the suspension and node view records that it delivers. */
 static void one_step(struct u_net *net, struct gpe_event *ev)
 {
 	struct u_node *n = &net->node[0];
@@ -53,7 +50,7 @@ static void one_tick(struct u_net *net)
 	one_step(net, &tick);
 }
 
-/* Sends a message in a single step, which opens one slice of groups at most. */
+/* Submit a message in a single step, which opens at most one slice of groups. */
 static int send_now(struct u_net *net, struct u_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -69,7 +66,7 @@ static int send_now(struct u_net *net, struct u_sock *s)
 	return ev.submit.ret;
 }
 
-static void gpe_epoch_open__nothing_moves_before_the_last(void **state)
+static void gpe_epoch_open__sends_wait_for_last_slice(void **state)
 {
 	static struct u_sock *s[GROUPS];
 	struct u_net *net = closed(s);
@@ -79,7 +76,7 @@ static void gpe_epoch_open__nothing_moves_before_the_last(void **state)
 	(void)state;
 	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
 	while (e->ctx.opening.active) {
-		/* The first group is open with the first slice. */
+		/* Sends are refused even though the first slice opens this group. */
 		assert_int_equal(send_now(net, s[0]), -EAGAIN);
 		assert_int_equal(s[0]->block, GPE_BLOCK_VIEW);
 		assert_true(net->node[0].out->more || !e->ctx.opening.active);
@@ -90,9 +87,7 @@ static void gpe_epoch_open__nothing_moves_before_the_last(void **state)
 		if (e->ctx.opening.active)
 			assert_int_equal(net->node[0].out->n, 0);
 	}
-	/* Steps for the groups, for the members, and to see that there are no
-	 * more.
-	 */
+	/* The slices of groups, the slices of members, and one step to finish. */
 	assert_int_equal(steps, 2 * GROUPS / GPE_OPEN_SLICE + 1);
 	waits = s[0]->host->wakes;
 	u_run(net, U_MS);
@@ -104,7 +99,7 @@ static void gpe_epoch_open__nothing_moves_before_the_last(void **state)
 	u_free(net);
 }
 
-static void gpe_epoch_open__no_promise_before_the_last(void **state)
+static void gpe_epoch_open__no_promise_before_last_slice(void **state)
 {
 	static struct u_sock *s[GROUPS];
 	struct u_net *net = closed(s);
@@ -141,17 +136,13 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
 	one_tick(net);
 	assert_true(e->ctx.opening.active && e->ctx.opening.gid);
-	/* Change a member, so that a new view has to be made for the last
-	 * group.
-	 */
+	/* Corrupt a member, so that the last group needs a new view. */
 	s[GROUPS - 1]->local->grp->latest->m[0].addr.inc++;
 	gpe_shim_fail_in = -1;
 	while (n->out->more && e->ctx.inc == inc)
 		one_tick(net);
 	gpe_shim_fail_in = 0;
-	/* The node has left its view, and is back in a new incarnation. The
-	 * members join again.
-	 */
+	/* The node rejoins as a new incarnation, and so do its members. */
 	assert_true(e->ctx.inc != inc);
 	u_wait(net, s[0]->local->grp && s[GROUPS - 1]->local->grp, 5000);
 	u_push(net, s[GROUPS - 1], GPE_FIFO, 100, 3);
@@ -161,8 +152,8 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_epoch_open__nothing_moves_before_the_last),
-		cmocka_unit_test(gpe_epoch_open__no_promise_before_the_last),
+		cmocka_unit_test(gpe_epoch_open__sends_wait_for_last_slice),
+		cmocka_unit_test(gpe_epoch_open__no_promise_before_last_slice),
 		cmocka_unit_test(gpe_epoch_open__without_memory_half_way),
 	};
 

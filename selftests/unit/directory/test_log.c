@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The log: what a change may say, and how requests become changes. */
+/* The directory log: applying entries, and batching requests into entries. */
 #include "lib/packets.h"
 
-/* ---- what a change does ---- */
+/* ---- applying entries ---- */
 
-/* A node that joins, with two nodes in the epoch of the log. */
+/* Set up a joining node that replays the log of a two-node epoch. */
 static void two_nodes(void)
 {
 	w_setup(NULL);
@@ -21,17 +21,18 @@ static void done(void)
 	gpe_node_free(w_node);
 }
 
-struct who {
+struct range {
 	u32 port;
 	u8 rank;
-	u8 more;
+	u8 extra;
 };
 
 /*
- * Applies a change of group 7; with a name it makes the group. Returns how many
- * members the group has then.
+ * Apply entry @k to group 7, which is created if @name is not empty. Return the
+ * resulting number of members.
  */
-static u32 change(u64 k, u8 op, const char *name, const struct who *who, u32 n)
+static u32 apply_entry(u64 k, u8 op, const char *name,
+		       const struct range *ranges, u32 n)
 {
 	u8 p[GPE_INLINE_MAX] = { op, strlen(name), n };
 	struct gpe_group *grp;
@@ -44,10 +45,10 @@ static u32 change(u64 k, u8 op, const char *name, const struct who *who, u32 n)
 		memcpy(at + GPE_PROPS_LEN, name, strlen(name));
 		at += GPE_PROPS_LEN + strlen(name);
 	}
-	for (; n; n--, who++, at += GPE_PORT_RANGE_LEN) {
-		put_unaligned_be32(who->port, at);
-		at[4] = who->rank;
-		at[5] = who->more;
+	for (; n; n--, ranges++, at += GPE_PORT_RANGE_LEN) {
+		put_unaligned_be32(ranges->port, at);
+		at[4] = ranges->rank;
+		at[5] = ranges->extra;
 		at[7] = op == GPE_OP_LEAVE ? GPE_REASON_LEAVE :
 			op == GPE_OP_PERM  ? GPE_PERM_UID :
 					     0;
@@ -63,17 +64,17 @@ static const struct gpe_view *latest(void)
 	return gpe_group_by_gid(&w_node->ctx, 7)->latest;
 }
 
-/* A newcomer fetches the directory, and then the changes since. */
+/* A joining node replays an owner change that follows its snapshot. */
 static void gpe_log_replay__owner(void **state)
 {
-	static const struct who who = { 5, 0, 0 };
+	static const struct range ranges = { 5, 0, 0 };
 
 	(void)state;
 	two_nodes();
-	assert_int_equal(change(1, GPE_OP_PERM, "g", &who, 1), 0);
-	assert_int_equal(change(2, GPE_OP_JOIN, "g", &who, 1), 1);
+	assert_int_equal(apply_entry(1, GPE_OP_PERM, "g", &ranges, 1), 0);
+	assert_int_equal(apply_entry(2, GPE_OP_JOIN, "g", &ranges, 1), 1);
 	gpe_group_by_gid(&w_node->ctx, 7)->props.perm.uid = 4;
-	assert_int_equal(change(3, GPE_OP_PERM, "g", &who, 1), 1);
+	assert_int_equal(apply_entry(3, GPE_OP_PERM, "g", &ranges, 1), 1);
 	assert_int_equal(gpe_group_by_gid(&w_node->ctx, 7)->props.perm.uid, 0);
 	assert_int_equal(latest()->id.seq, 2);
 	done();
@@ -81,23 +82,21 @@ static void gpe_log_replay__owner(void **state)
 
 static void gpe_view_with__several_at_once(void **state)
 {
-	static const struct who who[] = { { 5, 0, 2 }, { 5, 1, 0 } };
-	static const struct who gone[] = { { 6, 0, 0 }, { 4, 1, 9 } };
+	static const struct range ranges[] = { { 5, 0, 2 }, { 5, 1, 0 } };
+	static const struct range gone[] = { { 6, 0, 0 }, { 4, 1, 9 } };
 	const struct gpe_view *v;
 
 	(void)state;
 	two_nodes();
-	assert_int_equal(change(1, GPE_OP_JOIN, "g", who, 2), 4);
+	assert_int_equal(apply_entry(1, GPE_OP_JOIN, "g", ranges, 2), 4);
 	v = latest();
 	assert_int_equal(v->n_joined, 4);
 	assert_int_equal(v->m[2].addr.port, 7);
 	assert_int_equal(v->m[2].addr.node, 10);
 	assert_true(v->m[3].addr.inc == 101);
 	assert_true(v->id.epoch == 5 && v->id.seq == 1);
-	/* Members that stay keep their places. One that is not in
-	 * cannot leave.
-	 */
-	assert_int_equal(change(2, GPE_OP_LEAVE, "", gone, 2), 2);
+	/* Remaining members keep their order, and a leave of a non-member is ignored. */
+	assert_int_equal(apply_entry(2, GPE_OP_LEAVE, "", gone, 2), 2);
 	v = latest();
 	assert_int_equal(v->n_left, 2);
 	assert_int_equal(v->m[0].addr.port, 5);
@@ -109,69 +108,65 @@ static void gpe_view_with__several_at_once(void **state)
 	done();
 }
 
-/*
- * Parts of a change that no correct writer writes are ignored. The rest is
- * applied.
- */
-static void gpe_log_coming__invalid_changes(void **state)
+/* Invalid port ranges are ignored, and the rest of the entry is applied. */
+static void gpe_log_validate_joins__invalid_ranges(void **state)
 {
-	static const struct who first[] = { { 5, 0, 2 } };
-	static const struct who bad[] = {
-		{ 7, 0, 3 },	/* the first of them is in already */
-		{ 20, 1, 1 },
-		{ 21, 1, 1 },	/* joins twice */
-		{ 30, 2, 0 },	/* on no node of the epoch */
+	static const struct range first[] = { { 5, 0, 2 } };
+	static const struct range bad[] = {
+		{ 7, 0, 3 }, /* its first port is a member already */
+		{ 20, 1, 1 }, { 21, 1, 1 }, /* overlaps the previous range */
+		{ 30, 2, 0 }, /* rank outside the epoch */
 		{ 40, 0, 0 },
 	};
-	struct who many = { 1000, 0, 255 };
+	struct range many = { 1000, 0, 255 };
 	u32 i, n;
 
 	(void)state;
 	two_nodes();
-	/* A change without a name makes no group, one with a name does. */
-	assert_int_equal(change(1, GPE_OP_JOIN, "", first, 1), 0);
-	assert_int_equal(change(2, GPE_OP_JOIN, "g", first, 1), 3);
-	n = change(3, GPE_OP_JOIN, "", bad, 5);
+	/* Only an entry with a name creates a group. */
+	assert_int_equal(apply_entry(1, GPE_OP_JOIN, "", first, 1), 0);
+	assert_int_equal(apply_entry(2, GPE_OP_JOIN, "g", first, 1), 3);
+	n = apply_entry(3, GPE_OP_JOIN, "", bad, 5);
 	assert_int_equal(n, 6);
 	assert_int_equal(latest()->m[3].addr.port, 20);
 	assert_int_equal(latest()->m[5].addr.port, 40);
-	assert_int_equal(change(4, GPE_OP_JOIN, "", bad + 3, 1), n);
+	assert_int_equal(apply_entry(4, GPE_OP_JOIN, "", bad + 3, 1), n);
 	assert_true(latest()->id.seq == 3);
-	/* There are never more members than allowed. */
+	/* The member limit is enforced. */
 	for (i = 0; i < 20; i++, many.port += 256)
-		n = change(5 + i, GPE_OP_JOIN, "", &many, 1);
+		n = apply_entry(5 + i, GPE_OP_JOIN, "", &many, 1);
 	assert_int_equal(n, 6 + 15 * 256);
 	done();
 }
 
 static void gpe_view_without__last_members_leave_together(void **state)
 {
-	static const struct who who[] = { { 5, 0, 2 }, { 5, 1, 0 } };
+	static const struct range ranges[] = { { 5, 0, 2 }, { 5, 1, 0 } };
 
 	(void)state;
 	two_nodes();
-	assert_int_equal(change(1, GPE_OP_JOIN, "g", who, 2), 4);
-	assert_int_equal(change(2, GPE_OP_LEAVE, "", who, 2), 0);
+	assert_int_equal(apply_entry(1, GPE_OP_JOIN, "g", ranges, 2), 4);
+	assert_int_equal(apply_entry(2, GPE_OP_LEAVE, "", ranges, 2), 0);
 	assert_int_equal(w_node->ctx.groups.n, 0);
 	done();
 }
 
-/* ---- crowds ---- */
+/* ---- batching in large groups ---- */
 
-enum { CROWD = 1000, EACH_NS = 5000 };
+enum { N_SOCKS = 1000, EACH_NS = 5000 };
 
-static struct u_sock *crowd[GPE_MEMBERS_MAX];
+static struct u_sock *socks[GPE_MEMBERS_MAX];
 
-/* @n sockets join one after the other, as fast as a program does that. */
+/* Join @n sockets on node @i at the pace of a real application. */
 static void join_all(struct u_net *net, u32 i, u32 n)
 {
 	u32 k;
 
 	for (k = 0; k < n; k++) {
-		crowd[k] = u_join(net, i, "g");
+		socks[k] = u_join(net, i, "g");
 		u_run(net, EACH_NS);
 	}
-	u_wait(net, crowd[n - 1]->attached, 1000);
+	u_wait(net, socks[n - 1]->attached, 1000);
 	u_run(net, 100 * U_MS);
 }
 
@@ -181,20 +176,20 @@ static void leave_all(struct u_net *net, u32 n, u32 step)
 
 	for (i = 0; i < step; i++)
 		for (k = i; k < n; k += step) {
-			u_leave(net, crowd[k]);
+			u_leave(net, socks[k]);
 			u_run(net, EACH_NS);
 		}
 	for (k = 0; k < n; k++)
-		u_wait(net, !crowd[k]->bound, 1000);
+		u_wait(net, !socks[k]->bound, 1000);
 }
 
-/* How many changes there were, and so how many views. */
+/* Return the number of log entries, which equals the number of views. */
 static u64 views(const struct u_net *net)
 {
 	return net->node[0].engine->ctx.last_change;
 }
 
-static void gpe_batches_pump__a_crowd_shares_views(void **state)
+static void gpe_batches_pump__mass_changes_share_views(void **state)
 {
 	struct u_net *net = u_new(1);
 	u64 was;
@@ -202,27 +197,22 @@ static void gpe_batches_pump__a_crowd_shares_views(void **state)
 	(void)state;
 	net->quiet = true;
 	u_start_alone(net, 0);
-	join_all(net, 0, CROWD);
+	join_all(net, 0, N_SOCKS);
 	assert_in_range(views(net), 64, 64 + 40);
 	was = views(net);
-	leave_all(net, CROWD, 1);
+	leave_all(net, N_SOCKS, 1);
 	assert_in_range(views(net) - was, 1, 64 + 40);
 	assert_int_equal(net->node[0].engine->ctx.groups.n, 0);
-	/* In this order a change has room for fewer members, but some still
-	 * share one.
-	 */
-	join_all(net, 0, CROWD);
+	/* Non-adjacent ports need more ranges, but leaves are still batched. */
+	join_all(net, 0, N_SOCKS);
 	was = views(net);
-	leave_all(net, CROWD, 7);
-	assert_in_range(views(net) - was, 1, CROWD / 4);
+	leave_all(net, N_SOCKS, 7);
+	assert_in_range(views(net) - was, 1, N_SOCKS / 4);
 	u_free(net);
 }
 
-/*
- * A member that joins or leaves alone does not wait, however large the group
- * is.
- */
-static void gpe_batches_pump__one_does_not_wait(void **state)
+/* An isolated join or leave is not delayed, however large the group is. */
+static void gpe_batches_pump__single_change_is_not_delayed(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -231,7 +221,7 @@ static void gpe_batches_pump__one_does_not_wait(void **state)
 	(void)state;
 	net->quiet = true;
 	u_start_alone(net, 0);
-	join_all(net, 0, CROWD);
+	join_all(net, 0, N_SOCKS);
 	was = net->now;
 	s = u_join(net, 0, "g");
 	assert_true(s->attached);
@@ -239,16 +229,13 @@ static void gpe_batches_pump__one_does_not_wait(void **state)
 	u_leave(net, s);
 	assert_false(s->bound);
 	assert_true(net->now == was + 10 * U_MS);
-	/* And other groups do not wait for a large one. */
+	/* Small groups are not subject to the rate limit. */
 	s = u_join(net, 0, "other");
 	assert_true(s->attached);
 	u_free(net);
 }
 
-/*
- * The member leaves before its join is written. It is in one view, and then
- * out.
- */
+/* A member that leaves while its join is batched appears in one view, then leaves. */
 static void gpe_batch_write__joins_go_first(void **state)
 {
 	struct u_net *net = u_new(1);
@@ -258,7 +245,7 @@ static void gpe_batch_write__joins_go_first(void **state)
 	(void)state;
 	net->quiet = true;
 	u_start_alone(net, 0);
-	join_all(net, 0, CROWD);
+	join_all(net, 0, N_SOCKS);
 	for (i = 0; i < 100; i++) {
 		s = u_join(net, 0, "g");
 		u_leave(net, s);
@@ -270,10 +257,7 @@ static void gpe_batch_write__joins_go_first(void **state)
 	u_free(net);
 }
 
-/*
- * A group with the same name begins before all members of the old one know that
- * they are out.
- */
+/* A group name is reused before all members of the dead group are gone. */
 static void gpe_gone_pump__name_is_used_again(void **state)
 {
 	struct u_net *net = u_new(1);
@@ -286,23 +270,20 @@ static void gpe_gone_pump__name_is_used_again(void **state)
 	join_all(net, 0, 200);
 	net->node[0].lazy = true;
 	for (i = 0; i < 200; i++)
-		u_leave(net, crowd[i]);
+		u_leave(net, socks[i]);
 	u_wait(net,
 	       !net->node[0].engine->ctx.groups.n ||
 		       RB_EMPTY_ROOT(&net->node[0].engine->ctx.groups.by_name),
 	       100);
-	assert_true(crowd[199]->bound);
+	assert_true(socks[199]->bound);
 	s = u_join(net, 0, "g");
 	assert_false(s->attached);
 	u_wait(net, s->attached, 100);
 	u_free(net);
 }
 
-/*
- * All members that were bound before there was a view ask at once. That takes
- * several steps.
- */
-static void gpe_dir_pump__a_crowd_asks_as_an_epoch_begins(void **state)
+/* Members bound before the first epoch all send requests at once, over several steps. */
+static void gpe_dir_pump__mass_join_at_epoch_start(void **state)
 {
 	struct u_net *net = u_new(2);
 	u32 i;
@@ -311,17 +292,17 @@ static void gpe_dir_pump__a_crowd_asks_as_an_epoch_begins(void **state)
 	net->quiet = true;
 	u_start(net, 0);
 	u_run(net, 500 * U_MS);
-	for (i = 0; i < CROWD; i++)
-		crowd[i] = u_join(net, 0, "g");
+	for (i = 0; i < N_SOCKS; i++)
+		socks[i] = u_join(net, 0, "g");
 	u_start(net, 1);
-	for (i = 0; i < CROWD; i++)
-		u_wait(net, crowd[i]->attached, 5000);
+	for (i = 0; i < N_SOCKS; i++)
+		u_wait(net, socks[i]->attached, 5000);
 	assert_in_range(views(net), 2, 20);
 	u_free(net);
 }
 
-/* In a full group each leave makes room for a join, without any wait. */
-static void gpe_dir_do__full_group(void **state)
+/* In a full group, each leave frees a slot for a join at once. */
+static void gpe_dir_handle_request__full_group(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -332,7 +313,7 @@ static void gpe_dir_do__full_group(void **state)
 	u_start_alone(net, 0);
 	join_all(net, 0, GPE_MEMBERS_MAX);
 	for (i = 0; i < 20; i++) {
-		u_leave(net, crowd[i]);
+		u_leave(net, socks[i]);
 		s = u_join(net, 0, "g");
 		u_wait(net, s->attached, 100);
 	}
@@ -342,8 +323,8 @@ static void gpe_dir_do__full_group(void **state)
 	u_free(net);
 }
 
-/* Crowds on three nodes. u_check() looks at what they read. */
-static void gpe_batches_pump__crowds_of_all_nodes(void **state)
+/* Mass joins and leaves on three nodes; u_check() verifies the deliveries. */
+static void gpe_batches_pump__mass_changes_on_all_nodes(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3][60], *stays = u_member(net, 1, "g");
@@ -374,10 +355,10 @@ static void gpe_batches_pump__crowds_of_all_nodes(void **state)
 }
 
 /*
- * A process has a socket each: a change has room for fewer of them, and nobody
- * gets the identity of another one, nor at a node that comes later.
+ * With one process per socket, identities fill the entries sooner. Each member
+ * must keep its own identity, also at a node that joins later.
  */
-static void gpe_view_enter__identities(void **state)
+static void gpe_view_add_range__identities(void **state)
 {
 	struct u_net *net = u_new(3);
 	const struct gpe_view *v;
@@ -420,16 +401,17 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_log_replay__owner),
 		cmocka_unit_test(gpe_view_with__several_at_once),
-		cmocka_unit_test(gpe_log_coming__invalid_changes),
+		cmocka_unit_test(gpe_log_validate_joins__invalid_ranges),
 		cmocka_unit_test(gpe_view_without__last_members_leave_together),
-		cmocka_unit_test(gpe_view_enter__identities),
-		cmocka_unit_test(gpe_batches_pump__a_crowd_shares_views),
-		cmocka_unit_test(gpe_batches_pump__one_does_not_wait),
+		cmocka_unit_test(gpe_view_add_range__identities),
+		cmocka_unit_test(gpe_batches_pump__mass_changes_share_views),
+		cmocka_unit_test(
+			gpe_batches_pump__single_change_is_not_delayed),
 		cmocka_unit_test(gpe_batch_write__joins_go_first),
 		cmocka_unit_test(gpe_gone_pump__name_is_used_again),
-		cmocka_unit_test(gpe_dir_pump__a_crowd_asks_as_an_epoch_begins),
-		cmocka_unit_test(gpe_dir_do__full_group),
-		cmocka_unit_test(gpe_batches_pump__crowds_of_all_nodes),
+		cmocka_unit_test(gpe_dir_pump__mass_join_at_epoch_start),
+		cmocka_unit_test(gpe_dir_handle_request__full_group),
+		cmocka_unit_test(gpe_batches_pump__mass_changes_on_all_nodes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/* A group gets another owner or mode. */
+/* Changing the owner or mode of a group. */
 #include "lib/packets.h"
 
 static const struct gpe_cred root = { .privileged = true };
 
-/* A process of user @uid asks for what of @perm is in the mask @what. */
-static int own(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
-	       struct gpe_perm to)
+/* As user @uid, request the fields of @to that the GPE_PERM_* mask @what selects. */
+static int request_perm(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
+			struct gpe_perm to)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
@@ -20,26 +20,26 @@ static int own(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
 	return ev.perm.ret;
 }
 
-/* Waits for the answer. */
-static int end(struct u_net *net, struct u_sock *s)
+/* Wait for the result of the request, and return it. */
+static int wait_result(struct u_net *net, struct u_sock *s)
 {
 	int ret;
 
 	u_wait(net, !s->local || gpe_perm_result(s->local) != -EAGAIN, 5000);
 	ret = s->local ? gpe_perm_result(s->local) : -ENOTCONN;
-	assert_int_equal(own(net, s, 0, 0, (struct gpe_perm){ 0 }), 0);
+	assert_int_equal(request_perm(net, s, 0, 0, (struct gpe_perm){ 0 }), 0);
 	return ret;
 }
 
 static int set_mode(struct u_net *net, struct u_sock *s, u32 uid, u16 mode)
 {
-	assert_int_equal(own(net, s, uid, GPE_PERM_MODE,
-			     (struct gpe_perm){ .mode = mode }),
+	assert_int_equal(request_perm(net, s, uid, GPE_PERM_MODE,
+				      (struct gpe_perm){ .mode = mode }),
 			 0);
-	return end(net, s);
+	return wait_result(net, s);
 }
 
-/* Does each running node know that user @uid owns "g", with @mode? */
+/* Return true if every running node has owner @uid, @gid and @mode for group "g". */
 static bool owned(struct u_net *net, u32 uid, u32 gid, u16 mode)
 {
 	struct gpe_group_info info;
@@ -74,21 +74,22 @@ static void gpe_may_change__table(void **state)
 		{ GPE_PERM_GID, { .gid = 50 }, 5, 0, true },
 		{ GPE_PERM_ALL, { 6, 51, 0 }, 5, 51, false },
 	};
-	struct gpe_cred who = { .n_groups = 1 };
+	struct gpe_cred cred = { .n_groups = 1 };
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
-		who.groups[0] = table[i].in;
-		assert_int_equal(gpe_may_change(&is, &table[i].to, table[i].what,
-						table[i].uid, &who),
+		cred.groups[0] = table[i].in;
+		assert_int_equal(gpe_may_change(&is, &table[i].to,
+						table[i].what, table[i].uid,
+						&cred),
 				 table[i].may);
 		assert_true(gpe_may_change(&is, &table[i].to, table[i].what, 7,
 					   &root));
 	}
 }
 
-static void gpe_perm_submit__all_nodes_know(void **state)
+static void gpe_perm_submit__reaches_all_nodes(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 1, "g"), *b = u_member(net, 2, "g");
@@ -99,37 +100,38 @@ static void gpe_perm_submit__all_nodes_know(void **state)
 	assert_true(owned(net, 1, 7, GPE_MODES));
 	wakes = b->host->wakes;
 	views = u_recs(a, GPE_REC_VIEW);
-	assert_int_equal(own(net, b, 0, GPE_PERM_MODE | GPE_PERM_UID,
-			     (struct gpe_perm){ 2, 99, 0600 }),
+	assert_int_equal(request_perm(net, b, 0, GPE_PERM_MODE | GPE_PERM_UID,
+				      (struct gpe_perm){ 2, 99, 0600 }),
 			 0);
 	assert_int_equal(set_mode(net, a, 3, 0666), -EPERM);
-	assert_int_equal(own(net, b, 0, GPE_PERM_MODE, (struct gpe_perm){ 0 }),
+	assert_int_equal(request_perm(net, b, 0, GPE_PERM_MODE,
+				      (struct gpe_perm){ 0 }),
 			 -EALREADY);
-	assert_int_equal(end(net, b), 0);
+	assert_int_equal(wait_result(net, b), 0);
 	u_wait(net, owned(net, 2, 7, 0600), 100);
 	u_wait(net, b->host->wakes > wakes, 10);
-	/* Members keep their rights, and see no view. */
+	/* Existing members keep their rights, and see no view change. */
 	u_push(net, a, GPE_TOTAL, 10, 1);
 	u_wait(net, u_got(b, 1), 500);
 	assert_int_equal(u_recs(a, GPE_REC_VIEW), views);
-	/* Those who come now need the new ones. */
+	/* New members are checked against the new owner and mode. */
 	late = u_join(net, 1, "g");
 	u_wait(net, !late->bound, 500);
 	assert_int_equal(late->error, -EACCES);
 	u_member(net, 2, "g");
-	/* A client may ask as well, and the former owner may not any more. */
+	/* A client may also make the request; the former owner no longer may. */
 	late = u_connect(net, 2, "g");
 	u_wait(net, late->attached, 500);
 	assert_int_equal(set_mode(net, late, 1, 0666), -EPERM);
 	assert_int_equal(set_mode(net, late, 2, 0640), 0);
 	u_wait(net, owned(net, 2, 7, 0640), 500);
-	/* Nodes without a member of the group have nobody to wake. */
+	/* A node without local members has no wake-up pending. */
 	assert_false(net->node[0].engine->ctx.groups.wake_due);
 	u_check(net);
 	u_free(net);
 }
 
-/* The owner may always connect, else he could lock himself out. */
+/* The owner may always connect, so that no mode can lock the owner out. */
 static void gpe_join_check__owner_may_connect(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -144,21 +146,21 @@ static void gpe_join_check__owner_may_connect(void **state)
 	u_free(net);
 }
 
-/* The node that writes the log dies, and with it the request. */
-static void gpe_perm_due__asked_again(void **state)
+/* The coordinator crashes before it receives the request, which is then repeated. */
+static void gpe_perm_due__repeated_in_next_epoch(void **state)
 {
 	struct u_net *net = u_cluster(4);
 	struct u_sock *s = u_member(net, 2, "g");
 
 	(void)state;
 	u_link(net, 0, 2, false);
-	own(net, s, 0, GPE_PERM_GID, (struct gpe_perm){ .gid = 9 });
+	request_perm(net, s, 0, GPE_PERM_GID, (struct gpe_perm){ .gid = 9 });
 	u_run(net, 10 * U_MS);
 	assert_int_equal(gpe_perm_result(s->local), -EAGAIN);
 	u_kill(net, 0);
-	assert_int_equal(end(net, s), 0);
+	assert_int_equal(wait_result(net, s), 0);
 	u_wait(net, owned(net, 2, 9, GPE_MODES), 500);
-	/* A node that comes later knows it, too. */
+	/* A node that joins later also has the new owner. */
 	u_link(net, 0, 2, true);
 	u_start(net, 0);
 	u_wait(net, u_one_view(net, 15), 3000);
@@ -167,10 +169,10 @@ static void gpe_perm_due__asked_again(void **state)
 }
 
 /*
- * The owner's node is cut off, and the others go on without it. The request made there
- * is void, since the group may have another owner now.
+ * A request made in a minority partition fails when its node rejoins, since the
+ * group may have another owner by then.
  */
-static void gpe_locals_reset__wish_is_void(void **state)
+static void gpe_locals_reset__perm_request_fails(void **state)
 {
 	struct u_net *net = u_cluster(4);
 	struct u_sock *a = u_member(net, 1, "g"), *b = u_member(net, 2, "g");
@@ -178,18 +180,20 @@ static void gpe_locals_reset__wish_is_void(void **state)
 	(void)state;
 	u_isolate(net, 2, true);
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 3000);
-	own(net, b, 1, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0666 });
-	own(net, a, 0, GPE_PERM_ALL, (struct gpe_perm){ 50, 50, 0644 });
-	assert_int_equal(end(net, a), 0);
+	request_perm(net, b, 1, GPE_PERM_MODE,
+		     (struct gpe_perm){ .mode = 0666 });
+	request_perm(net, a, 0, GPE_PERM_ALL,
+		     (struct gpe_perm){ 50, 50, 0644 });
+	assert_int_equal(wait_result(net, a), 0);
 	u_isolate(net, 2, false);
-	assert_int_equal(end(net, b), -ECONNRESET);
+	assert_int_equal(wait_result(net, b), -ECONNRESET);
 	u_wait(net, u_one_view(net, 15), 5000);
 	u_run(net, 500 * U_MS);
 	assert_true(owned(net, 50, 50, 0644));
 	u_free(net);
 }
 
-/* The request reaches another group of the same name. */
+/* A delayed request must not affect a later group of the same name. */
 static void gpe_perm_check__another_group(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -199,7 +203,8 @@ static void gpe_perm_check__another_group(void **state)
 	c = u_connect(net, 2, "g");
 	u_wait(net, c->attached, 500);
 	u_link(net, 0, 2, false);
-	own(net, c, 0, GPE_PERM_ALL, (struct gpe_perm){ 66, 66, 0666 });
+	request_perm(net, c, 0, GPE_PERM_ALL,
+		     (struct gpe_perm){ 66, 66, 0666 });
 	u_leave(net, a);
 	u_run(net, 60 * U_MS);
 	net->umask = 066;
@@ -211,8 +216,8 @@ static void gpe_perm_check__another_group(void **state)
 	u_free(net);
 }
 
-/* A member that was let in under the old mode enters before the new one counts. */
-static void gpe_perm_do__joins_go_first(void **state)
+/* A join accepted under the old mode is logged before the mode changes. */
+static void gpe_perm_handle__joins_go_first(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b;
@@ -222,17 +227,18 @@ static void gpe_perm_do__joins_go_first(void **state)
 	net->gid = 99;
 	ctx->state = GPE_ST_WEDGED;
 	b = u_join(net, 0, "g");
-	own(net, a, 0, GPE_PERM_ALL, (struct gpe_perm){ 50, 50, 0600 });
+	request_perm(net, a, 0, GPE_PERM_ALL,
+		     (struct gpe_perm){ 50, 50, 0600 });
 	ctx->state = GPE_ST_NORMAL;
-	assert_int_equal(end(net, a), 0);
+	assert_int_equal(wait_result(net, a), 0);
 	u_wait(net, b->attached, 500);
 	assert_int_equal(b->local->access, GPE_MAY_READ | GPE_MAY_WRITE);
 	u_wait(net, owned(net, 50, 50, 0600), 500);
 	u_free(net);
 }
 
-/* A process that waits no more takes its request back, if that was not sent yet. */
-static void gpe_local_ask__taken_back(void **state)
+/* A cancelled request is not sent. */
+static void gpe_local_send_request__cancelled(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 1, "g");
@@ -240,19 +246,23 @@ static void gpe_local_ask__taken_back(void **state)
 
 	(void)state;
 	ctx->state = GPE_ST_WEDGED;
-	own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0600 });
-	own(net, a, 0, 0, (struct gpe_perm){ 0 });
+	request_perm(net, a, 0, GPE_PERM_MODE,
+		     (struct gpe_perm){ .mode = 0600 });
+	request_perm(net, a, 0, 0, (struct gpe_perm){ 0 });
 	ctx->state = GPE_ST_NORMAL;
 	u_run(net, 500 * U_MS);
 	assert_true(owned(net, 1, 7, GPE_MODES));
-	/* An answer to an earlier request does not count for the next one. */
-	own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0600 });
-	own(net, a, 0, 0, (struct gpe_perm){ 0 });
-	own(net, a, 9, GPE_PERM_MODE, (struct gpe_perm){ .mode = 0666 });
-	assert_int_equal(end(net, a), -EPERM);
+	/* The result of a cancelled request does not complete the next request. */
+	request_perm(net, a, 0, GPE_PERM_MODE,
+		     (struct gpe_perm){ .mode = 0600 });
+	request_perm(net, a, 0, 0, (struct gpe_perm){ 0 });
+	request_perm(net, a, 9, GPE_PERM_MODE,
+		     (struct gpe_perm){ .mode = 0666 });
+	assert_int_equal(wait_result(net, a), -EPERM);
 	u_wait(net, owned(net, 1, 7, 0600), 500);
 	u_leave(net, a);
-	assert_int_equal(own(net, a, 0, GPE_PERM_MODE, (struct gpe_perm){ 0 }),
+	assert_int_equal(request_perm(net, a, 0, GPE_PERM_MODE,
+				      (struct gpe_perm){ 0 }),
 			 -ENOTCONN);
 	u_free(net);
 }
@@ -261,13 +271,13 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_may_change__table),
-		cmocka_unit_test(gpe_perm_submit__all_nodes_know),
+		cmocka_unit_test(gpe_perm_submit__reaches_all_nodes),
 		cmocka_unit_test(gpe_join_check__owner_may_connect),
-		cmocka_unit_test(gpe_perm_due__asked_again),
-		cmocka_unit_test(gpe_locals_reset__wish_is_void),
+		cmocka_unit_test(gpe_perm_due__repeated_in_next_epoch),
+		cmocka_unit_test(gpe_locals_reset__perm_request_fails),
 		cmocka_unit_test(gpe_perm_check__another_group),
-		cmocka_unit_test(gpe_perm_do__joins_go_first),
-		cmocka_unit_test(gpe_local_ask__taken_back),
+		cmocka_unit_test(gpe_perm_handle__joins_go_first),
+		cmocka_unit_test(gpe_local_send_request__cancelled),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The directory: joins, refusals, leaves, names, and limits. */
+/* Directory requests: joins, rejections, leaves, names and limits. */
 #include "lib/packets.h"
 
 static void gpe_dir_join__views_list_new_members(void **state)
@@ -22,14 +22,14 @@ static void gpe_dir_join__views_list_new_members(void **state)
 		assert_true(r->view->m[i].addr.inc ==
 			    net->node[i % 3].engine->ctx.inc);
 	}
-	/* The first view that a member reads is the one in which it joined. */
+	/* A member's first view is the view that adds it. */
 	assert_int_equal(u_recs(s[3], GPE_REC_VIEW), 1);
 	u_wait(net, u_recs(s[0], GPE_REC_VIEW) == 4, 1000);
 	u_check(net);
 	u_free(net);
 }
 
-/* Checks that the last view of @s has @n members, and lists @s as left. */
+/* Check that the last view of @s has @n members, and lists @s as departed. */
 static void last_view_without(const struct u_sock *s, u32 n)
 {
 	const struct gpe_view *v = u_last_view(s)->view;
@@ -40,7 +40,7 @@ static void last_view_without(const struct u_sock *s, u32 n)
 		if (v->m[i].addr.port == s->port &&
 		    v->m[i].addr.node == s->node->cfg.id)
 			return;
-	fail_msg("its last view does not say that port %u left", s->port);
+	fail_msg("the last view does not list port %u as departed", s->port);
 }
 
 static void gpe_dir_leave__last_view_then_gone(void **state)
@@ -57,8 +57,9 @@ static void gpe_dir_leave__last_view_then_gone(void **state)
 	u_wait(net, !b->bound && u_members(a) == 2, 1000);
 	assert_int_equal(b->error, 0);
 	assert_int_equal(b->reason, GPE_REASON_LEAVE);
-	/* All that was sent before is delivered first, also to the member that
-	 * leaves.
+	/*
+	 * Messages sent before the leave are delivered first, also to the
+	 * leaving member.
 	 */
 	assert_true(u_got(a, 1) && u_got(b, 1));
 	v = u_last_view(b)->view;
@@ -67,7 +68,7 @@ static void gpe_dir_leave__last_view_then_gone(void **state)
 	assert_int_equal(v->m[2].change, 2);
 	assert_int_equal(v->m[2].reason, GPE_REASON_LEAVE);
 	assert_int_equal(v->m[2].addr.port, b->port);
-	/* The last member of a node leaves in the same way. */
+	/* The same holds for the last member on a node. */
 	u_push(net, c, GPE_TOTAL, 100, 2);
 	u_leave(net, c);
 	u_wait(net, !c->bound && u_members(a) == 1, 1000);
@@ -87,14 +88,14 @@ static void gpe_dir_leave__last_member_reads_an_empty_view(void **state)
 	for (i = 0; i < 3; i++)
 		s[i] = u_member(net, i, "g");
 	u_wait(net, u_members(s[0]) == 3, 1000);
-	/* The others leave or die, and then the last member leaves. */
+	/* The other members leave or crash, and then the last member leaves. */
 	u_leave(net, s[1]);
 	u_kill(net, 2);
 	u_wait(net, !s[1]->bound && u_members(s[0]) == 1, 5000);
 	u_leave(net, s[0]);
 	u_wait(net, !s[0]->bound, 1000);
 	last_view_without(s[0], 0);
-	/* All members of a node without a cluster leave at once. */
+	/* All members of a single node leave at once. */
 	u_free(net);
 	net = u_new(1);
 	u_start_alone(net, 0);
@@ -112,8 +113,8 @@ static void gpe_dir_leave__last_member_reads_an_empty_view(void **state)
 
 static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
 {
-	static const u16 whys[] = { GPE_REASON_EXIT, GPE_KILLED_BY(9),
-				    GPE_KILLED_BY(127), GPE_REASON_LEAVE };
+	static const u16 reasons[] = { GPE_REASON_EXIT, GPE_KILLED_BY(9),
+				       GPE_KILLED_BY(127), GPE_REASON_LEAVE };
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3], *out;
 	u32 i, k;
@@ -121,22 +122,22 @@ static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
 	(void)state;
 	for (i = 0; i < 3; i++)
 		s[i] = u_member(net, i, "g");
-	for (k = 0; k < ARRAY_SIZE(whys); k++) {
+	for (k = 0; k < ARRAY_SIZE(reasons); k++) {
 		struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
-		/* Rank 0 writes this itself, other nodes send it a request. */
+		/* Cover both the coordinator and the nodes that send it a request. */
 		out = u_member(net, k % 3, "g");
 		u_wait(net, u_members(s[0]) == 4 && u_members(s[1]) == 4 &&
 			    u_members(s[2]) == 4, 1000);
 		ev.leave.handle = &out->local;
-		ev.leave.reason = whys[k];
+		ev.leave.reason = reasons[k];
 		u_event(net, k % 3, &ev);
 		u_wait(net, u_members(s[0]) == 3 && u_members(s[1]) == 3 &&
 			    u_members(s[2]) == 3 && !out->bound, 1000);
-		assert_int_equal(out->reason, whys[k]);
+		assert_int_equal(out->reason, reasons[k]);
 		for (i = 0; i < 3; i++)
 			assert_int_equal(u_last_view(s[i])->view->m[3].reason,
-					 whys[k]);
+					 reasons[k]);
 	}
 	u_free(net);
 }
@@ -174,7 +175,7 @@ static void gpe_dir_leave__while_joining(void **state)
 	}
 	u_run(net, 100 * U_MS);
 	assert_int_equal(u_members(a), 1);
-	/* To leave twice changes nothing. */
+	/* Leaving is idempotent. */
 	u_leave(net, b);
 	u_check(net);
 	u_free(net);
@@ -207,7 +208,7 @@ static int join_with(struct u_net *net, u32 i, u32 order, u32 orders, u32 max)
 	return s->bound ? 0 : s->error;
 }
 
-static void gpe_join_check__other_properties_are_refused(void **state)
+static void gpe_join_check__other_properties_are_rejected(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
@@ -234,7 +235,7 @@ static void gpe_join_check__other_properties_are_refused(void **state)
 	u_free(net);
 }
 
-/* A join may name a property that the group has by default. */
+/* A join may explicitly request the default value of a property. */
 static void gpe_props_match__defaults_may_be_named(void **state)
 {
 	static const struct gpe_props all[] = {
@@ -249,7 +250,7 @@ static void gpe_props_match__defaults_may_be_named(void **state)
 	for (made = 0; made <= ARRAY_SIZE(all); made++) {
 		struct u_net *net = u_cluster(2);
 
-		/* First with all of them left out, then with one named. */
+		/* Create the group with no property set, then with each in turn. */
 		assert_int_equal(made ? join_with(net, 0, all[made - 1].order,
 						  all[made - 1].orders,
 						  all[made - 1].msg_max) :
@@ -269,10 +270,8 @@ static void gpe_props_match__defaults_may_be_named(void **state)
 	}
 }
 
-/*
- * All ask while there is no view, so all are refused at once when there is one.
- */
-static void gpe_dir_refuse__many_at_once(void **state)
+/* Joins made before the first epoch are all rejected at once when it begins. */
+static void gpe_dir_reject__many_at_once(void **state)
 {
 	struct gpe_props odd = { .msg_max = 77 };
 	struct u_sock *s[400];
@@ -297,12 +296,12 @@ static void gpe_dir_refuse__many_at_once(void **state)
 	}
 }
 
-/* Rank 0 refuses a port of another node, while its own of that number waits. */
-static void gpe_dir_refuse__same_port_on_rank_0(void **state)
+/* The coordinator rejects a remote port while its own port of that number is joining. */
+static void gpe_dir_reject__same_port_on_coordinator(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	u32 senior = net->node[0].engine->ctx.ep.self;
-	struct u_sock *waits, *refused;
+	struct u_sock *waits, *rejected;
 
 	(void)state;
 	u_member(net, senior, "g");
@@ -311,9 +310,9 @@ static void gpe_dir_refuse__same_port_on_rank_0(void **state)
 	net->node[senior].engine->dir.large_batch_at = U64_MAX / 2;
 	waits = u_join(net, senior, "g");
 	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
-	refused = u_connect(net, !senior, "none");
-	assert_int_equal(waits->port, refused->port);
-	u_wait(net, !refused->bound, 1000);
+	rejected = u_connect(net, !senior, "none");
+	assert_int_equal(waits->port, rejected->port);
+	u_wait(net, !rejected->bound, 1000);
 	assert_true(waits->bound && !waits->attached);
 	net->node[senior].engine->dir.large_batch_at = 0;
 	u_member(net, senior, "g");
@@ -395,8 +394,11 @@ static void gpe_group_set_dead__name_is_free_again(void **state)
 	u_free(net);
 }
 
-/* The new group begins while the old one has not been read to its end. */
-static void gpe_group_waits__same_name_while_the_old_one_ends(void **state)
+/*
+ * A new group is created while the dead group of that name still has
+ * undelivered messages.
+ */
+static void gpe_group_awaits_dead__name_reused_during_last_view(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a[3], *b[3];
@@ -453,7 +455,7 @@ static void gpe_join_check__groups_limit(void **state)
 	u_free(net);
 }
 
-/* The rights to join and send: node i is user i, and group 7. */
+/* Access rights for join and send. Sockets on node i have user id i and group id 7. */
 static void gpe_may__owner_group_others(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -461,7 +463,7 @@ static void gpe_may__owner_group_others(void **state)
 	struct gpe_addr addr;
 
 	(void)state;
-	/* Others may do nothing, and members of the group may not send. */
+	/* Others have no access, and the owning group has no write access. */
 	net->umask = 026;
 	own = u_member(net, 1, "g");
 	assert_int_equal(u_send(net, own, GPE_TOTAL, 10, 1), 0);
@@ -469,7 +471,7 @@ static void gpe_may__owner_group_others(void **state)
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 2), -EACCES);
 	assert_true(gpe_may_send(own->node->engine, own->port));
 	assert_false(gpe_may_send(s->node->engine, s->port));
-	/* It may say that it will not answer, and no more. */
+	/* Without write access, a member can only decline a query, with no payload. */
 	addr = u_addr(own);
 	assert_int_equal(u_decline(net, s, &addr, 0), 0);
 	assert_int_equal(u_decline(net, s, &addr, 1), -EACCES);
@@ -477,12 +479,12 @@ static void gpe_may__owner_group_others(void **state)
 	s = u_join(net, 0, "g");
 	u_wait(net, !s->bound, 1000);
 	assert_int_equal(s->error, -EACCES);
-	/* It is in that group, too. */
+	/* The owning group is a supplementary group of the process. */
 	net->cred.groups[net->cred.n_groups++] = 9;
 	net->cred.groups[net->cred.n_groups++] = 7;
 	s = u_member(net, 0, "g");
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 3), -EACCES);
-	/* It may be in that group: this gives no right that others lack. */
+	/* A truncated list of supplementary groups grants no rights beyond "others". */
 	net->cred.n_groups = 0;
 	net->cred.truncated = true;
 	s = u_join(net, 0, "g");
@@ -495,7 +497,7 @@ static void gpe_may__owner_group_others(void **state)
 	u_free(net);
 }
 
-/* The owner stays when the group is made again by another member. */
+/* A member remembers the owner, in case it has to recreate the group. */
 static void gpe_local_joined__owner_stays(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -508,7 +510,7 @@ static void gpe_local_joined__owner_stays(void **state)
 	s = u_member(net, 2, "g");
 	u_leave(net, own);
 	u_wait(net, !own->bound, 1000);
-	/* Node 2 is left alone, and forms a cluster of its own. */
+	/* Node 2 drops its epoch, as when it forms a new cluster. */
 	gpe_epoch_drop(net->node[2].engine);
 	assert_int_equal(s->local->props.perm.uid, 1);
 	assert_int_equal(s->local->props.perm.mode, 0644);
@@ -517,8 +519,8 @@ static void gpe_local_joined__owner_stays(void **state)
 	u_free(net);
 }
 
-/* One node has all that a node may have: others still make groups and join. */
-static void gpe_quota_allows__others_have_room(void **state)
+/* When one node has exhausted its quota, other nodes can still create and join groups. */
+static void gpe_quota_allows__other_nodes_keep_a_quota(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s, *last = NULL;
@@ -541,11 +543,11 @@ static void gpe_quota_allows__others_have_room(void **state)
 	u_wait(net, s->attached, 1000);
 	u_member(net, 0, "other");
 	u_member(net, 2, "another");
-	/* The group counts for the next member's node when the first one goes. */
+	/* When its first member leaves, a group is charged to the next member's node. */
 	s = u_member(net, 2, name);
 	u_leave(net, last);
 	u_wait(net, !last->bound, 1000);
-	/* Two of the free places are taken: 16 less for a node. */
+	/* Two fewer free slots lower each node's quota by 16. */
 	s = u_join(net, 1, "more");
 	u_wait(net, !s->bound, 1000);
 	assert_int_equal(s->error, -ENOSPC);
@@ -553,7 +555,7 @@ static void gpe_quota_allows__others_have_room(void **state)
 	u_free(net);
 }
 
-/* ---- malformed requests and items of the log ---- */
+/* ---- malformed requests and log entries ---- */
 
 static void check_cases(u8 type, const u8 *p, u32 len, const struct w_case *c,
 			u32 n)
@@ -578,7 +580,7 @@ static void gpe_item_check__requests(void **state)
 		{ 0, 1, GPE_OP_CONNECT, 1 },
 		{ 0, 1, GPE_OP_LEAVE, 0 },
 		{ 0, 1, GPE_OP_XFER, 0 },
-		{ 1, 1, 2, 0 }, /* length of the name */
+		{ 1, 1, 2, 0 }, /* name length */
 		{ 1, 1, 4, 0 },
 		{ 2, 2, GPE_REASON_LEAVE, 0 },
 		{ 4, 4, 0, 0 }, /* port */
@@ -594,13 +596,13 @@ static void gpe_item_check__requests(void **state)
 		{ 28, 2, 0666, 1 }, /* mode */
 		{ 28, 2, 0667, 0 },
 		{ 28, 2, 01666, 0 },
-		{ 34, 1, 3, 1 }, /* further rights */
+		{ 34, 1, 3, 1 }, /* credential flags */
 		{ 34, 1, 4, 0 },
-		{ 35, 1, 1, 0 }, /* further groups */
+		{ 35, 1, 1, 0 }, /* number of supplementary groups */
 		{ 36, 1, '/', 0 },
 		{ 38, 1, 0, 0 },
 	};
-	/* With an identity, which a leave does not have. */
+	/* With an identity, which is invalid in a leave. */
 	static const struct w_case named[] = {
 		{ 0, 1, GPE_OP_LEAVE, 0 },
 		{ 1, 1, 2, 0 },
@@ -611,11 +613,11 @@ static void gpe_item_check__requests(void **state)
 		{ 39, 1, 12, 0 },
 		{ 39, 1, 14, 0 },
 		{ 39, 1, 0, 0 },
-		{ 40, 8, U64_MAX, 1 }, /* process and user */
+		{ 40, 8, U64_MAX, 1 }, /* pid and uid */
 		{ 52, 1, 0x7e, 1 },
 		{ 52, 1, 0x7f, 0 },
 	};
-	static const struct w_case also[] = {
+	static const struct w_case with_groups[] = {
 		{ 0, 1, GPE_OP_LEAVE, 0 },
 		{ 35, 1, 1, 0 },
 		{ 35, 1, GPE_CRED_GROUPS_MAX + 1, 0 },
@@ -630,9 +632,9 @@ static void gpe_item_check__requests(void **state)
 	p[39] = 13;
 	p[52] = 'a';
 	check_cases(GPE_IT_REQ, p, 53, named, ARRAY_SIZE(named));
-	/* With two further groups, which a leave does not have. */
+	/* With two supplementary groups, which are invalid in a leave. */
 	p[35] = 2;
-	check_cases(GPE_IT_REQ, p, 61, also, ARRAY_SIZE(also));
+	check_cases(GPE_IT_REQ, p, 61, with_groups, ARRAY_SIZE(with_groups));
 }
 
 static void gpe_item_check__reasons_of_a_leave(void **state)
@@ -643,19 +645,17 @@ static void gpe_item_check__reasons_of_a_leave(void **state)
 	(void)state;
 	memcpy(p + 36, "abc", 3);
 	for (i = 0; i < 1 << 16; i++) {
-		/* Reasons that a member can have; a signal only if one killed
-		 * it.
-		 */
-		static const u8 why[] = { [GPE_REASON_LEAVE] = 1,
-					  [GPE_REASON_OVERRUN] = 1,
-					  [GPE_REASON_EXIT] = 1,
-					  [GPE_REASON_KILLED] = 1 };
+		/* The valid leave reasons; only GPE_REASON_KILLED has a signal number. */
+		static const u8 valid[] = { [GPE_REASON_LEAVE] = 1,
+					    [GPE_REASON_OVERRUN] = 1,
+					    [GPE_REASON_EXIT] = 1,
+					    [GPE_REASON_KILLED] = 1 };
 		u8 nr = i, sig = i >> 8;
 
 		p[2] = sig;
 		p[3] = nr;
 		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 39),
-				 nr < sizeof(why) && why[nr] &&
+				 nr < sizeof(valid) && valid[nr] &&
 					 (nr == GPE_REASON_KILLED ?
 						  sig && sig < 128 :
 						  !sig));
@@ -664,7 +664,7 @@ static void gpe_item_check__reasons_of_a_leave(void **state)
 	assert_false(gpe_item_check(GPE_IT_N, p, 39));
 }
 
-static void gpe_request_encode__further_groups(void **state)
+static void gpe_request_encode__supplementary_groups(void **state)
 {
 	struct gpe_request in = { .op = GPE_OP_JOIN, .port = 9, .name = "abc" },
 			   out;
@@ -682,7 +682,7 @@ static void gpe_request_encode__further_groups(void **state)
 	assert_memory_equal(&in.cred, &out.cred, sizeof(in.cred));
 }
 
-/* A roll call and its answer have no field that could be used for anything else. */
+/* All unused fields of a roll call and of its reply must be zero. */
 static void gpe_is_rollcall__only_zeros(void **state)
 {
 	u8 p[GPE_REQ_FIXED] = { GPE_OP_ROLLCALL };
@@ -694,7 +694,7 @@ static void gpe_is_rollcall__only_zeros(void **state)
 	for (i = 0; i < GPE_REQ_FIXED; i++) {
 		p[i] ^= 1;
 		assert_false(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
-		/* Bytes 4 to 11 are the number of the change. */
+		/* Bytes 4 to 11 are the log index. */
 		assert_int_equal(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD),
 				 (i >= 4 && i < 12) || i >= GPE_LOG_HEAD);
 		p[i] ^= 1;
@@ -704,12 +704,12 @@ static void gpe_is_rollcall__only_zeros(void **state)
 static void gpe_log_check__malformed(void **state)
 {
 	static const struct w_case made[] = {
-		{ 0, 1, GPE_OP_LEAVE, 0 }, /* a leave makes no group */
+		{ 0, 1, GPE_OP_LEAVE, 0 }, /* a leave cannot create a group */
 		{ 0, 1, 3, 0 },
-		{ 1, 1, 2, 0 }, /* length of the name */
+		{ 1, 1, 2, 0 }, /* name length */
 		{ 1, 1, 0, 0 },
 		{ 1, 1, 255, 0 },
-		{ 2, 1, 0, 0 }, /* runs */
+		{ 2, 1, 0, 0 }, /* number of port ranges */
 		{ 2, 1, 2, 0 },
 		{ 2, 1, GPE_PORT_RANGES_MAX + 1, 0 },
 		{ 3, 1, 1, 0 },
@@ -718,7 +718,7 @@ static void gpe_log_check__malformed(void **state)
 		{ 46, 1, '/', 0 },
 		{ 49, 4, 0, 0 }, /* port */
 		{ 49, 4, U32_MAX, 1 },
-		{ 49, 6, 0xffffffff0001, 0 }, /* next port too large */
+		{ 49, 6, 0xffffffff0001, 0 }, /* the range wraps around */
 		{ 53, 1, GPE_NODES_MAX, 0 },
 		{ 54, 1, 255, 1 },
 		{ 55, 2, GPE_REASON_LEAVE, 0 },
@@ -731,21 +731,15 @@ static void gpe_log_check__malformed(void **state)
 		{ 26, 2, GPE_REASON_NODE_LEFT, 0 },
 		{ 34, 2, 0, 0 },
 	};
-	/* Two runs at 20 and 28, and two identities of 13 and 14 bytes. */
+	/* Two port ranges at offsets 20 and 28, and identities of 13 and 14 bytes. */
 	static const struct w_case named[] = {
-		{ 3, 1, 13, 0 },
-		{ 3, 1, 26, 0 },
-		{ 26, 2, 0, 1 },	/* where the identity is */
-		{ 26, 2, 14 << 8, 1 },
-		{ 26, 2, 1, 0 },
-		{ 26, 2, 2 << 8, 0 },
-		{ 26, 2, 28 << 8, 0 },
-		{ 34, 2, 0xff00, 0 },
-		{ 36, 1, 13, 0 },
-		{ 36, 1, 0, 0 },
-		{ 36, 1, 255, 0 },
-		{ 49, 1, 12, 0 },
-		{ 62, 1, ' ', 0 },
+		{ 3, 1, 13, 0 },       { 3, 1, 26, 0 },
+		{ 26, 2, 0, 1 }, /* offset of the identity */
+		{ 26, 2, 14 << 8, 1 }, { 26, 2, 1, 0 },
+		{ 26, 2, 2 << 8, 0 },  { 26, 2, 28 << 8, 0 },
+		{ 34, 2, 0xff00, 0 },  { 36, 1, 13, 0 },
+		{ 36, 1, 0, 0 },       { 36, 1, 255, 0 },
+		{ 49, 1, 12, 0 },      { 62, 1, ' ', 0 },
 	};
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 1 };
 
@@ -772,7 +766,7 @@ static void gpe_log_check__malformed(void **state)
 
 /* ---- failures ---- */
 
-static void gpe_open_local__asks_again_in_the_next_epoch(void **state)
+static void gpe_open_local__repeats_requests_in_next_epoch(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[4], *late;
@@ -781,7 +775,7 @@ static void gpe_open_local__asks_again_in_the_next_epoch(void **state)
 	(void)state;
 	for (i = 0; i < 3; i++)
 		s[i] = u_member(net, i, "g");
-	/* The node that it has to ask has just died. */
+	/* The coordinator crashes just before the requests are sent. */
 	u_kill(net, 0);
 	late = u_join(net, 2, "g");
 	u_leave(net, s[1]);
@@ -795,7 +789,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_dir_join__views_list_new_members),
-		cmocka_unit_test(gpe_dir_refuse__same_port_on_rank_0),
+		cmocka_unit_test(gpe_dir_reject__same_port_on_coordinator),
 		cmocka_unit_test(gpe_dir_join__longest_name),
 		cmocka_unit_test(gpe_dir_leave__last_view_then_gone),
 		cmocka_unit_test(
@@ -804,24 +798,25 @@ int main(void)
 		cmocka_unit_test(gpe_dir_leave__overrun_is_an_error),
 		cmocka_unit_test(gpe_dir_leave__while_joining),
 		cmocka_unit_test(gpe_dir_leave__before_there_is_a_view),
-		cmocka_unit_test(gpe_join_check__other_properties_are_refused),
+		cmocka_unit_test(gpe_join_check__other_properties_are_rejected),
 		cmocka_unit_test(gpe_props_match__defaults_may_be_named),
 		cmocka_unit_test(gpe_join_check__members_limit),
 		cmocka_unit_test(gpe_join_check__groups_limit),
 		cmocka_unit_test(gpe_may__owner_group_others),
 		cmocka_unit_test(gpe_local_joined__owner_stays),
-		cmocka_unit_test(gpe_quota_allows__others_have_room),
-		cmocka_unit_test(gpe_dir_refuse__many_at_once),
+		cmocka_unit_test(gpe_quota_allows__other_nodes_keep_a_quota),
+		cmocka_unit_test(gpe_dir_reject__many_at_once),
 		cmocka_unit_test(gpe_name_ok__allowed_characters),
 		cmocka_unit_test(gpe_item_check__requests),
 		cmocka_unit_test(gpe_is_rollcall__only_zeros),
 		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
-		cmocka_unit_test(gpe_request_encode__further_groups),
+		cmocka_unit_test(gpe_request_encode__supplementary_groups),
 		cmocka_unit_test(gpe_log_check__malformed),
 		cmocka_unit_test(gpe_group_set_dead__name_is_free_again),
 		cmocka_unit_test(
-			gpe_group_waits__same_name_while_the_old_one_ends),
-		cmocka_unit_test(gpe_open_local__asks_again_in_the_next_epoch),
+			gpe_group_awaits_dead__name_reused_during_last_view),
+		cmocka_unit_test(
+			gpe_open_local__repeats_requests_in_next_epoch),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

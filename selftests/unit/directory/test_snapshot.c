@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * The directory in one piece: written, read, malformed, and fetched by a
- * newcomer.
- */
+/* Directory snapshots: round trip, malformed input, and transfer to a joining node. */
 #include "lib/packets.h"
 
-#define HEAD (28 + 12)	/* with one node */
-#define GROUP HEAD	/* the first one */
+#define HEAD (28 + 12) /* header with one node */
+#define GROUP HEAD /* offset of the first group */
 #define MEMBER (5 + 13 + 1)	/* with a label of one byte */
 
-static struct gpe_node *fresh;
+static struct gpe_node *joiner;
 
 static int load(const u8 *p, u32 len)
 {
@@ -18,13 +15,13 @@ static int load(const u8 *p, u32 len)
 
 	assert_non_null(mem);
 	memcpy(mem, p, len);
-	gpe_epoch_drop(fresh);
-	ret = gpe_snapshot_load(fresh, mem, len, 5);
+	gpe_epoch_drop(joiner);
+	ret = gpe_snapshot_load(joiner, mem, len, 5);
 	free(mem);
 	return ret;
 }
 
-/* A cluster of one with groups; its snapshot. */
+/* Return a single node with @groups groups, and its snapshot in *@p and *@len. */
 static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 {
 	struct u_net *net = u_new(1);
@@ -32,7 +29,7 @@ static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 	u32 i;
 
 	w_setup(NULL);
-	fresh = w_node;
+	joiner = w_node;
 	u_start_alone(net, 0);
 	for (i = 0; i < groups; i++) {
 		struct gpe_props props = { GPE_TOTAL, 1 << GPE_TOTAL,
@@ -52,7 +49,7 @@ static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 static void done(struct u_net *net, u8 *p)
 {
 	gpe_free(p);
-	gpe_node_free(fresh);
+	gpe_node_free(joiner);
 	u_free(net);
 }
 
@@ -67,7 +64,7 @@ static void gpe_snapshot_load__round_trip(void **state)
 	(void)state;
 	net = filled(20, &p, &len);
 	assert_int_equal(load(p, len), 0);
-	while (!gpe_group_next(fresh, gid, &info)) {
+	while (!gpe_group_next(joiner, gid, &info)) {
 		assert_int_equal(gpe_group_find(net->node[0].engine,
 						info.name, &was), 0);
 		assert_int_equal(info.gid, was.gid);
@@ -87,9 +84,9 @@ static void gpe_snapshot_load__round_trip(void **state)
 		n++;
 	}
 	assert_int_equal(n, 20);
-	assert_true(fresh->ctx.groups.next_gid ==
+	assert_true(joiner->ctx.groups.next_gid ==
 		    net->node[0].engine->ctx.groups.next_gid);
-	assert_int_equal(gpe_group_find(fresh, "nobody", &info), -ENOENT);
+	assert_int_equal(gpe_group_find(joiner, "nobody", &info), -ENOENT);
 	done(net, p);
 }
 
@@ -114,14 +111,14 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ 16, 4, 3, 0 },
 		{ 16, 4, GPE_CLUSTER_GROUPS_MAX + 1, 0 },
 		{ 16, 4, U32_MAX, 0 },
-		{ 20, 4, 1, 0 }, /* changes */
+		{ 20, 4, 1, 0 }, /* log entries */
 		{ 20, 4, U32_MAX, 0 },
 		{ 24, 4, 0, 0 }, /* nodes */
 		{ 24, 4, 65, 0 },
 		{ 24, 4, U32_MAX, 0 },
-		{ GROUP, 8, 0, 0 }, /* number */
+		{ GROUP, 8, 0, 0 }, /* group id */
 		{ GROUP, 8, U64_MAX, 0 },
-		{ GROUP + 24, 1, 0, 0 }, /* length of the name */
+		{ GROUP + 24, 1, 0, 0 }, /* name length */
 		{ GROUP + 24, 1, 64, 0 },
 		{ GROUP + 24, 1, 255, 0 },
 		{ GROUP + 25, 3, 0, 0 }, /* members */
@@ -135,7 +132,7 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ GROUP + 70, 4, 1, 0 }, /* clients */
 		{ GROUP + 70, 4, GPE_CLIENTS_MAX + 1, 0 },
 		{ GROUP + 74, 1, '/', 0 },
-		{ GROUP + 79, 1, '1', 0 }, /* a name twice */
+		{ GROUP + 79, 1, '1', 0 }, /* duplicate name */
 		{ GROUP + 79, 1, '7', 1 },
 		{ GROUP + 80, 1, 1, 0 }, /* rank of its node */
 		{ GROUP + 81, 4, 77, 1 }, /* port */
@@ -164,14 +161,14 @@ static void gpe_snapshot_load__malformed(void **state)
 		assert_int_equal(load(p, i), -EINVAL);
 	memcpy(q, p, len);
 	assert_int_equal(load(q, len + 1), -EINVAL);
-	/* Two groups with one number. */
+	/* Duplicate group id. */
 	memcpy(q + GROUP + 80 + MEMBER, q + GROUP, 8);
 	assert_int_equal(load(q, len), -EINVAL);
 	done(net, p);
 }
 
-/* Writes a change of the log, as it stands behind the groups. */
-static u32 change(u8 *p, u64 k, u64 gid, const char *name)
+/* Write a length-prefixed join entry at @p. Return the number of bytes written. */
+static u32 put_entry(u8 *p, u64 k, u64 gid, const char *name)
 {
 	u32 n = strlen(name);
 
@@ -188,7 +185,7 @@ static u32 change(u8 *p, u64 k, u64 gid, const char *name)
 	return 1 + p[0];
 }
 
-static void gpe_log_replay__changes_not_applied_yet(void **state)
+static void gpe_log_replay__unapplied_entries(void **state)
 {
 	struct gpe_group_info info;
 	struct u_net *net;
@@ -203,9 +200,9 @@ static void gpe_log_replay__changes_not_applied_yet(void **state)
 	k = get_unaligned_be64(q + 8);
 	gid = get_unaligned_be64(q + GROUP);
 	put_unaligned_be32(1, q + 20);
-	n = change(q + len, k + 1, gid + 100, "late");
+	n = put_entry(q + len, k + 1, gid + 100, "late");
 	assert_int_equal(load(q, len + n), 0);
-	assert_int_equal(gpe_group_find(fresh, "late", &info), 0);
+	assert_int_equal(gpe_group_find(joiner, "late", &info), 0);
 	assert_int_equal(info.gid, gid + 100);
 	assert_int_equal(info.view->n, 1);
 	assert_int_equal(info.view->id.epoch, 5);
@@ -213,17 +210,20 @@ static void gpe_log_replay__changes_not_applied_yet(void **state)
 	for (i = 0; i < n; i++)
 		assert_int_equal(load(q, len + i), -EINVAL);
 	assert_int_equal(load(q, len + n + 1), -EINVAL);
-	/* With 0 or the number of another group, a change does nothing. */
-	change(q + len, k + 1, 0, "late");
+	/*
+	 * An entry that creates a group with id 0, or with an id in use, has no
+	 * effect.
+	 */
+	put_entry(q + len, k + 1, 0, "late");
 	assert_int_equal(load(q, len + n), 0);
-	assert_int_equal(gpe_group_find(fresh, "late", &info), -ENOENT);
-	change(q + len, k + 1, gid, "late");
+	assert_int_equal(gpe_group_find(joiner, "late", &info), -ENOENT);
+	put_entry(q + len, k + 1, gid, "late");
 	assert_int_equal(load(q, len + n), 0);
-	assert_int_equal(gpe_group_find(fresh, "late", &info), -ENOENT);
-	/* A change of a group that exists. */
-	n = change(q + len, k + 1, gid, "");
+	assert_int_equal(gpe_group_find(joiner, "late", &info), -ENOENT);
+	/* An entry for an existing group. */
+	n = put_entry(q + len, k + 1, gid, "");
 	assert_int_equal(load(q, len + n), 0);
-	assert_int_equal(gpe_group_find(fresh, "group0", &info), 0);
+	assert_int_equal(gpe_group_find(joiner, "group0", &info), 0);
 	assert_int_equal(info.view->n, 2);
 	done(net, p);
 }
@@ -279,10 +279,8 @@ static void drop_third(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * The directory is larger than a packet, so a newcomer fetches it part by part.
- */
-static void gpe_snapshot_create__joiner_fetches_a_large_one(void **state)
+/* A snapshot larger than a packet is fetched in parts, despite packet loss. */
+static void gpe_snapshot_create__large_snapshot_is_fetched(void **state)
 {
 	struct u_net *net;
 	struct u_sock *s;
@@ -311,10 +309,7 @@ static void gpe_snapshot_create__joiner_fetches_a_large_one(void **state)
 	u_free(net);
 }
 
-/*
- * Members join and leave while a newcomer fetches the directory. It gets that
- * of the cut.
- */
+/* Members join and leave while a node joins; its snapshot is as of the cut. */
 static void gpe_snapshot_create__as_of_the_cut(void **state)
 {
 	struct u_net *net;
@@ -357,11 +352,11 @@ int main(void)
 		cmocka_unit_test(gpe_snapshot_load__round_trip),
 		cmocka_unit_test(gpe_snapshot_load__empty),
 		cmocka_unit_test(gpe_snapshot_load__malformed),
-		cmocka_unit_test(gpe_log_replay__changes_not_applied_yet),
+		cmocka_unit_test(gpe_log_replay__unapplied_entries),
 		cmocka_unit_test(gpe_snapshot_load__random_bytes),
 		cmocka_unit_test(gpe_snapshot_load__no_memory),
 		cmocka_unit_test(
-			gpe_snapshot_create__joiner_fetches_a_large_one),
+			gpe_snapshot_create__large_snapshot_is_fetched),
 		cmocka_unit_test(gpe_snapshot_create__as_of_the_cut),
 	};
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Credit: its packets, senders that wait and are woken, and what need not wait.
- */
+/* Flow control: CREDIT packets, backpressure, grants and slow-consumer reports. */
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
-#define LEN 36		/* of an entry */
+#define LEN 36 /* bytes of one entry */
 
 static struct u_sock *s[3];
 
@@ -86,7 +84,7 @@ static void gpe_credit_decode__malformed(void **state)
 	w_teardown(state);
 }
 
-/* ---- senders and readers ---- */
+/* ---- backpressure ---- */
 
 static void open_three(struct u_net *net, u32 limit)
 {
@@ -99,17 +97,18 @@ static void open_three(struct u_net *net, u32 limit)
 	u_run(net, 50 * U_MS);
 }
 
-/* Node @i tells which node has to read, and which node waits for it to read. */
-static void waits(struct u_net *net, u32 i, u32 reader, u32 asked_by)
+/* Check node @i's report of the node that blocks it, and of the node that it blocks. */
+static void check_blocked(struct u_net *net, u32 i, u32 blocked_by,
+			  u32 blocking)
 {
 	struct gpe_group_info info;
 
 	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
-	assert_int_equal(info.blocked_by, reader);
-	assert_int_equal(info.blocking, asked_by);
+	assert_int_equal(info.blocked_by, blocked_by);
+	assert_int_equal(info.blocking, blocking);
 }
 
-/* Sends until a message is refused. Returns how many were accepted. */
+/* Send until flow control refuses a message. Return the number accepted. */
 static u32 fill(struct u_net *net, struct u_sock *from, u32 len, u64 tag)
 {
 	u32 n = 0;
@@ -121,7 +120,7 @@ static u32 fill(struct u_net *net, struct u_sock *from, u32 len, u64 tag)
 	return n;
 }
 
-static void gpe_credit_check__slow_reader_blocks_and_wakes(void **state)
+static void gpe_credit_check__slow_consumer_blocks_and_wakes(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 n, wakes, limit = 100000;
@@ -132,9 +131,7 @@ static void gpe_credit_check__slow_reader_blocks_and_wakes(void **state)
 	n = fill(net, s[0], 1000, 1);
 	assert_int_equal(s[0]->block, GPE_BLOCK_CREDIT);
 	assert_true(u_count(net, 0, GPE_CNT_BLOCKED_CREDIT) > 0);
-	/* Unread messages of one sender never take more than half
-	 * of the limit.
-	 */
+	/* One sender's unread messages never exceed half of the receive limit. */
 	u_run(net, 500 * U_MS);
 	assert_int_equal(u_unread(net, 2), n);
 	assert_true(n * gpe_cost(1000) <= limit / 2);
@@ -143,21 +140,21 @@ static void gpe_credit_check__slow_reader_blocks_and_wakes(void **state)
 	u_run(net, 500 * U_MS);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), -EAGAIN);
 	u_run(net, 500 * U_MS);
-	waits(net, 0, 3, 0);
-	waits(net, 1, 0, 0);
-	waits(net, 2, 0, 1);
+	check_blocked(net, 0, 3, 0);
+	check_blocked(net, 1, 0, 0);
+	check_blocked(net, 2, 0, 1);
 	assert_int_equal(s[0]->host->wakes, wakes);
 	u_read(net, 2, U32_MAX);
 	u_wait(net, s[0]->host->wakes > wakes, 1000);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), 0);
-	waits(net, 0, 0, 0);
-	waits(net, 2, 0, 0);
+	check_blocked(net, 0, 0, 0);
+	check_blocked(net, 2, 0, 0);
 	u_check(net);
 	u_free(net);
 }
 
-/* Does node @i know that members of node @slow hold up the group? 0: it knows of none */
-static bool knows(struct u_net *net, u32 i, u32 slow)
+/* Return true if node @i reports a slow consumer on node @slow; 0 means none. */
+static bool reports_slow(struct u_net *net, u32 i, u32 slow)
 {
 	struct gpe_group_info info;
 
@@ -165,25 +162,25 @@ static bool knows(struct u_net *net, u32 i, u32 slow)
 	return info.slow == slow;
 }
 
-static bool all_know(struct u_net *net, u32 slow)
+static bool all_report(struct u_net *net, u32 slow)
 {
-	return knows(net, 0, slow) && knows(net, 1, slow) &&
-	       knows(net, 2, slow);
+	return reports_slow(net, 0, slow) && reports_slow(net, 1, slow) &&
+	       reports_slow(net, 2, slow);
 }
 
-/* The sender tries again and again, until all know that. */
-static void all_learn(struct u_net *net, struct u_sock *from, u32 slow)
+/* Retry a blocked send until all nodes report the slow consumer. */
+static void wait_for_reports(struct u_net *net, struct u_sock *from, u32 slow)
 {
 	u32 i;
 
-	for (i = 0; i < 20 && !all_know(net, slow); i++) {
+	for (i = 0; i < 20 && !all_report(net, slow); i++) {
 		assert_int_equal(u_send(net, from, GPE_FIFO, 1000, 1), -EAGAIN);
 		u_run(net, 100 * U_MS);
 	}
-	assert_true(all_know(net, slow));
+	assert_true(all_report(net, slow));
 }
 
-static void gpe_credit_slow__all_nodes_know(void **state)
+static void gpe_credit_report_slow__reaches_all_nodes(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 n, i;
@@ -192,32 +189,32 @@ static void gpe_credit_slow__all_nodes_know(void **state)
 	open_three(net, 100000);
 	net->node[2].hold = true;
 	n = fill(net, s[0], 1000, 1);
-	/* A message that waits for a moment is nothing to tell. */
+	/* A sender that is blocked briefly causes no report. */
 	u_run(net, 800 * U_MS);
-	assert_true(all_know(net, 0));
-	all_learn(net, s[0], 3);
-	/* They do not forget it as long as it is so. */
+	assert_true(all_report(net, 0));
+	wait_for_reports(net, s[0], 3);
+	/* The report does not expire while the sender stays blocked. */
 	for (i = 0; i < 50; i++) {
 		assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, 1), -EAGAIN);
 		u_run(net, 100 * U_MS);
-		assert_true(all_know(net, 3));
+		assert_true(all_report(net, 3));
 	}
 	u_read(net, 2, U32_MAX);
 	net->node[2].hold = false;
-	u_wait(net, all_know(net, 0), 4000);
+	u_wait(net, all_report(net, 0), 4000);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), 0);
 
-	/* The sender is on the node of the reader. */
+	/* Sender and slow consumer are on the same node. */
 	net->node[1].hold = true;
 	fill(net, s[1], 1000, 1000);
-	all_learn(net, s[1], 2);
+	wait_for_reports(net, s[1], 2);
 	u_read(net, 1, U32_MAX);
-	u_wait(net, all_know(net, 0), 4000);
+	u_wait(net, all_report(net, 0), 4000);
 	u_check(net);
 	u_free(net);
 }
 
-static void gpe_credit_check__own_reader_is_told_apart(void **state)
+static void gpe_credit_check__local_consumer_gives_block_self(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 wakes;
@@ -227,9 +224,7 @@ static void gpe_credit_check__own_reader_is_told_apart(void **state)
 	net->node[0].hold = true;
 	fill(net, s[0], 1000, 1);
 	assert_int_equal(s[0]->block, GPE_BLOCK_SELF);
-	/* Now another node has no room either, so it is not the own
-	 * node alone.
-	 */
+	/* If a remote node lacks credit too, the reason is not GPE_BLOCK_SELF. */
 	net->node[1].hold = true;
 	u_read(net, 0, U32_MAX);
 	fill(net, s[0], 1000, 1000);
@@ -255,7 +250,7 @@ static void gpe_credit_check__memory_is_bounded(void **state)
 	(void)state;
 	open_three(net, limit);
 	net->node[2].hold = true;
-	/* All three send all they can for a while, small and large. */
+	/* All three members send small and large messages as fast as they can. */
 	for (k = 1; k < 1000; k++) {
 		for (i = 0; i < 3; i++)
 			sent += !u_send(net, s[i], k & 1 ? GPE_TOTAL : GPE_FIFO,
@@ -266,9 +261,7 @@ static void gpe_credit_check__memory_is_bounded(void **state)
 	bufs = gpe_shim_bufs;
 	assert_true(sent > 10);
 	assert_int_equal(u_unread(net, 2), sent);
-	/* Senders share half of the limit, and one large message
-	 * comes on top.
-	 */
+	/* The senders share half of the limit, plus one large message. */
 	assert_true(u_unread(net, 2) * 356 <= limit / 2 + 60256);
 	u_read(net, 2, U32_MAX);
 	u_run(net, 1000 * U_MS);
@@ -277,7 +270,7 @@ static void gpe_credit_check__memory_is_bounded(void **state)
 	u_free(net);
 }
 
-static void gpe_credit_check__joins_and_leaves_pass(void **state)
+static void gpe_credit_check__joins_and_leaves_need_no_credit(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *more;
@@ -300,15 +293,16 @@ static void gpe_credit_check__joins_and_leaves_pass(void **state)
 	u_free(net);
 }
 
-static void gpe_credit_check__order_records_pass(void **state)
+static void gpe_credit_check__order_records_need_no_credit(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i, n;
 
 	(void)state;
 	open_three(net, 100000);
-	/* The sequencer's members cannot send any more, but it still writes the
-	 * order.
+	/*
+	 * The sequencer's member is blocked, but the sequencer still assigns
+	 * the order.
 	 */
 	net->node[2].hold = true;
 	fill(net, s[0], 1000, 1);
@@ -321,11 +315,8 @@ static void gpe_credit_check__order_records_pass(void **state)
 	u_free(net);
 }
 
-/*
- * All send messages of the largest size, and try again when they are woken. All
- * messages get through.
- */
-static void gpe_grant_assign__large_messages_of_all_get_through(void **state)
+/* All members send maximum-size messages and retry when woken; no deadlock occurs. */
+static void gpe_grant_assign__large_messages_do_not_deadlock(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 done[3] = { 0 }, seen[3], i;
@@ -357,8 +348,8 @@ static void gpe_grant_assign__large_messages_of_all_get_through(void **state)
 	u_free(net);
 }
 
-/* A sender asks for a large grant, and then sends a small message instead. */
-static void gpe_credit_idle__grant_not_used_is_given_back(void **state)
+/* A sender requests a grant, and then sends a small message instead. */
+static void gpe_credit_return_idle__unused_grant_is_returned(void **state)
 {
 	struct u_net *net = u_cluster(3);
 
@@ -367,26 +358,23 @@ static void gpe_credit_idle__grant_not_used_is_given_back(void **state)
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
 	u_run(net, 50 * U_MS);
 	u_push(net, s[1], GPE_FIFO, 10, 1);
-	/* The other senders wait until the grant is given back, at most. */
+	/* The other senders proceed once the idle grant is returned. */
 	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2);
 	u_push(net, s[0], GPE_FIFO, GPE_MSG_MAX, 3);
 	u_wait(net, u_got(s[1], 2) && u_got(s[1], 3), 5000);
 	u_free(net);
 }
 
-/* Nothing large gets from node 1 to node 2. */
-static void hole(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+/* Drop large datagrams from node 1 to node 2. */
+static void drop_large(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
 	if (from == 1 && to == 2 && buf->len > 500)
 		fate->copies = 0;
 }
 
-/*
- * A member has left while its large message is still on the way to a slow
- * reader.
- */
+/* A member leaves while its large message is in flight to a slow consumer. */
 static void gpe_credit_sync__grant_of_a_member_that_left(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -397,7 +385,7 @@ static void gpe_credit_sync__grant_of_a_member_that_left(void **state)
 	net->node[2].hold = true;
 	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1))
 		u_run(net, U_MS);
-	net->filter = hole;
+	net->filter = drop_large;
 	u_leave(net, s[1]);
 	for (i = 0; i < 2000; i++) {
 		assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2),
@@ -414,11 +402,10 @@ static void gpe_credit_sync__grant_of_a_member_that_left(void **state)
 }
 
 /*
- * An epoch begins before all messages of the one before are delivered. One of them may
- * have had the grant, so there is no other one until all are here. Simulator seed
- * 58898: two large messages were unread at a time.
+ * An epoch begins while messages of the previous epoch are undelivered. One of
+ * them may hold the grant, so no new grant is given until all are delivered.
  */
-static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
+static void gpe_credit_sync__grant_of_previous_epoch(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group *grp;
@@ -439,7 +426,7 @@ static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
 	st->installed = true;
 	gpe_credit_installed(ctx, grp, st->index);
 	assert_int_equal(cr->grant, GPE_MSG_MAX);
-	/* Nothing is left to deliver, so nothing is waited for. */
+	/* With nothing left to deliver, there is no grant barrier. */
 	gpe_credit_sync(ctx, grp, true);
 	cr->rx_needed = GPE_MSG_MAX;
 	assert_ptr_equal(gpe_grant_assign(ctx, grp), cr);
@@ -447,10 +434,11 @@ static void gpe_credit_sync__grant_of_the_epoch_before(void **state)
 }
 
 /*
- * A sender waits for a message that is still to come from a member that has
- * left. So its own reader is not the reason.
+ * The grant is held by a message in flight, later from a departed member.
+ * Reading would not unblock the sender, so the reason must not be
+ * GPE_BLOCK_SELF.
  */
-static void gpe_credit_unread__message_is_still_to_come(void **state)
+static void gpe_credit_blocked_by_unread__message_in_flight(void **state)
 {
 	struct u_net *net = u_cluster(3);
 
@@ -458,7 +446,7 @@ static void gpe_credit_unread__message_is_still_to_come(void **state)
 	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
 	u_leave(net, s[0]);
 	u_run(net, 100 * U_MS);
-	net->filter = hole;
+	net->filter = drop_large;
 	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1))
 		u_run(net, U_MS);
 	u_run(net, 50 * U_MS);
@@ -481,7 +469,7 @@ static void no_records(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* Tries to send again, but only if the sender was woken. */
+/* Retry the send only if the sender was woken. */
 static bool woken_send(struct u_net *net, u32 *seen)
 {
 	if (*seen == s[1]->host->wakes)
@@ -491,9 +479,9 @@ static bool woken_send(struct u_net *net, u32 *seen)
 }
 
 /*
- * The sender needs the grant of its own node, which another node has. Meanwhile
- * it sends a smaller message, and that is not delivered yet when the grant
- * becomes free. Once it is, the sender must be woken.
+ * The sender needs its own node's grant, which another node holds. It sends a
+ * smaller message meanwhile, which is still undelivered when the grant becomes
+ * free. The delivery of that message must wake the sender.
  */
 static void gpe_grant_finish_return__wakes_the_next_sender(void **state)
 {
@@ -539,7 +527,7 @@ static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
 	u_event(net, sock->node->index, &ev);
 }
 
-static void gpe_grant_set_limit__higher_one_wakes_senders(void **state)
+static void gpe_grant_set_limit__increase_wakes_senders(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 wakes, n, k;
@@ -566,9 +554,7 @@ static void gpe_grant_set_limit__of_a_member_that_left(void **state)
 	open_three(net, 1000000);
 	u_try_join(net, 2, "g", NULL, 30000, &tight);
 	u_wait(net, u_members(s[0]) == 4 && tight->attached, 2000);
-	/* Room that was granted before the new member came is not taken back,
-	 * so use it up.
-	 */
+	/* Credit given before the new member joined is not revoked, so use it up. */
 	for (with = 0; with < 200; with++)
 		u_push(net, s[0], GPE_FIFO, 1000, 100000 + with);
 	net->node[2].hold = true;
@@ -591,7 +577,7 @@ static void no_credit(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void gpe_credit_rx_update__lost_packets_are_asked_for(void **state)
+static void gpe_credit_rx_update__recovers_from_packet_loss(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i;
@@ -607,8 +593,8 @@ static void gpe_credit_rx_update__lost_packets_are_asked_for(void **state)
 	u_free(net);
 }
 
-/* One stopped reader holds up so many groups that they take turns: all are told of. */
-static void gpe_credit_slow__many_groups(void **state)
+/* A slow consumer in more groups than the rate limit allows is reported for all. */
+static void gpe_credit_report_slow__many_groups(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
@@ -649,25 +635,30 @@ int main(void)
 		cmocka_unit_test(gpe_credit_decode__round_trip),
 		cmocka_unit_test(gpe_credit_decode__malformed),
 		cmocka_unit_test(
-			gpe_credit_check__slow_reader_blocks_and_wakes),
-		cmocka_unit_test(gpe_credit_slow__all_nodes_know),
-		cmocka_unit_test(gpe_credit_check__own_reader_is_told_apart),
-		cmocka_unit_test(gpe_credit_check__memory_is_bounded),
-		cmocka_unit_test(gpe_credit_check__joins_and_leaves_pass),
-		cmocka_unit_test(gpe_credit_check__order_records_pass),
+			gpe_credit_check__slow_consumer_blocks_and_wakes),
+		cmocka_unit_test(gpe_credit_report_slow__reaches_all_nodes),
 		cmocka_unit_test(
-			gpe_grant_assign__large_messages_of_all_get_through),
-		cmocka_unit_test(gpe_credit_idle__grant_not_used_is_given_back),
+			gpe_credit_check__local_consumer_gives_block_self),
+		cmocka_unit_test(gpe_credit_check__memory_is_bounded),
+		cmocka_unit_test(
+			gpe_credit_check__joins_and_leaves_need_no_credit),
+		cmocka_unit_test(
+			gpe_credit_check__order_records_need_no_credit),
+		cmocka_unit_test(
+			gpe_grant_assign__large_messages_do_not_deadlock),
+		cmocka_unit_test(
+			gpe_credit_return_idle__unused_grant_is_returned),
 		cmocka_unit_test(gpe_credit_sync__grant_of_a_member_that_left),
-		cmocka_unit_test(gpe_credit_sync__grant_of_the_epoch_before),
-		cmocka_unit_test(gpe_credit_unread__message_is_still_to_come),
+		cmocka_unit_test(gpe_credit_sync__grant_of_previous_epoch),
+		cmocka_unit_test(
+			gpe_credit_blocked_by_unread__message_in_flight),
 		cmocka_unit_test(
 			gpe_grant_finish_return__wakes_the_next_sender),
-		cmocka_unit_test(gpe_grant_set_limit__higher_one_wakes_senders),
+		cmocka_unit_test(gpe_grant_set_limit__increase_wakes_senders),
 		cmocka_unit_test(gpe_grant_set_limit__of_a_member_that_left),
 		cmocka_unit_test(
-			gpe_credit_rx_update__lost_packets_are_asked_for),
-		cmocka_unit_test(gpe_credit_slow__many_groups),
+			gpe_credit_rx_update__recovers_from_packet_loss),
+		cmocka_unit_test(gpe_credit_report_slow__many_groups),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Which messages wait for which others, during a view and when its epoch ends.
+ * Delivery conditions of each ordering level, within a view and at the end of
+ * an epoch.
  */
 #include "lib/cluster.h"
 
@@ -19,7 +20,7 @@ static struct u_net *members(u32 n)
 	return net;
 }
 
-/* Stream packets from @lost_from to the nodes in @lost_to are lost. */
+/* Drop stream packets from node @lost_from to the nodes in the mask @lost_to. */
 static u32 lost_from, lost_to;
 
 static void lose(struct u_net *net, u32 from, u32 to,
@@ -31,9 +32,9 @@ static void lose(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* Node 3 acknowledges nothing. */
-static void mute(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+/* Drop all ACKs of node 3. */
+static void drop_acks(struct u_net *net, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	(void)net;
 	(void)to;
@@ -41,7 +42,7 @@ static void mute(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-static void loses(struct u_net *net, u32 from, u32 to)
+static void drop_stream(struct u_net *net, u32 from, u32 to)
 {
 	lost_from = from;
 	lost_to = to;
@@ -53,7 +54,7 @@ static void gpe_dispatch_early__order_none_does_not_wait(void **state)
 	struct u_net *net = members(3);
 
 	(void)state;
-	loses(net, 1, 1 << 2);
+	drop_stream(net, 1, 1 << 2);
 	u_push(net, s[1], GPE_FIFO, 10, 1);
 	u_run(net, U_MS / 4);
 	net->filter = NULL;
@@ -68,7 +69,7 @@ static void gpe_dispatch_early__order_none_does_not_wait(void **state)
 
 static struct gpe_shim_buf *kept[2];
 
-/* Keeps the first two datagrams with messages of node 1 from node 2. */
+/* Drop DATA packets from node 1 to node 2, and save the first two. */
 static void keep(struct u_net *net, u32 from, u32 to,
 		 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -84,11 +85,8 @@ static void keep(struct u_net *net, u32 from, u32 to,
 	}
 }
 
-/*
- * The second message comes first, and then the other one with the same packet of the
- * host, so that the engine takes both in one go.
- */
-static void gpe_dispatch_item__not_early_any_more(void **state)
+/* Two messages arrive in reverse order in one receive batch, before dispatch runs. */
+static void gpe_dispatch_item__gap_filled_in_same_batch(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i;
@@ -118,15 +116,13 @@ static void gpe_dispatch_item__not_early_any_more(void **state)
 	u_free(net);
 }
 
-/*
- * A large message of order none waits for all its parts, and for nothing else.
- */
+/* A large unordered message waits for all its fragments, and for nothing else. */
 static void gpe_dispatch_early__whole_messages_only(void **state)
 {
 	struct u_net *net = members(3);
 
 	(void)state;
-	loses(net, 1, 1 << 2);
+	drop_stream(net, 1, 1 << 2);
 	u_push(net, s[1], GPE_TOTAL, 10, 1);
 	u_run(net, U_MS / 4);
 	net->filter = NULL;
@@ -137,20 +133,17 @@ static void gpe_dispatch_early__whole_messages_only(void **state)
 	u_free(net);
 }
 
-/*
- * Only node 2 has a message of order none, without the one before it. Its
- * sender dies.
- */
-static void gpe_cut_find_early__in_the_cut_without_the_one_before(void **state)
+/* Only node 2 has an unordered message, but not its predecessor; the sender crashes. */
+static void gpe_cut_find_early__in_cut_without_predecessor(void **state)
 {
 	struct u_net *net = members(5);
 	u32 i;
 
 	(void)state;
-	loses(net, 1, 0x1d);
+	drop_stream(net, 1, 0x1d);
 	u_push(net, s[1], GPE_FIFO, 10, 1);
 	u_run(net, U_MS / 4);
-	loses(net, 1, 0x19);
+	drop_stream(net, 1, 0x19);
 	u_push(net, s[1], GPE_NONE, 20000, 2);
 	u_wait(net, u_got(s[2], 2), 20);
 	assert_false(u_got(s[2], 1));
@@ -168,12 +161,12 @@ static void gpe_cut_find_early__in_the_cut_without_the_one_before(void **state)
 	u_free(net);
 }
 
-static void gpe_vec_met__effect_waits_for_its_cause(void **state)
+static void gpe_vclock_met__effect_waits_for_its_cause(void **state)
 {
 	struct u_net *net = members(4);
 
 	(void)state;
-	loses(net, 1, 1 << 3);
+	drop_stream(net, 1, 1 << 3);
 	u_push(net, s[1], GPE_CAUSAL, 10, 1);
 	u_wait(net, u_got(s[2], 1), 100);
 	u_push(net, s[2], GPE_CAUSAL, 10, 2);
@@ -181,7 +174,7 @@ static void gpe_vec_met__effect_waits_for_its_cause(void **state)
 	u_push(net, s[0], GPE_FIFO, 10, 4);
 	u_wait(net, u_got(s[0], 3) && u_got(s[3], 4), 100);
 	u_run(net, 50 * U_MS);
-	/* Later messages of its sender wait as well. */
+	/* The sender's later messages wait as well. */
 	assert_false(u_got(s[3], 2) || u_got(s[3], 3));
 	net->filter = NULL;
 	u_wait(net, u_msgs(s[3]) == 4, 1000);
@@ -192,13 +185,16 @@ static void gpe_vec_met__effect_waits_for_its_cause(void **state)
 	u_free(net);
 }
 
-/* A causal message comes after the total messages that its sender had read. */
-static void gpe_recs_met__causal_waits_for_records(void **state)
+/*
+ * A causal message is delivered after the total messages that its sender had
+ * delivered.
+ */
+static void gpe_order_met__causal_waits_for_records(void **state)
 {
 	struct u_net *net = members(4);
 
 	(void)state;
-	loses(net, 0, 1 << 3);
+	drop_stream(net, 0, 1 << 3);
 	u_push(net, s[1], GPE_TOTAL, 10, 1);
 	u_wait(net, u_got(s[2], 1), 100);
 	u_push(net, s[2], GPE_CAUSAL, 10, 2);
@@ -211,9 +207,7 @@ static void gpe_recs_met__causal_waits_for_records(void **state)
 	u_free(net);
 }
 
-/*
- * Messages of other groups that the same record orders need only have arrived.
- */
+/* Messages of other groups in the same order record need only have arrived. */
 static void gpe_stages_wake__record_of_another_group(void **state)
 {
 	struct u_net *net = members(4);
@@ -226,7 +220,7 @@ static void gpe_stages_wake__record_of_another_group(void **state)
 	for (i = 0; i < 4; i++)
 		u_wait(net, u_members(h[i]) == 4, 2000);
 	u_run(net, 20 * U_MS);
-	loses(net, 2, 1 << 3);
+	drop_stream(net, 2, 1 << 3);
 	u_push(net, s[1], GPE_TOTAL, 10, 1);
 	u_push(net, h[2], GPE_TOTAL, 10, 7);
 	u_wait(net, u_got(s[0], 1) && u_got(h[0], 7), 100);
@@ -238,13 +232,13 @@ static void gpe_stages_wake__record_of_another_group(void **state)
 	u_free(net);
 }
 
-static void gpe_safe_met__waits_until_all_have_it(void **state)
+static void gpe_safe_met__waits_for_stability(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i;
 
 	(void)state;
-	net->filter = mute;
+	net->filter = drop_acks;
 	u_push(net, s[1], GPE_SAFE, 10, 1);
 	u_push(net, s[2], GPE_CAUSAL, 10, 2);
 	u_run(net, 100 * U_MS);
@@ -257,16 +251,14 @@ static void gpe_safe_met__waits_until_all_have_it(void **state)
 	u_free(net);
 }
 
-/*
- * All nodes have the safe message, but not the total one that comes before it.
- */
-static void gpe_hold__predecessors_are_stable_too(void **state)
+/* All nodes have the safe message, but one lacks the total message that precedes it. */
+static void gpe_safe_set_next__predecessors_are_stable_too(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i;
 
 	(void)state;
-	loses(net, 1, 1 << 3);
+	drop_stream(net, 1, 1 << 3);
 	u_push(net, s[1], GPE_TOTAL, 10, 1);
 	u_wait(net, u_got(s[2], 1), 100);
 	u_push(net, s[2], GPE_SAFE, 10, 2);
@@ -288,7 +280,7 @@ static void gpe_safe_met__a_cut_makes_stable(void **state)
 	u32 i;
 
 	(void)state;
-	net->filter = mute;
+	net->filter = drop_acks;
 	u_push(net, s[1], GPE_SAFE, 10, 1);
 	u_run(net, 20 * U_MS);
 	assert_false(u_got(s[0], 1));
@@ -302,10 +294,7 @@ static void gpe_safe_met__a_cut_makes_stable(void **state)
 	u_free(net);
 }
 
-/*
- * Nodes join a group. Each time a safe message waits until all have opened the
- * view.
- */
+/* As nodes join, a safe message in each new view waits for the OPENs of all nodes. */
 static void gpe_stage_queue_open__safe_message_in_each_new_view(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -325,18 +314,18 @@ static void gpe_stage_queue_open__safe_message_in_each_new_view(void **state)
 }
 
 /*
- * A message is lost with the only two nodes that had it. No other node delivers
- * the answers to it.
+ * The only two nodes that have a message crash. No survivor delivers the
+ * messages that causally depend on it.
  */
 static void lost_cause(u8 cause, u8 effect)
 {
 	struct u_net *net = members(5);
 	u32 i;
 
-	loses(net, 1, 0x19);
+	drop_stream(net, 1, 0x19);
 	u_push(net, s[1], cause, 10, 1);
 	u_wait(net, u_got(s[2], 1), 100);
-	/* Node 2 has read it, and answers. */
+	/* Node 2 has delivered the message, so its next messages depend on it. */
 	u_push(net, s[2], effect, 10, 2);
 	u_push(net, s[2], GPE_FIFO, 10, 3);
 	u_push(net, s[2], GPE_NONE, 10, 4);
@@ -361,7 +350,7 @@ static void lost_cause(u8 cause, u8 effect)
 	u_free(net);
 }
 
-static void gpe_force_one__answers_to_a_lost_message(void **state)
+static void gpe_resolve_at_cut__dependents_of_a_lost_message(void **state)
 {
 	(void)state;
 	lost_cause(GPE_CAUSAL, GPE_CAUSAL);
@@ -369,8 +358,8 @@ static void gpe_force_one__answers_to_a_lost_message(void **state)
 	lost_cause(GPE_CAUSAL, GPE_SAFE);
 }
 
-/* A vector that fills the first datagram leaves room for less payload. */
-static void gpe_submit__vector_and_large_message(void **state)
+/* A large message is fragmented correctly when a vector clock takes header space. */
+static void gpe_submit__vclock_and_large_message(void **state)
 {
 	struct u_net *net = members(6);
 	u32 i, k;
@@ -425,19 +414,21 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_dispatch_early__order_none_does_not_wait),
 		cmocka_unit_test(gpe_dispatch_early__whole_messages_only),
-		cmocka_unit_test(gpe_dispatch_item__not_early_any_more),
+		cmocka_unit_test(gpe_dispatch_item__gap_filled_in_same_batch),
 		cmocka_unit_test(
-			gpe_cut_find_early__in_the_cut_without_the_one_before),
-		cmocka_unit_test(gpe_vec_met__effect_waits_for_its_cause),
-		cmocka_unit_test(gpe_recs_met__causal_waits_for_records),
+			gpe_cut_find_early__in_cut_without_predecessor),
+		cmocka_unit_test(gpe_vclock_met__effect_waits_for_its_cause),
+		cmocka_unit_test(gpe_order_met__causal_waits_for_records),
 		cmocka_unit_test(gpe_stages_wake__record_of_another_group),
-		cmocka_unit_test(gpe_safe_met__waits_until_all_have_it),
-		cmocka_unit_test(gpe_hold__predecessors_are_stable_too),
+		cmocka_unit_test(gpe_safe_met__waits_for_stability),
+		cmocka_unit_test(
+			gpe_safe_set_next__predecessors_are_stable_too),
 		cmocka_unit_test(gpe_safe_met__a_cut_makes_stable),
 		cmocka_unit_test(
 			gpe_stage_queue_open__safe_message_in_each_new_view),
-		cmocka_unit_test(gpe_force_one__answers_to_a_lost_message),
-		cmocka_unit_test(gpe_submit__vector_and_large_message),
+		cmocka_unit_test(
+			gpe_resolve_at_cut__dependents_of_a_lost_message),
+		cmocka_unit_test(gpe_submit__vclock_and_large_message),
 		cmocka_unit_test(gpe_props_level__default_of_the_group),
 	};
 

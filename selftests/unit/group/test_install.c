@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Stages: which view a message is delivered in, and when a view installs. */
+/* View installation, and the view in which a message is delivered. */
 #include "lib/cluster.h"
 
 static struct u_sock *s[U_NODES];
@@ -26,7 +26,7 @@ static bool is_data(const struct gpe_shim_buf *buf)
 	       !(buf->data[GPE_WIRE_HDR + 25] & 1);
 }
 
-/* Data of rank 1 arrives at rank 3 only. */
+/* Deliver the DATA packets of rank 1 only to rank 3. */
 static void one_to_three(struct u_net *n, u32 from, u32 to,
 			 const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -36,9 +36,9 @@ static void one_to_three(struct u_net *n, u32 from, u32 to,
 }
 
 /*
- * Rank 3 has all markers, and a message that the others lack. If it went on to
- * the next view and were lost with the sender, the others would install the
- * same view without that message.
+ * Rank 3 has all markers, and a message that the others lack. If rank 3
+ * installed the next view and then crashed with the sender, the others would
+ * install the same view without that message.
  */
 static void gpe_stage_done__markers_must_be_stable(void **state)
 {
@@ -72,7 +72,7 @@ static void slow_from_two(struct u_net *n, u32 from, u32 to,
 		fate->delay_ns = 30 * U_MS;
 }
 
-/* A view waits for what was sent in the one before; senders do not wait. */
+/* Installation waits for the messages of the previous view, but senders do not block. */
 static void gpe_stage_done__earlier_messages_come_first(void **state)
 {
 	struct u_sock *more;
@@ -86,7 +86,10 @@ static void gpe_stage_done__earlier_messages_come_first(void **state)
 	more = u_join(net, r[0], "g");
 	u_run(net, 10 * U_MS);
 	assert_int_equal(u_members(s[r[1]]), 3);
-	/* These messages already have the new view, at all members. */
+	/*
+	 * These messages are stamped with the new view, and delivered in it
+	 * everywhere.
+	 */
 	u_push(net, s[r[0]], GPE_TOTAL, 50, 2);
 	u_push(net, s[r[1]], GPE_TOTAL, 50, 3);
 	vid = &s[r[1]]->vid;
@@ -143,8 +146,8 @@ static void gpe_view_change__joins_and_leaves_amid_traffic(void **state)
 	u_free(net);
 }
 
-/* Groups over some of the nodes have a region of their own. */
-static void gpe_set_region__subsets(void **state)
+/* A group on a subset of the nodes gets its own region. */
+static void gpe_region_for__subsets(void **state)
 {
 	struct u_sock *x[16][4];
 	char name[8];
@@ -175,8 +178,8 @@ static void gpe_set_region__subsets(void **state)
 	u_free(net);
 }
 
-/* There is more to do than fits into the output of one step. */
-static void gpe_group_pump__more_than_one_step_holds(void **state)
+/* The work exceeds the output of one step. */
+static void gpe_group_pump__work_exceeds_one_step(void **state)
 {
 	struct u_sock *x[300];
 	char name[8];
@@ -203,7 +206,7 @@ static void gpe_group_pump__more_than_one_step_holds(void **state)
 	u_free(net);
 }
 
-/* A group in which nothing has changed keeps its view in the next epoch. */
+/* A group that loses no member keeps its view in the next epoch. */
 static void gpe_stage_retag__unchanged_groups_keep_their_view(void **state)
 {
 	struct u_sock *a, *b;
@@ -236,8 +239,8 @@ int main(void)
 			gpe_view_change__joins_and_leaves_amid_traffic),
 		cmocka_unit_test(
 			gpe_stage_retag__unchanged_groups_keep_their_view),
-		cmocka_unit_test(gpe_set_region__subsets),
-		cmocka_unit_test(gpe_group_pump__more_than_one_step_holds),
+		cmocka_unit_test(gpe_region_for__subsets),
+		cmocka_unit_test(gpe_group_pump__work_exceeds_one_step),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Best effort: messages of level GPE_LOSSY. */
+/* Best-effort (GPE_LOSSY) messages. */
 #include "lib/cluster.h"
 
-#define LOSSY GPE_WIRE_HDR	/* where the body begins */
+#define LOSSY GPE_WIRE_HDR /* offset of the packet body */
 
 static struct gpe_shim_buf *kept;
 
-/* Fates by the message's number, from node 0 to 1; the first one is kept. */
-static void some(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
+/* From node 0 to 1: save packet 1, drop 3 and 4, duplicate 6, and delay 7. */
+static void impair(struct u_net *net, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
 	u64 nr;
 
@@ -28,47 +28,48 @@ static void some(struct u_net *net, u32 from, u32 to,
 	(void)net;
 }
 
-static void forget(void)
+static void free_kept(void)
 {
 	gpe_buf_put(kept);
 	kept = NULL;
 }
 
-static void gpe_lossy_deliver__says_what_is_missing(void **state)
+static void gpe_lossy_deliver__reports_lost_messages(void **state)
 {
 	static const struct {
 		u64 tag;
 		u32 lost;
-	} want[] = { { 1, 0 }, { 2, 0 }, { 5, 2 }, { 6, 0 }, { 8, 1 }, { 9, 0 } };
+	} expected[] = { { 1, 0 }, { 2, 0 }, { 5, 2 },
+			 { 6, 0 }, { 8, 1 }, { 9, 0 } };
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
 	u32 i;
 
 	(void)state;
 	u_wait(net, u_members(a) == 2, 1000);
-	net->filter = some;
+	net->filter = impair;
 	for (i = 1; i <= 9; i++) {
 		assert_int_equal(u_send(net, a, GPE_LOSSY, 20, i), 0);
 		u_run(net, U_MS);
 	}
 	u_run(net, 20 * U_MS);
 	assert_int_equal(u_msgs(a), 9);
-	assert_int_equal(u_msgs(b), ARRAY_SIZE(want));
-	for (i = 0; i < ARRAY_SIZE(want); i++) {
+	assert_int_equal(u_msgs(b), ARRAY_SIZE(expected));
+	for (i = 0; i < ARRAY_SIZE(expected); i++) {
 		const struct u_rec *r = u_msg(b, i);
 
-		assert_int_equal(r->tag, want[i].tag);
-		assert_int_equal(r->lost, want[i].lost);
+		assert_int_equal(r->tag, expected[i].tag);
+		assert_int_equal(r->lost, expected[i].lost);
 		assert_int_equal(r->level, GPE_LOSSY);
 		assert_int_equal(r->position, 0);
 	}
 	assert_int_equal(u_count(net, 1, GPE_CNT_MSG_LOST), 3);
-	forget();
+	free_kept();
 	u_check(net);
 	u_free(net);
 }
 
-/* It waits for no reader, and nobody gets it in a later view. */
+/* A slow consumer does not block the sender, and a packet of an old view is dropped. */
 static void gpe_lossy_stage__only_in_its_view(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -78,7 +79,7 @@ static void gpe_lossy_stage__only_in_its_view(void **state)
 
 	(void)state;
 	u_wait(net, u_members(a) == 2, 1000);
-	net->filter = some;
+	net->filter = impair;
 	net->node[1].hold = true;
 	for (i = 0; i < 3000; i++)
 		assert_int_equal(u_send(net, a, GPE_LOSSY, 1000, i), 0);
@@ -91,11 +92,11 @@ static void gpe_lossy_stage__only_in_its_view(void **state)
 	assert_int_equal(u_msgs(b), 2997);
 	assert_int_equal(u_msgs(c), 0);
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_MISMATCH), 1);
-	/* In the new view it counts from 1 again. */
+	/* Sequence numbers restart in the new view. */
 	assert_int_equal(u_send(net, a, GPE_LOSSY, 0, 0), 0);
 	u_wait(net, u_msgs(b) == 2998, 1000);
 	assert_int_equal(u_msg(b, 2997)->lost, 0);
-	forget();
+	free_kept();
 	u_free(net);
 }
 
@@ -115,8 +116,8 @@ static int send_one(struct u_net *net, struct u_sock *s, struct u_sock *to, u64 
 	return ev.submit.ret;
 }
 
-/* Also from and to a client, whose node gets none that are to all. */
-static void gpe_lossy_submit__to_one(void **state)
+/* Unicasts also work from and to a client, whose node receives no multicasts. */
+static void gpe_lossy_submit__unicast(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
@@ -140,7 +141,7 @@ static void gpe_lossy_submit__to_one(void **state)
 	u_free(net);
 }
 
-/* Node 1 learns of no new view; best-effort messages to node 2 take long. */
+/* Keep the log from node 1, and delay best-effort messages to node 2. */
 static void behind(struct u_net *net, u32 from, u32 to,
 		   const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -152,10 +153,10 @@ static void behind(struct u_net *net, u32 from, u32 to,
 }
 
 /*
- * Node 1 is still in the old view, and node 2 knows only the new one. With one
- * view for both copies, one of the two members would get nothing.
+ * Node 1 is still in the old view, and node 2 knows only the new view. If both
+ * copies had the same stamp, one of the two members would drop its copy.
  */
-static void gpe_some_lossy__a_view_for_each_copy(void **state)
+static void gpe_dsts_send_lossy__a_view_for_each_copy(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct u_net *net = u_cluster(3);
@@ -184,7 +185,7 @@ static void gpe_some_lossy__a_view_for_each_copy(void **state)
 	u_free(net);
 }
 
-static void gpe_lossy_submit__refusals(void **state)
+static void gpe_lossy_submit__errors(void **state)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct u_net *net = u_cluster(2);
@@ -196,7 +197,7 @@ static void gpe_lossy_submit__refusals(void **state)
 			 -EMSGSIZE);
 	ev.submit.handle = &a->local;
 	ev.submit.level = GPE_LOSSY;
-	/* Only in the view that it demands. */
+	/* With check_view, the send succeeds only in the given view. */
 	ev.submit.check_view = true;
 	ev.submit.vid = u_last_view(a)->vid;
 	u_event(net, 0, &ev);
@@ -212,7 +213,7 @@ static void gpe_lossy_submit__refusals(void **state)
 	u_free(net);
 }
 
-/* Sockets that expect all messages join no group in which any may be missing. */
+/* A socket must opt in before it can join a best-effort group. */
 static void gpe_props_match__lossy(void **state)
 {
 	struct gpe_props lossy = { .order = GPE_LOSSY, .orders = BIT(GPE_LOSSY) };
@@ -233,7 +234,7 @@ static void gpe_props_match__lossy(void **state)
 	u_free(net);
 }
 
-/* Each byte of the head is checked. */
+/* Every header field is validated. */
 static void gpe_decode_lossy__malformed(void **state)
 {
 	static const struct {
@@ -246,7 +247,7 @@ static void gpe_decode_lossy__malformed(void **state)
 
 	(void)state;
 	u_wait(net, u_members(a) == 2, 1000);
-	net->filter = some;
+	net->filter = impair;
 	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 1), 0);
 	u_wait(net, u_msgs(b) == 1, 1000);
 	for (i = 0; i < ARRAY_SIZE(bad); i++) {
@@ -255,7 +256,7 @@ static void gpe_decode_lossy__malformed(void **state)
 		u_inject(net, 1, 0, p, kept->len);
 	}
 	memcpy(p, kept->data, kept->len);
-	memset(p + LOSSY + 32, 0xff, 8);		/* Lamport's clock */
+	memset(p + LOSSY + 32, 0xff, 8); /* Lamport clock */
 	u_inject(net, 1, 0, p, kept->len);
 	memcpy(p, kept->data, kept->len);
 	p[LOSSY + 48] = 0x80;				/* flags */
@@ -266,15 +267,15 @@ static void gpe_decode_lossy__malformed(void **state)
 	memcpy(p, kept->data, kept->len);
 	u_inject(net, 1, 0, p, LOSSY + GPE_LOSSY_LEN + GPE_LOSSY_MAX + 1);
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_MALFORMED), 8);
-	p[5]--;						/* bytes of the head */
+	p[5]--; /* header length */
 	u_inject(net, 1, 0, p, kept->len);
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_SHORT), 1);
 	assert_int_equal(u_msgs(b), 1);
-	forget();
+	free_kept();
 	u_free(net);
 }
 
-/* Without memory a message is lost, and no more than that. */
+/* An allocation failure loses the message and has no other effect. */
 static void gpe_lossy_msg__no_memory(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -302,11 +303,11 @@ static void gpe_lossy_msg__no_memory(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_lossy_deliver__says_what_is_missing),
+		cmocka_unit_test(gpe_lossy_deliver__reports_lost_messages),
 		cmocka_unit_test(gpe_lossy_stage__only_in_its_view),
-		cmocka_unit_test(gpe_lossy_submit__to_one),
-		cmocka_unit_test(gpe_some_lossy__a_view_for_each_copy),
-		cmocka_unit_test(gpe_lossy_submit__refusals),
+		cmocka_unit_test(gpe_lossy_submit__unicast),
+		cmocka_unit_test(gpe_dsts_send_lossy__a_view_for_each_copy),
+		cmocka_unit_test(gpe_lossy_submit__errors),
 		cmocka_unit_test(gpe_props_match__lossy),
 		cmocka_unit_test(gpe_decode_lossy__malformed),
 		cmocka_unit_test(gpe_lossy_msg__no_memory),

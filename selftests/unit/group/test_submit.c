@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Every answer that a send can get. */
+/* The send path: unicast, destination lists, anycast, and every error that it returns. */
 #include "lib/cluster.h"
 #include "group/xfer.h"
 
@@ -55,7 +55,7 @@ static void gpe_submit_check__levels(void **state)
 	u_free(net);
 }
 
-static void gpe_submit_check__view_demanded(void **state)
+static void gpe_submit_check__check_view(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct gpe_vid now = u_last_view(a)->vid, old = now;
@@ -74,7 +74,7 @@ static void gpe_submit_check__view_demanded(void **state)
 	u_free(net);
 }
 
-static void gpe_submit_dst__to_one(void **state)
+static void gpe_submit_dst__unicast(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct gpe_addr to = u_addr(b);
@@ -85,9 +85,7 @@ static void gpe_submit_dst__to_one(void **state)
 	u_wait(net, u_got(b, 1), 1000);
 	assert_int_equal(u_msg(b, 0)->position, 0);
 	assert_false(u_got(a, 1));
-	/* A message to a member of the same node, which is the
-	 * sender itself.
-	 */
+	/* A unicast to the sender itself. */
 	assert_int_equal(u_send_to(net, b, &to, 10, 2), 0);
 	u_wait(net, u_got(b, 2), 1000);
 	to.port += 100;
@@ -98,7 +96,7 @@ static void gpe_submit_dst__to_one(void **state)
 	to = u_addr(b);
 	to.node = 77;
 	assert_int_equal(u_send_to(net, a, &to, 10, 3), -EHOSTUNREACH);
-	/* A reader that stands still holds back the members that send to it. */
+	/* A stalled consumer applies backpressure to unicast senders. */
 	to = u_addr(b);
 	net->node[1].hold = true;
 	for (i = 0; i < 10000; i++) {
@@ -113,10 +111,10 @@ static void gpe_submit_dst__to_one(void **state)
 	u_free(net);
 }
 
-/* Three receivers, two of them on the same node, and a client. */
+/* Three member destinations, two of them on the same node, and a client. */
 static struct u_sock *c, *d, *client;
 
-static struct u_net *crowd(struct gpe_addr *to)
+static struct u_net *dsts_setup(struct gpe_addr *to)
 {
 	struct u_net *net = u_cluster(3);
 
@@ -134,7 +132,7 @@ static struct u_net *crowd(struct gpe_addr *to)
 	return net;
 }
 
-/* Sends to @n members, and waits to be woken as often as it is refused. */
+/* Send to @n destinations, retrying after each wake-up. */
 static void push_some(struct u_net *net, const struct gpe_addr *to, u32 n,
 		      u32 len, u64 tag)
 {
@@ -148,19 +146,19 @@ static void push_some(struct u_net *net, const struct gpe_addr *to, u32 n,
 	}
 }
 
-static void gpe_submit_some__reaches_only_these(void **state)
+static void gpe_submit_dsts__reaches_only_destinations(void **state)
 {
 	struct gpe_addr to[4], more[4];
-	struct u_net *net = crowd(to);
+	struct u_net *net = dsts_setup(to);
 	u32 level, i;
 
 	(void)state;
 	for (level = GPE_NONE; level <= GPE_SAFE; level++)
 		assert_int_equal(u_send_some(net, a, to, 4, level, 900,
 					     level + 1), 0);
-	/* This one may overtake the others, so it has no tag. */
+	/* A best-effort message may be reordered, so give it no tag. */
 	assert_int_equal(u_send_some(net, a, to, 4, GPE_LOSSY, 900, U64_MAX), 0);
-	/* In order with those to one of them. */
+	/* These are in FIFO order with plain unicasts. */
 	assert_int_equal(u_send_to(net, a, &to[1], 10, 7), 0);
 	assert_int_equal(u_send_some(net, a, &to[1], 2, GPE_FIFO, 0, 8), 0);
 	assert_int_equal(u_send_some(net, a, to, 1, GPE_TOTAL, 5000, 9), 0);
@@ -173,7 +171,7 @@ static void gpe_submit_some__reaches_only_these(void **state)
 	assert_true(u_got(c, 7) && !u_got(b, 7) && u_got(b, 9) && !u_got(c, 9));
 	assert_int_equal(u_msg(c, 7)->len, 0);
 	assert_int_equal(u_msg(c, 7)->position, 0);
-	/* One of them is no member: nobody gets it. */
+	/* If one destination is not a member, no copy is sent. */
 	for (i = 0; i < 4; i++) {
 		memcpy(more, to, sizeof(to));
 		more[i].port += 100;
@@ -184,7 +182,7 @@ static void gpe_submit_some__reaches_only_these(void **state)
 	}
 	assert_int_equal(u_send_some(net, a, to, 4, GPE_LOSSY,
 				     GPE_LOSSY_MAX + 1, 10), -EMSGSIZE);
-	/* Too much for one node; but not if each has one of them. */
+	/* The size limit applies to the sum of the copies for one node. */
 	assert_int_equal(u_send_some(net, a, to, 2, GPE_FIFO,
 				     GPE_MSG_MAX / 2 + 1, 10), -EMSGSIZE);
 	u_run(net, 100 * U_MS);
@@ -197,11 +195,11 @@ static void gpe_submit_some__reaches_only_these(void **state)
 	u_free(net);
 }
 
-/* As long as one receiver has no room, none gets the message. */
-static void gpe_submit_some__all_or_none(void **state)
+/* While one destination has no credit, no copy is sent. */
+static void gpe_submit_dsts__all_or_none(void **state)
 {
 	struct gpe_addr to[4];
-	struct u_net *net = crowd(to);
+	struct u_net *net = dsts_setup(to);
 	int ret = 0;
 	u32 i;
 
@@ -223,7 +221,7 @@ static void gpe_submit_some__all_or_none(void **state)
 	assert_int_equal(u_msgs(b), i);
 	assert_int_equal(u_msgs(c), i);
 	assert_int_equal(u_msgs(d), i);
-	/* A client needs no credit, but the window to its node fills up. */
+	/* A client needs no credit, but the send window to its node fills up. */
 	u_link(net, 0, 2, false);
 	for (ret = 0; !ret; i++) {
 		ret = u_send_some(net, a, to + 2, 2, GPE_FIFO, 10000, 2 + i);
@@ -238,11 +236,11 @@ static void gpe_submit_some__all_or_none(void **state)
 	u_free(net);
 }
 
-/* The reserve lacks a cell for the last copy. */
-static void gpe_submit_some__no_cell(void **state)
+/* The cell pool runs out before the last copy. */
+static void gpe_submit_dsts__no_cell(void **state)
 {
 	struct gpe_addr to[4];
-	struct u_net *net = crowd(to);
+	struct u_net *net = dsts_setup(to);
 	struct u_node *n = &net->node[0];
 	u32 taken = 0, i;
 	int ret = 0;
@@ -265,7 +263,7 @@ static void gpe_submit_some__no_cell(void **state)
 	u_free(net);
 }
 
-static u32 questions(const struct u_sock *s)
+static u32 queries(const struct u_sock *s)
 {
 	u32 i, n = 0;
 
@@ -275,8 +273,8 @@ static u32 questions(const struct u_sock *s)
 	return n;
 }
 
-/* A member that does not read gets less: the others have more room. */
-static void gpe_submit_any__most_room(void **state)
+/* Anycast avoids a member that does not read, because other members have more credit. */
+static void gpe_submit_anycast__most_credit(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct u_sock *c;
@@ -288,34 +286,34 @@ static void gpe_submit_any__most_room(void **state)
 	u_wait(net, u_members(a) == 3, 1000);
 	assert_int_equal(u_query(net, a, false, 7, 10, 1000), 0);
 	assert_int_equal(a->query_number, 3);
-	u_wait(net, questions(a) && questions(b) && questions(c), 1000);
+	u_wait(net, queries(a) && queries(b) && queries(c), 1000);
 	for (i = 0; i < 10; i++)
 		assert_int_equal(u_query(net, a, true, 7, 20000, 2000 + i), 0);
 	assert_int_equal(a->query_number, 0);
 	u_run(net, 100 * U_MS);
-	assert_int_equal(questions(b) + questions(c), 12);
+	assert_int_equal(queries(b) + queries(c), 12);
 	net->node[1].hold = true;
 	for (i = 0; i < 40; i++) {
 		assert_int_equal(u_query(net, a, true, 7, 20000, i + 1), 0);
 		u_run(net, 20 * U_MS);
 	}
-	assert_int_equal(questions(a), 1);
-	assert_true(questions(c) > 30);
-	/* The same the other way round. */
+	assert_int_equal(queries(a), 1);
+	assert_true(queries(c) > 30);
+	/* Swap the roles of the two nodes. */
 	u_read(net, 1, U32_MAX);
 	net->node[1].hold = false;
 	net->node[0].hold = true;
-	i = questions(b);
+	i = queries(b);
 	for (tag = 100; tag < 120; tag++) {
 		assert_int_equal(u_query(net, a, true, 7, 20000, tag), 0);
 		u_run(net, 20 * U_MS);
 	}
-	assert_true(questions(b) > i + 10);
+	assert_true(queries(b) > i + 10);
 	u_read(net, 0, U32_MAX);
 	net->node[0].hold = false;
 	u_leave(net, c);
 	u_wait(net, u_members(a) == 2, 1000);
-	/* More than fits into one datagram. */
+	/* A query that needs several fragments. */
 	assert_int_equal(u_query(net, a, true, 7, 50000, 200), 0);
 	u_wait(net, u_got(b, 200), 1000);
 	u_leave(net, b);
@@ -324,8 +322,8 @@ static void gpe_submit_any__most_room(void **state)
 	u_free(net);
 }
 
-/* Nodes that were in the group earlier have granted more. That earns them no more. */
-static void gpe_submit_any__members_take_turns(void **state)
+/* Nodes that joined earlier have given more credit, but must not get more messages. */
+static void gpe_submit_anycast__round_robin(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3], *client;
@@ -341,12 +339,12 @@ static void gpe_submit_any__members_take_turns(void **state)
 		u_run(net, U_MS);
 	}
 	for (i = 0; i < 3; i++)
-		assert_int_equal(questions(s[i]), 1000);
+		assert_int_equal(queries(s[i]), 1000);
 	u_free(net);
 }
 
-/* No member has plenty of room for such messages, so the one with the most gets them. */
-static void gpe_submit_any__room_is_short(void **state)
+/* If no member has ample credit, the member with the most credit is chosen. */
+static void gpe_submit_anycast__credit_is_scarce(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3];
@@ -364,11 +362,11 @@ static void gpe_submit_any__room_is_short(void **state)
 		u_run(net, 100 * U_MS);
 		assert_int_equal(u_query(net, s[0], true, 7, 100000, i + 1), 0);
 	}
-	u_wait(net, questions(s[1]) == 6, 1000);
+	u_wait(net, queries(s[1]) == 6, 1000);
 	u_free(net);
 }
 
-static void gpe_submit_any__member_without_state_comes_last(void **state)
+static void gpe_submit_anycast__unsynced_member_is_last_resort(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct u_sock *c = u_member(net, 0, "g");
@@ -389,11 +387,8 @@ static void gpe_submit_any__member_without_state_comes_last(void **state)
 	u_free(net);
 }
 
-/*
- * The receiver has left before the message comes. It is dropped, and nothing
- * waits for it.
- */
-static void gpe_dispatch_one__receiver_has_left(void **state)
+/* A unicast whose receiver has left is dropped, and blocks no later message. */
+static void gpe_dispatch_unicast__receiver_has_left(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct u_sock *c = u_member(net, 1, "g");
@@ -428,9 +423,7 @@ static void gpe_submit_state__reasons_to_wait(void **state)
 	assert_int_equal(c->block, GPE_BLOCK_JOINING);
 	u_wait(net, c->host->wakes > wakes, 1000);
 	assert_int_equal(u_send(net, c, GPE_FIFO, 8, 1), 0);
-	/* The node is wedged first, and then suspended, since it hears no
-	 * other.
-	 */
+	/* An isolated node is first wedged, then suspended. */
 	u_isolate(net, 1, true);
 	wakes = b->host->wakes;
 	u_wait(net, u_send(net, b, GPE_FIFO, 1, 1) == -EAGAIN, 5000);
@@ -447,7 +440,7 @@ static void gpe_submit_state__reasons_to_wait(void **state)
 	u_free(net);
 }
 
-/* There is no cell for the message, so it is refused. Later it can be sent. */
+/* A send fails with -ENOMEM while the cell pool is empty, and succeeds later. */
 static void gpe_submit_msg__no_cell(void **state)
 {
 	struct u_net *net = pair(NULL);
@@ -479,17 +472,17 @@ int main(void)
 		cmocka_unit_test(gpe_submit_state__reasons_to_wait),
 		cmocka_unit_test(gpe_submit_check__sizes),
 		cmocka_unit_test(gpe_submit_check__levels),
-		cmocka_unit_test(gpe_submit_check__view_demanded),
-		cmocka_unit_test(gpe_submit_dst__to_one),
-		cmocka_unit_test(gpe_submit_some__reaches_only_these),
-		cmocka_unit_test(gpe_submit_some__all_or_none),
-		cmocka_unit_test(gpe_submit_some__no_cell),
-		cmocka_unit_test(gpe_submit_any__most_room),
-		cmocka_unit_test(gpe_submit_any__members_take_turns),
-		cmocka_unit_test(gpe_submit_any__room_is_short),
+		cmocka_unit_test(gpe_submit_check__check_view),
+		cmocka_unit_test(gpe_submit_dst__unicast),
+		cmocka_unit_test(gpe_submit_dsts__reaches_only_destinations),
+		cmocka_unit_test(gpe_submit_dsts__all_or_none),
+		cmocka_unit_test(gpe_submit_dsts__no_cell),
+		cmocka_unit_test(gpe_submit_anycast__most_credit),
+		cmocka_unit_test(gpe_submit_anycast__round_robin),
+		cmocka_unit_test(gpe_submit_anycast__credit_is_scarce),
 		cmocka_unit_test(
-			gpe_submit_any__member_without_state_comes_last),
-		cmocka_unit_test(gpe_dispatch_one__receiver_has_left),
+			gpe_submit_anycast__unsynced_member_is_last_resort),
+		cmocka_unit_test(gpe_dispatch_unicast__receiver_has_left),
 		cmocka_unit_test(gpe_submit_msg__no_cell),
 	};
 

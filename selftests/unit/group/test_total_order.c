@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Total order by records, and fifo order among messages of all levels. */
+/* Total order by a sequencer, and FIFO order across ordering levels. */
 #include "lib/cluster.h"
 
 static struct u_sock *s[4];
@@ -17,7 +17,7 @@ static struct u_net *members(u32 n)
 	return net;
 }
 
-/* Stream packets from node 0 to node 2 are lost. */
+/* Drop stream packets from node 0, the sequencer, to node 2. */
 static void no_records(struct u_net *net, u32 from, u32 to,
 		       const struct gpe_shim_buf *buf, struct u_fate *fate)
 {
@@ -37,7 +37,7 @@ static void jitter(struct u_net *net, u32 from, u32 to,
 	fate->copies = u_random(net, 20) != 0;
 }
 
-static void gpe_order_apply__three_senders_equal_at_all(void **state)
+static void gpe_order_apply__same_order_at_all_nodes(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i, k;
@@ -78,7 +78,8 @@ static void gpe_order_add__waits_for_its_record(void **state)
 	u_free(net);
 }
 
-static void gpe_drain_slot__fifo_stays_behind_total_of_its_sender(void **state)
+static void
+gpe_drain_sender__fifo_stays_behind_total_of_its_sender(void **state)
 {
 	struct u_net *net = members(3);
 	u32 i, k;
@@ -90,8 +91,9 @@ static void gpe_drain_slot__fifo_stays_behind_total_of_its_sender(void **state)
 	u_push(net, s[1], GPE_FIFO, 10, 3);
 	u_push(net, s[2], GPE_FIFO, 10, 11);
 	u_run(net, 100 * U_MS);
-	/* Without the record, only the message before it is delivered, and fifo
-	 * messages of others.
+	/*
+	 * Without the order record, only the sender's earlier message and the
+	 * fifo messages of other senders are delivered.
 	 */
 	assert_true(u_got(s[2], 1) && u_got(s[2], 11));
 	assert_false(u_got(s[2], 2) || u_got(s[2], 3));
@@ -112,7 +114,7 @@ static void gpe_drain_slot__fifo_stays_behind_total_of_its_sender(void **state)
 	u_free(net);
 }
 
-static void gpe_order_add__own_of_the_sequencer_need_no_record(void **state)
+static void gpe_order_add__sequencer_messages_need_no_record(void **state)
 {
 	struct u_net *net = members(3);
 	u64 was = u_count(net, 0, GPE_CNT_TX_ITEMS);
@@ -165,10 +167,7 @@ static void gpe_order_finish__sequencer_dies(void **state)
 	u_free(net);
 }
 
-/*
- * A record orders messages of two groups, of which one changes its view
- * meanwhile.
- */
+/* Order records cover messages of two groups, one of which changes its view. */
 static void gpe_order_apply__groups_share_records(void **state)
 {
 	struct u_net *net = members(3);
@@ -196,13 +195,13 @@ static void gpe_order_apply__groups_share_records(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_order_apply__three_senders_equal_at_all),
+		cmocka_unit_test(gpe_order_apply__same_order_at_all_nodes),
 		cmocka_unit_test(gpe_order_apply__groups_share_records),
 		cmocka_unit_test(gpe_order_add__waits_for_its_record),
 		cmocka_unit_test(
-			gpe_order_add__own_of_the_sequencer_need_no_record),
+			gpe_order_add__sequencer_messages_need_no_record),
 		cmocka_unit_test(
-			gpe_drain_slot__fifo_stays_behind_total_of_its_sender),
+			gpe_drain_sender__fifo_stays_behind_total_of_its_sender),
 		cmocka_unit_test(
 			gpe_order_record_write__many_messages_to_a_record),
 		cmocka_unit_test(gpe_order_finish__sequencer_dies),

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Unread messages: which senders they hold back, and for how long. */
+/*
+ * Flow control accounting: which unread messages block which senders, and for
+ * how long.
+ */
 #include "lib/cluster.h"
 
 #define LIMIT (GPE_MSG_MAX + GPE_LIMIT_SLACK)
 
-/* Cost of what lies in the log of @s. */
+/* Return the cost of the messages in the receive log of @s. */
 static u64 unread(const struct u_sock *s)
 {
 	struct gpe_msg_info info;
@@ -23,7 +26,7 @@ static u64 unread(const struct u_sock *s)
 	return bytes;
 }
 
-/* Sends until messages are refused for a while. */
+/* Send until the sender stays blocked. */
 static void fill(struct u_net *net, struct u_sock *s, u32 len)
 {
 	u32 i;
@@ -45,11 +48,8 @@ static void bearers(struct u_net *net, u32 count)
 	u_run(net, 10 * U_MS);
 }
 
-/*
- * V13: the node starts afresh several times, and the members' queues stay as
- * full as they were.
- */
-static void gpe_unread_attach__fresh_start(void **state)
+/* V13: a node rejoins several times, and its full receive queues must not grow. */
+static void gpe_unread_attach__node_rejoins(void **state)
 {
 	static const u32 sizes[] = { 1000, 100000, 1000000 };
 	u32 i, k;
@@ -72,7 +72,7 @@ static void gpe_unread_attach__fresh_start(void **state)
 			fill(net, s, sizes[i]);
 		}
 		assert_true(unread(s) <= max(once, (u64)LIMIT / 2));
-		/* Once all is read, there is as much room as before. */
+		/* After everything is read, all credit is available again. */
 		u_read(net, 0, U32_MAX);
 		fill(net, s, sizes[i]);
 		assert_true(unread(s) >= once);
@@ -81,8 +81,8 @@ static void gpe_unread_attach__fresh_start(void **state)
 	}
 }
 
-/* Each newcomer finds less room, and not the same share again. */
-static void gpe_credit_old__senders_that_come_and_go(void **state)
+/* Unread messages of departed senders reduce the credit of each new sender. */
+static void gpe_grant_unattributed__departed_senders(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *slow = u_member(net, 0, "g"), *s;
@@ -104,8 +104,8 @@ static void gpe_credit_old__senders_that_come_and_go(void **state)
 	u_free(net);
 }
 
-/* Records that hold back no sender any more are kept, and handed back later. */
-static void gpe_grant_read__room_comes_back_once(void **state)
+/* GPE_EV_READ returns the credit; freeing the records later must not return it again. */
+static void gpe_grant_read__credit_is_returned_once(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
@@ -135,7 +135,7 @@ static void gpe_grant_read__room_comes_back_once(void **state)
 	u_free(net);
 }
 
-/* The same bytes as u_send() sends with tag 1. */
+/* Return the payload that u_send() generates for tag 1. */
 static struct gpe_shim_buf *content(u32 len)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
@@ -146,9 +146,9 @@ static struct gpe_shim_buf *content(u32 len)
 	return buf;
 }
 
-/* Sends as a host does that keeps the sender's own copies apart. */
+/* Send with gpe_ev_submit.own_copy: the host limits the sender's own copies. */
 static int submit_own(struct u_net *net, struct u_sock *s, u8 level,
-		      struct gpe_shim_buf *buf, u32 spare)
+		      struct gpe_shim_buf *buf, u32 local_space)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
@@ -157,39 +157,41 @@ static int submit_own(struct u_net *net, struct u_sock *s, u8 level,
 	ev.submit.len = buf->len;
 	ev.submit.level = level;
 	ev.submit.own_copy = true;
-	ev.submit.local_space = spare;
+	ev.submit.local_space = local_space;
 	u_event(net, s->node->index, &ev);
 	s->block = ev.submit.block;
 	return ev.submit.ret;
 }
 
 static int send_own_at(struct u_net *net, struct u_sock *s, u8 level, u32 len,
-		       u32 spare)
+		       u32 local_space)
 {
 	struct gpe_shim_buf *buf = content(len);
-	int ret = submit_own(net, s, level, buf, spare);
+	int ret = submit_own(net, s, level, buf, local_space);
 
 	gpe_buf_put(buf);
 	return ret;
 }
 
-static int send_own(struct u_net *net, struct u_sock *s, u32 len, u32 spare)
+static int send_own(struct u_net *net, struct u_sock *s, u32 len,
+		    u32 local_space)
 {
-	return send_own_at(net, s, GPE_FIFO, len, spare);
+	return send_own_at(net, s, GPE_FIFO, len, local_space);
 }
 
-/* Tries again until the message is accepted. */
-static void push_own(struct u_net *net, struct u_sock *s, u32 len, u32 spare)
+/* Retry until the message is accepted. */
+static void push_own(struct u_net *net, struct u_sock *s, u32 len,
+		     u32 local_space)
 {
 	struct gpe_shim_buf *buf = content(len);
 	u64 end = net->now + 1000 * U_MS;
 
-	while (submit_own(net, s, GPE_FIFO, buf, spare))
+	while (submit_own(net, s, GPE_FIFO, buf, local_space))
 		assert_true(u_turn(net, end));
 	gpe_buf_put(buf);
 }
 
-static void gpe_credit_apart__own_copies_need_no_room(void **state)
+static void gpe_credit_own_copy_fits__own_copies_need_no_credit(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b;
@@ -206,14 +208,14 @@ static void gpe_credit_apart__own_copies_need_no_room(void **state)
 				->holds_credit);
 	}
 	assert_true(unread(a) > 10 * LIMIT);
-	/* Another member of the same node does need room. */
+	/* With a second local member, local credit is needed. */
 	b = u_member(net, 0, "g");
 	u_run(net, 100 * U_MS);
 	for (i = 0; !send_own(net, b, 1000, 0); i++)
 		u_run(net, U_MS);
 	assert_in_range(i, 10, LIMIT / 2 / 1256);
 	assert_int_equal(b->block, GPE_BLOCK_SELF);
-	/* The host has found that only the sender itself has not read. */
+	/* The host reports free space at the other member. */
 	assert_int_equal(send_own(net, b, 1000, LIMIT / 2), -EAGAIN);
 	assert_int_equal(send_own(net, b, 1000, LIMIT), 0);
 	assert_int_equal(send_own(net, b, GPE_MSG_MAX, LIMIT / 2), -EAGAIN);
@@ -222,8 +224,9 @@ static void gpe_credit_apart__own_copies_need_no_room(void **state)
 }
 
 /*
- * Node 1 has two members. The second one sends until it is refused, and has
- * read all; the first one reads nothing.
+ * Node 1 has two members that do not read, and @b sends until it is blocked. A
+ * test then claims by gpe_ev_submit.local_space that the other member has read
+ * everything.
  */
 static struct u_net *one_has_read(struct u_sock **a, struct u_sock **b)
 {
@@ -239,30 +242,28 @@ static struct u_net *one_has_read(struct u_sock **a, struct u_sock **b)
 	return net;
 }
 
-static void gpe_credit_apart__one_large_message_at_a_time(void **state)
+static void gpe_credit_own_copy_fits__one_large_message_at_a_time(void **state)
 {
 	struct u_sock *a, *b;
 	struct u_net *net = one_has_read(&a, &b);
 
 	(void)state;
 	push_own(net, b, GPE_MSG_MAX, LIMIT);
-	/* Only one message may exceed the usual room. Until it is read, it is
-	 * this one.
-	 */
+	/* This message holds the only grant until it is read. */
 	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
 	u_run(net, 100 * U_MS);
 	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
 	u_free(net);
 
 	net = one_has_read(&a, &b);
-	/* The other node was first, and its message is still to come. */
+	/* The other node got the grant first, and has not used it yet. */
 	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
 	u_run(net, 100 * U_MS);
 	assert_int_equal(send_own(net, b, GPE_MSG_MAX, LIMIT), -EAGAIN);
 	u_free(net);
 }
 
-static void gpe_credit_apart__messages_under_way_take_room(void **state)
+static void gpe_credit_own_copy_fits__in_flight_messages_count(void **state)
 {
 	struct u_sock *a, *b;
 	struct u_net *net = one_has_read(&a, &b);
@@ -270,9 +271,7 @@ static void gpe_credit_apart__messages_under_way_take_room(void **state)
 
 	(void)state;
 	u_link(net, 0, 1, false);
-	/* Node 0 writes the order, so these messages are not delivered here
-	 * yet.
-	 */
+	/* The sequencer, node 0, is unreachable, so these messages stay in flight. */
 	for (i = 0; !send_own_at(net, b, GPE_TOTAL, 1000, LIMIT); i++)
 		;
 	assert_in_range(i, 1, LIMIT / 2 / gpe_cost(1000));
@@ -288,9 +287,7 @@ static void no_acks(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/*
- * The host is told that a message was sent when all nodes have it, read or not.
- */
+/* gpe_buf_sent() is called when the message is stable, whether or not it was read. */
 static void gpe_buf_sent__once_it_is_stable(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -323,12 +320,12 @@ static void gpe_buf_sent__once_it_is_stable(void **state)
 	u_free(net);
 }
 
-/* Each copy of a message to some members counts, also that for this node. */
+/* gpe_buf_sent() is called for each destination of a list, including a local member. */
 static void gpe_buf_sent__for_each_copy(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b = u_member(net, 1, "g");
-	struct gpe_addr some[2] = { u_addr(a), u_addr(b) };
+	struct gpe_addr dsts[2] = { u_addr(a), u_addr(b) };
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct gpe_shim_buf *watched;
 
@@ -338,7 +335,7 @@ static void gpe_buf_sent__for_each_copy(void **state)
 	ev.submit.handle = &a->local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
-	ev.submit.dsts = some;
+	ev.submit.dsts = dsts;
 	ev.submit.n_dsts = 2;
 	net->filter = no_acks;
 	u_event(net, 0, &ev);
@@ -351,8 +348,8 @@ static void gpe_buf_sent__for_each_copy(void **state)
 	u_free(net);
 }
 
-/* A node that starts afresh forgets its streams, so nothing more is sent. */
-static void gpe_buf_sent__when_its_epoch_is_over(void **state)
+/* A rejoining node frees its streams, which completes all unstable messages. */
+static void gpe_buf_sent__when_epoch_is_dropped(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g");
@@ -379,16 +376,18 @@ static void gpe_buf_sent__when_its_epoch_is_over(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_unread_attach__fresh_start),
-		cmocka_unit_test(gpe_credit_old__senders_that_come_and_go),
-		cmocka_unit_test(gpe_grant_read__room_comes_back_once),
-		cmocka_unit_test(gpe_credit_apart__own_copies_need_no_room),
-		cmocka_unit_test(gpe_credit_apart__one_large_message_at_a_time),
+		cmocka_unit_test(gpe_unread_attach__node_rejoins),
+		cmocka_unit_test(gpe_grant_unattributed__departed_senders),
+		cmocka_unit_test(gpe_grant_read__credit_is_returned_once),
 		cmocka_unit_test(
-			gpe_credit_apart__messages_under_way_take_room),
+			gpe_credit_own_copy_fits__own_copies_need_no_credit),
+		cmocka_unit_test(
+			gpe_credit_own_copy_fits__one_large_message_at_a_time),
+		cmocka_unit_test(
+			gpe_credit_own_copy_fits__in_flight_messages_count),
 		cmocka_unit_test(gpe_buf_sent__once_it_is_stable),
 		cmocka_unit_test(gpe_buf_sent__for_each_copy),
-		cmocka_unit_test(gpe_buf_sent__when_its_epoch_is_over),
+		cmocka_unit_test(gpe_buf_sent__when_epoch_is_dropped),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
