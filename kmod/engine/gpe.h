@@ -61,8 +61,8 @@ enum gpe_reason {
  * A reason code has 16 bits: enum gpe_reason in the low byte, and in the high
  * byte the signal number for GPE_REASON_KILLED, else 0.
  */
-#define GPE_REASON(why) ((why)&0xff)
-#define GPE_REASON_SIGNAL(why) ((why) >> 8)
+#define GPE_REASON(reason) ((reason) & 0xff)
+#define GPE_REASON_SIGNAL(reason) ((reason) >> 8)
 #define GPE_KILLED_BY(signal) (GPE_REASON_KILLED | (signal) << 8)
 
 /**

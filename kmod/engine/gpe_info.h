@@ -163,7 +163,7 @@ int gpe_group_next(const struct gpe_node *node, u64 after_gid,
  * false if it has left or a later transfer has begun.
  */
 bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
-			 const struct gpe_addr *taker, u64 token);
+			 const struct gpe_addr *recipient, u64 token);
 
 /* Classification of a datagram by its first GPE_PKT_ORIGIN_LEN bytes. */
 enum gpe_pkt_origin {

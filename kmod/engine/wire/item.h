@@ -90,8 +90,8 @@ static inline bool gpe_op_enters(u8 op)
 #define GPE_TOKEN_LEN	8
 
 /* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_* and a serial number. */
-#define GPE_PERM_REASON(what, nr) ((u16)((what) | (nr) << 3))
-#define GPE_PERM_MASK(why) ((why)&GPE_PERM_ALL)
+#define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 3))
+#define GPE_PERM_MASK(reason) ((reason) & GPE_PERM_ALL)
 
 /* Rank of a cancelled port range. */
 #define GPE_NO_RANK	0xff
@@ -100,9 +100,9 @@ static inline bool gpe_op_enters(u8 op)
  * gpe_port_range.reason in GPE_OP_XFER: enum gpe_xfer_kind and a can-donate
  * flag.
  */
-#define GPE_XFER_REASON(how, gives) ((how) | (gives) << 8)
-#define GPE_XFER_KIND(why) ((why)&0xff)
-#define GPE_XFER_CAN_DONATE(why) (!!((why) >> 8))
+#define GPE_XFER_REASON(kind, donor) ((kind) | (donor) << 8)
+#define GPE_XFER_KIND(reason) ((reason) & 0xff)
+#define GPE_XFER_CAN_DONATE(reason) (!!((reason) >> 8))
 
 /**
  * struct gpe_port_range - members on one node with consecutive ports

@@ -2,8 +2,8 @@
 /*
  * Spoofed datagrams against three engines on a virtual network. Members send
  * continuously while an attacker injects mutated copies of real datagrams in
- * the name of one node. ../../net/hostile.h describes the two sets of mutations
- * and their permitted effects.
+ * the name of one node. net/helpers/fuzz_packets.h describes the two sets of
+ * mutations and their permitted effects.
  */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Clients of a group: they use it without being in its views. */
+/* Clients: sockets that use a group without appearing in its views. */
 #include "lib/cluster.h"
 
-static void gpe_submit_dst__client_is_answered(void **state)
+static void gpe_submit_dst__unicast_to_client(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 0, "g"), *c;
@@ -18,7 +18,7 @@ static void gpe_submit_dst__client_is_answered(void **state)
 	u_push(net, a, GPE_TOTAL, 100, 3);
 	u_wait(net, u_got(c, 2) && u_got(a, 3), 1000);
 	u_run(net, 100 * U_MS);
-	/* Only the answer. The member has had one view, and counts on. */
+	/* The client gets only the unicast. The member's view and positions continue. */
 	assert_int_equal(u_msgs(c), 1);
 	assert_int_equal(u_recs(a, GPE_REC_VIEW), 1);
 	assert_int_equal(u_msg(a, 1)->position, 2);
@@ -31,8 +31,8 @@ static void gpe_submit_dst__client_is_answered(void **state)
 	u_free(net);
 }
 
-/* Messages to all need no room at a node that has only clients. */
-static void gpe_credit_check__clients_hold_nobody_back(void **state)
+/* A multicast needs no credit at a node that has only clients. */
+static void gpe_credit_check__clients_exert_no_backpressure(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *c = u_connect(net, 1, "g");
@@ -49,13 +49,13 @@ static void gpe_credit_check__clients_hold_nobody_back(void **state)
 			assert_true(u_turn(net, U64_MAX));
 	}
 	u_wait(net, u_msgs(c) == 10 && u_msgs(a) == 10, 1000);
-	/* The node has given up what was sent to all. */
+	/* The client's node has delivered only the unicasts. */
 	assert_int_equal(u_count(net, 1, GPE_CNT_MSG_DELIVERED), 10);
 	net->node[1].hold = false;
 	u_free(net);
 }
 
-static void gpe_join_check__no_member_is_there(void **state)
+static void gpe_join_check__group_has_no_members(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *c = u_connect(net, 1, "g");
@@ -98,7 +98,7 @@ static void gpe_local_reset_clients__last_member_leaves_or_dies(void **state)
 	u_free(net);
 }
 
-/* A node that comes later learns of the clients by the directory. */
+/* A newcomer learns of the clients from the directory snapshot. */
 static void gpe_snap_group__has_clients(void **state)
 {
 	struct u_net *net = u_new(3);
@@ -124,10 +124,10 @@ static void gpe_snap_group__has_clients(void **state)
 }
 
 /*
- * The node of a client is in another cluster for a while. The client asks there
- * for its group, and is told in the end that there is none.
+ * A client reconnects after its node has rejoined the cluster. If its group no
+ * longer exists, it retries for a while and then fails.
  */
-static void gpe_client_again__group_does_not_come(void **state)
+static void gpe_client_again__group_is_gone(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 0, "g"), *c = u_connect(net, 2, "g");
@@ -142,7 +142,7 @@ static void gpe_client_again__group_does_not_come(void **state)
 	u_wait(net, u_one_view(net, 7), 5000);
 	u_push(net, c, GPE_TOTAL, 10, 1);
 	u_wait(net, u_got(a, 1), 1000);
-	/* Now the group ends while the node is away. */
+	/* Now the group is destroyed while the node is partitioned. */
 	u_isolate(net, 2, true);
 	u_wait(net, u_one_view(net, 3), 5000);
 	u_leave(net, a);
@@ -159,14 +159,14 @@ static void gpe_client_again__group_does_not_come(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_submit_dst__client_is_answered),
-		cmocka_unit_test(gpe_credit_check__clients_hold_nobody_back),
-		cmocka_unit_test(gpe_join_check__no_member_is_there),
+		cmocka_unit_test(gpe_submit_dst__unicast_to_client),
+		cmocka_unit_test(gpe_credit_check__clients_exert_no_backpressure),
+		cmocka_unit_test(gpe_join_check__group_has_no_members),
 		cmocka_unit_test(gpe_join_check__clients_limit),
 		cmocka_unit_test(
 			gpe_local_reset_clients__last_member_leaves_or_dies),
 		cmocka_unit_test(gpe_snap_group__has_clients),
-		cmocka_unit_test(gpe_client_again__group_does_not_come),
+		cmocka_unit_test(gpe_client_again__group_is_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

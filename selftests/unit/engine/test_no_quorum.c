@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Policy none: each part of a cluster goes on by itself. */
+/* Partition policy "none": each partition continues as a separate cluster. */
 #include "lib/cluster.h"
 
 static struct u_sock *s[U_NODES];
@@ -26,7 +26,7 @@ static struct u_net *members(u32 n)
 	return net;
 }
 
-static void link_parts(struct u_net *net, u32 part, bool up)
+static void link_partitions(struct u_net *net, u32 part, bool up)
 {
 	u32 i, k;
 
@@ -49,28 +49,23 @@ static void configure(struct u_net *net, u32 i, u32 partition, int ret)
 	assert_int_equal(ev.config.ret, ret);
 }
 
-/*
- * Three of five have a quorum, and two have none. Both parts go on by
- * themselves.
- */
-static void gpe_quorum_lost__both_parts_go_on(void **state)
+/* Split five nodes into three with a quorum and two without. Both continue. */
+static void gpe_quorum_lost__both_partitions_continue(void **state)
 {
 	struct u_net *net = members(5);
 	u64 at;
 	u32 i;
 
 	(void)state;
-	link_parts(net, 7, false);
+	link_partitions(net, 7, false);
 	at = net->now;
 	u_wait(net, u_one_view(net, 7) && u_one_view(net, 24), 2000);
-	/* That is the detection time, two heartbeats, and a round
-	 * trip or two.
-	 */
+	/* The bound is the detection time, two heartbeats and about two RTTs. */
 	assert_true(net->now - at < 800 * U_MS);
 	assert_true(net->node[0].engine->ctx.ep.epoch !=
 		    net->node[3].engine->ctx.ep.epoch);
 	assert_int_equal(net->node[3].engine->ctx.ep.expected, 0);
-	/* The two know that they were five. */
+	/* The minority knows the votes of the whole cluster. */
 	for (i = 0; i < 5; i++)
 		assert_int_equal(net->node[i].engine->ctx.nodes->minority_of,
 				 i < 3 ? 0 : 5);
@@ -83,11 +78,12 @@ static void gpe_quorum_lost__both_parts_go_on(void **state)
 	u_wait(net, u_got(s[2], 1) && u_got(s[4], 2), 1000);
 	assert_false(u_got(s[2], 2) || u_got(s[4], 1));
 
-	/* The parts meet, and the smaller one yields. For the others that is
-	 * one or two views.
+	/*
+	 * The partition heals and the minority yields. The majority sees one or
+	 * two views.
 	 */
 	i = u_recs(s[0], GPE_REC_VIEW);
-	link_parts(net, 7, true);
+	link_partitions(net, 7, true);
 	u_wait(net, u_one_view(net, 31), 4000);
 	u_wait(net, u_members(s[0]) == 5 && u_members(s[4]) == 5, 1000);
 	assert_in_range(u_recs(s[0], GPE_REC_VIEW) - i, 1, 2);
@@ -97,11 +93,8 @@ static void gpe_quorum_lost__both_parts_go_on(void **state)
 	u_free(net);
 }
 
-/*
- * No part has a quorum. All count on from the same epoch, and still get other
- * numbers.
- */
-static void gpe_next_epoch_number__chains_differ(void **state)
+/* No partition has a quorum. All start from one epoch, but get distinct numbers. */
+static void gpe_next_epoch_number__lineages_differ(void **state)
 {
 	struct u_net *net = members(4);
 	u32 i, k;
@@ -126,8 +119,8 @@ static void gpe_next_epoch_number__chains_differ(void **state)
 	u_free(net);
 }
 
-/* A node that hears another chain, and is not heard by it, stays in its own. */
-static void gpe_component_is_foreign__only_if_heard_both_ways(void **state)
+/* A node does not yield to another cluster over a one-way link. */
+static void gpe_component_is_foreign__needs_two_way_link(void **state)
 {
 	struct u_net *net = members(3);
 	u64 epoch;
@@ -148,7 +141,7 @@ static void gpe_component_is_foreign__only_if_heard_both_ways(void **state)
 	u_free(net);
 }
 
-/* If one node expects votes, all do. */
+/* If one node expects votes, all nodes do. */
 static void gpe_expected_votes__primary_wins(void **state)
 {
 	struct u_net *net = members(3);
@@ -161,7 +154,7 @@ static void gpe_expected_votes__primary_wins(void **state)
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 3000);
 	u_run(net, 1000 * U_MS);
 	assert_true(u_state_is(net, 2, GPE_ST_SUSPENDED));
-	/* New settings let the part without a quorum go on. */
+	/* Switching to policy "none" lets the minority resume. */
 	configure(net, 2, GPE_PARTITION_NONE, 0);
 	u_wait(net, u_one_view(net, 4), 2000);
 	configure(net, 2, GPE_PARTITION_N, -EINVAL);
@@ -172,8 +165,8 @@ static void gpe_expected_votes__primary_wins(void **state)
 	u_free(net);
 }
 
-/* A cluster of one node does not begin anew when it gets a peer. */
-static void gpe_cluster_peers_changed__policy_none_goes_on(void **state)
+/* A single-node cluster keeps its epoch when a peer is configured. */
+static void gpe_cluster_peers_changed__policy_none_continues(void **state)
 {
 	struct u_net *net = u_new(2);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
@@ -198,8 +191,8 @@ static void gpe_cluster_peers_changed__policy_none_goes_on(void **state)
 }
 
 /*
- * A node that goes on in another chain counts as not heard. One that is between
- * two epochs counts as heard.
+ * A node that runs in another lineage counts as unreachable. A node between two
+ * epochs counts as reachable.
  */
 static void gpe_path_in_other_epoch__table(void **state)
 {
@@ -207,7 +200,7 @@ static void gpe_path_in_other_epoch__table(void **state)
 		u32 state;
 		u32 expected;
 		bool behind;
-		bool heard;
+		bool reachable;
 	} table[] = {
 		{ GPE_ST_NORMAL, 0, false, true },
 		{ GPE_ST_NORMAL, 0, true, false },
@@ -229,7 +222,7 @@ static void gpe_path_in_other_epoch__table(void **state)
 		node->ctx.ep.expected = table[i].expected;
 		assert_int_equal(gpe_set_equal(gpe_ranks_reachable(node),
 					       gpe_set_of(node->ctx.ep.self)),
-				 !table[i].heard);
+				 !table[i].reachable);
 	}
 	u_free(net);
 }
@@ -237,13 +230,13 @@ static void gpe_path_in_other_epoch__table(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_quorum_lost__both_parts_go_on),
-		cmocka_unit_test(gpe_next_epoch_number__chains_differ),
+		cmocka_unit_test(gpe_quorum_lost__both_partitions_continue),
+		cmocka_unit_test(gpe_next_epoch_number__lineages_differ),
 		cmocka_unit_test(
-			gpe_component_is_foreign__only_if_heard_both_ways),
+			gpe_component_is_foreign__needs_two_way_link),
 		cmocka_unit_test(gpe_expected_votes__primary_wins),
 		cmocka_unit_test(
-			gpe_cluster_peers_changed__policy_none_goes_on),
+			gpe_cluster_peers_changed__policy_none_continues),
 		cmocka_unit_test(gpe_path_in_other_epoch__table),
 	};
 
