@@ -102,8 +102,6 @@ int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
 	return gpe_host_ok(args->cfg.host) ? 0 : -EINVAL;
 }
 
-/* ---- events ---- */
-
 static u8 *gpe_put32(u8 *p, u32 val)
 {
 	put_unaligned_be32(val, p);
@@ -266,8 +264,6 @@ u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev)
 	step->need = cpu_to_be16(need);
 	return len;
 }
-
-/* ---- results ---- */
 
 /* FNV-1a (Fowler, Noll, Vo): detects divergence, not tampering. */
 static u64 gpe_hash_bytes(u64 h, const void *p, u32 len)

@@ -415,10 +415,7 @@ struct gpe_ev_join {
 	int ret;
 };
 
-/*
- * A local socket leaves. @reason: leave, overrun, exit or killed; see
- * GPE_REASON().
- */
+/* A local socket leaves. @reason is LEAVE, OVERRUN, EXIT or KILLED. */
 struct gpe_ev_leave {
 	struct gpe_local *const *handle;
 	u16 reason;

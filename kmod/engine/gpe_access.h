@@ -46,10 +46,7 @@ struct gpe_cred {
 	u32 groups[GPE_CRED_GROUPS_MAX];
 };
 
-/*
- * Owner and mode (within GPE_MODES) of a group; ids of the initial user
- * namespace.
- */
+/* Owner and mode of a group. The ids are of the initial user namespace. */
 struct gpe_perm {
 	u32 uid;
 	u32 gid;

@@ -68,10 +68,7 @@ int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
  * the length field.
  */
 u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev);
-/*
- * Write a step's result, GPE_CAPTURE_RESULT bytes, before its actions are
- * executed.
- */
+/* Write GPE_CAPTURE_RESULT bytes for a step, before its actions are run. */
 void gpe_capture_result(u8 *p, const struct gpe_event *ev,
 			const struct gpe_out *out,
 			const struct gpe_capture_names *names);

@@ -30,10 +30,7 @@
 #include <asm/unaligned.h>
 #endif
 
-/*
- * Warn once if the invariant @cond is violated. Evaluates to true in that case,
- * so that the caller can bail out.
- */
+/* Warn once and evaluate to true if the invariant @cond is violated. */
 #define GPE_ASSERT(cond) WARN_ON_ONCE(!(cond))
 #else
 #include "gpe_shim.h"

@@ -80,10 +80,7 @@ enum gpe_xfer_status_flag {
 		16,		/* a local member is donor or recipient */
 };
 
-/*
- * Return the flags of @mask that hold for @loc. The last three scan all
- * replicas.
- */
+/* Return the flags in @mask that hold. The last three scan all replicas. */
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
 		    u32 mask);
 /* Fill @addr with this node's id and incarnation, and port 0. */

@@ -107,10 +107,7 @@ enum {
 	GPE_LOSSY_MAX = 1024,
 	/* Members considered for one anycast. */
 	GPE_ANYCAST_CANDIDATES = 32,
-	/*
-	 * Anycast is round robin among members with credit for this many
-	 * messages.
-	 */
+	/* Anycast rotates among members with credit for this many messages. */
 	GPE_ANYCAST_HEADROOM = 8,
 	/* Entries in a destination list. */
 	GPE_DSTS_MAX = 64,
@@ -162,10 +159,7 @@ enum {
 	/* Minimum excess of a receive limit over the largest message, bytes. */
 	GPE_LIMIT_SLACK = 4096,
 
-	/*
-	 * Largest Paxos payload (promise, value, decision, directory snapshot),
-	 * bytes. A full directory fits.
-	 */
+	/* Largest Paxos payload in bytes; a full directory snapshot fits. */
 	GPE_BLOB_MAX = 5 * 1048576,
 };
 

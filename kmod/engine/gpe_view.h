@@ -43,10 +43,7 @@ struct gpe_ident {
 	char label[];
 };
 
-/*
- * Allocate an identity with one reference, or return NULL. @label has @len
- * bytes.
- */
+/* Allocate an identity with one reference, or NULL. @label has @len bytes. */
 struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 				u32 len);
 /* Both accept NULL. gpe_ident_get() returns @ident. */

@@ -42,8 +42,6 @@ const char *const gpe_counter_names[GPE_CNT_N] = {
 #undef GPE_X
 };
 
-/* ---- timers, packets, events ---- */
-
 static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 {
 	switch ((enum gpe_timer_kind)tm->kind) {
@@ -207,8 +205,6 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	}
 }
 
-/* ---- a step ---- */
-
 /* Emit pending notifications. They are flags, so a full output loses none. */
 static void gpe_notify_pump(struct gpe_node *node)
 {
@@ -271,10 +267,7 @@ static bool gpe_paths_due(const struct gpe_node *node)
 	       node->hello_due;
 }
 
-/*
- * Turn all pending work into actions. The output may fill up, so the order of
- * the calls is their priority.
- */
+/* Turn pending work into actions, in priority order: the output may fill up. */
 static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool pool_full)
 {
 	if (node->cluster->due)
@@ -347,8 +340,6 @@ void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec)
 {
 	gpe_rec_drop(&node->ctx, rec);
 }
-
-/* ---- node creation and destruction ---- */
 
 static void gpe_node_lists(struct gpe_node *node)
 {

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Engine services: timers, pseudo-random numbers, the cell pool and action
- * output.
- */
+/* Engine services: timers, random numbers, the cell pool and action output. */
 #include "base/ctx.h"
 
 u32 gpe_random(struct gpe_ctx *ctx, u32 below)

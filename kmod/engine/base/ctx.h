@@ -169,7 +169,6 @@ struct gpe_ctx {
 	struct list_head reqs;	/* coordinator: requests to process */
 	struct list_head rejected; /* rejections received */
 	struct list_head opens;	/* stages whose OPEN is to be sent */
-
 	struct gpe_credit_state credit;
 };
 
@@ -250,10 +249,7 @@ void gpe_send_lossy(struct gpe_ctx *ctx);
 /* Append @len zero bytes to the payload. */
 void gpe_send_pad(struct gpe_ctx *ctx, u32 len);
 void gpe_send_end(struct gpe_ctx *ctx, u32 hdr_len);
-/*
- * Take a cell from the pool and zero its first @size bytes; NULL if none is
- * left.
- */
+/* Take a cell from the pool and zero @size bytes of it; NULL if none is left. */
 void *gpe_cell_get(struct gpe_ctx *ctx, size_t size);
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 /* Add a cell to the pool, ignoring GPE_POOL_MAX. */

@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Ranks, votes and quorum arithmetic of an epoch. No function here changes
- * state.
- */
+/* Ranks, votes and quorum arithmetic of an epoch; all pure functions. */
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"

@@ -86,10 +86,7 @@ struct gpe_rank_cache {
 	int rank;
 };
 
-/*
- * Exclusive bound of epoch and ballot numbers, so that an increment cannot
- * overflow.
- */
+/* Epoch and ballot numbers stay below this, so increments cannot overflow. */
 #define GPE_EPOCH_LIMIT BIT_ULL(62)
 /* Nine years in ns. An epoch further ahead of the wall clock is implausible. */
 #define GPE_EPOCH_AHEAD BIT_ULL(58)
@@ -114,10 +111,7 @@ static inline int gpe_vid_cmp(const struct gpe_vid *a, const struct gpe_vid *b)
 	return 0;
 }
 
-/*
- * Return true if @votes is over half of @total, or exactly half and @half is
- * set.
- */
+/* Return true if @votes exceeds half of @total; with @half, a tie suffices. */
 bool gpe_majority(u32 votes, u32 total, bool half);
 /* Return the votes of which a majority must accept the formation of @next. */
 u32 gpe_form_votes(const struct gpe_epoch *next);

@@ -38,10 +38,7 @@ enum gpe_item_type {
 #define GPE_MSG_RPC 0x08 /* query or reply: has a query id */
 #define GPE_MSG_FLAGS	0x78
 
-/*
- * Fragments per reassembly block. A block is one cell; a message has a list of
- * them.
- */
+/* Fragments per reassembly block, which must fit into one cell. */
 #define GPE_BLK_FRAGS 26
 
 struct gpe_fragblk {

@@ -8,7 +8,6 @@
 #include "base/ctx.h"
 
 struct gpe_cluster;
-struct gpe_cut;
 struct gpe_detect;
 struct gpe_path;
 struct gpe_pkt;
@@ -61,10 +60,7 @@ struct gpe_dir_state {
 	struct gpe_timer timer;
 };
 
-/*
- * State of a node, protected by the host's lock. Streams and groups see only
- * @ctx.
- */
+/* State of a node, under the host's lock. Streams and groups see only @ctx. */
 struct gpe_node {
 	struct gpe_ctx ctx;
 	u64 wall_off;		/* wall clock minus @ctx.now */
@@ -94,7 +90,6 @@ struct gpe_node {
 	u64 act_expired;	/* GPE_ACT_PEER_EXPIRED */
 	u64 act_clamp;		/* GPE_ACT_PMTU_CLAMP */
 
-	/* the directory */
 	struct gpe_dir_state dir;
 
 	/* node membership */

@@ -68,10 +68,7 @@ static inline u32 gpe_set_first(struct gpe_set set)
 	return __ffs64(set.bits);
 }
 
-/*
- * Return true if @set has no gaps, that is, equals gpe_set_below() of some
- * number.
- */
+/* Return true if @set has no gaps, that is, if it is some gpe_set_below(). */
 static inline bool gpe_set_dense(struct gpe_set set)
 {
 	return !(set.bits & (set.bits + 1));

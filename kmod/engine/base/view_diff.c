@@ -10,11 +10,6 @@
 #include "gpe_view_diff.h"
 #include "base/epoch.h"
 
-static bool gpe_diff_same(const struct gpe_addr *a, const struct gpe_addr *b)
-{
-	return a->port == b->port && a->node == b->node && a->inc == b->inc;
-}
-
 /*
  * Find @addr in the member list @m, or return NULL. Members that stay keep
  * their order, so the search starts after the previous match (*@at).
@@ -28,7 +23,7 @@ static const struct gpe_member *gpe_diff_find(const struct gpe_member *m, u32 n,
 	for (i = 0; i < n; i++, k++) {
 		if (k >= n)
 			k = 0;
-		if (!gpe_diff_same(&m[k].addr, addr))
+		if (!gpe_addr_equal(&m[k].addr, addr))
 			continue;
 		*at = k + 1;
 		return &m[k];
@@ -74,10 +69,7 @@ void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 	gpe_diff_incs(view, d->incs);
 }
 
-/*
- * Return the reason for which @addr left. The view has it only for recent
- * leaves.
- */
+/* Return the leave reason of @addr; the view has it for recent leaves only. */
 static u16 gpe_diff_reason(struct gpe_diff *d, const struct gpe_addr *addr)
 {
 	const struct gpe_view *view = d->view;

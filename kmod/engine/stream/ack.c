@@ -26,10 +26,7 @@ static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
 					      rtt;
 }
 
-/*
- * Return the ranks that have not acknowledged all sent items and the stable
- * mark.
- */
+/* Return the ranks that have yet to ACK a sent item or the stable mark. */
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
@@ -154,10 +151,7 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	gpe_region_rearm(ctx, rgn);
 }
 
-/*
- * Handle the delayed ACK timeout: schedule an ACK for each stream that needs
- * one.
- */
+/* On the delayed ACK timeout, schedule an ACK for each stream that needs one. */
 static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 i;

@@ -12,10 +12,7 @@ struct gpe_ctx;
 
 void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/*
- * After a path failover to @ranks, retransmit their unacknowledged items at
- * once.
- */
+/* Retransmit unacknowledged items at once after a path failover to @ranks. */
 void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks);
 
 #endif /* GPE_STREAM_ACK_H */

@@ -13,10 +13,7 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/*
- * Return the highest log index of any marker received in order, dispatched or
- * not.
- */
+/* Return the highest log index of an in-order marker, dispatched or not. */
 static u64 gpe_highest_marker(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
@@ -282,10 +279,7 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 	return gpe_early_complete(ctx);
 }
 
-/*
- * Request the missing items of a range from @holder; false if the output is
- * full.
- */
+/* Request the gaps in a range from @holder; false if the output is full. */
 static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, u32 holder, u64 from, u64 to)
 {

@@ -14,10 +14,7 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/*
- * Create the message that item @it belongs to, starting at sequence number
- * @first.
- */
+/* Create the message of item @it; its sequence numbers start at @first. */
 static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 				  u32 origin, u64 first,
 				  const struct gpe_item *it)
@@ -31,10 +28,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return NULL;
 	}
-	/*
-	 * Repairs in a closing epoch, which has a cut, may use the backlog
-	 * reserve.
-	 */
+	/* Repairs in a closing epoch may use the backlog reserve. */
 	msg = gpe_backlog_full(ctx, s->cut != U64_MAX) ?
 		      NULL :
 		      gpe_msg_new(ctx, it->type);
@@ -74,10 +68,7 @@ static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		       const struct gpe_item *it)
 {
 	if (!gpe_set_empty(it->vec_mask)) {
-		/*
-		 * Already allocated if an earlier attempt failed to copy the
-		 * payload.
-		 */
+		/* A failed payload copy may have left the vector allocated. */
 		msg->vec = msg->vec ?: gpe_cell_get(ctx, sizeof(*msg->vec));
 		if (!msg->vec) {
 			gpe_count(ctx, GPE_CNT_DROP_NOMEM);

@@ -185,8 +185,6 @@ struct gpe_region {
 	struct gpe_rtx_timer rtx;
 	struct gpe_set status_to; /* ranks that need a STATUS */
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
-
-	/* closing epoch: rounds of REPAIR requests */
 	struct gpe_fetch fetch;
 };
 
@@ -222,10 +220,7 @@ struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 				   bool dir);
 /* Return true if the send window admits @n more data items, or control items. */
 bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
-/*
- * Acknowledge @s immediately, because a view change or a safe message waits for
- * its items to become stable.
- */
+/* ACK @s at once: a view change or a safe message waits for its stability. */
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s);
 /* Free all regions at the end of their epoch. */

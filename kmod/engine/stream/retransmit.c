@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Loss recovery: NACK generation, retransmission backoff and congestion
- * response.
- */
+/* Loss recovery: NACKs, retransmission backoff and congestion response. */
 #include "stream/retransmit.h"
 #include "base/epoch.h"
 #include "base/ctx.h"
@@ -137,10 +134,7 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		first = first ?: from;
 	}
 	if (first) {
-		/*
-		 * Karn's algorithm: the next ACK is ambiguous, so take no
-		 * sample.
-		 */
+		/* Karn's algorithm: take no RTT sample from an ambiguous ACK. */
 		rgn->rtx.rtt_seq = 0;
 		gpe_cwnd_reduce(rgn, first);
 		gpe_region_schedule(ctx, rgn);

@@ -21,10 +21,7 @@ struct gpe_stream;
  */
 bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_stream *s);
-/*
- * Fill @r with the ranges to NACK now, at most GPE_NACKS_MAX; return their
- * number.
- */
+/* Fill @r with up to GPE_NACKS_MAX ranges to NACK now; return their number. */
 u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		  struct gpe_range *r);
 /* Queue retransmissions for the NACK ranges in @ack, and reduce the cwnd. */

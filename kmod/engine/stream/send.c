@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Transmit path of streams: sequencing, corking, and DATA, ACK and STATUS
- * output.
- */
+/* Transmit path of streams: sequencing, corking, DATA, ACK and STATUS. */
 #include "stream/send.h"
 #include "base/epoch.h"
 #include "base/msg.h"

@@ -32,10 +32,7 @@ struct gpe_w_node {
 	__be64 inc;
 } __packed;
 
-/*
- * A datagram is this header and a body, together @hdr_len bytes, then the
- * payload.
- */
+/* Common header. With the body it makes @hdr_len bytes; the payload follows. */
 struct gpe_w_head {
 	__be16 magic;
 	u8 version;
@@ -49,8 +46,6 @@ struct gpe_w_head {
 	__be64 dst_inc;
 	__be64 epoch;
 } __packed;
-
-/* ---- bodies ---- */
 
 /* Heartbeat; followed by the host name. */
 struct gpe_w_hb {
@@ -96,10 +91,7 @@ struct gpe_w_range {
 	__be64 to;
 } __packed;
 
-/*
- * DATA (followed by item headers), ACK (followed by NACK ranges), STATUS,
- * REPAIR.
- */
+/* Body of stream packets. Item headers (DATA) or NACK ranges (ACK) follow. */
 struct gpe_w_stream {
 	struct gpe_w_set region;
 	__be64 seq;		/* first item; ACK, STATUS: last item */
@@ -242,10 +234,7 @@ struct gpe_w_reject {
 	__be32 reason;
 } __packed;
 
-/*
- * Followed by properties and name (if @name_len), @n port ranges, and
- * identities.
- */
+/* Followed by properties and name (if named), @n port ranges, identities. */
 struct gpe_w_log {
 	u8 op;
 	u8 name_len;

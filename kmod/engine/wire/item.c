@@ -237,10 +237,7 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 	       reason == GPE_REASON_EXIT;
 }
 
-/*
- * Return true for a roll call or its reply: the opcode, then @len - 1 zero
- * bytes.
- */
+/* Return true for a roll call or its reply: the opcode, then only zero bytes. */
 static bool gpe_is_rollcall(const u8 *p, u32 len)
 {
 	while (--len)

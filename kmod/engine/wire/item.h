@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Contents of control items (directory requests and log entries) and CREDIT
- * packets.
- */
+/* Contents of control items (requests, log entries) and of CREDIT packets. */
 #ifndef GPE_WIRE_ITEM_H
 #define GPE_WIRE_ITEM_H
 
@@ -12,10 +9,7 @@
 struct gpe_epoch;
 struct gpe_pkt;
 
-/*
- * Kinds of CREDIT entries: a new limit, a request for one, and a limit that
- * includes an unused grant.
- */
+/* Kinds of CREDIT entries. HELD is an update that includes an unused grant. */
 enum { GPE_CREDIT_UPDATE, GPE_CREDIT_REQUEST, GPE_CREDIT_HELD };
 
 #define GPE_CREDIT_LEN	GPE_LEN(credit)
@@ -96,10 +90,7 @@ static inline bool gpe_op_enters(u8 op)
 /* Rank of a cancelled port range. */
 #define GPE_NO_RANK	0xff
 
-/*
- * gpe_port_range.reason in GPE_OP_XFER: enum gpe_xfer_kind and a can-donate
- * flag.
- */
+/* gpe_port_range.reason in GPE_OP_XFER: enum gpe_xfer_kind and a donor flag. */
 #define GPE_XFER_REASON(kind, donor) ((kind) | (donor) << 8)
 #define GPE_XFER_KIND(reason) ((reason) & 0xff)
 #define GPE_XFER_CAN_DONATE(reason) (!!((reason) >> 8))

@@ -236,10 +236,7 @@ static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 				 it->rpc <= GPE_RPC_DECLINE));
 }
 
-/*
- * Decode a message header from at most @len bytes. Return its length, or the
- * negated drop reason.
- */
+/* Decode a message header; return its length, or the negated drop reason. */
 static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 {
 	const struct gpe_w_msg *w = (const void *)p;

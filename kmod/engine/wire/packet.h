@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Decoded form of packets, with their encoders and decoder.
- * kmod/docs/packets.rst describes every field.
- */
+/* Decoded packets, their encoders and decoder; see kmod/docs/packets.rst. */
 #ifndef GPE_WIRE_PACKET_H
 #define GPE_WIRE_PACKET_H
 
@@ -16,10 +13,7 @@ struct gpe_ctx;
 #define GPE_MAGIC	0x4753
 /* Size of the common header. */
 #define GPE_WIRE_HDR	GPE_LEN(head)
-/*
- * Header bytes of a datagram that carries one fragment of a multicast. A vector
- * clock adds gpe_vclock_len().
- */
+/* Header bytes of a datagram with one multicast fragment and no vector clock. */
 #define GPE_FRAG_HDR	(GPE_LEN(head) + GPE_LEN(stream) + GPE_LEN(msg) + \
 			 GPE_LEN(frag) + GPE_LEN(ext) - GPE_LEN(set))
 /* Additional header bytes of a query or reply. */

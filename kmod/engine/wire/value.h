@@ -87,10 +87,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val);
  */
 int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val);
 void gpe_value_free(struct gpe_value *val);
-/*
- * Return the encoded size of a promise; reads only @pr->n_cut and
- * @pr->value_len.
- */
+/* Return the encoded size of @pr; reads only n_cut and value_len. */
 u32 gpe_promise_len(const struct gpe_promise *pr);
 /*
  * Encode a promise into gpe_promise_len() bytes, except for its cut entries.
