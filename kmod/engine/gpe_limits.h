@@ -299,7 +299,7 @@ enum {
 
 /* ---- flow control ---- */
 
-/* A blocked sender requests credit after this time, then backs off. */
+/* A blocked sender requests credit after this time, then with backoff. */
 #define GPE_CREDIT_REQUEST_NS (20 * GPE_MS)
 #define GPE_CREDIT_REQUEST_MAX_NS (200 * GPE_MS)
 /* An unused grant for a large message is returned after this time. */

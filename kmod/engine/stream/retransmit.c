@@ -74,7 +74,7 @@ static u64 gpe_nack_sum(const struct gpe_pkt_ack *ack)
 
 /*
  * Return true if items that were already retransmitted may be retransmitted
- * again. That takes at least one RTT, and backs off exponentially while
+ * again. That takes at least one RTT, with exponential backoff while
  * retransmissions have no effect: a PMTU black hole drops all large datagrams
  * until it is detected.
  */
