@@ -127,7 +127,7 @@ static void gpe_snap_group__has_clients(void **state)
  * A client reconnects after its node has rejoined the cluster. If its group no
  * longer exists, it retries for a while and then fails.
  */
-static void gpe_client_again__group_is_gone(void **state)
+static void gpe_client_reconnect__group_is_gone(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = u_member(net, 0, "g"), *c = u_connect(net, 2, "g");
@@ -160,13 +160,14 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_submit_dst__unicast_to_client),
-		cmocka_unit_test(gpe_credit_check__clients_exert_no_backpressure),
+		cmocka_unit_test(
+			gpe_credit_check__clients_exert_no_backpressure),
 		cmocka_unit_test(gpe_join_check__group_has_no_members),
 		cmocka_unit_test(gpe_join_check__clients_limit),
 		cmocka_unit_test(
 			gpe_local_reset_clients__last_member_leaves_or_dies),
 		cmocka_unit_test(gpe_snap_group__has_clients),
-		cmocka_unit_test(gpe_client_again__group_is_gone),
+		cmocka_unit_test(gpe_client_reconnect__group_is_gone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -224,7 +224,7 @@ static void gpe_stream_drain__cut_names_half_a_message(void **state)
 /* ---- the directory ---- */
 
 /* sendmsg() would return EIOCBQUEUED, which hits a BUG_ON() in the socket layer. */
-static void gpe_dir_refused__internal_error_number(void **state)
+static void gpe_dir_reject_rx__internal_error_number(void **state)
 {
 	enum { EIOCBQUEUED = 529 };
 	struct gpe_msg msg = { .type = GPE_IT_REJECT, .n_frags = 1 };
@@ -279,7 +279,7 @@ static void gpe_snapshot_load__names_the_newcomer(void **state)
 }
 
 /* The second destination would count as found, on the coordinator's node. */
-static void gpe_some_find__member_is_listed_twice(void **state)
+static void gpe_dsts_resolve__member_is_listed_twice(void **state)
 {
 	struct gpe_addr to[2];
 
@@ -499,10 +499,10 @@ int main(void)
 		cmocka_unit_test(gpe_rx_early__item_contradicts_its_message),
 		cmocka_unit_test(gpe_epoch_close__empties_the_early_list),
 		cmocka_unit_test(gpe_stream_drain__cut_names_half_a_message),
-		cmocka_unit_test(gpe_dir_refused__internal_error_number),
+		cmocka_unit_test(gpe_dir_reject_rx__internal_error_number),
 		cmocka_unit_test(gpe_log_locals__member_is_admitted_as_client),
 		cmocka_unit_test(gpe_snapshot_load__names_the_newcomer),
-		cmocka_unit_test(gpe_some_find__member_is_listed_twice),
+		cmocka_unit_test(gpe_dsts_resolve__member_is_listed_twice),
 		cmocka_unit_test(gpe_proposer_rx_promise__voter_had_no_path),
 		cmocka_unit_test(
 			gpe_marker_void_senders__many_stages_and_a_long_cut),

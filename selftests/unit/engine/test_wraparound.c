@@ -18,7 +18,7 @@ static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
  * A message stays unread while its sender's node leaves the group and rejoins,
  * 2^32 credit entries later. Reading the message must not affect the new entry.
  */
-static void gpe_credit_read__entry_numbers_do_not_wrap(void **state)
+static void gpe_grant_msg_read__entry_numbers_do_not_wrap(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_ctx *ctx = &net->node[0].engine->ctx;
@@ -171,7 +171,7 @@ static void gpe_batch_put__ports_wrap(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_credit_read__entry_numbers_do_not_wrap),
+		cmocka_unit_test(gpe_grant_msg_read__entry_numbers_do_not_wrap),
 		cmocka_unit_test(gpe_credit_rx_request__serial_wraps),
 		cmocka_unit_test(gpe_perm_submit__serial_wraps),
 		cmocka_unit_test(gpe_batch_put__ports_wrap),

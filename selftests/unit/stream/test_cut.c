@@ -262,7 +262,7 @@ static struct gpe_view *latest(u32 rank, const char *name)
  * marker and knows of no unstable item. Only the new member's node has the
  * second message, and the first is lost.
  */
-static void gpe_mark_lost__unknown_to_a_node_that_is_behind(void **state)
+static void gpe_marker_lost__unknown_to_a_node_that_is_behind(void **state)
 {
 	struct u_sock *old, *dead, *joiner;
 
@@ -335,7 +335,7 @@ static void lose_query(struct u_sock *old, u32 left)
  * sender arrive. The query, from the previous view, is lost, which a new member
  * cannot detect by itself.
  */
-static void gpe_marks_lost__reply_without_its_query(void **state)
+static void gpe_markers_lost__reply_without_its_query(void **state)
 {
 	struct u_sock *old, *responder, *joiner;
 
@@ -355,7 +355,7 @@ static void gpe_marks_lost__reply_without_its_query(void **state)
  * As above, with more joins on the same nodes than a group has marker
  * dependencies. Messages sent after the first join are void as well.
  */
-static void gpe_marks_lost__more_views_than_deps(void **state)
+static void gpe_markers_lost__more_views_than_deps(void **state)
 {
 	struct u_sock *old, *responder;
 	u32 i;
@@ -411,11 +411,11 @@ static void gpe_marker_deps_add__senders_wait(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_marks_lost__reply_without_its_query),
-		cmocka_unit_test(gpe_marks_lost__more_views_than_deps),
+		cmocka_unit_test(gpe_markers_lost__reply_without_its_query),
+		cmocka_unit_test(gpe_markers_lost__more_views_than_deps),
 		cmocka_unit_test(gpe_marker_deps_add__senders_wait),
 		cmocka_unit_test(
-			gpe_mark_lost__unknown_to_a_node_that_is_behind),
+			gpe_marker_lost__unknown_to_a_node_that_is_behind),
 		cmocka_unit_test(gpe_cut_set__fetched_for_another_proposal),
 		cmocka_unit_test(gpe_rx_allowed__late_data_is_dropped),
 		cmocka_unit_test(gpe_stream_drain__log_comes_with_the_cut),
