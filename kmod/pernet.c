@@ -145,7 +145,7 @@ static void gsk_net_work(struct work_struct *work)
 	gn->changed.node = false;
 	gn->changed.peers = 0;
 	spin_unlock_bh(&gn->lock);
-	gsk_faultlog_update(gn, node, due);
+	gsk_faultlog_update(gn, due);
 	if (node)
 		gsk_netlink_notify_node(gn);
 	for (; due; due &= due - 1)
@@ -169,6 +169,7 @@ static int __net_init gsk_net_enter(struct net *net)
 	INIT_LIST_HEAD(&gn->evict_list);
 	INIT_LIST_HEAD(&gn->deferred);
 	INIT_LIST_HEAD(&gn->declines);
+	INIT_KFIFO(gn->faults);
 	gsk_orphan_init(gn);
 	gsk_view_charge_init(gn);
 	gsk_xfer_conns_init(gn);

@@ -45,7 +45,7 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 	    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->inc) ||
 	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STATE, i->state) ||
-	    nla_put_string(skb, GSOCK_A_NODE_REASON, i->reason) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_REASON, i->reason) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH, i->epoch) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_PREV_EPOCH, i->prev_epoch) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_QUORATE, i->quorate) ||
@@ -66,6 +66,11 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, i->ballots) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, i->view_changes))
+		return -EMSGSIZE;
+	if (i->reason == GPE_NODE_REASON_HIGH_RTT &&
+	    (nla_put_u32(skb, GSOCK_A_NODE_MAX_RTT_NODE, i->max_rtt_node) ||
+	     gsk_put_u64(skb, GSOCK_A_NODE_MAX_RTT_US,
+			 div_u64(i->max_rtt_ns, NSEC_PER_USEC))))
 		return -EMSGSIZE;
 	return 0;
 }
@@ -131,8 +136,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
 			gsk_peer_sends(peer, &i, now)) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, peer->discovered) ||
-	    nla_put_string(skb, GSOCK_A_PEER_REASON,
-			   i.reason ? i.reason : "") ||
+	    nla_put_u32(skb, GSOCK_A_PEER_REASON, i.reason) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES, i.expected_votes) ||

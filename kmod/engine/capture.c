@@ -413,6 +413,10 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 	case GPE_ACT_PEER:
 		h = gpe_hash(h, act->peer.path);
 		return gpe_hash(h, act->peer.up);
+	case GPE_ACT_FAULT:
+		h = gpe_hash(h, act->fault.node);
+		return gpe_hash(gpe_hash(h, act->fault.type),
+				act->fault.reason);
 	case GPE_ACT_NODE:
 		break;
 	}

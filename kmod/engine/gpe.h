@@ -17,6 +17,7 @@
 
 #include "gpe_access.h"
 #include "gpe_env.h"
+#include "gpe_fault.h"
 #include "gpe_limits.h"
 #include "gpe_stats.h"
 #include "gpe_view.h"
@@ -568,6 +569,7 @@ enum gpe_act_type {
 	GPE_ACT_PEER,		/* a peer went up or down: notify */
 	GPE_ACT_PEER_EXPIRED,	/* remove a discovered path */
 	GPE_ACT_PMTU_CLAMP,	/* a path drops datagrams above this size */
+	GPE_ACT_FAULT,		/* a node was suspected, lost or suspended */
 };
 
 struct gpe_seg {
@@ -628,6 +630,7 @@ struct gpe_act {
 			u32 path;
 			u32 mtu;
 		} clamp;
+		struct gpe_fault fault;
 	};
 };
 

@@ -18,9 +18,7 @@
  * @quorum_base: votes of which @total_votes must be a majority, 0: none
  *	expected
  * @members: members of all groups; counted on the coordinator only, else 0
- * @lag_ns: this node's worst scheduling lag in the last 10 to 20 seconds
- * @reason: diagnostic text, or "": the cause of a suspension or wait, or a
- *	setting that does not suit the network
+ * @max_rtt_node, @max_rtt_ns: with GPE_NODE_REASON_HIGH_RTT, the slowest node
  */
 struct gpe_node_info {
 	struct gpe_cfg cfg;
@@ -34,7 +32,6 @@ struct gpe_node_info {
 	u32 total_votes;
 	u32 quorum_base;
 	u32 expected_local;	/* by this node's configuration, 0: none */
-	u64 late_ns;
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;
@@ -42,7 +39,9 @@ struct gpe_node_info {
 	u32 regions;
 	u64 ballots;		/* started by this node */
 	u64 view_changes;
-	char reason[120];
+	enum gpe_node_reason reason;
+	u32 max_rtt_node;
+	u64 max_rtt_ns;
 };
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
@@ -92,9 +91,7 @@ struct gpe_peer_info {
 	u64 inc;
 	bool up;
 	bool two_way;		/* the peer receives from this node */
-	bool bye;		/* the peer has sent GOODBYE */
 	u64 heard_ns;		/* time of the last packet received */
-	u64 timeout_ns;		/* suspicion timeout */
 	u64 rtt_ns;		/* 0: unknown */
 	u32 mtu;
 	bool in_view;		/* the peer is in the node view */
@@ -103,7 +100,7 @@ struct gpe_peer_info {
 	u32 dup_id;		/* node id that the peer shares with another node */
 	u32 expected_votes;	/* by the peer; 0: none, or it is down */
 	u64 holddown_until;	/* not admitted before then; 0 if in the view */
-	const char *reason;	/* diagnostic text, or "" */
+	enum gpe_peer_reason reason;
 };
 
 /* Fill @info for @path. Return 0, or -ENOENT if the path is unused. */

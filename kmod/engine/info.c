@@ -39,6 +39,7 @@ static u32 gpe_total_votes(const struct gpe_node *node)
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 {
+	const struct gpe_path *far = gpe_path_high_rtt(node);
 	u32 i;
 
 	info->cfg = node->ctx.cfg;
@@ -53,7 +54,6 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->quorum_base = node->ctx.ep.n ? node->ctx.ep.expected :
 					     gpe_expected_votes(node);
 	info->expected_local = gpe_expected_votes(node);
-	info->late_ns = gpe_lag_max(node);
 	info->n_nodes = node->ctx.ep.n;
 	for (i = 0; i < node->ctx.ep.n; i++) {
 		info->nodes[i].id = node->ctx.ep.nodes[i].id;
@@ -65,7 +65,10 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->regions = node->ctx.regions.n;
 	info->ballots = node->ballots;
 	info->view_changes = node->view_changes;
-	gpe_reason(node, info->reason, sizeof(info->reason));
+	info->reason = !node->reason && far ? GPE_NODE_REASON_HIGH_RTT :
+					      node->reason;
+	info->max_rtt_node = far ? far->id : 0;
+	info->max_rtt_ns = far ? far->rtt.smoothed_ns : 0;
 }
 
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr)
@@ -119,9 +122,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->inc = p->inc;
 	info->up = p->up;
 	info->two_way = p->two_way;
-	info->bye = p->departed;
 	info->heard_ns = p->heard_ns;
-	info->timeout_ns = gpe_suspect_timeout(node, p);
 	info->rtt_ns = p->rtt.smoothed_ns;
 	info->mtu = p->pmtu.route;
 	info->in_view = p->view_rank < node->ctx.ep.n;

@@ -14,6 +14,7 @@
 #include "stream/send.h"
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
+#include "detect/fault.h"
 #include "detect/lease.h"
 #include "detect/pmtu.h"
 #include "detect/path.h"
@@ -235,6 +236,8 @@ static void gpe_notify_pump(struct gpe_node *node)
 		act->clamp.mtu = node->path[act->clamp.path].pmtu.clamp;
 		node->act_clamp &= node->act_clamp - 1;
 	}
+	if (node->detect->n_faults)
+		gpe_fault_pump(node);
 	if (node->act_node && gpe_act_new(&node->ctx, GPE_ACT_NODE))
 		node->act_node = false;
 }
@@ -391,7 +394,6 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->last_run = now_ns;
 	node->wall_off = wall_ns - now_ns;
 	node->ctx.frag_len = GPE_FRAG_MAX;
-	node->reason = "";
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	if (!node->pkt || gpe_detect_init(node))
 		goto err_free;

@@ -60,6 +60,10 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_peer_set_up(gn, act->peer.path, act->peer.up);
 		gsk_net_schedule_locked(gn);
 		break;
+	case GPE_ACT_FAULT:
+		kfifo_put(&gn->faults, act->fault);
+		gsk_net_schedule_locked(gn);
+		break;
 	case GPE_ACT_PMTU_CLAMP:
 		gsk_peer_clamp_mtu(gn, act->clamp.path, act->clamp.mtu);
 		break;

@@ -324,6 +324,26 @@ const char *gsock_state_name(int state);
  * "unknown" if there is none.
  */
 const char *gsock_node_state_name(int state);
+/*
+ * Return the name of an enum gsock_node_reason value as a static string, such as
+ * "no-quorum", or "unknown". Names are stable, and suit scripts and logs.
+ */
+const char *gsock_node_reason_name(int reason);
+/*
+ * Return a description of an enum gsock_node_reason value as a static string; ""
+ * for GSOCK_NODE_REASON_NONE. Descriptions are for people, and may be reworded.
+ */
+const char *gsock_node_reason_text(int reason);
+/* Like gsock_node_reason_name(), for enum gsock_peer_reason. */
+const char *gsock_peer_reason_name(int reason);
+/* Like gsock_node_reason_text(), for enum gsock_peer_reason. */
+const char *gsock_peer_reason_text(int reason);
+/* Like gsock_node_reason_name(), for enum gsock_fault_reason. */
+const char *gsock_fault_reason_name(int reason);
+/* Like gsock_node_reason_text(), for enum gsock_fault_reason. */
+const char *gsock_fault_reason_text(int reason);
+/* Like gsock_node_reason_name(), for enum gsock_fault_type. */
+const char *gsock_fault_type_name(int type);
 
 /* ---- Asking the node ---- */
 

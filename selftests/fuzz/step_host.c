@@ -297,6 +297,10 @@ static void act(struct host *h, const struct gpe_act *a)
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		h->lost |= BIT_ULL(a->peer.path);
 		break;
+	case GPE_ACT_FAULT:
+		CHECK(a->fault.node && a->fault.path < GPE_PATHS_MAX);
+		CHECK(a->fault.type != GPE_FAULT_TYPE_LOST || a->fault.reason);
+		break;
 	case GPE_ACT_PMTU_CLAMP:
 		CHECK(a->clamp.path < GPE_PATHS_MAX);
 		CHECK(a->clamp.mtu >= GPE_PMTU_MIN);

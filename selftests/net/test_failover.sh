@@ -182,7 +182,7 @@ drop() {
 			match ip dst 10.0.0.3 match u8 "$1" 0xff at 31 action drop
 }
 
-told() { in_node "$1" gsockctl peer show | grep -q 'data sent there is lost'; }
+told() { in_node "$1" gsockctl peer show | grep -q 'heartbeats arrive, but data is lost'; }
 one_out() { last_view "$dir/1" 2 && last_view "$dir/$(stayed)" 2; }
 stayed() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
 

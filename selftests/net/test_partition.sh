@@ -485,7 +485,7 @@ far_away() {
 }
 named() {
 	in_node 1 gsockctl node show |
-		grep -q "^state *normal: the time of detection ($((300 * scale)) ms) is shorter than the round trip to node [23] "
+		grep -q "^state *normal: the round-trip time exceeds the detection timeout of $((300 * scale)) ms: [0-9]* ms to node [23] "
 }
 slow_death() {
 	nodes_up 3 && far_away 1 2 3 && patience 1 300 && patience 2 300 &&

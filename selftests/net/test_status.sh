@@ -145,7 +145,7 @@ check 'cat says why nothing comes where there is no quorum' \
 check 'a node that is silent is named' \
 	says 1 1 'node 3 on n3 at 10.0.0.3 has been silent for .* gsockctl why 3'
 check 'why says for how long it was silent, and what is allowed' \
-	prints 'lost: silent for [0-9]+ ms, and [0-9]+ ms are allowed' 1 why 3
+	prints 'lost: heartbeat timeout: silent for [0-9]+ ms, limit [0-9]+ ms' 1 why 3
 link_heal 3
 check 'all is well when it is back' says 1 0 '^well: 3 of 3'
 check 'why takes an address, and says that the node is back' \

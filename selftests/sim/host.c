@@ -327,8 +327,11 @@ static void look(struct sim_node *n)
 	 * for it.
 	 */
 	if (info.state == GPE_ST_JOINING &&
-	    !strcmp(info.reason, "lacks what its next node view holds"))
-		sim_violation("V11", "node %u %s", n->index, info.reason);
+	    info.reason == GPE_NODE_REASON_CUT_INCOMPLETE)
+		sim_violation("V11",
+			      "node %u lacks messages that its next node view "
+			      "requires",
+			      n->index);
 	if (!info.epoch || info.epoch == n->last_epoch)
 		return;
 	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes expected, was %llu",

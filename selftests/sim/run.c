@@ -306,8 +306,8 @@ static void why_not(void)
 		if (!n->engine || !odd(n, up, &info))
 			continue;
 		at += snprintf(text + at, sizeof(text) - at,
-			       " %u:%u/%u of %u votes %s%.30s", i, info.state,
-			       info.n_nodes, info.expected_votes,
+			       " %u:%u/%u of %u votes %s(reason %u)", i,
+			       info.state, info.n_nodes, info.expected_votes,
 			       sim_node_busy(n) ?: "", info.reason);
 	}
 	sim_violation("V11", "not settled, %u up (node:state/nodes)%s", up,

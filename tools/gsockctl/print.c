@@ -96,6 +96,68 @@ const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 	return buf;
 }
 
+/* ---- reasons ---- */
+
+const char *node_reason_text(const struct gsock_rec *node, char *buf)
+{
+	uint64_t id = gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_NODE);
+	int reason = gsock_rec_num(node, GSOCK_A_NODE_REASON);
+	int len = sprintf(buf, "%s", gsock_node_reason_text(reason));
+	const struct gsock_rec *entry = gsock_rec_nested(node);
+	char text[NODE_TEXT_MAX];
+
+	if (reason != GSOCK_NODE_REASON_HIGH_RTT)
+		return buf;
+	while (entry && gsock_rec_num(entry, GSOCK_A_NODE_ID) != id)
+		entry = gsock_rec_next(entry);
+	node_text(id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "", text);
+	snprintf(buf + len, REASON_TEXT_MAX - len,
+		 " of %" PRIu64 " ms: %" PRIu64 " ms to node %s",
+		 gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS),
+		 gsock_rec_num(node, GSOCK_A_NODE_MAX_RTT_US) / 1000, text);
+	return buf;
+}
+
+__attribute__((format(printf, 2, 3)))
+static void append(char *buf, const char *fmt, ...)
+{
+	size_t len = strlen(buf);
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(buf + len, REASON_TEXT_MAX - len, fmt, args);
+	va_end(args);
+}
+
+const char *fault_text(const struct gsock_rec *fault, char *buf)
+{
+	const char *group = gsock_rec_str(fault, GSOCK_A_FAULT_GROUP_NAME);
+	uint64_t pause = gsock_rec_num(fault, GSOCK_A_FAULT_PAUSE_MS);
+	int path = gsock_rec_num(fault, GSOCK_A_FAULT_PEER_REASON);
+	int reason = gsock_rec_num(fault, GSOCK_A_FAULT_REASON);
+	int type = gsock_rec_num(fault, GSOCK_A_FAULT_TYPE);
+
+	sprintf(buf, "%s: ", gsock_fault_type_name(type));
+	if (type == GSOCK_FAULT_TYPE_EVICTED)
+		append(buf, "member %" PRIu64 " of group %s: ",
+		       gsock_rec_num(fault, GSOCK_A_FAULT_MEMBER_PORT),
+		       *group ? group : "(private)");
+	if (type == GSOCK_FAULT_TYPE_SUSPENDED)
+		append(buf, "%s", gsock_node_reason_text(
+			gsock_rec_num(fault, GSOCK_A_FAULT_NODE_REASON)));
+	else
+		append(buf, "%s", gsock_fault_reason_text(reason));
+	if (reason == GSOCK_FAULT_REASON_TIMEOUT)
+		append(buf, ": silent for %" PRIu64 " ms, limit %" PRIu64 " ms",
+		       gsock_rec_num(fault, GSOCK_A_FAULT_SILENT_MS),
+		       gsock_rec_num(fault, GSOCK_A_FAULT_TIMEOUT_MS));
+	if (path)
+		append(buf, "; %s", gsock_peer_reason_text(path));
+	if (pause)
+		append(buf, "; this node was paused for %" PRIu64 " ms", pause);
+	return buf;
+}
+
 /* ---- JSON ---- */
 
 struct json_object *json_id(uint64_t num)
@@ -114,7 +176,7 @@ struct json_object *json_num(uint64_t num)
 static struct json_object *field_json(const struct gsock_rec *rec,
 				      const struct field *f)
 {
-	char buf[ADDR_TEXT_MAX];
+	char buf[REASON_TEXT_MAX];
 	uint64_t num = gsock_rec_num(rec, f->attr);
 
 	switch (f->kind) {
@@ -138,6 +200,20 @@ static struct json_object *field_json(const struct gsock_rec *rec,
 		return json_object_new_string(partition_name(num));
 	case FIELD_BEARER:
 		return json_object_new_string(bearer_state_name(num));
+	case FIELD_NODE_REASON:
+		return json_object_new_string(gsock_node_reason_name(num));
+	case FIELD_NODE_TEXT:
+		return json_object_new_string(node_reason_text(rec, buf));
+	case FIELD_PEER_REASON:
+		return json_object_new_string(gsock_peer_reason_name(num));
+	case FIELD_PEER_TEXT:
+		return json_object_new_string(gsock_peer_reason_text(num));
+	case FIELD_FAULT_TYPE:
+		return json_object_new_string(gsock_fault_type_name(num));
+	case FIELD_FAULT_REASON:
+		return json_object_new_string(gsock_fault_reason_name(num));
+	case FIELD_FAULT_TEXT:
+		return json_object_new_string(fault_text(rec, buf));
 	}
 	return NULL;
 }

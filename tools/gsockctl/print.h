@@ -19,7 +19,14 @@ enum field_kind {
 	FIELD_ORDER,	/* GROUP_ORDER_* by its word */
 	FIELD_STATE,	/* enum gsock_node_state by its word */
 	FIELD_PARTITION, /* enum gsock_partition by its word */
-	FIELD_BEARER	/* enum gsock_bearer_state by its word */
+	FIELD_BEARER,	/* enum gsock_bearer_state by its word */
+	FIELD_NODE_REASON,	/* enum gsock_node_reason, by name */
+	FIELD_NODE_TEXT,	/* the same as a description */
+	FIELD_PEER_REASON,	/* enum gsock_peer_reason, by name */
+	FIELD_PEER_TEXT,	/* the same as a description */
+	FIELD_FAULT_TYPE,	/* enum gsock_fault_type, by name */
+	FIELD_FAULT_REASON,	/* enum gsock_fault_reason, by name */
+	FIELD_FAULT_TEXT	/* the whole fault as a description */
 };
 
 /**
@@ -95,6 +102,12 @@ const char *node_text(uint64_t id, const char *host, char *buf);
 /* "2 of 3 votes here, 2 needed" if @of is 3, into @buf of VOTES_TEXT_MAX bytes. */
 #define VOTES_TEXT_MAX 80
 const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf);
+/* Size of the buffer for the next two functions. */
+#define REASON_TEXT_MAX 256
+/* Describe why @node is not operating normally; "" if it is. Return @buf. */
+const char *node_reason_text(const struct gsock_rec *node, char *buf);
+/* Describe the type, reason and details of a fault record. Return @buf. */
+const char *fault_text(const struct gsock_rec *fault, char *buf);
 /* The word for enum gsock_partition. */
 const char *partition_name(uint64_t partition);
 /* The word for enum gsock_bearer_state. */

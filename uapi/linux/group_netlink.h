@@ -135,6 +135,132 @@ enum gsock_reject_reason {
 	GSOCK_REJECT_REASON_VERSION /* it has another version of the packets */
 };
 
+/**
+ * enum gsock_node_reason - why a node is not operating normally
+ * @GSOCK_NODE_REASON_NONE: the node is operating normally
+ * @GSOCK_NODE_REASON_SEARCHING: searching for a cluster, after a change of its
+ *   configuration
+ * @GSOCK_NODE_REASON_VIEW_CHANGE: a node view change is in progress
+ * @GSOCK_NODE_REASON_REVALIDATING: the node was paused, and is checking that
+ *   its epoch is current
+ * @GSOCK_NODE_REASON_NO_QUORUM: the reachable nodes do not form a quorum
+ * @GSOCK_NODE_REASON_NO_PROMISES: a Paxos ballot was not promised by a quorum
+ * @GSOCK_NODE_REASON_DUP_ID: another node of the cluster has the same node id
+ * @GSOCK_NODE_REASON_FORM_NOMEM: out of memory while forming a cluster of its
+ *   own
+ * @GSOCK_NODE_REASON_NOMEM: rejoining, because memory ran out during a view
+ *   change
+ * @GSOCK_NODE_REASON_LEFT_PRIMARY: rejoining, because the node voted to form a
+ *   new cluster while its previous primary component continued
+ * @GSOCK_NODE_REASON_EXCLUDED: rejoining, because the next node view excludes
+ *   the node
+ * @GSOCK_NODE_REASON_CUT_INCOMPLETE: rejoining, because the node lacks
+ *   messages or directory state that the next node view requires
+ * @GSOCK_NODE_REASON_INSTALL_FAILED: rejoining, because the next node view
+ *   could not be installed
+ * @GSOCK_NODE_REASON_OTHER_FORMATION: rejoining, because the node voted for a
+ *   competing cluster formation
+ * @GSOCK_NODE_REASON_STALE_EPOCH: rejoining, because the cluster moved to a
+ *   later epoch without the node
+ * @GSOCK_NODE_REASON_YIELDED: rejoining, because two components met after a
+ *   split brain and the other one takes precedence
+ * @GSOCK_NODE_REASON_UNRECOVERABLE: rejoining, because no node can retransmit
+ *   the messages that the view change needs
+ * @GSOCK_NODE_REASON_HIGH_RTT: the round-trip time to a node of the view
+ *   exceeds the detection timeout
+ */
+enum gsock_node_reason {
+	GSOCK_NODE_REASON_NONE,
+	GSOCK_NODE_REASON_SEARCHING,
+	GSOCK_NODE_REASON_VIEW_CHANGE,
+	GSOCK_NODE_REASON_REVALIDATING,
+	GSOCK_NODE_REASON_NO_QUORUM,
+	GSOCK_NODE_REASON_NO_PROMISES,
+	GSOCK_NODE_REASON_DUP_ID,
+	GSOCK_NODE_REASON_FORM_NOMEM,
+	GSOCK_NODE_REASON_NOMEM,
+	GSOCK_NODE_REASON_LEFT_PRIMARY,
+	GSOCK_NODE_REASON_EXCLUDED,
+	GSOCK_NODE_REASON_CUT_INCOMPLETE,
+	GSOCK_NODE_REASON_INSTALL_FAILED,
+	GSOCK_NODE_REASON_OTHER_FORMATION,
+	GSOCK_NODE_REASON_STALE_EPOCH,
+	GSOCK_NODE_REASON_YIELDED,
+	GSOCK_NODE_REASON_UNRECOVERABLE,
+	GSOCK_NODE_REASON_HIGH_RTT,
+};
+
+/**
+ * enum gsock_peer_reason - what is wrong with the path to a peer
+ * @GSOCK_PEER_REASON_NONE: no fault is known
+ * @GSOCK_PEER_REASON_UNREACHABLE: there is no route, or the link is down
+ * @GSOCK_PEER_REASON_BLACKHOLE: heartbeats arrive, but data sent on the path
+ *   is lost
+ * @GSOCK_PEER_REASON_FAILED_OVER: the path is in hold-down, because it missed
+ *   heartbeats while another path to the same node did not
+ * @GSOCK_PEER_REASON_PMTU_CLAMPED: large datagrams are lost, so the path MTU
+ *   was clamped
+ */
+enum gsock_peer_reason {
+	GSOCK_PEER_REASON_NONE,
+	GSOCK_PEER_REASON_UNREACHABLE,
+	GSOCK_PEER_REASON_BLACKHOLE,
+	GSOCK_PEER_REASON_FAILED_OVER,
+	GSOCK_PEER_REASON_PMTU_CLAMPED,
+};
+
+/**
+ * enum gsock_fault_type - what happened to a node
+ * @GSOCK_FAULT_TYPE_SUSPECTED: all paths to the node are down
+ * @GSOCK_FAULT_TYPE_LOST: the node was removed from the node view
+ * @GSOCK_FAULT_TYPE_EVICTED: a member on the node was evicted from its group
+ * @GSOCK_FAULT_TYPE_SUSPENDED: the local node suspended its groups
+ */
+enum gsock_fault_type {
+	GSOCK_FAULT_TYPE_SUSPECTED,
+	GSOCK_FAULT_TYPE_LOST,
+	GSOCK_FAULT_TYPE_EVICTED,
+	GSOCK_FAULT_TYPE_SUSPENDED,
+};
+
+/**
+ * enum gsock_fault_reason - why a node was suspected or lost, or a member
+ *   evicted
+ * @GSOCK_FAULT_REASON_NONE: the local node was suspended; see the node reason
+ * @GSOCK_FAULT_REASON_GOODBYE: the node left in an orderly way, because it was
+ *   shut down or reconfigured
+ * @GSOCK_FAULT_REASON_TIMEOUT: the node was silent for longer than the
+ *   suspicion timeout
+ * @GSOCK_FAULT_REASON_RESTARTED: the node restarted with a new incarnation
+ * @GSOCK_FAULT_REASON_REPLACED: a node with a different id appeared at its
+ *   address
+ * @GSOCK_FAULT_REASON_PATH: the path to the node is faulty; see the peer
+ *   reason
+ * @GSOCK_FAULT_REASON_MISSED_HEARTBEATS: the node missed heartbeats here, and
+ *   another node suspected it first
+ * @GSOCK_FAULT_REASON_ONE_WAY: the node is heard, but does not receive from
+ *   the local node
+ * @GSOCK_FAULT_REASON_PARTIAL: the node is reachable from the local node, but
+ *   not from another node
+ * @GSOCK_FAULT_REASON_REMOTE: another node suspected it, and there is no path
+ *   to it from here
+ * @GSOCK_FAULT_REASON_OVERRUN: the member was a slow consumer, and exceeded
+ *   its limit of unread messages
+ */
+enum gsock_fault_reason {
+	GSOCK_FAULT_REASON_NONE,
+	GSOCK_FAULT_REASON_GOODBYE,
+	GSOCK_FAULT_REASON_TIMEOUT,
+	GSOCK_FAULT_REASON_RESTARTED,
+	GSOCK_FAULT_REASON_REPLACED,
+	GSOCK_FAULT_REASON_PATH,
+	GSOCK_FAULT_REASON_MISSED_HEARTBEATS,
+	GSOCK_FAULT_REASON_ONE_WAY,
+	GSOCK_FAULT_REASON_PARTIAL,
+	GSOCK_FAULT_REASON_REMOTE,
+	GSOCK_FAULT_REASON_OVERRUN,
+};
+
 enum gsock_attr {
 	GSOCK_A_UNSPEC,
 	GSOCK_A_PAD,
@@ -143,7 +269,7 @@ enum gsock_attr {
 	GSOCK_A_NODE_INC, /* u64, incarnation */
 	GSOCK_A_NODE_CLUSTER, /* string, 1 to 63 bytes */
 	GSOCK_A_NODE_STATE, /* u32, enum gsock_node_state */
-	GSOCK_A_NODE_REASON, /* string: why the node waits, or "" */
+	GSOCK_A_NODE_REASON, /* u32, enum gsock_node_reason */
 	GSOCK_A_NODE_EPOCH, /* u64, 0: in no view */
 	GSOCK_A_NODE_QUORATE, /* u32, 0 or 1 */
 	GSOCK_A_NODE_VOTES, /* u32, 0 to 16 */
@@ -228,9 +354,7 @@ enum gsock_attr {
 					 * node: peers with the same number here
 					 * have one vote together
 					 */
-	GSOCK_A_PEER_REASON, /* string: what is wrong with the path,
-					 * or ""
-					 */
+	GSOCK_A_PEER_REASON, /* u32, enum gsock_peer_reason */
 	GSOCK_A_NODE_TOTAL_VOTES, /* u32, votes of the view; without a
 					 * quorum, of this node and of those
 					 * that it hears and that hear it
@@ -257,7 +381,7 @@ enum gsock_attr {
 					 * cluster has PEER_NODE and PEER_INC
 					 */
 	GSOCK_A_FAULT_AGE_MS, /* u64, time since it happened */
-	GSOCK_A_FAULT_REASON, /* string: what, and why */
+	GSOCK_A_FAULT_REASON, /* u32, enum gsock_fault_reason */
 	GSOCK_A_PEER_CONFIG_ID, /* u32: peers with the same number were
 					 * configured as one node; 0: found, not
 					 * configured
@@ -318,6 +442,16 @@ enum gsock_attr {
 					 * node that has restarted is up only
 					 * when it has answered this one
 					 */
+	GSOCK_A_NODE_MAX_RTT_NODE,	/* u32, with reason HIGH_RTT */
+	GSOCK_A_NODE_MAX_RTT_US,	/* u64, with reason HIGH_RTT */
+	GSOCK_A_FAULT_TYPE,	/* u32, enum gsock_fault_type */
+	GSOCK_A_FAULT_PEER_REASON,	/* u32, enum gsock_peer_reason */
+	GSOCK_A_FAULT_NODE_REASON,	/* u32, enum gsock_node_reason */
+	GSOCK_A_FAULT_SILENT_MS,	/* u32 */
+	GSOCK_A_FAULT_TIMEOUT_MS,	/* u32 */
+	GSOCK_A_FAULT_PAUSE_MS,	/* u32 */
+	GSOCK_A_FAULT_MEMBER_PORT,	/* u32 */
+	GSOCK_A_FAULT_GROUP_NAME,	/* string */
 	__GSOCK_A_MAX,
 	GSOCK_A_MAX = __GSOCK_A_MAX - 1
 };

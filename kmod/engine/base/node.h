@@ -64,7 +64,7 @@ struct gpe_dir_state {
 struct gpe_node {
 	struct gpe_ctx ctx;
 	u64 wall_off;		/* wall clock minus @ctx.now */
-	const char *reason;	/* diagnostic text */
+	enum gpe_node_reason reason;
 	struct gpe_pkt *pkt;	/* the packet being processed */
 	bool act_node;		/* GPE_ACT_NODE is due */
 

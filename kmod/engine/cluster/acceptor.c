@@ -112,7 +112,7 @@ static void gpe_wedge(struct gpe_node *node)
 	if (node->ctx.state != GPE_ST_NORMAL)
 		return;
 	node->ctx.state = GPE_ST_WEDGED;
-	node->reason = "the node view is changing";
+	node->reason = GPE_NODE_REASON_VIEW_CHANGE;
 	node->act_node = true;
 }
 

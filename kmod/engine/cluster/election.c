@@ -343,7 +343,7 @@ static void gpe_quorum_lost(struct gpe_node *node)
 	if (node->ctx.state == GPE_ST_SUSPENDED ||
 	    node->ctx.now - cl->elect.quorum_lost_ns < wait)
 		return;
-	gpe_cluster_suspend(node, "no quorum is heard");
+	gpe_cluster_suspend(node, GPE_NODE_REASON_NO_QUORUM);
 	/* Let the other nodes of this partition notice the loss too. */
 	if (may_split)
 		cl->elect.form_after = node->ctx.now +

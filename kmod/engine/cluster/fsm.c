@@ -26,6 +26,7 @@
 #include "wire/value.h"
 #include "stream/ack.h"
 #include "stream/cut.h"
+#include "detect/fault.h"
 #include "detect/heartbeat.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
@@ -98,9 +99,9 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye,
 	gpe_count(&node->ctx, GPE_CNT_VIEW_CHANGES);
 	gpe_cluster_reset(node);
 	gpe_detect_new_epoch(node);
-	node->reason = node->ctx.revalidating ?
-			       "has not run: asks whether its epoch is open" :
-			       "";
+	node->reason = node->ctx.revalidating ? GPE_NODE_REASON_REVALIDATING :
+						GPE_NODE_REASON_NONE;
+	gpe_fault_resumed(node);
 	gpe_paxos_arm_timer(node);
 	return gpe_epoch_open(node, bye, resume);
 }
@@ -122,21 +123,23 @@ static int gpe_form_singleton(struct gpe_node *node)
 		return 0;
 	gpe_epoch_drop(node);
 	node->ctx.state = GPE_ST_JOINING;
-	node->reason = "no memory to form a cluster";
+	node->reason = GPE_NODE_REASON_FORM_NOMEM;
 	gpe_paxos_arm_timer(node);
 	return ret;
 }
 
-void gpe_cluster_rejoin(struct gpe_node *node, const char *why)
+void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 {
 	struct gpe_cluster *cl = node->cluster;
 
 	if (!cl->suspend_reported)
 		gpe_groups_suspend(&node->ctx);
+	if (node->n_bearers && node->ctx.ep.n > 1)
+		gpe_fault_suspended(node, reason);
 	gpe_epoch_drop(node);
 	node->ctx.inc = gpe_new_inc(node);
 	node->ctx.state = GPE_ST_JOINING;
-	node->reason = why;
+	node->reason = reason;
 	node->quorate = false;
 	node->ctx.revalidating = false;
 	node->act_node = true;
@@ -153,10 +156,10 @@ void gpe_cluster_rejoin(struct gpe_node *node, const char *why)
 
 void gpe_cluster_nomem(struct gpe_node *node)
 {
-	gpe_cluster_rejoin(node, "ran out of memory in its view");
+	gpe_cluster_rejoin(node, GPE_NODE_REASON_NOMEM);
 }
 
-void gpe_cluster_suspend(struct gpe_node *node, const char *why)
+void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason)
 {
 	struct gpe_cluster *cl = node->cluster;
 
@@ -166,11 +169,12 @@ void gpe_cluster_suspend(struct gpe_node *node, const char *why)
 		return;
 	node->ctx.state = GPE_ST_SUSPENDED;
 	cl->starved_ns = 0;
-	node->reason = why;
+	node->reason = reason;
 	node->quorate = false;
 	node->act_node = true;
 	gpe_groups_suspend(&node->ctx);
 	cl->suspend_reported = true;
+	gpe_fault_suspended(node, reason);
 	gpe_detect_restart(node);
 	gpe_paxos_arm_timer(node);
 }
@@ -264,16 +268,16 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 		 * This node left its component by accepting a formation, but
 		 * the component has survived: rejoin it.
 		 */
-		gpe_cluster_rejoin(node, "has left the chain that goes on");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_LEFT_PRIMARY);
 		return;
 	}
 	if (rank < 0) {
 		/* A joining node ignores views that do not include it. */
 		if (node->ctx.state != GPE_ST_JOINING && val->closing)
-			gpe_cluster_rejoin(node,
-					   "was left out of the node view");
+			gpe_cluster_rejoin(node, GPE_NODE_REASON_EXCLUDED);
 		return;
 	}
+	gpe_fault_lost(node, &val->next);
 	if (!val->closing)
 		ret = gpe_install_formed(node, val, rank);
 	else if (node->ctx.state == GPE_ST_JOINING)
@@ -283,9 +287,9 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 	if (ret == -ENOMEM)
 		gpe_cluster_nomem(node);
 	else if (ret == -ENODATA && node->ctx.state != GPE_ST_JOINING)
-		gpe_cluster_rejoin(node, "lacks what its next node view holds");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_CUT_INCOMPLETE);
 	else if (ret)
-		gpe_cluster_rejoin(node, "cannot follow into the node view");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_INSTALL_FAILED);
 	else if (newcomers)
 		node->cluster->elect.last_join_ns = node->ctx.now;
 }
@@ -328,7 +332,7 @@ static void gpe_formation_refuse(struct gpe_node *node)
 	if (!cl->conflict_ns)
 		cl->conflict_ns = node->ctx.now;
 	if (node->ctx.now - cl->conflict_ns > 2 * gpe_ballot_timeout(node))
-		gpe_cluster_rejoin(node, "has voted for another formation");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_OTHER_FORMATION);
 }
 
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
@@ -367,7 +371,7 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
 	    node->quorate && !node->ctx.revalidating)
 		return;
-	gpe_cluster_rejoin(node, "the cluster has gone on without this node");
+	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
 }
 
 void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
@@ -398,7 +402,7 @@ static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 	if (node->ctx.now - p->foreign_ns >=
 		    3 * node->ctx.cfg.detect_ns + node->response_max_ns &&
 	    gpe_component_yields_to(node, p))
-		gpe_cluster_rejoin(node, "yields to another cluster");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_YIELDED);
 }
 
 /* Send @dec, if any, to the sender of @pkt, which has not learned it. */
@@ -445,7 +449,7 @@ void gpe_cluster_id_refused(struct gpe_node *node)
 	cl->elect.refused_until = node->ctx.now + GPE_BACKOFF_MAX_NS;
 	if (node->ctx.state != GPE_ST_JOINING)
 		return;
-	node->reason = "its node id is in use by another node";
+	node->reason = GPE_NODE_REASON_DUP_ID;
 	node->act_node = true;
 }
 
@@ -570,7 +574,7 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 	gpe_paxos_msg_tick(node);
 	gpe_acceptor_check_ready(node);
 	if (gpe_acceptor_starved(node))
-		gpe_cluster_rejoin(node, "lacks what nobody has any more");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);
 	gpe_proposer_tick(node);
 	gpe_cluster_send_install(node);
 	gpe_cluster_check_election(node);
@@ -607,7 +611,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
  */
 static void gpe_cluster_start_joining(struct gpe_node *node)
 {
-	gpe_cluster_rejoin(node, "looks for a cluster");
+	gpe_cluster_rejoin(node, GPE_NODE_REASON_SEARCHING);
 	node->cluster->elect.form_after = node->ctx.now + GPE_FORMATION_NS;
 }
 
@@ -625,7 +629,7 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 	if (!was && ev->count)
 		gpe_cluster_start_joining(node);
 	else if (was && !ev->count)
-		gpe_cluster_rejoin(node, "");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_NONE);
 }
 
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)

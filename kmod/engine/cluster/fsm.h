@@ -22,14 +22,14 @@ bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing);
  * Abandon the node view and join again as a new incarnation. Local members are
  * suspended until the node is in a view again.
  */
-void gpe_cluster_rejoin(struct gpe_node *node, const char *why);
+void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason);
 /*
  * Rejoin, because the node at @path is in a later epoch without this node and
  * no longer has the decision of instance @closing.
  */
 void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing);
 /* Suspend sending and delivery until the node has a quorum again. */
-void gpe_cluster_suspend(struct gpe_node *node, const char *why);
+void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason);
 /* Send the decision, as its proposer, to nodes that have not installed it. */
 void gpe_cluster_send_install(struct gpe_node *node);
 /*

@@ -606,7 +606,7 @@ static void gpe_flush_expired(struct gpe_node *node)
 	 * holder freed the item on a forged ACK: this node must rejoin.
 	 */
 	if (failed && !cl->prop.ready)
-		gpe_cluster_rejoin(node, "lacks what nobody has any more");
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);
 	else
 		gpe_proposer_start(node, closing);
 }
@@ -679,7 +679,7 @@ void gpe_proposer_tick(struct gpe_node *node)
 			return;
 		if (proposer->closing && idle > 2 * (node->ctx.cfg.detect_ns +
 						     node->response_max_ns))
-			gpe_cluster_suspend(node, "no quorum promises");
+			gpe_cluster_suspend(node, GPE_NODE_REASON_NO_PROMISES);
 		else if (!proposer->closing && idle > gpe_ballot_timeout(node))
 			gpe_proposer_back_off(node);
 	} else if (proposer->phase == GPE_PH_FLUSH) {

@@ -318,18 +318,18 @@ void gpe_failover_pump(struct gpe_node *node)
 		node->data_probe_due &= node->data_probe_due - 1;
 }
 
-const char *gpe_failover_reason(const struct gpe_node *node,
-				const struct gpe_path *p)
+enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
+					 const struct gpe_path *p)
 {
 	if (p->fo.unreachable)
-		return "unreachable: the route or the link is down";
+		return GPE_PEER_REASON_UNREACHABLE;
 	if (!p->up)
-		return "";
+		return GPE_PEER_REASON_NONE;
 	if (p->fo.blackhole)
-		return "heard, but data sent there is lost";
+		return GPE_PEER_REASON_BLACKHOLE;
 	if (node->ctx.now < p->fo.holddown_until)
-		return "was silent while another way was not";
+		return GPE_PEER_REASON_FAILED_OVER;
 	if (p->pmtu.clamp)
-		return "large datagrams sent there are lost";
-	return "";
+		return GPE_PEER_REASON_PMTU_CLAMPED;
+	return GPE_PEER_REASON_NONE;
 }

@@ -48,7 +48,7 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
 /* Send the data probes and data probe ACKs that are due. */
 void gpe_failover_pump(struct gpe_node *node);
 /* Return the reason for which @p is degraded, if any. */
-const char *gpe_failover_reason(const struct gpe_node *node,
-				const struct gpe_path *p);
+enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
+					 const struct gpe_path *p);
 
 #endif /* GPE_DETECT_FAILOVER_H */

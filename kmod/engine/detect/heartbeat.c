@@ -212,7 +212,7 @@ static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
 	node->ctx.revalidating = false;
 	det->revalidate_again = node->ctx.state != GPE_ST_NORMAL;
 	if (node->ctx.state == GPE_ST_NORMAL)
-		node->reason = "";
+		node->reason = GPE_NODE_REASON_NONE;
 	node->act_node = true;
 	node->ctx.pending |= GPE_PENDING_WAKE;
 }
@@ -482,7 +482,7 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 	det->silence_floor_ns = max(det->silence_floor_ns, now - half);
 	node->ctx.revalidating = true;
 	if (node->ctx.state == GPE_ST_NORMAL)
-		node->reason = "has not run: asks whether its epoch is open";
+		node->reason = GPE_NODE_REASON_REVALIDATING;
 	node->act_node = true;
 	/* Round down: ordinary probes carry even timestamps. */
 	det->revalidate_ns = now & ~1ULL;

@@ -64,6 +64,8 @@ struct gpe_path {
  * @was_sequencer: gpe_ctx.sequencing in the previous step
  * @revalidate_again: revalidation completed in a closing epoch, and must be
  *	repeated in the next one
+ * @suspension_reported: a fault has reported that this node is suspended
+ * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
  * @by_id: path masks hashed by node id; may contain stale paths
  * @hb: the outgoing heartbeat, too large for the stack
  */
@@ -85,6 +87,9 @@ struct gpe_detect {
 	u64 hb_count;
 	bool was_sequencer;
 	bool revalidate_again;
+	bool suspension_reported;
+	u32 n_faults;
+	struct gpe_fault faults[GPE_FAULTS_MAX];
 	u64 by_id[GPE_PATHS_MAX];
 	struct gpe_pkt_hb hb;
 };

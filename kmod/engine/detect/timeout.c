@@ -110,8 +110,7 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 		enode->rtt_ns = node->path[enode->path].rtt.smoothed_ns;
 }
 
-/* Return the view's slowest path if its RTT exceeds the detection time. */
-static const struct gpe_path *gpe_path_far(const struct gpe_node *node)
+const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 {
 	const struct gpe_path *far = NULL;
 	u32 i;
@@ -145,26 +144,10 @@ void gpe_rtt_update_response_max(struct gpe_node *node)
 	node->response_own_ns = own;
 	node->response_max_ns =
 		min_t(u64, max(own, advertised), GPE_RTT_MAX_NS);
-	far = !!gpe_path_far(node);
+	far = !!gpe_path_high_rtt(node);
 	if (far != node->high_rtt)
 		node->act_node = true;
 	node->high_rtt = far;
-}
-
-void gpe_reason(const struct gpe_node *node, char *text, size_t size)
-{
-	const struct gpe_path *far = node->reason[0] ? NULL :
-						       gpe_path_far(node);
-
-	if (!far)
-		strscpy(text, node->reason, size);
-	else
-		snprintf(text, size,
-			 "the time of detection (%llu ms) is shorter than the "
-			 "round trip to node %u on %.20s (%llu ms)",
-			 div_u64(node->ctx.cfg.detect_ns, GPE_MS), far->id,
-			 far->hb.host[0] ? far->hb.host : "another host",
-			 div_u64(far->rtt.smoothed_ns, GPE_MS));
 }
 
 u64 gpe_response_time_max(const struct gpe_node *node)

@@ -48,8 +48,8 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank);
  * the view count too, because they may be about to join.
  */
 void gpe_rtt_update_response_max(struct gpe_node *node);
-/* Describe the node's state or misconfiguration in @size bytes at @text. */
-void gpe_reason(const struct gpe_node *node, char *text, size_t size);
+/* Return the view's slowest path if its RTT exceeds the detection time. */
+const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node);
 /* Return how long a ballot may stall: enough for one lost request or reply. */
 u64 gpe_ballot_timeout(const struct gpe_node *node);
 /* Record that this node was scheduled @lag later than it should have been. */

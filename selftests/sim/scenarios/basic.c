@@ -306,7 +306,7 @@ static void same_id(void)
 	}
 	start(bit(i));
 	pass(1000);
-	if (!S.bad && !strstr(info_of(i).reason, "in use by another node"))
+	if (!S.bad && info_of(i).reason != GPE_NODE_REASON_DUP_ID)
 		failed("duel", "a node is not told that its id is in use");
 	calm(rest, 5000, "the others should not notice it");
 	at_most(&b, 0, 0, "two nodes with one id");

@@ -131,9 +131,10 @@ void failed(const char *property, const char *what)
 	for (i = 0; i < S.n_nodes && at < sizeof(text) - 40; i++) {
 		struct gpe_node_info info = info_of(i);
 
-		at += snprintf(text + at, sizeof(text) - at, " %u:%u/%u %s", i,
-			       info.state, info.n_nodes,
-			       S.node[i].engine ? info.reason : "down");
+		at += snprintf(text + at, sizeof(text) - at,
+			       " %u:%u/%u %s(reason %u)", i, info.state,
+			       info.n_nodes, S.node[i].engine ? "" : "down ",
+			       info.reason);
 	}
 	if (!strcmp(property, "V10") && sim_hist_on())
 		live_on();

@@ -249,7 +249,7 @@ static void gpe_node_info__of_a_cluster(void **state)
 	assert_int_equal(info.nodes[2].id, 3);
 	assert_int_equal(info.nodes[2].votes, 1);
 	assert_true(info.nodes[1].inc == info.inc);
-	assert_string_equal(info.reason, "");
+	assert_int_equal(info.reason, GPE_NODE_REASON_NONE);
 	assert_true(info.view_changes >= 2);
 	gpe_self(net->node[1].engine, &self);
 	assert_true(gpe_is_self(net->node[1].engine, &self));

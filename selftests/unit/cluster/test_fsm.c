@@ -60,7 +60,7 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	inc = net->node[0].engine->ctx.inc;
 	bearers(net, 0, 1);
 	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
-	assert_string_equal(u_reason(net, 0), "looks for a cluster");
+	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_SEARCHING);
 	assert_int_equal(u_recs(a, GPE_REC_SUSPENDED), 1);
 	assert_true(net->node[0].engine->ctx.inc != inc);
 	bearers(net, 0, 2);

@@ -33,7 +33,7 @@ static void exchange(struct u_net *net, struct u_sock **s, u64 tag, u32 ms)
 	u_wait(net, u_got(s[0], tag + 1) && u_got(s[1], tag), ms);
 }
 
-static const char *path_reason(struct u_net *net, u32 i, u32 path)
+static enum gpe_peer_reason path_reason(struct u_net *net, u32 i, u32 path)
 {
 	struct gpe_peer_info info;
 
@@ -58,8 +58,7 @@ static void gpe_failover_check_silent__another_network(void **state)
 	net->dead = 1;
 	exchange(net, s, 100, 250);
 	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
-	assert_string_equal(path_reason(net, 0, 1),
-			    "was silent while another way was not");
+	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_FAILED_OVER);
 	/* The recovered network stays in hold-down. */
 	net->dead = 0;
 	u_run(net, 1000 * U_MS);
@@ -107,8 +106,7 @@ static void gpe_detect_update_peer__link_down(void **state)
 	ev.peer.unreachable = true;
 	u_event(net, 0, &ev);
 	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
-	assert_string_equal(path_reason(net, 0, 1),
-			    "unreachable: the route or the link is down");
+	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_UNREACHABLE);
 	ev.peer.unreachable = false;
 	u_event(net, 0, &ev);
 	assert_int_equal(active_path(net, 0, 1), 1);
@@ -135,14 +133,13 @@ static void gpe_failover_escalate__another_network(void **state)
 	net->filter_arg = 1;
 	exchange(net, s, 100, 1500);
 	assert_int_equal(u_count(net, 0, GPE_CNT_BLACKHOLES), 1);
-	assert_string_equal(path_reason(net, 0, 1),
-			    "heard, but data sent there is lost");
+	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_BLACKHOLE);
 	/* Data probes restore the path once it carries data again. */
 	u_run(net, 5000 * U_MS);
 	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
 	net->filter_arg = 0;
 	u_wait(net, active_path(net, 0, 1) == 1, 5000);
-	assert_string_equal(path_reason(net, 0, 1), "");
+	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_NONE);
 	exchange(net, s, 200, 50);
 	assert_int_equal(views(net), was);
 	u_check(net);
@@ -237,8 +234,7 @@ static void gpe_pmtu_clamp__to_the_minimum(void **state)
 	assert_int_equal(net->filter_arg, GPE_PMTU_MIN);
 	assert_true(u_got(b, 100));
 	assert_int_equal(views(net), was);
-	assert_string_equal(path_reason(net, 0, 1),
-			    "large datagrams sent there are lost");
+	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_PMTU_CLAMPED);
 	u_free(net);
 }
 

@@ -32,8 +32,7 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	u_start(net, 3);
 	u_run(net, 3000 * U_MS);
 	assert_true(u_state_is(net, 3, GPE_ST_JOINING));
-	assert_string_equal(u_reason(net, 3),
-			    "its node id is in use by another node");
+	assert_int_equal(u_reason(net, 3), GPE_NODE_REASON_DUP_ID);
 	for (i = 0; i < 4; i++)
 		assert_true(u_count(net, i, GPE_CNT_DROP_DUP_ID) > 0);
 	assert_true(u_one_view(net, 7));
@@ -205,8 +204,7 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 	assert_int_equal(s[1]->block, GPE_BLOCK_VIEW);
 	assert_int_equal(u_count(net, 1, GPE_CNT_REVALIDATIONS) - was, 1);
 	assert_true(net->node[1].engine->ctx.revalidating);
-	assert_string_equal(u_reason(net, 1),
-			    "has not run: asks whether its epoch is open");
+	assert_int_equal(u_reason(net, 1), GPE_NODE_REASON_REVALIDATING);
 	u_push(net, s[0], GPE_FIFO, 10, 2);
 	u_run(net, 20 * U_MS);
 	assert_false(u_got(s[1], 2));

@@ -272,18 +272,19 @@ static void gpe_reason__detection_below_the_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct gpe_node_info info;
 
 	(void)state;
-	assert_non_null(strstr(u_reason(net, 0),
-			       "the time of detection (300 ms) is shorter than "
-			       "the round trip to node "));
-	assert_non_null(strstr(u_reason(net, 0), " (700 ms)"));
+	gpe_node_info(net->node[0].engine, &info);
+	assert_int_equal(info.reason, GPE_NODE_REASON_HIGH_RTT);
+	assert_true(info.max_rtt_node && info.max_rtt_node != info.cfg.id);
+	assert_int_equal(info.max_rtt_ns / U_MS, 700);
 	assert_in_range(gpe_response_time_max(net->node[0].engine), 700 * U_MS,
 			710 * U_MS);
 	ev.config.cfg = net->node[0].cfg;
 	ev.config.cfg.detect_ns = 800 * U_MS;
 	u_event(net, 0, &ev);
-	assert_string_equal(u_reason(net, 0), "");
+	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_NONE);
 	u_free(net);
 }
 

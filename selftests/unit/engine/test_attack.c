@@ -415,7 +415,8 @@ static void settle(u32 ms)
 		run(w.now + MS);
 	for (i = 0; i < NODES && !settled(); i++) {
 		gpe_node_info(w.node[i].engine, &info);
-		print_error("node %u: state %u, epoch %llu of %u nodes: %s\n",
+		print_error("node %u: state %u, epoch %llu of %u nodes, reason "
+			    "%u\n",
 			    info.cfg.id, info.state, info.epoch, info.n_nodes,
 			    info.reason);
 	}

@@ -551,6 +551,10 @@ static void gpe_capture_result__others(void **state)
 	*act = (struct gpe_act){ .type = GPE_ACT_PMTU_CLAMP };
 	CHANGES(&s, act->clamp.path);
 	CHANGES(&s, act->clamp.mtu);
+	*act = (struct gpe_act){ .type = GPE_ACT_FAULT };
+	CHANGES(&s, act->fault.node);
+	CHANGES(&s, act->fault.type);
+	CHANGES(&s, act->fault.reason);
 	*act = (struct gpe_act){ .type = GPE_ACT_NODE };
 	CHANGES(&s, act->type);
 	/* The hash covers the actions after the first, too. */

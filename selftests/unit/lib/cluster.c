@@ -312,6 +312,10 @@ static void act(struct u_node *n, const struct gpe_act *a)
 	case GPE_ACT_WAKE:
 		((struct u_host *)a->wake.host)->wakes++;
 		break;
+	case GPE_ACT_FAULT:
+		n->fault[a->fault.type] = a->fault;
+		n->n_faults[a->fault.type]++;
+		break;
 	default:
 		break;
 	}
@@ -729,7 +733,7 @@ bool u_one_view(const struct u_net *net, u32 mask)
 	return true;
 }
 
-const char *u_reason(const struct u_net *net, u32 i)
+enum gpe_node_reason u_reason(const struct u_net *net, u32 i)
 {
 	static struct gpe_node_info info;
 

@@ -150,6 +150,9 @@ struct u_node {
 	u32 max_work; /* highest gpe_out.work so far */
 	u32 mtu;
 	u32 next_port;
+	/* The last GPE_ACT_FAULT of each type, and the number of that type. */
+	struct gpe_fault fault[GPE_FAULT_RESUMED + 1];
+	u32 n_faults[GPE_FAULT_RESUMED + 1];
 	struct u_host *hosts;
 	struct u_sock *socks;
 	/* The n-th allocation from now on fails, 0: none does. */
@@ -247,7 +250,7 @@ u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c);
 bool u_state_is(const struct u_net *net, u32 i, enum gpe_state state);
 /* These nodes (a mask), and no others, are one node view, at each of them. */
 bool u_one_view(const struct u_net *net, u32 mask);
-const char *u_reason(const struct u_net *net, u32 i);
+enum gpe_node_reason u_reason(const struct u_net *net, u32 i);
 
 /* ---- programs ---- */
 

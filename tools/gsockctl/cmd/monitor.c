@@ -73,15 +73,15 @@ static void show_json(const struct gsock_rec *rec)
 
 static void show_node(const struct gsock_rec *rec, bool details)
 {
-	const char *why = gsock_rec_str(rec, GSOCK_A_NODE_REASON);
+	char text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
 	struct gsock_rec *seat;
-	char text[NODE_TEXT_MAX];
 
+	node_reason_text(rec, reason);
 	printf("node %s: %s%s%s%s",
 	       node_text(gsock_rec_num(rec, GSOCK_A_NODE_ID),
 			 gsock_rec_str(rec, GSOCK_A_NODE_HOST), text),
 	       gsock_node_state_name(gsock_rec_num(rec, GSOCK_A_NODE_STATE)),
-	       *why ? " (" : "", why, *why ? ")" : "");
+	       *reason ? " (" : "", reason, *reason ? ")" : "");
 	if (details)
 		printf(", epoch %" PRIu64,
 		       gsock_rec_num(rec, GSOCK_A_NODE_EPOCH));

@@ -13,7 +13,8 @@ const struct field node_fields[] = {
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
 	{ "cluster", GSOCK_A_NODE_CLUSTER, FIELD_STR },
 	{ "state", GSOCK_A_NODE_STATE, FIELD_STATE },
-	{ "why", GSOCK_A_NODE_REASON, FIELD_STR },
+	{ "reason", GSOCK_A_NODE_REASON, FIELD_NODE_REASON },
+	{ "reason_text", GSOCK_A_NODE_REASON, FIELD_NODE_TEXT },
 	{ "epoch", GSOCK_A_NODE_EPOCH, FIELD_ID },
 	{ "epoch_before", GSOCK_A_NODE_PREV_EPOCH, FIELD_ID },
 	{ "quorate", GSOCK_A_NODE_QUORATE, FIELD_BOOL },
@@ -30,7 +31,7 @@ const struct field node_fields[] = {
 	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
 	{ "ballots", GSOCK_A_NODE_BALLOTS, FIELD_NUM },
 	{ "view_changes", GSOCK_A_NODE_VIEW_CHANGES, FIELD_NUM },
-	{}
+	{ }
 };
 
 static const struct field seat_fields[] = {
@@ -137,16 +138,16 @@ static void show_node_details(const struct gsock_rec *node)
 
 static void show_node(const struct gsock_rec *node, bool details)
 {
-	const char *why = gsock_rec_str(node, GSOCK_A_NODE_REASON);
-	char text[NODE_TEXT_MAX];
+	char text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
 
+	node_reason_text(node, reason);
 	printf("node          %s\n",
 	       node_text(gsock_rec_num(node, GSOCK_A_NODE_ID),
 			 gsock_rec_str(node, GSOCK_A_NODE_HOST), text));
 	printf("cluster       %s\n", gsock_rec_str(node, GSOCK_A_NODE_CLUSTER));
 	printf("state         %s%s%s\n",
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)),
-	       *why ? ": " : "", why);
+	       *reason ? ": " : "", reason);
 	show_quorum(node);
 	printf("partition     %s\n",
 	       partition_name(gsock_rec_num(node, GSOCK_A_NODE_PARTITION)));

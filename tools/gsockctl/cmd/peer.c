@@ -216,7 +216,8 @@ const struct field peer_fields[] = {
 	{ "found", GSOCK_A_PEER_DISCOVERED, FIELD_BOOL },
 	{ "self", GSOCK_A_PEER_SELF, FIELD_BOOL },
 	{ "first", GSOCK_A_PEER_FIRST_PATH, FIELD_NUM },
-	{ "why", GSOCK_A_PEER_REASON, FIELD_STR },
+	{ "reason", GSOCK_A_PEER_REASON, FIELD_PEER_REASON },
+	{ "reason_text", GSOCK_A_PEER_REASON, FIELD_PEER_TEXT },
 	{ "twin", GSOCK_A_PEER_DUP_ID, FIELD_NUM },
 	{ "expects", GSOCK_A_PEER_EXPECTED_VOTES, FIELD_NUM },
 	{ "hold_ms", GSOCK_A_PEER_DAMPING_MS, FIELD_NUM },
@@ -228,7 +229,7 @@ const struct field peer_fields[] = {
 	{ "tx_drops", GSOCK_A_PEER_TX_DROPS, FIELD_NUM },
 	{ "rx_packets", GSOCK_A_PEER_RX_PACKETS, FIELD_NUM },
 	{ "rx_bytes", GSOCK_A_PEER_RX_BYTES, FIELD_NUM },
-	{}
+	{ }
 };
 
 static void show_bearers(const struct gsock_rec *rec)
@@ -296,7 +297,8 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 			   const struct gsock_rec *all)
 {
 	uint64_t first = gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH);
-	const char *why = gsock_rec_str(rec, GSOCK_A_PEER_REASON);
+	const char *why =
+		gsock_peer_reason_text(gsock_rec_num(rec, GSOCK_A_PEER_REASON));
 	const char *with = "", *found = "";
 	char buf[ADDR_TEXT_MAX] = "";
 

@@ -12,8 +12,12 @@ static const struct field loss_fields[] = {
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
 	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
 	{ "ago_ms", GSOCK_A_FAULT_AGE_MS, FIELD_NUM },
-	{ "why", GSOCK_A_FAULT_REASON, FIELD_STR },
-	{}
+	{ "type", GSOCK_A_FAULT_TYPE, FIELD_FAULT_TYPE },
+	{ "reason", GSOCK_A_FAULT_REASON, FIELD_FAULT_REASON },
+	{ "peer_reason", GSOCK_A_FAULT_PEER_REASON, FIELD_PEER_REASON },
+	{ "node_reason", GSOCK_A_FAULT_NODE_REASON, FIELD_NODE_REASON },
+	{ "reason_text", GSOCK_A_FAULT_REASON, FIELD_FAULT_TEXT },
+	{ }
 };
 
 /* The kernel's records about nodes. */
@@ -88,7 +92,7 @@ static void show_now(const struct gsock_rec *peers, uint32_t id)
 
 static int say_why(const struct call *call, const struct known *k)
 {
-	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX];
+	char ago[AGO_TEXT_MAX], text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
 	const struct gsock_rec *loss;
 	uint32_t id;
 	int ret = take_node(call, k, &id);
@@ -106,7 +110,7 @@ static int say_why(const struct call *call, const struct known *k)
 		       node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
 				 text),
 		       ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS), ago),
-		       gsock_rec_str(loss, GSOCK_A_FAULT_REASON));
+		       fault_text(loss, reason));
 	else
 		printf("node %u: this node has not suspected or lost it\n", id);
 	if (loss && node_in(gsock_rec_nested(k->node), id) &&

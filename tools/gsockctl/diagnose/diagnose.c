@@ -103,15 +103,16 @@ static bool is_outbid(const struct report *r)
 	return false;
 }
 
-static void checker_node(struct report *r)
+static void judge_node(struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
-	const char *why = gsock_rec_str(node, GSOCK_A_NODE_REASON);
 	bool quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+	char buf[REASON_TEXT_MAX];
+	const char *why = node_reason_text(node, buf);
 
 	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
 		say(r->problems, "this node is in no view: %s",
-		    *why ? why : "it looks for a cluster");
+		    *why ? why : gsock_node_reason_text(GSOCK_NODE_REASON_SEARCHING));
 	else if (!quorate && is_outbid(r))
 		say(r->problems,
 		    "groups stand still, since nodes expect different numbers of votes, and the highest one counts");
@@ -131,8 +132,7 @@ static bool has_stand_in(const struct report *r, const struct gsock_rec *bearer)
 	gsock_rec_addr(bearer, &family);
 	for (; b; b = gsock_rec_next(b))
 		if (gsock_rec_addr(b, &other) && other == family &&
-		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) ==
-			    GSOCK_BEARER_STATE_READY)
+		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) == GSOCK_BEARER_STATE_READY)
 			return true;
 	return false;
 }
@@ -193,9 +193,8 @@ static const struct gsock_rec *find_misnamed(const struct report *r)
 		    find_addr(r->now->bearers, p, 0))
 			continue;
 		for (q = r->now->peers; q; q = gsock_rec_next(q))
-			if (q != p &&
-			    gsock_rec_num(q, GSOCK_A_PEER_CONFIG_ID) ==
-				    gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID))
+			if (q != p && gsock_rec_num(q, GSOCK_A_PEER_CONFIG_ID) ==
+					      gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID))
 				return p;
 	}
 	return NULL;
@@ -358,8 +357,8 @@ static bool has_left(const struct report *r, unsigned int node)
 
 	while (loss && gsock_rec_num(loss, GSOCK_A_NODE_ID) != node)
 		loss = gsock_rec_next(loss);
-	return loss &&
-	       strstr(gsock_rec_str(loss, GSOCK_A_FAULT_REASON), "it left");
+	return loss && gsock_rec_num(loss, GSOCK_A_FAULT_REASON) ==
+			       GSOCK_FAULT_REASON_GOODBYE;
 }
 
 /*
@@ -435,7 +434,7 @@ static void judge_outside(struct report *r, const struct gsock_rec *peer,
 static void judge_peer(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
-	const char *why = gsock_rec_str(peer, GSOCK_A_PEER_REASON);
+	int reason = gsock_rec_num(peer, GSOCK_A_PEER_REASON);
 	char at[PLACE_MAX];
 
 	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
@@ -447,12 +446,11 @@ static void judge_peer(struct report *r, const struct gsock_rec *peer)
 		say(r->problems,
 		    "peer %s is this host at another port than its bearer, and counts as a vote: gsockctl peer del %s; or add a bearer at port %u, if other nodes look for it there",
 		    at, at, port_of(peer));
-	else if (*why)
-		say(r->problems, "%s: %s", at, why);
+	else if (reason)
+		say(r->problems, "%s: %s", at, gsock_peer_reason_text(reason));
 	else if (!gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		judge_silent(r, peer, at);
-	else if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) && !r->twin &&
-		 !r->mute)
+	else if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) && !r->twin && !r->mute)
 		say(r->problems,
 		    "%s does not hear this node: is UDP port %u open there?",
 		    at, port_of(peer));
@@ -486,10 +484,9 @@ static bool is_told(const struct report *r, const struct gsock_rec *peer)
 {
 	const struct gsock_rec *p = r->now->peers;
 
-	while (p != peer &&
-	       !(is_other(r, p) &&
-		 gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) ==
-			 gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES)))
+	while (p != peer && !(is_other(r, p) &&
+			      gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) ==
+				      gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES)))
 		p = gsock_rec_next(p);
 	return p != peer;
 }
@@ -497,8 +494,7 @@ static bool is_told(const struct report *r, const struct gsock_rec *peer)
 static void say_expects(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-	unsigned int here =
-		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+	unsigned int here = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
 	char text[NODE_TEXT_MAX], votes[2][16] = { "no", "none" };
 	bool told = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES) ||
 		    gsock_rec_num(r->now->node, GSOCK_A_NODE_PARTITION);
@@ -717,8 +713,8 @@ static void judge_others(struct report *r)
 		/* A known reason, such as a link that is down, beats a guess. */
 		up += gsock_rec_num(p, GSOCK_A_PEER_UP) ||
 		      gsock_rec_num(p, GSOCK_A_PEER_UNCONFIRMED) ||
-		      strstr(gsock_rec_str(p, GSOCK_A_PEER_REASON),
-			     "link is down");
+		      gsock_rec_num(p, GSOCK_A_PEER_REASON) ==
+			      GSOCK_PEER_REASON_UNREACHABLE;
 		r->twin |= gsock_rec_num(p, GSOCK_A_PEER_DUP_ID) ==
 			   gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 	}
@@ -818,7 +814,7 @@ static unsigned int port_at(const struct report *r, unsigned int node)
 }
 
 /* A member does not get the group's state, though others have it. */
-static void checker_state(struct report *r, const struct gsock_rec *group)
+static void judge_state(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int tries = gsock_rec_num(group, GSOCK_A_GROUP_XFER_TRIES);
 	unsigned int to = gsock_rec_num(group, GSOCK_A_GROUP_XFER_RECIPIENT);
@@ -885,7 +881,7 @@ static void judge_reader(struct report *r, const char *group, unsigned int node)
 		    group, text);
 }
 
-static void checker_group(struct report *r, const struct gsock_rec *group)
+static void judge_group(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int self = gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 	unsigned int waits = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
@@ -894,7 +890,7 @@ static void checker_group(struct report *r, const struct gsock_rec *group)
 	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
 	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
 
-	checker_state(r, group);
+	judge_state(r, group);
 	judge_dropped(r, group);
 	/* Members of other nodes may wait, and none of this one. */
 	if (!waits)
@@ -905,11 +901,9 @@ static void checker_group(struct report *r, const struct gsock_rec *group)
 		judge_reader(r, name, waits);
 	if ((asked || waits == self) && pid)
 		say(r->problems,
-		    "group %s waits for a slow reader: process %u (%s) here "
-		    "has not read for %s: let it go on, or end it",
+		    "group %s waits for a slow reader: process %u (%s) here has not read for %s: let it go on, or end it",
 		    name, pid, process_text(pid, process),
-		    ago_text(gsock_rec_num(group,
-					   GSOCK_A_GROUP_SLOWEST_IDLE_MS),
+		    ago_text(gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_IDLE_MS),
 			     ago));
 }
 
@@ -917,7 +911,7 @@ static void checker_group(struct report *r, const struct gsock_rec *group)
 static void say_lost(const struct report *r, struct json_object *list)
 {
 	const struct gsock_rec *loss = r->now->losses;
-	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX];
+	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX], reason[REASON_TEXT_MAX];
 
 	for (; loss; loss = gsock_rec_next(loss)) {
 		uint64_t id = gsock_rec_num(loss, GSOCK_A_NODE_ID);
@@ -925,14 +919,11 @@ static void say_lost(const struct report *r, struct json_object *list)
 		if (!find_seat(r->now->node, id) &&
 		    (list == r->problems || !has_left(r, id)))
 			say(list,
-			    "node %s is missing; %s ago: %s. If it runs, see "
-			    "gsockctl status there",
-			    node_text(id,
-				      gsock_rec_str(loss, GSOCK_A_NODE_HOST),
+			    "node %s is missing; %s ago: %s. If it runs, see gsockctl status there",
+			    node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
 				      text),
-			    ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS),
-				     ago),
-			    gsock_rec_str(loss, GSOCK_A_FAULT_REASON));
+			    ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS), ago),
+			    fault_text(loss, reason));
 	}
 }
 
@@ -962,7 +953,7 @@ void report_make(struct report *r, const struct look *now,
 	r->port = now->bearers ? port_of(now->bearers) : GSOCK_PORT_DEFAULT;
 	r->alone = !seat || !gsock_rec_next(seat);
 	r->votes_of = votes_of(now);
-	checker_node(r);
+	judge_node(r);
 	for (rec = now->bearers; rec; rec = gsock_rec_next(rec))
 		judge_bearer(r, rec);
 	if (now->bearers) {
@@ -973,7 +964,7 @@ void report_make(struct report *r, const struct look *now,
 	}
 	judge_joining(r);
 	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
-		checker_group(r, rec);
+		judge_group(r, rec);
 	if (!json_object_array_length(r->problems) &&
 	    gsock_rec_num(now->node, GSOCK_A_NODE_TOTAL_VOTES) <
 		    gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))

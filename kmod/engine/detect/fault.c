@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/* Fault reports: classify a suspicion, exclusion or suspension as it happens. */
+#include "detect/fault.h"
+#include "detect/failover.h"
+#include "detect/path.h"
+#include "detect/timeout.h"
+
+static void gpe_fault_queue(struct gpe_node *node, struct gpe_fault *f,
+			    const char *host)
+{
+	struct gpe_detect *det = node->detect;
+
+	strscpy(f->host, host, sizeof(f->host));
+	if (det->n_faults < GPE_FAULTS_MAX)
+		det->faults[det->n_faults++] = *f;
+}
+
+/* Set the reason for a node whose path @p is down. */
+static void gpe_fault_path_down(const struct gpe_node *node,
+				const struct gpe_path *p, struct gpe_fault *f)
+{
+	if (p->departed) {
+		f->reason = GPE_FAULT_REASON_GOODBYE;
+		return;
+	}
+	f->reason = GPE_FAULT_REASON_TIMEOUT;
+	f->peer_reason = gpe_failover_reason(node, p);
+	f->silent_ms = div_u64(node->ctx.now - p->heard_ns, GPE_MS);
+	f->timeout_ms = div_u64(gpe_suspect_timeout(node, p), GPE_MS);
+}
+
+/* Set the reason for a node that is excluded although its path @p is up. */
+static void gpe_fault_path_up(const struct gpe_node *node,
+			      const struct gpe_path *p, struct gpe_fault *f)
+{
+	f->peer_reason = gpe_failover_reason(node, p);
+	if (f->peer_reason)
+		f->reason = GPE_FAULT_REASON_PATH;
+	else if (node->ctx.now - p->heard_ns > 3 * node->ctx.cfg.heartbeat_ns)
+		f->reason = GPE_FAULT_REASON_MISSED_HEARTBEATS;
+	else
+		f->reason = p->two_way ? GPE_FAULT_REASON_PARTIAL :
+					 GPE_FAULT_REASON_ONE_WAY;
+}
+
+void gpe_fault_suspected(struct gpe_node *node, const struct gpe_path *p,
+			 bool replaced)
+{
+	struct gpe_fault f = { .type = GPE_FAULT_TYPE_SUSPECTED,
+			       .node = p->id,
+			       .inc = p->inc,
+			       .path = p - node->path };
+	u64 paths = gpe_paths_to(node, p->id, p->inc) & ~BIT_ULL(f.path);
+
+	for (; paths; paths &= paths - 1)
+		if (node->path[__ffs64(paths)].up)
+			return;
+	if (replaced)
+		f.reason = GPE_FAULT_REASON_REPLACED;
+	else
+		gpe_fault_path_down(node, p, &f);
+	gpe_fault_queue(node, &f, p->hb.host);
+}
+
+static void gpe_fault_lost_node(struct gpe_node *node, u32 id, u64 inc)
+{
+	struct gpe_fault f = { .type = GPE_FAULT_TYPE_LOST,
+			       .node = id,
+			       .inc = inc };
+	const struct gpe_path *p, *best = NULL;
+
+	/* Prefer a path that is up, or on which a new incarnation appeared. */
+	for (p = node->path; p < node->path + node->paths_end; p++)
+		if (p->used && p->id == id &&
+		    (!best || (best->inc == inc && (p->up || p->inc != inc))))
+			best = p;
+	if (!best)
+		f.reason = GPE_FAULT_REASON_REMOTE;
+	else if (best->inc != inc)
+		f.reason = GPE_FAULT_REASON_RESTARTED;
+	else if (best->up)
+		gpe_fault_path_up(node, best, &f);
+	else
+		gpe_fault_path_down(node, best, &f);
+	gpe_fault_queue(node, &f, best ? best->hb.host : "");
+}
+
+void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	struct gpe_set lost = gpe_all(ep);
+	u32 i;
+
+	for (i = 0; i < next->n; i++) {
+		int rank = gpe_rank_of(&node->ctx, next->nodes[i].id,
+				       next->nodes[i].inc);
+
+		if (rank >= 0)
+			gpe_set_del(&lost, rank);
+	}
+	gpe_set_for_each(i, lost)
+		gpe_fault_lost_node(node, ep->nodes[i].id, ep->nodes[i].inc);
+}
+
+void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason)
+{
+	struct gpe_fault f = { .type = GPE_FAULT_TYPE_SUSPENDED,
+			       .node = node->ctx.cfg.id,
+			       .inc = node->ctx.inc,
+			       .node_reason = reason };
+
+	if (node->detect->suspension_reported)
+		return;
+	node->detect->suspension_reported = true;
+	/* A pause this long may be why the other nodes excluded this one. */
+	if (2 * gpe_lag_max(node) > node->ctx.cfg.detect_ns)
+		f.pause_ms = div_u64(gpe_lag_max(node), GPE_MS);
+	gpe_fault_queue(node, &f, node->ctx.cfg.host);
+}
+
+void gpe_fault_resumed(struct gpe_node *node)
+{
+	struct gpe_fault f = { .type = GPE_FAULT_RESUMED,
+			       .node = node->ctx.cfg.id,
+			       .inc = node->ctx.inc };
+
+	if (node->detect->suspension_reported)
+		gpe_fault_queue(node, &f, node->ctx.cfg.host);
+	node->detect->suspension_reported = false;
+}
+
+void gpe_fault_pump(struct gpe_node *node)
+{
+	struct gpe_detect *det = node->detect;
+
+	while (det->n_faults) {
+		struct gpe_act *act = gpe_act_new(&node->ctx, GPE_ACT_FAULT);
+
+		if (!act)
+			return;
+		act->fault = det->faults[0];
+		memmove(det->faults, det->faults + 1,
+			--det->n_faults * sizeof(det->faults[0]));
+	}
+}

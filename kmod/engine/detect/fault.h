@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
+/* Fault reports: classify a suspicion, exclusion or suspension as it happens. */
+#ifndef GPE_DETECT_FAULT_H
+#define GPE_DETECT_FAULT_H
+
+#include "base/node.h"
+
+struct gpe_path;
+
+/*
+ * Report the node on @p as suspected, unless another path to it is up. @p has
+ * just gone down or, if @replaced, is about to be given to a different node id.
+ */
+void gpe_fault_suspected(struct gpe_node *node, const struct gpe_path *p,
+			 bool replaced);
+/* Report the nodes of the current view that are not in @next. */
+void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next);
+/* Report that this node is suspended, once until gpe_fault_resumed(). */
+void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason);
+void gpe_fault_resumed(struct gpe_node *node);
+/* Emit the queued reports as GPE_ACT_FAULT, while the output has space. */
+void gpe_fault_pump(struct gpe_node *node);
+
+#endif /* GPE_DETECT_FAULT_H */
