@@ -309,7 +309,7 @@ static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[peer->tx_closing != 0];
 	const struct gpe_decision *dec;
-	bool current = cl->proposer.phase != GPE_PH_IDLE &&
+	bool active = cl->proposer.phase != GPE_PH_IDLE &&
 		       cl->proposer.closing == peer->tx_closing &&
 		       !gpe_ballot_cmp(&cl->proposer.ballot, &peer->tx_ballot);
 
@@ -321,14 +321,14 @@ static const struct gpe_blob *gpe_tx_blob(const struct gpe_node *node,
 			       acc->report :
 			       NULL;
 	case GPE_BK_VALUE:
-		return current ? cl->proposer.value : NULL;
+		return active ? cl->proposer.value : NULL;
 	case GPE_BK_DECISION:
 		dec = gpe_decision(node, peer->tx_closing);
 		return dec && !gpe_ballot_cmp(&dec->ballot, &peer->tx_ballot) ?
 			       dec->blob :
 			       NULL;
 	case GPE_BK_DIR:
-		return current ? cl->proposer.snapshot : NULL;
+		return active ? cl->proposer.snapshot : NULL;
 	}
 	return NULL;
 }
@@ -380,19 +380,19 @@ static bool gpe_send_get(struct gpe_node *node, u32 path)
 
 static bool gpe_send_proposer(struct gpe_node *node, u32 path, u32 what)
 {
-	const struct gpe_proposer *current = &node->cluster->proposer;
+	const struct gpe_proposer *prop = &node->cluster->proposer;
 	struct gpe_pkt_ballot v = {
-		.closing = current->closing,
-		.ballot = current->ballot,
+		.closing = prop->closing,
+		.ballot = prop->ballot,
 	};
 
 	if (what == GPE_DUE_PREPARE)
-		return current->phase != GPE_PH_PREPARE ||
+		return prop->phase != GPE_PH_PREPARE ||
 		       gpe_paxos_send(node, path, GPE_PK_PREPARE, &v);
-	if (!current->value || current->phase == GPE_PH_IDLE)
+	if (!prop->value || prop->phase == GPE_PH_IDLE)
 		return true;
 	v.kind = GPE_BK_VALUE;
-	gpe_part_fill(&v, current->value, 0);
+	gpe_part_fill(&v, prop->value, 0);
 	return gpe_paxos_send(
 		node, path,
 		what == GPE_DUE_ACCEPT ? GPE_PK_ACCEPT : GPE_PK_PROPOSE, &v);
