@@ -437,7 +437,7 @@ static int gsk_xfer_accept_next(struct gsk_sock *gsk, struct socket *newsock,
  * @newsock: the socket that accept() is about to return
  * @flags: O_NONBLOCK
  *
- * Return: 0, or a negative errno as uapi/linux/group.h lists them.
+ * Return: 0, or a negative errno as group(7) lists them.
  */
 int gsk_xfer_accept(struct gsk_sock *gsk, struct socket *newsock, int flags)
 {
