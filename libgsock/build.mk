@@ -30,5 +30,6 @@ install-lib: lib
 		install -m 644 /dev/stdin $(dest)/lib/pkgconfig/gsock.pc
 	install -D -m 644 -t $(dest)/include libgsock/include/gsock.h
 	install -D -m 644 -t $(dest)/include/linux uapi/linux/*.h
+	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
 	install -D -m 644 -t $(dest)/share/man/man3 libgsock/man/gsock.3
 	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR) libgsock/python/gsock.py

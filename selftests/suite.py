@@ -119,6 +119,10 @@ def own_guests(kernel):
               'CHAOS_KEEP=1 CHAOS_SECONDS=30 bash /selftests/net/test_chaos.sh',
               PARALLEL, f'selftests/vm/vmrun.sh && selftests/checker/guest_histories.sh build/checker {out}',
               'build/checker'),
+        guest(kernel, 'ynl', 'python3 /selftests/net/helpers/ynl_client.py',
+              {**COUNTED, 'VMFILES': 'build/ynl/tools/net/ynl uapi/specs/gsock.yaml '
+                                     '/usr/lib/python3/dist-packages/yaml'},
+              needs='build/ynl/stamp'),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
               extended=True),
@@ -165,6 +169,7 @@ def host_tests():
     fuzz = 'flock build/fuzz.lock make -s'
     return [
         Test('static', 'selftests/static/style.sh quick'),
+        Test('ynl', 'selftests/static/ynl.sh', 'build/ynl/stamp'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
         make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=3', 'build/sim'),
         make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim'),

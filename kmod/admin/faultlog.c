@@ -182,12 +182,12 @@ int gsk_faultlog_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	spin_unlock_bh(&gn->lock);
 	if (!e.f.node || e.renamed)
 		return 1;
-	if (nla_put_u32(skb, GSOCK_A_NODE_ID, e.f.node) ||
-	    nla_put_u64_64bit(skb, GSOCK_A_NODE_INC, e.f.inc, GSOCK_A_PAD) ||
-	    nla_put_string(skb, GSOCK_A_NODE_HOST, e.f.host) ||
+	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, e.f.node) ||
+	    nla_put_u64_64bit(skb, GSOCK_A_FAULT_INC, e.f.inc, GSOCK_A_FAULT_PAD) ||
+	    nla_put_string(skb, GSOCK_A_FAULT_HOST, e.f.host) ||
 	    nla_put_u64_64bit(skb, GSOCK_A_FAULT_AGE_MS,
 			      div_u64(ktime_get_boottime_ns() - e.at,
-				      NSEC_PER_MSEC), GSOCK_A_PAD) ||
+				      NSEC_PER_MSEC), GSOCK_A_FAULT_PAD) ||
 	    nla_put_u32(skb, GSOCK_A_FAULT_TYPE, e.f.type) ||
 	    nla_put_u32(skb, GSOCK_A_FAULT_REASON, e.f.reason) ||
 	    nla_put_u32(skb, GSOCK_A_FAULT_PEER_REASON, e.f.peer_reason) ||

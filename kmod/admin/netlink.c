@@ -22,7 +22,6 @@
 #include "member/sock.h"
 #include "member/user.h"
 #include "node/setup.h"
-#include "transport/addr.h"
 #include "transport/rejected.h"
 
 static struct genl_family gsk_genl;
@@ -31,7 +30,7 @@ enum { GSK_MC_EVENTS };
 
 /* ---- what each command takes ---- */
 
-static const struct nla_policy gsk_node_policy[GSOCK_A_MAX + 1] = {
+static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_ID] = { .type = NLA_U32 },
 	[GSOCK_A_NODE_CLUSTER] = { .type = NLA_NUL_STRING,
 				   .len = GROUP_NAME_MAX },
@@ -43,31 +42,36 @@ static const struct nla_policy gsk_node_policy[GSOCK_A_MAX + 1] = {
 	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
 };
 
-static const struct nla_policy gsk_addr_policy[GSOCK_A_MAX + 1] = {
-	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
-	[GSOCK_A_PORT] = { .type = NLA_U32 },
+/* Bearers and peers share this policy, and the code that parses addresses. */
+static const struct nla_policy gsk_addr_policy[] = {
+	[GSOCK_A_PEER_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_PEER_PORT] = { .type = NLA_U32 },
 };
 
-static const struct nla_policy gsk_bearer_policy[GSOCK_A_MAX + 1] = {
-	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
-	[GSOCK_A_PORT] = { .type = NLA_U32 },
+static const struct nla_policy gsk_bearer_policy[] = {
+	[GSOCK_A_BEARER_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_BEARER_PORT] = { .type = NLA_U32 },
 	[GSOCK_A_BEARER_DISCOVER] = NLA_POLICY_MAX(NLA_U32, 1),
 };
 
-static const struct nla_policy gsk_peer_policy[GSOCK_A_MAX + 1] = {
-	[GSOCK_A_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
-	[GSOCK_A_PORT] = { .type = NLA_U32 },
+static const struct nla_policy gsk_peer_policy[] = {
+	[GSOCK_A_PEER_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_PEER_PORT] = { .type = NLA_U32 },
 	[GSOCK_A_PEER_ALT_ADDR] = NLA_POLICY_NESTED(gsk_addr_policy),
 };
 
-static const struct nla_policy gsk_name_policy[GSOCK_A_MAX + 1] = {
+static const struct nla_policy gsk_group_policy[] = {
 	[GSOCK_A_GROUP_NAME] = { .type = NLA_NUL_STRING,
 				 .len = GROUP_NAME_MAX },
 };
 
-static const struct nla_policy gsk_none_policy[GSOCK_A_MAX + 1] = {
-	[GSOCK_A_PAD] = { .type = NLA_REJECT },
+static const struct nla_policy gsk_member_policy[] = {
+	[GSOCK_A_MEMBER_GROUP_NAME] = { .type = NLA_NUL_STRING,
+					.len = GROUP_NAME_MAX },
 };
+
+/* An operation without a policy rejects all attributes. */
+#define GSK_POLICY(p) .policy = (p), .maxattr = ARRAY_SIZE(p) - 1
 
 /* ---- node ---- */
 
@@ -93,19 +97,12 @@ static struct sk_buff *gsk_node_msg(struct gsk_net *gn, u32 portid, u32 seq,
 	 */
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
+	hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
 	if (gn->node)
 		gpe_node_info(gn->node, info);
-	spin_unlock_bh(&gn->lock);
-	hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
 	err = hdr ? gsk_nl_fill_node(skb, gn, info) : -EMSGSIZE;
-	mutex_unlock(&gn->cfg_lock);
-	spin_lock_bh(&gn->lock);
-	if (!err)
-		err = gsk_nl_put_host(skb, gn, info->cfg.id, info->inc) ||
-				      gsk_nl_fill_node_view(skb, gn, info) ?
-			      -EMSGSIZE :
-			      0;
 	spin_unlock_bh(&gn->lock);
+	mutex_unlock(&gn->cfg_lock);
 	if (err)
 		goto err_free;
 	genlmsg_end(skb, hdr);
@@ -232,7 +229,7 @@ static int gsk_addr_read(struct genl_info *info, const struct nlattr *nest,
 	u32 port = p ? nla_get_u32(p) : GSOCK_PORT_DEFAULT;
 
 	if (!a) {
-		NL_SET_ERR_ATTR_MISS(info->extack, nest, GSOCK_A_ADDR);
+		NL_SET_ERR_ATTR_MISS(info->extack, nest, GSOCK_A_PEER_ADDR);
 		NL_SET_ERR_MSG(info->extack, "an address is required: ADDR");
 		return -EINVAL;
 	}
@@ -258,8 +255,8 @@ static int gsk_addr_read(struct genl_info *info, const struct nlattr *nest,
 
 static int gsk_addr_get(struct genl_info *info, struct gsk_addr *addr)
 {
-	return gsk_addr_read(info, NULL, info->attrs[GSOCK_A_ADDR],
-			     info->attrs[GSOCK_A_PORT], addr);
+	return gsk_addr_read(info, NULL, info->attrs[GSOCK_A_PEER_ADDR],
+			     info->attrs[GSOCK_A_PEER_PORT], addr);
 }
 
 /* Reads all addresses of a node: returns how many, or a negative errno. */
@@ -278,9 +275,9 @@ static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
 		}
 		err = gsk_addr_read(info, a,
 				    nla_find(nla_data(a), nla_len(a),
-					     GSOCK_A_ADDR),
+					     GSOCK_A_PEER_ADDR),
 				    nla_find(nla_data(a), nla_len(a),
-					     GSOCK_A_PORT), &addr[n++]);
+					     GSOCK_A_PEER_PORT), &addr[n++]);
 	}
 	return err ? err : n;
 }
@@ -355,78 +352,23 @@ static void *gsk_dump_put(struct sk_buff *skb, struct netlink_callback *cb,
 			   cb->nlh->nlmsg_seq, &gsk_genl, NLM_F_MULTI, cmd);
 }
 
-static int gsk_nl_bearer_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
-	struct gsk_bearers *b = gsk_bearers(gn);
-	long i;
-
-	if (!b)
-		return skb->len;
-	mutex_lock(&gn->cfg_lock);
-	for (i = cb->args[0]; i < GSK_BEARERS_MAX; i++) {
-		void *hdr;
-
-		if (!gsk_bearer_used(&b->bearer[i]))
-			continue;
-		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_BEARER_GET);
-		if (!hdr)
-			break;
-		if (gsk_nl_put_addr(skb, &b->bearer[i].addr) ||
-		    nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER,
-				b->bearer[i].discover) ||
-		    nla_put_u32(skb, GSOCK_A_BEARER_STATE,
-				gsk_addr_state(gn->net, &b->bearer[i].addr))) {
-			genlmsg_cancel(skb, hdr);
-			break;
-		}
-		genlmsg_end(skb, hdr);
-	}
-	mutex_unlock(&gn->cfg_lock);
-	cb->args[0] = i;
-	return skb->len;
-}
-
-static int gsk_nl_peer_dump(struct sk_buff *skb, struct netlink_callback *cb)
-{
-	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
-	long i;
-
-	if (!gsk_bearers(gn))
-		return skb->len;
-	mutex_lock(&gn->cfg_lock);
-	for (i = cb->args[0]; i < GPE_PATHS_MAX; i++) {
-		void *hdr;
-
-		if (!gn->bearers->peer[i].used)
-			continue;
-		hdr = gsk_dump_put(skb, cb, GSOCK_CMD_PEER_GET);
-		if (!hdr)
-			break;
-		if (gsk_nl_fill_peer(skb, gn, i)) {
-			genlmsg_cancel(skb, hdr);
-			break;
-		}
-		genlmsg_end(skb, hdr);
-	}
-	mutex_unlock(&gn->cfg_lock);
-	cb->args[0] = i;
-	return skb->len;
-}
-
-/* ---- what status and why show ---- */
-
-/* @put is gsk_rejected_fill() or gsk_faultlog_fill(). */
+/*
+ * Dump a table under cfg_lock. @fill returns 0, 1 to skip entry @i, -ENOENT at
+ * the end of the table, or -EMSGSIZE.
+ */
 static int gsk_nl_dump(struct sk_buff *skb, struct netlink_callback *cb, u8 cmd,
-		       int (*put)(struct sk_buff *skb, struct gsk_net *gn,
-				  u32 i))
+		       int (*fill)(struct sk_buff *skb, struct gsk_net *gn,
+				   u32 i))
 {
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
 	u32 i;
 
+	if (!gsk_bearers(gn))
+		return 0;
+	mutex_lock(&gn->cfg_lock);
 	for (i = cb->args[0];; i++) {
 		void *hdr = gsk_dump_put(skb, cb, cmd);
-		int ret = hdr ? put(skb, gn, i) : -EMSGSIZE;
+		int ret = hdr ? fill(skb, gn, i) : -EMSGSIZE;
 
 		if (!ret)
 			genlmsg_end(skb, hdr);
@@ -435,8 +377,19 @@ static int gsk_nl_dump(struct sk_buff *skb, struct netlink_callback *cb, u8 cmd,
 		if (ret < 0)
 			break;
 	}
+	mutex_unlock(&gn->cfg_lock);
 	cb->args[0] = i;
 	return skb->len;
+}
+
+static int gsk_nl_bearer_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	return gsk_nl_dump(skb, cb, GSOCK_CMD_BEARER_GET, gsk_nl_fill_bearer);
+}
+
+static int gsk_nl_peer_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	return gsk_nl_dump(skb, cb, GSOCK_CMD_PEER_GET, gsk_nl_fill_peer);
 }
 
 static int gsk_nl_rejected_dump(struct sk_buff *skb,
@@ -549,13 +502,13 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 {
 	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
-	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_GROUP_NAME];
+	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_MEMBER_GROUP_NAME];
 	struct gpe_group_info info;
 	const struct cred *old;
 	int err;
 
 	if (!name) {
-		NL_SET_ERR_ATTR_MISS(cb->extack, NULL, GSOCK_A_GROUP_NAME);
+		NL_SET_ERR_ATTR_MISS(cb->extack, NULL, GSOCK_A_MEMBER_GROUP_NAME);
 		NL_SET_ERR_MSG(cb->extack,
 			       "a group name is required: GROUP_NAME");
 		return -EINVAL;
@@ -590,7 +543,7 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
-	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_GROUP_NAME];
+	struct nlattr *name = gsk_dump_attrs(di)[GSOCK_A_MEMBER_GROUP_NAME];
 	struct gpe_group_info info;
 	const struct cred *old;
 	u32 i = cb->args[0];
@@ -703,13 +656,11 @@ static struct sk_buff *gsk_peer_msg(struct gsk_net *gn, u32 path)
 		return ERR_PTR(-ENOMEM);
 	hdr = genlmsg_put(skb, 0, 0, &gsk_genl, 0, GSOCK_CMD_PEER_NTF);
 	mutex_lock(&gn->cfg_lock);
-	err = hdr && gn->bearers->peer[path].used ?
-		      gsk_nl_fill_peer(skb, gn, path) :
-		      -ENOENT;
+	err = hdr ? gsk_nl_fill_peer(skb, gn, path) : -EMSGSIZE;
 	mutex_unlock(&gn->cfg_lock);
 	if (err) {
 		nlmsg_free(skb);
-		return ERR_PTR(err);
+		return ERR_PTR(err > 0 ? -ENOENT : err);
 	}
 	genlmsg_end(skb, hdr);
 	return skb;
@@ -733,74 +684,56 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 static const struct genl_ops gsk_genl_ops[] = {
 	{
 		.cmd = GSOCK_CMD_NODE_GET,
-		.policy = gsk_none_policy,
 		.doit = gsk_nl_node_get,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_NODE_SET,
-		.policy = gsk_node_policy,
+		GSK_POLICY(gsk_node_policy),
 		.doit = gsk_nl_node_set,
 		.flags = GENL_UNS_ADMIN_PERM,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_BEARER_ADD,
-		.policy = gsk_bearer_policy,
+		GSK_POLICY(gsk_bearer_policy),
 		.doit = gsk_nl_bearer_add,
 		.flags = GENL_UNS_ADMIN_PERM,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_BEARER_DEL,
-		.policy = gsk_addr_policy,
+		GSK_POLICY(gsk_addr_policy),
 		.doit = gsk_nl_bearer_del,
 		.flags = GENL_UNS_ADMIN_PERM,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_BEARER_GET,
-		.policy = gsk_none_policy,
 		.dumpit = gsk_nl_bearer_dump,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_PEER_ADD,
-		.policy = gsk_peer_policy,
+		GSK_POLICY(gsk_peer_policy),
 		.doit = gsk_nl_peer_add,
 		.flags = GENL_UNS_ADMIN_PERM,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_PEER_DEL,
-		.policy = gsk_addr_policy,
+		GSK_POLICY(gsk_addr_policy),
 		.doit = gsk_nl_peer_del,
 		.flags = GENL_UNS_ADMIN_PERM,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_PEER_GET,
-		.policy = gsk_none_policy,
 		.dumpit = gsk_nl_peer_dump,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_GROUP_GET,
-		.policy = gsk_name_policy,
+		GSK_POLICY(gsk_group_policy),
 		.doit = gsk_nl_group_get,
 		.dumpit = gsk_nl_group_dump,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_MEMBER_GET,
-		.policy = gsk_name_policy,
+		GSK_POLICY(gsk_member_policy),
 		.start = gsk_nl_member_start,
 		.dumpit = gsk_nl_member_dump,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_COUNTERS_GET,
-		.policy = gsk_none_policy,
 		.doit = gsk_nl_counters,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_REJECTED_GET,
-		.policy = gsk_none_policy,
 		.dumpit = gsk_nl_rejected_dump,
-	},
-	{
+	}, {
 		.cmd = GSOCK_CMD_FAULT_GET,
-		.policy = gsk_none_policy,
 		.dumpit = gsk_nl_fault_dump,
 	},
 };
@@ -812,7 +745,6 @@ static const struct genl_multicast_group gsk_genl_groups[] = {
 static struct genl_family gsk_genl __ro_after_init = {
 	.name = GSOCK_FAMILY_NAME,
 	.version = GSOCK_FAMILY_VERSION,
-	.maxattr = GSOCK_A_MAX,
 	.netnsok = true,
 	.parallel_ops = true,
 	.module = THIS_MODULE,

@@ -6,21 +6,27 @@
 #include "admin/netlink_fill.h"
 #include "member/group.h"
 #include "member/sock.h"
+#include "transport/addr.h"
+
+/* These attributes have one value in all attribute sets, see gsock.yaml. */
+static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
+	      (int)GSOCK_A_BEARER_PORT == (int)GSOCK_A_PEER_PORT);
+static_assert((GSOCK_A_NODE_PAD | GSOCK_A_PEER_PAD | GSOCK_A_GROUP_PAD |
+	       GSOCK_A_MEMBER_PAD | GSOCK_A_COUNTER_PAD) == 1);
 
 static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 {
-	return nla_put_u64_64bit(skb, attr, val, GSOCK_A_PAD);
+	return nla_put_u64_64bit(skb, attr, val, GSOCK_A_NODE_PAD);
 }
 
-int gsk_nl_put_host(struct sk_buff *skb, struct gsk_net *gn, u32 id, u64 inc)
+static const char *gsk_host_of(struct gsk_net *gn, u32 id, u64 inc)
 {
 	lockdep_assert_held(&gn->lock);
-	return nla_put_string(skb, GSOCK_A_NODE_HOST,
-			      gn->node ? gpe_host_of(gn->node, id, inc) : "");
+	return gn->node ? gpe_host_of(gn->node, id, inc) : "";
 }
 
-int gsk_nl_fill_node_view(struct sk_buff *skb, struct gsk_net *gn,
-			  const struct gpe_node_info *i)
+static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
+			     const struct gpe_node_info *i)
 {
 	struct nlattr *nest;
 	u32 n;
@@ -30,7 +36,9 @@ int gsk_nl_fill_node_view(struct sk_buff *skb, struct gsk_net *gn,
 		if (!nest ||
 		    nla_put_u32(skb, GSOCK_A_NODE_ID, i->nodes[n].id) ||
 		    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->nodes[n].inc) ||
-		    gsk_nl_put_host(skb, gn, i->nodes[n].id, i->nodes[n].inc) ||
+		    nla_put_string(skb, GSOCK_A_NODE_HOST,
+				   gsk_host_of(gn, i->nodes[n].id,
+					       i->nodes[n].inc)) ||
 		    nla_put_u32(skb, GSOCK_A_NODE_VOTES, i->nodes[n].votes))
 			return -EMSGSIZE;
 		nla_nest_end(skb, nest);
@@ -43,6 +51,8 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 {
 	if (nla_put_u32(skb, GSOCK_A_NODE_ID, i->cfg.id) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_INC, i->inc) ||
+	    nla_put_string(skb, GSOCK_A_NODE_HOST,
+			   gsk_host_of(gn, i->cfg.id, i->inc)) ||
 	    nla_put_string(skb, GSOCK_A_NODE_CLUSTER, gn->cluster) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STATE, i->state) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_REASON, i->reason) ||
@@ -72,15 +82,29 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 	     gsk_put_u64(skb, GSOCK_A_NODE_MAX_RTT_US,
 			 div_u64(i->max_rtt_ns, NSEC_PER_USEC))))
 		return -EMSGSIZE;
-	return 0;
+	return gsk_put_node_view(skb, gn, i);
 }
 
-int gsk_nl_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
+static int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 {
-	return nla_put(skb, GSOCK_A_ADDR, addr->family == AF_INET ? 4 : 16,
-		       &addr->v6) ||
-	       nla_put_u32(skb, GSOCK_A_PORT, ntohs(addr->port)) ?
-		       -EMSGSIZE : 0;
+	return nla_put(skb, GSOCK_A_PEER_ADDR, addr->family == AF_INET ? 4 : 16,
+		       &addr->v6) ?:
+	       nla_put_u32(skb, GSOCK_A_PEER_PORT, ntohs(addr->port));
+}
+
+int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i)
+{
+	const struct gsk_bearer *brr;
+
+	if (i >= GSK_BEARERS_MAX)
+		return -ENOENT;
+	brr = &gn->bearers->bearer[i];
+	if (!gsk_bearer_used(brr))
+		return 1;
+	return gsk_put_addr(skb, &brr->addr) ?:
+	       nla_put_u32(skb, GSOCK_A_BEARER_DISCOVER, brr->discover) ?:
+	       nla_put_u32(skb, GSOCK_A_BEARER_STATE,
+			   gsk_addr_state(gn->net, &brr->addr));
 }
 
 /*
@@ -99,12 +123,17 @@ static bool gsk_peer_sends(const struct gsk_peer *peer,
 
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
-	struct gsk_peer *peer = &gn->bearers->peer[path];
-	char host[GPE_HOST_MAX + 1] = "";
+	char host[GPE_HOST_MAX + 1];
 	struct gpe_peer_info i = {};
 	struct gpe_addr self = {};
+	struct gsk_peer *peer;
 	u64 now;
 
+	if (path >= GPE_PATHS_MAX)
+		return -ENOENT;
+	peer = &gn->bearers->peer[path];
+	if (!peer->used)
+		return 1;
 	spin_lock_bh(&gn->lock);
 	if (gn->node) {
 		gpe_peer_info(gn->node, path, &i);
@@ -120,17 +149,15 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 		i.inc = self.inc;
 		i.first_path = path;
 	}
-	if (gn->node)
-		strscpy(host, gpe_host_of(gn->node, i.node, i.inc),
-			sizeof(host));
+	strscpy(host, gsk_host_of(gn, i.node, i.inc), sizeof(host));
 	spin_unlock_bh(&gn->lock);
-	if (gsk_nl_put_addr(skb, &peer->addr) ||
+	if (gsk_put_addr(skb, &peer->addr) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_SELF, i.own) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, i.first_path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_NODE, i.node) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_INC, i.inc) ||
-	    nla_put_string(skb, GSOCK_A_NODE_HOST, host) ||
+	    nla_put_string(skb, GSOCK_A_PEER_HOST, host) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_TWO_WAY, i.two_way) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
@@ -229,22 +256,17 @@ int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 	bool client = i >= view->n;
 	const struct gpe_member *m = gpe_user(view, i);
 
-	return nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
-			       gsk_put_u64(skb, GSOCK_A_MEMBER_INC,
-					   m->addr.inc) ||
-			       gsk_nl_put_host(skb, gn, m->addr.node,
-					       m->addr.inc) ||
-			       nla_put_u32(skb, GSOCK_A_MEMBER_PORT,
-					   m->addr.port) ||
-			       nla_put_u32(skb,
-					   client ? GSOCK_A_MEMBER_CLIENT :
-						    GSOCK_A_MEMBER_RANK,
-					   client ? 1 : i) ||
-			       nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL,
-					   gsk_is_self(gn, &m->addr)) ||
-			       (m->ident && gsk_put_ident(skb, m->ident)) ?
-		       -EMSGSIZE :
-		       0;
+	if (nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
+	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||
+	    nla_put_string(skb, GSOCK_A_MEMBER_HOST,
+			   gsk_host_of(gn, m->addr.node, m->addr.inc)) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_PORT, m->addr.port) ||
+	    (client ? nla_put_u32(skb, GSOCK_A_MEMBER_CLIENT, 1) :
+		      nla_put_u32(skb, GSOCK_A_MEMBER_RANK, i)) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL, gsk_is_self(gn, &m->addr)) ||
+	    (m->ident && gsk_put_ident(skb, m->ident)))
+		return -EMSGSIZE;
+	return 0;
 }
 
 int gsk_nl_fill_counters(struct sk_buff *skb, const u64 *val)
@@ -253,7 +275,7 @@ int gsk_nl_fill_counters(struct sk_buff *skb, const u64 *val)
 	int i;
 
 	for (i = 0; i < GPE_CNT_N; i++) {
-		nest = nla_nest_start(skb, GSOCK_A_COUNTER);
+		nest = nla_nest_start(skb, GSOCK_A_COUNTERS_COUNTER);
 		if (!nest ||
 		    nla_put_string(skb, GSOCK_A_COUNTER_NAME,
 				   gpe_counter_names[i]) ||

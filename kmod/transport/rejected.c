@@ -85,7 +85,7 @@ static int gsk_rejected_name(struct sk_buff *skb, u64 cluster)
 		name[n++] = cluster >> 56;
 	if (cluster)
 		strscpy(name + n, "...", sizeof(name) - n);
-	return nla_put_string(skb, GSOCK_A_NODE_CLUSTER, name);
+	return nla_put_string(skb, GSOCK_A_REJECTED_CLUSTER, name);
 }
 
 int gsk_rejected_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
@@ -101,14 +101,14 @@ int gsk_rejected_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	if (!s.last_seen ||
 	    ktime_get_boottime_ns() - s.last_seen > GSK_REJECTED_KEEP)
 		return 1;
-	if (nla_put(skb, GSOCK_A_ADDR, s.addr.family == AF_INET ? 4 : 16,
+	if (nla_put(skb, GSOCK_A_REJECTED_ADDR, s.addr.family == AF_INET ? 4 : 16,
 		    &s.addr.v6) ||
-	    nla_put_u32(skb, GSOCK_A_PORT, ntohs(s.addr.port)) ||
+	    nla_put_u32(skb, GSOCK_A_REJECTED_PORT, ntohs(s.addr.port)) ||
 	    nla_put_u32(skb, GSOCK_A_REJECTED_REASON, s.reason) ||
 	    (s.reason == GSOCK_REJECT_REASON_NOT_PEER &&
-	     (nla_put_u32(skb, GSOCK_A_PEER_NODE, s.sender.node) ||
-	      nla_put_u64_64bit(skb, GSOCK_A_PEER_INC, s.sender.inc,
-				GSOCK_A_PAD))) ||
+	     (nla_put_u32(skb, GSOCK_A_REJECTED_NODE, s.sender.node) ||
+	      nla_put_u64_64bit(skb, GSOCK_A_REJECTED_INC, s.sender.inc,
+				GSOCK_A_REJECTED_PAD))) ||
 	    (s.reason == GSOCK_REJECT_REASON_CLUSTER &&
 	     gsk_rejected_name(skb, s.cluster)))
 		return -EMSGSIZE;

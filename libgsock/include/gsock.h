@@ -365,13 +365,14 @@ void gsock_ctx_free(struct gsock_ctx *ctx);
  * none. The text belongs to ctx, and is valid until the next request.
  */
 const char *gsock_error_text(const struct gsock_ctx *ctx);
-/* Returns the attribute that was at fault, GSOCK_A_*, or 0. */
-int gsock_error_attr(const struct gsock_ctx *ctx);
 /*
- * Returns the name of an attribute that can be at fault, a constant; "" for any
- * other.
+ * Return the attribute that caused the last error, or 0. The value belongs to
+ * the attribute set of the failed request, such as GSOCK_A_NODE_* for
+ * gsock_node_set().
  */
-const char *gsock_attr_name(int attr);
+int gsock_error_attr(const struct gsock_ctx *ctx);
+/* Return the name of that attribute as a static string, such as "port", or "". */
+const char *gsock_error_attr_name(const struct gsock_ctx *ctx);
 /*
  * Sets node to one record about this node, GSOCK_A_NODE_*. The nodes of its
  * view are nested in it. The caller frees it by gsock_rec_free(), as all
@@ -454,6 +455,8 @@ const char *gsock_rec_str(const struct gsock_rec *rec, int attr);
  * none.
  */
 const void *gsock_rec_addr(const struct gsock_rec *rec, int *family);
+/* Return the UDP port of a bearer, peer or rejected sender; 0 for other records. */
+unsigned int gsock_rec_port(const struct gsock_rec *rec);
 
 /* ---- Changing the node ---- */
 

@@ -171,9 +171,9 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
 	msg = gsock_nl_msg(ctx, cmd, 0);
 	if (!msg)
 		return -ENOMEM;
-	ret = nla_put(msg, GSOCK_A_ADDR, len, addr);
+	ret = nla_put(msg, GSOCK_A_PEER_ADDR, len, addr);
 	if (!ret && port)
-		ret = nla_put_u32(msg, GSOCK_A_PORT, port);
+		ret = nla_put_u32(msg, GSOCK_A_PEER_PORT, port);
 	if (!ret && flag)
 		ret = nla_put_u32(msg, flag, 1);
 	if (ret) {
@@ -272,18 +272,18 @@ static int put_sockaddr(struct nl_msg *msg, const struct sockaddr *addr)
 
 	switch (addr->sa_family) {
 	case AF_INET:
-		ret = nla_put(msg, GSOCK_A_ADDR, 4, &v4->sin_addr);
+		ret = nla_put(msg, GSOCK_A_PEER_ADDR, 4, &v4->sin_addr);
 		port = v4->sin_port;
 		break;
 	case AF_INET6:
-		ret = nla_put(msg, GSOCK_A_ADDR, 16, &v6->sin6_addr);
+		ret = nla_put(msg, GSOCK_A_PEER_ADDR, 16, &v6->sin6_addr);
 		port = v6->sin6_port;
 		break;
 	default:
 		return -EINVAL;
 	}
 	if (!ret && port)
-		ret = nla_put_u32(msg, GSOCK_A_PORT, ntohs(port));
+		ret = nla_put_u32(msg, GSOCK_A_PEER_PORT, ntohs(port));
 	return gsock_nl_errno(ret);
 }
 
@@ -354,14 +354,14 @@ int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 
 /* ---- groups ---- */
 
-static int ask_name(struct gsock_ctx *ctx, int cmd, int flags,
+static int ask_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,
 		    const char *name, struct gsock_rec **out)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, flags);
 	int ret;
 
 	*out = NULL;
-	ret = msg ? nla_put_string(msg, GSOCK_A_GROUP_NAME, name) : 0;
+	ret = msg ? nla_put_string(msg, attr, name) : 0;
 	if (ret) {
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);
@@ -380,7 +380,8 @@ static int ask_name(struct gsock_ctx *ctx, int cmd, int flags,
 int gsock_group_get(struct gsock_ctx *ctx, const char *name,
 		    struct gsock_rec **group)
 {
-	return ask_name(ctx, GSOCK_CMD_GROUP_GET, 0, name, group);
+	return ask_name(ctx, GSOCK_CMD_GROUP_GET, 0, GSOCK_A_GROUP_NAME, name,
+			group);
 }
 
 /**
@@ -407,7 +408,8 @@ int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups)
 int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 		      struct gsock_rec **members)
 {
-	return ask_name(ctx, GSOCK_CMD_MEMBER_GET, NLM_F_DUMP, group, members);
+	return ask_name(ctx, GSOCK_CMD_MEMBER_GET, NLM_F_DUMP,
+			GSOCK_A_MEMBER_GROUP_NAME, group, members);
 }
 
 /**

@@ -9,6 +9,13 @@
 
 #define GSOCK_TEXT_MAX 256
 
+/* Bearers, peers and rejected senders share the code for their addresses. */
+_Static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
+	       (int)GSOCK_A_BEARER_PORT == (int)GSOCK_A_PEER_PORT &&
+	       (int)GSOCK_A_REJECTED_ADDR == (int)GSOCK_A_PEER_ADDR &&
+	       (int)GSOCK_A_REJECTED_PORT == (int)GSOCK_A_PEER_PORT,
+	       "see gsock.yaml");
+
 /* Records in the order in which they came; the next one goes to *@tail. */
 struct gsock_recs {
 	struct gsock_rec *head;
@@ -26,6 +33,7 @@ struct gsock_recs {
  * @ret: 0 or -errno of the kernel
  * @done: the answer is complete
  * @interrupted: the answer is a dump that changed while it was read
+ * @cmd: the command of the last request, which determines its attribute set
  * @attr: the attribute at fault, 0: none named
  * @text: the kernel's error text; ours if the module is not loaded
  */
@@ -38,6 +46,7 @@ struct gsock_ctx {
 	int ret;
 	int done;
 	int interrupted;
+	int cmd;
 	int attr;
 	char text[GSOCK_TEXT_MAX];
 };

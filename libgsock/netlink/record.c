@@ -194,6 +194,22 @@ const char *gsock_rec_str(const struct gsock_rec *rec, int attr)
 	return nla_data(a);
 }
 
+static int has_addr(const struct gsock_rec *rec)
+{
+	return rec->cmd == GSOCK_CMD_BEARER_GET ||
+	       rec->cmd == GSOCK_CMD_PEER_GET ||
+	       rec->cmd == GSOCK_CMD_PEER_NTF ||
+	       rec->cmd == GSOCK_CMD_REJECTED_GET;
+}
+
+/**
+ * gsock_rec_port() - return the UDP port of a bearer, peer or rejected sender
+ */
+unsigned int gsock_rec_port(const struct gsock_rec *rec)
+{
+	return has_addr(rec) ? gsock_rec_num(rec, GSOCK_A_PEER_PORT) : 0;
+}
+
 /**
  * gsock_rec_addr() - the address of a bearer or a peer (GSOCK_A_ADDR)
  * @rec: a record
@@ -204,9 +220,9 @@ const char *gsock_rec_str(const struct gsock_rec *rec, int attr)
  */
 const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 {
-	const struct nlattr *a = rec_find(rec, GSOCK_A_ADDR);
+	const struct nlattr *a = rec_find(rec, GSOCK_A_PEER_ADDR);
 
-	if (!a || (nla_len(a) != 4 && nla_len(a) != 16))
+	if (!has_addr(rec) || !a || (nla_len(a) != 4 && nla_len(a) != 16))
 		return NULL;
 	*family = nla_len(a) == 4 ? AF_INET : AF_INET6;
 	return nla_data(a);

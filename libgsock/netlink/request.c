@@ -246,40 +246,40 @@ int gsock_error_attr(const struct gsock_ctx *ctx)
 }
 
 /**
- * gsock_attr_name() - the name of an attribute that can be at fault
- * @attr: GSOCK_A_*
- *
- * Return: a constant; "" for an attribute that no request has.
+ * gsock_error_attr_name() - name the attribute that caused the last error
  */
-const char *gsock_attr_name(int attr)
+const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 {
-	switch (attr) {
-	case GSOCK_A_NODE_ID:
-		return "id";
-	case GSOCK_A_NODE_CLUSTER:
-		return "cluster";
-	case GSOCK_A_NODE_VOTES:
-		return "votes";
-	case GSOCK_A_NODE_EXPECTED_VOTES:
-		return "expected-votes";
-	case GSOCK_A_NODE_PARTITION:
-		return "partition";
-	case GSOCK_A_NODE_HEARTBEAT_MS:
-		return "heartbeat";
-	case GSOCK_A_NODE_DETECT_MS:
-		return "detect";
-	case GSOCK_A_ADDR:
-	case GSOCK_A_PEER_ALT_ADDR:
-		return "address";
-	case GSOCK_A_PORT:
-		return "port";
-	case GSOCK_A_BEARER_DISCOVER:
-		return "discover";
-	case GSOCK_A_GROUP_NAME:
-		return "group";
-	default:
-		return "";
-	}
+	static const struct {
+		int cmd, attr;
+		const char *name;
+	} names[] = {
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_ID, "id" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_CLUSTER, "cluster" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_VOTES, "votes" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_EXPECTED_VOTES, "expected-votes" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_PARTITION, "partition" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_HEARTBEAT_MS, "heartbeat" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_DETECT_MS, "detect" },
+		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_ADDR, "address" },
+		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_PORT, "port" },
+		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_DISCOVER, "discover" },
+		{ GSOCK_CMD_BEARER_DEL, GSOCK_A_BEARER_ADDR, "address" },
+		{ GSOCK_CMD_BEARER_DEL, GSOCK_A_BEARER_PORT, "port" },
+		{ GSOCK_CMD_PEER_ADD, GSOCK_A_PEER_ADDR, "address" },
+		{ GSOCK_CMD_PEER_ADD, GSOCK_A_PEER_PORT, "port" },
+		{ GSOCK_CMD_PEER_ADD, GSOCK_A_PEER_ALT_ADDR, "address" },
+		{ GSOCK_CMD_PEER_DEL, GSOCK_A_PEER_ADDR, "address" },
+		{ GSOCK_CMD_PEER_DEL, GSOCK_A_PEER_PORT, "port" },
+		{ GSOCK_CMD_GROUP_GET, GSOCK_A_GROUP_NAME, "group" },
+		{ GSOCK_CMD_MEMBER_GET, GSOCK_A_MEMBER_GROUP_NAME, "group" },
+	};
+	size_t i;
+
+	for (i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+		if (names[i].cmd == ctx->cmd && names[i].attr == ctx->attr)
+			return names[i].name;
+	return "";
 }
 
 /* ---- requests ---- */
@@ -343,6 +343,7 @@ int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
 	if (ret)
 		goto out;
 	ctx->req = req;
+	ctx->cmd = genlmsg_hdr(nlmsg_hdr(req))->cmd;
 	nlmsg_hdr(req)->nlmsg_type = ctx->family;
 	do {
 		gsock_rec_free(ctx->recs.head);

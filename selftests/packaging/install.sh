@@ -21,7 +21,7 @@ ok() { # ok NAME COMMAND...
 
 ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
 for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
-	include/gsock.h include/linux/group{,_netlink}.h \
+	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
 	lib/python3/dist-packages/gsock.py \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
 	share/bash-completion/completions/gsockctl \

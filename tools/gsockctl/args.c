@@ -79,10 +79,10 @@ int failed(const struct call *call, int err)
 int refused(const struct call *call, const struct gsock_ctx *ctx, int err)
 {
 	const char *text = gsock_error_text(ctx);
-	const char *attr = gsock_attr_name(gsock_error_attr(ctx));
+	const char *attr = gsock_error_attr_name(ctx);
 
 	/* Verbs that take the name of a group have it as their first word. */
-	if (gsock_error_attr(ctx) == GSOCK_A_GROUP_NAME && call->argc)
+	if (!strcmp(attr, "group") && call->argc)
 		attr = call->argv[0];
 	if (err == -EPERM && !*text)
 		text = "needs CAP_NET_ADMIN";

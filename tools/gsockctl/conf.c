@@ -63,14 +63,16 @@ static void read_places(struct conf *conf, struct places *places,
 		p = &places->at[places->n];
 		memset(p, 0, sizeof(*p));
 		addr = gsock_rec_addr(rec, &p->addr.family);
-		p->node = gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID);
+		if (places == &conf->peers)
+			p->node = gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID);
+		else
+			p->discover = gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
 		/* Peers that were found are not configured. */
 		if (!addr || places->n == places->max ||
 		    (places == &conf->peers && !p->node))
 			continue;
 		memcpy(p->addr.bytes, addr, p->addr.family == AF_INET ? 4 : 16);
-		p->addr.port = gsock_rec_num(rec, GSOCK_A_PORT);
-		p->discover = gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
+		p->addr.port = gsock_rec_port(rec);
 		p->was = p->node;
 		p->state = conf->restore ? PLACE_GONE : PLACE_KEPT;
 		if (conf->node < p->node)

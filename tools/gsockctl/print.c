@@ -56,9 +56,9 @@ const char *process_text(unsigned int pid, char *buf)
 	return buf;
 }
 
-const char *host_text(const struct gsock_rec *rec)
+const char *host_text(const struct gsock_rec *rec, int attr)
 {
-	const char *host = gsock_rec_str(rec, GSOCK_A_NODE_HOST);
+	const char *host = gsock_rec_str(rec, attr);
 
 	return *host ? host : "-";
 }

@@ -95,7 +95,7 @@ const char *ago_text(uint64_t ms, char *buf);
 #define PROCESS_TEXT_MAX 32
 const char *process_text(unsigned int pid, char *buf);
 /* The name of the record's host, "-" if it is not known. */
-const char *host_text(const struct gsock_rec *rec);
+const char *host_text(const struct gsock_rec *rec, int attr);
 /* "3 on db3", or "3" if its host is not known, into @buf of NODE_TEXT_MAX bytes. */
 #define NODE_TEXT_MAX 96
 const char *node_text(uint64_t id, const char *host, char *buf);

@@ -326,11 +326,12 @@ TEST(refusals_keep_errno_text_and_attribute)
 	struct in_addr lo = { htonl(INADDR_LOOPBACK) }, any = { 0 };
 	struct gsock_ctx *ctx;
 	struct gsock_set *set;
+	int family;
 
 	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
 	EXPECT_EQ(gsock_peer_add(ctx, AF_INET, &any, 0), -EINVAL);
-	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_ADDR);
-	EXPECT_STREQ(gsock_attr_name(GSOCK_A_ADDR), "address");
+	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_PEER_ADDR);
+	EXPECT_STREQ(gsock_error_attr_name(ctx), "address");
 	EXPECT_NE(strstr(gsock_error_text(ctx), "unspecified"), NULL);
 	EXPECT_EQ(gsock_peer_add(ctx, AF_UNIX, &any, 0), -EINVAL);
 	EXPECT_EQ(gsock_peer_del(ctx, AF_INET, &lo, 9), -ENOENT);
@@ -341,7 +342,7 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_STREQ(gsock_error_text(ctx), "no such group");
 	/* Linux 6.1 omits the offending attribute there. */
 	if (gsock_error_attr(ctx))
-		EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_GROUP_NAME);
+		EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_MEMBER_GROUP_NAME);
 	EXPECT_EQ(gsock_group_get(ctx, "nobody", &rec), -ENOENT);
 	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_GROUP_NAME);
 
@@ -358,9 +359,11 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_EQ(gsock_error_attr(ctx), 0);
 	EXPECT_EQ(gsock_rec_cmd(rec), GSOCK_CMD_NODE_GET);
 	EXPECT_EQ(gsock_rec_num(rec, GSOCK_A_NODE_ADDR_FAMILY), gsock_family());
-	EXPECT_EQ(gsock_rec_has(rec, GSOCK_A_PEER_NODE), 0);
-	EXPECT_EQ(gsock_rec_num(rec, GSOCK_A_PEER_NODE), 0);
-	EXPECT_STREQ(gsock_rec_str(rec, GSOCK_A_PEER_NODE), "");
+	EXPECT_EQ(gsock_rec_has(rec, GSOCK_A_NODE_MAX_RTT_NODE), 0);
+	EXPECT_EQ(gsock_rec_num(rec, GSOCK_A_NODE_MAX_RTT_NODE), 0);
+	EXPECT_STREQ(gsock_rec_str(rec, GSOCK_A_NODE_MAX_RTT_NODE), "");
+	EXPECT_EQ(gsock_rec_addr(rec, &family), NULL);
+	EXPECT_EQ(gsock_rec_port(rec), 0);
 	gsock_ctx_free(ctx);
 	/* Records outlive the context. */
 	EXPECT_NE(gsock_rec_num(rec, GSOCK_A_NODE_ID), 0);

@@ -280,6 +280,7 @@ TEST_F(nl, wrong_cluster_names_are_refused)
 	REFUSED(&r, EINVAL, GSOCK_A_NODE_CLUSTER);
 }
 
+/* Bearers use the same values for address and port as peers. */
 TEST_F(nl, wrong_addresses_are_refused)
 {
 	static const int cmds[] = { GSOCK_CMD_BEARER_ADD, GSOCK_CMD_BEARER_DEL,
@@ -290,31 +291,31 @@ TEST_F(nl, wrong_addresses_are_refused)
 
 	for (i = 0; i < 4; i++) {
 		begin(&r, family, cmds[i], 0);
-		MISSING(&r, GSOCK_A_ADDR);
-		put_u32(&r, GSOCK_A_PORT, 7018);
-		MISSING(&r, GSOCK_A_ADDR);
+		MISSING(&r, GSOCK_A_PEER_ADDR);
+		put_u32(&r, GSOCK_A_PEER_PORT, 7018);
+		MISSING(&r, GSOCK_A_PEER_ADDR);
 		begin(&r, family, cmds[i], 0);
-		put(&r, GSOCK_A_ADDR, six, 6);
-		REFUSED(&r, EINVAL, GSOCK_A_ADDR);
+		put(&r, GSOCK_A_PEER_ADDR, six, 6);
+		REFUSED(&r, EINVAL, GSOCK_A_PEER_ADDR);
 		begin(&r, family, cmds[i], 0);
-		put(&r, GSOCK_A_ADDR, zero, 17 - 1);
-		REFUSED(&r, EINVAL, GSOCK_A_ADDR);
+		put(&r, GSOCK_A_PEER_ADDR, zero, 17 - 1);
+		REFUSED(&r, EINVAL, GSOCK_A_PEER_ADDR);
 		begin(&r, family, cmds[i], 0);
-		put(&r, GSOCK_A_ADDR, zero, 3);
-		REFUSED(&r, ERANGE, GSOCK_A_ADDR);
+		put(&r, GSOCK_A_PEER_ADDR, zero, 3);
+		REFUSED(&r, ERANGE, GSOCK_A_PEER_ADDR);
 		begin(&r, family, cmds[i], 0);
-		put(&r, GSOCK_A_ADDR, v4, 4);
-		put_u32(&r, GSOCK_A_PORT, 65536);
-		REFUSED(&r, ERANGE, GSOCK_A_PORT);
+		put(&r, GSOCK_A_PEER_ADDR, v4, 4);
+		put_u32(&r, GSOCK_A_PEER_PORT, 65536);
+		REFUSED(&r, ERANGE, GSOCK_A_PEER_PORT);
 		begin(&r, family, cmds[i], 0);
-		put(&r, GSOCK_A_ADDR, v4, 4);
-		put_u32(&r, GSOCK_A_PORT, 0);
-		REFUSED(&r, ERANGE, GSOCK_A_PORT);
+		put(&r, GSOCK_A_PEER_ADDR, v4, 4);
+		put_u32(&r, GSOCK_A_PEER_PORT, 0);
+		REFUSED(&r, ERANGE, GSOCK_A_PEER_PORT);
 		/* The port attribute is too short. */
 		begin(&r, family, cmds[i], 0);
-		put(&r, GSOCK_A_ADDR, v4, 4);
-		put(&r, GSOCK_A_PORT, zero, 2);
-		REFUSED(&r, EINVAL, GSOCK_A_PORT);
+		put(&r, GSOCK_A_PEER_ADDR, v4, 4);
+		put(&r, GSOCK_A_PEER_PORT, zero, 2);
+		REFUSED(&r, EINVAL, GSOCK_A_PEER_PORT);
 	}
 }
 
@@ -325,24 +326,24 @@ TEST_F(nl, addresses_of_a_peer_are_added_together)
 	struct {
 		struct nlattr head;
 		uint8_t addr[4];
-	} also = { { 8, GSOCK_A_ADDR }, { 192, 0, 2, 2 } };
+	} also = { { 8, GSOCK_A_PEER_ADDR }, { 192, 0, 2, 2 } };
 	const int nest = GSOCK_A_PEER_ALT_ADDR | NLA_F_NESTED;
 	struct response got;
 	struct req r;
 	int i;
 
 	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 	put(&r, nest, &also, 0);
-	MISSING(&r, GSOCK_A_ADDR);
+	MISSING(&r, GSOCK_A_PEER_ADDR);
 	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
-	also.head.nla_type = GSOCK_A_NODE_ID;
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
+	also.head.nla_type = GSOCK_A_PEER_PATH;
 	put(&r, nest, &also, sizeof(also));
 	EXPECT_EQ(-EINVAL, transact(&r).err);
-	also.head.nla_type = GSOCK_A_ADDR;
+	also.head.nla_type = GSOCK_A_PEER_ADDR;
 	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 	for (i = 0; i < 8; i++) {
 		also.addr[3] = i + 2;
 		put(&r, nest, &also, sizeof(also));
@@ -353,7 +354,7 @@ TEST_F(nl, addresses_of_a_peer_are_added_together)
 	begin(&r, family, GSOCK_CMD_PEER_GET, NLM_F_DUMP);
 	EXPECT_EQ(0, transact(&r).replies);
 	begin(&r, family, GSOCK_CMD_PEER_ADD, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 	put(&r, nest, &also, sizeof(also));
 	EXPECT_EQ(0, transact(&r).err);
 	EXPECT_EQ(-EEXIST, transact(&r).err);
@@ -368,11 +369,11 @@ TEST_F(nl, unknown_objects_and_commands_are_refused)
 	struct req r;
 
 	begin(&r, family, GSOCK_CMD_BEARER_DEL, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 	EXPECT_EQ(-ENOENT, transact(&r).err);
 	EXPECT_NE(0, strlen(transact(&r).text));
 	begin(&r, family, GSOCK_CMD_PEER_DEL, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 	EXPECT_EQ(-ENOENT, transact(&r).err);
 	EXPECT_NE(0, strlen(transact(&r).text));
 	begin(&r, family, GSOCK_CMD_GROUP_GET, 0);
@@ -383,16 +384,16 @@ TEST_F(nl, unknown_objects_and_commands_are_refused)
 	/* Linux 6.1 puts only the message, not the attribute, into NLMSG_DONE. */
 	got = transact(&r);
 	EXPECT_EQ(-EINVAL, got.err);
-	EXPECT_TRUE(got.missing == GSOCK_A_GROUP_NAME ||
+	EXPECT_TRUE(got.missing == GSOCK_A_MEMBER_GROUP_NAME ||
 		    strstr(got.text, "GROUP_NAME"));
-	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
+	put(&r, GSOCK_A_MEMBER_GROUP_NAME, "nobody", 7);
 	got = transact(&r);
 	EXPECT_EQ(-ENOENT, got.err);
 	EXPECT_STREQ("no such group", got.text);
 	EXPECT_EQ(0, got.replies);
 	/* Members can only be dumped. */
 	begin(&r, family, GSOCK_CMD_MEMBER_GET, 0);
-	put(&r, GSOCK_A_GROUP_NAME, "nobody", 7);
+	put(&r, GSOCK_A_MEMBER_GROUP_NAME, "nobody", 7);
 	EXPECT_EQ(-EOPNOTSUPP, transact(&r).err);
 	begin(&r, family, __GSOCK_CMD_MAX + 5, 0);
 	EXPECT_EQ(-EOPNOTSUPP, transact(&r).err);
@@ -408,16 +409,17 @@ TEST_F(nl, attributes_of_other_commands_are_refused)
 	} bad[] = {
 		{ GSOCK_CMD_NODE_GET, 0, GSOCK_A_NODE_ID },
 		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_EPOCH },
-		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_PORT },
-		{ GSOCK_CMD_BEARER_ADD, 0, GSOCK_A_NODE_ID },
+		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_INC },
+		{ GSOCK_CMD_BEARER_ADD, 0, GSOCK_A_BEARER_STATE },
+		{ GSOCK_CMD_BEARER_DEL, 0, GSOCK_A_BEARER_DISCOVER },
 		{ GSOCK_CMD_PEER_ADD, 0, GSOCK_A_PEER_PATH },
-		{ GSOCK_CMD_BEARER_GET, NLM_F_DUMP, GSOCK_A_PORT },
-		{ GSOCK_CMD_PEER_GET, NLM_F_DUMP, GSOCK_A_PORT },
+		{ GSOCK_CMD_BEARER_GET, NLM_F_DUMP, GSOCK_A_BEARER_PORT },
+		{ GSOCK_CMD_PEER_GET, NLM_F_DUMP, GSOCK_A_PEER_PORT },
 		{ GSOCK_CMD_GROUP_GET, 0, GSOCK_A_GROUP_ID },
 		{ GSOCK_CMD_MEMBER_GET, NLM_F_DUMP, GSOCK_A_MEMBER_RANK },
-		{ GSOCK_CMD_COUNTERS_GET, 0, GSOCK_A_COUNTER },
-		{ GSOCK_CMD_COUNTERS_GET, 0, GSOCK_A_PAD },
-		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_MAX + 3 },
+		{ GSOCK_CMD_COUNTERS_GET, 0, GSOCK_A_COUNTERS_COUNTER },
+		{ GSOCK_CMD_COUNTERS_GET, 0, GSOCK_A_COUNTERS_MAX + 1 },
+		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_MAX + 3 },
 	};
 	struct req r;
 	size_t i;
@@ -444,7 +446,7 @@ TEST_F(nl, changes_need_a_privilege)
 	for (i = 0; i < 5; i++) {
 		begin(&r, family, cmds[i], 0);
 		if (i)
-			put(&r, GSOCK_A_ADDR, v4, 4);
+			put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 		EXPECT_EQ(-EPERM, transact(&r).err);
 	}
 	begin(&r, family, GSOCK_CMD_NODE_GET, 0);
@@ -479,7 +481,8 @@ TEST_F(nl, opener_of_the_socket_decides_what_is_shown)
 	ASSERT_LE(0, join_with("private", &props, 0));
 	for (i = 0; i < 3; i++) {
 		begin(&r, family, how[i][0], how[i][1]);
-		put(&r, GSOCK_A_GROUP_NAME, "private", sizeof("private"));
+		put(&r, i < 2 ? GSOCK_A_GROUP_NAME : GSOCK_A_MEMBER_GROUP_NAME,
+		    "private", sizeof("private"));
 		EXPECT_EQ(1, transact(&r).replies);
 		ASSERT_EQ(0, seteuid(65534));
 		fd = nl_open();
@@ -529,7 +532,7 @@ TEST_F(nl, bearer_in_a_user_namespace_needs_the_sysctl)
 	ASSERT_EQ(0, setns(open("/proc/1/ns/net", O_RDONLY), CLONE_NEWNET));
 	ASSERT_LE(0, sysctl = open("/proc/sys/net/group/userns_bearers", O_WRONLY));
 	begin(&r, family, GSOCK_CMD_BEARER_ADD, 0);
-	put(&r, GSOCK_A_ADDR, v4, 4);
+	put(&r, GSOCK_A_PEER_ADDR, v4, 4);
 	ASSERT_EQ(1, pwrite(sysctl, "0", 1, 0));
 	if (!fork()) {
 		if (become_tenant(65534) || unshare(CLONE_NEWNET) ||

@@ -89,7 +89,7 @@ static int request(struct nl_sock *sk, int cmd, const void *addr, int len,
 	genlmsg_put(msg, NL_AUTO_PORT, NL_AUTO_SEQ,
 		    genl_ctrl_resolve(sk, GSOCK_FAMILY_NAME), 0, NLM_F_ACK, cmd,
 		    GSOCK_FAMILY_VERSION);
-	nla_put(msg, GSOCK_A_ADDR, len, addr);
+	nla_put(msg, GSOCK_A_BEARER_ADDR, len, addr);
 	if (cmd == GSOCK_CMD_BEARER_ADD)
 		nla_put_u32(msg, GSOCK_A_BEARER_DISCOVER, 1);
 	nl_complete_msg(sk, msg);

@@ -50,8 +50,8 @@ static void put_address(struct request *r, const char *text, int port)
 	struct in6_addr addr;
 
 	inet_pton(v6 ? AF_INET6 : AF_INET, text, &addr);
-	put(r, GSOCK_A_ADDR, &addr, v6 ? 16 : 4);
-	put_u32(r, GSOCK_A_PORT, port);
+	put(r, GSOCK_A_PEER_ADDR, &addr, v6 ? 16 : 4);
+	put_u32(r, GSOCK_A_PEER_PORT, port);
 }
 
 /* Sends @r on a new socket, and replaces it by the reply. Returns 0 or a negative errno. */
@@ -148,10 +148,13 @@ static void request_any(struct request *r, int cmd)
 	case GSOCK_CMD_GROUP_GET:
 	case GSOCK_CMD_MEMBER_GET:
 		if (!one_in(4))
-			put_string(r, GSOCK_A_GROUP_NAME, any_group());
+			put_string(r,
+				   cmd == GSOCK_CMD_GROUP_GET ? GSOCK_A_GROUP_NAME :
+								GSOCK_A_MEMBER_GROUP_NAME,
+				   any_group());
 	}
 	if (one_in(16))
-		put(r, below(GSOCK_A_MAX + 2), area, below(80));
+		put(r, below(GSOCK_A_PEER_MAX + 2), area, below(80));
 	damage(r->attrs, r->head.nlmsg_len - NLMSG_LENGTH(GENL_HDRLEN));
 }
 

@@ -40,7 +40,7 @@ const struct field group_fields[] = {
 	{ "state_from", GSOCK_A_GROUP_XFER_DONOR, FIELD_NUM },
 	{ "delivered", GSOCK_A_GROUP_DELIVERED, FIELD_NUM },
 	{ "sent", GSOCK_A_GROUP_SENT, FIELD_NUM },
-	{}
+	{ }
 };
 
 /* Members of this node wait, or only those of others. */
@@ -251,7 +251,7 @@ int group_set(struct call *call)
 static const struct field member_fields[] = {
 	{ "rank", GSOCK_A_MEMBER_RANK, FIELD_NUM },
 	{ "node", GSOCK_A_MEMBER_NODE, FIELD_NUM },
-	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
+	{ "host", GSOCK_A_MEMBER_HOST, FIELD_STR },
 	{ "port", GSOCK_A_MEMBER_PORT, FIELD_NUM },
 	{ "process", GSOCK_A_MEMBER_PID, FIELD_NUM },
 	{ "user", GSOCK_A_MEMBER_UID, FIELD_NUM },
@@ -281,7 +281,7 @@ static void show_members(const struct gsock_rec *rec)
 				   gsock_rec_num(rec, GSOCK_A_MEMBER_RANK));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_MEMBER_NODE));
-		table_cell(t, "%s", host_text(rec));
+		table_cell(t, "%s", host_text(rec, GSOCK_A_MEMBER_HOST));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_MEMBER_PORT));
 		table_cell(t, "%" PRIu64,

@@ -102,10 +102,10 @@ static void show_peer(const struct gsock_rec *rec)
 	char buf[ADDR_TEXT_MAX], text[NODE_TEXT_MAX];
 
 	printf("peer %s port %" PRIu64 ": %s, node %s",
-	       addr_text(rec, buf), gsock_rec_num(rec, GSOCK_A_PORT),
+	       addr_text(rec, buf), gsock_rec_num(rec, GSOCK_A_PEER_PORT),
 	       gsock_rec_num(rec, GSOCK_A_PEER_UP) ? "up" : "down",
 	       node_text(gsock_rec_num(rec, GSOCK_A_PEER_NODE),
-			 gsock_rec_str(rec, GSOCK_A_NODE_HOST), text));
+			 gsock_rec_str(rec, GSOCK_A_PEER_HOST), text));
 }
 
 static void show_group(const struct gsock_rec *rec, bool details)

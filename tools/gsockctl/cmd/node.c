@@ -102,7 +102,7 @@ static void show_seats(const struct gsock_rec *node, bool details)
 
 		table_cell(t, "  %d", rank++);
 		table_cell(t, "%" PRIu64, id);
-		table_cell(t, "%s", host_text(seat));
+		table_cell(t, "%s", host_text(seat, GSOCK_A_NODE_HOST));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(seat, GSOCK_A_NODE_VOTES));
 		if (details)

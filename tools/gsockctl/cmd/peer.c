@@ -53,7 +53,7 @@ static unsigned int other_port(struct gsock_ctx *ctx, list_fn list,
 		at = gsock_rec_addr(rec, &family);
 		if (at && family == addr->family &&
 		    !memcmp(at, addr->bytes, family == AF_INET ? 4 : 16))
-			port = gsock_rec_num(rec, GSOCK_A_PORT);
+			port = gsock_rec_port(rec);
 	}
 	gsock_rec_free(recs);
 	return port;
@@ -196,19 +196,19 @@ int peer_del(struct call *call)
 /* ---- show ---- */
 
 static const struct field bearer_fields[] = {
-	{ "address", GSOCK_A_ADDR, FIELD_ADDR },
-	{ "port", GSOCK_A_PORT, FIELD_NUM },
+	{ "address", GSOCK_A_BEARER_ADDR, FIELD_ADDR },
+	{ "port", GSOCK_A_BEARER_PORT, FIELD_NUM },
 	{ "discover", GSOCK_A_BEARER_DISCOVER, FIELD_BOOL },
 	{ "state", GSOCK_A_BEARER_STATE, FIELD_BEARER },
 	{ }
 };
 
 const struct field peer_fields[] = {
-	{ "address", GSOCK_A_ADDR, FIELD_ADDR },
-	{ "port", GSOCK_A_PORT, FIELD_NUM },
+	{ "address", GSOCK_A_PEER_ADDR, FIELD_ADDR },
+	{ "port", GSOCK_A_PEER_PORT, FIELD_NUM },
 	{ "path", GSOCK_A_PEER_PATH, FIELD_NUM },
 	{ "node", GSOCK_A_PEER_NODE, FIELD_NUM },
-	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
+	{ "host", GSOCK_A_PEER_HOST, FIELD_STR },
 	{ "incarnation", GSOCK_A_PEER_INC, FIELD_ID },
 	{ "up", GSOCK_A_PEER_UP, FIELD_BOOL },
 	{ "hears", GSOCK_A_PEER_TWO_WAY, FIELD_BOOL },
@@ -245,7 +245,7 @@ static void show_bearers(const struct gsock_rec *rec)
 	}
 	for (; rec; rec = gsock_rec_next(rec)) {
 		table_cell(t, "%s", addr_text(rec, buf));
-		table_cell(t, "%" PRIu64, gsock_rec_num(rec, GSOCK_A_PORT));
+		table_cell(t, "%u", gsock_rec_port(rec));
 		table_cell(t, "%s", gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER) ?
 					    "on" : "off");
 		table_cell(t, "%s", bearer_state_name(
@@ -265,12 +265,12 @@ static void show_peer_state(struct table *t, const struct gsock_rec *rec)
 
 	if (gsock_rec_num(rec, GSOCK_A_PEER_SELF)) {
 		table_cell(t, "%" PRIu64, node);
-		table_cell(t, "%s", host_text(rec));
+		table_cell(t, "%s", host_text(rec, GSOCK_A_PEER_HOST));
 		table_cell(t, "self");
 		table_cell(t, "-");
 	} else if (node) {
 		table_cell(t, "%" PRIu64, node);
-		table_cell(t, "%s", host_text(rec));
+		table_cell(t, "%s", host_text(rec, GSOCK_A_PEER_HOST));
 		table_cell(t, "%s", gsock_rec_num(rec, GSOCK_A_PEER_UP) ?
 					    "up" : "down");
 		table_cell(t, "%" PRIu64 " ms",
@@ -333,7 +333,7 @@ static void show_peers(const struct gsock_rec *rec)
 		table_cell(t, "%s", heads[i]);
 	for (; rec; rec = gsock_rec_next(rec)) {
 		table_cell(t, "%s", addr_text(rec, buf));
-		table_cell(t, "%" PRIu64, gsock_rec_num(rec, GSOCK_A_PORT));
+		table_cell(t, "%u", gsock_rec_port(rec));
 		show_peer_state(t, rec);
 		show_peer_notes(t, rec, all);
 	}

@@ -8,9 +8,9 @@
 #include "print.h"
 
 static const struct field loss_fields[] = {
-	{ "node", GSOCK_A_NODE_ID, FIELD_NUM },
-	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
-	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
+	{ "node", GSOCK_A_FAULT_NODE, FIELD_NUM },
+	{ "host", GSOCK_A_FAULT_HOST, FIELD_STR },
+	{ "incarnation", GSOCK_A_FAULT_INC, FIELD_ID },
 	{ "ago_ms", GSOCK_A_FAULT_AGE_MS, FIELD_NUM },
 	{ "type", GSOCK_A_FAULT_TYPE, FIELD_FAULT_TYPE },
 	{ "reason", GSOCK_A_FAULT_REASON, FIELD_FAULT_REASON },
@@ -28,17 +28,19 @@ struct known {
 };
 
 /* The record of the node, or NULL. */
-static const struct gsock_rec *node_in(const struct gsock_rec *rec, uint32_t id)
+static const struct gsock_rec *node_in(const struct gsock_rec *rec, int attr,
+				       uint32_t id)
 {
-	while (rec && gsock_rec_num(rec, GSOCK_A_NODE_ID) != id)
+	while (rec && gsock_rec_num(rec, attr) != id)
 		rec = gsock_rec_next(rec);
 	return rec;
 }
 
 /* The id, in attribute @attr, of the first node on that host; 0: there is none. */
-static uint32_t id_on(const struct gsock_rec *rec, int attr, const char *host)
+static uint32_t id_on(const struct gsock_rec *rec, int attr, int host_attr,
+		      const char *host)
 {
-	while (rec && strcmp(gsock_rec_str(rec, GSOCK_A_NODE_HOST), host))
+	while (rec && strcmp(gsock_rec_str(rec, host_attr), host))
 		rec = gsock_rec_next(rec);
 	return rec ? gsock_rec_num(rec, attr) : 0;
 }
@@ -62,11 +64,14 @@ static int take_node(const struct call *call, const struct known *k,
 	const char *word = call->argv[0];
 
 	if (word[strspn(word, "0123456789")]) {
-		*id = id_on(gsock_rec_nested(k->node), GSOCK_A_NODE_ID, word);
+		*id = id_on(gsock_rec_nested(k->node), GSOCK_A_NODE_ID,
+			    GSOCK_A_NODE_HOST, word);
 		if (!*id)
-			*id = id_on(k->peers, GSOCK_A_PEER_NODE, word);
+			*id = id_on(k->peers, GSOCK_A_PEER_NODE,
+				    GSOCK_A_PEER_HOST, word);
 		if (!*id)
-			*id = id_on(k->losses, GSOCK_A_NODE_ID, word);
+			*id = id_on(k->losses, GSOCK_A_FAULT_NODE,
+				    GSOCK_A_FAULT_HOST, word);
 		if (!*id)
 			*id = id_at(k->peers, word);
 		return *id ? 0 : usage(call, "no node is known on a host '%s'",
@@ -99,7 +104,7 @@ static int say_why(const struct call *call, const struct known *k)
 
 	if (ret)
 		return ret;
-	loss = node_in(k->losses, id);
+	loss = node_in(k->losses, GSOCK_A_FAULT_NODE, id);
 	if (call->json) {
 		json_show(loss ? rec_json(loss, loss_fields) :
 				 json_object_new_object());
@@ -107,13 +112,13 @@ static int say_why(const struct call *call, const struct known *k)
 	}
 	if (loss)
 		printf("node %s, %s ago: %s\n",
-		       node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
+		       node_text(id, gsock_rec_str(loss, GSOCK_A_FAULT_HOST),
 				 text),
 		       ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS), ago),
 		       fault_text(loss, reason));
 	else
 		printf("node %u: this node has not suspected or lost it\n", id);
-	if (loss && node_in(gsock_rec_nested(k->node), id) &&
+	if (loss && node_in(gsock_rec_nested(k->node), GSOCK_A_NODE_ID, id) &&
 	    gsock_rec_num(k->node, GSOCK_A_NODE_QUORATE))
 		puts("it is in the view now");
 	show_now(k->peers, id);

@@ -32,7 +32,7 @@ static void say(struct json_object *list, const char *fmt, ...)
 
 static unsigned int port_of(const struct gsock_rec *rec)
 {
-	return gsock_rec_num(rec, GSOCK_A_PORT);
+	return gsock_rec_port(rec);
 }
 
 static const char *place(const struct gsock_rec *rec, char *buf)
@@ -280,7 +280,7 @@ static bool is_configured(const struct gsock_rec *peer)
 static const struct gsock_rec *find_known(const struct report *r,
 					  const struct gsock_rec *stranger)
 {
-	uint64_t id = gsock_rec_num(stranger, GSOCK_A_PEER_NODE);
+	uint64_t id = gsock_rec_num(stranger, GSOCK_A_REJECTED_NODE);
 	const struct gsock_rec *p = id ? r->now->peers : NULL;
 
 	while (p && !(is_configured(p) &&
@@ -292,14 +292,14 @@ static const struct gsock_rec *find_known(const struct report *r,
 /* Has @stranger the id of this node, or of another one that is heard? */
 static bool is_twin(const struct report *r, const struct gsock_rec *stranger)
 {
-	uint64_t id = gsock_rec_num(stranger, GSOCK_A_PEER_NODE);
+	uint64_t id = gsock_rec_num(stranger, GSOCK_A_REJECTED_NODE);
 	const struct gsock_rec *p = r->now->peers;
 
 	for (; p; p = gsock_rec_next(p))
 		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
 		    gsock_rec_num(p, GSOCK_A_PEER_NODE) == id &&
 		    gsock_rec_num(p, GSOCK_A_PEER_INC) !=
-			    gsock_rec_num(stranger, GSOCK_A_PEER_INC))
+			    gsock_rec_num(stranger, GSOCK_A_REJECTED_INC))
 			return true;
 	return id == gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
 }
@@ -355,7 +355,7 @@ static bool has_left(const struct report *r, unsigned int node)
 {
 	const struct gsock_rec *loss = r->now->losses;
 
-	while (loss && gsock_rec_num(loss, GSOCK_A_NODE_ID) != node)
+	while (loss && gsock_rec_num(loss, GSOCK_A_FAULT_NODE) != node)
 		loss = gsock_rec_next(loss);
 	return loss && gsock_rec_num(loss, GSOCK_A_FAULT_REASON) ==
 			       GSOCK_FAULT_REASON_GOODBYE;
@@ -374,7 +374,7 @@ static void judge_silent(struct report *r, const struct gsock_rec *peer,
 
 	if (r->deaf || is_strange(r, peer))
 		return;
-	node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST), text);
+	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
 	ago_text(gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS), ago);
 	if (!node && found)
 		say(r->problems,
@@ -415,7 +415,7 @@ static void judge_outside(struct report *r, const struct gsock_rec *peer,
 	const struct gsock_rec *p = r->now->peers;
 	char text[NODE_TEXT_MAX];
 
-	node_text(node, gsock_rec_str(peer, GSOCK_A_NODE_HOST), text);
+	node_text(node, gsock_rec_str(peer, GSOCK_A_PEER_HOST), text);
 	if (!hold) {
 		say(r->problems,
 		    "node %s at %s is heard, but not in the view: see gsockctl status there",
@@ -512,7 +512,7 @@ static void say_expects(struct report *r, const struct gsock_rec *peer)
 	say(r->problems,
 	    "node %s expects %s vote%s, this one %s: set %s on all nodes",
 	    node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
-		      gsock_rec_str(peer, GSOCK_A_NODE_HOST), text),
+		      gsock_rec_str(peer, GSOCK_A_PEER_HOST), text),
 	    votes[0], there == 1 ? "" : "s", votes[1], what);
 }
 
@@ -624,7 +624,7 @@ static void judge_unknown(struct report *r, const struct gsock_rec *rec,
 static void judge_no_peer(struct report *r, const struct gsock_rec *rec,
 			  const char *at)
 {
-	unsigned int id = gsock_rec_num(rec, GSOCK_A_PEER_NODE);
+	unsigned int id = gsock_rec_num(rec, GSOCK_A_REJECTED_NODE);
 	const struct gsock_rec *old = find_known(r, rec);
 	const struct gsock_rec *host = find_addr(r->now->peers, rec, 0);
 	char was[PLACE_MAX], join[JOIN_MAX], text[NODE_TEXT_MAX];
@@ -643,7 +643,7 @@ static void judge_no_peer(struct report *r, const struct gsock_rec *rec,
 	else
 		say(r->problems,
 		    "node %s sends from %s, and is a peer at %s: on all nodes, name both together, so that it keeps one vote: %s",
-		    node_text(id, gsock_rec_str(old, GSOCK_A_NODE_HOST), text),
+		    node_text(id, gsock_rec_str(old, GSOCK_A_PEER_HOST), text),
 		    at, place(old, was), join_text(old, rec, join));
 }
 
@@ -666,7 +666,7 @@ static void judge_stranger(struct report *r, const struct gsock_rec *rec)
 	switch (gsock_rec_num(rec, GSOCK_A_REJECTED_REASON)) {
 	case GSOCK_REJECT_REASON_CLUSTER:
 		judge_name(r, list, at,
-			   gsock_rec_str(rec, GSOCK_A_NODE_CLUSTER));
+			   gsock_rec_str(rec, GSOCK_A_REJECTED_CLUSTER));
 		break;
 	case GSOCK_REJECT_REASON_VERSION:
 		say(list,
@@ -914,13 +914,13 @@ static void say_lost(const struct report *r, struct json_object *list)
 	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX], reason[REASON_TEXT_MAX];
 
 	for (; loss; loss = gsock_rec_next(loss)) {
-		uint64_t id = gsock_rec_num(loss, GSOCK_A_NODE_ID);
+		uint64_t id = gsock_rec_num(loss, GSOCK_A_FAULT_NODE);
 
 		if (!find_seat(r->now->node, id) &&
 		    (list == r->problems || !has_left(r, id)))
 			say(list,
 			    "node %s is missing; %s ago: %s. If it runs, see gsockctl status there",
-			    node_text(id, gsock_rec_str(loss, GSOCK_A_NODE_HOST),
+			    node_text(id, gsock_rec_str(loss, GSOCK_A_FAULT_HOST),
 				      text),
 			    ago_text(gsock_rec_num(loss, GSOCK_A_FAULT_AGE_MS), ago),
 			    fault_text(loss, reason));

@@ -1,0 +1,203 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Drives the module with the kernel's own YNL client, unmodified, and gsock.yaml.
+
+The working directory holds ynl/ (tools/net/ynl of Linux 6.12), yaml/ (PyYAML) and the
+spec. selftests/static/ynl.sh validates the spec, so the client skips the schema here.
+Starting Python and parsing YAML take seconds in an emulator. cli.py therefore runs
+repeatedly in this process, and the spec is parsed only once. Prints TAP.
+"""
+import contextlib
+import copy
+import functools
+import io
+import json
+import os
+import runpy
+import socket
+import subprocess
+import sys
+import threading
+import time
+
+sys.path[:0] = ['/root/ynl', '/root']
+import gsock
+import yaml
+
+SPEC = '/root/gsock.yaml'
+with open(SPEC, encoding='ascii') as spec_file:
+    spec = yaml.safe_load(spec_file)
+yaml.safe_load = lambda _: copy.deepcopy(spec)
+OPS = {op['name']: op for op in spec['operations']['list']}
+SETS = {s['name']: {a['name']: a for a in s['attributes']} for s in spec['attribute-sets']}
+client = runpy.run_path('/root/ynl/cli.py')['main']
+used = set()
+
+
+def cli(*args):
+    """Run cli.py with these arguments. Return what it printed, and whether it succeeded."""
+    sys.argv = ['cli.py', '--spec', SPEC, '--no-schema', '--output-json', *args]
+    with contextlib.redirect_stdout(io.StringIO()) as out:
+        try:
+            client()
+        except SystemExit:
+            return out.getvalue(), False
+    return out.getvalue(), True
+
+
+def request(mode, op, attrs=None):
+    """Return the reply, whose attributes must be among those that the spec lists."""
+    text, ok = cli(f'--{mode}', op, '--json', json.dumps(attrs or {}))
+    assert ok, text
+    used.add(op)
+    reply = json.loads(text)
+    for record in reply if mode == 'dump' else [reply] if reply else []:
+        assert set(record) <= set(OPS[op][mode]['reply']['attributes']), record
+    return reply
+
+
+do = functools.partial(request, 'do')
+dump = functools.partial(request, 'dump')
+
+
+def has(record, op, mode, absent=(), **values):
+    """Assert these values, and that the reply has all attributes but those in `absent`."""
+    missing = set(OPS[op][mode]['reply']['attributes']) - set(record)
+    assert missing == set(absent), missing
+    for key, value in values.items():
+        assert record[key.replace('_', '-')] == value, (key, record)
+
+
+def until(function):
+    for _ in range(100):
+        result = function()
+        if result:
+            return result
+        time.sleep(0.2)
+    raise AssertionError('timed out')
+
+
+def address(text):
+    """The client of 6.12 takes binary attributes in hexadecimal only."""
+    return socket.inet_pton(socket.AF_INET6 if ':' in text else socket.AF_INET, text).hex()
+
+
+def shell(command):
+    subprocess.run(['bash', '-ec', command], check=True)
+
+
+def node_is_configured():
+    do('node-set', {'id': 1, 'cluster': 'ynl', 'votes': 2, 'expected-votes': 3,
+                    'partition': 'primary', 'heartbeat-ms': 200, 'detect-ms': 3000})
+    do('bearer-add', {'addr': address('10.0.0.1'), 'port': 7018, 'discover': 0})
+    do('peer-add', {'addr': address('10.0.0.2'), 'port': 7018,
+                    'alt-addr': [{'addr': address('fd00::2'), 'port': 7019}]})
+    shell('''ip netns exec other gsockctl -b - <<-END
+        node set id 2 cluster ynl expected-votes 3 heartbeat 200 detect 3000
+        bearer add 10.0.0.2
+        peer add 10.0.0.1
+END''')
+    until(lambda: len(do('node-get').get('view', [])) == 2)
+    node = do('node-get')
+    has(node, 'node-get', 'do', ['max-rtt-node', 'max-rtt-us'], id=1, cluster='ynl',
+        state='normal', reason='none', partition='primary', total_votes=3, detect_ms=3000)
+    assert {(n['id'], n['votes']) for n in node['view']} == {(1, 2), (2, 1)}, node
+
+
+def limits_of_the_spec_are_enforced():
+    for name, attr in SETS['node'].items():
+        low, high = (attr.get('checks', {}).get(k) for k in ('min', 'max'))
+        high = 2**31 - 1 if high == 's32-max' else high
+        for value in ([low - 1] if low else []) + ([high + 1] if high else []):
+            text, ok = cli('--do', 'node-set', '--json', json.dumps({name: value}))
+            assert not ok and f"'bad-attr': '.{name}'" in text, text
+
+
+def bearers_are_dumped():
+    bearer, = dump('bearer-get')
+    has(bearer, 'bearer-get', 'dump', addr='10.0.0.1', port=7018, state='ready')
+
+
+def peers_are_dumped():
+    first, second = dump('peer-get')
+    has(first, 'peer-get', 'dump', addr='10.0.0.2', node=2, up=1, reason='none')
+    has(second, 'peer-get', 'dump', addr='fd00::2', port=7019, up=0,
+        config_id=first['config-id'])
+
+
+def groups_and_members_are_dumped():
+    with gsock.join('atlas'):
+        group, = dump('group-get')
+        has(group, 'group-get', 'dump', name='atlas', members=1, local_sockets=1)
+        has(do('group-get', {'name': 'atlas'}), 'group-get', 'do', id=group['id'])
+        member, = dump('member-get', {'group-name': 'atlas'})
+        has(member, 'member-get', 'dump', ['client'], node=1, rank=0, pid=os.getpid())
+
+
+def counters_are_read():
+    counters = {c['name']: c['value'] for c in do('counters-get')['counter']}
+    assert counters['rx_packets'] > 0, counters
+
+
+def notifications_are_received():
+    def change():
+        time.sleep(1)
+        with gsock.join('news'):
+            shell('ip netns exec other gsockctl node set cluster wrong; sleep 1')
+
+    thread = threading.Thread(target=change)
+    thread.start()
+    text, ok = cli('--subscribe', 'events', '--sleep', '5')
+    thread.join()
+    assert ok, text
+    last = {message['name']: message['msg'] for message in json.loads(text)}
+    used.update(last)
+    has(last['peer-ntf'], 'peer-get', 'dump', node=2, up=0)
+    has(last['group-ntf'], 'group-get', 'do', name='news')
+    assert [n['id'] for n in last['node-ntf']['view']] == [1], last
+
+
+def rejected_senders_are_dumped():
+    sender, = until(lambda: dump('rejected-get'))
+    has(sender, 'rejected-get', 'dump', ['node', 'inc'], addr='10.0.0.2',
+        reason='cluster', cluster='wrong')
+
+
+def faults_are_dumped():
+    fault, = dump('fault-get')
+    has(fault, 'fault-get', 'dump', node=2, type='lost', reason='goodbye')
+
+
+def configuration_is_deleted():
+    do('peer-del', {'addr': address('fd00::2'), 'port': 7019})
+    do('bearer-del', {'addr': address('10.0.0.1')})
+    assert len(dump('peer-get')) == 1 and not dump('bearer-get')
+
+
+def all_operations_of_the_spec_were_used():
+    assert used == set(OPS), set(OPS) - used
+
+
+def main():
+    tests = [node_is_configured, limits_of_the_spec_are_enforced, bearers_are_dumped,
+             peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
+             notifications_are_received, rejected_senders_are_dumped, faults_are_dumped,
+             configuration_is_deleted, all_operations_of_the_spec_were_used]
+    failed = False
+    shell('''ip netns add other
+             ip link add eth0 type veth peer name eth0 netns other
+             ip addr add 10.0.0.1/24 dev eth0; ip link set eth0 up
+             ip -n other addr add 10.0.0.2/24 dev eth0; ip -n other link set eth0 up''')
+    for number, test in enumerate(tests, 1):
+        result = 'ok'
+        try:
+            test()
+        except Exception as error:
+            print(f'# {error!r}')
+            result, failed = 'not ok', True
+        print(f'{result} {number} - ynl: {test.__name__.replace("_", " ")}', flush=True)
+    print(f'1..{len(tests)}')
+    shell('ip netns del other')
+    return failed
+
+
+sys.exit(main())

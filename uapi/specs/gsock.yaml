@@ -1,0 +1,814 @@
+# SPDX-License-Identifier: ((GPL-2.0 WITH Linux-syscall-note) OR BSD-3-Clause)
+#
+# uapi/linux/group_netlink.h is generated from this file: run
+# "selftests/static/ynl.sh regen" after a change. Add attributes, enum entries
+# and operations at the end of their lists, because the position is the value.
+
+name: gsock
+# Only the legacy schema allows uns-admin-perm. Nothing else here needs it.
+protocol: genetlink-legacy
+uapi-header: linux/group_netlink.h
+
+doc: |
+  Configuration and inspection of AF_GROUP.
+
+  Each network namespace is one node, and requests apply to the caller's
+  namespace. Reading needs no privilege. A change needs CAP_NET_ADMIN in the
+  user namespace that owns the network namespace (EPERM). Every error has an
+  extended ACK message, and names the offending attribute if there is one.
+
+  The credentials with which the netlink socket was opened determine which
+  groups are visible, and the user namespace to which user ids are mapped. In a
+  notification, user ids are mapped to the user namespace that owns the network
+  namespace, and process ids are 0.
+
+  Integers, including ports, are in host byte order. Addresses are in network
+  byte order: 4 bytes for IPv4, 16 for IPv6.
+
+definitions:
+  -
+    name: port-default
+    type: const
+    value: 7018
+    doc: UDP port of a bearer or peer if the request specifies none.
+  -
+    name: node-state
+    type: enum
+    doc: state of a node in the cluster membership protocol
+    entries:
+      - name: joining
+        doc: in no node view, searching for a cluster
+      - name: normal
+        doc: in a node view, delivering messages
+      - name: changing
+        doc: a node view change is in progress
+      - name: suspended
+        doc: no quorum, so nothing is delivered
+      - name: stopped
+        doc: shut down
+  -
+    name: node-reason
+    type: enum
+    doc: why a node is not operating normally
+    entries:
+      - name: none
+        doc: the node is operating normally
+      - name: searching
+        doc: searching for a cluster, after a change of its configuration
+      - name: view-change
+        doc: a node view change is in progress
+      - name: revalidating
+        doc: the node was paused, and is checking that its epoch is current
+      - name: no-quorum
+        doc: the reachable nodes do not form a quorum
+      - name: no-promises
+        doc: a Paxos ballot was not promised by a quorum
+      - name: dup-id
+        doc: another node of the cluster has the same node id
+      - name: form-nomem
+        doc: out of memory while forming a cluster of its own
+      - name: nomem
+        doc: rejoining, because memory ran out during a view change
+      - name: left-primary
+        doc: rejoining, because the node voted to form a new cluster while its
+          previous primary component continued
+      - name: excluded
+        doc: rejoining, because the next node view excludes the node
+      - name: cut-incomplete
+        doc: rejoining, because the node lacks messages or directory state that
+          the next node view requires
+      - name: install-failed
+        doc: rejoining, because the next node view could not be installed
+      - name: other-formation
+        doc: rejoining, because the node voted for a competing cluster
+          formation
+      - name: stale-epoch
+        doc: rejoining, because the cluster moved to a later epoch without the
+          node
+      - name: yielded
+        doc: rejoining, because two components met after a split brain and the
+          other one takes precedence
+      - name: unrecoverable
+        doc: rejoining, because no node can retransmit the messages that the
+          view change needs
+      - name: high-rtt
+        doc: the round-trip time to a node of the view exceeds the detection
+          timeout
+  -
+    name: partition
+    type: enum
+    doc: what a node does when it has no quorum
+    entries:
+      - name: primary
+        doc: suspend its groups, so that only the primary component continues
+          (default)
+      - name: none
+        doc: continue as a separate cluster, which permits split brain
+  -
+    name: bearer-state
+    type: enum
+    doc: state of the local address of a bearer
+    entries:
+      - name: ready
+        doc: the address is configured on this host
+      - name: tentative
+        doc: IPv6 duplicate address detection is in progress
+      - name: duplicate
+        doc: IPv6 duplicate address detection failed
+      - name: removed
+        doc: the address was removed from this host
+  -
+    name: peer-reason
+    type: enum
+    doc: what is wrong with the path to a peer
+    entries:
+      - name: none
+        doc: no fault is known
+      - name: unreachable
+        doc: there is no route, or the link is down
+      - name: blackhole
+        doc: heartbeats arrive, but data sent on the path is lost
+      - name: failed-over
+        doc: the path is in hold-down, because it missed heartbeats while
+          another path to the same node did not
+      - name: pmtu-clamped
+        doc: large datagrams are lost, so the path MTU was clamped
+  -
+    name: reject-reason
+    type: enum
+    doc: why the datagrams of a sender are rejected
+    value-start: 1
+    entries:
+      - name: not-peer
+        doc: the sender belongs to this cluster, but its address is not a peer
+      - name: cluster
+        doc: the sender has a different cluster name
+      - name: version
+        doc: the sender uses a different version of the wire protocol
+  -
+    name: fault-type
+    type: enum
+    doc: what happened to a node
+    entries:
+      - name: suspected
+        doc: all paths to the node are down
+      - name: lost
+        doc: the node was removed from the node view
+      - name: evicted
+        doc: a member on the node was evicted from its group
+      - name: suspended
+        doc: the local node suspended its groups
+  -
+    name: fault-reason
+    type: enum
+    doc: why a node was suspected or lost, or a member evicted
+    entries:
+      - name: none
+        doc: the local node was suspended; see the node reason
+      - name: goodbye
+        doc: the node left in an orderly way, because it was shut down or
+          reconfigured
+      - name: timeout
+        doc: the node was silent for longer than the suspicion timeout
+      - name: restarted
+        doc: the node restarted with a new incarnation
+      - name: replaced
+        doc: a node with a different id appeared at its address
+      - name: path
+        doc: the path to the node is faulty; see the peer reason
+      - name: missed-heartbeats
+        doc: the node missed heartbeats here, and another node suspected it
+          first
+      - name: one-way
+        doc: the node is heard, but does not receive from the local node
+      - name: partial
+        doc: the node is reachable from the local node, but not from another
+          node
+      - name: remote
+        doc: another node suspected it, and there is no path to it from here
+      - name: overrun
+        doc: the member was a slow consumer, and exceeded its limit of unread
+          messages
+
+# The module and libgsock rely on pad, addr and port having the same values in all
+# sets that contain them.
+attribute-sets:
+  -
+    name: node
+    doc: The local node, its settings and its node view.
+    attributes:
+      - name: pad
+        type: pad
+      - name: id
+        type: u32
+        doc: Node id, unique in the cluster.
+        checks: { min: 1, max: s32-max }
+      - name: inc
+        type: u64
+        doc: Incarnation. It changes whenever the node rejoins its cluster.
+      - name: host
+        type: string
+        doc: Host name that the node advertises; empty if unknown.
+      - name: cluster
+        type: string
+        doc: Cluster name, 1 to 63 printable ASCII characters without spaces.
+        checks: { max-len: 63 }
+      - name: votes
+        type: u32
+        doc: Votes that the node contributes to a quorum.
+        checks: { max: 16 }
+      - name: expected-votes
+        type: u32
+        doc: |
+          Configured votes of the whole cluster. If 0, the node expects one
+          vote for itself and one for each other node that is a configured
+          peer. If there is no such peer and a bearer has discovery enabled,
+          it expects no votes.
+        checks: { max: 1024 }
+      - name: partition
+        type: u32
+        enum: partition
+        doc: |
+          Partition policy. "none" takes effect when all nodes of a view have
+          it; no votes are expected then. When two components meet again, the
+          one with fewer votes yields: its members are suspended, and rejoin
+          in the other component. Setting "none" resumes a suspended node.
+      - name: heartbeat-ms
+        type: u32
+        doc: Heartbeat interval. The default is 100.
+        checks: { min: 10, max: 10000 }
+      - name: detect-ms
+        type: u32
+        doc: |
+          Detection timeout: a node that is silent for this long is suspected.
+          At least three heartbeat intervals. The default is 1200, which
+          tolerates virtual machines that pause for a second.
+        checks: { min: 30, max: 60000 }
+      - name: state
+        type: u32
+        enum: node-state
+      - name: reason
+        type: u32
+        enum: node-reason
+      - name: max-rtt-node
+        type: u32
+        doc: Only with reason high-rtt, the node with the longest round trip.
+      - name: max-rtt-us
+        type: u64
+        doc: Only with reason high-rtt, the round-trip time to that node.
+      - name: epoch
+        type: u64
+        doc: Epoch of the node view; 0 if the node is in no view.
+      - name: prev-epoch
+        type: u64
+        doc: Epoch that the current one succeeds; 0 in a newly formed cluster.
+      - name: quorate
+        type: u32
+        doc: 1 if the node has a quorum, else 0.
+      - name: total-votes
+        type: u32
+        doc: |
+          Votes of the node view. Without a quorum, the votes of this node and
+          of all nodes with which it has two-way connectivity.
+      - name: quorum-base
+        type: u32
+        doc: Votes of which total-votes must be a majority; 0 if none are expected.
+      - name: expected-local
+        type: u32
+        doc: |
+          Votes that this node expects, as configured or as counted from its
+          peers; 0 if none. The highest value among all nodes applies.
+      - name: expected-decided
+        type: u32
+        doc: Expected votes agreed with the view; 0 if none, or without a view.
+      - name: addr-family
+        type: u32
+        doc: Number of the address family AF_GROUP.
+      - name: groups
+        type: u32
+        doc: Number of groups in the directory.
+      - name: ballots
+        type: u64
+        doc: Paxos ballots started by this node.
+      - name: view-changes
+        type: u64
+        doc: Node views installed.
+      - name: view
+        type: nest
+        nested-attributes: view-node
+        multi-attr: true
+        doc: The nodes of the view, in rank order.
+  -
+    name: view-node
+    subset-of: node
+    attributes:
+      - name: pad
+      - name: id
+      - name: inc
+      - name: host
+      - name: votes
+  -
+    name: bearer
+    doc: A local UDP address at which the node sends and receives.
+    attributes:
+      - name: pad
+        type: pad
+      - name: addr
+        type: binary
+        display-hint: ipv4
+        doc: IPv4 or IPv6 address.
+      - name: port
+        type: u32
+        checks: { min: 1, max: u16-max }
+      - name: discover
+        type: u32
+        doc: |
+          1 to discover nodes on the link by multicast (239.255.27.106 or
+          ff12::4753:1b6a, at the bearer's port), else 0.
+        checks: { max: 1 }
+      - name: state
+        type: u32
+        enum: bearer-state
+        doc: |
+          A bearer transmits only while it is ready. Otherwise another bearer
+          of the same address family, if any, transmits instead. A bearer
+          works again when its address returns. Until the bearer is deleted,
+          its address counts as an address of this node.
+  -
+    name: peer
+    doc: A UDP address of another node, and the state of the path to it.
+    attributes:
+      - name: pad
+        type: pad
+      - name: addr
+        type: binary
+        display-hint: ipv4
+        doc: IPv4 or IPv6 address.
+      - name: port
+        type: u32
+        checks: { min: 1, max: u16-max }
+      - name: alt-addr
+        type: nest
+        nested-attributes: peer-addr
+        multi-attr: true
+        doc: Further addresses of the same multihomed node, at most 7.
+      - name: path
+        type: u32
+        doc: Index of the path.
+      - name: first-path
+        type: u32
+        doc: |
+          Lowest index among the paths to the same node. Peers with the same
+          value count as one node in a quorum.
+      - name: config-id
+        type: u32
+        doc: |
+          Equal for peers that were configured as addresses of one node; 0 for
+          a discovered peer.
+      - name: discovered
+        type: u32
+        doc: 1 if the peer was discovered by multicast, 0 if configured.
+      - name: self
+        type: u32
+        doc: 1 if the address belongs to the local node, else 0.
+      - name: node
+        type: u32
+        doc: Id of the node last heard at this address; 0 if none was.
+      - name: inc
+        type: u64
+        doc: Incarnation of that node.
+      - name: host
+        type: string
+        doc: Host name that the node advertises; empty if unknown.
+      - name: up
+        type: u32
+        doc: 1 if heartbeats are arriving, else 0.
+      - name: two-way
+        type: u32
+        doc: 1 if the node reports that it receives our heartbeats, else 0.
+      - name: unconfirmed
+        type: u32
+        doc: |
+          1 if datagrams keep arriving although the peer is not up, else 0. A
+          restarted node is up only after it has replied to a probe.
+      - name: reason
+        type: u32
+        enum: peer-reason
+      - name: dup-id
+        type: u32
+        doc: |
+          Id of a node at this address that is not admitted because another
+          node has the same id; 0 if there is none.
+      - name: expected-votes
+        type: u32
+        doc: The node's own expected-local, if the peer is up; else 0.
+      - name: damping-ms
+        type: u64
+        doc: Time until flap damping admits the node to the view; 0 if none.
+      - name: last-seen-ms
+        type: u64
+        doc: Time since the last packet from the node.
+      - name: rtt-us
+        type: u64
+        doc: Smoothed round-trip time; 0 if unknown.
+      - name: mtu
+        type: u32
+        doc: Largest datagram, in bytes.
+      - name: tx-packets
+        type: u64
+      - name: tx-bytes
+        type: u64
+      - name: tx-drops
+        type: u64
+        doc: Datagrams dropped because the queue was full or there was no route.
+      - name: rx-packets
+        type: u64
+      - name: rx-bytes
+        type: u64
+  -
+    name: peer-addr
+    subset-of: peer
+    attributes:
+      - name: addr
+      - name: port
+  -
+    name: group
+    doc: A group in the directory.
+    attributes:
+      - name: pad
+        type: pad
+      - name: name
+        type: string
+        checks: { max-len: 63 }
+      - name: id
+        type: u64
+      - name: epoch
+        type: u64
+        doc: First half of the view id.
+      - name: seq
+        type: u64
+        doc: Second half of the view id.
+      - name: members
+        type: u32
+      - name: clients
+        type: u32
+      - name: local-sockets
+        type: u32
+        doc: Sockets of this node in the group.
+      - name: order
+        type: u32
+        doc: Default delivery order, GROUP_ORDER_* of <linux/group.h>.
+      - name: msg-max
+        type: u32
+        doc: Maximum message size, in bytes.
+      - name: mode
+        type: u32
+        doc: Access mode, as in struct group_props.
+      - name: uid
+        type: u32
+        doc: User id of the owner.
+      - name: gid
+        type: u32
+        doc: Group id of the owner.
+      - name: sent
+        type: u64
+        doc: Messages sent by local members.
+      - name: delivered
+        type: u64
+        doc: Messages delivered on this node.
+      - name: backlog
+        type: u32
+        doc: Messages held back for ordering or for a later view.
+      - name: queued
+        type: u32
+        doc: Records that the slowest local consumer has not read.
+      - name: queued-bytes
+        type: u64
+        doc: Size of those records.
+      - name: slowest-pid
+        type: u32
+        doc: Process id of the slowest local consumer; 0 if nothing is unread.
+      - name: slowest-idle-ms
+        type: u64
+        doc: Time since that consumer last read.
+      - name: blocked-by
+        type: u32
+        doc: Node for whose flow control credit local senders wait; 0 if none.
+      - name: blocking
+        type: u32
+        doc: Node whose senders wait for credit from this node; 0 if none.
+      - name: slow-node
+        type: u32
+        doc: |
+          Node with a slow consumer that has blocked a sender, on any node, for
+          at least a second; 0 if none.
+      - name: xfer-tries
+        type: u32
+        doc: |
+          Number of donors tried for a recipient that still lacks the state; 0
+          if no state transfer has started recently.
+      - name: xfer-recipient
+        type: u32
+        doc: Node of that recipient.
+      - name: xfer-donor
+        type: u32
+        doc: Node of its most recent donor.
+      - name: state-discarded
+        type: u32
+        doc: |
+          Node of a slow consumer whose queue and state were discarded, and
+          which has not read since; 0 if none.
+  -
+    name: member
+    doc: A member or client of a group.
+    attributes:
+      - name: pad
+        type: pad
+      - name: group-name
+        type: string
+        checks: { max-len: 63 }
+      - name: node
+        type: u32
+      - name: inc
+        type: u64
+        doc: Incarnation of the node.
+      - name: host
+        type: string
+        doc: Host name that the node advertises; empty if unknown.
+      - name: port
+        type: u32
+        doc: Port of the socket on its node.
+      - name: rank
+        type: u32
+        doc: Rank in the view. A client has none.
+      - name: client
+        type: u32
+        doc: Present, with value 1, for a client.
+      - name: local
+        type: u32
+        doc: 1 if the socket is on this node, else 0.
+      - name: label
+        type: string
+        doc: Label set by the application; may be empty.
+      - name: pid
+        type: u32
+        doc: Process id, as in struct group_identity.
+      - name: uid
+        type: u32
+        doc: User id of that process.
+      - name: gid
+        type: u32
+        doc: Group id of that process.
+  -
+    name: counters
+    doc: The statistics of the node.
+    attributes:
+      - name: counter
+        type: nest
+        nested-attributes: counter
+        multi-attr: true
+  -
+    name: counter
+    attributes:
+      - name: pad
+        type: pad
+      - name: name
+        type: string
+      - name: value
+        type: u64
+  -
+    name: rejected
+    doc: A sender whose datagrams are rejected. All values may be forged.
+    attributes:
+      - name: pad
+        type: pad
+      - name: addr
+        type: binary
+        display-hint: ipv4
+        doc: IPv4 or IPv6 address.
+      - name: port
+        type: u32
+      - name: reason
+        type: u32
+        enum: reject-reason
+      - name: node
+        type: u32
+        doc: Only with reason not-peer, the id of the sender.
+      - name: inc
+        type: u64
+        doc: Only with reason not-peer, the incarnation of the sender.
+      - name: cluster
+        type: string
+        doc: |
+          Only with reason cluster, the sender's cluster name. Of a name longer
+          than 8 bytes, the first 3 followed by "...".
+  -
+    name: fault
+    doc: The most recent fault of a node.
+    attributes:
+      - name: pad
+        type: pad
+      - name: node
+        type: u32
+      - name: inc
+        type: u64
+        doc: Incarnation of the node.
+      - name: host
+        type: string
+        doc: Host name that the node advertised; empty if unknown.
+      - name: age-ms
+        type: u64
+        doc: Time since the fault.
+      - name: type
+        type: u32
+        enum: fault-type
+      - name: reason
+        type: u32
+        enum: fault-reason
+      - name: peer-reason
+        type: u32
+        enum: peer-reason
+        doc: With reason timeout or path, what was wrong with the path.
+      - name: node-reason
+        type: u32
+        enum: node-reason
+        doc: With type suspended, why the local node was suspended.
+      - name: silent-ms
+        type: u32
+        doc: With reason timeout, how long the node had been silent.
+      - name: timeout-ms
+        type: u32
+        doc: With reason timeout, the suspicion timeout that applied.
+      - name: pause-ms
+        type: u32
+        doc: |
+          With type suspended, the length of a recent pause of the local node
+          that may have caused the suspension; 0 if there was none.
+      - name: member-port
+        type: u32
+        doc: With type evicted, the port of the member.
+      - name: group-name
+        type: string
+        doc: With type evicted, the group; empty unless all users may read it.
+
+operations:
+  list:
+    -
+      name: node-get
+      doc: Get the local node and its view.
+      attribute-set: node
+      do:
+        reply:
+          attributes: [ id, inc, host, cluster, votes, expected-votes,
+                        partition, heartbeat-ms, detect-ms, state, reason,
+                        max-rtt-node, max-rtt-us, epoch, prev-epoch, quorate,
+                        total-votes, quorum-base, expected-local,
+                        expected-decided, addr-family, groups, ballots,
+                        view-changes, view ]
+    -
+      name: node-set
+      doc: |
+        Change settings of the node atomically. After a change of the id or the
+        cluster name, the node leaves its cluster and joins as a new node.
+      attribute-set: node
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ id, cluster, votes, expected-votes, partition,
+                        heartbeat-ms, detect-ms ]
+    -
+      name: bearer-add
+      doc: |
+        Add a bearer. The node advertises the host name of the caller's UTS
+        namespace. Fails with EEXIST, EADDRINUSE, EADDRNOTAVAIL, or ENOSPC if
+        there are 4 bearers. Fails with EPERM if the network namespace is not
+        owned by the initial user namespace and the sysctl
+        net.group.userns_bearers is 0.
+      attribute-set: bearer
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ addr, port, discover ]
+    -
+      name: bearer-del
+      doc: |
+        Delete a bearer, or fail with ENOENT. A node that loses its last bearer
+        leaves its cluster and forms a cluster of its own.
+      attribute-set: bearer
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ addr, port ]
+    -
+      name: bearer-get
+      doc: Dump the bearers.
+      attribute-set: bearer
+      dump:
+        reply:
+          attributes: [ addr, port, discover, state ]
+    -
+      name: peer-add
+      doc: |
+        Add the addresses of one node. They count as one node even before it is
+        heard at any of them. An address that is already a peer is merged with
+        the others, together with the addresses it was configured with. An
+        address of the local node is accepted and ignored, so that all nodes can
+        be given the same list. Fails with EEXIST if nothing changes, ENOSPC if
+        there are 64 peers, or E2BIG.
+      attribute-set: peer
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ addr, port, alt-addr ]
+    -
+      name: peer-del
+      doc: Delete a peer, or fail with ENOENT.
+      attribute-set: peer
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ addr, port ]
+    -
+      name: peer-get
+      doc: Dump the peers.
+      attribute-set: peer
+      dump:
+        reply: &peer
+          attributes: [ addr, port, path, first-path, config-id, discovered,
+                        self, node, inc, host, up, two-way, unconfirmed, reason,
+                        dup-id, expected-votes, damping-ms, last-seen-ms,
+                        rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
+                        rx-bytes ]
+    -
+      name: group-get
+      doc: |
+        Get one group, or fail with ENOENT; or dump all groups that the caller
+        may read.
+      attribute-set: group
+      do:
+        request:
+          attributes: [ name ]
+        reply: &group
+          attributes: [ name, id, epoch, seq, members, clients, local-sockets,
+                        order, msg-max, mode, uid, gid, sent, delivered,
+                        backlog, queued, queued-bytes, slowest-pid,
+                        slowest-idle-ms, blocked-by, blocking, slow-node,
+                        xfer-tries, xfer-recipient, xfer-donor,
+                        state-discarded ]
+      dump:
+        reply: *group
+    -
+      name: member-get
+      doc: Dump the members of a group in rank order, followed by its clients.
+      attribute-set: member
+      dump:
+        request:
+          attributes: [ group-name ]
+        reply:
+          attributes: [ node, inc, host, port, rank, client, local, label, pid,
+                        uid, gid ]
+    -
+      name: counters-get
+      doc: Get all counters of the node.
+      attribute-set: counters
+      do:
+        reply:
+          attributes: [ counter ]
+    -
+      name: node-ntf
+      doc: The state or the view of the node has changed.
+      notify: node-get
+      mcgrp: events
+    -
+      name: peer-ntf
+      doc: A peer went up or down.
+      attribute-set: peer
+      event: *peer
+      mcgrp: events
+    -
+      name: group-ntf
+      doc: |
+        A group with local members has a new view. Sent only for groups that
+        all users may read.
+      notify: group-get
+      mcgrp: events
+    -
+      name: rejected-get
+      doc: Dump the senders whose datagrams were rejected in the last 10 seconds.
+      attribute-set: rejected
+      dump:
+        reply:
+          attributes: [ addr, port, reason, node, inc, cluster ]
+    -
+      name: fault-get
+      doc: Dump the most recent fault of each of the last 16 nodes that had one.
+      attribute-set: fault
+      dump:
+        reply:
+          attributes: [ node, inc, host, age-ms, type, reason, peer-reason,
+                        node-reason, silent-ms, timeout-ms, pause-ms,
+                        member-port, group-name ]
+
+mcast-groups:
+  list:
+    - name: events
