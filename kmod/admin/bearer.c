@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Bearers: addresses of this node, by which it sends and receives. They are
- * added and removed by configuration; this host may lose their addresses, and
- * get them back.
+ * Bearer configuration. A bearer is a local UDP address at which the node sends
+ * and receives. The host may lose and regain the address while the bearer
+ * exists.
  */
 #include <linux/netlink.h>
 #include "admin/bearer.h"
@@ -23,16 +23,14 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 	gsk_listen_close(brr);
 	gsk_udp_close(brr);
 	gsk_peer_retire(brr->gn, &brr->mcast_peer);
-	/* A CPU that transmits to a peer may still read the bearer's address.
-	 * Wait for it, since the slot may be used again.
+	/*
+	 * A CPU that is transmitting may still read the bearer's address. Wait
+	 * for that CPU, because the slot may be reused.
 	 */
 	gsk_peers_wait_tx(brr->gn->bearers);
 }
 
-/*
- * Ends discovery by this bearer: it announces this node no more, and nodes that
- * it hears do not become peers.
- */
+/* Stop discovery on @brr: send no more announcements, and add no more peers. */
 static void gsk_bearer_mcast_stop(struct gsk_bearer *brr)
 {
 	brr->discover = false;
@@ -52,15 +50,13 @@ void gsk_bearer_exit(struct gsk_net *gn)
 			gsk_bearer_close(&b->bearer[i]);
 		}
 	b->n_bearers = 0;
-	/* The timer and the worker may still have datagrams to send: a retired
-	 * peer takes none.
-	 */
+	/* The timer and the worker may still transmit. A retired peer queues nothing. */
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		gsk_peer_retire(gn, &b->peer[i]);
 	mutex_unlock(&gn->cfg_lock);
 }
 
-static void gsk_bearers_told(struct gsk_net *gn)
+static void gsk_bearers_notify_engine(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	int i;
@@ -90,9 +86,9 @@ void gsk_bearer_check_addrs(struct gsk_net *gn)
 }
 
 /*
- * @brr is about to discover nodes. A bearer that does so on the same device and
- * port, but whose address this host has lost, stops now: @brr takes over the
- * peers that it has found.
+ * Prepare @brr for discovery. If a bearer whose address was removed runs
+ * discovery on the same device and port, stop that bearer's discovery and move
+ * its peers to @brr.
  */
 static void gsk_bearer_inherit(struct gsk_bearer *brr)
 {
@@ -125,7 +121,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	int i, err;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	/* The owner of the namespace could feed the parser any packet. */
+	/* The owner of the namespace could feed arbitrary packets to the parser. */
 	if (gn->net->user_ns != &init_user_ns &&
 	    !gsk_limit(gn, GSK_USERNS_BEARERS)) {
 		NL_SET_ERR_MSG(extack,
@@ -135,13 +131,14 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	}
 	err = gsk_node_start(gn);
 	if (err) {
-		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
+		NL_SET_ERR_MSG(extack,
+			       "cannot start the node: out of memory or quota");
 		return err;
 	}
 	gsk_reserve_set_memcg(gn);
 	b = gn->bearers;
 	if (gsk_bearer_find(b, addr)) {
-		NL_SET_ERR_MSG(extack, "this bearer exists already");
+		NL_SET_ERR_MSG(extack, "bearer already exists");
 		return -EEXIST;
 	}
 	for (i = 0; i < GSK_BEARERS_MAX && !brr; i++)
@@ -170,7 +167,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	gsk_listen_sync(gn);
 	gsk_peers_sync(gn);
 	gsk_node_update_hostname(gn);
-	gsk_bearers_told(gn);
+	gsk_bearers_notify_engine(gn);
 	return 0;
 }
 
@@ -185,12 +182,13 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		NL_SET_ERR_MSG(extack, "no such bearer");
 		return -ENOENT;
 	}
-	/* When the engine hears that no bearer is left it says goodbye. So it
-	 * is told before the bearer is closed.
+	/*
+	 * The engine sends GOODBYE when its last bearer is deleted, so notify
+	 * the engine before the bearer is closed.
 	 */
 	b->n_bearers--;
 	gsk_bearer_mcast_stop(brr);
-	gsk_bearers_told(gn);
+	gsk_bearers_notify_engine(gn);
 	if (!b->n_bearers)
 		gsk_tx_drain(gn);
 	gsk_peers_del_discovered(gn, brr);
@@ -210,13 +208,14 @@ void gsk_bearer_update_mtu(struct gsk_net *gn)
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		struct gsk_peer *peer = &b->peer[i];
 		u32 mtu = READ_ONCE(peer->route_mtu);
-		bool cut = READ_ONCE(peer->unreachable);
+		bool unreachable = READ_ONCE(peer->unreachable);
 
 		if (!peer->used || peer->is_local ||
-		    (peer->mtu == mtu && peer->unreachable_reported == cut))
+		    (peer->mtu == mtu &&
+		     peer->unreachable_reported == unreachable))
 			continue;
 		peer->mtu = mtu;
-		peer->unreachable_reported = cut;
+		peer->unreachable_reported = unreachable;
 		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
 	}
 	mutex_unlock(&gn->cfg_lock);

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Generic netlink: configuration, inspection, notifications. The manual is
- * uapi/linux/group_netlink.h. Handlers may run at the same time. Those that
- * change something in a namespace take turns, by cfg_lock; figures are read
- * under gn->lock.
+ * The generic netlink family: configuration, inspection and notifications, as
+ * specified in uapi/specs/gsock.yaml. Handlers run in parallel. cfg_lock
+ * serializes configuration changes, and gn->lock protects the engine's state.
  *
- * While a handler runs no module can add a family to generic netlink, and as
- * soon as one tries, all requests to any family wait. So neither a handler nor
- * any code under cfg_lock may wait for a grace period or for a worker.
+ * A running handler blocks the registration of any generic netlink family, and
+ * a blocked registration stalls the requests to all families. Handlers, and all
+ * code under cfg_lock, must therefore not wait for a grace period or a worker.
  */
 #include <linux/cred.h>
 #include <linux/jhash.h>
@@ -28,7 +27,7 @@ static struct genl_family gsk_genl;
 
 enum { GSK_MC_EVENTS };
 
-/* ---- what each command takes ---- */
+/* ---- policies ---- */
 
 static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_ID] = { .type = NLA_U32 },
@@ -75,15 +74,15 @@ static const struct nla_policy gsk_member_policy[] = {
 
 /* ---- node ---- */
 
-/* Room for a view of 64 nodes whose hosts have long names. */
-#define GSK_NODE_MSG 8000
+/* Message size for a view of 64 nodes with long host names. */
+#define GSK_NODE_MSG_SIZE 8000
 
-/* A message that describes the node, or an ERR_PTR. */
+/* Build a message that describes the node. Return it, or an ERR_PTR(). */
 static struct sk_buff *gsk_node_msg(struct gsk_net *gn, u32 portid, u32 seq,
 				    u8 cmd)
 {
 	struct gpe_node_info *info = kzalloc(sizeof(*info), GFP_KERNEL);
-	struct sk_buff *skb = genlmsg_new(GSK_NODE_MSG, GFP_KERNEL);
+	struct sk_buff *skb = genlmsg_new(GSK_NODE_MSG_SIZE, GFP_KERNEL);
 	int err = -ENOMEM;
 	void *hdr;
 
@@ -92,9 +91,7 @@ static struct sk_buff *gsk_node_msg(struct gsk_net *gn, u32 portid, u32 seq,
 	err = gsk_node_start(gn);
 	if (err)
 		goto err_free;
-	/* Under cfg_lock, so that the cluster's name belongs to the same
-	 * settings.
-	 */
+	/* cfg_lock keeps gn->cluster consistent with the engine's settings. */
 	mutex_lock(&gn->cfg_lock);
 	spin_lock_bh(&gn->lock);
 	hdr = genlmsg_put(skb, portid, seq, &gsk_genl, 0, cmd);
@@ -124,7 +121,7 @@ static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
 	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
 }
 
-static bool gsk_cluster_ok(const char *name)
+static bool gsk_cluster_name_valid(const char *name)
 {
 	const char *p;
 
@@ -139,7 +136,7 @@ static u64 gsk_ms(const struct nlattr *attr)
 	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
 }
 
-static int gsk_node_read(struct genl_info *info, struct gpe_cfg *cfg)
+static int gsk_node_parse(struct genl_info *info, struct gpe_cfg *cfg)
 {
 	struct nlattr **a = info->attrs;
 
@@ -158,7 +155,7 @@ static int gsk_node_read(struct genl_info *info, struct gpe_cfg *cfg)
 		cfg->detect_ns = gsk_ms(a[GSOCK_A_NODE_DETECT_MS]);
 	if (cfg->id > S32_MAX || !cfg->id) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_ID],
-				    "node id is 1 to 2147483647");
+				    "node id must be 1 to 2147483647");
 		return -ERANGE;
 	}
 	if (cfg->detect_ns < 3 * cfg->heartbeat_ns ||
@@ -167,7 +164,7 @@ static int gsk_node_read(struct genl_info *info, struct gpe_cfg *cfg)
 				    a[GSOCK_A_NODE_DETECT_MS] ?
 					    a[GSOCK_A_NODE_DETECT_MS] :
 					    a[GSOCK_A_NODE_HEARTBEAT_MS],
-				    "detection time is 3 heartbeats to 60 s: for less, lower the heartbeat");
+				    "detection timeout must be 3 heartbeats to 60 s; adjust the heartbeat");
 		return -ERANGE;
 	}
 	return 0;
@@ -179,23 +176,23 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	struct gpe_cfg cfg;
 	int err;
 
-	if (cluster && !gsk_cluster_ok(nla_data(cluster))) {
+	if (cluster && !gsk_cluster_name_valid(nla_data(cluster))) {
 		NL_SET_ERR_MSG_ATTR(info->extack, cluster,
-				    "cluster name is 1 to 63 printable bytes");
+				    "cluster name must be 1 to 63 printable characters");
 		return -EINVAL;
 	}
 	gsk_node_get_cfg(gn, &cfg);
-	err = gsk_node_read(info, &cfg);
+	err = gsk_node_parse(info, &cfg);
 	if (err)
 		return err;
 	if (cluster)
 		cfg.cluster = gsk_cluster_hash(nla_data(cluster));
 	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
-		NL_SET_ERR_MSG(info->extack, "the node refused the settings");
+		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 	} else if (cluster) {
 		strscpy(gn->cluster, nla_data(cluster), sizeof(gn->cluster));
-		/* Their names were compared with the old one. */
+		/* The rejected senders were compared with the old name. */
 		gsk_rejected_flush(gn);
 	}
 	return err;
@@ -207,7 +204,8 @@ static int gsk_nl_node_set(struct sk_buff *req, struct genl_info *info)
 	int err = gsk_node_start(gn);
 
 	if (err) {
-		NL_SET_ERR_MSG(info->extack, "no memory or no quota for the node");
+		NL_SET_ERR_MSG(info->extack,
+			       "cannot start the node: out of memory or quota");
 		return err;
 	}
 	mutex_lock(&gn->cfg_lock);
@@ -218,11 +216,8 @@ static int gsk_nl_node_set(struct sk_buff *req, struct genl_info *info)
 
 /* ---- bearers and peers ---- */
 
-/*
- * Reads an address. @nest: the attribute that contains it, NULL: it is in the
- * request itself.
- */
-static int gsk_addr_read(struct genl_info *info, const struct nlattr *nest,
+/* Parse address @a and port @p. @nest is the enclosing attribute, or NULL. */
+static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
 			 const struct nlattr *a, const struct nlattr *p,
 			 struct gsk_addr *addr)
 {
@@ -230,16 +225,16 @@ static int gsk_addr_read(struct genl_info *info, const struct nlattr *nest,
 
 	if (!a) {
 		NL_SET_ERR_ATTR_MISS(info->extack, nest, GSOCK_A_PEER_ADDR);
-		NL_SET_ERR_MSG(info->extack, "an address is required: ADDR");
+		NL_SET_ERR_MSG(info->extack, "missing attribute ADDR");
 		return -EINVAL;
 	}
 	if (nla_len(a) != 4 && nla_len(a) != 16) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a,
-				    "address is 4 or 16 bytes");
+				    "address must be 4 or 16 bytes");
 		return -EINVAL;
 	}
 	if (!port || port > U16_MAX) {
-		NL_SET_ERR_MSG_ATTR(info->extack, p, "port is 1 to 65535");
+		NL_SET_ERR_MSG_ATTR(info->extack, p, "port must be 1 to 65535");
 		return -ERANGE;
 	}
 	memset(addr, 0, sizeof(*addr));
@@ -249,17 +244,17 @@ static int gsk_addr_read(struct genl_info *info, const struct nlattr *nest,
 	if (memchr_inv(&addr->v6, 0, sizeof(addr->v6)))
 		return 0;
 	NL_SET_ERR_MSG_ATTR(info->extack, a,
-			    "the unspecified address names no node");
+			    "the unspecified address is not allowed");
 	return -EINVAL;
 }
 
 static int gsk_addr_get(struct genl_info *info, struct gsk_addr *addr)
 {
-	return gsk_addr_read(info, NULL, info->attrs[GSOCK_A_PEER_ADDR],
+	return gsk_addr_parse(info, NULL, info->attrs[GSOCK_A_PEER_ADDR],
 			     info->attrs[GSOCK_A_PEER_PORT], addr);
 }
 
-/* Reads all addresses of a node: returns how many, or a negative errno. */
+/* Parse all addresses of a peer-add request. Return their number or a negative errno. */
 static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
 {
 	int rem, n = 1, err = gsk_addr_get(info, addr);
@@ -270,10 +265,10 @@ static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
 			continue;
 		if (n == GSK_PEER_ADDRS_MAX) {
 			NL_SET_ERR_MSG_ATTR(info->extack, a,
-					    "at most 8 addresses at once");
+					    "at most 8 addresses per request");
 			return -E2BIG;
 		}
-		err = gsk_addr_read(info, a,
+		err = gsk_addr_parse(info, a,
 				    nla_find(nla_data(a), nla_len(a),
 					     GSOCK_A_PEER_ADDR),
 				    nla_find(nla_data(a), nla_len(a),
@@ -283,7 +278,7 @@ static int gsk_addrs_get(struct genl_info *info, struct gsk_addr *addr)
 }
 
 static int gsk_addr_do(struct genl_info *info,
-		       int (*what)(struct gsk_net *gn,
+		       int (*op)(struct gsk_net *gn,
 				   const struct gsk_addr *addr,
 				   struct netlink_ext_ack *extack))
 {
@@ -294,7 +289,7 @@ static int gsk_addr_do(struct genl_info *info,
 	if (err)
 		return err;
 	mutex_lock(&gn->cfg_lock);
-	err = what(gn, &addr, info->extack);
+	err = op(gn, &addr, info->extack);
 	mutex_unlock(&gn->cfg_lock);
 	return err;
 }
@@ -406,9 +401,10 @@ static int gsk_nl_fault_dump(struct sk_buff *skb, struct netlink_callback *cb)
 /* ---- groups and members ---- */
 
 /*
- * Assumes the credentials with which the netlink socket of @req was opened, until
- * revert_creds(). Those of the calling process must not decide what is shown: it
- * may be a set-user-ID program that was given the socket as its standard output.
+ * Override the credentials with those of the task that opened the netlink
+ * socket, until revert_creds(). The caller's own must not determine what is
+ * visible: it may be a set-user-ID program that was given the socket as its
+ * standard output.
  */
 static const struct cred *gsk_nl_as_opener(const struct sk_buff *req)
 {
@@ -418,8 +414,8 @@ static const struct cred *gsk_nl_as_opener(const struct sk_buff *req)
 }
 
 /*
- * A message that describes a group, or an ERR_PTR. Anybody can listen to
- * notifications, so there are none for a private group.
+ * Build a message that describes a group. Return it, or an ERR_PTR(). Any user
+ * can subscribe to notifications, so a private group has none.
  */
 static struct sk_buff *gsk_group_msg(struct gsk_net *gn, const char *name,
 				     u32 portid, u32 seq, u8 cmd)
@@ -455,7 +451,7 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 
 	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_GROUP_NAME)) {
 		NL_SET_ERR_MSG(info->extack,
-			       "a group name is required: GROUP_NAME");
+			       "missing attribute GROUP_NAME");
 		return -EINVAL;
 	}
 	old = gsk_nl_as_opener(req);
@@ -468,10 +464,7 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 	return IS_ERR(skb) ? PTR_ERR(skb) : genlmsg_reply(skb, info);
 }
 
-/*
- * The cursor is the number of the last group shown: new groups get higher
- * numbers.
- */
+/* The cursor is the id of the last group dumped. New groups get higher ids. */
 static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	const struct cred *old = gsk_nl_as_opener(cb->skb);
@@ -498,7 +491,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	return skb->len;
 }
 
-/* Checks that the requested group exists: 0 or a negative errno. */
+/* Check that the requested group exists. Return 0 or a negative errno. */
 static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 {
 	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
@@ -510,7 +503,7 @@ static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 	if (!name) {
 		NL_SET_ERR_ATTR_MISS(cb->extack, NULL, GSOCK_A_MEMBER_GROUP_NAME);
 		NL_SET_ERR_MSG(cb->extack,
-			       "a group name is required: GROUP_NAME");
+			       "missing attribute GROUP_NAME");
 		return -EINVAL;
 	}
 	old = gsk_nl_as_opener(cb->skb);
@@ -524,9 +517,8 @@ static int gsk_member_check(struct netlink_callback *cb, struct gsk_net *gn)
 }
 
 /*
- * A dump that is refused here ends like any other request, and not with an
- * error in its last message. Older kernels cannot return a text from here: for
- * them gsk_nl_member_dump() does the check.
+ * Fail early, with NLMSG_ERROR instead of an error in NLMSG_DONE. Older kernels
+ * have no extack in ->start(); there gsk_nl_member_dump() reports the error.
  */
 static int gsk_nl_member_start(struct netlink_callback *cb)
 {
@@ -535,10 +527,7 @@ static int gsk_nl_member_start(struct netlink_callback *cb)
 	return gsk_member_check(cb, gsk_net(sock_net(cb->skb->sk)));
 }
 
-/*
- * If the view changes between two parts of a dump, its sequence number shows
- * it.
- */
+/* A view change between two parts of the dump sets NLM_F_DUMP_INTR. */
 static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	const struct genl_dumpit_info *di = genl_dumpit_info(cb);
@@ -553,10 +542,10 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		return err;
 	old = gsk_nl_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
-	/* The group may have gone since the dump began: then the dump ends. */
+	/* End the dump if the group has disappeared since the previous part. */
 	if (gsk_user_find_group(gn, nla_data(name), &info))
 		goto out;
-	/* Changes are numbered anew in each epoch. 0 would switch the check off. */
+	/* Hash the stamp, whose counter restarts in each epoch. 0 disables the check. */
 	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
 	for (; i < gpe_users(info.view); i++) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);
@@ -601,16 +590,16 @@ static int gsk_nl_counters(struct sk_buff *req, struct genl_info *info)
 
 /* ---- notifications, from the worker ---- */
 
-/* False at unload, too: the netlink family is removed before the nodes end. */
-static bool gsk_nl_up;
+/* Cleared at unload, where the family is unregistered before the nodes stop. */
+static bool gsk_nl_registered;
 
-static bool gsk_heard(struct gsk_net *gn)
+static bool gsk_has_listeners(struct gsk_net *gn)
 {
-	return READ_ONCE(gsk_nl_up) &&
+	return READ_ONCE(gsk_nl_registered) &&
 	       genl_has_listeners(&gsk_genl, gn->net, GSK_MC_EVENTS);
 }
 
-/* Without memory for the message, listeners get ENOBUFS: something was lost. */
+/* Multicast @skb. If it could not be allocated, report ENOBUFS to the listeners. */
 static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb)
 {
 	if (!IS_ERR(skb))
@@ -620,29 +609,15 @@ static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb)
 		genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS, -ENOBUFS);
 }
 
-/**
- * gsk_netlink_notify_node() - the node's state or view has changed
- * @gn: the node
- *
- * Context: the worker.
- */
 void gsk_netlink_notify_node(struct gsk_net *gn)
 {
-	if (gsk_heard(gn))
+	if (gsk_has_listeners(gn))
 		gsk_notify(gn, gsk_node_msg(gn, 0, 0, GSOCK_CMD_NODE_NTF));
 }
 
-/**
- * gsk_netlink_notify_group() - a group has a new view
- * @gn: the node
- * @name: of the group; nothing happens if it is gone, or if not all users may
- *	look at it: anybody can listen
- *
- * Context: the worker.
- */
 void gsk_netlink_notify_group(struct gsk_net *gn, const char *name)
 {
-	if (gsk_heard(gn))
+	if (gsk_has_listeners(gn))
 		gsk_notify(gn, gsk_group_msg(gn, name, 0, 0, GSOCK_CMD_GROUP_NTF));
 }
 
@@ -666,16 +641,9 @@ static struct sk_buff *gsk_peer_msg(struct gsk_net *gn, u32 path)
 	return skb;
 }
 
-/**
- * gsk_netlink_notify_peer() - a peer went up or down
- * @gn: the node
- * @path: the peer's; the message describes its present state
- *
- * Context: the worker.
- */
 void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 {
-	if (gsk_heard(gn))
+	if (gsk_has_listeners(gn))
 		gsk_notify(gn, gsk_peer_msg(gn, path));
 }
 
@@ -754,24 +722,16 @@ static struct genl_family gsk_genl __ro_after_init = {
 	.n_mcgrps = ARRAY_SIZE(gsk_genl_groups),
 };
 
-/**
- * gsk_netlink_init() - at load
- *
- * Return: 0 or a negative errno.
- */
 int gsk_netlink_init(void)
 {
 	int err = genl_register_family(&gsk_genl);
 
-	WRITE_ONCE(gsk_nl_up, !err);
+	WRITE_ONCE(gsk_nl_registered, !err);
 	return err;
 }
 
-/**
- * gsk_netlink_exit() - at unload: wait for requests that run, and take no more
- */
 void gsk_netlink_exit(void)
 {
-	WRITE_ONCE(gsk_nl_up, false);
+	WRITE_ONCE(gsk_nl_registered, false);
 	genl_unregister_family(&gsk_genl);
 }

@@ -4,7 +4,7 @@
 
 #include "core/net.h"
 
-/* Notifications, called from @work. */
+/* Worker: multicast the current state of the node, a peer or a group. */
 void gsk_netlink_notify_node(struct gsk_net *gn);
 void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path);
 void gsk_netlink_notify_group(struct gsk_net *gn, const char *name);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Writes the netlink attributes that describe a node, a peer, a group or a member. Each
- * function returns 0, or -EMSGSIZE if the message has no room left.
+ * Fill in the netlink attributes of each kind of object. The functions return
+ * 0, or -EMSGSIZE if the message is full.
  */
 #include "admin/netlink_fill.h"
 #include "member/group.h"
@@ -108,11 +108,12 @@ int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 }
 
 /*
- * Do datagrams keep coming from a peer that is down? A node sends at least one in
- * each second, unless its heartbeats are rarer. Those of the second after it was last
- * heard do not count: they may be copies of its goodbye.
+ * Return true if datagrams keep arriving from a peer that is down. A node sends
+ * at least one per second, unless its heartbeat interval is longer. Ignore the
+ * first second after the peer went down: those may be duplicates of its
+ * GOODBYE.
  */
-static bool gsk_peer_sends(const struct gsk_peer *peer,
+static bool gsk_peer_unconfirmed(const struct gsk_peer *peer,
 			   const struct gpe_peer_info *i, u64 now)
 {
 	unsigned long at = READ_ONCE(peer->last_rx_down), ago = jiffies - at;
@@ -139,9 +140,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 		gpe_peer_info(gn->node, path, &i);
 		gpe_self(gn->node, &self);
 	}
-	/* Read under the lock, so that it is not before the time when the peer
-	 * was heard.
-	 */
+	/* Read the clock under the lock, so that @now is not before heard_ns. */
 	now = ktime_get_boottime_ns();
 	if (peer->is_local || i.own) {
 		i.own = true;
@@ -161,7 +160,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_u32(skb, GSOCK_A_PEER_UP, i.up) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_TWO_WAY, i.two_way) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_UNCONFIRMED,
-			gsk_peer_sends(peer, &i, now)) ||
+			gsk_peer_unconfirmed(peer, &i, now)) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DISCOVERED, peer->discovered) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_REASON, i.reason) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, i.dup_id) ||
@@ -192,37 +191,37 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 }
 
 /*
- * @ntf: for a notification, whose readers are not known. It has the user ids of the
- * user namespace that owns the node, and no process id.
+ * With @ntf the recipients are unknown: map user ids to the user namespace that
+ * owns the node, and omit the process id.
  */
 int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 		      const struct gpe_group_info *i, bool ntf)
 {
 	struct user_namespace *ns = ntf ? gn->net->user_ns : current_user_ns();
 	const struct gpe_perm *perm = &i->props.perm;
-	struct gsk_group_stats f;
+	struct gsk_group_stats stats;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_group_stats(gn, i->host, &f);
+	gsk_group_stats(gn, i->host, &stats);
 	if (nla_put_string(skb, GSOCK_A_GROUP_NAME, i->name) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, i->gid) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_EPOCH, i->view->id.epoch) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SEQ, i->view->id.seq) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, i->view->n) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_LOCAL_SOCKETS, f.locals) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_LOCAL_SOCKETS, stats.locals) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_CLIENTS, i->view->n_clients) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_ORDER, gpe_props_level(&i->props)) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MSG_MAX,
 			i->props.msg_max ? i->props.msg_max : GROUP_MSG_MAX) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_BACKLOG, i->backlog) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_QUEUED, f.queued) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_QUEUED_BYTES, f.queued_bytes) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_QUEUED, stats.queued) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_QUEUED_BYTES, stats.queued_bytes) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKED_BY, i->blocked_by) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKING, i->blocking) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW_NODE, i->slow) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SLOWEST_PID,
-			ntf ? 0 : f.reader_pid) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_SLOWEST_IDLE_MS, f.idle_ms) ||
+			ntf ? 0 : stats.reader_pid) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_SLOWEST_IDLE_MS, stats.idle_ms) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_TRIES, i->xfer_tries) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_RECIPIENT, i->xfer_recipient) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_DISCARDED, i->state_lost) ||

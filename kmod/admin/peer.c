@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Peers: addresses where other nodes listen, configured or found. The engine
- * knows each by its path. It is not told of peers that turn out to be this
- * node's own addresses.
+ * Peer configuration. A peer is a configured or discovered address of another
+ * node, and its index is the engine's path number. Peers that are addresses of
+ * the local node are hidden from the engine.
  */
 #include <linux/netlink.h>
 #include "admin/peer.h"
@@ -26,11 +26,11 @@ void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 }
 
 /*
- * Is this an address of this node? A bearer's address is, even if this host
- * does not have it any more. The same IP address with another port may be
- * another node's, whose packets are translated on their way.
+ * Return true if @addr belongs to this node. The address of a bearer does, even
+ * after the host has lost it. The IP address of a bearer with a different port
+ * may be another node behind NAT.
  */
-static bool gsk_addr_own(struct gsk_net *gn, const struct gsk_addr *addr)
+static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 {
 	struct gsk_bearers *b = gn->bearers;
 	u32 state = gsk_addr_state(gn->net, addr);
@@ -46,43 +46,37 @@ static bool gsk_addr_own(struct gsk_net *gn, const struct gsk_addr *addr)
 	       state == GSOCK_BEARER_STATE_TENTATIVE;
 }
 
-/*
- * Is this peer an address of this node? Of several addresses that were
- * configured for one node, all are if one is.
- */
-static bool gsk_peer_own(struct gsk_net *gn, const struct gsk_peer *peer)
+/* Return true if @peer, or any address configured together with it, is local. */
+static bool gsk_peer_is_local(struct gsk_net *gn, const struct gsk_peer *peer)
 {
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		const struct gsk_peer *with = &gn->bearers->peer[i];
+		const struct gsk_peer *other = &gn->bearers->peer[i];
 
-		if (with->used && with->config_id == peer->config_id &&
-		    peer->config_id && gsk_addr_own(gn, &with->addr))
+		if (other->used && other->config_id == peer->config_id &&
+		    peer->config_id && gsk_addr_is_local(gn, &other->addr))
 			return true;
 	}
-	return !peer->config_id && gsk_addr_own(gn, &peer->addr);
+	return !peer->config_id && gsk_addr_is_local(gn, &peer->addr);
 }
 
-/*
- * Tells the engine of peers that are new or have changed. Peers that have
- * become this node's own addresses are removed from it.
- */
 void gsk_peers_sync(struct gsk_net *gn)
 {
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
 		struct gsk_peer *peer = &gn->bearers->peer[i];
-		bool own = peer->used && gsk_peer_own(gn, peer);
+		bool is_local = peer->used && gsk_peer_is_local(gn, peer);
 
-		if (!peer->used || (own == peer->is_local && !peer->changed))
+		if (!peer->used ||
+		    (is_local == peer->is_local && !peer->changed))
 			continue;
-		if (!own)
+		if (!is_local)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
 		else if (!peer->is_local)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
-		peer->is_local = own;
+		peer->is_local = is_local;
 		peer->changed = false;
 	}
 }
@@ -90,13 +84,13 @@ void gsk_peers_sync(struct gsk_net *gn)
 static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 {
 	struct gsk_bearers *b = gn->bearers;
-	u64 left;
+	u64 rest;
 
-	for (left = paths; left; left &= left - 1) {
-		struct gsk_peer *peer = &b->peer[__ffs64(left)];
+	for (rest = paths; rest; rest &= rest - 1) {
+		struct gsk_peer *peer = &b->peer[__ffs64(rest)];
 
 		if (!peer->used) {
-			paths &= ~BIT_ULL(__ffs64(left));
+			paths &= ~BIT_ULL(__ffs64(rest));
 			continue;
 		}
 		if (!peer->is_local)
@@ -105,7 +99,7 @@ static void gsk_peers_remove(struct gsk_net *gn, u64 paths)
 		peer->discovered = false;
 		b->n_peers--;
 	}
-	/* The next peers in these slots are not lost. */
+	/* A pending expiry must not remove the next peer in one of these slots. */
 	spin_lock_bh(&gn->lock);
 	WRITE_ONCE(gn->changed.peers_expired,
 		   gn->changed.peers_expired & ~paths);
@@ -130,7 +124,7 @@ void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 	gsk_peers_remove(gn, paths);
 }
 
-/* Is the peer's node in no view of this one, so that the peer may go? */
+/* Return true if the node of @peer is not in the node view. */
 static bool gsk_peer_idle(struct gsk_net *gn, const struct gsk_peer *peer)
 {
 	struct gpe_peer_info info = {};
@@ -143,10 +137,10 @@ static bool gsk_peer_idle(struct gsk_net *gn, const struct gsk_peer *peer)
 }
 
 /*
- * A free slot, or NULL. With @make_room, a peer that was found and is not
- * needed gives up its slot.
+ * Return a free slot, or NULL. With @reclaim, evict an idle discovered peer if
+ * necessary.
  */
-static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool make_room)
+static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool reclaim)
 {
 	struct gsk_bearers *b = gn->bearers;
 	int i;
@@ -154,7 +148,7 @@ static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool make_room)
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		if (!b->peer[i].used)
 			return &b->peer[i];
-	for (i = 0; i < GPE_PATHS_MAX && make_room; i++) {
+	for (i = 0; i < GPE_PATHS_MAX && reclaim; i++) {
 		if (!b->peer[i].discovered || !gsk_peer_idle(gn, &b->peer[i]))
 			continue;
 		gsk_peers_remove(gn, BIT_ULL(i));
@@ -164,12 +158,12 @@ static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool make_room)
 }
 
 /*
- * Puts a peer into a slot. @of: number of the node that it was configured for;
- * @brr: the bearer that found it, NULL: it was configured. The engine is told
- * by gsk_peers_sync().
+ * Create a peer: either configured, with @config_id, or discovered by the
+ * bearer @brr. gsk_peers_sync() reports the peer to the engine.
  */
-static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr, u32 of,
-			struct gsk_bearer *brr, struct netlink_ext_ack *extack)
+static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr,
+			u32 config_id, struct gsk_bearer *brr,
+			struct netlink_ext_ack *extack)
 {
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_peer *peer;
@@ -183,16 +177,16 @@ static int gsk_peer_new(struct gsk_net *gn, const struct gsk_addr *addr, u32 of,
 	peer->addr = *addr;
 	peer->discovered = brr;
 	peer->is_local = true;
-	peer->config_id = of;
+	peer->config_id = config_id;
 	peer->brr = brr;
 	gsk_peer_reset(peer);
 	b->n_peers++;
 	return 0;
 }
 
-/* Are all these addresses peers already, configured for the same node? */
-static bool gsk_peers_together(struct gsk_bearers *b,
-			       const struct gsk_addr *addr, u32 n)
+/* Return true if all @n addresses are already configured as one node. */
+static bool gsk_peers_same_node(struct gsk_bearers *b,
+				const struct gsk_addr *addr, u32 n)
 {
 	const struct gsk_peer *first = gsk_peer_find(b, &addr[0]), *peer;
 	u32 i;
@@ -206,41 +200,38 @@ static bool gsk_peers_together(struct gsk_bearers *b,
 	return true;
 }
 
-/* A number for a configured node that no peer has yet. */
-static u32 gsk_node_number(struct gsk_bearers *b)
+/* Return a config_id that no peer uses. */
+static u32 gsk_config_id_alloc(struct gsk_bearers *b)
 {
-	u32 of, i;
+	u32 config_id, i;
 
 	do {
-		of = gsk_id_next(&b->last_config_id, U32_MAX);
+		config_id = gsk_id_next(&b->last_config_id, U32_MAX);
 		for (i = 0; i < GPE_PATHS_MAX; i++)
-			if (b->peer[i].used && b->peer[i].config_id == of)
+			if (b->peer[i].used &&
+			    b->peer[i].config_id == config_id)
 				break;
 	} while (i < GPE_PATHS_MAX);
-	return of;
+	return config_id;
 }
 
-/*
- * Makes the peer an address of node @of, and with it all peers that were
- * configured for the same node before.
- */
-static void gsk_peer_join(struct gsk_bearers *b, struct gsk_peer *peer, u32 of)
+/* Assign @config_id to @peer and to all peers that were configured together with it. */
+static void gsk_peer_merge(struct gsk_bearers *b, struct gsk_peer *peer,
+			   u32 config_id)
 {
-	u32 was = peer->config_id;
+	u32 old_id = peer->config_id;
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		struct gsk_peer *with = &b->peer[i];
+		struct gsk_peer *other = &b->peer[i];
 
-		if (!with->used ||
-		    (with != peer && (!was || with->config_id != was)))
+		if (!other->used ||
+		    (other != peer && (!old_id || other->config_id != old_id)))
 			continue;
-		/* It is configured now, so it stays, even if no node is heard
-		 * there.
-		 */
-		with->discovered = false;
-		with->config_id = of;
-		with->changed = true;
+		/* A configured peer does not expire. */
+		other->discovered = false;
+		other->config_id = config_id;
+		other->changed = true;
 	}
 }
 
@@ -249,44 +240,42 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 {
 	int err = gsk_node_start(gn);
 	struct gsk_bearers *b;
-	u64 made = 0;
-	u32 i, of;
+	u64 created = 0;
+	u32 i, config_id;
 
 	if (err) {
-		NL_SET_ERR_MSG(extack, "no memory or no quota for the node");
+		NL_SET_ERR_MSG(extack,
+			       "cannot start the node: out of memory or quota");
 		return err;
 	}
 	gsk_reserve_set_memcg(gn);
 	b = gn->bearers;
-	of = gsk_node_number(b);
-	if (gsk_peers_together(b, addr, n)) {
-		NL_SET_ERR_MSG(extack, "this peer exists already");
+	config_id = gsk_config_id_alloc(b);
+	if (gsk_peers_same_node(b, addr, n)) {
+		NL_SET_ERR_MSG(extack, "peer already exists");
 		return -EEXIST;
 	}
 	for (i = 0; i < n; i++) {
 		if (gsk_peer_find(b, &addr[i]))
 			continue;
-		err = gsk_peer_new(gn, &addr[i], of, NULL, extack);
+		err = gsk_peer_new(gn, &addr[i], config_id, NULL, extack);
 		if (err) {
-			gsk_peers_remove(gn, made);
+			gsk_peers_remove(gn, created);
 			return err;
 		}
-		made |= BIT_ULL(gsk_peer_find(b, &addr[i]) - b->peer);
+		created |= BIT_ULL(gsk_peer_find(b, &addr[i]) - b->peer);
 	}
 	for (i = 0; i < n; i++)
-		gsk_peer_join(b, gsk_peer_find(b, &addr[i]), of);
+		gsk_peer_merge(b, gsk_peer_find(b, &addr[i]), config_id);
 	gsk_peers_sync(gn);
 	return 0;
 }
 
-/*
- * Makes a peer of a node that was found. Without a free slot it is found again
- * later.
- */
-static void gsk_peer_found(struct gsk_net *gn,
-			   const struct gsk_discovered *found)
+/* Add a discovered peer. If no slot is free, its next announcement retries. */
+static void gsk_peer_add_discovered(struct gsk_net *gn,
+				    const struct gsk_discovered *found)
 {
-	/* By now another bearer may be in the slot of the one that heard it. */
+	/* The slot of the bearer may have been reused since the announcement. */
 	if (found->brr->discover &&
 	    found->brr->addr.family == found->addr.family &&
 	    !gsk_peer_find(gn->bearers, &found->addr) &&
@@ -294,14 +283,14 @@ static void gsk_peer_found(struct gsk_net *gn,
 		gsk_peers_sync(gn);
 }
 
-/* Removes the peers of a mask that were found. Configured ones stay. */
-static void gsk_peers_lost(struct gsk_net *gn, u64 paths)
+/* Remove the discovered peers among @paths. Configured peers stay. */
+static void gsk_peers_expire(struct gsk_net *gn, u64 paths)
 {
-	u64 left;
+	u64 rest;
 
-	for (left = paths; left; left &= left - 1)
-		if (!gn->bearers->peer[__ffs64(left)].discovered)
-			paths &= ~BIT_ULL(__ffs64(left));
+	for (rest = paths; rest; rest &= rest - 1)
+		if (!gn->bearers->peer[__ffs64(rest)].discovered)
+			paths &= ~BIT_ULL(__ffs64(rest));
 	gsk_peers_remove(gn, paths);
 }
 
@@ -320,22 +309,16 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	return 0;
 }
 
-/**
- * gsk_peers_update() - make peers of nodes that were found, and remove lost
- *	ones
- * @gn: the node
- *
- * Both lists are taken with cfg_lock held. Otherwise another bearer or peer
- * could be in a slot before it is used here.
- *
- * Context: the worker.
+/*
+ * Take both lists under cfg_lock, so that no bearer or peer slot is reused
+ * before the lists are processed.
  */
 void gsk_peers_update(struct gsk_net *gn)
 {
 	struct gsk_discovered found[GSK_DISCOVERED_MAX];
 	struct gsk_bearers *b = gn->bearers;
 	u32 i, n;
-	u64 lost;
+	u64 expired;
 
 	if (!READ_ONCE(b->n_discovered) &&
 	    !READ_ONCE(gn->changed.peers_expired))
@@ -345,11 +328,11 @@ void gsk_peers_update(struct gsk_net *gn)
 	n = b->n_discovered;
 	memcpy(found, b->discovered, n * sizeof(found[0]));
 	b->n_discovered = 0;
-	lost = gn->changed.peers_expired;
+	expired = gn->changed.peers_expired;
 	gn->changed.peers_expired = 0;
 	spin_unlock_bh(&gn->lock);
-	gsk_peers_lost(gn, lost);
+	gsk_peers_expire(gn, expired);
 	for (i = 0; i < n; i++)
-		gsk_peer_found(gn, &found[i]);
+		gsk_peer_add_discovered(gn, &found[i]);
 	mutex_unlock(&gn->cfg_lock);
 }

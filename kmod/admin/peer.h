@@ -4,24 +4,20 @@
 
 #include "transport/transport.h"
 
-/* From @work: nodes that were found become peers, lost ones go. */
+/* Worker: add the peers that were discovered, and remove those that have expired. */
 void gsk_peers_update(struct gsk_net *gn);
 
-/* Under cfg_lock. */
-/* Adds @n addresses, all of one node. */
+/* The rest needs cfg_lock. gsk_peer_add() adds @n addresses of one node. */
 int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 		 struct netlink_ext_ack *extack);
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		 struct netlink_ext_ack *extack);
-/* Tells the engine that the peer is there, has changed, or is gone. */
+/* Report to the engine that @peer was added, changed or deleted. */
 void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 			    enum gpe_ev_type type);
-/*
- * Tells the engine of new and changed peers, but not of this node's own
- * addresses.
- */
+/* Report new and changed peers to the engine, and withdraw those that became local. */
 void gsk_peers_sync(struct gsk_net *gn);
-/* @brr is about to be removed: the peers that it found go with it. */
+/* Remove the peers that @brr discovered, before @brr is deleted. */
 void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr);
 
 #endif /* GSK_ADMIN_PEER_H */

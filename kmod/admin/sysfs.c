@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * /sys/class/group: a directory for each group with members on this node, and
- * "%node" for the node itself, in the namespace's own view of sysfs. One value
- * a file. It is for people and scripts; programs use netlink, whose interface
- * is stable.
+ * /sys/class/group: one directory for each group with local members, and
+ * "%node" for the node, tagged with the network namespace. Sysfs is for people
+ * and scripts; the stable interface for programs is netlink.
  *
- * A device that outlives its namespace would crash the kernel. So all are
- * removed in the namespace's exit, before the engine, whose figures they show.
+ * A device that outlived its namespace would crash the kernel, so all devices
+ * are removed at namespace exit, before the engine whose statistics they show.
  */
 #include <linux/device.h>
 #include <linux/netdevice.h>
@@ -20,11 +19,11 @@
 #define GSK_NODE_NAME "%node"
 
 /**
- * struct gsk_dev - a directory
- * @dev: the device; its last reference frees this
- * @list: in gn->sysfs, under sysfs_lock
- * @gn: the node; outlives the device
- * @name: of the group, empty for the node
+ * struct gsk_dev - the sysfs directory of a group or of the node
+ * @dev: the device; its release function frees this structure
+ * @list: entry in the namespace's list of devices, under the sysfs mutex
+ * @gn: the namespace, which outlives the device
+ * @name: name of the group; empty for the node
  */
 struct gsk_dev {
 	struct device dev;
@@ -38,7 +37,7 @@ static struct gsk_dev *to_gsk_dev(const struct device *dev)
 	return container_of(dev, struct gsk_dev, dev);
 }
 
-/* ---- contents of the files ---- */
+/* ---- attributes ---- */
 
 enum gsk_stat {
 	GSK_FIG_VIEW_ID,
@@ -223,7 +222,7 @@ static struct class gsk_class = {
 	.namespace = gsk_class_namespace,
 };
 
-/* Bytes with a special meaning in a path, or in sysfs, are replaced by %XX. */
+/* Escape as %XX the bytes that are special in a path or in a device name. */
 static void gsk_sysfs_name(const char *name, char *out)
 {
 	bool dots = !strcmp(name, ".") || !strcmp(name, "..");
@@ -282,15 +281,6 @@ static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 	device_unregister(&gd->dev);
 }
 
-/**
- * gsk_sysfs_add() - show a group if all users may look at it, else remove its
- *	directory; show the node with the first one
- * @gn: the node
- * @name: of the group
- *
- * Context: the worker.
- * Return: 0, or a negative errno: it is not shown. -ENOSPC: there are 1,024.
- */
 int gsk_sysfs_add(struct gsk_net *gn, const char *name)
 {
 	bool shown = gsk_group_is_public(gn, name);
@@ -310,13 +300,6 @@ int gsk_sysfs_add(struct gsk_net *gn, const char *name)
 	return err;
 }
 
-/**
- * gsk_sysfs_del() - remove the directory of a group
- * @gn: the node
- * @name: of the group; nothing happens if it is not shown
- *
- * Context: the worker.
- */
 void gsk_sysfs_del(struct gsk_net *gn, const char *name)
 {
 	struct gsk_dev *gd;
@@ -328,10 +311,6 @@ void gsk_sysfs_del(struct gsk_net *gn, const char *name)
 	mutex_unlock(&gn->sysfs.lock);
 }
 
-/**
- * gsk_sysfs_net_exit() - the namespace ends: remove all directories
- * @gn: the node; the worker has stopped
- */
 void gsk_sysfs_net_exit(struct gsk_net *gn)
 {
 	struct gsk_dev *gd, *next;
@@ -342,11 +321,6 @@ void gsk_sysfs_net_exit(struct gsk_net *gn)
 	mutex_unlock(&gn->sysfs.lock);
 }
 
-/**
- * gsk_sysfs_init() - at load: the class
- *
- * Return: 0 or a negative errno.
- */
 int gsk_sysfs_init(void)
 {
 	int i;
@@ -364,9 +338,6 @@ int gsk_sysfs_init(void)
 	return class_register(&gsk_class);
 }
 
-/**
- * gsk_sysfs_exit() - at unload, after the last namespace's exit
- */
 void gsk_sysfs_exit(void)
 {
 	class_unregister(&gsk_class);

@@ -14,7 +14,8 @@
  * only one thread at a time, but a descriptor can be shared like any socket.
  *
  * <linux/group.h> declares the options, orders and events, and
- * <linux/group_netlink.h> the netlink commands and attributes.
+ * <linux/group_netlink.h> the netlink commands and attributes. The netlink
+ * specification gsock.yaml documents the attributes.
  *
  * functions.awk generates the function list of gsock(3) from the comments below.
  */
@@ -319,10 +320,7 @@ const char *gsock_reason_name(int reason);
 const char *gsock_resumed_name(int resumed);
 /* Return the name of a GROUP_ST_* value as a static string, or "unknown". */
 const char *gsock_state_name(int state);
-/*
- * Returns the word for the state of a node, enum gsock_node_state, a constant;
- * "unknown" if there is none.
- */
+/* Return the name of an enum gsock_node_state value as a static string, or "unknown". */
 const char *gsock_node_state_name(int state);
 /*
  * Return the name of an enum gsock_node_reason value as a static string, such as
@@ -345,24 +343,22 @@ const char *gsock_fault_reason_text(int reason);
 /* Like gsock_node_reason_name(), for enum gsock_fault_type. */
 const char *gsock_fault_type_name(int type);
 
-/* ---- Asking the node ---- */
+/* ---- Inspecting the node ---- */
 
 struct gsock_ctx;
 struct gsock_rec;
 
 /*
- * Opens a connection to the node of the caller's network namespace. The caller
- * frees it by gsock_ctx_free(). This succeeds without the module, too; then the
- * requests fail with -EAFNOSUPPORT.
+ * Open a netlink connection to the node of the caller's network namespace. Free
+ * it with gsock_ctx_free(). This succeeds even if the module is not loaded;
+ * requests then fail with -EAFNOSUPPORT.
  */
 int gsock_ctx_new(struct gsock_ctx **ctx);
-/*
- * Closes the connection. ctx may be NULL. Records that came from it stay valid.
- */
+/* Close the connection. ctx may be NULL. Records obtained from it stay valid. */
 void gsock_ctx_free(struct gsock_ctx *ctx);
 /*
- * Returns why the last request failed, in the kernel's words; "" if there are
- * none. The text belongs to ctx, and is valid until the next request.
+ * Return the kernel's extended ACK message for the last request, or "". The
+ * string belongs to ctx, and is valid until the next request.
  */
 const char *gsock_error_text(const struct gsock_ctx *ctx);
 /*
@@ -374,146 +370,129 @@ int gsock_error_attr(const struct gsock_ctx *ctx);
 /* Return the name of that attribute as a static string, such as "port", or "". */
 const char *gsock_error_attr_name(const struct gsock_ctx *ctx);
 /*
- * Sets node to one record about this node, GSOCK_A_NODE_*. The nodes of its
- * view are nested in it. The caller frees it by gsock_rec_free(), as all
- * records that the functions below return.
+ * Set node to one record with the GSOCK_A_NODE_* attributes of this node. The
+ * nodes of its view are nested records. Free the result of this and the
+ * following functions with gsock_rec_free(). An empty list is NULL.
  */
 int gsock_node_get(struct gsock_ctx *ctx, struct gsock_rec **node);
-/*
- * Sets bearers to a list of records, one for each bearer; NULL: there is none.
- */
+/* Set bearers to a list of GSOCK_A_BEARER_* records. */
 int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers);
-/*
- * Sets peers to a list of records, one for each address of another node; NULL:
- * there is none.
- */
+/* Set peers to a list of GSOCK_A_PEER_* records, one per address. */
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers);
-/*
- * Sets group to one record about this group. -ENOENT: there is no such group.
- */
+/* Set group to one GSOCK_A_GROUP_* record. -ENOENT: no such group. */
 int gsock_group_get(struct gsock_ctx *ctx, const char *name,
 		    struct gsock_rec **group);
 /*
- * Sets groups to a list of records, one for each group of the cluster; NULL:
- * there is none.
+ * Set groups to a list of GSOCK_A_GROUP_* records: all groups that the caller
+ * may read.
  */
 int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups);
 /*
- * Sets members to a list of records, one for each member of the group, in rank
- * order. -ENOENT: there is no such group. -EBUSY: the group changed each time
- * that it was read; try again.
+ * Set members to a list of GSOCK_A_MEMBER_* records: the members of one view in
+ * rank order, then the clients. -ENOENT: no such group. -EBUSY: a view change
+ * interrupted every attempt; try again.
  */
 int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 		      struct gsock_rec **members);
-/* Sets counters to one record, in which a record for each counter is nested. */
+/* Set counters to one record, with a nested GSOCK_A_COUNTER_* record per counter. */
 int gsock_counters_get(struct gsock_ctx *ctx, struct gsock_rec **counters);
 /*
- * Lists nodes whose datagrams came in the last ten seconds and are not taken,
- * with the reason: GSOCK_A_REJECTED_REASON. The addresses may be forged.
+ * Set rejected to a list of GSOCK_A_REJECTED_* records: the senders whose
+ * datagrams were rejected in the last ten seconds. The addresses may be forged.
  */
-int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **strangers);
+int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **rejected);
 /*
- * Lists nodes that were suspected, lost or suspended, or had a member evicted:
- * what happened last to each of them, and why (GSOCK_A_FAULT_REASON).
+ * Set faults to a list of GSOCK_A_FAULT_* records: the most recent fault of
+ * each node that was suspected, lost or suspended, or had a member evicted.
  */
-int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **losses);
+int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **faults);
 
-/* ---- Records of the answers ---- */
+/* ---- Records ---- */
 
-/*
- * Frees a list of records with all that is nested in them. rec is the first of
- * the list, or NULL.
- */
+/* Free a list of records, including nested ones. rec is the head of the list, or NULL. */
 void gsock_rec_free(struct gsock_rec *rec);
-/* Returns the next record of the list, to which it belongs; NULL at the end. */
+/* Return the next record, which belongs to the list, or NULL at the end. */
 struct gsock_rec *gsock_rec_next(const struct gsock_rec *rec);
-/*
- * Returns the first of the records that are nested in this one, to which they
- * belong; NULL: there is none.
- */
+/* Return the first nested record, which belongs to rec, or NULL if there is none. */
 struct gsock_rec *gsock_rec_nested(const struct gsock_rec *rec);
 /*
- * Returns GSOCK_CMD_*: the command that was answered or, in a notification,
- * what has changed.
+ * Return the GSOCK_CMD_* value of the reply or notification. The command
+ * determines the attribute set. The sets overlap numerically, so pass only
+ * attributes of the record's own set to the following functions.
  */
 int gsock_rec_cmd(const struct gsock_rec *rec);
-/* Returns 1 if the record has the attribute, else 0. */
+/* Return 1 if the record has the attribute, else 0. */
 int gsock_rec_has(const struct gsock_rec *rec, int attr);
-/*
- * Returns the value of a number, in the unit of <linux/group_netlink.h>; 0 if
- * the record does not have it.
- */
+/* Return the value of an integer attribute, or 0 if it is absent. */
 uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr);
-/*
- * Returns the value of a text, which belongs to rec; "" if the record does not
- * have it.
- */
+/* Return the value of a string attribute, which belongs to rec, or "" if it is absent. */
 const char *gsock_rec_str(const struct gsock_rec *rec, int attr);
 /*
- * Returns the address of a bearer or peer as inet_ntop() takes it, and sets
- * family to AF_INET or AF_INET6. The address belongs to rec. NULL: there is
- * none.
+ * Return the IP address of a bearer, peer or rejected sender in the format of
+ * inet_ntop(), and set family to AF_INET or AF_INET6. The address belongs to
+ * rec. Return NULL for other records.
  */
 const void *gsock_rec_addr(const struct gsock_rec *rec, int *family);
 /* Return the UDP port of a bearer, peer or rejected sender; 0 for other records. */
 unsigned int gsock_rec_port(const struct gsock_rec *rec);
 
-/* ---- Changing the node ---- */
+/* ---- Configuring the node ---- */
 
 struct gsock_set;
 
-/* Makes an empty set of settings. The caller frees it by gsock_set_free(). */
+/* Allocate an empty set of settings. Free it with gsock_set_free(). */
 int gsock_set_new(struct gsock_set **set);
-/* Frees a set of settings. set may be NULL. */
+/* Free a set of settings. set may be NULL. */
 void gsock_set_free(struct gsock_set *set);
 /*
- * Puts a number into the set, in the unit of <linux/group_netlink.h>. attr is
- * GSOCK_A_NODE_*; an earlier value of it is replaced. -ENOSPC: the set has 16
- * settings.
+ * Add the integer attribute attr, one of GSOCK_A_NODE_*, to the set, or replace
+ * its value. -ENOSPC: the set already has 16 settings.
  */
 int gsock_set_num(struct gsock_set *set, int attr, uint32_t value);
-/* Puts a copy of a text into the set, as gsock_set_num() does with a number. */
+/* Like gsock_set_num(), for a string attribute. The string is copied. */
 int gsock_set_str(struct gsock_set *set, int attr, const char *value);
 /*
- * Changes all these settings of the node, or none of them. The set stays the
- * caller's. -ERANGE, -EINVAL: gsock_error_attr() returns the one at fault.
- * -EPERM, here and below: the caller lacks CAP_NET_ADMIN.
+ * Apply all settings in the set, or none. The caller still owns the set.
+ * -ERANGE, -EINVAL: gsock_error_attr() returns the offending setting. -EPERM,
+ * also from the following functions: the caller lacks CAP_NET_ADMIN.
  */
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set);
 /*
- * Has the node send and listen at an address of this host. family is AF_INET or
- * AF_INET6, addr has 4 or 16 bytes in network byte order. port is in host byte
- * order; 0: GSOCK_PORT_DEFAULT. -EEXIST: the node does so already.
- * -EADDRNOTAVAIL: the host does not have this address. -EADDRINUSE: another
- * program uses the port.
+ * Add a bearer: a local address at which the node sends and receives. family is
+ * AF_INET or AF_INET6, and addr has 4 or 16 bytes in network byte order. port
+ * is in host byte order; 0 selects GSOCK_PORT_DEFAULT. -EEXIST: the bearer
+ * exists. -EADDRNOTAVAIL: the address is not local. -EADDRINUSE: the port is in
+ * use. -ENOSPC: the node has 4 bearers.
  */
 int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port);
 /*
- * Does the same, and finds the nodes of this cluster on the same link by
- * multicast. -EADDRINUSE: another bearer does so on this link and port.
+ * Like gsock_bearer_add(), and also discover the nodes of this cluster on the
+ * link by multicast. -EADDRINUSE: another bearer runs discovery on this link
+ * and port.
  */
 int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 			  uint16_t port);
-/* Undoes either of them. -ENOENT: there is no such bearer. */
+/* Delete a bearer. -ENOENT: no such bearer. */
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port);
 /*
- * Names an address where another node listens. The arguments are as for
- * gsock_bearer_add(). An address of this node itself is ignored, so that all
- * nodes can be given the same list. -EEXIST: it was named before. -ENOSPC:
- * there are too many.
+ * Add a peer: an address of another node. The arguments are those of
+ * gsock_bearer_add(). An address of this node is accepted and ignored, so that
+ * all nodes can be given the same list. -EEXIST: the peer exists. -ENOSPC: the
+ * node has 64 peers.
  */
 int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);
 /*
- * Names all n addresses, 1 to 8, where one other node listens. Each is a struct
- * sockaddr_in or sockaddr_in6; port 0: GSOCK_PORT_DEFAULT. -EEXIST: none of
- * them is new. -E2BIG: there are more than 8.
+ * Add n addresses, 1 to 8, as one multihomed node, and merge any of them that
+ * are already peers. Each is a struct sockaddr_in or sockaddr_in6; port 0
+ * selects GSOCK_PORT_DEFAULT. -EEXIST: nothing would change. -E2BIG: more than
+ * 8 addresses.
  */
 int gsock_peer_add_node(struct gsock_ctx *ctx,
 			const struct sockaddr *const addrs[], size_t n);
-/* Forgets an address of another node. -ENOENT: there is no such peer. */
+/* Delete a peer. -ENOENT: no such peer. */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);
 
@@ -522,21 +501,21 @@ int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 struct gsock_mon;
 
 /*
- * Listens for changes in the caller's network namespace. The caller frees the
- * object by gsock_mon_free(). -EAFNOSUPPORT: the module is not loaded.
+ * Subscribe to the notifications of the caller's network namespace. Free the
+ * monitor with gsock_mon_free(). -EAFNOSUPPORT: the module is not loaded.
  */
 int gsock_mon_new(struct gsock_mon **mon);
-/* Stops listening. mon may be NULL. Records that came from it stay valid. */
+/* Unsubscribe and free the monitor. mon may be NULL. Its records stay valid. */
 void gsock_mon_free(struct gsock_mon *mon);
 /*
- * Returns a descriptor to poll, which belongs to mon. When it is readable, call
- * gsock_mon_next() until that returns -EAGAIN.
+ * Return a descriptor for poll(), which belongs to mon. When it is readable,
+ * call gsock_mon_next() until that returns -EAGAIN.
  */
 int gsock_mon_fd(const struct gsock_mon *mon);
 /*
- * Sets rec to the next notification, one record, which the caller frees by
- * gsock_rec_free(). Does not wait. -EAGAIN: there is none. -ENOBUFS: some were
- * lost; go on, and ask for the present state.
+ * Set rec to the next notification without blocking. Free it with
+ * gsock_rec_free(). -EAGAIN: none is pending. -ENOBUFS: notifications were
+ * lost; the monitor remains usable, but query the current state again.
  */
 int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec);
 

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The commands. Each returns 0 or -errno of the kernel; gsock_error_text() and
- * gsock_error_attr() say more about an error. All commands may return
- * -EAFNOSUPPORT, if the module is not loaded, and -ENOMEM; those that change
- * something also -EPERM, without CAP_NET_ADMIN.
- *
- * Lists belong to the caller, who frees them by gsock_rec_free(). An empty list
- * is NULL; that is not an error.
+ * The netlink commands. gsock.h documents each function. In addition to the
+ * errors listed there, all may return -ENOMEM, and -EAFNOSUPPORT if the module
+ * is not loaded.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -15,14 +11,10 @@
 #include <netlink/attr.h>
 #include "netlink.h"
 
-/* Room for more settings than a node has. */
+/* More than the number of settings that a node has. */
 #define SET_MAX 16
 
-/**
- * struct gsock_set - settings that are changed together
- * @n: how many
- * @item: the settings; @str is NULL for a number
- */
+/* Settings that are changed atomically. @str is NULL for a numeric setting. */
 struct gsock_set {
 	int n;
 	struct {
@@ -32,11 +24,8 @@ struct gsock_set {
 	} item[SET_MAX];
 };
 
-/**
- * gsock_set_new() - an empty set of settings
- * @set: set to the new object; free it by gsock_set_free()
- *
- * Return: 0 or -ENOMEM.
+/*
+ * gsock_set_new() - allocate an empty set of settings
  */
 int gsock_set_new(struct gsock_set **set)
 {
@@ -44,9 +33,8 @@ int gsock_set_new(struct gsock_set **set)
 	return *set ? 0 : -ENOMEM;
 }
 
-/**
- * gsock_set_free() - free a set of settings
- * @set: may be NULL
+/*
+ * gsock_set_free() - free a set of settings and its strings
  */
 void gsock_set_free(struct gsock_set *set)
 {
@@ -79,26 +67,16 @@ static int set_add(struct gsock_set *set, int attr, uint32_t num, char *str)
 	return 0;
 }
 
-/**
- * gsock_set_num() - add a number to the settings
- * @set: the settings
- * @attr: GSOCK_A_* of type u32; one that is there already is replaced
- * @value: the number, in the unit of <linux/group_netlink.h>
- *
- * Return: 0 or -ENOSPC (16 settings).
+/*
+ * gsock_set_num() - add or replace an integer setting
  */
 int gsock_set_num(struct gsock_set *set, int attr, uint32_t value)
 {
 	return set_add(set, attr, value, NULL);
 }
 
-/**
- * gsock_set_str() - add a text to the settings
- * @set: the settings
- * @attr: GSOCK_A_* of type string; one that is there already is replaced
- * @value: copied
- *
- * Return: 0, -ENOMEM or -ENOSPC (16 settings).
+/*
+ * gsock_set_str() - add or replace a string setting
  */
 int gsock_set_str(struct gsock_set *set, int attr, const char *value)
 {
@@ -109,33 +87,23 @@ int gsock_set_str(struct gsock_set *set, int attr, const char *value)
 
 /* ---- the node ---- */
 
-static int ask(struct gsock_ctx *ctx, int cmd, int flags,
+static int get(struct gsock_ctx *ctx, int cmd, int flags,
 	       struct gsock_rec **out)
 {
 	*out = NULL;
 	return gsock_nl_request(ctx, gsock_nl_msg(ctx, cmd, flags), out);
 }
 
-/**
- * gsock_node_get() - this node and its view
- * @ctx: the context
- * @node: set to one record with GSOCK_A_NODE_*. The nodes of the view are
- *	nested in it.
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_node_get() - send node-get
  */
 int gsock_node_get(struct gsock_ctx *ctx, struct gsock_rec **node)
 {
-	return ask(ctx, GSOCK_CMD_NODE_GET, 0, node);
+	return get(ctx, GSOCK_CMD_NODE_GET, 0, node);
 }
 
-/**
- * gsock_node_set() - change settings of the node, all of them or none
- * @ctx: the context
- * @set: any of GSOCK_A_NODE_ID, _CLUSTER, _VOTES, _EXPECTED_VOTES,
- *	_PARTITION, _HEARTBEAT_MS, _DETECT_MS. The caller still has to free it.
- *
- * Return: 0; -ERANGE, -EINVAL, and see the head of this file.
+/*
+ * gsock_node_set() - send node-set with all settings in one request
  */
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 {
@@ -159,7 +127,7 @@ int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 
 /* ---- bearers and peers ---- */
 
-/* @flag: an attribute that is added with the value 1; 0: none */
+/* Send a request with an address. Unless @flag is 0, add that attribute with value 1. */
 static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
 		   const void *addr, uint16_t port, int flag)
 {
@@ -183,15 +151,8 @@ static int addr_do(struct gsock_ctx *ctx, int cmd, int family,
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/**
- * gsock_bearer_add() - have the node send and listen at an address of this host
- * @ctx: the context
- * @family: AF_INET or AF_INET6
- * @addr: 4 or 16 bytes in network byte order
- * @port: in host byte order; 0: GSOCK_PORT_DEFAULT
- *
- * Return: 0; -EEXIST, -EADDRINUSE, -EADDRNOTAVAIL, -ENOSPC, -EINVAL, and see
- * the head of this file.
+/*
+ * gsock_bearer_add() - send bearer-add
  */
 int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
@@ -199,16 +160,8 @@ int gsock_bearer_add(struct gsock_ctx *ctx, int family, const void *addr,
 	return addr_do(ctx, GSOCK_CMD_BEARER_ADD, family, addr, port, 0);
 }
 
-/**
- * gsock_bearer_discover() - add a bearer that finds nodes on its link by
- *	multicast
- * @ctx: the context
- * @family: as for gsock_bearer_add()
- * @addr: as for gsock_bearer_add()
- * @port: as for gsock_bearer_add(); the nodes that are found use it, too
- *
- * Return: as gsock_bearer_add(); -EADDRINUSE also if another bearer already
- * finds nodes on the same device and port.
+/*
+ * gsock_bearer_discover() - send bearer-add with discovery enabled
  */
 int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 			  uint16_t port)
@@ -217,14 +170,8 @@ int gsock_bearer_discover(struct gsock_ctx *ctx, int family, const void *addr,
 		       GSOCK_A_BEARER_DISCOVER);
 }
 
-/**
- * gsock_bearer_del() - close a bearer
- * @ctx: the context
- * @family: as for gsock_bearer_add()
- * @addr: as for gsock_bearer_add()
- * @port: as for gsock_bearer_add()
- *
- * Return: 0; -ENOENT, and see the head of this file.
+/*
+ * gsock_bearer_del() - send bearer-del
  */
 int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		     uint16_t port)
@@ -232,30 +179,16 @@ int gsock_bearer_del(struct gsock_ctx *ctx, int family, const void *addr,
 	return addr_do(ctx, GSOCK_CMD_BEARER_DEL, family, addr, port, 0);
 }
 
-/**
- * gsock_bearer_list() - all bearers
- * @ctx: the context
- * @bearers: set to records with GSOCK_A_ADDR, _PORT, _BEARER_DISCOVER and
- *	_BEARER_STATE
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_bearer_list() - dump bearer-get
  */
 int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers)
 {
-	return ask(ctx, GSOCK_CMD_BEARER_GET, NLM_F_DUMP, bearers);
+	return get(ctx, GSOCK_CMD_BEARER_GET, NLM_F_DUMP, bearers);
 }
 
-/**
- * gsock_peer_add() - name the address where another node listens
- * @ctx: the context
- * @family: as for gsock_bearer_add()
- * @addr: as for gsock_bearer_add()
- * @port: as for gsock_bearer_add()
- *
- * An address of this node itself is accepted and ignored, so that all nodes can
- * be given the same list.
- *
- * Return: 0; -EEXIST, -ENOSPC, and see the head of this file.
+/*
+ * gsock_peer_add() - send peer-add with one address
  */
 int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
@@ -287,17 +220,8 @@ static int put_sockaddr(struct nl_msg *msg, const struct sockaddr *addr)
 	return gsock_nl_errno(ret);
 }
 
-/**
- * gsock_peer_add_node() - name all addresses where another node listens
- * @ctx: the context
- * @addrs: each a struct sockaddr_in or sockaddr_in6; port 0: GSOCK_PORT_DEFAULT
- * @n: how many, 1 to 8
- *
- * The addresses count as one node, even before it is heard at any of them. An
- * address that is a peer already is put together with the others.
- *
- * Return: 0; -EEXIST (nothing is new), -EINVAL, -E2BIG, -ENOSPC, and see the
- * head of this file.
+/*
+ * gsock_peer_add_node() - send peer-add, with all addresses but the first in alt-addr nests
  */
 int gsock_peer_add_node(struct gsock_ctx *ctx,
 			const struct sockaddr *const addrs[], size_t n)
@@ -325,14 +249,8 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-/**
- * gsock_peer_del() - forget a peer
- * @ctx: the context
- * @family: as for gsock_bearer_add()
- * @addr: as for gsock_bearer_add()
- * @port: as for gsock_bearer_add()
- *
- * Return: 0; -ENOENT, and see the head of this file.
+/*
+ * gsock_peer_del() - send peer-del
  */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port)
@@ -340,22 +258,18 @@ int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 	return addr_do(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, 0);
 }
 
-/**
- * gsock_peer_list() - all peers
- * @ctx: the context
- * @peers: set to records with GSOCK_A_ADDR, GSOCK_A_PORT and GSOCK_A_PEER_*
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_peer_list() - dump peer-get
  */
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 {
-	return ask(ctx, GSOCK_CMD_PEER_GET, NLM_F_DUMP, peers);
+	return get(ctx, GSOCK_CMD_PEER_GET, NLM_F_DUMP, peers);
 }
 
 /* ---- groups ---- */
 
-static int ask_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,
-		    const char *name, struct gsock_rec **out)
+static int get_by_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,
+		       const char *name, struct gsock_rec **out)
 {
 	struct nl_msg *msg = gsock_nl_msg(ctx, cmd, flags);
 	int ret;
@@ -369,84 +283,54 @@ static int ask_name(struct gsock_ctx *ctx, int cmd, int flags, int attr,
 	return gsock_nl_request(ctx, msg, out);
 }
 
-/**
- * gsock_group_get() - one group
- * @ctx: the context
- * @name: its name
- * @group: set to one record with GSOCK_A_GROUP_*
- *
- * Return: 0; -ENOENT, and see the head of this file.
+/*
+ * gsock_group_get() - send group-get
  */
 int gsock_group_get(struct gsock_ctx *ctx, const char *name,
 		    struct gsock_rec **group)
 {
-	return ask_name(ctx, GSOCK_CMD_GROUP_GET, 0, GSOCK_A_GROUP_NAME, name,
-			group);
+	return get_by_name(ctx, GSOCK_CMD_GROUP_GET, 0, GSOCK_A_GROUP_NAME,
+			   name, group);
 }
 
-/**
- * gsock_group_list() - all groups of the directory
- * @ctx: the context
- * @groups: set to records with GSOCK_A_GROUP_*
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_group_list() - dump group-get
  */
 int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups)
 {
-	return ask(ctx, GSOCK_CMD_GROUP_GET, NLM_F_DUMP, groups);
+	return get(ctx, GSOCK_CMD_GROUP_GET, NLM_F_DUMP, groups);
 }
 
-/**
- * gsock_member_list() - the members of a group, in rank order
- * @ctx: the context
- * @group: its name
- * @members: set to records with GSOCK_A_MEMBER_*, all of one view
- *
- * Return: 0; -ENOENT; -EBUSY (the view changed each time it was read), and
- * see the head of this file.
+/*
+ * gsock_member_list() - dump member-get
  */
 int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 		      struct gsock_rec **members)
 {
-	return ask_name(ctx, GSOCK_CMD_MEMBER_GET, NLM_F_DUMP,
-			GSOCK_A_MEMBER_GROUP_NAME, group, members);
+	return get_by_name(ctx, GSOCK_CMD_MEMBER_GET, NLM_F_DUMP,
+			   GSOCK_A_MEMBER_GROUP_NAME, group, members);
 }
 
-/**
- * gsock_counters_get() - all counters of the node
- * @ctx: the context
- * @counters: set to one record. Nested in it is a record for each counter, with
- *	GSOCK_A_COUNTER_NAME and _VALUE.
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_counters_get() - send counters-get
  */
 int gsock_counters_get(struct gsock_ctx *ctx, struct gsock_rec **counters)
 {
-	return ask(ctx, GSOCK_CMD_COUNTERS_GET, 0, counters);
+	return get(ctx, GSOCK_CMD_COUNTERS_GET, 0, counters);
 }
 
-/**
- * gsock_rejected_list() - nodes that are heard, but whose datagrams are not taken
- * @ctx: the context
- * @strangers: set to records with GSOCK_A_ADDR, GSOCK_A_PORT and
- *	GSOCK_A_REJECTED_REASON, of the last ten seconds
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_rejected_list() - dump rejected-get
  */
-int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **strangers)
+int gsock_rejected_list(struct gsock_ctx *ctx, struct gsock_rec **rejected)
 {
-	return ask(ctx, GSOCK_CMD_REJECTED_GET, NLM_F_DUMP, strangers);
+	return get(ctx, GSOCK_CMD_REJECTED_GET, NLM_F_DUMP, rejected);
 }
 
-/**
- * gsock_fault_list() - nodes that were suspected or lost, and why
- * @ctx: the context
- * @losses: set to records with GSOCK_A_NODE_ID, GSOCK_A_NODE_INC and
- *	GSOCK_A_LOSS_*, at most one for each node
- *
- * Return: 0 or -errno, see the head of this file.
+/*
+ * gsock_fault_list() - dump fault-get
  */
-int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **losses)
+int gsock_fault_list(struct gsock_ctx *ctx, struct gsock_rec **faults)
 {
-	return ask(ctx, GSOCK_CMD_FAULT_GET, NLM_F_DUMP, losses);
+	return get(ctx, GSOCK_CMD_FAULT_GET, NLM_F_DUMP, faults);
 }

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Notifications: a socket in the family's multicast group. */
+/* Notifications: a socket that is subscribed to the family's multicast group. */
 #include <errno.h>
 #include <stdlib.h>
 #include <netlink/genl/ctrl.h>
 #include <netlink/genl/genl.h>
 #include "netlink.h"
 
-/* Room for a burst of some thousand notifications, in bytes. */
+/* Receive buffer in bytes, sized for a burst of a few thousand notifications. */
 #define MON_RCVBUF (4 << 20)
 
-/**
- * struct gsock_mon - a listener
- * @ctx: its socket; it sends no requests once it listens
- */
+/* The context of a monitor sends no requests once it has subscribed. */
 struct gsock_mon {
 	struct gsock_ctx ctx;
 };
@@ -31,7 +28,7 @@ static int on_notification(struct nl_msg *msg, void *arg)
 	return NL_OK;
 }
 
-/* Accepts any sequence number: notifications have none to be checked. */
+/* Disable the sequence number check, which does not apply to notifications. */
 static int on_seq(struct nl_msg *msg, void *arg)
 {
 	(void)msg;
@@ -66,13 +63,8 @@ static int mon_join(struct gsock_mon *mon)
 		     gsock_nl_errno(nl_socket_set_nonblocking(sk));
 }
 
-/**
- * gsock_mon_new() - listen for notifications of this network namespace
- * @mon: set to the new object; free it by gsock_mon_free(). Only one thread at
- *	a time may use it.
- *
- * Return: 0; -EAFNOSUPPORT (the module is not loaded), -ENOMEM, or -errno of
- * socket(2).
+/*
+ * gsock_mon_new() - open a nonblocking socket and join the events group
  */
 int gsock_mon_new(struct gsock_mon **mon)
 {
@@ -91,9 +83,8 @@ int gsock_mon_new(struct gsock_mon **mon)
 	return 0;
 }
 
-/**
- * gsock_mon_free() - stop listening
- * @mon: may be NULL. Records that came from it stay valid.
+/*
+ * gsock_mon_free() - close the socket and drop unread records
  */
 void gsock_mon_free(struct gsock_mon *mon)
 {
@@ -105,27 +96,16 @@ void gsock_mon_free(struct gsock_mon *mon)
 	free(mon);
 }
 
-/**
- * gsock_mon_fd() - the descriptor to poll
- * @mon: the listener
- *
- * Return: a descriptor, owned by @mon. It is readable when there may be
- * notifications: then call gsock_mon_next() until it returns -EAGAIN.
+/*
+ * gsock_mon_fd() - return the netlink socket
  */
 int gsock_mon_fd(const struct gsock_mon *mon)
 {
 	return nl_socket_get_fd(mon->ctx.sk);
 }
 
-/**
- * gsock_mon_next() - the next notification; does not wait
- * @mon: the listener
- * @rec: set to one record, which the caller frees by gsock_rec_free().
- *	gsock_rec_cmd() says what it is about: GSOCK_CMD_NODE_NTF, _PEER_NTF or
- *	_GROUP_NTF.
- *
- * Return: 0; -EAGAIN if there is none; -ENOMEM; -ENOBUFS if notifications were
- * lost: go on, and ask for the present state, by gsock_node_get() and so on.
+/*
+ * gsock_mon_next() - return a queued record, or receive without blocking
  */
 int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec)
 {
@@ -136,7 +116,7 @@ int gsock_mon_next(struct gsock_mon *mon, struct gsock_rec **rec)
 	mon->ctx.ret = 0;
 	if (!recs->head) {
 		ret = nl_recvmsgs(mon->ctx.sk, mon->ctx.cb);
-		/* This is how libnl reports ENOBUFS. */
+		/* libnl reports ENOBUFS as NLE_NOMEM. */
 		if (ret == -NLE_NOMEM)
 			return -ENOBUFS;
 		if (ret < 0)

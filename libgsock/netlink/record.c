@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Records: the attributes of the kernel's answers. Programs read them by
- * functions and not as fields of a structure, so that a new attribute does not
- * need a new structure.
+ * Records: the attributes of a reply. Applications use accessor functions
+ * instead of structure fields, so a new attribute does not change the ABI.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,12 +11,13 @@
 #include "netlink.h"
 
 /**
- * struct gsock_rec - an answer, an entry of a dump, or a record nested in one
- * @next: the next record of its list
- * @kids: the records nested in it
+ * struct gsock_rec - a reply, an entry of a dump, or a nested attribute of
+ * either
+ * @next: the next record in the list
+ * @kids: the nested records
  * @cmd: GSOCK_CMD_*
- * @len: bytes of @data
- * @data: the attributes as they came
+ * @len: length of @data
+ * @data: the raw attributes
  */
 struct gsock_rec {
 	struct gsock_rec *next;
@@ -88,10 +88,8 @@ struct gsock_rec *gsock_recs_pop(struct gsock_recs *recs)
 	return rec;
 }
 
-/**
- * gsock_rec_free() - free a list of records, with all that is nested in them
- * @rec: the first of the list; may be NULL. Records come in lists, and only
- *	the first of a list may be freed.
+/*
+ * gsock_rec_free() - free a list of records and their nested records
  */
 void gsock_rec_free(struct gsock_rec *rec)
 {
@@ -99,7 +97,7 @@ void gsock_rec_free(struct gsock_rec *rec)
 
 	for (; rec; rec = next) {
 		next = rec->next;
-		/* A nested record has none nested in it. */
+		/* Records nest only one level deep. */
 		while ((kid = rec->kids.head)) {
 			rec->kids.head = kid->next;
 			free(kid);
@@ -108,34 +106,24 @@ void gsock_rec_free(struct gsock_rec *rec)
 	}
 }
 
-/**
- * gsock_rec_next() - the next record of the list
- * @rec: a record
- *
- * Return: the record, owned by the list; NULL at the end.
+/*
+ * gsock_rec_next() - return the next record of the list
  */
 struct gsock_rec *gsock_rec_next(const struct gsock_rec *rec)
 {
 	return rec->next;
 }
 
-/**
- * gsock_rec_nested() - the first nested record: a node of the view, a counter
- * @rec: a record
- *
- * Return: a record, owned by @rec; gsock_rec_next() returns the others. NULL if
- * there are none.
+/*
+ * gsock_rec_nested() - return the first nested record
  */
 struct gsock_rec *gsock_rec_nested(const struct gsock_rec *rec)
 {
 	return rec->kids.head;
 }
 
-/**
- * gsock_rec_cmd() - the command that a record belongs to
- * @rec: a record
- *
- * Return: GSOCK_CMD_*. Of a notification it says what has changed.
+/*
+ * gsock_rec_cmd() - return the command of the message
  */
 int gsock_rec_cmd(const struct gsock_rec *rec)
 {
@@ -147,24 +135,16 @@ static const struct nlattr *rec_find(const struct gsock_rec *rec, int attr)
 	return nla_find((const struct nlattr *)rec->data, rec->len, attr);
 }
 
-/**
- * gsock_rec_has() - is the attribute there?
- * @rec: a record
- * @attr: GSOCK_A_*
- *
- * Return: 1 or 0.
+/*
+ * gsock_rec_has() - test for an attribute
  */
 int gsock_rec_has(const struct gsock_rec *rec, int attr)
 {
 	return !!rec_find(rec, attr);
 }
 
-/**
- * gsock_rec_num() - the value of an attribute that is a number
- * @rec: a record
- * @attr: GSOCK_A_* of type u32 or u64; its unit is in <linux/group_netlink.h>
- *
- * Return: the number; 0 if the attribute is missing or is not a number.
+/*
+ * gsock_rec_num() - return a u32 or u64 attribute
  */
 uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr)
 {
@@ -177,13 +157,8 @@ uint64_t gsock_rec_num(const struct gsock_rec *rec, int attr)
 	return 0;
 }
 
-/**
- * gsock_rec_str() - the value of an attribute that is a text
- * @rec: a record
- * @attr: GSOCK_A_* of type string
- *
- * Return: the text, owned by @rec; "" if the attribute is missing or is not a
- * text.
+/*
+ * gsock_rec_str() - return a string attribute, if it is terminated
  */
 const char *gsock_rec_str(const struct gsock_rec *rec, int attr)
 {
@@ -202,7 +177,7 @@ static int has_addr(const struct gsock_rec *rec)
 	       rec->cmd == GSOCK_CMD_REJECTED_GET;
 }
 
-/**
+/*
  * gsock_rec_port() - return the UDP port of a bearer, peer or rejected sender
  */
 unsigned int gsock_rec_port(const struct gsock_rec *rec)
@@ -210,13 +185,8 @@ unsigned int gsock_rec_port(const struct gsock_rec *rec)
 	return has_addr(rec) ? gsock_rec_num(rec, GSOCK_A_PEER_PORT) : 0;
 }
 
-/**
- * gsock_rec_addr() - the address of a bearer or a peer (GSOCK_A_ADDR)
- * @rec: a record
- * @family: set to AF_INET or AF_INET6
- *
- * Return: the address in network byte order, owned by @rec, as inet_ntop(3)
- * takes it; NULL when there is none.
+/*
+ * gsock_rec_addr() - return the IP address; its length determines the family
  */
 const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 {
@@ -228,17 +198,14 @@ const void *gsock_rec_addr(const struct gsock_rec *rec, int *family)
 	return nla_data(a);
 }
 
-/**
- * gsock_node_state_name() - the word for a node's state
- * @state: enum gsock_node_state
- *
- * Return: a constant, "unknown" for any other number.
+/*
+ * gsock_node_state_name() - name an enum gsock_node_state value
  */
 const char *gsock_node_state_name(int state)
 {
 	switch (state) {
 	case GSOCK_NODE_STATE_JOINING:
-		return "fresh";
+		return "joining";
 	case GSOCK_NODE_STATE_NORMAL:
 		return "normal";
 	case GSOCK_NODE_STATE_CHANGING:

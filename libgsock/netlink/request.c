@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Requests over generic netlink. libnl turns the kernel's errno into numbers of
- * its own, several into the same one, and drops the kernel's error text. So the
- * callbacks in this file read both from the kernel's message themselves.
+ * Generic netlink requests. libnl maps several errnos to one error code of its
+ * own, and discards the extended ACK, so the callbacks here parse both from the
+ * kernel's message.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -14,7 +14,7 @@
 #include <netlink/genl/genl.h>
 #include "netlink.h"
 
-/* A dump may change while it is read: attempts to read it. */
+/* Maximum attempts to read a dump that is interrupted by changes. */
 #define DUMP_TRIES 8
 
 int gsock_nl_errno(int nle)
@@ -48,7 +48,7 @@ int gsock_nl_errno(int nle)
 	}
 }
 
-/* ---- the kernel's answer ---- */
+/* ---- the reply ---- */
 
 static int attr_at(struct nl_msg *req, uint32_t off)
 {
@@ -60,7 +60,7 @@ static int attr_at(struct nl_msg *req, uint32_t off)
 	return nla_type((struct nlattr *)((char *)nlh + off));
 }
 
-static void take_tlvs(struct gsock_ctx *ctx, void *at, int len)
+static void parse_ext_ack(struct gsock_ctx *ctx, void *at, int len)
 {
 	struct nlattr *a;
 	int left;
@@ -83,29 +83,29 @@ static void take_tlvs(struct gsock_ctx *ctx, void *at, int len)
 	}
 }
 
-static int on_error(struct sockaddr_nl *who, struct nlmsgerr *e, void *arg)
+static int on_error(struct sockaddr_nl *from, struct nlmsgerr *e, void *arg)
 {
 	struct gsock_ctx *ctx = arg;
 	struct nlmsghdr *nlh = (struct nlmsghdr *)((char *)e - NLMSG_HDRLEN);
 	size_t used = NLMSG_HDRLEN + sizeof(*e);
 
-	(void)who;
+	(void)from;
 	ctx->ret = e->error;
 	ctx->done = 1;
 	if (!(nlh->nlmsg_flags & NLM_F_ACK_TLVS))
 		return NL_STOP;
 	/*
-	 * The texts follow a copy of the request. The copy is whole, unless
-	 * the kernel has capped it to its header.
+	 * The TLVs follow a copy of the request, or only of its header if
+	 * NLM_F_CAPPED is set.
 	 */
 	if (!(nlh->nlmsg_flags & NLM_F_CAPPED))
 		used += NLMSG_ALIGN(e->msg.nlmsg_len) - sizeof(e->msg);
 	if (used < nlh->nlmsg_len)
-		take_tlvs(ctx, (char *)nlh + used, nlh->nlmsg_len - used);
+		parse_ext_ack(ctx, (char *)nlh + used, nlh->nlmsg_len - used);
 	return NL_STOP;
 }
 
-/* The last message of a dump has its errno, followed by the texts. */
+/* Handle NLMSG_DONE, which contains an errno followed by the extended ACK. */
 static int on_finish(struct nl_msg *msg, void *arg)
 {
 	struct gsock_ctx *ctx = arg;
@@ -119,7 +119,7 @@ static int on_finish(struct nl_msg *msg, void *arg)
 	if (err < 0)
 		ctx->ret = err;
 	if ((nlh->nlmsg_flags & NLM_F_ACK_TLVS) && len > used)
-		take_tlvs(ctx, (char *)nlmsg_data(nlh) + used, len - used);
+		parse_ext_ack(ctx, (char *)nlmsg_data(nlh) + used, len - used);
 	return NL_STOP;
 }
 
@@ -138,8 +138,8 @@ static int on_valid(struct nl_msg *msg, void *arg)
 	int ret = gsock_recs_add(&ctx->recs, nlmsg_hdr(msg));
 
 	/*
-	 * Read on after an error: what is left of this answer would be taken
-	 * for a part of the next one.
+	 * Keep reading after an error, or the rest of this reply would be
+	 * mistaken for the next one.
 	 */
 	if (ret && !ctx->ret)
 		ctx->ret = ret;
@@ -157,13 +157,8 @@ static int on_interrupt(struct nl_msg *msg, void *arg)
 
 /* ---- the context ---- */
 
-/**
- * gsock_ctx_new() - open a connection to the node of this network namespace
- * @ctx: set to the new object; free it by gsock_ctx_free(). Only one thread at
- *	a time may use it.
- *
- * Return: 0; -ENOMEM, or -errno of socket(2). This succeeds without the module,
- * too; then the first request fails with -EAFNOSUPPORT.
+/*
+ * gsock_ctx_new() - open the socket; the first request resolves the family
  */
 int gsock_ctx_new(struct gsock_ctx **ctx)
 {
@@ -200,7 +195,7 @@ int gsock_nl_open(struct gsock_ctx *c)
 	if (ret)
 		return ret;
 	fd = nl_socket_get_fd(c->sk);
-	/* A kernel without these options sends no texts; the rest works. */
+	/* Without these options there is no extended ACK, but requests still work. */
 	(void)setsockopt(fd, SOL_NETLINK, NETLINK_EXT_ACK, &one, sizeof(one));
 	(void)setsockopt(fd, SOL_NETLINK, NETLINK_CAP_ACK, &one, sizeof(one));
 	(void)setsockopt(fd, SOL_NETLINK, NETLINK_GET_STRICT_CHK, &one,
@@ -208,9 +203,8 @@ int gsock_nl_open(struct gsock_ctx *c)
 	return 0;
 }
 
-/**
- * gsock_ctx_free() - close the connection and free the object
- * @ctx: may be NULL. Records that came from it stay valid.
+/*
+ * gsock_ctx_free() - close the socket
  */
 void gsock_ctx_free(struct gsock_ctx *ctx)
 {
@@ -222,30 +216,23 @@ void gsock_ctx_free(struct gsock_ctx *ctx)
 	free(ctx);
 }
 
-/**
- * gsock_error_text() - why the last request failed, in the kernel's words
- * @ctx: the context
- *
- * Return: a text without a full stop, owned by @ctx and valid until the next
- * request; "" if there is only an errno.
+/*
+ * gsock_error_text() - return the extended ACK message of the last request
  */
 const char *gsock_error_text(const struct gsock_ctx *ctx)
 {
 	return ctx->text;
 }
 
-/**
- * gsock_error_attr() - which attribute was at fault
- * @ctx: the context
- *
- * Return: GSOCK_A_*, or 0 when the kernel named none.
+/*
+ * gsock_error_attr() - return the attribute that the extended ACK refers to
  */
 int gsock_error_attr(const struct gsock_ctx *ctx)
 {
 	return ctx->attr;
 }
 
-/**
+/*
  * gsock_error_attr_name() - name the attribute that caused the last error
  */
 const char *gsock_error_attr_name(const struct gsock_ctx *ctx)

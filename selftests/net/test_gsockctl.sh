@@ -281,7 +281,7 @@ expect 0 '127.0.0.1 +7020 +off +ready' bearer show
 json 0.state ready bearer show
 json 2.address ::1 bearer show
 json 2.port 7021 bearer show
-expect 1 'exists already \(File exists\)' bearer add 127.0.0.1
+expect 1 'already exists \(File exists\)' bearer add 127.0.0.1
 expect 1 'Cannot assign requested address' bearer add 192.0.2.1
 expect 1 'address: the unspecified address' bearer add 0.0.0.0
 expect 0 '' bearer add 127.0.0.1 port 7022
@@ -307,14 +307,14 @@ expect 1 '127.0.0.1 is there with port 70' bearer del 127.0.0.1 port 9
 expect 0 '' bearer del 127.0.0.1 port 7022
 expect 0 '' peer add 127.0.0.1 port 7100
 expect 0 '' peer add ::1 port 7100
-expect 1 'peer exists already' peer add 127.0.0.1 port 7100
+expect 1 'peer already exists' peer add 127.0.0.1 port 7100
 expect 0 '' peer add 127.0.0.1
 expect 0 '^127.0.0.1 +7018 +7 +[^ ]+ +self +- ' peer show
-expect 1 'peer exists already' peer add 127.0.0.1
+expect 1 'peer already exists' peer add 127.0.0.1
 expect 0 '' peer del 127.0.0.1
 expect 0 '' peer add 192.0.2.7 port 7100 192.0.2.8 2001:db8::7
 expect 0 '^ +with 192.0.2.7: unreachable' peer show
-expect 1 'peer exists already' peer add 2001:db8::7 192.0.2.8
+expect 1 'peer already exists' peer add 2001:db8::7 192.0.2.8
 expect 1 'no such peer' peer del 192.0.2.7
 expect 0 '' peer del 192.0.2.7 port 7100
 expect 0 '^ +with 192.0.2.8: unreachable' peer show

@@ -101,10 +101,10 @@ check 'a value out of range is refused' \
 	wrong "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
 	'node set votes 17'
 check 'a bearer that exists is refused' \
-	wrong '2: bearer add: this bearer exists already' 'node set votes 3' \
+	wrong '2: bearer add: bearer already exists' 'node set votes 3' \
 	'bearer add 10.0.0.1'
 check 'a peer that exists is refused' \
-	wrong '2: peer add: this peer exists already' 'node set votes 3' \
+	wrong '2: peer add: peer already exists' 'node set votes 3' \
 	'peer add fd00::2 10.0.0.2'
 check 'a bearer that does not exist cannot be deleted' \
 	wrong '2: bearer del: no such bearer' 'bearer del 10.0.0.1' \

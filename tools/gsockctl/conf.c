@@ -205,7 +205,7 @@ static int plan_bearer_add(struct call *call)
 	if (ret)
 		return ret;
 	if (place_find(bearers, &new.addr, false))
-		return usage(call, "this bearer exists already");
+		return usage(call, "bearer already exists");
 	old = place_find(bearers, &new.addr, true);
 	if (!old || !call->conf->restore || old->discover != new.discover)
 		return place_add(call, bearers, &new);
@@ -298,7 +298,7 @@ static int plan_peer_add(struct call *call)
 	if (ret)
 		return ret;
 	if (are_together(peers, addr, n))
-		return usage(call, "this peer exists already");
+		return usage(call, "peer already exists");
 	if (conf->restore)
 		keep_peers(peers, addr, n, call->line);
 	new.node = ++conf->node;
