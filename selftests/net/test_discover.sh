@@ -43,7 +43,7 @@ for IPV in 4 6; do
 	check "IPv$IPV: they find each other and form one view" \
 		wait_for 20 all_in_view 3 1 2 3
 	check "IPv$IPV: a node that was found is shown as a peer" \
-		says "^$(addr 2) .* up .* found\$" 1 peer show
+		says "^$(addr 2) .* up .* discovered\$" 1 peer show
 	check "IPv$IPV: no quorum is needed, since their number was not set" \
 		says '^quorum +none' 1 node show
 	CLUSTER=other check "IPv$IPV: a node of another cluster is started" \

@@ -213,7 +213,7 @@ for noun in status why node bearer peer group member counters monitor cat socket
 done
 expect 2 "did you mean 'bearer'" baerer show
 expect 2 "did you mean 'show'" peer shwo
-expect 2 "unknown verb 'rm'; there are: add del show" bearer rm 10.0.0.9
+expect 2 "unknown verb 'rm'; expected one of: add del show" bearer rm 10.0.0.9
 expect 2 "'set' needs a noun before it: node group" set cluster x
 expect 0 'gsockctl peer show' peer list help
 expect 0 'gsockctl bearer show' b ls help
@@ -225,13 +225,13 @@ expect 2 'takes no option -a' node show -a
 expect 2 'unknown option' -z node show
 expect 3 "did you mean 'status'" stauts
 expect 2 'takes a file and nothing else' -b status node
-expect 2 'too many words' node show now
+expect 2 'too many arguments' node show now
 expect 0 'gsockctl 0' --version
 
 # ---- node ----
 
 expect 0 '^state +normal' node show
-expect 0 '^quorum +yes: 1 of 1 votes here, 1 needed' n
+expect 0 '^quorum +yes: 1 of 1 votes present, 1 needed' n
 expect 0 '^state +normal' n s
 expect 0 '^epoch +[0-9]+' -d node
 expect 0 '^ +rank +node +host +votes +incarnation' -d node
@@ -244,7 +244,7 @@ json expected_votes 3 node show
 json heartbeat_ms 50 node show
 json detect_ms 200 node show
 expect 0 '^node +7$' node show
-expect 2 'what to set is missing' node set
+expect 2 'no setting is given' node set
 expect 2 "'id' needs a value" node set id
 expect 2 "'id' is given twice" node set id 1 id 2
 expect 2 "id: 'x' is not a whole number from 1 to 2147483647" node set id x
@@ -303,7 +303,7 @@ expect 0 '' bearer add ::1 port 7021 discover on
 json 2.discover true bearer show
 json 0.discover false bearer show
 expect 1 'no such bearer' bearer del 127.0.0.1 port 9
-expect 1 '127.0.0.1 is there with port 70' bearer del 127.0.0.1 port 9
+expect 1 '127.0.0.1 exists with port 70' bearer del 127.0.0.1 port 9
 expect 0 '' bearer del 127.0.0.1 port 7022
 expect 0 '' peer add 127.0.0.1 port 7100
 expect 0 '' peer add ::1 port 7100
@@ -420,7 +420,7 @@ json 0.mode rw-r--r-- group show
 expect 0 '^name room .* epoch [0-9]+ ' -d group show
 json name room group show room
 json 0.members 2 group show
-json 0.slow 0 group show
+json 0.slow_node 0 group show
 json 1.rank 1 member show room
 json 1.local true member show room
 json 1.user 0 member show room

@@ -220,9 +220,9 @@ scenario 'bad-senior: a senior node that does not hear two others is left out' \
 # Of each two neighbours in a ring one does not hear the other, so no three
 # nodes hear each other. No node goes on, all members are told, and there are no
 # ballots without end. (A node may have been left out before the last link was
-# bad: it is fresh.)
+# bad: it is joining.)
 p3_one_way() {
-	local i was out='\(suspended\|fresh\)'
+	local i was out='\(suspended\|joining\)'
 	lose 1 2 2 3 3 4 4 5 5 1 || return
 	for i in 1 2 3 4 5; do
 		wait_for 10 state "$i" "$out" &&
@@ -431,7 +431,7 @@ total_failure() {
 	for i in 1 2 3; do end "m$i"; done
 	crash 1 2 3 4 5 || return
 	for i in 1 2; do boot "$i" 5 || return; done
-	wait_for 10 states fresh 1 2 && stays 3 states fresh 1 2 || return
+	wait_for 10 states joining 1 2 && stays 3 states joining 1 2 || return
 	for i in 3 4 5; do boot "$i" 5 || return; done
 	wait_for 20 all_in_view 5 1 2 3 4 5
 }

@@ -96,7 +96,7 @@ check 'restore: a node that has lost all comes back to its cluster' reboot
 check 'an unknown word is refused, with its line' \
 	wrong "3: unknown noun 'baerer'" 'node set votes 3' '' 'baerer add 10.0.0.9'
 check 'an unknown setting is refused' \
-	wrong "1: node set: unknown word 'vote5'" 'node set vote5 3'
+	wrong "1: node set: unknown keyword 'vote5'" 'node set vote5 3'
 check 'a value out of range is refused' \
 	wrong "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
 	'node set votes 17'
@@ -116,7 +116,7 @@ check 'a fifth bearer is refused' \
 	'bearer add 10.0.0.1 port 1' 'bearer add 10.0.0.1 port 2' \
 	'bearer add 10.0.0.1 port 3' 'bearer add 10.0.0.1 port 4'
 check 'commands that change nothing are refused' \
-	wrong '1: node show: cannot be in a file' 'node show'
+	wrong '1: node show: not allowed in a file' 'node show'
 check 'a file that is not there is refused' \
 	refuses 2 'gsockctl: restore: /none: No such file' gsockctl restore /none
 check '-b takes no other words' \
@@ -134,7 +134,7 @@ check 'restore undoes them, too' \
 	gsockctl restore $conf
 put 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
 check 'settings that do not fit together are refused' \
-	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection time is" \
+	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection timeout must be" \
 	gsockctl -b $conf
 
 # ---- changes ----

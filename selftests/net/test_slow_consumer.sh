@@ -42,7 +42,7 @@ check 'a member that leaves without reading does not hold up senders' left
 # The socket that has left has the longest queue, but it is no member.
 uncounted() {
 	in_node 1 gsockctl -j group show left >"$logs/shown"
-	grep -q '"locals": *1,' "$logs/shown" && grep -q '"queued": *0,' "$logs/shown"
+	grep -q '"local_sockets": *1,' "$logs/shown" && grep -q '"queued": *0,' "$logs/shown"
 }
 with 1 reader read left
 check 'gsockctl does not count its queue' wait_for 10 uncounted

@@ -27,8 +27,8 @@ prints() {
 says() { wait_for 20 told "$@"; }
 
 well() {
-	nodes_up 3 && says 1 0 '^well: 3 of 3 votes here, 2 needed$' &&
-		says 3 0 '^well: '
+	nodes_up 3 && says 1 0 '^healthy: 3 of 3 votes present, 2 needed$' &&
+		says 3 0 '^healthy: '
 }
 
 # complete_line TEXT WORDS: in node 1, these words complete the text.
@@ -47,24 +47,24 @@ check 'completion knows the names of hosts' \
 
 in_node 3 gsockctl node set cluster tset
 check 'a wrong cluster name is named on the node that has it' \
-	says 3 2 "another cluster's name at 10.0.0.1: test, and tset here: "
+	says 3 2 "different cluster name at 10.0.0.1: test, and tset here: "
 check 'it is told of each node with the other name' \
-	says 3 2 "another cluster's name at 10.0.0.2: test"
+	says 3 2 "different cluster name at 10.0.0.2: test"
 check 'a wrong cluster name is named on another node' \
-	says 1 1 "another cluster's name at 10.0.0.3: tset: .* cluster test there"
+	says 1 1 "different cluster name at 10.0.0.3: tset: .* cluster test there"
 in_node 3 gsockctl node set cluster production
 check 'of a long name the beginning is shown' says 1 1 '10.0.0.3: pro[.]{3}: '
 in_node 3 gsockctl node set cluster test
-check 'all is well with the right name' says 1 0 '^well: 3 of 3'
+check 'all is well with the right name' says 1 0 '^healthy: 3 of 3'
 link_cut 3
 ip -n n3 addr del 10.0.0.3/24 dev eth0
 check 'an address that went with its link is no reason to delete the bearer' \
-	says 3 2 'address 10.0.0.3 any more: is its link down'
-no_advice() { ! grep "bearer del\|another cluster's name" "$dir/3"; }
+	says 3 2 'address 10.0.0.3 was removed from this host: check its link'
+no_advice() { ! grep "bearer del\|different cluster name" "$dir/3"; }
 check 'nor is a name told that was corrected just now' no_advice
 ip -n n3 addr add 10.0.0.3/24 dev eth0
 link_heal 3
-check 'all is well when link and address are back' says 1 0 '^well: 3 of 3'
+check 'all is well when link and address are back' says 1 0 '^healthy: 3 of 3'
 
 # ---- settings that differ ----
 
@@ -81,22 +81,22 @@ check 'a node that expects no votes is named on another node' \
 check 'a node that expects votes is named on the one that expects none' \
 	says 3 1 '^  node 1 on n1 expects 3 votes, this one none: .* partition '
 in_node 3 gsockctl node set partition primary
-check 'all is well with the same settings' says 3 0 '^well: 3 of 3'
+check 'all is well with the same settings' says 3 0 '^healthy: 3 of 3'
 
 expect() { for i in 1 2 3; do in_node $i gsockctl node set expected-votes "$1"; done; }
 # Nodes that are told no number count their peers.
 expect 0
-check 'all is well where nodes count their peers' says 1 0 '^well: 3 of 3'
+check 'all is well where nodes count their peers' says 1 0 '^healthy: 3 of 3'
 in_node 3 gsockctl peer add 10.0.0.4
 check 'a node that counts more peers is named where votes are missing' \
 	says 1 1 '^  node 3 on n3 expects 4 votes, this one 3: set the same peers'
 check 'a node that gets its peers misses the new one' \
-	says 3 1 '10.0.0.4 was never heard'
+	says 3 1 '10.0.0.4 was never seen'
 no_blame() { ! grep 'expects' "$dir/3"; }
 check 'and does not blame those that do not have it yet' no_blame
 in_node 3 gsockctl peer del 10.0.0.4
 expect 3
-check 'all is well with a number again' says 1 0 '^well: 3 of 3'
+check 'all is well with a number again' says 1 0 '^healthy: 3 of 3'
 
 # ---- a firewall drops the port on one node ----
 
@@ -114,20 +114,20 @@ restart_closed() {
 	drop 3 udp
 	in_node 3 gsockctl bearer add 10.0.0.3 "$@"
 }
-deaf='^  10.0.0.3 sends, but does not answer: is UDP port 7018 open there'
+deaf='^  10.0.0.3 sends, but does not reply: check that UDP port 7018 is open there'
 
 drop 3 udp
 check 'a closed port is named on another node' \
-	says 1 1 '10.0.0.3 does not hear this node: is UDP port 7018 open there'
+	says 1 1 '10.0.0.3 does not receive from this node: check that UDP port 7018 is open there'
 check 'a closed port is named on the node that has it' \
-	says 3 2 'none of 2 peers is heard: .* UDP port 7018 open on this host'
+	says 3 2 'all 2 peers are down: .* UDP port 7018 is open on this host'
 check 'status says that there is no quorum, and how many votes it needs' \
-	says 3 2 '^no quorum: 1 of 3 votes here, 2 needed$'
+	says 3 2 '^no quorum: 1 of 3 votes present, 2 needed$'
 check 'its view is shown as the last one' prints '^last view ' 3 status
 check 'why has the evidence for a node that was lost' \
 	prints '^node 3 on n3, .* ago: lost: ' 1 why n3
 tc -n n3 qdisc del dev eth0 clsact
-check 'all is well when the port is open' says 3 0 '^well: 3 of 3'
+check 'all is well when the port is open' says 3 0 '^healthy: 3 of 3'
 logged() { dmesg | grep -q "gsock: $1"; }
 check 'the log tells of the node that was lost' \
 	logged 'node 1: lost node 3 on host n3: '
@@ -138,7 +138,7 @@ check 'the log tells that it was resumed' logged 'node 3: resumed'
 link_cut 3
 late() {
 	in_node 3 timeout 5 gsockctl cat chat </dev/null 2>&1 |
-		grep 'waits to be let into the group'
+		grep 'still waiting to join the group'
 }
 check 'cat says why nothing comes where there is no quorum' \
 	wait_for 20 late
@@ -147,9 +147,9 @@ check 'a node that is silent is named' \
 check 'why says for how long it was silent, and what is allowed' \
 	prints 'lost: heartbeat timeout: silent for [0-9]+ ms, limit [0-9]+ ms' 1 why 3
 link_heal 3
-check 'all is well when it is back' says 1 0 '^well: 3 of 3'
+check 'all is well when it is back' says 1 0 '^healthy: 3 of 3'
 check 'why takes an address, and says that the node is back' \
-	prints 'it is in the view now' 1 why 10.0.0.3
+	prints 'the node is in the view now' 1 why 10.0.0.3
 in_node 1 gsockctl peer add 10.0.0.1 port 7019
 check 'a peer that is this host at another port is named' \
 	says 1 1 'peer 10.0.0.1 port 7019 is this host at another port'
@@ -160,10 +160,10 @@ link_cut 3
 wait_for 20 all_in_view 2 1 2
 link_heal 3
 check 'a node that came and went is said to wait until it is let in' \
-	says 1 1 '^  node 3 on n3 came and went: it is let in again in [0-9]+ s$'
+	says 1 1 '^  node 3 on n3 is flapping: it will be readmitted in [0-9]+ s$'
 check 'the node itself is told where to ask' \
-	says 3 2 'note: a node that came and went waits up to 30 s'
-check 'it is let in after that' says 1 0 '^well: 3 of 3'
+	says 3 2 'note: flap damping may delay .* by up to 30 s'
+check 'it is let in after that' says 1 0 '^healthy: 3 of 3'
 
 # ---- a stopped reader ----
 
@@ -180,21 +180,21 @@ kill -STOP "${pid[reader]}"
 ip netns exec n1 sh -c 'yes 0123456789 | gsockctl cat chat' >"$dir/sender" &
 pid[sender]=$!
 check 'a stopped reader is named on the node of the sender' \
-	says 1 1 "group chat waits for a slow reader: process ${pid[reader]} of node 2 on n2"
+	says 1 1 "group chat is blocked by a slow consumer: process ${pid[reader]} of node 2 on n2"
 check 'a stopped reader is named on a node where nobody sends' \
-	says 3 1 "group chat waits for a slow reader: process ${pid[reader]} of node 2 on n2"
+	says 3 1 "group chat is blocked by a slow consumer: process ${pid[reader]} of node 2 on n2"
 check 'group show says there, too, that the group waits' \
-	prints 'chat .* waits for a reader on node 2$' 3 group show
+	prints 'chat .* blocked by a slow consumer on node 2$' 3 group show
 check 'a stopped reader is named with its process where it runs' \
-	says 2 1 "chat .* process ${pid[reader]} \(clear\?c\) here has not read .* end it"
+	says 2 1 "chat .* process ${pid[reader]} \(clear\?c\) here has not read .* terminate it"
 end listener
 outside() {
-	wait_for 10 joined && says 3 1 "slow reader: process ${pid[reader]} of node 2"
+	wait_for 10 joined && says 3 1 "slow consumer: process ${pid[reader]} of node 2"
 }
 check 'a stopped reader is named on a node without members' outside
 kill -CONT "${pid[reader]}"
-check 'all is well when it reads again' says 2 0 '^well: '
-check 'and on a node where nobody sends' says 3 0 '^well: '
+check 'all is well when it reads again' says 2 0 '^healthy: '
+check 'and on a node where nobody sends' says 3 0 '^healthy: '
 end reader
 end listener
 # shellcheck disable=SC2046
@@ -213,13 +213,13 @@ follow 1
 atlas() { in_node 1 gsockctl group show atlas; }
 wait_for 20 atlas
 follow 2
-lacks='group atlas: node 2 on n2 has tried . times .* from node 1 on n1: is TCP port 7018'
+lacks='group atlas: node 2 on n2 has attempted the state transfer . times, .* from node 1 on n1: check that TCP port 7018'
 check 'a closed TCP port is named on the node that needs it' says 2 1 "$lacks"
 check 'a closed TCP port is named on a third node' says 3 1 "$lacks"
 check 'the log names the address and the port' \
 	logged 'node 2: cannot fetch .* from node 1 at 10.0.0.1: is TCP port 7018'
 tc -n n1 qdisc del dev eth0 clsact
-check 'all is well when the state has come' says 2 0 '^well: '
+check 'all is well when the state has come' says 2 0 '^healthy: '
 end map2
 kill -STOP "${pid[map1]}"
 follow 2
@@ -236,27 +236,27 @@ check 'a peer that restarts behind a closed port is not called silent' \
 	says 1 1 "$deaf"
 link_cut 3
 check 'when its datagrams stop, its goodbye is the last news of it' \
-	says 1 1 'at 10.0.0.3 said goodbye .* ago: if it runs again'
+	says 1 1 'at 10.0.0.3 left the cluster .* ago: if it is running again'
 tc -n n3 qdisc del dev eth0 clsact
 drop 3 udp egress
 link_heal 3
 check 'a node that may not send looks for the fault on its own host' \
-	says 3 2 'none of them hears this one: may this host send to UDP port 7018'
-no_trail() { ! grep 'does not hear' "$dir/3"; }
+	says 3 2 'none of them receives from this node: check that this host may send to UDP port 7018'
+no_trail() { ! grep 'does not receive' "$dir/3"; }
 check 'and does not blame each of the others' no_trail
 tc -n n3 qdisc del dev eth0 clsact
-check 'all is well when it is reached again' wait_for 60 told 3 0 '^well: 3 of 3'
+check 'all is well when it is reached again' wait_for 60 told 3 0 '^healthy: 3 of 3'
 
 # ---- no discovery, or another port ----
 
 follow 3
 wait_for 20 atlas
 check 'deleting the last bearer warns that members go on alone' \
-	prints 'warning: .* members here go on alone' 3 bearer del 10.0.0.3
+	prints 'warning: .* local members continue alone' 3 bearer del 10.0.0.3
 in_node 3 gsockctl bearer add 10.0.0.3
 echo 'bearer add 10.0.0.3 discover on' >"$dir/conf"
 check 'so does a restore that has to delete it for a moment' \
-	prints 'warning: .* members here go on alone' 3 restore "$dir/conf"
+	prints 'warning: .* local members continue alone' 3 restore "$dir/conf"
 end map3
 printf 'bearer del 10.0.0.3\npeer add 10.0.0.1\npeer add 10.0.0.2\n' |
 	in_node 3 gsockctl -b -
@@ -270,7 +270,7 @@ check 'the old port of a node that has moved is to be deleted' \
 	says 1 1 'peer add 10.0.0.3 port 7018 10.0.0.3 port 7019, and peer del the other'
 in_node 1 gsockctl peer add 10.0.0.3 port 7019
 check 'that is said again if only the new port was added' \
-	says 1 1 'network down. If the node has moved, gsockctl peer del 10.0.0.3$'
+	says 1 1 'check this network. If the node has moved, gsockctl peer del 10.0.0.3$'
 
 # find_up N WORDS...: starts a node with a bearer and without peers.
 find_up() {
@@ -285,15 +285,15 @@ fresh
 find_up 1 discover on
 find_up 2 discover on
 check 'where no votes are expected, status counts the nodes' \
-	says 1 0 '^well: 2 nodes here, no votes are expected$'
+	says 1 0 '^healthy: 2 nodes present, no votes are expected$'
 in_node 1 gsockctl peer add 10.0.0.2
 check 'a node without peers is told of one that counts its own' \
 	says 2 1 '^  node 1 .*expects 2 votes, this one none: .* peers or expected-votes'
 in_node 1 gsockctl peer del 10.0.0.2
-check 'all is well when that has none, either' says 2 0 '^well: 2 nodes here'
+check 'all is well when that has none, either' says 2 0 '^healthy: 2 nodes present'
 link_cut 2
 check 'a node that was found and is silent is missed by the only other one' \
-	says 1 1 'node 2 .*at 10.0.0.2 has been silent for .* port 7018 open'
+	says 1 1 'node 2 .*at 10.0.0.2 has been silent for .* port 7018 is open'
 fresh
 find_up 1 discover on
 find_up 2
@@ -317,7 +317,7 @@ patience 3
 in_node 3 gsockctl node set id 3 cluster find
 in_node 3 gsockctl bearer add 10.0.0.3 discover on
 check 'a closed port is named on others before the node was ever heard' \
-	says 1 1 '10.0.0.3 was found, but does not answer: is UDP port 7018 open'
+	says 1 1 '10.0.0.3 was discovered, but does not reply: check that UDP port 7018 is open'
 # A path that does not answer used to be forgotten after 10 s, and found again.
 said_once() {
 	in_node 1 timeout 25 gsockctl -j status --watch | tee "$dir/watch"
@@ -325,12 +325,12 @@ said_once() {
 }
 check 'it stays named, and --watch says so once' said_once
 tc -n n3 qdisc del dev eth0 clsact
-check 'all is well when it is open' says 3 0 '^well: 3 nodes here'
+check 'all is well when it is open' says 3 0 '^healthy: 3 nodes present'
 restart_closed discover on
 check 'a node that was found, and restarts behind a closed port, is named' \
 	says 1 1 "$deaf"
 tc -n n3 qdisc del dev eth0 clsact
-check 'all is well when it is open again' says 3 0 '^well: 3 nodes here'
+check 'all is well when it is open again' says 3 0 '^healthy: 3 nodes present'
 link_cut 3
 check 'a lost node is still mentioned when its address is forgotten' \
 	wait_for 60 says 1 0 'note: node 3 .*is missing'
@@ -342,26 +342,26 @@ move() {
 	in_node 3 gsockctl bearer del 10.0.0.3 port "$1"
 }
 expect 3
-says 3 0 '^well: 3 of 3'
+says 3 0 '^healthy: 3 of 3'
 move 7018 7019
 check 'a node that was moved to another port while it ran names that port' \
 	says 3 2 'alone: no other node of cluster find .* UDP port 7019'
 move 7019 7018
 expect 0
-check 'all is well when it is moved back' wait_for 60 told 1 0 '^well: 3 nodes here'
+check 'all is well when it is moved back' wait_for 60 told 1 0 '^healthy: 3 nodes present'
 
 # ---- the same node id twice ----
 
 in_node 3 gsockctl node set id 2
 check 'a node whose id is taken names the node that has it' \
-	says 3 2 '10.0.0.2 has node id 2, as this node: .* node set id'
+	says 3 2 '10.0.0.2 has id 2, like this node: .* node set id'
 check 'it does not blame a firewall for that' no_trail
 check 'the node that has the id names the other one' \
-	says 2 1 '10.0.0.3 has node id 2, as this node'
+	says 2 1 '10.0.0.3 has id 2, like this node'
 check 'a third node names both' \
 	says 1 1 '10.0.0.3 has the id of node 2'
 in_node 3 gsockctl node set id 3
-check 'all is well with another id' says 1 0 '^well: 3 nodes here'
+check 'all is well with another id' says 1 0 '^healthy: 3 nodes present'
 
 fresh
 find_up 1 discover on
@@ -375,10 +375,10 @@ in_node 2 gsockctl peer add 10.0.0.1
 check 'the port that a node uses is named where another one is expected' \
 	says 1 2 '10.0.0.2 port 7019: .* peer was added with port 7018'
 check 'the node at the other port says that it does not hear its peer' \
-	says 2 2 '10.0.0.1 was never heard: .* with this one as a peer'
+	says 2 2 '10.0.0.1 was never seen: .* with this one as a peer'
 forgets() {
 	printf 'bearer add 10.0.0.1 port 7020\nbearer del 10.0.0.1\n' |
-		in_node 1 gsockctl -b - && told 1 2 '10.0.0.2 was never heard'
+		in_node 1 gsockctl -b - && told 1 2 '10.0.0.2 was never seen'
 }
 check 'a node that only a deleted bearer has heard is forgotten' forgets
 in_node 1 gsockctl bearer del 10.0.0.1 port 7020
@@ -387,7 +387,7 @@ in_node 1 gsockctl bearer add 10.0.0.1 discover on
 # ---- what else status can say ----
 
 check 'a node without a bearer is well, and a cluster of its own' \
-	sh -c 'unshare -n gsockctl | tee /dev/stderr | grep -q "note: a cluster"'
+	sh -c 'unshare -n gsockctl | tee /dev/stderr | grep -q "note: single-node cluster"'
 in_node 1 gsockctl status x 2>/dev/null
 [ $? = 3 ]
 ok 'status ends with 3 if its words are wrong' $?
@@ -399,7 +399,7 @@ watch() {
 	wait_for 10 grep -q 'port 7019' "$dir/watch" || return
 	in_node 1 gsockctl peer add 10.0.0.2 port 7019 &&
 		in_node 1 gsockctl peer del 10.0.0.2 || return
-	wait_for 20 grep -q '^well: ' "$dir/watch" || return
+	wait_for 20 grep -q '^healthy: ' "$dir/watch" || return
 	kill "${pid[watch]}"
 	wait "${pid[watch]}"
 }
@@ -482,13 +482,13 @@ too_many='^  node 3 on n3 expects 30 votes, this one 3: '
 check 'a node that expects too many votes is named before there is a view' \
 	says 1 2 "$too_many"
 check 'the others do not seem to be joining' \
-	told 1 2 '^no quorum: 3 of 30 votes here, 16 needed$'
-check 'nor to have come and gone' omits 1 'came and went'
+	told 1 2 '^no quorum: 3 of 30 votes present, 16 needed$'
+check 'nor to have come and gone' omits 1 '[fF]lap'
 in_node 3 gsockctl node set expected-votes 0
 wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl node set expected-votes 30
 check 'it is named on nodes that it has suspended' says 1 2 "$too_many"
-check 'they are not told to wait for more nodes' omits 1 'more nodes are heard'
+check 'they are not told to wait for more nodes' omits 1 'more nodes are reachable'
 nodes_down
 
 # ---- a node gets another address ----
@@ -501,11 +501,11 @@ obey() {
 	# shellcheck disable=SC2086
 	for i in "${@:3}"; do in_node "$i" $words || return; done
 }
-expects() { in_node 1 gsockctl -j node show | json_check expects | grep -x "$1"; }
+expects() { in_node 1 gsockctl -j node show | json_check expected_local | grep -x "$1"; }
 # moves PATTERN: nodes 1 and 2 do as node 1 advises. Node 3 cannot be heard meanwhile,
 # so a vote too many would be missed. After that it is let in.
 moves() {
-	says 1 1 'sends from|answers from' && link_cut 3 || return
+	says 1 1 'sends from|replies from' && link_cut 3 || return
 	obey 1 "$1" 1 2 && expects 3 || return
 	link_heal 3
 	wait_for 20 all_in_view 3 1 2 3
@@ -559,7 +559,7 @@ check 'it is not told to add the bearer that it has' omits 3 'add a bearer'
 listed 1
 for i in 2 3; do in_node 1 gsockctl peer del 10.0.0.$i; done
 check 'a node that is its only peer expects no others' \
-	says 1 0 'note: a cluster of its own'
+	says 1 0 'note: single-node cluster'
 start 1
 check 'with a bearer it is alone, as one without peers is' \
 	says 1 1 'alone: no other node is a peer and discovery is off'

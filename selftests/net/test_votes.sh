@@ -20,7 +20,7 @@ votes() {
 	local n=$1 i
 	shift
 	for i in "$@"; do
-		says "^quorum .* of $n votes here" "$i" node show || return
+		says "^quorum .* of $n votes present" "$i" node show || return
 	done
 }
 
@@ -63,7 +63,7 @@ renumber() {
 }
 check 'a node gets another address' renumber
 check 'the bearer of the old address says that it is gone' \
-	wait_for 10 says '^10.0.0.2 .* gone$' 2 bearer show
+	wait_for 10 says '^10.0.0.2 .* removed$' 2 bearer show
 heard() { says '^10.0.0.22 +7018 +2 +[^ ]+ +up ' 1 peer show; }
 check 'node 1 hears the node at its new address' wait_for 10 heard
 check 'both are in one view' wait_for 20 all_in_view 2 1 2
@@ -98,7 +98,7 @@ early() {
 		ip -n n1 addr add fd00::51/64 dev eth0 &&
 		in_node 1 gsockctl bearer add fd00::51 discover on &&
 		in_node 1 gsockctl peer add fd00::51 &&
-		says '^fd00::51 .* checking$' 1 bearer show
+		says '^fd00::51 .* tentative$' 1 bearer show
 }
 check 'a bearer can be added while the kernel checks its address' early
 check 'the node knows the address as its own' \

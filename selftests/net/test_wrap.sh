@@ -14,7 +14,7 @@ own_votes() {
 	echo $((2 ** 32 - 2)) >/sys/kernel/debug/gsock/last_id
 	in_node 1 gsockctl peer add 10.0.0.3 &&
 		in_node 1 gsockctl peer add 10.0.0.4 &&
-		[ "$(in_node 1 gsockctl -j node show | json_check expects)" = 4 ]
+		[ "$(in_node 1 gsockctl -j node show | json_check expected_local)" = 4 ]
 }
 check 'nodes that are configured across the wrap have one vote each' own_votes
 finish

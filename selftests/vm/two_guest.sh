@@ -50,7 +50,7 @@ clock() { awk '{ printf "%d\n", $1 * 1000 + 0.5 }' /proc/uptime; }
 silent() {
 	in_node 1 gsockctl -j peer show | awk -F '[:,]' '
 		$1 ~ /"node"/ { node = $2 }
-		$1 ~ /"heard_ms"/ && node == 3 { ms = $2 }
+		$1 ~ /"last_seen_ms"/ && node == 3 { ms = $2 }
 		END { exit !(ms > 700) }'
 }
 
@@ -62,7 +62,7 @@ continues_without_3() {
 	local i
 	wait_for 20 all_in_view 2 1 2 &&
 		in_node 1 gsockctl -j node show |
-		grep -q "\"epoch_before\":\"$1\"," || return
+		grep -q "\"prev_epoch\":\"$1\"," || return
 	for i in 1 2; do
 		wait_for 20 delivered "$i" \
 			$(($(counter "$i" msg_delivered) + 20)) || return

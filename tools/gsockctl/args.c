@@ -1,43 +1,43 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The words after the verb, and error messages. */
+/* Argument parsing and error reporting shared by all verbs. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "gsockctl.h"
+#include "args.h"
 
-void *need(void *p)
+void *check_alloc(void *p)
 {
 	if (p)
 		return p;
-	fputs("gsockctl: no memory\n", stderr);
+	fputs("gsockctl: out of memory\n", stderr);
 	exit(EXIT_REFUSED);
 }
 
-static void complain(const struct call *call)
+static void error_prefix(const struct cmd *cmd)
 {
 	fputs("gsockctl: ", stderr);
-	if (call->file && call->line)
-		fprintf(stderr, "%s:%d: ", call->file, call->line);
-	else if (call->file)
-		fprintf(stderr, "%s: ", call->file);
-	fprintf(stderr, "%s%s", call->name, *call->name ? ": " : "");
+	if (cmd->file && cmd->line)
+		fprintf(stderr, "%s:%d: ", cmd->file, cmd->line);
+	else if (cmd->file)
+		fprintf(stderr, "%s: ", cmd->file);
+	fprintf(stderr, "%s%s", cmd->name, *cmd->name ? ": " : "");
 }
 
-int usage(const struct call *call, const char *fmt, ...)
+int usage_error(const struct cmd *cmd, const char *fmt, ...)
 {
 	va_list args;
 
-	complain(call);
+	error_prefix(cmd);
 	va_start(args, fmt);
 	vfprintf(stderr, fmt, args);
 	va_end(args);
 	fputc('\n', stderr);
-	return call->status ? STATUS_UNKNOWN : EXIT_USAGE;
+	return cmd->status ? STATUS_UNKNOWN : EXIT_USAGE;
 }
 
-int unknown_word(const struct call *call, const struct words *words,
+int unknown_word(const struct cmd *cmd, const struct words *words,
 		 const char *word, const char *what)
 {
 	bool several = find_word(words, word) == WORD_AMBIGUOUS;
@@ -46,25 +46,27 @@ int unknown_word(const struct call *call, const struct words *words,
 	size_t i;
 
 	if (!several && near >= 0)
-		return usage(call, "unknown %s '%s'; did you mean '%s'?", what,
-			     word, words->at(words->table, near));
-	complain(call);
+		return usage_error(cmd, "unknown %s '%s'; did you mean '%s'?",
+				   what, word, words->at(words->table, near));
+	error_prefix(cmd);
 	if (several)
-		fprintf(stderr, "'%s' is short for more than one %s:", word, what);
+		fprintf(stderr, "'%s' is an ambiguous %s; it matches:", word,
+			what);
 	else
-		fprintf(stderr, "unknown %s '%s'; there are:", what, word);
+		fprintf(stderr, "unknown %s '%s'; expected one of:", what,
+			word);
 	for (i = 0; i < words->n; i++) {
 		at = words->at(words->table, i);
 		if (!several || !strncmp(at, word, strlen(word)))
 			fprintf(stderr, " %s", at);
 	}
 	fputc('\n', stderr);
-	return call->status ? STATUS_UNKNOWN : EXIT_USAGE;
+	return cmd->status ? STATUS_UNKNOWN : EXIT_USAGE;
 }
 
-int failed(const struct call *call, int err)
+int errno_error(const struct cmd *cmd, int err)
 {
-	complain(call);
+	error_prefix(cmd);
 	if (err == -EAFNOSUPPORT)
 		fputs("the gsock module is not loaded: modprobe gsock\n",
 		      stderr);
@@ -73,29 +75,29 @@ int failed(const struct call *call, int err)
 		      stderr);
 	else
 		fprintf(stderr, "%s\n", strerror(-err));
-	return call->status ? STATUS_UNKNOWN : EXIT_REFUSED;
+	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
 }
 
-int refused(const struct call *call, const struct gsock_ctx *ctx, int err)
+int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err)
 {
 	const char *text = gsock_error_text(ctx);
 	const char *attr = gsock_error_attr_name(ctx);
 
-	/* Verbs that take the name of a group have it as their first word. */
-	if (!strcmp(attr, "group") && call->argc)
-		attr = call->argv[0];
+	/* A verb that takes a group name has it as its first argument. */
+	if (!strcmp(attr, "group") && cmd->argc)
+		attr = cmd->argv[0];
 	if (err == -EPERM && !*text)
 		text = "needs CAP_NET_ADMIN";
 	if (err == -EAFNOSUPPORT || (!*text && !*attr))
-		return failed(call, err);
-	complain(call);
+		return errno_error(cmd, err);
+	error_prefix(cmd);
 	if (*attr)
 		fprintf(stderr, "%s: ", attr);
 	if (*text)
 		fprintf(stderr, "%s (%s)\n", text, strerror(-err));
 	else
 		fprintf(stderr, "%s\n", strerror(-err));
-	return call->status ? STATUS_UNKNOWN : EXIT_REFUSED;
+	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
 }
 
 static const char *keyword_at(const void *table, size_t i)
@@ -103,66 +105,68 @@ static const char *keyword_at(const void *table, size_t i)
 	return ((const struct keyword *)table)[i].word;
 }
 
-int take_keywords(const struct call *call, int from, struct keyword *words,
+int args_keywords(const struct cmd *cmd, int from, struct keyword *words,
 		  size_t n)
 {
 	struct words list = { n, keyword_at, words };
 	int i, k;
 
-	for (i = from; i < call->argc; i += 2) {
-		k = find_word(&list, call->argv[i]);
+	for (i = from; i < cmd->argc; i += 2) {
+		k = find_word(&list, cmd->argv[i]);
 		if (k < 0)
-			return unknown_word(call, &list, call->argv[i],
-					    "word");
+			return unknown_word(cmd, &list, cmd->argv[i],
+					    "keyword");
 		if (words[k].given)
-			return usage(call, "'%s' is given twice",
-				     words[k].word);
-		if (i + 1 == call->argc)
-			return usage(call, "'%s' needs a value", words[k].word);
+			return usage_error(cmd, "'%s' is given twice",
+					   words[k].word);
+		if (i + 1 == cmd->argc)
+			return usage_error(cmd, "'%s' needs a value",
+					   words[k].word);
 		words[k].given = true;
-		words[k].value = call->argv[i + 1];
+		words[k].value = cmd->argv[i + 1];
 	}
 	return 0;
 }
 
-int take_num(const struct call *call, const char *word, const char *text,
+int args_num(const struct cmd *cmd, const char *word, const char *text,
 	     uint32_t min, uint32_t max, uint32_t *num)
 {
-	char why[PARSE_WHY_MAX];
-	const char *bad = parse_num(text, min, max, num, why);
+	char errbuf[PARSE_ERR_MAX];
+	const char *bad = parse_num(text, min, max, num, errbuf);
 
-	return bad ? usage(call, "%s: '%s' %s", word, text, bad) : 0;
+	return bad ? usage_error(cmd, "%s: '%s' %s", word, text, bad) : 0;
 }
 
-int take_words(const struct call *call, int min, int max, const char *what)
+int args_count(const struct cmd *cmd, int min, int max, const char *what)
 {
-	if (call->argc < min)
-		return usage(call, "%s is missing", what);
-	if (call->argc > max)
-		return usage(call, "too many words: '%s'", call->argv[max]);
+	if (cmd->argc < min)
+		return usage_error(cmd, "%s is missing", what);
+	if (cmd->argc > max)
+		return usage_error(cmd, "too many arguments: '%s'",
+				   cmd->argv[max]);
 	return 0;
 }
 
-int take_ctx(const struct call *call, struct gsock_ctx **ctx)
+int open_ctx(const struct cmd *cmd, struct gsock_ctx **ctx)
 {
 	int err = gsock_ctx_new(ctx);
 
-	return err ? failed(call, err) : 0;
+	return err ? errno_error(cmd, err) : 0;
 }
 
-int show(const struct call *call, get_fn *get, say_fn *say)
+int show_records(const struct cmd *cmd, get_fn *get, print_fn *print)
 {
 	struct gsock_rec *recs;
 	struct gsock_ctx *ctx;
-	int ret = take_ctx(call, &ctx);
+	int ret = open_ctx(cmd, &ctx);
 
 	if (ret)
 		return ret;
-	ret = get(ctx, call, &recs);
+	ret = get(ctx, cmd, &recs);
 	if (ret) {
-		ret = refused(call, ctx, ret);
+		ret = kernel_error(cmd, ctx, ret);
 	} else {
-		say(call, recs);
+		print(cmd, recs);
 		gsock_rec_free(recs);
 	}
 	gsock_ctx_free(ctx);

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# Completes the words of gsockctl in bash. Nouns, verbs and settings are read
-# from its help; groups, nodes and addresses are those that there are now.
+# Bash completion for gsockctl. Nouns, verbs and settings come from its help
+# output; groups, nodes and addresses come from the running node.
 
-# The words that may follow those that are given.
+# Print the candidates that may follow the given words.
 _gsockctl_words() {
 	local last=${*: -1}
 	case "$*" in
@@ -27,7 +27,7 @@ _gsockctl_words() {
 		ip -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }'
 		;;
 	*\ *)
-		# The choices of a word, as on|off; else the words that take a value.
+		# The values of the last keyword, such as on|off; otherwise the keywords.
 		gsockctl "$1" "$2" help | sed '/^$/q' | sed 's/[][]/\n/g' |
 			awk -v last="$last" '
 				$1 == last { n = split($2, w, "|") }
@@ -68,14 +68,14 @@ _gsockctl() {
 	else
 		w=$(_gsockctl_words "${words[@]}" 2>/dev/null)
 	fi
-	# Names of groups come from other users, also on other hosts. "compgen -W" would
-	# run what they contain, and so would bash if they were put into the line as they
-	# are.
+	# Group names are chosen by other users, even on other hosts, so they are
+	# untrusted. "compgen -W" would expand them, and bash would execute them if
+	# they were inserted unquoted.
 	COMPREPLY=()
 	while read -r w; do
 		[[ -z $w || $w != "$word"* ]] || COMPREPLY+=("$(printf %q "$w")")
 	done < <(tr ' ' '\n' <<<"$w" | sort -u)
-	# To bash a colon ends a word, so what is before it is there already.
+	# Bash splits words at a colon, so strip the prefix that is already typed.
 	[[ $word != *:* || $COMP_WORDBREAKS != *:* ]] ||
 		COMPREPLY=("${COMPREPLY[@]#"${word%"${word##*:}"}"}")
 }

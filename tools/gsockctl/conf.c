@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The configuration of a node: how it is printed, and how the lines of a batch
- * change it. The changes are noted here first, by the same rules as in the
- * kernel. So most wrong lines are found before anything has changed.
+ * An in-memory model of the node's configuration. The lines of a batch file are
+ * first applied to the model, by the same rules as in the kernel, so most
+ * errors are detected before the kernel's configuration changes.
  */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <string.h>
 #include "conf.h"
+#include "addr.h"
+#include "args.h"
 #include "print.h"
+#include "cmd/bearer.h"
+#include "cmd/node.h"
+#include "cmd/peer.h"
 
 /* ---- bearers and peers ---- */
 
@@ -18,66 +23,68 @@ static bool same_addr(const struct inaddr *a, const struct inaddr *b)
 	       !memcmp(a->bytes, b->bytes, sizeof(a->bytes));
 }
 
-struct place *place_find(struct places *places, const struct inaddr *addr,
-			 bool gone)
+struct endpoint *endpoint_find(struct endpoints *endpoints,
+			       const struct inaddr *addr, bool deleted)
 {
-	struct place *p = places->at;
+	struct endpoint *p = endpoints->at;
 
-	for (; p < places->at + places->n; p++)
-		if ((p->state == PLACE_GONE) == gone &&
+	for (; p < endpoints->at + endpoints->n; p++)
+		if ((p->state == ENDPOINT_DELETED) == deleted &&
 		    same_addr(&p->addr, addr))
 			return p;
 	return NULL;
 }
 
-void place_remove(struct places *places, struct place *place)
+void endpoint_remove(struct endpoints *endpoints, struct endpoint *endpoint)
 {
-	struct place *end = places->at + places->n--;
+	struct endpoint *end = endpoints->at + endpoints->n--;
 
-	memmove(place, place + 1, (end - place - 1) * sizeof(*place));
+	memmove(endpoint, endpoint + 1,
+		(end - endpoint - 1) * sizeof(*endpoint));
 }
 
-static int place_add(const struct call *call, struct places *places,
-		     const struct place *place)
+static int endpoint_add(const struct cmd *cmd, struct endpoints *endpoints,
+			const struct endpoint *endpoint)
 {
 	int i, n = 0;
 
-	for (i = 0; i < places->n; i++)
-		n += places->at[i].state != PLACE_GONE;
-	if (n == places->max)
-		return usage(call, "a node has at most %d %ss", n,
-			     n == BEARERS_MAX ? "bearer" : "peer");
-	places->at[places->n++] = *place;
+	for (i = 0; i < endpoints->n; i++)
+		n += endpoints->at[i].state != ENDPOINT_DELETED;
+	if (n == endpoints->max)
+		return usage_error(cmd, "a node has at most %d %ss", n,
+				   n == BEARERS_MAX ? "bearer" : "peer");
+	endpoints->at[endpoints->n++] = *endpoint;
 	return 0;
 }
 
-/* ---- the kernel's configuration ---- */
+/* ---- reading the kernel's configuration ---- */
 
-static void read_places(struct conf *conf, struct places *places,
-			const struct gsock_rec *rec)
+static void read_endpoints(struct conf *conf, struct endpoints *endpoints,
+			   const struct gsock_rec *rec)
 {
 	const void *addr;
-	struct place *p;
+	struct endpoint *p;
 
 	for (; rec; rec = gsock_rec_next(rec)) {
-		p = &places->at[places->n];
+		p = &endpoints->at[endpoints->n];
 		memset(p, 0, sizeof(*p));
 		addr = gsock_rec_addr(rec, &p->addr.family);
-		if (places == &conf->peers)
+		if (endpoints == &conf->peers)
 			p->node = gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID);
 		else
-			p->discover = gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
-		/* Peers that were found are not configured. */
-		if (!addr || places->n == places->max ||
-		    (places == &conf->peers && !p->node))
+			p->discover =
+				gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
+		/* Discovered peers are not part of the configuration. */
+		if (!addr || endpoints->n == endpoints->max ||
+		    (endpoints == &conf->peers && !p->node))
 			continue;
 		memcpy(p->addr.bytes, addr, p->addr.family == AF_INET ? 4 : 16);
 		p->addr.port = gsock_rec_port(rec);
 		p->was = p->node;
-		p->state = conf->restore ? PLACE_GONE : PLACE_KEPT;
+		p->state = conf->restore ? ENDPOINT_DELETED : ENDPOINT_KEPT;
 		if (conf->node < p->node)
 			conf->node = p->node;
-		places->n++;
+		endpoints->n++;
 	}
 }
 
@@ -97,8 +104,8 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx, bool restore)
 	if (!err)
 		err = gsock_set_new(&conf->set);
 	if (!err) {
-		read_places(conf, &conf->bearers, bearers);
-		read_places(conf, &conf->peers, peers);
+		read_endpoints(conf, &conf->bearers, bearers);
+		read_endpoints(conf, &conf->peers, peers);
 	}
 	gsock_rec_free(bearers);
 	gsock_rec_free(peers);
@@ -110,9 +117,9 @@ void conf_free(struct conf *conf)
 	gsock_set_free(conf->set);
 }
 
-/* ---- as text ---- */
+/* ---- printing ---- */
 
-static void print_place(const struct place *p, bool port, FILE *f)
+static void print_endpoint(const struct endpoint *p, bool port, FILE *f)
 {
 	char buf[INET6_ADDRSTRLEN];
 
@@ -123,14 +130,14 @@ static void print_place(const struct place *p, bool port, FILE *f)
 }
 
 /*
- * Prints all addresses of the node whose first one is @first. A port in the
- * command is for all addresses before it. So each address gets its port, unless
- * all have the usual one.
+ * Print all addresses of the node whose first address is @first. "port N"
+ * applies to all preceding addresses that have none, so print every address
+ * with its port unless all use the default.
  */
-static void print_peer(const struct conf *conf, const struct place *first,
+static void print_peer(const struct conf *conf, const struct endpoint *first,
 		       FILE *f)
 {
-	const struct place *p, *end = conf->peers.at + conf->peers.n;
+	const struct endpoint *p, *end = conf->peers.at + conf->peers.n;
 	bool port = false;
 	int n = 0;
 
@@ -143,10 +150,10 @@ static void print_peer(const struct conf *conf, const struct place *first,
 			continue;
 		if (n == ADDRS_MAX) {
 			fputs("\npeer add", f);
-			print_place(first, port, f);
+			print_endpoint(first, port, f);
 			n = 1;
 		}
-		print_place(p, port, f);
+		print_endpoint(p, port, f);
 		n++;
 	}
 	fputc('\n', f);
@@ -154,10 +161,10 @@ static void print_peer(const struct conf *conf, const struct place *first,
 
 void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 {
-	const struct place *p, *q;
+	const struct endpoint *p, *q;
 
 	fprintf(f,
-		"# Made by gsockctl save; see gsockctl(8).\n"
+		"# Generated by gsockctl save; see gsockctl(8).\n"
 		"# No other machine of the cluster may have the same id.\n"
 		"node set id %" PRIu64 "\n"
 		"node set cluster %s\n"
@@ -174,7 +181,7 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 	for (p = conf->bearers.at; p < conf->bearers.at + conf->bearers.n;
 	     p++) {
 		fputs("bearer add", f);
-		print_place(p, p->addr.port != GSOCK_PORT_DEFAULT, f);
+		print_endpoint(p, p->addr.port != GSOCK_PORT_DEFAULT, f);
 		fputs(p->discover ? " discover on\n" : "\n", f);
 	}
 	for (p = conf->peers.at; p < conf->peers.at + conf->peers.n; p++) {
@@ -185,152 +192,156 @@ void conf_print(const struct conf *conf, const struct gsock_rec *node, FILE *f)
 	}
 }
 
-/* ---- the lines of a batch ---- */
+/* ---- applying the lines of a batch ---- */
 
-static int plan_node_set(struct call *call)
+static int plan_node_set(struct cmd *cmd)
 {
-	if (!call->argc)
-		return usage(call, "what to set is missing");
-	call->conf->set_line = call->line;
-	return take_settings(call, call->conf->set);
+	if (!cmd->argc)
+		return usage_error(cmd, "no setting is given");
+	cmd->conf->set_line = cmd->line;
+	return node_parse_settings(cmd, cmd->conf->set);
 }
 
-static int plan_bearer_add(struct call *call)
+static int plan_bearer_add(struct cmd *cmd)
 {
-	struct places *bearers = &call->conf->bearers;
-	struct place new = { .state = PLACE_NEW, .line = call->line };
-	struct place *old;
-	int ret = take_addr(call, &new.addr, &new.discover);
+	struct endpoints *bearers = &cmd->conf->bearers;
+	struct endpoint new = { .state = ENDPOINT_NEW, .line = cmd->line };
+	struct endpoint *old;
+	int ret = addr_parse_args(cmd, &new.addr, &new.discover);
 
 	if (ret)
 		return ret;
-	if (place_find(bearers, &new.addr, false))
-		return usage(call, "bearer already exists");
-	old = place_find(bearers, &new.addr, true);
-	if (!old || !call->conf->restore || old->discover != new.discover)
-		return place_add(call, bearers, &new);
-	old->state = PLACE_KEPT;
-	old->line = call->line;
+	if (endpoint_find(bearers, &new.addr, false))
+		return usage_error(cmd, "bearer already exists");
+	old = endpoint_find(bearers, &new.addr, true);
+	if (!old || !cmd->conf->restore || old->discover != new.discover)
+		return endpoint_add(cmd, bearers, &new);
+	old->state = ENDPOINT_KEPT;
+	old->line = cmd->line;
 	return 0;
 }
 
-static int plan_del(struct call *call, struct places *places, const char *what)
+static int plan_del(struct cmd *cmd, struct endpoints *endpoints,
+		    const char *what)
 {
 	struct inaddr addr;
-	struct place *p;
-	int ret = take_addr(call, &addr, NULL);
+	struct endpoint *p;
+	int ret = addr_parse_args(cmd, &addr, NULL);
 
 	if (ret)
 		return ret;
-	p = place_find(places, &addr, false);
+	p = endpoint_find(endpoints, &addr, false);
 	if (!p)
-		return usage(call, "no such %s", what);
-	p->line = call->line;
-	if (p->state == PLACE_NEW)
-		place_remove(places, p);
+		return usage_error(cmd, "no such %s", what);
+	p->line = cmd->line;
+	if (p->state == ENDPOINT_NEW)
+		endpoint_remove(endpoints, p);
 	else
-		p->state = PLACE_GONE;
+		p->state = ENDPOINT_DELETED;
 	return 0;
 }
 
-/* Are all these addresses peers, and of one node? */
-static bool are_together(struct places *peers, const struct inaddr *addr, int n)
+/* Return true if all @n addresses are peers and belong to one node. */
+static bool same_node(struct endpoints *peers, const struct inaddr *addr, int n)
 {
-	const struct place *first = place_find(peers, &addr[0], false), *p;
+	const struct endpoint *first = endpoint_find(peers, &addr[0], false),
+			      *p;
 	int i;
 
 	for (i = 0; i < n; i++) {
-		p = place_find(peers, &addr[i], false);
+		p = endpoint_find(peers, &addr[i], false);
 		if (!p || p->node != first->node)
 			return false;
 	}
 	return true;
 }
 
-/* Does the kernel have this peer together with one that another line names? */
-static bool is_tied(const struct places *peers, const struct place *peer,
-		    int line)
+/* Return true if the kernel groups @peer with a peer that a different line keeps. */
+static bool grouped_with_other_line(const struct endpoints *peers,
+				    const struct endpoint *peer, int line)
 {
-	const struct place *p;
+	const struct endpoint *p;
 
 	for (p = peers->at; p < peers->at + peers->n; p++)
-		if (p->state == PLACE_KEPT && p->was == peer->was &&
+		if (p->state == ENDPOINT_KEPT && p->was == peer->was &&
 		    p->line != line)
 			return true;
 	return false;
 }
 
 /*
- * A restored line names these peers: those that the kernel has stay. Peers that
- * the kernel has together, and the file on two lines, can only be parted by
- * deleting some of them: those are added anew.
+ * For restore: keep the existing peers among the addresses of @line. If the
+ * kernel groups two peers as one node and the file lists them on different
+ * lines, they can be separated only by deleting one of them and adding it
+ * again.
  */
-static void keep_peers(struct places *peers, const struct inaddr *addr, int n,
-		       int line)
+static void keep_peers(struct endpoints *peers, const struct inaddr *addr,
+		       int n, int line)
 {
-	struct place *p;
+	struct endpoint *p;
 	int i;
 
 	for (i = 0; i < n; i++) {
-		p = place_find(peers, &addr[i], false);
+		p = endpoint_find(peers, &addr[i], false);
 		if (p)
 			p->line = line;
 	}
 	for (i = 0; i < n; i++) {
-		p = place_find(peers, &addr[i], true);
-		if (!p || place_find(peers, &addr[i], false) ||
-		    is_tied(peers, p, line))
+		p = endpoint_find(peers, &addr[i], true);
+		if (!p || endpoint_find(peers, &addr[i], false) ||
+		    grouped_with_other_line(peers, p, line))
 			continue;
-		p->state = PLACE_KEPT;
+		p->state = ENDPOINT_KEPT;
 		p->line = line;
 	}
 }
 
-static int plan_peer_add(struct call *call)
+static int plan_peer_add(struct cmd *cmd)
 {
-	struct conf *conf = call->conf;
-	struct places *peers = &conf->peers;
-	struct place new = { .state = PLACE_NEW, .line = call->line }, *p;
+	struct conf *conf = cmd->conf;
+	struct endpoints *peers = &conf->peers;
+	struct endpoint new = { .state = ENDPOINT_NEW, .line = cmd->line }, *p;
 	struct inaddr addr[ADDRS_MAX];
-	int i, k, n, ret = take_peer(call, addr, &n);
+	int i, k, n, ret = peer_parse_args(cmd, addr, &n);
 	uint32_t was;
 
 	if (ret)
 		return ret;
-	if (are_together(peers, addr, n))
-		return usage(call, "peer already exists");
+	if (same_node(peers, addr, n))
+		return usage_error(cmd, "peer already exists");
 	if (conf->restore)
-		keep_peers(peers, addr, n, call->line);
+		keep_peers(peers, addr, n, cmd->line);
 	new.node = ++conf->node;
 	for (i = 0; !ret && i < n; i++) {
 		new.addr = addr[i];
-		p = place_find(peers, &addr[i], false);
+		p = endpoint_find(peers, &addr[i], false);
 		if (!p) {
-			ret = place_add(call, peers, &new);
+			ret = endpoint_add(cmd, peers, &new);
 			continue;
 		}
-		/* All other addresses of its node come with it. */
+		/* Merge the other addresses of that peer's node as well. */
 		was = p->node;
 		for (k = 0; k < peers->n; k++)
-			if (peers->at[k].state != PLACE_GONE &&
+			if (peers->at[k].state != ENDPOINT_DELETED &&
 			    peers->at[k].node == was)
 				peers->at[k].node = new.node;
 	}
 	return ret;
 }
 
-int plan(struct call *call, int (*run)(struct call *call))
+int conf_plan(struct cmd *cmd, int (*run)(struct cmd *cmd))
 {
 	if (run == node_set)
-		return plan_node_set(call);
+		return plan_node_set(cmd);
 	if (run == bearer_add)
-		return plan_bearer_add(call);
+		return plan_bearer_add(cmd);
 	if (run == bearer_del)
-		return plan_del(call, &call->conf->bearers, "bearer");
+		return plan_del(cmd, &cmd->conf->bearers, "bearer");
 	if (run == peer_add)
-		return plan_peer_add(call);
+		return plan_peer_add(cmd);
 	if (run == peer_del)
-		return plan_del(call, &call->conf->peers, "peer");
-	return usage(call, "cannot be in a file: only node set, bearer and "
-			   "peer add and del can");
+		return plan_del(cmd, &cmd->conf->peers, "peer");
+	return usage_error(
+		cmd,
+		"not allowed in a file: only node set, bearer add, bearer del, peer add and peer del are");
 }

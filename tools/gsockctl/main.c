@@ -1,23 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Reads the command line, and runs the verb that it names. */
+/* Parse the command line, in the style of ip(8), and dispatch to the verb. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "gsockctl.h"
+#include "main.h"
+#include "args.h"
+#include "commands.h"
+#include "conf.h"
+#include "cmd/batch.h"
+#include "cmd/status.h"
 
 #define VERSION "0.1"
 
 /**
- * struct line - the command line without its options
- * @words: the words
- * @n: how many
- * @plain: words from this index on came after "--"
+ * struct cmdline - the command line after its options have been removed
+ * @words: the remaining arguments
+ * @n: number of @words
+ * @plain: index of the first argument after "--"
  * @help: -h was given
  * @version: -V was given
- * @batch: value of -b, NULL without it
- * @used: letters of other options that were given; not every verb has them
+ * @batch: argument of -b, or NULL
+ * @used: letters of the options given that only some verbs accept
  */
-struct line {
+struct cmdline {
 	char **words;
 	int n;
 	int plain;
@@ -31,8 +36,8 @@ static const struct option_word {
 	const char *word;
 	char letter;
 } option_words[] = {
-	{ "--all", 'a' },  { "--batch", 'b' }, { "--details", 'd' },
-	{ "--help", 'h' }, { "--json", 'j' },  { "--keep", 'k' },
+	{ "--all", 'a' },   { "--batch", 'b' }, { "--details", 'd' },
+	{ "--help", 'h' },  { "--json", 'j' },	{ "--keep", 'k' },
 	{ "--order", 'o' }, { "--watch", 'w' }, { "--version", 'V' },
 };
 
@@ -53,29 +58,31 @@ static const char *verb_at(const void *table, size_t i)
 
 /* ---- options ---- */
 
-static int take_order(struct call *call, const char *word)
+static int parse_order(struct cmd *cmd, const char *word)
 {
-	call->order = word ? gsock_order_from_name(word) : -1;
-	/* cat waits for its own lines, and a best-effort message may get lost. */
-	if (call->order >= 0 && call->order != GROUP_ORDER_LOSSY)
+	cmd->order = word ? gsock_order_from_name(word) : -1;
+	/* cat waits for its own lines, and a best-effort message may be lost. */
+	if (cmd->order >= 0 && cmd->order != GROUP_ORDER_LOSSY)
 		return 0;
-	return usage(call,
-		     "--order: %s%s%s is not an order: none, fifo, causal, total or safe",
-		     word ? "'" : "", word ? word : "nothing",
-		     word ? "'" : "");
+	return usage_error(
+		cmd,
+		"--order: %s%s%s is not an order: none, fifo, causal, total or safe",
+		word ? "'" : "", word ? word : "nothing", word ? "'" : "");
 }
 
-/* The value of an option; @word is NULL if it is missing. */
-static int take_value(struct call *call, struct line *line, char letter,
-		      const char *word)
+/* Parse the argument of -o or -b. @word is NULL if the argument is missing. */
+static int parse_value(struct cmd *cmd, struct cmdline *line, char letter,
+		       const char *word)
 {
 	if (letter == 'o')
-		return take_order(call, word);
+		return parse_order(cmd, word);
 	line->batch = word;
-	return word ? 0 : usage(call, "--batch: the name of a file is missing");
+	return word ? 0 :
+		      usage_error(cmd,
+				  "--batch: the name of a file is missing");
 }
 
-static int take_letter(struct call *call, struct line *line, char letter)
+static int parse_letter(struct cmd *cmd, struct cmdline *line, char letter)
 {
 	size_t n = strlen(line->used);
 
@@ -87,27 +94,27 @@ static int take_letter(struct call *call, struct line *line, char letter)
 		line->version = true;
 		return 0;
 	case 'j':
-		call->json = true;
+		cmd->json = true;
 		return 0;
 	case 'd':
-		call->details = true;
+		cmd->details = true;
 		return 0;
 	case 'w':
-		call->watch = true;
+		cmd->watch = true;
 		break;
 	case 'a':
-		call->all = true;
+		cmd->all = true;
 		break;
 	case 'k':
-		call->keep = true;
+		cmd->keep = true;
 		break;
 	case 'o':
 		break;
 	case 'b':
 		return 0;
 	default:
-		return usage(call, "unknown option '-%c'; see gsockctl help",
-			     letter);
+		return usage_error(
+			cmd, "unknown option '-%c'; see gsockctl help", letter);
 	}
 	if (!strchr(line->used, letter) && n + 1 < sizeof(line->used)) {
 		line->used[n] = letter;
@@ -117,16 +124,15 @@ static int take_letter(struct call *call, struct line *line, char letter)
 }
 
 /*
- * Takes argv[*i], which begins with '-'. If the next word is its value, *i is
- * moved on to that.
+ * Parse argv[*i], which begins with '-'. Advance *i if the option consumes the
+ * next argument.
  */
-static int take_option(struct call *call, struct line *line, char **argv,
-		       int *i)
+static int parse_option(struct cmd *cmd, struct cmdline *line, char **argv,
+			int *i)
 {
-	const struct words list = {
-		sizeof(option_words) / sizeof(option_words[0]), option_at,
-		option_words
-	};
+	const struct words list = { sizeof(option_words) /
+					    sizeof(option_words[0]),
+				    option_at, option_words };
 	const char *word = argv[*i], *letters = word + 1;
 	char one[2] = "";
 	int k, ret = 0;
@@ -134,21 +140,21 @@ static int take_option(struct call *call, struct line *line, char **argv,
 	if (word[1] == '-') {
 		k = find_word(&list, word);
 		if (k < 0)
-			return unknown_word(call, &list, word, "option");
+			return unknown_word(cmd, &list, word, "option");
 		one[0] = option_words[k].letter;
 		letters = one;
 	}
 	for (; !ret && *letters; letters++) {
-		ret = take_letter(call, line, *letters);
+		ret = parse_letter(cmd, line, *letters);
 		if (ret || (*letters != 'o' && *letters != 'b'))
 			continue;
 		if (letters[1])
-			return take_value(call, line, *letters, letters + 1);
+			return parse_value(cmd, line, *letters, letters + 1);
 		if (argv[*i + 1])
 			++*i;
 		else
-			return take_value(call, line, *letters, NULL);
-		return take_value(call, line, *letters, argv[*i]);
+			return parse_value(cmd, line, *letters, NULL);
+		return parse_value(cmd, line, *letters, argv[*i]);
 	}
 	return ret;
 }
@@ -158,7 +164,7 @@ static bool is_option(const char *word)
 	return word[0] == '-' && word[1] && (word[1] < '0' || word[1] > '9');
 }
 
-static int take_line(struct call *call, struct line *line, char **argv)
+static int parse_cmdline(struct cmd *cmd, struct cmdline *line, char **argv)
 {
 	int i, ret;
 
@@ -172,7 +178,7 @@ static int take_line(struct call *call, struct line *line, char **argv)
 			line->words[line->n++] = argv[i];
 			continue;
 		}
-		ret = take_option(call, line, argv, &i);
+		ret = parse_option(cmd, line, argv, &i);
 		if (ret)
 			return ret;
 	}
@@ -181,16 +187,16 @@ static int take_line(struct call *call, struct line *line, char **argv)
 	return 0;
 }
 
-/* ---- words ---- */
+/* ---- nouns and verbs ---- */
 
-/* Does the word @at ask for help? After "--" it may be the name of a group. */
-static bool is_help(const struct line *line, int at)
+/* Return true if argument @at is "help". After "--" that word is a group name. */
+static bool is_help(const struct cmdline *line, int at)
 {
 	return at >= 0 && at < line->n && at < line->plain &&
 	       !strcmp(line->words[at], "help");
 }
 
-/* As find_word(), but of several words that begin like that the first counts. */
+/* Like find_word(), but resolve an ambiguous prefix to the first match. */
 static int first_word(const struct words *list, const char *word)
 {
 	int k = find_word(list, word);
@@ -202,25 +208,28 @@ static int first_word(const struct words *list, const char *word)
 	return k;
 }
 
-/* Does the command line mean status: by its first word, or by having none? */
+/* Return true if the command is status, explicitly or because it has no noun. */
 static bool is_status(char **argv)
 {
 	const struct words list = { n_nouns, noun_at, nouns };
 	int k;
 
-	/* After "-b" and "-o" comes a value; status has neither option. */
+	/* -b and -o take an argument, and status accepts neither option. */
 	for (argv++; *argv && is_option(*argv); argv++)
 		if ((*argv)[1] == '-' ? strspn(*argv + 2, "bo") :
 					!!strpbrk(*argv, "bo"))
 			return false;
 	k = *argv ? first_word(&list, *argv) : 0;
-	/* A monitor must not take a typing error for "no quorum". */
+	/* A monitoring script must not mistake a usage error (2) for "no quorum" (2). */
 	return k < 0 ? edit_distance(*argv, "status") <= 2 :
-		       nouns[k].verb->run == status;
+		       nouns[k].verb->run == status_run;
 }
 
-/* If @word is a verb, says which nouns have it. 0: it is none. */
-static int verb_alone(const struct call *call, const char *word)
+/*
+ * If @word is a verb, print the nouns that have it and return the exit status.
+ * Otherwise return 0.
+ */
+static int report_missing_noun(const struct cmd *cmd, const char *word)
 {
 	char with[128] = "";
 	size_t i, v;
@@ -232,26 +241,27 @@ static int verb_alone(const struct call *call, const char *word)
 				snprintf(with + strlen(with),
 					 sizeof(with) - strlen(with), " %s",
 					 nouns[i].name);
-	return *with ? usage(call, "'%s' needs a noun before it:%s", word, with) :
+	return *with ? usage_error(cmd, "'%s' needs a noun before it:%s", word,
+				   with) :
 		       0;
 }
 
-static int find_noun(struct call *call, const char *word,
+static int find_noun(struct cmd *cmd, const char *word,
 		     const struct noun **noun)
 {
 	const struct words list = { n_nouns, noun_at, nouns };
 	int k = first_word(&list, word);
 
 	if (k < 0)
-		return verb_alone(call, word) ?:
-			       unknown_word(call, &list, word, "noun");
+		return report_missing_noun(cmd, word) ?:
+			       unknown_word(cmd, &list, word, "noun");
 	*noun = &nouns[k];
-	snprintf(call->name, sizeof(call->name), "%s", (*noun)->name);
+	snprintf(cmd->name, sizeof(cmd->name), "%s", (*noun)->name);
 	return 0;
 }
 
-/* The verb that users of ip(8) mean by "list", "ls" and "delete"; else @word. */
-static const char *usual_verb(const char *word)
+/* Map the ip(8) verbs "list", "ls" and "delete" to ours. Return any other @word as is. */
+static const char *verb_alias(const char *word)
 {
 	size_t len = strlen(word);
 
@@ -260,12 +270,12 @@ static const char *usual_verb(const char *word)
 	return len && !strncmp("delete", word, len) ? "del" : word;
 }
 
-/* Without a verb it is show. */
-static int find_verb(struct call *call, const struct line *line, int *at,
+/* Look up the verb of @noun. The default is "show". */
+static int find_verb(struct cmd *cmd, const struct cmdline *line, int *at,
 		     const struct noun *noun, const struct verb **verb)
 {
 	const struct words list = { noun->n, verb_at, noun->verb };
-	size_t len = strlen(call->name);
+	size_t len = strlen(cmd->name);
 	int k;
 
 	if (!noun->verb[0].name) {
@@ -273,30 +283,30 @@ static int find_verb(struct call *call, const struct line *line, int *at,
 		return 0;
 	}
 	k = first_word(&list,
-		       *at < line->n ? usual_verb(line->words[*at]) : "show");
+		       *at < line->n ? verb_alias(line->words[*at]) : "show");
 	if (k < 0)
-		return unknown_word(call, &list, line->words[*at], "verb");
+		return unknown_word(cmd, &list, line->words[*at], "verb");
 	*at += *at < line->n;
 	*verb = &noun->verb[k];
-	snprintf(call->name + len, sizeof(call->name) - len, " %s",
+	snprintf(cmd->name + len, sizeof(cmd->name) - len, " %s",
 		 (*verb)->name);
 	return 0;
 }
 
-static int run_verb(struct call *call, struct line *line, int at,
+static int run_verb(struct cmd *cmd, struct cmdline *line, int at,
 		    const struct verb *verb)
 {
 	const char *p;
 
 	for (p = line->used; *p; p++)
 		if (!strchr(verb->options, *p))
-			return usage(call, "takes no option -%c", *p);
-	call->argc = line->n - at;
-	call->argv = line->words + at;
-	return call->conf ? plan(call, verb->run) : verb->run(call);
+			return usage_error(cmd, "takes no option -%c", *p);
+	cmd->argc = line->n - at;
+	cmd->argv = line->words + at;
+	return cmd->conf ? conf_plan(cmd, verb->run) : verb->run(cmd);
 }
 
-static int run_line(struct call *call, struct line *line)
+static int run_line(struct cmd *cmd, struct cmdline *line)
 {
 	const struct noun *noun = NULL;
 	const struct verb *verb = NULL;
@@ -310,7 +320,7 @@ static int run_line(struct call *call, struct line *line)
 		help_all();
 		return EXIT_OK;
 	}
-	ret = find_noun(call, at < line->n ? line->words[at] : "status", &noun);
+	ret = find_noun(cmd, at < line->n ? line->words[at] : "status", &noun);
 	if (ret)
 		return ret;
 	at += at < line->n;
@@ -318,45 +328,46 @@ static int run_line(struct call *call, struct line *line)
 		help_noun(noun);
 		return EXIT_OK;
 	}
-	ret = find_verb(call, line, &at, noun, &verb);
+	ret = find_verb(cmd, line, &at, noun, &verb);
 	if (ret)
 		return ret;
 	if (line->help || is_help(line, line->n - 1)) {
 		help_verb(noun, verb);
 		return EXIT_OK;
 	}
-	return run_verb(call, line, at, verb);
+	return run_verb(cmd, line, at, verb);
 }
 
-int run_words(struct call *call, char **words, int n)
+int run_words(struct cmd *cmd, char **words, int n)
 {
-	struct line line = { .words = words, .n = n };
+	struct cmdline line = { .words = words, .n = n };
 
-	return run_line(call, &line);
+	return run_line(cmd, &line);
 }
 
 int main(int argc, char **argv)
 {
-	struct call call = { .order = GSOCK_ORDER_DEFAULT };
-	struct line line = { };
+	struct cmd cmd = { .order = GSOCK_ORDER_DEFAULT };
+	struct cmdline line = {};
 	int ret;
 
-	call.status = is_status(argv);
-	line.words = need(calloc(argc + 1, sizeof(*line.words)));
-	ret = take_line(&call, &line, argv);
+	cmd.status = is_status(argv);
+	line.words = check_alloc(calloc(argc + 1, sizeof(*line.words)));
+	ret = parse_cmdline(&cmd, &line, argv);
 	if (!ret && line.version)
 		puts("gsockctl " VERSION);
 	else if (!ret && line.batch && line.n)
-		ret = usage(&call, "-b takes a file and nothing else: '%s'",
-			    line.words[0]);
+		ret = usage_error(&cmd,
+				  "-b takes a file and nothing else: '%s'",
+				  line.words[0]);
 	else if (!ret && line.batch)
-		ret = run_file(&call, line.batch, false);
+		ret = batch_run_file(&cmd, line.batch, false);
 	else if (!ret)
-		ret = run_line(&call, &line);
+		ret = run_line(&cmd, &line);
 	free(line.words);
 	if (fflush(stdout) || ferror(stdout)) {
 		perror("gsockctl: standard output");
-		ret = call.status ? STATUS_UNKNOWN : EXIT_REFUSED;
+		ret = cmd.status ? STATUS_UNKNOWN : EXIT_REFUSED;
 	}
 	return ret;
 }

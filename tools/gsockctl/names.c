@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Names of members. The kernel knows the host and the label of a member only as
- * long as that is in the view, or has just left. So they are asked for when the
- * member is new, and kept until it has left.
+ * Cache of member names. The kernel knows the host and label of a member only
+ * while the member is in the view or has just left it. Both are therefore
+ * fetched when the member joins, and cached until it has left.
  *
- * All members of a group read the same views, so that a member has the same name
- * on all nodes.
+ * All members of a group read the same views, so a member has the same name on
+ * all nodes.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "gsockctl.h"
 #include "names.h"
+#include "args.h"
 
 static int by_address(const void *a, const void *b)
 {
@@ -39,8 +39,8 @@ static struct name *find(const struct names *names, const struct name *key)
 			  NULL;
 }
 
-/* Asks the kernel for host and label. They stay "" if it does not know the member. */
-static void ask(const struct names *names, struct name *name)
+/* Fetch the host and label. They stay empty if the kernel does not know the member. */
+static void fetch_identity(const struct names *names, struct name *name)
 {
 	struct group_member m = { .node = name->node,
 				  .port = name->port,
@@ -56,8 +56,8 @@ static void ask(const struct names *names, struct name *name)
 }
 
 /*
- * Can it be taken for nothing but a host's name? A host can have any name, also
- * one that looks like the id of a node, or like another member.
+ * Return true if @host can only be read as a host name. A host may have any
+ * name, including one that looks like a node id or like another member.
  */
 static bool is_plain(const char *host)
 {
@@ -69,55 +69,55 @@ static bool is_plain(const char *host)
 				  "0123456789.-_")];
 }
 
-/* Finds hosts of the same name, and sorts the list. */
-static void find_vague(struct name *name, size_t n)
+/* Mark the names whose host does not identify a single node, and sort by address. */
+static void mark_ambiguous(struct name *name, size_t n)
 {
 	size_t i, from, to;
 
 	if (n)
 		qsort(name, n, sizeof(*name), by_host);
 	for (from = 0; from < n; from = to) {
-		bool vague = !is_plain(name[from].host);
+		bool ambiguous = !is_plain(name[from].host);
 
 		for (to = from;
 		     to < n && !strcmp(name[to].host, name[from].host); to++)
-			vague |= name[to].node != name[from].node;
+			ambiguous |= name[to].node != name[from].node;
 		for (i = from; i < to; i++)
-			name[i].vague = vague;
+			name[i].ambiguous = ambiguous;
 	}
 	if (n)
 		qsort(name, n, sizeof(*name), by_address);
 }
 
-static void take(const struct names *names, const struct group_member *m,
-		 struct name *to)
+static void fill_name(const struct names *names, const struct group_member *m,
+		      struct name *to)
 {
-	const struct name *had;
+	const struct name *cached;
 
 	memset(to, 0, sizeof(*to));
 	to->node = m->node;
 	to->port = m->port;
 	to->inc = m->inc;
-	had = find(names, to);
-	if (had)
-		*to = *had;
-	/* The name can come late: the node itself was not heard before. */
+	cached = find(names, to);
+	if (cached)
+		*to = *cached;
+	/* The host name is unknown until a heartbeat of that node has arrived. */
 	if (!*to->host)
-		ask(names, to);
+		fetch_identity(names, to);
 }
 
-void names_view(struct names *names, const struct gsock_rx *rx)
+void names_update(struct names *names, const struct gsock_rx *rx)
 {
 	unsigned int i, n, n_left;
 	const struct group_member *m = gsock_rx_members(rx, &n);
 	const struct group_member *left = gsock_rx_left(rx, &n_left);
-	struct name *name = need(calloc(n + n_left + 1, sizeof(*name)));
+	struct name *name = check_alloc(calloc(n + n_left + 1, sizeof(*name)));
 
 	for (i = 0; i < n; i++)
-		take(names, &m[i], &name[i]);
+		fill_name(names, &m[i], &name[i]);
 	for (i = 0; i < n_left; i++)
-		take(names, &left[i], &name[n + i]);
-	find_vague(name, n + n_left);
+		fill_name(names, &left[i], &name[n + i]);
+	mark_ambiguous(name, n + n_left);
 	free(names->name);
 	names->name = name;
 	names->n = n + n_left;
@@ -131,8 +131,8 @@ void names_free(struct names *names)
 	names->n = 0;
 }
 
-const struct name *name_of(struct names *names, uint32_t node, uint64_t inc,
-			   uint32_t port)
+const struct name *names_lookup(struct names *names, uint32_t node,
+				uint64_t inc, uint32_t port)
 {
 	struct name key = { .node = node, .port = port, .inc = inc };
 	const struct name *name = find(names, &key);
@@ -141,12 +141,12 @@ const struct name *name_of(struct names *names, uint32_t node, uint64_t inc,
 	if (name)
 		return name;
 	if (!names->other.node || by_address(&names->other, &key)) {
-		/* Views do not list clients. */
-		ask(names, &key);
-		key.vague = !is_plain(key.host);
+		/* The sender is a client, which views do not list. */
+		fetch_identity(names, &key);
+		key.ambiguous = !is_plain(key.host);
 		for (i = 0; i < names->n; i++)
-			key.vague |= names->name[i].node != node &&
-				     !strcmp(names->name[i].host, key.host);
+			key.ambiguous |= names->name[i].node != node &&
+					 !strcmp(names->name[i].host, key.host);
 		names->other = key;
 	}
 	return &names->other;
@@ -158,7 +158,7 @@ const char *name_text(const struct name *name, char *buf)
 
 	if (!*name->host)
 		snprintf(node, sizeof(node), "%u", name->node);
-	else if (name->vague)
+	else if (name->ambiguous)
 		snprintf(node, sizeof(node), "#%u", name->node);
 	snprintf(buf, NAME_TEXT_MAX, "%s%s%s%s/%u", name->label,
 		 *name->label ? "@" : "", name->host, node, name->port);

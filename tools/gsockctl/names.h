@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Names of members, as gsockctl cat prints them:
+ * Member names as gsockctl cat prints them:
  *
- *	HOST/PORT		PORT is the number of the member's socket there
- *	HOST#NODE/PORT		HOST alone does not tell which node it is
- *	NODE/PORT		the name of the host is not known
+ *	HOST/PORT		PORT is the port of the member's socket
+ *	HOST#NODE/PORT		if HOST alone does not identify the node
+ *	NODE/PORT		if the host name is unknown
  *
- * If the program has given the member a label, that comes first: LABEL@HOST/PORT.
+ * The member's label, if it has one, is a prefix: LABEL@HOST/PORT.
  */
 #ifndef GSOCKCTL_NAMES_H
 #define GSOCKCTL_NAMES_H
@@ -18,13 +18,13 @@
 #define NAME_TEXT_MAX (GROUP_LABEL_MAX + GROUP_HOST_MAX + 32)
 
 /**
- * struct name - a member, and where it runs
+ * struct name - the address and name of a member
  * @node: node id
- * @port: number of its socket there
+ * @port: port of the member's socket
  * @inc: incarnation of the node
- * @host: name of the node's host, or ""
- * @label: given by its program, or ""
- * @vague: @host alone does not tell which node it is
+ * @host: host name of the node, or ""
+ * @label: label set by the application, or ""
+ * @ambiguous: @host alone does not identify the node
  */
 struct name {
 	uint32_t node;
@@ -32,15 +32,15 @@ struct name {
 	uint64_t inc;
 	char host[GROUP_HOST_MAX + 1];
 	char label[GROUP_LABEL_MAX + 1];
-	bool vague;
+	bool ambiguous;
 };
 
 /**
- * struct names - the members of the view that was read last, and those who left with it
+ * struct names - the members of the last view read, and those that left with it
  * @fd: the socket that reads the views
- * @n: how many there are
- * @name: sorted by address
- * @other: the last sender that was not among them
+ * @n: number of entries in @name
+ * @name: the members, sorted by address
+ * @other: the most recent sender that is not in @name
  */
 struct names {
 	int fd;
@@ -49,13 +49,13 @@ struct names {
 	struct name other;
 };
 
-/* A view was read into @rx. Only members that are new in it cost a system call. */
-void names_view(struct names *names, const struct gsock_rx *rx);
+/* Update the cache from the view in @rx. Only new members cost a system call. */
+void names_update(struct names *names, const struct gsock_rx *rx);
 void names_free(struct names *names);
-/* The name of a member. It is valid until the next call with @names. */
-const struct name *name_of(struct names *names, uint32_t node, uint64_t inc,
+/* Return the name of a member. It is valid until the next call with @names. */
+const struct name *names_lookup(struct names *names, uint32_t node, uint64_t inc,
 			   uint32_t port);
-/* Writes it to @buf, which has NAME_TEXT_MAX bytes. */
+/* Format @name into @buf, which has NAME_TEXT_MAX bytes. */
 const char *name_text(const struct name *name, char *buf);
 
 #endif /* GSOCKCTL_NAMES_H */

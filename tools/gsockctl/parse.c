@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Reads words, numbers, names and addresses as people write them. These
- * functions need no other file of the tool, so the unit test includes this one.
+ * Parsers for keywords, numbers, names and addresses. This file depends on no
+ * other file of gsockctl, so that the unit test can include it.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include "parse.h"
 
-/* Only so many letters of a word are compared. */
+/* edit_distance() compares at most this many characters. */
 #define WORD_MAX 32
-/* Most bytes in the name of a group or a cluster. */
+/* Maximum length of a group or cluster name. */
 #define NAME_MAX_LEN 63
 
-/* ---- words ---- */
+/* ---- keywords ---- */
 
 int find_word(const struct words *words, const char *word)
 {
@@ -38,7 +38,7 @@ static unsigned int min2(unsigned int a, unsigned int b)
 	return a < b ? a : b;
 }
 
-/* Damerau's distance, CACM 7(3), 1964, restricted: no pair is edited twice. */
+/* Restricted Damerau-Levenshtein distance (Damerau, CACM 7(3), 1964). */
 unsigned int edit_distance(const char *a, const char *b)
 {
 	unsigned int row[3][WORD_MAX + 1];
@@ -72,7 +72,8 @@ int closest_word(const struct words *words, const char *word)
 		const char *at = words->at(words->table, i);
 
 		d = edit_distance(word, at);
-		if (d < best_d && (2 * d <= strlen(word) || 2 * d <= strlen(at))) {
+		if (d < best_d &&
+		    (2 * d <= strlen(word) || 2 * d <= strlen(at))) {
 			best_d = d;
 			best = i;
 		}
@@ -83,7 +84,7 @@ int closest_word(const struct words *words, const char *word)
 /* ---- numbers ---- */
 
 const char *parse_num(const char *text, uint32_t min, uint32_t max,
-		      uint32_t *num, char *why)
+		      uint32_t *num, char *errbuf)
 {
 	uint64_t val = 0;
 	const char *p = text;
@@ -106,12 +107,12 @@ const char *parse_num(const char *text, uint32_t min, uint32_t max,
 	return NULL;
 
 range:
-	snprintf(why, PARSE_WHY_MAX, "is out of range: %u to %u", min, max);
-	return why;
+	snprintf(errbuf, PARSE_ERR_MAX, "is out of range: %u to %u", min, max);
+	return errbuf;
 not_num:
-	snprintf(why, PARSE_WHY_MAX, "is not a whole number from %u to %u",
+	snprintf(errbuf, PARSE_ERR_MAX, "is not a whole number from %u to %u",
 		 min, max);
-	return why;
+	return errbuf;
 }
 
 /* ---- addresses and names ---- */
@@ -120,7 +121,7 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 {
 	memset(addr, 0, sizeof(*addr));
 	if (strchr(text, '%'))
-		return "names a device, and a bearer has none: give an address that is not link-local";
+		return "names a device, which bearers do not support: use an address that is not link-local";
 	if (inet_pton(AF_INET, text, addr->bytes) == 1) {
 		addr->family = AF_INET;
 		return NULL;
@@ -129,11 +130,11 @@ const char *parse_addr(const char *text, struct inaddr *addr)
 		return "is not an IPv4 or IPv6 address (names are not looked up; a port is given as 'port N')";
 	addr->family = AF_INET6;
 	if (addr->bytes[0] == 0xfe && (addr->bytes[1] & 0xc0) == 0x80)
-		return "is link-local: it is complete only with a device, and a bearer has none";
+		return "is link-local and would need a device, which bearers do not support";
 	return NULL;
 }
 
-/* Is this "port", maybe shortened? No address looks like that. */
+/* Return true if @word is a prefix of "port". No address is. */
 static int is_port(const char *word)
 {
 	size_t len = strlen(word);
@@ -141,11 +142,11 @@ static int is_port(const char *word)
 	return len && !strncmp("port", word, len);
 }
 
-static const char *take_port(const char *word, struct inaddr *addr, int n,
-			     char *why)
+static const char *parse_port(const char *word, struct inaddr *addr, int n,
+			      char *errbuf)
 {
 	uint32_t port;
-	const char *bad = parse_num(word, 1, 65535, &port, why);
+	const char *bad = parse_num(word, 1, 65535, &port, errbuf);
 
 	while (!bad && n-- && !addr[n].port)
 		addr[n].port = port;
@@ -153,9 +154,9 @@ static const char *take_port(const char *word, struct inaddr *addr, int n,
 }
 
 const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
-			int *at, char *why)
+			int *at, char *errbuf)
 {
-	int room = *n;
+	int capacity = *n;
 	const char *bad;
 
 	*n = 0;
@@ -165,11 +166,12 @@ const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
 				return "is given twice";
 			if (*at + 1 == argc)
 				return "needs a value";
-			bad = take_port(argv[++*at], addr, *n, why);
-		} else if (*n == room) {
-			snprintf(why, PARSE_WHY_MAX,
-				 "is one address too many: %d at once", room);
-			bad = why;
+			bad = parse_port(argv[++*at], addr, *n, errbuf);
+		} else if (*n == capacity) {
+			snprintf(errbuf, PARSE_ERR_MAX,
+				 "is one address too many: %d at once",
+				 capacity);
+			bad = errbuf;
 		} else {
 			bad = parse_addr(argv[*at], &addr[*n]);
 			if (bad && *n && !strpbrk(argv[*at], ".:"))
@@ -192,8 +194,9 @@ static const char *bad_name(const char *text, char not_this)
 		return "is longer than 63 bytes";
 	for (; *text; text++)
 		if (*text < 0x21 || *text > 0x7e || *text == not_this)
-			return not_this ? "has a byte other than the characters ! to ~, or a '/'" :
-					  "has a byte other than the characters ! to ~";
+			return not_this ?
+				       "has a byte other than the characters ! to ~, or a '/'" :
+				       "has a byte other than the characters ! to ~";
 	return NULL;
 }
 
@@ -211,7 +214,7 @@ const char *parse_group(const char *text)
 
 size_t utf8_len(const unsigned char *p, const unsigned char *end)
 {
-	static const uint32_t least[] = { 0, 0, 0x80, 0x800, 0x10000 };
+	static const uint32_t min_code[] = { 0, 0, 0x80, 0x800, 0x10000 };
 	uint32_t code;
 	size_t len, i;
 
@@ -226,7 +229,7 @@ size_t utf8_len(const unsigned char *p, const unsigned char *end)
 			return 0;
 		code = code << 6 | (p[i] & 0x3f);
 	}
-	if (code < least[len] || code > 0x10ffff ||
+	if (code < min_code[len] || code > 0x10ffff ||
 	    (code >= 0xd800 && code <= 0xdfff))
 		return 0;
 	return len;

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Words, numbers, names and addresses as people write them. */
+/* Parsers for keywords, numbers, names and addresses. */
 #ifndef GSOCKCTL_PARSE_H
 #define GSOCKCTL_PARSE_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/* Results of find_word() in place of an index. */
+/* Error returns of find_word(). */
 #define WORD_UNKNOWN	(-1)
 #define WORD_AMBIGUOUS	(-2)
 
 /**
- * struct words - the words that are allowed at some place
- * @n: how many
- * @at: returns word number @i of @table
- * @table: a table of any type, as @at knows it
+ * struct words - a set of keywords
+ * @n: number of keywords
+ * @at: returns keyword @i of @table
+ * @table: a table of any type, interpreted by @at
  */
 struct words {
 	size_t n;
@@ -25,8 +25,8 @@ struct words {
 /**
  * struct inaddr - an IP address and a port
  * @family: AF_INET or AF_INET6
- * @port: in host byte order, 0: none was given
- * @bytes: 4 or 16 of them, network byte order
+ * @port: in host byte order; 0 if none was given
+ * @bytes: 4 or 16 bytes in network byte order
  */
 struct inaddr {
 	int family;
@@ -35,40 +35,41 @@ struct inaddr {
 };
 
 /*
- * Index of @word. It may be shortened, if only one of the words begins like
- * that. Else WORD_UNKNOWN or WORD_AMBIGUOUS.
+ * Return the index of @word, which may be an unambiguous prefix. Otherwise
+ * return WORD_UNKNOWN or WORD_AMBIGUOUS.
  */
 int find_word(const struct words *words, const char *word);
 /*
- * Index of the word with the fewest typing errors from @word. WORD_UNKNOWN if more
- * than half of the letters would be wrong.
+ * Return the index of the keyword with the smallest edit distance to @word, or
+ * WORD_UNKNOWN if more than half of the letters would differ.
  */
 int closest_word(const struct words *words, const char *word);
-/* How many letters have to be added, dropped, changed or swapped to get @b
- * from @a.
- */
+/* Count the insertions, deletions, substitutions and transpositions from @a to @b. */
 unsigned int edit_distance(const char *a, const char *b);
 
 /*
- * Each returns NULL, or the error, as a phrase to be printed after the word:
- * "is empty". The phrase is a constant, or is written to @why, which has
- * PARSE_WHY_MAX bytes.
+ * The parsers return NULL on success. On error they return a phrase to print
+ * after the argument, such as "is empty". The phrase is a constant, or is
+ * written to @errbuf, which has PARSE_ERR_MAX bytes.
  */
-#define PARSE_WHY_MAX 128
+#define PARSE_ERR_MAX 128
 const char *parse_num(const char *text, uint32_t min, uint32_t max,
 		      uint32_t *num, char *why);
 const char *parse_addr(const char *text, struct inaddr *addr);
 /*
- * Reads addresses and ports. "port N" is for all addresses before it, back to
- * the port before. *@n: in: room in @addr, out: how many addresses there are.
- * *@at: out: after an error, the index of the wrong word.
+ * Parse a list of addresses. "port N" applies to all addresses since the
+ * previous port. *@n is the capacity of @addr on entry and the number of
+ * addresses on return. On error, *@at is the index of the offending argument.
  */
 const char *parse_addrs(int argc, char **argv, struct inaddr *addr, int *n,
 			int *at, char *why);
 const char *parse_cluster(const char *text);
 const char *parse_group(const char *text);
 
-/* Length of the UTF-8 character at @p, before @end; 0 if there is none. */
+/*
+ * Return the length of the UTF-8 character at @p, or 0 if it is invalid or
+ * exceeds @end.
+ */
 size_t utf8_len(const unsigned char *p, const unsigned char *end);
 
 #endif /* GSOCKCTL_PARSE_H */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Output: tables for people, JSON for programs. */
+/* Output formatting: text tables and JSON. */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <inttypes.h>
@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "gsockctl.h"
-#include "parse.h"
 #include "print.h"
+#include "args.h"
+#include "parse.h"
 
 const char *partition_name(uint64_t partition)
 {
@@ -20,9 +20,9 @@ const char *bearer_state_name(uint64_t state)
 {
 	static const char *const names[] = {
 		[GSOCK_BEARER_STATE_READY] = "ready",
-		[GSOCK_BEARER_STATE_TENTATIVE] = "checking",
+		[GSOCK_BEARER_STATE_TENTATIVE] = "tentative",
 		[GSOCK_BEARER_STATE_DUPLICATE] = "duplicate",
-		[GSOCK_BEARER_STATE_REMOVED] = "gone",
+		[GSOCK_BEARER_STATE_REMOVED] = "removed",
 	};
 
 	return state < sizeof(names) / sizeof(names[0]) ? names[state] :
@@ -85,12 +85,12 @@ const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 	unsigned int here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
 	unsigned int needed = of / 2 + 1;
 
-	/* Of two nodes, the one that was there longer goes on alone. */
+	/* In a tie the senior node breaks it, so half of the votes can be a quorum. */
 	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && here < needed)
 		needed = here;
 	if (of)
-		snprintf(buf, VOTES_TEXT_MAX, "%u of %u votes here, %u needed",
-			 here, of, needed);
+		snprintf(buf, VOTES_TEXT_MAX,
+			 "%u of %u votes present, %u needed", here, of, needed);
 	else
 		strcpy(buf, "no votes are expected");
 	return buf;
@@ -110,7 +110,8 @@ const char *node_reason_text(const struct gsock_rec *node, char *buf)
 		return buf;
 	while (entry && gsock_rec_num(entry, GSOCK_A_NODE_ID) != id)
 		entry = gsock_rec_next(entry);
-	node_text(id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "", text);
+	node_text(id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "",
+		  text);
 	snprintf(buf + len, REASON_TEXT_MAX - len,
 		 " of %" PRIu64 " ms: %" PRIu64 " ms to node %s",
 		 gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS),
@@ -118,8 +119,8 @@ const char *node_reason_text(const struct gsock_rec *node, char *buf)
 	return buf;
 }
 
-__attribute__((format(printf, 2, 3)))
-static void append(char *buf, const char *fmt, ...)
+__attribute__((format(printf, 2, 3))) static void append(char *buf,
+							 const char *fmt, ...)
 {
 	size_t len = strlen(buf);
 	va_list args;
@@ -143,8 +144,9 @@ const char *fault_text(const struct gsock_rec *fault, char *buf)
 		       gsock_rec_num(fault, GSOCK_A_FAULT_MEMBER_PORT),
 		       *group ? group : "(private)");
 	if (type == GSOCK_FAULT_TYPE_SUSPENDED)
-		append(buf, "%s", gsock_node_reason_text(
-			gsock_rec_num(fault, GSOCK_A_FAULT_NODE_REASON)));
+		append(buf, "%s",
+		       gsock_node_reason_text(gsock_rec_num(
+			       fault, GSOCK_A_FAULT_NODE_REASON)));
 	else
 		append(buf, "%s", gsock_fault_reason_text(reason));
 	if (reason == GSOCK_FAULT_REASON_TIMEOUT)
@@ -270,7 +272,7 @@ void json_bytes(struct json_object *obj, const void *data, size_t len)
 				       json_object_new_string_len(data, len));
 		return;
 	}
-	hex = need(malloc(2 * len + 1));
+	hex = check_alloc(malloc(2 * len + 1));
 	for (i = 0; i < len; i++) {
 		hex[2 * i] = digits[p[i] >> 4];
 		hex[2 * i + 1] = digits[p[i] & 15];
@@ -303,7 +305,7 @@ void print_safe(const void *data, size_t len)
 
 	for (; p < end; p += n) {
 		n = utf8_len(p, end);
-		/* For terminals U+0080 to U+009f are control characters. */
+		/* Terminals interpret U+0080 to U+009f as control characters. */
 		if (!n || (*p < 0x20 && *p != '\t') || *p == 0x7f ||
 		    (*p == 0xc2 && p[1] < 0xa0)) {
 			printf("\\x%02x", *p);
@@ -331,7 +333,8 @@ void recs_details(const struct gsock_rec *recs, const struct field *fields)
 		struct json_object *obj = rec_json(recs, fields);
 		int at = 0;
 
-		json_object_object_foreach(obj, key, val) {
+		json_object_object_foreach(obj, key, val)
+		{
 			const char *text = json_object_get_string(val);
 			int len = strlen(key) + strlen(text) + 3;
 
@@ -341,8 +344,11 @@ void recs_details(const struct gsock_rec *recs, const struct field *fields)
 				fputs("\n   ", stdout);
 				at = 3;
 			}
-			printf("%s%s %s", at > 3 ? "  " : at ? " " : "", key,
-			       text);
+			printf("%s%s %s",
+			       at > 3 ? "  " :
+			       at     ? " " :
+					"",
+			       key, text);
 			at += len;
 		}
 		putchar('\n');
@@ -353,21 +359,22 @@ void recs_details(const struct gsock_rec *recs, const struct field *fields)
 /* ---- tables ---- */
 
 /**
- * struct table - cells row by row
- * @columns: cells a row
- * @n: cells so far
- * @room: cells that fit
+ * struct table - a text table
+ * @columns: cells per row
+ * @n: cells filled
+ * @capacity: cells allocated
+ * @cell: the cells, in row-major order
  */
 struct table {
 	unsigned int columns;
 	size_t n;
-	size_t room;
+	size_t capacity;
 	char **cell;
 };
 
 struct table *table_new(unsigned int columns)
 {
-	struct table *t = need(calloc(1, sizeof(*t)));
+	struct table *t = check_alloc(calloc(1, sizeof(*t)));
 
 	t->columns = columns;
 	return t;
@@ -378,14 +385,15 @@ void table_cell(struct table *t, const char *fmt, ...)
 	va_list args;
 	int n;
 
-	if (t->n == t->room) {
-		t->room = t->room ? 2 * t->room : 64;
-		t->cell = need(realloc(t->cell, t->room * sizeof(*t->cell)));
+	if (t->n == t->capacity) {
+		t->capacity = t->capacity ? 2 * t->capacity : 64;
+		t->cell = check_alloc(
+			realloc(t->cell, t->capacity * sizeof(*t->cell)));
 	}
 	va_start(args, fmt);
 	n = vasprintf(&t->cell[t->n], fmt, args);
 	va_end(args);
-	need(n < 0 ? NULL : t->cell[t->n]);
+	check_alloc(n < 0 ? NULL : t->cell[t->n]);
 	t->n++;
 }
 
@@ -399,7 +407,7 @@ void table_free(struct table *t)
 	free(t);
 }
 
-/* Are all cells after this one in its row empty? */
+/* Return true if all cells after cell @i in its row are empty. */
 static bool table_rest_empty(const struct table *t, size_t i)
 {
 	for (; (i + 1) % t->columns; i++)
@@ -420,7 +428,7 @@ static size_t table_width(const struct table *t, unsigned int column)
 
 void table_print(struct table *t)
 {
-	size_t *width = need(calloc(t->columns, sizeof(*width)));
+	size_t *width = check_alloc(calloc(t->columns, sizeof(*width)));
 	size_t i, before = 0;
 
 	for (i = 0; i < t->columns; i++) {
@@ -430,7 +438,8 @@ void table_print(struct table *t)
 	for (i = 0; i < t->n; i++) {
 		bool last = i % t->columns == t->columns - 1;
 
-		if (last && before + strlen(t->cell[i]) > COLUMNS && i > t->columns)
+		if (last && before + strlen(t->cell[i]) > COLUMNS &&
+		    i > t->columns)
 			printf("\n    %s\n", t->cell[i]);
 		else if (last)
 			puts(t->cell[i]);

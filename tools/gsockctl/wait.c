@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Waiting, for the verbs that run until SIGINT or SIGTERM comes. */
+/* Event loop helpers for the verbs that run until SIGINT or SIGTERM. */
 #include <errno.h>
 #include <signal.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Waiting, for the verbs that run until SIGINT or SIGTERM comes. */
+/* Event loop helpers for the verbs that run until SIGINT or SIGTERM. */
 #ifndef GSOCKCTL_WAIT_H
 #define GSOCKCTL_WAIT_H
 
@@ -7,17 +7,17 @@
 #include <stdbool.h>
 
 /*
- * Returns a descriptor that becomes readable when SIGINT or SIGTERM comes, or
- * -errno. From then on these signals do not end the program. Call it once.
+ * Block SIGINT and SIGTERM and return a signalfd for them, or -errno. Call this
+ * only once.
  */
 int stop_fd(void);
 
-/* poll(2) without a time limit; goes on after a signal. May return -errno. */
+/* Call poll(2) without a timeout, restarting on EINTR. Return its result or -errno. */
 int wait_any(struct pollfd *fds, unsigned int n);
 
 /*
- * Waits for @ms milliseconds, or until SIGINT or SIGTERM comes at @stop, a
- * descriptor of stop_fd(): then it returns true. @stop may be -1.
+ * Sleep for @ms milliseconds. Return true early if @stop, a descriptor from
+ * stop_fd() or -1, reports a signal.
  */
 bool wait_ms(int stop, int ms);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* unit: standalone. The names that gsockctl cat gives to members. */
+/* unit: standalone. The member names that gsockctl cat prints. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,16 +10,16 @@
 #include <cmocka.h>
 #include "../../../tools/gsockctl/names.c"
 
-/* ---- in place of the kernel ---- */
+/* ---- stubs for libgsock ---- */
 
-/* Hosts and labels that it knows, and how often it was asked. */
+/* The identities that the stub returns, and the number of lookups. */
 static const struct known {
 	uint32_t node, port;
 	const char *host, *label;
 } * known;
-static int asked;
+static int queries;
 
-/* The view that the test has "read": its members, then those that have left. */
+/* The current view: its members, followed by those that have left. */
 static struct group_member *read_members;
 static unsigned int read_n, read_left;
 
@@ -55,7 +55,7 @@ int gsock_get_identity(int fd, const struct sockaddr_group *member,
 	const struct known *k;
 
 	(void)fd;
-	asked++;
+	queries++;
 	for (k = known; k->node; k++) {
 		if (k->node != member->sgr_node || k->port != member->sgr_port)
 			continue;
@@ -67,7 +67,7 @@ int gsock_get_identity(int fd, const struct sockaddr_group *member,
 	return -EHOSTUNREACH;
 }
 
-void *need(void *p)
+void *check_alloc(void *p)
 {
 	assert_non_null(p);
 	return p;
@@ -82,7 +82,7 @@ void *need(void *p)
 		read_members = m_;                            \
 		read_left = left;                             \
 		read_n = sizeof(m_) / sizeof(m_[0]) - (left); \
-		names_view(names, NULL);                      \
+		names_update(names, NULL);                      \
 	} while (0)
 #define M(n, p)                                       \
 	{                                             \
@@ -95,7 +95,7 @@ static void assert_name(struct names *names, uint32_t node, uint32_t port,
 	char buf[NAME_TEXT_MAX];
 
 	assert_string_equal(
-		name_text(name_of(names, node, 10 + node, port), buf), text);
+		name_text(names_lookup(names, node, 10 + node, port), buf), text);
 }
 
 static void test_names(void **state)
@@ -116,14 +116,14 @@ static void test_names(void **state)
 	assert_name(&names, 1, 2, "web-1@n1/2");
 	assert_name(&names, 2, 1, "n2.example/1");
 	assert_name(&names, 3, 1, "3/1");
-	/* These hosts have names that look like something else. */
+	/* These host names could be mistaken for a node id or a label. */
 	assert_name(&names, 4, 1, "3#4/1");
 	assert_name(&names, 5, 1, "a@n1#5/1");
 	names_free(&names);
 }
 
-/* Two nodes on hosts of one name have their ids, as long as both are there. */
-static void test_names_twins(void **state)
+/* Node ids are appended while two nodes have the same host name. */
+static void test_names_same_host(void **state)
 {
 	static const struct known hosts[] = {
 		{ 1, 1, "web", "" }, { 2, 1, "web", "" }, { 3, 1, "db", "" }, {}
@@ -145,7 +145,7 @@ static void test_names_twins(void **state)
 	names_free(&names);
 }
 
-/* The kernel is asked once for each member, and not when it has left. */
+/* Each member is looked up once, and stays cached in the view that it leaves. */
 static void test_names_left(void **state)
 {
 	static const struct known hosts[] = { { 1, 1, "n1", "" },
@@ -156,20 +156,20 @@ static void test_names_left(void **state)
 
 	(void)state;
 	known = hosts;
-	asked = 0;
+	queries = 0;
 	VIEW(&names, 0, M(1, 1), M(2, 1));
-	assert_int_equal(asked, 2);
+	assert_int_equal(queries, 2);
 	known = nobody;
 	VIEW(&names, 1, M(1, 1), M(2, 1));
 	assert_name(&names, 1, 1, "n1/1");
 	assert_name(&names, 2, 1, "x@n2/1");
-	assert_int_equal(asked, 2);
+	assert_int_equal(queries, 2);
 	VIEW(&names, 0, M(1, 1));
 	assert_name(&names, 2, 1, "2/1");
 	names_free(&names);
 }
 
-/* Views do not list clients: the kernel is asked once for several messages. */
+/* A client is not in the view, and is looked up once for consecutive messages. */
 static void test_names_client(void **state)
 {
 	static const struct known hosts[] = {
@@ -180,10 +180,10 @@ static void test_names_client(void **state)
 	(void)state;
 	known = hosts;
 	VIEW(&names, 0, M(1, 1));
-	asked = 0;
+	queries = 0;
 	assert_name(&names, 1, 9, "c@n1/9");
 	assert_name(&names, 1, 9, "c@n1/9");
-	assert_int_equal(asked, 1);
+	assert_int_equal(queries, 1);
 	assert_name(&names, 2, 9, "n1#2/9");
 	names_free(&names);
 }
@@ -192,7 +192,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_names),
-		cmocka_unit_test(test_names_twins),
+		cmocka_unit_test(test_names_same_host),
 		cmocka_unit_test(test_names_left),
 		cmocka_unit_test(test_names_client),
 	};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* unit: standalone. The words, numbers, names and addresses of gsockctl. */
+/* unit: standalone. The parsers of gsockctl. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +30,7 @@ static void test_find_word(void **state)
 	assert_int_equal(find_word(&list, "a"), 2);
 	assert_int_equal(find_word(&list, "s"), WORD_AMBIGUOUS);
 	assert_int_equal(find_word(&list, "m"), WORD_AMBIGUOUS);
-	/* A whole word is not ambiguous, though another begins so. */
+	/* An exact match wins, even if it is a prefix of another keyword. */
 	assert_int_equal(find_word(&list, "mem"), 6);
 	assert_int_equal(find_word(&list, "memb"), 5);
 	assert_int_equal(find_word(&list, ""), WORD_UNKNOWN);
@@ -85,27 +85,27 @@ static void test_closest_word(void **state)
 	assert_string_equal(verbs[closest_word(&list, "delete")], "del");
 	assert_string_equal(verbs[closest_word(&list, "minotor")], "monitor");
 	assert_string_equal(verbs[closest_word(&list, "membre")], "member");
-	/* A guess must not turn a question into a change. */
+	/* Never suggest a verb that changes something for one that only inspects. */
 	assert_int_equal(closest_word(&list, "list"), WORD_UNKNOWN);
 	assert_int_equal(closest_word(&list, "up"), WORD_UNKNOWN);
 	assert_int_equal(closest_word(&list, ""), WORD_UNKNOWN);
 	assert_int_equal(closest_word(&none, "x"), WORD_UNKNOWN);
 }
 
-static int num_ok(const char *text, uint32_t min, uint32_t max, uint32_t want)
+static int num_ok(const char *text, uint32_t min, uint32_t max, uint32_t expected)
 {
-	char why[PARSE_WHY_MAX];
+	char errbuf[PARSE_ERR_MAX];
 	uint32_t num = 0xdead;
 
-	return !parse_num(text, min, max, &num, why) && num == want;
+	return !parse_num(text, min, max, &num, errbuf) && num == expected;
 }
 
 static void num_bad(const char *text, uint32_t min, uint32_t max,
 		    const char *what)
 {
-	char why[PARSE_WHY_MAX];
+	char errbuf[PARSE_ERR_MAX];
 	uint32_t num = 0xdead;
-	const char *bad = parse_num(text, min, max, &num, why);
+	const char *bad = parse_num(text, min, max, &num, errbuf);
 
 	assert_non_null(bad);
 	assert_non_null(strstr(bad, what));
@@ -165,13 +165,13 @@ static void test_parse_addr(void **state)
 
 static const char *addrs(char **argv, struct inaddr *addr, int *n, int *at)
 {
-	static char why[PARSE_WHY_MAX];
+	static char errbuf[PARSE_ERR_MAX];
 	int argc = 0;
 
 	while (argv[argc])
 		argc++;
 	*n = 3;
-	return parse_addrs(argc, argv, addr, n, at, why);
+	return parse_addrs(argc, argv, addr, n, at, errbuf);
 }
 
 #define ADDRS(...) addrs((char *[]){ __VA_ARGS__, NULL }, addr, &n, &at)
@@ -185,7 +185,7 @@ static void test_parse_addrs(void **state)
 	assert_null(ADDRS("10.0.0.1"));
 	assert_int_equal(n, 1);
 	assert_int_equal(addr[0].port, 0);
-	/* A port holds for all addresses before it that have none. */
+	/* A port applies to all preceding addresses that have none. */
 	assert_null(ADDRS("10.0.0.1", "fd00::1", "port", "9", "10.0.0.2"));
 	assert_int_equal(n, 3);
 	assert_int_equal(addr[0].port, 9);
@@ -233,7 +233,7 @@ static void test_parse_names(void **state)
 
 static size_t utf8(const char *text, size_t len)
 {
-	/* A copy of its exact size, so that reading too far shows. */
+	/* Use a buffer of the exact size, so that the sanitizer detects an overread. */
 	unsigned char *p = malloc(len);
 	size_t n;
 
@@ -252,7 +252,7 @@ static void test_utf8_len(void **state)
 	assert_int_equal(utf8("\xe2\x82\xac", 3), 3);
 	assert_int_equal(utf8("\xf0\x9f\x98\x80", 4), 4);
 	assert_int_equal(utf8("\xf4\x8f\xbf\xbf", 4), 4);
-	/* Cut short, a tail alone, too long for what it says, out of range. */
+	/* Truncated, a lone continuation byte, overlong, out of range. */
 	assert_int_equal(utf8("\xc3", 1), 0);
 	assert_int_equal(utf8("\xe2\x82", 2), 0);
 	assert_int_equal(utf8("\xf0\x9f\x98", 3), 0);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gsockctl save, restore and -b. All lines of a file are read before anything
- * changes. If the kernel then refuses one of the changes, those before it are
- * undone: the configuration of before is restored from the text that `save`
+ * gsockctl save, restore and -b. The whole file is parsed before anything
+ * changes. If the kernel then rejects a change, the earlier changes are rolled
+ * back by restoring the previous configuration from the text that "save"
  * prints.
  */
 #define _GNU_SOURCE
@@ -10,210 +10,222 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "cmd/batch.h"
+#include "args.h"
 #include "conf.h"
+#include "main.h"
+#include "cmd/bearer.h"
+#include "cmd/peer.h"
 
 #define CONF_FILE "/etc/gsock.conf"
 
 /**
- * struct batch - changes that are being made
- * @call: names the file and the line in error messages
- * @ctx: the node
- * @conf: its configuration, with all changes
- * @made: how many requests the kernel has accepted
+ * struct batch - a transaction in progress
+ * @cmd: file name and line number for error messages
+ * @ctx: netlink connection
+ * @conf: the target configuration
+ * @applied: number of requests that the kernel has accepted
  */
 struct batch {
-	struct call call;
+	struct cmd cmd;
 	struct gsock_ctx *ctx;
 	struct conf conf;
-	int made;
+	int applied;
 };
 
-/* ---- the changes ---- */
+/* ---- applying the changes ---- */
 
-/* Notes the result of a request that @line has asked for by the command @name. */
-static int made(struct batch *b, const char *name, int line, int err)
+/*
+ * Record the result @err of the request for command @name on @line. Return the
+ * exit status.
+ */
+static int record_result(struct batch *b, const char *name, int line, int err)
 {
 	if (!err) {
-		b->made++;
+		b->applied++;
 		return 0;
 	}
-	snprintf(b->call.name, sizeof(b->call.name), "%s", name);
-	b->call.line = line;
-	return refused(&b->call, b->ctx, err);
+	snprintf(b->cmd.name, sizeof(b->cmd.name), "%s", name);
+	b->cmd.line = line;
+	return kernel_error(&b->cmd, b->ctx, err);
 }
 
 static int set_node(struct batch *b)
 {
 	if (!b->conf.set_line)
 		return 0;
-	return made(b, "node set", b->conf.set_line,
-		    gsock_node_set(b->ctx, b->conf.set));
+	return record_result(b, "node set", b->conf.set_line,
+			     gsock_node_set(b->ctx, b->conf.set));
 }
 
 static int add_bearers(struct batch *b)
 {
-	const struct places *all = &b->conf.bearers;
-	const struct place *p;
+	const struct endpoints *all = &b->conf.bearers;
+	const struct endpoint *p;
 	int ret = 0, err;
 
 	for (p = all->at; !ret && p < all->at + all->n; p++) {
-		if (p->state != PLACE_NEW)
+		if (p->state != ENDPOINT_NEW)
 			continue;
 		err = (p->discover ? gsock_bearer_discover : gsock_bearer_add)(
 			b->ctx, p->addr.family, p->addr.bytes, p->addr.port);
-		ret = made(b, "bearer add", p->line, err);
+		ret = record_result(b, "bearer add", p->line, err);
 	}
 	return ret;
 }
 
-/* Names these addresses as one node. If they are that already, nothing changes. */
-static int add_together(struct batch *b, const struct inaddr *addr, int n,
-			int line)
+/* Add @n addresses as one node. It is not an error if they already are one. */
+static int add_node(struct batch *b, const struct inaddr *addr, int n, int line)
 {
-	int err = add_peer(b->ctx, addr, n);
+	int err = peer_add_addrs(b->ctx, addr, n);
 
-	return err == -EEXIST ? 0 : made(b, "peer add", line, err);
+	return err == -EEXIST ? 0 : record_result(b, "peer add", line, err);
 }
 
 static int add_peers(struct batch *b)
 {
-	const struct places *all = &b->conf.peers;
-	const struct place *end = all->at + all->n, *p, *q;
+	const struct endpoints *all = &b->conf.peers;
+	const struct endpoint *end = all->at + all->n, *p, *q;
 	struct inaddr addr[ADDRS_MAX];
 	int n, ret = 0;
 
-	/* For each node @p is its first address. */
+	/* Visit each node once, when @p is its first address. */
 	for (p = all->at; !ret && p < end; p++) {
-		for (q = all->at; q->state == PLACE_GONE || q->node != p->node;
-		     q++)
+		for (q = all->at;
+		     q->state == ENDPOINT_DELETED || q->node != p->node; q++)
 			if (q == p)
 				break;
-		if (q != p || p->state == PLACE_GONE)
+		if (q != p || p->state == ENDPOINT_DELETED)
 			continue;
 		for (n = 0; !ret && q < end; q++) {
-			if (q->state == PLACE_GONE || q->node != p->node)
+			if (q->state == ENDPOINT_DELETED || q->node != p->node)
 				continue;
 			if (n == ADDRS_MAX) {
-				ret = add_together(b, addr, n, p->line);
+				ret = add_node(b, addr, n, p->line);
 				n = 1;
 			}
 			addr[n++] = q->addr;
 		}
 		if (!ret)
-			ret = add_together(b, addr, n, p->line);
+			ret = add_node(b, addr, n, p->line);
 	}
 	return ret;
 }
 
 /*
- * Deletes bearers or peers. @all: all that are to go; else only as many as have
- * to go before others can be added.
+ * Delete the bearers or peers that are marked for deletion. Unless @all, delete
+ * only as many as needed before the new ones can be added.
  */
-static int del_places(struct batch *b, struct places *places, bool all)
+static int del_endpoints(struct batch *b, struct endpoints *endpoints, bool all)
 {
-	bool bearers = places == &b->conf.bearers;
-	struct place *p = places->at;
+	bool bearers = endpoints == &b->conf.bearers;
+	struct endpoint *p = endpoints->at;
 	int ret, err;
 
-	while (p < places->at + places->n) {
-		if (p->state != PLACE_GONE ||
-		    (!all && places->n <= places->max &&
-		     !place_find(places, &p->addr, false))) {
+	while (p < endpoints->at + endpoints->n) {
+		if (p->state != ENDPOINT_DELETED ||
+		    (!all && endpoints->n <= endpoints->max &&
+		     !endpoint_find(endpoints, &p->addr, false))) {
 			p++;
 			continue;
 		}
 		err = (bearers ? gsock_bearer_del : gsock_peer_del)(
 			b->ctx, p->addr.family, p->addr.bytes, p->addr.port);
-		ret = made(b, bearers ? "bearer del" : "peer del", p->line,
-			   err);
+		ret = record_result(b, bearers ? "bearer del" : "peer del",
+				    p->line, err);
 		if (ret)
 			return ret;
-		/* Also if it is added again: the node is alone until then. */
+		/*
+		 * Warn even if the bearer is added again: the node is isolated
+		 * until then.
+		 */
 		if (bearers)
-			warn_if_alone(b->ctx);
-		place_remove(places, p);
+			bearer_warn_if_none(b->ctx);
+		endpoint_remove(endpoints, p);
 	}
 	return 0;
 }
 
 /*
- * A node without a bearer gets its settings first: with its first bearer it
- * looks for its cluster, and needs the name. A node that is in a cluster gets
- * them after its bearers, which may be refused: with another name or id it
- * leaves its cluster. Bearers that go are deleted last, since a node without any
- * leaves its cluster, too.
+ * Apply the changes in an order that disturbs the cluster least. A node without
+ * a bearer gets its settings first, because its first bearer starts the search
+ * for a cluster of that name. A node that is in a cluster gets its settings
+ * after its bearers, which may be rejected, because a new name or id makes it
+ * leave the cluster. Obsolete bearers are deleted last, because a node without
+ * any bearer also leaves its cluster.
  */
-static int change(struct batch *b)
+static int apply(struct batch *b)
 {
-	struct places *bearers = &b->conf.bearers, *peers = &b->conf.peers;
-	bool alone = true;
+	struct endpoints *bearers = &b->conf.bearers, *peers = &b->conf.peers;
+	bool no_bearer = true;
 	int i, ret = 0;
 
 	for (i = 0; i < bearers->n; i++)
-		alone &= bearers->at[i].state == PLACE_NEW;
-	if (alone)
+		no_bearer &= bearers->at[i].state == ENDPOINT_NEW;
+	if (no_bearer)
 		ret = set_node(b);
-	ret = ret ? ret : del_places(b, peers, false);
+	ret = ret ? ret : del_endpoints(b, peers, false);
 	ret = ret ? ret : add_peers(b);
-	ret = ret ? ret : del_places(b, bearers, false);
+	ret = ret ? ret : del_endpoints(b, bearers, false);
 	ret = ret ? ret : add_bearers(b);
-	if (!alone)
+	if (!no_bearer)
 		ret = ret ? ret : set_node(b);
-	ret = ret ? ret : del_places(b, bearers, true);
-	return ret ? ret : del_places(b, peers, true);
+	ret = ret ? ret : del_endpoints(b, bearers, true);
+	return ret ? ret : del_endpoints(b, peers, true);
 }
 
-/* ---- the lines ---- */
+/* ---- parsing the file ---- */
 
-/* Notes the command of a line in the configuration. */
-static int take_line(struct batch *b, char *text, int line)
+/* Parse one line and apply its command to the configuration model. */
+static int parse_line(struct batch *b, char *text, int line)
 {
-	char **words = need(calloc(strlen(text) / 2 + 2, sizeof(*words)));
+	char **words =
+		check_alloc(calloc(strlen(text) / 2 + 2, sizeof(*words)));
 	char *word;
 	int n = 0, ret = 0;
 
 	while ((word = strsep(&text, " \t\r")))
 		if (*word)
 			words[n++] = word;
-	b->call.line = line;
-	b->call.name[0] = 0;
+	b->cmd.line = line;
+	b->cmd.name[0] = 0;
 	if (n && *words[0] != '#')
-		ret = run_words(&b->call, words, n);
+		ret = run_words(&b->cmd, words, n);
 	free(words);
 	return ret;
 }
 
 /*
- * Makes the changes of a text. @restore: it is the whole configuration. *@made
- * says whether anything has changed.
+ * Execute the commands in @text. With @restore, @text is the whole
+ * configuration. Set *@applied to the number of changes made.
  */
 static int run_text(const char *file, struct gsock_ctx *ctx, char *text,
-		    bool restore, int *made)
+		    bool restore, int *applied)
 {
-	struct batch *b = need(calloc(1, sizeof(*b)));
+	struct batch *b = check_alloc(calloc(1, sizeof(*b)));
 	int line = 0, ret;
 	char *next;
 
 	b->ctx = ctx;
-	b->call.file = file;
-	b->call.conf = &b->conf;
+	b->cmd.file = file;
+	b->cmd.conf = &b->conf;
 	ret = conf_read(&b->conf, ctx, restore);
 	if (ret)
-		ret = refused(&b->call, ctx, ret);
+		ret = kernel_error(&b->cmd, ctx, ret);
 	while (!ret && (next = strsep(&text, "\n")))
-		ret = take_line(b, next, ++line);
+		ret = parse_line(b, next, ++line);
 	if (!ret)
-		ret = change(b);
-	*made = b->made;
+		ret = apply(b);
+	*applied = b->applied;
 	conf_free(&b->conf);
 	free(b);
 	return ret;
 }
 
-/* The present configuration as text, which the caller frees; NULL: an error. */
-static char *save_text(const struct call *call, struct gsock_ctx *ctx)
+/* Return the current configuration as text, which the caller frees, or NULL on error. */
+static char *save_text(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	struct conf *conf = need(calloc(1, sizeof(*conf)));
+	struct conf *conf = check_alloc(calloc(1, sizeof(*conf)));
 	struct gsock_rec *node = NULL;
 	char *text = NULL;
 	size_t size;
@@ -224,11 +236,11 @@ static char *save_text(const struct call *call, struct gsock_ctx *ctx)
 	if (!err)
 		err = conf_read(conf, ctx, false);
 	if (err) {
-		refused(call, ctx, err);
+		kernel_error(cmd, ctx, err);
 	} else {
-		f = need(open_memstream(&text, &size));
+		f = check_alloc(open_memstream(&text, &size));
 		conf_print(conf, node, f);
-		need(fclose(f) ? NULL : text);
+		check_alloc(fclose(f) ? NULL : text);
 	}
 	gsock_rec_free(node);
 	conf_free(conf);
@@ -236,23 +248,25 @@ static char *save_text(const struct call *call, struct gsock_ctx *ctx)
 	return text;
 }
 
-/* Reads a file, which must not have a zero byte. The caller frees the text. */
-static int read_text(const struct call *call, const char *file, char **text)
+/*
+ * Read @file, which must not contain a NUL byte, into *@text. The caller frees
+ * the text.
+ */
+static int read_text(const struct cmd *cmd, const char *file, char **text)
 {
 	FILE *f = strcmp(file, "-") ? fopen(file, "re") : stdin;
-	size_t room = 0;
+	size_t capacity = 0;
 	ssize_t len;
 	int ret = 0;
 
 	*text = NULL;
 	if (!f)
-		return usage(call, "%s: %s", file, strerror(errno));
-	len = getdelim(text, &room, 0, f);
+		return usage_error(cmd, "%s: %s", file, strerror(errno));
+	len = getdelim(text, &capacity, 0, f);
 	if (ferror(f))
-		ret = usage(call, "%s: %s", file, strerror(errno));
+		ret = usage_error(cmd, "%s: %s", file, strerror(errno));
 	else if (len > 0 && !(*text)[len - 1])
-		ret = usage(call, "%s: has a zero byte, so it is no text",
-			    file);
+		ret = usage_error(cmd, "%s: contains a NUL byte", file);
 	else if (len <= 0)
 		**text = 0;
 	if (f != stdin)
@@ -260,23 +274,23 @@ static int read_text(const struct call *call, const char *file, char **text)
 	return ret;
 }
 
-int run_file(struct call *call, const char *file, bool whole)
+int batch_run_file(struct cmd *cmd, const char *file, bool whole)
 {
 	char *text, *before = NULL;
 	struct gsock_ctx *ctx = NULL;
-	int made = 0, ret = read_text(call, file, &text);
+	int applied = 0, ret = read_text(cmd, file, &text);
 
 	if (!ret)
-		ret = take_ctx(call, &ctx);
+		ret = open_ctx(cmd, &ctx);
 	if (!ret) {
-		before = save_text(call, ctx);
+		before = save_text(cmd, ctx);
 		ret = before ? run_text(strcmp(file, "-") ? file :
 							    "standard input",
-					ctx, text, whole, &made) :
+					ctx, text, whole, &applied) :
 			       EXIT_REFUSED;
 	}
-	if (ret && made && run_text("undo", ctx, before, true, &made))
-		fputs("gsockctl: the changes before that could not be undone; "
+	if (ret && applied && run_text("rollback", ctx, before, true, &applied))
+		fputs("gsockctl: the earlier changes could not be rolled back; "
 		      "see gsockctl save\n",
 		      stderr);
 	gsock_ctx_free(ctx);
@@ -285,28 +299,28 @@ int run_file(struct call *call, const char *file, bool whole)
 	return ret;
 }
 
-int restore(struct call *call)
+int restore_run(struct cmd *cmd)
 {
-	int ret = take_words(call, 0, 1, "");
+	int ret = args_count(cmd, 0, 1, "");
 
 	return ret ? ret :
-		     run_file(call, call->argc ? call->argv[0] : CONF_FILE,
-			      true);
+		     batch_run_file(cmd, cmd->argc ? cmd->argv[0] : CONF_FILE,
+				    true);
 }
 
-int save(struct call *call)
+int save_run(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx;
-	int ret = take_words(call, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "");
 	char *text;
 
-	if (!ret && call->json)
-		ret = usage(call, "prints text, not JSON");
+	if (!ret && cmd->json)
+		ret = usage_error(cmd, "prints text, not JSON");
 	if (!ret)
-		ret = take_ctx(call, &ctx);
+		ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	text = save_text(call, ctx);
+	text = save_text(cmd, ctx);
 	gsock_ctx_free(ctx);
 	if (!text)
 		return EXIT_REFUSED;

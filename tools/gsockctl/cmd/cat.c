@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gsockctl cat: sends the lines of standard input to a group, and prints its
- * messages and events.
+ * gsockctl cat: send the lines of standard input to a group, and print the
+ * group's messages and events.
  *
- * A line is sent only while the view that was read last is the current one. So
- * all lines that were sent in a view come back before the next one, and when
- * that is read, those that have not come back are lost.
+ * A line is sent only while the most recently read view is still current. Every
+ * line is therefore delivered back to its sender before the next view, and a
+ * line that is still outstanding when that view is read has been lost.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -15,42 +15,43 @@
 #include <string.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
-#include "gsockctl.h"
+#include "cmd/cat.h"
+#include "args.h"
 #include "names.h"
 #include "print.h"
 #include "wait.h"
 
-/* Room for the longest line with its newline, and for more to be read. */
+/* Holds the longest line with its newline, plus read-ahead. */
 #define BUF_SIZE (GROUP_MSG_MAX + 65536)
 
-enum { FD_GROUP, FD_STOP, FD_STDIN, FD_LATE, FD_N };
+enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
 
-/* Seconds. A node that has a quorum lets a member in much sooner. */
-#define LATE_S 1
+/* Warn if the join takes longer than this. With a quorum it is much faster. */
+#define JOIN_WARN_SECONDS 1
 
 /**
  * struct cat - state of gsockctl cat
- * @call: the command line
- * @fd: the socket
- * @rx: the message or event that was read last
- * @view: the view that was read last; epoch 0: none yet
- * @names: the names of its members
- * @self: this member, as that view lists it
- * @stale: the node has a newer view, which is still to be read
- * @blocked: the next line has to wait for POLLOUT
- * @leaving: has asked to leave the group
- * @ended: has left the group, or was told to stop
- * @out: number of lines sent in this view that have not come back
- * @sent: number of lines sent so far
+ * @cmd: the command line
+ * @fd: the group socket
+ * @rx: the most recently read message or event
+ * @view: the most recently read view; epoch 0 before the first
+ * @names: the names of that view's members
+ * @self: this member's entry in that view
+ * @stale: a newer view is installed but has not been read yet
+ * @blocked: flow control has blocked the next line; wait for POLLOUT
+ * @leaving: the leave has been requested
+ * @ended: the member has left the group, or a signal has stopped the program
+ * @outstanding: lines sent in this view that have not been delivered back
+ * @sent: lines sent in total
  * @status: exit status of the program
  * @eof: no more input will be read
- * @buf: input that was read
- * @from: offset in @buf of the first byte that was not sent
- * @to: offset of the end of the input in @buf
- * @line: length of the line at @from; -1: its end was not read yet
+ * @buf: buffered input
+ * @from: offset in @buf of the first unsent byte
+ * @to: offset in @buf of the end of the input
+ * @line: length of the line at @from, or -1 if that line is incomplete
  */
 struct cat {
-	struct call *call;
+	struct cmd *cmd;
 	int fd;
 	struct gsock_rx *rx;
 	struct group_view_id view;
@@ -60,7 +61,7 @@ struct cat {
 	bool blocked;
 	bool leaving;
 	bool ended;
-	unsigned long out;
+	unsigned long outstanding;
 	unsigned long sent;
 	int status;
 	bool eof;
@@ -78,8 +79,8 @@ static void stop_sending(struct cat *cat)
 	cat->line = -1;
 }
 
-__attribute__((format(printf, 2, 3)))
-static void problem(struct cat *cat, const char *fmt, ...)
+__attribute__((format(printf, 2, 3))) static void
+report_error(struct cat *cat, const char *fmt, ...)
 {
 	va_list args;
 
@@ -94,7 +95,7 @@ static void problem(struct cat *cat, const char *fmt, ...)
 
 /* ---- from standard input ---- */
 
-/* Looks for a whole line at @from. The last line may lack its newline. */
+/* Find the end of the line at @from. The last line may lack its newline. */
 static void find_line(struct cat *cat)
 {
 	const char *at = cat->buf + cat->from;
@@ -106,8 +107,9 @@ static void find_line(struct cat *cat)
 	} else if (cat->eof && cat->to > cat->from) {
 		cat->line = cat->to - cat->from;
 	} else if (cat->to - cat->from > GROUP_MSG_MAX) {
-		problem(cat, "a line has more than %d bytes; no more are sent",
-			GROUP_MSG_MAX);
+		report_error(cat,
+			     "a line has more than %d bytes; no more are sent",
+			     GROUP_MSG_MAX);
 		stop_sending(cat);
 	}
 }
@@ -130,7 +132,7 @@ static int read_lines(struct cat *cat)
 	return 0;
 }
 
-/* Sends whole lines, as long as there is room. */
+/* Send complete lines until the socket would block. */
 static int send_lines(struct cat *cat)
 {
 	int ret;
@@ -138,7 +140,7 @@ static int send_lines(struct cat *cat)
 	while (cat->line >= 0 && !cat->stale) {
 		ret = gsock_send_in_view(cat->fd, &cat->view,
 					 cat->buf + cat->from, cat->line,
-					 cat->call->order, MSG_DONTWAIT);
+					 cat->cmd->order, MSG_DONTWAIT);
 		if (ret == -EAGAIN) {
 			cat->blocked = true;
 			return 0;
@@ -148,25 +150,33 @@ static int send_lines(struct cat *cat)
 			return 0;
 		}
 		if (ret == -EACCES) {
-			problem(cat, "this user may read the messages of group %s, but not send any; no lines are sent: see gsockctl group show",
-				cat->call->argv[0]);
+			report_error(
+				cat,
+				"this user may read the messages of group %s, but not send any; no lines are sent: see gsockctl group show",
+				cat->cmd->argv[0]);
 			stop_sending(cat);
 			return 0;
 		}
-		/* Out of the group; an event still to be read says why. */
+		/* No longer a member. An unread event has the reason. */
 		if (ret == -EPIPE) {
-			problem(cat, "out of the group; no more lines are sent");
+			report_error(
+				cat,
+				"no longer a member; no more lines are sent");
 			stop_sending(cat);
 			return 0;
 		}
 		if (ret == -EMSGSIZE) {
-			problem(cat, "a line of %zd bytes is longer than this group's largest message; no more are sent",
+			report_error(
+				cat,
+				"a line of %zd bytes is longer than this group's largest message; no more are sent",
 				cat->line);
 			stop_sending(cat);
 			return 0;
 		}
 		if (ret == -EDQUOT) {
-			problem(cat, "this user has reached net.group.max_user_kbytes; line %lu and later ones are not sent",
+			report_error(
+				cat,
+				"this user has reached net.group.max_user_kbytes; line %lu and later ones are not sent",
 				cat->sent + 1);
 			stop_sending(cat);
 			return 0;
@@ -174,7 +184,7 @@ static int send_lines(struct cat *cat)
 		if (ret)
 			return ret;
 		cat->sent++;
-		cat->out++;
+		cat->outstanding++;
 		cat->from += cat->line;
 		if (cat->from < cat->to)
 			cat->from++;
@@ -183,14 +193,15 @@ static int send_lines(struct cat *cat)
 	return 0;
 }
 
-/* ---- from the group: text ---- */
+/* ---- text output ---- */
 
 static void text_member(struct cat *cat, const struct group_member *m)
 {
 	char buf[NAME_TEXT_MAX];
 
-	printf(" %s", name_text(name_of(&cat->names, m->node, m->inc, m->port),
-				buf));
+	printf(" %s",
+	       name_text(names_lookup(&cat->names, m->node, m->inc, m->port),
+			 buf));
 }
 
 static void text_left(struct cat *cat, const struct group_member *m)
@@ -208,10 +219,10 @@ static void text_view(struct cat *cat, const struct group_event *ev)
 	unsigned int i, n;
 
 	printf("view ");
-	if (cat->call->details)
+	if (cat->cmd->details)
 		printf("%" PRIu64 ".", (uint64_t)ev->view.epoch);
-	printf("%" PRIu64 ": %u member%s:", (uint64_t)ev->view.seq,
-	       ev->members, ev->members == 1 ? "" : "s");
+	printf("%" PRIu64 ": %u member%s:", (uint64_t)ev->view.seq, ev->members,
+	       ev->members == 1 ? "" : "s");
 	m = gsock_rx_members(cat->rx, &n);
 	for (i = 0; i < n; i++) {
 		text_member(cat, &m[i]);
@@ -276,13 +287,14 @@ static void text_message(struct cat *cat)
 	size_t len;
 	const void *data = gsock_rx_data(cat->rx, &len);
 
-	printf("%s: ", name_text(name_of(&cat->names, from->sgr_node,
-					 from->sgr_inc, from->sgr_port), buf));
+	printf("%s: ", name_text(names_lookup(&cat->names, from->sgr_node,
+					      from->sgr_inc, from->sgr_port),
+				 buf));
 	print_safe(data, len);
 	putchar('\n');
 }
 
-/* ---- from the group: JSON ---- */
+/* ---- JSON output ---- */
 
 static void add_num(struct json_object *obj, const char *key, uint64_t num)
 {
@@ -299,11 +311,11 @@ static void add_str(struct json_object *obj, const char *key, const char *str)
 	json_object_object_add(obj, key, json_object_new_string(str));
 }
 
-/* Adds the address and the name of a member. */
+/* Add the address and the name of a member to @obj. */
 static void add_member(struct cat *cat, struct json_object *obj, uint32_t node,
 		       uint64_t inc, uint32_t port)
 {
-	const struct name *name = name_of(&cat->names, node, inc, port);
+	const struct name *name = names_lookup(&cat->names, node, inc, port);
 
 	add_num(obj, "node", node);
 	add_str(obj, "host", name->host);
@@ -319,7 +331,7 @@ static struct json_object *member_json(struct cat *cat,
 
 	add_member(cat, obj, m->node, m->inc, m->port);
 	if (m->change == GROUP_LEFT) {
-		add_str(obj, "why", gsock_reason_name(m->reason));
+		add_str(obj, "reason", gsock_reason_name(m->reason));
 		if (m->signal)
 			add_num(obj, "signal", m->signal);
 		return obj;
@@ -329,13 +341,12 @@ static struct json_object *member_json(struct cat *cat,
 			       json_object_new_boolean(m->change ==
 						       GROUP_JOINED));
 	if (m->reason)
-		add_str(obj, "why", gsock_reason_name(m->reason));
+		add_str(obj, "reason", gsock_reason_name(m->reason));
 	return obj;
 }
 
-static struct json_object *list_json(struct cat *cat,
-				     const struct group_member *m,
-				     unsigned int n)
+static struct json_object *
+list_json(struct cat *cat, const struct group_member *m, unsigned int n)
 {
 	struct json_object *array = json_object_new_array();
 	unsigned int i;
@@ -355,9 +366,9 @@ static void json_event(struct cat *cat, const struct group_event *ev)
 	add_id(obj, "epoch", ev->view.epoch);
 	add_num(obj, "seq", ev->view.seq);
 	if (ev->type == GROUP_EV_EVICTED)
-		add_str(obj, "why", gsock_reason_name(ev->reason));
+		add_str(obj, "reason", gsock_reason_name(ev->reason));
 	if (ev->type == GROUP_EV_RESUMED)
-		add_str(obj, "how", gsock_resumed_name(ev->resumed));
+		add_str(obj, "mode", gsock_resumed_name(ev->resumed));
 	if (ev->type == GROUP_EV_VIEW) {
 		add_num(obj, "rank", ev->rank);
 		m = gsock_rx_members(cat->rx, &n);
@@ -391,9 +402,9 @@ static void json_message(struct cat *cat)
 	json_line(obj);
 }
 
-/* ---- from the group ---- */
+/* ---- receiving ---- */
 
-static void take_view(struct cat *cat, const struct group_event *ev)
+static void handle_view(struct cat *cat, const struct group_event *ev)
 {
 	const struct group_member *m;
 	unsigned int n;
@@ -401,51 +412,54 @@ static void take_view(struct cat *cat, const struct group_event *ev)
 	m = gsock_rx_members(cat->rx, &n);
 	if (ev->rank < n)
 		cat->self = m[ev->rank];
-	/* Lines sent in the view before cannot come back any more. */
-	if (cat->out)
-		problem(cat, "%lu line%s lost: this node was cut off",
-			cat->out, cat->out == 1 ? " was" : "s were");
-	cat->out = 0;
+	/* Lines sent in the previous view can no longer be delivered. */
+	if (cat->outstanding)
+		report_error(
+			cat,
+			"%lu line%s lost: this node was partitioned from the cluster",
+			cat->outstanding,
+			cat->outstanding == 1 ? " was" : "s were");
+	cat->outstanding = 0;
 	cat->view = ev->view;
 	cat->stale = false;
 	cat->blocked = false;
 }
 
-static void take_message(struct cat *cat)
+static void handle_message(struct cat *cat)
 {
 	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
 	const struct group_msg_info *info = gsock_rx_info(cat->rx);
 
-	/* Only a message to all members has a position, as lines are. */
-	if (cat->out && info && info->position &&
+	/* Our lines are multicasts, and only multicasts have a position. */
+	if (cat->outstanding && info && info->position &&
 	    from->sgr_node == cat->self.node &&
 	    from->sgr_inc == cat->self.inc && from->sgr_port == cat->self.port)
-		cat->out--;
-	if (cat->call->json)
+		cat->outstanding--;
+	if (cat->cmd->json)
 		json_message(cat);
 	else
 		text_message(cat);
 }
 
-static void take_event(struct cat *cat)
+static void handle_event(struct cat *cat)
 {
 	const struct group_event *ev = gsock_rx_event(cat->rx);
 
 	if (ev->type == GROUP_EV_VIEW)
-		names_view(&cat->names, cat->rx);
-	if (cat->call->json)
+		names_update(&cat->names, cat->rx);
+	if (cat->cmd->json)
 		json_event(cat, ev);
 	else
 		text_event(cat, ev);
 	if (ev->type == GROUP_EV_VIEW)
-		take_view(cat, ev);
+		handle_view(cat, ev);
 	if (ev->type == GROUP_EV_EVICTED) {
 		cat->status = EXIT_REFUSED;
 		cat->ended = true;
 	}
 }
 
-/* Reads and prints all that has come. */
+/* Read and print all pending messages and events. */
 static int receive(struct cat *cat)
 {
 	int kind;
@@ -459,30 +473,30 @@ static int receive(struct cat *cat)
 		if (kind == GSOCK_END)
 			cat->ended = true;
 		else if (kind == GSOCK_EVENT)
-			take_event(cat);
+			handle_event(cat);
 		else
-			take_message(cat);
+			handle_message(cat);
 	}
 	return fflush(stdout) ? -errno : 0;
 }
 
-/* ---- the loop ---- */
+/* ---- main loop ---- */
 
-/* Leaves when all lines have come back. */
+/* Leave the group once the input has ended and all lines were delivered. */
 static int leave_if_done(struct cat *cat)
 {
-	if (!cat->eof || cat->line >= 0 || cat->out || cat->leaving ||
-	    cat->ended || cat->call->keep || !cat->view.epoch)
+	if (!cat->eof || cat->line >= 0 || cat->outstanding || cat->leaving ||
+	    cat->ended || cat->cmd->keep || !cat->view.epoch)
 		return 0;
 	cat->leaving = true;
 	return gsock_leave(cat->fd);
 }
 
-/* Starts the clock that says when to tell the user that the join takes long. */
-static int late_fd(void)
+/* Return a timerfd that expires when the join is overdue, or -errno. */
+static int join_timer_fd(void)
 {
 	struct itimerspec at = {
-		.it_value.tv_sec = LATE_S,
+		.it_value.tv_sec = JOIN_WARN_SECONDS,
 	};
 	int fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
 
@@ -491,17 +505,17 @@ static int late_fd(void)
 	return fd;
 }
 
-/* Without this, a node that has no quorum would look like a quiet group. */
-static void tell_late(const struct cat *cat, struct pollfd *late)
+/* Warn about an overdue join: otherwise a missing quorum looks like an idle group. */
+static void warn_join_overdue(const struct cat *cat, struct pollfd *timer)
 {
 	if (!cat->view.epoch && !cat->ended)
-		fputs("gsockctl: cat: waits to be let into the group: gsockctl status says why\n",
+		fputs("gsockctl: cat: still waiting to join the group: see gsockctl status\n",
 		      stderr);
-	close(late->fd);
-	late->fd = -1;
+	close(timer->fd);
+	timer->fd = -1;
 }
 
-static int turn(struct cat *cat, struct pollfd *fds)
+static int poll_once(struct cat *cat, struct pollfd *fds)
 {
 	bool sends = cat->line >= 0 && cat->view.epoch && !cat->stale;
 	int ret;
@@ -513,7 +527,9 @@ static int turn(struct cat *cat, struct pollfd *fds)
 		return ret;
 	if (fds[FD_STOP].revents) {
 		if (cat->line >= 0)
-			problem(cat, "stopped; line %lu and later ones are not sent",
+			report_error(
+				cat,
+				"stopped; line %lu and later ones are not sent",
 				cat->sent + 1);
 		cat->ended = true;
 		return 0;
@@ -521,8 +537,8 @@ static int turn(struct cat *cat, struct pollfd *fds)
 	if (fds[FD_GROUP].revents & POLLOUT)
 		cat->blocked = false;
 	ret = receive(cat);
-	if (fds[FD_LATE].revents)
-		tell_late(cat, &fds[FD_LATE]);
+	if (fds[FD_JOIN_TIMER].revents)
+		warn_join_overdue(cat, &fds[FD_JOIN_TIMER]);
 	if (!ret && !cat->ended && fds[FD_STDIN].fd >= 0 &&
 	    fds[FD_STDIN].revents)
 		ret = read_lines(cat);
@@ -538,9 +554,9 @@ static int start(struct cat *cat, struct pollfd *fds)
 	fds[FD_STOP].fd = stop_fd();
 	if (fds[FD_STOP].fd < 0)
 		return fds[FD_STOP].fd;
-	fds[FD_LATE].fd = late_fd();
-	if (fds[FD_LATE].fd < 0)
-		return fds[FD_LATE].fd;
+	fds[FD_JOIN_TIMER].fd = join_timer_fd();
+	if (fds[FD_JOIN_TIMER].fd < 0)
+		return fds[FD_JOIN_TIMER].fd;
 	cat->fd = gsock_open(SOCK_CLOEXEC);
 	if (cat->fd < 0)
 		return cat->fd;
@@ -548,39 +564,39 @@ static int start(struct cat *cat, struct pollfd *fds)
 	fds[FD_GROUP].fd = cat->fd;
 	ret = gsock_rx_new(&cat->rx, 0);
 	if (!ret)
-		ret = gsock_set_events(cat->fd, 1 << GROUP_EV_VIEW |
-						1 << GROUP_EV_SUSPENDED |
-						1 << GROUP_EV_RESUMED |
-						1 << GROUP_EV_EVICTED);
+		ret = gsock_set_events(
+			cat->fd, 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
+					 1 << GROUP_EV_RESUMED |
+					 1 << GROUP_EV_EVICTED);
 	if (!ret)
 		ret = gsock_set_info(cat->fd, 1);
-	return ret ? ret : gsock_join(cat->fd, cat->call->argv[0]);
+	return ret ? ret : gsock_join(cat->fd, cat->cmd->argv[0]);
 }
 
-int cat(struct call *call)
+int cat_run(struct cmd *cmd)
 {
 	struct pollfd fds[FD_N] = {
 		[FD_STOP] = { .events = POLLIN },
 		[FD_STDIN] = { .events = POLLIN },
-		[FD_LATE] = { .events = POLLIN },
+		[FD_JOIN_TIMER] = { .events = POLLIN },
 	};
-	struct cat cat = { .call = call, .fd = -1, .line = -1 };
+	struct cat cat = { .cmd = cmd, .fd = -1, .line = -1 };
 	const char *bad;
-	int ret = take_words(call, 1, 1, "the name of a group");
+	int ret = args_count(cmd, 1, 1, "the name of a group");
 
 	if (ret)
 		return ret;
-	bad = parse_group(call->argv[0]);
+	bad = parse_group(cmd->argv[0]);
 	if (bad)
-		return usage(call, "'%s' %s", call->argv[0], bad);
-	cat.buf = need(malloc(BUF_SIZE));
+		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
+	cat.buf = check_alloc(malloc(BUF_SIZE));
 	ret = start(&cat, fds);
 	while (!ret && !cat.ended)
-		ret = turn(&cat, fds);
+		ret = poll_once(&cat, fds);
 	gsock_rx_free(cat.rx);
 	names_free(&cat.names);
 	free(cat.buf);
 	if (cat.fd >= 0)
 		close(cat.fd);
-	return ret ? failed(call, ret) : cat.status;
+	return ret ? errno_error(cmd, ret) : cat.status;
 }

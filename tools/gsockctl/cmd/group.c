@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
-#include "gsockctl.h"
-#include "cmd/node.h"
+#include "cmd/group.h"
+#include "args.h"
 #include "print.h"
 
 const struct field group_fields[] = {
@@ -19,7 +19,7 @@ const struct field group_fields[] = {
 	{ "epoch", GSOCK_A_GROUP_EPOCH, FIELD_ID },
 	{ "seq", GSOCK_A_GROUP_SEQ, FIELD_NUM },
 	{ "members", GSOCK_A_GROUP_MEMBERS, FIELD_NUM },
-	{ "locals", GSOCK_A_GROUP_LOCAL_SOCKETS, FIELD_NUM },
+	{ "local_sockets", GSOCK_A_GROUP_LOCAL_SOCKETS, FIELD_NUM },
 	{ "clients", GSOCK_A_GROUP_CLIENTS, FIELD_NUM },
 	{ "order", GSOCK_A_GROUP_ORDER, FIELD_ORDER },
 	{ "msg_max", GSOCK_A_GROUP_MSG_MAX, FIELD_NUM },
@@ -29,44 +29,45 @@ const struct field group_fields[] = {
 	{ "backlog", GSOCK_A_GROUP_BACKLOG, FIELD_NUM },
 	{ "queued", GSOCK_A_GROUP_QUEUED, FIELD_NUM },
 	{ "queued_bytes", GSOCK_A_GROUP_QUEUED_BYTES, FIELD_NUM },
-	{ "reader", GSOCK_A_GROUP_SLOWEST_PID, FIELD_NUM },
-	{ "idle_ms", GSOCK_A_GROUP_SLOWEST_IDLE_MS, FIELD_NUM },
-	{ "waits_for", GSOCK_A_GROUP_BLOCKED_BY, FIELD_NUM },
-	{ "asked_by", GSOCK_A_GROUP_BLOCKING, FIELD_NUM },
-	{ "slow", GSOCK_A_GROUP_SLOW_NODE, FIELD_NUM },
-	{ "state_tries", GSOCK_A_GROUP_XFER_TRIES, FIELD_NUM },
-	{ "state_to", GSOCK_A_GROUP_XFER_RECIPIENT, FIELD_NUM },
-	{ "state_lost", GSOCK_A_GROUP_STATE_DISCARDED, FIELD_NUM },
-	{ "state_from", GSOCK_A_GROUP_XFER_DONOR, FIELD_NUM },
+	{ "slowest_pid", GSOCK_A_GROUP_SLOWEST_PID, FIELD_NUM },
+	{ "slowest_idle_ms", GSOCK_A_GROUP_SLOWEST_IDLE_MS, FIELD_NUM },
+	{ "blocked_by", GSOCK_A_GROUP_BLOCKED_BY, FIELD_NUM },
+	{ "blocking", GSOCK_A_GROUP_BLOCKING, FIELD_NUM },
+	{ "slow_node", GSOCK_A_GROUP_SLOW_NODE, FIELD_NUM },
+	{ "xfer_tries", GSOCK_A_GROUP_XFER_TRIES, FIELD_NUM },
+	{ "xfer_recipient", GSOCK_A_GROUP_XFER_RECIPIENT, FIELD_NUM },
+	{ "state_discarded", GSOCK_A_GROUP_STATE_DISCARDED, FIELD_NUM },
+	{ "xfer_donor", GSOCK_A_GROUP_XFER_DONOR, FIELD_NUM },
 	{ "delivered", GSOCK_A_GROUP_DELIVERED, FIELD_NUM },
 	{ "sent", GSOCK_A_GROUP_SENT, FIELD_NUM },
-	{ }
+	{}
 };
 
-/* Members of this node wait, or only those of others. */
-static void show_waits(struct table *t, const struct gsock_rec *group)
+/* Add the cell that names the node whose slow consumer blocks local or remote senders. */
+static void show_blocked(struct table *t, const struct gsock_rec *group)
 {
 	uint64_t node = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
 
 	if (!node)
 		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
 	if (node)
-		table_cell(t, "waits for a reader on node %" PRIu64, node);
+		table_cell(t, "blocked by a slow consumer on node %" PRIu64,
+			   node);
 	else
 		table_cell(t, "%s", "");
 }
 
 static void show_groups(const struct gsock_rec *rec)
 {
-	static const char *const heads[] = {
-		"MODE", "USER", "GROUP", "NAME", "VIEW", "MEMBERS", "LOCAL",
-		"ORDER", "UNREAD", "",
+	static const char *const headers[] = {
+		"MODE",	   "USER",  "GROUP", "NAME",   "VIEW",
+		"MEMBERS", "LOCAL", "ORDER", "UNREAD", "",
 	};
-	struct table *t = table_new(sizeof(heads) / sizeof(heads[0]));
+	struct table *t = table_new(sizeof(headers) / sizeof(headers[0]));
 	size_t i;
 
-	for (i = 0; rec && i < sizeof(heads) / sizeof(heads[0]); i++)
-		table_cell(t, "%s", heads[i]);
+	for (i = 0; rec && i < sizeof(headers) / sizeof(headers[0]); i++)
+		table_cell(t, "%s", headers[i]);
 	for (; rec; rec = gsock_rec_next(rec)) {
 		char mode[MODE_TEXT_MAX];
 
@@ -84,79 +85,84 @@ static void show_groups(const struct gsock_rec *rec)
 			   gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_GROUP_LOCAL_SOCKETS));
-		table_cell(t, "%s", gsock_order_name(gsock_rec_num(
-					    rec, GSOCK_A_GROUP_ORDER)));
+		table_cell(t, "%s",
+			   gsock_order_name(
+				   gsock_rec_num(rec, GSOCK_A_GROUP_ORDER)));
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_GROUP_QUEUED));
-		show_waits(t, rec);
+		show_blocked(t, rec);
 	}
 	table_print(t);
 }
 
-static int take_group(const struct call *call, const char *name)
+static int check_group_name(const struct cmd *cmd, const char *name)
 {
 	const char *bad = parse_group(name);
 
-	return bad ? usage(call, "'%s' %s", name, bad) : 0;
+	return bad ? usage_error(cmd, "'%s' %s", name, bad) : 0;
 }
 
-static int get_groups(struct gsock_ctx *ctx, const struct call *call,
+static int get_groups(struct gsock_ctx *ctx, const struct cmd *cmd,
 		      struct gsock_rec **recs)
 {
-	return call->argc ? gsock_group_get(ctx, call->argv[0], recs) :
-			    gsock_group_list(ctx, recs);
+	return cmd->argc ? gsock_group_get(ctx, cmd->argv[0], recs) :
+			   gsock_group_list(ctx, recs);
 }
 
-static void say_groups(const struct call *call, const struct gsock_rec *recs)
+static void print_groups(const struct cmd *cmd, const struct gsock_rec *recs)
 {
-	if (!call->json && call->details)
+	if (!cmd->json && cmd->details)
 		recs_details(recs, group_fields);
-	else if (!call->json)
+	else if (!cmd->json)
 		show_groups(recs);
 	else
-		json_show(call->argc ? rec_json(recs, group_fields) :
-				       recs_json(recs, group_fields));
+		json_show(cmd->argc ? rec_json(recs, group_fields) :
+				      recs_json(recs, group_fields));
 }
 
-int group_show(struct call *call)
+int group_show(struct cmd *cmd)
 {
-	int ret = take_words(call, 0, 1, "");
+	int ret = args_count(cmd, 0, 1, "");
 
-	if (!ret && call->argc)
-		ret = take_group(call, call->argv[0]);
-	return ret ? ret : show(call, get_groups, say_groups);
+	if (!ret && cmd->argc)
+		ret = check_group_name(cmd, cmd->argv[0]);
+	return ret ? ret : show_records(cmd, get_groups, print_groups);
 }
 
 /* ---- owner and mode ---- */
 
-/* -1 is no user and no group. */
-static int take_id(const struct call *call, const char *what, const char *text,
-		   const uint32_t *found, uint32_t *id)
+/*
+ * Parse a user or group id. @found is the id from the name lookup, if any. -1
+ * is invalid.
+ */
+static int parse_id(const struct cmd *cmd, const char *what, const char *text,
+		    const uint32_t *found, uint32_t *id)
 {
 	if (found) {
 		*id = *found;
 		return 0;
 	}
 	if (*text < '0' || *text > '9')
-		return usage(call, "%s: there is no %s '%s' on this host", what,
-			     what, text);
-	return take_num(call, what, text, 0, UINT32_MAX - 1, id);
+		return usage_error(cmd, "%s: there is no %s '%s' on this host",
+				   what, what, text);
+	return args_num(cmd, what, text, 0, UINT32_MAX - 1, id);
 }
 
-static int take_mode(const struct call *call, const char *text, uint32_t *mode)
+static int parse_mode(const struct cmd *cmd, const char *text, uint32_t *mode)
 {
 	char *end;
 	unsigned long num = strtoul(text, &end, 8);
 
 	if (*text < '0' || *text > '7' || *end || num & ~0666UL)
-		return usage(call,
-			     "mode: '%s' is not a mode: three digits, each 0, 2 (send), 4 (join and read) or 6, as 660",
-			     text);
+		return usage_error(
+			cmd,
+			"mode: '%s' is not a mode: three digits, each 0, 2 (send), 4 (join and read) or 6, as 660",
+			text);
 	*mode = num;
 	return 0;
 }
 
-static int take_owner(const struct call *call, struct group_owner *to)
+static int parse_owner(const struct cmd *cmd, struct group_owner *to)
 {
 	enum { MODE, USER, GROUP, N };
 	struct keyword k[N] = { [MODE] = { .word = "mode" },
@@ -164,28 +170,29 @@ static int take_owner(const struct call *call, struct group_owner *to)
 				[GROUP] = { .word = "group" } };
 	const struct passwd *user;
 	const struct group *group;
-	int ret = take_keywords(call, 1, k, N);
+	int ret = args_keywords(cmd, 1, k, N);
 
 	*to = (struct group_owner){ UINT32_MAX, UINT32_MAX, UINT32_MAX };
-	if (!ret && call->argc < 2)
-		ret = usage(call, "what to set is missing: mode, user or group");
+	if (!ret && cmd->argc < 2)
+		ret = usage_error(cmd,
+				  "no setting is given: mode, user or group");
 	if (!ret && k[MODE].given)
-		ret = take_mode(call, k[MODE].value, &to->mode);
+		ret = parse_mode(cmd, k[MODE].value, &to->mode);
 	if (!ret && k[USER].given) {
 		user = getpwnam(k[USER].value);
-		ret = take_id(call, "user", k[USER].value,
-			      user ? &user->pw_uid : NULL, &to->uid);
+		ret = parse_id(cmd, "user", k[USER].value,
+			       user ? &user->pw_uid : NULL, &to->uid);
 	}
 	if (!ret && k[GROUP].given) {
 		group = getgrnam(k[GROUP].value);
-		ret = take_id(call, "group", k[GROUP].value,
-			      group ? &group->gr_gid : NULL, &to->gid);
+		ret = parse_id(cmd, "group", k[GROUP].value,
+			       group ? &group->gr_gid : NULL, &to->gid);
 	}
 	return ret;
 }
 
-/* Connects to the group as a client, which its members do not see. */
-static int change(const char *name, const struct group_owner *to)
+/* Change the owner or mode through a client socket, which the members do not see. */
+static int change_owner(const char *name, const struct group_owner *to)
 {
 	const struct timeval wait = { .tv_sec = 10 };
 	int fd = gsock_open(0), ret;
@@ -200,50 +207,53 @@ static int change(const char *name, const struct group_owner *to)
 	return ret;
 }
 
-static int set_owner(const struct call *call, const char *name,
+static int set_owner(const struct cmd *cmd, const char *name,
 		     const struct group_owner *to)
 {
-	int ret = change(name, to);
+	int ret = change_owner(name, to);
 
 	switch (ret) {
 	case 0:
 		return 0;
 	case -ECONNREFUSED:
-		usage(call, "there is no group '%s'", name);
+		usage_error(cmd, "there is no group '%s'", name);
 		break;
 	case -EACCES:
-		usage(call, "this user may not change '%s'", name);
+		usage_error(cmd, "this user may not change '%s'", name);
 		break;
 	case -EPERM:
-		usage(call, to->uid != UINT32_MAX ?
-				    "'%s': another owner needs CAP_NET_ADMIN" :
-			    to->gid != UINT32_MAX ?
-				    "'%s': this user is not its owner, or not in that group" :
-				    "'%s' belongs to another user",
-		      name);
+		usage_error(
+			cmd,
+			to->uid != UINT32_MAX ?
+				"'%s': changing the owner needs CAP_NET_ADMIN" :
+			to->gid != UINT32_MAX ?
+				"'%s': this user is not its owner, or not in that group" :
+				"'%s' belongs to another user",
+			name);
 		break;
 	case -EAGAIN:
 	case -EINPROGRESS:
 	case -EALREADY:
 	case -ETIMEDOUT:
-		usage(call, "no answer for 10 seconds: see gsockctl status");
+		usage_error(cmd,
+			    "no reply within 10 seconds: see gsockctl status");
 		break;
 	default:
-		failed(call, ret);
+		errno_error(cmd, ret);
 	}
 	return EXIT_REFUSED;
 }
 
-int group_set(struct call *call)
+int group_set(struct cmd *cmd)
 {
 	struct group_owner to;
-	int ret = take_words(call, 1, 7, "the name of a group");
+	int ret = args_count(cmd, 1, 7, "the name of a group");
 
 	if (!ret)
-		ret = take_group(call, call->argv[0]);
+		ret = check_group_name(cmd, cmd->argv[0]);
 	if (!ret)
-		ret = take_owner(call, &to);
-	return ret ? ret : set_owner(call, call->argv[0], &to);
+		ret = parse_owner(cmd, &to);
+	return ret ? ret : set_owner(cmd, cmd->argv[0], &to);
 }
 
 /* ---- members ---- */
@@ -260,19 +270,19 @@ static const struct field member_fields[] = {
 	{ "client", GSOCK_A_MEMBER_CLIENT, FIELD_BOOL },
 	{ "incarnation", GSOCK_A_MEMBER_INC, FIELD_ID },
 	{ "local", GSOCK_A_MEMBER_LOCAL, FIELD_BOOL },
-	{ }
+	{}
 };
 
 static void show_members(const struct gsock_rec *rec)
 {
-	static const char *const heads[] = {
+	static const char *const headers[] = {
 		"RANK", "NODE", "HOST", "PORT", "PROCESS", "USER", "LABEL", "",
 	};
-	struct table *t = table_new(sizeof(heads) / sizeof(heads[0]));
+	struct table *t = table_new(sizeof(headers) / sizeof(headers[0]));
 	size_t i;
 
-	for (i = 0; rec && i < sizeof(heads) / sizeof(heads[0]); i++)
-		table_cell(t, "%s", heads[i]);
+	for (i = 0; rec && i < sizeof(headers) / sizeof(headers[0]); i++)
+		table_cell(t, "%s", headers[i]);
 	for (; rec; rec = gsock_rec_next(rec)) {
 		if (gsock_rec_num(rec, GSOCK_A_MEMBER_CLIENT))
 			table_cell(t, "%s", "client");
@@ -289,47 +299,49 @@ static void show_members(const struct gsock_rec *rec)
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_MEMBER_UID));
 		table_cell(t, "%s", gsock_rec_str(rec, GSOCK_A_MEMBER_LABEL));
-		table_cell(t, "%s", gsock_rec_num(rec, GSOCK_A_MEMBER_LOCAL) ?
-					    "* this node" : "");
+		table_cell(t, "%s",
+			   gsock_rec_num(rec, GSOCK_A_MEMBER_LOCAL) ?
+				   "* this node" :
+				   "");
 	}
 	table_print(t);
 }
 
-static int get_members(struct gsock_ctx *ctx, const struct call *call,
+static int get_members(struct gsock_ctx *ctx, const struct cmd *cmd,
 		       struct gsock_rec **recs)
 {
-	return gsock_member_list(ctx, call->argv[0], recs);
+	return gsock_member_list(ctx, cmd->argv[0], recs);
 }
 
-static void say_members(const struct call *call, const struct gsock_rec *recs)
+static void print_members(const struct cmd *cmd, const struct gsock_rec *recs)
 {
-	if (call->json)
+	if (cmd->json)
 		json_show(recs_json(recs, member_fields));
-	else if (call->details)
+	else if (cmd->details)
 		recs_details(recs, member_fields);
 	else
 		show_members(recs);
 }
 
-int member_show(struct call *call)
+int member_show(struct cmd *cmd)
 {
-	int ret = take_words(call, 1, 1, "the name of a group");
+	int ret = args_count(cmd, 1, 1, "the name of a group");
 
 	if (!ret)
-		ret = take_group(call, call->argv[0]);
-	return ret ? ret : show(call, get_members, say_members);
+		ret = check_group_name(cmd, cmd->argv[0]);
+	return ret ? ret : show_records(cmd, get_members, print_members);
 }
 
 /* ---- counters ---- */
 
-static int get_counters(struct gsock_ctx *ctx, const struct call *call,
+static int get_counters(struct gsock_ctx *ctx, const struct cmd *cmd,
 			struct gsock_rec **recs)
 {
-	(void)call;
+	(void)cmd;
 	return gsock_counters_get(ctx, recs);
 }
 
-static void say_counters(const struct call *call, const struct gsock_rec *recs)
+static void print_counters(const struct cmd *cmd, const struct gsock_rec *recs)
 {
 	const struct gsock_rec *rec = gsock_rec_nested(recs);
 	struct json_object *obj = json_object_new_object();
@@ -339,13 +351,13 @@ static void say_counters(const struct call *call, const struct gsock_rec *recs)
 		const char *name = gsock_rec_str(rec, GSOCK_A_COUNTER_NAME);
 		uint64_t num = gsock_rec_num(rec, GSOCK_A_COUNTER_VALUE);
 
-		if (!num && !call->all)
+		if (!num && !cmd->all)
 			continue;
 		table_cell(t, "%s", name);
 		table_cell(t, "%" PRIu64, num);
 		json_object_object_add(obj, name, json_num(num));
 	}
-	if (call->json) {
+	if (cmd->json) {
 		json_show(obj);
 		table_free(t);
 	} else {
@@ -354,9 +366,9 @@ static void say_counters(const struct call *call, const struct gsock_rec *recs)
 	}
 }
 
-int counters_show(struct call *call)
+int counters_show(struct cmd *cmd)
 {
-	int ret = take_words(call, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "");
 
-	return ret ? ret : show(call, get_counters, say_counters);
+	return ret ? ret : show_records(cmd, get_counters, print_counters);
 }

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsockctl monitor: prints notifications until SIGINT or SIGTERM comes. */
+/* gsockctl monitor: print netlink notifications until SIGINT or SIGTERM. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "gsockctl.h"
-#include "cmd/node.h"
+#include "cmd/monitor.h"
+#include "args.h"
 #include "print.h"
 #include "wait.h"
+#include "cmd/group.h"
+#include "cmd/node.h"
+#include "cmd/peer.h"
 
 #define CLOCK_MAX 64
 
-/* The wall clock to the millisecond; for JSON with the time zone. */
+/* Format the wall clock to the millisecond; for JSON, with the time zone. */
 static const char *clock_text(bool json, char *buf)
 {
 	struct timespec now;
@@ -55,8 +58,7 @@ static void show_json(const struct gsock_rec *rec)
 		break;
 	case GSOCK_CMD_PEER_NTF:
 		obj = event_json("peer");
-		json_object_object_add(obj, "peer",
-				       rec_json(rec, peer_fields));
+		json_object_object_add(obj, "peer", rec_json(rec, peer_fields));
 		break;
 	case GSOCK_CMD_GROUP_NTF:
 		obj = event_json("group");
@@ -74,7 +76,7 @@ static void show_json(const struct gsock_rec *rec)
 static void show_node(const struct gsock_rec *rec, bool details)
 {
 	char text[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
-	struct gsock_rec *seat;
+	struct gsock_rec *entry;
 
 	node_reason_text(rec, reason);
 	printf("node %s: %s%s%s%s",
@@ -87,22 +89,22 @@ static void show_node(const struct gsock_rec *rec, bool details)
 		       gsock_rec_num(rec, GSOCK_A_NODE_EPOCH));
 	printf(", quorum %s, nodes",
 	       gsock_rec_num(rec, GSOCK_A_NODE_QUORATE) ? "yes" : "no");
-	seat = gsock_rec_nested(rec);
-	if (!seat)
+	entry = gsock_rec_nested(rec);
+	if (!entry)
 		fputs(" none", stdout);
-	for (; seat; seat = gsock_rec_next(seat))
+	for (; entry; entry = gsock_rec_next(entry))
 		printf(" %s%s",
-		       node_text(gsock_rec_num(seat, GSOCK_A_NODE_ID),
-				 gsock_rec_str(seat, GSOCK_A_NODE_HOST), text),
-		       gsock_rec_next(seat) ? "," : "");
+		       node_text(gsock_rec_num(entry, GSOCK_A_NODE_ID),
+				 gsock_rec_str(entry, GSOCK_A_NODE_HOST), text),
+		       gsock_rec_next(entry) ? "," : "");
 }
 
 static void show_peer(const struct gsock_rec *rec)
 {
 	char buf[ADDR_TEXT_MAX], text[NODE_TEXT_MAX];
 
-	printf("peer %s port %" PRIu64 ": %s, node %s",
-	       addr_text(rec, buf), gsock_rec_num(rec, GSOCK_A_PEER_PORT),
+	printf("peer %s port %" PRIu64 ": %s, node %s", addr_text(rec, buf),
+	       gsock_rec_num(rec, GSOCK_A_PEER_PORT),
 	       gsock_rec_num(rec, GSOCK_A_PEER_UP) ? "up" : "down",
 	       node_text(gsock_rec_num(rec, GSOCK_A_PEER_NODE),
 			 gsock_rec_str(rec, GSOCK_A_PEER_HOST), text));
@@ -113,7 +115,7 @@ static void show_group(const struct gsock_rec *rec, bool details)
 	printf("group %s: view ", gsock_rec_str(rec, GSOCK_A_GROUP_NAME));
 	if (details)
 		printf("%" PRIu64 ".", gsock_rec_num(rec, GSOCK_A_GROUP_EPOCH));
-	printf("%" PRIu64 ", %" PRIu64 " members, %" PRIu64 " here",
+	printf("%" PRIu64 ", %" PRIu64 " members, %" PRIu64 " local",
 	       gsock_rec_num(rec, GSOCK_A_GROUP_SEQ),
 	       gsock_rec_num(rec, GSOCK_A_GROUP_MEMBERS),
 	       gsock_rec_num(rec, GSOCK_A_GROUP_LOCAL_SOCKETS));
@@ -141,7 +143,7 @@ static void show_text(const struct gsock_rec *rec, bool details)
 	putchar('\n');
 }
 
-/* ---- the loop ---- */
+/* ---- main loop ---- */
 
 static void show_lost(bool json)
 {
@@ -150,25 +152,25 @@ static void show_lost(bool json)
 	if (json)
 		json_line(event_json("lost"));
 	else
-		printf("%s notifications were lost: they came too fast\n",
+		printf("%s notifications were lost: receive buffer overrun\n",
 		       clock_text(false, buf));
 }
 
-/* Prints all notifications that have come. Returns 0 or -errno. */
-static int show_all(struct gsock_mon *mon, const struct call *call)
+/* Print all pending notifications. Return 0 or -errno. */
+static int show_all(struct gsock_mon *mon, const struct cmd *cmd)
 {
 	struct gsock_rec *rec;
 	int ret;
 
 	while ((ret = gsock_mon_next(mon, &rec)) != -EAGAIN) {
 		if (ret == -ENOBUFS)
-			show_lost(call->json);
+			show_lost(cmd->json);
 		else if (ret)
 			return ret;
-		else if (call->json)
+		else if (cmd->json)
 			show_json(rec);
 		else
-			show_text(rec, call->details);
+			show_text(rec, cmd->details);
 		gsock_rec_free(rec);
 		if (fflush(stdout))
 			return -errno;
@@ -176,25 +178,25 @@ static int show_all(struct gsock_mon *mon, const struct call *call)
 	return 0;
 }
 
-int monitor(struct call *call)
+int monitor_run(struct cmd *cmd)
 {
 	struct pollfd fds[2] = { { .events = POLLIN }, { .events = POLLIN } };
 	struct gsock_mon *mon;
-	int ret = take_words(call, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "");
 
 	if (ret)
 		return ret;
 	ret = gsock_mon_new(&mon);
 	if (ret)
-		return failed(call, ret);
+		return errno_error(cmd, ret);
 	fds[0].fd = gsock_mon_fd(mon);
 	fds[1].fd = stop_fd();
 	ret = fds[1].fd < 0 ? fds[1].fd : 0;
 	while (ret >= 0 && !fds[1].revents) {
 		ret = wait_any(fds, 2);
 		if (ret > 0 && fds[0].revents)
-			ret = show_all(mon, call);
+			ret = show_all(mon, cmd);
 	}
 	gsock_mon_free(mon);
-	return ret < 0 ? failed(call, ret) : EXIT_OK;
+	return ret < 0 ? errno_error(cmd, ret) : EXIT_OK;
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsockctl node */
+/* gsockctl node: show and change the settings of the local node. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include "gsockctl.h"
 #include "cmd/node.h"
+#include "args.h"
 #include "print.h"
 
-const struct field node_fields[] = {
+static const struct field node_fields[] = {
 	{ "id", GSOCK_A_NODE_ID, FIELD_NUM },
 	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
@@ -16,33 +16,33 @@ const struct field node_fields[] = {
 	{ "reason", GSOCK_A_NODE_REASON, FIELD_NODE_REASON },
 	{ "reason_text", GSOCK_A_NODE_REASON, FIELD_NODE_TEXT },
 	{ "epoch", GSOCK_A_NODE_EPOCH, FIELD_ID },
-	{ "epoch_before", GSOCK_A_NODE_PREV_EPOCH, FIELD_ID },
+	{ "prev_epoch", GSOCK_A_NODE_PREV_EPOCH, FIELD_ID },
 	{ "quorate", GSOCK_A_NODE_QUORATE, FIELD_BOOL },
 	{ "votes", GSOCK_A_NODE_VOTES, FIELD_NUM },
 	{ "expected_votes", GSOCK_A_NODE_EXPECTED_VOTES, FIELD_NUM },
 	{ "expected_decided", GSOCK_A_NODE_EXPECTED_DECIDED, FIELD_NUM },
-	{ "votes_here", GSOCK_A_NODE_TOTAL_VOTES, FIELD_NUM },
-	{ "votes_of", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
-	{ "expects", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
+	{ "total_votes", GSOCK_A_NODE_TOTAL_VOTES, FIELD_NUM },
+	{ "quorum_base", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
+	{ "expected_local", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
 	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
 	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
-	{ "family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
+	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
 	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
 	{ "ballots", GSOCK_A_NODE_BALLOTS, FIELD_NUM },
 	{ "view_changes", GSOCK_A_NODE_VIEW_CHANGES, FIELD_NUM },
-	{ }
+	{}
 };
 
-static const struct field seat_fields[] = {
+static const struct field view_node_fields[] = {
 	{ "id", GSOCK_A_NODE_ID, FIELD_NUM },
 	{ "incarnation", GSOCK_A_NODE_INC, FIELD_ID },
 	{ "host", GSOCK_A_NODE_HOST, FIELD_STR },
 	{ "votes", GSOCK_A_NODE_VOTES, FIELD_NUM },
-	{ }
+	{}
 };
 
-/* Where no votes are expected there is no quorum to be had: "none". */
+/* Return "yes" or "no", or "none" if no votes are expected and quorums do not apply. */
 static const char *quorum_word(const struct gsock_rec *node)
 {
 	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
@@ -57,7 +57,8 @@ struct json_object *node_json(const struct gsock_rec *node)
 	struct json_object *obj = rec_json(node, node_fields);
 
 	json_object_object_add(obj, "nodes",
-			       recs_json(gsock_rec_nested(node), seat_fields));
+			       recs_json(gsock_rec_nested(node),
+					 view_node_fields));
 	return obj;
 }
 
@@ -69,19 +70,20 @@ static void show_quorum(const struct gsock_rec *node)
 	printf("quorum        %s: %s\n", quorum_word(node),
 	       votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE),
 			  votes));
-	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64 "%s\n",
+	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64
+	       "%s\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_VOTES), set,
 	       set ? "" : " (one for each node configured)");
 }
 
-/* The nodes of the view by rank. This node is marked with a star. */
-static void show_seats(const struct gsock_rec *node, bool details)
+/* Print the nodes of the view in rank order, and mark the local node with a star. */
+static void show_view(const struct gsock_rec *node, bool details)
 {
-	struct gsock_rec *seat = gsock_rec_nested(node);
+	struct gsock_rec *entry = gsock_rec_nested(node);
 	struct table *t;
 	int rank = 0;
 
-	if (!seat) {
+	if (!entry) {
 		puts("view          none");
 		return;
 	}
@@ -94,17 +96,17 @@ static void show_seats(const struct gsock_rec *node, bool details)
 	if (details)
 		table_cell(t, "incarnation");
 	table_cell(t, "%s", "");
-	for (; seat; seat = gsock_rec_next(seat)) {
-		uint64_t id = gsock_rec_num(seat, GSOCK_A_NODE_ID);
-		uint64_t inc = gsock_rec_num(seat, GSOCK_A_NODE_INC);
+	for (; entry; entry = gsock_rec_next(entry)) {
+		uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
+		uint64_t inc = gsock_rec_num(entry, GSOCK_A_NODE_INC);
 		bool self = id == gsock_rec_num(node, GSOCK_A_NODE_ID) &&
 			    inc == gsock_rec_num(node, GSOCK_A_NODE_INC);
 
 		table_cell(t, "  %d", rank++);
 		table_cell(t, "%" PRIu64, id);
-		table_cell(t, "%s", host_text(seat, GSOCK_A_NODE_HOST));
+		table_cell(t, "%s", host_text(entry, GSOCK_A_NODE_HOST));
 		table_cell(t, "%" PRIu64,
-			   gsock_rec_num(seat, GSOCK_A_NODE_VOTES));
+			   gsock_rec_num(entry, GSOCK_A_NODE_VOTES));
 		if (details)
 			table_cell(t, "%" PRIu64, inc);
 		table_cell(t, "%s", self ? "* this node" : "");
@@ -123,7 +125,7 @@ static void show_epoch(const struct gsock_rec *node)
 	puts("");
 }
 
-/* Numbers that few people need. */
+/* Print the values that only -d shows. */
 static void show_node_details(const struct gsock_rec *node)
 {
 	printf("incarnation   %" PRIu64 "\n",
@@ -158,34 +160,34 @@ static void show_node(const struct gsock_rec *node, bool details)
 	       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));
 	if (details)
 		show_node_details(node);
-	show_seats(node, details);
+	show_view(node, details);
 }
 
-static int get_node(struct gsock_ctx *ctx, const struct call *call,
+static int get_node(struct gsock_ctx *ctx, const struct cmd *cmd,
 		    struct gsock_rec **recs)
 {
-	(void)call;
+	(void)cmd;
 	return gsock_node_get(ctx, recs);
 }
 
-static void say_node(const struct call *call, const struct gsock_rec *node)
+static void print_node(const struct cmd *cmd, const struct gsock_rec *node)
 {
-	if (call->json)
+	if (cmd->json)
 		json_show(node_json(node));
 	else
-		show_node(node, call->details);
+		show_node(node, cmd->details);
 }
 
-int node_show(struct call *call)
+int node_show(struct cmd *cmd)
 {
-	int ret = take_words(call, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "");
 
-	return ret ? ret : show(call, get_node, say_node);
+	return ret ? ret : show_records(cmd, get_node, print_node);
 }
 
 /* ---- set ---- */
 
-/* The settings and their ranges; where that is 0 to 0 the value is a word. */
+/* The settings and their ranges. A maximum of 0 means that the value is a string. */
 static const struct {
 	const char *word;
 	int attr;
@@ -203,7 +205,7 @@ static const struct {
 
 #define N_SETTINGS (sizeof(settings) / sizeof(settings[0]))
 
-static int fill_partition(const struct call *call, struct gsock_set *set,
+static int fill_partition(const struct cmd *cmd, struct gsock_set *set,
 			  const char *value)
 {
 	uint32_t i;
@@ -213,67 +215,68 @@ static int fill_partition(const struct call *call, struct gsock_set *set,
 		if (strcmp(value, partition_name(i)))
 			continue;
 		ret = gsock_set_num(set, GSOCK_A_NODE_PARTITION, i);
-		return ret ? failed(call, ret) : 0;
+		return ret ? errno_error(cmd, ret) : 0;
 	}
-	return usage(call, "partition: '%s' is not primary or none", value);
+	return usage_error(cmd, "partition: '%s' is not primary or none",
+			   value);
 }
 
-static int fill_setting(const struct call *call, struct gsock_set *set,
-			size_t i, const char *value)
+static int fill_setting(const struct cmd *cmd, struct gsock_set *set, size_t i,
+			const char *value)
 {
 	const char *bad;
 	uint32_t num;
 	int ret;
 
 	if (settings[i].attr == GSOCK_A_NODE_PARTITION)
-		return fill_partition(call, set, value);
+		return fill_partition(cmd, set, value);
 	if (!settings[i].max) {
 		bad = parse_cluster(value);
 		if (bad)
-			return usage(call, "%s: '%s' %s", settings[i].word,
-				     value, bad);
+			return usage_error(cmd, "%s: '%s' %s", settings[i].word,
+					   value, bad);
 		ret = gsock_set_str(set, settings[i].attr, value);
 	} else {
-		ret = take_num(call, settings[i].word, value, settings[i].min,
+		ret = args_num(cmd, settings[i].word, value, settings[i].min,
 			       settings[i].max, &num);
 		if (ret)
 			return ret;
 		ret = gsock_set_num(set, settings[i].attr, num);
 	}
-	return ret ? failed(call, ret) : 0;
+	return ret ? errno_error(cmd, ret) : 0;
 }
 
-int take_settings(const struct call *call, struct gsock_set *set)
+int node_parse_settings(const struct cmd *cmd, struct gsock_set *set)
 {
-	struct keyword words[N_SETTINGS] = { };
+	struct keyword words[N_SETTINGS] = {};
 	size_t i;
 	int ret;
 
 	for (i = 0; i < N_SETTINGS; i++)
 		words[i].word = settings[i].word;
-	ret = take_keywords(call, 0, words, N_SETTINGS);
+	ret = args_keywords(cmd, 0, words, N_SETTINGS);
 	for (i = 0; !ret && i < N_SETTINGS; i++)
 		if (words[i].given)
-			ret = fill_setting(call, set, i, words[i].value);
+			ret = fill_setting(cmd, set, i, words[i].value);
 	return ret;
 }
 
-int node_set(struct call *call)
+int node_set(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx = NULL;
 	struct gsock_set *set;
 	int ret;
 
-	if (!call->argc)
-		return usage(call, "what to set is missing");
-	need(gsock_set_new(&set) ? NULL : set);
-	ret = take_settings(call, set);
+	if (!cmd->argc)
+		return usage_error(cmd, "no setting is given");
+	check_alloc(gsock_set_new(&set) ? NULL : set);
+	ret = node_parse_settings(cmd, set);
 	if (!ret)
-		ret = take_ctx(call, &ctx);
+		ret = open_ctx(cmd, &ctx);
 	if (!ret) {
 		ret = gsock_node_set(ctx, set);
 		if (ret)
-			ret = refused(call, ctx, ret);
+			ret = kernel_error(cmd, ctx, ret);
 	}
 	gsock_ctx_free(ctx);
 	gsock_set_free(set);

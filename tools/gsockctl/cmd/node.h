@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Output that the monitor and the verbs have in common. */
-#ifndef GSOCKCTL_NODE_H
-#define GSOCKCTL_NODE_H
+/* gsockctl node. */
+#ifndef GSOCKCTL_CMD_NODE_H
+#define GSOCKCTL_CMD_NODE_H
 
+#include "gsockctl.h"
 #include "print.h"
 
-extern const struct field node_fields[];
-extern const struct field peer_fields[];
-extern const struct field group_fields[];
+int node_show(struct cmd *cmd);
+int node_set(struct cmd *cmd);
 
-/* The node as JSON, with the nodes of its view. */
+/* Parse the arguments of "node set" into @set. Return 0 or the exit status. */
+int node_parse_settings(const struct cmd *cmd, struct gsock_set *set);
+/* Return @node as JSON, including the nodes of its view. */
 struct json_object *node_json(const struct gsock_rec *node);
 
-#endif /* GSOCKCTL_NODE_H */
+#endif /* GSOCKCTL_CMD_NODE_H */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gsockctl socket: the group sockets that processes have open, in all network
- * namespaces, since each of them keeps the module loaded. /proc tells which
- * descriptors are group sockets. A copy of the descriptor tells the rest; when
- * the copy is closed the socket stays as it was.
+ * gsockctl socket: list the open group sockets of all processes. Every socket
+ * pins the module, so the list covers all network namespaces. /proc identifies
+ * the descriptors, and each socket is then queried through a duplicate from
+ * pidfd_getfd(), which does not affect it.
  */
 #define _GNU_SOURCE
 #include <dirent.h>
@@ -15,29 +15,30 @@
 #include <sys/syscall.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "gsockctl.h"
+#include "cmd/socket.h"
+#include "args.h"
 #include "print.h"
 
 /**
- * struct found - the search
- * @table: a row for each socket
+ * struct scan - result of scanning /proc
+ * @table: one row per socket
  * @array: the same as JSON
- * @hidden: processes that this user may not look into
+ * @hidden: number of processes that this user may not inspect
  */
-struct found {
+struct scan {
 	struct table *table;
 	struct json_object *array;
 	int hidden;
 };
 
-/* Is this descriptor of a process a group socket? */
+/* Return true if descriptor @fd of process @pid is a group socket. */
 static bool is_group_socket(int pid, int fd)
 {
 	char path[64], text[32];
 	ssize_t n;
 
 	snprintf(path, sizeof(path), "/proc/%d/fd/%d", pid, fd);
-	/* Other files are not asked: theirs may be a file system that hangs. */
+	/* Call getxattr() only on sockets: a file may be on a hung file system. */
 	n = readlink(path, text, sizeof(text));
 	if (n < 8 || memcmp(text, "socket:[", 8))
 		return false;
@@ -45,25 +46,25 @@ static bool is_group_socket(int pid, int fd)
 	return n >= 5 && !strncmp(text, "GROUP", n);
 }
 
-/* Asks the socket. Without permission for a copy the state is "unknown". */
-static void ask_socket(int pid, int fd, struct sockaddr_group *addr,
-		       struct group_status *status)
+/* Query the socket. If it may not be duplicated, report an unknown state. */
+static void query_socket(int pid, int fd, struct sockaddr_group *addr,
+			 struct group_status *status)
 {
-	int of = syscall(SYS_pidfd_open, pid, 0);
-	int copy = of < 0 ? -1 : syscall(SYS_pidfd_getfd, of, fd, 0);
+	int pidfd = syscall(SYS_pidfd_open, pid, 0);
+	int dup_fd = pidfd < 0 ? -1 : syscall(SYS_pidfd_getfd, pidfd, fd, 0);
 
 	memset(addr, 0, sizeof(*addr));
 	memset(status, 0, sizeof(*status));
-	if (copy < 0 || gsock_self(copy, addr) ||
-	    gsock_get_status(copy, status))
+	if (dup_fd < 0 || gsock_self(dup_fd, addr) ||
+	    gsock_get_status(dup_fd, status))
 		status->state = ~0u;
-	if (copy >= 0)
-		close(copy);
-	if (of >= 0)
-		close(of);
+	if (dup_fd >= 0)
+		close(dup_fd);
+	if (pidfd >= 0)
+		close(pidfd);
 }
 
-static void add_socket(struct found *found, int pid, int fd)
+static void add_socket(struct scan *scan, int pid, int fd)
 {
 	struct json_object *obj = json_object_new_object();
 	struct sockaddr_group addr;
@@ -72,13 +73,13 @@ static void add_socket(struct found *found, int pid, int fd)
 	char command[PROCESS_TEXT_MAX];
 
 	process_text(pid, command);
-	ask_socket(pid, fd, &addr, &status);
+	query_socket(pid, fd, &addr, &status);
 	state = gsock_state_name(status.state);
-	table_cell(found->table, "%d", pid);
-	table_cell(found->table, "%s", command);
-	table_cell(found->table, "%s", *addr.sgr_name ? addr.sgr_name : "-");
-	table_cell(found->table, "%s", state);
-	table_cell(found->table, "%" PRIu32, status.queued);
+	table_cell(scan->table, "%d", pid);
+	table_cell(scan->table, "%s", command);
+	table_cell(scan->table, "%s", *addr.sgr_name ? addr.sgr_name : "-");
+	table_cell(scan->table, "%s", state);
+	table_cell(scan->table, "%" PRIu32, status.queued);
 	json_object_object_add(obj, "process", json_object_new_int(pid));
 	json_object_object_add(obj, "command", json_object_new_string(command));
 	json_object_object_add(obj, "descriptor", json_object_new_int(fd));
@@ -87,10 +88,10 @@ static void add_socket(struct found *found, int pid, int fd)
 	json_object_object_add(obj, "state", json_object_new_string(state));
 	json_object_object_add(obj, "queued",
 			       json_object_new_int64(status.queued));
-	json_object_array_add(found->array, obj);
+	json_object_array_add(scan->array, obj);
 }
 
-static void search_process(struct found *found, int pid)
+static void scan_process(struct scan *scan, int pid)
 {
 	struct dirent *entry;
 	char path[32];
@@ -99,25 +100,25 @@ static void search_process(struct found *found, int pid)
 	snprintf(path, sizeof(path), "/proc/%d/fd", pid);
 	dir = opendir(path);
 	if (!dir) {
-		found->hidden += errno == EACCES;
+		scan->hidden += errno == EACCES;
 		return;
 	}
 	while ((entry = readdir(dir))) {
 		int fd = atoi(entry->d_name);
 
 		if (*entry->d_name != '.' && is_group_socket(pid, fd))
-			add_socket(found, pid, fd);
+			add_socket(scan, pid, fd);
 	}
 	closedir(dir);
 }
 
-int socket_show(struct call *call)
+int socket_show(struct cmd *cmd)
 {
-	static const char *const heads[] = { "PROCESS", "COMMAND", "GROUP",
-					     "STATE", "UNREAD" };
-	struct found found = { .table = NULL };
+	static const char *const headers[] = { "PROCESS", "COMMAND", "GROUP",
+					       "STATE", "UNREAD" };
+	struct scan scan = { .table = NULL };
 	struct dirent *entry;
-	int ret = take_words(call, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "");
 	size_t i;
 	DIR *dir;
 
@@ -126,29 +127,29 @@ int socket_show(struct call *call)
 	ret = gsock_family();
 	dir = ret < 0 ? NULL : opendir("/proc");
 	if (!dir)
-		return failed(call, ret < 0 ? ret : -errno);
-	found.table = table_new(sizeof(heads) / sizeof(heads[0]));
-	found.array = json_object_new_array();
-	for (i = 0; i < sizeof(heads) / sizeof(heads[0]); i++)
-		table_cell(found.table, "%s", heads[i]);
+		return errno_error(cmd, ret < 0 ? ret : -errno);
+	scan.table = table_new(sizeof(headers) / sizeof(headers[0]));
+	scan.array = json_object_new_array();
+	for (i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
+		table_cell(scan.table, "%s", headers[i]);
 	while ((entry = readdir(dir)))
 		if (atoi(entry->d_name) > 0)
-			search_process(&found, atoi(entry->d_name));
+			scan_process(&scan, atoi(entry->d_name));
 	closedir(dir);
-	if (found.hidden)
+	if (scan.hidden)
 		fprintf(stderr,
 			"gsockctl: socket show: %d processes of other users "
-			"are left out; root sees all\n",
-			found.hidden);
-	if (call->json) {
-		json_show(found.array);
-		table_free(found.table);
+			"were skipped; run as root to see all\n",
+			scan.hidden);
+	if (cmd->json) {
+		json_show(scan.array);
+		table_free(scan.table);
 		return EXIT_OK;
 	}
-	if (json_object_array_length(found.array))
-		table_print(found.table);
+	if (json_object_array_length(scan.array))
+		table_print(scan.table);
 	else
-		table_free(found.table);
-	json_object_put(found.array);
+		table_free(scan.table);
+	json_object_put(scan.array);
 	return EXIT_OK;
 }

@@ -1,46 +1,47 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gsockctl status: says whether all is well. If not, it says what is wrong and
- * what to do.
+ * gsockctl status: report the health of the node, with a remedy for each
+ * problem.
  *
- * For a moment all kinds of things look wrong: a node that was just started is
- * not heard by all others yet, and a sender has to wait for a reader now and
- * then. So what is found is reported only if it is there at a second look.
+ * Many conditions are transient: a node that has just started is not yet known
+ * to all others, and flow control blocks a sender now and then. A problem is
+ * therefore reported only if a second snapshot confirms it.
  */
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "gsockctl.h"
+#include "cmd/status.h"
+#include "args.h"
 #include "print.h"
-#include "diagnose/diagnose.h"
 #include "wait.h"
+#include "diagnose/diagnose.h"
 
-/* So many problems are printed; the others are counted. */
+/* Maximum number of problems printed. The rest are only counted. */
 #define PROBLEMS_MAX 12
 
-static void look_free(struct look *l)
+static void snapshot_free(struct snapshot *snap)
 {
-	gsock_rec_free(l->node);
-	gsock_rec_free(l->bearers);
-	gsock_rec_free(l->peers);
-	gsock_rec_free(l->strangers);
-	gsock_rec_free(l->groups);
-	gsock_rec_free(l->losses);
-	memset(l, 0, sizeof(*l));
+	gsock_rec_free(snap->node);
+	gsock_rec_free(snap->bearers);
+	gsock_rec_free(snap->peers);
+	gsock_rec_free(snap->rejected);
+	gsock_rec_free(snap->groups);
+	gsock_rec_free(snap->faults);
+	memset(snap, 0, sizeof(*snap));
 }
 
-static int look_take(struct gsock_ctx *ctx, struct look *l)
+static int snapshot_take(struct gsock_ctx *ctx, struct snapshot *snap)
 {
-	int ret = gsock_node_get(ctx, &l->node);
+	int ret = gsock_node_get(ctx, &snap->node);
 
-	l->ctx = ctx;
-	ret = ret ? ret : gsock_bearer_list(ctx, &l->bearers);
-	ret = ret ? ret : gsock_peer_list(ctx, &l->peers);
-	ret = ret ? ret : gsock_rejected_list(ctx, &l->strangers);
-	ret = ret ? ret : gsock_fault_list(ctx, &l->losses);
-	return ret ? ret : gsock_group_list(ctx, &l->groups);
+	snap->ctx = ctx;
+	ret = ret ? ret : gsock_bearer_list(ctx, &snap->bearers);
+	ret = ret ? ret : gsock_peer_list(ctx, &snap->peers);
+	ret = ret ? ret : gsock_rejected_list(ctx, &snap->rejected);
+	ret = ret ? ret : gsock_fault_list(ctx, &snap->faults);
+	return ret ? ret : gsock_group_list(ctx, &snap->groups);
 }
 
 static int report_status(const struct report *r)
@@ -48,13 +49,13 @@ static int report_status(const struct report *r)
 	if (!gsock_rec_num(r->now->node, GSOCK_A_NODE_QUORATE))
 		return STATUS_NO_QUORUM;
 	return json_object_array_length(r->problems) ? STATUS_DEGRADED :
-						       STATUS_WELL;
+						       STATUS_HEALTHY;
 }
 
 static const char *status_name(const struct report *r)
 {
 	static const char *const names[] = {
-		[STATUS_WELL] = "well",
+		[STATUS_HEALTHY] = "healthy",
 		[STATUS_DEGRADED] = "degraded",
 		[STATUS_NO_QUORUM] = "no quorum",
 	};
@@ -64,18 +65,18 @@ static const char *status_name(const struct report *r)
 
 /* ---- output ---- */
 
-/* On a terminal a long text is broken between words. Programs get one line. */
+/* Print one item. Wrap it on a terminal; for a pipe, keep it on one line. */
 static void print_item(const char *before, const char *text)
 {
-	size_t room = COLUMNS - printf("  %s", before);
+	size_t capacity = COLUMNS - printf("  %s", before);
 	const char *end;
 
-	while (strlen(text) > room && isatty(STDOUT_FILENO)) {
-		end = memrchr(text, ' ', room + 1);
+	while (strlen(text) > capacity && isatty(STDOUT_FILENO)) {
+		end = memrchr(text, ' ', capacity + 1);
 		if (!end)
 			break;
 		printf("%.*s\n", (int)(end - text), text);
-		room = COLUMNS - printf("      ");
+		capacity = COLUMNS - printf("      ");
 		text = end + 1;
 	}
 	puts(text);
@@ -87,7 +88,7 @@ static void print_list(const struct json_object *list, const char *before)
 
 	for (i = 0; i < n && i < PROBLEMS_MAX; i++)
 		print_item(before, json_object_get_string(
-			json_object_array_get_idx(list, i)));
+					   json_object_array_get_idx(list, i)));
 	if (n > PROBLEMS_MAX)
 		printf("  %s%zu more\n", before, n - PROBLEMS_MAX);
 }
@@ -110,44 +111,44 @@ static void print_groups(const struct gsock_rec *group)
 	putchar('\n');
 }
 
-/* How many nodes are in the view. */
-static void print_seats(const struct gsock_rec *seat)
+/* Print the number of nodes in the view. */
+static void print_node_count(const struct gsock_rec *entry)
 {
 	unsigned int n = 0;
 
-	for (; seat; seat = gsock_rec_next(seat))
+	for (; entry; entry = gsock_rec_next(entry))
 		n++;
-	printf("%u node%s here, ", n, n == 1 ? "" : "s");
+	printf("%u node%s present, ", n, n == 1 ? "" : "s");
 }
 
 static void print_report(const struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
-	const struct gsock_rec *seat = gsock_rec_nested(node);
+	const struct gsock_rec *entry = gsock_rec_nested(node);
 	uint64_t self = gsock_rec_num(node, GSOCK_A_NODE_ID);
 	char votes[VOTES_TEXT_MAX], text[NODE_TEXT_MAX];
 
 	printf("%s: ", status_name(r));
-	/* Nothing else in this line would tell that a node is missing. */
-	if (!r->votes_of)
-		print_seats(seat);
-	puts(votes_text(node, r->votes_of, votes));
+	/* Without expected votes, only the node count reveals a missing node. */
+	if (!r->quorum_base)
+		print_node_count(entry);
+	puts(votes_text(node, r->quorum_base, votes));
 	print_list(r->problems, "");
 	print_list(r->notes, "note: ");
 	printf("\nnode %s, cluster %s: %s\n",
 	       node_text(self, gsock_rec_str(node, GSOCK_A_NODE_HOST), text),
 	       gsock_rec_str(node, GSOCK_A_NODE_CLUSTER),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)));
-	if (seat && !gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+	if (entry && !gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
 		fputs("last ", stdout);
 	fputs("view", stdout);
-	if (!seat)
+	if (!entry)
 		fputs(" none", stdout);
-	for (; seat; seat = gsock_rec_next(seat)) {
-		uint64_t id = gsock_rec_num(seat, GSOCK_A_NODE_ID);
+	for (; entry; entry = gsock_rec_next(entry)) {
+		uint64_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
 
-		printf("%s %s%s", seat == gsock_rec_nested(node) ? "" : ",",
-		       node_text(id, gsock_rec_str(seat, GSOCK_A_NODE_HOST),
+		printf("%s %s%s", entry == gsock_rec_nested(node) ? "" : ",",
+		       node_text(id, gsock_rec_str(entry, GSOCK_A_NODE_HOST),
 				 text),
 		       id == self ? " *" : "");
 	}
@@ -163,63 +164,64 @@ static struct json_object *report_json(const struct report *r)
 	json_object_object_add(obj, "status",
 			       json_object_new_string(status_name(r)));
 	json_object_object_add(
-		obj, "votes_here",
+		obj, "total_votes",
 		json_num(gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES)));
-	json_object_object_add(obj, "votes_of", json_num(r->votes_of));
+	json_object_object_add(obj, "quorum_base", json_num(r->quorum_base));
 	json_object_object_add(obj, "problems", json_object_get(r->problems));
 	json_object_object_add(obj, "notes", json_object_get(r->notes));
 	return obj;
 }
 
-/* ---- the verb ---- */
+/* ---- the command ---- */
 
-/* Prints a report, and returns the exit status that belongs to it. */
-static int show_report(const struct call *call, const struct report *r)
+/* Print a report and return the matching exit status. */
+static int show_report(const struct cmd *cmd, const struct report *r)
 {
-	if (!call->json)
+	if (!cmd->json)
 		print_report(r);
-	else if (call->watch)
+	else if (cmd->watch)
 		json_line(report_json(r));
 	else
 		json_show(report_json(r));
 	return report_status(r);
 }
 
-/* Until the second look each node sends a few heartbeats. */
-static int gap_ms(const struct look *l)
+/* Return the interval between two snapshots: a few heartbeats. */
+static int gap_ms(const struct snapshot *snap)
 {
-	uint64_t beat = gsock_rec_num(l->node, GSOCK_A_NODE_HEARTBEAT_MS);
+	uint64_t heartbeat_ms =
+		gsock_rec_num(snap->node, GSOCK_A_NODE_HEARTBEAT_MS);
 
-	return beat < 300 ? 4 * beat : 1200;
+	return heartbeat_ms < 300 ? 4 * heartbeat_ms : 1200;
 }
 
-static int look_once(const struct call *call, struct gsock_ctx *ctx)
+static int status_once(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	struct look first = { }, second = { };
+	struct snapshot first = {}, second = {};
 	struct report r;
-	int ret = look_take(ctx, &first);
+	int ret = snapshot_take(ctx, &first);
 
 	if (ret) {
-		look_free(&first);
-		return refused(call, ctx, ret);
+		snapshot_free(&first);
+		return kernel_error(cmd, ctx, ret);
 	}
-	report_make(&r, &first, NULL);
-	if (r.again || json_object_array_length(r.problems)) {
+	diagnose_run(&r, &first, NULL);
+	if (r.needs_second || json_object_array_length(r.problems)) {
 		wait_ms(-1, gap_ms(&first));
-		ret = look_take(ctx, &second);
+		ret = snapshot_take(ctx, &second);
 		if (!ret) {
-			report_free(&r);
-			report_make(&r, &second, &first);
+			diagnose_free(&r);
+			diagnose_run(&r, &second, &first);
 		}
 	}
-	ret = ret ? refused(call, ctx, ret) : show_report(call, &r);
-	report_free(&r);
-	look_free(&first);
-	look_free(&second);
+	ret = ret ? kernel_error(cmd, ctx, ret) : show_report(cmd, &r);
+	diagnose_free(&r);
+	snapshot_free(&first);
+	snapshot_free(&second);
 	return ret;
 }
 
-/* Removes each time, such as "12 s" or "300 ms", from @text. */
+/* Remove all durations, such as "12 s" or "300 ms", from @text. */
 static void drop_times(char *text)
 {
 	char *to = text, unit[4];
@@ -236,13 +238,14 @@ static void drop_times(char *text)
 }
 
 /*
- * One text for all that is wrong, to see whether it has changed. A log gets no new
- * report only because time has passed.
+ * Serialize a report in order to detect changes. Unless the output is a
+ * terminal, omit durations, so that the passing of time alone adds nothing to a
+ * log.
  */
 static char *report_text(const struct report *r)
 {
 	struct json_object *obj = report_json(r);
-	char *text = need(strdup(json_object_to_json_string(obj)));
+	char *text = check_alloc(strdup(json_object_to_json_string(obj)));
 
 	json_object_put(obj);
 	if (!isatty(STDOUT_FILENO))
@@ -251,56 +254,56 @@ static char *report_text(const struct report *r)
 }
 
 /*
- * Looks each second, and reports what each look finds. On a terminal the last
- * report is all that is shown.
+ * Take a snapshot every second and print the report when it changes. On a
+ * terminal, each report replaces the previous one.
  */
-static int look_on(const struct call *call, struct gsock_ctx *ctx)
+static int status_watch(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	struct look looks[2] = { };
+	struct snapshot snapshots[2] = {};
 	int n = 0, ret = 0, stop = stop_fd();
-	char *said = need(strdup(""));
+	char *prev_text = check_alloc(strdup(""));
 
 	do {
-		struct look *now = &looks[n % 2];
+		struct snapshot *now = &snapshots[n % 2];
 		struct report r;
 		char *text;
 
-		look_free(now);
-		ret = look_take(ctx, now);
+		snapshot_free(now);
+		ret = snapshot_take(ctx, now);
 		if (ret) {
-			ret = refused(call, ctx, ret);
+			ret = kernel_error(cmd, ctx, ret);
 			break;
 		}
-		report_make(&r, now, n++ ? &looks[n % 2] : NULL);
+		diagnose_run(&r, now, n++ ? &snapshots[n % 2] : NULL);
 		text = report_text(&r);
 		ret = report_status(&r);
-		if (strcmp(text, said)) {
-			if (isatty(STDOUT_FILENO) && !call->json)
+		if (strcmp(text, prev_text)) {
+			if (isatty(STDOUT_FILENO) && !cmd->json)
 				fputs("\033[H\033[2J", stdout);
-			else if (*said && !call->json)
+			else if (*prev_text && !cmd->json)
 				putchar('\n');
-			show_report(call, &r);
+			show_report(cmd, &r);
 		}
-		free(said);
-		said = text;
-		report_free(&r);
+		free(prev_text);
+		prev_text = text;
+		diagnose_free(&r);
 	} while (!fflush(stdout) && !wait_ms(stop, 1000));
-	free(said);
-	look_free(&looks[0]);
-	look_free(&looks[1]);
+	free(prev_text);
+	snapshot_free(&snapshots[0]);
+	snapshot_free(&snapshots[1]);
 	return ret;
 }
 
-int status(struct call *call)
+int status_run(struct cmd *cmd)
 {
 	struct gsock_ctx *ctx;
-	int ret = take_words(call, 0, 0, "");
+	int ret = args_count(cmd, 0, 0, "");
 
 	if (!ret)
-		ret = take_ctx(call, &ctx);
+		ret = open_ctx(cmd, &ctx);
 	if (ret)
 		return ret;
-	ret = call->watch ? look_on(call, ctx) : look_once(call, ctx);
+	ret = cmd->watch ? status_watch(cmd, ctx) : status_once(cmd, ctx);
 	gsock_ctx_free(ctx);
 	return ret;
 }

@@ -1,57 +1,61 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* The report of gsockctl status: problems and notes, as sentences. */
-#ifndef DIAGNOSE_H
-#define DIAGNOSE_H
+/*
+ * The diagnosis behind "gsockctl status": derive problems and their remedies from
+ * the kernel's records. node.c, peer.c and group.c contain the checks.
+ */
+#ifndef GSOCKCTL_DIAGNOSE_DIAGNOSE_H
+#define GSOCKCTL_DIAGNOSE_DIAGNOSE_H
 
 #include "gsockctl.h"
+#include "print.h"
 
-/* All that the kernel says at one time, and the connection to ask it for more. */
-struct look {
+/* The kernel's records at one time, and the connection for further requests. */
+struct snapshot {
 	struct gsock_ctx *ctx;
 	struct gsock_rec *node;
 	struct gsock_rec *bearers;
 	struct gsock_rec *peers;
-	struct gsock_rec *strangers;
+	struct gsock_rec *rejected;
 	struct gsock_rec *groups;
-	struct gsock_rec *losses;
+	struct gsock_rec *faults;
 };
 
 /**
- * struct report - what is made of a look
- * @now: the look
- * @before: the one before it, NULL: there was none
- * @problems: array of texts
- * @notes: the same, of what need not be wrong
- * @port: of the first bearer
- * @votes_of: a quorum is more than half of so many votes
- * @alone: the view has no other node
- * @deaf: there are peers, and nothing is heard from any of them
- * @mute: several nodes are heard, and none of them hears this one
- * @joining: enough nodes are heard, but this one is in no view yet
- * @twin: another node has this one's id
- * @again: a second look is needed, since a group may stand still
+ * struct report - the diagnosis of a snapshot
+ * @now: the snapshot
+ * @before: the previous snapshot, or NULL
+ * @problems: JSON array of messages
+ * @notes: JSON array of messages about conditions that may be intended
+ * @port: UDP port of the first bearer
+ * @quorum_base: a quorum is more than half of this many votes
+ * @alone: the view contains no other node
+ * @rx_blocked: there are several peers, and nothing is received from any
+ * @tx_blocked: several nodes are up, but none of them receives from this node
+ * @joining: a quorum is reachable, but this node is in no view yet
+ * @dup_id: another node has the id of this node
+ * @needs_second: a group may be stalled; only a second snapshot can confirm it
  */
 struct report {
-	const struct look *now;
-	const struct look *before;
+	const struct snapshot *now;
+	const struct snapshot *before;
 	struct json_object *problems;
 	struct json_object *notes;
 	unsigned int port;
-	unsigned int votes_of;
+	unsigned int quorum_base;
 	bool alone;
-	bool deaf;
-	bool mute;
+	bool rx_blocked;
+	bool tx_blocked;
 	bool joining;
-	bool twin;
-	bool again;
+	bool dup_id;
+	bool needs_second;
 };
 
 /*
- * Fills @r from the look @now. @before may be NULL. Both looks must live as long as
- * the report, which the caller ends with report_free().
+ * Fill @r from the snapshot @now. @before may be NULL. Both snapshots must outlive
+ * the report, which the caller frees with diagnose_free().
  */
-void report_make(struct report *r, const struct look *now,
-		 const struct look *before);
-void report_free(struct report *r);
+void diagnose_run(struct report *r, const struct snapshot *now,
+		  const struct snapshot *before);
+void diagnose_free(struct report *r);
 
-#endif /* DIAGNOSE_H */
+#endif /* GSOCKCTL_DIAGNOSE_DIAGNOSE_H */

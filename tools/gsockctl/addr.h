@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* Address arguments, shared by gsockctl bearer and gsockctl peer. */
+#ifndef GSOCKCTL_ADDR_H
+#define GSOCKCTL_ADDR_H
+
+#include "gsockctl.h"
+
+typedef int (*addr_fn)(struct gsock_ctx *ctx, int family, const void *addr,
+		       uint16_t port);
+typedef int (*list_fn)(struct gsock_ctx *ctx, struct gsock_rec **recs);
+
+/*
+ * Parse "ADDRESS [port N]" and, unless @discover is NULL, "[discover on|off]".
+ * Return 0 or the exit status.
+ */
+int addr_parse_args(const struct cmd *cmd, struct inaddr *addr, bool *discover);
+/*
+ * Delete the address in @cmd with @fn, then call @done unless it is NULL. If
+ * @list has the address only with a different port, name that port in the error.
+ */
+int addr_del(struct cmd *cmd, addr_fn fn, list_fn list,
+	     void (*done)(struct gsock_ctx *ctx));
+
+#endif /* GSOCKCTL_ADDR_H */

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* Argument parsing and error reporting shared by all verbs. */
+#ifndef GSOCKCTL_ARGS_H
+#define GSOCKCTL_ARGS_H
+
+#include "gsockctl.h"
+
+/* A keyword that is followed by a value, such as "port" in "port 7018". */
+struct keyword {
+	const char *word;
+	bool given;
+	const char *value;
+};
+
+/*
+ * Print an error message prefixed with "gsockctl: NAME: ", and return the exit
+ * status. kernel_error() includes the extended ACK of the last request on @ctx.
+ */
+int usage_error(const struct cmd *cmd, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+int unknown_word(const struct cmd *cmd, const struct words *words,
+		 const char *word, const char *what);
+int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err);
+int errno_error(const struct cmd *cmd, int err);
+
+/* Fetch the records that a verb shows. Return 0 or -errno. */
+typedef int get_fn(struct gsock_ctx *ctx, const struct cmd *cmd,
+		   struct gsock_rec **recs);
+/* Print the records as text or JSON. */
+typedef void print_fn(const struct cmd *cmd, const struct gsock_rec *recs);
+/* Run a "show" verb. Return the exit status. */
+int show_records(const struct cmd *cmd, get_fn *get, print_fn *print);
+
+/* The next four return 0, or print an error and return the exit status. */
+
+/* Parse the arguments from index @from on as pairs of keyword and value. */
+int args_keywords(const struct cmd *cmd, int from, struct keyword *words,
+		  size_t n);
+/* Parse @text, the value of keyword @word, as a number from @min to @max. */
+int args_num(const struct cmd *cmd, const char *word, const char *text,
+	     uint32_t min, uint32_t max, uint32_t *num);
+/* Check that there are @min to @max arguments. @what names a missing one. */
+int args_count(const struct cmd *cmd, int min, int max, const char *what);
+int open_ctx(const struct cmd *cmd, struct gsock_ctx **ctx);
+
+/* Return @p, or exit with "out of memory" if it is NULL. */
+void *check_alloc(void *p);
+
+#endif /* GSOCKCTL_ARGS_H */

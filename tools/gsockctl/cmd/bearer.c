@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-2.0
+/* gsockctl bearer: the local addresses of this node. */
+#include <stdio.h>
+#include "cmd/bearer.h"
+#include "addr.h"
+#include "args.h"
+#include "print.h"
+
+void bearer_warn_if_none(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *bearers = NULL, *groups = NULL, *g = NULL;
+
+	if (!gsock_bearer_list(ctx, &bearers) && !bearers &&
+	    !gsock_group_list(ctx, &groups))
+		g = groups;
+	while (g && !gsock_rec_num(g, GSOCK_A_GROUP_LOCAL_SOCKETS))
+		g = gsock_rec_next(g);
+	if (g)
+		fputs("gsockctl: warning: with no bearer, the local members continue alone, without a quorum;\n"
+		      "changes to their state are lost when this node joins its cluster again\n",
+		      stderr);
+	gsock_rec_free(groups);
+	gsock_rec_free(bearers);
+}
+
+int bearer_add(struct cmd *cmd)
+{
+	struct gsock_ctx *ctx;
+	struct inaddr addr;
+	bool discover = false;
+	int ret = addr_parse_args(cmd, &addr, &discover);
+
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = (discover ? gsock_bearer_discover : gsock_bearer_add)(
+		ctx, addr.family, addr.bytes, addr.port);
+	if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
+int bearer_del(struct cmd *cmd)
+{
+	return addr_del(cmd, gsock_bearer_del, gsock_bearer_list,
+			bearer_warn_if_none);
+}
+
+static const struct field bearer_fields[] = {
+	{ "address", GSOCK_A_BEARER_ADDR, FIELD_ADDR },
+	{ "port", GSOCK_A_BEARER_PORT, FIELD_NUM },
+	{ "discover", GSOCK_A_BEARER_DISCOVER, FIELD_BOOL },
+	{ "state", GSOCK_A_BEARER_STATE, FIELD_BEARER },
+	{}
+};
+
+static void show_bearers(const struct gsock_rec *rec)
+{
+	struct table *t = table_new(4);
+	char buf[ADDR_TEXT_MAX];
+
+	if (rec) {
+		table_cell(t, "ADDRESS");
+		table_cell(t, "PORT");
+		table_cell(t, "DISCOVER");
+		table_cell(t, "STATE");
+	}
+	for (; rec; rec = gsock_rec_next(rec)) {
+		table_cell(t, "%s", addr_text(rec, buf));
+		table_cell(t, "%u", gsock_rec_port(rec));
+		table_cell(t, "%s",
+			   gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER) ? "on" :
+									 "off");
+		table_cell(t, "%s",
+			   bearer_state_name(
+				   gsock_rec_num(rec, GSOCK_A_BEARER_STATE)));
+	}
+	table_print(t);
+}
+
+static int get_bearers(struct gsock_ctx *ctx, const struct cmd *cmd,
+		       struct gsock_rec **recs)
+{
+	(void)cmd;
+	return gsock_bearer_list(ctx, recs);
+}
+
+static void print_bearers(const struct cmd *cmd, const struct gsock_rec *recs)
+{
+	if (cmd->json)
+		json_show(recs_json(recs, bearer_fields));
+	else if (cmd->details)
+		recs_details(recs, bearer_fields);
+	else
+		show_bearers(recs);
+}
+
+int bearer_show(struct cmd *cmd)
+{
+	int ret = args_count(cmd, 0, 0, "");
+
+	return ret ? ret : show_records(cmd, get_bearers, print_bearers);
+}

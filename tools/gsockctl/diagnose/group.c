@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Checks of a group: state transfer and slow consumers. */
+#include <stdio.h>
+#include "diagnose/group.h"
+#include "diagnose/util.h"
+
+/*
+ * Return true if @group has sent or delivered since the previous snapshot.
+ * Without a previous snapshot, request one and return true.
+ */
+static bool group_makes_progress(struct report *r,
+				 const struct gsock_rec *group)
+{
+	static const int attrs[] = { GSOCK_A_GROUP_SENT,
+				     GSOCK_A_GROUP_DELIVERED };
+	uint64_t id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
+	const struct gsock_rec *was = r->before ? r->before->groups : NULL;
+	size_t i;
+
+	while (was && gsock_rec_num(was, GSOCK_A_GROUP_ID) != id)
+		was = gsock_rec_next(was);
+	if (!was)
+		r->needs_second = true;
+	for (i = 0; was && i < 2; i++)
+		if (gsock_rec_num(was, attrs[i]) !=
+		    gsock_rec_num(group, attrs[i]))
+			return true;
+	return !was;
+}
+
+/*
+ * Return the process id of the only member of @group on @node. Return 0 if
+ * there are several members: only that node knows which one is meant.
+ */
+static unsigned int only_member(const struct report *r, const char *group,
+				unsigned int node)
+{
+	struct gsock_rec *members, *m;
+	unsigned int pid = 0, n = 0;
+
+	if (gsock_member_list(r->now->ctx, group, &members))
+		return 0;
+	for (m = members; m; m = gsock_rec_next(m)) {
+		if (gsock_rec_num(m, GSOCK_A_MEMBER_NODE) != node ||
+		    gsock_rec_num(m, GSOCK_A_MEMBER_CLIENT))
+			continue;
+		pid = gsock_rec_num(m, GSOCK_A_MEMBER_PID);
+		n++;
+	}
+	gsock_rec_free(members);
+	return n == 1 ? pid : 0;
+}
+
+/* A state transfer is a problem from this many attempts on. */
+#define XFER_TRIES_MAX 3
+
+/* Return the bearer port of @node. State transfer uses TCP with the same port number. */
+static unsigned int port_at(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && gsock_rec_num(p, GSOCK_A_PEER_NODE) != node)
+		p = gsock_rec_next(p);
+	return p ? gsock_rec_port(p) : r->port;
+}
+
+/* Report a recipient that is still waiting for its state transfer. */
+static void check_xfer(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int tries = gsock_rec_num(group, GSOCK_A_GROUP_XFER_TRIES);
+	unsigned int to = gsock_rec_num(group, GSOCK_A_GROUP_XFER_RECIPIENT);
+	unsigned int from = gsock_rec_num(group, GSOCK_A_GROUP_XFER_DONOR);
+	const struct gsock_rec *a = find_in_view(r->now->node, to);
+	const struct gsock_rec *b = find_in_view(r->now->node, from);
+	char recipient[NODE_TEXT_MAX], donor[NODE_TEXT_MAX];
+	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
+	char port[64] = "", process[32] = "the program";
+	unsigned int pid;
+
+	if (!tries || !a || !b)
+		return;
+	node_text(to, gsock_rec_str(a, GSOCK_A_NODE_HOST), recipient);
+	node_text(from, gsock_rec_str(b, GSOCK_A_NODE_HOST), donor);
+	pid = only_member(r, name, from);
+	if (pid)
+		snprintf(process, sizeof(process), "process %u", pid);
+	if (tries < XFER_TRIES_MAX) {
+		add_msg(r->notes,
+			"group %s: node %s waits for the state from %s of node %s",
+			name, recipient, process, donor);
+		return;
+	}
+	if (to != from)
+		snprintf(port, sizeof(port),
+			 "TCP port %u is open there and that ",
+			 port_at(r, from));
+	add_msg(r->problems,
+		"group %s: node %s has attempted the state transfer %u times, now from node %s: check that %s%s there sends the state",
+		name, recipient, tries, donor, port, process);
+}
+
+/* Report a slow consumer whose queue was discarded: the group has lost a replica. */
+static void check_discarded(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_STATE_DISCARDED);
+	const struct gsock_rec *entry = find_in_view(r->now->node, node);
+	char text[NODE_TEXT_MAX];
+
+	if (entry)
+		add_msg(r->problems,
+			"group %s: a member of node %s is not reading, and has lost the state: resume or terminate it",
+			gsock_rec_str(group, GSOCK_A_GROUP_NAME),
+			node_text(node, gsock_rec_str(entry, GSOCK_A_NODE_HOST),
+				  text));
+}
+
+/* Report a slow consumer on another node. */
+static void report_remote_consumer(struct report *r, const char *group,
+				   unsigned int node)
+{
+	const struct gsock_rec *entry = find_in_view(r->now->node, node);
+	unsigned int pid = only_member(r, group, node);
+	char text[NODE_TEXT_MAX];
+
+	node_text(node, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "",
+		  text);
+	if (pid)
+		add_msg(r->problems,
+			"group %s is blocked by a slow consumer: process %u of node %s: resume or terminate it",
+			group, pid, text);
+	else
+		add_msg(r->problems,
+			"group %s is blocked by a slow consumer on node %s: gsockctl status there names the process",
+			group, text);
+}
+
+void check_group(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int self = gsock_rec_num(r->now->node, GSOCK_A_NODE_ID);
+	unsigned int blocked_by =
+		gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
+	unsigned int blocking = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKING);
+	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_PID);
+	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
+	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	check_xfer(r, group);
+	check_discarded(r, group);
+	/* The blocked senders may all be on other nodes. */
+	if (!blocked_by)
+		blocked_by = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
+	if (!(blocked_by || blocking) || group_makes_progress(r, group))
+		return;
+	if (blocked_by && blocked_by != self)
+		report_remote_consumer(r, name, blocked_by);
+	if ((blocking || blocked_by == self) && pid)
+		add_msg(r->problems,
+			"group %s is blocked by a slow consumer: process %u (%s) here has not read for %s: resume or terminate it",
+			name, pid, process_text(pid, process),
+			ago_text(gsock_rec_num(group,
+					       GSOCK_A_GROUP_SLOWEST_IDLE_MS),
+				 ago));
+}

@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Checks of the local node: quorum, bearers and expected votes. */
+#include <stdio.h>
+#include <sys/param.h>
+#include "diagnose/node.h"
+#include "diagnose/util.h"
+
+/* Return the votes that the node at @peer expects, or 0 without two-way connectivity. */
+static unsigned int expected_by(const struct gsock_rec *peer)
+{
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) ||
+	    gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
+		return 0;
+	return gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
+}
+
+/*
+ * A view has agreed on the expected votes. Without a quorum, the kernel reports
+ * the value of this node or of its last view, but the next view needs a
+ * majority of the highest value that any of its nodes expects.
+ */
+unsigned int quorum_base(const struct snapshot *snap)
+{
+	unsigned int base = gsock_rec_num(snap->node, GSOCK_A_NODE_QUORUM_BASE);
+	const struct gsock_rec *p = snap->peers;
+
+	if (gsock_rec_num(snap->node, GSOCK_A_NODE_QUORATE))
+		return base;
+	for (; p; p = gsock_rec_next(p))
+		base = MAX(base, expected_by(p));
+	return MAX(base,
+		   gsock_rec_num(snap->node, GSOCK_A_NODE_EXPECTED_LOCAL));
+}
+
+/*
+ * Return true if the quorum is missing only because nodes disagree on the
+ * expected votes.
+ */
+static bool expected_votes_conflict(const struct report *r)
+{
+	uint64_t here = gsock_rec_num(r->now->node, GSOCK_A_NODE_TOTAL_VOTES);
+	uint64_t own = gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+	const struct gsock_rec *p = r->now->peers;
+
+	for (; p && 2 * here <= r->quorum_base; p = gsock_rec_next(p))
+		if (expected_by(p) && expected_by(p) != own &&
+		    2 * here > MIN(expected_by(p), own))
+			return true;
+	return false;
+}
+
+void check_node(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+	bool quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+	char buf[REASON_TEXT_MAX];
+	const char *reason = node_reason_text(node, buf);
+
+	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
+		add_msg(r->problems, "this node is in no view: %s",
+			*reason ? reason :
+				  gsock_node_reason_text(
+					  GSOCK_NODE_REASON_SEARCHING));
+	else if (!quorate && expected_votes_conflict(r))
+		add_msg(r->problems,
+			"groups are suspended: the nodes disagree on the expected votes, and the highest value applies");
+	else if (!quorate)
+		add_msg(r->problems,
+			"groups are suspended until more nodes are reachable; if those have failed permanently, see gsockctl(8)");
+	else if (*reason)
+		add_msg(r->problems, "%s", reason);
+}
+
+/*
+ * Return true if a ready bearer of the same address family transmits instead of
+ * @bearer.
+ */
+static bool has_backup(const struct report *r, const struct gsock_rec *bearer)
+{
+	const struct gsock_rec *b = r->now->bearers;
+	int family = 0, other = 0;
+
+	gsock_rec_addr(bearer, &family);
+	for (; b; b = gsock_rec_next(b))
+		if (gsock_rec_addr(b, &other) && other == family &&
+		    gsock_rec_num(b, GSOCK_A_BEARER_STATE) ==
+			    GSOCK_BEARER_STATE_READY)
+			return true;
+	return false;
+}
+
+/*
+ * Report a bearer whose address was removed, without advising its deletion too
+ * early. Network managers remove the address when the cable is pulled, and a
+ * node without any bearer would continue alone. Once the bearer is deleted, a
+ * peer with its address also counts as another node.
+ */
+static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
+			       const char *at)
+{
+	char first[ENDPOINT_TEXT_MAX + 32] = "";
+
+	if (!has_backup(r, bearer)) {
+		add_msg(r->problems,
+			"address %s was removed from this host: check its link. If the address has changed, add a bearer for the new one before you delete this one",
+			at);
+		return;
+	}
+	if (find_addr(r->now->peers, bearer, gsock_rec_port(bearer)))
+		sprintf(first, "gsockctl peer del %s, then ", at);
+	add_msg(r->problems,
+		"address %s was removed from this host: check its link. If another bearer has replaced it: %sgsockctl bearer del %s",
+		at, first, at);
+}
+
+void check_bearer(struct report *r, const struct gsock_rec *bearer)
+{
+	char at[ENDPOINT_TEXT_MAX];
+
+	endpoint_text(bearer, at);
+	switch (gsock_rec_num(bearer, GSOCK_A_BEARER_STATE)) {
+	case GSOCK_BEARER_STATE_READY:
+		break;
+	case GSOCK_BEARER_STATE_DUPLICATE:
+		add_msg(r->problems,
+			"duplicate address: another host also has %s", at);
+		break;
+	case GSOCK_BEARER_STATE_REMOVED:
+		check_removed_addr(r, bearer, at);
+		break;
+	default:
+		add_msg(r->notes,
+			"address %s is tentative: duplicate address detection is in progress",
+			at);
+		break;
+	}
+}
+
+/*
+ * Return a peer that counts as a local address only because it was added
+ * together with one, and that has no bearer: it may belong to another node.
+ * Return NULL if there is none.
+ */
+static const struct gsock_rec *find_misgrouped(const struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers, *q;
+
+	for (; p; p = gsock_rec_next(p)) {
+		if (!gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
+		    find_addr(r->now->bearers, p, 0))
+			continue;
+		for (q = r->now->peers; q; q = gsock_rec_next(q))
+			if (q != p &&
+			    gsock_rec_num(q, GSOCK_A_PEER_CONFIG_ID) ==
+				    gsock_rec_num(p, GSOCK_A_PEER_CONFIG_ID))
+				return p;
+	}
+	return NULL;
+}
+
+/* Return true if some peer is, or may be, another node. */
+static bool has_others(const struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p && gsock_rec_num(p, GSOCK_A_PEER_SELF))
+		p = gsock_rec_next(p);
+	return p || find_misgrouped(r);
+}
+
+/* A node without a bearer needs no quorum, regardless of its other settings. */
+void check_no_bearer(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+	bool others = has_others(r);
+
+	if (others || gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES) >
+			      gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE))
+		add_msg(r->problems,
+			"no bearer: this node expects others, but its groups continue alone, without a quorum: gsockctl bearer add ADDRESS%s",
+			others ? "" : " discover on");
+	else
+		add_msg(r->notes,
+			"single-node cluster: to join other nodes, gsockctl bearer add ADDRESS discover on");
+}
+
+/* Explain why the node is alone when it has no peer that could be the cause. */
+void check_alone(struct report *r)
+{
+	const struct gsock_rec *b = r->now->bearers,
+			       *misgrouped = find_misgrouped(r);
+	bool discovers = false;
+	char at[ENDPOINT_TEXT_MAX];
+
+	for (; b; b = gsock_rec_next(b))
+		discovers |= gsock_rec_num(b, GSOCK_A_BEARER_DISCOVER);
+	if (!discovers && misgrouped)
+		add_msg(r->problems,
+			"alone: %s counts as an address of this node, because it was added together with one: if that is wrong, delete the peers and run one gsockctl peer add per node",
+			endpoint_text(misgrouped, at));
+	else if (!discovers)
+		add_msg(r->problems,
+			"alone: no other node is a peer and discovery is off: run gsockctl peer add ADDRESS on both nodes; or stop the local members, gsockctl bearer del ADDRESS, and add it again with discover on");
+	else
+		add_msg(r->problems,
+			"alone: no other node of cluster %s was discovered: check that all nodes have discovery on, and that UDP port %u is used and open on all hosts",
+			gsock_rec_str(r->now->node, GSOCK_A_NODE_CLUSTER),
+			r->port);
+}
+
+/* ---- expected votes ---- */
+
+unsigned int counted_votes(const struct report *r)
+{
+	if (gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES))
+		return 0;
+	return gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+}
+
+/* Return true if @peer is up and its expected votes differ from ours. */
+static bool expects_differently(const struct report *r,
+				const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) !=
+		       gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+}
+
+/* Return true if an earlier peer has the same differing value, and was reported. */
+static bool already_reported(const struct report *r,
+			     const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	while (p != peer &&
+	       !(expects_differently(r, p) &&
+		 gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) ==
+			 gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES)))
+		p = gsock_rec_next(p);
+	return p != peer;
+}
+
+static void report_expected_votes(struct report *r,
+				  const struct gsock_rec *peer)
+{
+	unsigned int there = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
+	unsigned int here =
+		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_LOCAL);
+	char text[NODE_TEXT_MAX], votes[2][16] = { "no", "none" };
+	bool configured =
+		gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_VOTES) ||
+		gsock_rec_num(r->now->node, GSOCK_A_NODE_PARTITION);
+	const char *what = "the same expected-votes";
+
+	if (there)
+		snprintf(votes[0], sizeof(votes[0]), "%u", there);
+	if (here)
+		snprintf(votes[1], sizeof(votes[1]), "%u", here);
+	if (!there || !here)
+		what = configured ?
+			       "the same partition and expected-votes" :
+			       "the same partition, and peers or expected-votes,";
+	else if (!configured)
+		what = "the same peers, or expected-votes,";
+	add_msg(r->problems,
+		"node %s expects %s vote%s, this one %s: set %s on all nodes",
+		node_text(gsock_rec_num(peer, GSOCK_A_PEER_NODE),
+			  gsock_rec_str(peer, GSOCK_A_PEER_HOST), text),
+		votes[0], there == 1 ? "" : "s", votes[1], what);
+}
+
+/*
+ * Report nodes whose expected votes differ from ours. A node without an
+ * explicit setting counts its peers, and peers are added to one node after the
+ * other. A node that expects fewer votes than we counted is therefore reported
+ * only if votes are missing and nothing else explains it (@missing). A node
+ * that expects more is always reported, because the highest value applies.
+ */
+void check_expected_votes(struct report *r, bool missing)
+{
+	const struct gsock_rec *p = r->now->peers;
+
+	for (; p; p = gsock_rec_next(p)) {
+		uint64_t there = gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES);
+
+		if (expects_differently(r, p) && !already_reported(r, p) &&
+		    missing == (there && there < counted_votes(r)))
+			report_expected_votes(r, p);
+	}
+}
+
+/*
+ * Detect a node that reaches a quorum but is in no view yet. That lasts a
+ * moment at startup, and longer under flap damping, whose duration only the
+ * other nodes know.
+ */
+void check_joining(struct report *r)
+{
+	const struct gsock_rec *node = r->now->node;
+	uint64_t here = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
+
+	r->joining = !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && !r->dup_id &&
+		     !gsock_rec_num(node, GSOCK_A_NODE_EPOCH) &&
+		     2 * here > r->quorum_base;
+	if (r->joining && here > gsock_rec_num(node, GSOCK_A_NODE_VOTES))
+		add_msg(r->notes,
+			"flap damping may delay this node's admission by up to 30 s: gsockctl status on another node shows the remaining time");
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* Checks of the local node: quorum, bearers and expected votes. */
+#ifndef GSOCKCTL_DIAGNOSE_NODE_H
+#define GSOCKCTL_DIAGNOSE_NODE_H
+
+#include "diagnose/diagnose.h"
+
+/* Return the number of votes of which the next view needs a majority. */
+unsigned int quorum_base(const struct snapshot *snap);
+/* Return the votes expected by counting peers, or 0 if expected-votes is set. */
+unsigned int counted_votes(const struct report *r);
+
+void check_node(struct report *r);
+void check_bearer(struct report *r, const struct gsock_rec *bearer);
+void check_no_bearer(struct report *r);
+void check_alone(struct report *r);
+void check_expected_votes(struct report *r, bool missing);
+void check_joining(struct report *r);
+
+#endif /* GSOCKCTL_DIAGNOSE_NODE_H */

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Helpers shared by the checks of "gsockctl status". */
+#define _GNU_SOURCE
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "diagnose/util.h"
+#include "args.h"
+
+void add_msg(struct json_object *list, const char *fmt, ...)
+{
+	va_list args;
+	char *text;
+	int n;
+
+	va_start(args, fmt);
+	n = vasprintf(&text, fmt, args);
+	va_end(args);
+	check_alloc(n < 0 ? NULL : text);
+	json_object_array_add(list, json_object_new_string(text));
+	free(text);
+}
+
+const char *endpoint_text(const struct gsock_rec *rec, char *buf)
+{
+	addr_text(rec, buf);
+	if (gsock_rec_port(rec) != GSOCK_PORT_DEFAULT)
+		sprintf(buf + strlen(buf), " port %u", gsock_rec_port(rec));
+	return buf;
+}
+
+const struct gsock_rec *find_addr(const struct gsock_rec *list,
+				  const struct gsock_rec *rec,
+				  unsigned int port)
+{
+	int family = 0, other = 0;
+	const void *addr = gsock_rec_addr(rec, &family), *at;
+
+	for (; list; list = gsock_rec_next(list)) {
+		at = gsock_rec_addr(list, &other);
+		if (addr && at && family == other &&
+		    !memcmp(addr, at, family == AF_INET ? 4 : 16) &&
+		    (!port || gsock_rec_port(list) == port))
+			return list;
+	}
+	return NULL;
+}
+
+const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id)
+{
+	const struct gsock_rec *entry = gsock_rec_nested(node);
+
+	while (entry && gsock_rec_num(entry, GSOCK_A_NODE_ID) != id)
+		entry = gsock_rec_next(entry);
+	return entry;
+}
+
+bool has_left(const struct report *r, unsigned int node)
+{
+	const struct gsock_rec *fault = r->now->faults;
+
+	while (fault && gsock_rec_num(fault, GSOCK_A_FAULT_NODE) != node)
+		fault = gsock_rec_next(fault);
+	return fault && gsock_rec_num(fault, GSOCK_A_FAULT_REASON) ==
+				GSOCK_FAULT_REASON_GOODBYE;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* Helpers shared by the checks of "gsockctl status". */
+#ifndef GSOCKCTL_DIAGNOSE_UTIL_H
+#define GSOCKCTL_DIAGNOSE_UTIL_H
+
+#include "diagnose/diagnose.h"
+
+/* Append a message to the problems or the notes of a report. */
+void add_msg(struct json_object *list, const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Format the address of @rec, with its port unless that is the default. */
+#define ENDPOINT_TEXT_MAX (ADDR_TEXT_MAX + 16)
+const char *endpoint_text(const struct gsock_rec *rec, char *buf);
+
+/* Return the record of @list with the IP address of @rec and, unless 0, with @port. */
+const struct gsock_rec *find_addr(const struct gsock_rec *list,
+				  const struct gsock_rec *rec, unsigned int port);
+/* Return the entry of node @id in the node view, or NULL. */
+const struct gsock_rec *find_in_view(const struct gsock_rec *node, uint64_t id);
+/* Return true if the most recent fault of @node is that it left in an orderly way. */
+bool has_left(const struct report *r, unsigned int node);
+
+#endif /* GSOCKCTL_DIAGNOSE_UTIL_H */
