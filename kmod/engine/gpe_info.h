@@ -116,7 +116,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  * @blocked_by: a node that withholds credit from local senders
  * @blocking: a node whose senders wait for credit from this node
  * @slow: a node with a slow consumer that has blocked any sender for a second
- *	or more
+ *	or more; known only on the group's nodes
  * @state_lost: a node with a member that has discarded its state
  * @xfer_tries: transfer attempts for a recipient that still lacks the state, 0
  *	if none began recently. Of several recipients, the one with the most is

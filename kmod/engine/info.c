@@ -142,8 +142,6 @@ static void gpe_group_fill_credit(const struct gpe_node *node,
 {
 	const struct gpe_credit *cr;
 
-	if (node->ctx.now < grp->credit.slow_ns + 3 * GPE_CREDIT_SLOW_NS)
-		info->slow = grp->slow_node;
 	list_for_each_entry(cr, &grp->credit.entries, list) {
 		bool self = gpe_credit_is_self(&node->ctx, cr);
 		u64 limit = self ? gpe_credit_rx_limit(cr) : cr->tx_limit;

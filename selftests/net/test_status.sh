@@ -187,11 +187,6 @@ check 'group show says there, too, that the group waits' \
 	prints 'chat .* blocked by a slow consumer on node 2$' 3 group show
 check 'a stopped reader is named with its process where it runs' \
 	says 2 1 "chat .* process ${pid[reader]} \(clear\?c\) here has not read .* terminate it"
-end listener
-outside() {
-	wait_for 10 joined && says 3 1 "slow consumer: process ${pid[reader]} of node 2"
-}
-check 'a stopped reader is named on a node without members' outside
 kill -CONT "${pid[reader]}"
 check 'all is well when it reads again' says 2 0 '^healthy: '
 check 'and on a node where nobody sends' says 3 0 '^healthy: '

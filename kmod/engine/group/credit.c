@@ -260,38 +260,8 @@ bool gpe_credit_is_slow(const struct gpe_ctx *ctx, const struct gpe_credit *cr)
 	return cr->slow_ns && ctx->now < cr->slow_ns + 3 * GPE_CREDIT_SLOW_NS;
 }
 
-static void gpe_credit_pkt_end(struct gpe_ctx *ctx, u8 *pkt, u32 len, u32 n)
-{
-	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
-	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
-	gpe_wire_close(pkt, len);
-	gpe_send_end(ctx, len);
-}
-
-/* Report a slow consumer to the nodes outside @grp, unless the output is full. */
-static void gpe_credit_announce(struct gpe_ctx *ctx,
-				const struct gpe_group *grp)
-{
-	u64 paths = gpe_paths_of_ranks(ctx, gpe_set_minus(gpe_all(&ctx->ep),
-							  grp->mask));
-	u8 *pkt = paths ? gpe_send_begin(ctx, paths, GPE_HDR_MAX) : NULL;
-	struct gpe_w_credits *body;
-	u32 len;
-
-	if (!pkt)
-		return;
-	len = gpe_wire_open(ctx, pkt, GPE_PK_CREDIT, 0);
-	body = (void *)(pkt + len);
-	/* No credit entry has this index, so no node mistakes it for an update. */
-	body->entry[0] = (struct gpe_w_credit){
-		.gid = cpu_to_be64(grp->gid),
-		.change = cpu_to_be64(U64_MAX),
-	};
-	gpe_credit_pkt_end(ctx, pkt, len, 1);
-}
-
 /*
- * Report a slow consumer to all nodes if the node of @cr has been blocked for
+ * Report a slow consumer to the group if the node of @cr has been blocked for
  * GPE_CREDIT_SLOW_NS. Reports are rate-limited per group and per node.
  */
 static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
@@ -310,8 +280,6 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 		return;
 	ctx->credit.n_slow++;
 	grp->credit.slow_ns = ctx->now;
-	grp->slow_node = 0;
-	gpe_credit_announce(ctx, grp);
 	list_for_each_entry(cr, &grp->credit.entries, list)
 		gpe_credit_queue_update(ctx, cr);
 }
@@ -584,10 +552,6 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 			gpe_group_by_gid(ctx, pkt->credit.c[i].gid);
 		struct gpe_credit *cr = NULL;
 
-		if (grp && pkt->credit.c[i].change == U64_MAX) {
-			grp->slow_node = pkt->src;
-			grp->credit.slow_ns = ctx->now;
-		}
 		/*
 		 * Opening the group in this epoch would reset the entry, so
 		 * skip unopened groups. The peer retransmits its requests.
@@ -645,6 +609,14 @@ static u8 *gpe_credit_pkt_begin(struct gpe_ctx *ctx,
 	if (pkt)
 		*len = gpe_wire_open(ctx, pkt, GPE_PK_CREDIT, node->inc);
 	return pkt;
+}
+
+static void gpe_credit_pkt_end(struct gpe_ctx *ctx, u8 *pkt, u32 len, u32 n)
+{
+	*(struct gpe_w_credits *)(pkt + len) = (struct gpe_w_credits){ .n = n };
+	len += GPE_LEN(credits) + n * GPE_CREDIT_LEN;
+	gpe_wire_close(pkt, len);
+	gpe_send_end(ctx, len);
 }
 
 static bool gpe_credit_reachable(const struct gpe_ctx *ctx,

@@ -48,7 +48,6 @@ struct gpe_group {
 	u64 evicted_dep;
 	struct list_head blocked_link; /* on ctx->groups.blocked while a sender is blocked */
 	u64 woken_ns; /* time when its senders were last woken */
-	u32 slow_node; /* without local members: the node that reported at credit.slow_ns */
 	bool wake_due;
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
 	bool dead; /* has no members; freed after its last stage */
