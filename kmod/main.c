@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * AF_GROUP: virtually synchronous process groups behind a socket. The socket
- * family is registered last and unregistered first, so programs use the module
- * only while all of it is ready.
+ * AF_GROUP: virtually synchronous process groups as a socket family. The family
+ * is registered last and unregistered first, so sockets exist only while the
+ * whole module is initialised.
  */
 #include <linux/module.h>
 #include "admin/netlink.h"
@@ -28,7 +28,7 @@ static int __init gsk_init(void)
 	gsk_capture_init();
 	err = gsk_pernet_init();
 	if (err)
-		goto err_record;
+		goto err_debugfs;
 	err = gsk_addr_init();
 	if (err)
 		goto err_net;
@@ -46,7 +46,7 @@ err_addr:
 	gsk_addr_exit();
 err_net:
 	gsk_pernet_exit();
-err_record:
+err_debugfs:
 	gsk_capture_exit();
 	gsk_sysfs_exit();
 err_proto:

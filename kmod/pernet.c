@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A network namespace: its start, its worker and its end. The engine's node is
- * made when the family is first used (node.c); a namespace that never uses it
- * costs one structure and its sysctl.
+ * Per-namespace initialisation, the worker, and namespace exit. The engine is
+ * created on first use (node/setup.c), so a namespace that never uses AF_GROUP
+ * costs only struct gsk_net and its sysctls.
  *
- * A node ends in the namespace's exit or at unload. Open sockets hold the
- * namespace and the module, so only orphans are left (orphan.c). gsk_net_stop()
- * says goodbye while devices exist, closes the bearers, stops the timer and the
- * workers, lets the orphans go, and only then frees the engine.
+ * A node stops at namespace exit or module unload. Open sockets hold both the
+ * namespace and the module, so only orphans remain by then (socket/orphan.c).
  *
- * The kernel ends all namespaces one after the other, in one worker, so nothing
- * here waits for a grace period. The kernel itself waits for one between
- * pre_exit and exit, for all namespaces of a batch together. Softirqs that were
- * in the receive path of a bearer when it was closed have left it then, and the
- * memory that they used can be freed.
+ * The kernel cleans up all namespaces serially in one worker, so nothing here
+ * waits for a grace period. The kernel itself waits for one between pre_exit
+ * and exit, once per batch of namespaces. By exit, all softirqs have therefore
+ * left the receive path of the closed bearers, and the transport state can be
+ * freed.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>
@@ -42,23 +40,22 @@
 #include "transport/udp_rx.h"
 #include "xfer/listen.h"
 
-/**
- * gsk_net_stop() - end the node of a namespace
- * @gn: the namespace, without an open socket
- *
- * Context: process.
+/*
+ * Stop the node: send its goodbye while the devices still exist, close the
+ * bearers, stop the timer and the workers, release the orphans, and free the
+ * engine.
  */
 static void gsk_net_stop(struct gsk_net *gn)
 {
 	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
-	struct gsk_capture *rec;
+	struct gsk_capture *cap;
 	struct gpe_node *node;
 	struct gpe_out *out;
 
 	gsk_run_task(gn, &ev);
 	gsk_bearer_exit(gn);
 	spin_lock_bh(&gn->lock);
-	/* gsk_credit_return() reads it without the lock. */
+	/* gsk_credit_return() reads @dead without the lock. */
 	WRITE_ONCE(gn->dead, true);
 	spin_unlock_bh(&gn->lock);
 	gsk_run_timer_exit(gn);
@@ -74,17 +71,15 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_query_purge_declines(gn);
 	node = gn->node;
 	out = gn->run.out;
-	rec = gn->capture;
+	cap = gn->capture;
 	gn->run.out = NULL;
 	WRITE_ONCE(gn->node, NULL);
 	spin_unlock_bh(&gn->lock);
-	/* Without the lock, since there may be much to free, and the engine
-	 * cannot be reached any more.
-	 */
+	/* The engine is unreachable now and may be large, so free it unlocked. */
 	gpe_node_free(node);
 	gsk_obj_destroyed(GSK_OBJ_NODE);
 	gsk_wake_flush(gn);
-	gsk_capture_end(rec);
+	gsk_capture_end(cap);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota);
 	kfree_skb(gn->filter.skb);
@@ -92,24 +87,21 @@ static void gsk_net_stop(struct gsk_net *gn)
 	kvfree(out);
 }
 
-/*
- * Shows groups that changed in sysfs, or removes them there, and notifies. Only
- * the worker does so.
- */
-static void gsk_net_announce(struct gsk_net *gn)
+/* Update sysfs and send netlink notifications for changed groups. Worker only. */
+static void gsk_net_notify_groups(struct gsk_net *gn)
 {
 	char name[GROUP_NAME_MAX + 1];
-	bool last;
+	bool removed;
 	u32 n;
 
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
-		if (!gsk_group_next_changed(gn, name, &last))
+		if (!gsk_group_next_changed(gn, name, &removed))
 			return;
-		if (last)
+		if (removed)
 			gsk_sysfs_del(gn, name);
 		else
 			gsk_sysfs_add(gn, name);
-		if (!last)
+		if (!removed)
 			gsk_faultlog_group(gn, name);
 		gsk_netlink_notify_group(gn, name);
 		cond_resched();
@@ -120,7 +112,7 @@ static void gsk_net_announce(struct gsk_net *gn)
 static void gsk_net_work(struct work_struct *work)
 {
 	struct gsk_net *gn = container_of(work, struct gsk_net, work);
-	u64 due;
+	u64 peers;
 	bool node;
 
 	gsk_run_pending(gn);
@@ -128,7 +120,7 @@ static void gsk_net_work(struct work_struct *work)
 	gsk_members_evict(gn);
 	gsk_declines_send(gn);
 	gsk_consume_work(gn);
-	gsk_net_announce(gn);
+	gsk_net_notify_groups(gn);
 	gsk_peers_update(gn);
 	if (xchg(&gn->changed.mtu, 0))
 		gsk_bearer_update_mtu(gn);
@@ -141,18 +133,18 @@ static void gsk_net_work(struct work_struct *work)
 	}
 	spin_lock_bh(&gn->lock);
 	node = gn->changed.node;
-	due = gn->changed.peers;
+	peers = gn->changed.peers;
 	gn->changed.node = false;
 	gn->changed.peers = 0;
 	spin_unlock_bh(&gn->lock);
-	gsk_faultlog_update(gn, due);
+	gsk_faultlog_update(gn, peers);
 	if (node)
 		gsk_netlink_notify_node(gn);
-	for (; due; due &= due - 1)
-		gsk_netlink_notify_peer(gn, __ffs64(due));
+	for (; peers; peers &= peers - 1)
+		gsk_netlink_notify_peer(gn, __ffs64(peers));
 }
 
-static int __net_init gsk_net_enter(struct net *net)
+static int __net_init gsk_net_init(struct net *net)
 {
 	struct gsk_net *gn = gsk_net(net);
 
@@ -180,7 +172,7 @@ static int __net_init gsk_net_enter(struct net *net)
 	return gsk_sysctl_init(gn);
 }
 
-static void __net_exit gsk_net_leave(struct net *net)
+static void __net_exit gsk_net_pre_exit(struct net *net)
 {
 	struct gsk_net *gn = gsk_net(net);
 
@@ -189,8 +181,8 @@ static void __net_exit gsk_net_leave(struct net *net)
 		gsk_net_stop(gn);
 }
 
-/* Called a grace period after gsk_net_leave(). */
-static void __net_exit gsk_net_left(struct net *net)
+/* Called a grace period after gsk_net_pre_exit(). */
+static void __net_exit gsk_net_exit(struct net *net)
 {
 	struct gsk_net *gn = gsk_net(net);
 
@@ -202,26 +194,21 @@ static void __net_exit gsk_net_left(struct net *net)
 }
 
 static struct pernet_operations gsk_net_ops = {
-	.init = gsk_net_enter,
-	.pre_exit = gsk_net_leave,
-	.exit = gsk_net_left,
+	.init = gsk_net_init,
+	.pre_exit = gsk_net_pre_exit,
+	.exit = gsk_net_exit,
 	.id = &gsk_net_id,
 	.size = sizeof(struct gsk_net),
 };
 
-/**
- * gsk_pernet_init() - at load: prepare all namespaces, and those to come
- *
- * Return: 0 or a negative errno.
- */
 int gsk_pernet_init(void)
 {
 	int err;
 
-	/* The work of one namespace never runs twice at once, so its
-	 * notifications are in order. The work of many namespaces may run at
-	 * once. If there are more than that, they do not wait for long: no work
-	 * here sleeps until another task has done something.
+	/*
+	 * A work item never runs concurrently with itself, so the notifications
+	 * of a namespace stay in order. Namespaces beyond max_active wait only
+	 * briefly, since no work item here sleeps on another task.
 	 */
 	gsk_wq = alloc_workqueue("gsock", WQ_UNBOUND, WQ_UNBOUND_MAX_ACTIVE);
 	if (!gsk_wq)
@@ -232,16 +219,13 @@ int gsk_pernet_init(void)
 	return err;
 }
 
-/**
- * gsk_pernet_exit() - at unload: end all nodes; log how many objects were made and
- *	freed
- */
 void gsk_pernet_exit(void)
 {
 	unregister_pernet_device(&gsk_net_ops);
 	destroy_workqueue(gsk_wq);
-	/* The kernel may still call functions of this module for sockets that
-	 * were closed just now. Wait until they are freed.
+	/*
+	 * Wait for the RCU callbacks of recently closed sockets, which call
+	 * this module.
 	 */
 	rcu_barrier();
 	gsk_obj_log_counts();

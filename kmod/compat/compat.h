@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The differences between kernels. Kbuild searches the kernel's headers and
- * defines GSK_HAVE_*. The rest of the module uses the interfaces of the newest
- * kernel, and this directory supplies them on older ones. Where a macro cannot do
- * that, as for the parameters of a callback, there is a name with the prefix gsk_.
+ * Compatibility with older kernels. Kbuild probes the kernel's headers and
+ * defines GSK_HAVE_*. The module is written for the newest kernel, and this
+ * directory emulates its interfaces. Where a macro of the same name cannot do
+ * that, as for the parameters of a callback, a gsk_ name is used.
  *
- * This file is included before all others, also in the engine, so it includes no
- * header. Replacements that need one are in udp.h.
+ * This file is included before all others, also in the engine, so it includes
+ * no header itself. Replacements that need headers are in udp.h.
  */
 #ifndef GSK_COMPAT_H
 #define GSK_COMPAT_H
@@ -30,7 +30,7 @@
 #define sockaddr_unsized sockaddr
 #endif
 
-/* The tag by which sysfs knows a network namespace, and its type. */
+/* The sysfs tag of a network namespace, and its type. */
 #ifdef GSK_HAVE_NS_COMMON_TAG
 #define gsk_ns_tag const struct ns_common
 #define gsk_net_tag(net) (&(net)->ns)
@@ -39,21 +39,21 @@
 #define gsk_net_tag(net) (net)
 #endif
 
-/* Type of the device that a class's namespace callback gets. */
+/* Parameter type of struct class's namespace() callback. */
 #ifdef GSK_HAVE_CONST_CLASS
 #define gsk_const_device const struct device
 #else
 #define gsk_const_device struct device
 #endif
 
-/* Attributes of a request that is answered by a dump. */
+/* The attributes of a dump request. */
 #ifdef GSK_HAVE_DUMP_INFO
 #define gsk_dump_attrs(di) ((di)->info.attrs)
 #else
 #define gsk_dump_attrs(di) ((di)->attrs)
 #endif
 
-/* Parameters of a UDP socket's hook for ICMP errors; the first is sk. */
+/* Parameters of encap_err_rcv(); the first is named sk. */
 #ifdef GSK_HAVE_ENCAP_ERR_INFO
 #define gsk_encap_err_args struct sock *sk, struct sk_buff *skb, int err, \
 	__be16 port, u32 info, u8 *payload
@@ -63,8 +63,8 @@
 #endif
 
 /*
- * Registers a namespace's sysctls. Newer kernels want their number, older ones
- * an empty entry at the end: GSK_SYSCTL_END is how many.
+ * Register a namespace's sysctls. Newer kernels take the table size; older ones
+ * need GSK_SYSCTL_END empty entries as a terminator.
  */
 #ifdef GSK_HAVE_SYSCTL_SZ
 #define GSK_SYSCTL_END 0
@@ -76,17 +76,17 @@
 	register_net_sysctl(net, path, table)
 #endif
 
-/*
- * Has options of SOL_SOCKET passed to the family's setsockopt() first, if the
- * kernel can.
- */
+/* Route SOL_SOCKET options to the family's setsockopt(), where supported. */
 #ifdef GSK_HAVE_CUSTOM_SOCKOPT
-#define gsk_ask_sol_socket(sock) set_bit(SOCK_CUSTOM_SOCKOPT, &(sock)->flags)
+#define gsk_set_custom_sockopt(sock) \
+	set_bit(SOCK_CUSTOM_SOCKOPT, &(sock)->flags)
 #else
-#define gsk_ask_sol_socket(sock) do { } while (0)
+#define gsk_set_custom_sockopt(sock) \
+	do {                         \
+	} while (0)
 #endif
 
-/* Parameters of a socket's accept(): sock, newsock and flags. */
+/* Parameters of proto_ops.accept(), and access to its flags. */
 #ifdef GSK_HAVE_ACCEPT_ARG
 #define gsk_accept_args struct socket *sock, struct socket *newsock, \
 	struct proto_accept_arg *arg
@@ -97,10 +97,7 @@
 #define gsk_accept_flags flags
 #endif
 
-/*
- * Makes a socket that the kernel has made for itself hold its namespace, as
- * those of programs do.
- */
+/* Make a kernel socket hold a reference to its namespace, as user sockets do. */
 #ifdef GSK_HAVE_REFCNT_UPGRADE
 #define gsk_net_hold(sk) do {						\
 		if (!(sk)->sk_net_refcnt)				\

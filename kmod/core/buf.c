@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Payload buffers. The bytes lie in order-0 pages, or in one small allocation.
+ * Payload buffers and send buffer accounting. A payload is stored in order-0
+ * pages, or inline if it is small.
  *
- * Received payload is copied out of its packet, each message into a
- * buffer of its own. A reference to the packet would not do. Its pages may
- * belong to a local sender that can still write to them, and not all kernels
- * mark such packets with SKBFL_SHARED_FRAG. And one unread byte would pin a GRO
- * packet of 64 KiB.
+ * Each received message is copied out of its skb. Referencing the skb would be
+ * unsafe: its pages may belong to a local sender that can still write to them,
+ * and not all kernels mark such packets with SKBFL_SHARED_FRAG. One unread byte
+ * would also pin a 64 KiB GRO packet.
  */
 #include <linux/err.h>
 #include <linux/mm.h>
@@ -17,21 +17,21 @@
 #include "core/buf.h"
 #include "core/net.h"
 
-/* A sender at the limit of its memory cgroup gets ENOMEM; none is killed. */
+/* At its memory cgroup's limit, a sender gets ENOMEM instead of the OOM killer. */
 #define GSK_GFP_USER (GFP_KERNEL | __GFP_NOWARN | __GFP_RETRY_MAYFAIL)
 #define GSK_GFP_RX (GFP_ATOMIC | __GFP_NOWARN)
 
 /**
  * struct gsk_buf - a payload buffer
- * @refs: engine, logs and transmit queues; freed with the last, in any context
- * @len: bytes
- * @acct: the sender's account, which is charged until the message is stable;
- *	then NULL
- * @copies: of a message to some members: how many are not stable yet, besides
- *	one. Changes under the node's lock
- * @n_pages: pages that hold the bytes; 0 if @data holds them
- * @embedded: lies in the union gpe_store of its message, and is freed with that
- * @data: the bytes, or pointers to their pages, each NULL until it is written to
+ * @refs: held by the engine and the delivery logs; may be dropped in any
+ *	context
+ * @len: payload length
+ * @acct: the sender's account, charged until the message is stable; then NULL
+ * @copies: with a destination list, unstable copies minus one; under gn->lock
+ * @n_pages: number of pages; 0 if the payload is inline
+ * @embedded: stored in its message's union gpe_store, and freed with the
+ *	message
+ * @data: inline payload, or page pointers, each NULL until first written
  */
 struct gsk_buf {
 	refcount_t refs;
@@ -62,6 +62,7 @@ void gsk_acct_put(struct gsk_acct *acct)
 		kfree(acct);
 }
 
+/* Set the socket to be woken. It must be reset to NULL before the socket is freed. */
 void gsk_acct_set_sock(struct gsk_acct *acct, struct sock *sk)
 {
 	spin_lock_bh(&acct->lock);
@@ -69,37 +70,41 @@ void gsk_acct_set_sock(struct gsk_acct *acct, struct sock *sk)
 	spin_unlock_bh(&acct->lock);
 }
 
+/* Request one wake-up at the next uncharge. The caller then checks for space again. */
 void gsk_acct_request_wake(struct gsk_acct *acct)
 {
 	WRITE_ONCE(acct->nospace, true);
-	/* Pairs with the barrier in gsk_acct_release(): either the caller sees
-	 * the bytes that are given back, or that function sees @short_of.
+	/*
+	 * Pairs with the barrier in gsk_acct_release(): either the caller sees
+	 * the uncharged bytes, or that function sees @nospace.
 	 */
 	smp_mb();
 }
 
-static bool gsk_acct_fits(u32 have, u32 len, u32 most)
+static bool gsk_acct_fits(u32 charged, u32 len, u32 limit)
 {
-	return !have || have + len <= most;
+	return !charged || charged + len <= limit;
 }
 
-bool gsk_acct_has_space(const struct gsk_acct *acct, u32 len, u32 most)
+/* Return true if @len more bytes stay within @limit. One message always fits. */
+bool gsk_acct_has_space(const struct gsk_acct *acct, u32 len, u32 limit)
 {
-	return gsk_acct_fits(atomic_read(&acct->bytes), len, most);
+	return gsk_acct_fits(atomic_read(&acct->bytes), len, limit);
 }
 
-bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 most)
+/* Atomically check for space and charge @len bytes. Return false if they do not fit. */
+bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 limit)
 {
-	int have = atomic_read(&acct->bytes);
+	int charged = atomic_read(&acct->bytes);
 
 	do {
-		if (!gsk_acct_fits(have, len, most))
+		if (!gsk_acct_fits(charged, len, limit))
 			return false;
-	} while (!atomic_try_cmpxchg(&acct->bytes, &have, have + len));
+	} while (!atomic_try_cmpxchg(&acct->bytes, &charged, charged + len));
 	return true;
 }
 
-/* @in_step: the engine runs, so the node's lock is held. */
+/* Uncharge @len bytes and wake a waiting sender. If @in_step, gn->lock is held. */
 static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
 {
 	atomic_sub(len, &acct->bytes);
@@ -135,15 +140,13 @@ static void gsk_buf_uncharge(struct gsk_buf *buf, bool in_step)
 	buf->acct = NULL;
 }
 
+/* Keep @buf charged until each of its @n unicast copies is stable. */
 void gsk_buf_set_copies(struct gsk_buf *buf, u32 n)
 {
 	buf->copies = n - 1;
 }
 
-/*
- * The message is stable, or one copy of it. Its stream still has a reference to the
- * buffer, so it is not freed meanwhile.
- */
+/* A message or one of its copies has become stable. Its stream still holds @b. */
 void gpe_buf_sent(void *b)
 {
 	struct gsk_buf *buf = b;
@@ -179,7 +182,7 @@ void gpe_buf_put(void *b)
 		gsk_buf_free(buf);
 }
 
-/* A buffer for @len bytes, with one reference; NULL without memory. */
+/* Allocate a buffer for @len bytes, with one reference. */
 static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 {
 	bool linear = GSK_BUF_HEAD + len <= PAGE_SIZE;
@@ -197,8 +200,8 @@ static struct gsk_buf *gsk_buf_new(u32 len, gfp_t gfp)
 }
 
 /*
- * The address of the byte at offset @at. *@n is set to the number of bytes that
- * are contiguous from there, up to offset @end. No page is in high memory.
+ * Return the address of offset @at, and in *@n the number of contiguous bytes
+ * from there up to offset @end. The pages are never in high memory.
  */
 static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
 {
@@ -210,9 +213,9 @@ static u8 *gsk_buf_at(struct gsk_buf *buf, u32 at, u32 end, u32 *n)
 	       offset_in_page(at);
 }
 
-/* The same for writing: allocates the page if necessary. NULL without memory. */
-static __always_inline u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end,
-					u32 *n, gfp_t gfp)
+/* Like gsk_buf_at(), but allocate a missing page. Return NULL if that fails. */
+static __always_inline u8 *gsk_buf_at_alloc(struct gsk_buf *buf, u32 at,
+					    u32 end, u32 *n, gfp_t gfp)
 {
 	if (buf->n_pages) {
 		struct page **page = gsk_buf_pages(buf) + (at >> PAGE_SHIFT);
@@ -224,6 +227,11 @@ static __always_inline u8 *gsk_buf_make(struct gsk_buf *buf, u32 at, u32 end,
 	return gsk_buf_at(buf, at, end, n);
 }
 
+/*
+ * Copy @len bytes of user memory into a new buffer, or return an ERR_PTR. The
+ * caller has charged them to @acct; they are uncharged on failure, or when the
+ * message is stable. May sleep.
+ */
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 				  struct gsk_acct *acct)
 {
@@ -238,7 +246,7 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 	refcount_inc(&acct->refs);
 	buf->acct = acct;
 	for (at = 0; at < len; at += n) {
-		u8 *to = gsk_buf_make(buf, at, len, &n, gfp);
+		u8 *to = gsk_buf_at_alloc(buf, at, len, &n, gfp);
 
 		if (!to || !copy_from_iter_full(to, n, from)) {
 			gpe_buf_put(buf);
@@ -248,14 +256,9 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 	return buf;
 }
 
-/**
- * gsk_skb_reader_copy() - skb_copy_bits() that does not search all fragments each time
- * @p: the packet
- * @off: offset of the first byte; as a rule not lower than in the last call
- * @to: where to
- * @len: bytes
- *
- * Return: 0, or -EFAULT if the packet is shorter or cannot be read.
+/*
+ * Like skb_copy_bits(), but resume at the page fragment of the previous call,
+ * which is faster as long as @off does not decrease. Return 0 or -EFAULT.
  */
 int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
 {
@@ -277,8 +280,8 @@ int gsk_skb_reader_copy(struct gsk_skb_reader *p, u32 off, void *to, u32 len)
 	return skb_copy_bits(p->skb, off, to, len);
 }
 
-/* The buffer for a received message of @len bytes, with a reference; or NULL. */
-static struct gsk_buf *gsk_buf_of(union gpe_store *store, u32 len)
+/* Get or allocate the buffer for a received message of @len bytes, or return NULL. */
+static struct gsk_buf *gsk_buf_for_rx(union gpe_store *store, u32 len)
 {
 	struct gsk_buf *buf = (struct gsk_buf *)store->data;
 
@@ -295,13 +298,14 @@ static struct gsk_buf *gsk_buf_of(union gpe_store *store, u32 len)
 bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
 			 union gpe_store *store)
 {
-	struct gsk_buf *buf = gsk_buf_of(store, total);
+	struct gsk_buf *buf = gsk_buf_for_rx(store, total);
 	u32 done, n;
 
 	if (!buf)
 		return false;
 	for (done = 0; done < seg->len; done += n) {
-		u8 *to = gsk_buf_make(buf, at + done, at + seg->len, &n, GSK_GFP_RX);
+		u8 *to = gsk_buf_at_alloc(buf, at + done, at + seg->len, &n,
+					  GSK_GFP_RX);
 
 		if (!to ||
 		    gsk_skb_reader_copy(seg->buf, seg->off + done, to, n)) {
@@ -332,7 +336,7 @@ int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
 	struct gsk_buf *buf = b;
 	u32 end = off + len, n;
 
-	/* Stricter than the check of copy_to_iter(), which costs 2 % of a message. */
+	/* Stricter than the check in copy_to_iter(), which costs 2 % per message. */
 	if (WARN_ON_ONCE(end < off || end > buf->len))
 		return -EFAULT;
 	if (!buf->n_pages)

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Used by all other files: the number of the per-namespace structure, the
- * workers' queue, cyclic identifiers, and counts of the objects that were made
- * and freed.
- */
+/* Helpers for all layers: the workqueue, cyclic identifiers and leak counters. */
 #include <linux/percpu.h>
 #include "core/net.h"
 
@@ -18,10 +14,7 @@ static const char *const gsk_obj_names[GSK_OBJ_N] = {
 	[GSK_OBJ_BUF] = "buffers",
 };
 
-/*
- * Counters for each processor, since all namespaces use them, and for each
- * message.
- */
+/* Per CPU, since all namespaces update these counters for every message. */
 static DEFINE_PER_CPU(u64, gsk_created[GSK_OBJ_N]);
 static DEFINE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
 
@@ -48,9 +41,7 @@ static void gsk_objs_log(enum gsk_obj obj)
 		gsk_obj_names[obj], created, destroyed);
 }
 
-/**
- * gsk_obj_log_counts() - at unload: log how many objects were made and freed
- */
+/* Log the allocation and free counts at unload, so that tests can detect leaks. */
 void gsk_obj_log_counts(void)
 {
 	int i;
@@ -59,14 +50,10 @@ void gsk_obj_log_counts(void)
 		gsk_objs_log(i);
 }
 
-/**
- * gsk_id_next() - advance a cyclic identifier
- * @last: the value that was handed out last; the caller serialises access
- * @max: the highest value, which is followed by 1
- *
- * After a wrap the value may still be in use: the caller has to check that.
- *
- * Return: the new *@last, 1 to @max.
+/*
+ * Advance the cyclic identifier *@last within 1..@max, and return it. The
+ * caller serialises access, and checks whether the value is still in use after
+ * a wrap.
  */
 u32 gsk_id_next(u32 *last, u32 max)
 {
@@ -76,12 +63,7 @@ u32 gsk_id_next(u32 *last, u32 max)
 	return *last;
 }
 
-/**
- * gsk_net_schedule_locked() - start the namespace's worker
- * @gn: the node, its lock held
- *
- * Does nothing once the namespace ends, since its end waits for the worker.
- */
+/* Schedule the worker, unless the namespace is exiting and waits for it. */
 void gsk_net_schedule_locked(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
@@ -89,10 +71,6 @@ void gsk_net_schedule_locked(struct gsk_net *gn)
 		queue_work(gsk_wq, &gn->work);
 }
 
-/**
- * gsk_net_schedule() - gsk_net_schedule_locked() for callers without the lock
- * @gn: the node
- */
 void gsk_net_schedule(struct gsk_net *gn)
 {
 	spin_lock_bh(&gn->lock);
@@ -100,11 +78,7 @@ void gsk_net_schedule(struct gsk_net *gn)
 	spin_unlock_bh(&gn->lock);
 }
 
-/**
- * gsk_net_schedule_flag() - set a flag for the namespace's worker, and start it
- * @gn: the node, its lock not held
- * @flag: a field of @gn. The worker clears it before it does the work
- */
+/* Set @flag, a field of @gn, and schedule the worker, which clears it. Takes gn->lock. */
 void gsk_net_schedule_flag(struct gsk_net *gn, int *flag)
 {
 	WRITE_ONCE(*flag, 1);

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Memory for the engine. The engine allocates under its node's lock, where it
- * cannot wait for memory. The directory of many groups, which a node that joins
- * gets in one piece, may take 4 MiB, and a machine that has run for long has no
- * such piece left. So if a large allocation fails, a worker gets the memory: it
- * can wait, and need not have it in one piece. It keeps the memory for the next
- * try, since nodes repeat all steps that need so much. One try may need several
- * pieces, so each that is taken is replaced, until the engine has not asked for
- * a minute.
- *
- * Each node has its own places for such memory, so none takes another one's.
- * If the node has a tenant, its memory cgroup is charged.
+ * The engine's allocator. The engine allocates under gn->lock and cannot sleep.
+ * Yet the directory snapshot for a joining node can take 4 MiB, which a
+ * long-running machine no longer has contiguously. When a large atomic
+ * allocation fails, a worker therefore allocates the block with kvzalloc() and
+ * keeps it in reserve for the retry; the protocol retries every step that needs
+ * so much. One attempt may need several blocks, so each block taken is
+ * replaced, until the engine has requested none for a minute. Each node has its
+ * own reserves.
  */
 #include <linux/local_lock.h>
 #include <linux/memcontrol.h>
@@ -20,59 +17,60 @@
 #include "node/alloc.h"
 
 #define GSK_RESERVES 8
-#define GSK_RESERVE_KEPT (60 * HZ)
+#define GSK_RESERVE_TIMEOUT (60 * HZ)
 
 /**
- * struct gsk_reserves - memory got beforehand for one node, zeroed
- * @gn: the node, whose lock guards the rest
- * @tenant: see gsk_reserve_set_memcg(); or NULL
- * @asked: jiffies of when the engine asked last
- * @size: bytes wanted, 0: a free place
- * @mem: the memory, NULL until @work has got it
- * @work: gets it, and gives it back when its time is over
+ * struct gsk_reserves - zeroed blocks preallocated for one node
+ * @gn: the node, whose lock protects this structure
+ * @memcg: pays for what remote nodes cause, see gsk_reserve_set_memcg(); or
+ *	NULL
+ * @last_request: jiffies of the engine's last request
+ * @size: requested size of each block; 0 in a free slot
+ * @mem: each block; NULL until @work has allocated it
+ * @work: allocates the blocks, and frees them when they expire
  */
 struct gsk_reserves {
 	struct gsk_net *gn;
-	struct mem_cgroup *tenant;
-	unsigned long asked;
+	struct mem_cgroup *memcg;
+	unsigned long last_request;
 	size_t size[GSK_RESERVES];
 	void *mem[GSK_RESERVES];
 	struct delayed_work work;
 };
 
 /**
- * struct gsk_reserve_cpu - the node whose engine runs on this processor now
- * @lock: held from gsk_reserve_enter() to gsk_reserve_exit(). On PREEMPT_RT, disabling
- *	softirqs does not keep other tasks off a processor
- * @spares: of that node
- * @memcg: the active memory cgroup before the engine ran
+ * struct gsk_reserve_cpu - the node whose engine is running on this CPU
+ * @lock: held from gsk_reserve_enter() to gsk_reserve_exit(). On PREEMPT_RT,
+ *	disabling softirqs does not exclude other tasks
+ * @reserves: the reserves of that node
+ * @old_memcg: the active memory cgroup to be restored
  */
 struct gsk_reserve_cpu {
 	local_lock_t lock;
-	struct gsk_reserves *spares;
-	struct mem_cgroup *memcg;
+	struct gsk_reserves *reserves;
+	struct mem_cgroup *old_memcg;
 };
 
 static DEFINE_PER_CPU(struct gsk_reserve_cpu, gsk_reserve_cpu) = {
 	.lock = INIT_LOCAL_LOCK(lock),
 };
 
-static struct gsk_reserves *gsk_reserves_now(void)
+static struct gsk_reserves *gsk_reserves_current(void)
 {
 	lockdep_assert_held(this_cpu_ptr(&gsk_reserve_cpu.lock));
-	return this_cpu_read(gsk_reserve_cpu.spares);
+	return this_cpu_read(gsk_reserve_cpu.reserves);
 }
 
-static void *gsk_reserve_get(const struct gsk_reserves *s, size_t size)
+static void *gsk_reserve_alloc(const struct gsk_reserves *s, size_t size)
 {
-	struct mem_cgroup *old = set_active_memcg(READ_ONCE(s->tenant));
+	struct mem_cgroup *old = set_active_memcg(READ_ONCE(s->memcg));
 	void *mem = kvzalloc(size, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
 	set_active_memcg(old);
 	return mem;
 }
 
-/* Only this worker puts memory into a place, or frees one. */
+/* Fill or expire the slots. No other function stores a block or frees a slot. */
 static void gsk_reserve_work(struct work_struct *work)
 {
 	struct gsk_reserves *s =
@@ -80,34 +78,36 @@ static void gsk_reserve_work(struct work_struct *work)
 	struct gsk_net *gn = s->gn;
 	size_t size;
 	void *mem;
-	bool over;
+	bool expired;
 	int i;
 
 	for (i = 0; i < GSK_RESERVES; i++) {
 		spin_lock_bh(&gn->lock);
-		over = time_after_eq(jiffies, s->asked + GSK_RESERVE_KEPT);
+		expired = time_after_eq(jiffies,
+					s->last_request + GSK_RESERVE_TIMEOUT);
 		size = s->size[i];
 		mem = s->mem[i];
-		if (over) {
+		if (expired) {
 			s->size[i] = 0;
 			s->mem[i] = NULL;
 		}
 		spin_unlock_bh(&gn->lock);
-		if (over)
+		if (expired)
 			kvfree(mem);
-		if (over || mem || !size)
+		if (expired || mem || !size)
 			continue;
-		mem = gsk_reserve_get(s, size);
+		mem = gsk_reserve_alloc(s, size);
 		spin_lock_bh(&gn->lock);
 		s->mem[i] = mem;
 		spin_unlock_bh(&gn->lock);
 	}
 	spin_lock_bh(&gn->lock);
 	if (!gn->dead && memchr_inv(s->size, 0, sizeof(s->size)))
-		queue_delayed_work(gsk_wq, &s->work, GSK_RESERVE_KEPT);
+		queue_delayed_work(gsk_wq, &s->work, GSK_RESERVE_TIMEOUT);
 	spin_unlock_bh(&gn->lock);
 }
 
+/* Take the best-fitting block, or request one for the retry and return NULL. */
 static void *gsk_reserve_take(struct gsk_reserves *s, size_t size)
 {
 	int i, best = -1, free = -1;
@@ -125,45 +125,46 @@ static void *gsk_reserve_take(struct gsk_reserves *s, size_t size)
 		swap(mem, s->mem[best]);
 	else if (free >= 0)
 		s->size[free] = size;
-	s->asked = jiffies;
+	s->last_request = jiffies;
 	mod_delayed_work(gsk_wq, &s->work, 0);
 	return mem;
 }
 
-/* @account: __GFP_ACCOUNT or 0 */
+/* Allocate zeroed memory. @account is __GFP_ACCOUNT or 0. */
 static void *gsk_alloc(size_t size, gfp_t account)
 {
 	void *mem;
 
-	/* For a node that is being made, or in bind: the task can wait. */
+	/* Node creation and bind allocate outside of gn->lock, and may sleep. */
 	if (!softirq_count())
 		return kvzalloc(size, GFP_KERNEL | account | __GFP_NOWARN);
 	mem = kzalloc(size, GFP_ATOMIC | account | __GFP_NOWARN);
 	return mem || size <= PAGE_SIZE ?
 		       mem :
-		       gsk_reserve_take(gsk_reserves_now(), size);
+		       gsk_reserve_take(gsk_reserves_current(), size);
 }
 
-/* A task is charged for memory that its own request needs, such as a group's. */
+/* Charge the current task for memory that its own request needs, such as a group. */
 void *gpe_alloc(size_t size)
 {
 	return gsk_alloc(size, __GFP_ACCOUNT);
 }
 
 /*
- * The task that causes a view is not charged for it, since other members could keep it.
- * Sockets are charged for the views that they keep (lists.c). A tenant pays for the
- * views of its node, as for all that other nodes cause.
+ * Do not charge a view to the task that caused it, since other members can pin
+ * it. member/view_charge.c charges the sockets that do. The node's memory
+ * cgroup, if any, pays for its views as for everything else that remote nodes
+ * cause.
  */
 void *gpe_alloc_shared(size_t size)
 {
-	struct mem_cgroup *tenant, *usual;
+	struct mem_cgroup *memcg, *old;
 	void *mem;
 
-	tenant = softirq_count() ? gsk_reserves_now()->tenant : NULL;
-	usual = set_active_memcg(tenant);
-	mem = gsk_alloc(size, tenant ? __GFP_ACCOUNT : 0);
-	set_active_memcg(usual);
+	memcg = softirq_count() ? gsk_reserves_current()->memcg : NULL;
+	old = set_active_memcg(memcg);
+	mem = gsk_alloc(size, memcg ? __GFP_ACCOUNT : 0);
+	set_active_memcg(old);
 	return mem;
 }
 
@@ -172,10 +173,7 @@ void gpe_free(void *mem)
 	kvfree(mem);
 }
 
-/**
- * gsk_reserve_enter() - attribute the engine's allocations to a node
- * @gn: the node, its lock held until after gsk_reserve_exit()
- */
+/* Attribute this CPU's engine allocations to @gn until gsk_reserve_exit(). */
 void gsk_reserve_enter(struct gsk_net *gn)
 {
 	struct gsk_reserves *s = gn->reserves;
@@ -183,50 +181,38 @@ void gsk_reserve_enter(struct gsk_net *gn)
 
 	lockdep_assert_held(&gn->lock);
 	local_lock(&gsk_reserve_cpu.lock);
-	old = set_active_memcg(in_task() && current->mm ? NULL : s->tenant);
-	this_cpu_write(gsk_reserve_cpu.spares, s);
-	this_cpu_write(gsk_reserve_cpu.memcg, old);
+	old = set_active_memcg(in_task() && current->mm ? NULL : s->memcg);
+	this_cpu_write(gsk_reserve_cpu.reserves, s);
+	this_cpu_write(gsk_reserve_cpu.old_memcg, old);
 }
 
-/**
- * gsk_reserve_exit() - undo gsk_reserve_enter()
- */
 void gsk_reserve_exit(void)
 {
-	set_active_memcg(this_cpu_read(gsk_reserve_cpu.memcg));
+	set_active_memcg(this_cpu_read(gsk_reserve_cpu.old_memcg));
 	local_unlock(&gsk_reserve_cpu.lock);
 }
 
-/**
- * gsk_reserve_set_memcg() - the calling task adds a bearer or a peer
- * @gn: the node, cfg_lock held
- *
- * Views and directory also grow by what other nodes do, outside of any system call.
- * The owner of a user namespace can connect nodes at will, so its cgroup is charged
- * for that. The host's administrator is not: the cgroup of a short command would pay
- * for the whole cluster.
+/*
+ * Make the caller's memory cgroup pay for the node, when the caller adds a
+ * bearer or peer. Remote nodes make views and directory grow outside of any
+ * system call, and the owner of a user namespace can connect nodes at will. The
+ * host's administrator is exempt, or a short-lived command would pay for the
+ * whole cluster.
  */
 void gsk_reserve_set_memcg(struct gsk_net *gn)
 {
 	struct mem_cgroup *memcg;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	if (gn->reserves->tenant ||
+	if (gn->reserves->memcg ||
 	    ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN))
 		return;
 	memcg = get_mem_cgroup_from_mm(current->mm);
 	spin_lock_bh(&gn->lock);
-	WRITE_ONCE(gn->reserves->tenant, memcg);
+	WRITE_ONCE(gn->reserves->memcg, memcg);
 	spin_unlock_bh(&gn->lock);
 }
 
-/**
- * gsk_reserve_new() - places for a node that is being made
- * @gn: the node
- *
- * Context: process; the task's memory cgroup will be charged.
- * Return: the places, or NULL without memory.
- */
 struct gsk_reserves *gsk_reserve_new(struct gsk_net *gn)
 {
 	struct gsk_reserves *s = kzalloc(sizeof(*s), GFP_KERNEL_ACCOUNT);
@@ -238,12 +224,7 @@ struct gsk_reserves *gsk_reserve_new(struct gsk_net *gn)
 	return s;
 }
 
-/**
- * gsk_reserve_free() - free the places and the memory in them
- * @s: the places, or NULL; their node, if it was in use, is dead
- *
- * Context: process.
- */
+/* Free @s, which may be NULL. If it was in use, gn->dead must be set. May sleep. */
 void gsk_reserve_free(struct gsk_reserves *s)
 {
 	int i;
@@ -253,6 +234,6 @@ void gsk_reserve_free(struct gsk_reserves *s)
 	cancel_delayed_work_sync(&s->work);
 	for (i = 0; i < GSK_RESERVES; i++)
 		kvfree(s->mem[i]);
-	mem_cgroup_put(s->tenant);
+	mem_cgroup_put(s->memcg);
 	kfree(s);
 }

@@ -10,9 +10,9 @@ struct gsk_capture;
 void gsk_capture_init(void);
 void gsk_capture_exit(void);
 struct gsk_capture *gsk_capture_begin(const struct gsk_net *gn,
-				      const struct gpe_capture_args *made);
+				      const struct gpe_capture_args *args);
 void gsk_capture_create_file(struct gsk_net *gn);
-void gsk_capture_end(struct gsk_capture *rec);
+void gsk_capture_end(struct gsk_capture *cap);
 void gsk_capture_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev);
 void gsk_capture_result(struct gsk_net *gn, const struct gpe_event *ev);
 

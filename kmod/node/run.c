@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The only caller of the engine. For each event: get memory for the engine,
- * take the lock, let the engine take a step, do the actions of the step in
- * their order, drop the lock, wake sockets, transmit. Nothing here waits for
- * another task.
+ * The event loop of the engine; the only caller of gpe_step(). For each event:
+ * preallocate memory, take gn->lock, run a step, execute its actions in order,
+ * unlock, wake sockets and transmit. Nothing here waits for another task.
  */
 #include <linux/ktime.h>
 #include <linux/slab.h>
@@ -17,12 +16,12 @@
 #include "node/run.h"
 #include "transport/txqueue.h"
 
-/* Rounds and time in one go before the rest is left to the worker. */
+/* Maximum steps and time in one critical section; the worker does the rest. */
 #define GSK_ROUNDS	32
 #define GSK_HOLD_NS	(500 * NSEC_PER_USEC)
-/* Most goes in a row before the worker does its other work. */
+/* Maximum critical sections in a row before the worker turns to other duties. */
 #define GSK_WORK_ROUNDS 64
-/* Bytes that hold the header part of a datagram with one item, as a rule. */
+/* Number of bytes that usually covers the headers of a datagram with one item. */
 #define GSK_HDR_DEFAULT 160
 
 static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
@@ -75,13 +74,10 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 	}
 }
 
-/* ---- the reserve of cells, so that a step itself need not fail ---- */
+/* ---- the cell pool, which keeps steps from failing for lack of memory ---- */
 
-/*
- * Before the lock is taken, where a task can wait for memory: gets the cells
- * that the reserve lacked last time.
- */
-static void gsk_cells_get(struct gsk_net *gn, struct list_head *cells)
+/* Allocate the cells that the pool lacked at the last unlock. May sleep. */
+static void gsk_cells_alloc(struct gsk_net *gn, struct list_head *cells)
 {
 	u32 n;
 
@@ -103,7 +99,7 @@ static void gsk_cells_free(struct list_head *cells)
 		kfree(cell);
 }
 
-static void gsk_run_fill(struct gsk_net *gn, struct list_head *cells)
+static void gsk_cells_add(struct gsk_net *gn, struct list_head *cells)
 {
 	lockdep_assert_held(&gn->lock);
 	while (!list_empty(cells) && gpe_pool_need(gn->node)) {
@@ -114,8 +110,8 @@ static void gsk_run_fill(struct gsk_net *gn, struct list_head *cells)
 	}
 }
 
-/* Under the lock: gets the cells that the reserve still lacks. */
-static void gsk_run_reserve(struct gsk_net *gn)
+/* Allocate atomically the cells that the pool still lacks. */
+static void gsk_cells_refill(struct gsk_net *gn)
 {
 	u32 need;
 
@@ -129,8 +125,8 @@ static void gsk_run_reserve(struct gsk_net *gn)
 	}
 }
 
-/* The actions of the same step may already bring a view or an answer for a question. */
-static void gsk_run_asked(const struct gpe_ev_submit *ev)
+/* Register a query before its step's actions, which may deliver a view or a reply. */
+static void gsk_run_query_sent(const struct gpe_ev_submit *ev)
 {
 	struct gsk_sock *gsk = container_of(ev->handle, struct gsk_sock, local);
 
@@ -143,7 +139,7 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
-	gsk_run_reserve(gn);
+	gsk_cells_refill(gn);
 	gn->now = now;
 	if (unlikely(gn->capture))
 		gsk_capture_event(gn, now, ev);
@@ -151,7 +147,7 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	if (unlikely(gn->capture))
 		gsk_capture_result(gn, ev);
 	if (ev->type == GPE_EV_SUBMIT && ev->submit.rpc == GPE_RPC_QUERY)
-		gsk_run_asked(&ev->submit);
+		gsk_run_query_sent(&ev->submit);
 	gn->run.busy = gn->run.out->more;
 	for (i = 0; i < gn->run.out->n; i++)
 		gsk_run_act(gn, &gn->run.out->act[i]);
@@ -166,8 +162,9 @@ static void gsk_run_rearm(struct gsk_net *gn)
 		return;
 	if (at == U64_MAX)
 		hrtimer_try_to_cancel(&gn->run.timer);
-	/* A timer that fires too early costs one idle step. Setting it costs
-	 * time in every step.
+	/*
+	 * An early expiry costs one idle step, whereas moving the timer forward
+	 * would cost time in every step.
 	 */
 	else if (!hrtimer_is_queued(&gn->run.timer) ||
 		 ktime_to_ns(hrtimer_get_expires(&gn->run.timer)) > at)
@@ -176,9 +173,9 @@ static void gsk_run_rearm(struct gsk_net *gn)
 }
 
 /*
- * Lets the engine go on with work that it has left, up to a limit. The time
- * counts from @now, so the limit is for all that is done under the lock. Each
- * tick tells the engine the time, since it measures what its views cost.
+ * Run ticks while the engine has work left, within the limits of a critical
+ * section that began at @now. Each tick gets the current time, because the
+ * engine measures the cost of its view changes.
  */
 static void gsk_run_more(struct gsk_net *gn, u64 now)
 {
@@ -195,10 +192,10 @@ static void gsk_run_more(struct gsk_net *gn, u64 now)
 }
 
 /*
- * Returns credit for a batch of messages. The engine gets back those that no
- * member will read; the glue keeps the others. The engine is told of the kept
- * ones first: until it knows, no member may pass them, and the actions of a
- * step can make one do so.
+ * Return the flow control credit for a batch of messages. The engine gets back
+ * the messages that no member will read; the glue keeps the others. Report the
+ * kept messages first: no member may advance past them until the engine knows,
+ * and the actions of a step can advance a member.
  */
 static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
@@ -216,10 +213,10 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	ev->consumed = NULL;
 }
 
-/* @now is read once under the lock for all that is done under it. */
+/* Process one event. @now was read at the start of the critical section. */
 static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
-	/* A backlog of large steps is the worker's: an event must not wait for one. */
+	/* Leave a backlog of large steps to the worker; it would delay this event. */
 	if (gn->run.busy && gn->run.out->work < GPE_STEP_WORK)
 		gsk_run_more(gn, now);
 	if (ev->type == GPE_EV_CONSUMED)
@@ -230,8 +227,8 @@ static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 		gsk_run_more(gn, now);
 }
 
-/* The last thing that is done under the lock. */
-static void gsk_run_settle(struct gsk_net *gn)
+/* End a critical section: defer remaining work, and rearm the timer. */
+static void gsk_run_finish(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
 	if (gn->run.busy)
@@ -240,16 +237,16 @@ static void gsk_run_settle(struct gsk_net *gn)
 	gsk_run_rearm(gn);
 }
 
-/* Without the lock: wakes sockets and sends datagrams. */
-static void gsk_run_after(struct gsk_net *gn)
+/* Wake sockets and transmit, after gn->lock has been dropped. */
+static void gsk_run_flush(struct gsk_net *gn)
 {
 	gsk_wake_flush(gn);
 	gsk_tx_flush(gn);
 }
 
-/* @cells: for the engine's reserve. Those that it does not need are left. */
-static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
-			 struct list_head *cells)
+/* Process @ev under the lock. The pool takes the cells that it needs from @cells. */
+static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
+		      struct list_head *cells)
 {
 	bool more = false;
 
@@ -257,24 +254,39 @@ static bool gsk_run_with(struct gsk_net *gn, struct gpe_event *ev,
 	if (gn->node && !gn->dead) {
 		gsk_lock_budget_reset(gn);
 		gsk_reserve_enter(gn);
-		gsk_run_fill(gn, cells);
+		gsk_cells_add(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
-		gsk_run_settle(gn);
+		gsk_run_finish(gn);
 		gsk_reserve_exit();
 		more = gn->run.busy;
 	}
 	spin_unlock_bh(&gn->lock);
-	gsk_run_after(gn);
+	gsk_run_flush(gn);
 	return more;
 }
 
+/**
+ * gsk_run() - pass an event to the engine and execute the resulting actions
+ * @gn: the node; nothing happens if it has no engine
+ * @ev: the event; its result fields are valid on return
+ *
+ * Further work of the engine is done for a bounded time, then left to the
+ * worker.
+ *
+ * Context: process or softirq, without gn->lock.
+ */
 void gsk_run(struct gsk_net *gn, struct gpe_event *ev)
 {
 	LIST_HEAD(none);
 
-	gsk_run_with(gn, ev, &none);
+	__gsk_run(gn, ev, &none);
 }
 
+/*
+ * Like gsk_run(), but may sleep to allocate memory. Return true if the engine
+ * has work left. The caller keeps the engine alive: it has a socket, or is the
+ * worker, a netlink request or the exit of the namespace.
+ */
 bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 {
 	LIST_HEAD(cells);
@@ -282,26 +294,27 @@ bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 
 	if (!gsk_bearers(gn))
 		return false;
-	gsk_cells_get(gn, &cells);
-	more = gsk_run_with(gn, ev, &cells);
+	gsk_cells_alloc(gn, &cells);
+	more = __gsk_run(gn, ev, &cells);
 	gsk_cells_free(&cells);
 	return more;
 }
 
+/* Run the engine's remaining work from the worker, for a bounded number of rounds. */
 void gsk_run_pending(struct gsk_net *gn)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
-	int goes;
+	int rounds;
 
-	for (goes = 0; gsk_run_task(gn, &tick) && goes < GSK_WORK_ROUNDS;
-	     goes++)
+	for (rounds = 0; gsk_run_task(gn, &tick) && rounds < GSK_WORK_ROUNDS;
+	     rounds++)
 		cond_resched();
 }
 
 /*
- * Copies the header part of a datagram to @hdr, and returns its length. The
- * engine must not parse it in place: a local sender can still write to pages
- * that it has sent with splice(2).
+ * Copy the headers of a datagram to @hdr, and return their length. The engine
+ * must not parse them in place: a local sender can still write to spliced
+ * pages.
  */
 static u32 gsk_rx_header(struct gsk_skb_reader *p, u32 off, u32 len, u8 *hdr)
 {
@@ -316,6 +329,19 @@ static u32 gsk_rx_header(struct gsk_skb_reader *p, u32 off, u32 len, u8 *hdr)
 	return have;
 }
 
+/**
+ * gsk_run_rx() - pass the datagrams of a received packet to the engine
+ * @gn: the node
+ * @path: index of the source peer, or GPE_PATHS_MAX for an unknown address
+ * @gen: gn->peers_gen before @path was looked up; the packet is dropped if
+ *	stale
+ * @skb: the packet; not consumed
+ * @seg: length of each datagram; the last one may be shorter
+ * @rx: processing resumes at @rx->off, and stops when the lock budget runs out
+ *
+ * Context: softirq.
+ * Return: true if the sender is a newly discovered node of this cluster.
+ */
 bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		u32 seg, struct gsk_rx_state *rx)
 {
@@ -323,7 +349,7 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	struct gsk_skb_reader packet = { .skb = skb,
 					 .start = skb_headlen(skb) };
 	struct gpe_ev_packet *pkt = &ev.packet;
-	bool found = false;
+	bool discovered = false;
 	u64 now;
 
 	pkt->off = rx->off;
@@ -347,18 +373,18 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 				gn->run.busy = true;
 			else
 				gsk_run_event(gn, now, &ev);
-			found |= pkt->discovered;
+			discovered |= pkt->discovered;
 		}
-		/* The last step may have left its work to a datagram that waits now. */
+		/* The last step may have deferred work to a datagram that now waits. */
 		gn->run.busy |= pkt->more;
 		rx->off = pkt->off;
 		rx->cost += gn->cost;
-		gsk_run_settle(gn);
+		gsk_run_finish(gn);
 		gsk_reserve_exit();
 	}
 	spin_unlock_bh(&gn->lock);
-	gsk_run_after(gn);
-	return found;
+	gsk_run_flush(gn);
+	return discovered;
 }
 
 static void gsk_run_tick(struct tasklet_struct *tick)
@@ -372,11 +398,10 @@ static void gsk_run_tick(struct tasklet_struct *tick)
 }
 
 /*
- * Before Linux 6.5, all softirqs of a processor wait for ksoftirqd while that
- * is running, and it waits for its turn among all programs. Where many programs
- * spin, that takes a second and more, and a soft timer would wait as well. A
- * tasklet of high priority does not wait. It also runs what else is pending,
- * such as received packets.
+ * Run the tick in a high-priority tasklet. Before Linux 6.5, other softirqs,
+ * including soft timers, are deferred while ksoftirqd is runnable, which can
+ * take over a second on a CPU with many busy tasks. HI_SOFTIRQ is exempt, and
+ * also runs the other pending softirqs, such as packet reception.
  */
 static enum hrtimer_restart gsk_run_timer(struct hrtimer *timer)
 {
@@ -393,6 +418,7 @@ void gsk_run_timer_init(struct gsk_net *gn)
 		      HRTIMER_MODE_ABS_HARD);
 }
 
+/* Stop the timer and wait for it. gn->dead must be set. */
 void gsk_run_timer_exit(struct gsk_net *gn)
 {
 	hrtimer_cancel(&gn->run.timer);

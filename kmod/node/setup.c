@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The engine's node, and the slots of its bearers. They are made with the first
- * socket that is bound, or the first bearer or peer, and last until the
- * namespace ends (net.c). A namespace that never uses the family does without
- * them.
+ * Creation and configuration of a node. The engine and the transport state are
+ * allocated with the first bound socket, bearer or peer, and live until the
+ * namespace exits (pernet.c).
  */
 #include <linux/ctype.h>
 #include <linux/mm.h>
@@ -23,16 +22,10 @@
 #include "transport/udp_rx.h"
 #include "gpe_capture.h"
 
-/* Memory of a node without members or peers, with a full reserve of cells. */
+/* Memory of a node with a full cell pool, but without members or peers. */
 #define GSK_NODE_KBYTES 320
 
-/**
- * gsk_node_counters() - all counters, those of the bearers added
- * @gn: the namespace
- * @val: room for GPE_CNT_N of them; zero without a node
- *
- * Context: process.
- */
+/* Store all GPE_CNT_N counters of engine and glue in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
 {
 	const struct gsk_bearers *b = gsk_bearers(gn);
@@ -54,10 +47,14 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	val[GPE_CNT_DROP_SHORT] += empty;
 }
 
-/* Other nodes can show a short name, and the first three bytes of a long one. */
+/*
+ * Return the 64-bit identifier of a cluster on the wire. It contains a name of
+ * up to 8 bytes, or the first 3 bytes of a longer one, for other nodes to
+ * display.
+ */
 u64 gsk_cluster_hash(const char *name)
 {
-	/* The key is no secret: all nodes have to compute the same number. */
+	/* The key is not secret: all nodes must compute the same hash. */
 	static const siphash_key_t key = { { 0x6772, 0x6f7570 } };
 	size_t len = strlen(name);
 	__be64 head = 0;
@@ -65,7 +62,7 @@ u64 gsk_cluster_hash(const char *name)
 	memcpy(&head, name, len > sizeof(head) ? 3 : len);
 	if (len <= sizeof(head))
 		return be64_to_cpu(head);
-	/* Bit 39 makes the fourth byte one that no name has. */
+	/* Bit 39 makes the fourth byte non-ASCII, unlike that of any short name. */
 	return be64_to_cpu(head) | BIT_ULL(39) | siphash(name, len, &key) >> 24;
 }
 
@@ -90,7 +87,7 @@ static u32 gsk_random_id(void)
 	return id;
 }
 
-/* The host's name as the calling process sees it; "" if it was never set. */
+/* Get the host name in the caller's UTS namespace; "" if it was never set. */
 static void gsk_host_name(char *host)
 {
 	const char *name = utsname()->nodename;
@@ -104,9 +101,9 @@ static void gsk_host_name(char *host)
 }
 
 static struct gpe_node *gsk_node_create(struct gsk_net *gn,
-					struct gsk_capture **rec)
+					struct gsk_capture **cap)
 {
-	struct gpe_capture_args made = {
+	struct gpe_capture_args args = {
 		.cfg = {
 			.id = gsk_random_id(),
 			.cluster = gsk_cluster_hash(gn->cluster),
@@ -120,18 +117,18 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 		.wall = ktime_get_real_ns(),
 	};
 
-	gsk_host_name(made.cfg.host);
-	*rec = gsk_capture_begin(gn, &made);
-	return gpe_node_create(&made.cfg, made.inc, made.seed, made.now,
-			       made.wall);
+	gsk_host_name(args.cfg.host);
+	*cap = gsk_capture_begin(gn, &args);
+	return gpe_node_create(&args.cfg, args.inc, args.seed, args.now,
+			       args.wall);
 }
 
-/* Makes the node, unless another task is faster. If it does, it takes *@quota. */
+/* Create the node and take over *@quota, unless another task wins the race. */
 static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 {
-	struct gsk_capture *rec = NULL;
-	struct gsk_reserves *spares;
-	struct sk_buff *packet;
+	struct gsk_capture *cap = NULL;
+	struct gsk_reserves *reserves;
+	struct sk_buff *filter_skb;
 	struct gsk_bearers *b;
 	struct gpe_node *node;
 	struct gpe_out *out;
@@ -141,13 +138,14 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 	b = gsk_bearers_new(gn);
 	if (b)
 		gsk_udp_init(b);
-	spares = gsk_reserve_new(gn);
-	packet = gsk_filter_alloc_skb();
-	node = out && b && spares && packet ? gsk_node_create(gn, &rec) : NULL;
+	reserves = gsk_reserve_new(gn);
+	filter_skb = gsk_filter_alloc_skb();
+	node = out && b && reserves && filter_skb ? gsk_node_create(gn, &cap) :
+						    NULL;
 	if (!node) {
-		kfree_skb(packet);
-		gsk_capture_end(rec);
-		gsk_reserve_free(spares);
+		kfree_skb(filter_skb);
+		gsk_capture_end(cap);
+		gsk_reserve_free(reserves);
 		gsk_bearers_free(b);
 		kvfree(out);
 		return -ENOMEM;
@@ -157,52 +155,46 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota **quota)
 		err = -ESHUTDOWN;
 	} else if (!gn->node) {
 		gn->run.out = out;
-		gn->capture = rec;
-		gn->reserves = spares;
-		gn->filter.skb = packet;
+		gn->capture = cap;
+		gn->reserves = reserves;
+		gn->filter.skb = filter_skb;
 		gn->stats = b->stats;
 		swap(gn->quota, *quota);
 		WRITE_ONCE(gn->node, node);
-		/* Last: a reader that finds @bearers finds @node, too. */
+		/* Publish @bearers last: a reader that sees it also sees @node. */
 		smp_store_release(&gn->bearers, b);
 		gsk_obj_created(GSK_OBJ_NODE);
 		out = NULL;
 		b = NULL;
-		spares = NULL;
-		packet = NULL;
+		reserves = NULL;
+		filter_skb = NULL;
 		node = NULL;
-		rec = NULL;
+		cap = NULL;
 	}
 	spin_unlock_bh(&gn->lock);
 	if (node)
 		gpe_node_free(node);
 	else if (!err)
 		gsk_capture_create_file(gn);
-	kfree_skb(packet);
-	gsk_capture_end(rec);
-	gsk_reserve_free(spares);
+	kfree_skb(filter_skb);
+	gsk_capture_end(cap);
+	gsk_reserve_free(reserves);
 	gsk_bearers_free(b);
 	kvfree(out);
 	return err;
 }
 
-/**
- * gsk_node_uncharge() - give back what a node has counted for its owner
- * @quota: of the owner, with a reference that is dropped; or NULL
- */
+/* Uncharge a node's memory from its owner's @quota, if any, and put the quota. */
 void gsk_node_uncharge(struct gsk_quota *quota)
 {
 	gsk_quota_charge(quota, -GSK_NODE_KBYTES);
 	gsk_quota_put(quota);
 }
 
-/**
- * gsk_node_start() - make the engine's node if there is none
- * @gn: the namespace
- *
- * Context: process.
- * Return: 0, -ENOMEM, -EDQUOT if the maker of the namespace has reached
- * max_user_kbytes, or -ESHUTDOWN when the namespace ends.
+/*
+ * Create the node unless it exists. Return 0, -ENOMEM, -EDQUOT if the owner of
+ * the user namespace has reached max_user_kbytes, or -ESHUTDOWN during
+ * namespace exit.
  */
 int gsk_node_start(struct gsk_net *gn)
 {
@@ -232,6 +224,10 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 	spin_unlock_bh(&gn->lock);
 }
 
+/*
+ * Configure an existing node. Return 0, or -EINVAL if a setting is out of
+ * range. cfg_lock makes the caller's read-modify-write of @cfg atomic.
+ */
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
@@ -244,6 +240,7 @@ int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 	return ev.config.ret;
 }
 
+/* Advertise the caller's host name to the other nodes. The caller holds cfg_lock. */
 void gsk_node_update_hostname(struct gsk_net *gn)
 {
 	struct gpe_cfg cfg;

@@ -6,20 +6,10 @@
 
 int gsk_node_start(struct gsk_net *gn);
 void gsk_node_uncharge(struct gsk_quota *quota);
-/*
- * Configures the node, which exists. Under @cfg_lock, so that no setting gets
- * lost. 0, or -EINVAL: a setting is out of its range.
- */
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg);
 void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg);
-/*
- * Under @cfg_lock: other nodes are told the name of this host, as the calling
- * process sees it.
- */
 void gsk_node_update_hostname(struct gsk_net *gn);
-/* All counters, GPE_CNT_N of them; zero without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val);
-/* The number that identifies a cluster on the wire. */
 u64 gsk_cluster_hash(const char *name);
 
 #endif /* GSK_NODE_SETUP_H */

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The socket family: making, binding, polling, shutting down and closing
- * sockets.
- *
- * A socket is held by its file and, from bind to GPE_ACT_GONE, by the engine. A
- * closed socket that is still leaving its group is an orphan: only the engine
- * holds it. The group holds no reference: a socket is unlinked from it before
- * the last one goes.
+ * The AF_GROUP socket family: socket(), bind(), connect(), poll(), shutdown()
+ * and close(). See struct gsk_sock for the references that keep a socket alive.
  */
 #include <linux/compat.h>
 #include <linux/module.h>
@@ -30,9 +25,9 @@
 #include "xfer/listen.h"
 
 /*
- * It has no owner, so that a closed socket does not hold the module. Without a
- * quorum the engine may never let go of that. A socket that a process has open
- * holds the module by gsk_ops.
+ * No .owner: a closed socket must not pin the module, because without a quorum
+ * the engine may never release it. An open socket pins the module through
+ * gsk_ops.
  */
 static struct proto gsk_proto = {
 	.name = "GROUP",
@@ -81,7 +76,7 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 
 /* ---- connect ---- */
 
-/* Waits until the client is in, or refused. */
+/* Wait until the client has been admitted or refused. */
 static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 {
 	struct sock *sk = &gsk->sk;
@@ -94,7 +89,7 @@ static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 		return sock_intr_errno(timeo);
 	if (!READ_ONCE(gsk->joined) && !READ_ONCE(gsk->gone))
 		return -EINPROGRESS;
-	/* It is told here, so SO_ERROR does not repeat it. */
+	/* Report and clear the error, so that SO_ERROR does not repeat it. */
 	return sock_error(sk);
 }
 
@@ -107,7 +102,7 @@ static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 		return -EISCONN;
 	if (gsk->bound)
 		return flags & O_NONBLOCK ? -EALREADY : 0;
-	/* It has no state to take or to give. */
+	/* A client cannot take part in state transfer. */
 	if (gsk->opt.xfer_flags)
 		return -EINVAL;
 	gsk->client = true;
@@ -137,26 +132,27 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 	struct gpe_addr self;
 
-	/* Some kernels ask the socket that accept() was called on for the name
-	 * of the new one, which is of another family.
+	/*
+	 * Some kernels call the listening socket's getname() for the accepted
+	 * socket, which belongs to another family.
 	 */
 	if (sock->ops->getname != gsk_getname)
 		return sock->ops->getname(sock, uaddr, peer);
 	if (peer) {
-		/* Pairs with smp_store_release() in gsk_bind(). */
+		/* Pairs with smp_store_release() in gsk_bind_locked(). */
 		if (!smp_load_acquire(&gsk->bound) || !gsk->client)
 			return -ENOTCONN;
 		gsk_sockaddr_fill(addr, gsk->grp->name, NULL);
 		return sizeof(*addr);
 	}
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound)) {
 		gsk_sockaddr_fill(addr, NULL, NULL);
 		return sizeof(*addr);
 	}
 	spin_lock_bh(&gsk->gn->lock);
 	self = gsk->self;
-	/* It has no view yet: take the node's present address. */
+	/* Before the first view, use the node's current address. */
 	if (!self.node && gsk->gn->node)
 		gpe_self(gsk->gn->node, &self);
 	self.port = gsk->port;
@@ -169,7 +165,7 @@ static int gsk_accept(gsk_accept_args)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
 
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -EINVAL;
 	return gsk_xfer_accept(gsk, newsock, gsk_accept_flags);
@@ -178,9 +174,9 @@ static int gsk_accept(gsk_accept_args)
 /* ---- poll ---- */
 
 /*
- * Wakes senders that wait for the engine or for room in the send buffer. Both
- * wait in the socket's own queue, since AIO can poll only files that have one
- * queue. Also wakes readers that wait for GROUP_EV_STABLE.
+ * Wake senders that wait for the engine or for send buffer space, and readers
+ * that wait for GROUP_EV_STABLE. All use the socket's own wait queue, because
+ * AIO can only poll files that have a single queue.
  */
 static void gsk_write_space(struct sock *sk)
 {
@@ -197,12 +193,12 @@ static void gsk_write_space(struct sock *sk)
 	rcu_read_unlock();
 }
 
-static void gsk_write_space_later(struct sock *sk)
+static void gsk_write_space_deferred(struct sock *sk)
 {
 	gsk_wake_sock(gsk_sk(sk), GSK_WAKE_WRITE);
 }
 
-/* Under gn->lock: could the message that was refused last be sent now? */
+/* Return true if the last refused message could be sent now. */
 static bool gsk_writable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -220,7 +216,7 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 	__poll_t mask = 0;
 
 	sock_poll_wait(file, sock, wait);
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return EPOLLOUT | EPOLLHUP;
 	spin_lock_bh(&gsk->gn->lock);
@@ -233,13 +229,13 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		if (gsk->error)
 			mask |= EPOLLERR;
 	} else {
-		bool may = gsk_writable(gsk);
+		bool writable = gsk_writable(gsk);
 
-		if (!may) {
+		if (!writable) {
 			gsk_wake_request_space(gsk);
-			may = gsk_writable(gsk);
+			writable = gsk_writable(gsk);
 		}
-		if (may)
+		if (writable)
 			mask |= EPOLLOUT | EPOLLWRNORM;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
@@ -274,7 +270,7 @@ static int gsk_compat_ioctl(struct socket *sock, unsigned int cmd,
 }
 #endif
 
-/* ---- the end ---- */
+/* ---- shutdown, close and creation ---- */
 
 static int gsk_shutdown(struct socket *sock, int how)
 {
@@ -284,7 +280,7 @@ static int gsk_shutdown(struct socket *sock, int how)
 		return -EOPNOTSUPP;
 	if (how != SHUT_WR && how != SHUT_RDWR)
 		return -EINVAL;
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	gsk_member_leave(gsk, false);
@@ -316,7 +312,7 @@ static int gsk_release(struct socket *sock)
 	if (gsk_sk(sk)->bound) {
 		gsk_xfer_conns_leave(gsk_sk(sk));
 		gsk_member_leave(gsk_sk(sk), true);
-		/* It is closed, so the timers are not started again. */
+		/* The socket is closed, so these timers are not restarted. */
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->slow.timer);
 		sk_stop_timer_sync(sk, &gsk_sk(sk)->xfer.accept_timer);
 	}
@@ -352,7 +348,7 @@ static struct proto_ops gsk_ops __ro_after_init = {
 static int gsk_create(struct net *net, struct socket *sock, int protocol,
 		      int kern)
 {
-	struct sock *sk, *memory;
+	struct sock *sk, *charge_sk;
 	struct gsk_acct *acct;
 	struct gsk_sock *gsk;
 
@@ -363,29 +359,30 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
-	memory = gsk_memcg_sock_alloc(net, gsk_family);
-	if (!memory)
+	charge_sk = gsk_memcg_sock_alloc(net, gsk_family);
+	if (!charge_sk)
 		goto err_acct;
-	/* As a kernel socket, so that it does not hold the namespace until it is
-	 * freed: without a quorum that may never happen. The open socket and the
-	 * orphan each have a reference of their own.
+	/*
+	 * Allocate a kernel socket, which does not pin the namespace until it
+	 * is freed: without a quorum that may never happen. The open socket and
+	 * the orphan each take their own reference.
 	 */
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_proto, 1);
 	if (!sk)
-		goto err_memory;
+		goto err_charge_sk;
 	sock_init_data(sock, sk);
 	sock->ops = &gsk_ops;
-	gsk_ask_sol_socket(sock);
+	gsk_set_custom_sockopt(sock);
 	sk->sk_destruct = gsk_destruct;
 	sk->sk_write_space = gsk_write_space;
 	gsk = gsk_sk(sk);
 	gsk->gn = gsk_net(get_net(net));
 	gsk->acct = acct;
-	gsk->charge.sk = memory;
+	gsk->charge.sk = charge_sk;
 	mutex_init(&gsk->charge.lock);
 	acct->gfp = mem_cgroup_sockets_enabled && sk->sk_memcg ? 0 :
 								 __GFP_ACCOUNT;
-	acct->write_space_deferred = gsk_write_space_later;
+	acct->write_space_deferred = gsk_write_space_deferred;
 	gsk_acct_set_sock(acct, sk);
 	mutex_init(&gsk->rd_lock);
 	gsk->opt.order = GPE_LEVEL_DEFAULT;
@@ -409,8 +406,8 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk_obj_created(GSK_OBJ_SOCK);
 	return 0;
 
-err_memory:
-	sk_free(memory);
+err_charge_sk:
+	sk_free(charge_sk);
 err_acct:
 	gsk_acct_put(acct);
 	return -ENOMEM;
@@ -421,13 +418,9 @@ static struct net_proto_family gsk_family_ops = {
 	.owner = THIS_MODULE,
 };
 
-/**
- * gsk_family_check() - is the parameter a number that a family can have?
- *
- * Called before all else, since sock_register() uses the number as an index,
- * also a negative one.
- *
- * Return: 0 or -EINVAL.
+/*
+ * Validate the family parameter, which sock_register() would use as an array
+ * index even if negative.
  */
 int gsk_family_check(void)
 {
@@ -438,30 +431,20 @@ int gsk_family_check(void)
 	return -EINVAL;
 }
 
-/**
- * gsk_proto_init() - at load: prepare the memory of sockets
- *
- * Return: 0 or -ENOMEM.
- */
 int gsk_proto_init(void)
 {
 	return proto_register(&gsk_proto, 1);
 }
 
-/**
- * gsk_proto_exit() - at unload, after all nodes have ended: no socket is left
- */
 void gsk_proto_exit(void)
 {
 	proto_unregister(&gsk_proto);
 }
 
-/**
- * gsk_sock_init() - open the family to programs
- *
- * Return: 0, -ENOMEM, or -EBUSY when another family has the number.
- * sock_register() says -EEXIST then, but modprobe takes that for "is loaded
- * already" and reports success.
+/*
+ * Register the family. If its number is in use, return -EBUSY instead of
+ * -EEXIST, which modprobe would take for "already loaded" and report as
+ * success.
  */
 int gsk_sock_init(void)
 {
@@ -477,10 +460,6 @@ int gsk_sock_init(void)
 	return err == -EEXIST ? -EBUSY : err;
 }
 
-/**
- * gsk_sock_exit() - close the family; no process has a socket, since that would
- *	hold the module
- */
 void gsk_sock_exit(void)
 {
 	sock_unregister(gsk_family);

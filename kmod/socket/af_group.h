@@ -4,7 +4,6 @@
 
 #include "core/net.h"
 
-/* Is the number in the parameter one that a family can have? */
 int gsk_family_check(void);
 int gsk_proto_init(void);
 void gsk_proto_exit(void);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Gives a group another owner or mode, as chown(2) and chmod(2) do for files: any
- * member or client may ask for it, and the rights of the calling process count.
+ * GROUP_OWNER: change the owner or mode of a group, like chown(2) and chmod(2).
+ * Any member or client may request it; the caller's credentials decide.
  */
 #include <linux/sched/signal.h>
 #include "member/user.h"
 #include "node/run.h"
 #include "socket/chown.h"
 
-/* Is the wait over? Then *@err says how. */
-static bool gsk_perm_known(struct gsk_sock *gsk, int *err)
+/* Return true if the request has completed, with its result in *@err. */
+static bool gsk_chown_done(struct gsk_sock *gsk, int *err)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	*err = gsk->local && !gsk->leaving ? gpe_perm_result(gsk->local) :
@@ -18,31 +18,25 @@ static bool gsk_perm_known(struct gsk_sock *gsk, int *err)
 	return *err != -EAGAIN;
 }
 
-/**
- * gsk_chown() - give the socket's group another owner or mode
- * @gsk: the socket
- * @what: mask of GPE_PERM_*: what changes
- * @to: the new values
- *
- * Waits until it is known what came of it, for SO_SNDTIMEO at most.
- *
- * Context: process; the socket is not locked.
- * Return: 0, or a negative errno as uapi/linux/group.h lists them.
+/*
+ * Set the attributes in @mask (GPE_PERM_*) to the values in @to, and wait up to
+ * SO_SNDTIMEO for the result. Return 0 or a negative errno, see group(7). The
+ * socket is not locked.
  */
-int gsk_chown(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to)
+int gsk_chown(struct gsk_sock *gsk, u8 mask, const struct gpe_perm *to)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 	long timeo = sock_sndtimeo(&gsk->sk, 0), left;
 	struct gsk_net *gn = gsk->gn;
 	int err;
 
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
-	if (!what)
+	if (!mask)
 		return 0;
 	ev.perm.handle = &gsk->local;
-	ev.perm.mask = what;
+	ev.perm.mask = mask;
 	ev.perm.to = *to;
 	ev.perm.uid = from_kuid(&init_user_ns, current_euid());
 	ev.perm.cred.privileged = gsk_user_privileged(gn);
@@ -53,8 +47,8 @@ int gsk_chown(struct gsk_sock *gsk, u8 what, const struct gpe_perm *to)
 	if (ev.perm.ret)
 		return ev.perm.ret;
 	left = wait_event_interruptible_timeout(
-		*sk_sleep(&gsk->sk), gsk_perm_known(gsk, &err), timeo);
-	/* A request that is on its way is not taken back. */
+		*sk_sleep(&gsk->sk), gsk_chown_done(gsk, &err), timeo);
+	/* End the wait. A request that was already sent is not cancelled. */
 	ev.perm.mask = 0;
 	gsk_run_task(gn, &ev);
 	return left < 0 ? sock_intr_errno(timeo) : err;

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Returns credit: tells the engine of the messages in gn->spent (spent.c), so
- * that it lets their senders send more. Readers do so as they read; the worker
- * does it for the rest.
+ * Flow control: report consumed messages (member/consumed.c) to the engine,
+ * which returns their credit to the senders. Readers do this as they read, and
+ * the worker does the rest.
  */
 #include "member/consumed.h"
 #include "node/run.h"
 #include "socket/consume.h"
 
-/* Most batches that one reader returns; the worker returns the rest. */
-#define GSK_SETTLES 8
+/* Maximum number of batches that one reader reports. */
+#define GSK_READER_BATCHES 8
 
 /*
- * True: there is more to return. When the namespace ends the engine takes nothing any
- * more; gsk_net_stop() waits for the worker, and then frees the rest.
+ * Report one batch, and return true if more remain. During namespace exit the
+ * engine accepts none; gsk_net_stop() frees the rest after the worker has
+ * finished.
  */
 static bool gsk_credit_return(struct gsk_net *gn)
 {
@@ -23,12 +24,9 @@ static bool gsk_credit_return(struct gsk_net *gn)
 	return READ_ONCE(gn->consumed.n) && !READ_ONCE(gn->dead);
 }
 
-/**
- * gsk_consume_after_read() - return credit for messages that were read, if it is
- *	time
- * @gsk: a bound socket that has read
- *
- * Context: process; gn->lock not held.
+/*
+ * Return credit after a read, once the receive queue is empty or enough
+ * messages or bytes have accumulated. May sleep.
  */
 void gsk_consume_after_read(struct gsk_sock *gsk)
 {
@@ -39,18 +37,13 @@ void gsk_consume_after_read(struct gsk_sock *gsk)
 	    (n <= GSK_BATCH && READ_ONCE(gsk->rxq.len) &&
 	     READ_ONCE(gn->consumed.bytes) <= READ_ONCE(gsk->rxq.limit) / 8))
 		return;
-	for (i = 0; i < GSK_SETTLES; i++)
+	for (i = 0; i < GSK_READER_BATCHES; i++)
 		if (!gsk_credit_return(gn))
 			return;
 	gsk_net_schedule(gn);
 }
 
-/**
- * gsk_consume_work() - return credit that no reader has returned
- * @gn: the node
- *
- * Context: the worker.
- */
+/* Return the credit that readers have left to the worker. */
 void gsk_consume_work(struct gsk_net *gn)
 {
 	u32 n;

@@ -4,9 +4,7 @@
 
 #include "member/sock.h"
 
-/* From @work: credit that no reader has returned. */
 void gsk_consume_work(struct gsk_net *gn);
-
 void gsk_consume_after_read(struct gsk_sock *gsk);
 
 #endif /* GSK_SOCKET_CONSUME_H */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Declines questions for members that do not read them, so that those who have asked
- * need not wait. ask.c notes them, and the worker sends the answers.
+ * Group RPC: send negative replies on behalf of members that will not read a
+ * query, so that the querier need not wait. member/query.c queues these
+ * declines.
  */
 #include <linux/slab.h>
 #include "member/query.h"
@@ -10,13 +11,14 @@
 #include "socket/decline.h"
 
 /*
- * At most this many declines wait for room at the asker, so that the other places stay
- * free. A user who has only a few is exempt: others must not crowd these out.
+ * Maximum number of declines kept while flow control blocks them, which leaves
+ * space for others. A user with few declines is exempt, so as not to be
+ * starved.
  */
-#define GSK_DECLINES_KEPT	256
-#define GSK_DECLINES_FEW	32
+#define GSK_DECLINES_BLOCKED_MAX 256
+#define GSK_DECLINES_USER_MIN 32
 
-/* False: it cannot be sent now, and GPE_ACT_WAKE tells when to try again. */
+/* Submit a decline. Return false if it must be retried after GPE_ACT_WAKE. */
 static bool gsk_decline_send(struct gsk_sock *gsk,
 			     const struct gsk_decline *decline)
 {
@@ -33,22 +35,17 @@ static bool gsk_decline_send(struct gsk_sock *gsk,
 	return ev.submit.ret != -EAGAIN;
 }
 
-/**
- * gsk_declines_send() - answer for members that have not read a question
- * @gn: the node
- *
- * Context: the worker.
- */
+/* Send the queued declines, and keep those that are blocked. Worker only. */
 void gsk_declines_send(struct gsk_net *gn)
 {
 	struct gsk_decline *decline, *next;
 	struct gsk_sock *gsk;
-	LIST_HEAD(due);
+	LIST_HEAD(pending);
 	u32 kept = 0;
 
 	spin_lock_bh(&gn->lock);
-	list_splice_init(&gn->declines, &due);
-	list_for_each_entry_safe(decline, next, &due, list) {
+	list_splice_init(&gn->declines, &pending);
+	list_for_each_entry_safe(decline, next, &pending, list) {
 		gsk = xa_load(&gn->socks, decline->port);
 		if (gsk &&
 		    (!decline->refused || decline->gen != gsk->wake.gen)) {
@@ -63,8 +60,9 @@ void gsk_declines_send(struct gsk_net *gn)
 			gsk = xa_load(&gn->socks, decline->port);
 		}
 		if (gsk && decline->refused) {
-			if (kept++ < GSK_DECLINES_KEPT ||
-			    gsk->usage.user->n_declines <= GSK_DECLINES_FEW)
+			if (kept++ < GSK_DECLINES_BLOCKED_MAX ||
+			    gsk->usage.user->n_declines <=
+				    GSK_DECLINES_USER_MIN)
 				continue;
 			gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
 		}
@@ -76,6 +74,6 @@ void gsk_declines_send(struct gsk_net *gn)
 		gn->n_declines--;
 		kfree(decline);
 	}
-	list_splice(&due, &gn->declines);
+	list_splice(&pending, &gn->declines);
 	spin_unlock_bh(&gn->lock);
 }

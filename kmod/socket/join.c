@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Members: how a socket joins a group, leaves it, and is evicted from it. This
- * file tells the engine; group.c does what the engine answers.
+ * Joining, leaving and eviction of members. This file submits the events to the
+ * engine; member/group.c executes the resulting actions.
  */
 #include <linux/sched.h>
 #include <linux/slab.h>
@@ -43,44 +43,38 @@ static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
 		      rb_entry(b, struct gsk_group, node)->name);
 }
 
-/*
- * Finds the group that has the name of @fresh. If there is none, @fresh becomes
- * it.
- */
+/* Return the group with the name of @new_grp, inserting @new_grp if there is none. */
 static struct gsk_group *gsk_group_get(struct gsk_net *gn,
-				       struct gsk_group *fresh)
+				       struct gsk_group *new_grp)
 {
 	struct rb_node *old;
 
 	lockdep_assert_held(&gn->lock);
-	old = rb_find_add(&fresh->node, &gn->groups, gsk_group_cmp);
-	return old ? rb_entry(old, struct gsk_group, node) : fresh;
+	old = rb_find_add(&new_grp->node, &gn->groups, gsk_group_cmp);
+	return old ? rb_entry(old, struct gsk_group, node) : new_grp;
 }
 
-/* Under gn->lock: while there are givers, the node listens for takers. */
-static void gsk_donors_changed(struct gsk_sock *gsk, int by)
+/* Count a donor in or out. The node listens for recipients while it has donors. */
+static void gsk_donors_changed(struct gsk_sock *gsk, int delta)
 {
 	struct gsk_net *gn = gsk->gn;
 
 	if (!(gsk->opt.xfer_flags & GPE_XFER_DONATE))
 		return;
-	WRITE_ONCE(gn->xfer.n_donors, gn->xfer.n_donors + by);
-	if (gn->xfer.n_donors > (by > 0))
+	WRITE_ONCE(gn->xfer.n_donors, gn->xfer.n_donors + delta);
+	if (gn->xfer.n_donors > (delta > 0))
 		return;
 	WRITE_ONCE(gn->xfer.donors_changed, 1);
 	gsk_net_schedule_locked(gn);
 }
 
 /*
- * Puts the socket into the group that has the name of @fresh, and counts it for
- * the user of @user, which is set to NULL if it is used now.
- * 0, -ENOSPC or -EDQUOT.
- *
- * From here on the socket is found by its port. Each look-up holds gn->lock,
- * under which it is also taken out again.
+ * Add the socket to the group named like @new_grp, and charge its user. *@user
+ * is set to NULL if it was consumed. Return 0, -ENOSPC or -EDQUOT. From here on
+ * the socket can be looked up by port; lookups and removal both hold gn->lock.
  */
-static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
-			    struct gsk_user **user)
+static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
+			   struct gsk_user **user)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_group *grp;
@@ -89,17 +83,17 @@ static int gsk_member_enter(struct gsk_sock *gsk, struct gsk_group *fresh,
 	spin_lock_bh(&gn->lock);
 	if (gn->n_members >= gsk_limit(gn, GSK_MAX_MEMBERS))
 		goto out;
-	grp = gsk_group_get(gn, fresh);
+	grp = gsk_group_get(gn, new_grp);
 	err = gsk_user_join(gsk, user, list_empty(&grp->members));
 	if (err) {
-		if (grp == fresh)
-			rb_erase(&fresh->node, &gn->groups);
+		if (grp == new_grp)
+			rb_erase(&new_grp->node, &gn->groups);
 		goto out;
 	}
 	gn->n_members++;
 	gsk->grp = grp;
 	list_add_tail(&gsk->group_node, &grp->members);
-	/* The entry is reserved: this takes no memory. */
+	/* The entry is reserved, so this does not allocate. */
 	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
 	/* The engine's reference, dropped with GPE_ACT_GONE. */
 	sock_hold(&gsk->sk);
@@ -110,15 +104,15 @@ out:
 	return err;
 }
 
-/* The same, with memory for a new group and a new user. Also -ENOMEM. */
+/* Call gsk_member_link() with a preallocated group and user, and count failures. */
 static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 {
 	struct gsk_user *user = gsk_user_new(gsk);
-	struct gsk_group *fresh = gsk_group_new(name);
+	struct gsk_group *new_grp = gsk_group_new(name);
 	int err = -ENOMEM;
 
-	if (fresh && user)
-		err = gsk_member_enter(gsk, fresh, &user);
+	if (new_grp && user)
+		err = gsk_member_link(gsk, new_grp, &user);
 	if (err && err != -ENOMEM) {
 		spin_lock_bh(&gsk->gn->lock);
 		gsk_inc_stat(gsk->gn, err == -EDQUOT ? GPE_CNT_LIMIT_USER :
@@ -126,14 +120,14 @@ static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 		spin_unlock_bh(&gsk->gn->lock);
 	}
 	kfree(user);
-	if (fresh && gsk->grp != fresh) {
-		kfree(fresh);
+	if (new_grp && gsk->grp != new_grp) {
+		kfree(new_grp);
 		gsk_obj_destroyed(GSK_OBJ_GROUP);
 	}
 	return err;
 }
 
-static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
+static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
 
@@ -158,8 +152,8 @@ static int gsk_member_tell_join(struct gsk_sock *gsk, const char *name)
 	return ev.join.ret;
 }
 
-/* The engine has refused the member: undoes gsk_member_enter(). */
-static void gsk_member_undo(struct gsk_sock *gsk)
+/* Undo gsk_member_link() after the engine has refused the join. */
+static void gsk_member_unlink(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	gsk->closed = true;
@@ -171,9 +165,9 @@ static void gsk_member_undo(struct gsk_sock *gsk)
 }
 
 /*
- * Reserves a port. A number is not used again until all have been used:
- * otherwise a message to a member that has left could reach another one.
- * xa_alloc_cyclic() is of no use here: it begins anew where it finds no memory.
+ * Reserve a port. Ports are allocated cyclically, so that a message to a former
+ * member does not reach a new one. xa_alloc_cyclic() is unsuitable: it restarts
+ * from the lowest index when it runs out of memory.
  */
 static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 {
@@ -188,14 +182,10 @@ static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 	return err;
 }
 
-/**
- * gsk_member_join() - make a socket a member, or a client if @gsk->client is set
- * @gsk: the socket, locked; its @limit is set and charged
- * @name: of the group, checked
- *
- * Context: process; gn->lock not held.
- * Return: 0, -ENOMEM, -ENOSPC, -EDQUOT or -ESHUTDOWN; on failure nothing has
- * changed.
+/*
+ * Make a locked socket a member of the group @name, or a client if
+ * @gsk->client. @gsk->rxq.limit is already set and charged. Return 0, or
+ * -ENOMEM, -ENOSPC, -EDQUOT or -ESHUTDOWN with nothing changed.
  */
 int gsk_member_join(struct gsk_sock *gsk, const char *name)
 {
@@ -213,29 +203,26 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 		xa_erase_bh(&gn->socks, gsk->port);
 		return err;
 	}
-	err = gsk_member_tell_join(gsk, name);
+	err = gsk_member_submit_join(gsk, name);
 	if (err)
-		gsk_member_undo(gsk);
+		gsk_member_unlink(gsk);
 	return err;
 }
 
 /* ---- leaving ---- */
 
-/*
- * Passes over all that the member has not read, some records under each hold of
- * the lock. No more are added.
- */
-static void gsk_member_leave_queue(struct gsk_sock *gsk)
+/* Purge the detached receive queue, one batch per critical section, and unlink. */
+static void gsk_member_purge(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 	bool done;
 
 	do {
 		spin_lock_bh(&gn->lock);
-		/* The socket may have been unlinked since the last hold. */
+		/* The socket may have been unlinked while the lock was dropped. */
 		done = !gsk->grp || gsk_queue_purge(gsk, GSK_BATCH);
 		if (done) {
-			/* Not at GPE_ACT_GONE: one step has many of those. */
+			/* Not done at GPE_ACT_GONE, of which one step can have many. */
 			gsk_sock_put_views(gsk);
 			gsk_sock_unlink(gsk);
 		}
@@ -244,11 +231,11 @@ static void gsk_member_leave_queue(struct gsk_sock *gsk)
 	} while (!done);
 }
 
-/* Under gn->lock: ends sending; with @close, reading as well. */
+/* Shut down sending and, if @close, also receiving. */
 static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	/* gsk_send_over() reads it without the lock. */
+	/* gsk_send_error() reads @leaving without the lock. */
 	WRITE_ONCE(gsk->leaving, true);
 	gsk_wake_senders(gsk);
 	if (!close)
@@ -261,16 +248,13 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 		list_del_init(&gsk->evict_node);
 		__sock_put(&gsk->sk);
 	}
-	/* The worker returns the credit of messages that are not read. */
+	/* The worker returns the credit of the unread messages. */
 	gsk_net_schedule_locked(gsk->gn);
 }
 
-/**
- * gsk_member_leave() - leave the group; the engine lets go of the member soon
- * @gsk: a bound socket
- * @close: its last descriptor was closed, so it reads no more
- *
- * Context: process; gn->lock not held.
+/*
+ * Leave the group; the engine releases the member later. If @close, the last
+ * descriptor has been closed, and unread records are discarded. May sleep.
  */
 void gsk_member_leave(struct gsk_sock *gsk, bool close)
 {
@@ -283,7 +267,7 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	gsk_member_leave_begin(gsk, close);
 	spin_unlock_bh(&gn->lock);
 	if (close)
-		gsk_member_leave_queue(gsk);
+		gsk_member_purge(gsk);
 	gsk_run_task(gn, &ev);
 	gsk_wake_flush(gn);
 	if (close)
@@ -292,11 +276,8 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 
 /* ---- from the worker ---- */
 
-/*
- * Under gn->lock: makes the event that the engine has to get about a member of
- * gn->evict. False: there is none.
- */
-static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
+/* Build the engine event for a member on gn->evict_list. Return false if none is due. */
+static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 {
 	if (gsk->overrun) {
 		ev->type = GPE_EV_LEAVE;
@@ -313,12 +294,10 @@ static bool gsk_member_event(struct gsk_sock *gsk, struct gpe_event *ev)
 	return !gsk->gone;
 }
 
-/**
- * gsk_members_evict() - evict members that have too much unread; end the hold
- *	on senders of members that are gone, or have lost the state
- * @gn: the node
- *
- * Context: the worker.
+/*
+ * Process gn->evict_list: evict members whose queues have overrun, and release
+ * the credit that is withheld by members that are gone or have lost their
+ * state.
  */
 void gsk_members_evict(struct gsk_net *gn)
 {
@@ -327,7 +306,7 @@ void gsk_members_evict(struct gsk_net *gn)
 
 	do {
 		struct gpe_event ev = {};
-		bool done, tell;
+		bool done, submit;
 
 		spin_lock_bh(&gn->lock);
 		gsk = list_first_entry_or_null(&gn->evict_list, struct gsk_sock,
@@ -337,10 +316,10 @@ void gsk_members_evict(struct gsk_net *gn)
 		       (!gsk->gone || gsk_queue_release_more(gsk));
 		if (done)
 			list_del_init(&gsk->evict_node);
-		tell = done && gsk_member_event(gsk, &ev);
+		submit = done && gsk_member_evict_event(gsk, &ev);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
-		if (tell)
+		if (submit)
 			gsk_run_task(gn, &ev);
 		if (done)
 			sock_put(&gsk->sk);

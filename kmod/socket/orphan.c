@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Orphans: closed sockets that the engine has not let go of yet. Messages that
- * they sent are still to be delivered, and their leave is to be agreed on,
- * while the namespace and its devices exist. So each orphan holds the
- * namespace, but for one second and two round trips at most, since without a
- * quorum the engine might never let go of it. After that it stays until the
- * engine lets go, or until the namespace ends (gsk_group_destroy_all()).
+ * Orphans: closed sockets that the engine has not released yet. Delivering
+ * their messages and agreeing on their leave needs the namespace and its
+ * devices, so each orphan holds the namespace. The hold expires after one
+ * second plus two round trips, because without a quorum the engine may never
+ * release the socket. The socket then remains until it is released or the
+ * namespace exits.
  */
 #include "socket/orphan.h"
 
@@ -32,11 +32,7 @@ static void gsk_orphan_work(struct work_struct *work)
 	} while (gsk && left <= 0);
 }
 
-/**
- * gsk_orphan_add() - note a closed socket, if the engine has not let go of it
- *	yet
- * @gsk: the socket; the caller has a reference of its own
- */
+/* Make a closed socket an orphan, unless the engine has already released it. */
 void gsk_orphan_add(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -54,10 +50,6 @@ void gsk_orphan_add(struct gsk_sock *gsk)
 	spin_unlock_bh(&gn->lock);
 }
 
-/**
- * gsk_orphan_init() - at the beginning of a namespace
- * @gn: the node
- */
 void gsk_orphan_init(struct gsk_net *gn)
 {
 	INIT_LIST_HEAD(&gn->orphans);

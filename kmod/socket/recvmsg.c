@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * recv, recvfrom, recvmsg. A reader holds rd_lock while it copies, and has the
- * record pinned (queue.c).
+ * recvmsg(): converts records into messages and events. While it copies, a
+ * reader holds rd_lock and has the record pinned (member/queue.c).
  */
 #include <linux/sched/signal.h>
 #include <linux/timekeeping.h>
@@ -22,20 +22,21 @@
 #include "xfer/accept.h"
 #include "xfer/fd.h"
 
-/* The next thing to read. */
+/* What the next read returns. */
 enum gsk_recv_kind {
-	GSK_NOTHING,
-	GSK_CAPTURE,
-	GSK_RESUME, /* a resumed event that precedes a view */
-	GSK_REASON, /* why an answer does not come */
-	GSK_STABLE, /* the event GROUP_EV_STABLE */
-	GSK_LOST, /* the event GROUP_STATE_LOST */
-	GSK_EVICTED, /* the last record of a member that was evicted */
-	GSK_XFER_FD,
+	GSK_RECV_NONE,
+	GSK_RECV_RECORD, /* a record of the receive queue */
+	GSK_RECV_RESUMED, /* GROUP_EV_RESUMED, which precedes the view of a rejoin */
+	GSK_RECV_FAILURE, /* a negative reply to a query */
+	GSK_RECV_STABLE, /* GROUP_EV_STABLE */
+	GSK_RECV_LOST, /* GROUP_STATE_LOST */
+	GSK_RECV_EVICTED, /* GROUP_EV_EVICTED, the last event of an evicted member */
+	GSK_RECV_EOF, /* the member is gone: end of file, or its error */
 };
 
-/* The next thing to read. @rec is the next record of the queue, or NULL. */
-static enum gsk_recv_kind gsk_next(struct gsk_sock *gsk, const struct gpe_rec *rec)
+/* Classify the next read. @rec is the next readable record of the queue, or NULL. */
+static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
+					    const struct gpe_rec *rec)
 {
 	/* The record at the cursor may not be readable yet. */
 	const struct gpe_rec *first = rec || gsk->rxq.purged ? rec :
@@ -44,54 +45,49 @@ static enum gsk_recv_kind gsk_next(struct gsk_sock *gsk, const struct gpe_rec *r
 	lockdep_assert_held(&gsk->gn->lock);
 	if ((gsk->opt.events & BIT(GROUP_EV_STABLE)) &&
 	    gsk_stable_event_pending(gsk, false))
-		return GSK_STABLE;
+		return GSK_RECV_STABLE;
 	if (gsk_has_queries(gsk) &&
 	    gsk_query_next_failure(gsk, first ? gsk_rec_pos(first) : U64_MAX,
 				   NULL, false))
-		return GSK_REASON;
+		return GSK_RECV_FAILURE;
 	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
-		return GSK_LOST;
+		return GSK_RECV_LOST;
 	if (rec)
 		return gsk_queue_resumes_at(gsk, rec) &&
 				       (gsk->opt.events &
 					BIT(GROUP_EV_RESUMED)) ?
-			       GSK_RESUME :
-			       GSK_CAPTURE;
+			       GSK_RECV_RESUMED :
+			       GSK_RECV_RECORD;
 	if (!gsk->gone || gsk->rxq.skipping || gsk->filter.unfiltered_unicast)
-		return GSK_NOTHING;
+		return GSK_RECV_NONE;
 	return gsk->rxq.evicted_pending &&
 			       (gsk->opt.events & BIT(GROUP_EV_EVICTED)) ?
-		       GSK_EVICTED :
-		       GSK_XFER_FD;
+		       GSK_RECV_EVICTED :
+		       GSK_RECV_EOF;
 }
 
-/**
- * gsk_recv_ready() - does recvmsg() return at once?
- * @gsk: the socket; gn->lock held
- *
- * Return: whether it does.
- */
+/* Return true if recvmsg() would not block. The caller holds gn->lock. */
 bool gsk_recv_ready(struct gsk_sock *gsk)
 {
-	return gsk_next(gsk, gsk_queue_peek(gsk)) != GSK_NOTHING;
+	return gsk_recv_classify(gsk, gsk_queue_peek(gsk)) != GSK_RECV_NONE;
 }
 
 /*
- * Finds the next thing to read. With @pin the caller ends with
- * gsk_queue_read_end() if that is a record.
+ * Classify the next read and get its record. If @pin and the result is
+ * GSK_RECV_RECORD or GSK_RECV_RESUMED, the caller must call gsk_recv_done().
  */
-static enum gsk_recv_kind gsk_find(struct gsk_sock *gsk, struct gpe_rec **rec,
-			       bool pin)
+static enum gsk_recv_kind gsk_recv_peek(struct gsk_sock *gsk,
+					struct gpe_rec **rec, bool pin)
 {
-	enum gsk_recv_kind found;
+	enum gsk_recv_kind kind;
 
 	spin_lock_bh(&gsk->gn->lock);
 	*rec = gsk_queue_peek(gsk);
-	found = gsk_next(gsk, *rec);
-	if (pin && (found == GSK_CAPTURE || found == GSK_RESUME))
+	kind = gsk_recv_classify(gsk, *rec);
+	if (pin && (kind == GSK_RECV_RECORD || kind == GSK_RECV_RESUMED))
 		gsk_queue_read_begin(gsk, *rec);
 	spin_unlock_bh(&gsk->gn->lock);
-	return found;
+	return kind;
 }
 
 static int gsk_recv_head(struct msghdr *msg, size_t len,
@@ -105,17 +101,17 @@ static int gsk_recv_head(struct msghdr *msg, size_t len,
 		       0 : -EFAULT;
 }
 
-static void gsk_member_line(const struct gpe_member *m, u32 rank,
-			    struct group_member *line)
+static void gsk_member_entry(const struct gpe_member *m, u32 rank,
+			     struct group_member *entry)
 {
-	memset(line, 0, sizeof(*line));
-	line->node = m->addr.node;
-	line->port = m->addr.port;
-	line->inc = m->addr.inc;
-	line->rank = m->change == GROUP_LEFT ? 0 : rank;
-	line->change = m->change;
-	line->signal = GPE_REASON_SIGNAL(m->reason);
-	line->reason = GPE_REASON(m->reason);
+	memset(entry, 0, sizeof(*entry));
+	entry->node = m->addr.node;
+	entry->port = m->addr.port;
+	entry->inc = m->addr.inc;
+	entry->rank = m->change == GROUP_LEFT ? 0 : rank;
+	entry->change = m->change;
+	entry->signal = GPE_REASON_SIGNAL(m->reason);
+	entry->reason = GPE_REASON(m->reason);
 }
 
 static u32 gsk_view_rank(const struct gsk_sock *gsk,
@@ -131,21 +127,20 @@ static u32 gsk_view_rank(const struct gsk_sock *gsk,
 }
 
 /*
- * Finds out which members joined and left since the view that this member was
- * told last, and counts them. That view is changed only by readers, one at a
- * time.
+ * Start the difference between the last view read and the view in @rec, and
+ * count joins and leaves in @ev. rd_lock protects the last view read.
  */
 static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 			  struct gpe_diff *diff, struct group_event *ev)
 {
 	const struct gpe_view *view = gsk_rec_view(rec);
 	struct gpe_member m;
-	bool away;
+	bool rejoined;
 
 	spin_lock_bh(&gsk->gn->lock);
-	away = gsk_queue_rejoined(gsk, rec);
+	rejoined = gsk_queue_rejoined(gsk, rec);
 	spin_unlock_bh(&gsk->gn->lock);
-	gpe_diff_begin(diff, gsk->rxq.view_read, view, away);
+	gpe_diff_begin(diff, gsk->rxq.view_read, view, rejoined);
 	ev->joined = view->n_joined;
 	ev->left = view->n_left;
 	if (!diff->consecutive) {
@@ -156,7 +151,7 @@ static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 			ev->left += m.change == GROUP_LEFT;
 			cond_resched();
 		}
-		gpe_diff_begin(diff, gsk->rxq.view_read, view, away);
+		gpe_diff_begin(diff, gsk->rxq.view_read, view, rejoined);
 	}
 	ev->len = sizeof(*ev) +
 		  (view->n + ev->left) * sizeof(struct group_member);
@@ -172,7 +167,7 @@ static int gsk_recv_view(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		.members = view->n,
 		.rank = gsk_view_rank(gsk, view),
 	};
-	struct group_member line;
+	struct group_member entry;
 	struct gpe_diff diff;
 	struct gpe_member m;
 	int err;
@@ -181,23 +176,23 @@ static int gsk_recv_view(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	gsk_view_diff(gsk, rec, &diff, &ev);
 	err = gsk_recv_head(msg, len, &ev);
 	for (i = 0; !err && gpe_diff_next(&diff, &m); i++) {
-		if (msg_data_left(msg) < sizeof(line)) {
+		if (msg_data_left(msg) < sizeof(entry)) {
 			msg->msg_flags |= MSG_TRUNC;
 			break;
 		}
-		gsk_member_line(&m, i, &line);
-		if (copy_to_iter(&line, sizeof(line), &msg->msg_iter) !=
-		    sizeof(line))
+		gsk_member_entry(&m, i, &entry);
+		if (copy_to_iter(&entry, sizeof(entry), &msg->msg_iter) !=
+		    sizeof(entry))
 			err = -EFAULT;
 		cond_resched();
 	}
 	if (err)
 		return err;
-	return flags & MSG_TRUNC ? ev.len : sizeof(ev) + i * sizeof(line);
+	return flags & MSG_TRUNC ? ev.len : sizeof(ev) + i * sizeof(entry);
 }
 
-/* An event without a list of members. */
-static int gsk_recv_plain(struct msghdr *msg, size_t len,
+/* Copy out an event that has no member list. */
+static int gsk_recv_event(struct msghdr *msg, size_t len,
 			  const struct gpe_vid *vid, struct group_event *ev)
 {
 	int err;
@@ -211,67 +206,67 @@ static int gsk_recv_plain(struct msghdr *msg, size_t len,
 	return err ? err : sizeof(*ev);
 }
 
-static int gsk_recv_note(struct msghdr *msg, size_t len,
-			 const struct gpe_rec *rec)
+static int gsk_recv_quorum(struct msghdr *msg, size_t len,
+			   const struct gpe_rec *rec)
 {
-	const struct gpe_quorum_rec *note =
+	const struct gpe_quorum_rec *quorum =
 		container_of(rec, const struct gpe_quorum_rec, rec);
 	struct group_event ev = { .type = GROUP_EV_SUSPENDED };
 
 	if (rec->type == GPE_REC_RESUMED) {
 		ev.type = GROUP_EV_RESUMED;
-		ev.resumed = note->new_view ? GROUP_RESUMED_NEXT :
-					      GROUP_RESUMED_SAME;
+		ev.resumed = quorum->new_view ? GROUP_RESUMED_NEXT :
+						GROUP_RESUMED_SAME;
 	}
-	return gsk_recv_plain(msg, len, &note->vid, &ev);
+	return gsk_recv_event(msg, len, &quorum->vid, &ev);
 }
 
 /*
- * The member is to take the state of the group, to give it, or to begin with one
- * of its own. The other member is named behind the event.
+ * Copy out GROUP_EV_STATE: the member is a recipient or a donor, or starts from
+ * its own state. In the first two cases the other member follows the event.
  */
 static int gsk_recv_xfer(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags, const struct gpe_rec *rec)
 {
-	const struct gpe_xfer_rec *copy = gsk_rec_xfer(rec);
+	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
 	struct group_event ev = {
 		.type = GROUP_EV_STATE,
 		.len = sizeof(ev),
-		.view = { copy->vid.epoch, copy->vid.seq },
-		.state = copy->kind,
+		.view = { xfer->vid.epoch, xfer->vid.seq },
+		.state = xfer->kind,
 	};
-	struct gpe_member other = { .addr = copy->donor };
-	struct group_member line;
+	struct gpe_member other = { .addr = xfer->donor };
+	struct group_member entry;
 	int err, ret;
 
-	if (copy->kind == GPE_XFER_FROM_DONOR) {
+	if (xfer->kind == GPE_XFER_FROM_DONOR) {
 		ev.members = 1;
-		ev.len += sizeof(line);
-		if (copy->donor.port == gsk->port &&
-		    copy->donor.node == gsk->self.node) {
+		ev.len += sizeof(entry);
+		if (xfer->donor.port == gsk->port &&
+		    xfer->donor.node == gsk->self.node) {
 			ev.state = GROUP_STATE_DONOR;
-			other.addr = copy->recipient;
+			other.addr = xfer->recipient;
 		}
 	}
 	err = gsk_recv_head(msg, len, &ev);
 	if (err)
 		return err;
 	ret = sizeof(ev);
-	if (ev.members && msg_data_left(msg) >= sizeof(line)) {
-		gsk_member_line(&other, 0, &line);
-		if (copy_to_iter(&line, sizeof(line), &msg->msg_iter) !=
-		    sizeof(line))
+	if (ev.members && msg_data_left(msg) >= sizeof(entry)) {
+		gsk_member_entry(&other, 0, &entry);
+		if (copy_to_iter(&entry, sizeof(entry), &msg->msg_iter) !=
+		    sizeof(entry))
 			return -EFAULT;
 		ret = ev.len;
 	} else if (ev.members) {
 		msg->msg_flags |= MSG_TRUNC;
 	}
-	/* Last: from here on the event is read. */
-	err = flags & MSG_PEEK ? 0 : gsk_xfer_read(gsk, copy);
+	/* Do this last, since it marks the event as read. */
+	err = flags & MSG_PEEK ? 0 : gsk_xfer_read(gsk, xfer);
 	return err ? err : flags & MSG_TRUNC ? ev.len : ret;
 }
 
-/* Bytes of the event that tells a node view. */
+/* Return the length of the GROUP_EV_NODES event for @rec. */
 static u32 gsk_nodes_len(const struct gpe_rec *rec)
 {
 	return sizeof(struct group_event) +
@@ -295,14 +290,14 @@ static int gsk_recv_nodes(struct msghdr *msg, size_t len, int flags,
 	if (err)
 		return err;
 	for (i = 0; i < nodes->n; i++) {
-		struct group_node line = gsk_nodes_entry(nodes, i);
+		struct group_node entry = gsk_nodes_entry(nodes, i);
 
-		if (msg_data_left(msg) < sizeof(line)) {
+		if (msg_data_left(msg) < sizeof(entry)) {
 			msg->msg_flags |= MSG_TRUNC;
 			break;
 		}
-		if (copy_to_iter(&line, sizeof(line), &msg->msg_iter) !=
-		    sizeof(line))
+		if (copy_to_iter(&entry, sizeof(entry), &msg->msg_iter) !=
+		    sizeof(entry))
 			return -EFAULT;
 	}
 	return flags & MSG_TRUNC ? ev.len :
@@ -326,11 +321,11 @@ static int gsk_recv_payload(struct msghdr *msg, const struct gpe_rec *rec)
 }
 
 /*
- * Adds the time when the message was delivered, in the form that the socket's
- * options ask for. The core knows all forms, and takes the time from a packet.
+ * Add the delivery timestamp in the format that the socket's options select.
+ * sock_recv_timestamp() knows all formats, but needs an skb.
  */
-static void gsk_recv_stamp(struct gsk_sock *gsk, struct msghdr *msg,
-			   const struct gpe_rec *rec)
+static void gsk_recv_timestamp(struct gsk_sock *gsk, struct msghdr *msg,
+			       const struct gpe_rec *rec)
 {
 	struct sk_buff *skb = alloc_skb(0, GFP_KERNEL | __GFP_NOWARN);
 	ktime_t at = ns_to_ktime(gsk_rec_cb(rec)->tstamp);
@@ -343,47 +338,49 @@ static void gsk_recv_stamp(struct gsk_sock *gsk, struct msghdr *msg,
 	consume_skb(skb);
 }
 
-/* The number of a question; or of an answer, and how many come after it. */
-static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool pass,
-			 u8 talk, u32 number)
+/* Add the control message of a query or a reply. */
+static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
+			 u8 rpc, u32 id)
 {
-	struct group_query ask = { .id = number };
-	struct group_reply answer = {};
+	struct group_query query = { .id = id };
+	struct group_reply reply = {};
 
-	if (talk == GPE_RPC_QUERY) {
-		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_QUERY, sizeof(ask), &ask);
+	if (rpc == GPE_RPC_QUERY) {
+		put_cmsg(msg, SOL_GROUP, GROUP_CMSG_QUERY, sizeof(query),
+			 &query);
 		return;
 	}
-	if (talk == GPE_RPC_DECLINE)
-		answer.reason = GROUP_REASON_DECLINED;
+	if (rpc == GPE_RPC_DECLINE)
+		reply.reason = GROUP_REASON_DECLINED;
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_query_reply_read(gsk, number, pass, &answer);
+	gsk_query_reply_read(gsk, id, consume, &reply);
 	spin_unlock_bh(&gsk->gn->lock);
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(answer), &answer);
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(reply), &reply);
 }
 
-/* An answer does not come: an empty message from that member, with the reason. */
-static int gsk_recv_reason(struct gsk_sock *gsk, struct msghdr *msg, bool pass)
+/* Return a negative reply: an empty message from the member, with the reason. */
+static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
+			    bool consume)
 {
-	struct gsk_query_failure why = {};
+	struct gsk_query_failure failure = {};
 
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_query_next_failure(gsk, U64_MAX, &why, pass);
-	if (gsk->gone && pass)
+	gsk_query_next_failure(gsk, U64_MAX, &failure, consume);
+	if (gsk->gone && consume)
 		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	msg->msg_flags |= MSG_EOR;
 	if (msg->msg_name) {
 		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name,
-				  why.from.port ? &why.from : NULL);
+				  failure.from.port ? &failure.from : NULL);
 		msg->msg_namelen = sizeof(struct sockaddr_group);
 	}
-	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(why.reply),
-		 &why.reply);
+	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(failure.reply),
+		 &failure.reply);
 	return 0;
 }
 
-/* How many messages the socket did not get so far: SO_RXQ_OVFL, as with udp(7). */
+/* Add SO_RXQ_OVFL, the number of messages missed so far, as in udp(7). */
 static void gsk_recv_missed(struct gsk_sock *gsk, struct msghdr *msg)
 {
 	u32 missed;
@@ -412,7 +409,7 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name, &info.sender);
 		msg->msg_namelen = sizeof(struct sockaddr_group);
 	}
-	/* The option may be changed at the same time. */
+	/* setsockopt() may change the option concurrently. */
 	if (READ_ONCE(gsk->opt.info)) {
 		struct group_msg_info out = {
 			.view = { info.vid.epoch, info.vid.seq },
@@ -429,7 +426,7 @@ static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			     info.query_id);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RCVTSTAMP) ||
 		     READ_ONCE(gsk->sk.sk_tsflags)))
-		gsk_recv_stamp(gsk, msg, rec);
+		gsk_recv_timestamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
 	if (READ_ONCE(gsk->opt.passcred))
@@ -452,28 +449,28 @@ static int gsk_recv_rec(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	case GPE_REC_NODES:
 		return gsk_recv_nodes(msg, len, flags, rec);
 	default:
-		return gsk_recv_note(msg, len, rec);
+		return gsk_recv_quorum(msg, len, rec);
 	}
 }
 
-/* The resumed event that is read before the view at the cursor. */
+/* Copy out the GROUP_EV_RESUMED that precedes the view at the cursor. */
 static int gsk_recv_resume(struct msghdr *msg, size_t len,
 			   const struct gpe_rec *rec)
 {
 	struct group_event ev = { .type = GROUP_EV_RESUMED,
 				  .resumed = GROUP_RESUMED_REJOINED };
 
-	return gsk_recv_plain(msg, len, &gsk_rec_view(rec)->id, &ev);
+	return gsk_recv_event(msg, len, &gsk_rec_view(rec)->id, &ev);
 }
 
-/* All that was sent is stable. */
+/* Copy out GROUP_EV_STABLE: all messages sent so far are stable. */
 static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			   bool pass)
+			   bool consume)
 {
 	struct group_event ev = { .type = GROUP_EV_STABLE };
-	int ret = gsk_recv_plain(msg, len, NULL, &ev);
+	int ret = gsk_recv_event(msg, len, NULL, &ev);
 
-	if (ret > 0 && pass) {
+	if (ret > 0 && consume) {
 		spin_lock_bh(&gsk->gn->lock);
 		gsk_stable_event_pending(gsk, true);
 		spin_unlock_bh(&gsk->gn->lock);
@@ -481,28 +478,28 @@ static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	return ret;
 }
 
-/* The member's queue was dropped. Its program runs again, so it can take the state. */
+/* Copy out GROUP_STATE_LOST. The program reads again, so request a new transfer. */
 static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			 bool pass)
+			 bool consume)
 {
 	struct group_event ev = { .type = GROUP_EV_STATE,
 				  .state = GROUP_STATE_LOST };
-	int ret = gsk_recv_plain(msg, len, NULL, &ev);
-	struct gpe_vid cut;
+	int ret = gsk_recv_event(msg, len, NULL, &ev);
+	struct gpe_vid xfer_vid;
 
-	if (ret < 0 || !pass)
+	if (ret < 0 || !consume)
 		return ret;
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_queue_state_lost_read(gsk);
-	cut = gsk->xfer.vid;
+	xfer_vid = gsk->xfer.vid;
 	spin_unlock_bh(&gsk->gn->lock);
-	gsk_xfer_finish(gsk, &cut, false);
+	gsk_xfer_finish(gsk, &xfer_vid, false);
 	return ret;
 }
 
-/* The last record of a member that was evicted. */
-static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			    bool pass)
+/* Copy out GROUP_EV_EVICTED. */
+static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg,
+			    size_t len, bool consume)
 {
 	struct group_event ev = { .type = GROUP_EV_EVICTED };
 	struct gpe_vid vid = {};
@@ -513,8 +510,8 @@ static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len
 	if (gsk->rxq.view)
 		vid = gsk->rxq.view->id;
 	spin_unlock_bh(&gsk->gn->lock);
-	ret = gsk_recv_plain(msg, len, &vid, &ev);
-	if (ret > 0 && pass) {
+	ret = gsk_recv_event(msg, len, &vid, &ev);
+	if (ret > 0 && consume) {
 		spin_lock_bh(&gsk->gn->lock);
 		gsk->rxq.evicted_pending = false;
 		gsk_queue_set_error(gsk);
@@ -523,12 +520,12 @@ static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg, size_t len
 	return ret;
 }
 
-/* Under gn->lock: ends the room for state transfer, when none is left on this node. */
-static void gsk_recv_room(struct gsk_sock *gsk)
+/* Withdraw the extra queue space for state transfer once none is active locally. */
+static void gsk_recv_check_xfer_limit(struct gsk_sock *gsk)
 {
 	struct gsk_group *grp = gsk->grp;
 
-	/* Not with each read, since the engine looks at all members for the answer. */
+	/* Rate-limit the check, since the engine scans all members. */
 	if (time_in_range(jiffies, grp->xfer_checked, grp->xfer_checked + 1) ||
 	    !gsk->local)
 		return;
@@ -537,59 +534,55 @@ static void gsk_recv_room(struct gsk_sock *gsk)
 		WRITE_ONCE(grp->xfer_limit, 0);
 }
 
-/* Done with the record that gsk_find() pinned. */
-static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind found,
-			  const struct gpe_rec *rec, bool pass)
+/* Unpin the record that gsk_recv_peek() pinned, and advance past it if @consume. */
+static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
+			  const struct gpe_rec *rec, bool consume)
 {
 	struct gsk_net *gn = gsk->gn;
 	bool done;
 
 	spin_lock_bh(&gn->lock);
-	if (pass && found == GSK_RESUME)
+	if (consume && kind == GSK_RECV_RESUMED)
 		gsk_queue_resumed_read(gsk, rec);
-	if (pass && found == GSK_CAPTURE && rec->type == GPE_REC_MSG)
+	if (consume && kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		gsk->rxq.received++;
-	done = gsk_queue_read_end(gsk, pass && found == GSK_CAPTURE);
-	/* A reader that does not pass a record does not return credit: the
-	 * worker does.
-	 */
-	if (!pass && gn->consumed.n)
+	done = gsk_queue_read_end(gsk, consume && kind == GSK_RECV_RECORD);
+	/* A reader that consumes nothing returns no credit, so the worker must. */
+	if (!consume && gn->consumed.n)
 		gsk_net_schedule_locked(gn);
 	while (!done) {
 		gsk_lock_yield(gn);
 		done = gsk_queue_skip(gsk);
 	}
 	if (unlikely(gsk->grp->xfer_limit))
-		gsk_recv_room(gsk);
-	if (unlikely(gsk->gone) && pass)
+		gsk_recv_check_xfer_limit(gsk);
+	if (unlikely(gsk->gone) && consume)
 		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gn->lock);
-	/* Wakes senders that waited for this queue to be read. */
+	/* Wake the senders that were blocked by this queue. */
 	gsk_wake_flush(gn);
 }
 
-static int gsk_recv_found(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			  int flags, enum gsk_recv_kind found,
-			  struct gpe_rec *rec)
+static int gsk_recv_one(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			int flags, enum gsk_recv_kind kind, struct gpe_rec *rec)
 {
 	int ret;
 
-	switch (found) {
-	case GSK_CAPTURE:
-	case GSK_RESUME:
-		ret = found == GSK_CAPTURE ?
+	switch (kind) {
+	case GSK_RECV_RECORD:
+	case GSK_RECV_RESUMED:
+		ret = kind == GSK_RECV_RECORD ?
 			      gsk_recv_rec(gsk, msg, len, flags, rec) :
 			      gsk_recv_resume(msg, len, rec);
-		gsk_recv_done(gsk, found, rec,
-			      ret >= 0 && !(flags & MSG_PEEK));
+		gsk_recv_done(gsk, kind, rec, ret >= 0 && !(flags & MSG_PEEK));
 		return ret;
-	case GSK_REASON:
-		return gsk_recv_reason(gsk, msg, !(flags & MSG_PEEK));
-	case GSK_STABLE:
+	case GSK_RECV_FAILURE:
+		return gsk_recv_failure(gsk, msg, !(flags & MSG_PEEK));
+	case GSK_RECV_STABLE:
 		return gsk_recv_stable(gsk, msg, len, !(flags & MSG_PEEK));
-	case GSK_LOST:
+	case GSK_RECV_LOST:
 		return gsk_recv_lost(gsk, msg, len, !(flags & MSG_PEEK));
-	case GSK_EVICTED:
+	case GSK_RECV_EVICTED:
 		return gsk_recv_evicted(gsk, msg, len, !(flags & MSG_PEEK));
 	default:
 		msg->msg_namelen = 0;
@@ -601,7 +594,7 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags, long *timeo)
 {
 	struct sock *sk = &gsk->sk;
-	enum gsk_recv_kind found;
+	enum gsk_recv_kind kind;
 	struct gpe_rec *rec;
 	long left;
 	int ret = 0;
@@ -609,20 +602,21 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	for (;;) {
 		if (unlikely(!list_empty(&gsk->rxq.deferred_node)))
 			gsk_deferred_run_sock(gsk);
-		/* Held for as long as one record is copied. */
+		/* Held while one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
 			return sock_intr_errno(*timeo);
-		found = gsk_find(gsk, &rec, true);
-		if (found != GSK_NOTHING)
-			ret = gsk_recv_found(gsk, msg, len, flags, found, rec);
+		kind = gsk_recv_peek(gsk, &rec, true);
+		if (kind != GSK_RECV_NONE)
+			ret = gsk_recv_one(gsk, msg, len, flags, kind, rec);
 		mutex_unlock(&gsk->rd_lock);
-		if (found != GSK_NOTHING)
+		if (kind != GSK_RECV_NONE)
 			return ret;
 		if (!*timeo)
 			return -EAGAIN;
 		left = wait_event_interruptible_timeout(
 			*sk_sleep(sk),
-			gsk_find(gsk, &rec, false) != GSK_NOTHING, *timeo);
+			gsk_recv_peek(gsk, &rec, false) != GSK_RECV_NONE,
+			*timeo);
 		if (left < 0)
 			return sock_intr_errno(*timeo);
 		if (!left)
@@ -632,49 +626,44 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	}
 }
 
-/**
- * gsk_recv_next_len() - bytes of the record that is to be read next
- * @gsk: the socket
- *
- * Return: 0 if there is none; -ERESTARTSYS.
- */
+/* Return the length of the next record for FIONREAD: 0 if none, or -ERESTARTSYS. */
 int gsk_recv_next_len(struct gsk_sock *gsk)
 {
 	struct group_event ev = { .len = sizeof(ev) };
-	enum gsk_recv_kind found;
+	enum gsk_recv_kind kind;
 	struct gpe_diff diff;
 	struct gpe_rec *rec;
 
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return 0;
 	if (mutex_lock_interruptible(&gsk->rd_lock))
 		return -ERESTARTSYS;
-	found = gsk_find(gsk, &rec, true);
-	if (found == GSK_CAPTURE && rec->type == GPE_REC_MSG)
+	kind = gsk_recv_peek(gsk, &rec, true);
+	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		ev.len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
-	else if (found == GSK_CAPTURE && rec->type == GPE_REC_VIEW)
+	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_VIEW)
 		gsk_view_diff(gsk, rec, &diff, &ev);
-	else if (found == GSK_CAPTURE && rec->type == GPE_REC_XFER &&
+	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_XFER &&
 		 gsk_rec_xfer(rec)->kind == GPE_XFER_FROM_DONOR)
 		ev.len += sizeof(struct group_member);
-	else if (found == GSK_CAPTURE && rec->type == GPE_REC_NODES)
+	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_NODES)
 		ev.len = gsk_nodes_len(rec);
-	if (found == GSK_CAPTURE || found == GSK_RESUME)
-		gsk_recv_done(gsk, found, rec, false);
+	if (kind == GSK_RECV_RECORD || kind == GSK_RECV_RESUMED)
+		gsk_recv_done(gsk, kind, rec, false);
 	mutex_unlock(&gsk->rd_lock);
-	return found == GSK_NOTHING || found == GSK_REASON ||
-			       found == GSK_XFER_FD ?
+	return kind == GSK_RECV_NONE || kind == GSK_RECV_FAILURE ||
+			       kind == GSK_RECV_EOF ?
 		       0 :
 		       ev.len;
 }
 
 /*
- * The limit has changed, by SO_RCVBUF or for a state transfer. It counts for what
- * senders are granted from now on.
- * If a higher limit cannot be charged, the old one stays.
+ * Apply a receive limit that SO_RCVBUF or a state transfer has changed. It
+ * affects only future credit. If a higher limit cannot be charged, keep the old
+ * one.
  */
-static void gsk_recv_relimit(struct gsk_sock *gsk)
+static void gsk_recv_update_limit(struct gsk_sock *gsk)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
 	u32 limit;
@@ -683,7 +672,7 @@ static void gsk_recv_relimit(struct gsk_sock *gsk)
 	limit = gsk_sock_rcvbuf_limit(gsk);
 	if (limit != gsk->rxq.limit && !gsk_memcg_charge_rcvbuf(gsk, limit)) {
 		spin_lock_bh(&gsk->gn->lock);
-		/* gsk_recvmsg() reads it without the lock. */
+		/* gsk_recvmsg() reads the limit without the lock. */
 		WRITE_ONCE(gsk->rxq.limit, limit);
 		gsk->rxq.limit_max = max(gsk->rxq.limit_max, limit);
 		spin_unlock_bh(&gsk->gn->lock);
@@ -694,15 +683,6 @@ static void gsk_recv_relimit(struct gsk_sock *gsk)
 	release_sock(&gsk->sk);
 }
 
-/**
- * gsk_recvmsg() - recv, recvfrom, recvmsg
- * @sock: the socket
- * @msg: where to
- * @len: bytes of room
- * @flags: MSG_*
- *
- * Return: bytes, or a negative errno as uapi/linux/group.h lists them.
- */
 int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 {
 	struct sock *sk = sock->sk;
@@ -712,7 +692,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 
 	if (flags & (MSG_OOB | MSG_ERRQUEUE))
 		return -EOPNOTSUPP;
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	gsk_task_update(gsk);
@@ -722,7 +702,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;
 	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->rxq.limit))
-		gsk_recv_relimit(gsk);
+		gsk_recv_update_limit(gsk);
 	gsk_consume_after_read(gsk);
 	if (unlikely(READ_ONCE(gsk->charge.xfer)) && !READ_ONCE(gsk->rxq.len) &&
 	    !READ_ONCE(gsk->grp->xfer_limit))

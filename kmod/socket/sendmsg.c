@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* send, sendto, sendmsg. */
+/* sendmsg(): control messages, send buffer accounting, and blocking on flow control. */
 #include <linux/err.h>
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
@@ -15,24 +15,24 @@
 #include "socket/sendmsg.h"
 
 /**
- * struct gsk_send - a message on its way to the engine
- * @ev: what the engine is asked, and its answer
- * @ask: if it is a question: which one
- * @gen: the socket's wake generation before it was asked
- * @timeo: jiffies left to wait
- * @began: jiffies when it had to wait first
- * @waited: it had to
- * @nonblock: do not wait
- * @own_full: the engine was not asked, since too many of this socket's own
- *	messages are unread
- * @blocked: counted in the group's n_blocked
+ * struct gsk_send - the state of one sendmsg() call
+ * @ev: the event for the engine, with its result
+ * @query: the GROUP_CMSG_QUERY control message, if any
+ * @gen: the socket's wake generation before the last attempt
+ * @timeo: remaining timeout in jiffies
+ * @wait_start: jiffies of the first refusal, if @waited
+ * @waited: the message has been refused at least once
+ * @nonblock: MSG_DONTWAIT
+ * @own_full: not submitted, because too many of the socket's own messages are
+ *	unread
+ * @blocked: counted in the n_blocked fields of socket and group
  */
 struct gsk_send {
 	struct gpe_ev_submit *ev;
-	struct group_query ask;
+	struct group_query query;
 	u32 gen;
 	long timeo;
-	unsigned long began;
+	unsigned long wait_start;
 	bool waited;
 	bool nonblock;
 	bool own_full;
@@ -41,12 +41,13 @@ struct gsk_send {
 
 static int gsk_cmsg_query(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
-	struct group_query *ask = &send->ask;
+	struct group_query *query = &send->query;
 
-	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*ask)))
+	if (cmsg->cmsg_len != CMSG_LEN(sizeof(*query)))
 		return -EINVAL;
-	memcpy(ask, CMSG_DATA(cmsg), sizeof(*ask));
-	if (!ask->id || ask->timeout_ms > S32_MAX || ask->pad || send->ev->rpc)
+	memcpy(query, CMSG_DATA(cmsg), sizeof(*query));
+	if (!query->id || query->timeout_ms > S32_MAX || query->pad ||
+	    send->ev->rpc)
 		return -EINVAL;
 	send->ev->rpc = GPE_RPC_QUERY;
 	return 0;
@@ -54,52 +55,53 @@ static int gsk_cmsg_query(const struct cmsghdr *cmsg, struct gsk_send *send)
 
 static int gsk_cmsg_reply(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
-	struct group_reply ans;
+	struct group_reply reply;
 
-	if (cmsg->cmsg_len != CMSG_LEN(sizeof(ans)))
+	if (cmsg->cmsg_len != CMSG_LEN(sizeof(reply)))
 		return -EINVAL;
-	memcpy(&ans, CMSG_DATA(cmsg), sizeof(ans));
-	/* It goes to the one who has asked. */
-	if (!ans.id || ans.remaining || ans.pad || ev->rpc || !ev->unicast ||
-	    (ans.reason && ans.reason != GROUP_REASON_DECLINED))
+	memcpy(&reply, CMSG_DATA(cmsg), sizeof(reply));
+	/* A reply must be addressed to the querier alone. */
+	if (!reply.id || reply.remaining || reply.pad || ev->rpc ||
+	    !ev->unicast ||
+	    (reply.reason && reply.reason != GROUP_REASON_DECLINED))
 		return -EINVAL;
-	ev->rpc = ans.reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
-	ev->query_id = ans.id;
+	ev->rpc = reply.reason ? GPE_RPC_DECLINE : GPE_RPC_REPLY;
+	ev->query_id = reply.id;
 	return 0;
 }
 
 static_assert((int)GPE_DSTS_MAX == GROUP_TO_MAX);
 
-/* The receivers of a message to some members, each of them once. */
-static int gsk_send_list(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
+/* Parse the destination list of GROUP_CMSG_TO, dropping duplicates. */
+static int gsk_cmsg_to(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 {
 	u32 n = (cmsg->cmsg_len - CMSG_LEN(0)) / sizeof(struct group_member);
-	struct gpe_addr *some;
+	struct gpe_addr *dsts;
 	u32 i, k;
 
 	if (!n || n > GROUP_TO_MAX ||
 	    cmsg->cmsg_len != CMSG_LEN(n * sizeof(struct group_member)) ||
 	    ev->dsts || ev->unicast || ev->anycast)
 		return -EINVAL;
-	some = kmalloc_array(n, sizeof(*some), GFP_KERNEL_ACCOUNT);
-	if (!some)
+	dsts = kmalloc_array(n, sizeof(*dsts), GFP_KERNEL_ACCOUNT);
+	if (!dsts)
 		return -ENOMEM;
-	ev->dsts = some;
+	ev->dsts = dsts;
 	for (i = 0; i < n; i++) {
 		struct group_member to;
 
 		memcpy(&to, CMSG_DATA(cmsg) + i * sizeof(to), sizeof(to));
-		some[ev->n_dsts] =
+		dsts[ev->n_dsts] =
 			(struct gpe_addr){ to.inc, to.node, to.port };
-		for (k = 0; !gpe_addr_equal(&some[k], &some[ev->n_dsts]);)
+		for (k = 0; !gpe_addr_equal(&dsts[k], &dsts[ev->n_dsts]);)
 			k++;
-		/* If it is listed before, the next one takes its place. */
+		/* A duplicate is overwritten by the next entry. */
 		ev->n_dsts += k == ev->n_dsts;
 	}
 	return 0;
 }
 
-static int gsk_send_field(const struct cmsghdr *cmsg, struct gsk_send *send)
+static int gsk_cmsg_parse(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
 	struct gpe_ev_submit *ev = send->ev;
 	struct group_view_id id;
@@ -127,7 +129,7 @@ static int gsk_send_field(const struct cmsghdr *cmsg, struct gsk_send *send)
 	case GROUP_CMSG_REPLY:
 		return gsk_cmsg_reply(cmsg, ev);
 	case GROUP_CMSG_TO:
-		return gsk_send_list(cmsg, ev);
+		return gsk_cmsg_to(cmsg, ev);
 	}
 	return -EINVAL;
 }
@@ -140,18 +142,18 @@ static int gsk_send_cmsg(struct msghdr *msg, struct gsk_send *send)
 	for_each_cmsghdr(cmsg, msg) {
 		if (!CMSG_OK(msg, cmsg))
 			return -EINVAL;
-		/* The receivers may be on other machines. */
+		/* Descriptors cannot be passed to other machines. */
 		if (cmsg->cmsg_level == SOL_SOCKET &&
 		    cmsg->cmsg_type == SCM_RIGHTS)
 			return -EOPNOTSUPP;
-		/* Credentials would not arrive either. */
+		/* Nor can credentials. */
 		if (cmsg->cmsg_level != SOL_GROUP)
 			return -EINVAL;
-		err = gsk_send_field(cmsg, send);
+		err = gsk_cmsg_parse(cmsg, send);
 		if (err)
 			return err;
 	}
-	/* ask.c waits for one member, or for all. */
+	/* A query addresses one member or all, never a list. */
 	return send->ev->dsts && send->ev->rpc ? -EOPNOTSUPP : 0;
 }
 
@@ -180,8 +182,8 @@ static int gsk_send_addr(struct gsk_sock *gsk, const struct msghdr *msg,
 	return 0;
 }
 
-/* The errno of all further sends of this socket, since it has left; or 0. */
-static int gsk_send_over(struct gsk_sock *gsk)
+/* Return the errno for sends on a socket that has left its group, else 0. */
+static int gsk_send_error(struct gsk_sock *gsk)
 {
 	int err = -EPIPE;
 
@@ -195,14 +197,15 @@ static int gsk_send_over(struct gsk_sock *gsk)
 }
 
 /*
- * Is a send waiting for readers while no program reads from this socket? Then
- * it might wait for ever: either this socket's own unread messages are in the
- * way, or the members that it waits for may be waiting for this one to read
- * theirs. The send gets EDEADLK after a while; the next one gets it at once.
+ * Return true if a send has waited for readers for GSK_DEADLOCK_TIME while
+ * nobody read from this socket. It might wait forever: either the socket's own
+ * unread messages block it, or the members that it waits for are in turn
+ * blocked by this socket. Until the next read, further sends fail with EDEADLK
+ * at once.
  */
 static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	/* A client that does not read holds up no sender. */
+	/* A client's unread messages block no sender. */
 	bool readers = !gsk->client &&
 		       (send->ev->block == GPE_BLOCK_CREDIT ||
 			send->ev->block == GPE_BLOCK_SELF);
@@ -213,33 +216,31 @@ static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 	if (!gsk->snd.deadlocked &&
 	    (time_before64(get_jiffies_64(),
 			   gsk->rxq.last_read + GSK_DEADLOCK_TIME) ||
-	     time_before(jiffies, send->began + GSK_DEADLOCK_TIME)))
+	     time_before(jiffies, send->wait_start + GSK_DEADLOCK_TIME)))
 		return false;
 	gsk->snd.deadlocked = true;
 	return true;
 }
 
 /*
- * The engine says that only members of this node are in the way. If the others
- * have room for the message, only this one is full: try again, and tell the
- * engine of that room.
+ * Handle a send that only local members block. If the other local members have
+ * space for the message, only the sender's own queue is full: pass that space
+ * to the engine and return true to retry, once.
  */
-static bool gsk_send_apart(struct gsk_sock *gsk, struct gsk_send *send)
+static bool gsk_send_retry_local(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	bool looked = send->ev->local_space;
+	bool retried = send->ev->local_space;
 
 	send->ev->local_space = 0;
-	if (send->own_full || send->ev->block != GPE_BLOCK_SELF || looked)
+	if (send->own_full || send->ev->block != GPE_BLOCK_SELF || retried)
 		return false;
 	send->ev->local_space = gsk_queue_min_space(gsk);
 	return send->ev->local_space > send->ev->len;
 }
 
 /*
- * Notes that a send was refused, so that POLLOUT is off until the message may
- * be sent. That may be so by now: then there is nothing to wait for.
- *
- * Return: 0: wait; 1: try again; -EDEADLK.
+ * Record a refused send, which clears POLLOUT until the next wake-up. Return 0
+ * to wait, 1 to retry at once, or -EDEADLK.
  */
 static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 {
@@ -247,10 +248,10 @@ static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 	int ret = 0;
 
 	if (!send->waited)
-		send->began = jiffies;
+		send->wait_start = jiffies;
 	send->waited = true;
 	spin_lock_bh(&gn->lock);
-	if (gsk->wake.gen != send->gen || gsk_send_apart(gsk, send)) {
+	if (gsk->wake.gen != send->gen || gsk_send_retry_local(gsk, send)) {
 		ret = 1;
 	} else if (!send->nonblock && gsk_send_deadlocked(gsk, send)) {
 		ret = -EDEADLK;
@@ -258,19 +259,13 @@ static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 		gsk->snd.refused = true;
 		sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
 		gsk->snd.own_full |= send->own_full;
-		/* Replaces the size of a message that the send buffer had no
-		 * room for before.
-		 */
+		/* Replace the size of any earlier message that had to wait. */
 		WRITE_ONCE(gsk->snd.needed, send->ev->len);
-		/* So that the next local member that has read its queue wakes
-		 * this sender.
-		 */
+		/* The next local member that drains its queue wakes this sender. */
 		send->blocked = send->ev->block == GPE_BLOCK_SELF;
 		gsk->snd.n_blocked += send->blocked;
 		gsk->grp->n_blocked += send->blocked;
-		/* The credit of messages that were read here lets other members
-		 * send meanwhile.
-		 */
+		/* Return pending credit, so that other members can send meanwhile. */
 		if (gn->consumed.n)
 			gsk_net_schedule_locked(gn);
 	}
@@ -289,10 +284,10 @@ static void gsk_send_unblocked(struct gsk_sock *gsk, struct gsk_send *send)
 	spin_unlock_bh(&gsk->gn->lock);
 }
 
-/* Sleeps until it is woken: 0, or an errno if the send is to end. */
+/* Sleep until the next wake-up, checking for deadlock. Return 0 or an errno. */
 static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	bool vain = false;
+	bool deadlocked = false;
 	long left;
 
 	do {
@@ -308,16 +303,13 @@ static int gsk_send_sleep(struct gsk_sock *gsk, struct gsk_send *send)
 		if (left)
 			return 0;
 		spin_lock_bh(&gsk->gn->lock);
-		vain = gsk_send_deadlocked(gsk, send);
+		deadlocked = gsk_send_deadlocked(gsk, send);
 		spin_unlock_bh(&gsk->gn->lock);
-	} while (!vain && send->timeo);
-	return vain ? -EDEADLK : -EAGAIN;
+	} while (!deadlocked && send->timeo);
+	return deadlocked ? -EDEADLK : -EAGAIN;
 }
 
-/*
- * Waits until a refused message may be sent: 0, or an errno if the send is to
- * end.
- */
+/* Wait until a refused message can be retried. Return 0 or an errno. */
 static int gsk_send_wait(struct gsk_sock *gsk, struct gsk_send *send)
 {
 	int ret = gsk_send_refused(gsk, send);
@@ -337,9 +329,9 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 
 	for (;;) {
 		send->gen = READ_ONCE(gsk->wake.gen);
-		/* Pairs with the lock under which @own_bytes falls. */
+		/* Pairs with the lock under which rxq.own_bytes is decreased. */
 		smp_rmb();
-		err = gsk_send_over(gsk);
+		err = gsk_send_error(gsk);
 		if (err)
 			return err;
 		send->own_full = READ_ONCE(gsk->rxq.own_bytes) >= GROUP_OWN_MAX;
@@ -357,7 +349,7 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 static int gsk_send_query(struct gsk_sock *gsk, struct gpe_event *ev,
 			  struct gsk_send *send)
 {
-	int err = gsk_query_new(gsk, &send->ask, &ev->submit);
+	int err = gsk_query_new(gsk, &send->query, &ev->submit);
 
 	if (err)
 		return err;
@@ -369,22 +361,19 @@ static int gsk_send_query(struct gsk_sock *gsk, struct gpe_event *ev,
 
 /* ---- the send buffer ---- */
 
-static bool gsk_send_ended(const struct gsk_sock *gsk)
+static bool gsk_send_shut_down(const struct gsk_sock *gsk)
 {
 	return READ_ONCE(gsk->gone) || READ_ONCE(gsk->leaving);
 }
 
-/*
- * Takes room for @len bytes, which may be 0, in the send buffer, if there is
- * any.
- */
+/* Charge @len bytes, possibly 0, to the send buffer. Return false if it is full. */
 static bool gsk_send_charge(struct gsk_sock *gsk, u32 len)
 {
 	return !len || gsk_acct_charge(gsk->acct, len,
 				       READ_ONCE(gsk->sk.sk_sndbuf));
 }
 
-/* The same. If there is none, the socket is woken when some is given back. */
+/* Like gsk_send_charge(), but request a wake-up if the send buffer is full. */
 static bool gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 {
 	if (gsk_send_charge(gsk, len))
@@ -393,10 +382,7 @@ static bool gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 	return gsk_send_charge(gsk, len);
 }
 
-/*
- * Takes room in the send buffer, or waits for it. A message needs room there
- * until it is stable.
- */
+/* Charge the send buffer, waiting for space. A message occupies it until stable. */
 static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 			   struct gsk_send *send)
 {
@@ -406,24 +392,24 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 
 	if (charged)
 		return 0;
-	/* POLLOUT is off until so much fits in. */
+	/* POLLOUT stays clear until this many bytes fit. */
 	WRITE_ONCE(gsk->snd.needed, len);
 	if (send->nonblock || !send->timeo)
 		return gsk_send_charge_or_await(gsk, len) ? 0 : -EAGAIN;
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk),
 		(charged = gsk_send_charge_or_await(gsk, len)) ||
-			gsk_send_ended(gsk),
+			gsk_send_shut_down(gsk),
 		send->timeo);
 	if (charged)
 		return 0;
-	err = gsk_send_over(gsk);
+	err = gsk_send_error(gsk);
 	if (err)
 		return err;
 	return left < 0 ? sock_intr_errno(send->timeo) : -EAGAIN;
 }
 
-/* All is known but the payload: takes that, and sends the message. */
+/* Copy the payload from user space and submit the message. */
 static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 			 struct gpe_event *ev, struct gsk_send *send)
 {
@@ -433,7 +419,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 
 	if (err)
 		return err;
-	/* Only now: other threads may have sent while this one waited. */
+	/* Charge only now: other threads may have sent during the wait. */
 	err = gsk_memcg_charge_own(gsk);
 	if (err) {
 		gsk_acct_uncharge(gsk->acct, len);
@@ -456,11 +442,11 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	if (!err) {
 		WRITE_ONCE(gsk->snd.needed, 0);
 		atomic64_inc(&gsk->snd.sent);
-		/* It may be stable by now. */
+		/* The message may already be stable. */
 		if (unlikely(READ_ONCE(gsk->opt.events) & BIT(GROUP_EV_STABLE)))
 			gsk->sk.sk_write_space(&gsk->sk);
 	} else {
-		/* io_uring tries again with the same iterator. */
+		/* io_uring retries with the same iterator. */
 		iov_iter_revert(&msg->msg_iter, len);
 	}
 	return err;
@@ -473,11 +459,11 @@ static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
 	int err;
 
 	ev.submit.handle = &gsk->local;
-	/* A client does not read what it sends. */
+	/* A client does not receive its own messages. */
 	ev.submit.own_copy = !gsk->client;
 	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.len = len;
-	/* The option may be changed at the same time. */
+	/* setsockopt() may change the order concurrently. */
 	ev.submit.level = READ_ONCE(gsk->opt.order);
 	send.nonblock = msg->msg_flags & MSG_DONTWAIT;
 	send.timeo = sock_sndtimeo(&gsk->sk, send.nonblock);
@@ -490,14 +476,6 @@ static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
 	return err;
 }
 
-/**
- * gsk_sendmsg() - send, sendto, sendmsg
- * @sock: the socket
- * @msg: the message, and its address
- * @len: bytes
- *
- * Return: @len, or a negative errno as uapi/linux/group.h lists them.
- */
 int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 {
 	struct sock *sk = sock->sk;
@@ -506,7 +484,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 
 	if (msg->msg_flags & MSG_OOB)
 		return -EOPNOTSUPP;
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	gsk_task_update(gsk);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Options of level SOL_GROUP; those of SOL_SOCKET are in sol_socket.c. */
+/* SOL_GROUP socket options; see group(7). SOL_SOCKET is in sol_socket.c. */
 #include <linux/cred.h>
 #include <linux/uaccess.h>
 #include <linux/slab.h>
@@ -13,7 +13,7 @@
 #include "socket/sockopt.h"
 #include "socket/sol_socket.h"
 
-/* GROUP_EV_STATE is read in any case. */
+/* GROUP_EV_STATE is accepted in the mask, but is delivered regardless. */
 #define GSK_EVENTS_ALL (BIT(GROUP_EV_VIEW) | BIT(GROUP_EV_SUSPENDED) | \
 			BIT(GROUP_EV_RESUMED) | BIT(GROUP_EV_EVICTED) | \
 			BIT(GROUP_EV_NODES) | BIT(GROUP_EV_STATE) | \
@@ -24,7 +24,7 @@ static int gsk_set_order(struct gsk_sock *gsk, int val)
 	if (val < 0 || val > GROUP_ORDER_LOSSY ||
 	    (gsk_is_dgram(gsk) && val != GROUP_ORDER_LOSSY))
 		return -EINVAL;
-	/* A sender reads it without a lock. */
+	/* sendmsg() reads the order without a lock. */
 	WRITE_ONCE(gsk->opt.order, val);
 	return 0;
 }
@@ -33,7 +33,7 @@ static int gsk_set_bool(bool *option, int val)
 {
 	if (val != 0 && val != 1)
 		return -EINVAL;
-	/* recvmsg reads some of these options without a lock. */
+	/* recvmsg() reads some of these options without a lock. */
 	WRITE_ONCE(*option, val);
 	return 0;
 }
@@ -75,7 +75,7 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 	return err;
 }
 
-/* All messages of such a group are best effort: nothing else can be asked for. */
+/* Validate @props for SOCK_DGRAM, whose groups allow only best-effort messages. */
 static int gsk_props_dgram(struct gpe_props *props)
 {
 	if ((props->order && props->order != GPE_LOSSY) ||
@@ -150,7 +150,7 @@ static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	return 0;
 }
 
-/* A closing zero byte may be there or not. The socket is locked. */
+/* Set the label, with or without a terminating NUL. The socket is locked. */
 static int gsk_set_label(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 {
 	char label[GROUP_LABEL_MAX + 1] = "";
@@ -172,13 +172,13 @@ static int gsk_set_label(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	return 0;
 }
 
-/* U32_MAX stands for what the group has, as in chown(2). */
+/* Set the group's owner and mode. U32_MAX leaves a field unchanged, as in chown(2). */
 static int gsk_set_owner(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 {
 	struct user_namespace *ns = current_user_ns();
 	struct gpe_perm to = {};
 	struct group_owner owner;
-	u8 what = 0;
+	u8 mask = 0;
 	kuid_t uid;
 	kgid_t gid;
 
@@ -194,29 +194,19 @@ static int gsk_set_owner(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 		return -EINVAL;
 	if (owner.uid != U32_MAX) {
 		to.uid = from_kuid(&init_user_ns, uid);
-		what |= GPE_PERM_UID;
+		mask |= GPE_PERM_UID;
 	}
 	if (owner.gid != U32_MAX) {
 		to.gid = from_kgid(&init_user_ns, gid);
-		what |= GPE_PERM_GID;
+		mask |= GPE_PERM_GID;
 	}
 	if (owner.mode != U32_MAX) {
 		to.mode = owner.mode;
-		what |= GPE_PERM_MODE;
+		mask |= GPE_PERM_MODE;
 	}
-	return gsk_chown(gsk, what, &to);
+	return gsk_chown(gsk, mask, &to);
 }
 
-/**
- * gsk_setsockopt() - options of the levels SOL_GROUP and SOL_SOCKET
- * @sock: the socket
- * @level: SOL_*
- * @opt: GROUP_*
- * @val: from a program
- * @len: bytes of it
- *
- * Return: 0 or a negative errno as uapi/linux/group.h lists them.
- */
 int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		   unsigned int len)
 {
@@ -227,7 +217,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		return gsk_set_sol_socket(sock, opt, val, len);
 	if (level != SOL_GROUP)
 		return -ENOPROTOOPT;
-	/* It may sleep for long. */
+	/* These two may sleep for long, so they run without the socket lock. */
 	if (opt == GROUP_FLUSH) {
 		if (len != sizeof(num))
 			return -EINVAL;
@@ -259,7 +249,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 
 static u32 gsk_state(const struct gsk_sock *gsk)
 {
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return GROUP_ST_UNBOUND;
 	if (gsk->gone)
@@ -278,7 +268,7 @@ static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
 {
 	struct group_status st = {};
 
-	/* Programs that do not know later fields ask for less. */
+	/* Older programs may pass a shorter structure. */
 	if (len < (int)offsetofend(struct group_status, received))
 		return -EINVAL;
 	len = min_t(int, len, sizeof(st));
@@ -298,9 +288,8 @@ static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
 }
 
 /*
- * The properties of the socket's group, with the values that zeros stand for.
- * A socket that is no member yet gets the properties that it asks for. The
- * socket is locked.
+ * Return the properties of the socket's group with defaults filled in, or the
+ * requested properties if the socket has not joined yet. The socket is locked.
  */
 static struct gpe_props gsk_group_props(struct gsk_sock *gsk)
 {
@@ -350,7 +339,7 @@ static int gsk_get_owner(struct gsk_sock *gsk, char __user *val, int len)
 	struct group_owner owner;
 	struct gpe_perm perm;
 
-	/* Programs that do not know the mode ask for less. */
+	/* Older programs may pass a structure without the mode. */
 	if (len < (int)offsetofend(struct group_owner, gid))
 		return -EINVAL;
 	len = min_t(int, len, sizeof(owner));
@@ -375,7 +364,7 @@ static int gsk_put_view(struct gsk_sock *gsk, const struct gpe_view *view,
 
 	for (i = 0; i < view->n; i++) {
 		const struct gpe_member *m = &view->m[i];
-		struct group_member line = {
+		struct group_member entry = {
 			.node = m->addr.node,
 			.port = m->addr.port,
 			.inc = m->addr.inc,
@@ -384,13 +373,13 @@ static int gsk_put_view(struct gsk_sock *gsk, const struct gpe_view *view,
 			.reason = m->change ? m->reason : 0,
 		};
 
-		if (line.port == gsk->port && line.node == node)
+		if (entry.port == gsk->port && entry.node == node)
 			head.rank = i;
-		if (used + (int)sizeof(line) > len)
+		if (used + (int)sizeof(entry) > len)
 			continue;
-		if (copy_to_user(val + used, &line, sizeof(line)))
+		if (copy_to_user(val + used, &entry, sizeof(entry)))
 			return -EFAULT;
-		used += sizeof(line);
+		used += sizeof(entry);
 	}
 	return copy_to_user(val, &head, sizeof(head)) ? -EFAULT : used;
 }
@@ -421,7 +410,7 @@ static int gsk_get_label(struct gsk_sock *gsk, char __user *val, int len)
 
 	if (len < n)
 		return -EINVAL;
-	/* Memory of a socket must not be copied to programs directly. */
+	/* Hardened usercopy forbids copying directly from the socket. */
 	return copy_to_user(val, label, n) ? -EFAULT : n;
 }
 
@@ -443,13 +432,13 @@ static int gsk_get_nodes(struct gsk_sock *gsk, char __user *val, int len)
 	head.nodes = nodes->n;
 	head.partition = gsk_nodes_partition(nodes);
 	for (i = 0; !ret && i < nodes->n; i++) {
-		struct group_node line = gsk_nodes_entry(nodes, i);
+		struct group_node entry = gsk_nodes_entry(nodes, i);
 
-		if (used + (int)sizeof(line) > len)
+		if (used + (int)sizeof(entry) > len)
 			break;
-		if (copy_to_user(val + used, &line, sizeof(line)))
+		if (copy_to_user(val + used, &entry, sizeof(entry)))
 			ret = -EFAULT;
-		used += sizeof(line);
+		used += sizeof(entry);
 	}
 	gpe_nodes_put(nodes);
 	if (ret || copy_to_user(val, &head, sizeof(head)))
@@ -457,14 +446,16 @@ static int gsk_get_nodes(struct gsk_sock *gsk, char __user *val, int len)
 	return used;
 }
 
-/* ---- which process a member is ---- */
+/* ---- GROUP_IDENTITY ---- */
 
 /*
- * @now: the latest view that the node knows, which has all clients; or NULL
+ * Look up @id->member in the socket's current view, then in the previous one,
+ * then among the clients of @latest, the node's newest view. Any view may be
+ * NULL.
  */
 static int gsk_fill_identity(const struct gpe_view *view,
-			     const struct gpe_view *past,
-			     const struct gpe_view *now,
+			     const struct gpe_view *prev,
+			     const struct gpe_view *latest,
 			     struct group_identity *id)
 {
 	struct user_namespace *ns = current_user_ns();
@@ -476,11 +467,11 @@ static int gsk_fill_identity(const struct gpe_view *view,
 	if (!view)
 		return -ENOTCONN;
 	if (!m)
-		m = gsk_view_find_member(past, &addr);
+		m = gsk_view_find_member(prev, &addr);
 	if (!m) {
-		m = gsk_view_find_member(now, &addr);
-		/* Members are known once their view has been read. */
-		if (m && m < gpe_clients(now))
+		m = gsk_view_find_member(latest, &addr);
+		/* A member becomes visible only when its view is read. */
+		if (m && m < gpe_clients(latest))
 			m = NULL;
 	}
 	if (!m || !m->ident)
@@ -496,7 +487,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct group_identity id = {};
-	struct gpe_view *view, *past, *now = NULL;
+	struct gpe_view *view, *prev, *latest = NULL;
 	struct gpe_group_info info;
 	int err;
 
@@ -508,7 +499,7 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 				      GROUP_ADDR_MEMBER);
 	if (err)
 		return err;
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	if (strcmp(id.member.sgr_name, gsk->grp->name))
@@ -517,26 +508,26 @@ static int gsk_get_identity(struct gsk_sock *gsk, char __user *val, int len)
 	view = gsk->rxq.view;
 	if (view)
 		gpe_view_get(view);
-	past = gsk->rxq.view_read_prev;
-	if (past)
-		gpe_view_get(past);
+	prev = gsk->rxq.view_read_prev;
+	if (prev)
+		gpe_view_get(prev);
 	if (gn->node)
 		strscpy(id.host,
 			gpe_host_of(gn->node, id.member.sgr_node,
 				    id.member.sgr_inc),
 			sizeof(id.host));
 	if (gn->node && !gpe_group_find(gn->node, gsk->grp->name, &info)) {
-		now = info.view;
-		gpe_view_get(now);
+		latest = info.view;
+		gpe_view_get(latest);
 	}
 	spin_unlock_bh(&gn->lock);
-	err = gsk_fill_identity(view, past, now, &id);
-	if (now)
-		gpe_view_put(now);
+	err = gsk_fill_identity(view, prev, latest, &id);
+	if (latest)
+		gpe_view_put(latest);
 	if (view)
 		gpe_view_put(view);
-	if (past)
-		gpe_view_put(past);
+	if (prev)
+		gpe_view_put(prev);
 	if (err)
 		return err;
 	return copy_to_user(val, &id, sizeof(id)) ? -EFAULT : sizeof(id);
@@ -576,16 +567,6 @@ static int gsk_get_int(struct gsk_sock *gsk, int opt, char __user *val,
 	return copy_to_user(val, &num, sizeof(num)) ? -EFAULT : sizeof(num);
 }
 
-/**
- * gsk_getsockopt() - options of level SOL_GROUP
- * @sock: the socket
- * @level: SOL_GROUP
- * @opt: GROUP_*
- * @val: where to
- * @optlen: bytes of room; then bytes that were written
- *
- * Return: 0 or a negative errno as uapi/linux/group.h lists them.
- */
 int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		   int __user *optlen)
 {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Addresses: which of them this host has, and which bearer or peer has one. A
- * host's addresses change while bearers use them. And an address that was
- * configured as a peer's may be this node's own, since tools give every node
- * the same list. So after each change the worker checks the addresses of all
- * bearers and peers.
+ * Address lookup, and tracking of the host's addresses. These can change while
+ * bearers use them. A peer's address may also turn out to be local, since tools
+ * give every node the same list. After each change the worker therefore checks
+ * all bearers and peers again.
  */
 #include <linux/in6.h>
 #include <linux/inetdevice.h>
@@ -13,10 +12,7 @@
 #include <net/if_inet6.h>
 #include "transport/addr.h"
 
-/*
- * Has this host the IPv6 address, on @dev or on any device, with none of the
- * flags @banned?
- */
+/* Return true if @dev (NULL: any device) has @addr without any @banned flag. */
 static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 			const struct net_device *dev, u32 banned)
 {
@@ -24,13 +20,7 @@ static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 	       ipv6_chk_addr_and_flags(net, addr, dev, !dev, 1, banned);
 }
 
-/**
- * gsk_addr_to_sockaddr() - write an address as the kernel's sockets want it
- * @addr: the address
- * @to: out
- *
- * Return: its length, bytes.
- */
+/* Convert @addr to a socket address, and return its length. */
 int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
 			 struct sockaddr_storage *to)
 {
@@ -49,13 +39,7 @@ int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
 	return sizeof(*v6);
 }
 
-/**
- * gsk_addr_state() - has this host the address?
- * @net: its namespace
- * @addr: the address; its port does not matter
- *
- * Return: enum gsock_bearer_state.
- */
+/* Return the enum gsock_bearer_state of @addr on this host. The port is ignored. */
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
 {
 	const struct in6_addr *v6 = &addr->v6;
@@ -76,16 +60,10 @@ u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
 	return state;
 }
 
-/**
- * gsk_addr_ready() - may a bearer send?
- * @brr: the bearer
- *
- * The kernel does not report when it has finished checking an address for
- * duplicates. So the state of such an address is read again each time that
- * something is to be sent by it.
- *
- * Context: any, under rcu.
- * Return: true if this host has its address.
+/*
+ * Return true if the address of @brr is usable. The kernel does not notify the
+ * end of duplicate address detection, so a tentative address is polled on each
+ * send.
  */
 bool gsk_addr_ready(struct gsk_bearer *brr)
 {
@@ -98,13 +76,7 @@ bool gsk_addr_ready(struct gsk_bearer *brr)
 	return state == GSOCK_BEARER_STATE_READY;
 }
 
-/**
- * gsk_addr_ifindex() - the device that has an address
- * @net: its namespace
- * @addr: the address
- *
- * Return: its index, 0: none has it.
- */
+/* Return the index of the device that has @addr, or 0. */
 int gsk_addr_ifindex(struct net *net, const struct gsk_addr *addr)
 {
 	struct net_device *dev;
@@ -123,6 +95,7 @@ int gsk_addr_ifindex(struct net *net, const struct gsk_addr *addr)
 	return ifindex;
 }
 
+/* Return the bearer with address @addr, or NULL. The caller holds cfg_lock. */
 struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
 				   const struct gsk_addr *addr)
 {
@@ -135,6 +108,7 @@ struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
 	return NULL;
 }
 
+/* Return the peer with address @addr, or NULL. Under cfg_lock or in a softirq. */
 struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 			       const struct gsk_addr *addr)
 {
@@ -148,7 +122,7 @@ struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 	return NULL;
 }
 
-/* A namespace without a node has neither bearers nor peers. */
+/* Have the worker check all addresses, if the namespace has a node. */
 static void gsk_addr_changed(struct net *net)
 {
 	struct gsk_net *gn = gsk_net(net);
@@ -183,12 +157,7 @@ static struct notifier_block gsk_addr_v6_nb = {
 	.notifier_call = gsk_addr_v6_event,
 };
 
-/**
- * gsk_addr_init() - at load, once each namespace has its structure: watch the
- *	host's addresses
- *
- * Return: 0 or a negative errno.
- */
+/* Register the address notifiers. Must follow gsk_pernet_init(). */
 int gsk_addr_init(void)
 {
 	int err = register_inetaddr_notifier(&gsk_addr_v4_nb);
@@ -201,9 +170,6 @@ int gsk_addr_init(void)
 	return err;
 }
 
-/**
- * gsk_addr_exit() - at unload: stop watching the host's addresses
- */
 void gsk_addr_exit(void)
 {
 	if (IS_ENABLED(CONFIG_IPV6))

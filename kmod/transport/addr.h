@@ -6,18 +6,13 @@
 
 int gsk_addr_init(void);
 void gsk_addr_exit(void);
-
 int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
 			 struct sockaddr_storage *to);
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr);
-/* May the bearer send? Under rcu. */
 bool gsk_addr_ready(struct gsk_bearer *brr);
-/* 0: no device has it. */
 int gsk_addr_ifindex(struct net *net, const struct gsk_addr *addr);
-/* The bearer with this address, or NULL. Under cfg_lock. */
 struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
 				   const struct gsk_addr *addr);
-/* The peer with this address, or NULL. Under cfg_lock or in softirq. */
 struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 			       const struct gsk_addr *addr);
 

@@ -1,25 +1,25 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * How much softirqs may send on a processor before a task has its turn. One
- * softirq takes many packets, and for each of them there may be a whole burst
- * to send. The nodes that send there share the number: none can use up another
- * one's part. This file uses nothing of the kernel, so that unit tests can run
- * it.
+ * Transmit budget: limits the datagrams that softirqs send on one CPU in a
+ * round, which lasts until a task runs. One softirq receives many packets, and
+ * each can trigger a whole burst. Each active node gets an equal share, so that
+ * no node can starve another. This file has no kernel dependencies, for the
+ * unit tests.
  */
 #ifndef GSK_TRANSPORT_BUDGET_H
 #define GSK_TRANSPORT_BUDGET_H
 
-/* Datagrams in one turn, for all nodes together; workers send the rest. */
+/* Datagrams per round for all nodes together; workers send the rest. */
 #define GSK_BUDGET_TOTAL 256
-/* No node's share is less, however many there are. */
+/* Minimum share of a node, however many nodes are active. */
 #define GSK_BUDGET_MIN 16
 
 /**
- * struct gsk_budget_round - of one processor
- * @nr: counts turns
- * @nodes: how many have sent in this one
- * @prev_nodes: and in the one before
- * @start: when it began, any unit
+ * struct gsk_budget_round - the current round of a CPU
+ * @nr: round number
+ * @nodes: number of nodes that have sent in this round
+ * @prev_nodes: the same for the previous round
+ * @start: start time, in the caller's unit
  */
 struct gsk_budget_round {
 	u64 nr;
@@ -29,43 +29,43 @@ struct gsk_budget_round {
 };
 
 /**
- * struct gsk_budget - of one node on one processor
- * @round: number of the turn that @left belongs to, plus 1
- * @left: datagrams it may still send then
+ * struct gsk_budget - the budget of one node on one CPU
+ * @round: number of the round to which @left applies, plus 1; 0 if never used
+ * @left: datagrams that the node may still send in that round
  */
 struct gsk_budget {
 	u64 round;
 	int left;
 };
 
-/* A task has run: each node gets a new share. */
-static inline void gsk_budget_round_next(struct gsk_budget_round *turn,
+/* Start a new round, in which each node gets a new share. */
+static inline void gsk_budget_round_next(struct gsk_budget_round *round,
 					 unsigned long now)
 {
-	turn->start = now;
-	if (!turn->nodes)
+	round->start = now;
+	if (!round->nodes)
 		return;
-	turn->prev_nodes = turn->nodes;
-	turn->nodes = 0;
-	turn->nr++;
+	round->prev_nodes = round->nodes;
+	round->nodes = 0;
+	round->nr++;
 }
 
-/* How many datagrams this node may send now. */
-static inline int gsk_budget_left(struct gsk_budget_round *turn,
-				  struct gsk_budget *share)
+/* Return the number of datagrams that a node may still send in this round. */
+static inline int gsk_budget_left(struct gsk_budget_round *round,
+				  struct gsk_budget *budget)
 {
 	u32 nodes;
 
-	/* One more, since a share that has never been used has 0. */
-	if (share->round == turn->nr + 1)
-		return share->left;
-	turn->nodes++;
-	nodes = turn->nodes > turn->prev_nodes ? turn->nodes : turn->prev_nodes;
-	share->round = turn->nr + 1;
-	share->left = GSK_BUDGET_TOTAL / nodes;
-	if (share->left < GSK_BUDGET_MIN)
-		share->left = GSK_BUDGET_MIN;
-	return share->left;
+	if (budget->round == round->nr + 1)
+		return budget->left;
+	round->nodes++;
+	nodes = round->nodes > round->prev_nodes ? round->nodes :
+						   round->prev_nodes;
+	budget->round = round->nr + 1;
+	budget->left = GSK_BUDGET_TOTAL / nodes;
+	if (budget->left < GSK_BUDGET_MIN)
+		budget->left = GSK_BUDGET_MIN;
+	return budget->left;
 }
 
 #endif /* GSK_TRANSPORT_BUDGET_H */

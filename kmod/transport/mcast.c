@@ -1,56 +1,60 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Nodes that find each other. A bearer that discovers has a second socket, in a
- * multicast group of its link. The engine's announcements are sent to that
- * group. When a datagram comes from an address that is no peer, the engine says
- * whether a node of this cluster sent it. If so, the worker makes the address a
- * peer, and from then on it is treated like one that was configured.
+ * Peer discovery by link-local multicast. A discovering bearer has a second
+ * socket, which joins a multicast group, and sends the engine's announcements
+ * to that group. For a datagram from an unknown address, the engine checks
+ * whether the sender belongs to this cluster. If so, the worker adds the
+ * address as a peer, which is then treated like a configured one.
  */
 #include <linux/igmp.h>
 #include <linux/in.h>
 #include <net/sock.h>
 #include "transport/mcast.h"
 
-/* Administratively scoped (RFC 2365); it does not leave the link. */
+/* Administratively scoped (RFC 2365); sent with a TTL of 1. */
 #define GSK_MCAST_V4 0xefff1b6a /* 239.255.27.106 */
 /* Transient, of link-local scope (RFC 4291). */
-static const struct in6_addr gsk_everybody_v6 = {
+static const struct in6_addr gsk_mcast_v6 = {
 	{ { 0xff, 0x12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x47, 0x53, 0x1b, 0x6a } }
 };
 
+/* Get the discovery group for the address family and port of @brr. */
 void gsk_mcast_addr(const struct gsk_bearer *brr, struct gsk_addr *addr)
 {
 	*addr = brr->addr;
 	if (addr->family == AF_INET)
 		addr->v6.s6_addr32[0] = htonl(GSK_MCAST_V4);
 	else
-		addr->v6 = gsk_everybody_v6;
+		addr->v6 = gsk_mcast_v6;
 }
 
-int gsk_mcast_join(const struct gsk_bearer *brr, struct socket *own,
-		   struct socket *ear)
+/* Join the discovery group on @mcast, and disable loopback of what @ucast sends. */
+int gsk_mcast_join(const struct gsk_bearer *brr, struct socket *ucast,
+		   struct socket *mcast)
 {
 	struct ip_mreqn v4 = {
 		.imr_multiaddr.s_addr = htonl(GSK_MCAST_V4),
 		.imr_ifindex = brr->ifindex,
 	};
 	struct ipv6_mreq v6 = {
-		.ipv6mr_multiaddr = gsk_everybody_v6,
+		.ipv6mr_multiaddr = gsk_mcast_v6,
 		.ipv6mr_ifindex = brr->ifindex,
 	};
 	int off = 0, err;
 
-	/* A tunnel socket of IPv4 has no loop anyway. */
+	/* An IPv4 tunnel socket has multicast loopback off already. */
 	if (brr->addr.family == AF_INET)
-		return ear->ops->setsockopt(ear, SOL_IP, IP_ADD_MEMBERSHIP,
-					    KERNEL_SOCKPTR(&v4), sizeof(v4));
-	err = own->ops->setsockopt(own, SOL_IPV6, IPV6_MULTICAST_LOOP,
-				   KERNEL_SOCKPTR(&off), sizeof(off));
+		return mcast->ops->setsockopt(mcast, SOL_IP, IP_ADD_MEMBERSHIP,
+					      KERNEL_SOCKPTR(&v4), sizeof(v4));
+	err = ucast->ops->setsockopt(ucast, SOL_IPV6, IPV6_MULTICAST_LOOP,
+				     KERNEL_SOCKPTR(&off), sizeof(off));
 	return err ? err :
-		     ear->ops->setsockopt(ear, SOL_IPV6, IPV6_ADD_MEMBERSHIP,
-					  KERNEL_SOCKPTR(&v6), sizeof(v6));
+		     mcast->ops->setsockopt(mcast, SOL_IPV6,
+					    IPV6_ADD_MEMBERSHIP,
+					    KERNEL_SOCKPTR(&v6), sizeof(v6));
 }
 
+/* Queue the discovered node @from for the worker to add as a peer. */
 void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 			      const struct gsk_addr *from)
 {
@@ -62,8 +66,9 @@ void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 	for (i = 0; i < b->n_discovered; i++)
 		if (gsk_addr_equal(&b->discovered[i].addr, from))
 			break;
-	/* The bearer may be closed while this runs. Either @discover is off
-	 * already, or gsk_mcast_flush_discovered() comes later and removes the entry.
+	/*
+	 * The bearer may be closing. Either @discover is already clear, or
+	 * gsk_mcast_flush_discovered() runs later and removes the entry.
 	 */
 	if (i < GSK_DISCOVERED_MAX && READ_ONCE(brr->discover)) {
 		b->discovered[i].addr = *from;
@@ -74,6 +79,7 @@ void gsk_mcast_add_discovered(struct gsk_bearer *brr,
 	spin_unlock_bh(&gn->lock);
 }
 
+/* Discard the queued discoveries of a bearer that is being removed. */
 void gsk_mcast_flush_discovered(struct gsk_bearer *brr)
 {
 	struct gsk_bearers *b = brr->gn->bearers;

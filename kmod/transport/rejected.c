@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Nodes whose datagrams this node does not take: they are of another cluster,
- * have another version of the packets, or send from an address that is no peer.
- * Nothing in the protocol depends on this list. `gsockctl status` reads it to
- * say why a node is missing.
+ * The table of rejected senders: nodes that have another cluster name or wire
+ * version, or whose address is not a peer. The protocol does not depend on this
+ * table. `gsockctl status` reads it to explain why a node is missing.
  */
 #include <linux/skbuff.h>
 #include <net/netlink.h>
 #include "transport/rejected.h"
 
-/* A node that has not sent for so long is not shown any more. */
+/* Time after its last datagram for which a sender is listed. */
 #define GSK_REJECTED_KEEP (10ULL * NSEC_PER_SEC)
 
 static_assert((int)GPE_PKT_ORIGIN_NODE == (int)GSOCK_REJECT_REASON_NOT_PEER);
 static_assert((int)GPE_PKT_ORIGIN_CLUSTER == (int)GSOCK_REJECT_REASON_CLUSTER);
 static_assert((int)GPE_PKT_ORIGIN_VERSION == (int)GSOCK_REJECT_REASON_VERSION);
 
-/* Puts it into its entry, or into the oldest one. */
-static void gsk_rejected_keep(struct gsk_bearers *b,
-			      const struct gsk_addr *from, u32 what,
-			      u64 cluster, const u8 *hdr, u64 now)
+/* Update the entry of @from, or replace the oldest entry. */
+static void gsk_rejected_store(struct gsk_bearers *b,
+			       const struct gsk_addr *from, u32 origin,
+			       u64 cluster, const u8 *hdr, u64 now)
 {
 	struct gsk_rejected *to = b->rejected;
 	int i;
@@ -35,25 +34,30 @@ static void gsk_rejected_keep(struct gsk_bearers *b,
 			to = s;
 	}
 	to->addr = *from;
-	to->reason = what;
+	to->reason = origin;
 	to->cluster = cluster;
 	gpe_sender(hdr, &to->sender);
 	to->last_seen = now;
 }
 
+/*
+ * Identify and record the sender of a rejected datagram, in softirq context. If
+ * @is_peer, record only a wrong cluster or version.
+ */
 void gsk_rejected_record(struct gsk_net *gn, const struct gsk_addr *from,
-			 const struct sk_buff *skb, bool peer)
+			 const struct sk_buff *skb, bool is_peer)
 {
 	struct gsk_bearers *b = gn->bearers;
 	u8 copy[GPE_PKT_ORIGIN_LEN];
 	const u8 *hdr = skb_header_pointer(skb, 0, sizeof(copy), copy);
 	u64 now = ktime_get_boottime_ns(), cluster = 0;
 	const u64 burst = GSK_REJECTED_MAX * NSEC_PER_MSEC;
-	u32 what = GPE_PKT_ORIGIN_NONE;
+	u32 origin = GPE_PKT_ORIGIN_NONE;
 
-	/* Anybody can send such datagrams, and many of them. So only one in
-	 * each millisecond is looked at, and none while the lock is taken. A few
-	 * may come at once, as the heartbeats of a cluster do.
+	/*
+	 * Anybody can flood us with such datagrams. Sample one per millisecond,
+	 * and none while the lock is contended. Allow a burst, since the
+	 * heartbeats of a cluster arrive together.
 	 */
 	if (!hdr || now + burst < READ_ONCE(b->rejected_ratelimit) ||
 	    !spin_trylock(&gn->lock))
@@ -61,13 +65,14 @@ void gsk_rejected_record(struct gsk_net *gn, const struct gsk_addr *from,
 	WRITE_ONCE(b->rejected_ratelimit,
 		   max(b->rejected_ratelimit, now) + NSEC_PER_MSEC);
 	if (gn->node)
-		what = gpe_pkt_origin(gn->node, hdr, &cluster);
-	if (what != GPE_PKT_ORIGIN_NONE &&
-	    !(peer && what == GPE_PKT_ORIGIN_NODE))
-		gsk_rejected_keep(b, from, what, cluster, hdr, now);
+		origin = gpe_pkt_origin(gn->node, hdr, &cluster);
+	if (origin != GPE_PKT_ORIGIN_NONE &&
+	    !(is_peer && origin == GPE_PKT_ORIGIN_NODE))
+		gsk_rejected_store(b, from, origin, cluster, hdr, now);
 	spin_unlock(&gn->lock);
 }
 
+/* Clear the table. Senders that are still active reappear. */
 void gsk_rejected_flush(struct gsk_net *gn)
 {
 	spin_lock_bh(&gn->lock);
@@ -75,7 +80,7 @@ void gsk_rejected_flush(struct gsk_net *gn)
 	spin_unlock_bh(&gn->lock);
 }
 
-/* Adds as much of the name as its number has. The bytes may be forged. */
+/* Put the part of the cluster name that its hash contains; it may be forged. */
 static int gsk_rejected_name(struct sk_buff *skb, u64 cluster)
 {
 	char name[sizeof(cluster) + sizeof("...")] = "";
@@ -88,6 +93,7 @@ static int gsk_rejected_name(struct sk_buff *skb, u64 cluster)
 	return nla_put_string(skb, GSOCK_A_REJECTED_CLUSTER, name);
 }
 
+/* Dump entry @i. Return 0, 1 if it is unused, -ENOENT past the end, or -EMSGSIZE. */
 int gsk_rejected_fill(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
 	const struct gsk_bearers *b = gsk_bearers(gn);

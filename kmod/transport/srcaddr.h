@@ -4,8 +4,6 @@
 
 #include "transport/transport.h"
 
-/* Under the peer's transmit lock. */
-/* The bearer that sends to the peer; NULL: none can. */
 struct gsk_bearer *gsk_srcaddr_select(struct gsk_bearers *b,
 				      struct gsk_peer *peer);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Bearers are addresses of this node, peers are addresses of other nodes. */
+/* Types of the UDP transport. A bearer is a local address, a peer a remote one. */
 #ifndef GSK_TRANSPORT_TRANSPORT_H
 #define GSK_TRANSPORT_TRANSPORT_H
 
@@ -13,20 +13,15 @@ struct dst_entry;
 struct netlink_ext_ack;
 
 #define GSK_BEARERS_MAX 4
-/* Most addresses of one node in one request. */
+/* Maximum number of addresses of one node in a netlink request. */
 #define GSK_PEER_ADDRS_MAX 8
-/* Most datagrams in one super-packet, and most bytes, without headers. */
+/* Maximum number of datagrams and of payload bytes in a GSO packet. */
 #define GSK_GSO_MAX_SEGS 64
 #define GSK_GSO_MAX_SIZE (65535 - 48)
-/* Room in front of a datagram for UDP, IP and the link. */
+/* Headroom for the link-layer, IP and UDP headers. */
 #define GSK_HEADROOM (LL_MAX_HEADER + 40 + 8)
 
-/**
- * struct gsk_addr - a UDP address
- * @family: AF_INET or AF_INET6
- * @port: network byte order
- * @v6: IPv6; @v6.s6_addr32[0] is the IPv4 address
- */
+/* A UDP endpoint. With AF_INET, the address is @v6.s6_addr32[0]. */
 struct gsk_addr {
 	sa_family_t family;
 	__be16 port;
@@ -48,10 +43,10 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
 }
 
 /**
- * struct gsk_rx_state - how far the packets of one UDP socket have been handled
- * @off: bytes of the present packet
- * @cost: sum of gsk_net.cost over the last packets
- * @congested: the socket has a backlog: best-effort datagrams are dropped
+ * struct gsk_rx_state - receive progress of a UDP socket
+ * @off: bytes of the current packet that have been processed
+ * @cost: sum of gsk_net.cost over the recent packets
+ * @congested: the socket has a backlog, so best-effort datagrams are dropped
  */
 struct gsk_rx_state {
 	u32 off;
@@ -62,18 +57,18 @@ struct gsk_rx_state {
 struct gsk_bearer;
 
 /**
- * struct gsk_udp - a UDP socket of a bearer; in a slot, so never moved
- * @brr: the bearer
- * @sk: the socket, NULL: closed. Written under cfg_lock. A softirq that has
- *	read it may go on using a socket that is closed meanwhile: the kernel
- *	frees that one a grace period later
- * @rx_pending: calls of the receive callback since the queue was last seen empty.
- *	Not 0: a CPU is emptying the queue, or @rx_work will; this also holds
- *	when another socket takes the place of @sk
- * @rx_work: empties the rest of the queue when a softirq has done its share
- * @rx: progress of whoever empties the queue; so are the fields below
- * @rx_budget_start: jiffies from when @rx counts its cost
- * @rx_skb: a packet of which datagrams are left, or NULL
+ * struct gsk_udp - a UDP socket of a bearer
+ * @brr: the bearer that embeds this structure
+ * @sk: NULL if closed; written under cfg_lock. A softirq may continue to use a
+ *	closed socket, which is freed after a grace period
+ * @rx_pending: sk_data_ready() calls since the queue was last seen empty. If
+ *	not 0, a CPU is draining the queue or @rx_work will, even if @sk is
+ *	replaced
+ * @rx_work: drains the queue when a softirq has exhausted its budget
+ * @rx: this field and the following ones belong to the CPU that drains the
+ *	queue
+ * @rx_budget_start: the jiffy to which @rx.cost applies
+ * @rx_skb: a partly processed GSO packet, or NULL
  */
 struct gsk_udp {
 	struct gsk_bearer *brr;
@@ -86,10 +81,10 @@ struct gsk_udp {
 };
 
 /**
- * struct gsk_skb_cb - about a packet in a transmit queue, in its cb
- * @gso_size: bytes of each datagram but the last, which may be shorter
- * @gso_segs: datagrams
- * @lossy: they are best-effort messages
+ * struct gsk_skb_cb - control block of a packet in a transmit queue
+ * @gso_size: length of each datagram; the last one may be shorter
+ * @gso_segs: number of datagrams
+ * @lossy: the datagrams carry best-effort messages
  */
 struct gsk_skb_cb {
 	u32 gso_size;
@@ -104,43 +99,37 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
 }
 
 /**
- * struct gsk_peer - a remote address
- * @used: slot in use; under cfg_lock, read in softirq
- * @discovered: not configured, but found (discover.c); under cfg_lock
- * @is_local: the engine was not told of this peer: the address is this node's own,
- *	or has not been checked yet; under cfg_lock
- * @changed: the peer has changed since the engine was told of it; under cfg_lock
- * @config_id: number of the node that it was configured for, 0: it was found; under
- *	cfg_lock
- * @brr: the bearer that found it and sends to it, NULL: see @src; written under
- *	cfg_lock, read when packets are sent
- * @src: the bearer that sends to it, where several have its address family
- *	(way.c); chosen anew at @src_expires; under @tx_lock
- * @rx_bearers: mask of the bearers that the peer has sent to since @src was chosen;
- *	atomic
- * @src_rotor: counts the choices of @src while no node is heard there, so that
- *	each bearer has its turn
- * @up: a node is heard there; written under gn->lock, read when packets are
- *	sent
- * @last_rx_down: when the last datagram came while it was not @up, in jiffies; 0: none
- *	did. Written without a lock, since it is only shown
- * @unreachable: nothing can be sent there: no route, or the link is down; under
- *	@tx_lock, read by the worker
- * @unreachable_reported: the value of @unreachable that the engine was told last; under cfg_lock
+ * struct gsk_peer - a remote address; its index is the engine's path number
+ * @used: the slot is in use; read in softirq context. This field and those up
+ *	to @brr are written under cfg_lock
+ * @discovered: learned by multicast discovery, not configured
+ * @is_local: hidden from the engine, because the address belongs to this node
+ *	or has not been checked yet
+ * @changed: modified since it was last reported to the engine
+ * @config_id: shared by the addresses configured for one node; 0 if discovered
+ * @brr: the bearer that discovered the peer and sends to it, or NULL to use
+ *	@src
+ * @src: result of source address selection; under @tx_lock
+ * @src_expires: jiffies at which @src is selected again
+ * @rx_bearers: atomic mask of bearers that received from the peer since then
+ * @src_rotor: round-robin index of @src while the peer is down
+ * @up: the engine receives heartbeats on this path; written under gn->lock
+ * @last_rx_down: jiffies of the last datagram received while down, or 0;
+ *	lockless, since it is only displayed
+ * @unreachable: there is no route, or no carrier; written under @tx_lock
+ * @unreachable_reported: @unreachable as known to the engine; under cfg_lock
  * @addr: remote address
- * @queue: packets to be sent, each one datagram or several of one size; the
- *	last one may grow until it is taken out. Its own lock
- * @queue_bytes: memory held by @queue, bytes; written under its lock, read without
- *	it to see whether there is anything
- * @tx_lock: held by the CPU that transmits to this peer. Senders try it and
- *	never wait for it; configuration does
- * @dst: route of the last burst, with a reference, NULL: none. Used again in the
- *	tick @dst_stamp, if the bearer @dst_bearer sends; under @tx_lock
- * @mtu: largest datagram that passes unfragmented, as the engine was told last
- * @route_mtu: the same, as the route says now
- * @no_gso: the route cannot take super-packets
- * @mtu_clamp: larger datagrams than this were lost though the route takes them, 0:
- *	none were
+ * @queue: transmit queue, under its own lock; the tail packet may still grow
+ * @queue_bytes: truesize of @queue; written under its lock, read without it
+ * @tx_lock: held by the CPU that transmits to the peer. The data path only uses
+ *	trylock; configuration changes wait for it
+ * @dst: cached route, referenced, or NULL; under @tx_lock
+ * @dst_bearer: the bearer for which @dst is valid
+ * @dst_stamp: the jiffy in which @dst is valid
+ * @mtu: @route_mtu as known to the engine
+ * @route_mtu: maximum UDP payload that the path carries without fragmentation
+ * @no_gso: GSO packets must not be used on this path
+ * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0
  */
 struct gsk_peer {
 	bool used;
@@ -176,18 +165,18 @@ struct gsk_peer {
 };
 
 /**
- * struct gsk_bearer - an address of this node; in a slot, so never moved
+ * struct gsk_bearer - a local address with its sockets
  * @gn: the node
- * @ucast_sock: its socket; without one the slot is free
+ * @ucast_sock: the unicast socket; the slot is free while that is closed
  * @addr: local address
  * @state: enum gsock_bearer_state; only a ready bearer sends. Written by the
- *	worker, and by gsk_addr_ready()
- * @discover: finds nodes that were not configured, and is found by them
- * @ifindex: device of @addr, if @discover
- * @listener: TCP socket for state transfer, NULL: closed. Under cfg_lock
- * @listener_ready: the callback that its connections get
- * @mcast_sock: the socket that hears them, in a multicast group; if @discover
- * @mcast_peer: that multicast group, as a peer: this node announces itself there
+ *	worker and by gsk_addr_ready()
+ * @discover: multicast discovery is enabled; the last two fields are in use
+ * @ifindex: the device that has @addr, if @discover
+ * @listener: TCP socket for state transfer, or NULL; under cfg_lock
+ * @listener_ready: original sk_data_ready() of @listener, for its connections
+ * @mcast_sock: receives the announcements of other nodes
+ * @mcast_peer: the multicast group, as destination of this node's announcements
  */
 struct gsk_bearer {
 	struct gsk_net *gn;
@@ -207,23 +196,19 @@ static inline bool gsk_bearer_used(const struct gsk_bearer *brr)
 	return rcu_access_pointer(brr->ucast_sock.sk);
 }
 
-/**
- * struct gsk_discovered - a node that is to become a peer
- * @addr: where it is
- * @brr: the bearer that heard it
- */
+/* A node that @brr has discovered at @addr, and that is not a peer yet. */
 struct gsk_discovered {
 	struct gsk_addr addr;
 	struct gsk_bearer *brr;
 };
 
 /**
- * struct gsk_rejected - a node whose datagrams are not taken
- * @addr: where it is
+ * struct gsk_rejected - a sender whose datagrams are rejected
+ * @addr: source address
  * @reason: enum gsock_reject_reason
- * @cluster: see gsk_cluster_hash()
- * @sender: its id and incarnation
- * @last_seen: when its last datagram was looked at, 0: the entry is empty
+ * @cluster: the sender's cluster, see gsk_cluster_hash()
+ * @sender: the sender's node id and incarnation
+ * @last_seen: CLOCK_BOOTTIME of the last sampled datagram; 0 in a free entry
  */
 struct gsk_rejected {
 	struct gsk_addr addr;
@@ -235,32 +220,31 @@ struct gsk_rejected {
 
 #define GSK_REJECTED_MAX 8
 
-/* Most nodes that are noted until the worker runs. Others are found again. */
+/* Discovered nodes that can wait for the worker. Others are discovered again. */
 #define GSK_DISCOVERED_MAX 8
 
 /**
- * struct gsk_bearers - the bearers and peers of a node
- * @n_bearers: bearers in use, under cfg_lock
- * @n_peers: peers in use, under cfg_lock
- * @last_config_id: number given last to a node that peers were configured for
- * @discovered: nodes that are to become peers, under gn->lock
- * @n_discovered: how many
- * @rejected: nodes whose datagrams are not taken, under gn->lock
- * @rejected_ratelimit: limits the rate of such datagrams: each look moves it on by 1 ms
- * @tx_pending: mask of peers with a queue that is not empty
- * @mcast_pending: packets wait for the multicast groups; an int, since not every
- *	processor can exchange a byte
+ * struct gsk_bearers - the transport state of a node
+ * @n_bearers: bearers in use; under cfg_lock
+ * @n_peers: peers in use; under cfg_lock
+ * @last_config_id: the gsk_peer.config_id that was allocated last
+ * @discovered: nodes for the worker to add as peers; under gn->lock
+ * @n_discovered: length of @discovered
+ * @rejected: recently rejected senders; under gn->lock
+ * @rejected_ratelimit: token bucket for @rejected; each sample adds 1 ms
+ * @tx_pending: mask of peers with queued packets
+ * @mcast_pending: multicast packets are queued; an int, for xchg()
  * @tx_deferred: mask of peers that were left to @tx_work
- * @tx_work: sends packets that were too many for one go
- * @tx_rotor: the peer that is sent to first next time
- * @budget: what softirqs may send on each processor
- * @tx_frag: where the next datagram's bytes go; under gn->lock
- * @rx_unknown: datagrams from an address that is no peer's
- * @rx_empty: datagrams without a byte
- * @rx_csum: datagrams whose checksum was wrong
- * @rx_errors: ICMP errors about datagrams sent
- * @stats: gsk_net.stats points here, so that an unused namespace stays small
- * @rx_hdr: private copy of the header part that the engine parses; under gn->lock
+ * @tx_work: sends the packets that exceeded a budget
+ * @tx_rotor: the peer at which round-robin transmission resumes
+ * @budget: the node's softirq transmit budget on each CPU
+ * @tx_frag: page fragment for outgoing datagrams; under gn->lock
+ * @rx_unknown: datagrams from addresses that are not peers
+ * @rx_empty: datagrams of length 0
+ * @rx_csum: datagrams with a bad checksum
+ * @rx_errors: ICMP errors received
+ * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
+ * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
 struct gsk_bearers {
 	struct gsk_bearer bearer[GSK_BEARERS_MAX];

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Queues of datagrams to peers. The parts of a datagram are valid only under
- * gn->lock. So they are copied there, into pages, once for all peers that get
- * the datagram. Consecutive datagrams of one size to one peer become one packet
- * that refers to these pages; it is cut up as late as possible: by the device,
- * or not at all. Packets are sent without the lock, by one CPU at a time for
- * each peer, so that their order is kept.
+ * Per-peer transmit queues. The segments of an outgoing datagram are valid only
+ * under gn->lock, so they are copied into page fragments there, once for all
+ * destinations. Consecutive datagrams of equal size to one peer are merged into
+ * a GSO packet that references those pages, and that is segmented by the device
+ * or not at all. Packets are sent without gn->lock, and by one CPU at a time
+ * for each peer, which preserves their order.
  *
- * The network does not say when it is full. The windows of the streams limit
- * how much is under way. A queue at its limit drops datagrams, and the protocol
- * repairs that.
+ * There is no backpressure from the IP stack: the send windows of the streams
+ * limit the data in flight. A full queue drops datagrams, and retransmission
+ * recovers them.
  */
 #include <linux/local_lock.h>
 #include <linux/slab.h>
@@ -21,110 +21,96 @@
 #include "transport/txqueue.h"
 #include "transport/udp_tx.h"
 
-/* Most memory of packets that wait for one peer, bytes. */
+/* Maximum truesize of one transmit queue, in bytes. */
 #define GSK_TXQ_MAX (8 << 20)
-/* Beyond this, best-effort messages are dropped, since no window limits them. */
+/* The same limit for best-effort messages, which no window restricts. */
 #define GSK_TXQ_LOSSY (128 << 10)
-/*
- * Most datagrams that are sent in one go, with softirqs off; the worker sends
- * the rest.
- */
+/* Maximum number of datagrams sent with softirqs off; @tx_work sends the rest. */
 #define GSK_TX_BURST 256
-/* Before a path is known: an Ethernet frame's worth, less IPv6 and UDP. */
+/* MTU before the first route lookup: Ethernet, less IPv6 and UDP headers. */
 #define GSK_MTU_INIT (1500 - 48)
-/*
- * A datagram up to this length is copied into its packet's head, and not into a
- * page, if it begins a packet.
- */
+/* A packet's first datagram goes into the linear area if it is no longer than this. */
 #define GSK_LINEAR_MAX 256
-#define GSK_PIECES DIV_ROUND_UP(GPE_DGRAM_MAX, PAGE_SIZE)
-/*
- * Most bursts in which a node sends its last datagrams. After that the rest is
- * dropped, and the goodbye with it.
- */
+#define GSK_DGRAM_FRAGS DIV_ROUND_UP(GPE_DGRAM_MAX, PAGE_SIZE)
+/* Maximum number of bursts that gsk_tx_drain() sends. */
 #define GSK_DRAIN_BURSTS 16
 
 /**
- * struct gsk_dgram - a datagram on its way into the queues
- * @send: as the engine gave it
- * @n: its pieces, 0 until it has been copied into pages
- * @piece: the page of each, with a reference; all but the last have PAGE_SIZE bytes
- * @off: where each begins in its page
+ * struct gsk_dgram - a datagram that is being queued
+ * @send: the engine's action
+ * @n_frags: number of page fragments; 0 until the datagram has been copied
+ * @off: offset of each fragment in its page
+ * @page: referenced; all fragments but the last have PAGE_SIZE bytes
  */
 struct gsk_dgram {
 	const struct gpe_act_send *send;
-	u32 n;
-	u32 off[GSK_PIECES];
-	struct page *piece[GSK_PIECES];
+	u32 n_frags;
+	u32 off[GSK_DGRAM_FRAGS];
+	struct page *page[GSK_DGRAM_FRAGS];
 };
 
-/*
- * A turn also ends after this time: on a processor where no task runs, none can
- * end it.
- */
+/* Maximum length of a budget round, for a CPU on which no task sends. */
 #define GSK_BUDGET_ROUND_MAX (HZ / 50)
 
 /**
- * struct gsk_tx_cpu - transmit state of a processor
- * @lock: protects @turn and the struct gsk_budget of each node on this processor;
- *	taken with softirqs off, which alone excludes no task on PREEMPT_RT
- * @turn: the present turn
+ * struct gsk_tx_cpu - per-CPU transmit state
+ * @lock: protects @round and each node's struct gsk_budget on this CPU. On
+ *	PREEMPT_RT, disabling softirqs does not exclude other tasks
+ * @round: the current budget round
  */
 struct gsk_tx_cpu {
 	local_lock_t lock;
-	struct gsk_budget_round turn;
+	struct gsk_budget_round round;
 };
 
 static DEFINE_PER_CPU(struct gsk_tx_cpu, gsk_tx_cpu) = {
 	.lock = INIT_LOCAL_LOCK(lock),
 };
 
-/*
- * Returns how many datagrams this node may still send from softirqs of this
- * processor, after it has raised that number to @least.
- */
-static int gsk_tx_budget(struct gsk_bearers *b, int least)
+/* Raise the node's softirq budget on this CPU to at least @floor, and return it. */
+static int gsk_tx_budget(struct gsk_bearers *b, int floor)
 {
-	struct gsk_budget *share;
-	struct gsk_budget_round *turn;
+	struct gsk_budget *budget;
+	struct gsk_budget_round *round;
 	int left;
 
 	local_lock(&gsk_tx_cpu.lock);
-	turn = this_cpu_ptr(&gsk_tx_cpu.turn);
-	share = this_cpu_ptr(b->budget);
-	if (jiffies - turn->start > GSK_BUDGET_ROUND_MAX)
-		gsk_budget_round_next(turn, jiffies);
-	left = max(gsk_budget_left(turn, share), least);
-	share->left = left;
+	round = this_cpu_ptr(&gsk_tx_cpu.round);
+	budget = this_cpu_ptr(b->budget);
+	if (jiffies - round->start > GSK_BUDGET_ROUND_MAX)
+		gsk_budget_round_next(round, jiffies);
+	left = max(gsk_budget_left(round, budget), floor);
+	budget->left = left;
 	local_unlock(&gsk_tx_cpu.lock);
 	return left;
 }
 
-static void gsk_tx_share_set(struct gsk_bearers *b, int left)
+static void gsk_tx_budget_set(struct gsk_bearers *b, int left)
 {
 	local_lock(&gsk_tx_cpu.lock);
 	this_cpu_write(b->budget->left, left);
 	local_unlock(&gsk_tx_cpu.lock);
 }
 
-/* A task runs on this processor, so softirqs there get a new turn. */
-static void gsk_tx_turn(void)
+/* Start a new budget round on this CPU, because a task is running. */
+static void gsk_tx_new_round(void)
 {
-	if (!this_cpu_read(gsk_tx_cpu.turn.nodes))
+	if (!this_cpu_read(gsk_tx_cpu.round.nodes))
 		return;
 	local_bh_disable();
 	local_lock(&gsk_tx_cpu.lock);
-	gsk_budget_round_next(this_cpu_ptr(&gsk_tx_cpu.turn), jiffies);
+	gsk_budget_round_next(this_cpu_ptr(&gsk_tx_cpu.round), jiffies);
 	local_unlock(&gsk_tx_cpu.lock);
 	local_bh_enable();
 }
 
+/*
+ * Reserve budget for one heartbeat to each peer, even if the node's share is
+ * exhausted. Nodes of other user namespaces get no reserve, since any user can
+ * create thousands of them. Called from the timer's softirq.
+ */
 void gsk_tx_reserve_hb(struct gsk_net *gn)
 {
-	/* One to each peer, even if the share is used up. This is not for nodes
-	 * in other user namespaces: any user may make those, with a thousand
-	 * nodes.
-	 */
 	gsk_tx_budget(gn->bearers,
 		      gn->net->user_ns == &init_user_ns ? GPE_PATHS_MAX : 0);
 }
@@ -142,6 +128,7 @@ static void gsk_tx_work(struct work_struct *work)
 	gsk_tx_flush(b->bearer[0].gn);
 }
 
+/* Allocate the bearer and peer tables. The caller calls gsk_udp_init() next. */
 struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = kvzalloc(sizeof(*b),
@@ -181,11 +168,11 @@ static void gsk_peer_purge(struct gsk_peer *peer)
 }
 
 /*
- * Waits until a CPU that transmits to the peer now has finished, and gives back
- * the peer's route. This also happens each time a bearer has closed its socket.
- * Without one no route is looked up, so none is left when the namespace ends.
+ * Wait for any CPU that is transmitting to @peer, and release the cached route.
+ * This is also done whenever a bearer closes its socket. No route is looked up
+ * without a socket, so none is left when the namespace exits.
  */
-static void gsk_peer_settle(struct gsk_peer *peer)
+static void gsk_peer_quiesce(struct gsk_peer *peer)
 {
 	spin_lock_bh(&peer->tx_lock);
 	dst_release(peer->dst);
@@ -194,10 +181,10 @@ static void gsk_peer_settle(struct gsk_peer *peer)
 }
 
 /*
- * When this returns, no CPU queues a packet for @peer, sends to it, or takes a
- * received packet for one of its own. So the slot may be used again. Waiting
- * for a grace period would do as well, but this runs in netlink requests and at
- * the end of a namespace, and other namespaces wait for both.
+ * Free the slot of @peer. On return, no CPU queues or sends a packet for the
+ * peer, or attributes a received packet to it. A grace period would achieve the
+ * same, but would delay other namespaces: this runs in netlink requests and in
+ * namespace exit, both of which are serialised.
  */
 void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 {
@@ -207,19 +194,21 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	smp_store_release(&gn->peers_gen, gn->peers_gen + 1);
 	spin_unlock_bh(&gn->lock);
 	gsk_peer_purge(peer);
-	/* A CPU that transmits after this finds an empty queue. */
-	gsk_peer_settle(peer);
+	/* A CPU that starts to transmit after this finds the queue empty. */
+	gsk_peer_quiesce(peer);
 	WRITE_ONCE(peer->brr, NULL);
 }
 
+/* Wait for all CPUs that are transmitting to a peer. */
 void gsk_peers_wait_tx(struct gsk_bearers *b)
 {
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++)
-		gsk_peer_settle(&b->peer[i]);
+		gsk_peer_quiesce(&b->peer[i]);
 }
 
+/* Initialise and publish a peer slot whose address is already set. */
 void gsk_peer_reset(struct gsk_peer *peer)
 {
 	peer->mtu = GSK_MTU_INIT;
@@ -238,10 +227,15 @@ void gsk_peer_reset(struct gsk_peer *peer)
 	atomic64_set(&peer->tx_drops, 0);
 	atomic64_set(&peer->rx_packets, 0);
 	atomic64_set(&peer->rx_bytes, 0);
-	/* Softirqs may look at the address from here on. */
+	/* Pairs with smp_load_acquire() in gsk_peer_find(). */
 	smp_store_release(&peer->used, true);
 }
 
+/*
+ * Free @b, which may be NULL. If it was in use, this must follow
+ * gsk_bearer_exit(), a grace period and gsk_udp_exit(), since receiving can
+ * send.
+ */
 void gsk_bearers_free(struct gsk_bearers *b)
 {
 	int i;
@@ -261,7 +255,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 
 /* ---- transmit ---- */
 
-/* Copies @len bytes of a datagram from @at on. */
+/* Copy @len bytes of a datagram, starting at offset @at. */
 static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 			   u32 len)
 {
@@ -294,15 +288,15 @@ static void gsk_dgram_copy(const struct gpe_act_send *send, u32 at, u8 *dst,
 }
 
 /*
- * Copies the datagram into pages, once. They stay until gsk_tx_queue() ends, or
- * as long as a packet refers to them.
+ * Copy the datagram into page fragments, unless that has been done.
+ * gsk_tx_queue() drops the references. Return false if out of memory.
  */
-static bool gsk_dgram_place(struct gsk_bearers *b, struct gsk_dgram *dg)
+static bool gsk_dgram_to_pages(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
 	struct page_frag *pf = &b->tx_frag;
 	u32 at, n;
 
-	if (dg->n)
+	if (dg->n_frags)
 		return true;
 	for (at = 0; at < dg->send->len; at += n) {
 		n = min_t(u32, dg->send->len - at, PAGE_SIZE);
@@ -310,61 +304,62 @@ static bool gsk_dgram_place(struct gsk_bearers *b, struct gsk_dgram *dg)
 			break;
 		gsk_dgram_copy(dg->send, at, page_address(pf->page) + pf->offset, n);
 		get_page(pf->page);
-		dg->piece[dg->n] = pf->page;
-		dg->off[dg->n++] = pf->offset;
+		dg->page[dg->n_frags] = pf->page;
+		dg->off[dg->n_frags++] = pf->offset;
 		pf->offset += n;
 	}
 	if (at >= dg->send->len)
 		return true;
-	while (dg->n)
-		put_page(dg->piece[--dg->n]);
+	while (dg->n_frags)
+		put_page(dg->page[--dg->n_frags]);
 	return false;
 }
 
-/* Appends the datagram's pages to @skb: false if there is no room. */
-static bool gsk_dgram_add(const struct gsk_dgram *dg, struct sk_buff *skb)
+/* Append the datagram's fragments to @skb. Return false if they do not fit. */
+static bool gsk_dgram_append(const struct gsk_dgram *dg, struct sk_buff *skb)
 {
 	u32 len = dg->send->len, i, n;
 	int nr = skb_shinfo(skb)->nr_frags;
 
-	if (nr + dg->n > MAX_SKB_FRAGS)
+	if (nr + dg->n_frags > MAX_SKB_FRAGS)
 		return false;
-	for (i = 0; i < dg->n; i++, len -= n) {
+	for (i = 0; i < dg->n_frags; i++, len -= n) {
 		n = min_t(u32, len, PAGE_SIZE);
-		if (skb_can_coalesce(skb, nr, dg->piece[i], dg->off[i])) {
+		if (skb_can_coalesce(skb, nr, dg->page[i], dg->off[i])) {
 			skb_coalesce_rx_frag(skb, nr - 1, n, n);
 			continue;
 		}
-		get_page(dg->piece[i]);
-		skb_add_rx_frag(skb, nr++, dg->piece[i], dg->off[i], n, n);
+		get_page(dg->page[i]);
+		skb_add_rx_frag(skb, nr++, dg->page[i], dg->off[i], n, n);
 	}
-	/* Packets to other peers refer to the same pages. */
+	/* Packets to other peers share these pages. */
 	skb_shinfo(skb)->flags |= SKBFL_SHARED_FRAG;
 	return true;
 }
 
-/* May a datagram be appended to the packet @skb? */
+/* Return true if @send can become the next GSO segment of @skb. */
 static bool gsk_gso_can_append(const struct gsk_peer *peer,
 			       const struct sk_buff *skb,
 			       const struct gpe_act_send *send)
 {
-	const struct gsk_skb_cb *super = gsk_skb_cb(skb);
+	const struct gsk_skb_cb *cb = gsk_skb_cb(skb);
 	u32 len = send->len;
 
-	return super->lossy == send->lossy && len <= super->gso_size &&
-	       skb->len == super->gso_size * super->gso_segs &&
-	       super->gso_segs < GSK_GSO_MAX_SEGS &&
+	return cb->lossy == send->lossy && len <= cb->gso_size &&
+	       skb->len == cb->gso_size * cb->gso_segs &&
+	       cb->gso_segs < GSK_GSO_MAX_SEGS &&
 	       skb->len + len <= GSK_GSO_MAX_SIZE && !READ_ONCE(peer->no_gso) &&
-	       super->gso_size <= READ_ONCE(peer->route_mtu);
+	       cb->gso_size <= READ_ONCE(peer->route_mtu);
 }
 
-static struct sk_buff *gsk_skb(struct gsk_bearers *b, struct gsk_dgram *dg)
+static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
+					 struct gsk_dgram *dg)
 {
 	u32 len = dg->send->len;
 	bool linear = len <= GSK_LINEAR_MAX;
 	struct sk_buff *skb;
 
-	if (!linear && !gsk_dgram_place(b, dg))
+	if (!linear && !gsk_dgram_to_pages(b, dg))
 		return NULL;
 	skb = alloc_skb(GSK_HEADROOM + (linear ? len : 0),
 			GFP_ATOMIC | __GFP_NOWARN);
@@ -374,33 +369,34 @@ static struct sk_buff *gsk_skb(struct gsk_bearers *b, struct gsk_dgram *dg)
 	if (linear)
 		gsk_dgram_copy(dg->send, 0, skb_put(skb, len), len);
 	else
-		gsk_dgram_add(dg, skb);
+		gsk_dgram_append(dg, skb);
 	gsk_skb_cb(skb)->gso_size = len;
 	gsk_skb_cb(skb)->gso_segs = 1;
 	gsk_skb_cb(skb)->lossy = dg->send->lossy;
 	return skb;
 }
 
-static bool gsk_peer_put(struct gsk_bearers *b, struct gsk_peer *peer,
-			 struct gsk_dgram *dg)
+static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
+			       struct gsk_dgram *dg)
 {
 	struct sk_buff *skb = skb_peek_tail(&peer->queue);
-	u32 had;
+	u32 old_size;
 
 	if (peer->queue_bytes > (dg->send->lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX))
 		return false;
 	if (skb && gsk_gso_can_append(peer, skb, dg->send)) {
-		had = skb->truesize;
-		if (!gsk_dgram_place(b, dg))
+		old_size = skb->truesize;
+		if (!gsk_dgram_to_pages(b, dg))
 			return false;
-		if (gsk_dgram_add(dg, skb)) {
+		if (gsk_dgram_append(dg, skb)) {
 			gsk_skb_cb(skb)->gso_segs++;
-			WRITE_ONCE(peer->queue_bytes,
-				   peer->queue_bytes + skb->truesize - had);
+			WRITE_ONCE(peer->queue_bytes, peer->queue_bytes +
+							      skb->truesize -
+							      old_size);
 			return true;
 		}
 	}
-	skb = gsk_skb(b, dg);
+	skb = gsk_dgram_new_skb(b, dg);
 	if (!skb)
 		return false;
 	__skb_queue_tail(&peer->queue, skb);
@@ -408,32 +404,33 @@ static bool gsk_peer_put(struct gsk_bearers *b, struct gsk_peer *peer,
 	return true;
 }
 
-/* Puts the datagram into the peer's queue, or counts it as dropped. */
-static bool gsk_peer_queue(struct gsk_bearers *b, struct gsk_peer *peer,
-			   struct gsk_dgram *dg)
+/* Add the datagram to the peer's queue, or count a drop and return false. */
+static bool gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
+			     struct gsk_dgram *dg)
 {
-	bool put;
+	bool queued;
 
 	spin_lock(&peer->queue.lock);
-	put = gsk_peer_put(b, peer, dg);
+	queued = __gsk_peer_enqueue(b, peer, dg);
 	spin_unlock(&peer->queue.lock);
-	if (!put)
+	if (!queued)
 		atomic64_inc(&peer->tx_drops);
-	return put;
+	return queued;
 }
 
-/* To the multicast group of each bearer that discovers. */
+/* Queue the datagram for the multicast group of each discovering bearer. */
 static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 {
 	int i;
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (READ_ONCE(b->bearer[i].mcast_peer.used) &&
-		    gsk_peer_queue(b, &b->bearer[i].mcast_peer, dg))
+		    gsk_peer_enqueue(b, &b->bearer[i].mcast_peer, dg))
 			/* Pairs with xchg() in gsk_tx_flush(). */
 			smp_store_release(&b->mcast_pending, 1);
 }
 
+/* Queue a datagram for each of its destinations. A full queue drops it. */
 void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 {
 	struct gsk_dgram dg = { .send = send };
@@ -447,18 +444,19 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 		u32 path = __ffs64(paths);
 		struct gsk_peer *peer = &b->peer[path];
 
-		if (READ_ONCE(peer->used) && gsk_peer_queue(b, peer, &dg))
-			/* Pairs with xchg() in gsk_tx_flush(): a CPU that takes
-			 * the bit finds the packet. If one clears the mask at
-			 * the same time, bits may be set again: that costs a
-			 * look at an empty queue.
+		if (READ_ONCE(peer->used) && gsk_peer_enqueue(b, peer, &dg))
+			/*
+			 * Pairs with xchg() in gsk_tx_flush(): the CPU that
+			 * clears the bit sees the packet. A race may set
+			 * cleared bits again, which only costs a check of an
+			 * empty queue.
 			 */
 			atomic64_set_release(&b->tx_pending,
 					     atomic64_read(&b->tx_pending) |
 						     BIT_ULL(path));
 	}
-	while (dg.n)
-		put_page(dg.piece[--dg.n]);
+	while (dg.n_frags)
+		put_page(dg.page[--dg.n_frags]);
 }
 
 void gsk_peer_set_up(struct gsk_net *gn, u32 path, bool up)
@@ -467,6 +465,7 @@ void gsk_peer_set_up(struct gsk_net *gn, u32 path, bool up)
 	WRITE_ONCE(gn->bearers->peer[path].up, up);
 }
 
+/* From now on, send datagrams larger than @mtu on @path as IP fragments. */
 void gsk_peer_clamp_mtu(struct gsk_net *gn, u32 path, u32 mtu)
 {
 	struct gsk_peer *peer = &gn->bearers->peer[path];
@@ -475,7 +474,7 @@ void gsk_peer_clamp_mtu(struct gsk_net *gn, u32 path, u32 mtu)
 	WRITE_ONCE(peer->mtu_clamp, mtu);
 }
 
-static void gsk_peer_dropped(struct gsk_peer *peer, struct sk_buff_head *list)
+static void gsk_peer_drop_list(struct gsk_peer *peer, struct sk_buff_head *list)
 {
 	struct sk_buff *skb;
 
@@ -485,9 +484,9 @@ static void gsk_peer_dropped(struct gsk_peer *peer, struct sk_buff_head *list)
 	}
 }
 
-/* Takes the first packets out of the queue, as far as @budget goes. */
-static void gsk_peer_take(struct gsk_peer *peer, struct sk_buff_head *list,
-			  int *budget)
+/* Move packets from the peer's queue to @list until *@budget is exhausted. */
+static void gsk_peer_dequeue(struct gsk_peer *peer, struct sk_buff_head *list,
+			     int *budget)
 {
 	struct sk_buff *skb;
 
@@ -507,30 +506,29 @@ static void gsk_peer_flush(struct gsk_net *gn, struct gsk_peer *peer,
 	struct gsk_bearer *brr;
 	struct sk_buff_head list;
 
-	/* If the lock is taken, its holder looks at the queue again after
-	 * dropping it, or leaves the queue to the worker.
+	/*
+	 * If the trylock fails, the lock holder checks the queue again after
+	 * unlocking, or defers it to @tx_work.
 	 */
 	while (READ_ONCE(peer->queue_bytes) && *budget > 0) {
 		if (!spin_trylock(&peer->tx_lock))
 			return;
 		__skb_queue_head_init(&list);
-		gsk_peer_take(peer, &list, budget);
+		gsk_peer_dequeue(peer, &list, budget);
 		brr = gsk_srcaddr_select(gn->bearers, peer);
 		if (brr && !skb_queue_empty(&list))
 			gsk_udp_send(brr, peer, &list);
-		gsk_peer_dropped(peer, &list);
+		gsk_peer_drop_list(peer, &list);
 		spin_unlock(&peer->tx_lock);
-		/* Pairs with xchg() in gsk_tx_flush(): either a new packet is
-		 * seen here, or the CPU that queued it finds the lock free.
+		/*
+		 * Pairs with xchg() in gsk_tx_flush(): either this CPU sees a
+		 * new packet, or the CPU that queued it finds the lock free.
 		 */
 		smp_mb();
 	}
 }
 
-/*
- * Sends to each peer in turn, beginning after the last one. Returns those that
- * may have more.
- */
+/* Flush @paths in round-robin order. Return those that may still have packets. */
 static u64 gsk_peers_flush(struct gsk_net *gn, u64 paths, int *budget)
 {
 	struct gsk_bearers *b = gn->bearers;
@@ -547,19 +545,20 @@ static u64 gsk_peers_flush(struct gsk_net *gn, u64 paths, int *budget)
 	return paths;
 }
 
+/* Send queued packets, within the budget. The caller must not hold gn->lock. */
 void gsk_tx_flush(struct gsk_net *gn)
 {
 	struct gsk_bearers *b = gn->bearers;
-	int budget = GSK_TX_BURST, all, i;
-	bool soft = softirq_count();
+	int budget = GSK_TX_BURST, unlimited, i;
+	bool in_bh = softirq_count();
 	u64 paths;
 
-	if (!soft)
-		gsk_tx_turn();
+	if (!in_bh)
+		gsk_tx_new_round();
 	if (!atomic64_read(&b->tx_pending) && !READ_ONCE(b->mcast_pending) &&
 	    !atomic64_read(&b->tx_deferred))
 		return;
-	if (soft)
+	if (in_bh)
 		budget = gsk_tx_budget(b, 0);
 	if (budget <= 0) {
 		queue_work(gsk_wq, &b->tx_work);
@@ -569,15 +568,16 @@ void gsk_tx_flush(struct gsk_net *gn)
 	rcu_read_lock();
 	if (xchg(&b->mcast_pending, 0))
 		for (i = 0; i < GSK_BEARERS_MAX; i++) {
-			/* These are few and small: all are sent at once. */
-			all = INT_MAX;
-			gsk_peer_flush(gn, &b->bearer[i].mcast_peer, &all);
+			/* Announcements are few and small: no budget applies. */
+			unlimited = INT_MAX;
+			gsk_peer_flush(gn, &b->bearer[i].mcast_peer,
+				       &unlimited);
 		}
 	paths = atomic64_xchg(&b->tx_pending, 0) |
 		atomic64_xchg(&b->tx_deferred, 0);
 	paths = gsk_peers_flush(gn, paths, &budget);
-	if (soft)
-		gsk_tx_share_set(b, budget);
+	if (in_bh)
+		gsk_tx_budget_set(b, budget);
 	if (paths) {
 		atomic64_or(paths, &b->tx_deferred);
 		queue_work(gsk_wq, &b->tx_work);
@@ -586,17 +586,14 @@ void gsk_tx_flush(struct gsk_net *gn)
 	local_bh_enable();
 }
 
-/*
- * Waits for CPUs that transmit now, then returns the peers whose queues are not
- * empty.
- */
-static u64 gsk_peers_waiting(struct gsk_bearers *b)
+/* Wait for transmitting CPUs, then return the mask of non-empty queues. */
+static u64 gsk_peers_backlogged(struct gsk_bearers *b)
 {
 	u64 paths = 0;
 	int i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++) {
-		gsk_peer_settle(&b->peer[i]);
+		gsk_peer_quiesce(&b->peer[i]);
 		if (READ_ONCE(b->peer[i].queue_bytes))
 			paths |= BIT_ULL(i);
 	}
@@ -604,10 +601,9 @@ static u64 gsk_peers_waiting(struct gsk_bearers *b)
 }
 
 /*
- * The node's goodbye is the last datagram in the queues. They are sent here and
- * not by @tx_work, since the end of other namespaces waits for the end of this
- * one. If a queue does not become empty, its goodbye is lost: the other nodes
- * then find out by the silence.
+ * Send all queued packets, the last of which is the node's goodbye. Waiting for
+ * @tx_work instead would delay the exit of other namespaces. If a queue does
+ * not drain, its goodbye is lost, and the peer's failure detector times out.
  */
 void gsk_tx_drain(struct gsk_net *gn)
 {
@@ -617,7 +613,7 @@ void gsk_tx_drain(struct gsk_net *gn)
 
 	gsk_tx_flush(gn);
 	for (bursts = 0; bursts < GSK_DRAIN_BURSTS; bursts++) {
-		paths = gsk_peers_waiting(b);
+		paths = gsk_peers_backlogged(b);
 		if (!paths)
 			return;
 		atomic64_or(paths, &b->tx_deferred);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Exempts the bearers' sockets from net.ipv4.udp_mem, the one limit for the
- * unread datagrams of all UDP sockets of a host. At that limit every socket
- * drops, so any user could cut this node off. The receive buffer still limits
- * each bearer.
+ * Exempt the bearers' sockets from net.ipv4.udp_mem, the host-wide limit on
+ * unread UDP datagrams. At that limit every socket drops packets, so any user
+ * could disconnect the node. The receive buffer still limits each bearer. A
+ * socket is exempted before it is bound, and restored before sock_release().
  *
  * Kernels without sk_bypass_prot_mem have no interface for this: SO_RESERVE_MEM
- * does not work for UDP, and encap_rcv, which bypasses the queue, has GRO packets
- * segmented first. There an open socket uses a copy of its struct proto that
- * differs only in the limit.
+ * does not work for UDP, and encap_rcv bypasses the queue but has GRO packets
+ * segmented first. On those kernels the socket uses a copy of its struct proto
+ * that differs only in the limit.
  */
 #include <net/sock.h>
 #include "transport/transport.h"
@@ -28,7 +28,7 @@ void gsk_udp_mem_restore(struct sock *sk)
 #else
 
 static long gsk_mem_limits[3] = { LONG_MAX, LONG_MAX, LONG_MAX };
-/* For IPv4 and IPv6; each is filled in once, under gsk_mem_lock. */
+/* For IPv4 and IPv6; each is initialised once, under gsk_mem_lock. */
 static struct proto gsk_mem_prot[2];
 static DEFINE_MUTEX(gsk_mem_lock);
 
@@ -46,9 +46,10 @@ void gsk_udp_mem_exempt(struct sock *sk)
 }
 
 /*
- * Both structures point to the same counters, so the change is safe at any time.
- * A softirq that has read the old pointer ends within the grace period that
- * unloading waits for.
+ * Remove the pointer into this module, since a packet in a qdisc can keep the
+ * socket alive after unload. Both structures share their counters, so the
+ * switch is safe at any time. Unload waits a grace period for users of the old
+ * pointer.
  */
 void gsk_udp_mem_restore(struct sock *sk)
 {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The bearers' UDP sockets, IPv4 and IPv6: opened, emptied and closed.
+ * The bearers' UDP sockets and the receive path, for IPv4 and IPv6.
  *
- * A socket is set up like a tunnel's, but without encap_rcv. So errors come by
- * the tunnel's hook and not as sk_err, and packets go through the socket's
- * queue. With UDP_GRO they stay whole super-packets there, which is four times
- * as fast as encap_rcv, for which they would be cut up first. The queue is
- * emptied in softirq, from sk_data_ready. That may be called with a lock held
- * that UDP sockets share, so nothing here waits for another socket.
+ * Each socket is set up as a UDP tunnel socket, but without encap_rcv: ICMP
+ * errors go to the tunnel's hook instead of sk_err, and packets pass through
+ * the receive queue. With UDP_GRO they stay aggregated there, which is four
+ * times as fast as encap_rcv, for which they are segmented first.
+ * sk_data_ready() drains the queue in softirq context. It may be called under a
+ * lock that UDP sockets share, so nothing here may wait for another socket.
  */
 #include <linux/netlink.h>
 #include <linux/udp.h>
@@ -23,16 +23,16 @@
 
 #define GSK_UDP_RCVBUF (8 << 20)
 /*
- * With this backlog best-effort messages are dropped unprocessed. No flow control limits
- * them, so they could fill the queue, and push out the heartbeats of all peers.
+ * Backlog above which best-effort messages are dropped unprocessed. They have
+ * no flow control, so they could fill the queue and displace all heartbeats.
  */
 #define GSK_UDP_CONGESTED (GSK_UDP_RCVBUF / 16)
-/* Packets taken in one softirq before others have a turn. */
+/* Maximum number of packets processed in one softirq call. */
 #define GSK_RX_BUDGET 64
 
 /* ---- receive ---- */
 
-static void gsk_udp_from(const struct sk_buff *skb, struct gsk_addr *from)
+static void gsk_udp_source(const struct sk_buff *skb, struct gsk_addr *from)
 {
 	from->port = udp_hdr(skb)->source;
 	if (ip_hdr(skb)->version == 4) {
@@ -45,9 +45,9 @@ static void gsk_udp_from(const struct sk_buff *skb, struct gsk_addr *from)
 }
 
 /*
- * A packet from an address that is no peer. The engine gets it only if it was
- * sent to the multicast group of the link. A packet to this node alone could
- * come from anywhere.
+ * Handle a packet whose source is not a peer. Only link-local multicast is
+ * passed to the engine, for discovery; a unicast packet could come from
+ * anywhere.
  */
 static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 			     struct sk_buff *skb)
@@ -62,7 +62,7 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 		gsk_mcast_add_discovered(udp->brr, from);
 }
 
-/* One packet, or the datagrams of a super-packet. True: some of them are left. */
+/* Process a packet from @udp->rx.off on. Return true if datagrams remain. */
 static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	struct gsk_net *gn = udp->brr->gn;
@@ -75,8 +75,8 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		atomic64_inc(&gn->bearers->rx_empty);
 		return false;
 	}
-	gsk_udp_from(skb, &from);
-	/* Read before the search; pairs with gsk_peer_retire(). */
+	gsk_udp_source(skb, &from);
+	/* Read before the lookup; pairs with gsk_peer_retire(). */
 	gen = smp_load_acquire(&gn->peers_gen);
 	peer = gsk_peer_find(gn->bearers, &from);
 	if (!peer) {
@@ -87,14 +87,12 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		WRITE_ONCE(peer->last_rx_down, jiffies);
 		gsk_rejected_record(gn, &from, skb, true);
 	} else if (udp == &udp->brr->mcast_sock) {
-		/* The announcements of a peer that is up tell nothing new. */
+		/* Ignore the announcements of a peer that is up. */
 		return false;
 	}
 	if (udp == &udp->brr->ucast_sock && !test_bit(nr, &peer->rx_bearers))
 		set_bit(nr, &peer->rx_bearers);
-	/* With UFO, as from a tap, gso_size is the size of fragments of one
-	 * datagram.
-	 */
+	/* With UFO, as from a tap device, gso_size is the IP fragment size. */
 	if (skb_is_gso(skb) && skb_shinfo(skb)->gso_type & SKB_GSO_UDP_L4)
 		seg = skb_shinfo(skb)->gso_size;
 	if (!udp->rx.off) {
@@ -105,8 +103,8 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	return udp->rx.off < skb->len;
 }
 
-/* Handles a packet and frees it, or keeps it for the worker. */
-static void gsk_udp_take(struct gsk_udp *udp, struct sk_buff *skb)
+/* Process a packet and free it, or keep the remainder for @udp->rx_work. */
+static void gsk_udp_consume(struct gsk_udp *udp, struct sk_buff *skb)
 {
 	udp->rx_skb = gsk_udp_packet(udp, skb) ? skb : NULL;
 	if (udp->rx_skb)
@@ -124,7 +122,7 @@ static void gsk_udp_bad_csum(struct gsk_bearer *brr, struct sock *sk)
 	sk_drops_inc(sk);
 }
 
-/* Costs much less than to ask for a packet when there is none. */
+/* Test for an empty queue; much cheaper than a failing __skb_recv_udp(). */
 static bool gsk_udp_empty(const struct sock *sk)
 {
 	return skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
@@ -132,10 +130,10 @@ static bool gsk_udp_empty(const struct sock *sk)
 }
 
 /*
- * Takes packets until the queue is empty: true; or until @budget, or that of one hold of
- * the node lock, is used up: false. The queue is that of the socket that @udp has now. The socket whose
- * callback led here may have been closed, and its successor relies on this call
- * to take its packets.
+ * Process queued packets. Return true if the queue is empty, false if *@budget
+ * or the lock budget ran out. Use the current socket of @udp: the socket whose
+ * callback led here may have been closed, and its successor relies on this
+ * call.
  */
 static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 {
@@ -144,7 +142,7 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 	int off, err;
 
 	if (udp->rx_skb)
-		gsk_udp_take(udp, udp->rx_skb);
+		gsk_udp_consume(udp, udp->rx_skb);
 	while (sk && *budget && udp->rx.cost < GSK_LOCK_BUDGET) {
 		if (gsk_udp_empty(sk))
 			return true;
@@ -157,13 +155,14 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 		}
 		--*budget;
 		udp->rx.congested = sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
-		/* The queue has used this field for its own figures. */
+		/* UDP has used this field as dev_scratch. */
 		skb->dev = NULL;
-		/* This holds for a super-packet, too: its parts were checked
-		 * when it was put together, or it was never taken apart.
+		/*
+		 * This also covers a GSO packet: GRO has verified its segments,
+		 * or it was never segmented.
 		 */
 		if (!udp_lib_checksum_complete(skb)) {
-			gsk_udp_take(udp, skb);
+			gsk_udp_consume(udp, skb);
 			continue;
 		}
 		gsk_udp_bad_csum(udp->brr, sk);
@@ -172,15 +171,12 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 	return !sk && !udp->rx_skb;
 }
 
-/*
- * Only the CPU that has raised @rx_due from 0 runs this, so packets stay in
- * order.
- */
+/* Only the CPU that raised @udp->rx_pending from 0 runs this, to preserve order. */
 static void gsk_udp_rx(struct gsk_udp *udp)
 {
 	int budget = GSK_RX_BUDGET, seen;
 
-	/* One softirq calls this for many packets, so the cost counts for a jiffy. */
+	/* One softirq calls this for many packets, so sum the cost over a jiffy. */
 	if (time_after(jiffies, udp->rx_budget_start))
 		udp->rx.cost = 0;
 	udp->rx_budget_start = jiffies;
@@ -217,9 +213,8 @@ static void gsk_udp_ready(struct sock *sk)
 }
 
 /*
- * An ICMP error is only counted. If it brought a new path MTU, the stack has
- * put that into the route, where the next burst finds it. If a peer is not
- * there, the engine finds out by the silence.
+ * Count an ICMP error. The stack has already stored any new path MTU in the
+ * route, and an unreachable peer is left to the failure detector.
  */
 static void gsk_udp_err(gsk_encap_err_args)
 {
@@ -231,22 +226,24 @@ static void gsk_udp_err(gsk_encap_err_args)
 
 /* ---- open and close, under cfg_lock ---- */
 
-static void gsk_udp_new(struct gsk_udp *udp, struct gsk_bearer *brr)
+static void gsk_udp_init_one(struct gsk_udp *udp, struct gsk_bearer *brr)
 {
 	udp->brr = brr;
 	INIT_WORK(&udp->rx_work, gsk_udp_rx_work);
 }
 
+/* Initialise the socket slots of all bearers, once. */
 void gsk_udp_init(struct gsk_bearers *b)
 {
 	int i;
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		gsk_udp_new(&b->bearer[i].ucast_sock, &b->bearer[i]);
-		gsk_udp_new(&b->bearer[i].mcast_sock, &b->bearer[i]);
+		gsk_udp_init_one(&b->bearer[i].ucast_sock, &b->bearer[i]);
+		gsk_udp_init_one(&b->bearer[i].mcast_sock, &b->bearer[i]);
 	}
 }
 
+/* Stop deferred receiving. All sockets were closed at least a grace period ago. */
 void gsk_udp_exit(struct gsk_bearers *b)
 {
 	int i;
@@ -273,7 +270,7 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 	sk->sk_sndbuf = GSK_UDP_RCVBUF;
 	sk->sk_allocation = GFP_ATOMIC;
 #ifdef CONFIG_NET_RX_BUSY_POLL
-	/* Busy polling from the callback would call it again. */
+	/* Busy polling from sk_data_ready() would recurse. */
 	sk->sk_ll_usec = 0;
 #endif
 	setup_udp_tunnel_sock(udp->brr->gn->net, sk, &tunnel);
@@ -300,9 +297,9 @@ static void gsk_udp_release(struct socket *sock)
 }
 
 /*
- * Makes a socket and binds it, to the device @ifindex if that is not 0. Not by
- * udp_sock_create(), which binds it at once: a bound socket may hold packets,
- * and gsk_udp_mem_exempt() has to come before the first one is charged.
+ * Create a socket and bind it, also to the device @ifindex unless that is 0.
+ * udp_sock_create() is unsuitable because it binds at once, and
+ * gsk_udp_mem_exempt() must precede the first packet that is charged.
  */
 static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 			  int ifindex, struct socket **sock)
@@ -316,9 +313,7 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	gsk_udp_mem_exempt((*sock)->sk);
 	if (addr->family == AF_INET6)
 		err = ip6_sock_set_v6only((*sock)->sk);
-	/* This host has an address that is still being checked for duplicates,
-	 * but without this option it cannot be bound.
-	 */
+	/* An address in duplicate address detection needs IPV6_FREEBIND. */
 	if (!err && !ifindex && brr->state == GSOCK_BEARER_STATE_TENTATIVE)
 		err = (*sock)->ops->setsockopt(*sock, SOL_IPV6, IPV6_FREEBIND,
 					       KERNEL_SOCKPTR(&one),
@@ -350,10 +345,10 @@ static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
 	}
 	/* gsk_udp_unbind() relies on this. */
 	sock_set_flag(sock->sk, SOCK_RCU_FREE);
-	/* Set before the callback, which takes packets from this socket. */
+	/* Publish the socket before the callback, which reads from it. */
 	rcu_assign_pointer(udp->sk, sock->sk);
 	gsk_udp_setup(udp, sock);
-	/* Takes packets that came before the callback was set. */
+	/* Process packets that arrived before the callback was set. */
 	local_bh_disable();
 	gsk_udp_ready(sock->sk);
 	local_bh_enable();
@@ -367,12 +362,11 @@ static struct sock *gsk_udp_sk(const struct gsk_udp *udp)
 }
 
 /*
- * Closes the socket without waiting for a grace period, unlike
- * udp_tunnel_sock_release(): this runs in netlink requests and at the end of a
- * namespace, and other namespaces wait for both. A softirq that uses @sk or
- * @udp may go on. @sk is freed after it, being SOCK_RCU_FREE; its struct socket
- * is freed at once, but is not used here. @udp is in a slot that lasts as long
- * as the namespace.
+ * Close the socket. Unlike udp_tunnel_sock_release(), do not wait for a grace
+ * period: this runs in netlink requests and in namespace exit, which would
+ * delay other namespaces. A softirq may continue to use @sk, which is
+ * SOCK_RCU_FREE, and @udp, which lives as long as the namespace. It never uses
+ * the struct socket.
  */
 static void gsk_udp_unbind(struct gsk_udp *udp)
 {
@@ -385,7 +379,7 @@ static void gsk_udp_unbind(struct gsk_udp *udp)
 	gsk_udp_release(sk->sk_socket);
 }
 
-/* Opens the socket that hears nodes which were not configured. */
+/* Open the multicast socket for discovery. */
 static int gsk_udp_mcast_open(struct gsk_bearer *brr,
 			      struct netlink_ext_ack *extack)
 {
@@ -428,6 +422,7 @@ void gsk_udp_mcast_close(struct gsk_bearer *brr)
 	gsk_udp_unbind(&brr->mcast_sock);
 }
 
+/* Close both sockets. A receive callback may still be running on another CPU. */
 void gsk_udp_close(struct gsk_bearer *brr)
 {
 	gsk_udp_unbind(&brr->mcast_sock);

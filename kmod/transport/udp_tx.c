@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Sends datagrams by UDP, IPv4 and IPv6. A packet of several datagrams goes to
- * the stack as one, for GSO. A route is looked up once a tick, so that changes
- * of routes, and a path MTU that was learned by ICMP, act soon. A datagram that
- * is larger than the path takes now (it was cut before the path shrank, and its
- * numbers cannot change) goes alone and without DF, so that this host, or a
- * router, fragments it. The stack does not say when it is full; see transmit.c
- * for the limits.
+ * UDP transmission over IPv4 and IPv6: routing, path MTU, GSO and IP
+ * fragmentation. A route is cached for one jiffy, so routing changes and ICMP
+ * PMTU updates take effect quickly. A datagram that exceeds the current path
+ * MTU was numbered before the MTU shrank and cannot be split again. It is sent
+ * alone and without DF, for this host or a router to fragment.
  */
 #include <linux/udp.h>
 #include <net/addrconf.h>
@@ -20,60 +18,59 @@
 #include "transport/udp_tx.h"
 #include "compat/udp.h"
 
-/* Best-effort messages that may wait in the stack and the device, bytes. */
+/* Maximum bytes of best-effort messages queued in the qdisc and the device. */
 #define GSK_LOSSY_WMEM (128 << 10)
 #define GSK_UDP_HDRS_V4 (sizeof(struct iphdr) + sizeof(struct udphdr))
 #define GSK_UDP_HDRS_V6 (sizeof(struct ipv6hdr) + sizeof(struct udphdr))
 
 /**
- * struct gsk_udp_out - a burst to one peer
- * @peer: the peer
+ * struct gsk_udp_out - the state of one burst to a peer
+ * @peer: destination
  * @sk: the bearer's socket
- * @dst: route
- * @fl: its key; addresses and ports in it are those of the packets
- * @room: bytes of a datagram that pass unfragmented
- * @piece: bytes of the fragments of a larger one, headers included; 0: as the
- *	route says. It is not noted in the route, which others use as well,
- *	since it is a guess
+ * @dst: the route
+ * @fl: the flow key, which also supplies addresses and ports of the packets
+ * @max_len: maximum UDP payload that needs no fragmentation
+ * @frag_size: size of IP fragments including headers, or 0 for the route's MTU.
+ *	This is an estimate, so it is not stored in the shared route
  */
 struct gsk_udp_out {
 	struct gsk_peer *peer;
 	struct sock *sk;
 	struct dst_entry *dst;
 	struct flowi fl;
-	u32 room;
-	u32 piece;
+	u32 max_len;
+	u32 frag_size;
 };
 
-static void gsk_udp_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
-			u32 hdrs)
+/* Apply the MTU of the route and the peer's clamp. The worker reports changes. */
+static void gsk_udp_update_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
+			       u32 hdrs)
 {
-	u32 mtu = dst_mtu(out->dst), narrow = READ_ONCE(out->peer->mtu_clamp);
-	bool least = narrow && narrow < GPE_PMTU_BASE;
+	u32 mtu = dst_mtu(out->dst), clamp = READ_ONCE(out->peer->mtu_clamp);
+	bool minimal = clamp && clamp < GPE_PMTU_BASE;
 
-	/* Every IPv6 link carries as much as this. */
-	if (least && out->peer->addr.family == AF_INET6)
-		narrow = GPE_PMTU_BASE;
+	/* Every IPv6 link carries at least this much. */
+	if (minimal && out->peer->addr.family == AF_INET6)
+		clamp = GPE_PMTU_BASE;
 
-	out->room = mtu > hdrs ? mtu - hdrs : 0;
-	out->piece = 0;
-	if (narrow && narrow < out->room) {
-		out->room = narrow;
-		out->piece = narrow + hdrs;
+	out->max_len = mtu > hdrs ? mtu - hdrs : 0;
+	out->frag_size = 0;
+	if (clamp && clamp < out->max_len) {
+		out->max_len = clamp;
+		out->frag_size = clamp + hdrs;
 	}
-	mtu = max_t(u32, out->room, GPE_FRAG_MIN);
-	/* If only the smallest datagrams arrive, it may be the device that
-	 * fails to cut up super-packets.
-	 */
-	WRITE_ONCE(out->peer->no_gso, dst_xfrm(out->dst) || least);
+	mtu = max_t(u32, out->max_len, GPE_FRAG_MIN);
+	/* If only minimal datagrams arrive, the device's GSO may be broken. */
+	WRITE_ONCE(out->peer->no_gso, dst_xfrm(out->dst) || minimal);
 	if (READ_ONCE(out->peer->route_mtu) == mtu)
 		return;
 	WRITE_ONCE(out->peer->route_mtu, mtu);
 	gsk_net_schedule_flag(brr->gn, &brr->gn->changed.mtu);
 }
 
-/* Sets the key. Returns the bytes of headers in front of a datagram. */
-static u32 gsk_udp_key(const struct gsk_bearer *brr, struct gsk_udp_out *out)
+/* Fill in the flow key. Return the length of the IP and UDP headers. */
+static u32 gsk_udp_init_flow(const struct gsk_bearer *brr,
+			     struct gsk_udp_out *out)
 {
 	const struct gsk_addr *to = &out->peer->addr;
 	struct flowi6 *fl6 = &out->fl.u.ip6;
@@ -97,7 +94,7 @@ static u32 gsk_udp_key(const struct gsk_bearer *brr, struct gsk_udp_out *out)
 	return GSK_UDP_HDRS_V6;
 }
 
-/* Looks up the route, whose key is set: with a reference, or an ERR_PTR. */
+/* Look up the route for the flow key. Return it with a reference, or an ERR_PTR. */
 static struct dst_entry *gsk_udp_lookup(const struct gsk_bearer *brr,
 					struct gsk_udp_out *out)
 {
@@ -120,44 +117,46 @@ static bool gsk_udp_gateway(const struct gsk_udp_out *out)
 	return ((struct rt6_info *)out->dst)->rt6i_flags & RTF_GATEWAY;
 }
 
+/*
+ * Rate the route from @brr to @peer: 3 if on the bearer's own link, 2 through a
+ * gateway on that link, 1 through another device, 0 if unusable. Called under
+ * RCU.
+ */
 u32 gsk_udp_route_score(struct gsk_bearer *brr, struct gsk_peer *peer)
 {
 	struct gsk_udp_out out = { .peer = peer };
-	u32 grade = 1;
+	u32 score = 1;
 
 	out.sk = rcu_dereference(brr->ucast_sock.sk);
 	if (!out.sk)
 		return 0;
-	gsk_udp_key(brr, &out);
+	gsk_udp_init_flow(brr, &out);
 	out.dst = gsk_udp_lookup(brr, &out);
 	if (IS_ERR(out.dst))
 		return 0;
 	if (!netif_carrier_ok(out.dst->dev))
-		grade = 0;
-	/* The network of the bearer's own address is better. */
+		score = 0;
 	else if (out.dst->dev->ifindex ==
 		 gsk_addr_ifindex(brr->gn->net, &brr->addr))
-		grade = gsk_udp_gateway(&out) ? 2 : 3;
+		score = gsk_udp_gateway(&out) ? 2 : 3;
 	dst_release(out.dst);
-	return grade;
+	return score;
 }
 
-/*
- * Notes whether nothing can be sent to the peer now. The worker tells the
- * engine.
- */
+/* Record whether @peer is unreachable. The worker reports changes to the engine. */
 static void gsk_udp_set_unreachable(struct gsk_net *gn, struct gsk_peer *peer,
-				    bool cut)
+				    bool unreachable)
 {
-	if (READ_ONCE(peer->unreachable) == cut)
+	if (READ_ONCE(peer->unreachable) == unreachable)
 		return;
-	WRITE_ONCE(peer->unreachable, cut);
+	WRITE_ONCE(peer->unreachable, unreachable);
 	peer->src_expires = 0;
 	gsk_net_schedule_flag(gn, &gn->changed.mtu);
 }
 
-/* Finds the route. The peer keeps it for other bursts in the same tick. */
-static bool gsk_udp_find(const struct gsk_bearer *brr, struct gsk_udp_out *out)
+/* Set @out->dst from the peer's route cache. Return false if there is no route. */
+static bool gsk_udp_cached_route(const struct gsk_bearer *brr,
+				 struct gsk_udp_out *out)
 {
 	struct gsk_peer *peer = out->peer;
 
@@ -176,34 +175,35 @@ static bool gsk_udp_find(const struct gsk_bearer *brr, struct gsk_udp_out *out)
 
 static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
 {
-	u32 hdrs = gsk_udp_key(brr, out);
-	/* Do not send while the link is down. The request for the neighbour's
-	 * address would be lost, too, and the stack repeats it only after a
-	 * second, though the link may be back before that.
+	u32 hdrs = gsk_udp_init_flow(brr, out);
+	/*
+	 * Do not send without carrier. The ARP or ND request would be lost too,
+	 * and is repeated only after a second, even if the link returns sooner.
 	 */
-	bool there = gsk_udp_find(brr, out) && netif_carrier_ok(out->dst->dev);
+	bool reachable = gsk_udp_cached_route(brr, out) &&
+			 netif_carrier_ok(out->dst->dev);
 
-	gsk_udp_set_unreachable(brr->gn, out->peer, !there);
-	if (there)
-		gsk_udp_mtu(brr, out, hdrs);
-	return there;
+	gsk_udp_set_unreachable(brr->gn, out->peer, !reachable);
+	if (reachable)
+		gsk_udp_update_mtu(brr, out, hdrs);
+	return reachable;
 }
 
-static void gsk_udp_gso(struct sk_buff *skb, u32 seg, u32 segs)
+static void gsk_udp_set_gso(struct sk_buff *skb, u32 seg, u32 segs)
 {
 	static_assert(GSK_GSO_MAX_SEGS <= UDP_MAX_SEGMENTS);
 
 	skb_shinfo(skb)->gso_size = seg;
 	skb_shinfo(skb)->gso_segs = segs;
 	skb_shinfo(skb)->gso_type = SKB_GSO_UDP_L4;
-	/* For a single datagram the stack does this. */
+	/* udp_set_csum() does this only for packets that are not GSO. */
 	skb->ip_summed = CHECKSUM_PARTIAL;
 	skb->csum_start = skb_headroom(skb) - sizeof(struct udphdr);
 	skb->csum_offset = offsetof(struct udphdr, check);
 }
 
-static void gsk_udp_head(const struct gsk_udp_out *out, struct sk_buff *skb,
-			 __be16 sport, __be16 dport)
+static void gsk_udp_push_header(const struct gsk_udp_out *out,
+				struct sk_buff *skb, __be16 sport, __be16 dport)
 {
 	struct udphdr *udp = skb_push(skb, sizeof(*udp));
 
@@ -215,10 +215,7 @@ static void gsk_udp_head(const struct gsk_udp_out *out, struct sk_buff *skb,
 	skb_dst_set(skb, out->dst);
 }
 
-/*
- * Does the same as udp_tunnel_xmit_skb(), but with its own size of fragments:
- * the stack would take the route's.
- */
+/* Like udp_tunnel_xmit_skb(), but fragment to @out->frag_size, not the route's MTU. */
 static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 				 struct sk_buff *skb)
 {
@@ -226,10 +223,10 @@ static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 	struct net *net = sock_net(out->sk);
 	struct iphdr *ip;
 
-	gsk_udp_head(out, skb, fl->fl4_sport, fl->fl4_dport);
+	gsk_udp_push_header(out, skb, fl->fl4_sport, fl->fl4_dport);
 	udp_set_csum(false, skb, fl->saddr, fl->daddr, skb->len);
 	memset(IPCB(skb), 0, sizeof(*IPCB(skb)));
-	IPCB(skb)->frag_max_size = out->piece;
+	IPCB(skb)->frag_max_size = out->frag_size;
 	ip = skb_push(skb, sizeof(*ip));
 	skb_reset_network_header(skb);
 	memset(ip, 0, sizeof(*ip));
@@ -250,10 +247,10 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 	const struct flowi6 *fl = &out->fl.u.ip6;
 	struct ipv6hdr *ip;
 
-	gsk_udp_head(out, skb, fl->fl6_sport, fl->fl6_dport);
+	gsk_udp_push_header(out, skb, fl->fl6_sport, fl->fl6_dport);
 	udp6_set_csum(false, skb, &fl->saddr, &fl->daddr, skb->len);
 	memset(IP6CB(skb), 0, sizeof(*IP6CB(skb)));
-	IP6CB(skb)->frag_max_size = max_t(u32, out->piece, IPV6_MIN_MTU);
+	IP6CB(skb)->frag_max_size = max_t(u32, out->frag_size, IPV6_MIN_MTU);
 	ip = skb_push(skb, sizeof(*ip));
 	skb_reset_network_header(skb);
 	ip6_flow_hdr(ip, 0, 0);
@@ -273,11 +270,12 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 #endif
 
 /*
- * No window limits best-effort messages. So they belong to the socket until the
- * device has sent them, and are dropped while too many wait there: else they would
- * fill the queue of the device, and push out heartbeats and all other messages.
+ * Charge a best-effort packet to the socket until the device has sent it, or
+ * drop it and return false if too many are queued. No window limits these
+ * packets, so they could fill the device queue and displace heartbeats and
+ * reliable messages.
  */
-static bool gsk_udp_own(struct gsk_udp_out *out, struct sk_buff *skb)
+static bool gsk_udp_charge_lossy(struct gsk_udp_out *out, struct sk_buff *skb)
 {
 	if (sk_wmem_alloc_get(out->sk) > GSK_LOSSY_WMEM) {
 		atomic64_add(gsk_skb_cb(skb)->gso_segs, &out->peer->tx_drops);
@@ -290,16 +288,16 @@ static bool gsk_udp_own(struct gsk_udp_out *out, struct sk_buff *skb)
 
 static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 {
-	bool fits = gsk_skb_cb(skb)->gso_size <= out->room;
+	bool fits = gsk_skb_cb(skb)->gso_size <= out->max_len;
 
-	if (gsk_skb_cb(skb)->lossy && !gsk_udp_own(out, skb))
+	if (gsk_skb_cb(skb)->lossy && !gsk_udp_charge_lossy(out, skb))
 		return;
 	atomic64_add(gsk_skb_cb(skb)->gso_segs, &out->peer->tx_packets);
 	atomic64_add(skb->len, &out->peer->tx_bytes);
 	if (gsk_skb_cb(skb)->gso_segs > 1)
-		gsk_udp_gso(skb, gsk_skb_cb(skb)->gso_size,
-			    gsk_skb_cb(skb)->gso_segs);
-	if (!fits && out->piece) {
+		gsk_udp_set_gso(skb, gsk_skb_cb(skb)->gso_size,
+				gsk_skb_cb(skb)->gso_segs);
+	if (!fits && out->frag_size) {
 		if (out->peer->addr.family == AF_INET)
 			gsk_udp_xmit_frag_v4(out, skb);
 		else
@@ -329,10 +327,7 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 #endif
 }
 
-/*
- * Sends the datagrams of a super-packet one by one: the route has changed since
- * it was put together.
- */
+/* Segment and send a GSO packet that the current route cannot carry. */
 static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 {
 	u32 seg = gsk_skb_cb(skb)->gso_size, off, len;
@@ -355,6 +350,10 @@ static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 	consume_skb(skb);
 }
 
+/*
+ * Send and dequeue all packets of @list, or none if @peer is unreachable.
+ * Called under RCU, with softirqs disabled.
+ */
 void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 		  struct sk_buff_head *list)
 {
@@ -366,7 +365,7 @@ void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 		return;
 	while ((skb = __skb_dequeue(list))) {
 		if (gsk_skb_cb(skb)->gso_segs > 1 &&
-		    (gsk_skb_cb(skb)->gso_size > out.room || peer->no_gso))
+		    (gsk_skb_cb(skb)->gso_size > out.max_len || peer->no_gso))
 			gsk_udp_segment(&out, skb);
 		else
 			gsk_udp_xmit(&out, skb);

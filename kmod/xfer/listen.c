@@ -52,7 +52,7 @@ struct gsk_hello {
 
 /**
  * struct gsk_xfer_conn - a connection that waits for a program of this node
- * @list: in gn->calls, oldest first, under gn->lock; before that in gn->unproven
+ * @list: in gn->xfer.conns, under gn->lock; before that in gn->xfer.unauth
  * @cut: the copy that it is for
  * @taker: it is for the taker, else for the donor
  * @until: jiffies when it is closed

@@ -9,7 +9,7 @@ void gsk_xfer_conns_init(struct gsk_net *gn);
 /* The listeners are closed: closes the connections that still wait. */
 void gsk_xfer_conns_exit(struct gsk_net *gn);
 /*
- * Opens and closes listeners, as bearers and members need them. Under @cfg_lock.
+ * Opens and closes listeners, as bearers and members need them. Under cfg_lock.
  */
 void gsk_listen_sync(struct gsk_net *gn);
 
