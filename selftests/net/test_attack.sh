@@ -34,7 +34,7 @@ stuck() {
 	wait_for 10 gsockctl group show stuck && kill -STOP $! || return
 	yes "$(printf %1000s .)" | gsockctl cat stuck >/dev/null &
 	pid[writer]=$!
-	wait_for 30 eval 'gsockctl group show stuck | grep blocked' && compare
+	wait_for 30 eval 'gsockctl group show stuck | grep "slow consumer"' && compare
 }
 check 'a group keeps 0.9 of its messages beside one with a slow reader' stuck
 echo "# $before messages a second alone, ${after-} beside a slow reader"

@@ -184,7 +184,7 @@ check 'a stopped reader is named on the node of the sender' \
 check 'a stopped reader is named on a node where nobody sends' \
 	says 3 1 "group chat is blocked by a slow consumer: process ${pid[reader]} of node 2 on n2"
 check 'group show says there, too, that the group waits' \
-	prints 'chat .* blocked by a slow consumer on node 2$' 3 group show
+	prints 'chat .* slow consumer on node 2$' 3 group show
 check 'a stopped reader is named with its process where it runs' \
 	says 2 1 "chat .* process ${pid[reader]} \(clear\?c\) here has not read .* terminate it"
 kill -CONT "${pid[reader]}"

@@ -36,7 +36,7 @@ generate() {
 }
 
 if [ "${1-}" = regen ]; then
-	generate --mode uapi --header -o $header
+	generate --mode uapi --header -o "$header"
 	exit
 fi
 
@@ -44,13 +44,13 @@ fi
 codes() { sed -nE "s/^\t$1_((NODE|PEER|FAULT)_REASON_\w+|FAULT_TYPE_\w+),.*/\1/p" "$2"; }
 
 engine_codes() {
-	codes GSOCK $header | grep -q . &&
-		diff <(codes GSOCK $header) <(codes GPE kmod/engine/gpe_fault.h)
+	codes GSOCK "$header" | grep -q . &&
+		diff <(codes GSOCK "$header") <(codes GPE kmod/engine/gpe_fault.h)
 }
 
 # Each code has an entry in libgsock, whose name is that of the spec.
 library_names() {
-	diff <(codes GSOCK $header | while read -r code; do
+	diff <(codes GSOCK "$header" | while read -r code; do
 		name=${code#*_*_}
 		name=${name//_/-}
 		echo "$code ${name,,}"
@@ -59,7 +59,7 @@ library_names() {
 }
 
 step 'the spec is valid against the schema' generate --mode uapi --header -o "$tmp/uapi.h"
-step "$header is generated from the spec" diff -u $header "$tmp/uapi.h"
+step "$header is generated from the spec" diff -u "$header" "$tmp/uapi.h"
 step 'a C client can be generated from the spec' generate --mode user --source -o "$tmp/user.c"
 step 'the engine has the reason codes of the spec' engine_codes
 step 'libgsock names the reason codes as the spec does' library_names

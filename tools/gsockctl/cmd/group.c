@@ -51,8 +51,7 @@ static void show_blocked(struct table *t, const struct gsock_rec *group)
 	if (!node)
 		node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
 	if (node)
-		table_cell(t, "blocked by a slow consumer on node %" PRIu64,
-			   node);
+		table_cell(t, "slow consumer on node %" PRIu64, node);
 	else
 		table_cell(t, "%s", "");
 }
