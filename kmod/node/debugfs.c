@@ -116,9 +116,10 @@ DEFINE_DEBUGFS_ATTRIBUTE(gsk_capture_bytes_fops, gsk_capture_get_bytes,
 void gsk_capture_init(void)
 {
 	gsk_capture_dir = debugfs_create_dir("gsock", NULL);
-	debugfs_create_file_unsafe("record", 0600, gsk_capture_dir, NULL,
+	debugfs_create_file_unsafe("capture_bytes", 0600, gsk_capture_dir, NULL,
 				   &gsk_capture_bytes_fops);
-	debugfs_create_u32("only", 0600, gsk_capture_dir, &gsk_capture_netns);
+	debugfs_create_u32("capture_netns", 0600, gsk_capture_dir,
+			   &gsk_capture_netns);
 	debugfs_create_u32("last_id", 0600, gsk_capture_dir, &gsk_last_id);
 }
 

@@ -426,7 +426,8 @@ int gsk_family_check(void)
 {
 	if (gsk_family > AF_UNSPEC && gsk_family < AF_MAX)
 		return 0;
-	pr_err("gsock: address family %d is out of range: family=N is 1 to %d\n",
+	pr_err("gsock: address family %d is out of range; load with "
+	       "family=1..%d\n",
 	       gsk_family, AF_MAX - 1);
 	return -EINVAL;
 }
@@ -455,7 +456,8 @@ int gsk_sock_init(void)
 	err = sock_register(&gsk_family_ops);
 	if (!err)
 		return 0;
-	pr_err("gsock: address family %d is taken; load with another family=N\n",
+	pr_err("gsock: address family %d is in use; load with a different "
+	       "family=N\n",
 	       gsk_family);
 	return err == -EEXIST ? -EBUSY : err;
 }

@@ -276,7 +276,7 @@ static void gsk_udp_setup(struct gsk_udp *udp, struct socket *sock)
 	setup_udp_tunnel_sock(udp->brr->gn->net, sk, &tunnel);
 	if (sock->ops->setsockopt(sock, SOL_UDP, UDP_GRO,
 				  KERNEL_SOCKPTR(&one), sizeof(one)))
-		pr_debug("gsock: no UDP_GRO on this bearer\n");
+		pr_debug("gsock: cannot enable UDP_GRO on a bearer\n");
 	write_lock_bh(&sk->sk_callback_lock);
 	sk->sk_data_ready = gsk_udp_ready;
 	write_unlock_bh(&sk->sk_callback_lock);
@@ -336,7 +336,9 @@ static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
 	err = gsk_udp_socket(udp->brr, addr, ifindex, &sock);
 	if (err) {
 		if (err == -EADDRINUSE)
-			NL_SET_ERR_MSG(extack, "the port is in use");
+			NL_SET_ERR_MSG(
+				extack,
+				"UDP port is in use; choose another port");
 		else if (err == -EADDRNOTAVAIL)
 			NL_SET_ERR_MSG(extack, "not an address of this node");
 		else
@@ -394,8 +396,8 @@ static int gsk_udp_mcast_open(struct gsk_bearer *brr,
 	gsk_mcast_addr(brr, &group);
 	err = gsk_udp_bind(&brr->mcast_sock, &group, brr->ifindex, extack);
 	if (err == -EADDRINUSE)
-		NL_SET_ERR_MSG(extack,
-			       "another bearer discovers by this device and port");
+		NL_SET_ERR_MSG(extack, "another bearer already uses this "
+				       "device and port for discovery");
 	if (err)
 		return err;
 	err = gsk_mcast_join(brr, gsk_udp_sk(&brr->ucast_sock)->sk_socket,

@@ -107,7 +107,7 @@ members_kill() {
 
 # Load the module and enable captures. The module also loads if it cannot allocate the
 # debugfs file that enables them; reload it in that case.
-capture=/sys/kernel/debug/gsock/record
+capture=/sys/kernel/debug/gsock/capture_bytes
 enable_capture() { echo $((1 << 20)) >$capture; }
 load() {
 	local i

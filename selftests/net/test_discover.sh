@@ -95,7 +95,7 @@ check 'it cannot be configured twice' \
 	says 'exists already' 1 peer add "$(addr 2)"
 ip -n n1 addr add fd00::101/64 dev eth0 nodad
 check 'two bearers cannot discover by one device and port' \
-	says 'another bearer discovers by this device and port' 1 \
+	says 'another bearer already uses this device and port' 1 \
 	bearer add fd00::101 discover on
 check 'the refused bearer was not added: it can be, without discovery' \
 	in_node 1 gsockctl bearer add fd00::101

@@ -206,7 +206,7 @@ ok 'it can when the socket is closed' wait_for 10 rmmod gsock 2>/tmp/rmmod.err
 set_mark
 ok 'it does not load with a family number that is taken' \
 	no insmod $ko family=2 2>/tmp/insmod.err
-ok 'the log names that number' says 'address family 2 is taken'
+ok 'the log names that number' says 'address family 2 is in use'
 ok 'the error is not that the module is loaded already' \
 	no grep -q 'File exists' /tmp/insmod.err
 for f in 0 -1 -5 46 1000; do

@@ -40,9 +40,9 @@ replays() {
 }
 
 out_of_range() {
-	echo 100 >$dir/record 2>/dev/null && return 1
-	echo 99999999999 >$dir/record 2>/dev/null && return 1
-	[ "$(cat $dir/record)" = 0 ]
+	echo 100 >$dir/capture_bytes 2>/dev/null && return 1
+	echo 99999999999 >$dir/capture_bytes 2>/dev/null && return 1
+	[ "$(cat $dir/capture_bytes)" = 0 ]
 }
 
 # One byte of node 2's actions is changed: sim must find that.
@@ -68,14 +68,14 @@ no_recording() {
 }
 
 files() { (cd $dir && echo *); }
-none_left() { [ "$(files)" = 'last_id only record' ]; }
+none_left() { [ "$(files)" = 'capture_bytes capture_netns last_id' ]; }
 
 net_of() { stat -L -c %i "/run/netns/$1"; }
 
 # There are two namespaces, and only one of them is to be recorded.
 asked_for() {
 	ip netns add other && ip netns add asked &&
-		net_of asked >$dir/only || return
+		net_of asked >$dir/capture_netns || return
 	ip netns exec other gsockctl node show >"$tmp/out" &&
 		ip netns exec asked gsockctl node show >"$tmp/out" &&
 		[ -e "$dir/$(net_of asked)" ] && [ ! -e "$dir/$(net_of other)" ]
@@ -86,8 +86,8 @@ free_kb() { awk '$1 == "MemFree:" { print $2 }' /proc/meminfo; }
 # Makes 20 nodes whose recordings may grow to 64 MiB each, but are nearly empty.
 as_they_grow() {
 	local i before
-	echo 0 >$dir/only
-	echo $((64 << 20)) >$dir/record
+	echo 0 >$dir/capture_netns
+	echo $((64 << 20)) >$dir/capture_bytes
 	for i in $(seq 20); do ip netns add "r$i" || return; done
 	before=$(free_kb)
 	for i in $(seq 20); do
@@ -98,7 +98,7 @@ as_they_grow() {
 }
 
 check 'sizes out of range are refused' out_of_range
-echo $((16 << 20)) >$dir/record
+echo $((16 << 20)) >$dir/capture_bytes
 check 'three nodes form a cluster' nodes_up 3
 check 'members exchange messages of every order level' every_order
 link_cut 3
@@ -116,7 +116,7 @@ check 'a recording of another wire version is refused, and the version named' \
 check 'a file that is no recording is refused' no_recording
 check 'only the node that is asked for is recorded' asked_for
 check 'a recording takes memory only as it grows' as_they_grow
-echo 0 >$dir/record
+echo 0 >$dir/capture_bytes
 rm -rf "$tmp"
 check 'all nodes can be removed' nodes_down
 check 'no recording is left' wait_for 10 none_left
