@@ -16,5 +16,6 @@ ROUNDS ?= 40
 check-random: $(test_deps) ### fuzz system calls under KASAN; ROUNDS=n FIRST=seed
 	+@$(MAKE) -s vm VMKERNEL=kasan VMNAME=random VMUNLOAD=0 VMSCARCE=1 \
 		VMTIMEOUT=$$((600 + 300 * $(ROUNDS))) VMAPPEND='oops=panic panic_on_warn=1' \
-		VMTESTS=$(B)/bin/fuzz_syscalls VMPROGRAMS=fuzz_syscalls VMFILES=selftests/debug/guest.sh \
+		VMTESTS=$(B)/bin/fuzz_syscalls VMPROGRAMS='fuzz_syscalls gsockctl' \
+		VMFILES=selftests/debug/guest.sh \
 		RUN='TIMESCALE=5 bash guest.sh bash /selftests/net/test_random.sh $(FIRST) $(ROUNDS) 2000'

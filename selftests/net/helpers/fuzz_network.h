@@ -138,6 +138,12 @@ static bool send_spliced(int fd, const int *pipe_fd, const char *data, size_t le
 	struct iovec iov[] = { { page, head }, { page + 2048, len - head } };
 	bool ok;
 
+	/*
+	 * Map a new page. The old one may belong to a datagram that is still queued in
+	 * netem, and loopback has no checksum that would detect the overwrite.
+	 */
+	if (madvise(page, sizeof(spliced[0]), MADV_DONTNEED))
+		err(1, "madvise");
 	memcpy(iov[0].iov_base, data, head);
 	memcpy(iov[1].iov_base, data + head, len - head);
 	ok = vmsplice(pipe_fd[1], iov, 2, 0) == len &&

@@ -232,6 +232,19 @@ static void *relay(void *unused)
 	return NULL;
 }
 
+/* Print the state of every node, then exit: step @what has failed on @node. */
+static void fail_formation(const char *what, int node)
+{
+	int i, error = errno;
+
+	for (i = 0; i < NODES; i++)
+		if (!enter_node(i) ||
+		    system("for o in node peer group counters; do gsockctl -d $o show; done >&2"))
+			warnx("cannot show node %d", i);
+	errno = error;
+	err(1, "seed %u: %s on node %d", seed, what, node);
+}
+
 /* Each node gets members, and a message of the last node reaches the first. */
 static void await_cluster(void)
 {
@@ -240,10 +253,10 @@ static void await_cluster(void)
 
 	for (i = 0; i < 2 * NODES; i++)
 		if (!enter_node(i % NODES) || !move_fd(join("a"), FD_SOCKET + i))
-			err(1, "seed %u: join on node %d", seed, i % NODES);
+			fail_formation("join", i % NODES);
 	if (send(FD_SOCKET + i - 1, "formed", 6, 0) != 6 ||
 	    next(FD_SOCKET, text, sizeof(text), NULL) != 6)
-		errx(1, "seed %u: the cluster delivers no message", seed);
+		fail_formation("first message", 0);
 }
 
 static void create_cluster(void)
