@@ -334,14 +334,25 @@ static void run_round(void)
 		}								\
 	} while (0)
 
-static void reload(const char *module)
+/* Return true if netem holds no packet on the first node of the round's process @pid. */
+static bool netem_empty(pid_t pid)
+{
+	char command[160];
+
+	snprintf(command, sizeof(command),
+		 "q=$(/bin/nsenter -n/proc/%d/fd/%d /usr/bin/tc -s qdisc show dev lo) && "
+		 "! echo $q | grep -q 'backlog [1-9]'", pid, FD_NETNS);
+	return !system(command);
+}
+
+static void reload(pid_t pid, const char *module)
 {
 	int fd = open(module, O_RDONLY);
 
 	shared->phase = UNLOADING;
 	AWAIT(!syscall(SYS_delete_module, "gsock", O_NONBLOCK), "cannot unload the module");
-	/* Packets that have outlived the module leave their queues. */
-	usleep(30000);
+	/* Packets that have outlived the module must be freed while it is absent. */
+	AWAIT(!(seed & 2) || netem_empty(pid), "netem does not drain");
 	if (syscall(SYS_finit_module, fd, "", 0))
 		err(1, "seed %u: %s", seed, module);
 	close(fd);
@@ -366,7 +377,7 @@ static void supervise(unsigned int ms, const char *module)
 	if (shared->phase != CALLING)
 		exit(1);
 	usleep(ms * 900);
-	reload(module);
+	reload(pid, module);
 	usleep(ms * 100);
 	kill(-pid, SIGKILL);
 	AWAIT(waitpid(pid, &status, WNOHANG), "the process does not end");
