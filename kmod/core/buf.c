@@ -248,7 +248,8 @@ struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
 	for (at = 0; at < len; at += n) {
 		u8 *to = gsk_buf_at_alloc(buf, at, len, &n, gfp);
 
-		if (!to || !copy_from_iter_full(to, n, from)) {
+		/* The range lies in the new buffer: skip the slow usercopy check. */
+		if (!to || _copy_from_iter(to, n, from) != n) {
 			gpe_buf_put(buf);
 			return ERR_PTR(to ? -EFAULT : -ENOMEM);
 		}

@@ -15,18 +15,8 @@ static const char *const gsk_obj_names[GSK_OBJ_N] = {
 };
 
 /* Per CPU, since all namespaces update these counters for every message. */
-static DEFINE_PER_CPU(u64, gsk_created[GSK_OBJ_N]);
-static DEFINE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
-
-void gsk_obj_created(enum gsk_obj obj)
-{
-	this_cpu_inc(gsk_created[obj]);
-}
-
-void gsk_obj_destroyed(enum gsk_obj obj)
-{
-	this_cpu_inc(gsk_destroyed[obj]);
-}
+DEFINE_PER_CPU(u64, gsk_created[GSK_OBJ_N]);
+DEFINE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
 
 static void gsk_objs_log(enum gsk_obj obj)
 {

@@ -265,8 +265,10 @@ static inline bool gsk_lock_budget_exhausted(const struct gsk_net *gn)
 extern u32 gsk_last_id;
 
 u32 gsk_id_next(u32 *last, u32 max);
-void gsk_obj_created(enum gsk_obj obj);
-void gsk_obj_destroyed(enum gsk_obj obj);
+DECLARE_PER_CPU(u64, gsk_created[GSK_OBJ_N]);
+DECLARE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
+#define gsk_obj_created(obj) this_cpu_inc(gsk_created[obj])
+#define gsk_obj_destroyed(obj) this_cpu_inc(gsk_destroyed[obj])
 void gsk_obj_log_counts(void);
 /* Starts the worker. Under @lock. */
 void gsk_net_schedule_locked(struct gsk_net *gn);

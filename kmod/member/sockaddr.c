@@ -66,7 +66,7 @@ int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len, u8 kind)
 /**
  * gsk_sockaddr_fill() - the address of a member, or of a group
  * @addr: out, filled to its last byte
- * @name: of the group; NULL: the family alone
+ * @name: of the group, zero-padded to GROUP_NAME_MAX + 1 bytes; NULL: the family alone
  * @member: the member; NULL: the group itself
  */
 void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
@@ -76,7 +76,7 @@ void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 	addr->sgr_family = gsk_family;
 	if (!name)
 		return;
-	strscpy(addr->sgr_name, name, sizeof(addr->sgr_name));
+	memcpy(addr->sgr_name, name, sizeof(addr->sgr_name));
 	if (!member)
 		return;
 	addr->sgr_kind = GROUP_ADDR_MEMBER;

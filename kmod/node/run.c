@@ -240,7 +240,8 @@ static void gsk_run_finish(struct gsk_net *gn)
 /* Wake sockets and transmit, after gn->lock has been dropped. */
 static void gsk_run_flush(struct gsk_net *gn)
 {
-	gsk_wake_flush(gn);
+	if (!llist_empty(&gn->wake_list))
+		gsk_wake_flush(gn);
 	gsk_tx_flush(gn);
 }
 

@@ -32,7 +32,7 @@ static struct gsk_group *gsk_group_new(const char *name)
 	INIT_LIST_HEAD(&grp->detached);
 	INIT_LIST_HEAD(&grp->charge_node);
 	grp->next_pos = 1;
-	strscpy(grp->name, name, sizeof(grp->name));
+	strscpy_pad(grp->name, name, sizeof(grp->name));
 	gsk_obj_created(GSK_OBJ_GROUP);
 	return grp;
 }

@@ -560,7 +560,8 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gn->lock);
 	/* Wake the senders that were blocked by this queue. */
-	gsk_wake_flush(gn);
+	if (!llist_empty(&gn->wake_list))
+		gsk_wake_flush(gn);
 }
 
 static int gsk_recv_one(struct gsk_sock *gsk, struct msghdr *msg, size_t len,

@@ -441,7 +441,7 @@ int gsk_xfer_fd_graft(struct gsk_sock *gsk, const struct gsk_xfer *copy,
 	end->vid = copy->id.vid;
 	end->other = copy->is_recipient ? copy->id.donor : copy->id.recipient;
 	end->takes = copy->is_recipient;
-	strscpy(end->name, gsk->grp->name, sizeof(end->name));
+	strscpy_pad(end->name, gsk->grp->name, sizeof(end->name));
 	end->conn = conn;
 	end->sock = newsock;
 	if (sk->sk_family != AF_UNIX) {
