@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * V2, V7, V8: what members have delivered between two views. V11: the last
- * view.
+ * Agreement on the messages between two views: virtual synchrony (V2), total
+ * order (V7) and safe delivery (V8). Also the final view (V11).
  *
- * Of the members that go on to the same next view only one stay is kept, since
- * the others must equal it. The stays of members that do not go on are all kept
- * to the end: only then is it known which messages came before a safe one at
- * some member.
+ * Of the members that continue to the same next view, only one interval is
+ * kept, since the others must equal it. The intervals of members that do not
+ * continue are all kept until the end, when it is known which messages preceded
+ * a safe message at any member.
  */
 #include <stdlib.h>
 #include "internal.h"
@@ -27,10 +27,7 @@ static bool is_total(const struct checker *j, u32 id)
 	return j->msg[id].level >= CHECKER_TOTAL;
 }
 
-/*
- * Returns the place of the next message, from @i on, that is in the total
- * order.
- */
+/* Return the index of the next totally ordered message from @i on, or @n. */
 static u32 next_total(const struct checker *j,
 		      const struct checker_delivery *got, u32 n, u32 i)
 {
@@ -39,7 +36,7 @@ static u32 next_total(const struct checker *j,
 	return i;
 }
 
-/* Returns the first message of @got that @m has not delivered. */
+/* Return the first message of @delivered that @m has not delivered, or NULL. */
 static const struct checker_delivery *
 missing(const struct checker *j, const struct checker_member *m,
 	const struct checker_delivery *got, u32 n)
@@ -53,9 +50,8 @@ missing(const struct checker *j, const struct checker_member *m,
 }
 
 /*
- * Checks that both have delivered the same set. A message that came twice or in
- * another view was reported as such, so a member that has a message has it from
- * this view.
+ * Check that @m has delivered the same set as @iv. Duplicates and deliveries in
+ * a wrong view have been reported already, so the @seen bitmaps suffice.
  */
 static bool same_set(struct checker *j, const struct checker_member *m,
 		     const struct checker_residence *st)
@@ -120,8 +116,8 @@ static void keep(struct checker *j, struct checker_member *m,
 }
 
 /*
- * When a view is followed by two others, at members that were never suspended,
- * the chain of node views has divided there: V10.
+ * A view that has two successors at members that were never suspended shows a
+ * fork in the lineage of node views (V10).
  */
 void checker_close(struct checker *j, struct checker_member *m,
 		   struct checker_view *to)
@@ -148,9 +144,9 @@ void checker_close(struct checker *j, struct checker_member *m,
 	m->n_got = 0;
 }
 
-/* ---- at the end: V7 and V8 for members that did not go on ---- */
+/* ---- final checks: V7 and V8 for members that did not continue ---- */
 
-/* Returns how many messages came up to the last safe one, with that. */
+/* Return the number of messages up to and including the last safe one. */
 static u32 safe_part(const struct checker *j,
 		     const struct checker_residence *st)
 {
@@ -161,7 +157,7 @@ static u32 safe_part(const struct checker *j,
 	return n;
 }
 
-/* Returns how many of the first @n messages are in the total order. */
+/* Return how many of the first @n messages are totally ordered. */
 static u32 totals(const struct checker *j, const struct checker_residence *st,
 		  u32 n)
 {
@@ -172,7 +168,7 @@ static u32 totals(const struct checker *j, const struct checker_residence *st,
 	return count;
 }
 
-/* Finds the stay that has most of the total order up to a safe message. */
+/* Find the interval with the longest total order that ends in a safe message. */
 static void longest_safe(const struct checker *j,
 			 struct checker_residence *list,
 			 struct checker_residence **best, u32 *part, u32 *most)
@@ -192,8 +188,8 @@ static void longest_safe(const struct checker *j,
 }
 
 /*
- * Up to its last safe message @st must have the same total order as @ref, as
- * far as both go.
+ * Check that, up to its last safe message, @iv has the same total order as the
+ * first @part messages of @ref.
  */
 static void check_prefix(struct checker *j, const struct checker_view *v,
 			 const struct checker_residence *st,
@@ -218,9 +214,9 @@ static void check_prefix(struct checker *j, const struct checker_view *v,
 }
 
 /*
- * A member that does not go on may have delivered total messages in another
- * order, which was lost with it. But what comes before a safe message is in the
- * same order at all members that have delivered one.
+ * A member that does not continue may have delivered total messages in an order
+ * that was lost with it. But all members that deliver a safe message must agree
+ * on the order before it.
  */
 static void check_safe_order(struct checker *j, const struct checker_view *v)
 {
@@ -237,10 +233,7 @@ static void check_safe_order(struct checker *j, const struct checker_view *v)
 		check_prefix(j, v, st, ref, part);
 }
 
-/*
- * A safe message that one member has delivered was delivered by all that went
- * on.
- */
+/* Check that all continuing members have delivered each safe message of @by. */
 static void check_uniform(struct checker *j, const struct checker_view *v,
 			  const struct checker_residence *by)
 {
@@ -264,9 +257,8 @@ static void check_uniform(struct checker *j, const struct checker_view *v,
 }
 
 /*
- * V11: a member that is still there when all is quiet is in a view, and in the
- * same one as the others of its group. The line "end" says that the time is
- * over in which this had to happen.
+ * V11: all members of a group that remain at the end are in the same view. The
+ * event "end" implies that the time bound has passed.
  */
 static void check_last_views(struct checker *j)
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Beginning and end of a judge, its members, and what it reports. */
+/* The checker's life cycle, its members, and the reporting of violations. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

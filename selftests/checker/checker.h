@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The judge checks the properties V1 to V13 (kmod/docs/protocol.rst) by
- * what programs have seen; of V11 only what has to be true at the end, when all
- * is quiet. It shares no code with the engine, and knows neither the simulator
- * nor the kernel: its caller has a history, and calls the functions below line
- * by line. The lines of one member have to come in their order, and a send
- * before its deliveries. Otherwise lines of different members may be mixed in
- * any way.
+ * History checker. It verifies the properties V1 to V13
+ * (kmod/docs/protocol.rst) from what applications have observed; of V11, only
+ * the final state. It shares no code with the engine, and knows neither the
+ * simulator nor the kernel.
  *
- * The caller numbers messages and groups from 0 on, without gaps. The time that
- * the judge takes grows with the number of lines, for causality (V6) with lines
- * times senders.
+ * The caller passes a history line by line to the functions below. Each
+ * member's lines must be in order, and a send must precede its deliveries.
+ * Otherwise the lines of different members may be interleaved arbitrarily.
+ *
+ * The caller numbers messages and groups consecutively from 0. The run time is
+ * linear in the number of lines; for causal order (V6), in lines times senders.
  */
 #ifndef CHECKER_H
 #define CHECKER_H
@@ -36,26 +36,20 @@ enum checker_level {
 	CHECKER_LEVELS
 };
 
-/**
- * struct checker_vid - number of a view; epoch 0: none known
- */
+/* A view id. Epoch 0 means unknown. */
 struct checker_vid {
 	u64 epoch;
 	u64 seq;
 };
 
-/**
- * struct checker_addr - a socket of one incarnation of a node
- */
+/* The address of a socket. */
 struct checker_addr {
 	u64 inc;
 	u32 node;
 	u32 port;
 };
 
-/**
- * struct checker_node - a node of a node view
- */
+/* A node of a node view. */
 struct checker_node {
 	u64 inc;
 	u32 id;
@@ -64,11 +58,11 @@ struct checker_node {
 enum { CHECKER_LOCATIONS = 4 };
 
 /**
- * struct checker_report - a property that does not hold
- * @property: its number, "V1" and so on
- * @text: what is wrong
- * @n_at: how many lines are concerned
- * @at: these lines, as they were named to checker_at(); the latest first
+ * struct checker_report - a violation
+ * @property: "V1" to "V13"
+ * @text: description
+ * @n_at: number of lines involved
+ * @at: these lines, as passed to checker_at(); the latest first
  */
 struct checker_report {
 	const char *property;
@@ -78,20 +72,17 @@ struct checker_report {
 };
 
 /**
- * struct checker_ops - what the judge asks of its caller
+ * struct checker_ops - callbacks
  * @report: called for each violation
- * @msg_name: the name of a message for texts, valid until the report; NULL: the
- *	judge uses its number
+ * @msg_name: return a message's name for reports, valid until @report is
+ *	called. If NULL, reports use the message's number
  */
 struct checker_ops {
 	void (*report)(void *ctx, const struct checker_report *report);
 	const char *(*msg_name)(void *ctx, u32 id);
 };
 
-/**
- * struct checker_send - a message about to be sent
- * @to_one: to @dst only
- */
+/* A message that is about to be sent. @dst is valid for a unicast only. */
 struct checker_send {
 	struct checker_addr dst;
 	u32 len;
@@ -100,13 +91,12 @@ struct checker_send {
 };
 
 /**
- * struct checker_deliver - a message delivered
- * @group: in this group
- * @from: the sender it names
- * @vid: the view it is stamped with
- * @pos: its place among the messages to all of this view, 0: not known
- * @lamport: its Lamport stamp, 0: not known
- * @ok: the bytes are those that were sent
+ * struct checker_deliver - a delivered message
+ * @from: the sender that the message names
+ * @vid: the view with which it is stamped
+ * @pos: position among the multicasts of that view; 0: unknown
+ * @lamport: Lamport timestamp; 0: unknown
+ * @ok: the payload is intact
  */
 struct checker_deliver {
 	struct checker_addr from;
@@ -121,15 +111,12 @@ struct checker_deliver {
 };
 
 /**
- * struct checker_view_line - a view installed
+ * struct checker_view_line - an installed view
  * @self: the member's own address
- * @n: members
- * @m: their addresses, in rank order
- * @told: the line says which members joined and left, as the program was told
- * @n_joined: how many joined
- * @joined: their addresses
- * @n_left: how many left
- * @left: their addresses
+ * @m: the @n members, in order of rank
+ * @has_diff: @joined and @left are valid
+ * @joined: the @n_joined members that were reported as joined
+ * @left: the @n_left members that were reported as left
  */
 struct checker_view_line {
 	struct checker_vid vid;
@@ -144,14 +131,12 @@ struct checker_view_line {
 };
 
 /**
- * struct checker_epoch_line - a node view installed
- * @epoch: its number
- * @before: the epoch that it follows, 0: none
- * @n: nodes
- * @node: their ids, in rank order
- * @timed: all lines of node views come in the order of time
- * @free: nodes need no quorum: each part of a cluster has a chain of its own,
- *	and only the numbers of epochs must differ
+ * struct checker_epoch_line - an installed node view
+ * @prev: the preceding epoch, or 0
+ * @node: the @n nodes, in order of rank
+ * @timed: all epoch lines are in chronological order
+ * @no_quorum: partition policy none: each partition has its own lineage, and
+ *	epoch numbers need only be distinct
  */
 struct checker_epoch_line {
 	u64 epoch;
@@ -162,16 +147,14 @@ struct checker_epoch_line {
 	bool free;
 };
 
-/* Why a member is out. */
+/* How a member's history ends. */
 enum checker_exit {
-	CHECKER_LEFT, /* by its own wish */
+	CHECKER_LEFT, /* voluntarily */
 	CHECKER_EVICTED,
 	CHECKER_CRASHED,
 };
 
-/**
- * struct checker_counts - how much was judged
- */
+/* Statistics of a history. */
 struct checker_counts {
 	u32 members;
 	u32 messages;
@@ -180,65 +163,60 @@ struct checker_counts {
 	u64 violations;
 };
 
-/*
- * @ops and @ctx must outlive the judge. Never NULL: without memory the program
- * ends.
- */
+/* Create a checker. @ops and @ctx must outlive it. Aborts if out of memory. */
 struct checker *checker_new(const struct checker_ops *ops, void *ctx);
 void checker_free(struct checker *j);
 
-/* The calls that follow are about this line; 0: about none. */
+/* Set the line number to which the following calls refer; 0: none. */
 void checker_at(struct checker *j, u32 at);
 
-/* A socket was bound. @name: for texts, copied. */
+/* Add a socket that was bound. @name is copied, for use in reports. */
 struct checker_member *checker_join(struct checker *j, u32 group,
 				    const char *name);
 
 /*
- * checker_send() comes before the system call that sends the message, one of the
- * others after it. @unknown: a message that was refused may have been sent all
- * the same. One that was refused can be sent again under the same number.
+ * Call checker_send() before the system call that sends a message, and one of
+ * the other two after it. With @unknown, a refused message may have been sent
+ * nevertheless. A refused message can be sent again with the same @id.
  */
 void checker_send(struct checker *j, struct checker_member *m, u32 id,
 		  const struct checker_send *send);
 void checker_sent(struct checker *j, u32 id, struct checker_vid vid);
 void checker_refused(struct checker *j, u32 id, bool unknown);
 
-/* @id: U32_MAX for bytes that name no message. */
+/* Report a delivery. @id is U32_MAX if the payload identifies no message. */
 void checker_deliver(struct checker *j, struct checker_member *m, u32 id,
 		     const struct checker_deliver *d);
 void checker_view(struct checker *j, struct checker_member *m,
 		  const struct checker_view_line *v);
 
 /*
- * The socket is connected, as a client: it gets only messages to it alone, and is
- * in no view. @self: its address; @vid: the view that the group is in. Called
- * again when it is connected again.
+ * Report that a socket has connected or reconnected as a client, with the
+ * address @self, while the group is in view @vid. A client receives only
+ * unicasts, and is in no view.
  */
 void checker_client(struct checker *j, struct checker_member *m,
 		    const struct checker_addr *self, struct checker_vid vid);
 
-/*
- * The message was delivered before it was sent, whatever the order of the
- * lines.
- */
+/* Report a message that was delivered before it was sent in every interleaving. */
 void checker_early(struct checker *j, struct checker_member *m, u32 id);
 
 /*
- * A suspended member gets no message until it is resumed. And none of the
- * properties holds for it until its next view.
+ * A suspended member must receive no message until it is resumed, and has no
+ * guarantees until its next view.
  */
 void checker_suspended(struct checker *j, struct checker_member *m);
 void checker_resumed(struct checker *j, struct checker_member *m);
-/* No line of this member follows. */
+/* Report the end of a member. No line of the member may follow. */
 void checker_exit(struct checker *j, struct checker_member *m,
 		  enum checker_exit why);
-/* The member is still in when the run is over and all is quiet. */
+/* Report that the member is still present when the run is over and quiescent. */
 void checker_still_member(struct checker *j, struct checker_member *m);
 
 /*
- * V12. checker_state(): @sum stands for the state that the member's program has as view
- * @vid begins. checker_donor(): the member is told to give the state of that view.
+ * V12. checker_state() reports @sum, a digest of the application's state at the
+ * start of view @vid. checker_donor() reports that the member is asked to
+ * donate the state of that view.
  */
 void checker_state(struct checker *j, struct checker_member *m,
 		   struct checker_vid vid, u64 sum);
@@ -247,7 +225,7 @@ void checker_donor(struct checker *j, struct checker_member *m,
 
 void checker_epoch(struct checker *j, const struct checker_epoch_line *e);
 
-/* Checks all that can be known only at the end. */
+/* Run the checks that need the complete history. */
 void checker_finish(struct checker *j);
 
 void checker_counts(const struct checker *j, struct checker_counts *counts);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * V3, V4: each message delivered was sent, comes once, and in its view.
- * V9, V13: what was accepted arrives.
+ * Integrity (V3), sending view delivery (V4), self delivery (V9) and no silent
+ * loss (V13).
  */
 #include <stdlib.h>
 #include "internal.h"
@@ -59,7 +59,7 @@ void checker_sent(struct checker *j, u32 id, struct checker_vid vid)
 	msg->state = CHECKER_ACCEPTED;
 	if (!vid.epoch)
 		return;
-	/* It may have been delivered before the system call returned. */
+	/* A local delivery may precede the return from the system call. */
 	if (msg->vid.epoch && !checker_vid_equal(&msg->vid, &vid))
 		checker_violation(j, "V4", msg->sent_at, 0,
 				  "message %s is stamped %llu.%llu but was "
@@ -82,20 +82,14 @@ void checker_refused(struct checker *j, u32 id, bool unknown)
 
 /* ---- delivered ---- */
 
-/*
- * A message to one member comes to that one only, and not before the view that
- * it is stamped with.
- */
+/* Check that a unicast reaches only its destination, and not before its sending view. */
 static void check_one(struct checker *j, struct checker_member *m, u32 id,
 		      const struct checker_deliver *d)
 {
 	struct checker_msg *msg = &j->msg[id];
 	struct checker_member *owner = checker_owner(j, &msg->dst);
 
-	/*
-	 * A member has its address from the view it is in, or from an earlier
-	 * one.
-	 */
+	/* The address may be from the member's current view or from an earlier one. */
 	if (owner != m)
 		checker_violation(j, "V3", msg->sent_at, 0,
 				  "message %s is not for %s",
@@ -167,7 +161,7 @@ static void check_sender(struct checker *j, struct checker_member *m, u32 id,
 	msg->from = d->from;
 }
 
-/* Checks that the message is what was sent. */
+/* Check that the delivered message equals the sent one. */
 static void check_content(struct checker *j, struct checker_member *m, u32 id,
 			  const struct checker_deliver *d)
 {
@@ -232,7 +226,7 @@ void checker_early(struct checker *j, struct checker_member *m, u32 id)
 			  checker_msg_name(j, id), m->name);
 }
 
-/* ---- at the end, when all is quiet ---- */
+/* ---- final checks ---- */
 
 static struct checker_key node_key(const struct checker_addr *addr)
 {
@@ -240,8 +234,9 @@ static struct checker_key node_key(const struct checker_addr *addr)
 }
 
 /*
- * For each node and incarnation, the first of its members that were never out.
- * It shows how long the node has been in the chain without a suspension.
+ * Map each node incarnation to its earliest member that was never suspended.
+ * That member shows since when the node has been in the primary component
+ * without a break.
  */
 static struct checker_table lasting(const struct checker *j)
 {
@@ -259,9 +254,9 @@ static struct checker_table lasting(const struct checker *j)
 }
 
 /*
- * The sender does not read the message itself: it has left, though its node still
- * has what it sent, or it is a client. So the others that were in the view, and
- * went on from it, must have delivered the message.
+ * Check a message that its sender does not deliver, because the sender has left
+ * (but its node has survived) or is a client. All members that continued from
+ * the sending view must have delivered it.
  */
 static void check_others(struct checker *j, const struct checker_msg *msg,
 			 u32 id)
@@ -280,8 +275,8 @@ static void check_others(struct checker *j, const struct checker_msg *msg,
 }
 
 /*
- * Says whether the message cannot be lost: its sender, or the node of one that
- * left, is there to the end.
+ * Return true if @msg must not be lost: its sender, or the node of a sender
+ * that has left, survives until the end.
  */
 static bool lasts(const struct checker_table *nodes,
 		  const struct checker_msg *msg)
@@ -297,7 +292,7 @@ static bool lasts(const struct checker_table *nodes,
 	       !checker_before(&msg->vid, &other->first);
 }
 
-/* A message that was accepted must arrive, unless its sender was out since. */
+/* Check that an accepted message has arrived, unless its sender has failed since. */
 static void check_arrived(struct checker *j, const struct checker_table *nodes,
 			  u32 id)
 {
@@ -322,7 +317,7 @@ static void check_arrived(struct checker *j, const struct checker_table *nodes,
 	}
 }
 
-/* At the end it is known which member has which address. */
+/* Check a message's source address, now that all addresses are known. */
 static void check_address(struct checker *j, u32 id)
 {
 	const struct checker_msg *msg = &j->msg[id];
@@ -338,8 +333,8 @@ static void check_address(struct checker *j, u32 id)
 }
 
 /*
- * Where a message is missing the places behind it are wrong for that reason.
- * That was reported before.
+ * Report wrong positions last, because a missing message also shifts the
+ * positions after it, and is the more useful report.
  */
 static void check_places(struct checker *j)
 {

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * V10: node views form one chain.
+ * Primary component (V10): the node views form a single lineage.
  *
- * A new chain takes its first number from the clock, and each later view the
- * next one. So when an old chain goes on after a new one was formed, its new
- * views have lower numbers. One such view is allowed: it may have been decided
- * before, and be installed only now. It can have no successor, since too few
- * nodes are left in it. A node that has only started is alone in a view that no
- * other node has agreed to: that does not count. Only lines in the order of
- * time can be checked in this way.
+ * A new lineage takes its first epoch number from the wall clock, and counts up
+ * from there. So if an old lineage continues after a new one was formed, its
+ * new epochs have lower numbers. One such epoch is allowed, since it may have
+ * been decided earlier and installed late. It can have no successor, because
+ * too few of its nodes remain. The singleton view of a node that has just
+ * started is ignored. This check needs the lines in chronological order.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -16,9 +15,9 @@
 
 /**
  * struct checker_epoch - a node view as first seen
- * @before: the epoch it follows, 0: none so far as is known
- * @at: line
- * @late: first seen after one with a higher number
+ * @prev: the preceding epoch; 0 if none is known
+ * @at: line number
+ * @late: first seen after an epoch with a higher number
  */
 struct checker_epoch {
 	struct checker_epoch *next;
@@ -94,8 +93,8 @@ static bool same_nodes(const struct checker_epoch *e,
 }
 
 /*
- * An epoch follows one other, and is followed by one. The line of @before may
- * not have been read yet.
+ * Check that each epoch has one predecessor and one successor. The line of
+ * epoch @prev may not have been read yet.
  */
 static void check_links(struct checker *j, struct checker_epoch *e, u64 before)
 {
@@ -115,7 +114,7 @@ static void check_links(struct checker *j, struct checker_epoch *e, u64 before)
 				  before, next->number, e->number);
 }
 
-/* The latest epoch that lists the node of @m; NULL: none that is known. */
+/* Return the latest epoch that lists the node of @m, or NULL. */
 static const struct checker_epoch *latest(const struct checker *j,
 					  const struct checker_member *m)
 {
@@ -132,8 +131,8 @@ static const struct checker_epoch *latest(const struct checker *j,
 }
 
 /*
- * Two chains may go on side by side without a new view. That shows only at the
- * end, when all is quiet and there are members in both.
+ * Detect two lineages that coexist without further view changes. This shows
+ * only at the end, if both have members.
  */
 void checker_finish_epochs(struct checker *j)
 {

@@ -1,15 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# guest_histories.sh CHECKER FILE...: gives the histories that chaos.sh has sent out of a
-# guest to the checker. To be run in the top directory. Prints TAP: each file is
-# a test, which fails if the file has no history.
+# guest_histories.sh CHECKER FILE...: checks the histories that chaos.sh has exported
+# from a guest. Run it from the top directory. Prints TAP, one test per file; a file
+# without a history fails.
 set -u
 checker=$1
 shift
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
-# apart FILE: puts each of its histories into $tmp/h/SEED.jsonl
+# split_histories FILE: write each history in FILE to $tmp/h/SEED.jsonl.
 apart() {
 	rm -rf "$tmp/h"
 	mkdir "$tmp/h"

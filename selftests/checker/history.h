@@ -1,26 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * A history as text: JSON lines, one event of one member each. Lines of one
- * member are in the order in which its program saw or did them; those of
- * different members may be mixed in any way, and be in files of their own.
- * Addresses are "node:inc:port" (inc hexadecimal), views "epoch.seq".
+ * The history file format: JSON lines, each with one event of one member. A
+ * member's lines are in the order in which its application observed them. Lines
+ * of different members may be interleaved arbitrarily, or be in separate files.
+ * Addresses are "node:inc:port", with inc in hexadecimal; views are
+ * "epoch.seq".
  *
- *   join       m g                             before all others of m
+ * The key "e" names the event. Keys with "?" are optional; unknown keys are
+ * ignored.
+ *
+ *   join       m g                             first event of member m
  *   send       m g id order len to?            before the system call
- *   sent       m id view?                      it returned success
- *   refused    m id errno                      "UNKNOWN": it may be sent
+ *   sent       m id view?                      the call has succeeded
+ *   refused    m id errno                      "UNKNOWN": may have been sent
  *   deliver    m g id from view order pos len ok to_one? lamport?
- *   view       m g view self members joined? left?   members in rank order
- *   state      m view sum                      its program's state as the view begins
- *   gives      m view                          it is told to give that state
+ *   view       m g view self members joined? left?   members by rank
+ *   state      m view sum                      state at the start of the view
+ *   donor      m view                          m is asked to donate that state
  *   suspended  resumed  m view?
- *   left  evicted  m view?                     by own wish, or not
- *   crash      m                               nothing more comes of it
- *   end        m                               still in when all was quiet
- *   epoch      n inc epoch before nodes at?    "id:inc" of each node; at: ns
- *              quorum?                         false: none was needed
- *
- * "e" names the event. Keys that are not listed are passed over.
+ *   left  evicted  m view?
+ *   crash      m                               last event of m
+ *   end        m                               m is present at the end
+ *   epoch      n inc epoch before nodes at?    nodes: "id:inc"; at: ns
+ *              quorum?                         false: policy none
  */
 #ifndef CHECKER_HISTORY_H
 #define CHECKER_HISTORY_H
@@ -47,9 +49,9 @@ enum hist_event {
 };
 
 /**
- * struct hist_view - of a view line
- * @told: it says who joined and who left
- * @m: @n members, then @n_joined who joined, then @n_left who left
+ * struct hist_view - contents of a view line
+ * @has_diff: the line lists joins and leaves
+ * @m: @n members, followed by @n_joined joins and @n_left leaves
  */
 struct hist_view {
 	struct checker_vid vid;
@@ -62,9 +64,9 @@ struct hist_view {
 };
 
 /**
- * struct hist_epoch - of an epoch line
- * @at: time, ns; 0: not known
- * @free: made without a quorum, as the nodes' policy allows
+ * struct hist_epoch - contents of an epoch line
+ * @at: time, ns; 0: unknown
+ * @no_quorum: partition policy none
  */
 struct hist_epoch {
 	u64 epoch;
@@ -76,12 +78,12 @@ struct hist_epoch {
 };
 
 /**
- * struct hist_line - a line
+ * struct hist_line - a parsed line
  * @event: enum hist_event
- * @unknown: refused, but it may have been sent
- * @member: its number; none for an epoch
- * @id: of the message
- * @next: the member's next line, 0 after the last
+ * @unknown: the message was refused, but may have been sent
+ * @member: number of the member; unused for an epoch
+ * @id: number of the message
+ * @next: the member's next line, or 0
  */
 struct hist_line {
 	u8 event;
@@ -103,9 +105,7 @@ struct hist_line {
 	};
 };
 
-/**
- * struct hist_names - texts, numbered from 0
- */
+/* A table that numbers strings from 0. */
 struct hist_names {
 	char **name;
 	u32 n;
@@ -114,7 +114,7 @@ struct hist_names {
 	u32 n_slots;
 };
 
-/* The number of @name; a new one if it was not there. */
+/* Return the number of @name, adding it to the table if it is new. */
 u32 hist_name(struct hist_names *names, const char *name);
 void hist_names_free(struct hist_names *names);
 
@@ -124,10 +124,10 @@ struct hist_file {
 };
 
 /**
- * struct hist_member - what is read of a member
- * @first, @last: its lines, 0: it has not joined
- * @out: line that says that it left, crashed or was evicted
- * @end: line that says that it was still in
+ * struct hist_member - line numbers of a member; 0: no such line @first, @last:
+ * its first and last line
+ * @out: its "left", "evicted" or "crash"
+ * @end: its "end"
  */
 struct hist_member {
 	u32 group;
@@ -138,9 +138,9 @@ struct hist_member {
 };
 
 /**
- * struct hist_msg - what is read of a message
- * @send: the line that sends it, 0: none
- * @answered: it was sent, or refused
+ * struct hist_msg - parser state of a message
+ * @send: line of its "send", or 0
+ * @completed: "sent" or "refused" has been read
  */
 struct hist_msg {
 	u32 send;
@@ -148,9 +148,9 @@ struct hist_msg {
 };
 
 /**
- * struct hist - a history
- * @line: from 1
- * @error: what is wrong, when hist_read() fails
+ * struct hist - a parsed history
+ * @line: indexed from 1
+ * @error: the reason if hist_read() has failed
  */
 struct hist {
 	struct hist_names groups;
@@ -169,13 +169,13 @@ struct hist {
 	char error[512];
 };
 
-/* Reads a file of the history; -1: it is none, and @h->error says why. */
+/* Add a file to the history. Return 0, or -1 with the reason in @h->error. */
 int hist_read(struct hist *h, const char *path);
-/* "path:line" of a line. */
+/* Format a line number as "path:line". */
 void hist_place(const struct hist *h, u32 line, char *buf, size_t size);
 void hist_free(struct hist *h);
 
-/* Gives all lines to the judge, in an order in which they can have happened. */
+/* Pass all lines to the checker, in a causally consistent order. */
 void hist_play(const struct hist *h, struct checker *j);
 
 #endif /* CHECKER_HISTORY_H */

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Gives a history to the judge. Lines of different members may be mixed in any
- * way in it. The judge gets each member's lines in their order, and a delivery
- * waits until the judge has got the line that sends the message.
+ * Feeds a parsed history to the checker in a causally consistent order. Each
+ * member's lines keep their order, and a delivery waits until its send has been
+ * fed.
  */
 #include <stdlib.h>
 #include "history.h"
 #include "internal.h"
 
 /**
- * struct place - how far a member is
- * @m: once it has joined
- * @line: its next line, 0: none
- * @next: the next member that waits for the same message, or for its turn; its
- *	number plus 1, 0: none
+ * struct cursor - progress of one member
+ * @m: set once the member has joined
+ * @line: its next line, or 0
+ * @next: number + 1 of the next member in the same wait or ready list, or 0
  */
 struct place {
 	struct checker_member *m;
@@ -22,10 +21,10 @@ struct place {
 };
 
 /**
- * struct player - a history that is being given to the judge
- * @waits: for each message not sent yet, the first member that waits for it
- * @sent: the judge has got the line that sends this message
- * @ready: the first member whose turn it is
+ * struct feeder - state of hist_feed()
+ * @waits: per message, the list of the members that wait for its send
+ * @sent: per message, whether its send has been fed
+ * @ready: list of the members that can proceed
  */
 struct player {
 	const struct hist *h;
@@ -124,7 +123,7 @@ static void play_line(struct player *p, u32 at, bool early)
 	case HIST_RESUMED:
 		checker_resumed(p->j, pl->m);
 		break;
-	default: /* the judge gets these at the end, or not at all */
+	default: /* fed at the end, or not at all */
 		break;
 	}
 }
@@ -135,7 +134,7 @@ static bool waits(const struct player *p, const struct hist_line *line)
 	       !p->sent[line->id];
 }
 
-/* Gives the lines of @member to the judge, up to one that has to wait. */
+/* Feed the lines of @member, until one has to wait. */
 static void play_member(struct player *p, u32 member)
 {
 	struct place *pl = &p->place[member];
@@ -152,9 +151,9 @@ static void play_member(struct player *p, u32 member)
 }
 
 /*
- * All members that have lines left wait for a message of another one. So one of
- * these messages was delivered before it was sent, and the judge is told so.
- * False: there are no lines left.
+ * Break a cycle: all remaining members wait for each other's sends, so some
+ * message was delivered before it was sent. Report that delivery. Return false
+ * if no lines are left.
  */
 static bool break_circle(struct player *p)
 {
@@ -196,8 +195,8 @@ static void play_members(struct player *p)
 }
 
 /*
- * Lines on how a member has ended may be written by others, at any time: the
- * judge gets them last.
+ * Feed the final event of each member last, since another process may have
+ * written it at any point.
  */
 static void play_ends(struct player *p)
 {
@@ -217,7 +216,7 @@ static void play_ends(struct player *p)
 	}
 }
 
-/* ---- epochs, in the order of time if that is known ---- */
+/* ---- epochs, in chronological order if times are known ---- */
 
 static const struct hist *sorted;
 

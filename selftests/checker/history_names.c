@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Texts and their numbers. */
+/* String table for the names of members, groups and messages. */
 #include <stdlib.h>
 #include <string.h>
 #include "history.h"
@@ -14,7 +14,7 @@ static u32 hash(const char *name)
 	return h;
 }
 
-/* Slots hold numbers plus 1. */
+/* Return the hash slot of @name. A slot holds the string's number + 1, or 0. */
 static u32 *lookup(const struct hist_names *names, const char *name)
 {
 	u32 i = hash(name) & (names->n_slots - 1);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Reads a history, and refuses what no program can have written. */
+/* Parser of history files. Rejects lines that no application can have written. */
 #include <ctype.h>
 #include <errno.h>
 #include <json.h>
@@ -10,7 +10,7 @@
 #include "history.h"
 #include "internal.h"
 
-/* A line that is being read. Only the first error in it is kept. */
+/* The line being parsed. Only its first error is kept. */
 struct reader {
 	struct hist *h;
 	struct json_object *obj;
@@ -72,7 +72,7 @@ static u64 count(struct reader *r, const char *key, u64 max)
 	struct json_object *val = get(r, key);
 	int64_t n = -1;
 
-	/* json-c returns the largest number for one that is too large. */
+	/* json-c saturates a number that is too large. */
 	if (json_object_is_type(val, json_type_int))
 		n = json_object_get_int64(val);
 	if (n < 0 || n == INT64_MAX || (u64)n > max) {
@@ -92,8 +92,8 @@ static bool flag(struct reader *r, const char *key)
 }
 
 /*
- * Reads a number up to @max that consists of digits of @base, and after which
- * @end must follow. Returns the place behind that, or NULL.
+ * Parse a number up to @max in @base, which must be followed by the character
+ * @end. Return the position after that character, or NULL.
  */
 static const char *digits(const char *s, int base, u64 max, char end, u64 *val)
 {
@@ -159,7 +159,7 @@ static enum checker_level level(struct reader *r)
 	return CHECKER_NONE;
 }
 
-/* list() returns the length of a list, entry() one of its texts. */
+/* Return the length of the array @key. entry() returns one of its strings. */
 static u32 list(struct reader *r, const char *key)
 {
 	if (!json_object_is_type(get(r, key), json_type_array)) {
@@ -316,7 +316,8 @@ static void read_note(struct reader *r)
 }
 
 /*
- * A program that was killed cannot write its end: another one may, at any time.
+ * Parse a member's final event. A killed process cannot write it, so another
+ * process may, at any point of the history.
  */
 static void read_out(struct reader *r)
 {
@@ -387,7 +388,7 @@ static const struct {
 
 /* ---- lines ---- */
 
-/* Links a line to the earlier ones of its member, which begin with its join. */
+/* Link a line to the earlier lines of its member, the first of which is its join. */
 static void chain(struct reader *r)
 {
 	struct hist *h = r->h;
@@ -438,8 +439,8 @@ static void parse(struct reader *r, struct json_tokener *tok, const char *s,
 	if (len < INT32_MAX)
 		r->obj = json_tokener_parse_ex(tok, s, len);
 	/*
-	 * For json-c a number may still go on at the end of a line, but no line
-	 * is a number.
+	 * json-c would wait for more digits after a number at the end of the
+	 * input, but a valid line is never a number.
 	 */
 	if (!r->obj || json_tokener_get_parse_end(tok) != len)
 		wrong(r, "no JSON: %s",

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Declarations that the judge's own files share. */
+/* Internal declarations of the history checker. */
 #ifndef CHECKER_INTERNAL_H
 #define CHECKER_INTERNAL_H
 
 #include "checker.h"
 
-/* ---- table.c: things found by number ---- */
+/* ---- table.c ---- */
 
 struct checker_key {
 	u64 w[3];
@@ -16,9 +16,7 @@ struct checker_slot {
 	void *thing;
 };
 
-/**
- * struct checker_table - an open hash table; things are never taken out
- */
+/* A hash table with open addressing. Entries are never removed. */
 struct checker_table {
 	struct checker_slot *slot;
 	u32 n;
@@ -29,13 +27,13 @@ void *checker_find(const struct checker_table *t, struct checker_key key);
 void checker_put(struct checker_table *t, struct checker_key key, void *thing);
 
 /*
- * Without memory both end the program. checker_alloc() returns zeroed memory.
- * checker_grow() makes an array longer, if need be, so that it has an entry @n.
+ * checker_alloc() returns zeroed memory. checker_grow() extends an array, if
+ * necessary, so that it has an entry @n. Both abort if out of memory.
  */
 void *checker_alloc(size_t size);
 void *checker_grow(void *p, u32 n, u32 *size, size_t one);
 
-/* ---- what is known ---- */
+/* ---- model of the history ---- */
 
 struct checker_delivery {
 	u32 id;
@@ -43,14 +41,12 @@ struct checker_delivery {
 };
 
 /**
- * struct checker_residence - what one member delivered in one view
- * @next: the next one of the same view
- * @m: the member
- * @to: the view that it installed next; &struct checker.end: it was still in at
- *	the end; NULL: neither
- * @at: the line that ended the stay
- * @n: how many messages to all it delivered
- * @got: these messages, in order
+ * struct checker_interval - what one member delivered in one view
+ * @next: next interval of the same view
+ * @to: the view that the member installed next; &checker.end if the member was
+ *	still in the view at the end; else NULL
+ * @at: the line that ended the interval
+ * @delivered: the @n multicasts, in order of delivery
  */
 struct checker_residence {
 	struct checker_residence *next;
@@ -62,10 +58,10 @@ struct checker_residence {
 };
 
 /**
- * struct checker_view - a view, as first seen: the others must see the same
- * @went: for each view that followed, the stay of the first member that went on
- *	to it; the others must have delivered the same
- * @broke: stays of members that went on to no view
+ * struct checker_view - a view as first seen; all later reports must be equal
+ * @continued: for each successor view, the interval of the first member that
+ *	installed it. Other members must have delivered the same
+ * @interrupted: intervals of the members that did not continue to another view
  */
 struct checker_view {
 	struct checker_view *next;
@@ -78,7 +74,7 @@ struct checker_view {
 	struct checker_residence *broke;
 };
 
-/* Messages that happened before another one: the last one of each sender. */
+/* Vector clock: for each sender, the last message that happened before an event. */
 struct checker_clock {
 	struct checker_clock *next;
 	u32 n;
@@ -89,12 +85,12 @@ struct checker_clock {
 };
 
 /**
- * struct checker_from - what a member knows of another one's messages
- * @last: latest one to all of order fifo or above delivered
- * @last_one: the same of those to this member alone
- * @upto: messages to all up to this one have been checked: each was delivered,
- *	or will never be
- * @causal: latest one of order causal or above delivered in this view
+ * struct checker_from - a receiver's state for one sender, as sequence numbers
+ * @last: last delivered multicast of order fifo or above
+ * @last_unicast: the same for unicasts
+ * @upto: multicasts up to this one are checked: each was delivered or never
+ *	will be
+ * @causal: last multicast of order causal or above delivered in this view
  */
 struct checker_from {
 	u32 last;
@@ -105,30 +101,29 @@ struct checker_from {
 
 /**
  * struct checker_member - a socket
- * @group: number
- * @index: its number in the group
- * @in: it is in @view
- * @broken: suspended since it installed @view
- * @away: suspended, and not resumed since
- * @client: it is a client, and in no view
- * @ended: still there at the end
- * @left: by its own wish
- * @outs: how often it was suspended or out; the properties start afresh then
+ * @index: index in its group
+ * @in: the member is in @view
+ * @interrupted: it has been suspended since it installed @view
+ * @suspended: it is suspended now
+ * @ended: it is still present at the end
+ * @left: it has left voluntarily
+ * @n_breaks: number of suspensions, evictions and crashes; each resets the
+ *	guarantees
  * @self: its latest address
- * @first: number of its first view
- * @since: number of its first view, or of the first one since a suspension
- * @list: the members that its program knows by what it was told: those of the
- *	first view, without those that left, with those that joined
- * @got: messages to all delivered in @view
- * @misplaced: the first message that names a wrong place in the view
- * @misplaced_by: the place that it names, less its true one
- * @seen: a bit for each message of the group, in pages
- * @from: for each member of the group
- * @active: those of them that have @from[].causal
- * @clock: the clock of its next message, unless @stale
- * @sends: messages to all of order fifo or above, in order
- * @n_ones: messages to one member so far
- * @lamport: highest stamp among what is causally before its next message
+ * @first: its first view
+ * @since: its first view since the last suspension
+ * @list: the application's member list, maintained from the reported joins and
+ *	leaves
+ * @delivered: multicasts delivered in @view
+ * @misplaced: first message that reported a wrong position in its view
+ * @misplaced_by: reported minus true position of that message
+ * @seen: paged bitmap of the delivered messages, by checker_msg.nr
+ * @from: state per sender, by @index
+ * @active: indexes of the senders whose checker_from.causal is set
+ * @clock: vector clock of its next message, unless @stale
+ * @sends: its multicasts of order fifo or above, in order
+ * @n_unicasts: number of its unicasts of order fifo or above
+ * @lamport: highest timestamp that causally precedes its next message
  */
 struct checker_member {
 	struct checker_member *next;
@@ -181,17 +176,17 @@ enum checker_state {
 
 /**
  * struct checker_msg - a message
- * @state: what became of the system call
- * @nr: its number in the group
- * @seq: its place among its sender's, from 1 (@sends, or those to one member);
- *	0: none, as it is of order none
- * @outs: the number @outs of its sender when it was sent
- * @sent_at: line
- * @vid: epoch 0: not known yet
- * @from: epoch 0: not known yet
- * @clock: messages that it causally follows, besides its sender's own
- * @after: highest Lamport stamp before it
- * @lamport: its own, 0: not known
+ * @state: enum checker_state, the result of the system call
+ * @nr: index in its group
+ * @seq: position among its sender's multicasts or unicasts, from 1; 0 for order
+ *	none
+ * @n_breaks: the sender's @n_breaks at the time of sending
+ * @sent_at: line number
+ * @vid: sending view; epoch 0 while unknown
+ * @from: the sender's address; node 0 while unknown
+ * @clock: the messages of other senders on which it depends
+ * @after: highest Lamport timestamp that precedes it
+ * @lamport: its own timestamp; 0: unknown
  */
 struct checker_msg {
 	struct checker_member *sender;
@@ -211,10 +206,7 @@ struct checker_msg {
 	bool to_one;
 };
 
-/**
- * struct checker_group - a group
- * @last: at the end, a member of the view that all share then
- */
+/* A group. @last is a member of the final view, which all others must share. */
 struct checker_group {
 	u32 n_members;
 	u32 size_members;
@@ -234,7 +226,7 @@ struct checker {
 	struct checker_view *views;
 	struct checker_clock *clocks;
 	struct checker_epoch *epochs;
-	struct checker_view end; /* the view after the last one */
+	struct checker_view end; /* pseudo view that follows the final one */
 	struct checker_group *group;
 	u32 n_groups;
 	u32 size_groups;
@@ -245,18 +237,18 @@ struct checker {
 	struct checker_table by_addr; /* of members */
 	struct checker_table by_epoch;
 	struct checker_table states; /* by group and view */
-	u64 top;	/* highest epoch of those that were agreed on */
+	u64 top;	/* highest agreed epoch */
 	char name[4][32];
 	u32 next_name;
 };
 
 /* ---- checker.c ---- */
 
-/* @at1, @at2: more lines concerned, or 0 */
+/* Report a violation. @at1 and @at2 are further lines involved, or 0. */
 void checker_violation(struct checker *j, const char *property, u32 at1,
 		       u32 at2, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
-/* Valid for a few more calls. */
+/* Return the name of a message. Four results are valid at a time. */
 const char *checker_msg_name(struct checker *j, u32 id);
 
 static inline bool checker_vid_equal(const struct checker_vid *a,
@@ -280,12 +272,12 @@ static inline bool checker_addr_equal(const struct checker_addr *a,
 /* ---- view.c ---- */
 struct checker_view *checker_find_view(const struct checker *j, u32 group,
 				       const struct checker_vid *vid);
-/* The member that has this address; NULL: none is known. */
+/* Return the member with this address, or NULL if none is known. */
 struct checker_member *checker_owner(const struct checker *j,
 				     const struct checker_addr *addr);
 
 /* ---- agreement.c ---- */
-/* @to: as in struct checker_residence */
+/* End the member's interval in its view. @to is as in struct checker_interval. */
 void checker_close(struct checker *j, struct checker_member *m,
 		   struct checker_view *to);
 void checker_finish_views(struct checker *j);
@@ -300,9 +292,9 @@ void checker_finish_msgs(struct checker *j);
 void checker_order_send(struct checker *j, struct checker_member *m, u32 id);
 void checker_order_deliver(struct checker *j, struct checker_member *m, u32 id,
 			   const struct checker_deliver *d);
-/* A new view: messages of earlier ones are no causes any more. */
+/* Reset the vector clock of @m for a new view. */
 void checker_order_view(struct checker_member *m);
-/* A suspension: the same, and Lamport stamps start afresh. */
+/* Reset the vector clock and the Lamport clock of @m after a suspension. */
 void checker_order_suspended(struct checker_member *m);
 void checker_finish_order(struct checker *j);
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * judge FILE...: reads a history, in one file or several, and says which
- * properties (kmod/docs/protocol.rst) do not hold in it, and which lines show
- * that.
+ * checker FILE...: reads a history from one or more files, and reports violated
+ * properties (kmod/docs/protocol.rst) with the lines involved.
  */
 #include <errno.h>
 #include <getopt.h>
@@ -13,9 +12,7 @@
 
 enum { PROPERTIES = 14 };
 
-/**
- * struct court - a history, and how many violations of a property are shown
- */
+/* A history, and its violations per property, of which @limit are printed. */
 struct court {
 	struct hist h;
 	u32 limit;
@@ -47,7 +44,7 @@ static const char *msg_name(void *ctx, u32 id)
 
 static const struct checker_ops ops = { report, msg_name };
 
-/* Judges one history: 1: it breaks a property, 2: it is no history, else 0. */
+/* Check one history. Return 0 if it is correct, 1 if not, 2 if it is malformed. */
 static int checker_files(char **path, int n, u32 limit, const char *label)
 {
 	struct court c = { .limit = limit };

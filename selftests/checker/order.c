@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * V5, V6: a message comes after those that precede it, and not without them.
+ * FIFO order (V5) and causal order (V6): a message is delivered only after its
+ * predecessors.
  *
- * The clock of a message says, for each sender, which of its messages the
- * program had read last in this view when it sent. Messages that precede those
- * are not in it: they were checked when those were delivered to the program.
- * For a receiver each sender's messages are checked once, up to the one that a
- * clock names. So a gap shows as soon as a message comes that depends on a
- * missing one. Only messages of the present view count; of the sender itself
- * also those of earlier views that the receiver has gone through, since they
- * had to come there.
+ * A message's vector clock holds, for each sender, the last message that the
+ * application had delivered in this view at the time of sending. Indirect
+ * predecessors are omitted, since they were checked when the direct ones were
+ * delivered. At each receiver, a sender's messages are checked once, up to the
+ * highest that any clock names, so a gap is reported as soon as a dependent
+ * message arrives. Only messages of the current view count. For the sender of
+ * the message itself, earlier views that the receiver was in count as well.
  */
 #include "internal.h"
 
@@ -79,10 +79,10 @@ static bool listed(const struct checker_view *v,
 }
 
 /*
- * Says whether @msg had to reach @m in an earlier view, before @later of the
- * same sender. That is so if both were in that view with the addresses that
- * they have now. A sender that was suspended has another address, even before
- * its program knows. A client is in no view, but was connected all the time.
+ * Return true if @m should have delivered @msg in an earlier view, before
+ * @later of the same sender. That requires both to have been in that view with
+ * their current addresses; a suspended sender has a new address even before its
+ * application knows. A client is in no view, but was connected throughout.
  */
 static bool due_before(const struct checker *j, const struct checker_member *m,
 		       const struct checker_msg *msg,
@@ -100,8 +100,8 @@ static bool due_before(const struct checker *j, const struct checker_member *m,
 }
 
 /*
- * Says whether @msg should have come and did not. One that was refused and sent
- * again has its later place.
+ * Return true if @m lacks @msg although it was due. A message that was refused
+ * and sent again counts only at its later position.
  */
 static bool lost(const struct checker *j, const struct checker_member *m,
 		 const struct checker_msg *msg, u32 seq,
@@ -113,7 +113,7 @@ static bool lost(const struct checker *j, const struct checker_member *m,
 		due_before(j, m, msg, later));
 }
 
-/* The first @upto messages of @sender must have come before @id. */
+/* Check that @m has delivered the first @upto messages of @sender before @id. */
 static void check_upto(struct checker *j, struct checker_member *m, u32 id,
 		       const char *property, struct checker_member *sender,
 		       u32 upto)
@@ -126,13 +126,13 @@ static void check_upto(struct checker *j, struct checker_member *m, u32 id,
 	for (; f->upto < upto; f->upto++) {
 		u32 first = sender->sends[f->upto];
 
-		/* A client that was out since may be back in the same view. */
+		/* A client may reconnect within one view after a suspension. */
 		if (sender->client && j->msg[first].outs != outs)
 			continue;
 
 		/*
-		 * A message of its own is not looked for here: if it comes late
-		 * that is found then, and if it never comes by V9.
+		 * Skip the member's own messages: a late one is reported on
+		 * delivery, and a missing one by V9.
 		 */
 		if (sender != m && m->in &&
 		    lost(j, m, &j->msg[first], f->upto + 1, &j->msg[id]))
@@ -181,7 +181,7 @@ static void check_lamport(struct checker *j, struct checker_member *m, u32 id,
 		m->lamport = lamport;
 }
 
-/* Messages that @m sends from now on come after this one. */
+/* Add @msg to the vector clock of the future messages of @m. */
 static void note_causal(struct checker_member *m, const struct checker_msg *msg)
 {
 	u32 index = msg->sender->index;
@@ -245,11 +245,11 @@ void checker_order_suspended(struct checker_member *m)
 	m->lamport = 0;
 }
 
-/* ---- at the end ---- */
+/* ---- final checks ---- */
 
 /*
- * The Lamport stamps of a member's own messages must grow, also when the member
- * itself has not read some of them.
+ * Check that the Lamport timestamps of each member's messages increase, even if
+ * the member has not delivered all of them.
  */
 void checker_finish_order(struct checker *j)
 {

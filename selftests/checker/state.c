@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * V12: state transfer. A state that lacks a message, or has one twice, differs from
- * that of the other members from then on.
+ * State transfer (V12). A state that lacks a message or includes one twice
+ * differs from the other members' states from then on.
  */
 #include "internal.h"
 
-/* The state of the first member that had one in a view. */
+/* The first state that was reported for a view. */
 struct checker_sum {
 	const struct checker_member *m;
 	u64 sum;

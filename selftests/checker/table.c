@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* A hash table, and memory. */
+/* Hash table and allocation helpers. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,7 +61,7 @@ void *checker_find(const struct checker_table *t, struct checker_key key)
 	return t->size ? lookup(t, &key)->thing : NULL;
 }
 
-/* True if nothing was there. */
+/* Store @value under @key. Return true if the key is new. */
 static bool put(struct checker_table *t, const struct checker_key *key,
 		void *thing)
 {

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Tests the judge. For each property there is a small history in which it
- * holds, and one in which it does not. A history is a text of words:
+ * Unit tests of the history checker: for each property, small histories that
+ * satisfy or violate it. A history is a string of tokens:
  *
- *   a=2abc   member a installs view 2, of members a, b and c
- *   a>5t     a sends message 5, of order n, f, c, t or s, in its view: accepted
- *   a>5t?    the same, and nothing more is heard of it; ! refused
- *   a>5t@b   the same to b alone
- *   b<5      b delivers message 5 in its view; more says what is odd about it:
+ *   a=2abc   member a installs view 2, with the members a, b and c
+ *   a>5t     a sends message 5 with order n, f, c, t or s, and it is accepted
+ *   a>5t?    the same with an unknown result; with "!" it is refused
+ *   a>5t@b   a unicast to b
+ *   b<5      b delivers message 5 in its view. Modifiers follow after commas:
  *            view=N level=L from=X place=N lamport=N broken
  *   a~ a^    a is suspended, resumed
  *   a# a/    a crashes, leaves
- *   a.       a is still there at the end
- *   E7-6:ab  epoch 7 of nodes a and b, which goes on from 6, or 0; * no quorum
+ *   a.       a is still present at the end
+ *   E7-6:ab  epoch 7 with nodes a and b follows 6 (or 0); "*": policy none
  *
- * Members are bound when they are first named; A is a second one on a's node.
- * Words of a single sign follow each other without a space.
+ * A member joins when it is first named. A is a second member on the node of a.
+ * Two-character tokens can be concatenated.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -30,10 +30,7 @@
 
 enum { LETTERS = 128, MSGS = 64 };
 
-/**
- * struct story - a history being told
- * @found: properties found broken, each followed by a space
- */
+/* State of one test. @found lists the violated properties, each followed by a space. */
 struct story {
 	struct checker *j;
 	struct checker_member *m[LETTERS];
@@ -47,7 +44,7 @@ struct story {
 struct trial {
 	const char *name;
 	const char *words;
-	const char *property;	/* that does not hold, or NULL */
+	const char *property;	/* the expected violation, or NULL */
 };
 
 static void report(void *ctx, const struct checker_report *r)
@@ -146,7 +143,7 @@ static void odd(struct checker_deliver *d, char *word)
 		fail_msg("unknown word \"%s\"", word);
 }
 
-/* The words about a delivery are the ones that follow it, each with a comma. */
+/* Parse a delivery: the message number, followed by comma-separated modifiers. */
 static void deliver(struct story *st, char who, char *words)
 {
 	u32 id = strtoul(words, &words, 10);

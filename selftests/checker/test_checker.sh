@@ -1,15 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Tests the program checker: which files it takes for a history, histories in
-# several files, and those of the simulator. $1: checker, $2: sim, $3: sim-faults.
-# Prints TAP.
+# Tests build/checker: malformed input, histories in several files, and histories from
+# the simulator. Prints TAP.
+#
+# 	test_checker.sh CHECKER SIM SIM_WITH_MUTANTS
 set -u
 checker=$1 sim=$2 faults=$3
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
-# expect NAME STATUS PATTERN ARGUMENTS...: the checker ends with this status, and
-# its output matches PATTERN
+# expect NAME STATUS PATTERN ARGUMENT...: expect this exit status from the checker, and
+# output that matches PATTERN.
 expect() {
 	local name=$1 status=$2 pattern=$3 rc
 	shift 3
@@ -19,8 +20,8 @@ expect() {
 	result $? "$name"
 }
 
-# good: prints a history of two members and a message.
-# malformed NAME LINE PATTERN: with this line behind it the history is refused.
+# good: print a correct history with two members and one message.
+# malformed NAME LINE PATTERN: expect that history to be rejected if LINE is appended.
 good() {
 	cat <<-'END'
 	{"e":"join","m":"a","g":"x"}
@@ -103,7 +104,7 @@ malformed 'an epoch too large' \
 expect 'refused: two ends of one member' 2 \
 	'two:11: member "a" is out' "$tmp/two"
 
-# Three files: the receiver's lines, the sender's, and how both have ended.
+# Three files: the sender's lines, the receiver's, and their final events.
 good | grep -v '"m":"b"' >"$tmp/a"
 good | grep '"m":"b"' >"$tmp/b"
 printf '{"e":"end","m":"a"}\n{"e":"crash","m":"b"}\n' >"$tmp/c"
@@ -114,8 +115,8 @@ expect 'with --each every file is a history of its own' 1 \
 	"^checker: $tmp/b: 3 lines, 1 members" --each \
 	"$tmp/good" "$tmp/b"
 
-# a sends "one" after it has read "two", and b sends "two" after it has read
-# "one": so one of them was read before it was sent.
+# a sends "one" after delivering "two", and b sends "two" after delivering "one". So one
+# of the messages was delivered before it was sent.
 cat >"$tmp/circle" <<'END'
 {"e":"join","m":"a","g":"x"}
 {"e":"join","m":"b","g":"x"}
@@ -130,8 +131,8 @@ expect 'a message that was read before it was sent is found' 1 \
 	"^V3: message two at a before it was sent \[$tmp/circle:5\]" \
 	"$tmp/circle"
 
-# other NAME CHANGE PATTERN LINES: after this change the history is bad, and the
-# report names the lines that show it.
+# violates NAME SED_SCRIPT PATTERN LINES: expect a violation after this edit of the
+# history, reported with these line numbers.
 other() {
 	sed "$2" "$tmp/good" >"$tmp/other"
 	expect "$1" 1 "^$3 .*$tmp/other:$4\]" "$tmp/other"
@@ -143,7 +144,7 @@ other 'the report names the lines of two lists of one view' \
 	'4s/cd:6","m/ce:6","m/;4s/2:cd:6"\]/2:ce:6"]/' \
 	'V1: view 7.1 differs at rank 1' '4, .*3'
 
-# told JOINED LEFT: a view without b, and what a was told of it.
+# with_diff JOINED LEFT: append a view without b, with these reported joins and leaves.
 told() {
 	{
 		good
@@ -163,8 +164,8 @@ expect 'a leave of a member that was not there is found' 1 "$ghost" "$tmp/told"
 told '"1:ab:5"' '"2:cd:6"'
 expect 'a join of a member that was there is found' 1 "$ghost" "$tmp/told"
 
-# The simulator checks what it sees, and this program reads the history of it.
-# Both must say the same.
+# The simulator checks a run as it goes, and build/checker checks its history
+# afterwards. Both must reach the same verdict.
 "$sim" --seeds 20 --first 501 --history "$tmp/h" >"$tmp/out" 2>&1 &&
 	"$checker" --each "$tmp"/h/*.jsonl >"$tmp/out" 2>&1 &&
 	[ "$(grep -c ' 0 violations$' "$tmp/out")" = 20 ]
@@ -174,8 +175,7 @@ for fault in VIEW_RANKS MARK_EARLY FRAG_SWAP STAMP_OLD FIFO_OVERTAKE \
 	CAUSAL_FREE TOTAL_LOCAL QUORUM_ANY; do
 	rm -rf "$tmp/h"
 	"$faults" --fault "$fault" --seeds 10 --history "$tmp/h" >"$tmp/seeds"
-	# A history does not show that something takes too long (V11), nor the
-	# state of programs (V12).
+	# A history does not show missed deadlines (V11) or application state (V12).
 	sed -nE 's/^seed ([0-9]+): (V[0-9]+) violated.*/\1 \2/p' "$tmp/seeds" |
 		grep -v ' V1[12]$' >"$tmp/bad"
 	rc=0

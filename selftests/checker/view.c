@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* V1: a member is in its first view, their numbers grow, all see one list. */
+/* Views (V1): self inclusion, increasing ids, and agreement on the members. */
 #include <string.h>
 #include "internal.h"
 
@@ -68,7 +68,7 @@ static struct checker_view *agreed(struct checker *j, struct checker_member *m,
 	return v;
 }
 
-/* False: the member is not in this view, since it has left or was put out. */
+/* Check self inclusion. Return false if the view reports the member's own departure. */
 static bool check_self(struct checker *j, struct checker_member *m,
 		       const struct checker_view_line *line)
 {
@@ -96,8 +96,8 @@ static bool check_self(struct checker *j, struct checker_member *m,
 }
 
 /*
- * Returns the place of @addr in the list of @m, or the length of the list.
- * Looks from @at on first, since most members stay in their order.
+ * Return the index of @addr in the member list of @m, or the length of the
+ * list. The search starts at @at, since most members keep their order.
  */
 static u32 find_in_list(const struct checker_member *m,
 			const struct checker_addr *addr, u32 at)
@@ -121,10 +121,7 @@ static void add_to_list(struct checker_member *m,
 	m->list[m->n_list++] = *addr;
 }
 
-/*
- * Follows what the program was told of members that left and joined. Returns
- * how much of that was wrong.
- */
+/* Apply the reported leaves and joins to the member list. Return the number of errors. */
 static u32 follow(struct checker_member *m,
 		  const struct checker_view_line *line)
 {
@@ -147,10 +144,7 @@ static u32 follow(struct checker_member *m,
 	return wrong;
 }
 
-/*
- * A program that keeps a list by what it is told must have the members of the
- * view.
- */
+/* Check that the reported joins and leaves lead to the members of the view. */
 static void check_list(struct checker *j, struct checker_member *m,
 		       const struct checker_view_line *line)
 {

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Prints how many lines of the engine the step fuzzer's inputs run, counted as in
-# selftests/unit/coverage.sh. Fails if they are less than LEAST percent.
+# Prints the engine's line coverage by the step fuzzer's corpora, counted as in
+# selftests/unit/coverage.sh. Fails if it is below MIN percent.
 #
-#	coverage.sh DIR LEAST		from the top; DIR as for run.sh
+# 	coverage.sh DIR MIN		from the top directory; DIR as for run.sh
 set -euo pipefail
 dir=$1
 least=$2

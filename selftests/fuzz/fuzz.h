@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* What both fuzzers share: libFuzzer's entry point, and checks. */
+/* Declarations common to both fuzzers. */
 #ifndef FUZZ_H
 #define FUZZ_H
 
@@ -7,7 +7,7 @@
 
 int LLVMFuzzerTestOneInput(const u8 *data, size_t size);
 
-/* Aborts unless @cond holds, so that libFuzzer saves the input. */
+/* Abort unless @cond holds, so that libFuzzer saves the input. */
 #define CHECK(cond) ((void)GPE_ASSERT(cond))
 
 #endif /* FUZZ_H */

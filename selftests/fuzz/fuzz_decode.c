@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Fuzzes the decoders: of datagrams, of the control items in them, and of the
- * blobs that ballots carry. Whatever a decoder accepts has to be within the
- * limits that its users rely on, and has to encode to the same bytes again.
+ * Fuzzes the decoders of datagrams, control items and Paxos blobs. Whatever a
+ * decoder accepts must be within the limits that its callers rely on, and must
+ * encode to the same bytes again.
  */
 #include "base/msg.h"
 #include "base/node.h"
@@ -53,7 +53,7 @@ static void check_data(const struct gpe_pkt_data *data,
 	}
 }
 
-/* Checks the body, and returns its encoding's length; 0: it has no encoder. */
+/* Check a packet's body, and encode it into @again. Return that length, or 0. */
 static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 		      u8 *again)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Fuzzes gpe_step() in a cluster with a malicious member. The input is a script,
- * see input.h. The member may disrupt the cluster, so nothing here checks what is
- * delivered; step_host.c has what it must not achieve.
+ * Fuzzes gpe_step() in a cluster with one malicious node. The input is a
+ * script; see input.h. That node may disrupt the cluster, so deliveries are not
+ * checked. step_host.c checks what it must not achieve.
  */
 #include "wire/packet.h"
 #include "step.h"
@@ -16,14 +16,14 @@ static struct sock *sock_of(struct host *h, u8 arg)
 	return h->sock[arg % FUZZ_SOCKS];
 }
 
-/* Long times take many steps, so few values stand for them. */
+/* Decode a duration. Long ones cost many steps, so few values map to them. */
 static u64 duration(u8 arg)
 {
 	return (u64)FUZZ_LATENCY_NS
 	       << (arg < 0xf0 ? arg % FUZZ_TIME_BITS : FUZZ_TIME_BITS + arg % 3);
 }
 
-/* ---- programs ---- */
+/* ---- applications ---- */
 
 static void op_join(struct host *h, const u8 *arg)
 {
@@ -61,7 +61,7 @@ static void op_leave(struct host *h, struct sock *s, const u8 *arg)
 	host_event(h, &ev);
 }
 
-/* Distinct users of the group, from number @first on. Returns how many, 1 to 3. */
+/* Store 1 to 3 distinct members or clients, from index @first on. Return their number. */
 static u32 receivers(const struct host *h, const struct sock *s, u32 first,
 		     struct gpe_addr *to)
 {
@@ -149,7 +149,7 @@ static void op_limit(struct host *h, struct sock *s, const u8 *arg)
 	host_event(h, &ev);
 }
 
-/* ---- administrators, faults and the attacker ---- */
+/* ---- configuration, faults and attacks ---- */
 
 static void op_config(struct host *h, const u8 *arg)
 {
@@ -201,7 +201,7 @@ static void op_restart(struct host *h, const u8 *arg)
 	host_start(h);
 }
 
-/* Most operations happen once; a few often enough to fill a table. */
+/* Decode a repeat count: usually 1, rarely enough to fill a table. */
 static u32 repetitions(u8 arg)
 {
 	return arg < 0xd0 ? 1 : arg < 0xfe ? 2 + arg % 8 : 100 << 2 * (arg % 2);
@@ -278,7 +278,7 @@ static void run_op(const struct fuzz_op *op)
 	}
 }
 
-/* Forms the cluster. Each node has socket 0 in the first group. */
+/* Form the cluster, with socket 0 of each node in the first group. */
 static void warm_up(void)
 {
 	static const u8 member[sizeof(struct fuzz_op)];

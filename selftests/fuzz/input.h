@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* The input formats of the fuzzers. The simulator writes seeds in them. */
+/* Input formats of the fuzzers. The simulator generates seed corpora in them. */
 #ifndef FUZZ_INPUT_H
 #define FUZZ_INPUT_H
 
@@ -13,8 +13,8 @@
 /**
  * struct fuzz_wire - input of fuzz_decode
  * @kind: GPE_BK_NONE for a datagram, else the enum gpe_blob_kind of a blob
- * @payload: bytes of the datagram that follow @data
- * @data: the header part of the datagram, or the blob
+ * @payload: length of the datagram's payload, which would follow @data
+ * @data: the datagram's headers, or the blob
  */
 struct fuzz_wire {
 	u8 kind;
@@ -43,30 +43,28 @@ enum fuzz_setup {
 	FUZZ_TWO_WAYS = 0x02,	/* two networks connect the nodes */
 	FUZZ_DISCOVER = 0x04,	/* by multicast; no peers are configured */
 	FUZZ_NO_QUORUM = 0x08,	/* GPE_PARTITION_NONE */
-	FUZZ_BATCHES = 0x10,	/* datagrams arrive as super-packets */
-	FUZZ_RECORD = 0x20,	/* steps are recorded, see gpe_capture.h */
-	FUZZ_SMALL_TABLES = 0x40, /* of node sets, and of a group's changes */
+	FUZZ_BATCHES = 0x10,	/* datagrams arrive in GRO batches */
+	FUZZ_RECORD = 0x20,	/* steps are captured, see gpe_capture.h */
+	FUZZ_SMALL_TABLES = 0x40, /* minimal region and marker tables */
 	FUZZ_COLD = 0x80,	/* the script begins before a cluster has formed */
 };
 
-/* The comments list the arguments in their order. */
+/* The comments list the arguments in order. */
 enum fuzz_code {
-	FUZZ_RUN, /* log2 of the time in FUZZ_LATENCY_NS; most datagrams */
+	FUZZ_RUN, /* log2 of the time in FUZZ_LATENCY_NS; maximum of datagrams */
 	FUZZ_JOIN, /* socket; group; enum fuzz_role; properties; mode */
 	FUZZ_LEAVE, /* socket; reason */
-	FUZZ_SEND, /* socket; level; enum fuzz_to; talk, flags; log2 of the
-			 * length; repetitions
-			 */
+	FUZZ_SEND, /* socket; level; enum fuzz_to; RPC, flags; log2 length; repeats */
 	FUZZ_READ, /* enum fuzz_reader */
 	FUZZ_COPY, /* socket; enum gpe_xfer_result */
 	FUZZ_PERM, /* socket; mask of GPE_PERM_*; owner; mode */
 	FUZZ_LIMIT, /* socket; size */
 	FUZZ_LINK, /* mask of nodes; enum fuzz_link; not 0: both directions */
-	FUZZ_LOSE, /* packet type; how many; odd: they are only overtaken */
+	FUZZ_LOSE, /* packet type; count; odd: reorder instead of dropping */
 	FUZZ_PAUSE, /* log2 of the time, as above */
-	FUZZ_RESTART, /* odd: with a goodbye */
+	FUZZ_RESTART, /* odd: send GOODBYE first */
 	FUZZ_CONFIG, /* setting; value */
-	FUZZ_NOMEM, /* which allocation from now on fails */
+	FUZZ_NOMEM, /* number of the allocation that fails */
 	FUZZ_TAMPER, /* see struct tamper */
 	FUZZ_FORGE, /* enum fuzz_forgery; repetitions; seed, 4 bytes */
 	FUZZ_CODES
@@ -83,14 +81,14 @@ enum fuzz_role {
 enum fuzz_to { FUZZ_TO_ALL, FUZZ_TO_ONE, FUZZ_TO_ANY, FUZZ_TO_SOME, FUZZ_TOS };
 
 enum fuzz_reader {
-	FUZZ_READS,		/* each record after the step that delivers it */
+	FUZZ_READS,		/* reads each record after its step */
 	FUZZ_STALLS,
 	FUZZ_KEEPS,		/* returns credit by GPE_EV_READ */
 	FUZZ_DISCARDS,		/* frees records during the actions of a step */
 	FUZZ_READERS
 };
 
-/* What a link loses. */
+/* Packets that a link drops. */
 enum fuzz_link {
 	FUZZ_LOSES_NOTHING,
 	FUZZ_LOSES_ALL,
@@ -108,19 +106,19 @@ enum fuzz_forgery {
 	FUZZ_FORGE_STREAM,	/* ACK, STATUS, REPAIR */
 	FUZZ_FORGE_CREDIT,
 	FUZZ_FORGE_LOSSY,
-	FUZZ_FORGE_DETECT,	/* BEAT to HELLO */
+	FUZZ_FORGE_DETECT,	/* HB to HELLO */
 	FUZZ_FORGE_BALLOT,	/* one of PREPARE to PART */
-	FUZZ_FORGE_ADMISSION,	/* a whole view change, with a directory */
+	FUZZ_FORGE_ADMISSION,	/* a whole view change, with a snapshot */
 	FUZZ_FORGERIES
 };
 
 enum {
 	FUZZ_NODES = 4,
-	FUZZ_SOCKS = 6,		/* of a node */
+	FUZZ_SOCKS = 6,		/* per node */
 	FUZZ_GROUPS = 3,
-	FUZZ_OPS_MAX = 128,	/* of a script */
+	FUZZ_OPS_MAX = 128,	/* per script */
 	FUZZ_LATENCY_NS = 100000,
-	FUZZ_TIME_BITS = 15,	/* usual times are up to 1.6 s */
+	FUZZ_TIME_BITS = 15,	/* common durations are up to 1.6 s */
 };
 
 #endif /* FUZZ_INPUT_H */

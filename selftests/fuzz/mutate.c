@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Mutates the scripts of the step fuzzer by whole operations. libFuzzer's own
- * mutations would shift the bytes, and so change all operations behind them.
+ * Custom mutator for the step fuzzer, which works on whole operations.
+ * libFuzzer's own mutations would shift bytes, and so change all following
+ * operations.
  */
 #include "fuzz.h"
 
@@ -26,7 +27,7 @@ static void random_op(struct fuzz_op *op, unsigned int *seed)
 		op->code = frequent[op->code % ARRAY_SIZE(frequent)];
 }
 
-/* Changes a script of @n operations, with room for @most. Returns its length. */
+/* Mutate a script of @n operations with capacity @max_ops. Return its new length. */
 static size_t mutate(struct fuzz_op *op, size_t n, size_t most,
 		     unsigned int *seed)
 {
@@ -44,7 +45,7 @@ static size_t mutate(struct fuzz_op *op, size_t n, size_t most,
 		memmove(op + at, op + at + len, (n - at - len) * OP);
 		return n - len;
 	}
-	/* The state that made an input interesting is mostly that at its end. */
+	/* Append: the state that made an input interesting is usually its last. */
 	if (how == 3)
 		at = n;
 	memmove(op + at + 1, op + at, (n - at) * OP);
@@ -66,7 +67,7 @@ size_t LLVMFuzzerCustomMutator(u8 *data, size_t size, size_t max_size,
 	return n * OP;
 }
 
-/* The beginning of script @a, and then the end of @b. */
+/* Combine the head of script @a with the tail of @b. */
 size_t LLVMFuzzerCustomCrossOver(const u8 *a, size_t a_size, const u8 *b,
 				 size_t b_size, u8 *to, size_t max_size,
 				 unsigned int seed)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Runs a fuzzer's function on files, without libFuzzer: to measure coverage. */
+/* Runs a fuzz target on files without libFuzzer, for coverage measurement. */
 #include "fuzz.h"
 
 int main(int argc, char **argv)

@@ -2,13 +2,12 @@
 # SPDX-License-Identifier: GPL-2.0
 # Runs the fuzzers, and prints TAP.
 #
-#	run.sh DIR [SECONDS [FUZZER...]]
+# 	run.sh DIR [SECONDS [FUZZER...]]
 #
-# DIR has the programs and the seed corpora. Without SECONDS each fuzzer makes a
-# fixed number of runs from the seeds, the same ones each time. With SECONDS it
-# runs for so much processor time with a random seed, and goes on from the corpus
-# that earlier runs have left in DIR/corpus. An input that fails is saved as
-# DIR/FUZZER-crash-*; give it to DIR/fuzz_FUZZER as its argument to see it again.
+# DIR has the programs and the seed corpora. Without SECONDS, each fuzzer makes a fixed,
+# deterministic number of runs. With SECONDS it runs for that much CPU time with a
+# random seed, and extends the corpus in DIR/corpus. A failing input is saved as
+# DIR/FUZZER-crash-*; pass it to DIR/fuzz_FUZZER to reproduce the failure.
 set -u
 # shellcheck source=selftests/lib/tap.sh
 . "$(dirname "$0")/../tap.sh"
@@ -16,13 +15,13 @@ dir=$1
 seconds=${2:-}
 fuzzers=${*:3}
 declare -A runs=([decode]=200000 [step]=600) max_len=([decode]=2048 [step]=1024)
-# With clang 14, AddressSanitizer may fail to start where addresses are randomized.
+# With clang 14, AddressSanitizer may fail to start under address randomization.
 fixed_addresses=(setarch -R)
 "${fixed_addresses[@]}" true 2>/dev/null || fixed_addresses=()
 
-# fuzz FUZZER CORPUS OPTION...: appends libFuzzer's output to DIR/FUZZER.log. The
-# fuzzers count the engine's allocations themselves, so leaks need no other check.
-# The entropic schedule would take half of the time, with so many features.
+# fuzz FUZZER CORPUS OPTION...: run libFuzzer, and append its output to DIR/FUZZER.log.
+# The fuzzers count the engine's allocations, so LeakSanitizer is not needed. With this
+# many features, the entropic schedule would take half of the time.
 fuzz() {
 	ASAN_OPTIONS=detect_leaks=0:quarantine_size_mb=16:malloc_context_size=6 \
 		"${fixed_addresses[@]}" "$dir/fuzz_$1" "$2" "$dir/seeds/$1" "${@:3}" \
@@ -30,7 +29,7 @@ fuzz() {
 		-entropic=0 -artifact_prefix="$dir/$1-" >>"$dir/$1.log" 2>&1
 }
 
-# libFuzzer's limit is on elapsed time, so on a busy machine it is started again.
+# libFuzzer limits elapsed time, so restart it until the CPU time is used up.
 fuzz_for_seconds() {
 	local left=$seconds TIMEFORMAT='%0U %0S' user system
 	while [ "$left" -gt 0 ]; do

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The parts of the step fuzzer, each of which uses only those below it:
+ * The step fuzzer. Each of its files uses only those below it:
  *
  *	fuzz_step.c	runs a script (input.h)
- *	step_forge*.c	make packets in the name of the malicious node
- *	step_net.c	the clock and the network
- *	step_tamper.c	alters the packets of the malicious node
- *	step_host.c	hosts an engine as the kernel does, and checks each step
+ *	step_forge*.c	forge packets of the malicious node
+ *	step_net.c	clock and network
+ *	step_tamper.c	alters the real packets of the malicious node
+ *	step_host.c	hosts an engine, and checks each step
  *	step_state.c	checks invariants of an engine's state
  */
 #ifndef FUZZ_STEP_H
@@ -16,18 +16,17 @@
 #include "fuzz.h"
 
 enum {
-	/* Path way * FUZZ_NODES + i leads to node i by that network. */
+	/* Path network * FUZZ_NODES + i leads to node i over that network. */
 	FUZZ_PATHS = 2 * FUZZ_NODES,
 	FUZZ_MTU = 1472,
-	/* A script ends after so many steps, to keep the fuzzer fast. */
+	/* Limit on the steps of one script, to keep the fuzzer fast. */
 	FUZZ_STEPS_MAX = 2500,
 };
 
 /**
  * struct group - the host's object for a group, freed with its last socket
- * @name: of the group
- * @socks: sockets that the engine has not let go of
- * @view: the last view that was delivered, with a reference; NULL: none
+ * @socks: number of sockets that have not had GPE_ACT_GONE
+ * @view: reference to the last delivered view, or NULL
  */
 struct group {
 	const char *name;
@@ -37,11 +36,9 @@ struct group {
 
 /**
  * struct sock - a member or client, freed at GPE_ACT_GONE
- * @group: its group
  * @local: the engine's handle
- * @port: its port
- * @limit: its receive limit, bytes
- * @cut: view of the last state transfer of its group
+ * @limit: receive limit, bytes
+ * @xfer_vid: view of the last state transfer in its group
  */
 struct sock {
 	struct group *group;
@@ -52,21 +49,20 @@ struct sock {
 };
 
 /**
- * struct host - a node
- * @engine: its engine
- * @index: its index in world.host
- * @sock, @group: its objects; NULL: the entry is free
- * @ports: the last port that was given to a socket
- * @log: delivered records that are not read yet, @n_log of them
+ * struct fuzz_host - a node
+ * @index: index in world.host @sock, @group: its sockets and groups; NULL
+ *	entries are free
+ * @ports: the last port assigned to a socket
+ * @log: the @n_log unread records
  * @reader: enum fuzz_reader
- * @more: the engine has asked for another step
- * @paths: mask of the paths that the engine has
- * @lost: mask of the paths that it wants removed
- * @paused_until: the node does not run before this time
- * @ticked_at, @ticks: time of the last timer event, and how many had that time
+ * @more: the engine has requested a continuation step
+ * @paths: mask of the paths that the engine knows
+ * @expired: mask of the paths that the engine has asked to remove
+ * @paused_until: the node does not run before this time @ticked_at, @ticks:
+ *	time of the last timer expiry, and expiries at that time
  * @fail_in: see gpe_shim_fail_in
  * @bytes: memory that the engine holds
- * @limits: the highest sum of the limits of its sockets so far
+ * @limits: high-water mark of the sum of its sockets' receive limits
  */
 struct host {
 	struct gpe_node *engine;
@@ -94,10 +90,9 @@ struct host {
  * @steps: steps of all engines so far
  * @setup: mask of enum fuzz_setup
  * @n: number of nodes
- * @evil: the malicious node. Its engine is honest; its packets are not
- * @starts: engines made so far
- * @transmit: takes the datagram of a GPE_ACT_SEND
- * @host: the nodes
+ * @evil: the malicious node. Its engine is correct, but its packets are altered
+ * @starts: engines created so far
+ * @transmit: passes the datagram of a GPE_ACT_SEND to the network
  */
 struct world {
 	u64 now;
@@ -137,7 +132,7 @@ void host_limit(struct host *h, struct sock *s, u32 limit);
 void host_inspect(const struct host *h);
 
 /* step_tamper.c */
-/* For tamper_field(): writes the id and incarnation of a node. */
+/* Operation of tamper_field() that writes the id and incarnation of a node. */
 enum { TAMPER_NODE = 7 << 2 };
 void tamper_reset(void);
 void tamper_add(const struct fuzz_op *op);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Forges packets about streams, groups and the directory. */
+/* Forges packets of streams, groups and the directory. */
 #include "base/msg.h"
 #include "wire/item.h"
 #include "stream/region.h"
@@ -19,7 +19,7 @@ void forge_begin(struct forger *f, enum gpe_pkt_type type)
 	head->src_inc = cpu_to_be64(f->inc);
 }
 
-/* Delivers the packet at once. @follows: see struct gpe_ev_packet. */
+/* Deliver the forged packet immediately. @follows is gpe_ev_packet.more. */
 void forge_send(struct forger *f, u32 payload, bool follows)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(f->len + payload), *sent;
@@ -52,7 +52,7 @@ struct gpe_set forge_region(struct forger *f)
 	return set;
 }
 
-/* A group, or a stand-in if there is none. The next step may free it. */
+/* Return a random group, or a dummy if there is none. The next step may free it. */
 static struct gpe_group *some_group(struct forger *f)
 {
 	static struct gpe_view empty;
@@ -80,7 +80,7 @@ static struct gpe_vid some_vid(struct forger *f, const struct gpe_group *grp)
 	return vid;
 }
 
-/* Mostly a port that is in use, or will be soon. */
+/* Return a port that is probably in use, or will be soon. */
 static u32 some_port(struct forger *f)
 {
 	return 1 + draw(f, f->to->ports + 2);
@@ -118,7 +118,7 @@ static struct gpe_props some_props(struct forger *f)
 	return props;
 }
 
-/* A valid reason for run @i of a change, or for a request if @i is 0. */
+/* Return a valid reason for range @i of a log entry, or for a request if @i is 0. */
 static u16 some_why(struct forger *f, u8 op, u32 i)
 {
 	switch (op) {
@@ -135,7 +135,7 @@ static u16 some_why(struct forger *f, u8 op, u32 i)
 	}
 }
 
-/* The name of a local group, or one that is new for each @number. */
+/* Choose the name of a real group, or a name that is unique to @number. */
 static void some_name(struct forger *f, char *name, u64 number)
 {
 	if (one_in(f, 2))
@@ -144,7 +144,7 @@ static void some_name(struct forger *f, char *name, u64 number)
 		sprintf(name, "%x", (u32)number);
 }
 
-/* Writes a change of the directory to @p, and returns its length. */
+/* Encode a random log entry with the index @change at @p. Return its length. */
 u8 forge_change(struct forger *f, u64 change, u8 *p)
 {
 	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_ROLLCALL),
@@ -253,7 +253,7 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 	}
 }
 
-/* The next item that the receiver expects from @origin. */
+/* Return the sequence number that the receiver expects next from @origin. */
 static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
 		    u32 origin)
 {
@@ -264,7 +264,10 @@ static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
 	return gpe_stream(rgn, origin)->cum + 1;
 }
 
-/* Appends up to @n items from @seq on. Returns how many; *@payload: their bytes. */
+/*
+ * Append up to @n items from @seq on, and add their bytes to *@payload. Return
+ * the number of items.
+ */
 static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 		       u64 seq, u32 n, u32 *payload)
 {
@@ -386,7 +389,7 @@ static void forge_lossy(struct forger *f)
 	forge_send(f, draw(f, 20), one_in(f, 4));
 }
 
-/* Sends @to a forgery, enum fuzz_forgery. The same @seed continues a stream. */
+/* Send a forgery (enum fuzz_forgery) to @to. Repeating @seed continues a stream. */
 void forge(struct host *to, u8 what, u32 seed)
 {
 	const struct gpe_path *path = &to->engine->path[world.evil->index];

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Forged packets are well formed, and most of their fields fit the receiver's
- * state, which the forger may read. A seed chooses the fields that do not.
+ * Packet forging. Forged packets are well formed, and most fields match the
+ * receiver's state, which the forger reads. A seed selects the fields that do
+ * not.
  */
 #ifndef FUZZ_STEP_FORGE_H
 #define FUZZ_STEP_FORGE_H
@@ -11,12 +12,11 @@
 
 /**
  * struct forger - state of one call of forge()
- * @to: the receiver
- * @node, @ctx: its engine
- * @id, @inc: the malicious node, as the receiver knows it
- * @rank: its rank there; 0 if it has none
+ * @to: the receiver @node, @ctx: the receiver's engine @id, @inc: the malicious
+ *	node, as the receiver knows it
+ * @rank: that node's rank at the receiver; 0 if it has none
  * @rng: state of draw()
- * @hdr: the header part of the packet so far, @len bytes
+ * @hdr: the @len header bytes written so far
  */
 struct forger {
 	struct host *to;
@@ -30,7 +30,7 @@ struct forger {
 	u8 hdr[2 * GPE_HDR_MAX];
 };
 
-/* A random number below @n; 0 if that is 0. */
+/* Return a random number below @n, or 0 if @n is 0. */
 static inline u32 draw(struct forger *f, u32 n)
 {
 	f->rng = f->rng * 6364136223846793005ULL + 1442695040888963407ULL;
@@ -42,7 +42,7 @@ static inline bool one_in(struct forger *f, u32 n)
 	return !draw(f, n);
 }
 
-/* Mostly @right; else a number close to it, or far from it. */
+/* Return @right in most cases, otherwise a nearby or an extreme value. */
 static inline u64 about(struct forger *f, u64 right)
 {
 	if (!one_in(f, 8))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Forges packets about nodes: heartbeats, ballots, and the blobs in these. */
+/* Forges packets of the failure detector and of Paxos, including their blobs. */
 #include "wire/control.h"
 #include "wire/value.h"
 #include "stream/cut.h"
@@ -52,7 +52,7 @@ void forge_detect(struct forger *f)
 	enum gpe_pkt_type type = GPE_PK_HB + draw(f, 2) * draw(f, 5);
 	struct gpe_w_head *head = (void *)f->hdr;
 
-	/* Another incarnation, or another node, appears at the same address. */
+	/* Claim another incarnation or node id at the same address. */
 	if (one_in(f, 4)) {
 		const struct gpe_ctx *as =
 			&world.host[draw(f, world.n)].engine->ctx;
@@ -80,7 +80,7 @@ static int cut_cmp(const void *a, const void *b)
 	return gpe_cut_cmp(a, b);
 }
 
-/* What the receiver holds, with changes. Only @holders are named as holders. */
+/* Build a distorted copy of the receiver's cut, naming only @holders as holders. */
 static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 		      struct gpe_cut *cut)
 {
@@ -121,7 +121,7 @@ static void seat_add(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
 		};
 }
 
-/* The nodes of the closing epoch that stay. Returns their ranks there. */
+/* Add random survivors of the closing epoch to @val. Return their old ranks. */
 static struct gpe_set seat_old(struct forger *f, struct gpe_value *val)
 {
 	const struct gpe_epoch *ep = &f->ctx->ep;
@@ -189,7 +189,7 @@ static void forge_promise(struct forger *f, u64 closing, struct blob *blob)
 		gpe_cut_put(p + i * GPE_CUT_LEN, &cut[i]);
 }
 
-/* The directory of the malicious node, with further changes and wrong fields. */
+/* Build the malicious node's snapshot, with extra log entries and wrong fields. */
 static void forge_directory(struct forger *f, struct blob *blob)
 {
 	u8 *dir = gpe_snapshot_create(world.evil->engine, &blob->len);
@@ -228,7 +228,7 @@ static void send_ballot(struct forger *f, enum gpe_pkt_type type,
 	forge_send(f, 0, false);
 }
 
-/* Sends the first part of @blob as @type, and all others unasked. */
+/* Send the first part of @blob as @type, and the rest as unsolicited PARTs. */
 static void send_blob(struct forger *f, enum gpe_pkt_type type,
 		      struct gpe_pkt_ballot v, u8 kind, const struct blob *blob)
 {
@@ -241,7 +241,7 @@ static void send_blob(struct forger *f, enum gpe_pkt_type type,
 	}
 }
 
-/* A ballot that the malicious node leads, and that the receiver may follow. */
+/* Return a ballot of the malicious node that the receiver is likely to promise. */
 static struct gpe_pkt_ballot own_ballot(struct forger *f)
 {
 	struct gpe_pkt_ballot v = { .ballot.id = f->id };
@@ -254,7 +254,7 @@ static struct gpe_pkt_ballot own_ballot(struct forger *f)
 	return v;
 }
 
-/* An answer in the ballot that the receiver leads, or a question about it. */
+/* Forge a reply or a GET in the ballot that the receiver is running. */
 static void forge_answer(struct forger *f, enum gpe_pkt_type type)
 {
 	const struct gpe_proposer *lead = &f->node->cluster->proposer;
@@ -308,7 +308,7 @@ void forge_ballot(struct forger *f)
 	}
 }
 
-/* A view change. If it leaves the receiver out, another one lets it in again. */
+/* Forge a view change. If it excludes the receiver, forge another that admits it. */
 void forge_admission(struct forger *f)
 {
 	struct blob value, dir;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Hosts an engine, and checks what no peer may cause: a step that does not end,
- * memory without a bound, and actions that break a promise of gpe.h on which the
- * kernel module relies. Objects are freed as early as gpe.h allows, so that
- * AddressSanitizer reports any later use.
+ * Hosts an engine, and checks that no peer can cause an endless step, unbounded
+ * memory use, or an action that violates the contract of gpe.h. Objects are
+ * freed as early as that contract allows, so that AddressSanitizer reports any
+ * later use.
  */
 #include <signal.h>
 #include <sys/time.h>
@@ -13,13 +13,13 @@
 #include "step.h"
 
 enum {
-	/* Steps that an engine may ask for without time passing. */
+	/* Maximum of consecutive continuation steps. */
 	ROUNDS_MAX = 2000,
-	/* Processor time of a step, with a wide margin for the sanitizers. */
+	/* CPU time limit of a step, with a wide margin for the sanitizers. */
 	STEP_SECONDS = 2,
-	/* A reader that stalls is made to read at this many records. */
+	/* A stalled reader is forced to read at this many records. */
 	LOG_MAX = 128,
-	/* A node's fixed tables, its reserve of cells, and the largest views. */
+	/* Memory of a node's fixed tables, its cell pool and the largest views. */
 	FIXED_BYTES = 1 << 20,
 };
 
@@ -35,7 +35,7 @@ static volatile sig_atomic_t step_phase;
 void __real_gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 
-/* The reserve gets a new cell instead: reuse would hide a use after free. */
+/* Replace a freed cell by a new one, since reuse would hide a use after free. */
 void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 {
 	long fail_in = gpe_shim_fail_in;
@@ -47,9 +47,9 @@ void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 }
 
 /*
- * The memory that an engine may hold. Regions and blobs have limits of their own,
- * which are too high to be of use here, so they count as they are. The backlog
- * counts a message as GPE_RECORD_COST, and it may take two cells.
+ * Check the engine's memory use. The limits on regions and blobs are too high
+ * to be useful here, so their actual number counts. The backlog charges
+ * GPE_RECORD_COST for a message, which may take two cells.
  */
 static void check_memory(const struct host *h)
 {
@@ -75,7 +75,7 @@ static void watchdog_alarm(int signal)
 	seen = step_phase;
 }
 
-/* Aborts a step that hangs. It counts processor time, so load does not matter. */
+/* Start a watchdog that aborts a hung step. It measures CPU time, not elapsed time. */
 void host_watchdog(void)
 {
 	const struct itimerval every = { { STEP_SECONDS, 0 },
@@ -105,7 +105,7 @@ static void check_nodes(const struct gpe_nodes *nodes)
 	CHECK(nodes->node[nodes->n - 1].id);
 }
 
-/* @to: the socket of GPE_ACT_DELIVER_ONE, else NULL. */
+/* Check a message. @to is the socket of GPE_ACT_DELIVER_ONE, else NULL. */
 static void check_message(const struct gpe_rec *rec, const struct sock *to)
 {
 	struct gpe_msg_info info;
@@ -152,7 +152,10 @@ static void take_view(struct group *g, const struct gpe_view_rec *rec)
 	check_nodes(rec->nodes);
 	if (g->view && !rec->first)
 		CHECK(gpe_vid_cmp(&g->view->stamp, &rec->view->stamp) < 0);
-	/* A comparison of large views takes long, and the reader does it unlocked. */
+	/*
+	 * Skip large views: diffing them is slow, and the module does it
+	 * without locks.
+	 */
 	if (rec->view->n < GPE_LARGE_GROUP_DEFAULT) {
 		gpe_diff_begin(&diff, g->view, rec->view, rec->first);
 		while (gpe_diff_next(&diff, &m))
@@ -192,7 +195,7 @@ static void deliver(struct host *h, struct group *g, const struct sock *to,
 		take_copy(h, g, container_of(rec, struct gpe_xfer_rec, rec));
 	if (rec->type == GPE_REC_NODES)
 		check_nodes(container_of(rec, struct gpe_nodes_rec, rec)->nodes);
-	/* The kernel module overwrites the fields that are the host's. */
+	/* The module overwrites the host's fields of a record. */
 	memset(rec->host_u64, 0xff, sizeof(rec->host_u64));
 	if (h->reader == FUZZ_DISCARDS && !rec->holds_credit) {
 		gpe_rec_free(h->engine, rec);
@@ -248,7 +251,10 @@ static void sock_free(struct host *h, struct sock *s)
 	free(g);
 }
 
-/* Any other value could be an internal one of the kernel, such as -EIOCBQUEUED. */
+/*
+ * Return true for a documented error. Others, like -EIOCBQUEUED, may be
+ * kernel-internal.
+ */
 static bool documented_error(int error)
 {
 	return !error || error == -EACCES || error == -ECONNREFUSED ||
@@ -256,7 +262,7 @@ static bool documented_error(int error)
 	       error == -EPROTOTYPE || error == -EUSERS;
 }
 
-/* As gsk_slow_discard_agreed(), which uses the handles of all members of the group. */
+/* Use the handles of all members of the group, as gsk_slow_discard_agreed() does. */
 static void wake(const struct host *h, const struct group *g)
 {
 	u32 i;
@@ -324,14 +330,17 @@ static void engine_step(struct host *h, struct gpe_event *ev)
 {
 	static const struct gpe_capture_names names = { name_of, port_of };
 	static u8 record[GPE_CAPTURE_MAX];
-	/* On the heap, to catch a pointer into it that the engine keeps. */
+	/*
+	 * Copy the event to the heap, to detect pointers that the engine keeps
+	 * into it.
+	 */
 	struct gpe_event *copy = malloc(sizeof(*copy));
 
 	*copy = *ev;
 	if (world.setup & FUZZ_RECORD)
 		gpe_capture_event(record, world.now, 0, copy);
 	gpe_shim_fail_in = h->fail_in;
-	/* Copies of payload fail as well, until that allocation has. */
+	/* While the next allocation is to fail, payload copies fail too. */
 	gpe_shim_fail_copy = h->fail_in == 1;
 	step_phase++;
 	gpe_step(h->engine, world.now, copy, &out);
@@ -358,7 +367,7 @@ static void step(struct host *h, struct gpe_event *ev)
 	for (i = 0; i < out.n; i++)
 		act(h, &out.act[i]);
 	h->bytes += gpe_shim_bytes - before;
-	/* Unread views are the host's to bound. */
+	/* Bounding unread views is the host's job. */
 	if (!h->n_log)
 		check_memory(h);
 }
@@ -384,7 +393,7 @@ static void read_log(struct host *h)
 	CHECK(list_empty(&list));
 }
 
-/* Gives the engine an event, and then all further steps that it asks for. */
+/* Pass an event to the engine, and run all continuation steps. */
 void host_event(struct host *h, struct gpe_event *ev)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
@@ -407,7 +416,7 @@ void host_event(struct host *h, struct gpe_event *ev)
 		host_peer(h, __ffs64(h->lost), false, false);
 }
 
-/* A timer that is due again at once for ever would keep a processor busy. */
+/* Run the timer, and detect one that keeps expiring immediately. */
 void host_tick(struct host *h)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
@@ -476,7 +485,7 @@ void host_bearer(struct host *h, bool add)
 	host_event(h, &ev);
 }
 
-/* Notes the limit that the engine is about to be told. */
+/* Record a socket's receive limit before it is passed to the engine. */
 void host_limit(struct host *h, struct sock *s, u32 limit)
 {
 	u64 sum = 0;
@@ -488,7 +497,7 @@ void host_limit(struct host *h, struct sock *s, u32 limit)
 	h->limits = max(h->limits, sum);
 }
 
-/* Fills in the host's objects in @ev, a GPE_EV_JOIN, and gives it to the engine. */
+/* Complete @ev, a GPE_EV_JOIN, with the host's objects, and pass it to the engine. */
 void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev)
 {
 	struct sock *s = calloc(1, sizeof(*s));
@@ -513,7 +522,7 @@ void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev)
 		sock_free(h, s);
 }
 
-/* Reads the node's state, as netlink and sysfs do. */
+/* Read the node's state, as netlink and sysfs do. */
 void host_inspect(const struct host *h)
 {
 	struct gpe_group_info group = { .gid = 0 };
@@ -539,7 +548,7 @@ void host_inspect(const struct host *h)
 
 void host_start(struct host *h)
 {
-	/* Slow heartbeats leave more of a script's steps to the rest. */
+	/* Slow heartbeats leave more of the step budget to the script. */
 	struct gpe_capture_args made = {
 		.cfg = { .id = h - world.host + 1,
 			 .cluster = FUZZ_CLUSTER,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The clock, and a network in which each datagram takes FUZZ_LATENCY_NS. */
+/* The step fuzzer's clock, and a network with the constant latency FUZZ_LATENCY_NS. */
 #include "wire/packet.h"
 #include "step.h"
 
@@ -12,10 +12,11 @@ struct datagram {
 };
 
 /**
- * struct loss - datagrams to a node that are lost, or held up
- * @type: their packet type; 0: any
- * @n: how many more
- * @overtaken: they are held up until the end of the next net_run()
+ * struct loss - a rule that drops or delays datagrams to one node
+ * @type: packet type to match; 0: any
+ * @n: remaining matches
+ * @overtaken: delay them until the end of the next net_run() instead of
+ *	dropping them
  */
 struct loss {
 	u8 type;
@@ -24,7 +25,7 @@ struct loss {
 };
 
 static struct {
-	struct list_head flight;	/* by time of arrival */
+	struct list_head flight;	/* in order of arrival */
 	struct list_head held;
 	u8 link[FUZZ_NODES][FUZZ_NODES]; /* enum fuzz_link */
 	struct loss loss[FUZZ_NODES];
@@ -86,7 +87,7 @@ static struct datagram *first_in_flight(void)
 	return list_first_entry_or_null(&net.flight, struct datagram, link);
 }
 
-/* Delivers the first datagram, and the rest of its super-packet. */
+/* Deliver the first datagram in flight, and those that GRO would merge with it. */
 static void arrive(void)
 {
 	struct datagram *d, *next;
@@ -104,7 +105,7 @@ static void arrive(void)
 	} while (follows);
 }
 
-/* The node whose timer is next, if that is before *@at, which is then its time. */
+/* Return the node with the earliest timer before *@at and update *@at, or NULL. */
 static struct host *next_timer(u64 *at)
 {
 	struct host *first = NULL, *h;
@@ -121,7 +122,7 @@ static struct host *next_timer(u64 *at)
 	return first;
 }
 
-/* Lets @ns pass, or less if @datagrams have arrived before. */
+/* Run for @ns, or until @datagrams have arrived. */
 void net_run(u64 ns, u32 datagrams)
 {
 	u64 until = world.now + ns;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Invariants of an engine's state between events. A crash needs a broken invariant
- * and then the event that relies on it; with these checks the fuzzer has to find only
- * the first.
+ * Invariants of an engine's state between events. A crash needs a violated
+ * invariant and then an event that relies on it. With these checks the fuzzer
+ * has to find only the violation.
  */
 #include "base/msg.h"
 #include "stream/region.h"
@@ -31,7 +31,7 @@ static void check_region(const struct gpe_region *rgn)
 	}
 }
 
-/* A sender uses the group's last stage, and the credit of each of its nodes. */
+/* Sending relies on the group's last stage, and on a credit entry for each node. */
 static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	const struct gpe_stage *last = gpe_stage_last(grp);
@@ -49,7 +49,7 @@ static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 	CHECK(gpe_set_subset(grp->mask, credits));
 }
 
-/* A socket that may send is in its group's view, as what it has joined. */
+/* A joined socket must be listed in its group's view, as member or as client. */
 static void check_local(const struct gpe_node *node, const struct gpe_local *loc)
 {
 	const struct gpe_view *view;
@@ -77,7 +77,7 @@ static void check_voters(const struct gpe_proposer *lead)
 			CHECK(voter->path < GPE_PATHS_MAX);
 }
 
-/* The engine has had all steps that it has asked for. */
+/* Check all invariants. No continuation step may be pending. */
 void check_state(const struct gpe_node *node)
 {
 	const struct gpe_ctx *ctx = &node->ctx;

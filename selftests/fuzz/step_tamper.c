@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Alters the packets of the malicious node on their way. A real packet with one
- * wrong field passes most checks, and so reaches deep into its receiver.
+ * Alters the packets of the malicious node in transit. A real packet with one
+ * wrong field passes most checks, and so reaches deep into the receiver.
  */
 #include "wire/packet.h"
 #include "group/table.h"
 #include "step.h"
 
 /**
- * struct tamper - the arguments of FUZZ_TAMPER
- * @type: alters packets of this type; 0: of any type
- * @skip: after so many of them have passed
- * @times: so many packets
- * @off: the field, in bytes behind the common head, modulo the header's length
+ * struct tamper - a rule; the arguments of FUZZ_TAMPER
+ * @type: packet type to match; 0: any
+ * @skip: number of matching packets to leave unchanged first
+ * @times: number of packets to alter
+ * @off: offset of the field after the common header, modulo the header length
  * @how: see tamper_field(); the highest bit is bit 8 of @off
  * @value: see tamper_field()
  */
@@ -34,7 +34,7 @@ void tamper_reset(void)
 	n_rules = 0;
 }
 
-/* The oldest rule makes room for a new one. */
+/* Add a rule, replacing the oldest if the table is full. */
 void tamper_add(const struct fuzz_op *op)
 {
 	struct tamper *rule = &rules[n_rules++ % ARRAY_SIZE(rules)];
@@ -45,7 +45,7 @@ void tamper_add(const struct fuzz_op *op)
 	rule->times = 1 << rule->times % 6;
 }
 
-/* A number that has a meaning at @to, or is at the end of a range. */
+/* Return a number that is meaningful to @to, or a boundary value. */
 static u64 known_number(const struct host *to, u8 which)
 {
 	const struct gpe_ctx *ctx = &to->engine->ctx;
@@ -66,10 +66,10 @@ static u64 known_number(const struct host *to, u8 which)
 
 /**
  * tamper_field() - change a big-endian field
- * @to: the node that will read it
+ * @to: the node that will read the field
  * @p: the field
- * @room: bytes from @p on that may change
- * @how: bits 0 and 1: log2 of its size; bits 2 to 4: the operation
+ * @space: bytes from @p on that may change
+ * @how: bits 0 and 1: log2 of the field's size; bits 2 to 4: the operation
  * @value: the operand
  */
 void tamper_field(const struct host *to, u8 *p, u32 room, u8 how, u8 value)
@@ -122,7 +122,7 @@ static bool rule_fires(struct tamper *rule, u8 type)
 	return true;
 }
 
-/* Returns the datagram that @to gets instead of @buf, with a reference. */
+/* Return a new buffer with the datagram that @to receives instead of @buf. */
 struct gpe_shim_buf *tamper(const struct host *to, struct gpe_shim_buf *buf)
 {
 	const struct gpe_w_head *head = (const void *)buf->data;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Stands in for the kernel's headers when the engine is built in user space:
- * the facilities that kmod/engine/gpe_env.h names, and nothing more.
+ * User space replacement for the kernel interfaces that kmod/engine/gpe_env.h
+ * lists, with hooks for fault injection and memory accounting.
  */
 #ifndef GPE_SHIM_H
 #define GPE_SHIM_H
@@ -122,7 +122,7 @@ GPE_UNALIGNED(16)
 GPE_UNALIGNED(32)
 GPE_UNALIGNED(64)
 
-/* ---- references ---- */
+/* ---- reference counts ---- */
 
 typedef struct {
 	int refs;
@@ -264,7 +264,7 @@ static inline void list_splice_tail_init(struct list_head *from,
 	    n = list_next_entry(p, m);                                 \
 	     &p->m != (l); p = n, n = list_next_entry(n, m))
 
-/* ---- ordered trees: a treap behind the interface of rbtree ---- */
+/* ---- rbtree interface, implemented as a treap ---- */
 
 struct rb_node {
 	struct rb_node *rb_left, *rb_right, *rb_parent;
@@ -294,7 +294,7 @@ static inline void rb_link_node(struct rb_node *n, struct rb_node *parent,
 	*link = n;
 }
 
-/* From here on, trees take the same shapes as after the program's start. */
+/* Reseed the treap's priorities, so that tree shapes are reproducible. */
 void gpe_shim_tree_reset(void);
 void rb_insert_color(struct rb_node *n, struct rb_root *root);
 void rb_erase(struct rb_node *n, struct rb_root *root);
@@ -305,7 +305,7 @@ struct rb_node *rb_prev(const struct rb_node *n);
 
 typedef int rb_key_cmp(const void *key, const struct rb_node *n);
 
-/* A node goes behind those that are equal to it. */
+/* Insert @n after all nodes that compare equal. */
 static inline void rb_add(struct rb_node *n, struct rb_root *root,
 			  bool (*less)(struct rb_node *, const struct rb_node *))
 {
@@ -340,11 +340,11 @@ rb_find_first(const void *key, const struct rb_root *root, rb_key_cmp *cmp)
 	return first;
 }
 
-/* ---- invariants, memory ---- */
+/* ---- assertions and memory ---- */
 
 /*
- * Prints what is broken and where, calls gpe_shim_panic (if set), which names
- * the seed, and aborts.
+ * A failed assertion prints its location, calls gpe_shim_panic if that is set,
+ * and aborts. The simulator uses the hook to print the seed.
  */
 extern void (*gpe_shim_panic)(void);
 bool gpe_shim_broken(const char *what, const char *file, int line);
@@ -352,9 +352,9 @@ bool gpe_shim_broken(const char *what, const char *file, int line);
 	((c) ? false : gpe_shim_broken(#c, __FILE__, __LINE__))
 
 /*
- * Allocations that are alive, and their bytes. If @gpe_shim_fail_in is n, the
- * n-th allocation from now on fails; all do while it is negative. gpe_shim_fail
- * (if set) can make any other one fail.
+ * Live allocations, their bytes, and live buffers. If gpe_shim_fail_in is n >
+ * 0, the nth allocation from now fails; if it is negative, all fail. An
+ * allocation also fails if gpe_shim_fail is set and returns true.
  */
 extern long gpe_shim_allocs;
 extern long gpe_shim_bytes;
@@ -364,41 +364,39 @@ extern long gpe_shim_fail_in;
 /* While this is set, gpe_buf_from_packet() fails. */
 extern bool gpe_shim_fail_copy;
 
-/* How many sets of nodes have a region of their own: the same for all nodes. */
+/* Number of node sets that get their own region; must be equal on all nodes. */
 #define GPE_SETS_MAX gpe_shim_sets
 extern u32 gpe_shim_sets;
 
-/* How many changes a group remembers: 1 to GPE_MARKER_DEPS_DEFAULT. */
+/* Log entries that a stage records for lost markers, 1 to GPE_MARKER_DEPS_DEFAULT. */
 #define GPE_MARKER_DEPS gpe_shim_hist
 extern u32 gpe_shim_hist;
 
-/*
- * From how many members on the changes of a group wait for each other, and how
- * long.
- */
+/* Group size from which views are rate limited, and the delay. */
 #define GPE_LARGE_GROUP gpe_shim_crowd
 #define GPE_LARGE_GROUP_NS gpe_shim_crowd_ns
 extern u32 gpe_shim_crowd;
 extern u32 gpe_shim_crowd_ns;
 
-/* Bytes that a node holds for other nodes, beyond the limits of its members. */
+/* Bytes that a node buffers for other nodes, beyond its members' receive limits. */
 #define GPE_BACKLOG gpe_shim_backlog
 extern u32 gpe_shim_backlog;
 
 /*
- * The node whose engine runs, from 1 on; 0: that is of no interest. The bytes
- * of buffers that it refers to are counted, once for each buffer.
+ * Payload accounting. While gpe_shim_holder is not 0, buffer references are
+ * attributed to the node with that number. gpe_shim_held sums the bytes of the
+ * buffers that each node references, once per node and buffer.
  */
 enum { GPE_SHIM_HOLDERS = 65 };
 extern u32 gpe_shim_holder;
 extern long gpe_shim_held;
 
-/* A payload buffer with one reference, its bytes behind the head. */
+/* A reference-counted packet or payload buffer. */
 struct gpe_shim_buf {
 	u32 refs;
 	u32 len;
-	u64 sent;	/* when, for the simulator */
-	u32 done;	/* how often gpe_buf_sent() was called */
+	u64 sent;	/* time of transmission, for the simulator */
+	u32 done;	/* calls of gpe_buf_sent() */
 	u16 held[GPE_SHIM_HOLDERS];
 	u8 data[];
 };

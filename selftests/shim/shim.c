@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The part of the shim that is not inline: trees, memory, buffers. */
+/* Out-of-line part of the shim: allocation, buffers and trees. */
 #include <malloc.h>
 #include "gpe.h"
 
@@ -96,9 +96,9 @@ void gpe_buf_get(void *buf)
 }
 
 /*
- * Packets of the tests do not change, so a reference serves as the copy. With
- * AddressSanitizer the bytes are copied as in the kernel, so that it sees a use of
- * payload after its message was freed.
+ * Test packets are immutable, so a reference can stand in for a copy. Under
+ * AddressSanitizer, copy the bytes as the module does, so that a use of payload
+ * after its message was freed is detected.
  */
 bool gpe_buf_from_packet(struct gpe_seg *seg, u32 at, u32 total,
 			 union gpe_store *store)
@@ -142,8 +142,8 @@ void gpe_buf_sent(void *buf)
 }
 
 /*
- * Treap (Seidel & Aragon 1996): a heap by priority, drawn from a generator
- * with a fixed seed so that runs repeat.
+ * Treap (Seidel and Aragon 1996): a search tree that is also a heap of random
+ * priorities. The generator has a fixed seed, so runs are reproducible.
  */
 #define RB_SEED 2463534242u
 static u32 rb_state = RB_SEED;

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The clocks of nodes. Each runs at its own speed, may stand still (a guest
- * that is paused with its clock), may jump ahead (a machine that was
- * suspended), and never goes back. The wall clock is apart from it, and can be
- * set to any time. S.now is the simulated time, which no node knows.
+ * Per-node clocks. A monotonic clock drifts, may stop (a paused guest) and may
+ * jump ahead (a suspended machine), but never goes back. The wall clock is
+ * independent, and can be set to any time. S.now is the true time, which no
+ * node knows.
  */
 #include "sim.h"
 
 enum { MILLION = 1000000 };
 
-/* Where wall clocks begin. */
+/* Wall clock time at S.now == 0. */
 #define WALL_EPOCH (1700000000ULL * SIM_S)
 
-/* The time that the clock shows now. */
+/* Return the current reading of the node's monotonic clock. */
 u64 sim_clock(const struct sim_node *n)
 {
 	const struct sim_clock *c = &n->clock;
@@ -26,7 +26,7 @@ u64 sim_wall(const struct sim_node *n)
 	return S.now + WALL_EPOCH + n->clock.wall;
 }
 
-/* The first moment, not before now, at which the clock shows so much. */
+/* Return the earliest simulated time, from now on, at which the clock reads @value. */
 u64 sim_when(const struct sim_node *n, u64 shows)
 {
 	const struct sim_clock *c = &n->clock;
@@ -35,12 +35,12 @@ u64 sim_when(const struct sim_node *n, u64 shows)
 	if (shows <= c->shows)
 		return max(S.now, c->at);
 	left = shows - c->shows;
-	/* Round up by some nanoseconds, so that a timer is never early. */
+	/* Round up, so that a timer never expires early. */
 	left = left - (s64)left * c->ppm / (MILLION + c->ppm) + 2;
 	return max(S.now, c->at + left);
 }
 
-/* The clock shows @shows until @at, and runs from then on. */
+/* Make the clock read @value until @at, and run from then on. */
 static void set(struct sim_node *n, u64 shows, u64 at)
 {
 	n->clock.shows = shows;
@@ -63,7 +63,7 @@ void sim_clock_stop(struct sim_node *n, u64 until)
 	set(n, sim_clock(n), max(until, n->clock.at));
 }
 
-/* The clock runs again, even if it was to stand for longer. */
+/* Restart a stopped clock now. */
 void sim_clock_go(struct sim_node *n)
 {
 	set(n, sim_clock(n), S.now);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Writes seed corpora for the fuzzers (selftests/fuzz/input.h). The decoder gets
- * one datagram or blob of each shape. The step fuzzer gets what programs and faults
- * do in a run, as scripts: its cluster is smaller, so they have a similar effect
- * there, not the same one.
+ * Seed corpora for the fuzzers (selftests/fuzz/input.h). The decoder fuzzer
+ * gets one datagram or blob of each shape. The step fuzzer gets the workload
+ * and faults of a run as scripts. Its cluster is smaller, so their effect is
+ * only similar.
  */
 #include <limits.h>
 #include <sys/stat.h>
@@ -11,12 +11,12 @@
 #include "../fuzz/input.h"
 #include "sim.h"
 
-/* Short scripts run fast, and leave room for mutations. */
+/* Short scripts run fast, and leave space for mutations. */
 enum { SCRIPT_OPS = FUZZ_OPS_MAX / 3, SCRIPTS_PER_SEED = 3 };
 
 static const char *corpus_dir;
 
-/* The script that is being written, the @nr-th of its seed. */
+/* The script being generated, number @nr of its seed. */
 static struct {
 	u64 seed;
 	u32 nr;
@@ -27,7 +27,10 @@ static struct {
 	struct fuzz_op op[SCRIPT_OPS];
 } script;
 
-/* Makes the directories of the corpora. False: that failed, and was reported. */
+/*
+ * Create the directories of the corpora. On failure, print the reason and
+ * return false.
+ */
 bool sim_corpus_to(const char *dir)
 {
 	static const char *const names[] = { "", "decode", "step" };
@@ -45,7 +48,7 @@ bool sim_corpus_to(const char *dir)
 	return true;
 }
 
-/* A file that exists is kept, so the first input of each @name stays. */
+/* Write an input file, unless one with this @name exists. */
 static void save(const char *fuzzer, u64 name, const void *head, u32 head_len,
 		 const void *data, u32 len)
 {
@@ -79,7 +82,10 @@ static void save_datagram(const struct gpe_ev_packet *ev)
 	const struct gpe_w_ballot *ballot = (const void *)(head + 1);
 	u32 len = be16_to_cpu(head->hdr_len), shape = head->type << 8 | len / 16;
 
-	/* The type of the first item, and the level or operation in it. */
+	/*
+	 * Distinguish DATA by its first item's type, and that item's level or
+	 * operation.
+	 */
 	if (head->type == GPE_PK_DATA && len > GPE_WIRE_HDR + GPE_LEN(stream)) {
 		const u8 *item = ev->hdr + GPE_WIRE_HDR + GPE_LEN(stream);
 
@@ -97,7 +103,7 @@ static void save_datagram(const struct gpe_ev_packet *ev)
 
 static void add(struct fuzz_op op)
 {
-	/* The malicious node and the kind of cluster take turns. */
+	/* Rotate through the malicious nodes and the cluster setups. */
 	struct fuzz_op setup = { .node = script.seed + script.nr };
 
 	script.op[script.n++] = op;
@@ -110,7 +116,7 @@ static void add(struct fuzz_op op)
 	script.n = 0;
 }
 
-/* Adds @op, after the time that has passed since the last one. */
+/* Add @op, preceded by a FUZZ_RUN for the time since the previous operation. */
 static void add_now(struct fuzz_op op)
 {
 	u32 bits = fls64((S.now - script.now) / FUZZ_LATENCY_NS);
@@ -195,7 +201,7 @@ static void add_event(const struct sim_node *n, const struct gpe_event *ev)
 	add_now(op);
 }
 
-/* Notes an event that the engine of @n is about to get, if corpora are wanted. */
+/* Add the next event of @n to the corpora, if --corpus was given. */
 void sim_corpus(const struct sim_node *n, const struct gpe_event *ev)
 {
 	if (!corpus_dir)

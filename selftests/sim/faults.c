@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Random faults. The seed draws a chance for each kind of fault. The effect of
- * a fault depends only on its number and its kind, so that others can be left
- * out of the run.
+ * Random fault injection. The seed determines the probability of each kind of
+ * fault. The effect of a fault depends only on its number and kind, so the
+ * shrinker can omit the others.
  */
 #include <stddef.h>
 #include "wire/packet.h"
 #include "sim.h"
 
-/*
- * Faults that have to be undone later. The bits from 8 on are the other node.
- */
+/* Faults that are undone later. Bits 8 and up of the argument hold the peer node. */
 enum undo { UNDO_FLAP, UNDO_BEARER, UNDO_NOMEM, UNDO_PEER, UNDO_MTU };
 
 static bool runs(const struct sim_node *n)
@@ -214,7 +212,7 @@ static void cable(struct sim_node *n)
 	sim_trace("node %u: one link loses %u of 1000", n->index, l->loss);
 }
 
-/* The MTU of a link changes. The host learns of it a little later. */
+/* Change the MTU of a link. The host learns of the change after a delay. */
 static void mtu(struct sim_node *n)
 {
 	static const u32 sizes[] = { 576, 1280, 1472, 4000, 8972, 60000 };
@@ -226,7 +224,7 @@ static void mtu(struct sim_node *n)
 	undo_in(n, 1 + sim_rand(100), UNDO_MTU, to);
 }
 
-/* Large datagrams are lost on the way, and the sender is not told. */
+/* Create a PMTU black hole: a link drops large datagrams without an ICMP error. */
 static void hole(struct sim_node *n)
 {
 	u32 to = another(n);
@@ -236,7 +234,7 @@ static void hole(struct sim_node *n)
 		  to, S.link[n->index][to].hole);
 }
 
-/* A node's card in one of the networks fails, or works again. */
+/* Toggle the node's interface to one of the networks. */
 static void card(struct sim_node *n)
 {
 	u32 way = sim_rand(S.n_ways);
@@ -246,10 +244,7 @@ static void card(struct sim_node *n)
 		  S.off[way] >> n->index & 1 ? "off" : "on");
 }
 
-/*
- * A link loses some or all packets of a type that streams use, and no
- * heartbeats.
- */
+/* Make a link drop some or all stream packets of certain types, but no heartbeats. */
 static void eat(struct sim_node *n)
 {
 	static const u32 kinds[] = {
@@ -305,7 +300,7 @@ static void start(struct sim_node *n)
 		sim_node_start(n);
 }
 
-/* ---- all faults ---- */
+/* ---- scheduling ---- */
 
 static const u32 always = 1000, third = 300;
 
@@ -417,9 +412,9 @@ static u32 votes_alive(void)
 }
 
 /*
- * The most votes that a node may expect. If the settings do not say which
- * addresses belong to one node, each address of a node that is down counts as a
- * node: a node that has restarted since then has not heard who was there.
+ * Return the highest number of votes that any node may expect. Unless aliases
+ * are configured, a restarted node counts each address of a dead node as a
+ * separate node.
  */
 static u32 votes_most(void)
 {
@@ -431,9 +426,8 @@ static u32 votes_most(void)
 }
 
 /*
- * Ends all faults. All links work, and nodes that stood still go on. Nodes that
- * are down start again; some of them may stay down if the others can form a
- * quorum.
+ * End all faults: restore the links, resume paused nodes and restart crashed
+ * ones. Some nodes may stay down if the others have a quorum.
  */
 void sim_heal(void)
 {

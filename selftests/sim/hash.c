@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim --hash: a hash of every action of all engines, with its content. If two
- * versions of the engine print the same hash for the same seeds, they do the
- * same. So this checks commits that only move or rename code.
+ * sim --hash: a hash of all actions of all engines, with their contents. Two
+ * versions of the engine with equal hashes behave identically on those seeds,
+ * which verifies refactoring commits.
  */
 #include "sim.h"
 #include "gpe_capture.h"
 
-static const struct sim_node *at;	/* the node whose step is hashed */
+static const struct sim_node *at;	/* the node whose step is being hashed */
 
 static const char *host_name(const void *host)
 {
@@ -42,10 +42,7 @@ static void add_bytes(const struct gpe_shim_buf *buf, u32 off, u32 len)
 		add(*p++);
 }
 
-/*
- * Adds payload. The hash of recordings leaves it out, since the engine never
- * reads it.
- */
+/* Hash the payload of an action, which gpe_capture_result() omits. */
 static void add_payload(const struct gpe_act *act)
 {
 	u32 i, off, len;
@@ -63,7 +60,7 @@ static void add_payload(const struct gpe_act *act)
 		add_bytes(buf, off, len);
 }
 
-/* Called after a step, before its actions are done. */
+/* Hash a step. Call this before its actions are executed. */
 void sim_hash(const struct sim_node *n, const struct gpe_event *ev,
 	      const struct gpe_out *out)
 {

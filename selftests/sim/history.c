@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Writes histories, which the judges read. */
+/* sim --history: writes a run's history as input for build/checker. */
 #include <stdarg.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,12 +8,12 @@
 
 static const char *hist_dir;
 
-/* A history is kept in memory until it is complete. */
+/* The history is buffered until the run ends. */
 static struct {
 	char *text;
 	size_t n;
 	size_t size;
-	size_t try_at;		/* of the line that sim_hist_try() announced */
+	size_t try_at;		/* offset of the lines of the current attempt */
 	size_t try_len;
 	bool trying;
 	bool on;
@@ -91,7 +91,7 @@ void sim_hist(const char *fmt, ...)
 	hist.text[hist.n + len - 1] = '\n';
 	if (hist.trying) {
 		hist.trying = false;
-		/* A message to some members has several lines. */
+		/* A multi-destination send has one line per destination. */
 		if (!hist.try_len || hist.try_at + hist.try_len != hist.n) {
 			hist.try_at = hist.n;
 			hist.try_len = 0;

@@ -1,25 +1,28 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* The history of a seed, as selftests/checker/history.h describes it. */
+/* Output of histories, in the format of selftests/checker/history.h. */
 #ifndef SIM_HISTORY_H
 #define SIM_HISTORY_H
 
 /*
- * Sets the directory for histories, which are named seed-N.jsonl. Returns false
- * if it cannot be used, after a message that says why.
+ * Create or select the directory for the files seed-N.jsonl. On failure, print
+ * the reason and return false.
  */
 bool sim_hist_to(const char *dir);
 void sim_hist_start(void);
 void sim_hist_stop(void);
 bool sim_hist_on(void);
-/* Are histories written? Then a run has no clients: the format has none. */
+/*
+ * Return true if histories are requested. Runs then have no clients, which the
+ * format cannot describe.
+ */
 bool sim_hist_wanted(void);
 
-/* Adds a line of JSON. Its newline is added here. */
+/* Append one line of JSON; the newline is added. */
 void sim_hist(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 /*
- * sim_hist_try() says that the next line is about an attempt to send. If the
- * sender has to wait, sim_hist_untry() removes that line, since the sender will
- * try again. Lines of this kind that follow each other are removed together.
+ * sim_hist_attempt() marks the next line as a send attempt. If the send would
+ * block, sim_hist_retract() removes that line, since the sender will retry.
+ * Consecutive attempt lines are removed together.
  */
 void sim_hist_try(void);
 void sim_hist_untry(void);

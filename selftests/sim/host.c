@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Hosts the engine of a node as the kernel module does: it carries out actions
- * in their order, has one log for each group, and hands records back when all
- * sockets have read them.
+ * A simulated node: its start and crash, its timer, and its reaction to the
+ * engine's actions. Records stay in a log per group until the applications read
+ * them.
  */
 #include "sim.h"
 
 /*
- * All nodes share @out, since its actions are carried out before the next step
- * of any node. Allocations count for @stepping, the node whose step it is.
+ * All nodes share @out, since its actions are executed before the next step of
+ * any node. Allocations fail with the probability of the node @stepping.
  */
 static struct gpe_out out;
 static struct sim_node *stepping;
 
-/* ---- records in logs ---- */
+/* ---- delivery ---- */
 
 static struct gpe_msg_info info_of(const struct gpe_rec *rec)
 {
@@ -24,8 +24,8 @@ static struct gpe_msg_info info_of(const struct gpe_rec *rec)
 }
 
 /*
- * Returns the number of a message, which is in its first 8 bytes. All other
- * bytes follow from it; U64_MAX: they do not.
+ * Return the id of a message, which is in its first 8 bytes and determines all
+ * others. Return U64_MAX if the payload is corrupt.
  */
 static u64 payload(const struct gpe_rec *rec, u32 len)
 {
@@ -71,7 +71,7 @@ static bool is_wide(const struct sim_node *n, const struct gpe_view *view)
 	return false;
 }
 
-/* Picks a member for messages to one member. */
+/* Choose the destinations of the socket's unicasts from @view. */
 static void pick_peer(struct sim_sock *s, const struct gpe_view *view)
 {
 	u32 at, i;
@@ -85,7 +85,7 @@ static void pick_peer(struct sim_sock *s, const struct gpe_view *view)
 		s->some[i] = view->m[(at + i) % view->n].addr;
 }
 
-/* @info and @id are set if the record is a message. */
+/* Pass a record to a member's application. @info and @id describe a message. */
 static void give(struct sim_sock *s, struct gpe_rec *rec,
 		 const struct gpe_msg_info *info, u64 id)
 {
@@ -102,7 +102,7 @@ static void give(struct sim_sock *s, struct gpe_rec *rec,
 		id = sim_copy_id(s, id);
 		check_deliver(s->member, info, id);
 		check_sender(s->member, info);
-		/* Answer it some time. */
+		/* Reply to the client with a later unicast. */
 		if (info->client)
 			s->peer = info->sender;
 		if (!info->dst_port)
@@ -133,7 +133,7 @@ static void give(struct sim_sock *s, struct gpe_rec *rec,
 	}
 }
 
-/* Gives @rec to a client. A view does not list it as a member. */
+/* Pass a record other than a message to a client's application. */
 static void give_client(struct sim_sock *s, struct gpe_rec *rec)
 {
 	S.at_group = s->group + 1;
@@ -149,8 +149,9 @@ static void give_client(struct sim_sock *s, struct gpe_rec *rec)
 }
 
 /*
- * Appends a record to the log. The limits of members bound what it may hold. A
- * message that is not owed is for a client, which the kernel would evict.
+ * Append a record to the log, and check that flow control bounds the unread
+ * messages. Messages without credit are for clients, which the module would
+ * evict instead.
  */
 static void append(struct sim_host *h, struct gpe_rec *rec)
 {
@@ -175,8 +176,8 @@ static bool left(const struct sim_sock *s, const struct gpe_view *view)
 }
 
 /*
- * Members are not told of a view in which only clients have changed, but for the
- * first one since the node was out of the cluster: who is not in it has to join
+ * Return true if @s does not see this view. Members skip views in which only
+ * clients change, except the first after a rejoin, which shows who must join
  * again.
  */
 static bool skips(const struct sim_sock *s, const struct gpe_rec *rec)
@@ -222,7 +223,7 @@ static void deliver(struct sim_node *n, struct sim_host *h,
 		} else {
 			was = false;
 		}
-		/* A member that left still reads the view without it. */
+		/* A member that has left still reads the view that excludes it. */
 		if (s->client && s->attached)
 			give_client(s, rec);
 		else if (!s->client && (s->attached || was))
@@ -249,8 +250,8 @@ void sim_sock_free(struct sim_sock *s)
 }
 
 /*
- * A member that leaves by shutdown has read a view without itself by now,
- * unless it is suspended.
+ * Free a socket at GPE_ACT_GONE. After shutdown(), a member that is not
+ * suspended must have read the view that excludes it.
  */
 static void gone(struct sim_sock *s)
 {
@@ -265,9 +266,7 @@ static void gone(struct sim_sock *s)
 	sim_sock_free(s);
 }
 
-/*
- * As in the kernel, a program whose send was refused sleeps until it is woken.
- */
+/* Wake the blocked senders of a group. As in the kernel, they retry only then. */
 static void wake(struct sim_node *n, struct sim_host *h)
 {
 	bool any = false;
@@ -323,9 +322,7 @@ static void look(struct sim_node *n)
 	gpe_node_info(n->engine, &info);
 	sim_bound_observe(n, &info);
 	chain_look(n, &info);
-	/* When a view is decided, each node in it must have all that it needs
-	 * for it.
-	 */
+	/* Flush before vote: every node of a decided view holds the whole cut. */
 	if (info.state == GPE_ST_JOINING &&
 	    info.reason == GPE_NODE_REASON_CUT_INCOMPLETE)
 		sim_violation("V11",
@@ -350,10 +347,7 @@ static bool no_memory(void)
 	return sim_luck(stepping, stepping->nomem);
 }
 
-/*
- * Fills the engine's reserve of cells as far as there is memory, as the kernel
- * does.
- */
+/* Refill the engine's cell pool, as far as allocations succeed. */
 static void reserve(struct sim_node *n)
 {
 	u32 need;
@@ -391,7 +385,10 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	n->more = out.more;
 	n->backlog = out.work >= GPE_STEP_WORK && out.n &&
 		     out.act[0].type == GPE_ACT_DELIVER;
-	/* These handles are freed already, while records for them still come. */
+	/*
+	 * The engine has freed these handles already, although records for
+	 * their sockets may precede GPE_ACT_GONE.
+	 */
 	for (i = 0; i < out.n; i++)
 		if (out.act[i].type == GPE_ACT_GONE)
 			((struct sim_sock *)out.act[i].gone.cookie)->local = NULL;
@@ -400,10 +397,7 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	look(n);
 }
 
-/*
- * Sets the only timer of a node, as the kernel does. It may go off too early,
- * and never too late.
- */
+/* Arm the node's only timer. As in the module, it may expire early but never late. */
 static void arm(struct sim_node *n)
 {
 	u64 at = gpe_next_deadline(n->engine);
@@ -418,7 +412,7 @@ static void arm(struct sim_node *n)
 	sim_at(n->tick_at, SIM_EV_TICK, n->index, 0, NULL);
 }
 
-/* Called when the clock of a node was changed. */
+/* Recompute the timer after a change of the node's clock. */
 void sim_node_rearm(struct sim_node *n)
 {
 	n->tick_at = 0;
@@ -435,12 +429,10 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 	if (ev->type != GPE_EV_TICK)
 		n->ticks = 0;
 	one_step(n, ev);
-	/* Sometimes the rest is left for later, as the kernel leaves it to its
-	 * worker.
-	 */
+	/* Sometimes defer the continuation, as the module does with its worker. */
 	while (n->more && !S.bad && !sim_luck(n, S.mix.lazy)) {
 		one_step(n, &tick);
-		/* Such steps make progress: no record is delivered twice. */
+		/* Steps that work off a delivery backlog always make progress. */
 		if (!n->backlog && ++rounds > sim_bound_rounds())
 			sim_violation(
 				"steps",
@@ -463,10 +455,7 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 	}
 }
 
-/*
- * A timer must not be due again at once for ever: in the kernel it would keep
- * its processor busy.
- */
+/* Detect a timer that keeps expiring immediately, which would hog a CPU. */
 static void check_ticks(struct sim_node *n)
 {
 	n->ticks = S.now < n->ticked + SIM_MS / 1000 ? n->ticks + 1 : 0;
@@ -504,8 +493,8 @@ static void peer(struct sim_node *n, u32 path, bool there)
 }
 
 /*
- * The engine was told that another datagram follows at once. If none comes for 50 us,
- * it gets a tick.
+ * Schedule a tick in 50 us, in case the next GRO segment that was announced to
+ * the engine does not arrive.
  */
 static void follow(struct sim_node *n)
 {
@@ -530,7 +519,7 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 		ev.packet.hdr_len = min(buf->len, GPE_HDR_MAX);
 		ev.packet.len = buf->len;
 		ev.packet.buf = buf;
-		/* Some of them are not the last of a super-packet. */
+		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
 		ev.packet.more = (buf->sent / 1000 + path) % 4 == 0;
 		sim_node_step(n, &ev);
 		if (ev.packet.more)
@@ -542,8 +531,8 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 }
 
 /*
- * Adds or removes all addresses of node @to at node @n. Where nodes find each
- * other, it only updates paths that were found, for example with a new MTU.
+ * Add or remove all addresses of node @to as peers of node @n. With discovery,
+ * only update the paths that are already known, e.g. with a new MTU.
  */
 void sim_node_peer(struct sim_node *n, u32 to, bool there)
 {
@@ -560,7 +549,7 @@ void sim_node_bearer(struct sim_node *n, bool there)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 
-	/* The engine's last packets are still sent. */
+	/* Let the engine send its GOODBYE before the bearer is removed. */
 	n->bearer = true;
 	ev.bearers.count = there;
 	ev.bearers.discovering = there && S.find;
@@ -587,9 +576,9 @@ static void hosts_init(struct sim_node *n)
 }
 
 /*
- * Nodes are told how many votes there are if they cannot know it from their
- * peers: if they find each other, if addresses are removed for a while, or if
- * not every node has one vote.
+ * Create the node's engine. The expected votes are configured only if the node
+ * cannot derive them from its peers: with discovery, if peer addresses are
+ * removed temporarily, or if votes are not one per node.
  */
 static bool engine_new(struct sim_node *n)
 {
@@ -675,10 +664,7 @@ void sim_node_crash(struct sim_node *n)
 	n->payload = 0;
 }
 
-/*
- * Returns a text that says why a socket of this node still waits; NULL: every
- * socket is in, and none waits.
- */
+/* Describe what a socket of @n is still waiting for. Return NULL if none waits. */
 const char *sim_node_busy(const struct sim_node *n)
 {
 	static const char * const blocked[] = {

@@ -1,16 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs many seeds in a row, in pieces of some seconds each, until all were run
-# or one has failed. A file keeps how far it has come. So it can be stopped at
-# any time, and goes on from there; after a failure, with the seed that failed.
+# Runs a long range of seeds in chunks, until all have passed or one fails. FILE records
+# the progress, so an interrupted run resumes where it stopped, and a failed run at the
+# seed that failed.
 #
-#	long.sh SIM FILE	from the top
+# 	long.sh SIM FILE	from the top directory
 #
-# FIRST= and SEEDS= say which seeds, PIECE= how many seconds a piece takes,
-# PIECES= how many pieces are run now at most, JOBS= how many run at a time.
+# FIRST and SEEDS select the seeds. PIECE is the length of a chunk in seconds, PIECES
+# the maximum number of chunks to run now, and JOBS the number of processes.
 #
-# The file has a line for each piece: its first seed, how many seeds were good,
-# and the checksum of the simulator that ran them.
+# FILE has one line per chunk: the first seed, the number of seeds that passed, and the
+# checksum of the simulator binary.
 set -u
 sim=$1 file=$2
 first=${FIRST:-1} seeds=${SEEDS:-300000} piece=${PIECE:-60} pieces=${PIECES:--1}

@@ -1,22 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim --seeds N --first K: runs N seeds, two at a time, or as many as --procs
- * says. Prints a line for each seed that breaks a property. The first of them
- * is made small, and its story is printed (shrink.c), unless --no-shrink is
- * given. The last line has the totals. --nodes and --groups set numbers that
- * the seed draws otherwise. With --seconds S, no seed is begun after so long,
- * nor after one that failed; one more line says how many seeds in a row were
- * good.
+ * The simulator's main program: runs seeds in parallel processes and reports
+ * failures.
  *
- * sim --seeds 1 --first K --trace: prints what happens in the run.
+ *   --seeds N --first K	run the seeds K to K + N - 1
+ *   --procs N		number of processes; 2 by default
+ *   --nodes N --groups N	fix these numbers instead of drawing them
+ *   --seconds S		start no seed after S seconds or after a failure,
+ *			and print how many consecutive seeds passed
+ *   --no-shrink		do not shrink the first failing seed (shrink.c)
+ *   --trace		print the events of a single run
+ *   --scenario NAME|all	scripted instead of random faults (scenarios/)
+ *   --hash		print a hash of all actions (hash.c)
+ *   --history DIR	write histories for build/checker (history.c)
+ *   --corpus DIR		write seed corpora for the fuzzers (corpus.c)
+ *   --replay FILE	replay a capture of the module (replay.c)
+ *   --pauses		compare detection times (pause_study.c)
  *
- * --hash: prints a hash of all that the engines did, see hash.c.
+ * A build with GPE_MUTANTS also has:
  *
- * sim --scene NAME|all: the same for scenes, see scenarios/basic.c.
- *
- * sim --faults (in a build with GPE_MUTANTS): for each deliberate fault of the
- * engine that shows often, runs seeds until the check that it is meant for
- * finds it.
+ *   --mutant NAME	run with this mutant of the engine
+ *   --catch NAME		run until the mutant violates its property
+ *   --mutants		the same for each common mutant
  */
 #include <signal.h>
 #include <stdarg.h>
@@ -31,17 +36,19 @@
 
 struct sim S;
 
-/* The run that was asked for. Each process sets @seed. */
+/* The requested run. Each process sets its own seed. */
 static struct sim_case ask;
 
-/*
- * Sums of all processes, in shared memory. @procs: how many there are;
- * @until: no seed is begun after this time, nor after one that failed, 0: all
- * are run; @next: the seed that the next free process takes; @want: stop when
- * this property is found broken, and print nothing; @caught: the seed that
- * broke it; @proc: of each process, the seed that it runs, 0 when it has ended,
- * and its first seed that failed; @hashed: hashes are wanted; @hash: their sum,
- * which does not depend on the order of the seeds
+/**
+ * struct tally - state that the worker processes share
+ * @procs: number of processes
+ * @until: if not 0, start no seed after this time or after a failure
+ * @next: the next seed to run
+ * @target: if not NULL, stop silently when this property is violated
+ * @caught: the seed that violated @target
+ * @hash: sum of the seeds' hashes, which is independent of their order
+ * @proc: per process: the current seed (0 when finished), and its first failed
+ *	seed
  */
 struct tally {
 	u32 procs;
@@ -100,7 +107,7 @@ bool sim_chance(u32 per_mille)
 	return per_mille && sim_rand(1000) < per_mille;
 }
 
-/* Returns the state that the random numbers had before, to go back there. */
+/* Switch to the random stream of a decision. Return the previous value of S.rng. */
 u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c)
 {
 	u64 was = S.rng, x = S.seed * 0x2545f4914f6cdd1dULL + kind;
@@ -110,10 +117,7 @@ u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c)
 	return was;
 }
 
-/*
- * The group + 1 of the first member that a text names, such as n3-17; 0: it
- * names none.
- */
+/* Return the group + 1 of the first member, such as n3-17, in @text, or 0. */
 static u32 group_named(const char *text)
 {
 	unsigned int node, port;
@@ -136,7 +140,7 @@ void sim_violation(const char *property, const char *fmt, ...)
 	va_end(ap);
 	S.focus_found = S.at_group ? S.at_group : group_named(S.what);
 	sim_trace("%s: %s", property, S.what);
-	/* From here on nothing is traced. */
+	/* This also ends the trace. */
 	S.bad = true;
 }
 
@@ -147,7 +151,7 @@ static void line(const char *fmt, va_list ap)
 	putchar('\n');
 }
 
-/* Prints a line about nodes and links. */
+/* Trace an event of nodes or links. */
 void sim_trace(const char *fmt, ...)
 {
 	va_list ap;
@@ -159,7 +163,7 @@ void sim_trace(const char *fmt, ...)
 	va_end(ap);
 }
 
-/* Prints a line about members of @group. */
+/* Trace an event of the members of @group. */
 void sim_trace_group(u32 group, const char *fmt, ...)
 {
 	va_list ap;
@@ -173,7 +177,7 @@ void sim_trace_group(u32 group, const char *fmt, ...)
 	va_end(ap);
 }
 
-/* The command that runs this seed again. */
+/* Return the command line that repeats the current run. */
 static const char *replay(void)
 {
 	static char text[160];
@@ -198,7 +202,7 @@ static void panic(void)
 	fflush(stdout);
 }
 
-/* Raises *@most to @n. Other processes do so at the same time. */
+/* Atomically raise *@max to at least @n. */
 static void at_least(u32 *most, u32 n)
 {
 	u32 was = *most;
@@ -238,7 +242,7 @@ static double real_time(void)
 	return t.tv_sec + t.tv_nsec / 1e9;
 }
 
-/* Returns the next seed to be run, or 0 if there is none. */
+/* Claim the next seed. Return 0 if none is left. */
 static u64 take_seed(struct tally *t, u64 end)
 {
 	u64 seed;
@@ -271,7 +275,7 @@ static void worker(struct tally *t, u32 proc, u64 end, bool trace)
 	t->proc[proc].at = 0;
 }
 
-/* The lowest seed that failed, or whose process died; U64_MAX: none. */
+/* Return the lowest seed that failed or killed its process, or U64_MAX. */
 static u64 first_failed(const struct tally *t)
 {
 	u64 first = U64_MAX;
@@ -286,17 +290,14 @@ static u64 first_failed(const struct tally *t)
 	return first;
 }
 
-/* Makes the first seed that failed small, and prints its story. */
+/* Shrink the first failed seed, and print its trace. */
 static void shrink_first(const struct tally *t)
 {
 	ask.seed = first_failed(t);
 	sim_shrink(&ask);
 }
 
-/*
- * Reports that a process has died. After a failed assertion it has done so
- * itself.
- */
+/* Report a process that a signal has killed. panic() has reported SIGABRT already. */
 static void tell_died(const struct tally *t, u32 proc, int sig)
 {
 	if (t->caught || sig == SIGABRT)
@@ -307,10 +308,7 @@ static void tell_died(const struct tally *t, u32 proc, int sig)
 	       replay());
 }
 
-/*
- * Runs the seeds from @first up to @end, without that one. Returns how many
- * processes died.
- */
+/* Run the seeds in [@first, @end). Return the number of processes that died. */
 static u32 run_seeds(struct tally *t, u64 first, u64 end, bool trace)
 {
 	pid_t pid[SIM_PROCS], ended;
@@ -332,9 +330,7 @@ static u32 run_seeds(struct tally *t, u64 first, u64 end, bool trace)
 		for (i = 0; i < t->procs; i++)
 			if (pid[i] == ended && WIFSIGNALED(status))
 				tell_died(t, i, WTERMSIG(status));
-		/* If the fault was caught, end the other processes, since their
-		 * seeds may take long.
-		 */
+		/* Once the mutant is caught, do not wait for the other processes. */
 		for (i = 0; i < t->procs; i++)
 			if (pid[i] == ended)
 				pid[i] = 0;
@@ -372,16 +368,14 @@ static void pick_fault(const char *opt, const char *name)
 	exit(2);
 }
 
-/* Runs @seeds seeds, but no more than @all since tally_reset(). */
+/* Run up to @seeds seeds, but at most @all since tally_reset(). */
 static void catch_in_seeds(struct tally *t, u64 first, u64 seeds, u64 all)
 {
 	if (!t->caught && t->done < all)
 		run_seeds(t, first, first + min(seeds, all - t->done), false);
 }
 
-/*
- * Runs the scenes that are made for the fault, or (@made is false) all others.
- */
+/* Run the scenarios that target the mutant or, if @targeted is false, all others. */
 static void catch_in_scenes(struct tally *t, bool made, u64 each, u64 first,
 			    u64 all)
 {
@@ -395,10 +389,7 @@ static void catch_in_scenes(struct tally *t, bool made, u64 each, u64 first,
 	}
 }
 
-/*
- * Runs at most @seeds seeds, until the property that the fault breaks is found
- * broken. Returns whether it was.
- */
+/* Make up to @seeds runs with mutant @nr. Return true if one violates its property. */
 static bool catch_fault(struct tally *t, u32 nr, u64 seeds, u64 first)
 {
 	tally_reset(t);
@@ -462,13 +453,13 @@ static int all_faults(struct tally *t, u64 seeds, u64 first)
 }
 #endif
 
-/* A run that was printed or written to a history is not made small. */
+/* Return true if a failure is to be shrunk; not so with a trace or a history. */
 static bool shrinks(const struct sim_opts *o)
 {
 	return !o->whole && !o->trace && !o->history;
 }
 
-/* A line of TAP for each scene. */
+/* Run all scenarios, and print one TAP line for each. */
 static int scenes_run(struct tally *t, const struct sim_opts *o)
 {
 	u64 first = o->ask.seed;

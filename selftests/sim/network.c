@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Events in the order of time (a binary heap), and the network's faults. */
+/* The simulator's event loop, and its network with delay, loss and other faults. */
 #include "wire/packet.h"
 #include "sim.h"
 
 struct sim_event {
 	u64 when;
-	u64 nr;		/* breaks ties the same way each time */
+	u64 nr;		/* breaks ties deterministically */
 	enum sim_ev_type type;
 	u32 node;
 	u32 path;
@@ -14,7 +14,7 @@ struct sim_event {
 
 enum { KEPT = 256 };
 
-/* The latest packets that a scene has kept. */
+/* Ring of the latest packets that a scenario has held back. */
 static struct {
 	u32 from;
 	u32 path;
@@ -28,7 +28,7 @@ static u64 heap_nr;
 
 static bool before(const struct sim_event *a, const struct sim_event *b)
 {
-	/* No branch: a processor cannot predict the outcome. */
+	/* Branch-free, because the result is unpredictable. */
 	return a->when < b->when + (a->nr < b->nr);
 }
 
@@ -69,8 +69,8 @@ static struct sim_event pop(void)
 }
 
 /*
- * An event for a node that stands still waits until the node goes on. Its
- * packets are lost if the node was switched off (@loses).
+ * Postpone an event of a paused node to the end of the pause. Drop a packet
+ * instead if the node is suspended.
  */
 static void defer(struct sim_node *n, const struct sim_event *ev)
 {
@@ -112,7 +112,7 @@ static void happen(struct sim_node *n, const struct sim_event *ev)
 	}
 }
 
-/* The next event not after @until; false if there is none. */
+/* Run the next event, if it is due by @until. Return false if there is none. */
 bool sim_next(u64 until)
 {
 	struct sim_event ev;
@@ -161,8 +161,8 @@ void sim_net_clear(void)
 }
 
 /*
- * The number of the path to node @to by the network @way, which is the same at
- * all nodes. The next two functions lead back from a path.
+ * Return the number of the path to node @to over @network. All nodes use the
+ * same numbers.
  */
 u32 sim_path(u32 to, u32 way)
 {
@@ -198,8 +198,8 @@ static struct gpe_shim_buf *datagram(const struct gpe_act_send *send)
 }
 
 /*
- * Is a packet lost? One lost piece of it is enough, or flipped bits, since the
- * checksum is wrong then.
+ * Return true if a datagram of @len bytes is lost: one of its IP fragments is
+ * dropped, or a bit error makes the UDP checksum fail.
  */
 static bool lost(struct sim_node *n, const struct sim_link *l, u32 len)
 {
@@ -215,8 +215,8 @@ static bool lost(struct sim_node *n, const struct sim_link *l, u32 len)
 }
 
 /*
- * Sets how long a packet waits in the sender's queue. False: the queue is full,
- * and the packet is dropped.
+ * Add a packet to the sender's transmit queue, and store its queueing delay in
+ * *@wait. Return false if the queue is full and drops the packet.
  */
 static bool queued(struct sim_node *n, u32 len, u64 *wait)
 {
@@ -232,10 +232,7 @@ static bool queued(struct sim_node *n, u32 len, u64 *wait)
 	return true;
 }
 
-/*
- * Draws a delay for each link, from half of @ns to one and a half times @ns,
- * one way.
- */
+/* Draw the one-way delay of each link, between 0.5 and 1.5 times @ns. */
 void sim_delays(u64 ns)
 {
 	u32 a, b;
@@ -261,7 +258,7 @@ static u64 latency(struct sim_node *n, const struct sim_link *l)
 	return ns;
 }
 
-/* @path: as @from numbers it */
+/* Schedule the arrival of @buf, which @from sends on @path after @wait ns. */
 static void arrive(struct sim_node *from, u32 path, u64 wait,
 		   struct gpe_shim_buf *buf)
 {
@@ -285,7 +282,7 @@ static void keep(u32 from, u32 path, struct gpe_shim_buf *buf)
 	kept[i].buf = buf;
 }
 
-/* Sends the packets that were kept, in their order. */
+/* Send the held packets, in their original order. */
 void sim_release(void)
 {
 	u32 i;
@@ -300,14 +297,14 @@ void sim_release(void)
 	forget();
 }
 
-/* Is this packet of a type that the link loses? */
+/* Return true if the link drops this packet because of its type. */
 static bool eaten(struct sim_node *from, const struct sim_link *l,
 		  const struct gpe_shim_buf *buf)
 {
 	return l->eats >> buf->data[3] & 1 && sim_luck(from, l->eaten);
 }
 
-/* Is this data above the rate of the link? A token bucket without a queue. */
+/* Return true if the link's policer, a token bucket for DATA, drops this packet. */
 static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 {
 	u64 paid_at;
@@ -362,7 +359,7 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send)
 	for (; paths; paths &= paths - 1) {
 		u32 path = __ffs64(paths);
 
-		/* A node does not get its own multicast. */
+		/* Multicast is not looped back. */
 		if (sim_path_network(path) < S.n_ways &&
 		    !(send->mcast && sim_path_node(path) == from->index))
 			send_to(from, path, buf);

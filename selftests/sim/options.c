@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The command line. Wrong options are refused before anything is run, with the
- * name of the option and what it could be.
+ * Command line parsing. Invalid options are rejected before anything runs, with
+ * a message that names the valid choices.
  */
 #include <getopt.h>
 #include <stdarg.h>
@@ -25,12 +25,12 @@ static const struct option opts[N_OPTS + 1] = {
 	{ "corpus", 1, NULL, CORPUS },
 };
 
-/* The sum of two such numbers still fits into 64 bits. */
+/* The sum of two such numbers fits into 64 bits. */
 #define SEED_MAX 1000000000000000000ULL
 
 enum { RUN = 1 << SEEDS | 1 << FIRST };
 
-/* Options that go with few others, and a mask of these. */
+/* Options that can be combined only with those in the mask @with. */
 static const struct {
 	enum opt opt;
 	u32 with;
@@ -55,7 +55,7 @@ void sim_refuse(const char *fmt, ...)
 	exit(2);
 }
 
-/* The names of these options, in a row. */
+/* Return the names of the options in @mask. */
 static const char *names(u32 mask)
 {
 	static char text[200];
@@ -158,7 +158,7 @@ static void take(struct sim_opts *o, enum opt opt)
 	}
 }
 
-/* @given: options, as a mask */
+/* Reject invalid combinations of the options in the mask @given. */
 static void check_together(const struct sim_opts *o, u32 given)
 {
 	u32 i, rest;

@@ -5,23 +5,16 @@
 #include "sim.h"
 
 /**
- * struct sim_opts - what the command line asks for
- * @seeds: how many seeds, from that of @ask on
- * @ask: the first run
- * @procs: how many run at a time
- * @seconds: no seed is begun after so long, nor after one that failed; 0: all
- *	are run
- * @scenes: run all scenes
- * @faults: look for all deliberate faults, one after the other
- * @trace: print what happens in the run
- * @hash: print a hash of all that the engines did
- * @whole: do not make a failing seed small
- * @fault: run with this deliberate fault
- * @caught: look for this deliberate fault
- * @pauses: print the table of pause_study.c
- * @replay: file with a recording to run
+ * struct sim_opts - the command line; see main.c
+ * @seeds: number of seeds
+ * @first: the first run
+ * @seconds: time limit, or 0
+ * @all_scenarios: --scenario all
+ * @common_mutants: --mutants
+ * @catch_mutant: argument of --catch
+ * @replay: capture file
  * @history: directory for histories
- * @corpus: directory for the seed corpora of the fuzzers
+ * @corpus: directory for the fuzzers' seed corpora
  */
 struct sim_opts {
 	u64 seeds;

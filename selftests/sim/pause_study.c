@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim --pauses: compares detection times. Machines stand still now and then: a
- * guest whose host runs others, or a host that swaps. Here that happens 50
- * times in a run, to random nodes of a cluster of three. Each view that it
- * costs is a false alarm. Then one node dies, and the time is measured until
- * the others go on. The table has a line for each detection time and a column
- * for each length of the pauses. In the column "mixed" there are pauses of all
- * these lengths, mostly short ones.
+ * sim --pauses: compares detection times when machines pause, as overcommitted
+ * guests and swapping hosts do. In each run, random nodes of a three-node
+ * cluster pause 50 times; every resulting view change is a false suspicion.
+ * Then one node crashes, and the time to the next view is measured. The table
+ * has a row per detection time and a column per pause length. The column
+ * "mixed" has pauses of all lengths, mostly short ones.
  */
 #include "sim.h"
 #include "scenarios/steps.h"
@@ -17,7 +16,7 @@ enum { PAUSES = 50, RUNS = 2, MIXED = 0 };
 static const u32 detect_ms[] = { 300, 500, 800, 1000, 1200, 3000 };
 static const u32 pause_ms[] = { 50, 100, 200, 300, 500, 700, 1000, MIXED };
 
-/* The present run, and the results so far. */
+/* Parameters of the current run, and the results so far. */
 static struct {
 	u32 detect;
 	u32 pause;
@@ -33,10 +32,7 @@ static u32 draw_pause(void)
 	return play.pause;
 }
 
-/*
- * A node stands still. Its clock stops with it, or not: there are hypervisors
- * of both kinds.
- */
+/* Pause a node. In half of the cases its clock stops too, as with some hypervisors. */
 static void stand(struct sim_node *n, u32 ms)
 {
 	n->paused_until = S.now + ms * SIM_MS;

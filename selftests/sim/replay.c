@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sim --replay FILE: runs the recording of a live node (debugfs, see
- * kmod/node/debugfs.c) through this binary's engine, and says where it does
- * something else than the kernel's did.
+ * sim --replay FILE: feeds the capture of a live node (kmod/node/debugfs.c) to
+ * this binary's engine, and reports the first step whose actions differ from
+ * the kernel's.
  */
 #include "sim.h"
 #include "gpe_capture.h"
@@ -25,11 +25,11 @@ static struct {
 	struct replay_group *groups;
 	struct replay_sock sock[SOCKS];
 	u32 n_socks;
-	struct gpe_rec *rec[PLACES];	/* delivered and not read, by number */
+	struct gpe_rec *rec[PLACES];	/* unread records, by number */
 	u32 n_recs;
 	u64 steps;
-	u64 scarce;	/* steps for which the kernel's reserve lacked cells */
-	const u8 *p;	/* the next field, up to @end */
+	u64 scarce;	/* steps in which the kernel's cell pool was short */
+	const u8 *p;	/* read position in the current entry */
 	const u8 *end;
 } R;
 
@@ -86,7 +86,7 @@ static struct replay_group *group_of(const char *name, u32 len)
 	return g;
 }
 
-/* The socket with this port. If there is none, it gets a free entry. */
+/* Return the socket with this port, allocating an entry if there is none. */
 static struct replay_sock *sock_of(u32 port)
 {
 	struct replay_sock *none = NULL;
@@ -245,7 +245,7 @@ static void take_consumed(struct list_head *list)
 	}
 }
 
-/* These records hold back no sender any more, but the kernel keeps them. */
+/* Parse GPE_EV_READ: the records return their credit, but the host keeps them. */
 static void take_read(struct gpe_ev_read *read)
 {
 	static struct gpe_rec *recs[PLACES];
@@ -347,7 +347,7 @@ static void book(void)
 	}
 }
 
-/* Runs one entry of @len bytes. Returns whether the engine did the same. */
+/* Replay one entry of @len bytes. Return true if the result equals the captured one. */
 static bool replay_step(const u8 *p, u32 len)
 {
 	struct gpe_event ev = { .type = p[4] };
@@ -443,11 +443,9 @@ static void finish(void)
 	}
 }
 
-/**
- * sim_replay() - run a recording
- * @path: file
- *
- * Return: exit status: 0: all actions equal, 1: not, 2: no recording.
+/*
+ * Replay the capture @path. Return the exit status: 0 if all actions are equal,
+ * 1 if not, 2 if the file is not a usable capture.
  */
 int sim_replay(const char *path)
 {

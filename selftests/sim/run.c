@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Runs a seed. It draws a cluster, its programs, and chances of faults. While
- * faults happen, the checkers look for what must never be. When the faults are
- * over, the cluster has to settle in time.
+ * One simulated run. The seed determines the cluster, the workload and the
+ * fault probabilities. Safety is checked throughout. After the faults have
+ * ended, the cluster must converge within the bound of V11.
  */
 #include "sim.h"
 #include "history.h"
 #include "scenarios/scenario.h"
 
 /*
- * Draws a chance, which is 0 in four of ten cases. So many runs have few kinds
- * of faults.
+ * Draw a probability below @limit. It is 0 in 40 % of the cases, so that many
+ * runs combine only a few kinds of faults.
  */
 static u32 draw(u32 most)
 {
 	return sim_chance(400) ? 0 : sim_rand(most);
 }
 
-/* The same for special faults: most seeds have none of a kind. */
+/* Like draw(), but 0 in 75 % of the cases. */
 static u32 rare(u32 most)
 {
 	return sim_chance(750) ? 0 : sim_rand(most);
 }
 
 /*
- * A run with more nodes than usual takes as long as a hundred others, since the
- * number of heartbeats grows with the square of the nodes.
+ * Return true for an unusually large cluster. Heartbeats grow quadratically
+ * with the number of nodes, so such a run costs as much as a hundred others.
  */
 static bool big(void)
 {
@@ -66,8 +66,8 @@ static void draw_mix(void)
 }
 
 /*
- * Draws on which nodes a group has members: all, some, or one or two. So there
- * are many regions.
+ * Draw the nodes on which a group has members: all, a random subset, or one or
+ * two. This produces many different regions.
  */
 static u64 draw_span(void)
 {
@@ -105,12 +105,12 @@ static void draw_network(bool plain)
 	sim_delays(delay);
 	if (plain || sim_chance(700))
 		return;
-	/* Fast enough for heartbeats, and for some messages. */
+	/* Enough bandwidth for heartbeats and some messages. */
 	S.rate = (2 + sim_rand(60)) * 1000000ULL * DIV_ROUND_UP(S.n_nodes, 7);
 	S.queue = 100000 + sim_rand(1000000);
 }
 
-/* Draws the votes of nodes: mostly one each. */
+/* Draw the votes of the nodes; in most runs each has one. */
 static void draw_votes(bool equal)
 {
 	u32 i;
@@ -124,8 +124,8 @@ static void draw_votes(bool equal)
 }
 
 /*
- * Draws whether nodes find each other, how slow the network is, how many node
- * sets have regions of their own, and what counts as a crowd.
+ * Draw the optional features: discovery, high latency, reduced engine limits,
+ * clients and best-effort messages.
  */
 static void draw_rest(bool plain)
 {
@@ -137,14 +137,15 @@ static void draw_rest(bool plain)
 		S.mix.peer = 0;
 	}
 	S.mix.hole = rare(200);
-	/* Some networks are as slow as satellites: up to 3 s one way. */
+	/* A few networks have satellite latencies, up to 3 s one way. */
 	if (!plain && sim_chance(30))
 		sim_delays(SIM_MS << sim_rand(12));
 	gpe_shim_sets = GPE_SETS_DEFAULT;
 	if (!plain && sim_chance(250))
 		gpe_shim_sets = sim_rand(4);
-	/* Groups are small here. So the seed draws how many members count as a
-	 * crowd, and how long a crowd has to wait.
+	/*
+	 * Simulated groups are small, so lower the size at which views are rate
+	 * limited, and vary the delay.
 	 */
 	S.mix.crowd = rare(60);
 	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
@@ -158,7 +159,7 @@ static void draw_rest(bool plain)
 	S.mix.lossy = sim_chance(500) ? 0 : sim_rand(300);
 	gpe_shim_hist = plain || sim_chance(800) ? GPE_MARKER_DEPS_DEFAULT :
 						   1 + sim_rand(3);
-	/* Histories have neither clients nor best-effort messages. */
+	/* Histories cannot describe clients or best-effort messages. */
 	if (plain || sim_hist_wanted()) {
 		S.mix.client = 0;
 		S.mix.lossy = 0;
@@ -167,8 +168,9 @@ static void draw_rest(bool plain)
 }
 
 /*
- * Draws how many addresses nodes have, whether nodes know which of them are of
- * one node, and whether they are told their own.
+ * Draw the multihoming setup: the number of networks, whether a node's
+ * addresses are configured as aliases, and whether nodes list their own
+ * addresses as peers.
  */
 static void draw_ways(bool plain)
 {
@@ -185,10 +187,7 @@ static void draw_ways(bool plain)
 	S.rng = was;
 }
 
-/*
- * Sets the number of groups that was asked for, with two members each if there
- * are enough sockets.
- */
+/* Apply --groups, with enough sockets for two members per group if possible. */
 static void set_groups(u32 groups)
 {
 	if (!groups)
@@ -215,9 +214,7 @@ static void setup(const struct sim_case *c)
 		S.n_groups = 1 + sim_rand(SIM_GROUPS);
 		S.n_socks = 1 + sim_rand(SIM_SOCKS);
 	}
-	/* With many nodes each has fewer sockets, or a run would
-	 * take too long.
-	 */
+	/* Give nodes of a large cluster fewer sockets, to bound the run time. */
 	if (big())
 		S.n_socks = 1 + S.n_socks * SIM_NODES_TYPICAL / S.n_nodes;
 	set_groups(c->groups);
@@ -252,10 +249,10 @@ static void setup(const struct sim_case *c)
 }
 
 /*
- * Does a view expect the right number of votes? Each node counts once, however
- * many addresses it has. A node that is down may count more than once if the
- * settings do not say which addresses belong to one node: a node that has
- * restarted since has not heard it.
+ * Return true if the node view expects the right number of votes. A multihomed
+ * node counts once. The exception is a node that is down and whose addresses
+ * are not configured as aliases: a node that has restarted since then counts
+ * each address.
  */
 static bool votes_right(const struct gpe_node_info *info)
 {
@@ -269,7 +266,7 @@ static bool votes_right(const struct gpe_node_info *info)
 		S.n_ways > 1 && sim_alive() < sim_there());
 }
 
-/* Has this node not settled yet? @up: how many nodes there are */
+/* Return true if @n has not converged yet. @up is the number of running nodes. */
 static bool odd(struct sim_node *n, u32 up, struct gpe_node_info *info)
 {
 	gpe_node_info(n->engine, info);
@@ -340,7 +337,7 @@ void sim_run(u64 until)
 		;
 }
 
-/* Random faults. */
+/* Start all nodes, and inject random faults for some seconds. */
 static void storm(void)
 {
 	u32 i;
@@ -352,8 +349,8 @@ static void storm(void)
 }
 
 /*
- * Packets that are under way still arrive. A large message takes a round trip for each
- * window, so it gets the 40 round trips of V11 if it needs them.
+ * Let the packets in flight arrive. A large message needs one round trip per
+ * window, so allow up to the 40 round trips of V11.
  */
 static void drain(void)
 {
@@ -386,8 +383,9 @@ void sim_seed(const struct sim_case *c)
 	sim_heal();
 	settle_down();
 	/*
-	 * A pause that was cut short has left packets under way, seconds old. They are
-	 * a fault like any other, so the time of V11 begins when they have arrived.
+	 * A pause that sim_heal() ended early has left packets in flight that
+	 * are seconds old. They count as a fault, so the bound of V11 starts at
+	 * their arrival.
 	 */
 	if (!S.bad && S.late_at && S.late_at <= S.now && !settled()) {
 		S.healed = S.late_at;
@@ -396,7 +394,7 @@ void sim_seed(const struct sim_case *c)
 	for (i = 0; i < S.n_nodes && !S.bad; i++)
 		if (S.node[i].engine)
 			sim_read(&S.node[i], true);
-	/* Report lost messages before leaked memory, since they say more. */
+	/* Check for lost messages before leaks, since that report is more useful. */
 	if (!S.bad)
 		check_end();
 	for (i = 0; i < S.n_nodes && !S.bad; i++)

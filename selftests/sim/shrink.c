@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Makes a failing seed small. Nodes, chances, faults, sockets and messages are
- * left out as long as the run still breaks the same property. Halves are tried
- * first, then quarters and so on (delta debugging, Zeller & Hildebrandt 2002).
- * Each try runs in a process of its own, since it may crash.
+ * Shrinking of a failing run. Nodes, probabilities, faults, sockets and
+ * messages are omitted as long as the run still violates the same property:
+ * first halves, then quarters and so on (delta debugging, Zeller and
+ * Hildebrandt 2002). Each attempt runs in a child process, since it may crash.
  */
 #include <signal.h>
 #include <sys/mman.h>
@@ -20,7 +20,7 @@ struct keys {
 	u64 key[KEYS];
 };
 
-/* The result of a try, in shared memory. */
+/* Result of an attempt, in shared memory. */
 struct outcome {
 	bool bad;
 	u32 group;
@@ -29,7 +29,7 @@ struct outcome {
 	struct keys done;
 };
 
-static struct keys *skip;	/* what is left out; NULL: nothing is */
+static struct keys *skip;	/* omitted decisions, or NULL */
 static struct keys *done;	/* decisions taken in this run */
 
 static u64 key_of(enum sim_kind kind, u32 a, u32 b, u32 c)
@@ -42,7 +42,7 @@ static enum sim_kind kind_of(u64 key)
 	return (enum sim_kind)(key >> 56);
 }
 
-/* Finds a key, or a free place for it, in a hash table with open addressing. */
+/* Return the slot of @key, or a free one, in a hash table with linear probing. */
 static u64 *place(struct keys *set, u64 key)
 {
 	u32 i = (key * 0x9e3779b97f4a7c15ULL) >> 46;
@@ -53,7 +53,8 @@ static u64 *place(struct keys *set, u64 key)
 }
 
 /*
- * Should this happen? Called for each thing that a smaller run could leave out.
+ * Return false if the shrinker has omitted this decision. Record the decision
+ * otherwise.
  */
 bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c)
 {
@@ -66,10 +67,7 @@ bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c)
 	return true;
 }
 
-/*
- * Kills this process when it has used HANG seconds of processor time from now
- * on.
- */
+/* Kill this process after HANG more seconds of CPU time. */
 void sim_watch(void)
 {
 	struct itimerval limit = { .it_value.tv_sec = HANG };
@@ -96,8 +94,8 @@ struct shrink {
 };
 
 /*
- * Runs the seed in a process of its own. If that reports nothing, an assertion
- * has failed, or the run did not end.
+ * Run the seed in a child process. If the child stores no result, it has failed
+ * an assertion or has hung.
  */
 static void play(struct shrink *sh, enum sim_trace_level trace, u32 group)
 {
@@ -145,10 +143,7 @@ static void leave_out(const u64 *key, u32 n, bool out)
 		*place(skip, key[i]) = out ? key[i] : 0;
 }
 
-/*
- * Fills the table anew. Zeroing a single entry could hide another one behind
- * it.
- */
+/* Rebuild the table from @kept. Clearing single entries would break probe sequences. */
 static void restore(const struct keys *kept)
 {
 	memset(skip->key, 0, sizeof(skip->key));
@@ -162,7 +157,7 @@ static int by_key(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
-/* Lists the keys of one kind, each once. Returns how many there are. */
+/* Store the distinct keys of one kind in @list, and return their number. */
 static u32 list_of(const struct keys *keys, enum sim_kind kind, u64 *list)
 {
 	u32 i, n = 0, once = 0;
@@ -177,10 +172,7 @@ static u32 list_of(const struct keys *keys, enum sim_kind kind, u64 *list)
 	return once;
 }
 
-/*
- * Tries to leave out decisions of this kind. Returns whether it could leave out
- * any.
- */
+/* Try to omit decisions of one kind. Return true if any could be omitted. */
 static bool without(struct shrink *sh, enum sim_kind kind, struct keys *kept)
 {
 	static u64 list[KEYS];
@@ -227,10 +219,7 @@ static void say(const char *when, const struct keys *k)
 	       count(k, SIM_JOIN), count(k, SIM_SEND), count(k, SIM_LEAVE));
 }
 
-/**
- * sim_shrink() - make a failing seed small, and tell its story
- * @bad: what has failed
- */
+/* Shrink the failing run @bad, and print the trace of the result. */
 void sim_shrink(const struct sim_case *bad)
 {
 	static const enum sim_kind order[] = {
@@ -258,9 +247,7 @@ void sim_shrink(const struct sim_case *bad)
 		less = false;
 		for (i = 0; i < ARRAY_SIZE(order); i++) {
 			less |= without(&sh, order[i], kept);
-			/* Run it once more, since the last try may have left
-			 * out too much.
-			 */
+			/* Run again, since the last attempt may have omitted too much. */
 			play(&sh, SIM_TRACE_NONE, 0);
 		}
 	}

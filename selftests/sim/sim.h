@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * A deterministic simulator of a cluster. Each node runs the engine of the
- * kernel module. Everything else, that is time, network, programs and faults,
- * is made from one seed, so a seed that fails will fail again. The judge
- * (selftests/judge) is told only what programs would see.
+ * Deterministic cluster simulator. Each node runs the engine of the kernel
+ * module. Time, network, applications and faults are derived from one seed, so
+ * every failure is reproducible. The history checker (selftests/checker) sees
+ * only what applications would see.
  */
 #ifndef SIM_H
 #define SIM_H
@@ -13,43 +13,43 @@
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
-	SIM_NODES_TYPICAL = 7, /* 99 of 100 seeds have no more nodes */
+	SIM_NODES_TYPICAL = 7, /* upper bound in 99 % of the seeds */
 	SIM_GROUPS = 200,
-	SIM_NETWORKS = 3, /* networks; a node has an address in each */
-	SIM_SOCKS = 48, /* sockets of a node, at most */
+	SIM_NETWORKS = 3, /* maximum; a node has one address in each */
+	SIM_SOCKS = 48, /* maximum per node */
 	SIM_MSGS = 1 << 16,
-	SIM_SOME = 3, /* receivers of a message to some */
-	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* limit of a socket */
-	/* Order levels that programs use, 1 << enum gpe_level. */
+	SIM_SOME = 3, /* destinations of a multi-destination send */
+	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive limit */
+	/* Mask of the order levels that applications draw from. */
 	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
 };
 
 #define SIM_MS 1000000ULL
 #define SIM_S (1000 * SIM_MS)
-/* A quarter of the default, for four times as many views a second. */
+/* A quarter of the default, to get more view changes per simulated second. */
 #define SIM_DETECT_NS (300 * SIM_MS)
 
 struct sim_host;
 struct sim_member;
 
-/* State transfer of a socket's program, see check/xfer.c. */
+/* State transfer as a socket's application sees it; see check/xfer.c. */
 struct sim_xfer {
-	u8 share; /* GPE_QUOTA_* */
+	u8 share; /* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
 	bool has;
-	bool takes;		/* a copy is under way since @since */
-	bool waits;		/* was told that nobody can give it */
-	bool first;		/* has made its group, which has no state yet */
-	bool lost;		/* has given up its state, and not asked again */
-	bool stale;		/* may be named as a donor of the state it gave up */
+	bool takes;		/* a transfer is in progress since @start_ns */
+	bool waits;		/* no donor is available */
+	bool first;		/* created the group, which has no state yet */
+	bool lost;		/* dropped its state, no new request yet */
+	bool stale;		/* may still be named as donor of a dropped state */
 	bool ever;		/* has had a state at some time */
-	u64 kept;		/* epoch in which it got the one it keeps, 0: none */
-	u64 sum;		/* of what it has read since the cut */
+	u64 kept;		/* epoch in which it got its state, or 0 */
+	u64 sum;		/* the state: a checksum of the messages read */
 	u64 since;
 	struct gpe_vid vid;
 	struct gpe_addr taker;
 };
 
-/* A socket of a node. The entry is free while @bound is false. */
+/* A socket. The entry is free while it is not bound. */
 struct sim_sock {
 	struct sim_node *node;
 	struct sim_host *host;
@@ -58,38 +58,37 @@ struct sim_sock {
 	u32 group;
 	u32 port;
 	bool bound;
-	bool client;		/* of the group, not a member */
+	bool client;
 	bool closing;
-	bool reads_on;		/* leaves by shutdown: reads its last view */
+	bool reads_on;		/* leaves by shutdown(), and reads its last view */
 	bool attached;
-	bool pending;		/* a refused send: waits to be woken */
+	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;
-	struct gpe_addr peer;	/* another member of the view it is in */
-	struct gpe_addr some[SIM_SOME]; /* the same, and those behind it */
+	struct gpe_addr peer;	/* destination of unicasts */
+	struct gpe_addr some[SIM_SOME]; /* @peer and its successors in rank */
 	u32 n_some;
 	struct gpe_ev_submit submit;
 	u64 submit_id;
 	struct sim_xfer copy;
-	u64 lossy[2][SIM_NODES]; /* see lossy_got() */
+	u64 lossy[2][SIM_NODES]; /* per sender: last multicast, unicast */
 };
 
-/* A group on a node: what its members there have not read yet. */
+/* A group on one node, with the records that are not read yet. */
 struct sim_host {
 	struct list_head log;
 	u32 group;
-	u64 unread;		/* bytes of messages in the log */
-	bool wide;		/* its view has members of other nodes */
+	u64 unread;		/* cost of the messages in the log, bytes */
+	bool wide;		/* the view has members on other nodes */
 };
 
 /*
- * The clock that the engine of a node sees, see clock.c. It shows @shows at
- * the simulated time @at, and runs from there. While @at is in the future, the
- * clock stands still.
+ * The monotonic clock of a node; see clock.c. It reads @value at the simulated
+ * time @at, and runs from then on. It is stopped while @at is in the future.
  */
 struct sim_clock {
 	u64 at;
 	u64 shows;
-	s32 ppm;		/* runs so much too fast */
+	s32 ppm;		/* drift */
 	s64 wall;		/* error of the wall clock, ns */
 };
 
@@ -99,75 +98,73 @@ struct sim_node {
 	struct gpe_node *engine;
 	struct gpe_out *out;
 	struct sim_clock clock;
-	u64 luck;		/* random numbers for host and network */
+	u64 luck;		/* random state of the node's host and network */
 	u64 tick_at;
-	u64 ticked;		/* when its timer went off last */
-	u32 ticks;		/* how often in a row that was at once */
+	u64 ticked;		/* time of the last timer expiry */
+	u32 ticks;		/* consecutive expiries without time passing */
 	u64 paused_until;
-	bool loses;		/* drops what comes while it is paused */
+	bool loses;		/* packets that arrive during the pause are lost */
 	bool bearer;
-	u32 id;			/* 0: @index + 1 */
-	u64 knows;		/* paths that its engine has */
-	u64 lost;		/* paths that its engine wants removed */
-	u64 narrow;		/* paths whose MTU has to be reduced */
-	bool absent;		/* left out of a run that is made small */
+	u32 id;			/* node id; 0 means @index + 1 */
+	u64 knows;		/* mask of the paths that the engine knows */
+	u64 lost;		/* paths that the engine has asked to remove */
+	u64 narrow;		/* paths whose MTU the engine has clamped */
+	bool absent;		/* removed from the run by shrinking */
 	bool more;
-	bool backlog;		/* its last step delivered as much as one may */
+	bool backlog;		/* the last step reached its limit of deliveries */
 	u32 starts;
 	u32 votes;
 	u32 works;
-	u32 flaps;		/* how often its links still change */
-	u32 nomem;		/* chance that an allocation fails */
-	u64 bytes;		/* memory that its engine holds */
-	u64 payload;		/* memory of messages, with those in logs */
-	u64 busy_until;		/* when its queue of packets is empty */
+	u32 flaps;		/* remaining changes of its link state */
+	u32 nomem;		/* allocation failures per 1000 */
+	u64 bytes;		/* memory that the engine holds */
+	u64 payload;		/* payload bytes that the node references */
+	u64 busy_until;		/* time at which its transmit queue is empty */
 	u64 last_epoch;
 	u64 last_ballots;
 	u32 last_n;
 	struct gpe_node_entry last_nodes[SIM_NODES];
-	u8 left[SIM_NODES];	/* how often each left, or was not ready */
+	u8 left[SIM_NODES];	/* per peer: exclusions and failed admissions */
 	struct sim_host *host;
 	struct sim_sock *sock;
 	u32 next_port;
-	/* For check/primary.c: its epoch, 0 if it has none that could go on. */
+	/* For check/primary.c: the epoch in which the node can vote, or 0. */
 	u64 chain_epoch;
 	u64 chain_inc;
-	/* For check/lease.c: the epoch that others have left without this node,
-	 * and when.
-	 */
+	/* For check/lease.c: the epoch that others ended without this node, and when. */
 	u64 over_epoch;
 	u64 over_at;
 	/* For check/pause.c. */
 	u64 ran_at;
-	u64 woke_at;		/* 0: it may still be in its epoch */
+	u64 woke_at;		/* end of the last pause; 0 once revalidated */
 	u64 answered;
 };
 
 /* One direction of the link between two nodes. */
 struct sim_link {
-	u16 loss;		/* of 1000, besides sim_mix.loss */
-	u32 mtu;		/* bytes of a datagram that pass in one piece */
-	u32 hole;		/* larger pieces are lost, 0: none are */
-	u32 delay;		/* ns */
-	u32 eats;		/* types of packets that are lost, a mask */
-	u32 eaten;		/* how many of these, of 1000 */
-	u32 rate;		/* bytes of data a second, more are lost; 0: any */
-	u32 burst;		/* bytes that may come at once all the same */
-	u64 paid_at;		/* when the rate has covered all that passed */
-	u32 policed;		/* packets lost for the rate */
+	u16 loss;		/* per 1000, in addition to sim_mix.loss */
+	u32 mtu;		/* largest unfragmented datagram, bytes */
+	u32 hole;		/* larger fragments are silently dropped; 0: none */
+	u32 delay;		/* one way, ns */
+	u32 eats;		/* mask of packet types with extra loss */
+	u32 eaten;		/* that loss, per 1000 */
+	u32 rate;		/* policer for DATA, bytes/s; 0: none */
+	u32 burst;		/* size of the policer's token bucket, bytes */
+	u64 paid_at;		/* time at which that bucket is full again */
+	u32 policed;		/* packets dropped by the policer */
 };
 
-/* Chances in 1/1000, drawn for each seed. */
+/* Probabilities of faults and application behaviour, per 1000; drawn per seed. */
 struct sim_mix {
 	u32 loss;
 	u32 dup;
 	u32 reorder;
-	u32 flip;	/* for each 64 bytes, of a million: a bit flips */
+	u32 flip;	/* bit errors per million blocks of 64 bytes */
 	u32 crash;
-	u32 bye;	/* of crashes: the node says goodbye before */
+	u32 bye;	/* share of crashes that send GOODBYE first */
 	u32 pause;
-	u32 suspend;	/* a node stops, and what is sent to it is lost */
-	u32 freeze;	/* a node stops, and its clock with it */
+	u32 suspend;	/* a pause during which packets are lost */
+	u32 freeze;	/* a pause during which the clock stops */
 	u32 jump;
 	u32 wall;
 	u32 cut;
@@ -179,45 +176,45 @@ struct sim_mix {
 	u32 cable;
 	u32 mtu;
 	u32 bearer;
-	u32 peer;	/* an address is removed for a while */
+	u32 peer;	/* a peer address is removed temporarily */
 	u32 nomem;
 	u32 hole;
-	u32 card;	/* the card of a node in one network fails */
-	u32 eat;	/* a link loses packets of some types */
-	u32 stale;	/* a packet is seconds late */
+	u32 card;	/* a node's interface to one network fails */
+	u32 eat;	/* a link drops packets of certain types */
+	u32 stale;	/* a packet is delayed by seconds */
 	u32 leave;
-	u32 client;	/* a socket connects instead of joining */
-	u32 crowd;	/* all sockets of a node leave, or join, at once */
+	u32 client;	/* a socket connects as a client */
+	u32 crowd;	/* all sockets of a node join or leave at once */
 	u32 big;
-	u32 huge;	/* a message of the largest size; in scenes */
+	u32 huge;	/* a message of maximum size; scenarios only */
 	u32 slow;
 	u32 send;
 	u32 one;
-	u32 lazy;	/* the engine's next step is left for later */
-	u32 late;	/* how much later, ms; this is not a chance */
-	u32 level[GPE_LOSSY];	/* weights */
+	u32 lazy;	/* a continuation step is deferred */
+	u32 late;	/* maximum of that delay in ms; not a probability */
+	u32 level[GPE_LOSSY];	/* weights of the order levels */
 	u32 lossy;	/* a message is best effort */
 };
 
-/* The most that one node has had at the same time. */
+/* High-water marks over all nodes of a run. */
 struct sim_max {
 	u32 nodes;
 	u32 groups;
 	u32 regions;
 };
 
-/* How a scene treats a packet. */
+/* What a scenario's packet filter does with a packet. */
 enum sim_tap {
 	SIM_PASS,
 	SIM_DROP,
 	SIM_TWICE,
 	SIM_KEEP,	/* until sim_release() */
-	SIM_COPY,	/* it passes, and a copy is kept */
+	SIM_COPY,	/* pass it, and hold a duplicate */
 };
 
 enum sim_trace_level {
 	SIM_TRACE_NONE,
-	SIM_TRACE_STORY,	/* nodes, and members of one group */
+	SIM_TRACE_STORY,	/* nodes, and the members of one group */
 	SIM_TRACE_ALL,
 };
 
@@ -227,30 +224,30 @@ struct sim {
 	u64 now;
 	u64 steps;
 	bool hashed;
-	u64 hash;		/* of all that the engines did, if @hashed */
+	u64 hash;		/* of all actions, if @hashed */
 	u32 n_nodes;
-	u32 n_votes;		/* of all nodes */
+	u32 n_votes;		/* sum over all nodes */
 	u32 n_groups;
 	u32 n_socks;
 	u64 heartbeat_ns;
 	u64 detect_ns;
-	u64 rate;		/* bytes/s that a node can send, 0: no limit */
-	u64 queue;		/* bytes that can wait to be sent */
-	u64 rtt_ns;		/* the longest round trip without a queue */
+	u64 rate;		/* transmit rate of a node, bytes/s; 0: unlimited */
+	u64 queue;		/* size of its transmit queue, bytes */
+	u64 rtt_ns;		/* longest round trip, without queueing */
 	bool faults;
 	bool working;
-	u64 stopped;		/* nodes whose programs do not run */
+	u64 stopped;		/* mask of nodes whose applications are stopped */
 	enum sim_trace_level trace;
-	u32 focus;		/* group + 1 that the story is about, 0: any */
-	u32 at_group;		/* group + 1 that a violation would be about */
+	u32 focus;		/* group + 1 for SIM_TRACE_FOCUS; 0: all */
+	u32 at_group;		/* group + 1 that is being processed, or 0 */
 	u32 focus_found;
-	bool none;		/* no votes are expected */
-	bool copies;		/* programs of some groups transfer their state */
-	bool find;		/* no peers configured: nodes find each other */
-	u32 n_ways;		/* networks that all nodes are in */
-	bool together;		/* nodes know which addresses are of one node */
-	bool own;		/* peers include the node's own addresses */
-	u64 off[SIM_NETWORKS]; /* nodes whose card in that network is dead */
+	bool none;		/* partition policy none */
+	bool copies;		/* some groups use state transfer */
+	bool find;		/* multicast discovery, no configured peers */
+	u32 n_ways;		/* every node is in each of them */
+	bool together;		/* a node's addresses are configured as aliases */
+	bool own;		/* the peers include the node's own addresses */
+	u64 off[SIM_NETWORKS]; /* per network: mask of nodes */
 	bool bad;
 	const char *property;
 	char what[200];
@@ -260,15 +257,15 @@ struct sim {
 	bool cut[SIM_NODES][SIM_NODES];
 	struct sim_link link[SIM_NODES][SIM_NODES];
 	enum sim_tap (*tap)(u32 from, u32 to, const struct gpe_shim_buf *buf);
-	u64 spans[SIM_GROUPS];	/* nodes whose programs join the group */
-	u64 empty[SIM_GROUPS];	/* one of these joins first; 0: one has */
+	u64 spans[SIM_GROUPS];	/* nodes whose applications join the group */
+	u64 empty[SIM_GROUPS];	/* nodes that join it with priority */
 	u32 n_msgs;
 	u32 n_faults;
-	u64 healed;		/* when faults ended; 0: not yet */
-	u64 late_at;		/* packets kept for a paused node arrive then */
-	u64 hold_until;		/* until then nodes may be held off */
+	u64 healed;		/* time at which faults ended, or 0 */
+	u64 late_at;		/* arrival of packets queued during a pause */
+	u64 hold_until;		/* end of the last flap hold-off */
 	struct sim_check *check;
-	struct sim_began {	/* when each epoch was first entered */
+	struct sim_began {	/* first installation of each epoch */
 		u64 epoch;
 		u64 at;
 	} *began;
@@ -289,9 +286,9 @@ void sim_trace_group(u32 group, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 
 /*
- * Each decision has random numbers of its own. They follow from the seed and
- * from what is decided, not from earlier decisions. So a decision can be left
- * out, and no other one changes.
+ * Each decision has its own random stream, derived from the seed and the
+ * identity of the decision. The shrinker can therefore omit one decision
+ * without changing any other.
  */
 enum sim_kind {
 	SIM_SETUP,
@@ -312,8 +309,8 @@ u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c);
 struct sim_scenario;
 
 /*
- * One run. @nodes and @groups are 0 if the seed draws them. Without @scene,
- * faults are random.
+ * Parameters of one run. If @nodes or @groups is 0, the seed determines the
+ * number. Without @scenario, faults are random.
  */
 struct sim_case {
 	u64 seed;
@@ -327,11 +324,11 @@ void sim_watch(void);
 bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c);
 void sim_shrink(const struct sim_case *bad);
 
-/* run.c: runs a seed */
+/* run.c */
 void sim_seed(const struct sim_case *c);
 void sim_run(u64 until);
 
-/* network.c: events in the order of time, and the network */
+/* network.c */
 enum sim_ev_type {
 	SIM_EV_PACKET,
 	SIM_EV_TICK,
@@ -352,7 +349,7 @@ u32 sim_path(u32 to, u32 way);
 u32 sim_path_node(u32 path);
 u32 sim_path_network(u32 path);
 
-/* clock.c: the clocks of nodes */
+/* clock.c */
 u64 sim_clock(const struct sim_node *n);
 u64 sim_wall(const struct sim_node *n);
 u64 sim_when(const struct sim_node *n, u64 shows);
@@ -361,7 +358,7 @@ void sim_clock_jump(struct sim_node *n, u64 ns);
 void sim_clock_stop(struct sim_node *n, u64 until);
 void sim_clock_go(struct sim_node *n);
 
-/* host.c: hosts of the engine */
+/* host.c */
 void sim_node_start(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
@@ -373,12 +370,12 @@ void sim_node_peer(struct sim_node *n, u32 to, bool there);
 const char *sim_node_busy(const struct sim_node *n);
 void sim_sock_free(struct sim_sock *s);
 
-/* workload.c: programs */
+/* workload.c */
 const u8 *sim_bytes(u64 id);
 void sim_work(struct sim_node *n, u32 start);
 void sim_wake(struct sim_node *n);
 void sim_retry(struct sim_sock *s);
-/* The number by which the judges know the copy of message @id that @s gets. */
+/* Return the checker's id for the copy of message @id that is addressed to @s. */
 u64 sim_copy_id(const struct sim_sock *s, u64 id);
 void sim_read(struct sim_node *n, bool all);
 
@@ -389,10 +386,7 @@ void sim_fault(void);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
 
-/*
- * check/bounds.c: limits of time after the last fault, of memory, and of steps in
- * a row
- */
+/* check/bounds.c */
 void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info);
 u64 sim_bound(void);
 void sim_bound_quiet(struct sim_node *n);
@@ -424,8 +418,8 @@ void lease_epoch(const struct gpe_node_info *info);
 void lease_total(const struct sim_node *n, u64 id);
 
 /*
- * check/lossy.c: a message is about to be sent, was sent, and is read by a program
- * that is in @view.
+ * check/lossy.c: called before and after a best-effort message is submitted,
+ * and when a member whose current view is @view reads one.
  */
 void lossy_send(const struct sim_sock *s, u64 id);
 void lossy_sent(u64 id, const struct gpe_ev_submit *sub);
@@ -448,7 +442,7 @@ void chain_look(struct sim_node *n, const struct gpe_node_info *info);
 bool chain_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
 		  u64 mask);
 
-/* check/observe.c: what the judge is told */
+/* check/observe.c */
 void check_init(void);
 void check_free(void);
 struct sim_member *check_join(const struct sim_sock *s);
@@ -467,7 +461,7 @@ void check_resumed(struct sim_member *m);
 void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum);
 void check_gives(struct sim_member *m, const struct gpe_vid *vid);
 bool check_away(const struct sim_member *m);
-/* The view that it has read last; not for clients. */
+/* Return the last view that the member has read. Not valid for clients. */
 const struct gpe_vid *check_vid(const struct sim_member *m);
 void check_left(struct sim_member *m);
 void check_gone(struct sim_member *m);

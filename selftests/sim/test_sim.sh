@@ -1,14 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Tests the simulator itself: which options it refuses, and what it prints about
-# a seed that fails. $1: sim, $2: sim-faults. Prints TAP.
+# Tests the simulator itself: option checking, hashes and failure reports. Prints TAP.
+#
+# 	test_sim.sh SIM SIM_WITH_MUTANTS
 set -u
 sim=$1 faults=$2
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
-# refused PATTERN ARGUMENT...: sim refuses these arguments with such a message,
-# and runs nothing
+# refused PATTERN ARGUMENT...: expect sim to reject the arguments with a message that
+# matches PATTERN, and to run nothing.
 refused() {
 	local pattern=$1 rc
 	shift
@@ -59,7 +60,7 @@ refused '--fault: no such fault: MOON; there are' --fault MOON
 
 # ---- the hash of a run ----
 
-# hash ARGUMENT...: prints the hash of five seeds
+# hash ARGUMENT...: print the hash of five seeds.
 hash() {
 	"$sim" --seeds 5 --hash --no-shrink "$@" | sed -n 's/^sim: hash //p'
 }
@@ -69,9 +70,9 @@ result $? 'the same seeds have the same hash'
 [ "$same" != "$(hash --fault STAMP_OLD)" ]
 result $? 'an engine that does something else has another hash'
 
-# ---- a seed that fails ----
+# ---- a failing seed ----
 
-# sum NAME: adds up the numbers in the line "NAME: 4 nodes, 5 faults, ..."
+# sum NAME: add up the numbers in the line "NAME: 4 nodes, 5 faults, ...".
 sum() {
 	sed -n "s/^$1: //p" "$tmp/out" | grep -o '[0-9]*' | paste -sd+ | bc
 }
@@ -86,7 +87,7 @@ was=$(sum 'as it was') is=$(sum shrunk)
 result $? "less than half of it is left: ${is:-?} of ${was:-?}"
 grep -q '^after [0-9]* runs: V3 violated: message .* twice' "$tmp/out"
 result $? 'the small run fails in the same way'
-# The story has lines with growing times. The last one says what is wrong.
+# The times in the trace increase, and its last line reports the violation.
 grep -E '^ +[0-9]+\.[0-9]{3} ' "$tmp/out" >"$tmp/story"
 sort -nsc "$tmp/story" 2>>"$tmp/out" && [ "$(wc -l <"$tmp/story")" -ge 3 ] &&
 	tail -n 1 "$tmp/story" | grep -q ' V3: message .* twice'
@@ -95,10 +96,9 @@ result $? 'its story is printed, up to the failure'
 [ $? = 1 ] && ! grep -q 'made small' "$tmp/out"
 result $? 'with --no-shrink no seed is made small'
 
-# ---- many seeds in a row ----
+# ---- long.sh ----
 
-# long SEEDS ARGUMENT...: runs so many seeds with long.sh; the simulator gets
-# these arguments
+# long SEEDS ARGUMENT...: run SEEDS seeds with long.sh, passing the arguments to sim.
 long() {
 	local seeds=$1
 	shift

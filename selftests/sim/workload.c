@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Programs that join, send, read and leave. */
+/* Simulated applications, which join, send, read and leave at random. */
 #include "sim.h"
 
-/*
- * Picks a group for a new member. Most groups have members on some nodes only.
- */
+/* Choose the group for a new member on @n. Most groups span only some nodes. */
 static bool pick_group(struct sim_node *n, u32 *group)
 {
 	u32 tries;
@@ -23,9 +21,9 @@ static bool pick_group(struct sim_node *n, u32 *group)
 }
 
 /*
- * The identity of a member follows from its node and port, see check_view().
- * Programs have up to four sockets. Its memory counts as that of the engine,
- * which keeps it.
+ * Create the process identity of a socket. It is a function of node and port,
+ * so that check_idents() can verify it; a process has up to four sockets. The
+ * engine keeps the identity, so its memory is charged to the engine.
  */
 static struct gpe_ident *ident_of(struct sim_node *n, u32 port)
 {
@@ -40,8 +38,8 @@ static struct gpe_ident *ident_of(struct sim_node *n, u32 port)
 }
 
 /*
- * Shall the next socket be a client? If so, draws its group, which can be any:
- * clients are also on nodes that have no members.
+ * Decide whether the next socket is a client, and if so choose its *@group. Any
+ * group will do, since clients also run on nodes without members.
  */
 static bool draw_client(u32 *group)
 {
@@ -88,7 +86,7 @@ static void join(struct sim_node *n, struct sim_sock *s)
 	bytes = gpe_shim_bytes;
 	gpe_ident_put(ev.join.ident);
 	n->bytes += gpe_shim_bytes - bytes;
-	/* This is as if bind() had failed: the program tries again later. */
+	/* As after a failed bind(), the application retries later. */
 	if (ev.join.ret && s->bound)
 		sim_sock_free(s);
 }
@@ -98,8 +96,9 @@ static void leave(struct sim_sock *s)
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
 	s->closing = true;
-	/* A program that closes its socket reads no more. One that calls
-	 * shutdown() reads up to its last view.
+	/*
+	 * After close() an application reads nothing more. After shutdown() it
+	 * reads up to its last view.
 	 */
 	s->reads_on = (s->port & 1) && !s->client;
 	if (!s->reads_on)
@@ -110,19 +109,19 @@ static void leave(struct sim_sock *s)
 	sim_node_step(s->node, &ev);
 }
 
-/* A member or client gives its group another owner. */
+/* Request a new owner for the socket's group. */
 static void own(struct sim_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
 	if (!s->local || gpe_perm_result(s->local) == -EAGAIN)
 		return;
-	/* The program has the result of its last call. */
+	/* Close the previous request. */
 	ev.perm.handle = &s->local;
 	sim_node_step(s->node, &ev);
 	ev.perm.mask = GPE_PERM_UID;
 	ev.perm.to.uid = 1000 + sim_rand(1000);
-	/* Others than root are refused, unless they are the owner. */
+	/* An unprivileged request is rejected unless it comes from the owner. */
 	ev.perm.cred.privileged = sim_rand(4);
 	ev.perm.uid = s->node->index;
 	sim_trace_group(s->group, "n%u-%u is to give the group to user %u",
@@ -133,10 +132,7 @@ static void own(struct sim_sock *s)
 
 enum { PERIOD = 8191 };
 
-/*
- * The bytes of message @id behind its first 8. Messages with consecutive
- * numbers differ.
- */
+/* Return the payload pattern of message @id. Consecutive ids get different patterns. */
 const u8 *sim_bytes(u64 id)
 {
 	static u8 *table;
@@ -204,9 +200,8 @@ static void tell_sent(const struct sim_sock *s, u64 id,
 }
 
 /*
- * A message to some members is one to each for the judges: message @id is the one to
- * the first of them, and those that follow are the others. All copies have the bytes
- * of the first.
+ * The checker treats a multi-destination send as one unicast per destination,
+ * with consecutive ids. All copies carry the payload of the first id.
  */
 static struct {
 	u32 n;
@@ -224,7 +219,7 @@ u64 sim_copy_id(const struct sim_sock *s, u64 id)
 	return id;
 }
 
-/* Tells the judges before a step that a message is sent, and then what came of it. */
+/* Report a message to the checker: before submitting it, or (@sent) the result. */
 static void checker_copies(struct sim_member *m, u64 id,
 			   const struct gpe_ev_submit *sub, bool sent)
 {
@@ -254,9 +249,7 @@ void sim_retry(struct sim_sock *s)
 	u32 group = s->group;
 	bool lossy = s->submit.level == GPE_LOSSY;
 
-	/* Tell the judge before the step, since that may deliver the message at
-	 * once.
-	 */
+	/* Report the send first, since the step may already deliver the message. */
 	lossy_send(s, id);
 	if (!lossy)
 		checker_copies(m, id, &s->submit, false);
@@ -278,7 +271,7 @@ void sim_retry(struct sim_sock *s)
 		s->submit.buf = buf;
 		s->submit.block = ev.submit.block;
 		s->pending = true;
-		/* It was woken in the same step that refused it. */
+		/* The wake-up came in the same step as -EAGAIN. */
 		if (s->woken)
 			sim_at(S.now, SIM_EV_WAKE, n->index, 0, NULL);
 		return;
@@ -298,7 +291,7 @@ static u8 draw_level(void)
 	return i;
 }
 
-/* The message goes to several members instead of one. */
+/* Turn the pending unicast into a multi-destination send. */
 static void to_some(struct sim_sock *s, u64 id)
 {
 	copies[id].n = s->n_some;
@@ -338,8 +331,8 @@ static void send_some(struct sim_sock *s)
 }
 
 /*
- * Programs read what is in the logs. Slow ones often skip their turn, unless
- * @all is set.
+ * Let the applications of @n read their logs. Unless @all is set, slow
+ * consumers skip some groups.
  */
 void sim_read(struct sim_node *n, bool all)
 {
@@ -359,7 +352,7 @@ void sim_read(struct sim_node *n, bool all)
 		sim_node_step(n, &ev);
 }
 
-/* Does a program with many sockets begin or end now? */
+/* Decide whether a process with many sockets starts or exits now. */
 static bool draw_crowd(struct sim_node *n)
 {
 	sim_stream(SIM_LEAVE, n->index, n->works, SIM_SOCKS);
@@ -367,7 +360,7 @@ static bool draw_crowd(struct sim_node *n)
 	       sim_do(SIM_LEAVE, n->index, n->works, SIM_SOCKS);
 }
 
-/* @all: the socket joins or leaves with all others of the node */
+/* Run socket @i for one round. With @all it joins or leaves unconditionally. */
 static void work_sock(struct sim_node *n, u32 i, bool all)
 {
 	struct sim_sock *s = &n->sock[i];
@@ -414,8 +407,9 @@ void sim_wake(struct sim_node *n)
 }
 
 /*
- * @start: which start of the node this program belongs to; it ends with the
- *	node
+ * Run one round of the node's applications, and schedule the next. @start
+ * identifies the boot of the node that they belong to; they do not survive a
+ * crash.
  */
 void sim_work(struct sim_node *n, u32 start)
 {

@@ -1,25 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Limits of time, memory and steps.
+ * Bounds on convergence time, memory and consecutive steps, and checks of the
+ * final state.
  *
- * V11: once faults are over, all nodes have to share one view within this time,
- * and no member may wait any more. The time is the sum of these
- * (kmod/docs/protocol.rst):
+ * V11 (kmod/docs/protocol.rst): after the last fault, all nodes must share one
+ * view, and no member may be waiting, within the sum of:
  *
  *	10 detection times,
- *	1 s to form a cluster, if no chain is left,
- *	0.5 s until a node asks to be let in,
- *	2 s until ballots that met are tried again,
- *	1 s for a node that does not get ready,
- *	1 s to be found, if no peers are configured,
+ *	1 s to form a cluster, if no primary component is left,
+ *	0.5 s until a node requests admission,
+ *	2 s to retry duelling ballots,
+ *	1 s for a node that does not complete the flush,
+ *	1 s for discovery, if no peers are configured,
  *	40 of the slowest round trips,
- *	40 heartbeats until a path that lost data counts as good again,
- *	the hold-off of nodes that came and went: 1 s, doubling to 30 s.
+ *	40 heartbeats until a path that lost data is used again,
+ *	the hold-off of flapping nodes: 1 s, doubling up to 30 s.
  *
- * The last one is by far the longest. It is worked out from what each node has
- * seen: how often each other node left the view, and how many ballots of its
- * own came to nothing, since a node that is let in and does not get ready is
- * held off as well.
+ * The hold-off dominates. It is estimated from what each node has seen: how
+ * often each peer left the view, and how many of the node's own ballots failed,
+ * because a newcomer that does not become READY is held off too.
  */
 #include "sim.h"
 
@@ -31,9 +30,7 @@ static void seen_going(struct sim_node *n, u32 id)
 	if (n->left[i] < 8)
 		n->left[i]++;
 	ns = min_t(u64, GPE_FLAP_MIN_NS << (n->left[i] - 1), GPE_FLAP_MAX_NS);
-	/* Nodes that still come and go long after the last fault get no more
-	 * time.
-	 */
+	/* Flapping long after the last fault does not extend the bound. */
 	if (!S.healed || S.now < S.healed + 10 * S.detect_ns + 4 * SIM_S)
 		S.hold_until = max(S.hold_until, S.now + ns);
 }
@@ -50,10 +47,9 @@ static bool still_in(const struct gpe_node_entry *e,
 }
 
 /*
- * Memory that a node may hold when nothing is under way: three times what was
- * measured. Besides, it keeps four decisions. Each has 24 bytes for each stream
- * of the epoch that it closed, and there are streams for pairs of nodes and for
- * groups.
+ * Return the memory that a quiescent node may hold: three times the measured
+ * amount, plus four decisions. A decision has 24 bytes per stream of the closed
+ * epoch, and there are streams for pairs of nodes and for groups.
  */
 static u64 quiet_bytes(const struct gpe_node_info *info)
 {
@@ -66,8 +62,8 @@ static u64 quiet_bytes(const struct gpe_node_info *info)
 }
 
 /*
- * A node may hold more than that while all its windows are full and a control
- * message arrives in parts.
+ * Check the engine's memory. A busy node may exceed the quiescent bound by full
+ * receive windows and one blob in reassembly.
  */
 static void check_bytes(const struct sim_node *n,
 			const struct gpe_node_info *info)
@@ -83,11 +79,10 @@ static void check_bytes(const struct sim_node *n,
 }
 
 /*
- * Checks the memory of messages, in which each buffer counts whole. For each
- * group with members here, these may have unread messages of up to twice their
- * limit, and messages of up to one limit may have been sent from here and not
- * be confirmed. One group more is allowed for, since the last member of one may
- * just have left. Less than half of all that was ever seen.
+ * Check the payload memory, counting each referenced buffer in full. A group
+ * with local members may have twice the receive limit unread, and one limit
+ * sent but not yet stable. One extra group is allowed, whose last member may
+ * just have left. The observed maximum is below half of this bound.
  */
 static void check_payload(const struct sim_node *n)
 {
@@ -112,8 +107,8 @@ static void check_payload(const struct sim_node *n)
 }
 
 /*
- * Rank 0 counts the members of all groups, since a node may have only its share
- * of them. A count that is too high would refuse members for no reason.
+ * Check the coordinator's member count, on which quotas depend. If the count
+ * were too high, joins would be rejected wrongly.
  */
 static void check_shares(const struct sim_node *n,
 			 const struct gpe_node_info *info)
@@ -132,8 +127,8 @@ static void check_shares(const struct sim_node *n,
 }
 
 /*
- * All nodes of a cluster have to know the same owner of a group. Each group of
- * the simulator has its number as gid.
+ * Check that the nodes of an epoch agree on the owner of each group. The gid of
+ * a simulated group is its number.
  */
 static void check_owners(const struct sim_node *n,
 			 const struct gpe_node_info *info)
@@ -167,7 +162,7 @@ static void check_owners(const struct sim_node *n,
 	}
 }
 
-/* A member that has asked for another owner of its group must get an answer. */
+/* Check that each request to change a group's owner has got a result. */
 static void check_wishes(const struct sim_node *n)
 {
 	u32 i;
@@ -181,7 +176,7 @@ static void check_wishes(const struct sim_node *n)
 				      n->index + 1, n->sock[i].port);
 }
 
-/* Called when all messages were read and are stable. */
+/* Check a node at the end of a run, when all messages are read and stable. */
 void sim_bound_quiet(struct sim_node *n)
 {
 	struct gpe_node_info info;
@@ -203,18 +198,15 @@ void sim_bound_quiet(struct sim_node *n)
 }
 
 /*
- * How many steps may follow each other because the engine has more to do. At
- * most 12 were ever seen.
+ * Return the maximum number of consecutive continuation steps. The observed
+ * maximum is 12.
  */
 u32 sim_bound_rounds(void)
 {
 	return 64 + 4 * (S.n_groups + S.n_socks);
 }
 
-/*
- * Called after each step, while @n->last_epoch is still that of the step
- * before.
- */
+/* Check and track a node after each step, before @n->last_epoch is updated. */
 void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	u32 i;
@@ -241,7 +233,7 @@ void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 	       info->n_nodes * sizeof(info->nodes[0]));
 }
 
-/* The time by which the cluster has to have settled. */
+/* Return the time by which the cluster must have converged. */
 u64 sim_bound(void)
 {
 	return max(S.healed, S.hold_until) + 10 * S.detect_ns +

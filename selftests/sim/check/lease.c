@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Checks the rule *Lease* of kmod/docs/protocol.rst. Once any node has
- * installed a view without some node, that node gets no total messages that are
- * sent from then on. Messages that were sent earlier may still arrive there.
+ * installed a view that excludes a node, the excluded node delivers no total
+ * message sent after that time. It may still deliver earlier messages.
  */
 #include "sim.h"
 
 static u64 sent_at[SIM_MSGS];
 
 /*
- * The rule does not hold if clocks stand still or jump, or if answers take
- * long.
+ * Return true if the lease's assumptions hold: clocks neither stop nor jump,
+ * and round trips are short.
  */
 static bool promised(void)
 {
@@ -30,10 +30,7 @@ void lease_sent(u64 id)
 	sent_at[id] = S.now;
 }
 
-/*
- * A node is in a new epoch. Notes which nodes of the epoch before are not in
- * it.
- */
+/* Record which nodes of the previous epoch the new epoch in @info excludes. */
 void lease_epoch(const struct gpe_node_info *info)
 {
 	u32 i, k;

@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Checks best-effort messages, of which the judges know nothing: what a program
- * reads was sent by the one that it names (V3), comes once and in the order sent (V3,
- * V5), and in the view that it was sent in (V4). Any of them may be missing.
+ * Checks best-effort messages, which the history checker does not cover. Any of
+ * them may be lost. A delivered one was sent by the sender that it names (V3),
+ * arrives once and in order (V3, V5), and in its sending view (V4).
  */
 #include "sim.h"
 
 /*
- * @order: number of the attempt to send it, 0: it is of another order level
- * @vid: the view that the engine has reported
- * @vid_at: of a message to several members, the node of the last one; else 0.
- *	@vid is the view of the copies to that node, see struct gpe_ev_submit.
+ * Per message id:
+ * @order: serial number of the send attempt; 0 if the message is not best
+ *	effort
+ * @vid: the sending view that the engine has reported
+ * @vid_at: for a multi-destination send, the node of the last destination, else
+ *	0. @vid then applies only to that node; see struct gpe_ev_submit.
  */
 static struct {
 	u64 order;
@@ -42,7 +44,7 @@ void lossy_sent(u64 id, const struct gpe_ev_submit *sub)
 /* Returns the view in which message @id was sent to @s, or NULL if unknown. */
 static const struct gpe_vid *sent_in(const struct sim_sock *s, u64 id)
 {
-	/* It may be delivered before the call returns that sends it. */
+	/* A local delivery may precede the return from the send. */
 	if (!sent[id].vid.epoch)
 		return NULL;
 	if (sent[id].vid_at && sent[id].vid_at != s->node->index + 1)

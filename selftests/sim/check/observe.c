@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Tells the judge what programs see, and writes it to a history if one is
- * wanted. The judge gets no line numbers, since the trace shows when something
- * happened.
+ * Reports what applications see to the history checker, writes it to the
+ * history file if requested, and checks what histories cannot express. The
+ * checker gets no line numbers, since the trace has the time of each event.
  */
 #define _GNU_SOURCE /* strerrorname_np() */
 #include <stdarg.h>
@@ -11,24 +11,24 @@
 #include "history.h"
 #include "check/view_diff.h"
 
-/* A member. The entry stays when its socket is gone. */
+/* A member or client. The entry outlives its socket. */
 struct sim_member {
 	struct sim_member *next;
 	struct checker_member *m;
 	struct sim_node *node;
 	u32 group;
 	u32 port;
-	u64 inc;		/* of its node, as it was told last */
+	u64 inc;		/* node incarnation in its last view */
 	bool out;
-	bool away;	/* suspended, and not resumed since */
+	bool away;
 	struct gpe_vid first;	/* the first view that it has read */
-	u64 position;		/* of the last message in its view, 0: none */
-	struct sim_follow each;		/* reads each view */
-	struct sim_follow some;		/* reads only some of them */
+	u64 position;		/* of its last message in this view, or 0 */
+	struct sim_follow each;		/* reads every view */
+	struct sim_follow some;		/* skips some views */
 	char name[24];
 };
 
-/* Where a node view was told to the first member that got there. */
+/* The position at which the first member of a group received a node view event. */
 struct sim_place {
 	u64 epoch;
 	u32 group;
@@ -38,11 +38,11 @@ struct sim_place {
 
 enum { PLACES = 512 };
 
-/* @ended: the run is over, and what happens to members now does not count */
+/* @ended: the run is over, so further events of members are ignored */
 struct sim_check {
 	struct checker *judge;
 	struct sim_member *members;
-	struct sim_place place[PLACES];	/* the latest ones, a ring */
+	struct sim_place place[PLACES];	/* ring of the latest */
 	u32 n_places;
 	bool ended;
 };
@@ -50,7 +50,7 @@ struct sim_check {
 static const char *const levels[] = { "none", "fifo", "causal", "total",
 				      "safe" };
 
-/* Writes a line about @m to the history; @fmt adds fields. */
+/* Write an event of @m to the history. @fmt formats additional fields. */
 static void note(const struct sim_member *m, const char *event,
 		 const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
@@ -66,7 +66,7 @@ static void note(const struct sim_member *m, const char *event,
 	sim_hist("{\"e\":\"%s\",\"m\":\"%s\"%s}", event, m->name, more);
 }
 
-/* Without a history the arguments are not even made: that takes much time. */
+/* Without a history, skip the costly evaluation of the arguments. */
 #define note(...) (sim_hist_on() ? note(__VA_ARGS__) : (void)0)
 
 static const char *addr_text(const struct gpe_addr *addr)
@@ -179,7 +179,7 @@ void check_sent(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 		checker_sent(S.check->judge, id, vid_of(&sub->vid));
 }
 
-/* The caller frees the text. */
+/* Format a list of addresses as JSON strings. The caller frees the result. */
 static char *list_text(const struct checker_addr *addr, u32 n)
 {
 	char *list = calloc(n + 1, 64);
@@ -211,10 +211,7 @@ static void note_view(const struct sim_member *m, const struct gpe_addr *self,
 	free(left);
 }
 
-/*
- * Two programs follow who joined and who left: one reads each view, the other
- * one only some of them.
- */
+/* Pass a view to both trackers of @m; one of them skips two views out of three. */
 static void follow(struct sim_member *m, const struct gpe_view *v)
 {
 	m->each.away |= m->away;
@@ -230,10 +227,7 @@ static void follow(struct sim_member *m, const struct gpe_view *v)
 			      m->name, m->some.n, v->n, v->id.epoch, v->id.seq);
 }
 
-/*
- * A resumed member is told whether it goes on in the view that it has read
- * last, or in another one. Is that true?
- */
+/* Check that a RESUMED record states correctly whether a new view follows. */
 void check_stayed(const struct sim_member *m, const struct gpe_quorum_rec *note)
 {
 	const struct gpe_vid *had = &m->each.told->id;
@@ -249,8 +243,8 @@ void check_stayed(const struct sim_member *m, const struct gpe_quorum_rec *note)
 }
 
 /*
- * All members that are told a node view have delivered the same number of
- * messages in their view before it. Which ones these are V2 checks.
+ * Check that all members receive a node view event after the same number of
+ * messages of their view. V2 checks that the messages are the same.
  */
 void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
 {
@@ -286,8 +280,8 @@ void check_resumed(struct sim_member *m)
 }
 
 /*
- * Do all nodes show the same process for a member, and is it the right one?
- * Which node an incarnation is of is known while it runs.
+ * Check the process identity of each member of @v. The uid, which is the node's
+ * index, can be verified only while that incarnation is running.
  */
 static void check_idents(const struct sim_member *m, const struct gpe_view *v)
 {
@@ -315,9 +309,9 @@ static void check_idents(const struct sim_member *m, const struct gpe_view *v)
 }
 
 /*
- * Members that join have a reason if they have been in a view before. If the
- * first view of one is of a later epoch than this view, it may have read that
- * since, in another part.
+ * Check that a join is marked as merged exactly if the member has been in a
+ * view before. If its first view is of a later epoch than @v, it may have read
+ * that view since, in another partition.
  */
 static void check_merged(const struct gpe_view *v, const struct gpe_member *a)
 {
@@ -359,7 +353,7 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	news = m->each.n_joined + m->each.n_left;
 	gpe_self(m->node->engine, &self);
 	self.port = m->port;
-	/* If its node was out, all are new and the same. */
+	/* After a suspension, a view may repeat the same members. */
 	if (!news && m->inc == self.inc && !m->away && !copy_group(m->group))
 		sim_violation(
 			"V1",
@@ -379,9 +373,7 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	line.n_joined = m->each.n_joined;
 	line.left = line.joined + line.n_joined;
 	line.n_left = m->each.n_left;
-	/* The kernel tells a suspended member that it is resumed before it
-	 * gives it the view.
-	 */
+	/* The module reports RESUMED before the view. */
 	if (m->away)
 		check_resumed(m);
 	note_view(m, &self, &line);
@@ -389,7 +381,7 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	free(list);
 }
 
-/* The state of the member's program, as view @vid begins. */
+/* Report the application's state at the start of view @vid. */
 void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum)
 {
 	/* JSON has no larger numbers. */
@@ -406,8 +398,8 @@ void check_gives(struct sim_member *m, const struct gpe_vid *vid)
 }
 
 /*
- * A client is connected, or connected again, or the members have changed: @v is
- * what its node knows then.
+ * Report that a client has connected or reconnected, or that the members have
+ * changed. @v is the current view at its node.
  */
 void check_client(struct sim_member *m, const struct gpe_view *v)
 {
@@ -418,7 +410,7 @@ void check_client(struct sim_member *m, const struct gpe_view *v)
 	gpe_self(m->node->engine, &addr);
 	addr.port = m->port;
 	self = addr_of(&addr);
-	/* With another address it was out, and is told so when it is back. */
+	/* A new address means that its node has rejoined, which it learns only now. */
 	if (m->inc && m->inc != addr.inc && !m->away)
 		check_suspended(m);
 	m->inc = addr.inc;
@@ -427,7 +419,7 @@ void check_client(struct sim_member *m, const struct gpe_view *v)
 	checker_client(S.check->judge, m->m, &self, vid);
 }
 
-/* Are members told which process a client is that has sent to all of them? */
+/* Check that a client's multicast carries the client's process identity. */
 void check_sender(const struct sim_member *m, const struct gpe_msg_info *info)
 {
 	const struct gpe_ident *ident = info->ident;
@@ -454,7 +446,7 @@ static void note_deliver(const struct sim_member *m,
 	     info->dst_port ? ",\"to_one\":true" : "", info->lamport);
 }
 
-/* @id: U64_MAX if no message has these bytes */
+/* Report a delivery. @id is U64_MAX if the payload is corrupt. */
 void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 		   u64 id)
 {
@@ -481,7 +473,6 @@ void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 	checker_deliver(S.check->judge, m->m, id < U32_MAX ? id : U32_MAX, &d);
 }
 
-/* Is it suspended, and has not been resumed? */
 bool check_away(const struct sim_member *m)
 {
 	return m->away;
@@ -507,7 +498,7 @@ void check_left(struct sim_member *m)
 	checker_exit(S.check->judge, m->m, CHECKER_LEFT);
 }
 
-/* The member has crashed or was evicted. One that left is out already. */
+/* Report a crash or eviction, unless the member has left already. */
 void check_gone(struct sim_member *m)
 {
 	if (m->out || S.check->ended)
@@ -537,8 +528,8 @@ static void note_epoch(const struct gpe_node_info *info)
 }
 
 /*
- * With policy none each part of a cluster has a chain of its own, and only the
- * numbers of epochs must differ.
+ * Report a node view. With the policy none, each partition has its own lineage,
+ * and epoch numbers need only be distinct.
  */
 void check_epoch(const struct gpe_node_info *info)
 {
@@ -548,8 +539,9 @@ void check_epoch(const struct gpe_node_info *info)
 		.before = info->prev_epoch,
 		.n = info->n_nodes,
 		.node = node,
-		/* If clocks jump, a later epoch may have a lower number: all
-		 * nodes may have started anew since then.
+		/*
+		 * If clocks jump and all nodes restart, a later epoch may have
+		 * a lower number.
 		 */
 		.timed = !S.mix.wall && !S.mix.jump,
 		.free = S.none,
@@ -564,7 +556,7 @@ void check_epoch(const struct gpe_node_info *info)
 	checker_epoch(S.check->judge, &line);
 }
 
-/* Writes to the history which members are still in. */
+/* Write an "end" event for each remaining member. */
 static void note_ends(void)
 {
 	const struct sim_member *m;
@@ -587,8 +579,8 @@ void check_end(void)
 }
 
 /*
- * The cluster has not settled in time. The history ends here, so that judges
- * see what is missing.
+ * End the history of a run that has not converged, so that build/checker can
+ * show what is missing.
  */
 void check_unsettled(void)
 {

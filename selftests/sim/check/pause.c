@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Checks the rule *Doubt* of kmod/docs/protocol.rst. A node that has stood
- * still delivers no message and accepts none until it has heard so many nodes
- * of its epoch that the others cannot have gone on without it. The engine asks
- * for more: answers to probes that it has sent since.
+ * Checks the rule *Revalidation* of kmod/docs/protocol.rst. After a pause, a
+ * node neither delivers nor accepts messages until it has heard from so many
+ * nodes of its epoch that the rest cannot have excluded it. The engine is
+ * stricter: it requires replies to new probes.
  */
 #include "sim.h"
 
-/* When the first node entered @epoch; 0: none has before this step. */
+/* Return the time at which @epoch was first installed, or 0 if not before this step. */
 static u64 began_at(u64 epoch)
 {
 	u32 i;
@@ -18,7 +18,7 @@ static u64 began_at(u64 epoch)
 	return 0;
 }
 
-/* Called after the step in which a node has entered @epoch. */
+/* Record that a node has installed @epoch in the step that just ended. */
 void pause_epoch(u64 epoch)
 {
 	if (began_at(epoch))
@@ -30,8 +30,8 @@ void pause_epoch(u64 epoch)
 }
 
 /*
- * Called when a step begins. If the node's clock stood still as well, the node
- * cannot know that it was paused, and need not doubt.
+ * Detect a pause at the start of a step. A node whose clock was stopped too
+ * cannot notice the pause, and need not revalidate.
  */
 void pause_ran(struct sim_node *n)
 {
@@ -44,7 +44,7 @@ void pause_ran(struct sim_node *n)
 	n->ran_at = now;
 }
 
-/* Called before the engine gets a packet that was sent at @sent. */
+/* Record that @n is about to receive a packet that was sent at the time @sent. */
 void pause_heard(struct sim_node *n, u32 path, u64 sent)
 {
 	u32 from = sim_path_node(path);
@@ -54,8 +54,8 @@ void pause_heard(struct sim_node *n, u32 path, u64 sent)
 }
 
 /*
- * Could the nodes that it has not heard since it woke have gone on without it? Not
- * from an epoch that began after it woke.
+ * Return true if the nodes from which @n has not heard since its pause form a
+ * quorum. An epoch that began after the pause needs no revalidation.
  */
 static bool others_go_on(const struct sim_node *n)
 {
@@ -76,9 +76,7 @@ static bool others_go_on(const struct sim_node *n)
 			    left);
 }
 
-/*
- * Called when the node delivers a message to a program, or accepts one from it.
- */
+/* Check that @n may deliver a message or accept one; @what says which. */
 void pause_acts(struct sim_node *n, const char *what)
 {
 	if (!n->woke_at)

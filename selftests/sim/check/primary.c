@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Checks V10 directly: at most one chain of node views goes on.
+ * Checks V10 on the global state: there is at most one primary component.
  *
- * The judge of histories tells chains apart later, by the numbers of their
- * epochs. Here all nodes can be seen at the same time. An epoch could go on as
- * long as the nodes that are in it have enough votes to decide the next view,
- * whether they hear each other or not. A node that has left it for a formation
- * does not count. Two chains must never be able to go on at the same time, and
- * a chain must not be able to again once another one was.
+ * The history checker can tell lineages apart only afterwards, by their epoch
+ * numbers. This check sees all nodes at once. An epoch is live while the nodes
+ * that are still in it have enough votes to decide the next view, whether they
+ * are connected or not. A node that has accepted a formation does not count.
+ * Two lineages must never be live at the same time, and a lineage must not
+ * become live again after another one has been.
  *
- * A history does not show what nodes could do. So if one is written, this check
- * is off, and the run goes on until the nodes have done it.
+ * A history does not show what nodes could do. This check is therefore disabled
+ * while a history is written, so that the run continues until the split brain
+ * has visible effects.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +20,7 @@
 
 struct chain_epoch {
 	u64 number;
-	u64 root;		/* first epoch of its chain */
+	u64 root;		/* first epoch of its lineage */
 	u32 expected;
 	u32 n;
 	struct gpe_node_entry node[SIM_NODES];
@@ -27,8 +28,8 @@ struct chain_epoch {
 
 static struct chain_epoch *epochs;
 static u32 n_epochs, size;
-static u64 goes_on;		/* root of the latest chain that could go on */
-static u64 *over;		/* roots of the chains before it */
+static u64 goes_on;		/* root of the latest live lineage */
+static u64 *over;		/* roots of the earlier lineages */
 static u32 n_over, over_size;
 
 void chain_reset(void)
@@ -68,7 +69,7 @@ static void learn(const struct gpe_node_info *info)
 	memcpy(e->node, info->nodes, e->n * sizeof(e->node[0]));
 }
 
-/* Is this node still in the epoch, so that it could vote for the next one? */
+/* Return true if the node of this rank is still in @e, and so can vote. */
 static bool is_in(const struct chain_epoch *e, u32 rank)
 {
 	const struct sim_node *n = &S.node[e->node[rank].id - 1];
@@ -78,8 +79,8 @@ static bool is_in(const struct chain_epoch *e, u32 rank)
 }
 
 /*
- * The rule of quorums, without the engine's code: could the nodes of a view
- * whose ranks are in @mask decide the next view, and be its old nodes?
+ * Return true if the ranks in @mask can decide the next view and be its
+ * survivors. This implements the rules of quorum independently of the engine.
  */
 bool chain_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
 		  u64 mask)
@@ -161,8 +162,8 @@ static void check(void)
 }
 
 /*
- * Called after each step of a node. Epochs that expect at most one vote do not
- * count: those of a node without a bearer, and all with policy none.
+ * Check a node after each of its steps. Epochs that expect at most one vote are
+ * ignored: those of a node without a bearer, and all with the policy none.
  */
 void chain_look(struct sim_node *n, const struct gpe_node_info *info)
 {

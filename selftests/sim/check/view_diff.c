@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Follows who joined and who left, as a program does that keeps a list of
- * members. As in the kernel, gpe_diff_next() compares a view with the last one
- * that the program has read. The judge checks programs that read each view.
- * Here is also one that reads only some of them.
+ * Models an application that maintains its member list from the reported joins
+ * and leaves. As in the module, gpe_diff_next() compares each view with the
+ * last one that the application has read. The history checker covers
+ * applications that read every view; this file also serves one that skips
+ * views.
  */
 #include "sim.h"
 #include "check/view_diff.h"
@@ -62,9 +63,7 @@ void sim_follow_read(struct sim_follow *f, const struct gpe_view *v)
 			 sizeof(*f->news));
 	if (!f->news)
 		abort();
-	/* Members that left come after all others, so those that joined are in
-	 * front of them.
-	 */
+	/* Departed members come last, so all joins precede the leaves. */
 	while (gpe_diff_next(&diff, &m)) {
 		if (m.change == 1)
 			f->news[f->n_joined++] = m.addr;

@@ -6,13 +6,12 @@
 #include "gpe_view_diff.h"
 
 /**
- * struct sim_follow - a program that keeps a list of members
- * @told: the view that it has read last, a copy
- * @away: its node was out of the cluster since
- * @wrong: its list has differed from that of a view
- * @n: members in @list
- * @news: of the last view: @n_joined members that joined, then @n_left that
- *	left
+ * struct sim_tracker - an application's member list
+ * @last: copy of the last view that the application has read
+ * @rejoined: its node has been suspended since then
+ * @wrong: the list has differed from a view
+ * @n: number of members in @list
+ * @changes: of the last view: @n_joined joins, followed by @n_left leaves
  */
 struct sim_follow {
 	struct gpe_view *told;

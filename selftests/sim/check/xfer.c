@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * V12: state transfer. The state of a program is the sum of all messages to all
- * members that it has read. A member that joins begins with the sum that its
- * donor had at the cut. Then all members that have the state must have the same
- * sum whenever they read the same view: the judge checks that.
+ * State transfer in the simulated applications, and the check of V12. An
+ * application's state is a checksum over all multicasts that it has read. A
+ * recipient starts from the sum that its donor had at the view of the transfer.
+ * The history checker verifies that all synced members have the same sum in
+ * each view.
  *
- * Programs of some groups take part. Copies take time, and some of them fail. Now and
- * then a member loses its state, as a slow reader does.
+ * Only some groups use state transfer. Transfers take time, and some fail.
+ * Occasionally a member loses its state, as a slow consumer does.
  */
 #include "sim.h"
 
-/* The state that a donor has given at a cut. */
+/* The state that a donor has provided for one transfer. */
 struct gift {
 	struct gpe_vid vid;
 	struct gpe_addr taker;
@@ -25,8 +26,8 @@ static struct {
 } all;
 
 /*
- * A donor that is heard of no more, or a slow one, has failed after this. It may
- * read of the copy a round trip later than the taker.
+ * A transfer fails if the donor has provided no state after this time. The
+ * donor may read its record one round trip later than the recipient.
  */
 #define PATIENCE_NS (2 * SIM_S + 2 * S.rtt_ns)
 
@@ -36,7 +37,7 @@ void copy_reset(void)
 	memset(&all, 0, sizeof(all));
 }
 
-/* Makes room for one more entry, 64 at a time. */
+/* Grow an array of @n entries for one more, in steps of 64. */
 static void *grow(void *list, u32 n, size_t size)
 {
 	if (n % 64)
@@ -48,15 +49,15 @@ static void *grow(void *list, u32 n, size_t size)
 }
 
 /*
- * Do programs in this group transfer its state? That draws no random numbers: a
- * seed has the same faults, whether programs take part or not.
+ * Return true if @group uses state transfer. This draws no random number, so
+ * the faults of a seed do not depend on it.
  */
 bool copy_group(u32 group)
 {
 	return S.copies && !((S.seed + group) % 3);
 }
 
-/* Members that a donor of this group gives the state at once. */
+/* Return the maximum number of concurrent recipients per donor in @group. */
 static u32 takers(u32 group)
 {
 	return (S.seed + group) % 2 ? 1 : GPE_RECIPIENTS_DEFAULT;
@@ -84,8 +85,9 @@ void copy_message(struct sim_sock *s, u64 id)
 }
 
 /*
- * Has rank 0 agreed that the member gives up its state? The kernel drops its queue in
- * that step, however much later the program runs. A member that is gone may have.
+ * Return true if the coordinator has let the member discard its state, or if
+ * the member is gone. The module drops the queue in that step, before the
+ * application runs.
  */
 static bool is_shed(const struct sim_sock *s)
 {
@@ -93,7 +95,7 @@ static bool is_shed(const struct sim_sock *s)
 					    GPE_XFER_IS_DISCARDED);
 }
 
-/* @anew: the node was out of the cluster, and others went on without it. */
+/* Report the state at a new view. @rejoined: the node has been suspended meanwhile. */
 void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew)
 {
 	if (view->n == 1 && view->n_joined)
@@ -143,7 +145,7 @@ static u64 epoch_of(const struct sim_node *n)
 	return info.epoch;
 }
 
-/* @s begins with an empty state in @epoch: no member there may have kept an older one. */
+/* Check that @s may start with an empty state: no member in @epoch has an older one. */
 static void begins_empty(const struct sim_sock *s, u64 epoch)
 {
 	u32 i, k;
@@ -192,7 +194,7 @@ void copy_told(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	s->copy.vid = rec->vid;
 	if (!s->copy.takes)
 		return;
-	/* Messages that it has read before the cut are in the donor's state. */
+	/* The donor's state includes all messages before this view. */
 	s->copy.sum = 0;
 	s->copy.taker = rec->recipient;
 	s->copy.since = S.now;
@@ -246,7 +248,7 @@ static void take_state(struct sim_sock *s)
 	tell_engine(s, GPE_XFER_COMPLETE);
 }
 
-/* Some of the node's copies end now. */
+/* Randomly complete, fail or restart the state transfers of @n. */
 void copy_work(struct sim_node *n)
 {
 	u32 i;
@@ -273,7 +275,7 @@ void copy_work(struct sim_node *n)
 	}
 }
 
-/* Has the member not got the state yet, though others could give it? */
+/* Return true if the member still lacks the state although a donor exists. */
 bool copy_due(const struct sim_sock *s)
 {
 	return s->copy.share && !s->copy.has && !s->copy.waits;

@@ -1,14 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Mutants: runs the simulator with one deliberate fault of the engine
-# (selftests/sim/mutants/mutants.h), for each fault or for those named. The check that
-# mutants/mutants.h names must find each of them: in the scenario that is made for it
-# (see scenarios/basic.c), in random runs, or in any other scenario. The same run without
-# the fault must be good.
+# Runs the simulator with each mutant of mutants.h, or with the named ones. Each must
+# violate its listed property: in a scenario that targets it (scenarios/basic.c), in a
+# random run, or in any other scenario. The same run must pass without the mutant.
 #
-#	mutants/run.sh SIM SIM-FAULTS [NAME...]	from the top
+#	run.sh SIM SIM_WITH_MUTANTS [NAME...]	from the top directory
 #
-# SEEDS= says how many runs a fault has at most.
+# SEEDS is the maximum number of runs per mutant.
 set -u
 sim=$1 faults=$2
 shift 2
@@ -18,8 +16,8 @@ if [ $# = 0 ]; then
 	set -- $(sed -n 's/^\tX(\([A-Z_]*\),.*/\1/p' selftests/sim/mutants/mutants.h)
 fi
 
-# good LINE: the run that this line names is good without the fault
-good() {
+# passes LINE: succeed if the run that LINE names passes without the mutant.
+passes() {
 	local args=(--seeds 1 --first "${1##* }" --no-shrink) scenario
 	[[ $1 != *", scenario "* ]] || {
 		scenario=${1#*, scenario }
@@ -36,10 +34,10 @@ for name in "$@"; do
 	line=$("$faults" --catch "$name" --seeds "$seeds" | tail -n 1)
 	case $line in
 	'ok '*)
-		if good "$line"; then
+		if passes "$line"; then
 			caught=$((caught + 1))
 		else
-			line="$line, and without the fault as well"
+			line="$line, but it also fails without the mutant"
 			survived=$((survived + 1))
 		fi
 		;;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes: faults that happen in practice. A scene is always played in the same
- * way; only the times are random. Programs run all the time, and all checkers
- * are on. Besides, each scene says how soon the cluster has to go on without
- * the faulty node, and how many views and ballots that may take.
+ * Scenarios of common failures, and the list of all scenarios. The sequence of
+ * faults is fixed; only times and the choice of nodes are random. The workload
+ * and all checks run as usual. A scenario also bounds the recovery time and the
+ * number of views and ballots.
  */
 #include "sim.h"
 #include "scenarios/steps.h"
@@ -11,7 +11,7 @@
 
 /* ---- links ---- */
 
-/* Draws two nodes; @a is the senior one. */
+/* Draw two nodes; *@a is the senior. */
 static void draw_pair(u32 *a, u32 *b)
 {
 	u32 x = sim_rand(S.n_nodes), y = sim_rand(S.n_nodes - 1);
@@ -69,7 +69,7 @@ static void one_out(u32 i, u32 ms)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* The node says that it hears nobody, so the others need not wait to be sure. */
+/* The node reports that it reaches no peer, so it is excluded without further delay. */
 static void deaf(void)
 {
 	u32 i = sim_rand(S.n_nodes);
@@ -89,8 +89,8 @@ static void mute(void)
 }
 
 /*
- * The first node in rank and two others do not hear each other. The first one
- * is left out, and not the two.
+ * The links between the senior and two other nodes fail. The senior is
+ * excluded, not the other two.
  */
 static void bad_senior(void)
 {
@@ -114,10 +114,7 @@ static void bad_senior(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * A node that comes and goes is held off longer each time. So it does not cost
- * many views.
- */
+/* The hold-off of a flapping node grows, so it causes only a few view changes. */
 static void flapping(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
@@ -159,7 +156,7 @@ static bool all_hear(u32 mask)
 	return true;
 }
 
-/* Is there a set of more than half of the nodes that all hear each other? */
+/* Return true if a majority of the nodes is fully connected. */
 static bool quorum_hears(void)
 {
 	u32 mask;
@@ -170,7 +167,7 @@ static bool quorum_hears(void)
 	return false;
 }
 
-/* The nodes that are in a view with a quorum. */
+/* Return the mask of the nodes that are in a view with a quorum. */
 static u32 going_on(void)
 {
 	u32 i, mask = 0;
@@ -183,9 +180,8 @@ static u32 going_on(void)
 }
 
 /*
- * Links work in one direction only, at random. If there is a quorum of nodes
- * that all hear each other, it is found and goes on undisturbed. Otherwise no
- * node goes on, and all members are told.
+ * Random links fail in one direction. If a fully connected quorum exists, it
+ * forms a stable view. Otherwise all nodes are suspended.
  */
 static void p3_one_way(void)
 {
@@ -219,9 +215,8 @@ static void p3_one_way(void)
 }
 
 /*
- * All that one node sends is lost, but for what it sends to one other node.
- * These two hear each other. That must not stop the others, so the node is left
- * out.
+ * A node's packets reach only one other node. That working link must not block
+ * the cluster: the node is excluded.
  */
 static void p7_drop(void)
 {
@@ -238,10 +233,7 @@ static void p7_drop(void)
 	healed(4000);
 }
 
-/*
- * Items are sent again while it is not known yet what is lost, but not each
- * item over and over.
- */
+/* Check that a black hole causes only a bounded number of retransmissions. */
 static void few_repairs(u64 repairs, u64 items)
 {
 	sim_trace("-- %llu items, %llu repairs", items, repairs);
@@ -250,10 +242,7 @@ static void few_repairs(u64 repairs, u64 items)
 			      items);
 }
 
-/*
- * A link loses large datagrams. That is noticed, and messages arrive in smaller
- * pieces.
- */
+/* A link drops large datagrams. The path MTU is clamped, and messages arrive. */
 static void black_hole(void)
 {
 	u32 a = sim_rand(S.n_nodes), b = (a + 1) % S.n_nodes;
@@ -283,8 +272,8 @@ static void black_hole(void)
 }
 
 /*
- * A node is set up with the id of another one. It is refused and says so, and
- * the others go on as if it were not there, until it gets an id of its own.
+ * A node has the id of another. It is refused and reports why, and does not
+ * disturb the cluster. It is admitted after it gets its own id.
  */
 static void same_id(void)
 {
@@ -297,9 +286,7 @@ static void same_id(void)
 	settle(rest, FORM + BOUND, "a cluster forms");
 	pass(between(500, 1500));
 	b = spend(rest);
-	/* Sometimes these two do not hear each other. Then the others tell the
-	 * node.
-	 */
+	/* If the two nodes are disconnected, the others must report the conflict. */
 	if (sim_chance(500)) {
 		cut(bit(i), bit((i + 1) % S.n_nodes), true);
 		cut(bit((i + 1) % S.n_nodes), bit(i), true);
@@ -338,10 +325,7 @@ static void two_tie(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * Four nodes fall apart two and two. Neither half goes on, though one of them
- * has the senior.
- */
+/* Four nodes split two and two. Neither half continues, not even the senior's. */
 static void four_halved(void)
 {
 	u32 i;
@@ -388,8 +372,8 @@ static void stays_fresh(u32 mask, u32 ms)
 }
 
 /*
- * All nodes have restarted. Half of them start first, or both halves without
- * hearing each other. Half of the votes are not enough to form a cluster.
+ * All nodes restart. Half of them start first, or both halves start
+ * disconnected. Half of the votes must not form a cluster.
  */
 static void total_failure(void)
 {
@@ -423,9 +407,9 @@ static void all_apart(void)
 }
 
 /*
- * Nodes A and B are a view. B restarts, and forms a cluster with C. A has half
- * of the votes of its view, and is its senior, but must not go on as well (*Old
- * nodes* in kmod/docs/protocol.rst).
+ * A and B share a view. B restarts, and forms a cluster with C. A is the senior
+ * and has half of the votes of its view, but must not continue too (*Survivors*
+ * in kmod/docs/protocol.rst).
  */
 static void two_primaries(void)
 {
@@ -451,7 +435,7 @@ static void two_primaries(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* Waits until a node starts a ballot, or the time is over. */
+/* Wait up to @ms for a node to start a ballot. */
 static void ballot_begins(u32 ms)
 {
 	u64 until = S.now + ms * SIM_MS, was = counted(all(), GPE_CNT_BALLOTS);
@@ -461,10 +445,10 @@ static void ballot_begins(u32 ms)
 }
 
 /*
- * Nodes with different votes come and go, and links with them, faster than a
- * view can be agreed on; and packets are late. So formations, ends of views,
- * and newcomers meet in all possible ways. At most one chain goes on at any
- * time.
+ * Nodes with unequal votes and their links fail and recover faster than a view
+ * can be decided, and packets are delayed. Formations, view changes and
+ * admissions therefore overlap in many ways. There must never be two primary
+ * components.
  */
 static void unrest(void)
 {
@@ -514,10 +498,7 @@ static void unrest(void)
 
 /* ---- views ---- */
 
-/*
- * Some nodes die at the same time, on a network that loses up to a tenth of all
- * packets.
- */
+/* Several nodes crash at once, with up to 10 % packet loss. */
 static void p4_reform(void)
 {
 	u32 dead = 0, rest;
@@ -537,10 +518,7 @@ static void p4_reform(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * A minority comes back after a while. Its nodes are let in together, and not
- * one by one.
- */
+/* A minority returns after a partition. Its nodes are admitted together. */
 static void p5_merge(void)
 {
 	u32 side = 0, rest;
@@ -558,7 +536,7 @@ static void p5_merge(void)
 	at_most(&b, 2, 4, "a minority comes back");
 }
 
-/* A node joins, and a random number of steps later one node crashes. */
+/* A node joins, and a random number of steps later some node crashes. */
 static void p6_join_crash(void)
 {
 	u32 joiner = sim_rand(S.n_nodes), victim, round;
@@ -570,9 +548,7 @@ static void p6_join_crash(void)
 	for (round = 0; round < 6 && !S.bad; round++) {
 		sim_trace("-- round %u", round);
 		start(bit(joiner));
-		/* Any moment from its first packet until shortly after it is
-		 * in.
-		 */
+		/* Any time from its first packet until shortly after its admission. */
 		pass_steps(sim_rand(600));
 		victim = sim_chance(600) ? joiner : sim_rand(S.n_nodes);
 		crash(bit(victim));
@@ -588,17 +564,15 @@ static void p6_join_crash(void)
 }
 
 /*
- * One of three nodes restarts every 30 s, as in issue 660 of corosync. The
- * other two send and read all the time, and must never stop.
+ * One of three nodes restarts every 30 s, as in corosync issue 660. The other
+ * two must keep their quorum throughout.
  */
 static void p7_restarts(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i), round;
 	struct budget b;
 
-	/* Few messages, or there would be none left at the end of so long a
-	 * run.
-	 */
+	/* Send slowly, so that message ids last for the whole run. */
 	S.mix.send = 5;
 	cluster();
 	b = spend(rest);
@@ -614,7 +588,7 @@ static void p7_restarts(void)
 	at_most(&b, 12, 16, "five restarts");
 }
 
-/* A cluster falls apart into two or three parts, which merge again. */
+/* The cluster splits into two or three partitions, which then merge. */
 static void p14_merge(void)
 {
 	u32 parts = S.n_nodes > 4 ? between(2, 3) : 2, i, k;
@@ -646,10 +620,7 @@ static void paused(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * A node stands still while it joins. It must not believe the packets that have
- * waited for it meanwhile.
- */
+/* A node pauses while it joins. It must not trust the packets queued meanwhile. */
 static void paused_join(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i), round, k;
@@ -658,9 +629,7 @@ static void paused_join(void)
 	settle(rest, FORM + BOUND, "a cluster should form");
 	for (round = 0; round < 4 && !S.bad; round++) {
 		start(bit(i));
-		/* Wait until the view that lets it in is about to
-		 * be decided.
-		 */
+		/* Wait until the view that admits the node is about to be decided. */
 		k = (i + 1 + sim_rand(S.n_nodes - 1)) % S.n_nodes;
 		becomes(k, GPE_ST_WEDGED, GPE_FLAP_MAX_NS / SIM_MS,
 			"the others should begin to let it in");
@@ -676,19 +645,14 @@ static void paused_join(void)
 	healed(FORM + GPE_FLAP_MAX_NS / SIM_MS);
 }
 
-/*
- * The same while a cluster forms. Here the node that stands still may be the
- * first one in rank.
- */
+/* A node, possibly the senior, pauses during a formation. */
 static void paused_form(void)
 {
 	u32 i = sim_rand(2), k;
 	u64 end;
 
 	start(all());
-	/* Wait until the first node has begun a ballot, or is in
-	 * the new view.
-	 */
+	/* Wait until the first node has started a ballot or installed the view. */
 	end = S.now + FORM * SIM_MS;
 	for (k = 0; !S.bad && S.now < end; k++) {
 		pass_steps(1);
@@ -703,9 +667,8 @@ static void paused_form(void)
 }
 
 /*
- * A node stands still again and again, each time for longer, and in the end for
- * more than twice the detection time. It has told the others how late it was,
- * so they wait.
+ * A node pauses repeatedly, each time for longer, and finally for more than
+ * twice the detection time. It advertises its lag, so it is not suspected.
  */
 static void busy(void)
 {
@@ -720,7 +683,7 @@ static void busy(void)
 		pass(ms[k] + between(300, 3000));
 	}
 	at_most(&b, 0, 0, "a node that is late, and says so");
-	/* But a node that was late is not waited for for ever. */
+	/* The extension of the suspicion timeout is bounded. */
 	crash(bit(i));
 	settle(all() & ~bit(i), BOUND, "it dies: the others should go on");
 	start(bit(i));
@@ -739,7 +702,7 @@ static void all_paused(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* Wall clocks jump. That changes nothing, and numbers of epochs still grow. */
+/* Wall clock jumps cause no view change, and epoch numbers still increase. */
 static void wall_clock(void)
 {
 	s64 year = 365LL * 86400 * 1000;
@@ -759,7 +722,7 @@ static void wall_clock(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* ---- all scenes ---- */
+/* ---- list of scenarios ---- */
 
 static const struct sim_scenario scenes[] = {
 	{ "asymmetric", "one of two nodes does not hear the other", 3, 7,
@@ -849,7 +812,7 @@ const struct sim_scenario *sim_scenario_next(const struct sim_scenario *scene)
 	return NULL;
 }
 
-/* The scene in which each deliberate fault shows soonest. */
+/* For each rare mutant, the scenario that catches it fastest. */
 static const struct {
 	const char *fault;
 	const char *scene;
@@ -948,9 +911,7 @@ void sim_scenario_play(const struct sim_scenario *scene)
 	S.faults = false;
 	S.none = false;
 	S.find = false;
-	/* The first group has members on all nodes, so that nodes that are left
-	 * have somebody to send to.
-	 */
+	/* The first group spans all nodes, so that any survivors have traffic. */
 	S.spans[0] = all();
 	sim_trace("-- scenario %s, %u nodes", scene->name, S.n_nodes);
 	scene->play();

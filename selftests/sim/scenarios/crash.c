@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes in which a node dies and some of the others lack its messages, and
- * scenes of packets that come late. Each is about the shortest run in which one
- * rule of streams, order, the directory or the flush is needed.
+ * Scenarios in which a node crashes while some survivors lack its messages, and
+ * scenarios with delayed packets or slow consumers. Each is a near-minimal run
+ * that needs one rule of streams, order, the directory or the flush.
  */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-/* One group with many messages; @socks: sockets of each node */
+/* Select a workload of one busy group, with @socks sockets per node. */
 static void talk(u32 socks)
 {
 	S.n_groups = 1;
@@ -18,7 +18,7 @@ static void talk(u32 socks)
 	S.mix.one = 0;
 }
 
-/* A cluster without members. */
+/* Form a cluster without members. */
 static void silent_cluster(void)
 {
 	S.spans[0] = 0;
@@ -33,7 +33,7 @@ static void members(u32 mask)
 	pass(between(600, 900));
 }
 
-/* Is there a member on each of these nodes? */
+/* Return true if each node in @mask has a member. */
 static bool has_members(u32 mask)
 {
 	u32 i, k;
@@ -46,7 +46,7 @@ static bool has_members(u32 mask)
 	return !mask;
 }
 
-/* Treats stream packets from @from to each of @to in this way. */
+/* Apply @what to the DATA packets from @from to each node in the mask @to. */
 static void unheard(u32 from, u32 to, enum sim_tap what)
 {
 	u32 i;
@@ -56,7 +56,7 @@ static void unheard(u32 from, u32 to, enum sim_tap what)
 			tap(from, i, GPE_PK_DATA, what);
 }
 
-/* Draws two nodes. With @senior the first one has rank 0. */
+/* Draw two nodes. With @senior, *@a is the coordinator. */
 static void draw_two(bool senior, u32 *a, u32 *b)
 {
 	*a = senior ? at_rank(0, 0) : sim_rand(S.n_nodes);
@@ -64,8 +64,8 @@ static void draw_two(bool senior, u32 *a, u32 *b)
 }
 
 /*
- * The nodes @dead die, and the rest has to go on. Then they start again, and
- * all links work.
+ * Crash the nodes in @dead, and expect the rest to form a view. Then restart
+ * them, and restore all links.
  */
 static void die(u32 dead, const char *what)
 {
@@ -76,11 +76,11 @@ static void die(u32 dead, const char *what)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* ---- late packets ---- */
+/* ---- delayed packets ---- */
 
 /*
- * Packets of one epoch arrive in the next one, in which the same nodes have the
- * same streams, with the same numbers.
+ * DATA of one epoch arrives in the next, where the same streams use the same
+ * sequence numbers.
  */
 static void late_data(void)
 {
@@ -104,10 +104,7 @@ static void late_data(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * The same with confirmations: B has sent them in the epoch before, and now
- * lacks what A sends.
- */
+/* ACKs that B sent in the previous epoch arrive while B lacks A's new items. */
 static void late_acks(void)
 {
 	u32 d = sim_rand(S.n_nodes), rest = all() & ~bit(d), a, b;
@@ -132,10 +129,7 @@ static void late_acks(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * Data arrives at a node that has already promised, and so has said what it
- * has.
- */
+/* DATA arrives at a node that has already reported its position in a promise. */
 static void late_wedged(void)
 {
 	u32 a, c;
@@ -154,7 +148,7 @@ static void late_wedged(void)
 
 /* ---- the flush ---- */
 
-/* One node lacks what the others have of a node that dies. */
+/* One survivor lacks messages of a crashed node that the others have. */
 static void uneven(void)
 {
 	u32 a, c, i;
@@ -165,7 +159,7 @@ static void uneven(void)
 	unheard(a, bit(c), SIM_DROP);
 	pass(between(20, 60));
 	crash(bit(a));
-	/* For a while it does not get that from the others either. */
+	/* For a while it cannot fetch them from the others either. */
 	for (i = 0; i < S.n_nodes; i++)
 		unheard(i, bit(c), SIM_DROP);
 	becomes(c, GPE_ST_WEDGED, BOUND, "the node should promise");
@@ -175,7 +169,7 @@ static void uneven(void)
 	die(bit(a), "the others should go on, and all have the same");
 }
 
-/* The same, but the node never gets it. The others do not wait for ever. */
+/* As uneven_prefixes(), but the node never gets them. The others exclude it. */
 static void never_ready(void)
 {
 	u32 a, c, i, rest;
@@ -198,8 +192,8 @@ static void never_ready(void)
 }
 
 /*
- * A node dies, and only one other has read its last message, of order none,
- * before the ones in front of it.
+ * A node crashes after one survivor has delivered its last message, of order
+ * none, ahead of earlier items that are lost.
  */
 static void early_read(void)
 {
@@ -217,8 +211,8 @@ static void early_read(void)
 }
 
 /*
- * A node gets messages before the changes of the log with which they are
- * stamped. The writer of the log dies, and the changes come from another node.
+ * A node receives messages before the log entries of their views. The
+ * coordinator crashes, and the node fetches the entries from another survivor.
  */
 static void log_behind(void)
 {
@@ -239,7 +233,7 @@ static void log_behind(void)
 
 /* ---- order ---- */
 
-/* A node dies, and with it the only one that has its last messages. */
+/* A node crashes together with the only node that has its last messages. */
 static void lost_with_reader(bool senior, const char *what)
 {
 	u32 a, b;
@@ -251,10 +245,7 @@ static void lost_with_reader(bool senior, const char *what)
 	die(bit(a) | bit(b), what);
 }
 
-/*
- * A message is lost, since its sender and the only member that has read it die.
- * The answer to it is not lost.
- */
+/* A message is lost with its sender and its only reader. A reply to it survives. */
 static void cause_lost(void)
 {
 	talk(2);
@@ -262,9 +253,7 @@ static void cause_lost(void)
 	lost_with_reader(false, "the rest should go on without the message");
 }
 
-/*
- * An order record is lost in this way, and the messages that it orders are not.
- */
+/* An order record is lost in the same way, but the messages that it orders survive. */
 static void record_lost(void)
 {
 	talk(2);
@@ -273,7 +262,7 @@ static void record_lost(void)
 }
 
 /*
- * There are few safe messages. Only one node gets the last of them, and it dies
+ * Safe messages are sparse. Only one node gets the last of them, and crashes
  * together with the sender.
  */
 static void safe_lost(void)
@@ -295,10 +284,9 @@ static void safe_lost(void)
 }
 
 /*
- * A node dies. Its last messages in a view are lost, with its marker. Its first
- * messages in the next view are not lost, nor those in a view many changes
- * later. The later views have a node more. No member may read any of these
- * messages.
+ * A node crashes. Its last messages of a view are lost, with its marker. Its
+ * messages in later views, which span one more node, survive. No member may
+ * deliver them.
  */
 static void mark_lost(void)
 {
@@ -321,8 +309,8 @@ static void mark_lost(void)
 }
 
 /*
- * The same, but the group goes through more sets of nodes than it can remember,
- * while the marker is missing.
+ * As marker_lost(), but while the marker is missing the group goes through more
+ * node sets than a stage can record.
  */
 static void mark_far(void)
 {
@@ -347,8 +335,8 @@ static void mark_far(void)
 }
 
 /*
- * Only one node has all messages of a view. It dies at a time when it could
- * already be in the next one.
+ * Only one node has all messages of a view, and crashes when it could already
+ * have installed the next view.
  */
 static void mark_alone(void)
 {
@@ -371,9 +359,9 @@ static void mark_alone(void)
 }
 
 /*
- * The groups use the region of all nodes, so the sequencer may have no member
- * in them. Its last records reach only one member, which dies together with it.
- * In two views that member has sent messages that depend on these records.
+ * The group uses the region of all nodes, whose sequencer has no member. Its
+ * last order records reach only one node, which crashes together with it. That
+ * node has sent messages in two views that depend on these records.
  */
 static void record_alone(void)
 {
@@ -396,9 +384,9 @@ static void record_alone(void)
 	die(bit(a) | bit(b), "the rest should go on without these records");
 }
 
-/* ---- room ---- */
+/* ---- flow control ---- */
 
-/* For a while no program reads. */
+/* No application reads for a while. */
 static void slow_readers(void)
 {
 	talk(4);
@@ -413,8 +401,8 @@ static void slow_readers(void)
 }
 
 /*
- * The programs of one node are stopped, and senders wait until they read. But
- * views must not wait, so others can join.
+ * The applications of one node are stopped, which blocks senders. View changes
+ * must not block, so others can still join.
  */
 static void stopped_reader(void)
 {
@@ -440,8 +428,8 @@ static void stopped_reader(void)
 }
 
 /*
- * Large messages take long to arrive, their senders leave, and no program
- * reads.
+ * Large messages, which need grants, arrive slowly. Their senders leave, and no
+ * application reads.
  */
 static void large_left(void)
 {
@@ -458,8 +446,8 @@ static void large_left(void)
 }
 
 /*
- * No program reads, and one node starts afresh each time it loses its bearer or
- * gets one. The queues of its members are as full as before.
+ * No application reads, and one node rejoins whenever it loses or gains its
+ * bearer. The queues of its members stay full across the rejoins.
  */
 static void afresh(void)
 {

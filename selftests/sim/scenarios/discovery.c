@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Scenes without configured peers: nodes find each other. */
+/* Scenarios with multicast discovery instead of configured peers. */
 #include "sim.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-/* Nodes know how many they are. So a part without a quorum waits. */
+/* The expected votes are configured, so a minority is suspended. */
 void find_told(void)
 {
 	u32 side = 0, rest, i;
@@ -28,10 +28,9 @@ void find_told(void)
 }
 
 /*
- * There is one node more than are expected, and the others find it. The cluster
- * falls apart into halves, and one of them restarts. That half forms a cluster,
- * since it has all the votes that it needs by its settings. So the other half
- * must not go on, though it has the senior.
+ * Discovery finds one node more than expected. The cluster splits in half, and
+ * one half restarts. That half has a majority of the configured votes and forms
+ * a cluster, so the other half must not continue, although it has the senior.
  */
 void find_surplus(void)
 {
@@ -55,10 +54,7 @@ void find_surplus(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * Nodes do not know how many they are. So each goes on by itself, until they
- * find each other.
- */
+/* Without expected votes, each node runs alone until it discovers the others. */
 void find_meet(void)
 {
 	S.find = true;
@@ -76,10 +72,7 @@ static bool known(u32 i, u32 to)
 	return false;
 }
 
-/*
- * After a while, the place of a node that is gone is free for others. When the
- * node comes back, it is found again.
- */
+/* The path of a crashed node expires. The node is discovered again after a restart. */
 void find_gone(void)
 {
 	u32 gone = sim_rand(S.n_nodes), i;

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes of links that carry heartbeats and lose data for good, by its type, its
- * size or its rate, and of whole networks that fail. Nodes whose links work go on.
+ * Scenarios of path failover and black holes: links that pass heartbeats but
+ * permanently drop data, by type, size or rate, and networks that fail
+ * entirely.
  */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-/* How long such a path is tried, in ms, before its node counts as not heard. */
+/* Return the time in ms after which a path that drops data counts as a black hole. */
 static u32 tried(void)
 {
 	return 10 * S.detect_ns / SIM_MS + 1000;
 }
 
-/* Draws two nodes; @a is the senior one. */
+/* Draw two nodes; *@a is the senior. */
 static void two(u32 *a, u32 *b)
 {
 	u32 x = sim_rand(S.n_nodes);
@@ -22,10 +23,7 @@ static void two(u32 *a, u32 *b)
 	*b = x + y - *a;
 }
 
-/*
- * Once it is known that data is lost, it is as if the two did not hear each
- * other.
- */
+/* Expect a black hole to be treated like a failed link: @junior is excluded. */
 static void parted(u32 junior)
 {
 	u32 rest = all() & ~bit(junior);
@@ -35,7 +33,7 @@ static void parted(u32 junior)
 	       "the junior of the two should be left out");
 	calm(rest, 8000, "the rest should stay one view");
 	at_most(&b, 2, 3, "one pair of which one does not get data");
-	/* The path is tried again until data arrives. */
+	/* The path is probed until data arrives again. */
 	healed(3000 + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
@@ -65,7 +63,7 @@ static void ack_lost(void)
 	parted(b);
 }
 
-/* Only the smallest datagrams arrive, those that any network carries. */
+/* A link passes only datagrams of about the minimum MTU. */
 static void large_lost(void)
 {
 	u32 a, b, i;
@@ -84,7 +82,7 @@ static void large_lost(void)
 	at_most(&bud, 0, 0, "a link that loses all but the smallest");
 }
 
-/* Bytes of messages that nodes keep, since not all others have them yet. */
+/* Return the bytes of messages that nodes still hold. */
 static u64 under_way(void)
 {
 	u64 bytes = 0;
@@ -96,9 +94,9 @@ static u64 under_way(void)
 }
 
 /*
- * A link drops data that is above a rate, and programs send more than that. Then they
- * stop, and all that they have sent must get through. A node may be left out only while
- * the link drops data: then one stream can starve beside others.
+ * A link polices DATA, and applications exceed its rate for a while. Everything
+ * that they have sent must arrive. A node may be excluded only while the link
+ * is dropping packets, since one stream can then starve beside others.
  */
 static void rate_lost(void)
 {
@@ -115,7 +113,7 @@ static void rate_lost(void)
 	sim_trace("-- between %u and %u, one way: %u bytes a second, %u at once",
 		  a, b, l->rate, l->burst);
 	S.mix.big = 300;
-	/* Repairs come in bursts, of which little passes: megabytes take minutes. */
+	/* Most of each retransmission burst is dropped, so megabytes take minutes. */
 	for (s = 0; s < 600 && (S.working || under_way()) && !S.bad; s++) {
 		before = l->policed;
 		pass(1000);
@@ -130,10 +128,7 @@ static void rate_lost(void)
 		failed("V11", "messages should get through a link with a rate limit");
 }
 
-/*
- * One of several networks fails, then the next one. Each time the others are
- * used.
- */
+/* Each of several networks fails in turn. Streams fail over without a view change. */
 static void network_lost(void)
 {
 	struct budget b;

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes of networks on which packets take long and are not lost: satellites,
- * mobile phones, a slow line whose queue is full. Each wait for an answer
- * has to last as long as an answer takes, and no longer.
+ * Scenarios of lossless networks with high latency: satellite or mobile links,
+ * and full queues. Timeouts must adapt to the round-trip time.
  */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-/* How long @n of the slowest round trips take, ms. */
+/* Return the duration of @n of the slowest round trips, in ms. */
 static u32 trips(u32 n)
 {
 	return n * S.rtt_ns / SIM_MS;
 }
 
-/* Packets take from 50 ms to 3 s, one way. */
+/* Set one-way delays between 50 ms and 3 s. */
 static void slow(void)
 {
 	sim_delays(between(100, 2000) * SIM_MS);
@@ -75,8 +74,8 @@ static void slow_join(void)
 }
 
 /*
- * All nodes stand still while they look for each other. Then they cannot tell
- * at first whether answers take long because of that, or always.
+ * All nodes pause before they have formed a cluster. At first they cannot tell
+ * whether the pause or the network has delayed the replies.
  */
 static void slow_woken(void)
 {
@@ -90,14 +89,14 @@ static void slow_woken(void)
 }
 
 /*
- * Programs send more than a line carries, and nothing is dropped. So packets
- * take seconds that took no time before the line was full.
+ * Applications exceed the link rate, and nothing is dropped. The round-trip
+ * time grows from almost zero to seconds.
  */
 static void slow_queue(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
 
-	/* A single large message would fill the line for seconds. */
+	/* A single large message would occupy the link for seconds. */
 	S.mix.big = 0;
 	cluster();
 	S.rate = between(100, 400) * 1000;
@@ -116,8 +115,9 @@ static void slow_queue(void)
 }
 
 /*
- * Two of four nodes die, and one of them comes back: three form a new cluster. Only
- * members of one node have kept the state of their groups, and its requests are late.
+ * Two of four nodes crash and one of them restarts, so three form a new
+ * cluster. Only the members of one node have saved state, and its requests are
+ * delayed.
  */
 static void slow_state(void)
 {
@@ -143,7 +143,7 @@ static void slow_state(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* The longest round trip that node @i has measured. */
+/* Return the longest round-trip time that node @i has measured. */
 static u64 info_rtt(u32 i)
 {
 	struct gpe_peer_info peer;
@@ -156,12 +156,12 @@ static u64 info_rtt(u32 i)
 	return most;
 }
 
-/* A machine is suspended while a probe is under way. The network is as fast as ever. */
+/* A machine is suspended while a probe is in flight. That is not an RTT sample. */
 static void slow_seeming(void)
 {
 	u32 i, ms;
 
-	/* No answer is back before the clock has jumped. */
+	/* Make sure that no reply arrives before the clock jumps. */
 	sim_delays(2 * SIM_MS);
 	cluster();
 	for (i = 0; i < S.n_nodes && !S.bad; i++) {

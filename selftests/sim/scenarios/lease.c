@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Scenes in which the node that writes the total order is cut off or left out.
- */
+/* Scenarios of the sequencer's lease. */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -18,9 +16,7 @@ static void total_talk(void)
 	cluster();
 }
 
-/*
- * The sequencer is cut off. For how long does it go on, and do the others wait?
- */
+/* The sequencer is partitioned. It stops ordering when its lease expires. */
 static void orderer_cut(void)
 {
 	u64 began, last, end, got;
@@ -49,9 +45,9 @@ static void orderer_cut(void)
 }
 
 /*
- * The sequencer and two other nodes do not hear each other. So it is left out,
- * though the rest still hears it and has given it its word. At that moment the
- * rest does not hear it any more either.
+ * The links between the sequencer and two nodes fail, so it is excluded
+ * although the other nodes have granted it the lease. When the ballot starts,
+ * its remaining links fail too.
  */
 static void orderer_dropped(void)
 {
@@ -76,7 +72,7 @@ static void orderer_dropped(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* A node that has most of the votes by itself removes the sequencer's address. */
+/* A node that is a quorum by itself removes the sequencer from its peers. */
 static void orderer_removed(void)
 {
 	S.node[1].votes = 2;
@@ -91,7 +87,7 @@ static void orderer_removed(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* Lost packets alone do not hold up the total order. */
+/* Packet loss alone must not let the lease expire. */
 static void orderer_lossy(void)
 {
 	u64 end, quiet = S.now, most = 0, got = 0;

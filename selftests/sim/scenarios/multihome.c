@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes of nodes with several addresses, each in another network. The number
- * of votes is not configured, so each node counts the others by their
+ * Scenarios of multihomed nodes, with one address in each of several networks.
+ * The expected votes are not configured, so nodes derive them from their peers'
  * addresses.
  */
 #include "sim.h"
@@ -15,9 +15,9 @@ static void network(u32 way, u32 mask)
 }
 
 /*
- * Nodes that were away come back. They count the others anew as they hear them.
- * If one is let in before the others know its last count, one more view
- * follows, with the right number.
+ * Restart the nodes in @mask, which recount their peers as they hear from them.
+ * If a node is admitted before its final count is known, one more view corrects
+ * the expected votes.
  */
 static void comes_back(u32 mask)
 {
@@ -28,9 +28,7 @@ static void comes_back(u32 mask)
 	healed(0);
 }
 
-/*
- * All nodes were heard at all their addresses. One dies, and the others go on.
- */
+/* All nodes have been seen at all their addresses. One crashes, and the rest continue. */
 void kin_votes(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
@@ -45,8 +43,8 @@ void kin_votes(void)
 }
 
 /*
- * One network and one node were never there. But the others were told which
- * addresses belong to one node, so they expect the right number of votes.
+ * One network and one node have never been up. Aliases are configured, so the
+ * other nodes still expect the right number of votes.
  */
 void kin_dark(void)
 {
@@ -64,9 +62,9 @@ void kin_dark(void)
 }
 
 /*
- * A node restarts at once. Its new incarnation is heard at one address, while
- * the old one was heard at another a moment ago. That must not be taken for two
- * nodes with the same id.
+ * A node restarts quickly. Its new incarnation appears at one address just
+ * after the old one was seen at another. That must not count as a duplicate
+ * node id.
  */
 void kin_anew(void)
 {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Scenes with policy none: each part of a cluster goes on by itself. */
+/* Scenarios with the partition policy none: every partition continues. */
 #include "sim.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-/* The nodes of part @i of @parts. */
+/* Return the mask of partition @i out of @parts. */
 static u32 part_of(u32 parts, u32 i)
 {
 	u32 k, mask = 0;
@@ -37,8 +37,8 @@ void none_split(void)
 }
 
 /*
- * Each part numbers its epochs by itself. Wall clocks that are behind must not
- * lead to two epochs with one number.
+ * Each partition numbers its own epochs. The numbers must be distinct even if
+ * the wall clocks are behind.
  */
 void none_clocks(void)
 {
@@ -59,9 +59,9 @@ void none_clocks(void)
 }
 
 /*
- * There is one link between two parts. A node at its end hears only one node of
- * the other part, which has no place for it. So it must not yield: it would
- * leave its own part again and again for nothing.
+ * One link connects two partitions. The node at its end reaches only one node
+ * of the other partition, which therefore cannot admit it. The node must not
+ * yield, or it would leave its own partition repeatedly.
  */
 void none_bridge(void)
 {
@@ -84,7 +84,7 @@ void none_bridge(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* Each node has been a cluster of its own from the start. Then they meet. */
+/* Each node starts as a singleton cluster. Then all links come up. */
 void none_meet(void)
 {
 	u32 i;
@@ -99,7 +99,7 @@ void none_meet(void)
 	healed(FORM + (GPE_FLAP_MIN_NS + GPE_HELLO_NS) / SIM_MS);
 }
 
-/* Are all nodes of this node's view in that view themselves? */
+/* Return true if all nodes of the view of node @i are in that view themselves. */
 static bool all_with(u32 i)
 {
 	struct gpe_node_info info = info_of(i), other;
@@ -114,9 +114,8 @@ static bool all_with(u32 i)
 }
 
 /*
- * Cables are bad while clusters form, so some nodes hear nodes of two clusters.
- * Two formations may count on the same node. It goes into one of them, and the
- * other one must not wait for it.
+ * Some links are down while clusters form, so two formations may include the
+ * same node. It enters one of them, and the other must not wait for it.
  */
 void none_form(void)
 {

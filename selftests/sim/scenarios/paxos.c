@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes of ballots. Two nodes lead, and packets of one of them are lost until
- * the other has come to a certain point. Each scene is about the shortest run
- * in which one rule of the vote is needed: without it, two views follow one.
+ * Scenarios of Paxos ballots and of node identity. Two proposers compete, and
+ * the packets of one are dropped until the other has reached a certain phase.
+ * Each scenario is a near-minimal run that needs one rule: without it, one view
+ * would have two successors.
  *
- * Most of them have three nodes, A, B and C. A and B do not get each other's
- * questions, and both hear C. So each of them tries to go on with C alone.
+ * Most have three nodes, A, B and C. PREPARE and ACCEPT are dropped between A
+ * and B, and both reach C. So each of them tries to decide a view with C alone.
  */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
@@ -17,7 +18,7 @@ struct trio {
 	u64 epoch;
 };
 
-/* Forms a cluster of three nodes. A, B and C are in the order of rank. */
+/* Form a cluster of three nodes; A, B and C are in order of rank. */
 static struct trio three(void)
 {
 	struct trio t;
@@ -46,9 +47,8 @@ static void set_votes(u32 i, u32 votes)
 }
 
 /*
- * B does not hear A. Before that is noticed, A starts a ballot, since its
- * number of votes is changed. When it has asked for promises, the number is
- * changed back.
+ * Cut the link from A to B. Before that is noticed, make A start a ballot by
+ * changing its votes. Restore the votes once A has sent PREPARE.
  */
 static struct trio senior_leads(void)
 {
@@ -63,8 +63,8 @@ static struct trio senior_leads(void)
 }
 
 /*
- * B does not hear A. C would lead, but its questions are lost. So B leads
- * first, and then A.
+ * Cut the link from A to B. C is the preferred proposer, but its PREPAREs are
+ * dropped. So B proposes first, and then A.
  */
 static struct trio junior_leads(void)
 {
@@ -82,7 +82,7 @@ static void rejoined(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* A asks for a promise, and that arrives after C has promised B. */
+/* A's PREPARE arrives after C has promised B's higher ballot. */
 static void old_prepare(void)
 {
 	struct trio t = junior_leads();
@@ -99,7 +99,7 @@ static void old_prepare(void)
 	rejoined();
 }
 
-/* A asks for votes, and that arrives after C has promised B. */
+/* A's ACCEPT arrives after C has promised B's higher ballot. */
 static void old_accept(void)
 {
 	struct trio t = senior_leads();
@@ -117,7 +117,7 @@ static void old_accept(void)
 	rejoined();
 }
 
-/* C has accepted the value that A decides, and is not told of the decision. */
+/* Let A decide a value that C has accepted, without C learning the decision. */
 static struct trio half_told(void)
 {
 	struct trio t = senior_leads();
@@ -136,9 +136,7 @@ static void inherited(void)
 	rejoined();
 }
 
-/*
- * A newcomer is not told that it is in, and the node that has decided it dies.
- */
+/* A newcomer misses the decision that admits it, and the proposer crashes. */
 static void untold(void)
 {
 	u32 d = sim_rand(S.n_nodes), rest = all() & ~bit(d), a, i;
@@ -159,7 +157,7 @@ static void untold(void)
 	healed(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* The same, and C is suspended before B asks what it has accepted. */
+/* As adopt_value(), but C is suspended before B's PREPARE arrives. */
 static void kept(void)
 {
 	struct trio t = half_told();
@@ -172,10 +170,7 @@ static void kept(void)
 	rejoined();
 }
 
-/*
- * Only A has accepted its own value. Later C accepts that of B, which is
- * decided.
- */
+/* Only A has accepted its own value. Later C accepts B's value, which is decided. */
 static void two_values(void)
 {
 	struct trio t = senior_leads();
@@ -191,8 +186,8 @@ static void two_values(void)
 }
 
 /*
- * One of five nodes accepts, and says so twice. With the leader that is two
- * votes, and no quorum.
+ * The vote of one of five nodes is duplicated. With the proposer's, that is
+ * still two votes and no quorum.
  */
 static void said_twice(void)
 {
@@ -220,7 +215,7 @@ static void said_twice(void)
 	rejoined();
 }
 
-/* A node loses its bearer, says goodbye, and gets the bearer back. */
+/* A node loses its bearer, sends GOODBYE, and later gets the bearer back. */
 static void unplugged(void)
 {
 	u32 i = sim_rand(S.n_nodes);
@@ -234,8 +229,8 @@ static void unplugged(void)
 }
 
 /*
- * All nodes but one restart, and all wall clocks are set back. Numbers of
- * epochs still grow.
+ * All nodes but one restart with their wall clocks set back. Epoch numbers must
+ * still increase.
  */
 static void clocks_back(void)
 {
@@ -251,7 +246,7 @@ static void clocks_back(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* A node is back, in a new incarnation, before the others have missed it. */
+/* A node restarts with a new incarnation before it is suspected. */
 static void quick_restart(void)
 {
 	u32 i = sim_rand(S.n_nodes), round;

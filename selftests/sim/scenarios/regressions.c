@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenes of faults that showed in one of ten thousand seeds, or less often.
- * Each is the run that was left when everything else was taken away.
+ * Regression scenarios for bugs that random runs hit in at most one of 10,000
+ * seeds. Each is the shrunk form of such a run.
  */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
 /*
- * A node that has half of the votes by itself votes for a view, and stands
- * still. The others enter that view, leave the node out, and go on. Then it
- * wakes, and finds the decision among its packets.
+ * A node with half of the votes accepts a view, and pauses. The others install
+ * that view and then exclude the node. It resumes, and finds the decision in
+ * its queue.
  */
 static void voted_paused(void)
 {
@@ -38,10 +38,10 @@ static void voted_paused(void)
 }
 
 /*
- * All nodes are suspended. The senior hears the others before they hear each
- * other, and begins a formation. Until it can propose one, the others have
- * found that they have a quorum again. They still vote for the formation, and
- * then the senior, which counts the votes, dies.
+ * All nodes are suspended. The senior reaches the others before they reach each
+ * other, and starts a formation. By the time of its ACCEPT, the others have
+ * regained a quorum. They still accept the formation, and then the senior
+ * crashes.
  */
 static void formation_lost(void)
 {
@@ -70,9 +70,9 @@ static void formation_lost(void)
 }
 
 /*
- * One node expects so many votes that a formation needs those of all nodes. It is
- * accepted, but not decided. Then that node dies, and the others expect the right
- * number.
+ * One node expects so many votes that a formation needs all nodes. The
+ * formation is accepted but not decided. Then that node crashes, and the others
+ * expect the right number.
  */
 static void formation_large(void)
 {
@@ -96,8 +96,8 @@ static void formation_large(void)
 }
 
 /*
- * Node 2 has a seat in a formation that is decided, and does not hear of that. It
- * votes for a later one, whose other nodes die. So it must not enter the first one,
+ * Node 2 is included in a formation, and misses its decision. It accepts a
+ * later formation, whose other nodes crash. It must not enter the first one,
  * which has no quorum without it.
  */
 static void formation_twice(void)
@@ -128,8 +128,8 @@ static void formation_twice(void)
 }
 
 /*
- * Policy none. The junior one of two nodes stands still, and the senior dies, so
- * nobody can tell it whether its epoch is open. Then it meets an older cluster.
+ * Policy none. The junior of two nodes pauses and the senior crashes, so the
+ * junior can never revalidate its epoch. Then it meets an older cluster.
  */
 static void doubt_left(void)
 {
@@ -153,10 +153,7 @@ static void doubt_left(void)
 
 static u32 deaf_one, deaf_heard;
 
-/*
- * @deaf_one gets only every other stream packet, and its confirmations are
- *	lost.
- */
+/* Drop every other DATA packet to @lagging_node, and all its ACKs. */
 static enum sim_tap every_other(u32 from, u32 to,
 				const struct gpe_shim_buf *buf)
 {
@@ -169,10 +166,7 @@ static enum sim_tap every_other(u32 from, u32 to,
 	return SIM_PASS;
 }
 
-/*
- * When a node dies, another one lacks more items of more nodes than it can ask
- * for in one step.
- */
+/* When a node crashes, a survivor lacks more items than it can request in one step. */
 static void much_lacking(void)
 {
 	u32 dies;
@@ -198,8 +192,8 @@ static void much_lacking(void)
 }
 
 /*
- * A node is a cluster of its own while its clock is decades ahead. When it comes
- * back, the ids of the views that its members read still grow.
+ * A node runs as a singleton with its wall clock decades ahead. When it
+ * returns, the view ids that its members read must still increase.
  */
 static void clock_ahead(void)
 {
@@ -214,7 +208,7 @@ static void clock_ahead(void)
 	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* The last acknowledgement of node 1 to node 0, and the DATA that node 2 has lost. */
+/* The last ACK from node 1 to node 0, and the number of DATA packets lost to node 2. */
 static struct gpe_shim_buf *old_ack;
 static u32 tail_lost;
 
@@ -235,9 +229,9 @@ static enum sim_tap lose_tail(u32 from, u32 to, const struct gpe_shim_buf *buf)
 }
 
 /*
- * A node loses the last items of a stream, so it cannot ask for them. Meanwhile the
- * network repeats an acknowledgement of another node, more often than the sender's
- * timer expires.
+ * One receiver loses the tail of a stream, which it cannot NACK. Meanwhile the
+ * network duplicates an ACK of another receiver at intervals shorter than the
+ * retransmission timeout.
  */
 static void old_acks(void)
 {

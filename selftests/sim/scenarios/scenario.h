@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Scenes, as main.c sees them. */
+/* Scenarios: runs with scripted faults. */
 #ifndef SIM_SCENARIO_H
 #define SIM_SCENARIO_H
 
 /**
- * struct sim_scenario - a run with certain faults
- * @name: for --scene
- * @text: what happens
- * @least, @most: how many nodes there may be
- * @play: begins with all nodes down, ends with all links whole
+ * struct sim_scenario - a run with scripted faults
+ * @name: argument of --scenario
+ * @text: one-line description
+ * @min_nodes: minimum cluster size
+ * @max_nodes: maximum cluster size
+ * @run: the script; all nodes are down at its start, and all links up at its
+ *	end
  */
 struct sim_scenario {
 	const char *name;
@@ -18,14 +20,11 @@ struct sim_scenario {
 	void (*play)(void);
 };
 
-/*
- * Returns the scene after @scene, or the first one for NULL; NULL after the
- * last.
- */
+/* Return the successor of @scenario, the first one for NULL, or NULL after the last. */
 const struct sim_scenario *sim_scenario_next(const struct sim_scenario *scene);
-/* Is this the scene in which this deliberate fault shows soonest? */
+/* Return true if @scenario is the fastest way to catch @mutant. */
 bool sim_scenario_shows(const struct sim_scenario *scene, const char *fault);
-/* Plays the scene in the run that was set up. */
+/* Run @scenario on the cluster that has been set up. */
 void sim_scenario_play(const struct sim_scenario *scene);
 
 extern const struct sim_scenario sim_scenarios_paxos[];

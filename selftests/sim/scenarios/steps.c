@@ -1,8 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * The functions that scenes are made of. They start nodes, cut them off, crash
- * them, and check their state.
- */
+/* Building blocks of scenarios: node state, assertions, faults and packet filters. */
 #include "sim.h"
 #include "history.h"
 #include "scenarios/steps.h"
@@ -35,7 +32,7 @@ void pass_steps(u32 n)
 		sim_run(S.now + SIM_MS / 20);
 }
 
-/* ---- what nodes say of themselves ---- */
+/* ---- node state ---- */
 
 struct gpe_node_info info_of(u32 i)
 {
@@ -51,9 +48,7 @@ bool state_is(u32 i, enum gpe_state state)
 	return S.node[i].engine && info_of(i).state == state;
 }
 
-/*
- * Are these nodes one view, with no other node, and does each of them say so?
- */
+/* Return true if the nodes in @mask are all in one view, which has no other node. */
 bool one_view(u32 mask)
 {
 	u64 epoch = 0;
@@ -103,11 +98,11 @@ u64 counted(u32 mask, enum gpe_counter c)
 	return n;
 }
 
-/* ---- what is asked of them ---- */
+/* ---- assertions ---- */
 
 /*
- * A history shows two chains only if both go on for a while. So members send in
- * both, and are still there when the run ends.
+ * Continue the run for a while, so that members send in both components. A
+ * history shows a split brain only then.
  */
 static void live_on(void)
 {
@@ -141,7 +136,7 @@ void failed(const char *property, const char *what)
 	sim_violation(property, "%s (node:state/nodes)%s", what, text);
 }
 
-/* Waits until these nodes are one view, and fails if that takes longer. */
+/* Wait until the nodes in @mask share a view, and fail after @ms. */
 void settle(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS;
@@ -163,7 +158,7 @@ void becomes(u32 i, enum gpe_state state, u32 ms, const char *what)
 		failed("V11", what);
 }
 
-/* Checks that these nodes stay in their view all that time. */
+/* Check that the nodes in @mask stay in their current view for @ms. */
 void stays(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS, epoch = info_of(__ffs64(mask)).epoch;
@@ -177,7 +172,7 @@ void stays(u32 mask, u32 ms, const char *what)
 	}
 }
 
-/* The same, and messages have to arrive. */
+/* Like expect_same_view(), and also check that messages are delivered. */
 void calm(u32 mask, u32 ms, const char *what)
 {
 	u64 got = counted(mask, GPE_CNT_MSG_DELIVERED);
@@ -187,7 +182,7 @@ void calm(u32 mask, u32 ms, const char *what)
 		failed("V11", "nothing was delivered");
 }
 
-/* Checks that each of these nodes has a quorum all that time. */
+/* Check that each node in @mask keeps its quorum for @ms. */
 void never_out(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS;
@@ -215,8 +210,8 @@ struct budget spend(u32 mask)
 }
 
 /*
- * Checks that since spend() no node has had more than so many views, nor all of
- * them together more than so many ballots.
+ * Check that, since @b was taken, no node has had more than @views view
+ * changes, and all nodes together have started at most @ballots ballots.
  */
 void at_most(const struct budget *b, u32 views, u32 ballots, const char *what)
 {
@@ -234,7 +229,7 @@ void at_most(const struct budget *b, u32 views, u32 ballots, const char *what)
 			what, most, held, views, ballots);
 }
 
-/* ---- what is done to them ---- */
+/* ---- faults ---- */
 
 void start(u32 mask)
 {
@@ -256,7 +251,7 @@ void crash(u32 mask)
 			sim_node_crash(&S.node[i]);
 }
 
-/* Stops the programs of these nodes, and lets all others run. */
+/* Stop the applications of the nodes in @mask, and resume all others. */
 void stop(u32 mask)
 {
 	u64 woken = S.stopped & ~(u64)mask;
@@ -264,7 +259,7 @@ void stop(u32 mask)
 
 	sim_trace("-- programs of %x are stopped", mask);
 	S.stopped = mask;
-	/* Programs that were woken while they were stopped try again now. */
+	/* Senders that were woken while stopped retry now. */
 	for (i = 0; i < S.n_nodes; i++)
 		if (woken >> i & 1)
 			sim_at(S.now, SIM_EV_WAKE, i, 0, NULL);
@@ -280,7 +275,7 @@ void stand_still(u32 mask, u32 ms)
 			S.node[i].paused_until = S.now + ms * SIM_MS;
 }
 
-/* Cuts the links from each of @from to each of @to, or restores them. */
+/* Cut (@off) or restore the links from each node of @from to each of @to. */
 void cut(u32 from, u32 to, bool off)
 {
 	u32 a, b;
@@ -325,7 +320,7 @@ void cluster(void)
 {
 	start(all());
 	settle(all(), FORM + BOUND, "a cluster should form");
-	/* Programs join, and begin to send. */
+	/* Let applications join and start sending. */
 	pass(between(500, 1500));
 }
 
@@ -337,7 +332,7 @@ void healed(u32 ms)
 	calm(all(), 1000, "all should stay one view after the faults");
 }
 
-/* ---- what becomes of packets ---- */
+/* ---- packet filters ---- */
 
 enum { TAPS = 7 };
 
@@ -348,15 +343,10 @@ static struct {
 	bool log[TAPS][TAPS];
 } taps;
 
-/*
- * Where the type is in a packet, where its body begins, and where flags are in
- * the body.
- */
+/* Offsets of the type and the body in a packet, and of the flags in the body. */
 enum { AT_TYPE = 3, AT_BODY = 48, AT_VIEW_FLAGS = 21, AT_DATA_FLAGS = 25 };
 
-/*
- * Is this packet a promise and no refusal, or READY from a node that has all?
- */
+/* Return false for a negative PROMISE or an incomplete READY. */
 static bool means_it(u8 type, u8 flags)
 {
 	if (type == GPE_PK_PROMISE)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The functions that scenes are made of. Nodes are named by their index, sets
- * of nodes are masks, times are ms.
+ * Building blocks of scenarios. Nodes are given by index, sets of nodes as
+ * masks, and times in milliseconds.
  */
 #ifndef SIM_STEPS_H
 #define SIM_STEPS_H
@@ -10,16 +10,16 @@
 #include "sim.h"
 
 /*
- * BOUND is that of V11: ten times SIM_DETECT_NS, and the repair of one window.
- * FORM is the time to form a cluster.
+ * BOUND_MS is the bound of V11: ten times SIM_DETECT_NS, plus the
+ * retransmission of one window. FORM_MS is the time to form a cluster.
  */
 enum { BOUND = 3500, FORM = 1000 };
 
 /**
- * struct budget - what nodes have spent so far
- * @mask: which nodes
- * @views: node views of each
- * @ballots: of all of them
+ * struct baseline - counter values that expect_at_most() compares with
+ * @mask: the nodes that count
+ * @views: node view changes, per node
+ * @ballots: ballots, summed over the nodes
  */
 struct budget {
 	u32 mask;
@@ -33,7 +33,7 @@ u32 between(u32 least, u32 most);
 void pass(u32 ms);
 void pass_steps(u32 n);
 
-/* The state of nodes. */
+/* Node state. */
 struct gpe_node_info info_of(u32 i);
 bool state_is(u32 i, enum gpe_state state);
 bool one_view(u32 mask);
@@ -41,7 +41,7 @@ u32 rank_of(u32 i);
 u32 at_rank(u32 rank, u32 asked);
 u64 counted(u32 mask, enum gpe_counter c);
 
-/* Checks. @what names them in the trace, and when they fail. */
+/* Assertions. @what describes the expectation in the trace and in a failure. */
 void failed(const char *property, const char *what);
 void settle(u32 mask, u32 ms, const char *what);
 void becomes(u32 i, enum gpe_state state, u32 ms, const char *what);
@@ -51,11 +51,11 @@ void never_out(u32 mask, u32 ms, const char *what);
 struct budget spend(u32 mask);
 void at_most(const struct budget *b, u32 views, u32 ballots, const char *what);
 
-/* Changes to nodes and links. */
+/* Faults and other changes of nodes and links. */
 void start(u32 mask);
 void crash(u32 mask);
 void stop(u32 mask);
-/* Waits until a node starts a ballot, and returns it; SIM_NODES: none does. */
+/* Wait until a node starts a ballot. Return that node, or SIM_NODES on timeout. */
 u32 who_leads(void);
 void stand_still(u32 mask, u32 ms);
 void cut(u32 from, u32 to, bool off);
@@ -66,21 +66,21 @@ void cluster(void);
 void healed(u32 ms);
 
 /*
- * These say how packets of one type from one node to another are treated: all
- * of them, DATA of one region, or DATA of the log.
+ * Packet filters for one direction of a link. They match all packets of a type,
+ * the DATA of one region, or the DATA of the directory log.
  */
 void tap(u32 from, u32 to, enum gpe_pkt_type type, enum sim_tap what);
 void tap_region(u32 from, u32 to, u64 region, enum sim_tap what);
 void tap_log(u32 from, u32 to, enum sim_tap what);
 void tap_end(void);
 /*
- * How many packets of a type were sent, also if they were dropped. Refusals do
- * not count as PROMISE, nor does READY of a node that still lacks something.
+ * Return the number of packets of a type that were sent, including dropped
+ * ones. Negative PROMISE and incomplete READY packets are not counted.
  */
 u32 said(u32 from, u32 to, enum gpe_pkt_type type);
 void await_said(u32 from, u32 to, enum gpe_pkt_type type, u32 ms);
 void await_epoch(u32 i, u64 after, u32 ms);
-/* How often programs use each order level, as weights. */
+/* Set the weights with which applications choose the order levels. */
 void levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe);
 
 #endif /* SIM_STEPS_H */

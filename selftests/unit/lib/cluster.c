@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Hosts, network and clock of lib/cluster.h. */
+/* Nodes, network and clock of the test cluster. */
 #include "lib/cluster.h"
 
 #define U_LATENCY 100000
@@ -211,7 +211,7 @@ static bool holds(const struct u_sock *s, const struct gpe_view *view)
 	return false;
 }
 
-/* The same for thousands of sockets: looks only at what has changed. */
+/* Like holds(), but for thousands of sockets: examine only the changes. */
 static bool holds_quiet(const struct u_sock *s, const struct gpe_view *view)
 {
 	u32 i;
@@ -226,8 +226,8 @@ static bool holds_quiet(const struct u_sock *s, const struct gpe_view *view)
 }
 
 /*
- * A view for a client: is it connected? Clients are told nothing else by the log
- * but that they are suspended, or resumed.
+ * Handle a log record for a client: views attach it, and it receives only
+ * SUSPENDED and RESUMED.
  */
 static void deliver_client(struct u_sock *s, const struct gpe_view *view,
 			   const struct gpe_rec *rec)
@@ -321,10 +321,7 @@ static void act(struct u_node *n, const struct gpe_act *a)
 	}
 }
 
-/*
- * Fills the engine's reserve of cells, as the kernel does before each step. If
- * there is no memory, the next step tries again.
- */
+/* Refill the engine's cell pool, as far as allocations succeed. */
 static void top_up(struct u_node *n)
 {
 	u32 need = gpe_pool_need(n->engine);
@@ -444,8 +441,8 @@ static u64 due(const struct u_node *n)
 }
 
 /*
- * Datagrams that were sent in one step, and have the same size, come as one
- * super-packet (GRO).
+ * Return true if the next datagram would be merged with @pkt by GRO: it was
+ * sent in the same step, on the same path, and is not larger.
  */
 static bool follows(const struct u_net *net, const struct u_packet *pkt)
 {
@@ -499,7 +496,7 @@ bool u_turn(struct u_net *net, u64 until)
 		arrive(net);
 		return true;
 	}
-	/* One tick has to handle all deadlines up to now. */
+	/* One tick must handle all expired deadlines. */
 	net->now = max(net->now, at);
 	u_event(net, who, &tick);
 	return true;
@@ -522,7 +519,7 @@ struct u_net *u_new(u32 n)
 
 	assert_non_null(net);
 	assert_true(n <= U_NODES);
-	/* A test that failed did not free its net. */
+	/* A test that has failed leaves its allocations behind. */
 	gpe_shim_allocs = 0;
 	gpe_shim_bufs = 0;
 	gpe_shim_fail_in = 0;
@@ -593,10 +590,7 @@ void u_add_second_network(struct u_net *net)
 		}
 }
 
-/*
- * Frees records that were not read, which has to happen before the node is
- * freed.
- */
+/* Free the unread records, which must happen before the engine is freed. */
 static void hosts_free(struct u_node *n)
 {
 	struct u_host *h;
@@ -698,7 +692,7 @@ void u_isolate(struct u_net *net, u32 i, bool off)
 			u_link(net, i, k, !off);
 }
 
-/* ---- looking in ---- */
+/* ---- inspection ---- */
 
 u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c)
 {

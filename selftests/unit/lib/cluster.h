@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Runs whole nodes in a unit test: several engines, one clock, a network in
- * which the test decides about each packet, and a record of all that was
- * delivered.
+ * A cluster for unit tests: several engines, one virtual clock, a network whose
+ * filter decides the fate of each packet, and a log of what each socket has
+ * received.
  *
- * Path p of each node leads to node p. If there is a second network
- * (u_add_second_network()), path U_NODES + p leads to node p by that one. Nothing is random
- * unless the filter of a test makes it so.
+ * At every node, path p leads to node p. After u_add_second_network(), path
+ * U_NODES + p leads to node p over the second network. Nothing is random unless
+ * a test's filter makes it so.
  */
 #ifndef UNIT_CLUSTER_H
 #define UNIT_CLUSTER_H
@@ -78,22 +78,22 @@
 
 #define U_MS GPE_MS
 #define U_NODES 8
-/* A set of nodes as the engine has it: node i for each bit i of @mask. */
+/* Convert a bit mask of ranks to the engine's node set. */
 #define U_SET(mask) ((struct gpe_set){ mask })
-/* Short, since tests often wait until a death is noticed. */
+/* Shorter than the default, since many tests wait for a suspicion. */
 #define U_DETECT_NS (300 * U_MS)
 
 struct u_net;
 struct u_node;
 struct u_host;
 
-/* A record as a socket saw it. */
+/* A copy of a record that a socket has received. */
 struct u_rec {
 	u8 type;		/* enum gpe_rec_type */
 	u8 level;
 	u32 len;
-	u64 tag;		/* first 8 bytes; U64_MAX: shorter, or damaged */
-	u64 hash;		/* of all bytes */
+	u64 tag;		/* first 8 bytes; U64_MAX if the message is shorter */
+	u64 hash;		/* of the whole payload */
 	u64 position;
 	u64 lamport;
 	u8 rpc; /* enum gpe_rpc_kind */
@@ -101,8 +101,8 @@ struct u_rec {
 	u32 lost;		/* gpe_rec.lost */
 	struct gpe_vid vid;
 	struct gpe_addr sender;
-	struct gpe_view *view;	/* with a reference */
-	bool moves;		/* resumed: another view follows */
+	struct gpe_view *view;	/* holds a reference */
+	bool moves;		/* RESUMED: a new view follows */
 	struct gpe_xfer_rec xfer;
 };
 
@@ -113,20 +113,20 @@ struct u_sock {
 	struct gpe_local *local;
 	u32 port;
 	char name[GPE_NAME_MAX + 1];
-	bool bound;		/* GONE has not come */
+	bool bound;		/* until GPE_ACT_GONE */
 	bool client;
-	bool attached;		/* reads: between its first and last view */
+	bool attached;		/* between its first and its last view */
 	bool closing;
-	int error;		/* of GONE */
+	int error;		/* of GPE_ACT_GONE */
 	u32 query_number; /* see u_query() */
-	u16 reason; /* of GONE */
+	u16 reason; /* of GPE_ACT_GONE */
 	enum gpe_block block;	/* of the last send */
 	struct gpe_vid vid;	/* of the last send */
 	struct u_rec *rec;
 	u32 n_recs;
 };
 
-/* A group's log on a node: what was not read yet. */
+/* A group on one node, with its unread records. */
 struct u_host {
 	struct u_host *next;
 	char name[GPE_NAME_MAX + 1];
@@ -138,15 +138,15 @@ struct u_node {
 	struct u_net *net;
 	u32 index;
 	struct gpe_cfg cfg;
-	struct gpe_node *engine; /* NULL: not running */
+	struct gpe_node *engine; /* NULL while the node is down */
 	struct gpe_out *out;
 	u64 inc;
-	u64 skew;		/* this node's clock is so far ahead */
-	u64 slow;		/* its wall clock is so far behind */
+	u64 skew;		/* its monotonic clock is ahead by this, ns */
+	u64 slow;		/* its wall clock is behind by this, ns */
 	u64 paused_until;
-	bool hold;		/* programs do not read */
-	bool lazy;		/* what does not fit into a step is left */
-	bool more;		/* something was left so */
+	bool hold;		/* applications read only in u_read() */
+	bool lazy;		/* run continuation steps as separate events */
+	bool more;		/* a continuation step is due */
 	u32 max_work; /* highest gpe_out.work so far */
 	u32 mtu;
 	u32 next_port;
@@ -155,21 +155,19 @@ struct u_node {
 	u32 n_faults[GPE_FAULT_RESUMED + 1];
 	struct u_host *hosts;
 	struct u_sock *socks;
-	/* The n-th allocation from now on fails, 0: none does. */
+	/* If not 0, the allocation with this number, counted from now, fails. */
 	long fail_in;
 	bool failed;
-	/* Between these times all allocations in steps fail, or (@short_cells)
-	 * the reserve gets no cells.
+	/*
+	 * Between these times all allocations within steps fail. With
+	 * @nomem_cells, the cell pool is not refilled instead.
 	 */
 	u64 short_from;
 	u64 short_to;
 	bool short_cells;
 };
 
-/*
- * The fate of a packet, by a filter: how many copies arrive, and how much
- * later.
- */
+/* A filter's verdict on a packet: how many copies arrive, and the extra delay. */
 struct u_fate {
 	u32 copies;
 	u64 delay_ns;
@@ -189,19 +187,19 @@ struct u_packet {
 struct u_net {
 	u64 now;
 	u32 n;
-	bool quiet;		/* sockets keep no records */
-	bool apart;		/* each socket has a process of its own */
-	bool client;		/* sockets that join are clients */
-	u8 xfer_flags; /* GPE_QUOTA_* of sockets that join */
-	struct gpe_position saved_pos; /* the same */
-	u16 umask;		/* bits that new groups do not have */
-	struct gpe_cred cred; /* rights of sockets that join */
-	u32 gid;		/* their group, 0: 7 */
+	bool quiet;		/* do not copy records to the sockets */
+	bool apart;		/* each new socket has its own process identity */
+	bool client;		/* new sockets are clients */
+	u8 xfer_flags; /* of new sockets */
+	struct gpe_position saved_pos; /* of new sockets */
+	u16 umask;		/* mode bits to clear in new groups */
+	struct gpe_cred cred; /* of new sockets */
+	u32 gid;		/* of new sockets; 0 means 7 */
 	u64 rng;
 	struct u_node node[U_NODES];
 	bool cut[U_NODES][U_NODES];
-	u32 dead;		/* networks that carry nothing, a mask */
-	u32 network; /* for a filter: the packet's network */
+	u32 dead;		/* mask of networks that drop all packets */
+	u32 network; /* for the filter: the network of the packet */
 	u_filter *filter;
 	u64 filter_arg;
 	struct u_packet *heap;
@@ -210,31 +208,31 @@ struct u_net {
 	u64 sent;
 };
 
-/* Makes nodes 0 to @n - 1, which do not run yet. */
+/* Create @n nodes, without starting them. */
 struct u_net *u_new(u32 n);
-/* Adds a second network for all nodes that run. */
+/* Connect all running nodes by a second network. */
 void u_add_second_network(struct u_net *net);
-/* Frees everything, and checks that no allocation and no buffer is left. */
+/* Free the cluster, and check that no allocation or buffer has leaked. */
 void u_free(struct u_net *net);
-/* Runs @n nodes until they are one view. */
+/* Create and start @n nodes, and wait until they share a view. */
 struct u_net *u_cluster(u32 n);
 void u_start(struct u_net *net, u32 i);
-/* Starts a node without bearer and peers, which is a cluster of its own. */
+/* Start a node without bearer or peers, as a singleton cluster. */
 void u_start_alone(struct u_net *net, u32 i);
 void u_kill(struct u_net *net, u32 i);
 void u_goodbye(struct u_net *net, u32 i);
-/* Cuts or restores the link, both ways. */
+/* Cut or restore both directions of a link. */
 void u_link(struct u_net *net, u32 a, u32 b, bool up);
-/* The same for the links between @i and all others; @off: cut. */
+/* Cut (@off) or restore all links of node @i. */
 void u_isolate(struct u_net *net, u32 i, bool off);
 
 void u_event(struct u_net *net, u32 i, struct gpe_event *ev);
 void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len);
-/* Runs the next event that is due up to @until; false if there is none. */
+/* Run the next event, if it is due by @until. Return false if there is none. */
 bool u_turn(struct u_net *net, u64 until);
 void u_run(struct u_net *net, u64 ns);
 
-/* Runs until @cond is true, for at most @ms. Returns whether it is. */
+/* Run until @cond holds, for at most @ms. Return the final value of @cond. */
 #define u_until(net, cond, ms)						\
 	({								\
 		u64 u_end = (net)->now + (ms) * U_MS;			\
@@ -248,54 +246,55 @@ void u_run(struct u_net *net, u64 ns);
 u64 u_random(struct u_net *net, u32 below);
 u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c);
 bool u_state_is(const struct u_net *net, u32 i, enum gpe_state state);
-/* These nodes (a mask), and no others, are one node view, at each of them. */
+/* Return true if the nodes in @mask are all in one view, which has no other node. */
 bool u_one_view(const struct u_net *net, u32 mask);
 enum gpe_node_reason u_reason(const struct u_net *net, u32 i);
 
-/* ---- programs ---- */
+/* ---- applications ---- */
 
 struct u_sock *u_join(struct u_net *net, u32 i, const char *name);
 int u_try_join(struct u_net *net, u32 i, const char *name,
 	       const struct gpe_props *props, u32 limit, struct u_sock **out);
-/* Connects as a client, and does not wait. */
+/* Connect as a client, without waiting. */
 struct u_sock *u_connect(struct u_net *net, u32 i, const char *name);
-/* Joins, and waits for the first view of the member. */
+/* Join, and wait for the member's first view. */
 struct u_sock *u_member(struct u_net *net, u32 i, const char *name);
 void u_leave(struct u_net *net, struct u_sock *s);
-/* Tries once. Returns 0 or -errno; s->block and s->vid say more. */
+/* Submit a multicast once. Return 0 or -errno, and set @s->block and @s->vid. */
 int u_send(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag);
-/* Sends only if the current view is @vid. */
+/* Send only if the current view is @vid. */
 int u_send_in(struct u_net *net, struct u_sock *s, const struct gpe_vid *vid);
 int u_send_to(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
 	      u32 len, u64 tag);
-/* Sends to the @n members in @to. */
+/* Send to the @n members in @to. */
 int u_send_some(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
 		u32 n, u8 level, u32 len, u64 tag);
 /*
- * Node 0 has @max in group "g" by @join, which is u_join() or u_connect(). One more is
- * refused with @err, until another has left.
+ * Add @max sockets on node 0 to group "g" with @join, which is u_join() or
+ * u_connect(). Check that one more is rejected with @err, and is admitted after
+ * another has left.
  */
 void u_fill(struct u_net *net,
 	    struct u_sock *(*join)(struct u_net *, u32, const char *), u32 max,
 	    int err);
-/* Declines to answer a question of @to: with @len bytes of text. */
+/* Decline a query of @to, with @len bytes of payload. */
 int u_decline(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
 	      u32 len);
 /*
- * Asks all members question @number, or @any other one. @s->asked is then how many
- * it was for, if to all.
+ * Send the query @number to all members or, with @any, to one other member. A
+ * multicast query sets @s->n_queried to the size of its view.
  */
 int u_query(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
 	    u64 tag);
 struct gpe_addr u_addr(const struct u_sock *s);
-/* Tries again after each WAKE until the message is accepted. */
+/* Send a multicast, retrying after each GPE_ACT_WAKE until it is accepted. */
 void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag);
-/* Programs of the node read at most @max records. */
+/* Let the applications of node @i read up to @max records. */
 u32 u_read(struct u_net *net, u32 i, u32 max);
 u32 u_unread(const struct u_net *net, u32 i);
 u64 u_hash(u64 tag, u32 len);
 
-/* Records that @s has read. */
+/* The records that @s has received. */
 u32 u_msgs(const struct u_sock *s);
 const struct u_rec *u_msg(const struct u_sock *s, u32 nr);
 u32 u_recs(const struct u_sock *s, enum gpe_rec_type type);
@@ -303,10 +302,7 @@ const struct u_rec *u_last_view(const struct u_sock *s);
 u32 u_members(const struct u_sock *s);
 bool u_got(const struct u_sock *s, u64 tag);
 
-/*
- * Checks V1 to V5 and V7 (kmod/docs/protocol.rst) for all sockets that there
- * ever were.
- */
+/* Check V1 to V5 and V7 (kmod/docs/protocol.rst) for all past and present sockets. */
 void u_check(struct u_net *net);
 
 #endif /* UNIT_CLUSTER_H */

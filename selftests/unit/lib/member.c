@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Programs of lib/cluster.h: sockets that join, send, leave; and what they saw. */
+/* Applications of the test cluster: sockets, their records, and checks of them. */
 #include "lib/cluster.h"
 
 static struct u_host *host_of(struct u_node *n, const char *name)
@@ -227,7 +227,7 @@ void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag)
 	}
 }
 
-/* ---- what sockets saw ---- */
+/* ---- received records ---- */
 
 u32 u_recs(const struct u_sock *s, enum gpe_rec_type type)
 {
@@ -287,7 +287,7 @@ static bool same_addr(const struct gpe_addr *a, const struct gpe_addr *b)
 	return a->node == b->node && a->inc == b->inc && a->port == b->port;
 }
 
-/* Index of the next view or note after @i; n_recs: none. */
+/* Return the index of the next record after @i that is no message, or n_recs. */
 static u32 next_mark(const struct u_sock *s, u32 i)
 {
 	for (i++; i < s->n_recs; i++)
@@ -305,14 +305,15 @@ static void check_one(const struct u_sock *s)
 		const struct u_rec *r = &s->rec[i];
 
 		if (r->type == GPE_REC_VIEW) {
-			/* V1: numbers of views grow. */
+			/* V1: view ids increase. */
 			assert_true(gpe_vid_cmp(&vid, &r->vid) < 0);
 			vid = r->vid;
 		}
 		if (r->type != GPE_REC_MSG)
 			continue;
-		/* V4: it is delivered in its view. V3, V5: tags of a sender
-		 * grow, except for order none.
+		/*
+		 * V4: a multicast is delivered in its sending view. V3, V5: the
+		 * tags of one sender increase, except with order none.
 		 */
 		if (r->position)
 			assert_int_equal(gpe_vid_cmp(&vid, &r->vid), 0);
@@ -360,8 +361,8 @@ static u32 find_view(const struct u_sock *s, const struct gpe_vid *vid)
 }
 
 /*
- * The next message to all members in [*i, end); with @total, the next one in
- * total order.
+ * Return the next multicast in [*@i, @end), or NULL. With @total, skip those
+ * that are not totally ordered.
  */
 static const struct u_rec *next_msg(const struct u_sock *s, u32 *i, u32 end,
 				    bool total)
@@ -377,9 +378,9 @@ static const struct u_rec *next_msg(const struct u_sock *s, u32 *i, u32 end,
 }
 
 /*
- * V2, V7: both members have installed the view at @i and @k, and then the same
- * next view. So they have the same messages between the two, and the total ones
- * in the same order.
+ * V2, V7: @a and @b have installed the same two consecutive views, the first at
+ * the indexes @i and @k. Check that they have delivered the same multicasts
+ * between them, and the total ones in the same order.
  */
 static void check_span(const struct u_sock *a, u32 i, u32 a_end,
 		       const struct u_sock *b, u32 k, u32 b_end)
@@ -427,7 +428,7 @@ static void check_pair(const struct u_sock *a, const struct u_sock *b)
 	}
 }
 
-/* Rank 0 has counted the members and groups of each node correctly. */
+/* Check the coordinator's per-node counts of members and groups. */
 static void check_shares(const struct gpe_node *node)
 {
 	struct gpe_quotas s = { 0 };

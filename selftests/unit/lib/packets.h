@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Packets made by hand. A test takes a good packet, changes a field, and
- * decodes it from memory that ends where the packet ends.
+ * Helpers for decoder tests. A test builds a valid packet, changes a field, and
+ * decodes it from an allocation of exactly its size, so that ASan detects
+ * overreads.
  */
 #ifndef UNIT_PACKETS_H
 #define UNIT_PACKETS_H
 
 #include "lib/cluster.h"
 
-/* A field that is set to @val, and whether the packet is still accepted. */
+/* Set the field of @size bytes at @off to @val; @ok: the decoder must accept it. */
 struct w_case {
 	u32 off;
 	u32 size;
@@ -23,7 +24,7 @@ struct w_pkt {
 };
 
 static struct gpe_node *w_node;
-static struct gpe_pkt w_out;	/* the result; points into @w_mem */
+static struct gpe_pkt w_out;	/* decoded packet; points into w_mem */
 static u8 *w_mem;
 
 static inline int w_setup(void **state)
@@ -103,8 +104,8 @@ static inline void w_cases(const struct w_pkt *base, const struct w_case *c,
 }
 
 /*
- * A packet with a shorter header part is refused, whether its length says so or
- * not.
+ * Check that every truncation of the header is rejected, with or without a
+ * matching length field.
  */
 static inline void w_truncate(const struct w_pkt *base)
 {
@@ -122,7 +123,7 @@ static inline void w_truncate(const struct w_pkt *base)
 		assert_int_not_equal(w_decode_at(w.p, i, i, 0), 0);
 		assert_int_not_equal(w_decode_at(w.p, i, base->len, 0), 0);
 	}
-	/* So are longer ones, with bytes that belong to nothing. */
+	/* Trailing bytes are rejected too. */
 	w = *base;
 	gpe_wire_close(w.p, base->hdr_len + 1);
 	assert_int_not_equal(w_decode_at(w.p, base->hdr_len + 1,
@@ -141,7 +142,7 @@ static inline u32 w_random(u32 below)
 	return x % below;
 }
 
-/* Decodes packets with little damage, so that most checks are reached. */
+/* Decode slightly corrupted copies of @base, which reach most of the checks. */
 static inline void w_fuzz(const struct w_pkt *base, u32 rounds)
 {
 	while (rounds--) {
