@@ -164,7 +164,7 @@ def make(name, arguments, needs, **more):
 
 
 def host_tests():
-    sims = 'build/sim build/sim-faults'
+    sims = 'build/sim build/sim-mutants'
     # Runs of the fuzzers share their directories.
     fuzz = 'flock build/fuzz.lock make -s'
     return [
@@ -194,7 +194,7 @@ def host_tests():
         make('sim/big', 'sim-big', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.
         make('sim/self', 'sim-self', sims),
-        make('sim/faults', 'sim-faults', 'build/sim-faults'),
+        make('sim/common-mutants', 'sim-common-mutants', 'build/sim-mutants'),
         make('sim/mutants', 'sim-mutants', sims),
         make('checker', 'checker', f'build/checker {sims}'),
         Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),

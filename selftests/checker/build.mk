@@ -11,5 +11,5 @@ $(eval $(call compile_rule,$(B)/obj/checker, \
 $(B)/checker: $(call objects,$(B)/obj/checker,$(checker_src) $(checker_cli_src))
 	@$(CC) $^ -o $@ $(JSON_LIBS)
 
-checker: $(B)/checker $(B)/sim $(B)/sim-faults ### build and test the history checker
+checker: $(B)/checker $(B)/sim $(B)/sim-mutants ### build and test the history checker
 	@selftests/checker/test_checker.sh $^

@@ -8,11 +8,11 @@
 
 struct checker *checker_new(const struct checker_ops *ops, void *ctx)
 {
-	struct checker *j = checker_alloc(sizeof(*j));
+	struct checker *ck = checker_alloc(sizeof(*ck));
 
-	j->ops = ops;
-	j->ctx = ctx;
-	return j;
+	ck->ops = ops;
+	ck->ctx = ctx;
+	return ck;
 }
 
 static void free_member(struct checker_member *m)
@@ -22,7 +22,7 @@ static void free_member(struct checker_member *m)
 	for (i = 0; i < m->size_seen; i++)
 		free(m->seen[i]);
 	free(m->seen);
-	free(m->got);
+	free(m->delivered);
 	free(m->list);
 	free(m->from);
 	free(m->active);
@@ -31,48 +31,48 @@ static void free_member(struct checker_member *m)
 	free(m);
 }
 
-void checker_free(struct checker *j)
+void checker_free(struct checker *ck)
 {
 	struct checker_member *m;
 	struct checker_view *v;
 	struct checker_clock *c;
 	u32 i;
 
-	while ((m = j->members)) {
-		j->members = m->next;
+	while ((m = ck->members)) {
+		ck->members = m->next;
 		free_member(m);
 	}
-	while ((v = j->views)) {
-		j->views = v->next;
-		checker_free_residences(v->went);
-		checker_free_residences(v->broke);
+	while ((v = ck->views)) {
+		ck->views = v->next;
+		checker_free_intervals(v->continued);
+		checker_free_intervals(v->interrupted);
 		free(v->m);
 		free(v);
 	}
-	while ((c = j->clocks)) {
-		j->clocks = c->next;
+	while ((c = ck->clocks)) {
+		ck->clocks = c->next;
 		free(c);
 	}
-	checker_free_epochs(j);
-	for (i = 0; i < j->size_groups; i++)
-		free(j->group[i].member);
-	free(j->group);
-	free(j->msg);
-	free(j->by_vid.slot);
-	free(j->by_addr.slot);
-	free(j->by_epoch.slot);
-	for (i = 0; i < j->states.size; i++)
-		free(j->states.slot[i].thing);
-	free(j->states.slot);
-	free(j);
+	checker_free_epochs(ck);
+	for (i = 0; i < ck->size_groups; i++)
+		free(ck->group[i].member);
+	free(ck->group);
+	free(ck->msg);
+	free(ck->by_vid.slot);
+	free(ck->by_addr.slot);
+	free(ck->by_epoch.slot);
+	for (i = 0; i < ck->states.size; i++)
+		free(ck->states.slot[i].value);
+	free(ck->states.slot);
+	free(ck);
 }
 
-void checker_at(struct checker *j, u32 at)
+void checker_at(struct checker *ck, u32 at)
 {
-	j->at = at;
+	ck->at = at;
 }
 
-static void place(struct checker_report *r, u32 at)
+static void add_line(struct checker_report *r, u32 at)
 {
 	u32 i;
 
@@ -83,7 +83,7 @@ static void place(struct checker_report *r, u32 at)
 		r->at[r->n_at++] = at;
 }
 
-void checker_violation(struct checker *j, const char *property, u32 at1,
+void checker_violation(struct checker *ck, const char *property, u32 at1,
 		       u32 at2, const char *fmt, ...)
 {
 	struct checker_report r = { .property = property };
@@ -92,87 +92,87 @@ void checker_violation(struct checker *j, const char *property, u32 at1,
 	va_start(ap, fmt);
 	vsnprintf(r.text, sizeof(r.text), fmt, ap);
 	va_end(ap);
-	place(&r, j->at);
-	place(&r, at1);
-	place(&r, at2);
-	j->counts.violations++;
-	j->ops->report(j->ctx, &r);
+	add_line(&r, ck->at);
+	add_line(&r, at1);
+	add_line(&r, at2);
+	ck->counts.violations++;
+	ck->ops->report(ck->ctx, &r);
 }
 
-const char *checker_msg_name(struct checker *j, u32 id)
+const char *checker_msg_name(struct checker *ck, u32 id)
 {
-	char *name = j->name[j->next_name++ % 4];
+	char *name = ck->name[ck->next_name++ % 4];
 
-	if (j->ops->msg_name)
-		return j->ops->msg_name(j->ctx, id);
-	snprintf(name, sizeof(j->name[0]), "%u", id);
+	if (ck->ops->msg_name)
+		return ck->ops->msg_name(ck->ctx, id);
+	snprintf(name, sizeof(ck->name[0]), "%u", id);
 	return name;
 }
 
-struct checker_member *checker_join(struct checker *j, u32 group,
+struct checker_member *checker_join(struct checker *ck, u32 group,
 				    const char *name)
 {
 	struct checker_member *m = checker_alloc(sizeof(*m));
 	struct checker_group *g;
 
-	j->group = checker_grow(j->group, group, &j->size_groups,
-				sizeof(*j->group));
-	g = &j->group[group];
+	ck->group = checker_grow(ck->group, group, &ck->size_groups,
+				 sizeof(*ck->group));
+	g = &ck->group[group];
 	g->member = checker_grow(g->member, g->n_members, &g->size_members,
 				 sizeof(struct checker_member *));
 	m->name = strdup(name);
 	m->group = group;
 	m->index = g->n_members;
 	g->member[g->n_members++] = m;
-	m->next = j->members;
-	j->members = m;
-	j->counts.members++;
+	m->next = ck->members;
+	ck->members = m;
+	ck->counts.members++;
 	return m;
 }
 
-void checker_suspended(struct checker *j, struct checker_member *m)
+void checker_suspended(struct checker *ck, struct checker_member *m)
 {
-	(void)j;
-	m->broken = true;
-	m->away = true;
-	m->outs++;
+	(void)ck;
+	m->interrupted = true;
+	m->suspended = true;
+	m->n_breaks++;
 	checker_order_suspended(m);
 }
 
-void checker_resumed(struct checker *j, struct checker_member *m)
+void checker_resumed(struct checker *ck, struct checker_member *m)
 {
-	(void)j;
-	m->away = false;
+	(void)ck;
+	m->suspended = false;
 }
 
-void checker_exit(struct checker *j, struct checker_member *m,
-		  enum checker_exit why)
+void checker_exit(struct checker *ck, struct checker_member *m,
+		  enum checker_exit reason)
 {
 	if (m->in)
-		checker_close(j, m, NULL);
+		checker_close(ck, m, NULL);
 	m->in = false;
-	if (why == CHECKER_LEFT)
+	if (reason == CHECKER_LEFT)
 		m->left = true;
 	else
-		m->outs++;
+		m->n_breaks++;
 }
 
-void checker_still_member(struct checker *j, struct checker_member *m)
+void checker_still_member(struct checker *ck, struct checker_member *m)
 {
-	(void)j;
+	(void)ck;
 	m->ended = true;
 }
 
-void checker_finish(struct checker *j)
+void checker_finish(struct checker *ck)
 {
-	checker_at(j, 0);
-	checker_finish_epochs(j);
-	checker_finish_views(j);
-	checker_finish_msgs(j);
-	checker_finish_order(j);
+	checker_at(ck, 0);
+	checker_finish_epochs(ck);
+	checker_finish_views(ck);
+	checker_finish_msgs(ck);
+	checker_finish_order(ck);
 }
 
-void checker_counts(const struct checker *j, struct checker_counts *counts)
+void checker_counts(const struct checker *ck, struct checker_counts *counts)
 {
-	*counts = j->counts;
+	*counts = ck->counts;
 }

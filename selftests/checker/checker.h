@@ -87,7 +87,7 @@ struct checker_send {
 	struct checker_addr dst;
 	u32 len;
 	enum checker_level level;
-	bool to_one;
+	bool unicast;
 };
 
 /**
@@ -106,7 +106,7 @@ struct checker_deliver {
 	u32 group;
 	u32 len;
 	enum checker_level level;
-	bool to_one;
+	bool unicast;
 	bool ok;
 };
 
@@ -123,7 +123,7 @@ struct checker_view_line {
 	struct checker_addr self;
 	u32 n;
 	const struct checker_addr *m;
-	bool told;
+	bool has_diff;
 	u32 n_joined;
 	const struct checker_addr *joined;
 	u32 n_left;
@@ -140,11 +140,11 @@ struct checker_view_line {
  */
 struct checker_epoch_line {
 	u64 epoch;
-	u64 before;
+	u64 prev;
 	u32 n;
 	const struct checker_node *node;
 	bool timed;
-	bool free;
+	bool no_quorum;
 };
 
 /* How a member's history ends. */
@@ -165,13 +165,13 @@ struct checker_counts {
 
 /* Create a checker. @ops and @ctx must outlive it. Aborts if out of memory. */
 struct checker *checker_new(const struct checker_ops *ops, void *ctx);
-void checker_free(struct checker *j);
+void checker_free(struct checker *ck);
 
 /* Set the line number to which the following calls refer; 0: none. */
-void checker_at(struct checker *j, u32 at);
+void checker_at(struct checker *ck, u32 at);
 
 /* Add a socket that was bound. @name is copied, for use in reports. */
-struct checker_member *checker_join(struct checker *j, u32 group,
+struct checker_member *checker_join(struct checker *ck, u32 group,
 				    const char *name);
 
 /*
@@ -179,15 +179,15 @@ struct checker_member *checker_join(struct checker *j, u32 group,
  * the other two after it. With @unknown, a refused message may have been sent
  * nevertheless. A refused message can be sent again with the same @id.
  */
-void checker_send(struct checker *j, struct checker_member *m, u32 id,
+void checker_send(struct checker *ck, struct checker_member *m, u32 id,
 		  const struct checker_send *send);
-void checker_sent(struct checker *j, u32 id, struct checker_vid vid);
-void checker_refused(struct checker *j, u32 id, bool unknown);
+void checker_sent(struct checker *ck, u32 id, struct checker_vid vid);
+void checker_refused(struct checker *ck, u32 id, bool unknown);
 
 /* Report a delivery. @id is U32_MAX if the payload identifies no message. */
-void checker_deliver(struct checker *j, struct checker_member *m, u32 id,
+void checker_deliver(struct checker *ck, struct checker_member *m, u32 id,
 		     const struct checker_deliver *d);
-void checker_view(struct checker *j, struct checker_member *m,
+void checker_view(struct checker *ck, struct checker_member *m,
 		  const struct checker_view_line *v);
 
 /*
@@ -195,39 +195,39 @@ void checker_view(struct checker *j, struct checker_member *m,
  * address @self, while the group is in view @vid. A client receives only
  * unicasts, and is in no view.
  */
-void checker_client(struct checker *j, struct checker_member *m,
+void checker_client(struct checker *ck, struct checker_member *m,
 		    const struct checker_addr *self, struct checker_vid vid);
 
 /* Report a message that was delivered before it was sent in every interleaving. */
-void checker_early(struct checker *j, struct checker_member *m, u32 id);
+void checker_early(struct checker *ck, struct checker_member *m, u32 id);
 
 /*
  * A suspended member must receive no message until it is resumed, and has no
  * guarantees until its next view.
  */
-void checker_suspended(struct checker *j, struct checker_member *m);
-void checker_resumed(struct checker *j, struct checker_member *m);
+void checker_suspended(struct checker *ck, struct checker_member *m);
+void checker_resumed(struct checker *ck, struct checker_member *m);
 /* Report the end of a member. No line of the member may follow. */
-void checker_exit(struct checker *j, struct checker_member *m,
-		  enum checker_exit why);
+void checker_exit(struct checker *ck, struct checker_member *m,
+		  enum checker_exit reason);
 /* Report that the member is still present when the run is over and quiescent. */
-void checker_still_member(struct checker *j, struct checker_member *m);
+void checker_still_member(struct checker *ck, struct checker_member *m);
 
 /*
  * V12. checker_state() reports @sum, a digest of the application's state at the
  * start of view @vid. checker_donor() reports that the member is asked to
  * donate the state of that view.
  */
-void checker_state(struct checker *j, struct checker_member *m,
+void checker_state(struct checker *ck, struct checker_member *m,
 		   struct checker_vid vid, u64 sum);
-void checker_donor(struct checker *j, struct checker_member *m,
+void checker_donor(struct checker *ck, struct checker_member *m,
 		   struct checker_vid vid);
 
-void checker_epoch(struct checker *j, const struct checker_epoch_line *e);
+void checker_epoch(struct checker *ck, const struct checker_epoch_line *e);
 
 /* Run the checks that need the complete history. */
-void checker_finish(struct checker *j);
+void checker_finish(struct checker *ck);
 
-void checker_counts(const struct checker *j, struct checker_counts *counts);
+void checker_counts(const struct checker *ck, struct checker_counts *counts);
 
 #endif /* CHECKER_H */

@@ -22,59 +22,59 @@
 struct checker_epoch {
 	struct checker_epoch *next;
 	u64 number;
-	u64 before;
+	u64 prev;
 	u32 at;
 	bool late;
 	u32 n;
 	struct checker_node node[];
 };
 
-void checker_free_epochs(struct checker *j)
+void checker_free_epochs(struct checker *ck)
 {
 	struct checker_epoch *e;
 
-	while ((e = j->epochs)) {
-		j->epochs = e->next;
+	while ((e = ck->epochs)) {
+		ck->epochs = e->next;
 		free(e);
 	}
 }
 
-static struct checker_epoch *find(const struct checker *j, u64 number)
+static struct checker_epoch *find(const struct checker *ck, u64 number)
 {
-	return checker_find(&j->by_epoch, (struct checker_key){ { number } });
+	return checker_find(&ck->by_epoch, (struct checker_key){ { number } });
 }
 
-static void check_in_time(struct checker *j, struct checker_epoch *e,
-			  u64 before)
+static void check_in_time(struct checker *ck, struct checker_epoch *e, u64 prev)
 {
-	struct checker_epoch *last = before ? find(j, before) : NULL;
+	struct checker_epoch *last = prev ? find(ck, prev) : NULL;
 
-	if (!before && e->n == 1)
+	if (!prev && e->n == 1)
 		return;
-	if (e->number > j->top) {
-		j->top = e->number;
+	if (e->number > ck->top) {
+		ck->top = e->number;
 		return;
 	}
 	if (last && last->late)
-		checker_violation(j, "V10", last->at, 0,
-				  "epoch %llu goes on in %llu, after %llu",
-				  before, e->number, j->top);
+		checker_violation(
+			ck, "V10", last->at, 0,
+			"epoch %llu is followed by %llu, although %llu exists",
+			prev, e->number, ck->top);
 	e->late = true;
 }
 
-static struct checker_epoch *new_epoch(struct checker *j,
+static struct checker_epoch *new_epoch(struct checker *ck,
 				       const struct checker_epoch_line *line)
 {
 	struct checker_epoch *e =
 		checker_alloc(sizeof(*e) + line->n * sizeof(e->node[0]));
 
 	e->number = line->epoch;
-	e->at = j->at;
+	e->at = ck->at;
 	e->n = line->n;
 	memcpy(e->node, line->node, line->n * sizeof(e->node[0]));
-	e->next = j->epochs;
-	j->epochs = e;
-	checker_put(&j->by_epoch, (struct checker_key){ { line->epoch } }, e);
+	e->next = ck->epochs;
+	ck->epochs = e;
+	checker_put(&ck->by_epoch, (struct checker_key){ { line->epoch } }, e);
 	return e;
 }
 
@@ -96,32 +96,32 @@ static bool same_nodes(const struct checker_epoch *e,
  * Check that each epoch has one predecessor and one successor. The line of
  * epoch @prev may not have been read yet.
  */
-static void check_links(struct checker *j, struct checker_epoch *e, u64 before)
+static void check_links(struct checker *ck, struct checker_epoch *e, u64 prev)
 {
-	struct checker_key key = { { before, 1 } };
-	struct checker_epoch *next = checker_find(&j->by_epoch, key);
+	struct checker_key key = { { prev, 1 } };
+	struct checker_epoch *next = checker_find(&ck->by_epoch, key);
 
-	if (e->before && e->before != before)
-		checker_violation(j, "V10", e->at, 0,
-				  "epoch %llu goes on from %llu and from %llu",
-				  e->number, e->before, before);
-	e->before = before;
+	if (e->prev && e->prev != prev)
+		checker_violation(ck, "V10", e->at, 0,
+				  "epoch %llu follows both %llu and %llu",
+				  e->number, e->prev, prev);
+	e->prev = prev;
 	if (!next)
-		checker_put(&j->by_epoch, key, e);
+		checker_put(&ck->by_epoch, key, e);
 	else if (next != e)
-		checker_violation(j, "V10", next->at, 0,
+		checker_violation(ck, "V10", next->at, 0,
 				  "epoch %llu is followed by %llu and by %llu",
-				  before, next->number, e->number);
+				  prev, next->number, e->number);
 }
 
 /* Return the latest epoch that lists the node of @m, or NULL. */
-static const struct checker_epoch *latest(const struct checker *j,
+static const struct checker_epoch *latest(const struct checker *ck,
 					  const struct checker_member *m)
 {
 	const struct checker_epoch *e, *last = NULL;
 	u32 i;
 
-	for (e = j->epochs; e; e = e->next)
+	for (e = ck->epochs; e; e = e->next)
 		for (i = 0; i < e->n; i++)
 			if (e->node[i].id == m->self.node &&
 			    e->node[i].inc == m->self.inc &&
@@ -134,18 +134,18 @@ static const struct checker_epoch *latest(const struct checker *j,
  * Detect two lineages that coexist without further view changes. This shows
  * only at the end, if both have members.
  */
-void checker_finish_epochs(struct checker *j)
+void checker_finish_epochs(struct checker *ck)
 {
 	const struct checker_member *m, *first = NULL;
 	const struct checker_epoch *e, *one = NULL;
 
-	for (m = j->members; m; m = m->next) {
-		if (!m->ended || !m->in || m->away)
+	for (m = ck->members; m; m = m->next) {
+		if (!m->ended || !m->in || m->suspended)
 			continue;
-		e = latest(j, m);
+		e = latest(ck, m);
 		if (e && one && e != one) {
 			checker_violation(
-				j, "V10", one->at, e->at,
+				ck, "V10", one->at, e->at,
 				"at the end %s is in epoch %llu and %s in %llu",
 				first->name, one->number, m->name, e->number);
 			return;
@@ -157,18 +157,18 @@ void checker_finish_epochs(struct checker *j)
 	}
 }
 
-void checker_epoch(struct checker *j, const struct checker_epoch_line *line)
+void checker_epoch(struct checker *ck, const struct checker_epoch_line *line)
 {
-	struct checker_epoch *e = find(j, line->epoch);
+	struct checker_epoch *e = find(ck, line->epoch);
 
 	if (!e) {
-		e = new_epoch(j, line);
-		if (line->timed && !line->free)
-			check_in_time(j, e, line->before);
+		e = new_epoch(ck, line);
+		if (line->timed && !line->no_quorum)
+			check_in_time(ck, e, line->prev);
 	} else if (!same_nodes(e, line)) {
-		checker_violation(j, "V10", e->at, 0,
+		checker_violation(ck, "V10", e->at, 0,
 				  "epoch %llu has two node views", line->epoch);
 	}
-	if (line->before)
-		check_links(j, e, line->before);
+	if (line->prev)
+		check_links(ck, e, line->prev);
 }

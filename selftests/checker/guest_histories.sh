@@ -10,7 +10,7 @@ shift
 . selftests/lib/tap.sh
 
 # split_histories FILE: write each history in FILE to $tmp/h/SEED.jsonl.
-apart() {
+split_histories() {
 	rm -rf "$tmp/h"
 	mkdir "$tmp/h"
 	zcat "$1" | awk -v to="$tmp/h/" '
@@ -18,18 +18,18 @@ apart() {
 		{ print >file }'
 }
 
-good() {
-	apart "$1" && compgen -G "$tmp/h/*" >/dev/null || return
-	many=$(find "$tmp/h" -type f | wc -l)
+check_file() {
+	split_histories "$1" && compgen -G "$tmp/h/*" >/dev/null || return
+	count=$(find "$tmp/h" -type f | wc -l)
 	"$checker" --each "$tmp"/h/*.jsonl
 }
 
 for file in "$@"; do
-	many=no
-	good "$file" >"$tmp/said" 2>&1
+	count=no
+	check_file "$file" >"$tmp/log" 2>&1
 	rc=$?
-	grep -v ' 0 violations$' "$tmp/said" | sed "s,$tmp/h/,,g" >"$tmp/out"
+	grep -v ' 0 violations$' "$tmp/log" | sed "s,$tmp/h/,,g" >"$tmp/out"
 	result $rc \
-		"$(basename "$file"): $many histories, the checker finds nothing"
+		"$(basename "$file"): $count histories, no violation"
 done
 finish

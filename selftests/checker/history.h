@@ -56,7 +56,7 @@ enum hist_event {
 struct hist_view {
 	struct checker_vid vid;
 	struct checker_addr self;
-	bool told;
+	bool has_diff;
 	u32 n;
 	u32 n_joined;
 	u32 n_left;
@@ -70,9 +70,9 @@ struct hist_view {
  */
 struct hist_epoch {
 	u64 epoch;
-	u64 before;
+	u64 prev;
 	u64 at;
-	bool free;
+	bool no_quorum;
 	u32 n;
 	struct checker_node node[];
 };
@@ -144,7 +144,7 @@ struct hist_member {
  */
 struct hist_msg {
 	u32 send;
-	bool answered;
+	bool completed;
 };
 
 /**
@@ -172,10 +172,10 @@ struct hist {
 /* Add a file to the history. Return 0, or -1 with the reason in @h->error. */
 int hist_read(struct hist *h, const char *path);
 /* Format a line number as "path:line". */
-void hist_place(const struct hist *h, u32 line, char *buf, size_t size);
+void hist_location(const struct hist *h, u32 line, char *buf, size_t size);
 void hist_free(struct hist *h);
 
 /* Pass all lines to the checker, in a causally consistent order. */
-void hist_play(const struct hist *h, struct checker *j);
+void hist_feed(const struct hist *h, struct checker *ck);
 
 #endif /* CHECKER_HISTORY_H */

@@ -14,7 +14,7 @@
  * @line: its next line, or 0
  * @next: number + 1 of the next member in the same wait or ready list, or 0
  */
-struct place {
+struct cursor {
 	struct checker_member *m;
 	u32 line;
 	u32 next;
@@ -26,35 +26,35 @@ struct place {
  * @sent: per message, whether its send has been fed
  * @ready: list of the members that can proceed
  */
-struct player {
+struct feeder {
 	const struct hist *h;
-	struct checker *j;
-	struct place *place;
+	struct checker *ck;
+	struct cursor *cursor;
 	u32 *waits;
 	bool *sent;
 	u32 ready;
 };
 
-static void push(struct player *p, u32 *list, u32 member)
+static void push(struct feeder *p, u32 *list, u32 member)
 {
-	p->place[member].next = *list;
+	p->cursor[member].next = *list;
 	*list = member + 1;
 }
 
-static void play_deliver(struct player *p, const struct hist_line *line,
+static void feed_deliver(struct feeder *p, const struct hist_line *line,
 			 bool early)
 {
-	struct checker_member *m = p->place[line->member].m;
+	struct checker_member *m = p->cursor[line->member].m;
 	u32 id = line->id;
 
 	if (early)
-		checker_early(p->j, m, id);
+		checker_early(p->ck, m, id);
 	else
-		checker_deliver(p->j, m, p->h->msg[id].send ? id : UINT32_MAX,
+		checker_deliver(p->ck, m, p->h->msg[id].send ? id : UINT32_MAX,
 				&line->deliver);
 }
 
-static void play_view(struct player *p, const struct hist_line *line)
+static void feed_view(struct feeder *p, const struct hist_line *line)
 {
 	const struct hist_view *v = line->view;
 	struct checker_view_line view = {
@@ -62,91 +62,91 @@ static void play_view(struct player *p, const struct hist_line *line)
 		.self = v->self,
 		.n = v->n,
 		.m = v->m,
-		.told = v->told,
+		.has_diff = v->has_diff,
 		.n_joined = v->n_joined,
 		.joined = v->m + v->n,
 		.n_left = v->n_left,
 		.left = v->m + v->n + v->n_joined,
 	};
 
-	checker_view(p->j, p->place[line->member].m, &view);
+	checker_view(p->ck, p->cursor[line->member].m, &view);
 }
 
-static void play_send(struct player *p, const struct hist_line *line)
+static void feed_send(struct feeder *p, const struct hist_line *line)
 {
 	u32 *list = &p->waits[line->id], member;
 
-	checker_send(p->j, p->place[line->member].m, line->id, &line->send);
+	checker_send(p->ck, p->cursor[line->member].m, line->id, &line->send);
 	p->sent[line->id] = true;
 	while (*list) {
 		member = *list - 1;
-		*list = p->place[member].next;
+		*list = p->cursor[member].next;
 		push(p, &p->ready, member);
 	}
 }
 
-static void play_line(struct player *p, u32 at, bool early)
+static void feed_line(struct feeder *p, u32 at, bool early)
 {
 	const struct hist_line *line = &p->h->line[at];
-	struct place *pl = &p->place[line->member];
+	struct cursor *cur = &p->cursor[line->member];
 
-	checker_at(p->j, at);
+	checker_at(p->ck, at);
 	switch (line->event) {
 	case HIST_JOIN:
-		pl->m = checker_join(p->j, line->group,
-				     p->h->members.name[line->member]);
+		cur->m = checker_join(p->ck, line->group,
+				      p->h->members.name[line->member]);
 		break;
 	case HIST_SEND:
-		play_send(p, line);
+		feed_send(p, line);
 		break;
 	case HIST_SENT:
-		checker_sent(p->j, line->id, line->sent);
+		checker_sent(p->ck, line->id, line->sent);
 		break;
 	case HIST_REFUSED:
-		checker_refused(p->j, line->id, line->unknown);
+		checker_refused(p->ck, line->id, line->unknown);
 		break;
 	case HIST_DELIVER:
-		play_deliver(p, line, early);
+		feed_deliver(p, line, early);
 		break;
 	case HIST_VIEW:
-		play_view(p, line);
+		feed_view(p, line);
 		break;
 	case HIST_STATE:
-		checker_state(p->j, pl->m, line->state.vid, line->state.sum);
+		checker_state(p->ck, cur->m, line->state.vid, line->state.sum);
 		break;
 	case HIST_DONOR:
-		checker_donor(p->j, pl->m, line->state.vid);
+		checker_donor(p->ck, cur->m, line->state.vid);
 		break;
 	case HIST_SUSPENDED:
-		checker_suspended(p->j, pl->m);
+		checker_suspended(p->ck, cur->m);
 		break;
 	case HIST_RESUMED:
-		checker_resumed(p->j, pl->m);
+		checker_resumed(p->ck, cur->m);
 		break;
 	default: /* fed at the end, or not at all */
 		break;
 	}
 }
 
-static bool waits(const struct player *p, const struct hist_line *line)
+static bool waits(const struct feeder *p, const struct hist_line *line)
 {
 	return line->event == HIST_DELIVER && p->h->msg[line->id].send &&
 	       !p->sent[line->id];
 }
 
 /* Feed the lines of @member, until one has to wait. */
-static void play_member(struct player *p, u32 member)
+static void feed_member(struct feeder *p, u32 member)
 {
-	struct place *pl = &p->place[member];
+	struct cursor *cur = &p->cursor[member];
 	const struct hist_line *line;
 
-	for (; pl->line; pl->line = line->next) {
-		line = &p->h->line[pl->line];
+	for (; cur->line; cur->line = line->next) {
+		line = &p->h->line[cur->line];
 		if (waits(p, line)) {
 			push(p, &p->waits[line->id], member);
 			return;
 		}
-		play_line(p, pl->line, false);
+		feed_line(p, cur->line, false);
 	}
 }
 
@@ -155,64 +155,64 @@ static void play_member(struct player *p, u32 member)
  * message was delivered before it was sent. Report that delivery. Return false
  * if no lines are left.
  */
-static bool break_circle(struct player *p)
+static bool break_cycle(struct feeder *p)
 {
 	const struct hist_line *line;
-	struct place *pl;
+	struct cursor *cur;
 	u32 i, *list;
 
 	for (i = 0; i < p->h->members.n; i++)
-		if (p->place[i].line)
+		if (p->cursor[i].line)
 			break;
 	if (i == p->h->members.n)
 		return false;
-	pl = &p->place[i];
-	line = &p->h->line[pl->line];
+	cur = &p->cursor[i];
+	line = &p->h->line[cur->line];
 	for (list = &p->waits[line->id]; *list != i + 1;)
-		list = &p->place[*list - 1].next;
-	*list = pl->next;
-	play_line(p, pl->line, true);
-	pl->line = line->next;
+		list = &p->cursor[*list - 1].next;
+	*list = cur->next;
+	feed_line(p, cur->line, true);
+	cur->line = line->next;
 	push(p, &p->ready, i);
 	return true;
 }
 
-static void play_members(struct player *p)
+static void feed_members(struct feeder *p)
 {
 	u32 i;
 
 	for (i = p->h->members.n; i--;) {
-		p->place[i].line = p->h->member[i].first;
+		p->cursor[i].line = p->h->member[i].first;
 		push(p, &p->ready, i);
 	}
 	do {
 		while (p->ready) {
 			i = p->ready - 1;
-			p->ready = p->place[i].next;
-			play_member(p, i);
+			p->ready = p->cursor[i].next;
+			feed_member(p, i);
 		}
-	} while (break_circle(p));
+	} while (break_cycle(p));
 }
 
 /*
  * Feed the final event of each member last, since another process may have
  * written it at any point.
  */
-static void play_ends(struct player *p)
+static void feed_ends(struct feeder *p)
 {
 	const struct hist_member *hm;
 	u32 i;
 
 	for (i = 0; i < p->h->members.n; i++) {
 		hm = &p->h->member[i];
-		checker_at(p->j, hm->out ? hm->out : hm->end);
+		checker_at(p->ck, hm->out ? hm->out : hm->end);
 		if (hm->out)
-			checker_exit(p->j, p->place[i].m,
+			checker_exit(p->ck, p->cursor[i].m,
 				     p->h->line[hm->out].event == HIST_LEFT ?
 					     CHECKER_LEFT :
 					     CHECKER_CRASHED);
 		else if (hm->end)
-			checker_still_member(p->j, p->place[i].m);
+			checker_still_member(p->ck, p->cursor[i].m);
 	}
 }
 
@@ -230,7 +230,7 @@ static int by_time(const void *a, const void *b)
 	return x < y ? -1 : 1;
 }
 
-static void play_epochs(struct player *p)
+static void feed_epochs(struct feeder *p)
 {
 	const struct hist *h = p->h;
 	struct checker_epoch_line e = { .timed = true };
@@ -242,7 +242,7 @@ static void play_epochs(struct player *p)
 			continue;
 		at[n++] = i;
 		e.timed &= h->line[i].epoch->at != 0;
-		e.free |= h->line[i].epoch->free;
+		e.no_quorum |= h->line[i].epoch->no_quorum;
 	}
 	sorted = h;
 	if (e.timed)
@@ -251,30 +251,30 @@ static void play_epochs(struct player *p)
 		const struct hist_epoch *he = h->line[at[i]].epoch;
 
 		e.epoch = he->epoch;
-		e.before = he->before;
+		e.prev = he->prev;
 		e.n = he->n;
 		e.node = he->node;
-		checker_at(p->j, at[i]);
-		checker_epoch(p->j, &e);
+		checker_at(p->ck, at[i]);
+		checker_epoch(p->ck, &e);
 	}
 	free(at);
 }
 
-void hist_play(const struct hist *h, struct checker *j)
+void hist_feed(const struct hist *h, struct checker *ck)
 {
-	struct player p = {
+	struct feeder p = {
 		.h = h,
-		.j = j,
-		.place = checker_alloc(h->members.n * sizeof(*p.place)),
+		.ck = ck,
+		.cursor = checker_alloc(h->members.n * sizeof(*p.cursor)),
 		.waits = checker_alloc(h->msgs.n * sizeof(u32)),
 		.sent = checker_alloc(h->msgs.n),
 	};
 
-	play_members(&p);
-	play_ends(&p);
-	play_epochs(&p);
-	free(p.place);
+	feed_members(&p);
+	feed_ends(&p);
+	feed_epochs(&p);
+	free(p.cursor);
 	free(p.waits);
 	free(p.sent);
-	checker_finish(j);
+	checker_finish(ck);
 }

@@ -18,10 +18,10 @@ struct reader {
 	bool bad;
 };
 
-static void wrong(struct reader *r, const char *fmt, ...)
+static void parse_error(struct reader *r, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 
-static void wrong(struct reader *r, const char *fmt, ...)
+static void parse_error(struct reader *r, const char *fmt, ...)
 {
 	struct hist *h = r->h;
 	va_list ap;
@@ -30,7 +30,7 @@ static void wrong(struct reader *r, const char *fmt, ...)
 	if (r->bad)
 		return;
 	r->bad = true;
-	hist_place(h, h->n_lines, h->error, sizeof(h->error) / 2);
+	hist_location(h, h->n_lines, h->error, sizeof(h->error) / 2);
 	n = strlen(h->error);
 	n += snprintf(h->error + n, sizeof(h->error) - n, ": ");
 	va_start(ap, fmt);
@@ -61,7 +61,7 @@ static const char *text(struct reader *r, const char *key)
 	    !json_object_get_string_len(val) ||
 	    strlen(json_object_get_string(val)) !=
 		    (size_t)json_object_get_string_len(val)) {
-		wrong(r, "\"%s\" is missing or no text", key);
+		parse_error(r, "\"%s\" is missing or not a string", key);
 		return "";
 	}
 	return json_object_get_string(val);
@@ -76,7 +76,8 @@ static u64 count(struct reader *r, const char *key, u64 max)
 	if (json_object_is_type(val, json_type_int))
 		n = json_object_get_int64(val);
 	if (n < 0 || n == INT64_MAX || (u64)n > max) {
-		wrong(r, "\"%s\" is missing or no number up to %llu", key, max);
+		parse_error(r, "\"%s\" is missing or not a number up to %llu",
+			    key, max);
 		return 0;
 	}
 	return n;
@@ -87,7 +88,7 @@ static bool flag(struct reader *r, const char *key)
 	struct json_object *val = get(r, key);
 
 	if (!json_object_is_type(val, json_type_boolean))
-		wrong(r, "\"%s\" is missing or not true or false", key);
+		parse_error(r, "\"%s\" is missing or not true or false", key);
 	return json_object_get_boolean(val);
 }
 
@@ -116,7 +117,7 @@ static struct checker_vid vid(struct reader *r, const char *key)
 
 	p = digits(s, 10, ~0ULL, '.', &v.epoch);
 	if (!p || !v.epoch || !digits(p, 10, ~0ULL, 0, &v.seq))
-		wrong(r, "\"%s\": \"%s\" is not epoch.seq", key, s);
+		parse_error(r, "\"%s\": \"%s\" is not epoch.seq", key, s);
 	return v;
 }
 
@@ -140,7 +141,7 @@ static struct checker_addr addr(struct reader *r, const char *key)
 	const char *s = text(r, key);
 
 	if (!parse_addr(s, &a))
-		wrong(r, "\"%s\": \"%s\" is not node:inc:port", key, s);
+		parse_error(r, "\"%s\": \"%s\" is not node:inc:port", key, s);
 	return a;
 }
 
@@ -155,7 +156,7 @@ static enum checker_level level(struct reader *r)
 	for (i = 0; i < CHECKER_LEVELS; i++)
 		if (!strcmp(s, names[i]))
 			return i;
-	wrong(r, "\"order\": \"%s\" is no order", s);
+	parse_error(r, "\"order\": \"%s\" is not an order level", s);
 	return CHECKER_NONE;
 }
 
@@ -163,7 +164,7 @@ static enum checker_level level(struct reader *r)
 static u32 list(struct reader *r, const char *key)
 {
 	if (!json_object_is_type(get(r, key), json_type_array)) {
-		wrong(r, "\"%s\" is missing or no list", key);
+		parse_error(r, "\"%s\" is missing or not a list", key);
 		return 0;
 	}
 	return json_object_array_length(get(r, key));
@@ -190,8 +191,8 @@ static void own_group(struct reader *r)
 	const char *g = text(r, "g");
 
 	if (!r->bad && hist_name(&r->h->groups, g) != member(r)->group)
-		wrong(r, "member \"%s\" is not in group \"%s\"", text(r, "m"),
-		      g);
+		parse_error(r, "member \"%s\" is not in group \"%s\"",
+			    text(r, "m"), g);
 }
 
 static void read_join(struct reader *r)
@@ -217,38 +218,40 @@ static void read_send(struct reader *r)
 	r->line->id = msg(r);
 	send->level = level(r);
 	send->len = count(r, "len", UINT32_MAX);
-	send->to_one = has(r, "to");
-	if (send->to_one)
+	send->unicast = has(r, "to");
+	if (send->unicast)
 		send->dst = addr(r, "to");
 	if (r->h->msg[r->line->id].send)
-		wrong(r, "message \"%s\" is sent twice", text(r, "id"));
+		parse_error(r, "message \"%s\" is sent twice", text(r, "id"));
 	r->h->msg[r->line->id].send = r->h->n_lines;
 }
 
-static void read_answer(struct reader *r)
+static void read_result(struct reader *r)
 {
 	struct hist *h = r->h;
 	struct hist_msg *m;
 
 	r->line->id = msg(r);
 	m = &h->msg[r->line->id];
-	if (!m->send || m->answered ||
+	if (!m->send || m->completed ||
 	    h->line[m->send].member != r->line->member)
-		wrong(r, "member \"%s\" has not sent message \"%s\", or knows what became of it",
-		      text(r, "m"), text(r, "id"));
-	m->answered = true;
+		parse_error(r,
+			    "member \"%s\" has not sent message \"%s\", or has "
+			    "its result already",
+			    text(r, "m"), text(r, "id"));
+	m->completed = true;
 }
 
 static void read_sent(struct reader *r)
 {
-	read_answer(r);
+	read_result(r);
 	if (has(r, "view"))
 		r->line->sent = vid(r, "view");
 }
 
 static void read_refused(struct reader *r)
 {
-	read_answer(r);
+	read_result(r);
 	r->line->unknown = !strcmp(text(r, "errno"), "UNKNOWN");
 }
 
@@ -264,7 +267,7 @@ static void read_deliver(struct reader *r)
 	d->pos = count(r, "pos", INT64_MAX);
 	d->len = count(r, "len", UINT32_MAX);
 	d->ok = flag(r, "ok");
-	d->to_one = has(r, "to_one") && flag(r, "to_one");
+	d->unicast = has(r, "to_one") && flag(r, "to_one");
 	d->lamport = has(r, "lamport") ? count(r, "lamport", INT64_MAX) : 0;
 }
 
@@ -275,15 +278,15 @@ static void read_addrs(struct reader *r, const char *key, u32 n,
 
 	for (i = 0; i < n; i++)
 		if (!parse_addr(entry(r, key, i), &addr[i]))
-			wrong(r, "\"%s\": entry %u is not node:inc:port", key,
-			      i + 1);
+			parse_error(r, "\"%s\": entry %u is not node:inc:port",
+				    key, i + 1);
 }
 
 static void read_view(struct reader *r)
 {
-	bool told = has(r, "joined") || has(r, "left");
-	u32 joined = told ? list(r, "joined") : 0;
-	u32 left = told ? list(r, "left") : 0, n = list(r, "members");
+	bool has_diff = has(r, "joined") || has(r, "left");
+	u32 joined = has_diff ? list(r, "joined") : 0;
+	u32 left = has_diff ? list(r, "left") : 0, n = list(r, "members");
 	struct hist_view *v = checker_alloc(
 		sizeof(*v) + (n + joined + left) * sizeof(v->m[0]));
 
@@ -291,12 +294,12 @@ static void read_view(struct reader *r)
 	own_group(r);
 	v->vid = vid(r, "view");
 	v->self = addr(r, "self");
-	v->told = told;
+	v->has_diff = has_diff;
 	v->n = n;
 	v->n_joined = joined;
 	v->n_left = left;
 	read_addrs(r, "members", n, v->m);
-	if (!told)
+	if (!has_diff)
 		return;
 	read_addrs(r, "joined", joined, v->m + n);
 	read_addrs(r, "left", left, v->m + n + joined);
@@ -319,13 +322,15 @@ static void read_note(struct reader *r)
  * Parse a member's final event. A killed process cannot write it, so another
  * process may, at any point of the history.
  */
-static void read_out(struct reader *r)
+static void read_exit(struct reader *r)
 {
 	if (has(r, "view"))
 		vid(r, "view");
 	if (r->line->event == HIST_END ? member(r)->out : member(r)->end)
-		wrong(r, "member \"%s\" is out, and still in at the end",
-		      text(r, "m"));
+		parse_error(r,
+			    "member \"%s\" has both exited and remained until "
+			    "the end",
+			    text(r, "m"));
 	if (r->line->event == HIST_END)
 		member(r)->end = r->h->n_lines;
 	else if (r->line->event == HIST_CRASH || !member(r)->out)
@@ -354,15 +359,16 @@ static void read_epoch(struct reader *r)
 	r->line->epoch = e;
 	count(r, "n", UINT32_MAX);
 	if (!digits(inc, 16, ~0ULL, 0, &val))
-		wrong(r, "\"inc\": \"%s\" is not hexadecimal", inc);
+		parse_error(r, "\"inc\": \"%s\" is not hexadecimal", inc);
 	e->epoch = count(r, "epoch", INT64_MAX);
-	e->before = count(r, "before", INT64_MAX);
+	e->prev = count(r, "before", INT64_MAX);
 	e->at = has(r, "at") ? count(r, "at", INT64_MAX) : 0;
-	e->free = has(r, "quorum") && !flag(r, "quorum");
+	e->no_quorum = has(r, "quorum") && !flag(r, "quorum");
 	e->n = n;
 	for (i = 0; i < n; i++)
 		if (!parse_node(entry(r, "nodes", i), &e->node[i]))
-			wrong(r, "\"nodes\": entry %u is not id:inc", i + 1);
+			parse_error(r, "\"nodes\": entry %u is not id:inc",
+				    i + 1);
 }
 
 static const struct {
@@ -376,20 +382,20 @@ static const struct {
 	[HIST_DELIVER] = { "deliver", read_deliver },
 	[HIST_VIEW] = { "view", read_view },
 	[HIST_STATE] = { "state", read_state },
-	[HIST_DONOR] = { "gives", read_state },
+	[HIST_DONOR] = { "donor", read_state },
 	[HIST_SUSPENDED] = { "suspended", read_note },
 	[HIST_RESUMED] = { "resumed", read_note },
-	[HIST_LEFT] = { "left", read_out },
-	[HIST_EVICTED] = { "evicted", read_out },
-	[HIST_CRASH] = { "crash", read_out },
-	[HIST_END] = { "end", read_out },
+	[HIST_LEFT] = { "left", read_exit },
+	[HIST_EVICTED] = { "evicted", read_exit },
+	[HIST_CRASH] = { "crash", read_exit },
+	[HIST_END] = { "end", read_exit },
 	[HIST_EPOCH] = { "epoch", read_epoch },
 };
 
 /* ---- lines ---- */
 
 /* Link a line to the earlier lines of its member, the first of which is its join. */
-static void chain(struct reader *r)
+static void link_line(struct reader *r)
 {
 	struct hist *h = r->h;
 	const char *name = text(r, "m");
@@ -400,10 +406,12 @@ static void chain(struct reader *r)
 				 sizeof(*h->member));
 	m = member(r);
 	if (r->line->event == HIST_JOIN ? m->first : !m->first)
-		wrong(r, m->first ? "member \"%s\" joins twice" :
-				    "member \"%s\" has not joined", name);
+		parse_error(r,
+			    m->first ? "member \"%s\" joins twice" :
+				       "member \"%s\" has not joined",
+			    name);
 	if (m->end && r->line->event < HIST_LEFT)
-		wrong(r, "member \"%s\" goes on after its end", name);
+		parse_error(r, "member \"%s\" has events after its end", name);
 	if (m->first)
 		h->line[m->last].next = h->n_lines;
 	else
@@ -420,12 +428,12 @@ static void read_line(struct reader *r)
 		if (!strcmp(name, events[i].name))
 			break;
 	if (i == HIST_EVENTS) {
-		wrong(r, "\"%s\" is no event", name);
+		parse_error(r, "\"%s\" is not an event", name);
 		return;
 	}
 	r->line->event = i;
 	if (i != HIST_EPOCH)
-		chain(r);
+		link_line(r);
 	if (!r->bad)
 		events[i].read(r);
 }
@@ -443,10 +451,11 @@ static void parse(struct reader *r, struct json_tokener *tok, const char *s,
 	 * input, but a valid line is never a number.
 	 */
 	if (!r->obj || json_tokener_get_parse_end(tok) != len)
-		wrong(r, "no JSON: %s",
-		      json_tokener_error_desc(json_tokener_get_error(tok)));
+		parse_error(
+			r, "invalid JSON: %s",
+			json_tokener_error_desc(json_tokener_get_error(tok)));
 	else if (!json_object_is_type(r->obj, json_type_object))
-		wrong(r, "no JSON object");
+		parse_error(r, "not a JSON object");
 	else
 		read_line(r);
 	json_object_put(r->obj);
@@ -499,7 +508,7 @@ int hist_read(struct hist *h, const char *path)
 	return ret;
 }
 
-void hist_place(const struct hist *h, u32 line, char *buf, size_t size)
+void hist_location(const struct hist *h, u32 line, char *buf, size_t size)
 {
 	u32 i = h->n_files - 1;
 

@@ -13,7 +13,7 @@ struct checker_key {
 
 struct checker_slot {
 	struct checker_key key;
-	void *thing;
+	void *value;
 };
 
 /* A hash table with open addressing. Entries are never removed. */
@@ -24,7 +24,7 @@ struct checker_table {
 };
 
 void *checker_find(const struct checker_table *t, struct checker_key key);
-void checker_put(struct checker_table *t, struct checker_key key, void *thing);
+void checker_put(struct checker_table *t, struct checker_key key, void *value);
 
 /*
  * checker_alloc() returns zeroed memory. checker_grow() extends an array, if
@@ -48,13 +48,13 @@ struct checker_delivery {
  * @at: the line that ended the interval
  * @delivered: the @n multicasts, in order of delivery
  */
-struct checker_residence {
-	struct checker_residence *next;
+struct checker_interval {
+	struct checker_interval *next;
 	struct checker_member *m;
 	const struct checker_view *to;
 	u32 at;
 	u32 n;
-	struct checker_delivery *got;
+	struct checker_delivery *delivered;
 };
 
 /**
@@ -70,8 +70,8 @@ struct checker_view {
 	u32 at;
 	u32 n;
 	struct checker_addr *m;
-	struct checker_residence *went;
-	struct checker_residence *broke;
+	struct checker_interval *continued;
+	struct checker_interval *interrupted;
 };
 
 /* Vector clock: for each sender, the last message that happened before an event. */
@@ -94,7 +94,7 @@ struct checker_clock {
  */
 struct checker_from {
 	u32 last;
-	u32 last_one;
+	u32 last_unicast;
 	u32 upto;
 	u32 causal;
 };
@@ -131,24 +131,24 @@ struct checker_member {
 	u32 group;
 	u32 index;
 	bool in;
-	bool broken;
-	bool away;
+	bool interrupted;
+	bool suspended;
 	bool client;
 	bool ended;
 	bool left;
 	bool stale;
-	u32 outs;
+	u32 n_breaks;
 	struct checker_addr self;
 	struct checker_vid first;
 	struct checker_vid since;
-	struct checker_vid stated; /* last view in which it had the state */
+	struct checker_vid state_vid; /* last view in which it had the state */
 	struct checker_view *view;
 	u32 n_list;
 	u32 size_list;
 	struct checker_addr *list;
-	u32 n_got;
-	u32 size_got;
-	struct checker_delivery *got;
+	u32 n_delivered;
+	u32 size_delivered;
+	struct checker_delivery *delivered;
 	struct checker_delivery misplaced;
 	long long misplaced_by;
 	u64 **seen;
@@ -162,7 +162,7 @@ struct checker_member {
 	u32 *sends;
 	u32 n_sends;
 	u32 size_sends;
-	u32 n_ones;
+	u32 n_unicasts;
 	u64 lamport;
 };
 
@@ -199,11 +199,11 @@ struct checker_msg {
 	u32 len;
 	u32 nr;
 	u32 seq;
-	u32 outs;
+	u32 n_breaks;
 	u32 sent_at;
 	u8 level;
 	u8 state;
-	bool to_one;
+	bool unicast;
 };
 
 /* A group. @last is a member of the final view, which all others must share. */
@@ -245,11 +245,11 @@ struct checker {
 /* ---- checker.c ---- */
 
 /* Report a violation. @at1 and @at2 are further lines involved, or 0. */
-void checker_violation(struct checker *j, const char *property, u32 at1,
+void checker_violation(struct checker *ck, const char *property, u32 at1,
 		       u32 at2, const char *fmt, ...)
 	__attribute__((format(printf, 5, 6)));
 /* Return the name of a message. Four results are valid at a time. */
-const char *checker_msg_name(struct checker *j, u32 id);
+const char *checker_msg_name(struct checker *ck, u32 id);
 
 static inline bool checker_vid_equal(const struct checker_vid *a,
 				     const struct checker_vid *b)
@@ -257,8 +257,8 @@ static inline bool checker_vid_equal(const struct checker_vid *a,
 	return a->epoch == b->epoch && a->seq == b->seq;
 }
 
-static inline bool checker_before(const struct checker_vid *a,
-				  const struct checker_vid *b)
+static inline bool checker_vid_before(const struct checker_vid *a,
+				      const struct checker_vid *b)
 {
 	return a->epoch != b->epoch ? a->epoch < b->epoch : a->seq < b->seq;
 }
@@ -270,36 +270,36 @@ static inline bool checker_addr_equal(const struct checker_addr *a,
 }
 
 /* ---- view.c ---- */
-struct checker_view *checker_find_view(const struct checker *j, u32 group,
+struct checker_view *checker_find_view(const struct checker *ck, u32 group,
 				       const struct checker_vid *vid);
 /* Return the member with this address, or NULL if none is known. */
-struct checker_member *checker_owner(const struct checker *j,
+struct checker_member *checker_owner(const struct checker *ck,
 				     const struct checker_addr *addr);
 
 /* ---- agreement.c ---- */
 /* End the member's interval in its view. @to is as in struct checker_interval. */
-void checker_close(struct checker *j, struct checker_member *m,
+void checker_close(struct checker *ck, struct checker_member *m,
 		   struct checker_view *to);
-void checker_finish_views(struct checker *j);
-void checker_free_residences(struct checker_residence *st);
+void checker_finish_views(struct checker *ck);
+void checker_free_intervals(struct checker_interval *iv);
 
 /* ---- delivery.c ---- */
 bool checker_seen(const struct checker_member *m,
 		  const struct checker_msg *msg);
-void checker_finish_msgs(struct checker *j);
+void checker_finish_msgs(struct checker *ck);
 
 /* ---- order.c ---- */
-void checker_order_send(struct checker *j, struct checker_member *m, u32 id);
-void checker_order_deliver(struct checker *j, struct checker_member *m, u32 id,
+void checker_order_send(struct checker *ck, struct checker_member *m, u32 id);
+void checker_order_deliver(struct checker *ck, struct checker_member *m, u32 id,
 			   const struct checker_deliver *d);
 /* Reset the vector clock of @m for a new view. */
 void checker_order_view(struct checker_member *m);
 /* Reset the vector clock and the Lamport clock of @m after a suspension. */
 void checker_order_suspended(struct checker_member *m);
-void checker_finish_order(struct checker *j);
+void checker_finish_order(struct checker *ck);
 
 /* ---- epoch.c ---- */
-void checker_finish_epochs(struct checker *j);
-void checker_free_epochs(struct checker *j);
+void checker_finish_epochs(struct checker *ck);
+void checker_free_epochs(struct checker *ck);
 
 #endif /* CHECKER_INTERNAL_H */

@@ -13,7 +13,7 @@
 enum { PROPERTIES = 14 };
 
 /* A history, and its violations per property, of which @limit are printed. */
-struct court {
+struct run {
 	struct hist h;
 	u32 limit;
 	u32 found[PROPERTIES];
@@ -21,23 +21,23 @@ struct court {
 
 static void report(void *ctx, const struct checker_report *r)
 {
-	struct court *c = ctx;
+	struct run *c = ctx;
 	u32 nr = strtoul(r->property + 1, NULL, 10), i;
-	char place[256];
+	char location[256];
 
 	if (c->found[nr]++ >= c->limit && c->limit)
 		return;
 	printf("%s: %s", r->property, r->text);
 	for (i = 0; i < r->n_at; i++) {
-		hist_place(&c->h, r->at[i], place, sizeof(place));
-		printf("%s%s", i ? ", " : " [", place);
+		hist_location(&c->h, r->at[i], location, sizeof(location));
+		printf("%s%s", i ? ", " : " [", location);
 	}
 	puts(r->n_at ? "]" : "");
 }
 
 static const char *msg_name(void *ctx, u32 id)
 {
-	struct court *c = ctx;
+	struct run *c = ctx;
 
 	return c->h.msgs.name[id];
 }
@@ -45,11 +45,11 @@ static const char *msg_name(void *ctx, u32 id)
 static const struct checker_ops ops = { report, msg_name };
 
 /* Check one history. Return 0 if it is correct, 1 if not, 2 if it is malformed. */
-static int checker_files(char **path, int n, u32 limit, const char *label)
+static int check_files(char **path, int n, u32 limit, const char *label)
 {
-	struct court c = { .limit = limit };
+	struct run c = { .limit = limit };
 	struct checker_counts counts;
-	struct checker *j;
+	struct checker *ck;
 	u32 i;
 
 	for (i = 0; i < (u32)n; i++) {
@@ -60,27 +60,27 @@ static int checker_files(char **path, int n, u32 limit, const char *label)
 		hist_free(&c.h);
 		return 2;
 	}
-	j = checker_new(&ops, &c);
-	hist_play(&c.h, j);
-	checker_counts(j, &counts);
+	ck = checker_new(&ops, &c);
+	hist_feed(&c.h, ck);
+	checker_counts(ck, &counts);
 	for (i = 0; i < PROPERTIES; i++)
 		if (limit && c.found[i] > limit)
 			printf("V%u: %u more\n", i, c.found[i] - limit);
 	printf("checker: %s%s%u lines, %u members, %u messages, %u views, %llu violations\n",
 	       label, *label ? ": " : "", c.h.n_lines, counts.members,
 	       counts.messages, counts.views, counts.violations);
-	checker_free(j);
+	checker_free(ck);
 	hist_free(&c.h);
 	return !!counts.violations;
 }
 
 static void usage(FILE *f)
 {
-	fputs("usage: checker [--each] [--limit N] FILE...\n"
-	      "Checks a history of group members, JSON lines in one file or several.\n"
-	      "  --each     each file is a history of its own\n"
-	      "  --limit N  show N violations of each property, 0: all (10)\n"
-	      "Exit status: 0 all properties hold, 1 some do not, 2 no history.\n",
+	fputs("usage: checker [--each] [--limit N] FILE...\nChecks a history "
+	      "of group members, JSON lines in one file or several.\n  --each  "
+	      "   each file is a separate history\n  --limit N  show N "
+	      "violations of each property, 0: all (10)\nExit status: 0 all "
+	      "properties hold, 1 violations, 2 invalid input.\n",
 	      f);
 }
 
@@ -92,7 +92,7 @@ static u32 limit_of(const char *text)
 	errno = 0;
 	n = strtoul(text, &end, 10);
 	if (errno || *end || *text < '0' || *text > '9' || n > UINT32_MAX) {
-		fprintf(stderr, "checker: --limit wants a number, not \"%s\"\n",
+		fprintf(stderr, "checker: --limit needs a number, not \"%s\"\n",
 			text);
 		exit(2);
 	}
@@ -130,9 +130,9 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	if (!each)
-		return checker_files(argv + optind, argc - optind, limit, "");
+		return check_files(argv + optind, argc - optind, limit, "");
 	for (; optind < argc; optind++) {
-		ret = checker_files(argv + optind, 1, limit, argv[optind]);
+		ret = check_files(argv + optind, 1, limit, argv[optind]);
 		if (ret > status)
 			status = ret;
 	}

@@ -21,7 +21,7 @@ static struct checker_from *from(struct checker_member *m, u32 index)
 
 /* ---- sent ---- */
 
-static const struct checker_clock *clock_of(struct checker *j,
+static const struct checker_clock *clock_of(struct checker *ck,
 					    struct checker_member *m)
 {
 	struct checker_clock *c = m->clock;
@@ -35,24 +35,24 @@ static const struct checker_clock *clock_of(struct checker *j,
 		c->e[i].sender = m->active[i];
 		c->e[i].seq = m->from[m->active[i]].causal;
 	}
-	c->next = j->clocks;
-	j->clocks = c;
+	c->next = ck->clocks;
+	ck->clocks = c;
 	m->clock = c;
 	m->stale = false;
 	return c;
 }
 
-void checker_order_send(struct checker *j, struct checker_member *m, u32 id)
+void checker_order_send(struct checker *ck, struct checker_member *m, u32 id)
 {
-	struct checker_msg *msg = &j->msg[id];
+	struct checker_msg *msg = &ck->msg[id];
 
 	msg->seq = 0;
 	msg->clock = NULL;
 	msg->after = 0;
 	if (msg->level == CHECKER_NONE)
 		return;
-	if (msg->to_one) {
-		msg->seq = ++m->n_ones;
+	if (msg->unicast) {
+		msg->seq = ++m->n_unicasts;
 		return;
 	}
 	m->sends =
@@ -60,7 +60,7 @@ void checker_order_send(struct checker *j, struct checker_member *m, u32 id)
 	m->sends[m->n_sends++] = id;
 	msg->seq = m->n_sends;
 	if (msg->level >= CHECKER_CAUSAL) {
-		msg->clock = clock_of(j, m);
+		msg->clock = clock_of(ck, m);
 		msg->after = m->lamport;
 	}
 }
@@ -84,17 +84,17 @@ static bool listed(const struct checker_view *v,
  * their current addresses; a suspended sender has a new address even before its
  * application knows. A client is in no view, but was connected throughout.
  */
-static bool due_before(const struct checker *j, const struct checker_member *m,
+static bool due_before(const struct checker *ck, const struct checker_member *m,
 		       const struct checker_msg *msg,
 		       const struct checker_msg *later)
 {
 	const struct checker_view *v;
 
-	if (msg->sender != later->sender || msg->outs != later->outs ||
-	    checker_before(&msg->vid, &m->since) ||
-	    !checker_before(&msg->vid, &m->view->vid))
+	if (msg->sender != later->sender || msg->n_breaks != later->n_breaks ||
+	    checker_vid_before(&msg->vid, &m->since) ||
+	    !checker_vid_before(&msg->vid, &m->view->vid))
 		return false;
-	v = checker_find_view(j, m->group, &msg->vid);
+	v = checker_find_view(ck, m->group, &msg->vid);
 	return v && listed(v, &m->self) &&
 	       (later->sender->client || listed(v, &later->from));
 }
@@ -103,31 +103,31 @@ static bool due_before(const struct checker *j, const struct checker_member *m,
  * Return true if @m lacks @msg although it was due. A message that was refused
  * and sent again counts only at its later position.
  */
-static bool lost(const struct checker *j, const struct checker_member *m,
+static bool lost(const struct checker *ck, const struct checker_member *m,
 		 const struct checker_msg *msg, u32 seq,
 		 const struct checker_msg *later)
 {
 	return msg->seq == seq && msg->state != CHECKER_REFUSED &&
 	       !checker_seen(m, msg) &&
 	       (checker_vid_equal(&msg->vid, &m->view->vid) ||
-		due_before(j, m, msg, later));
+		due_before(ck, m, msg, later));
 }
 
 /* Check that @m has delivered the first @upto messages of @sender before @id. */
-static void check_upto(struct checker *j, struct checker_member *m, u32 id,
+static void check_upto(struct checker *ck, struct checker_member *m, u32 id,
 		       const char *property, struct checker_member *sender,
 		       u32 upto)
 {
 	struct checker_from *f = from(m, sender->index);
-	u32 outs = j->msg[id].outs;
+	u32 n_breaks = ck->msg[id].n_breaks;
 
-	if (sender != j->msg[id].sender && upto)
-		outs = j->msg[sender->sends[upto - 1]].outs;
+	if (sender != ck->msg[id].sender && upto)
+		n_breaks = ck->msg[sender->sends[upto - 1]].n_breaks;
 	for (; f->upto < upto; f->upto++) {
 		u32 first = sender->sends[f->upto];
 
 		/* A client may reconnect within one view after a suspension. */
-		if (sender->client && j->msg[first].outs != outs)
+		if (sender->client && ck->msg[first].n_breaks != n_breaks)
 			continue;
 
 		/*
@@ -135,47 +135,48 @@ static void check_upto(struct checker *j, struct checker_member *m, u32 id,
 		 * delivery, and a missing one by V9.
 		 */
 		if (sender != m && m->in &&
-		    lost(j, m, &j->msg[first], f->upto + 1, &j->msg[id]))
-			checker_violation(
-				j, property, j->msg[id].sent_at,
-				j->msg[first].sent_at,
-				"message %s of %s at %s without message %s of "
-				"%s, which is before it",
-				checker_msg_name(j, id),
-				j->msg[id].sender->name, m->name,
-				checker_msg_name(j, first), sender->name);
+		    lost(ck, m, &ck->msg[first], f->upto + 1, &ck->msg[id]))
+			checker_violation(ck, property, ck->msg[id].sent_at,
+					  ck->msg[first].sent_at,
+					  "message %s of %s at %s without "
+					  "message %s of %s, which precedes it",
+					  checker_msg_name(ck, id),
+					  ck->msg[id].sender->name, m->name,
+					  checker_msg_name(ck, first),
+					  sender->name);
 	}
 }
 
-static void check_clock(struct checker *j, struct checker_member *m, u32 id)
+static void check_clock(struct checker *ck, struct checker_member *m, u32 id)
 {
-	const struct checker_clock *c = j->msg[id].clock;
+	const struct checker_clock *c = ck->msg[id].clock;
 	u32 i;
 
 	for (i = 0; i < c->n; i++)
-		check_upto(j, m, id, "V6",
-			   j->group[m->group].member[c->e[i].sender],
+		check_upto(ck, m, id, "V6",
+			   ck->group[m->group].member[c->e[i].sender],
 			   c->e[i].seq);
 }
 
-static void check_lamport(struct checker *j, struct checker_member *m, u32 id,
+static void check_lamport(struct checker *ck, struct checker_member *m, u32 id,
 			  u64 lamport)
 {
-	struct checker_msg *msg = &j->msg[id];
+	struct checker_msg *msg = &ck->msg[id];
 
 	if (!lamport)
 		return;
 	if (msg->lamport && msg->lamport != lamport)
-		checker_violation(
-			j, "V6", msg->sent_at,
-			0, "message %s has Lamport stamp %llu at %s, %llu elsewhere",
-			checker_msg_name(j, id), lamport, m->name,
-			msg->lamport);
+		checker_violation(ck, "V6", msg->sent_at, 0,
+				  "message %s has Lamport timestamp %llu at "
+				  "%s, %llu elsewhere",
+				  checker_msg_name(ck, id), lamport, m->name,
+				  msg->lamport);
 	else if (!msg->lamport && lamport <= msg->after)
-		checker_violation(j, "V6", msg->sent_at, 0,
-				  "message %s has Lamport stamp %llu, one "
-				  "before it has %llu",
-				  checker_msg_name(j, id), lamport, msg->after);
+		checker_violation(ck, "V6", msg->sent_at, 0,
+				  "message %s has Lamport timestamp %llu, but "
+				  "a predecessor has %llu",
+				  checker_msg_name(ck, id), lamport,
+				  msg->after);
 	msg->lamport = lamport;
 	if (m->lamport < lamport)
 		m->lamport = lamport;
@@ -196,36 +197,36 @@ static void note_causal(struct checker_member *m, const struct checker_msg *msg)
 	m->stale = true;
 }
 
-void checker_order_deliver(struct checker *j, struct checker_member *m, u32 id,
+void checker_order_deliver(struct checker *ck, struct checker_member *m, u32 id,
 			   const struct checker_deliver *d)
 {
-	struct checker_msg *msg = &j->msg[id];
+	struct checker_msg *msg = &ck->msg[id];
 	struct checker_from *f = from(m, msg->sender->index);
-	u32 *last = msg->to_one ? &f->last_one : &f->last;
+	u32 *last = msg->unicast ? &f->last_unicast : &f->last;
 
 	if (!msg->seq)
 		return;
 	if (msg->seq < *last)
-		checker_violation(j, "V5", msg->sent_at, 0,
+		checker_violation(ck, "V5", msg->sent_at, 0,
 				  "message %s of %s at %s after a later one",
-				  checker_msg_name(j, id), msg->sender->name,
+				  checker_msg_name(ck, id), msg->sender->name,
 				  m->name);
 	else
 		*last = msg->seq;
-	if (msg->to_one || *last != msg->seq)
+	if (msg->unicast || *last != msg->seq)
 		return;
 	if (msg->seq <= f->upto)
 		checker_violation(
-			j, "V6", msg->sent_at, 0,
+			ck, "V6", msg->sent_at, 0,
 			"message %s of %s at %s after what depends on it",
-			checker_msg_name(j, id), msg->sender->name, m->name);
-	check_upto(j, m, id, "V5", msg->sender, msg->seq - 1);
+			checker_msg_name(ck, id), msg->sender->name, m->name);
+	check_upto(ck, m, id, "V5", msg->sender, msg->seq - 1);
 	if (f->upto < msg->seq)
 		f->upto = msg->seq;
 	if (msg->level < CHECKER_CAUSAL)
 		return;
-	check_clock(j, m, id);
-	check_lamport(j, m, id, d->lamport);
+	check_clock(ck, m, id);
+	check_lamport(ck, m, id, d->lamport);
 	note_causal(m, msg);
 }
 
@@ -251,23 +252,23 @@ void checker_order_suspended(struct checker_member *m)
  * Check that the Lamport timestamps of each member's messages increase, even if
  * the member has not delivered all of them.
  */
-void checker_finish_order(struct checker *j)
+void checker_finish_order(struct checker *ck)
 {
 	const struct checker_msg *msg, *last;
 	struct checker_member *m;
 	u32 i;
 
-	for (m = j->members; m; m = m->next) {
+	for (m = ck->members; m; m = m->next) {
 		for (last = NULL, i = 0; i < m->n_sends; i++) {
-			msg = &j->msg[m->sends[i]];
+			msg = &ck->msg[m->sends[i]];
 			if (msg->seq != i + 1 || !msg->lamport)
 				continue;
-			if (last && last->outs == msg->outs &&
+			if (last && last->n_breaks == msg->n_breaks &&
 			    last->lamport >= msg->lamport)
-				checker_violation(j, "V6", last->sent_at,
+				checker_violation(ck, "V6", last->sent_at,
 						  msg->sent_at,
-						  "%s sent with Lamport stamp "
-						  "%llu after %llu",
+						  "%s sent with Lamport "
+						  "timestamp %llu after %llu",
 						  m->name, msg->lamport,
 						  last->lamport);
 			last = msg;

@@ -12,32 +12,31 @@ struct checker_sum {
 	u32 at;
 };
 
-void checker_state(struct checker *j, struct checker_member *m,
+void checker_state(struct checker *ck, struct checker_member *m,
 		   struct checker_vid vid, u64 sum)
 {
 	struct checker_key key = { { m->group, vid.epoch, vid.seq } };
-	struct checker_sum *first = checker_find(&j->states, key);
+	struct checker_sum *first = checker_find(&ck->states, key);
 
-	m->stated = vid;
+	m->state_vid = vid;
 	if (!first) {
 		first = checker_alloc(sizeof(*first));
-		*first = (struct checker_sum){ m, sum, j->at };
-		checker_put(&j->states, key, first);
+		*first = (struct checker_sum){ m, sum, ck->at };
+		checker_put(&ck->states, key, first);
 	}
 	if (first->sum != sum)
 		checker_violation(
-			j, "V12", first->at, 0,
-			"%s has another state than %s in view %llu.%llu",
+			ck, "V12", first->at, 0,
+			"%s has a different state than %s in view %llu.%llu",
 			m->name, first->m->name, vid.epoch, vid.seq);
 }
 
-void checker_donor(struct checker *j, struct checker_member *m,
+void checker_donor(struct checker *ck, struct checker_member *m,
 		   struct checker_vid vid)
 {
-	if (!checker_vid_equal(&m->stated, &vid))
-		checker_violation(
-			j, "V12", 0, 0,
-			"%s is to give the state of view %llu.%llu, which it "
-			"does not have",
-			m->name, vid.epoch, vid.seq);
+	if (!checker_vid_equal(&m->state_vid, &vid))
+		checker_violation(ck, "V12", 0, 0,
+				  "%s is asked to donate the state of view "
+				  "%llu.%llu, which it does not have",
+				  m->name, vid.epoch, vid.seq);
 }

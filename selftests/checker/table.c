@@ -10,7 +10,7 @@ void *checker_alloc(size_t size)
 	void *p = calloc(1, size ? size : 1);
 
 	if (!p) {
-		fprintf(stderr, "checker: no memory\n");
+		fprintf(stderr, "checker: out of memory\n");
 		abort();
 	}
 	return p;
@@ -26,7 +26,7 @@ void *checker_grow(void *p, u32 n, u32 *size, size_t one)
 		more *= 2;
 	p = realloc(p, more * one);
 	if (!p) {
-		fprintf(stderr, "checker: no memory\n");
+		fprintf(stderr, "checker: out of memory\n");
 		abort();
 	}
 	memset((char *)p + *size * one, 0, (more - *size) * one);
@@ -51,29 +51,29 @@ static struct checker_slot *lookup(const struct checker_table *t,
 {
 	u32 i = hash(key) & (t->size - 1);
 
-	while (t->slot[i].thing && memcmp(&t->slot[i].key, key, sizeof(*key)))
+	while (t->slot[i].value && memcmp(&t->slot[i].key, key, sizeof(*key)))
 		i = (i + 1) & (t->size - 1);
 	return &t->slot[i];
 }
 
 void *checker_find(const struct checker_table *t, struct checker_key key)
 {
-	return t->size ? lookup(t, &key)->thing : NULL;
+	return t->size ? lookup(t, &key)->value : NULL;
 }
 
 /* Store @value under @key. Return true if the key is new. */
 static bool put(struct checker_table *t, const struct checker_key *key,
-		void *thing)
+		void *value)
 {
 	struct checker_slot *slot = lookup(t, key);
-	bool new = !slot->thing;
+	bool new = !slot->value;
 
 	slot->key = *key;
-	slot->thing = thing;
+	slot->value = value;
 	return new;
 }
 
-void checker_put(struct checker_table *t, struct checker_key key, void *thing)
+void checker_put(struct checker_table *t, struct checker_key key, void *value)
 {
 	struct checker_table old = *t;
 	u32 i;
@@ -82,9 +82,9 @@ void checker_put(struct checker_table *t, struct checker_key key, void *thing)
 		t->size = t->size ? 2 * t->size : 64;
 		t->slot = checker_alloc(t->size * sizeof(*t->slot));
 		for (i = 0; i < old.size; i++)
-			if (old.slot[i].thing)
-				put(t, &old.slot[i].key, old.slot[i].thing);
+			if (old.slot[i].value)
+				put(t, &old.slot[i].key, old.slot[i].value);
 		free(old.slot);
 	}
-	t->n += put(t, &key, thing);
+	t->n += put(t, &key, value);
 }

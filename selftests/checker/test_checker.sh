@@ -5,7 +5,7 @@
 #
 # 	test_checker.sh CHECKER SIM SIM_WITH_MUTANTS
 set -u
-checker=$1 sim=$2 faults=$3
+checker=$1 sim=$2 mutants=$3
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
@@ -43,24 +43,24 @@ malformed() {
 }
 
 good >"$tmp/good"
-expect 'a good history has no violation' 0 \
+expect 'a correct history has no violation' 0 \
 	'^checker: 9 lines, 2 members, 1 messages, 1 views, 0 violations$' \
 	"$tmp/good"
 expect 'refused: a file that does not exist' 2 \
 	'no-such-file: No such file' "$tmp/no-such-file"
 expect 'without an argument the usage is shown' 2 '^usage: '
-expect 'refused: a limit that is no number' 2 \
-	'limit wants a number, not "-1"' --limit -1 x
+expect 'refused: a limit that is not a number' 2 \
+	'limit needs a number, not "-1"' --limit -1 x
 expect 'refused: an unknown option' 2 '^usage: ' --lots x
 
-malformed 'an empty line' '' 'no JSON'
-malformed 'half a line' '{"e":"end","m":"a"' 'no JSON'
-malformed 'two in a line' '{"e":"end","m":"a"} {}' 'no JSON'
-malformed 'a comma too much' '{"e":"end","m":"a",}' 'no JSON'
-malformed 'a list' '["e"]' 'no JSON object'
+malformed 'an empty line' '' 'invalid JSON'
+malformed 'half a line' '{"e":"end","m":"a"' 'invalid JSON'
+malformed 'two objects in a line' '{"e":"end","m":"a"} {}' 'invalid JSON'
+malformed 'a trailing comma' '{"e":"end","m":"a",}' 'invalid JSON'
+malformed 'a list' '["e"]' 'not a JSON object'
 malformed 'no event' '{"m":"a"}' '"e" is missing'
-malformed 'an unknown event' '{"e":"jump","m":"a"}' '"jump" is no event'
-malformed 'a number for a text' '{"e":"end","m":4}' '"m" is missing or no'
+malformed 'an unknown event' '{"e":"jump","m":"a"}' '"jump" is not an event'
+malformed 'a number instead of a string' '{"e":"end","m":4}' '"m" is missing or not'
 malformed 'an unknown member' '{"e":"end","m":"c"}' '"c" has not joined'
 malformed 'a second join' '{"e":"join","m":"a","g":"x"}' 'joins twice'
 malformed 'another group' \
@@ -68,14 +68,14 @@ malformed 'another group' \
 	'not in group "y"'
 malformed 'an unknown order' \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"all","len":1}' \
-	'"all" is no order'
+	'"all" is not an order'
 malformed 'a negative length' \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":-1}' \
 	'"len" is missing'
 malformed 'a message that is sent twice' \
 	'{"e":"send","m":"a","g":"x","id":"one","order":"none","len":1}' \
 	'"one" is sent twice'
-malformed 'a second answer to a send' '{"e":"sent","m":"a","id":"one"}' \
+malformed 'a second result of a send' '{"e":"sent","m":"a","id":"one"}' \
 	'has not sent message "one"'
 malformed 'a wrong address' \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":1,"to":"1:0xab:5"}' \
@@ -87,7 +87,7 @@ malformed 'a wrong member of a view' \
 	'entry 2 is not'
 malformed 'members that left without those that joined' \
 	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":[],"left":[]}' \
-	'"joined" is missing or no list'
+	'"joined" is missing or not a list'
 malformed 'a wrong member that left' \
 	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":[],"joined":[],"left":["b"]}' \
 	'"left": entry 1 is not'
@@ -96,13 +96,13 @@ malformed 'a wrong node' \
 	'entry 1 is not id:inc'
 malformed 'a quorum that is not true or false' \
 	'{"e":"epoch","n":1,"inc":"ab","epoch":8,"before":7,"nodes":[],"quorum":0}' \
-	'"quorum" is missing or no'
+	'"quorum" is missing or not'
 malformed 'an epoch too large' \
 	'{"e":"epoch","n":1,"inc":"ab","epoch":99999999999999999999,"before":7,"nodes":[]}' \
 	'"epoch" is missing'
 { good; printf '{"e":"end","m":"a"}\n{"e":"crash","m":"a"}\n'; } >"$tmp/two"
 expect 'refused: two ends of one member' 2 \
-	'two:11: member "a" is out' "$tmp/two"
+	'two:11: member "a" has both exited' "$tmp/two"
 
 # Three files: the sender's lines, the receiver's, and their final events.
 good | grep -v '"m":"b"' >"$tmp/a"
@@ -111,13 +111,13 @@ printf '{"e":"end","m":"a"}\n{"e":"crash","m":"b"}\n' >"$tmp/c"
 expect 'a history can have a file for each member, in any order' 0 \
 	'^checker: 11 lines, .* 0 viol' \
 	"$tmp/b" "$tmp/a" "$tmp/c"
-expect 'with --each every file is a history of its own' 1 \
+expect 'with --each every file is a separate history' 1 \
 	"^checker: $tmp/b: 3 lines, 1 members" --each \
 	"$tmp/good" "$tmp/b"
 
 # a sends "one" after delivering "two", and b sends "two" after delivering "one". So one
 # of the messages was delivered before it was sent.
-cat >"$tmp/circle" <<'END'
+cat >"$tmp/cycle" <<'END'
 {"e":"join","m":"a","g":"x"}
 {"e":"join","m":"b","g":"x"}
 {"e":"view","m":"a","g":"x","view":"7.1","self":"1:ab:5","members":["1:ab:5","2:cd:6"]}
@@ -128,53 +128,53 @@ cat >"$tmp/circle" <<'END'
 {"e":"send","m":"b","g":"x","id":"two","order":"none","len":3}
 END
 expect 'a message that was read before it was sent is found' 1 \
-	"^V3: message two at a before it was sent \[$tmp/circle:5\]" \
-	"$tmp/circle"
+	"^V3: message two at a before it was sent \[$tmp/cycle:5\]" \
+	"$tmp/cycle"
 
 # violates NAME SED_SCRIPT PATTERN LINES: expect a violation after this edit of the
 # history, reported with these line numbers.
-other() {
+violates() {
 	sed "$2" "$tmp/good" >"$tmp/other"
 	expect "$1" 1 "^$3 .*$tmp/other:$4\]" "$tmp/other"
 }
-other 'the report names the lines of a message with other bytes' \
+violates 'the report names the lines of a message with a corrupt payload' \
 	'8s/true/false/' 'V3: message one at b has' \
 	'8, .*5'
-other 'the report names the lines of two lists of one view' \
+violates 'the report names the lines of two versions of one view' \
 	'4s/cd:6","m/ce:6","m/;4s/2:cd:6"\]/2:ce:6"]/' \
 	'V1: view 7.1 differs at rank 1' '4, .*3'
 
 # with_diff JOINED LEFT: append a view without b, with these reported joins and leaves.
-told() {
+with_diff() {
 	{
 		good
 		printf '{"e":"view","m":"a","g":"x","view":"%s","self":"1:ab:5","members":["1:ab:5"%s],"joined":[%s],"left":[%s]}\n' \
 			7.2 '' "$1" "$2" 7.3 ',"3:e:1"' '"3:e:1"' ''
-	} >"$tmp/told"
+	} >"$tmp/diff"
 }
-told '' '"2:cd:6"'
+with_diff '' '"2:cd:6"'
 expect 'joins and leaves lead to the members of the view' 0 \
-	' 0 viol' "$tmp/told"
-ghost="^V1: a has 2 members .* not the 1 of view 7.2 .*$tmp/told:10"
-told '' ''
-expect 'a leave that the program was not told of is found' 1 \
-	"$ghost" "$tmp/told"
-told '' '"2:ce:6"'
-expect 'a leave of a member that was not there is found' 1 "$ghost" "$tmp/told"
-told '"1:ab:5"' '"2:cd:6"'
-expect 'a join of a member that was there is found' 1 "$ghost" "$tmp/told"
+	' 0 viol' "$tmp/diff"
+ghost="^V1: a has 2 members .* not the 1 of view 7.2 .*$tmp/diff:10"
+with_diff '' ''
+expect 'an unreported leave is found' 1 \
+	"$ghost" "$tmp/diff"
+with_diff '' '"2:ce:6"'
+expect 'a leave of a member that was not there is found' 1 "$ghost" "$tmp/diff"
+with_diff '"1:ab:5"' '"2:cd:6"'
+expect 'a join of a member that was there is found' 1 "$ghost" "$tmp/diff"
 
 # The simulator checks a run as it goes, and build/checker checks its history
 # afterwards. Both must reach the same verdict.
 "$sim" --seeds 20 --first 501 --history "$tmp/h" >"$tmp/out" 2>&1 &&
 	"$checker" --each "$tmp"/h/*.jsonl >"$tmp/out" 2>&1 &&
 	[ "$(grep -c ' 0 violations$' "$tmp/out")" = 20 ]
-result $? '20 good histories of the simulator have no violation'
+result $? '20 correct histories of the simulator have no violation'
 
-for fault in VIEW_RANKS MARK_EARLY FRAG_SWAP STAMP_OLD FIFO_OVERTAKE \
-	CAUSAL_FREE TOTAL_LOCAL QUORUM_ANY; do
+for mutant in VIEW_RANKS_DIFFER MARKERS_IGNORED FRAGS_SWAPPED WRONG_VIEW_STAMP FIFO_OVERTAKE \
+	VCLOCK_IGNORED TOTAL_UNSEQUENCED NO_QUORUM; do
 	rm -rf "$tmp/h"
-	"$faults" --fault "$fault" --seeds 10 --history "$tmp/h" >"$tmp/seeds"
+	"$mutants" --mutant "$mutant" --seeds 10 --history "$tmp/h" >"$tmp/seeds"
 	# A history does not show missed deadlines (V11) or application state (V12).
 	sed -nE 's/^seed ([0-9]+): (V[0-9]+) violated.*/\1 \2/p' "$tmp/seeds" |
 		grep -v ' V1[12]$' >"$tmp/bad"
@@ -189,6 +189,6 @@ for fault in VIEW_RANKS MARK_EARLY FRAG_SWAP STAMP_OLD FIFO_OVERTAKE \
 			break
 		fi
 	done <"$tmp/bad"
-	result $rc "fault $fault: the checker finds what the simulator finds"
+	result $rc "mutant $mutant: the checker finds what the simulator finds"
 done
 finish

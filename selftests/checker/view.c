@@ -13,46 +13,46 @@ static struct checker_key addr_key(const struct checker_addr *addr)
 	return (struct checker_key){ { addr->inc, addr->node, addr->port } };
 }
 
-struct checker_view *checker_find_view(const struct checker *j, u32 group,
+struct checker_view *checker_find_view(const struct checker *ck, u32 group,
 				       const struct checker_vid *vid)
 {
-	return checker_find(&j->by_vid, vid_key(group, vid));
+	return checker_find(&ck->by_vid, vid_key(group, vid));
 }
 
-struct checker_member *checker_owner(const struct checker *j,
+struct checker_member *checker_owner(const struct checker *ck,
 				     const struct checker_addr *addr)
 {
-	return checker_find(&j->by_addr, addr_key(addr));
+	return checker_find(&ck->by_addr, addr_key(addr));
 }
 
-static struct checker_view *new_view(struct checker *j, u32 group,
+static struct checker_view *new_view(struct checker *ck, u32 group,
 				     const struct checker_view_line *line)
 {
 	struct checker_view *v = checker_alloc(sizeof(*v));
 
 	v->group = group;
 	v->vid = line->vid;
-	v->at = j->at;
+	v->at = ck->at;
 	v->n = line->n;
 	v->m = checker_alloc(line->n * sizeof(v->m[0]));
 	memcpy(v->m, line->m, line->n * sizeof(v->m[0]));
-	v->next = j->views;
-	j->views = v;
-	checker_put(&j->by_vid, vid_key(group, &v->vid), v);
-	j->counts.views++;
+	v->next = ck->views;
+	ck->views = v;
+	checker_put(&ck->by_vid, vid_key(group, &v->vid), v);
+	ck->counts.views++;
 	return v;
 }
 
-static struct checker_view *agreed(struct checker *j, struct checker_member *m,
+static struct checker_view *agreed(struct checker *ck, struct checker_member *m,
 				   const struct checker_view_line *line)
 {
-	struct checker_view *v = checker_find_view(j, m->group, &line->vid);
+	struct checker_view *v = checker_find_view(ck, m->group, &line->vid);
 	u32 i;
 
 	if (!v)
-		return new_view(j, m->group, line);
+		return new_view(ck, m->group, line);
 	if (v->n != line->n) {
-		checker_violation(j, "V1", v->at, 0,
+		checker_violation(ck, "V1", v->at, 0,
 				  "view %llu.%llu has %u and %u members",
 				  v->vid.epoch, v->vid.seq, v->n, line->n);
 		return v;
@@ -60,7 +60,7 @@ static struct checker_view *agreed(struct checker *j, struct checker_member *m,
 	for (i = 0; i < v->n; i++) {
 		if (checker_addr_equal(&v->m[i], &line->m[i]))
 			continue;
-		checker_violation(j, "V1", v->at, 0,
+		checker_violation(ck, "V1", v->at, 0,
 				  "view %llu.%llu differs at rank %u",
 				  v->vid.epoch, v->vid.seq, i);
 		break;
@@ -69,25 +69,25 @@ static struct checker_view *agreed(struct checker *j, struct checker_member *m,
 }
 
 /* Check self inclusion. Return false if the view reports the member's own departure. */
-static bool check_self(struct checker *j, struct checker_member *m,
+static bool check_self(struct checker *ck, struct checker_member *m,
 		       const struct checker_view_line *line)
 {
-	struct checker_member *owner = checker_owner(j, &line->self);
+	struct checker_member *owner = checker_owner(ck, &line->self);
 	u32 i, mine = 0;
 
 	for (i = 0; i < line->n; i++)
 		mine += checker_addr_equal(&line->m[i], &line->self);
 	if (mine > 1 || (!mine && !m->first.epoch))
-		checker_violation(j, "V1", 0, 0,
+		checker_violation(ck, "V1", 0, 0,
 				  "%s is in its view %llu.%llu %u times",
 				  m->name, line->vid.epoch, line->vid.seq,
 				  mine);
 	if (!mine && m->first.epoch)
 		return false;
 	if (!owner)
-		checker_put(&j->by_addr, addr_key(&line->self), m);
+		checker_put(&ck->by_addr, addr_key(&line->self), m);
 	else if (owner != m)
-		checker_violation(j, "V1", 0, 0, "%s has the address of %s",
+		checker_violation(ck, "V1", 0, 0, "%s has the address of %s",
 				  m->name, owner->name);
 	m->self = line->self;
 	if (!m->first.epoch)
@@ -122,8 +122,8 @@ static void add_to_list(struct checker_member *m,
 }
 
 /* Apply the reported leaves and joins to the member list. Return the number of errors. */
-static u32 follow(struct checker_member *m,
-		  const struct checker_view_line *line)
+static u32 apply_diff(struct checker_member *m,
+		      const struct checker_view_line *line)
 {
 	u32 i, at = 0, wrong = 0;
 
@@ -145,13 +145,13 @@ static u32 follow(struct checker_member *m,
 }
 
 /* Check that the reported joins and leaves lead to the members of the view. */
-static void check_list(struct checker *j, struct checker_member *m,
+static void check_list(struct checker *ck, struct checker_member *m,
 		       const struct checker_view_line *line)
 {
 	u32 i, at = 0, wrong = 0;
 
-	if (m->view && line->told)
-		wrong = follow(m, line);
+	if (m->view && line->has_diff)
+		wrong = apply_diff(m, line);
 	else
 		for (i = m->n_list = 0; i < line->n; i++)
 			add_to_list(m, &line->m[i]);
@@ -161,52 +161,52 @@ static void check_list(struct checker *j, struct checker_member *m,
 	}
 	if (!wrong && m->n_list == line->n)
 		return;
-	checker_violation(j, "V1", 0, 0,
-			  "%s has %u members by who joined and left, not the "
-			  "%u of view %llu.%llu",
+	checker_violation(ck, "V1", 0, 0,
+			  "%s has %u members by joins and leaves, not the %u "
+			  "of view %llu.%llu",
 			  m->name, m->n_list, line->n, line->vid.epoch,
 			  line->vid.seq);
 	for (i = m->n_list = 0; i < line->n; i++)
 		add_to_list(m, &line->m[i]);
 }
 
-void checker_client(struct checker *j, struct checker_member *m,
+void checker_client(struct checker *ck, struct checker_member *m,
 		    const struct checker_addr *self, struct checker_vid vid)
 {
-	struct checker_member *owner = checker_owner(j, self);
+	struct checker_member *owner = checker_owner(ck, self);
 
 	if (!owner)
-		checker_put(&j->by_addr, addr_key(self), m);
+		checker_put(&ck->by_addr, addr_key(self), m);
 	else if (owner != m)
-		checker_violation(j, "V1", 0, 0, "%s has the address of %s",
+		checker_violation(ck, "V1", 0, 0, "%s has the address of %s",
 				  m->name, owner->name);
 	if (!m->first.epoch)
 		m->first = vid;
 	m->client = true;
 	m->self = *self;
-	m->away = false;
+	m->suspended = false;
 }
 
-void checker_view(struct checker *j, struct checker_member *m,
+void checker_view(struct checker *ck, struct checker_member *m,
 		  const struct checker_view_line *line)
 {
-	struct checker_view *v = agreed(j, m, line);
-	bool goes_on;
+	struct checker_view *v = agreed(ck, m, line);
+	bool continues;
 
-	check_list(j, m, line);
-	if (m->in && !checker_before(&m->view->vid, &line->vid))
-		checker_violation(j, "V1", m->view->at, 0,
+	check_list(ck, m, line);
+	if (m->in && !checker_vid_before(&m->view->vid, &line->vid))
+		checker_violation(ck, "V1", m->view->at, 0,
 				  "%s installs view %llu.%llu after %llu.%llu",
 				  m->name, line->vid.epoch, line->vid.seq,
 				  m->view->vid.epoch, m->view->vid.seq);
-	goes_on = check_self(j, m, line);
-	if (!m->in || m->broken)
+	continues = check_self(ck, m, line);
+	if (!m->in || m->interrupted)
 		m->since = line->vid;
 	if (m->in)
-		checker_close(j, m, goes_on && !m->broken ? v : NULL);
-	m->in = goes_on;
-	m->broken = false;
-	m->away = false;
+		checker_close(ck, m, continues && !m->interrupted ? v : NULL);
+	m->in = continues;
+	m->interrupted = false;
+	m->suspended = false;
 	m->view = v;
 	checker_order_view(m);
 }

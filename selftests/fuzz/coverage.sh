@@ -6,12 +6,12 @@
 # 	coverage.sh DIR MIN		from the top directory; DIR as for run.sh
 set -euo pipefail
 dir=$1
-least=$2
+min=$2
 
 find "$dir/gcov" -name '*.gcda' -delete
 find "$dir"/{seeds,fixed,corpus}/step -type f -print0 | xargs -0 "$dir/replay_step"
 find "$dir/gcov/kmod" -name '*.o' -print0 | xargs -0 gcov -t -r 2>/dev/null |
-	awk -F: -v least="$least" '
+	awk -F: -v min="$min" '
 	$3 == "Source" { file = $4 }
 	file ~ /\.c$/ && $1 ~ /[0-9#]/ && $2 > 0 {
 		all[file]++
@@ -24,8 +24,8 @@ find "$dir/gcov/kmod" -name '*.o' -print0 | xargs -0 gcov -t -r 2>/dev/null |
 			a += all[f]
 		}
 		close("sort")
-		ok = a && 100 * r >= least * a
+		ok = a && 100 * r >= min * a
 		printf "%s 1 - fuzz_step runs %d of %d lines, %.1f %%; at least %d %%\n1..1\n",
-			ok ? "ok" : "not ok", r, a, a ? 100 * r / a : 0, least
+			ok ? "ok" : "not ok", r, a, a ? 100 * r / a : 0, min
 		exit !ok
 	}'

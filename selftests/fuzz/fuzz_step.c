@@ -11,7 +11,7 @@
 #define SOCK_LIMIT 16384
 #define BACKLOG 32768
 
-static struct sock *sock_of(struct host *h, u8 arg)
+static struct sock *sock_of(struct fuzz_host *h, u8 arg)
 {
 	return h->sock[arg % FUZZ_SOCKS];
 }
@@ -25,7 +25,7 @@ static u64 duration(u8 arg)
 
 /* ---- applications ---- */
 
-static void op_join(struct host *h, const u8 *arg)
+static void op_join(struct fuzz_host *h, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
 	struct gpe_ident *ident = gpe_ident_new(1, arg[4] % 2, 0, "label", 5);
@@ -35,7 +35,7 @@ static void op_join(struct host *h, const u8 *arg)
 	join->limit = SOCK_LIMIT;
 	join->ident = ident;
 	join->client = role == FUZZ_CLIENT;
-	if (role >= FUZZ_TAKER)
+	if (role >= FUZZ_RECIPIENT)
 		join->xfer_flags = GPE_XFER_RECEIVE |
 				   (role == FUZZ_DONOR) * GPE_XFER_DONATE;
 	join->saved_pos.position = arg[5];
@@ -46,23 +46,23 @@ static void op_join(struct host *h, const u8 *arg)
 		join->props.max_recipients = arg[3] % 2;
 	}
 	if (!sock_of(h, arg[0]))
-		host_join(h, arg[0] % FUZZ_SOCKS, arg[1] % FUZZ_GROUPS, &ev);
+		fuzz_join(h, arg[0] % FUZZ_SOCKS, arg[1] % FUZZ_GROUPS, &ev);
 	gpe_ident_put(ident);
 }
 
-static void op_leave(struct host *h, struct sock *s, const u8 *arg)
+static void op_leave(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
-	static const u16 why[] = { GPE_REASON_LEAVE, GPE_REASON_EXIT,
-				   GPE_REASON_OVERRUN, GPE_KILLED_BY(9) };
+	static const u16 reasons[] = { GPE_REASON_LEAVE, GPE_REASON_EXIT,
+				       GPE_REASON_OVERRUN, GPE_KILLED_BY(9) };
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
 	ev.leave.handle = &s->local;
-	ev.leave.reason = why[arg[1] % ARRAY_SIZE(why)];
-	host_event(h, &ev);
+	ev.leave.reason = reasons[arg[1] % ARRAY_SIZE(reasons)];
+	fuzz_event(h, &ev);
 }
 
 /* Store 1 to 3 distinct members or clients, from index @first on. Return their number. */
-static u32 receivers(const struct host *h, const struct sock *s, u32 first,
+static u32 receivers(const struct fuzz_host *h, const struct sock *s, u32 first,
 		     struct gpe_addr *to)
 {
 	struct gpe_group_info info;
@@ -80,7 +80,7 @@ static u32 receivers(const struct host *h, const struct sock *s, u32 first,
 	return max(n, 1U);
 }
 
-static void op_send(struct host *h, struct sock *s, const u8 *arg)
+static void op_send(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(BIT(arg[4] % 14) - 1);
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -105,7 +105,7 @@ static void op_send(struct host *h, struct sock *s, const u8 *arg)
 	sub->check_view = arg[3] >= 0xf0 && s->group->view;
 	if (sub->check_view)
 		sub->vid = s->group->view->id;
-	host_event(h, &ev);
+	fuzz_event(h, &ev);
 	if (sub->view) {
 		CHECK(sub->view->n <= GPE_MEMBERS_MAX);
 		gpe_view_put(sub->view);
@@ -113,17 +113,17 @@ static void op_send(struct host *h, struct sock *s, const u8 *arg)
 	gpe_buf_put(buf);
 }
 
-static void op_copy(struct host *h, struct sock *s, const u8 *arg)
+static void op_xfer(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
 	ev.xfer.handle = &s->local;
-	ev.xfer.vid = s->cut;
+	ev.xfer.vid = s->xfer_vid;
 	ev.xfer.result = arg[1] % (GPE_XFER_DISCARD + 1);
-	host_event(h, &ev);
+	fuzz_event(h, &ev);
 }
 
-static void op_perm(struct host *h, struct sock *s, const u8 *arg)
+static void op_perm(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
@@ -136,22 +136,22 @@ static void op_perm(struct host *h, struct sock *s, const u8 *arg)
 	ev.perm.to.mode = GPE_MODES & ~arg[3];
 	ev.perm.cred.n_groups = arg[3] % 2;
 	ev.perm.cred.privileged = arg[2] & 4;
-	host_event(h, &ev);
+	fuzz_event(h, &ev);
 }
 
-static void op_limit(struct host *h, struct sock *s, const u8 *arg)
+static void op_limit(struct fuzz_host *h, struct sock *s, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
 
 	ev.limit.handle = &s->local;
 	ev.limit.limit = SOCK_LIMIT << arg[1] % 2;
-	host_limit(h, s, ev.limit.limit);
-	host_event(h, &ev);
+	fuzz_limit(h, s, ev.limit.limit);
+	fuzz_event(h, &ev);
 }
 
 /* ---- configuration, faults and attacks ---- */
 
-static void op_config(struct host *h, const u8 *arg)
+static void op_config(struct fuzz_host *h, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 	struct gpe_cfg *cfg = &ev.config.cfg;
@@ -169,16 +169,16 @@ static void op_config(struct host *h, const u8 *arg)
 		cfg->id = arg[1] % (FUZZ_NODES + 2);
 		break;
 	case 3:
-		host_bearer(h, arg[1] % 4);
+		fuzz_bearer(h, arg[1] % 4);
 		return;
 	default:
-		host_peer(h, arg[1] % FUZZ_PATHS, arg[2] % 2, arg[2] % 8 == 7);
+		fuzz_peer(h, arg[1] % FUZZ_PATHS, arg[2] % 2, arg[2] % 8 == 7);
 		return;
 	}
-	host_event(h, &ev);
+	fuzz_event(h, &ev);
 }
 
-static void op_link(const struct host *h, const u8 *arg)
+static void op_link(const struct fuzz_host *h, const u8 *arg)
 {
 	u32 i;
 
@@ -191,14 +191,14 @@ static void op_link(const struct host *h, const u8 *arg)
 	}
 }
 
-static void op_restart(struct host *h, const u8 *arg)
+static void op_restart(struct fuzz_host *h, const u8 *arg)
 {
 	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
 
 	if (arg[0] % 2)
-		host_event(h, &ev);
-	host_stop(h);
-	host_start(h);
+		fuzz_event(h, &ev);
+	fuzz_stop(h);
+	fuzz_start(h);
 }
 
 /* Decode a repeat count: usually 1, rarely enough to fill a table. */
@@ -207,7 +207,7 @@ static u32 repetitions(u8 arg)
 	return arg < 0xd0 ? 1 : arg < 0xfe ? 2 + arg % 8 : 100 << 2 * (arg % 2);
 }
 
-static void op_forge(struct host *h, const u8 *arg)
+static void op_forge(struct fuzz_host *h, const u8 *arg)
 {
 	u32 n = repetitions(arg[1]);
 
@@ -219,12 +219,12 @@ static void op_forge(struct host *h, const u8 *arg)
 
 /* ---- scripts ---- */
 
-static void run_sock_op(struct host *h, const struct fuzz_op *op)
+static void run_sock_op(struct fuzz_host *h, const struct fuzz_op *op)
 {
-	static void (*const handler[])(struct host *, struct sock *,
+	static void (*const handler[])(struct fuzz_host *, struct sock *,
 				       const u8 *) = {
 		[FUZZ_LEAVE] = op_leave, [FUZZ_SEND] = op_send,
-		[FUZZ_COPY] = op_copy,	 [FUZZ_PERM] = op_perm,
+		[FUZZ_XFER] = op_xfer,	 [FUZZ_PERM] = op_perm,
 		[FUZZ_LIMIT] = op_limit,
 	};
 	u32 code = op->code % FUZZ_CODES;
@@ -236,7 +236,7 @@ static void run_sock_op(struct host *h, const struct fuzz_op *op)
 
 static void run_op(const struct fuzz_op *op)
 {
-	struct host *h = &world.host[op->node % world.n];
+	struct fuzz_host *h = &world.host[op->node % world.n];
 	const u8 *arg = op->arg;
 
 	switch (op->code % FUZZ_CODES) {
@@ -297,9 +297,9 @@ static void world_open(const struct fuzz_op *setup)
 	world = (struct world){ .now = 1000 * GPE_MS, .setup = setup->arg[0] };
 	world.n = world.setup & FUZZ_FOUR_NODES ? 4 : 3;
 	world.evil = &world.host[setup->node % world.n];
-	gpe_shim_sets = small ? 1 : GPE_SETS_DEFAULT;
-	gpe_shim_hist = small ? 1 : GPE_MARKER_DEPS_DEFAULT;
-	gpe_shim_crowd = small ? 2 : GPE_LARGE_GROUP_DEFAULT;
+	gpe_shim_sets_max = small ? 1 : GPE_SETS_DEFAULT;
+	gpe_shim_marker_deps = small ? 1 : GPE_MARKER_DEPS_DEFAULT;
+	gpe_shim_large_group = small ? 2 : GPE_LARGE_GROUP_DEFAULT;
 	gpe_shim_backlog = BACKLOG;
 	gpe_shim_tree_reset();
 	tamper_reset();
@@ -307,7 +307,7 @@ static void world_open(const struct fuzz_op *setup)
 	for (i = 0; i < world.n; i++)
 		world.host[i].index = i;
 	for (i = 0; i < world.n; i++)
-		host_start(&world.host[i]);
+		fuzz_start(&world.host[i]);
 	if (!(world.setup & FUZZ_COLD))
 		warm_up();
 }
@@ -318,7 +318,7 @@ static void world_close(void)
 
 	net_close();
 	for (i = 0; i < world.n; i++)
-		host_stop(&world.host[i]);
+		fuzz_stop(&world.host[i]);
 	CHECK(!gpe_shim_allocs && !gpe_shim_bufs);
 }
 
@@ -330,7 +330,7 @@ int LLVMFuzzerTestOneInput(const u8 *data, size_t size)
 	if (!n)
 		return 0;
 	if (!world.starts)
-		host_watchdog();
+		fuzz_watchdog();
 	world_open(op);
 	for (i = 1; i < n && !world_over(); i++)
 		run_op(&op[i]);

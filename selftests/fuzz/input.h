@@ -39,14 +39,14 @@ struct fuzz_op {
 };
 
 enum fuzz_setup {
-	FUZZ_FOUR_NODES = 0x01,	/* else three */
-	FUZZ_TWO_WAYS = 0x02,	/* two networks connect the nodes */
-	FUZZ_DISCOVER = 0x04,	/* by multicast; no peers are configured */
-	FUZZ_NO_QUORUM = 0x08,	/* GPE_PARTITION_NONE */
-	FUZZ_BATCHES = 0x10,	/* datagrams arrive in GRO batches */
-	FUZZ_RECORD = 0x20,	/* steps are captured, see gpe_capture.h */
+	FUZZ_FOUR_NODES = 0x01, /* else three */
+	FUZZ_TWO_NETWORKS = 0x02, /* two networks connect the nodes */
+	FUZZ_DISCOVER = 0x04, /* by multicast; no peers are configured */
+	FUZZ_NO_QUORUM = 0x08, /* GPE_PARTITION_NONE */
+	FUZZ_GRO = 0x10, /* datagrams arrive in GRO batches */
+	FUZZ_CAPTURE = 0x20, /* steps are captured, see gpe_capture.h */
 	FUZZ_SMALL_TABLES = 0x40, /* minimal region and marker tables */
-	FUZZ_COLD = 0x80,	/* the script begins before a cluster has formed */
+	FUZZ_COLD = 0x80, /* the script begins before a cluster has formed */
 };
 
 /* The comments list the arguments in order. */
@@ -56,7 +56,7 @@ enum fuzz_code {
 	FUZZ_LEAVE, /* socket; reason */
 	FUZZ_SEND, /* socket; level; enum fuzz_to; RPC, flags; log2 length; repeats */
 	FUZZ_READ, /* enum fuzz_reader */
-	FUZZ_COPY, /* socket; enum gpe_xfer_result */
+	FUZZ_XFER, /* socket; enum gpe_xfer_result */
 	FUZZ_PERM, /* socket; mask of GPE_PERM_*; owner; mode */
 	FUZZ_LIMIT, /* socket; size */
 	FUZZ_LINK, /* mask of nodes; enum fuzz_link; not 0: both directions */
@@ -73,7 +73,7 @@ enum fuzz_code {
 enum fuzz_role {
 	FUZZ_MEMBER,
 	FUZZ_CLIENT,
-	FUZZ_TAKER,
+	FUZZ_RECIPIENT,
 	FUZZ_DONOR,
 	FUZZ_ROLES
 };
@@ -94,7 +94,7 @@ enum fuzz_link {
 	FUZZ_LOSES_ALL,
 	FUZZ_LOSES_LARGE,
 	FUZZ_LOSES_DATA,
-	FUZZ_LOSES_FIRST_WAY,
+	FUZZ_LOSES_NETWORK_0,
 	FUZZ_LINKS
 };
 

@@ -28,7 +28,7 @@ static void random_op(struct fuzz_op *op, unsigned int *seed)
 }
 
 /* Mutate a script of @n operations with capacity @max_ops. Return its new length. */
-static size_t mutate(struct fuzz_op *op, size_t n, size_t most,
+static size_t mutate(struct fuzz_op *op, size_t n, size_t max_ops,
 		     unsigned int *seed)
 {
 	size_t at = 1 + rand_r(seed) % n, len = 1 + rand_r(seed) % 8;
@@ -40,7 +40,7 @@ static size_t mutate(struct fuzz_op *op, size_t n, size_t most,
 		((u8 *)op)[at] = rand_r(seed);
 		return n;
 	}
-	if (how == 2 || n >= most) {
+	if (how == 2 || n >= max_ops) {
 		len = min(len, n - at);
 		memmove(op + at, op + at + len, (n - at - len) * OP);
 		return n - len;

@@ -10,7 +10,7 @@
 # DIR/FUZZER-crash-*; pass it to DIR/fuzz_FUZZER to reproduce the failure.
 set -u
 # shellcheck source=selftests/lib/tap.sh
-. "$(dirname "$0")/../tap.sh"
+. "$(dirname "$0")/../lib/tap.sh"
 dir=$1
 seconds=${2:-}
 fuzzers=${*:3}

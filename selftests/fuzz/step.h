@@ -45,7 +45,7 @@ struct sock {
 	struct gpe_local *local;
 	u32 port;
 	u32 limit;
-	struct gpe_vid cut;
+	struct gpe_vid xfer_vid;
 };
 
 /**
@@ -64,7 +64,7 @@ struct sock {
  * @bytes: memory that the engine holds
  * @limits: high-water mark of the sum of its sockets' receive limits
  */
-struct host {
+struct fuzz_host {
 	struct gpe_node *engine;
 	u32 index;
 	struct sock *sock[FUZZ_SOCKS];
@@ -75,7 +75,7 @@ struct host {
 	u8 reader;
 	bool more;
 	u64 paths;
-	u64 lost;
+	u64 expired;
 	u64 paused_until;
 	u64 ticked_at;
 	u32 ticks;
@@ -99,11 +99,11 @@ struct world {
 	u32 steps;
 	u8 setup;
 	u32 n;
-	struct host *evil;
+	struct fuzz_host *evil;
 	u32 starts;
-	void (*transmit)(struct host *from, u64 paths,
+	void (*transmit)(struct fuzz_host *from, u64 paths,
 			 struct gpe_shim_buf *buf);
-	struct host host[FUZZ_NODES];
+	struct fuzz_host host[FUZZ_NODES];
 };
 
 extern struct world world;
@@ -118,35 +118,37 @@ static inline bool world_over(void)
 void check_state(const struct gpe_node *node);
 
 /* step_host.c */
-void host_watchdog(void);
-void host_start(struct host *h);
-void host_stop(struct host *h);
-void host_event(struct host *h, struct gpe_event *ev);
-void host_tick(struct host *h);
-void host_packet(struct host *h, u32 path, struct gpe_shim_buf *buf,
+void fuzz_watchdog(void);
+void fuzz_start(struct fuzz_host *h);
+void fuzz_stop(struct fuzz_host *h);
+void fuzz_event(struct fuzz_host *h, struct gpe_event *ev);
+void fuzz_tick(struct fuzz_host *h);
+void fuzz_packet(struct fuzz_host *h, u32 path, struct gpe_shim_buf *buf,
 		 bool follows);
-void host_peer(struct host *h, u32 path, bool add, bool cut);
-void host_bearer(struct host *h, bool add);
-void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev);
-void host_limit(struct host *h, struct sock *s, u32 limit);
-void host_inspect(const struct host *h);
+void fuzz_peer(struct fuzz_host *h, u32 path, bool add, bool unreachable);
+void fuzz_bearer(struct fuzz_host *h, bool add);
+void fuzz_join(struct fuzz_host *h, u32 sock, u32 group, struct gpe_event *ev);
+void fuzz_limit(struct fuzz_host *h, struct sock *s, u32 limit);
+void fuzz_inspect(const struct fuzz_host *h);
 
 /* step_tamper.c */
 /* Operation of tamper_field() that writes the id and incarnation of a node. */
 enum { TAMPER_NODE = 7 << 2 };
 void tamper_reset(void);
 void tamper_add(const struct fuzz_op *op);
-struct gpe_shim_buf *tamper(const struct host *to, struct gpe_shim_buf *buf);
-void tamper_field(const struct host *to, u8 *p, u32 room, u8 how, u8 value);
+struct gpe_shim_buf *tamper(const struct fuzz_host *to,
+			    struct gpe_shim_buf *buf);
+void tamper_field(const struct fuzz_host *to, u8 *p, u32 space, u8 how,
+		  u8 value);
 
 /* step_net.c */
 void net_open(void);
 void net_close(void);
 void net_link(u32 from, u32 to, u8 loses);
-void net_lose(const struct host *to, u8 type, u32 n, bool overtaken);
+void net_lose(const struct fuzz_host *to, u8 type, u32 n, bool overtaken);
 void net_run(u64 ns, u32 datagrams);
 
 /* step_forge.c */
-void forge(struct host *to, u8 what, u32 seed);
+void forge(struct fuzz_host *to, u8 what, u32 seed);
 
 #endif /* FUZZ_STEP_H */

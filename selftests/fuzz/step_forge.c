@@ -28,7 +28,7 @@ void forge_send(struct forger *f, u32 payload, bool follows)
 	memcpy(buf->data, f->hdr, f->len);
 	memset(buf->data + f->len, 0, payload);
 	sent = tamper(f->to, buf);
-	host_packet(f->to, world.evil->index, sent, follows);
+	fuzz_packet(f->to, world.evil->index, sent, follows);
 	gpe_buf_put(sent);
 	gpe_buf_put(buf);
 }
@@ -91,16 +91,16 @@ static u32 some_port(struct forger *f)
 static struct gpe_port_range some_user(struct forger *f,
 				       const struct gpe_group *grp)
 {
-	struct gpe_port_range run = { .port = some_port(f),
-				      .rank = some_rank(f) };
+	struct gpe_port_range range = { .port = some_port(f),
+					.rank = some_rank(f) };
 	const struct gpe_addr *addr;
 
 	if (!gpe_users(grp->latest) || one_in(f, 4))
-		return run;
+		return range;
 	addr = &gpe_user(grp->latest, draw(f, gpe_users(grp->latest)))->addr;
-	run.port = addr->port;
-	run.rank = gpe_rank_of(f->ctx, addr->node, addr->inc) % GPE_NODES_MAX;
-	return run;
+	range.port = addr->port;
+	range.rank = gpe_rank_of(f->ctx, addr->node, addr->inc) % GPE_NODES_MAX;
+	return range;
 }
 
 static struct gpe_props some_props(struct forger *f)
@@ -119,7 +119,7 @@ static struct gpe_props some_props(struct forger *f)
 }
 
 /* Return a valid reason for range @i of a log entry, or for a request if @i is 0. */
-static u16 some_why(struct forger *f, u8 op, u32 i)
+static u16 some_reason(struct forger *f, u8 op, u32 i)
 {
 	switch (op) {
 	case GPE_OP_LEAVE:
@@ -145,7 +145,7 @@ static void some_name(struct forger *f, char *name, u64 number)
 }
 
 /* Encode a random log entry with the index @change at @p. Return its length. */
-u8 forge_change(struct forger *f, u64 change, u8 *p)
+u8 forge_log_entry(struct forger *f, u64 change, u8 *p)
 {
 	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_ROLLCALL),
 				     .change = change };
@@ -169,7 +169,7 @@ u8 forge_change(struct forger *f, u64 change, u8 *p)
 	}
 	for (i = 0; i < log.n; i++) {
 		log.range[i] = some_user(f, grp);
-		log.range[i].reason = some_why(f, log.op, i);
+		log.range[i].reason = some_reason(f, log.op, i);
 		if (gpe_op_enters(log.op))
 			log.range[i].port = some_port(f) + large * 256 * i;
 		if (log.op != GPE_OP_XFER)
@@ -185,7 +185,7 @@ static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 	if (req.op == GPE_OP_ROLLCALL)
 		return gpe_request_encode(&req, p);
 	req.reason = req.op == GPE_OP_XFER ? draw(f, 2) :
-					     some_why(f, req.op, 0);
+					     some_reason(f, req.op, 0);
 	req.port = one_in(f, 2) ? some_port(f) : seq;
 	req.props = some_props(f);
 	req.saved_pos.position = draw(f, 3);
@@ -219,8 +219,8 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 	} else {
 		reply->port = cpu_to_be32(some_port(f));
 		reply->error = cpu_to_be32(about(f, ECONNREFUSED));
-		reply->reason =
-			cpu_to_be32(draw(f, 2) * some_why(f, GPE_OP_PERM, 0));
+		reply->reason = cpu_to_be32(draw(f, 2) *
+					    some_reason(f, GPE_OP_PERM, 0));
 		msg->inl_len = sizeof(*reply);
 	}
 }
@@ -291,7 +291,8 @@ static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 				msg.inl_len = forge_request(f, seq + i, msg.inl);
 			} else {
 				msg.type = GPE_IT_LOG;
-				msg.inl_len = forge_change(f, change + i, msg.inl);
+				msg.inl_len =
+					forge_log_entry(f, change + i, msg.inl);
 			}
 		}
 		len = msg.n_frags > 1 ? msg.frag_len : msg.len;
@@ -390,7 +391,7 @@ static void forge_lossy(struct forger *f)
 }
 
 /* Send a forgery (enum fuzz_forgery) to @to. Repeating @seed continues a stream. */
-void forge(struct host *to, u8 what, u32 seed)
+void forge(struct fuzz_host *to, u8 what, u32 seed)
 {
 	const struct gpe_path *path = &to->engine->path[world.evil->index];
 	struct forger f;

@@ -19,7 +19,7 @@
  * @hdr: the @len header bytes written so far
  */
 struct forger {
-	struct host *to;
+	struct fuzz_host *to;
 	struct gpe_node *node;
 	struct gpe_ctx *ctx;
 	u32 id;
@@ -54,7 +54,7 @@ static inline u64 about(struct forger *f, u64 right)
 void forge_begin(struct forger *f, enum gpe_pkt_type type);
 void forge_send(struct forger *f, u32 payload, bool follows);
 struct gpe_set forge_region(struct forger *f);
-u8 forge_change(struct forger *f, u64 change, u8 *p);
+u8 forge_log_entry(struct forger *f, u64 change, u8 *p);
 
 /* step_forge_view.c */
 void forge_detect(struct forger *f);

@@ -24,27 +24,28 @@ struct blob {
 
 /* ---- the failure detector ---- */
 
-static void forge_beat(struct forger *f)
+static void forge_heartbeat(struct forger *f)
 {
 	const struct gpe_path *path = &f->node->path[world.evil->index];
-	struct gpe_pkt_hb beat = { .rank = f->rank, .host = "evil" };
+	struct gpe_pkt_hb hb = { .rank = f->rank, .host = "evil" };
 	u32 i;
 
-	beat.max_epoch = about(f, f->ctx->ep.epoch);
-	beat.nonce = draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
-	beat.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
-	beat.expected = about(f, f->ctx->ep.expected) % GPE_EXPECTED_MAX;
-	beat.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;
-	beat.lag_ms = about(f, 0);
-	beat.response_ms = about(f, 0);
-	beat.state = draw(f, GPE_ST_STOPPED + 1);
-	beat.flags = draw(f, GPE_HBF_ALL + 1);
+	hb.max_epoch = about(f, f->ctx->ep.epoch);
+	hb.nonce =
+		draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
+	hb.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
+	hb.expected = about(f, f->ctx->ep.expected) % GPE_EXPECTED_MAX;
+	hb.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;
+	hb.lag_ms = about(f, 0);
+	hb.response_ms = about(f, 0);
+	hb.state = draw(f, GPE_ST_STOPPED + 1);
+	hb.flags = draw(f, GPE_HBF_ALL + 1);
 	for (i = 0; i < world.n; i++) {
-		beat.heard[beat.n].id = world.host[i].engine->ctx.cfg.id;
-		beat.heard[beat.n].inc = world.host[i].engine->ctx.inc;
-		beat.n += !one_in(f, 8);
+		hb.heard[hb.n].id = world.host[i].engine->ctx.cfg.id;
+		hb.heard[hb.n].inc = world.host[i].engine->ctx.inc;
+		hb.n += !one_in(f, 8);
 	}
-	f->len += gpe_control_hb(f->hdr + f->len, &beat);
+	f->len += gpe_control_hb(f->hdr + f->len, &hb);
 }
 
 void forge_detect(struct forger *f)
@@ -64,7 +65,7 @@ void forge_detect(struct forger *f)
 	head->dst_inc = cpu_to_be64(f->ctx->inc);
 	head->epoch = cpu_to_be64(about(f, f->ctx->ep.epoch));
 	if (type == GPE_PK_HB)
-		forge_beat(f);
+		forge_heartbeat(f);
 	else if (type == GPE_PK_PROBE)
 		f->len += gpe_control_probe(f->hdr + f->len, 1,
 					    draw(f, 2) * GPE_PROBE_LEASE_REQ);
@@ -108,7 +109,7 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 	return kept;
 }
 
-static void seat_add(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
+static void add_node(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
 {
 	u32 i;
 
@@ -122,7 +123,7 @@ static void seat_add(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
 }
 
 /* Add random survivors of the closing epoch to @val. Return their old ranks. */
-static struct gpe_set seat_old(struct forger *f, struct gpe_value *val)
+static struct gpe_set add_survivors(struct forger *f, struct gpe_value *val)
 {
 	const struct gpe_epoch *ep = &f->ctx->ep;
 	struct gpe_set stay = GPE_SET_NONE;
@@ -132,12 +133,12 @@ static struct gpe_set seat_old(struct forger *f, struct gpe_value *val)
 		if (rank != f->rank && one_in(f, 4))
 			continue;
 		val->old_rank[val->next.n] = rank;
-		seat_add(f, &val->next, ep->nodes[rank].id,
+		add_node(f, &val->next, ep->nodes[rank].id,
 			 ep->nodes[rank].inc);
 		gpe_set_add(&stay, rank);
 	}
 	if (!ep->n)
-		seat_add(f, &val->next, f->id, f->inc);
+		add_node(f, &val->next, f->id, f->inc);
 	val->survivors = gpe_all(&val->next);
 	return stay;
 }
@@ -152,17 +153,17 @@ static void forge_value(struct forger *f, u64 closing, struct blob *blob)
 	val.next.expected = draw(f, 2) * world.n;
 	val.cut = cut;
 	if (closing)
-		val.n_cut = forge_cuts(f, seat_old(f, &val), cut);
+		val.n_cut = forge_cuts(f, add_survivors(f, &val), cut);
 	if (one_in(f, 2))
-		seat_add(f, &val.next, f->id, f->inc);
+		add_node(f, &val.next, f->id, f->inc);
 	if (!closing || !f->ctx->ep.n)
-		seat_add(f, &val.next, f->ctx->cfg.id, f->ctx->inc);
+		add_node(f, &val.next, f->ctx->cfg.id, f->ctx->inc);
 	for (i = 0; i < world.n; i++)
 		if (one_in(f, 2) && &world.host[i] != f->to)
-			seat_add(f, &val.next, world.host[i].engine->ctx.cfg.id,
+			add_node(f, &val.next, world.host[i].engine->ctx.cfg.id,
 				 world.host[i].engine->ctx.inc);
 	for (ghosts = one_in(f, 8) << draw(f, 7); ghosts; ghosts--)
-		seat_add(f, &val.next, 100 + ghosts, 1);
+		add_node(f, &val.next, 100 + ghosts, 1);
 	blob->len = gpe_value_len(&val);
 	gpe_value_put(blob->data, &val);
 }
@@ -202,7 +203,7 @@ static void forge_directory(struct forger *f, struct blob *blob)
 	for (n = get_unaligned_be32(p + DIR_N_CHANGES); n < 8 && one_in(f, 2);) {
 		u64 change = get_unaligned_be64(p + DIR_LAST_CHANGE) + ++n;
 
-		p[blob->len] = forge_change(f, change, p + blob->len + 1);
+		p[blob->len] = forge_log_entry(f, change, p + blob->len + 1);
 		blob->len += 1 + p[blob->len];
 		put_unaligned_be32(n, p + DIR_N_CHANGES);
 	}
@@ -255,11 +256,11 @@ static struct gpe_pkt_ballot own_ballot(struct forger *f)
 }
 
 /* Forge a reply or a GET in the ballot that the receiver is running. */
-static void forge_answer(struct forger *f, enum gpe_pkt_type type)
+static void forge_reply(struct forger *f, enum gpe_pkt_type type)
 {
-	const struct gpe_proposer *lead = &f->node->cluster->proposer;
-	struct gpe_pkt_ballot v = { .closing = lead->closing,
-				    .ballot = lead->ballot };
+	const struct gpe_proposer *proposer = &f->node->cluster->proposer;
+	struct gpe_pkt_ballot v = { .closing = proposer->closing,
+				    .ballot = proposer->ballot };
 	struct blob blob;
 
 	v.nonce = about(f, v.ballot.nr);
@@ -304,7 +305,7 @@ void forge_ballot(struct forger *f)
 			  &blob);
 		break;
 	default:
-		forge_answer(f, type);
+		forge_reply(f, type);
 	}
 }
 

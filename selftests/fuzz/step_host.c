@@ -51,19 +51,19 @@ void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell)
  * to be useful here, so their actual number counts. The backlog charges
  * GPE_RECORD_COST for a message, which may take two cells.
  */
-static void check_memory(const struct host *h)
+static void check_memory(const struct fuzz_host *h)
 {
 	const struct gpe_node *node = h->engine;
-	u64 most = FIXED_BYTES + 2 * (GPE_BACKLOG + h->limits) * 2 *
-					 GPE_CELL_SIZE / GPE_RECORD_COST;
+	u64 bound = FIXED_BYTES + 2 * (GPE_BACKLOG + h->limits) * 2 *
+					  GPE_CELL_SIZE / GPE_RECORD_COST;
 	u32 i;
 
-	most += node->ctx.regions.n * GPE_NODES_MAX *
-		(sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
+	bound += node->ctx.regions.n * GPE_NODES_MAX *
+		 (sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
 	for (i = 0; i < FUZZ_PATHS; i++)
 		if (node->cluster->peer[i].reasm.blob)
-			most += GPE_BLOB_MAX;
-	CHECK(h->bytes <= (long)most);
+			bound += GPE_BLOB_MAX;
+	CHECK(h->bytes <= (long)bound);
 }
 
 static void watchdog_alarm(int signal)
@@ -76,7 +76,7 @@ static void watchdog_alarm(int signal)
 }
 
 /* Start a watchdog that aborts a hung step. It measures CPU time, not elapsed time. */
-void host_watchdog(void)
+void fuzz_watchdog(void)
 {
 	const struct itimerval every = { { STEP_SECONDS, 0 },
 					 { STEP_SECONDS, 0 } };
@@ -142,7 +142,7 @@ static void check_view(const struct gpe_view *view)
 	}
 }
 
-static void take_view(struct group *g, const struct gpe_view_rec *rec)
+static void receive_view(struct group *g, const struct gpe_view_rec *rec)
 {
 	struct gpe_member m;
 	struct gpe_diff diff;
@@ -168,8 +168,8 @@ static void take_view(struct group *g, const struct gpe_view_rec *rec)
 	gpe_view_get(g->view);
 }
 
-static void take_copy(struct host *h, const struct group *g,
-		      const struct gpe_xfer_rec *rec)
+static void receive_xfer(struct fuzz_host *h, const struct group *g,
+			 const struct gpe_xfer_rec *rec)
 {
 	u32 i;
 
@@ -178,10 +178,10 @@ static void take_copy(struct host *h, const struct group *g,
 	gpe_xfer_is_current(h->engine, g->name, &rec->recipient, rec->token);
 	for (i = 0; i < FUZZ_SOCKS; i++)
 		if (h->sock[i] && h->sock[i]->group == g)
-			h->sock[i]->cut = rec->vid;
+			h->sock[i]->xfer_vid = rec->vid;
 }
 
-static void deliver(struct host *h, struct group *g, const struct sock *to,
+static void deliver(struct fuzz_host *h, struct group *g, const struct sock *to,
 		    struct gpe_rec *rec)
 {
 	CHECK(g->socks && (!to || to->group == g));
@@ -190,9 +190,9 @@ static void deliver(struct host *h, struct group *g, const struct sock *to,
 	if (rec->type == GPE_REC_MSG)
 		check_message(rec, to);
 	if (rec->type == GPE_REC_VIEW)
-		take_view(g, container_of(rec, struct gpe_view_rec, rec));
+		receive_view(g, container_of(rec, struct gpe_view_rec, rec));
 	if (rec->type == GPE_REC_XFER)
-		take_copy(h, g, container_of(rec, struct gpe_xfer_rec, rec));
+		receive_xfer(h, g, container_of(rec, struct gpe_xfer_rec, rec));
 	if (rec->type == GPE_REC_NODES)
 		check_nodes(container_of(rec, struct gpe_nodes_rec, rec)->nodes);
 	/* The module overwrites the host's fields of a record. */
@@ -207,7 +207,7 @@ static void deliver(struct host *h, struct group *g, const struct sock *to,
 
 /* ---- actions ---- */
 
-static void transmit(struct host *h, const struct gpe_act_send *send)
+static void transmit(struct fuzz_host *h, const struct gpe_act_send *send)
 {
 	struct gpe_shim_buf *buf;
 	u32 i, at = send->hdr_len;
@@ -232,7 +232,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send)
 	gpe_buf_put(buf);
 }
 
-static void sock_free(struct host *h, struct sock *s)
+static void sock_free(struct fuzz_host *h, struct sock *s)
 {
 	struct group *g = s->group;
 	u32 i;
@@ -263,7 +263,7 @@ static bool documented_error(int error)
 }
 
 /* Use the handles of all members of the group, as gsk_slow_discard_agreed() does. */
-static void wake(const struct host *h, const struct group *g)
+static void wake(const struct fuzz_host *h, const struct group *g)
 {
 	u32 i;
 
@@ -273,7 +273,7 @@ static void wake(const struct host *h, const struct group *g)
 			gpe_xfer_status(h->engine, h->sock[i]->local, U32_MAX);
 }
 
-static void act(struct host *h, const struct gpe_act *a)
+static void act(struct fuzz_host *h, const struct gpe_act *a)
 {
 	switch (a->type) {
 	case GPE_ACT_SEND:
@@ -294,14 +294,14 @@ static void act(struct host *h, const struct gpe_act *a)
 		wake(h, a->wake.host);
 		break;
 	case GPE_ACT_NODE:
-		host_inspect(h);
+		fuzz_inspect(h);
 		break;
 	case GPE_ACT_PEER:
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
 		CHECK(a->peer.path < GPE_PATHS_MAX);
-		h->lost |= BIT_ULL(a->peer.path);
+		h->expired |= BIT_ULL(a->peer.path);
 		break;
 	case GPE_ACT_FAULT:
 		CHECK(a->fault.node && a->fault.path < GPE_PATHS_MAX);
@@ -326,7 +326,7 @@ static u32 port_of(const void *sock)
 	return ((const struct sock *)sock)->port;
 }
 
-static void engine_step(struct host *h, struct gpe_event *ev)
+static void engine_step(struct fuzz_host *h, struct gpe_event *ev)
 {
 	static const struct gpe_capture_names names = { name_of, port_of };
 	static u8 record[GPE_CAPTURE_MAX];
@@ -337,7 +337,7 @@ static void engine_step(struct host *h, struct gpe_event *ev)
 	struct gpe_event *copy = malloc(sizeof(*copy));
 
 	*copy = *ev;
-	if (world.setup & FUZZ_RECORD)
+	if (world.setup & FUZZ_CAPTURE)
 		gpe_capture_event(record, world.now, 0, copy);
 	gpe_shim_fail_in = h->fail_in;
 	/* While the next allocation is to fail, payload copies fail too. */
@@ -347,13 +347,13 @@ static void engine_step(struct host *h, struct gpe_event *ev)
 	step_phase++;
 	h->fail_in = gpe_shim_fail_in;
 	gpe_shim_fail_in = 0;
-	if (world.setup & FUZZ_RECORD)
+	if (world.setup & FUZZ_CAPTURE)
 		gpe_capture_result(record, copy, &out, &names);
 	*ev = *copy;
 	free(copy);
 }
 
-static void step(struct host *h, struct gpe_event *ev)
+static void step(struct fuzz_host *h, struct gpe_event *ev)
 {
 	long before = gpe_shim_bytes;
 	u32 i;
@@ -372,7 +372,7 @@ static void step(struct host *h, struct gpe_event *ev)
 		check_memory(h);
 }
 
-static void read_log(struct host *h)
+static void read_log(struct fuzz_host *h)
 {
 	struct gpe_event kept = { .type = GPE_EV_READ };
 	struct gpe_event consumed = { .type = GPE_EV_CONSUMED };
@@ -394,7 +394,7 @@ static void read_log(struct host *h)
 }
 
 /* Pass an event to the engine, and run all continuation steps. */
-void host_event(struct host *h, struct gpe_event *ev)
+void fuzz_event(struct fuzz_host *h, struct gpe_event *ev)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 	u32 rounds;
@@ -412,22 +412,22 @@ void host_event(struct host *h, struct gpe_event *ev)
 	}
 	CHECK(rounds < ROUNDS_MAX);
 	check_state(h->engine);
-	while (h->lost)
-		host_peer(h, __ffs64(h->lost), false, false);
+	while (h->expired)
+		fuzz_peer(h, __ffs64(h->expired), false, false);
 }
 
 /* Run the timer, and detect one that keeps expiring immediately. */
-void host_tick(struct host *h)
+void fuzz_tick(struct fuzz_host *h)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 
 	h->ticks = h->ticked_at == world.now ? h->ticks + 1 : 0;
 	h->ticked_at = world.now;
 	CHECK(h->ticks < ROUNDS_MAX / 10);
-	host_event(h, &tick);
+	fuzz_event(h, &tick);
 }
 
-void host_packet(struct host *h, u32 path, struct gpe_shim_buf *buf,
+void fuzz_packet(struct fuzz_host *h, u32 path, struct gpe_shim_buf *buf,
 		 bool follows)
 {
 	struct gpe_event ev = { .type = GPE_EV_PACKET };
@@ -447,10 +447,10 @@ void host_packet(struct host *h, u32 path, struct gpe_shim_buf *buf,
 	if (ev.packet.path != path && hdr_len >= GPE_PKT_ORIGIN_LEN &&
 	    gpe_pkt_origin(h->engine, hdr, &cluster))
 		gpe_sender(hdr, &sender);
-	host_event(h, &ev);
+	fuzz_event(h, &ev);
 	free(hdr);
 	if (ev.packet.discovered)
-		host_peer(h, path, true, false);
+		fuzz_peer(h, path, true, false);
 }
 
 /* ---- configuration and sockets ---- */
@@ -460,33 +460,33 @@ static u64 wall_clock(void)
 	return 1700000000000 * GPE_MS + world.now;
 }
 
-void host_peer(struct host *h, u32 path, bool add, bool cut)
+void fuzz_peer(struct fuzz_host *h, u32 path, bool add, bool unreachable)
 {
 	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
 					      GPE_EV_PEER_DEL };
 
-	h->lost &= ~BIT_ULL(path);
+	h->expired &= ~BIT_ULL(path);
 	h->paths = (h->paths & ~BIT_ULL(path)) | (u64)add << path;
 	ev.peer.path = path;
 	ev.peer.mtu = FUZZ_MTU;
 	ev.peer.discovered = world.setup & FUZZ_DISCOVER;
 	ev.peer.config_id = ev.peer.discovered ? 0 : 1 + path % FUZZ_NODES;
-	ev.peer.unreachable = cut;
-	host_event(h, &ev);
+	ev.peer.unreachable = unreachable;
+	fuzz_event(h, &ev);
 }
 
-void host_bearer(struct host *h, bool add)
+void fuzz_bearer(struct fuzz_host *h, bool add)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 
 	ev.bearers.count = add;
 	ev.bearers.discovering = add && (world.setup & FUZZ_DISCOVER);
 	ev.bearers.wall_ns = wall_clock();
-	host_event(h, &ev);
+	fuzz_event(h, &ev);
 }
 
 /* Record a socket's receive limit before it is passed to the engine. */
-void host_limit(struct host *h, struct sock *s, u32 limit)
+void fuzz_limit(struct fuzz_host *h, struct sock *s, u32 limit)
 {
 	u64 sum = 0;
 	u32 i;
@@ -498,7 +498,7 @@ void host_limit(struct host *h, struct sock *s, u32 limit)
 }
 
 /* Complete @ev, a GPE_EV_JOIN, with the host's objects, and pass it to the engine. */
-void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev)
+void fuzz_join(struct fuzz_host *h, u32 sock, u32 group, struct gpe_event *ev)
 {
 	struct sock *s = calloc(1, sizeof(*s));
 	char *name = strdup(group_names[group]);
@@ -510,20 +510,20 @@ void host_join(struct host *h, u32 sock, u32 group, struct gpe_event *ev)
 	s->group = h->group[group];
 	s->group->name = group_names[group];
 	s->group->socks++;
-	host_limit(h, s, ev->join.limit);
+	fuzz_limit(h, s, ev->join.limit);
 	ev->join.host = s->group;
 	ev->join.cookie = s;
 	ev->join.name = name;
 	ev->join.port = s->port;
 	ev->join.handle = &s->local;
-	host_event(h, ev);
+	fuzz_event(h, ev);
 	free(name);
 	if (ev->join.ret)
 		sock_free(h, s);
 }
 
 /* Read the node's state, as netlink and sysfs do. */
-void host_inspect(const struct host *h)
+void fuzz_inspect(const struct fuzz_host *h)
 {
 	struct gpe_group_info group = { .gid = 0 };
 	struct gpe_node_info node;
@@ -546,10 +546,10 @@ void host_inspect(const struct host *h)
 	}
 }
 
-void host_start(struct host *h)
+void fuzz_start(struct fuzz_host *h)
 {
 	/* Slow heartbeats leave more of the step budget to the script. */
-	struct gpe_capture_args made = {
+	struct gpe_capture_args args = {
 		.cfg = { .id = h - world.host + 1,
 			 .cluster = FUZZ_CLUSTER,
 			 .votes = 1,
@@ -564,28 +564,28 @@ void host_start(struct host *h)
 	u32 path;
 	u16 wire;
 
-	gpe_capture_head(head, &made);
-	CHECK(!gpe_capture_head_get(head, sizeof(head), &made, &wire));
-	*h = (struct host){ .index = h - world.host };
+	gpe_capture_head(head, &args);
+	CHECK(!gpe_capture_head_get(head, sizeof(head), &args, &wire));
+	*h = (struct fuzz_host){ .index = h - world.host };
 	INIT_LIST_HEAD(&h->log);
-	h->engine = gpe_node_create(&made.cfg, made.inc, made.inc, world.now,
+	h->engine = gpe_node_create(&args.cfg, args.inc, args.inc, world.now,
 				    wall_clock());
 	h->bytes = gpe_shim_bytes - before;
-	host_bearer(h, true);
+	fuzz_bearer(h, true);
 	for (path = 0; path < FUZZ_PATHS; path++)
 		if (!(world.setup & FUZZ_DISCOVER) &&
 		    path % FUZZ_NODES != h->index &&
 		    path % FUZZ_NODES < world.n &&
-		    (path < FUZZ_NODES || (world.setup & FUZZ_TWO_WAYS)))
-			host_peer(h, path, true, false);
+		    (path < FUZZ_NODES || (world.setup & FUZZ_TWO_NETWORKS)))
+			fuzz_peer(h, path, true, false);
 }
 
-void host_stop(struct host *h)
+void fuzz_stop(struct fuzz_host *h)
 {
 	struct gpe_rec *rec, *next;
 	u32 i;
 
-	host_inspect(h);
+	fuzz_inspect(h);
 	list_for_each_entry_safe(rec, next, &h->log, link)
 		gpe_rec_free(h->engine, rec);
 	for (i = 0; i < FUZZ_SOCKS; i++)

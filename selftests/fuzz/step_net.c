@@ -6,7 +6,7 @@
 struct datagram {
 	struct list_head link;
 	u64 at;
-	struct host *to;
+	struct fuzz_host *to;
 	u32 path;
 	struct gpe_shim_buf *buf;
 };
@@ -36,15 +36,15 @@ static u8 type_of(const struct gpe_shim_buf *buf)
 	return ((const struct gpe_w_head *)buf->data)->type;
 }
 
-static bool link_loses(u8 link, u32 way, const struct gpe_shim_buf *buf)
+static bool link_loses(u8 link, u32 network, const struct gpe_shim_buf *buf)
 {
 	return link == FUZZ_LOSES_ALL ||
 	       (link == FUZZ_LOSES_LARGE && buf->len > GPE_PMTU_MIN) ||
 	       (link == FUZZ_LOSES_DATA && type_of(buf) == GPE_PK_DATA) ||
-	       (link == FUZZ_LOSES_FIRST_WAY && !way);
+	       (link == FUZZ_LOSES_NETWORK_0 && !network);
 }
 
-static void send_one(struct host *from, struct host *to, u32 way,
+static void send_one(struct fuzz_host *from, struct fuzz_host *to, u32 network,
 		     struct gpe_shim_buf *buf)
 {
 	struct loss *loss = &net.loss[to->index];
@@ -53,27 +53,28 @@ static void send_one(struct host *from, struct host *to, u32 way,
 
 	loss->n -= hit;
 	if ((hit && !loss->overtaken) ||
-	    link_loses(net.link[from->index][to->index], way, buf))
+	    link_loses(net.link[from->index][to->index], network, buf))
 		return;
 	d = malloc(sizeof(*d));
 	d->at = world.now + FUZZ_LATENCY_NS;
 	d->to = to;
-	d->path = way * FUZZ_NODES + from->index;
+	d->path = network * FUZZ_NODES + from->index;
 	d->buf = from == world.evil ? tamper(to, buf) : buf;
 	if (d->buf == buf)
 		gpe_buf_get(buf);
 	list_add_tail(&d->link, hit ? &net.held : &net.flight);
 }
 
-static void transmit(struct host *from, u64 paths, struct gpe_shim_buf *buf)
+static void transmit(struct fuzz_host *from, u64 paths,
+		     struct gpe_shim_buf *buf)
 {
-	u32 ways = world.setup & FUZZ_TWO_WAYS ? 2 : 1, way, i;
+	u32 networks = world.setup & FUZZ_TWO_NETWORKS ? 2 : 1, network, i;
 
-	for (way = 0; way < ways; way++)
+	for (network = 0; network < networks; network++)
 		for (i = 0; i < world.n; i++)
-			if (paths >> (way * FUZZ_NODES + i) & 1 &&
+			if (paths >> (network * FUZZ_NODES + i) & 1 &&
 			    i != from->index)
-				send_one(from, &world.host[i], way, buf);
+				send_one(from, &world.host[i], network, buf);
 }
 
 static void datagram_free(struct datagram *d)
@@ -97,18 +98,18 @@ static void arrive(void)
 		d = first_in_flight();
 		list_del(&d->link);
 		next = first_in_flight();
-		follows = (world.setup & FUZZ_BATCHES) && next &&
+		follows = (world.setup & FUZZ_GRO) && next &&
 			  next->to == d->to && next->at <= world.now;
 		if (d->to->paused_until <= world.now)
-			host_packet(d->to, d->path, d->buf, follows);
+			fuzz_packet(d->to, d->path, d->buf, follows);
 		datagram_free(d);
 	} while (follows);
 }
 
 /* Return the node with the earliest timer before *@at and update *@at, or NULL. */
-static struct host *next_timer(u64 *at)
+static struct fuzz_host *next_timer(u64 *at)
 {
-	struct host *first = NULL, *h;
+	struct fuzz_host *first = NULL, *h;
 
 	for (h = world.host; h < world.host + world.n; h++) {
 		u64 due = gpe_next_deadline(h->engine);
@@ -130,13 +131,13 @@ void net_run(u64 ns, u32 datagrams)
 	while (datagrams && !world_over()) {
 		u64 at = list_empty(&net.flight) ? U64_MAX :
 						   first_in_flight()->at;
-		struct host *h = next_timer(&at);
+		struct fuzz_host *h = next_timer(&at);
 
 		world.now = clamp(at, world.now, until);
 		if (at > until)
 			break;
 		if (h) {
-			host_tick(h);
+			fuzz_tick(h);
 		} else {
 			arrive();
 			datagrams--;
@@ -150,7 +151,7 @@ void net_link(u32 from, u32 to, u8 loses)
 	net.link[from][to] = loses;
 }
 
-void net_lose(const struct host *to, u8 type, u32 n, bool overtaken)
+void net_lose(const struct fuzz_host *to, u8 type, u32 n, bool overtaken)
 {
 	net.loss[to->index] = (struct loss){ type, n, overtaken };
 }

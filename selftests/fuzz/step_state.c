@@ -68,11 +68,12 @@ static void check_local(const struct gpe_node *node, const struct gpe_local *loc
 	CHECK(i < end);
 }
 
-static void check_voters(const struct gpe_proposer *lead)
+static void check_voters(const struct gpe_proposer *proposer)
 {
 	const struct gpe_voter *voter;
 
-	for (voter = lead->voter; voter < lead->voter + lead->n; voter++)
+	for (voter = proposer->voter; voter < proposer->voter + proposer->n;
+	     voter++)
 		if (!voter->self && (voter->promised || voter->included))
 			CHECK(voter->path < GPE_PATHS_MAX);
 }

@@ -46,7 +46,7 @@ void tamper_add(const struct fuzz_op *op)
 }
 
 /* Return a number that is meaningful to @to, or a boundary value. */
-static u64 known_number(const struct host *to, u8 which)
+static u64 known_number(const struct fuzz_host *to, u8 which)
 {
 	const struct gpe_ctx *ctx = &to->engine->ctx;
 	const struct gpe_group *grp = gpe_group_after(ctx, 0);
@@ -72,12 +72,13 @@ static u64 known_number(const struct host *to, u8 which)
  * @how: bits 0 and 1: log2 of the field's size; bits 2 to 4: the operation
  * @value: the operand
  */
-void tamper_field(const struct host *to, u8 *p, u32 room, u8 how, u8 value)
+void tamper_field(const struct fuzz_host *to, u8 *p, u32 space, u8 how,
+		  u8 value)
 {
 	const struct gpe_ctx *named = &world.host[value % world.n].engine->ctx;
 	const struct gpe_w_node node = { cpu_to_be32(named->cfg.id),
 					 cpu_to_be64(named->inc) };
-	u32 size = min_t(u32, 1 << (how & 3), room), i;
+	u32 size = min_t(u32, 1 << (how & 3), space), i;
 	u64 field = 0;
 
 	for (i = 0; i < size; i++)
@@ -103,7 +104,7 @@ void tamper_field(const struct host *to, u8 *p, u32 room, u8 how, u8 value)
 		field = known_number(to, value);
 		break;
 	default:
-		memcpy(p, &node, min(sizeof(node), room));
+		memcpy(p, &node, min(sizeof(node), space));
 		return;
 	}
 	for (i = size; i--; field >>= 8)
@@ -123,7 +124,8 @@ static bool rule_fires(struct tamper *rule, u8 type)
 }
 
 /* Return a new buffer with the datagram that @to receives instead of @buf. */
-struct gpe_shim_buf *tamper(const struct host *to, struct gpe_shim_buf *buf)
+struct gpe_shim_buf *tamper(const struct fuzz_host *to,
+			    struct gpe_shim_buf *buf)
 {
 	const struct gpe_w_head *head = (const void *)buf->data;
 	struct gpe_shim_buf *copy = gpe_shim_buf_new(buf->len);

@@ -64,7 +64,7 @@ other_version() {
 
 no_recording() {
 	sim --replay /proc/cpuinfo 2>"$tmp/out"
-	[ $? = 2 ] && grep -q 'not a recording' "$tmp/out"
+	[ $? = 2 ] && grep -q 'not a capture' "$tmp/out"
 }
 
 files() { (cd $dir && echo *); }

@@ -347,9 +347,9 @@ rb_find_first(const void *key, const struct rb_root *root, rb_key_cmp *cmp)
  * and aborts. The simulator uses the hook to print the seed.
  */
 extern void (*gpe_shim_panic)(void);
-bool gpe_shim_broken(const char *what, const char *file, int line);
+bool gpe_shim_assert_failed(const char *what, const char *file, int line);
 #define GPE_ASSERT(c) \
-	((c) ? false : gpe_shim_broken(#c, __FILE__, __LINE__))
+	((c) ? false : gpe_shim_assert_failed(#c, __FILE__, __LINE__))
 
 /*
  * Live allocations, their bytes, and live buffers. If gpe_shim_fail_in is n >
@@ -365,18 +365,18 @@ extern long gpe_shim_fail_in;
 extern bool gpe_shim_fail_copy;
 
 /* Number of node sets that get their own region; must be equal on all nodes. */
-#define GPE_SETS_MAX gpe_shim_sets
-extern u32 gpe_shim_sets;
+#define GPE_SETS_MAX gpe_shim_sets_max
+extern u32 gpe_shim_sets_max;
 
 /* Log entries that a stage records for lost markers, 1 to GPE_MARKER_DEPS_DEFAULT. */
-#define GPE_MARKER_DEPS gpe_shim_hist
-extern u32 gpe_shim_hist;
+#define GPE_MARKER_DEPS gpe_shim_marker_deps
+extern u32 gpe_shim_marker_deps;
 
 /* Group size from which views are rate limited, and the delay. */
-#define GPE_LARGE_GROUP gpe_shim_crowd
-#define GPE_LARGE_GROUP_NS gpe_shim_crowd_ns
-extern u32 gpe_shim_crowd;
-extern u32 gpe_shim_crowd_ns;
+#define GPE_LARGE_GROUP gpe_shim_large_group
+#define GPE_LARGE_GROUP_NS gpe_shim_large_group_ns
+extern u32 gpe_shim_large_group;
+extern u32 gpe_shim_large_group_ns;
 
 /* Bytes that a node buffers for other nodes, beyond its members' receive limits. */
 #define GPE_BACKLOG gpe_shim_backlog
@@ -395,8 +395,8 @@ extern long gpe_shim_held;
 struct gpe_shim_buf {
 	u32 refs;
 	u32 len;
-	u64 sent;	/* time of transmission, for the simulator */
-	u32 done;	/* calls of gpe_buf_sent() */
+	u64 sent_ns; /* time of transmission, for the simulator */
+	u32 n_sent; /* calls of gpe_buf_sent() */
 	u16 held[GPE_SHIM_HOLDERS];
 	u8 data[];
 };

@@ -18,10 +18,10 @@ bool (*gpe_shim_fail)(void);
 long gpe_shim_bufs;
 long gpe_shim_fail_in;
 bool gpe_shim_fail_copy;
-u32 gpe_shim_sets = GPE_SETS_DEFAULT;
-u32 gpe_shim_hist = GPE_MARKER_DEPS_DEFAULT;
-u32 gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
-u32 gpe_shim_crowd_ns = GPE_LARGE_GROUP_NS_DEFAULT;
+u32 gpe_shim_sets_max = GPE_SETS_DEFAULT;
+u32 gpe_shim_marker_deps = GPE_MARKER_DEPS_DEFAULT;
+u32 gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
+u32 gpe_shim_large_group_ns = GPE_LARGE_GROUP_NS_DEFAULT;
 u32 gpe_shim_backlog = GPE_BACKLOG_DEFAULT;
 u32 gpe_shim_holder;
 long gpe_shim_held;
@@ -30,7 +30,7 @@ long gpe_shim_held;
 int gpe_mutant;
 #endif
 
-bool gpe_shim_broken(const char *what, const char *file, int line)
+bool gpe_shim_assert_failed(const char *what, const char *file, int line)
 {
 	fprintf(stderr, "assertion failed: %s at %s:%d\n", what, file, line);
 	if (gpe_shim_panic)
@@ -76,7 +76,7 @@ struct gpe_shim_buf *gpe_shim_buf_new(u32 len)
 		abort();
 	buf->refs = 1;
 	buf->len = len;
-	buf->done = 0;
+	buf->n_sent = 0;
 	memset(buf->held, 0, sizeof(buf->held));
 	gpe_shim_bufs++;
 	return buf;
@@ -138,7 +138,7 @@ void gpe_buf_put(void *buf)
 
 void gpe_buf_sent(void *buf)
 {
-	((struct gpe_shim_buf *)buf)->done++;
+	((struct gpe_shim_buf *)buf)->n_sent++;
 }
 
 /*

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The simulator and its variants.
 .PHONY: sim sim-scenarios sim-slices sim-asan sim-big sim-pauses sim-long sim-self \
-	sim-faults sim-mutants
+	sim-common-mutants sim-mutants
 
 SIM_INC := $(ENGINE_INC) -Iselftests/sim -Iselftests/checker
 sim_src := $(wildcard selftests/sim/*.c selftests/sim/*/*.c)
@@ -27,16 +27,16 @@ $(eval $(call sim_rule,sim-slices,$(SIM_CFLAGS) -DGPE_OPEN_SLICE=1,$(slice_src),
 $(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1,$(sort $(slice_src) $(sim_src)), \
 	$(call objects,$(B)/unit/obj,$(filter-out $(slice_src),$(sim_lib_src)))))
 
-# sim-faults is built from a copy of the engine to which the mutants are applied.
-mutant_src := $(engine_src:kmod/engine/%=$(B)/faults/engine/%)
-$(B)/faults/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
+# sim-mutants is built from a copy of the engine to which the mutants are applied.
+mutant_src := $(engine_src:kmod/engine/%=$(B)/mutants/engine/%)
+$(B)/mutants/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
 		selftests/sim/mutants/*.patch) selftests/sim/mutants/patch.sh
 	@selftests/sim/mutants/patch.sh make $(@D)
 	@touch $@
-$(mutant_src): $(B)/faults/stamp ;
-$(call objects,$(B)/obj/sim-faults,$(sim_src) $(shim_src)): $(B)/faults/stamp
-$(eval $(call sim_rule,sim-faults,-O2 -g -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h \
-	-I$(B)/faults/engine,$(sim_src) $(mutant_src) $(shim_src) $(checker_src)))
+$(mutant_src): $(B)/mutants/stamp ;
+$(call objects,$(B)/obj/sim-mutants,$(sim_src) $(shim_src)): $(B)/mutants/stamp
+$(eval $(call sim_rule,sim-mutants,-O2 -g -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h \
+	-I$(B)/mutants/engine,$(sim_src) $(mutant_src) $(shim_src) $(checker_src)))
 
 SEEDS ?= 500
 FIRST ?= 1
@@ -61,9 +61,9 @@ sim-pauses: $(B)/sim ### false suspicions and detection latency for several time
 # $(B)/sim-long.FIRST records the progress.
 sim-long: $(B)/sim ### 300,000 seeds, resumable; FIRST= LONG=seeds JOBS= PIECES=minutes
 	@FIRST=$(FIRST) SEEDS=$(LONG) selftests/sim/long.sh $< $(B)/sim-long.$(FIRST)
-sim-self: $(B)/sim $(B)/sim-faults ### test the simulator's options and failure reports
+sim-self: $(B)/sim $(B)/sim-mutants ### test the simulator's options and failure reports
 	@selftests/sim/test_sim.sh $^
-sim-faults: $(B)/sim-faults ### check that random runs catch the common mutants
-	@$< --faults --seeds 1500
-sim-mutants: $(B)/sim $(B)/sim-faults ### check that each mutant is caught; MUTANTS="NAME ..."
+sim-common-mutants: $(B)/sim-mutants ### check that the common mutants are caught
+	@$< --mutants --seeds 1500
+sim-mutants: $(B)/sim $(B)/sim-mutants ### check that each mutant is caught; MUTANTS="NAME ..."
 	@selftests/sim/mutants/run.sh $^ $(MUTANTS)

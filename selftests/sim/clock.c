@@ -18,7 +18,7 @@ u64 sim_clock(const struct sim_node *n)
 	const struct sim_clock *c = &n->clock;
 	u64 passed = S.now > c->at ? S.now - c->at : 0;
 
-	return c->shows + passed + (s64)passed * c->ppm / MILLION;
+	return c->value + passed + (s64)passed * c->ppm / MILLION;
 }
 
 u64 sim_wall(const struct sim_node *n)
@@ -27,23 +27,23 @@ u64 sim_wall(const struct sim_node *n)
 }
 
 /* Return the earliest simulated time, from now on, at which the clock reads @value. */
-u64 sim_when(const struct sim_node *n, u64 shows)
+u64 sim_clock_when(const struct sim_node *n, u64 value)
 {
 	const struct sim_clock *c = &n->clock;
 	u64 left;
 
-	if (shows <= c->shows)
+	if (value <= c->value)
 		return max(S.now, c->at);
-	left = shows - c->shows;
+	left = value - c->value;
 	/* Round up, so that a timer never expires early. */
 	left = left - (s64)left * c->ppm / (MILLION + c->ppm) + 2;
 	return max(S.now, c->at + left);
 }
 
 /* Make the clock read @value until @at, and run from then on. */
-static void set(struct sim_node *n, u64 shows, u64 at)
+static void set(struct sim_node *n, u64 value, u64 at)
 {
-	n->clock.shows = shows;
+	n->clock.value = value;
 	n->clock.at = at;
 }
 
@@ -64,7 +64,7 @@ void sim_clock_stop(struct sim_node *n, u64 until)
 }
 
 /* Restart a stopped clock now. */
-void sim_clock_go(struct sim_node *n)
+void sim_clock_resume(struct sim_node *n)
 {
 	set(n, sim_clock(n), S.now);
 }

@@ -31,7 +31,7 @@ static struct {
  * Create the directories of the corpora. On failure, print the reason and
  * return false.
  */
-bool sim_corpus_to(const char *dir)
+bool sim_corpus_set_dir(const char *dir)
 {
 	static const char *const names[] = { "", "decode", "step" };
 	char path[PATH_MAX];
@@ -152,7 +152,7 @@ static struct fuzz_op join_op(const struct sim_node *n,
 {
 	u8 sock = sock_nr(n, ev->handle);
 	u8 role = ev->xfer_flags & GPE_XFER_DONATE ? FUZZ_DONOR :
-		  ev->xfer_flags		   ? FUZZ_TAKER :
+		  ev->xfer_flags		   ? FUZZ_RECIPIENT :
 		  ev->client			   ? FUZZ_CLIENT :
 						     FUZZ_MEMBER;
 
@@ -186,7 +186,7 @@ static void add_event(const struct sim_node *n, const struct gpe_event *ev)
 		op.code = FUZZ_LEAVE;
 		op.arg[0] = sock_nr(n, ev->leave.handle);
 	} else if (ev->type == GPE_EV_XFER) {
-		op.code = FUZZ_COPY;
+		op.code = FUZZ_XFER;
 		op.arg[0] = sock_nr(n, ev->xfer.handle);
 		op.arg[1] = ev->xfer.result;
 	} else if (ev->type == GPE_EV_PERM) {

@@ -25,7 +25,7 @@ u32 sim_alive(void)
 	return n;
 }
 
-u32 sim_there(void)
+u32 sim_present(void)
 {
 	u32 i, n = 0;
 
@@ -43,8 +43,8 @@ static u32 another(const struct sim_node *n)
 
 static void undo_in(struct sim_node *n, u32 ms, enum undo what, u32 to)
 {
-	sim_at(S.now + ms * SIM_MS, SIM_EV_UNDO, n->index, what | to << 8,
-	       NULL);
+	sim_schedule(S.now + ms * SIM_MS, SIM_EV_UNDO, n->index, what | to << 8,
+		     NULL);
 }
 
 /* ---- nodes ---- */
@@ -55,39 +55,39 @@ static void crash(struct sim_node *n)
 
 	if (!n->engine || sim_alive() < 2)
 		return;
-	if (runs(n) && sim_chance(S.mix.bye)) {
-		sim_trace("node %u says goodbye", n->index);
+	if (runs(n) && sim_chance(S.mix.goodbye)) {
+		sim_trace("node %u sends GOODBYE", n->index);
 		sim_node_step(n, &bye);
 	}
 	sim_node_crash(n);
 }
 
-static void still(struct sim_node *n, u32 ms, bool loses)
+static void pause_for(struct sim_node *n, u32 ms, bool drop)
 {
 	n->paused_until = S.now + ms * SIM_MS;
-	n->loses = loses;
-	sim_trace("node %u stands still for %u ms%s", n->index, ms,
-		  loses ? ", and loses packets" : "");
+	n->drop_paused = drop;
+	sim_trace("node %u pauses for %u ms%s", n->index, ms,
+		  drop ? ", and drops packets" : "");
 }
 
 static void pause(struct sim_node *n)
 {
 	if (runs(n))
-		still(n, sim_rand(2000), false);
+		pause_for(n, sim_rand(2000), false);
 }
 
 static void suspend(struct sim_node *n)
 {
 	if (runs(n))
-		still(n, sim_rand(5000), true);
+		pause_for(n, sim_rand(5000), true);
 }
 
 static void freeze(struct sim_node *n)
 {
 	if (!runs(n))
 		return;
-	still(n, sim_rand(5000), sim_chance(500));
-	sim_trace("node %u: its clock stands still, too", n->index);
+	pause_for(n, sim_rand(5000), sim_chance(500));
+	sim_trace("node %u: its clock stops too", n->index);
 	sim_clock_stop(n, n->paused_until);
 	sim_node_rearm(n);
 }
@@ -140,7 +140,7 @@ static void cut(u64 from, u64 to)
 				S.cut[a][b] = true;
 }
 
-static u64 some(void)
+static u64 random_nodes(void)
 {
 	u64 all = U64_MAX >> (64 - S.n_nodes);
 	u64 mask = (u64)sim_rand(U32_MAX) << 32 | sim_rand(U32_MAX);
@@ -148,19 +148,19 @@ static u64 some(void)
 	return mask & all;
 }
 
-static void cut_sides(struct sim_node *n)
+static void partition(struct sim_node *n)
 {
-	u64 side = some();
+	u64 side = random_nodes();
 
 	(void)n;
-	sim_trace("cut from the rest: %llx", side);
+	sim_trace("partition: %llx", side);
 	cut(side, ~side);
 	cut(~side, side);
 }
 
 static void cut_oneway(struct sim_node *n)
 {
-	u64 side = some();
+	u64 side = random_nodes();
 
 	(void)n;
 	sim_trace("cut: from %llx to the rest", side);
@@ -175,15 +175,15 @@ static void cut_link(struct sim_node *n)
 	S.cut[n->index][to] = true;
 }
 
-static void deaf(struct sim_node *n)
+static void cut_rx(struct sim_node *n)
 {
-	sim_trace("node %u hears nothing", n->index);
+	sim_trace("node %u cannot receive", n->index);
 	cut(~BIT_ULL(n->index), BIT_ULL(n->index));
 }
 
-static void mute(struct sim_node *n)
+static void cut_tx(struct sim_node *n)
 {
-	sim_trace("node %u is not heard", n->index);
+	sim_trace("node %u cannot send", n->index);
 	cut(BIT_ULL(n->index), ~BIT_ULL(n->index));
 }
 
@@ -194,8 +194,7 @@ static void flap(struct sim_node *n)
 	if (!n->flaps)
 		n->flaps = 2 * (1 + sim_rand(6));
 	n->flaps--;
-	sim_trace("node %u: links %s", n->index,
-		  n->flaps & 1 ? "off" : "on");
+	sim_trace("node %u: links %s", n->index, n->flaps & 1 ? "down" : "up");
 	for (i = 0; i < S.n_nodes; i++) {
 		S.cut[i][n->index] = n->flaps & 1;
 		S.cut[n->index][i] = n->flaps & 1;
@@ -204,7 +203,7 @@ static void flap(struct sim_node *n)
 		undo_in(n, 20 + sim_rand(600), UNDO_FLAP, 0);
 }
 
-static void cable(struct sim_node *n)
+static void lossy_link(struct sim_node *n)
 {
 	struct sim_link *l = &S.link[n->index][another(n)];
 
@@ -225,27 +224,27 @@ static void mtu(struct sim_node *n)
 }
 
 /* Create a PMTU black hole: a link drops large datagrams without an ICMP error. */
-static void hole(struct sim_node *n)
+static void black_hole(struct sim_node *n)
 {
 	u32 to = another(n);
 
-	S.link[n->index][to].hole = GPE_PMTU_MIN + sim_rand(1000);
+	S.link[n->index][to].pmtu = GPE_PMTU_MIN + sim_rand(1000);
 	sim_trace("from %u to %u: datagrams above %u bytes are lost", n->index,
-		  to, S.link[n->index][to].hole);
+		  to, S.link[n->index][to].pmtu);
 }
 
 /* Toggle the node's interface to one of the networks. */
-static void card(struct sim_node *n)
+static void toggle_nic(struct sim_node *n)
 {
-	u32 way = sim_rand(S.n_ways);
+	u32 network = sim_rand(S.n_networks);
 
-	S.off[way] ^= BIT_ULL(n->index);
-	sim_trace("node %u: card %u %s", n->index, way,
-		  S.off[way] >> n->index & 1 ? "off" : "on");
+	S.nic_down[network] ^= BIT_ULL(n->index);
+	sim_trace("node %u: interface %u %s", n->index, network,
+		  S.nic_down[network] >> n->index & 1 ? "down" : "up");
 }
 
 /* Make a link drop some or all stream packets of certain types, but no heartbeats. */
-static void eat(struct sim_node *n)
+static void type_loss(struct sim_node *n)
 {
 	static const u32 kinds[] = {
 		BIT(GPE_PK_DATA), BIT(GPE_PK_ACK), BIT(GPE_PK_STATUS),
@@ -254,10 +253,10 @@ static void eat(struct sim_node *n)
 	u32 to = another(n);
 	struct sim_link *l = &S.link[n->index][to];
 
-	l->eats = kinds[sim_rand(ARRAY_SIZE(kinds))];
-	l->eaten = sim_chance(500) ? 1000 : 300 + sim_rand(700);
+	l->drop_types = kinds[sim_rand(ARRAY_SIZE(kinds))];
+	l->drop_rate = sim_chance(500) ? 1000 : 300 + sim_rand(700);
 	sim_trace("from %u to %u: %u of 1000 packets of types %x are lost",
-		  n->index, to, l->eaten, l->eats);
+		  n->index, to, l->drop_rate, l->drop_types);
 }
 
 static void bearer(struct sim_node *n)
@@ -280,18 +279,18 @@ static void peer(struct sim_node *n)
 	undo_in(n, 1 + sim_rand(2000), UNDO_PEER, to);
 }
 
-static void whole(struct sim_node *n)
+static void restore_links(struct sim_node *n)
 {
 	u32 a, b;
 
 	(void)n;
 	memset(S.cut, 0, sizeof(S.cut));
-	memset(S.off, 0, sizeof(S.off));
+	memset(S.nic_down, 0, sizeof(S.nic_down));
 	for (a = 0; a < S.n_nodes; a++)
 		for (b = 0; b < S.n_nodes; b++)
-			S.link[a][b].loss = S.link[a][b].hole =
-				S.link[a][b].eats = S.link[a][b].rate = 0;
-	sim_trace("all links work");
+			S.link[a][b].loss = S.link[a][b].pmtu =
+				S.link[a][b].drop_types = S.link[a][b].rate = 0;
+	sim_trace("all links are up");
 }
 
 static void start(struct sim_node *n)
@@ -309,7 +308,7 @@ static const struct {
 	void (*make)(struct sim_node *n);
 } faults[] = {
 	{ &always, start },
-	{ &third, whole },
+	{ &third, restore_links },
 	{ &S.mix.crash, crash },
 	{ &S.mix.pause, pause },
 	{ &S.mix.suspend, suspend },
@@ -317,19 +316,19 @@ static const struct {
 	{ &S.mix.jump, jump },
 	{ &S.mix.wall, wall },
 	{ &S.mix.nomem, nomem },
-	{ &S.mix.cut, cut_sides },
+	{ &S.mix.partition, partition },
 	{ &S.mix.oneway, cut_oneway },
 	{ &S.mix.link, cut_link },
-	{ &S.mix.deaf, deaf },
-	{ &S.mix.mute, mute },
+	{ &S.mix.no_rx, cut_rx },
+	{ &S.mix.no_tx, cut_tx },
 	{ &S.mix.flap, flap },
-	{ &S.mix.cable, cable },
+	{ &S.mix.lossy_link, lossy_link },
 	{ &S.mix.mtu, mtu },
 	{ &S.mix.bearer, bearer },
 	{ &S.mix.peer, peer },
-	{ &S.mix.hole, hole },
-	{ &S.mix.card, card },
-	{ &S.mix.eat, eat },
+	{ &S.mix.black_hole, black_hole },
+	{ &S.mix.nic, toggle_nic },
+	{ &S.mix.type_loss, type_loss },
 };
 
 void sim_fault(void)
@@ -339,13 +338,13 @@ void sim_fault(void)
 
 	if (!S.faults)
 		return;
-	sim_stream(SIM_FAULT, nr, 0, 0);
-	sim_at(S.now + (50 + sim_rand(400)) * SIM_MS, SIM_EV_FAULT, 0, 0,
-	       NULL);
-	for (i = 0; i < ARRAY_SIZE(faults) && !S.bad; i++) {
-		sim_stream(SIM_FAULT, nr, i + 1, 0);
+	sim_rng_select(SIM_FAULT, nr, 0, 0);
+	sim_schedule(S.now + (50 + sim_rand(400)) * SIM_MS, SIM_EV_FAULT, 0, 0,
+		     NULL);
+	for (i = 0; i < ARRAY_SIZE(faults) && !S.failed; i++) {
+		sim_rng_select(SIM_FAULT, nr, i + 1, 0);
 		if (sim_chance(*faults[i].chance) &&
-		    sim_do(SIM_FAULT, 0, nr, i))
+		    sim_enabled(SIM_FAULT, 0, nr, i))
 			faults[i].make(&S.node[sim_rand(S.n_nodes)]);
 	}
 	S.rng = was;
@@ -353,11 +352,12 @@ void sim_fault(void)
 
 void sim_undo(struct sim_node *n, u32 what)
 {
-	u64 was = sim_stream(SIM_UNDO, n->index, what, S.n_faults);
+	u64 was = sim_rng_select(SIM_UNDO, n->index, what, S.n_faults);
 	u32 to = what >> 8;
 
 	if (n->paused_until > S.now) {
-		sim_at(n->paused_until, SIM_EV_UNDO, n->index, what, NULL);
+		sim_schedule(n->paused_until, SIM_EV_UNDO, n->index, what,
+			     NULL);
 		return;
 	}
 	switch ((enum undo)(what & 0xff)) {
@@ -390,7 +390,7 @@ static void heal_node(struct sim_node *n)
 	if (n->paused_until > S.now) {
 		S.late_at = max(S.late_at, n->paused_until);
 		n->paused_until = S.now;
-		sim_clock_go(n);
+		sim_clock_resume(n);
 		if (n->engine)
 			sim_node_rearm(n);
 	}
@@ -416,12 +416,12 @@ static u32 votes_alive(void)
  * are configured, a restarted node counts each address of a dead node as a
  * separate node.
  */
-static u32 votes_most(void)
+static u32 max_expected_votes(void)
 {
 	u32 i, votes = S.n_votes;
 
-	for (i = 0; i < S.n_nodes && !S.together; i++)
-		votes += S.node[i].engine ? 0 : S.n_ways - 1;
+	for (i = 0; i < S.n_nodes && !S.aliases; i++)
+		votes += S.node[i].engine ? 0 : S.n_networks - 1;
 	return votes;
 }
 
@@ -437,12 +437,13 @@ void sim_heal(void)
 	S.faults = false;
 	S.working = false;
 	S.rate = 0;
-	whole(NULL);
+	restore_links(NULL);
 	sim_trace("faults end");
 	for (i = 0; i < S.n_nodes; i++)
 		heal_node(&S.node[i]);
 	for (i = 0; i < S.n_nodes; i++)
 		if (!S.node[i].engine &&
-		    (2 * votes_alive() <= votes_most() || sim_chance(500)))
+		    (2 * votes_alive() <= max_expected_votes() ||
+		     sim_chance(500)))
 			sim_node_start(&S.node[i]);
 }

@@ -14,7 +14,7 @@ static const char *host_name(const void *host)
 	static char text[24];
 
 	snprintf(text, sizeof(text), "%td",
-		 (const struct sim_host *)host - at->host);
+		 (const struct sim_group *)host - at->groups);
 	return text;
 }
 

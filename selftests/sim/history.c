@@ -19,7 +19,7 @@ static struct {
 	bool on;
 } hist;
 
-bool sim_hist_to(const char *dir)
+bool sim_hist_set_dir(const char *dir)
 {
 	struct stat st;
 
@@ -28,19 +28,19 @@ bool sim_hist_to(const char *dir)
 		return false;
 	}
 	if (stat(dir, &st) || !S_ISDIR(st.st_mode)) {
-		fprintf(stderr, "sim: %s is no directory\n", dir);
+		fprintf(stderr, "sim: %s is not a directory\n", dir);
 		return false;
 	}
 	hist_dir = dir;
 	return true;
 }
 
-bool sim_hist_wanted(void)
+bool sim_hist_enabled(void)
 {
 	return hist_dir;
 }
 
-bool sim_hist_on(void)
+bool sim_hist_active(void)
 {
 	return hist.on;
 }
@@ -101,12 +101,12 @@ void sim_hist(const char *fmt, ...)
 	hist.n += len;
 }
 
-void sim_hist_try(void)
+void sim_hist_attempt(void)
 {
 	hist.trying = true;
 }
 
-void sim_hist_untry(void)
+void sim_hist_retract(void)
 {
 	size_t behind = hist.try_at + hist.try_len;
 

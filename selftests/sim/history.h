@@ -7,15 +7,15 @@
  * Create or select the directory for the files seed-N.jsonl. On failure, print
  * the reason and return false.
  */
-bool sim_hist_to(const char *dir);
+bool sim_hist_set_dir(const char *dir);
 void sim_hist_start(void);
 void sim_hist_stop(void);
-bool sim_hist_on(void);
+bool sim_hist_active(void);
 /*
  * Return true if histories are requested. Runs then have no clients, which the
  * format cannot describe.
  */
-bool sim_hist_wanted(void);
+bool sim_hist_enabled(void);
 
 /* Append one line of JSON; the newline is added. */
 void sim_hist(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -24,7 +24,7 @@ void sim_hist(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
  * block, sim_hist_retract() removes that line, since the sender will retry.
  * Consecutive attempt lines are removed together.
  */
-void sim_hist_try(void);
-void sim_hist_untry(void);
+void sim_hist_attempt(void);
+void sim_hist_retract(void);
 
 #endif /* SIM_HISTORY_H */

@@ -42,7 +42,7 @@ static u64 payload(const struct gpe_rec *rec, u32 len)
 		if (at == 8)
 			id = get_unaligned_be64(head);
 		if (k < n && (at + n - k > len ||
-			      memcmp(p + k, sim_bytes(id) + at, n - k)))
+			      memcmp(p + k, sim_payload(id) + at, n - k)))
 			return U64_MAX;
 		at += n - k;
 	}
@@ -61,7 +61,8 @@ static bool listed(const struct sim_sock *s, const struct gpe_view *view)
 	return false;
 }
 
-static bool is_wide(const struct sim_node *n, const struct gpe_view *view)
+static bool has_remote_members(const struct sim_node *n,
+			       const struct gpe_view *view)
 {
 	u32 i;
 
@@ -78,42 +79,42 @@ static void pick_peer(struct sim_sock *s, const struct gpe_view *view)
 
 	if (!view->n)
 		return;
-	at = sim_draw(&s->node->luck, view->n);
+	at = sim_draw(&s->node->rng, view->n);
 	s->peer = view->m[at].addr;
-	s->n_some = min_t(u32, view->n, SIM_SOME);
-	for (i = 0; i < s->n_some; i++)
-		s->some[i] = view->m[(at + i) % view->n].addr;
+	s->n_dsts = min_t(u32, view->n, SIM_DSTS);
+	for (i = 0; i < s->n_dsts; i++)
+		s->dsts[i] = view->m[(at + i) % view->n].addr;
 }
 
 /* Pass a record to a member's application. @info and @id describe a message. */
-static void give(struct sim_sock *s, struct gpe_rec *rec,
-		 const struct gpe_msg_info *info, u64 id)
+static void receive(struct sim_sock *s, struct gpe_rec *rec,
+		    const struct gpe_msg_info *info, u64 id)
 {
 	S.at_group = s->group + 1;
 	if (rec->type == GPE_REC_MSG || rec->type == GPE_REC_VIEW)
-		pause_acts(s->node, "delivers");
+		pause_check(s->node, "delivers");
 	switch (rec->type) {
 	case GPE_REC_MSG:
 		if (rec->lossy) {
-			lossy_got(s, info, id, s->client ? NULL :
-				  check_vid(s->member));
+			lossy_check(s, info, id,
+				    s->client ? NULL : check_vid(s->member));
 			break;
 		}
-		id = sim_copy_id(s, id);
+		id = sim_dst_msg_id(s, id);
 		check_deliver(s->member, info, id);
 		check_sender(s->member, info);
 		/* Reply to the client with a later unicast. */
 		if (info->client)
 			s->peer = info->sender;
 		if (!info->dst_port)
-			copy_message(s, id);
+			xfer_message(s, id);
 		break;
 	case GPE_REC_XFER:
-		copy_told(s, container_of(rec, struct gpe_xfer_rec, rec));
+		xfer_record(s, container_of(rec, struct gpe_xfer_rec, rec));
 		break;
 	case GPE_REC_VIEW:
-		copy_view(s, container_of(rec, struct gpe_view_rec, rec)->view,
-			  check_away(s->member));
+		xfer_view(s, container_of(rec, struct gpe_view_rec, rec)->view,
+			  check_is_suspended(s->member));
 		check_view(s->member,
 			   container_of(rec, struct gpe_view_rec, rec)->view);
 		pick_peer(s, container_of(rec, struct gpe_view_rec, rec)->view);
@@ -126,15 +127,16 @@ static void give(struct sim_sock *s, struct gpe_rec *rec,
 		check_suspended(s->member);
 		break;
 	case GPE_REC_RESUMED:
-		check_stayed(s->member,
-			     container_of(rec, struct gpe_quorum_rec, rec));
+		check_resume_view(s->member,
+				  container_of(rec, struct gpe_quorum_rec,
+					       rec));
 		check_resumed(s->member);
 		break;
 	}
 }
 
 /* Pass a record other than a message to a client's application. */
-static void give_client(struct sim_sock *s, struct gpe_rec *rec)
+static void receive_client(struct sim_sock *s, struct gpe_rec *rec)
 {
 	S.at_group = s->group + 1;
 	if (rec->type == GPE_REC_VIEW) {
@@ -153,7 +155,7 @@ static void give_client(struct sim_sock *s, struct gpe_rec *rec)
  * messages. Messages without credit are for clients, which the module would
  * evict instead.
  */
-static void append(struct sim_host *h, struct gpe_rec *rec)
+static void append(struct sim_group *h, struct gpe_rec *rec)
 {
 	list_add_tail(&rec->link, &h->log);
 	if (rec->type != GPE_REC_MSG || !rec->holds_credit)
@@ -188,7 +190,7 @@ static bool skips(const struct sim_sock *s, const struct gpe_rec *rec)
 	return !s->client && vrec->clients_only && !vrec->first;
 }
 
-static void deliver(struct sim_node *n, struct sim_host *h,
+static void deliver(struct sim_node *n, struct sim_group *h,
 		    struct gpe_rec *rec)
 {
 	struct gpe_msg_info info;
@@ -199,11 +201,11 @@ static void deliver(struct sim_node *n, struct sim_host *h,
 	if (rec->type == GPE_REC_MSG) {
 		info = info_of(rec);
 		id = payload(rec, info.len);
-		if (info.level == GPE_TOTAL && h->wide)
-			lease_total(n, id);
+		if (info.level == GPE_TOTAL && h->has_remote)
+			lease_check(n, id);
 	} else if (rec->type == GPE_REC_VIEW) {
-		h->wide = is_wide(n, container_of(rec, struct gpe_view_rec,
-						  rec)->view);
+		h->has_remote = has_remote_members(
+			n, container_of(rec, struct gpe_view_rec, rec)->view);
 	}
 	for (i = 0; i < S.n_socks; i++) {
 		struct sim_sock *s = &n->sock[i];
@@ -211,7 +213,7 @@ static void deliver(struct sim_node *n, struct sim_host *h,
 
 		bool was = s->attached;
 
-		if (!s->bound || s->host != h || (s->closing && !s->reads_on))
+		if (!s->bound || s->host != h || (s->closing && !s->shutdown))
 			continue;
 		if (rec->type == GPE_REC_VIEW) {
 			view = container_of(rec, struct gpe_view_rec,
@@ -225,9 +227,9 @@ static void deliver(struct sim_node *n, struct sim_host *h,
 		}
 		/* A member that has left still reads the view that excludes it. */
 		if (s->client && s->attached)
-			give_client(s, rec);
+			receive_client(s, rec);
 		else if (!s->client && (s->attached || was))
-			give(s, rec, &info, id);
+			receive(s, rec, &info, id);
 	}
 }
 
@@ -236,9 +238,9 @@ static void deliver_one(struct sim_node *n, struct sim_sock *s,
 {
 	struct gpe_msg_info info = info_of(rec);
 
-	if (s->attached && (!s->closing || s->reads_on))
-		give(s, rec, &info, payload(rec, info.len));
-	append(&n->host[s->group], rec);
+	if (s->attached && (!s->closing || s->shutdown))
+		receive(s, rec, &info, payload(rec, info.len));
+	append(&n->groups[s->group], rec);
 }
 
 void sim_sock_free(struct sim_sock *s)
@@ -255,11 +257,11 @@ void sim_sock_free(struct sim_sock *s)
  */
 static void gone(struct sim_sock *s)
 {
-	if (s->reads_on) {
-		if (s->attached && !check_away(s->member))
+	if (s->shutdown) {
+		if (s->attached && !check_is_suspended(s->member))
 			sim_violation("V1",
-				      "port %u of node %u is out, and has read "
-				      "no view without it",
+				      "port %u of node %u has left without "
+				      "reading its last view",
 				      s->port, s->node->index);
 		check_left(s->member);
 	}
@@ -267,7 +269,7 @@ static void gone(struct sim_sock *s)
 }
 
 /* Wake the blocked senders of a group. As in the kernel, they retry only then. */
-static void wake(struct sim_node *n, struct sim_host *h)
+static void wake(struct sim_node *n, struct sim_group *h)
 {
 	bool any = false;
 	u32 i;
@@ -281,7 +283,7 @@ static void wake(struct sim_node *n, struct sim_host *h)
 		any |= s->pending;
 	}
 	if (any)
-		sim_at(S.now, SIM_EV_WAKE, n->index, 0, NULL);
+		sim_schedule(S.now, SIM_EV_WAKE, n->index, 0, NULL);
 }
 
 static void act(struct sim_node *n, const struct gpe_act *a)
@@ -303,10 +305,10 @@ static void act(struct sim_node *n, const struct gpe_act *a)
 		wake(n, a->wake.host);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
-		n->lost |= BIT_ULL(a->peer.path);
+		n->expired |= BIT_ULL(a->peer.path);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
-		n->narrow |= BIT_ULL(a->clamp.path);
+		n->clamped |= BIT_ULL(a->clamp.path);
 		S.link[n->index][sim_path_node(a->clamp.path)].mtu =
 			a->clamp.mtu;
 		break;
@@ -315,13 +317,13 @@ static void act(struct sim_node *n, const struct gpe_act *a)
 	}
 }
 
-static void look(struct sim_node *n)
+static void observe(struct sim_node *n)
 {
 	struct gpe_node_info info;
 
 	gpe_node_info(n->engine, &info);
 	sim_bound_observe(n, &info);
-	chain_look(n, &info);
+	primary_observe(n, &info);
 	/* Flush before vote: every node of a decided view holds the whole cut. */
 	if (info.state == GPE_ST_JOINING &&
 	    info.reason == GPE_NODE_REASON_CUT_INCOMPLETE)
@@ -344,7 +346,7 @@ static void look(struct sim_node *n)
 
 static bool no_memory(void)
 {
-	return sim_luck(stepping, stepping->nomem);
+	return sim_node_chance(stepping, stepping->nomem);
 }
 
 /* Refill the engine's cell pool, as far as allocations succeed. */
@@ -369,7 +371,7 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	u32 i;
 
 	sim_corpus(n, ev);
-	pause_ran(n);
+	pause_step(n);
 	stepping = n;
 	gpe_shim_fail = no_memory;
 	gpe_shim_holder = n->index + 1;
@@ -394,7 +396,7 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 			((struct sim_sock *)out.act[i].gone.cookie)->local = NULL;
 	for (i = 0; i < out.n; i++)
 		act(n, &out.act[i]);
-	look(n);
+	observe(n);
 }
 
 /* Arm the node's only timer. As in the module, it may expire early but never late. */
@@ -403,13 +405,14 @@ static void arm(struct sim_node *n)
 	u64 at = gpe_next_deadline(n->engine);
 
 	if (at != U64_MAX)
-		at = sim_when(n, at);
+		at = sim_clock_when(n, at);
 	if (n->more)
-		at = min(at, S.now + sim_draw(&n->luck, S.mix.late * SIM_MS));
+		at = min(at,
+			 S.now + sim_draw(&n->rng, S.mix.defer_ms * SIM_MS));
 	if (at == U64_MAX || (n->tick_at && n->tick_at <= at))
 		return;
 	n->tick_at = at > S.now ? at : S.now + 1;
-	sim_at(n->tick_at, SIM_EV_TICK, n->index, 0, NULL);
+	sim_schedule(n->tick_at, SIM_EV_TICK, n->index, 0, NULL);
 }
 
 /* Recompute the timer after a change of the node's clock. */
@@ -419,7 +422,7 @@ void sim_node_rearm(struct sim_node *n)
 	arm(n);
 }
 
-static void peer(struct sim_node *n, u32 path, bool there);
+static void peer(struct sim_node *n, u32 path, bool add);
 
 void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 {
@@ -430,27 +433,27 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 		n->ticks = 0;
 	one_step(n, ev);
 	/* Sometimes defer the continuation, as the module does with its worker. */
-	while (n->more && !S.bad && !sim_luck(n, S.mix.lazy)) {
+	while (n->more && !S.failed && !sim_node_chance(n, S.mix.defer)) {
 		one_step(n, &tick);
 		/* Steps that work off a delivery backlog always make progress. */
-		if (!n->backlog && ++rounds > sim_bound_rounds())
-			sim_violation(
-				"steps",
-				"node %u: more to do after %u steps in a row",
-				n->index, rounds);
+		if (!n->backlog && ++rounds > sim_bound_steps())
+			sim_violation("livelock",
+				      "node %u: work is left after %u "
+				      "consecutive steps",
+				      n->index, rounds);
 	}
 	S.at_group = 0;
 	arm(n);
-	while (n->lost && !S.bad) {
-		u32 path = __ffs64(n->lost);
+	while (n->expired && !S.failed) {
+		u32 path = __ffs64(n->expired);
 
-		n->lost &= n->lost - 1;
+		n->expired &= n->expired - 1;
 		peer(n, path, false);
 	}
-	while (n->narrow && !S.bad) {
-		u32 path = __ffs64(n->narrow);
+	while (n->clamped && !S.failed) {
+		u32 path = __ffs64(n->clamped);
 
-		n->narrow &= n->narrow - 1;
+		n->clamped &= n->clamped - 1;
 		sim_node_peer(n, sim_path_node(path), true);
 	}
 }
@@ -458,11 +461,12 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 /* Detect a timer that keeps expiring immediately, which would hog a CPU. */
 static void check_ticks(struct sim_node *n)
 {
-	n->ticks = S.now < n->ticked + SIM_MS / 1000 ? n->ticks + 1 : 0;
-	n->ticked = S.now;
-	if (n->ticks > sim_bound_rounds())
-		sim_violation("steps",
-			      "node %u: a timer is due again at once, %u times",
+	n->ticks = S.now < n->last_tick + SIM_MS / 1000 ? n->ticks + 1 : 0;
+	n->last_tick = S.now;
+	if (n->ticks > sim_bound_steps())
+		sim_violation("livelock",
+			      "node %u: the timer has expired %u times without "
+			      "time passing",
 			      n->index, n->ticks);
 }
 
@@ -478,17 +482,17 @@ void sim_node_tick(struct sim_node *n)
 		arm(n);
 }
 
-static void peer(struct sim_node *n, u32 path, bool there)
+static void peer(struct sim_node *n, u32 path, bool add)
 {
-	struct gpe_event ev = { .type = there ? GPE_EV_PEER_ADD :
-						GPE_EV_PEER_DEL };
+	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
+					      GPE_EV_PEER_DEL };
 	u32 to = sim_path_node(path);
 
-	n->knows = there ? n->knows | BIT_ULL(path) : n->knows & ~BIT_ULL(path);
+	n->paths = add ? n->paths | BIT_ULL(path) : n->paths & ~BIT_ULL(path);
 	ev.peer.path = path;
 	ev.peer.mtu = S.link[n->index][to].mtu;
-	ev.peer.discovered = S.find;
-	ev.peer.config_id = S.together && !S.find ? to + 1 : 0;
+	ev.peer.discovered = S.discovery;
+	ev.peer.config_id = S.aliases && !S.discovery ? to + 1 : 0;
 	sim_node_step(n, &ev);
 }
 
@@ -496,7 +500,7 @@ static void peer(struct sim_node *n, u32 path, bool there)
  * Schedule a tick in 50 us, in case the next GRO segment that was announced to
  * the engine does not arrive.
  */
-static void follow(struct sim_node *n)
+static void expect_segment(struct sim_node *n)
 {
 	u64 at = S.now + SIM_MS / 20;
 
@@ -504,7 +508,7 @@ static void follow(struct sim_node *n)
 	if (n->tick_at && n->tick_at <= at)
 		return;
 	n->tick_at = at;
-	sim_at(at, SIM_EV_TICK, n->index, 0, NULL);
+	sim_schedule(at, SIM_EV_TICK, n->index, 0, NULL);
 }
 
 void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
@@ -512,19 +516,20 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 	struct gpe_event ev = { .type = GPE_EV_PACKET };
 
 	if (n->engine && n->bearer) {
-		pause_heard(n, path, buf->sent);
-		ev.packet.path = n->knows & BIT_ULL(path) || !S.find ?
-					 path : GPE_PATHS_MAX;
+		pause_heard(n, path, buf->sent_ns);
+		ev.packet.path = n->paths & BIT_ULL(path) || !S.discovery ?
+					 path :
+					 GPE_PATHS_MAX;
 		ev.packet.hdr = buf->data;
 		ev.packet.hdr_len = min(buf->len, GPE_HDR_MAX);
 		ev.packet.len = buf->len;
 		ev.packet.buf = buf;
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
-		ev.packet.more = (buf->sent / 1000 + path) % 4 == 0;
+		ev.packet.more = (buf->sent_ns / 1000 + path) % 4 == 0;
 		sim_node_step(n, &ev);
 		if (ev.packet.more)
-			follow(n);
-		if (ev.packet.discovered && !S.bad)
+			expect_segment(n);
+		if (ev.packet.discovered && !S.failed)
 			peer(n, path, true);
 	}
 	gpe_buf_put(buf);
@@ -534,44 +539,44 @@ void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
  * Add or remove all addresses of node @to as peers of node @n. With discovery,
  * only update the paths that are already known, e.g. with a new MTU.
  */
-void sim_node_peer(struct sim_node *n, u32 to, bool there)
+void sim_node_peer(struct sim_node *n, u32 to, bool add)
 {
-	u32 way;
+	u32 network;
 
-	if (S.node[to].absent || (to == n->index && !S.own))
+	if (S.node[to].absent || (to == n->index && !S.self_peer))
 		return;
-	for (way = 0; way < S.n_ways && !S.bad; way++)
-		if (!S.find || (n->knows & BIT_ULL(sim_path(to, way))))
-			peer(n, sim_path(to, way), there);
+	for (network = 0; network < S.n_networks && !S.failed; network++)
+		if (!S.discovery || (n->paths & BIT_ULL(sim_path(to, network))))
+			peer(n, sim_path(to, network), add);
 }
 
-void sim_node_bearer(struct sim_node *n, bool there)
+void sim_node_bearer(struct sim_node *n, bool add)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 
 	/* Let the engine send its GOODBYE before the bearer is removed. */
 	n->bearer = true;
-	ev.bearers.count = there;
-	ev.bearers.discovering = there && S.find;
+	ev.bearers.count = add;
+	ev.bearers.discovering = add && S.discovery;
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
-	n->bearer = there;
+	n->bearer = add;
 }
 
 static void hosts_init(struct sim_node *n)
 {
 	u32 i;
 
-	if (!n->host) {
-		n->host = calloc(S.n_groups, sizeof(*n->host));
+	if (!n->groups) {
+		n->groups = calloc(S.n_groups, sizeof(*n->groups));
 		n->sock = calloc(S.n_socks, sizeof(*n->sock));
-		if (!n->host || !n->sock)
+		if (!n->groups || !n->sock)
 			abort();
 	}
 	for (i = 0; i < S.n_groups; i++) {
-		INIT_LIST_HEAD(&n->host[i].log);
-		n->host[i].group = i;
-		n->host[i].unread = 0;
+		INIT_LIST_HEAD(&n->groups[i].log);
+		n->groups[i].group = i;
+		n->groups[i].unread = 0;
 	}
 }
 
@@ -582,19 +587,21 @@ static void hosts_init(struct sim_node *n)
  */
 static bool engine_new(struct sim_node *n)
 {
-	bool told = S.find || S.mix.peer || S.n_votes != sim_there();
+	bool configured = S.discovery || S.mix.peer ||
+			  S.n_votes != sim_present();
 	struct gpe_cfg cfg = { .id = n->id ? n->id : n->index + 1,
 			       .cluster = 7,
 			       .votes = n->votes,
-			       .partition = S.none && !S.find ?
+			       .partition = S.policy_none && !S.discovery ?
 						    GPE_PARTITION_NONE :
 						    GPE_PARTITION_PRIMARY,
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
-			       .expected_votes = told && !S.none ? S.n_votes :
-								   0 };
+			       .expected_votes = configured && !S.policy_none ?
+							 S.n_votes :
+							 0 };
 	long bytes = gpe_shim_bytes;
-	u64 was = sim_stream(SIM_START, n->index, n->starts, 0);
+	u64 was = sim_rng_select(SIM_START, n->index, n->starts, 0);
 
 	snprintf(cfg.host, sizeof(cfg.host), "host%u", n->index);
 	n->inc = (u64)sim_rand(U32_MAX) << 32 | (sim_rand(U32_MAX) + 1);
@@ -619,25 +626,26 @@ void sim_node_start(struct sim_node *n)
 		return;
 	n->starts++;
 	if (!engine_new(n)) {
-		sim_at(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0, NULL);
+		sim_schedule(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0,
+			     NULL);
 		return;
 	}
 	n->last_epoch = 0;
-	n->chain_epoch = 0;
+	n->primary_epoch = 0;
 	n->last_ballots = 0;
 	n->last_n = 0;
-	memset(n->left, 0, sizeof(n->left));
+	memset(n->n_left, 0, sizeof(n->n_left));
 	n->tick_at = 0;
 	n->more = false;
-	n->knows = 0;
-	n->lost = 0;
-	n->narrow = 0;
+	n->paths = 0;
+	n->expired = 0;
+	n->clamped = 0;
 	hosts_init(n);
 	sim_trace("node %u starts, inc %llx", n->index, n->inc & 0xffff);
 	sim_node_bearer(n, true);
 	for (i = 0; i < S.n_nodes; i++)
 		sim_node_peer(n, i, true);
-	sim_at(S.now + SIM_MS, SIM_EV_WORK, n->index, n->starts, NULL);
+	sim_schedule(S.now + SIM_MS, SIM_EV_WORK, n->index, n->starts, NULL);
 }
 
 void sim_node_crash(struct sim_node *n)
@@ -651,7 +659,7 @@ void sim_node_crash(struct sim_node *n)
 			sim_sock_free(&n->sock[i]);
 	gpe_shim_holder = n->index + 1;
 	for (i = 0; i < S.n_groups; i++) {
-		list_for_each_entry_safe(rec, next, &n->host[i].log, link) {
+		list_for_each_entry_safe(rec, next, &n->groups[i].log, link) {
 			list_del(&rec->link);
 			gpe_rec_free(n->engine, rec);
 		}
@@ -665,7 +673,7 @@ void sim_node_crash(struct sim_node *n)
 }
 
 /* Describe what a socket of @n is still waiting for. Return NULL if none waits. */
-const char *sim_node_busy(const struct sim_node *n)
+const char *sim_node_waiting(const struct sim_node *n)
 {
 	static const char * const blocked[] = {
 		"cannot send", "joining", "view", "suspended", "no window",
@@ -676,25 +684,25 @@ const char *sim_node_busy(const struct sim_node *n)
 
 	for (i = 0; i < S.n_socks; i++) {
 		const struct sim_sock *s = &n->sock[i];
-		const char *why = NULL;
+		const char *reason = NULL;
 
 		if (!s->bound)
 			continue;
 		if (s->pending)
-			why = blocked[s->submit.block];
+			reason = blocked[s->submit.block];
 		else if (s->closing)
-			why = "cannot leave";
+			reason = "cannot leave";
 		else if (!s->attached)
-			why = "has not joined";
-		else if (check_away(s->member))
-			why = "is suspended";
-		else if (copy_due(s))
-			why = "has no state";
-		if (!why)
+			reason = "has not joined";
+		else if (check_is_suspended(s->member))
+			reason = "is suspended";
+		else if (xfer_pending(s))
+			reason = "has no state";
+		if (!reason)
 			continue;
 		S.at_group = s->group + 1;
 		snprintf(text, sizeof(text), "port %u of group %u: %s ",
-			 s->port, s->group, why);
+			 s->port, s->group, reason);
 		return text;
 	}
 	return NULL;

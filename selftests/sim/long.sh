@@ -17,28 +17,28 @@ first=${FIRST:-1} seeds=${SEEDS:-300000} piece=${PIECE:-60} pieces=${PIECES:--1}
 build=$(cksum <"$sim" | cut -d ' ' -f 1)
 touch "$file" || exit 2
 
-tell() {
+report() {
 	awk -v build="$build" -v of="$seeds" -v first="$first" '
 		{ n += $2; now += $3 == build ? $2 : 0 }
 		END {
-			printf "sim-long: %d of %d seeds from %d on without a failure", n, of, first
+			printf "sim-long: %d of %d seeds passed, starting at %d", n, of, first
 			print (n == now ? "" : ", " now " of them with this build")
 		}' "$file"
 }
 
 while :; do
 	done=$(awk '{ n += $2 } END { print n + 0 }' "$file")
-	tell
+	report
 	[ "$done" -lt "$seeds" ] && [ "$pieces" != 0 ] || exit 0
 	pieces=$((pieces - 1))
 	"$sim" --seeds $((seeds - done)) --first $((first + done)) \
 		--seconds "$piece" --procs "${JOBS:-1}" >"$file.log"
 	rc=$?
-	good=$(sed -n 's/^sim: \([0-9]*\) good in a row .*/\1/p' "$file.log")
-	[ -z "$good" ] || echo "$((first + done)) $good $build" >>"$file"
-	if [ $rc != 0 ] || [ -z "$good" ]; then
+	passed=$(sed -n 's/^sim: \([0-9]*\) consecutive seeds passed.*/\1/p' "$file.log")
+	[ -z "$passed" ] || echo "$((first + done)) $passed $build" >>"$file"
+	if [ $rc != 0 ] || [ -z "$passed" ]; then
 		cat "$file.log"
-		tell
+		report
 		exit 1
 	fi
 done

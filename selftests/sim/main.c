@@ -37,7 +37,7 @@
 struct sim S;
 
 /* The requested run. Each process sets its own seed. */
-static struct sim_case ask;
+static struct sim_case request;
 
 /**
  * struct tally - state that the worker processes share
@@ -54,14 +54,14 @@ struct tally {
 	u32 procs;
 	double until;
 	u64 next;
-	const char *want;
+	const char *target;
 	u64 caught;
 	u64 steps;
-	u64 bad;
+	u64 failed;
 	u64 done;
 	bool hashed;
 	u64 hash;
-	struct sim_max most;
+	struct sim_max max;
 	struct {
 		u64 at;
 		u64 failed;
@@ -92,9 +92,9 @@ u32 sim_draw(u64 *rng, u32 below)
 	return (u32)(mixed(*rng) >> 32) % below;
 }
 
-bool sim_luck(struct sim_node *n, u32 per_mille)
+bool sim_node_chance(struct sim_node *n, u32 per_mille)
 {
-	return per_mille && sim_draw(&n->luck, 1000) < per_mille;
+	return per_mille && sim_draw(&n->rng, 1000) < per_mille;
 }
 
 u32 sim_rand(u32 below)
@@ -108,7 +108,7 @@ bool sim_chance(u32 per_mille)
 }
 
 /* Switch to the random stream of a decision. Return the previous value of S.rng. */
-u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c)
+u64 sim_rng_select(enum sim_decision kind, u32 a, u32 b, u32 c)
 {
 	u64 was = S.rng, x = S.seed * 0x2545f4914f6cdd1dULL + kind;
 
@@ -132,16 +132,16 @@ void sim_violation(const char *property, const char *fmt, ...)
 {
 	va_list ap;
 
-	if (S.bad)
+	if (S.failed)
 		return;
 	S.property = property;
 	va_start(ap, fmt);
-	vsnprintf(S.what, sizeof(S.what), fmt, ap);
+	vsnprintf(S.message, sizeof(S.message), fmt, ap);
 	va_end(ap);
-	S.focus_found = S.at_group ? S.at_group : group_named(S.what);
-	sim_trace("%s: %s", property, S.what);
+	S.focus_found = S.at_group ? S.at_group : group_named(S.message);
+	sim_trace("%s: %s", property, S.message);
 	/* This also ends the trace. */
-	S.bad = true;
+	S.failed = true;
 }
 
 static void line(const char *fmt, va_list ap)
@@ -156,7 +156,7 @@ void sim_trace(const char *fmt, ...)
 {
 	va_list ap;
 
-	if (!S.trace || S.bad)
+	if (!S.trace || S.failed)
 		return;
 	va_start(ap, fmt);
 	line(fmt, ap);
@@ -168,9 +168,9 @@ void sim_trace_group(u32 group, const char *fmt, ...)
 {
 	va_list ap;
 
-	if (!S.trace || S.bad)
+	if (!S.trace || S.failed)
 		return;
-	if (S.trace == SIM_TRACE_STORY && S.focus && S.focus != group + 1)
+	if (S.trace == SIM_TRACE_FOCUS && S.focus && S.focus != group + 1)
 		return;
 	va_start(ap, fmt);
 	line(fmt, ap);
@@ -184,15 +184,15 @@ static const char *replay(void)
 	u32 at = snprintf(text, sizeof(text),
 			  "replay: build/sim --seeds 1 --first %llu", S.seed);
 
-	if (ask.scenario)
+	if (request.scenario)
 		at += snprintf(text + at, sizeof(text) - at, " --scenario %s",
-			       ask.scenario->name);
-	if (ask.nodes)
+			       request.scenario->name);
+	if (request.nodes)
 		at += snprintf(text + at, sizeof(text) - at, " --nodes %u",
-			       ask.nodes);
-	if (ask.groups)
+			       request.nodes);
+	if (request.groups)
 		snprintf(text + at, sizeof(text) - at, " --groups %u",
-			 ask.groups);
+			 request.groups);
 	return text;
 }
 
@@ -203,33 +203,33 @@ static void panic(void)
 }
 
 /* Atomically raise *@max to at least @n. */
-static void at_least(u32 *most, u32 n)
+static void atomic_max(u32 *max, u32 n)
 {
-	u32 was = *most;
+	u32 was = *max;
 
 	while (was < n &&
-	       !__atomic_compare_exchange_n(most, &was, n, false,
+	       !__atomic_compare_exchange_n(max, &was, n, false,
 					    __ATOMIC_RELAXED, __ATOMIC_RELAXED))
 		;
 }
 
 static void report(struct tally *t, u64 seed)
 {
-	at_least(&t->most.nodes, S.most.nodes);
-	at_least(&t->most.groups, S.most.groups);
-	at_least(&t->most.regions, S.most.regions);
+	atomic_max(&t->max.nodes, S.max.nodes);
+	atomic_max(&t->max.groups, S.max.groups);
+	atomic_max(&t->max.regions, S.max.regions);
 	__atomic_add_fetch(&t->steps, S.steps, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->done, 1, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
-	if (!S.bad)
+	if (!S.failed)
 		return;
-	__atomic_add_fetch(&t->bad, 1, __ATOMIC_RELAXED);
-	if (t->want) {
-		if (!strcmp(S.property, t->want))
+	__atomic_add_fetch(&t->failed, 1, __ATOMIC_RELAXED);
+	if (t->target) {
+		if (!strcmp(S.property, t->target))
 			t->caught = seed;
 		return;
 	}
-	printf("seed %llu: %s violated: %s; %s\n", seed, S.property, S.what,
+	printf("seed %llu: %s violated: %s; %s\n", seed, S.property, S.message,
 	       replay());
 	fflush(stdout);
 }
@@ -243,11 +243,11 @@ static double real_time(void)
 }
 
 /* Claim the next seed. Return 0 if none is left. */
-static u64 take_seed(struct tally *t, u64 end)
+static u64 claim_seed(struct tally *t, u64 end)
 {
 	u64 seed;
 
-	if (t->caught || (t->until && (t->bad || real_time() > t->until)))
+	if (t->caught || (t->until && (t->failed || real_time() > t->until)))
 		return 0;
 	seed = __atomic_fetch_add(&t->next, 1, __ATOMIC_RELAXED);
 	return seed < end ? seed : 0;
@@ -257,19 +257,19 @@ static void worker(struct tally *t, u32 proc, u64 end, bool trace)
 {
 	u64 seed;
 
-	while ((seed = take_seed(t, end))) {
+	while ((seed = claim_seed(t, end))) {
 		t->proc[proc].at = seed;
-		sim_watch();
+		sim_watchdog();
 		memset(&S, 0, sizeof(S));
 		gpe_shim_allocs = 0;
 		gpe_shim_bufs = 0;
 		gpe_shim_bytes = 0;
 		S.trace = trace ? SIM_TRACE_ALL : SIM_TRACE_NONE;
 		S.hashed = t->hashed;
-		ask.seed = seed;
-		sim_seed(&ask);
+		request.seed = seed;
+		sim_run_case(&request);
 		report(t, seed);
-		if (S.bad && !t->proc[proc].failed)
+		if (S.failed && !t->proc[proc].failed)
 			t->proc[proc].failed = seed;
 	}
 	t->proc[proc].at = 0;
@@ -293,19 +293,18 @@ static u64 first_failed(const struct tally *t)
 /* Shrink the first failed seed, and print its trace. */
 static void shrink_first(const struct tally *t)
 {
-	ask.seed = first_failed(t);
-	sim_shrink(&ask);
+	request.seed = first_failed(t);
+	sim_shrink(&request);
 }
 
 /* Report a process that a signal has killed. panic() has reported SIGABRT already. */
-static void tell_died(const struct tally *t, u32 proc, int sig)
+static void report_killed(const struct tally *t, u32 proc, int sig)
 {
 	if (t->caught || sig == SIGABRT)
 		return;
 	S.seed = t->proc[proc].at;
 	printf("seed %llu: %s; %s\n", S.seed,
-	       sig == SIGPROF ? "did not come to its end" : strsignal(sig),
-	       replay());
+	       sig == SIGPROF ? "timed out" : strsignal(sig), replay());
 }
 
 /* Run the seeds in [@first, @end). Return the number of processes that died. */
@@ -329,7 +328,7 @@ static u32 run_seeds(struct tally *t, u64 first, u64 end, bool trace)
 		died += !!status;
 		for (i = 0; i < t->procs; i++)
 			if (pid[i] == ended && WIFSIGNALED(status))
-				tell_died(t, i, WTERMSIG(status));
+				report_killed(t, i, WTERMSIG(status));
 		/* Once the mutant is caught, do not wait for the other processes. */
 		for (i = 0; i < t->procs; i++)
 			if (pid[i] == ended)
@@ -347,24 +346,27 @@ static const struct {
 	const char *name;
 	const char *rule;
 	const char *property;
-} faults[] = { { "none", "", "" },
-#define X(name, rule, property) { #name, rule, property },
-	       GPE_MUTANT_LIST(X)
+	const char *defect;
+} mutants[] = { { "none", "", "", "" },
+#define X(name, rule, property, defect) { #name, rule, property, defect },
+		GPE_MUTANT_LIST(X)
 #undef X
 };
 
-static void pick_fault(const char *opt, const char *name)
+static void select_mutant(const char *opt, const char *name)
 {
 	u32 i;
 
-	for (i = 1; i < ARRAY_SIZE(faults); i++)
-		if (!strcmp(faults[i].name, name)) {
+	for (i = 1; i < ARRAY_SIZE(mutants); i++)
+		if (!strcmp(mutants[i].name, name)) {
 			gpe_mutant = i;
 			return;
 		}
-	fprintf(stderr, "sim: %s: no such fault: %s; there are\n", opt, name);
-	for (i = 1; i < ARRAY_SIZE(faults); i++)
-		fprintf(stderr, "  %-16s %s\n", faults[i].name, faults[i].rule);
+	fprintf(stderr, "sim: %s: unknown mutant %s; choose one of:\n", opt,
+		name);
+	for (i = 1; i < ARRAY_SIZE(mutants); i++)
+		fprintf(stderr, "  %-22s %s: %s\n", mutants[i].name,
+			mutants[i].rule, mutants[i].defect);
 	exit(2);
 }
 
@@ -376,12 +378,13 @@ static void catch_in_seeds(struct tally *t, u64 first, u64 seeds, u64 all)
 }
 
 /* Run the scenarios that target the mutant or, if @targeted is false, all others. */
-static void catch_in_scenes(struct tally *t, bool made, u64 each, u64 first,
-			    u64 all)
+static void catch_in_scenarios(struct tally *t, bool targeted, u64 each,
+			       u64 first, u64 all)
 {
-	for (ask.scene = NULL; (ask.scene = sim_scenario_next(ask.scene));) {
-		if (sim_scenario_shows(ask.scene, faults[gpe_mutant].name) !=
-		    made)
+	for (request.scenario = NULL;
+	     (request.scenario = sim_scenario_next(request.scenario));) {
+		if (sim_scenario_targets(request.scenario,
+					 mutants[gpe_mutant].name) != targeted)
 			continue;
 		catch_in_seeds(t, first, each, all);
 		if (t->caught)
@@ -390,65 +393,66 @@ static void catch_in_scenes(struct tally *t, bool made, u64 each, u64 first,
 }
 
 /* Make up to @seeds runs with mutant @nr. Return true if one violates its property. */
-static bool catch_fault(struct tally *t, u32 nr, u64 seeds, u64 first)
+static bool catch_mutant(struct tally *t, u32 nr, u64 seeds, u64 first)
 {
 	tally_reset(t);
-	t->want = faults[nr].property;
+	t->target = mutants[nr].property;
 	gpe_mutant = nr;
-	catch_in_scenes(t, true, 40, first, seeds);
+	catch_in_scenarios(t, true, 40, first, seeds);
 	catch_in_seeds(t, first, seeds / 10, seeds);
 	if (!t->caught)
-		catch_in_scenes(t, false, 20, first, seeds);
+		catch_in_scenarios(t, false, 20, first, seeds);
 	catch_in_seeds(t, first + seeds / 10, seeds, seeds);
 	printf("%sok %u - %s: %s: ", t->caught ? "" : "not ", nr,
-	       faults[nr].name, faults[nr].rule);
+	       mutants[nr].name, mutants[nr].rule);
 	if (t->caught)
-		printf("%s, %llu runs, %s%s%sseed %llu\n", t->want, t->done,
-		       ask.scene ? "scenario " : "",
-		       ask.scene ? ask.scene->name : "", ask.scene ? ", " : "",
-		       t->caught);
+		printf("%s, %llu runs, %s%s%sseed %llu\n", t->target, t->done,
+		       request.scenario ? "scenario " : "",
+		       request.scenario ? request.scenario->name : "",
+		       request.scenario ? ", " : "", t->caught);
 	else
-		printf("%s not found in %llu seeds\n", t->want, seeds);
+		printf("%s not violated in %llu runs\n", t->target, seeds);
 	return t->caught;
 }
 
-static int one_fault(struct tally *t, const char *name, u64 seeds, u64 first)
+static int catch_one(struct tally *t, const char *name, u64 seeds, u64 first)
 {
-	pick_fault("--catch", name);
-	return !catch_fault(t, gpe_mutant, seeds, first);
+	select_mutant("--catch", name);
+	return !catch_mutant(t, gpe_mutant, seeds, first);
 }
 
-static int all_faults(struct tally *t, u64 seeds, u64 first)
+static int catch_common(struct tally *t, u64 seeds, u64 first)
 {
 	u32 i, missed = 0;
 
-	for (i = 1; i < GPE_MUTANT_OFTEN_END; i++)
-		missed += !catch_fault(t, i, seeds, first);
-	printf("faults: %u caught, %u missed\n", i - 1 - missed, missed);
+	for (i = 1; i < GPE_MUTANT_COMMON_END; i++)
+		missed += !catch_mutant(t, i, seeds, first);
+	printf("mutants: %u caught, %u missed\n", i - 1 - missed, missed);
 	return !!missed;
 }
 #else
-static void pick_fault(const char *opt, const char *name)
+static void select_mutant(const char *opt, const char *name)
 {
 	(void)name;
-	sim_refuse("%s: built without faults; build/sim-faults has them", opt);
+	sim_usage_error("%s: this build has no mutants; use build/sim-mutants",
+			opt);
 }
 
-static int one_fault(struct tally *t, const char *name, u64 seeds, u64 first)
+static int catch_one(struct tally *t, const char *name, u64 seeds, u64 first)
 {
 	(void)t;
 	(void)seeds;
 	(void)first;
-	pick_fault("--catch", name);
+	select_mutant("--catch", name);
 	return 2;
 }
 
-static int all_faults(struct tally *t, u64 seeds, u64 first)
+static int catch_common(struct tally *t, u64 seeds, u64 first)
 {
 	(void)t;
 	(void)seeds;
 	(void)first;
-	pick_fault("--faults", "");
+	select_mutant("--mutants", "");
 	return 2;
 }
 #endif
@@ -456,24 +460,25 @@ static int all_faults(struct tally *t, u64 seeds, u64 first)
 /* Return true if a failure is to be shrunk; not so with a trace or a history. */
 static bool shrinks(const struct sim_opts *o)
 {
-	return !o->whole && !o->trace && !o->history;
+	return !o->no_shrink && !o->trace && !o->history;
 }
 
 /* Run all scenarios, and print one TAP line for each. */
-static int scenes_run(struct tally *t, const struct sim_opts *o)
+static int run_scenarios(struct tally *t, const struct sim_opts *o)
 {
-	u64 first = o->ask.seed;
+	u64 first = o->first.seed;
 	u32 n = 0, bad = 0, died;
 
-	for (ask.scenario = NULL;
-	     (ask.scenario = sim_scenario_next(ask.scenario));) {
+	for (request.scenario = NULL;
+	     (request.scenario = sim_scenario_next(request.scenario));) {
 		bool ok;
 
 		tally_reset(t);
 		died = run_seeds(t, first, first + o->seeds, false);
-		ok = !died && !t->bad && t->done == o->seeds;
+		ok = !died && !t->failed && t->done == o->seeds;
 		printf("%sok %u - %s: %s, %llu seeds\n", ok ? "" : "not ", ++n,
-		       ask.scenario->name, ask.scenario->text, o->seeds);
+		       request.scenario->name, request.scenario->text,
+		       o->seeds);
 		if (!ok && !bad++ && shrinks(o))
 			shrink_first(t);
 	}
@@ -481,10 +486,10 @@ static int scenes_run(struct tally *t, const struct sim_opts *o)
 	return !!bad;
 }
 
-static int seeds_run(struct tally *t, const struct sim_opts *o)
+static int run_range(struct tally *t, const struct sim_opts *o)
 {
 	double began = real_time();
-	u64 first = o->ask.seed, good;
+	u64 first = o->first.seed, passed;
 	u32 died;
 
 	if (o->seconds)
@@ -495,18 +500,19 @@ static int seeds_run(struct tally *t, const struct sim_opts *o)
 		       t->done * 60 / (real_time() - began));
 	if (!o->seconds && t->done != o->seeds)
 		printf("sim: %llu seeds were not run\n", o->seeds - t->done);
-	good = min(min(t->next, first + o->seeds), first_failed(t)) - first;
+	passed = min(min(t->next, first + o->seeds), first_failed(t)) - first;
 	if (o->seconds)
-		printf("sim: %llu good in a row from %llu on\n", good, first);
-	if ((t->bad || died) && shrinks(o))
+		printf("sim: %llu consecutive seeds passed, starting at %llu\n",
+		       passed, first);
+	if ((t->failed || died) && shrinks(o))
 		shrink_first(t);
 	if (t->hashed)
 		printf("sim: hash %016llx\n", t->hash);
-	printf("sim: at once up to %u nodes, %u groups, %u regions of a node\n",
-	       t->most.nodes, t->most.groups, t->most.regions);
+	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
+	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: %llu seeds, %llu steps, %llu violations\n", o->seeds,
-	       t->steps, t->bad + died);
-	return t->bad || died || (!o->seconds && t->done != o->seeds);
+	       t->steps, t->failed + died);
+	return t->failed || died || (!o->seconds && t->done != o->seeds);
 }
 
 int main(int argc, char **argv)
@@ -519,13 +525,13 @@ int main(int argc, char **argv)
 		return sim_replay(o.replay);
 	if (o.pauses)
 		return sim_pauses();
-	if (o.fault)
-		pick_fault("--fault", o.fault);
-	if (o.history && !sim_hist_to(o.history))
+	if (o.mutant)
+		select_mutant("--mutant", o.mutant);
+	if (o.history && !sim_hist_set_dir(o.history))
 		return 2;
-	if (o.corpus && !sim_corpus_to(o.corpus))
+	if (o.corpus && !sim_corpus_set_dir(o.corpus))
 		return 2;
-	ask = o.ask;
+	request = o.first;
 	t = mmap(NULL, sizeof(*t), PROT_READ | PROT_WRITE,
 		 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (t == MAP_FAILED)
@@ -534,11 +540,11 @@ int main(int argc, char **argv)
 	t->hashed = o.hash;
 	gpe_shim_panic = panic;
 	setvbuf(stdout, NULL, _IOLBF, 0);
-	if (o.caught)
-		return one_fault(t, o.caught, o.seeds, ask.seed);
-	if (o.faults)
-		return all_faults(t, o.seeds, ask.seed);
-	if (o.scenes)
-		return scenes_run(t, &o);
-	return seeds_run(t, &o);
+	if (o.catch_mutant)
+		return catch_one(t, o.catch_mutant, o.seeds, request.seed);
+	if (o.common_mutants)
+		return catch_common(t, o.seeds, request.seed);
+	if (o.all_scenarios)
+		return run_scenarios(t, &o);
+	return run_range(t, &o);
 }

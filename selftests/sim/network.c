@@ -12,15 +12,15 @@ struct sim_event {
 	struct gpe_shim_buf *buf;
 };
 
-enum { KEPT = 256 };
+enum { HELD = 256 };
 
 /* Ring of the latest packets that a scenario has held back. */
 static struct {
 	u32 from;
 	u32 path;
 	struct gpe_shim_buf *buf;
-} kept[KEPT];
-static u32 n_kept;
+} held[HELD];
+static u32 n_held;
 
 static struct sim_event *heap;
 static u32 heap_n, heap_size;
@@ -32,8 +32,8 @@ static bool before(const struct sim_event *a, const struct sim_event *b)
 	return a->when < b->when + (a->nr < b->nr);
 }
 
-void sim_at(u64 when, enum sim_ev_type type, u32 node, u32 path,
-	    struct gpe_shim_buf *buf)
+void sim_schedule(u64 when, enum sim_ev_type type, u32 node, u32 path,
+		  struct gpe_shim_buf *buf)
 {
 	struct sim_event ev = { when, heap_nr++, type, node, path, buf };
 	u32 i = heap_n++;
@@ -74,16 +74,16 @@ static struct sim_event pop(void)
  */
 static void defer(struct sim_node *n, const struct sim_event *ev)
 {
-	if (ev->type == SIM_EV_PACKET && n->loses) {
+	if (ev->type == SIM_EV_PACKET && n->drop_paused) {
 		gpe_buf_put(ev->buf);
 		return;
 	}
 	if (ev->type == SIM_EV_TICK && ev->when == n->tick_at)
 		n->tick_at = n->paused_until;
-	sim_at(n->paused_until, ev->type, ev->node, ev->path, ev->buf);
+	sim_schedule(n->paused_until, ev->type, ev->node, ev->path, ev->buf);
 }
 
-static void happen(struct sim_node *n, const struct sim_event *ev)
+static void dispatch(struct sim_node *n, const struct sim_event *ev)
 {
 	switch (ev->type) {
 	case SIM_EV_PACKET:
@@ -129,25 +129,25 @@ bool sim_next(u64 until)
 		return true;
 	}
 	S.now = ev.when;
-	happen(n, &ev);
+	dispatch(n, &ev);
 	return true;
 }
 
-static void forget(void)
+static void free_held(void)
 {
 	u32 i;
 
-	for (i = 0; i < KEPT; i++) {
-		if (kept[i].buf)
-			gpe_buf_put(kept[i].buf);
-		kept[i].buf = NULL;
+	for (i = 0; i < HELD; i++) {
+		if (held[i].buf)
+			gpe_buf_put(held[i].buf);
+		held[i].buf = NULL;
 	}
 }
 
 void sim_net_clear(void)
 {
-	forget();
-	n_kept = 0;
+	free_held();
+	n_held = 0;
 	while (heap_n) {
 		struct sim_event ev = pop();
 
@@ -164,9 +164,9 @@ void sim_net_clear(void)
  * Return the number of the path to node @to over @network. All nodes use the
  * same numbers.
  */
-u32 sim_path(u32 to, u32 way)
+u32 sim_path(u32 to, u32 network)
 {
-	return way * S.n_nodes + to;
+	return network * S.n_nodes + to;
 }
 
 u32 sim_path_node(u32 path)
@@ -184,7 +184,7 @@ static struct gpe_shim_buf *datagram(const struct gpe_act_send *send)
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(send->len);
 	u32 i, at = send->hdr_len;
 
-	buf->sent = S.now;
+	buf->sent_ns = S.now;
 	memcpy(buf->data, send->hdr, send->hdr_len);
 	for (i = 0; i < send->n_segs; i++) {
 		struct gpe_shim_buf *from = send->segs[i].buf;
@@ -203,13 +203,14 @@ static struct gpe_shim_buf *datagram(const struct gpe_act_send *send)
  */
 static bool lost(struct sim_node *n, const struct sim_link *l, u32 len)
 {
-	u32 pieces = DIV_ROUND_UP(len, l->mtu);
-	u32 flip = S.mix.flip * (len / 64 + 1);
+	u32 fragments = DIV_ROUND_UP(len, l->mtu);
+	u32 corrupt = S.mix.corrupt * (len / 64 + 1);
 
-	if (flip && sim_draw(&n->luck, 1000000) < flip)
+	if (corrupt && sim_draw(&n->rng, 1000000) < corrupt)
 		return true;
-	while (pieces--)
-		if (sim_luck(n, S.mix.loss) || sim_luck(n, l->loss))
+	while (fragments--)
+		if (sim_node_chance(n, S.mix.loss) ||
+		    sim_node_chance(n, l->loss))
 			return true;
 	return false;
 }
@@ -249,12 +250,12 @@ void sim_delays(u64 ns)
 
 static u64 latency(struct sim_node *n, const struct sim_link *l)
 {
-	u64 ns = l->delay + sim_draw(&n->luck, 200000);
+	u64 ns = l->delay + sim_draw(&n->rng, 200000);
 
-	if (S.faults && sim_luck(n, S.mix.reorder))
-		ns += sim_draw(&n->luck, 20) * SIM_MS;
-	if (S.faults && sim_luck(n, S.mix.stale))
-		ns += sim_draw(&n->luck, 3000) * SIM_MS;
+	if (S.faults && sim_node_chance(n, S.mix.reorder))
+		ns += sim_draw(&n->rng, 20) * SIM_MS;
+	if (S.faults && sim_node_chance(n, S.mix.stale))
+		ns += sim_draw(&n->rng, 3000) * SIM_MS;
 	return ns;
 }
 
@@ -265,21 +266,21 @@ static void arrive(struct sim_node *from, u32 path, u64 wait,
 	u32 to = sim_path_node(path);
 
 	gpe_buf_get(buf);
-	sim_at(S.now + wait + latency(from, &S.link[from->index][to]),
-	       SIM_EV_PACKET, to, sim_path(from->index, sim_path_network(path)),
-	       buf);
+	sim_schedule(S.now + wait + latency(from, &S.link[from->index][to]),
+		     SIM_EV_PACKET, to,
+		     sim_path(from->index, sim_path_network(path)), buf);
 }
 
-static void keep(u32 from, u32 path, struct gpe_shim_buf *buf)
+static void hold(u32 from, u32 path, struct gpe_shim_buf *buf)
 {
-	u32 i = n_kept++ % KEPT;
+	u32 i = n_held++ % HELD;
 
-	if (kept[i].buf)
-		gpe_buf_put(kept[i].buf);
+	if (held[i].buf)
+		gpe_buf_put(held[i].buf);
 	gpe_buf_get(buf);
-	kept[i].from = from;
-	kept[i].path = path;
-	kept[i].buf = buf;
+	held[i].from = from;
+	held[i].path = path;
+	held[i].buf = buf;
 }
 
 /* Send the held packets, in their original order. */
@@ -287,21 +288,22 @@ void sim_release(void)
 {
 	u32 i;
 
-	for (i = 0; i < KEPT; i++) {
-		u32 nr = (n_kept + i) % KEPT;
+	for (i = 0; i < HELD; i++) {
+		u32 nr = (n_held + i) % HELD;
 
-		if (kept[nr].buf)
-			arrive(&S.node[kept[nr].from], kept[nr].path, 0,
-			       kept[nr].buf);
+		if (held[nr].buf)
+			arrive(&S.node[held[nr].from], held[nr].path, 0,
+			       held[nr].buf);
 	}
-	forget();
+	free_held();
 }
 
 /* Return true if the link drops this packet because of its type. */
-static bool eaten(struct sim_node *from, const struct sim_link *l,
-		  const struct gpe_shim_buf *buf)
+static bool type_dropped(struct sim_node *from, const struct sim_link *l,
+			 const struct gpe_shim_buf *buf)
 {
-	return l->eats >> buf->data[3] & 1 && sim_luck(from, l->eaten);
+	return l->drop_types >> buf->data[3] & 1 &&
+	       sim_node_chance(from, l->drop_rate);
 }
 
 /* Return true if the link's policer, a token bucket for DATA, drops this packet. */
@@ -311,12 +313,12 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 
 	if (!l->rate || buf->data[3] != GPE_PK_DATA)
 		return false;
-	paid_at = max(l->paid_at, S.now) + buf->len * SIM_S / l->rate;
+	paid_at = max(l->full_at, S.now) + buf->len * SIM_S / l->rate;
 	if (paid_at > S.now + l->burst * SIM_S / l->rate) {
 		l->policed++;
 		return true;
 	}
-	l->paid_at = paid_at;
+	l->full_at = paid_at;
 	return false;
 }
 
@@ -324,26 +326,26 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 {
 	u32 to = sim_path_node(path);
 	struct sim_link *l = &S.link[from->index][to];
-	u64 off = S.off[sim_path_network(path)];
+	u64 off = S.nic_down[sim_path_network(path)];
 	enum sim_tap tap = SIM_PASS;
 	int copies = 1;
 	u64 wait;
 
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
 	    (off & (BIT_ULL(from->index) | BIT_ULL(to))) ||
-	    (l->hole && min(buf->len, l->mtu) > l->hole) || policed(l, buf))
+	    (l->pmtu && min(buf->len, l->mtu) > l->pmtu) || policed(l, buf))
 		return;
 	if (S.tap)
 		tap = S.tap(from->index, to, buf);
-	if (tap == SIM_KEEP || tap == SIM_COPY)
-		keep(from->index, path, buf);
-	if (tap == SIM_KEEP || tap == SIM_DROP)
+	if (tap == SIM_HOLD || tap == SIM_HOLD_COPY)
+		hold(from->index, path, buf);
+	if (tap == SIM_HOLD || tap == SIM_DROP)
 		return;
-	if (eaten(from, l, buf) || (S.faults && lost(from, l, buf->len)))
+	if (type_dropped(from, l, buf) || (S.faults && lost(from, l, buf->len)))
 		return;
-	if (S.faults && sim_luck(from, S.mix.dup))
+	if (S.faults && sim_node_chance(from, S.mix.dup))
 		copies = 2;
-	copies += tap == SIM_TWICE;
+	copies += tap == SIM_DUPLICATE;
 	while (copies--)
 		arrive(from, path, wait, buf);
 }
@@ -360,7 +362,7 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send)
 		u32 path = __ffs64(paths);
 
 		/* Multicast is not looped back. */
-		if (sim_path_network(path) < S.n_ways &&
+		if (sim_path_network(path) < S.n_networks &&
 		    !(send->mcast && sim_path_node(path) == from->index))
 			send_to(from, path, buf);
 	}

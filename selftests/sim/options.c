@@ -9,19 +9,35 @@
 #include "scenarios/scenario.h"
 
 enum opt {
-	SEEDS, FIRST, NODES, GROUPS, PROCS, SECONDS, SCENE, TRACE, NO_SHRINK,
-	HISTORY, FAULT, FAULTS, CATCH, PAUSES, REPLAY, HASH, CORPUS, N_OPTS
+	SEEDS,
+	FIRST,
+	NODES,
+	GROUPS,
+	PROCS,
+	SECONDS,
+	SCENARIO,
+	TRACE,
+	NO_SHRINK,
+	HISTORY,
+	MUTANT,
+	MUTANTS,
+	CATCH,
+	PAUSES,
+	REPLAY,
+	HASH,
+	CORPUS,
+	N_OPTS
 };
 
 static const struct option opts[N_OPTS + 1] = {
-	{ "seeds", 1, NULL, SEEDS }, { "first", 1, NULL, FIRST },
-	{ "nodes", 1, NULL, NODES }, { "groups", 1, NULL, GROUPS },
-	{ "procs", 1, NULL, PROCS }, { "seconds", 1, NULL, SECONDS },
-	{ "scenario", 1, NULL, SCENE }, { "trace", 0, NULL, TRACE },
+	{ "seeds", 1, NULL, SEEDS },	     { "first", 1, NULL, FIRST },
+	{ "nodes", 1, NULL, NODES },	     { "groups", 1, NULL, GROUPS },
+	{ "procs", 1, NULL, PROCS },	     { "seconds", 1, NULL, SECONDS },
+	{ "scenario", 1, NULL, SCENARIO },   { "trace", 0, NULL, TRACE },
 	{ "no-shrink", 0, NULL, NO_SHRINK }, { "history", 1, NULL, HISTORY },
-	{ "fault", 1, NULL, FAULT }, { "faults", 0, NULL, FAULTS },
-	{ "catch", 1, NULL, CATCH }, { "pauses", 0, NULL, PAUSES },
-	{ "replay", 1, NULL, REPLAY }, { "hash", 0, NULL, HASH },
+	{ "mutant", 1, NULL, MUTANT },	     { "mutants", 0, NULL, MUTANTS },
+	{ "catch", 1, NULL, CATCH },	     { "pauses", 0, NULL, PAUSES },
+	{ "replay", 1, NULL, REPLAY },	     { "hash", 0, NULL, HASH },
 	{ "corpus", 1, NULL, CORPUS },
 };
 
@@ -37,13 +53,13 @@ static const struct {
 } only[] = {
 	{ REPLAY, 0 },
 	{ PAUSES, 0 },
-	{ FAULTS, RUN },
+	{ MUTANTS, RUN },
 	{ CATCH, RUN },
-	{ SCENE, RUN | 1 << TRACE | 1 << NO_SHRINK | 1 << HISTORY | 1 << FAULT |
-			 1 << HASH },
+	{ SCENARIO, RUN | 1 << TRACE | 1 << NO_SHRINK | 1 << HISTORY |
+			    1 << MUTANT | 1 << HASH },
 };
 
-void sim_refuse(const char *fmt, ...)
+void sim_usage_error(const char *fmt, ...)
 {
 	va_list ap;
 
@@ -70,48 +86,50 @@ static const char *names(u32 mask)
 	return text;
 }
 
-static u64 number(enum opt opt, u64 most)
+static u64 number(enum opt opt, u64 max)
 {
 	char *end;
 	u64 n;
 
 	errno = 0;
 	n = strtoull(optarg, &end, 10);
-	if (*end || *optarg < '0' || *optarg > '9' || errno || n > most ||
+	if (*end || *optarg < '0' || *optarg > '9' || errno || n > max ||
 	    n < (opt == NODES ? 2 : 1))
-		sim_refuse("--%s wants a number from %d to %llu, not \"%s\"",
-			   opts[opt].name, opt == NODES ? 2 : 1, most, optarg);
+		sim_usage_error(
+			"--%s needs a number from %d to %llu, not \"%s\"",
+			opts[opt].name, opt == NODES ? 2 : 1, max, optarg);
 	return n;
 }
 
-static const struct sim_scenario *find_scene(const char *name)
+static const struct sim_scenario *find_scenario(const char *name)
 {
 	const struct sim_scenario *sc = NULL;
 
 	while ((sc = sim_scenario_next(sc)))
 		if (!strcmp(sc->name, name))
 			return sc;
-	fprintf(stderr, "sim: --scenario: no such scenario: %s; there are all, or\n",
+	fprintf(stderr,
+		"sim: --scenario: unknown scenario %s; use all, or one of:\n",
 		name);
 	while ((sc = sim_scenario_next(sc)))
-		fprintf(stderr, "  %-16s %s\n", sc->name, sc->text);
+		fprintf(stderr, "  %-20s %s\n", sc->name, sc->text);
 	exit(2);
 }
 
-static void take(struct sim_opts *o, enum opt opt)
+static void parse_option(struct sim_opts *o, enum opt opt)
 {
 	switch (opt) {
 	case SEEDS:
 		o->seeds = number(opt, SEED_MAX);
 		break;
 	case FIRST:
-		o->ask.seed = number(opt, SEED_MAX);
+		o->first.seed = number(opt, SEED_MAX);
 		break;
 	case NODES:
-		o->ask.nodes = number(opt, SIM_NODES);
+		o->first.nodes = number(opt, SIM_NODES);
 		break;
 	case GROUPS:
-		o->ask.groups = number(opt, SIM_GROUPS);
+		o->first.groups = number(opt, SIM_GROUPS);
 		break;
 	case PROCS:
 		o->procs = number(opt, SIM_PROCS);
@@ -119,27 +137,28 @@ static void take(struct sim_opts *o, enum opt opt)
 	case SECONDS:
 		o->seconds = number(opt, 86400);
 		break;
-	case SCENE:
-		o->scenes = !strcmp(optarg, "all");
-		o->ask.scenario = o->scenes ? NULL : find_scene(optarg);
+	case SCENARIO:
+		o->all_scenarios = !strcmp(optarg, "all");
+		o->first.scenario = o->all_scenarios ? NULL :
+						       find_scenario(optarg);
 		break;
 	case TRACE:
 		o->trace = true;
 		break;
 	case NO_SHRINK:
-		o->whole = true;
+		o->no_shrink = true;
 		break;
 	case HISTORY:
 		o->history = optarg;
 		break;
-	case FAULT:
-		o->fault = optarg;
+	case MUTANT:
+		o->mutant = optarg;
 		break;
-	case FAULTS:
-		o->faults = true;
+	case MUTANTS:
+		o->common_mutants = true;
 		break;
 	case CATCH:
-		o->caught = optarg;
+		o->catch_mutant = optarg;
 		break;
 	case PAUSES:
 		o->pauses = true;
@@ -159,23 +178,26 @@ static void take(struct sim_opts *o, enum opt opt)
 }
 
 /* Reject invalid combinations of the options in the mask @given. */
-static void check_together(const struct sim_opts *o, u32 given)
+static void check_combination(const struct sim_opts *o, u32 given)
 {
 	u32 i, rest;
 
 	for (i = 0; i < ARRAY_SIZE(only); i++) {
 		rest = given & ~only[i].with & ~(1U << only[i].opt);
 		if (given >> only[i].opt & 1 && rest)
-			sim_refuse("--%s does not go with --%s; what does:%s",
-				   opts[__ffs64(rest)].name,
-				   opts[only[i].opt].name,
-				   only[i].with ? names(only[i].with) :
-						  " nothing");
+			sim_usage_error("--%s cannot be combined with --%s, "
+					"which allows:%s",
+					opts[__ffs64(rest)].name,
+					opts[only[i].opt].name,
+					only[i].with ? names(only[i].with) :
+						       " nothing");
 	}
-	if (o->trace && (o->seeds > 1 || o->scenes))
-		sim_refuse("--trace is for one run: --seeds 1, and no --scenario all");
-	if (o->history && o->scenes)
-		sim_refuse("--history is for one scenario, not --scenario all: a seed has one file");
+	if (o->trace && (o->seeds > 1 || o->all_scenarios))
+		sim_usage_error("--trace needs a single run: use --seeds 1, "
+				"without --scenario all");
+	if (o->history && o->all_scenarios)
+		sim_usage_error("--history writes one file per seed: name a "
+				"single scenario");
 }
 
 void sim_opts(int argc, char **argv, struct sim_opts *o)
@@ -183,15 +205,16 @@ void sim_opts(int argc, char **argv, struct sim_opts *o)
 	u32 given = 0;
 	int c;
 
-	*o = (struct sim_opts){ .seeds = 100, .ask.seed = 1, .procs = 2 };
+	*o = (struct sim_opts){ .seeds = 100, .first.seed = 1, .procs = 2 };
 	while ((c = getopt_long(argc, argv, "", opts, NULL)) != -1) {
 		if (c == '?')
-			sim_refuse("there are%s", names((1 << N_OPTS) - 1));
+			sim_usage_error("the options are%s",
+					names((1 << N_OPTS) - 1));
 		given |= 1U << c;
-		take(o, c);
+		parse_option(o, c);
 	}
 	if (argv[optind])
-		sim_refuse("\"%s\" is no option; there are%s", argv[optind],
-			   names((1 << N_OPTS) - 1));
-	check_together(o, given);
+		sim_usage_error("\"%s\" is not an option; the options are%s",
+				argv[optind], names((1 << N_OPTS) - 1));
+	check_combination(o, given);
 }

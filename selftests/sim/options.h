@@ -18,17 +18,17 @@
  */
 struct sim_opts {
 	u64 seeds;
-	struct sim_case ask;
+	struct sim_case first;
 	u32 procs;
 	u32 seconds;
-	bool scenes;
-	bool faults;
+	bool all_scenarios;
+	bool common_mutants;
 	bool trace;
 	bool hash;
-	bool whole;
+	bool no_shrink;
 	bool pauses;
-	const char *fault;
-	const char *caught;
+	const char *mutant;
+	const char *catch_mutant;
 	const char *replay;
 	const char *history;
 	const char *corpus;
@@ -37,7 +37,7 @@ struct sim_opts {
 enum { SIM_PROCS = 64 };
 
 void sim_opts(int argc, char **argv, struct sim_opts *o);
-void sim_refuse(const char *fmt, ...)
+void sim_usage_error(const char *fmt, ...)
 	__attribute__((format(printf, 1, 2), noreturn));
 
 #endif /* SIM_OPTIONS_H */

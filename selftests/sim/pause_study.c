@@ -23,17 +23,17 @@ static struct {
 	u64 alarms;
 	u64 stalls[RUNS * ARRAY_SIZE(detect_ms) * ARRAY_SIZE(pause_ms)];
 	u32 n_stalls;
-} play;
+} study;
 
 static u32 draw_pause(void)
 {
-	if (play.pause == MIXED)
+	if (study.pause == MIXED)
 		return pause_ms[sim_rand(1 + sim_rand(ARRAY_SIZE(pause_ms) - 1))];
-	return play.pause;
+	return study.pause;
 }
 
 /* Pause a node. In half of the cases its clock stops too, as with some hypervisors. */
-static void stand(struct sim_node *n, u32 ms)
+static void pause_node(struct sim_node *n, u32 ms)
 {
 	n->paused_until = S.now + ms * SIM_MS;
 	if (!sim_chance(500))
@@ -44,35 +44,36 @@ static void stand(struct sim_node *n, u32 ms)
 
 static void pauses(void)
 {
-	struct budget b;
+	struct baseline b;
 	u32 i, dead;
 	u64 died;
 
-	S.detect_ns = play.detect * SIM_MS;
+	S.detect_ns = study.detect * SIM_MS;
 	S.working = false;
 	S.stopped = all();
 	start(all());
-	settle(all(), FORM + 10 * play.detect, "a cluster should form");
-	pass(2000);
-	b = spend(all());
-	for (i = 0; i < PAUSES && !S.bad; i++) {
-		stand(&S.node[sim_rand(S.n_nodes)], draw_pause());
-		pass(between(1000, 20000));
+	expect_view(all(), FORM_MS + 10 * study.detect,
+		    "a cluster should form");
+	run_ms(2000);
+	b = take_baseline(all());
+	for (i = 0; i < PAUSES && !S.failed; i++) {
+		pause_node(&S.node[sim_rand(S.n_nodes)], draw_pause());
+		run_ms(between(1000, 20000));
 	}
-	play.alarms += info_of(0).view_changes - b.views[0];
-	settle(all(), GPE_FLAP_MAX_NS / SIM_MS + 10 * play.detect,
-	       "all should be back");
-	pass(between(1000, 20000));
+	study.alarms += info_of(0).view_changes - b.views[0];
+	expect_view(all(), GPE_FLAP_MAX_NS / SIM_MS + 10 * study.detect,
+		    "all nodes should return");
+	run_ms(between(1000, 20000));
 	dead = sim_rand(S.n_nodes);
 	died = S.now;
 	crash(bit(dead));
-	settle(all() & ~bit(dead), 20 * play.detect,
-	       "one dies: the rest should go on");
-	play.stalls[play.n_stalls++] = S.now - died;
+	expect_view(all() & ~bit(dead), 20 * study.detect,
+		    "the survivors should continue");
+	study.stalls[study.n_stalls++] = S.now - died;
 }
 
-static const struct sim_scenario scene = { "pauses", "nodes stand still", 3, 3,
-					   pauses };
+static const struct sim_scenario scenario = { "pauses", "nodes pause", 3, 3,
+					      pauses };
 
 static int longer(const void *a, const void *b)
 {
@@ -83,8 +84,8 @@ static int longer(const void *a, const void *b)
 
 static void stalls_print(void)
 {
-	u64 *s = play.stalls;
-	u32 n = play.n_stalls;
+	u64 *s = study.stalls;
+	u32 n = study.n_stalls;
 
 	qsort(s, n, sizeof(*s), longer);
 	printf(" %8llu %8llu\n", s[n / 2] / SIM_MS, s[n - 1] / SIM_MS);
@@ -92,30 +93,32 @@ static void stalls_print(void)
 
 int sim_pauses(void)
 {
-	struct sim_case run = { .scenario = &scene };
+	struct sim_case run = { .scenario = &scenario };
 	u32 d, p, bad = 0;
 
-	printf("false alarms in %u pauses of so many ms; ms until the others go on after a death\n",
+	printf("false suspicions in %u pauses, by pause length (ms); time from "
+	       "a crash to the next view (ms)\n",
 	       PAUSES * RUNS);
 	printf("detect");
 	for (p = 0; p < ARRAY_SIZE(pause_ms); p++)
 		pause_ms[p] ? printf(" %5u", pause_ms[p]) : printf(" mixed");
 	printf("   median  longest\n");
 	for (d = 0; d < ARRAY_SIZE(detect_ms); d++) {
-		play.n_stalls = 0;
+		study.n_stalls = 0;
 		printf("%6u", detect_ms[d]);
 		for (p = 0; p < ARRAY_SIZE(pause_ms); p++) {
-			play.detect = detect_ms[d];
-			play.pause = pause_ms[p];
-			play.alarms = 0;
+			study.detect = detect_ms[d];
+			study.pause = pause_ms[p];
+			study.alarms = 0;
 			for (run.seed = 1; run.seed <= RUNS; run.seed++) {
 				memset(&S, 0, sizeof(S));
-				sim_seed(&run);
-				if (S.bad)
-					printf("\n%s: %s\n", S.property, S.what);
-				bad += S.bad;
+				sim_run_case(&run);
+				if (S.failed)
+					printf("\n%s: %s\n", S.property,
+					       S.message);
+				bad += S.failed;
 			}
-			printf(" %5llu", play.alarms);
+			printf(" %5llu", study.alarms);
 			fflush(stdout);
 		}
 		stalls_print();

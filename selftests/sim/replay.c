@@ -7,7 +7,7 @@
 #include "sim.h"
 #include "gpe_capture.h"
 
-enum { SOCKS = 4096, PLACES = 1 << 20 };
+enum { SOCKS = 4096, RECS_MAX = 1 << 20 };
 
 struct replay_group {
 	struct replay_group *next;
@@ -25,7 +25,7 @@ static struct {
 	struct replay_group *groups;
 	struct replay_sock sock[SOCKS];
 	u32 n_socks;
-	struct gpe_rec *rec[PLACES];	/* unread records, by number */
+	struct gpe_rec *rec[RECS_MAX]; /* unread records, by number */
 	u32 n_recs;
 	u64 steps;
 	u64 scarce;	/* steps in which the kernel's cell pool was short */
@@ -47,7 +47,7 @@ static const struct gpe_capture_names names = { host_name, cookie_port };
 
 /* ---- fields ---- */
 
-static const u8 *take(u32 n)
+static const u8 *get(u32 n)
 {
 	static const u8 zero[GPE_HDR_MAX + 64];
 	const u8 *p = R.p;
@@ -60,14 +60,14 @@ static const u8 *take(u32 n)
 	return p;
 }
 
-static u32 take32(void)
+static u32 get32(void)
 {
-	return get_unaligned_be32(take(4));
+	return get_unaligned_be32(get(4));
 }
 
-static u64 take64(void)
+static u64 get64(void)
 {
-	return get_unaligned_be64(take(8));
+	return get_unaligned_be64(get(8));
 }
 
 static struct replay_group *group_of(const char *name, u32 len)
@@ -109,14 +109,14 @@ static struct replay_sock *sock_of(u32 port)
 
 /* ---- events ---- */
 
-static void take_packet(struct gpe_event *ev, struct gpe_shim_buf **buf)
+static void get_packet(struct gpe_event *ev, struct gpe_shim_buf **buf)
 {
-	u32 path = take32(), len = take32(), hdr_len = take32();
+	u32 path = get32(), len = get32(), hdr_len = get32();
 
 	if (hdr_len > GPE_HDR_MAX || len < hdr_len || len > GPE_DGRAM_MAX * 2)
 		hdr_len = len = 0;
 	*buf = gpe_shim_buf_new(len);
-	memcpy((*buf)->data, take(hdr_len), hdr_len);
+	memcpy((*buf)->data, get(hdr_len), hdr_len);
 	ev->packet.path = path & ~BIT(31);
 	ev->packet.more = path & BIT(31);
 	ev->packet.hdr = (*buf)->data;
@@ -125,42 +125,42 @@ static void take_packet(struct gpe_event *ev, struct gpe_shim_buf **buf)
 	ev->packet.buf = *buf;
 }
 
-static void take_addr(struct gpe_addr *addr)
+static void get_addr(struct gpe_addr *addr)
 {
-	addr->inc = take64();
-	addr->node = take32();
-	addr->port = take32();
+	addr->inc = get64();
+	addr->node = get32();
+	addr->port = get32();
 }
 
-static void take_submit(struct gpe_event *ev, struct gpe_shim_buf **buf)
+static void get_submit(struct gpe_event *ev, struct gpe_shim_buf **buf)
 {
-	static struct gpe_addr some[GPE_DSTS_MAX];
+	static struct gpe_addr dsts[GPE_DSTS_MAX];
 	u32 flags, i;
 
-	ev->submit.handle = &sock_of(take32())->local;
-	ev->submit.len = take32();
-	ev->submit.level = *take(1);
-	flags = *take(1);
+	ev->submit.handle = &sock_of(get32())->local;
+	ev->submit.len = get32();
+	ev->submit.level = *get(1);
+	flags = *get(1);
 	ev->submit.unicast = flags & 1;
 	ev->submit.check_view = flags & 2;
 	ev->submit.own_copy = flags & 4;
 	ev->submit.other_user = flags & 8;
 	ev->submit.anycast = flags & 16;
-	ev->submit.rpc = *take(1);
-	ev->submit.query_id = take32();
-	ev->submit.local_space = take32();
-	take_addr(&ev->submit.dst);
-	ev->submit.vid.epoch = take64();
-	ev->submit.vid.seq = take64();
-	ev->submit.n_dsts = min_t(u32, *take(1), GPE_DSTS_MAX);
-	ev->submit.dsts = ev->submit.n_dsts ? some : NULL;
+	ev->submit.rpc = *get(1);
+	ev->submit.query_id = get32();
+	ev->submit.local_space = get32();
+	get_addr(&ev->submit.dst);
+	ev->submit.vid.epoch = get64();
+	ev->submit.vid.seq = get64();
+	ev->submit.n_dsts = min_t(u32, *get(1), GPE_DSTS_MAX);
+	ev->submit.dsts = ev->submit.n_dsts ? dsts : NULL;
 	for (i = 0; i < ev->submit.n_dsts; i++)
-		take_addr(&some[i]);
+		get_addr(&dsts[i]);
 	*buf = gpe_shim_buf_new(min_t(u32, ev->submit.len, 16 * GPE_MSG_MAX));
 	ev->submit.buf = *buf;
 }
 
-static struct gpe_ident *take_ident(const u8 *p, u32 len)
+static struct gpe_ident *get_ident(const u8 *p, u32 len)
 {
 	struct gpe_ident *ident =
 		len < 12 ? NULL : gpe_ident_new(get_unaligned_be32(p),
@@ -173,70 +173,70 @@ static struct gpe_ident *take_ident(const u8 *p, u32 len)
 	return ident;
 }
 
-static void take_who(struct gpe_cred *who)
+static void get_cred(struct gpe_cred *cred)
 {
-	u8 flags = *take(1), n = *take(1);
+	u8 flags = *get(1), n = *get(1);
 
-	who->privileged = flags & 1;
-	who->truncated = flags & 2;
-	who->n_groups = min_t(u32, n, GPE_CRED_GROUPS_MAX);
-	for (n = 0; n < who->n_groups; n++)
-		who->groups[n] = take32();
+	cred->privileged = flags & 1;
+	cred->truncated = flags & 2;
+	cred->n_groups = min_t(u32, n, GPE_CRED_GROUPS_MAX);
+	for (n = 0; n < cred->n_groups; n++)
+		cred->groups[n] = get32();
 }
 
-static void take_join(struct gpe_event *ev, char *name)
+static void get_join(struct gpe_event *ev, char *name)
 {
-	struct replay_sock *s = sock_of(take32());
+	struct replay_sock *s = sock_of(get32());
 	u32 len;
 
 	ev->join.cookie = s;
 	ev->join.handle = &s->local;
 	ev->join.port = s->port;
-	ev->join.limit = take32();
-	ev->join.props.order = take32();
-	ev->join.props.orders = take32();
-	ev->join.props.msg_max = take32();
-	ev->join.props.slow_ms = take32();
-	ev->join.props.state_bytes = take32();
-	ev->join.props.max_recipients = *take(1);
-	ev->join.props.resync = *take(1);
-	ev->join.props.perm.uid = take32();
-	ev->join.props.perm.gid = take32();
-	ev->join.props.perm.mode = take32();
-	take_who(&ev->join.cred);
-	ev->join.xfer_flags = *take(1);
+	ev->join.limit = get32();
+	ev->join.props.order = get32();
+	ev->join.props.orders = get32();
+	ev->join.props.msg_max = get32();
+	ev->join.props.slow_ms = get32();
+	ev->join.props.state_bytes = get32();
+	ev->join.props.max_recipients = *get(1);
+	ev->join.props.resync = *get(1);
+	ev->join.props.perm.uid = get32();
+	ev->join.props.perm.gid = get32();
+	ev->join.props.perm.mode = get32();
+	get_cred(&ev->join.cred);
+	ev->join.xfer_flags = *get(1);
 	ev->join.client = ev->join.xfer_flags >> 7;
 	ev->join.xfer_flags &= 0x7f;
-	ev->join.saved_pos.vid.epoch = take64();
-	ev->join.saved_pos.vid.seq = take64();
-	ev->join.saved_pos.position = take64();
-	len = *take(1);
+	ev->join.saved_pos.vid.epoch = get64();
+	ev->join.saved_pos.vid.seq = get64();
+	ev->join.saved_pos.position = get64();
+	len = *get(1);
 	if (len)
-		ev->join.ident = take_ident(take(len), len);
+		ev->join.ident = get_ident(get(len), len);
 	len = min_t(u32, R.end - R.p, GPE_NAME_MAX);
-	memcpy(name, take(len), len);
+	memcpy(name, get(len), len);
 	name[len] = '\0';
 	ev->join.name = name;
 	ev->join.host = group_of(name, len);
 }
 
-static void take_config(struct gpe_event *ev)
+static void get_config(struct gpe_event *ev)
 {
-	ev->config.cfg.id = take32();
-	ev->config.cfg.cluster = take64();
-	ev->config.cfg.votes = take32();
-	ev->config.cfg.expected_votes = take32();
-	ev->config.cfg.partition = take32();
-	ev->config.cfg.heartbeat_ns = take64();
-	ev->config.cfg.detect_ns = take64();
-	ev->config.wall_ns = take64();
-	memcpy(ev->config.cfg.host, take(GPE_HOST_MAX + 1), GPE_HOST_MAX + 1);
+	ev->config.cfg.id = get32();
+	ev->config.cfg.cluster = get64();
+	ev->config.cfg.votes = get32();
+	ev->config.cfg.expected_votes = get32();
+	ev->config.cfg.partition = get32();
+	ev->config.cfg.heartbeat_ns = get64();
+	ev->config.cfg.detect_ns = get64();
+	ev->config.wall_ns = get64();
+	memcpy(ev->config.cfg.host, get(GPE_HOST_MAX + 1), GPE_HOST_MAX + 1);
 }
 
-static void take_consumed(struct list_head *list)
+static void get_consumed(struct list_head *list)
 {
 	while (R.p < R.end) {
-		u64 nr = take64();
+		u64 nr = get64();
 
 		if (!nr || nr > R.n_recs || !R.rec[nr])
 			continue;
@@ -246,80 +246,80 @@ static void take_consumed(struct list_head *list)
 }
 
 /* Parse GPE_EV_READ: the records return their credit, but the host keeps them. */
-static void take_read(struct gpe_ev_read *read)
+static void get_read(struct gpe_ev_read *read)
 {
-	static struct gpe_rec *recs[PLACES];
+	static struct gpe_rec *recs[RECS_MAX];
 
 	read->recs = recs;
 	while (R.p < R.end) {
-		u64 nr = take64();
+		u64 nr = get64();
 
 		if (nr && nr <= R.n_recs && R.rec[nr])
 			recs[read->n++] = R.rec[nr];
 	}
 }
 
-static void take_event(struct gpe_event *ev, struct list_head *list,
-		       struct gpe_shim_buf **buf, char *name)
+static void get_event(struct gpe_event *ev, struct list_head *list,
+		      struct gpe_shim_buf **buf, char *name)
 {
 	u32 flags;
 
 	switch (ev->type) {
 	case GPE_EV_PACKET:
-		take_packet(ev, buf);
+		get_packet(ev, buf);
 		break;
 	case GPE_EV_SUBMIT:
-		take_submit(ev, buf);
+		get_submit(ev, buf);
 		break;
 	case GPE_EV_JOIN:
-		take_join(ev, name);
+		get_join(ev, name);
 		break;
 	case GPE_EV_XFER:
-		ev->xfer.handle = &sock_of(take32())->local;
-		ev->xfer.result = *take(1);
-		ev->xfer.vid.epoch = take64();
-		ev->xfer.vid.seq = take64();
+		ev->xfer.handle = &sock_of(get32())->local;
+		ev->xfer.result = *get(1);
+		ev->xfer.vid.epoch = get64();
+		ev->xfer.vid.seq = get64();
 		break;
 	case GPE_EV_LEAVE:
-		ev->leave.handle = &sock_of(take32())->local;
-		ev->leave.reason = take32();
+		ev->leave.handle = &sock_of(get32())->local;
+		ev->leave.reason = get32();
 		break;
 	case GPE_EV_PERM:
-		ev->perm.handle = &sock_of(take32())->local;
-		ev->perm.mask = *take(1);
-		ev->perm.to.uid = take32();
-		ev->perm.to.gid = take32();
-		ev->perm.to.mode = take32();
-		ev->perm.uid = take32();
-		take_who(&ev->perm.cred);
+		ev->perm.handle = &sock_of(get32())->local;
+		ev->perm.mask = *get(1);
+		ev->perm.to.uid = get32();
+		ev->perm.to.gid = get32();
+		ev->perm.to.mode = get32();
+		ev->perm.uid = get32();
+		get_cred(&ev->perm.cred);
 		break;
 	case GPE_EV_LIMIT:
-		ev->limit.handle = &sock_of(take32())->local;
-		ev->limit.limit = take32();
+		ev->limit.handle = &sock_of(get32())->local;
+		ev->limit.limit = get32();
 		break;
 	case GPE_EV_CONFIG:
-		take_config(ev);
+		get_config(ev);
 		break;
 	case GPE_EV_BEARERS:
-		ev->bearers.count = take32();
-		ev->bearers.discovering = take32();
-		ev->bearers.wall_ns = take64();
+		ev->bearers.count = get32();
+		ev->bearers.discovering = get32();
+		ev->bearers.wall_ns = get64();
 		break;
 	case GPE_EV_PEER_ADD:
 	case GPE_EV_PEER_DEL:
-		ev->peer.path = take32();
-		flags = take32();
+		ev->peer.path = get32();
+		flags = get32();
 		ev->peer.discovered = flags & 1;
 		ev->peer.unreachable = flags & 2;
-		ev->peer.config_id = take32();
-		ev->peer.mtu = take32();
+		ev->peer.config_id = get32();
+		ev->peer.mtu = get32();
 		break;
 	case GPE_EV_CONSUMED:
-		take_consumed(list);
+		get_consumed(list);
 		ev->consumed = list;
 		break;
 	case GPE_EV_READ:
-		take_read(&ev->read);
+		get_read(&ev->read);
 		break;
 	case GPE_EV_TICK:
 	case GPE_EV_GOODBYE:
@@ -329,7 +329,7 @@ static void take_event(struct gpe_event *ev, struct list_head *list,
 
 /* ---- steps ---- */
 
-static void book(void)
+static void track_actions(void)
 {
 	u32 i;
 
@@ -341,7 +341,7 @@ static void book(void)
 		if (act->type != GPE_ACT_DELIVER &&
 		    act->type != GPE_ACT_DELIVER_ONE)
 			continue;
-		if (++R.n_recs == PLACES)
+		if (++R.n_recs == RECS_MAX)
 			abort();
 		R.rec[R.n_recs] = act->deliver.rec;
 	}
@@ -362,7 +362,7 @@ static bool replay_step(const u8 *p, u32 len)
 	R.scarce += !!get_unaligned_be16(p + 13);
 	R.p = p + GPE_CAPTURE_EVENT;
 	R.end = p + len;
-	take_event(&ev, &list, &buf, name);
+	get_event(&ev, &list, &buf, name);
 	for (need = gpe_pool_need(R.engine); need; need--)
 		gpe_pool_add(R.engine, gpe_alloc(GPE_CELL_SIZE));
 	gpe_step(R.engine, now, &ev, R.out);
@@ -371,7 +371,7 @@ static bool replay_step(const u8 *p, u32 len)
 	gpe_capture_result(got, &ev, R.out, &names);
 	if (buf)
 		gpe_buf_put(buf);
-	book();
+	track_actions();
 	R.steps++;
 	if (!memcmp(got, p + len, GPE_CAPTURE_RESULT))
 		return true;
@@ -407,20 +407,20 @@ static u8 *load(const char *path, u32 *len)
 
 static int begin(const char *path, const u8 *p, u32 len)
 {
-	struct gpe_capture_args made;
+	struct gpe_capture_args args;
 	u16 wire = 0;
-	int ret = p ? gpe_capture_head_get(p, len, &made, &wire) : -ENOENT;
+	int ret = p ? gpe_capture_head_get(p, len, &args, &wire) : -ENOENT;
 
 	if (ret == -EPROTO)
 		fprintf(stderr, "sim: %s: made by an engine of wire version %u, this one has %u\n",
 			path, wire, GPE_VERSION);
 	else if (ret)
 		fprintf(stderr, "sim: %s: %s\n", path,
-			p ? "not a recording" : "cannot be read");
+			p ? "not a capture" : "cannot be read");
 	if (ret)
 		return ret;
-	R.engine = gpe_node_create(&made.cfg, made.inc, made.seed, made.now,
-				   made.wall);
+	R.engine = gpe_node_create(&args.cfg, args.inc, args.seed, args.now,
+				   args.wall);
 	R.out = malloc(sizeof(*R.out));
 	if (!R.engine || !R.out)
 		abort();
@@ -467,11 +467,12 @@ int sim_replay(const char *path)
 		at += n + GPE_CAPTURE_RESULT;
 	}
 	if (same && at != len) {
-		fprintf(stderr, "sim: %s: cut off or damaged at byte %u\n",
+		fprintf(stderr, "sim: %s: truncated or corrupt at byte %u\n",
 			path, at);
 		same = false;
 	}
-	printf("sim: replayed %llu steps, %u records delivered, %llu with the reserve scarce: %s\n",
+	printf("sim: replayed %llu steps, %u records delivered, %llu with a "
+	       "short cell pool: %s\n",
 	       R.steps, R.n_recs, R.scarce,
 	       same ? "all actions equal" : "not equal");
 	finish();

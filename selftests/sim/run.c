@@ -12,15 +12,15 @@
  * Draw a probability below @limit. It is 0 in 40 % of the cases, so that many
  * runs combine only a few kinds of faults.
  */
-static u32 draw(u32 most)
+static u32 draw(u32 limit)
 {
-	return sim_chance(400) ? 0 : sim_rand(most);
+	return sim_chance(400) ? 0 : sim_rand(limit);
 }
 
 /* Like draw(), but 0 in 75 % of the cases. */
-static u32 rare(u32 most)
+static u32 rare(u32 limit)
 {
-	return sim_chance(750) ? 0 : sim_rand(most);
+	return sim_chance(750) ? 0 : sim_rand(limit);
 }
 
 /*
@@ -34,28 +34,47 @@ static bool big(void)
 
 static void draw_mix(void)
 {
-	static u32 * const noise[] = {
-		&S.mix.loss, &S.mix.dup, &S.mix.reorder, &S.mix.flip,
-		&S.mix.stale, &S.mix.big, &S.mix.slow, &S.mix.one, &S.mix.lazy,
+	static u32 *const noise[] = {
+		&S.mix.loss,	      &S.mix.dup,     &S.mix.reorder,
+		&S.mix.corrupt,	      &S.mix.stale,   &S.mix.big,
+		&S.mix.slow_consumer, &S.mix.unicast, &S.mix.defer,
 	};
 	u32 i, sum = 0;
 
 	S.mix = (struct sim_mix){
-		.loss = draw(200), .dup = draw(100), .reorder = draw(300),
-		.flip = rare(2000), .crash = draw(200), .bye = draw(500),
-		.pause = draw(200), .suspend = rare(150), .freeze = rare(150),
-		.jump = rare(200), .wall = rare(200), .cut = draw(300),
-		.oneway = draw(200), .link = rare(400), .deaf = rare(200),
-		.mute = rare(200), .flap = rare(200), .cable = rare(400),
-		.mtu = rare(300), .bearer = rare(150), .peer = rare(100),
-		.nomem = rare(300), .stale = rare(20), .leave = 1 + draw(50),
+		.loss = draw(200),
+		.dup = draw(100),
+		.reorder = draw(300),
+		.corrupt = rare(2000),
+		.crash = draw(200),
+		.goodbye = draw(500),
+		.pause = draw(200),
+		.suspend = rare(150),
+		.freeze = rare(150),
+		.jump = rare(200),
+		.wall = rare(200),
+		.partition = draw(300),
+		.oneway = draw(200),
+		.link = rare(400),
+		.no_rx = rare(200),
+		.no_tx = rare(200),
+		.flap = rare(200),
+		.lossy_link = rare(400),
+		.mtu = rare(300),
+		.bearer = rare(150),
+		.peer = rare(100),
+		.nomem = rare(300),
+		.stale = rare(20),
+		.leave = 1 + draw(50),
 		.big = draw(100),
-		.slow = draw(800), .send = 20 + sim_rand(200),
-		.one = draw(200), .lazy = draw(900),
-		.late = 1 + sim_rand(sim_chance(200) ? 40 : 2),
+		.slow_consumer = draw(800),
+		.send = 20 + sim_rand(200),
+		.unicast = draw(200),
+		.defer = draw(900),
+		.defer_ms = 1 + sim_rand(sim_chance(200) ? 40 : 2),
 	};
 	for (i = 0; i < ARRAY_SIZE(noise); i++)
-		if (*noise[i] && !sim_do(SIM_MIX, 0, 0, i))
+		if (*noise[i] && !sim_enabled(SIM_MIX, 0, 0, i))
 			*noise[i] = 0;
 	if (big())
 		S.mix.send = 1 + S.mix.send * SIM_NODES_TYPICAL / S.n_nodes;
@@ -69,7 +88,7 @@ static void draw_mix(void)
  * Draw the nodes on which a group has members: all, a random subset, or one or
  * two. This produces many different regions.
  */
-static u64 draw_span(void)
+static u64 draw_group_nodes(void)
 {
 	u64 all = U64_MAX >> (64 - S.n_nodes);
 	u64 mask = (u64)sim_rand(U32_MAX) << 32 | sim_rand(U32_MAX);
@@ -115,7 +134,7 @@ static void draw_votes(bool equal)
 {
 	u32 i;
 
-	sim_stream(SIM_SETUP, 1, 0, 0);
+	sim_rng_select(SIM_SETUP, 1, 0, 0);
 	equal |= sim_chance(700);
 	for (i = 0; i < S.n_nodes; i++) {
 		S.node[i].votes = equal ? 1 : 1 + sim_rand(3);
@@ -127,40 +146,41 @@ static void draw_votes(bool equal)
  * Draw the optional features: discovery, high latency, reduced engine limits,
  * clients and best-effort messages.
  */
-static void draw_rest(bool plain)
+static void draw_features(bool plain)
 {
-	u64 was = sim_stream(SIM_SETUP, 2, 0, 0);
+	u64 was = sim_rng_select(SIM_SETUP, 2, 0, 0);
 
-	S.find = !plain && sim_chance(100);
-	if (S.find) {
-		S.none = sim_chance(500);
+	S.discovery = !plain && sim_chance(100);
+	if (S.discovery) {
+		S.policy_none = sim_chance(500);
 		S.mix.peer = 0;
 	}
-	S.mix.hole = rare(200);
+	S.mix.black_hole = rare(200);
 	/* A few networks have satellite latencies, up to 3 s one way. */
 	if (!plain && sim_chance(30))
 		sim_delays(SIM_MS << sim_rand(12));
-	gpe_shim_sets = GPE_SETS_DEFAULT;
+	gpe_shim_sets_max = GPE_SETS_DEFAULT;
 	if (!plain && sim_chance(250))
-		gpe_shim_sets = sim_rand(4);
+		gpe_shim_sets_max = sim_rand(4);
 	/*
 	 * Simulated groups are small, so lower the size at which views are rate
 	 * limited, and vary the delay.
 	 */
-	S.mix.crowd = rare(60);
-	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
-	gpe_shim_crowd_ns = GPE_LARGE_GROUP_NS_DEFAULT;
+	S.mix.mass_change = rare(60);
+	gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
+	gpe_shim_large_group_ns = GPE_LARGE_GROUP_NS_DEFAULT;
 	if (sim_chance(400)) {
-		gpe_shim_crowd = sim_rand(6);
-		gpe_shim_crowd_ns = sim_rand(2 * SIM_MS);
+		gpe_shim_large_group = sim_rand(6);
+		gpe_shim_large_group_ns = sim_rand(2 * SIM_MS);
 	}
-	S.mix.eat = rare(200);
+	S.mix.type_loss = rare(200);
 	S.mix.client = sim_chance(500) ? 0 : sim_rand(600);
 	S.mix.lossy = sim_chance(500) ? 0 : sim_rand(300);
-	gpe_shim_hist = plain || sim_chance(800) ? GPE_MARKER_DEPS_DEFAULT :
-						   1 + sim_rand(3);
+	gpe_shim_marker_deps = plain || sim_chance(800) ?
+				       GPE_MARKER_DEPS_DEFAULT :
+				       1 + sim_rand(3);
 	/* Histories cannot describe clients or best-effort messages. */
-	if (plain || sim_hist_wanted()) {
+	if (plain || sim_hist_enabled()) {
 		S.mix.client = 0;
 		S.mix.lossy = 0;
 	}
@@ -172,18 +192,18 @@ static void draw_rest(bool plain)
  * addresses are configured as aliases, and whether nodes list their own
  * addresses as peers.
  */
-static void draw_ways(bool plain)
+static void draw_multihoming(bool plain)
 {
-	u64 was = sim_stream(SIM_SETUP, 3, 0, 0);
+	u64 was = sim_rng_select(SIM_SETUP, 3, 0, 0);
 
-	S.n_ways = 1;
+	S.n_networks = 1;
 	if (!plain && sim_chance(300)) {
-		S.n_ways = min_t(u32, 2 + sim_rand(SIM_NETWORKS - 1),
-				 GPE_PATHS_MAX / S.n_nodes);
-		S.together = sim_chance(500);
-		S.mix.card = S.n_ways > 1 ? sim_rand(400) : 0;
+		S.n_networks = min_t(u32, 2 + sim_rand(SIM_NETWORKS - 1),
+				     GPE_PATHS_MAX / S.n_nodes);
+		S.aliases = sim_chance(500);
+		S.mix.nic = S.n_networks > 1 ? sim_rand(400) : 0;
 	}
-	S.own = !plain && !S.find && sim_chance(200);
+	S.self_peer = !plain && !S.discovery && sim_chance(200);
 	S.rng = was;
 }
 
@@ -199,15 +219,16 @@ static void set_groups(u32 groups)
 
 static void setup(const struct sim_case *c)
 {
-	const struct sim_scenario *scene = c->scenario;
+	const struct sim_scenario *scenario = c->scenario;
 	u32 i;
 
 	S.seed = c->seed;
 	S.now = 1000 * SIM_MS;
-	sim_stream(SIM_SETUP, 0, 0, 0);
-	S.n_nodes = scene ? scene->least +
-			    sim_rand(scene->most - scene->least + 1) :
-			    draw_nodes(c->nodes);
+	sim_rng_select(SIM_SETUP, 0, 0, 0);
+	S.n_nodes = scenario ? scenario->min_nodes +
+				       sim_rand(scenario->max_nodes -
+						scenario->min_nodes + 1) :
+			       draw_nodes(c->nodes);
 	S.n_groups = 1 + sim_rand(sim_chance(250) ? 24 : 4);
 	S.n_socks = 1 + sim_rand(12);
 	if (sim_chance(big() ? 300 : 20)) {
@@ -220,32 +241,32 @@ static void setup(const struct sim_case *c)
 	set_groups(c->groups);
 	S.heartbeat_ns = GPE_HEARTBEAT_NS;
 	S.detect_ns = SIM_DETECT_NS;
-	if (!scene && sim_chance(200)) {
+	if (!scenario && sim_chance(200)) {
 		S.heartbeat_ns = (20 + sim_rand(180)) * SIM_MS;
 		S.detect_ns = (300 + sim_rand(200)) * S.heartbeat_ns / 100;
 	}
 	draw_mix();
-	draw_network(scene);
-	if (scene)
+	draw_network(scenario);
+	if (scenario)
 		S.mix.peer = 0;
 	for (i = 0; i < S.n_groups; i++) {
-		S.spans[i] = draw_span();
-		S.empty[i] = c->groups ? S.spans[i] : 0;
+		S.group_nodes[i] = draw_group_nodes();
+		S.first_join[i] = c->groups ? S.group_nodes[i] : 0;
 	}
 	S.faults = true;
 	S.working = true;
-	S.none = sim_chance(100);
-	draw_rest(scene);
-	draw_ways(scene);
-	S.copies = !scene;
+	S.policy_none = sim_chance(100);
+	draw_features(scenario);
+	draw_multihoming(scenario);
+	S.xfers = !scenario;
 	check_init();
 	for (i = 0; i < S.n_nodes; i++) {
 		S.node[i].index = i;
-		S.node[i].absent = !sim_do(SIM_NODE, i, 0, 0);
-		S.node[i].luck = S.rng + i * 0x2545f4914f6cdd1dULL;
+		S.node[i].absent = !sim_enabled(SIM_NODE, i, 0, 0);
+		S.node[i].rng = S.rng + i * 0x2545f4914f6cdd1dULL;
 	}
-	draw_votes(scene);
-	chain_reset();
+	draw_votes(scenario);
+	primary_reset();
 }
 
 /*
@@ -260,21 +281,21 @@ static bool votes_right(const struct gpe_node_info *info)
 
 	for (i = 0; i < info->n_nodes; i++)
 		votes += info->nodes[i].votes;
-	votes = S.none ? 0 : max(votes, S.n_votes);
+	votes = S.policy_none ? 0 : max(votes, S.n_votes);
 	return info->expected_votes == votes ||
-	       (info->expected_votes > votes && votes && !S.together &&
-		S.n_ways > 1 && sim_alive() < sim_there());
+	       (info->expected_votes > votes && votes && !S.aliases &&
+		S.n_networks > 1 && sim_alive() < sim_present());
 }
 
 /* Return true if @n has not converged yet. @up is the number of running nodes. */
-static bool odd(struct sim_node *n, u32 up, struct gpe_node_info *info)
+static bool unconverged(struct sim_node *n, u32 up, struct gpe_node_info *info)
 {
 	gpe_node_info(n->engine, info);
 	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
-	       !votes_right(info) || sim_node_busy(n);
+	       !votes_right(info) || sim_node_waiting(n);
 }
 
-static bool settled(void)
+static bool converged(void)
 {
 	struct gpe_node_info info;
 	u32 i, up = sim_alive();
@@ -283,7 +304,7 @@ static bool settled(void)
 	for (i = 0; i < S.n_nodes; i++) {
 		if (!S.node[i].engine)
 			continue;
-		if (odd(&S.node[i], up, &info) ||
+		if (unconverged(&S.node[i], up, &info) ||
 		    (epoch && epoch != info.epoch))
 			return false;
 		epoch = info.epoch;
@@ -291,7 +312,7 @@ static bool settled(void)
 	return true;
 }
 
-static void why_not(void)
+static void report_unconverged(void)
 {
 	struct gpe_node_info info;
 	char text[160] = "";
@@ -300,14 +321,14 @@ static void why_not(void)
 	for (i = 0; i < S.n_nodes && at < sizeof(text) - 60; i++) {
 		struct sim_node *n = &S.node[i];
 
-		if (!n->engine || !odd(n, up, &info))
+		if (!n->engine || !unconverged(n, up, &info))
 			continue;
 		at += snprintf(text + at, sizeof(text) - at,
 			       " %u:%u/%u of %u votes %s(reason %u)", i,
 			       info.state, info.n_nodes, info.expected_votes,
-			       sim_node_busy(n) ?: "", info.reason);
+			       sim_node_waiting(n) ?: "", info.reason);
 	}
-	sim_violation("V11", "not settled, %u up (node:state/nodes)%s", up,
+	sim_violation("V11", "not converged, %u up (node:state/nodes)%s", up,
 		      at ? text : " two views");
 	check_unsettled();
 }
@@ -319,32 +340,32 @@ static void teardown(void)
 	for (i = 0; i < S.n_nodes; i++) {
 		if (S.node[i].engine)
 			sim_node_crash(&S.node[i]);
-		free(S.node[i].host);
+		free(S.node[i].groups);
 		free(S.node[i].sock);
 	}
 	sim_net_clear();
 	check_free();
-	copy_reset();
-	free(S.began);
-	if (!S.bad && (gpe_shim_allocs || gpe_shim_bufs))
-		sim_violation("memory", "%ld objects, %ld buffers left over",
+	xfer_reset();
+	free(S.epoch_start);
+	if (!S.failed && (gpe_shim_allocs || gpe_shim_bufs))
+		sim_violation("memory", "%ld objects, %ld buffers leaked",
 			      gpe_shim_allocs, gpe_shim_bufs);
 }
 
 void sim_run(u64 until)
 {
-	while (!S.bad && sim_next(until))
+	while (!S.failed && sim_next(until))
 		;
 }
 
 /* Start all nodes, and inject random faults for some seconds. */
-static void storm(void)
+static void run_random_faults(void)
 {
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
 		sim_node_start(&S.node[i]);
-	sim_at(S.now + 500 * SIM_MS, SIM_EV_FAULT, 0, 0, NULL);
+	sim_schedule(S.now + 500 * SIM_MS, SIM_EV_FAULT, 0, 0, NULL);
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
 }
 
@@ -362,43 +383,43 @@ static void drain(void)
 			sim_run(S.now + S.rtt_ns);
 }
 
-static void settle_down(void)
+static void await_convergence(void)
 {
-	while (!S.bad && S.now < sim_bound() && !settled())
+	while (!S.failed && S.now < sim_bound_time() && !converged())
 		sim_run(S.now + 100 * SIM_MS);
-	if (!S.bad && !settled())
-		why_not();
+	if (!S.failed && !converged())
+		report_unconverged();
 	drain();
 }
 
-void sim_seed(const struct sim_case *c)
+void sim_run_case(const struct sim_case *c)
 {
 	u32 i;
 
 	setup(c);
 	if (c->scenario)
-		sim_scenario_play(c->scenario);
+		sim_scenario_run(c->scenario);
 	else
-		storm();
+		run_random_faults();
 	sim_heal();
-	settle_down();
+	await_convergence();
 	/*
 	 * A pause that sim_heal() ended early has left packets in flight that
 	 * are seconds old. They count as a fault, so the bound of V11 starts at
 	 * their arrival.
 	 */
-	if (!S.bad && S.late_at && S.late_at <= S.now && !settled()) {
+	if (!S.failed && S.late_at && S.late_at <= S.now && !converged()) {
 		S.healed = S.late_at;
-		settle_down();
+		await_convergence();
 	}
-	for (i = 0; i < S.n_nodes && !S.bad; i++)
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if (S.node[i].engine)
 			sim_read(&S.node[i], true);
 	/* Check for lost messages before leaks, since that report is more useful. */
-	if (!S.bad)
+	if (!S.failed)
 		check_end();
-	for (i = 0; i < S.n_nodes && !S.bad; i++)
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if (S.node[i].engine)
-			sim_bound_quiet(&S.node[i]);
+			sim_bound_quiescent(&S.node[i]);
 	teardown();
 }

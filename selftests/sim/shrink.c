@@ -22,28 +22,28 @@ struct keys {
 
 /* Result of an attempt, in shared memory. */
 struct outcome {
-	bool bad;
+	bool failed;
 	u32 group;
 	char property[16];
-	char what[240];
+	char message[240];
 	struct keys done;
 };
 
 static struct keys *skip;	/* omitted decisions, or NULL */
 static struct keys *done;	/* decisions taken in this run */
 
-static u64 key_of(enum sim_kind kind, u32 a, u32 b, u32 c)
+static u64 key_of(enum sim_decision kind, u32 a, u32 b, u32 c)
 {
 	return (u64)kind << 56 | (u64)a << 48 | (u64)b << 20 | c;
 }
 
-static enum sim_kind kind_of(u64 key)
+static enum sim_decision kind_of(u64 key)
 {
-	return (enum sim_kind)(key >> 56);
+	return (enum sim_decision)(key >> 56);
 }
 
 /* Return the slot of @key, or a free one, in a hash table with linear probing. */
-static u64 *place(struct keys *set, u64 key)
+static u64 *slot(struct keys *set, u64 key)
 {
 	u32 i = (key * 0x9e3779b97f4a7c15ULL) >> 46;
 
@@ -56,11 +56,11 @@ static u64 *place(struct keys *set, u64 key)
  * Return false if the shrinker has omitted this decision. Record the decision
  * otherwise.
  */
-bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c)
+bool sim_enabled(enum sim_decision kind, u32 a, u32 b, u32 c)
 {
 	u64 key = key_of(kind, a, b, c);
 
-	if (skip && *place(skip, key))
+	if (skip && *slot(skip, key))
 		return false;
 	if (done && done->n < KEYS)
 		done->key[done->n++] = key;
@@ -68,7 +68,7 @@ bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c)
 }
 
 /* Kill this process after HANG more seconds of CPU time. */
-void sim_watch(void)
+void sim_watchdog(void)
 {
 	struct itimerval limit = { .it_value.tv_sec = HANG };
 
@@ -97,12 +97,12 @@ struct shrink {
  * Run the seed in a child process. If the child stores no result, it has failed
  * an assertion or has hung.
  */
-static void play(struct shrink *sh, enum sim_trace_level trace, u32 group)
+static void attempt(struct shrink *sh, enum sim_trace_level trace, u32 group)
 {
 	struct outcome *out = sh->out;
 	int status;
 
-	out->bad = true;
+	out->failed = true;
 	out->group = 0;
 	out->done.n = 0;
 	strcpy(out->property, "assertion");
@@ -112,16 +112,16 @@ static void play(struct shrink *sh, enum sim_trace_level trace, u32 group)
 			(void)!freopen("/dev/null", "w", stderr);
 		gpe_shim_panic = NULL;
 		done = &out->done;
-		sim_watch();
+		sim_watchdog();
 		memset(&S, 0, sizeof(S));
 		S.trace = trace;
 		S.focus = group;
-		sim_seed(sh->bad);
-		out->bad = S.bad;
+		sim_run_case(sh->bad);
+		out->failed = S.failed;
 		out->group = S.focus_found;
 		snprintf(out->property, sizeof(out->property), "%s",
-			 S.bad ? S.property : "");
-		snprintf(out->what, sizeof(out->what), "%s", S.what);
+			 S.failed ? S.property : "");
+		snprintf(out->message, sizeof(out->message), "%s", S.message);
 		fflush(stdout);
 		_exit(0);
 	}
@@ -129,25 +129,25 @@ static void play(struct shrink *sh, enum sim_trace_level trace, u32 group)
 	sh->tries++;
 }
 
-static bool still_bad(struct shrink *sh)
+static bool still_fails(struct shrink *sh)
 {
-	play(sh, SIM_TRACE_NONE, 0);
-	return sh->out->bad && !strcmp(sh->out->property, sh->property);
+	attempt(sh, SIM_TRACE_NONE, 0);
+	return sh->out->failed && !strcmp(sh->out->property, sh->property);
 }
 
-static void leave_out(const u64 *key, u32 n, bool out)
+static void omit(const u64 *key, u32 n, bool out)
 {
 	u32 i;
 
 	for (i = 0; i < n; i++)
-		*place(skip, key[i]) = out ? key[i] : 0;
+		*slot(skip, key[i]) = out ? key[i] : 0;
 }
 
 /* Rebuild the table from @kept. Clearing single entries would break probe sequences. */
 static void restore(const struct keys *kept)
 {
 	memset(skip->key, 0, sizeof(skip->key));
-	leave_out(kept->key, kept->n, true);
+	omit(kept->key, kept->n, true);
 }
 
 static int by_key(const void *a, const void *b)
@@ -158,7 +158,7 @@ static int by_key(const void *a, const void *b)
 }
 
 /* Store the distinct keys of one kind in @list, and return their number. */
-static u32 list_of(const struct keys *keys, enum sim_kind kind, u64 *list)
+static u32 list_of(const struct keys *keys, enum sim_decision kind, u64 *list)
 {
 	u32 i, n = 0, once = 0;
 
@@ -173,7 +173,8 @@ static u32 list_of(const struct keys *keys, enum sim_kind kind, u64 *list)
 }
 
 /* Try to omit decisions of one kind. Return true if any could be omitted. */
-static bool without(struct shrink *sh, enum sim_kind kind, struct keys *kept)
+static bool try_omit(struct shrink *sh, enum sim_decision kind,
+		     struct keys *kept)
 {
 	static u64 list[KEYS];
 	u32 i, n, left, chunk, was = kept->n;
@@ -187,8 +188,8 @@ static bool without(struct shrink *sh, enum sim_kind kind, struct keys *kept)
 
 			if (sh->tries < TRIES && time(NULL) < sh->until &&
 			    kept->n + k < KEYS / 2) {
-				leave_out(list + i, k, true);
-				gone = still_bad(sh);
+				omit(list + i, k, true);
+				gone = still_fails(sh);
 			}
 			if (gone) {
 				memcpy(kept->key + kept->n, list + i,
@@ -205,14 +206,14 @@ static bool without(struct shrink *sh, enum sim_kind kind, struct keys *kept)
 	return kept->n > was;
 }
 
-static u32 count(const struct keys *k, enum sim_kind kind)
+static u32 count(const struct keys *k, enum sim_decision kind)
 {
 	static u64 list[KEYS];
 
 	return list_of(k, kind, list);
 }
 
-static void say(const char *when, const struct keys *k)
+static void print_size(const char *when, const struct keys *k)
 {
 	printf("%s: %u nodes, %u faults, %u sockets, %u messages, %u leaves\n",
 	       when, count(k, SIM_NODE), count(k, SIM_FAULT),
@@ -222,10 +223,10 @@ static void say(const char *when, const struct keys *k)
 /* Shrink the failing run @bad, and print the trace of the result. */
 void sim_shrink(const struct sim_case *bad)
 {
-	static const enum sim_kind order[] = {
-		SIM_MIX, SIM_NODE, SIM_FAULT, SIM_JOIN, SIM_LEAVE, SIM_SEND
-	};
-	bool less = true;
+	static const enum sim_decision order[] = { SIM_MIX,   SIM_NODE,
+						   SIM_FAULT, SIM_JOIN,
+						   SIM_LEAVE, SIM_SEND };
+	bool progress = true;
 	struct shrink sh = { .bad = bad, .until = time(NULL) + SECONDS };
 	struct keys *kept = keys_new();
 	u32 i;
@@ -235,26 +236,26 @@ void sim_shrink(const struct sim_case *bad)
 	if (sh.out == MAP_FAILED)
 		abort();
 	skip = keys_new();
-	play(&sh, SIM_TRACE_NONE, 0);
-	printf("seed %llu, made small:\n", bad->seed);
-	if (!sh.out->bad) {
-		printf("it does not fail again\n");
+	attempt(&sh, SIM_TRACE_NONE, 0);
+	printf("shrinking seed %llu:\n", bad->seed);
+	if (!sh.out->failed) {
+		printf("the failure is not reproducible\n");
 		return;
 	}
 	strcpy(sh.property, sh.out->property);
-	say("as it was", &sh.out->done);
-	while (less) {
-		less = false;
+	print_size("original", &sh.out->done);
+	while (progress) {
+		progress = false;
 		for (i = 0; i < ARRAY_SIZE(order); i++) {
-			less |= without(&sh, order[i], kept);
+			progress |= try_omit(&sh, order[i], kept);
 			/* Run again, since the last attempt may have omitted too much. */
-			play(&sh, SIM_TRACE_NONE, 0);
+			attempt(&sh, SIM_TRACE_NONE, 0);
 		}
 	}
-	say("shrunk", &sh.out->done);
+	print_size("shrunk", &sh.out->done);
 	printf("after %u runs: %s violated: %s\n", sh.tries, sh.property,
-	       sh.out->what);
-	play(&sh, SIM_TRACE_STORY, sh.out->group);
+	       sh.out->message);
+	attempt(&sh, SIM_TRACE_FOCUS, sh.out->group);
 	munmap(sh.out, sizeof(*sh.out));
 	munmap(kept, sizeof(*kept));
 	munmap(skip, sizeof(*skip));

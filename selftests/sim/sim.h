@@ -18,7 +18,7 @@ enum {
 	SIM_NETWORKS = 3, /* maximum; a node has one address in each */
 	SIM_SOCKS = 48, /* maximum per node */
 	SIM_MSGS = 1 << 16,
-	SIM_SOME = 3, /* destinations of a multi-destination send */
+	SIM_DSTS = 3, /* destinations of a multi-destination send */
 	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive limit */
 	/* Mask of the order levels that applications draw from. */
 	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
@@ -29,30 +29,30 @@ enum {
 /* A quarter of the default, to get more view changes per simulated second. */
 #define SIM_DETECT_NS (300 * SIM_MS)
 
-struct sim_host;
+struct sim_group;
 struct sim_member;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
 struct sim_xfer {
-	u8 share; /* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
-	bool has;
-	bool takes;		/* a transfer is in progress since @start_ns */
-	bool waits;		/* no donor is available */
-	bool first;		/* created the group, which has no state yet */
+	u8 flags; /* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
+	bool synced;
+	bool receiving; /* a transfer is in progress since @start_ns */
+	bool waiting; /* no donor is available */
+	bool creator; /* created the group, which has no state yet */
 	bool lost;		/* dropped its state, no new request yet */
 	bool stale;		/* may still be named as donor of a dropped state */
-	bool ever;		/* has had a state at some time */
-	u64 kept;		/* epoch in which it got its state, or 0 */
+	bool ever_synced; /* has had a state at some time */
+	u64 saved_epoch; /* epoch in which it got its state, or 0 */
 	u64 sum;		/* the state: a checksum of the messages read */
-	u64 since;
+	u64 start_ns;
 	struct gpe_vid vid;
-	struct gpe_addr taker;
+	struct gpe_addr recipient;
 };
 
 /* A socket. The entry is free while it is not bound. */
 struct sim_sock {
 	struct sim_node *node;
-	struct sim_host *host;
+	struct sim_group *host;
 	struct gpe_local *local;
 	struct sim_member *member;
 	u32 group;
@@ -60,25 +60,25 @@ struct sim_sock {
 	bool bound;
 	bool client;
 	bool closing;
-	bool reads_on;		/* leaves by shutdown(), and reads its last view */
+	bool shutdown; /* leaves by shutdown(), and reads its last view */
 	bool attached;
 	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;
 	struct gpe_addr peer;	/* destination of unicasts */
-	struct gpe_addr some[SIM_SOME]; /* @peer and its successors in rank */
-	u32 n_some;
+	struct gpe_addr dsts[SIM_DSTS]; /* @peer and its successors in rank */
+	u32 n_dsts;
 	struct gpe_ev_submit submit;
 	u64 submit_id;
-	struct sim_xfer copy;
-	u64 lossy[2][SIM_NODES]; /* per sender: last multicast, unicast */
+	struct sim_xfer xfer;
+	u64 lossy_last[2][SIM_NODES]; /* per sender: last multicast, unicast */
 };
 
 /* A group on one node, with the records that are not read yet. */
-struct sim_host {
+struct sim_group {
 	struct list_head log;
 	u32 group;
 	u64 unread;		/* cost of the messages in the log, bytes */
-	bool wide;		/* the view has members on other nodes */
+	bool has_remote; /* the view has members on other nodes */
 };
 
 /*
@@ -87,7 +87,7 @@ struct sim_host {
  */
 struct sim_clock {
 	u64 at;
-	u64 shows;
+	u64 value;
 	s32 ppm;		/* drift */
 	s64 wall;		/* error of the wall clock, ns */
 };
@@ -98,23 +98,23 @@ struct sim_node {
 	struct gpe_node *engine;
 	struct gpe_out *out;
 	struct sim_clock clock;
-	u64 luck;		/* random state of the node's host and network */
+	u64 rng; /* random state of the node's host and network */
 	u64 tick_at;
-	u64 ticked;		/* time of the last timer expiry */
+	u64 last_tick; /* time of the last timer expiry */
 	u32 ticks;		/* consecutive expiries without time passing */
 	u64 paused_until;
-	bool loses;		/* packets that arrive during the pause are lost */
+	bool drop_paused; /* packets that arrive during the pause are lost */
 	bool bearer;
 	u32 id;			/* node id; 0 means @index + 1 */
-	u64 knows;		/* mask of the paths that the engine knows */
-	u64 lost;		/* paths that the engine has asked to remove */
-	u64 narrow;		/* paths whose MTU the engine has clamped */
+	u64 paths; /* mask of the paths that the engine knows */
+	u64 expired; /* paths that the engine has asked to remove */
+	u64 clamped; /* paths whose MTU the engine has clamped */
 	bool absent;		/* removed from the run by shrinking */
 	bool more;
 	bool backlog;		/* the last step reached its limit of deliveries */
 	u32 starts;
 	u32 votes;
-	u32 works;
+	u32 work_rounds;
 	u32 flaps;		/* remaining changes of its link state */
 	u32 nomem;		/* allocation failures per 1000 */
 	u64 bytes;		/* memory that the engine holds */
@@ -124,33 +124,33 @@ struct sim_node {
 	u64 last_ballots;
 	u32 last_n;
 	struct gpe_node_entry last_nodes[SIM_NODES];
-	u8 left[SIM_NODES];	/* per peer: exclusions and failed admissions */
-	struct sim_host *host;
+	u8 n_left[SIM_NODES]; /* per peer: exclusions and failed admissions */
+	struct sim_group *groups;
 	struct sim_sock *sock;
 	u32 next_port;
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
-	u64 chain_epoch;
-	u64 chain_inc;
+	u64 primary_epoch;
+	u64 primary_inc;
 	/* For check/lease.c: the epoch that others ended without this node, and when. */
-	u64 over_epoch;
-	u64 over_at;
+	u64 excluded_epoch;
+	u64 excluded_at;
 	/* For check/pause.c. */
 	u64 ran_at;
 	u64 woke_at;		/* end of the last pause; 0 once revalidated */
-	u64 answered;
+	u64 heard;
 };
 
 /* One direction of the link between two nodes. */
 struct sim_link {
 	u16 loss;		/* per 1000, in addition to sim_mix.loss */
 	u32 mtu;		/* largest unfragmented datagram, bytes */
-	u32 hole;		/* larger fragments are silently dropped; 0: none */
+	u32 pmtu; /* larger fragments are silently dropped; 0: none */
 	u32 delay;		/* one way, ns */
-	u32 eats;		/* mask of packet types with extra loss */
-	u32 eaten;		/* that loss, per 1000 */
+	u32 drop_types; /* mask of packet types with extra loss */
+	u32 drop_rate; /* that loss, per 1000 */
 	u32 rate;		/* policer for DATA, bytes/s; 0: none */
 	u32 burst;		/* size of the policer's token bucket, bytes */
-	u64 paid_at;		/* time at which that bucket is full again */
+	u64 full_at; /* time at which that bucket is full again */
 	u32 policed;		/* packets dropped by the policer */
 };
 
@@ -159,39 +159,39 @@ struct sim_mix {
 	u32 loss;
 	u32 dup;
 	u32 reorder;
-	u32 flip;	/* bit errors per million blocks of 64 bytes */
+	u32 corrupt; /* bit errors per million blocks of 64 bytes */
 	u32 crash;
-	u32 bye;	/* share of crashes that send GOODBYE first */
+	u32 goodbye; /* share of crashes that send GOODBYE first */
 	u32 pause;
 	u32 suspend;	/* a pause during which packets are lost */
 	u32 freeze;	/* a pause during which the clock stops */
 	u32 jump;
 	u32 wall;
-	u32 cut;
+	u32 partition;
 	u32 oneway;
 	u32 link;
-	u32 deaf;
-	u32 mute;
+	u32 no_rx;
+	u32 no_tx;
 	u32 flap;
-	u32 cable;
+	u32 lossy_link;
 	u32 mtu;
 	u32 bearer;
 	u32 peer;	/* a peer address is removed temporarily */
 	u32 nomem;
-	u32 hole;
-	u32 card;	/* a node's interface to one network fails */
-	u32 eat;	/* a link drops packets of certain types */
+	u32 black_hole;
+	u32 nic; /* a node's interface to one network fails */
+	u32 type_loss; /* a link drops packets of certain types */
 	u32 stale;	/* a packet is delayed by seconds */
 	u32 leave;
 	u32 client;	/* a socket connects as a client */
-	u32 crowd;	/* all sockets of a node join or leave at once */
+	u32 mass_change; /* all sockets of a node join or leave at once */
 	u32 big;
 	u32 huge;	/* a message of maximum size; scenarios only */
-	u32 slow;
+	u32 slow_consumer;
 	u32 send;
-	u32 one;
-	u32 lazy;	/* a continuation step is deferred */
-	u32 late;	/* maximum of that delay in ms; not a probability */
+	u32 unicast;
+	u32 defer; /* a continuation step is deferred */
+	u32 defer_ms; /* maximum of that delay in ms; not a probability */
 	u32 level[GPE_LOSSY];	/* weights of the order levels */
 	u32 lossy;	/* a message is best effort */
 };
@@ -207,14 +207,14 @@ struct sim_max {
 enum sim_tap {
 	SIM_PASS,
 	SIM_DROP,
-	SIM_TWICE,
-	SIM_KEEP,	/* until sim_release() */
-	SIM_COPY,	/* pass it, and hold a duplicate */
+	SIM_DUPLICATE,
+	SIM_HOLD, /* until sim_release() */
+	SIM_HOLD_COPY, /* pass it, and hold a duplicate */
 };
 
 enum sim_trace_level {
 	SIM_TRACE_NONE,
-	SIM_TRACE_STORY,	/* nodes, and the members of one group */
+	SIM_TRACE_FOCUS, /* nodes, and the members of one group */
 	SIM_TRACE_ALL,
 };
 
@@ -241,35 +241,35 @@ struct sim {
 	u32 focus;		/* group + 1 for SIM_TRACE_FOCUS; 0: all */
 	u32 at_group;		/* group + 1 that is being processed, or 0 */
 	u32 focus_found;
-	bool none;		/* partition policy none */
-	bool copies;		/* some groups use state transfer */
-	bool find;		/* multicast discovery, no configured peers */
-	u32 n_ways;		/* every node is in each of them */
-	bool together;		/* a node's addresses are configured as aliases */
-	bool own;		/* the peers include the node's own addresses */
-	u64 off[SIM_NETWORKS]; /* per network: mask of nodes */
-	bool bad;
+	bool policy_none; /* partition policy none */
+	bool xfers; /* some groups use state transfer */
+	bool discovery; /* multicast discovery, no configured peers */
+	u32 n_networks; /* every node is in each of them */
+	bool aliases; /* a node's addresses are configured as aliases */
+	bool self_peer; /* the peers include the node's own addresses */
+	u64 nic_down[SIM_NETWORKS]; /* per network: mask of nodes */
+	bool failed;
 	const char *property;
-	char what[200];
+	char message[200];
 	struct sim_mix mix;
-	struct sim_max most;
+	struct sim_max max;
 	struct sim_node node[SIM_NODES];
 	bool cut[SIM_NODES][SIM_NODES];
 	struct sim_link link[SIM_NODES][SIM_NODES];
 	enum sim_tap (*tap)(u32 from, u32 to, const struct gpe_shim_buf *buf);
-	u64 spans[SIM_GROUPS];	/* nodes whose applications join the group */
-	u64 empty[SIM_GROUPS];	/* nodes that join it with priority */
+	u64 group_nodes[SIM_GROUPS]; /* nodes whose applications join the group */
+	u64 first_join[SIM_GROUPS]; /* nodes that join it with priority */
 	u32 n_msgs;
 	u32 n_faults;
 	u64 healed;		/* time at which faults ended, or 0 */
 	u64 late_at;		/* arrival of packets queued during a pause */
-	u64 hold_until;		/* end of the last flap hold-off */
+	u64 holdoff_until; /* end of the last flap hold-off */
 	struct sim_check *check;
-	struct sim_began {	/* first installation of each epoch */
+	struct sim_epoch_start { /* first installation of each epoch */
 		u64 epoch;
 		u64 at;
-	} *began;
-	u32 n_began;
+	} * epoch_start;
+	u32 n_epoch_starts;
 };
 
 extern struct sim S;
@@ -278,7 +278,7 @@ extern struct sim S;
 u32 sim_rand(u32 below);
 bool sim_chance(u32 per_mille);
 u32 sim_draw(u64 *rng, u32 below);
-bool sim_luck(struct sim_node *n, u32 per_mille);
+bool sim_node_chance(struct sim_node *n, u32 per_mille);
 void sim_violation(const char *property, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
 void sim_trace(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
@@ -290,7 +290,7 @@ void sim_trace_group(u32 group, const char *fmt, ...)
  * identity of the decision. The shrinker can therefore omit one decision
  * without changing any other.
  */
-enum sim_kind {
+enum sim_decision {
 	SIM_SETUP,
 	SIM_MIX,
 	SIM_NODE,
@@ -301,10 +301,10 @@ enum sim_kind {
 	SIM_LEAVE,
 	SIM_SEND,
 	SIM_UNDO,
-	SIM_LUCK,
-	SIM_OWN,
+	SIM_UNUSED,
+	SIM_CHOWN,
 };
-u64 sim_stream(enum sim_kind kind, u32 a, u32 b, u32 c);
+u64 sim_rng_select(enum sim_decision kind, u32 a, u32 b, u32 c);
 
 struct sim_scenario;
 
@@ -320,12 +320,12 @@ struct sim_case {
 };
 
 /* shrink.c */
-void sim_watch(void);
-bool sim_do(enum sim_kind kind, u32 a, u32 b, u32 c);
+void sim_watchdog(void);
+bool sim_enabled(enum sim_decision kind, u32 a, u32 b, u32 c);
 void sim_shrink(const struct sim_case *bad);
 
 /* run.c */
-void sim_seed(const struct sim_case *c);
+void sim_run_case(const struct sim_case *c);
 void sim_run(u64 until);
 
 /* network.c */
@@ -338,25 +338,25 @@ enum sim_ev_type {
 	SIM_EV_FAULT,
 	SIM_EV_UNDO,
 };
-void sim_at(u64 when, enum sim_ev_type type, u32 node, u32 path,
-	    struct gpe_shim_buf *buf);
+void sim_schedule(u64 when, enum sim_ev_type type, u32 node, u32 path,
+		  struct gpe_shim_buf *buf);
 bool sim_next(u64 until);
 void sim_net_clear(void);
 void sim_release(void);
 void sim_send(struct sim_node *from, const struct gpe_act_send *send);
 void sim_delays(u64 ns);
-u32 sim_path(u32 to, u32 way);
+u32 sim_path(u32 to, u32 network);
 u32 sim_path_node(u32 path);
 u32 sim_path_network(u32 path);
 
 /* clock.c */
 u64 sim_clock(const struct sim_node *n);
 u64 sim_wall(const struct sim_node *n);
-u64 sim_when(const struct sim_node *n, u64 shows);
+u64 sim_clock_when(const struct sim_node *n, u64 value);
 void sim_clock_start(struct sim_node *n);
 void sim_clock_jump(struct sim_node *n, u64 ns);
 void sim_clock_stop(struct sim_node *n, u64 until);
-void sim_clock_go(struct sim_node *n);
+void sim_clock_resume(struct sim_node *n);
 
 /* host.c */
 void sim_node_start(struct sim_node *n);
@@ -365,39 +365,39 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_tick(struct sim_node *n);
 void sim_node_rearm(struct sim_node *n);
 void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf);
-void sim_node_bearer(struct sim_node *n, bool there);
-void sim_node_peer(struct sim_node *n, u32 to, bool there);
-const char *sim_node_busy(const struct sim_node *n);
+void sim_node_bearer(struct sim_node *n, bool add);
+void sim_node_peer(struct sim_node *n, u32 to, bool add);
+const char *sim_node_waiting(const struct sim_node *n);
 void sim_sock_free(struct sim_sock *s);
 
 /* workload.c */
-const u8 *sim_bytes(u64 id);
+const u8 *sim_payload(u64 id);
 void sim_work(struct sim_node *n, u32 start);
 void sim_wake(struct sim_node *n);
 void sim_retry(struct sim_sock *s);
 /* Return the checker's id for the copy of message @id that is addressed to @s. */
-u64 sim_copy_id(const struct sim_sock *s, u64 id);
+u64 sim_dst_msg_id(const struct sim_sock *s, u64 id);
 void sim_read(struct sim_node *n, bool all);
 
 /* faults.c */
 u32 sim_alive(void);
-u32 sim_there(void);
+u32 sim_present(void);
 void sim_fault(void);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
 
 /* check/bounds.c */
 void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info);
-u64 sim_bound(void);
-void sim_bound_quiet(struct sim_node *n);
-u32 sim_bound_rounds(void);
+u64 sim_bound_time(void);
+void sim_bound_quiescent(struct sim_node *n);
+u32 sim_bound_steps(void);
 
 /* hash.c */
 void sim_hash(const struct sim_node *n, const struct gpe_event *ev,
 	      const struct gpe_out *out);
 
 /* corpus.c */
-bool sim_corpus_to(const char *dir);
+bool sim_corpus_set_dir(const char *dir);
 void sim_corpus(const struct sim_node *n, const struct gpe_event *ev);
 
 /* pause_study.c */
@@ -408,14 +408,14 @@ int sim_replay(const char *path);
 
 /* check/pause.c */
 void pause_epoch(u64 epoch);
-void pause_ran(struct sim_node *n);
+void pause_step(struct sim_node *n);
 void pause_heard(struct sim_node *n, u32 path, u64 sent);
-void pause_acts(struct sim_node *n, const char *what);
+void pause_check(struct sim_node *n, const char *what);
 
 /* check/lease.c */
 void lease_sent(u64 id);
 void lease_epoch(const struct gpe_node_info *info);
-void lease_total(const struct sim_node *n, u64 id);
+void lease_check(const struct sim_node *n, u64 id);
 
 /*
  * check/lossy.c: called before and after a best-effort message is submitted,
@@ -423,24 +423,24 @@ void lease_total(const struct sim_node *n, u64 id);
  */
 void lossy_send(const struct sim_sock *s, u64 id);
 void lossy_sent(u64 id, const struct gpe_ev_submit *sub);
-void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
-	       const struct gpe_vid *view);
+void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
+		 const struct gpe_vid *view);
 
 /* check/xfer.c */
-void copy_reset(void);
-bool copy_group(u32 group);
-void copy_join(struct sim_sock *s, struct gpe_ev_join *join);
-void copy_message(struct sim_sock *s, u64 id);
-void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew);
-void copy_told(struct sim_sock *s, const struct gpe_xfer_rec *rec);
-void copy_work(struct sim_node *n);
-bool copy_due(const struct sim_sock *s);
+void xfer_reset(void);
+bool xfer_enabled(u32 group);
+void xfer_join(struct sim_sock *s, struct gpe_ev_join *join);
+void xfer_message(struct sim_sock *s, u64 id);
+void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined);
+void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec);
+void xfer_work(struct sim_node *n);
+bool xfer_pending(const struct sim_sock *s);
 
 /* check/primary.c */
-void chain_reset(void);
-void chain_look(struct sim_node *n, const struct gpe_node_info *info);
-bool chain_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
-		  u64 mask);
+void primary_reset(void);
+void primary_observe(struct sim_node *n, const struct gpe_node_info *info);
+bool primary_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
+		    u64 mask);
 
 /* check/observe.c */
 void check_init(void);
@@ -454,13 +454,13 @@ void check_sender(const struct sim_member *m, const struct gpe_msg_info *info);
 void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 		   u64 id);
 void check_suspended(struct sim_member *m);
-void check_stayed(const struct sim_member *m,
-		  const struct gpe_quorum_rec *note);
+void check_resume_view(const struct sim_member *m,
+		       const struct gpe_quorum_rec *note);
 void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes);
 void check_resumed(struct sim_member *m);
 void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum);
-void check_gives(struct sim_member *m, const struct gpe_vid *vid);
-bool check_away(const struct sim_member *m);
+void check_donor(struct sim_member *m, const struct gpe_vid *vid);
+bool check_is_suspended(const struct sim_member *m);
 /* Return the last view that the member has read. Not valid for clients. */
 const struct gpe_vid *check_vid(const struct sim_member *m);
 void check_left(struct sim_member *m);

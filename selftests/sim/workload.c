@@ -8,13 +8,13 @@ static bool pick_group(struct sim_node *n, u32 *group)
 	u32 tries;
 
 	for (*group = 0; *group < S.n_groups; ++*group)
-		if (S.empty[*group] >> n->index & 1) {
-			S.empty[*group] = 0;
+		if (S.first_join[*group] >> n->index & 1) {
+			S.first_join[*group] = 0;
 			return true;
 		}
 	for (tries = 0; tries < 8; tries++) {
 		*group = sim_rand(S.n_groups);
-		if (S.spans[*group] >> n->index & 1)
+		if (S.group_nodes[*group] >> n->index & 1)
 			return true;
 	}
 	return false;
@@ -45,7 +45,7 @@ static bool draw_client(u32 *group)
 {
 	u32 any = sim_rand(S.n_groups);
 
-	if (!sim_chance(S.mix.client) || S.empty[any])
+	if (!sim_chance(S.mix.client) || S.first_join[any])
 		return false;
 	*group = any;
 	return true;
@@ -62,12 +62,12 @@ static void join(struct sim_node *n, struct sim_sock *s)
 	s->client = S.mix.client && draw_client(&s->group);
 	if (!s->client && !pick_group(n, &s->group))
 		return;
-	s->host = &n->host[s->group];
+	s->host = &n->groups[s->group];
 	s->port = ++n->next_port;
 	s->bound = true;
 	s->member = check_join(s);
 	sim_trace_group(s->group, "n%u-%u %s group %u", n->index + 1, s->port,
-			s->client ? "is to be a client of" : "joins", s->group);
+			s->client ? "connects to" : "joins", s->group);
 	ev.join.host = s->host;
 	ev.join.cookie = s;
 	snprintf(name, sizeof(name), "group%u", s->group);
@@ -80,7 +80,7 @@ static void join(struct sim_node *n, struct sim_sock *s)
 	ev.join.props.perm.mode = GPE_MODES;
 	ev.join.client = s->client;
 	if (!s->client)
-		copy_join(s, &ev.join);
+		xfer_join(s, &ev.join);
 	ev.join.ident = ident_of(n, s->port);
 	sim_node_step(n, &ev);
 	bytes = gpe_shim_bytes;
@@ -100,8 +100,8 @@ static void leave(struct sim_sock *s)
 	 * After close() an application reads nothing more. After shutdown() it
 	 * reads up to its last view.
 	 */
-	s->reads_on = (s->port & 1) && !s->client;
-	if (!s->reads_on)
+	s->shutdown = (s->port & 1) && !s->client;
+	if (!s->shutdown)
 		check_left(s->member);
 	sim_trace_group(s->group, "n%u-%u leaves", s->node->index + 1, s->port);
 	ev.leave.handle = &s->local;
@@ -110,7 +110,7 @@ static void leave(struct sim_sock *s)
 }
 
 /* Request a new owner for the socket's group. */
-static void own(struct sim_sock *s)
+static void change_owner(struct sim_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
@@ -124,7 +124,7 @@ static void own(struct sim_sock *s)
 	/* An unprivileged request is rejected unless it comes from the owner. */
 	ev.perm.cred.privileged = sim_rand(4);
 	ev.perm.uid = s->node->index;
-	sim_trace_group(s->group, "n%u-%u is to give the group to user %u",
+	sim_trace_group(s->group, "n%u-%u requests the group's owner %u",
 			s->node->index + 1, s->port, ev.perm.to.uid);
 	if (s->bound)
 		sim_node_step(s->node, &ev);
@@ -133,7 +133,7 @@ static void own(struct sim_sock *s)
 enum { PERIOD = 8191 };
 
 /* Return the payload pattern of message @id. Consecutive ids get different patterns. */
-const u8 *sim_bytes(u64 id)
+const u8 *sim_payload(u64 id)
 {
 	static u8 *table;
 	u64 x = 88172645463325252ULL;
@@ -158,7 +158,7 @@ static struct gpe_shim_buf *content(u64 id, u32 len)
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
 
 	put_unaligned_be64(id, buf->data);
-	memcpy(buf->data + 8, sim_bytes(id) + 8, len - 8);
+	memcpy(buf->data + 8, sim_payload(id) + 8, len - 8);
 	return buf;
 }
 
@@ -171,13 +171,13 @@ static u32 draw_len(void)
 	return 8 + sim_rand(300);
 }
 
-static void tell_sent(const struct sim_sock *s, u64 id,
-		      const struct gpe_ev_submit *sub)
+static void trace_sent(const struct sim_sock *s, u64 id,
+		       const struct gpe_ev_submit *sub)
 {
 	static const char * const levels[] = {
 		"none", "fifo", "causal", "total", "safe", "lossy"
 	};
-	char to[40] = "to all";
+	char to[40] = "multicast";
 
 	if (!S.trace)
 		return;
@@ -205,23 +205,23 @@ static void tell_sent(const struct sim_sock *s, u64 id,
  */
 static struct {
 	u32 n;
-	struct gpe_addr to[SIM_SOME];
-} copies[SIM_MSGS];
+	struct gpe_addr to[SIM_DSTS];
+} multi_dst[SIM_MSGS];
 
-u64 sim_copy_id(const struct sim_sock *s, u64 id)
+u64 sim_dst_msg_id(const struct sim_sock *s, u64 id)
 {
 	u32 i;
 
-	for (i = 0; id < SIM_MSGS && i < copies[id].n; i++)
-		if (copies[id].to[i].port == s->port &&
-		    copies[id].to[i].node == s->node->index + 1)
+	for (i = 0; id < SIM_MSGS && i < multi_dst[id].n; i++)
+		if (multi_dst[id].to[i].port == s->port &&
+		    multi_dst[id].to[i].node == s->node->index + 1)
 			return id + i;
 	return id;
 }
 
 /* Report a message to the checker: before submitting it, or (@sent) the result. */
-static void checker_copies(struct sim_member *m, u64 id,
-			   const struct gpe_ev_submit *sub, bool sent)
+static void report_send(struct sim_member *m, u64 id,
+			const struct gpe_ev_submit *sub, bool sent)
 {
 	struct gpe_ev_submit one = *sub;
 	u32 i = 0;
@@ -252,7 +252,7 @@ void sim_retry(struct sim_sock *s)
 	/* Report the send first, since the step may already deliver the message. */
 	lossy_send(s, id);
 	if (!lossy)
-		checker_copies(m, id, &s->submit, false);
+		report_send(m, id, &s->submit, false);
 	lease_sent(id);
 	s->pending = false;
 	s->woken = false;
@@ -262,18 +262,18 @@ void sim_retry(struct sim_sock *s)
 	if (lossy)
 		lossy_sent(id, &ev.submit);
 	else
-		checker_copies(m, id, &ev.submit, true);
+		report_send(m, id, &ev.submit, true);
 	S.at_group = 0;
-	tell_sent(&was, id, &ev.submit);
+	trace_sent(&was, id, &ev.submit);
 	if (!ev.submit.ret)
-		pause_acts(n, "sends");
+		pause_check(n, "sends");
 	if (ev.submit.ret == -EAGAIN && s->bound && !s->closing) {
 		s->submit.buf = buf;
 		s->submit.block = ev.submit.block;
 		s->pending = true;
 		/* The wake-up came in the same step as -EAGAIN. */
 		if (s->woken)
-			sim_at(S.now, SIM_EV_WAKE, n->index, 0, NULL);
+			sim_schedule(S.now, SIM_EV_WAKE, n->index, 0, NULL);
 		return;
 	}
 	gpe_buf_put(buf);
@@ -292,35 +292,35 @@ static u8 draw_level(void)
 }
 
 /* Turn the pending unicast into a multi-destination send. */
-static void to_some(struct sim_sock *s, u64 id)
+static void set_dsts(struct sim_sock *s, u64 id)
 {
-	copies[id].n = s->n_some;
-	memcpy(copies[id].to, s->some, sizeof(s->some));
+	multi_dst[id].n = s->n_dsts;
+	memcpy(multi_dst[id].to, s->dsts, sizeof(s->dsts));
 	s->submit.unicast = false;
-	s->submit.dsts = copies[id].to;
-	s->submit.n_dsts = s->n_some;
-	S.n_msgs += s->n_some - 1;
+	s->submit.dsts = multi_dst[id].to;
+	s->submit.n_dsts = s->n_dsts;
+	S.n_msgs += s->n_dsts - 1;
 }
 
-static void send_some(struct sim_sock *s)
+static void send_random(struct sim_sock *s)
 {
 	u64 id = S.n_msgs;
 	u32 len = draw_len();
 
-	if (id + SIM_SOME > SIM_MSGS)
+	if (id + SIM_DSTS > SIM_MSGS)
 		return;
 	S.n_msgs++;
-	copies[id].n = 0;
+	multi_dst[id].n = 0;
 	memset(&s->submit, 0, sizeof(s->submit));
 	s->submit.handle = &s->local;
 	s->submit.len = len;
 	s->submit.level = draw_level();
-	if (s->peer.port && sim_chance(S.mix.one)) {
+	if (s->peer.port && sim_chance(S.mix.unicast)) {
 		s->submit.unicast = true;
 		s->submit.dst = s->peer;
 	}
-	if (s->submit.unicast && s->n_some && id % 4 == 0)
-		to_some(s, id);
+	if (s->submit.unicast && s->n_dsts && id % 4 == 0)
+		set_dsts(s, id);
 	if (S.mix.lossy && sim_chance(S.mix.lossy)) {
 		s->submit.level = GPE_LOSSY;
 		s->submit.len = len = min_t(u32, len, GPE_LOSSY_MAX);
@@ -342,10 +342,10 @@ void sim_read(struct sim_node *n, bool all)
 
 	INIT_LIST_HEAD(&list);
 	for (i = 0; i < S.n_groups; i++) {
-		if (!all && sim_luck(n, S.mix.slow))
+		if (!all && sim_node_chance(n, S.mix.slow_consumer))
 			continue;
-		list_splice_tail_init(&n->host[i].log, &list);
-		n->host[i].unread = 0;
+		list_splice_tail_init(&n->groups[i].log, &list);
+		n->groups[i].unread = 0;
 	}
 	ev.consumed = &list;
 	if (!list_empty(&list))
@@ -353,11 +353,11 @@ void sim_read(struct sim_node *n, bool all)
 }
 
 /* Decide whether a process with many sockets starts or exits now. */
-static bool draw_crowd(struct sim_node *n)
+static bool draw_mass_change(struct sim_node *n)
 {
-	sim_stream(SIM_LEAVE, n->index, n->works, SIM_SOCKS);
-	return sim_chance(S.mix.crowd) &&
-	       sim_do(SIM_LEAVE, n->index, n->works, SIM_SOCKS);
+	sim_rng_select(SIM_LEAVE, n->index, n->work_rounds, SIM_SOCKS);
+	return sim_chance(S.mix.mass_change) &&
+	       sim_enabled(SIM_LEAVE, n->index, n->work_rounds, SIM_SOCKS);
 }
 
 /* Run socket @i for one round. With @all it joins or leaves unconditionally. */
@@ -367,28 +367,31 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 	u32 burst;
 
 	if (!s->bound) {
-		sim_stream(SIM_JOIN, n->index, n->works, i);
-		if ((sim_chance(100) || all) && sim_do(SIM_JOIN, n->index, 0, i))
+		sim_rng_select(SIM_JOIN, n->index, n->work_rounds, i);
+		if ((sim_chance(100) || all) &&
+		    sim_enabled(SIM_JOIN, n->index, 0, i))
 			join(n, s);
 		return;
 	}
 	if (s->closing || s->pending)
 		return;
-	sim_stream(SIM_LEAVE, n->index, n->works, i);
+	sim_rng_select(SIM_LEAVE, n->index, n->work_rounds, i);
 	if (s->attached && (sim_chance(S.mix.leave) || all) &&
-	    sim_do(SIM_LEAVE, n->index, n->works, i)) {
+	    sim_enabled(SIM_LEAVE, n->index, n->work_rounds, i)) {
 		leave(s);
 		return;
 	}
-	sim_stream(SIM_OWN, n->index, n->works, i);
+	sim_rng_select(SIM_CHOWN, n->index, n->work_rounds, i);
 	if (sim_chance(2))
-		own(s);
+		change_owner(s);
 	for (burst = sim_rand(4) + 1; burst && s->bound && !s->pending;
 	     burst--) {
-		sim_stream(SIM_SEND, n->index, n->works, i << 8 | burst);
+		sim_rng_select(SIM_SEND, n->index, n->work_rounds,
+			       i << 8 | burst);
 		if (sim_chance(S.mix.send) &&
-		    sim_do(SIM_SEND, n->index, n->works, i << 8 | burst))
-			send_some(s);
+		    sim_enabled(SIM_SEND, n->index, n->work_rounds,
+				i << 8 | burst))
+			send_random(s);
 	}
 }
 
@@ -398,7 +401,7 @@ void sim_wake(struct sim_node *n)
 
 	if (!n->engine || (S.stopped >> n->index & 1))
 		return;
-	for (i = 0; i < S.n_socks && !S.bad; i++) {
+	for (i = 0; i < S.n_socks && !S.failed; i++) {
 		struct sim_sock *s = &n->sock[i];
 
 		if (s->bound && s->pending && s->woken && !s->closing)
@@ -419,16 +422,16 @@ void sim_work(struct sim_node *n, u32 start)
 
 	if (!n->engine || start != n->starts)
 		return;
-	n->works++;
+	n->work_rounds++;
 	if (!(S.stopped >> n->index & 1)) {
-		all = draw_crowd(n);
-		for (i = 0; S.working && i < S.n_socks && !S.bad; i++)
+		all = draw_mass_change(n);
+		for (i = 0; S.working && i < S.n_socks && !S.failed; i++)
 			work_sock(n, i, all);
 		sim_read(n, !S.faults);
-		copy_work(n);
+		xfer_work(n);
 	}
-	sim_stream(SIM_WORK, n->index, n->works, 0);
-	sim_at(S.now + (5 + sim_rand(20)) * SIM_MS, SIM_EV_WORK, n->index,
-	       start, NULL);
+	sim_rng_select(SIM_WORK, n->index, n->work_rounds, 0);
+	sim_schedule(S.now + (5 + sim_rand(20)) * SIM_MS, SIM_EV_WORK, n->index,
+		     start, NULL);
 	S.rng = was;
 }

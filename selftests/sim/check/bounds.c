@@ -22,17 +22,17 @@
  */
 #include "sim.h"
 
-static void seen_going(struct sim_node *n, u32 id)
+static void note_flap(struct sim_node *n, u32 id)
 {
 	u32 i = id - 1;
 	u64 ns;
 
-	if (n->left[i] < 8)
-		n->left[i]++;
-	ns = min_t(u64, GPE_FLAP_MIN_NS << (n->left[i] - 1), GPE_FLAP_MAX_NS);
+	if (n->n_left[i] < 8)
+		n->n_left[i]++;
+	ns = min_t(u64, GPE_FLAP_MIN_NS << (n->n_left[i] - 1), GPE_FLAP_MAX_NS);
 	/* Flapping long after the last fault does not extend the bound. */
 	if (!S.healed || S.now < S.healed + 10 * S.detect_ns + 4 * SIM_S)
-		S.hold_until = max(S.hold_until, S.now + ns);
+		S.holdoff_until = max(S.holdoff_until, S.now + ns);
 }
 
 static bool still_in(const struct gpe_node_entry *e,
@@ -51,7 +51,7 @@ static bool still_in(const struct gpe_node_entry *e,
  * amount, plus four decisions. A decision has 24 bytes per stream of the closed
  * epoch, and there are streams for pairs of nodes and for groups.
  */
-static u64 quiet_bytes(const struct gpe_node_info *info)
+static u64 quiescent_bytes(const struct gpe_node_info *info)
 {
 	u64 members = (u64)S.n_nodes * S.n_socks;
 	u64 streams = (u64)info->n_nodes * (info->n_nodes + info->groups);
@@ -69,13 +69,13 @@ static void check_bytes(const struct sim_node *n,
 			const struct gpe_node_info *info)
 {
 	u64 streams = (u64)(info->regions + 1) * max(info->n_nodes, 1U);
-	u64 most = quiet_bytes(info) + GPE_BLOB_MAX +
-		   streams * GPE_WINDOW_RX * GPE_CELL_SIZE;
+	u64 limit = quiescent_bytes(info) + GPE_BLOB_MAX +
+		    streams * GPE_WINDOW_RX * GPE_CELL_SIZE;
 
-	if (n->bytes > most)
+	if (n->bytes > limit)
 		sim_violation("memory",
-			      "node %u holds %llu bytes, %llu are enough",
-			      n->index, n->bytes, most);
+			      "node %u holds %llu bytes, the limit is %llu",
+			      n->index, n->bytes, limit);
 }
 
 /*
@@ -88,7 +88,7 @@ static void check_payload(const struct sim_node *n)
 {
 	const u64 each = 3ULL * SIM_LIMIT;
 	u64 groups[DIV_ROUND_UP(SIM_GROUPS, 64)] = { 0 };
-	u64 most = each;
+	u64 limit = each;
 	u32 i;
 
 	if (n->payload <= 2 * each)
@@ -98,19 +98,19 @@ static void check_payload(const struct sim_node *n)
 			groups[n->sock[i].group / 64] |=
 				BIT_ULL(n->sock[i].group % 64);
 	for (i = 0; i < ARRAY_SIZE(groups); i++)
-		most += each * hweight64(groups[i]);
-	if (n->payload > most)
-		sim_violation(
-			"memory",
-			"node %u holds %llu bytes of messages, %llu are enough",
-			n->index, n->payload, most);
+		limit += each * hweight64(groups[i]);
+	if (n->payload > limit)
+		sim_violation("memory",
+			      "node %u holds %llu bytes of messages, the limit "
+			      "is %llu",
+			      n->index, n->payload, limit);
 }
 
 /*
  * Check the coordinator's member count, on which quotas depend. If the count
  * were too high, joins would be rejected wrongly.
  */
-static void check_shares(const struct sim_node *n,
+static void check_quotas(const struct sim_node *n,
 			 const struct gpe_node_info *info)
 {
 	struct gpe_group_info grp = { 0 };
@@ -121,7 +121,7 @@ static void check_shares(const struct sim_node *n,
 	while (!gpe_group_next(n->engine, grp.gid, &grp))
 		members += grp.view->n + grp.view->n_clients;
 	if (members != info->members)
-		sim_violation("table",
+		sim_violation("limits",
 			      "node %u counts %u members, there are %u",
 			      n->index, info->members, members);
 }
@@ -140,20 +140,20 @@ static void check_owners(const struct sim_node *n,
 	while (!gpe_group_next(n->engine, grp.gid, &grp)) {
 		if (p->gid != strtoul(grp.name + 5, NULL, 10) ||
 		    p->mode != GPE_MODES)
-			sim_violation("owner",
+			sim_violation("ownership",
 				      "node %u: %s has gid %u and mode %o",
 				      n->index, grp.name, p->gid, p->mode);
 		for (i = 0; i < n->index; i++) {
 			struct gpe_node *engine = S.node[i].engine;
-			struct gpe_node_info there;
+			struct gpe_node_info peer;
 
 			if (!engine)
 				continue;
-			gpe_node_info(engine, &there);
-			if (there.epoch == info->epoch &&
+			gpe_node_info(engine, &peer);
+			if (peer.epoch == info->epoch &&
 			    !gpe_group_find(engine, grp.name, &other) &&
 			    other.gid == grp.gid && p->uid != q->uid)
-				sim_violation("owner",
+				sim_violation("ownership",
 					      "node %u: %s belongs to user %u, "
 					      "on node %u to %u",
 					      n->index, grp.name, p->uid, i,
@@ -163,45 +163,45 @@ static void check_owners(const struct sim_node *n,
 }
 
 /* Check that each request to change a group's owner has got a result. */
-static void check_wishes(const struct sim_node *n)
+static void check_perm_requests(const struct sim_node *n)
 {
 	u32 i;
 
 	for (i = 0; i < S.n_socks; i++)
 		if (n->sock[i].bound && !n->sock[i].closing &&
 		    gpe_perm_result(n->sock[i].local) == -EAGAIN)
-			sim_violation("owner",
-				      "n%u-%u has got no answer about its "
-				      "group's owner",
+			sim_violation("ownership",
+				      "n%u-%u has no result for its request to "
+				      "change the owner",
 				      n->index + 1, n->sock[i].port);
 }
 
 /* Check a node at the end of a run, when all messages are read and stable. */
-void sim_bound_quiet(struct sim_node *n)
+void sim_bound_quiescent(struct sim_node *n)
 {
 	struct gpe_node_info info;
 
 	gpe_node_info(n->engine, &info);
-	check_shares(n, &info);
+	check_quotas(n, &info);
 	check_owners(n, &info);
-	check_wishes(n);
+	check_perm_requests(n);
 	if (n->payload)
 		sim_violation("memory",
 			      "node %u holds %llu bytes of messages that all "
 			      "have read",
 			      n->index, n->payload);
-	if (n->bytes > quiet_bytes(&info))
+	if (n->bytes > quiescent_bytes(&info))
 		sim_violation("memory",
-			      "node %u holds %llu bytes when all is quiet, "
-			      "%llu are enough",
-			      n->index, n->bytes, quiet_bytes(&info));
+			      "node %u holds %llu bytes when quiescent, the "
+			      "limit is %llu",
+			      n->index, n->bytes, quiescent_bytes(&info));
 }
 
 /*
  * Return the maximum number of consecutive continuation steps. The observed
  * maximum is 12.
  */
-u32 sim_bound_rounds(void)
+u32 sim_bound_steps(void)
 {
 	return 64 + 4 * (S.n_groups + S.n_socks);
 }
@@ -213,31 +213,31 @@ void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 
 	check_bytes(n, info);
 	check_payload(n);
-	S.most.nodes = max(S.most.nodes, info->n_nodes);
-	S.most.groups = max(S.most.groups, info->groups);
-	S.most.regions = max(S.most.regions, info->regions);
+	S.max.nodes = max(S.max.nodes, info->n_nodes);
+	S.max.groups = max(S.max.groups, info->groups);
+	S.max.regions = max(S.max.regions, info->regions);
 	if (info->ballots != n->last_ballots) {
 		n->last_ballots = info->ballots;
 		for (i = 0; i < S.n_nodes; i++)
 			if (i != n->index && S.node[i].last_epoch != info->epoch)
-				seen_going(n, i + 1);
+				note_flap(n, i + 1);
 	}
 	if (info->epoch == n->last_epoch)
 		return;
 	for (i = 0; i < n->last_n; i++)
 		if (n->last_nodes[i].id != n->index + 1 &&
 		    !still_in(&n->last_nodes[i], info))
-			seen_going(n, n->last_nodes[i].id);
+			note_flap(n, n->last_nodes[i].id);
 	n->last_n = info->n_nodes;
 	memcpy(n->last_nodes, info->nodes,
 	       info->n_nodes * sizeof(info->nodes[0]));
 }
 
 /* Return the time by which the cluster must have converged. */
-u64 sim_bound(void)
+u64 sim_bound_time(void)
 {
-	return max(S.healed, S.hold_until) + 10 * S.detect_ns +
-	       (S.find ? GPE_HELLO_NS : 0) + 40 * S.rtt_ns +
-	       (S.mix.eat || S.mix.hole ? 40 * S.heartbeat_ns : 0) +
+	return max(S.healed, S.holdoff_until) + 10 * S.detect_ns +
+	       (S.discovery ? GPE_HELLO_NS : 0) + 40 * S.rtt_ns +
+	       (S.mix.type_loss || S.mix.black_hole ? 40 * S.heartbeat_ns : 0) +
 	       1000 * SIM_MS + 500 * SIM_MS + 2000 * SIM_MS + 1000 * SIM_MS;
 }

@@ -12,7 +12,7 @@ static u64 sent_at[SIM_MSGS];
  * Return true if the lease's assumptions hold: clocks neither stop nor jump,
  * and round trips are short.
  */
-static bool promised(void)
+static bool assumptions_hold(void)
 {
 	u32 a, b;
 
@@ -39,25 +39,26 @@ void lease_epoch(const struct gpe_node_info *info)
 		struct sim_node *n = &S.node[i];
 
 		if (!info->prev_epoch || n->last_epoch != info->prev_epoch ||
-		    n->over_epoch == info->prev_epoch)
+		    n->excluded_epoch == info->prev_epoch)
 			continue;
 		for (k = 0; k < info->n_nodes; k++)
 			if (info->nodes[k].id == n->index + 1)
 				break;
 		if (k < info->n_nodes)
 			continue;
-		n->over_epoch = info->prev_epoch;
-		n->over_at = S.now;
+		n->excluded_epoch = info->prev_epoch;
+		n->excluded_at = S.now;
 	}
 }
 
-void lease_total(const struct sim_node *n, u64 id)
+void lease_check(const struct sim_node *n, u64 id)
 {
-	if (id < SIM_MSGS && n->over_epoch &&
-	    n->over_epoch == n->last_epoch && sent_at[id] > n->over_at &&
-	    promised())
+	if (id < SIM_MSGS && n->excluded_epoch &&
+	    n->excluded_epoch == n->last_epoch &&
+	    sent_at[id] > n->excluded_at && assumptions_hold())
 		sim_violation("lease",
-			      "node %u gets total message %llu, sent %llu us "
-			      "after the others went on",
-			      n->index, id, (sent_at[id] - n->over_at) / 1000);
+			      "node %u delivers total message %llu, sent %llu "
+			      "us after its exclusion",
+			      n->index, id,
+			      (sent_at[id] - n->excluded_at) / 1000);
 }

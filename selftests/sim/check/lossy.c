@@ -52,8 +52,8 @@ static const struct gpe_vid *sent_in(const struct sim_sock *s, u64 id)
 	return &sent[id].vid;
 }
 
-void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
-	       const struct gpe_vid *view)
+void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
+		 const struct gpe_vid *view)
 {
 	const struct gpe_vid *stamp;
 	u64 *last;
@@ -63,15 +63,15 @@ void lossy_got(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 	    info->sender.port != sent[id].port || info->len != sent[id].len) {
 		sim_violation("V3",
 			      "best-effort message %llu at port %u of node %u "
-			      "is not what was sent",
+			      "differs from what was sent",
 			      id, s->port, s->node->index);
 		return;
 	}
-	last = &s->lossy[!!info->dst_port][sent[id].node];
+	last = &s->lossy_last[!!info->dst_port][sent[id].node];
 	if (sent[id].order <= *last)
 		sim_violation("V3",
-			      "best-effort message %llu comes twice, or too "
-			      "late, at port %u of node %u",
+			      "best-effort message %llu is duplicated or "
+			      "reordered at port %u of node %u",
 			      id, s->port, s->node->index);
 	*last = sent[id].order;
 	stamp = sent_in(s, id);

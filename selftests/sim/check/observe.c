@@ -20,11 +20,11 @@ struct sim_member {
 	u32 port;
 	u64 inc;		/* node incarnation in its last view */
 	bool out;
-	bool away;
+	bool suspended;
 	struct gpe_vid first;	/* the first view that it has read */
 	u64 position;		/* of its last message in this view, or 0 */
-	struct sim_follow each;		/* reads every view */
-	struct sim_follow some;		/* skips some views */
+	struct sim_tracker each; /* reads every view */
+	struct sim_tracker some; /* skips some views */
 	char name[24];
 };
 
@@ -40,7 +40,7 @@ enum { PLACES = 512 };
 
 /* @ended: the run is over, so further events of members are ignored */
 struct sim_check {
-	struct checker *judge;
+	struct checker *checker;
 	struct sim_member *members;
 	struct sim_place place[PLACES];	/* ring of the latest */
 	u32 n_places;
@@ -67,7 +67,7 @@ static void note(const struct sim_member *m, const char *event,
 }
 
 /* Without a history, skip the costly evaluation of the arguments. */
-#define note(...) (sim_hist_on() ? note(__VA_ARGS__) : (void)0)
+#define note(...) (sim_hist_active() ? note(__VA_ARGS__) : (void)0)
 
 static const char *addr_text(const struct gpe_addr *addr)
 {
@@ -93,7 +93,7 @@ void check_init(void)
 	S.check = calloc(1, sizeof(*S.check));
 	if (!S.check)
 		abort();
-	S.check->judge = checker_new(&ops, NULL);
+	S.check->checker = checker_new(&ops, NULL);
 	sim_hist_start();
 }
 
@@ -102,11 +102,11 @@ void check_free(void)
 	struct sim_member *m;
 
 	sim_hist_stop();
-	checker_free(S.check->judge);
+	checker_free(S.check->checker);
 	while ((m = S.check->members)) {
 		S.check->members = m->next;
-		sim_follow_free(&m->each);
-		sim_follow_free(&m->some);
+		sim_tracker_free(&m->each);
+		sim_tracker_free(&m->some);
 		free(m);
 	}
 	free(S.check);
@@ -134,7 +134,7 @@ struct sim_member *check_join(const struct sim_sock *s)
 	m->port = s->port;
 	snprintf(m->name, sizeof(m->name), "n%u-%u", s->node->index + 1,
 		 s->port);
-	m->m = checker_join(S.check->judge, s->group, m->name);
+	m->m = checker_join(S.check->checker, s->group, m->name);
 	m->next = S.check->members;
 	S.check->members = m;
 	note(m, "join", ",\"g\":\"group%u\"", m->group);
@@ -145,14 +145,14 @@ void check_send(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 {
 	struct checker_send send = {
 		.len = sub->len,
-		.to_one = sub->unicast,
+		.unicast = sub->unicast,
 		.level = (enum checker_level)sub->level,
 	};
 
 	if (sub->unicast)
 		send.dst = addr_of(&sub->dst);
-	checker_send(S.check->judge, m->m, id, &send);
-	sim_hist_try();
+	checker_send(S.check->checker, m->m, id, &send);
+	sim_hist_attempt();
 	note(m, "send",
 	     ",\"g\":\"group%u\",\"id\":\"%llu\",\"order\":\"%s\",\"len\":%u%s%"
 	     "s%s",
@@ -165,7 +165,7 @@ void check_send(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 void check_sent(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 {
 	if (sub->ret == -EAGAIN) {
-		sim_hist_untry();
+		sim_hist_retract();
 	} else if (sub->ret) {
 		note(m, "refused", ",\"id\":\"%llu\",\"errno\":\"%s\"", id,
 		     strerrorname_np(-sub->ret));
@@ -174,9 +174,9 @@ void check_sent(struct sim_member *m, u64 id, const struct gpe_ev_submit *sub)
 		     sub->vid.epoch, sub->vid.seq);
 	}
 	if (sub->ret)
-		checker_refused(S.check->judge, id, false);
+		checker_refused(S.check->checker, id, false);
 	else
-		checker_sent(S.check->judge, id, vid_of(&sub->vid));
+		checker_sent(S.check->checker, id, vid_of(&sub->vid));
 }
 
 /* Format a list of addresses as JSON strings. The caller frees the result. */
@@ -198,7 +198,7 @@ static void note_view(const struct sim_member *m, const struct gpe_addr *self,
 {
 	char *members, *joined, *left;
 
-	if (!sim_hist_on())
+	if (!sim_hist_active())
 		return;
 	members = list_text(line->m, line->n);
 	joined = list_text(line->joined, line->n_joined);
@@ -212,14 +212,14 @@ static void note_view(const struct sim_member *m, const struct gpe_addr *self,
 }
 
 /* Pass a view to both trackers of @m; one of them skips two views out of three. */
-static void follow(struct sim_member *m, const struct gpe_view *v)
+static void track(struct sim_member *m, const struct gpe_view *v)
 {
-	m->each.away |= m->away;
-	m->some.away |= m->away;
-	sim_follow_read(&m->each, v);
+	m->each.rejoined |= m->suspended;
+	m->some.rejoined |= m->suspended;
+	sim_tracker_read(&m->each, v);
 	if ((v->id.epoch + 7 * v->id.seq + m->port) % 3)
 		return;
-	sim_follow_read(&m->some, v);
+	sim_tracker_read(&m->some, v);
 	if (m->some.wrong)
 		sim_violation("V1",
 			      "%s has %u members by joins and leaves, not the "
@@ -228,18 +228,19 @@ static void follow(struct sim_member *m, const struct gpe_view *v)
 }
 
 /* Check that a RESUMED record states correctly whether a new view follows. */
-void check_stayed(const struct sim_member *m, const struct gpe_quorum_rec *note)
+void check_resume_view(const struct sim_member *m,
+		       const struct gpe_quorum_rec *note)
 {
-	const struct gpe_vid *had = &m->each.told->id;
+	const struct gpe_vid *had = &m->each.last->id;
 	bool same = had->epoch == note->vid.epoch && had->seq == note->vid.seq;
 
 	if (same == note->new_view)
 		sim_violation("V1",
-			      "%s goes on in view %llu.%llu and had %llu.%llu: "
-			      "said to be %s",
+			      "%s resumes in view %llu.%llu after %llu.%llu, "
+			      "reported as %s",
 			      m->name, note->vid.epoch, note->vid.seq,
 			      had->epoch, had->seq,
-			      note->new_view ? "another" : "the same");
+			      note->new_view ? "a new view" : "the same view");
 }
 
 /*
@@ -252,9 +253,9 @@ void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
 				.position = m->position };
 	u32 i;
 
-	if (!m->each.told)
+	if (!m->each.last)
 		return;
-	at.vid = m->each.told->id;
+	at.vid = m->each.last->id;
 	for (i = 0; i < PLACES; i++) {
 		const struct sim_place *p = &S.check->place[i];
 
@@ -262,9 +263,9 @@ void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
 		    memcmp(&p->vid, &at.vid, sizeof(at.vid)))
 			continue;
 		if (p->position != at.position)
-			sim_violation("nodes",
-				      "%s is told epoch %llu after %llu "
-				      "messages, another one after %llu",
+			sim_violation("node-view",
+				      "%s gets node view %llu after %llu "
+				      "messages, another member after %llu",
 				      m->name, at.epoch, at.position,
 				      p->position);
 		return;
@@ -274,9 +275,9 @@ void check_nodes(struct sim_member *m, const struct gpe_nodes *nodes)
 
 void check_resumed(struct sim_member *m)
 {
-	m->away = false;
+	m->suspended = false;
 	note(m, "resumed", "%s", "");
-	checker_resumed(S.check->judge, m->m);
+	checker_resumed(S.check->checker, m->m);
 }
 
 /*
@@ -303,7 +304,7 @@ static void check_idents(const struct sim_member *m, const struct gpe_view *v)
 		    strlen(a->ident->label) != a->addr.port / 4 % 4 ||
 		    (k < S.n_nodes && a->ident->uid != k))
 			sim_violation("identity",
-				      "%s is told another process for %s",
+				      "%s sees a wrong process identity for %s",
 				      m->name, addr_text(&a->addr));
 	}
 }
@@ -328,17 +329,17 @@ static void check_merged(const struct gpe_view *v, const struct gpe_member *a)
 		     m->first.epoch && m->first.epoch < v->id.epoch)
 		sim_violation("identity", "%s joins in view %llu.%llu as %s",
 			      m->name, v->id.epoch, v->id.seq,
-			      merged ? "one that was elsewhere" : "a new one");
+			      merged ? "merged" : "new");
 }
 
 void check_view(struct sim_member *m, const struct gpe_view *v)
 {
 	struct checker_view_line line = { .vid = vid_of(&v->id),
 					  .n = v->n,
-					  .told = true };
+					  .has_diff = true };
 	struct checker_addr *list;
 	struct gpe_addr self;
-	u32 i, news;
+	u32 i, n_changes;
 
 	sim_trace_group(m->group, "%s of group %u: view %llu.%llu, %u members",
 			m->name, m->group, v->id.epoch, v->id.seq, v->n);
@@ -349,23 +350,23 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	if (!m->first.epoch)
 		m->first = v->id;
 	m->position = 0;
-	follow(m, v);
-	news = m->each.n_joined + m->each.n_left;
+	track(m, v);
+	n_changes = m->each.n_joined + m->each.n_left;
 	gpe_self(m->node->engine, &self);
 	self.port = m->port;
 	/* After a suspension, a view may repeat the same members. */
-	if (!news && m->inc == self.inc && !m->away && !copy_group(m->group))
-		sim_violation(
-			"V1",
-			"%s is told view %llu.%llu, which has changed nothing",
-			m->name, v->id.epoch, v->id.seq);
-	list = calloc(v->n + news + 1, sizeof(*list));
+	if (!n_changes && m->inc == self.inc && !m->suspended &&
+	    !xfer_enabled(m->group))
+		sim_violation("V1",
+			      "%s gets view %llu.%llu, which changes nothing",
+			      m->name, v->id.epoch, v->id.seq);
+	list = calloc(v->n + n_changes + 1, sizeof(*list));
 	if (!list)
 		abort();
 	for (i = 0; i < v->n; i++)
 		list[i] = addr_of(&v->m[i].addr);
-	for (i = 0; i < news; i++)
-		list[v->n + i] = addr_of(&m->each.news[i]);
+	for (i = 0; i < n_changes; i++)
+		list[v->n + i] = addr_of(&m->each.changes[i]);
 	m->inc = self.inc;
 	line.self = addr_of(&self);
 	line.m = list;
@@ -374,10 +375,10 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	line.left = line.joined + line.n_joined;
 	line.n_left = m->each.n_left;
 	/* The module reports RESUMED before the view. */
-	if (m->away)
+	if (m->suspended)
 		check_resumed(m);
 	note_view(m, &self, &line);
-	checker_view(S.check->judge, m->m, &line);
+	checker_view(S.check->checker, m->m, &line);
 	free(list);
 }
 
@@ -388,13 +389,13 @@ void check_state(struct sim_member *m, const struct gpe_vid *vid, u64 sum)
 	sum &= BIT_ULL(53) - 1;
 	note(m, "state", ",\"view\":\"%llu.%llu\",\"sum\":%llu", vid->epoch,
 	     vid->seq, sum);
-	checker_state(S.check->judge, m->m, vid_of(vid), sum);
+	checker_state(S.check->checker, m->m, vid_of(vid), sum);
 }
 
-void check_gives(struct sim_member *m, const struct gpe_vid *vid)
+void check_donor(struct sim_member *m, const struct gpe_vid *vid)
 {
-	note(m, "gives", ",\"view\":\"%llu.%llu\"", vid->epoch, vid->seq);
-	checker_donor(S.check->judge, m->m, vid_of(vid));
+	note(m, "donor", ",\"view\":\"%llu.%llu\"", vid->epoch, vid->seq);
+	checker_donor(S.check->checker, m->m, vid_of(vid));
 }
 
 /*
@@ -411,12 +412,12 @@ void check_client(struct sim_member *m, const struct gpe_view *v)
 	addr.port = m->port;
 	self = addr_of(&addr);
 	/* A new address means that its node has rejoined, which it learns only now. */
-	if (m->inc && m->inc != addr.inc && !m->away)
+	if (m->inc && m->inc != addr.inc && !m->suspended)
 		check_suspended(m);
 	m->inc = addr.inc;
-	if (m->away)
+	if (m->suspended)
 		check_resumed(m);
-	checker_client(S.check->judge, m->m, &self, vid);
+	checker_client(S.check->checker, m->m, &self, vid);
 }
 
 /* Check that a client's multicast carries the client's process identity. */
@@ -427,14 +428,14 @@ void check_sender(const struct sim_member *m, const struct gpe_msg_info *info)
 	if (info->client && !info->dst_port &&
 	    (!ident || ident->pid != info->sender.port / 4))
 		sim_violation("identity",
-			      "%s is told another process for client %s",
+			      "%s sees a wrong process identity for client %s",
 			      m->name, addr_text(&info->sender));
 }
 
 static void note_deliver(const struct sim_member *m,
 			 const struct gpe_msg_info *info, u64 id)
 {
-	char name[24] = "nobody's";
+	char name[24] = "corrupt";
 
 	if (id != U64_MAX)
 		snprintf(name, sizeof(name), "%llu", id);
@@ -458,11 +459,11 @@ void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 		.len = info->len,
 		.ok = true,
 		.level = (enum checker_level)info->level,
-		.to_one = info->dst_port != 0,
+		.unicast = info->dst_port != 0,
 		.group = m->group,
 	};
 
-	if (d.to_one && info->dst_port != m->port)
+	if (d.unicast && info->dst_port != m->port)
 		sim_violation("V3", "message %llu for another member at %s", id,
 			      m->name);
 	sim_trace_group(m->group, "%s gets %llu from %u:%u", m->name, id,
@@ -470,32 +471,33 @@ void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 	note_deliver(m, info, id);
 	if (info->position)
 		m->position = info->position;
-	checker_deliver(S.check->judge, m->m, id < U32_MAX ? id : U32_MAX, &d);
+	checker_deliver(S.check->checker, m->m, id < U32_MAX ? id : U32_MAX,
+			&d);
 }
 
-bool check_away(const struct sim_member *m)
+bool check_is_suspended(const struct sim_member *m)
 {
-	return m->away;
+	return m->suspended;
 }
 
 const struct gpe_vid *check_vid(const struct sim_member *m)
 {
-	return &m->each.told->id;
+	return &m->each.last->id;
 }
 
 void check_suspended(struct sim_member *m)
 {
 	sim_trace_group(m->group, "%s suspended", m->name);
-	m->away = true;
+	m->suspended = true;
 	note(m, "suspended", "%s", "");
-	checker_suspended(S.check->judge, m->m);
+	checker_suspended(S.check->checker, m->m);
 }
 
 void check_left(struct sim_member *m)
 {
 	m->out = true;
 	note(m, "left", "%s", "");
-	checker_exit(S.check->judge, m->m, CHECKER_LEFT);
+	checker_exit(S.check->checker, m->m, CHECKER_LEFT);
 }
 
 /* Report a crash or eviction, unless the member has left already. */
@@ -505,7 +507,7 @@ void check_gone(struct sim_member *m)
 		return;
 	m->out = true;
 	note(m, "crash", "%s", "");
-	checker_exit(S.check->judge, m->m, CHECKER_CRASHED);
+	checker_exit(S.check->checker, m->m, CHECKER_CRASHED);
 }
 
 static void note_epoch(const struct gpe_node_info *info)
@@ -513,7 +515,7 @@ static void note_epoch(const struct gpe_node_info *info)
 	char list[GPE_NODES_MAX * 40] = "", time[32] = "";
 	u32 i, at = 0;
 
-	if (!sim_hist_on())
+	if (!sim_hist_active())
 		return;
 	for (i = 0; i < info->n_nodes; i++)
 		at += snprintf(list + at, sizeof(list) - at, "%s\"%u:%llx\"",
@@ -524,7 +526,7 @@ static void note_epoch(const struct gpe_node_info *info)
 	sim_hist("{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,"
 		 "\"before\":%llu,\"nodes\":[%s]%s%s}",
 		 info->cfg.id, info->inc, info->epoch, info->prev_epoch, list,
-		 time, S.none ? ",\"quorum\":false" : "");
+		 time, S.policy_none ? ",\"quorum\":false" : "");
 }
 
 /*
@@ -536,7 +538,7 @@ void check_epoch(const struct gpe_node_info *info)
 	struct checker_node node[GPE_NODES_MAX];
 	struct checker_epoch_line line = {
 		.epoch = info->epoch,
-		.before = info->prev_epoch,
+		.prev = info->prev_epoch,
 		.n = info->n_nodes,
 		.node = node,
 		/*
@@ -544,7 +546,7 @@ void check_epoch(const struct gpe_node_info *info)
 		 * a lower number.
 		 */
 		.timed = !S.mix.wall && !S.mix.jump,
-		.free = S.none,
+		.no_quorum = S.policy_none,
 	};
 	u32 i;
 
@@ -553,7 +555,7 @@ void check_epoch(const struct gpe_node_info *info)
 		node[i].inc = info->nodes[i].inc;
 	}
 	note_epoch(info);
-	checker_epoch(S.check->judge, &line);
+	checker_epoch(S.check->checker, &line);
 }
 
 /* Write an "end" event for each remaining member. */
@@ -574,8 +576,8 @@ void check_end(void)
 	note_ends();
 	for (m = S.check->members; m; m = m->next)
 		if (!m->out)
-			checker_still_member(S.check->judge, m->m);
-	checker_finish(S.check->judge);
+			checker_still_member(S.check->checker, m->m);
+	checker_finish(S.check->checker);
 }
 
 /*

@@ -8,38 +8,40 @@
 #include "sim.h"
 
 /* Return the time at which @epoch was first installed, or 0 if not before this step. */
-static u64 began_at(u64 epoch)
+static u64 epoch_start(u64 epoch)
 {
 	u32 i;
 
-	for (i = S.n_began; i--;)
-		if (S.began[i].epoch == epoch)
-			return S.began[i].at;
+	for (i = S.n_epoch_starts; i--;)
+		if (S.epoch_start[i].epoch == epoch)
+			return S.epoch_start[i].at;
 	return 0;
 }
 
 /* Record that a node has installed @epoch in the step that just ended. */
 void pause_epoch(u64 epoch)
 {
-	if (began_at(epoch))
+	if (epoch_start(epoch))
 		return;
-	S.began = realloc(S.began, (S.n_began + 1) * sizeof(*S.began));
-	if (!S.began)
+	S.epoch_start = realloc(S.epoch_start, (S.n_epoch_starts + 1) *
+						       sizeof(*S.epoch_start));
+	if (!S.epoch_start)
 		abort();
-	S.began[S.n_began++] = (struct sim_began){ epoch, S.now };
+	S.epoch_start[S.n_epoch_starts++] =
+		(struct sim_epoch_start){ epoch, S.now };
 }
 
 /*
  * Detect a pause at the start of a step. A node whose clock was stopped too
  * cannot notice the pause, and need not revalidate.
  */
-void pause_ran(struct sim_node *n)
+void pause_step(struct sim_node *n)
 {
 	u64 now = sim_clock(n);
 
 	if (n->ran_at && now - n->ran_at > S.detect_ns / 2) {
 		n->woke_at = S.now;
-		n->answered = 0;
+		n->heard = 0;
 	}
 	n->ran_at = now;
 }
@@ -50,42 +52,42 @@ void pause_heard(struct sim_node *n, u32 path, u64 sent)
 	u32 from = sim_path_node(path);
 
 	if (n->woke_at && sent >= n->woke_at)
-		n->answered |= 1ULL << from;
+		n->heard |= 1ULL << from;
 }
 
 /*
  * Return true if the nodes from which @n has not heard since its pause form a
  * quorum. An epoch that began after the pause needs no revalidation.
  */
-static bool others_go_on(const struct sim_node *n)
+static bool unheard_have_quorum(const struct sim_node *n)
 {
 	struct gpe_node_info info;
-	u64 left = 0;
+	u64 unheard = 0;
 	u32 i;
 
 	gpe_node_info(n->engine, &info);
-	if (!began_at(info.epoch) || began_at(info.epoch) >= n->woke_at)
+	if (!epoch_start(info.epoch) || epoch_start(info.epoch) >= n->woke_at)
 		return false;
 	for (i = 0; i < info.n_nodes; i++) {
 		u32 id = info.nodes[i].id;
 
-		if (id != n->index + 1 && !(n->answered >> (id - 1) & 1))
-			left |= BIT_ULL(i);
+		if (id != n->index + 1 && !(n->heard >> (id - 1) & 1))
+			unheard |= BIT_ULL(i);
 	}
-	return chain_quorum(info.nodes, info.n_nodes, info.expected_votes,
-			    left);
+	return primary_quorum(info.nodes, info.n_nodes, info.expected_votes,
+			      unheard);
 }
 
 /* Check that @n may deliver a message or accept one; @what says which. */
-void pause_acts(struct sim_node *n, const char *what)
+void pause_check(struct sim_node *n, const char *what)
 {
 	if (!n->woke_at)
 		return;
-	if (!others_go_on(n))
+	if (!unheard_have_quorum(n))
 		n->woke_at = 0;
 	else
-		sim_violation("pause",
-			      "node %u %s after it stood still, and has heard "
-			      "only %llx since",
-			      n->index, what, n->answered);
+		sim_violation("revalidation",
+			      "node %u %s after a pause, but has heard only "
+			      "from %llx",
+			      n->index, what, n->heard);
 }

@@ -18,7 +18,7 @@
 #include "sim.h"
 #include "history.h"
 
-struct chain_epoch {
+struct lineage_epoch {
 	u64 number;
 	u64 root;		/* first epoch of its lineage */
 	u32 expected;
@@ -26,20 +26,20 @@ struct chain_epoch {
 	struct gpe_node_entry node[SIM_NODES];
 };
 
-static struct chain_epoch *epochs;
+static struct lineage_epoch *epochs;
 static u32 n_epochs, size;
-static u64 goes_on;		/* root of the latest live lineage */
-static u64 *over;		/* roots of the earlier lineages */
-static u32 n_over, over_size;
+static u64 live_root; /* root of the latest live lineage */
+static u64 *ended; /* roots of the earlier lineages */
+static u32 n_ended, ended_size;
 
-void chain_reset(void)
+void primary_reset(void)
 {
 	n_epochs = 0;
-	n_over = 0;
-	goes_on = 0;
+	n_ended = 0;
+	live_root = 0;
 }
 
-static struct chain_epoch *find(u64 number)
+static struct lineage_epoch *find(u64 number)
 {
 	u32 i;
 
@@ -51,9 +51,9 @@ static struct chain_epoch *find(u64 number)
 
 static void learn(const struct gpe_node_info *info)
 {
-	const struct chain_epoch *last = find(info->prev_epoch);
+	const struct lineage_epoch *last = find(info->prev_epoch);
 	u64 root = last ? last->root : info->prev_epoch;
-	struct chain_epoch *e;
+	struct lineage_epoch *e;
 
 	if (n_epochs == size) {
 		size = size ? 2 * size : 256;
@@ -70,20 +70,20 @@ static void learn(const struct gpe_node_info *info)
 }
 
 /* Return true if the node of this rank is still in @e, and so can vote. */
-static bool is_in(const struct chain_epoch *e, u32 rank)
+static bool is_in(const struct lineage_epoch *e, u32 rank)
 {
 	const struct sim_node *n = &S.node[e->node[rank].id - 1];
 
-	return n->engine && n->chain_epoch == e->number &&
-	       n->chain_inc == e->node[rank].inc;
+	return n->engine && n->primary_epoch == e->number &&
+	       n->primary_inc == e->node[rank].inc;
 }
 
 /*
  * Return true if the ranks in @mask can decide the next view and be its
  * survivors. This implements the rules of quorum independently of the engine.
  */
-bool chain_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
-		  u64 mask)
+bool primary_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
+		    u64 mask)
 {
 	u32 i, votes = 0, here = 0;
 	int senior = -1;
@@ -100,7 +100,7 @@ bool chain_quorum(const struct gpe_node_entry *node, u32 n, u32 expected,
 	       (2 * here > expected || (expected == 2 && here == 1));
 }
 
-static bool could_go_on(const struct chain_epoch *e)
+static bool is_live(const struct lineage_epoch *e)
 {
 	u64 here = 0;
 	u32 i;
@@ -108,64 +108,64 @@ static bool could_go_on(const struct chain_epoch *e)
 	for (i = 0; i < e->n; i++)
 		if (is_in(e, i))
 			here |= BIT_ULL(i);
-	return chain_quorum(e->node, e->n, e->expected, here);
+	return primary_quorum(e->node, e->n, e->expected, here);
 }
 
-static bool is_over(u64 root)
+static bool has_ended(u64 root)
 {
 	u32 i;
 
-	for (i = 0; i < n_over; i++)
-		if (over[i] == root)
+	for (i = 0; i < n_ended; i++)
+		if (ended[i] == root)
 			return true;
 	return false;
 }
 
-static void end(u64 root)
+static void end_lineage(u64 root)
 {
-	if (n_over == over_size) {
-		over_size = over_size ? 2 * over_size : 64;
-		over = realloc(over, over_size * sizeof(*over));
-		if (!over)
+	if (n_ended == ended_size) {
+		ended_size = ended_size ? 2 * ended_size : 64;
+		ended = realloc(ended, ended_size * sizeof(*ended));
+		if (!ended)
 			abort();
 	}
-	over[n_over++] = root;
+	ended[n_ended++] = root;
 }
 
 static void check(void)
 {
-	const struct chain_epoch *one = NULL;
+	const struct lineage_epoch *one = NULL;
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++) {
-		const struct chain_epoch *e = find(S.node[i].chain_epoch);
+		const struct lineage_epoch *e = find(S.node[i].primary_epoch);
 
-		if (!S.node[i].engine || !e || !could_go_on(e))
+		if (!S.node[i].engine || !e || !is_live(e))
 			continue;
 		if (one && one->root != e->root)
 			sim_violation("V10",
-				      "epochs %llu and %llu of two chains "
-				      "could both go on",
+				      "epochs %llu and %llu of two lineages "
+				      "are both live",
 				      one->number, e->number);
 		one = e;
 	}
-	if (!one || one->root == goes_on)
+	if (!one || one->root == live_root)
 		return;
-	if (is_over(one->root))
-		sim_violation("V10",
-			      "epoch %llu could go on again, after another "
-			      "chain could",
-			      one->number);
-	if (goes_on)
-		end(goes_on);
-	goes_on = one->root;
+	if (has_ended(one->root))
+		sim_violation(
+			"V10",
+			"epoch %llu is live again, after another lineage was",
+			one->number);
+	if (live_root)
+		end_lineage(live_root);
+	live_root = one->root;
 }
 
 /*
  * Check a node after each of its steps. Epochs that expect at most one vote are
  * ignored: those of a node without a bearer, and all with the policy none.
  */
-void chain_look(struct sim_node *n, const struct gpe_node_info *info)
+void primary_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	u64 epoch = info->left_cluster || info->state == GPE_ST_JOINING ||
 				    info->state == GPE_ST_STOPPED ||
@@ -173,11 +173,11 @@ void chain_look(struct sim_node *n, const struct gpe_node_info *info)
 			    0 :
 			    info->epoch;
 
-	if ((n->chain_epoch == epoch && n->chain_inc == info->inc) ||
-	    sim_hist_on())
+	if ((n->primary_epoch == epoch && n->primary_inc == info->inc) ||
+	    sim_hist_active())
 		return;
-	n->chain_epoch = epoch;
-	n->chain_inc = info->inc;
+	n->primary_epoch = epoch;
+	n->primary_inc = info->inc;
 	if (epoch && !find(epoch))
 		learn(info);
 	check();

@@ -20,7 +20,7 @@ static struct gpe_view *copy_of(const struct gpe_view *v)
 	return copy;
 }
 
-static u32 find(const struct sim_follow *f, const struct gpe_addr *addr)
+static u32 find(const struct sim_tracker *f, const struct gpe_addr *addr)
 {
 	u32 i;
 
@@ -31,8 +31,8 @@ static u32 find(const struct sim_follow *f, const struct gpe_addr *addr)
 	return i;
 }
 
-static void take_line(struct sim_follow *f, const struct gpe_member *m,
-		      bool first)
+static void apply_entry(struct sim_tracker *f, const struct gpe_member *m,
+			bool first)
 {
 	u32 at = find(f, &m->addr);
 
@@ -46,7 +46,7 @@ static void take_line(struct sim_follow *f, const struct gpe_member *m,
 		f->list[f->n++] = m->addr;
 }
 
-void sim_follow_read(struct sim_follow *f, const struct gpe_view *v)
+void sim_tracker_read(struct sim_tracker *f, const struct gpe_view *v)
 {
 	struct gpe_member m;
 	struct gpe_diff diff;
@@ -55,33 +55,33 @@ void sim_follow_read(struct sim_follow *f, const struct gpe_view *v)
 	f->list = realloc(f->list, (f->n + v->n + 1) * sizeof(*f->list));
 	if (!f->list)
 		abort();
-	gpe_diff_begin(&diff, f->told, v, f->away);
+	gpe_diff_begin(&diff, f->last, v, f->rejoined);
 	f->n_joined = 0;
 	f->n_left = 0;
-	free(f->news);
-	f->news = calloc(v->n + (f->told ? f->told->n : 0) + v->n_left + 1,
-			 sizeof(*f->news));
-	if (!f->news)
+	free(f->changes);
+	f->changes = calloc(v->n + (f->last ? f->last->n : 0) + v->n_left + 1,
+			    sizeof(*f->changes));
+	if (!f->changes)
 		abort();
 	/* Departed members come last, so all joins precede the leaves. */
 	while (gpe_diff_next(&diff, &m)) {
 		if (m.change == 1)
-			f->news[f->n_joined++] = m.addr;
+			f->changes[f->n_joined++] = m.addr;
 		else if (m.change == 2)
-			f->news[f->n_joined + f->n_left++] = m.addr;
-		take_line(f, &m, !f->told);
+			f->changes[f->n_joined + f->n_left++] = m.addr;
+		apply_entry(f, &m, !f->last);
 	}
 	for (i = 0; i < v->n; i++)
 		f->wrong |= find(f, &v->m[i].addr) == f->n;
 	f->wrong |= f->n != v->n;
-	free(f->told);
-	f->told = copy_of(v);
-	f->away = false;
+	free(f->last);
+	f->last = copy_of(v);
+	f->rejoined = false;
 }
 
-void sim_follow_free(struct sim_follow *f)
+void sim_tracker_free(struct sim_tracker *f)
 {
-	free(f->told);
+	free(f->last);
 	free(f->list);
-	free(f->news);
+	free(f->changes);
 }

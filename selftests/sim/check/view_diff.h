@@ -13,18 +13,18 @@
  * @n: number of members in @list
  * @changes: of the last view: @n_joined joins, followed by @n_left leaves
  */
-struct sim_follow {
-	struct gpe_view *told;
-	bool away;
+struct sim_tracker {
+	struct gpe_view *last;
+	bool rejoined;
 	bool wrong;
 	u32 n;
 	struct gpe_addr *list;
 	u32 n_joined;
 	u32 n_left;
-	struct gpe_addr *news;
+	struct gpe_addr *changes;
 };
 
-void sim_follow_read(struct sim_follow *f, const struct gpe_view *v);
-void sim_follow_free(struct sim_follow *f);
+void sim_tracker_read(struct sim_tracker *f, const struct gpe_view *v);
+void sim_tracker_free(struct sim_tracker *f);
 
 #endif /* SIM_VIEW_DIFF_H */

@@ -12,28 +12,28 @@
 #include "sim.h"
 
 /* The state that a donor has provided for one transfer. */
-struct gift {
+struct donation {
 	struct gpe_vid vid;
-	struct gpe_addr taker;
+	struct gpe_addr recipient;
 	struct gpe_addr donor;
 	u64 token;
 	u64 sum;
 };
 
 static struct {
-	struct gift *gift;
-	u32 n_gifts;
+	struct donation *donation;
+	u32 n_donations;
 } all;
 
 /*
  * A transfer fails if the donor has provided no state after this time. The
  * donor may read its record one round trip later than the recipient.
  */
-#define PATIENCE_NS (2 * SIM_S + 2 * S.rtt_ns)
+#define DONOR_TIMEOUT_NS (2 * SIM_S + 2 * S.rtt_ns)
 
-void copy_reset(void)
+void xfer_reset(void)
 {
-	free(all.gift);
+	free(all.donation);
 	memset(&all, 0, sizeof(all));
 }
 
@@ -52,36 +52,36 @@ static void *grow(void *list, u32 n, size_t size)
  * Return true if @group uses state transfer. This draws no random number, so
  * the faults of a seed do not depend on it.
  */
-bool copy_group(u32 group)
+bool xfer_enabled(u32 group)
 {
-	return S.copies && !((S.seed + group) % 3);
+	return S.xfers && !((S.seed + group) % 3);
 }
 
 /* Return the maximum number of concurrent recipients per donor in @group. */
-static u32 takers(u32 group)
+static u32 max_recipients(u32 group)
 {
 	return (S.seed + group) % 2 ? 1 : GPE_RECIPIENTS_DEFAULT;
 }
 
-void copy_join(struct sim_sock *s, struct gpe_ev_join *join)
+void xfer_join(struct sim_sock *s, struct gpe_ev_join *join)
 {
-	if (!copy_group(s->group))
+	if (!xfer_enabled(s->group))
 		return;
-	s->copy.share = s->port % 4 == 3 ? GPE_XFER_RECEIVE :
+	s->xfer.flags = s->port % 4 == 3 ? GPE_XFER_RECEIVE :
 					   GPE_XFER_RECEIVE | GPE_XFER_DONATE;
-	join->xfer_flags = s->copy.share;
-	join->props.max_recipients = takers(s->group);
+	join->xfer_flags = s->xfer.flags;
+	join->props.max_recipients = max_recipients(s->group);
 }
 
-void copy_message(struct sim_sock *s, u64 id)
+void xfer_message(struct sim_sock *s, u64 id)
 {
 	u64 x = (id + 1) * 0x9e3779b97f4a7c15ULL;
 
-	if (s->copy.first)
-		sim_violation("founding",
+	if (s->xfer.creator)
+		sim_violation("initial-state",
 			      "n%u-%u reads a message before there is a state",
 			      s->node->index + 1, s->port);
-	s->copy.sum += x ^ x >> 29;
+	s->xfer.sum += x ^ x >> 29;
 }
 
 /*
@@ -89,26 +89,26 @@ void copy_message(struct sim_sock *s, u64 id)
  * the member is gone. The module drops the queue in that step, before the
  * application runs.
  */
-static bool is_shed(const struct sim_sock *s)
+static bool is_discarded(const struct sim_sock *s)
 {
 	return !s->local || gpe_xfer_status(s->node->engine, s->local,
 					    GPE_XFER_IS_DISCARDED);
 }
 
 /* Report the state at a new view. @rejoined: the node has been suspended meanwhile. */
-void copy_view(struct sim_sock *s, const struct gpe_view *view, bool anew)
+void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined)
 {
 	if (view->n == 1 && view->n_joined)
-		s->copy.first = s->copy.share;
-	else if (anew || (!view->n_joined && !view->n_left))
-		s->copy.first = false;
-	if (anew) {
-		s->copy.has = false;
-		s->copy.takes = false;
-		s->copy.waits = false;
+		s->xfer.creator = s->xfer.flags;
+	else if (rejoined || (!view->n_joined && !view->n_left))
+		s->xfer.creator = false;
+	if (rejoined) {
+		s->xfer.synced = false;
+		s->xfer.receiving = false;
+		s->xfer.waiting = false;
 	}
-	if (s->copy.has && s->attached && !is_shed(s))
-		check_state(s->member, &view->id, s->copy.sum);
+	if (s->xfer.synced && s->attached && !is_discarded(s))
+		check_state(s->member, &view->id, s->xfer.sum);
 }
 
 static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
@@ -116,24 +116,25 @@ static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
 	return addr->port == s->port && gpe_is_self(s->node->engine, addr);
 }
 
-static void give_state(struct sim_sock *s, const struct gpe_xfer_rec *rec)
+static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
 	char name[GPE_NAME_MAX + 1];
 	u32 i, n = 0;
 
-	check_gives(s->member, &rec->vid);
-	all.gift = grow(all.gift, all.n_gifts, sizeof(*all.gift));
-	all.gift[all.n_gifts++] = (struct gift){ rec->vid, rec->recipient,
-						 rec->donor, rec->token,
-						 s->copy.sum };
+	check_donor(s->member, &rec->vid);
+	all.donation =
+		grow(all.donation, all.n_donations, sizeof(*all.donation));
+	all.donation[all.n_donations++] =
+		(struct donation){ rec->vid, rec->recipient, rec->donor,
+				   rec->token, s->xfer.sum };
 	snprintf(name, sizeof(name), "group%u", s->group);
-	for (i = 0; i < all.n_gifts; i++)
-		n += gpe_addr_equal(&all.gift[i].donor, &rec->donor) &&
+	for (i = 0; i < all.n_donations; i++)
+		n += gpe_addr_equal(&all.donation[i].donor, &rec->donor) &&
 		     gpe_xfer_is_current(s->node->engine, name,
-					 &all.gift[i].taker, all.gift[i].token);
-	if (n > takers(s->group))
-		sim_violation("table",
-			      "n%u-%u gives the state to %u members at once",
+					 &all.donation[i].recipient,
+					 all.donation[i].token);
+	if (n > max_recipients(s->group))
+		sim_violation("limits", "n%u-%u has %u concurrent recipients",
 			      s->node->index + 1, s->port, n);
 }
 
@@ -146,7 +147,7 @@ static u64 epoch_of(const struct sim_node *n)
 }
 
 /* Check that @s may start with an empty state: no member in @epoch has an older one. */
-static void begins_empty(const struct sim_sock *s, u64 epoch)
+static void check_initial_empty(const struct sim_sock *s, u64 epoch)
 {
 	u32 i, k;
 
@@ -159,124 +160,127 @@ static void begins_empty(const struct sim_sock *s, u64 epoch)
 			const struct sim_sock *t = &n->sock[k];
 
 			if (t->bound && !t->closing && t->group == s->group &&
-			    t->copy.kept && t->copy.kept < epoch && !is_shed(t))
-				sim_violation("founding",
-					      "n%u-%u begins with nothing, "
-					      "n%u-%u has kept a state",
-					      s->node->index + 1, s->port,
-					      i + 1, t->port);
+			    t->xfer.saved_epoch &&
+			    t->xfer.saved_epoch < epoch && !is_discarded(t))
+				sim_violation(
+					"initial-state",
+					"n%u-%u starts with an empty state, "
+					"but n%u-%u has a saved one",
+					s->node->index + 1, s->port, i + 1,
+					t->port);
 		}
 	}
 }
 
-void copy_told(struct sim_sock *s, const struct gpe_xfer_rec *rec)
+void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
 	if (is_sock(s, &rec->recipient))
-		s->copy.stale = false;
+		s->xfer.stale = false;
 	if (rec->kind == GPE_XFER_FROM_DONOR && is_sock(s, &rec->donor) &&
-	    !s->copy.stale && !is_shed(s))
-		give_state(s, rec);
+	    !s->xfer.stale && !is_discarded(s))
+		donate(s, rec);
 	if (!is_sock(s, &rec->recipient))
 		return;
-	sim_trace_group(s->group, "n%u-%u: state %s, cut at %llu.%llu",
+	sim_trace_group(s->group, "n%u-%u: state %s, in view %llu.%llu",
 			s->node->index + 1, s->port,
-			rec->kind == GPE_XFER_INITIAL	 ? "begins" :
-			rec->kind == GPE_XFER_FROM_DONOR ? "is given" :
-							   "is with nobody",
+			rec->kind == GPE_XFER_INITIAL ? "is initial" :
+			rec->kind == GPE_XFER_FROM_DONOR ?
+							"comes from a donor" :
+							"has no donor",
 			rec->vid.epoch, rec->vid.seq);
-	if (rec->kind == GPE_XFER_INITIAL && !s->copy.ever)
-		begins_empty(s, rec->vid.epoch);
-	s->copy.ever |= rec->kind == GPE_XFER_INITIAL;
-	s->copy.waits = rec->kind == GPE_XFER_WAIT;
-	s->copy.takes = rec->kind == GPE_XFER_FROM_DONOR;
-	s->copy.has = rec->kind == GPE_XFER_INITIAL;
-	s->copy.lost = false;
-	s->copy.vid = rec->vid;
-	if (!s->copy.takes)
+	if (rec->kind == GPE_XFER_INITIAL && !s->xfer.ever_synced)
+		check_initial_empty(s, rec->vid.epoch);
+	s->xfer.ever_synced |= rec->kind == GPE_XFER_INITIAL;
+	s->xfer.waiting = rec->kind == GPE_XFER_WAIT;
+	s->xfer.receiving = rec->kind == GPE_XFER_FROM_DONOR;
+	s->xfer.synced = rec->kind == GPE_XFER_INITIAL;
+	s->xfer.lost = false;
+	s->xfer.vid = rec->vid;
+	if (!s->xfer.receiving)
 		return;
 	/* The donor's state includes all messages before this view. */
-	s->copy.sum = 0;
-	s->copy.taker = rec->recipient;
-	s->copy.since = S.now;
+	s->xfer.sum = 0;
+	s->xfer.recipient = rec->recipient;
+	s->xfer.start_ns = S.now;
 }
 
-static const struct gift *gift_for(const struct sim_sock *s)
+static const struct donation *donation_for(const struct sim_sock *s)
 {
 	u32 i;
 
-	for (i = all.n_gifts; i--;) {
-		const struct gift *g = &all.gift[i];
+	for (i = all.n_donations; i--;) {
+		const struct donation *g = &all.donation[i];
 
-		if (gpe_addr_equal(&g->taker, &s->copy.taker) &&
-		    g->vid.seq == s->copy.vid.seq &&
-		    g->vid.epoch == s->copy.vid.epoch)
+		if (gpe_addr_equal(&g->recipient, &s->xfer.recipient) &&
+		    g->vid.seq == s->xfer.vid.seq &&
+		    g->vid.epoch == s->xfer.vid.epoch)
 			return g;
 	}
 	return NULL;
 }
 
-static void tell_engine(struct sim_sock *s, enum gpe_xfer_result result)
+static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
 	ev.xfer.handle = &s->local;
-	ev.xfer.vid = s->copy.vid;
+	ev.xfer.vid = s->xfer.vid;
 	ev.xfer.result = result;
 	if (result != GPE_XFER_DISCARD) {
-		s->copy.stale |= s->copy.has;
-		s->copy.ever |= result == GPE_XFER_COMPLETE;
-		s->copy.kept = 0;
-		s->copy.takes = false;
-		s->copy.has = result == GPE_XFER_COMPLETE;
-		s->copy.lost = result == GPE_XFER_LOST;
+		s->xfer.stale |= s->xfer.synced;
+		s->xfer.ever_synced |= result == GPE_XFER_COMPLETE;
+		s->xfer.saved_epoch = 0;
+		s->xfer.receiving = false;
+		s->xfer.synced = result == GPE_XFER_COMPLETE;
+		s->xfer.lost = result == GPE_XFER_LOST;
 	}
 	sim_node_step(s->node, &ev);
 }
 
-static void take_state(struct sim_sock *s)
+static void receive_state(struct sim_sock *s)
 {
-	const struct gift *g = gift_for(s);
+	const struct donation *g = donation_for(s);
 
-	if ((!g && S.now < s->copy.since + PATIENCE_NS) ||
-	    sim_luck(s->node, 950))
+	if ((!g && S.now < s->xfer.start_ns + DONOR_TIMEOUT_NS) ||
+	    sim_node_chance(s->node, 950))
 		return;
-	if (!g || (S.faults && sim_luck(s->node, 200))) {
-		tell_engine(s, GPE_XFER_RETRY);
+	if (!g || (S.faults && sim_node_chance(s->node, 200))) {
+		report_result(s, GPE_XFER_RETRY);
 		return;
 	}
-	s->copy.sum += g->sum;
-	tell_engine(s, GPE_XFER_COMPLETE);
+	s->xfer.sum += g->sum;
+	report_result(s, GPE_XFER_COMPLETE);
 }
 
 /* Randomly complete, fail or restart the state transfers of @n. */
-void copy_work(struct sim_node *n)
+void xfer_work(struct sim_node *n)
 {
 	u32 i;
 
-	for (i = 0; i < S.n_socks && !S.bad; i++) {
+	for (i = 0; i < S.n_socks && !S.failed; i++) {
 		struct sim_sock *s = &n->sock[i];
 
 		if (!s->bound || s->closing)
 			continue;
-		if (s->copy.has && s->local &&
+		if (s->xfer.synced && s->local &&
 		    gpe_xfer_status(n->engine, s->local, GPE_XFER_HAS_STATE))
-			s->copy.kept = s->copy.vid.epoch;
-		if (s->copy.has && is_shed(s))
-			tell_engine(s, GPE_XFER_LOST);
-		else if ((s->copy.has || s->copy.takes) && S.faults &&
-			 sim_luck(n, 2))
-			tell_engine(s, GPE_XFER_LOST);
-		else if (s->copy.has && S.faults && sim_luck(n, 5))
-			tell_engine(s, GPE_XFER_DISCARD);
-		else if (s->copy.lost && sim_luck(n, 100))
-			tell_engine(s, GPE_XFER_RETRY);
-		else if (s->copy.takes)
-			take_state(s);
+			s->xfer.saved_epoch = s->xfer.vid.epoch;
+		if (s->xfer.synced && is_discarded(s))
+			report_result(s, GPE_XFER_LOST);
+		else if ((s->xfer.synced || s->xfer.receiving) && S.faults &&
+			 sim_node_chance(n, 2))
+			report_result(s, GPE_XFER_LOST);
+		else if (s->xfer.synced && S.faults && sim_node_chance(n, 5))
+			report_result(s, GPE_XFER_DISCARD);
+		else if (s->xfer.lost && sim_node_chance(n, 100))
+			report_result(s, GPE_XFER_RETRY);
+		else if (s->xfer.receiving)
+			receive_state(s);
 	}
 }
 
 /* Return true if the member still lacks the state although a donor exists. */
-bool copy_due(const struct sim_sock *s)
+bool xfer_pending(const struct sim_sock *s)
 {
-	return s->copy.share && !s->copy.has && !s->copy.waits;
+	return s->xfer.flags && !s->xfer.synced && !s->xfer.waiting;
 }

@@ -1,201 +1,283 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Deliberate faults of the engine (the patches here) for GPE_BROKEN(), each of which
- * breaks one rule of the protocol: X(name, what goes wrong, the property that the
- * simulator then has to find broken). kmod/docs/protocol.rst names them beside the
- * rules, and explains the properties.
+ * Mutants: deliberate bugs, each of which removes one rule of the protocol. Their
+ * code is in the patches beside this file, guarded by GPE_BROKEN().
+ *
+ *	X(name, rule, property, defect)
+ *
+ * @rule is the name of the rule in kmod/docs/protocol.rst. @property is what the
+ * simulator must then report as violated: V1 to V13 of that document, or one of
+ * the further properties in kmod/docs/testing.rst.
  */
 #ifndef SIM_MUTANTS_H
 #define SIM_MUTANTS_H
 
-/*
- * The simulator finds these within some hundred seeds: make sim-faults. make
- * sim-mutants tries those below as well.
- */
-#define GPE_MUTANT_OFTEN(X)                                                    \
-	X(FRAG_SWAP, "the first two fragments of a message are swapped", "V3") \
-	X(PART_WHOLE, "a message counts as complete before it is", "V3")       \
-	X(SEND_WEDGED, "a wedged node accepts messages from its members",      \
-	  "V9")                                                                \
-	X(CREDIT_LEAK, "a message that was read returns no credit", "V11")     \
-	X(WAKE_LOST, "a blocked sender is not woken", "V11")                   \
-	X(CLIENT_CREDIT, "senders wait for nodes that have only clients",      \
-	  "V11")                                                               \
-	X(CLIENT_PLACE, "a new client has messages counted from 1 again",      \
-	  "V4")                                                                \
-	X(CLIENT_SEEN, "members get a new view for each client", "V1")         \
-	X(NO_REPAIR, "lost items are not sent again", "V11")                   \
-	X(DUP_DELIVER, "a message is delivered twice", "V3")                   \
-	X(LOSSY_TWICE,                                                         \
-	  "a best-effort message that comes twice is delivered twice", "V3")   \
-	X(LOSSY_ANY, "best-effort messages of another view are delivered",     \
-	  "V4")                                                                \
-	X(SELF_SKIP, "some of a node's own messages are not delivered", "V5")  \
-	X(FIFO_OVERTAKE, "fifo messages overtake total ones of their sender",  \
-	  "V5")                                                                \
-	X(CAUSAL_FREE, "causal messages wait for nothing", "V6")               \
-	X(VEC_SHORT, "vectors leave out causal messages", "V6")                \
-	X(VEC_STREAM, "vectors count messages of other groups", "V9")          \
-	X(VEC_KEPT, "a view keeps its vectors in the next epoch", "V11")       \
-	X(CLOCK_ALONE, "a delivery does not advance Lamport's clock", "V6")    \
-	X(TOTAL_LOCAL, "total messages are delivered as they arrive", "V7")    \
-	X(SEQ_STOPS, "the sequencer writes no records for a closing view",     \
-	  "V11")                                                               \
-	X(SAFE_EARLY, "safe messages are delivered like total ones", "V8")     \
-	X(VIEW_RANKS, "some nodes rank the members of a view differently",     \
-	  "V1")                                                                \
-	X(STAMP_OLD, "messages are stamped with another view", "V4")           \
-	X(LATER_NOW, "messages of a later view are delivered in this one",     \
-	  "V4")                                                                \
-	X(CROWD_ONE, "some nodes apply a change for one member only", "V1")    \
-	X(LEAVE_FIRST, "leaves are written before joins", "V11")               \
-	X(IDENT_UNSAID, "a newcomer is not told which processes members are",  \
-	  "identity")                                                          \
-	X(MERGE_UNSAID, "a member that comes back is taken for a new one",     \
-	  "identity")                                                          \
-	X(NODES_EARLY, "a node view is told before the last messages",         \
-	  "nodes")                                                             \
-	X(LEFT_UNSAID, "members that left in a missed view are not named",     \
-	  "V1")                                                                \
-	X(LAST_UNSAID, "the last member of a node reads no last view", "V1")   \
-	X(AHEAD_LOST, "messages that are ahead of the log are dropped", "V2")  \
-	X(ASKED_ONCE, "a request that the cut lacks is not made again", "V11") \
-	X(STATE_TWO, "a second state begins while the first one is under way", \
-	  "V12")                                                               \
-	X(STATE_NONE, "a member gives a state that it does not have", "V12")   \
-	X(STATE_CROWD, "a donor gets any number of takers at once", "table")   \
-	X(STATE_BUSY, "a copy that has failed keeps its donor busy", "V11")    \
-	X(STATE_KEPT, "a member that has lost the state counts as having it",  \
-	  "V12")                                                               \
-	X(STATE_LATE, "messages are sent before the first state has begun",    \
-	  "founding")                                                          \
-	X(STATE_HASTY, "a state begins before all nodes have answered",        \
-	  "founding")                                                          \
-	X(STATE_ONCE, "the state is not asked for again in a new epoch",       \
-	  "V11")                                                               \
-	X(OWN_ONCE, "another owner is not asked for again in a new epoch",     \
-	  "owner")                                                             \
-	X(MARK_EARLY, "a view is installed without the markers", "V2")         \
-	X(MARK_UNSTABLE, "a view is installed before all have its markers",    \
-	  "V2")                                                                \
-	X(CUT_SHORT, "some nodes drop the last item of the cut", "V2")         \
-	X(REST_ANY, "messages without a record are delivered in any order",    \
-	  "V7")                                                                \
-	X(VOTE_FIRST, "the leader asks for votes before the flush", "V11")     \
-	X(DECISION_MUTE, "a node that knows a decision does not tell it",      \
-	  "V11")                                                               \
-	X(SUSPECT_NEVER, "a silent node is never suspected", "V11")            \
-	X(NO_DOUBT, "a node that has not run does not ask a quorum", "pause")  \
-	X(LINKS_UNSEEN, "a view has nodes that do not hear each other", "V11") \
-	X(EPOCH_SHARED, "two parts of a cluster use the same epoch numbers",   \
-	  "V10")                                                               \
-	X(HELLO_ONCE, "a node says HELLO only once", "V11")                    \
-	X(NEVER_YIELD, "of two chains that meet neither yields", "V11")        \
-	X(YIELD_ANY, "a node yields to a chain that it hears only in part",    \
-	  "duel")                                                              \
-	X(QUORUM_ANY, "a ballot decides without a quorum", "V10")              \
-	X(OLD_FEW, "a chain goes on with few of the expected votes", "V10")    \
-	X(VOTE_EACH, "each address of a node counts as a node", "V11")
+/* clang-format off */
 
-/* These show only in rare runs. */
+/* These are caught within some hundred runs; see make sim-common-mutants. */
+#define GPE_MUTANT_COMMON(X)                                                   \
+	X(FRAGS_SWAPPED, "Whole messages", "V3",                               \
+	  "the first two fragments of a message are swapped")                  \
+	X(PARTIAL_MESSAGE, "Whole messages", "V3",                             \
+	  "a message is dispatched before all fragments have arrived")         \
+	X(SEND_WHILE_WEDGED, "No sends while wedged", "V9",                    \
+	  "a wedged node accepts messages from its members")                   \
+	X(CREDIT_LEAK, "Credit", "V11",                                        \
+	  "reading a message returns no credit")                               \
+	X(WAKEUP_LOST, "Wake-up", "V11",                                       \
+	  "a blocked sender is not woken")                                     \
+	X(CLIENT_NEEDS_CREDIT, "No credit", "V11",                             \
+	  "senders need credit at nodes that have only clients")               \
+	X(CLIENT_RESETS_POSITION, "Stamp", "V4",                               \
+	  "message positions restart when a client connects")                  \
+	X(CLIENT_NEW_VIEW, "Stamp", "V1",                                      \
+	  "members get a new view for each client")                            \
+	X(NO_RETRANSMIT, "Retransmission", "V11",                              \
+	  "lost items are not retransmitted")                                  \
+	X(DUP_DELIVER, "Retransmission", "V3",                                 \
+	  "a message is delivered twice")                                      \
+	X(LOSSY_DUPLICATE, "Best effort", "V3",                                \
+	  "duplicates are not suppressed")                                     \
+	X(LOSSY_WRONG_VIEW, "Best effort", "V4",                               \
+	  "messages of another view are delivered")                            \
+	X(OWN_MESSAGE_SKIPPED, "Fifo", "V5",                                   \
+	  "some of a node's own messages are not delivered")                   \
+	X(FIFO_OVERTAKE, "Fifo", "V5",                                         \
+	  "fifo messages overtake total messages of their sender")             \
+	X(VCLOCK_IGNORED, "Vector clocks", "V6",                               \
+	  "causal messages are not held back")                                 \
+	X(VCLOCK_OMITS_CAUSAL, "Vector clocks", "V6",                          \
+	  "vector clocks omit causal messages")                                \
+	X(VCLOCK_PER_STREAM, "One clock per group", "V9",                      \
+	  "vector clocks cover messages of other groups")                      \
+	X(VCLOCK_NOT_RESET, "Vector clocks", "V11",                            \
+	  "a view keeps its vector clock in the next epoch")                   \
+	X(LAMPORT_NOT_ADVANCED, "Lamport clock", "V6",                         \
+	  "a delivery does not advance the clock")                             \
+	X(TOTAL_UNSEQUENCED, "Sequencer", "V7",                                \
+	  "total messages are delivered in order of arrival")                  \
+	X(SEQUENCER_STOPS, "Sequencer", "V11",                                 \
+	  "no order records are written for a closing view")                   \
+	X(SAFE_AS_TOTAL, "Safe", "V8",                                         \
+	  "safe messages do not wait for stability")                           \
+	X(VIEW_RANKS_DIFFER, "One writer", "V1",                               \
+	  "some nodes order the members of a view differently")                \
+	X(WRONG_VIEW_STAMP, "Markers", "V4",                                   \
+	  "messages report a view other than their sending view")              \
+	X(NEXT_VIEW_EARLY, "Markers", "V4",                                    \
+	  "messages of a later view are delivered in the current one")         \
+	X(BATCH_TRUNCATED, "Batching", "V1",                                   \
+	  "some nodes apply a log entry to one member only")                   \
+	X(LEAVES_BEFORE_JOINS, "Batching", "V11",                              \
+	  "leaves are written before joins")                                   \
+	X(SNAPSHOT_NO_IDENTITY, "Identity", "identity",                        \
+	  "the snapshot omits the members' process identities")                \
+	X(MERGED_NOT_MARKED, "Merged", "identity",                             \
+	  "a rejoining member is reported as new")                             \
+	X(NODE_EVENT_EARLY, "Node view events", "node-view",                   \
+	  "the event precedes the last messages of the epoch")                 \
+	X(LEAVES_NOT_REPORTED, "Joined and left", "V1",                        \
+	  "leaves in skipped views are not reported")                          \
+	X(NO_LAST_VIEW, "Last view", "V1",                                     \
+	  "the last member on a node gets no last view")                       \
+	X(NO_DEFERRAL, "Deferral", "V2",                                       \
+	  "messages that are ahead of the log are dropped")                    \
+	X(JOIN_NOT_REPEATED, "One writer", "V11",                              \
+	  "a join request outside the cut is not repeated")                    \
+	X(SECOND_INITIAL_STATE, "One state", "V12",                            \
+	  "an initial state is chosen during a transfer")                      \
+	X(DONOR_NOT_SYNCED, "Donors", "V12",                                   \
+	  "a replica without the state is chosen as donor")                    \
+	X(DONOR_UNLIMITED, "Donors", "limits",                                 \
+	  "a donor serves any number of recipients at once")                   \
+	X(DONOR_NOT_RELEASED, "Donors", "V11",                                 \
+	  "a failed transfer still occupies its donor")                        \
+	X(STATE_LOSS_IGNORED, "Donors", "V12",                                 \
+	  "a replica that has lost its state stays synced")                    \
+	X(SEND_BEFORE_STATE, "No state yet", "initial-state",                  \
+	  "multicasts are sent before the initial state is chosen")            \
+	X(NO_ROLL_CALL, "Roll call", "initial-state",                          \
+	  "the initial state is chosen before all nodes have replied")         \
+	X(XFER_NOT_REPEATED, "One writer", "V11",                              \
+	  "a state request is not repeated in the next epoch")                 \
+	X(CHOWN_NOT_REPEATED, "Changing owner and mode", "ownership",          \
+	  "the request is not repeated in the next epoch")                     \
+	X(MARKERS_IGNORED, "Markers", "V2",                                    \
+	  "a view is installed without waiting for markers")                   \
+	X(MARKERS_UNSTABLE, "Markers", "V2",                                   \
+	  "a view is installed before the markers are stable")                 \
+	X(CUT_TRUNCATED, "Cut", "V2",                                          \
+	  "some nodes drop the last item of the cut")                          \
+	X(UNSEQUENCED_ANY_ORDER, "Void", "V7",                                 \
+	  "nodes order unsequenced messages differently")                      \
+	X(VOTE_BEFORE_FLUSH, "Flush before vote", "V11",                       \
+	  "the proposer sends ACCEPT without a flush")                         \
+	X(DECISION_NOT_SENT, "Learning decisions", "V11",                      \
+	  "a node does not pass on a decision")                                \
+	X(NO_SUSPICION, "Suspicion timeout", "V11",                            \
+	  "a silent node is never suspected")                                  \
+	X(NO_REVALIDATION, "Revalidation", "revalidation",                     \
+	  "a node continues after a pause without probing a quorum")           \
+	X(NO_CLIQUE, "Asymmetric links", "V11",                                \
+	  "a view includes nodes without two-way links")                       \
+	X(NO_EPOCH_OFFSET, "Policy none", "V10",                               \
+	  "two partitions use the same epoch numbers")                         \
+	X(HELLO_ONCE, "Hello", "V11",                                          \
+	  "a node sends HELLO only once")                                      \
+	X(NEVER_YIELD, "Policy none", "V11",                                   \
+	  "neither of two components yields when they meet")                   \
+	X(YIELD_UNREACHABLE, "Policy none", "disruption",                      \
+	  "a node yields to a component that it reaches only in part")         \
+	X(NO_QUORUM, "Quorum", "V10",                                          \
+	  "a ballot is decided without a quorum")                              \
+	X(SURVIVORS_MINORITY, "Survivors", "V10",                              \
+	  "survivors continue with a minority of the expected votes")          \
+	X(VOTE_PER_ADDRESS, "One vote per node", "V11",                        \
+	  "each address of a multihomed node counts as a node")
+
+/* These need a scenario or many seeds. Only make sim-mutants tries them. */
 #define GPE_MUTANT_RARE(X)                                                     \
-	X(EARLY_UNSAID, "promises do not name messages taken early", "V2")     \
-	X(VOID_NEVER, "messages that depend on lost ones are delivered", "V6") \
-	X(EPOCH_ANY, "packets of another epoch are accepted", "V3")            \
-	X(ACK_ANY, "acknowledgements of another epoch count", "V2")            \
-	X(CREDIT_ANY, "senders need no credit", "V13")                         \
-	X(GRANT_BUSY, "a grant ends before its message has arrived", "V13")    \
-	X(UNREAD_FORGOT, "a node that starts afresh forgets what is unread",   \
-	  "V13")                                                               \
-	X(MARK_CREDIT, "markers wait for credit, as messages do", "V11")       \
-	X(SAFE_ALONE, "a safe message waits only until it is stable itself",   \
-	  "V7")                                                                \
-	X(MARK_LOST, "messages behind a lost marker are delivered", "V5")      \
-	X(MARK_MEMBERS, "no marker is needed of a sequencer without members",  \
-	  "V5")                                                                \
-	X(MARK_OWN, "a lost marker counts for its own sender only", "V5")      \
-	X(MARK_FORGOT, "a node sends behind a marker that is forgotten", "V5") \
-	X(OPEN_SKIP, "a newcomer does not wait until the view is open", "V2")  \
-	X(NO_WEDGE, "data is accepted after the promise", "V2")                \
-	X(CUT_SHORTEST, "the cut has the shortest prefix, not the longest",    \
-	  "V2")                                                                \
-	X(LOG_LAST, "messages of the cut come before changes of the log",      \
-	  "V2")                                                                \
-	X(FLUSH_WAITS, "the leader waits for ever for a node to be READY",     \
-	  "V11")                                                               \
-	X(READY_BLIND, "a node is READY without all of the cut", "V11")        \
-	X(JOIN_BLIND, "a newcomer is READY without the directory", "V11")      \
-	X(PROMISE_LOW, "a node promises a lower ballot than before", "V10")    \
-	X(ACCEPT_LOW, "a node accepts a lower ballot than it has promised",    \
-	  "V10")                                                               \
-	X(VALUE_OWN, "a leader ignores values that were accepted before",      \
-	  "V10")                                                               \
-	X(VALUE_LOWEST, "a leader takes over the value of the lowest ballot",  \
-	  "V10")                                                               \
-	X(VOTE_TWICE, "an answer that arrives twice counts twice", "V10")      \
-	X(INC_ANY, "a restarted node is taken for the one before", "V11")      \
-	X(ID_TWICE, "two nodes with the same id are both accepted", "duel")    \
-	X(INC_UNPROVED, "an incarnation is believed before it has answered",   \
-	  "duel")                                                              \
-	X(HALF_ANY, "any half of the votes is a quorum", "V10")                \
-	X(HALF_FOUR, "half of four expected votes are enough to go on", "V10") \
-	X(EXPECT_FEW, "a view expects fewer votes than its nodes have", "V10") \
-	X(FORM_HALF, "half of the expected votes form a chain", "V10")         \
-	X(FORM_FRESH, "suspended nodes form no chain", "V11")                  \
-	X(EPOCH_WALL, "the wall clock alone numbers a first epoch", "V11")     \
-	X(EPOCH_LOW, "the last epoch of a newcomer does not count", "V1")      \
-	X(LEAD_ANY, "any node with a reason starts a ballot at once", "V11")   \
-	X(FLAP_FREE, "a node that comes and goes is let in at once", "duel")   \
-	X(INC_KEPT, "a node comes back under its old incarnation", "V11")      \
-	X(WAIT_FIXED, "waits are as short as in a fast network", "V11")        \
-	X(PAUSE_TIMED, "the pause of a node counts as a round trip", "duel")   \
-	X(PATIENCE_NONE, "a node that was late is given no more time", "duel") \
-	X(HOLE_UNSEEN, "a path that loses large datagrams is not probed",      \
-	  "repairs")                                                           \
-	X(STILL_UNSEEN,                                                        \
-	  "a path that loses data, not heartbeats, is unnoticed", "V11")       \
-	X(STABLE_MUTE, "receivers are not told what is stable", "memory")      \
-	X(OWNER_LOST, "a newcomer does not learn who owns a group", "owner")   \
-	X(SHARE_KEPT, "members that have left count on", "table")              \
-	X(POOL_ANY, "free cells are kept without a limit", "memory")           \
-	X(ASK_AT_ONCE, "a receiver that is silent is asked without a pause",   \
-	  "steps")                                                             \
-	X(ACK_DELAYS, "any acknowledgement restarts the timer", "V11")         \
-	X(GAP_LOST, "an item that was overtaken counts as lost", "repairs")    \
-	X(REPAIR_STORM, "an item that never arrives is repeated at once",      \
-	  "repairs")                                                           \
-	X(FOUND_KEPT, "a path that was found is never removed", "table")       \
-	X(VOTE_SURE, "a node that paused after its vote is not in doubt",      \
-	  "pause")                                                             \
-	X(ORDER_ANY, "a node that is cut off goes on writing the order",       \
-	  "lease")                                                             \
-	X(WORD_BROKEN, "a node votes against one that has its word", "lease")  \
-	X(WORD_REMOVED, "a word ends when its peer is removed", "lease")       \
-	X(DOUBT_STAYS, "a suspended node does not yield while in doubt",       \
-	  "V11")                                                               \
-	X(LEFT_QUORATE,                                                        \
-	  "a node that accepts a formation keeps its old quorum", "V11")       \
-	X(FORM_STUCK, "a formation binds nodes that are too few to decide it", \
-	  "V11")                                                               \
-	X(SEAT_KEPT,                                                           \
-	  "a node keeps its seat in a formation that it may not enter", "V11") \
-	X(WANT_ANEW, "missing items are asked for from the first one again",   \
-	  "steps")                                                             \
-	X(PROMISE_FORGOT, "a suspended node forgets its promise", "V10")
+	X(PROMISE_OMITS_EARLY, "Promise contents", "V2",                       \
+	  "promises omit messages that were delivered early")                  \
+	X(NO_VOID, "Void", "V6",                                               \
+	  "messages that depend on lost messages are delivered")               \
+	X(STALE_EPOCH_DATA, "One epoch", "V3",                                 \
+	  "stream packets of another epoch are accepted")                      \
+	X(STALE_EPOCH_ACK, "One epoch", "V2",                                  \
+	  "ACKs of another epoch are accepted")                                \
+	X(NO_FLOW_CONTROL, "Credit", "V13",                                    \
+	  "senders need no credit")                                            \
+	X(GRANT_RELEASED_EARLY, "Grants", "V13",                               \
+	  "a grant is released before its message has arrived")                \
+	X(UNATTRIBUTED_IGNORED, "Unattributed messages", "V13",                \
+	  "unread messages from before a rejoin use no credit")                \
+	X(MARKER_NEEDS_CREDIT, "Two windows", "V11",                           \
+	  "markers wait for credit, like messages")                            \
+	X(SAFE_IGNORES_DEPS, "Safe", "V7",                                     \
+	  "a safe message waits only for its own stability")                   \
+	X(LOST_MARKER_IGNORED, "Lost markers", "V5",                           \
+	  "messages that follow a lost marker are delivered")                  \
+	X(NO_SEQUENCER_MARKER, "Regions", "V5",                                \
+	  "a sequencer without members sends no marker")                       \
+	X(LOST_MARKER_ONE_SENDER, "Lost markers", "V5",                        \
+	  "a lost marker voids only its own sender's messages")                \
+	X(SEND_AFTER_EVICTION, "Lost markers", "V5",                           \
+	  "a node sends although a pending log entry was evicted")             \
+	X(OPEN_IGNORED, "Open", "V2",                                          \
+	  "a node that is new in a view does not wait for OPEN")               \
+	X(NO_WEDGE, "Promise and wedge", "V2",                                 \
+	  "data is accepted after the promise")                                \
+	X(CUT_SHORTEST, "Cut", "V2",                                           \
+	  "the cut has the shortest prefix instead of the longest")            \
+	X(LOG_APPLIED_LAST, "One writer", "V2",                                \
+	  "messages of the cut are dispatched before its log entries")         \
+	X(NO_FLUSH_TIMEOUT, "Flush before vote", "V11",                        \
+	  "the proposer waits forever for a node to be READY")                 \
+	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
+	  "a survivor is READY without the whole cut")                         \
+	X(READY_WITHOUT_SNAPSHOT, "Flush before vote", "V11",                  \
+	  "a newcomer is READY without the snapshot")                          \
+	X(PROMISE_LOWER_BALLOT, "Promise and wedge", "V10",                    \
+	  "an acceptor promises a ballot below its promise")                   \
+	X(ACCEPT_LOWER_BALLOT, "Promise and wedge", "V10",                     \
+	  "an acceptor accepts a ballot below its promise")                    \
+	X(NO_VALUE_ADOPTION, "Value adoption", "V10",                          \
+	  "the proposer ignores previously accepted values")                   \
+	X(ADOPT_LOWEST_BALLOT, "Value adoption", "V10",                        \
+	  "the proposer adopts the value of the lowest ballot")                \
+	X(DUPLICATE_VOTE, "Any node of the closing view accepts", "V10",       \
+	  "a duplicated vote counts twice")                                    \
+	X(INCARNATION_IGNORED, "Identity", "V11",                              \
+	  "a restarted node is mistaken for its previous incarnation")         \
+	X(DUPLICATE_ID_ACCEPTED, "Identity", "disruption",                     \
+	  "two nodes with the same id are both accepted")                      \
+	X(INCARNATION_UNPROBED, "Identity", "disruption",                      \
+	  "an incarnation is believed before it has replied to a probe")       \
+	X(NO_TIE_BREAKER, "Quorum", "V10",                                     \
+	  "any half of the votes is a quorum")                                 \
+	X(HALF_OF_FOUR, "Half only of two", "V10",                             \
+	  "survivors with half of four expected votes continue")               \
+	X(EXPECTED_TOO_LOW, "Minimum of expected votes", "V10",                \
+	  "a view expects fewer votes than its nodes have")                    \
+	X(FORMATION_BY_HALF, "Formation", "V10",                               \
+	  "half of the expected votes suffice for a formation")                \
+	X(FORMATION_NO_SUSPENDED, "Formation", "V11",                          \
+	  "suspended nodes take no part in formations")                        \
+	X(EPOCH_FROM_WALL_CLOCK, "Epoch numbers", "V11",                       \
+	  "a first epoch is numbered by the wall clock alone")                 \
+	X(NEWCOMER_EPOCH_IGNORED, "Epoch numbers", "V1",                       \
+	  "the epochs that a newcomer knows are ignored")                      \
+	X(NO_LEADER_ELECTION, "Leader election", "V11",                        \
+	  "every node starts its ballot at once")                              \
+	X(NO_FLAP_DAMPING, "Flap damping", "disruption",                       \
+	  "a flapping node is readmitted at once")                             \
+	X(INCARNATION_REUSED, "Identity", "V11",                               \
+	  "a node rejoins with its old incarnation")                           \
+	X(FIXED_TIMEOUTS, "Round trips", "V11",                                \
+	  "timeouts do not grow with the RTT")                                 \
+	X(PAUSE_COUNTS_AS_RTT, "Round trips", "disruption",                    \
+	  "a local pause is taken as an RTT sample")                           \
+	X(LAG_IGNORED, "Suspicion timeout", "disruption",                      \
+	  "lag does not extend the timeout")                                   \
+	X(NO_PMTU_PROBES, "Path MTU", "retransmits",                           \
+	  "the path MTU is not probed")                                        \
+	X(NO_STALL_DETECTION, "Black holes", "V11",                            \
+	  "a path that drops data but not heartbeats is not detected")         \
+	X(STABLE_NOT_ANNOUNCED, "Stability", "memory",                         \
+	  "the sender does not repeat the stable mark")                        \
+	X(SNAPSHOT_NO_OWNER, "Access control", "ownership",                    \
+	  "a newcomer does not learn the owner of a group")                    \
+	X(QUOTA_LEAK, "Quotas", "limits",                                      \
+	  "members that have left still count")                                \
+	X(POOL_UNLIMITED, "Cell pool", "memory",                               \
+	  "the pool keeps any number of free cells")                           \
+	X(POLL_WITHOUT_TIMEOUT, "Stability", "livelock",                       \
+	  "a lagging receiver is polled continuously")                         \
+	X(DUP_ACK_RESTARTS_RTO, "Stability", "V11",                            \
+	  "an ACK without progress restarts the timer")                        \
+	X(NO_REORDER_WINDOW, "Retransmission", "retransmits",                  \
+	  "a gap is NACKed immediately")                                       \
+	X(NO_RETRANSMIT_BACKOFF, "Retransmission", "retransmits",              \
+	  "futile retransmissions do not back off")                            \
+	X(PATH_NEVER_EXPIRES, "Expiry", "limits",                              \
+	  "a discovered path is never removed")                                \
+	X(VOTER_NOT_REVALIDATED, "Revalidation", "revalidation",               \
+	  "a node that pauses after its vote does not revalidate")             \
+	X(ORDER_WITHOUT_LEASE, "Lease", "lease",                               \
+	  "a partitioned sequencer keeps ordering")                            \
+	X(LEASE_GRANT_IGNORED, "Lease", "lease",                               \
+	  "a node excludes the sequencer before its grant expires")            \
+	X(LEASE_GRANT_REMOVED, "Lease", "lease",                               \
+	  "a grant ends when the sequencer's address is removed")              \
+	X(NO_YIELD_REVALIDATING, "Policy none", "V11",                         \
+	  "a suspended node does not yield during revalidation")               \
+	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
+	  "a node that accepts a formation keeps its old quorum")              \
+	X(FORMATION_UNDECIDABLE, "Formation", "V11",                           \
+	  "a formation is adopted by too few nodes to decide it")              \
+	X(FORMATION_NOT_REFUSED, "Formation", "V11",                           \
+	  "a node stays included in a formation that it must not enter")       \
+	X(FETCH_RESTARTS, "Flush before vote", "livelock",                     \
+	  "each step requests the missing items from the first again")         \
+	X(PROMISE_FORGOTTEN, "Kept promises", "V10",                           \
+	  "a suspended node forgets its promise")
 
-#define GPE_MUTANT_LIST(X) GPE_MUTANT_OFTEN(X) GPE_MUTANT_RARE(X)
+#define GPE_MUTANT_LIST(X) GPE_MUTANT_COMMON(X) GPE_MUTANT_RARE(X)
 
 enum gpe_mutant_nr {
 	GPE_MUTANT_NONE,
-#define GPE_X(name, rule, property) GPE_MUTANT_##name,
-	GPE_MUTANT_OFTEN(GPE_X) GPE_MUTANT_OFTEN_END,
-	GPE_MUTANT_BEFORE_RARE = GPE_MUTANT_OFTEN_END - 1,
+#define GPE_X(name, rule, property, defect) GPE_MUTANT_##name,
+	GPE_MUTANT_COMMON(GPE_X)
+	GPE_MUTANT_COMMON_END,
+	GPE_MUTANT_BEFORE_RARE = GPE_MUTANT_COMMON_END - 1,
 	GPE_MUTANT_RARE(GPE_X)
 #undef GPE_X
-		GPE_MUTANT_N
+	GPE_MUTANT_N
 };
 
-/* With GPE_MUTANTS all are built in, and a variable selects one. */
+/* clang-format on */
+
+/* With GPE_MUTANTS all mutants are compiled in, and gpe_mutant selects one. */
 #ifdef GPE_MUTANTS
 extern int gpe_mutant;
 #define GPE_BROKEN(nr) (gpe_mutant == (nr))

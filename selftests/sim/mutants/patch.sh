@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Maintains the mutants of the engine (mutants.h), each behind GPE_BROKEN(). They are
-# patches, one for each folder, so that the engine itself reads without them.
+# Maintains the code of the mutants (mutants.h). It is kept in patches, one for each
+# folder of the engine, so that it does not clutter the engine's sources.
 #
 #	patch.sh make DIR	copies the engine to DIR/engine and applies the patches
 #	patch.sh keep DIR	regenerates the patches from what was edited there

@@ -8,7 +8,7 @@
 #
 # SEEDS is the maximum number of runs per mutant.
 set -u
-sim=$1 faults=$2
+sim=$1 mutants=$2
 shift 2
 seeds=${SEEDS:-3000}
 if [ $# = 0 ]; then
@@ -26,12 +26,12 @@ passes() {
 	"$sim" "${args[@]}" >/dev/null
 }
 
-printf '%-15s %-52s %s\n' MUTANT RULE 'PROPERTY, RUNS NEEDED'
+printf '%-22s %-36s %s\n' MUTANT RULE 'PROPERTY, RUNS NEEDED'
 caught=0
 survived=0
 start=$(date +%s)
 for name in "$@"; do
-	line=$("$faults" --catch "$name" --seeds "$seeds" | tail -n 1)
+	line=$("$mutants" --catch "$name" --seeds "$seeds" | tail -n 1)
 	case $line in
 	'ok '*)
 		if passes "$line"; then
@@ -44,7 +44,7 @@ for name in "$@"; do
 	*) survived=$((survived + 1)) ;;
 	esac
 	rule=${line#*"$name: "}
-	printf '%-15s %-52s %s\n' "$name" "${rule%: *}" "${rule##*: }"
+	printf '%-22s %-36s %s\n' "$name" "${rule%: *}" "${rule##*: }"
 done
 echo "# $(($(date +%s) - start)) s"
 echo "mutants: $caught caught, $survived survived"

@@ -5,26 +5,26 @@
 #include "scenarios/scenario.h"
 
 /* The expected votes are configured, so a minority is suspended. */
-void find_told(void)
+void discovery_quorum(void)
 {
 	u32 side = 0, rest, i;
-	struct budget b;
+	struct baseline b;
 
-	S.find = true;
-	cluster();
-	b = spend(all());
-	calm(all(), 2000, "all should stay one view");
-	at_most(&b, 0, 0, "all have found each other");
+	S.discovery = true;
+	form_cluster();
+	b = take_baseline(all());
+	expect_progress(all(), 2000, "all should keep the view");
+	expect_at_most(&b, 0, 0, "discovery is complete");
 	while (hweight64(side) < (S.n_nodes - 1) / 2)
 		side |= bit(sim_rand(S.n_nodes));
 	rest = all() & ~side;
 	split(side, true);
-	settle(rest, BOUND, "the majority should go on");
+	expect_view(rest, BOUND_MS, "the majority should continue");
 	for (i = 0; i < S.n_nodes; i++)
 		if (side & bit(i))
-			becomes(i, GPE_ST_SUSPENDED, BOUND,
-				"the minority should be suspended");
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+			expect_state(i, GPE_ST_SUSPENDED, BOUND_MS,
+				     "the minority should be suspended");
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /*
@@ -32,61 +32,64 @@ void find_told(void)
  * one half restarts. That half has a majority of the configured votes and forms
  * a cluster, so the other half must not continue, although it has the senior.
  */
-void find_surplus(void)
+void discovery_surplus(void)
 {
 	u32 half, rest, i;
 
-	S.find = true;
+	S.discovery = true;
 	S.n_votes = S.n_nodes - 1;
-	cluster();
+	form_cluster();
 	half = bit(at_rank(0, 0)) | bit(at_rank(between(1, 3), 0));
 	rest = all() & ~half;
 	split(half, true);
-	pass(sim_rand(2000));
+	run_ms(sim_rand(2000));
 	crash(rest);
 	start(rest);
-	settle(rest, FORM + BOUND,
-	       "the half that restarts should form a cluster");
-	calm(rest, 2000, "that half should stay one view");
-	for (i = 0; i < S.n_nodes && !S.bad; i++)
+	expect_view(rest, FORM_MS + BOUND_MS,
+		    "the half that restarts should form a cluster");
+	expect_progress(rest, 2000, "that half should keep the view");
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if ((half & bit(i)) && state_is(i, GPE_ST_NORMAL))
-			failed("V10", "both halves of a cluster go on");
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+			fail("V10", "both halves of a cluster continue");
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* Without expected votes, each node runs alone until it discovers the others. */
-void find_meet(void)
+void discovery_merge(void)
 {
-	S.find = true;
-	none_meet();
+	S.discovery = true;
+	none_merge();
 }
 
 static bool known(u32 i, u32 to)
 {
 	struct gpe_peer_info info;
-	u32 way;
+	u32 network;
 
-	for (way = 0; way < S.n_ways; way++)
-		if (!gpe_peer_info(S.node[i].engine, sim_path(to, way), &info))
+	for (network = 0; network < S.n_networks; network++)
+		if (!gpe_peer_info(S.node[i].engine, sim_path(to, network),
+				   &info))
 			return true;
 	return false;
 }
 
 /* The path of a crashed node expires. The node is discovered again after a restart. */
-void find_gone(void)
+void discovery_expiry(void)
 {
 	u32 gone = sim_rand(S.n_nodes), i;
 
-	S.find = true;
-	S.none = true;
+	S.discovery = true;
+	S.policy_none = true;
 	S.mix.send = 5;
-	cluster();
+	form_cluster();
 	crash(bit(gone));
-	settle(all() & ~bit(gone), FORM + BOUND, "the others should go on");
-	pass((GPE_DISCOVERED_KEEP_NS + 2 * GPE_HELLO_NS) / SIM_MS);
-	for (i = 0; i < S.n_nodes && !S.bad; i++)
+	expect_view(all() & ~bit(gone), FORM_MS + BOUND_MS,
+		    "the others should continue");
+	run_ms((GPE_DISCOVERED_KEEP_NS + 2 * GPE_HELLO_NS) / SIM_MS);
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if (i != gone && known(i, gone))
-			failed("table", "a node that is gone keeps its place");
+			fail("limits",
+			     "the path of a dead node does not expire");
 	start(bit(gone));
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }

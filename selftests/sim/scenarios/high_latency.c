@@ -7,111 +7,114 @@
 #include "scenarios/scenario.h"
 
 /* Return the duration of @n of the slowest round trips, in ms. */
-static u32 trips(u32 n)
+static u32 rtts_ms(u32 n)
 {
 	return n * S.rtt_ns / SIM_MS;
 }
 
 /* Set one-way delays between 50 ms and 3 s. */
-static void slow(void)
+static void set_high_latency(void)
 {
 	sim_delays(between(100, 2000) * SIM_MS);
 	sim_trace("-- a round trip takes up to %llu ms", S.rtt_ns / SIM_MS);
 }
 
-static void formed(u32 mask)
+static void form_slowly(u32 mask)
 {
 	start(mask);
-	settle(mask, FORM + BOUND + trips(12), "a slow cluster should form");
+	expect_view(mask, FORM_MS + BOUND_MS + rtts_ms(12),
+		    "a slow cluster should form");
 }
 
-static void goes_on(u32 mask, const char *what)
+static void expect_stable(u32 mask, const char *what)
 {
-	struct budget b;
+	struct baseline b;
 
-	pass(trips(4));
-	b = spend(mask);
-	calm(mask, 5000 + trips(4), what);
-	at_most(&b, 0, 0, what);
+	run_ms(rtts_ms(4));
+	b = take_baseline(mask);
+	expect_progress(mask, 5000 + rtts_ms(4), what);
+	expect_at_most(&b, 0, 0, what);
 }
 
-static void slow_form(void)
+static void latency_formation(void)
 {
-	slow();
-	formed(all());
-	goes_on(all(), "a slow cluster should stay one view");
+	set_high_latency();
+	form_slowly(all());
+	expect_stable(all(), "a slow cluster should keep the view");
 }
 
-static void slow_death(void)
+static void latency_crash(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
-	struct budget b;
+	struct baseline b;
 
-	slow();
-	formed(all());
-	goes_on(all(), "a slow cluster should stay one view");
-	b = spend(rest);
+	set_high_latency();
+	form_slowly(all());
+	expect_stable(all(), "a slow cluster should keep the view");
+	b = take_baseline(rest);
 	crash(bit(i));
-	settle(rest, BOUND + trips(10), "one dies: the others should go on");
-	goes_on(rest, "the rest should stay one view");
-	at_most(&b, 1, 3, "one of a slow cluster dies");
+	expect_view(rest, BOUND_MS + rtts_ms(10),
+		    "the survivors should continue");
+	expect_stable(rest, "the rest should keep the view");
+	expect_at_most(&b, 1, 3, "a crash in a slow cluster");
 }
 
-static void slow_join(void)
+static void latency_join(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
-	struct budget b;
+	struct baseline b;
 
-	slow();
-	formed(rest);
-	goes_on(rest, "a slow cluster should stay one view");
-	b = spend(rest);
+	set_high_latency();
+	form_slowly(rest);
+	expect_stable(rest, "a slow cluster should keep the view");
+	b = take_baseline(rest);
 	start(bit(i));
-	settle(all(), FORM + BOUND + trips(10),
-	       "a slow cluster should let a newcomer in");
-	goes_on(all(), "all should stay one view");
-	at_most(&b, 2, 4, "a newcomer in a slow cluster");
+	expect_view(all(), FORM_MS + BOUND_MS + rtts_ms(10),
+		    "a slow cluster should admit a newcomer");
+	expect_stable(all(), "all should keep the view");
+	expect_at_most(&b, 2, 4, "a newcomer in a slow cluster");
 }
 
 /*
  * All nodes pause before they have formed a cluster. At first they cannot tell
  * whether the pause or the network has delayed the replies.
  */
-static void slow_woken(void)
+static void latency_pause(void)
 {
-	slow();
+	set_high_latency();
 	start(all());
-	pass(50);
-	stand_still(all(), between(500, 3000));
-	levels(0, 0, 0, 100, 0);
-	settle(all(), 3000 + FORM + BOUND + trips(12),
-	       "a slow cluster should form after a pause");
+	run_ms(50);
+	pause_nodes(all(), between(500, 3000));
+	set_levels(0, 0, 0, 100, 0);
+	expect_view(all(), 3000 + FORM_MS + BOUND_MS + rtts_ms(12),
+		    "a slow cluster should form after a pause");
 }
 
 /*
  * Applications exceed the link rate, and nothing is dropped. The round-trip
  * time grows from almost zero to seconds.
  */
-static void slow_queue(void)
+static void bufferbloat(void)
 {
 	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
 
 	/* A single large message would occupy the link for seconds. */
 	S.mix.big = 0;
-	cluster();
+	form_cluster();
 	S.rate = between(100, 400) * 1000;
 	S.queue = 3 * S.rate;
 	S.rtt_ns = 6 * SIM_S;
 	S.mix.send = 500;
-	pass(between(500, 4000));
+	run_ms(between(500, 4000));
 	crash(bit(i));
-	settle(rest, BOUND + trips(4),
-	       "one dies, lines are full: the rest should go on");
+	expect_view(rest, BOUND_MS + rtts_ms(4),
+		    "the survivors should continue despite full queues");
 	S.mix.send = 20;
 	start(bit(i));
-	settle(all(), FORM + BOUND + trips(8) + GPE_FLAP_MAX_NS / SIM_MS,
-	       "all should be one view again");
-	goes_on(all(), "all should stay one view");
+	expect_view(all(),
+		    FORM_MS + BOUND_MS + rtts_ms(8) + GPE_FLAP_MAX_NS / SIM_MS,
+		    "all should share a view again");
+	expect_stable(all(), "all should keep the view");
 }
 
 /*
@@ -119,75 +122,80 @@ static void slow_queue(void)
  * cluster. Only the members of one node have saved state, and its requests are
  * delayed.
  */
-static void slow_state(void)
+static void late_state_request(void)
 {
-	const u32 senior = 0, keeps = 1, reboots = 2, dies = 3;
+	const u32 senior = 0, saver = 1, reboots = 2, dies = 3;
 	u32 group;
 
-	S.copies = true;
+	S.xfers = true;
 	for (group = 1; group < S.n_groups; group++) {
-		S.spans[group] = bit(keeps) | bit(reboots);
-		S.empty[group] = 0;
+		S.group_nodes[group] = bit(saver) | bit(reboots);
+		S.first_join[group] = 0;
 	}
-	cluster();
-	pass(2000);
+	form_cluster();
+	run_ms(2000);
 	crash(bit(reboots) | bit(dies));
-	becomes(senior, GPE_ST_SUSPENDED, BOUND, "half should be no quorum");
-	tap(keeps, senior, GPE_PK_DATA, SIM_DROP);
+	expect_state(senior, GPE_ST_SUSPENDED, BOUND_MS,
+		     "half should not be a quorum");
+	tap(saver, senior, GPE_PK_DATA, SIM_DROP);
 	start(bit(reboots));
-	settle(all() & ~bit(dies), FORM + BOUND, "three should form a cluster");
-	pass(between(300, 900));
+	expect_view(all() & ~bit(dies), FORM_MS + BOUND_MS,
+		    "three should form a cluster");
+	run_ms(between(300, 900));
 	tap_end();
-	pass(2000);
+	run_ms(2000);
 	start(bit(dies));
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* Return the longest round-trip time that node @i has measured. */
-static u64 info_rtt(u32 i)
+static u64 max_rtt(u32 i)
 {
 	struct gpe_peer_info peer;
-	u64 most = 0;
+	u64 longest = 0;
 	u32 path;
 
 	for (path = 0; path < GPE_PATHS_MAX; path++)
 		if (!gpe_peer_info(S.node[i].engine, path, &peer))
-			most = max(most, peer.rtt_ns);
-	return most;
+			longest = max(longest, peer.rtt_ns);
+	return longest;
 }
 
 /* A machine is suspended while a probe is in flight. That is not an RTT sample. */
-static void slow_seeming(void)
+static void pause_in_probe(void)
 {
 	u32 i, ms;
 
 	/* Make sure that no reply arrives before the clock jumps. */
 	sim_delays(2 * SIM_MS);
-	cluster();
-	for (i = 0; i < S.n_nodes && !S.bad; i++) {
-		await_said(i, (i + 1) % S.n_nodes, GPE_PK_PROBE, 5000);
+	form_cluster();
+	for (i = 0; i < S.n_nodes && !S.failed; i++) {
+		await_sent(i, (i + 1) % S.n_nodes, GPE_PK_PROBE, 5000);
 		sim_clock_jump(&S.node[i], 7 * SIM_S);
-		for (ms = 0; ms < 100 && !S.bad; ms++) {
-			pass(1);
-			if (info_rtt(i) > SIM_S / 2)
-				failed("duel", "a pause should not count as a round trip");
+		for (ms = 0; ms < 100 && !S.failed; ms++) {
+			run_ms(1);
+			if (max_rtt(i) > SIM_S / 2)
+				fail("disruption", "a pause should not count "
+						   "as a round trip");
 		}
-		healed(0);
+		heal(0);
 	}
 }
 
 const struct sim_scenario sim_scenarios_high_latency[] = {
-	{ "slow-form", "packets take seconds, a cluster forms", 2, 7,
-	  slow_form },
-	{ "slow-death", "packets take seconds, a node dies", 3, 7, slow_death },
-	{ "slow-join", "packets take seconds, a node joins", 3, 7, slow_join },
-	{ "slow-woken", "the same, and all nodes have stood still", 2, 7,
-	  slow_woken },
-	{ "slow-queue", "lines are full, nothing is lost, a node dies", 3, 5,
-	  slow_queue },
-	{ "slow-state", "a cluster forms anew, those with the state are late",
-	  4, 4, slow_state },
-	{ "slow-seeming", "a clock jumps while a probe is under way", 3, 5,
-	  slow_seeming },
+	{ "latency-formation", "high latency: a cluster forms", 2, 7,
+	  latency_formation },
+	{ "latency-crash", "high latency: a node crashes", 3, 7,
+	  latency_crash },
+	{ "latency-join", "high latency: a node joins", 3, 7, latency_join },
+	{ "latency-pause", "high latency: all nodes pause at the start", 2, 7,
+	  latency_pause },
+	{ "bufferbloat", "a node crashes while queues are full", 3, 5,
+	  bufferbloat },
+	{ "late-state-request",
+	  "after a formation, the saved state is offered late", 4, 4,
+	  late_state_request },
+	{ "pause-in-probe", "a clock jumps while a probe is in flight", 3, 5,
+	  pause_in_probe },
 	{ 0 }
 };

@@ -8,10 +8,10 @@
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-static void network(u32 way, u32 mask)
+static void set_nics_down(u32 network, u32 mask)
 {
-	sim_trace("-- network %u: cards of %x are off", way, mask);
-	S.off[way] = mask;
+	sim_trace("-- network %u: interfaces of %x are down", network, mask);
+	S.nic_down[network] = mask;
 }
 
 /*
@@ -19,46 +19,47 @@ static void network(u32 way, u32 mask)
  * If a node is admitted before its final count is known, one more view corrects
  * the expected votes.
  */
-static void comes_back(u32 mask)
+static void restart_and_heal(u32 mask)
 {
 	start(mask);
-	settle(all(), FORM + BOUND + GPE_FLAP_MIN_NS / SIM_MS,
-	       "all should be one view again");
-	pass(1000);
-	healed(0);
+	expect_view(all(), FORM_MS + BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS,
+		    "all should share a view again");
+	run_ms(1000);
+	heal(0);
 }
 
 /* All nodes have been seen at all their addresses. One crashes, and the rest continue. */
-void kin_votes(void)
+void multihome_votes(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
-	S.n_ways = between(2, SIM_NETWORKS);
-	S.own = sim_chance(500);
-	cluster();
+	S.n_networks = between(2, SIM_NETWORKS);
+	S.self_peer = sim_chance(500);
+	form_cluster();
 	crash(bit(dead));
-	settle(rest, BOUND, "one dies: the others should go on");
-	calm(rest, 2000, "the others should stay one view");
-	comes_back(bit(dead));
+	expect_view(rest, BOUND_MS, "the survivors should continue");
+	expect_progress(rest, 2000, "the others should keep the view");
+	restart_and_heal(bit(dead));
 }
 
 /*
  * One network and one node have never been up. Aliases are configured, so the
  * other nodes still expect the right number of votes.
  */
-void kin_dark(void)
+void multihome_unseen(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
-	S.n_ways = between(2, SIM_NETWORKS);
-	S.own = sim_chance(500);
-	S.together = true;
-	network(sim_rand(S.n_ways), all());
+	S.n_networks = between(2, SIM_NETWORKS);
+	S.self_peer = sim_chance(500);
+	S.aliases = true;
+	set_nics_down(sim_rand(S.n_networks), all());
 	start(rest);
-	settle(rest, FORM + BOUND, "the others should form a cluster");
-	calm(rest, 2000, "the others should stay one view");
-	memset(S.off, 0, sizeof(S.off));
-	comes_back(bit(dead));
+	expect_view(rest, FORM_MS + BOUND_MS,
+		    "the others should form a cluster");
+	expect_progress(rest, 2000, "the others should keep the view");
+	memset(S.nic_down, 0, sizeof(S.nic_down));
+	restart_and_heal(bit(dead));
 }
 
 /*
@@ -66,20 +67,21 @@ void kin_dark(void)
  * after the old one was seen at another. That must not count as a duplicate
  * node id.
  */
-void kin_anew(void)
+void multihome_restart(void)
 {
 	u32 i = sim_rand(S.n_nodes), k;
 
-	S.n_ways = between(2, SIM_NETWORKS);
-	S.together = sim_chance(500);
-	cluster();
+	S.n_networks = between(2, SIM_NETWORKS);
+	S.aliases = sim_chance(500);
+	form_cluster();
 	crash(bit(i));
-	pass(sim_rand(20));
+	run_ms(sim_rand(20));
 	start(bit(i));
-	settle(all(), BOUND + GPE_FLAP_MIN_NS / SIM_MS,
-	       "all should be one view again");
-	for (k = 0; k < S.n_nodes && !S.bad; k++)
-		if (counted(bit(k), GPE_CNT_DROP_DUP_ID))
-			failed("duel", "a node is taken for two");
-	comes_back(0);
+	expect_view(all(), BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS,
+		    "all should share a view again");
+	for (k = 0; k < S.n_nodes && !S.failed; k++)
+		if (counter_sum(bit(k), GPE_CNT_DROP_DUP_ID))
+			fail("disruption",
+			     "a restart is mistaken for a duplicate id");
+	restart_and_heal(0);
 }

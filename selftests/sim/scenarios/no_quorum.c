@@ -18,22 +18,22 @@ static u32 part_of(u32 parts, u32 i)
 void none_split(void)
 {
 	u32 parts = between(2, min(3, S.n_nodes)), i;
-	struct budget b;
+	struct baseline b;
 
-	S.none = true;
-	cluster();
+	S.policy_none = true;
+	form_cluster();
 	for (i = 0; i < parts; i++)
 		split(part_of(parts, i), true);
 	for (i = 0; i < parts; i++)
-		settle(part_of(parts, i), BOUND,
-		       "each part should go on by itself");
-	pass(1000);
+		expect_view(part_of(parts, i), BOUND_MS,
+			    "each partition should continue alone");
+	run_ms(1000);
 	for (i = 0; i < parts; i++)
-		stays(part_of(parts, i), 2000,
-		      "each part should stay one view");
-	b = spend(all());
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
-	at_most(&b, 2 + parts, 4 * parts, "parts merge");
+		expect_same_view(part_of(parts, i), 2000,
+				 "each partition should keep the view");
+	b = take_baseline(all());
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
+	expect_at_most(&b, 2 + parts, 4 * parts, "partitions merge");
 }
 
 /*
@@ -44,17 +44,17 @@ void none_clocks(void)
 {
 	u32 i, round;
 
-	S.none = true;
-	cluster();
+	S.policy_none = true;
+	form_cluster();
 	for (i = 0; i < S.n_nodes; i++)
 		wall_set(i, -365LL * 86400 * 1000);
-	for (round = 0; round < 3 && !S.bad; round++) {
+	for (round = 0; round < 3 && !S.failed; round++) {
 		cut(all(), all(), true);
 		for (i = 0; i < S.n_nodes; i++)
-			settle(bit(i), BOUND,
-			       "each node should go on by itself");
-		pass(sim_rand(2000));
-		healed(FORM + (GPE_FLAP_MIN_NS / SIM_MS << round));
+			expect_view(bit(i), BOUND_MS,
+				    "each node should continue alone");
+		run_ms(sim_rand(2000));
+		heal(FORM_MS + (GPE_FLAP_MIN_NS / SIM_MS << round));
 	}
 }
 
@@ -67,40 +67,42 @@ void none_bridge(void)
 {
 	u32 small = part_of(2, 1), large = part_of(2, 0);
 	u32 a = bit(1), b = bit(0);
-	struct budget bud;
+	struct baseline base;
 
-	S.none = true;
-	cluster();
+	S.policy_none = true;
+	form_cluster();
 	split(small, true);
-	settle(small, BOUND, "each part should go on by itself");
-	settle(large, BOUND, "each part should go on by itself");
-	pass(sim_rand(1000));
-	bud = spend(all());
+	expect_view(small, BOUND_MS, "each partition should continue alone");
+	expect_view(large, BOUND_MS, "each partition should continue alone");
+	run_ms(sim_rand(1000));
+	base = take_baseline(all());
 	cut(a, b, false);
 	cut(b, a, false);
-	stays(small, 6000, "one part should stay one view");
-	stays(large, 3000, "the other part should stay one view");
-	at_most(&bud, 0, 0, "two parts with one link between them");
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+	expect_same_view(small, 6000, "one partition should keep the view");
+	expect_same_view(large, 3000,
+			 "the other partition should keep the view");
+	expect_at_most(&base, 0, 0,
+		       "two partitions with one link between them");
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* Each node starts as a singleton cluster. Then all links come up. */
-void none_meet(void)
+void none_merge(void)
 {
 	u32 i;
 
-	S.none = true;
+	S.policy_none = true;
 	cut(all(), all(), true);
 	start(all());
 	for (i = 0; i < S.n_nodes; i++)
-		settle(bit(i), FORM + BOUND,
-		       "each node should be a cluster of its own");
-	pass(sim_rand(3000));
-	healed(FORM + (GPE_FLAP_MIN_NS + GPE_HELLO_NS) / SIM_MS);
+		expect_view(bit(i), FORM_MS + BOUND_MS,
+			    "each node should be a cluster of its own");
+	run_ms(sim_rand(3000));
+	heal(FORM_MS + (GPE_FLAP_MIN_NS + GPE_HELLO_NS) / SIM_MS);
 }
 
 /* Return true if all nodes of the view of node @i are in that view themselves. */
-static bool all_with(u32 i)
+static bool view_consistent(u32 i)
 {
 	struct gpe_node_info info = info_of(i), other;
 	u32 k;
@@ -117,11 +119,11 @@ static bool all_with(u32 i)
  * Some links are down while clusters form, so two formations may include the
  * same node. It enters one of them, and the other must not wait for it.
  */
-void none_form(void)
+void none_formation(void)
 {
 	u32 i, k;
 
-	S.none = true;
+	S.policy_none = true;
 	for (i = 0; i < S.n_nodes; i++)
 		for (k = 0; k < S.n_nodes; k++)
 			S.link[i][k].delay = between(1, 60) * SIM_MS;
@@ -132,10 +134,10 @@ void none_form(void)
 				cut(bit(k), bit(i), true);
 			}
 	start(all());
-	pass(FORM + 3 * BOUND);
-	for (i = 0; i < S.n_nodes && !S.bad; i++)
-		if (state_is(i, GPE_ST_NORMAL) && !all_with(i))
-			failed("V11",
-			       "a view has a node that is in another view");
-	healed(FORM + GPE_FLAP_MAX_NS / SIM_MS);
+	run_ms(FORM_MS + 3 * BOUND_MS);
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
+		if (state_is(i, GPE_ST_NORMAL) && !view_consistent(i))
+			fail("V11",
+			     "a view has a node that is in another view");
+	heal(FORM_MS + GPE_FLAP_MAX_NS / SIM_MS);
 }

@@ -19,13 +19,13 @@ struct trio {
 };
 
 /* Form a cluster of three nodes; A, B and C are in order of rank. */
-static struct trio three(void)
+static struct trio form_trio(void)
 {
 	struct trio t;
 
 	S.n_groups = 1 + sim_rand(2);
 	S.n_socks = 2;
-	cluster();
+	form_cluster();
 	t.a = at_rank(0, 0);
 	t.b = at_rank(1, 0);
 	t.c = at_rank(2, 0);
@@ -50,14 +50,14 @@ static void set_votes(u32 i, u32 votes)
  * Cut the link from A to B. Before that is noticed, make A start a ballot by
  * changing its votes. Restore the votes once A has sent PREPARE.
  */
-static struct trio senior_leads(void)
+static struct trio senior_proposes(void)
 {
-	struct trio t = three();
+	struct trio t = form_trio();
 
 	cut(bit(t.a), bit(t.b), true);
-	pass(150);
+	run_ms(150);
 	set_votes(t.a, 2);
-	await_said(t.a, t.c, GPE_PK_PREPARE, 100);
+	await_sent(t.a, t.c, GPE_PK_PREPARE, 100);
 	set_votes(t.a, 1);
 	return t;
 }
@@ -66,9 +66,9 @@ static struct trio senior_leads(void)
  * Cut the link from A to B. C is the preferred proposer, but its PREPAREs are
  * dropped. So B proposes first, and then A.
  */
-static struct trio junior_leads(void)
+static struct trio junior_proposes(void)
 {
-	struct trio t = three();
+	struct trio t = form_trio();
 
 	tap(t.c, t.a, GPE_PK_PREPARE, SIM_DROP);
 	tap(t.c, t.b, GPE_PK_PREPARE, SIM_DROP);
@@ -76,127 +76,128 @@ static struct trio junior_leads(void)
 	return t;
 }
 
-static void rejoined(void)
+static void recover(void)
 {
-	pass(1000);
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+	run_ms(1000);
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* A's PREPARE arrives after C has promised B's higher ballot. */
-static void old_prepare(void)
+static void stale_prepare(void)
 {
-	struct trio t = junior_leads();
+	struct trio t = junior_proposes();
 
 	tap(t.a, t.c, GPE_PK_PREPARE, SIM_DROP);
 	tap(t.b, t.c, GPE_PK_PROPOSE, SIM_DROP);
-	await_said(t.c, t.b, GPE_PK_PROMISE, 3000);
+	await_sent(t.c, t.b, GPE_PK_PROMISE, 3000);
 	tap(t.a, t.c, GPE_PK_INSTALL, SIM_DROP);
 	tap(t.a, t.c, GPE_PK_PREPARE, SIM_PASS);
 	await_epoch(t.a, t.epoch, 900);
 	cut(bit(t.a), bit(t.c), true);
 	tap(t.b, t.c, GPE_PK_PROPOSE, SIM_PASS);
 	await_epoch(t.b, t.epoch, 1000);
-	rejoined();
+	recover();
 }
 
 /* A's ACCEPT arrives after C has promised B's higher ballot. */
-static void old_accept(void)
+static void stale_accept(void)
 {
-	struct trio t = senior_leads();
+	struct trio t = senior_proposes();
 
 	tap(t.a, t.c, GPE_PK_ACCEPT, SIM_DROP);
 	tap(t.b, t.c, GPE_PK_PROPOSE, SIM_DROP);
-	await_said(t.a, t.c, GPE_PK_ACCEPT, 3000);
-	await_said(t.c, t.b, GPE_PK_PROMISE, 3000);
+	await_sent(t.a, t.c, GPE_PK_ACCEPT, 3000);
+	await_sent(t.c, t.b, GPE_PK_PROMISE, 3000);
 	tap(t.a, t.c, GPE_PK_INSTALL, SIM_DROP);
 	tap(t.a, t.c, GPE_PK_ACCEPT, SIM_PASS);
 	await_epoch(t.a, t.epoch, 100);
 	cut(bit(t.a), bit(t.c), true);
 	tap(t.b, t.c, GPE_PK_PROPOSE, SIM_PASS);
 	await_epoch(t.b, t.epoch, 1000);
-	rejoined();
+	recover();
 }
 
 /* Let A decide a value that C has accepted, without C learning the decision. */
-static struct trio half_told(void)
+static struct trio decide_unannounced(void)
 {
-	struct trio t = senior_leads();
+	struct trio t = senior_proposes();
 
 	tap(t.a, t.c, GPE_PK_INSTALL, SIM_DROP);
-	await_epoch(t.a, t.epoch, BOUND);
+	await_epoch(t.a, t.epoch, BOUND_MS);
 	split(bit(t.a), true);
 	return t;
 }
 
-static void inherited(void)
+static void adopt_value(void)
 {
-	struct trio t = half_told();
+	struct trio t = decide_unannounced();
 
-	await_epoch(t.b, t.epoch, BOUND);
-	rejoined();
+	await_epoch(t.b, t.epoch, BOUND_MS);
+	recover();
 }
 
 /* A newcomer misses the decision that admits it, and the proposer crashes. */
-static void untold(void)
+static void missed_admission(void)
 {
 	u32 d = sim_rand(S.n_nodes), rest = all() & ~bit(d), a, i;
 	u64 epoch;
 
 	start(rest);
-	settle(rest, FORM + BOUND, "a cluster should form");
+	expect_view(rest, FORM_MS + BOUND_MS, "a cluster should form");
 	a = at_rank(0, __ffs64(rest));
 	epoch = info_of(a).epoch;
 	tap(a, d, GPE_PK_INSTALL, SIM_DROP);
 	start(bit(d));
 	for (i = 0; i < S.n_nodes; i++)
 		if (rest & bit(i))
-			await_epoch(i, epoch, BOUND);
+			await_epoch(i, epoch, BOUND_MS);
 	crash(bit(a));
-	settle(all() & ~bit(a), BOUND, "another node should tell the newcomer");
+	expect_view(all() & ~bit(a), BOUND_MS,
+		    "another node should send the decision");
 	start(bit(a));
-	healed(GPE_FLAP_MIN_NS / SIM_MS);
+	heal(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* As adopt_value(), but C is suspended before B's PREPARE arrives. */
-static void kept(void)
+static void suspended_acceptor(void)
 {
-	struct trio t = half_told();
+	struct trio t = decide_unannounced();
 
 	split(bit(t.b), true);
-	becomes(t.c, GPE_ST_SUSPENDED, BOUND, "C should be suspended");
+	expect_state(t.c, GPE_ST_SUSPENDED, BOUND_MS, "C should be suspended");
 	cut(bit(t.b), bit(t.c), false);
 	cut(bit(t.c), bit(t.b), false);
-	await_epoch(t.b, t.epoch, BOUND);
-	rejoined();
+	await_epoch(t.b, t.epoch, BOUND_MS);
+	recover();
 }
 
 /* Only A has accepted its own value. Later C accepts B's value, which is decided. */
 static void two_values(void)
 {
-	struct trio t = senior_leads();
+	struct trio t = senior_proposes();
 
 	tap(t.a, t.c, GPE_PK_ACCEPT, SIM_DROP);
 	tap(t.b, t.c, GPE_PK_INSTALL, SIM_DROP);
-	await_said(t.a, t.c, GPE_PK_ACCEPT, 3000);
+	await_sent(t.a, t.c, GPE_PK_ACCEPT, 3000);
 	await_epoch(t.b, t.epoch, 3000);
 	split(bit(t.b), true);
 	tap(t.a, t.c, GPE_PK_ACCEPT, SIM_PASS);
-	await_epoch(t.a, t.epoch, BOUND);
-	rejoined();
+	await_epoch(t.a, t.epoch, BOUND_MS);
+	recover();
 }
 
 /*
  * The vote of one of five nodes is duplicated. With the proposer's, that is
  * still two votes and no quorum.
  */
-static void said_twice(void)
+static void duplicate_vote(void)
 {
 	u32 a, c, rest, i;
 	u64 epoch;
 
 	S.n_groups = 1;
 	S.n_socks = 2;
-	cluster();
+	form_cluster();
 	a = at_rank(0, 0);
 	c = at_rank(1 + sim_rand(4), 0);
 	rest = all() & ~bit(a) & ~bit(c);
@@ -204,28 +205,28 @@ static void said_twice(void)
 	for (i = 0; i < S.n_nodes; i++)
 		if (rest & bit(i))
 			tap(a, i, GPE_PK_ACCEPT, SIM_DROP);
-	tap(c, a, GPE_PK_ACCEPTED, SIM_TWICE);
+	tap(c, a, GPE_PK_ACCEPTED, SIM_DUPLICATE);
 	set_votes(a, 2);
-	await_said(a, c, GPE_PK_PREPARE, 100);
+	await_sent(a, c, GPE_PK_PREPARE, 100);
 	set_votes(a, 1);
-	await_said(a, c, GPE_PK_ACCEPT, BOUND);
+	await_sent(a, c, GPE_PK_ACCEPT, BOUND_MS);
 	await_epoch(a, epoch, 200);
 	split(bit(a) | bit(c), true);
-	settle(rest, 2 * BOUND, "three of five should go on");
-	rejoined();
+	expect_view(rest, 2 * BOUND_MS, "three of five should continue");
+	recover();
 }
 
 /* A node loses its bearer, sends GOODBYE, and later gets the bearer back. */
-static void unplugged(void)
+static void bearer_removed(void)
 {
 	u32 i = sim_rand(S.n_nodes);
 
-	cluster();
+	form_cluster();
 	sim_node_bearer(&S.node[i], false);
-	settle(all() & ~bit(i), BOUND, "the others should go on");
-	pass(sim_rand(2000));
+	expect_view(all() & ~bit(i), BOUND_MS, "the others should continue");
+	run_ms(sim_rand(2000));
 	sim_node_bearer(&S.node[i], true);
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /*
@@ -236,14 +237,14 @@ static void clocks_back(void)
 {
 	u32 a = sim_rand(S.n_nodes), i;
 
-	cluster();
+	form_cluster();
 	crash(all() & ~bit(a));
-	becomes(a, GPE_ST_SUSPENDED, BOUND,
-		"the only node left should be suspended");
+	expect_state(a, GPE_ST_SUSPENDED, BOUND_MS,
+		     "the only node left should be suspended");
 	for (i = 0; i < S.n_nodes; i++)
 		wall_set(i, -10 * 365 * 86400000LL - sim_rand(86400000));
 	start(all());
-	healed(FORM + GPE_FLAP_MIN_NS / SIM_MS);
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* A node restarts with a new incarnation before it is suspected. */
@@ -252,59 +253,62 @@ static void quick_restart(void)
 	u32 i = sim_rand(S.n_nodes), round;
 
 	S.n_groups = 1 + sim_rand(2);
-	cluster();
-	for (round = 0; round < 3 && !S.bad; round++) {
+	form_cluster();
+	for (round = 0; round < 3 && !S.failed; round++) {
 		crash(bit(i));
-		pass(sim_rand(100));
+		run_ms(sim_rand(100));
 		start(bit(i));
-		settle(all(), BOUND + (GPE_FLAP_MIN_NS << round) / SIM_MS,
-		       "all should be one view again");
-		pass(between(200, 1000));
+		expect_view(all(),
+			    BOUND_MS + (GPE_FLAP_MIN_NS << round) / SIM_MS,
+			    "all should share a view again");
+		run_ms(between(200, 1000));
 	}
-	healed(GPE_FLAP_MAX_NS / SIM_MS);
+	heal(GPE_FLAP_MAX_NS / SIM_MS);
 }
 
 /* A node restarts, and then heartbeats of its old incarnation arrive. */
-static void old_beats(void)
+static void stale_heartbeats(void)
 {
 	u32 i = sim_rand(S.n_nodes), k;
 
 	S.n_groups = 1;
-	cluster();
+	form_cluster();
 	for (k = 0; k < S.n_nodes; k++)
 		if (k != i)
-			tap(i, k, GPE_PK_HB, SIM_COPY);
-	pass(between(200, 600));
+			tap(i, k, GPE_PK_HB, SIM_HOLD_COPY);
+	run_ms(between(200, 600));
 	crash(bit(i));
 	tap_end();
-	settle(all() & ~bit(i), BOUND, "the others should go on");
+	expect_view(all() & ~bit(i), BOUND_MS, "the others should continue");
 	start(bit(i));
-	settle(all(), BOUND + GPE_FLAP_MIN_NS / SIM_MS,
-	       "all should be one view again");
+	expect_view(all(), BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS,
+		    "all should share a view again");
 	sim_release();
-	calm(all(), 2000, "old heartbeats should change nothing");
-	healed(GPE_FLAP_MIN_NS / SIM_MS);
+	expect_progress(all(), 2000, "old heartbeats should change nothing");
+	heal(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 const struct sim_scenario sim_scenarios_paxos[] = {
-	{ "old-prepare", "a question arrives after a later promise", 3, 3,
-	  old_prepare },
-	{ "old-accept", "a value arrives after a later promise", 3, 3,
-	  old_accept },
-	{ "inherited", "a node that accepted is not told of the decision", 3, 3,
-	  inherited },
-	{ "untold", "a newcomer is not told that it is in", 4, 4, untold },
-	{ "kept", "the same as inherited, and the node is suspended", 3, 3,
-	  kept },
-	{ "two-values", "two values were accepted, one is decided", 3, 3,
+	{ "stale-prepare", "PREPARE arrives after a higher promise", 3, 3,
+	  stale_prepare },
+	{ "stale-accept", "ACCEPT arrives after a higher promise", 3, 3,
+	  stale_accept },
+	{ "adopt-value", "an acceptor misses the decision", 3, 3, adopt_value },
+	{ "missed-admission", "a newcomer misses the decision", 4, 4,
+	  missed_admission },
+	{ "suspended-acceptor", "as adopt-value, and the acceptor is suspended",
+	  3, 3, suspended_acceptor },
+	{ "two-values", "two values are accepted, one is decided", 3, 3,
 	  two_values },
-	{ "said-twice", "a node says twice that it accepts", 5, 5, said_twice },
-	{ "quick-restart", "a node restarts before it was missed", 3, 5,
+	{ "duplicate-vote", "an ACCEPTED packet is duplicated", 5, 5,
+	  duplicate_vote },
+	{ "quick-restart", "a node restarts before it is suspected", 3, 5,
 	  quick_restart },
-	{ "old-beats", "a node restarts, then its old heartbeats arrive", 3, 5,
-	  old_beats },
-	{ "unplugged", "a node has no bearer for a while", 3, 7, unplugged },
-	{ "clocks-back", "clocks go back, then a cluster forms", 3, 5,
+	{ "stale-heartbeats", "old heartbeats arrive after a restart", 3, 5,
+	  stale_heartbeats },
+	{ "bearer-removed", "a node has no bearer for a while", 3, 7,
+	  bearer_removed },
+	{ "clocks-back", "wall clocks go back before a formation", 3, 5,
 	  clocks_back },
 	{ 0 }
 };

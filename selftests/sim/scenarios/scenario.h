@@ -15,17 +15,19 @@
 struct sim_scenario {
 	const char *name;
 	const char *text;
-	u32 least;
-	u32 most;
-	void (*play)(void);
+	u32 min_nodes;
+	u32 max_nodes;
+	void (*run)(void);
 };
 
 /* Return the successor of @scenario, the first one for NULL, or NULL after the last. */
-const struct sim_scenario *sim_scenario_next(const struct sim_scenario *scene);
+const struct sim_scenario *
+sim_scenario_next(const struct sim_scenario *scenario);
 /* Return true if @scenario is the fastest way to catch @mutant. */
-bool sim_scenario_shows(const struct sim_scenario *scene, const char *fault);
+bool sim_scenario_targets(const struct sim_scenario *scenario,
+			  const char *fault);
 /* Run @scenario on the cluster that has been set up. */
-void sim_scenario_play(const struct sim_scenario *scene);
+void sim_scenario_run(const struct sim_scenario *scenario);
 
 extern const struct sim_scenario sim_scenarios_paxos[];
 extern const struct sim_scenario sim_scenarios_crash[];
@@ -39,20 +41,20 @@ extern const struct sim_scenario sim_scenarios_failover[];
 void none_split(void);
 void none_clocks(void);
 void none_bridge(void);
-void none_meet(void);
-void none_form(void);
+void none_merge(void);
+void none_formation(void);
 
 /* ---- scenarios/discovery.c ---- */
 
-void find_told(void);
-void find_surplus(void);
-void find_meet(void);
-void find_gone(void);
+void discovery_quorum(void);
+void discovery_surplus(void);
+void discovery_merge(void);
+void discovery_expiry(void);
 
 /* ---- scenarios/multihome.c ---- */
 
-void kin_votes(void);
-void kin_dark(void);
-void kin_anew(void);
+void multihome_votes(void);
+void multihome_unseen(void);
+void multihome_restart(void);
 
 #endif /* SIM_SCENARIO_H */

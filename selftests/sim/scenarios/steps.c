@@ -14,21 +14,21 @@ u32 all(void)
 	return bit(S.n_nodes) - 1;
 }
 
-u32 between(u32 least, u32 most)
+u32 between(u32 lo, u32 hi)
 {
-	return least + sim_rand(most - least + 1);
+	return lo + sim_rand(hi - lo + 1);
 }
 
-void pass(u32 ms)
+void run_ms(u32 ms)
 {
 	sim_run(S.now + ms * SIM_MS);
 }
 
-void pass_steps(u32 n)
+void run_steps(u32 n)
 {
 	u64 end = S.steps + n, until = S.now + SIM_S;
 
-	while (!S.bad && S.steps < end && S.now < until)
+	while (!S.failed && S.steps < end && S.now < until)
 		sim_run(S.now + SIM_MS / 20);
 }
 
@@ -82,12 +82,12 @@ u32 rank_of(u32 i)
 	return SIM_NODES;
 }
 
-u32 at_rank(u32 rank, u32 asked)
+u32 at_rank(u32 rank, u32 observer)
 {
-	return info_of(asked).nodes[rank].id - 1;
+	return info_of(observer).nodes[rank].id - 1;
 }
 
-u64 counted(u32 mask, enum gpe_counter c)
+u64 counter_sum(u32 mask, enum gpe_counter c)
 {
 	u64 n = 0;
 	u32 i;
@@ -104,21 +104,21 @@ u64 counted(u32 mask, enum gpe_counter c)
  * Continue the run for a while, so that members send in both components. A
  * history shows a split brain only then.
  */
-static void live_on(void)
+static void continue_split(void)
 {
 	u32 i;
 
-	pass(2000);
+	run_ms(2000);
 	S.working = false;
-	pass(500);
-	for (i = 0; i < S.n_nodes && !S.bad; i++)
+	run_ms(500);
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if (S.node[i].engine)
 			sim_read(&S.node[i], true);
-	if (!S.bad)
+	if (!S.failed)
 		check_unsettled();
 }
 
-void failed(const char *property, const char *what)
+void fail(const char *property, const char *what)
 {
 	char text[120] = "";
 	u32 i, at = 0;
@@ -131,81 +131,81 @@ void failed(const char *property, const char *what)
 			       info.n_nodes, S.node[i].engine ? "" : "down ",
 			       info.reason);
 	}
-	if (!strcmp(property, "V10") && sim_hist_on())
-		live_on();
+	if (!strcmp(property, "V10") && sim_hist_active())
+		continue_split();
 	sim_violation(property, "%s (node:state/nodes)%s", what, text);
 }
 
 /* Wait until the nodes in @mask share a view, and fail after @ms. */
-void settle(u32 mask, u32 ms, const char *what)
+void expect_view(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS;
 
 	sim_trace("-- %s: %x within %u ms", what, mask, ms);
-	while (!S.bad && !one_view(mask) && S.now < end)
-		pass(5);
-	if (!S.bad && !one_view(mask))
-		failed("V11", what);
+	while (!S.failed && !one_view(mask) && S.now < end)
+		run_ms(5);
+	if (!S.failed && !one_view(mask))
+		fail("V11", what);
 }
 
-void becomes(u32 i, enum gpe_state state, u32 ms, const char *what)
+void expect_state(u32 i, enum gpe_state state, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS;
 
-	while (!S.bad && !state_is(i, state) && S.now < end)
+	while (!S.failed && !state_is(i, state) && S.now < end)
 		sim_run(S.now + SIM_MS / 20);
-	if (!S.bad && !state_is(i, state))
-		failed("V11", what);
+	if (!S.failed && !state_is(i, state))
+		fail("V11", what);
 }
 
 /* Check that the nodes in @mask stay in their current view for @ms. */
-void stays(u32 mask, u32 ms, const char *what)
+void expect_same_view(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS, epoch = info_of(__ffs64(mask)).epoch;
 
 	sim_trace("-- %s: %x for %u ms", what, mask, ms);
-	while (!S.bad && S.now < end) {
-		pass(20);
-		if (!S.bad && (info_of(__ffs64(mask)).epoch != epoch ||
-			       !one_view(mask)))
-			failed("duel", what);
+	while (!S.failed && S.now < end) {
+		run_ms(20);
+		if (!S.failed &&
+		    (info_of(__ffs64(mask)).epoch != epoch || !one_view(mask)))
+			fail("disruption", what);
 	}
 }
 
 /* Like expect_same_view(), and also check that messages are delivered. */
-void calm(u32 mask, u32 ms, const char *what)
+void expect_progress(u32 mask, u32 ms, const char *what)
 {
-	u64 got = counted(mask, GPE_CNT_MSG_DELIVERED);
+	u64 got = counter_sum(mask, GPE_CNT_MSG_DELIVERED);
 
-	stays(mask, ms, what);
-	if (!S.bad && counted(mask, GPE_CNT_MSG_DELIVERED) == got)
-		failed("V11", "nothing was delivered");
+	expect_same_view(mask, ms, what);
+	if (!S.failed && counter_sum(mask, GPE_CNT_MSG_DELIVERED) == got)
+		fail("V11", "nothing was delivered");
 }
 
 /* Check that each node in @mask keeps its quorum for @ms. */
-void never_out(u32 mask, u32 ms, const char *what)
+void expect_quorum(u32 mask, u32 ms, const char *what)
 {
 	u64 end = S.now + ms * SIM_MS;
 	u32 i;
 
-	while (!S.bad && S.now < end) {
-		pass(10);
-		for (i = 0; i < S.n_nodes && !S.bad; i++)
+	while (!S.failed && S.now < end) {
+		run_ms(10);
+		for (i = 0; i < S.n_nodes && !S.failed; i++)
 			if ((mask & bit(i)) &&
 			    !state_is(i, GPE_ST_NORMAL) &&
 			    !state_is(i, GPE_ST_WEDGED))
-				failed("V11", what);
+				fail("V11", what);
 	}
 }
 
-struct budget spend(u32 mask)
+struct baseline take_baseline(u32 mask)
 {
-	struct budget b = { .mask = mask };
+	struct baseline b = { .mask = mask };
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
 		b.views[i] = info_of(i).view_changes;
-	b.ballots = counted(mask, GPE_CNT_BALLOTS);
+	b.ballots = counter_sum(mask, GPE_CNT_BALLOTS);
 	return b;
 }
 
@@ -213,20 +213,23 @@ struct budget spend(u32 mask)
  * Check that, since @b was taken, no node has had more than @views view
  * changes, and all nodes together have started at most @ballots ballots.
  */
-void at_most(const struct budget *b, u32 views, u32 ballots, const char *what)
+void expect_at_most(const struct baseline *b, u32 views, u32 ballots,
+		    const char *what)
 {
-	u64 most = 0, held = counted(b->mask, GPE_CNT_BALLOTS) - b->ballots;
+	u64 highest = 0,
+	    started = counter_sum(b->mask, GPE_CNT_BALLOTS) - b->ballots;
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
 		if (b->mask & bit(i))
-			most = max(most, info_of(i).view_changes - b->views[i]);
-	sim_trace("-- %s: %llu views, %llu ballots", what, most, held);
-	if (!S.bad && (most > views || held > ballots))
-		sim_violation(
-			"duel",
-			"%s: %llu views and %llu ballots, %u and %u are enough",
-			what, most, held, views, ballots);
+			highest = max(highest,
+				      info_of(i).view_changes - b->views[i]);
+	sim_trace("-- %s: %llu views, %llu ballots", what, highest, started);
+	if (!S.failed && (highest > views || started > ballots))
+		sim_violation("disruption",
+			      "%s: %llu views and %llu ballots, the limits are "
+			      "%u and %u",
+			      what, highest, started, views, ballots);
 }
 
 /* ---- faults ---- */
@@ -238,7 +241,7 @@ void start(u32 mask)
 	for (i = 0; i < S.n_nodes; i++)
 		if ((mask & bit(i)) && !S.node[i].engine) {
 			sim_node_start(&S.node[i]);
-			pass(sim_rand(100));
+			run_ms(sim_rand(100));
 		}
 }
 
@@ -252,24 +255,24 @@ void crash(u32 mask)
 }
 
 /* Stop the applications of the nodes in @mask, and resume all others. */
-void stop(u32 mask)
+void stop_programs(u32 mask)
 {
 	u64 woken = S.stopped & ~(u64)mask;
 	u32 i;
 
-	sim_trace("-- programs of %x are stopped", mask);
+	sim_trace("-- applications of %x are stopped", mask);
 	S.stopped = mask;
 	/* Senders that were woken while stopped retry now. */
 	for (i = 0; i < S.n_nodes; i++)
 		if (woken >> i & 1)
-			sim_at(S.now, SIM_EV_WAKE, i, 0, NULL);
+			sim_schedule(S.now, SIM_EV_WAKE, i, 0, NULL);
 }
 
-void stand_still(u32 mask, u32 ms)
+void pause_nodes(u32 mask, u32 ms)
 {
 	u32 i;
 
-	sim_trace("-- %x stands still for %u ms", mask, ms);
+	sim_trace("-- %x pauses for %u ms", mask, ms);
 	for (i = 0; i < S.n_nodes; i++)
 		if (mask & bit(i))
 			S.node[i].paused_until = S.now + ms * SIM_MS;
@@ -280,7 +283,7 @@ void cut(u32 from, u32 to, bool off)
 {
 	u32 a, b;
 
-	sim_trace("-- %x to %x %s", from, to, off ? "cut" : "whole");
+	sim_trace("-- %x to %x %s", from, to, off ? "cut" : "restored");
 	for (a = 0; a < S.n_nodes; a++)
 		for (b = 0; b < S.n_nodes; b++)
 			if ((from & bit(a)) && (to & bit(b)))
@@ -316,20 +319,22 @@ void wall_set(u32 i, s64 ms)
 	sim_node_step(n, &ev);
 }
 
-void cluster(void)
+void form_cluster(void)
 {
 	start(all());
-	settle(all(), FORM + BOUND, "a cluster should form");
+	expect_view(all(), FORM_MS + BOUND_MS, "a cluster should form");
 	/* Let applications join and start sending. */
-	pass(between(500, 1500));
+	run_ms(between(500, 1500));
 }
 
-void healed(u32 ms)
+void heal(u32 ms)
 {
 	tap_end();
 	memset(S.cut, 0, sizeof(S.cut));
-	settle(all(), BOUND + ms, "all should be one view after the faults");
-	calm(all(), 1000, "all should stay one view after the faults");
+	expect_view(all(), BOUND_MS + ms,
+		    "all should share a view after the faults");
+	expect_progress(all(), 1000,
+			"all should keep the view after the faults");
 }
 
 /* ---- packet filters ---- */
@@ -338,7 +343,7 @@ enum { TAPS = 7 };
 
 static struct {
 	enum sim_tap what[TAPS][TAPS][GPE_PK_N];
-	u32 said[TAPS][TAPS][GPE_PK_N];
+	u32 n_sent[TAPS][TAPS][GPE_PK_N];
 	u64 region[TAPS][TAPS];
 	bool log[TAPS][TAPS];
 } taps;
@@ -347,21 +352,21 @@ static struct {
 enum { AT_TYPE = 3, AT_BODY = 48, AT_VIEW_FLAGS = 21, AT_DATA_FLAGS = 25 };
 
 /* Return false for a negative PROMISE or an incomplete READY. */
-static bool means_it(u8 type, u8 flags)
+static bool is_positive(u8 type, u8 flags)
 {
 	if (type == GPE_PK_PROMISE)
 		return !(flags & GPE_VF_NAK);
 	return type != GPE_PK_READY || (flags & GPE_VF_DONE);
 }
 
-static enum sim_tap looked_at(u32 from, u32 to, const struct gpe_shim_buf *buf)
+static enum sim_tap tap_filter(u32 from, u32 to, const struct gpe_shim_buf *buf)
 {
 	const u8 *p = buf->data, *body = p + AT_BODY;
 	u8 type = p[AT_TYPE];
 	bool log = type == GPE_PK_DATA && (body[AT_DATA_FLAGS] & 1);
 
-	if (means_it(type, type == GPE_PK_DATA ? 0 : body[AT_VIEW_FLAGS]))
-		taps.said[from][to][type]++;
+	if (is_positive(type, type == GPE_PK_DATA ? 0 : body[AT_VIEW_FLAGS]))
+		taps.n_sent[from][to][type]++;
 	if (type == GPE_PK_DATA && taps.region[from][to] &&
 	    (log || taps.region[from][to] != get_unaligned_be64(body)))
 		return SIM_PASS;
@@ -378,15 +383,15 @@ void tap_end(void)
 
 void tap(u32 from, u32 to, enum gpe_pkt_type type, enum sim_tap what)
 {
-	static const char *const words[] = { "pass", "are lost", "come twice",
-					     "are kept",
-					     "pass, with a copy kept" };
+	static const char *const actions[] = { "pass", "are dropped",
+					       "are duplicated", "are held",
+					       "pass, with a copy held" };
 
 	if (!S.tap)
 		tap_end();
-	S.tap = looked_at;
+	S.tap = tap_filter;
 	sim_trace("-- from %u to %u packets of type %u %s", from, to, type,
-		  words[what]);
+		  actions[what]);
 	taps.what[from][to][type] = what;
 	taps.region[from][to] = 0;
 	taps.log[from][to] = false;
@@ -404,17 +409,17 @@ void tap_log(u32 from, u32 to, enum sim_tap what)
 	taps.log[from][to] = true;
 }
 
-u32 said(u32 from, u32 to, enum gpe_pkt_type type)
+u32 n_sent(u32 from, u32 to, enum gpe_pkt_type type)
 {
-	return taps.said[from][to][type];
+	return taps.n_sent[from][to][type];
 }
 
-void await_said(u32 from, u32 to, enum gpe_pkt_type type, u32 ms)
+void await_sent(u32 from, u32 to, enum gpe_pkt_type type, u32 ms)
 {
 	u64 end = S.now + ms * SIM_MS;
-	u32 was = said(from, to, type);
+	u32 was = n_sent(from, to, type);
 
-	while (!S.bad && said(from, to, type) == was && S.now < end)
+	while (!S.failed && n_sent(from, to, type) == was && S.now < end)
 		sim_run(S.now + SIM_MS / 20);
 }
 
@@ -422,27 +427,27 @@ void await_epoch(u32 i, u64 after, u32 ms)
 {
 	u64 end = S.now + ms * SIM_MS;
 
-	while (!S.bad && info_of(i).epoch <= after && S.now < end)
+	while (!S.failed && info_of(i).epoch <= after && S.now < end)
 		sim_run(S.now + SIM_MS / 20);
 }
 
-u32 who_leads(void)
+u32 await_proposer(void)
 {
-	u64 was[SIM_NODES], end = S.now + BOUND * SIM_MS;
+	u64 was[SIM_NODES], end = S.now + BOUND_MS * SIM_MS;
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
-		was[i] = counted(bit(i), GPE_CNT_BALLOTS);
-	while (!S.bad && S.now < end) {
+		was[i] = counter_sum(bit(i), GPE_CNT_BALLOTS);
+	while (!S.failed && S.now < end) {
 		sim_run(S.now + SIM_MS / 20);
 		for (i = 0; i < S.n_nodes; i++)
-			if (counted(bit(i), GPE_CNT_BALLOTS) != was[i])
+			if (counter_sum(bit(i), GPE_CNT_BALLOTS) != was[i])
 				return i;
 	}
 	return SIM_NODES;
 }
 
-void levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe)
+void set_levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe)
 {
 	S.mix.level[GPE_NONE] = none;
 	S.mix.level[GPE_FIFO] = fifo;

@@ -13,7 +13,7 @@
  * BOUND_MS is the bound of V11: ten times SIM_DETECT_NS, plus the
  * retransmission of one window. FORM_MS is the time to form a cluster.
  */
-enum { BOUND = 3500, FORM = 1000 };
+enum { BOUND_MS = 3500, FORM_MS = 1000 };
 
 /**
  * struct baseline - counter values that expect_at_most() compares with
@@ -21,7 +21,7 @@ enum { BOUND = 3500, FORM = 1000 };
  * @views: node view changes, per node
  * @ballots: ballots, summed over the nodes
  */
-struct budget {
+struct baseline {
 	u32 mask;
 	u64 views[SIM_NODES];
 	u64 ballots;
@@ -29,41 +29,42 @@ struct budget {
 
 u32 bit(u32 i);
 u32 all(void);
-u32 between(u32 least, u32 most);
-void pass(u32 ms);
-void pass_steps(u32 n);
+u32 between(u32 lo, u32 hi);
+void run_ms(u32 ms);
+void run_steps(u32 n);
 
 /* Node state. */
 struct gpe_node_info info_of(u32 i);
 bool state_is(u32 i, enum gpe_state state);
 bool one_view(u32 mask);
 u32 rank_of(u32 i);
-u32 at_rank(u32 rank, u32 asked);
-u64 counted(u32 mask, enum gpe_counter c);
+u32 at_rank(u32 rank, u32 observer);
+u64 counter_sum(u32 mask, enum gpe_counter c);
 
 /* Assertions. @what describes the expectation in the trace and in a failure. */
-void failed(const char *property, const char *what);
-void settle(u32 mask, u32 ms, const char *what);
-void becomes(u32 i, enum gpe_state state, u32 ms, const char *what);
-void stays(u32 mask, u32 ms, const char *what);
-void calm(u32 mask, u32 ms, const char *what);
-void never_out(u32 mask, u32 ms, const char *what);
-struct budget spend(u32 mask);
-void at_most(const struct budget *b, u32 views, u32 ballots, const char *what);
+void fail(const char *property, const char *what);
+void expect_view(u32 mask, u32 ms, const char *what);
+void expect_state(u32 i, enum gpe_state state, u32 ms, const char *what);
+void expect_same_view(u32 mask, u32 ms, const char *what);
+void expect_progress(u32 mask, u32 ms, const char *what);
+void expect_quorum(u32 mask, u32 ms, const char *what);
+struct baseline take_baseline(u32 mask);
+void expect_at_most(const struct baseline *b, u32 views, u32 ballots,
+		    const char *what);
 
 /* Faults and other changes of nodes and links. */
 void start(u32 mask);
 void crash(u32 mask);
-void stop(u32 mask);
+void stop_programs(u32 mask);
 /* Wait until a node starts a ballot. Return that node, or SIM_NODES on timeout. */
-u32 who_leads(void);
-void stand_still(u32 mask, u32 ms);
+u32 await_proposer(void);
+void pause_nodes(u32 mask, u32 ms);
 void cut(u32 from, u32 to, bool off);
 void split(u32 side, bool off);
 void cfg_set(u32 i, const struct gpe_cfg *cfg);
 void wall_set(u32 i, s64 ms);
-void cluster(void);
-void healed(u32 ms);
+void form_cluster(void);
+void heal(u32 ms);
 
 /*
  * Packet filters for one direction of a link. They match all packets of a type,
@@ -77,10 +78,10 @@ void tap_end(void);
  * Return the number of packets of a type that were sent, including dropped
  * ones. Negative PROMISE and incomplete READY packets are not counted.
  */
-u32 said(u32 from, u32 to, enum gpe_pkt_type type);
-void await_said(u32 from, u32 to, enum gpe_pkt_type type, u32 ms);
+u32 n_sent(u32 from, u32 to, enum gpe_pkt_type type);
+void await_sent(u32 from, u32 to, enum gpe_pkt_type type, u32 ms);
 void await_epoch(u32 i, u64 after, u32 ms);
 /* Set the weights with which applications choose the order levels. */
-void levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe);
+void set_levels(u32 none, u32 fifo, u32 causal, u32 total, u32 safe);
 
 #endif /* SIM_STEPS_H */

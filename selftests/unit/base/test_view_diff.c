@@ -180,7 +180,7 @@ static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 	net = partition_and_heal(5, s);
 	for (i = 0; i < 3; i++) {
 		assert_non_null(resumed(s[i]));
-		assert_false(resumed(s[i])->moves);
+		assert_false(resumed(s[i])->new_view);
 		assert_int_equal(gpe_vid_cmp(&resumed(s[i])->vid,
 					     &u_last_view(s[i])->vid), 0);
 	}
@@ -190,7 +190,7 @@ static void gpe_group_notify_quorum__same_view_or_the_next(void **state)
 	for (i = 0; i < 2; i++) {
 		const struct u_rec *r = resumed(s[i]);
 
-		assert_true(r->moves);
+		assert_true(r->new_view);
 		assert_int_equal(r[1].type, GPE_REC_NODES);
 		assert_int_equal(r[2].type, GPE_REC_VIEW);
 		assert_int_equal(gpe_vid_cmp(&r->vid, &r[2].vid), 0);

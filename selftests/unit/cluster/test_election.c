@@ -747,7 +747,7 @@ static void gpe_component_reformed__wall_clock_is_slow(void **state)
 	u_kill(net, 1);
 	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 3000);
 	u_run(net, 10 * U_MS);
-	net->node[1].slow = 3600000 * U_MS;
+	net->node[1].wall_behind = 3600000 * U_MS;
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 2), 5000);
 	assert_true(net->node[1].engine->ctx.ep.epoch <

@@ -55,17 +55,17 @@ static void gpe_failover_check_silent__another_network(void **state)
 
 	(void)state;
 	assert_int_equal(active_path(net, 0, 1), 1);
-	net->dead = 1;
+	net->networks_down = 1;
 	exchange(net, s, 100, 250);
 	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
 	assert_int_equal(path_reason(net, 0, 1), GPE_PEER_REASON_FAILED_OVER);
 	/* The recovered network stays in hold-down. */
-	net->dead = 0;
+	net->networks_down = 0;
 	u_run(net, 1000 * U_MS);
 	assert_int_equal(active_path(net, 0, 1), U_NODES + 1);
 	u_run(net, 3000 * U_MS);
 	assert_int_equal(active_path(net, 0, 1), 1);
-	net->dead = 2;
+	net->networks_down = 2;
 	exchange(net, s, 200, 50);
 	assert_int_equal(views(net), was);
 	u_check(net);
@@ -82,10 +82,10 @@ static void gpe_failover_check_silent__networks_fail_in_turn(void **state)
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
-		net->dead = 2 - i % 2;
+		net->networks_down = 2 - i % 2;
 		exchange(net, s, 100 + 10 * i, 250);
 		u_run(net, 1000 * U_MS);
-		net->dead = 0;
+		net->networks_down = 0;
 		u_run(net, 150 * U_MS);
 	}
 	assert_int_equal(views(net), was);

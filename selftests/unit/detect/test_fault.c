@@ -126,7 +126,7 @@ static void gpe_fault_suspected__not_while_another_path_is_up(void **state)
 	(void)state;
 	u_add_second_network(net);
 	u_run(net, 1000 * U_MS);
-	net->dead = 1;
+	net->networks_down = 1;
 	u_run(net, 2000 * U_MS);
 	assert_int_equal(net->node[0].n_faults[SUSPECTED], 0);
 	u_free(net);

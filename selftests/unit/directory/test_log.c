@@ -268,7 +268,7 @@ static void gpe_gone_pump__name_is_used_again(void **state)
 	net->quiet = true;
 	u_start_alone(net, 0);
 	join_all(net, 0, 200);
-	net->node[0].lazy = true;
+	net->node[0].defer_steps = true;
 	for (i = 0; i < 200; i++)
 		u_leave(net, socks[i]);
 	u_wait(net,
@@ -367,7 +367,7 @@ static void gpe_view_add_range__identities(void **state)
 	u32 i, k;
 
 	(void)state;
-	net->apart = true;
+	net->own_process = true;
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);

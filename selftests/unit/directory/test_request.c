@@ -306,10 +306,10 @@ static void gpe_dir_reject__same_port_on_coordinator(void **state)
 	(void)state;
 	u_member(net, senior, "g");
 	u_member(net, !senior, "g");
-	gpe_shim_crowd = 1;
+	gpe_shim_large_group = 1;
 	net->node[senior].engine->dir.large_batch_at = U64_MAX / 2;
 	waits = u_join(net, senior, "g");
-	gpe_shim_crowd = GPE_LARGE_GROUP_DEFAULT;
+	gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
 	rejected = u_connect(net, !senior, "none");
 	assert_int_equal(waits->port, rejected->port);
 	u_wait(net, !rejected->bound, 1000);

@@ -210,12 +210,12 @@ static bool shortage(u32 victim, u64 from_ms, u64 ms, bool cells)
 	n = &p.net->node[victim];
 	for (i = 0; i < 3; i++)
 		u_start(p.net, i);
-	n->short_from = p.net->now + from_ms * U_MS;
-	n->short_to = n->short_from + ms * U_MS;
-	n->short_cells = cells;
+	n->nomem_from = p.net->now + from_ms * U_MS;
+	n->nomem_to = n->nomem_from + ms * U_MS;
+	n->nomem_cells = cells;
 	u_wait(p.net, u_one_view(p.net, 7), 20000);
 	scenario(&p);
-	reached = p.net->now >= n->short_from;
+	reached = p.net->now >= n->nomem_from;
 	settle(&p);
 	u_free(p.net);
 	return reached;
@@ -269,12 +269,12 @@ static void gpe_dir_pump__without_cells_is_no_loop(void **state)
 
 	(void)state;
 	u_start_alone(net, 0);
-	net->node[0].short_to = U64_MAX;
-	net->node[0].short_cells = true;
+	net->node[0].nomem_to = U64_MAX;
+	net->node[0].nomem_cells = true;
 	s = u_join(net, 0, "g");
 	u_run(net, 100 * U_MS);
 	assert_false(s->attached);
-	net->node[0].short_to = 0;
+	net->node[0].nomem_to = 0;
 	u_wait(net, s->attached, 1000);
 	u_free(net);
 }

@@ -289,9 +289,9 @@ static void gpe_lossy_msg__no_memory(void **state)
 	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 2), 0);
 	u_wait(net, u_got(b, 2), 1000);
 	for (i = 0; i < 1000; i++) {
-		net->node[1].short_from = net->now;
-		net->node[1].short_to = net->now + U_MS;
-		net->node[1].short_cells = true;
+		net->node[1].nomem_from = net->now;
+		net->node[1].nomem_to = net->now + U_MS;
+		net->node[1].nomem_cells = true;
 		assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 3 + i), 0);
 	}
 	u_run(net, 5 * U_MS);

@@ -247,15 +247,15 @@ static void gpe_submit_dsts__no_cell(void **state)
 
 	(void)state;
 	u_link(net, 0, 1, false);
-	n->short_to = U64_MAX;
-	n->short_cells = true;
+	n->nomem_to = U64_MAX;
+	n->nomem_cells = true;
 	for (i = 0; i < 1000 && !ret; i++) {
 		ret = u_send_some(net, a, to, 3, GPE_FIFO, 100, i + 1);
 		taken += !ret;
 	}
 	assert_int_equal(ret, -ENOMEM);
 	assert_true(taken > 5);
-	n->short_to = 0;
+	n->nomem_to = 0;
 	u_link(net, 0, 1, true);
 	u_wait(net, u_msgs(b) == taken && u_msgs(c) == taken, 2000);
 	assert_int_equal(u_msgs(d), taken);
@@ -269,7 +269,7 @@ static u32 queries(const struct u_sock *s)
 
 	for (i = 0; i < u_msgs(s); i++)
 		n += u_msg(s, i)->rpc == GPE_RPC_QUERY &&
-		     u_msg(s, i)->number == 7;
+		     u_msg(s, i)->query_id == 7;
 	return n;
 }
 
@@ -285,11 +285,11 @@ static void gpe_submit_anycast__most_credit(void **state)
 	c = u_member(net, 0, "g");
 	u_wait(net, u_members(a) == 3, 1000);
 	assert_int_equal(u_query(net, a, false, 7, 10, 1000), 0);
-	assert_int_equal(a->query_number, 3);
+	assert_int_equal(a->n_queried, 3);
 	u_wait(net, queries(a) && queries(b) && queries(c), 1000);
 	for (i = 0; i < 10; i++)
 		assert_int_equal(u_query(net, a, true, 7, 20000, 2000 + i), 0);
-	assert_int_equal(a->query_number, 0);
+	assert_int_equal(a->n_queried, 0);
 	u_run(net, 100 * U_MS);
 	assert_int_equal(queries(b) + queries(c), 12);
 	net->node[1].hold = true;
@@ -450,15 +450,15 @@ static void gpe_submit_msg__no_cell(void **state)
 
 	(void)state;
 	u_link(net, 0, 1, false);
-	n->short_to = U64_MAX;
-	n->short_cells = true;
+	n->nomem_to = U64_MAX;
+	n->nomem_cells = true;
 	for (i = 0; i < 1000 && !ret; i++) {
 		ret = u_send(net, a, GPE_FIFO, 100, i + 1);
 		taken += !ret;
 	}
 	assert_int_equal(ret, -ENOMEM);
 	assert_true(taken > 10);
-	n->short_to = 0;
+	n->nomem_to = 0;
 	u_link(net, 0, 1, true);
 	u_push(net, a, GPE_FIFO, 100, i + 1);
 	u_wait(net, u_msgs(b) == taken + 1, 2000);

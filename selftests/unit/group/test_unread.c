@@ -309,13 +309,13 @@ static void gpe_buf_sent__once_it_is_stable(void **state)
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, 0);
 	u_run(net, 50 * U_MS);
-	assert_int_equal(watched->done, 0);
+	assert_int_equal(watched->n_sent, 0);
 	net->filter = NULL;
-	u_wait(net, watched->done, 1000);
+	u_wait(net, watched->n_sent, 1000);
 	u_read(net, 0, U32_MAX);
 	u_read(net, 1, U32_MAX);
 	u_run(net, 100 * U_MS);
-	assert_int_equal(watched->done, 1);
+	assert_int_equal(watched->n_sent, 1);
 	gpe_buf_put(watched);
 	u_free(net);
 }
@@ -341,9 +341,9 @@ static void gpe_buf_sent__for_each_copy(void **state)
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, 0);
 	u_run(net, 50 * U_MS);
-	assert_int_equal(watched->done, 1);
+	assert_int_equal(watched->n_sent, 1);
 	net->filter = NULL;
-	u_wait(net, watched->done == 2, 1000);
+	u_wait(net, watched->n_sent == 2, 1000);
 	gpe_buf_put(watched);
 	u_free(net);
 }
@@ -368,7 +368,7 @@ static void gpe_buf_sent__when_epoch_is_dropped(void **state)
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.submit.ret, 0);
 	bearers(net, 0);
-	assert_int_equal(watched->done, 1);
+	assert_int_equal(watched->n_sent, 1);
 	gpe_buf_put(watched);
 	u_free(net);
 }

@@ -86,7 +86,7 @@ static void transmit(struct u_node *n, const struct gpe_act_send *send)
 		net->network = __ffs64(paths) / U_NODES;
 		net->sent++;
 		if (to >= net->n || net->cut[n->index][to] ||
-		    net->dead >> net->network & 1)
+		    net->networks_down >> net->network & 1)
 			continue;
 		if (net->filter)
 			net->filter(net, n->index, to, buf, &fate);
@@ -163,7 +163,7 @@ static void keep(struct u_sock *s, const struct gpe_rec *rec)
 		r->lamport = info.lamport;
 		r->rpc = rec->rpc;
 		r->lost = rec->lost;
-		r->number = info.query_id;
+		r->query_id = info.query_id;
 		r->len = info.len;
 		r->position = info.position;
 		r->vid = info.vid;
@@ -183,7 +183,7 @@ static void keep(struct u_sock *s, const struct gpe_rec *rec)
 		break;
 	default:
 		r->vid = container_of(rec, struct gpe_quorum_rec, rec)->vid;
-		r->moves =
+		r->new_view =
 			container_of(rec, struct gpe_quorum_rec, rec)->new_view;
 		break;
 	}
@@ -337,17 +337,17 @@ static void top_up(struct u_node *n)
 
 static bool one_step(struct u_node *n, struct gpe_event *ev)
 {
-	bool short_now = n->net->now >= n->short_from &&
-			 n->net->now < n->short_to;
+	bool short_now = n->net->now >= n->nomem_from &&
+			 n->net->now < n->nomem_to;
 	u64 now = n->net->now + n->skew;
 	long was = n->fail_in;
 	u32 i;
 
 	gpe_shim_fail_in = was;
-	if (!short_now || !n->short_cells)
+	if (!short_now || !n->nomem_cells)
 		top_up(n);
 	n->fail_in = gpe_shim_fail_in;
-	gpe_shim_fail_in = short_now && !n->short_cells ? -1 : n->fail_in;
+	gpe_shim_fail_in = short_now && !n->nomem_cells ? -1 : n->fail_in;
 	gpe_step(n->engine, now, ev, n->out);
 	if (!short_now)
 		n->fail_in = gpe_shim_fail_in;
@@ -368,7 +368,7 @@ static void steps(struct u_node *n, struct gpe_event *ev)
 	u32 rounds = 0;
 
 	n->more = one_step(n, ev);
-	while (n->more && !n->lazy) {
+	while (n->more && !n->defer_steps) {
 		assert_true(rounds++ < 100000);
 		n->more = one_step(n, &tick);
 	}
@@ -549,7 +549,7 @@ void u_start_alone(struct u_net *net, u32 i)
 	n->inc = (u_random(net, U32_MAX) << 32) + u_random(net, U32_MAX) + 1;
 	n->engine = gpe_node_create(&n->cfg, n->inc, u_random(net, U32_MAX),
 				    net->now + n->skew,
-				    net->now + U_WALL - n->slow);
+				    net->now + U_WALL - n->wall_behind);
 	assert_non_null(n->engine);
 	n->out = calloc(1, sizeof(*n->out));
 	assert_non_null(n->out);
@@ -562,7 +562,7 @@ void u_start(struct u_net *net, u32 i)
 
 	u_start_alone(net, i);
 	ev.bearers.count = 1;
-	ev.bearers.wall_ns = net->now + U_WALL - net->node[i].slow;
+	ev.bearers.wall_ns = net->now + U_WALL - net->node[i].wall_behind;
 	u_event(net, i, &ev);
 	for (k = 0; k < net->n; k++) {
 		if (k == i)

@@ -97,12 +97,12 @@ struct u_rec {
 	u64 position;
 	u64 lamport;
 	u8 rpc; /* enum gpe_rpc_kind */
-	u32 number;
+	u32 query_id;
 	u32 lost;		/* gpe_rec.lost */
 	struct gpe_vid vid;
 	struct gpe_addr sender;
 	struct gpe_view *view;	/* holds a reference */
-	bool moves;		/* RESUMED: a new view follows */
+	bool new_view; /* RESUMED: a new view follows */
 	struct gpe_xfer_rec xfer;
 };
 
@@ -118,7 +118,7 @@ struct u_sock {
 	bool attached;		/* between its first and its last view */
 	bool closing;
 	int error;		/* of GPE_ACT_GONE */
-	u32 query_number; /* see u_query() */
+	u32 n_queried; /* see u_query() */
 	u16 reason; /* of GPE_ACT_GONE */
 	enum gpe_block block;	/* of the last send */
 	struct gpe_vid vid;	/* of the last send */
@@ -142,10 +142,10 @@ struct u_node {
 	struct gpe_out *out;
 	u64 inc;
 	u64 skew;		/* its monotonic clock is ahead by this, ns */
-	u64 slow;		/* its wall clock is behind by this, ns */
+	u64 wall_behind; /* its wall clock is behind by this, ns */
 	u64 paused_until;
 	bool hold;		/* applications read only in u_read() */
-	bool lazy;		/* run continuation steps as separate events */
+	bool defer_steps; /* run continuation steps as separate events */
 	bool more;		/* a continuation step is due */
 	u32 max_work; /* highest gpe_out.work so far */
 	u32 mtu;
@@ -162,9 +162,9 @@ struct u_node {
 	 * Between these times all allocations within steps fail. With
 	 * @nomem_cells, the cell pool is not refilled instead.
 	 */
-	u64 short_from;
-	u64 short_to;
-	bool short_cells;
+	u64 nomem_from;
+	u64 nomem_to;
+	bool nomem_cells;
 };
 
 /* A filter's verdict on a packet: how many copies arrive, and the extra delay. */
@@ -188,7 +188,7 @@ struct u_net {
 	u64 now;
 	u32 n;
 	bool quiet;		/* do not copy records to the sockets */
-	bool apart;		/* each new socket has its own process identity */
+	bool own_process; /* each new socket has its own process identity */
 	bool client;		/* new sockets are clients */
 	u8 xfer_flags; /* of new sockets */
 	struct gpe_position saved_pos; /* of new sockets */
@@ -198,7 +198,7 @@ struct u_net {
 	u64 rng;
 	struct u_node node[U_NODES];
 	bool cut[U_NODES][U_NODES];
-	u32 dead;		/* mask of networks that drop all packets */
+	u32 networks_down; /* mask of networks that drop all packets */
 	u32 network; /* for the filter: the network of the packet */
 	u_filter *filter;
 	u64 filter_arg;

@@ -50,8 +50,9 @@ int u_try_join(struct u_net *net, u32 i, const char *name,
 	ev.join.client = net->client;
 	ev.join.xfer_flags = net->xfer_flags;
 	ev.join.saved_pos = net->saved_pos;
-	ident = gpe_ident_new(net->apart ? s->port : 1, i, net->gid ? net->gid : 7, "unit",
-			      net->apart ? s->port % 5 : 1);
+	ident = gpe_ident_new(net->own_process ? s->port : 1, i,
+			      net->gid ? net->gid : 7, "unit",
+			      net->own_process ? s->port % 5 : 1);
 	assert_non_null(ident);
 	ev.join.ident = ident;
 	u_event(net, i, &ev);
@@ -113,9 +114,9 @@ static int submit(struct u_net *net, struct u_sock *s, struct gpe_event *ev,
 	gpe_buf_put(buf);
 	s->block = ev->submit.block;
 	s->vid = ev->submit.vid;
-	s->query_number = 0;
+	s->n_queried = 0;
 	if (ev->submit.view) {
-		s->query_number = ev->submit.view->n;
+		s->n_queried = ev->submit.view->n;
 		gpe_view_put(ev->submit.view);
 	}
 	return ev->submit.ret;
@@ -429,7 +430,7 @@ static void check_pair(const struct u_sock *a, const struct u_sock *b)
 }
 
 /* Check the coordinator's per-node counts of members and groups. */
-static void check_shares(const struct gpe_node *node)
+static void check_quotas(const struct gpe_node *node)
 {
 	struct gpe_quotas s = { 0 };
 	struct gpe_group *grp;
@@ -465,7 +466,7 @@ void u_check(struct u_net *net)
 
 	for (i = 0; i < net->n; i++)
 		if (net->node[i].engine)
-			check_shares(net->node[i].engine);
+			check_quotas(net->node[i].engine);
 	for (i = 0; i < net->n; i++) {
 		for (a = net->node[i].socks; a; a = a->next) {
 			check_one(a);

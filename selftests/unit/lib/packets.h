@@ -99,7 +99,7 @@ static inline void w_cases(const struct w_pkt *base, const struct w_case *c,
 		if (!w_decode(&w) != c[i].ok)
 			fail_msg("case %u: %u bytes at %u set to %llu: %s", i,
 				 c[i].size, c[i].off, c[i].val,
-				 c[i].ok ? "refused" : "taken");
+				 c[i].ok ? "rejected" : "accepted");
 	}
 }
 

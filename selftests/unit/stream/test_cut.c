@@ -384,7 +384,7 @@ static void gpe_marker_deps_add__senders_wait(void **state)
 	u32 dies, i;
 
 	(void)state;
-	gpe_shim_hist = 2;
+	gpe_shim_marker_deps = 2;
 	for (dies = 0; dies < 2; dies++) {
 		send_query(&old, &responder);
 		for (i = 0; i < 3; i++) {
@@ -405,7 +405,7 @@ static void gpe_marker_deps_add__senders_wait(void **state)
 		u_check(net);
 		u_free(net);
 	}
-	gpe_shim_hist = GPE_MARKER_DEPS_DEFAULT;
+	gpe_shim_marker_deps = GPE_MARKER_DEPS_DEFAULT;
 }
 
 int main(void)
