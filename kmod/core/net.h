@@ -27,10 +27,7 @@ struct gsk_quota;
 struct gsk_reserves;
 struct gsk_sock;
 
-/*
- * Objects that are counted when they are made and freed; the counts are logged
- * at unload.
- */
+/* Object types whose allocations and frees are counted, and logged at unload. */
 enum gsk_obj {
 	GSK_OBJ_NODE,
 	GSK_OBJ_GROUP,
@@ -39,19 +36,19 @@ enum gsk_obj {
 	GSK_OBJ_N
 };
 
-/* First value of a generation. Like jiffies it wraps early, so every test covers that. */
+/* Initial value of a generation. Like jiffies it wraps early, to expose bugs. */
 #define GSK_GEN_INITIAL U32_MAX
 
 #define GSK_GLUE_COUNTERS (GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS)
 
-/* Limits that /proc/sys/net/group has. */
+/* The sysctls in /proc/sys/net/group, and what they limit. */
 enum gsk_limit {
 	GSK_MAX_MEMBERS, /* gsk_net.n_members */
 	GSK_MAX_USER_MEMBERS, /* gsk_user.members */
 	GSK_MAX_USER_GROUPS, /* gsk_user.groups */
 	GSK_MAX_USER_KBYTES, /* gsk_user.kbytes */
 	GSK_MAX_STATE_KBYTES, /* gsk_group.xfer_limit */
-	GSK_MAX_STATE_IDLE_MS, /* a copy that does not move, see end.c */
+	GSK_MAX_STATE_IDLE_MS, /* time for which a state transfer may stall */
 	GSK_USERNS_BEARERS, /* 0 or 1, see gsk_bearer_add() */
 	GSK_LIMITS
 };
@@ -213,7 +210,7 @@ struct gsk_net {
 
 extern unsigned int gsk_net_id;
 extern struct workqueue_struct *gsk_wq;
-/* The family number in use. */
+/* The address family number; a module parameter. */
 extern int gsk_family;
 
 static inline struct gsk_net *gsk_net(const struct net *net)
@@ -221,7 +218,7 @@ static inline struct gsk_net *gsk_net(const struct net *net)
 	return net_generic(net, gsk_net_id);
 }
 
-/* NULL: the family has not been used in this namespace. */
+/* Return NULL if the namespace has not used AF_GROUP yet. */
 static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
 {
 	/* Pairs with smp_store_release() in gsk_node_start(). */
@@ -229,23 +226,24 @@ static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
 }
 
 /*
- * Budget of one hold of gsk_net.lock, in instructions. A loop whose length a user
- * controls adds an estimate of its work to gsk_net.cost, and stops when the budget is
- * used up. See "Time under the lock" in kmod/docs/locking.rst.
+ * Work budget for one critical section of gsk_net.lock, in instructions. A loop
+ * whose length a user controls adds an estimate of its work to gsk_net.cost,
+ * and stops when the budget is exhausted. See "Lock hold time" in
+ * kmod/docs/locking.rst.
  */
 #define GSK_LOCK_BUDGET 500000
-/* Estimates: to visit a socket or a record, and to visit an entry of a view. */
+/* Estimated cost of visiting a socket or record, and an entry of a view. */
 #define GSK_COST_VISIT	128
 #define GSK_COST_ENTRY	16
 
-/* The caller has just taken the lock: it gets a whole budget. */
+/* Start a new budget. The caller has just taken the lock. */
 static inline void gsk_lock_budget_reset(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
 	gn->cost = 0;
 }
 
-/* Process context: drops the lock for a moment, so that others can run. */
+/* Drop the lock, reschedule, and retake it with a new budget. */
 static inline void gsk_lock_yield(struct gsk_net *gn)
 {
 	spin_unlock_bh(&gn->lock);
@@ -254,14 +252,13 @@ static inline void gsk_lock_yield(struct gsk_net *gn)
 	gsk_lock_budget_reset(gn);
 }
 
-/* Is the budget of this hold of the lock used up? */
 static inline bool gsk_lock_budget_exhausted(const struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
 	return gn->cost >= GSK_LOCK_BUDGET;
 }
 
-/* For tests, in debugfs: unless 0, the next gsk_id_next() continues from here. */
+/* Test hook in debugfs: if not 0, the next gsk_id_next() continues from here. */
 extern u32 gsk_last_id;
 
 u32 gsk_id_next(u32 *last, u32 max);
@@ -270,18 +267,18 @@ DECLARE_PER_CPU(u64, gsk_destroyed[GSK_OBJ_N]);
 #define gsk_obj_created(obj) this_cpu_inc(gsk_created[obj])
 #define gsk_obj_destroyed(obj) this_cpu_inc(gsk_destroyed[obj])
 void gsk_obj_log_counts(void);
-/* Starts the worker. Under @lock. */
 void gsk_net_schedule_locked(struct gsk_net *gn);
 void gsk_net_schedule(struct gsk_net *gn);
 void gsk_net_schedule_flag(struct gsk_net *gn, int *flag);
 
 /*
- * Items of one kind that the worker handles before it turns to its other duties. A user
- * can refill some of its lists faster than they are emptied.
+ * Maximum number of items of one kind that the worker handles before it turns
+ * to its other duties, since a user can refill some lists faster than they
+ * drain.
  */
 #define GSK_WORK_QUANTUM 32
 
-/* Counts an event that the engine does not see: LIMIT_MEMBERS to SLOW_RESYNCED. */
+/* Increment a counter that the glue keeps: LIMIT_MEMBERS to SLOW_RESYNCED. */
 static inline void gsk_inc_stat(struct gsk_net *gn, enum gpe_counter nr)
 {
 	lockdep_assert_held(&gn->lock);

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Messages that do not hold their sender back any more. They wait here until
- * the engine is told of them, to return credit (credit.c). Most have been read
- * by all members, and the engine gets them back. The glue keeps those that may
- * still be read by a member that is gone, or that sent the message itself.
+ * Flow control: consumed messages whose credit has not been returned yet. They
+ * wait in gn->consumed until socket/consume.c reports them to the engine. Most
+ * have been read by all members, and go back to the engine to be freed. The
+ * glue keeps a message that its own sender, or a member that is gone, may still
+ * read.
  */
 #include "member/consumed.h"
 #include "member/sock.h"
 
-/**
- * gsk_consumed_add() - no member holds the sender of this message back any more
- * @gn: the node, its lock held
- * @rec: the message, owed
- */
+/* Append @rec, whose credit no member withholds any longer. */
 void gsk_consumed_add(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gn->lock);
@@ -22,19 +19,19 @@ void gsk_consumed_add(struct gsk_net *gn, struct gpe_rec *rec)
 	else
 		gn->consumed.head = rec;
 	gn->consumed.tail = rec;
-	/* gsk_consume_after_read() reads both without the lock. */
+	/* gsk_consume_after_read() reads both counters without the lock. */
 	WRITE_ONCE(gn->consumed.n, gn->consumed.n + 1);
 	WRITE_ONCE(gn->consumed.bytes,
 		   gn->consumed.bytes + gsk_rec_cb(rec)->cost);
 }
 
 /**
- * gsk_consumed_dequeue() - take the first of them, for the engine to be told
- * @gn: the node, its lock held
- * @read: out, those that no member will read, by link
- * @kept: out, the others; room for GSK_BATCH
+ * gsk_consumed_dequeue() - dequeue a batch of messages, to return their credit
+ * @gn: the node; its lock is held
+ * @read: receives the messages that no socket references, by gpe_rec.link
+ * @kept: receives the other messages; an array of GSK_BATCH entries
  *
- * Return: how many @kept are.
+ * Return: the number of entries in @kept.
  */
 u32 gsk_consumed_dequeue(struct gsk_net *gn, struct list_head *read,
 			 struct gpe_rec **kept)
@@ -60,12 +57,7 @@ u32 gsk_consumed_dequeue(struct gsk_net *gn, struct list_head *read,
 	return n_kept;
 }
 
-/**
- * gsk_consumed_purge() - the node ends: free them
- * @gn: the node, its lock held
- *
- * Context: process. Drops the lock again and again.
- */
+/* Free all consumed messages at namespace exit. Yields gn->lock repeatedly. */
 void gsk_consumed_purge(struct gsk_net *gn)
 {
 	struct gpe_rec *kept[GSK_BATCH], *rec, *next;
@@ -74,9 +66,7 @@ void gsk_consumed_purge(struct gsk_net *gn)
 	lockdep_assert_held(&gn->lock);
 	while (gn->consumed.head) {
 		gsk_lock_yield(gn);
-		/* None is kept: all sockets are closed, and have passed all
-		 * their records.
-		 */
+		/* All sockets are closed and purged, so none is kept. */
 		WARN_ON_ONCE(gsk_consumed_dequeue(gn, &read, kept));
 		list_for_each_entry_safe(rec, next, &read, link) {
 			list_del(&rec->link);

@@ -4,7 +4,7 @@
 
 #include "core/net.h"
 
-/* Most records that are handled under one hold of the lock. */
+/* Maximum number of records that a loop handles in one critical section. */
 #define GSK_BATCH 64
 
 u32 gsk_consumed_dequeue(struct gsk_net *gn, struct list_head *read,

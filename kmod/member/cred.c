@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Which process a member is: told as it joins, found in a view, and given to
- * readers as the credentials of a message.
+ * Credentials of members: recorded at the join, distributed in views, and
+ * passed to readers as SCM_CREDENTIALS.
  */
 #include <linux/cred.h>
 #include <linux/pid.h>
@@ -9,14 +9,10 @@
 #include <linux/socket.h>
 #include "member/cred.h"
 
-/**
- * gsk_cred_new_ident() - the calling process is about to join
- * @gsk: the socket, locked
- *
- * The process id is that of its own pid namespace: the one that it knows
- * itself, while others only show it.
- *
- * Return: its identity, with one reference; NULL without memory.
+/*
+ * Record the caller's credentials in the locked socket that is about to join.
+ * Return its identity with one reference, or NULL without memory. The pid is
+ * that of the caller's own pid namespace; other processes only display it.
  */
 struct gpe_ident *gsk_cred_new_ident(struct gsk_sock *gsk)
 {
@@ -28,12 +24,9 @@ struct gpe_ident *gsk_cred_new_ident(struct gsk_sock *gsk)
 			     strlen(gsk->opt.label));
 }
 
-/**
- * gsk_cred_changed() - is the caller another user than the one who joined?
- * @gsk: a bound socket
- *
- * Return: whether user or group differ. A process may have given up rights since
- * it joined, or have passed the socket on.
+/*
+ * Return true if the caller's euid or egid differs from that at the join: the
+ * process may have dropped privileges, or passed the socket on.
  */
 bool gsk_cred_changed(const struct gsk_sock *gsk)
 {
@@ -41,13 +34,9 @@ bool gsk_cred_changed(const struct gsk_sock *gsk)
 	       !gid_eq(current_egid(), gsk->gid);
 }
 
-/**
- * gsk_view_find_member() - find a member or client in a view
- * @view: the view, or NULL
- * @addr: address of the member
- *
- * Return: the entry of the member, or of one that has left with this view; or
- * NULL.
+/*
+ * Return the entry for @addr among the members, leavers and clients of @view,
+ * which may be NULL. Return NULL if there is no such entry.
  */
 const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 					      const struct gpe_addr *addr)
@@ -65,8 +54,8 @@ const struct gpe_member *gsk_view_find_member(const struct gpe_view *view,
 }
 
 /*
- * Id of the process that used the sender's socket last, as the caller sees it; 0:
- * it is on another node, or in a pid namespace that the caller does not see.
+ * Return the pid that last used the sender's socket, in the caller's pid
+ * namespace; 0 if the sender is remote or not visible there.
  */
 static pid_t gsk_sender_pid(struct gsk_net *gn, const struct gpe_addr *sender)
 {
@@ -78,14 +67,10 @@ static pid_t gsk_sender_pid(struct gsk_net *gn, const struct gpe_addr *sender)
 	return from ? pid_vnr(from->task) : 0;
 }
 
-/**
- * gsk_cred_put_cmsg() - add the sender's credentials to a message
- * @gsk: the socket that reads it, with GROUP_PASSCRED
- * @msg: where to
- * @info: the message
- *
- * Users that the reader's namespace does not have are shown as the overflow user,
- * and so is a sender that is not the user who joined.
+/*
+ * Add the credentials of the sender of @info to @msg, for GROUP_PASSCRED. The
+ * overflow ids stand for ids that the reader's user namespace does not map, and
+ * for a sender whose credentials have changed since it joined.
  */
 void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 		       const struct gpe_msg_info *info)
@@ -106,7 +91,7 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 		creds.pid = gsk_sender_pid(gsk->gn, &info->sender);
 	spin_unlock_bh(&gsk->gn->lock);
 	m = gsk_view_find_member(view, &info->sender);
-	/* Views that members read do not have all clients. */
+	/* A member's view may lack the client, so the message has its identity. */
 	ident = info->client ? info->ident : m ? m->ident : NULL;
 	if (ident && !info->other_user) {
 		uid = KUIDT_INIT(ident->uid);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Work that delivery had no budget for (gsk_lock_budget_exhausted()): the worker runs the filters
- * of messages that were queued unfiltered, and moves cursors to the next record that
- * is to be read.
+ * Work for which delivery had no lock budget left: running the filters of
+ * messages that were queued unfiltered, and moving cursors to the next readable
+ * record.
  */
 #include "member/deferred.h"
 #include "member/filter.h"
@@ -11,8 +11,8 @@
 #include "member/queue.h"
 #include "member/wake.h"
 
-/* Filters messages to this socket alone. False: the budget is used up. */
-static bool gsk_catch_up_ones(struct gsk_sock *gsk)
+/* Filter the pending unicast messages. Return false if the budget ends. */
+static bool gsk_deferred_filter_unicast(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
 
@@ -29,10 +29,11 @@ static bool gsk_catch_up_ones(struct gsk_sock *gsk)
 }
 
 /*
- * Filters messages behind the cursor, so that those which are dropped hold no sender
- * back, as far as there is room to note them. False: the budget is used up.
+ * Filter the pending log records after the cursor, so that dropped messages
+ * release their credit, until no range is free to record a drop. Return false
+ * if the budget ends.
  */
-static bool gsk_catch_up_log(struct gsk_sock *gsk)
+static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
 
@@ -54,14 +55,15 @@ static bool gsk_catch_up_log(struct gsk_sock *gsk)
 	return !rec;
 }
 
-/* Takes the socket out of gn->deferred, or moves it to the end if work is left. */
-static void gsk_catch_up(struct gsk_sock *gsk)
+/* Do the socket's deferred work, and requeue it at the tail if some is left. */
+static void gsk_deferred_step(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 
 	lockdep_assert_held(&gn->lock);
 	gn->cost += GSK_COST_VISIT;
-	if (gsk_catch_up_ones(gsk) && gsk_queue_seek(gsk) && gsk_catch_up_log(gsk))
+	if (gsk_deferred_filter_unicast(gsk) && gsk_queue_seek(gsk) &&
+	    gsk_deferred_filter_log(gsk))
 		list_del_init(&gsk->rxq.deferred_node);
 	else
 		list_move_tail(&gsk->rxq.deferred_node, &gn->deferred);
@@ -74,13 +76,10 @@ static void gsk_catch_up(struct gsk_sock *gsk)
 		gsk_net_schedule_locked(gn);
 }
 
-/**
- * gsk_deferred_run_sock() - do a socket's deferred work until it has something to read
- * @gsk: the socket; gn->lock not held
- *
- * So a reader does not wait for the worker, which also serves all other users.
- *
- * Context: a reader.
+/*
+ * Do the socket's deferred work in the reader's context until a record is
+ * readable, so that the reader need not wait for the worker that all users
+ * share.
  */
 void gsk_deferred_run_sock(struct gsk_sock *gsk)
 {
@@ -90,28 +89,24 @@ void gsk_deferred_run_sock(struct gsk_sock *gsk)
 	while (!list_empty(&gsk->rxq.deferred_node) && !gsk_queue_peek(gsk) &&
 	       !signal_pending(current)) {
 		gsk_lock_budget_reset(gn);
-		gsk_catch_up(gsk);
+		gsk_deferred_step(gsk);
 		gsk_lock_yield(gn);
 	}
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
 }
 
-/**
- * gsk_deferred_run() - do some of the work that delivery has deferred
- * @gn: the node
- *
- * Sockets take turns. After one budget the worker does its other work, and runs again.
- *
- * Context: the worker.
+/*
+ * Do one lock budget of deferred work from the worker, serving sockets
+ * round-robin. If work is left, the worker runs again after its other duties.
  */
 void gsk_deferred_run(struct gsk_net *gn)
 {
 	spin_lock_bh(&gn->lock);
 	gsk_lock_budget_reset(gn);
 	while (!list_empty(&gn->deferred) && !gsk_lock_budget_exhausted(gn))
-		gsk_catch_up(list_first_entry(&gn->deferred, struct gsk_sock,
-					      rxq.deferred_node));
+		gsk_deferred_step(list_first_entry(
+			&gn->deferred, struct gsk_sock, rxq.deferred_node));
 	if (!list_empty(&gn->deferred))
 		gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);

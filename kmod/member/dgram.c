@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Best-effort messages (GROUP_ORDER_LOSSY) hold no sender back. So a socket that
- * is not read drops them: from the moment its queue is full until half of it has
- * been read. Without that pause it would drop every other message, and have to note
- * each.
+ * Receive queue overflow for best-effort messages (GROUP_ORDER_LOSSY), which
+ * are not flow-controlled. A socket drops them from the moment its queue is
+ * full until half of the queue has been read.
  *
- * The log is shared by all members. So a member that has something to read notes
- * between which positions it has dropped such messages, to step over them later.
+ * The delivery log is shared, so a member with unread records remembers the log
+ * ranges in which it has dropped, and skips them later. Without the hysteresis
+ * it could drop every other message, and need a range for each.
  */
 #include "member/dgram.h"
 #include "member/sock.h"
 
-/* The properties of a group in which all messages are best effort: SOCK_DGRAM. */
+/* Properties of a SOCK_DGRAM group, in which all messages are best effort. */
 const struct gpe_props gsk_dgram_props = {
 	.order = GPE_LOSSY,
 	.orders = BIT(GPE_LOSSY),
 };
 
 /*
- * Bytes of unread messages from which the socket drops. In a group that has other
- * messages, too, half of the room is left to those: a member with more unread than
- * twice its limit is evicted.
+ * Return the queue size at which dropping begins. If the group also has
+ * reliable messages, half of the limit is left for these, since a member is
+ * evicted at twice its limit.
  */
-static u64 gsk_lossy_limit(const struct gsk_sock *gsk)
+static u64 gsk_dgram_limit(const struct gsk_sock *gsk)
 {
 	return gsk_is_dgram(gsk) ? gsk->rxq.limit : gsk->rxq.limit / 2;
 }
@@ -43,38 +43,34 @@ static void gsk_dgram_ranges_trim(struct gsk_sock *gsk)
 }
 
 /*
- * Is the socket to drop messages now? It stops only if it has room to note when it
- * does so again.
+ * Return true if the socket has to drop @rec. Dropping ends only if a range is
+ * free for the next overflow.
  */
-static bool gsk_lossy_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
+static bool gsk_dgram_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u64 bytes = gsk->rxq.bytes + gsk->rxq.own_bytes;
-	u64 limit = gsk_lossy_limit(gsk);
+	u64 limit = gsk_dgram_limit(gsk);
 
 	if (!gsk->dgram.dropping)
 		return bytes + gsk_rec_cb(rec)->cost > limit;
 	return bytes > limit / 2 || gsk->dgram.n_ranges == GSK_DGRAM_RANGES;
 }
 
-/**
- * gsk_dgram_try_drop() - has the socket no room for a message?
- * @gsk: an attached member or client; gn->lock held
- * @rec: a message that is being delivered
- * @one: to this socket alone; else it is in the log
- *
- * Return: true if the message is dropped for this socket.
+/*
+ * Drop the best-effort message @rec and return true if the socket has no space
+ * for it. Unless @unicast, @rec has just been appended to the log.
  */
 bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
-			bool one)
+			bool unicast)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_dgram_ranges_trim(gsk);
-	gsk->dgram.dropping = gsk_lossy_full(gsk, rec);
+	gsk->dgram.dropping = gsk_dgram_full(gsk, rec);
 	gsk->dgram.range_open &= gsk->dgram.dropping && gsk->dgram.n_ranges;
 	if (!gsk->dgram.dropping)
 		return false;
 	gsk->dgram.missed++;
-	if (one || !gsk->rxq.cursor)
+	if (unicast || !gsk->rxq.cursor)
 		return true;
 	if (!gsk->dgram.range_open)
 		gsk->dgram.ranges[gsk->dgram.n_ranges++].from =

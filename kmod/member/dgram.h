@@ -31,7 +31,7 @@ struct gsk_sock_dgram {
 extern const struct gpe_props gsk_dgram_props;
 
 bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
-			bool one);
+			bool unicast);
 bool gsk_dgram_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
 
 #endif /* GSK_MEMBER_DGRAM_H */

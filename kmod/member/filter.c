@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Socket filters: BPF programs by which members choose messages. The kernel's
- * core attaches them. They run on delivery, under the node's lock, so a message
- * that is dropped wakes no reader and holds no sender back. Their time counts
- * towards the budget of the hold; beyond it, queue.c leaves them to the worker.
+ * Socket filters: BPF programs, attached by the socket core, with which a
+ * member selects messages. They run at delivery under gn->lock, so a dropped
+ * message neither wakes a reader nor withholds credit. Their run time counts
+ * towards the lock budget; beyond it, they are deferred to the worker.
  *
- * A program looks at a packet. Each node has one, made beforehand, and the
- * beginning of the message is copied into it, once for all members that have a
- * filter.
+ * A filter needs an skb. Each node preallocates one, and the start of a message
+ * is copied into it once for all members that have a filter.
  *
- * The log is shared by all members. So a member that has something to read
- * notes which messages behind its cursor its filter has dropped (struct
- * gsk_filter_range), to step over them later. If it has no room for that, the message
- * is queued, and filtered when the cursor gets there.
+ * The delivery log is shared, so a member with unread records remembers the log
+ * ranges that its filter has dropped, and skips them later. If no range is
+ * free, the message is queued and filtered when the cursor reaches it.
  */
 #include <linux/filter.h>
 #include <linux/sched/clock.h>
@@ -20,7 +18,7 @@
 #include "member/filter.h"
 #include "member/sock.h"
 
-/* Most parts of the log that a member notes: one page. */
+/* Maximum number of dropped ranges per socket: one page. */
 #define GSK_FILTER_RANGES_MAX 256
 
 /**
@@ -33,12 +31,7 @@ struct gsk_filter_range {
 	u64 to;
 };
 
-/**
- * gsk_filter_alloc_skb() - make the packet that the programs of a node look at
- *
- * Context: process.
- * Return: the packet, for kfree_skb(), or NULL without memory.
- */
+/* Allocate gn->filter.skb, to be freed by kfree_skb(). May sleep, or fail. */
 struct sk_buff *gsk_filter_alloc_skb(void)
 {
 	struct sk_buff *skb = alloc_skb(GROUP_FILTER_MAX,
@@ -54,15 +47,15 @@ struct sk_buff *gsk_filter_alloc_skb(void)
 }
 
 /*
- * The packet has the length of the whole message, but only its beginning. The
- * rest is counted as data in fragments: so the core refuses to load it, as
- * it does behind the end of a packet.
+ * Load @rec into the node's skb. The skb has the length of the whole message
+ * but holds only its start. The rest counts as paged data that does not exist,
+ * so a load from there fails like a load beyond the end of a packet.
  *
- * The last byte is in a fragment of its own. The core searches a packet without
- * fragments for netlink attributes if a program wants that, up to a thousand of
- * them for each instruction; here it does not.
+ * The last byte is placed in a fragment to make the skb nonlinear. That
+ * disables the netlink attribute search of classic BPF, in which a single
+ * instruction could walk a thousand attributes.
  */
-static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
+static struct sk_buff *gsk_filter_load(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	u32 len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
 	u32 head = min_t(u32, len, GROUP_FILTER_MAX);
@@ -70,9 +63,7 @@ static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
 	struct sk_buff *skb = gn->filter.skb;
 	void *buf;
 
-	/* The flag is of this very message: its memory may have been another
-	 * one's before.
-	 */
+	/* The pointer alone could match a freed record at the same address. */
 	if (gn->filter.rec == rec && gsk_rec_cb(rec)->in_filter_skb)
 		return skb;
 	skb->data_len = 0;
@@ -94,78 +85,62 @@ static struct sk_buff *gsk_filter_show(struct gsk_net *gn, struct gpe_rec *rec)
 	return skb;
 }
 
-/**
- * gsk_filter_run() - run the socket's filter on a message
- * @gsk: the socket; gn->lock held
- * @rec: the message
- *
- * The value that the program returns does not cut the message, as it would cut
- * a packet: a member reads whole messages.
- *
- * Return: false if the message is not for this socket; true without a filter.
+/*
+ * Run the socket's filter, if any, on the message @rec, and return true if it
+ * is accepted. Unlike for a packet, the program's result does not truncate.
  */
 bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct sk_filter *filter;
-	bool takes = true;
+	bool accept = true;
 
 	lockdep_assert_held(&gn->lock);
 	rcu_read_lock();
 	filter = rcu_dereference(gsk->sk.sk_filter);
 	if (filter) {
 		u64 start = local_clock();
-		struct sk_buff *skb = gsk_filter_show(gn, rec);
+		struct sk_buff *skb = gsk_filter_load(gn, rec);
 
 		skb->sk = &gsk->sk;
-		takes = bpf_prog_run_save_cb(filter->prog, skb);
+		accept = bpf_prog_run_save_cb(filter->prog, skb);
 		skb->sk = NULL;
-		/* A program's length does not tell its cost: one instruction may
-		 * run the flow dissector. A nanosecond counts as an instruction.
+		/*
+		 * Measure the cost, at one instruction per nanosecond: a single
+		 * BPF instruction may run the whole flow dissector.
 		 */
 		gn->cost += local_clock() - start;
 	}
 	rcu_read_unlock();
-	if (!takes) {
+	if (!accept) {
 		gsk->filter.dropped++;
 		gn->filter.dropped++;
 	}
-	return takes;
+	return accept;
 }
 
-/* ---- messages behind the cursor ---- */
-
-/**
- * gsk_filter_alloc_ranges() - get memory to note dropped messages in
- * @gsk: a socket with a filter
- *
- * Without memory nothing is lost: see gsk_filter_can_record().
- *
- * Context: process.
+/*
+ * Allocate the array of dropped ranges; may sleep. Failure is harmless, since
+ * messages are then filtered at the cursor.
  */
 void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
 {
-	struct gsk_filter_range *drops =
-		kmalloc_array(GSK_FILTER_RANGES_MAX, sizeof(*drops),
+	struct gsk_filter_range *ranges =
+		kmalloc_array(GSK_FILTER_RANGES_MAX, sizeof(*ranges),
 			      GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
-	/* Another reader may have been faster. */
-	if (drops && cmpxchg(&gsk->filter.ranges, NULL, drops))
-		kfree(drops);
+	/* Another reader may have won the race. */
+	if (ranges && cmpxchg(&gsk->filter.ranges, NULL, ranges))
+		kfree(ranges);
 }
 
-/**
- * gsk_filter_can_record() - is there room to note that a message was dropped?
- * @gsk: the socket; gn->lock held
- * @rec: a message of the log behind its cursor; or any, if it has no cursor
- *
- * Forgets the notes that the cursor has passed.
- *
- * Return: whether gsk_filter_try_drop() may be called for @rec.
+/*
+ * Return true if a drop of the log record @rec could be recorded, which
+ * gsk_filter_try_drop() requires. Frees ranges that the cursor has passed.
  */
 bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gsk_filter_range *drops = READ_ONCE(gsk->filter.ranges);
+	struct gsk_filter_range *ranges = READ_ONCE(gsk->filter.ranges);
 	u64 pos = gsk_rec_pos(rec);
 	u32 n = 0;
 
@@ -173,19 +148,19 @@ bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk->filter.n_ranges = 0;
 		return true;
 	}
-	if (!drops)
+	if (!ranges)
 		return false;
 	if (gsk->filter.n_ranges < GSK_FILTER_RANGES_MAX ||
-	    drops[gsk->filter.n_ranges - 1].to == pos)
+	    ranges[gsk->filter.n_ranges - 1].to == pos)
 		return true;
 	while (n < gsk->filter.n_ranges &&
-	       drops[n].to <= gsk_rec_pos(gsk->rxq.cursor))
+	       ranges[n].to <= gsk_rec_pos(gsk->rxq.cursor))
 		n++;
 	if (!n)
 		return false;
 	gsk->gn->cost += gsk->filter.n_ranges * GSK_COST_ENTRY;
 	gsk->filter.n_ranges -= n;
-	memmove(drops, drops + n, gsk->filter.n_ranges * sizeof(*drops));
+	memmove(ranges, ranges + n, gsk->filter.n_ranges * sizeof(*ranges));
 	return true;
 }
 
@@ -202,13 +177,7 @@ static void gsk_filter_range_add(struct gsk_sock *gsk, u64 pos)
 	last->to = pos + 1;
 }
 
-/**
- * gsk_filter_try_drop() - run the filter on a message of the log, and note a drop
- * @gsk: the socket; gn->lock held
- * @rec: the message; gsk_filter_can_record() has found room for it
- *
- * Return: true if the message is not for this socket.
- */
+/* Run the filter on the log record @rec. Return true if it is dropped. */
 bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (gsk_filter_run(gsk, rec))

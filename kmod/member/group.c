@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Groups on this node. A group has one log of records in delivery order, and
- * each member has a cursor into it (queue.c).
+ * Local delivery: applies the engine's actions to the members of a group on
+ * this node. A group has one delivery log, and each member has a cursor into it
+ * (queue.c). In an action, @host is the struct gsk_group and @cookie the struct
+ * gsk_sock.
  */
 #include <linux/sched.h>
 #include <linux/sizes.h>
@@ -16,10 +18,8 @@
 #include "member/user.h"
 #include "member/wake.h"
 
-/* ---- delivery: under gn->lock, from run.c ---- */
-
-/* Puts the group on the worker's list. */
-static void gsk_group_due(struct gsk_net *gn, struct gsk_group *grp)
+/* Have the worker update sysfs and send a notification for @grp. */
+static void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp)
 {
 	lockdep_assert_held(&gn->lock);
 	if (list_empty(&grp->changed_node))
@@ -27,39 +27,29 @@ static void gsk_group_due(struct gsk_net *gn, struct gsk_group *grp)
 	gsk_net_schedule_locked(gn);
 }
 
-/**
- * gsk_group_perm_changed() - the group has another owner or mode: see GPE_ACT_WAKE
- * @gn: the node, its lock held
- * @host: struct gsk_group
- */
+/* Handle a change of the group's owner or mode, which GPE_ACT_WAKE reports. */
 void gsk_group_perm_changed(struct gsk_net *gn, void *host)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	/* It may be waited for in gsk_chown(). */
+	/* Wake tasks that wait in gsk_chown(). */
 	list_for_each_entry(gsk, &grp->members, group_node)
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
-	/* Whether sysfs shows the group follows from its mode. */
-	gsk_group_due(gn, grp);
+	/* The mode decides whether the group is visible in sysfs. */
+	gsk_group_changed(gn, grp);
 }
 
-/**
- * gsk_is_self() - is this an address of this very node?
- * @gn: the node, its lock held
- * @addr: a member
- *
- * Return: whether it is, in the node's present incarnation.
- */
+/* Return true if @addr belongs to the current incarnation of this node. */
 bool gsk_is_self(struct gsk_net *gn, const struct gpe_addr *addr)
 {
 	lockdep_assert_held(&gn->lock);
 	return gpe_is_self(gn->node, addr);
 }
 
-/* A group of this name may be another one than before. */
-static void gsk_group_props(struct gsk_net *gn, struct gsk_group *grp)
+/* Reload the properties: the group may have been recreated under its name. */
+static void gsk_group_load_props(struct gsk_net *gn, struct gsk_group *grp)
 {
 	struct gpe_group_info info;
 
@@ -71,21 +61,21 @@ static void gsk_group_props(struct gsk_net *gn, struct gsk_group *grp)
 }
 
 /*
- * The view lists this member or client. Attaches it, if it is of this node.
- * @left: it has left with the view.
+ * Process the entry @m of the view @rec: if it names a local member or client,
+ * update that socket's address, and attach it unless it has @left in this view.
  */
-static void gsk_group_listed(struct gsk_net *gn, struct gsk_group *grp,
-			     const struct gpe_rec *rec,
-			     const struct gpe_member *m, bool left)
+static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
+				 const struct gpe_rec *rec,
+				 const struct gpe_member *m, bool left)
 {
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	/* Most members of a large view are on other nodes. */
+	/* Most members of a large view are remote. */
 	if (!gsk_is_self(gn, &m->addr))
 		return;
 	gsk = xa_load(&gn->socks, m->addr.port);
-	/* The port comes from another node and may be wrong. */
+	/* The port was received from another node, and may be invalid. */
 	if (!gsk || gsk->grp != grp || gsk->closed || !gsk->local)
 		return;
 	gsk->seen_gen = grp->view_gen;
@@ -94,21 +84,21 @@ static void gsk_group_listed(struct gsk_net *gn, struct gsk_group *grp,
 	gsk->self = m->addr;
 	if (left)
 		return;
-	/* A client reads no view that says that it is new. */
+	/* A client reads no views, so report its rejoin as GROUP_EV_RESUMED. */
 	if (gsk->client && gsk->joined && m->change == GROUP_JOINED)
 		gsk->suspended = true;
 	if (!gsk->rxq.attached)
 		gsk_queue_attach(gsk, rec);
 	else if (gsk->suspended && m->change == GROUP_JOINED)
 		gsk_queue_rejoin(gsk, rec);
-	/* gsk_connect_wait() reads it without the lock. */
+	/* gsk_connect_wait() reads @joined without the lock. */
 	WRITE_ONCE(gsk->joined, true);
 }
 
 /*
- * Attaches the local members that the view lists as joined, and its new clients.
- * The first view of a group is compared with all local sockets: those that it
- * does not list are detached.
+ * Attach the local members and clients that join in the view @rec. The group's
+ * first view on this node is checked against all local sockets instead, and
+ * those that it does not list are detached.
  */
 static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 			   const struct gpe_rec *rec)
@@ -124,15 +114,17 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 		grp->view_bytes += gsk_view_truesize(view);
 	gsk_view_charge_schedule(gn, grp);
 	if (first)
-		gsk_group_props(gn, grp);
+		gsk_group_load_props(gn, grp);
 	for (i = first ? 0 : view->n - view->n_joined;
 	     i < view->n + view->n_left; i++)
-		gsk_group_listed(gn, grp, rec, &view->m[i], i >= view->n);
+		gsk_group_view_entry(gn, grp, rec, &view->m[i], i >= view->n);
 	for (i = first ? 0 : view->n_clients - view->n_new_clients;
 	     i < view->n_clients; i++)
-		gsk_group_listed(gn, grp, rec, gpe_clients(view) + i, false);
-	/* A first view comes also after the node was out of the cluster:
-	 * members that it does not list have yet to join again.
+		gsk_group_view_entry(gn, grp, rec, gpe_clients(view) + i,
+				     false);
+	/*
+	 * There is also a first view after the node was out of the cluster.
+	 * Members that are not in that view have yet to rejoin.
 	 */
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!first)
@@ -140,13 +132,10 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 		if (gsk->rxq.attached && gsk->seen_gen != gen)
 			gsk_queue_detach(gsk, gsk_rec_pos(rec));
 	}
-	gsk_group_due(gn, grp);
+	gsk_group_changed(gn, grp);
 }
 
-/*
- * Detaches the local members that the view lists as left. It is their last
- * record.
- */
+/* Detach the local members that leave in the view @rec, their last record. */
 static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 				const struct gpe_rec *rec)
 {
@@ -163,20 +152,20 @@ static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 	}
 }
 
-static bool gsk_rec_members(const struct gpe_rec *rec)
+static bool gsk_rec_is_member_view(const struct gpe_rec *rec)
 {
 	return rec->type == GPE_REC_VIEW && !gsk_rec_clients_only(rec);
 }
 
-/* The view @rec has been appended. If it follows another one, members may drop that. */
+/* If the view @rec directly follows another view, let members drop the older. */
 static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
 				    struct gpe_rec *rec)
 {
 	struct gpe_rec *old = list_prev_entry(rec, link);
 	struct gsk_sock *gsk;
 
-	if (list_is_first(&rec->link, &grp->log) || !gsk_rec_members(rec) ||
-	    !gsk_rec_members(old))
+	if (list_is_first(&rec->link, &grp->log) ||
+	    !gsk_rec_is_member_view(rec) || !gsk_rec_is_member_view(old))
 		return;
 	gsk_rec_cb(old)->superseded = true;
 	gsk_rec_cb(old)->refs++;
@@ -187,21 +176,25 @@ static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_queue_rec_done(gn, grp, old);
 }
 
-/* A state transfer begins on this node: members get more room with their next read. */
-static void gsk_group_room(struct gsk_net *gn, struct gsk_group *grp)
+/*
+ * Raise the queue limit for a state transfer that involves this node. Each
+ * member applies the new limit in its next read.
+ */
+static void gsk_group_raise_limit(struct gsk_net *gn, struct gsk_group *grp)
 {
-	u32 most = gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K;
+	u32 max_bytes = gsk_limit(gn, GSK_MAX_STATE_KBYTES) * SZ_1K;
 
-	WRITE_ONCE(grp->xfer_limit, min(grp->state_bytes, most));
+	WRITE_ONCE(grp->xfer_limit, min(grp->state_bytes, max_bytes));
 	grp->xfer_limit_max = max(grp->xfer_limit_max, grp->xfer_limit);
 }
 
-/* Compares the socket's questions with a view: now, or when its cursor gets there. */
-static void gsk_group_asks(struct gsk_sock *gsk, const struct gpe_rec *rec)
+/* Check the socket's queries against a view: now, or when the cursor is there. */
+static void gsk_group_check_queries(struct gsk_sock *gsk,
+				    const struct gpe_rec *rec)
 {
-	bool behind = gsk->rxq.cursor &&
-		      gsk_rec_pos(gsk->rxq.cursor) <= gsk->query.unchecked_view;
-	int ret = behind ? -EAGAIN : gsk_query_check_view(gsk, rec);
+	bool backlog = gsk->rxq.cursor && gsk_rec_pos(gsk->rxq.cursor) <=
+						  gsk->query.unchecked_view;
+	int ret = backlog ? -EAGAIN : gsk_query_check_view(gsk, rec);
 
 	if (ret < 0)
 		gsk->query.unchecked_view = gsk_rec_pos(rec);
@@ -209,12 +202,7 @@ static void gsk_group_asks(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
-/**
- * gsk_group_deliver() - a record for all local members: GPE_ACT_DELIVER
- * @gn: the node, its lock held
- * @host: struct gsk_group
- * @rec: the record, the glue's from here on
- */
+/* Handle GPE_ACT_DELIVER: take over @rec and queue it for all local members. */
 void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 {
 	struct gsk_group *grp = host;
@@ -227,7 +215,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 		gsk_group_view(gn, grp, rec);
 		gsk_group_coalesce_view(gn, grp, rec);
 	} else if (rec->type == GPE_REC_XFER) {
-		gsk_group_room(gn, grp);
+		gsk_group_raise_limit(gn, grp);
 	}
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!gsk->rxq.attached)
@@ -239,24 +227,18 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 			gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 		}
 		if (gsk_has_queries(gsk) && rec->type == GPE_REC_VIEW)
-			gsk_group_asks(gsk, rec);
+			gsk_group_check_queries(gsk, rec);
 		gsk_queue_deliver(gsk, rec);
 	}
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view_left(gn, grp, rec);
 	gsk_queue_rec_done(gn, grp, rec);
-	/* Readers return credit as they read. The worker returns the rest. */
+	/* Readers return credit as they read; the worker handles a backlog. */
 	if (gn->consumed.n > GSK_BATCH || gn->consumed.bytes > SZ_64K)
 		gsk_net_schedule_locked(gn);
 }
 
-/**
- * gsk_group_deliver_unicast() - a message to one member: GPE_ACT_DELIVER_ONE
- * @gn: the node, its lock held
- * @host: struct gsk_group
- * @cookie: struct gsk_sock
- * @rec: the message, the glue's from here on
- */
+/* Handle GPE_ACT_DELIVER_ONE: take over @rec and queue it for one socket. */
 void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
 			       struct gpe_rec *rec)
 {
@@ -271,12 +253,12 @@ void gsk_group_deliver_unicast(struct gsk_net *gn, void *host, void *cookie,
 	gsk_queue_rec_done(gn, grp, rec);
 }
 
-/* ---- coming and going ---- */
+/* ---- teardown ---- */
 
 static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
 {
 	lockdep_assert_held(&gn->lock);
-	/* Each member has passed all its records before it was unlinked. */
+	/* A socket is unlinked only when its queue is empty. */
 	WARN_ON_ONCE(!list_empty(&grp->log));
 	list_del(&grp->changed_node);
 	list_del(&grp->charge_node);
@@ -285,34 +267,28 @@ static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
 	gsk_obj_destroyed(GSK_OBJ_GROUP);
 }
 
-static void gsk_view_forget(struct gpe_view **view)
+static void gsk_view_clear(struct gpe_view **view)
 {
 	if (*view)
 		gpe_view_put(*view);
 	*view = NULL;
 }
 
-/**
- * gsk_sock_put_views() - let go of the views that a socket has passed
- * @gsk: the socket; gn->lock held, and it will pass no more records
- */
+/* Drop the view references of a socket whose cursor will not move again. */
 void gsk_sock_put_views(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	/* A reader uses them while it copies a record. */
+	/* A reader uses the views without the lock while it copies a record. */
 	if (gsk->rxq.reading)
 		return;
-	gsk_view_forget(&gsk->rxq.view);
-	gsk_view_forget(&gsk->rxq.view_read);
-	gsk_view_forget(&gsk->rxq.view_read_prev);
+	gsk_view_clear(&gsk->rxq.view);
+	gsk_view_clear(&gsk->rxq.view_read);
+	gsk_view_clear(&gsk->rxq.view_read_prev);
 }
 
-/**
- * gsk_sock_unlink() - take a socket out of its group, if all is over
- * @gsk: the socket; gn->lock held
- *
- * That is: it is closed, the engine has let go of it, and it has passed all its
- * records. The last one to go takes the group along.
+/*
+ * Remove the socket from its group if it is closed, the engine has released it
+ * and its queue is empty. The group is freed with its last socket.
  */
 void gsk_sock_unlink(struct gsk_sock *gsk)
 {
@@ -337,30 +313,28 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	gsk->rxq.nodes = NULL;
 	if (!list_empty(&grp->members))
 		return;
-	/* The worker removes the group from sysfs before it frees it. */
+	/* The worker must remove the group from sysfs before it is freed. */
 	if (grp->in_sysfs || !list_empty(&grp->changed_node))
-		gsk_group_due(gn, grp);
+		gsk_group_changed(gn, grp);
 	else
 		gsk_group_free(gn, grp);
 }
 
-/**
- * gsk_group_member_gone() - the engine has let go of a member: GPE_ACT_GONE
- * @gn: the node, its lock held
- * @cookie: struct gsk_sock; the engine's reference to it is dropped
- * @error: 0 if it left as asked, else a negative errno
- * @why: reason, see GPE_REASON()
+/*
+ * Handle GPE_ACT_GONE, and drop the engine's reference to the socket. @error is
+ * 0 after a regular leave, else a negative errno; for @reason see GPE_REASON().
  */
-void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error, u16 why)
+void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
+			   u16 reason)
 {
 	struct gsk_sock *gsk = cookie;
 
 	lockdep_assert_held(&gn->lock);
 	gsk->local = NULL;
 	gsk->error = error;
-	gsk->reason = why;
-	gsk->rxq.evicted_pending = why == GPE_REASON_OVERRUN;
-	/* gsk_send_over() reads it without the lock. */
+	gsk->reason = reason;
+	gsk->rxq.evicted_pending = reason == GPE_REASON_OVERRUN;
+	/* sendmsg reads @gone without the lock. */
 	WRITE_ONCE(gsk->gone, true);
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
@@ -376,12 +350,9 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error, u16 why)
 	sock_put(&gsk->sk);
 }
 
-/**
- * gsk_group_destroy_all() - the namespace ends: as if the engine had let go of all
- *	members
- * @gn: the node, its lock held, @dead set; gsk_wake_flush() to come
- *
- * Context: process. Drops the lock again and again.
+/*
+ * Release all members and free all groups at namespace exit, after gn->dead was
+ * set. Yields gn->lock repeatedly; gsk_wake_flush() must follow.
  */
 void gsk_group_destroy_all(struct gsk_net *gn)
 {
@@ -393,12 +364,10 @@ void gsk_group_destroy_all(struct gsk_net *gn)
 		struct gsk_sock *gsk, *tmp;
 
 		next = rb_next(p);
-		/* So that gsk_sock_unlink() does not free the group with its
-		 * last socket.
-		 */
+		/* Keep gsk_sock_unlink() from freeing the group. */
 		grp->in_sysfs = true;
 		list_for_each_entry_safe(gsk, tmp, &grp->members, group_node) {
-			/* No socket is open and no worker runs: the lists stay. */
+			/* The lists are stable: no socket is open, no worker runs. */
 			gsk_lock_yield(gn);
 			if (gsk->local)
 				gsk_group_member_gone(gn, gsk, -ESHUTDOWN,
@@ -410,20 +379,20 @@ void gsk_group_destroy_all(struct gsk_net *gn)
 }
 
 /**
- * gsk_group_next_changed() - take the next group that changed off the list
- * @gn: the node
- * @name: out, its name: GROUP_NAME_MAX + 1 bytes
- * @last: out, it has no member any more, and is freed
+ * gsk_group_next_changed() - dequeue the next changed group, for the worker
+ * @gn: the node; its lock is not held
+ * @name: receives the group's name, GROUP_NAME_MAX + 1 bytes
+ * @last: set if the group had no sockets left, and has been freed. The caller
+ *	then removes it from sysfs; otherwise the caller adds it
  *
- * Context: the worker, which shows the group or takes it away after this.
- * Return: false if there is none.
+ * Return: false if no group has changed.
  */
 bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
 {
 	struct gsk_group *grp;
 
 	spin_lock_bh(&gn->lock);
-	/* gsk_net_stop() waits for the worker and removes all groups itself. */
+	/* gsk_net_stop() waits for the worker, and frees all groups itself. */
 	grp = gn->dead ?
 		      NULL :
 		      list_first_entry_or_null(&gn->changed.groups,
@@ -440,37 +409,32 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *last)
 	return grp;
 }
 
-/**
- * gsk_group_stats() - queues of a group's local members
- * @gn: the node, its lock held
- * @host: as the engine names the group; NULL: no local members
- * @f: out
- *
- * @host is valid: the engine forgets it before the group is freed.
- *
- * Return: whether there are any.
+/*
+ * Fill @stats, and return false if the group has no local sockets (@host is
+ * NULL). @host is never stale: the engine clears it before the group is freed.
  */
-bool gsk_group_stats(struct gsk_net *gn, void *host, struct gsk_group_stats *f)
+bool gsk_group_stats(struct gsk_net *gn, void *host,
+		     struct gsk_group_stats *stats)
 {
 	struct gsk_group *grp = host;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	memset(f, 0, sizeof(*f));
+	memset(stats, 0, sizeof(*stats));
 	if (!grp)
 		return false;
 	list_for_each_entry(gsk, &grp->members, group_node) {
-		/* A socket that has left may have unread messages, but holds up nobody. */
+		/* Clients and departed members exert no backpressure. */
 		if (gsk->client || gsk->gone)
 			continue;
-		f->locals++;
-		if (gsk->rxq.len && gsk->rxq.bytes >= f->queued_bytes) {
-			f->reader_pid = pid_vnr(gsk->task);
-			f->idle_ms = jiffies64_to_msecs(get_jiffies_64() -
-							gsk->rxq.last_read);
+		stats->locals++;
+		if (gsk->rxq.len && gsk->rxq.bytes >= stats->queued_bytes) {
+			stats->reader_pid = pid_vnr(gsk->task);
+			stats->idle_ms = jiffies64_to_msecs(get_jiffies_64() -
+							    gsk->rxq.last_read);
 		}
-		f->queued = max(f->queued, gsk->rxq.len);
-		f->queued_bytes = max(f->queued_bytes, gsk->rxq.bytes);
+		stats->queued = max(stats->queued, gsk->rxq.len);
+		stats->queued_bytes = max(stats->queued_bytes, gsk->rxq.bytes);
 	}
 	return true;
 }

@@ -22,14 +22,14 @@ static inline bool gsk_rec_in_rejoin_gap(const struct gsk_sock *gsk,
 	return false;
 }
 
-/* Was the message sent by this socket? */
+/* Return true if this socket has sent the message @rec. */
 static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
 	return gsk_rec_cb(rec)->local_port == gsk->port;
 }
 
-/* Is it the present address of this socket? */
+/* Return true if @addr is the current address of this socket. */
 static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
 				     const struct gpe_addr *addr)
 {
@@ -38,8 +38,8 @@ static inline bool gsk_sock_has_addr(const struct gsk_sock *gsk,
 }
 
 /*
- * Is a record of the log for this socket at all? Clients get no messages to all.
- * Members are not told which clients there are.
+ * Return true if the log record @rec concerns this kind of socket. Clients get
+ * no multicasts, and members get no views in which only clients change.
  */
 static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
@@ -49,13 +49,12 @@ static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
 		       !gsk_rec_clients_only(rec);
 }
 
-/* Does it read views? A client is in none. */
 static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
 {
 	return (gsk->opt.events & BIT(GROUP_EV_VIEW)) && !gsk->client;
 }
 
-/* Do the socket's options exclude this record? */
+/* Return true if the socket's current options or state exclude @rec. */
 static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 				    const struct gpe_rec *rec)
 {
@@ -66,7 +65,7 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 		return gsk->xfer.needs_state ||
 		       (!gsk->opt.loopback && gsk_rec_is_own(gsk, rec));
 	case GPE_REC_XFER:
-		/* A donor may have lost the state since it was chosen. */
+		/* A donor may have lost its state since it was chosen. */
 		return !gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->recipient) &&
 		       (gsk->xfer.needs_state ||
 			!gsk_sock_has_addr(gsk, &gsk_rec_xfer(rec)->donor));
@@ -85,17 +84,14 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 	return false;
 }
 
-/*
- * Was it sent by this socket, at a time when that did not read its own
- * messages?
- */
+/* Return true if this socket sent @rec and had GROUP_LOOPBACK off at delivery. */
 static inline bool gsk_rec_not_looped(const struct gsk_sock *gsk,
 				      const struct gpe_rec *rec)
 {
 	return gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec);
 }
 
-/* Is the sender of @rec held back until this socket has read it? */
+/* Return true if this socket withholds the credit of @rec until it is read. */
 static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 					const struct gpe_rec *rec)
 {
@@ -115,7 +111,7 @@ static inline bool gsk_view_coalesced(const struct gsk_sock *gsk,
 	       gsk_rec_pos(rec) <= gsk->rxq.coalesced_to;
 }
 
-/* Is a record of the log, behind the cursor, in the socket's queue? */
+/* Return true if the log record @rec, at or after the cursor, is in the queue. */
 static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
@@ -125,7 +121,7 @@ static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 	       !(gsk->dgram.n_ranges && gsk_dgram_dropped(gsk, rec));
 }
 
-/* The record behind @rec; NULL where the log ends, or the socket was detached. */
+/* Return the log record after @rec; NULL at the end of the socket's queue. */
 static inline struct gpe_rec *gsk_log_next(const struct gsk_sock *gsk,
 					   struct gpe_rec *rec)
 {
@@ -145,34 +141,35 @@ static inline struct gpe_rec *gsk_unicast_next(const struct gsk_sock *gsk,
 		       list_next_entry(rec, link);
 }
 
-/* One member less holds the sender of @rec back. */
+/* Drop a credit reference. With the last, the message counts as consumed. */
 static inline void gsk_rec_put_credit(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	if (!--gsk_rec_cb(rec)->credit_refs && rec->holds_credit)
 		gsk_consumed_add(gn, rec);
 }
 
-/* One reader less: the last one takes it out of its list, and frees it. */
+/*
+ * Drop a reference to @rec, and a credit reference if @credit. The last
+ * reference unlinks and frees the record.
+ */
 static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
-			       struct gpe_rec *rec, bool held)
+			       struct gpe_rec *rec, bool credit)
 {
-	if (held)
+	if (credit)
 		gsk_rec_put_credit(gn, rec);
 	if (--gsk_rec_cb(rec)->refs)
 		return;
 	list_del_init(&rec->link);
 	grp->log_cost -= gsk_rec_cb(rec)->cost;
 	gn->cost += gsk_rec_free_cost(rec);
-	/* An owed message is in gn->spent: the engine gets it back with its
-	 * credit.
-	 */
+	/* A message that holds credit is in gn->consumed, and freed from there. */
 	if (!rec->holds_credit)
 		gpe_rec_free(gn->node, rec);
 }
 
 /*
- * Moves a mark to @rec, or clears it. A mark is a place in the log, at or behind the
- * cursor. Its record need not be in the socket's queue, so the mark counts as a reader.
+ * Move @mark to @rec, or clear it. A mark is a log position at or after the
+ * cursor. Its record need not be in the queue, so the mark holds a reference.
  */
 static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
 				struct gpe_rec *rec)
@@ -184,7 +181,7 @@ static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
 	*mark = rec;
 }
 
-/* The cursor has moved: it takes along a mark that it has overtaken. */
+/* Advance @mark to the cursor if the cursor has overtaken it. */
 static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
 {
 	if (*mark && (!gsk->rxq.cursor ||

@@ -1,429 +1,460 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Questions that a socket has asked. For each question the program reads a fixed
- * number of records: answers, and for each answer that does not come the reason.
+ * Group RPC: the queries that a socket has sent, and the matching of replies.
+ * For each query the program reads a fixed number of records: replies, and a
+ * failure with a reason in place of each reply that will not come.
  *
- * A question to all is read by the members of the view that it is sent in, so these
- * may answer. Later views list those that have left. A reason is read once all is
- * read that was delivered before it, so it follows the view that it comes from.
+ * A multicast query is delivered to the members of the view in which it was
+ * sent, so these are its targets. Later views list the targets that have left.
+ * A failure is read after all records that were delivered before it, and hence
+ * after the view that caused it. If fewer replies are requested than there are
+ * targets, a lost target is no failure as long as enough others remain.
  *
- * If fewer answers are wanted than there are members, one that does not answer is
- * no loss as long as enough others can.
- *
- * On the wire a question has a number of the kernel's own. A program may give its
- * number to another question as soon as the first one is over, and late answers to
- * that must not count for the other.
+ * The kernel assigns its own query ids on the wire. A program may reuse its id
+ * as soon as a query has ended, and late replies must not match the new query.
  */
 #include <linux/jiffies.h>
 #include <linux/slab.h>
 #include "member/query.h"
 #include "member/sock.h"
 
-/* States of a member that a question was for, 4 bits each; else GROUP_REASON_*. */
-#define GSK_QUERY_OPEN 0 /* it may answer */
-#define GSK_QUERY_DONE 15 /* it has answered, or nobody waits for it */
+/* State of a target, 4 bits. Other values are an unread GROUP_REASON_*. */
+#define GSK_QUERY_OPEN 0 /* may still reply */
+#define GSK_QUERY_DONE 15 /* has replied, or is no longer awaited */
 
 /*
- * Questions to all of a group's members on this node. Each view of the group is
- * compared with all of them.
+ * Maximum number of open multicast queries per group and node. It bounds the
+ * work for a view, which is checked against each of them.
  */
 #define GSK_GROUP_QUERIES_MAX 256
 
-/* Questions that a node, and a user, decline at once; more of them get no answer. */
-#define GSK_DECLINES		4096
-#define GSK_USER_DECLINES	1024
+/* Maximum number of pending declines per node and per user; more are dropped. */
+#define GSK_DECLINES_MAX 4096
+#define GSK_USER_DECLINES_MAX 1024
 
 /**
- * struct gsk_query - a question
- * @list: in gsk->asks, under gn->lock
- * @number: given by the program
- * @nr: its number on the wire
- * @timeout: milliseconds from sending until it is too late to answer, 0: no limit
- * @want: answers and reasons that are still to come
- * @left: those that are still to be read
- * @n_why: reasons that are to be read
- * @n_open: members that may answer. With @over: those of them that are no loss
- * @over: not 0: no more answers count; the reason for members that are still open
- * @seen: position of the last view in the log that it was compared with
- * @pos: where in the log the last reason stands
- * @due: jiffies when it is too late to answer
- * @sent: the engine has accepted it; until then it only reserves its numbers
- * @timed: @due counts
- * @to_one: it was for one member only
- * @inc: incarnation of this node when it was sent
- * @view: members that it was for, NULL: only @one was asked, or nobody is there
- * @one: if @to_one: that member
- * @at: where the next search for a reason begins
- * @memory: bytes that it counts for in gsk_sock.rxq.own_truesize, @view included
- * @state: of each member
+ * struct gsk_query - an open query
+ * @list: in gsk_sock.query.list, under gn->lock
+ * @user_id: the id that the program chose
+ * @id: the id on the wire
+ * @timeout: in ms from sending; 0: none
+ * @awaited: replies and failures that have yet to occur
+ * @unread: replies and failures that the program has yet to read
+ * @n_failures: failures that have occurred and are unread
+ * @n_open: targets that may still reply. Once @end_reason is set: how many of
+ *	the open targets are surplus, and cause no failure
+ * @end_reason: if not 0, the query has ended, and open targets fail with this
+ * @checked_pos: log position of the last view that was checked
+ * @failure_pos: log position after which the failures are read
+ * @expires: jiffies of the timeout
+ * @sent: the engine has accepted the query; until then only its ids are
+ *	reserved
+ * @timed: @expires is valid
+ * @unicast: the query has a single target
+ * @inc: incarnation of this node when the query was sent
+ * @view: the targets; NULL if @unicast, or if the sender was the only member
+ * @dst: the target, if @unicast
+ * @scan: index of the target at which the search for a failure resumes
+ * @truesize: the query's part of rxq.own_truesize, @view included
+ * @state: GSK_QUERY_* of each target
  */
 struct gsk_query {
 	struct list_head list;
-	u32 number;
-	u32 nr;
+	u32 user_id;
+	u32 id;
 	u32 timeout;
-	u32 want;
-	u32 left;
-	u32 n_why;
+	u32 awaited;
+	u32 unread;
+	u32 n_failures;
 	u32 n_open;
-	u32 over;
-	u64 seen;
-	u64 pos;
-	unsigned long due;
+	u32 end_reason;
+	u64 checked_pos;
+	u64 failure_pos;
+	unsigned long expires;
 	bool sent;
 	bool timed;
-	bool to_one;
+	bool unicast;
 	u64 inc;
 	struct gpe_view *view;
-	struct gpe_addr one;
-	u32 at;
-	u32 memory;
+	struct gpe_addr dst;
+	u32 scan;
+	u32 truesize;
 	u8 state[];
 };
 
-static u32 gsk_query_state(const struct gsk_query *ask, u32 i)
+static u32 gsk_query_state(const struct gsk_query *query, u32 i)
 {
-	return ask->state[i / 2] >> i % 2 * 4 & 15;
+	return query->state[i / 2] >> i % 2 * 4 & 15;
 }
 
-static void gsk_query_set(struct gsk_query *ask, u32 i, u32 state)
+static void gsk_query_set_state(struct gsk_query *query, u32 i, u32 state)
 {
 	u32 shift = i % 2 * 4;
 
-	ask->state[i / 2] = (ask->state[i / 2] & ~(15 << shift)) |
-			    state << shift;
+	query->state[i / 2] = (query->state[i / 2] & ~(15 << shift)) |
+			      state << shift;
 }
 
-/* How many members the question was for. */
-static u32 gsk_query_n(const struct gsk_query *ask)
+static u32 gsk_query_n_targets(const struct gsk_query *query)
 {
-	return ask->view ? ask->view->n : 1;
+	return query->view ? query->view->n : 1;
 }
 
-static const struct gpe_addr *gsk_query_addr(const struct gsk_query *ask, u32 i)
+static const struct gpe_addr *gsk_query_target(const struct gsk_query *query,
+					       u32 i)
 {
-	return ask->view ? &ask->view->m[i].addr : &ask->one;
+	return query->view ? &query->view->m[i].addr : &query->dst;
 }
 
-static struct gsk_query *gsk_query_find(const struct gsk_sock *gsk, u32 nr)
+static struct gsk_query *gsk_query_find(const struct gsk_sock *gsk, u32 id)
 {
-	struct gsk_query *ask;
+	struct gsk_query *query;
 
-	list_for_each_entry(ask, &gsk->query.list, list)
-		if (ask->nr == nr)
-			return ask;
+	list_for_each_entry(query, &gsk->query.list, list)
+		if (query->id == id)
+			return query;
 	return NULL;
 }
 
-/* The socket is charged for these bytes with its next send. */
-static void gsk_query_charge(struct gsk_sock *gsk, struct gsk_query *ask,
+/* Account @bytes for the query. The socket's next send charges them. */
+static void gsk_query_charge(struct gsk_sock *gsk, struct gsk_query *query,
 			     int bytes)
 {
-	ask->memory += bytes;
+	query->truesize += bytes;
 	WRITE_ONCE(gsk->rxq.own_truesize, gsk->rxq.own_truesize + bytes);
 }
 
-static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *ask)
+static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *query)
 {
-	list_del(&ask->list);
-	gsk_query_charge(gsk, ask, -ask->memory);
+	list_del(&query->list);
+	gsk_query_charge(gsk, query, -query->truesize);
 	gsk->query.n--;
-	gsk->grp->n_queries -= !ask->to_one;
-	if (ask->view)
-		gpe_view_put(ask->view);
-	kfree(ask);
+	gsk->grp->n_queries -= !query->unicast;
+	if (query->view)
+		gpe_view_put(query->view);
+	kfree(query);
 }
 
-/* ---- members that do not answer ---- */
-
-/* Member @i will not answer. If that is a loss the program is told why. */
-static void gsk_query_lose(struct gsk_query *ask, u32 i, u32 why)
+/* Mark target @i as lost. That is a failure if too few targets remain. */
+static void gsk_query_lose_target(struct gsk_query *query, u32 i, u32 reason)
 {
-	if (gsk_query_state(ask, i) != GSK_QUERY_OPEN)
+	if (gsk_query_state(query, i) != GSK_QUERY_OPEN)
 		return;
-	gsk_query_set(ask, i, GSK_QUERY_DONE);
-	if (--ask->n_open >= ask->want)
+	gsk_query_set_state(query, i, GSK_QUERY_DONE);
+	if (--query->n_open >= query->awaited)
 		return;
-	ask->want--;
-	ask->n_why++;
-	gsk_query_set(ask, i,
-		      why && why < GSK_QUERY_DONE ? why : GROUP_REASON_MISSED);
+	query->awaited--;
+	query->n_failures++;
+	gsk_query_set_state(query, i,
+			    reason && reason < GSK_QUERY_DONE ?
+				    reason :
+				    GROUP_REASON_MISSED);
 }
 
-/* No more answers will come. gsk_query_tell() finds the members that are lost. */
-static void gsk_query_over(struct gsk_query *ask, u32 why)
+/*
+ * End the query: all awaited replies become failures, which
+ * gsk_query_get_failure() assigns to targets.
+ */
+static void gsk_query_end(struct gsk_query *query, u32 reason)
 {
-	if (ask->want)
-		ask->over = why;
-	ask->n_open -= ask->want;
-	ask->n_why += ask->want;
-	ask->want = 0;
-	ask->timed = false;
+	if (query->awaited)
+		query->end_reason = reason;
+	query->n_open -= query->awaited;
+	query->n_failures += query->awaited;
+	query->awaited = 0;
+	query->timed = false;
 }
 
-/* ---- sending ---- */
-
-/* The question is for the members of its view, but for the one who asks. */
-static void gsk_query_view_members(struct gsk_sock *gsk, struct gsk_query *ask)
+/* Make all members of the query's view its targets, except for the sender. */
+static void gsk_query_init_targets(struct gsk_sock *gsk,
+				   struct gsk_query *query)
 {
-	const struct gpe_view *view = ask->view;
+	const struct gpe_view *view = query->view;
 	u32 i;
 
-	gsk_query_charge(gsk, ask, gsk_view_truesize(view));
-	ask->n_open = view->n;
+	gsk_query_charge(gsk, query, gsk_view_truesize(view));
+	query->n_open = view->n;
 	for (i = 0; i < view->n; i++) {
 		if (view->m[i].addr.port != gsk->port ||
 		    view->m[i].addr.node != gsk->self.node)
 			continue;
-		gsk_query_set(ask, i, GSK_QUERY_DONE);
-		ask->n_open--;
+		gsk_query_set_state(query, i, GSK_QUERY_DONE);
+		query->n_open--;
 	}
-	ask->want = min(ask->want, ask->n_open);
-	ask->left = ask->want;
-	if (ask->left)
+	query->awaited = min(query->awaited, query->n_open);
+	query->unread = query->awaited;
+	if (query->unread)
 		return;
-	/* This member is alone: the program must not wait for ever. */
-	gpe_view_put(ask->view);
-	ask->view = NULL;
-	gsk_query_set(ask, 0, GSK_QUERY_OPEN);
-	ask->n_open = 1;
-	ask->want = 1;
-	ask->left = 1;
-	gsk_query_over(ask, GROUP_REASON_NO_MEMBERS);
+	/* There is no other member: report one failure, so that the wait ends. */
+	gpe_view_put(query->view);
+	query->view = NULL;
+	gsk_query_set_state(query, 0, GSK_QUERY_OPEN);
+	query->n_open = 1;
+	query->awaited = 1;
+	query->unread = 1;
+	gsk_query_end(query, GROUP_REASON_NO_MEMBERS);
 }
 
+/**
+ * gsk_query_new() - reserve an id for a query that is about to be sent
+ * @gsk: the socket; gn->lock is not held
+ * @in: the program's control message
+ * @ev: the submit event, which receives the id; not retained
+ *
+ * gsk_query_sent() or gsk_query_cancel() must follow.
+ *
+ * Return: 0, -EALREADY if the program's id is in use, -ENOBUFS or -ENOMEM.
+ */
 int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		  struct gpe_ev_submit *ev)
 {
-	bool one = ev->unicast || ev->anycast;
-	struct gsk_query *ask, *other;
+	bool unicast = ev->unicast || ev->anycast;
+	struct gsk_query *query, *other;
 	int err = 0;
 
-	ask = kzalloc(struct_size(ask, state, one ? 1 : GPE_MEMBERS_MAX / 2),
-		      GFP_KERNEL_ACCOUNT);
-	if (!ask)
+	query = kzalloc(struct_size(query, state,
+				    unicast ? 1 : GPE_MEMBERS_MAX / 2),
+			GFP_KERNEL_ACCOUNT);
+	if (!query)
 		return -ENOMEM;
-	ask->number = in->id;
-	ask->timeout = in->timeout_ms;
-	ask->to_one = one;
-	ask->want = one ? 1 : in->replies ? in->replies : U32_MAX;
-	ask->left = ask->want;
-	ask->n_open = one;
+	query->user_id = in->id;
+	query->timeout = in->timeout_ms;
+	query->unicast = unicast;
+	query->awaited = unicast ? 1 : in->replies ? in->replies : U32_MAX;
+	query->unread = query->awaited;
+	query->n_open = unicast;
 	spin_lock_bh(&gsk->gn->lock);
 	list_for_each_entry(other, &gsk->query.list, list)
-		if (other->number == in->id)
+		if (other->user_id == in->id)
 			err = -EALREADY;
-	if (!err && (gsk->query.n == GROUP_QUERIES_MAX ||
-		     (!one && gsk->grp->n_queries == GSK_GROUP_QUERIES_MAX)))
+	if (!err &&
+	    (gsk->query.n == GROUP_QUERIES_MAX ||
+	     (!unicast && gsk->grp->n_queries == GSK_GROUP_QUERIES_MAX)))
 		err = -ENOBUFS;
 	if (err == -ENOBUFS)
 		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_QUERIES);
 	if (!err) {
-		ask->seen = gsk->grp->next_pos - 1;
+		query->checked_pos = gsk->grp->next_pos - 1;
 		do {
-			ask->nr = gsk_id_next(&gsk->query.last_id, U32_MAX);
-		} while (gsk_query_find(gsk, ask->nr));
-		ev->query_id = ask->nr;
-		list_add_tail(&ask->list, &gsk->query.list);
-		gsk_query_charge(gsk, ask, ksize(ask));
+			query->id = gsk_id_next(&gsk->query.last_id, U32_MAX);
+		} while (gsk_query_find(gsk, query->id));
+		ev->query_id = query->id;
+		list_add_tail(&query->list, &gsk->query.list);
+		gsk_query_charge(gsk, query, ksize(query));
 		gsk->query.n++;
-		gsk->grp->n_queries += !one;
+		gsk->grp->n_queries += !unicast;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	if (err)
-		kfree(ask);
+		kfree(query);
 	return err;
 }
 
-/* Sets the timer to end at @due, unless it ends before. */
-static void gsk_query_wait(struct gsk_sock *gsk, unsigned long due)
+/* Arm the timer for @expires, unless it is due earlier. */
+static void gsk_query_arm_timer(struct gsk_sock *gsk, unsigned long expires)
 {
 	if (!timer_pending(&gsk->query.timer) ||
-	    time_before(due, gsk->query.timer.expires))
-		sk_reset_timer(&gsk->sk, &gsk->query.timer, due);
+	    time_before(expires, gsk->query.timer.expires))
+		sk_reset_timer(&gsk->sk, &gsk->query.timer, expires);
 }
 
+/*
+ * Start the query that the engine has just accepted, and take over the
+ * reference to @ev->view. Return true if a failure can be read already.
+ */
 bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 {
-	struct gsk_query *ask = gsk_query_find(gsk, ev->query_id);
+	struct gsk_query *query = gsk_query_find(gsk, ev->query_id);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	ask->sent = true;
-	ask->inc = gsk->self.inc;
-	ask->one = ev->dst;
-	ask->view = ev->view;
-	if (ask->view)
-		gsk_query_view_members(gsk, ask);
-	if (ask->timeout && ask->want) {
-		ask->timed = true;
-		ask->due = jiffies + msecs_to_jiffies(ask->timeout);
-		gsk_query_wait(gsk, ask->due);
+	query->sent = true;
+	query->inc = gsk->self.inc;
+	query->dst = ev->dst;
+	query->view = ev->view;
+	if (query->view)
+		gsk_query_init_targets(gsk, query);
+	if (query->timeout && query->awaited) {
+		query->timed = true;
+		query->expires = jiffies + msecs_to_jiffies(query->timeout);
+		gsk_query_arm_timer(gsk, query->expires);
 	}
-	return ask->n_why;
+	return query->n_failures;
 }
 
-void gsk_query_cancel(struct gsk_sock *gsk, u32 nr)
+/* Free the query @id, which could not be sent. */
+void gsk_query_cancel(struct gsk_sock *gsk, u32 id)
 {
 	spin_lock_bh(&gsk->gn->lock);
-	gsk_query_free(gsk, gsk_query_find(gsk, nr));
+	gsk_query_free(gsk, gsk_query_find(gsk, id));
 	spin_unlock_bh(&gsk->gn->lock);
 }
 
-/* ---- views ---- */
-
 /*
- * @view follows a view in which the members that are asked were, or had left
- * before. Both lists of members have the same order, and so have those who leave
- * with @view. So one walk finds all of them. Returns its cost.
+ * Mark the targets that leave in @view as lost, and return the cost of the
+ * search. Views keep the order of members, also among those that leave, so a
+ * single merge pass finds all of them.
  */
-static u32 gsk_query_left(struct gsk_query *ask, const struct gpe_view *view)
+static u32 gsk_query_check_leavers(struct gsk_query *query,
+				   const struct gpe_view *view)
 {
 	u32 i, at = 0, left = view->n, end = view->n + view->n_left;
 
-	for (i = 0; i < gsk_query_n(ask) && ask->want; i++) {
-		const struct gpe_addr *addr = gsk_query_addr(ask, i);
+	for (i = 0; i < gsk_query_n_targets(query) && query->awaited; i++) {
+		const struct gpe_addr *addr = gsk_query_target(query, i);
 
-		if (!ask->to_one && at < view->n &&
+		if (!query->unicast && at < view->n &&
 		    gpe_addr_equal(&view->m[at].addr, addr)) {
 			at++;
 			continue;
 		}
-		while (ask->to_one && left < end &&
+		while (query->unicast && left < end &&
 		       !gpe_addr_equal(&view->m[left].addr, addr))
 			left++;
 		if (left < end && gpe_addr_equal(&view->m[left].addr, addr)) {
-			gsk_query_lose(ask, i,
-				       GPE_REASON(view->m[left].reason));
+			gsk_query_lose_target(query, i,
+					      GPE_REASON(view->m[left].reason));
 			left++;
 		}
 	}
 	return (2 * i + left - view->n) * GSK_COST_ENTRY;
 }
 
+/*
+ * Check the socket's queries against the view @rec, in which targets may have
+ * left. Return 1 if there are new failures, else 0; or -EAGAIN if the lock
+ * budget is exhausted, in which case the next call for @rec resumes.
+ */
 int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	const struct gpe_view *view = gsk_rec_view(rec);
-	struct gsk_query *ask;
-	bool told = false;
+	struct gsk_query *query;
+	bool failed = false;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->query.list, list) {
-		u32 n_why = ask->n_why;
+	list_for_each_entry(query, &gsk->query.list, list) {
+		u32 n_failures = query->n_failures;
 
-		if (ask->seen >= gsk_rec_pos(rec))
+		if (query->checked_pos >= gsk_rec_pos(rec))
 			continue;
 		if (gsk_lock_budget_exhausted(gsk->gn))
 			return -EAGAIN;
-		ask->seen = gsk_rec_pos(rec);
+		query->checked_pos = gsk_rec_pos(rec);
 		gsk->gn->cost += GSK_COST_VISIT;
-		if (!ask->sent)
+		if (!query->sent)
 			continue;
-		/* It has another address now: no answer comes to the old one. */
-		if (ask->inc != gsk->self.inc)
-			gsk_query_over(ask, GROUP_REASON_MISSED);
+		/* After a rejoin, replies to the old address are lost. */
+		if (query->inc != gsk->self.inc)
+			gsk_query_end(query, GROUP_REASON_MISSED);
 		else if (view->n_left)
-			gsk->gn->cost += gsk_query_left(ask, view);
-		if (ask->n_why == n_why)
+			gsk->gn->cost += gsk_query_check_leavers(query, view);
+		if (query->n_failures == n_failures)
 			continue;
-		ask->pos = gsk_rec_pos(rec);
-		told = true;
+		query->failure_pos = gsk_rec_pos(rec);
+		failed = true;
 	}
-	return told;
+	return failed;
 }
 
-/* ---- answers ---- */
-
-static int gsk_query_whose(const struct gsk_query *ask,
-			   const struct gpe_addr *addr)
+static int gsk_query_find_target(const struct gsk_query *query,
+				 const struct gpe_addr *addr)
 {
 	u32 i;
 
-	for (i = 0; i < gsk_query_n(ask); i++)
-		if (gpe_addr_equal(gsk_query_addr(ask, i), addr))
+	for (i = 0; i < gsk_query_n_targets(query); i++)
+		if (gpe_addr_equal(gsk_query_target(query, i), addr))
 			return i;
 	return -ENOENT;
 }
 
+/* Match the reply @rec to its query. Return true if it is to be queued. */
 bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	bool declines = rec->rpc == GPE_RPC_DECLINE;
+	bool declined = rec->rpc == GPE_RPC_DECLINE;
 	struct gpe_msg_info info;
-	struct gsk_query *ask;
+	struct gsk_query *query;
 	int i;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gpe_msg_info(rec, &info);
-	ask = gsk_query_find(gsk, info.query_id);
-	if (!ask || !ask->sent || !ask->want)
+	query = gsk_query_find(gsk, info.query_id);
+	if (!query || !query->sent || !query->awaited)
 		return false;
-	i = gsk_query_whose(ask, &info.sender);
-	if (i < 0 || gsk_query_state(ask, i) != GSK_QUERY_OPEN)
+	i = gsk_query_find_target(query, &info.sender);
+	if (i < 0 || gsk_query_state(query, i) != GSK_QUERY_OPEN)
 		return false;
-	ask->n_open--;
-	gsk_query_set(ask, i, GSK_QUERY_DONE);
-	/* Enough others can answer. */
-	if (declines && ask->n_open >= ask->want)
+	query->n_open--;
+	gsk_query_set_state(query, i, GSK_QUERY_DONE);
+	/* Hide a decline while enough other targets can reply. */
+	if (declined && query->n_open >= query->awaited)
 		return false;
-	ask->want--;
+	query->awaited--;
 	return true;
 }
 
-void gsk_query_reply_read(struct gsk_sock *gsk, u32 nr, bool pass,
-			  struct group_reply *ans)
+/*
+ * Fill in @reply, for a reply to query @id that is being read: the program's id
+ * and the number of records still to come. If @pass, count it as read.
+ */
+void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
+			  struct group_reply *reply)
 {
-	struct gsk_query *ask = gsk_query_find(gsk, nr);
+	struct gsk_query *query = gsk_query_find(gsk, id);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!ask || !ask->sent)
+	if (!query || !query->sent)
 		return;
-	ans->id = ask->number;
-	ans->remaining = ask->left - 1;
+	reply->id = query->user_id;
+	reply->remaining = query->unread - 1;
 	if (!pass)
 		return;
-	ask->left--;
-	if (!ask->left)
-		gsk_query_free(gsk, ask);
+	query->unread--;
+	if (!query->unread)
+		gsk_query_free(gsk, query);
 }
 
-/* ---- reasons are read ---- */
-
-static void gsk_query_tell(struct gsk_sock *gsk, struct gsk_query *ask,
-			   struct gsk_query_failure *out, bool pass)
+/* Find the next target that has failed. If @pass, count the failure as read. */
+static void gsk_query_get_failure(struct gsk_sock *gsk, struct gsk_query *query,
+				  struct gsk_query_failure *out, bool pass)
 {
-	u32 n = gsk_query_n(ask), left, why = 0;
+	u32 n = gsk_query_n_targets(query), left, reason = 0;
 
 	for (left = n; left; left--) {
-		why = gsk_query_state(ask, ask->at % n);
-		if (why == GSK_QUERY_OPEN && ask->over && ask->n_open) {
-			gsk_query_set(ask, ask->at, GSK_QUERY_DONE);
-			ask->n_open--;
-		} else if (why == GSK_QUERY_OPEN) {
-			why = ask->over;
+		reason = gsk_query_state(query, query->scan % n);
+		if (reason == GSK_QUERY_OPEN && query->end_reason &&
+		    query->n_open) {
+			gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
+			query->n_open--;
+		} else if (reason == GSK_QUERY_OPEN) {
+			reason = query->end_reason;
 		}
-		if (why != GSK_QUERY_OPEN && why != GSK_QUERY_DONE)
+		if (reason != GSK_QUERY_OPEN && reason != GSK_QUERY_DONE)
 			break;
-		ask->at = (ask->at + 1) % n;
+		query->scan = (query->scan + 1) % n;
 	}
-	out->from = *gsk_query_addr(ask, ask->at);
-	out->reply = (struct group_reply){ .reason = why };
+	out->from = *gsk_query_target(query, query->scan);
+	out->reply = (struct group_reply){ .reason = reason };
 	if (pass) {
-		gsk_query_set(ask, ask->at, GSK_QUERY_DONE);
-		ask->n_why--;
+		gsk_query_set_state(query, query->scan, GSK_QUERY_DONE);
+		query->n_failures--;
 	}
-	gsk_query_reply_read(gsk, ask->nr, pass, &out->reply);
+	gsk_query_reply_read(gsk, query->id, pass, &out->reply);
 }
 
+/*
+ * Return true if a failure is to be read before log position @pos. If @out is
+ * not NULL it receives the failure, which counts as read if @pass.
+ */
 bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
 			    struct gsk_query_failure *out, bool pass)
 {
-	struct gsk_query *ask;
+	struct gsk_query *query;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->query.list, list) {
-		if (!ask->n_why || ask->pos >= pos)
+	list_for_each_entry(query, &gsk->query.list, list) {
+		if (!query->n_failures || query->failure_pos >= pos)
 			continue;
 		if (out)
-			gsk_query_tell(gsk, ask, out, pass);
+			gsk_query_get_failure(gsk, query, out, pass);
 		return true;
 	}
 	return false;
@@ -432,39 +463,39 @@ bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
 void gsk_query_timeout(struct timer_list *t)
 {
 	struct gsk_sock *gsk = timer_container_of(gsk, t, query.timer);
-	struct gsk_query *ask;
+	struct gsk_query *query;
 
 	spin_lock_bh(&gsk->gn->lock);
-	list_for_each_entry(ask, &gsk->query.list, list) {
-		if (!ask->timed)
+	list_for_each_entry(query, &gsk->query.list, list) {
+		if (!query->timed)
 			continue;
-		if (time_before(jiffies, ask->due)) {
-			gsk_query_wait(gsk, ask->due);
+		if (time_before(jiffies, query->expires)) {
+			gsk_query_arm_timer(gsk, query->expires);
 			continue;
 		}
-		gsk_query_over(ask, GROUP_REASON_TIMEOUT);
+		gsk_query_end(query, GROUP_REASON_TIMEOUT);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk->sk.sk_data_ready(&gsk->sk);
 	sock_put(&gsk->sk);
 }
 
+/* Free the queries of a closed socket. May sleep. */
 void gsk_query_purge(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
-	/* Each question may be the last one that keeps a large view. */
+	/* Yield, since each query may hold the last reference to a large view. */
 	while (gsk_has_queries(gsk)) {
 		gsk_query_free(gsk, list_first_entry(&gsk->query.list,
 						     struct gsk_query, list));
 		gsk_lock_yield(gsk->gn);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
-	/* The node may end soon after this, and the timer takes its lock. */
+	/* The timer takes gn->lock, and the namespace may exit soon. */
 	sk_stop_timer_sync(&gsk->sk, &gsk->query.timer);
 }
 
-/* ---- questions that are not read ---- */
-
+/* If @rec is a query, which the socket will not read, schedule a decline. */
 void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -475,8 +506,8 @@ void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (rec->rpc != GPE_RPC_QUERY ||
 	    gsk_rec_cb(rec)->local_port == gsk->port || gsk->gone)
 		return;
-	if (gn->n_declines >= GSK_DECLINES ||
-	    gsk->usage.user->n_declines >= GSK_USER_DECLINES) {
+	if (gn->n_declines >= GSK_DECLINES_MAX ||
+	    gsk->usage.user->n_declines >= GSK_USER_DECLINES_MAX) {
 		gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
 		return;
 	}
@@ -494,6 +525,7 @@ void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk_net_schedule_locked(gn);
 }
 
+/* Free the pending declines at namespace exit. */
 void gsk_query_purge_declines(struct gsk_net *gn)
 {
 	struct gsk_decline *decline, *next;

@@ -53,7 +53,7 @@ struct gsk_decline {
 
 int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		  struct gpe_ev_submit *ev);
-void gsk_query_cancel(struct gsk_sock *gsk, u32 nr);
+void gsk_query_cancel(struct gsk_sock *gsk, u32 id);
 void gsk_query_purge(struct gsk_sock *gsk);
 void gsk_query_timeout(struct timer_list *t);
 bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
@@ -61,8 +61,8 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
 			    struct gsk_query_failure *out, bool pass);
-void gsk_query_reply_read(struct gsk_sock *gsk, u32 nr, bool pass,
-			  struct group_reply *ans);
+void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
+			  struct group_reply *reply);
 void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec);
 void gsk_query_purge_declines(struct gsk_net *gn);
 

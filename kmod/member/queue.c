@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The records that a member has yet to read: a cursor into its group's log, and
- * a list of messages to it alone. Delivery appends a record to the log and
- * copies nothing. Each record counts the members that have not passed it, and
- * how many of these hold its sender back (struct gsk_rec_cb). When the second
- * number reaches 0 the message's credit is returned. When the first does the
- * record is removed from the log, wherever it stands. A cursor always stands on
- * a record that counts its member.
+ * The receive queue of a socket: a cursor into the group's delivery log, and a
+ * list of unicast messages. Delivery appends a record to the log and copies
+ * nothing. Each record has two reference counts (struct gsk_rec_cb): when
+ * credit_refs reaches 0 the sender's flow-control credit is returned, and when
+ * refs does the record is unlinked, wherever it is in the log. A cursor always
+ * holds a reference to its record.
  *
- * A member that is gone holds no sender back. The credit of messages that it
- * has not read is returned, some at a time, and it may still read them.
+ * A member that is gone exerts no backpressure: the credit of its unread
+ * messages is released in batches, but the socket may still read them.
  *
- * A reader copies a record with no lock held. Before that it adds itself to the
- * record's readers. So an option or a rejoin may move the cursor meanwhile, and
- * the record is not freed.
+ * A reader copies a record without gn->lock and holds a reference meanwhile,
+ * since a socket option or a rejoin may move the cursor.
  *
- * Every walk over the log ends with the budget of the hold (gsk_lock_budget_exhausted()), on
- * any record, and goes on under a later hold. The socket counts as a reader of that
- * record meanwhile. Messages whose filter has no budget are queued unfiltered; they
- * cannot be read until the worker or a reader has run the filter.
+ * Every walk over the log stops when the lock budget is exhausted, keeps a
+ * reference to the record that it has reached, and resumes later. Messages for
+ * whose filter there is no budget are queued unfiltered, and cannot be read
+ * until the worker or a reader has run the filter.
+ *
+ * Callers hold gn->lock, and call gsk_wake_flush() after they have dropped it.
  */
 #include "member/consumed.h"
 #include "member/dgram.h"
@@ -28,6 +28,7 @@
 #include "member/queue.h"
 #include "member/wake.h"
 
+/* Return the index of the rejoin that ends at the view @rec, else n_rejoins. */
 static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i;
@@ -38,13 +39,7 @@ static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 	return i;
 }
 
-/**
- * gsk_queue_resumes_at() - is a resumed event to be read before this record?
- * @gsk: the socket; gn->lock held
- * @rec: a record of its queue
- *
- * Return: whether it is.
- */
+/* Return true if GROUP_EV_RESUMED is to be read before the queued record @rec. */
 bool gsk_queue_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i;
@@ -55,11 +50,7 @@ bool gsk_queue_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 	return i < gsk->rxq.n_rejoins && gsk->rxq.rejoin[i].resumed;
 }
 
-/**
- * gsk_queue_resumed_read() - the resumed event before a view has been read
- * @gsk: the socket; gn->lock held
- * @rec: the view, which is read next
- */
+/* Record that GROUP_EV_RESUMED has been read, so that the view @rec is next. */
 void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	u32 i = gsk_rejoin_at(gsk, rec);
@@ -69,12 +60,9 @@ void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk->rxq.rejoin[i].resumed = false;
 }
 
-/**
- * gsk_queue_rejoined() - was the node out of the cluster before this view?
- * @gsk: the socket; gn->lock held
- * @rec: a view of its queue
- *
- * Return: true if so, and since the last view event that it has read.
+/*
+ * Return true if the member has rejoined between the last view event that it
+ * read and the queued view @rec.
  */
 bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
@@ -83,7 +71,7 @@ bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 	       gsk_rejoin_at(gsk, rec) < gsk->rxq.n_rejoins;
 }
 
-/* Forgets returns to the group that the cursor has passed. */
+/* Remove the rejoins that end at or before @pos. */
 static void gsk_rejoins_drop(struct gsk_sock *gsk, u64 pos)
 {
 	u32 n = 0;
@@ -95,9 +83,9 @@ static void gsk_rejoins_drop(struct gsk_sock *gsk, u64 pos)
 		gsk->rxq.n_rejoins * sizeof(*gsk->rxq.rejoin));
 }
 
-/* ---- passing ---- */
+/* ---- dequeueing ---- */
 
-/* Moves the cursor to the next record of the queue, or parks it on the way there. */
+/* Move the cursor to the next queued record, or park it if the budget ends. */
 static void gsk_cursor_advance(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
@@ -113,7 +101,6 @@ static void gsk_cursor_advance(struct gsk_sock *gsk)
 	gsk_mark_follow(gsk, &gsk->filter.unfiltered);
 }
 
-/* Notes the node view at the record that the socket has passed. */
 static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gpe_nodes *old = gsk->rxq.nodes;
@@ -122,7 +109,7 @@ static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gpe_nodes_put(old);
 }
 
-/* Notes the view that the socket has passed last. */
+/* Make the view of @rec the socket's current view. */
 static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gpe_view *view =
@@ -132,13 +119,13 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (gsk->rxq.view)
 		gsk_view_put(gsk->gn, gsk->rxq.view);
 	gsk->rxq.view = view;
-	/* Another socket may be the last one now that keeps the lists before. */
+	/* The charge for the previous views may pass to another socket. */
 	if (gsk->view_charge.share)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	gsk_queue_set_nodes(gsk, rec);
 }
 
-/* Subtracts @rec from the queue's figures. */
+/* Subtract @rec from the queue's counters. */
 void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	WRITE_ONCE(gsk->rxq.len, gsk->rxq.len - 1);
@@ -157,28 +144,32 @@ void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk->rxq.view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 }
 
-/* From this record on the socket reads messages again, if it gets the state. */
+/*
+ * Handle a state transfer record that the cursor passes. The recipient reads
+ * multicasts again from here on, unless the transfer has already failed.
+ */
 static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
-	const struct gpe_xfer_rec *copy = gsk_rec_xfer(rec);
+	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
 
-	if (copy->kind == GPE_XFER_WAIT ||
-	    !gsk_sock_has_addr(gsk, &copy->recipient))
+	if (xfer->kind == GPE_XFER_WAIT ||
+	    !gsk_sock_has_addr(gsk, &xfer->recipient))
 		return;
-	gsk->xfer.vid = copy->vid;
-	gsk->xfer.needs_state = copy->kind == GPE_XFER_FROM_DONOR &&
-				gsk_xfer_rx_state_at(gsk, &copy->vid) ==
+	gsk->xfer.vid = xfer->vid;
+	gsk->xfer.needs_state = xfer->kind == GPE_XFER_FROM_DONOR &&
+				gsk_xfer_rx_state_at(gsk, &xfer->vid) ==
 					GSK_XFER_RX_NONE;
 	if (gsk->xfer.discarding)
-		gsk_queue_lose_state(gsk, &copy->vid);
+		gsk_queue_lose_state(gsk, &xfer->vid);
 }
 
-/* Moves the cursor past its record, which may free the record. */
+/* Move the cursor past its record, which may free the record. */
 static void gsk_queue_step(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
-	bool held = gsk_rec_holds_credit(gsk, rec), parked = gsk->rxq.parked;
+	bool holds_credit = gsk_rec_holds_credit(gsk, rec),
+	     parked = gsk->rxq.parked;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_cursor_advance(gsk);
@@ -190,7 +181,7 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	if (rec->type == GPE_REC_VIEW) {
 		gsk_queue_set_view(gsk, rec);
 		gsk->rxq.rejoined = gsk_queue_rejoined(gsk, rec);
-		/* Others went on without it: it is given the state again. */
+		/* After a rejoin the member's state is stale. */
 		if (gsk->opt.xfer_flags &&
 		    gsk_rejoin_at(gsk, rec) < gsk->rxq.n_rejoins)
 			gsk->xfer.needs_state = true;
@@ -200,10 +191,10 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	} else if (rec->type == GPE_REC_NODES) {
 		gsk_queue_set_nodes(gsk, rec);
 	}
-	gsk_rec_put(gsk->gn, gsk->grp, rec, held);
+	gsk_rec_put(gsk->gn, gsk->grp, rec, holds_credit);
 }
 
-/* The view that was passed just now has been read as an event. */
+/* Record that the program has read the event of the view just passed. */
 static void gsk_queue_view_read(struct gsk_sock *gsk)
 {
 	struct gpe_view *old = gsk->rxq.view_read;
@@ -221,11 +212,8 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 	}
 }
 
-/*
- * A message at @pos has been read, with the flag that others are missing before
- * it.
- */
-static void gsk_holes_drop(struct gsk_sock *gsk, u64 pos)
+/* Remove the gaps before @pos: the message there has reported them. */
+static void gsk_gaps_drop(struct gsk_sock *gsk, u64 pos)
 {
 	u32 n = 0;
 
@@ -237,10 +225,10 @@ static void gsk_holes_drop(struct gsk_sock *gsk, u64 pos)
 }
 
 /*
- * Notes that messages are missing before @pos. If nothing is unread, this
- * includes all that were missing before.
+ * Record that the member has missed messages at @pos. If the queue is empty,
+ * the new gap replaces all earlier gaps.
  */
-static void gsk_hole_add(struct gsk_sock *gsk, u64 pos)
+static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
 {
 	if (!gsk->rxq.len)
 		gsk->rxq.n_gaps = 0;
@@ -259,18 +247,18 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_rec_put(gsk->gn, gsk->grp, rec, gsk_rec_cb(rec)->credit_refs);
 }
 
-/* Filters the record at the cursor, which is unfiltered. True: it is to be read. */
+/* Run the deferred filter at the cursor. Return true if the record stays. */
 static bool gsk_cursor_filter(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
 
-	/* Without a filter, messages that wait stay, also if there is one again. */
+	/* If the filter was detached, all pending messages are accepted for good. */
 	gsk_mark_set(gsk, &gsk->filter.unfiltered,
 		     gsk_filter_attached(gsk) ? gsk_log_next(gsk, rec) : NULL);
 	return rec->type != GPE_REC_MSG || gsk_filter_run(gsk, rec);
 }
 
-/* Moves the cursor to a record that is to be read. False: the budget is used up. */
+/* Move the cursor to a readable record. Return false if the budget ends. */
 static bool gsk_cursor_seek(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
@@ -285,7 +273,7 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 			return false;
 		if (!skip && rec != gsk->filter.unfiltered)
 			break;
-		/* One unwanted record is always passed: most deliveries need no more. */
+		/* Skip one record even without budget: that is the common case. */
 		if (n == GSK_BATCH ||
 		    ((n || !skip) && gsk_lock_budget_exhausted(gsk->gn)))
 			return false;
@@ -298,7 +286,7 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 	return true;
 }
 
-/* Wakes readers, unless all that they waited for was passed over. */
+/* Wake readers after skipping, unless there is nothing left to report. */
 static void gsk_queue_wake(struct gsk_sock *gsk)
 {
 	if (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
@@ -306,7 +294,7 @@ static void gsk_queue_wake(struct gsk_sock *gsk)
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
-/* gsk_queue_skip() within the budget that is left. */
+/* Like gsk_queue_skip(), but within the remaining lock budget. */
 bool gsk_queue_seek(struct gsk_sock *gsk)
 {
 	bool done = gsk_cursor_seek(gsk);
@@ -318,15 +306,16 @@ bool gsk_queue_seek(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_queue_skip() - pass over records that the socket does not want
- * @gsk: the socket; gn->lock just taken
+ * gsk_queue_skip() - skip the records that the socket's options or filter
+ * exclude
+ * @gsk: the socket; gn->lock has just been taken
  *
- * Called after each step of the cursor, and when options have changed. So a
- * record at the cursor is always one that the socket's filter has let through.
- * It does not pass a record that a reader is copying. If it returns false, nothing can
- * be read yet: the caller drops the lock for a moment and calls again.
+ * Runs after each move of the cursor and each change of options, so a readable
+ * record at the cursor has always passed the filter. Stops at a record that a
+ * reader is copying.
  *
- * Return: true when the cursor stands on a wanted record, or at the end.
+ * Return: true if the cursor is at a readable record or at the end. Otherwise
+ * nothing can be read yet: the caller yields the lock and calls again.
  */
 bool gsk_queue_skip(struct gsk_sock *gsk)
 {
@@ -334,15 +323,10 @@ bool gsk_queue_skip(struct gsk_sock *gsk)
 	return gsk_queue_seek(gsk);
 }
 
-/**
- * gsk_queue_apply_options() - options have changed: pass over records that are not
- *	wanted any more
- * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
- *
- * No reader returns the credit of records that are passed over here, so the
- * worker does.
- *
- * Return: false if there are more to pass over: drop the lock and call again.
+/*
+ * Skip the records that changed socket options now exclude. No reader returns
+ * their credit, so the worker does. Return false if more are left: the caller
+ * then yields the lock and calls again.
  */
 bool gsk_queue_apply_options(struct gsk_sock *gsk)
 {
@@ -358,12 +342,10 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 	return done;
 }
 
-/**
- * gsk_queue_set_error() - set the error of SO_ERROR, once nothing is left to be read
- * @gsk: a socket whose member is gone; gn->lock held
- *
- * send and receive look at @error instead. But the core looks at sk_err before
- * recvmmsg() reads anything, and would hide what is left in the queue.
+/*
+ * Set SO_ERROR for a member that is gone, once nothing is left to read. The
+ * socket core checks sk_err before recvmmsg() reads anything, so an earlier
+ * error would hide the rest of the queue. send and recv use gsk->error instead.
  */
 void gsk_queue_set_error(struct gsk_sock *gsk)
 {
@@ -376,8 +358,8 @@ void gsk_queue_set_error(struct gsk_sock *gsk)
 		WRITE_ONCE(gsk->sk.sk_err, -gsk->error);
 }
 
-/* gsk_queue_release_more() within the budget that is left. */
-static bool gsk_queue_let(struct gsk_sock *gsk)
+/* Like gsk_queue_release_more(), but within the remaining lock budget. */
+static bool gsk_queue_release(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gpe_rec *rec;
@@ -401,11 +383,9 @@ static bool gsk_queue_let(struct gsk_sock *gsk)
 	return !gsk->rxq.release_mark && !gsk->rxq.release_unicast;
 }
 
-/**
- * gsk_queue_release_begin() - the member is gone: end its hold on senders
- * @gsk: the socket; gn->lock held, @gone set just now
- *
- * Return: true when that is done; else gsk_queue_release_more() has to be called.
+/*
+ * Begin to release the credit of the unread messages of a member that has just
+ * gone. Return true if done; otherwise gsk_queue_release_more() must follow.
  */
 bool gsk_queue_release_begin(struct gsk_sock *gsk)
 {
@@ -413,49 +393,37 @@ bool gsk_queue_release_begin(struct gsk_sock *gsk)
 	gsk_mark_set(gsk, &gsk->rxq.release_mark, gsk->rxq.cursor);
 	gsk->rxq.release_unicast = list_first_entry_or_null(
 		&gsk->rxq.unicast, struct gpe_rec, link);
-	return gsk_queue_let(gsk);
+	return gsk_queue_release(gsk);
 }
 
-/**
- * gsk_queue_release_more() - return the credit of some messages that are not read
- * @gsk: a socket whose member is gone; gn->lock just taken
- *
- * Return: true when nothing is left.
- */
+/* Release more credit; gn->lock has just been taken. Return true if done. */
 bool gsk_queue_release_more(struct gsk_sock *gsk)
 {
 	gsk_lock_budget_reset(gsk->gn);
-	return gsk_queue_let(gsk);
+	return gsk_queue_release(gsk);
 }
 
-/**
- * gsk_queue_peek() - the record that is to be read next
- * @gsk: the socket; gn->lock held
- *
- * Return: a record, or NULL.
- */
+/* Return the record to be read next, or NULL if no record is readable yet. */
 struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	if (gsk->rxq.purged || (gsk->xfer.discarding && gsk->rxq.skipping))
 		return NULL;
 	if (!list_empty(&gsk->rxq.unicast)) {
-		struct gpe_rec *one = list_first_entry(&gsk->rxq.unicast,
-						       struct gpe_rec, link);
+		struct gpe_rec *unicast = list_first_entry(
+			&gsk->rxq.unicast, struct gpe_rec, link);
 
 		if (!gsk->rxq.cursor ||
-		    gsk_rec_cb(one)->pos <= gsk_rec_cb(gsk->rxq.cursor)->pos)
-			return one == gsk->filter.unfiltered_unicast ? NULL :
-								       one;
+		    gsk_rec_cb(unicast)->pos <=
+			    gsk_rec_cb(gsk->rxq.cursor)->pos)
+			return unicast == gsk->filter.unfiltered_unicast ?
+				       NULL :
+				       unicast;
 	}
 	return gsk->rxq.skipping ? NULL : gsk->rxq.cursor;
 }
 
-/**
- * gsk_queue_read_begin() - keep a record while it is copied
- * @gsk: the socket; its rd_lock and gn->lock held
- * @rec: from gsk_queue_peek()
- */
+/* Pin @rec, from gsk_queue_peek(), while the holder of rd_lock copies it. */
 void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -467,7 +435,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_rec_cb(rec)->refs++;
 }
 
-/* The queue has become shorter: lets senders go on that waited for that. */
+/* Wake the senders that were waiting for this queue to shrink. */
 void gsk_queue_space_freed(struct gsk_sock *gsk)
 {
 	if (unlikely(READ_ONCE(gsk->charge.excess)))
@@ -476,15 +444,12 @@ void gsk_queue_space_freed(struct gsk_sock *gsk)
 		gsk->snd.own_full = false;
 		gsk_wake_senders(gsk);
 	}
-	/* Its queue does not hold local senders back any more. */
+	/* This queue no longer blocks local senders. */
 	if (gsk->grp->n_blocked && gsk->rxq.bytes <= gsk->rxq.limit / 4)
 		gsk_wake_blocked(gsk->grp);
 }
 
-/**
- * gsk_queue_progress() - the socket is read: let senders go on that waited for that
- * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
- */
+/* Record that the program is reading, and wake the senders that this unblocks. */
 void gsk_queue_progress(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -493,12 +458,9 @@ void gsk_queue_progress(struct gsk_sock *gsk)
 	gsk_queue_space_freed(gsk);
 }
 
-/**
- * gsk_queue_read_end() - the record has been copied: stop keeping it
- * @gsk: the socket; its rd_lock held, gn->lock just taken
- * @pass: it was read, not peeked at: go on to the next one
- *
- * Return: as gsk_queue_skip().
+/*
+ * Unpin the record that was copied, and dequeue it if @pass (no MSG_PEEK). The
+ * caller holds rd_lock and has just taken gn->lock. Return as gsk_queue_skip().
  */
 bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 {
@@ -507,7 +469,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 	gsk_lock_budget_reset(gsk->gn);
 	gsk->rxq.reading = NULL;
 	if (pass && gsk->rxq.after_gap)
-		gsk_holes_drop(gsk, gsk_rec_pos(rec));
+		gsk_gaps_drop(gsk, gsk_rec_pos(rec));
 	if (pass && gsk->rxq.reading_unicast) {
 		gsk_queue_del_unicast(gsk, rec);
 	} else if (pass && rec == gsk->rxq.cursor) {
@@ -521,16 +483,11 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 	return gsk_queue_seek(gsk);
 }
 
-/**
- * gsk_queue_min_space() - room that all other local members of the group have
- * @gsk: the socket that wants to send; gn->lock held
- *
- * Return: bytes.
- */
+/* Return the minimum free queue space of the other local members, in bytes. */
 u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 {
 	const struct gsk_sock *other;
-	u32 spare = U32_MAX;
+	u32 space = U32_MAX;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	list_for_each_entry(other, &gsk->grp->members, group_node) {
@@ -538,17 +495,14 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 			continue;
 		if (other->rxq.bytes >= other->rxq.limit)
 			return 0;
-		spare = min_t(u64, spare, other->rxq.limit - other->rxq.bytes);
+		space = min_t(u64, space, other->rxq.limit - other->rxq.bytes);
 	}
-	return spare;
+	return space;
 }
 
 /* ---- delivery ---- */
 
-/**
- * gsk_queue_schedule_evict() - have the worker evict a member, or end its hold on senders
- * @gsk: the socket; gn->lock held
- */
+/* Put the socket on the worker's list, for gsk_members_evict(). */
 void gsk_queue_schedule_evict(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -559,7 +513,7 @@ void gsk_queue_schedule_evict(struct gsk_sock *gsk)
 	gsk_net_schedule_locked(gsk->gn);
 }
 
-/* The member has too much unread: the worker evicts it. */
+/* Have the worker evict the member with GROUP_REASON_OVERRUN. */
 void gsk_queue_overrun(struct gsk_sock *gsk)
 {
 	if (gsk->overrun || !gsk->local)
@@ -570,8 +524,8 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
 }
 
 /*
- * Looks four times in gsk_group.slow_timeout whether the member holds up senders, but not so
- * often that a user's many members could keep a processor busy.
+ * Arm the slow-consumer check. It runs four times per slow_timeout, but at most
+ * every 100 ms, so that a user's many members cannot keep a CPU busy.
  */
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 {
@@ -582,12 +536,9 @@ void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 			       1);
 }
 
-/**
- * gsk_queue_lose_state() - the member loses its state, or the copy that it was to take
- * @gsk: the socket; gn->lock held
- * @vid: the view that this is cut at
- *
- * The worker passes over its messages, and tells the engine.
+/*
+ * Invalidate the member's state, or its incoming transfer, at view @vid. The
+ * worker then discards the member's messages and informs the engine.
  */
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
@@ -603,13 +554,10 @@ void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 	gsk_queue_schedule_evict(gsk);
 }
 
-/**
- * gsk_queue_discard() - pass over what a member without the state does not read
- * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
- *
- * Answers stay, since a question ends only when they are read.
- *
- * Return: false if there is more: drop the lock and call again.
+/*
+ * Discard the records of a member that has lost its state. Replies stay, since
+ * a query ends only when they are read. Return false if more records are left:
+ * the caller then yields the lock and calls again.
  */
 bool gsk_queue_discard(struct gsk_sock *gsk)
 {
@@ -628,41 +576,43 @@ bool gsk_queue_discard(struct gsk_sock *gsk)
 	return gsk_queue_apply_options(gsk) && budget;
 }
 
-/**
- * gsk_queue_state_lost_read() - the member has read that its queue was dropped
- * @gsk: the socket; gn->lock held
- */
+/* Stop discarding: the program has read GROUP_STATE_LOST. */
 void gsk_queue_state_lost_read(struct gsk_sock *gsk)
 {
 	gsk->xfer.discarding = false;
-	gsk_hole_add(gsk, gsk->grp->next_pos - 1);
+	gsk_gap_add(gsk, gsk->grp->next_pos - 1);
 }
 
-/* The record says that this member is to take the state: its time begins. */
-static void gsk_queue_offered(struct gsk_sock *gsk,
-			      const struct gpe_xfer_rec *copy)
+/* Start the accept timer if this member is the recipient of @xfer. */
+static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
+				   const struct gpe_xfer_rec *xfer)
 {
-	if (copy->kind != GPE_XFER_FROM_DONOR ||
-	    !gsk_sock_has_addr(gsk, &copy->recipient))
+	if (xfer->kind != GPE_XFER_FROM_DONOR ||
+	    !gsk_sock_has_addr(gsk, &xfer->recipient))
 		return;
-	gsk->xfer.rx_vid = copy->vid;
+	gsk->xfer.rx_vid = xfer->vid;
 	gsk->xfer.rx_state = GSK_XFER_RX_OFFERED;
 	sk_reset_timer(&gsk->sk, &gsk->xfer.accept_timer,
 		       jiffies + GSK_XFER_ACCEPT_TIMEOUT);
 }
 
-/* The most room that senders were told of. A client gets none for a state transfer. */
-static u32 gsk_queue_max(const struct gsk_sock *gsk)
+/*
+ * Return the highest limit for which senders may hold credit. A state transfer
+ * does not raise the limit of a client.
+ */
+static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 {
 	return gsk->client ? gsk->rxq.limit_max :
 			     max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
 }
 
-static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
+/* Add @rec to the queue's counters, and enforce the hard limits. */
+static void gsk_queue_account_add(struct gsk_sock *gsk,
+				  const struct gpe_rec *rec)
 {
 	if (!gsk->rxq.len)
 		gsk->rxq.last_read = get_jiffies_64();
-	/* Readers and senders look at @queued and @n_own without the lock. */
+	/* Readers and senders test len and n_own without the lock. */
 	WRITE_ONCE(gsk->rxq.len, gsk->rxq.len + 1);
 	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
 		WRITE_ONCE(gsk->rxq.n_own, gsk->rxq.n_own + 1);
@@ -680,50 +630,43 @@ static void gsk_queue_grown(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (gsk_cost_truesize(gsk->rxq.bytes) > gsk->rxq.limit)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	if (gsk->rxq.view_bytes > GSK_VIEW_BYTES_MAX ||
-	    gsk->rxq.bytes > 2ULL * gsk_queue_max(gsk))
+	    gsk->rxq.bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
 	if (gsk->grp->slow_timeout && gsk->rxq.n_credited && !gsk->closed &&
 	    !timer_pending(&gsk->slow.timer))
 		gsk_queue_arm_slow_timer(gsk);
 }
 
-/**
- * gsk_queue_rec_init() - a record is about to be given to members
- * @grp: their group
- * @rec: the record, in no list
- * @pos: its position in its group's log
- * @now: the time, of CLOCK_BOOTTIME in ns
- *
- * It has one reader, the caller, until gsk_queue_rec_done().
+/*
+ * Initialise the control block of @rec, which is delivered at log position @pos
+ * and time @now. The caller holds a reference until gsk_queue_rec_done().
  */
 void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 			u64 now)
 {
-	struct gsk_rec_cb *tag = gsk_rec_cb(rec);
+	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
 	u32 len, port;
 
-	memset(tag, 0, sizeof(*tag));
-	tag->pos = pos;
-	tag->tstamp = now;
-	tag->refs = 1;
-	tag->cost = GPE_RECORD_COST;
+	memset(cb, 0, sizeof(*cb));
+	cb->pos = pos;
+	cb->tstamp = now;
+	cb->refs = 1;
+	cb->cost = GPE_RECORD_COST;
 	grp->log_cost += GPE_RECORD_COST;
 	if (rec->type != GPE_REC_MSG)
 		return;
 	len = gpe_msg_len(rec, &port);
-	tag->cost += len;
+	cb->cost += len;
 	grp->log_cost += len;
 	if (rec->own_copy)
-		tag->local_port = port;
+		cb->local_port = port;
 }
 
-/**
- * gsk_queue_coalesce_view() - take a view out of a queue, since the next one replaces it
- * @gsk: an attached socket; gn->lock held
- * @old: the view, directly before the new one in the log
- *
- * A member that reads no views needs only the view of each message to all. Without this,
- * the views behind one unread message would pile up until the member is evicted.
+/*
+ * Remove the view @old from the queue of an attached socket, since the next log
+ * record supersedes it. A member that reads no view events needs only the view
+ * of each multicast. Without coalescing, views would pile up after one unread
+ * message until the member is evicted.
  */
 void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 {
@@ -743,7 +686,7 @@ void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 	gsk_rec_put(gsk->gn, gsk->grp, old, false);
 }
 
-/* Has the worker catch up with this socket, see defer.c. */
+/* Schedule deferred work for the socket, see deferred.c. */
 static void gsk_queue_defer(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -754,13 +697,13 @@ static void gsk_queue_defer(struct gsk_sock *gsk)
 		list_add_tail(&gsk->rxq.deferred_node, &gn->deferred);
 }
 
-/* Adds a record of the log to the queue. @unfiltered: the filter has yet to see it. */
+/* Enqueue the log record @rec. If @unfiltered, the filter has yet to run. */
 static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 			  bool unfiltered)
 {
 	gsk_rec_cb(rec)->refs++;
 	gsk_rec_cb(rec)->credit_refs += gsk_rec_holds_credit(gsk, rec);
-	gsk_queue_grown(gsk, rec);
+	gsk_queue_account_add(gsk, rec);
 	if (unlikely(unfiltered) && !gsk->filter.unfiltered) {
 		gsk_mark_set(gsk, &gsk->filter.unfiltered, rec);
 		gsk_queue_defer(gsk);
@@ -774,32 +717,29 @@ static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
-/**
- * gsk_queue_deliver() - a record has been appended to the log for this member
- * @gsk: an attached member; gn->lock held
- * @rec: the record
- */
+/* Deliver @rec, which was just appended to the log, to an attached socket. */
 void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	bool filter = gsk_filter_attached(gsk) && rec->type == GPE_REC_MSG,
 	     defer;
-	struct gsk_rec_cb *tag = gsk_rec_cb(rec);
+	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk_rec_is_for(gsk, rec))
 		return;
 	gsk->dgram.missed += rec->lost;
-	/* A member without unread records that wants no views passes this one
-	 * at once. There may be a thousand such members.
+	/*
+	 * Fast path: an idle member that reads no view events only switches to
+	 * the new view. A node may have thousands of such members.
 	 */
 	if (rec->type == GPE_REC_VIEW && !gsk->rxq.cursor &&
 	    !gsk->rxq.n_rejoins && !gsk_sock_reads_views(gsk) &&
-	    gsk->query.unchecked_view != tag->pos) {
+	    gsk->query.unchecked_view != cb->pos) {
 		gsk_queue_set_view(gsk, rec);
 		return;
 	}
-	if (tag->local_port == gsk->port && !gsk->opt.loopback) {
-		tag->no_loopback = true;
+	if (cb->local_port == gsk->port && !gsk->opt.loopback) {
+		cb->no_loopback = true;
 		return;
 	}
 	defer = filter &&
@@ -814,20 +754,15 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, false))
 		return;
 	if (rec->type == GPE_REC_XFER)
-		gsk_queue_offered(gsk, gsk_rec_xfer(rec));
+		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
 	gsk_query_check_access(gsk, rec);
 	gsk_queue_add(gsk, rec, defer);
-	/* A donor may wait in accept() for a copy that this one replaces. */
+	/* Wake a donor that waits in accept() for a superseded transfer. */
 	if (rec->type == GPE_REC_XFER)
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
 }
 
-/**
- * gsk_queue_rec_done() - the record was given to all its readers
- * @gn: the node, its lock held
- * @grp: the group
- * @rec: the record; it is freed if it has no reader
- */
+/* End the delivery of @rec, and free it if no socket has queued it. */
 void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 			struct gpe_rec *rec)
 {
@@ -839,11 +774,7 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_rec_put(gn, grp, rec, false);
 }
 
-/**
- * gsk_queue_deliver_unicast() - a message for this member alone
- * @gsk: an attached member; gn->lock held
- * @rec: the message, tagged
- */
+/* Deliver the unicast message @rec to an attached socket. */
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	bool filter = gsk_filter_attached(gsk) && rec->rpc <= GPE_RPC_QUERY;
@@ -851,8 +782,9 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 				gsk_lock_budget_exhausted(gsk->gn));
 
 	lockdep_assert_held(&gsk->gn->lock);
-	/* Messages to a client take no credit. So its queue would grow until the
-	 * worker has evicted it.
+	/*
+	 * Messages to a client are not flow-controlled, so its queue would grow
+	 * until the worker has evicted it.
 	 */
 	if (gsk->client && gsk->overrun)
 		return;
@@ -870,7 +802,7 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_rec_cb(rec)->refs++;
 	gsk_rec_cb(rec)->credit_refs = gsk_rec_holds_credit(gsk, rec);
 	list_add_tail(&rec->link, &gsk->rxq.unicast);
-	gsk_queue_grown(gsk, rec);
+	gsk_queue_account_add(gsk, rec);
 	if (unlikely(defer) && !gsk->filter.unfiltered_unicast) {
 		gsk->filter.unfiltered_unicast = rec;
 		gsk_queue_defer(gsk);
@@ -880,17 +812,16 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /*
- * Notes that a member was away from position @from on, and is back with the
- * view @rec. False: it came back too often without reading, and is to be
- * evicted.
+ * Record that the member was absent from log position @from up to the view
+ * @rec. Return false, and evict the member, if it has too many unread rejoins.
  */
 static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
 			   const struct gpe_rec *rec)
 {
 	u64 pos = gsk_rec_cb(rec)->pos;
-	struct gsk_rejoin *back;
+	struct gsk_rejoin *rejoin;
 
-	/* Nothing before the gap is unread: go on with this view. */
+	/* With an empty queue the cursor starts at @rec: nothing is skipped. */
 	if (!gsk->rxq.cursor)
 		from = pos;
 	if (from == pos && !gsk->suspended)
@@ -899,22 +830,18 @@ static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
 		gsk_queue_overrun(gsk);
 		return false;
 	}
-	gsk_hole_add(gsk, pos);
-	back = &gsk->rxq.rejoin[gsk->rxq.n_rejoins++];
-	back->from = from;
-	back->to = pos;
-	back->resumed = gsk->suspended;
+	gsk_gap_add(gsk, pos);
+	rejoin = &gsk->rxq.rejoin[gsk->rxq.n_rejoins++];
+	rejoin->from = from;
+	rejoin->to = pos;
+	rejoin->resumed = gsk->suspended;
 	return true;
 }
 
-/**
- * gsk_queue_rejoin() - an attached member is back, by a view that lists it as
- *	joined
- * @gsk: the socket; gn->lock held
- * @rec: the view, just appended
- *
- * A node that was cut off comes back without having seen a view that its
- * members are not in. So they may still be attached.
+/*
+ * Handle the view @rec, in which an attached member joins again. A node that
+ * was partitioned never sees a view without its own members, so these may still
+ * be attached when it returns.
  */
 void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
@@ -927,11 +854,7 @@ void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
 
-/**
- * gsk_queue_attach() - give the member records from this view on
- * @gsk: the socket; gn->lock held
- * @rec: a view that lists it as a member, just appended
- */
+/* Start delivery to the socket, beginning with the view @rec just appended. */
 void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -944,11 +867,7 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
 
-/**
- * gsk_queue_detach() - give the member no more records; those it has stay
- * @gsk: the socket; gn->lock held
- * @end_pos: position of the first record that is not for it
- */
+/* Stop delivery to the socket at log position @end_pos. Queued records stay. */
 void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -960,14 +879,10 @@ void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos)
 	list_add(&gsk->view_charge.detached_node, &gsk->grp->detached);
 }
 
-/**
- * gsk_queue_purge() - pass over all that is not read
- * @gsk: the socket; gn->lock just taken, no more records to come for it
- * @budget: how many records at most
- *
- * A message to this member alone that a reader is copying is left.
- *
- * Return: true when nothing is left.
+/*
+ * Drop up to @budget records from the queue of a detached socket, except for a
+ * unicast message that a reader is copying. The caller has just taken gn->lock.
+ * Return true if nothing is left.
  */
 bool gsk_queue_purge(struct gsk_sock *gsk, u32 budget)
 {

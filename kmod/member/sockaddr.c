@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Addresses of groups and members, as programs give and get them. */
+/* Validation and construction of struct sockaddr_group. */
 #include <linux/module.h>
 #include "member/sockaddr.h"
 
@@ -17,13 +17,7 @@ static bool gsk_name_ok(const char *name, size_t len)
 	return len > 0;
 }
 
-/**
- * gsk_sockaddr_check() - is this a well-formed address?
- * @addr: from a program
- * @len: bytes of it
- *
- * Return: 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT.
- */
+/* Validate a program's address: 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT. */
 int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 {
 	size_t n;
@@ -48,14 +42,7 @@ int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 	return 0;
 }
 
-/**
- * gsk_sockaddr_check_kind() - is this a well-formed address of a certain kind?
- * @addr: from a program
- * @len: bytes of it
- * @kind: GROUP_ADDR_*
- *
- * Return: as gsk_sockaddr_check().
- */
+/* Like gsk_sockaddr_check(), and require the GROUP_ADDR_* @kind. */
 int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len, u8 kind)
 {
 	int err = gsk_sockaddr_check(addr, len);
@@ -63,11 +50,10 @@ int gsk_sockaddr_check_kind(const struct sockaddr_group *addr, int len, u8 kind)
 	return err ? err : addr->sgr_kind == kind ? 0 : -EINVAL;
 }
 
-/**
- * gsk_sockaddr_fill() - the address of a member, or of a group
- * @addr: out, filled to its last byte
- * @name: of the group, zero-padded to GROUP_NAME_MAX + 1 bytes; NULL: the family alone
- * @member: the member; NULL: the group itself
+/*
+ * Fill all of @addr with the address of @member in the group @name, which is
+ * zero-padded to GROUP_NAME_MAX + 1 bytes. Without @member it addresses the
+ * group, and without @name it has only the family.
  */
 void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 		       const struct gpe_addr *member)
@@ -85,12 +71,7 @@ void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 	addr->sgr_port = member->port;
 }
 
-/**
- * gsk_sockaddr_node_id() - id of the node, as in the member's own address
- * @gsk: a bound socket; gn->lock not held
- *
- * Return: 0 before its first view.
- */
+/* Return the node id in a bound socket's address; 0 before its first view. */
 u32 gsk_sockaddr_node_id(const struct gsk_sock *gsk)
 {
 	u32 node;

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Tells when all that a socket has sent is stable: every node of the group has it
- * then. A program can wait for that, or read an event.
+ * Stability notification: GROUP_FLUSH and GROUP_EV_STABLE report that every
+ * node of the group has received all messages that a socket has sent.
  */
 #include <linux/sched/signal.h>
 #include "member/sock.h"
 #include "member/stable.h"
 
-/* Do all nodes of the group have what the socket has sent? */
+/* Return true if all messages that the socket has sent are stable. */
 static bool gsk_stable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	/* While the node is cut off, it does not know that. */
+	/* A suspended group cannot know what the other nodes have received. */
 	return !gsk->suspended && !atomic_read(&gsk->acct->bytes);
 }
 
-/* Like gsk_stable(). If false, the socket is woken once its messages are stable. */
+/* Like gsk_stable(); if false, wake the socket when messages become stable. */
 static bool gsk_stable_await(struct gsk_sock *gsk)
 {
 	if (gsk_stable(gsk))
@@ -24,14 +24,9 @@ static bool gsk_stable_await(struct gsk_sock *gsk)
 	return gsk_stable(gsk);
 }
 
-/**
- * gsk_stable_event_pending() - is the event GROUP_EV_STABLE to be read?
- * @gsk: the socket; gn->lock held
- * @pass: it is read now
- *
- * If not yet, the socket is woken when it is.
- *
- * Return: true if the event is due.
+/*
+ * Return true if GROUP_EV_STABLE is to be read, and count it as read if @pass.
+ * Otherwise the socket is woken when its outstanding messages become stable.
  */
 bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
 {
@@ -45,11 +40,9 @@ bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
 	return true;
 }
 
-/**
- * gsk_stable_lost() - the node was cut off, and the others went on without it
- * @gsk: the socket; gn->lock held
- *
- * GROUP_RESUMED_REJOINED says so to programs that read events.
+/*
+ * Record that unreported messages may be lost, because the cluster continued
+ * without this node. Readers of events learn that from GROUP_RESUMED_REJOINED.
  */
 void gsk_stable_lost(struct gsk_sock *gsk)
 {
@@ -60,22 +53,22 @@ void gsk_stable_lost(struct gsk_sock *gsk)
 	gsk->stable.reported = sent;
 }
 
-/* Is the wait over? Then *@err says how. */
-static bool gsk_flushed(struct gsk_sock *gsk, int *err)
+/* Return true if GROUP_FLUSH can end, with its result in *@err. */
+static bool gsk_stable_wait_done(struct gsk_sock *gsk, int *err)
 {
 	u64 sent = atomic64_read(&gsk->snd.sent);
-	bool over;
+	bool abandoned;
 
 	spin_lock_bh(&gsk->gn->lock);
-	/* It has left, or was evicted, while its node was cut off. */
-	over = gsk->gone && gsk->suspended;
-	if (over)
+	/* The member left, or was evicted, while its node was partitioned. */
+	abandoned = gsk->gone && gsk->suspended;
+	if (abandoned)
 		gsk_stable_lost(gsk);
 	*err = -EAGAIN;
 	if (gsk->stable.lost) {
 		*err = -ECONNRESET;
 		gsk->stable.lost = false;
-	} else if (over || gsk_stable_await(gsk)) {
+	} else if (abandoned || gsk_stable_await(gsk)) {
 		*err = 0;
 		gsk->stable.reported = sent;
 	}
@@ -83,13 +76,10 @@ static bool gsk_flushed(struct gsk_sock *gsk, int *err)
 	return *err != -EAGAIN;
 }
 
-/**
- * gsk_stable_wait() - wait until all that was sent is stable: GROUP_FLUSH
- * @gsk: the socket
- * @ms: how long, -1: without limit
- *
- * Context: process; the socket is not locked.
- * Return: 0, or a negative errno as uapi/linux/group.h lists them.
+/*
+ * Implement GROUP_FLUSH: wait up to @ms (-1: forever) until all sent messages
+ * are stable. The socket is not locked. Return 0 or an error listed in
+ * group(7).
  */
 int gsk_stable_wait(struct gsk_sock *gsk, int ms)
 {
@@ -104,7 +94,7 @@ int gsk_stable_wait(struct gsk_sock *gsk, int ms)
 	/* Pairs with smp_store_release() in gsk_bind(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
-	left = wait_event_interruptible_timeout(*sk_sleep(&gsk->sk),
-						gsk_flushed(gsk, &err), timeo);
+	left = wait_event_interruptible_timeout(
+		*sk_sleep(&gsk->sk), gsk_stable_wait_done(gsk, &err), timeo);
 	return left < 0 ? sock_intr_errno(timeo) : err;
 }

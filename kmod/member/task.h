@@ -7,7 +7,7 @@
 void gsk_task_set(struct gsk_sock *gsk);
 u16 gsk_task_leave_reason(const struct gsk_sock *gsk);
 
-/* Called whenever a program joins, sends or receives. */
+/* Track the socket's task. Called for every join, send and receive. */
 static inline void gsk_task_update(struct gsk_sock *gsk)
 {
 	if (unlikely(READ_ONCE(gsk->task) != task_tgid(current)))

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Users: their rights in a group (engine/gpe_access.h), and their limits.
+ * Per-user limits, and the credentials for access control
+ * (engine/gpe_access.h).
  *
- * The members and groups of each user in a namespace are counted, and the memory for
- * what these members have yet to read, so that no user can have all that others need.
- * A group counts for the user of its oldest member on this node: so nobody can use up
- * what belongs to another user by staying in that user's groups.
+ * The members, groups and queue memory of each user are limited per namespace,
+ * so that no user can starve the others. A group counts for the user of its
+ * oldest local socket: nobody can exhaust another user's limit by staying in
+ * the groups that this user has created.
  *
- * A socket that a privileged process has bound is counted, and not refused: that
- * process could raise the limits itself. The limit for all namespaces together
- * (quota.c) still holds, unless the process is privileged on the host.
+ * A socket bound by a privileged process is counted but never refused, since
+ * that process could raise the limits. The limit across namespaces
+ * (user_quota.c) still applies, unless the process is privileged on the host.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
@@ -23,15 +24,15 @@
 #include "member/user_quota.h"
 
 /*
- * Memory of a member besides its queue: the socket, the engine's structures, and
- * those of a group of its own with a directory in sysfs.
+ * Fixed charge for a member: the socket, the engine's structures, and a group
+ * of its own with a directory in sysfs.
  */
 #define GSK_MEMBER_KBYTES 16
 
 /*
- * The user that the calling process counts as. In a user namespace of its own, a
- * process can have thousands of user ids. In a network namespace that does not
- * belong to that one, they all count as the user who made it.
+ * Return the uid to which the caller is accounted. A user namespace can have
+ * thousands of uids; in a network namespace that it does not own, they all
+ * count as the user who created it.
  */
 static kuid_t gsk_user_uid(const struct gsk_net *gn)
 {
@@ -43,14 +44,10 @@ static kuid_t gsk_user_uid(const struct gsk_net *gn)
 	return uid;
 }
 
-/**
- * gsk_user_new() - note the user and the privileges of a process that binds
- * @gsk: the socket, locked and not bound
- *
- * They hold for as long as the socket lives, whichever process uses it later: that
- * could be a set-user-ID program which has inherited the descriptor.
- *
- * Return: an entry for gsk_user_join(), or NULL without memory.
+/*
+ * Record the caller's quota and privileges in the locked socket that it binds.
+ * They apply for the socket's lifetime, even if a set-user-ID program inherits
+ * the descriptor. Return an entry for gsk_user_join(), or NULL without memory.
  */
 struct gsk_user *gsk_user_new(struct gsk_sock *gsk)
 {
@@ -97,7 +94,7 @@ static void gsk_user_put(struct gsk_net *gn, struct gsk_user *user)
 	kfree(user);
 }
 
-/* Counts @kbytes more, or less, for the socket and @user: 0 or -EDQUOT. */
+/* Add @kbytes, which may be negative, to the usage. Return 0 or -EDQUOT. */
 static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbytes)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -111,10 +108,10 @@ static int gsk_user_count(struct gsk_sock *gsk, struct gsk_user *user, int kbyte
 }
 
 /**
- * gsk_user_join() - count a member for its user
- * @gsk: the socket; gn->lock held
- * @fresh: from gsk_user_new(); set to NULL if it is used now
- * @first: it is the first member of its group on this node
+ * gsk_user_join() - account a new member to its user
+ * @gsk: the socket; gn->lock is held
+ * @fresh: from gsk_user_new(); set to NULL if the entry is now in use
+ * @first: the socket is the first of its group on this node
  *
  * Return: 0, or -EDQUOT with nothing changed.
  */
@@ -128,7 +125,7 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 	if ((full && !gsk->usage.privileged) ||
 	    gsk_user_count(gsk, user,
 			   GSK_MEMBER_KBYTES + gsk->charge.rcvbuf / SZ_1K)) {
-		/* It would be the first one of its user. */
+		/* Undo the insertion by gsk_user_get(). */
 		if (user == *fresh)
 			rb_erase(&user->node, &gn->users);
 		return -EDQUOT;
@@ -141,12 +138,9 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first)
 	return 0;
 }
 
-/**
- * gsk_user_charge() - count more memory, or less, for a member's user
- * @gsk: the socket; nothing happens if it is not a member
- * @bytes: a multiple of 1,024
- *
- * Return: 0, or -EDQUOT with nothing changed.
+/*
+ * Add @bytes, a multiple of 1024 that may be negative, to the usage of the
+ * socket's user; a socket outside of a group has none. Return 0 or -EDQUOT.
  */
 int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 {
@@ -162,10 +156,7 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	return err;
 }
 
-/**
- * gsk_user_leave() - a member is about to be taken out of its group
- * @gsk: the socket; gn->lock held
- */
+/* Unaccount a socket that is about to be unlinked. Under gn->lock. */
 void gsk_user_leave(struct gsk_sock *gsk)
 {
 	struct list_head *members = &gsk->grp->members;
@@ -184,61 +175,50 @@ void gsk_user_leave(struct gsk_sock *gsk)
 	gsk_user_put(gsk->gn, user);
 }
 
-/**
- * gsk_user_privileged() - may the calling process do what others may not?
- * @gn: the node
- *
- * Return: whether it may configure this namespace. No entry in the audit log is
- * made of the question.
- */
+/* Return true if the caller may configure this namespace; not audited. */
 bool gsk_user_privileged(const struct gsk_net *gn)
 {
 	return ns_capable_noaudit(gn->net->user_ns, CAP_NET_ADMIN);
 }
 
-/* ---- owner and mode of a group ---- */
+/* ---- access control ---- */
 
-/* Names the group @gid, if the calling process is in it. */
-static void gsk_cred_in(struct gpe_cred *who, u32 gid)
+/* Add @gid to @cred if the calling process is in that Unix group. */
+static void gsk_cred_add_gid(struct gpe_cred *cred, u32 gid)
 {
 	if (in_egroup_p(KGIDT_INIT(gid)))
-		who->groups[who->n_groups++] = gid;
+		cred->groups[cred->n_groups++] = gid;
 }
 
-/**
- * gsk_user_cred() - what the calling process may do, besides its user and group
- * @gn: the node
- * @name: the group that it wants to join
- * @who: out
- *
- * The group of users that owns @name decides, so that comes first. If @name is
- * not known here yet, it may be any of those that the process is in.
+/*
+ * Fill @cred with the privilege and supplementary gids of a process that joins
+ * the group @name. Not all gids may fit, so the gid that owns @name comes first
+ * if this node knows the group; otherwise any of them may be the one that
+ * counts.
  */
-void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *who)
+void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
 {
 	const struct group_info *in = current_cred()->group_info;
 	struct gpe_group_info info;
 	int err, i;
 
-	memset(who, 0, sizeof(*who));
-	who->privileged = gsk_user_privileged(gn);
+	memset(cred, 0, sizeof(*cred));
+	cred->privileged = gsk_user_privileged(gn);
 	spin_lock_bh(&gn->lock);
 	err = gpe_group_find(gn->node, name, &info);
 	spin_unlock_bh(&gn->lock);
 	if (!err)
-		gsk_cred_in(who, info.props.perm.gid);
-	for (i = 0; i < in->ngroups && who->n_groups < GPE_CRED_GROUPS_MAX; i++)
-		who->groups[who->n_groups++] =
+		gsk_cred_add_gid(cred, info.props.perm.gid);
+	for (i = 0; i < in->ngroups && cred->n_groups < GPE_CRED_GROUPS_MAX;
+	     i++)
+		cred->groups[cred->n_groups++] =
 			from_kgid(&init_user_ns, in->gid[i]);
-	who->truncated = i < in->ngroups;
+	cred->truncated = i < in->ngroups;
 }
 
-/**
- * gsk_user_initial_perm() - owner and mode of a group that the calling process makes
- * @gsk: the socket, locked
- *
- * Return: its user and group, and the mode that it has asked for, or 0666, less
- * its umask.
+/*
+ * Return owner and mode for a group that the caller creates: its euid and egid,
+ * and the requested mode (default 0666) less the umask. The socket is locked.
  */
 struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
 {
@@ -252,71 +232,55 @@ struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk)
 	};
 }
 
-/* May the calling process look at a group? */
-static bool gsk_may_look(const struct gsk_net *gn, const struct gpe_perm *perm)
+/* Return true if the caller may inspect a group that has the permissions @perm. */
+static bool gsk_may_inspect(const struct gsk_net *gn,
+			    const struct gpe_perm *perm)
 {
-	struct gpe_cred who = {};
+	struct gpe_cred cred = {};
 
-	gsk_cred_in(&who, perm->gid);
+	gsk_cred_add_gid(&cred, perm->gid);
 	return gpe_may(perm, from_kuid(&init_user_ns, current_euid()),
-		       from_kgid(&init_user_ns, current_egid()), &who) &
+		       from_kgid(&init_user_ns, current_egid()), &cred) &
 		       GPE_MAY_READ ||
 	       gsk_user_privileged(gn);
 }
 
-/**
- * gsk_user_find_group() - find a group that the calling process may look at
- * @gn: the node, its lock held
- * @name: of the group
- * @info: out
- *
- * Return: 0 or -ENOENT, also if it exists and the process may not know.
+/*
+ * Look up the group @name. Return 0, or -ENOENT if it does not exist or the
+ * caller may not inspect it.
  */
 int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 			struct gpe_group_info *info)
 {
 	lockdep_assert_held(&gn->lock);
 	if (!gn->node || gpe_group_find(gn->node, name, info) ||
-	    !gsk_may_look(gn, &info->props.perm))
+	    !gsk_may_inspect(gn, &info->props.perm))
 		return -ENOENT;
 	return 0;
 }
 
-/**
- * gsk_user_next_group() - the next group that the calling process may look at
- * @gn: the node, its lock held
- * @gid: number of the last group
- * @info: out
- *
- * Return: 0 or -ENOENT.
- */
+/* Find the next group after @gid that the caller may inspect: 0 or -ENOENT. */
 int gsk_user_next_group(const struct gsk_net *gn, u64 gid,
 			struct gpe_group_info *info)
 {
 	lockdep_assert_held(&gn->lock);
 	while (gn->node && !gpe_group_next(gn->node, gid, info)) {
-		if (gsk_may_look(gn, &info->props.perm))
+		if (gsk_may_inspect(gn, &info->props.perm))
 			return 0;
 		gid = info->gid;
 	}
 	return -ENOENT;
 }
 
-/**
- * gsk_group_is_public() - may all users look at a group?
- * @gn: the node, its lock not held
- * @name: of the group
- *
- * Return: whether they may; false if there is no such group.
- */
+/* Return true if the group @name exists and is readable by all users. */
 bool gsk_group_is_public(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info info;
-	bool is;
+	bool readable;
 
 	spin_lock_bh(&gn->lock);
-	is = gn->node && !gpe_group_find(gn->node, name, &info) &&
-	     info.props.perm.mode & GPE_MAY_READ;
+	readable = gn->node && !gpe_group_find(gn->node, name, &info) &&
+		   info.props.perm.mode & GPE_MAY_READ;
 	spin_unlock_bh(&gn->lock);
-	return is;
+	return readable;
 }

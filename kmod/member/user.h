@@ -43,7 +43,7 @@ int gsk_user_join(struct gsk_sock *gsk, struct gsk_user **fresh, bool first);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
 void gsk_user_leave(struct gsk_sock *gsk);
 bool gsk_user_privileged(const struct gsk_net *gn);
-void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *who);
+void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred);
 struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk);
 int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 			struct gpe_group_info *info);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The memory of each user in all network namespaces together, limited by
- * max_user_kbytes of the initial one. The limit of a single namespace (user.c) is
- * not enough, since any user can make more namespaces and is privileged in them.
+ * The memory of each user across all network namespaces, limited by
+ * max_user_kbytes of the initial namespace. The per-namespace limit (user.c) is
+ * not enough: any user can create more namespaces, and is privileged in them.
  */
 #include <linux/hashtable.h>
 #include <linux/slab.h>
@@ -11,9 +11,9 @@
 #include "member/user_quota.h"
 
 /**
- * struct gsk_quota - the memory of one user
+ * struct gsk_quota - the memory usage of one user on this host
  * @node: in gsk_quotas
- * @refs: sockets and nodes that count for the user
+ * @refs: sockets and nodes that are accounted to the user
  * @uid: the user
  * @kbytes: their memory, in KiB
  */
@@ -24,19 +24,14 @@ struct gsk_quota {
 	atomic_long_t kbytes;
 };
 
-/* Protects gsk_quotas. Taken with softirqs off, also under the lock of a node. */
+/* Protects gsk_quotas. Taken with softirqs off; nests inside gn->lock. */
 static DEFINE_SPINLOCK(gsk_quotas_lock);
 static DEFINE_HASHTABLE(gsk_quotas, 8);
 
-/**
- * gsk_quota_get() - find or make the quota of a user
- * @ns: the user namespace in which the user acts
- * @uid: the user
- *
- * All users of a namespace count as its maker, unless that is root.
- *
- * Context: process.
- * Return: the quota, for gsk_quota_put(); NULL without memory.
+/*
+ * Find or create the quota for @uid in @ns, and take a reference. All users of
+ * a namespace count as its creator, unless that is root. May sleep; returns
+ * NULL without memory.
  */
 struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid)
 {
@@ -64,10 +59,6 @@ struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid)
 	return quota;
 }
 
-/**
- * gsk_quota_put() - drop a reference to a quota
- * @quota: the quota, or NULL
- */
 void gsk_quota_put(struct gsk_quota *quota)
 {
 	if (!quota)
@@ -81,18 +72,16 @@ void gsk_quota_put(struct gsk_quota *quota)
 	spin_unlock_bh(&gsk_quotas_lock);
 }
 
-/**
- * gsk_quota_charge() - count more memory, or less, for a user
- * @quota: the quota; NULL for the host's administrator, who has none
- * @kbytes: the change, in KiB
- *
- * Return: 0, or -EDQUOT with nothing changed.
+/*
+ * Add @kbytes, which may be negative, to @quota; NULL stands for the host's
+ * administrator, who has no limit. Return 0, or -EDQUOT with nothing changed.
  */
 int gsk_quota_charge(struct gsk_quota *quota, long kbytes)
 {
-	unsigned long most = gsk_limit(gsk_net(&init_net), GSK_MAX_USER_KBYTES);
+	unsigned long limit =
+		gsk_limit(gsk_net(&init_net), GSK_MAX_USER_KBYTES);
 
-	if (!quota || atomic_long_add_return(kbytes, &quota->kbytes) <= most ||
+	if (!quota || atomic_long_add_return(kbytes, &quota->kbytes) <= limit ||
 	    kbytes <= 0)
 		return 0;
 	atomic_long_sub(kbytes, &quota->kbytes);

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Waking sockets. Under gn->lock a socket is only marked. It is woken once the
- * lock is dropped, once for all marks.
+ * Deferred wake-ups. Under gn->lock a socket is only put on gn->wake_list.
+ * gsk_wake_flush() wakes it once, after the lock has been dropped.
  */
 #include "member/sock.h"
 #include "member/wake.h"
 
-/* Most sockets that are woken at once with softirqs off; the worker wakes the rest. */
-#define GSK_SOFT_WAKES 128
+/* Maximum wake-ups in one flush with softirqs off; the worker does the rest. */
+#define GSK_SOFTIRQ_WAKES_MAX 128
 
-/**
- * gsk_wake_sock() - mark a socket to be woken when the lock is dropped
- * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
- * @what: GSK_WAKE_*
- */
+/* Schedule the wake-ups in the GSK_WAKE_* mask @what. */
 void gsk_wake_sock(struct gsk_sock *gsk, int what)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -23,7 +19,7 @@ void gsk_wake_sock(struct gsk_sock *gsk, int what)
 	llist_add(&gsk->wake.node, &gsk->gn->wake_list);
 }
 
-/* Leaves the sockets of @list to the worker. False: the namespace ends. */
+/* Hand the sockets in @list to the worker. Return false at namespace exit. */
 static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
 {
 	struct llist_node *last = list;
@@ -40,10 +36,7 @@ static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
 	return alive;
 }
 
-/**
- * gsk_wake_flush() - wake the sockets that were marked
- * @gn: the node, its lock not held
- */
+/* Wake the sockets on gn->wake_list. The caller does not hold gn->lock. */
 void gsk_wake_flush(struct gsk_net *gn)
 {
 	struct llist_node *list = llist_del_all(&gn->wake_list);
@@ -55,10 +48,10 @@ void gsk_wake_flush(struct gsk_net *gn)
 		struct sock *sk = &gsk->sk;
 		int what;
 
-		if (n++ == GSK_SOFT_WAKES && softirq_count() &&
+		if (n++ == GSK_SOFTIRQ_WAKES_MAX && softirq_count() &&
 		    gsk_wake_later(gn, &gsk->wake.node))
 			return;
-		/* If it is marked from here on, it is woken once more. */
+		/* A flag set after this queues the socket again. */
 		what = atomic_xchg(&gsk->wake.flags, 0);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
@@ -70,24 +63,16 @@ void gsk_wake_flush(struct gsk_net *gn)
 	}
 }
 
-/**
- * gsk_wake_senders() - wake senders: a refused message may be sent now, or
- *	never
- * @gsk: the socket; gn->lock held, and gsk_wake_flush() to come
- */
+/* Wake the socket's senders, so that they retry or fail. Under gn->lock. */
 void gsk_wake_senders(struct gsk_sock *gsk)
 {
-	/* A waiting sender reads it without the lock. */
+	/* A sleeping sender reads the generation without the lock. */
 	WRITE_ONCE(gsk->wake.gen, gsk->wake.gen + 1);
 	gsk->snd.refused = false;
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
 
-/**
- * gsk_wake_group() - refused messages may be sent now: GPE_ACT_WAKE
- * @gn: the node, its lock held
- * @host: struct gsk_group
- */
+/* Handle GPE_ACT_WAKE: sends that the engine refused in this group may succeed. */
 void gsk_wake_group(struct gsk_net *gn, void *host)
 {
 	struct gsk_group *grp = host;
@@ -98,18 +83,12 @@ void gsk_wake_group(struct gsk_net *gn, void *host)
 		if (gsk->snd.refused)
 			gsk_wake_senders(gsk);
 		else
-			/* This also ends a refusal that its sender has not
-			 * noted yet.
-			 */
+			/* A sender may not have recorded its refusal yet. */
 			WRITE_ONCE(gsk->wake.gen, gsk->wake.gen + 1);
 	}
 }
 
-/**
- * gsk_wake_blocked() - a local member has read: wake senders that wait
- *	for local members only
- * @grp: its group, under its node's lock
- */
+/* Wake the senders that wait only for local members. Under gn->lock. */
 void gsk_wake_blocked(struct gsk_group *grp)
 {
 	struct gsk_sock *gsk;
@@ -121,11 +100,9 @@ void gsk_wake_blocked(struct gsk_group *grp)
 	}
 }
 
-/**
- * gsk_wake_request_space() - ask to be woken, and for SIGIO, when a message may be sent
- * @gsk: the socket, which was just found not to be writable
- *
- * Check again after this: there may have been room just before.
+/*
+ * Request a wake-up and SIGIO for when the socket becomes writable. The caller
+ * must test again afterwards, since space may have been freed just before.
  */
 void gsk_wake_request_space(struct gsk_sock *gsk)
 {
