@@ -27,21 +27,6 @@ static u64 gsk_dgram_limit(const struct gsk_sock *gsk)
 	return gsk_is_dgram(gsk) ? gsk->rxq.limit : gsk->rxq.limit / 2;
 }
 
-/* Forgets what the cursor has passed. */
-static void gsk_dgram_ranges_trim(struct gsk_sock *gsk)
-{
-	u32 n = 0;
-
-	while (n < gsk->dgram.n_ranges && gsk->rxq.cursor &&
-	       gsk->dgram.ranges[n].to <= gsk_rec_pos(gsk->rxq.cursor))
-		n++;
-	if (!gsk->rxq.cursor)
-		n = gsk->dgram.n_ranges;
-	gsk->dgram.n_ranges -= n;
-	memmove(gsk->dgram.ranges, gsk->dgram.ranges + n,
-		gsk->dgram.n_ranges * sizeof(gsk->dgram.ranges[0]));
-}
-
 /*
  * Return true if the socket has to drop @rec. Dropping ends only if a range is
  * free for the next overflow.
@@ -53,7 +38,7 @@ static bool gsk_dgram_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 	if (!gsk->dgram.dropping)
 		return bytes + gsk_rec_cb(rec)->cost > limit;
-	return bytes > limit / 2 || gsk->dgram.n_ranges == GSK_DGRAM_RANGES;
+	return bytes > limit / 2 || gsk->dgram.ranges.n == GSK_DGRAM_RANGES;
 }
 
 /*
@@ -63,37 +48,20 @@ static bool gsk_dgram_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 bool gsk_dgram_try_drop(struct gsk_sock *gsk, const struct gpe_rec *rec,
 			bool unicast)
 {
+	const struct gpe_rec *cursor = gsk->rxq.cursor;
+	struct gsk_sock_dgram *dgram = &gsk->dgram;
+	u64 pos = gsk_rec_pos(rec);
+
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk_dgram_ranges_trim(gsk);
-	gsk->dgram.dropping = gsk_dgram_full(gsk, rec);
-	gsk->dgram.range_open &= gsk->dgram.dropping && gsk->dgram.n_ranges;
-	if (!gsk->dgram.dropping)
+	gsk_ranges_trim(&dgram->ranges, cursor ? gsk_rec_pos(cursor) : U64_MAX);
+	dgram->dropping = gsk_dgram_full(gsk, rec);
+	dgram->range_open &= dgram->dropping && dgram->ranges.n;
+	if (!dgram->dropping)
 		return false;
-	gsk->dgram.missed++;
-	if (unicast || !gsk->rxq.cursor)
+	dgram->missed++;
+	if (unicast || !cursor)
 		return true;
-	if (!gsk->dgram.range_open)
-		gsk->dgram.ranges[gsk->dgram.n_ranges++].from =
-			gsk_rec_pos(rec);
-	gsk->dgram.range_open = true;
-	gsk->dgram.ranges[gsk->dgram.n_ranges - 1].to = gsk_rec_pos(rec) + 1;
+	gsk_ranges_add(&dgram->ranges, pos, pos + 1, dgram->range_open);
+	dgram->range_open = true;
 	return true;
-}
-
-/**
- * gsk_dgram_dropped() - has the socket dropped this message?
- * @gsk: the socket; gn->lock held
- * @rec: a record of the log behind its cursor
- *
- * Return: whether it has.
- */
-bool gsk_dgram_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	u32 i;
-
-	for (i = 0; rec->lossy && i < gsk->dgram.n_ranges; i++)
-		if (gsk_rec_pos(rec) >= gsk->dgram.ranges[i].from &&
-		    gsk_rec_pos(rec) < gsk->dgram.ranges[i].to)
-			return true;
-	return false;
 }

@@ -21,16 +21,6 @@
 /* Maximum number of dropped ranges per socket: one page. */
 #define GSK_FILTER_RANGES_MAX 256
 
-/**
- * struct gsk_filter_range - a part of the log that a member steps over
- * @from: position of the first message that its filter has dropped
- * @to: position behind the last one
- */
-struct gsk_filter_range {
-	u64 from;
-	u64 to;
-};
-
 /* Allocate gn->filter.skb, to be freed by kfree_skb(). May sleep, or fail. */
 struct sk_buff *gsk_filter_alloc_skb(void)
 {
@@ -125,12 +115,12 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
  */
 void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
 {
-	struct gsk_filter_range *ranges =
+	struct gsk_range *ranges =
 		kmalloc_array(GSK_FILTER_RANGES_MAX, sizeof(*ranges),
 			      GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 
 	/* Another reader may have won the race. */
-	if (ranges && cmpxchg(&gsk->filter.ranges, NULL, ranges))
+	if (ranges && cmpxchg(&gsk->filter.ranges.range, NULL, ranges))
 		kfree(ranges);
 }
 
@@ -140,73 +130,32 @@ void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
  */
 bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gsk_filter_range *ranges = READ_ONCE(gsk->filter.ranges);
-	u64 pos = gsk_rec_pos(rec);
-	u32 n = 0;
+	struct gsk_ranges *set = &gsk->filter.ranges;
 
 	if (!gsk->rxq.cursor) {
-		gsk->filter.n_ranges = 0;
+		set->n = 0;
 		return true;
 	}
-	if (!ranges)
+	if (!READ_ONCE(set->range))
 		return false;
-	if (gsk->filter.n_ranges < GSK_FILTER_RANGES_MAX ||
-	    ranges[gsk->filter.n_ranges - 1].to == pos)
+	if (set->n < GSK_FILTER_RANGES_MAX ||
+	    gsk_ranges_end_at(set, gsk_rec_pos(rec)))
 		return true;
-	while (n < gsk->filter.n_ranges &&
-	       ranges[n].to <= gsk_rec_pos(gsk->rxq.cursor))
-		n++;
-	if (!n)
+	if (!gsk_ranges_trim(set, gsk_rec_pos(gsk->rxq.cursor)))
 		return false;
-	gsk->gn->cost += gsk->filter.n_ranges * GSK_COST_ENTRY;
-	gsk->filter.n_ranges -= n;
-	memmove(ranges, ranges + n, gsk->filter.n_ranges * sizeof(*ranges));
+	gsk->gn->cost += GSK_FILTER_RANGES_MAX * GSK_COST_ENTRY;
 	return true;
-}
-
-static void gsk_filter_range_add(struct gsk_sock *gsk, u64 pos)
-{
-	struct gsk_filter_range *last =
-		gsk->filter.ranges + gsk->filter.n_ranges - 1;
-
-	if (!gsk->filter.n_ranges || last->to != pos) {
-		gsk->filter.n_ranges++;
-		last++;
-		last->from = pos;
-	}
-	last->to = pos + 1;
 }
 
 /* Run the filter on the log record @rec. Return true if it is dropped. */
 bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
+	struct gsk_ranges *set = &gsk->filter.ranges;
+	u64 pos = gsk_rec_pos(rec);
+
 	if (gsk_filter_run(gsk, rec))
 		return false;
 	if (gsk->rxq.cursor)
-		gsk_filter_range_add(gsk, gsk_rec_pos(rec));
+		gsk_ranges_add(set, pos, pos + 1, gsk_ranges_end_at(set, pos));
 	return true;
-}
-
-/**
- * gsk_filter_dropped() - did the filter drop this message on delivery?
- * @gsk: the socket; gn->lock held
- * @rec: a record of the log behind its cursor
- *
- * Return: whether it did.
- */
-bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	u32 low = 0, high = gsk->filter.n_ranges;
-	u64 pos = gsk_rec_pos(rec);
-
-	while (low < high) {
-		u32 mid = (low + high) / 2;
-
-		if (gsk->filter.ranges[mid].to <= pos)
-			low = mid + 1;
-		else
-			high = mid;
-	}
-	return low < gsk->filter.n_ranges &&
-	       gsk->filter.ranges[low].from <= pos;
 }

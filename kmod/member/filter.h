@@ -3,6 +3,7 @@
 #define GSK_MEMBER_FILTER_H
 
 #include "core/net.h"
+#include "member/ranges.h"
 
 /**
  * struct gsk_sock_filter - socket filter state, under gn->lock
@@ -10,7 +11,6 @@
  * @unfiltered: mark at the first log record that has yet to be filtered, or
  *	NULL; see gsk_mark_set()
  * @unfiltered_unicast: the same in the unicast list; holds no reference
- * @n_ranges: entries in @ranges
  * @ranges: messages after the cursor that the filter has dropped. The array is
  *	allocated once, without the lock
  */
@@ -18,8 +18,7 @@ struct gsk_sock_filter {
 	u64 dropped;
 	struct gpe_rec *unfiltered;
 	struct gpe_rec *unfiltered_unicast;
-	u32 n_ranges;
-	struct gsk_filter_range *ranges;
+	struct gsk_ranges ranges;
 };
 
 struct sk_buff *gsk_filter_alloc_skb(void);
@@ -27,6 +26,5 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_filter_alloc_ranges(struct gsk_sock *gsk);
 bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_filter_try_drop(struct gsk_sock *gsk, struct gpe_rec *rec);
-bool gsk_filter_dropped(const struct gsk_sock *gsk, const struct gpe_rec *rec);
 
 #endif /* GSK_MEMBER_FILTER_H */

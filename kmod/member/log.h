@@ -9,19 +9,6 @@
 #include "member/consumed.h"
 #include "member/sock.h"
 
-static inline bool gsk_rec_in_rejoin_gap(const struct gsk_sock *gsk,
-					 const struct gpe_rec *rec)
-{
-	u64 pos = gsk_rec_cb(rec)->pos;
-	u32 i;
-
-	for (i = 0; i < gsk->rxq.n_rejoins; i++)
-		if (pos >= gsk->rxq.rejoin[i].from &&
-		    pos < gsk->rxq.rejoin[i].to)
-			return true;
-	return false;
-}
-
 /* Return true if this socket has sent the message @rec. */
 static inline bool gsk_rec_is_own(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
@@ -102,23 +89,18 @@ static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 		gsk_rec_cb(rec)->pos >= gsk_rec_cb(gsk->rxq.release_mark)->pos);
 }
 
-/* Has gsk_queue_coalesce_view() taken this record out of the socket's queue? */
-static inline bool gsk_view_coalesced(const struct gsk_sock *gsk,
-				      const struct gpe_rec *rec)
-{
-	return gsk_rec_cb(rec)->superseded &&
-	       gsk_rec_pos(rec) >= gsk->rxq.coalesced_from &&
-	       gsk_rec_pos(rec) <= gsk->rxq.coalesced_to;
-}
-
 /* Return true if the log record @rec, at or after the cursor, is in the queue. */
 static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
-	return gsk_rec_is_for(gsk, rec) && !gsk_rec_in_rejoin_gap(gsk, rec) &&
-	       !gsk_rec_not_looped(gsk, rec) && !gsk_view_coalesced(gsk, rec) &&
-	       !(gsk->filter.n_ranges && gsk_filter_dropped(gsk, rec)) &&
-	       !(gsk->dgram.n_ranges && gsk_dgram_dropped(gsk, rec));
+	u64 pos = gsk_rec_pos(rec);
+
+	return gsk_rec_is_for(gsk, rec) && !gsk_rec_not_looped(gsk, rec) &&
+	       !gsk_ranges_contain(&gsk->rxq.rejoins, pos) &&
+	       !gsk_ranges_contain(&gsk->filter.ranges, pos) &&
+	       !(rec->lossy && gsk_ranges_contain(&gsk->dgram.ranges, pos)) &&
+	       !(gsk_rec_cb(rec)->superseded &&
+		 gsk_ranges_contain(&gsk->rxq.coalesced, pos));
 }
 
 /* Return the log record after @rec; NULL at the end of the socket's queue. */

@@ -28,36 +28,37 @@
 #include "member/queue.h"
 #include "member/wake.h"
 
-/* Return the index of the rejoin that ends at the view @rec, else n_rejoins. */
+void gsk_queue_init(struct gsk_sock *gsk)
+{
+	INIT_LIST_HEAD(&gsk->rxq.unicast);
+	INIT_LIST_HEAD(&gsk->rxq.deferred_node);
+	gsk->rxq.rejoins.range = gsk->rxq.rejoin_buf;
+	gsk->rxq.gaps.range = gsk->rxq.gap_buf;
+	gsk->rxq.coalesced.range = &gsk->rxq.coalesced_buf;
+	gsk->dgram.ranges.range = gsk->dgram.range_buf;
+}
+
+/* Return BIT(i) if rejoin i ends at the view @rec, and 0 if no rejoin does. */
 static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	u32 i;
+	const struct gsk_ranges *set = &gsk->rxq.rejoins;
+	u32 i = gsk_ranges_search(set, gsk_rec_pos(rec) - 1);
 
-	for (i = 0; i < gsk->rxq.n_rejoins; i++)
-		if (gsk->rxq.rejoin[i].to == gsk_rec_cb(rec)->pos)
-			break;
-	return i;
+	return i < set->n && set->range[i].to == gsk_rec_pos(rec) ? BIT(i) : 0;
 }
 
 /* Return true if GROUP_EV_RESUMED is to be read before the queued record @rec. */
 bool gsk_queue_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	u32 i;
-
-	if (rec->type != GPE_REC_VIEW || !gsk->rxq.n_rejoins)
-		return false;
-	i = gsk_rejoin_at(gsk, rec);
-	return i < gsk->rxq.n_rejoins && gsk->rxq.rejoin[i].resumed;
+	return rec->type == GPE_REC_VIEW &&
+	       (gsk->rxq.resumed & gsk_rejoin_at(gsk, rec));
 }
 
 /* Record that GROUP_EV_RESUMED has been read, so that the view @rec is next. */
 void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	u32 i = gsk_rejoin_at(gsk, rec);
-
 	lockdep_assert_held(&gsk->gn->lock);
-	if (i < gsk->rxq.n_rejoins)
-		gsk->rxq.rejoin[i].resumed = false;
+	gsk->rxq.resumed &= ~gsk_rejoin_at(gsk, rec);
 }
 
 /*
@@ -67,20 +68,7 @@ void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec)
 bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	return gsk->rxq.rejoined ||
-	       gsk_rejoin_at(gsk, rec) < gsk->rxq.n_rejoins;
-}
-
-/* Remove the rejoins that end at or before @pos. */
-static void gsk_rejoins_drop(struct gsk_sock *gsk, u64 pos)
-{
-	u32 n = 0;
-
-	while (n < gsk->rxq.n_rejoins && gsk->rxq.rejoin[n].to <= pos)
-		n++;
-	gsk->rxq.n_rejoins -= n;
-	memmove(gsk->rxq.rejoin, gsk->rxq.rejoin + n,
-		gsk->rxq.n_rejoins * sizeof(*gsk->rxq.rejoin));
+	return gsk->rxq.rejoined || gsk_rejoin_at(gsk, rec);
 }
 
 /* ---- dequeueing ---- */
@@ -182,10 +170,10 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 		gsk_queue_set_view(gsk, rec);
 		gsk->rxq.rejoined = gsk_queue_rejoined(gsk, rec);
 		/* After a rejoin the member's state is stale. */
-		if (gsk->opt.xfer_flags &&
-		    gsk_rejoin_at(gsk, rec) < gsk->rxq.n_rejoins)
+		if (gsk->opt.xfer_flags && gsk_rejoin_at(gsk, rec))
 			gsk->xfer.needs_state = true;
-		gsk_rejoins_drop(gsk, gsk_rec_pos(rec));
+		gsk->rxq.resumed >>=
+			gsk_ranges_trim(&gsk->rxq.rejoins, gsk_rec_pos(rec));
 	} else if (rec->type == GPE_REC_XFER) {
 		gsk_queue_xfer_passed(gsk, rec);
 	} else if (rec->type == GPE_REC_NODES) {
@@ -212,29 +200,19 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 	}
 }
 
-/* Remove the gaps before @pos: the message there has reported them. */
-static void gsk_gaps_drop(struct gsk_sock *gsk, u64 pos)
-{
-	u32 n = 0;
-
-	while (n < gsk->rxq.n_gaps && gsk->rxq.gaps[n] < pos)
-		n++;
-	gsk->rxq.n_gaps -= n;
-	memmove(gsk->rxq.gaps, gsk->rxq.gaps + n,
-		gsk->rxq.n_gaps * sizeof(gsk->rxq.gaps[0]));
-}
-
 /*
  * Record that the member has missed messages at @pos. If the queue is empty,
  * the new gap replaces all earlier gaps.
  */
 static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
 {
+	struct gsk_ranges *gaps = &gsk->rxq.gaps;
+
 	if (!gsk->rxq.len)
-		gsk->rxq.n_gaps = 0;
-	else if (gsk->rxq.n_gaps == GSK_REJOINS_MAX)
-		gsk->rxq.n_gaps--;
-	gsk->rxq.gaps[gsk->rxq.n_gaps++] = pos;
+		gaps->n = 0;
+	else if (gaps->n == GSK_REJOINS_MAX)
+		gaps->n--;
+	gsk_ranges_add(gaps, pos, pos + 1, false);
 }
 
 void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
@@ -429,9 +407,9 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->rxq.reading = rec;
 	gsk->rxq.reading_unicast = rec != gsk->rxq.cursor;
-	gsk->rxq.after_gap = gsk->rxq.n_gaps &&
-			     gsk->rxq.gaps[0] < gsk_rec_pos(rec) &&
-			     rec->type == GPE_REC_MSG;
+	gsk->rxq.after_gap =
+		rec->type == GPE_REC_MSG &&
+		gsk_ranges_search(&gsk->rxq.gaps, gsk_rec_pos(rec));
 	gsk_rec_cb(rec)->refs++;
 }
 
@@ -469,7 +447,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass)
 	gsk_lock_budget_reset(gsk->gn);
 	gsk->rxq.reading = NULL;
 	if (pass && gsk->rxq.after_gap)
-		gsk_gaps_drop(gsk, gsk_rec_pos(rec));
+		gsk_ranges_trim(&gsk->rxq.gaps, gsk_rec_pos(rec));
 	if (pass && gsk->rxq.reading_unicast) {
 		gsk_queue_del_unicast(gsk, rec);
 	} else if (pass && rec == gsk->rxq.cursor) {
@@ -670,18 +648,19 @@ void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
  */
 void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 {
+	struct gsk_ranges *set = &gsk->rxq.coalesced;
 	u64 pos = gsk_rec_pos(old);
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk->rxq.cursor || gsk_rec_pos(gsk->rxq.cursor) >= pos ||
-	    gsk->rxq.n_rejoins || gsk_sock_reads_views(gsk) ||
+	    gsk->rxq.rejoins.n || gsk_sock_reads_views(gsk) ||
 	    pos <= gsk->query.unchecked_view)
 		return;
-	if (gsk_rec_pos(gsk->rxq.cursor) > gsk->rxq.coalesced_to)
-		gsk->rxq.coalesced_from = pos;
-	else if (gsk->rxq.coalesced_to != gsk->grp->last_superseded)
+	gsk_ranges_trim(set, gsk_rec_pos(gsk->rxq.cursor));
+	/* The range must not grow over a superseded view that is still queued. */
+	if (set->n && !gsk_ranges_end_at(set, gsk->grp->last_superseded + 1))
 		return;
-	gsk->rxq.coalesced_to = pos;
+	gsk_ranges_add(set, pos, pos + 1, set->n);
 	gsk_queue_account_del(gsk, old);
 	gsk_rec_put(gsk->gn, gsk->grp, old, false);
 }
@@ -733,7 +712,7 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 	 * the new view. A node may have thousands of such members.
 	 */
 	if (rec->type == GPE_REC_VIEW && !gsk->rxq.cursor &&
-	    !gsk->rxq.n_rejoins && !gsk_sock_reads_views(gsk) &&
+	    !gsk->rxq.rejoins.n && !gsk_sock_reads_views(gsk) &&
 	    gsk->query.unchecked_view != cb->pos) {
 		gsk_queue_set_view(gsk, rec);
 		return;
@@ -818,23 +797,20 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
 			   const struct gpe_rec *rec)
 {
-	u64 pos = gsk_rec_cb(rec)->pos;
-	struct gsk_rejoin *rejoin;
+	u64 pos = gsk_rec_pos(rec);
 
 	/* With an empty queue the cursor starts at @rec: nothing is skipped. */
 	if (!gsk->rxq.cursor)
 		from = pos;
 	if (from == pos && !gsk->suspended)
 		return true;
-	if (gsk->rxq.n_rejoins == GSK_REJOINS_MAX) {
+	if (gsk->rxq.rejoins.n == GSK_REJOINS_MAX) {
 		gsk_queue_overrun(gsk);
 		return false;
 	}
 	gsk_gap_add(gsk, pos);
-	rejoin = &gsk->rxq.rejoin[gsk->rxq.n_rejoins++];
-	rejoin->from = from;
-	rejoin->to = pos;
-	rejoin->resumed = gsk->suspended;
+	gsk->rxq.resumed |= gsk->suspended << gsk->rxq.rejoins.n;
+	gsk_ranges_add(&gsk->rxq.rejoins, from, pos, false);
 	return true;
 }
 

@@ -3,6 +3,7 @@
 #define GSK_MEMBER_QUEUE_H
 
 #include "member/group.h"
+#include "member/ranges.h"
 
 /*
  * Maximum memory of unread views, beyond which a member is evicted: enough for
@@ -15,12 +16,6 @@
 
 /* Added to an own message's cost in GROUP_OWN_MAX, for the rest of its cell. */
 #define GSK_OWN_OVERHEAD 256
-
-struct gsk_rejoin {
-	u64 from;
-	u64 to;
-	bool resumed;
-};
 
 /**
  * struct gsk_rxq - the receive queue of a socket, under gn->lock
@@ -60,14 +55,15 @@ struct gsk_rejoin {
  *	credit has not been released yet; see gsk_mark_set()
  * @release_unicast: the same in @unicast; holds no reference
  * @deferred_node: in gn->deferred; close removes it
- * @n_rejoins: entries in @rejoin
- * @rejoin: log ranges from which the member was absent, since its node was out
- *	of the cluster. Each ends at the view of the rejoin, and may be empty
- * @n_gaps: entries in @gaps
+ * @rejoins: log ranges from which the member was absent, since its node was out
+ *	of the cluster. Each ends at the view of the rejoin
+ * @resumed: bit i: GROUP_EV_RESUMED is to be read at the end of rejoin i
  * @gaps: log positions at which the member has missed messages; the next
  *	message that it reads carries GROUP_MSG_GAP
- * @coalesced_from: first superseded view that was removed from the queue
- * @coalesced_to: the last; all superseded views in between were removed, too
+ * @coalesced: at most one range, whose superseded views were dequeued
+ * @rejoin_buf: storage for @rejoins
+ * @gap_buf: storage for @gaps
+ * @coalesced_buf: storage for @coalesced
  */
 struct gsk_rxq {
 	struct gpe_rec *cursor;
@@ -100,14 +96,16 @@ struct gsk_rxq {
 	struct gpe_rec *release_mark;
 	struct gpe_rec *release_unicast;
 	struct list_head deferred_node;
-	u32 n_rejoins;
-	struct gsk_rejoin rejoin[GSK_REJOINS_MAX];
-	u32 n_gaps;
-	u64 gaps[GSK_REJOINS_MAX];
-	u64 coalesced_from;
-	u64 coalesced_to;
+	struct gsk_ranges rejoins;
+	u32 resumed;
+	struct gsk_ranges gaps;
+	struct gsk_ranges coalesced;
+	struct gsk_range rejoin_buf[GSK_REJOINS_MAX];
+	struct gsk_range gap_buf[GSK_REJOINS_MAX];
+	struct gsk_range coalesced_buf;
 };
 
+void gsk_queue_init(struct gsk_sock *gsk);
 struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk);
 void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 			u64 now);

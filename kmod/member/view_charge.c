@@ -65,8 +65,8 @@ static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
 	if (last && last->rxq.cursor == gsk->rxq.cursor &&
 	    last->client == gsk->client &&
 	    last->rxq.end_pos == gsk->rxq.end_pos &&
-	    last->rxq.coalesced_from == gsk->rxq.coalesced_from &&
-	    last->rxq.coalesced_to == gsk->rxq.coalesced_to)
+	    last->rxq.coalesced_buf.from == gsk->rxq.coalesced_buf.from &&
+	    last->rxq.coalesced_buf.to == gsk->rxq.coalesced_buf.to)
 		return 0;
 	return gsk->rxq.view_bytes;
 }
@@ -83,7 +83,7 @@ static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
 	if (!gsk->rxq.view_bytes)
 		return 0;
 	if (gsk->client ||
-	    gsk_rec_pos(gsk->rxq.cursor) <= gsk->rxq.coalesced_to)
+	    gsk_rec_pos(gsk->rxq.cursor) < gsk->rxq.coalesced_buf.to)
 		return gsk_count_apart(count, gsk);
 	if (from >= to)
 		return 0;

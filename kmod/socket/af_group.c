@@ -12,6 +12,7 @@
 #include "member/filter.h"
 #include "member/memcg.h"
 #include "member/query.h"
+#include "member/queue.h"
 #include "member/slow_consumer.h"
 #include "member/sockaddr.h"
 #include "member/task.h"
@@ -44,7 +45,7 @@ static int gsk_bind_locked(struct gsk_sock *gsk, const char *name)
 	if (gsk->bound)
 		return -EINVAL;
 	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !gsk->filter.ranges)
+	if (gsk_filter_attached(gsk) && !gsk->filter.ranges.range)
 		gsk_filter_alloc_ranges(gsk);
 	err = gsk_memcg_charge_rcvbuf(gsk, limit);
 	if (err)
@@ -292,7 +293,7 @@ static void gsk_destruct(struct sock *sk)
 	gsk_memcg_destruct(gsk_sk(sk));
 	gsk_acct_put(gsk_sk(sk)->acct);
 	put_pid(gsk_sk(sk)->task);
-	kfree(gsk_sk(sk)->filter.ranges);
+	kfree(gsk_sk(sk)->filter.ranges.range);
 	gsk_obj_destroyed(GSK_OBJ_SOCK);
 }
 
@@ -392,10 +393,9 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->wake.gen = GSK_GEN_INITIAL;
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
-	INIT_LIST_HEAD(&gsk->rxq.deferred_node);
 	INIT_LIST_HEAD(&gsk->view_charge.detached_node);
 	INIT_LIST_HEAD(&gsk->orphan_node);
-	INIT_LIST_HEAD(&gsk->rxq.unicast);
+	gsk_queue_init(gsk);
 	INIT_LIST_HEAD(&gsk->xfer.pending);
 	mutex_init(&gsk->xfer.accept_lock);
 	timer_setup(&sk->sk_timer, gsk_xfer_timeout, 0);

@@ -697,7 +697,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges))
+	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges.range))
 		gsk_filter_alloc_ranges(gsk);
 	ret = gsk_recv_wait(gsk, msg, len, flags, &timeo);
 	if (ret < 0 || (flags & MSG_PEEK))
