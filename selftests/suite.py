@@ -127,7 +127,7 @@ def own_guests(kernel):
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
               extended=True),
         # One slow processor under full load.
-        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_STILL=100000 bash /selftests/net/long_load.sh',
+        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/long_load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
         guest(kernel, 'many',
               'POLL_MS=200 bash /selftests/net/long_many_groups.sh && mass_exit 4000 1000 && api_lock_latency',

@@ -28,8 +28,8 @@ nodes=3
 # the most delivery paths.
 orders='none none none none fifo causal total safe'
 # The faults of chaos.sh, except those that starve the guest of CPU or memory.
-kinds=(noise noise noise mute deaf cut cut cut pair split kill kill stop gone
-	bearer)
+kinds=(noise noise noise drop_tx drop_rx cut cut cut pair split kill kill stop
+	recreate bearer)
 
 # ---- retried commands ----
 
@@ -141,7 +141,7 @@ transfer_state() {
 		ip netns exec "n$((1 + i / 3))" state_member state 1000 0 \
 			>"$dir/state$i" 2>&1 &
 		others[$((1 + i / 3))]+=" $!"
-		wait_for 120 grep -E 'begins|taken 1000' "$dir/state$i" ||
+		wait_for 120 grep -E 'initialized|received 1000' "$dir/state$i" ||
 			{ tail "$dir"/state?; return 1; }
 		disown
 	done
@@ -208,7 +208,7 @@ scenarios() {
 	local i
 	update_progress >/dev/null
 	[ -s "$work/left" ] || return
-	links_whole
+	restore_links
 	wait_for 60 one_view
 	for i in $(seq $nodes); do
 		ip netns exec "n$i" gsockctl cat -k flood </dev/null >"$dir/read$i" 2>&1 &
@@ -216,12 +216,12 @@ scenarios() {
 	done
 	! never_failed gpe_cut_set || out_of_order_cut
 	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
-	! never_failed gsk_reserve_work || api_tour crowd
+	! never_failed gsk_reserve_work || api_tour large
 }
 
 inject_faults() {
-	storm "$seconds"
-	touch "$dir/calm"
+	run_faults "$seconds"
+	touch "$dir/quiesce"
 	scenarios
 }
 
@@ -235,13 +235,13 @@ history_ok() {
 	checker "$work/history"
 }
 
-explain() { [ ! -e /sys/class/group ] || views_shown; }
+explain() { [ ! -e /sys/class/group ] || show_views; }
 
 round() {
 	local was=$fails
 	dir=$(mktemp -d)
 	: >"$dir/errors"
-	ends=() count=() others=()
+	fault_deadline=() count=() others=()
 	seed=$((seed + 1))
 	RANDOM=$seed
 	check "$1: the module is loaded" load
@@ -253,13 +253,13 @@ round() {
 	check "$1: after the faults all nodes are in one view" \
 		wait_for 60 one_view
 	check "$1: the last message of each member reaches all others" \
-		come_to_rest
+		drain_members
 	members_end
 	check "$1: no member had an error" no_errors
 	check "$1: the checker finds no violation" history_ok
 	check "$1: all nodes can be removed" nodes_down
 	check "$1: the module can be unloaded" wait_for 10 rmmod gsock
-	[ $fails = "$was" ] || keep "$work/history"
+	[ $fails = "$was" ] || export_history "$work/history"
 	rm -rf "$dir"
 }
 

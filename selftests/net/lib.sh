@@ -58,14 +58,14 @@ check() {
 # longer where waiting takes no time.
 poll=${POLL_MS:-$((20 * scale * scale))}
 printf -v poll '%d.%03d' $((poll / 1000)) $((poll % 1000))
-[ -p /tmp/silent ] || mkfifo -m 666 /tmp/silent
+[ -p /tmp/sleep.fifo ] || mkfifo -m 666 /tmp/sleep.fifo
 wait_for() {
-	local end=$((${EPOCHREALTIME/./} / 1000 + $1 * 1000 * scale))
+	local deadline=$((${EPOCHREALTIME/./} / 1000 + $1 * 1000 * scale))
 	shift
 	until "$@" >/dev/null 2>&1; do
-		[ $((${EPOCHREALTIME/./} / 1000)) -lt $end ] || return 1
+		[ $((${EPOCHREALTIME/./} / 1000)) -lt $deadline ] || return 1
 		# Sleeps without a process, which would cost the emulator as much as a try.
-		read -rt "$poll" _ <>/tmp/silent || true
+		read -rt "$poll" _ <>/tmp/sleep.fifo || true
 	done
 }
 
@@ -94,11 +94,11 @@ no_link() { ! ip link show "$1"; }
 # removes namespaces in the background. With OWNER=PID it takes that process's
 # namespace.
 link_up() {
-	local i=$1 mtu=${2:-1500} make="add n$1"
-	[ -z "${OWNER-}" ] || make="attach n$i $OWNER"
+	local i=$1 mtu=${2:-1500} netns_cmd="add n$1"
+	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
 	ip -batch - <<-END || return
-		netns $make
+		netns $netns_cmd
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
 		link set v$i master br0 up
 	END
@@ -124,7 +124,7 @@ addr() {
 # patience N [MS]: sets the detection time of node N, in ms on a stock kernel.
 # The 600 ms are half of a node's own default, since tests wait for many deaths.
 # A busy host takes a processor away from the guest for less than that.
-patience() {
+set_detect_time() {
 	in_node "$1" gsockctl node set heartbeat $((100 * scale)) \
 		detect $((${2:-600} * scale))
 }
@@ -134,7 +134,7 @@ patience() {
 node_config() {
 	local i=$1 n=$2 j
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
-		expected-votes "$n" && patience "$i" || return
+		expected-votes "$n" && set_detect_time "$i" || return
 	for j in $(seq "$n"); do
 		[ "$i" = "$j" ] || in_node "$i" gsockctl peer add "$(addr "$j")" ||
 			return
@@ -145,22 +145,22 @@ node_config() {
 # view_is N HOW_MANY: the view of node N has so many nodes. A suspended node
 # still shows the view that it was in; that does not count.
 view_is() {
-	in_node "$1" gsockctl -j node show | awk -v want="$2" '
-		/"state": *"suspended"/ { out = 1 }
+	in_node "$1" gsockctl -j node show | awk -v expected="$2" '
+		/"state": *"suspended"/ { suspended = 1 }
 		/"nodes"/ { in_view = 1 }
 		/"votes"/ && in_view { n++ }
-		END { exit out || n + 0 != want }'
+		END { exit suspended || n + 0 != expected }'
 }
 
 # last_view LOG HOW_MANY: the last view in a member's log has so many members.
 last_view() {
-	awk -v want="$2" '
+	awk -v expected="$2" '
 		/^view/ { last = $0 }
 		END {
 			sub(/ joined.*/, "", last)
 			sub(/ left.*/, "", last)
 			sub(/.* members/, "", last)
-			exit split(last, names) != want
+			exit split(last, names) != expected
 		}' "$1"
 }
 
@@ -192,13 +192,13 @@ counter() {
 # stalls_after SECONDS: the kernel reports a stall when RCU has waited for so
 # long, until stalls_back. A slow guest keeps its own limit: there a processor
 # may be busy for that long without a fault.
-stalls_after() {
+set_rcu_stall_timeout() {
 	local file=/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
-	old_stall=$(cat $file)
+	saved_stall_timeout=$(cat $file)
 	[ "$scale" != 1 ] || echo "$1" >$file
 }
-stalls_back() {
-	echo "$old_stall" >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
+restore_rcu_stall_timeout() {
+	echo "$saved_stall_timeout" >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 }
 
 # cgroup_up DIRECTORY: makes a memory cgroup; the directory is one in /tmp/cg2.
@@ -212,7 +212,7 @@ cgroup_up() {
 declare -A pid=()
 
 # end NAME...: kills these processes. Other members see them leave.
-end() {
+kill_bg() {
 	local name
 	for name in "$@"; do
 		[ -n "${pid[$name]-}" ] || continue

@@ -15,11 +15,11 @@ set -u
 seconds=${LOAD_SECONDS:-60}
 nodes=3
 senders=8
-still=0
+paused=0
 dir=$(mktemp -d)
 
 # counters FILE: writes the counters of all nodes, added up, to $dir/FILE.
-counters() {
+save_counters() {
 	local i
 	for i in $(seq $nodes); do in_node "$i" gsockctl counters show -a; done |
 		awk '{ n[$1] += $2 } END { for (c in n) print c, n[c] }' |
@@ -28,7 +28,7 @@ counters() {
 
 # grown NAME: by how much this counter has grown from the file "before" to
 # "after".
-grown() {
+counter_delta() {
 	awk -v c="$1" '$1 == c { n = $2 - n } END { print n + 0 }' \
 		"$dir/before" "$dir/after"
 }
@@ -53,54 +53,54 @@ full_load() {
 	done
 	chaos_hog cpu 64 "$seconds" &
 	pids+=($!)
-	chaos_hog watch "${LOAD_STILL:-500}" "$seconds" >"$dir/watch"
-	still=$?
+	chaos_hog watch "${LOAD_PAUSE_MS:-500}" "$seconds" >"$dir/watch"
+	paused=$?
 	wait "${pids[@]}"
 	cat "$dir/errors"
-	[ "$still" -lt 2 ] && [ ! -s "$dir/errors" ]
+	[ "$paused" -lt 2 ] && [ ! -s "$dir/errors" ]
 }
 
 histogram() {
 	local us=64 n
 	echo '# heartbeats, by how late they came:'
 	while [ $us -le 1048576 ]; do
-		n=$(grown hb_late_${us}us)
+		n=$(counter_delta hb_late_${us}us)
 		[ "$n" = 0 ] || printf '# %9s us  %s\n' "< $us" "$n"
 		us=$((us * 2))
 	done
-	printf '# %9s     %s\n' later "$(grown hb_late_more)"
+	printf '# %9s     %s\n' later "$(counter_delta hb_late_more)"
 }
 
 # No node was suspected since the file "before", and all are in the epoch they
 # were in.
-unchanged() {
-	[ "$(grown suspicions)" = 0 ] && [ "$(epochs)" = "$was" ]
+no_suspicion() {
+	[ "$(counter_delta suspicions)" = 0 ] && [ "$(epochs)" = "$epochs_before" ]
 }
 
 # Of ten heartbeats a second, from each node to each other one, nine have come.
-beats_came() {
+heartbeats_arrived() {
 	local n=0 us=64
 	while [ $us -le 1048576 ]; do
-		n=$((n + $(grown hb_late_${us}us)))
+		n=$((n + $(counter_delta hb_late_${us}us)))
 		us=$((us * 2))
 	done
 	[ $n -ge $((seconds * 9 * nodes * (nodes - 1))) ]
 }
 
 check "$nodes nodes form a cluster" nodes_up $nodes
-was=$(epochs)
-counters before
+epochs_before=$(epochs)
+save_counters before
 check "64 spinning processes, $((nodes * senders)) senders for $seconds s" \
 	full_load
-counters after
+save_counters after
 cat "$dir/watch"
 histogram
-echo "# suspicions $(grown suspicions), revalidations $(grown revalidations)"
-if [ "$still" = 1 ] && ! unchanged; then
+echo "# suspicions $(counter_delta suspicions), revalidations $(counter_delta revalidations)"
+if [ "$paused" = 1 ] && ! no_suspicion; then
 	ok 'no node was suspected # SKIP the host has stopped the guest' 0
 else
-	check 'no node was suspected, and the view is the same' unchanged
-	check 'nine of ten heartbeats have come' beats_came
+	check 'no node was suspected, and the view is the same' no_suspicion
+	check 'nine of ten heartbeats have come' heartbeats_arrived
 fi
 check 'all nodes can be removed' nodes_down
 rm -rf "$dir"

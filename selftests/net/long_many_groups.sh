@@ -10,31 +10,31 @@
 groups=${1:-8192}
 limit=${MANYLIMIT:-120}
 
-complete() {
+all_joined() {
 	local i
 	for i in 1 2 3; do
-		grep -q ^complete "/tmp/crowd$i" || return
+		grep -q ^complete "/tmp/members$i" || return
 	done
 }
 
-stalls_after 3
+set_rcu_stall_timeout 3
 dmesg -c >/dev/null
 check 'three nodes form a cluster' nodes_up 3
 # A longer detection time, since the guest may stand still for a while.
 for i in 1 2 3; do in_node $i gsockctl node set heartbeat 300 detect 3000; done
 for i in 1 2 3; do
-	ip netns exec n$i many_members "$groups" 3 "$limit" >/tmp/crowd$i 2>&1 &
-	crowd[i]=$!
+	ip netns exec n$i many_members "$groups" 3 "$limit" >/tmp/members$i 2>&1 &
+	members[i]=$!
 done
-check "$groups groups have a member on each node" wait_for "$limit" complete
+check "$groups groups have a member on each node" wait_for "$limit" all_joined
 sched_latency >/tmp/lag &
 lag=$!
 views=$(counter 1 view_changes)
 link_cut 3
 for i in 1 2; do
-	wait "${crowd[i]}"
+	wait "${members[i]}"
 	ok "node $i: every group has its new view, and can be used" $?
-	sed 's/^c/# c/' /tmp/crowd$i
+	sed 's/^c/# c/' /tmp/members$i
 done
 kill -TERM $lag
 wait $lag
@@ -42,6 +42,6 @@ cat /tmp/lag
 check 'the view of nodes has changed once' \
 	test "$(counter 1 view_changes)" = $((views + 1))
 check 'RCU has reported no stall' test "$(dmesg | grep -c stall)" = 0
-stalls_back
+restore_rcu_stall_timeout
 check 'all nodes can be removed' nodes_down
 finish

@@ -8,7 +8,7 @@ cd /selftests/net || exit
 
 # busy: sets $ticks to the time that the processors have worked, in hundredths of a
 # second. This is what a test costs the emulator.
-busy() {
+read_cpu_ticks() {
 	local user nice system irq softirq
 	read -r _ user nice system _ _ irq softirq _ </proc/stat
 	ticks=$((user + nice + system + irq + softirq))
@@ -16,14 +16,14 @@ busy() {
 
 [ $# -gt 0 ] || set -- api_socket test_*.sh
 for t in "$@"; do
-	busy
-	began=$SECONDS before=$ticks rc=0
+	read_cpu_ticks
+	start=$SECONDS before=$ticks rc=0
 	echo "# begin $t"
 	case $t in
 	*.sh) bash "/selftests/net/$t" ;;
 	*) "$t" ;;
 	esac || rc=$? status=1
-	busy
-	echo "# end $t: status $rc, $((SECONDS - began)) s, busy for $(((ticks - before) / 100)) s"
+	read_cpu_ticks
+	echo "# end $t: status $rc, $((SECONDS - start)) s, busy for $(((ticks - before) / 100)) s"
 done
 exit $status

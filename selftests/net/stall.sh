@@ -11,13 +11,13 @@ set -u
 export ICOUNT=$1 SENDER=n2 THEN='gsockctl group show >/dev/null'
 shift
 
-quick=(ebpf:64 gaps:50000 bursts:768 lossy:512 ask_all:512)
+quick=(ebpf:64 gaps:50000 bursts:768 lossy:512 query_all:512)
 # The sender is one of the 4,096 members that a group may have. All nodes apply each
 # change of a group, and here they share a processor and its softirqs: so the largest
 # changes are measured on a node alone.
 full=(classic:256 ebpf:4095 gaps:130000 bursts:4095 lossy:4095 readers:4095
 	left:4095 clients:4096 large:60 churn:2047 churn:4095:alone state:2047:alone
-	ask_all:4095 ask_one:4094:alone groups:4096 nodes:4096)
+	query_all:4095 query_one:4094:alone groups:4096 nodes:4096)
 case ${1-} in
 '') set -- "${quick[@]}" ;;
 full) set -- "${full[@]}" ;;
@@ -33,8 +33,8 @@ workload() {
 
 # Node 2 is cut off and comes back, while both nodes have SIZE members in a quarter as
 # many groups. The figure is only reported.
-nodes() {
-	local i THEN='echo ready; until [ -e /tmp/over ]; do sleep 1; done'
+node_view_change() {
+	local i THEN='echo ready; until [ -e /tmp/done ]; do sleep 1; done'
 	for i in 1 2; do
 		in_node $i stall_workload groups "$1" >/tmp/nodes$i &
 		wait_for 60 grep -q ready /tmp/nodes$i
@@ -44,7 +44,7 @@ nodes() {
 		wait_for 60 all_in_view 2 1 2 &&
 		wait_for 60 in_node 2 grep -qx 8 "/sys/class/group/stall$(($1 / 8))/members"
 	i=$?
-	touch /tmp/over
+	touch /tmp/done
 	wait
 	sed -n 's/^groups/# changes of the node view, members:/p' /tmp/nodes1
 	return $i
@@ -60,7 +60,7 @@ ip netns add n3
 for w in "$@"; do
 	IFS=: read -r name size alone <<<"$w"
 	if [ "$name" = nodes ]; then
-		nodes "$size"
+		node_view_change "$size"
 		ok 'the node view changes' $?
 	else
 		workload "$name" "$size" "$alone"

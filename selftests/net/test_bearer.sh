@@ -85,10 +85,10 @@ not() {
 }
 
 # cluster FAMILY: gives every node a bearer and its peers
-cluster() {
+configure_nodes() {
 	local i j
 	for i in $nodes; do
-		in_node "$i" gsockctl node set id "$i" && patience "$i" &&
+		in_node "$i" gsockctl node set id "$i" && set_detect_time "$i" &&
 			in_node "$i" gsockctl bearer add "$(addr "$1" "$i")" || return
 		for j in $nodes; do
 			[ "$i" = "$j" ] ||
@@ -100,7 +100,7 @@ cluster() {
 
 # start SIZE [COUNT]: begins to send messages from node 1 to the others, in the
 # background. Without COUNT it goes on until stop.
-start() {
+start_traffic() {
 	local i limit=$((80 * scale))
 	name=g$RANDOM members=0
 	rm -f "$tmp"/recv* "$tmp"/send
@@ -116,7 +116,7 @@ start() {
 
 # finish COUNT: waits for the end; each receiver must have so many messages, and
 # nothing else
-finish() {
+wait_received() {
 	local i bad=0
 	wait
 	for i in $nodes; do
@@ -128,16 +128,16 @@ finish() {
 
 # flows: waits until node 1 has sent 300 kB more, so that what a test does next
 # happens while messages run
-flows() {
-	wait_for 20 sent $(($(figure 1 tx_bytes) + 300000))
+wait_progress() {
+	wait_for 20 sent $(($(peer_stat 1 tx_bytes) + 300000))
 }
 
 # stop STATUS: ends the sender. Fails if not all that it sent has arrived, or if
 # STATUS is not 0.
-stop() {
+stop_traffic() {
 	kill "$sender"
 	wait "$sender"
-	finish "$(sed -n 's/^bench_throughput: sent \([0-9]*\) .*/\1/p' "$tmp/send")" &&
+	wait_received "$(sed -n 's/^bench_throughput: sent \([0-9]*\) .*/\1/p' "$tmp/send")" &&
 		[ "$1" = 0 ]
 }
 
@@ -146,33 +146,33 @@ stop() {
 exchange() {
 	local div=$((scale > volume_div ? scale : volume_div))
 	local n=$((($2 + div - 1) / div))
-	start "$1" $n
-	finish $n
+	start_traffic "$1" $n
+	wait_received $n
 }
 
 # figure N NAME: the largest value of this field in node N's list of peers
-figure() {
+peer_stat() {
 	in_node "$1" gsockctl -j peer show | tr ',{}[]' '\n' |
 		sed -n "s/^ *\"$2\": *//p" | sort -n | tail -n 1
 }
 
 mtu_is() {
-	[ "$(figure 1 mtu)" = "$1" ]
+	[ "$(peer_stat 1 mtu)" = "$1" ]
 }
 
 # sent BYTES: node 1 has sent that many to one peer at least
 sent() {
-	[ "$(figure 1 tx_bytes)" -ge "$1" ]
+	[ "$(peer_stat 1 tx_bytes)" -ge "$1" ]
 }
 
 # udp N FIELD: a UDP counter of node N's namespace
-udp() {
+udp_stat() {
 	# shellcheck disable=SC2016
 	in_node "$1" awk -v f="$2" '$1 == "Udp:" { if (h) print $h;
 		for (i = 2; i <= NF; i++) if ($i == f) h = i }' /proc/net/snmp
 }
 
-each_size() {
+exchange_all_sizes() {
 	exchange 1 100 && exchange 7 300 && exchange 64 3000 &&
 		exchange 1000 1000 && exchange 1001 400 &&
 		exchange 8000 300 && exchange 60000 40 &&
@@ -181,15 +181,15 @@ each_size() {
 
 test_family() {
 	net_up
-	cluster "$1" && each_size
+	configure_nodes "$1" && exchange_all_sizes
 	result $? "IPv$1: messages of 1 B to 1 MiB arrive"
-	start 8000
-	flows && link_mtu 1280 && flows
-	stop $?
+	start_traffic 8000
+	wait_progress && link_mtu 1280 && wait_progress
+	stop_traffic $?
 	result $? "IPv$1: all messages arrive while the MTU falls to 1280"
 	wait_for 5 mtu_is "$2"
 	result $? "IPv$1: datagrams have $2 bytes on a link of MTU 1280"
-	each_size
+	exchange_all_sizes
 	result $? "IPv$1: messages of all sizes arrive on a link of MTU 1280"
 	link_mtu 9000
 	exchange 1048576 4 && wait_for 5 mtu_is "$3"
@@ -197,7 +197,7 @@ test_family() {
 	net_down
 }
 
-segs() {
+set_gso_max_segs() {
 	local i
 	for i in $nodes; do
 		ip -n "n$i" link set eth0 gso_max_segs "$1"
@@ -216,41 +216,41 @@ netem() {
 test_link() {
 	local n
 	net_up
-	cluster 4
-	segs 1
-	each_size
+	configure_nodes 4
+	set_gso_max_segs 1
+	exchange_all_sizes
 	result $? 'messages arrive when the host cuts up all super-packets'
 	netem loss 10%
 	exchange 8000 200 && exchange 1048576 3
 	result $? 'messages arrive though 10 % of single datagrams are lost'
-	segs 64
+	set_gso_max_segs 64
 	exchange 8000 200 && exchange 1048576 3
 	result $? 'messages arrive though 10 % of super-packets are lost'
 	netem corrupt 5%
-	n=$(udp 2 InCsumErrors)
+	n=$(udp_stat 2 InCsumErrors)
 	exchange 64 1000 && exchange 8000 100 && exchange 100000 20
 	result $? 'messages arrive unchanged though 5 % of packets are damaged'
-	[ "$(udp 2 InCsumErrors)" -gt "$n" ]
+	[ "$(udp_stat 2 InCsumErrors)" -gt "$n" ]
 	result $? 'damaged datagrams are counted'
 	netem limit 100000
 	for n in $nodes; do
 		in_node "$n" offload eth0 off
 	done
-	n=$(udp 2 InCsumErrors)
-	each_size && [ "$(udp 2 InCsumErrors)" = "$n" ]
+	n=$(udp_stat 2 InCsumErrors)
+	exchange_all_sizes && [ "$(udp_stat 2 InCsumErrors)" = "$n" ]
 	result $? 'without checksum offload all checksums are right'
 	netem corrupt 5%
-	exchange 8000 300 && [ "$(udp 2 InCsumErrors)" -gt "$n" ]
+	exchange 8000 300 && [ "$(udp_stat 2 InCsumErrors)" -gt "$n" ]
 	result $? 'without checksum offload damaged datagrams are found, too'
 	net_down
 }
 
-test_busy() {
+test_busy_poll() {
 	local old
 	old=$(sysctl -n net.core.busy_read)
 	sysctl -qw net.core.busy_read=50 net.core.busy_poll=50
 	net_up
-	cluster 4
+	configure_nodes 4
 	exchange 64 1000 && exchange 8000 200
 	result $? 'messages arrive with busy_read set before the bearer exists'
 	sysctl -qw net.core.busy_read=0
@@ -263,7 +263,7 @@ test_busy() {
 	net_down
 }
 
-told_by_router() {
+pmtu_learned() {
 	mtu_is "$1" || { exchange 8000 20 && mtu_is "$1"; }
 }
 
@@ -290,7 +290,7 @@ test_router() {
 	for i in $nodes; do
 		j=$((3 - i))
 		in_node "$i" gsockctl node set id "$i"
-		patience "$i"
+		set_detect_time "$i"
 		if [ "$family" = 4 ]; then
 			in_node "$i" gsockctl bearer add "10.0.$i.1"
 			in_node "$i" gsockctl peer add "10.0.$j.1"
@@ -301,14 +301,14 @@ test_router() {
 	done
 	exchange 8000 100
 	result $? "IPv$family: messages arrive through a router"
-	start 8000
-	flows && ip -n nr link set v2 mtu 1300 &&
-		ip -n n2 link set eth0 mtu 1300 && flows
-	stop $?
+	start_traffic 8000
+	wait_progress && ip -n nr link set v2 mtu 1300 &&
+		ip -n n2 link set eth0 mtu 1300 && wait_progress
+	stop_traffic $?
 	result $? "IPv$family: all messages arrive while the link gets narrow"
 	# Routers send few of these messages: send large ones until one has
 	# come.
-	wait_for 30 told_by_router "$2"
+	wait_for 30 pmtu_learned "$2"
 	result $? "IPv$family: the sender knows that the path is narrow"
 	exchange 64 1000 && exchange 1048576 4
 	result $? "IPv$family: messages of all sizes arrive through that link"
@@ -316,7 +316,7 @@ test_router() {
 	net_down
 }
 
-narrowed() { [ "$(figure 2 mtu)" = 1232 ]; }
+pmtu_clamped() { [ "$(peer_stat 2 mtu)" = 1232 ]; }
 
 # The node only guesses that a path is narrow, so it must not change the host's
 # routes: other programs use them as well.
@@ -329,17 +329,17 @@ routes_untouched() {
 
 # A switch drops datagrams that are too long for one of its ports, and no ICMP
 # message tells. Heartbeats still arrive.
-test_hole() {
+test_black_hole() {
 	net_up
-	cluster "$1"
-	segs 1
+	configure_nodes "$1"
+	set_gso_max_segs 1
 	exchange 8000 100
 	result $? "IPv$1: messages arrive before a port of the switch is narrow"
-	start 8000
-	flows && ip link set v2 mtu 1300 && flows
-	stop $?
+	start_traffic 8000
+	wait_progress && ip link set v2 mtu 1300 && wait_progress
+	stop_traffic $?
 	result $? "IPv$1: all messages arrive when it drops large datagrams"
-	wait_for 10 narrowed
+	wait_for 10 pmtu_clamped
 	result $? "IPv$1: the node behind it knows that its paths are narrow"
 	exchange 64 1000 && exchange 1048576 4
 	result $? "IPv$1: messages of all sizes arrive through the narrow port"
@@ -348,59 +348,59 @@ test_hole() {
 	net_down
 }
 
-come_and_go() {
+cycle_bearers() {
 	local i
 	for i in 1 2 3; do
-		flows && in_node 2 gsockctl bearer del 10.0.0.2 &&
+		wait_progress && in_node 2 gsockctl bearer del 10.0.0.2 &&
 			in_node 2 gsockctl bearer add 10.0.0.2 &&
 			in_node 3 gsockctl bearer add fd00::3 &&
 			in_node 3 gsockctl bearer del fd00::3 || return
 	done
-	flows
+	wait_progress
 }
 
 # Bearers are away for less than the detection time, so no node is suspected,
 # and no message may be lost. Nodes keep another bearer meanwhile, since a node
 # without any leaves its cluster.
-test_come_and_go() {
+test_cycle_bearers() {
 	local i
 	net_up
-	cluster 4
+	configure_nodes 4
 	for i in $nodes; do
 		in_node "$i" gsockctl node set detect 20000
 	done
 	in_node 2 gsockctl bearer add fd00::2
-	start 1000
-	come_and_go
-	stop $?
+	start_traffic 1000
+	cycle_bearers
+	stop_traffic $?
 	result $? 'all messages arrive while bearers are removed and added'
 	net_down
 }
 
-in_use() {
-	! unused
+module_in_use() {
+	! module_unused
 }
 
-unused() {
+module_unused() {
 	grep -q '^gsock [0-9]* 0 ' /proc/modules
 }
 
 test_unload() {
 	net_up
-	cluster 4
+	configure_nodes 4
 	ip netns exec n2 bench_throughput recv idle >"$tmp/err" 2>&1 &
-	wait_for 10 in_use
+	wait_for 10 module_in_use
 	not rmmod gsock 2>"$tmp/err"
 	result $? 'the module cannot be unloaded while a socket is open'
 	kill $!
-	wait_for 10 unused
+	wait_for 10 module_unused
 	result $? 'the module is not in use when that program has been killed'
 	ip netns exec n1 bench_throughput udpsend 7018 100 3 10.0.0.2 10.0.0.3 >"$tmp/send" &
 	wait_for 5 rmmod gsock 2>"$tmp/err"
 	result $? 'the module can be unloaded while its bearers get datagrams'
 	wait
 	insmod /lib/gsock.ko
-	cluster 4 && exchange 1000 500
+	configure_nodes 4 && exchange 1000 500
 	result $? 'messages arrive when it has been loaded again'
 	net_down
 }
@@ -412,11 +412,11 @@ else
 	test_family 6 1232 8952
 	test_router 4 1272
 	test_router 6 1252
-	test_hole 4
-	test_hole 6
+	test_black_hole 4
+	test_black_hole 6
 	test_link
-	test_busy
-	test_come_and_go
+	test_busy_poll
+	test_cycle_bearers
 	test_unload
 fi
 echo "1..$nr"

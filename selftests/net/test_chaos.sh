@@ -17,41 +17,41 @@ round=${CHAOS_ROUND:-60}
 seed=${CHAOS_SEED:-1}
 
 explain() {
-	local name said i
-	views_shown
+	local name phase i
+	show_views
 	for i in $(seq $nodes); do
 		in_node "$i" gsockctl peer show
 		in_node "$i" gsockctl counters show | grep -E 'drop|refus|ballot'
 	done
 	for name in "${!pid[@]}"; do
-		for said in calm 'done' ended; do
-			[ -e "$dir/$said.$name" ] || break
+		for phase in idle 'done' ended; do
+			[ -e "$dir/$phase.$name" ] || break
 		done
-		echo "$name has not said: $said"
+		echo "$name has not said: $phase"
 	done | sort
 }
 
-tell() {
+print_summary() {
 	local kind
 	printf '# seed %s:' "$seed"
 	for kind in $(printf '%s\n' "${kinds[@]}" | sort -u); do
 		[ -z "${count[$kind]-}" ] || printf ' %s %s' "${count[$kind]}" "$kind"
 	done
-	printf '; one view after %s ms, at rest after %s ms\n' "$healed" \
-		"$rested"
+	printf '; one view after %s ms, at rest after %s ms\n' "$recovery_ms" \
+		"$drain_ms"
 }
 
-healed() {
-	heals >"$dir/healing" && return
-	cat "$dir/healing"
+recovered() {
+	wait_for_recovery >"$dir/recovery" && return
+	cat "$dir/recovery"
 	false
 }
 
 no_errors() { [ ! -s "$dir/errors" ] || { cat "$dir/errors"; false; }; }
 
-checked() {
+history_ok() {
 	checker "$dir/history" && return
-	[ -n "${CHAOS_KEEP-}" ] || keep "$dir/history"
+	[ -n "${CHAOS_KEEP-}" ] || export_history "$dir/history"
 	false
 }
 
@@ -60,25 +60,25 @@ one_round() { # one_round SECONDS
 	: >"$dir/errors"
 	count=()
 	RANDOM=$seed
-	storm "$1"
-	touch "$dir/calm"
+	run_faults "$1"
+	touch "$dir/quiesce"
 	now_ms
 	began=$now
-	check "seed $seed: after the faults all nodes are in one view" healed
+	check "seed $seed: after the faults all nodes are in one view" recovered
 	now_ms
-	healed=$((now - began))
+	recovery_ms=$((now - began))
 	check "seed $seed: the last message of each member reaches all others" \
-		come_to_rest
+		drain_members
 	now_ms
-	rested=$((now - began - healed))
+	drain_ms=$((now - began - recovery_ms))
 	members_end
 	check "seed $seed: no member had an error" no_errors
-	check "seed $seed: every kind of fault has come" every_kind
-	tell
-	[ -z "${CHAOS_VERBOSE-}" ] || sed 's/^/# /' "$dir/healing"
+	check "seed $seed: every kind of fault has come" all_kinds_injected
+	print_summary
+	[ -z "${CHAOS_VERBOSE-}" ] || sed 's/^/# /' "$dir/recovery"
 	cat "$dir"/*.log >"$dir/history"
-	[ -z "${CHAOS_KEEP-}" ] || keep "$dir/history"
-	check "seed $seed: the checker finds nothing wrong" checked
+	[ -z "${CHAOS_KEEP-}" ] || export_history "$dir/history"
+	check "seed $seed: the checker finds nothing wrong" history_ok
 	rm -rf "$dir"
 }
 

@@ -10,106 +10,106 @@ logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
 check 'five nodes form a cluster' nodes_up 5
-calls() { in_node 1 api_client; }
-check 'connect and its errors' calls
+api_tests() { in_node 1 api_client; }
+check 'connect and its errors' api_tests
 
-present() { in_node 1 grep -qx "$2" "/sys/class/group/$1/members"; }
-manual() {
+has_members() { in_node 1 grep -qx "$2" "/sys/class/group/$1/members"; }
+man_example() {
 	ip netns exec n1 man_echo &
 	pid[echo]=$!
-	wait_for 10 present chat 1 || return
+	wait_for 10 has_members chat 1 || return
 	[ "$(in_node 4 man_client 'is anybody there?')" = 'is anybody there?' ]
 }
-check 'man 7 group: a client is answered' manual
+check 'man 7 group: a client is answered' man_example
 check 'man 7 group: some members are sent a message' in_node 2 man_subset
-end echo
+kill_bg echo
 
-listed() {
+has_clients() {
 	in_node 1 gsockctl member show "$1" >"$logs/show"
 	[ "$(grep -c '^ *client' "$logs/show")" = "$2" ]
 }
-busy() { [ "$(wc -l <"$logs/$1")" -gt "$2" ]; }
-away() {
-	local had
-	ip netns exec n1 map_member serve away >"$logs/there" 2>&1 &
-	pid[there]=$!
-	wait_for 10 present away 1 || return
+has_more_lines() { [ "$(wc -l <"$logs/$1")" -gt "$2" ]; }
+client_rejoins() {
+	local lines
+	ip netns exec n1 map_member serve away >"$logs/server" 2>&1 &
+	pid[server]=$!
+	wait_for 10 has_members away 1 || return
 	ip netns exec n5 map_member use away 300 >"$logs/away" 2>"$logs/away.err" &
 	pid[away]=$!
-	wait_for 10 busy away 5 || return
+	wait_for 10 has_more_lines away 5 || return
 	link_cut 5
 	wait_for 15 view_is 1 4 || return
 	link_heal 5
 	wait_for 30 view_is 1 5 || return
-	had=$(wc -l <"$logs/away")
-	wait_for 20 busy away "$((had + 5))" && grep -q again "$logs/away.err"
+	lines=$(wc -l <"$logs/away")
+	wait_for 20 has_more_lines away "$((lines + 5))" && grep -q retrying "$logs/away.err"
 }
-check 'a client whose node was cut off is told, and asks again' away
-end away there
-serve() {
+check 'a client whose node was cut off is told, and asks again' client_rejoins
+kill_bg away server
+start_servers() {
 	local i
 	for i in 1 2 3; do
 		ip netns exec "n$i" map_member serve map >"$logs/serve$i" 2>&1 &
 		pid[serve$i]=$!
 	done
-	wait_for 10 present map 3
+	wait_for 10 has_members map 3
 }
-check 'three members keep a map' serve
+check 'three members keep a map' start_servers
 
 # use NODE NAME: a client that works for 12 seconds.
-use() {
+start_client() {
 	ip netns exec "n$1" map_member use map $((12 * scale)) \
 		>"$logs/$2" 2>"$logs/$2.err" &
 	pid[$2]=$!
 }
-views() { in_node 1 cat /sys/class/group/map/view_id; }
-work() {
-	local was
-	was=$(views) || return
-	use 4 a
-	use 4 b
-	use 5 c
-	use 1 d
-	wait_for 10 busy a 5 && wait_for 10 busy c 5 && listed map 4 &&
-		[ "$(views)" = "$was" ]
+view_id() { in_node 1 cat /sys/class/group/map/view_id; }
+clients_cause_no_view() {
+	local view_before
+	view_before=$(view_id) || return
+	start_client 4 a
+	start_client 4 b
+	start_client 5 c
+	start_client 1 d
+	wait_for 10 has_more_lines a 5 && wait_for 10 has_more_lines c 5 && has_clients map 4 &&
+		[ "$(view_id)" = "$view_before" ]
 }
-check 'clients on nodes with and without members make no view' work
+check 'clients on nodes with and without members make no view' clients_cause_no_view
 # The most senior node orders all messages.
-dies() {
-	local had
+survives_node_failure() {
+	local lines
 	link_cut "$1"
 	wait_for 15 view_is 4 "$2" || return
-	had=$(wc -l <"$logs/a")
-	wait_for 10 busy a "$((had + 5))"
+	lines=$(wc -l <"$logs/a")
+	wait_for 10 has_more_lines a "$((lines + 5))"
 }
-check 'a node of a member dies, and the clients go on' dies 2 4
-done_all() {
+check 'a node of a member dies, and the clients go on' survives_node_failure 2 4
+clients_succeed() {
 	local name
 	for name in a b c d; do
 		wait "${pid[$name]:-none}" || return
 	done
 }
-check 'all clients are answered to the end' done_all
-linear() { python3 /selftests/net/helpers/linearizable.py "$@"; }
+check 'all clients are answered to the end' clients_succeed
+linearizable() { python3 /selftests/net/helpers/linearizable.py "$@"; }
 # A read that returns what another write has replaced before.
-old() {
-	printf '%s\n' '1 2 w 0 5' '3 4 w 0 6' '5 6 r 0 5' >"$logs/old"
-	! linear "$logs/old"
+stale_read_detected() {
+	printf '%s\n' '1 2 w 0 5' '3 4 w 0 6' '5 6 r 0 5' >"$logs/stale"
+	! linearizable "$logs/stale"
 }
 # Not every guest has Python.
 if command -v python3 >/dev/null; then
-	check 'reads and writes are linearizable' linear "$logs"/[abcd]
-	check 'an old value would be noticed' old
+	check 'reads and writes are linearizable' linearizable "$logs"/[abcd]
+	check 'an old value would be noticed' stale_read_detected
 fi
 
-reset() {
+connection_reset() {
 	ip netns exec n5 map_member use map 100 >"$logs/e" 2>"$logs/e.err" &
 	pid[e]=$!
-	wait_for 10 busy e 5 || return
-	end serve1 serve3
+	wait_for 10 has_more_lines e 5 || return
+	kill_bg serve1 serve3
 	! wait "${pid[e]}" && grep 'reset by peer' "$logs/e.err"
 }
-check 'the last members die: ECONNRESET' reset
+check 'the last members die: ECONNRESET' connection_reset
 check 'all nodes can be removed' nodes_down
 rm -r "$logs"
 finish

@@ -21,19 +21,19 @@ member() {
 }
 
 # views HOW_MANY NAME...: each is in a view of so many members.
-views() {
+in_view() {
 	local n=$1 name
 	shift
 	for name in "$@"; do last_view "$dir/$name" "$n" || return 1; done
 }
 
 # got NAME HOW_MANY: this member has got at least so many messages.
-got() { [ "$(grep -c '^message' "$dir/$1")" -ge "$2" ]; }
-has() { grep -q "$2" "$dir/$1"; }
+received() { [ "$(grep -c '^message' "$dir/$1")" -ge "$2" ]; }
+log_has() { grep -q "$2" "$dir/$1"; }
 
 # same A B: B joined later, and has seen the same as A from its first view on,
 # as far as both logs go.
-same() {
+logs_match() {
 	local a=$dir/$1 b=$dir/$2 at n
 	at=$(grep -nxF "$(head -n 1 "$b")" "$a" | head -n 1 | cut -d: -f1)
 	[ -n "$at" ] || return 1
@@ -45,7 +45,7 @@ same() {
 
 # by_sender A B: both have the messages of each sender in the same order.
 # Between them there may be messages of others.
-by_sender() {
+same_fifo_order() {
 	cmp <(grep '^message' "$dir/$1" | sed 's/^message [^ ]* [0-9]*//' |
 		sort -s -k 2,2) \
 		<(grep '^message' "$dir/$2" | sed 's/^message [^ ]* [0-9]*//' |
@@ -57,7 +57,7 @@ explain() {
 	for i in 1 2 3; do
 		[ -e "/run/netns/n$i" ] && in_node "$i" grep -H -v '^0$' -r \
 			"/sys/class/group/%node/counters" |
-			sed 's,.*/,,' | grep -E 'sus|doubt|ballots|nomem|limit' |
+			sed 's,.*/,,' | grep -E 'sus|revalidations|ballots|nomem|limit' |
 			tr '\n' ' ' | sed "s/^/node $i: /;s/\$/\n/"
 	done
 	for f in "$dir"/*; do
@@ -69,14 +69,14 @@ explain() {
 
 # ---- all is well ----
 
-alone() {
+standalone_node() {
 	bridge_up
 	link_up 9
 	member 9 alone solo -z '10 10' -s
-	wait_for 5 got alone 2
+	wait_for 5 received alone 2
 }
-check 'a node without a bearer is a cluster of its own, at once' alone
-end alone
+check 'a node without a bearer is a cluster of its own, at once' standalone_node
+kill_bg alone
 ip netns del n9
 
 check 'three nodes form a cluster' nodes_up 3
@@ -85,20 +85,20 @@ three_join() { # three_join GROUP OPTIONS...: a, b and c on nodes 1 to 3
 	local group=$1
 	shift
 	member 1 a "$group" "$@"
-	wait_for 20 views 1 a || return
+	wait_for 20 in_view 1 a || return
 	member 2 b "$group" "$@"
-	wait_for 20 views 2 a b || return
+	wait_for 20 in_view 2 a b || return
 	member 3 c "$group" "$@"
-	wait_for 20 views 3 a b c
+	wait_for 20 in_view 3 a b c
 }
 
 # all_alike HOW_MANY: a, which joined first, has so many messages, and a, b and
 # c have seen the same.
-all_alike() {
-	wait_for 60 got a "$1" && wait_for 20 ends_alike a b c &&
-		same a b && same a c && same b c
+all_logs_match() {
+	wait_for 60 received a "$1" && wait_for 20 same_last_line a b c &&
+		logs_match a b && logs_match a c && logs_match b c
 }
-ends_alike() {
+same_last_line() {
 	local name first=$1
 	for name in "$@"; do
 		[ "$(tail -n 1 "$dir/$name")" = "$(tail -n 1 "$dir/$first")" ] ||
@@ -108,94 +108,94 @@ ends_alike() {
 
 # together GROUP OPTIONS...: a, b and c join, and then begin to send at the same
 # time.
-together() {
+join_then_send() {
 	rm -f "$dir/go"
 	three_join "$@" -b "$dir/go" && touch "$dir/go"
 }
-all_got() {
+all_received() {
 	local name n=$1
 	shift
-	for name in "$@"; do wait_for 60 got "$name" "$n" || return; done
+	for name in "$@"; do wait_for 60 received "$name" "$n" || return; done
 }
 mixed="10 11 12 13 14 $sizes 15 16 17 18 19"
 
-total() {
-	together total -s -z "$mixed" -r 4 && all_got 228 a b c &&
-		same a b && same a c && same b c
+total_order() {
+	join_then_send total -s -z "$mixed" -r 4 && all_received 228 a b c &&
+		logs_match a b && logs_match a c && logs_match b c
 }
 check 'total: messages of 0 B to 1 MiB come in one order, in the same views' \
-	total
-end a b c
+	total_order
+kill_bg a b c
 
-fifo() {
-	together fifo -s -o fifo -z "$mixed" -r 4 && all_got 228 a b c &&
-		by_sender a b && by_sender a c
+fifo_order() {
+	join_then_send fifo -s -o fifo -z "$mixed" -r 4 && all_received 228 a b c &&
+		same_fifo_order a b && same_fifo_order a c
 }
-check 'fifo: messages of one sender come in the order sent' fifo
-end a b c
+check 'fifo: messages of one sender come in the order sent' fifo_order
+kill_bg a b c
 
-killed() {
+member_killed() {
 	three_join killed -s
-	end b
-	wait_for 5 views 2 a c && same a c &&
-		has a 'left 2/[0-9]* (killed by signal 9)'
+	kill_bg b
+	wait_for 5 in_view 2 a c && logs_match a c &&
+		log_has a 'left 2/[0-9]* (killed by signal 9)'
 }
-check 'when a process is killed the others get a view without it' killed
+check 'when a process is killed the others get a view without it' member_killed
 
-storm() {
+member_churn() {
 	local i n=$((2000 / scale))
-	member 2 s storm -s -z '500 1000' -r $n
-	wait_for 5 got s 10 || return
+	member 2 s churn -s -z '500 1000' -r $n
+	wait_for 5 received s 10 || return
 	for i in 1 2 3 4 5 6; do
-		member $((i % 3 + 1)) "j$i" storm -s
-		wait_for 10 has "j$i" '^view' || return
-		[ $((i % 2)) = 0 ] || end "j$i"
+		member $((i % 3 + 1)) "j$i" churn -s
+		wait_for 10 log_has "j$i" '^view' || return
+		[ $((i % 2)) = 0 ] || kill_bg "j$i"
 	done
-	wait_for 60 got s $((2 * n)) || return
-	wait_for 20 ends_alike s j2 j4 j6 || return
-	for i in 2 4 6; do same s "j$i" || return; done
-	for i in 1 3 5; do same s "j$i" || return; done
+	wait_for 60 received s $((2 * n)) || return
+	wait_for 20 same_last_line s j2 j4 j6 || return
+	for i in 2 4 6; do logs_match s "j$i" || return; done
+	for i in 1 3 5; do logs_match s "j$i" || return; done
 }
-check 'a sender goes on, in order, while others join and leave' storm
-end s j2 j4 j6
-end a c
+check 'a sender goes on, in order, while others join and leave' member_churn
+kill_bg s j2 j4 j6
+kill_bg a c
 
 # ---- slow readers ----
 
-slow() {
+slow_consumer() {
 	three_join slow -s
 	kill -STOP "${pid[b]}"
 	member 1 s slow -s -z 100000 -r 40
 	# b has room for about 1 MiB, so s has to wait before all is sent.
-	wait_for 20 got c 1 || return
-	wait_for 5 blocked || return
+	wait_for 20 received c 1 || return
+	wait_for 5 sender_blocked || return
 	member 3 d slow -s
 	# A member that does not read holds up no view.
-	wait_for 10 views 5 a c d || return
+	wait_for 10 in_view 5 a c d || return
 	kill -CONT "${pid[b]}"
-	wait_for 30 got b 40 && wait_for 30 got a 40 && same a b && same a c
+	wait_for 30 received b 40 && wait_for 30 received a 40 && logs_match a b && logs_match a c
 }
-blocked() {
+sender_blocked() {
 	[ "$(counter 1 blocked_credit)" -gt 0 ] &&
 		[ "$(grep -c '^message' "$dir/a")" -lt 40 ]
 }
-check 'a member that does not read holds up senders, but no views' slow
-end a b c s d
+check 'a member that does not read holds up senders, but no views' slow_consumer
+kill_bg a b c s d
 
 killed_blocked() {
 	three_join blocked -s
 	kill -STOP "${pid[b]}"
 	member 3 s blocked -s -w -z 100000 -r 100
-	wait_for 10 views 4 a c || return
-	wait_for 10 sleeps s || return
-	end s
-	wait_for 5 views 3 a c
+	wait_for 10 in_view 4 a c || return
+	wait_for 10 in_sendmsg s || return
+	kill_bg s
+	wait_for 5 in_view 3 a c
 }
 # The process waits in the kernel, in its send.
-sleeps() { grep -q 'gsk_send\|sendmsg' "/proc/${pid[$1]}/stack"; }
+in_sendmsg() { grep -q 'gsk_send\|sendmsg' "/proc/${pid[$1]}/stack"; }
 check 'SIGKILL ends a send that waits' killed_blocked
 kill -CONT "${pid[b]}"
-end a b c
+kill_bg a b c
 
 # ---- links ----
 
@@ -205,69 +205,69 @@ cut_off() {
 	# f sends one message when $dir/mark is there, and ends when it has read
 	# that.
 	member 3 f cut -s -e late -m "$dir/mark"
-	wait_for 5 views 5 a b c d f || return
+	wait_for 5 in_view 5 a b c d f || return
 	link_cut 3
-	wait_for 10 views 2 a b || return
-	has a 'left\( 3/[0-9]* (node down)\)\{3\}$' || return
-	wait_for 10 has c '^suspended' && wait_for 10 has d '^suspended' &&
-		wait_for 10 has f '^suspended' &&
+	wait_for 10 in_view 2 a b || return
+	log_has a 'left\( 3/[0-9]* (node down)\)\{3\}$' || return
+	wait_for 10 log_has c '^suspended' && wait_for 10 log_has d '^suspended' &&
+		wait_for 10 log_has f '^suspended' &&
 		[ "$(in_node 3 cat /sys/class/group/cut/members)" = 5 ]
 }
 check 'a node that is cut off is left out; its members are suspended' cut_off
 suspended_send() {
 	member 3 e cut -s -z 10
 	touch "$dir/mark"
-	wait_for 5 has f.time 'cannot send (EAGAIN)' || return
+	wait_for 5 log_has f.time 'cannot send (EAGAIN)' || return
 	# Without a quorum e does not come in, and nothing is sent.
 	in_node 3 gsockctl node show | grep -q 'quorum *no' &&
-		! got e 1 && ! got c 1 && ! got f 1 &&
+		! received e 1 && ! received c 1 && ! received f 1 &&
 		in_node 3 gsockctl node show | grep -q 'suspended'
 }
 check 'without a quorum a send gives EAGAIN, and node show says why' suspended_send
-healed() {
+link_restored() {
 	link_heal 3
 	wait_for 20 all_in_view 3 1 2 3 || return
 	wait "${pid[f]}" || return
-	wait_for 10 views 5 a b c d e || return
-	has c '^resumed' && has d '^resumed' && has f '^resumed' &&
-		wait_for 5 got a 2 && same a b &&
+	wait_for 10 in_view 5 a b c d e || return
+	log_has c '^resumed' && log_has d '^resumed' && log_has f '^resumed' &&
+		wait_for 5 received a 2 && logs_match a b &&
 		[ "$(grep -c ' 4 bytes ' "$dir/a")" = 1 ]
 }
 check 'when the link is back members are resumed, and what waited is sent' \
-	healed
-end a b c d e
+	link_restored
+kill_bg a b c d e
 
-deaf() { # node 3 is heard, but hears nothing
-	three_join deaf -s
+rx_dropped() { # node 3 is heard, but hears nothing
+	three_join rxdrop -s
 	tc qdisc add dev v3 root netem loss 100%
-	wait_for 10 views 2 a b || return
+	wait_for 10 in_view 2 a b || return
 	tc qdisc del dev v3 root
-	wait_for 30 all_in_view 3 1 2 3 && wait_for 10 views 3 a b c && same a b
+	wait_for 30 all_in_view 3 1 2 3 && wait_for 10 in_view 3 a b c && logs_match a b
 }
-check 'a node that hears nothing is left out, and comes back' deaf
-mute() {
+check 'a node that hears nothing is left out, and comes back' rx_dropped
+tx_dropped() {
 	in_node 3 tc qdisc add dev eth0 root netem loss 100%
-	wait_for 10 views 2 a b || return
+	wait_for 10 in_view 2 a b || return
 	in_node 3 tc qdisc del dev eth0 root
-	wait_for 30 all_in_view 3 1 2 3 && wait_for 10 views 3 a b c && same a b
+	wait_for 30 all_in_view 3 1 2 3 && wait_for 10 in_view 3 a b c && logs_match a b
 }
-check 'a node that is not heard is left out, and comes back' mute
-end a b c
+check 'a node that is not heard is left out, and comes back' tx_dropped
+kill_bg a b c
 
 # ---- clocks and processors ----
 
 epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
-clock() {
+clock_jump() {
 	local was now
 	was=$(epoch 1)
 	now=$(date +%s)
 	three_join clock -s -z 10 -r 20
 	date -s "@$((now + 86400))" && date -s "@$((now - 86400))" || return
-	all_alike 60 && [ "$(epoch 1)" = "$was" ] && date -s "@$now"
+	all_logs_match 60 && [ "$(epoch 1)" = "$was" ] && date -s "@$now"
 }
-check 'a wall clock that jumps changes nothing' clock
-end a b c
-hogs() { # the module's worker gets only what real-time throttling leaves
+check 'a wall clock that jumps changes nothing' clock_jump
+kill_bg a b c
+realtime_hogs() { # the module's worker gets only what real-time throttling leaves
 	local h n=$((2000 / scale))
 	three_join hogs -s
 	member 2 s hogs -s -z '100 1000' -r $n
@@ -275,16 +275,16 @@ hogs() { # the module's worker gets only what real-time throttling leaves
 		chrt -f 50 sh -c 'while :; do :; done' &
 		pid[hog$h]=$!
 	done
-	wait_for 30 got b $((n / 2))
-	end hog1 hog2
-	wait_for 30 all_in_view 3 1 2 3 && wait_for 60 got a $((2 * n)) &&
-		wait_for 20 ends_alike a b c s && same a b && same a c
+	wait_for 30 received b $((n / 2))
+	kill_bg hog1 hog2
+	wait_for 30 all_in_view 3 1 2 3 && wait_for 60 received a $((2 * n)) &&
+		wait_for 20 same_last_line a b c s && logs_match a b && logs_match a c
 }
-check 'real-time processes on all processors do not change the order' hogs
-end a b c s
+check 'real-time processes on all processors do not change the order' realtime_hogs
+kill_bg a b c s
 
 # lossy NETEM...: these faults are on every link, in both directions.
-lossy() {
+netem_on() {
 	local i
 	for i in 1 2 3; do
 		tc qdisc replace dev "v$i" root netem "$@" limit 100000
@@ -292,7 +292,7 @@ lossy() {
 			limit 100000
 	done
 }
-lossless() {
+netem_off() {
 	local i
 	for i in 1 2 3; do
 		tc qdisc del dev "v$i" root
@@ -303,111 +303,111 @@ lossless() {
 # longer than a heartbeat. With lost packets besides, a node could be taken for
 # dead. The tests with lost packets are about streams and not about that, so
 # they use a longer time.
-all_patient() {
+set_all_detect_times() {
 	local i
-	for i in 1 2 3; do patience "$i" "$@"; done
+	for i in 1 2 3; do set_detect_time "$i" "$@"; done
 }
-bad_links() {
-	three_join "$1" -s -z "$sizes" -r 2 && all_alike 54
+logs_match_with_loss() {
+	three_join "$1" -s -z "$sizes" -r 2 && all_logs_match 54
 }
-all_patient 2000
-lossy loss 10%
-check 'members agree though 10 % of super-packets are lost' bad_links loss
-end a b c
+set_all_detect_times 2000
+netem_on loss 10%
+check 'members agree though 10 % of super-packets are lost' logs_match_with_loss loss
+kill_bg a b c
 for i in 1 2 3; do
 	ip link set "v$i" gso_max_segs 1
 	ip -n "n$i" link set eth0 gso_max_segs 1
 done
-lossy loss 10% duplicate 5% delay 1ms reorder 10%
+netem_on loss 10% duplicate 5% delay 1ms reorder 10%
 check 'members agree though datagrams are lost, doubled and reordered' \
-	bad_links single
-lossless
-all_patient
-end a b c
+	logs_match_with_loss single
+netem_off
+set_all_detect_times
+kill_bg a b c
 
 # ---- nodes ----
 
 goodbye() {
 	three_join bye -s
 	in_node 3 gsockctl bearer del "$(addr 3)" || return
-	wait_for 10 views 2 a b && has a 'left 3/[0-9]* (node left)' && same a b
+	wait_for 10 in_view 2 a b && log_has a 'left 3/[0-9]* (node left)' && logs_match a b
 }
 check 'a node says goodbye when its last bearer is removed' goodbye
-back() {
+bearer_restored() {
 	in_node 3 gsockctl bearer add "$(addr 3)" &&
-		wait_for 20 all_in_view 3 1 2 3 && wait_for 10 views 3 a b c
+		wait_for 20 all_in_view 3 1 2 3 && wait_for 10 in_view 3 a b c
 }
-check 'it comes back when it has a bearer again' back
+check 'it comes back when it has a bearer again' bearer_restored
 # Node 3 leaves and comes back twice, while c does not read. Then c can still
 # read what it had not read before. A node that comes and goes has to wait for
 # up to 30 s until it is let in.
-away_unread() {
+unread_survives_rejoins() {
 	local i
 	kill -STOP "${pid[c]}"
 	member 1 s bye -s -z 100 -r 5
-	wait_for 10 views 4 a b s && wait_for 10 got a 5 || return
+	wait_for 10 in_view 4 a b s && wait_for 10 received a 5 || return
 	for i in 1 2; do
 		in_node 3 gsockctl bearer del "$(addr 3)" || return
-		wait_for 20 views 3 a b s || return
+		wait_for 20 in_view 3 a b s || return
 		in_node 3 gsockctl bearer add "$(addr 3)" || return
-		wait_for 90 views 4 a b s || return
+		wait_for 90 in_view 4 a b s || return
 	done
 	kill -CONT "${pid[c]}"
-	wait_for 10 got c 5 && wait_for 10 views 4 c || return
+	wait_for 10 received c 5 && wait_for 10 in_view 4 c || return
 	[ "$(grep -c '^suspended' "$dir/c")" = 6 ] &&
 		[ "$(grep -c '^resumed' "$dir/c")" = 6 ]
 }
 check 'a member that was away twice reads what it had not read before' \
-	away_unread
-end s
+	unread_survives_rejoins
+kill_bg s
 
-gone() {
+netns_deleted() {
 	ip netns del n3
 	# The socket of c holds the namespace.
-	wait_for 5 views 3 a b || return
-	end c
-	wait_for 10 views 2 a b && wait_for 20 all_in_view 2 1 2
+	wait_for 5 in_view 3 a b || return
+	kill_bg c
+	wait_for 10 in_view 2 a b && wait_for 20 all_in_view 2 1 2
 }
-check 'a deleted namespace lives as long as a socket in it' gone
+check 'a deleted namespace lives as long as a socket in it' netns_deleted
 link_up 3
 check 'a new node is made in its place' node_config 3 3
 check 'the new node is let in' wait_for 60 all_in_view 3 1 2 3
-end a b
+kill_bg a b
 
-twice() {
+duplicate_node_id() {
 	link_up 4
 	in_node 4 gsockctl node set id 2 cluster test expected-votes 3 || return
 	in_node 4 gsockctl peer add "$(addr 1)" || return
 	in_node 1 gsockctl peer add "$(addr 4)" || return
 	in_node 4 gsockctl bearer add "$(addr 4)" || return
-	wait_for 10 refused && all_in_view 3 1 2 3 &&
+	wait_for 10 id_refused && all_in_view 3 1 2 3 &&
 		[ "$(counter 1 drop_dup_id)" -gt 0 ]
 }
-refused() { in_node 4 gsockctl node show | grep -q 'id is in use'; }
+id_refused() { in_node 4 gsockctl node show | grep -q 'id is in use'; }
 # A node shows its counters when it has its first group.
 member 1 a dup -s
-wait_for 5 has a '^view'
-check 'a node whose id is in use is refused, and told so' twice
-stranger() {
+wait_for 5 log_has a '^view'
+check 'a node whose id is in use is refused, and told so' duplicate_node_id
+other_cluster() {
 	local before
 	before=$(counter 1 drop_cluster)
 	in_node 4 gsockctl node set id 4 cluster other || return
-	wait_for 10 more_than "$before" drop_cluster && all_in_view 3 1 2 3
+	wait_for 10 counter_exceeds "$before" drop_cluster && all_in_view 3 1 2 3
 }
-more_than() { [ "$(counter 1 "$2")" -gt "$1" ]; }
-check 'packets of another cluster are dropped and counted' stranger
+counter_exceeds() { [ "$(counter 1 "$2")" -gt "$1" ]; }
+check 'packets of another cluster are dropped and counted' other_cluster
 ip netns del n4
 in_node 1 gsockctl peer del "$(addr 4)"
-end a
+kill_bg a
 check 'all nodes can be removed' nodes_down
 
 # ---- IPv6, and a small MTU ----
 
 export IPV=6
 check 'three nodes form a cluster by IPv6, with an MTU of 1280' nodes_up 3 1280
-small() { three_join six -s -z "$sizes" -r 2 && all_alike 54; }
-check 'all members get messages of 0 B to 1 MiB in one order' small
-end a b c
+small_mtu() { three_join six -s -z "$sizes" -r 2 && all_logs_match 54; }
+check 'all members get messages of 0 B to 1 MiB in one order' small_mtu
+kill_bg a b c
 check 'these nodes can be removed, too' nodes_down
 rm -rf "$dir"
 finish

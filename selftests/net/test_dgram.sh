@@ -14,7 +14,7 @@ ok 'nobody waits for readers, and each knows what it has missed' $?
 
 check 'two nodes form a cluster' nodes_up 2
 
-pulse() {
+man_example() {
 	local i
 	for i in 1 2; do
 		ip netns exec "n$i" man_dgram >"$logs/pulse$i" 2>&1 &
@@ -25,28 +25,28 @@ pulse() {
 			wait_for 20 grep -q '^node 2: ' "$logs/pulse$i" || return
 	done
 }
-check 'man 7 group: each machine reads the load of all' pulse
-end pulse1 pulse2
+check 'man 7 group: each machine reads the load of all' man_example
+kill_bg pulse1 pulse2
 
 # Members that both begin in the same view miss no message at its start.
-flow() {
+transfer() {
 	ip netns exec n2 api_dgram read "$1" 2000 >"$logs/$1" 2>&1 &
 	pid[read]=$!
 	in_node 1 api_dgram send "$1" 2000 && wait "${pid[read]}"
 }
-whole() { flow whole && grep -q 'missed 0 ' "$logs/whole"; }
-check 'all messages arrive where none gets lost' whole
-lossy() {
+no_loss() { transfer lossless && grep -q 'missed 0 ' "$logs/lossless"; }
+check 'all messages arrive where none gets lost' no_loss
+loss_reported() {
 	in_node 1 tc qdisc add dev eth0 root netem loss 20% duplicate 10% ||
 		return
-	flow lossy && ! grep -q 'missed [0-9][0-9]\? ' "$logs/lossy"
+	transfer lossy && ! grep -q 'missed [0-9][0-9]\? ' "$logs/lossy"
 }
-check 'a reader is told how many the network has lost' lossy
+check 'a reader is told how many the network has lost' loss_reported
 in_node 1 tc qdisc del dev eth0 root
 
 # A slow link, which best-effort messages alone could fill. They are dropped before the
 # link's queue is full, so that it never drops heartbeats or other messages.
-flood() {
+flood_spares_others() {
 	local before
 	in_node 1 tc qdisc add dev eth0 root tbf rate 10mbit burst 10k \
 		limit 300k || return
@@ -58,14 +58,14 @@ flood() {
 	ip netns exec n2 flood_member read beside &
 	pid[beside]=$!
 	wait_for 10 in_node 2 grep -qx 1 /sys/class/group/beside/members || return
-	in_node 1 flood_member turns beside 200 1000 >"$logs/beside" &&
+	in_node 1 flood_member alternate beside 200 1000 >"$logs/beside" &&
 		kill -0 "${pid[flood]}" && wait "${pid[flood]}" &&
 		grep -qx 'sent 200' "$logs/beside" &&
 		[ "$(counter 2 suspicions)" = "$before" ] &&
 		in_node 1 tc -s qdisc show dev eth0 | grep -q 'dropped 0,'
 }
-check 'a flood of such messages leaves room for all others' flood
-end sink beside
+check 'a flood of such messages leaves room for all others' flood_spares_others
+kill_bg sink beside
 
 check 'all nodes can be removed' nodes_down
 rm -r "$logs"

@@ -16,14 +16,14 @@ fi
 check 'two nodes form a cluster' nodes_up 2
 ip netns exec n2 gsockctl cat -k drops </dev/null >/tmp/drops.out &
 in_node 1 sh -c 'seq 1 | gsockctl cat drops' >/dev/null
-was=$(counter 2 rx_packets)
+rx_before=$(counter 2 rx_packets)
 echo 1 >$trace/events/skb/kfree_skb/enable
 in_node 1 sh -c 'seq 2000 | gsockctl cat drops' >/dev/null
 check 'a member reads 2,000 messages' wait_for 20 grep -q '2000$' /tmp/drops.out
 echo 0 >$trace/events/skb/kfree_skb/enable
-taken=$(($(counter 2 rx_packets) - was))
+received=$(($(counter 2 rx_packets) - rx_before))
 drops=$(grep -c 'kfree_skb:' $trace/trace)
-echo "# $taken datagrams taken in, $drops reported as dropped"
-few() { [ "$taken" -gt 20 ] && [ $((drops * 10)) -lt "$taken" ]; }
-check 'less than a tenth of the datagrams is reported as dropped' few
+echo "# $received datagrams taken in, $drops reported as dropped"
+few_drops() { [ "$received" -gt 20 ] && [ $((drops * 10)) -lt "$received" ]; }
+check 'less than a tenth of the datagrams is reported as dropped' few_drops
 finish

@@ -21,7 +21,7 @@ start() {
 }
 
 # have PATTERN NAME...: each of them has printed a line that matches PATTERN.
-have() {
+printed() {
 	local pattern=$1 name
 	shift
 	for name in "$@"; do
@@ -41,85 +41,85 @@ three_nodes() {
 }
 check 'three nodes have members' three_nodes
 
-names() {
+chat_names() {
 	local name
 	for name in ann bob eve; do
-		wait_for 10 have "\* $name is here" ann bob eve || return
+		wait_for 10 printed "\* $name is here" ann bob eve || return
 	done
 }
-check 'chat: each member sees who is there' names
-text() {
+check 'chat: each member sees who is there' chat_names
+chat_text() {
 	printf 'hello\001\n\nand good bye\n' >&"${input[bob]}"
-	wait_for 10 have 'bob: hello\?' ann bob eve &&
-		wait_for 10 have 'bob: and good bye' ann bob eve
+	wait_for 10 printed 'bob: hello\?' ann bob eve &&
+		wait_for 10 printed 'bob: and good bye' ann bob eve
 }
-check 'chat: each member reads the lines of another' text
-killed() {
-	end bob
-	wait_for 10 have '\* bob has left: killed' ann eve
+check 'chat: each member reads the lines of another' chat_text
+chat_kill() {
+	kill_bg bob
+	wait_for 10 printed '\* bob has left: killed' ann eve
 }
-check 'chat: the others see that a member was killed' killed
+check 'chat: the others see that a member was killed' chat_kill
 
-events() {
-	wait_for 10 have 'view: .*1/[0-9]+.* \+3/[0-9]+' ev1 ||
-		wait_for 1 have 'view: .*3/[0-9]+.* \+1/[0-9]+' ev3 || return
+man_example_events() {
+	wait_for 10 printed 'view: .*1/[0-9]+.* \+3/[0-9]+' ev1 ||
+		wait_for 1 printed 'view: .*3/[0-9]+.* \+1/[0-9]+' ev3 || return
 	echo good news | in_node 2 gsockctl cat events
-	wait_for 10 have 'view: .* \+2/[0-9]+' ev1 ev3 &&
-		wait_for 10 have 'message: good news' ev1 ev3 &&
-		wait_for 10 have 'view: .* -2/[0-9]+' ev1 ev3
+	wait_for 10 printed 'view: .* \+2/[0-9]+' ev1 ev3 &&
+		wait_for 10 printed 'message: good news' ev1 ev3 &&
+		wait_for 10 printed 'view: .* -2/[0-9]+' ev1 ev3
 }
-check 'man 7 group: views and messages are printed' events
+check 'man 7 group: views and messages are printed' man_example_events
 
-cut() {
+disconnect() {
 	link_cut 3
-	wait_for 10 have '\* eve has left: node down' ann &&
-		wait_for 10 have '\* cut off from the others: please wait' eve &&
-		wait_for 10 have suspended ev3
+	wait_for 10 printed '\* eve has left: node down' ann &&
+		wait_for 10 printed '\* cut off from the others: please wait' eve &&
+		wait_for 10 printed suspended ev3
 }
-check 'both programs say that a node is cut off' cut
-heal() {
+check 'both programs say that a node is cut off' disconnect
+reconnect() {
 	link_heal 3
-	wait_for 20 have '\* back again; you have missed what was said' eve &&
-		wait_for 10 have 'resumed, messages were missed' ev3 || return
+	wait_for 20 printed '\* back again; you have missed what was said' eve &&
+		wait_for 10 printed 'resumed, messages were missed' ev3 || return
 	echo I am back >&"${input[eve]}"
-	wait_for 10 have 'eve: I am back' ann eve
+	wait_for 10 printed 'eve: I am back' ann eve
 }
-check 'both programs go on when it is back' heal
+check 'both programs go on when it is back' reconnect
 
-leave() {
+chat_leave() {
 	echo bye | in_node 2 chat room dan &&
-		wait_for 10 have 'dan: bye' ann eve &&
-		wait_for 10 have '\* dan has left: leave' ann eve
+		wait_for 10 printed 'dan: bye' ann eve &&
+		wait_for 10 printed '\* dan has left: leave' ann eve
 }
-check 'chat: a member leaves at the end of its input' leave
+check 'chat: a member leaves at the end of its input' chat_leave
 
-safe() { [ "$(in_node 2 man_safe)" = 'x is 1 on all machines' ]; }
-check 'man 7 group: a change is confirmed when it is safe' safe
-total() {
+man_example_safe() { [ "$(in_node 2 man_safe)" = 'x is 1 on all machines' ]; }
+check 'man 7 group: a change is confirmed when it is safe' man_example_safe
+man_example_state() {
 	start 1 one man_state 5
-	wait_for 10 have 'total: 5' one || return
+	wait_for 10 printed 'total: 5' one || return
 	start 2 two man_state 7
-	wait_for 10 have 'total: 12' one two || return
-	end one
+	wait_for 10 printed 'total: 12' one two || return
+	kill_bg one
 	start 3 three man_state 30
-	wait_for 10 have 'total: 42' two three
+	wait_for 10 printed 'total: 42' two three
 }
-check 'man 7 group: new members get the state, also after a death' total
-asks() {
+check 'man 7 group: new members get the state, also after a death' man_example_state
+man_example_query() {
 	start 1 load1 man_query
 	start 2 load2 man_query
 	start 3 load3 man_query
-	wait_for 20 three_answer
+	wait_for 20 three_replies
 }
-three_answer() { [ "$(in_node 2 man_query query)" = '3 replies' ]; }
-check 'man 7 group: all members answer a question' asks
-greet() {
+three_replies() { [ "$(in_node 2 man_query query)" = '3 replies' ]; }
+check 'man 7 group: all members answer a question' man_example_query
+man_example_greet() {
 	start 2 old man_greet
-	wait_for 10 have welcome old || return
+	wait_for 10 printed welcome old || return
 	start 1 new man_greet
-	wait_for 10 have welcome new
+	wait_for 10 printed welcome new
 }
-check 'man 3 gsock: a new member is greeted' greet
+check 'man 3 gsock: a new member is greeted' man_example_greet
 rm -r "$dir"
 nodes_down
 finish

@@ -24,70 +24,70 @@ explain() {
 }
 
 # listen NODE GROUP: starts a member that reads, in the background
-listen() {
+start_receiver() {
 	ip netns exec "n$1" member -g "$2" -n "$1" -l "$dir/$1" -s 2>"$dir/$1.err" &
 	pid[$1]=$!
 }
 
-got() { [ "$(grep -c '^message' "$dir/$1")" -ge "$2" ]; }
+received() { [ "$(grep -c '^message' "$dir/$1")" -ge "$2" ]; }
 
 # talk FROM TO GROUP: a message arrives that takes several datagrams. (A small
 # one would fit into the memory that each UDP socket has for itself.)
-talk() {
+message_arrives() {
 	local n
 	n=$(grep -c '^message' "$dir/$2")
 	printf '%20000d\n' 1 >"$dir/line"
 	in_node "$1" sh -c "timeout $((10 * scale)) gsockctl cat $3 <$dir/line" \
 		>"$dir/cat" &
-	wait_for 10 got "$2" $((n + 1))
+	wait_for 10 received "$2" $((n + 1))
 }
 
 # listeners GROUP NODE...: starts a member on each of these nodes, and waits
 # until all are in one view
-listeners() {
+start_receivers() {
 	local group=$1 i n
 	shift
 	n=$#
-	for i in "$@"; do listen "$i" "$group"; done
+	for i in "$@"; do start_receiver "$i" "$group"; done
 	for i in "$@"; do wait_for 10 last_view "$dir/$i" "$n" || return; done
 }
 
-full() { grep -q full "$dir/unread"; }
+udp_mem_exhausted() { grep -q full "$dir/udpmem"; }
 
-same_view() { # same_view EPOCH: it is still this one
+epoch_is() { # same_view EPOCH: it is still this one
 	[ "$(in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}')" = "$1" ]
 }
 
 epoch() { in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}'; }
 
-stays_with_unread() {
-	local was i
-	was=$(epoch)
+works_without_udp_mem() {
+	local epoch_before i
+	epoch_before=$(epoch)
 	for i in 1 2 3; do
-		talk 1 2 unread && talk 2 1 unread || return
+		message_arrives 1 2 udpmem && message_arrives 2 1 udpmem || return
 	done
-	same_view "$was"
+	epoch_is "$epoch_before"
 }
 
 # A program that does not read uses up the memory of all UDP sockets.
-test_unread() {
+test_udp_mem() {
 	local old
 	old=$(sysctl -n net.ipv4.udp_mem)
-	nodes_up 3 && listeners unread 1 2 3
+	nodes_up 3 && start_receivers udpmem 1 2 3
 	ok 'three nodes form a cluster, with a member on each' $?
 	sysctl -qw net.ipv4.udp_mem='1000 1500 2000'
-	udp_mem_hog >"$dir/unread" &
-	pid[unread]=$!
-	check 'no UDP socket of the machine has room' wait_for 20 full
+	udp_mem_hog >"$dir/udpmem" &
+	pid[udpmem]=$!
+	check 'no UDP socket of the machine has room' wait_for 20 udp_mem_exhausted
 	check 'the view stays, and messages arrive all the same' \
-		stays_with_unread
-	end unread 1 2 3
+		works_without_udp_mem
+	kill_bg udpmem 1 2 3
 	sysctl -qw net.ipv4.udp_mem="$old"
 	nodes_down
 }
 
 # second_up: joins nodes 1 and 2 by a second network
-second_up() {
+second_network_up() {
 	local i
 	ip link add br1 type bridge
 	ip link set br1 up
@@ -103,14 +103,14 @@ second_up() {
 
 # two_up SECOND: makes two nodes with a bearer and a peer on each network.
 # Addresses of the second one begin with SECOND.
-two_up() {
+multihomed_up() {
 	local i
 	bridge_up
 	for i in 1 2; do link_up $i || return; done
-	second_up
+	second_network_up
 	for i in 1 2; do
 		in_node $i gsockctl node set id $i cluster two expected-votes 2 &&
-			patience $i &&
+			set_detect_time $i &&
 			in_node $i gsockctl peer add 10.0.0.$((3 - i)) &&
 			in_node $i gsockctl peer add "$1$((3 - i))" &&
 			in_node $i gsockctl bearer add 10.0.0.$i &&
@@ -120,118 +120,118 @@ two_up() {
 }
 
 # Both nodes hear each other by both networks.
-ways_whole() {
+all_paths_up() {
 	local i
 	for i in 1 2; do
 		[ "$(in_node $i gsockctl peer show | grep -c ' up ')" = 2 ] || return
 	done
 }
 
-way_down() { in_node 1 gsockctl peer show | grep -q ' down '; }
+path_down() { in_node 1 gsockctl peer show | grep -q ' down '; }
 
 # goes_on COMMAND...: the command makes one network fail. Messages still arrive,
 # and the view stays.
-goes_on() {
-	local was
-	wait_for 10 ways_whole || return
-	was=$(epoch)
-	"$@" && talk 1 2 two && wait_for 10 way_down && talk 2 1 two &&
-		same_view "$was"
+fails_over() {
+	local epoch_before
+	wait_for 10 all_paths_up || return
+	epoch_before=$(epoch)
+	"$@" && message_arrives 1 2 two && wait_for 10 path_down && message_arrives 2 1 two &&
+		epoch_is "$epoch_before"
 }
 
 # One of two networks fails, at the switch or at one node. Then the other one is
 # used.
-test_two() {
+test_multihomed() {
 	local second=$1
-	two_up "$second" && listeners two 1 2
+	multihomed_up "$second" && start_receivers two 1 2
 	ok "${second}N: two nodes with two networks form a cluster" $?
 	check "${second}N: messages arrive when the second network fails" \
-		goes_on ip link set w2 down
+		fails_over ip link set w2 down
 	ip link set w2 up
 	check "${second}N: messages arrive when the first network fails" \
-		goes_on ip link set v2 down
+		fails_over ip link set v2 down
 	ip link set v2 up
 	check "${second}N: messages arrive when the first interface is down" \
-		goes_on ip -n n2 link set eth0 down
-	end 1 2
+		fails_over ip -n n2 link set eth0 down
+	kill_bg 1 2
 	nodes_down
 	ip link del br1
 }
 
 # Node 1 gets a further bearer in the same network, of which node 2 is not told. It
 # takes the place of the first one in the list of bearers.
-test_unknown() {
+test_source_address() {
 	bridge_up && link_up 1 && link_up 2 &&
 		in_node 1 gsockctl bearer add fd00::1 &&
 		node_config 1 2 && node_config 2 2 &&
-		wait_for 20 all_in_view 2 1 2 && listeners unknown 1 2 &&
+		wait_for 20 all_in_view 2 1 2 && start_receivers unknown 1 2 &&
 		ip -n n1 addr add 10.0.0.101/24 dev eth0 &&
 		in_node 1 gsockctl bearer del fd00::1 &&
 		in_node 1 gsockctl bearer add 10.0.0.101
 	ok 'a node gets a second address in one network' $?
-	check 'it sends from the address that its peer knows' talk 1 2 unknown
-	end 1 2
+	check 'it sends from the address that its peer knows' message_arrives 1 2 unknown
+	kill_bg 1 2
 	nodes_down
 }
 
 # drop TYPE: packets of this type (enum gpe_pkt_type) from node 2 to node 3 get lost.
 # It is the fourth byte behind the headers of IP and UDP.
-drop() {
+drop_packet_type() {
 	tc qdisc add dev v2 ingress &&
 		tc filter add dev v2 ingress protocol ip u32 \
 			match ip dst 10.0.0.3 match u8 "$1" 0xff at 31 action drop
 }
 
-told() { in_node "$1" gsockctl peer show | grep -q 'heartbeats arrive, but data is lost'; }
-one_out() { last_view "$dir/1" 2 && last_view "$dir/$(stayed)" 2; }
-stayed() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
+black_hole_reported() { in_node "$1" gsockctl peer show | grep -q 'heartbeats arrive, but data is lost'; }
+one_excluded() { last_view "$dir/1" 2 && last_view "$dir/$(survivor)" 2; }
+survivor() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
 
 # Heartbeats arrive, but one type of the streams' packets does not.
-test_lost() {
+test_black_hole() {
 	local what=$1 type=$2 from=$3
-	nodes_up 3 && listeners lost 1 2 3 && drop "$type"
+	nodes_up 3 && start_receivers lost 1 2 3 && drop_packet_type "$type"
 	ok "$what lost: three nodes form a cluster" $?
 	echo 1 >"$dir/line"
 	in_node "$from" timeout $((60 * scale)) gsockctl cat lost \
 		<"$dir/line" >"$dir/cat" 2>&1 &
-	check "$what lost: the sender's node says why" wait_for 30 told "$from"
-	check "$what lost: one of the two nodes is left out" wait_for 30 one_out
-	check "$what lost: the other two go on" talk "$(stayed)" 1 lost
+	check "$what lost: the sender's node says why" wait_for 30 black_hole_reported "$from"
+	check "$what lost: one of the two nodes is left out" wait_for 30 one_excluded
+	check "$what lost: the other two go on" message_arrives "$(survivor)" 1 lost
 	tc qdisc del dev v2 ingress
 	check "$what lost: all are in one view when that is over" \
 		wait_for 60 all_in_view 3 1 2 3
-	end 1 2 3
+	kill_bg 1 2 3
 	nodes_down
 }
 
 dropped() { tc -s qdisc show dev v3 | grep 'dropped [1-9]'; }
 
 # The link to node 3 has room for two datagrams, and drops all that is above its rate.
-test_rate() {
-	local was
-	nodes_up 3 && listeners rate 1 3 &&
+test_rate_limit() {
+	local epoch_before
+	nodes_up 3 && start_receivers rate 1 3 &&
 		tc qdisc add dev v3 root tbf rate 5mbit burst 3k limit 3k
 	ok 'rate limit: three nodes form a cluster' $?
-	was=$(epoch)
+	epoch_before=$(epoch)
 	printf '%50000d\n' $(seq 20) >"$dir/line"
 	in_node 2 timeout $((60 * scale)) gsockctl cat rate <"$dir/line" >"$dir/cat" 2>&1 &
-	check 'rate limit: all messages arrive' wait_for 60 got 3 20
+	check 'rate limit: all messages arrive' wait_for 60 received 3 20
 	check 'rate limit: datagrams were dropped' dropped
-	check 'rate limit: the view stays' same_view "$was"
-	end 1 3
+	check 'rate limit: the view stays' epoch_is "$epoch_before"
+	kill_bg 1 3
 	nodes_down
 }
 
 if [ $# -gt 0 ]; then
 	"test_$1" "${@:2}"
 else
-	test_unread
-	test_unknown
-	test_two 10.1.0.
-	test_two fd01::
-	test_lost data 15 2
-	test_lost acknowledgements 16 3
-	test_rate
+	test_udp_mem
+	test_source_address
+	test_multihomed 10.1.0.
+	test_multihomed fd01::
+	test_black_hole data 15 2
+	test_black_hole acknowledgements 16 3
+	test_rate_limit
 fi
 rm -rf "$dir"
 finish

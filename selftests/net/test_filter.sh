@@ -9,26 +9,26 @@ news=$(mktemp)
 explain() { cat "$news"; }
 
 check 'two nodes form a cluster' nodes_up 2
-here() { in_node 1 api_filter; }
-check 'filters drop messages of the same node' here
-there() { SENDER=n2 in_node 1 api_filter; }
-check 'filters drop messages of another node' there
+local_sender() { in_node 1 api_filter; }
+check 'filters drop messages of the same node' local_sender
+remote_sender() { SENDER=n2 in_node 1 api_filter; }
+check 'filters drop messages of another node' remote_sender
 counted() {
 	[ "$(in_node 1 cat /sys/class/group/%node/counters/msg_filtered)" -gt 0 ]
 }
 check 'the node counts them' counted
 
-members() { in_node 1 grep -qx "$1" /sys/class/group/news/members; }
-example() {
+has_members() { in_node 1 grep -qx "$1" /sys/class/group/news/members; }
+man_example() {
 	ip netns exec n1 man_filter '!' >"$news" &
 	pid[topic]=$!
-	wait_for 10 members 1 || return
+	wait_for 10 has_members 1 || return
 	printf '%s\n' 'all is well' '!fire' 'never mind' '!smoke' |
 		in_node 2 gsockctl cat news || return
 	wait_for 10 grep -qx '!smoke' "$news" && [ "$(wc -l <"$news")" = 2 ]
 }
-check 'man 7 group: a program reads one topic' example
-end topic
+check 'man 7 group: a program reads one topic' man_example
+kill_bg topic
 check 'all nodes can be removed' nodes_down
 rm "$news"
 finish

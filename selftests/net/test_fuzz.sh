@@ -14,7 +14,7 @@ while read -r word rest; do
 	*) echo "$word $rest" ;;
 	esac
 done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to its end")
-trouble() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|stall|refcount_t:'; }
-check 'the kernel reports no trouble' trouble
+kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|stall|refcount_t:'; }
+check 'the kernel reports no trouble' kernel_log_clean
 check 'all nodes can be removed' nodes_down
 finish

@@ -35,25 +35,25 @@ report() {
 # expect STATUS PATTERN WORDS...: gsockctl ends with this status, and a line of
 # its output matches PATTERN.
 expect() {
-	local want=$1 pattern=$2
+	local expected=$1 pattern=$2
 	shift 2
 	out=$(gsockctl "$@" 2>&1)
 	rc=$?
-	if [ "$rc" = "$want" ] && grep -qE -- "$pattern" <<<"$out"; then
+	if [ "$rc" = "$expected" ] && grep -qE -- "$pattern" <<<"$out"; then
 		report "$*" 0
 	else
-		report "$* (wants $want, '$pattern')" 1
+		report "$* (expected $expected, '$pattern')" 1
 	fi
 }
 
 # json PATH VALUE WORDS...: the output is JSON and has VALUE at PATH.
 json() {
-	local path=$1 want=$2
+	local path=$1 expected=$2
 	shift 2
 	out=$(gsockctl -j "$@" | json_check "$path" 2>&1)
 	rc=$?
-	[ $rc = 0 ] && [ "$out" = "$want" ]
-	report "-j $*: $path is '$want'" $?
+	[ $rc = 0 ] && [ "$out" = "$expected" ]
+	report "-j $*: $path is '$expected'" $?
 }
 
 # within SECONDS COMMAND...: tries the command until it succeeds, for so long.
@@ -66,25 +66,25 @@ within() {
 	done
 }
 
-has() {
+file_has() {
 	grep -qE -- "$2" "$1"
 }
 
-gone() {
+exited() {
 	! kill -0 "$1" 2>/dev/null
 }
 
 # ---- three nodes, of which one is cut off ----
 
-at() {
+in_cut_node() {
 	local node=$1
 	shift
 	ip netns exec "cut$node" "$@"
 }
 
 # is NODE PATH VALUE: node show, in this node, has VALUE at PATH.
-is() {
-	[ "$(at "$1" gsockctl -j node show | json_check "$2")" = "$3" ]
+node_field_is() {
+	[ "$(in_cut_node "$1" gsockctl -j node show | json_check "$2")" = "$3" ]
 }
 
 three_nodes() {
@@ -95,55 +95,55 @@ three_nodes() {
 		ip netns add cut$i
 		ip link add cutv$i type veth peer name e0 netns cut$i
 		ip link set cutv$i master cutbr up
-		at $i ip addr add 10.7.0.$i/24 dev e0
-		at $i ip link set e0 up
-		at $i ip link set lo up
-		at $i gsockctl node set id $i cluster cut expected-votes 3
-		at $i unshare -u sh -c "
+		in_cut_node $i ip addr add 10.7.0.$i/24 dev e0
+		in_cut_node $i ip link set e0 up
+		in_cut_node $i ip link set lo up
+		in_cut_node $i gsockctl node set id $i cluster cut expected-votes 3
+		in_cut_node $i unshare -u sh -c "
 			echo n$i >/proc/sys/kernel/hostname
 			gsockctl bearer add 10.7.0.$i"
 	done
 	for i in 1 2 3; do
 		for j in 1 2 3; do
-			[ $i = $j ] || at $i gsockctl peer add 10.7.0.$j
+			[ $i = $j ] || in_cut_node $i gsockctl peer add 10.7.0.$j
 		done
 	done
 }
 
-cut_test() {
+partition_test() {
 	local i c1 c3 mon
 	three_nodes
 	for i in 1 2 3; do
-		within 20 is $i nodes.2.votes 1
+		within 20 node_field_is $i nodes.2.votes 1
 		report "node $i is in a view of three" $?
 	done
-	out=$(at 1 gsockctl node show)
+	out=$(in_cut_node 1 gsockctl node show)
 	grep -qE '^  [0-2] +1 +n1 +1 +\* this node$' <<<"$out"
 	report 'node show: marks its own node' $?
-	out=$(at 1 gsockctl peer show)
+	out=$(in_cut_node 1 gsockctl peer show)
 	grep -qE '^10.7.0.3 +7018 +3 +n3 +up +[0-9]+ ms ' <<<"$out"
 	report 'peer show: shows that a peer is up' $?
 	ip netns exec cut1 gsockctl monitor >"$tmp/mon" &
 	mon=$!
 	mkfifo "$tmp/in1" "$tmp/in3"
-	at 1 gsockctl cat chat <"$tmp/in1" >"$tmp/c1" 2>&1 &
+	in_cut_node 1 gsockctl cat chat <"$tmp/in1" >"$tmp/c1" 2>&1 &
 	c1=$!
 	exec 3>"$tmp/in1"
-	within 10 has "$tmp/c1" '1 member:'
-	at 3 gsockctl cat chat <"$tmp/in3" >"$tmp/c3" 2>&1 &
+	within 10 file_has "$tmp/c1" '1 member:'
+	in_cut_node 3 gsockctl cat chat <"$tmp/in3" >"$tmp/c3" 2>&1 &
 	c3=$!
 	exec 4>"$tmp/in3"
-	within 10 has "$tmp/c1" '2 members: n1/[0-9]+\* n3/[0-9]+ joined n3/'
+	within 10 file_has "$tmp/c1" '2 members: n1/[0-9]+\* n3/[0-9]+ joined n3/'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows a member of another node' $?
-	out=$(at 2 gsockctl member show chat)
+	out=$(in_cut_node 2 gsockctl member show chat)
 	grep -qE '^1 +3 +n3 +[0-9]+ +[0-9]+ +0$' <<<"$out"
 	report 'member show: works on a node without members' $?
 	echo before >&4
-	within 10 has "$tmp/c1" '^n3/[0-9]+: before$'
+	within 10 file_has "$tmp/c1" '^n3/[0-9]+: before$'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows a line from another node' $?
-	out=$(at 2 gsockctl -j cat chat </dev/null | head -n 1 | tee "$tmp/c2" |
+	out=$(in_cut_node 2 gsockctl -j cat chat </dev/null | head -n 1 | tee "$tmp/c2" |
 		json_check members.1.host)
 	[ "$out" = n3 ] && [ "$(json_check members.1.label <"$tmp/c2")" = '' ]
 	report 'cat -j: names the hosts of members' $?
@@ -151,36 +151,36 @@ cut_test() {
 	ip link set cutv3 down
 	# Sent before the node knows that it is cut off.
 	echo lost >&4
-	within 10 has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
+	within 10 file_has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows the view without the node that is down' $?
-	within 10 has "$tmp/c3" '^suspended: no quorum$'
+	within 10 file_has "$tmp/c3" '^suspended: no quorum$'
 	out=$(cat "$tmp/c3")
 	report 'cat: says that it is suspended' $?
-	within 10 has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node 3'
+	within 10 file_has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node 3'
 	out=$(cat "$tmp/mon")
 	report 'monitor: says that a peer is down' $?
-	has "$tmp/mon" ' node 1 on n1: normal, quorum yes, nodes 1 on n1, 2 on n2$' ||
-		has "$tmp/mon" ' nodes 2 on n2, 1 on n1$'
+	file_has "$tmp/mon" ' node 1 on n1: normal, quorum yes, nodes 1 on n1, 2 on n2$' ||
+		file_has "$tmp/mon" ' nodes 2 on n2, 1 on n1$'
 	report 'monitor: shows the new view of nodes' $?
-	is 3 state suspended && is 3 quorate false
+	node_field_is 3 state suspended && node_field_is 3 quorate false
 	report 'node show: says that the node is suspended' $?
 
 	ip link set cutv3 up
-	within 20 has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
+	within 20 file_has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
 	out=$(cat "$tmp/c3")
 	report 'cat: says how many lines were lost' $?
 	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: rejoined view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
 	report 'cat: says that it is resumed, then shows the view' $?
 	echo after >&4
 	exec 4>&-
-	within 10 has "$tmp/c1" '^n3/[0-9]+: after$'
+	within 10 file_has "$tmp/c1" '^n3/[0-9]+: after$'
 	out=$(cat "$tmp/c1")
 	report 'cat: sends lines again when its node is back' $?
 	wait $c3
 	rc=$?
 	out=$(cat "$tmp/c3")
-	[ $rc = 1 ] && has "$tmp/c3" '^n3/[0-9]+: after$'
+	[ $rc = 1 ] && file_has "$tmp/c3" '^n3/[0-9]+: after$'
 	report 'cat: ends with status 1 when lines were lost' $?
 	exec 3>&-
 	wait $c1
@@ -195,7 +195,7 @@ cut_test() {
 }
 
 if [ "$1" = cut ]; then
-	cut_test
+	partition_test
 	rm -r "$tmp"
 	echo "1..$n"
 	exit $failed
@@ -337,25 +337,25 @@ report '-j peer show: prints JSON without peers, too' $?
 # ---- without privilege: look, but do not change ----
 
 if command -v setpriv >/dev/null; then
-	low() {
+	unprivileged() {
 		setpriv --reuid 65534 --regid 65534 --clear-groups \
 			--bounding-set=-net_admin "$@"
 	}
-	for words in 'bearer add 127.0.0.1 port 7030' 'bearer del 127.0.0.1' \
+	for args in 'bearer add 127.0.0.1 port 7030' 'bearer del 127.0.0.1' \
 		'peer add 127.0.0.1 port 9' 'peer del 127.0.0.1' 'node set votes 3'; do
 		# shellcheck disable=SC2086
-		out=$(low gsockctl $words 2>&1)
+		out=$(unprivileged gsockctl $args 2>&1)
 		rc=$?
-		verb=$(cut -d ' ' -f 1-2 <<<"$words")
+		verb=$(cut -d ' ' -f 1-2 <<<"$args")
 		[ $rc = 1 ] && [ "$out" = "gsockctl: $verb: needs CAP_NET_ADMIN (Operation not permitted)" ]
 		report "not permitted: $verb" $?
 	done
-	for words in 'node show' 'bearer show' 'peer show' 'group show' \
+	for args in 'node show' 'bearer show' 'peer show' 'group show' \
 		'counters show'; do
 		# shellcheck disable=SC2086
-		out=$(low gsockctl $words 2>&1)
+		out=$(unprivileged gsockctl $args 2>&1)
 		rc=$?
-		report "permitted: $words" $rc
+		report "permitted: $args" $rc
 	done
 fi
 
@@ -375,38 +375,38 @@ mon=$!
 gsockctl -j monitor >"$tmp/mon.json" 2>&1 &
 monj=$!
 # Both listen when the notification of a change reaches them.
-heard() {
+monitors_ready() {
 	gsockctl node set votes 2 && gsockctl node set votes 1
 	[ -s "$tmp/mon" ] && [ -s "$tmp/mon.json" ]
 }
-within 10 heard
+within 10 monitors_ready
 report 'monitor: shows changes of the node' $?
 
 mkfifo "$tmp/in.a" "$tmp/in.b"
 gsockctl cat room <"$tmp/in.a" >"$tmp/a" 2>&1 &
 a=$!
 exec 3>"$tmp/in.a"
-within 10 has "$tmp/a" '^view [0-9]+: 1 member: 7/[0-9]+\* joined 7/[0-9]+$'
+within 10 file_has "$tmp/a" '^view [0-9]+: 1 member: 7/[0-9]+\* joined 7/[0-9]+$'
 out=$(cat "$tmp/a")
 report 'cat: shows the first view' $?
 gsockctl -j cat -o fifo room <"$tmp/in.b" >"$tmp/b" 2>&1 &
 b=$!
 exec 4>"$tmp/in.b"
-within 10 has "$tmp/a" '^view .*: 2 members: .* joined 7/[0-9]+$'
+within 10 file_has "$tmp/a" '^view .*: 2 members: .* joined 7/[0-9]+$'
 out=$(cat "$tmp/a")
 report 'cat: shows the view with a second member' $?
 
 printf 'one\n\ntw\too\n\033[31m\n' >&3
 printf 'caf\303\251 "\\\\"\n\377\n' >&4
-within 10 has "$tmp/a" '^7/[0-9]+: \\xff$'
+within 10 file_has "$tmp/a" '^7/[0-9]+: \\xff$'
 out=$(cat "$tmp/a")
 report 'cat: shows bytes that are not UTF-8 as text' $?
-within 10 has "$tmp/b" '"hex":"ff"'
+within 10 file_has "$tmp/b" '"hex":"ff"'
 out=$(cat "$tmp/b")
 report 'cat -j: shows such bytes in hexadecimal' $?
-has "$tmp/a" '^7/[0-9]+: one$' && has "$tmp/a" '^7/[0-9]+: $' &&
-	has "$tmp/a" "^7/[0-9]+: tw	oo\$" &&
-	has "$tmp/a" '^7/[0-9]+: \\x1b\[31m$'
+file_has "$tmp/a" '^7/[0-9]+: one$' && file_has "$tmp/a" '^7/[0-9]+: $' &&
+	file_has "$tmp/a" "^7/[0-9]+: tw	oo\$" &&
+	file_has "$tmp/a" '^7/[0-9]+: \\x1b\[31m$'
 out=$(cat "$tmp/a")
 report 'cat: shows tabs and empty lines, and no escape sequences' $?
 out=$(json_check text <"$tmp/b" | grep -c .) && [ "$out" = 4 ]
@@ -427,10 +427,10 @@ json 1.user 0 member show room
 json 1.label '' member show room
 expect 0 '^1 +7 +[^ ]+ +[0-9]+ +[1-9][0-9]* +0 +\* this node$' member show room
 
-within 10 has "$tmp/mon" '^[0-9-]+ [0-9:.]+ group room: view [0-9]+, 2 members'
+within 10 file_has "$tmp/mon" '^[0-9-]+ [0-9:.]+ group room: view [0-9]+, 2 members'
 out=$(cat "$tmp/mon")
 report 'monitor: shows each new view of a group' $?
-within 10 has "$tmp/mon.json" '"event":"group".*"name":"room"'
+within 10 file_has "$tmp/mon.json" '"event":"group".*"name":"room"'
 out=$(json_check event <"$tmp/mon.json" 2>&1)
 report 'monitor -j: prints JSON in each line' $?
 
@@ -444,21 +444,21 @@ out=$(tail -n 3 "$tmp/b")
 [ $rc = 0 ] && [ "$(json_check text <"$tmp/b" | tail -n 2001 | md5sum)" = \
 	"$( (seq 1 2000; echo last) | md5sum)" ]
 report 'cat: leaves when all its lines have come back' $?
-within 10 has "$tmp/a" '^view .*: 1 member: 7/[0-9]+\* left 7/[0-9]+ \(leave\)$'
+within 10 file_has "$tmp/a" '^view .*: 1 member: 7/[0-9]+\* left 7/[0-9]+ \(leave\)$'
 out=$(grep -v '^7/' "$tmp/a")
 report 'cat: shows the view without the member that has left' $?
 
 gsockctl cat room </dev/null >"$tmp/c" 2>&1
 rc=$?
 out=$(cat "$tmp/c")
-[ $rc = 0 ] && has "$tmp/c" '^view .*: 2 members'
+[ $rc = 0 ] && file_has "$tmp/c" '^view .*: 2 members'
 report 'cat: joins and leaves when there is nothing to send' $?
 
 gsockctl cat -k room </dev/null >"$tmp/k" 2>&1 &
 k=$!
-within 10 has "$tmp/k" '2 members'
+within 10 file_has "$tmp/k" '2 members'
 printf 'kept\n' >&3
-within 10 has "$tmp/k" 'kept'
+within 10 file_has "$tmp/k" 'kept'
 out=$(cat "$tmp/k")
 report 'cat -k: stays at the end of its input' $?
 kill -TERM $k
@@ -488,7 +488,7 @@ report 'cat: ends with status 0 as the last member' $rc
 
 kill -INT $mon
 kill -TERM $monj
-within 10 gone $mon && within 10 gone $monj
+within 10 exited $mon && within 10 exited $monj
 report 'monitor: ends at SIGINT and at SIGTERM' $?
 wait $mon
 rc=$?

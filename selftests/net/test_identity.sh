@@ -14,61 +14,61 @@ start() {
 	ip netns exec "n$1" man_members web "$2" >"$dir/$2" 2>&1 &
 	pid[$2]=$!
 }
-has() { grep -qE "^$2\$" "$dir/$1"; }
+printed() { grep -qE "^$2\$" "$dir/$1"; }
 explain() { tail -n 20 "$dir"/*; }
 
-two() {
+remote_identity() {
 	nodes_up 3 || return
 	start 1 web-1
-	wait_for 10 has web-1 '\+ web-1 .*' || return
+	wait_for 10 printed web-1 '\+ web-1 .*' || return
 	start 2 web-2
-	wait_for 10 has web-1 '\+ web-2 \(process [0-9]+ of user 0 on n2\)' &&
-		wait_for 10 has web-2 '\+ web-2 .*'
+	wait_for 10 printed web-1 '\+ web-2 \(process [0-9]+ of user 0 on n2\)' &&
+		wait_for 10 printed web-2 '\+ web-2 .*'
 }
-check 'a member is told the label, process and host of another one' two
+check 'a member is told the label, process and host of another one' remote_identity
 
-shown() {
+listed_by_gsockctl() {
 	in_node 3 gsockctl member show web | tee /dev/stderr |
 		grep -qE "^1 +2 +n2 +[0-9]+ +${pid[web-2]} +0 +web-2$"
 }
-check 'gsockctl shows them on a node without members' shown
+check 'gsockctl shows them on a node without members' listed_by_gsockctl
 
 # Node 3 comes back as a new node, and fetches the directory. Its member is the
 # same process as before.
-back() {
+after_rejoin() {
 	start 3 web-3
 	ip netns exec n1 gsockctl cat -k web </dev/null >"$dir/cat" 2>&1 &
 	pid[cat]=$!
 	wait_for 10 grep -q 'joined' "$dir/cat" &&
-		wait_for 10 has web-1 '\+ web-3 .*' || return
+		wait_for 10 printed web-1 '\+ web-3 .*' || return
 	link_cut 3
 	wait_for 20 view_is 1 2 || return
 	link_heal 3
-	wait_for 20 all_in_view 3 1 2 3 && shown || return
+	wait_for 20 all_in_view 3 1 2 3 && listed_by_gsockctl || return
 	in_node 3 gsockctl -j member show web | json_check 0.label | grep -qx web-1
 }
-check 'and on a node that comes later' back
-merged() {
+check 'and on a node that comes later' after_rejoin
+join_reason_merged() {
 	wait_for 10 grep -qE ' joined web-3@n3/[0-9]+ \(merged\)' "$dir/cat" &&
 		! grep -E ' joined [^ ]*n[12]/[0-9]+ \(merged\)' "$dir/cat"
 }
-check 'a member that was only cut off joins with a reason' merged
+check 'a member that was only cut off joins with a reason' join_reason_merged
 
-killed() {
-	end web-2
-	wait_for 10 has web-1 '- web-2 \(process [0-9]+ of user 0 on n2\)'
+killed_member() {
+	kill_bg web-2
+	wait_for 10 printed web-1 '- web-2 \(process [0-9]+ of user 0 on n2\)'
 }
-check 'a member that was killed is named as well' killed
-creds() {
+check 'a member that was killed is named as well' killed_member
+sender_credentials() {
 	# All users can send to a group that is made with this umask.
 	(umask 0 && exec ip netns exec n1 man_creds >"$dir/creds" 2>&1) &
 	pid[creds]=$!
-	wait_for 10 has creds 'user 0: hello' || return
+	wait_for 10 printed creds 'user 0: hello' || return
 	ip netns exec n2 setpriv --reuid 1234 --clear-groups man_creds \
 		>"$dir/user" 2>&1 &
-	wait_for 10 has creds 'user 1234: hello'
+	wait_for 10 printed creds 'user 1234: hello'
 }
-check 'a message has the user who has sent it, on another node' creds
+check 'a message has the user who has sent it, on another node' sender_credentials
 rm -r "$dir"
 nodes_down
 finish

@@ -13,7 +13,7 @@ if [ ! -e $fail ]; then
 	exit
 fi
 
-pages_only() {
+fail_high_order() {
 	echo 0 >$fail/verbose
 	echo 1 >$fail/min-order
 	echo Y >$fail/ignore-gfp-wait
@@ -34,12 +34,12 @@ joined() { grep -q '^# 500 groups' /tmp/many; }
 check 'three nodes form a cluster' nodes_up 3
 ip netns exec n1 many_groups 500 hold >/tmp/many 2>&1 &
 check 'node 1 is in 500 groups' wait_for 60 joined
-pages_only 100
+fail_high_order 100
 link_cut 3
 check 'node 3 is cut off' wait_for 20 all_in_view 2 1 2
 link_heal 3
 check 'it is let in again though memory comes in single pages' \
 	wait_for 40 all_in_view 3 1 2 3
-pages_only 0
+fail_high_order 0
 check 'all nodes can be removed' nodes_down
 finish

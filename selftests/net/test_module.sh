@@ -25,14 +25,14 @@ ok() { # ok NAME COMMAND...
 
 no() { ! "$@"; }
 
-says() { # says TEXT: the kernel's log has it, after the last mark
-	dmesg | sed -n "/glue-mark-$mark/,\$p" | grep -qF "$1"
+logged() { # says TEXT: the kernel's log has it, after the last mark
+	dmesg | sed -n "/test_module-mark-$mark/,\$p" | grep -qF "$1"
 }
 
 mark=0
 set_mark() {
 	mark=$((mark + 1))
-	echo "glue-mark-$mark" >/dev/kmsg
+	echo "test_module-mark-$mark" >/dev/kmsg
 }
 
 # nested COMMAND...: indents the TAP of a program, as a part of this script's.
@@ -63,24 +63,24 @@ echo 0 >/proc/sys/net/core/busy_poll
 
 # hold NAME [NETNS]: starts a member of group NAME in the background; $held is
 # its process.
-hold() {
-	rm -f /tmp/held.*
+start_member() {
+	rm -f /tmp/member.*
 	if [ $# = 2 ]; then
-		ip netns exec "$2" idle_member "$1" >/tmp/held.out &
+		ip netns exec "$2" idle_member "$1" >/tmp/member.out &
 	else
-		idle_member "$1" >/tmp/held.out &
+		idle_member "$1" >/tmp/member.out &
 	fi
-	held=$!
-	wait_for 10 grep -q ready /tmp/held.out
+	member_pid=$!
+	wait_for 10 grep -q ready /tmp/member.out
 }
 
-drop() {
-	kill "$held" && wait "$held" 2>/dev/null
+stop_member() {
+	kill "$member_pid" && wait "$member_pid" 2>/dev/null
 }
 
 ip netns add one
 ip netns add two
-hold alpha one
+start_member alpha one
 ok 'a group is seen in its namespace' ip netns exec one test -d $class/alpha
 ok 'it is not seen in another namespace' \
 	no ip netns exec two test -e $class/alpha
@@ -97,15 +97,15 @@ ok 'file counters/drop_short: 0' \
 ok 'the files cannot be written' \
 	no ip netns exec one sh -c "echo 1 >$class/alpha/members" 2>/dev/null
 ip netns del one
-ok 'a deleted namespace lives as long as a socket in it' kill -0 "$held"
+ok 'a deleted namespace lives as long as a socket in it' kill -0 "$member_pid"
 ip netns add three
-hold_one=$held
-hold beta three
+first_member_pid=$member_pid
+start_member beta three
 ok 'a new namespace can be used meanwhile' \
 	ip netns exec three test -d $class/beta
-drop
-held=$hold_one
-drop
+stop_member
+member_pid=$first_member_pid
+stop_member
 ip netns del two
 ip netns del three
 
@@ -115,24 +115,24 @@ for name in '.' '..' 'a!b' '%41' "$(printf 'x%.0s' {1..63})"; do
 	esc=${esc//!/%21}
 	case $name in .) esc=%2E ;; ..) esc=%2E%2E ;; esac
 	set_mark
-	hold "$name"
+	start_member "$name"
 	ok "group '$name' has a directory" wait_for 10 test -d "$class/$esc"
-	drop
+	stop_member
 	ok 'its directory goes with it' wait_for 10 no test -d "$class/$esc"
-	ok 'sysfs has reported nothing' no says sysfs
+	ok 'sysfs has reported nothing' no logged sysfs
 done
 
 # Without a quorum a member that was closed can never complete its leave. Its
 # namespace must go all the same, within a second, and the link to the other
 # node with it.
-node() { # node NETNS ID VOTES ADDRESS PEER
+configure_node() { # node NETNS ID VOTES ADDRESS PEER
 	ip netns exec "$1" gsockctl node set id "$2" cluster orphan \
 		votes "$3" expected-votes 3 &&
 		ip netns exec "$1" gsockctl bearer add "$4" &&
 		ip netns exec "$1" gsockctl peer add "$5"
 }
 
-state() { # state NETNS TEXT
+node_shows() { # state NETNS TEXT
 	ip netns exec "$1" gsockctl node show | grep -qE "$2"
 }
 
@@ -143,13 +143,13 @@ ip -n near addr add 10.9.0.1/24 dev v0
 ip -n far addr add 10.9.0.2/24 dev v1
 ip -n near link set v0 up
 ip -n far link set v1 up
-ok 'a node is set up' node near 1 1 10.9.0.1 10.9.0.2
-ok 'and another node of its cluster' node far 2 2 10.9.0.2 10.9.0.1
-ok 'both are in one view' wait_for 10 state near '^ +[01] +2 '
-hold orphan near
+ok 'a node is set up' configure_node near 1 1 10.9.0.1 10.9.0.2
+ok 'and another node of its cluster' configure_node far 2 2 10.9.0.2 10.9.0.1
+ok 'both are in one view' wait_for 10 node_shows near '^ +[01] +2 '
+start_member orphan near
 ip -n far link set v1 down
-ok 'one is suspended when its link is down' wait_for 10 state near 'suspended'
-drop
+ok 'one is suspended when its link is down' wait_for 10 node_shows near 'suspended'
+stop_member
 ip netns del near
 ok 'its namespace goes though a member cannot leave' \
 	wait_for 10 no ip -n far link show v1 2>/dev/null
@@ -178,42 +178,42 @@ ok '2,000 members of a killed program leave in few views' mass_exit 2000
 # ---- many groups ----
 
 # vmrun.sh looks for stalls in the log, since it can tell those of the emulator.
-stalls_after 3
+set_rcu_stall_timeout 3
 ok 'a program can be in 8,192 groups' many_groups 8192
-dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
-gone() { [ "$(dirs)" = 0 ]; }
-ok 'their directories are gone' wait_for 10 gone
+count_dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
+no_dirs() { [ "$(count_dirs)" = 0 ]; }
+ok 'their directories are gone' wait_for 10 no_dirs
 ok 'one more group is refused' no many_groups 8193
 ok 'groups are possible after that, too' many_groups $((8192 / volume_div))
-many_groups 3000 hold >/tmp/held.out &
-held=$!
-wait_for 10 grep -q joined /tmp/held.out
-full() { [ "$(dirs)" = 1024 ]; }
-ok 'of 3,000 groups 1,024 have a directory' wait_for 10 full
-drop
-stalls_back
+many_groups 3000 hold >/tmp/member.out &
+member_pid=$!
+wait_for 10 grep -q joined /tmp/member.out
+dirs_at_limit() { [ "$(count_dirs)" = 1024 ]; }
+ok 'of 3,000 groups 1,024 have a directory' wait_for 10 dirs_at_limit
+stop_member
+restore_rcu_stall_timeout
 
 # ---- unloading and loading ----
 
-users() { awk '$1 == "gsock" { print $3 }' /proc/modules; }
-ok 'no earlier test has left the module in use' test "$(users)" = 0
-hold gamma
+module_refcount() { awk '$1 == "gsock" { print $3 }' /proc/modules; }
+ok 'no earlier test has left the module in use' test "$(module_refcount)" = 0
+start_member gamma
 ok 'the module cannot be unloaded while a socket is open' \
 	no rmmod gsock 2>/tmp/rmmod.err
-drop
+stop_member
 ok 'it can when the socket is closed' wait_for 10 rmmod gsock 2>/tmp/rmmod.err
 
 set_mark
 ok 'it does not load with a family number that is taken' \
 	no insmod $ko family=2 2>/tmp/insmod.err
-ok 'the log names that number' says 'address family 2 is in use'
+ok 'the log names that number' logged 'address family 2 is in use'
 ok 'the error is not that the module is loaded already' \
 	no grep -q 'File exists' /tmp/insmod.err
 for f in 0 -1 -5 46 1000; do
 	set_mark
 	ok "it does not load with family number $f" \
 		no insmod $ko family=$f 2>/dev/null
-	ok 'the log names that number' says "address family $f is out of range"
+	ok 'the log names that number' logged "address family $f is out of range"
 done
 ok 'it loads with a number that is free' insmod $ko family=27
 ok 'the usual number has no sockets then' no timeout 10 idle_member x
@@ -223,8 +223,8 @@ ok 'the interface works with the usual number' nested api_abi_layout
 
 # A namespace that has used the module is deleted while the module is unloaded.
 ip netns add four
-hold delta four
-drop
+start_member delta four
+stop_member
 ip netns del four &
 ok 'the module can be unloaded while a namespace ends' \
 	wait_for 10 rmmod gsock 2>/tmp/rmmod.err

@@ -26,30 +26,30 @@ members() {
 	local group=$1 i
 	shift
 	for i in "$@"; do member "$i" "m$i" "$group"; done
-	wait_for 20 views $# "$@"
+	wait_for 20 in_view $# "$@"
 }
 
 # views HOW_MANY NODE...: the last view of the member on each of these nodes has
 # so many members.
-views() {
+in_view() {
 	local n=$1 i
 	shift
 	for i in "$@"; do last_view "$dir/m$i" "$n" || return; done
 }
-has() { grep -q "$2" "$dir/m$1"; }
-count() { grep -c "$2" "$dir/m$1"; }
+log_has() { grep -q "$2" "$dir/m$1"; }
+log_count() { grep -c "$2" "$dir/m$1"; }
 # outs NODE...: how often the members on these nodes were suspended.
-outs() {
+suspensions() {
 	local i
 	for i in "$@"; do cat "$dir/m$i"; done | grep -c '^suspended'
 }
 # away NODE...: a member on one of these nodes is suspended, and not resumed since.
-away() {
+any_suspended() {
 	awk '/^(suspended|resumed)/ { last[FILENAME] = $1 }
 		END { for (f in last) n += last[f] ~ /^suspended/; exit !n }' \
 		"${@/#/$dir/m}"
 }
-all_resumed() { ! away 1 2 3 4 5; }
+all_resumed() { ! any_suspended 1 2 3 4 5; }
 quorum() { in_node "$1" gsockctl node show | grep -q "^quorum *$2"; }
 state() { in_node "$1" gsockctl node show | grep -q "^state *$2"; }
 states() {
@@ -68,35 +68,35 @@ ballots() {
 }
 
 # stays SECONDS COMMAND...: the command succeeds all that time.
-stays() {
+holds_for() {
 	local t=$1
 	shift
-	! wait_for "$t" fails "$@"
+	! wait_for "$t" negate "$@"
 }
-fails() { ! "$@"; }
+negate() { ! "$@"; }
 
 # flows FROM NODE...: a new member on node FROM sends a message, and the members
 # on all these nodes get it.
-flows() {
+message_arrives() {
 	local from=$1 i before
 	shift
 	declare -A seen
-	for i in "$@"; do seen[$i]=$(count "$i" '^message'); done
+	for i in "$@"; do seen[$i]=$(log_count "$i" '^message'); done
 	member "$from" flow "${group:?}" -z 10
 	for i in "$@"; do
 		before=${seen[$i]}
-		wait_for 10 more "$i" "$before" || return
+		wait_for 10 more_messages "$i" "$before" || return
 	done
-	end flow
+	kill_bg flow
 }
-more() { [ "$(count "$1" '^message')" -gt "$2" ]; }
+more_messages() { [ "$(log_count "$1" '^message')" -gt "$2" ]; }
 
 # lose FROM 'TO...' ...: packets from node FROM to these nodes get lost.
 # keep FROM 'TO...' ...: they arrive again.
 # All pairs change in one step, so that no node is left out since only half of
 # it is done. The bridge drops the packets: as with a bad cable, no node gets an
 # error.
-lose() {
+block() {
 	local lines='' to
 	while [ $# -gt 0 ]; do
 		tc qdisc add dev "v$1" ingress 2>/dev/null
@@ -108,7 +108,7 @@ lose() {
 	done
 	tc -batch - <<<"$lines"
 }
-keep() {
+unblock() {
 	local lines='' to
 	while [ $# -gt 0 ]; do
 		for to in $2; do
@@ -121,7 +121,7 @@ keep() {
 
 # both_ways lose|keep 'NODE...' 'NODE...' ...: the same for each node of the
 # first list and each of the second, in both directions.
-both_ways() {
+both_directions() {
 	local what=$1 a pairs=()
 	shift
 	while [ $# -gt 0 ]; do
@@ -172,28 +172,28 @@ others() {
 
 # left_out NODE WAS: this node is suspended; the others form a view and stay in
 # it. They have begun at most six ballots more than WAS.
-left_out() {
+excluded() {
 	local out=$1 was=$2 rest e
 	rest=$(others "$out")
 	# shellcheck disable=SC2086
-	wait_for 6 views 4 $rest && wait_for 10 away "$out" || return
+	wait_for 6 in_view 4 $rest && wait_for 10 any_suspended "$out" || return
 	e=$(epoch "${rest%%$'\n'*}")
 	# shellcheck disable=SC2086
-	stays 2 all_in_view 4 $rest &&
+	holds_for 2 all_in_view 4 $rest &&
 		[ "$(epoch "${rest%%$'\n'*}")" = "$e" ] &&
 		[ $(($(ballots $rest) - was)) -le 6 ]
 }
-all_back() {
+all_recovered() {
 	wait_for 60 all_in_view 5 1 2 3 4 5 &&
 		wait_for 20 states normal 1 2 3 4 5 && wait_for 20 all_resumed &&
-		wait_for 20 views 5 1 2 3 4 5
+		wait_for 20 in_view 5 1 2 3 4 5
 }
 
 bad_cable() {
 	local was
 	was=$(ballots 1 2 3 5)
-	both_ways lose 2 4 && left_out 4 "$was" && flows 1 1 2 3 5 &&
-		both_ways keep 2 4 && all_back
+	both_directions block 2 4 && excluded 4 "$was" && message_arrives 1 1 2 3 5 &&
+		both_directions unblock 2 4 && all_recovered
 }
 scenario 'bad-cable: of two that do not reach each other the junior is left out' \
 	bad_cable
@@ -201,7 +201,7 @@ scenario 'bad-cable: of two that do not reach each other the junior is left out'
 asymmetric() {
 	local was
 	was=$(ballots 1 2 4 5)
-	lose 2 3 && left_out 3 "$was" && keep 2 3 && all_back
+	block 2 3 && excluded 3 "$was" && unblock 2 3 && all_recovered
 }
 scenario 'asymmetric: the junior is left out, too, when one direction is lost' \
 	asymmetric
@@ -211,8 +211,8 @@ scenario 'asymmetric: the junior is left out, too, when one direction is lost' \
 bad_senior() {
 	local was
 	was=$(ballots 2 3 4 5)
-	both_ways lose 1 '2 3' && left_out 1 "$was" &&
-		both_ways keep 1 '2 3' && all_back
+	both_directions block 1 '2 3' && excluded 1 "$was" &&
+		both_directions unblock 1 '2 3' && all_recovered
 }
 scenario 'bad-senior: a senior node that does not hear two others is left out' \
 	bad_senior
@@ -223,16 +223,16 @@ scenario 'bad-senior: a senior node that does not hear two others is left out' \
 # bad: it is joining.)
 p3_one_way() {
 	local i was out='\(suspended\|joining\)'
-	lose 1 2 2 3 3 4 4 5 5 1 || return
+	block 1 2 2 3 3 4 4 5 5 1 || return
 	for i in 1 2 3 4 5; do
 		wait_for 10 state "$i" "$out" &&
-			wait_for 5 away "$i" || return
+			wait_for 5 any_suspended "$i" || return
 	done
 	was=$(ballots 1 2 3 4 5)
-	stays 3 states "$out" 1 2 3 4 5 &&
+	holds_for 3 states "$out" 1 2 3 4 5 &&
 		[ $(($(ballots 1 2 3 4 5) - was)) -le 15 ] || return
-	keep 1 2 2 3 3 4 4 5 5 1 || return
-	all_back
+	unblock 1 2 2 3 3 4 4 5 5 1 || return
+	all_recovered
 }
 scenario 'p3-one-way: no node goes on where no three hear each other' p3_one_way
 
@@ -240,9 +240,9 @@ scenario 'p3-one-way: no node goes on where no three hear each other' p3_one_way
 p7_drop() {
 	local was out
 	was=$(ballots 1 2 3 4)
-	out=$(outs 1 2 3 4)
-	lose 5 '2 3 4' && left_out 5 "$was" && [ "$(outs 1 2 3 4)" = "$out" ] &&
-		keep 5 '2 3 4' && all_back
+	out=$(suspensions 1 2 3 4)
+	block 5 '2 3 4' && excluded 5 "$was" && [ "$(suspensions 1 2 3 4)" = "$out" ] &&
+		unblock 5 '2 3 4' && all_recovered
 }
 scenario 'p7-drop: only the node that three others do not hear is left out' p7_drop
 
@@ -250,30 +250,30 @@ scenario 'p7-drop: only the node that three others do not hear is left out' p7_d
 # to wait longer each time. Without that rule it takes about a second, and more
 # in a slow guest.
 flapping() {
-	local out began took=0 round=0
-	out=$(outs 1 2 3 4)
-	end m5
-	while [ $took -lt $((4000 * scale)) ]; do
+	local out start elapsed=0 round=0
+	out=$(suspensions 1 2 3 4)
+	kill_bg m5
+	while [ $elapsed -lt $((4000 * scale)) ]; do
 		round=$((round + 1))
 		[ $round -le 6 ] || return
 		link_cut 5
 		wait_for 6 all_in_view 4 1 2 3 4 || return
 		link_heal 5
-		began=${EPOCHREALTIME/./}
+		start=${EPOCHREALTIME/./}
 		wait_for 60 all_in_view 5 1 2 3 4 5 || return
-		took=$(((${EPOCHREALTIME/./} - began) / 1000))
-		echo "# back after $took ms"
+		elapsed=$(((${EPOCHREALTIME/./} - start) / 1000))
+		echo "# back after $elapsed ms"
 	done
-	flows 2 2 3 4 && [ "$(outs 1 2 3 4)" = "$out" ]
+	message_arrives 2 2 3 4 && [ "$(suspensions 1 2 3 4)" = "$out" ]
 }
 scenario 'flapping: a node that comes and goes has to wait, the others do not' \
 	flapping
 
 # ---- five nodes: parts ----
 
-again() {
+restart_members() {
 	local i
-	for i in 1 2 3 4 5; do end "m$i"; done
+	for i in 1 2 3 4 5; do kill_bg "m$i"; done
 	group=$1
 	members "$1" 1 2 3 4 5
 }
@@ -287,30 +287,30 @@ one_last_view() {
 
 p5_merge() {
 	local n
-	again minority && both_ways lose '1 2 3' '4 5' || return
-	wait_for 6 views 3 1 2 3 && wait_for 10 has 4 '^suspended' &&
-		wait_for 10 has 5 '^suspended' &&
-		quorum 5 no && quorum 4 no && quorum 1 yes && flows 1 1 2 3 ||
+	restart_members minority && both_directions block '1 2 3' '4 5' || return
+	wait_for 6 in_view 3 1 2 3 && wait_for 10 log_has 4 '^suspended' &&
+		wait_for 10 log_has 5 '^suspended' &&
+		quorum 5 no && quorum 4 no && quorum 1 yes && message_arrives 1 1 2 3 ||
 		return
-	wait_for 6 views 3 1 2 3 || return
-	n=$(count 1 '^view')
-	both_ways keep '1 2 3' '4 5' && all_back &&
-		wait_for 10 has 4 '^resumed (rejoined)' &&
-		wait_for 10 has 5 '^resumed (rejoined)' &&
+	wait_for 6 in_view 3 1 2 3 || return
+	n=$(log_count 1 '^view')
+	both_directions unblock '1 2 3' '4 5' && all_recovered &&
+		wait_for 10 log_has 4 '^resumed (rejoined)' &&
+		wait_for 10 log_has 5 '^resumed (rejoined)' &&
 		wait_for 10 one_last_view 1 2 3 4 5 &&
-		[ $(($(count 1 '^view') - n)) -le 2 ] && flows 5 1 2 3 4 5
+		[ $(($(log_count 1 '^view') - n)) -le 2 ] && message_arrives 5 1 2 3 4 5
 }
 scenario 'p5-merge: two of five are suspended, and come back together' p5_merge
 
 p14_merge() {
 	local i
-	again parts || return
-	both_ways lose '1 4' '2 5' 3 '1 2 4 5' || return
-	for i in 1 2 3 4 5; do wait_for 10 has "$i" '^suspended' || return; done
-	both_ways keep '1 4' '2 5' 3 '1 2 4 5' && all_back ||
+	restart_members parts || return
+	both_directions block '1 4' '2 5' 3 '1 2 4 5' || return
+	for i in 1 2 3 4 5; do wait_for 10 log_has "$i" '^suspended' || return; done
+	both_directions unblock '1 4' '2 5' 3 '1 2 4 5' && all_recovered ||
 		return
-	for i in 1 2 3 4 5; do has "$i" '^resumed' || return; done
-	flows 2 1 2 3 4 5
+	for i in 1 2 3 4 5; do log_has "$i" '^resumed' || return; done
+	message_arrives 2 1 2 3 4 5
 }
 scenario 'p14-merge: three parts without a quorum form one view again' p14_merge
 
@@ -319,31 +319,31 @@ all_apart() {
 	link_cut 1 2 3 4 5
 	for i in 1 2 3 4 5; do wait_for 10 state "$i" suspended || return; done
 	link_heal 1 2 3 4 5
-	all_back && flows 3 1 2 3 4 5
+	all_recovered && message_arrives 3 1 2 3 4 5
 }
 scenario 'all-apart: five single nodes are suspended, and form one view again' \
 	all_apart
 
 # ---- five nodes: each part goes on by itself ----
 
-partition() {
+set_policy() {
 	local i
 	for i in 1 2 3 4 5; do
 		in_node "$i" gsockctl node set partition "$1" || return
 	done
 	for i in 1 2 3 4 5; do wait_for 10 quorum "$i" "$2" || return; done
-	all_back
+	all_recovered
 }
-check 'policy none: no quorum is needed' partition none none
+check 'policy none: no quorum is needed' set_policy none none
 
 none_split() {
-	again split && both_ways lose '1 2 3' '4 5' || return
+	restart_members split && both_directions block '1 2 3' '4 5' || return
 	wait_for 10 all_in_view 3 1 2 3 && wait_for 10 all_in_view 2 4 5 &&
-		wait_for 10 views 3 1 2 3 && wait_for 10 views 2 4 5 &&
-		[ "$(epoch 1)" != "$(epoch 4)" ] && flows 1 1 2 3 &&
-		flows 4 4 5 && has 4 ' left .*1/[0-9]* (node down)' &&
-		has 5 ' left .*1/[0-9]* (node down)' &&
-		has 1 ' left .*5/[0-9]* (node down)'
+		wait_for 10 in_view 3 1 2 3 && wait_for 10 in_view 2 4 5 &&
+		[ "$(epoch 1)" != "$(epoch 4)" ] && message_arrives 1 1 2 3 &&
+		message_arrives 4 4 5 && log_has 4 ' left .*1/[0-9]* (node down)' &&
+		log_has 5 ' left .*1/[0-9]* (node down)' &&
+		log_has 1 ' left .*5/[0-9]* (node down)'
 }
 scenario 'none-split: both parts go on, each by itself' none_split
 
@@ -351,23 +351,23 @@ scenario 'none-split: both parts go on, each by itself' none_split
 # the node of the other.
 none_bridge() {
 	local a b
-	both_ways keep 1 4 || return
+	both_directions unblock 1 4 || return
 	a=$(epoch 1)
 	b=$(epoch 4)
-	stays 3 states normal 1 2 3 4 5 &&
+	holds_for 3 states normal 1 2 3 4 5 &&
 		[ "$(epoch 1)" = "$a" ] && [ "$(epoch 4)" = "$b" ]
 }
 scenario 'none-bridge: parts do not merge when one node of each hears the other' \
 	none_bridge
 none_merge() {
 	local out
-	out=$(outs 1 2 3)
-	both_ways keep 1 5 '2 3' '4 5' && all_back &&
-		[ "$(outs 1 2 3)" = "$out" ] && flows 4 1 2 3 4 5
+	out=$(suspensions 1 2 3)
+	both_directions unblock 1 5 '2 3' '4 5' && all_recovered &&
+		[ "$(suspensions 1 2 3)" = "$out" ] && message_arrives 4 1 2 3 4 5
 }
 scenario 'none-split: the smaller part joins the larger one' none_merge
-check 'policy primary: a quorum is needed again' partition primary yes
-for i in 1 2 3 4 5; do end "m$i"; done
+check 'policy primary: a quorum is needed again' set_policy primary yes
+for i in 1 2 3 4 5; do kill_bg "m$i"; done
 
 # ---- five nodes: crashes ----
 
@@ -389,7 +389,7 @@ p4_reform() {
 		tc -n "n$i" qdisc add dev eth0 root netem loss 5% || return
 	done
 	crash 4 5 && wait_for 6 all_in_view 3 1 2 3 &&
-		! has 1 '^suspended' && flows 1 1 2 3 || return
+		! log_has 1 '^suspended' && message_arrives 1 1 2 3 || return
 	for i in 1 2 3; do tc -n "n$i" qdisc del dev eth0 root || return; done
 	boot 4 5 && boot 5 5 && wait_for 60 all_in_view 5 1 2 3 4 5
 }
@@ -399,7 +399,7 @@ scenario 'p4-reform: three go on when two die at once, though packets are lost' 
 # tries BALLOTS NODE...: these nodes have begun more than BALLOTS. The next
 # ballot is to let the newcomer in, and then it dies: while it joins, or just
 # after.
-tries() {
+more_ballots() {
 	local n=$1
 	shift
 	[ "$(ballots "$@")" -gt "$n" ]
@@ -413,25 +413,25 @@ p6_join_crash() {
 		wait_for 6 all_in_view 4 $rest && n=$(ballots $rest) || return
 		echo "node $i is to be let in"
 		# shellcheck disable=SC2086
-		boot "$i" 5 && wait_for 40 tries "$n" $rest && crash "$i" ||
+		boot "$i" 5 && wait_for 40 more_ballots "$n" $rest && crash "$i" ||
 			return
 		echo "it died"
 		# shellcheck disable=SC2086
-		wait_for 6 all_in_view 4 $rest && ! has 1 '^suspended' ||
+		wait_for 6 all_in_view 4 $rest && ! log_has 1 '^suspended' ||
 			return
 		echo "it is to come back"
 		boot "$i" 5 && wait_for 60 all_in_view 5 1 2 3 4 5 || return
 	done
-	flows 1 1 2 3
+	message_arrives 1 1 2 3
 }
 scenario 'p6-join-crash: the others go on when a newcomer dies' p6_join_crash
 
 total_failure() {
 	local i
-	for i in 1 2 3; do end "m$i"; done
+	for i in 1 2 3; do kill_bg "m$i"; done
 	crash 1 2 3 4 5 || return
 	for i in 1 2; do boot "$i" 5 || return; done
-	wait_for 10 states joining 1 2 && stays 3 states joining 1 2 || return
+	wait_for 10 states joining 1 2 && holds_for 3 states joining 1 2 || return
 	for i in 3 4 5; do boot "$i" 5 || return; done
 	wait_for 20 all_in_view 5 1 2 3 4 5
 }
@@ -446,15 +446,15 @@ p7_restarts() {
 	nodes_up 3 && members three 2 3 || return
 	for _ in 1 2 3; do
 		reboot 1 3 || return
-		stays 1 states '\(normal\|changing\)' 2 3 || return
-		flows 3 2 3 || return
+		holds_for 1 states '\(normal\|changing\)' 2 3 || return
+		message_arrives 3 2 3 || return
 		wait_for 40 all_in_view 3 1 2 3 || return
 	done
-	! has 2 '^suspended' && ! has 3 '^suspended'
+	! log_has 2 '^suspended' && ! log_has 3 '^suspended'
 }
 check 'p7-restarts: two of three go on while the third restarts several times' \
 	p7_restarts
-end m2 m3
+kill_bg m2 m3
 check 'all three nodes can be removed' nodes_down
 
 # Nodes 1 and 2 are in a view. Node 2 restarts, and forms a cluster with node 3.
@@ -468,7 +468,7 @@ two_primaries() {
 	link_cut 1
 	reboot 2 3 && node_config 3 3 || return
 	wait_for 20 all_in_view 2 2 3 && wait_for 10 state 1 suspended &&
-		stays 1 state 1 suspended || return
+		holds_for 1 state 1 suspended || return
 	link_heal 1 && wait_for 20 all_in_view 3 1 2 3
 }
 check 'two-primaries: half of a view does not go on beside a new cluster' \
@@ -476,24 +476,24 @@ check 'two-primaries: half of a view does not go on beside a new cluster' \
 check 'these three can be removed, too' nodes_down
 
 # An answer takes 700 ms, longer than the detection time of 300 ms.
-far_away() {
+add_delay() {
 	local i
 	for i in "$@"; do
 		tc -n "n$i" qdisc add dev eth0 root netem limit 10000 \
 			delay $((350 * scale))ms || return
 	done
 }
-named() {
+rtt_reported() {
 	in_node 1 gsockctl node show |
 		grep -q "^state *normal: the round-trip time exceeds the detection timeout of $((300 * scale)) ms: [0-9]* ms to node [23] "
 }
 slow_death() {
-	nodes_up 3 && far_away 1 2 3 && patience 1 300 && patience 2 300 &&
-		wait_for 20 named && crash 3 && wait_for 20 all_in_view 2 1 2
+	nodes_up 3 && add_delay 1 2 3 && set_detect_time 1 300 && set_detect_time 2 300 &&
+		wait_for 20 rtt_reported && crash 3 && wait_for 20 all_in_view 2 1 2
 }
 check 'slow-death: two go on when one dies, though packets take long' slow_death
 slow_join() {
-	link_up 3 && far_away 3 && node_config 3 3 && patience 3 300 &&
+	link_up 3 && add_delay 3 && node_config 3 3 && set_detect_time 3 300 &&
 		wait_for 40 all_in_view 3 1 2 3
 }
 check 'slow-join: a newcomer is let in though packets take long' slow_join
@@ -504,16 +504,16 @@ check 'nodes far away can be removed' nodes_down
 group=four
 halved() {
 	local i
-	nodes_up 4 && members four 1 2 3 4 && both_ways lose '1 2' '3 4' ||
+	nodes_up 4 && members four 1 2 3 4 && both_directions block '1 2' '3 4' ||
 		return
 	for i in 1 2 3 4; do wait_for 10 state "$i" suspended || return; done
-	stays 2 states suspended 1 2 3 4 && both_ways keep '1 2' '3 4' ||
+	holds_for 2 states suspended 1 2 3 4 && both_directions unblock '1 2' '3 4' ||
 		return
-	for i in 1 2 3 4; do wait_for 60 has "$i" '^resumed' || return; done
-	flows 1 1 2 3 4
+	for i in 1 2 3 4; do wait_for 60 log_has "$i" '^resumed' || return; done
+	message_arrives 1 1 2 3 4
 }
 check 'four-halved: of four nodes neither half goes on; together they do' halved
-end m1 m2 m3 m4
+kill_bg m1 m2 m3 m4
 check 'all four nodes can be removed' nodes_down
 
 # ---- three nodes that all stop, and two that go on ----
@@ -524,17 +524,17 @@ group=three
 resume() {
 	local i
 	link_cut 1 2 3
-	for i in 1 2; do wait_for 10 away "$i" || return; done
+	for i in 1 2; do wait_for 10 any_suspended "$i" || return; done
 	link_heal 1 2
-	for i in 1 2; do wait_for 20 has "$i" "^resumed ($1)" || return; done
-	wait_for 10 views 2 1 2 && flows 1 1 2 && wait_for 10 views 2 1 2
+	for i in 1 2; do wait_for 20 log_has "$i" "^resumed ($1)" || return; done
+	wait_for 10 in_view 2 1 2 && message_arrives 1 1 2 && wait_for 10 in_view 2 1 2
 }
 three_up() { nodes_up 3 && members three 1 2 3; }
 check 'three nodes form a cluster, with a member on each' three_up
 check 'members are told that they missed nothing, and that a view follows' \
 	resume 'next view'
 check 'members are told that they go on in the same view' resume 'same view'
-end m1 m2 m3
+kill_bg m1 m2 m3
 check 'the three nodes can be removed' nodes_down
 
 # ---- two nodes ----
@@ -543,25 +543,25 @@ group=two
 two_tie() {
 	nodes_up 2 && members two 1 2 || return
 	link_cut 2
-	wait_for 6 views 1 1 && wait_for 10 state 2 suspended &&
-		quorum 1 yes && quorum 2 no && flows 1 1 || return
-	link_heal 2 && wait_for 20 views 2 1 2 && has 2 '^resumed'
+	wait_for 6 in_view 1 1 && wait_for 10 state 2 suspended &&
+		quorum 1 yes && quorum 2 no && message_arrives 1 1 || return
+	link_heal 2 && wait_for 20 in_view 2 1 2 && log_has 2 '^resumed'
 }
 check 'two-tie: of two nodes the senior goes on, the junior is suspended' \
 	two_tie
 senior_reboots() {
 	local n
-	n=$(count 2 '^resumed')
-	end m1
+	n=$(log_count 2 '^resumed')
+	kill_bg m1
 	reboot 1 2 || return
 	wait_for 20 all_in_view 2 1 2 || return
 	member 1 m1 two
-	wait_for 10 views 2 1 2 && [ "$(count 2 '^resumed')" -gt "$n" ] &&
-		flows 1 1 2
+	wait_for 10 in_view 2 1 2 && [ "$(log_count 2 '^resumed')" -gt "$n" ] &&
+		message_arrives 1 1 2
 }
 check 'senior-reboots: both form a new cluster when the senior has restarted' \
 	senior_reboots
-end m1 m2
+kill_bg m1 m2
 check 'both nodes can be removed' nodes_down
 rm -rf "$dir"
 finish

@@ -14,22 +14,22 @@ api_quota
 ok 'no user pins more memory than its limit' $?
 
 as_user() { in_node 1 setpriv --reuid 1000 --regid 1000 --clear-groups "$@" 2>&1; }
-refused() {
+join_refused() {
 	echo 1 >$limit
 	echo line | as_user gsockctl cat small | grep 'net.group.max_user_'
 }
-check 'gsockctl names the limits when a join is refused' refused
+check 'gsockctl names the limits when a join is refused' join_refused
 echo "$old" >$limit
 api_fairness
 ok 'no user starves the others of a node' $?
 
 # Without a quorum no line can be sent.
-stopped() {
+cat_interrupted() {
 	link_cut 2 && wait_for 20 eval 'in_node 2 gsockctl status | grep -q suspended' || return
 	ip netns exec n2 gsockctl cat late <<<line >/tmp/stopped 2>&1 &
 	wait_for 20 grep -q 'waits to be let' /tmp/stopped && kill $! || return
 	! wait $! && grep 'line 1 and later ones are not sent' /tmp/stopped
 }
-check 'cat fails if it is stopped before it has sent its input' stopped
+check 'cat fails if it is stopped before it has sent its input' cat_interrupted
 check 'all nodes can be removed' nodes_down
 finish

@@ -9,6 +9,6 @@ set -u
 [ $# -gt 0 ] || export RANDOM_NO_FAULTS=1
 fuzz_syscalls "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
 ok 'random calls, as root and in a user namespace, with unloading under traffic' $?
-trouble() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
-check 'the kernel reports no trouble' trouble
+kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
+check 'the kernel reports no trouble' kernel_log_clean
 finish

@@ -11,14 +11,14 @@ dir=/sys/kernel/debug/gsock
 tmp=$(mktemp -d)
 
 # recording N: prints the recording of node N as it is now.
-recording() {
+dump_capture() {
 	local ino
 	ino=$(in_node "$1" stat -L -c %i /proc/self/ns/net) || return
 	cat "$dir/$ino"
 }
 
 # talk N ORDER: node N's member sends 30 lines and leaves when all came back.
-talk() {
+send_lines() {
 	seq 30 | in_node "$1" gsockctl cat -o "$2" room >"$tmp/out.$1.$2" 2>&1
 }
 
@@ -26,7 +26,7 @@ every_order() {
 	local order n pids=
 	for order in none fifo causal total safe; do
 		for n in 1 2 3; do
-			talk $n $order &
+			send_lines $n $order &
 			pids="$pids $!"
 		done
 	done
@@ -35,7 +35,7 @@ every_order() {
 }
 
 replays() {
-	recording "$1" >"$tmp/rec.$1" || return
+	dump_capture "$1" >"$tmp/rec.$1" || return
 	sim --replay "$tmp/rec.$1"
 }
 
@@ -46,7 +46,7 @@ out_of_range() {
 }
 
 # One byte of node 2's actions is changed: sim must find that.
-differs() {
+corruption_detected() {
 	local size
 	size=$(stat -c %s "$tmp/rec.2")
 	cp "$tmp/rec.2" "$tmp/bad"
@@ -62,29 +62,29 @@ other_version() {
 	[ $? = 2 ] && grep -q 'wire version 1, this one has' "$tmp/out"
 }
 
-no_recording() {
+not_a_capture() {
 	sim --replay /proc/cpuinfo 2>"$tmp/out"
 	[ $? = 2 ] && grep -q 'not a capture' "$tmp/out"
 }
 
 files() { (cd $dir && echo *); }
-none_left() { [ "$(files)" = 'capture_bytes capture_netns last_id' ]; }
+no_captures() { [ "$(files)" = 'capture_bytes capture_netns last_id' ]; }
 
 net_of() { stat -L -c %i "/run/netns/$1"; }
 
 # There are two namespaces, and only one of them is to be recorded.
-asked_for() {
-	ip netns add other && ip netns add asked &&
-		net_of asked >$dir/capture_netns || return
+only_selected() {
+	ip netns add other && ip netns add selected &&
+		net_of selected >$dir/capture_netns || return
 	ip netns exec other gsockctl node show >"$tmp/out" &&
-		ip netns exec asked gsockctl node show >"$tmp/out" &&
-		[ -e "$dir/$(net_of asked)" ] && [ ! -e "$dir/$(net_of other)" ]
+		ip netns exec selected gsockctl node show >"$tmp/out" &&
+		[ -e "$dir/$(net_of selected)" ] && [ ! -e "$dir/$(net_of other)" ]
 }
 
 free_kb() { awk '$1 == "MemFree:" { print $2 }' /proc/meminfo; }
 
 # Makes 20 nodes whose recordings may grow to 64 MiB each, but are nearly empty.
-as_they_grow() {
+lazy_allocation() {
 	local i before
 	echo 0 >$dir/capture_netns
 	echo $((64 << 20)) >$dir/capture_bytes
@@ -110,14 +110,14 @@ wait $!
 for i in 1 2 3; do
 	check "node $i: the simulator comes to the same actions" replays $i
 done
-check 'the simulator finds a byte that was changed' differs
+check 'the simulator finds a byte that was changed' corruption_detected
 check 'a recording of another wire version is refused, and the version named' \
 	other_version
-check 'a file that is no recording is refused' no_recording
-check 'only the node that is asked for is recorded' asked_for
-check 'a recording takes memory only as it grows' as_they_grow
+check 'a file that is no recording is refused' not_a_capture
+check 'only the node that is selected for is recorded' only_selected
+check 'a recording takes memory only as it grows' lazy_allocation
 echo 0 >$dir/capture_bytes
 rm -rf "$tmp"
 check 'all nodes can be removed' nodes_down
-check 'no recording is left' wait_for 10 none_left
+check 'no recording is left' wait_for 10 no_captures
 finish

@@ -7,13 +7,13 @@ set -u
 . "$(dirname "$0")/lib.sh"
 
 # sockets PATTERN: a line of the list matches it.
-sockets() { gsockctl socket show | tee /dev/stderr | grep -qE "$1"; }
+socket_listed() { gsockctl socket show | tee /dev/stderr | grep -qE "$1"; }
 
 start() {
 	nodes_up 3 || return
 	ip netns exec n1 gsockctl cat -k chat </dev/null >/dev/null 2>&1 &
 	pid[a]=$!
-	wait_for 10 sockets "^${pid[a]} +gsockctl +chat +joined +0\$"
+	wait_for 10 socket_listed "^${pid[a]} +gsockctl +chat +joined +0\$"
 }
 check 'socket show: finds a socket of another network namespace' start
 one_line() { [ "$(gsockctl socket show | wc -l)" = 2 ]; }
@@ -23,14 +23,14 @@ as_json() {
 		[ "$(gsockctl -j socket show | json_check 0.group)" = chat ]
 }
 check 'socket show -j: prints JSON' as_json
-held() { ! rmmod gsock; }
-check 'the module cannot be removed now' held
+rmmod_fails() { ! rmmod gsock; }
+check 'the module cannot be removed now' rmmod_fails
 
 # Without a quorum the engine does not let go of a closed socket.
 orphan() {
 	link_cut 2 3
-	wait_for 20 sockets "^${pid[a]} +gsockctl +chat +suspended" || return
-	end a
+	wait_for 20 socket_listed "^${pid[a]} +gsockctl +chat +suspended" || return
+	kill_bg a
 	[ -z "$(gsockctl socket show)" ]
 }
 check 'socket show: prints nothing when no process has a socket' orphan
@@ -38,11 +38,11 @@ check 'the module can be removed now, even without a quorum' \
 	wait_for 5 rmmod gsock
 
 # For the tests that follow.
-again() {
+reload() {
 	# shellcheck disable=SC1091
 	. /vm.conf
 	# shellcheck disable=SC2086
 	insmod /lib/gsock.ko $VMPARAM
 }
-check 'the module can be loaded again' again
+check 'the module can be loaded again' reload
 finish

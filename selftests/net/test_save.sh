@@ -15,7 +15,7 @@ ctl() {
 }
 
 # put LINE...: writes the file.
-put() { printf '%s\n' "$@" >$conf; }
+write_conf() { printf '%s\n' "$@" >$conf; }
 
 # same_conf N: node N has the configuration that was noted in /tmp/before.
 same_conf() { ctl "$1" save | diff /tmp/before -; }
@@ -26,22 +26,22 @@ epoch() { ctl "$1" node show | awk '$1 == "epoch" { print $2 }'; }
 # refuses STATUS TEXT COMMAND...: it ends with this status and a line that begins
 # with TEXT, and node 1 stays as it was, in the same view.
 refuses() {
-	local want=$1 text=$2 out rc at
+	local expected=$1 text=$2 out rc epoch_before
 	shift 2
 	ctl 1 save >/tmp/before
-	at=$(epoch 1)
+	epoch_before=$(epoch 1)
 	out=$(in_node 1 "$@" 2>&1)
 	rc=$?
 	echo "status $rc: $out"
-	[ $rc = "$want" ] && [[ $out == "$text"* ]] && same_conf 1 &&
-		[ "$(epoch 1)" = "$at" ]
+	[ $rc = "$expected" ] && [[ $out == "$text"* ]] && same_conf 1 &&
+		[ "$(epoch 1)" = "$epoch_before" ]
 }
 
 # wrong TEXT LINE...: -b refuses these lines with this text.
-wrong() {
+rejects_lines() {
 	local text=$1
 	shift
-	put "$@"
+	write_conf "$@"
 	refuses 2 "gsockctl: $conf:$text" gsockctl -b $conf
 }
 
@@ -52,7 +52,7 @@ start() {
 	bridge_up
 	for i in 1 2; do
 		link_up $i || return
-		put '# a comment' '' "node set id $i" 'node set detect 600' \
+		write_conf '# a comment' '' "node set id $i" 'node set detect 600' \
 			"  node set  cluster office	votes 2" \
 			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 fd00::1' \
 			'peer add 10.0.0.2 port 7018 fd00::2'
@@ -62,15 +62,15 @@ start() {
 }
 check 'restore: two nodes form a cluster from their files' start
 
-unchanged() {
-	local at
+restore_is_idempotent() {
+	local epoch_before
 	ctl 1 save >/tmp/before
-	at=$(epoch 1)
-	ctl 1 restore /tmp/before && same_conf 1 && [ "$(epoch 1)" = "$at" ]
+	epoch_before=$(epoch 1)
+	ctl 1 restore /tmp/before && same_conf 1 && [ "$(epoch 1)" = "$epoch_before" ]
 }
-check 'restore: what save has printed changes nothing' unchanged
+check 'restore: what save has printed changes nothing' restore_is_idempotent
 
-text() {
+save_output() {
 	local line
 	ctl 1 save >/tmp/before
 	for line in 'node set id 1' 'node set cluster office' \
@@ -81,42 +81,42 @@ text() {
 	done
 	[ "$(grep -vc '^#' /tmp/before)" = 7 ]
 }
-check 'save: prints the commands that make this configuration' text
+check 'save: prints the commands that make this configuration' save_output
 
-reboot() {
+restore_after_reboot() {
 	ctl 1 save >/tmp/before
 	ip netns del n1
 	link_up 1 && ctl 1 restore /tmp/before && same_conf 1 &&
 		wait_for 20 all_in_view 2 1 2
 }
-check 'restore: a node that has lost all comes back to its cluster' reboot
+check 'restore: a node that has lost all comes back to its cluster' restore_after_reboot
 
 # ---- wrong lines ----
 
 check 'an unknown word is refused, with its line' \
-	wrong "3: unknown noun 'baerer'" 'node set votes 3' '' 'baerer add 10.0.0.9'
+	rejects_lines "3: unknown noun 'baerer'" 'node set votes 3' '' 'baerer add 10.0.0.9'
 check 'an unknown setting is refused' \
-	wrong "1: node set: unknown keyword 'vote5'" 'node set vote5 3'
+	rejects_lines "1: node set: unknown keyword 'vote5'" 'node set vote5 3'
 check 'a value out of range is refused' \
-	wrong "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
+	rejects_lines "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
 	'node set votes 17'
 check 'a bearer that exists is refused' \
-	wrong '2: bearer add: bearer already exists' 'node set votes 3' \
+	rejects_lines '2: bearer add: bearer already exists' 'node set votes 3' \
 	'bearer add 10.0.0.1'
 check 'a peer that exists is refused' \
-	wrong '2: peer add: peer already exists' 'node set votes 3' \
+	rejects_lines '2: peer add: peer already exists' 'node set votes 3' \
 	'peer add fd00::2 10.0.0.2'
 check 'a bearer that does not exist cannot be deleted' \
-	wrong '2: bearer del: no such bearer' 'bearer del 10.0.0.1' \
+	rejects_lines '2: bearer del: no such bearer' 'bearer del 10.0.0.1' \
 	'bearer del 10.0.0.1'
 check 'a peer that does not exist cannot be deleted' \
-	wrong '1: peer del: no such peer' 'peer del 10.0.0.2 port 9'
+	rejects_lines '1: peer del: no such peer' 'peer del 10.0.0.2 port 9'
 check 'a fifth bearer is refused' \
-	wrong '4: bearer add: a node has at most 4 bearers' \
+	rejects_lines '4: bearer add: a node has at most 4 bearers' \
 	'bearer add 10.0.0.1 port 1' 'bearer add 10.0.0.1 port 2' \
 	'bearer add 10.0.0.1 port 3' 'bearer add 10.0.0.1 port 4'
 check 'commands that change nothing are refused' \
-	wrong '1: node show: not allowed in a file' 'node show'
+	rejects_lines '1: node show: not allowed in a file' 'node show'
 check 'a file that is not there is refused' \
 	refuses 2 'gsockctl: restore: /none: No such file' gsockctl restore /none
 check '-b takes no other words' \
@@ -124,7 +124,7 @@ check '-b takes no other words' \
 
 # ---- lines that the kernel refuses ----
 
-put 'peer add 10.0.0.9' 'node set cluster other id 9' \
+write_conf 'peer add 10.0.0.9' 'node set cluster other id 9' \
 	'bearer add 10.0.0.1 port 7020' 'bearer add 10.0.0.99'
 check 'when the kernel refuses a line, those before it are undone' \
 	refuses 1 "gsockctl: $conf:4: bearer add: not an address of this node" \
@@ -132,7 +132,7 @@ check 'when the kernel refuses a line, those before it are undone' \
 check 'restore undoes them, too' \
 	refuses 1 "gsockctl: $conf:4: bearer add: not an address of this node" \
 	gsockctl restore $conf
-put 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
+write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
 check 'settings that do not fit together are refused' \
 	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection timeout must be" \
 	gsockctl -b $conf
@@ -140,7 +140,7 @@ check 'settings that do not fit together are refused' \
 # ---- changes ----
 
 # lines N LINE...: the bearers and peers of node N are these, in any order.
-lines() {
+has_lines() {
 	local n=$1
 	shift
 	diff <(printf '%s\n' "$@" | sort) \
@@ -148,13 +148,13 @@ lines() {
 }
 
 batch() {
-	local at
-	at=$(epoch 1)
+	local epoch_before
+	epoch_before=$(epoch 1)
 	printf '%s\n' 'bearer add fd00::1 port 7020 discover on' \
 		'peer del 10.0.0.1' 'peer add 10.0.0.7 port 9 10.0.0.8' \
 		'peer add 10.0.0.3' 'peer del 10.0.0.3' |
-		ctl 1 -b - && [ "$(epoch 1)" = "$at" ] &&
-		lines 1 'bearer add 10.0.0.1' \
+		ctl 1 -b - && [ "$(epoch 1)" = "$epoch_before" ] &&
+		has_lines 1 'bearer add 10.0.0.1' \
 			'bearer add fd00::1 port 7020 discover on' \
 			'peer add 10.0.0.7 port 9 10.0.0.8 port 7018' \
 			'peer add fd00::1' 'peer add 10.0.0.2 fd00::2'
@@ -162,31 +162,31 @@ batch() {
 check '-b: changes what its lines say, and leaves the rest' batch
 
 # The kernel has 10.0.0.7 and 10.0.0.8 as one node, and the file as two.
-whole() {
-	put 'bearer add 10.0.0.1' 'bearer add fd00::1 port 7020' \
+restore_regroups() {
+	write_conf 'bearer add 10.0.0.1' 'bearer add fd00::1 port 7020' \
 		'peer add 10.0.0.8' 'peer add 10.0.0.7 port 9' \
 		'peer add 10.0.0.4 10.0.0.2 fd00::2'
 	ctl 1 restore $conf || return
-	mapfile -t want <$conf
-	lines 1 "${want[@]}"
+	mapfile -t expected <$conf
+	has_lines 1 "${expected[@]}"
 }
-check 'restore: deletes, parts and puts together as the file says' whole
+check 'restore: deletes, parts and puts together as the file says' restore_regroups
 
 # The only bearer is replaced: the node stays in its cluster.
-replace() {
-	local at
+replace_bearer() {
+	local epoch_before
 	ctl 2 -b <(echo 'bearer add fd00::2') || return
-	at=$(epoch 2)
+	epoch_before=$(epoch 2)
 	ctl 2 -b <(printf '%s\n' 'bearer del 10.0.0.2' 'bearer del fd00::2' \
-		'bearer add 10.0.0.2 port 7021') && [ "$(epoch 2)" = "$at" ] &&
-		lines 2 'bearer add 10.0.0.2 port 7021' \
+		'bearer add 10.0.0.2 port 7021') && [ "$(epoch 2)" = "$epoch_before" ] &&
+		has_lines 2 'bearer add 10.0.0.2 port 7021' \
 			'peer add 10.0.0.1 fd00::1' 'peer add 10.0.0.2 fd00::2'
 }
-check '-b: a bearer comes before the one that it replaces goes' replace
+check '-b: a bearer comes before the one that it replaces goes' replace_bearer
 
-stop() {
+restore_empty() {
 	ctl 1 restore /dev/null && ! ctl 1 save | grep -E '^(bearer|peer)' &&
 		wait_for 5 view_is 1 1
 }
-check 'restore: an empty file makes the node leave its cluster' stop
+check 'restore: an empty file makes the node leave its cluster' restore_empty
 finish

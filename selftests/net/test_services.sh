@@ -10,13 +10,13 @@ dir=$(mktemp -d)
 explain() { tail -n 5 "$dir"/*.log; }
 
 # with NODE NAME COMMAND...: a member in the background; its output is NAME.log.
-with() {
+start_bg() {
 	local node=$1 name=$2
 	shift 2
 	ip netns exec "n$node" "$@" >"$dir/$name.log" 2>&1 &
 	pid[$name]=$!
 }
-last() { [ "$(tail -n 1 "$dir/$1.log")" = "$2" ]; }
+last_line_is() { [ "$(tail -n 1 "$dir/$1.log")" = "$2" ]; }
 has_line() { grep -qx -- "$2" "$dir/$1.log"; }
 
 check 'three nodes form a cluster' nodes_up 3
@@ -24,16 +24,16 @@ check 'three nodes form a cluster' nodes_up 3
 # ---- leader ----
 
 disk=$dir/disk
-wrote() { [ "$(tail -c +17 "$disk" | tr -d '\0')" = "$1" ]; }
-leads() {
-	with 1 ann leader lead ann "$disk" && wait_for 10 last ann leads &&
-		with 2 bob leader lead bob "$disk" &&
-		wait_for 10 last bob follows &&
-		with 3 eve leader lead eve "$disk" &&
-		wait_for 10 last eve follows &&
-		wait_for 10 wrote ann
+disk_has() { [ "$(tail -c +17 "$disk" | tr -d '\0')" = "$1" ]; }
+first_leads() {
+	start_bg 1 ann leader lead ann "$disk" && wait_for 10 last_line_is ann leads &&
+		start_bg 2 bob leader lead bob "$disk" &&
+		wait_for 10 last_line_is bob follows &&
+		start_bg 3 eve leader lead eve "$disk" &&
+		wait_for 10 last_line_is eve follows &&
+		wait_for 10 disk_has ann
 }
-check 'leader: the first member leads, and writes to the disk' leads
+check 'leader: the first member leads, and writes to the disk' first_leads
 
 stopped() { grep -q '^State:.T' "/proc/${pid[$1]}/status"; }
 waits_for_disk() { grep -q -- "-> FLOCK .* ${pid[$1]} " /proc/locks; }
@@ -45,69 +45,69 @@ fenced() {
 		kill -STOP "${pid[ann]}" && wait_for 10 stopped ann || return
 	exec {lock}<&-
 	link_cut 1
-	wait_for 20 last bob leads && wait_for 10 wrote bob || return
+	wait_for 20 last_line_is bob leads && wait_for 10 disk_has bob || return
 	kill -CONT "${pid[ann]}"
 	wait_for 10 has_line ann 'refused: there is a later leader' &&
-		wait_for 10 last ann follows && wrote bob
+		wait_for 10 last_line_is ann follows && disk_has bob
 }
 check 'leader: the disk refuses a leader that was replaced' fenced
-back() {
+leader_failover() {
 	link_heal 1
-	wait_for 30 all_in_view 3 1 2 3 && end bob && wait_for 10 last eve leads &&
-		wait_for 10 wrote eve && end eve && wait_for 10 last ann leads
+	wait_for 30 all_in_view 3 1 2 3 && kill_bg bob && wait_for 10 last_line_is eve leads &&
+		wait_for 10 disk_has eve && kill_bg eve && wait_for 10 last_line_is ann leads
 }
-check 'leader: when it is killed, the next one leads' back
+check 'leader: when it is killed, the next one leads' leader_failover
 led_twice() { [ "$(uniq "$dir/ann.log" | grep -cx leads)" = 2 ]; }
 check 'leader: it did not claim to lead when it came back' led_twice
-end ann
+kill_bg ann
 
 # ---- map ----
 
 map() { in_node "$1" timeout 20 map values "${@:2}"; }
-sets() {
-	with 1 m1 map values && with 2 m2 map values &&
+map_set_get() {
+	start_bg 1 m1 map values && start_bg 2 m2 map values &&
 		wait_for 10 map 3 set color red &&
 		[ "$(map 3 get color)" = red ]
 }
-check 'map: a client on a node without a member sets and gets a value' sets
-lives() {
-	with 3 m3 map values || return
-	end m1
+check 'map: a client on a node without a member sets and gets a value' map_set_get
+map_survives() {
+	start_bg 3 m3 map values || return
+	kill_bg m1
 	[ "$(map 1 get color)" = red ] && [ "$(map 1 set color blue)" = 'done' ] &&
-		end m2 && [ "$(map 2 get color)" = blue ]
+		kill_bg m2 && [ "$(map 2 get color)" = blue ]
 }
-check 'map: it is there as long as one member lives' lives
+check 'map: it is there as long as one member lives' map_survives
 
 # client NODE: sets and gets a key until told to stop; prints lines for linearizable.py.
 client() {
-	local began n=$(($1 * 100000)) value
-	until [ -e "$dir/enough" ]; do
-		n=$((n + 1)) began=${EPOCHREALTIME/./}
+	local start n=$(($1 * 100000)) value
+	until [ -e "$dir/stop" ]; do
+		n=$((n + 1)) start=${EPOCHREALTIME/./}
 		[ "$(map "$1" set 1 $n)" = 'done' ] || return
-		echo "$began ${EPOCHREALTIME/./} w 1 $n"
-		began=${EPOCHREALTIME/./}
+		echo "$start ${EPOCHREALTIME/./} w 1 $n"
+		start=${EPOCHREALTIME/./}
 		value=$(map "$1" get 1) || return
-		echo "$began ${EPOCHREALTIME/./} r 1 $value"
+		echo "$start ${EPOCHREALTIME/./} r 1 $value"
 	done
 }
-lines_over() { [ "$(wc -l <"$dir/c1.log")" -gt "$1" ]; }
-goes_on() { wait_for 30 lines_over $(($(wc -l <"$dir/c1.log") + 4)); }
+more_lines_than() { [ "$(wc -l <"$dir/c1.log")" -gt "$1" ]; }
+wait_progress() { wait_for 30 more_lines_than $(($(wc -l <"$dir/c1.log") + 4)); }
 # Each member is replaced by a new one, while two clients use the map.
-replaced() {
+rolling_replacement() {
 	local i
 	for i in 1 2; do
 		: >"$dir/c$i.log"
 		client $i >>"$dir/c$i.log" &
 		pid[c$i]=$!
 	done
-	with 1 m1 map values && goes_on && end m3 &&
-		with 2 m2 map values && goes_on && end m1 && goes_on || return
-	touch "$dir/enough"
+	start_bg 1 m1 map values && wait_progress && kill_bg m3 &&
+		start_bg 2 m2 map values && wait_progress && kill_bg m1 && wait_progress || return
+	touch "$dir/stop"
 	wait "${pid[c1]}" && wait "${pid[c2]}" &&
 		python3 /selftests/net/helpers/linearizable.py "$dir"/c[12].log
 }
-check 'map: the histories of its clients are linearizable' replaced
-end m2
+check 'map: the histories of its clients are linearizable' rolling_replacement
+kill_bg m2
 
 # ---- jobs ----
 
@@ -119,28 +119,28 @@ cat >"$dir/work" <<-'END'
 END
 chmod +x "$dir/work"
 jobs_done() { [ "$(grep -c 'times 2 is' "$dir/client.log")" -ge "$1" ]; }
-ended() { ! kill -0 "${pid[$1]}"; }
-queue() {
-	with 1 w1 jobs double "$dir/work" && with 2 w2 jobs double "$dir/work" &&
-		with 3 w3 jobs double "$dir/work" || return
+exited() { ! kill -0 "${pid[$1]}"; }
+all_jobs_complete() {
+	start_bg 1 w1 jobs double "$dir/work" && start_bg 2 w2 jobs double "$dir/work" &&
+		start_bg 3 w3 jobs double "$dir/work" || return
 	seq 100 >"$dir/list"
 	ip netns exec n1 jobs double <"$dir/list" >"$dir/client.log" 2>&1 &
 	pid[client]=$!
 	wait_for 20 jobs_done 10 || return
-	end w2
+	kill_bg w2
 	link_cut 3
-	wait_for 60 ended client && jobs_done 100 &&
+	wait_for 60 exited client && jobs_done 100 &&
 		[ "$(grep -o 'is [0-9]*$' "$dir/client.log" | sort -u | wc -l)" = 100 ]
 }
-check 'jobs: all are done, though one worker dies and one is cut off' queue
-again() { has_line client '.*: worker failed, retrying'; }
-check 'jobs: those of the dead worker are given to another one' again
+check 'jobs: all are done, though one worker dies and one is cut off' all_jobs_complete
+jobs_reassigned() { has_line client '.*: worker failed, retrying'; }
+check 'jobs: those of the dead worker are given to another one' jobs_reassigned
 
-gives_up() {
+client_times_out() {
 	in_node 3 timeout $((40 * scale)) map values get color 2>&1 |
 		grep '^map: values: timed out'
 }
-check 'map: a client on a node that is cut off gives up' gives_up
+check 'map: a client on a node that is cut off gives up' client_times_out
 
 kill "${pid[w1]}" "${pid[w3]}"
 check 'all nodes can be removed' nodes_down

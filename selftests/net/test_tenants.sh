@@ -18,7 +18,7 @@ rcu='synchronize_rcu synchronize_rcu_expedited rcu_barrier'
 
 # watch_waits: from now on the kernel traces each wait for a grace period, with
 # the functions that asked for it.
-watch_waits() {
+trace_rcu_waits() {
 	local f
 	[ -e $trace/kprobe_events ] || mount -t tracefs trace $trace
 	echo >$trace/trace
@@ -29,7 +29,7 @@ watch_waits() {
 	done
 }
 
-unwatch_waits() {
+untrace_rcu_waits() {
 	local f
 	for f in $rcu; do
 		echo 0 >$trace/events/gsk/"$f"/enable
@@ -51,16 +51,16 @@ configure() {
 }
 
 # A member sends and leaves; then the namespace is deleted with its bearer.
-ends() {
+use_and_delete_netns() {
 	echo hello | in_node 1 timeout 60 gsockctl cat room && ip netns del n1 &&
 		wait_for 20 no_link v1
 }
 
 # The trace has waits of the kernel itself, so it works. It has none of the
 # module.
-none_waits() {
+no_rcu_waits() {
 	cp $trace/trace "$tmp/waits"
-	unwatch_waits
+	untrace_rcu_waits
 	grep -q 'cleanup_net' "$tmp/waits" &&
 		! grep -B 12 'gsk_' "$tmp/waits"
 }
@@ -68,9 +68,9 @@ none_waits() {
 # ---- requests that have to wait ----
 
 # Prints how many of 300 requests to generic netlink had to sleep.
-slept() { netlink_hog wait 300; }
+count_sleeps() { netlink_hog wait 300; }
 
-hogs() {
+start_hogs() {
 	local i
 	for i in 1 2 3 4; do
 		$nobody sh -c 'ip link set lo up; exec netlink_hog hog' \
@@ -81,9 +81,9 @@ hogs() {
 	done
 }
 
-requests_pass() {
+requests_do_not_block() {
 	local n
-	n=$(slept)
+	n=$(count_sleeps)
 	echo "$n of 300 requests had to wait"
 	cat "$tmp"/hog*
 	[ "$n" -lt 30 ] && [ "$(jobs -rp | wc -l)" = 4 ]
@@ -119,7 +119,7 @@ load_cost() {
 		END { print sum; exit !sum }' && count_bytes off
 }
 
-cheap() {
+idle_netns_is_cheap() {
 	local few many i
 	few=$(load_cost) || return
 	for i in $(seq 60); do ip netns add "u$i" || return; done
@@ -132,10 +132,10 @@ cheap() {
 
 cgroup=/tmp/cg2/tenant
 
-has_paid() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
+charged_more_than() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
 
 # Node 2 is a tenant's, and has no members. A program of node 1 makes a thousand groups.
-tenant_pays() {
+tenant_is_charged() {
 	local before
 	cgroup_up $cgroup || return
 	bash -c "echo 0 >$cgroup/cgroup.procs; exec $nobody sh -c \
@@ -146,7 +146,7 @@ tenant_pays() {
 	before=$(cat $cgroup/memory.current)
 	in_node 1 setpriv --reuid 1002 hostile_user 3 >/dev/null 2>&1 &
 	disown
-	wait_for 30 has_paid $((before + 400 * 1024)) && return
+	wait_for 30 charged_more_than $((before + 400 * 1024)) && return
 	echo "$before bytes before, $(cat $cgroup/memory.current) now"
 	return 1
 }
@@ -154,36 +154,36 @@ tenant_pays() {
 # ---- a namespace that ends while its worker is busy ----
 
 # One worker of the kernel ends all namespaces. If it hangs, none of them ends any more.
-littered() {
+exit_with_backlog() {
 	bridge_up && link_up 1 || return
-	ip netns exec n1 backlog_member >"$tmp/litter" &
-	pid[litter]=$!
-	wait_for 60 grep -q ready "$tmp/litter" && ip netns del n1 || return
-	end litter
+	ip netns exec n1 backlog_member >"$tmp/backlog" &
+	pid[backlog]=$!
+	wait_for 60 grep -q ready "$tmp/backlog" && ip netns del n1 || return
+	kill_bg backlog
 	wait_for 20 no_link v1
 }
 
-check 'a namespace ends while credit of unread messages is returned' littered
-check "a tenant's cgroup pays for the groups that other nodes make" tenant_pays
+check 'a namespace ends while credit of unread messages is returned' exit_with_backlog
+check "a tenant's cgroup pays for the groups that other nodes make" tenant_is_charged
 nodes_down
 wait_for 10 rmdir $cgroup
 bridge_up
 link_up 1
-if watch_waits 2>"$tmp/err"; then
+if trace_rcu_waits 2>"$tmp/err"; then
 	check 'bearers and peers are added and removed' configure
-	check 'a namespace that was in use is deleted' ends
-	check 'the module has waited for no grace period' none_waits
+	check 'a namespace that was in use is deleted' use_and_delete_netns
+	check 'the module has waited for no grace period' no_rcu_waits
 else
 	echo '# this kernel cannot trace such waits'
 	nodes_down
 fi
-check 'an unprivileged user adds and removes bearers in four namespaces' hogs
-check 'other requests to netlink do not wait for that' requests_pass
+check 'an unprivileged user adds and removes bearers in four namespaces' start_hogs
+check 'other requests to netlink do not wait for that' requests_do_not_block
 # shellcheck disable=SC2046
 kill -9 $(jobs -p)
 wait 2>/dev/null
 if [ -e $trace/events/kmem/kmalloc/hist ]; then
-	check 'a namespace that does not use the family takes less than 3 KiB' cheap
+	check 'a namespace that does not use the family takes less than 3 KiB' idle_netns_is_cheap
 else
 	echo '# this kernel cannot add up allocations'
 fi

@@ -9,21 +9,21 @@ set -u
 . "$(dirname "$0")/lib.sh"
 
 queued() { in_node 1 tc -s qdisc show dev eth0 | grep -q 'backlog .* [0-9]\{2,\}p'; }
-members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }
+has_members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }
 
 # Best-effort datagrams hold the bearer's socket while they wait. The sender would
 # begin as soon as it has a reader, so it is stopped until the qdisc is there.
 hold_packets() {
-	nodes_up 2 && patience 1 10000 && patience 2 10000 || return
+	nodes_up 2 && set_detect_time 1 10000 && set_detect_time 2 10000 || return
 	ip netns exec n1 api_dgram send late 50 >/dev/null &
 	pid[sender]=$!
-	wait_for 10 members 1 && kill -STOP "${pid[sender]}" || return
+	wait_for 10 has_members 1 && kill -STOP "${pid[sender]}" || return
 	ip netns exec n2 api_dgram read late 50 >/dev/null &
 	pid[reader]=$!
-	wait_for 10 members 2 &&
+	wait_for 10 has_members 2 &&
 		in_node 1 tc qdisc add dev eth0 root netem delay 200s &&
 		kill -CONT "${pid[sender]}" && wait "${pid[sender]}" || return
-	end reader
+	kill_bg reader
 	queued
 }
 

@@ -8,7 +8,7 @@ set -u
 check 'ports and query numbers wrap, and skip those in use' api_wraparound
 
 # Two peers that got the same number would have one vote together.
-own_votes() {
+one_vote_each() {
 	bridge_up && link_up 1 && in_node 1 gsockctl bearer add 10.0.0.1 &&
 		in_node 1 gsockctl peer add 10.0.0.2 || return
 	echo $((2 ** 32 - 2)) >/sys/kernel/debug/gsock/last_id
@@ -16,5 +16,5 @@ own_votes() {
 		in_node 1 gsockctl peer add 10.0.0.4 &&
 		[ "$(in_node 1 gsockctl -j node show | json_check expected_local)" = 4 ]
 }
-check 'nodes that are configured across the wrap have one vote each' own_votes
+check 'nodes that are configured across the wrap have one vote each' one_vote_each
 finish

@@ -11,142 +11,142 @@ logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
 # with NODE NAME GROUP BYTES MESSAGES [HOW]: a member in the background.
-with() {
+start_member() {
 	local node=$1 name=$2
 	shift 2
 	ip netns exec "n$node" state_member "$@" >"$logs/$name" 2>&1 &
 	pid[$name]=$!
 }
-said() { grep -q "$2" "$logs/$1"; }
-over() { ! kill -0 "${pid[$1]}"; }
+printed() { grep -q "$2" "$logs/$1"; }
+exited() { ! kill -0 "${pid[$1]}"; }
 # same NAME...: these members end with the same sum.
-same() {
+same_state() {
 	local name
 	for name; do
-		wait_for 20 over "$name" && said "$name" '^sum' || return
+		wait_for 20 exited "$name" && printed "$name" '^sum' || return
 	done
 	[ "$(cd "$logs" && grep -h '^sum' "$@" | sort -u | wc -l)" = 1 ]
 }
-stop() { in_node 1 state_member "$1" 0 0 stop; }
+stop_members() { in_node 1 state_member "$1" 0 0 stop; }
 
 check 'two nodes form a cluster' nodes_up 2
 
-first() {
-	with 1 first alone 100000 5
-	wait_for 10 said first begins
+first_member() {
+	start_member 1 first alone 100000 5
+	wait_for 10 printed first initialized
 }
-check 'the first member begins with a state of its own' first
-near() {
-	with 1 near alone 100000 5
-	wait_for 10 said near 'taken 100000' && wait_for 5 said first given
+check 'the first member initialized with a state of its own' first_member
+local_transfer() {
+	start_member 1 near alone 100000 5
+	wait_for 10 printed near 'received 100000' && wait_for 5 printed first donated
 }
-check 'a member takes the state from another one on its node' near
-far() {
-	with 2 far alone 100000 5
-	wait_for 10 said far 'taken 100000'
+check 'a member takes the state from another one on its node' local_transfer
+remote_transfer() {
+	start_member 2 far alone 100000 5
+	wait_for 10 printed far 'received 100000'
 }
-check 'a member takes the state from another node' far
-check 'all of them stop' stop alone
-check 'they have the same state' same first near far
+check 'a member takes the state from another node' remote_transfer
+check 'all of them stop' stop_members alone
+check 'they have the same state' same_state first near far
 
 # half GROUP BYTES SECONDS: donors take turns. The second one dies in the middle, so
 # the first one gives. SECONDS are for each copy.
-half() {
-	with 1 a "$1" "$2" 5
-	wait_for 10 said a begins || return
-	with 2 b "$1" "$2" 5 half
-	wait_for "$3" said b "taken $2" || return
-	with 1 c "$1" "$2" 5
-	wait_for $((2 * $3)) said c "taken $2" && said c 'half came' && stop "$1"
+donor_dies() {
+	start_member 1 a "$1" "$2" 5
+	wait_for 10 printed a initialized || return
+	start_member 2 b "$1" "$2" 5 die
+	wait_for "$3" printed b "received $2" || return
+	start_member 1 c "$1" "$2" 5
+	wait_for $((2 * $3)) printed c "received $2" && printed c 'transfer aborted' && stop_members "$1"
 }
 check 'a donor dies half-way: half a state is an error, and another one gives' \
-	half dies 3000000 10
-check 'the state from the second donor is whole' same a c
+	donor_dies dies 3000000 10
+check 'the state from the second donor is whole' same_state a c
 
 # The same on one node, where the state goes through a unix socket.
-half_near() {
-	with 1 l near 3000000 5
-	wait_for 10 said l begins || return
-	with 1 m near 3000000 5 half
-	wait_for 10 said m 'taken 3000000' || return
-	with 1 n near 3000000 5
-	wait_for 20 said n 'taken 3000000' && said n 'half came' && stop near &&
-		same l n
+local_donor_dies() {
+	start_member 1 l near 3000000 5
+	wait_for 10 printed l initialized || return
+	start_member 1 m near 3000000 5 die
+	wait_for 10 printed m 'received 3000000' || return
+	start_member 1 n near 3000000 5
+	wait_for 20 printed n 'received 3000000' && printed n 'transfer aborted' && stop_members near &&
+		same_state l n
 }
-check 'the same on one node' half_near
+check 'the same on one node' local_donor_dies
 
-polls() {
-	with 1 d poll 100000 5 poll
-	wait_for 10 said d begins || return
-	with 2 e poll 100000 5 poll
-	wait_for 10 said e 'taken 100000' || return
-	with 2 f poll 100000 5 poll
-	wait_for 10 said f 'taken 100000' && stop poll && same d e f
+nonblocking() {
+	start_member 1 d poll 100000 5 poll
+	wait_for 10 printed d initialized || return
+	start_member 2 e poll 100000 5 poll
+	wait_for 10 printed e 'received 100000' || return
+	start_member 2 f poll 100000 5 poll
+	wait_for 10 printed f 'received 100000' && stop_members poll && same_state d e f
 }
-check 'programs that wait by poll give and take, too' polls
+check 'programs that wait by poll give and take, too' nonblocking
 
-never() {
-	with 1 g never 1000 5
-	wait_for 10 said g begins || return
-	with 2 h never 1000 5 never
-	wait_for 10 said h 'taken 1000' || return
-	with 1 i never 1000 5
-	wait_for 40 said i 'taken 1000' && stop never && same g h i
+donor_ignores() {
+	start_member 1 g ignore 1000 5
+	wait_for 10 printed g initialized || return
+	start_member 2 h ignore 1000 5 ignore
+	wait_for 10 printed h 'received 1000' || return
+	start_member 1 i ignore 1000 5
+	wait_for 40 printed i 'received 1000' && stop_members ignore && same_state g h i
 }
-check 'if a donor does not accept, another one gives' never
+check 'if a donor does not accept, another one gives' donor_ignores
 
 # Only one node has the state, and its TCP port cannot be reached.
-closed() {
-	with 1 j closed 1000 5
-	wait_for 10 said j begins || return
+tcp_blocked() {
+	start_member 1 j closed 1000 5
+	wait_for 10 printed j initialized || return
 	ip netns exec n2 ip rule add pref 1 \
 		ipproto 6 dport 7018 prohibit || return
-	with 2 k closed 1000 5
-	wait_for 40 said k 'none came' || return
+	start_member 2 k closed 1000 5
+	wait_for 40 printed k 'accept failed' || return
 	ip netns exec n2 ip rule del pref 1 || return
-	wait_for 40 said k 'taken 1000' && stop closed && same j k
+	wait_for 40 printed k 'received 1000' && stop_members closed && same_state j k
 }
-check 'without TCP, the member is told, and gets the state later' closed
+check 'without TCP, the member is told, and gets the state later' tcp_blocked
 
 # Another program has the TCP port when the first donor joins, and ends later.
-taken() {
+tcp_port_in_use() {
 	wait_for 10 eval '! in_node 1 netstat -ltn | grep :7018' || return
 	ip netns exec n1 nc -ll -p 7018 -e true &
 	pid[nc]=$!
 	wait_for 10 eval 'in_node 1 netstat -ltn | grep :7018' || return
-	with 1 o taken 1000 5
-	wait_for 10 said o begins || return
-	end nc
-	with 2 p taken 1000 5
-	wait_for 20 said p 'taken 1000' && stop taken && same o p
+	start_member 1 o busyport 1000 5
+	wait_for 10 printed o initialized || return
+	kill_bg nc
+	start_member 2 p busyport 1000 5
+	wait_for 20 printed p 'received 1000' && stop_members busyport && same_state o p
 }
-check 'a TCP port that was in use is opened when it is free' taken
+check 'a TCP port that was in use is opened when it is free' tcp_port_in_use
 
 # The first member answers each message with another one, so there is always one under
 # way while the others join.
-crowd() {
+joins_under_load() {
 	local i names=()
-	with 1 busy crowd 100000 100000000
-	wait_for 10 said busy begins || return
+	start_member 1 busy load 100000 100000000
+	wait_for 10 printed busy initialized || return
 	for i in {1..100}; do
-		with $((1 + i % 2)) "crowd$i" crowd 100000 5
-		names+=("crowd$i")
+		start_member $((1 + i % 2)) "load$i" load 100000 5
+		names+=("load$i")
 	done
 	for i in "${names[@]}"; do
-		wait_for 300 said "$i" 'taken 100000' || return
+		wait_for 300 printed "$i" 'received 100000' || return
 	done
-	stop crowd && same busy "${names[@]}"
+	stop_members load && same_state busy "${names[@]}"
 }
 if [ "${STATE_LONG:-0}" = 1 ]; then
-	check 'the same with 256 MiB' half large $((256 << 20)) 200
-	check 'the state from the second donor is whole, too' same a c
+	check 'the same with 256 MiB' donor_dies large $((256 << 20)) 200
+	check 'the state from the second donor is whole, too' same_state a c
 	for i in 1 2; do
 		in_node "$i" tc qdisc add dev eth0 root netem loss 5%
 	done
-	check 'the same with 16 MiB where 5 % are lost' half lossy $((16 << 20)) 200
-	check 'it is whole, too' same a c
+	check 'the same with 16 MiB where 5 % are lost' donor_dies lossy $((16 << 20)) 200
+	check 'it is whole, too' same_state a c
 	for i in 1 2; do in_node "$i" tc qdisc del dev eth0 root; done
-	check 'a hundred members join under load, and end with the same sum' crowd
+	check 'a hundred members join under load, and end with the same sum' joins_under_load
 fi
 
 check 'all nodes can be removed' nodes_down

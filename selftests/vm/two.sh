@@ -152,7 +152,7 @@ resume_node() {
 }
 
 rest() {
-	both rest calm calm && both rest fence 'done' && both rest end ended &&
+	both rest quiesce idle && both rest fence 'done' && both rest end ended &&
 		both send_history || return
 	gzip -dc build/vm/two-a.out build/vm/two-b.out >"$tmp/history"
 }

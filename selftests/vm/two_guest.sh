@@ -21,7 +21,7 @@ nodes_here() {
 	ip link set eth0 master br0 up || return
 	for i in "${here[@]}"; do
 		link_up "$i" && node_config "$i" 3 &&
-			patience "$i" $detect_ms || return
+			set_detect_time "$i" $detect_ms || return
 	done
 }
 
@@ -87,7 +87,7 @@ suspend() {
 # until all have printed WORD (chaos_member.c).
 rest() {
 	touch "$dir/$1"
-	wait_for 90 all_said "$2"
+	wait_for 90 all_reached "$2"
 }
 
 # Send the members' histories to the host.
@@ -99,7 +99,7 @@ send_history() {
 }
 
 # The host pauses this guest; the kernel must not report that as a stall.
-stalls_after 300
+set_rcu_stall_timeout 300
 echo 60 >/proc/sys/kernel/watchdog_thresh
 echo '= 0'
 while IFS= read -r line <&3; do

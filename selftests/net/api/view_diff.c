@@ -13,14 +13,14 @@
 #include <sys/ioctl.h>
 #include <linux/sockios.h>
 #include <gsock.h>
-#include "follow.h"
+#include "view_tracker.h"
 #include "sockets.h"
 #include "harness.h"
 
 /* A member's reconstructed member list, last event and event counts. */
 struct reader {
 	int fd;
-	struct follow list;
+	struct view_tracker list;
 	struct group_event ev;
 	unsigned int resumed; /* GROUP_RESUMED_REJOINED events */
 	unsigned int views;
@@ -59,7 +59,7 @@ static void apply_view(struct reader *r, const struct group_member *m)
 			     m[i].reason == GROUP_REASON_MERGED;
 	r->views++;
 	if (!r->error)
-		r->error = follow_view(&r->list, m, r->ev.members,
+		r->error = view_tracker_apply(&r->list, m, r->ev.members,
 				       m + r->ev.members, r->ev.left);
 }
 

@@ -42,16 +42,16 @@ static int send_with(int fd, int kind, int type, const void *data, size_t len)
 }
 
 /* So many members that their view takes several pages. */
-static int crowd(void)
+static int large_group(void)
 {
 	int i, fd;
 
 	enter(1);
 	for (i = 0; i < 400; i++) {
 		MUST(fd = group_socket());
-		MUST(try_join(fd, "crowd"));
+		MUST(try_join(fd, "large"));
 	}
-	MUST(join("crowd"));
+	MUST(join("large"));
 	return 0;
 }
 
@@ -59,20 +59,20 @@ static int tour(void)
 {
 	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
 	struct sock_fprog filter = { 1, &drop };
-	struct group_query ask = { .timeout_ms = 2000 };
+	struct group_query query = { .timeout_ms = 2000 };
 	struct group_owner owner = { -1, -1, 0600 };
 	int a = member(1), b = member(2), on = 1, lossy = GROUP_ORDER_LOSSY, i;
 	struct sockaddr_group self;
 	socklen_t len = sizeof(self);
-	struct group_member some;
+	struct group_member dest;
 	char byte;
 
 	MUST(setsockopt(a, SOL_GROUP, GROUP_OWNER, &owner, sizeof(owner)));
 	MUST(setsockopt(a, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)));
 	MUST(getsockname(a, (void *)&self, &len));
-	some = (struct group_member){ self.sgr_node, self.sgr_port,
+	dest = (struct group_member){ self.sgr_node, self.sgr_port,
 				      .inc = self.sgr_inc };
-	MUST(send_with(b, 0, GROUP_CMSG_TO, &some, sizeof(some)));
+	MUST(send_with(b, 0, GROUP_CMSG_TO, &dest, sizeof(dest)));
 	MUST(recv(a, &byte, 1, 0));
 
 	/* The filter drops the questions, so the kernel declines them. */
@@ -80,9 +80,9 @@ static int tour(void)
 	MUST(set_int(a, GROUP_LOOPBACK, 0));
 	for (i = 0; i < 6; i++) {
 		drain(b);
-		ask.id = i + 1;
+		query.id = i + 1;
 		MUST(send_with(a, i % 2 ? GROUP_ADDR_ANY : 0, GROUP_CMSG_QUERY,
-			       &ask, sizeof(ask)));
+			       &query, sizeof(query)));
 		MUST(recv(a, &byte, 1, 0));
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
@@ -91,5 +91,5 @@ static int tour(void)
 
 int main(int argc, char **argv)
 {
-	return argc > 1 ? crowd() : tour();
+	return argc > 1 ? large_group() : tour();
 }

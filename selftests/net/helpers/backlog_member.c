@@ -11,12 +11,12 @@
 int main(void)
 {
 	struct sched_param prio = { .sched_priority = 1 };
-	int reader = group_socket(), sender = group_socket(), room = 128 << 20, n;
+	int reader = group_socket(), sender = group_socket(), rcvbuf = 128 << 20, n;
 
-	if (setsockopt(reader, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room)) ||
-	    setsockopt(sender, SOL_SOCKET, SO_RCVBUFFORCE, &room, sizeof(room)) ||
-	    set_int(sender, GROUP_LOOPBACK, 0) || try_join(reader, "litter") ||
-	    try_join(sender, "litter")) {
+	if (setsockopt(reader, SOL_SOCKET, SO_RCVBUFFORCE, &rcvbuf, sizeof(rcvbuf)) ||
+	    setsockopt(sender, SOL_SOCKET, SO_RCVBUFFORCE, &rcvbuf, sizeof(rcvbuf)) ||
+	    set_int(sender, GROUP_LOOPBACK, 0) || try_join(reader, "backlog") ||
+	    try_join(sender, "backlog")) {
 		perror("backlog_member: join");
 		return 1;
 	}

@@ -64,7 +64,7 @@ static int hog_cpu(int n, double end)
 static int hog_mem(double end)
 {
 	FILE *f = fopen("/proc/self/oom_score_adj", "w");
-	double more = 30;
+	double grace = 30;
 
 	/*
 	 * Be the first that the kernel kills, and fast, so that memory does run
@@ -76,13 +76,13 @@ static int hog_mem(double end)
 	}
 	setpriority(PRIO_PROCESS, 0, -20);
 	/* On a slow host the first one may need more than its time. */
-	while (now() < end + more) {
+	while (now() < end + grace) {
 		pid_t pid = fork();
 		int status = 0;
 
 		if (!pid) {
 			prctl(PR_SET_PDEATHSIG, SIGKILL);
-			while (now() < end + more &&
+			while (now() < end + grace &&
 			       mmap(NULL, CHUNK, PROT_READ | PROT_WRITE,
 				    MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE,
 				    -1, 0) != MAP_FAILED)
@@ -91,7 +91,7 @@ static int hog_mem(double end)
 		}
 		waitpid(pid, &status, 0);
 		if (WIFSIGNALED(status))
-			more = 0;
+			grace = 0;
 	}
 	return 0;
 }
@@ -122,20 +122,20 @@ static int hog_udp(const char *address, double end)
 
 static int watch_cpu(int cpu, long limit_ms, double end)
 {
-	struct sched_param first = { .sched_priority = 99 };
-	struct timespec gap = { .tv_nsec = 10000000 };
+	struct sched_param prio = { .sched_priority = 99 };
+	struct timespec period = { .tv_nsec = 10000000 };
 	double before = now(), longest = 0, t;
 	cpu_set_t set;
 
 	CPU_ZERO(&set);
 	CPU_SET(cpu, &set);
 	if (sched_setaffinity(0, sizeof(set), &set) ||
-	    sched_setscheduler(0, SCHED_FIFO, &first)) {
+	    sched_setscheduler(0, SCHED_FIFO, &prio)) {
 		perror("chaos_hog");
 		return 2;
 	}
 	while (before < end) {
-		nanosleep(&gap, NULL);
+		nanosleep(&period, NULL);
 		t = now();
 		if (t - before > longest)
 			longest = t - before;

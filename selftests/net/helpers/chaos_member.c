@@ -43,9 +43,9 @@
 #include <unistd.h>
 #include <gsock.h>
 #include "deadline.h"
-#include "follow.h"
+#include "view_tracker.h"
 
-#define SEATS		4
+#define SLOTS		4
 #define GROUPS		8
 #define VIEW_MAX	128
 #define SIZE_MAX_MSG	300000
@@ -57,31 +57,31 @@
 enum state {
 	VACANT,
 	JOINING,
-	IN,
+	JOINED,
 	LEAVING,
 };
 
 /* A member: a socket, its log, and what it does next, in ms. */
-struct seat {
+struct slot {
 	enum state state;
 	bool suspended;
-	bool refused;		/* no room: waits for POLLOUT */
+	bool blocked;		/* no room: waits for POLLOUT */
 	int fd;
 	int log;
 	const char *group;
 	char m[NAME_LEN];
 	unsigned int sent;
-	uint64_t next_send, next_read, next_move, next_mood;
+	uint64_t next_send, next_read, next_churn, next_pace;
 	unsigned int gap_ms;	/* between sends, about */
 	unsigned int read_ms;	/* between reads, 0: all at once */
-	bool knows;		/* a view has been read */
+	bool has_view;		/* a view has been read */
 	struct group_view_id view;
 	unsigned int n;
 	struct sockaddr_group self;	/* its own address in this view */
 	struct group_member member[VIEW_MAX];
 	unsigned int fences[VIEW_MAX];	/* orders that came, by rank */
 	unsigned int fences_due;	/* orders to be sent */
-	struct follow list;
+	struct view_tracker list;
 };
 
 static struct {
@@ -93,17 +93,17 @@ static struct {
 	unsigned int n_orders;
 	unsigned int orders;	/* the same, a mask */
 	uint64_t random;
-	unsigned int made;	/* members so far */
-	bool calm, fence, end;
-	bool was_calm, was_done;
+	unsigned int n_created;	/* members so far */
+	bool quiesce, fence, end;
+	bool reported_idle, reported_done;
 	struct gsock_mon *mon;
 	struct gsock_ctx *ctx;
-	bool lost;		/* a notification was lost: the node is asked */
+	bool resync;		/* a notification was lost: the node is asked */
 	int epochs;		/* log of node views */
 	uint64_t epoch;		/* the last one in it */
 	struct gsock_rx *rx;
 	char *data;
-	struct seat seat[SEATS];
+	struct slot slot[SLOTS];
 } me;
 
 /* ---- small things ---- */
@@ -137,14 +137,14 @@ static uint64_t next_random(uint64_t *x)
 	return *x;
 }
 
-static unsigned int draw(unsigned int n)
+static unsigned int random_below(unsigned int n)
 {
 	return (next_random(&me.random) >> 11) % n;
 }
 
 static bool chance(unsigned int percent)
 {
-	return draw(100) < percent;
+	return random_below(100) < percent;
 }
 
 /* The bytes of a message follow from its id, which it begins with. */
@@ -162,18 +162,18 @@ static void fill(char *data, size_t from, size_t len, const char *id)
 		data[i] = next_random(&x) >> 24;
 }
 
-static bool is_as_sent(const char *data, size_t from, size_t len,
+static bool payload_valid(const char *data, size_t from, size_t len,
 		       const char *id)
 {
-	static char copy[SIZE_MAX_MSG];
+	static char expected[SIZE_MAX_MSG];
 
-	if (len > sizeof(copy))
+	if (len > sizeof(expected))
 		return false;
-	fill(copy, from, len, id);
-	return !memcmp(copy + from, data + from, len - from);
+	fill(expected, from, len, id);
+	return !memcmp(expected + from, data + from, len - from);
 }
 
-static bool there(const char *what)
+static bool phase_started(const char *what)
 {
 	char path[512];
 
@@ -181,7 +181,7 @@ static bool there(const char *what)
 	return !access(path, F_OK);
 }
 
-static void say(const char *what)
+static void report_phase(const char *what)
 {
 	char path[512];
 	int fd;
@@ -204,7 +204,7 @@ static void put_line(int fd, const char *line, size_t len)
 }
 
 /* One line: {"e":EVENT,"m":ITSELF and what fmt adds}. */
-static void note(struct seat *s, const char *event, const char *fmt, ...)
+static void log_event(struct slot *s, const char *event, const char *fmt, ...)
 {
 	char line[LINE_MAX_LEN];
 	va_list ap;
@@ -246,56 +246,56 @@ static const char *list_text(char *buf, const struct group_member *m,
 	return buf;
 }
 
-static void note_view(struct seat *s)
+static void log_view(struct slot *s)
 {
 	char all[LIST_MAX_LEN], joined[LIST_MAX_LEN], left[LIST_MAX_LEN];
-	const struct group_member *gone;
+	const struct group_member *departed;
 	char addr[64];
 	unsigned int n;
 
-	gone = gsock_rx_left(me.rx, &n);
-	note(s, "view",
+	departed = gsock_rx_left(me.rx, &n);
+	log_event(s, "view",
 	     ",\"g\":\"%s\",\"view\":\"%llu.%llu\",\"self\":\"%s\",\"members\":[%s],\"joined\":[%s],\"left\":[%s]",
 	     s->group, s->view.epoch, s->view.seq,
 	     addr_text(addr, s->self.sgr_node, s->self.sgr_inc,
 		       s->self.sgr_port),
 	     list_text(all, s->member, s->n, -1),
 	     list_text(joined, s->member, s->n, GROUP_JOINED),
-	     list_text(left, gone, n, -1));
+	     list_text(left, departed, n, -1));
 }
 
 /* Ends the program at the first error: later views would only repeat it. */
-static void check_view(struct seat *s)
+static void check_view(struct slot *s)
 {
 	const struct group_member *left;
-	const char *wrong;
+	const char *error;
 	unsigned int n;
 
 	left = gsock_rx_left(me.rx, &n);
-	wrong = follow_view(&s->list, s->member, s->n, left, n);
-	if (wrong)
-		die(wrong, -EPROTO);
+	error = view_tracker_apply(&s->list, s->member, s->n, left, n);
+	if (error)
+		die(error, -EPROTO);
 }
 
 /* ---- joining and leaving ---- */
 
-static void vacate(struct seat *s, const char *event)
+static void vacate(struct slot *s, const char *event)
 {
 	if (event)
-		note(s, event, "");
+		log_event(s, event, "");
 	close(s->fd);
 	close(s->log);
 	free(s->list.m);
 	memset(&s->list, 0, sizeof(s->list));
 	s->state = VACANT;
-	s->next_move = now_ms() + draw(3000);
+	s->next_churn = now_ms() + random_below(3000);
 }
 
 static int open_socket(void)
 {
 	unsigned int all = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_SUSPENDED |
 			   1 << GROUP_EV_RESUMED | 1 << GROUP_EV_EVICTED;
-	struct timeval some = { .tv_usec = 200000 };
+	struct timeval timeout = { .tv_usec = 200000 };
 	int fd = gsock_open(SOCK_CLOEXEC), err;
 
 	if (fd < 0)
@@ -303,8 +303,8 @@ static int open_socket(void)
 	err = gsock_set_events(fd, all);
 	if (!err)
 		err = gsock_set_info(fd, 1);
-	if (!err && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &some,
-			       sizeof(some)))
+	if (!err && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
+			       sizeof(timeout)))
 		err = -errno;
 	if (err)
 		die("socket", err);
@@ -323,24 +323,24 @@ static int open_log(const char *m)
 	return fd;
 }
 
-static void join(struct seat *s)
+static void join(struct slot *s)
 {
 	int fd = open_socket(), err;
 
 	if (fd < 0) {
-		s->next_move = now_ms() + 100;
+		s->next_churn = now_ms() + 100;
 		return;
 	}
 	memset(s, 0, sizeof(*s));
 	s->fd = fd;
-	snprintf(s->m, sizeof(s->m), "%s.%u", me.name, ++me.made);
+	snprintf(s->m, sizeof(s->m), "%s.%u", me.name, ++me.n_created);
 	s->log = open_log(s->m);
-	s->group = me.group[draw(me.n_groups)];
-	s->gap_ms = 50 + draw(1000);
-	s->next_move = now_ms() + 500 + draw(30000);
+	s->group = me.group[random_below(me.n_groups)];
+	s->gap_ms = 50 + random_below(1000);
+	s->next_churn = now_ms() + 500 + random_below(30000);
 	s->state = JOINING;
 	/* Written first: the member may be in before gsock_join() returns. */
-	note(s, "join", ",\"g\":\"%s\"", s->group);
+	log_event(s, "join", ",\"g\":\"%s\"", s->group);
 	err = gsock_join(s->fd, s->group);
 	if (!err)
 		return;
@@ -350,7 +350,7 @@ static void join(struct seat *s)
 }
 
 /* Some do not read the rest: nothing more is known of such a member. */
-static void leave(struct seat *s)
+static void leave(struct slot *s)
 {
 	if (chance(20)) {
 		vacate(s, "crash");
@@ -360,20 +360,20 @@ static void leave(struct seat *s)
 	gsock_leave(s->fd);
 }
 
-static void move(struct seat *s, uint64_t now)
+static void churn(struct slot *s, uint64_t now)
 {
-	if (now < s->next_move)
+	if (now < s->next_churn)
 		return;
-	if (s->state == VACANT && !me.calm)
+	if (s->state == VACANT && !me.quiesce)
 		join(s);
-	else if (s->state == IN && !me.calm && !s->suspended)
+	else if (s->state == JOINED && !me.quiesce && !s->suspended)
 		leave(s);
 }
 
 /* ---- receiving ---- */
 
 /* The incarnation is another one when the node has started afresh. */
-static void find_self(struct seat *s, const struct group_event *ev)
+static void find_self(struct slot *s, const struct group_event *ev)
 {
 	const struct group_member *m = &s->member[ev->rank];
 	int err;
@@ -390,7 +390,7 @@ static void find_self(struct seat *s, const struct group_event *ev)
 		die("a view has another member at this rank", -EPROTO);
 }
 
-static void take_view(struct seat *s)
+static void handle_view(struct slot *s)
 {
 	const struct group_event *ev = gsock_rx_event(me.rx);
 	const struct group_member *m;
@@ -404,46 +404,46 @@ static void take_view(struct seat *s)
 	s->n = n;
 	s->view = ev->view;
 	find_self(s, ev);
-	s->knows = true;
+	s->has_view = true;
 	s->fences_due = me.orders;
 	if (s->state == JOINING)
-		s->state = IN;
-	note_view(s);
+		s->state = JOINED;
+	log_view(s);
 	check_view(s);
 }
 
-static void note_at(struct seat *s, const char *event)
+static void log_view_event(struct slot *s, const char *event)
 {
 	const struct group_event *ev = gsock_rx_event(me.rx);
 
-	note(s, event, ",\"view\":\"%llu.%llu\"", ev->view.epoch,
+	log_event(s, event, ",\"view\":\"%llu.%llu\"", ev->view.epoch,
 	     ev->view.seq);
 }
 
-static void take_event(struct seat *s)
+static void handle_event(struct slot *s)
 {
 	switch (gsock_rx_event(me.rx)->type) {
 	case GROUP_EV_VIEW:
-		take_view(s);
+		handle_view(s);
 		break;
 	case GROUP_EV_SUSPENDED:
 		s->suspended = true;
-		note_at(s, "suspended");
+		log_view_event(s, "suspended");
 		break;
 	case GROUP_EV_RESUMED:
 		s->suspended = false;
-		s->refused = false;
+		s->blocked = false;
 		s->fences_due = me.orders;
-		note_at(s, "resumed");
+		log_view_event(s, "resumed");
 		break;
 	case GROUP_EV_EVICTED:
-		note_at(s, "evicted");
+		log_view_event(s, "evicted");
 		break;
 	}
 }
 
 /* The length of a message's id, with its zero byte; 0: it has none. */
-static size_t id_of(const char *data, size_t len)
+static size_t id_length(const char *data, size_t len)
 {
 	size_t n = strnlen(data, len < ID_LEN ? len : ID_LEN), i;
 
@@ -454,7 +454,7 @@ static size_t id_of(const char *data, size_t len)
 	return n && n < len && n < ID_LEN ? n + 1 : 0;
 }
 
-static void count_fence(struct seat *s, const char *id,
+static void count_fence(struct slot *s, const char *id,
 			const struct sockaddr_group *from, unsigned int order)
 {
 	unsigned int i;
@@ -468,7 +468,7 @@ static void count_fence(struct seat *s, const char *id,
 			s->fences[i] |= 1 << order;
 }
 
-static void take_message(struct seat *s)
+static void handle_message(struct slot *s)
 {
 	const struct sockaddr_group *from = gsock_rx_sender(me.rx);
 	const struct group_msg_info *info = gsock_rx_info(me.rx);
@@ -478,11 +478,11 @@ static void take_message(struct seat *s)
 	bool ok;
 
 	data = gsock_rx_data(me.rx, &len);
-	n = id_of(data, len);
-	ok = n && !gsock_rx_truncated(me.rx) && is_as_sent(data, n, len, data);
+	n = id_length(data, len);
+	ok = n && !gsock_rx_truncated(me.rx) && payload_valid(data, n, len, data);
 	if (n)
 		id = data;
-	note(s, "deliver",
+	log_event(s, "deliver",
 	     ",\"g\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"view\":\"%llu.%llu\",\"order\":\"%s\",\"pos\":%llu,\"lamport\":%llu,\"len\":%zu,\"ok\":%s%s",
 	     s->group, id,
 	     addr_text(addr, from->sgr_node, from->sgr_inc, from->sgr_port),
@@ -494,18 +494,18 @@ static void take_message(struct seat *s)
 }
 
 /* Reads one record; false: there was none, or the member has ended. */
-static bool take(struct seat *s)
+static bool receive_one(struct slot *s)
 {
 	int kind = gsock_recv(s->fd, me.rx, MSG_DONTWAIT);
 
 	if (kind == -EAGAIN || kind == -EINTR)
 		return false;
 	if (kind == GSOCK_MESSAGE) {
-		take_message(s);
+		handle_message(s);
 		return true;
 	}
 	if (kind == GSOCK_EVENT) {
-		take_event(s);
+		handle_event(s);
 		return true;
 	}
 	if (kind == GSOCK_END && s->state == LEAVING)
@@ -519,52 +519,52 @@ static bool take(struct seat *s)
 	return false;
 }
 
-static void new_mood(struct seat *s, uint64_t now)
+static void change_pace(struct slot *s, uint64_t now)
 {
-	unsigned int n = draw(100);
+	unsigned int n = random_below(100);
 
-	s->next_mood = now + 200 + draw(2000);
+	s->next_pace = now + 200 + random_below(2000);
 	s->read_ms = 0;
 	if (n >= 95)
-		s->read_ms = s->next_mood - now;
+		s->read_ms = s->next_pace - now;
 	else if (n >= 75)
-		s->read_ms = 1 + draw(20);
+		s->read_ms = 1 + random_below(20);
 	if (chance(20))
-		s->gap_ms = chance(10) ? 1 + draw(10) : 50 + draw(1000);
+		s->gap_ms = chance(10) ? 1 + random_below(10) : 50 + random_below(1000);
 }
 
-static void receive(struct seat *s, uint64_t now)
+static void receive(struct slot *s, uint64_t now)
 {
 	int i;
 
-	if (now >= s->next_mood)
-		new_mood(s, now);
-	if (me.calm || s->state == LEAVING)
+	if (now >= s->next_pace)
+		change_pace(s, now);
+	if (me.quiesce || s->state == LEAVING)
 		s->read_ms = 0;
 	if (s->read_ms && now < s->next_read)
 		return;
 	s->next_read = now + s->read_ms;
 	/* Only so many: the other members of this process wait. */
-	for (i = 0; i < (s->read_ms ? 1 : 64) && take(s); i++)
+	for (i = 0; i < (s->read_ms ? 1 : 64) && receive_one(s); i++)
 		;
 }
 
 /* ---- sending ---- */
 
-static size_t draw_size(void)
+static size_t random_size(void)
 {
-	unsigned int n = draw(1000);
+	unsigned int n = random_below(1000);
 
 	if (n < 600)
-		return draw(200);
+		return random_below(200);
 	if (n < 900)
-		return draw(3000);
+		return random_below(3000);
 	if (n < 995)
-		return draw(20000);
-	return draw(SIZE_MAX_MSG);
+		return random_below(20000);
+	return random_below(SIZE_MAX_MSG);
 }
 
-static int send_somehow(struct seat *s, size_t len, int order, int flags,
+static int do_send(struct slot *s, size_t len, int order, int flags,
 			const struct sockaddr_group *to, bool in_view)
 {
 	if (to)
@@ -575,9 +575,9 @@ static int send_somehow(struct seat *s, size_t len, int order, int flags,
 	return gsock_send(s->fd, me.data, len, order, flags);
 }
 
-static void one_of_them(const struct seat *s, struct sockaddr_group *to)
+static void pick_member(const struct slot *s, struct sockaddr_group *to)
 {
-	const struct group_member *m = &s->member[draw(s->n)];
+	const struct group_member *m = &s->member[random_below(s->n)];
 
 	memset(to, 0, sizeof(*to));
 	to->sgr_family = gsock_family();
@@ -588,7 +588,7 @@ static void one_of_them(const struct seat *s, struct sockaddr_group *to)
 	strcpy(to->sgr_name, s->group);
 }
 
-static bool may_be_refused(int err)
+static bool is_expected_error(int err)
 {
 	switch (-err) {
 	case EAGAIN:
@@ -604,7 +604,7 @@ static bool may_be_refused(int err)
 }
 
 /* Makes a message and tries to send it; 0 or -errno. */
-static int attempt(struct seat *s, const char *kind, size_t len, int order,
+static int send_logged(struct slot *s, const char *kind, size_t len, int order,
 		   int flags, const struct sockaddr_group *to, bool in_view)
 {
 	char id[ID_LEN], where[80] = "", addr[64];
@@ -619,78 +619,78 @@ static int attempt(struct seat *s, const char *kind, size_t len, int order,
 		snprintf(where, sizeof(where), ",\"to\":\"%s\"",
 			 addr_text(addr, to->sgr_node, to->sgr_inc,
 				   to->sgr_port));
-	note(s, "send",
+	log_event(s, "send",
 	     ",\"g\":\"%s\",\"id\":\"%s\",\"order\":\"%s\",\"len\":%zu,\"ms\":%llu%s",
 	     s->group, id, gsock_order_name(order), len,
 	     (unsigned long long)clock_ms(CLOCK_BOOTTIME), where);
-	err = send_somehow(s, len, order, flags, to, in_view);
-	if (err && !may_be_refused(err))
+	err = do_send(s, len, order, flags, to, in_view);
+	if (err && !is_expected_error(err))
 		die("send", err);
 	if (err)
-		note(s, "refused", ",\"id\":\"%s\",\"errno\":\"%s\"", id,
+		log_event(s, "refused", ",\"id\":\"%s\",\"errno\":\"%s\"", id,
 		     strerrorname_np(-err));
 	else if (in_view)
-		note(s, "sent", ",\"id\":\"%s\",\"view\":\"%llu.%llu\"", id,
+		log_event(s, "sent", ",\"id\":\"%s\",\"view\":\"%llu.%llu\"", id,
 		     s->view.epoch, s->view.seq);
 	else
-		note(s, "sent", ",\"id\":\"%s\"", id);
+		log_event(s, "sent", ",\"id\":\"%s\"", id);
 	return err;
 }
 
-static void send_one(struct seat *s, uint64_t now)
+static void send_one(struct slot *s, uint64_t now)
 {
-	int order = me.order[draw(me.n_orders)];
+	int order = me.order[random_below(me.n_orders)];
 	struct sockaddr_group to;
 	bool single = chance(10), in_view = !single && chance(10);
 	int flags = chance(10) ? 0 : MSG_DONTWAIT;
 	int err;
 
-	s->next_send = now + draw(2 * s->gap_ms) * time_scale() + 1;
+	s->next_send = now + random_below(2 * s->gap_ms) * time_scale() + 1;
 	if (single)
-		one_of_them(s, &to);
-	err = attempt(s, "", draw_size(), order, flags, single ? &to : NULL,
+		pick_member(s, &to);
+	err = send_logged(s, "", random_size(), order, flags, single ? &to : NULL,
 		      in_view);
-	s->refused = err == -EAGAIN;
+	s->blocked = err == -EAGAIN;
 	if (err == -ENOMEM || err == -EDEADLK)
 		s->next_send = now + 50;
 }
 
-static void send_fences(struct seat *s)
+static void send_fences(struct slot *s)
 {
 	int order, err;
 
-	while (s->fences_due && !s->refused) {
+	while (s->fences_due && !s->blocked) {
 		order = __builtin_ctz(s->fences_due);
-		err = attempt(s, "F", 0, order, MSG_DONTWAIT, NULL, false);
+		err = send_logged(s, "F", 0, order, MSG_DONTWAIT, NULL, false);
 		if (!err)
 			s->fences_due &= s->fences_due - 1;
 		else if (err == -EAGAIN)
-			s->refused = true;
+			s->blocked = true;
 		else if (err != -ENOMEM)
 			return;
 	}
 }
 
-static void send_some(struct seat *s, uint64_t now)
+static void send_some(struct slot *s, uint64_t now)
 {
-	if (s->state != IN || !s->knows || s->suspended || s->refused)
+	if (s->state != JOINED || !s->has_view || s->suspended || s->blocked)
 		return;
 	if (me.fence)
 		send_fences(s);
-	else if (!me.calm && now >= s->next_send)
+	else if (!me.quiesce && now >= s->next_send)
 		send_one(s, now);
 }
 
 /* ---- node views ---- */
 
-static void note_epoch(const struct gsock_rec *rec)
+static void log_epoch(const struct gsock_rec *rec)
 {
 	uint64_t epoch = gsock_rec_num(rec, GSOCK_A_NODE_EPOCH);
-	struct gsock_rec *seat = gsock_rec_nested(rec);
+	struct gsock_rec *node = gsock_rec_nested(rec);
 	char line[LINE_MAX_LEN];
 	int n;
 
-	if (!seat || !epoch || epoch == me.epoch ||
+	if (!node || !epoch || epoch == me.epoch ||
 	    gsock_rec_num(rec, GSOCK_A_NODE_STATE) != GSOCK_NODE_STATE_NORMAL)
 		return;
 	me.epoch = epoch;
@@ -702,12 +702,12 @@ static void note_epoch(const struct gsock_rec *rec)
 		    (unsigned long long)epoch,
 		    (unsigned long long)gsock_rec_num(rec,
 						      GSOCK_A_NODE_PREV_EPOCH));
-	for (; seat && n < LINE_MAX_LEN - 64; seat = gsock_rec_next(seat))
+	for (; node && n < LINE_MAX_LEN - 64; node = gsock_rec_next(node))
 		n += sprintf(line + n, "%s\"%u:%llx\"",
 			     line[n - 1] == '[' ? "" : ",",
-			     (unsigned int)gsock_rec_num(seat, GSOCK_A_NODE_ID),
+			     (unsigned int)gsock_rec_num(node, GSOCK_A_NODE_ID),
 			     (unsigned long long)gsock_rec_num(
-				     seat, GSOCK_A_NODE_INC));
+				     node, GSOCK_A_NODE_INC));
 	n += sprintf(line + n, "]}\n");
 	put_line(me.epochs, line, n);
 }
@@ -719,34 +719,34 @@ static void watch_node(void)
 
 	while ((ret = gsock_mon_next(me.mon, &rec)) != -EAGAIN) {
 		if (ret)
-			me.lost = true;
+			me.resync = true;
 		else if (gsock_rec_cmd(rec) == GSOCK_CMD_NODE_NTF)
-			note_epoch(rec);
+			log_epoch(rec);
 		gsock_rec_free(rec);
 		if (ret && ret != -ENOBUFS)
 			break;
 	}
-	if (me.lost && !gsock_node_get(me.ctx, &rec)) {
-		me.lost = false;
-		note_epoch(rec);
+	if (me.resync && !gsock_node_get(me.ctx, &rec)) {
+		me.resync = false;
+		log_epoch(rec);
 		gsock_rec_free(rec);
 	}
 }
 
 /* ---- how far the run is ---- */
 
-static bool seat_calm(const struct seat *s)
+static bool slot_idle(const struct slot *s)
 {
-	return s->state == VACANT || (s->state == IN && !s->suspended);
+	return s->state == VACANT || (s->state == JOINED && !s->suspended);
 }
 
-static bool seat_done(const struct seat *s)
+static bool slot_done(const struct slot *s)
 {
 	unsigned int i;
 
 	if (s->state == VACANT)
 		return true;
-	if (s->state != IN || s->suspended || s->fences_due)
+	if (s->state != JOINED || s->suspended || s->fences_due)
 		return false;
 	for (i = 0; i < s->n; i++)
 		if (s->fences[i] != me.orders)
@@ -754,59 +754,59 @@ static bool seat_done(const struct seat *s)
 	return true;
 }
 
-static bool all_seats(bool (*is)(const struct seat *s))
+static bool all_slots(bool (*is)(const struct slot *s))
 {
 	unsigned int i;
 
-	for (i = 0; i < SEATS; i++)
-		if (!is(&me.seat[i]))
+	for (i = 0; i < SLOTS; i++)
+		if (!is(&me.slot[i]))
 			return false;
 	return true;
 }
 
-static bool seat_vacant(const struct seat *s)
+static bool slot_vacant(const struct slot *s)
 {
 	return s->state == VACANT;
 }
 
-static void look_around(void)
+static void update_phase(void)
 {
-	me.calm = me.calm || there("calm");
-	me.fence = me.fence || (me.calm && there("fence"));
-	me.end = me.fence && there("end");
+	me.quiesce = me.quiesce || phase_started("quiesce");
+	me.fence = me.fence || (me.quiesce && phase_started("fence"));
+	me.end = me.fence && phase_started("end");
 	/* A process without a member joins a group for the end, too. */
-	if (me.calm && !me.was_calm && all_seats(seat_vacant))
-		join(&me.seat[0]);
-	if (me.calm && !me.was_calm && all_seats(seat_calm)) {
-		me.was_calm = true;
-		say("calm");
+	if (me.quiesce && !me.reported_idle && all_slots(slot_vacant))
+		join(&me.slot[0]);
+	if (me.quiesce && !me.reported_idle && all_slots(slot_idle)) {
+		me.reported_idle = true;
+		report_phase("idle");
 	}
-	if (me.fence && !me.was_done && all_seats(seat_done)) {
-		me.was_done = true;
-		say("done");
+	if (me.fence && !me.reported_done && all_slots(slot_done)) {
+		me.reported_done = true;
+		report_phase("done");
 	}
 }
 
 /* Keeps the sockets open, so that no other member sees one leave. */
 static void finish(void)
 {
-	struct seat *s;
+	struct slot *s;
 	int i;
 
 	watch_node();
-	for (i = 0; i < 100 && me.lost; i++) {
+	for (i = 0; i < 100 && me.resync; i++) {
 		poll(NULL, 0, 10);
 		watch_node();
 	}
-	for (s = me.seat; s < me.seat + SEATS; s++) {
+	for (s = me.slot; s < me.slot + SLOTS; s++) {
 		if (s->state == VACANT)
 			continue;
-		while (take(s))
+		while (receive_one(s))
 			;
-		if (s->state == IN)
-			note(s, "end", "");
+		if (s->state == JOINED)
+			log_event(s, "end", "");
 	}
-	say("ended");
+	report_phase("ended");
 	for (;;)
 		pause();
 }
@@ -814,38 +814,38 @@ static void finish(void)
 static void run(void)
 {
 	/* Not more often: that would keep a slow guest's processors busy. */
-	int nap = 20 * time_scale();
-	struct pollfd p[SEATS];
-	uint64_t now, looked = 0;
+	int period_ms = 20 * time_scale();
+	struct pollfd p[SLOTS];
+	uint64_t now, last_update = 0;
 	int i;
 
 	while (!me.end) {
-		for (i = 0; i < SEATS; i++) {
-			struct seat *s = &me.seat[i];
+		for (i = 0; i < SLOTS; i++) {
+			struct slot *s = &me.slot[i];
 
 			p[i].fd = s->state == VACANT ? -1 : s->fd;
-			p[i].events = s->read_ms && !me.calm ? 0 : POLLIN;
-			if (s->refused)
+			p[i].events = s->read_ms && !me.quiesce ? 0 : POLLIN;
+			if (s->blocked)
 				p[i].events |= POLLOUT;
 		}
 		/* The files that tell how far the run is do not wake poll. */
-		if (poll(p, SEATS, nap) < 0 && errno != EINTR)
+		if (poll(p, SLOTS, period_ms) < 0 && errno != EINTR)
 			die("poll", -errno);
 		now = now_ms();
-		for (i = 0; i < SEATS; i++) {
-			struct seat *s = &me.seat[i];
+		for (i = 0; i < SLOTS; i++) {
+			struct slot *s = &me.slot[i];
 
 			if (p[i].fd >= 0 && p[i].revents & POLLOUT)
-				s->refused = false;
+				s->blocked = false;
 			if (s->state != VACANT)
 				receive(s, now);
 			send_some(s, now);
-			move(s, now);
+			churn(s, now);
 		}
-		if (now - looked >= 2 * (uint64_t)nap) {
-			looked = now;
+		if (now - last_update >= 2 * (uint64_t)period_ms) {
+			last_update = now;
 			watch_node();
-			look_around();
+			update_phase();
 		}
 	}
 	finish();
@@ -853,7 +853,7 @@ static void run(void)
 
 /* ---- the files of a killed process ---- */
 
-static bool is_last_word(const char *line)
+static bool is_final_event(const char *line)
 {
 	return strstr(line, "{\"e\":\"left\"") == line ||
 	       strstr(line, "{\"e\":\"crash\"") == line ||
@@ -862,7 +862,7 @@ static bool is_last_word(const char *line)
 }
 
 /* Removes half a last line, and adds a crash if the file has no end. */
-static void mark(const char *path)
+static void complete_log(const char *path)
 {
 	const char *name = strrchr(path, '/') + 1;
 	char *text, *last, line[128];
@@ -883,7 +883,7 @@ static void mark(const char *path)
 		die(path, -errno);
 	last = len > 1 ? memrchr(text, '\n', len - 1) : NULL;
 	/* An empty file: the member was killed before it wrote "join". */
-	if (len && !is_last_word(last ? last + 1 : text)) {
+	if (len && !is_final_event(last ? last + 1 : text)) {
 		n = snprintf(line, sizeof(line),
 			     "{\"e\":\"crash\",\"m\":\"%.*s\"}\n",
 			     (int)strlen(name) - 4, name);
@@ -893,7 +893,7 @@ static void mark(const char *path)
 	close(fd);
 }
 
-static void mark_all(void)
+static void complete_logs(void)
 {
 	char pattern[512];
 	glob_t found;
@@ -904,13 +904,13 @@ static void mark_all(void)
 		return;
 	for (i = 0; i < found.gl_pathc; i++)
 		if (!strstr(found.gl_pathv[i], ".0.log"))
-			mark(found.gl_pathv[i]);
+			complete_log(found.gl_pathv[i]);
 	globfree(&found);
 }
 
 /* ---- all of it ---- */
 
-static void take_orders(char *list)
+static void parse_orders(char *list)
 {
 	char *word;
 	int order;
@@ -924,7 +924,7 @@ static void take_orders(char *list)
 	}
 }
 
-static void take_groups(char *list)
+static void parse_groups(char *list)
 {
 	char *word;
 
@@ -954,8 +954,8 @@ static void start(void)
 	snprintf(log, sizeof(log), "%s.0", me.name);
 	me.epochs = open_log(log);
 	/* The node may have been in its epoch before: ask for it. */
-	me.lost = true;
-	join(&me.seat[0]);
+	me.resync = true;
+	join(&me.slot[0]);
 }
 
 int main(int argc, char **argv)
@@ -969,9 +969,9 @@ int main(int argc, char **argv)
 		else if (c == 'd')
 			me.dir = optarg;
 		else if (c == 'g')
-			take_groups(optarg);
+			parse_groups(optarg);
 		else if (c == 'o')
-			take_orders(optarg);
+			parse_orders(optarg);
 		else if (c == 's')
 			me.random = strtoull(optarg, NULL, 0) * 2654435769U + 1;
 		else if (c == 'k')
@@ -985,7 +985,7 @@ int main(int argc, char **argv)
 		return 2;
 	}
 	if (killed) {
-		mark_all();
+		complete_logs();
 		return 0;
 	}
 	start();

@@ -23,7 +23,7 @@
 #include "deadline.h"
 #include "gsock.h"
 
-enum { HELLO = 48, AT_ID = 16, AT_INC = 24 };
+enum { HELLO_LEN = 48, OFFSET_ID = 16, OFFSET_INC = 24 };
 
 static void die(const char *what)
 {
@@ -31,13 +31,13 @@ static void die(const char *what)
 	exit(2);
 }
 
-static void say_hello(void)
+static void forge_hellos(void)
 {
 	struct sockaddr_in all = { .sin_family = AF_INET,
 				   .sin_port = htons(GSOCK_PORT_DEFAULT) };
 	struct ip_mreqn join = { .imr_ifindex = if_nametoindex("eth0") };
 	int fd = socket(AF_INET, SOCK_DGRAM, 0);
-	char buf[HELLO + 1];
+	char buf[HELLO_LEN + 1];
 	uint32_t id;
 
 	all.sin_addr.s_addr = inet_addr("239.255.27.106");
@@ -45,17 +45,17 @@ static void say_hello(void)
 	if (bind(fd, (struct sockaddr *)&all, sizeof(all)) ||
 	    setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &join, sizeof(join)))
 		die("discovery_race: listen");
-	while (recv(fd, buf, sizeof(buf), 0) != HELLO)
+	while (recv(fd, buf, sizeof(buf), 0) != HELLO_LEN)
 		;
 	close(fd);
 	for (id = 1000;; id++) {
 		uint32_t src = htonl(id);
 
-		memcpy(buf + AT_ID, &src, sizeof(src));
-		memcpy(buf + AT_INC, &src, sizeof(src));
+		memcpy(buf + OFFSET_ID, &src, sizeof(src));
+		memcpy(buf + OFFSET_INC, &src, sizeof(src));
 		fd = socket(AF_INET, SOCK_DGRAM, 0);
 		setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &join, sizeof(join));
-		sendto(fd, buf, HELLO, 0, (struct sockaddr *)&all, sizeof(all));
+		sendto(fd, buf, HELLO_LEN, 0, (struct sockaddr *)&all, sizeof(all));
 		close(fd);
 		usleep(500);
 	}
@@ -112,7 +112,7 @@ static void swap(struct nl_sock *sk, const void *old, int old_len,
 		die("discovery_race: bearers");
 }
 
-static int rounds(int left)
+static int run_rounds(int left)
 {
 	struct nl_sock *sk = nl_socket_alloc();
 	int i;
@@ -140,10 +140,10 @@ static int rounds(int left)
 int main(int argc, char **argv)
 {
 	if (argc == 2 && !strcmp(argv[1], "hello"))
-		say_hello();
+		forge_hellos();
 	if (argc != 5 || strcmp(argv[1], "swap") ||
 	    inet_pton(AF_INET, argv[2], v4) != 1 ||
 	    inet_pton(AF_INET6, argv[3], v6) != 1 || gsock_ctx_new(&ctx))
 		return 2;
-	return rounds(atoi(argv[4]));
+	return run_rounds(atoi(argv[4]));
 }

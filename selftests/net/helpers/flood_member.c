@@ -25,7 +25,7 @@
 static char buf[GROUP_MSG_MAX];
 static int fd, n, size;
 
-static void turns(void)
+static void alternate(void)
 {
 	int i;
 
@@ -34,7 +34,7 @@ static void turns(void)
 	printf("sent %d\n", i);
 }
 
-static void first(void)
+static void send_first(void)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 	int i, err = 0, got = 0;
@@ -57,28 +57,28 @@ static void *send_all(void *arg)
 	return arg;
 }
 
-static void buffer(void)
+static void check_sndbuf(void)
 {
-	int i, now, most = 0, room = 2 * size;
-	socklen_t len = sizeof(room);
+	int i, now, peak = 0, sndbuf = 2 * size;
+	socklen_t len = sizeof(sndbuf);
 	pthread_t t[4];
 	struct group_status st;
 
-	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, sizeof(room));
-	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &room, &len);
+	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &sndbuf, sizeof(sndbuf));
+	getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &sndbuf, &len);
 	for (i = 0; i < 4; i++)
 		pthread_create(&t[i], NULL, send_all, NULL);
 	do {
 		ioctl(fd, SIOCOUTQ, &now);
-		most = now > most ? now : most;
+		peak = now > peak ? now : peak;
 		drain(fd);
 		status_of(fd, &st);
 	} while (st.sent < 4ULL * n);
-	printf("most %d of %d\n", most, room);
-	exit(most > room || !most);
+	printf("peak %d of %d\n", peak, sndbuf);
+	exit(peak > sndbuf || !peak);
 }
 
-static int evicted(void)
+static int await_eviction(void)
 {
 	struct group_status st;
 
@@ -103,17 +103,17 @@ int main(int argc, char **argv)
 	if (try_join(fd, argv[2]) || !wait_for(fd, POLLOUT))
 		return perror("join"), 1;
 	switch (argv[1][0]) {
-	case 't':
-		turns();
+	case 'a':
+		alternate();
 		return 0;
-	case 'f':
-		first();
-		return 0;
-	case 'b':
-		buffer();
+	case 's':
+		if (strcmp(argv[1], "sndbuf"))
+			send_first();
+		else
+			check_sndbuf();
 		return 0;
 	case 'e':
-		return evicted();
+		return await_eviction();
 	case 'l':
 		wait_for(fd, POLLIN);
 		shutdown(fd, SHUT_WR);

@@ -155,7 +155,7 @@ static void request_any(struct request *r, int cmd)
 	}
 	if (one_in(16))
 		put(r, below(GSOCK_A_PEER_MAX + 2), area, below(80));
-	damage(r->attrs, r->head.nlmsg_len - NLMSG_LENGTH(GENL_HDRLEN));
+	maybe_corrupt(r->attrs, r->head.nlmsg_len - NLMSG_LENGTH(GENL_HDRLEN));
 }
 
 static bool call_configure(void)
@@ -204,7 +204,7 @@ static bool call_monitor(void)
 	if (!one_in(3))
 		return recv(fd, any_buffer(4096), 4096, MSG_DONTWAIT) > 0;
 	request_query(&r);
-	return send(fd, &r, about(r.head.nlmsg_len), MSG_DONTWAIT) > 0;
+	return send(fd, &r, fuzz_len(r.head.nlmsg_len), MSG_DONTWAIT) > 0;
 }
 
 #endif /* FUZZ_NETLINK_H */

@@ -20,7 +20,7 @@
 
 static bool over_ipv6;
 /* The relay loses one datagram in so many, and damages one in so many; 0: none. */
-static unsigned int lose_every, damage_every;
+static unsigned int lose_every, corrupt_every;
 
 /* Datagrams that were sent with splice(). The kernel may still refer to these pages. */
 static char spliced[16][4096] __attribute__((__aligned__(4096)));
@@ -160,7 +160,7 @@ static void send_segments(int fd, char *data, uint16_t len)
 		struct cmsghdr head;
 		uint16_t size;
 	} control = { { CMSG_LEN(sizeof(len)), SOL_UDP, UDP_SEGMENT }, len };
-	struct iovec iov[] = { { data, len }, { data, len }, { data, about(len) } };
+	struct iovec iov[] = { { data, len }, { data, len }, { data, fuzz_len(len) } };
 	struct msghdr msg = { .msg_iov = iov, .msg_iovlen = 3, .msg_control = &control,
 			      .msg_controllen = sizeof(control) };
 
@@ -176,7 +176,7 @@ static bool relay_one(int node, int peer, const int *pipe_fd)
 
 	if (len <= 0 || (lose_every && one_in(lose_every)))
 		return false;
-	if (damage_every && one_in(damage_every))
+	if (corrupt_every && one_in(corrupt_every))
 		data[below(len < 160 ? len : 160)] = any_number();
 	if (one_in(2))
 		return send_spliced(to, pipe_fd, data, len);

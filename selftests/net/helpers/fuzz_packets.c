@@ -44,8 +44,8 @@ enum {
 	TTL = 63,
 	/* How many datagrams are sent; fewer in a slow guest. */
 	STRICT_COUNT = 200000,
-	FREE_COUNT = 60000,
-	STRANGER_COUNT = 4000,
+	UNRESTRICTED_COUNT = 60000,
+	UNKNOWN_COUNT = 4000,
 	BURST = 32,
 	COUNTERS = 64,
 };
@@ -68,13 +68,13 @@ static struct {
 	int raw;
 	uint64_t sent;
 	uint64_t messages; /* items of members that were captured */
-	uint64_t made[HOSTILE_N];
+	uint64_t generated[HOSTILE_N];
 	struct hostile_corpus corpus;
 } w;
 
 static int failed;
 
-static void say(bool ok, const char *name)
+static void report(bool ok, const char *name)
 {
 	printf("%s %s\n", ok ? "pass" : "fail", name);
 	fflush(stdout);
@@ -84,7 +84,7 @@ static void say(bool ok, const char *name)
 static void enter(int node)
 {
 	if (setns(w.ns[node], CLONE_NEWNET))
-		talk_die("setns");
+		die("setns");
 }
 
 /* ---- the network ---- */
@@ -100,24 +100,24 @@ static void open_all(void)
 		snprintf(path, sizeof(path), "/run/netns/n%d", i + 1);
 		w.ns[i] = open(path, O_RDONLY | O_CLOEXEC);
 		if (w.ns[i] < 0)
-			talk_die(path);
+			die(path);
 		enter(i);
 		if (gsock_ctx_new(&w.ctx[i]))
-			talk_die("netlink");
+			die("netlink");
 		w.capture[i] = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK,
 				      htons(ETH_P_ALL));
 		ll.sll_ifindex = if_nametoindex("eth0");
 		if (w.capture[i] < 0 ||
 		    bind(w.capture[i], (struct sockaddr *)&ll, sizeof(ll)))
-			talk_die("packet socket");
+			die("packet socket");
 		setsockopt(w.capture[i], SOL_SOCKET, SO_RCVBUFFORCE, &big,
 			   sizeof(big));
-		talk_open(i);
+		traffic_open(i);
 	}
 	enter(1);
 	w.raw = socket(AF_INET, SOCK_RAW, IPPROTO_RAW);
 	if (w.raw < 0)
-		talk_die("raw socket");
+		die("raw socket");
 }
 
 static void link_set(int node, bool up)
@@ -128,11 +128,11 @@ static void link_set(int node, bool up)
 	enter(node);
 	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0 || ioctl(fd, SIOCGIFFLAGS, &req))
-		talk_die("interface");
+		die("interface");
 	req.ifr_flags &= ~IFF_UP;
 	req.ifr_flags |= up ? IFF_UP : 0;
 	if (ioctl(fd, SIOCSIFFLAGS, &req))
-		talk_die("interface");
+		die("interface");
 	close(fd);
 }
 
@@ -149,18 +149,18 @@ static uint32_t be(const uint8_t *p, int n)
  * Returns the length of the datagram at @p; 0: it cannot be told. Nodes send
  * super-packets, and a packet socket sees them before they are cut up.
  */
-static uint32_t datagram_len(const uint8_t *p, uint32_t room)
+static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 {
 	uint32_t hdr, at, len, i, messages = 0;
 
-	if (room < HOSTILE_HEAD || be(p, 2) != 0x4753)
+	if (avail < HOSTILE_HDR || be(p, 2) != 0x4753)
 		return 0;
 	hdr = be(p + 4, 2);
-	if (p[3] != HOSTILE_DATA || hdr > room)
-		return hdr <= room ? hdr : 0;
-	at = HOSTILE_HEAD + HOSTILE_BODY;
+	if (p[3] != HOSTILE_DATA || hdr > avail)
+		return hdr <= avail ? hdr : 0;
+	at = HOSTILE_HDR + HOSTILE_BODY;
 	len = hdr;
-	for (i = 0; i < p[HOSTILE_HEAD + 26] && at + 4 <= hdr; i++) {
+	for (i = 0; i < p[HOSTILE_HDR + 26] && at + 4 <= hdr; i++) {
 		const uint8_t *it = p + at;
 		uint32_t ext = be(it + 2, 2), total = be(it + 4, 4);
 
@@ -182,7 +182,7 @@ static uint32_t datagram_len(const uint8_t *p, uint32_t room)
 		}
 		at += ext;
 	}
-	if (len > room)
+	if (len > avail)
 		return 0;
 	w.messages += messages;
 	return len;
@@ -231,9 +231,9 @@ static void capture(void)
 static void capture_for(int ms)
 {
 	struct timespec tick = { .tv_nsec = 5000000 };
-	uint64_t end = talk_now() + ms;
+	uint64_t end = now_ms() + ms;
 
-	while (talk_now() < end) {
+	while (now_ms() < end) {
 		nanosleep(&tick, NULL);
 		capture();
 	}
@@ -281,7 +281,7 @@ static void send_raw(uint32_t from, uint16_t sport, int to,
 	while (sendto(w.raw, &d, sizeof(d.ip) + len, 0, (struct sockaddr *)&sin,
 		      sizeof(sin)) < 0) {
 		if (errno != ENOBUFS && errno != EAGAIN)
-			talk_die("send");
+			die("send");
 		sched_yield();
 	}
 	w.sent++;
@@ -295,7 +295,7 @@ static void counters_get(int node, struct counters *c)
 
 	memset(c, 0, sizeof(*c));
 	if (gsock_counters_get(w.ctx[node], &all))
-		talk_die("counters");
+		die("counters");
 	for (rec = gsock_rec_nested(all); rec; rec = gsock_rec_next(rec)) {
 		if (!gsock_rec_has(rec, GSOCK_A_COUNTER_NAME) ||
 		    c->n == COUNTERS)
@@ -331,7 +331,7 @@ static bool settled(void)
 		int n = 0;
 
 		if (gsock_node_get(w.ctx[i], &node))
-			talk_die("node");
+			die("node");
 		own = gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
 		for (rec = gsock_rec_nested(node); rec;
 		     rec = gsock_rec_next(rec))
@@ -350,10 +350,10 @@ static bool settled(void)
 
 static bool wait_for(bool (*done)(void), int seconds)
 {
-	uint64_t end = talk_now() + seconds * 1000 * time_scale();
+	uint64_t end = now_ms() + seconds * 1000 * time_scale();
 
 	while (!done()) {
-		if (talk_now() > end)
+		if (now_ms() > end)
 			return false;
 		capture_for(20);
 	}
@@ -378,7 +378,7 @@ static long meminfo(const char *name)
  * Lets each processor give back the free pages that it keeps: they are not in
  * use.
  */
-static void mem_settle(void)
+static void drain_pcp_lists(void)
 {
 	int fd = open("/proc/sys/vm/compact_memory", O_WRONLY | O_CLOEXEC);
 
@@ -390,7 +390,7 @@ static void mem_settle(void)
 
 static long mem_used(void)
 {
-	mem_settle();
+	drain_pcp_lists();
 	return meminfo("MemTotal") - meminfo("MemAvailable");
 }
 
@@ -401,7 +401,7 @@ static long mem_base, slab_base;
  * each datagram; pages within 16 MiB, since the kernel's own caches vary by
  * half of that.
  */
-static bool mem_back(void)
+static bool mem_recovered(void)
 {
 	return mem_used() - mem_base < 16384 &&
 	       meminfo("Slab") - slab_base < 4096;
@@ -415,7 +415,7 @@ static bool mem_back(void)
  */
 static void pace(uint64_t base, uint64_t sent)
 {
-	uint64_t end = talk_now() + 5000;
+	uint64_t end = now_ms() + 5000;
 	struct counters a, b;
 
 	do {
@@ -426,14 +426,14 @@ static void pace(uint64_t base, uint64_t sent)
 		    base + sent)
 			return;
 		capture_for(5);
-	} while (talk_now() < end);
+	} while (now_ms() < end);
 }
 
 static uint64_t attack(uint32_t count, bool strict)
 {
 	struct counters a, b;
 	struct hostile_pkt pkt;
-	uint64_t base, replays = w.made[HOSTILE_REPLAY];
+	uint64_t base, replays = w.generated[HOSTILE_REPLAY];
 	uint32_t i;
 
 	counters_get(0, &a);
@@ -443,7 +443,7 @@ static uint64_t attack(uint32_t count, bool strict)
 	for (i = 0; i < count; i++) {
 		int to = hostile_rand(&w.corpus, 2) ? 0 : 2;
 
-		w.made[hostile_make(&w.corpus, &pkt, strict, 1, to)]++;
+		w.generated[hostile_make(&w.corpus, &pkt, strict, 1, to)]++;
 		send_raw(2, PORT, to, &pkt);
 		if (i % BURST == 0)
 			capture();
@@ -451,7 +451,7 @@ static uint64_t attack(uint32_t count, bool strict)
 			pace(base, i);
 	}
 	pace(base, count);
-	return w.made[HOSTILE_REPLAY] - replays;
+	return w.generated[HOSTILE_REPLAY] - replays;
 }
 
 /* Says whether this counter has grown, and prints by how much. */
@@ -464,7 +464,7 @@ static bool grew(const struct counters *before, const struct counters *now,
 	return by;
 }
 
-static bool reasons(const struct counters *before, const struct counters *now)
+static bool all_reasons_counted(const struct counters *before, const struct counters *now)
 {
 	static const char *const each[] = { "drop_short",     "drop_version",
 					    "drop_cluster",   "drop_type",
@@ -481,7 +481,7 @@ static bool reasons(const struct counters *before, const struct counters *now)
 /*
  * Sends datagrams that are right, but come from addresses that are no peer's.
  */
-static void strangers(void)
+static void test_unknown_senders(void)
 {
 	struct counters before, now;
 	struct hostile_pkt pkt;
@@ -489,7 +489,7 @@ static void strangers(void)
 
 	counters_get(0, &before);
 	enter(1);
-	for (i = 0; i < STRANGER_COUNT; i++) {
+	for (i = 0; i < UNKNOWN_COUNT; i++) {
 		pkt = *hostile_any(&w.corpus, -1);
 		if (i % 2)
 			send_raw(99, PORT, 0, &pkt);
@@ -501,8 +501,8 @@ static void strangers(void)
 	capture_for(500);
 	counters_get(0, &now);
 	grew(&before, &now, "drop_path");
-	say(counter(&now, "drop_path") - counter(&before, "drop_path") ==
-		    STRANGER_COUNT,
+	report(counter(&now, "drop_path") - counter(&before, "drop_path") ==
+		    UNKNOWN_COUNT,
 	    "each datagram of a stranger is dropped and counted");
 }
 
@@ -512,9 +512,9 @@ static void strangers(void)
  * Captures datagrams of all types. For some of them there has to be a view
  * change.
  */
-static void learn(void)
+static void build_corpus(void)
 {
-	static const uint8_t types[] = { HOSTILE_BEAT,
+	static const uint8_t types[] = { HOSTILE_HEARTBEAT,
 					 HOSTILE_PROBE,
 					 HOSTILE_PREPARE,
 					 6,
@@ -537,11 +537,11 @@ static void learn(void)
 	link_set(2, false);
 	capture_for(2000 * time_scale());
 	link_set(2, true);
-	say(wait_for(settled, 60), "all are in one view after a link was cut");
+	report(wait_for(settled, 60), "all are in one view after a link was cut");
 	memcpy(w.corpus.since, w.corpus.seen, sizeof(w.corpus.seen));
 	/* Wait until all heartbeats that are kept are of this view. */
-	for (n = 0; n < 200 && w.corpus.seen[HOSTILE_BEAT][1] -
-					       w.corpus.since[HOSTILE_BEAT][1] <
+	for (n = 0; n < 200 && w.corpus.seen[HOSTILE_HEARTBEAT][1] -
+					       w.corpus.since[HOSTILE_HEARTBEAT][1] <
 				       HOSTILE_KEEP;
 	     n++)
 		capture_for(100);
@@ -553,65 +553,65 @@ static void learn(void)
 			all = false;
 		}
 	}
-	say(all, "packets of every type were captured");
-	say(w.messages > 100, "messages of members were captured");
+	report(all, "packets of every type were captured");
+	report(w.messages > 100, "messages of members were captured");
 }
 
-static uint32_t part = 1;
+static uint32_t volume_div = 1;
 
 /* Fewer datagrams in a slow guest: there is still each kind among them. */
-static uint32_t some_of(uint32_t count)
+static uint32_t scaled_count(uint32_t count)
 {
 	uint32_t slow = time_scale() * time_scale();
 
-	return count / (slow > part ? slow : part);
+	return count / (slow > volume_div ? slow : volume_div);
 }
 
-static bool talk_enough(void)
+static bool enough_traffic(void)
 {
-	return talk_sent() > 1000 / time_scale();
+	return traffic_delivered() > 1000 / time_scale();
 }
 
-static void strict(void)
+static void test_strict(void)
 {
-	uint32_t count = some_of(STRICT_COUNT);
+	uint32_t count = scaled_count(STRICT_COUNT);
 	struct counters a0, a1, b0, b1;
-	uint64_t dropped, replays, told;
+	uint64_t dropped, replays, disruptions;
 	bool all = true;
 	int i;
 
-	talk_send(false);
-	say(wait_for(talk_all_here, 60), "all earlier messages arrive");
+	traffic_enable(false);
+	report(wait_for(traffic_all_delivered, 60), "all earlier messages arrive");
 	mem_base = mem_used();
 	slab_base = meminfo("Slab");
-	talk_anew();
-	talk_send(true);
+	traffic_reset();
+	traffic_enable(true);
 	capture_for(500);
-	told = talk_told();
+	disruptions = traffic_disruptions();
 	counters_get(0, &a0);
 	counters_get(2, &b0);
 	replays = attack(count, true);
-	say(wait_for(talk_enough, 60), "members send many messages meanwhile");
+	report(wait_for(enough_traffic, 60), "members send many messages meanwhile");
 	counters_get(0, &a1);
 	counters_get(2, &b1);
-	talk_send(false);
-	say(wait_for(talk_all_here, 60), "every message has arrived");
-	talk_report();
-	say(!talk_bad(), "no message was altered, doubled or out of order");
-	say(talk_told() == told, "no member was suspended or has left");
-	say(talk_same_order(), "all read the total messages in one order");
+	traffic_enable(false);
+	report(wait_for(traffic_all_delivered, 60), "every message has arrived");
+	traffic_report();
+	report(!traffic_errors(), "no message was altered, doubled or out of order");
+	report(traffic_disruptions() == disruptions, "no member was suspended or has left");
+	report(traffic_same_order(), "all read the total messages in one order");
 	dropped = a1.drops - a0.drops + b1.drops - b0.drops;
 	printf("# sent %u, of which %llu said before; dropped %llu\n",
 	       count, (unsigned long long)replays,
 	       (unsigned long long)dropped);
-	say(dropped >= count - replays && dropped <= count,
+	report(dropped >= count - replays && dropped <= count,
 	    "each hostile datagram was dropped and counted");
-	say(reasons(&a0, &a1), "node 1 has counted each reason");
-	say(reasons(&b0, &b1), "node 3 has counted each reason");
+	report(all_reasons_counted(&a0, &a1), "node 1 has counted each reason");
+	report(all_reasons_counted(&b0, &b1), "node 3 has counted each reason");
 	for (i = 0; i < HOSTILE_STRICT; i++)
-		all &= w.made[i] > 0;
-	say(all, "every kind of the strict set was sent");
-	say(wait_for(mem_back, 30), "no more memory is in use than before");
+		all &= w.generated[i] > 0;
+	report(all, "every kind of the strict set was sent");
+	report(wait_for(mem_recovered, 30), "no more memory is in use than before");
 	printf("# memory %+ld KiB, slab %+ld KiB\n", mem_used() - mem_base,
 	       meminfo("Slab") - slab_base);
 }
@@ -621,25 +621,25 @@ static void strict(void)
  * messages that it does not have, the others forget them. A view change ends
  * that, and a node that cannot follow comes back as a newcomer.
  */
-static void anything(void)
+static void test_unrestricted(void)
 {
-	talk_send(true);
-	attack(some_of(FREE_COUNT), false);
+	traffic_enable(true);
+	attack(scaled_count(UNRESTRICTED_COUNT), false);
 	link_set(1, false);
 	capture_for(2000);
 	link_set(1, true);
-	say(wait_for(settled, 120), "all are in one view after any lies");
-	talk_send(false);
+	report(wait_for(settled, 120), "all are in one view after any lies");
+	traffic_enable(false);
 	/* Wait until no earlier message is under way. */
-	wait_for(talk_quiet, 60);
-	talk_anew();
-	talk_send(true);
-	say(wait_for(talk_enough, 60), "members exchange messages again");
-	talk_send(false);
-	say(wait_for(talk_all_here, 60) && !talk_bad(),
+	wait_for(traffic_idle, 60);
+	traffic_reset();
+	traffic_enable(true);
+	report(wait_for(enough_traffic, 60), "members exchange messages again");
+	traffic_enable(false);
+	report(wait_for(traffic_all_delivered, 60) && !traffic_errors(),
 	    "all new messages arrive, in order");
-	talk_report();
-	say(wait_for(mem_back, 30), "no more memory is in use than before");
+	traffic_report();
+	report(wait_for(mem_recovered, 30), "no more memory is in use than before");
 	printf("# memory %+ld KiB, slab %+ld KiB\n", mem_used() - mem_base,
 	       meminfo("Slab") - slab_base);
 }
@@ -651,15 +651,15 @@ int main(int argc, char **argv)
 	memset(&w.corpus, 0, sizeof(w.corpus));
 	w.corpus.rng = argc > 1 ? strtoull(argv[1], NULL, 0) : 1;
 	if (argc > 2)
-		part = strtoul(argv[2], NULL, 0);
+		volume_div = strtoul(argv[2], NULL, 0);
 	open_all();
-	talk_start();
-	talk_send(true);
-	learn();
-	strangers();
-	strict();
-	anything();
-	talk_stop();
+	traffic_start();
+	traffic_enable(true);
+	build_corpus();
+	test_unknown_senders();
+	test_strict();
+	test_unrestricted();
+	traffic_stop();
 	for (i = 0; i < HOSTILE_NODES; i++)
 		gsock_ctx_free(w.ctx[i]);
 	return failed;

@@ -35,7 +35,7 @@
 #include <string.h>
 
 enum {
-	HOSTILE_HEAD = 48, /* of every datagram: GPE_WIRE_HDR */
+	HOSTILE_HDR = 48, /* of every datagram: GPE_WIRE_HDR */
 	HOSTILE_BODY = 28, /* of DATA, ACK, STATUS, REPAIR */
 	HOSTILE_LEN = 1472, /* largest, of an Ethernet frame */
 	HOSTILE_KEEP = 64, /* captured ones of each type and sender */
@@ -44,7 +44,7 @@ enum {
 
 /* The types of kmod/engine/wire/packet.h. */
 enum {
-	HOSTILE_BEAT = 1,
+	HOSTILE_HEARTBEAT = 1,
 	HOSTILE_PROBE,
 	HOSTILE_GOODBYE,
 	HOSTILE_REFUSE,
@@ -63,10 +63,10 @@ enum {
  * The changes to a datagram. The strict set comes first: all of it is dropped
  * but REPLAY.
  */
-#define HOSTILE_HOWS(X)                               \
+#define HOSTILE_MUTATIONS(X)                               \
 	X(NOISE, "noise")                             \
-	X(HEADED, "noise behind a head")              \
-	X(CUT, "cut off")                             \
+	X(RANDOM_BODY, "noise behind a head")              \
+	X(TRUNCATE, "cut off")                             \
 	X(LONGER, "bytes added")                      \
 	X(MAGIC, "another magic or version")          \
 	X(CLUSTER, "another cluster")                 \
@@ -83,12 +83,12 @@ enum {
 	X(FIELD, "any field set to a limit")          \
 	X(RETYPE, "any known type")                   \
 	X(SPLICE, "spliced anywhere")                 \
-	X(FIT, "cut or grown, with lengths that fit") \
+	X(RESIZE, "cut or grown, with lengths that fit") \
 	X(ANY_REPLAY, "sent before, by any node to any node")
 
-enum hostile_how {
+enum hostile_mutation {
 #define X(id, text) HOSTILE_##id,
-	HOSTILE_HOWS(X)
+	HOSTILE_MUTATIONS(X)
 #undef X
 		HOSTILE_N,
 	HOSTILE_STRICT = HOSTILE_REPLAY + 1
@@ -113,13 +113,13 @@ struct hostile_corpus {
 	struct hostile_pkt pkt[HOSTILE_TYPES][HOSTILE_NODES][HOSTILE_KEEP];
 };
 
-static inline uint32_t hostile_rand(struct hostile_corpus *c, uint32_t below)
+static inline uint32_t hostile_rand(struct hostile_corpus *c, uint32_t limit)
 {
 	uint64_t z = (c->rng += 0x9e3779b97f4a7c15ULL); /* splitmix64 */
 
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
 	z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
-	return (uint32_t)((z ^ (z >> 31)) >> 32) % below;
+	return (uint32_t)((z ^ (z >> 31)) >> 32) % limit;
 }
 
 static inline void hostile_noise(struct hostile_corpus *c, uint8_t *p,
@@ -136,7 +136,7 @@ static inline void hostile_capture(struct hostile_corpus *c, uint8_t from,
 	struct hostile_pkt *pkt;
 	uint8_t type;
 
-	if (len < HOSTILE_HEAD || len > HOSTILE_LEN)
+	if (len < HOSTILE_HDR || len > HOSTILE_LEN)
 		return;
 	type = data[3];
 	if (!type || type >= HOSTILE_TYPES)
@@ -199,11 +199,11 @@ static inline void hostile_set_len(uint8_t *p, uint32_t hdr_len)
 /* ---- the strict set ---- */
 
 /* Puts noise behind a right head. */
-static inline bool hostile_headed(struct hostile_corpus *c,
+static inline bool hostile_random_body(struct hostile_corpus *c,
 				  struct hostile_pkt *p)
 {
-	p->len = HOSTILE_HEAD + hostile_rand(c, 1025 - HOSTILE_HEAD);
-	hostile_noise(c, p->data + HOSTILE_HEAD, p->len - HOSTILE_HEAD);
+	p->len = HOSTILE_HDR + hostile_rand(c, 1025 - HOSTILE_HDR);
+	hostile_noise(c, p->data + HOSTILE_HDR, p->len - HOSTILE_HDR);
 	hostile_set_len(p->data, p->len);
 	p->data[3] = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
 	/* These two types have no body that could be wrong. */
@@ -214,10 +214,10 @@ static inline bool hostile_headed(struct hostile_corpus *c,
 static inline bool hostile_range(struct hostile_corpus *c,
 				 struct hostile_pkt *p)
 {
-	uint8_t *body = p->data + HOSTILE_HEAD;
+	uint8_t *body = p->data + HOSTILE_HDR;
 
 	switch (p->data[3]) {
-	case HOSTILE_BEAT:
+	case HOSTILE_HEARTBEAT:
 		if (hostile_rand(c, 2))
 			body[22] = 5 + hostile_rand(c, 251); /* state */
 		else
@@ -255,20 +255,20 @@ static inline bool hostile_halves(struct hostile_corpus *c,
 {
 	const struct hostile_pkt *q = hostile_any(c, -1);
 	uint32_t at, shorter = p->len < q->len ? p->len : q->len;
-	bool alike = (hostile_is_ballot(p->data[3]) &&
+	bool same_layout = (hostile_is_ballot(p->data[3]) &&
 		      hostile_is_ballot(q->data[3])) ||
 		     p->data[3] == q->data[3];
 
-	if (alike || p->len == q->len || shorter <= HOSTILE_HEAD + 1)
+	if (same_layout || p->len == q->len || shorter <= HOSTILE_HDR + 1)
 		return false;
-	at = HOSTILE_HEAD + 1 + hostile_rand(c, shorter - HOSTILE_HEAD - 1);
+	at = HOSTILE_HDR + 1 + hostile_rand(c, shorter - HOSTILE_HDR - 1);
 	memcpy(p->data + at, q->data + at, q->len - at);
 	p->len = q->len;
 	return true;
 }
 
-static inline bool hostile_head(struct hostile_corpus *c, struct hostile_pkt *p,
-				enum hostile_how how)
+static inline bool hostile_mutate_header(struct hostile_corpus *c, struct hostile_pkt *p,
+				enum hostile_mutation mutation)
 {
 	uint8_t type = p->data[3];
 	static const uint8_t zero[8];
@@ -276,11 +276,11 @@ static inline bool hostile_head(struct hostile_corpus *c, struct hostile_pkt *p,
 	 * These are taken from any source: a PROBE, a REFUSE, and a BEAT that
 	 * answers a PROBE.
 	 */
-	bool anybody = type == HOSTILE_PROBE || type == HOSTILE_REFUSE ||
-		       (type == HOSTILE_BEAT &&
-			memcmp(p->data + HOSTILE_HEAD + 8, zero, 8));
+	bool any_source = type == HOSTILE_PROBE || type == HOSTILE_REFUSE ||
+		       (type == HOSTILE_HEARTBEAT &&
+			memcmp(p->data + HOSTILE_HDR + 8, zero, 8));
 
-	switch (how) {
+	switch (mutation) {
 	case HOSTILE_MAGIC:
 		hostile_change(c, p->data, 3);
 		return true;
@@ -309,7 +309,7 @@ static inline bool hostile_head(struct hostile_corpus *c, struct hostile_pkt *p,
 			hostile_change(c, p->data + 16, 4);
 		else
 			hostile_change(c, p->data + 24, 8);
-		return !anybody;
+		return !any_source;
 	default:
 		hostile_change(c, p->data + 40, 8);
 		return type >= HOSTILE_DATA;
@@ -322,10 +322,10 @@ static inline void hostile_bits(struct hostile_corpus *c, struct hostile_pkt *p)
 {
 	uint32_t n = 1 + hostile_rand(c, hostile_rand(c, 4) ? 3 : 32);
 	/* Most bytes are payload, but the first ones matter more. */
-	uint32_t room = hostile_rand(c, 4) && p->len > 192 ? 192 : p->len;
+	uint32_t span = hostile_rand(c, 4) && p->len > 192 ? 192 : p->len;
 
 	while (n--)
-		p->data[hostile_rand(c, room)] ^= 1 << hostile_rand(c, 8);
+		p->data[hostile_rand(c, span)] ^= 1 << hostile_rand(c, 8);
 }
 
 static inline void hostile_field(struct hostile_corpus *c,
@@ -333,14 +333,14 @@ static inline void hostile_field(struct hostile_corpus *c,
 {
 	static const uint8_t fill[] = { 0x00, 0xff, 0x7f, 0x80, 0x3f, 0x01 };
 	uint32_t width = 1 << hostile_rand(c, 4), at, i;
-	uint32_t room = p->len < 192 ? p->len : 192;
+	uint32_t span = p->len < 192 ? p->len : 192;
 
-	if (room < HOSTILE_HEAD + width)
+	if (span < HOSTILE_HDR + width)
 		return;
 	at = hostile_rand(c, 8)
-		     ? HOSTILE_HEAD +
-			       hostile_rand(c, room - HOSTILE_HEAD - width + 1)
-		     : hostile_rand(c, room - width + 1);
+		     ? HOSTILE_HDR +
+			       hostile_rand(c, span - HOSTILE_HDR - width + 1)
+		     : hostile_rand(c, span - width + 1);
 	switch (hostile_rand(c, 3)) {
 	case 0: /* a limit */
 		p->data[at] = fill[hostile_rand(c, sizeof(fill))];
@@ -375,9 +375,9 @@ static inline void hostile_splice(struct hostile_corpus *c,
 }
 
 /* Sets another length, also in the header. */
-static inline void hostile_fit(struct hostile_corpus *c, struct hostile_pkt *p)
+static inline void hostile_resize(struct hostile_corpus *c, struct hostile_pkt *p)
 {
-	uint32_t len = HOSTILE_HEAD + hostile_rand(c, 400);
+	uint32_t len = HOSTILE_HDR + hostile_rand(c, 400);
 
 	if (len > p->len)
 		hostile_noise(c, p->data + p->len, len - p->len);
@@ -391,31 +391,31 @@ static inline void hostile_fit(struct hostile_corpus *c, struct hostile_pkt *p)
  * would help. So they stay below 2^61 here, which is still above every true
  * one.
  */
-static inline void hostile_tame(struct hostile_pkt *p)
+static inline void hostile_limit_counters(struct hostile_pkt *p)
 {
-	static const uint8_t beat[] = { 40, HOSTILE_HEAD };
+	static const uint8_t heartbeat[] = { 40, HOSTILE_HDR };
 	/* Ballot, nonce, and the numbers that blobs begin with. */
 	static const uint8_t ballot[] = { 40,
-					  HOSTILE_HEAD + 8,
-					  HOSTILE_HEAD + 32,
-					  HOSTILE_HEAD + 40,
-					  HOSTILE_HEAD + 48,
-					  HOSTILE_HEAD + 56 };
-	bool is_beat = p->len > 3 && p->data[3] == HOSTILE_BEAT;
-	const uint8_t *at = is_beat ? beat : ballot;
-	size_t i, n = is_beat ? sizeof(beat) : sizeof(ballot);
+					  HOSTILE_HDR + 8,
+					  HOSTILE_HDR + 32,
+					  HOSTILE_HDR + 40,
+					  HOSTILE_HDR + 48,
+					  HOSTILE_HDR + 56 };
+	bool is_heartbeat = p->len > 3 && p->data[3] == HOSTILE_HEARTBEAT;
+	const uint8_t *at = is_heartbeat ? heartbeat : ballot;
+	size_t i, n = is_heartbeat ? sizeof(heartbeat) : sizeof(ballot);
 
-	if (p->len <= 3 || (!is_beat && !hostile_is_ballot(p->data[3])))
+	if (p->len <= 3 || (!is_heartbeat && !hostile_is_ballot(p->data[3])))
 		return;
 	for (i = 0; i < n; i++)
 		if (at[i] < p->len)
 			p->data[at[i]] &= 0x1f;
 }
 
-static inline void hostile_free(struct hostile_corpus *c, struct hostile_pkt *p,
-				enum hostile_how how)
+static inline void hostile_mutate(struct hostile_corpus *c, struct hostile_pkt *p,
+				enum hostile_mutation mutation)
 {
-	switch (how) {
+	switch (mutation) {
 	case HOSTILE_BITS:
 		hostile_bits(c, p);
 		break;
@@ -430,13 +430,13 @@ static inline void hostile_free(struct hostile_corpus *c, struct hostile_pkt *p,
 	case HOSTILE_SPLICE:
 		hostile_splice(c, p);
 		break;
-	case HOSTILE_FIT:
-		hostile_fit(c, p);
+	case HOSTILE_RESIZE:
+		hostile_resize(c, p);
 		break;
 	default:
 		break;
 	}
-	hostile_tame(p);
+	hostile_limit_counters(p);
 }
 
 /* ---- both sets ---- */
@@ -445,17 +445,17 @@ static inline void hostile_free(struct hostile_corpus *c, struct hostile_pkt *p,
  * A datagram that node @me has sent to node @to in this node view, unchanged.
  */
 static inline bool hostile_replay(struct hostile_corpus *c,
-				  struct hostile_pkt *p, int me, int to)
+				  struct hostile_pkt *p, int src, int to)
 {
 	uint32_t type = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
-	const struct hostile_pkt *q = hostile_pick(c, type, me);
+	const struct hostile_pkt *q = hostile_pick(c, type, src);
 
 	if (!q || !(q->to & (1 << to)) || type == HOSTILE_GOODBYE ||
 	    type == HOSTILE_REFUSE)
 		return false;
 	/* All datagrams that are kept have to be of this view. */
-	if ((type == HOSTILE_BEAT || hostile_is_ballot(type)) &&
-	    c->seen[type][me] - c->since[type][me] < HOSTILE_KEEP)
+	if ((type == HOSTILE_HEARTBEAT || hostile_is_ballot(type)) &&
+	    c->seen[type][src] - c->since[type][src] < HOSTILE_KEEP)
 		return false;
 	*p = *q;
 	return true;
@@ -463,20 +463,20 @@ static inline bool hostile_replay(struct hostile_corpus *c,
 
 /* Makes a datagram in this way; false: it cannot be done with the one drawn. */
 static inline bool hostile_try(struct hostile_corpus *c, struct hostile_pkt *p,
-			       enum hostile_how how, int me, int to)
+			       enum hostile_mutation mutation, int src, int to)
 {
-	if (how == HOSTILE_REPLAY)
-		return hostile_replay(c, p, me, to);
+	if (mutation == HOSTILE_REPLAY)
+		return hostile_replay(c, p, src, to);
 	*p = *hostile_any(c,
-			  how < HOSTILE_STRICT && hostile_rand(c, 4) ? me : -1);
-	switch (how) {
+			  mutation < HOSTILE_STRICT && hostile_rand(c, 4) ? src : -1);
+	switch (mutation) {
 	case HOSTILE_NOISE:
 		p->len = hostile_rand(c, HOSTILE_LEN + 1);
 		hostile_noise(c, p->data, p->len);
 		return true;
-	case HOSTILE_HEADED:
-		return hostile_headed(c, p);
-	case HOSTILE_CUT:
+	case HOSTILE_RANDOM_BODY:
+		return hostile_random_body(c, p);
+	case HOSTILE_TRUNCATE:
 		p->len = hostile_rand(c, p->len);
 		return true;
 	case HOSTILE_LONGER:
@@ -490,9 +490,9 @@ static inline bool hostile_try(struct hostile_corpus *c, struct hostile_pkt *p,
 	case HOSTILE_HALVES:
 		return hostile_halves(c, p);
 	default:
-		if (how < HOSTILE_STRICT)
-			return hostile_head(c, p, how);
-		hostile_free(c, p, how);
+		if (mutation < HOSTILE_STRICT)
+			return hostile_mutate_header(c, p, mutation);
+		hostile_mutate(c, p, mutation);
 		return true;
 	}
 }
@@ -507,18 +507,18 @@ static inline bool hostile_try(struct hostile_corpus *c, struct hostile_pkt *p,
  *
  * Return: what was done.
  */
-static inline enum hostile_how hostile_make(struct hostile_corpus *c,
+static inline enum hostile_mutation hostile_make(struct hostile_corpus *c,
 					    struct hostile_pkt *p, bool strict,
-					    int me, int to)
+					    int src, int to)
 {
-	enum hostile_how how;
+	enum hostile_mutation mutation;
 
 	do {
-		how = hostile_rand(c, strict || !hostile_rand(c, 4)
+		mutation = hostile_rand(c, strict || !hostile_rand(c, 4)
 					      ? HOSTILE_STRICT
 					      : HOSTILE_N);
-	} while (!hostile_try(c, p, how, me, to));
-	return how;
+	} while (!hostile_try(c, p, mutation, src, to));
+	return mutation;
 }
 
 #endif /* FUZZ_PACKETS_H */

@@ -13,11 +13,11 @@
  * What each socket has read last, so that answers and messages to one member have a
  * receiver. Threads share it without a lock: a torn value is one more random input.
  */
-static struct heard {
+static struct last_received {
 	struct sockaddr_group from;
 	struct group_view_id view;
 	uint32_t query;
-} heard[SOCKETS];
+} last_received[SOCKETS];
 
 static int any_socket(void)
 {
@@ -26,8 +26,8 @@ static int any_socket(void)
 
 static int set_option(int fd, int level, int opt, void *val, size_t len)
 {
-	damage(val, len);
-	return setsockopt(fd, level, opt, val, about(len));
+	maybe_corrupt(val, len);
+	return setsockopt(fd, level, opt, val, fuzz_len(len));
 }
 
 static int set_number(int fd, int level, int opt, int val)
@@ -68,14 +68,14 @@ static bool bind_or_connect(int fd, const char *name)
 {
 	struct sockaddr_group addr[2] = { addr_of(name) };
 
-	damage(addr, sizeof(*addr));
+	maybe_corrupt(addr, sizeof(*addr));
 	if (one_in(8))
-		return !connect(fd, (struct sockaddr *)addr, about(sizeof(*addr)));
-	return !bind(fd, (struct sockaddr *)addr, about(sizeof(*addr)));
+		return !connect(fd, (struct sockaddr *)addr, fuzz_len(sizeof(*addr)));
+	return !bind(fd, (struct sockaddr *)addr, fuzz_len(sizeof(*addr)));
 }
 
 /* Is @fd of no more use as a group socket? */
-static bool is_spent(int fd)
+static bool is_unusable(int fd)
 {
 	struct group_status status;
 
@@ -89,7 +89,7 @@ static bool call_join(void)
 	const char *name = any_group();
 	int type = *name == 'd' ? SOCK_DGRAM : SOCK_SEQPACKET, fd = any_socket(), tries;
 
-	for (tries = 0; tries < 4 && !is_spent(fd); tries++)
+	for (tries = 0; tries < 4 && !is_unusable(fd); tries++)
 		fd = any_socket();
 	if (tries == 4 && !one_in(4))
 		return false;
@@ -139,15 +139,15 @@ static void add_receivers(struct msghdr *msg, int fd)
 static bool call_send(void)
 {
 	int fd = any_socket(), order = below(GROUP_ORDER_LOSSY + 1);
-	struct heard last = heard[fd - FD_SOCKET];
+	struct last_received last = last_received[fd - FD_SOCKET];
 	struct sockaddr_group any = { AF_GROUP, GROUP_ADDR_ANY };
-	struct group_query ask = { 1 + below(100), below(3), ONE_OF(0, 1, 50) };
-	struct group_reply answer = { last.query,
+	struct group_query query = { 1 + below(100), below(3), ONE_OF(0, 1, 50) };
+	struct group_reply reply = { last.query,
 				      ONE_OF(0, GROUP_REASON_DECLINED) };
 	size_t len = any_length(), head = below(len + 1);
 	struct iovec iov[] = { { area, head }, { any_buffer(len - head), len - head } };
 	uint64_t control[128];
-	struct msghdr msg = { .msg_namelen = about(sizeof(any)), .msg_iov = iov,
+	struct msghdr msg = { .msg_namelen = fuzz_len(sizeof(any)), .msg_iov = iov,
 			      .msg_iovlen = 2, .msg_control = control };
 
 	if (one_in(3))
@@ -157,17 +157,17 @@ static bool call_send(void)
 	if (one_in(16))
 		add_cmsg(&msg, GROUP_CMSG_VIEW, &last.view, sizeof(last.view));
 	if (msg.msg_name == &last.from && one_in(2))
-		add_cmsg(&msg, GROUP_CMSG_REPLY, &answer, sizeof(answer));
+		add_cmsg(&msg, GROUP_CMSG_REPLY, &reply, sizeof(reply));
 	else if (one_in(5))
-		add_cmsg(&msg, GROUP_CMSG_QUERY, &ask, sizeof(ask));
+		add_cmsg(&msg, GROUP_CMSG_QUERY, &query, sizeof(query));
 	else if (one_in(10))
 		add_receivers(&msg, fd);
-	damage(&last.from, sizeof(last.from));
-	damage(control, msg.msg_controllen);
+	maybe_corrupt(&last.from, sizeof(last.from));
+	maybe_corrupt(control, msg.msg_controllen);
 	return sendmsg(fd, &msg, one_in(50) ? any_number() : 0) >= 0;
 }
 
-static void remember(struct heard *last, struct msghdr *msg)
+static void remember(struct last_received *last, struct msghdr *msg)
 {
 	struct cmsghdr *c;
 
@@ -185,20 +185,20 @@ static void remember(struct heard *last, struct msghdr *msg)
 
 static bool call_receive(void)
 {
-	int fd = any_socket(), n, most = ONE_OF(1, 4, 30);
+	int fd = any_socket(), n, max = ONE_OF(1, 4, 30);
 
-	for (n = 0; n < most; n++) {
+	for (n = 0; n < max; n++) {
 		int flags = ONE_OF(0, 0, 0, MSG_PEEK, MSG_TRUNC, one_in(8) ? any_number() : 0);
 		size_t len = one_in(4) ? any_length() : GROUP_MSG_MAX;
 		struct iovec iov = { any_buffer(len), len };
 		struct sockaddr_group from = {};
 		uint64_t control[32];
-		struct msghdr msg = { &from, about(sizeof(from) - 8) + 8, &iov, 1, control,
+		struct msghdr msg = { &from, fuzz_len(sizeof(from) - 8) + 8, &iov, 1, control,
 				      one_in(8) ? below(sizeof(control)) : sizeof(control) };
 
 		if (recvmsg(fd, &msg, flags | (one_in(20) ? 0 : MSG_DONTWAIT)) < 0)
 			break;
-		remember(&heard[fd - FD_SOCKET], &msg);
+		remember(&last_received[fd - FD_SOCKET], &msg);
 	}
 	return n;
 }
@@ -257,7 +257,7 @@ static bool call_set(void)
 static bool call_get(void)
 {
 	int fd = any_socket();
-	struct group_identity id[8] = { { heard[fd - FD_SOCKET].from } };
+	struct group_identity id[8] = { { last_received[fd - FD_SOCKET].from } };
 	socklen_t len = one_in(2) ? sizeof(id) : below(sizeof(id));
 	void *to = one_in(8) ? any_buffer(len) : id;
 
@@ -298,7 +298,7 @@ static bool call_splice(void)
 	else
 		n = splice(any_socket(), NULL, p[1], NULL, len, flags);
 	if (n > 0)
-		n = splice(p[0], NULL, any_socket(), NULL, about(n), flags);
+		n = splice(p[0], NULL, any_socket(), NULL, fuzz_len(n), flags);
 	close(p[0]);
 	close(p[1]);
 	return n > 0;

@@ -298,7 +298,7 @@ static void run_round(void)
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	lose_every = ONE_OF(0, 0, 100, 10);
 	disrupt_every = ONE_OF(1, 10, 100, 1000);
-	damage_every = disrupt_every == 1 ? ONE_OF(0, 30) : 0;
+	corrupt_every = disrupt_every == 1 ? ONE_OF(0, 30) : 0;
 	sigaction(SIGALRM, &no_restart, NULL);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGIO, SIG_IGN);

@@ -80,7 +80,7 @@ static inline uint32_t any_number(void)
 }
 
 /* Now and then changes a byte or a word of a valid argument. */
-static inline void damage(void *arg, size_t len)
+static inline void maybe_corrupt(void *arg, size_t len)
 {
 	uint32_t word = any_number();
 
@@ -93,7 +93,7 @@ static inline void damage(void *arg, size_t len)
 }
 
 /* Mostly @len, else a length up to a little more. */
-static inline size_t about(size_t len)
+static inline size_t fuzz_len(size_t len)
 {
 	return one_in(32) ? below(len + 8) : len;
 }

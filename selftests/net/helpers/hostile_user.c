@@ -25,13 +25,13 @@ static int fd[PAIRS][2];
 static int join_group(const char *name, int large)
 {
 	struct group_props p = { .msg_max = large ? 0 : 1000 };
-	int fd = group_socket(), least = 1, err;
+	int fd = group_socket(), min_rcvbuf = 1, err;
 
 	if (fd < 0)
 		return -1;
 	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
 	if (!large)
-		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &least, sizeof(least));
+		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_rcvbuf, sizeof(min_rcvbuf));
 	err = try_join(fd, name);
 	if (!err)
 		return fd;
@@ -62,7 +62,7 @@ static int disturb(int *pair, const char *name, int large)
 int main(int argc, char **argv)
 {
 	struct rlimit lim = { 2 * PAIRS + 24, 2 * PAIRS + 24 };
-	int n = argc > 1 ? atoi(argv[1]) : 1, told = 0;
+	int n = argc > 1 ? atoi(argv[1]) : 1, reported = 0;
 	struct sched_param param = { 0 };
 	unsigned int i;
 	char name[40];
@@ -75,7 +75,7 @@ int main(int argc, char **argv)
 	for (i = 0;; i++) {
 		snprintf(name, sizeof(name), "attack%d-%u", n, i);
 		if (disturb(fd[i % (n == 1 ? LARGE : PAIRS)], name, n == 1) &&
-		    !told++) {
+		    !reported++) {
 			puts("busy");
 			fflush(stdout);
 		}

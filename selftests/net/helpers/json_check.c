@@ -17,29 +17,29 @@
 static char *text;
 static const char *p, *end;
 
-static void bad(const char *why)
+static void fail(const char *reason)
 {
-	fprintf(stderr, "json_check: byte %zu: %s\n", (size_t)(p - text), why);
+	fprintf(stderr, "json_check: byte %zu: %s\n", (size_t)(p - text), reason);
 	exit(1);
 }
 
-static void space(void)
+static void skip_space(void)
 {
 	while (p < end && strchr(" \t\r\n", *p))
 		p++;
 }
 
-static void want(char c)
+static void expect(char c)
 {
-	space();
+	skip_space();
 	if (p == end || *p != c)
-		bad("another character expected");
+		fail("another character expected");
 	p++;
 }
 
-static bool is(char c)
+static bool accept_char(char c)
 {
-	space();
+	skip_space();
 	if (p == end || *p != c)
 		return false;
 	p++;
@@ -49,20 +49,20 @@ static bool is(char c)
 /* Returns the bytes between the quotes. */
 static size_t string(const char **start)
 {
-	want('"');
+	expect('"');
 	for (*start = p; p < end && *p != '"'; p++) {
 		if ((unsigned char)*p < 0x20)
-			bad("control character in a string");
+			fail("control character in a string");
 		if (*p != '\\')
 			continue;
 		if (++p == end || !strchr("\"\\/bfnrtu", *p))
-			bad("bad escape");
+			fail("bad escape");
 		if (*p == 'u' && (end - p < 5 ||
 				  strspn(p + 1, "0123456789abcdefABCDEF") < 4))
-			bad("bad escape of four digits");
+			fail("bad escape of four digits");
 	}
 	if (p == end)
-		bad("string without end");
+		fail("string without end");
 	p++;
 	return p - 1 - *start;
 }
@@ -70,7 +70,7 @@ static size_t string(const char **start)
 static void digits(void)
 {
 	if (p == end || *p < '0' || *p > '9')
-		bad("digit expected");
+		fail("digit expected");
 	while (p < end && *p >= '0' && *p <= '9')
 		p++;
 }
@@ -95,25 +95,25 @@ static void number(void)
 	}
 }
 
-static void word(void)
+static void literal(void)
 {
-	static const char *const words[] = { "true", "false", "null" };
+	static const char *const literals[] = { "true", "false", "null" };
 	size_t i, n;
 
 	for (i = 0; i < 3; i++) {
-		n = strlen(words[i]);
-		if ((size_t)(end - p) >= n && !memcmp(p, words[i], n)) {
+		n = strlen(literals[i]);
+		if ((size_t)(end - p) >= n && !memcmp(p, literals[i], n)) {
 			p += n;
 			return;
 		}
 	}
-	bad("no value");
+	fail("no value");
 }
 
 /*
  * Returns the rest of @path after @key; NULL when it begins with another key.
  */
-static const char *below(const char *path, const char *key, size_t len)
+static const char *subpath(const char *path, const char *key, size_t len)
 {
 	if (!path || strncmp(path, key, len))
 		return NULL;
@@ -124,25 +124,25 @@ static const char *below(const char *path, const char *key, size_t len)
 
 static void value(int depth, const char *path);
 
-static void list(int depth, const char *path, char last)
+static void container(int depth, const char *path, char closer)
 {
 	const char *start;
 	char key[16];
 	size_t i, len;
 
-	if (is(last))
+	if (accept_char(closer))
 		return;
-	for (i = 0; !i || is(','); i++) {
-		if (last == '}') {
+	for (i = 0; !i || accept_char(','); i++) {
+		if (closer == '}') {
 			len = string(&start);
-			want(':');
+			expect(':');
 		} else {
 			len = snprintf(key, sizeof(key), "%zu", i);
 			start = key;
 		}
-		value(depth, below(path, start, len));
+		value(depth, subpath(path, start, len));
 	}
-	want(last);
+	expect(closer);
 }
 
 static void value(int depth, const char *path)
@@ -151,16 +151,16 @@ static void value(int depth, const char *path)
 	size_t len;
 
 	if (depth > DEPTH_MAX)
-		bad("too deep");
-	if (is('{')) {
-		list(depth + 1, path, '}');
+		fail("too deep");
+	if (accept_char('{')) {
+		container(depth + 1, path, '}');
 		return;
 	}
-	if (is('[')) {
-		list(depth + 1, path, ']');
+	if (accept_char('[')) {
+		container(depth + 1, path, ']');
 		return;
 	}
-	space();
+	skip_space();
 	start = p;
 	if (p < end && *p == '"') {
 		len = string(&start);
@@ -168,7 +168,7 @@ static void value(int depth, const char *path)
 		if (p < end && (*p == '-' || (*p >= '0' && *p <= '9')))
 			number();
 		else
-			word();
+			literal();
 		len = p - start;
 	}
 	if (path && !*path)
@@ -185,10 +185,10 @@ int main(int argc, char **argv)
 	n = fread(text, 1, TEXT_MAX, stdin);
 	p = text;
 	end = text + n;
-	space();
+	skip_space();
 	if (p == end)
-		bad("no input");
-	for (; p < end; space())
+		fail("no input");
+	for (; p < end; skip_space())
 		value(0, argc > 1 ? argv[1] : NULL);
 	return 0;
 }

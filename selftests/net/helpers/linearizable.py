@@ -21,16 +21,16 @@ class Op(NamedTuple):
     value: int
 
 
-def first_wrong(ops: list[Op]) -> Op | None:
+def first_violation(ops: list[Op]) -> Op | None:
     """The first operation, by its end, that fits no order; all are on one key."""
     events = sorted([(op.begin, 0, i) for i, op in enumerate(ops)] +
                     [(op.end, 1, i) for i, op in enumerate(ops)])
-    under_way: set[int] = set()
+    pending: set[int] = set()
     # Possible values of the key, each with the open operations that have taken place.
     states = {(frozenset[int](), 0)}
     for _, ends, i in events:
         if not ends:
-            under_way.add(i)
+            pending.add(i)
             continue
         found, todo, seen = set(), list(states), set(states)
         while todo:
@@ -38,14 +38,14 @@ def first_wrong(ops: list[Op]) -> Op | None:
             if i in done:
                 found.add((done - {i}, value))
                 continue
-            for k in under_way - done:
+            for k in pending - done:
                 after = (done | {k}, ops[k].value)
                 if (ops[k].write or ops[k].value == value) and after not in seen:
                     seen.add(after)
                     todo.append(after)
         if not found:
             return ops[i]
-        under_way.remove(i)
+        pending.remove(i)
         states = found
     return None
 
@@ -58,11 +58,11 @@ def main() -> int:
                 begin, end, kind, key, value = line.split()
                 op = Op(int(begin), int(end), kind == "w", int(key), int(value))
                 keys.setdefault(op.key, []).append(op)
-    wrong = [op for ops in keys.values() if (op := first_wrong(ops))]
-    for op in wrong:
-        print("fits no order:", op)
+    violations = [op for ops in keys.values() if (op := first_violation(ops))]
+    for op in violations:
+        print("not linearizable:", op)
     print(sum(map(len, keys.values())), "operations")
-    return 1 if wrong or not keys else 0
+    return 1 if violations or not keys else 0
 
 
 sys.exit(main())

@@ -11,12 +11,12 @@
 #include "sockets.h"
 
 /* Waits until poll reports @what for all sockets. */
-static int all(const int *fd, int n, short what)
+static int wait_all(const int *fd, int n, short events)
 {
 	int i;
 
 	for (i = 0; i < n; i++)
-		if (!(wait_for(fd[i], what) & what))
+		if (!(wait_for(fd[i], events) & events))
 			return -1;
 	return 0;
 }
@@ -43,7 +43,7 @@ int main(int argc, char **argv)
 			return 1;
 		}
 	}
-	if (all(fd, n, POLLOUT)) {
+	if (wait_all(fd, n, POLLOUT)) {
 		printf("# a join did not end\n");
 		return 1;
 	}

@@ -12,17 +12,17 @@
 #include <sys/resource.h>
 #include "sockets.h"
 
-struct crowd {
+struct group_set {
 	int n;
 	int ep;
 	int *fd;
 	unsigned int *members;	/* in the view read last */
-	char *heard;		/* a message has come */
+	char *got_message;		/* a message has come */
 	uint64_t first, last;	/* when the first and the last changed */
 };
 
 /* Reads all that one socket has. */
-static int read_one(struct crowd *c, int i)
+static int read_one(struct group_set *c, int i)
 {
 	static char buf[65536];
 	struct group_event ev;
@@ -33,7 +33,7 @@ static int read_one(struct crowd *c, int i)
 	while ((n = recvmsg(c->fd[i], &m, MSG_DONTWAIT)) >= 0) {
 		memcpy(&ev, buf, sizeof(ev));
 		if (!(m.msg_flags & MSG_NOTIFICATION)) {
-			c->heard[i] = 1;
+			c->got_message[i] = 1;
 		} else if (ev.type == GROUP_EV_VIEW) {
 			c->members[i] = ev.members;
 			c->last = now_ms();
@@ -54,23 +54,23 @@ static int read_one(struct crowd *c, int i)
  * Returns how many groups have another number of members; with 0, how many have
  * had no message yet.
  */
-static int lacking(const struct crowd *c, unsigned int members)
+static int count_pending(const struct group_set *c, unsigned int members)
 {
 	int i, n = 0;
 
 	for (i = 0; i < c->n; i++)
-		n += members ? c->members[i] != members : !c->heard[i];
+		n += members ? c->members[i] != members : !c->got_message[i];
 	return n;
 }
 
-static int until(struct crowd *c, unsigned int members, uint64_t limit)
+static int wait_groups(struct group_set *c, unsigned int members, uint64_t limit)
 {
 	uint64_t deadline = now_ms() + limit;
 	struct epoll_event ev[64];
 	int i, n;
 
 	c->first = 0;
-	while (lacking(c, members)) {
+	while (count_pending(c, members)) {
 		n = epoll_wait(c->ep, ev, 64, 100);
 		for (i = 0; i < n; i++)
 			if (read_one(c, ev[i].data.u32))
@@ -79,20 +79,20 @@ static int until(struct crowd *c, unsigned int members, uint64_t limit)
 			continue;
 		printf("# %s: %d of %d groups lack it\n",
 		       members ? "the view" : "a message",
-		       lacking(c, members), c->n);
+		       count_pending(c, members), c->n);
 		return -1;
 	}
 	return 0;
 }
 
-static int join_all(struct crowd *c)
+static int join_all(struct group_set *c)
 {
 	struct epoll_event ev = { .events = EPOLLIN };
 	char name[32];
 	int i, err;
 
 	for (i = 0; i < c->n; i++) {
-		snprintf(name, sizeof(name), "crowd%d", i);
+		snprintf(name, sizeof(name), "many%d", i);
 		c->fd[i] = group_socket();
 		err = c->fd[i] < 0 ? -errno :
 				     set_int(c->fd[i], GROUP_EVENTS, 15);
@@ -109,7 +109,7 @@ static int join_all(struct crowd *c)
 	return 0;
 }
 
-static int send_all(struct crowd *c)
+static int send_all(struct group_set *c)
 {
 	int i;
 
@@ -125,7 +125,7 @@ static int send_all(struct crowd *c)
 
 int main(int argc, char **argv)
 {
-	struct crowd c = { .n = argc > 1 ? atoi(argv[1]) : 0 };
+	struct group_set c = { .n = argc > 1 ? atoi(argv[1]) : 0 };
 	int members = argc > 2 ? atoi(argv[2]) : 0;
 	uint64_t limit = argc > 3 ? atoi(argv[3]) * 1000ULL : 0;
 	struct rlimit lim = { c.n + 64, c.n + 64 };
@@ -138,18 +138,18 @@ int main(int argc, char **argv)
 	c.ep = epoll_create1(0);
 	c.fd = calloc(c.n, sizeof(*c.fd));
 	c.members = calloc(c.n, sizeof(*c.members));
-	c.heard = calloc(c.n, 1);
-	if (!c.fd || !c.members || !c.heard || c.ep < 0 || join_all(&c) ||
-	    until(&c, members, limit))
+	c.got_message = calloc(c.n, 1);
+	if (!c.fd || !c.members || !c.got_message || c.ep < 0 || join_all(&c) ||
+	    wait_groups(&c, members, limit))
 		return 1;
 	printf("complete: %d groups of %d in %d ms\n", c.n, members,
 	       (int)(now_ms() - t0));
 	fflush(stdout);
-	if (until(&c, members - 1, limit))
+	if (wait_groups(&c, members - 1, limit))
 		return 1;
 	printf("# all views smaller within %d ms\n", (int)(c.last - c.first));
 	t0 = now_ms();
-	if (send_all(&c) || until(&c, 0, limit))
+	if (send_all(&c) || wait_groups(&c, 0, limit))
 		return 1;
 	printf("# a message in each, %d ms\n", (int)(now_ms() - t0));
 	return 0;

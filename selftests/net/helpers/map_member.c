@@ -52,7 +52,7 @@ static int serve(int fd)
 }
 
 /* Sends @op, and reads until the first answer to it has come. */
-static int ask(int fd, const struct op *op, struct op *answer)
+static int request(int fd, const struct op *op, struct op *reply)
 {
 	struct group_event ev;
 	ssize_t n;
@@ -65,30 +65,30 @@ static int ask(int fd, const struct op *op, struct op *answer)
 			return -1;
 		/* The node was cut off: the question may be lost. */
 		if (n == sizeof(ev) && ev.resumed == GROUP_RESUMED_REJOINED) {
-			fprintf(stderr, "asks again\n");
-			return ask(fd, op, answer);
+			fprintf(stderr, "rejoined, retrying\n");
+			return request(fd, op, reply);
 		}
-		memcpy(answer, &ev, sizeof(*answer));
-	} while (n != sizeof(*answer) || answer->nr != op->nr);
+		memcpy(reply, &ev, sizeof(*reply));
+	} while (n != sizeof(*reply) || reply->nr != op->nr);
 	return 0;
 }
 
-static int use(int fd, int seconds)
+static int run_client(int fd, int seconds)
 {
-	long long began = now_us(), from = began;
-	struct op op = { 0 }, answer;
+	long long start = now_us(), from = start;
+	struct op op = { 0 }, reply;
 
 	srand(getpid());
 	setlinebuf(stdout);
-	for (; from < began + seconds * 1000000LL; from = now_us()) {
+	for (; from < start + seconds * 1000000LL; from = now_us()) {
 		op.nr++;
 		op.write = rand() % 2;
 		op.key = rand() % KEYS;
 		op.value = op.write ? getpid() << 16 | op.nr : 0;
-		if (ask(fd, &op, &answer))
+		if (request(fd, &op, &reply))
 			return 1;
 		printf("%lld %lld %c %u %u\n", from, now_us(),
-		       op.write ? 'w' : 'r', op.key, answer.value);
+		       op.write ? 'w' : 'r', op.key, reply.value);
 	}
 	return 0;
 }
@@ -107,7 +107,7 @@ int main(int argc, char **argv)
 		ret = setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &resumed,
 				 sizeof(resumed)) ||
 		      connect(fd, (struct sockaddr *)&a, sizeof(a)) ? 1 :
-		      use(fd, atoi(argv[3]));
+		      run_client(fd, atoi(argv[3]));
 	else
 		ret = bind(fd, (struct sockaddr *)&a, sizeof(a)) ? 1 : serve(fd);
 	if (ret)

@@ -26,7 +26,7 @@ static int small_socket(void)
 	return fd;
 }
 
-static int crowd(int n)
+static int join_many(int n)
 {
 	int fd = -1, err = 0;
 
@@ -45,7 +45,7 @@ static int crowd(int n)
 /*
  * Waits for a view of so many members; returns its number, 0: it did not come.
  */
-static uint64_t view_of(int fd, unsigned int members)
+static uint64_t wait_view(int fd, unsigned int members)
 {
 	uint64_t deadline = now_ms() + 3 * DEADLINE_MS;
 	struct group_view v;
@@ -65,7 +65,7 @@ int main(int argc, char **argv)
 {
 	int n = argc > 1 ? atoi(argv[1]) : 0, fd;
 	struct rlimit lim = { n + 64, n + 64 };
-	uint64_t k[3], t[3];
+	uint64_t seq[3], t[3];
 	pid_t pid;
 
 	if (n < 1 || setrlimit(RLIMIT_NOFILE, &lim)) {
@@ -77,24 +77,24 @@ int main(int argc, char **argv)
 		printf("# join: %s\n", strerror(errno));
 		return 1;
 	}
-	k[0] = view_of(fd, 1);
+	seq[0] = wait_view(fd, 1);
 	t[0] = now_ms();
 	pid = fork();
 	if (!pid) {
 		close(fd);
-		exit(crowd(n));
+		exit(join_many(n));
 	}
-	k[1] = view_of(fd, n + 1);
+	seq[1] = wait_view(fd, n + 1);
 	t[1] = now_ms();
 	kill(pid, SIGKILL);
 	waitpid(pid, NULL, 0);
 	t[2] = now_ms();
-	k[2] = view_of(fd, 1);
+	seq[2] = wait_view(fd, 1);
 	printf("# %d members came in %d views and %d ms, and went in %d views; dead after %d ms\n",
-	       n, (int)(k[1] - k[0]), (int)(t[1] - t[0]), (int)(k[2] - k[1]),
+	       n, (int)(seq[1] - seq[0]), (int)(t[1] - t[0]), (int)(seq[2] - seq[1]),
 	       (int)(t[2] - t[1]));
 	if (argc > 2 && t[2] - t[1] > strtoul(argv[2], NULL, 10))
 		return 1;
-	return !(k[0] && k[1] && k[2] && k[1] - k[0] < n / 2 &&
-		 k[2] - k[1] < n / 2);
+	return !(seq[0] && seq[1] && seq[2] && seq[1] - seq[0] < n / 2 &&
+		 seq[2] - seq[1] < n / 2);
 }

@@ -32,7 +32,7 @@
 #include <time.h>
 #include <unistd.h>
 #include <gsock.h>
-#include "follow.h"
+#include "view_tracker.h"
 
 static struct {
 	const char *group;
@@ -48,20 +48,20 @@ static struct {
 	const char *sizes;	/* next one, NULL: none */
 	const char *all_sizes;
 	int times;
-	bool sums;
+	bool log_checksums;
 	int flags;
-	unsigned int made;
+	unsigned int n_generated;
 	char *line;		/* to be sent next */
 	size_t size;
 	ssize_t len;		/* of it, -1: none */
 	bool marked;
 	bool ended;
 	bool joined;
-	bool waits;		/* a send was refused */
+	bool blocked;		/* a send was refused */
 	bool suspended;
-	bool told;		/* that it cannot send while suspended */
-	bool persists;		/* lack of memory is no reason to end */
-	struct follow list;
+	bool block_logged;		/* that it cannot send while suspended */
+	bool retry_enomem;		/* lack of memory is no reason to end */
+	struct view_tracker list;
 } me = {
 	.name = "member",
 	.order = GROUP_ORDER_TOTAL,
@@ -70,12 +70,12 @@ static struct {
 	.len = -1,
 };
 
-static volatile sig_atomic_t told_to_leave;
+static volatile sig_atomic_t leave_requested;
 
 static void on_term(int sig)
 {
 	(void)sig;
-	told_to_leave = 1;
+	leave_requested = 1;
 }
 
 static void die(const char *what, int err)
@@ -85,12 +85,12 @@ static void die(const char *what, int err)
 }
 
 /* Says whether to try again after this error (-p). */
-static bool again(int err)
+static bool should_retry(int err)
 {
-	return me.persists && (err == -ENOMEM || err == -ENOBUFS);
+	return me.retry_enomem && (err == -ENOMEM || err == -ENOBUFS);
 }
 
-static void happened(const char *fmt, ...)
+static void log_timeline(const char *fmt, ...)
 {
 	struct timespec now;
 	va_list ap;
@@ -109,7 +109,7 @@ static void happened(const char *fmt, ...)
 /* ---- what comes ---- */
 
 /* Valid until the next call. */
-static const char *why_text(const struct group_member *m)
+static const char *reason_text(const struct group_member *m)
 {
 	static char text[64];
 
@@ -130,12 +130,12 @@ static void log_members(const char *what, const struct group_member *m,
 		fprintf(me.log, "%s %u/%u", any ? "" : what, m[i].node,
 			m[i].port);
 		if (m[i].change == GROUP_LEFT)
-			fprintf(me.log, " (%s)", why_text(&m[i]));
+			fprintf(me.log, " (%s)", reason_text(&m[i]));
 		any = true;
 	}
 }
 
-static void tell_view(const struct group_event *ev, const struct gsock_rx *rx)
+static void timeline_view(const struct group_event *ev, const struct gsock_rx *rx)
 {
 	const struct group_member *m, *left;
 	unsigned int i, n, n_left;
@@ -152,31 +152,31 @@ static void tell_view(const struct group_event *ev, const struct gsock_rx *rx)
 	for (i = 0; i < n_left && at < sizeof(text) - 100; i++)
 		at += snprintf(text + at, sizeof(text) - at,
 			       ", node %u port %u left (%s)", left[i].node,
-			       left[i].port, why_text(&left[i]));
-	happened("view of %u members%s", ev->members, text);
+			       left[i].port, reason_text(&left[i]));
+	log_timeline("view of %u members%s", ev->members, text);
 }
 
 static void log_view(const struct group_event *ev, const struct gsock_rx *rx)
 {
 	const struct group_member *m, *left;
 	unsigned int n, n_left;
-	const char *wrong;
+	const char *error;
 
 	m = gsock_rx_members(rx, &n);
 	left = gsock_rx_left(rx, &n_left);
-	wrong = follow_view(&me.list, m, n, left, n_left);
+	error = view_tracker_apply(&me.list, m, n, left, n_left);
 	fprintf(me.log, "view %llu.%llu", ev->view.epoch, ev->view.seq);
 	log_members(" members", m, n, false);
 	log_members(" joined", m, n, true);
 	log_members(" left", left, n_left, false);
 	fputc('\n', me.log);
-	if (wrong)
-		die(wrong, -EPROTO);
-	tell_view(ev, rx);
+	if (error)
+		die(error, -EPROTO);
+	timeline_view(ev, rx);
 	me.joined = true;
 }
 
-static void take_event(const struct gsock_rx *rx)
+static void handle_event(const struct gsock_rx *rx)
 {
 	const struct group_event *ev = gsock_rx_event(rx);
 
@@ -186,25 +186,25 @@ static void take_event(const struct gsock_rx *rx)
 		break;
 	case GROUP_EV_SUSPENDED:
 		fprintf(me.log, "suspended\n");
-		happened("suspended: no quorum here");
+		log_timeline("suspended: no quorum here");
 		me.suspended = true;
 		break;
 	case GROUP_EV_RESUMED:
 		fprintf(me.log, "resumed (%s)\n",
 			gsock_resumed_name(ev->resumed));
-		happened("resumed (%s)", gsock_resumed_name(ev->resumed));
+		log_timeline("resumed (%s)", gsock_resumed_name(ev->resumed));
 		me.suspended = false;
 		break;
 	case GROUP_EV_EVICTED:
 		fprintf(me.log, "evicted (%s)\n",
 			gsock_reason_name(ev->reason));
-		happened("evicted (%s)", gsock_reason_name(ev->reason));
+		log_timeline("evicted (%s)", gsock_reason_name(ev->reason));
 		break;
 	}
 }
 
 /* A checksum: FNV-1a (Fowler, Noll, Vo). */
-static unsigned int sum_of(const char *data, size_t len)
+static unsigned int checksum(const char *data, size_t len)
 {
 	unsigned int sum = 2166136261U;
 
@@ -213,7 +213,7 @@ static unsigned int sum_of(const char *data, size_t len)
 	return sum;
 }
 
-static void take_message(const struct gsock_rx *rx)
+static void handle_message(const struct gsock_rx *rx)
 {
 	const struct sockaddr_group *from = gsock_rx_sender(rx);
 	const struct group_msg_info *info = gsock_rx_info(rx);
@@ -224,8 +224,8 @@ static void take_message(const struct gsock_rx *rx)
 	fprintf(me.log, "message %llu.%llu %llu %s %u/%u ", info->view.epoch,
 		info->view.seq, info->position, gsock_order_name(info->order),
 		from->sgr_node, from->sgr_port);
-	if (me.sums)
-		fprintf(me.log, "%zu bytes %08x\n", len, sum_of(data, len));
+	if (me.log_checksums)
+		fprintf(me.log, "%zu bytes %08x\n", len, checksum(data, len));
 	else
 		fprintf(me.log, "%.*s\n", (int)len, data);
 	if (me.end && len == strlen(me.end) && !memcmp(data, me.end, len))
@@ -238,14 +238,14 @@ static void receive(struct gsock_rx *rx)
 
 	while (!me.ended) {
 		kind = gsock_recv(me.fd, rx, MSG_DONTWAIT);
-		if (kind == -EAGAIN || kind == -EINTR || again(kind))
+		if (kind == -EAGAIN || kind == -EINTR || should_retry(kind))
 			return;
 		if (kind < 0)
 			die("receive", kind);
 		if (kind == GSOCK_MESSAGE)
-			take_message(rx);
+			handle_message(rx);
 		else if (kind == GSOCK_EVENT)
-			take_event(rx);
+			handle_event(rx);
 		else
 			me.ended = true;
 	}
@@ -264,7 +264,7 @@ static bool next_size(void)
 	if (!*me.sizes) {
 		me.sizes = --me.times > 0 ? me.all_sizes : NULL;
 		if (!me.sizes) {
-			happened("has sent all of its messages");
+			log_timeline("has sent all of its messages");
 			return false;
 		}
 	}
@@ -274,9 +274,9 @@ static bool next_size(void)
 		me.size = me.len + 1;
 		me.line = realloc(me.line, me.size);
 	}
-	me.made++;
+	me.n_generated++;
 	for (i = 0; i < me.len; i++)
-		me.line[i] = me.made * 31 + i * 7 + (i >> 8);
+		me.line[i] = me.n_generated * 31 + i * 7 + (i >> 8);
 	return true;
 }
 
@@ -295,7 +295,7 @@ static bool next_line(void)
 			return true;
 		fclose(me.file);
 		me.file = NULL;
-		happened("has sent all of its file");
+		log_timeline("has sent all of its file");
 	}
 	if (!me.mark || me.marked || access(me.mark, F_OK))
 		return false;
@@ -319,14 +319,14 @@ static void send_some(void)
 {
 	int i, err;
 
-	me.waits = false;
+	me.blocked = false;
 	for (i = 0; i < 32 && next_line(); i++) {
 		err = gsock_send(me.fd, me.line, me.len, me.order, me.flags);
-		if (err == -EAGAIN || again(err)) {
-			me.waits = true;
-			if (me.suspended && !me.told)
-				happened("cannot send (EAGAIN)");
-			me.told = me.suspended;
+		if (err == -EAGAIN || should_retry(err)) {
+			me.blocked = true;
+			if (me.suspended && !me.block_logged)
+				log_timeline("cannot send (EAGAIN)");
+			me.block_logged = me.suspended;
 			return;
 		}
 		if (err < 0)
@@ -353,7 +353,7 @@ static FILE *open_out(const char *path)
 	return f;
 }
 
-static void options(int argc, char **argv)
+static void parse_options(int argc, char **argv)
 {
 	int c;
 
@@ -400,10 +400,10 @@ static void options(int argc, char **argv)
 			me.begin = optarg;
 			break;
 		case 's':
-			me.sums = true;
+			me.log_checksums = true;
 			break;
 		case 'p':
-			me.persists = true;
+			me.retry_enomem = true;
 			break;
 		case 'w':
 			me.flags = MSG_NOSIGNAL;
@@ -426,7 +426,7 @@ static void join(void)
 
 	do {
 		me.fd = gsock_open(SOCK_CLOEXEC);
-	} while (again(me.fd));
+	} while (should_retry(me.fd));
 	if (me.fd < 0)
 		die("socket", me.fd);
 	err = gsock_set_events(me.fd, all);
@@ -435,7 +435,7 @@ static void join(void)
 	if (!err) {
 		do {
 			err = gsock_join(me.fd, me.group);
-		} while (again(err));
+		} while (should_retry(err));
 	}
 	if (err)
 		die(me.group, err);
@@ -449,7 +449,7 @@ int main(int argc, char **argv)
 	struct pollfd p;
 	int err;
 
-	options(argc, argv);
+	parse_options(argc, argv);
 	sigaction(SIGTERM, &term, NULL);
 	err = gsock_rx_new(&rx, GROUP_MSG_MAX);
 	if (err)
@@ -459,7 +459,7 @@ int main(int argc, char **argv)
 	while (!me.ended) {
 		p.events = POLLIN;
 		if (!me.begin &&
-		    (me.waits || me.file || me.sizes || me.len >= 0))
+		    (me.blocked || me.file || me.sizes || me.len >= 0))
 			p.events |= POLLOUT;
 		/*
 		 * Look for the files MARK and BEGIN now and then: poll does not
@@ -469,7 +469,7 @@ int main(int argc, char **argv)
 			die("poll", -errno);
 		if (p.revents & (POLLIN | POLLHUP | POLLERR))
 			receive(rx);
-		if (told_to_leave && !leaving) {
+		if (leave_requested && !leaving) {
 			leaving = true;
 			gsock_leave(me.fd);
 		}

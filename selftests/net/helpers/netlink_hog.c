@@ -40,15 +40,15 @@ static int hog(void)
 	return 1;
 }
 
-static long sleeps(void)
+static long voluntary_switches(void)
 {
-	struct rusage use;
+	struct rusage usage;
 
-	getrusage(RUSAGE_SELF, &use);
-	return use.ru_nvcsw;
+	getrusage(RUSAGE_SELF, &usage);
+	return usage.ru_nvcsw;
 }
 
-static int ask(int fd)
+static int get_family(int fd)
 {
 	struct {
 		struct nlmsghdr n;
@@ -63,25 +63,25 @@ static int ask(int fd)
 		       .nla_type = CTRL_ATTR_FAMILY_NAME },
 		.name = "nlctrl",
 	};
-	char answer[8192];
+	char reply[8192];
 
 	return send(fd, &r, sizeof(r), 0) < 0 ||
-	       recv(fd, answer, sizeof(answer), MSG_DONTWAIT) < 0;
+	       recv(fd, reply, sizeof(reply), MSG_DONTWAIT) < 0;
 }
 
-static int wait_often(int n)
+static int count_blocked_requests(int n)
 {
 	int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC), i;
 	long slept = 0;
 
 	for (i = 0; i < n; i++) {
-		long before = sleeps();
+		long before = voluntary_switches();
 
-		if (ask(fd)) {
+		if (get_family(fd)) {
 			perror("netlink_hog");
 			return 1;
 		}
-		slept += sleeps() != before;
+		slept += voluntary_switches() != before;
 		usleep(1000);
 	}
 	printf("%ld\n", slept);
@@ -93,7 +93,7 @@ int main(int argc, char **argv)
 	if (argc == 2 && !strcmp(argv[1], "hog"))
 		return hog();
 	if (argc == 3 && !strcmp(argv[1], "wait"))
-		return wait_often(atoi(argv[2]));
+		return count_blocked_requests(atoi(argv[2]));
 	fprintf(stderr, "usage: netlink_hog hog | wait NUMBER\n");
 	return 2;
 }

@@ -11,7 +11,7 @@ int main(int argc, char **argv)
 {
 	int ms = argc > 2 ? atoi(argv[2]) : 0, a, b;
 	char buf[1000] = "";
-	uint64_t began, n;
+	uint64_t start, n;
 
 	if (ms < 1) {
 		fprintf(stderr, "usage: pingpong GROUP MS\n");
@@ -21,12 +21,12 @@ int main(int argc, char **argv)
 	b = join(argv[1]);
 	if (a < 0 || b < 0)
 		return 1;
-	began = now_ms();
-	for (n = 0; now_ms() < began + ms; n++)
+	start = now_ms();
+	for (n = 0; now_ms() < start + ms; n++)
 		if (send(n & 1 ? a : b, buf, sizeof(buf), 0) != sizeof(buf) ||
 		    recv(a, buf, sizeof(buf), 0) != sizeof(buf) ||
 		    recv(b, buf, sizeof(buf), 0) != sizeof(buf))
 			return 1;
-	printf("%d\n", (int)(n * 1000 / (now_ms() - began)));
+	printf("%d\n", (int)(n * 1000 / (now_ms() - start)));
 	return 0;
 }

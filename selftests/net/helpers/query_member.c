@@ -35,7 +35,7 @@ static void die(const char *what)
 }
 
 /* Sends @text to @to, with a control message of @len bytes. */
-static void say(const struct sockaddr_group *to, const char *text, int type,
+static void send_cmsg(const struct sockaddr_group *to, const char *text, int type,
 		const void *data, size_t len)
 {
 	char ctl[CMSG_SPACE(sizeof(struct group_query))] = {};
@@ -61,10 +61,10 @@ static void say(const struct sockaddr_group *to, const char *text, int type,
  * Reads a message. Returns the kind of its control message, which goes to
  * @data, or 0.
  */
-static int hear(struct sockaddr_group *from, char *text, size_t room, void *data)
+static int recv_cmsg(struct sockaddr_group *from, char *text, size_t size, void *data)
 {
 	char ctl[256];
-	struct iovec iov = { text, room - 1 };
+	struct iovec iov = { text, size - 1 };
 	struct msghdr msg = {
 		.msg_name = from, .msg_namelen = sizeof(*from),
 		.msg_iov = &iov, .msg_iovlen = 1,
@@ -83,32 +83,32 @@ static int hear(struct sockaddr_group *from, char *text, size_t room, void *data
 	return cmsg->cmsg_type;
 }
 
-static void answer(const char *label, const char *how)
+static void serve(const char *label, const char *mode)
 {
 	struct sockaddr_group from;
-	struct group_query ask;
+	struct group_query query;
 	char text[64];
 
 	for (;;) {
-		struct group_reply ans = {};
+		struct group_reply reply = {};
 
-		if (hear(&from, text, sizeof(text), &ask) != GROUP_CMSG_QUERY)
+		if (recv_cmsg(&from, text, sizeof(text), &query) != GROUP_CMSG_QUERY)
 			continue;
-		printf("%s asked %s\n", label, text);
-		if (!strcmp(how, "mute"))
+		printf("%s received %s\n", label, text);
+		if (!strcmp(mode, "ignore"))
 			continue;
-		if (!strcmp(how, "die"))
+		if (!strcmp(mode, "die"))
 			raise(SIGKILL);
-		ans.id = ask.id;
-		if (!strcmp(how, "decline"))
-			ans.reason = GROUP_REASON_DECLINED;
-		say(&from, label, GROUP_CMSG_REPLY, &ans, sizeof(ans));
-		if (!strcmp(how, "twice"))
-			say(&from, label, GROUP_CMSG_REPLY, &ans, sizeof(ans));
+		reply.id = query.id;
+		if (!strcmp(mode, "decline"))
+			reply.reason = GROUP_REASON_DECLINED;
+		send_cmsg(&from, label, GROUP_CMSG_REPLY, &reply, sizeof(reply));
+		if (!strcmp(mode, "twice"))
+			send_cmsg(&from, label, GROUP_CMSG_REPLY, &reply, sizeof(reply));
 	}
 }
 
-static void await(unsigned int members)
+static void await_members(unsigned int members)
 {
 	struct group_view view = {};
 	int left = 10 * DEADLINE_MS;
@@ -124,14 +124,14 @@ static void await(unsigned int members)
 	} while (view.members < members);
 }
 
-static void say_flushed(int ms)
+static void report_flush(int ms)
 {
 	int err = setsockopt(sock, SOL_GROUP, GROUP_FLUSH, &ms, sizeof(ms));
 
 	printf("flush %d: %s\n", ms, err ? strerror(errno) : "stable");
 }
 
-static void say_event(void)
+static void report_event(void)
 {
 	struct pollfd p = { .fd = sock, .events = POLLIN };
 	struct group_event ev = {};
@@ -143,7 +143,7 @@ static void say_event(void)
 }
 
 /* Does what each letter of its input says, and prints how it went. */
-static void flush(void)
+static void run_flush_commands(void)
 {
 	int c, events = 1 << GROUP_EV_STABLE, off = 0;
 
@@ -154,19 +154,19 @@ static void flush(void)
 		if (c == 's' && send(sock, "x", 1, 0) != 1)
 			die("send");
 		else if (c == 'e')
-			say_event();
+			report_event();
 		else if (c == 't')
-			say_flushed(50);
+			report_flush(50);
 		else if (c == 'f')
-			say_flushed(-1);
+			report_flush(-1);
 	}
 }
 
 int main(int argc, char **argv)
 {
 	struct sockaddr_group to, from;
-	struct group_query ask = { .id = 7 };
-	struct group_reply ans = { .remaining = 1 };
+	struct group_query query = { .id = 7 };
+	struct group_reply reply = { .remaining = 1 };
 	char text[64];
 
 	if (argc < 4)
@@ -176,30 +176,30 @@ int main(int argc, char **argv)
 	sock = socket(AF_GROUP, SOCK_SEQPACKET, 0);
 	if (sock < 0 || bind(sock, (void *)&group, sizeof(group)))
 		die("bind");
-	if (!strcmp(argv[2], "answer"))
-		answer(argv[3], argc > 4 ? argv[4] : "");
-	await(atoi(argv[3]));
+	if (!strcmp(argv[2], "reply"))
+		serve(argv[3], argc > 4 ? argv[4] : "");
+	await_members(atoi(argv[3]));
 	if (!strcmp(argv[2], "flush")) {
-		flush();
+		run_flush_commands();
 		return 0;
 	}
 	if (argc < 7)
 		return 2;
-	ask.replies = atoi(argv[4]);
-	ask.timeout_ms = atoi(argv[5]);
+	query.replies = atoi(argv[4]);
+	query.timeout_ms = atoi(argv[5]);
 	to = group;
 	if (!strcmp(argv[6], "any"))
 		to.sgr_kind = GROUP_ADDR_ANY;
-	say(&to, "how are you?", GROUP_CMSG_QUERY, &ask, sizeof(ask));
+	send_cmsg(&to, "how are you?", GROUP_CMSG_QUERY, &query, sizeof(query));
 	/* It reads its own question as well. */
-	while (ans.remaining) {
+	while (reply.remaining) {
 		struct group_reply in;
 
-		if (hear(&from, text, sizeof(text), &in) != GROUP_CMSG_REPLY)
+		if (recv_cmsg(&from, text, sizeof(text), &in) != GROUP_CMSG_REPLY)
 			continue;
-		ans = in;
-		printf("answer '%s' why %u left %u from %u\n", text, ans.reason,
-		       ans.remaining, !!from.sgr_port);
+		reply = in;
+		printf("reply '%s' reason %u remaining %u from %u\n", text, reply.reason,
+		       reply.remaining, !!from.sgr_port);
 	}
 	return 0;
 }

@@ -47,7 +47,7 @@ static char buf[GROUP_MSG_MAX];
 
 /* ---- members and messages ---- */
 
-static void sol(int fd, int opt, int val)
+static void set_sol_socket(int fd, int opt, int val)
 {
 	MUST(!setsockopt(fd, SOL_SOCKET, opt, &val, sizeof(val)));
 }
@@ -61,39 +61,39 @@ static struct group_status status(int fd)
 }
 
 /* 4,096 such sockets fit into a user's memory, and each has room for two bursts. */
-static int small(int fd)
+static int make_small(int fd)
 {
 	struct group_props props = { .msg_max = 64 };
 
 	MUST(!setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props)));
-	sol(fd, SO_RCVBUF, 48 << 10);
+	set_sol_socket(fd, SO_RCVBUF, 48 << 10);
 	return fd;
 }
 
-static void joined(int fd)
+static void await_join(int fd)
 {
 	AWAIT(status(fd).state != GROUP_ST_JOINING);
 	MUST(!status(fd).error);
 }
 
-static void remote_joins(void)
+static void join_remote(void)
 {
-	MUST(!try_join(small(remote), "stall"));
+	MUST(!try_join(make_small(remote), "stall"));
 	MUST(!set_int(remote, GROUP_LOOPBACK, 0));
-	joined(remote);
+	await_join(remote);
 }
 
 /* Fills member[]. @prepare is called before bind, unless it is NULL. */
-static void crowd(int n, void (*prepare)(int fd))
+static void join_members(int n, void (*prepare)(int fd))
 {
-	remote_joins();
+	join_remote();
 	for (int i = 0; i < n; i++) {
-		member[i] = small(group_socket());
+		member[i] = make_small(group_socket());
 		if (prepare)
 			prepare(member[i]);
 		MUST(!try_join(member[i], "stall"));
 	}
-	joined(member[n - 1]);
+	await_join(member[n - 1]);
 }
 
 static struct sockaddr_group name_of(int fd)
@@ -121,7 +121,7 @@ static void send_with(int fd, struct sockaddr_group *to, int type,
 	free(c);
 }
 
-static void say(int fd, const char *letter, int n)
+static void send_letter(int fd, const char *letter, int n)
 {
 	while (n--)
 		MUST(send(fd, letter, 1, 0) == 1);
@@ -180,7 +180,7 @@ static int program_new(void)
 
 static void attach_ebpf(int fd)
 {
-	sol(fd, SO_ATTACH_BPF, program);
+	set_sol_socket(fd, SO_ATTACH_BPF, program);
 }
 
 /* Lets messages through that begin with "y". */
@@ -204,7 +204,7 @@ static void filters(int n, void (*attach)(int fd))
 	struct group_member to[GROUP_TO_MAX] = {};
 	int burst = 1 + 1024 / n;
 
-	crowd(n, attach);
+	join_members(n, attach);
 	for (int i = 0; i < GROUP_TO_MAX; i++) {
 		struct sockaddr_group a = name_of(member[i]);
 
@@ -213,7 +213,7 @@ static void filters(int n, void (*attach)(int fd))
 		to[i].inc = a.sgr_inc;
 	}
 	send_with(remote, NULL, GROUP_CMSG_TO, to, sizeof(to));
-	say(remote, "n", burst);
+	send_letter(remote, "n", burst);
 	for (int i = 0; i < n; i++) {
 		AWAIT(status(member[i]).filtered == burst + (i < GROUP_TO_MAX));
 		MUST(!polled(member[i], POLLIN));
@@ -238,17 +238,17 @@ static void gaps(int n)
 {
 	int from;
 
-	crowd(3, attach_letter);
+	join_members(3, attach_letter);
 	close(remote);
 	from = join("stall");
 	/* Many short gaps make the search in the long one slower. */
 	for (int i = 0; i < 100; i++) {
-		say(from, "y", 1);
-		say(from, "n", 1);
+		send_letter(from, "y", 1);
+		send_letter(from, "n", 1);
 	}
 	/* The sender keeps its own messages in the log, up to GROUP_OWN_MAX. */
-	say(from, "n", n);
-	say(from, "y", 1);
+	send_letter(from, "n", n);
+	send_letter(from, "y", 1);
 	AWAIT(status(member[2]).filtered == n + 100);
 	MUST(drain(member[0]) == 101);
 	MUST(!shutdown(member[1], SHUT_WR));
@@ -262,16 +262,16 @@ static void gaps(int n)
 
 static void bursts(int n)
 {
-	crowd(n, NULL);
-	say(remote, "n", BURST);
+	join_members(n, NULL);
+	send_letter(remote, "n", BURST);
 	AWAIT(status(member[n - 1]).queued >= BURST);
 }
 
 static void lossy(int n)
 {
-	crowd(n, NULL);
+	join_members(n, NULL);
 	MUST(!set_int(remote, GROUP_ORDER, GROUP_ORDER_LOSSY));
-	say(remote, "n", BURST);
+	send_letter(remote, "n", BURST);
 	AWAIT(status(member[n - 1]).queued >= BURST);
 }
 
@@ -289,12 +289,12 @@ static void readers(int n)
 	static pthread_t thread[MEMBERS_MAX];
 	pthread_attr_t attr;
 
-	crowd(n, NULL);
+	join_members(n, NULL);
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, 64 << 10);
 	for (int i = 0; i < n; i++)
 		MUST(!pthread_create(&thread[i], &attr, reader, &member[i]));
-	say(remote, "n", 1);
+	send_letter(remote, "n", 1);
 	for (int i = 0; i < n; i++)
 		pthread_join(thread[i], NULL);
 }
@@ -302,14 +302,14 @@ static void readers(int n)
 /* Members that have left stay in their group until they are closed. */
 static void left(int n)
 {
-	crowd(n, NULL);
-	say(remote, "n", 8);
+	join_members(n, NULL);
+	send_letter(remote, "n", 8);
 	AWAIT(status(member[n - 1]).queued >= 8);
 	for (int i = 1; i < n; i++)
 		MUST(!shutdown(member[i], SHUT_WR));
 	MUST(wait_for(member[n - 1], POLLHUP));
 	drain(member[0]);
-	say(remote, "n", BURST);
+	send_letter(remote, "n", BURST);
 	AWAIT(status(member[0]).queued >= BURST);
 }
 
@@ -318,16 +318,16 @@ static void clients(int n)
 {
 	struct sockaddr_group a = addr_of("stall");
 
-	remote_joins();
+	join_remote();
 	for (int i = 0; i < n; i++) {
-		member[i] = small(group_socket());
+		member[i] = make_small(group_socket());
 		fcntl(member[i], F_SETFL, O_NONBLOCK);
 		MUST(!connect(member[i], (struct sockaddr *)&a, sizeof(a)) ||
 		     errno == EINPROGRESS);
 	}
-	joined(member[n - 1]);
+	await_join(member[n - 1]);
 	fcntl(member[n - 1], F_SETFL, 0);
-	say(member[n - 1], "n", BURST);
+	send_letter(member[n - 1], "n", BURST);
 	AWAIT(status(remote).queued >= BURST);
 }
 
@@ -335,7 +335,7 @@ static void clients(int n)
 static void large(int n)
 {
 	MUST(!try_join(remote, "stall"));
-	joined(remote);
+	await_join(remote);
 	MUST(!set_int(remote, GROUP_LOOPBACK, 0));
 	member[0] = join("stall");
 	for (int i = 0; i < 4; i++) {
@@ -351,7 +351,7 @@ static void large(int n)
 /* ---- views ---- */
 
 /* Closes all members but the first @keep, in an order that makes many changes. */
-static void scatter(int n, int keep)
+static void close_interleaved(int n, int keep)
 {
 	for (int odd = 0; odd < 2; odd++)
 		for (int i = n - 1 - odd; i >= keep; i -= 2)
@@ -360,12 +360,12 @@ static void scatter(int n, int keep)
 
 static void churn(int n)
 {
-	crowd(n, NULL);
-	scatter(n, 1);
+	join_members(n, NULL);
+	close_interleaved(n, 1);
 	AWAIT(view_size(member[0]) == 2);
 }
 
-static void take_part(int fd)
+static void request_state(int fd)
 {
 	struct group_state st = { .flags = GROUP_XFER_RECEIVE };
 	static int n;
@@ -380,18 +380,18 @@ static void take_part(int fd)
 /* Nobody can give the state, so all members but one wait for it. */
 static void state(int n)
 {
-	crowd(n, take_part);
+	join_members(n, request_state);
 	AWAIT(polled(member[n - 1], POLLIN));
-	scatter(n, 0);
+	close_interleaved(n, 0);
 	AWAIT(view_size(remote) == 1);
 }
 
 /* Reads the reasons why answers do not come, until there were @n with @why. */
-static void reasons(int fd, int n, uint32_t why)
+static void await_reasons(int fd, int n, uint32_t reason)
 {
 	struct {
 		struct cmsghdr head;
-		struct group_reply answer;
+		struct group_reply reply;
 	} c;
 
 	while (n) {
@@ -402,57 +402,57 @@ static void reasons(int fd, int n, uint32_t why)
 		AWAIT(recvmsg(fd, &m, MSG_DONTWAIT) >= 0);
 		if (c.head.cmsg_type != GROUP_CMSG_REPLY)
 			continue;
-		MUST(c.answer.reason == why);
+		MUST(c.reply.reason == reason);
 		n--;
 	}
 }
 
-static void roomy(int fd)
+static void large_rcvbuf(int fd)
 {
-	sol(fd, SO_RCVBUF, 72 << 10);
+	set_sol_socket(fd, SO_RCVBUF, 72 << 10);
 }
 
 /* As many questions to all as there may be. Some time out; then members leave. */
-static void ask_all(int n)
+static void query_all(int n)
 {
-	crowd(n, roomy);
+	join_members(n, large_rcvbuf);
 	close(remote);
 	AWAIT(view_size(member[0]) == n);
 	for (int i = 0; i < 256; i++) {
-		struct group_query ask = { .id = i + 1 };
+		struct group_query query = { .id = i + 1 };
 
-		ask.replies = i < GROUP_QUERIES_MAX ? 1 : 0;
-		ask.timeout_ms = ask.replies * 1000;
+		query.replies = i < GROUP_QUERIES_MAX ? 1 : 0;
+		query.timeout_ms = query.replies * 1000;
 		send_with(member[i / GROUP_QUERIES_MAX], NULL, GROUP_CMSG_QUERY,
-			  &ask, sizeof(ask));
+			  &query, sizeof(query));
 	}
-	reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_TIMEOUT);
+	await_reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_TIMEOUT);
 	/* Without unread messages, nothing is left to the readers. */
 	for (int i = 1; i < 4; i++)
 		drain(member[i]);
 	for (int i = 4; i < 36; i++)
 		close(member[i]);
 	for (int i = 1; i < 4; i++)
-		reasons(member[i], 32 * GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
+		await_reasons(member[i], 32 * GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
 }
 
 /* Half of the members have as many questions as they may to the others, which leave. */
-static void ask_one(int n)
+static void query_one(int n)
 {
-	crowd(n, NULL);
+	join_members(n, NULL);
 	for (int i = 0; i < n / 2; i++) {
 		struct sockaddr_group to = name_of(member[n / 2 + i]);
-		struct group_query ask = {};
+		struct group_query query = {};
 
-		while (ask.id++ < GROUP_QUERIES_MAX)
-			send_with(member[i], &to, GROUP_CMSG_QUERY, &ask,
-				  sizeof(ask));
+		while (query.id++ < GROUP_QUERIES_MAX)
+			send_with(member[i], &to, GROUP_CMSG_QUERY, &query,
+				  sizeof(query));
 		drain(member[n / 2 + i]);
 	}
 	for (int i = n / 2; i < n; i++)
 		close(member[i]);
-	reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
-	reasons(member[n / 2 - 1], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
+	await_reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
+	await_reasons(member[n / 2 - 1], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
 }
 
 /* Groups of four members. The user then runs the command THEN. */
@@ -462,11 +462,11 @@ static void groups(int n)
 		char name[32];
 
 		snprintf(name, sizeof(name), "stall%d", i / 4);
-		member[i] = small(group_socket());
-		sol(member[i], SO_RCVBUF, 1);
+		member[i] = make_small(group_socket());
+		set_sol_socket(member[i], SO_RCVBUF, 1);
 		MUST(!try_join(member[i], name));
 	}
-	joined(member[n - 1]);
+	await_join(member[n - 1]);
 	MUST(!system(getenv("THEN")));
 }
 
@@ -477,14 +477,14 @@ static const struct {
 	{ "classic", classic }, { "ebpf", ebpf },	{ "gaps", gaps },
 	{ "bursts", bursts },	{ "lossy", lossy },	{ "readers", readers },
 	{ "left", left },	{ "clients", clients }, { "large", large },
-	{ "churn", churn },	{ "state", state },	{ "ask_all", ask_all },
-	{ "ask_one", ask_one }, { "groups", groups },
+	{ "churn", churn },	{ "state", state },	{ "query_all", query_all },
+	{ "query_one", query_one }, { "groups", groups },
 };
 
 /* ---- the measurement ---- */
 
 /* Does what needs privileges, then runs the workload without them. */
-static void user(void (*run)(int size), int size)
+static void run_as_user(void (*run)(int size), int size)
 {
 	struct rlimit files = { 2 * MEMBERS_MAX, 2 * MEMBERS_MAX };
 	int here = open("/proc/self/ns/net", O_RDONLY);
@@ -511,18 +511,18 @@ static uint64_t instructions(void)
 }
 
 /* The longest pause until @child has ended, and the node has let go of its members. */
-static uint64_t watch(pid_t child, int *status, int *at)
+static uint64_t longest_pause(pid_t child, int *status, int *at)
 {
 	struct sched_param prio = { .sched_priority = 99 };
-	uint64_t last, most = 0, now;
-	int calm = 0, after = 0;
+	uint64_t last, longest = 0, now;
+	int idle = 0, after = 0;
 
 	MUST(!sched_setscheduler(0, SCHED_FIFO, &prio));
-	for (last = instructions(); calm < 100; last = now) {
+	for (last = instructions(); idle < 100; last = now) {
 		usleep((PERIOD / 1000) << shift);
 		now = instructions();
-		if (now - last > most) {
-			most = now - last;
+		if (now - last > longest) {
+			longest = now - last;
 			*at = child ? *line : 0;
 		}
 		if (child && waitpid(child, status, WNOHANG))
@@ -530,15 +530,15 @@ static uint64_t watch(pid_t child, int *status, int *at)
 		if (!child && ++after == 50000)
 			error(2, 0,
 			      "the groups of the workload do not go away");
-		calm += !child && access("/sys/class/group/stall", F_OK) &&
+		idle += !child && access("/sys/class/group/stall", F_OK) &&
 			access("/sys/class/group/stall0", F_OK);
 	}
-	return most;
+	return longest;
 }
 
 int main(int argc, char **argv)
 {
-	uint64_t most;
+	uint64_t longest;
 	int status, at = 0, i;
 	pid_t child;
 
@@ -554,9 +554,9 @@ int main(int argc, char **argv)
 		    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	child = fork();
 	if (!child)
-		user(workloads[i].run, atoi(argv[2]));
-	most = watch(child, &status, &at);
+		run_as_user(workloads[i].run, atoi(argv[2]));
+	longest = longest_pause(child, &status, &at);
 	printf("%s %s: %.1f million instructions, after line %d\n", argv[1],
-	       argv[2], most / 1e6, at);
-	return status || most > LIMIT;
+	       argv[2], longest / 1e6, at);
+	return status || longest > LIMIT;
 }

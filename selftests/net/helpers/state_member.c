@@ -30,7 +30,7 @@ static struct {
 
 static char block[65536];
 static size_t bytes;
-static const char *how = "";
+static const char *mode = "";
 static int sock;
 
 static void die(const char *what)
@@ -40,12 +40,12 @@ static void die(const char *what)
 }
 
 /* Returns the descriptor of a copy, or -1 if that has failed. */
-static int get(void)
+static int accept_transfer(void)
 {
 	struct sockaddr_group from;
 	socklen_t len = sizeof(from);
 	struct pollfd p = { .fd = sock, .events = POLLPRI };
-	int fd, flags = strcmp(how, "poll") ? 0 : SOCK_NONBLOCK;
+	int fd, flags = strcmp(mode, "poll") ? 0 : SOCK_NONBLOCK;
 
 	for (;;) {
 		fd = accept(sock, (struct sockaddr *)&from, &len);
@@ -60,7 +60,7 @@ static int get(void)
 	}
 }
 
-static bool all_written(int fd, const void *p, size_t n)
+static bool write_all(int fd, const void *p, size_t n)
 {
 	const char *at = p;
 	ssize_t ret;
@@ -73,41 +73,41 @@ static bool all_written(int fd, const void *p, size_t n)
 	return true;
 }
 
-static void give(void)
+static void donate(void)
 {
 	size_t left = bytes;
-	bool good;
+	bool ok;
 	int fd;
 
-	if (!strcmp(how, "never"))
+	if (!strcmp(mode, "ignore"))
 		return;
-	fd = get();
+	fd = accept_transfer();
 	if (fd < 0)
 		return;
-	good = all_written(fd, &state, sizeof(state));
-	while (good && left) {
+	ok = write_all(fd, &state, sizeof(state));
+	while (ok && left) {
 		size_t n = left < sizeof(block) ? left : sizeof(block);
 
-		if (!strcmp(how, "half") && left <= bytes / 2) {
-			printf("half\n");
+		if (!strcmp(mode, "die") && left <= bytes / 2) {
+			printf("dying\n");
 			_exit(0);
 		}
-		good = all_written(fd, block, n);
+		ok = write_all(fd, block, n);
 		left -= n;
 	}
-	if (good && !shutdown(fd, SHUT_WR))
-		printf("given\n");
+	if (ok && !shutdown(fd, SHUT_WR))
+		printf("donated\n");
 	close(fd);
 }
 
-static void take(void)
+static void receive_state(void)
 {
 	size_t got = 0;
 	ssize_t n = 0;
-	int fd = get();
+	int fd = accept_transfer();
 
 	if (fd < 0) {
-		printf("none came: %s\n", strerror(errno));
+		printf("accept failed: %s\n", strerror(errno));
 		return;
 	}
 	while (got < sizeof(state)) {
@@ -121,25 +121,25 @@ static void take(void)
 		got += n > 0 ? n : 0;
 	}
 	if (n < 0)
-		printf("half came: %s\n", strerror(errno));
+		printf("transfer aborted: %s\n", strerror(errno));
 	else
-		printf("taken %zu\n", got - sizeof(state));
+		printf("received %zu\n", got - sizeof(state));
 	close(fd);
 }
 
-static void told(const struct group_event *ev)
+static void handle_event(const struct group_event *ev)
 {
 	if (ev->type != GROUP_EV_STATE)
 		return;
 	if (ev->state == GROUP_STATE_DONOR)
-		give();
+		donate();
 	else if (ev->state == GROUP_STATE_RECIPIENT)
-		take();
+		receive_state();
 	else
-		printf(ev->state == GROUP_STATE_NONE ? "begins\n" : "waits\n");
+		printf(ev->state == GROUP_STATE_NONE ? "initialized\n" : "waiting\n");
 }
 
-static void joined(const char *name)
+static void join(const char *name)
 {
 	struct group_state st = { .flags = GROUP_XFER_DONATE };
 	struct sockaddr_group addr = { .sgr_family = AF_GROUP };
@@ -148,10 +148,10 @@ static void joined(const char *name)
 	/* selftests/debug/fail_alloc.sh lets allocations fail. */
 	do {
 		sock = socket(AF_GROUP, SOCK_SEQPACKET |
-			      (strcmp(how, "poll") ? 0 : SOCK_NONBLOCK), 0);
+			      (strcmp(mode, "poll") ? 0 : SOCK_NONBLOCK), 0);
 	} while (sock < 0 && errno == ENOMEM);
 	if (sock < 0 ||
-	    (strcmp(how, "stop") &&
+	    (strcmp(mode, "stop") &&
 	     setsockopt(sock, SOL_GROUP, GROUP_STATE, &st, sizeof(st))))
 		die("socket");
 	while (bind(sock, (struct sockaddr *)&addr, sizeof(addr)))
@@ -171,9 +171,9 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	bytes = strtoull(argv[2], NULL, 0);
 	left = atoi(argv[3]);
-	how = argc > 4 ? argv[4] : "";
-	joined(argv[1]);
-	if (!strcmp(how, "stop"))
+	mode = argc > 4 ? argv[4] : "";
+	join(argv[1]);
+	if (!strcmp(mode, "stop"))
 		return send(sock, "stop", 4, 0) != 4;
 	p.fd = sock;
 	for (;;) {
@@ -189,7 +189,7 @@ int main(int argc, char **argv)
 		if (n < 0)
 			die("recv");
 		if (msg.msg_flags & MSG_NOTIFICATION) {
-			told((struct group_event *)buf);
+			handle_event((struct group_event *)buf);
 		} else if (n == 4) {
 			printf("sum %llx of %llu\n",
 			       (unsigned long long)state.sum,

@@ -14,22 +14,22 @@
 static char bytes[8192];
 
 /* Returns a socket that receives what is sent to @to. */
-static int reader(struct sockaddr_in *to)
+static int open_receiver(struct sockaddr_in *to)
 {
-	int fd = socket(AF_INET, SOCK_DGRAM, 0), all = 1 << 30;
+	int fd = socket(AF_INET, SOCK_DGRAM, 0), rcvbuf = 1 << 30;
 	socklen_t len = sizeof(*to);
 
 	memset(to, 0, sizeof(*to));
 	to->sin_family = AF_INET;
 	to->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	if (fd < 0 || bind(fd, (struct sockaddr *)to, sizeof(*to)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &all, sizeof(all)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &rcvbuf, sizeof(rcvbuf)) ||
 	    getsockname(fd, (struct sockaddr *)to, &len))
 		return -1;
 	return fd;
 }
 
-static void say(int fd, const struct sockaddr_in *to)
+static void send_datagram(int fd, const struct sockaddr_in *to)
 {
 	sendto(fd, bytes, sizeof(bytes), 0, (const struct sockaddr *)to,
 	       sizeof(*to));
@@ -39,13 +39,13 @@ static void say(int fd, const struct sockaddr_in *to)
  * Says whether even an empty socket gets nothing any more. The socket keeps what it
  * gets: newer kernels stop a full socket at the soft limit already.
  */
-static bool full(int fd)
+static bool exhausted(int fd)
 {
 	struct sockaddr_in to;
-	int other = reader(&to);
+	int other = open_receiver(&to);
 	ssize_t n;
 
-	say(fd, &to);
+	send_datagram(fd, &to);
 	n = recv(other, bytes, sizeof(bytes), MSG_DONTWAIT | MSG_PEEK);
 	return other >= 0 && n < 0;
 }
@@ -53,21 +53,21 @@ static bool full(int fd)
 int main(void)
 {
 	struct sockaddr_in to;
-	int fd = reader(&to), i;
+	int fd = open_receiver(&to), i;
 
 	if (fd < 0) {
-		perror("unread");
+		perror("udp_mem_hog");
 		return 1;
 	}
 	for (i = 0; i < 1000; i++)
-		say(fd, &to);
-	while (!full(fd))
+		send_datagram(fd, &to);
+	while (!exhausted(fd))
 		;
 	puts("full");
 	fflush(stdout);
 	for (;;) {
 		/* Take also what other sockets have given back. */
-		say(fd, &to);
+		send_datagram(fd, &to);
 		usleep(1000);
 	}
 }

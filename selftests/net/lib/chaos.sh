@@ -28,13 +28,13 @@ faults_max=4
 per_node=$((${scale-1} > 1 ? 1 : 3))
 R=0
 
-declare -A pid=() node_of=() ends=() count=()
+declare -A pid=() node_of=() fault_deadline=() count=()
 killed=()
-made=0
+n_started=0
 dir=
 seed=1
 # A pipe that nothing is written to, for pause().
-exec {never}<> <(:)
+exec {sleep_fd}<> <(:)
 
 # rnd N: sets R to a random number from 0 to N - 1. It does not print the
 # number: read by a subshell, it would be the same one each time.
@@ -44,7 +44,7 @@ now_ms() { now=$((${EPOCHREALTIME/./} / 1000)); }
 
 # pause SECONDS: waits without starting a process, which takes long when all
 # processors are busy.
-pause() { read -rt "$1" -u "$never"; }
+pause() { read -rt "$1" -u "$sleep_fd"; }
 
 quietly() { "$@" >/dev/null 2>&1; }
 
@@ -52,10 +52,10 @@ quietly() { "$@" >/dev/null 2>&1; }
 
 member_start() { # member_start NODE
 	local i=$1 name
-	made=$((made + 1))
-	name=n$i-$made
+	n_started=$((n_started + 1))
+	name=n$i-$n_started
 	ip netns exec "n$i" chaos_member -n "$name" -d "$dir" -g "$groups" \
-		-o "$orders" -s $((seed * 1000 + made)) 2>>"$dir/errors" &
+		-o "$orders" -s $((seed * 1000 + n_started)) 2>>"$dir/errors" &
 	# In a slow guest the members must leave time for the faults.
 	[ "${scale-1}" = 1 ] || renice 10 -p $!
 	pid[$name]=$!
@@ -65,7 +65,7 @@ member_start() { # member_start NODE
 member_kill() { # member_kill NAME
 	kill -9 "${pid[$1]}" 2>/dev/null
 	wait "${pid[$1]}" 2>/dev/null
-	unset "pid[$1]" "node_of[$1]" "ends[stop $1]"
+	unset "pid[$1]" "node_of[$1]" "fault_deadline[stop $1]"
 	killed+=("$1")
 }
 
@@ -76,7 +76,7 @@ members_kill() { # members_kill NODE
 	done
 }
 
-any_member() { # sets name; fails if there is no member
+pick_member() { # sets name; fails if there is no member
 	local -a all
 	mapfile -t all < <(printf '%s\n' "${!pid[@]}" | sort)
 	[ ${#pid[@]} -gt 0 ] || return
@@ -86,18 +86,18 @@ any_member() { # sets name; fails if there is no member
 
 # Starts members in the place of those that are gone. One that has ended by
 # itself is an error.
-members_tend() {
+members_respawn() {
 	local i name
-	local -A have=()
+	local -A running=()
 	for name in "${!pid[@]}"; do
-		have[${node_of[$name]}]=$((${have[${node_of[$name]}]-0} + 1))
+		running[${node_of[$name]}]=$((${running[${node_of[$name]}]-0} + 1))
 		kill -0 "${pid[$name]}" 2>/dev/null && continue
-		echo "$name has ended by itself" >>"$dir/errors"
+		echo "$name exited unexpectedly" >>"$dir/errors"
 		member_kill "$name"
 	done
 	for i in $(seq $nodes); do
-		[ -z "${ends[gone $i]-}" ] || continue
-		[ "${have[$i]-0}" -lt $per_node ] || continue
+		[ -z "${fault_deadline[recreate $i]-}" ] || continue
+		[ "${running[$i]-0}" -lt $per_node ] || continue
 		rnd 10
 		[ $R -gt 1 ] || member_start "$i"
 	done
@@ -107,10 +107,10 @@ members_tend() {
 
 # The queue of one direction of a node's link: packets that come in to the node,
 # or that go out.
-tc_side() { # tc_side in|out NODE ARGS...
-	local side=$1 i=$2 verb=$3
+link_qdisc() { # tc_side in|out NODE ARGS...
+	local direction=$1 i=$2 verb=$3
 	shift 3
-	if [ "$side" = in ]; then
+	if [ "$direction" = in ]; then
 		quietly tc qdisc "$verb" dev "v$i" root "$@"
 	else
 		quietly ip netns exec "n$i" tc qdisc "$verb" dev eth0 root "$@"
@@ -118,14 +118,14 @@ tc_side() { # tc_side in|out NODE ARGS...
 }
 
 noise() { # noise in|out NODE
-	local loss delay damage twice
+	local loss delay corrupt duplicate
 	rnd 30 && loss=$R
 	rnd 8 && delay=$((R + 1))
-	rnd 10 && damage=$R
-	rnd 10 && twice=$R
-	tc_side "$1" "$2" replace netem limit 10000 loss $loss% \
-		delay ${delay}ms 1ms reorder 30% duplicate $twice% \
-		corrupt 0.$damage%
+	rnd 10 && corrupt=$R
+	rnd 10 && duplicate=$R
+	link_qdisc "$1" "$2" replace netem limit 10000 loss $loss% \
+		delay ${delay}ms 1ms reorder 30% duplicate $duplicate% \
+		corrupt 0.$corrupt%
 }
 
 # blackhole replace|del FROM TO...: drops all packets of node FROM to these
@@ -155,7 +155,7 @@ split() {
 
 # The processes of node $1 have begun. Before that they would not find a node
 # that is deleted.
-members_there() {
+members_started() {
 	local name
 	for name in "${!pid[@]}"; do
 		[ "${node_of[$name]}" != "$1" ] || [ -e "$dir/$name.0.log" ] ||
@@ -163,9 +163,9 @@ members_there() {
 	done
 }
 
-node_gone() { # node_gone NODE
+node_delete() { # node_gone NODE
 	local i=$1
-	wait_for 5 members_there "$i"
+	wait_for 5 members_started "$i"
 	rnd 4
 	case $R in
 	0)	# the node ends in good order, with a goodbye
@@ -187,35 +187,35 @@ node_gone() { # node_gone NODE
 	esac
 }
 
-node_again() { # node_again NODE
+node_recreate() { # node_again NODE
 	members_kill "$1"
 	link_up "$1" >>"$dir/errors" 2>&1 ||
-		echo "the old link v$1 is still there" >>"$dir/errors"
+		echo "the old link v$1 still exists" >>"$dir/errors"
 	node_config "$1" $nodes >>"$dir/errors" 2>&1
 }
 
 # begin KIND: draws a node, and what else such a fault needs, and begins the
 # fault. Sets key; fails if there can be no such fault now.
-begin() {
+fault_start() {
 	local i j name
 	rnd $nodes && i=$((R + 1))
 	rnd $((nodes - 1)) && j=$((R + 1))
 	[ $j -lt $i ] || j=$((j + 1))
-	[ -z "${ends[gone $i]-}" ] || return
+	[ -z "${fault_deadline[recreate $i]-}" ] || return
 	key="$1 $i"
 	case $1 in
-	noise | mute | deaf)
-		local side=in
+	noise | drop_tx | drop_rx)
+		local direction=in
 		rnd 2
-		[ $R = 0 ] || side=out
-		[ "$1" != deaf ] || side=in
-		[ "$1" != mute ] || side=out
-		key="queue $side $i"
-		[ -z "${ends[$key]-}" ] || return
+		[ $R = 0 ] || direction=out
+		[ "$1" != drop_rx ] || direction=in
+		[ "$1" != drop_tx ] || direction=out
+		key="queue $direction $i"
+		[ -z "${fault_deadline[$key]-}" ] || return
 		if [ "$1" = noise ]; then
-			noise $side $i
+			noise $direction $i
 		else
-			tc_side $side $i replace netem loss 100%
+			link_qdisc $direction $i replace netem loss 100%
 		fi
 		;;
 	cut)	quietly ip link set "v$i" down ;;
@@ -232,31 +232,31 @@ begin() {
 		split replace "${key#split }"
 		;;
 	kill)
-		any_member || return
+		pick_member || return
 		member_kill "$name"
 		key="kill $name"
 		;;
 	stop)
-		any_member || return
+		pick_member || return
 		kill -STOP "${pid[$name]}"
 		key="stop $name"
 		;;
-	gone)
-		[ -z "${ends[$key]-}" ] || return
-		node_gone $i
+	recreate)
+		[ -z "${fault_deadline[$key]-}" ] || return
+		node_delete $i
 		;;
 	bearer)	quietly in_node $i gsockctl bearer del "$(addr $i)" ;;
-	cpu)	chaos_hog cpu 8 $((length / 1000 + 1)) & key=cpu ;;
-	mem)	chaos_hog mem all $((length / 1000 + 1)) & key=mem ;;
+	cpu)	chaos_hog cpu 8 $((duration / 1000 + 1)) & key=cpu ;;
+	mem)	chaos_hog mem all $((duration / 1000 + 1)) & key=mem ;;
 	esac
 }
 
 # end_fault KEY
-end_fault() {
+fault_stop() {
 	# shellcheck disable=SC2086
 	set -- $1
 	case $1 in
-	queue)	tc_side "$2" "$3" del ;;
+	queue)	link_qdisc "$2" "$3" del ;;
 	cut)	quietly ip link set "v$2" up ;;
 	pair)
 		blackhole del "$2" "$3"
@@ -264,58 +264,58 @@ end_fault() {
 		;;
 	split)	split del "$2" ;;
 	stop)	[ -z "${pid[$2]-}" ] || kill -CONT "${pid[$2]}" ;;
-	gone)	node_again "$2" ;;
+	recreate)	node_recreate "$2" ;;
 	bearer)	quietly in_node "$2" gsockctl bearer add "$(addr "$2")" ;;
 	esac
 }
 
-kinds=(noise noise noise noise mute deaf cut pair pair split kill kill kill
-	stop stop stop gone bearer cpu mem)
-deck=()
+kinds=(noise noise noise noise drop_tx drop_rx cut pair pair split kill kill kill
+	stop stop stop recreate bearer cpu mem)
+kind_queue=()
 
 # Puts the kinds of faults into a random order. In a storm each kind comes once
 # first, and after that as often as it is in the list.
 shuffle() {
-	local i card
+	local i tmp
 	if [ ${#count[@]} = 0 ]; then
-		mapfile -t deck < <(printf '%s\n' "${kinds[@]}" | sort -u)
+		mapfile -t kind_queue < <(printf '%s\n' "${kinds[@]}" | sort -u)
 	else
-		deck=("${kinds[@]}")
+		kind_queue=("${kinds[@]}")
 	fi
-	for ((i = ${#deck[@]} - 1; i > 0; i--)); do
+	for ((i = ${#kind_queue[@]} - 1; i > 0; i--)); do
 		rnd $((i + 1))
-		card=${deck[i]}
-		deck[i]=${deck[R]}
-		deck[R]=$card
+		tmp=${kind_queue[i]}
+		kind_queue[i]=${kind_queue[R]}
+		kind_queue[R]=$tmp
 	done
 }
 
-fault() {
-	local kind key length
-	[ ${#deck[@]} -gt 0 ] || shuffle
-	kind=${deck[-1]}
+inject_next_fault() {
+	local kind key duration
+	[ ${#kind_queue[@]} -gt 0 ] || shuffle
+	kind=${kind_queue[-1]}
 	rnd 3000
-	length=$((R + 300))
+	duration=$((R + 300))
 	rnd 5
-	[ $R != 0 ] || length=$((2 * length))
-	begin "$kind" || return
-	unset 'deck[-1]'
+	[ $R != 0 ] || duration=$((2 * duration))
+	fault_start "$kind" || return
+	unset 'kind_queue[-1]'
 	now_ms
-	ends[$key]=$((now + length))
+	fault_deadline[$key]=$((now + duration))
 	count[$kind]=$((${count[$kind]-0} + 1))
 	[ -z "${CHAOS_VERBOSE-}" ] ||
-		echo "# $((now - began)) ms: $kind: $key, $length ms"
+		echo "# $((now - began)) ms: $kind: $key, $duration ms"
 }
 
 # faults_end [all]: ends those faults whose time is over, or all of them
-faults_end() {
+faults_expire() {
 	local key
-	for key in "${!ends[@]}"; do
+	for key in "${!fault_deadline[@]}"; do
 		# Ending one fault may have ended others.
-		[ -n "${ends[$key]-}" ] || continue
-		[ "${1-}" = all ] || [ "${ends[$key]}" -le "$now" ] || continue
-		unset "ends[$key]"
-		end_fault "$key"
+		[ -n "${fault_deadline[$key]-}" ] || continue
+		[ "${1-}" = all ] || [ "${fault_deadline[$key]}" -le "$now" ] || continue
+		unset "fault_deadline[$key]"
+		fault_stop "$key"
 	done
 }
 
@@ -323,19 +323,19 @@ faults_end() {
 # in its time. The rest is taken as huge pages: that is quick, and the kernel
 # cannot take them back.
 pages=/proc/sys/vm/nr_hugepages
-scarce() {
+reserve_memory() {
 	local mb
 	mb=$(awk '$1 == "MemAvailable:" { print int($2 / 1024) }' /proc/meminfo)
 	[ ! -e $pages ] || echo $(((mb - $1) / 2)) >$pages
-	killed_before=$(oom_kills)
+	oom_kills_before=$(oom_kills)
 }
-plenty() { [ ! -e $pages ] || echo 0 >$pages; }
+release_memory() { [ ! -e $pages ] || echo 0 >$pages; }
 oom_kills() { awk '$1 == "oom_kill" { print $2 }' /proc/vmstat; }
 
 # Every kind of fault has come, and memory has run out.
-every_kind() {
+all_kinds_injected() {
 	local kind
-	[ ! -e $pages ] || [ "$(oom_kills)" -gt "$killed_before" ] ||
+	[ ! -e $pages ] || [ "$(oom_kills)" -gt "$oom_kills_before" ] ||
 		{ echo 'memory has not run out'; return 1; }
 	for kind in "${kinds[@]}"; do
 		[ -n "${count[$kind]-}" ] || { echo "no $kind"; return 1; }
@@ -344,36 +344,36 @@ every_kind() {
 
 # storm SECONDS: begins and ends faults for so long. In a slow guest it goes on
 # until every kind of fault has come, for up to five times as long or five minutes.
-storm() {
+run_faults() {
 	local end last next
-	scarce 128
+	reserve_memory 128
 	now_ms
 	began=$now
 	next=$now
-	deck=()
+	kind_queue=()
 	end=$((now + $1 * 1000))
 	last=$((now + ($1 > 60 ? $1 : 60) * 5000))
 	while [ "$now" -lt $end ] ||
-		{ [ "$now" -lt $last ] && ! every_kind >/dev/null; }; do
-		members_tend
-		faults_end
-		if [ "$now" -ge "$next" ] && [ ${#ends[@]} -lt $faults_max ]
+		{ [ "$now" -lt $last ] && ! all_kinds_injected >/dev/null; }; do
+		members_respawn
+		faults_expire
+		if [ "$now" -ge "$next" ] && [ ${#fault_deadline[@]} -lt $faults_max ]
 		then
-			fault
+			inject_next_fault
 			rnd 800
 			next=$((now + R))
 		fi
 		pause 0.05
 		now_ms
 	done
-	faults_end all
-	plenty
+	faults_expire all
+	release_memory
 }
 
 # ---- afterwards ----
 
 # views_shown: prints a line for each node, with its state and its view.
-views_shown() {
+show_views() {
 	local i
 	for i in $(seq $nodes); do
 		in_node "$i" gsockctl -d node show | awk -v i="$i" '
@@ -386,7 +386,7 @@ views_shown() {
 
 one_view() {
 	local shown
-	shown=$(views_shown | sed 's/^node [0-9]*: //' | sort -u)
+	shown=$(show_views | sed 's/^node [0-9]*: //' | sort -u)
 	[ "$(echo "$shown" | wc -l)" = 1 ] &&
 		[ "$(echo "${shown##*nodes}" | wc -w)" = $nodes ]
 }
@@ -394,7 +394,7 @@ one_view() {
 # links_whole: ends all faults of links and bearers once more. For lack of
 # memory a command that should have ended a fault may have failed. Where there
 # is nothing to end the command fails now: that is no error.
-links_whole() {
+restore_links() {
 	local i
 	for i in $(seq $nodes); do
 		quietly ip -n "n$i" route flush type blackhole
@@ -409,20 +409,20 @@ links_whole() {
 # views every 5 s; not more often, since looking keeps the guest busy. It may
 # take minutes: the others do not let in a node that came and went for up to 30
 # s, and for as long again when it has failed to come in.
-heals() {
-	local end told
-	links_whole
+wait_for_recovery() {
+	local end next_report
+	restore_links
 	now_ms
 	end=$((now + 240000))
-	told=$((now + 5000))
+	next_report=$((now + 5000))
 	until one_view; do
 		now_ms
 		[ "$now" -lt $end ] || return
-		if [ "$now" -ge $told ]; then
-			links_whole
+		if [ "$now" -ge $next_report ]; then
+			restore_links
 			echo "after $(((240000 - end + now) / 1000)) s:"
-			views_shown
-			told=$((told + 5000))
+			show_views
+			next_report=$((next_report + 5000))
 		fi
 		pause 0.3
 	done
@@ -431,7 +431,7 @@ heals() {
 
 # Sends a history out of the guest, for the checker on the host
 # (selftests/checker/guest_histories.sh).
-keep() { # keep HISTORY
+export_history() { # keep HISTORY
 	[ ! -e /dev/ttyS3 ] || {
 		echo "# seed $seed"
 		cat "$1"
@@ -439,7 +439,7 @@ keep() { # keep HISTORY
 }
 
 # all_said WORD: each process has made its file WORD.NAME (chaos_member.c).
-all_said() {
+all_reached() {
 	local name
 	for name in "${!pid[@]}"; do
 		[ -e "$dir/$1.$name" ] || return
@@ -448,12 +448,12 @@ all_said() {
 
 # All members come to rest, get the last messages of each other, and stay to the
 # end. The file "calm" has to be there before.
-come_to_rest() {
-	wait_for 90 all_said calm || return
+drain_members() {
+	wait_for 90 all_reached idle || return
 	touch "$dir/fence"
-	wait_for 90 all_said 'done' || return
+	wait_for 90 all_reached 'done' || return
 	touch "$dir/end"
-	wait_for 20 all_said ended
+	wait_for 20 all_reached ended
 }
 
 members_end() {

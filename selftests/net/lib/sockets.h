@@ -55,16 +55,16 @@ static inline int set_int(int fd, int opt, int val)
 	return setsockopt(fd, SOL_GROUP, opt, &val, sizeof(val)) ? -errno : 0;
 }
 
-static inline int wait_for(int fd, short what)
+static inline int wait_for(int fd, short events)
 {
-	struct pollfd p = { .fd = fd, .events = what };
+	struct pollfd p = { .fd = fd, .events = events };
 
 	return poll(&p, 1, DEADLINE_MS) == 1 ? p.revents : 0;
 }
 
-static inline int polled(int fd, short what)
+static inline int polled(int fd, short events)
 {
-	struct pollfd p = { .fd = fd, .events = what };
+	struct pollfd p = { .fd = fd, .events = events };
 
 	return poll(&p, 1, 0) == 1 ? p.revents : 0;
 }
@@ -74,14 +74,14 @@ static inline int polled(int fd, short what)
  * @props unless that is NULL, and SO_RCVBUF to @room unless that is 0.
  */
 static inline int join_with(const char *name, const struct group_props *props,
-			    int room)
+			    int rcvbuf)
 {
 	int err, fd = group_socket();
 
 	if (fd < 0)
 		return -1;
-	if (room)
-		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &room, sizeof(room));
+	if (rcvbuf)
+		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &rcvbuf, sizeof(rcvbuf));
 	if (props)
 		setsockopt(fd, SOL_GROUP, GROUP_PROPS, props, sizeof(*props));
 	err = try_join(fd, name);

@@ -224,13 +224,13 @@ static void overtake(const struct flight *f)
 	u32 how = HOSTILE_BITS +
 		  hostile_rand(&w.corpus, HOSTILE_N - HOSTILE_BITS);
 
-	if (f->buf->len < HOSTILE_HEAD || f->buf->len > HOSTILE_LEN ||
+	if (f->buf->len < HOSTILE_HDR || f->buf->len > HOSTILE_LEN ||
 	    hostile_rand(&w.corpus,
 			 hostile_is_ballot(f->buf->data[3]) ? 3 : 50))
 		return;
 	pkt.len = f->buf->len;
 	memcpy(pkt.data, f->buf->data, pkt.len);
-	hostile_free(&w.corpus, &pkt, how);
+	hostile_mutate(&w.corpus, &pkt, how);
 	buf = gpe_shim_buf_new(pkt.len);
 	memcpy(buf->data, pkt.data, pkt.len);
 	packet(f->to, f->path, buf);
@@ -343,7 +343,7 @@ static u64 drops(u32 i)
 
 static const char *const mutation_names[] = {
 #define X(id, text) [HOSTILE_##id] = text,
-	HOSTILE_HOWS(X)
+	HOSTILE_MUTATIONS(X)
 #undef X
 };
 
@@ -357,7 +357,7 @@ static void attack(u64 *made, bool strict)
 	u64 before = drops(to);
 	struct hostile_pkt pkt;
 	struct gpe_shim_buf *buf;
-	enum hostile_how how = hostile_make(&w.corpus, &pkt, strict, 1, to);
+	enum hostile_mutation how = hostile_make(&w.corpus, &pkt, strict, 1, to);
 
 	made[how]++;
 	buf = gpe_shim_buf_new(pkt.len);

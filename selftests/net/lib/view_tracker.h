@@ -4,21 +4,21 @@
  * event gives the whole list. From each later one the program takes only who
  * has left and who has joined.
  */
-#ifndef FOLLOW_H
-#define FOLLOW_H
+#ifndef VIEW_TRACKER_H
+#define VIEW_TRACKER_H
 
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <linux/group.h>
 
-struct follow {
-	bool begun;
+struct view_tracker {
+	bool initialized;
 	unsigned int n;
 	struct group_member *m;
 };
 
-static inline struct group_member *follow_find(const struct follow *f,
+static inline struct group_member *view_tracker_find(const struct view_tracker *f,
 					       const struct group_member *m)
 {
 	unsigned int i;
@@ -34,34 +34,34 @@ static inline struct group_member *follow_find(const struct follow *f,
  * Takes in a view event with its @n members and the @n_left that left. Returns
  * NULL if the list is that of the view then, else what is wrong.
  */
-static inline const char *follow_view(struct follow *f,
+static inline const char *view_tracker_apply(struct view_tracker *f,
 				      const struct group_member *m,
 				      unsigned int n,
 				      const struct group_member *left,
 				      unsigned int n_left)
 {
-	struct group_member *had;
+	struct group_member *entry;
 	unsigned int i;
 
 	f->m = realloc(f->m, (f->n + n + 1) * sizeof(*m));
 	if (!f->m)
 		return "no memory for the list";
-	for (i = 0; i < n_left && f->begun; i++) {
-		had = follow_find(f, &left[i]);
-		if (!had)
+	for (i = 0; i < n_left && f->initialized; i++) {
+		entry = view_tracker_find(f, &left[i]);
+		if (!entry)
 			return "a member left that was not in the list";
-		*had = f->m[--f->n];
+		*entry = f->m[--f->n];
 	}
 	for (i = 0; i < n; i++) {
-		if (f->begun && m[i].change != GROUP_JOINED)
+		if (f->initialized && m[i].change != GROUP_JOINED)
 			continue;
-		if (follow_find(f, &m[i]))
+		if (view_tracker_find(f, &m[i]))
 			return "a member joined that was in the list";
 		f->m[f->n++] = m[i];
 	}
-	f->begun = true;
+	f->initialized = true;
 	for (i = 0; i < n; i++)
-		if (!follow_find(f, &m[i]))
+		if (!view_tracker_find(f, &m[i]))
 			return "a member of the view has never joined";
 	return f->n == n ? NULL : "a member that is not in the view never left";
 }
