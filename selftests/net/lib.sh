@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# Functions for the scripts of this directory: nodes in network namespaces n1,
-# n2, ..., joined by a bridge. No function sleeps for a fixed time: each waits
-# for a condition, up to a deadline.
+# Library for the test scripts: TAP output, and clusters whose nodes are the network
+# namespaces n1, n2, ... on one bridge. No function sleeps for a fixed time; each polls
+# for a condition until a deadline.
 #
 #          n1 eth0      n2 eth0      n3 eth0        10.0.0.N, fd00::N
 #             |            |            |
@@ -11,20 +11,20 @@
 
 tests=0
 fails=0
-# How many times slower the guest's kernel is than a stock one: TIMESCALE=5 for
-# those with debugging checks. Deadlines, the detection time and the time
-# between heartbeats are multiplied by it, so that no result depends on speed.
+# TIMESCALE is the slowdown of the guest relative to a stock kernel, e.g. 5 for a debug
+# kernel. Deadlines, the detection time and the heartbeat interval are multiplied by it,
+# so that results do not depend on the guest's speed.
 scale=${TIMESCALE:-1}
-# VOLUME_DIV=N: the tests with the most traffic send 1/N of it, for `make check`.
+# VOLUME_DIV=N reduces the traffic of the heaviest tests to 1/N, for `make check`.
 # shellcheck disable=SC2034
 volume_div=${VOLUME_DIV:-1}
 
-# Tests run with bearers allowed in user namespaces, also after one has reloaded the
-# module.
+# Allow bearers in user namespaces. This is repeated for every script, because an
+# earlier test may have reloaded the module.
 userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }
 [ ! -w /proc/sys/net/group/userns_bearers ] || userns_bearers 1
 
-# ok NAME STATUS: prints the result of a test as TAP.
+# ok NAME STATUS: print one TAP result; STATUS 0 is a pass.
 ok() {
 	tests=$((tests + 1))
 	if [ "$2" = 0 ]; then
@@ -35,13 +35,11 @@ ok() {
 	fi
 }
 
-# explain: prints what helps to understand why a check has failed. A script may
-# have a function of its own for that.
+# Print diagnostics after a failed check. Scripts override this hook.
 explain() { :; }
 
-# check NAME COMMAND...: a test that passes when the command succeeds. The
-# command runs in this shell and not in a child, so that the script can wait for
-# what it starts.
+# check NAME COMMAND...: report a pass if COMMAND succeeds, else print its output.
+# COMMAND runs in the current shell, so the script can wait for its background jobs.
 check() {
 	local name=$1 rc out=/tmp/check.$$
 	shift
@@ -52,10 +50,10 @@ check() {
 	ok "$name" $rc
 }
 
-# wait_for SECONDS COMMAND...: tries the command until it succeeds; fails when
-# the time is over. In a slow guest each try takes long, and holds up what is
-# waited for, so there are fewer of them. POLL_MS is the time between two tries:
-# longer where waiting takes no time.
+# wait_for SECONDS COMMAND...: retry COMMAND until it succeeds; fail on timeout. A slow
+# guest polls less often, because each attempt takes CPU time from the awaited event.
+# POLL_MS overrides the interval; use a long one in virtual time, where sleeping is
+# free.
 poll=${POLL_MS:-$((20 * scale * scale))}
 printf -v poll '%d.%03d' $((poll / 1000)) $((poll % 1000))
 [ -p /tmp/sleep.fifo ] || mkfifo -m 666 /tmp/sleep.fifo
@@ -64,15 +62,17 @@ wait_for() {
 	shift
 	until "$@" >/dev/null 2>&1; do
 		[ $((${EPOCHREALTIME/./} / 1000)) -lt $deadline ] || return 1
-		# Sleeps without a process, which would cost the emulator as much as a try.
+		# Sleep without forking, which under emulation costs as much as an
+		# attempt.
 		read -rt "$poll" _ <>/tmp/sleep.fifo || true
 	done
 }
 
+# in_node N COMMAND...: run COMMAND in the network namespace of node N.
 in_node() {
 	local n=$1
 	shift
-	# gsockctl does without the node's /sys, which takes long to mount.
+	# gsockctl does not need the namespace's own /sys, which is slow to mount.
 	if [ "$1" = gsockctl ]; then
 		/bin/nsenter "-n/run/netns/n$n" "$@"
 	else
@@ -80,7 +80,7 @@ in_node() {
 	fi
 }
 
-# on_host N COMMAND...: in node N, on a host that is called nN.
+# on_host N COMMAND...: like in_node, with the host name set to nN.
 on_host() {
 	# shellcheck disable=SC2016 # The inner shell has the arguments.
 	in_node "$1" /bin/unshare -u sh -c \
@@ -89,10 +89,10 @@ on_host() {
 
 no_link() { ! ip link show "$1"; }
 
-# link_up N [MTU]: makes the namespace nN and joins it to the bridge; it gets no
-# bearer. An older link of that name may be there still, since the kernel
-# removes namespaces in the background. With OWNER=PID it takes that process's
-# namespace.
+# link_up N [MTU]: create namespace nN and attach it to the bridge, without a bearer.
+# The kernel destroys namespaces asynchronously, so first wait until any previous veth
+# device of that name is gone. With OWNER=PID, use the network namespace of that
+# process.
 link_up() {
 	local i=$1 mtu=${2:-1500} netns_cmd="add n$1"
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
@@ -116,21 +116,21 @@ bridge_up() {
 	ip link set br0 up
 }
 
-# addr N: the address of node N.
+# addr N: print the address of node N; IPV=6 selects IPv6.
 addr() {
 	if [ "${IPV:-4}" = 6 ]; then echo "fd00::$1"; else echo "10.0.0.$1"; fi
 }
 
-# patience N [MS]: sets the detection time of node N, in ms on a stock kernel.
-# The 600 ms are half of a node's own default, since tests wait for many deaths.
-# A busy host takes a processor away from the guest for less than that.
+# set_detect_time N [MS]: set the failure detection time of node N, scaled by TIMESCALE.
+# The default of 600 ms is half the module's default, because the tests wait for many
+# node failures. It is still longer than a loaded host deschedules a guest CPU.
 set_detect_time() {
 	in_node "$1" gsockctl node set heartbeat $((100 * scale)) \
 		detect $((${2:-600} * scale))
 }
 
-# node_config N HOW_MANY: gives node N its settings, its bearer, and as peers
-# the other nodes of so many.
+# node_config N SIZE: configure node N of a cluster of SIZE nodes: its settings, the
+# other nodes as peers, and its bearer.
 node_config() {
 	local i=$1 n=$2 j
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
@@ -142,8 +142,8 @@ node_config() {
 	on_host "$i" gsockctl bearer add "$(addr "$i")"
 }
 
-# view_is N HOW_MANY: the view of node N has so many nodes. A suspended node
-# still shows the view that it was in; that does not count.
+# view_is N COUNT: succeed if the node view of node N has COUNT nodes. Fail on a
+# suspended node, which still reports its last view.
 view_is() {
 	in_node "$1" gsockctl -j node show | awk -v expected="$2" '
 		/"state": *"suspended"/ { suspended = 1 }
@@ -152,7 +152,8 @@ view_is() {
 		END { exit suspended || n + 0 != expected }'
 }
 
-# last_view LOG HOW_MANY: the last view in a member's log has so many members.
+# last_view LOG COUNT: succeed if the last view in LOG, written by helpers/member.c, has
+# COUNT members.
 last_view() {
 	awk -v expected="$2" '
 		/^view/ { last = $0 }
@@ -164,7 +165,7 @@ last_view() {
 		}' "$1"
 }
 
-# all_in_view HOW_MANY NODE...: each of them has a view of so many nodes.
+# all_in_view COUNT NODE...: succeed if each NODE is in a view of COUNT nodes.
 all_in_view() {
 	local n=$1 i
 	shift
@@ -173,8 +174,7 @@ all_in_view() {
 	done
 }
 
-# nodes_up HOW_MANY [MTU]: makes a cluster of so many nodes; fails if it does
-# not form in time.
+# nodes_up SIZE [MTU]: create a cluster of SIZE nodes, and wait until it has formed.
 nodes_up() {
 	local n=$1 i
 	bridge_up
@@ -184,14 +184,14 @@ nodes_up() {
 	wait_for 20 all_in_view "$n" $(seq "$n")
 }
 
-# counter N NAME: one of node N's counters.
+# counter N NAME: print the value of counter NAME on node N.
 counter() {
 	in_node "$1" cat "/sys/class/group/%node/counters/$2"
 }
 
-# stalls_after SECONDS: the kernel reports a stall when RCU has waited for so
-# long, until stalls_back. A slow guest keeps its own limit: there a processor
-# may be busy for that long without a fault.
+# set_rcu_stall_timeout SECONDS: set the timeout of the RCU stall detector, until
+# restore_rcu_stall_timeout. A slow guest keeps its own timeout, because its CPUs can
+# legitimately be busy for that long.
 set_rcu_stall_timeout() {
 	local file=/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 	saved_stall_timeout=$(cat $file)
@@ -201,17 +201,17 @@ restore_rcu_stall_timeout() {
 	echo "$saved_stall_timeout" >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 }
 
-# cgroup_up DIRECTORY: makes a memory cgroup; the directory is one in /tmp/cg2.
+# cgroup_up DIRECTORY: create a memory cgroup. DIRECTORY must be in /tmp/cg2.
 cgroup_up() {
 	mkdir -p /tmp/cg2
 	[ -e /tmp/cg2/cgroup.procs ] || mount -t cgroup2 none /tmp/cg2
 	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir "$1"
 }
 
-# Processes that the script has started, by name.
+# PIDs of the script's background processes, by name.
 declare -A pid=()
 
-# end NAME...: kills these processes. Other members see them leave.
+# kill_bg NAME...: send SIGKILL to these background processes, and reap them.
 kill_bg() {
 	local name
 	for name in "$@"; do
@@ -222,17 +222,17 @@ kill_bg() {
 	done
 }
 
-# link_cut NODE..., link_heal NODE...: take the links of these nodes down, or up
-# again. All of them change in one step, so that nothing can happen in between
-# on a slow machine.
+# link_cut NODE..., link_heal NODE...: set the links of these nodes down or up. A single
+# ip command changes all links, so that even on a slow machine no view change happens in
+# between.
 link_cut() { printf 'link set v%s down\n' "$@" | ip -batch -; }
 link_heal() { printf 'link set v%s up\n' "$@" | ip -batch -; }
 
-# nodes_down: removes all nodes and the bridge; fails if a namespace is left.
+# Kill all jobs, and delete all nodes and the bridge. Fail if a namespace remains.
 nodes_down() {
 	local i pids
 	pids=$(jobs -p)
-	# Kill also the processes that a killed job had started.
+	# Include the children of jobs, which would outlive their parents.
 	for i in $(ip netns list | awk '{print $1}'); do
 		pids+=" $(ip netns pids "$i")"
 	done
@@ -244,10 +244,10 @@ nodes_down() {
 	[ -z "$(ip netns list)" ]
 }
 
-# Nothing of a script is left for the next one, however it ends.
+# Clean up for the next script on every exit path.
 trap 'nodes_down >/dev/null 2>&1' EXIT
 
-# finish: the last command of a test script.
+# Print the TAP plan and return the overall result. Every test script ends with this.
 finish() {
 	echo "1..$tests"
 	[ $fails = 0 ]

@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that no node is taken for dead because its machine is busy. For
-# LOAD_SECONDS (60) there are 64 processes that spin, and on every node programs
-# that send by UDP and a member. There is no other fault. Prints TAP, and how
-# late heartbeats came.
+# The failure detector must not suspect a node just because its machine is overloaded.
+# For LOAD_SECONDS (60), 64 processes spin, and every node runs UDP flooders and a
+# chaos_member process. No other fault is injected. Prints a histogram of heartbeat
+# delays.
 #
-# This is for a guest in counted time (VMICOUNT, vmrun.sh). Elsewhere the host
-# may stop a processor of the guest. If that took longer than LOAD_STILL ms, a
-# node that was suspected is no failure. The default is 500: together with a
-# lost heartbeat that is the detection time.
+# Intended for a guest in virtual time (VMICOUNT in vmrun.sh). In real time the host may
+# deschedule a guest CPU; if it did so for more than LOAD_PAUSE_MS, a suspicion skips
+# the check. The default is 500, which together with one lost heartbeat equals the
+# detection time.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -18,7 +18,7 @@ senders=8
 paused=0
 dir=$(mktemp -d)
 
-# counters FILE: writes the counters of all nodes, added up, to $dir/FILE.
+# save_counters FILE: write the counters, summed over all nodes, to $dir/FILE.
 save_counters() {
 	local i
 	for i in $(seq $nodes); do in_node "$i" gsockctl counters show -a; done |
@@ -26,8 +26,7 @@ save_counters() {
 		sort >"$dir/$1"
 }
 
-# grown NAME: by how much this counter has grown from the file "before" to
-# "after".
+# counter_delta NAME: print a counter's increase between the files "before" and "after".
 counter_delta() {
 	awk -v c="$1" '$1 == c { n = $2 - n } END { print n + 0 }' \
 		"$dir/before" "$dir/after"
@@ -62,7 +61,7 @@ full_load() {
 
 histogram() {
 	local us=64 n
-	echo '# heartbeats, by how late they came:'
+	echo '# heartbeats by delay:'
 	while [ $us -le 1048576 ]; do
 		n=$(counter_delta hb_late_${us}us)
 		[ "$n" = 0 ] || printf '# %9s us  %s\n' "< $us" "$n"
@@ -71,13 +70,13 @@ histogram() {
 	printf '# %9s     %s\n' later "$(counter_delta hb_late_more)"
 }
 
-# No node was suspected since the file "before", and all are in the epoch they
-# were in.
+# Succeed if no node was suspected during the load, and no epoch has changed.
 no_suspicion() {
 	[ "$(counter_delta suspicions)" = 0 ] && [ "$(epochs)" = "$epochs_before" ]
 }
 
-# Of ten heartbeats a second, from each node to each other one, nine have come.
+# Succeed if at least 9 of the 10 heartbeats per second arrived, on average over all
+# pairs of nodes.
 heartbeats_arrived() {
 	local n=0 us=64
 	while [ $us -le 1048576 ]; do
@@ -97,10 +96,10 @@ cat "$dir/watch"
 histogram
 echo "# suspicions $(counter_delta suspicions), revalidations $(counter_delta revalidations)"
 if [ "$paused" = 1 ] && ! no_suspicion; then
-	ok 'no node was suspected # SKIP the host has stopped the guest' 0
+	ok 'no node was suspected # SKIP the host paused the guest' 0
 else
-	check 'no node was suspected, and the view is the same' no_suspicion
-	check 'nine of ten heartbeats have come' heartbeats_arrived
+	check 'no node was suspected, and the epoch is unchanged' no_suspicion
+	check 'at least 90 % of the heartbeats arrived' heartbeats_arrived
 fi
 check 'all nodes can be removed' nodes_down
 rm -rf "$dir"

@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# long_many_groups.sh [GROUPS]: three nodes have a member each in 8,192 groups, and one of
-# them is cut off. All members of the two others must get the new view and be
-# able to send in it. No processor may be busy for so long meanwhile that RCU
-# reports a stall, after 3 s.
+# long_many_groups.sh [GROUPS]: view change with many groups. Three nodes each have a
+# member in 8,192 groups, and one node is disconnected. All members on the surviving
+# nodes must install the new view and be able to send in it, without an RCU stall
+# (timeout 3 s).
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -20,7 +20,7 @@ all_joined() {
 set_rcu_stall_timeout 3
 dmesg -c >/dev/null
 check 'three nodes form a cluster' nodes_up 3
-# A longer detection time, since the guest may stand still for a while.
+# Use a longer detection time, because the host may pause the guest.
 for i in 1 2 3; do in_node $i gsockctl node set heartbeat 300 detect 3000; done
 for i in 1 2 3; do
 	ip netns exec n$i many_members "$groups" 3 "$limit" >/tmp/members$i 2>&1 &
@@ -33,15 +33,15 @@ views=$(counter 1 view_changes)
 link_cut 3
 for i in 1 2; do
 	wait "${members[i]}"
-	ok "node $i: every group has its new view, and can be used" $?
+	ok "node $i: every group installs the new view and delivers a message" $?
 	sed 's/^c/# c/' /tmp/members$i
 done
 kill -TERM $lag
 wait $lag
 cat /tmp/lag
-check 'the view of nodes has changed once' \
+check 'there was exactly one node view change' \
 	test "$(counter 1 view_changes)" = $((views + 1))
-check 'RCU has reported no stall' test "$(dmesg | grep -c stall)" = 0
+check 'RCU reported no stall' test "$(dmesg | grep -c stall)" = 0
 restore_rcu_stall_timeout
 check 'all nodes can be removed' nodes_down
 finish

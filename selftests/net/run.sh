@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs tests of the guest, one after the other: run.sh [NAME...]
-# Without a name it runs api_socket and all scripts. Prints the TAP of each between
-# two marks, which selftests/check.py reads, and fails if one of them has failed.
+# run.sh [NAME...]: run tests sequentially inside the guest; by default api_socket and
+# all test scripts. The TAP output of each test is enclosed in "# begin" and "# end"
+# lines, which selftests/check.py parses. Fails if any test fails.
 status=0
 cd /selftests/net || exit
 
-# busy: sets $ticks to the time that the processors have worked, in hundredths of a
-# second. This is what a test costs the emulator.
+# Set $ticks to the non-idle CPU time so far, in units of 10 ms. It measures what a test
+# costs under emulation.
 read_cpu_ticks() {
 	local user nice system irq softirq
 	read -r _ user nice system _ _ irq softirq _ </proc/stat

@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# stall.sh ICOUNT [full | WORKLOAD:SIZE[:alone]...]: no workload of a user keeps
-# softirqs off for more than 5 million instructions; see stall_workload.c. For a guest
-# with VMICOUNT=ICOUNT VMSMP=1 VMAPPEND=preempt=full. With "full" the workloads are
-# as large as the default limits allow, or as emulation does in a minute, and changes
-# of the node view are measured, too. Prints TAP.
+# stall.sh ICOUNT [full | WORKLOAD:SIZE[:alone]...]: check that no unprivileged workload
+# disables softirqs for more than 5 million instructions; see helpers/stall_workload.c.
+# Needs a guest with VMICOUNT=ICOUNT VMSMP=1 VMAPPEND=preempt=full. With "full", each
+# workload is as large as the default limits allow, or as emulation can run in a minute,
+# and node view changes are measured too.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -12,9 +12,9 @@ export ICOUNT=$1 SENDER=n2 THEN='gsockctl group show >/dev/null'
 shift
 
 quick=(ebpf:64 gaps:50000 bursts:768 lossy:512 query_all:512)
-# The sender is one of the 4,096 members that a group may have. All nodes apply each
-# change of a group, and here they share a processor and its softirqs: so the largest
-# changes are measured on a node alone.
+# The sender counts towards the limit of 4,096 members per group. Every node applies
+# each membership change, and here all nodes share one CPU and its softirqs, so the
+# largest changes are measured on a standalone node.
 full=(classic:256 ebpf:4095 gaps:130000 bursts:4095 lossy:4095 readers:4095
 	left:4095 clients:4096 large:60 churn:2047 churn:4095:alone state:2047:alone
 	query_all:4095 query_one:4094:alone groups:4096 nodes:4096)
@@ -31,8 +31,8 @@ workload() {
 	ok "$1 with $2${3:+, $3}" "${PIPESTATUS[0]}"
 }
 
-# Node 2 is cut off and comes back, while both nodes have SIZE members in a quarter as
-# many groups. The figure is only reported.
+# node_view_change SIZE: disconnect and reconnect node 2 while each node has SIZE
+# members in SIZE / 4 groups. The latency is reported, but not checked.
 node_view_change() {
 	local i THEN='echo ready; until [ -e /tmp/done ]; do sleep 1; done'
 	for i in 1 2; do
@@ -53,8 +53,8 @@ node_view_change() {
 preemptible() { dmesg | grep -q 'Dynamic Preempt: full'; }
 check 'the kernel is fully preemptible' preemptible
 check 'two nodes form a cluster' nodes_up 2
-# With some delay the messages of a burst arrive together, and the two nodes do not
-# answer each other within one softirq.
+# With a link delay, the messages of a burst arrive together, and the two nodes cannot
+# exchange packets back and forth within one softirq.
 for n in 1 2; do in_node $n tc qdisc add dev eth0 root netem delay 2ms; done
 ip netns add n3
 for w in "$@"; do

@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# An unprivileged program joins, sends and forks as much as it can. The groups of
-# another user keep nine tenths of their messages a second, and can still be
-# made. Prints TAP.
+# Performance isolation between users. An unprivileged program joins, sends and forks as
+# fast as it can. Other users must keep 90 % of their message rate, and must still be
+# able to create groups.
 set -u
-# Functions that only check calls look unused.
+# Functions that are only called through check look unreachable.
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -21,13 +21,14 @@ start_attack() {
 
 rate_kept() {
 	after=$(message_rate mine) || return
-	echo "$before messages a second alone, $after under attack"
-	# A guest with debugging checks may go by the clock of a busy host.
+	echo "$before messages/s alone, $after under attack"
+	# A debug guest may run in real time on a loaded host, so its rate is not
+	# checked.
 	[ "$scale" != 1 ] || [ $((after * 10)) -ge $((before * 9)) ]
 }
 
 before=$(message_rate mine)
-# One member of another group never reads, so its sender waits.
+# Measure while the sender of another group is blocked by a member that never reads.
 beside_slow_consumer() {
 	gsockctl cat -k stuck </dev/null >/dev/null &
 	pid[reader]=$!
@@ -36,17 +37,18 @@ beside_slow_consumer() {
 	pid[writer]=$!
 	wait_for 30 eval 'gsockctl group show stuck | grep "slow consumer"' && rate_kept
 }
-check 'a group keeps 0.9 of its messages beside one with a slow reader' beside_slow_consumer
-echo "# $before messages a second alone, ${after-} beside a slow reader"
+check 'a slow consumer in another group costs at most 10 % of the message rate' \
+	beside_slow_consumer
+echo "# $before messages/s alone, ${after-} beside a slow consumer"
 kill_bg reader writer
-check 'a program joins groups until it is refused' start_attack
-check 'the group of another user keeps 0.9 of its messages' rate_kept
-echo "# $before messages a second alone, $after under attack"
-check 'another user can make a group' as 1003 pingpong new 1
+check 'the attacker joins groups until it exceeds its quota' start_attack
+check 'the attack costs another user at most 10 % of the message rate' rate_kept
+echo "# $before messages/s alone, $after under attack"
+check 'another user can still create a group' as 1003 pingpong new 1
 # shellcheck disable=SC2046
 kill -9 $(pidof hostile_user)
 wait 2>/dev/null
-check 'all that is left of it goes' wait_for 60 sh -c \
+check 'the groups of the attacker disappear after it is killed' wait_for 60 sh -c \
 	'! gsockctl group show | grep -q attack'
 rm -r "$tmp"
 finish

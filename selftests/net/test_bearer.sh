@@ -1,16 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Tests the UDP bearer: both address families, path MTU, super-packets that are
-# sent whole or cut up, loss, checksums, and bearers that are added and removed.
-# Runs all tests, or one: test_bearer.sh link
+# The UDP bearer: IPv4 and IPv6, path MTU discovery, GSO, packet loss, checksums, and
+# adding and deleting bearers under traffic. Runs all tests, or one: test_bearer.sh link
 #
-#	n1      n2      n3	one namespace each, eth0
-#	 |       |       |
-#	 +------br0------+	10.0.0.N/24, fd00::N/64
+#   n1      n2      n3    one namespace each, eth0
+#    |       |       |
+#    +------br0------+    10.0.0.N/24, fd00::N/64
 #
-#	n1 ---- r ---- n2	test of a router: 10.0.N.1, fd00:N::1
+#   n1 ---- r ---- n2     test_router: 10.0.N.1, fd00:N::1
 set -u
-# Functions that only wait_for calls look unused.
+# Functions that are only called through wait_for look unreachable.
 # shellcheck disable=SC2317
 cd "$(dirname "$0")" || exit
 # shellcheck source=selftests/net/lib.sh
@@ -19,7 +18,7 @@ nr=0 failed=0
 nodes='1 2 3'
 tmp=$(mktemp -d)
 
-# result STATUS NAME
+# result STATUS NAME: print one TAP result, with the state of all nodes on failure.
 result() {
 	local i
 	nr=$((nr + 1))
@@ -44,7 +43,7 @@ addr() {
 	if [ "$1" = 4 ]; then echo "10.0.0.$2"; else echo "fd00::$2"; fi
 }
 
-# link_mtu MTU: sets the MTU of every link of the bridge, at both ends
+# link_mtu MTU: set the MTU at both ends of every link.
 link_mtu() {
 	local i
 	for i in $nodes; do
@@ -61,7 +60,7 @@ net_up() {
 	for i in $nodes; do
 		ip netns add "n$i"
 		in_node "$i" sysctl -qw net.ipv6.conf.default.accept_dad=0
-		# The kernel removes old namespaces, and their links, in the background.
+		# The kernel destroys old namespaces and their devices asynchronously.
 		wait_for 20 no_link "v$i"
 		ip link add "v$i" type veth peer name eth0 netns "n$i"
 		ip link set "v$i" master br0 up
@@ -84,7 +83,7 @@ not() {
 	if "$@" >/dev/null; then return 1; fi
 }
 
-# cluster FAMILY: gives every node a bearer and its peers
+# configure_nodes FAMILY: give every node an ID, a bearer and its peers.
 configure_nodes() {
 	local i j
 	for i in $nodes; do
@@ -98,8 +97,8 @@ configure_nodes() {
 	done
 }
 
-# start SIZE [COUNT]: begins to send messages from node 1 to the others, in the
-# background. Without COUNT it goes on until stop.
+# start_traffic SIZE [COUNT]: send messages from node 1 to all other nodes in the
+# background. Without COUNT, send until stop_traffic.
 start_traffic() {
 	local i limit=$((80 * scale))
 	name=g$RANDOM members=0
@@ -114,8 +113,8 @@ start_traffic() {
 	sender=$!
 }
 
-# finish COUNT: waits for the end; each receiver must have so many messages, and
-# nothing else
+# wait_received COUNT: wait for the sender and the receivers to exit. Succeed if each
+# receiver got exactly COUNT messages, all intact.
 wait_received() {
 	local i bad=0
 	wait
@@ -126,14 +125,14 @@ wait_received() {
 	return $bad
 }
 
-# flows: waits until node 1 has sent 300 kB more, so that what a test does next
-# happens while messages run
+# Wait until node 1 has sent another 300 kB, so that the next step of the test happens
+# under traffic.
 wait_progress() {
 	wait_for 20 sent $(($(peer_stat 1 tx_bytes) + 300000))
 }
 
-# stop STATUS: ends the sender. Fails if not all that it sent has arrived, or if
-# STATUS is not 0.
+# stop_traffic STATUS: stop the sender. Fail if a message was lost, or if STATUS is not
+# 0.
 stop_traffic() {
 	kill "$sender"
 	wait "$sender"
@@ -141,8 +140,8 @@ stop_traffic() {
 		[ "$1" = 0 ]
 }
 
-# exchange SIZE COUNT: sends so many messages, fewer in a slow guest, and checks
-# that all arrive.
+# exchange SIZE COUNT: send COUNT messages (fewer in a slow guest), and check that all
+# arrive.
 exchange() {
 	local div=$((scale > volume_div ? scale : volume_div))
 	local n=$((($2 + div - 1) / div))
@@ -150,7 +149,7 @@ exchange() {
 	wait_received $n
 }
 
-# figure N NAME: the largest value of this field in node N's list of peers
+# peer_stat N KEY: print the maximum of a JSON field over the peers of node N.
 peer_stat() {
 	in_node "$1" gsockctl -j peer show | tr ',{}[]' '\n' |
 		sed -n "s/^ *\"$2\": *//p" | sort -n | tail -n 1
@@ -160,12 +159,12 @@ mtu_is() {
 	[ "$(peer_stat 1 mtu)" = "$1" ]
 }
 
-# sent BYTES: node 1 has sent that many to one peer at least
+# sent BYTES: succeed if node 1 has sent at least BYTES to some peer.
 sent() {
 	[ "$(peer_stat 1 tx_bytes)" -ge "$1" ]
 }
 
-# udp N FIELD: a UDP counter of node N's namespace
+# udp_stat N FIELD: print a UDP counter from /proc/net/snmp of node N.
 udp_stat() {
 	# shellcheck disable=SC2016
 	in_node "$1" awk -v f="$2" '$1 == "Udp:" { if (h) print $h;
@@ -219,29 +218,29 @@ test_link() {
 	configure_nodes 4
 	set_gso_max_segs 1
 	exchange_all_sizes
-	result $? 'messages arrive when the host cuts up all super-packets'
+	result $? 'messages arrive when all GSO packets are segmented in software'
 	netem loss 10%
 	exchange 8000 200 && exchange 1048576 3
-	result $? 'messages arrive though 10 % of single datagrams are lost'
+	result $? 'messages arrive with 10 % loss of single datagrams'
 	set_gso_max_segs 64
 	exchange 8000 200 && exchange 1048576 3
-	result $? 'messages arrive though 10 % of super-packets are lost'
+	result $? 'messages arrive with 10 % loss of GSO packets'
 	netem corrupt 5%
 	n=$(udp_stat 2 InCsumErrors)
 	exchange 64 1000 && exchange 8000 100 && exchange 100000 20
-	result $? 'messages arrive unchanged though 5 % of packets are damaged'
+	result $? 'messages arrive intact with 5 % packet corruption'
 	[ "$(udp_stat 2 InCsumErrors)" -gt "$n" ]
-	result $? 'damaged datagrams are counted'
+	result $? 'corrupt datagrams are counted in InCsumErrors'
 	netem limit 100000
 	for n in $nodes; do
 		in_node "$n" offload eth0 off
 	done
 	n=$(udp_stat 2 InCsumErrors)
 	exchange_all_sizes && [ "$(udp_stat 2 InCsumErrors)" = "$n" ]
-	result $? 'without checksum offload all checksums are right'
+	result $? 'without checksum offload, all checksums are valid'
 	netem corrupt 5%
 	exchange 8000 300 && [ "$(udp_stat 2 InCsumErrors)" -gt "$n" ]
-	result $? 'without checksum offload damaged datagrams are found, too'
+	result $? 'without checksum offload, corrupt datagrams are detected'
 	net_down
 }
 
@@ -252,13 +251,13 @@ test_busy_poll() {
 	net_up
 	configure_nodes 4
 	exchange 64 1000 && exchange 8000 200
-	result $? 'messages arrive with busy_read set before the bearer exists'
+	result $? 'messages arrive with busy_read set before the bearer is added'
 	sysctl -qw net.core.busy_read=0
 	in_node 2 gsockctl bearer del 10.0.0.2
 	in_node 2 gsockctl bearer add 10.0.0.2
 	sysctl -qw net.core.busy_read=50
 	exchange 64 1000 && exchange 8000 200
-	result $? 'messages arrive with busy_read set after that'
+	result $? 'messages arrive with busy_read set after the bearer is added'
 	sysctl -qw net.core.busy_read="$old" net.core.busy_poll=0
 	net_down
 }
@@ -267,7 +266,8 @@ pmtu_learned() {
 	mtu_is "$1" || { exchange 8000 20 && mtu_is "$1"; }
 }
 
-# The narrow link is behind a router: only ICMP messages tell the sender.
+# The link with the small MTU is behind a router, so the sender learns the path MTU only
+# from ICMP errors.
 test_router() {
 	local nodes='1 2' family=$1 i j
 	for i in 1 2 r; do
@@ -305,21 +305,21 @@ test_router() {
 	wait_progress && ip -n nr link set v2 mtu 1300 &&
 		ip -n n2 link set eth0 mtu 1300 && wait_progress
 	stop_traffic $?
-	result $? "IPv$family: all messages arrive while the link gets narrow"
-	# Routers send few of these messages: send large ones until one has
-	# come.
+	result $? "IPv$family: all messages arrive while the MTU behind the router falls"
+	# ICMP errors are rate-limited, so keep sending large messages until one
+	# arrives.
 	wait_for 30 pmtu_learned "$2"
-	result $? "IPv$family: the sender knows that the path is narrow"
+	result $? "IPv$family: the sender learns the path MTU from ICMP"
 	exchange 64 1000 && exchange 1048576 4
-	result $? "IPv$family: messages of all sizes arrive through that link"
+	result $? "IPv$family: messages of all sizes arrive with the reduced path MTU"
 	ip netns del nr
 	net_down
 }
 
 pmtu_clamped() { [ "$(peer_stat 2 mtu)" = 1232 ]; }
 
-# The node only guesses that a path is narrow, so it must not change the host's
-# routes: other programs use them as well.
+# A PMTU clamp is only the node's estimate. It must not change the host's routes, which
+# other programs use too.
 routes_untouched() {
 	local i
 	for i in 1 3; do
@@ -327,22 +327,22 @@ routes_untouched() {
 	done
 }
 
-# A switch drops datagrams that are too long for one of its ports, and no ICMP
-# message tells. Heartbeats still arrive.
+# PMTU black hole: a switch port drops datagrams that exceed its MTU, without an ICMP
+# error. Heartbeats still arrive.
 test_black_hole() {
 	net_up
 	configure_nodes "$1"
 	set_gso_max_segs 1
 	exchange 8000 100
-	result $? "IPv$1: messages arrive before a port of the switch is narrow"
+	result $? "IPv$1: messages arrive before the PMTU black hole appears"
 	start_traffic 8000
 	wait_progress && ip link set v2 mtu 1300 && wait_progress
 	stop_traffic $?
-	result $? "IPv$1: all messages arrive when it drops large datagrams"
+	result $? "IPv$1: all messages arrive when a switch port drops large datagrams"
 	wait_for 10 pmtu_clamped
-	result $? "IPv$1: the node behind it knows that its paths are narrow"
+	result $? "IPv$1: the node behind that port clamps its path MTU"
 	exchange 64 1000 && exchange 1048576 4
-	result $? "IPv$1: messages of all sizes arrive through the narrow port"
+	result $? "IPv$1: messages of all sizes arrive with the clamped path MTU"
 	routes_untouched "$1"
 	result $? "IPv$1: the host's routes have not changed"
 	net_down
@@ -359,9 +359,9 @@ cycle_bearers() {
 	wait_progress
 }
 
-# Bearers are away for less than the detection time, so no node is suspected,
-# and no message may be lost. Nodes keep another bearer meanwhile, since a node
-# without any leaves its cluster.
+# Each bearer is absent for less than the detection time, so no node is suspected and no
+# message may be lost. Each node keeps a second bearer meanwhile, because a node leaves
+# its cluster when its last bearer is deleted.
 test_cycle_bearers() {
 	local i
 	net_up
@@ -394,14 +394,14 @@ test_unload() {
 	result $? 'the module cannot be unloaded while a socket is open'
 	kill $!
 	wait_for 10 module_unused
-	result $? 'the module is not in use when that program has been killed'
+	result $? 'the module reference is dropped when the socket owner is killed'
 	ip netns exec n1 bench_throughput udpsend 7018 100 3 10.0.0.2 10.0.0.3 >"$tmp/send" &
 	wait_for 5 rmmod gsock 2>"$tmp/err"
-	result $? 'the module can be unloaded while its bearers get datagrams'
+	result $? 'the module can be unloaded while its bearers receive datagrams'
 	wait
 	insmod /lib/gsock.ko
 	configure_nodes 4 && exchange 1000 500
-	result $? 'messages arrive when it has been loaded again'
+	result $? 'messages arrive after the module is reloaded'
 	net_down
 }
 

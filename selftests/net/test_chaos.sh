@@ -1,12 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Random faults for CHAOS_SECONDS (60), in rounds of at most CHAOS_ROUND seconds
-# (60). After each round all nodes must get into one view again, and a checker
-# reads what the members saw. Prints TAP.
-# CHAOS_SEED (1) is the seed of the first round; the next rounds have the next
-# numbers. CHAOS_ORDERS: the order levels of messages. CHAOS_KEEP=1 keeps the
-# histories of all rounds, and not only of bad ones. CHAOS_VERBOSE=1 prints each
-# fault.
+# Inject random faults (lib/chaos.sh) in rounds. After each round all nodes must merge
+# into one view, and the history checker verifies the logs of the members.
+#
+#   CHAOS_SECONDS    total duration (60)
+#   CHAOS_ROUND      maximum duration of a round, in seconds (60)
+#   CHAOS_SEED       seed of the first round (1); incremented for each round
+#   CHAOS_ORDERS     order levels of the messages (all)
+#   CHAOS_KEEP=1     export the histories of all rounds, not only of failed rounds
+#   CHAOS_VERBOSE=1  print each fault
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -27,7 +29,7 @@ explain() {
 		for phase in idle 'done' ended; do
 			[ -e "$dir/$phase.$name" ] || break
 		done
-		echo "$name has not said: $phase"
+		echo "$name has not reached phase: $phase"
 	done | sort
 }
 
@@ -37,7 +39,7 @@ print_summary() {
 	for kind in $(printf '%s\n' "${kinds[@]}" | sort -u); do
 		[ -z "${count[$kind]-}" ] || printf ' %s %s' "${count[$kind]}" "$kind"
 	done
-	printf '; one view after %s ms, at rest after %s ms\n' "$recovery_ms" \
+	printf '; one view after %s ms, drained after %s ms\n' "$recovery_ms" \
 		"$drain_ms"
 }
 
@@ -73,12 +75,12 @@ one_round() { # one_round SECONDS
 	drain_ms=$((now - began - recovery_ms))
 	members_end
 	check "seed $seed: no member had an error" no_errors
-	check "seed $seed: every kind of fault has come" all_kinds_injected
+	check "seed $seed: every kind of fault was injected" all_kinds_injected
 	print_summary
 	[ -z "${CHAOS_VERBOSE-}" ] || sed 's/^/# /' "$dir/recovery"
 	cat "$dir"/*.log >"$dir/history"
 	[ -z "${CHAOS_KEEP-}" ] || export_history "$dir/history"
-	check "seed $seed: the checker finds nothing wrong" history_ok
+	check "seed $seed: the checker finds no violation" history_ok
 	rm -rf "$dir"
 }
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Clients of a group: on a node without members, while nodes of members die. Prints
-# TAP.
+# Clients (sockets that are connected to a group without being members), on nodes with
+# and without members, during node failures.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -11,7 +11,7 @@ explain() { tail -n 3 "$logs"/*; }
 
 check 'five nodes form a cluster' nodes_up 5
 api_tests() { in_node 1 api_client; }
-check 'connect and its errors' api_tests
+check 'connect() and its errors' api_tests
 
 has_members() { in_node 1 grep -qx "$2" "/sys/class/group/$1/members"; }
 man_example() {
@@ -20,8 +20,8 @@ man_example() {
 	wait_for 10 has_members chat 1 || return
 	[ "$(in_node 4 man_client 'is anybody there?')" = 'is anybody there?' ]
 }
-check 'man 7 group: a client is answered' man_example
-check 'man 7 group: some members are sent a message' in_node 2 man_subset
+check 'man 7 group: a client gets a reply' man_example
+check 'man 7 group: a message is sent to a subset of the members' in_node 2 man_subset
 kill_bg echo
 
 has_clients() {
@@ -44,7 +44,7 @@ client_rejoins() {
 	lines=$(wc -l <"$logs/away")
 	wait_for 20 has_more_lines away "$((lines + 5))" && grep -q retrying "$logs/away.err"
 }
-check 'a client whose node was cut off is told, and asks again' client_rejoins
+check 'a client is notified when its node rejoins, and retries its request' client_rejoins
 kill_bg away server
 start_servers() {
 	local i
@@ -54,9 +54,9 @@ start_servers() {
 	done
 	wait_for 10 has_members map 3
 }
-check 'three members keep a map' start_servers
+check 'three members replicate a map' start_servers
 
-# use NODE NAME: a client that works for 12 seconds.
+# start_client NODE NAME: start a client that reads and writes the map for 12 seconds.
 start_client() {
 	ip netns exec "n$1" map_member use map $((12 * scale)) \
 		>"$logs/$2" 2>"$logs/$2.err" &
@@ -73,8 +73,9 @@ clients_cause_no_view() {
 	wait_for 10 has_more_lines a 5 && wait_for 10 has_more_lines c 5 && has_clients map 4 &&
 		[ "$(view_id)" = "$view_before" ]
 }
-check 'clients on nodes with and without members make no view' clients_cause_no_view
-# The most senior node orders all messages.
+check 'clients on nodes with and without members cause no view change' clients_cause_no_view
+# survives_node_failure NODE SIZE: disconnect NODE, wait for a view of SIZE nodes, and
+# check that a client makes progress. The most senior node is the sequencer.
 survives_node_failure() {
 	local lines
 	link_cut "$1"
@@ -82,16 +83,16 @@ survives_node_failure() {
 	lines=$(wc -l <"$logs/a")
 	wait_for 10 has_more_lines a "$((lines + 5))"
 }
-check 'a node of a member dies, and the clients go on' survives_node_failure 2 4
+check 'clients make progress after the node of a member fails' survives_node_failure 2 4
 clients_succeed() {
 	local name
 	for name in a b c d; do
 		wait "${pid[$name]:-none}" || return
 	done
 }
-check 'all clients are answered to the end' clients_succeed
+check 'all clients get a reply to every request' clients_succeed
 linearizable() { python3 /selftests/net/helpers/linearizable.py "$@"; }
-# A read that returns what another write has replaced before.
+# Test the linearizability checker with a read that returns an overwritten value.
 stale_read_detected() {
 	printf '%s\n' '1 2 w 0 5' '3 4 w 0 6' '5 6 r 0 5' >"$logs/stale"
 	! linearizable "$logs/stale"
@@ -99,7 +100,7 @@ stale_read_detected() {
 # Not every guest has Python.
 if command -v python3 >/dev/null; then
 	check 'reads and writes are linearizable' linearizable "$logs"/[abcd]
-	check 'an old value would be noticed' stale_read_detected
+	check 'the linearizability check detects a stale read' stale_read_detected
 fi
 
 connection_reset() {
@@ -109,7 +110,7 @@ connection_reset() {
 	kill_bg serve1 serve3
 	! wait "${pid[e]}" && grep 'reset by peer' "$logs/e.err"
 }
-check 'the last members die: ECONNRESET' connection_reset
+check 'a client gets ECONNRESET when the last members die' connection_reset
 check 'all nodes can be removed' nodes_down
 rm -r "$logs"
 finish

@@ -1,38 +1,38 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Three nodes: what their members see when all is well, and when processes,
-# links and nodes fail. Prints TAP.
+# Virtual synchrony on three nodes: the views and messages that members receive in
+# normal operation, and when processes, links and nodes fail.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 sizes='0 1 100 1399 1400 20000 1048576 64 65536'
 
-# member NODE NAME GROUP OPTIONS...: starts a member in the background. Its log
-# is $dir/NAME.
+# member NODE NAME GROUP OPTIONS...: start helpers/member.c in the background, logging
+# to $dir/NAME.
 member() {
 	local node=$1 name=$2 group=$3
 	shift 3
-	# An earlier test may have left the log of a member of that name.
+	# Remove the log of an earlier member with the same name.
 	rm -f "$dir/$name" "$dir/$name".*
 	ip netns exec "n$node" member -g "$group" -n "$name" \
 		-l "$dir/$name" -t "$dir/$name.time" "$@" 2>"$dir/$name.err" &
 	pid[$name]=$!
 }
 
-# views HOW_MANY NAME...: each is in a view of so many members.
+# in_view COUNT NAME...: succeed if the last view of each member has COUNT members.
 in_view() {
 	local n=$1 name
 	shift
 	for name in "$@"; do last_view "$dir/$name" "$n" || return 1; done
 }
 
-# got NAME HOW_MANY: this member has got at least so many messages.
+# received NAME COUNT: succeed if the member has received at least COUNT messages.
 received() { [ "$(grep -c '^message' "$dir/$1")" -ge "$2" ]; }
 log_has() { grep -q "$2" "$dir/$1"; }
 
-# same A B: B joined later, and has seen the same as A from its first view on,
-# as far as both logs go.
+# logs_match A B: succeed if the log of B, which joined later, equals the log of A from
+# B's first view up to the end of the shorter log.
 logs_match() {
 	local a=$dir/$1 b=$dir/$2 at n
 	at=$(grep -nxF "$(head -n 1 "$b")" "$a" | head -n 1 | cut -d: -f1)
@@ -43,8 +43,8 @@ logs_match() {
 	cmp <(head -n "$n" "$dir/tail") <(head -n "$n" "$b")
 }
 
-# by_sender A B: both have the messages of each sender in the same order.
-# Between them there may be messages of others.
+# same_fifo_order A B: succeed if both members received the messages of each sender in
+# the same order. The interleaving of different senders may differ.
 same_fifo_order() {
 	cmp <(grep '^message' "$dir/$1" | sed 's/^message [^ ]* [0-9]*//' |
 		sort -s -k 2,2) \
@@ -67,7 +67,7 @@ explain() {
 	done
 }
 
-# ---- all is well ----
+# ---- normal operation ----
 
 standalone_node() {
 	bridge_up
@@ -75,7 +75,7 @@ standalone_node() {
 	member 9 alone solo -z '10 10' -s
 	wait_for 5 received alone 2
 }
-check 'a node without a bearer is a cluster of its own, at once' standalone_node
+check 'a node without a bearer forms a single-node cluster immediately' standalone_node
 kill_bg alone
 ip netns del n9
 
@@ -92,8 +92,8 @@ three_join() { # three_join GROUP OPTIONS...: a, b and c on nodes 1 to 3
 	wait_for 20 in_view 3 a b c
 }
 
-# all_alike HOW_MANY: a, which joined first, has so many messages, and a, b and
-# c have seen the same.
+# all_logs_match COUNT: wait until member a, which joined first, has COUNT messages,
+# then compare the logs of a, b and c.
 all_logs_match() {
 	wait_for 60 received a "$1" && wait_for 20 same_last_line a b c &&
 		logs_match a b && logs_match a c && logs_match b c
@@ -106,8 +106,8 @@ same_last_line() {
 	done
 }
 
-# together GROUP OPTIONS...: a, b and c join, and then begin to send at the same
-# time.
+# join_then_send GROUP OPTIONS...: start members a, b and c, which begin to send
+# simultaneously after all have joined.
 join_then_send() {
 	rm -f "$dir/go"
 	three_join "$@" -b "$dir/go" && touch "$dir/go"
@@ -123,7 +123,7 @@ total_order() {
 	join_then_send total -s -z "$mixed" -r 4 && all_received 228 a b c &&
 		logs_match a b && logs_match a c && logs_match b c
 }
-check 'total: messages of 0 B to 1 MiB come in one order, in the same views' \
+check 'total: messages of 0 B to 1 MiB arrive in one order, in the same views' \
 	total_order
 kill_bg a b c
 
@@ -131,7 +131,7 @@ fifo_order() {
 	join_then_send fifo -s -o fifo -z "$mixed" -r 4 && all_received 228 a b c &&
 		same_fifo_order a b && same_fifo_order a c
 }
-check 'fifo: messages of one sender come in the order sent' fifo_order
+check 'fifo: the messages of each sender arrive in the order sent' fifo_order
 kill_bg a b c
 
 member_killed() {
@@ -140,7 +140,7 @@ member_killed() {
 	wait_for 5 in_view 2 a c && logs_match a c &&
 		log_has a 'left 2/[0-9]* (killed by signal 9)'
 }
-check 'when a process is killed the others get a view without it' member_killed
+check 'a killed member is removed from the view' member_killed
 
 member_churn() {
 	local i n=$((2000 / scale))
@@ -156,21 +156,21 @@ member_churn() {
 	for i in 2 4 6; do logs_match s "j$i" || return; done
 	for i in 1 3 5; do logs_match s "j$i" || return; done
 }
-check 'a sender goes on, in order, while others join and leave' member_churn
+check 'messages stay in order while other members join and leave' member_churn
 kill_bg s j2 j4 j6
 kill_bg a c
 
-# ---- slow readers ----
+# ---- flow control ----
 
 slow_consumer() {
 	three_join slow -s
 	kill -STOP "${pid[b]}"
 	member 1 s slow -s -z 100000 -r 40
-	# b has room for about 1 MiB, so s has to wait before all is sent.
+	# The receive buffer of b holds about 1 MiB, so s runs out of credit.
 	wait_for 20 received c 1 || return
 	wait_for 5 sender_blocked || return
 	member 3 d slow -s
-	# A member that does not read holds up no view.
+	# A slow consumer must not delay view changes.
 	wait_for 10 in_view 5 a c d || return
 	kill -CONT "${pid[b]}"
 	wait_for 30 received b 40 && wait_for 30 received a 40 && logs_match a b && logs_match a c
@@ -179,7 +179,7 @@ sender_blocked() {
 	[ "$(counter 1 blocked_credit)" -gt 0 ] &&
 		[ "$(grep -c '^message' "$dir/a")" -lt 40 ]
 }
-check 'a member that does not read holds up senders, but no views' slow_consumer
+check 'a slow consumer blocks senders, but not view changes' slow_consumer
 kill_bg a b c s d
 
 killed_blocked() {
@@ -191,19 +191,18 @@ killed_blocked() {
 	kill_bg s
 	wait_for 5 in_view 3 a c
 }
-# The process waits in the kernel, in its send.
+# Succeed if the process is blocked in a send system call.
 in_sendmsg() { grep -q 'gsk_send\|sendmsg' "/proc/${pid[$1]}/stack"; }
-check 'SIGKILL ends a send that waits' killed_blocked
+check 'SIGKILL interrupts a blocked send' killed_blocked
 kill -CONT "${pid[b]}"
 kill_bg a b c
 
-# ---- links ----
+# ---- link failures ----
 
 cut_off() {
 	three_join cut -s
 	member 3 d cut -s
-	# f sends one message when $dir/mark is there, and ends when it has read
-	# that.
+	# Member f sends one message when $dir/mark exists, and exits on receiving it.
 	member 3 f cut -s -e late -m "$dir/mark"
 	wait_for 5 in_view 5 a b c d f || return
 	link_cut 3
@@ -213,17 +212,18 @@ cut_off() {
 		wait_for 10 log_has f '^suspended' &&
 		[ "$(in_node 3 cat /sys/class/group/cut/members)" = 5 ]
 }
-check 'a node that is cut off is left out; its members are suspended' cut_off
+check 'a disconnected node is excluded, and its members are suspended' cut_off
 suspended_send() {
 	member 3 e cut -s -z 10
 	touch "$dir/mark"
 	wait_for 5 log_has f.time 'cannot send (EAGAIN)' || return
-	# Without a quorum e does not come in, and nothing is sent.
+	# Without a quorum, e cannot join and no message is delivered.
 	in_node 3 gsockctl node show | grep -q 'quorum *no' &&
 		! received e 1 && ! received c 1 && ! received f 1 &&
 		in_node 3 gsockctl node show | grep -q 'suspended'
 }
-check 'without a quorum a send gives EAGAIN, and node show says why' suspended_send
+check 'without a quorum, send fails with EAGAIN and node show reports the suspension' \
+	suspended_send
 link_restored() {
 	link_heal 3
 	wait_for 20 all_in_view 3 1 2 3 || return
@@ -233,28 +233,28 @@ link_restored() {
 		wait_for 5 received a 2 && logs_match a b &&
 		[ "$(grep -c ' 4 bytes ' "$dir/a")" = 1 ]
 }
-check 'when the link is back members are resumed, and what waited is sent' \
+check 'when the link is restored, members resume and pending messages are sent' \
 	link_restored
 kill_bg a b c d e
 
-rx_dropped() { # node 3 is heard, but hears nothing
+rx_dropped() { # asymmetric link: node 3 can send, but not receive
 	three_join rxdrop -s
 	tc qdisc add dev v3 root netem loss 100%
 	wait_for 10 in_view 2 a b || return
 	tc qdisc del dev v3 root
 	wait_for 30 all_in_view 3 1 2 3 && wait_for 10 in_view 3 a b c && logs_match a b
 }
-check 'a node that hears nothing is left out, and comes back' rx_dropped
+check 'a node that cannot receive is excluded, and rejoins' rx_dropped
 tx_dropped() {
 	in_node 3 tc qdisc add dev eth0 root netem loss 100%
 	wait_for 10 in_view 2 a b || return
 	in_node 3 tc qdisc del dev eth0 root
 	wait_for 30 all_in_view 3 1 2 3 && wait_for 10 in_view 3 a b c && logs_match a b
 }
-check 'a node that is not heard is left out, and comes back' tx_dropped
+check 'a node that cannot send is excluded, and rejoins' tx_dropped
 kill_bg a b c
 
-# ---- clocks and processors ----
+# ---- clock jumps, CPU starvation and packet loss ----
 
 epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 clock_jump() {
@@ -265,9 +265,9 @@ clock_jump() {
 	date -s "@$((now + 86400))" && date -s "@$((now - 86400))" || return
 	all_logs_match 60 && [ "$(epoch 1)" = "$was" ] && date -s "@$now"
 }
-check 'a wall clock that jumps changes nothing' clock_jump
+check 'jumps of the wall clock have no effect' clock_jump
 kill_bg a b c
-realtime_hogs() { # the module's worker gets only what real-time throttling leaves
+realtime_hogs() { # the module's worker runs only during real-time throttling
 	local h n=$((2000 / scale))
 	three_join hogs -s
 	member 2 s hogs -s -z '100 1000' -r $n
@@ -280,10 +280,10 @@ realtime_hogs() { # the module's worker gets only what real-time throttling leav
 	wait_for 30 all_in_view 3 1 2 3 && wait_for 60 received a $((2 * n)) &&
 		wait_for 20 same_last_line a b c s && logs_match a b && logs_match a c
 }
-check 'real-time processes on all processors do not change the order' realtime_hogs
+check 'real-time processes on all CPUs do not affect the delivery order' realtime_hogs
 kill_bg a b c s
 
-# lossy NETEM...: these faults are on every link, in both directions.
+# netem_on ARGS...: apply these netem options to every link, in both directions.
 netem_on() {
 	local i
 	for i in 1 2 3; do
@@ -299,10 +299,10 @@ netem_off() {
 		in_node "$i" tc qdisc del dev eth0 root
 	done
 }
-# Sets the detection time of all nodes. The host may stop an emulated guest for
-# longer than a heartbeat. With lost packets besides, a node could be taken for
-# dead. The tests with lost packets are about streams and not about that, so
-# they use a longer time.
+# Set the detection time of all nodes. The host may pause an emulated guest for longer
+# than a heartbeat interval, which combined with packet loss could cause a false
+# suspicion. The loss tests are about retransmission, not failure detection, so they use
+# a longer time.
 set_all_detect_times() {
 	local i
 	for i in 1 2 3; do set_detect_time "$i" "$@"; done
@@ -312,35 +312,35 @@ logs_match_with_loss() {
 }
 set_all_detect_times 2000
 netem_on loss 10%
-check 'members agree though 10 % of super-packets are lost' logs_match_with_loss loss
+check 'members agree with 10 % loss of GSO packets' logs_match_with_loss loss
 kill_bg a b c
 for i in 1 2 3; do
 	ip link set "v$i" gso_max_segs 1
 	ip -n "n$i" link set eth0 gso_max_segs 1
 done
 netem_on loss 10% duplicate 5% delay 1ms reorder 10%
-check 'members agree though datagrams are lost, doubled and reordered' \
+check 'members agree with datagram loss, duplication and reordering' \
 	logs_match_with_loss single
 netem_off
 set_all_detect_times
 kill_bg a b c
 
-# ---- nodes ----
+# ---- nodes that leave and join ----
 
 goodbye() {
 	three_join bye -s
 	in_node 3 gsockctl bearer del "$(addr 3)" || return
 	wait_for 10 in_view 2 a b && log_has a 'left 3/[0-9]* (node left)' && logs_match a b
 }
-check 'a node says goodbye when its last bearer is removed' goodbye
+check 'a node leaves cleanly when its last bearer is deleted' goodbye
 bearer_restored() {
 	in_node 3 gsockctl bearer add "$(addr 3)" &&
 		wait_for 20 all_in_view 3 1 2 3 && wait_for 10 in_view 3 a b c
 }
-check 'it comes back when it has a bearer again' bearer_restored
-# Node 3 leaves and comes back twice, while c does not read. Then c can still
-# read what it had not read before. A node that comes and goes has to wait for
-# up to 30 s until it is let in.
+check 'the node rejoins when a bearer is added' bearer_restored
+# Node 3 leaves and rejoins twice while member c is stopped. Afterwards c must still
+# receive the messages that were queued before. The flap hold-off may delay each rejoin
+# by up to 30 s.
 unread_survives_rejoins() {
 	local i
 	kill -STOP "${pid[c]}"
@@ -357,21 +357,20 @@ unread_survives_rejoins() {
 	[ "$(grep -c '^suspended' "$dir/c")" = 6 ] &&
 		[ "$(grep -c '^resumed' "$dir/c")" = 6 ]
 }
-check 'a member that was away twice reads what it had not read before' \
-	unread_survives_rejoins
+check 'unread messages survive two rejoins of their node' unread_survives_rejoins
 kill_bg s
 
 netns_deleted() {
 	ip netns del n3
-	# The socket of c holds the namespace.
+	# The socket of c holds a reference to the namespace.
 	wait_for 5 in_view 3 a b || return
 	kill_bg c
 	wait_for 10 in_view 2 a b && wait_for 20 all_in_view 2 1 2
 }
-check 'a deleted namespace lives as long as a socket in it' netns_deleted
+check 'an open socket keeps a deleted namespace in the cluster' netns_deleted
 link_up 3
-check 'a new node is made in its place' node_config 3 3
-check 'the new node is let in' wait_for 60 all_in_view 3 1 2 3
+check 'a replacement node is configured' node_config 3 3
+check 'the replacement node is admitted' wait_for 60 all_in_view 3 1 2 3
 kill_bg a b
 
 duplicate_node_id() {
@@ -384,10 +383,10 @@ duplicate_node_id() {
 		[ "$(counter 1 drop_dup_id)" -gt 0 ]
 }
 id_refused() { in_node 4 gsockctl node show | grep -q 'id is in use'; }
-# A node shows its counters when it has its first group.
+# The counters of a node appear in sysfs with its first group.
 member 1 a dup -s
 wait_for 5 log_has a '^view'
-check 'a node whose id is in use is refused, and told so' duplicate_node_id
+check 'a node with a duplicate ID is refused, and reports the reason' duplicate_node_id
 other_cluster() {
 	local before
 	before=$(counter 1 drop_cluster)
@@ -404,10 +403,10 @@ check 'all nodes can be removed' nodes_down
 # ---- IPv6, and a small MTU ----
 
 export IPV=6
-check 'three nodes form a cluster by IPv6, with an MTU of 1280' nodes_up 3 1280
+check 'three nodes form a cluster over IPv6, with an MTU of 1280' nodes_up 3 1280
 small_mtu() { three_join six -s -z "$sizes" -r 2 && all_logs_match 54; }
-check 'all members get messages of 0 B to 1 MiB in one order' small_mtu
+check 'all members receive messages of 0 B to 1 MiB in one order' small_mtu
 kill_bg a b c
-check 'these nodes can be removed, too' nodes_down
+check 'the IPv6 nodes can be removed' nodes_down
 rm -rf "$dir"
 finish

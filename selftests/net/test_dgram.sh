@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Best effort: groups of sockets of type SOCK_DGRAM, on one node and between two,
-# where a part of the messages gets lost. Prints TAP.
+# Best-effort delivery (SOCK_DGRAM groups), on one node and between two nodes with
+# packet loss.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,7 +10,7 @@ logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
 api_dgram
-ok 'nobody waits for readers, and each knows what it has missed' $?
+ok 'senders never block, and receivers learn how many messages they missed' $?
 
 check 'two nodes form a cluster' nodes_up 2
 
@@ -25,27 +25,29 @@ man_example() {
 			wait_for 20 grep -q '^node 2: ' "$logs/pulse$i" || return
 	done
 }
-check 'man 7 group: each machine reads the load of all' man_example
+check 'man 7 group: each node receives the load of all nodes' man_example
 kill_bg pulse1 pulse2
 
-# Members that both begin in the same view miss no message at its start.
+# transfer GROUP: send 2,000 messages from node 1 to node 2. Sender and receiver start
+# in the same view, so the receiver misses no initial messages.
 transfer() {
 	ip netns exec n2 api_dgram read "$1" 2000 >"$logs/$1" 2>&1 &
 	pid[read]=$!
 	in_node 1 api_dgram send "$1" 2000 && wait "${pid[read]}"
 }
 no_loss() { transfer lossless && grep -q 'missed 0 ' "$logs/lossless"; }
-check 'all messages arrive where none gets lost' no_loss
+check 'all messages arrive on a lossless link' no_loss
 loss_reported() {
 	in_node 1 tc qdisc add dev eth0 root netem loss 20% duplicate 10% ||
 		return
 	transfer lossy && ! grep -q 'missed [0-9][0-9]\? ' "$logs/lossy"
 }
-check 'a reader is told how many the network has lost' loss_reported
+check 'the receiver learns how many messages the network lost' loss_reported
 in_node 1 tc qdisc del dev eth0 root
 
-# A slow link, which best-effort messages alone could fill. They are dropped before the
-# link's queue is full, so that it never drops heartbeats or other messages.
+# Best-effort messages alone could saturate this slow link. The module must drop them
+# before the qdisc is full, so that the qdisc never drops heartbeats or reliable
+# messages.
 flood_spares_others() {
 	local before
 	in_node 1 tc qdisc add dev eth0 root tbf rate 10mbit burst 10k \
@@ -64,7 +66,8 @@ flood_spares_others() {
 		[ "$(counter 2 suspicions)" = "$before" ] &&
 		in_node 1 tc -s qdisc show dev eth0 | grep -q 'dropped 0,'
 }
-check 'a flood of such messages leaves room for all others' flood_spares_others
+check 'a best-effort flood does not displace heartbeats or reliable messages' \
+	flood_spares_others
 kill_bg sink beside
 
 check 'all nodes can be removed' nodes_down

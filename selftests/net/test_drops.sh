@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Drop monitors (dropwatch, drop_monitor, perf) read the tracepoint
-# skb:kfree_skb. Checks that datagrams which the module has taken in and read
-# are not reported there. Prints TAP.
+# Drop monitors (dropwatch, drop_monitor, perf) use the tracepoint skb:kfree_skb.
+# Datagrams that the module has processed normally must not be reported there.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -23,7 +22,7 @@ check 'a member reads 2,000 messages' wait_for 20 grep -q '2000$' /tmp/drops.out
 echo 0 >$trace/events/skb/kfree_skb/enable
 received=$(($(counter 2 rx_packets) - rx_before))
 drops=$(grep -c 'kfree_skb:' $trace/trace)
-echo "# $received datagrams taken in, $drops reported as dropped"
+echo "# $received datagrams received, $drops reported as dropped"
 few_drops() { [ "$received" -gt 20 ] && [ $((drops * 10)) -lt "$received" ]; }
-check 'less than a tenth of the datagrams is reported as dropped' few_drops
+check 'fewer than 10 % of the datagrams are reported as dropped' few_drops
 finish

@@ -1,15 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs the programs of tools/examples and of man 7 group on three nodes, kills a
-# member, and cuts a node off. Prints TAP.
+# Run tools/examples/chat.c and the examples of the manual pages on three nodes, while a
+# member is killed and a node is disconnected.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 declare -A input
 
-# start NODE NAME COMMAND...: its output is $dir/NAME, and its input comes from
-# the descriptor ${input[NAME]}.
+# start NODE NAME COMMAND...: run COMMAND in the background. Its output goes to
+# $dir/NAME; write its input to the descriptor ${input[NAME]}.
 start() {
 	local node=$1 name=$2 fd
 	shift 2
@@ -20,7 +20,8 @@ start() {
 	pid[$name]=$!
 }
 
-# have PATTERN NAME...: each of them has printed a line that matches PATTERN.
+# printed PATTERN NAME...: succeed if each process has printed a line that matches
+# PATTERN.
 printed() {
 	local pattern=$1 name
 	shift
@@ -39,7 +40,7 @@ three_nodes() {
 	start 1 ev1 man_events events
 	start 3 ev3 man_events events
 }
-check 'three nodes have members' three_nodes
+check 'the examples start on three nodes' three_nodes
 
 chat_names() {
 	local name
@@ -47,18 +48,18 @@ chat_names() {
 		wait_for 10 printed "\* $name is here" ann bob eve || return
 	done
 }
-check 'chat: each member sees who is there' chat_names
+check 'chat: each member lists all members' chat_names
 chat_text() {
 	printf 'hello\001\n\nand good bye\n' >&"${input[bob]}"
 	wait_for 10 printed 'bob: hello\?' ann bob eve &&
 		wait_for 10 printed 'bob: and good bye' ann bob eve
 }
-check 'chat: each member reads the lines of another' chat_text
+check 'chat: a line reaches all members' chat_text
 chat_kill() {
 	kill_bg bob
 	wait_for 10 printed '\* bob has left: killed' ann eve
 }
-check 'chat: the others see that a member was killed' chat_kill
+check 'chat: the other members report a killed member' chat_kill
 
 man_example_events() {
 	wait_for 10 printed 'view: .*1/[0-9]+.* \+3/[0-9]+' ev1 ||
@@ -76,7 +77,7 @@ disconnect() {
 		wait_for 10 printed '\* cut off from the others: please wait' eve &&
 		wait_for 10 printed suspended ev3
 }
-check 'both programs say that a node is cut off' disconnect
+check 'both examples report a disconnected node' disconnect
 reconnect() {
 	link_heal 3
 	wait_for 20 printed '\* back again; you have missed what was said' eve &&
@@ -84,7 +85,7 @@ reconnect() {
 	echo I am back >&"${input[eve]}"
 	wait_for 10 printed 'eve: I am back' ann eve
 }
-check 'both programs go on when it is back' reconnect
+check 'both examples resume when the node rejoins' reconnect
 
 chat_leave() {
 	echo bye | in_node 2 chat room dan &&
@@ -94,7 +95,7 @@ chat_leave() {
 check 'chat: a member leaves at the end of its input' chat_leave
 
 man_example_safe() { [ "$(in_node 2 man_safe)" = 'x is 1 on all machines' ]; }
-check 'man 7 group: a change is confirmed when it is safe' man_example_safe
+check 'man 7 group: safe delivery confirms an update' man_example_safe
 man_example_state() {
 	start 1 one man_state 5
 	wait_for 10 printed 'total: 5' one || return
@@ -104,7 +105,7 @@ man_example_state() {
 	start 3 three man_state 30
 	wait_for 10 printed 'total: 42' two three
 }
-check 'man 7 group: new members get the state, also after a death' man_example_state
+check 'man 7 group: new members receive the state, also after a member dies' man_example_state
 man_example_query() {
 	start 1 load1 man_query
 	start 2 load2 man_query
@@ -112,7 +113,7 @@ man_example_query() {
 	wait_for 20 three_replies
 }
 three_replies() { [ "$(in_node 2 man_query query)" = '3 replies' ]; }
-check 'man 7 group: all members answer a question' man_example_query
+check 'man 7 group: all members reply to a query' man_example_query
 man_example_greet() {
 	start 2 old man_greet
 	wait_for 10 printed welcome old || return

@@ -1,12 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Paths between nodes that lose data while heartbeats arrive, or that fail while
-# others work. Runs all tests, or one: test_failover.sh unread
+# Multihoming and path failover: paths that fail while another path works, and black
+# holes, which pass heartbeats but lose data. Runs all tests, or one: test_failover.sh
+# udp_mem
 #
-#	n1      n2      n3	eth0: br0, 10.0.0.N, fd00::N
-#	n1      n2		eth1: br1, 10.1.0.N, fd01::N; test of two networks
+#   n1      n2      n3    eth0: br0, 10.0.0.N, fd00::N
+#   n1      n2            eth1: br1, 10.1.0.N, fd01::N (test_multihomed)
 set -u
-# Functions that only wait_for calls look unused.
+# Functions that are only called through wait_for look unreachable.
 # shellcheck disable=SC2317
 cd "$(dirname "$0")" || exit
 # shellcheck source=selftests/net/lib.sh
@@ -23,7 +24,7 @@ explain() {
 	tail -n 3 "$dir"/* | cut -c 1-120
 }
 
-# listen NODE GROUP: starts a member that reads, in the background
+# start_receiver NODE GROUP: start a member that only receives, in the background.
 start_receiver() {
 	ip netns exec "n$1" member -g "$2" -n "$1" -l "$dir/$1" -s 2>"$dir/$1.err" &
 	pid[$1]=$!
@@ -31,8 +32,9 @@ start_receiver() {
 
 received() { [ "$(grep -c '^message' "$dir/$1")" -ge "$2" ]; }
 
-# talk FROM TO GROUP: a message arrives that takes several datagrams. (A small
-# one would fit into the memory that each UDP socket has for itself.)
+# message_arrives FROM TO GROUP: send a message of several datagrams, and wait for its
+# delivery. A small message would fit into the minimum buffer that every UDP socket is
+# guaranteed.
 message_arrives() {
 	local n
 	n=$(grep -c '^message' "$dir/$2")
@@ -42,8 +44,8 @@ message_arrives() {
 	wait_for 10 received "$2" $((n + 1))
 }
 
-# listeners GROUP NODE...: starts a member on each of these nodes, and waits
-# until all are in one view
+# start_receivers GROUP NODE...: start a member on each NODE, and wait until all are in
+# one view.
 start_receivers() {
 	local group=$1 i n
 	shift
@@ -54,7 +56,7 @@ start_receivers() {
 
 udp_mem_exhausted() { grep -q full "$dir/udpmem"; }
 
-epoch_is() { # same_view EPOCH: it is still this one
+epoch_is() { # epoch_is EPOCH: succeed if node 1 is still in EPOCH
 	[ "$(in_node 1 gsockctl -d node show | awk '$1 == "epoch" {print $2}')" = "$1" ]
 }
 
@@ -69,7 +71,7 @@ works_without_udp_mem() {
 	epoch_is "$epoch_before"
 }
 
-# A program that does not read uses up the memory of all UDP sockets.
+# Another program exhausts net.ipv4.udp_mem, which all UDP sockets share.
 test_udp_mem() {
 	local old
 	old=$(sysctl -n net.ipv4.udp_mem)
@@ -78,15 +80,14 @@ test_udp_mem() {
 	sysctl -qw net.ipv4.udp_mem='1000 1500 2000'
 	udp_mem_hog >"$dir/udpmem" &
 	pid[udpmem]=$!
-	check 'no UDP socket of the machine has room' wait_for 20 udp_mem_exhausted
-	check 'the view stays, and messages arrive all the same' \
-		works_without_udp_mem
+	check 'net.ipv4.udp_mem is exhausted' wait_for 20 udp_mem_exhausted
+	check 'messages still arrive, without a view change' works_without_udp_mem
 	kill_bg udpmem 1 2 3
 	sysctl -qw net.ipv4.udp_mem="$old"
 	nodes_down
 }
 
-# second_up: joins nodes 1 and 2 by a second network
+# Connect nodes 1 and 2 by a second network.
 second_network_up() {
 	local i
 	ip link add br1 type bridge
@@ -101,8 +102,8 @@ second_network_up() {
 	done
 }
 
-# two_up SECOND: makes two nodes with a bearer and a peer on each network.
-# Addresses of the second one begin with SECOND.
+# multihomed_up PREFIX: create two nodes with a bearer and a peer on each network. The
+# addresses of the second network begin with PREFIX.
 multihomed_up() {
 	local i
 	bridge_up
@@ -119,7 +120,7 @@ multihomed_up() {
 	wait_for 20 all_in_view 2 1 2
 }
 
-# Both nodes hear each other by both networks.
+# Succeed if both nodes report both paths as up.
 all_paths_up() {
 	local i
 	for i in 1 2; do
@@ -129,8 +130,8 @@ all_paths_up() {
 
 path_down() { in_node 1 gsockctl peer show | grep -q ' down '; }
 
-# goes_on COMMAND...: the command makes one network fail. Messages still arrive,
-# and the view stays.
+# fails_over COMMAND...: break one network with COMMAND. Messages must still arrive in
+# both directions, without a view change.
 fails_over() {
 	local epoch_before
 	wait_for 10 all_paths_up || return
@@ -139,8 +140,7 @@ fails_over() {
 		epoch_is "$epoch_before"
 }
 
-# One of two networks fails, at the switch or at one node. Then the other one is
-# used.
+# One of two networks fails, at the switch or at a node's interface.
 test_multihomed() {
 	local second=$1
 	multihomed_up "$second" && start_receivers two 1 2
@@ -158,8 +158,8 @@ test_multihomed() {
 	ip link del br1
 }
 
-# Node 1 gets a further bearer in the same network, of which node 2 is not told. It
-# takes the place of the first one in the list of bearers.
+# Source address selection: node 1 adds a second bearer in the same subnet, which node 2
+# has not configured as a peer. The new bearer takes the first slot of the bearer table.
 test_source_address() {
 	bridge_up && link_up 1 && link_up 2 &&
 		in_node 1 gsockctl bearer add fd00::1 &&
@@ -168,25 +168,28 @@ test_source_address() {
 		ip -n n1 addr add 10.0.0.101/24 dev eth0 &&
 		in_node 1 gsockctl bearer del fd00::1 &&
 		in_node 1 gsockctl bearer add 10.0.0.101
-	ok 'a node gets a second address in one network' $?
-	check 'it sends from the address that its peer knows' message_arrives 1 2 unknown
+	ok 'a node adds a second address in the same subnet' $?
+	check 'the node sends from the address that its peer has configured' \
+		message_arrives 1 2 unknown
 	kill_bg 1 2
 	nodes_down
 }
 
-# drop TYPE: packets of this type (enum gpe_pkt_type) from node 2 to node 3 get lost.
-# It is the fourth byte behind the headers of IP and UDP.
+# drop_packet_type TYPE: drop packets of TYPE (enum gpe_pkt_type) from node 2 to node 3.
+# The type is the fourth byte of the UDP payload.
 drop_packet_type() {
 	tc qdisc add dev v2 ingress &&
 		tc filter add dev v2 ingress protocol ip u32 \
 			match ip dst 10.0.0.3 match u8 "$1" 0xff at 31 action drop
 }
 
-black_hole_reported() { in_node "$1" gsockctl peer show | grep -q 'heartbeats arrive, but data is lost'; }
+black_hole_reported() {
+	in_node "$1" gsockctl peer show | grep -q 'heartbeats arrive, but data is lost'
+}
 one_excluded() { last_view "$dir/1" 2 && last_view "$dir/$(survivor)" 2; }
 survivor() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
 
-# Heartbeats arrive, but one type of the streams' packets does not.
+# Heartbeats arrive, but one type of stream packet is dropped.
 test_black_hole() {
 	local what=$1 type=$2 from=$3
 	nodes_up 3 && start_receivers lost 1 2 3 && drop_packet_type "$type"
@@ -194,11 +197,13 @@ test_black_hole() {
 	echo 1 >"$dir/line"
 	in_node "$from" timeout $((60 * scale)) gsockctl cat lost \
 		<"$dir/line" >"$dir/cat" 2>&1 &
-	check "$what lost: the sender's node says why" wait_for 30 black_hole_reported "$from"
-	check "$what lost: one of the two nodes is left out" wait_for 30 one_excluded
-	check "$what lost: the other two go on" message_arrives "$(survivor)" 1 lost
+	check "$what lost: the sending node reports a black hole" \
+		wait_for 30 black_hole_reported "$from"
+	check "$what lost: one of the two affected nodes is excluded" wait_for 30 one_excluded
+	check "$what lost: the remaining nodes exchange messages" \
+		message_arrives "$(survivor)" 1 lost
 	tc qdisc del dev v2 ingress
-	check "$what lost: all are in one view when that is over" \
+	check "$what lost: the excluded node rejoins when the loss stops" \
 		wait_for 60 all_in_view 3 1 2 3
 	kill_bg 1 2 3
 	nodes_down
@@ -206,7 +211,7 @@ test_black_hole() {
 
 dropped() { tc -s qdisc show dev v3 | grep 'dropped [1-9]'; }
 
-# The link to node 3 has room for two datagrams, and drops all that is above its rate.
+# The link to node 3 queues only two datagrams, and drops traffic above its rate.
 test_rate_limit() {
 	local epoch_before
 	nodes_up 3 && start_receivers rate 1 3 &&
@@ -217,7 +222,7 @@ test_rate_limit() {
 	in_node 2 timeout $((60 * scale)) gsockctl cat rate <"$dir/line" >"$dir/cat" 2>&1 &
 	check 'rate limit: all messages arrive' wait_for 60 received 3 20
 	check 'rate limit: datagrams were dropped' dropped
-	check 'rate limit: the view stays' epoch_is "$epoch_before"
+	check 'rate limit: there was no view change' epoch_is "$epoch_before"
 	kill_bg 1 3
 	nodes_down
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Socket filters, with the sender on the same node and on another one; and the
-# example of man 7 group. Prints TAP.
+# Socket filters, with a local and with a remote sender, and the filter example of
+# group(7).
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,13 +10,13 @@ explain() { cat "$news"; }
 
 check 'two nodes form a cluster' nodes_up 2
 local_sender() { in_node 1 api_filter; }
-check 'filters drop messages of the same node' local_sender
+check 'filters drop messages of a local sender' local_sender
 remote_sender() { SENDER=n2 in_node 1 api_filter; }
-check 'filters drop messages of another node' remote_sender
+check 'filters drop messages of a remote sender' remote_sender
 counted() {
 	[ "$(in_node 1 cat /sys/class/group/%node/counters/msg_filtered)" -gt 0 ]
 }
-check 'the node counts them' counted
+check 'filtered messages are counted in msg_filtered' counted
 
 has_members() { in_node 1 grep -qx "$1" /sys/class/group/news/members; }
 man_example() {
@@ -27,7 +27,7 @@ man_example() {
 		in_node 2 gsockctl cat news || return
 	wait_for 10 grep -qx '!smoke' "$news" && [ "$(wc -l <"$news")" = 2 ]
 }
-check 'man 7 group: a program reads one topic' man_example
+check 'man 7 group: a filter subscribes to one topic' man_example
 kill_bg topic
 check 'all nodes can be removed' nodes_down
 rm "$news"

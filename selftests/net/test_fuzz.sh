@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Sends hostile datagrams to three nodes while their members exchange messages:
-# see fuzz_packets.c.
+# Send malformed and forged datagrams to a three-node cluster while its members exchange
+# messages; see helpers/fuzz_packets.c.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -13,8 +13,8 @@ while read -r word rest; do
 	fail) ok "$rest" 1 ;;
 	*) echo "$word $rest" ;;
 	esac
-done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to its end")
+done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to completion")
 kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|stall|refcount_t:'; }
-check 'the kernel reports no trouble' kernel_log_clean
+check 'the kernel log is clean' kernel_log_clean
 check 'all nodes can be removed' nodes_down
 finish

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Tests libgsock, then each verb of gsockctl, used rightly and wrongly, in nodes
-# of their own. Prints TAP.
+# Run the libgsock tests, then every gsockctl command with valid and invalid arguments,
+# in network namespaces of their own.
 set -u
 
 if [ "${1:-}" != inside ] && [ "${1:-}" != cut ]; then
@@ -19,8 +19,7 @@ tmp=$(mktemp -d)
 n=0 failed=0
 out='' rc=0
 
-# report NAME STATUS: prints the result of a test as TAP, and for a failure what
-# gsockctl has printed.
+# report NAME STATUS: print one TAP result, with the output of gsockctl on failure.
 report() {
 	n=$((n + 1))
 	if [ "$2" = 0 ]; then
@@ -32,8 +31,8 @@ report() {
 	fi
 }
 
-# expect STATUS PATTERN WORDS...: gsockctl ends with this status, and a line of
-# its output matches PATTERN.
+# expect STATUS PATTERN ARGS...: check that gsockctl ARGS exits with STATUS, and prints
+# a line that matches PATTERN.
 expect() {
 	local expected=$1 pattern=$2
 	shift 2
@@ -46,7 +45,7 @@ expect() {
 	fi
 }
 
-# json PATH VALUE WORDS...: the output is JSON and has VALUE at PATH.
+# json PATH VALUE ARGS...: check that gsockctl -j ARGS prints JSON with VALUE at PATH.
 json() {
 	local path=$1 expected=$2
 	shift 2
@@ -56,7 +55,7 @@ json() {
 	report "-j $*: $path is '$expected'" $?
 }
 
-# within SECONDS COMMAND...: tries the command until it succeeds, for so long.
+# within SECONDS COMMAND...: retry COMMAND until it succeeds; fail on timeout.
 within() {
 	local end=$((SECONDS + $1 * ${TIMESCALE:-1}))
 	shift
@@ -74,7 +73,7 @@ exited() {
 	! kill -0 "$1" 2>/dev/null
 }
 
-# ---- three nodes, of which one is cut off ----
+# ---- three nodes, one of which is disconnected ----
 
 in_cut_node() {
 	local node=$1
@@ -82,7 +81,7 @@ in_cut_node() {
 	ip netns exec "cut$node" "$@"
 }
 
-# is NODE PATH VALUE: node show, in this node, has VALUE at PATH.
+# node_field_is NODE PATH VALUE: succeed if "node show" on NODE has VALUE at JSON PATH.
 node_field_is() {
 	[ "$(in_cut_node "$1" gsockctl -j node show | json_check "$2")" = "$3" ]
 }
@@ -119,7 +118,7 @@ partition_test() {
 	done
 	out=$(in_cut_node 1 gsockctl node show)
 	grep -qE '^  [0-2] +1 +n1 +1 +\* this node$' <<<"$out"
-	report 'node show: marks its own node' $?
+	report 'node show: marks the local node' $?
 	out=$(in_cut_node 1 gsockctl peer show)
 	grep -qE '^10.7.0.3 +7018 +3 +n3 +up +[0-9]+ ms ' <<<"$out"
 	report 'peer show: shows that a peer is up' $?
@@ -149,43 +148,43 @@ partition_test() {
 	report 'cat -j: names the hosts of members' $?
 
 	ip link set cutv3 down
-	# Sent before the node knows that it is cut off.
+	# This line is sent before node 3 detects the partition.
 	echo lost >&4
 	within 10 file_has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
 	out=$(cat "$tmp/c1")
 	report 'cat: shows the view without the node that is down' $?
 	within 10 file_has "$tmp/c3" '^suspended: no quorum$'
 	out=$(cat "$tmp/c3")
-	report 'cat: says that it is suspended' $?
+	report 'cat: reports the suspension' $?
 	within 10 file_has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node 3'
 	out=$(cat "$tmp/mon")
-	report 'monitor: says that a peer is down' $?
+	report 'monitor: reports that a peer is down' $?
 	file_has "$tmp/mon" ' node 1 on n1: normal, quorum yes, nodes 1 on n1, 2 on n2$' ||
 		file_has "$tmp/mon" ' nodes 2 on n2, 1 on n1$'
-	report 'monitor: shows the new view of nodes' $?
+	report 'monitor: shows the new node view' $?
 	node_field_is 3 state suspended && node_field_is 3 quorate false
-	report 'node show: says that the node is suspended' $?
+	report 'node show: reports the suspension' $?
 
 	ip link set cutv3 up
 	within 20 file_has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
 	out=$(cat "$tmp/c3")
-	report 'cat: says how many lines were lost' $?
+	report 'cat: reports how many lines were lost' $?
 	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: rejoined view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
-	report 'cat: says that it is resumed, then shows the view' $?
+	report 'cat: reports the resumption, then shows the view' $?
 	echo after >&4
 	exec 4>&-
 	within 10 file_has "$tmp/c1" '^n3/[0-9]+: after$'
 	out=$(cat "$tmp/c1")
-	report 'cat: sends lines again when its node is back' $?
+	report 'cat: sends lines again after its node rejoins' $?
 	wait $c3
 	rc=$?
 	out=$(cat "$tmp/c3")
 	[ $rc = 1 ] && file_has "$tmp/c3" '^n3/[0-9]+: after$'
-	report 'cat: ends with status 1 when lines were lost' $?
+	report 'cat: exits with status 1 if lines were lost' $?
 	exec 3>&-
 	wait $c1
 	rc=$?
-	report 'cat: ends with status 0 when none were' $rc
+	report 'cat: exits with status 0 if no line was lost' $rc
 	kill $mon
 	wait $mon
 	for i in 1 2 3; do
@@ -201,7 +200,7 @@ if [ "$1" = cut ]; then
 	exit $failed
 fi
 
-# ---- words ----
+# ---- command-line parsing ----
 
 expect 0 'gsockctl peer add ADDRESS[.][.][.]' help
 expect 0 'gsockctl node set' node help
@@ -270,7 +269,7 @@ json partition none node show
 expect 0 '' node set partition primary
 expect 0 '' node set expected-votes 0 votes 1
 within 10 sh -c 'gsockctl node show | grep -q "^state  *normal"'
-report 'node show: the node is normal when its own vote is enough' $?
+report 'node show: the state is normal if the local vote is a quorum' $?
 
 # ---- bearers and peers ----
 
@@ -334,7 +333,7 @@ report 'peer show: prints nothing without peers' $?
 out=$(gsockctl -j peer show | json_check 2>&1)
 report '-j peer show: prints JSON without peers, too' $?
 
-# ---- without privilege: look, but do not change ----
+# ---- unprivileged users may query, but not configure ----
 
 if command -v setpriv >/dev/null; then
 	unprivileged() {
@@ -374,7 +373,7 @@ gsockctl monitor >"$tmp/mon" 2>&1 &
 mon=$!
 gsockctl -j monitor >"$tmp/mon.json" 2>&1 &
 monj=$!
-# Both listen when the notification of a change reaches them.
+# Both monitors have subscribed once they have printed a notification.
 monitors_ready() {
 	gsockctl node set votes 2 && gsockctl node set votes 1
 	[ -s "$tmp/mon" ] && [ -s "$tmp/mon.json" ]
@@ -400,17 +399,17 @@ printf 'one\n\ntw\too\n\033[31m\n' >&3
 printf 'caf\303\251 "\\\\"\n\377\n' >&4
 within 10 file_has "$tmp/a" '^7/[0-9]+: \\xff$'
 out=$(cat "$tmp/a")
-report 'cat: shows bytes that are not UTF-8 as text' $?
+report 'cat: escapes bytes that are not UTF-8' $?
 within 10 file_has "$tmp/b" '"hex":"ff"'
 out=$(cat "$tmp/b")
-report 'cat -j: shows such bytes in hexadecimal' $?
+report 'cat -j: prints bytes that are not UTF-8 in hexadecimal' $?
 file_has "$tmp/a" '^7/[0-9]+: one$' && file_has "$tmp/a" '^7/[0-9]+: $' &&
 	file_has "$tmp/a" "^7/[0-9]+: tw	oo\$" &&
 	file_has "$tmp/a" '^7/[0-9]+: \\x1b\[31m$'
 out=$(cat "$tmp/a")
-report 'cat: shows tabs and empty lines, and no escape sequences' $?
+report 'cat: preserves tabs and empty lines, and escapes control sequences' $?
 out=$(json_check text <"$tmp/b" | grep -c .) && [ "$out" = 4 ]
-report 'cat -j: prints JSON in each line' $?
+report 'cat -j: prints one JSON value per line' $?
 [ "$(json_check order <"$tmp/b" | tr '\n' ' ')" = 'total total total total fifo fifo ' ]
 out=$(cat "$tmp/b")
 report 'cat -o fifo: sends its lines with this order level' $?
@@ -432,9 +431,9 @@ out=$(cat "$tmp/mon")
 report 'monitor: shows each new view of a group' $?
 within 10 file_has "$tmp/mon.json" '"event":"group".*"name":"room"'
 out=$(json_check event <"$tmp/mon.json" 2>&1)
-report 'monitor -j: prints JSON in each line' $?
+report 'monitor -j: prints one JSON value per line' $?
 
-# The last line has no newline. cat leaves when all of its lines have come back.
+# The last line has no newline. cat leaves after all its lines were delivered to it.
 seq 1 2000 >&4
 printf 'last' >&4
 exec 4>&-
@@ -443,7 +442,7 @@ rc=$?
 out=$(tail -n 3 "$tmp/b")
 [ $rc = 0 ] && [ "$(json_check text <"$tmp/b" | tail -n 2001 | md5sum)" = \
 	"$( (seq 1 2000; echo last) | md5sum)" ]
-report 'cat: leaves when all its lines have come back' $?
+report 'cat: leaves after all its lines were delivered' $?
 within 10 file_has "$tmp/a" '^view .*: 1 member: 7/[0-9]+\* left 7/[0-9]+ \(leave\)$'
 out=$(grep -v '^7/' "$tmp/a")
 report 'cat: shows the view without the member that has left' $?
@@ -460,40 +459,40 @@ within 10 file_has "$tmp/k" '2 members'
 printf 'kept\n' >&3
 within 10 file_has "$tmp/k" 'kept'
 out=$(cat "$tmp/k")
-report 'cat -k: stays at the end of its input' $?
+report 'cat -k: remains a member after the end of its input' $?
 kill -TERM $k
 wait $k
 rc=$?
 out=$(cat "$tmp/k")
-report 'cat: ends with status 0 at SIGTERM' $rc
+report 'cat: exits with status 0 on SIGTERM' $rc
 
 head -c 1100000 /dev/zero | tr '\0' x >"$tmp/long"
 out=$(gsockctl cat room <"$tmp/long" 2>&1 | cut -c 1-100)
 rc=${PIPESTATUS[0]}
 grep -q 'more than 1048576 bytes' <<<"$out"
-report 'cat: refuses a line that is too long' $?
+report 'cat: rejects a line that is too long' $?
 (head -c 1048576 "$tmp/long"; echo) >"$tmp/max"
 gsockctl cat room <"$tmp/max" >"$tmp/max.out" 2>&1
 rc=$?
 out=$(cut -c 1-100 "$tmp/max.out")
 [ $rc = 0 ] && [ "$(grep -E '^7/[0-9]+: x' "$tmp/max.out" | sed 's/^[^ ]* //' |
 	md5sum)" = "$(md5sum <"$tmp/max")" ]
-report 'cat: sends the longest line that is allowed' $?
+report 'cat: sends a line of the maximum length' $?
 
 exec 3>&-
 wait $a
 rc=$?
 out=$(grep -v '^7/' "$tmp/a" | cut -c 1-100)
-report 'cat: ends with status 0 as the last member' $rc
+report 'cat: exits with status 0 as the last member' $rc
 
 kill -INT $mon
 kill -TERM $monj
 within 10 exited $mon && within 10 exited $monj
-report 'monitor: ends at SIGINT and at SIGTERM' $?
+report 'monitor: exits on SIGINT and on SIGTERM' $?
 wait $mon
 rc=$?
 out=$(tail -n 3 "$tmp/mon")
-report 'monitor: ends with status 0' $rc
+report 'monitor: exits with status 0' $rc
 
 expect 0 '' counters show
 expect 0 ' 0$' counters show -a

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Members of three nodes read each other's labels, processes and hosts, also on a
-# node that comes later. Prints TAP.
+# Member identities (label, process, user and host) are visible on all nodes, including
+# a node that joins later.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -9,7 +9,7 @@ dir=$(mktemp -d)
 
 check 'labels and identities on one node' api_identity
 
-# start N LABEL: the example of man 7 group.
+# start N LABEL: run the membership example of group(7) on node N.
 start() {
 	ip netns exec "n$1" man_members web "$2" >"$dir/$2" 2>&1 &
 	pid[$2]=$!
@@ -25,16 +25,16 @@ remote_identity() {
 	wait_for 10 printed web-1 '\+ web-2 \(process [0-9]+ of user 0 on n2\)' &&
 		wait_for 10 printed web-2 '\+ web-2 .*'
 }
-check 'a member is told the label, process and host of another one' remote_identity
+check 'a member learns the label, process and host of a remote member' remote_identity
 
 listed_by_gsockctl() {
 	in_node 3 gsockctl member show web | tee /dev/stderr |
 		grep -qE "^1 +2 +n2 +[0-9]+ +${pid[web-2]} +0 +web-2$"
 }
-check 'gsockctl shows them on a node without members' listed_by_gsockctl
+check 'gsockctl shows identities on a node without members' listed_by_gsockctl
 
-# Node 3 comes back as a new node, and fetches the directory. Its member is the
-# same process as before.
+# Node 3 rejoins with a new incarnation and loads a directory snapshot. Its member
+# remains the same process.
 after_rejoin() {
 	start 3 web-3
 	ip netns exec n1 gsockctl cat -k web </dev/null >"$dir/cat" 2>&1 &
@@ -47,20 +47,20 @@ after_rejoin() {
 	wait_for 20 all_in_view 3 1 2 3 && listed_by_gsockctl || return
 	in_node 3 gsockctl -j member show web | json_check 0.label | grep -qx web-1
 }
-check 'and on a node that comes later' after_rejoin
+check 'gsockctl shows identities on a node that has rejoined' after_rejoin
 join_reason_merged() {
 	wait_for 10 grep -qE ' joined web-3@n3/[0-9]+ \(merged\)' "$dir/cat" &&
 		! grep -E ' joined [^ ]*n[12]/[0-9]+ \(merged\)' "$dir/cat"
 }
-check 'a member that was only cut off joins with a reason' join_reason_merged
+check 'only the rejoining member has the join reason "merged"' join_reason_merged
 
 killed_member() {
 	kill_bg web-2
 	wait_for 10 printed web-1 '- web-2 \(process [0-9]+ of user 0 on n2\)'
 }
-check 'a member that was killed is named as well' killed_member
+check 'the identity of a killed member is still available' killed_member
 sender_credentials() {
-	# All users can send to a group that is made with this umask.
+	# With this umask, every user may send to the new group.
 	(umask 0 && exec ip netns exec n1 man_creds >"$dir/creds" 2>&1) &
 	pid[creds]=$!
 	wait_for 10 printed creds 'user 0: hello' || return
@@ -68,7 +68,7 @@ sender_credentials() {
 		>"$dir/user" 2>&1 &
 	wait_for 10 printed creds 'user 1234: hello'
 }
-check 'a message has the user who has sent it, on another node' sender_credentials
+check 'a message carries the user ID of its remote sender' sender_credentials
 rm -r "$dir"
 nodes_down
 finish

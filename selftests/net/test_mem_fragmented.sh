@@ -1,18 +1,19 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# On a machine that has run for long, code that cannot wait for memory gets
-# single pages only. A node that joins has to get the directory of many groups
-# all the same. Needs a kernel that can refuse memory. Prints TAP.
+# When memory is fragmented, atomic allocations of more than one page fail. A joining
+# node must still be able to load a directory snapshot with many groups. Needs a kernel
+# with CONFIG_FAIL_PAGE_ALLOC.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 fail=/sys/kernel/debug/fail_page_alloc
 if [ ! -e $fail ]; then
-	echo '1..0 # SKIP this kernel cannot refuse memory'
+	echo '1..0 # SKIP this kernel has no fail_page_alloc'
 	exit
 fi
 
+# fail_high_order PERCENT: set the failure rate of atomic multi-page allocations.
 fail_high_order() {
 	echo 0 >$fail/verbose
 	echo 1 >$fail/min-order
@@ -36,9 +37,9 @@ ip netns exec n1 many_groups 500 hold >/tmp/many 2>&1 &
 check 'node 1 is in 500 groups' wait_for 60 joined
 fail_high_order 100
 link_cut 3
-check 'node 3 is cut off' wait_for 20 all_in_view 2 1 2
+check 'node 3 is excluded' wait_for 20 all_in_view 2 1 2
 link_heal 3
-check 'it is let in again though memory comes in single pages' \
+check 'node 3 rejoins although high-order allocations fail' \
 	wait_for 40 all_in_view 3 1 2 3
 fail_high_order 0
 check 'all nodes can be removed' nodes_down

@@ -1,20 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Members are told which nodes are in the cluster, and whether these are a
-# majority. Prints TAP.
+# Node view events: members learn which nodes are in the cluster, and whether those
+# nodes are a majority.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
-# start N: the example of man 7 group.
+# start N: run the node view example of group(7) on node N.
 start() {
 	ip netns exec "n$1" man_nodes >"$dir/$1" 2>&1 &
 	pid[$1]=$!
 }
-# last N LINE: that is what the member on node N has printed last.
+# last_line_is N LINE: succeed if LINE is the last output of the member on node N.
 last_line_is() { [ "$(tail -n 1 "$dir/$1")" = "$2" ]; }
-# sorted N LINE: the same, with the nodes in any order.
+# last_line_sorted_is N LINE: likewise, after sorting the words of that output.
 last_line_sorted_is() { [ "$(tail -n 1 "$dir/$1" | tr ' ' '\n' | sort | xargs)" = "$2" ]; }
 explain() { tail -n 20 "$dir"/*; }
 
@@ -26,14 +26,15 @@ initial_nodes() {
 		wait_for 10 last_line_sorted_is $i '1 2 3 majority' || return
 	done
 }
-check 'a new member finds out which nodes there are' initial_nodes
+check 'a new member learns the current nodes' initial_nodes
 
 node_excluded() {
 	link_cut 3
 	wait_for 20 last_line_sorted_is 1 '1 2 majority' &&
-		wait_for 10 last_line_sorted_is 2 '1 2 majority' && last_line_sorted_is 3 '1 2 3 majority'
+		wait_for 10 last_line_sorted_is 2 '1 2 majority' &&
+		last_line_sorted_is 3 '1 2 3 majority'
 }
-check 'members are told that a node is gone, and a suspended one is not' node_excluded
+check 'a node failure is reported to the survivors, but not on the suspended node' node_excluded
 
 node_rejoins() {
 	local i
@@ -42,7 +43,7 @@ node_rejoins() {
 		wait_for 20 last_line_sorted_is $i '1 2 3 majority' || return
 	done
 }
-check 'and that it is back' node_rejoins
+check 'the rejoin of the node is reported to all members' node_rejoins
 
 policy_none_split() {
 	local i
@@ -50,7 +51,7 @@ policy_none_split() {
 		in_node $i gsockctl node set partition none expected-votes 0 ||
 			return
 	done
-	# The policy counts from the next node view on.
+	# The partition policy takes effect with the next node view.
 	wait_for 20 no_quorum_required && link_cut 3 &&
 		wait_for 20 last_line_is 3 '3 minority' &&
 		wait_for 10 last_line_sorted_is 1 '1 2 majority'
@@ -59,13 +60,13 @@ no_quorum_required() {
 	in_node 3 gsockctl node show | grep -q '^quorum *none' &&
 		all_in_view 3 1 2 3
 }
-check 'policy none: each part knows on which side it is' policy_none_split
+check 'policy none: each partition learns whether it is the majority' policy_none_split
 policy_none_merge() {
 	link_heal 3
 	wait_for 30 last_line_sorted_is 3 '1 2 3 majority' &&
 		wait_for 10 last_line_sorted_is 1 '1 2 3 majority'
 }
-check 'and that it is whole again' policy_none_merge
+check 'policy none: the merge is reported in both partitions' policy_none_merge
 rm -r "$dir"
 nodes_down
 finish

@@ -1,16 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Partitions, bad cables, and nodes that flap or restart. Checks which nodes go
-# on and which are suspended, and that all are in one view again soon. The name
-# of each check begins with that of its scenario in the simulator
-# (selftests/sim/scenarios/basic.c). Prints TAP.
+# Quorum and partition handling: partitions, asymmetric links, and nodes that flap or
+# restart. Checks which nodes remain in the primary component, which are suspended, and
+# that all merge again promptly. The name of a check begins with the name of the
+# corresponding simulator scenario (selftests/sim/scenarios/).
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
-# member NODE NAME GROUP OPTIONS...: starts a member in the background. Its log
-# is $dir/NAME.
+# member NODE NAME GROUP OPTIONS...: start helpers/member.c in the background, logging
+# to $dir/NAME.
 member() {
 	local node=$1 name=$2 group=$3
 	shift 3
@@ -20,8 +20,8 @@ member() {
 	pid[$name]=$!
 }
 
-# members GROUP NODE...: starts member m1 on node 1 and so on, and waits until
-# all are in one view.
+# members GROUP NODE...: start member mN on each node N, and wait until all are in one
+# view.
 members() {
 	local group=$1 i
 	shift
@@ -29,8 +29,8 @@ members() {
 	wait_for 20 in_view $# "$@"
 }
 
-# views HOW_MANY NODE...: the last view of the member on each of these nodes has
-# so many members.
+# in_view COUNT NODE...: succeed if the last view of the member on each NODE has COUNT
+# members.
 in_view() {
 	local n=$1 i
 	shift
@@ -38,12 +38,12 @@ in_view() {
 }
 log_has() { grep -q "$2" "$dir/m$1"; }
 log_count() { grep -c "$2" "$dir/m$1"; }
-# outs NODE...: how often the members on these nodes were suspended.
+# suspensions NODE...: print how often the members on these nodes were suspended.
 suspensions() {
 	local i
 	for i in "$@"; do cat "$dir/m$i"; done | grep -c '^suspended'
 }
-# away NODE...: a member on one of these nodes is suspended, and not resumed since.
+# any_suspended NODE...: succeed if the member on some NODE is currently suspended.
 any_suspended() {
 	awk '/^(suspended|resumed)/ { last[FILENAME] = $1 }
 		END { for (f in last) n += last[f] ~ /^suspended/; exit !n }' \
@@ -67,7 +67,7 @@ ballots() {
 	echo "$sum"
 }
 
-# stays SECONDS COMMAND...: the command succeeds all that time.
+# holds_for SECONDS COMMAND...: succeed if COMMAND keeps succeeding for SECONDS.
 holds_for() {
 	local t=$1
 	shift
@@ -75,8 +75,8 @@ holds_for() {
 }
 negate() { ! "$@"; }
 
-# flows FROM NODE...: a new member on node FROM sends a message, and the members
-# on all these nodes get it.
+# message_arrives FROM NODE...: send a message from a new member on node FROM, and wait
+# until the member on each NODE has received it.
 message_arrives() {
 	local from=$1 i before
 	shift
@@ -91,10 +91,10 @@ message_arrives() {
 }
 more_messages() { [ "$(log_count "$1" '^message')" -gt "$2" ]; }
 
-# lose FROM 'TO...' ...: packets from node FROM to these nodes get lost.
-# keep FROM 'TO...' ...: they arrive again.
-# All pairs change in one step, so that no node is left out since only half of
-# it is done. The bridge drops the packets: as with a bad cable, no node gets an
+# block FROM 'TO...' ...: drop packets from node FROM to the nodes TO.
+# unblock FROM 'TO...' ...: stop dropping them.
+# A single tc command changes all pairs, so that no view change is based on a partial
+# change. The bridge drops the packets, so as with a faulty cable the sender gets no
 # error.
 block() {
 	local lines='' to
@@ -119,8 +119,8 @@ unblock() {
 	tc -batch - <<<"$lines"
 }
 
-# both_ways lose|keep 'NODE...' 'NODE...' ...: the same for each node of the
-# first list and each of the second, in both directions.
+# both_directions block|unblock 'NODE...' 'NODE...' ...: apply the operation between
+# every node of the first list and every node of the second.
 both_directions() {
 	local what=$1 a pairs=()
 	shift
@@ -145,8 +145,8 @@ explain() {
 	done
 }
 
-# scenario NAME COMMAND...: a check. If it fails all links are repaired for the
-# next one.
+# scenario NAME COMMAND...: like check, but restore all links after a failure, so that
+# the next scenario starts from a complete cluster.
 scenario() {
 	local i was=$fails
 	check "$@"
@@ -159,19 +159,19 @@ scenario() {
 	wait_for 60 all_in_view 5 1 2 3 4 5 && wait_for 20 all_resumed
 }
 
-# ---- five nodes: links ----
+# ---- five nodes: link failures ----
 
 group=five
 check 'five nodes form a cluster' nodes_up 5
-check 'the members on them are in one view' members five 1 2 3 4 5
+check 'their members are in one view' members five 1 2 3 4 5
 
 others() {
 	local i
 	for i in 1 2 3 4 5; do [ "$i" = "$1" ] || echo "$i"; done
 }
 
-# left_out NODE WAS: this node is suspended; the others form a view and stay in
-# it. They have begun at most six ballots more than WAS.
+# excluded NODE BALLOTS: succeed if NODE is suspended, and the other nodes form a stable
+# view with at most six ballots beyond the count BALLOTS.
 excluded() {
 	local out=$1 was=$2 rest e
 	rest=$(others "$out")
@@ -195,32 +195,28 @@ bad_cable() {
 	both_directions block 2 4 && excluded 4 "$was" && message_arrives 1 1 2 3 5 &&
 		both_directions unblock 2 4 && all_recovered
 }
-scenario 'bad-cable: of two that do not reach each other the junior is left out' \
-	bad_cable
+scenario 'bad-cable: if two nodes cannot communicate, the junior is excluded' bad_cable
 
 asymmetric() {
 	local was
 	was=$(ballots 1 2 4 5)
 	block 2 3 && excluded 3 "$was" && unblock 2 3 && all_recovered
 }
-scenario 'asymmetric: the junior is left out, too, when one direction is lost' \
-	asymmetric
+scenario 'asymmetric: the junior is also excluded if one direction fails' asymmetric
 
-# Node 1 is the most senior one, and does not reach nodes 2 and 3. It is left
-# out, and not those two.
+# The most senior node, 1, cannot reach nodes 2 and 3. The largest clique wins over
+# seniority, so node 1 is excluded.
 bad_senior() {
 	local was
 	was=$(ballots 2 3 4 5)
 	both_directions block 1 '2 3' && excluded 1 "$was" &&
 		both_directions unblock 1 '2 3' && all_recovered
 }
-scenario 'bad-senior: a senior node that does not hear two others is left out' \
-	bad_senior
+scenario 'bad-senior: a senior node that cannot reach two others is excluded' bad_senior
 
-# Of each two neighbours in a ring one does not hear the other, so no three
-# nodes hear each other. No node goes on, all members are told, and there are no
-# ballots without end. (A node may have been left out before the last link was
-# bad: it is joining.)
+# Each link of a ring loses one direction, so no three nodes form a clique. No node may
+# continue, all members must be notified, and the number of ballots must be bounded. A
+# node that was excluded before the last link failed is in the state "joining".
 p3_one_way() {
 	local i was out='\(suspended\|joining\)'
 	block 1 2 2 3 3 4 4 5 5 1 || return
@@ -234,9 +230,9 @@ p3_one_way() {
 	unblock 1 2 2 3 3 4 4 5 5 1 || return
 	all_recovered
 }
-scenario 'p3-one-way: no node goes on where no three hear each other' p3_one_way
+scenario 'p3-one-way: no node continues without a clique of three' p3_one_way
 
-# Only node 1 hears node 5. Node 5 is left out, and no other one.
+# Only node 1 receives from node 5. Node 5 must be the only node that is excluded.
 p7_drop() {
 	local was out
 	was=$(ballots 1 2 3 4)
@@ -244,11 +240,10 @@ p7_drop() {
 	block 5 '2 3 4' && excluded 5 "$was" && [ "$(suspensions 1 2 3 4)" = "$out" ] &&
 		unblock 5 '2 3 4' && all_recovered
 }
-scenario 'p7-drop: only the node that three others do not hear is left out' p7_drop
+scenario 'p7-drop: only the node whose packets three others lose is excluded' p7_drop
 
-# Node 5 comes and goes until it takes more than 4 s to let it in, since it has
-# to wait longer each time. Without that rule it takes about a second, and more
-# in a slow guest.
+# Node 5 flaps until its growing hold-off delays the rejoin by more than 4 s. Without a
+# hold-off a rejoin takes about a second, or more in a slow guest.
 flapping() {
 	local out start elapsed=0 round=0
 	out=$(suspensions 1 2 3 4)
@@ -262,14 +257,14 @@ flapping() {
 		start=${EPOCHREALTIME/./}
 		wait_for 60 all_in_view 5 1 2 3 4 5 || return
 		elapsed=$(((${EPOCHREALTIME/./} - start) / 1000))
-		echo "# back after $elapsed ms"
+		echo "# rejoined after $elapsed ms"
 	done
 	message_arrives 2 2 3 4 && [ "$(suspensions 1 2 3 4)" = "$out" ]
 }
-scenario 'flapping: a node that comes and goes has to wait, the others do not' \
+scenario 'flapping: a flapping node is held off, and the others are not suspended' \
 	flapping
 
-# ---- five nodes: parts ----
+# ---- five nodes: partitions ----
 
 restart_members() {
 	local i
@@ -278,7 +273,7 @@ restart_members() {
 	members "$1" 1 2 3 4 5
 }
 
-# The members on all these nodes have the same last view, with the same list.
+# Succeed if the members on these nodes have the same last view and member list.
 one_last_view() {
 	local i
 	[ "$(for i in "$@"; do grep '^view' "$dir/m$i" | tail -n 1; done |
@@ -300,7 +295,7 @@ p5_merge() {
 		wait_for 10 one_last_view 1 2 3 4 5 &&
 		[ $(($(log_count 1 '^view') - n)) -le 2 ] && message_arrives 5 1 2 3 4 5
 }
-scenario 'p5-merge: two of five are suspended, and come back together' p5_merge
+scenario 'p5-merge: two of five nodes are suspended, and rejoin together' p5_merge
 
 p14_merge() {
 	local i
@@ -312,7 +307,7 @@ p14_merge() {
 	for i in 1 2 3 4 5; do log_has "$i" '^resumed' || return; done
 	message_arrives 2 1 2 3 4 5
 }
-scenario 'p14-merge: three parts without a quorum form one view again' p14_merge
+scenario 'p14-merge: three partitions without a quorum merge into one view' p14_merge
 
 all_apart() {
 	local i
@@ -321,10 +316,9 @@ all_apart() {
 	link_heal 1 2 3 4 5
 	all_recovered && message_arrives 3 1 2 3 4 5
 }
-scenario 'all-apart: five single nodes are suspended, and form one view again' \
-	all_apart
+scenario 'all-apart: five isolated nodes are suspended, and merge again' all_apart
 
-# ---- five nodes: each part goes on by itself ----
+# ---- five nodes: partition policy "none" ----
 
 set_policy() {
 	local i
@@ -345,10 +339,10 @@ none_split() {
 		log_has 5 ' left .*1/[0-9]* (node down)' &&
 		log_has 1 ' left .*5/[0-9]* (node down)'
 }
-scenario 'none-split: both parts go on, each by itself' none_split
+scenario 'none-split: both partitions continue independently' none_split
 
-# Only nodes 1 and 4 hear each other, one of each part. Neither part can take in
-# the node of the other.
+# Only nodes 1 and 4, one in each partition, can communicate. Neither partition may
+# admit the node of the other.
 none_bridge() {
 	local a b
 	both_directions unblock 1 4 || return
@@ -357,23 +351,22 @@ none_bridge() {
 	holds_for 3 states normal 1 2 3 4 5 &&
 		[ "$(epoch 1)" = "$a" ] && [ "$(epoch 4)" = "$b" ]
 }
-scenario 'none-bridge: parts do not merge when one node of each hears the other' \
-	none_bridge
+scenario 'none-bridge: a single link between partitions causes no merge' none_bridge
 none_merge() {
 	local out
 	out=$(suspensions 1 2 3)
 	both_directions unblock 1 5 '2 3' '4 5' && all_recovered &&
 		[ "$(suspensions 1 2 3)" = "$out" ] && message_arrives 4 1 2 3 4 5
 }
-scenario 'none-split: the smaller part joins the larger one' none_merge
+scenario 'none-split: the smaller partition joins the larger one' none_merge
 check 'policy primary: a quorum is needed again' set_policy primary yes
 for i in 1 2 3 4 5; do kill_bg "m$i"; done
 
 # ---- five nodes: crashes ----
 
-# crash NODE...: these nodes go without a goodbye.
-# boot NODE HOW_MANY: starts a node, as a new incarnation.
-# reboot NODE HOW_MANY: both.
+# crash NODE...: delete these nodes without letting them send a GOODBYE.
+# boot NODE SIZE: start a new incarnation of NODE, in a cluster of SIZE nodes.
+# reboot NODE SIZE: crash, then boot.
 crash() {
 	local i
 	link_cut "$@" && for i in "$@"; do ip netns del "n$i" || return; done
@@ -393,12 +386,12 @@ p4_reform() {
 	for i in 1 2 3; do tc -n "n$i" qdisc del dev eth0 root || return; done
 	boot 4 5 && boot 5 5 && wait_for 60 all_in_view 5 1 2 3 4 5
 }
-scenario 'p4-reform: three go on when two die at once, though packets are lost' \
+scenario 'p4-reform: three nodes survive two simultaneous crashes, with packet loss' \
 	p4_reform
 
-# tries BALLOTS NODE...: these nodes have begun more than BALLOTS. The next
-# ballot is to let the newcomer in, and then it dies: while it joins, or just
-# after.
+# more_ballots COUNT NODE...: succeed if these nodes have started more than COUNT
+# ballots. The next ballot admits the joining node, so crashing that node afterwards
+# hits it during or just after its join.
 more_ballots() {
 	local n=$1
 	shift
@@ -411,20 +404,20 @@ p6_join_crash() {
 		crash "$i" || return
 		# shellcheck disable=SC2086
 		wait_for 6 all_in_view 4 $rest && n=$(ballots $rest) || return
-		echo "node $i is to be let in"
+		echo "node $i joins"
 		# shellcheck disable=SC2086
 		boot "$i" 5 && wait_for 40 more_ballots "$n" $rest && crash "$i" ||
 			return
-		echo "it died"
+		echo "node $i has crashed"
 		# shellcheck disable=SC2086
 		wait_for 6 all_in_view 4 $rest && ! log_has 1 '^suspended' ||
 			return
-		echo "it is to come back"
+		echo "node $i rejoins"
 		boot "$i" 5 && wait_for 60 all_in_view 5 1 2 3 4 5 || return
 	done
 	message_arrives 1 1 2 3
 }
-scenario 'p6-join-crash: the others go on when a newcomer dies' p6_join_crash
+scenario 'p6-join-crash: the cluster continues when a joining node crashes' p6_join_crash
 
 total_failure() {
 	local i
@@ -435,7 +428,7 @@ total_failure() {
 	for i in 3 4 5; do boot "$i" 5 || return; done
 	wait_for 20 all_in_view 5 1 2 3 4 5
 }
-check 'total-failure: when all have died two of five form no cluster, five do' \
+check 'total-failure: after all nodes crash, two of five form no cluster; five do' \
 	total_failure
 check 'all five nodes can be removed' nodes_down
 
@@ -452,13 +445,12 @@ p7_restarts() {
 	done
 	! log_has 2 '^suspended' && ! log_has 3 '^suspended'
 }
-check 'p7-restarts: two of three go on while the third restarts several times' \
-	p7_restarts
+check 'p7-restarts: two nodes continue while the third restarts repeatedly' p7_restarts
 kill_bg m2 m3
 check 'all three nodes can be removed' nodes_down
 
-# Nodes 1 and 2 are in a view. Node 2 restarts, and forms a cluster with node 3.
-# Node 1 must not go on besides.
+# Split brain: nodes 1 and 2 are in a view. Node 2 restarts and forms a new cluster with
+# node 3, so node 1 must not continue.
 two_primaries() {
 	local i
 	bridge_up
@@ -471,11 +463,11 @@ two_primaries() {
 		holds_for 1 state 1 suspended || return
 	link_heal 1 && wait_for 20 all_in_view 3 1 2 3
 }
-check 'two-primaries: half of a view does not go on beside a new cluster' \
+check 'two-primaries: half of an old view does not continue beside a new cluster' \
 	two_primaries
-check 'these three can be removed, too' nodes_down
+check 'the three nodes can be removed' nodes_down
 
-# An answer takes 700 ms, longer than the detection time of 300 ms.
+# Raise the round-trip time to 700 ms, above the detection time of 300 ms.
 add_delay() {
 	local i
 	for i in "$@"; do
@@ -491,13 +483,13 @@ slow_death() {
 	nodes_up 3 && add_delay 1 2 3 && set_detect_time 1 300 && set_detect_time 2 300 &&
 		wait_for 20 rtt_reported && crash 3 && wait_for 20 all_in_view 2 1 2
 }
-check 'slow-death: two go on when one dies, though packets take long' slow_death
+check 'slow-death: two nodes survive a crash, with an RTT above the detection time' slow_death
 slow_join() {
 	link_up 3 && add_delay 3 && node_config 3 3 && set_detect_time 3 300 &&
 		wait_for 40 all_in_view 3 1 2 3
 }
-check 'slow-join: a newcomer is let in though packets take long' slow_join
-check 'nodes far away can be removed' nodes_down
+check 'slow-join: a node is admitted, with an RTT above the detection time' slow_join
+check 'the high-latency nodes can be removed' nodes_down
 
 # ---- four nodes ----
 
@@ -512,15 +504,15 @@ halved() {
 	for i in 1 2 3 4; do wait_for 60 log_has "$i" '^resumed' || return; done
 	message_arrives 1 1 2 3 4
 }
-check 'four-halved: of four nodes neither half goes on; together they do' halved
+check 'four-halved: both halves of four nodes are suspended until they merge' halved
 kill_bg m1 m2 m3 m4
 check 'all four nodes can be removed' nodes_down
 
-# ---- three nodes that all stop, and two that go on ----
+# ---- three nodes that are all suspended, and two that resume ----
 
 group=three
-# resume HOW: all nodes are cut off, then nodes 1 and 2 meet again. So there is only one
-# link that comes back, and no race between several.
+# resume KIND: disconnect all nodes, reconnect nodes 1 and 2, and expect a resume event
+# of this KIND. Only one link is restored, so there is no race between links.
 resume() {
 	local i
 	link_cut 1 2 3
@@ -531,9 +523,9 @@ resume() {
 }
 three_up() { nodes_up 3 && members three 1 2 3; }
 check 'three nodes form a cluster, with a member on each' three_up
-check 'members are told that they missed nothing, and that a view follows' \
+check 'members resume with "next view": nothing missed, and a view follows' \
 	resume 'next view'
-check 'members are told that they go on in the same view' resume 'same view'
+check 'members resume with "same view"' resume 'same view'
 kill_bg m1 m2 m3
 check 'the three nodes can be removed' nodes_down
 
@@ -547,8 +539,7 @@ two_tie() {
 		quorum 1 yes && quorum 2 no && message_arrives 1 1 || return
 	link_heal 2 && wait_for 20 in_view 2 1 2 && log_has 2 '^resumed'
 }
-check 'two-tie: of two nodes the senior goes on, the junior is suspended' \
-	two_tie
+check 'two-tie: of two nodes the senior continues, and the junior is suspended' two_tie
 senior_reboots() {
 	local n
 	n=$(log_count 2 '^resumed')
@@ -559,7 +550,7 @@ senior_reboots() {
 	wait_for 10 in_view 2 1 2 && [ "$(log_count 2 '^resumed')" -gt "$n" ] &&
 		message_arrives 1 1 2
 }
-check 'senior-reboots: both form a new cluster when the senior has restarted' \
+check 'senior-reboots: two nodes form a new cluster after the senior restarts' \
 	senior_reboots
 kill_bg m1 m2
 check 'both nodes can be removed' nodes_down

@@ -1,14 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Rights of users: to join a group, to send to it and to look at it, also on
-# another node; and how much each user may have. Prints TAP.
+# Access control: permission to join, send to and inspect a group, also from another
+# node, and per-user limits.
 set -u
-# Functions that only check calls look unused.
+# Functions that are only called through check look unreachable.
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# as USER [GROUP...] -- COMMAND...: on node 2, as a user in these groups.
+# as UID [GID...] -- COMMAND...: run COMMAND on node 2 as UID, with these supplementary
+# groups.
 as() {
 	local uid=$1 groups=()
 	shift
@@ -30,27 +31,26 @@ cannot_see() { ! sees "$@"; }
 joins() { echo hello | "$@" timeout 20 gsockctl cat secret; }
 refused() { joins "$@" 2>&1 | grep -q 'Permission denied'; }
 
-check 'each user may do what owner and mode say, and has its limits' api_permissions
+check 'owner, mode and per-user limits are enforced on one node' api_permissions
 
 check 'two nodes form a cluster' nodes_up 2
 (umask 007 && exec ip netns exec n1 setpriv --reuid 1001 --regid 50 --clear-groups \
 	gsockctl cat -k secret </dev/null >/dev/null) &
-check 'root sees a group of mode 0660 on the other node' \
-	wait_for 20 sees in_node 2
-check 'so does its owner' sees as 1001 --
-check 'and a user that is in its group' sees as 1002 60 50 --
-check 'another user does not' cannot_see as 1002 60 --
+check 'root sees a remote group of mode 0660' wait_for 20 sees in_node 2
+check 'the owner sees the group' sees as 1001 --
+check 'a user with a matching GID sees the group' sees as 1002 60 50 --
+check 'another user does not see the group' cannot_see as 1002 60 --
 cannot_list_members() { ! as 1002 -- gsockctl member show secret; }
-check 'nor its members' cannot_list_members
+check 'another user cannot list its members' cannot_list_members
 hidden_in_sysfs() {
 	in_node 1 sh -c 'cd /sys/class/group && [ -e %node ] && [ ! -e secret ]'
 }
-check 'nor is it in sysfs' hidden_in_sysfs
-check 'another user cannot join it from the other node' refused as 1002 60 --
-check 'a user in its group can' joins as 1002 60 50 --
-check 'so can root' joins in_node 2
-check 'the root of a user namespace cannot' refused as 1002 -- unshare -Ur
-check 'nor does it see the group' cannot_see as 1002 -- unshare -Ur
+check 'sysfs does not show the group' hidden_in_sysfs
+check 'another user cannot join from the other node' refused as 1002 60 --
+check 'a user with a matching GID can join' joins as 1002 60 50 --
+check 'root can join' joins in_node 2
+check 'root in a user namespace cannot join' refused as 1002 -- unshare -Ur
+check 'root in a user namespace does not see the group' cannot_see as 1002 -- unshare -Ur
 
 group_set() {
 	local words=$1
@@ -58,31 +58,30 @@ group_set() {
 	# shellcheck disable=SC2086
 	"$@" gsockctl group set secret $words 2>&1
 }
-check 'the owner changes the mode on the other node' \
-	group_set 'mode 600' as 1001 --
-check 'then a user of the group does not see it' cannot_see as 1002 60 50 --
-check 'nor can it join' refused as 1002 60 50 --
-# Others may connect while they may send.
-check 'root opens it to all' group_set 'mode 666 group 60' in_node 2
-check 'sysfs shows it then' wait_for 10 in_node 1 ls /sys/class/group/secret
+check 'the owner sets mode 0600 from the other node' group_set 'mode 600' as 1001 --
+check 'a user with a matching GID no longer sees the group' cannot_see as 1002 60 50 --
+check 'a user with a matching GID can no longer join' refused as 1002 60 50 --
+# Write permission also allows other users to connect.
+check 'root sets mode 0666 and another GID' group_set 'mode 666 group 60' in_node 2
+check 'sysfs shows the world-readable group' wait_for 10 in_node 1 ls /sys/class/group/secret
 not_owner() { group_set 'mode 600' as 1002 -- | grep -q 'belongs to another user'; }
-check 'another user cannot change it' not_owner
-check 'root gives it to another user' group_set 'user 1002 mode 660' in_node 2
+check 'another user cannot change the mode' not_owner
+check 'root changes the owner, and sets mode 0660' group_set 'user 1002 mode 660' in_node 2
 new_owner_shown() { in_node 1 gsockctl group show secret | grep -q 'rw-rw---- *1002 *60 '; }
-check 'the other node shows that' wait_for 10 new_owner_shown
-check 'and sysfs hides it' wait_for 10 hidden_in_sysfs
+check 'the other node shows the new owner and mode' wait_for 10 new_owner_shown
+check 'sysfs hides the group again' wait_for 10 hidden_in_sysfs
 missing_group() { in_node 2 gsockctl group set none mode 600 2>&1 | grep -q 'no group'; }
-check 'a group that does not exist is named' missing_group
-check 'the owner may close it to himself' group_set 'mode 0' as 1002 --
-check 'and open it again' group_set 'mode 660' as 1002 --
+check 'group set reports a nonexistent group' missing_group
+check 'the owner can set mode 0' group_set 'mode 0' as 1002 --
+check 'the owner can change the mode from 0' group_set 'mode 660' as 1002 --
 invalid_mode() { in_node 2 gsockctl group set secret mode "$1" 2>&1 | grep -q 'not a mode'; }
-check 'so is a mode that makes no sense' invalid_mode 755
+check 'group set rejects an invalid mode' invalid_mode 755
 set_without_quorum() {
 	link_cut 2 && wait_for 20 eval 'in_node 2 gsockctl status | grep -q suspended' &&
 		group_set 'mode 600' in_node 2 | grep 'see gsockctl status'
 }
-check 'without a quorum it says so, and does not wait for ever' set_without_quorum
+check 'without a quorum, group set fails with a hint instead of blocking' set_without_quorum
 check 'all nodes can be removed' nodes_down
 api_lsm
-ok 'a security module can refuse each call' $?
+ok 'a security module can deny each call' $?
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs the tests of gsock.py, if this guest has Python (VMPYTHON=1).
+# Run the tests of the Python binding, gsock.py, if the guest has Python (VMPYTHON=1).
 if ! command -v python3 >/dev/null; then
 	echo 'ok 1 - gsock.py # SKIP this guest has no Python'
 	echo 1..1

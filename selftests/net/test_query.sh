@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Questions: each one gets its answers, or the reasons why there are none. Prints
-# TAP.
+# Group RPC: a query gets each expected reply, or a reason code in its place. Also tests
+# GROUP_FLUSH, which waits until sent messages are stable.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -11,9 +11,9 @@ explain() { tail -n 5 "$logs"/*; }
 members=()
 has_members() { in_node 2 grep -qx "$1" "/sys/class/group/$2/members"; }
 
-# all_of NODE...: these are all nodes in the view.
+# wait_node_view NODE...: wait until the node view consists of exactly these nodes.
 wait_node_view() { wait_for 60 all_in_view $# "$@"; }
-# has NODE GROUP LABEL [HOW]: a member that answers.
+# start_responder NODE GROUP LABEL [MODE]: start a member that replies to queries.
 start_responder() {
 	local node=$1 group=$2
 	shift 2
@@ -21,14 +21,15 @@ start_responder() {
 		>>"$logs/$group" 2>&1 &
 	members+=($!)
 }
-# ask GROUP MEMBERS ANSWERS MS [any]: what the one who asks on node 1 reads.
+# query GROUP MEMBERS REPLIES MS [any]: send a query from node 1, and log the replies.
 query() {
 	local group=$1
 	shift
 	ip netns exec n1 timeout 60 query_member "$group" query "$1" "$2" "$3" \
 		"${4-all}" >"$logs/query-$group" 2>&1
 }
-# got GROUP LINE...: it has read just these, in any order.
+# replies_are GROUP LINE...: succeed if exactly these replies were logged, in any order,
+# and the last one completed the query.
 replies_are() {
 	local group=$1
 	shift
@@ -40,43 +41,48 @@ replies_are() {
 check 'three nodes form a cluster' nodes_up 3
 
 query_all() {
-	start_responder 1 all a && start_responder 2 all b && start_responder 3 all c twice || return
+	start_responder 1 all a && start_responder 2 all b &&
+		start_responder 3 all c twice || return
 	query all 4 0 0 && replies_are all "reply 'a' reason 0" "reply 'b' reason 0" \
 		"reply 'c' reason 0"
 }
-check 'every other member answers a question, once' query_all
+check 'each other member replies to a query exactly once' query_all
 query_first() { query all 4 1 0 && [ "$(wc -l <"$logs/query-all")" = 1 ]; }
-check 'the question is over when enough answers have come' query_first
+check 'a query completes when enough replies have arrived' query_first
 query_any() { query all 4 0 0 any && [ "$(wc -l <"$logs/query-all")" = 1 ]; }
-check 'a question to any member gets one answer' query_any
+check 'a query to any member gets one reply' query_any
 query_alone() { query alone 1 0 0 && replies_are alone "reply '' reason 11"; }
-check 'a member that is alone is told so' query_alone
+check 'a query without other members gets a reason code' query_alone
 
 negative_replies() {
-	start_responder 1 reasons a && start_responder 2 reasons b die && start_responder 3 reasons c decline &&
-		start_responder 3 reasons d ignore || return
+	start_responder 1 reasons a && start_responder 2 reasons b die &&
+		start_responder 3 reasons c decline && start_responder 3 reasons d ignore || return
 	query reasons 5 0 3000 && replies_are reasons "reply 'a' reason 0" "reply '' reason 6" \
 		"reply 'c' reason 9" "reply '' reason 10"
 }
-check 'a member that was killed, declines, or is late is named with the reason' \
+check 'a killed, a declining and a silent member each yield a reason code' \
 	negative_replies
-# One member answers; those who do not are needed only if nobody else is left.
+# One member replies. Negative replies are delivered only if the remaining members
+# cannot complete the query.
 enough_replies() {
-	start_responder 1 enough a && start_responder 2 enough b die && start_responder 3 enough c decline || return
+	start_responder 1 enough a && start_responder 2 enough b die &&
+		start_responder 3 enough c decline || return
 	query enough 4 1 0 && replies_are enough "reply 'a' reason 0"
 }
-check 'nobody asks why, if enough others answer' enough_replies
+check 'negative replies are suppressed if enough members reply' enough_replies
 responder_node_fails() {
 	start_responder 2 node a && start_responder 3 node b ignore || return
 	{ wait_for 30 grep -q "b received" "$logs/node" && link_cut 3; } &
 	query node 3 0 0 && replies_are node "reply 'a' reason 0" "reply '' reason 2"
 }
-check 'the reason is also told if a whole node is gone' responder_node_fails
+check 'the failure of a responder node yields a reason code' responder_node_fails
 
-# told LINE...: this is the end of what it has said.
+# flush_log_ends LINE...: succeed if the output of the flushing member ends with these
+# lines.
 flush_log_ends() { [ "$(tail -n $# "$logs/flushes")" = "$(printf '%s\n' "$@")" ]; }
 
-# The client asks members that die until it finds one that answers.
+# Three of the four members die on receiving a query. The client retries until it
+# reaches the fourth.
 man_example_any() {
 	local i
 	link_heal 3 && wait_node_view 1 2 3 || return
@@ -84,20 +90,22 @@ man_example_any() {
 	start_responder 2 work a && wait_for 20 has_members 4 work &&
 		[ "$(in_node 3 timeout 60 man_any "any work?" 2>"$logs/any")" = a ]
 }
-check 'man 3 gsock: a client asks another member if one has died' man_example_any
+check 'man 3 gsock: a client retries with another member when one dies' man_example_any
 
-# The other node is cut off, so the message is stable only in the next view.
+# Node 2 is disconnected, so the message becomes stable only in the next view.
 flush_waits() {
 	start_responder 2 flush a || return
 	exec {to}> >(exec ip netns exec n1 query_member flush flush 2 \
 		>"$logs/flushes" 2>&1)
 	members+=($!)
-	wait_for 30 flush_log_ends ready && link_cut 2 && echo stef >&"$to" && wait_for 30 flush_log_ends \
+	wait_for 30 flush_log_ends ready && link_cut 2 && echo stef >&"$to" &&
+		wait_for 30 flush_log_ends \
 		'flush 50: Resource temporarily unavailable' 'event 6' 'flush -1: stable'
 }
-check 'a member can wait until every node has its message' flush_waits
+check 'GROUP_FLUSH waits until a message is stable' flush_waits
 
-# The node of the sender is cut off, and the others go on without it.
+# exclude_sender COMMANDS: disconnect the sender's node, pass COMMANDS to the sender,
+# and reconnect the node after the others have excluded it.
 exclude_sender() {
 	link_cut 1 && echo "$1" >&"$to" && wait_node_view 2 3 && link_heal 1 && wait_node_view 1 2 3
 }
@@ -107,12 +115,12 @@ stable_survives() {
 		exclude_sender '' && echo fse >&"$to" && wait_for 30 flush_log_ends \
 		'flush -1: stable' 'flush -1: stable' 'flush -1: stable' 'event 6'
 }
-check 'a cut loses nothing that was stable before' stable_survives
+check 'GROUP_FLUSH reports no loss after a rejoin if all messages were stable' stable_survives
 loss_reported_once() {
 	exclude_sender s && echo seff >&"$to" && wait_for 30 flush_log_ends 'event 6' \
 		'flush -1: Connection reset by peer' 'flush -1: stable'
 }
-check 'it is told once that messages may be lost, and then of the next ones' loss_reported_once
+check 'GROUP_FLUSH reports possible loss once, and then succeeds again' loss_reported_once
 
 kill "${members[@]}" 2>/dev/null
 wait "${members[@]}" 2>/dev/null

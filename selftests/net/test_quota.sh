@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# All memory that a user can pin counts towards that user's limit, and no user
-# monopolizes a node. Prints TAP.
+# Per-user limits: all memory that a user can pin counts towards that user's limit, and
+# no user can monopolize a node.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -23,13 +23,13 @@ echo "$old" >$limit
 api_fairness
 ok 'no user starves the others of a node' $?
 
-# Without a quorum no line can be sent.
+# Without a quorum, gsockctl cat cannot send its input.
 cat_interrupted() {
 	link_cut 2 && wait_for 20 eval 'in_node 2 gsockctl status | grep -q suspended' || return
 	ip netns exec n2 gsockctl cat late <<<line >/tmp/stopped 2>&1 &
 	wait_for 20 grep -q 'waits to be let' /tmp/stopped && kill $! || return
 	! wait $! && grep 'line 1 and later ones are not sent' /tmp/stopped
 }
-check 'cat fails if it is stopped before it has sent its input' cat_interrupted
+check 'cat fails if it is terminated before it has sent its input' cat_interrupted
 check 'all nodes can be removed' nodes_down
 finish

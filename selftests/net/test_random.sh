@@ -1,14 +1,16 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# test_random.sh [SEED ROUNDS MS]: random system calls, see fuzz_syscalls.c. Prints TAP.
+# test_random.sh [SEED ROUNDS MS]: fuzz the system call interface; see
+# helpers/fuzz_syscalls.c.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# Guests that take every call trace for trouble get no failing allocations.
+# By default inject no allocation failures, because a shared guest treats every call
+# trace as a failure.
 [ $# -gt 0 ] || export RANDOM_NO_FAULTS=1
 fuzz_syscalls "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
-ok 'random calls, as root and in a user namespace, with unloading under traffic' $?
+ok 'random system calls, as root and in a user namespace, with rmmod under traffic' $?
 kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
-check 'the kernel reports no trouble' kernel_log_clean
+check 'the kernel log is clean' kernel_log_clean
 finish

@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Records live nodes, and runs the recordings through the engine of the
-# simulator, which must come to the same actions. They have joins and leaves,
-# messages of every order level, and a node that is cut off and comes back.
+# Capture and replay: capture the engine events of live nodes, and replay them in the
+# simulator, which must produce the same actions. The captures contain joins, leaves,
+# messages of every order level, and the exclusion and rejoin of a node.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,14 +10,14 @@ set -u
 dir=/sys/kernel/debug/gsock
 tmp=$(mktemp -d)
 
-# recording N: prints the recording of node N as it is now.
+# dump_capture N: print the current capture of node N.
 dump_capture() {
 	local ino
 	ino=$(in_node "$1" stat -L -c %i /proc/self/ns/net) || return
 	cat "$dir/$ino"
 }
 
-# talk N ORDER: node N's member sends 30 lines and leaves when all came back.
+# send_lines N ORDER: join on node N, send 30 lines, and leave when all are delivered.
 send_lines() {
 	seq 30 | in_node "$1" gsockctl cat -o "$2" room >"$tmp/out.$1.$2" 2>&1
 }
@@ -45,7 +45,7 @@ out_of_range() {
 	[ "$(cat $dir/capture_bytes)" = 0 ]
 }
 
-# One byte of node 2's actions is changed: sim must find that.
+# Change one byte of the actions in the capture of node 2. The replay must detect it.
 corruption_detected() {
 	local size
 	size=$(stat -c %s "$tmp/rec.2")
@@ -72,7 +72,7 @@ no_captures() { [ "$(files)" = 'capture_bytes capture_netns last_id' ]; }
 
 net_of() { stat -L -c %i "/run/netns/$1"; }
 
-# There are two namespaces, and only one of them is to be recorded.
+# Create two namespaces, and select one of them for capture.
 only_selected() {
 	ip netns add other && ip netns add selected &&
 		net_of selected >$dir/capture_netns || return
@@ -83,7 +83,8 @@ only_selected() {
 
 free_kb() { awk '$1 == "MemFree:" { print $2 }' /proc/meminfo; }
 
-# Makes 20 nodes whose recordings may grow to 64 MiB each, but are nearly empty.
+# Create 20 nodes with a capture limit of 64 MiB each. Their captures are nearly empty,
+# and must use little memory.
 lazy_allocation() {
 	local i before
 	echo 0 >$dir/capture_netns
@@ -93,31 +94,31 @@ lazy_allocation() {
 	for i in $(seq 20); do
 		ip netns exec "r$i" gsockctl node show >/dev/null || return
 	done
-	echo "$((before - $(free_kb))) kB for 20 nodes with their recordings"
+	echo "$((before - $(free_kb))) kB for 20 nodes with their captures"
 	[ $((before - $(free_kb))) -lt 200000 ]
 }
 
-check 'sizes out of range are refused' out_of_range
+check 'capture sizes out of range are rejected' out_of_range
 echo $((16 << 20)) >$dir/capture_bytes
 check 'three nodes form a cluster' nodes_up 3
 check 'members exchange messages of every order level' every_order
 link_cut 3
-check 'node 3 is cut off' wait_for 20 all_in_view 2 1 2
+check 'node 3 is excluded' wait_for 20 all_in_view 2 1 2
 every_order &
 link_heal 3
-check 'node 3 is back' wait_for 30 all_in_view 3 1 2 3
+check 'node 3 rejoins' wait_for 30 all_in_view 3 1 2 3
 wait $!
 for i in 1 2 3; do
-	check "node $i: the simulator comes to the same actions" replays $i
+	check "node $i: the replay produces the same actions" replays $i
 done
-check 'the simulator finds a byte that was changed' corruption_detected
-check 'a recording of another wire version is refused, and the version named' \
+check 'the replay detects a modified byte' corruption_detected
+check 'a capture of another wire version is rejected, and the version is reported' \
 	other_version
-check 'a file that is no recording is refused' not_a_capture
-check 'only the node that is selected for is recorded' only_selected
-check 'a recording takes memory only as it grows' lazy_allocation
+check 'a file that is not a capture is rejected' not_a_capture
+check 'only the selected node is captured' only_selected
+check 'a capture allocates memory only as it grows' lazy_allocation
 echo 0 >$dir/capture_bytes
 rm -rf "$tmp"
 check 'all nodes can be removed' nodes_down
-check 'no recording is left' wait_for 10 no_captures
+check 'no capture file remains' wait_for 10 no_captures
 finish

@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Removing the module: refused while a process has a group socket, which gsockctl
-# socket show then names; possible as soon as none has.
+# rmmod fails while a process has a group socket, which "gsockctl socket show" lists. It
+# succeeds as soon as the last socket is closed.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# sockets PATTERN: a line of the list matches it.
+# socket_listed PATTERN: succeed if a line of "gsockctl socket show" matches PATTERN.
 socket_listed() { gsockctl socket show | tee /dev/stderr | grep -qE "$1"; }
 
 start() {
@@ -17,16 +17,16 @@ start() {
 }
 check 'socket show: finds a socket of another network namespace' start
 one_line() { [ "$(gsockctl socket show | wc -l)" = 2 ]; }
-check 'socket show: a socket is one line' one_line
+check 'socket show: prints one line per socket' one_line
 as_json() {
 	[ "$(gsockctl -j socket show | json_check 0.process)" = "${pid[a]}" ] &&
 		[ "$(gsockctl -j socket show | json_check 0.group)" = chat ]
 }
 check 'socket show -j: prints JSON' as_json
 rmmod_fails() { ! rmmod gsock; }
-check 'the module cannot be removed now' rmmod_fails
+check 'the module cannot be unloaded while the socket is open' rmmod_fails
 
-# Without a quorum the engine does not let go of a closed socket.
+# Without a quorum a closed socket cannot leave, and remains as an orphan.
 orphan() {
 	link_cut 2 3
 	wait_for 20 socket_listed "^${pid[a]} +gsockctl +chat +suspended" || return
@@ -34,10 +34,10 @@ orphan() {
 	[ -z "$(gsockctl socket show)" ]
 }
 check 'socket show: prints nothing when no process has a socket' orphan
-check 'the module can be removed now, even without a quorum' \
+check 'the module can be unloaded after the close, even without a quorum' \
 	wait_for 5 rmmod gsock
 
-# For the tests that follow.
+# Later tests in the same guest need the module.
 reload() {
 	# shellcheck disable=SC1091
 	. /vm.conf

@@ -1,30 +1,30 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The configuration as text: gsockctl save, restore and -b. A file is taken as a
-# whole or not at all, and an error names its line.
+# Configuration files: gsockctl save, restore and -b. A file is applied either
+# completely or not at all, and an error message includes the line number.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 conf=/tmp/gsock.conf
 
-# ctl N WORDS...: gsockctl on node N
+# ctl N ARGS...: run gsockctl on node N.
 ctl() {
 	local n=$1
 	shift
 	in_node "$n" gsockctl "$@"
 }
 
-# put LINE...: writes the file.
+# write_conf LINE...: write these lines to $conf.
 write_conf() { printf '%s\n' "$@" >$conf; }
 
-# same_conf N: node N has the configuration that was noted in /tmp/before.
+# same_conf N: succeed if the configuration of node N equals /tmp/before.
 same_conf() { ctl "$1" save | diff /tmp/before -; }
 
-# epoch N: the epoch of node N: another one would mean that its view has changed.
+# epoch N: print the epoch of node N, which changes with every node view.
 epoch() { ctl "$1" node show | awk '$1 == "epoch" { print $2 }'; }
 
-# refuses STATUS TEXT COMMAND...: it ends with this status and a line that begins
-# with TEXT, and node 1 stays as it was, in the same view.
+# refuses STATUS TEXT COMMAND...: succeed if COMMAND exits with STATUS, its output
+# begins with TEXT, and the configuration and epoch of node 1 are unchanged.
 refuses() {
 	local expected=$1 text=$2 out rc epoch_before
 	shift 2
@@ -37,7 +37,7 @@ refuses() {
 		[ "$(epoch 1)" = "$epoch_before" ]
 }
 
-# wrong TEXT LINE...: -b refuses these lines with this text.
+# rejects_lines TEXT LINE...: succeed if -b rejects these lines with the message TEXT.
 rejects_lines() {
 	local text=$1
 	shift
@@ -45,7 +45,7 @@ rejects_lines() {
 	refuses 2 "gsockctl: $conf:$text" gsockctl -b $conf
 }
 
-# ---- a cluster from files ----
+# ---- save and restore ----
 
 start() {
 	local i
@@ -68,7 +68,7 @@ restore_is_idempotent() {
 	epoch_before=$(epoch 1)
 	ctl 1 restore /tmp/before && same_conf 1 && [ "$(epoch 1)" = "$epoch_before" ]
 }
-check 'restore: what save has printed changes nothing' restore_is_idempotent
+check 'restore: the output of save changes nothing' restore_is_idempotent
 
 save_output() {
 	local line
@@ -81,7 +81,7 @@ save_output() {
 	done
 	[ "$(grep -vc '^#' /tmp/before)" = 7 ]
 }
-check 'save: prints the commands that make this configuration' save_output
+check 'save: prints the commands that recreate the configuration' save_output
 
 restore_after_reboot() {
 	ctl 1 save >/tmp/before
@@ -89,21 +89,21 @@ restore_after_reboot() {
 	link_up 1 && ctl 1 restore /tmp/before && same_conf 1 &&
 		wait_for 20 all_in_view 2 1 2
 }
-check 'restore: a node that has lost all comes back to its cluster' restore_after_reboot
+check 'restore: a rebooted node rejoins its cluster' restore_after_reboot
 
-# ---- wrong lines ----
+# ---- lines that gsockctl rejects ----
 
-check 'an unknown word is refused, with its line' \
+check 'an unknown noun is rejected, with its line number' \
 	rejects_lines "3: unknown noun 'baerer'" 'node set votes 3' '' 'baerer add 10.0.0.9'
-check 'an unknown setting is refused' \
+check 'an unknown setting is rejected' \
 	rejects_lines "1: node set: unknown keyword 'vote5'" 'node set vote5 3'
-check 'a value out of range is refused' \
+check 'a value out of range is rejected' \
 	rejects_lines "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
 	'node set votes 17'
-check 'a bearer that exists is refused' \
+check 'a duplicate bearer is rejected' \
 	rejects_lines '2: bearer add: bearer already exists' 'node set votes 3' \
 	'bearer add 10.0.0.1'
-check 'a peer that exists is refused' \
+check 'a duplicate peer is rejected' \
 	rejects_lines '2: peer add: peer already exists' 'node set votes 3' \
 	'peer add fd00::2 10.0.0.2'
 check 'a bearer that does not exist cannot be deleted' \
@@ -111,35 +111,36 @@ check 'a bearer that does not exist cannot be deleted' \
 	'bearer del 10.0.0.1'
 check 'a peer that does not exist cannot be deleted' \
 	rejects_lines '1: peer del: no such peer' 'peer del 10.0.0.2 port 9'
-check 'a fifth bearer is refused' \
+check 'a fifth bearer is rejected' \
 	rejects_lines '4: bearer add: a node has at most 4 bearers' \
 	'bearer add 10.0.0.1 port 1' 'bearer add 10.0.0.1 port 2' \
 	'bearer add 10.0.0.1 port 3' 'bearer add 10.0.0.1 port 4'
-check 'commands that change nothing are refused' \
+check 'read-only commands are rejected' \
 	rejects_lines '1: node show: not allowed in a file' 'node show'
-check 'a file that is not there is refused' \
+check 'a missing file is reported' \
 	refuses 2 'gsockctl: restore: /none: No such file' gsockctl restore /none
-check '-b takes no other words' \
+check '-b accepts no further arguments' \
 	refuses 2 'gsockctl: -b takes a file' gsockctl -b $conf node show
 
-# ---- lines that the kernel refuses ----
+# ---- lines that the kernel rejects ----
 
 write_conf 'peer add 10.0.0.9' 'node set cluster other id 9' \
 	'bearer add 10.0.0.1 port 7020' 'bearer add 10.0.0.99'
-check 'when the kernel refuses a line, those before it are undone' \
+check '-b: earlier lines are rolled back when the kernel rejects a line' \
 	refuses 1 "gsockctl: $conf:4: bearer add: not an address of this node" \
 	gsockctl -b $conf
-check 'restore undoes them, too' \
+check 'restore: earlier lines are rolled back, too' \
 	refuses 1 "gsockctl: $conf:4: bearer add: not an address of this node" \
 	gsockctl restore $conf
 write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
-check 'settings that do not fit together are refused' \
+check 'inconsistent settings are rejected' \
 	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection timeout must be" \
 	gsockctl -b $conf
 
-# ---- changes ----
+# ---- changing a running node ----
 
-# lines N LINE...: the bearers and peers of node N are these, in any order.
+# has_lines N LINE...: succeed if the bearers and peers of node N are exactly these, in
+# any order.
 has_lines() {
 	local n=$1
 	shift
@@ -159,9 +160,9 @@ batch() {
 			'peer add 10.0.0.7 port 9 10.0.0.8 port 7018' \
 			'peer add fd00::1' 'peer add 10.0.0.2 fd00::2'
 }
-check '-b: changes what its lines say, and leaves the rest' batch
+check '-b: applies its lines, and keeps the remaining configuration' batch
 
-# The kernel has 10.0.0.7 and 10.0.0.8 as one node, and the file as two.
+# In the kernel 10.0.0.7 and 10.0.0.8 are addresses of one node; in the file, of two.
 restore_regroups() {
 	write_conf 'bearer add 10.0.0.1' 'bearer add fd00::1 port 7020' \
 		'peer add 10.0.0.8' 'peer add 10.0.0.7 port 9' \
@@ -170,9 +171,9 @@ restore_regroups() {
 	mapfile -t expected <$conf
 	has_lines 1 "${expected[@]}"
 }
-check 'restore: deletes, parts and puts together as the file says' restore_regroups
+check 'restore: deletes, splits and merges peers to match the file' restore_regroups
 
-# The only bearer is replaced: the node stays in its cluster.
+# Replacing the only bearer must not make the node leave its cluster.
 replace_bearer() {
 	local epoch_before
 	ctl 2 -b <(echo 'bearer add fd00::2') || return
@@ -182,7 +183,7 @@ replace_bearer() {
 		has_lines 2 'bearer add 10.0.0.2 port 7021' \
 			'peer add 10.0.0.1 fd00::1' 'peer add 10.0.0.2 fd00::2'
 }
-check '-b: a bearer comes before the one that it replaces goes' replace_bearer
+check '-b: a new bearer is added before the old one is deleted' replace_bearer
 
 restore_empty() {
 	ctl 1 restore /dev/null && ! ctl 1 save | grep -E '^(bearer|peer)' &&

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The services of tools/examples, while their members are killed and cut off.
-# Prints TAP.
+# The example services in tools/examples (leader, map and jobs), while their members are
+# killed and their nodes disconnected.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -9,7 +9,7 @@ set -u
 dir=$(mktemp -d)
 explain() { tail -n 5 "$dir"/*.log; }
 
-# with NODE NAME COMMAND...: a member in the background; its output is NAME.log.
+# start_bg NODE NAME COMMAND...: run COMMAND in the background, logging to NAME.log.
 start_bg() {
 	local node=$1 name=$2
 	shift 2
@@ -37,7 +37,7 @@ check 'leader: the first member leads, and writes to the disk' first_leads
 
 stopped() { grep -q '^State:.T' "/proc/${pid[$1]}/status"; }
 waits_for_disk() { grep -q -- "-> FLOCK .* ${pid[$1]} " /proc/locks; }
-# The leader stands still just before it writes. Then its node is cut off.
+# Fencing: pause the leader just before it writes, then disconnect its node.
 fenced() {
 	local lock
 	exec {lock}<"$disk"
@@ -50,15 +50,15 @@ fenced() {
 	wait_for 10 has_line ann 'refused: there is a later leader' &&
 		wait_for 10 last_line_is ann follows && disk_has bob
 }
-check 'leader: the disk refuses a leader that was replaced' fenced
+check 'leader: the disk fences off a deposed leader' fenced
 leader_failover() {
 	link_heal 1
 	wait_for 30 all_in_view 3 1 2 3 && kill_bg bob && wait_for 10 last_line_is eve leads &&
 		wait_for 10 disk_has eve && kill_bg eve && wait_for 10 last_line_is ann leads
 }
-check 'leader: when it is killed, the next one leads' leader_failover
+check 'leader: the next member takes over when the leader is killed' leader_failover
 led_twice() { [ "$(uniq "$dir/ann.log" | grep -cx leads)" = 2 ]; }
-check 'leader: it did not claim to lead when it came back' led_twice
+check 'leader: the deposed leader did not claim leadership when it rejoined' led_twice
 kill_bg ann
 
 # ---- map ----
@@ -76,9 +76,10 @@ map_survives() {
 	[ "$(map 1 get color)" = red ] && [ "$(map 1 set color blue)" = 'done' ] &&
 		kill_bg m2 && [ "$(map 2 get color)" = blue ]
 }
-check 'map: it is there as long as one member lives' map_survives
+check 'map: the data survives as long as one member does' map_survives
 
-# client NODE: sets and gets a key until told to stop; prints lines for linearizable.py.
+# client NODE: set and get one key until $dir/stop exists. Print the history in the
+# format of helpers/linearizable.py.
 client() {
 	local start n=$(($1 * 100000)) value
 	until [ -e "$dir/stop" ]; do
@@ -92,7 +93,7 @@ client() {
 }
 more_lines_than() { [ "$(wc -l <"$dir/c1.log")" -gt "$1" ]; }
 wait_progress() { wait_for 30 more_lines_than $(($(wc -l <"$dir/c1.log") + 4)); }
-# Each member is replaced by a new one, while two clients use the map.
+# Replace the members one at a time, while two clients use the map.
 rolling_replacement() {
 	local i
 	for i in 1 2; do
@@ -111,7 +112,7 @@ kill_bg m2
 
 # ---- jobs ----
 
-# Each worker takes a while, so that the one that dies has jobs.
+# Each job takes 50 ms, so that the worker that is killed has jobs in progress.
 cat >"$dir/work" <<-'END'
 	#!/bin/sh
 	usleep 50000
@@ -132,15 +133,15 @@ all_jobs_complete() {
 	wait_for 60 exited client && jobs_done 100 &&
 		[ "$(grep -o 'is [0-9]*$' "$dir/client.log" | sort -u | wc -l)" = 100 ]
 }
-check 'jobs: all are done, though one worker dies and one is cut off' all_jobs_complete
+check 'jobs: all complete, although one worker dies and one is disconnected' all_jobs_complete
 jobs_reassigned() { has_line client '.*: worker failed, retrying'; }
-check 'jobs: those of the dead worker are given to another one' jobs_reassigned
+check 'jobs: the jobs of a failed worker are reassigned' jobs_reassigned
 
 client_times_out() {
 	in_node 3 timeout $((40 * scale)) map values get color 2>&1 |
 		grep '^map: values: timed out'
 }
-check 'map: a client on a node that is cut off gives up' client_times_out
+check 'map: a client on a disconnected node times out' client_times_out
 
 kill "${pid[w1]}" "${pid[w3]}"
 check 'all nodes can be removed' nodes_down

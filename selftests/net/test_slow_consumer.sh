@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Which senders have to wait because a member has not read: on one node, and on
-# two. Prints TAP.
+# Flow control and slow consumers: which senders block when a member does not read, on
+# one node and across two nodes.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,21 +10,22 @@ logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
 api_slow_consumer
-ok 'unread messages hold up only the right senders on one node' $?
+ok 'backpressure on one node blocks only the right senders' $?
 api_memcg
-ok 'each socket is charged for what it keeps, and for nothing else' $?
+ok 'each socket is charged for exactly the memory that it holds' $?
 
-# members N GROUP [NODE]: this node, or node 1, sees so many members in this group.
+# has_members COUNT GROUP [NODE]: succeed if NODE (default 1) sees COUNT members in
+# GROUP.
 has_members() { in_node "${3:-1}" grep -qx "$1" "/sys/class/group/$2/members"; }
-# with NODE NAME HOW...: starts flood_member in the background.
+# start_member NODE NAME ARGS...: start helpers/flood_member.c in the background.
 start_member() {
 	local node=$1 name=$2
 	shift 2
-	# Not in_node: that would run in a shell, and end would kill only that.
+	# in_node would run in a subshell, and kill_bg would kill only that subshell.
 	ip netns exec "n$node" flood_member "$@" >"$logs/$name" 2>&1 &
 	pid[$name]=$!
 }
-# ends NAME SECONDS: this process ends by itself in time, with success.
+# succeeds_within NAME SECONDS: wait until the process exits, and return its status.
 exited() { ! kill -0 "${pid[$1]}"; }
 succeeds_within() {
 	wait_for "$2" exited "$1" && wait "${pid[$1]}"
@@ -38,37 +39,39 @@ left_member_ignored() {
 	start_member 2 sender alternate left 500 5000
 	succeeds_within sender 20 && grep -qx 'sent 500' "$logs/sender"
 }
-check 'a member that leaves without reading does not hold up senders' left_member_ignored
-# The socket that has left has the longest queue, but it is no member.
+check 'a member that leaves with unread messages does not block senders' left_member_ignored
+# The socket that has left has the longest queue, but is no longer a member.
 queue_not_counted() {
 	in_node 1 gsockctl -j group show left >"$logs/shown"
 	grep -q '"local_sockets": *1,' "$logs/shown" && grep -q '"queued": *0,' "$logs/shown"
 }
 start_member 1 reader read left
-check 'gsockctl does not count its queue' wait_for 10 queue_not_counted
+check 'gsockctl does not count the queue of a member that has left' \
+	wait_for 10 queue_not_counted
 kill_bg left reader
 
-# One sender alone, on another node: it waits long before the queue is full.
+# A single remote sender runs out of credit long before the receive queue is full.
 slow_consumer_evicted() {
 	start_member 1 slow evicted evicted 300
 	wait_for 10 has_members 1 evicted || return
 	start_member 2 sender alternate evicted 500 5000
 	succeeds_within slow 20 && succeeds_within sender 20 && grep -qx 'sent 500' "$logs/sender"
 }
-check 'a member that holds up senders is evicted, if the group says so' slow_consumer_evicted
+check 'a slow consumer is evicted if the group sets slow_ms' slow_consumer_evicted
 
-# The sender gets its own messages back while it waits in send.
+# The sender receives its own messages while it is blocked in send().
 alternating_sender() {
 	start_member 1 reader read alternate
 	wait_for 10 has_members 1 alternate || return
 	start_member 2 sender alternate alternate 2000 5000
 	succeeds_within sender 40 && grep -qx 'sent 2000' "$logs/sender"
 }
-check 'a thread that sends and reads in alternate does not get stuck' alternating_sender
+check 'a thread that alternates between sending and reading does not deadlock' \
+	alternating_sender
 kill_bg reader
 
-# Each of the two fills the queue of the other. Both sends fail in the end, and
-# nothing is lost.
+# Each member fills the other's receive queue. Both sends eventually fail with EDEADLK,
+# and no accepted message is lost.
 mutual_block() {
 	local a b
 	start_member 1 a send-first both 20000 10
@@ -80,7 +83,7 @@ mutual_block() {
 	b=$(awk '{ print $2 + 0 }' "$logs/b")
 	grep -q "read $((a + b))\$" "$logs/a" "$logs/b"
 }
-check 'two members that send first and read afterwards lose nothing' mutual_block
+check 'two members that send before they read lose no message' mutual_block
 
 sndbuf_enforced() {
 	ip netns exec n2 tc qdisc add dev eth0 root netem delay 10ms || return
@@ -89,7 +92,7 @@ sndbuf_enforced() {
 	start_member 2 sndbuf sndbuf sndbuf 20 60000
 	succeeds_within sndbuf 30
 }
-check 'parallel senders do not take more than the send buffer' sndbuf_enforced
+check 'concurrent senders do not exceed the send buffer' sndbuf_enforced
 kill_bg reader
 
 check 'all nodes can be removed' nodes_down

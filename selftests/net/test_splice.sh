@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Datagrams whose pages a local sender changes after it has sent them. Prints TAP.
+# A local sender modifies the pages of a spliced datagram after sending it; see
+# api/splice.c.
 # check: VMICOUNT= VMSMP=2
 set -u
 # shellcheck source=selftests/net/lib.sh

@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Namespaces of one machine do not disturb each other: none makes others wait,
-# and one that does not use the family takes hardly any memory. No limit here is
-# a time, so no result depends on the speed of the machine. Prints TAP.
+# Isolation between network namespaces: no namespace makes another one wait, and a
+# namespace that does not use AF_GROUP costs almost no memory. No check has a time
+# threshold, so results do not depend on the machine's speed.
 set -u
-# Functions that only check calls look unused.
+# Functions that are only called through check look unreachable.
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -12,12 +12,11 @@ trace=/sys/kernel/tracing
 tmp=$(mktemp -d)
 nobody='setpriv --reuid 65534 --regid 65534 --clear-groups unshare -Urn'
 
-# ---- waits for a grace period of RCU ----
+# ---- RCU grace periods ----
 
 rcu='synchronize_rcu synchronize_rcu_expedited rcu_barrier'
 
-# watch_waits: from now on the kernel traces each wait for a grace period, with
-# the functions that asked for it.
+# Start tracing every wait for an RCU grace period, with a stack trace.
 trace_rcu_waits() {
 	local f
 	[ -e $trace/kprobe_events ] || mount -t tracefs trace $trace
@@ -38,7 +37,8 @@ untrace_rcu_waits() {
 	echo >$trace/kprobe_events
 }
 
-# Adds and removes bearers and peers in every way, from none to none.
+# Exercise all paths that add and delete bearers and peers, including the first and the
+# last bearer.
 configure() {
 	local i
 	for i in 1 2 3 4; do in_node 1 gsockctl bearer add 127.0.0.$i || return; done
@@ -50,14 +50,14 @@ configure() {
 	in_node 1 gsockctl bearer add 127.0.0.1 discover on
 }
 
-# A member sends and leaves; then the namespace is deleted with its bearer.
+# Send one message, then delete the namespace while it still has a bearer.
 use_and_delete_netns() {
 	echo hello | in_node 1 timeout 60 gsockctl cat room && ip netns del n1 &&
 		wait_for 20 no_link v1
 }
 
-# The trace has waits of the kernel itself, so it works. It has none of the
-# module.
+# The trace must contain waits of cleanup_net(), which proves that tracing works, and no
+# wait of the module.
 no_rcu_waits() {
 	cp $trace/trace "$tmp/waits"
 	untrace_rcu_waits
@@ -65,9 +65,9 @@ no_rcu_waits() {
 		! grep -B 12 'gsk_' "$tmp/waits"
 }
 
-# ---- requests that have to wait ----
+# ---- netlink lock contention ----
 
-# Prints how many of 300 requests to generic netlink had to sleep.
+# Print how many of 300 generic netlink requests had to sleep.
 count_sleeps() { netlink_hog wait 300; }
 
 start_hogs() {
@@ -89,11 +89,12 @@ requests_do_not_block() {
 	[ "$n" -lt 30 ] && [ "$(jobs -rp | wc -l)" = 4 ]
 }
 
-# ---- what a namespace costs ----
+# ---- memory per namespace ----
 
 allocators='kmem/kmalloc kmem/kmem_cache_alloc percpu/percpu_alloc_percpu'
 
-# count_bytes on|off: each allocator adds up its bytes for each process.
+# count_bytes on|off: enable or disable histogram triggers that sum up allocated bytes
+# per process and call site.
 count_bytes() {
 	local a off=
 	[ "$1" = on ] || off='!'
@@ -103,10 +104,10 @@ count_bytes() {
 	done
 }
 
-# Prints how many bytes are allocated while the module is loaded. Those for each
-# namespace are a part of them. The kernel counts them for this one process,
-# since its total changes with whatever else it frees meanwhile. Packets do not
-# count: netlink announces the family in each namespace, and frees them at once.
+# Print the bytes that insmod allocates, which include the per-namespace data. The count
+# is per process, because system-wide totals change with unrelated frees. Socket buffers
+# are excluded: generic netlink announces the family in each namespace, and frees those
+# messages immediately.
 load_cost() {
 	local pid
 	wait_for 10 rmmod gsock && count_bytes on || return
@@ -128,13 +129,14 @@ idle_netns_is_cheap() {
 	[ "$many" -gt "$few" ] && [ $((many - few)) -lt $((60 * 3072)) ]
 }
 
-# ---- memory that other nodes cause ----
+# ---- memory allocated on behalf of remote nodes ----
 
 cgroup=/tmp/cg2/tenant
 
 charged_more_than() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
 
-# Node 2 is a tenant's, and has no members. A program of node 1 makes a thousand groups.
+# Node 2 belongs to an unprivileged tenant and has no members. A program on node 1
+# creates a thousand groups, which node 2 must store in its directory.
 tenant_is_charged() {
 	local before
 	cgroup_up $cgroup || return
@@ -151,9 +153,10 @@ tenant_is_charged() {
 	return 1
 }
 
-# ---- a namespace that ends while its worker is busy ----
+# ---- namespace exit while the module's worker is busy ----
 
-# One worker of the kernel ends all namespaces. If it hangs, none of them ends any more.
+# A single kernel worker destroys all namespaces. If the module blocks it, no namespace
+# can be destroyed any more.
 exit_with_backlog() {
 	bridge_up && link_up 1 || return
 	ip netns exec n1 backlog_member >"$tmp/backlog" &
@@ -163,8 +166,9 @@ exit_with_backlog() {
 	wait_for 20 no_link v1
 }
 
-check 'a namespace ends while credit of unread messages is returned' exit_with_backlog
-check "a tenant's cgroup pays for the groups that other nodes make" tenant_is_charged
+check 'a namespace is destroyed while credit for unread messages is being returned' \
+	exit_with_backlog
+check "a tenant's cgroup is charged for groups that other nodes create" tenant_is_charged
 nodes_down
 wait_for 10 rmdir $cgroup
 bridge_up
@@ -172,20 +176,20 @@ link_up 1
 if trace_rcu_waits 2>"$tmp/err"; then
 	check 'bearers and peers are added and removed' configure
 	check 'a namespace that was in use is deleted' use_and_delete_netns
-	check 'the module has waited for no grace period' no_rcu_waits
+	check 'the module never waited for an RCU grace period' no_rcu_waits
 else
-	echo '# this kernel cannot trace such waits'
+	echo '# this kernel has no kprobe events'
 	nodes_down
 fi
 check 'an unprivileged user adds and removes bearers in four namespaces' start_hogs
-check 'other requests to netlink do not wait for that' requests_do_not_block
+check 'other netlink requests do not block meanwhile' requests_do_not_block
 # shellcheck disable=SC2046
 kill -9 $(jobs -p)
 wait 2>/dev/null
 if [ -e $trace/events/kmem/kmalloc/hist ]; then
-	check 'a namespace that does not use the family takes less than 3 KiB' idle_netns_is_cheap
+	check 'a namespace that does not use AF_GROUP costs less than 3 KiB' idle_netns_is_cheap
 else
-	echo '# this kernel cannot add up allocations'
+	echo '# this kernel has no histogram triggers'
 fi
 check 'all nodes can be removed' nodes_down
 rm -rf "$tmp"

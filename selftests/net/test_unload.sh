@@ -1,9 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Packets that outlive the module: they wait in a qdisc while it is unloaded, and
-# are freed afterwards. A fault is a panic of the guest. Prints TAP.
+# Packets that outlive the module: they are queued in a qdisc during rmmod, and freed
+# afterwards. A failure shows as a kernel panic.
 set -u
-# Functions that only check calls look unused.
+# Functions that are only called through check look unreachable.
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -11,8 +11,8 @@ set -u
 queued() { in_node 1 tc -s qdisc show dev eth0 | grep -q 'backlog .* [0-9]\{2,\}p'; }
 has_members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }
 
-# Best-effort datagrams hold the bearer's socket while they wait. The sender would
-# begin as soon as it has a reader, so it is stopped until the qdisc is there.
+# Queued best-effort datagrams hold a reference to the bearer's socket. The sender
+# starts as soon as a receiver joins, so it is stopped until the qdisc is installed.
 hold_packets() {
 	nodes_up 2 && set_detect_time 1 10000 && set_detect_time 2 10000 || return
 	ip netns exec n1 api_dgram send late 50 >/dev/null &
@@ -27,8 +27,9 @@ hold_packets() {
 	queued
 }
 
-# The end of a namespace waits for the RCU callbacks that free the socket. Only then
-# may the module be loaded again, perhaps at the same address.
+# Destroying a namespace waits for the RCU callbacks that free the socket. The module
+# must not be reloaded before that, because it might be mapped at the same address and
+# hide the bug.
 free_packets() {
 	queued && in_node 1 tc qdisc del dev eth0 root || return
 	ip netns del n1 && wait_for 20 no_link v1 &&
@@ -36,11 +37,11 @@ free_packets() {
 }
 
 for IPV in 4 6; do
-	check "IPv$IPV: packets wait in a qdisc" hold_packets
+	check "IPv$IPV: packets are queued in a qdisc" hold_packets
 	check "IPv$IPV: the module is unloaded meanwhile" wait_for 5 rmmod gsock
 	check "IPv$IPV: the packets are freed afterwards" free_packets
 	check "IPv$IPV: the module is loaded again" insmod /lib/gsock.ko
 done
-check 'a new module allows no bearers in user namespaces' \
+check 'userns_bearers is 0 after the module is loaded' \
 	grep -qx 0 /proc/sys/net/group/userns_bearers
 finish

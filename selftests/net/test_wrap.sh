@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Identifiers at their wrap: see kmod/docs/identifiers.rst. Prints TAP.
+# Wraparound of identifiers; see kmod/docs/identifiers.rst.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 check 'ports and query numbers wrap, and skip those in use' api_wraparound
 
-# Two peers that got the same number would have one vote together.
+# Two peers that were assigned the same number would share one vote.
 one_vote_each() {
 	bridge_up && link_up 1 && in_node 1 gsockctl bearer add 10.0.0.1 &&
 		in_node 1 gsockctl peer add 10.0.0.2 || return
@@ -16,5 +16,5 @@ one_vote_each() {
 		in_node 1 gsockctl peer add 10.0.0.4 &&
 		[ "$(in_node 1 gsockctl -j node show | json_check expected_local)" = 4 ]
 }
-check 'nodes that are configured across the wrap have one vote each' one_vote_each
+check 'peers that are added across the wraparound have one vote each' one_vote_each
 finish

@@ -1,8 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# State transfer: a member that joins gets what the others have, whole or not at
-# all. Prints TAP. STATE_LONG=1: also large states, on bad links, and a hundred joins
-# under load.
+# State transfer: a joining member receives the group's state either completely or not
+# at all. STATE_LONG=1 adds large states, packet loss, and a hundred joins under load.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,7 +9,8 @@ set -u
 logs=$(mktemp -d)
 explain() { tail -n 3 "$logs"/*; }
 
-# with NODE NAME GROUP BYTES MESSAGES [HOW]: a member in the background.
+# start_member NODE NAME GROUP BYTES MESSAGES [MODE]: start helpers/state_member.c in
+# the background.
 start_member() {
 	local node=$1 name=$2
 	shift 2
@@ -19,7 +19,7 @@ start_member() {
 }
 printed() { grep -q "$2" "$logs/$1"; }
 exited() { ! kill -0 "${pid[$1]}"; }
-# same NAME...: these members end with the same sum.
+# same_state NAME...: wait until these members exit, and compare their checksums.
 same_state() {
 	local name
 	for name; do
@@ -35,45 +35,47 @@ first_member() {
 	start_member 1 first alone 100000 5
 	wait_for 10 printed first initialized
 }
-check 'the first member initialized with a state of its own' first_member
+check 'the first member initializes the state' first_member
 local_transfer() {
 	start_member 1 near alone 100000 5
 	wait_for 10 printed near 'received 100000' && wait_for 5 printed first donated
 }
-check 'a member takes the state from another one on its node' local_transfer
+check 'a member receives the state from a local donor' local_transfer
 remote_transfer() {
 	start_member 2 far alone 100000 5
 	wait_for 10 printed far 'received 100000'
 }
-check 'a member takes the state from another node' remote_transfer
-check 'all of them stop' stop_members alone
-check 'they have the same state' same_state first near far
+check 'a member receives the state from a remote donor' remote_transfer
+check 'the stop message is sent' stop_members alone
+check 'all members have the same state' same_state first near far
 
-# half GROUP BYTES SECONDS: donors take turns. The second one dies in the middle, so
-# the first one gives. SECONDS are for each copy.
+# donor_dies GROUP BYTES SECONDS: donors are chosen in rotation, so the second member
+# donates to the third. It dies halfway, and the first member takes over. SECONDS is the
+# timeout per transfer.
 donor_dies() {
 	start_member 1 a "$1" "$2" 5
 	wait_for 10 printed a initialized || return
 	start_member 2 b "$1" "$2" 5 die
 	wait_for "$3" printed b "received $2" || return
 	start_member 1 c "$1" "$2" 5
-	wait_for $((2 * $3)) printed c "received $2" && printed c 'transfer aborted' && stop_members "$1"
+	wait_for $((2 * $3)) printed c "received $2" &&
+		printed c 'transfer aborted' && stop_members "$1"
 }
-check 'a donor dies half-way: half a state is an error, and another one gives' \
+check 'a donor dies halfway: the transfer fails, and another donor takes over' \
 	donor_dies dies 3000000 10
-check 'the state from the second donor is whole' same_state a c
+check 'the state from the second donor is complete' same_state a c
 
-# The same on one node, where the state goes through a unix socket.
+# Like donor_dies, but on one node, where the transfer uses a Unix domain socket.
 local_donor_dies() {
 	start_member 1 l near 3000000 5
 	wait_for 10 printed l initialized || return
 	start_member 1 m near 3000000 5 die
 	wait_for 10 printed m 'received 3000000' || return
 	start_member 1 n near 3000000 5
-	wait_for 20 printed n 'received 3000000' && printed n 'transfer aborted' && stop_members near &&
-		same_state l n
+	wait_for 20 printed n 'received 3000000' && printed n 'transfer aborted' &&
+		stop_members near && same_state l n
 }
-check 'the same on one node' local_donor_dies
+check 'a local donor dies halfway, and another donor takes over' local_donor_dies
 
 nonblocking() {
 	start_member 1 d poll 100000 5 poll
@@ -83,7 +85,7 @@ nonblocking() {
 	start_member 2 f poll 100000 5 poll
 	wait_for 10 printed f 'received 100000' && stop_members poll && same_state d e f
 }
-check 'programs that wait by poll give and take, too' nonblocking
+check 'nonblocking members donate and receive with poll()' nonblocking
 
 donor_ignores() {
 	start_member 1 g ignore 1000 5
@@ -93,9 +95,9 @@ donor_ignores() {
 	start_member 1 i ignore 1000 5
 	wait_for 40 printed i 'received 1000' && stop_members ignore && same_state g h i
 }
-check 'if a donor does not accept, another one gives' donor_ignores
+check 'another donor takes over if the first does not call accept()' donor_ignores
 
-# Only one node has the state, and its TCP port cannot be reached.
+# The only donor is on a node whose TCP port is unreachable.
 tcp_blocked() {
 	start_member 1 j closed 1000 5
 	wait_for 10 printed j initialized || return
@@ -106,9 +108,10 @@ tcp_blocked() {
 	ip netns exec n2 ip rule del pref 1 || return
 	wait_for 40 printed k 'received 1000' && stop_members closed && same_state j k
 }
-check 'without TCP, the member is told, and gets the state later' tcp_blocked
+check 'with TCP blocked, the recipient gets an error, and the state after unblocking' \
+	tcp_blocked
 
-# Another program has the TCP port when the first donor joins, and ends later.
+# Another program holds the TCP port when the first donor joins, and exits later.
 tcp_port_in_use() {
 	wait_for 10 eval '! in_node 1 netstat -ltn | grep :7018' || return
 	ip netns exec n1 nc -ll -p 7018 -e true &
@@ -120,10 +123,10 @@ tcp_port_in_use() {
 	start_member 2 p busyport 1000 5
 	wait_for 20 printed p 'received 1000' && stop_members busyport && same_state o p
 }
-check 'a TCP port that was in use is opened when it is free' tcp_port_in_use
+check 'the TCP listener is opened once its port is free' tcp_port_in_use
 
-# The first member answers each message with another one, so there is always one under
-# way while the others join.
+# The first member sends a message for each one that it receives, so a message is always
+# in flight while the others join.
 joins_under_load() {
 	local i names=()
 	start_member 1 busy load 100000 100000000
@@ -138,15 +141,17 @@ joins_under_load() {
 	stop_members load && same_state busy "${names[@]}"
 }
 if [ "${STATE_LONG:-0}" = 1 ]; then
-	check 'the same with 256 MiB' donor_dies large $((256 << 20)) 200
-	check 'the state from the second donor is whole, too' same_state a c
+	check '256 MiB: a donor dies halfway, and another donor takes over' \
+		donor_dies large $((256 << 20)) 200
+	check '256 MiB: the state is complete' same_state a c
 	for i in 1 2; do
 		in_node "$i" tc qdisc add dev eth0 root netem loss 5%
 	done
-	check 'the same with 16 MiB where 5 % are lost' donor_dies lossy $((16 << 20)) 200
-	check 'it is whole, too' same_state a c
+	check '16 MiB, 5 % loss: a donor dies halfway, and another donor takes over' \
+		donor_dies lossy $((16 << 20)) 200
+	check '16 MiB, 5 % loss: the state is complete' same_state a c
 	for i in 1 2; do in_node "$i" tc qdisc del dev eth0 root; done
-	check 'a hundred members join under load, and end with the same sum' joins_under_load
+	check 'a hundred members join under load, and end with the same state' joins_under_load
 fi
 
 check 'all nodes can be removed' nodes_down

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs api_xfer on three nodes, by IPv6: test_xfer.sh uses IPv4. Prints TAP.
+# Run api_xfer on three nodes over IPv6. test_xfer.sh covers IPv4.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
 IPV=6 check 'three nodes form a cluster' nodes_up 3
 api_xfer
-ok 'descriptors, limits and slow readers' $?
+ok 'transfer descriptors, limits and slow consumers' $?
 for name in state_stalled slow_evicted slow_resynced; do
 	check "$name is counted" [ "$(counter 2 $name)" -gt 0 ]
 done

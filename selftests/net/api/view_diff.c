@@ -60,7 +60,7 @@ static void apply_view(struct reader *r, const struct group_member *m)
 	r->views++;
 	if (!r->error)
 		r->error = view_tracker_apply(&r->list, m, r->ev.members,
-				       m + r->ev.members, r->ev.left);
+					      m + r->ev.members, r->ev.left);
 }
 
 /*

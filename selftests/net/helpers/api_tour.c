@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Uses the parts of the socket that the members of chaos.sh do not, once each, on the
- * nodes n1 and n2; with an argument it makes a large group instead.
- * selftests/debug/fail_alloc.sh runs it while allocations fail. So each call
- * may fail with ENOMEM, and has to succeed when it is tried again.
+ * api_tour [large]: exercise once each socket feature that chaos_member does
+ * not use, on the nodes n1 and n2. With an argument, create a large group
+ * instead. selftests/debug/fail_alloc.sh runs this program under allocation
+ * failures, so each call may fail with ENOMEM, and must succeed when it is
+ * retried.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -41,7 +42,7 @@ static int send_with(int fd, int kind, int type, const void *data, size_t len)
 	return sendmsg(fd, &msg, 0);
 }
 
-/* So many members that their view takes several pages. */
+/* Join with enough members that the view needs several pages. */
 static int large_group(void)
 {
 	int i, fd;
@@ -75,7 +76,7 @@ static int tour(void)
 	MUST(send_with(b, 0, GROUP_CMSG_TO, &dest, sizeof(dest)));
 	MUST(recv(a, &byte, 1, 0));
 
-	/* The filter drops the questions, so the kernel declines them. */
+	/* The filter drops the queries, so the kernel declines them. */
 	MUST(setsockopt(b, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)));
 	MUST(set_int(a, GROUP_LOOPBACK, 0));
 	for (i = 0; i < 6; i++) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * backlog_member: has a member with very many unread messages, until a signal ends it.
- * It ends with real-time priority. So the module's worker begins to return their credit
- * only when the process is gone, and the namespace may end meanwhile.
+ * backlog_member: queue 200,000 unread messages on a member, and wait for a
+ * signal. The process exits at real-time priority, so the module's worker
+ * cannot begin to return their credit until the process is gone. That work then
+ * races with the destruction of the namespace.
  */
 #include <sched.h>
 #include <stdio.h>

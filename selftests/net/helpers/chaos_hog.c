@@ -1,20 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Takes away what others need, for so many seconds:
+ * Exhaust a resource for SECONDS:
  *
- *	chaos_hog cpu HOW_MANY SECONDS		processes that spin
- *	chaos_hog mem all SECONDS		memory, until the kernel takes
- *						it back, and then again
- *	chaos_hog udp ADDRESS SECONDS		datagrams, as fast as they go
+ *	chaos_hog cpu COUNT SECONDS	run COUNT busy loops
+ *	chaos_hog mem all SECONDS	trigger the OOM killer repeatedly
+ *	chaos_hog udp ADDRESS SECONDS	flood ADDRESS with UDP datagrams
  *
- * or measures for how many milliseconds at most a processor did not run a
- * process of the highest real-time priority. If that is long the host has
- * stopped the guest, and no kernel could have helped.
+ * or measure the worst wakeup latency of a task with the highest real-time
+ * priority on each CPU. A long latency means that the host paused the guest,
+ * which no guest kernel can prevent:
  *
- *	chaos_hog watch MS SECONDS		status 1: it was longer than MS
+ *	chaos_hog watch MS SECONDS	exit with 1 if the latency exceeded MS
  *
- * SECONDS may have a fraction. The program ends by itself, also when its parent
- * is killed.
+ * SECONDS may be fractional. The program exits on time even if its parent is
+ * killed.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -47,7 +46,7 @@ static int hog_cpu(int n, double end)
 	for (i = 0; i < n; i++) {
 		if (fork())
 			continue;
-		/* End with the parent, also when that is killed. */
+		/* Die with the parent. */
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		while (now() < end)
 			;
@@ -58,24 +57,22 @@ static int hog_cpu(int n, double end)
 	return 0;
 }
 
-/*
- * A child takes all memory until the kernel kills it. Then the next one begins.
- */
+/* Fork one child after another that allocates memory until it is OOM-killed. */
 static int hog_mem(double end)
 {
 	FILE *f = fopen("/proc/self/oom_score_adj", "w");
 	double grace = 30;
 
 	/*
-	 * Be the first that the kernel kills, and fast, so that memory does run
-	 * out.
+	 * Be the OOM killer's first victim, and run at high priority so that
+	 * memory really runs out.
 	 */
 	if (f) {
 		fputs("1000", f);
 		fclose(f);
 	}
 	setpriority(PRIO_PROCESS, 0, -20);
-	/* On a slow host the first one may need more than its time. */
+	/* On a slow host, allow extra time until the first OOM kill. */
 	while (now() < end + grace) {
 		pid_t pid = fork();
 		int status = 0;
@@ -106,13 +103,10 @@ static int hog_udp(const char *address, double end)
 	static char data[1400];
 
 	if (fd < 0 || inet_pton(AF_INET, address, &to.sin_addr) != 1) {
-		fprintf(stderr, "chaos_hog: no address: %s\n", address);
+		fprintf(stderr, "chaos_hog: invalid address: %s\n", address);
 		return 2;
 	}
-	/*
-	 * Errors do not matter: the queue may be full, or no program may listen
-	 * there.
-	 */
+	/* Ignore errors: the queue may be full, or the port may be closed. */
 	while (now() < end)
 		if (sendto(fd, data, sizeof(data), 0, (struct sockaddr *)&to,
 			   sizeof(to)) < 0)
@@ -141,7 +135,7 @@ static int watch_cpu(int cpu, long limit_ms, double end)
 			longest = t - before;
 		before = t;
 	}
-	printf("# processor %d stood still for %.0f ms at most\n", cpu,
+	printf("# CPU %d was paused for at most %.0f ms\n", cpu,
 	       longest * 1e3 - 10);
 	return longest * 1e3 - 10 > limit_ms;
 }
@@ -173,6 +167,6 @@ int main(int argc, char **argv)
 	if (argc == 4 && !strcmp(argv[1], "watch"))
 		return hog_watch(atol(argv[2]), end);
 	fprintf(stderr,
-		"chaos_hog: cpu N, mem all, udp ADDRESS or watch MS, and seconds\n");
+		"usage: chaos_hog {cpu COUNT | mem all | udp ADDRESS | watch MS} SECONDS\n");
 	return 2;
 }

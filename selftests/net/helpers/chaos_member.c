@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Members that do random things, and write down all that they do and see:
+ * Random workload for the chaos tests. Its members log all their actions and
+ * deliveries for the history checker (selftests/checker).
  *
  *	chaos_member -n NAME -d DIR -g "GROUP ..." -o "ORDER ..." -s SEED
  *	chaos_member -n NAME -d DIR -k
  *
  * A process has up to four members at a time. They join and leave groups, send
- * messages of many sizes and orders, and read fast, slowly or not at all for a
- * while. Some messages go to one member, some only in the view that the sender
- * knows, and some sends block. All of this is drawn from SEED.
+ * messages of many sizes and order levels, and read quickly, slowly or not at
+ * all for a while. Some messages go to a single member, some are restricted to
+ * the sender's current view, and some sends block. SEED determines all choices.
  *
- * Each socket is a member of its own, NAME.1, NAME.2, ..., with a file in DIR:
- * JSON lines, the history that a judge reads. A line is one write(2), so that
- * SIGKILL costs at most the last one. NAME.0 has the node views that the node
- * has reported. The time when a message was sent ("ms", since the machine
- * began) is not for the judges but for selftests/vm/late.py.
+ * The members are called NAME.1, NAME.2, ..., and each has a log of JSON lines
+ * in DIR. A line is written with one write(2), so SIGKILL truncates at most the
+ * last line. The log NAME.0 has the node views. The checker ignores the send
+ * time ("ms", since boot), which is for selftests/vm/late.py.
  *
- * Files in DIR tell how far the run is:
- *	calm   no process begins anything new; it makes the file calm.NAME when
- *	       all of its members are in a view
- *	fence  each member sends a last message of each order, in each new view
- *	       again; done.NAME: those of all members of its view have come
- *	end    the run is over: ended.NAME
+ * The script starts each final phase by creating a file in DIR, and each
+ * process acknowledges with a file of its own:
  *
- * -k: that process was killed: completes its files, with a line that says so.
+ *	quiesce	Stop joining, leaving and sending. Create idle.NAME when all
+ *		members are in a view.
+ *	fence	Send a last message at each order level, and again in each new
+ *		view. Create done.NAME when those of all members have arrived.
+ *	end	Complete the logs, and create ended.NAME.
+ *
+ * With -k, complete the logs of the killed process NAME with a crash event.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -61,26 +63,26 @@ enum state {
 	LEAVING,
 };
 
-/* A member: a socket, its log, and what it does next, in ms. */
+/* One member: its socket, its log, and the times of its next actions, in ms. */
 struct slot {
 	enum state state;
 	bool suspended;
-	bool blocked;		/* no room: waits for POLLOUT */
+	bool blocked;		/* send failed with EAGAIN; wait for POLLOUT */
 	int fd;
 	int log;
 	const char *group;
 	char m[NAME_LEN];
 	unsigned int sent;
 	uint64_t next_send, next_read, next_churn, next_pace;
-	unsigned int gap_ms;	/* between sends, about */
-	unsigned int read_ms;	/* between reads, 0: all at once */
-	bool has_view;		/* a view has been read */
+	unsigned int gap_ms;	/* mean interval between sends */
+	unsigned int read_ms;	/* interval between reads; 0: no delay */
+	bool has_view;
 	struct group_view_id view;
 	unsigned int n;
-	struct sockaddr_group self;	/* its own address in this view */
+	struct sockaddr_group self;	/* own address in this view */
 	struct group_member member[VIEW_MAX];
-	unsigned int fences[VIEW_MAX];	/* orders that came, by rank */
-	unsigned int fences_due;	/* orders to be sent */
+	unsigned int fences[VIEW_MAX];	/* by rank: mask of fences received */
+	unsigned int fences_due;	/* mask of fences to send */
 	struct view_tracker list;
 };
 
@@ -91,22 +93,22 @@ static struct {
 	unsigned int n_groups;
 	int order[8];
 	unsigned int n_orders;
-	unsigned int orders;	/* the same, a mask */
+	unsigned int orders;	/* order[] as a mask */
 	uint64_t random;
-	unsigned int n_created;	/* members so far */
+	unsigned int n_created;	/* members created so far */
 	bool quiesce, fence, end;
 	bool reported_idle, reported_done;
 	struct gsock_mon *mon;
 	struct gsock_ctx *ctx;
-	bool resync;		/* a notification was lost: the node is asked */
+	bool resync;		/* a notification was lost; query the node */
 	int epochs;		/* log of node views */
-	uint64_t epoch;		/* the last one in it */
+	uint64_t epoch;		/* last epoch logged */
 	struct gsock_rx *rx;
 	char *data;
 	struct slot slot[SLOTS];
 } me;
 
-/* ---- small things ---- */
+/* ---- utilities ---- */
 
 static void die(const char *what, int err)
 {
@@ -147,7 +149,7 @@ static bool chance(unsigned int percent)
 	return random_below(100) < percent;
 }
 
-/* The bytes of a message follow from its id, which it begins with. */
+/* Generate the payload. It is a function of the ID at the start of the message. */
 static void fill(char *data, size_t from, size_t len, const char *id)
 {
 	uint64_t x = 14695981039346656037ULL;
@@ -163,7 +165,7 @@ static void fill(char *data, size_t from, size_t len, const char *id)
 }
 
 static bool payload_valid(const char *data, size_t from, size_t len,
-		       const char *id)
+			  const char *id)
 {
 	static char expected[SIZE_MAX_MSG];
 
@@ -203,7 +205,7 @@ static void put_line(int fd, const char *line, size_t len)
 		die("log", n < 0 ? -errno : -ENOSPC);
 }
 
-/* One line: {"e":EVENT,"m":ITSELF and what fmt adds}. */
+/* Log one line: {"e":@event,"m":the member's name, followed by @fmt}. */
 static void log_event(struct slot *s, const char *event, const char *fmt, ...)
 {
 	char line[LINE_MAX_LEN];
@@ -229,7 +231,7 @@ static const char *addr_text(char *buf, uint32_t node, uint64_t inc,
 	return buf;
 }
 
-/* Writes the addresses of all members whose change is @change; -1: of all. */
+/* Format the addresses of the members whose change is @change, or of all if -1. */
 static const char *list_text(char *buf, const struct group_member *m,
 			     unsigned int count, int change)
 {
@@ -254,17 +256,18 @@ static void log_view(struct slot *s)
 	unsigned int n;
 
 	departed = gsock_rx_left(me.rx, &n);
-	log_event(s, "view",
-	     ",\"g\":\"%s\",\"view\":\"%llu.%llu\",\"self\":\"%s\",\"members\":[%s],\"joined\":[%s],\"left\":[%s]",
-	     s->group, s->view.epoch, s->view.seq,
-	     addr_text(addr, s->self.sgr_node, s->self.sgr_inc,
-		       s->self.sgr_port),
-	     list_text(all, s->member, s->n, -1),
-	     list_text(joined, s->member, s->n, GROUP_JOINED),
-	     list_text(left, departed, n, -1));
+	log_event(
+		s, "view",
+		",\"g\":\"%s\",\"view\":\"%llu.%llu\",\"self\":\"%s\",\"members\":[%s],\"joined\":[%s],\"left\":[%s]",
+		s->group, s->view.epoch, s->view.seq,
+		addr_text(addr, s->self.sgr_node, s->self.sgr_inc,
+			  s->self.sgr_port),
+		list_text(all, s->member, s->n, -1),
+		list_text(joined, s->member, s->n, GROUP_JOINED),
+		list_text(left, departed, n, -1));
 }
 
-/* Ends the program at the first error: later views would only repeat it. */
+/* Check the joins and leaves of a view. Exit on error; later views would repeat it. */
 static void check_view(struct slot *s)
 {
 	const struct group_member *left;
@@ -303,8 +306,8 @@ static int open_socket(void)
 	err = gsock_set_events(fd, all);
 	if (!err)
 		err = gsock_set_info(fd, 1);
-	if (!err && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
-			       sizeof(timeout)))
+	if (!err &&
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)))
 		err = -errno;
 	if (err)
 		die("socket", err);
@@ -339,7 +342,7 @@ static void join(struct slot *s)
 	s->gap_ms = 50 + random_below(1000);
 	s->next_churn = now_ms() + 500 + random_below(30000);
 	s->state = JOINING;
-	/* Written first: the member may be in before gsock_join() returns. */
+	/* Log first: the join may take effect before gsock_join() returns. */
 	log_event(s, "join", ",\"g\":\"%s\"", s->group);
 	err = gsock_join(s->fd, s->group);
 	if (!err)
@@ -349,7 +352,7 @@ static void join(struct slot *s)
 	vacate(s, "crash");
 }
 
-/* Some do not read the rest: nothing more is known of such a member. */
+/* Leave the group, or sometimes just close the socket, which is logged as a crash. */
 static void leave(struct slot *s)
 {
 	if (chance(20)) {
@@ -372,7 +375,7 @@ static void churn(struct slot *s, uint64_t now)
 
 /* ---- receiving ---- */
 
-/* The incarnation is another one when the node has started afresh. */
+/* Update the member's own address. Its incarnation changes when the node rejoins. */
 static void find_self(struct slot *s, const struct group_event *ev)
 {
 	const struct group_member *m = &s->member[ev->rank];
@@ -398,7 +401,7 @@ static void handle_view(struct slot *s)
 
 	m = gsock_rx_members(me.rx, &n);
 	if (n > VIEW_MAX || n != ev->members)
-		die("the list of a view is cut off", -EPROTO);
+		die("the member list of a view is truncated", -EPROTO);
 	memcpy(s->member, m, n * sizeof(*m));
 	memset(s->fences, 0, sizeof(s->fences));
 	s->n = n;
@@ -417,7 +420,7 @@ static void log_view_event(struct slot *s, const char *event)
 	const struct group_event *ev = gsock_rx_event(me.rx);
 
 	log_event(s, event, ",\"view\":\"%llu.%llu\"", ev->view.epoch,
-	     ev->view.seq);
+		  ev->view.seq);
 }
 
 static void handle_event(struct slot *s)
@@ -442,7 +445,7 @@ static void handle_event(struct slot *s)
 	}
 }
 
-/* The length of a message's id, with its zero byte; 0: it has none. */
+/* Return the length of a message's ID including the NUL, or 0 if the ID is invalid. */
 static size_t id_length(const char *data, size_t len)
 {
 	size_t n = strnlen(data, len < ID_LEN ? len : ID_LEN), i;
@@ -479,21 +482,23 @@ static void handle_message(struct slot *s)
 
 	data = gsock_rx_data(me.rx, &len);
 	n = id_length(data, len);
-	ok = n && !gsock_rx_truncated(me.rx) && payload_valid(data, n, len, data);
+	ok = n && !gsock_rx_truncated(me.rx) &&
+	     payload_valid(data, n, len, data);
 	if (n)
 		id = data;
-	log_event(s, "deliver",
-	     ",\"g\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"view\":\"%llu.%llu\",\"order\":\"%s\",\"pos\":%llu,\"lamport\":%llu,\"len\":%zu,\"ok\":%s%s",
-	     s->group, id,
-	     addr_text(addr, from->sgr_node, from->sgr_inc, from->sgr_port),
-	     info->view.epoch, info->view.seq, gsock_order_name(info->order),
-	     info->position, info->lamport, len, ok ? "true" : "false",
-	     info->position ? "" : ",\"to_one\":true");
+	log_event(
+		s, "deliver",
+		",\"g\":\"%s\",\"id\":\"%s\",\"from\":\"%s\",\"view\":\"%llu.%llu\",\"order\":\"%s\",\"pos\":%llu,\"lamport\":%llu,\"len\":%zu,\"ok\":%s%s",
+		s->group, id,
+		addr_text(addr, from->sgr_node, from->sgr_inc, from->sgr_port),
+		info->view.epoch, info->view.seq, gsock_order_name(info->order),
+		info->position, info->lamport, len, ok ? "true" : "false",
+		info->position ? "" : ",\"to_one\":true");
 	if (n && info->position)
 		count_fence(s, id, from, info->order);
 }
 
-/* Reads one record; false: there was none, or the member has ended. */
+/* Read one record. Return false if there is none, or if the membership has ended. */
 static bool receive_one(struct slot *s)
 {
 	int kind = gsock_recv(s->fd, me.rx, MSG_DONTWAIT);
@@ -511,7 +516,7 @@ static bool receive_one(struct slot *s)
 	if (kind == GSOCK_END && s->state == LEAVING)
 		vacate(s, "left");
 	else if (kind == -ECONNRESET)
-		vacate(s, NULL);	/* the event was written down */
+		vacate(s, NULL);	/* the eviction is already logged */
 	else if (s->state == JOINING && (kind == -ENOMEM || kind == -ENOSPC))
 		vacate(s, "crash");
 	else
@@ -530,7 +535,8 @@ static void change_pace(struct slot *s, uint64_t now)
 	else if (n >= 75)
 		s->read_ms = 1 + random_below(20);
 	if (chance(20))
-		s->gap_ms = chance(10) ? 1 + random_below(10) : 50 + random_below(1000);
+		s->gap_ms = chance(10) ? 1 + random_below(10) :
+					 50 + random_below(1000);
 }
 
 static void receive(struct slot *s, uint64_t now)
@@ -544,7 +550,7 @@ static void receive(struct slot *s, uint64_t now)
 	if (s->read_ms && now < s->next_read)
 		return;
 	s->next_read = now + s->read_ms;
-	/* Only so many: the other members of this process wait. */
+	/* Limit the batch, so that the other members of this process do not starve. */
 	for (i = 0; i < (s->read_ms ? 1 : 64) && receive_one(s); i++)
 		;
 }
@@ -565,7 +571,7 @@ static size_t random_size(void)
 }
 
 static int do_send(struct slot *s, size_t len, int order, int flags,
-			const struct sockaddr_group *to, bool in_view)
+		   const struct sockaddr_group *to, bool in_view)
 {
 	if (to)
 		return gsock_send_to(s->fd, to, me.data, len, order, flags);
@@ -603,9 +609,9 @@ static bool is_expected_error(int err)
 	return false;
 }
 
-/* Makes a message and tries to send it; 0 or -errno. */
+/* Build a message, try to send it, and log the result. Return 0 or a negative errno. */
 static int send_logged(struct slot *s, const char *kind, size_t len, int order,
-		   int flags, const struct sockaddr_group *to, bool in_view)
+		       int flags, const struct sockaddr_group *to, bool in_view)
 {
 	char id[ID_LEN], where[80] = "", addr[64];
 	int err;
@@ -619,19 +625,20 @@ static int send_logged(struct slot *s, const char *kind, size_t len, int order,
 		snprintf(where, sizeof(where), ",\"to\":\"%s\"",
 			 addr_text(addr, to->sgr_node, to->sgr_inc,
 				   to->sgr_port));
-	log_event(s, "send",
-	     ",\"g\":\"%s\",\"id\":\"%s\",\"order\":\"%s\",\"len\":%zu,\"ms\":%llu%s",
-	     s->group, id, gsock_order_name(order), len,
-	     (unsigned long long)clock_ms(CLOCK_BOOTTIME), where);
+	log_event(
+		s, "send",
+		",\"g\":\"%s\",\"id\":\"%s\",\"order\":\"%s\",\"len\":%zu,\"ms\":%llu%s",
+		s->group, id, gsock_order_name(order), len,
+		(unsigned long long)clock_ms(CLOCK_BOOTTIME), where);
 	err = do_send(s, len, order, flags, to, in_view);
 	if (err && !is_expected_error(err))
 		die("send", err);
 	if (err)
 		log_event(s, "refused", ",\"id\":\"%s\",\"errno\":\"%s\"", id,
-		     strerrorname_np(-err));
+			  strerrorname_np(-err));
 	else if (in_view)
-		log_event(s, "sent", ",\"id\":\"%s\",\"view\":\"%llu.%llu\"", id,
-		     s->view.epoch, s->view.seq);
+		log_event(s, "sent", ",\"id\":\"%s\",\"view\":\"%llu.%llu\"",
+			  id, s->view.epoch, s->view.seq);
 	else
 		log_event(s, "sent", ",\"id\":\"%s\"", id);
 	return err;
@@ -648,8 +655,8 @@ static void send_one(struct slot *s, uint64_t now)
 	s->next_send = now + random_below(2 * s->gap_ms) * time_scale() + 1;
 	if (single)
 		pick_member(s, &to);
-	err = send_logged(s, "", random_size(), order, flags, single ? &to : NULL,
-		      in_view);
+	err = send_logged(s, "", random_size(), order, flags,
+			  single ? &to : NULL, in_view);
 	s->blocked = err == -EAGAIN;
 	if (err == -ENOMEM || err == -EDEADLK)
 		s->next_send = now + 50;
@@ -733,7 +740,7 @@ static void watch_node(void)
 	}
 }
 
-/* ---- how far the run is ---- */
+/* ---- final phases ---- */
 
 static bool slot_idle(const struct slot *s)
 {
@@ -774,7 +781,7 @@ static void update_phase(void)
 	me.quiesce = me.quiesce || phase_started("quiesce");
 	me.fence = me.fence || (me.quiesce && phase_started("fence"));
 	me.end = me.fence && phase_started("end");
-	/* A process without a member joins a group for the end, too. */
+	/* A process without members joins a group, to take part in the fence. */
 	if (me.quiesce && !me.reported_idle && all_slots(slot_vacant))
 		join(&me.slot[0]);
 	if (me.quiesce && !me.reported_idle && all_slots(slot_idle)) {
@@ -787,7 +794,7 @@ static void update_phase(void)
 	}
 }
 
-/* Keeps the sockets open, so that no other member sees one leave. */
+/* Complete the logs. Keep the sockets open, so that no further view is installed. */
 static void finish(void)
 {
 	struct slot *s;
@@ -813,7 +820,7 @@ static void finish(void)
 
 static void run(void)
 {
-	/* Not more often: that would keep a slow guest's processors busy. */
+	/* A shorter period would saturate the CPUs of a slow guest. */
 	int period_ms = 20 * time_scale();
 	struct pollfd p[SLOTS];
 	uint64_t now, last_update = 0;
@@ -828,7 +835,7 @@ static void run(void)
 			if (s->blocked)
 				p[i].events |= POLLOUT;
 		}
-		/* The files that tell how far the run is do not wake poll. */
+		/* The phase files do not wake poll(), so it needs a timeout. */
 		if (poll(p, SLOTS, period_ms) < 0 && errno != EINTR)
 			die("poll", -errno);
 		now = now_ms();
@@ -851,7 +858,7 @@ static void run(void)
 	finish();
 }
 
-/* ---- the files of a killed process ---- */
+/* ---- logs of a killed process ---- */
 
 static bool is_final_event(const char *line)
 {
@@ -861,7 +868,7 @@ static bool is_final_event(const char *line)
 	       strstr(line, "{\"e\":\"end\"") == line;
 }
 
-/* Removes half a last line, and adds a crash if the file has no end. */
+/* Remove a partial last line, and append a crash event unless the log is complete. */
 static void complete_log(const char *path)
 {
 	const char *name = strrchr(path, '/') + 1;
@@ -882,7 +889,7 @@ static void complete_log(const char *path)
 	if (ftruncate(fd, len))
 		die(path, -errno);
 	last = len > 1 ? memrchr(text, '\n', len - 1) : NULL;
-	/* An empty file: the member was killed before it wrote "join". */
+	/* The log is empty if the member was killed before it logged "join". */
 	if (len && !is_final_event(last ? last + 1 : text)) {
 		n = snprintf(line, sizeof(line),
 			     "{\"e\":\"crash\",\"m\":\"%.*s\"}\n",
@@ -908,7 +915,7 @@ static void complete_logs(void)
 	globfree(&found);
 }
 
-/* ---- all of it ---- */
+/* ---- setup ---- */
 
 static void parse_orders(char *list)
 {
@@ -953,7 +960,7 @@ static void start(void)
 		die("monitor", err);
 	snprintf(log, sizeof(log), "%s.0", me.name);
 	me.epochs = open_log(log);
-	/* The node may have been in its epoch before: ask for it. */
+	/* The current epoch may predate the monitor, so query it. */
 	me.resync = true;
 	join(&me.slot[0]);
 }

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * When a bearer that discovers is removed, the peers that it has found are
- * removed as well, also those that it hears just then.
+ * Race discovery against the deletion of a bearer. Deleting the bearer must
+ * remove all peers that it has discovered, including those discovered at that
+ * moment.
  *
- * discovery_race hello: listens on eth0 until a node sends a HELLO to all. Then it
- * sends the same in the name of ever new nodes, each from a port of its own,
- * until it is killed.
+ * discovery_race hello: wait on eth0 for a node's multicast HELLO. Then resend
+ * it until killed, each time with a new node ID and from a new port.
  *
- * discovery_race swap V4 V6 ROUNDS: runs in the namespace of that node, whose only
- * bearer is V4. Removes it and adds one for V6 in one request, so that only
- * packets which wait already can come in between. Then there may be no IPv4
- * peer.
+ * discovery_race swap V4 V6 ROUNDS: run in the namespace of that node, whose
+ * only bearer has the address V4. Delete that bearer and add one for V6 in a
+ * single netlink send, so that only packets that are already queued can be
+ * processed in between. No IPv4 peer may remain.
  */
 #include <arpa/inet.h>
 #include <net/if.h>
@@ -55,13 +55,14 @@ static void forge_hellos(void)
 		memcpy(buf + OFFSET_INC, &src, sizeof(src));
 		fd = socket(AF_INET, SOCK_DGRAM, 0);
 		setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &join, sizeof(join));
-		sendto(fd, buf, HELLO_LEN, 0, (struct sockaddr *)&all, sizeof(all));
+		sendto(fd, buf, HELLO_LEN, 0, (struct sockaddr *)&all,
+		       sizeof(all));
 		close(fd);
 		usleep(500);
 	}
 }
 
-/* ---- the node ---- */
+/* ---- the node under test ---- */
 
 static struct gsock_ctx *ctx;
 static uint8_t v4[4], v6[16];
@@ -79,7 +80,7 @@ static int v4_peers(void)
 	return n;
 }
 
-/* Writes a request to @buf; returns its length. */
+/* Build a bearer request in @buf, and return its length. */
 static int request(struct nl_sock *sk, int cmd, const void *addr, int len,
 		   char *buf)
 {
@@ -122,7 +123,7 @@ static int run_rounds(int left)
 	for (; left; left--) {
 		for (i = 0; !v4_peers(); i++) {
 			if (i * 10 > DEADLINE_MS)
-				die("discovery_race: no peer was found");
+				die("discovery_race: no peer was discovered");
 			usleep(10000);
 		}
 		swap(sk, v4, 4, v6, 16);

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * flood_member HOW GROUP [N SIZE]: a member for test_slow_consumer.sh, which sends and
- * reads in one of these ways:
+ * flood_member MODE GROUP [N SIZE]: a member for the flow control tests. MODE
+ * is:
  *
- *	turns	sends N times, and reads all that is there after each send
- *	first	sends N times, or until a send fails; then it reads until
- *		nothing comes for a second
- *	buffer	four threads send N times each; fails if the send buffer has
- *		held more than it may
- *	read	reads all that comes
- *	leave	leaves when the first message has come, and keeps its socket
- *		without reading
- *	evicted	reads nothing until it is evicted, in a group whose members may
- *		hold up senders for N ms
+ *	alternate	send N messages, and drain the socket after each
+ *	send-first	send N messages or until a send fails, then read until
+ *			nothing arrives for a second
+ *	sndbuf		send N messages from each of four threads; fail if the
+ *			queued bytes ever exceed SO_SNDBUF
+ *	read		read everything
+ *	leave		leave when the first message arrives, and keep the
+ *			socket open without reading
+ *	evicted		set slow_ms to N, and wait for eviction without reading
  */
 #include <pthread.h>
 #include <stdio.h>

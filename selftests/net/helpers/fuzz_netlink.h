@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* For fuzz_syscalls.c: random requests to generic netlink. */
+/* Part of fuzz_syscalls.c: random generic netlink requests. */
 #ifndef FUZZ_NETLINK_H
 #define FUZZ_NETLINK_H
 
@@ -14,7 +14,7 @@ struct request {
 	char attrs[1024];
 };
 
-/* Number of the module's family. It changes with each load. */
+/* ID of the module's generic netlink family. It changes with each module load. */
 static int family;
 
 static void request_begin(struct request *r, int cmd)
@@ -54,7 +54,10 @@ static void put_address(struct request *r, const char *text, int port)
 	put_u32(r, GSOCK_A_PEER_PORT, port);
 }
 
-/* Sends @r on a new socket, and replaces it by the reply. Returns 0 or a negative errno. */
+/*
+ * Send @r on a new socket, and overwrite it with the reply. Return 0 or a
+ * negative errno.
+ */
 static int request_run(struct request *r)
 {
 	int fd = socket(AF_NETLINK, SOCK_RAW, NETLINK_GENERIC), err = 0;
@@ -83,7 +86,7 @@ static bool find_family(void)
 	return true;
 }
 
-/* The addresses that fuzz_network.h gives the nodes, and some that no node has. */
+/* Add an address: usually one that fuzz_network.h assigns, sometimes an unusable one. */
 static void put_any_address(struct request *r)
 {
 	static const char *const addrs[] = {
@@ -125,7 +128,7 @@ static void put_other_addresses(struct request *r, int n)
 	}
 }
 
-/* A request for @cmd with the attributes that it takes, mostly. */
+/* Build a request for @cmd, usually with valid attributes. */
 static void request_any(struct request *r, int cmd)
 {
 	request_begin(r, cmd);
@@ -187,8 +190,8 @@ static bool call_query(void)
 }
 
 /*
- * Uses a socket that stays open: with notifications, and with dumps that other threads
- * and other users continue after the node has changed.
+ * Use a long-lived socket, which receives notifications. Its dumps are
+ * continued by other threads and other users after the node has changed.
  */
 static bool call_monitor(void)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * For fuzz_syscalls.c: the nodes, and the network between them.
+ * Part of fuzz_syscalls.c: the nodes, and the network between them.
  *
- * Each node is a network namespace with a bearer on its loopback device. Its peers are
- * UDP sockets of this process, the wires: a thread relays what node i sends to wire
- * (i, j) through wire (j, i) to node j. A veth pair also joins the first two nodes, for
- * bearers that random requests add.
+ * Each node is a network namespace with a bearer on its loopback device. Its
+ * peers are UDP sockets of this process, called wires: a thread relays what
+ * node i sends to wire (i, j) through wire (j, i) to node j. A veth pair also
+ * connects the first two nodes, for bearers that random requests add.
  */
 #ifndef FUZZ_NETWORK_H
 #define FUZZ_NETWORK_H
@@ -19,10 +19,10 @@
 #define WIRE_PORT 7100
 
 static bool over_ipv6;
-/* The relay loses one datagram in so many, and damages one in so many; 0: none. */
+/* The relay drops or corrupts one in this many datagrams; 0 means never. */
 static unsigned int lose_every, corrupt_every;
 
-/* Datagrams that were sent with splice(). The kernel may still refer to these pages. */
+/* Datagrams that were sent with splice(). The kernel may still reference these pages. */
 static char spliced[16][4096] __attribute__((__aligned__(4096)));
 
 static int wire(int node, int peer)
@@ -71,7 +71,10 @@ static bool request_address(int cmd, int port)
 	return !err || err == -EEXIST;
 }
 
-/* Gives the node that this thread is in the settings, peers and bearer of @node. */
+/*
+ * Configure the thread's current namespace with the settings, peers and bearer
+ * of @node.
+ */
 static bool configure_node(int node)
 {
 	struct request r;
@@ -93,7 +96,7 @@ static bool configure_node(int node)
 	return request_address(GSOCK_CMD_BEARER_ADD, GSOCK_PORT_DEFAULT) && ok;
 }
 
-/* Creates @node. The namespace that it replaces ends with its last socket. */
+/* Create @node. The namespace that it replaces is destroyed with its last socket. */
 static bool create_node(int node)
 {
 	bool ok;
@@ -130,7 +133,7 @@ static bool create_veth(void)
 
 /* ---- the relay ---- */
 
-/* Sends the datagram by reference to a page, in one or two pieces. */
+/* Send the datagram by page reference, in one or two fragments. */
 static bool send_spliced(int fd, const int *pipe_fd, const char *data, size_t len)
 {
 	char *page = spliced[below(ARRAY_SIZE(spliced))];
@@ -153,7 +156,7 @@ static bool send_spliced(int fd, const int *pipe_fd, const char *data, size_t le
 	return ok;
 }
 
-/* Sends three copies of the datagram as one GSO packet. */
+/* Send three copies of the datagram as one GSO packet. */
 static void send_segments(int fd, char *data, uint16_t len)
 {
 	struct {
@@ -167,7 +170,7 @@ static void send_segments(int fd, char *data, uint16_t len)
 	sendmsg(fd, &msg, 0);
 }
 
-/* Relays one datagram from @node to @peer; returns whether that was done by splice(). */
+/* Relay one datagram from @node to @peer. Return true if it was sent with splice(). */
 static bool relay_one(int node, int peer, const int *pipe_fd)
 {
 	char data[2048 + 8];
@@ -188,7 +191,7 @@ static bool relay_one(int node, int peer, const int *pipe_fd)
 
 /* ---- actions ---- */
 
-/* Changes a datagram that the kernel may still hold. */
+/* Modify a spliced datagram that the kernel may still hold. */
 static bool call_scribble(void)
 {
 	spliced[below(ARRAY_SIZE(spliced))][ONE_OF(0, 2048) + below(256)] = any_number();
@@ -200,7 +203,10 @@ static bool call_link(void)
 	return set_link(one_in(2) ? "lo" : "eth0", !one_in(4), ONE_OF(600, 1280, 1500, 2000));
 }
 
-/* Undoes what random requests have done to a node, so that the cluster forms again. */
+/*
+ * Restore a node's configuration after random requests, so that the cluster
+ * forms again.
+ */
 static bool call_repair(void)
 {
 	int node = below(NODES);

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * hostile [SEED [PART]]: sends hostile datagrams to nodes whose members
- * exchange messages; with PART, only 1/PART of the full number. The caller has
- * set up a cluster of three nodes, in the namespaces n1 to n3 (10.0.0.1 to 3).
- * Prints "pass NAME" or "fail NAME" for each check.
+ * fuzz_packets [SEED [DIV]]: send hostile datagrams to nodes whose members
+ * exchange messages. DIV divides the number of datagrams. The caller has set up
+ * a cluster in the namespaces n1 to n3 (10.0.0.1 to 10.0.0.3). Prints "pass
+ * NAME" or "fail NAME" for each check.
  *
- * Members on all nodes send each other messages of both orders and of many
- * sizes all the time (fuzz_traffic.h). Packet sockets capture the datagrams of
- * the nodes, and fuzz_packets.h makes hostile ones from them. These are sent to
- * nodes 1 (which writes the total order) and 3, by a raw socket in the
- * namespace of node 2: so they come in its name and from its address.
+ * Members on all nodes continuously send FIFO and totally ordered messages of
+ * many sizes (fuzz_traffic.h). Packet sockets capture the nodes' datagrams, and
+ * fuzz_packets.h mutates them. A raw socket in the namespace of node 2 sends
+ * the results, with that node's address, to node 1 (the sequencer) and node 3.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -37,12 +36,9 @@
 
 enum {
 	PORT = 7018,
-	/*
-	 * The TTL of datagrams that this program sends, so that it does not
-	 * capture them.
-	 */
+	/* Marks injected datagrams, so that they are not captured. */
 	TTL = 63,
-	/* How many datagrams are sent; fewer in a slow guest. */
+	/* Datagrams per test; see scaled_count(). */
 	STRICT_COUNT = 200000,
 	UNRESTRICTED_COUNT = 60000,
 	UNKNOWN_COUNT = 4000,
@@ -50,10 +46,7 @@ enum {
 	COUNTERS = 64,
 };
 
-/*
- * The counters of a node.
- * @drops: sum of all reasons
- */
+/* A snapshot of a node's counters. @drops is the sum of all drop_* counters. */
 struct counters {
 	int n;
 	char name[COUNTERS][32];
@@ -67,7 +60,7 @@ static struct {
 	int capture[HOSTILE_NODES];
 	int raw;
 	uint64_t sent;
-	uint64_t messages; /* items of members that were captured */
+	uint64_t messages; /* captured message items */
 	uint64_t generated[HOSTILE_N];
 	struct hostile_corpus corpus;
 } w;
@@ -87,7 +80,7 @@ static void enter(int node)
 		die("setns");
 }
 
-/* ---- the network ---- */
+/* ---- packet capture ---- */
 
 static void open_all(void)
 {
@@ -146,8 +139,9 @@ static uint32_t be(const uint8_t *p, int n)
 }
 
 /*
- * Returns the length of the datagram at @p; 0: it cannot be told. Nodes send
- * super-packets, and a packet socket sees them before they are cut up.
+ * Return the length of the datagram at @p, or 0 if it cannot be determined. A
+ * packet socket sees GSO packets before segmentation, so it must find the
+ * boundaries itself.
  */
 static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 {
@@ -169,8 +163,8 @@ static uint32_t datagram_len(const uint8_t *p, uint32_t avail)
 			continue;
 		}
 		messages++;
-		at += 36 + (it[0] == 2 ? 4 : 0); /* to one member */
-		if (it[1] & 0x80) { /* a fragment: index, of how many, size */
+		at += 36 + (it[0] == 2 ? 4 : 0); /* addressed to one member */
+		if (it[1] & 0x80) { /* a fragment: index, count, size */
 			const uint8_t *f = p + at;
 			uint32_t idx = be(f, 2), frag = be(f + 4, 4);
 
@@ -374,10 +368,7 @@ static long meminfo(const char *name)
 	return kib;
 }
 
-/*
- * Lets each processor give back the free pages that it keeps: they are not in
- * use.
- */
+/* Free the per-CPU page lists, which would otherwise count as used memory. */
 static void drain_pcp_lists(void)
 {
 	int fd = open("/proc/sys/vm/compact_memory", O_WRONLY | O_CLOEXEC);
@@ -397,9 +388,9 @@ static long mem_used(void)
 static long mem_base, slab_base;
 
 /*
- * Memory is back where it was: objects within 4 MiB, which are 20 bytes for
- * each datagram; pages within 16 MiB, since the kernel's own caches vary by
- * half of that.
+ * Return true if memory use is back at its baseline: slab within 4 MiB (20
+ * bytes per datagram), and the total within 16 MiB, because the kernel's own
+ * caches vary by half of that.
  */
 static bool mem_recovered(void)
 {
@@ -410,8 +401,8 @@ static bool mem_recovered(void)
 /* ---- the attack ---- */
 
 /*
- * Waits until the nodes have taken in nearly all that was sent, so that their
- * queues never fill.
+ * Wait until the nodes have processed nearly all injected datagrams, so that
+ * their receive queues never overflow.
  */
 static void pace(uint64_t base, uint64_t sent)
 {
@@ -454,7 +445,7 @@ static uint64_t attack(uint32_t count, bool strict)
 	return w.generated[HOSTILE_REPLAY] - replays;
 }
 
-/* Says whether this counter has grown, and prints by how much. */
+/* Print the increase of counter @name, and return true if it is not zero. */
 static bool grew(const struct counters *before, const struct counters *now,
 		 const char *name)
 {
@@ -464,7 +455,8 @@ static bool grew(const struct counters *before, const struct counters *now,
 	return by;
 }
 
-static bool all_reasons_counted(const struct counters *before, const struct counters *now)
+static bool all_reasons_counted(const struct counters *before,
+				const struct counters *now)
 {
 	static const char *const each[] = { "drop_short",     "drop_version",
 					    "drop_cluster",   "drop_type",
@@ -478,9 +470,7 @@ static bool all_reasons_counted(const struct counters *before, const struct coun
 	return all;
 }
 
-/*
- * Sends datagrams that are right, but come from addresses that are no peer's.
- */
+/* Send valid datagrams from addresses that are not configured as peers. */
 static void test_unknown_senders(void)
 {
 	struct counters before, now;
@@ -502,16 +492,13 @@ static void test_unknown_senders(void)
 	counters_get(0, &now);
 	grew(&before, &now, "drop_path");
 	report(counter(&now, "drop_path") - counter(&before, "drop_path") ==
-		    UNKNOWN_COUNT,
-	    "each datagram of a stranger is dropped and counted");
+		       UNKNOWN_COUNT,
+	       "each datagram from an unknown sender is dropped and counted");
 }
 
 /* ---- the tests ---- */
 
-/*
- * Captures datagrams of all types. For some of them there has to be a view
- * change.
- */
+/* Capture datagrams of all types. The Paxos types need a view change. */
 static void build_corpus(void)
 {
 	static const uint8_t types[] = { HOSTILE_HEARTBEAT,
@@ -537,12 +524,14 @@ static void build_corpus(void)
 	link_set(2, false);
 	capture_for(2000 * time_scale());
 	link_set(2, true);
-	report(wait_for(settled, 60), "all are in one view after a link was cut");
+	report(wait_for(settled, 60),
+	       "all nodes are in one view after a link failure");
 	memcpy(w.corpus.since, w.corpus.seen, sizeof(w.corpus.seen));
-	/* Wait until all heartbeats that are kept are of this view. */
-	for (n = 0; n < 200 && w.corpus.seen[HOSTILE_HEARTBEAT][1] -
-					       w.corpus.since[HOSTILE_HEARTBEAT][1] <
-				       HOSTILE_KEEP;
+	/* Wait until all stored heartbeats are from the current view. */
+	for (n = 0;
+	     n < 200 && w.corpus.seen[HOSTILE_HEARTBEAT][1] -
+					w.corpus.since[HOSTILE_HEARTBEAT][1] <
+				HOSTILE_KEEP;
 	     n++)
 		capture_for(100);
 	for (i = 0; i < sizeof(types); i++) {
@@ -559,7 +548,7 @@ static void build_corpus(void)
 
 static uint32_t volume_div = 1;
 
-/* Fewer datagrams in a slow guest: there is still each kind among them. */
+/* Reduce @count in a slow guest. Enough datagrams remain to cover every mutation. */
 static uint32_t scaled_count(uint32_t count)
 {
 	uint32_t slow = time_scale() * time_scale();
@@ -581,7 +570,8 @@ static void test_strict(void)
 	int i;
 
 	traffic_enable(false);
-	report(wait_for(traffic_all_delivered, 60), "all earlier messages arrive");
+	report(wait_for(traffic_all_delivered, 60),
+	       "all earlier messages arrive");
 	mem_base = mem_used();
 	slab_base = meminfo("Slab");
 	traffic_reset();
@@ -591,35 +581,42 @@ static void test_strict(void)
 	counters_get(0, &a0);
 	counters_get(2, &b0);
 	replays = attack(count, true);
-	report(wait_for(enough_traffic, 60), "members send many messages meanwhile");
+	report(wait_for(enough_traffic, 60),
+	       "members send many messages meanwhile");
 	counters_get(0, &a1);
 	counters_get(2, &b1);
 	traffic_enable(false);
-	report(wait_for(traffic_all_delivered, 60), "every message has arrived");
+	report(wait_for(traffic_all_delivered, 60),
+	       "every message has arrived");
 	traffic_report();
-	report(!traffic_errors(), "no message was altered, doubled or out of order");
-	report(traffic_disruptions() == disruptions, "no member was suspended or has left");
-	report(traffic_same_order(), "all read the total messages in one order");
+	report(!traffic_errors(),
+	       "no message was corrupted, duplicated or reordered");
+	report(traffic_disruptions() == disruptions,
+	       "no member was suspended or has left");
+	report(traffic_same_order(),
+	       "all members deliver the same total order");
 	dropped = a1.drops - a0.drops + b1.drops - b0.drops;
-	printf("# sent %u, of which %llu said before; dropped %llu\n",
-	       count, (unsigned long long)replays,
-	       (unsigned long long)dropped);
+	printf("# sent %u, of which %llu were replays; dropped %llu\n", count,
+	       (unsigned long long)replays, (unsigned long long)dropped);
 	report(dropped >= count - replays && dropped <= count,
-	    "each hostile datagram was dropped and counted");
-	report(all_reasons_counted(&a0, &a1), "node 1 has counted each reason");
-	report(all_reasons_counted(&b0, &b1), "node 3 has counted each reason");
+	       "each hostile datagram was dropped and counted");
+	report(all_reasons_counted(&a0, &a1),
+	       "node 1 has counted every drop reason");
+	report(all_reasons_counted(&b0, &b1),
+	       "node 3 has counted every drop reason");
 	for (i = 0; i < HOSTILE_STRICT; i++)
 		all &= w.generated[i] > 0;
-	report(all, "every kind of the strict set was sent");
-	report(wait_for(mem_recovered, 30), "no more memory is in use than before");
+	report(all, "every mutation of the strict set was sent");
+	report(wait_for(mem_recovered, 30),
+	       "memory use returns to its baseline");
 	printf("# memory %+ld KiB, slab %+ld KiB\n", mem_used() - mem_base,
 	       meminfo("Slab") - slab_base);
 }
 
 /*
- * Lies may do harm until the epoch ends: when a node seems to have acknowledged
- * messages that it does not have, the others forget them. A view change ends
- * that, and a node that cannot follow comes back as a newcomer.
+ * Forgeries may do damage until the epoch ends: after a forged acknowledgement,
+ * the other nodes discard messages that a node still lacks. A view change
+ * repairs that; a node that cannot catch up rejoins as a new incarnation.
  */
 static void test_unrestricted(void)
 {
@@ -628,18 +625,20 @@ static void test_unrestricted(void)
 	link_set(1, false);
 	capture_for(2000);
 	link_set(1, true);
-	report(wait_for(settled, 120), "all are in one view after any lies");
+	report(wait_for(settled, 120),
+	       "all nodes are in one view after arbitrary forgeries");
 	traffic_enable(false);
-	/* Wait until no earlier message is under way. */
+	/* Wait until no earlier message is in flight. */
 	wait_for(traffic_idle, 60);
 	traffic_reset();
 	traffic_enable(true);
 	report(wait_for(enough_traffic, 60), "members exchange messages again");
 	traffic_enable(false);
 	report(wait_for(traffic_all_delivered, 60) && !traffic_errors(),
-	    "all new messages arrive, in order");
+	       "all new messages arrive, in order");
 	traffic_report();
-	report(wait_for(mem_recovered, 30), "no more memory is in use than before");
+	report(wait_for(mem_recovered, 30),
+	       "memory use returns to its baseline");
 	printf("# memory %+ld KiB, slab %+ld KiB\n", mem_used() - mem_base,
 	       meminfo("Slab") - slab_base);
 }

@@ -1,31 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Hostile datagrams, made from captured ones. For the test in the guest
- * (fuzz_packets.c) and for the one that runs in a process
- * (../unit/engine/test_attack.c).
+ * Mutation of captured datagrams, shared by the guest test (fuzz_packets.c) and
+ * the engine's unit test (selftests/unit/engine/test_attack.c).
  *
- * Datagrams are not authenticated. So a node believes a well-formed one that
- * lies: that a peer has acknowledged what it does not have, that a stream goes
- * on in another way, that a node says goodbye. For this reason there are two
- * sets.
+ * Datagrams are not authenticated, so a node accepts a well-formed forgery: an
+ * acknowledgement of items that the peer lacks, different stream contents, or a
+ * GOODBYE. The mutations therefore form two sets.
  *
- * The strict set must do no harm at all, whatever the traffic:
- *  - malformed datagrams: noise, cut off or too long, another magic, version or
- *    cluster, an unknown type, a length that does not fit, a field out of its
- *    range, halves of two datagrams of different types;
- *  - well-formed ones for or from another incarnation, and stream packets of
- *    another epoch;
- *  - datagrams that were sent before, unchanged.
- * These are not in it, since without authentication they look like true ones:
- *  - bits of the body that stay within their range (sequence numbers, stable
- *    marks, acknowledgements, credit, ballots, payload);
- *  - a type that has the same layout (ACK and STATUS, PREPARE to PART), and a
- *    GOODBYE, which is nothing but a head;
- *  - epoch and body of a BEAT, which tell how its node stands, and its source
- *    when it answers a probe (else another source is asked for first);
- *  - heartbeats from before a view change, which say that a node is not heard.
+ * The strict set must be harmless under any traffic:
+ * - malformed datagrams: random bytes, truncated or extended, wrong magic,
+ *   version or cluster, unknown type, inconsistent length, a field out of
+ *   range, or halves of two datagrams of different types;
+ * - well-formed datagrams to or from another incarnation, and stream packets of
+ *   another epoch;
+ * - unmodified replays.
  *
- * The free set has all changes: any bit, any field, any splice.
+ * It excludes what only authentication could detect:
+ * - body fields that stay within their range (sequence numbers, stable marks,
+ *   acknowledgements, credit, ballots, payload);
+ * - a change to a type with the same layout (ACK and STATUS; PREPARE to PART),
+ *   or to GOODBYE, which has no body;
+ * - the epoch and body of a heartbeat, which report the sender's state, and its
+ *   source if it replies to a probe (otherwise a new source is probed first);
+ * - heartbeats from before a view change, which report a node as unreachable.
+ *
+ * The unrestricted set has all mutations: any bit, any field, any splice.
  */
 #ifndef FUZZ_PACKETS_H
 #define FUZZ_PACKETS_H
@@ -35,14 +34,14 @@
 #include <string.h>
 
 enum {
-	HOSTILE_HDR = 48, /* of every datagram: GPE_WIRE_HDR */
-	HOSTILE_BODY = 28, /* of DATA, ACK, STATUS, REPAIR */
-	HOSTILE_LEN = 1472, /* largest, of an Ethernet frame */
-	HOSTILE_KEEP = 64, /* captured ones of each type and sender */
+	HOSTILE_HDR = 48, /* common header: GPE_WIRE_HDR */
+	HOSTILE_BODY = 28, /* body of DATA, ACK, STATUS and REPAIR */
+	HOSTILE_LEN = 1472, /* largest UDP payload in an Ethernet frame */
+	HOSTILE_KEEP = 64, /* datagrams kept per type and sender */
 	HOSTILE_NODES = 3,
 };
 
-/* The types of kmod/engine/wire/packet.h. */
+/* Packet types, as in enum gpe_pkt_type. */
 enum {
 	HOSTILE_HEARTBEAT = 1,
 	HOSTILE_PROBE,
@@ -60,13 +59,13 @@ enum {
 };
 
 /*
- * The changes to a datagram. The strict set comes first: all of it is dropped
- * but REPLAY.
+ * The mutations. The strict set comes first and ends with REPLAY; a node must
+ * drop all of its datagrams except replays.
  */
-#define HOSTILE_MUTATIONS(X)                               \
-	X(NOISE, "noise")                             \
-	X(RANDOM_BODY, "noise behind a head")              \
-	X(TRUNCATE, "cut off")                             \
+#define HOSTILE_MUTATIONS(X)                          \
+	X(NOISE, "random bytes")                      \
+	X(RANDOM_BODY, "random body")                 \
+	X(TRUNCATE, "truncated")                      \
 	X(LONGER, "bytes added")                      \
 	X(MAGIC, "another magic or version")          \
 	X(CLUSTER, "another cluster")                 \
@@ -77,14 +76,14 @@ enum {
 	X(SRC, "from another node or incarnation")    \
 	X(EPOCH, "of another epoch")                  \
 	X(RANGE, "a field out of its range")          \
-	X(HALVES, "halves of two kinds")              \
-	X(REPLAY, "sent before")                      \
+	X(HALVES, "halves of two types")              \
+	X(REPLAY, "replayed")                         \
 	X(BITS, "any bits flipped")                   \
-	X(FIELD, "any field set to a limit")          \
+	X(FIELD, "any field set to a boundary value") \
 	X(RETYPE, "any known type")                   \
 	X(SPLICE, "spliced anywhere")                 \
-	X(RESIZE, "cut or grown, with lengths that fit") \
-	X(ANY_REPLAY, "sent before, by any node to any node")
+	X(RESIZE, "resized, with a matching header")  \
+	X(ANY_REPLAY, "replayed from any node to any node")
 
 enum hostile_mutation {
 #define X(id, text) HOSTILE_##id,
@@ -96,15 +95,17 @@ enum hostile_mutation {
 
 struct hostile_pkt {
 	uint16_t len;
-	uint8_t from; /* index of the node that sent it */
-	uint8_t to; /* mask of nodes it was sent to */
+	uint8_t from; /* index of the sending node */
+	uint8_t to; /* mask of destination nodes */
 	uint8_t data[HOSTILE_LEN];
 };
 
-/*
- * @seen: how many of each type and sender were captured; the last HOSTILE_KEEP
- *	of them are here
- * @since: what @seen was when the node view last changed
+/**
+ * struct hostile_corpus - captured datagrams
+ * @rng: state of the random number generator
+ * @seen: number of datagrams captured, by type and sender
+ * @since: value of @seen at the last node view change
+ * @pkt: the last HOSTILE_KEEP datagrams of each type and sender
  */
 struct hostile_corpus {
 	uint64_t rng;
@@ -148,9 +149,7 @@ static inline void hostile_capture(struct hostile_corpus *c, uint8_t from,
 	memcpy(pkt->data, data, len);
 }
 
-/*
- * Returns a captured datagram of @type from @from (-1: from any node), or NULL.
- */
+/* Return a random captured datagram of @type from node @from (-1: any), or NULL. */
 static inline const struct hostile_pkt *hostile_pick(struct hostile_corpus *c,
 						     uint32_t type, int from)
 {
@@ -180,7 +179,7 @@ static inline bool hostile_is_ballot(uint8_t type)
 	return type >= HOSTILE_PREPARE && type <= HOSTILE_PART;
 }
 
-/* Changes at least one bit of @n bytes. */
+/* Flip at least one bit in the @n bytes at @p. */
 static inline void hostile_change(struct hostile_corpus *c, uint8_t *p,
 				  uint32_t n)
 {
@@ -198,19 +197,19 @@ static inline void hostile_set_len(uint8_t *p, uint32_t hdr_len)
 
 /* ---- the strict set ---- */
 
-/* Puts noise behind a right head. */
+/* Keep a valid header, and append a random body. */
 static inline bool hostile_random_body(struct hostile_corpus *c,
-				  struct hostile_pkt *p)
+				       struct hostile_pkt *p)
 {
 	p->len = HOSTILE_HDR + hostile_rand(c, 1025 - HOSTILE_HDR);
 	hostile_noise(c, p->data + HOSTILE_HDR, p->len - HOSTILE_HDR);
 	hostile_set_len(p->data, p->len);
 	p->data[3] = 1 + hostile_rand(c, HOSTILE_TYPES - 1);
-	/* These two types have no body that could be wrong. */
+	/* PROBE and GOODBYE have no body that could be invalid. */
 	return p->data[3] != HOSTILE_PROBE && p->data[3] != HOSTILE_GOODBYE;
 }
 
-/* Sets a field to a value that it cannot have in this type. */
+/* Set a field to a value that is out of range for the packet type. */
 static inline bool hostile_range(struct hostile_corpus *c,
 				 struct hostile_pkt *p)
 {
@@ -225,7 +224,7 @@ static inline bool hostile_range(struct hostile_corpus *c,
 		return true;
 	case HOSTILE_DATA:
 		if (hostile_rand(c, 2))
-			body[24] = 64 + hostile_rand(c, 192); /* origin */
+		body[24] = 64 + hostile_rand(c, 192); /* origin */
 		else
 			body[27] = 1;
 		return true;
@@ -256,8 +255,8 @@ static inline bool hostile_halves(struct hostile_corpus *c,
 	const struct hostile_pkt *q = hostile_any(c, -1);
 	uint32_t at, shorter = p->len < q->len ? p->len : q->len;
 	bool same_layout = (hostile_is_ballot(p->data[3]) &&
-		      hostile_is_ballot(q->data[3])) ||
-		     p->data[3] == q->data[3];
+			    hostile_is_ballot(q->data[3])) ||
+			   p->data[3] == q->data[3];
 
 	if (same_layout || p->len == q->len || shorter <= HOSTILE_HDR + 1)
 		return false;
@@ -267,18 +266,19 @@ static inline bool hostile_halves(struct hostile_corpus *c,
 	return true;
 }
 
-static inline bool hostile_mutate_header(struct hostile_corpus *c, struct hostile_pkt *p,
-				enum hostile_mutation mutation)
+static inline bool hostile_mutate_header(struct hostile_corpus *c,
+					 struct hostile_pkt *p,
+					 enum hostile_mutation mutation)
 {
 	uint8_t type = p->data[3];
 	static const uint8_t zero[8];
 	/*
-	 * These are taken from any source: a PROBE, a REFUSE, and a BEAT that
-	 * answers a PROBE.
+	 * A node accepts PROBE, REFUSE, and a heartbeat that replies to a probe
+	 * from any source.
 	 */
 	bool any_source = type == HOSTILE_PROBE || type == HOSTILE_REFUSE ||
-		       (type == HOSTILE_HEARTBEAT &&
-			memcmp(p->data + HOSTILE_HDR + 8, zero, 8));
+			  (type == HOSTILE_HEARTBEAT &&
+			   memcmp(p->data + HOSTILE_HDR + 8, zero, 8));
 
 	switch (mutation) {
 	case HOSTILE_MAGIC:
@@ -316,12 +316,12 @@ static inline bool hostile_mutate_header(struct hostile_corpus *c, struct hostil
 	}
 }
 
-/* ---- the free set ---- */
+/* ---- the unrestricted set ---- */
 
 static inline void hostile_bits(struct hostile_corpus *c, struct hostile_pkt *p)
 {
 	uint32_t n = 1 + hostile_rand(c, hostile_rand(c, 4) ? 3 : 32);
-	/* Most bytes are payload, but the first ones matter more. */
+	/* Prefer the first 192 bytes; the rest is mostly payload. */
 	uint32_t span = hostile_rand(c, 4) && p->len > 192 ? 192 : p->len;
 
 	while (n--)
@@ -337,16 +337,16 @@ static inline void hostile_field(struct hostile_corpus *c,
 
 	if (span < HOSTILE_HDR + width)
 		return;
-	at = hostile_rand(c, 8)
-		     ? HOSTILE_HDR +
-			       hostile_rand(c, span - HOSTILE_HDR - width + 1)
-		     : hostile_rand(c, span - width + 1);
+	at = hostile_rand(c, 8) ?
+		     HOSTILE_HDR +
+			     hostile_rand(c, span - HOSTILE_HDR - width + 1) :
+		     hostile_rand(c, span - width + 1);
 	switch (hostile_rand(c, 3)) {
-	case 0: /* a limit */
+	case 0: /* a boundary value */
 		p->data[at] = fill[hostile_rand(c, sizeof(fill))];
 		memset(p->data + at + 1, fill[hostile_rand(c, 2)], width - 1);
 		break;
-	case 1: /* a little more or less */
+	case 1: /* off by one */
 		p->data[at + width - 1] += hostile_rand(c, 2) ? 1 : -1;
 		break;
 	default:
@@ -374,8 +374,9 @@ static inline void hostile_splice(struct hostile_corpus *c,
 	p->len = at + (q->len - from);
 }
 
-/* Sets another length, also in the header. */
-static inline void hostile_resize(struct hostile_corpus *c, struct hostile_pkt *p)
+/* Change the length, and update the header to match. */
+static inline void hostile_resize(struct hostile_corpus *c,
+				  struct hostile_pkt *p)
 {
 	uint32_t len = HOSTILE_HDR + hostile_rand(c, 400);
 
@@ -386,15 +387,14 @@ static inline void hostile_resize(struct hostile_corpus *c, struct hostile_pkt *
 }
 
 /*
- * Numbers of epochs and ballots only grow, up to 2^62. A lie about them that is
- * believed may use them up, and then no view can follow; only authentication
- * would help. So they stay below 2^61 here, which is still above every true
- * one.
+ * Epoch and ballot numbers only increase, up to 2^62. An accepted forgery could
+ * exhaust them and prevent all further views, which only authentication can
+ * prevent. Keep them below 2^61, which still exceeds every genuine value.
  */
 static inline void hostile_limit_counters(struct hostile_pkt *p)
 {
 	static const uint8_t heartbeat[] = { 40, HOSTILE_HDR };
-	/* Ballot, nonce, and the numbers that blobs begin with. */
+	/* Offsets of the epoch, ballot, nonce, and the numbers at the start of a blob. */
 	static const uint8_t ballot[] = { 40,
 					  HOSTILE_HDR + 8,
 					  HOSTILE_HDR + 32,
@@ -412,8 +412,9 @@ static inline void hostile_limit_counters(struct hostile_pkt *p)
 			p->data[at[i]] &= 0x1f;
 }
 
-static inline void hostile_mutate(struct hostile_corpus *c, struct hostile_pkt *p,
-				enum hostile_mutation mutation)
+static inline void hostile_mutate(struct hostile_corpus *c,
+				  struct hostile_pkt *p,
+				  enum hostile_mutation mutation)
 {
 	switch (mutation) {
 	case HOSTILE_BITS:
@@ -441,9 +442,7 @@ static inline void hostile_mutate(struct hostile_corpus *c, struct hostile_pkt *
 
 /* ---- both sets ---- */
 
-/*
- * A datagram that node @me has sent to node @to in this node view, unchanged.
- */
+/* Pick an unmodified datagram that node @src sent to node @to in this node view. */
 static inline bool hostile_replay(struct hostile_corpus *c,
 				  struct hostile_pkt *p, int src, int to)
 {
@@ -453,7 +452,7 @@ static inline bool hostile_replay(struct hostile_corpus *c,
 	if (!q || !(q->to & (1 << to)) || type == HOSTILE_GOODBYE ||
 	    type == HOSTILE_REFUSE)
 		return false;
-	/* All datagrams that are kept have to be of this view. */
+	/* Replay these types only when all stored datagrams are from this view. */
 	if ((type == HOSTILE_HEARTBEAT || hostile_is_ballot(type)) &&
 	    c->seen[type][src] - c->since[type][src] < HOSTILE_KEEP)
 		return false;
@@ -461,14 +460,14 @@ static inline bool hostile_replay(struct hostile_corpus *c,
 	return true;
 }
 
-/* Makes a datagram in this way; false: it cannot be done with the one drawn. */
+/* Apply @mutation to a random datagram. Return false if it does not apply to that one. */
 static inline bool hostile_try(struct hostile_corpus *c, struct hostile_pkt *p,
 			       enum hostile_mutation mutation, int src, int to)
 {
 	if (mutation == HOSTILE_REPLAY)
 		return hostile_replay(c, p, src, to);
-	*p = *hostile_any(c,
-			  mutation < HOSTILE_STRICT && hostile_rand(c, 4) ? src : -1);
+	*p = *hostile_any(
+		c, mutation < HOSTILE_STRICT && hostile_rand(c, 4) ? src : -1);
 	switch (mutation) {
 	case HOSTILE_NOISE:
 		p->len = hostile_rand(c, HOSTILE_LEN + 1);
@@ -498,25 +497,25 @@ static inline bool hostile_try(struct hostile_corpus *c, struct hostile_pkt *p,
 }
 
 /**
- * hostile_make() - a hostile datagram
- * @c: captured datagrams, one at least
- * @p: result
- * @strict: of the strict set only
- * @me: node in whose name it goes
- * @to: node it goes to
+ * hostile_make() - generate a hostile datagram
+ * @c: the corpus, with at least one datagram
+ * @p: the result
+ * @strict: use only the strict set
+ * @src: node to impersonate
+ * @to: destination node
  *
- * Return: what was done.
+ * Return: the mutation that was applied.
  */
 static inline enum hostile_mutation hostile_make(struct hostile_corpus *c,
-					    struct hostile_pkt *p, bool strict,
-					    int src, int to)
+						 struct hostile_pkt *p,
+						 bool strict, int src, int to)
 {
 	enum hostile_mutation mutation;
 
 	do {
-		mutation = hostile_rand(c, strict || !hostile_rand(c, 4)
-					      ? HOSTILE_STRICT
-					      : HOSTILE_N);
+		mutation = hostile_rand(c, strict || !hostile_rand(c, 4) ?
+						   HOSTILE_STRICT :
+						   HOSTILE_N);
 	} while (!hostile_try(c, p, mutation, src, to));
 	return mutation;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* For fuzz_syscalls.c: random calls on group sockets. */
+/* Part of fuzz_syscalls.c: random calls on group sockets. */
 #ifndef FUZZ_SOCKET_H
 #define FUZZ_SOCKET_H
 
@@ -10,8 +10,9 @@
 #include "fuzz_syscalls.h"
 
 /*
- * What each socket has read last, so that answers and messages to one member have a
- * receiver. Threads share it without a lock: a torn value is one more random input.
+ * The last sender, view and query that each socket has received, so that
+ * replies and unicast messages have valid destinations. Threads share this
+ * without a lock: a torn value is just another random input.
  */
 static struct last_received {
 	struct sockaddr_group from;
@@ -36,9 +37,9 @@ static int set_number(int fd, int level, int opt, int val)
 }
 
 /*
- * Sets the options that count before bind(). A group refuses sockets that ask for other
- * properties, so these mostly follow from its name: "b" has state transfer, and "c" has
- * small queues and evicts slow readers.
+ * Set the options that must precede bind(). A group rejects sockets with
+ * different properties, so the properties mostly depend on the name: "b" uses
+ * state transfer, and "c" has small queues and evicts slow consumers.
  */
 static void prepare(int fd, const char *name)
 {
@@ -74,7 +75,7 @@ static bool bind_or_connect(int fd, const char *name)
 	return !bind(fd, (struct sockaddr *)addr, fuzz_len(sizeof(*addr)));
 }
 
-/* Is @fd of no more use as a group socket? */
+/* Return true if @fd is not a member or client, and is not becoming one. */
 static bool is_unusable(int fd)
 {
 	struct group_status status;
@@ -83,7 +84,10 @@ static bool is_unusable(int fd)
 	       status.state == GROUP_ST_LEFT;
 }
 
-/* Mostly replaces a spent socket, so that members live long enough to fill their queues. */
+/*
+ * Join with a new socket. Prefer to replace an unusable one, so that members
+ * live long enough to fill their queues.
+ */
 static bool call_join(void)
 {
 	const char *name = any_group();
@@ -93,7 +97,7 @@ static bool call_join(void)
 		fd = any_socket();
 	if (tries == 4 && !one_in(4))
 		return false;
-	/* The relay carries no TCP, so the state only moves within a node. */
+	/* The relay carries no TCP, so state transfer works only within a node. */
 	if (*name == 'b' && !one_in(8))
 		enter_node(0);
 	if (!move_fd(socket(AF_GROUP, type | (one_in(4) ? 0 : SOCK_NONBLOCK), 0), fd))
@@ -112,7 +116,7 @@ static bool call_leave(void)
 	return !(one_in(2) ? close(any_socket()) : shutdown(any_socket(), below(4)));
 }
 
-/* Appends a control message; @msg has room for it. */
+/* Append a control message. The buffer of @msg must be large enough. */
 static void add_cmsg(struct msghdr *msg, int type, void *data, size_t len)
 {
 	struct cmsghdr *cmsg = (void *)((char *)msg->msg_control + msg->msg_controllen);
@@ -122,7 +126,7 @@ static void add_cmsg(struct msghdr *msg, int type, void *data, size_t len)
 	msg->msg_controllen += CMSG_SPACE(len);
 }
 
-/* Some of the members of the view that @fd has read last. */
+/* Address the message to some members of the current view of @fd. */
 static void add_receivers(struct msghdr *msg, int fd)
 {
 	struct {
@@ -143,7 +147,7 @@ static bool call_send(void)
 	struct sockaddr_group any = { AF_GROUP, GROUP_ADDR_ANY };
 	struct group_query query = { 1 + below(100), below(3), ONE_OF(0, 1, 50) };
 	struct group_reply reply = { last.query,
-				      ONE_OF(0, GROUP_REASON_DECLINED) };
+				     ONE_OF(0, GROUP_REASON_DECLINED) };
 	size_t len = any_length(), head = below(len + 1);
 	struct iovec iov[] = { { area, head }, { any_buffer(len - head), len - head } };
 	uint64_t control[128];
@@ -203,7 +207,7 @@ static bool call_receive(void)
 	return n;
 }
 
-/* Accepts a state transfer. Other calls then use its descriptor like a group socket. */
+/* Accept a state transfer. Other actions then use its descriptor like a group socket. */
 static bool call_accept(void)
 {
 	int listener = any_socket(), fd, tries;
@@ -213,13 +217,16 @@ static bool call_accept(void)
 	if (tries == 8 && !one_in(8))
 		return false;
 	fd = accept4(listener, NULL, NULL, ONE_OF(0, SOCK_NONBLOCK));
-	/* Most donors give a whole state, so that takers get to read messages. */
+	/*
+	 * Most donors complete the transfer, so that recipients proceed to read
+	 * messages.
+	 */
 	if (fd >= 0 && write(fd, area, below(5000)) >= 0 && !one_in(4))
 		shutdown(fd, SHUT_WR);
 	return move_fd(fd, FD_SOCKET + SOCKETS - 1 - below(3));
 }
 
-/* A filter that drops messages by their length or by one of their bytes. */
+/* Attach a filter that drops messages by their length or by one of their bytes. */
 static int set_filter(int fd)
 {
 	struct sock_filter code[] = {
@@ -269,7 +276,7 @@ static bool call_get(void)
 	case 2:
 		return !ioctl(fd, ONE_OF(SIOCINQ, SIOCOUTQ, FIONBIO, FIOASYNC, SIOCGSTAMP_OLD), to);
 	case 3:
-		/* A few options of this level return a new descriptor. */
+		/* Skip the newer options, some of which return a new descriptor. */
 		return !getsockopt(fd, SOL_SOCKET, below(SO_RCVMARK), to, &len);
 	default:
 		return !getsockopt(fd, SOL_GROUP, below(20), to, &len);
@@ -283,7 +290,7 @@ static bool call_poll(void)
 	return poll(&p, 1, below(2)) > 0;
 }
 
-/* From pages of this process into a socket, or from a socket through a pipe into one. */
+/* Splice user pages into a socket, or one socket into another through a pipe. */
 static bool call_splice(void)
 {
 	int flags = SPLICE_F_NONBLOCK | ONE_OF(0, SPLICE_F_MORE, SPLICE_F_MOVE), p[2];

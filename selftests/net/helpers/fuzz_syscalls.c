@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Random system calls: fuzz_syscalls SEED ROUNDS MS MODULE
+ * System call fuzzer: fuzz_syscalls SEED ROUNDS MS MODULE
  *
- * Each round is a process that forms a cluster of three nodes, as root or, for odd
- * seeds, as an unprivileged user in a user namespace. For MS milliseconds its threads
- * make random calls: on group sockets, to netlink and sysfs, with splice(), and in
- * further user namespaces. Then the module is unloaded under traffic and loaded again
- * from the file MODULE, while the calls go on.
+ * Each round is a process that forms a cluster of three nodes, as root or, for
+ * odd seeds, as an unprivileged user in a user namespace. For MS milliseconds
+ * its threads make random calls: on group sockets, to netlink and sysfs, with
+ * splice(), and in nested user namespaces. Then the module is unloaded under
+ * traffic and reloaded from the file MODULE, while the calls continue.
  *
- * The kernel is the judge: its log must stay clean (vmrun.sh). This program fails if a
- * cluster does not form, a process does not end, or the module cannot be unloaded. Round
- * n has seed SEED + n. A seed fixes each thread's choices, but not their interleaving.
+ * The oracle is the kernel log, which must stay clean (vmrun.sh checks it). The
+ * program itself fails if a cluster does not form, a process does not exit, or
+ * the module cannot be unloaded. Round n uses the seed SEED + n. A seed
+ * determines each thread's choices, but not the interleaving.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -22,7 +23,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-/* Structures of the interface are initialised by position, and the rest is 0. */
+/* UAPI structures are initialized by position, and omitted fields are 0. */
 #pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 #include "fuzz_network.h"
 #include "fuzz_socket.h"
@@ -60,7 +61,7 @@ static const struct action actions[] = {
 
 enum phase { FORMING, CALLING, UNLOADING, RELOADED };
 
-/* Shared with the process of a round. The statistics are counted without a lock. */
+/* Shared between the supervisor and the round's process. The statistics are racy. */
 static volatile struct {
 	enum phase phase;
 	unsigned long tried[ARRAY_SIZE(actions)], accepted[ARRAY_SIZE(actions)];
@@ -68,7 +69,7 @@ static volatile struct {
 } *shared;
 
 static unsigned int seed;
-/* In calm rounds only one in so many of the actions that disrupt the cluster runs. */
+/* Only one in this many of the DISRUPTS actions is run; chosen per round. */
 static unsigned int disrupt_every;
 
 static bool unprivileged(void)
@@ -78,7 +79,7 @@ static bool unprivileged(void)
 
 /* ---- further actions ---- */
 
-/* Reads a file of the first node, which may be removed meanwhile. */
+/* Read a sysfs file of the first node, which may be removed concurrently. */
 static bool call_sysfs(void)
 {
 	char pattern[64];
@@ -115,7 +116,7 @@ static bool enter_user_namespace(void)
 
 	snprintf(uid_map, sizeof(uid_map), "0 %u 1", geteuid());
 	snprintf(gid_map, sizeof(gid_map), "0 %u 1", getegid());
-	/* A change of user has given the files in /proc/self to root. */
+	/* Changing the UID has made root the owner of /proc/self; undo that. */
 	return !prctl(PR_SET_DUMPABLE, 1) && !unshare(CLONE_NEWUSER) &&
 	       !put_file("/proc/self/setgroups", "deny") &&
 	       !put_file("/proc/self/uid_map", uid_map) &&
@@ -123,8 +124,9 @@ static bool enter_user_namespace(void)
 }
 
 /*
- * A child uses the inherited sockets from a user namespace of its own, where it may also
- * have a node with a bearer. It is killed, or exits with its sockets open.
+ * Fork a child that uses the inherited sockets from its own user namespace,
+ * where it may also have a node with a bearer. It is killed, or exits with its
+ * sockets open.
  */
 static bool call_child(void)
 {
@@ -164,16 +166,20 @@ static unsigned int choose(void)
 }
 
 /*
- * Runs an action: now and then as another user, or with an allocation that fails. The
- * kernel prints a call trace for some such failures, so the guest needs VMSCARCE=1.
+ * Run @action, occasionally as another user or with an allocation failure. The
+ * kernel prints a call trace for some such failures, so the guest needs
+ * VMSCARCE=1.
  */
 static bool run_action(const struct action *action, int fail_nth)
 {
 	bool other = !unprivileged() && one_in(8), ok;
-	/* The kernel warns if the rarer actions, which set up namespaces, lack memory. */
+	/*
+	 * The rare actions set up namespaces, where an allocation failure
+	 * causes a warning.
+	 */
 	bool fail = fail_nth >= 0 && action->weight >= 30 && one_in(30);
 
-	/* The C library would change the user of all threads. */
+	/* Use the raw system call: libc would change the UID of all threads. */
 	if (other)
 		syscall(SYS_setresuid, -1, 1 + below(2), -1);
 	if (fail)
@@ -206,7 +212,10 @@ static void *caller(void *number)
 				run_action(&actions[i], fail_nth);
 			usleep(1000 * time_scale());
 		}
-		/* On one processor, a thread that wakes up interrupts the call of another. */
+		/*
+		 * Sleep, so that on a single CPU the wakeup preempts another
+		 * thread's call.
+		 */
 		if (one_in(4))
 			usleep(below(500 * time_scale()));
 	}
@@ -245,7 +254,7 @@ static void fail_formation(const char *what, int node)
 	err(1, "seed %u: %s on node %d", seed, what, node);
 }
 
-/* Each node gets members, and a message of the last node reaches the first. */
+/* Join on every node, and wait until a message from the last node reaches the first. */
 static void await_cluster(void)
 {
 	char text[8];
@@ -274,7 +283,10 @@ static void create_cluster(void)
 	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
 	    mount("sysfs", "/sys", "sysfs", 0, NULL))
 		err(1, "seed %u: veth pair or sysfs", seed);
-	/* The datagrams of this node are still queued when the module is unloaded. */
+	/*
+	 * Delay this node's datagrams, so that some are queued when the module
+	 * is unloaded.
+	 */
 	if (seed & 2 && system("/usr/bin/tc qdisc add dev lo root netem delay 10ms 5ms"))
 		errx(1, "seed %u: netem", seed);
 	pthread_create(&thread, NULL, relay, NULL);
@@ -285,7 +297,7 @@ static void interrupt(int sig)
 {
 }
 
-/* The process of a round; it runs until it is killed. */
+/* Run the process of one round, until it is killed. */
 static void run_round(void)
 {
 	struct sigaction no_restart = { .sa_handler = interrupt };
@@ -307,7 +319,7 @@ static void run_round(void)
 	shared->phase = CALLING;
 	for (;;) {
 		usleep(2000 * time_scale());
-		/* No call blocks for long. */
+		/* Interrupt blocking calls. */
 		pthread_kill(thread[below(THREADS)], SIGALRM);
 		if (shared->phase == UNLOADING)
 			close_range(FD_SOCKET, FD_NETNS - 1, 0);
@@ -322,7 +334,7 @@ static void run_round(void)
 
 /* ---- the supervisor ---- */
 
-/* Waits until @cond is true, and ends the program if that takes too long. */
+/* Wait until @cond is true. On timeout, exit with the message @what. */
 #define AWAIT(cond, what)							\
 	do {									\
 		uint64_t end = now_ms() + 3 * DEADLINE_MS;			\
@@ -380,9 +392,9 @@ static void supervise(unsigned int ms, const char *module)
 	reload(pid, module);
 	usleep(ms * 100);
 	kill(-pid, SIGKILL);
-	AWAIT(waitpid(pid, &status, WNOHANG), "the process does not end");
+	AWAIT(waitpid(pid, &status, WNOHANG), "the process does not exit");
 	if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL)
-		errx(1, "seed %u: the process has ended early, status %#x", seed, status);
+		errx(1, "seed %u: the process exited early, status %#x", seed, status);
 }
 
 int main(int argc, char **argv)
@@ -398,7 +410,7 @@ int main(int argc, char **argv)
 	if (shared == MAP_FAILED || area == MAP_FAILED ||
 	    mprotect(area + AREA_SIZE, 4096, PROT_NONE))
 		err(1, "mmap");
-	/* For /proc/thread-self/fail-nth, in kernels that have it. */
+	/* Configure failslab for /proc/thread-self/fail-nth, if the kernel has it. */
 	put_file("/sys/kernel/debug/failslab/verbose", "0");
 	put_file("/sys/kernel/debug/failslab/ignore-gfp-wait", "N");
 	seed = atoi(argv[1]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* What the parts of fuzz_syscalls.c share: random values, and the descriptors. */
+/* Common code of fuzz_syscalls.c: random values, and the table of descriptors. */
 #ifndef FUZZ_SYSCALLS_H
 #define FUZZ_SYSCALLS_H
 
@@ -17,8 +17,9 @@
 #define NETLINKS	4
 
 /*
- * Descriptors have fixed numbers and are replaced with dup2(). So threads can close
- * what others are using, and never hit a descriptor of another kind.
+ * Descriptors have fixed numbers and are replaced with dup2(). A thread can
+ * thus close a descriptor that others are using, without their hitting one of
+ * another kind.
  */
 enum {
 	FD_SOCKET = 100,			/* group sockets, state transfers */
@@ -31,10 +32,10 @@ enum {
 #define DISRUPTS	2	/* often breaks up the cluster, which stops all traffic */
 
 /**
- * struct action - something that a thread does
- * @name: for the statistics
- * @weight: how often, relative to the other actions
- * @run: does it; returns whether the kernel accepted the call
+ * struct action - an operation that a fuzzing thread may choose
+ * @name: label in the statistics
+ * @weight: frequency relative to the other actions
+ * @run: perform the operation; returns true if the kernel accepted the call
  * @flags: UNLOADED, DISRUPTS
  */
 struct action {
@@ -71,7 +72,7 @@ static inline bool one_in(uint32_t n)
 		values[below(ARRAY_SIZE(values))];		\
 	})
 
-/* Mostly small, or next to a power of two. */
+/* Return a random number, usually small or next to a power of two. */
 static inline uint32_t any_number(void)
 {
 	if (one_in(2))
@@ -79,7 +80,7 @@ static inline uint32_t any_number(void)
 	return one_in(4) ? jrand48(random_state) : (1ULL << below(33)) - below(2);
 }
 
-/* Now and then changes a byte or a word of a valid argument. */
+/* Occasionally overwrite a byte or a 32-bit word of a valid argument. */
 static inline void maybe_corrupt(void *arg, size_t len)
 {
 	uint32_t word = any_number();
@@ -92,17 +93,20 @@ static inline void maybe_corrupt(void *arg, size_t len)
 		memcpy((char *)arg + below(len / 4) * 4, &word, sizeof(word));
 }
 
-/* Mostly @len, else a length up to a little more. */
+/* Return @len, or occasionally a random length below @len + 8. */
 static inline size_t fuzz_len(size_t len)
 {
 	return one_in(32) ? below(len + 8) : len;
 }
 
-/* Payload of all threads; an inaccessible page follows. */
+/* Payload buffer of all threads, followed by a guard page. */
 #define AREA_SIZE (GROUP_MSG_MAX + 4096)
 static char *area;
 
-/* A buffer of @len bytes, at most AREA_SIZE. Now and then only a part is accessible. */
+/*
+ * Return a buffer of @len <= AREA_SIZE bytes, which occasionally crosses the
+ * guard page.
+ */
 static inline void *any_buffer(size_t len)
 {
 	return one_in(32) ? area + AREA_SIZE - below(len + 1) : area;
@@ -122,7 +126,7 @@ static inline const char *any_group(void)
 	return names[below(ARRAY_SIZE(names))];
 }
 
-/* Gives @fd the number @slot, and closes what had that number. */
+/* Move @fd to the descriptor number @slot, which closes the previous file there. */
 static inline bool move_fd(int fd, int slot)
 {
 	if (fd < 0)
@@ -132,7 +136,7 @@ static inline bool move_fd(int fd, int slot)
 	return true;
 }
 
-/* Sockets that this thread creates from now on are on @node. */
+/* Enter the network namespace of @node, for this thread only. */
 static inline bool enter_node(int node)
 {
 	return !setns(FD_NETNS + node, CLONE_NEWNET);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The traffic of fuzz_packets.c: a member on each of three nodes, all in one thread.
- * The bytes of a message follow from its sender and number, so each reader
- * knows which message has to come next. A gap is an error unless the reader was
- * told of it: by a suspension, or by a view without the sender.
+ * Background traffic for fuzz_packets.c: one thread drives a member on each of
+ * three nodes. A payload is a function of its sender and sequence number, so
+ * each receiver can verify the contents and the order. A gap is an error,
+ * unless a suspension or a view without the sender has announced it.
  */
 #ifndef FUZZ_TRAFFIC_H
 #define FUZZ_TRAFFIC_H
@@ -20,13 +20,14 @@ enum {
 	TRAFFIC_TOTAL_MAX = 1 << 20,
 };
 
-/*
- * struct talker - a member
- * @sent: how many of its messages were accepted, and the number of the next
- * @next: for each sender, the number of the message that has to come next
- * @any: for each sender, whether a gap is allowed
- * @total: messages of total order, as they came: sender << 28 | number
- * @told: suspensions, evictions, and views that a member has left
+/**
+ * struct traffic_member - a member that sends and verifies messages
+ * @sent: number of messages sent, which is also the next sequence number
+ * @next: next expected sequence number, by sender
+ * @gap_allowed: the next message may skip sequence numbers, by sender
+ * @total: totally ordered messages as delivered, each as sender << 28 | number
+ * @disruptions: number of suspensions, evictions, and views with a departed
+ *	member
  */
 struct traffic_member {
 	int fd;
@@ -78,7 +79,7 @@ static void traffic_join(struct traffic_member *t)
 		die("join");
 }
 
-/* Called in the namespace of node @i: a socket stays where it was opened. */
+/* Open the member of node @i. The caller is in that node's namespace. */
 static void traffic_open(int i)
 {
 	struct traffic_member *t = &traffic.t[i];
@@ -87,10 +88,7 @@ static void traffic_open(int i)
 	t->total = calloc(TRAFFIC_TOTAL_MAX, sizeof(*t->total));
 	if (t->fd < 0 || !t->total || gsock_rx_new(&t->rx, TRAFFIC_BUF_SIZE))
 		die("socket");
-	/*
-	 * Use all of this memory now: later the test measures that of the
-	 * kernel.
-	 */
+	/* Fault in the pages now, so that they do not distort the leak check. */
 	memset(t->total, 0xff, TRAFFIC_TOTAL_MAX * sizeof(*t->total));
 	traffic_join(t);
 }
@@ -102,7 +100,8 @@ static uint8_t traffic_byte(uint32_t from, uint64_t n, uint32_t i)
 
 static uint32_t traffic_rand(uint32_t limit)
 {
-	traffic.rng = traffic.rng * 6364136223846793005ULL + 1442695040888963407ULL;
+	traffic.rng =
+		traffic.rng * 6364136223846793005ULL + 1442695040888963407ULL;
 	return (uint32_t)(traffic.rng >> 33) % limit;
 }
 
@@ -194,7 +193,7 @@ static void traffic_event(struct traffic_member *t)
 			t->gap_allowed[left[i].node - 1] = true;
 }
 
-/* False: nothing more to read now. */
+/* Process one record. Return false if there is none. */
 static bool traffic_read(struct traffic_member *t)
 {
 	int kind = gsock_recv(t->fd, t->rx, MSG_DONTWAIT);
@@ -207,7 +206,7 @@ static bool traffic_read(struct traffic_member *t)
 		traffic_event(t);
 		return true;
 	default:
-		/* The member was evicted or has ended: that allows any gap. */
+		/* After an eviction or the end of the membership, any gap is valid. */
 		if (kind != -EAGAIN)
 			traffic_allow_gaps(t);
 		return false;
@@ -230,12 +229,12 @@ static void *traffic_thread(void *arg)
 				;
 		if (traffic.sending && now_ms() >= traffic.send_at) {
 			/*
-			 * Send less often in a slow guest, which is busy with
-			 * the attack.
+			 * Send less often in a slow guest, which the attack
+			 * keeps busy.
 			 */
 			traffic.send_at = now_ms() + TRAFFIC_PERIOD_MS *
-							    time_scale() *
-							    time_scale();
+							     time_scale() *
+							     time_scale();
 			for (i = 0; i < HOSTILE_NODES; i++)
 				traffic_send(i);
 		}
@@ -270,7 +269,7 @@ static void traffic_enable(bool on)
 	pthread_mutex_unlock(&traffic.lock);
 }
 
-/* Counts from 0 again. No message may be under way. */
+/* Reset the statistics. No message may be in flight. */
 static void traffic_reset(void)
 {
 	int i, s;
@@ -323,7 +322,8 @@ static uint64_t traffic_sum(size_t field)
 
 static uint64_t traffic_errors(void)
 {
-	return TRAFFIC_SUM(corrupt) + TRAFFIC_SUM(reordered) + TRAFFIC_SUM(gaps);
+	return TRAFFIC_SUM(corrupt) + TRAFFIC_SUM(reordered) +
+	       TRAFFIC_SUM(gaps);
 }
 
 static uint64_t traffic_disruptions(void)
@@ -336,7 +336,7 @@ static uint64_t traffic_delivered(void)
 	return TRAFFIC_SUM(received) / HOSTILE_NODES;
 }
 
-/* No member has read anything for a second. */
+/* Return true if no member has received a message for a second. */
 static bool traffic_idle(void)
 {
 	static uint64_t received, since;
@@ -365,7 +365,7 @@ static bool traffic_same_order(void)
 
 static void traffic_report(void)
 {
-	printf("# messages: %llu read, %llu altered, %llu late, %llu missing\n",
+	printf("# messages: %llu received, %llu corrupt, %llu reordered, %llu missing\n",
 	       (unsigned long long)TRAFFIC_SUM(received),
 	       (unsigned long long)TRAFFIC_SUM(corrupt),
 	       (unsigned long long)TRAFFIC_SUM(reordered),

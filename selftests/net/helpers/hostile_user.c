@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * hostile_user PROCESSES: does all that may disturb others. Each process joins
- * groups in a loop, twice each, and never reads. The first process sends the
- * largest messages; the others let a sender wait in each of their groups. Sockets
- * that are there for long are closed, and it begins again. Prints "busy" when a
- * join was refused for the first time. Ends when it is killed.
+ * hostile_user PROCESSES: try to degrade the service for other users, until
+ * killed. Each process joins groups in a loop, with two sockets each, and never
+ * reads. The first process sends messages of the maximum size; the others block
+ * a sender in each of their groups. The oldest sockets are closed to make way
+ * for new ones. Prints "busy" when a join first fails with EDQUOT.
  *
- * It runs only when no other process wants the processor (SCHED_IDLE). So what
- * others lose is what the kernel does for it outside of its own time.
+ * The processes run as SCHED_IDLE, so any slowdown of other users is caused by
+ * kernel work that is not accounted to the attacker.
  */
 #define _GNU_SOURCE
 #include <sched.h>
@@ -17,11 +17,11 @@
 #include "sockets.h"
 
 #define PAIRS	500
-#define LARGE	30	/* with the largest messages: they take 2 MiB each */
+#define LARGE	30	/* groups with maximum-size messages; each takes 2 MiB */
 
 static int fd[PAIRS][2];
 
-/* A member with a queue that is soon full, unless @large. */
+/* Join group @name, with the smallest receive buffer unless @large. */
 static int join_group(const char *name, int large)
 {
 	struct group_props p = { .msg_max = large ? 0 : 1000 };
@@ -31,7 +31,8 @@ static int join_group(const char *name, int large)
 		return -1;
 	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
 	if (!large)
-		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_rcvbuf, sizeof(min_rcvbuf));
+		setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &min_rcvbuf,
+			   sizeof(min_rcvbuf));
 	err = try_join(fd, name);
 	if (!err)
 		return fd;
@@ -40,7 +41,7 @@ static int join_group(const char *name, int large)
 	return -1;
 }
 
-/* Returns whether a join was refused. */
+/* Replace a pair of members, and fill their queues. Return true on EDQUOT. */
 static int disturb(int *pair, const char *name, int large)
 {
 	static char big[GROUP_MSG_MAX];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* idle_member NAME: is a member of a group until a signal ends it. */
+/* idle_member GROUP: join GROUP, print "ready", and wait for a signal. */
 #include <stdio.h>
 #include "sockets.h"
 
@@ -8,7 +8,7 @@ int main(int argc, char **argv)
 	int fd = argc == 2 ? join(argv[1]) : -1;
 
 	if (fd < 0) {
-		fprintf(stderr, "idle_member: no member: %s\n",
+		fprintf(stderr, "idle_member: cannot join: %s\n",
 			strerror(errno));
 		return 1;
 	}

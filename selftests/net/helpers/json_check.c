@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Reads JSON values (RFC 8259) from standard input, any number of them, and
- * fails at the first error. With a path such as nodes.0.id it prints the
- * number, word or string at that place of each value; a value without it is
- * skipped. It does not use the library that has written the text, so that an
- * error there is found.
+ * json_check [PATH]: validate a sequence of JSON values (RFC 8259) on standard
+ * input. With a PATH such as nodes.0.id, print the scalar at that path in each
+ * value that has one. The parser is independent of json-c, which gsockctl uses,
+ * so that it also detects errors of that library.
  */
 #include <stdbool.h>
 #include <stdio.h>
@@ -19,7 +18,8 @@ static const char *p, *end;
 
 static void fail(const char *reason)
 {
-	fprintf(stderr, "json_check: byte %zu: %s\n", (size_t)(p - text), reason);
+	fprintf(stderr, "json_check: byte %zu: %s\n", (size_t)(p - text),
+		reason);
 	exit(1);
 }
 
@@ -33,7 +33,7 @@ static void expect(char c)
 {
 	skip_space();
 	if (p == end || *p != c)
-		fail("another character expected");
+		fail("unexpected character");
 	p++;
 }
 
@@ -46,7 +46,7 @@ static bool accept_char(char c)
 	return true;
 }
 
-/* Returns the bytes between the quotes. */
+/* Parse a string. Set @start to its contents, and return their length. */
 static size_t string(const char **start)
 {
 	expect('"');
@@ -59,10 +59,10 @@ static size_t string(const char **start)
 			fail("bad escape");
 		if (*p == 'u' && (end - p < 5 ||
 				  strspn(p + 1, "0123456789abcdefABCDEF") < 4))
-			fail("bad escape of four digits");
+			fail("bad \\u escape");
 	}
 	if (p == end)
-		fail("string without end");
+		fail("unterminated string");
 	p++;
 	return p - 1 - *start;
 }
@@ -107,12 +107,10 @@ static void literal(void)
 			return;
 		}
 	}
-	fail("no value");
+	fail("value expected");
 }
 
-/*
- * Returns the rest of @path after @key; NULL when it begins with another key.
- */
+/* Return the rest of @path after @key, or NULL if @path begins with another key. */
 static const char *subpath(const char *path, const char *key, size_t len)
 {
 	if (!path || strncmp(path, key, len))

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""Are the operations that map_member has printed linearizable?
+"""Check that a history of reads and writes, as map_member prints it, is linearizable.
 
 linearizable.py FILE... reads lines "begin end r|w key value". It fails if there is no
 order of all operations on a key in which each takes place between its begin and
-its end, and each read returns what was written last; 0 stands for nothing.
+its end, and each read returns the last value written. The initial value is 0.
 
-Keys are independent of each other (Herlihy and Wing 1990). When an operation
-ends, all orders of those under way that it may end in are tried (Lowe 2017).
+Linearizability is local, so each key is checked separately (Herlihy and Wing 1990).
+When an operation ends, all orders of the pending operations are tried (Lowe 2017).
 """
 import sys
 from typing import NamedTuple
@@ -22,11 +22,11 @@ class Op(NamedTuple):
 
 
 def first_violation(ops: list[Op]) -> Op | None:
-    """The first operation, by its end, that fits no order; all are on one key."""
+    """Return the first operation, by end time, that cannot be linearized; one key only."""
     events = sorted([(op.begin, 0, i) for i, op in enumerate(ops)] +
                     [(op.end, 1, i) for i, op in enumerate(ops)])
     pending: set[int] = set()
-    # Possible values of the key, each with the open operations that have taken place.
+    # Each state is a set of pending operations that have taken effect, and the value.
     states = {(frozenset[int](), 0)}
     for _, ends, i in events:
         if not ends:

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * many_groups N [hold]: joins N groups on one node, waits until each member can
- * send, sends one message in each group and reads it. Then it ends, which
- * closes all sockets at once; with hold it waits until a signal ends it. Prints
- * the times. Fails if anything was refused or has not come.
+ * many_groups N [hold]: join N groups on one node, send and receive one message
+ * in each, and print the times taken. Then exit, which closes all sockets at
+ * once, or with "hold" wait for a signal. Fails if a call fails or a message
+ * does not arrive.
  */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include "sockets.h"
 
-/* Waits until poll reports @what for all sockets. */
+/* Wait until every socket reports the poll @events. Return 0, or -1 on timeout. */
 static int wait_all(const int *fd, int n, short events)
 {
 	int i;
@@ -44,7 +44,7 @@ int main(int argc, char **argv)
 		}
 	}
 	if (wait_all(fd, n, POLLOUT)) {
-		printf("# a join did not end\n");
+		printf("# a join timed out\n");
 		return 1;
 	}
 	t1 = now_ms();

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * many_members GROUPS MEMBERS SECONDS: joins GROUPS groups, waits until each has
- * MEMBERS members, and prints "complete". Then it waits until each group has
- * one member less, and prints how long after the first group the last one had
- * that view. In the end it sends a message in each group and reads it. Fails if
- * anything takes longer than SECONDS.
+ * many_members GROUPS MEMBERS SECONDS: join GROUPS groups, wait until each has
+ * MEMBERS members, and print "complete". Then wait until each group has lost
+ * one member, and print the time between the first and the last of those views.
+ * Finally send and receive a message in each group. Each step times out after
+ * SECONDS.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,12 +16,12 @@ struct group_set {
 	int n;
 	int ep;
 	int *fd;
-	unsigned int *members;	/* in the view read last */
-	char *got_message;		/* a message has come */
-	uint64_t first, last;	/* when the first and the last changed */
+	unsigned int *members;	/* size of the latest view, by group */
+	char *got_message;		/* by group */
+	uint64_t first, last;	/* times of the first and the latest view event */
 };
 
-/* Reads all that one socket has. */
+/* Drain the socket of group @i. Return -1 on an error or an unexpected event. */
 static int read_one(struct group_set *c, int i)
 {
 	static char buf[65536];
@@ -51,8 +51,8 @@ static int read_one(struct group_set *c, int i)
 }
 
 /*
- * Returns how many groups have another number of members; with 0, how many have
- * had no message yet.
+ * Return the number of groups whose view does not have @members members or, if
+ * @members is 0, that have not delivered a message.
  */
 static int count_pending(const struct group_set *c, unsigned int members)
 {
@@ -63,7 +63,8 @@ static int count_pending(const struct group_set *c, unsigned int members)
 	return n;
 }
 
-static int wait_groups(struct group_set *c, unsigned int members, uint64_t limit)
+static int wait_groups(struct group_set *c, unsigned int members,
+		       uint64_t limit)
 {
 	uint64_t deadline = now_ms() + limit;
 	struct epoll_event ev[64];
@@ -77,7 +78,7 @@ static int wait_groups(struct group_set *c, unsigned int members, uint64_t limit
 				return -1;
 		if (now_ms() < deadline)
 			continue;
-		printf("# %s: %d of %d groups lack it\n",
+		printf("# %s: %d of %d groups timed out\n",
 		       members ? "the view" : "a message",
 		       count_pending(c, members), c->n);
 		return -1;
@@ -147,10 +148,12 @@ int main(int argc, char **argv)
 	fflush(stdout);
 	if (wait_groups(&c, members - 1, limit))
 		return 1;
-	printf("# all views smaller within %d ms\n", (int)(c.last - c.first));
+	printf("# all groups installed the smaller view within %d ms\n",
+	       (int)(c.last - c.first));
 	t0 = now_ms();
 	if (send_all(&c) || wait_groups(&c, 0, limit))
 		return 1;
-	printf("# a message in each, %d ms\n", (int)(now_ms() - t0));
+	printf("# one message in each group took %d ms\n",
+	       (int)(now_ms() - t0));
 	return 0;
 }

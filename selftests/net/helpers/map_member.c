@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A map on the members of a group, used by clients:
- *	map_member serve NAME	keeps the map, and answers clients
- *	map_member use NAME SECONDS	reads and writes; prints each operation:
- *		microseconds at its begin | at its end | r or w | key | value
+ * A replicated map and its client, for the linearizability test:
  *
- * All operations are safe messages to all members. Each member answers, and the
- * client takes the first answer.
+ *	map_member serve GROUP		hold a replica, and reply to clients
+ *	map_member use GROUP SECONDS	issue random reads and writes
+ *
+ * The client prints "begin end r|w key value" for each operation, with times in
+ * microseconds. It sends every operation to all members with safe delivery.
+ * Every member replies, and the client uses the first reply.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,13 +46,13 @@ static int serve(int fd)
 		if (op.write)
 			map[op.key] = op.value;
 		op.value = map[op.key];
-		/* The client may be gone: then nobody needs the answer. */
+		/* Ignore errors: the client may have exited. */
 		sendto(fd, &op, sizeof(op), 0, (struct sockaddr *)&from, len);
 	}
 	return 1;
 }
 
-/* Sends @op, and reads until the first answer to it has come. */
+/* Send @op, and wait for the first reply to it. Return 0 or -1. */
 static int request(int fd, const struct op *op, struct op *reply)
 {
 	struct group_event ev;
@@ -63,7 +64,7 @@ static int request(int fd, const struct op *op, struct op *reply)
 		n = recv(fd, &ev, sizeof(ev), 0);
 		if (n <= 0)
 			return -1;
-		/* The node was cut off: the question may be lost. */
+		/* The node was excluded, so the request may have been lost. */
 		if (n == sizeof(ev) && ev.resumed == GROUP_RESUMED_REJOINED) {
 			fprintf(stderr, "rejoined, retrying\n");
 			return request(fd, op, reply);
@@ -106,8 +107,10 @@ int main(int argc, char **argv)
 	if (strcmp(argv[1], "serve"))
 		ret = setsockopt(fd, SOL_GROUP, GROUP_EVENTS, &resumed,
 				 sizeof(resumed)) ||
-		      connect(fd, (struct sockaddr *)&a, sizeof(a)) ? 1 :
-		      run_client(fd, atoi(argv[3]));
+				      connect(fd, (struct sockaddr *)&a,
+					      sizeof(a)) ?
+			      1 :
+			      run_client(fd, atoi(argv[3]));
 	else
 		ret = bind(fd, (struct sockaddr *)&a, sizeof(a)) ? 1 : serve(fd);
 	if (ret)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * mass_exit N [MS]: starts a program that joins one group with N sockets, and
- * kills it. Another member of the group must see all of them come and go, but in far
- * fewer views than N, since a view costs more the more members it has. Views
- * are counted and not the time, which depends on the machine. Fails if a view
- * does not come, or if there are too many. MS is for guests in counted time: it
- * also fails if the killed program needs longer than that to end.
+ * mass_exit N [MS]: check that joins and leaves are batched. A child joins one
+ * group with N sockets, and is killed. An observer in the group must see all
+ * joins and all leaves, each in fewer than N / 2 views, because the cost of a
+ * view grows with its size. The test counts views because times depend on the
+ * machine. In virtual time, MS also limits how long the killed child may take
+ * to exit.
  */
 #include <signal.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 
 static const struct group_props small = { .msg_max = 1 };
 
-/* A socket that costs little: the smallest queue. */
+/* Return a socket with the smallest possible receive queue. */
 static int small_socket(void)
 {
 	int one = 1, fd = group_socket();
@@ -42,9 +42,7 @@ static int join_many(int n)
 		pause();
 }
 
-/*
- * Waits for a view of so many members; returns its number, 0: it did not come.
- */
+/* Wait for a view of @members members. Return its sequence number, or 0 on timeout. */
 static uint64_t wait_view(int fd, unsigned int members)
 {
 	uint64_t deadline = now_ms() + 3 * DEADLINE_MS;
@@ -90,9 +88,9 @@ int main(int argc, char **argv)
 	waitpid(pid, NULL, 0);
 	t[2] = now_ms();
 	seq[2] = wait_view(fd, 1);
-	printf("# %d members came in %d views and %d ms, and went in %d views; dead after %d ms\n",
-	       n, (int)(seq[1] - seq[0]), (int)(t[1] - t[0]), (int)(seq[2] - seq[1]),
-	       (int)(t[2] - t[1]));
+	printf("# %d members joined in %d views and %d ms, and left in %d views; exit took %d ms\n",
+	       n, (int)(seq[1] - seq[0]), (int)(t[1] - t[0]),
+	       (int)(seq[2] - seq[1]), (int)(t[2] - t[1]));
 	if (argc > 2 && t[2] - t[1] > strtoul(argv[2], NULL, 10))
 		return 1;
 	return !(seq[0] && seq[1] && seq[2] && seq[1] - seq[0] < n / 2 &&

@@ -1,23 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A member that writes down all it sees, for logs to be compared:
+ * A member that logs everything it receives, so that logs can be compared:
  *
- *	member -g GROUP -l LOG [-t TIMELINE] [-n NAME] [-f FILE] [-o ORDER]
- *	       [-e TEXT] [-m MARK] [-z SIZES] [-r TIMES] [-b BEGIN] [-s] [-w] [-p]
+ *	member -g GROUP -l LOG [OPTION...]
  *
- * LOG gets a line for each view, message and state change. The lines say
- * nothing of the member itself, so the logs of two members of a group are the
- * same, byte by byte. TIMELINE is for people: it has times (seconds of
- * CLOCK_MONOTONIC) and NAME. The lines of FILE are sent in ORDER (total), as
- * fast as the kernel takes them. When all is sent and the file MARK is there,
- * TEXT goes out as the last message. A member ends when it has read TEXT, or
- * when it has left, as it does at SIGTERM. With -b nothing is sent before the
- * file BEGIN is there.
+ *	-l LOG		one line per view, message and state change. No line is
+ *			specific to this member, so the logs of a group's members
+ *			are byte for byte identical.
+ *	-t TIMELINE	human-readable log, with CLOCK_MONOTONIC timestamps
+ *	-n NAME		the member's name in TIMELINE and in error messages
+ *	-f FILE		send the lines of FILE, as fast as flow control allows
+ *	-z SIZES	send generated messages of these sizes, e.g. "0 1 65536"
+ *	-r TIMES	send the list SIZES this many times
+ *	-o ORDER	order level of the messages (default: total)
+ *	-b BEGIN	do not send until the file BEGIN exists
+ *	-e TEXT		exit on receiving the message TEXT
+ *	-m MARK		send TEXT last, once the file MARK exists
+ *	-s		log a checksum of each message instead of its contents
+ *	-w		use blocking sends; nothing is read while a send blocks
+ *	-p		retry calls that fail for lack of memory
  *
- * -z: messages of these SIZES ("0 1 65536") are sent instead of a file, as many
- * TIMES as -r says. -s: the log has a checksum of each message in place of its
- * bytes. -w: sends block, and nothing is read while one waits. -p: what fails
- * for lack of memory is tried again.
+ * On SIGTERM the member leaves the group, and then exits.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -39,28 +42,28 @@ static struct {
 	const char *name;
 	const char *end;
 	const char *mark;
-	const char *begin;	/* NULL: no need to wait for it */
+	const char *begin;	/* NULL once sending may begin */
 	int order;
 	int fd;
 	FILE *log;
 	FILE *timeline;
 	FILE *file;
-	const char *sizes;	/* next one, NULL: none */
+	const char *sizes;	/* rest of the size list, or NULL */
 	const char *all_sizes;
 	int times;
 	bool log_checksums;
 	int flags;
 	unsigned int n_generated;
-	char *line;		/* to be sent next */
+	char *line;		/* next message to send */
 	size_t size;
-	ssize_t len;		/* of it, -1: none */
+	ssize_t len;		/* length of @line, or -1 if there is none */
 	bool marked;
 	bool ended;
 	bool joined;
-	bool blocked;		/* a send was refused */
+	bool blocked;		/* the last send failed and will be retried */
 	bool suspended;
-	bool block_logged;		/* that it cannot send while suspended */
-	bool retry_enomem;		/* lack of memory is no reason to end */
+	bool block_logged;		/* EAGAIN during this suspension was logged */
+	bool retry_enomem;		/* -p */
 	struct view_tracker list;
 } me = {
 	.name = "member",
@@ -84,7 +87,7 @@ static void die(const char *what, int err)
 	exit(1);
 }
 
-/* Says whether to try again after this error (-p). */
+/* Return true if a call that failed with @err is to be retried (-p). */
 static bool should_retry(int err)
 {
 	return me.retry_enomem && (err == -ENOMEM || err == -ENOBUFS);
@@ -106,9 +109,9 @@ static void log_timeline(const char *fmt, ...)
 	fputc('\n', me.timeline);
 }
 
-/* ---- what comes ---- */
+/* ---- receiving ---- */
 
-/* Valid until the next call. */
+/* Format why @m left. The result is valid until the next call. */
 static const char *reason_text(const struct group_member *m)
 {
 	static char text[64];
@@ -135,7 +138,8 @@ static void log_members(const char *what, const struct group_member *m,
 	}
 }
 
-static void timeline_view(const struct group_event *ev, const struct gsock_rx *rx)
+static void timeline_view(const struct group_event *ev,
+			  const struct gsock_rx *rx)
 {
 	const struct group_member *m, *left;
 	unsigned int i, n, n_left;
@@ -203,7 +207,7 @@ static void handle_event(const struct gsock_rx *rx)
 	}
 }
 
-/* A checksum: FNV-1a (Fowler, Noll, Vo). */
+/* FNV-1a (Fowler, Noll, Vo). */
 static unsigned int checksum(const char *data, size_t len)
 {
 	unsigned int sum = 2166136261U;
@@ -251,11 +255,9 @@ static void receive(struct gsock_rx *rx)
 	}
 }
 
-/* ---- what is sent ---- */
+/* ---- sending ---- */
 
-/*
- * Makes a message of the next size. Its bytes differ from message to message.
- */
+/* Generate a message of the next size, with contents that differ between messages. */
 static bool next_size(void)
 {
 	char *end;
@@ -280,7 +282,7 @@ static bool next_size(void)
 	return true;
 }
 
-/* Puts the next line into me.line; false when there is none (yet). */
+/* Load the next message into me.line. Return false if none is available yet. */
 static bool next_line(void)
 {
 	if (me.len >= 0)
@@ -314,7 +316,7 @@ static bool may_begin(void)
 	return !me.begin;
 }
 
-/* Sends a few lines only, so that there is time to read. */
+/* Send a limited batch, so that receiving is not starved. */
 static void send_some(void)
 {
 	int i, err;
@@ -335,7 +337,7 @@ static void send_some(void)
 	}
 }
 
-/* ---- all of it ---- */
+/* ---- setup and main loop ---- */
 
 static FILE *open_out(const char *path)
 {
@@ -345,10 +347,7 @@ static FILE *open_out(const char *path)
 		perror(path);
 		exit(1);
 	}
-	/*
-	 * Write whole lines, so that the log of a killed member can be
-	 * compared.
-	 */
+	/* Use line buffering, so that the log of a killed member is comparable. */
 	setvbuf(f, NULL, _IOLBF, 0);
 	return f;
 }
@@ -461,10 +460,7 @@ int main(int argc, char **argv)
 		if (!me.begin &&
 		    (me.blocked || me.file || me.sizes || me.len >= 0))
 			p.events |= POLLOUT;
-		/*
-		 * Look for the files MARK and BEGIN now and then: poll does not
-		 * report them.
-		 */
+		/* The timeout is for polling the files MARK and BEGIN. */
 		if (poll(&p, 1, 50) < 0 && errno != EINTR)
 			die("poll", -errno);
 		if (p.revents & (POLLIN | POLLHUP | POLLERR))

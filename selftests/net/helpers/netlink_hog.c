@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * netlink_hog hog: adds a bearer that discovers, on 127.0.0.1, and removes
- * it, again and again until it is killed. It runs in a namespace of its own.
+ * Detect contention on the generic netlink lock.
  *
- * netlink_hog wait N: asks generic netlink N times for a family, as each of
- * its users does first, and prints how often it had to sleep. The answer is
- * there when the request returns. So it sleeps only if another process holds a
- * lock, however busy the machine is.
+ * netlink_hog hog: add and delete a bearer with discovery on 127.0.0.1 in a
+ * loop, until killed. Run it in a namespace of its own.
+ *
+ * netlink_hog wait N: send N CTRL_CMD_GETFAMILY requests, as every generic
+ * netlink client does first, and print how many of them slept. The kernel
+ * handles the request synchronously, so it sleeps only if another process holds
+ * a lock, regardless of the machine's load.
  */
 #include <linux/genetlink.h>
 #include <linux/netlink.h>

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * offload DEVICE on|off: turns checksum offload of a device on or off, for what
- * it sends and for what it receives. That is what ethtool -K does, which the
- * guest does not have.
+ * offload DEVICE on|off: enable or disable TX and RX checksum offload, like
+ * "ethtool -K". The guest has no ethtool.
  */
 #include <errno.h>
 #include <stdio.h>

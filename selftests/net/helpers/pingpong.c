@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * pingpong GROUP MS: two members of a group send each other messages of 1,000
- * bytes for so long, and read all. Prints how many there were in a second.
+ * pingpong GROUP MS: measure a group's message rate. For MS milliseconds two
+ * members take turns sending a message of 1,000 bytes, which both receive.
+ * Prints messages per second.
  */
 #include <stdio.h>
 #include <stdlib.h>

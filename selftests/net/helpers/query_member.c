@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Questions and answers.
+ * A member for the tests of group RPC and GROUP_FLUSH:
  *
- *	query_member NAME answer LABEL [decline | mute | die | twice]
- *	query_member NAME ask MEMBERS ANSWERS MS any | all
- *	query_member NAME flush MEMBERS
+ *	query_member GROUP reply LABEL [decline | ignore | die | twice]
+ *	query_member GROUP query MEMBERS REPLIES MS {any | all}
+ *	query_member GROUP flush MEMBERS
  *
- * The first one answers each question with its LABEL; or it declines, does
- * nothing, dies, or answers twice. The second one waits until the group has so
- * many MEMBERS, asks, and prints a line for each answer: its text, or the reason
- * why there is none, and how many are to come. The third one does
- * what it reads: s sends a message, e waits for an event, f waits until all nodes
- * have all that it has sent, t does so for 50 ms.
+ * "reply" replies to each query with LABEL, or else declines it, ignores it,
+ * dies, or replies twice.
+ *
+ * "query" waits until the group has MEMBERS members, and sends a query for
+ * REPLIES replies with a timeout of MS. It prints the text and reason code of
+ * each reply, and the number of replies that remain.
+ *
+ * "flush" executes commands from standard input: s sends a message, e waits for
+ * an event, f waits until all sent messages are stable, and t is f with a
+ * timeout of 50 ms.
  */
 #include <err.h>
 #include <errno.h>
@@ -34,9 +38,9 @@ static void die(const char *what)
 	exit(1);
 }
 
-/* Sends @text to @to, with a control message of @len bytes. */
-static void send_cmsg(const struct sockaddr_group *to, const char *text, int type,
-		const void *data, size_t len)
+/* Send @text to @to, with a control message of @type and @len bytes. */
+static void send_cmsg(const struct sockaddr_group *to, const char *text,
+		      int type, const void *data, size_t len)
 {
 	char ctl[CMSG_SPACE(sizeof(struct group_query))] = {};
 	struct iovec iov = { (char *)text, strlen(text) };
@@ -51,17 +55,18 @@ static void send_cmsg(const struct sockaddr_group *to, const char *text, int typ
 	cmsg->cmsg_type = type;
 	cmsg->cmsg_len = CMSG_LEN(len);
 	memcpy(CMSG_DATA(cmsg), data, len);
-	/* A member that has all the answers that it wants may be gone. */
+	/* The querying member may have exited after receiving enough replies. */
 	if (sendmsg(sock, &msg, 0) < 0 &&
 	    (type != GROUP_CMSG_REPLY || errno != EHOSTUNREACH))
 		die("sendmsg");
 }
 
 /*
- * Reads a message. Returns the kind of its control message, which goes to
- * @data, or 0.
+ * Receive a message. Copy its control message to @data and return that
+ * message's type, or return 0 if there is none.
  */
-static int recv_cmsg(struct sockaddr_group *from, char *text, size_t size, void *data)
+static int recv_cmsg(struct sockaddr_group *from, char *text, size_t size,
+		     void *data)
 {
 	char ctl[256];
 	struct iovec iov = { text, size - 1 };
@@ -92,7 +97,8 @@ static void serve(const char *label, const char *mode)
 	for (;;) {
 		struct group_reply reply = {};
 
-		if (recv_cmsg(&from, text, sizeof(text), &query) != GROUP_CMSG_QUERY)
+		if (recv_cmsg(&from, text, sizeof(text), &query) !=
+		    GROUP_CMSG_QUERY)
 			continue;
 		printf("%s received %s\n", label, text);
 		if (!strcmp(mode, "ignore"))
@@ -102,9 +108,11 @@ static void serve(const char *label, const char *mode)
 		reply.id = query.id;
 		if (!strcmp(mode, "decline"))
 			reply.reason = GROUP_REASON_DECLINED;
-		send_cmsg(&from, label, GROUP_CMSG_REPLY, &reply, sizeof(reply));
+		send_cmsg(&from, label, GROUP_CMSG_REPLY, &reply,
+			  sizeof(reply));
 		if (!strcmp(mode, "twice"))
-			send_cmsg(&from, label, GROUP_CMSG_REPLY, &reply, sizeof(reply));
+			send_cmsg(&from, label, GROUP_CMSG_REPLY, &reply,
+				  sizeof(reply));
 	}
 }
 
@@ -117,7 +125,8 @@ static void await_members(unsigned int members)
 	do {
 		left -= 10;
 		if (left < 0)
-			errx(1, "%u of %u members came", view.members, members);
+			errx(1, "%u of %u members joined", view.members,
+			     members);
 		usleep(10000);
 		len = sizeof(view);
 		getsockopt(sock, SOL_GROUP, GROUP_VIEW, &view, &len);
@@ -142,7 +151,7 @@ static void report_event(void)
 		printf("no event\n");
 }
 
-/* Does what each letter of its input says, and prints how it went. */
+/* Execute one command per input character, and print the results. */
 static void run_flush_commands(void)
 {
 	int c, events = 1 << GROUP_EV_STABLE, off = 0;
@@ -191,15 +200,16 @@ int main(int argc, char **argv)
 	if (!strcmp(argv[6], "any"))
 		to.sgr_kind = GROUP_ADDR_ANY;
 	send_cmsg(&to, "how are you?", GROUP_CMSG_QUERY, &query, sizeof(query));
-	/* It reads its own question as well. */
+	/* The member also receives its own query; skip that. */
 	while (reply.remaining) {
 		struct group_reply in;
 
-		if (recv_cmsg(&from, text, sizeof(text), &in) != GROUP_CMSG_REPLY)
+		if (recv_cmsg(&from, text, sizeof(text), &in) !=
+		    GROUP_CMSG_REPLY)
 			continue;
 		reply = in;
-		printf("reply '%s' reason %u remaining %u from %u\n", text, reply.reason,
-		       reply.remaining, !!from.sgr_port);
+		printf("reply '%s' reason %u remaining %u from %u\n", text,
+		       reply.reason, reply.remaining, !!from.sgr_port);
 	}
 	return 0;
 }

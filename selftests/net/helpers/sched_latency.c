@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * sched_latency: on each processor a thread of real-time priority that sleeps a
- * millisecond at a time; the worst it was late tells how long something kept
- * the processor in softirqs, or with interrupts or preemption off. Prints the
- * worst of each at SIGTERM; SIGUSR1 starts the count anew.
+ * sched_latency: measure the wakeup latency of each CPU, like cyclictest. A
+ * real-time thread per CPU sleeps for 1 ms at a time. Its worst latency shows
+ * how long the CPU ran softirqs, or had interrupts or preemption disabled.
+ * SIGTERM prints the maxima and exits; SIGUSR1 resets them.
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -66,7 +66,7 @@ int main(void)
 		for (i = 0; i < n; i++)
 			worst[i] = 0;
 	for (i = 0; i < n; i++)
-		printf("# processor %d: at most %d us late\n", i,
+		printf("# CPU %d: maximum latency %d us\n", i,
 		       (int)(worst[i] / 1000));
 	return 0;
 }

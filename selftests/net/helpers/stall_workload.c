@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * stall_workload WORKLOAD SIZE: how long can a user keep the processor from other tasks?
+ * stall_workload WORKLOAD SIZE: measure how long an unprivileged user can make
+ * the module keep other tasks off the CPU.
  *
- * Runs a workload as uid 65534, at the default limits. Meanwhile a real-time process
- * wakes up every 200,000 instructions. With one processor and full preemption, the
- * longest time between two of its wake-ups is an upper bound for the longest hold of the
- * node lock, and for the longest softirq. The program fails if that is above 5 million
- * instructions, or if the workload did not have its effect.
+ * The workload runs as UID 65534, with the default limits. Meanwhile a
+ * real-time process wakes up every 200,000 instructions. With one CPU and full
+ * preemption, the longest interval between its wakeups is an upper bound on the
+ * hold time of the node lock and on the duration of a softirq. The program
+ * fails if that interval exceeds 5 million instructions, or if the workload did
+ * not have its intended effect.
  *
- * The guest has to count time: an instruction takes 2^ICOUNT ns. Members are on this
- * node; most messages come from the node of the namespace that SENDER names.
+ * The guest must run in virtual time, where an instruction takes 2^ICOUNT ns.
+ * The members are on the local node; most messages come from the node in the
+ * namespace SENDER.
  */
 #define _GNU_SOURCE
 #include <error.h>
@@ -32,7 +35,7 @@
 			error(2, errno, "line %d: %s failed", __LINE__, #ok); \
 		*line = __LINE__;                                             \
 	} while (0)
-/* Waits for a condition; a worker may need minutes for the filters of one burst. */
+/* Wait for @cond. The worker may need minutes to run the filters on one burst. */
 #define AWAIT(cond)                                                   \
 	for (uint64_t end = now_ms() + (120000ULL << shift); !(cond); \
 	     usleep(2000))                                            \
@@ -41,7 +44,7 @@
 enum { LIMIT = 5000000, PERIOD = 200000, MEMBERS_MAX = 4096, BURST = 64 };
 
 static int shift, member[MEMBERS_MAX], remote, program;
-/* The last line that the workload has passed, in memory that the observer shares. */
+/* Last source line that the workload has passed; shared with the measuring process. */
 static volatile int *line;
 static char buf[GROUP_MSG_MAX];
 
@@ -60,7 +63,7 @@ static struct group_status status(int fd)
 	return st;
 }
 
-/* 4,096 such sockets fit into a user's memory, and each has room for two bursts. */
+/* Size the socket so that 4,096 fit into a user's limit, and each holds two bursts. */
 static int make_small(int fd)
 {
 	struct group_props props = { .msg_max = 64 };
@@ -83,7 +86,7 @@ static void join_remote(void)
 	await_join(remote);
 }
 
-/* Fills member[]. @prepare is called before bind, unless it is NULL. */
+/* Join with the remote socket and @n local ones. Call @prepare, if set, before bind(). */
 static void join_members(int n, void (*prepare)(int fd))
 {
 	join_remote();
@@ -106,7 +109,7 @@ static struct sockaddr_group name_of(int fd)
 	return a;
 }
 
-/* Sends one byte with a control message; to all if @to is NULL. */
+/* Send one byte with a control message, to all members if @to is NULL. */
 static void send_with(int fd, struct sockaddr_group *to, int type,
 		      const void *data, size_t len)
 {
@@ -138,7 +141,7 @@ static uint32_t view_size(int fd)
 
 /* ---- filters ---- */
 
-/* The longest classic program that the kernel takes; each load dissects the flow. */
+/* Attach the longest classic filter that fits. Each load runs the flow dissector. */
 static void attach_classic(int fd)
 {
 	static struct sock_filter code[BPF_MAXINSNS];
@@ -158,7 +161,7 @@ static void attach_classic(int fd)
 	}
 }
 
-/* An eBPF program that just fits into the 20 KiB of net.core.optmem_max in Linux 6.1. */
+/* Load an eBPF program that just fits into Linux 6.1's net.core.optmem_max, 20 KiB. */
 static int program_new(void)
 {
 	enum { LEN = 2400 };
@@ -183,7 +186,7 @@ static void attach_ebpf(int fd)
 	set_sol_socket(fd, SO_ATTACH_BPF, program);
 }
 
-/* Lets messages through that begin with "y". */
+/* Attach a filter that accepts only messages that begin with "y". */
 static void attach_letter(int fd)
 {
 	struct sock_filter code[] = {
@@ -198,7 +201,7 @@ static void attach_letter(int fd)
 			 sizeof(prog)));
 }
 
-/* A burst to all, and a message to as many single members as there may be. */
+/* Filter a message to GROUP_TO_MAX members, and a burst to all members. */
 static void filters(int n, void (*attach)(int fd))
 {
 	struct group_member to[GROUP_TO_MAX] = {};
@@ -231,8 +234,9 @@ static void ebpf(int n)
 }
 
 /*
- * The records of three members are @n apart in the log. One of them reads, one changes
- * an option and leaves, one closes.
+ * Make three members filter out @n consecutive records of the delivery log.
+ * Then each crosses that gap: the first by reading, the second by leaving, the
+ * third by closing.
  */
 static void gaps(int n)
 {
@@ -241,12 +245,12 @@ static void gaps(int n)
 	join_members(3, attach_letter);
 	close(remote);
 	from = join("stall");
-	/* Many short gaps make the search in the long one slower. */
+	/* Many short gaps slow down the search in the long gap. */
 	for (int i = 0; i < 100; i++) {
 		send_letter(from, "y", 1);
 		send_letter(from, "n", 1);
 	}
-	/* The sender keeps its own messages in the log, up to GROUP_OWN_MAX. */
+	/* The sender's unread own messages stay in the log, up to GROUP_OWN_MAX. */
 	send_letter(from, "n", n);
 	send_letter(from, "y", 1);
 	AWAIT(status(member[2]).filtered == n + 100);
@@ -283,7 +287,7 @@ static void *reader(void *fd)
 	return NULL;
 }
 
-/* One message wakes a thread for each member. */
+/* Wake one thread per member with a single message. */
 static void readers(int n)
 {
 	static pthread_t thread[MEMBERS_MAX];
@@ -299,7 +303,7 @@ static void readers(int n)
 		pthread_join(thread[i], NULL);
 }
 
-/* Members that have left stay in their group until they are closed. */
+/* Deliver past members that have left, which stay in the group until they are closed. */
 static void left(int n)
 {
 	join_members(n, NULL);
@@ -313,7 +317,7 @@ static void left(int n)
 	AWAIT(status(member[0]).queued >= BURST);
 }
 
-/* The sender of each message is searched among all clients. */
+/* Send from the last of @n clients; each message needs a lookup among all clients. */
 static void clients(int n)
 {
 	struct sockaddr_group a = addr_of("stall");
@@ -331,7 +335,10 @@ static void clients(int n)
 	AWAIT(status(remote).queued >= BURST);
 }
 
-/* The largest messages: from the other node, and @n own ones that are never read. */
+/*
+ * Receive messages of the maximum size from the other node, then close a socket
+ * with @n unread ones of its own.
+ */
 static void large(int n)
 {
 	MUST(!try_join(remote, "stall"));
@@ -350,7 +357,7 @@ static void large(int n)
 
 /* ---- views ---- */
 
-/* Closes all members but the first @keep, in an order that makes many changes. */
+/* Close all members except the first @keep, interleaved to maximize the changes. */
 static void close_interleaved(int n, int keep)
 {
 	for (int odd = 0; odd < 2; odd++)
@@ -370,14 +377,14 @@ static void request_state(int fd)
 	struct group_state st = { .flags = GROUP_XFER_RECEIVE };
 	static int n;
 
-	/* Views pile up behind unread events, and count towards the user's limit. */
+	/* Unread view events pin their views, which count towards the user's limit. */
 	for (int i = 0; n % 128 == 0 && i < n; i++)
 		drain(member[i]);
 	n++;
 	MUST(!setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)));
 }
 
-/* Nobody can give the state, so all members but one wait for it. */
+/* There is no donor, so all members except one wait for the state. */
 static void state(int n)
 {
 	join_members(n, request_state);
@@ -386,7 +393,7 @@ static void state(int n)
 	AWAIT(view_size(remote) == 1);
 }
 
-/* Reads the reasons why answers do not come, until there were @n with @why. */
+/* Read until @n negative replies have arrived, all of which must have @reason. */
 static void await_reasons(int fd, int n, uint32_t reason)
 {
 	struct {
@@ -412,7 +419,10 @@ static void large_rcvbuf(int fd)
 	set_sol_socket(fd, SO_RCVBUF, 72 << 10);
 }
 
-/* As many questions to all as there may be. Some time out; then members leave. */
+/*
+ * Send the maximum number of queries to all members. Some time out; then
+ * members leave.
+ */
 static void query_all(int n)
 {
 	join_members(n, large_rcvbuf);
@@ -427,16 +437,20 @@ static void query_all(int n)
 			  &query, sizeof(query));
 	}
 	await_reasons(member[0], GROUP_QUERIES_MAX, GROUP_REASON_TIMEOUT);
-	/* Without unread messages, nothing is left to the readers. */
+	/* Drain first, so that no work is deferred until the members read. */
 	for (int i = 1; i < 4; i++)
 		drain(member[i]);
 	for (int i = 4; i < 36; i++)
 		close(member[i]);
 	for (int i = 1; i < 4; i++)
-		await_reasons(member[i], 32 * GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
+		await_reasons(member[i], 32 * GROUP_QUERIES_MAX,
+			      GROUP_REASON_LEAVE);
 }
 
-/* Half of the members have as many questions as they may to the others, which leave. */
+/*
+ * Half of the members send the maximum number of queries to the other half,
+ * which leaves.
+ */
 static void query_one(int n)
 {
 	join_members(n, NULL);
@@ -455,7 +469,10 @@ static void query_one(int n)
 	await_reasons(member[n / 2 - 1], GROUP_QUERIES_MAX, GROUP_REASON_LEAVE);
 }
 
-/* Groups of four members. The user then runs the command THEN. */
+/*
+ * Create groups of four members, then run the command in the environment
+ * variable THEN.
+ */
 static void groups(int n)
 {
 	for (int i = 0; i < n; i++) {
@@ -474,16 +491,18 @@ static const struct {
 	const char *name;
 	void (*run)(int size);
 } workloads[] = {
-	{ "classic", classic }, { "ebpf", ebpf },	{ "gaps", gaps },
-	{ "bursts", bursts },	{ "lossy", lossy },	{ "readers", readers },
-	{ "left", left },	{ "clients", clients }, { "large", large },
-	{ "churn", churn },	{ "state", state },	{ "query_all", query_all },
+	{ "classic", classic },	    { "ebpf", ebpf },
+	{ "gaps", gaps },	    { "bursts", bursts },
+	{ "lossy", lossy },	    { "readers", readers },
+	{ "left", left },	    { "clients", clients },
+	{ "large", large },	    { "churn", churn },
+	{ "state", state },	    { "query_all", query_all },
 	{ "query_one", query_one }, { "groups", groups },
 };
 
 /* ---- the measurement ---- */
 
-/* Does what needs privileges, then runs the workload without them. */
+/* Do the privileged setup, drop privileges, and run the workload. */
 static void run_as_user(void (*run)(int size), int size)
 {
 	struct rlimit files = { 2 * MEMBERS_MAX, 2 * MEMBERS_MAX };
@@ -510,7 +529,11 @@ static uint64_t instructions(void)
 	return (t.tv_sec * 1000000000ULL + t.tv_nsec) >> shift;
 }
 
-/* The longest pause until @child has ended, and the node has let go of its members. */
+/*
+ * Return the longest interval between wakeups, in instructions, until @child
+ * has exited and its groups are gone. Store the workload's source line at that
+ * time in @at.
+ */
 static uint64_t longest_pause(pid_t child, int *status, int *at)
 {
 	struct sched_param prio = { .sched_priority = 99 };

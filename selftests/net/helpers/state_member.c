@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A member whose state is the sum of all messages that it has read. It sends
- * numbers, takes the state when it joins, and gives it to others. A message
- * "stop" ends all members. Each of them prints the sum that it has then: they
- * must be equal, whenever a member has joined.
+ * A replica for the state transfer tests. Its state is a checksum of all
+ * delivered messages. It receives the state when it joins, and donates it to
+ * later members. On the message "stop" every member prints its checksum and
+ * exits; the checksums must be equal, whenever each member joined.
  *
- *	state_member NAME BYTES MESSAGES [half | never | poll]
+ *	state_member GROUP BYTES MESSAGES [die | ignore | poll | stop]
  *
- * BYTES is how long the state is, besides the sum. It sends so many MESSAGES,
- * one for each that it reads. half: it dies in the middle of giving the state.
- * never: it does not accept. poll: it waits by poll(), and not in accept().
- * stop: it has no state, and sends "stop".
+ * BYTES is the padding that follows the checksum in the state. The member sends
+ * MESSAGES messages, one for each record that it reads. The modes are:
+ *
+ *	die	exit halfway through donating the state
+ *	ignore	never call accept() as a donor
+ *	poll	use a nonblocking socket, and wait in poll() instead of accept()
+ *	stop	take no part in state transfer; send "stop" and exit
  */
 #include <errno.h>
 #include <linux/group.h>
@@ -39,7 +42,7 @@ static void die(const char *what)
 	exit(1);
 }
 
-/* Returns the descriptor of a copy, or -1 if that has failed. */
+/* Accept a state transfer. Return its descriptor, or -1 if the transfer has failed. */
 static int accept_transfer(void)
 {
 	struct sockaddr_group from;
@@ -52,7 +55,7 @@ static int accept_transfer(void)
 		if (fd >= 0 && from.sgr_family == AF_GROUP && from.sgr_port)
 			return fd;
 		if (fd >= 0)
-			fprintf(stderr, "accept names no member\n");
+			fprintf(stderr, "accept returned no member address\n");
 		if (fd >= 0 || errno != EAGAIN || !flags)
 			return -1;
 		if (poll(&p, 1, 20000) != 1 || !(p.revents & POLLPRI))
@@ -136,7 +139,8 @@ static void handle_event(const struct group_event *ev)
 	else if (ev->state == GROUP_STATE_RECIPIENT)
 		receive_state();
 	else
-		printf(ev->state == GROUP_STATE_NONE ? "initialized\n" : "waiting\n");
+		printf(ev->state == GROUP_STATE_NONE ? "initialized\n" :
+						       "waiting\n");
 }
 
 static void join(const char *name)
@@ -145,10 +149,13 @@ static void join(const char *name)
 	struct sockaddr_group addr = { .sgr_family = AF_GROUP };
 
 	snprintf(addr.sgr_name, sizeof(addr.sgr_name), "%s", name);
-	/* selftests/debug/fail_alloc.sh lets allocations fail. */
+	/* Retry on ENOMEM, which selftests/debug/fail_alloc.sh injects. */
 	do {
-		sock = socket(AF_GROUP, SOCK_SEQPACKET |
-			      (strcmp(mode, "poll") ? 0 : SOCK_NONBLOCK), 0);
+		sock = socket(AF_GROUP,
+			      SOCK_SEQPACKET |
+				      (strcmp(mode, "poll") ? 0 :
+							      SOCK_NONBLOCK),
+			      0);
 	} while (sock < 0 && errno == ENOMEM);
 	if (sock < 0 ||
 	    (strcmp(mode, "stop") &&

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Sends datagrams to itself and does not read them, until net.ipv4.udp_mem is
- * used up and no UDP socket of the machine has room for another one. Then it
- * prints "full", and keeps the memory until it is killed.
+ * udp_mem_hog: exhaust net.ipv4.udp_mem by sending datagrams to local sockets
+ * that never read, until no UDP socket on the machine can queue another one.
+ * Then print "full", and hold the memory until killed.
  */
 #include <arpa/inet.h>
 #include <stdbool.h>
@@ -13,7 +13,7 @@
 
 static char bytes[8192];
 
-/* Returns a socket that receives what is sent to @to. */
+/* Return a socket that is bound to a loopback port, and store its address in @to. */
 static int open_receiver(struct sockaddr_in *to)
 {
 	int fd = socket(AF_INET, SOCK_DGRAM, 0), rcvbuf = 1 << 30;
@@ -23,7 +23,8 @@ static int open_receiver(struct sockaddr_in *to)
 	to->sin_family = AF_INET;
 	to->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	if (fd < 0 || bind(fd, (struct sockaddr *)to, sizeof(*to)) ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &rcvbuf, sizeof(rcvbuf)) ||
+	    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &rcvbuf,
+		       sizeof(rcvbuf)) ||
 	    getsockname(fd, (struct sockaddr *)to, &len))
 		return -1;
 	return fd;
@@ -36,8 +37,9 @@ static void send_datagram(int fd, const struct sockaddr_in *to)
 }
 
 /*
- * Says whether even an empty socket gets nothing any more. The socket keeps what it
- * gets: newer kernels stop a full socket at the soft limit already.
+ * Return true if even an empty socket cannot receive. Each probe socket keeps
+ * its datagram, because newer kernels already stop a full socket at the soft
+ * limit.
  */
 static bool exhausted(int fd)
 {
@@ -66,7 +68,7 @@ int main(void)
 	puts("full");
 	fflush(stdout);
 	for (;;) {
-		/* Take also what other sockets have given back. */
+		/* Take any memory that other sockets have released. */
 		send_datagram(fd, &to);
 		usleep(1000);
 	}

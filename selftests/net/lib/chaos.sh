@@ -1,30 +1,30 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# Random faults for five nodes, and members that write down what they see
-# (chaos_member.c). All faults are drawn from one seed, which is printed. Two
-# runs of one seed differ all the same, since their timing does. For
-# test_chaos.sh and other scripts.
+# Random fault injection for a cluster of five nodes, whose members log their histories
+# (helpers/chaos_member.c). Used by test_chaos.sh and other scripts. A seed, which is
+# printed, determines the faults, but not their timing, so runs are not exactly
+# reproducible.
 #
-#	noise	packets of a node are lost, doubled, reordered or damaged
-#	mute	no packet leaves a node
-#	deaf	no packet reaches a node
-#	cut	the link of a node is down
-#	pair	packets between two nodes are lost, in one direction or both
-#	split	the nodes of two sides do not reach each other
-#	kill	a process is killed (SIGKILL)
-#	stop	a process stands still for a while (SIGSTOP)
-#	gone	a node is deleted, its processes killed before or after that,
-#		and a new node takes its place
-#	bearer	the bearer of a node is removed, and added again
-#	cpu	processes keep all processors busy
-#	mem	a process takes all memory
+#   noise     a node's packets are lost, duplicated, reordered or corrupted
+#   drop_tx   all outgoing packets of a node are dropped
+#   drop_rx   all incoming packets of a node are dropped
+#   cut       a node's link is down
+#   pair      packets between two nodes are dropped, in one or both directions
+#   split     the cluster is partitioned in two
+#   kill      a member process gets SIGKILL
+#   stop      a member process is paused with SIGSTOP
+#   recreate  a node is deleted, before or after its processes are killed, and
+#             replaced by a new node
+#   bearer    a node's bearer is deleted and added again
+#   cpu       busy loops saturate all CPUs
+#   mem       a process exhausts memory
 
 nodes=5
 groups='red green blue grey'
 orders=${CHAOS_ORDERS:-none fifo causal total safe}
 faults_max=4
-# How many processes with members a node has. One is enough to keep a slow guest
-# busy: with more it would get to one fault in a minute.
+# Number of chaos_member processes per node. One saturates a slow guest; with more, the
+# script would inject only one fault per minute.
 per_node=$((${scale-1} > 1 ? 1 : 3))
 R=0
 
@@ -33,17 +33,16 @@ killed=()
 n_started=0
 dir=
 seed=1
-# A pipe that nothing is written to, for pause().
+# A pipe without data, on which pause() blocks.
 exec {sleep_fd}<> <(:)
 
-# rnd N: sets R to a random number from 0 to N - 1. It does not print the
-# number: read by a subshell, it would be the same one each time.
+# rnd N: set R to a random number from 0 to N - 1. The result is not printed, because a
+# command substitution would not advance the parent shell's generator.
 rnd() { R=$(((RANDOM << 15 | RANDOM) % $1)); }
 
 now_ms() { now=$((${EPOCHREALTIME/./} / 1000)); }
 
-# pause SECONDS: waits without starting a process, which takes long when all
-# processors are busy.
+# pause SECONDS: sleep without forking, which is slow when all CPUs are busy.
 pause() { read -rt "$1" -u "$sleep_fd"; }
 
 quietly() { "$@" >/dev/null 2>&1; }
@@ -76,7 +75,7 @@ members_kill() { # members_kill NODE
 	done
 }
 
-pick_member() { # sets name; fails if there is no member
+pick_member() { # set $name to a random process; fail if there is none
 	local -a all
 	mapfile -t all < <(printf '%s\n' "${!pid[@]}" | sort)
 	[ ${#pid[@]} -gt 0 ] || return
@@ -84,8 +83,8 @@ pick_member() { # sets name; fails if there is no member
 	name=${all[R]}
 }
 
-# Starts members in the place of those that are gone. One that has ended by
-# itself is an error.
+# Start processes at random, up to $per_node on each node. Log an error for a process
+# that has exited without being killed.
 members_respawn() {
 	local i name
 	local -A running=()
@@ -103,11 +102,10 @@ members_respawn() {
 	done
 }
 
-# ---- faults: each has a key, by which it is ended ----
+# ---- faults: each active fault has a key, which fault_stop takes ----
 
-# The queue of one direction of a node's link: packets that come in to the node,
-# or that go out.
-link_qdisc() { # tc_side in|out NODE ARGS...
+# Run "tc qdisc" on the incoming or outgoing direction of a node's link.
+link_qdisc() { # link_qdisc in|out NODE VERB ARGS...
 	local direction=$1 i=$2 verb=$3
 	shift 3
 	if [ "$direction" = in ]; then
@@ -128,9 +126,9 @@ noise() { # noise in|out NODE
 		corrupt 0.$corrupt%
 }
 
-# blackhole replace|del FROM TO...: drops all packets of node FROM to these
-# nodes, or no longer. Another fault may have set or removed one of the routes
-# already. That is no error: the other routes change all the same.
+# blackhole replace|del FROM TO...: add or delete routes that drop all packets from node
+# FROM to the nodes TO. Errors are ignored, because an overlapping fault may have added
+# or deleted one of the routes already.
 blackhole() {
 	local verb=$1 i=$2
 	shift 2
@@ -138,8 +136,8 @@ blackhole() {
 		quietly ip -n "n$i" -force -batch -
 }
 
-# split replace|del NODES: these nodes, a string of digits, and all others do
-# not reach each other, or do again.
+# split replace|del NODES: partition NODES, a string of digits, from all other nodes, or
+# heal that partition.
 split() {
 	local i
 	local -a one=() other=()
@@ -153,8 +151,8 @@ split() {
 	for i in "${other[@]}"; do blackhole "$1" "$i" "${one[@]}"; done
 }
 
-# The processes of node $1 have begun. Before that they would not find a node
-# that is deleted.
+# Succeed if all processes of node $1 have started. A process that is still starting
+# would fail when its namespace is deleted.
 members_started() {
 	local name
 	for name in "${!pid[@]}"; do
@@ -163,39 +161,39 @@ members_started() {
 	done
 }
 
-node_delete() { # node_gone NODE
+node_delete() { # node_delete NODE
 	local i=$1
 	wait_for 5 members_started "$i"
 	rnd 4
 	case $R in
-	0)	# the node ends in good order, with a goodbye
+	0)	# clean shutdown: the node sends a GOODBYE
 		members_kill "$i"
 		quietly ip netns del "n$i"
 		;;
-	1)	# as if the power had failed
+	1)	# power failure: the link goes first
 		quietly ip link del "v$i"
 		members_kill "$i"
 		quietly ip netns del "n$i"
 		;;
-	2)	# the node lives until its sockets are closed
+	2)	# open sockets keep the namespace alive until the kill
 		quietly ip netns del "n$i"
 		members_kill "$i"
 		;;
-	3)	# the same, but they are closed only by node_again()
+	3)	# open sockets keep the namespace alive until node_recreate()
 		quietly ip netns del "n$i"
 		;;
 	esac
 }
 
-node_recreate() { # node_again NODE
+node_recreate() { # node_recreate NODE
 	members_kill "$1"
 	link_up "$1" >>"$dir/errors" 2>&1 ||
 		echo "the old link v$1 still exists" >>"$dir/errors"
 	node_config "$1" $nodes >>"$dir/errors" 2>&1
 }
 
-# begin KIND: draws a node, and what else such a fault needs, and begins the
-# fault. Sets key; fails if there can be no such fault now.
+# fault_start KIND: start a fault with a random node and random parameters, and set
+# $key. Fail if such a fault is not possible now.
 fault_start() {
 	local i j name
 	rnd $nodes && i=$((R + 1))
@@ -251,7 +249,7 @@ fault_start() {
 	esac
 }
 
-# end_fault KEY
+# fault_stop KEY: undo a fault.
 fault_stop() {
 	# shellcheck disable=SC2086
 	set -- $1
@@ -273,8 +271,8 @@ kinds=(noise noise noise noise drop_tx drop_rx cut pair pair split kill kill kil
 	stop stop stop recreate bearer cpu mem)
 kind_queue=()
 
-# Puts the kinds of faults into a random order. In a storm each kind comes once
-# first, and after that as often as it is in the list.
+# Refill the queue of fault kinds in random order. The first pass contains each kind
+# once; later passes contain it as often as $kinds does.
 shuffle() {
 	local i tmp
 	if [ ${#count[@]} = 0 ]; then
@@ -307,11 +305,11 @@ inject_next_fault() {
 		echo "# $((now - began)) ms: $kind: $key, $duration ms"
 }
 
-# faults_end [all]: ends those faults whose time is over, or all of them
+# faults_expire [all]: stop the faults whose duration has elapsed, or all faults.
 faults_expire() {
 	local key
 	for key in "${!fault_deadline[@]}"; do
-		# Ending one fault may have ended others.
+		# Stopping one fault may have removed others.
 		[ -n "${fault_deadline[$key]-}" ] || continue
 		[ "${1-}" = all ] || [ "${fault_deadline[$key]}" -le "$now" ] || continue
 		unset "fault_deadline[$key]"
@@ -319,9 +317,9 @@ faults_expire() {
 	done
 }
 
-# scarce MB: leaves only so much free memory, so that the fault "mem" uses it up
-# in its time. The rest is taken as huge pages: that is quick, and the kernel
-# cannot take them back.
+# reserve_memory MB: leave only MB megabytes available, so that the "mem" fault can
+# exhaust memory within its duration. The rest is reserved as huge pages, which is fast,
+# and which the kernel cannot reclaim.
 pages=/proc/sys/vm/nr_hugepages
 reserve_memory() {
 	local mb
@@ -332,7 +330,7 @@ reserve_memory() {
 release_memory() { [ ! -e $pages ] || echo 0 >$pages; }
 oom_kills() { awk '$1 == "oom_kill" { print $2 }' /proc/vmstat; }
 
-# Every kind of fault has come, and memory has run out.
+# Succeed if every kind of fault was injected, and the OOM killer has run.
 all_kinds_injected() {
 	local kind
 	[ ! -e $pages ] || [ "$(oom_kills)" -gt "$oom_kills_before" ] ||
@@ -342,8 +340,9 @@ all_kinds_injected() {
 	done
 }
 
-# storm SECONDS: begins and ends faults for so long. In a slow guest it goes on
-# until every kind of fault has come, for up to five times as long or five minutes.
+# run_faults SECONDS: inject random faults for SECONDS. If a slow guest has not seen
+# every kind of fault by then, continue for up to 5 * SECONDS or five minutes, whichever
+# is longer.
 run_faults() {
 	local end last next
 	reserve_memory 128
@@ -370,9 +369,9 @@ run_faults() {
 	release_memory
 }
 
-# ---- afterwards ----
+# ---- recovery ----
 
-# views_shown: prints a line for each node, with its state and its view.
+# Print the state, epoch, quorum and node view of each node, one line per node.
 show_views() {
 	local i
 	for i in $(seq $nodes); do
@@ -391,9 +390,8 @@ one_view() {
 		[ "$(echo "${shown##*nodes}" | wc -w)" = $nodes ]
 }
 
-# links_whole: ends all faults of links and bearers once more. For lack of
-# memory a command that should have ended a fault may have failed. Where there
-# is nothing to end the command fails now: that is no error.
+# Undo all link and bearer faults again, because fault_stop may have failed for lack of
+# memory. Errors are ignored: they mean that there was nothing to undo.
 restore_links() {
 	local i
 	for i in $(seq $nodes); do
@@ -405,10 +403,9 @@ restore_links() {
 	done
 }
 
-# heals: waits until all nodes are in one view. If that takes long it prints the
-# views every 5 s; not more often, since looking keeps the guest busy. It may
-# take minutes: the others do not let in a node that came and went for up to 30
-# s, and for as long again when it has failed to come in.
+# Wait until all nodes are in one view, and print the views every 5 s meanwhile (more
+# often would load the guest). This can take minutes: a flapping node is held off for up
+# to 30 s, and again after each failed attempt to join.
 wait_for_recovery() {
 	local end next_report
 	restore_links
@@ -429,16 +426,17 @@ wait_for_recovery() {
 	return 0
 }
 
-# Sends a history out of the guest, for the checker on the host
-# (selftests/checker/guest_histories.sh).
-export_history() { # keep HISTORY
+# Send a history to the host over a serial port, for
+# selftests/checker/guest_histories.sh.
+export_history() { # export_history FILE
 	[ ! -e /dev/ttyS3 ] || {
 		echo "# seed $seed"
 		cat "$1"
 	} | gzip -c >/dev/ttyS3
 }
 
-# all_said WORD: each process has made its file WORD.NAME (chaos_member.c).
+# all_reached PHASE: succeed if each process has created its file PHASE.NAME; see
+# helpers/chaos_member.c.
 all_reached() {
 	local name
 	for name in "${!pid[@]}"; do
@@ -446,8 +444,8 @@ all_reached() {
 	done
 }
 
-# All members come to rest, get the last messages of each other, and stay to the
-# end. The file "calm" has to be there before.
+# Wait until all members are idle, have exchanged their fence messages, and have
+# completed their logs. The caller has created the file "quiesce".
 drain_members() {
 	wait_for 90 all_reached idle || return
 	touch "$dir/fence"
@@ -459,8 +457,8 @@ drain_members() {
 members_end() {
 	local name
 	for name in "${!pid[@]}"; do
-		# A process that has not said that it ended was cut short: its
-		# logs get a last line below.
+		# A process that has not reached the phase "ended" counts as crashed;
+		# chaos_member -k completes its logs below.
 		kill -9 "${pid[$name]}" 2>/dev/null
 		wait "${pid[$name]}" 2>/dev/null
 		[ -e "$dir/ended.$name" ] || killed+=("$name")

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * How long test programs wait for what must happen: longer in a slow guest
- * (TIMESCALE, lib.sh).
+ * Timeout for events that a test program expects. TIMESCALE (see ../lib.sh)
+ * extends it in a slow guest.
  */
 #ifndef DEADLINE_H
 #define DEADLINE_H

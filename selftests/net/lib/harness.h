@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The harness of kselftest, with a longer time limit for each test: 30 s are
- * too short for a kernel with debugging checks. The guest has a limit of its
- * own.
+ * The kselftest harness, with a longer timeout per test: the default of 30 s is
+ * too short for a debug kernel. The guest as a whole has a separate timeout.
  */
 #ifndef HARNESS_H
 #define HARNESS_H

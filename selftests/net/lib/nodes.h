@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* For programs that have sockets on several of the nodes that lib.sh makes. */
+/* For programs that open sockets on several of the nodes that ../lib.sh creates. */
 #ifndef NODES_H
 #define NODES_H
 
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-/* Sockets that are made from now on are on this node. */
+/* Enter the network namespace of @node. Existing sockets stay on their nodes. */
 static inline void enter(int node)
 {
 	char path[32];

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/*
- * Functions for the tests of the socket interface. Every wait has a deadline.
- */
+/* Helpers for tests of the socket interface. Every wait has a timeout. */
 #ifndef SOCKETS_H
 #define SOCKETS_H
 
@@ -25,7 +23,7 @@ static inline struct sockaddr_group addr_of(const char *name)
 	return a;
 }
 
-/* Writes to a file of /proc, /sys or a cgroup: 0 or a negative errno. */
+/* Write @text to a file in /proc, /sys or a cgroup. Return 0 or a negative errno. */
 static inline int put_file(const char *path, const char *text)
 {
 	int fd = open(path, O_WRONLY), err = 0;
@@ -55,6 +53,7 @@ static inline int set_int(int fd, int opt, int val)
 	return setsockopt(fd, SOL_GROUP, opt, &val, sizeof(val)) ? -errno : 0;
 }
 
+/* Wait for poll @events on @fd. Return revents, or 0 on timeout. */
 static inline int wait_for(int fd, short events)
 {
 	struct pollfd p = { .fd = fd, .events = events };
@@ -62,6 +61,7 @@ static inline int wait_for(int fd, short events)
 	return poll(&p, 1, DEADLINE_MS) == 1 ? p.revents : 0;
 }
 
+/* Return the revents that @fd has now, without waiting. */
 static inline int polled(int fd, short events)
 {
 	struct pollfd p = { .fd = fd, .events = events };
@@ -70,8 +70,8 @@ static inline int polled(int fd, short events)
 }
 
 /*
- * Joins a group; returns the socket when it can send, or -1. Before that it sets
- * @props unless that is NULL, and SO_RCVBUF to @room unless that is 0.
+ * Join group @name, and wait until the socket is writable. @props (unless NULL)
+ * and SO_RCVBUF (unless @rcvbuf is 0) are set first. Return the socket, or -1.
  */
 static inline int join_with(const char *name, const struct group_props *props,
 			    int rcvbuf)
@@ -108,7 +108,10 @@ static inline int join_events(const char *name)
 	return fd;
 }
 
-/* The next record; the flags of recvmsg in *flags if it is not NULL. */
+/*
+ * Wait for the next record. Return its length or a negative errno, and store
+ * msg_flags in @flags unless that is NULL.
+ */
 static inline ssize_t next(int fd, void *buf, size_t len, int *flags)
 {
 	struct iovec iov = { buf, len };
@@ -142,7 +145,7 @@ static inline int status_of(int fd, struct group_status *st)
 	return getsockopt(fd, SOL_GROUP, GROUP_STATUS, st, &len) ? -errno : 0;
 }
 
-/* Sends until a message is refused; returns how many were taken. */
+/* Send without blocking until a send fails. Return the number of messages sent. */
 static inline int fill(int fd, size_t size)
 {
 	static char buf[GROUP_MSG_MAX];
@@ -153,7 +156,7 @@ static inline int fill(int fd, size_t size)
 	return n;
 }
 
-/* Reads until nothing is left; returns how many records there were. */
+/* Read until the receive queue is empty. Return the number of records read. */
 static inline int drain(int fd)
 {
 	static char buf[GROUP_MSG_MAX];

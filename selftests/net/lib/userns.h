@@ -8,7 +8,7 @@
 #include <sys/prctl.h>
 #include "sockets.h"
 
-/* Becomes user @uid for good, and root of a new user namespace: 0 or -1. */
+/* Switch permanently to @uid, and become root of a new user namespace. Return 0 or -1. */
 static inline int become_tenant(uid_t uid)
 {
 	char map[32];

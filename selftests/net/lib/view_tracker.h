@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * A program's own list of members, kept up to date by view events. The first
- * event gives the whole list. From each later one the program takes only who
- * has left and who has joined.
+ * Track a group's membership from the joins and leaves in view events, to check
+ * them against the full member lists. Only the first event is copied in full.
  */
 #ifndef VIEW_TRACKER_H
 #define VIEW_TRACKER_H
@@ -18,8 +17,8 @@ struct view_tracker {
 	struct group_member *m;
 };
 
-static inline struct group_member *view_tracker_find(const struct view_tracker *f,
-					       const struct group_member *m)
+static inline struct group_member *
+view_tracker_find(const struct view_tracker *f, const struct group_member *m)
 {
 	unsigned int i;
 
@@ -31,14 +30,15 @@ static inline struct group_member *view_tracker_find(const struct view_tracker *
 }
 
 /*
- * Takes in a view event with its @n members and the @n_left that left. Returns
- * NULL if the list is that of the view then, else what is wrong.
+ * Apply a view event with the @n members @m and the @n_left departed members
+ * @left. Return NULL if the tracked list then equals the view, else an error
+ * message.
  */
 static inline const char *view_tracker_apply(struct view_tracker *f,
-				      const struct group_member *m,
-				      unsigned int n,
-				      const struct group_member *left,
-				      unsigned int n_left)
+					     const struct group_member *m,
+					     unsigned int n,
+					     const struct group_member *left,
+					     unsigned int n_left)
 {
 	struct group_member *entry;
 	unsigned int i;
@@ -66,4 +66,4 @@ static inline const char *view_tracker_apply(struct view_tracker *f,
 	return f->n == n ? NULL : "a member that is not in the view never left";
 }
 
-#endif /* FOLLOW_H */
+#endif /* VIEW_TRACKER_H */

@@ -357,7 +357,8 @@ static void attack(u64 *made, bool strict)
 	u64 before = drops(to);
 	struct hostile_pkt pkt;
 	struct gpe_shim_buf *buf;
-	enum hostile_mutation how = hostile_make(&w.corpus, &pkt, strict, 1, to);
+	enum hostile_mutation how =
+		hostile_make(&w.corpus, &pkt, strict, 1, to);
 
 	made[how]++;
 	buf = gpe_shim_buf_new(pkt.len);
