@@ -34,7 +34,7 @@ kinds=(noise noise noise drop_tx drop_rx cut cut cut pair split kill kill stop
 # ---- retried commands ----
 
 # retry COMMAND...: repeat the command while it fails for lack of memory. A request may
-# take effect although its reply is lost, so "exists already" and "no such bearer"
+# take effect although its reply is lost, so "already exists" and "no such bearer"
 # count as success on a retry.
 retry() {
 	local i out
@@ -45,7 +45,7 @@ retry() {
 		}
 		case $out in
 		*emory* | *'buffer space'* | *'cannot open a UDP'*) continue ;;
-		*'exists already'* | *'no such bearer'*) [ "$i" = 1 ] || return 0 ;;
+		*'already exists'* | *'no such bearer'*) [ "$i" = 1 ] || return 0 ;;
 		esac
 		break
 	done

@@ -90,7 +90,7 @@ check 'a discovered peer can be configured' in_node 1 gsockctl peer add "$(addr 
 check 'the peer is then no longer listed as discovered' \
 	prints "^$(addr 2) .* [0-9.]+ ms *\$" 1 peer show
 check 'the peer cannot be configured twice' \
-	prints 'exists already' 1 peer add "$(addr 2)"
+	prints 'already exists' 1 peer add "$(addr 2)"
 ip -n n1 addr add fd00::101/64 dev eth0 nodad
 check 'two bearers cannot run discovery on one device and port' \
 	prints 'another bearer already uses this device and port' 1 \

@@ -27,7 +27,7 @@ ok 'no user starves the others of a node' $?
 cat_interrupted() {
 	link_cut 2 && wait_for 20 eval 'in_node 2 gsockctl status | grep -q suspended' || return
 	ip netns exec n2 gsockctl cat late <<<line >/tmp/stopped 2>&1 &
-	wait_for 20 grep -q 'waits to be let' /tmp/stopped && kill $! || return
+	wait_for 20 grep -q 'still waiting to join' /tmp/stopped && kill $! || return
 	! wait $! && grep 'line 1 and later ones are not sent' /tmp/stopped
 }
 check 'cat fails if it is terminated before it has sent its input' cat_interrupted
