@@ -144,11 +144,11 @@ static void some_name(struct forger *f, char *name, u64 number)
 		sprintf(name, "%x", (u32)number);
 }
 
-/* Encode a random log entry with the index @change at @p. Return its length. */
-u8 forge_log_entry(struct forger *f, u64 change, u8 *p)
+/* Encode a random log entry with the given @index at @p. Return its length. */
+u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 {
 	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_ROLLCALL),
-				     .change = change };
+				     .index = index };
 	const struct gpe_group *grp = some_group(f);
 	bool large = one_in(f, 12);
 	u32 i;
@@ -159,10 +159,10 @@ u8 forge_log_entry(struct forger *f, u64 change, u8 *p)
 	log.props = some_props(f);
 	log.n = log.op == GPE_OP_PERM ? 1 : 1 + draw(f, large ? 16 : 3);
 	if (log.op == GPE_OP_PERM || (log.op == GPE_OP_JOIN && one_in(f, 2)))
-		some_name(f, log.name, change);
+		some_name(f, log.name, index);
 	if (log.op == GPE_OP_JOIN && *log.name)
-		log.gid = one_in(f, 2) ? change :
-					 f->ctx->groups.next_gid + change;
+		log.gid = one_in(f, 2) ? index :
+					 f->ctx->groups.next_gid + index;
 	if (log.op == GPE_OP_XFER) {
 		log.n += log.n % 2;
 		log.ident_len = GPE_TOKEN_LEN;
@@ -210,11 +210,11 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 		order->n = cpu_to_be16(about(f, 1));
 		msg->inl_len = sizeof(*order);
 	} else if (msg->type == GPE_IT_MARK) {
-		put_unaligned_be64(about(f, f->ctx->last_change), msg->inl);
+		put_unaligned_be64(about(f, f->ctx->last_index), msg->inl);
 		msg->inl_len = sizeof(__be64);
 	} else if (msg->type == GPE_IT_OPEN) {
 		open->gid = cpu_to_be64(grp->gid);
-		open->change = cpu_to_be64(some_vid(f, grp).seq);
+		open->index = cpu_to_be64(some_vid(f, grp).seq);
 		msg->inl_len = sizeof(*open);
 	} else {
 		reply->port = cpu_to_be32(some_port(f));
@@ -271,7 +271,7 @@ static u64 next_seq(struct forger *f, struct gpe_set region, bool dir,
 static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 		       u64 seq, u32 n, u32 *payload)
 {
-	u64 change = about(f, f->ctx->last_change + 1), rng = f->rng;
+	u64 index = about(f, f->ctx->last_index + 1), rng = f->rng;
 	bool alike = one_in(f, 2);
 	struct gpe_msg msg = { .n_frags = 0 };
 	u32 i, idx = 0, len;
@@ -292,7 +292,7 @@ static u32 forge_items(struct forger *f, u8 what, const struct gpe_group *grp,
 			} else {
 				msg.type = GPE_IT_LOG;
 				msg.inl_len =
-					forge_log_entry(f, change + i, msg.inl);
+					forge_log_entry(f, index + i, msg.inl);
 			}
 		}
 		len = msg.n_frags > 1 ? msg.frag_len : msg.len;
@@ -367,7 +367,7 @@ static void forge_credit(struct forger *f)
 	forge_begin(f, GPE_PK_CREDIT);
 	*body = (struct gpe_w_credits){ .n = 1 };
 	*entry = (struct gpe_w_credit){ .gid = cpu_to_be64(grp->gid) };
-	entry->change = cpu_to_be64(cr ? cr->since_index : U64_MAX);
+	entry->since_index = cpu_to_be64(cr ? cr->since_index : U64_MAX);
 	entry->limit = cpu_to_be64(BIT_ULL(draw(f, 64)) - 1);
 	entry->serial = cpu_to_be32(about(f, cr ? cr->tx_serial : 0));
 	entry->need = cpu_to_be32(BIT(draw(f, 21)) - 1);

@@ -54,7 +54,7 @@ static inline u64 about(struct forger *f, u64 right)
 void forge_begin(struct forger *f, enum gpe_pkt_type type);
 void forge_send(struct forger *f, u32 payload, bool follows);
 struct gpe_set forge_region(struct forger *f);
-u8 forge_log_entry(struct forger *f, u64 change, u8 *p);
+u8 forge_log_entry(struct forger *f, u64 index, u8 *p);
 
 /* step_forge_view.c */
 void forge_detect(struct forger *f);

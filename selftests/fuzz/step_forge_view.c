@@ -12,7 +12,7 @@ enum {
 	CUTS_MAX = 40,
 	BLOB_MAX = 8192,
 	/* Offsets in struct gpe_w_dir of directory/snapshot.c. */
-	DIR_LAST_CHANGE = 8,
+	DIR_LAST_INDEX = 8,
 	DIR_N_CHANGES = 20,
 	DIR_NODES = 28,
 };
@@ -201,9 +201,9 @@ static void forge_directory(struct forger *f, struct blob *blob)
 	memcpy(p, dir, blob->len);
 	gpe_free(dir);
 	for (n = get_unaligned_be32(p + DIR_N_CHANGES); n < 8 && one_in(f, 2);) {
-		u64 change = get_unaligned_be64(p + DIR_LAST_CHANGE) + ++n;
+		u64 index = get_unaligned_be64(p + DIR_LAST_INDEX) + ++n;
 
-		p[blob->len] = forge_log_entry(f, change, p + blob->len + 1);
+		p[blob->len] = forge_log_entry(f, index, p + blob->len + 1);
 		blob->len += 1 + p[blob->len];
 		put_unaligned_be32(n, p + DIR_N_CHANGES);
 	}

@@ -56,7 +56,7 @@ static u64 known_number(const struct fuzz_host *to, u8 which)
 		GPE_EPOCH_LIMIT - 1,
 		GPE_MSG_MAX,
 		ctx->ep.epoch,
-		ctx->last_change,
+		ctx->last_index,
 		ctx->groups.next_gid,
 		grp ? grp->gid : 1,
 	};

@@ -159,7 +159,7 @@ struct gpe_ctx {
 	/* groups and local members */
 	u64 lamport;		/* Lamport clock, shared by all groups */
 	struct gpe_group_table groups;
-	u64 last_change;	/* last log index applied in this epoch */
+	u64 last_index; /* last log index applied in this epoch */
 	bool log_due;		/* log entries may have arrived */
 	struct list_head batches; /* coordinator: groups with unwritten entries */
 	struct list_head large_batches; /* the same, rate-limited large groups */

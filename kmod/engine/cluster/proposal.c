@@ -139,8 +139,8 @@ static int gpe_held_cmp(const struct gpe_cut *a, const struct gpe_cut *b)
 		return c;
 	if (a->seq != b->seq)
 		return a->seq > b->seq ? -1 : 1;
-	if (a->marked_change != b->marked_change)
-		return a->marked_change > b->marked_change ? -1 : 1;
+	if (a->marked_index != b->marked_index)
+		return a->marked_index > b->marked_index ? -1 : 1;
 	return (int)a->holder - (int)b->holder;
 }
 

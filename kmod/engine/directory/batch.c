@@ -19,13 +19,13 @@ bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry)
 	struct gpe_msg *msg;
 
 	if (!dir || !gpe_region_has_window(dir, 1, true) ||
-	    node->dir.log_out != node->ctx.last_change ||
+	    node->dir.log_out != node->ctx.last_index ||
 	    gpe_work_exhausted(&node->ctx))
 		return false;
 	msg = gpe_msg_new(&node->ctx, GPE_IT_LOG);
 	if (!msg)
 		return false;
-	entry->change = ++node->dir.log_out;
+	entry->index = ++node->dir.log_out;
 	msg->inl_len = gpe_log_encode(entry, msg->inl);
 	gpe_region_append(&node->ctx, dir, msg);
 	/* Apply the entry now, since the next entry depends on its result. */

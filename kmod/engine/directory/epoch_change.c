@@ -48,7 +48,7 @@ static void gpe_epoch_clear(struct gpe_node *node)
 	gpe_batches_drop(node);
 	gpe_donor_drop_requests(node);
 	gpe_quotas_clear(node);
-	node->ctx.last_change = 0;
+	node->ctx.last_index = 0;
 	node->dir.log_out = 0;
 	node->ctx.groups.n_sets = 0;
 	node->ctx.log_due = false;

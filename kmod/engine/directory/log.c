@@ -353,7 +353,7 @@ static struct gpe_view *gpe_log_view(struct gpe_node *node,
 		view = gpe_view_for_xfer(node, grp, entry, ret);
 	if (view) {
 		view->stamp.epoch = node->ctx.ep.epoch;
-		view->stamp.seq = entry->change;
+		view->stamp.seq = entry->index;
 		/* If only clients change, members see no new view id. */
 		view->id = entry->op == GPE_OP_CONNECT ||
 					   (entry->op == GPE_OP_LEAVE &&
@@ -485,7 +485,7 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 	    !gpe_xfer_recs_alloc(&node->ctx, entry, &view->id, &recs))
 		ret = gpe_view_change(&node->ctx, grp, view,
 				      gpe_view_mask(&node->ctx, view),
-				      entry->change);
+				      entry->index);
 	st = gpe_stage_last(grp);
 	if (!ret && st)
 		list_splice_tail_init(&recs, &st->xfer_recs);
@@ -545,7 +545,7 @@ static enum gpe_verdict gpe_log_apply_msg(struct gpe_node *node,
 	struct gpe_log_entry entry;
 
 	gpe_log_decode(&entry, msg->inl);
-	if (msg->rank || entry.change != node->ctx.last_change + 1) {
+	if (msg->rank || entry.index != node->ctx.last_index + 1) {
 		gpe_count(&node->ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
@@ -554,7 +554,7 @@ static enum gpe_verdict gpe_log_apply_msg(struct gpe_node *node,
 		gpe_dir_retry(node);
 		return GPE_DEFERRED;
 	}
-	node->ctx.last_change = entry.change;
+	node->ctx.last_index = entry.index;
 	node->dir.deferred_due = true;
 	return GPE_DISPATCHED;
 }
@@ -616,9 +616,9 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *index)
 	if (!gpe_log_check(inl, len))
 		return -EINVAL;
 	gpe_log_decode(&entry, inl);
-	if (entry.change != *index + 1)
+	if (entry.index != *index + 1)
 		return 0;
-	*index = entry.change;
+	*index = entry.index;
 	/* Use a rank that no range has, so that no entry matches a local member. */
 	node->ctx.ep.self = GPE_NODES_MAX;
 	ret = gpe_log_apply(node, &entry);

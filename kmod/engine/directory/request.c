@@ -270,7 +270,7 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	int err;
 
 	/* An entry that is written but not applied could change the outcome. */
-	if (node->dir.log_out != node->ctx.last_change ||
+	if (node->dir.log_out != node->ctx.last_index ||
 	    gpe_work_exhausted(&node->ctx))
 		return false;
 	if (req->op == GPE_OP_ROLLCALL) {

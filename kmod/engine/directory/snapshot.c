@@ -232,7 +232,7 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 		return NULL;
 	w = (void *)buf;
 	w->next_gid = cpu_to_be64(node->ctx.groups.next_gid);
-	w->last_index = cpu_to_be64(node->ctx.last_change);
+	w->last_index = cpu_to_be64(node->ctx.last_index);
 	w->n_groups = cpu_to_be32(n_groups);
 	w->n_entries = cpu_to_be32(n_entries);
 	w->n_nodes = cpu_to_be32(node->ctx.ep.n);

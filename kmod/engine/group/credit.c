@@ -559,7 +559,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		if (grp &&
 		    !(ctx->opening.active && grp->gid > ctx->opening.gid))
 			cr = gpe_credit_find(grp, pkt->src, pkt->src_inc);
-		if (!cr || cr->since_index != pkt->credit.c[i].change)
+		if (!cr || cr->since_index != pkt->credit.c[i].since_index)
 			continue;
 		if (pkt->credit.c[i].kind != GPE_CREDIT_REQUEST)
 			cr->slow_ns = pkt->credit.c[i].need ? ctx->now : 0;
@@ -584,7 +584,7 @@ static void gpe_credit_put(const struct gpe_ctx *ctx,
 	struct gpe_w_credit *w = &body->entry[i];
 
 	w->gid = cpu_to_be64(cr->grp->gid);
-	w->change = cpu_to_be64(cr->since_index);
+	w->since_index = cpu_to_be64(cr->since_index);
 	w->limit =
 		cpu_to_be64(request ? cr->tx_bytes : gpe_credit_rx_limit(cr));
 	w->serial = cpu_to_be32(request ? cr->tx_serial : cr->rx_serial);

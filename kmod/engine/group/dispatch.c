@@ -15,7 +15,7 @@
 static bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
 			     const struct gpe_vid *vid)
 {
-	return vid->epoch == ctx->ep.epoch && vid->seq > ctx->last_change;
+	return vid->epoch == ctx->ep.epoch && vid->seq > ctx->last_index;
 }
 
 /*
@@ -144,9 +144,9 @@ static enum gpe_verdict gpe_dispatch_marker(struct gpe_ctx *ctx,
 	u64 index = get_unaligned_be64(msg->inl);
 	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
 
-	if (index > ctx->last_change)
+	if (index > ctx->last_index)
 		return GPE_DEFERRED;
-	s->marked_change = max(s->marked_change, index);
+	s->marked_index = max(s->marked_index, index);
 	gpe_region_quickack(ctx, rgn, s);
 	return GPE_DISPATCHED;
 }
@@ -155,7 +155,7 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 					  struct gpe_msg *msg)
 {
 	const struct gpe_w_open *w = (const void *)msg->inl;
-	struct gpe_vid vid = { ctx->ep.epoch, be64_to_cpu(w->change) };
+	struct gpe_vid vid = { ctx->ep.epoch, be64_to_cpu(w->index) };
 	struct gpe_group *grp;
 	struct gpe_stage *st;
 

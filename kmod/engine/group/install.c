@@ -52,7 +52,7 @@ static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 	if (!rgn)
 		return false;
 	gpe_set_for_each(rank, gpe_marker_senders(st->mask, st->region))
-		if (gpe_stream(rgn, rank)->stable_change < st->closing_index)
+		if (gpe_stream(rgn, rank)->stable_index < st->closing_index)
 			return false;
 	return gpe_stream(rgn, gpe_sequencer(rgn->mask))->stable >=
 	       st->order_last;

@@ -36,7 +36,7 @@ static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	msg = gpe_msg_new(ctx, GPE_IT_MARK);
 	if (!msg)
 		return false;
-	put_unaligned_be64(rgn->mark_change, msg->inl);
+	put_unaligned_be64(rgn->mark_index, msg->inl);
 	msg->inl_len = sizeof(__be64);
 	list_del_init(&rgn->mark_work);
 	gpe_region_append(ctx, rgn, msg);
@@ -55,7 +55,7 @@ static bool gpe_open_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 		return false;
 	*(struct gpe_w_open *)msg->inl = (struct gpe_w_open){
 		.gid = cpu_to_be64(st->grp->gid),
-		.change = cpu_to_be64(st->index),
+		.index = cpu_to_be64(st->index),
 	};
 	msg->inl_len = GPE_LEN(open);
 	list_del_init(&st->open_link);
@@ -128,7 +128,7 @@ static bool gpe_marker_lost(const struct gpe_opening *op, struct gpe_set region,
 		int c = gpe_cut_cmp(&op->cut[mid], &key);
 
 		if (!c)
-			return op->cut[mid].marked_change < index;
+			return op->cut[mid].marked_index < index;
 		if (c < 0)
 			lo = mid + 1;
 		else

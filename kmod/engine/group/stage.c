@@ -212,7 +212,7 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u32 i;
 
 	for (i = 0; i < rgn->n; i++)
-		index = max(index, rgn->stream[i].stable_change);
+		index = max(index, rgn->stream[i].stable_index);
 	/*
 	 * The list may have thousands of entries, but is sorted by
 	 * closing_index: stop at the first stage whose markers cannot be stable

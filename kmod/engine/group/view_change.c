@@ -67,7 +67,7 @@ static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
 		st->closing_index = index;
 		list_move_tail(&st->closing, &rgn->closing);
 	}
-	rgn->mark_change = index;
+	rgn->mark_index = index;
 	if (list_empty(&rgn->mark_work))
 		list_add_tail(&rgn->mark_work, &ctx->mark_regions);
 }

@@ -17,15 +17,15 @@
 static u64 gpe_highest_marker(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
-	u64 marked_change = s->marked_change;
+	u64 marked_index = s->marked_index;
 
 	for (; msg && gpe_msg_last_seq(msg) <= s->cum;
 	     msg = gpe_msg_next(s, msg)) {
 		if (msg->type == GPE_IT_MARK)
-			marked_change = max(marked_change,
-					    get_unaligned_be64(msg->inl));
+			marked_index =
+				max(marked_index, get_unaligned_be64(msg->inl));
 	}
-	return marked_change;
+	return marked_index;
 }
 
 /*
@@ -88,7 +88,7 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 			if (n < max) {
 				cut[n] = gpe_report_entry(ctx, rgn, rank);
 				cut[n].seq = s->cum;
-				cut[n].marked_change = gpe_highest_marker(s);
+				cut[n].marked_index = gpe_highest_marker(s);
 			}
 			n++;
 		}

@@ -19,8 +19,8 @@
  * @stable: stable mark: every node of the region has all items up to this one.
  *	The sender derives it from ACKs and announces it to the receivers
  * @top: highest sequence number known to exist
- * @marked_change: highest log index of a dispatched marker
- * @stable_change: highest log index of a stable marker
+ * @marked_index: highest log index of a dispatched marker
+ * @stable_index: highest log index of a stable marker
  * @unordered: dispatched total messages without an order record, in sequence
  * @n_to_order: sequencer: how many of those still need an order record
  * @to_order_safe: one of the @n_to_order messages is safe
@@ -39,8 +39,8 @@ struct gpe_stream {
 	u64 next;
 	u64 stable;
 	u64 top;
-	u64 marked_change;
-	u64 stable_change;
+	u64 marked_index;
+	u64 stable_index;
 	struct list_head unordered;
 	u32 n_to_order;
 	bool to_order_safe;
@@ -144,7 +144,7 @@ struct gpe_rtx_timer {
  * @rec_left: messages that this entry has yet to order, 0: not started
  * @rec_done: sequence number of the last fully applied order record
  * @waits: stages that wait for an order record or for stability
- * @mark_change: log index for the next marker in this node's stream
+ * @mark_index: log index for the next marker in this node's stream
  * @closing: closing stages that wait for markers of this region, by log index
  */
 struct gpe_region {
@@ -171,7 +171,7 @@ struct gpe_region {
 	u64 rec_done;
 	struct list_head waits;
 	struct list_head seq_work; /* in ctx->seq_regions */
-	u64 mark_change;
+	u64 mark_index;
 	struct list_head mark_work; /* in ctx->mark_regions */
 	struct list_head closing;
 

@@ -75,14 +75,14 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	bool own = s == gpe_own_stream(rgn);
 	bool urgent = false;
-	u64 change = s->stable_change;
+	u64 index = s->stable_index;
 	struct gpe_msg *msg;
 
 	while ((msg = gpe_msg_first(s))) {
 		if (gpe_msg_last_seq(msg) > s->stable || !msg->dispatched)
 			break;
 		if (msg->type == GPE_IT_MARK)
-			change = max(change, get_unaligned_be64(msg->inl));
+			index = max(index, get_unaligned_be64(msg->inl));
 		if (own && gpe_item_is_ctl(msg->type))
 			rgn->inflight_ctl--;
 		else if (own)
@@ -90,8 +90,8 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		urgent |= msg->urgent;
 		gpe_msg_unlink(ctx, s, msg);
 	}
-	if (change != s->stable_change) {
-		s->stable_change = change;
+	if (index != s->stable_index) {
+		s->stable_index = index;
 		urgent = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}

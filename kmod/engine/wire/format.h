@@ -104,7 +104,7 @@ struct gpe_w_stream {
 
 struct gpe_w_credit {
 	__be64 gid;
-	__be64 change;
+	__be64 since_index;
 	__be64 limit;
 	__be32 serial;
 	__be32 need;
@@ -185,7 +185,7 @@ struct gpe_w_order {
 
 struct gpe_w_open {
 	__be64 gid;
-	__be64 change;
+	__be64 index;
 } __packed;
 
 struct gpe_w_props {
@@ -240,7 +240,7 @@ struct gpe_w_log {
 	u8 name_len;
 	u8 n;
 	u8 ident_len;
-	__be64 change;
+	__be64 index;
 	__be64 gid;
 } __packed;
 
@@ -256,7 +256,7 @@ struct gpe_w_port_range {
 struct gpe_w_cut {
 	struct gpe_w_set region;
 	__be64 seq;
-	__be64 marked_change;
+	__be64 marked_index;
 	u8 rank;
 	u8 holder;
 	u8 flags;

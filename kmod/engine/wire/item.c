@@ -33,7 +33,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return GPE_CNT_DROP_SHORT + 1;
 	for (i = 0; i < body->n; i++, w++) {
 		body->c[i].gid = be64_to_cpu(w->gid);
-		body->c[i].change = be64_to_cpu(w->change);
+		body->c[i].since_index = be64_to_cpu(w->since_index);
 		body->c[i].limit = be64_to_cpu(w->limit);
 		body->c[i].serial = be32_to_cpu(w->serial);
 		body->c[i].need = be32_to_cpu(w->need);
@@ -297,7 +297,7 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 	w->name_len = name_len;
 	w->n = log->n;
 	w->ident_len = log->ident_len;
-	w->change = cpu_to_be64(log->change);
+	w->index = cpu_to_be64(log->index);
 	w->gid = cpu_to_be64(log->gid);
 	if (name_len) {
 		gpe_props_encode(&log->props, (void *)at);
@@ -326,7 +326,7 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 	log->op = w->op;
 	log->n = w->n;
 	log->ident_len = w->ident_len;
-	log->change = be64_to_cpu(w->change);
+	log->index = be64_to_cpu(w->index);
 	log->gid = be64_to_cpu(w->gid);
 	if (w->name_len) {
 		gpe_props_decode(&log->props, (const void *)at);
@@ -400,7 +400,7 @@ bool gpe_log_check(const u8 *p, u32 len)
 	u32 at = GPE_LOG_HEAD, i;
 
 	if (len == GPE_LOG_HEAD)
-		return gpe_is_rollcall(p, offsetof(struct gpe_w_log, change)) &&
+		return gpe_is_rollcall(p, offsetof(struct gpe_w_log, index)) &&
 		       !w->gid;
 	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
 	    w->n > GPE_PORT_RANGES_MAX)

@@ -115,7 +115,7 @@ struct gpe_port_range {
  * @op: enum gpe_dir_op
  * @n: number of port ranges
  * @members: number of members in those ranges
- * @change: log index
+ * @index: log index
  * @gid: the group
  * @props: properties of a new group; GPE_OP_PERM: owner and mode
  * @name: group name for a new group and for GPE_OP_PERM, else empty
@@ -129,7 +129,7 @@ struct gpe_log_entry {
 	u8 n;
 	u8 ident_len;
 	u32 members;
-	u64 change;
+	u64 index;
 	u64 gid;
 	struct gpe_props props;
 	char name[GPE_NAME_MAX + 1];

@@ -115,7 +115,7 @@ struct gpe_pkt_credit {
 	u8 n;
 	struct {
 		u64 gid;
-		u64 change;	/* log index since which both are in the group */
+		u64 since_index; /* both nodes are in the group since then */
 		u64 limit;	/* cumulative limit; REQUEST: total sent */
 		u32 serial;	/* of the latest request */
 		u32 need; /* REQUEST: blocked message; else slow consumer flag */

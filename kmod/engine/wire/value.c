@@ -19,7 +19,7 @@ void gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 
 	w->region = gpe_set_to_wire(cut->region);
 	w->seq = cpu_to_be64(cut->seq);
-	w->marked_change = cpu_to_be64(cut->marked_change);
+	w->marked_index = cpu_to_be64(cut->marked_index);
 	w->rank = cut->rank;
 	w->holder = cut->holder;
 	w->flags = (cut->dir ? GPE_CUT_DIR : 0) |
@@ -33,7 +33,7 @@ bool gpe_cut_get(const u8 *p, struct gpe_cut *cut)
 
 	cut->region = gpe_set_from_wire(w->region);
 	cut->seq = be64_to_cpu(w->seq);
-	cut->marked_change = be64_to_cpu(w->marked_change);
+	cut->marked_index = be64_to_cpu(w->marked_index);
 	cut->rank = w->rank;
 	cut->holder = w->holder;
 	cut->dir = w->flags & GPE_CUT_DIR;
@@ -44,7 +44,7 @@ bool gpe_cut_get(const u8 *p, struct gpe_cut *cut)
 	return cut->rank < GPE_NODES_MAX && cut->holder < GPE_NODES_MAX &&
 	       w->flags <= GPE_CUT_EARLY && !w->zero &&
 	       cut->seq < GPE_EPOCH_LIMIT &&
-	       cut->marked_change < GPE_EPOCH_LIMIT &&
+	       cut->marked_index < GPE_EPOCH_LIMIT &&
 	       gpe_set_has(cut->region, cut->rank) &&
 	       gpe_set_has(cut->region, cut->holder);
 }

@@ -16,7 +16,7 @@
  * @rank: the stream's sender, as a rank of the closing epoch
  * @holder: a survivor that has all the items
  * @seq: last item
- * @marked_change: highest log index of a marker up to @seq
+ * @marked_index: highest log index of a marker up to @seq
  * @early: the entry is for one early message beyond the stream's contiguous
  *	prefix, with items @first to @seq
  *
@@ -28,7 +28,7 @@ struct gpe_cut {
 	struct gpe_set region;
 	u64 seq;
 	union {
-		u64 marked_change;
+		u64 marked_index;
 		u64 first;
 	};
 	u8 rank;

@@ -186,7 +186,7 @@ static void leave_all(struct u_net *net, u32 n, u32 step)
 /* Return the number of log entries, which equals the number of views. */
 static u64 views(const struct u_net *net)
 {
-	return net->node[0].engine->ctx.last_change;
+	return net->node[0].engine->ctx.last_index;
 }
 
 static void gpe_batches_pump__mass_changes_share_views(void **state)

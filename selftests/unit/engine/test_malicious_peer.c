@@ -105,7 +105,7 @@ static void send_log_entry(struct gpe_log_entry *log)
 {
 	struct gpe_msg msg = { .type = GPE_IT_LOG, .n_frags = 1 };
 
-	log->change = ctx_of(victim)->last_change + 1;
+	log->index = ctx_of(victim)->last_index + 1;
 	msg.inl_len = gpe_log_encode(log, msg.inl);
 	send_item(&msg, true, 0, U64_MAX);
 }
@@ -325,8 +325,9 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 	(void)state;
 	op.cut = calloc(op.n_cut, sizeof(*op.cut));
 	for (i = 0; i < op.n_cut; i++)
-		op.cut[i] = (struct gpe_cut){ .region = U_SET(4 * i + 3), .rank = 1,
-					      .marked_change = i % 2 };
+		op.cut[i] = (struct gpe_cut){ .region = U_SET(4 * i + 3),
+					      .rank = 1,
+					      .marked_index = i % 2 };
 	for (i = 0; i < op.n_cut; i++) {
 		st.marker_deps.dep[0] =
 			(struct gpe_marker_dep){ 1, op.cut[i].region, st.mask };

@@ -435,11 +435,27 @@ static int value_try(const u8 *p, u32 len, struct gpe_value *val)
 }
 
 static struct gpe_cut cuts[] = {
-	{ .region = U_SET(0x7), .seq = 9, .marked_change = 3, .rank = 0, .holder = 2,
+	{ .region = U_SET(0x7),
+	  .seq = 9,
+	  .marked_index = 3,
+	  .rank = 0,
+	  .holder = 2,
 	  .dir = true },
-	{ .region = U_SET(0x3), .seq = 8, .marked_change = 2, .rank = 0, .holder = 0 },
-	{ .region = U_SET(0x3), .seq = 7, .marked_change = 1, .rank = 1, .holder = 0 },
-	{ .region = U_SET(0x7), .seq = 6, .marked_change = 0, .rank = 1, .holder = 2 },
+	{ .region = U_SET(0x3),
+	  .seq = 8,
+	  .marked_index = 2,
+	  .rank = 0,
+	  .holder = 0 },
+	{ .region = U_SET(0x3),
+	  .seq = 7,
+	  .marked_index = 1,
+	  .rank = 1,
+	  .holder = 0 },
+	{ .region = U_SET(0x7),
+	  .seq = 6,
+	  .marked_index = 0,
+	  .rank = 1,
+	  .holder = 2 },
 };
 
 /*
@@ -491,8 +507,7 @@ static void gpe_value_get__round_trip(void **state)
 	for (i = 0; i < 4; i++) {
 		assert_true(gpe_set_equal(val.cut[i].region, cuts[i].region));
 		assert_int_equal(val.cut[i].seq, cuts[i].seq);
-		assert_int_equal(val.cut[i].marked_change,
-				 cuts[i].marked_change);
+		assert_int_equal(val.cut[i].marked_index, cuts[i].marked_index);
 		assert_int_equal(val.cut[i].rank, cuts[i].rank);
 		assert_int_equal(val.cut[i].holder, cuts[i].holder);
 		assert_int_equal(val.cut[i].dir, cuts[i].dir);
@@ -587,22 +602,22 @@ static void gpe_value_get__malformed_cuts(void **state)
 {
 	enum { CUT = NODES + 3 * 16, LEN = GPE_CUT_LEN };
 	static const struct w_case cases[] = {
-		{ CUT, 8, 0, 0 },		/* region without sender */
+		{ CUT, 8, 0, 0 }, /* region without sender */
 		{ CUT, 8, 6, 0 },
-		{ CUT, 8, 3, 0 },		/* without holder */
+		{ CUT, 8, 3, 0 }, /* without holder */
 		{ CUT, 8, 5, 1 },
-		{ CUT + 8, 8, (1ULL << 62) - 1, 1 },	/* seq */
+		{ CUT + 8, 8, (1ULL << 62) - 1, 1 }, /* seq */
 		{ CUT + 8, 8, 1ULL << 62, 0 },
-		{ CUT + 16, 8, 1ULL << 62, 0 },	/* marked_change */
-		{ CUT + 24, 1, 64, 0 },		/* rank */
-		{ CUT + 25, 1, 1, 0 },		/* holder does not survive */
+		{ CUT + 16, 8, 1ULL << 62, 0 }, /* marked_index */
+		{ CUT + 24, 1, 64, 0 }, /* rank */
+		{ CUT + 25, 1, 1, 0 }, /* holder does not survive */
 		{ CUT + 25, 1, 64, 0 },
-		{ CUT + 26, 1, 2, 0 },		/* dir */
-		{ CUT + 26, 1, 0, 0 },		/* the log comes first */
+		{ CUT + 26, 1, 2, 0 }, /* dir */
+		{ CUT + 26, 1, 0, 0 }, /* the log comes first */
 		{ CUT + 27, 1, 1, 0 },
-		{ CUT + LEN + 24, 1, 1, 0 },	/* duplicate stream */
+		{ CUT + LEN + 24, 1, 1, 0 }, /* duplicate stream */
 		{ CUT + 2 * LEN + 24, 1, 0, 0 },
-		{ CUT + 3 * LEN, 8, 0x2, 0 },	/* regions ascend */
+		{ CUT + 3 * LEN, 8, 0x2, 0 }, /* regions ascend */
 		{ CUT + 3 * LEN + 26, 1, 1, 0 },
 	};
 	u8 p[512];
