@@ -187,11 +187,11 @@
 	  "the proposer adopts the value of the lowest ballot")                \
 	X(DUPLICATE_VOTE, "Any node of the closing view accepts", "V10",       \
 	  "a duplicated vote counts twice")                                    \
-	X(INCARNATION_IGNORED, "Identity", "V11",                              \
+	X(INCARNATION_IGNORED, "Incarnations", "V11",                          \
 	  "a restarted node is mistaken for its previous incarnation")         \
-	X(DUPLICATE_ID_ACCEPTED, "Identity", "disruption",                     \
+	X(DUPLICATE_ID_ACCEPTED, "Incarnations", "disruption",                 \
 	  "two nodes with the same id are both accepted")                      \
-	X(INCARNATION_UNPROBED, "Identity", "disruption",                      \
+	X(INCARNATION_UNPROBED, "Incarnations", "disruption",                  \
 	  "an incarnation is believed before it has replied to a probe")       \
 	X(NO_TIE_BREAKER, "Quorum", "V10",                                     \
 	  "any half of the votes is a quorum")                                 \
@@ -211,7 +211,7 @@
 	  "every node starts its ballot at once")                              \
 	X(NO_FLAP_DAMPING, "Flap damping", "disruption",                       \
 	  "a flapping node is readmitted at once")                             \
-	X(INCARNATION_REUSED, "Identity", "V11",                               \
+	X(INCARNATION_REUSED, "Incarnations", "V11",                           \
 	  "a node rejoins with its old incarnation")                           \
 	X(FIXED_TIMEOUTS, "Round trips", "V11",                                \
 	  "timeouts do not grow with the RTT")                                 \
