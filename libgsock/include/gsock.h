@@ -120,7 +120,7 @@ int gsock_set_props(int fd, const struct group_props *props);
 int gsock_get_props(int fd, struct group_props *props);
 /*
  * Get the owner of the socket's group, and the mode that controls who may join
- * and send. -ENOTCONN: the socket is not a member.
+ * and send. -ENOTCONN: the socket is not a member, or is suspended.
  */
 int gsock_get_owner(int fd, struct group_owner *owner);
 /*
