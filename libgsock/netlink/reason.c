@@ -46,7 +46,7 @@ static const struct reason node_reasons[] = {
 	[GSOCK_NODE_REASON_UNRECOVERABLE] = { "unrecoverable",
 		"rejoining: no node can retransmit the messages that the view change needs" },
 	[GSOCK_NODE_REASON_HIGH_RTT] = { "high-rtt",
-		"the round-trip time exceeds the detection timeout" },
+		"the round-trip time exceeds the detection time" },
 };
 
 static const struct reason peer_reasons[] = {

@@ -134,7 +134,7 @@ check 'restore: earlier lines are rolled back, too' \
 	gsockctl restore $conf
 write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
 check 'inconsistent settings are rejected' \
-	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection timeout must be" \
+	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection time must be" \
 	gsockctl -b $conf
 
 # ---- changing a running node ----

@@ -51,7 +51,7 @@ static const struct verb node_verbs[] = {
 	  "                  their groups. none: continue as a separate\n"
 	  "                  cluster, which permits split brain\n"
 	  "  heartbeat       10 to 10000: heartbeat interval in milliseconds\n"
-	  "  detect          30 to 60000: detection timeout in milliseconds,\n"
+	  "  detect          30 to 60000: detection time in milliseconds,\n"
 	  "                  at least 3 heartbeats. The default of 1200\n"
 	  "                  tolerates virtual machines that pause for a\n"
 	  "                  second\n"

@@ -59,7 +59,7 @@ enum gsock_node_state {
  * @GSOCK_NODE_REASON_UNRECOVERABLE: rejoining, because no node can retransmit
  *   the messages that the view change needs
  * @GSOCK_NODE_REASON_HIGH_RTT: the round-trip time to a node of the view
- *   exceeds the detection timeout
+ *   exceeds the detection time
  */
 enum gsock_node_reason {
 	GSOCK_NODE_REASON_NONE,

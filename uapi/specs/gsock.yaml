@@ -93,7 +93,7 @@ definitions:
           view change needs
       - name: high-rtt
         doc: the round-trip time to a node of the view exceeds the detection
-          timeout
+          time
   -
     name: partition
     type: enum
@@ -240,7 +240,7 @@ attribute-sets:
       - name: detect-ms
         type: u32
         doc: |
-          Detection timeout: a node that is silent for this long is suspected.
+          Detection time: a node that is silent for this long is suspected.
           At least three heartbeat intervals. The default is 1200, which
           tolerates virtual machines that pause for a second.
         checks: { min: 30, max: 60000 }
