@@ -40,21 +40,21 @@ static struct gsk_dev *to_gsk_dev(const struct device *dev)
 /* ---- attributes ---- */
 
 enum gsk_stat {
-	GSK_FIG_VIEW_ID,
-	GSK_FIG_MEMBERS,
-	GSK_FIG_ORDER,
-	GSK_FIG_MSG_MAX,
-	GSK_FIG_LOCALS,
-	GSK_FIG_BACKLOG,
-	GSK_FIG_QUEUE_LEN,
-	GSK_FIG_QUEUE_BYTES,
-	GSK_FIG_DELIVERED,
-	GSK_FIG_SENT,
+	GSK_STAT_VIEW_ID,
+	GSK_STAT_MEMBERS,
+	GSK_STAT_ORDER,
+	GSK_STAT_MSG_MAX,
+	GSK_STAT_LOCALS,
+	GSK_STAT_BACKLOG,
+	GSK_STAT_QUEUE_LEN,
+	GSK_STAT_QUEUE_BYTES,
+	GSK_STAT_DELIVERED,
+	GSK_STAT_SENT,
 };
 
 struct gsk_group_attr {
 	struct device_attribute attr;
-	enum gsk_stat what;
+	enum gsk_stat which;
 };
 
 static const char *const gsk_orders[] = {
@@ -65,32 +65,32 @@ static const char *const gsk_orders[] = {
 
 static ssize_t gsk_stat_text(const struct gpe_group_info *g,
 			     const struct gsk_group_stats *f,
-			     enum gsk_stat what, char *buf)
+			     enum gsk_stat which, char *buf)
 {
-	switch (what) {
-	case GSK_FIG_VIEW_ID:
+	switch (which) {
+	case GSK_STAT_VIEW_ID:
 		return sysfs_emit(buf, "%llu.%llu\n", g->installed.epoch,
 				  g->installed.seq);
-	case GSK_FIG_MEMBERS:
+	case GSK_STAT_MEMBERS:
 		return sysfs_emit(buf, "%u\n", g->view->n);
-	case GSK_FIG_ORDER:
+	case GSK_STAT_ORDER:
 		return sysfs_emit(buf, "%s\n",
 				  gsk_orders[gpe_props_level(&g->props)]);
-	case GSK_FIG_MSG_MAX:
+	case GSK_STAT_MSG_MAX:
 		return sysfs_emit(buf, "%u\n", g->props.msg_max ?
 						       g->props.msg_max :
 						       GROUP_MSG_MAX);
-	case GSK_FIG_LOCALS:
+	case GSK_STAT_LOCALS:
 		return sysfs_emit(buf, "%u\n", f->locals);
-	case GSK_FIG_BACKLOG:
+	case GSK_STAT_BACKLOG:
 		return sysfs_emit(buf, "%u\n", g->backlog);
-	case GSK_FIG_QUEUE_LEN:
+	case GSK_STAT_QUEUE_LEN:
 		return sysfs_emit(buf, "%u\n", f->queued);
-	case GSK_FIG_QUEUE_BYTES:
+	case GSK_STAT_QUEUE_BYTES:
 		return sysfs_emit(buf, "%llu\n", f->queued_bytes);
-	case GSK_FIG_DELIVERED:
+	case GSK_STAT_DELIVERED:
 		return sysfs_emit(buf, "%llu\n", g->delivered);
-	case GSK_FIG_SENT:
+	case GSK_STAT_SENT:
 		return sysfs_emit(buf, "%llu\n", g->sent);
 	}
 	return -EINVAL;
@@ -110,29 +110,29 @@ static ssize_t gsk_group_show(struct device *dev,
 		gsk_group_stats(gn, info.host, &f);
 		ret = gsk_stat_text(
 			&info, &f,
-			container_of(attr, struct gsk_group_attr, attr)->what,
+			container_of(attr, struct gsk_group_attr, attr)->which,
 			buf);
 	}
 	spin_unlock_bh(&gn->lock);
 	return ret;
 }
 
-#define GSK_STAT(_name, _what)                                     \
+#define GSK_STAT(_name, _which)                                    \
 	static struct gsk_group_attr gsk_attr_##_name = {          \
 		.attr = __ATTR(_name, 0444, gsk_group_show, NULL), \
-		.what = _what,                                     \
+		.which = _which,                                   \
 	}
 
-GSK_STAT(view_id, GSK_FIG_VIEW_ID);
-GSK_STAT(members, GSK_FIG_MEMBERS);
-GSK_STAT(order, GSK_FIG_ORDER);
-GSK_STAT(msg_max, GSK_FIG_MSG_MAX);
-GSK_STAT(local_members, GSK_FIG_LOCALS);
-GSK_STAT(backlog, GSK_FIG_BACKLOG);
-GSK_STAT(queue_len, GSK_FIG_QUEUE_LEN);
-GSK_STAT(queue_bytes, GSK_FIG_QUEUE_BYTES);
-GSK_STAT(delivered, GSK_FIG_DELIVERED);
-GSK_STAT(sent, GSK_FIG_SENT);
+GSK_STAT(view_id, GSK_STAT_VIEW_ID);
+GSK_STAT(members, GSK_STAT_MEMBERS);
+GSK_STAT(order, GSK_STAT_ORDER);
+GSK_STAT(msg_max, GSK_STAT_MSG_MAX);
+GSK_STAT(local_members, GSK_STAT_LOCALS);
+GSK_STAT(backlog, GSK_STAT_BACKLOG);
+GSK_STAT(queue_len, GSK_STAT_QUEUE_LEN);
+GSK_STAT(queue_bytes, GSK_STAT_QUEUE_BYTES);
+GSK_STAT(delivered, GSK_STAT_DELIVERED);
+GSK_STAT(sent, GSK_STAT_SENT);
 
 static struct attribute *gsk_group_attrs[] = {
 	&gsk_attr_view_id.attr.attr,
