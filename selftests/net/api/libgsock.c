@@ -371,6 +371,53 @@ TEST(refusals_keep_errno_text_and_attribute)
 	gsock_rec_free(NULL);
 }
 
+/* Find the eviction in the fault log, which the kernel's worker writes later. */
+static struct gsock_rec *find_eviction(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *faults;
+
+	if (gsock_fault_list(ctx, &faults) || !faults)
+		return NULL;
+	if (gsock_rec_num(faults, GSOCK_A_FAULT_TYPE) == GSOCK_FAULT_TYPE_EVICTED)
+		return faults;
+	gsock_rec_free(faults);
+	return NULL;
+}
+
+TEST(fault_log_names_an_evicted_member)
+{
+	const struct group_props props = { .slow_ms = 100 };
+	int slow = gsock_open(0), sender = gsock_open(0), reason, i;
+	struct gsock_rec *fault = NULL;
+	struct sockaddr_group self;
+	struct gsock_ctx *ctx;
+	static char buf[10000];
+
+	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
+	ASSERT_EQ(gsock_set_props(slow, &props), 0);
+	ASSERT_EQ(gsock_join(slow, "evicts") ?: gsock_join_wait(slow, DEADLINE_MS), 0);
+	ASSERT_EQ(gsock_self(slow, &self), 0);
+	ASSERT_EQ(gsock_set_loopback(sender, 0), 0);
+	ASSERT_EQ(gsock_join(sender, "evicts") ?: gsock_join_wait(sender, DEADLINE_MS), 0);
+	for (i = 0; i < DEADLINE_MS / 50 && !fault; i++) {
+		while (!gsock_send(sender, buf, sizeof(buf), GSOCK_ORDER_DEFAULT, MSG_DONTWAIT) &&
+		       !(fault = find_eviction(ctx)))
+			;
+		usleep(50000);
+		fault = fault ?: find_eviction(ctx);
+	}
+	ASSERT_NE(fault, NULL);
+	reason = gsock_rec_num(fault, GSOCK_A_FAULT_REASON);
+	EXPECT_STREQ(gsock_fault_reason_name(reason), "overrun");
+	EXPECT_EQ(gsock_rec_num(fault, GSOCK_A_FAULT_MEMBER_PORT), self.sgr_port);
+	EXPECT_STREQ(gsock_rec_str(fault, GSOCK_A_FAULT_GROUP_NAME), "evicts");
+	EXPECT_STREQ(gsock_fault_reason_name(-1), "unknown");
+	gsock_rec_free(fault);
+	gsock_ctx_free(ctx);
+	close(sender);
+	close(slow);
+}
+
 TEST(monitor_reports_a_new_group)
 {
 	struct pollfd p = { .events = POLLIN };

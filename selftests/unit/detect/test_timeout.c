@@ -268,7 +268,7 @@ static struct u_net *slow_cluster(u32 ms)
 	return net;
 }
 
-static void gpe_reason__detection_below_the_round_trip(void **state)
+static void gpe_path_high_rtt__detection_below_the_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
@@ -407,7 +407,8 @@ int main(void)
 		cmocka_unit_test(gpe_suspect_timeout__is_bounded),
 		cmocka_unit_test(gpe_lag_record__advertised_to_peers),
 		cmocka_unit_test(gpe_update_suspects__fifty_ms),
-		cmocka_unit_test(gpe_reason__detection_below_the_round_trip),
+		cmocka_unit_test(
+			gpe_path_high_rtt__detection_below_the_round_trip),
 		cmocka_unit_test(gpe_paxos_msg_tick__no_part_twice),
 		cmocka_unit_test(gpe_credit_rx_update__credit_arrives_late),
 		cmocka_unit_test(gpe_nack_list__once_a_round_trip),
