@@ -189,35 +189,37 @@ all_recovered() {
 		wait_for 20 in_view 5 1 2 3 4 5
 }
 
-bad_cable() {
+link_down() {
 	local was
 	was=$(ballots 1 2 3 5)
 	both_directions block 2 4 && excluded 4 "$was" && message_arrives 1 1 2 3 5 &&
 		both_directions unblock 2 4 && all_recovered
 }
-scenario 'bad-cable: if two nodes cannot communicate, the junior is excluded' bad_cable
+scenario 'link-down: if two nodes cannot communicate, the junior is excluded' link_down
 
-asymmetric() {
+asymmetric_link() {
 	local was
 	was=$(ballots 1 2 4 5)
 	block 2 3 && excluded 3 "$was" && unblock 2 3 && all_recovered
 }
-scenario 'asymmetric: the junior is also excluded if one direction fails' asymmetric
+scenario 'asymmetric-link: the junior is also excluded if one direction fails' \
+	asymmetric_link
 
 # The most senior node, 1, cannot reach nodes 2 and 3. The largest clique wins over
 # seniority, so node 1 is excluded.
-bad_senior() {
+senior_links_down() {
 	local was
 	was=$(ballots 2 3 4 5)
 	both_directions block 1 '2 3' && excluded 1 "$was" &&
 		both_directions unblock 1 '2 3' && all_recovered
 }
-scenario 'bad-senior: a senior node that cannot reach two others is excluded' bad_senior
+scenario 'senior-links-down: a senior node that cannot reach two others is excluded' \
+	senior_links_down
 
 # Each link of a ring loses one direction, so no three nodes form a clique. No node may
 # continue, all members must be notified, and the number of ballots must be bounded. A
 # node that was excluded before the last link failed is in the state "joining".
-p3_one_way() {
+one_way_links() {
 	local i was out='\(suspended\|joining\)'
 	block 1 2 2 3 3 4 4 5 5 1 || return
 	for i in 1 2 3 4 5; do
@@ -230,17 +232,18 @@ p3_one_way() {
 	unblock 1 2 2 3 3 4 4 5 5 1 || return
 	all_recovered
 }
-scenario 'p3-one-way: no node continues without a clique of three' p3_one_way
+scenario 'one-way-links: no node continues without a clique of three' one_way_links
 
 # Only node 1 receives from node 5. Node 5 must be the only node that is excluded.
-p7_drop() {
+single_link() {
 	local was out
 	was=$(ballots 1 2 3 4)
 	out=$(suspensions 1 2 3 4)
 	block 5 '2 3 4' && excluded 5 "$was" && [ "$(suspensions 1 2 3 4)" = "$out" ] &&
 		unblock 5 '2 3 4' && all_recovered
 }
-scenario 'p7-drop: only the node whose packets three others lose is excluded' p7_drop
+scenario 'single-link: only the node whose packets three others lose is excluded' \
+	single_link
 
 # Node 5 flaps until its growing hold-off delays the rejoin by more than 4 s. Without a
 # hold-off a rejoin takes about a second, or more in a slow guest.
@@ -280,7 +283,7 @@ one_last_view() {
 		sed 's/ joined.*//; s/ left.*//' | sort -u | wc -l)" = 1 ]
 }
 
-p5_merge() {
+minority_rejoin() {
 	local n
 	restart_members minority && both_directions block '1 2 3' '4 5' || return
 	wait_for 6 in_view 3 1 2 3 && wait_for 10 log_has 4 '^suspended' &&
@@ -295,9 +298,10 @@ p5_merge() {
 		wait_for 10 one_last_view 1 2 3 4 5 &&
 		[ $(($(log_count 1 '^view') - n)) -le 2 ] && message_arrives 5 1 2 3 4 5
 }
-scenario 'p5-merge: two of five nodes are suspended, and rejoin together' p5_merge
+scenario 'minority-rejoin: two of five nodes are suspended, and rejoin together' \
+	minority_rejoin
 
-p14_merge() {
+partition_merge() {
 	local i
 	restart_members parts || return
 	both_directions block '1 4' '2 5' 3 '1 2 4 5' || return
@@ -307,16 +311,17 @@ p14_merge() {
 	for i in 1 2 3 4 5; do log_has "$i" '^resumed' || return; done
 	message_arrives 2 1 2 3 4 5
 }
-scenario 'p14-merge: three partitions without a quorum merge into one view' p14_merge
+scenario 'partition-merge: three partitions without a quorum merge into one view' \
+	partition_merge
 
-all_apart() {
+all_isolated() {
 	local i
 	link_cut 1 2 3 4 5
 	for i in 1 2 3 4 5; do wait_for 10 state "$i" suspended || return; done
 	link_heal 1 2 3 4 5
 	all_recovered && message_arrives 3 1 2 3 4 5
 }
-scenario 'all-apart: five isolated nodes are suspended, and merge again' all_apart
+scenario 'all-isolated: five isolated nodes are suspended, and merge again' all_isolated
 
 # ---- five nodes: partition policy "none" ----
 
@@ -374,7 +379,7 @@ crash() {
 boot() { link_up "$1" && node_config "$1" "$2"; }
 reboot() { crash "$1" && boot "$1" "$2"; }
 
-p4_reform() {
+lossy_crashes() {
 	local i
 	group=reform
 	members reform 1 2 3 || return
@@ -386,8 +391,8 @@ p4_reform() {
 	for i in 1 2 3; do tc -n "n$i" qdisc del dev eth0 root || return; done
 	boot 4 5 && boot 5 5 && wait_for 60 all_in_view 5 1 2 3 4 5
 }
-scenario 'p4-reform: three nodes survive two simultaneous crashes, with packet loss' \
-	p4_reform
+scenario 'lossy-crashes: three nodes survive two simultaneous crashes, with packet loss' \
+	lossy_crashes
 
 # more_ballots COUNT NODE...: succeed if these nodes have started more than COUNT
 # ballots. The next ballot admits the joining node, so crashing that node afterwards
@@ -397,7 +402,7 @@ more_ballots() {
 	shift
 	[ "$(ballots "$@")" -gt "$n" ]
 }
-p6_join_crash() {
+crash_in_join() {
 	local i n rest
 	for i in 5 4; do
 		rest=$(others "$i")
@@ -417,7 +422,7 @@ p6_join_crash() {
 	done
 	message_arrives 1 1 2 3
 }
-scenario 'p6-join-crash: the cluster continues when a joining node crashes' p6_join_crash
+scenario 'crash-in-join: the cluster continues when a joining node crashes' crash_in_join
 
 total_failure() {
 	local i
@@ -435,7 +440,7 @@ check 'all five nodes can be removed' nodes_down
 # ---- three nodes ----
 
 group=three
-p7_restarts() {
+periodic_restart() {
 	nodes_up 3 && members three 2 3 || return
 	for _ in 1 2 3; do
 		reboot 1 3 || return
@@ -445,7 +450,8 @@ p7_restarts() {
 	done
 	! log_has 2 '^suspended' && ! log_has 3 '^suspended'
 }
-check 'p7-restarts: two nodes continue while the third restarts repeatedly' p7_restarts
+check 'periodic-restart: two nodes continue while the third restarts repeatedly' \
+	periodic_restart
 kill_bg m2 m3
 check 'all three nodes can be removed' nodes_down
 
@@ -479,22 +485,23 @@ rtt_reported() {
 	in_node 1 gsockctl node show |
 		grep -q "^state *normal: the round-trip time exceeds the detection time of $((300 * scale)) ms: [0-9]* ms to node [23] "
 }
-slow_death() {
+latency_crash() {
 	nodes_up 3 && add_delay 1 2 3 && set_detect_time 1 300 && set_detect_time 2 300 &&
 		wait_for 20 rtt_reported && crash 3 && wait_for 20 all_in_view 2 1 2
 }
-check 'slow-death: two nodes survive a crash, with an RTT above the detection time' slow_death
-slow_join() {
+check 'latency-crash: two nodes survive a crash, with an RTT above the detection time' \
+	latency_crash
+latency_join() {
 	link_up 3 && add_delay 3 && node_config 3 3 && set_detect_time 3 300 &&
 		wait_for 40 all_in_view 3 1 2 3
 }
-check 'slow-join: a node is admitted, with an RTT above the detection time' slow_join
+check 'latency-join: a node is admitted, with an RTT above the detection time' latency_join
 check 'the high-latency nodes can be removed' nodes_down
 
 # ---- four nodes ----
 
 group=four
-halved() {
+split_2_2() {
 	local i
 	nodes_up 4 && members four 1 2 3 4 && both_directions block '1 2' '3 4' ||
 		return
@@ -504,7 +511,7 @@ halved() {
 	for i in 1 2 3 4; do wait_for 60 log_has "$i" '^resumed' || return; done
 	message_arrives 1 1 2 3 4
 }
-check 'four-halved: both halves of four nodes are suspended until they merge' halved
+check 'split-2-2: both halves of four nodes are suspended until they merge' split_2_2
 kill_bg m1 m2 m3 m4
 check 'all four nodes can be removed' nodes_down
 
@@ -532,15 +539,15 @@ check 'the three nodes can be removed' nodes_down
 # ---- two nodes ----
 
 group=two
-two_tie() {
+split_1_1() {
 	nodes_up 2 && members two 1 2 || return
 	link_cut 2
 	wait_for 6 in_view 1 1 && wait_for 10 state 2 suspended &&
 		quorum 1 yes && quorum 2 no && message_arrives 1 1 || return
 	link_heal 2 && wait_for 20 in_view 2 1 2 && log_has 2 '^resumed'
 }
-check 'two-tie: of two nodes the senior continues, and the junior is suspended' two_tie
-senior_reboots() {
+check 'split-1-1: of two nodes the senior continues, and the junior is suspended' split_1_1
+senior_restart() {
 	local n
 	n=$(log_count 2 '^resumed')
 	kill_bg m1
@@ -550,8 +557,8 @@ senior_reboots() {
 	wait_for 10 in_view 2 1 2 && [ "$(log_count 2 '^resumed')" -gt "$n" ] &&
 		message_arrives 1 1 2
 }
-check 'senior-reboots: two nodes form a new cluster after the senior restarts' \
-	senior_reboots
+check 'senior-restart: two nodes form a new cluster after the senior restarts' \
+	senior_restart
 kill_bg m1 m2
 check 'both nodes can be removed' nodes_down
 rm -rf "$dir"
