@@ -7,9 +7,10 @@ check_deps := $(test_deps) $(B)/deps-ynl.stamp
 $(check_deps): | $(B)/deps-build.stamp
 
 # The engine in user space, on top of the shim.
-ENGINE_INC := -Iselftests/shim -Ikmod/engine -Iuapi
+ENGINE_INC := -Iselftests -Iselftests/shim -Ikmod/engine -Iuapi
 engine_src := $(wildcard kmod/engine/*.c kmod/engine/*/*.c)
 shim_src := $(wildcard selftests/shim/*.c)
+host_src := $(wildcard selftests/host/*.c)
 SAN := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all
 # Use the population count instruction for node sets, as the kernel does.
 POPCNT := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)

@@ -75,7 +75,7 @@ void __wrap_gpe_step(struct gpe_node *node, u64 now, struct gpe_event *ev,
 	static enum part part[NODES];
 	u32 i = 0;
 
-	while (i < NODES - 1 && net && net->node[i].engine != node)
+	while (i < NODES - 1 && net && net->node[i].host.engine != node)
 		i++;
 	/* Attribute a continuation step to the event that started it. */
 	if (!out->more)
@@ -99,7 +99,7 @@ static int try_send(struct u_sock *s, u8 level, struct gpe_shim_buf *buf)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.handle = &s->local;
+	ev.submit.handle = &s->base.local;
 	ev.submit.buf = buf;
 	ev.submit.len = buf->len;
 	ev.submit.level = level;
@@ -111,14 +111,14 @@ static int try_send(struct u_sock *s, u8 level, struct gpe_shim_buf *buf)
 static void send_one(struct u_sock *s, u8 level, u32 len)
 {
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
-	u32 wakes = s->host->wakes;
+	u32 wakes = s->base.group->wakes;
 	int ret;
 
 	memset(buf->data, 0, len);
 	while ((ret = try_send(s, level, buf)) == -EAGAIN) {
-		for (; s->host->wakes == wakes; read_all())
+		for (; s->base.group->wakes == wakes; read_all())
 			u_run(net, GAP_NS);
-		wakes = s->host->wakes;
+		wakes = s->base.group->wakes;
 	}
 	assert_int_equal(ret, 0);
 	gpe_buf_put(buf);

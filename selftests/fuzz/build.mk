@@ -2,7 +2,7 @@
 # The libFuzzer targets.
 .PHONY: fuzz fuzz-programs fuzz-coverage
 F := $(B)/fuzz
-fuzz_step_src := selftests/fuzz/fuzz_step.c $(wildcard selftests/fuzz/step_*.c)
+fuzz_step_src := selftests/fuzz/fuzz_step.c $(wildcard selftests/fuzz/step_*.c) $(host_src)
 FUZZ_WRAP := -Wl,--wrap=gpe_cell_put
 
 # Only the engine's branches guide libFuzzer. Comparisons are not traced: that

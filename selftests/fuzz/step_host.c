@@ -10,6 +10,7 @@
 #include "gpe_capture.h"
 #include "stream/region.h"
 #include "cluster/paxos.h"
+#include "host/host.h"
 #include "step.h"
 
 enum {
@@ -209,25 +210,8 @@ static void deliver(struct fuzz_host *h, struct group *g, const struct sock *to,
 
 static void transmit(struct fuzz_host *h, const struct gpe_act_send *send)
 {
-	struct gpe_shim_buf *buf;
-	u32 i, at = send->hdr_len;
+	struct gpe_shim_buf *buf = host_datagram(&out, send);
 
-	/* struct gsk_dgram has pages for GPE_DGRAM_MAX bytes. */
-	CHECK(send->len <= GPE_DGRAM_MAX && send->n_segs <= GPE_SEGS_MAX);
-	CHECK(send->hdr_len <= GPE_HDR_MAX && send->hdr >= out.arena &&
-	      send->hdr + send->hdr_len <= out.arena + GPE_ARENA);
-	buf = gpe_shim_buf_new(send->len);
-	memcpy(buf->data, send->hdr, send->hdr_len);
-	for (i = 0; i < send->n_segs; i++) {
-		const struct gpe_seg *seg = &send->segs[i];
-		const struct gpe_shim_buf *from = seg->buf;
-
-		check_range(from, seg->off, seg->len);
-		memcpy(buf->data + at, from->data + seg->off, seg->len);
-		at += seg->len;
-	}
-	CHECK(at + send->pad == send->len);
-	memset(buf->data + at, 0, send->pad);
 	world.transmit(h, send->mcast ? U64_MAX : send->paths, buf);
 	gpe_buf_put(buf);
 }
@@ -358,8 +342,7 @@ static void step(struct fuzz_host *h, struct gpe_event *ev)
 	long before = gpe_shim_bytes;
 	u32 i;
 
-	for (i = gpe_pool_need(h->engine); i; i--)
-		gpe_pool_add(h->engine, gpe_alloc(GPE_CELL_SIZE));
+	host_refill(h->engine);
 	engine_step(h, ev);
 	world.steps++;
 	h->more = out.more;
@@ -582,12 +565,10 @@ void fuzz_start(struct fuzz_host *h)
 
 void fuzz_stop(struct fuzz_host *h)
 {
-	struct gpe_rec *rec, *next;
 	u32 i;
 
 	fuzz_inspect(h);
-	list_for_each_entry_safe(rec, next, &h->log, link)
-		gpe_rec_free(h->engine, rec);
+	host_log_free(h->engine, &h->log);
 	for (i = 0; i < FUZZ_SOCKS; i++)
 		if (h->sock[i])
 			sock_free(h, h->sock[i]);

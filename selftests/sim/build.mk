@@ -5,7 +5,7 @@
 
 SIM_INC := $(ENGINE_INC) -Iselftests/sim -Iselftests/checker
 sim_src := $(wildcard selftests/sim/*.c selftests/sim/*/*.c)
-sim_lib_src := $(engine_src) $(shim_src) $(checker_src)
+sim_lib_src := $(engine_src) $(shim_src) $(host_src) $(checker_src)
 
 # $(eval $(call sim_rule,NAME,FLAGS,SOURCES,OBJECTS)): build $(B)/NAME from SOURCES and
 # from OBJECTS that it shares with another program.
@@ -34,9 +34,9 @@ $(B)/mutants/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
 	@selftests/sim/mutants/patch.sh make $(@D)
 	@touch $@
 $(mutant_src): $(B)/mutants/stamp ;
-$(call objects,$(B)/obj/sim-mutants,$(sim_src) $(shim_src)): $(B)/mutants/stamp
+$(call objects,$(B)/obj/sim-mutants,$(sim_src) $(shim_src) $(host_src)): $(B)/mutants/stamp
 $(eval $(call sim_rule,sim-mutants,-O2 -g -DGPE_MUTANTS -include selftests/sim/mutants/mutants.h \
-	-I$(B)/mutants/engine,$(sim_src) $(mutant_src) $(shim_src) $(checker_src)))
+	-I$(B)/mutants/engine,$(sim_src) $(mutant_src) $(shim_src) $(host_src) $(checker_src)))
 
 SEEDS ?= 500
 FIRST ?= 1

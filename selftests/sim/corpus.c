@@ -144,7 +144,7 @@ static void add_cuts(const struct sim_node *n)
 
 static u8 sock_nr(const struct sim_node *n, struct gpe_local *const *local_at)
 {
-	return container_of(local_at, struct sim_sock, local) - n->sock;
+	return container_of(local_at, struct sim_sock, base.local) - n->sock;
 }
 
 static struct fuzz_op join_op(const struct sim_node *n,

@@ -13,7 +13,7 @@ enum undo { UNDO_FLAP, UNDO_BEARER, UNDO_NOMEM, UNDO_PEER, UNDO_MTU };
 
 static bool runs(const struct sim_node *n)
 {
-	return n->engine && n->paused_until <= S.now;
+	return n->host.engine && n->paused_until <= S.now;
 }
 
 u32 sim_alive(void)
@@ -21,7 +21,7 @@ u32 sim_alive(void)
 	u32 i, n = 0;
 
 	for (i = 0; i < S.n_nodes; i++)
-		n += !!S.node[i].engine;
+		n += !!S.node[i].host.engine;
 	return n;
 }
 
@@ -53,7 +53,7 @@ static void crash(struct sim_node *n)
 {
 	struct gpe_event bye = { .type = GPE_EV_GOODBYE };
 
-	if (!n->engine || sim_alive() < 2)
+	if (!n->host.engine || sim_alive() < 2)
 		return;
 	if (runs(n) && sim_chance(S.mix.goodbye)) {
 		sim_trace("node %u sends GOODBYE", n->index);
@@ -115,7 +115,7 @@ static void wall(struct sim_node *n)
 	sim_trace("node %u: wall clock off by %lld s", n->index, s);
 	if (!runs(n))
 		return;
-	gpe_node_info(n->engine, &info);
+	gpe_node_info(n->host.engine, &info);
 	ev.config.cfg = info.cfg;
 	ev.config.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
@@ -295,7 +295,7 @@ static void restore_links(struct sim_node *n)
 
 static void start(struct sim_node *n)
 {
-	if (!n->engine && n->paused_until <= S.now)
+	if (!n->host.engine && n->paused_until <= S.now)
 		sim_node_start(n);
 }
 
@@ -366,7 +366,7 @@ void sim_undo(struct sim_node *n, u32 what)
 			flap(n);
 		break;
 	case UNDO_BEARER:
-		if (n->engine && !n->bearer)
+		if (n->host.engine && !n->bearer)
 			sim_node_bearer(n, true);
 		break;
 	case UNDO_NOMEM:
@@ -374,7 +374,7 @@ void sim_undo(struct sim_node *n, u32 what)
 		break;
 	case UNDO_PEER:
 	case UNDO_MTU:
-		if (n->engine)
+		if (n->host.engine)
 			sim_node_peer(n, to, true);
 		break;
 	}
@@ -391,10 +391,10 @@ static void heal_node(struct sim_node *n)
 		S.late_at = max(S.late_at, n->paused_until);
 		n->paused_until = S.now;
 		sim_clock_resume(n);
-		if (n->engine)
+		if (n->host.engine)
 			sim_node_rearm(n);
 	}
-	if (!n->engine)
+	if (!n->host.engine)
 		return;
 	if (!n->bearer)
 		sim_node_bearer(n, true);
@@ -407,7 +407,7 @@ static u32 votes_alive(void)
 	u32 i, votes = 0;
 
 	for (i = 0; i < S.n_nodes; i++)
-		votes += S.node[i].engine ? S.node[i].votes : 0;
+		votes += S.node[i].host.engine ? S.node[i].votes : 0;
 	return votes;
 }
 
@@ -421,7 +421,7 @@ static u32 max_expected_votes(void)
 	u32 i, votes = S.n_votes;
 
 	for (i = 0; i < S.n_nodes && !S.aliases; i++)
-		votes += S.node[i].engine ? 0 : S.n_networks - 1;
+		votes += S.node[i].host.engine ? 0 : S.n_networks - 1;
 	return votes;
 }
 
@@ -442,7 +442,7 @@ void sim_heal(void)
 	for (i = 0; i < S.n_nodes; i++)
 		heal_node(&S.node[i]);
 	for (i = 0; i < S.n_nodes; i++)
-		if (!S.node[i].engine &&
+		if (!S.node[i].host.engine &&
 		    (2 * votes_alive() <= max_expected_votes() ||
 		     sim_chance(500)))
 			sim_node_start(&S.node[i]);

@@ -14,13 +14,13 @@ static const char *host_name(const void *host)
 	static char text[24];
 
 	snprintf(text, sizeof(text), "%td",
-		 (const struct sim_group *)host - at->groups);
+		 container_of(host, struct sim_group, base) - at->groups);
 	return text;
 }
 
 static u32 cookie_port(const void *cookie)
 {
-	return ((const struct sim_sock *)cookie)->port;
+	return ((const struct host_sock *)cookie)->port;
 }
 
 static void add(u64 val)

@@ -1,16 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The simulator's event loop, and its network with delay, loss and other faults. */
 #include "wire/packet.h"
+#include "host/queue.h"
 #include "sim.h"
-
-struct sim_event {
-	u64 when;
-	u64 nr;		/* breaks ties deterministically */
-	enum sim_ev_type type;
-	u32 node;
-	u32 path;
-	struct gpe_shim_buf *buf;
-};
 
 enum { HELD = 256 };
 
@@ -22,75 +14,41 @@ static struct {
 } held[HELD];
 static u32 n_held;
 
-static struct sim_event *heap;
-static u32 heap_n, heap_size;
-static u64 heap_nr;
-
-static bool before(const struct sim_event *a, const struct sim_event *b)
-{
-	/* Branch-free, because the result is unpredictable. */
-	return a->when < b->when + (a->nr < b->nr);
-}
+static struct host_queue events;
 
 void sim_schedule(u64 when, enum sim_ev_type type, u32 node, u32 path,
 		  struct gpe_shim_buf *buf)
 {
-	struct sim_event ev = { when, heap_nr++, type, node, path, buf };
-	u32 i = heap_n++;
-
-	if (heap_n > heap_size) {
-		heap_size = heap_size ? 2 * heap_size : 1024;
-		heap = realloc(heap, heap_size * sizeof(*heap));
-		if (!heap)
-			abort();
-	}
-	while (i && before(&ev, &heap[(i - 1) / 2])) {
-		heap[i] = heap[(i - 1) / 2];
-		i = (i - 1) / 2;
-	}
-	heap[i] = ev;
-}
-
-static struct sim_event pop(void)
-{
-	struct sim_event top = heap[0], last = heap[--heap_n];
-	u32 i = 0, c;
-
-	while ((c = 2 * i + 1) < heap_n) {
-		if (c + 1 < heap_n)
-			c += before(&heap[c + 1], &heap[c]);
-		if (!before(&heap[c], &last))
-			break;
-		heap[i] = heap[c];
-		i = c;
-	}
-	heap[i] = last;
-	return top;
+	host_queue_add(&events, (struct host_event){ .at = when,
+						     .type = type,
+						     .node = node,
+						     .path = path,
+						     .buf = buf });
 }
 
 /*
  * Postpone an event of a paused node to the end of the pause. Drop a packet
  * instead if the node is suspended.
  */
-static void defer(struct sim_node *n, const struct sim_event *ev)
+static void defer(struct sim_node *n, const struct host_event *ev)
 {
 	if (ev->type == SIM_EV_PACKET && n->drop_paused) {
 		gpe_buf_put(ev->buf);
 		return;
 	}
-	if (ev->type == SIM_EV_TICK && ev->when == n->tick_at)
+	if (ev->type == SIM_EV_TICK && ev->at == n->tick_at)
 		n->tick_at = n->paused_until;
 	sim_schedule(n->paused_until, ev->type, ev->node, ev->path, ev->buf);
 }
 
-static void dispatch(struct sim_node *n, const struct sim_event *ev)
+static void dispatch(struct sim_node *n, const struct host_event *ev)
 {
-	switch (ev->type) {
+	switch ((enum sim_ev_type)ev->type) {
 	case SIM_EV_PACKET:
 		sim_node_packet(n, ev->path, ev->buf);
 		break;
 	case SIM_EV_TICK:
-		if (n->engine && ev->when == n->tick_at)
+		if (n->host.engine && ev->at == n->tick_at)
 			sim_node_tick(n);
 		break;
 	case SIM_EV_WORK:
@@ -100,7 +58,7 @@ static void dispatch(struct sim_node *n, const struct sim_event *ev)
 		sim_wake(n);
 		break;
 	case SIM_EV_START:
-		if (!n->engine)
+		if (!n->host.engine)
 			sim_node_start(n);
 		break;
 	case SIM_EV_FAULT:
@@ -115,20 +73,20 @@ static void dispatch(struct sim_node *n, const struct sim_event *ev)
 /* Run the next event, if it is due by @until. Return false if there is none. */
 bool sim_next(u64 until)
 {
-	struct sim_event ev;
+	struct host_event ev;
 	struct sim_node *n;
 
-	if (!heap_n || heap[0].when > until) {
+	if (!events.n || host_queue_peek(&events)->at > until) {
 		S.now = until;
 		return false;
 	}
-	ev = pop();
+	ev = host_queue_pop(&events);
 	n = &S.node[ev.node];
-	if (ev.type < SIM_EV_FAULT && n->paused_until > ev.when) {
+	if (ev.type < SIM_EV_FAULT && n->paused_until > ev.at) {
 		defer(n, &ev);
 		return true;
 	}
-	S.now = ev.when;
+	S.now = ev.at;
 	dispatch(n, &ev);
 	return true;
 }
@@ -148,16 +106,7 @@ void sim_net_clear(void)
 {
 	free_held();
 	n_held = 0;
-	while (heap_n) {
-		struct sim_event ev = pop();
-
-		if (ev.buf)
-			gpe_buf_put(ev.buf);
-	}
-	free(heap);
-	heap = NULL;
-	heap_size = 0;
-	heap_nr = 0;
+	host_queue_free(&events);
 }
 
 /*
@@ -177,24 +126,6 @@ u32 sim_path_node(u32 path)
 u32 sim_path_network(u32 path)
 {
 	return path / S.n_nodes;
-}
-
-static struct gpe_shim_buf *datagram(const struct gpe_act_send *send)
-{
-	struct gpe_shim_buf *buf = gpe_shim_buf_new(send->len);
-	u32 i, at = send->hdr_len;
-
-	buf->sent_ns = S.now;
-	memcpy(buf->data, send->hdr, send->hdr_len);
-	for (i = 0; i < send->n_segs; i++) {
-		struct gpe_shim_buf *from = send->segs[i].buf;
-
-		memcpy(buf->data + at, from->data + send->segs[i].off,
-		       send->segs[i].len);
-		at += send->segs[i].len;
-	}
-	memset(buf->data + at, 0, send->pad);
-	return buf;
 }
 
 /*
@@ -350,14 +281,14 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 		arrive(from, path, wait, buf);
 }
 
-void sim_send(struct sim_node *from, const struct gpe_act_send *send)
+void sim_send(struct sim_node *from, const struct gpe_act_send *send,
+	      struct gpe_shim_buf *buf)
 {
-	struct gpe_shim_buf *buf;
 	u64 paths = send->mcast ? U64_MAX : send->paths;
 
 	if (!from->bearer)
 		return;
-	buf = datagram(send);
+	buf->sent_ns = S.now;
 	for (; paths; paths &= paths - 1) {
 		u32 path = __ffs64(paths);
 
@@ -366,5 +297,4 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send)
 		    !(send->mcast && sim_path_node(path) == from->index))
 			send_to(from, path, buf);
 	}
-	gpe_buf_put(buf);
 }

@@ -356,15 +356,13 @@ static bool replay_step(const u8 *p, u32 len)
 	char name[GPE_NAME_MAX + 1];
 	struct gpe_shim_buf *buf = NULL;
 	struct list_head list;
-	u32 need;
 
 	INIT_LIST_HEAD(&list);
 	R.scarce += !!get_unaligned_be16(p + 13);
 	R.p = p + GPE_CAPTURE_EVENT;
 	R.end = p + len;
 	get_event(&ev, &list, &buf, name);
-	for (need = gpe_pool_need(R.engine); need; need--)
-		gpe_pool_add(R.engine, gpe_alloc(GPE_CELL_SIZE));
+	host_refill(R.engine);
 	gpe_step(R.engine, now, &ev, R.out);
 	if (ev.type == GPE_EV_JOIN)
 		gpe_ident_put(ev.join.ident);

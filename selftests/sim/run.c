@@ -290,7 +290,7 @@ static bool votes_right(const struct gpe_node_info *info)
 /* Return true if @n has not converged yet. @up is the number of running nodes. */
 static bool unconverged(struct sim_node *n, u32 up, struct gpe_node_info *info)
 {
-	gpe_node_info(n->engine, info);
+	gpe_node_info(n->host.engine, info);
 	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
 	       !votes_right(info) || sim_node_waiting(n);
 }
@@ -302,7 +302,7 @@ static bool converged(void)
 	u64 epoch = 0;
 
 	for (i = 0; i < S.n_nodes; i++) {
-		if (!S.node[i].engine)
+		if (!S.node[i].host.engine)
 			continue;
 		if (unconverged(&S.node[i], up, &info) ||
 		    (epoch && epoch != info.epoch))
@@ -321,7 +321,7 @@ static void report_unconverged(void)
 	for (i = 0; i < S.n_nodes && at < sizeof(text) - 60; i++) {
 		struct sim_node *n = &S.node[i];
 
-		if (!n->engine || !unconverged(n, up, &info))
+		if (!n->host.engine || !unconverged(n, up, &info))
 			continue;
 		at += snprintf(text + at, sizeof(text) - at,
 			       " %u:%u/%u of %u votes %s(reason %u)", i,
@@ -338,8 +338,9 @@ static void teardown(void)
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++) {
-		if (S.node[i].engine)
+		if (S.node[i].host.engine)
 			sim_node_crash(&S.node[i]);
+		host_destroy(&S.node[i].host);
 		free(S.node[i].groups);
 		free(S.node[i].sock);
 	}
@@ -413,13 +414,13 @@ void sim_run_case(const struct sim_case *c)
 		await_convergence();
 	}
 	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		if (S.node[i].engine)
+		if (S.node[i].host.engine)
 			sim_read(&S.node[i], true);
 	/* Check for lost messages before leaks, since that report is more useful. */
 	if (!S.failed)
 		check_end();
 	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		if (S.node[i].engine)
+		if (S.node[i].host.engine)
 			sim_bound_quiescent(&S.node[i]);
 	teardown();
 }

@@ -9,7 +9,7 @@
 #define SIM_H
 
 #include "gpe_info.h"
-#include "gpe_step.h"
+#include "host/host.h"
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
@@ -29,7 +29,6 @@ enum {
 /* A quarter of the default, to get more view changes per simulated second. */
 #define SIM_DETECT_NS (300 * SIM_MS)
 
-struct sim_group;
 struct sim_member;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
@@ -51,17 +50,12 @@ struct sim_xfer {
 
 /* A socket. The entry is free while it is not bound. */
 struct sim_sock {
+	struct host_sock base;
 	struct sim_node *node;
-	struct sim_group *host;
-	struct gpe_local *local;
 	struct sim_member *member;
 	u32 group;
-	u32 port;
-	bool bound;
-	bool client;
 	bool closing;
 	bool shutdown; /* leaves by shutdown(), and reads its last view */
-	bool attached;
 	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;
 	struct gpe_addr peer;	/* destination of unicasts */
@@ -75,8 +69,7 @@ struct sim_sock {
 
 /* A group on one node, with the records that are not read yet. */
 struct sim_group {
-	struct list_head log;
-	u32 group;
+	struct host_group base;
 	u64 unread;		/* cost of the messages in the log, bytes */
 	bool has_remote; /* the view has members on other nodes */
 };
@@ -93,10 +86,9 @@ struct sim_clock {
 };
 
 struct sim_node {
+	struct host host;
 	u32 index;
 	u64 inc;
-	struct gpe_node *engine;
-	struct gpe_out *out;
 	struct sim_clock clock;
 	u64 rng; /* random state of the node's host and network */
 	u64 tick_at;
@@ -109,8 +101,7 @@ struct sim_node {
 	u64 paths; /* mask of the paths that the engine knows */
 	u64 expired; /* paths that the engine has asked to remove */
 	u64 clamped; /* paths whose MTU the engine has clamped */
-	bool absent;		/* removed from the run by shrinking */
-	bool more;
+	bool absent; /* removed from the run by shrinking */
 	bool backlog;		/* the last step reached its limit of deliveries */
 	u32 starts;
 	u32 votes;
@@ -127,7 +118,6 @@ struct sim_node {
 	u8 n_left[SIM_NODES]; /* per peer: exclusions and failed admissions */
 	struct sim_group *groups;
 	struct sim_sock *sock;
-	u32 next_port;
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
 	u64 primary_epoch;
 	u64 primary_inc;
@@ -343,7 +333,8 @@ void sim_schedule(u64 when, enum sim_ev_type type, u32 node, u32 path,
 bool sim_next(u64 until);
 void sim_net_clear(void);
 void sim_release(void);
-void sim_send(struct sim_node *from, const struct gpe_act_send *send);
+void sim_send(struct sim_node *from, const struct gpe_act_send *send,
+	      struct gpe_shim_buf *buf);
 void sim_delays(u64 ns);
 u32 sim_path(u32 to, u32 network);
 u32 sim_path_node(u32 path);
@@ -358,7 +349,7 @@ void sim_clock_jump(struct sim_node *n, u64 ns);
 void sim_clock_stop(struct sim_node *n, u64 until);
 void sim_clock_resume(struct sim_node *n);
 
-/* host.c */
+/* node.c */
 void sim_node_start(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);

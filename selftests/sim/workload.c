@@ -54,40 +54,32 @@ static bool draw_client(u32 *group)
 static void join(struct sim_node *n, struct sim_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
-	char name[16];
 	long bytes;
+	bool client;
 
 	memset(s, 0, sizeof(*s));
 	s->node = n;
-	s->client = S.mix.client && draw_client(&s->group);
-	if (!s->client && !pick_group(n, &s->group))
+	client = S.mix.client && draw_client(&s->group);
+	if (!client && !pick_group(n, &s->group))
 		return;
-	s->host = &n->groups[s->group];
-	s->port = ++n->next_port;
-	s->bound = true;
+	host_bind(&n->host, &s->base, &n->groups[s->group].base, client, &ev);
 	s->member = check_join(s);
-	sim_trace_group(s->group, "n%u-%u %s group %u", n->index + 1, s->port,
-			s->client ? "connects to" : "joins", s->group);
-	ev.join.host = s->host;
-	ev.join.cookie = s;
-	snprintf(name, sizeof(name), "group%u", s->group);
-	ev.join.name = name;
-	ev.join.port = s->port;
+	sim_trace_group(s->group, "n%u-%u %s group %u", n->index + 1,
+			s->base.port, s->base.client ? "connects to" : "joins",
+			s->group);
 	ev.join.limit = SIM_LIMIT;
-	ev.join.handle = &s->local;
 	ev.join.props.perm.uid = n->index;
 	ev.join.props.perm.gid = s->group;
 	ev.join.props.perm.mode = GPE_MODES;
-	ev.join.client = s->client;
-	if (!s->client)
+	if (!s->base.client)
 		xfer_join(s, &ev.join);
-	ev.join.ident = ident_of(n, s->port);
+	ev.join.ident = ident_of(n, s->base.port);
 	sim_node_step(n, &ev);
 	bytes = gpe_shim_bytes;
 	gpe_ident_put(ev.join.ident);
 	n->bytes += gpe_shim_bytes - bytes;
 	/* As after a failed bind(), the application retries later. */
-	if (ev.join.ret && s->bound)
+	if (ev.join.ret && s->base.bound)
 		sim_sock_free(s);
 }
 
@@ -100,11 +92,13 @@ static void leave(struct sim_sock *s)
 	 * After close() an application reads nothing more. After shutdown() it
 	 * reads up to its last view.
 	 */
-	s->shutdown = (s->port & 1) && !s->client;
-	if (!s->shutdown)
+	s->shutdown = (s->base.port & 1) && !s->base.client;
+	s->base.closed = !s->shutdown;
+	if (s->base.closed)
 		check_left(s->member);
-	sim_trace_group(s->group, "n%u-%u leaves", s->node->index + 1, s->port);
-	ev.leave.handle = &s->local;
+	sim_trace_group(s->group, "n%u-%u leaves", s->node->index + 1,
+			s->base.port);
+	ev.leave.handle = &s->base.local;
 	ev.leave.reason = GPE_REASON_LEAVE;
 	sim_node_step(s->node, &ev);
 }
@@ -114,10 +108,10 @@ static void change_owner(struct sim_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
-	if (!s->local || gpe_perm_result(s->local) == -EAGAIN)
+	if (!s->base.local || gpe_perm_result(s->base.local) == -EAGAIN)
 		return;
 	/* Close the previous request. */
-	ev.perm.handle = &s->local;
+	ev.perm.handle = &s->base.local;
 	sim_node_step(s->node, &ev);
 	ev.perm.mask = GPE_PERM_UID;
 	ev.perm.to.uid = 1000 + sim_rand(1000);
@@ -125,8 +119,8 @@ static void change_owner(struct sim_sock *s)
 	ev.perm.cred.privileged = sim_rand(4);
 	ev.perm.uid = s->node->index;
 	sim_trace_group(s->group, "n%u-%u requests the group's owner %u",
-			s->node->index + 1, s->port, ev.perm.to.uid);
-	if (s->bound)
+			s->node->index + 1, s->base.port, ev.perm.to.uid);
+	if (s->base.bound)
 		sim_node_step(s->node, &ev);
 }
 
@@ -188,13 +182,13 @@ static void trace_sent(const struct sim_sock *s, u64 id,
 			 sub->dst.port);
 	if (sub->ret)
 		sim_trace_group(s->group, "n%u-%u: %llu refused: %s",
-				s->node->index + 1, s->port, id,
+				s->node->index + 1, s->base.port, id,
 				strerror(-sub->ret));
 	else
 		sim_trace_group(s->group,
 				"n%u-%u has sent %llu, %s, %u bytes, %s, in "
 				"view %llu.%llu",
-				s->node->index + 1, s->port, id,
+				s->node->index + 1, s->base.port, id,
 				levels[sub->level], sub->len, to,
 				sub->vid.epoch, sub->vid.seq);
 }
@@ -213,7 +207,7 @@ u64 sim_dst_msg_id(const struct sim_sock *s, u64 id)
 	u32 i;
 
 	for (i = 0; id < SIM_MSGS && i < multi_dst[id].n; i++)
-		if (multi_dst[id].to[i].port == s->port &&
+		if (multi_dst[id].to[i].port == s->base.port &&
 		    multi_dst[id].to[i].node == s->node->index + 1)
 			return id + i;
 	return id;
@@ -267,7 +261,7 @@ void sim_retry(struct sim_sock *s)
 	trace_sent(&was, id, &ev.submit);
 	if (!ev.submit.ret)
 		pause_check(n, "sends");
-	if (ev.submit.ret == -EAGAIN && s->bound && !s->closing) {
+	if (ev.submit.ret == -EAGAIN && s->base.bound && !s->closing) {
 		s->submit.buf = buf;
 		s->submit.block = ev.submit.block;
 		s->pending = true;
@@ -312,7 +306,7 @@ static void send_random(struct sim_sock *s)
 	S.n_msgs++;
 	multi_dst[id].n = 0;
 	memset(&s->submit, 0, sizeof(s->submit));
-	s->submit.handle = &s->local;
+	s->submit.handle = &s->base.local;
 	s->submit.len = len;
 	s->submit.level = draw_level();
 	if (s->peer.port && sim_chance(S.mix.unicast)) {
@@ -344,7 +338,7 @@ void sim_read(struct sim_node *n, bool all)
 	for (i = 0; i < S.n_groups; i++) {
 		if (!all && sim_node_chance(n, S.mix.slow_consumer))
 			continue;
-		list_splice_tail_init(&n->groups[i].log, &list);
+		list_splice_tail_init(&n->groups[i].base.log, &list);
 		n->groups[i].unread = 0;
 	}
 	ev.consumed = &list;
@@ -366,7 +360,7 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 	struct sim_sock *s = &n->sock[i];
 	u32 burst;
 
-	if (!s->bound) {
+	if (!s->base.bound) {
 		sim_rng_select(SIM_JOIN, n->index, n->work_rounds, i);
 		if ((sim_chance(100) || all) &&
 		    sim_enabled(SIM_JOIN, n->index, 0, i))
@@ -376,7 +370,7 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 	if (s->closing || s->pending)
 		return;
 	sim_rng_select(SIM_LEAVE, n->index, n->work_rounds, i);
-	if (s->attached && (sim_chance(S.mix.leave) || all) &&
+	if (s->base.attached && (sim_chance(S.mix.leave) || all) &&
 	    sim_enabled(SIM_LEAVE, n->index, n->work_rounds, i)) {
 		leave(s);
 		return;
@@ -384,7 +378,7 @@ static void work_sock(struct sim_node *n, u32 i, bool all)
 	sim_rng_select(SIM_CHOWN, n->index, n->work_rounds, i);
 	if (sim_chance(2))
 		change_owner(s);
-	for (burst = sim_rand(4) + 1; burst && s->bound && !s->pending;
+	for (burst = sim_rand(4) + 1; burst && s->base.bound && !s->pending;
 	     burst--) {
 		sim_rng_select(SIM_SEND, n->index, n->work_rounds,
 			       i << 8 | burst);
@@ -399,12 +393,12 @@ void sim_wake(struct sim_node *n)
 {
 	u32 i;
 
-	if (!n->engine || (S.stopped >> n->index & 1))
+	if (!n->host.engine || (S.stopped >> n->index & 1))
 		return;
 	for (i = 0; i < S.n_socks && !S.failed; i++) {
 		struct sim_sock *s = &n->sock[i];
 
-		if (s->bound && s->pending && s->woken && !s->closing)
+		if (s->base.bound && s->pending && s->woken && !s->closing)
 			sim_retry(s);
 	}
 }
@@ -420,7 +414,7 @@ void sim_work(struct sim_node *n, u32 start)
 	bool all;
 	u32 i;
 
-	if (!n->engine || start != n->starts)
+	if (!n->host.engine || start != n->starts)
 		return;
 	n->work_rounds++;
 	if (!(S.stopped >> n->index & 1)) {

@@ -4,7 +4,7 @@
 
 UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit sim checker) -Itools/gsockctl $(LIB_INC)
 unit_src := $(wildcard selftests/unit/*/test_*.c)
-unit_lib_src := $(wildcard selftests/unit/lib/*.c)
+unit_lib_src := $(wildcard selftests/unit/lib/*.c) $(host_src)
 unit_bin := $(unit_src:selftests/unit/%.c=$(B)/unit/%)
 unit_obj := $(call objects,$(B)/unit/obj,$(engine_src) $(shim_src) $(checker_src) $(unit_lib_src))
 # A test that is marked "unit: standalone" includes the sources that it needs.

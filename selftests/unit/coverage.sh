@@ -12,7 +12,7 @@ out=$1
 seeds=${2:-0}
 least=${3:-0}
 top=$PWD
-inc="-Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/checker"
+inc="-Iselftests -Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/checker"
 inc="$inc -Itools/gsockctl -Ilibgsock/include"
 
 rm -rf "$out"
@@ -28,7 +28,7 @@ done
 
 # Files that tests and simulator share. They are not measured.
 mkdir -p "$out/lib"
-for src in selftests/unit/lib/*.c selftests/shim/*.c selftests/checker/*.c; do
+for src in selftests/{unit/lib,shim,host,checker}/*.c; do
 	case $src in */checker/main.c | */checker/history_* | */test_*) continue ;; esac
 	# shellcheck disable=SC2086
 	gcc -std=gnu11 -O1 -g $inc -c "$src" \

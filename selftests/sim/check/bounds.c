@@ -94,7 +94,7 @@ static void check_payload(const struct sim_node *n)
 	if (n->payload <= 2 * each)
 		return;
 	for (i = 0; i < S.n_socks; i++)
-		if (n->sock[i].bound)
+		if (n->sock[i].base.bound)
 			groups[n->sock[i].group / 64] |=
 				BIT_ULL(n->sock[i].group % 64);
 	for (i = 0; i < ARRAY_SIZE(groups); i++)
@@ -118,7 +118,7 @@ static void check_quotas(const struct sim_node *n,
 
 	if (!info->n_nodes || info->nodes[0].id != n->index + 1)
 		return;
-	while (!gpe_group_next(n->engine, grp.gid, &grp))
+	while (!gpe_group_next(n->host.engine, grp.gid, &grp))
 		members += grp.view->n + grp.view->n_clients;
 	if (members != info->members)
 		sim_violation("limits",
@@ -137,14 +137,14 @@ static void check_owners(const struct sim_node *n,
 	const struct gpe_perm *p = &grp.props.perm, *q = &other.props.perm;
 	u32 i;
 
-	while (!gpe_group_next(n->engine, grp.gid, &grp)) {
+	while (!gpe_group_next(n->host.engine, grp.gid, &grp)) {
 		if (p->gid != strtoul(grp.name + 5, NULL, 10) ||
 		    p->mode != GPE_MODES)
 			sim_violation("ownership",
 				      "node %u: %s has gid %u and mode %o",
 				      n->index, grp.name, p->gid, p->mode);
 		for (i = 0; i < n->index; i++) {
-			struct gpe_node *engine = S.node[i].engine;
+			struct gpe_node *engine = S.node[i].host.engine;
 			struct gpe_node_info peer;
 
 			if (!engine)
@@ -168,12 +168,12 @@ static void check_perm_requests(const struct sim_node *n)
 	u32 i;
 
 	for (i = 0; i < S.n_socks; i++)
-		if (n->sock[i].bound && !n->sock[i].closing &&
-		    gpe_perm_result(n->sock[i].local) == -EAGAIN)
+		if (n->sock[i].base.bound && !n->sock[i].closing &&
+		    gpe_perm_result(n->sock[i].base.local) == -EAGAIN)
 			sim_violation("ownership",
 				      "n%u-%u has no result for its request to "
 				      "change the owner",
-				      n->index + 1, n->sock[i].port);
+				      n->index + 1, n->sock[i].base.port);
 }
 
 /* Check a node at the end of a run, when all messages are read and stable. */
@@ -181,7 +181,7 @@ void sim_bound_quiescent(struct sim_node *n)
 {
 	struct gpe_node_info info;
 
-	gpe_node_info(n->engine, &info);
+	gpe_node_info(n->host.engine, &info);
 	check_quotas(n, &info);
 	check_owners(n, &info);
 	check_perm_requests(n);

@@ -28,7 +28,7 @@ void lossy_send(const struct sim_sock *s, u64 id)
 {
 	sent[id].order = s->submit.level == GPE_LOSSY ? ++orders : 0;
 	sent[id].node = s->node->index;
-	sent[id].port = s->port;
+	sent[id].port = s->base.port;
 	sent[id].len = s->submit.len;
 	memset(&sent[id].vid, 0, sizeof(sent[id].vid));
 }
@@ -64,7 +64,7 @@ void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 		sim_violation("V3",
 			      "best-effort message %llu at port %u of node %u "
 			      "differs from what was sent",
-			      id, s->port, s->node->index);
+			      id, s->base.port, s->node->index);
 		return;
 	}
 	last = &s->lossy_last[!!info->dst_port][sent[id].node];
@@ -72,14 +72,15 @@ void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 		sim_violation("V3",
 			      "best-effort message %llu is duplicated or "
 			      "reordered at port %u of node %u",
-			      id, s->port, s->node->index);
+			      id, s->base.port, s->node->index);
 	*last = sent[id].order;
 	stamp = sent_in(s, id);
-	if (!s->client && (memcmp(&info->vid, view, sizeof(*view)) ||
-			   (stamp && memcmp(&info->vid, stamp, sizeof(*view)))))
+	if (!s->base.client &&
+	    (memcmp(&info->vid, view, sizeof(*view)) ||
+	     (stamp && memcmp(&info->vid, stamp, sizeof(*view)))))
 		sim_violation("V4",
 			      "best-effort message %llu of view %llu.%llu at "
 			      "port %u of node %u in view %llu.%llu",
-			      id, info->vid.epoch, info->vid.seq, s->port,
+			      id, info->vid.epoch, info->vid.seq, s->base.port,
 			      s->node->index, view->epoch, view->seq);
 }

@@ -131,9 +131,9 @@ struct sim_member *check_join(const struct sim_sock *s)
 		abort();
 	m->node = s->node;
 	m->group = s->group;
-	m->port = s->port;
+	m->port = s->base.port;
 	snprintf(m->name, sizeof(m->name), "n%u-%u", s->node->index + 1,
-		 s->port);
+		 s->base.port);
 	m->m = checker_join(S.check->checker, s->group, m->name);
 	m->next = S.check->members;
 	S.check->members = m;
@@ -294,9 +294,9 @@ static void check_idents(const struct sim_member *m, const struct gpe_view *v)
 
 		if (self.inc != a->addr.inc)
 			for (k = 0; k < S.n_nodes; k++) {
-				if (!S.node[k].engine)
+				if (!S.node[k].host.engine)
 					continue;
-				gpe_self(S.node[k].engine, &self);
+				gpe_self(S.node[k].host.engine, &self);
 				if (self.inc == a->addr.inc)
 					break;
 			}
@@ -352,7 +352,7 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	m->position = 0;
 	track(m, v);
 	n_changes = m->each.n_joined + m->each.n_left;
-	gpe_self(m->node->engine, &self);
+	gpe_self(m->node->host.engine, &self);
 	self.port = m->port;
 	/* After a suspension, a view may repeat the same members. */
 	if (!n_changes && m->inc == self.inc && !m->suspended &&
@@ -408,7 +408,7 @@ void check_client(struct sim_member *m, const struct gpe_view *v)
 	struct checker_addr self;
 	struct gpe_addr addr;
 
-	gpe_self(m->node->engine, &addr);
+	gpe_self(m->node->host.engine, &addr);
 	addr.port = m->port;
 	self = addr_of(&addr);
 	/* A new address means that its node has rejoined, which it learns only now. */

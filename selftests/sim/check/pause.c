@@ -65,7 +65,7 @@ static bool unheard_have_quorum(const struct sim_node *n)
 	u64 unheard = 0;
 	u32 i;
 
-	gpe_node_info(n->engine, &info);
+	gpe_node_info(n->host.engine, &info);
 	if (!epoch_start(info.epoch) || epoch_start(info.epoch) >= n->woke_at)
 		return false;
 	for (i = 0; i < info.n_nodes; i++) {

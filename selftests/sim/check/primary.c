@@ -74,7 +74,7 @@ static bool is_in(const struct lineage_epoch *e, u32 rank)
 {
 	const struct sim_node *n = &S.node[e->node[rank].id - 1];
 
-	return n->engine && n->primary_epoch == e->number &&
+	return n->host.engine && n->primary_epoch == e->number &&
 	       n->primary_inc == e->node[rank].inc;
 }
 
@@ -140,7 +140,7 @@ static void check(void)
 	for (i = 0; i < S.n_nodes; i++) {
 		const struct lineage_epoch *e = find(S.node[i].primary_epoch);
 
-		if (!S.node[i].engine || !e || !is_live(e))
+		if (!S.node[i].host.engine || !e || !is_live(e))
 			continue;
 		if (one && one->root != e->root)
 			sim_violation("V10",

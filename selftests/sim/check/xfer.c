@@ -67,8 +67,9 @@ void xfer_join(struct sim_sock *s, struct gpe_ev_join *join)
 {
 	if (!xfer_enabled(s->group))
 		return;
-	s->xfer.flags = s->port % 4 == 3 ? GPE_XFER_RECEIVE :
-					   GPE_XFER_RECEIVE | GPE_XFER_DONATE;
+	s->xfer.flags = s->base.port % 4 == 3 ?
+				GPE_XFER_RECEIVE :
+				GPE_XFER_RECEIVE | GPE_XFER_DONATE;
 	join->xfer_flags = s->xfer.flags;
 	join->props.max_recipients = max_recipients(s->group);
 }
@@ -80,7 +81,7 @@ void xfer_message(struct sim_sock *s, u64 id)
 	if (s->xfer.creator)
 		sim_violation("initial-state",
 			      "n%u-%u reads a message before there is a state",
-			      s->node->index + 1, s->port);
+			      s->node->index + 1, s->base.port);
 	s->xfer.sum += x ^ x >> 29;
 }
 
@@ -91,8 +92,9 @@ void xfer_message(struct sim_sock *s, u64 id)
  */
 static bool is_discarded(const struct sim_sock *s)
 {
-	return !s->local || gpe_xfer_status(s->node->engine, s->local,
-					    GPE_XFER_IS_DISCARDED);
+	return !s->base.local ||
+	       gpe_xfer_status(s->node->host.engine, s->base.local,
+			       GPE_XFER_IS_DISCARDED);
 }
 
 /* Report the state at a new view. @rejoined: the node has been suspended meanwhile. */
@@ -107,13 +109,14 @@ void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined)
 		s->xfer.receiving = false;
 		s->xfer.waiting = false;
 	}
-	if (s->xfer.synced && s->attached && !is_discarded(s))
+	if (s->xfer.synced && s->base.attached && !is_discarded(s))
 		check_state(s->member, &view->id, s->xfer.sum);
 }
 
 static bool is_sock(const struct sim_sock *s, const struct gpe_addr *addr)
 {
-	return addr->port == s->port && gpe_is_self(s->node->engine, addr);
+	return addr->port == s->base.port &&
+	       gpe_is_self(s->node->host.engine, addr);
 }
 
 static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
@@ -130,19 +133,19 @@ static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	snprintf(name, sizeof(name), "group%u", s->group);
 	for (i = 0; i < all.n_donations; i++)
 		n += gpe_addr_equal(&all.donation[i].donor, &rec->donor) &&
-		     gpe_xfer_is_current(s->node->engine, name,
+		     gpe_xfer_is_current(s->node->host.engine, name,
 					 &all.donation[i].recipient,
 					 all.donation[i].token);
 	if (n > max_recipients(s->group))
 		sim_violation("limits", "n%u-%u has %u concurrent recipients",
-			      s->node->index + 1, s->port, n);
+			      s->node->index + 1, s->base.port, n);
 }
 
 static u64 epoch_of(const struct sim_node *n)
 {
 	struct gpe_node_info info;
 
-	gpe_node_info(n->engine, &info);
+	gpe_node_info(n->host.engine, &info);
 	return info.epoch;
 }
 
@@ -154,20 +157,20 @@ static void check_initial_empty(const struct sim_sock *s, u64 epoch)
 	for (i = 0; i < S.n_nodes; i++) {
 		const struct sim_node *n = &S.node[i];
 
-		if (!n->engine || epoch_of(n) != epoch)
+		if (!n->host.engine || epoch_of(n) != epoch)
 			continue;
 		for (k = 0; k < S.n_socks; k++) {
 			const struct sim_sock *t = &n->sock[k];
 
-			if (t->bound && !t->closing && t->group == s->group &&
-			    t->xfer.saved_epoch &&
+			if (t->base.bound && !t->closing &&
+			    t->group == s->group && t->xfer.saved_epoch &&
 			    t->xfer.saved_epoch < epoch && !is_discarded(t))
 				sim_violation(
 					"initial-state",
 					"n%u-%u starts with an empty state, "
 					"but n%u-%u has a saved one",
-					s->node->index + 1, s->port, i + 1,
-					t->port);
+					s->node->index + 1, s->base.port, i + 1,
+					t->base.port);
 		}
 	}
 }
@@ -182,7 +185,7 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	if (!is_sock(s, &rec->recipient))
 		return;
 	sim_trace_group(s->group, "n%u-%u: state %s, in view %llu.%llu",
-			s->node->index + 1, s->port,
+			s->node->index + 1, s->base.port,
 			rec->kind == GPE_XFER_INITIAL ? "is initial" :
 			rec->kind == GPE_XFER_FROM_DONOR ?
 							"comes from a donor" :
@@ -223,7 +226,7 @@ static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
-	ev.xfer.handle = &s->local;
+	ev.xfer.handle = &s->base.local;
 	ev.xfer.vid = s->xfer.vid;
 	ev.xfer.result = result;
 	if (result != GPE_XFER_DISCARD) {
@@ -260,10 +263,11 @@ void xfer_work(struct sim_node *n)
 	for (i = 0; i < S.n_socks && !S.failed; i++) {
 		struct sim_sock *s = &n->sock[i];
 
-		if (!s->bound || s->closing)
+		if (!s->base.bound || s->closing)
 			continue;
-		if (s->xfer.synced && s->local &&
-		    gpe_xfer_status(n->engine, s->local, GPE_XFER_HAS_STATE))
+		if (s->xfer.synced && s->base.local &&
+		    gpe_xfer_status(n->host.engine, s->base.local,
+				    GPE_XFER_HAS_STATE))
 			s->xfer.saved_epoch = s->xfer.vid.epoch;
 		if (s->xfer.synced && is_discarded(s))
 			report_result(s, GPE_XFER_LOST);

@@ -40,7 +40,7 @@ static bool has_members(u32 mask)
 
 	for (i = 0; i < S.n_nodes; i++) {
 		for (k = 0; (mask & bit(i)) && k < S.n_socks; k++)
-			if (S.node[i].sock[k].attached)
+			if (S.node[i].sock[k].base.attached)
 				mask &= ~bit(i);
 	}
 	return !mask;

@@ -67,7 +67,7 @@ static bool known(u32 i, u32 to)
 	u32 network;
 
 	for (network = 0; network < S.n_networks; network++)
-		if (!gpe_peer_info(S.node[i].engine, sim_path(to, network),
+		if (!gpe_peer_info(S.node[i].host.engine, sim_path(to, network),
 				   &info))
 			return true;
 	return false;

@@ -156,7 +156,7 @@ static u64 max_rtt(u32 i)
 	u32 path;
 
 	for (path = 0; path < GPE_PATHS_MAX; path++)
-		if (!gpe_peer_info(S.node[i].engine, path, &peer))
+		if (!gpe_peer_info(S.node[i].host.engine, path, &peer))
 			longest = max(longest, peer.rtt_ns);
 	return longest;
 }

@@ -38,14 +38,14 @@ struct gpe_node_info info_of(u32 i)
 {
 	struct gpe_node_info info = { 0 };
 
-	if (S.node[i].engine)
-		gpe_node_info(S.node[i].engine, &info);
+	if (S.node[i].host.engine)
+		gpe_node_info(S.node[i].host.engine, &info);
 	return info;
 }
 
 bool state_is(u32 i, enum gpe_state state)
 {
-	return S.node[i].engine && info_of(i).state == state;
+	return S.node[i].host.engine && info_of(i).state == state;
 }
 
 /* Return true if the nodes in @mask are all in one view, which has no other node. */
@@ -59,7 +59,7 @@ bool one_view(u32 mask)
 
 		if (!(mask & bit(i)))
 			continue;
-		if (!S.node[i].engine || info.state != GPE_ST_NORMAL ||
+		if (!S.node[i].host.engine || info.state != GPE_ST_NORMAL ||
 		    info.n_nodes != hweight64(mask) ||
 		    (epoch && epoch != info.epoch))
 			return false;
@@ -93,8 +93,8 @@ u64 counter_sum(u32 mask, enum gpe_counter c)
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
-		if ((mask & bit(i)) && S.node[i].engine)
-			n += gpe_counters(S.node[i].engine)[c];
+		if ((mask & bit(i)) && S.node[i].host.engine)
+			n += gpe_counters(S.node[i].host.engine)[c];
 	return n;
 }
 
@@ -112,7 +112,7 @@ static void continue_split(void)
 	S.working = false;
 	run_ms(500);
 	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		if (S.node[i].engine)
+		if (S.node[i].host.engine)
 			sim_read(&S.node[i], true);
 	if (!S.failed)
 		check_unsettled();
@@ -128,7 +128,8 @@ void fail(const char *property, const char *what)
 
 		at += snprintf(text + at, sizeof(text) - at,
 			       " %u:%u/%u %s(reason %u)", i, info.state,
-			       info.n_nodes, S.node[i].engine ? "" : "down ",
+			       info.n_nodes,
+			       S.node[i].host.engine ? "" : "down ",
 			       info.reason);
 	}
 	if (!strcmp(property, "V10") && sim_hist_active())
@@ -239,7 +240,7 @@ void start(u32 mask)
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
-		if ((mask & bit(i)) && !S.node[i].engine) {
+		if ((mask & bit(i)) && !S.node[i].host.engine) {
 			sim_node_start(&S.node[i]);
 			run_ms(sim_rand(100));
 		}
@@ -250,7 +251,7 @@ void crash(u32 mask)
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
-		if ((mask & bit(i)) && S.node[i].engine)
+		if ((mask & bit(i)) && S.node[i].host.engine)
 			sim_node_crash(&S.node[i]);
 }
 
@@ -312,7 +313,7 @@ void wall_set(u32 i, s64 ms)
 
 	sim_trace("-- node %u: wall clock off by %lld ms", i, ms);
 	n->clock.wall = ms * (s64)SIM_MS;
-	if (!n->engine)
+	if (!n->host.engine)
 		return;
 	ev.config.cfg = info_of(i).cfg;
 	ev.config.wall_ns = sim_wall(n);

@@ -16,7 +16,7 @@ static struct u_net *alone(void)
 static void gpe_timer_set__earliest_first(void **state)
 {
 	struct u_net *net = alone();
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_timer tm[50];
 	u32 i;
 
@@ -49,7 +49,7 @@ static void gpe_timer_set__earliest_first(void **state)
 static void gpe_timers_run__limit_per_step(void **state)
 {
 	struct u_net *net = alone();
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_event ev = { .type = GPE_EV_TICK };
 	struct gpe_timer tm[100];
 	u32 i, left = 0;
@@ -59,12 +59,12 @@ static void gpe_timers_run__limit_per_step(void **state)
 		gpe_timer_init(&tm[i], GPE_TM_CREDIT);
 		gpe_timer_set(&node->ctx, &tm[i], 1);
 	}
-	gpe_step(node, net->now, &ev, net->node[0].out);
-	assert_true(net->node[0].out->more);
+	gpe_step(node, net->now, &ev, net->node[0].host.out);
+	assert_true(net->node[0].host.out->more);
 	for (i = 0; i < 100; i++)
 		left += tm[i].armed;
 	assert_true(left > 0 && left < 100);
-	gpe_step(node, net->now, &ev, net->node[0].out);
+	gpe_step(node, net->now, &ev, net->node[0].host.out);
 	for (i = 0; i < 100; i++)
 		assert_false(tm[i].armed);
 	u_free(net);
@@ -73,13 +73,13 @@ static void gpe_timers_run__limit_per_step(void **state)
 static void gpe_step__time_never_goes_back(void **state)
 {
 	struct u_net *net = alone();
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_event ev = { .type = GPE_EV_TICK };
 	u64 now = node->ctx.now;
 
 	(void)state;
-	gpe_step(node, now + 5, &ev, net->node[0].out);
-	gpe_step(node, now + 2, &ev, net->node[0].out);
+	gpe_step(node, now + 5, &ev, net->node[0].host.out);
+	gpe_step(node, now + 2, &ev, net->node[0].host.out);
 	assert_true(node->ctx.now == now + 5);
 	u_free(net);
 }
@@ -91,17 +91,17 @@ static void gpe_random__spreads_below_its_bound(void **state)
 
 	(void)state;
 	for (i = 0; i < 10000; i++)
-		hits[gpe_random(&net->node[0].engine->ctx, 10)]++;
+		hits[gpe_random(&net->node[0].host.engine->ctx, 10)]++;
 	for (i = 0; i < 10; i++)
 		assert_true(hits[i] > 800 && hits[i] < 1200);
-	assert_int_equal(gpe_random(&net->node[0].engine->ctx, 1), 0);
+	assert_int_equal(gpe_random(&net->node[0].host.engine->ctx, 1), 0);
 	u_free(net);
 }
 
 static void gpe_cell_get__pool(void **state)
 {
 	struct u_net *net = alone();
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	u32 need = gpe_pool_need(node), i;
 	void *cell[GPE_STEP_CELLS];
 	u8 *bytes;
@@ -221,7 +221,7 @@ static void gpe_cluster_config__ranges(void **state)
 	assert_int_equal(config(net, &cfg), -EINVAL);
 	cfg.detect_ns = 60000 * U_MS + 1;
 	assert_int_equal(config(net, &cfg), -EINVAL);
-	gpe_node_info(net->node[0].engine, &info);
+	gpe_node_info(net->node[0].host.engine, &info);
 	assert_memory_equal(&info.cfg, &good, sizeof(good));
 	cfg = good;
 	cfg.votes = 16;
@@ -229,7 +229,7 @@ static void gpe_cluster_config__ranges(void **state)
 	cfg.heartbeat_ns = 10 * U_MS;
 	cfg.detect_ns = 30 * U_MS;
 	assert_int_equal(config(net, &cfg), 0);
-	gpe_node_info(net->node[0].engine, &info);
+	gpe_node_info(net->node[0].host.engine, &info);
 	assert_memory_equal(&info.cfg, &cfg, sizeof(cfg));
 	u_free(net);
 }
@@ -241,7 +241,7 @@ static void gpe_node_info__of_a_cluster(void **state)
 	struct gpe_addr self;
 
 	(void)state;
-	gpe_node_info(net->node[1].engine, &info);
+	gpe_node_info(net->node[1].host.engine, &info);
 	assert_int_equal(info.state, GPE_ST_NORMAL);
 	assert_int_equal(info.n_nodes, 3);
 	assert_int_equal(info.expected_votes, 3);
@@ -251,11 +251,11 @@ static void gpe_node_info__of_a_cluster(void **state)
 	assert_true(info.nodes[1].inc == info.inc);
 	assert_int_equal(info.reason, GPE_NODE_REASON_NONE);
 	assert_true(info.view_changes >= 2);
-	gpe_self(net->node[1].engine, &self);
-	assert_true(gpe_is_self(net->node[1].engine, &self));
-	assert_false(gpe_is_self(net->node[0].engine, &self));
+	gpe_self(net->node[1].host.engine, &self);
+	assert_true(gpe_is_self(net->node[1].host.engine, &self));
+	assert_false(gpe_is_self(net->node[0].host.engine, &self));
 	self.inc++;
-	assert_false(gpe_is_self(net->node[1].engine, &self));
+	assert_false(gpe_is_self(net->node[1].host.engine, &self));
 	u_free(net);
 }
 

@@ -8,7 +8,7 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
 {
 	struct w_pkt w;
 
-	w_node = net->node[1].engine;
+	w_node = net->node[1].host.engine;
 	w_open(&w, type, 0);
 	w_close(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
 	u_inject(net, 0, 1, w.p, w.len);
@@ -18,7 +18,7 @@ static void send_view(struct u_net *net, enum gpe_pkt_type type,
 static void gpe_acceptor_rx_proposal__inconsistent_value(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	struct gpe_node *e = net->node[0].engine;
+	struct gpe_node *e = net->node[0].host.engine;
 	struct gpe_value val = { .closing = e->ctx.ep.epoch,
 				 .survivors = U_SET(1) };
 	struct gpe_cut cut = { .region = U_SET(1ULL << 40 | 1), .seq = 5 };
@@ -53,14 +53,14 @@ static void gpe_acceptor_rx_proposal__inconsistent_value(void **state)
 	/* The node has promised these ballots, but accepted no value. */
 	assert_true(u_state_is(net, 0, GPE_ST_WEDGED));
 	assert_int_equal(e->cluster->acc[1].accepted.id, 0);
-	u_wait(net, u_one_view(net, 7) && net->node[0].engine == e, 10000);
+	u_wait(net, u_one_view(net, 7) && net->node[0].host.engine == e, 10000);
 	u_free(net);
 }
 
 static void gpe_acceptor_rx_prepare__not_from_the_proposer(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	u64 epoch = net->node[0].engine->ctx.ep.epoch;
+	u64 epoch = net->node[0].host.engine->ctx.ep.epoch;
 	struct gpe_pkt_ballot v = { .closing = epoch,
 				    .ballot = { 1 << 20, 3 } };
 	u64 was = u_count(net, 0, GPE_CNT_DROP_EPOCH);
@@ -83,11 +83,12 @@ static void gpe_acceptor_rx_prepare__not_from_the_proposer(void **state)
 	/* A lower ballot is refused now. */
 	v.ballot.nr--;
 	send_view(net, GPE_PK_PREPARE, v);
-	assert_true(net->node[0].engine->cluster->acc[1].promised.nr ==
+	assert_true(net->node[0].host.engine->cluster->acc[1].promised.nr ==
 		    1 << 20);
 	/* The ballot stalls, so another node starts one. */
 	u_wait(net,
-	       u_one_view(net, 7) && net->node[0].engine->ctx.ep.epoch > epoch,
+	       u_one_view(net, 7) &&
+		       net->node[0].host.engine->ctx.ep.epoch > epoch,
 	       10000);
 	u_free(net);
 }

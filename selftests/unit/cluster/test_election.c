@@ -133,7 +133,7 @@ static void gpe_paxos_backoff__doubles_up_to_a_bound(void **state)
 
 	(void)state;
 	u_start_alone(net, 0);
-	node = net->node[0].engine;
+	node = net->node[0].host.engine;
 	for (i = 0; i < 12; i++) {
 		u64 ns = gpe_paxos_backoff(node);
 
@@ -161,7 +161,7 @@ static struct u_net *members(u32 n)
 /* Return the index of the node at @rank. Ranks need not follow ids. */
 static u32 at_rank(const struct u_net *net, u32 rank)
 {
-	return net->node[0].engine->ctx.ep.nodes[rank].id - 1;
+	return net->node[0].host.engine->ctx.ep.nodes[rank].id - 1;
 }
 
 static void expect_view(struct u_net *net, u32 mask, u64 ms)
@@ -318,7 +318,7 @@ static void gpe_clique_select__maximizes_votes(void **state)
 static void gpe_clique_select__bounded(void **state)
 {
 	struct u_net *net = members(8);
-	struct gpe_node *node = net->node[at_rank(net, 0)].engine;
+	struct gpe_node *node = net->node[at_rank(net, 0)].host.engine;
 	u32 i, k;
 
 	(void)state;
@@ -461,8 +461,10 @@ static void gpe_path_set_up__junior_takes_over_at_once(void **state)
 	(void)state;
 	/* Both survivors detect the crash at about the same time. */
 	u_kill(net, a);
-	u_wait(net, !net->node[b].engine->path[a].up &&
-		    !net->node[c].engine->path[a].up, 500);
+	u_wait(net,
+	       !net->node[b].host.engine->path[a].up &&
+		       !net->node[c].host.engine->path[a].up,
+	       500);
 	u_wait(net, !u_state_is(net, b, GPE_ST_NORMAL), 2);
 	u_check(net);
 	u_free(net);
@@ -544,7 +546,7 @@ static void gpe_cluster_suspend__minority_suspends_and_rejoins(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 2), i, other = at_rank(net, 1);
-	u64 inc = net->node[lone].engine->ctx.inc;
+	u64 inc = net->node[lone].host.engine->ctx.inc;
 
 	(void)state;
 	u_isolate(net, lone, true);
@@ -560,8 +562,8 @@ static void gpe_cluster_suspend__minority_suspends_and_rejoins(void **state)
 
 	u_isolate(net, lone, false);
 	expect_view(net, 7, 5000);
-	assert_true(net->node[lone].engine->ctx.inc != inc);
-	assert_true(s[lone]->bound && s[lone]->attached);
+	assert_true(net->node[lone].host.engine->ctx.inc != inc);
+	assert_true(s[lone]->base.bound && s[lone]->base.attached);
 	assert_int_equal(u_recs(s[lone], GPE_REC_SUSPENDED), 1);
 	for (i = 0; i < 3; i++)
 		u_push(net, s[i], GPE_TOTAL, 10, 100 + i);
@@ -577,7 +579,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 {
 	struct u_net *net = members(3);
 	u32 lone = at_rank(net, 1), i;
-	u64 epoch = net->node[0].engine->ctx.ep.epoch;
+	u64 epoch = net->node[0].host.engine->ctx.ep.epoch;
 
 	(void)state;
 	u_isolate(net, lone, true);
@@ -585,7 +587,7 @@ static void gpe_cluster_suspend__healed_in_time(void **state)
 	u_isolate(net, lone, false);
 	u_run(net, 1000 * U_MS);
 	assert_true(u_one_view(net, 7));
-	assert_int_equal(net->node[0].engine->ctx.ep.epoch, epoch);
+	assert_int_equal(net->node[0].host.engine->ctx.ep.epoch, epoch);
 	for (i = 0; i < 3; i++)
 		assert_int_equal(u_members(s[i]), 3);
 	u_free(net);
@@ -644,7 +646,7 @@ static void gpe_election_check_formation__not_before_its_time(void **state)
 	assert_true(net->now - at >= GPE_FORMATION_NS);
 	assert_true(net->now - at < GPE_FORMATION_NS + 500 * U_MS);
 	/* The first epoch gets its number from the wall clock. */
-	assert_true(net->node[0].engine->ctx.ep.epoch >
+	assert_true(net->node[0].host.engine->ctx.ep.epoch >
 		    1700000000ULL * 1000 * U_MS);
 	u_free(net);
 }
@@ -683,12 +685,12 @@ static void gpe_flap_account__hold_off_doubles(void **state)
 		at = net->now;
 		u_start(net, flapper);
 		u_run(net, 100 * U_MS);
-		gpe_peer_info(net->node[other].engine, flapper, &info);
+		gpe_peer_info(net->node[other].host.engine, flapper, &info);
 		assert_true(info.up && !info.in_view);
 		until = info.holddown_until;
 		u_wait(net, u_one_view(net, 7), 60000);
 		assert_true(net->now >= until && net->now < until + 1000 * U_MS);
-		gpe_peer_info(net->node[other].engine, flapper, &info);
+		gpe_peer_info(net->node[other].host.engine, flapper, &info);
 		assert_int_equal(info.holddown_until, 0);
 		if (i > 1)
 			assert_true(net->now - at > gap);
@@ -743,18 +745,18 @@ static void gpe_component_reformed__wall_clock_is_slow(void **state)
 	/* Node 1 continues alone, in an epoch that node 0 never sees. */
 	u_isolate(net, 1, true);
 	u_wait(net, u_one_view(net, 2), 5000);
-	alone = net->node[1].engine->ctx.ep.epoch;
+	alone = net->node[1].host.engine->ctx.ep.epoch;
 	u_kill(net, 1);
 	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 3000);
 	u_run(net, 10 * U_MS);
 	net->node[1].wall_behind = 3600000 * U_MS;
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 2), 5000);
-	assert_true(net->node[1].engine->ctx.ep.epoch <
-		    net->node[0].engine->ctx.ep.epoch);
+	assert_true(net->node[1].host.engine->ctx.ep.epoch <
+		    net->node[0].host.engine->ctx.ep.epoch);
 	u_isolate(net, 1, false);
 	u_wait(net, u_one_view(net, 3), 5000);
-	assert_true(net->node[0].engine->ctx.ep.epoch > alone);
+	assert_true(net->node[0].host.engine->ctx.ep.epoch > alone);
 	u_free(net);
 }
 
@@ -770,7 +772,7 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 	ev.config.wall_ns = 1700000000ULL * 1000 * U_MS;
 	u_event(net, 1, &ev);
 	assert_int_equal(ev.config.ret, 0);
-	u_wait(net, gpe_votes(&net->node[0].engine->ctx.ep, U_SET(7)) == 5,
+	u_wait(net, gpe_votes(&net->node[0].host.engine->ctx.ep, U_SET(7)) == 5,
 	       3000);
 	u_wait(net, u_one_view(net, 7), 1000);
 	/* Groups whose members are the same keep their view. */
@@ -843,7 +845,7 @@ gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 	net->filter = drop_accept;
 	net->filter_arg = r[0];
 	u_start(net, r[4]);
-	u_wait(net, net->node[r[0]].engine->left_cluster, 5000);
+	u_wait(net, net->node[r[0]].host.engine->left_cluster, 5000);
 	u_isolate(net, r[0], true);
 	net->filter = NULL;
 	for (k = 2; k < 4; k++) {
@@ -851,7 +853,7 @@ gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 		u_link(net, r[4], r[k], true);
 	}
 	u_wait(net, u_one_view(net, 31 & ~bit(r[0])), 20000);
-	assert_true(net->node[r[0]].engine->left_cluster);
+	assert_true(net->node[r[0]].host.engine->left_cluster);
 	u_isolate(net, r[0], false);
 	u_wait(net, u_one_view(net, 31), 10000);
 	u_check(net);
@@ -880,7 +882,8 @@ static void gpe_flush_check_newcomers__restart_retries_ballot(void **state)
 	u_run(net, 1000 * U_MS);
 	u_start(net, 2);
 	u_wait(net,
-	       net->node[0].engine->cluster->proposer.phase == GPE_PH_FLUSH,
+	       net->node[0].host.engine->cluster->proposer.phase ==
+		       GPE_PH_FLUSH,
 	       5000);
 	/* The newcomer restarts now, and another node is not ready yet. */
 	net->filter = drop_ready;
@@ -888,7 +891,8 @@ static void gpe_flush_check_newcomers__restart_retries_ballot(void **state)
 	u_start(net, 2);
 	at = net->now;
 	u_run(net, 100 * U_MS);
-	assert_true(gpe_set_empty(net->node[0].engine->cluster->flush_failed));
+	assert_true(
+		gpe_set_empty(net->node[0].host.engine->cluster->flush_failed));
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 3), 2000);
 	assert_true(net->now - at < 200 * U_MS);

@@ -37,7 +37,7 @@ static void gpe_cluster_init__cluster_of_one_at_once(void **state)
 	u_start_alone(net, 0);
 	a = u_join(net, 0, "g");
 	b = u_join(net, 0, "g");
-	assert_true(a->attached && b->attached);
+	assert_true(a->base.attached && b->base.attached);
 	assert_int_equal(u_send(net, a, GPE_TOTAL, GPE_MSG_MAX, 1), 0);
 	assert_int_equal(u_send(net, b, GPE_FIFO, 0, 2), 0);
 	assert_int_equal(u_msgs(a), 2);
@@ -57,12 +57,12 @@ static void gpe_cluster_bearers__first_and_last_one(void **state)
 	net->node[0].cfg.expected_votes = 2;
 	u_start_alone(net, 0);
 	a = u_member(net, 0, "g");
-	inc = net->node[0].engine->ctx.inc;
+	inc = net->node[0].host.engine->ctx.inc;
 	bearers(net, 0, 1);
 	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_SEARCHING);
 	assert_int_equal(u_recs(a, GPE_REC_SUSPENDED), 1);
-	assert_true(net->node[0].engine->ctx.inc != inc);
+	assert_true(net->node[0].host.engine->ctx.inc != inc);
 	bearers(net, 0, 2);
 	u_run(net, 3000 * U_MS);
 	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
@@ -147,7 +147,7 @@ static void no_install(struct u_net *net, u32 from, u32 to,
 static void gpe_cluster_catch_up__requests_the_decision(void **state)
 {
 	struct u_net *net = members(4);
-	u64 inc = net->node[2].engine->ctx.inc;
+	u64 inc = net->node[2].host.engine->ctx.inc;
 	u32 i;
 
 	(void)state;
@@ -159,7 +159,7 @@ static void gpe_cluster_catch_up__requests_the_decision(void **state)
 	u_run(net, 100 * U_MS);
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 7), 1000);
-	assert_true(net->node[2].engine->ctx.inc == inc);
+	assert_true(net->node[2].host.engine->ctx.inc == inc);
 	assert_int_equal(u_recs(s[2], GPE_REC_SUSPENDED), 0);
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[i]) == 3, 1000);

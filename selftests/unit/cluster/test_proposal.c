@@ -97,12 +97,12 @@ gpe_propose_survivor__order_survives_newcomers_come_last(void **state)
 		u_start(net, order[i]);
 	u_wait(net, u_one_view(net, 26), 5000);
 	/* A formation ranks by id. */
-	assert_int_equal(net->node[1].engine->ctx.ep.nodes[0].id, 2);
-	assert_int_equal(net->node[1].engine->ctx.ep.nodes[1].id, 4);
-	assert_int_equal(net->node[1].engine->ctx.ep.nodes[2].id, 5);
+	assert_int_equal(net->node[1].host.engine->ctx.ep.nodes[0].id, 2);
+	assert_int_equal(net->node[1].host.engine->ctx.ep.nodes[1].id, 4);
+	assert_int_equal(net->node[1].host.engine->ctx.ep.nodes[2].id, 5);
 	u_start(net, 0);
 	u_wait(net, u_one_view(net, 27), 5000);
-	assert_int_equal(net->node[1].engine->ctx.ep.nodes[3].id, 1);
+	assert_int_equal(net->node[1].host.engine->ctx.ep.nodes[3].id, 1);
 	u_kill(net, 1);
 	u_wait(net, u_one_view(net, 25), 5000);
 	u_start(net, 2);
@@ -112,7 +112,7 @@ gpe_propose_survivor__order_survives_newcomers_come_last(void **state)
 
 		for (k = 0; k < 4 && i != 1; k++)
 			assert_int_equal(
-				net->node[i].engine->ctx.ep.nodes[k].id,
+				net->node[i].host.engine->ctx.ep.nodes[k].id,
 				ids[k]);
 	}
 	u_free(net);
@@ -128,7 +128,7 @@ static void gpe_propose_newcomers__restart_is_another_node(void **state)
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 7), 5000);
 	assert_true(net->node[1].inc != inc);
-	assert_int_equal(net->node[0].engine->ctx.ep.nodes[2].id, 2);
+	assert_int_equal(net->node[0].host.engine->ctx.ep.nodes[2].id, 2);
 	u_free(net);
 }
 
@@ -154,7 +154,7 @@ static void crash_under_load(u64 seed)
 	net->filter = storm;
 	for (k = 0; k < 40; k++) {
 		for (i = 0; i < 4; i++) {
-			if (!net->node[i].engine || !s[i]->bound)
+			if (!net->node[i].host.engine || !s[i]->base.bound)
 				continue;
 			u_send(net, s[i], u_random(net, 2) ? GPE_TOTAL :
 							     GPE_FIFO,

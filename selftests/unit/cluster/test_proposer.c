@@ -20,7 +20,7 @@ static struct u_net *members(u32 n)
 
 static u32 at_rank(const struct u_net *net, u32 rank)
 {
-	return net->node[0].engine->ctx.ep.nodes[rank].id - 1;
+	return net->node[0].host.engine->ctx.ep.nodes[rank].id - 1;
 }
 
 /* The node that sends packet number (arg >> 8) of type (arg & 0xff) dies. */
@@ -55,7 +55,7 @@ static void settled(struct u_net *net, u64 tag)
 	u32 mask = 0, i, k;
 
 	for (i = 0; i < net->n; i++)
-		mask |= (u32)!!net->node[i].engine << i;
+		mask |= (u32) !!net->node[i].host.engine << i;
 	u_wait(net, u_one_view(net, mask), 20000);
 	for (i = 0; i < net->n; i++)
 		if (mask >> i & 1)
@@ -76,7 +76,7 @@ static void traffic(struct u_net *net, u64 *tag)
 
 	for (k = 0; k < 5; k++)
 		for (i = 0; i < net->n; i++)
-			if (net->node[i].engine)
+			if (net->node[i].host.engine)
 				u_send(net, s[i], k & 1 ? GPE_FIFO : GPE_TOTAL,
 				       3000, ++*tag);
 }
@@ -207,13 +207,13 @@ static void gpe_proposer_rx_nack__dueling_proposers(void **state)
 	/* Bypass the election and start all ballots at the same time. */
 	u_kill(net, at_rank(net, 4));
 	for (i = 0; i < 5; i++) {
-		struct gpe_node *e = net->node[i].engine;
+		struct gpe_node *e = net->node[i].host.engine;
 
 		if (!e)
 			continue;
 		/* The engine has an output only during a step. */
-		e->ctx.out = net->node[i].out;
-		net->node[i].out->n = 0;
+		e->ctx.out = net->node[i].host.out;
+		net->node[i].host.out->n = 0;
 		gpe_proposer_start(e, e->ctx.ep.epoch);
 		e->ctx.out = NULL;
 		u_event(net, i, &ev);

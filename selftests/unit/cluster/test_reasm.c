@@ -50,7 +50,7 @@ static void send_from(struct u_net *net, u32 from, enum gpe_pkt_type type,
 {
 	struct w_pkt w;
 
-	w_node = net->node[from].engine;
+	w_node = net->node[from].host.engine;
 	w_open(&w, type, 0);
 	w_close(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
 	u_inject(net, 0, from, w.p, w.len);
@@ -66,7 +66,7 @@ static void gpe_paxos_msg_rx__unsolicited(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(3);
-	u64 epoch = net->node[0].engine->ctx.ep.epoch;
+	u64 epoch = net->node[0].host.engine->ctx.ep.epoch;
 	struct gpe_pkt_ballot v = { .closing = epoch, .ballot = { 1ULL << 40,
 								2 },
 				  .total = GPE_BLOB_MAX, .len = GPE_BLOB_PART,
@@ -107,7 +107,7 @@ static void gpe_paxos_msg_rx__unsolicited(void **state)
 /* Return node 0's reassembly for the path to node @from. */
 static const struct gpe_reasm *reasm_from(struct u_net *net, u32 from)
 {
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	u32 i;
 
 	for (i = 0; i < GPE_PATHS_MAX; i++)
@@ -122,13 +122,14 @@ static void gpe_reasm_is_redundant__bounded_sources(void **state)
 {
 	static const u8 bytes[GPE_BLOB_PART];
 	struct u_net *net = u_cluster(7);
-	struct gpe_pkt_ballot v = { .closing =
-					    net->node[0].engine->ctx.ep.epoch,
-				    .ballot = { 1ULL << 40, 2 },
-				    .kind = GPE_BK_DECISION,
-				    .total = GPE_BLOB_MAX,
-				    .len = GPE_BLOB_PART,
-				    .part = bytes };
+	struct gpe_pkt_ballot v = {
+		.closing = net->node[0].host.engine->ctx.ep.epoch,
+		.ballot = { 1ULL << 40, 2 },
+		.kind = GPE_BK_DECISION,
+		.total = GPE_BLOB_MAX,
+		.len = GPE_BLOB_PART,
+		.part = bytes
+	};
 	long before = gpe_shim_bytes;
 	u32 i, k, sources;
 
@@ -159,12 +160,12 @@ static void gpe_paxos_msg_rx__corrupt_packets(void **state)
 
 		if (type == GPE_PK_GOODBYE || type == GPE_PK_PREPARE)
 			continue;
-		w_node = net->node[1].engine;
+		w_node = net->node[1].host.engine;
 		w_open(&w, type, 0);
 		for (k = 0; k < body; k++)
 			w.p[GPE_WIRE_HDR + k] = w_random(5) ? 0 :
 							      w_random(256);
-		put_unaligned_be64(net->node[0].engine->ctx.ep.epoch,
+		put_unaligned_be64(net->node[0].host.engine->ctx.ep.epoch,
 				   w.p + GPE_WIRE_HDR);
 		put_unaligned_be16(body - 44, w.p + GPE_WIRE_HDR + 22);
 		put_unaligned_be32(body - 44, w.p + GPE_WIRE_HDR + 28);

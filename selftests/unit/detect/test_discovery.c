@@ -26,7 +26,7 @@ struct datagram {
 
 static struct datagram make_datagram(struct u_net *net, enum gpe_pkt_type type)
 {
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct datagram w;
 
 	w.len = gpe_wire_open(&node->ctx, w.p, type, 0);
@@ -66,7 +66,7 @@ static void gpe_discovery_rx__own_cluster_only(void **state)
 	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_CLUSTER), 1);
 	w = make_datagram(net, GPE_PK_HELLO);
-	put_unaligned_be64(net->node[0].engine->ctx.inc, w.p + 24);
+	put_unaligned_be64(net->node[0].host.engine->ctx.inc, w.p + 24);
 	assert_false(discovers(net, &w));
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF), 1);
 	w = make_datagram(net, GPE_PK_PROBE);
@@ -109,8 +109,8 @@ static void gpe_discovery_rx__hello_of_a_known_path(void **state)
 	(void)state;
 	add(net, 5, true);
 	u_inject(net, 0, 5, w.p, w.len);
-	assert_int_equal(net->node[0].engine->path[5].id, 0);
-	assert_int_equal(net->node[0].engine->path[5].heard_ns, 0);
+	assert_int_equal(net->node[0].host.engine->path[5].id, 0);
+	assert_int_equal(net->node[0].host.engine->path[5].heard_ns, 0);
 	u_free(net);
 }
 
@@ -121,7 +121,7 @@ static bool expires(struct u_net *net, u32 path, u32 ms)
 
 	while (net->now < end) {
 		struct gpe_event tick = { .type = GPE_EV_TICK };
-		struct gpe_out *out = net->node[0].out;
+		struct gpe_out *out = net->node[0].host.out;
 		u32 i;
 
 		net->now += 10 * U_MS;
@@ -137,7 +137,7 @@ static bool expires(struct u_net *net, u32 path, u32 ms)
 static void gpe_discovery_expire__silent_paths_are_dropped(void **state)
 {
 	struct u_net *net = singleton(1);
-	struct gpe_path *p = &net->node[0].engine->path[3];
+	struct gpe_path *p = &net->node[0].host.engine->path[3];
 
 	(void)state;
 	add(net, 3, true);
@@ -175,7 +175,7 @@ static void gpe_discovery_refresh__only_while_table_is_half_free(void **state)
 static void gpe_expected_votes__none_with_discovery(void **state)
 {
 	struct u_net *net = singleton(1);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
 	add(net, 3, true);

@@ -37,13 +37,14 @@ static enum gpe_peer_reason path_reason(struct u_net *net, u32 i, u32 path)
 {
 	struct gpe_peer_info info;
 
-	assert_int_equal(gpe_peer_info(net->node[i].engine, path, &info), 0);
+	assert_int_equal(gpe_peer_info(net->node[i].host.engine, path, &info),
+			 0);
 	return info.reason;
 }
 
 static u8 active_path(struct u_net *net, u32 i, u32 rank)
 {
-	return net->node[i].engine->ctx.ep.nodes[rank].path;
+	return net->node[i].host.engine->ctx.ep.nodes[rank].path;
 }
 
 /* Failover completes before the detection time has passed. */
@@ -179,7 +180,7 @@ static void gpe_failover_check_stalled__not_while_peer_pauses_data(void **state)
 {
 	struct u_sock *s[2];
 	struct u_net *net = two_networks(2, s);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_path *p = &node->path[1];
 
 	(void)state;
@@ -211,7 +212,7 @@ static void run_with_clamp(struct u_net *net, u32 ms)
 	u32 i;
 
 	while (net->now < end) {
-		const struct gpe_out *out = net->node[0].out;
+		const struct gpe_out *out = net->node[0].host.out;
 
 		u_turn(net, end);
 		for (i = 0; i < out->n; i++)

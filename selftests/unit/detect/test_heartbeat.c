@@ -40,15 +40,16 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	for (i = 0; i < 4; i++) {
 		u32 path = i == 3 ? 1 : 3;
 
-		assert_int_equal(
-			gpe_peer_info(net->node[i].engine, path, &info), 0);
+		assert_int_equal(gpe_peer_info(net->node[i].host.engine, path,
+					       &info),
+				 0);
 		assert_int_equal(info.dup_id, 2);
 	}
 	/* The id becomes free when its first user leaves. */
 	u_goodbye(net, 1);
 	u_run(net, 10 * U_MS);
 	u_kill(net, 1);
-	u_wait(net, net->node[3].engine->ctx.ep.n == 3, 10000);
+	u_wait(net, net->node[3].host.engine->ctx.ep.n == 3, 10000);
 	u_free(net);
 }
 
@@ -69,7 +70,7 @@ static void gpe_path_identify__two_newcomers_of_one_id(void **state)
 	assert_true(in <= 1);
 	/* Once one duplicate is gone, the other must be admitted. */
 	u_kill(net, u_state_is(net, 2, GPE_ST_NORMAL) ? 3 : 2);
-	u_wait(net, net->node[0].engine->ctx.ep.n == 3, 10000);
+	u_wait(net, net->node[0].host.engine->ctx.ep.n == 3, 10000);
 	u_free(net);
 }
 
@@ -87,7 +88,7 @@ static void gpe_wire_decode__other_cluster_is_dropped(void **state)
 	assert_true(u_count(net, 0, GPE_CNT_DROP_CLUSTER) > 10);
 	assert_true(u_count(net, 2, GPE_CNT_DROP_CLUSTER) > 20);
 	assert_true(u_state_is(net, 2, GPE_ST_JOINING));
-	assert_int_equal(net->node[0].engine->path[2].id, 0);
+	assert_int_equal(net->node[0].host.engine->path[2].id, 0);
 	u_free(net);
 }
 
@@ -147,18 +148,20 @@ static void gpe_update_suspects__silence_is_suspected(void **state)
 	u64 at;
 
 	(void)state;
-	assert_int_equal(gpe_peer_info(net->node[0].engine, 2, &info), 0);
+	assert_int_equal(gpe_peer_info(net->node[0].host.engine, 2, &info), 0);
 	assert_true(info.up && info.node == 3 && info.mtu == 1472);
 	assert_true(info.rtt_ns >= 200000 && info.rtt_ns < 400000);
-	assert_int_equal(gpe_peer_info(net->node[0].engine, 0, &info),
+	assert_int_equal(gpe_peer_info(net->node[0].host.engine, 0, &info),
 			 -ENOENT);
-	assert_int_equal(gpe_peer_info(net->node[0].engine, GPE_PATHS_MAX,
-				       &info), -ENOENT);
+	assert_int_equal(gpe_peer_info(net->node[0].host.engine, GPE_PATHS_MAX,
+				       &info),
+			 -ENOENT);
 	u_kill(net, 2);
 	at = net->now;
 	u_wait(net, u_count(net, 0, GPE_CNT_SUSPICIONS), 1000);
 	assert_true(net->now - at > 190 * U_MS && net->now - at < 340 * U_MS);
-	u_wait(net, !gpe_peer_info(net->node[0].engine, 2, &info) && !info.up,
+	u_wait(net,
+	       !gpe_peer_info(net->node[0].host.engine, 2, &info) && !info.up,
 	       200);
 	u_free(net);
 }
@@ -176,12 +179,12 @@ static void drop_randomly(struct u_net *net, u32 from, u32 to,
 static void gpe_detect_check__packet_loss_is_tolerated(void **state)
 {
 	struct u_net *net = members(3);
-	u64 epoch = net->node[0].engine->ctx.ep.epoch;
+	u64 epoch = net->node[0].host.engine->ctx.ep.epoch;
 
 	(void)state;
 	net->filter = drop_randomly;
 	u_run(net, 60000 * U_MS);
-	assert_int_equal(net->node[0].engine->ctx.ep.epoch, epoch);
+	assert_int_equal(net->node[0].host.engine->ctx.ep.epoch, epoch);
 	assert_true(u_one_view(net, 7));
 	u_free(net);
 }
@@ -191,7 +194,7 @@ static void gpe_detect_check__packet_loss_is_tolerated(void **state)
 static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 {
 	struct u_net *net = members(3);
-	u64 epoch = net->node[1].engine->ctx.ep.epoch, was;
+	u64 epoch = net->node[1].host.engine->ctx.ep.epoch, was;
 	u32 wakes;
 
 	(void)state;
@@ -203,18 +206,18 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), -EAGAIN);
 	assert_int_equal(s[1]->block, GPE_BLOCK_VIEW);
 	assert_int_equal(u_count(net, 1, GPE_CNT_REVALIDATIONS) - was, 1);
-	assert_true(net->node[1].engine->ctx.revalidating);
+	assert_true(net->node[1].host.engine->ctx.revalidating);
 	assert_int_equal(u_reason(net, 1), GPE_NODE_REASON_REVALIDATING);
 	u_push(net, s[0], GPE_FIFO, 10, 2);
 	u_run(net, 20 * U_MS);
 	assert_false(u_got(s[1], 2));
 	/* No peer has received a revalidation probe so far. */
-	wakes = s[1]->host->wakes;
+	wakes = s[1]->base.group->wakes;
 	net->cut[1][0] = false;
 	net->cut[1][2] = false;
-	u_wait(net, !net->node[1].engine->ctx.revalidating, 100);
-	assert_int_equal(net->node[1].engine->ctx.ep.epoch, epoch);
-	u_wait(net, s[1]->host->wakes > wakes && u_got(s[1], 2), 500);
+	u_wait(net, !net->node[1].host.engine->ctx.revalidating, 100);
+	assert_int_equal(net->node[1].host.engine->ctx.ep.epoch, epoch);
+	u_wait(net, s[1]->base.group->wakes > wakes && u_got(s[1], 2), 500);
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, 10, 1), 0);
 	u_wait(net, u_got(s[0], 1), 500);
 	u_check(net);
@@ -224,7 +227,7 @@ static void gpe_detect_on_time__clock_jumps_and_the_epoch_is_open(void **state)
 static void gpe_detect_on_time__excluded_during_pause(void **state)
 {
 	struct u_net *net = members(3);
-	u64 inc = net->node[1].engine->ctx.inc;
+	u64 inc = net->node[1].host.engine->ctx.inc;
 	u32 msgs;
 
 	(void)state;
@@ -236,7 +239,7 @@ static void gpe_detect_on_time__excluded_during_pause(void **state)
 	u_run(net, 9500 * U_MS);
 	u_wait(net, u_count(net, 1, GPE_CNT_REVALIDATIONS), 1000);
 	u_wait(net, u_one_view(net, 7), 5000);
-	assert_true(net->node[1].engine->ctx.inc != inc);
+	assert_true(net->node[1].host.engine->ctx.inc != inc);
 	assert_int_equal(u_recs(s[1], GPE_REC_SUSPENDED), 1);
 	assert_int_equal(u_msgs(s[1]), msgs);
 	u_wait(net, u_members(s[1]) == 3, 1000);
@@ -257,7 +260,7 @@ static void gpe_detect_on_time__decision_queued_during_pause(void **state)
 	(void)state;
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
-	proposer = net->node[0].engine;
+	proposer = net->node[0].host.engine;
 	s[0] = u_join(net, 0, "g");
 	u_wait(net, proposer->cluster->proposer.phase == GPE_PH_ACCEPT, 2000);
 	net->node[0].paused_until = net->now + 2000 * U_MS;
@@ -268,7 +271,7 @@ static void gpe_detect_on_time__decision_queued_during_pause(void **state)
 	assert_int_equal(u_recs(s[0], GPE_REC_VIEW), 0);
 	u_wait(net, u_one_view(net, 7), 5000);
 	u_wait(net, u_members(s[0]) == 1, 1000);
-	assert_false(net->node[0].engine->ctx.revalidating);
+	assert_false(net->node[0].host.engine->ctx.revalidating);
 	u_free(net);
 }
 
@@ -317,11 +320,11 @@ static void gpe_detect_update_peer__removed_and_added(void **state)
 	(void)state;
 	ev.peer.path = 2;
 	u_event(net, 0, &ev);
-	assert_int_equal(gpe_peer_info(net->node[0].engine, 2, &info),
+	assert_int_equal(gpe_peer_info(net->node[0].host.engine, 2, &info),
 			 -ENOENT);
 	u_wait(net,
-	       net->node[0].engine->ctx.ep.n == 2 ||
-		       net->node[1].engine->ctx.ep.n == 2,
+	       net->node[0].host.engine->ctx.ep.n == 2 ||
+		       net->node[1].host.engine->ctx.ep.n == 2,
 	       3000);
 	u_run(net, 200 * U_MS);
 	assert_true(u_count(net, 0, GPE_CNT_DROP_PATH) > 0);
@@ -346,15 +349,18 @@ static void gpe_pmtu_update_frag_len__minimum_of_all_paths(void **state)
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;
-	assert_int_equal(net->node[0].engine->ctx.frag_len, (1472 - 136) & ~7);
+	assert_int_equal(net->node[0].host.engine->ctx.frag_len,
+			 (1472 - 136) & ~7);
 	ev.peer.path = 1;
 	ev.peer.mtu = 9000;
 	u_event(net, 0, &ev);
-	assert_int_equal(net->node[0].engine->ctx.frag_len, (1472 - 136) & ~7);
+	assert_int_equal(net->node[0].host.engine->ctx.frag_len,
+			 (1472 - 136) & ~7);
 	ev.peer.path = 2;
 	ev.peer.mtu = 1250;
 	u_event(net, 0, &ev);
-	assert_int_equal(net->node[0].engine->ctx.frag_len, (1250 - 136) & ~7);
+	assert_int_equal(net->node[0].host.engine->ctx.frag_len,
+			 (1250 - 136) & ~7);
 	net->node[0].mtu = 1250;
 	/* Messages with the old fragment size still arrive. */
 	u_push(net, s[0], GPE_TOTAL, 50000, 1);
@@ -366,7 +372,7 @@ static void gpe_pmtu_update_frag_len__minimum_of_all_paths(void **state)
 static void gpe_detect_check_sender__own_and_old_packets(void **state)
 {
 	struct u_net *net = members(3);
-	struct gpe_node *e = net->node[1].engine;
+	struct gpe_node *e = net->node[1].host.engine;
 	u64 self = u_count(net, 0, GPE_CNT_DROP_SELF);
 	u64 other = u_count(net, 0, GPE_CNT_DROP_INC);
 	u64 epoch = u_count(net, 0, GPE_CNT_DROP_EPOCH);
@@ -375,7 +381,8 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 
 	(void)state;
 	/* A looped-back packet. */
-	len = gpe_wire_open(&net->node[0].engine->ctx, p, GPE_PK_GOODBYE, 0);
+	len = gpe_wire_open(&net->node[0].host.engine->ctx, p, GPE_PK_GOODBYE,
+			    0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_SELF) - self, 1);
@@ -424,7 +431,7 @@ static void save_hb(struct u_net *net, u32 from, u32 to,
 static void gpe_note_max_epoch__not_from_the_far_future(void **state)
 {
 	struct u_net *net = members(4);
-	struct gpe_node *e = net->node[0].engine;
+	struct gpe_node *e = net->node[0].host.engine;
 
 	(void)state;
 	net->filter = save_hb;
@@ -459,7 +466,7 @@ static void gpe_wall__far_in_the_future(void **state)
 	ev.bearers.count = 0;
 	u_event(net, 0, &ev);
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
-	assert_true(net->node[0].engine->ctx.ep.epoch <
+	assert_true(net->node[0].host.engine->ctx.ep.epoch <
 		    GPE_EPOCH_LIMIT - GPE_EPOCH_AHEAD);
 	u_free(net);
 }
@@ -475,10 +482,10 @@ static void gpe_paths_to__ids_in_one_bucket(void **state)
 		net->node[i].cfg.id = 1 + i * GPE_PATHS_MAX;
 		u_start(net, i);
 	}
-	e = net->node[0].engine;
+	e = net->node[0].host.engine;
 	u_wait(net, e->ctx.ep.n == 4, 5000);
 	for (i = 1; i < 4; i++) {
-		const struct gpe_ctx *ctx = &net->node[i].engine->ctx;
+		const struct gpe_ctx *ctx = &net->node[i].host.engine->ctx;
 
 		assert_int_equal(gpe_paths_to(e, ctx->cfg.id, ctx->inc),
 				 BIT(i));

@@ -10,7 +10,7 @@ static struct u_sock *group_on_all(struct u_net *net)
 
 	for (i = 0; i < net->n; i++) {
 		s[i] = u_member(net, i, "g");
-		if (!net->node[i].engine->ctx.ep.self)
+		if (!net->node[i].host.engine->ctx.ep.self)
 			first = s[i];
 	}
 	for (i = 0; i < net->n; i++)
@@ -56,9 +56,9 @@ static void gpe_lease_update__expires_before_the_next_view(void **state)
 /* Return true if the sender was woken since the last call and can now send. */
 static bool woken_to_send(struct u_net *net, struct u_sock *s, u32 *wakes)
 {
-	if (s->host->wakes == *wakes)
+	if (s->base.group->wakes == *wakes)
 		return false;
-	*wakes = s->host->wakes;
+	*wakes = s->base.group->wakes;
 	return may_send(net, s, GPE_TOTAL);
 }
 
@@ -73,7 +73,7 @@ static void gpe_lease_update__regained_after_short_partition(void **state)
 	u_run(net, 500 * U_MS);
 	u_isolate(net, s->node->index, true);
 	u_wait(net, !may_send(net, s, GPE_TOTAL), 1000);
-	wakes = s->host->wakes;
+	wakes = s->base.group->wakes;
 	u_isolate(net, s->node->index, false);
 	/* u_wait() evaluates its condition once more when it is true. */
 	u_wait(net, sent || (sent = woken_to_send(net, s, &wakes)), 200);
@@ -108,11 +108,12 @@ static void gpe_lease_granted_until__address_taken(void **state)
 
 	(void)state;
 	u_run(net, 500 * U_MS);
-	lease = net->node[i].engine->ctx.lease_ns - net->node[i].skew;
+	lease = net->node[i].host.engine->ctx.lease_ns - net->node[i].skew;
 	u_kill(net, i);
 	net->node[i].cfg.id += 100;
 	u_start(net, i);
-	u_wait(net, net->node[(i + 1) % 3].engine->ctx.ep.nodes[0].id != i + 1,
+	u_wait(net,
+	       net->node[(i + 1) % 3].host.engine->ctx.ep.nodes[0].id != i + 1,
 	       2000);
 	assert_true(net->now >= lease);
 	u_free(net);

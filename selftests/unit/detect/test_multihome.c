@@ -37,7 +37,7 @@ static void del(struct u_net *net, u32 path)
 /* Identify the node on @path, as a heartbeat would. */
 static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 {
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 
 	node->path[path].id = id;
 	node->path[path].inc = inc;
@@ -47,14 +47,15 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 
 static u32 expected(struct u_net *net)
 {
-	return gpe_expected_votes(net->node[0].engine);
+	return gpe_expected_votes(net->node[0].host.engine);
 }
 
 static u32 first(struct u_net *net, u32 path)
 {
 	struct gpe_peer_info info;
 
-	assert_int_equal(gpe_peer_info(net->node[0].engine, path, &info), 0);
+	assert_int_equal(gpe_peer_info(net->node[0].host.engine, path, &info),
+			 0);
 	return info.first_path;
 }
 
@@ -137,7 +138,7 @@ static void gpe_multihome_count_nodes__configured_together(void **state)
 /* Inject a looped-back probe on path 1. */
 static void own_probe(struct u_net *net, u64 nonce)
 {
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	u8 p[GPE_WIRE_HDR + GPE_PROBE_LEN];
 	u32 len = gpe_wire_open(&node->ctx, p, GPE_PK_PROBE, 0);
 
@@ -149,7 +150,7 @@ static void own_probe(struct u_net *net, u64 nonce)
 static void gpe_multihome_check_own__only_its_own_probes(void **state)
 {
 	struct u_net *net = singleton();
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_peer_info info;
 
 	(void)state;
@@ -176,11 +177,11 @@ static void gpe_multihome_check_own__only_its_own_probes(void **state)
 static void gpe_multihome_learn__own_address_returns_to_peer(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	struct gpe_path *p = &net->node[0].engine->path[1];
+	struct gpe_path *p = &net->node[0].host.engine->path[1];
 
 	(void)state;
 	p->mh.own_addr = true;
-	gpe_multihome_count_nodes(net->node[0].engine);
+	gpe_multihome_count_nodes(net->node[0].host.engine);
 	assert_int_equal(expected(net), 1);
 	u_wait(net, !p->mh.own_addr, 1000);
 	assert_int_equal(expected(net), 2);
@@ -189,7 +190,7 @@ static void gpe_multihome_learn__own_address_returns_to_peer(void **state)
 
 static enum gpe_id_status claim(struct u_net *net, u32 path, u32 id, u64 inc)
 {
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_pkt pkt = { .path = path, .src = id, .src_inc = inc };
 	struct gpe_path *p = &node->path[path];
 
@@ -204,7 +205,7 @@ static enum gpe_id_status claim(struct u_net *net, u32 path, u32 id, u64 inc)
 static void gpe_multihome_check_id__multihomed_node_restarts(void **state)
 {
 	struct u_net *net = singleton();
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
 	add(net, 1, 0);
@@ -232,7 +233,7 @@ static void gpe_multihome_check_id__multihomed_node_restarts(void **state)
 static void gpe_discovery_expire__second_address_of_a_node_in_view(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;

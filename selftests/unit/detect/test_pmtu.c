@@ -18,7 +18,7 @@ static u32 wait_for_clamp(struct u_net *net, u32 ms)
 	u32 i;
 
 	while (net->now < end) {
-		const struct gpe_out *out = net->node[0].out;
+		const struct gpe_out *out = net->node[0].host.out;
 
 		u_turn(net, end);
 		for (i = 0; i < out->n; i++)
@@ -77,7 +77,7 @@ static void gpe_pmtu_probe_send__full_size(void **state)
 	largest = 0;
 	net->filter = measure;
 	u_run(net, 3000 * U_MS);
-	assert_int_equal(largest, net->node[0].engine->path[1].pmtu.route);
+	assert_int_equal(largest, net->node[0].host.engine->path[1].pmtu.route);
 	u_free(net);
 }
 
@@ -85,7 +85,7 @@ static void gpe_pmtu_probe_send__full_size(void **state)
 static void gpe_pmtu_tick__only_if_needed(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	struct gpe_path *p = &net->node[0].engine->path[1];
+	struct gpe_path *p = &net->node[0].host.engine->path[1];
 	u64 last = p->pmtu.probe_ns;
 
 	(void)state;

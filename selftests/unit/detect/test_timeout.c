@@ -118,7 +118,7 @@ static void gpe_rtt_probe_acked__reordered(void **state)
 static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
 	node->path[2].rtt.smoothed_ns = 10000 * U_MS;
@@ -184,7 +184,7 @@ static u64 suspicions(const struct u_net *net)
 static void gpe_lag_record__advertised_to_peers(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	const struct gpe_path *p = &net->node[0].engine->path[1];
+	const struct gpe_path *p = &net->node[0].host.engine->path[1];
 	u64 was;
 
 	(void)state;
@@ -275,12 +275,12 @@ static void gpe_path_high_rtt__detection_below_the_round_trip(void **state)
 	struct gpe_node_info info;
 
 	(void)state;
-	gpe_node_info(net->node[0].engine, &info);
+	gpe_node_info(net->node[0].host.engine, &info);
 	assert_int_equal(info.reason, GPE_NODE_REASON_HIGH_RTT);
 	assert_true(info.max_rtt_node && info.max_rtt_node != info.cfg.id);
 	assert_int_equal(info.max_rtt_ns / U_MS, 700);
-	assert_in_range(gpe_response_time_max(net->node[0].engine), 700 * U_MS,
-			710 * U_MS);
+	assert_in_range(gpe_response_time_max(net->node[0].host.engine),
+			700 * U_MS, 710 * U_MS);
 	ev.config.cfg = net->node[0].cfg;
 	ev.config.cfg.detect_ns = 800 * U_MS;
 	u_event(net, 0, &ev);
@@ -387,8 +387,8 @@ static void gpe_path_challenge__rtt_exceeds_detection_time(void **state)
 	u_kill(net, 2);
 	u_start(net, 2);
 	u_run(net, 3000 * U_MS);
-	assert_int_equal(net->node[0].engine->path[2].inc,
-			 net->node[2].engine->ctx.inc);
+	assert_int_equal(net->node[0].host.engine->path[2].inc,
+			 net->node[2].host.engine->ctx.inc);
 	u_wait(net, u_one_view(net, 7), 60000);
 	u_free(net);
 }

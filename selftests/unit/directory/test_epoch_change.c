@@ -22,7 +22,7 @@ static struct u_net *closed(struct u_sock **s)
 		snprintf(name, sizeof(name), "g%u", i);
 		s[i] = u_member(net, 0, name);
 	}
-	e = net->node[0].engine;
+	e = net->node[0].host.engine;
 	val.closing = e->ctx.ep.epoch;
 	val.next = e->ctx.ep;
 	val.next.epoch++;
@@ -37,10 +37,11 @@ static void one_step(struct u_net *net, struct gpe_event *ev)
 	struct u_node *n = &net->node[0];
 	u32 i;
 
-	gpe_step(n->engine, net->now, ev, n->out);
-	for (i = 0; i < n->out->n; i++)
-		if (n->out->act[i].type == GPE_ACT_DELIVER)
-			gpe_rec_free(n->engine, n->out->act[i].deliver.rec);
+	gpe_step(n->host.engine, net->now, ev, n->host.out);
+	for (i = 0; i < n->host.out->n; i++)
+		if (n->host.out->act[i].type == GPE_ACT_DELIVER)
+			gpe_rec_free(n->host.engine,
+				     n->host.out->act[i].deliver.rec);
 }
 
 static void one_tick(struct u_net *net)
@@ -56,7 +57,7 @@ static int send_now(struct u_net *net, struct u_sock *s)
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(8);
 
-	ev.submit.handle = &s->local;
+	ev.submit.handle = &s->base.local;
 	ev.submit.len = 8;
 	ev.submit.level = GPE_FIFO;
 	ev.submit.buf = buf;
@@ -70,7 +71,7 @@ static void gpe_epoch_open__sends_wait_for_last_slice(void **state)
 {
 	static struct u_sock *s[GROUPS];
 	struct u_net *net = closed(s);
-	struct gpe_node *e = net->node[0].engine;
+	struct gpe_node *e = net->node[0].host.engine;
 	u32 steps = 0, waits;
 
 	(void)state;
@@ -79,22 +80,23 @@ static void gpe_epoch_open__sends_wait_for_last_slice(void **state)
 		/* Sends are refused even though the first slice opens this group. */
 		assert_int_equal(send_now(net, s[0]), -EAGAIN);
 		assert_int_equal(s[0]->block, GPE_BLOCK_VIEW);
-		assert_true(net->node[0].out->more || !e->ctx.opening.active);
+		assert_true(net->node[0].host.out->more ||
+			    !e->ctx.opening.active);
 		assert_true(e->ctx.opening.gid <=
-			    s[0]->local->grp->gid +
+			    s[0]->base.local->grp->gid +
 				    (steps + 1) * GPE_OPEN_SLICE);
 		steps++;
 		if (e->ctx.opening.active)
-			assert_int_equal(net->node[0].out->n, 0);
+			assert_int_equal(net->node[0].host.out->n, 0);
 	}
 	/* The slices of groups, the slices of members, and one step to finish. */
 	assert_int_equal(steps, 2 * GROUPS / GPE_OPEN_SLICE + 1);
-	waits = s[0]->host->wakes;
+	waits = s[0]->base.group->wakes;
 	u_run(net, U_MS);
 	u_push(net, s[0], GPE_FIFO, 100, 1);
 	u_push(net, s[GROUPS - 1], GPE_TOTAL, 100, 2);
 	assert_true(u_got(s[0], 1) && u_got(s[GROUPS - 1], 2));
-	assert_true(s[0]->host->wakes >= waits);
+	assert_true(s[0]->base.group->wakes >= waits);
 	u_check(net);
 	u_free(net);
 }
@@ -105,7 +107,7 @@ static void gpe_epoch_open__no_promise_before_last_slice(void **state)
 	struct u_net *net = closed(s);
 	struct gpe_ballot ballot = { .nr = 1 << 20, .id = 2 };
 	struct u_node *n = &net->node[0];
-	struct gpe_node *e = n->engine;
+	struct gpe_node *e = n->host.engine;
 	u64 closing = e->ctx.ep.epoch;
 
 	(void)state;
@@ -116,7 +118,7 @@ static void gpe_epoch_open__no_promise_before_last_slice(void **state)
 	assert_false(gpe_acceptor_can_use(e, closing, &ballot));
 	assert_false(gpe_acceptor_accept(e, closing, &ballot, NULL));
 	assert_int_equal(e->ctx.state, GPE_ST_NORMAL);
-	while (n->out->more)
+	while (n->host.out->more)
 		one_tick(net);
 	assert_false(e->ctx.opening.active);
 	assert_true(gpe_acceptor_promise(e, closing, &ballot));
@@ -129,7 +131,7 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 	static struct u_sock *s[GROUPS];
 	struct u_net *net = closed(s);
 	struct u_node *n = &net->node[0];
-	struct gpe_node *e = n->engine;
+	struct gpe_node *e = n->host.engine;
 	u64 inc = e->ctx.inc;
 
 	(void)state;
@@ -137,14 +139,15 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 	one_tick(net);
 	assert_true(e->ctx.opening.active && e->ctx.opening.gid);
 	/* Corrupt a member, so that the last group needs a new view. */
-	s[GROUPS - 1]->local->grp->latest->m[0].addr.inc++;
+	s[GROUPS - 1]->base.local->grp->latest->m[0].addr.inc++;
 	gpe_shim_fail_in = -1;
-	while (n->out->more && e->ctx.inc == inc)
+	while (n->host.out->more && e->ctx.inc == inc)
 		one_tick(net);
 	gpe_shim_fail_in = 0;
 	/* The node rejoins as a new incarnation, and so do its members. */
 	assert_true(e->ctx.inc != inc);
-	u_wait(net, s[0]->local->grp && s[GROUPS - 1]->local->grp, 5000);
+	u_wait(net, s[0]->base.local->grp && s[GROUPS - 1]->base.local->grp,
+	       5000);
 	u_push(net, s[GROUPS - 1], GPE_FIFO, 100, 3);
 	u_free(net);
 }

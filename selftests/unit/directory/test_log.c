@@ -166,7 +166,7 @@ static void join_all(struct u_net *net, u32 i, u32 n)
 		socks[k] = u_join(net, i, "g");
 		u_run(net, EACH_NS);
 	}
-	u_wait(net, socks[n - 1]->attached, 1000);
+	u_wait(net, socks[n - 1]->base.attached, 1000);
 	u_run(net, 100 * U_MS);
 }
 
@@ -180,13 +180,13 @@ static void leave_all(struct u_net *net, u32 n, u32 step)
 			u_run(net, EACH_NS);
 		}
 	for (k = 0; k < n; k++)
-		u_wait(net, !socks[k]->bound, 1000);
+		u_wait(net, !socks[k]->base.bound, 1000);
 }
 
 /* Return the number of log entries, which equals the number of views. */
 static u64 views(const struct u_net *net)
 {
-	return net->node[0].engine->ctx.last_index;
+	return net->node[0].host.engine->ctx.last_index;
 }
 
 static void gpe_batches_pump__mass_changes_share_views(void **state)
@@ -202,7 +202,7 @@ static void gpe_batches_pump__mass_changes_share_views(void **state)
 	was = views(net);
 	leave_all(net, N_SOCKS, 1);
 	assert_in_range(views(net) - was, 1, 64 + 40);
-	assert_int_equal(net->node[0].engine->ctx.groups.n, 0);
+	assert_int_equal(net->node[0].host.engine->ctx.groups.n, 0);
 	/* Non-adjacent ports need more ranges, but leaves are still batched. */
 	join_all(net, 0, N_SOCKS);
 	was = views(net);
@@ -224,14 +224,14 @@ static void gpe_batches_pump__single_change_is_not_delayed(void **state)
 	join_all(net, 0, N_SOCKS);
 	was = net->now;
 	s = u_join(net, 0, "g");
-	assert_true(s->attached);
+	assert_true(s->base.attached);
 	u_run(net, 10 * U_MS);
 	u_leave(net, s);
-	assert_false(s->bound);
+	assert_false(s->base.bound);
 	assert_true(net->now == was + 10 * U_MS);
 	/* Small groups are not subject to the rate limit. */
 	s = u_join(net, 0, "other");
-	assert_true(s->attached);
+	assert_true(s->base.attached);
 	u_free(net);
 }
 
@@ -250,10 +250,10 @@ static void gpe_batch_write__joins_go_first(void **state)
 		s = u_join(net, 0, "g");
 		u_leave(net, s);
 	}
-	u_wait(net, !s->bound, 100);
+	u_wait(net, !s->base.bound, 100);
 	assert_int_equal(s->error, 0);
 	s = u_join(net, 0, "g");
-	u_wait(net, s->attached, 100);
+	u_wait(net, s->base.attached, 100);
 	u_free(net);
 }
 
@@ -272,13 +272,14 @@ static void gpe_gone_pump__name_is_used_again(void **state)
 	for (i = 0; i < 200; i++)
 		u_leave(net, socks[i]);
 	u_wait(net,
-	       !net->node[0].engine->ctx.groups.n ||
-		       RB_EMPTY_ROOT(&net->node[0].engine->ctx.groups.by_name),
+	       !net->node[0].host.engine->ctx.groups.n ||
+		       RB_EMPTY_ROOT(
+			       &net->node[0].host.engine->ctx.groups.by_name),
 	       100);
-	assert_true(socks[199]->bound);
+	assert_true(socks[199]->base.bound);
 	s = u_join(net, 0, "g");
-	assert_false(s->attached);
-	u_wait(net, s->attached, 100);
+	assert_false(s->base.attached);
+	u_wait(net, s->base.attached, 100);
 	u_free(net);
 }
 
@@ -296,7 +297,7 @@ static void gpe_dir_pump__mass_join_at_epoch_start(void **state)
 		socks[i] = u_join(net, 0, "g");
 	u_start(net, 1);
 	for (i = 0; i < N_SOCKS; i++)
-		u_wait(net, socks[i]->attached, 5000);
+		u_wait(net, socks[i]->base.attached, 5000);
 	assert_in_range(views(net), 2, 20);
 	u_free(net);
 }
@@ -315,10 +316,10 @@ static void gpe_dir_handle_request__full_group(void **state)
 	for (i = 0; i < 20; i++) {
 		u_leave(net, socks[i]);
 		s = u_join(net, 0, "g");
-		u_wait(net, s->attached, 100);
+		u_wait(net, s->base.attached, 100);
 	}
 	s = u_join(net, 0, "g");
-	u_wait(net, !s->bound, 100);
+	u_wait(net, !s->base.bound, 100);
 	assert_int_equal(s->error, -ENOSPC);
 	u_free(net);
 }
@@ -383,7 +384,8 @@ static void gpe_view_add_range__identities(void **state)
 	s = u_member(net, 2, "g");
 	u_wait(net, u_members(s) == 102, 1000);
 	for (i = 0; i < 3; i++) {
-		v = gpe_group_by_name(&net->node[i].engine->ctx, "g")->latest;
+		v = gpe_group_by_name(&net->node[i].host.engine->ctx, "g")
+			    ->latest;
 		for (k = 0; k < v->n; k++) {
 			assert_int_equal(v->m[k].ident->pid, v->m[k].addr.port);
 			assert_int_equal(v->m[k].ident->uid + 1,

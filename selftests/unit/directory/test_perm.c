@@ -10,7 +10,7 @@ static int request_perm(struct u_net *net, struct u_sock *s, u32 uid, u8 what,
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
-	ev.perm.handle = &s->local;
+	ev.perm.handle = &s->base.local;
 	ev.perm.mask = what;
 	ev.perm.to = to;
 	ev.perm.uid = uid;
@@ -25,8 +25,9 @@ static int wait_result(struct u_net *net, struct u_sock *s)
 {
 	int ret;
 
-	u_wait(net, !s->local || gpe_perm_result(s->local) != -EAGAIN, 5000);
-	ret = s->local ? gpe_perm_result(s->local) : -ENOTCONN;
+	u_wait(net, !s->base.local || gpe_perm_result(s->base.local) != -EAGAIN,
+	       5000);
+	ret = s->base.local ? gpe_perm_result(s->base.local) : -ENOTCONN;
 	assert_int_equal(request_perm(net, s, 0, 0, (struct gpe_perm){ 0 }), 0);
 	return ret;
 }
@@ -46,9 +47,9 @@ static bool owned(struct u_net *net, u32 uid, u32 gid, u16 mode)
 	u32 i;
 
 	for (i = 0; i < net->n; i++) {
-		if (!net->node[i].engine)
+		if (!net->node[i].host.engine)
 			continue;
-		if (gpe_group_find(net->node[i].engine, "g", &info) ||
+		if (gpe_group_find(net->node[i].host.engine, "g", &info) ||
 		    info.props.perm.uid != uid || info.props.perm.gid != gid ||
 		    info.props.perm.mode != mode)
 			return false;
@@ -98,7 +99,7 @@ static void gpe_perm_submit__reaches_all_nodes(void **state)
 
 	(void)state;
 	assert_true(owned(net, 1, 7, GPE_MODES));
-	wakes = b->host->wakes;
+	wakes = b->base.group->wakes;
 	views = u_recs(a, GPE_REC_VIEW);
 	assert_int_equal(request_perm(net, b, 0, GPE_PERM_MODE | GPE_PERM_UID,
 				      (struct gpe_perm){ 2, 99, 0600 }),
@@ -109,24 +110,24 @@ static void gpe_perm_submit__reaches_all_nodes(void **state)
 			 -EALREADY);
 	assert_int_equal(wait_result(net, b), 0);
 	u_wait(net, owned(net, 2, 7, 0600), 100);
-	u_wait(net, b->host->wakes > wakes, 10);
+	u_wait(net, b->base.group->wakes > wakes, 10);
 	/* Existing members keep their rights, and see no view change. */
 	u_push(net, a, GPE_TOTAL, 10, 1);
 	u_wait(net, u_got(b, 1), 500);
 	assert_int_equal(u_recs(a, GPE_REC_VIEW), views);
 	/* New members are checked against the new owner and mode. */
 	late = u_join(net, 1, "g");
-	u_wait(net, !late->bound, 500);
+	u_wait(net, !late->base.bound, 500);
 	assert_int_equal(late->error, -EACCES);
 	u_member(net, 2, "g");
 	/* A client may also make the request; the former owner no longer may. */
 	late = u_connect(net, 2, "g");
-	u_wait(net, late->attached, 500);
+	u_wait(net, late->base.attached, 500);
 	assert_int_equal(set_mode(net, late, 1, 0666), -EPERM);
 	assert_int_equal(set_mode(net, late, 2, 0640), 0);
 	u_wait(net, owned(net, 2, 7, 0640), 500);
 	/* A node without local members has no wake-up pending. */
-	assert_false(net->node[0].engine->ctx.groups.wake_due);
+	assert_false(net->node[0].host.engine->ctx.groups.wake_due);
 	u_check(net);
 	u_free(net);
 }
@@ -140,7 +141,7 @@ static void gpe_join_check__owner_may_connect(void **state)
 	(void)state;
 	assert_int_equal(set_mode(net, a, 1, 0), 0);
 	c = u_connect(net, 1, "g");
-	u_wait(net, c->attached, 500);
+	u_wait(net, c->base.attached, 500);
 	assert_int_equal(u_send(net, c, GPE_TOTAL, 10, 1), -EACCES);
 	assert_int_equal(set_mode(net, c, 1, 0600), 0);
 	u_free(net);
@@ -156,7 +157,7 @@ static void gpe_perm_due__repeated_in_next_epoch(void **state)
 	u_link(net, 0, 2, false);
 	request_perm(net, s, 0, GPE_PERM_GID, (struct gpe_perm){ .gid = 9 });
 	u_run(net, 10 * U_MS);
-	assert_int_equal(gpe_perm_result(s->local), -EAGAIN);
+	assert_int_equal(gpe_perm_result(s->base.local), -EAGAIN);
 	u_kill(net, 0);
 	assert_int_equal(wait_result(net, s), 0);
 	u_wait(net, owned(net, 2, 9, GPE_MODES), 500);
@@ -201,7 +202,7 @@ static void gpe_perm_check__another_group(void **state)
 
 	(void)state;
 	c = u_connect(net, 2, "g");
-	u_wait(net, c->attached, 500);
+	u_wait(net, c->base.attached, 500);
 	u_link(net, 0, 2, false);
 	request_perm(net, c, 0, GPE_PERM_ALL,
 		     (struct gpe_perm){ 66, 66, 0666 });
@@ -221,7 +222,7 @@ static void gpe_perm_handle__joins_go_first(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 0, "g"), *b;
-	struct gpe_ctx *ctx = &net->node[0].engine->ctx;
+	struct gpe_ctx *ctx = &net->node[0].host.engine->ctx;
 
 	(void)state;
 	net->gid = 99;
@@ -231,8 +232,8 @@ static void gpe_perm_handle__joins_go_first(void **state)
 		     (struct gpe_perm){ 50, 50, 0600 });
 	ctx->state = GPE_ST_NORMAL;
 	assert_int_equal(wait_result(net, a), 0);
-	u_wait(net, b->attached, 500);
-	assert_int_equal(b->local->access, GPE_MAY_READ | GPE_MAY_WRITE);
+	u_wait(net, b->base.attached, 500);
+	assert_int_equal(b->base.local->access, GPE_MAY_READ | GPE_MAY_WRITE);
 	u_wait(net, owned(net, 50, 50, 0600), 500);
 	u_free(net);
 }
@@ -242,7 +243,7 @@ static void gpe_local_send_request__cancelled(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = u_member(net, 1, "g");
-	struct gpe_ctx *ctx = &net->node[1].engine->ctx;
+	struct gpe_ctx *ctx = &net->node[1].host.engine->ctx;
 
 	(void)state;
 	ctx->state = GPE_ST_WEDGED;

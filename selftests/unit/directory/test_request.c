@@ -18,9 +18,9 @@ static void gpe_dir_join__views_list_new_members(void **state)
 		assert_int_equal(r->view->n_left, 0);
 		assert_int_equal(r->view->m[i].change, 1);
 		assert_int_equal(r->view->m[i].addr.node, i % 3 + 1);
-		assert_int_equal(r->view->m[i].addr.port, s[i]->port);
+		assert_int_equal(r->view->m[i].addr.port, s[i]->base.port);
 		assert_true(r->view->m[i].addr.inc ==
-			    net->node[i % 3].engine->ctx.inc);
+			    net->node[i % 3].host.engine->ctx.inc);
 	}
 	/* A member's first view is the view that adds it. */
 	assert_int_equal(u_recs(s[3], GPE_REC_VIEW), 1);
@@ -37,10 +37,11 @@ static void last_view_without(const struct u_sock *s, u32 n)
 
 	assert_int_equal(v->n, n);
 	for (i = n; i < n + v->n_left; i++)
-		if (v->m[i].addr.port == s->port &&
+		if (v->m[i].addr.port == s->base.port &&
 		    v->m[i].addr.node == s->node->cfg.id)
 			return;
-	fail_msg("the last view does not list port %u as departed", s->port);
+	fail_msg("the last view does not list port %u as departed",
+		 s->base.port);
 }
 
 static void gpe_dir_leave__last_view_then_gone(void **state)
@@ -54,7 +55,7 @@ static void gpe_dir_leave__last_view_then_gone(void **state)
 	u_wait(net, u_members(a) == 3, 1000);
 	u_push(net, b, GPE_TOTAL, 100, 1);
 	u_leave(net, b);
-	u_wait(net, !b->bound && u_members(a) == 2, 1000);
+	u_wait(net, !b->base.bound && u_members(a) == 2, 1000);
 	assert_int_equal(b->error, 0);
 	assert_int_equal(b->reason, GPE_REASON_LEAVE);
 	/*
@@ -67,11 +68,11 @@ static void gpe_dir_leave__last_view_then_gone(void **state)
 	assert_int_equal(v->n_left, 1);
 	assert_int_equal(v->m[2].change, 2);
 	assert_int_equal(v->m[2].reason, GPE_REASON_LEAVE);
-	assert_int_equal(v->m[2].addr.port, b->port);
+	assert_int_equal(v->m[2].addr.port, b->base.port);
 	/* The same holds for the last member on a node. */
 	u_push(net, c, GPE_TOTAL, 100, 2);
 	u_leave(net, c);
-	u_wait(net, !c->bound && u_members(a) == 1, 1000);
+	u_wait(net, !c->base.bound && u_members(a) == 1, 1000);
 	assert_true(u_got(a, 2) && u_got(c, 2));
 	last_view_without(c, 1);
 	u_check(net);
@@ -91,9 +92,9 @@ static void gpe_dir_leave__last_member_reads_an_empty_view(void **state)
 	/* The other members leave or crash, and then the last member leaves. */
 	u_leave(net, s[1]);
 	u_kill(net, 2);
-	u_wait(net, !s[1]->bound && u_members(s[0]) == 1, 5000);
+	u_wait(net, !s[1]->base.bound && u_members(s[0]) == 1, 5000);
 	u_leave(net, s[0]);
-	u_wait(net, !s[0]->bound, 1000);
+	u_wait(net, !s[0]->base.bound, 1000);
 	last_view_without(s[0], 0);
 	/* All members of a single node leave at once. */
 	u_free(net);
@@ -103,7 +104,8 @@ static void gpe_dir_leave__last_member_reads_an_empty_view(void **state)
 		s[i] = u_member(net, 0, "g");
 	for (i = 0; i < 3; i++)
 		u_leave(net, s[i]);
-	u_wait(net, !s[0]->bound && !s[1]->bound && !s[2]->bound, 1000);
+	u_wait(net, !s[0]->base.bound && !s[1]->base.bound && !s[2]->base.bound,
+	       1000);
 	assert_int_equal(u_last_view(s[2])->view->n, 0);
 	for (i = 0; i < 3; i++)
 		last_view_without(s[i], u_members(s[i]));
@@ -129,11 +131,13 @@ static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
 		out = u_member(net, k % 3, "g");
 		u_wait(net, u_members(s[0]) == 4 && u_members(s[1]) == 4 &&
 			    u_members(s[2]) == 4, 1000);
-		ev.leave.handle = &out->local;
+		ev.leave.handle = &out->base.local;
 		ev.leave.reason = reasons[k];
 		u_event(net, k % 3, &ev);
-		u_wait(net, u_members(s[0]) == 3 && u_members(s[1]) == 3 &&
-			    u_members(s[2]) == 3 && !out->bound, 1000);
+		u_wait(net,
+		       u_members(s[0]) == 3 && u_members(s[1]) == 3 &&
+			       u_members(s[2]) == 3 && !out->base.bound,
+		       1000);
 		assert_int_equal(out->reason, reasons[k]);
 		for (i = 0; i < 3; i++)
 			assert_int_equal(u_last_view(s[i])->view->m[3].reason,
@@ -149,10 +153,10 @@ static void gpe_dir_leave__overrun_is_an_error(void **state)
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
 	(void)state;
-	ev.leave.handle = &b->local;
+	ev.leave.handle = &b->base.local;
 	ev.leave.reason = GPE_REASON_OVERRUN;
 	u_event(net, 1, &ev);
-	u_wait(net, !b->bound && u_members(a) == 1, 1000);
+	u_wait(net, !b->base.bound && u_members(a) == 1, 1000);
 	assert_int_equal(b->error, -ECONNRESET);
 	assert_int_equal(b->reason, GPE_REASON_OVERRUN);
 	assert_int_equal(u_last_view(a)->view->m[1].reason, GPE_REASON_OVERRUN);
@@ -170,7 +174,7 @@ static void gpe_dir_leave__while_joining(void **state)
 		b = u_join(net, 1 + (i & 1), "g");
 		u_run(net, i * U_MS / 20);
 		u_leave(net, b);
-		u_wait(net, !b->bound, 1000);
+		u_wait(net, !b->base.bound, 1000);
 		assert_int_equal(b->error, 0);
 	}
 	u_run(net, 100 * U_MS);
@@ -192,7 +196,7 @@ static void gpe_dir_leave__before_there_is_a_view(void **state)
 	assert_int_equal(u_send(net, s, GPE_FIFO, 1, 1), -EAGAIN);
 	assert_int_equal(s->block, GPE_BLOCK_JOINING);
 	u_leave(net, s);
-	assert_false(s->bound);
+	assert_false(s->base.bound);
 	u_free(net);
 }
 
@@ -204,8 +208,8 @@ static int join_with(struct u_net *net, u32 i, u32 order, u32 orders, u32 max)
 	struct u_sock *s;
 
 	assert_int_equal(u_try_join(net, i, "g", &props, 0, &s), 0);
-	u_wait(net, s->attached || !s->bound, 2000);
-	return s->bound ? 0 : s->error;
+	u_wait(net, s->base.attached || !s->base.bound, 2000);
+	return s->base.bound ? 0 : s->error;
 }
 
 static void gpe_join_check__other_properties_are_rejected(void **state)
@@ -228,7 +232,8 @@ static void gpe_join_check__other_properties_are_rejected(void **state)
 				 -EPROTOTYPE);
 		assert_int_equal(join_with(net, i, 0, 0, 5001), -EPROTOTYPE);
 	}
-	assert_int_equal(gpe_group_find(net->node[2].engine, "g", &info), 0);
+	assert_int_equal(gpe_group_find(net->node[2].host.engine, "g", &info),
+			 0);
 	assert_int_equal(info.props.order, GPE_TOTAL);
 	assert_int_equal(info.props.msg_max, 5000);
 	assert_int_equal(info.view->n, 10);
@@ -287,10 +292,10 @@ static void gpe_dir_reject__many_at_once(void **state)
 		for (i = 1; i < 400; i++)
 			u_try_join(net, who, "g", &odd, 0, &s[i]);
 		u_start(net, !who);
-		u_wait(net, s[0]->attached, 5000);
+		u_wait(net, s[0]->base.attached, 5000);
 		u_run(net, 3000 * U_MS);
 		for (i = 1, gone = 0; i < 400; i++)
-			gone += !s[i]->bound && s[i]->error == -EPROTOTYPE;
+			gone += !s[i]->base.bound && s[i]->error == -EPROTOTYPE;
 		assert_int_equal(gone, 399);
 		u_free(net);
 	}
@@ -300,23 +305,23 @@ static void gpe_dir_reject__many_at_once(void **state)
 static void gpe_dir_reject__same_port_on_coordinator(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	u32 senior = net->node[0].engine->ctx.ep.self;
+	u32 senior = net->node[0].host.engine->ctx.ep.self;
 	struct u_sock *waits, *rejected;
 
 	(void)state;
 	u_member(net, senior, "g");
 	u_member(net, !senior, "g");
 	gpe_shim_large_group = 1;
-	net->node[senior].engine->dir.large_batch_at = U64_MAX / 2;
+	net->node[senior].host.engine->dir.large_batch_at = U64_MAX / 2;
 	waits = u_join(net, senior, "g");
 	gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
 	rejected = u_connect(net, !senior, "none");
-	assert_int_equal(waits->port, rejected->port);
-	u_wait(net, !rejected->bound, 1000);
-	assert_true(waits->bound && !waits->attached);
-	net->node[senior].engine->dir.large_batch_at = 0;
+	assert_int_equal(waits->base.port, rejected->base.port);
+	u_wait(net, !rejected->base.bound, 1000);
+	assert_true(waits->base.bound && !waits->base.attached);
+	net->node[senior].host.engine->dir.large_batch_at = 0;
 	u_member(net, senior, "g");
-	assert_true(waits->attached);
+	assert_true(waits->base.attached);
 	u_free(net);
 }
 
@@ -370,12 +375,13 @@ static void gpe_group_set_dead__name_is_free_again(void **state)
 		struct u_sock *a, *b;
 
 		u_try_join(net, i % 3, "g", &props, 0, &a);
-		u_wait(net, a->attached, 1000);
+		u_wait(net, a->base.attached, 1000);
 		b = u_member(net, (i + 1) % 3, "g");
 		u_push(net, b, GPE_TOTAL, 50, i + 1);
 		u_wait(net, u_got(a, i + 1), 1000);
-		assert_int_equal(gpe_group_find(net->node[0].engine, "g",
-						&info), 0);
+		assert_int_equal(gpe_group_find(net->node[0].host.engine, "g",
+						&info),
+				 0);
 		assert_true(info.gid > gid);
 		assert_true(gpe_vid_cmp(&info.view->id, &last) > 0);
 		assert_int_equal(info.props.msg_max, 1000 + i);
@@ -383,13 +389,15 @@ static void gpe_group_set_dead__name_is_free_again(void **state)
 		last = info.view->id;
 		u_leave(net, a);
 		u_leave(net, b);
-		u_wait(net, !a->bound && !b->bound, 1000);
-		u_wait(net, gpe_group_find(net->node[0].engine, "g", &info) ==
-				    -ENOENT, 1000);
+		u_wait(net, !a->base.bound && !b->base.bound, 1000);
+		u_wait(net,
+		       gpe_group_find(net->node[0].host.engine, "g", &info) ==
+			       -ENOENT,
+		       1000);
 	}
 	u_run(net, 100 * U_MS);
 	for (i = 0; i < 3; i++)
-		assert_int_equal(net->node[i].engine->ctx.groups.n, 0);
+		assert_int_equal(net->node[i].host.engine->ctx.groups.n, 0);
 	u_check(net);
 	u_free(net);
 }
@@ -416,7 +424,7 @@ static void gpe_group_awaits_dead__name_reused_during_last_view(void **state)
 	for (i = 0; i < 3; i++)
 		b[i] = u_join(net, i, "g");
 	for (i = 0; i < 3; i++)
-		u_wait(net, !a[i]->bound && u_members(b[i]) == 3, 2000);
+		u_wait(net, !a[i]->base.bound && u_members(b[i]) == 3, 2000);
 	for (i = 0; i < 3; i++)
 		assert_int_equal(u_msgs(b[i]) + u_msgs(a[i]), 3);
 	u_check(net);
@@ -448,10 +456,11 @@ static void gpe_join_check__groups_limit(void **state)
 	for (i = 0; i <= GPE_GROUPS_MAX; i++) {
 		snprintf(name, sizeof(name), "g%u", i);
 		s = u_join(net, 0, name);
-		u_wait(net, s->bound == (i < GPE_GROUPS_MAX), 1000);
+		u_wait(net, s->base.bound == (i < GPE_GROUPS_MAX), 1000);
 	}
 	assert_int_equal(s->error, -ENOSPC);
-	assert_int_equal(net->node[0].engine->ctx.groups.n, GPE_GROUPS_MAX);
+	assert_int_equal(net->node[0].host.engine->ctx.groups.n,
+			 GPE_GROUPS_MAX);
 	u_free(net);
 }
 
@@ -469,15 +478,15 @@ static void gpe_may__owner_group_others(void **state)
 	assert_int_equal(u_send(net, own, GPE_TOTAL, 10, 1), 0);
 	s = u_member(net, 2, "g");
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 2), -EACCES);
-	assert_true(gpe_may_send(own->node->engine, own->port));
-	assert_false(gpe_may_send(s->node->engine, s->port));
+	assert_true(gpe_may_send(own->node->host.engine, own->base.port));
+	assert_false(gpe_may_send(s->node->host.engine, s->base.port));
 	/* Without write access, a member can only decline a query, with no payload. */
 	addr = u_addr(own);
 	assert_int_equal(u_decline(net, s, &addr, 0), 0);
 	assert_int_equal(u_decline(net, s, &addr, 1), -EACCES);
 	net->gid = 8;
 	s = u_join(net, 0, "g");
-	u_wait(net, !s->bound, 1000);
+	u_wait(net, !s->base.bound, 1000);
 	assert_int_equal(s->error, -EACCES);
 	/* The owning group is a supplementary group of the process. */
 	net->cred.groups[net->cred.n_groups++] = 9;
@@ -488,7 +497,7 @@ static void gpe_may__owner_group_others(void **state)
 	net->cred.n_groups = 0;
 	net->cred.truncated = true;
 	s = u_join(net, 0, "g");
-	u_wait(net, !s->bound, 1000);
+	u_wait(net, !s->base.bound, 1000);
 	net->cred.privileged = true;
 	s = u_member(net, 0, "g");
 	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 4), 0);
@@ -509,12 +518,13 @@ static void gpe_local_joined__owner_stays(void **state)
 	own = u_member(net, 1, "g");
 	s = u_member(net, 2, "g");
 	u_leave(net, own);
-	u_wait(net, !own->bound, 1000);
+	u_wait(net, !own->base.bound, 1000);
 	/* Node 2 drops its epoch, as when it forms a new cluster. */
-	gpe_epoch_drop(net->node[2].engine);
-	assert_int_equal(s->local->props.perm.uid, 1);
-	assert_int_equal(s->local->props.perm.mode, 0644);
-	assert_int_equal(gpe_group_find(net->node[0].engine, "g", &info), 0);
+	gpe_epoch_drop(net->node[2].host.engine);
+	assert_int_equal(s->base.local->props.perm.uid, 1);
+	assert_int_equal(s->base.local->props.perm.mode, 0644);
+	assert_int_equal(gpe_group_find(net->node[0].host.engine, "g", &info),
+			 0);
 	assert_int_equal(info.props.perm.uid, 1);
 	u_free(net);
 }
@@ -533,23 +543,23 @@ static void gpe_quota_allows__other_nodes_keep_a_quota(void **state)
 		snprintf(name, sizeof(name), "g%u", i);
 		last = u_join(net, 1, name);
 		if (!(i % 256))
-			u_wait(net, last->attached, 1000);
+			u_wait(net, last->base.attached, 1000);
 	}
-	u_wait(net, last->attached, 1000);
+	u_wait(net, last->base.attached, 1000);
 	s = u_join(net, 1, "more");
-	u_wait(net, !s->bound, 1000);
+	u_wait(net, !s->base.bound, 1000);
 	assert_int_equal(s->error, -ENOSPC);
 	s = u_join(net, 1, "g0");
-	u_wait(net, s->attached, 1000);
+	u_wait(net, s->base.attached, 1000);
 	u_member(net, 0, "other");
 	u_member(net, 2, "another");
 	/* When its first member leaves, a group is charged to the next member's node. */
 	s = u_member(net, 2, name);
 	u_leave(net, last);
-	u_wait(net, !last->bound, 1000);
+	u_wait(net, !last->base.bound, 1000);
 	/* Two fewer free slots lower each node's quota by 16. */
 	s = u_join(net, 1, "more");
-	u_wait(net, !s->bound, 1000);
+	u_wait(net, !s->base.bound, 1000);
 	assert_int_equal(s->error, -ENOSPC);
 	u_check(net);
 	u_free(net);
@@ -779,7 +789,7 @@ static void gpe_open_local__repeats_requests_in_next_epoch(void **state)
 	u_kill(net, 0);
 	late = u_join(net, 2, "g");
 	u_leave(net, s[1]);
-	u_wait(net, late->attached && !s[1]->bound, 5000);
+	u_wait(net, late->base.attached && !s[1]->base.bound, 5000);
 	u_wait(net, u_members(s[2]) == 2, 1000);
 	u_check(net);
 	u_free(net);

@@ -41,7 +41,7 @@ static struct u_net *filled(u32 groups, u8 **p, u32 *len)
 		if (i & 1)
 			u_join(net, 0, name);
 	}
-	*p = gpe_snapshot_create(net->node[0].engine, len);
+	*p = gpe_snapshot_create(net->node[0].host.engine, len);
 	assert_non_null(*p);
 	return net;
 }
@@ -65,8 +65,9 @@ static void gpe_snapshot_load__round_trip(void **state)
 	net = filled(20, &p, &len);
 	assert_int_equal(load(p, len), 0);
 	while (!gpe_group_next(joiner, gid, &info)) {
-		assert_int_equal(gpe_group_find(net->node[0].engine,
-						info.name, &was), 0);
+		assert_int_equal(gpe_group_find(net->node[0].host.engine,
+						info.name, &was),
+				 0);
 		assert_int_equal(info.gid, was.gid);
 		assert_memory_equal(&info.props, &was.props,
 				    sizeof(info.props));
@@ -85,7 +86,7 @@ static void gpe_snapshot_load__round_trip(void **state)
 	}
 	assert_int_equal(n, 20);
 	assert_true(joiner->ctx.groups.next_gid ==
-		    net->node[0].engine->ctx.groups.next_gid);
+		    net->node[0].host.engine->ctx.groups.next_gid);
 	assert_int_equal(gpe_group_find(joiner, "nobody", &info), -ENOENT);
 	done(net, p);
 }
@@ -298,10 +299,10 @@ static void gpe_snapshot_create__large_snapshot_is_fetched(void **state)
 		u_run(net, 2 * U_MS);
 	}
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(net->node[0].engine->ctx.groups.n, 500);
+	assert_int_equal(net->node[0].host.engine->ctx.groups.n, 500);
 	net->filter = drop_third;
 	u_start(net, 2);
-	u_wait(net, net->node[2].engine->ctx.groups.n == 500, 120000);
+	u_wait(net, net->node[2].host.engine->ctx.groups.n == 500, 120000);
 	net->filter = NULL;
 	u_wait(net, u_one_view(net, 7), 20000);
 	s = u_member(net, 2, "a-rather-long-name-77");
@@ -334,9 +335,10 @@ static void gpe_snapshot_create__as_of_the_cut(void **state)
 	}
 	u_wait(net, u_one_view(net, 7), 10000);
 	u_run(net, 1000 * U_MS);
-	while (!gpe_group_next(net->node[0].engine, gid, &x)) {
-		assert_int_equal(gpe_group_find(net->node[2].engine, x.name,
-						&y), 0);
+	while (!gpe_group_next(net->node[0].host.engine, gid, &x)) {
+		assert_int_equal(gpe_group_find(net->node[2].host.engine,
+						x.name, &y),
+				 0);
 		assert_int_equal(x.gid, y.gid);
 		assert_int_equal(gpe_vid_cmp(&x.view->id, &y.view->id), 0);
 		assert_int_equal(x.view->n, y.view->n);

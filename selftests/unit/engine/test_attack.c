@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include "gpe_info.h"
-#include "gpe_step.h"
+#include "host/host.h"
 #include "../../net/helpers/fuzz_packets.h"
 
 #define MS 1000000ULL
@@ -118,19 +118,10 @@ static void step(struct node *n, struct gpe_event *ev);
 
 static void transmit(struct node *from, const struct gpe_act_send *send)
 {
-	struct gpe_shim_buf *buf = gpe_shim_buf_new(send->len);
-	u32 i, at = send->hdr_len, me = from - w.node, mask = 0;
+	struct gpe_shim_buf *buf = host_datagram(from->out, send);
+	u32 me = from - w.node, mask = 0;
 	u64 paths;
 
-	memcpy(buf->data, send->hdr, send->hdr_len);
-	for (i = 0; i < send->n_segs; i++) {
-		struct gpe_shim_buf *part = send->segs[i].buf;
-
-		memcpy(buf->data + at, part->data + send->segs[i].off,
-		       send->segs[i].len);
-		at += send->segs[i].len;
-	}
-	memset(buf->data + at, 0, send->pad);
 	for (paths = send->paths; paths; paths &= paths - 1) {
 		u32 p = __ffs64(paths), to = p < me ? p : p + 1;
 		struct flight *f = &w.flight[w.last % FLIGHT];
@@ -173,10 +164,9 @@ static void act(struct node *n, const struct gpe_act *a)
 
 static void one_step(struct node *n, struct gpe_event *ev)
 {
-	u32 i, need;
+	u32 i;
 
-	for (need = gpe_pool_need(n->engine); need; need--)
-		gpe_pool_add(n->engine, gpe_alloc(GPE_CELL_SIZE));
+	host_refill(n->engine);
 	gpe_step(n->engine, w.now, ev, n->out);
 	for (i = 0; i < n->out->n; i++)
 		act(n, &n->out->act[i]);
@@ -202,13 +192,8 @@ static void step(struct node *n, struct gpe_event *ev)
 
 static void packet(u32 to, u32 path, struct gpe_shim_buf *buf)
 {
-	struct gpe_event ev = { .type = GPE_EV_PACKET };
+	struct gpe_event ev = host_packet_event(path, buf);
 
-	ev.packet.path = path;
-	ev.packet.hdr = buf->data;
-	ev.packet.hdr_len = min_t(u32, buf->len, GPE_HDR_MAX);
-	ev.packet.len = buf->len;
-	ev.packet.buf = buf;
 	step(&w.node[to], &ev);
 	gpe_buf_put(buf);
 }

@@ -10,7 +10,7 @@ static void gpe_submit_dst__unicast_to_client(void **state)
 
 	(void)state;
 	c = u_connect(net, 1, "g");
-	u_wait(net, c->attached, 1000);
+	u_wait(net, c->base.attached, 1000);
 	u_push(net, c, GPE_SAFE, 100, 1);
 	u_wait(net, u_got(a, 1), 1000);
 	addr = u_addr(c);
@@ -23,7 +23,7 @@ static void gpe_submit_dst__unicast_to_client(void **state)
 	assert_int_equal(u_recs(a, GPE_REC_VIEW), 1);
 	assert_int_equal(u_msg(a, 1)->position, 2);
 	u_leave(net, c);
-	u_wait(net, !c->bound, 1000);
+	u_wait(net, !c->base.bound, 1000);
 	assert_int_equal(c->error, 0);
 	u_wait(net, u_send_to(net, a, &addr, 8, 4) == -EHOSTUNREACH, 1000);
 	assert_int_equal(u_recs(a, GPE_REC_VIEW), 1);
@@ -40,7 +40,7 @@ static void gpe_credit_check__clients_exert_no_backpressure(void **state)
 	u32 i;
 
 	(void)state;
-	u_wait(net, c->attached, 1000);
+	u_wait(net, c->base.attached, 1000);
 	net->node[1].hold = true;
 	addr = u_addr(c);
 	for (i = 1; i <= 10; i++) {
@@ -61,7 +61,7 @@ static void gpe_join_check__group_has_no_members(void **state)
 	struct u_sock *c = u_connect(net, 1, "g");
 
 	(void)state;
-	u_wait(net, !c->bound, 1000);
+	u_wait(net, !c->base.bound, 1000);
 	assert_int_equal(c->error, -ECONNREFUSED);
 	u_free(net);
 }
@@ -84,13 +84,13 @@ static void gpe_local_reset_clients__last_member_leaves_or_dies(void **state)
 	struct u_sock *c = u_connect(net, 2, "g"), *d = u_connect(net, 2, "h");
 
 	(void)state;
-	u_wait(net, c->attached && d->attached, 1000);
+	u_wait(net, c->base.attached && d->base.attached, 1000);
 	u_leave(net, a);
-	u_wait(net, !c->bound, 1000);
+	u_wait(net, !c->base.bound, 1000);
 	assert_int_equal(c->error, -ECONNRESET);
-	assert_true(b->bound && d->bound);
+	assert_true(b->base.bound && d->base.bound);
 	u_kill(net, 1);
-	u_wait(net, !d->bound, 3000);
+	u_wait(net, !d->base.bound, 3000);
 	assert_int_equal(d->error, -ECONNRESET);
 	/* The names are free again. */
 	u_member(net, 2, "h");
@@ -111,7 +111,7 @@ static void gpe_snap_group__has_clients(void **state)
 	u_wait(net, u_one_view(net, 3), 5000);
 	a = u_member(net, 0, "g");
 	c = u_connect(net, 1, "g");
-	u_wait(net, c->attached, 1000);
+	u_wait(net, c->base.attached, 1000);
 	u_start(net, 2);
 	u_wait(net, u_one_view(net, 7), 5000);
 	b = u_member(net, 2, "g");
@@ -134,7 +134,7 @@ static void gpe_client_reconnect__group_is_gone(void **state)
 	struct u_sock *d;
 
 	(void)state;
-	u_wait(net, c->attached, 1000);
+	u_wait(net, c->base.attached, 1000);
 	u_isolate(net, 2, true);
 	u_wait(net, u_one_view(net, 3), 5000);
 	u_wait(net, u_recs(c, GPE_REC_SUSPENDED) == 1, 5000);
@@ -150,8 +150,8 @@ static void gpe_client_reconnect__group_is_gone(void **state)
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
 	u_run(net, GPE_RECONNECT_MAX_NS / 2);
-	assert_true(c->bound && d->bound);
-	u_wait(net, !c->bound, 2 * GPE_RECONNECT_MAX_NS / GPE_MS);
+	assert_true(c->base.bound && d->base.bound);
+	u_wait(net, !c->base.bound, 2 * GPE_RECONNECT_MAX_NS / GPE_MS);
 	assert_int_equal(c->error, -ECONNRESET);
 	u_free(net);
 }

@@ -44,7 +44,7 @@ static void inject(struct u_net *net)
 	const struct sample *other = &ring[w_random(RING)];
 	u32 n = 1 + w_random(3), at;
 
-	if (!s.len || !net->node[s.to].engine)
+	if (!s.len || !net->node[s.to].host.engine)
 		return;
 	while (n-- && s.len > GPE_WIRE_HDR) {
 		at = GPE_WIRE_HDR + w_random(min(s.len, 400) - GPE_WIRE_HDR);
@@ -73,9 +73,9 @@ static void workload(struct u_net *net, struct u_sock **s, u64 *tag)
 {
 	u32 i = w_random(3);
 
-	if (!net->node[i].engine)
+	if (!net->node[i].host.engine)
 		return;
-	if (!s[i] || !s[i]->bound)
+	if (!s[i] || !s[i]->base.bound)
 		s[i] = u_join(net, i, w_random(2) ? "alpha" : "beta");
 	else if (!w_random(40))
 		u_leave(net, s[i]);
@@ -102,7 +102,7 @@ static void attack(u32 rounds, bool crashes)
 		u_run(net, w_random(3) * U_MS / 4);
 		if (crashes && i % 500 == 499) {
 			node = w_random(3);
-			if (net->node[node].engine)
+			if (net->node[node].host.engine)
 				u_kill(net, node);
 			else
 				u_start(net, node);

@@ -13,7 +13,7 @@ static u32 evil, victim;
 
 static struct gpe_ctx *ctx_of(u32 i)
 {
-	return &net->node[i].engine->ctx;
+	return &net->node[i].host.engine->ctx;
 }
 
 static struct gpe_group *group(void)
@@ -98,7 +98,7 @@ static struct gpe_msg message(u8 level)
 				 .n_frags = 1,
 				 .gid = group()->gid,
 				 .vid = group()->latest->stamp,
-				 .sender.port = member[evil]->port };
+				 .sender.port = member[evil]->base.port };
 }
 
 static void send_log_entry(struct gpe_log_entry *log)
@@ -179,7 +179,7 @@ static void gpe_epoch_close__empties_the_early_list(void **state)
 
 	(void)state;
 	begin(2, 1);
-	node = net->node[victim].engine;
+	node = net->node[victim].host.engine;
 	msg = message(GPE_NONE);
 	item_packet(&w, &msg, false, 1, 0);
 	ev.packet = (struct gpe_ev_packet){ .path = evil,
@@ -187,7 +187,7 @@ static void gpe_epoch_close__empties_the_early_list(void **state)
 					    .len = w.len,
 					    .hdr_len = w.len,
 					    .more = true };
-	gpe_step(node, node->ctx.now, &ev, net->node[victim].out);
+	gpe_step(node, node->ctx.now, &ev, net->node[victim].host.out);
 	got = gpe_msg_last(stream(false));
 	assert_false(list_empty(&got->q));
 	gpe_msg_get(got);
@@ -234,11 +234,11 @@ static void gpe_dir_reject_rx__internal_error_number(void **state)
 	(void)state;
 	begin(0, 1);
 	s = u_join(net, victim, "h");
-	reply->port = cpu_to_be32(s->port);
+	reply->port = cpu_to_be32(s->base.port);
 	reply->error = cpu_to_be32(EIOCBQUEUED);
 	msg.inl_len = sizeof(*reply);
 	send_item(&msg, false, 0, 0);
-	assert_false(s->bound);
+	assert_false(s->base.bound);
 	assert_int_equal(s->error, -EPROTOTYPE);
 	end();
 }
@@ -254,10 +254,10 @@ static void gpe_log_locals__member_is_admitted_as_client(void **state)
 	s = u_join(net, victim, "g");
 	log.gid = group()->gid;
 	log.range[0] =
-		(struct gpe_port_range){ .port = s->port, .rank = victim };
+		(struct gpe_port_range){ .port = s->base.port, .rank = victim };
 	send_log_entry(&log);
 	assert_int_equal(group()->latest->n_clients, 1);
-	assert_null(s->local->grp);
+	assert_null(s->base.local->grp);
 	end();
 }
 
@@ -270,8 +270,8 @@ static void gpe_snapshot_load__names_the_newcomer(void **state)
 
 	(void)state;
 	begin(0, 1);
-	node = net->node[victim].engine;
-	dir = gpe_snapshot_create(net->node[evil].engine, &len);
+	node = net->node[victim].host.engine;
+	dir = gpe_snapshot_create(net->node[evil].host.engine, &len);
 	gpe_epoch_drop(node);
 	assert_int_equal(gpe_snapshot_load(node, dir, len, 1), -EINVAL);
 	gpe_free(dir);
@@ -304,8 +304,8 @@ static void gpe_proposer_rx_promise__voter_had_no_path(void **state)
 	(void)state;
 	begin(2, 0);
 	epoch = ctx_of(victim)->ep.epoch;
-	proposer = &net->node[victim].engine->cluster->proposer;
-	gpe_proposer_start(net->node[victim].engine, epoch);
+	proposer = &net->node[victim].host.engine->cluster->proposer;
+	gpe_proposer_start(net->node[victim].host.engine, epoch);
 	u_event(net, victim, &(struct gpe_event){ .type = GPE_EV_TICK });
 	proposer->voter[evil].path = GPE_NO_PATH;
 	u_wait(net, ctx_of(victim)->ep.epoch > epoch, 100);
@@ -348,7 +348,7 @@ static void begin_small(u32 attacker, u32 target)
 
 	begin(attacker, target);
 	gpe_shim_backlog = 65536;
-	ev.limit.handle = &member[victim]->local;
+	ev.limit.handle = &member[victim]->base.local;
 	ev.limit.limit = 16384;
 	u_event(net, victim, &ev);
 	net->quiet = true;
@@ -438,7 +438,7 @@ static void own_message(u32 i)
 	list_for_each_entry(cr, &group()->credit.entries, list)
 		cr->tx_limit = U64_MAX;
 	region(false)->inflight_data = 0;
-	ev.submit.handle = &member[victim]->local;
+	ev.submit.handle = &member[victim]->base.local;
 	ev.submit.level = GPE_TOTAL;
 	ev.submit.own_copy = true;
 	u_event(net, victim, &ev);

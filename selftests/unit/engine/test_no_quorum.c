@@ -62,13 +62,14 @@ static void gpe_quorum_lost__both_partitions_continue(void **state)
 	u_wait(net, u_one_view(net, 7) && u_one_view(net, 24), 2000);
 	/* The bound is the detection time, two heartbeats and about two RTTs. */
 	assert_true(net->now - at < 800 * U_MS);
-	assert_true(net->node[0].engine->ctx.ep.epoch !=
-		    net->node[3].engine->ctx.ep.epoch);
-	assert_int_equal(net->node[3].engine->ctx.ep.expected, 0);
+	assert_true(net->node[0].host.engine->ctx.ep.epoch !=
+		    net->node[3].host.engine->ctx.ep.epoch);
+	assert_int_equal(net->node[3].host.engine->ctx.ep.expected, 0);
 	/* The minority knows the votes of the whole cluster. */
 	for (i = 0; i < 5; i++)
-		assert_int_equal(net->node[i].engine->ctx.nodes->minority_of,
-				 i < 3 ? 0 : 5);
+		assert_int_equal(
+			net->node[i].host.engine->ctx.nodes->minority_of,
+			i < 3 ? 0 : 5);
 	assert_int_equal(u_recs(s[0], GPE_REC_NODES), 1);
 	assert_int_equal(u_recs(s[3], GPE_REC_SUSPENDED), 1);
 	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 0);
@@ -88,7 +89,7 @@ static void gpe_quorum_lost__both_partitions_continue(void **state)
 	u_wait(net, u_members(s[0]) == 5 && u_members(s[4]) == 5, 1000);
 	assert_in_range(u_recs(s[0], GPE_REC_VIEW) - i, 1, 2);
 	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 0);
-	assert_int_equal(net->node[4].engine->ctx.nodes->minority_of, 0);
+	assert_int_equal(net->node[4].host.engine->ctx.nodes->minority_of, 0);
 	u_check(net);
 	u_free(net);
 }
@@ -101,15 +102,15 @@ static void gpe_next_epoch_number__lineages_differ(void **state)
 
 	(void)state;
 	for (i = 0; i < 4; i++) {
-		net->node[i].engine->wall_off = 0;
+		net->node[i].host.engine->wall_off = 0;
 		u_isolate(net, i, true);
 	}
 	for (i = 0; i < 4; i++)
 		u_wait(net, u_one_view(net, bit(i)), 2000);
 	for (i = 0; i < 4; i++)
 		for (k = 0; k < i; k++)
-			assert_true(net->node[i].engine->ctx.ep.epoch !=
-				    net->node[k].engine->ctx.ep.epoch);
+			assert_true(net->node[i].host.engine->ctx.ep.epoch !=
+				    net->node[k].host.engine->ctx.ep.epoch);
 	for (i = 0; i < 4; i++)
 		u_isolate(net, i, false);
 	u_wait(net, u_one_view(net, 15), 6000);
@@ -129,11 +130,11 @@ static void gpe_component_is_foreign__needs_two_way_link(void **state)
 	(void)state;
 	u_isolate(net, 2, true);
 	u_wait(net, u_one_view(net, 3) && u_one_view(net, 4), 3000);
-	epoch = net->node[2].engine->ctx.ep.epoch;
+	epoch = net->node[2].host.engine->ctx.ep.epoch;
 	for (i = 0; i < 2; i++)
 		net->cut[i][2] = false;
 	u_run(net, 5000 * U_MS);
-	assert_int_equal(net->node[2].engine->ctx.ep.epoch, epoch);
+	assert_int_equal(net->node[2].host.engine->ctx.ep.epoch, epoch);
 	assert_true(u_one_view(net, 4));
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
@@ -148,7 +149,7 @@ static void gpe_expected_votes__primary_wins(void **state)
 
 	(void)state;
 	configure(net, 2, GPE_PARTITION_PRIMARY, 0);
-	u_wait(net, net->node[0].engine->ctx.ep.expected == 3, 3000);
+	u_wait(net, net->node[0].host.engine->ctx.ep.expected == 3, 3000);
 	u_wait(net, u_one_view(net, 7), 1000);
 	u_isolate(net, 2, true);
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 3000);
@@ -160,7 +161,7 @@ static void gpe_expected_votes__primary_wins(void **state)
 	configure(net, 2, GPE_PARTITION_N, -EINVAL);
 	u_isolate(net, 2, false);
 	u_wait(net, u_one_view(net, 7), 5000);
-	assert_int_equal(net->node[2].engine->ctx.ep.expected, 0);
+	assert_int_equal(net->node[2].host.engine->ctx.ep.expected, 0);
 	u_check(net);
 	u_free(net);
 }
@@ -209,7 +210,7 @@ static void gpe_path_in_other_epoch__table(void **state)
 		{ GPE_ST_NORMAL, 2, true, true },
 	};
 	struct u_net *net = members(2);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_path *p = &node->path[0];
 	u32 i;
 

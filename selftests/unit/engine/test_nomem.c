@@ -31,8 +31,8 @@ static bool push(struct play *p, struct u_sock *s, u8 level, u32 len)
 	u64 end = p->net->now + 20000 * U_MS;
 
 	p->tag++;
-	while (s->bound) {
-		u32 wakes = s->host->wakes;
+	while (s->base.bound) {
+		u32 wakes = s->base.group->wakes;
 		int ret = u_send(p->net, s, level, len, p->tag);
 
 		if (!ret)
@@ -45,7 +45,7 @@ static bool push(struct play *p, struct u_sock *s, u8 level, u32 len)
 		if (ret == -EPIPE)
 			return false;
 		assert_int_equal(ret, -EAGAIN);
-		if (!u_until(p->net, s->host->wakes != wakes, 20000))
+		if (!u_until(p->net, s->base.group->wakes != wakes, 20000))
 			fail_msg("n %ld: no wake at node %u, block %d", p->nr,
 				 s->node->index, s->block);
 	}
@@ -57,8 +57,8 @@ static bool all_in(const struct play *p, u32 mask, u32 members)
 	u32 i;
 
 	for (i = 0; i < 3; i++)
-		if ((mask >> i & 1) && (!p->s[i]->attached ||
-					u_members(p->s[i]) != members))
+		if ((mask >> i & 1) &&
+		    (!p->s[i]->base.attached || u_members(p->s[i]) != members))
 			return false;
 	return true;
 }
@@ -91,7 +91,7 @@ static void scenario(struct play *p)
 	p->s[3] = join(p, p->victim, "second");
 	burst(p, 7);
 	u_leave(net, p->s[3]);
-	u_wait(net, !p->s[3]->bound, 20000);
+	u_wait(net, !p->s[3]->base.bound, 20000);
 	burst(p, 7);
 	u_kill(net, dead);
 	burst(p, 7 & ~(1 << dead));
@@ -169,14 +169,14 @@ static bool play_alone(long nr)
 	p.net->node[0].fail_in = nr;
 	p.s[0] = join(&p, 0, "first");
 	p.s[1] = join(&p, 0, "first");
-	u_wait(p.net, p.s[0]->attached && u_members(p.s[1]) == 2, 1000);
+	u_wait(p.net, p.s[0]->base.attached && u_members(p.s[1]) == 2, 1000);
 	push(&p, p.s[0], GPE_TOTAL, 100000);
 	push(&p, p.s[1], GPE_FIFO, 10);
 	p.s[2] = join(&p, 0, "second");
-	u_wait(p.net, p.s[2]->attached, 1000);
+	u_wait(p.net, p.s[2]->base.attached, 1000);
 	u_leave(p.net, p.s[0]);
 	u_leave(p.net, p.s[2]);
-	u_wait(p.net, !p.s[0]->bound && !p.s[2]->bound, 1000);
+	u_wait(p.net, !p.s[0]->base.bound && !p.s[2]->base.bound, 1000);
 	push(&p, p.s[1], GPE_TOTAL, 10);
 	u_wait(p.net, u_got(p.s[1], p.tag), 1000);
 	u_check(p.net);
@@ -273,9 +273,9 @@ static void gpe_dir_pump__without_cells_is_no_loop(void **state)
 	net->node[0].nomem_cells = true;
 	s = u_join(net, 0, "g");
 	u_run(net, 100 * U_MS);
-	assert_false(s->attached);
+	assert_false(s->base.attached);
 	net->node[0].nomem_to = 0;
-	u_wait(net, s->attached, 1000);
+	u_wait(net, s->base.attached, 1000);
 	u_free(net);
 }
 

@@ -82,7 +82,7 @@ static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 	struct u_sock *first;
 	struct u_net *net = large_group(GPE_XFER_RECEIVE, &first);
 	struct gpe_request non_member = { .port = 9999 };
-	struct gpe_node *coordinator = net->node[0].engine;
+	struct gpe_node *coordinator = net->node[0].host.engine;
 	struct gpe_group *grp = gpe_group_by_name(&coordinator->ctx, "g");
 	u32 i;
 

@@ -5,10 +5,10 @@
 /* Return the credit entry of node @i for node @other in group "g". */
 static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
 {
-	struct gpe_ctx *ctx = &net->node[i].engine->ctx;
+	struct gpe_ctx *ctx = &net->node[i].host.engine->ctx;
 	struct gpe_credit *cr = gpe_credit_find(
 		gpe_group_by_name(ctx, "g"), net->node[other].cfg.id,
-		net->node[other].engine->ctx.inc);
+		net->node[other].host.engine->ctx.inc);
 
 	assert_non_null(cr);
 	return cr;
@@ -21,7 +21,7 @@ static struct gpe_credit *credit_of(struct u_net *net, u32 i, u32 other)
 static void gpe_grant_msg_read__entry_numbers_do_not_wrap(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	struct gpe_ctx *ctx = &net->node[0].engine->ctx;
+	struct gpe_ctx *ctx = &net->node[0].host.engine->ctx;
 	struct u_sock *reader, *sender;
 	u64 first;
 
@@ -35,7 +35,7 @@ static void gpe_grant_msg_read__entry_numbers_do_not_wrap(void **state)
 	u_push(net, sender, GPE_FIFO, 100, 1);
 	u_wait(net, u_got(reader, 1), 500);
 	u_leave(net, sender);
-	u_wait(net, u_members(reader) == 1 && !sender->bound, 500);
+	u_wait(net, u_members(reader) == 1 && !sender->base.bound, 500);
 	ctx->credit.last_nr = first + U32_MAX;
 	u_member(net, 1, "g");
 	u_wait(net, u_members(reader) == 2, 500);
@@ -79,7 +79,7 @@ static void request_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 mask)
 {
 	struct gpe_event ev = { .type = GPE_EV_PERM };
 
-	ev.perm.handle = &s->local;
+	ev.perm.handle = &s->base.local;
 	ev.perm.mask = mask;
 	ev.perm.to.mode = 0600;
 	ev.perm.uid = uid;
@@ -94,8 +94,8 @@ static void request_mode(struct u_net *net, struct u_sock *s, u32 uid, u8 mask)
 static void stale_reply(struct u_net *net, struct u_sock *s,
 			struct u_sock *other, u32 n)
 {
-	struct gpe_ctx *ctx = &s->node->engine->ctx;
-	const struct gpe_node *coordinator = net->node[0].engine;
+	struct gpe_ctx *ctx = &s->node->host.engine->ctx;
+	const struct gpe_node *coordinator = net->node[0].host.engine;
 	u64 written = coordinator->dir.log_out;
 
 	request_mode(net, s, s->node->index, GPE_PERM_MODE);
@@ -108,8 +108,8 @@ static void stale_reply(struct u_net *net, struct u_sock *s,
 	}
 	ctx->state = GPE_ST_NORMAL;
 	request_mode(net, s, 9, GPE_PERM_MODE);
-	assert_false(u_until(net, !gpe_perm_result(s->local), 200));
-	assert_int_equal(gpe_perm_result(s->local), -EPERM);
+	assert_false(u_until(net, !gpe_perm_result(s->base.local), 200));
+	assert_int_equal(gpe_perm_result(s->base.local), -EPERM);
 	request_mode(net, s, 0, 0);
 }
 
@@ -120,9 +120,9 @@ static void gpe_perm_submit__serial_wraps(void **state)
 
 	(void)state;
 	stale_reply(net, s, other, BIT(13) - 1);
-	s->local->perm_serial = BIT(13) - 2;
+	s->base.local->perm_serial = BIT(13) - 2;
 	stale_reply(net, s, other, 0);
-	s->local->perm_serial = U16_MAX - 1;
+	s->base.local->perm_serial = U16_MAX - 1;
 	stale_reply(net, s, other, 0);
 	u_free(net);
 }
@@ -138,10 +138,10 @@ static void join_across(u32 highest)
 	u32 i;
 
 	for (i = 0; i < 4; i++) {
-		net->node[1].next_port = i < 2 ? highest - 2 + i : i - 2;
+		net->node[1].host.next_port = i < 2 ? highest - 2 + i : i - 2;
 		s[i] = u_join(net, 1, "g");
 	}
-	u_wait(net, u_members(first) == 5 && s[3]->attached, 500);
+	u_wait(net, u_members(first) == 5 && s[3]->base.attached, 500);
 	for (i = 0; i < 4; i++) {
 		struct gpe_addr to = u_addr(s[i]);
 
@@ -155,7 +155,7 @@ static void join_across(u32 highest)
 	}
 	u_wait(net, u_members(first) == 1, 500);
 	for (i = 0; i < 4; i++)
-		u_wait(net, !s[i]->bound, 500);
+		u_wait(net, !s[i]->base.bound, 500);
 	u_check(net);
 	u_free(net);
 }

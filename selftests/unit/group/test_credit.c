@@ -103,7 +103,8 @@ static void check_blocked(struct u_net *net, u32 i, u32 blocked_by,
 {
 	struct gpe_group_info info;
 
-	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
+	assert_int_equal(gpe_group_find(net->node[i].host.engine, "g", &info),
+			 0);
 	assert_int_equal(info.blocked_by, blocked_by);
 	assert_int_equal(info.blocking, blocking);
 }
@@ -136,16 +137,16 @@ static void gpe_credit_check__slow_consumer_blocks_and_wakes(void **state)
 	assert_int_equal(u_unread(net, 2), n);
 	assert_true(n * gpe_cost(1000) <= limit / 2);
 	assert_true(n > 5);
-	wakes = s[0]->host->wakes;
+	wakes = s[0]->base.group->wakes;
 	u_run(net, 500 * U_MS);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), -EAGAIN);
 	u_run(net, 500 * U_MS);
 	check_blocked(net, 0, 3, 0);
 	check_blocked(net, 1, 0, 0);
 	check_blocked(net, 2, 0, 1);
-	assert_int_equal(s[0]->host->wakes, wakes);
+	assert_int_equal(s[0]->base.group->wakes, wakes);
 	u_read(net, 2, U32_MAX);
-	u_wait(net, s[0]->host->wakes > wakes, 1000);
+	u_wait(net, s[0]->base.group->wakes > wakes, 1000);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, n + 1), 0);
 	check_blocked(net, 0, 0, 0);
 	check_blocked(net, 2, 0, 0);
@@ -158,7 +159,8 @@ static bool reports_slow(struct u_net *net, u32 i, u32 slow)
 {
 	struct gpe_group_info info;
 
-	assert_int_equal(gpe_group_find(net->node[i].engine, "g", &info), 0);
+	assert_int_equal(gpe_group_find(net->node[i].host.engine, "g", &info),
+			 0);
 	return info.slow == slow;
 }
 
@@ -234,9 +236,9 @@ static void gpe_credit_check__local_consumer_gives_block_self(void **state)
 	u_run(net, 300 * U_MS);
 	fill(net, s[0], 1000, 3000);
 	assert_int_equal(s[0]->block, GPE_BLOCK_SELF);
-	wakes = s[0]->host->wakes;
+	wakes = s[0]->base.group->wakes;
 	u_read(net, 0, U32_MAX);
-	assert_true(s[0]->host->wakes > wakes);
+	assert_true(s[0]->base.group->wakes > wakes);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 1000, 5000), 0);
 	u_free(net);
 }
@@ -285,10 +287,10 @@ static void gpe_credit_check__joins_and_leaves_need_no_credit(void **state)
 	more = u_join(net, 1, "g");
 	for (i = 0; i < 3; i++)
 		u_wait(net, u_members(s[i]) == 4, 1000);
-	u_wait(net, more->attached, 1000);
+	u_wait(net, more->base.attached, 1000);
 	u_leave(net, s[0]);
 	u_wait(net, u_members(s[1]) == 3 && u_members(s[2]) == 3, 1000);
-	u_wait(net, !s[0]->bound, 1000);
+	u_wait(net, !s[0]->base.bound, 1000);
 	u_check(net);
 	u_free(net);
 }
@@ -329,9 +331,9 @@ static void gpe_grant_assign__large_messages_do_not_deadlock(void **state)
 	end = net->now + 20000 * U_MS;
 	while (done[0] + done[1] + done[2] < 12) {
 		for (i = 0; i < 3; i++) {
-			if (done[i] == 4 || seen[i] == s[i]->host->wakes)
+			if (done[i] == 4 || seen[i] == s[i]->base.group->wakes)
 				continue;
-			seen[i] = s[i]->host->wakes;
+			seen[i] = s[i]->base.group->wakes;
 			if (u_send(net, s[i], GPE_TOTAL, GPE_MSG_MAX - i,
 				   (i + 1) * 100 + done[i]))
 				continue;
@@ -415,7 +417,7 @@ static void gpe_credit_sync__grant_of_previous_epoch(void **state)
 
 	(void)state;
 	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
-	ctx = &net->node[2].engine->ctx;
+	ctx = &net->node[2].host.engine->ctx;
 	grp = gpe_group_by_name(ctx, "g");
 	st = gpe_stage_current(ctx, grp);
 	cr = list_first_entry(&grp->credit.entries, struct gpe_credit, list);
@@ -472,9 +474,9 @@ static void no_records(struct u_net *net, u32 from, u32 to,
 /* Retry the send only if the sender was woken. */
 static bool woken_send(struct u_net *net, u32 *seen)
 {
-	if (*seen == s[1]->host->wakes)
+	if (*seen == s[1]->base.group->wakes)
 		return false;
-	*seen = s[1]->host->wakes;
+	*seen = s[1]->base.group->wakes;
 	return !u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 9);
 }
 
@@ -522,7 +524,7 @@ static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
 
-	ev.limit.handle = &sock->local;
+	ev.limit.handle = &sock->base.local;
 	ev.limit.limit = limit;
 	u_event(net, sock->node->index, &ev);
 }
@@ -536,9 +538,9 @@ static void gpe_grant_set_limit__increase_wakes_senders(void **state)
 	open_three(net, 100000);
 	net->node[2].hold = true;
 	n = fill(net, s[0], 1000, 1);
-	wakes = s[0]->host->wakes;
+	wakes = s[0]->base.group->wakes;
 	set_limit(net, s[2], 400000);
-	u_wait(net, s[0]->host->wakes > wakes, 1000);
+	u_wait(net, s[0]->base.group->wakes > wakes, 1000);
 	k = fill(net, s[0], 1000, 10000);
 	assert_true(k > 2 * n);
 	u_free(net);
@@ -553,14 +555,14 @@ static void gpe_grant_set_limit__of_a_member_that_left(void **state)
 	(void)state;
 	open_three(net, 1000000);
 	u_try_join(net, 2, "g", NULL, 30000, &tight);
-	u_wait(net, u_members(s[0]) == 4 && tight->attached, 2000);
+	u_wait(net, u_members(s[0]) == 4 && tight->base.attached, 2000);
 	/* Credit given before the new member joined is not revoked, so use it up. */
 	for (with = 0; with < 200; with++)
 		u_push(net, s[0], GPE_FIFO, 1000, 100000 + with);
 	net->node[2].hold = true;
 	with = fill(net, s[0], 1000, 200000);
 	u_leave(net, tight);
-	u_wait(net, !tight->bound, 2000);
+	u_wait(net, !tight->base.bound, 2000);
 	u_read(net, 2, U32_MAX);
 	u_run(net, 1000 * U_MS);
 	without = fill(net, s[0], 1000, 300000);
@@ -621,7 +623,8 @@ static void gpe_credit_report_slow__many_groups(void **state)
 	}
 	for (i = 0; i < ARRAY_SIZE(s); i++) {
 		snprintf(name, sizeof(name), "g%u", i);
-		assert_int_equal(gpe_group_find(net->node[1].engine, name, &info),
+		assert_int_equal(gpe_group_find(net->node[1].host.engine, name,
+						&info),
 				 0);
 		known += info.slow == 3;
 	}

@@ -17,7 +17,7 @@ static void members(u32 n)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 500 * U_MS);
 	for (i = 0; i < n; i++)
-		r[i] = net->node[0].engine->ctx.ep.nodes[i].id - 1;
+		r[i] = net->node[0].host.engine->ctx.ep.nodes[i].id - 1;
 }
 
 static bool is_data(const struct gpe_shim_buf *buf)
@@ -58,7 +58,7 @@ static void gpe_stage_done__markers_must_be_stable(void **state)
 	net->filter = NULL;
 	for (i = 0; i < 5; i += 2)
 		u_wait(net, u_members(s[r[i]]) == 4, 3000);
-	u_wait(net, more->attached, 1000);
+	u_wait(net, more->base.attached, 1000);
 	u_check(net);
 	u_free(net);
 }
@@ -93,7 +93,8 @@ static void gpe_stage_done__earlier_messages_come_first(void **state)
 	u_push(net, s[r[0]], GPE_TOTAL, 50, 2);
 	u_push(net, s[r[1]], GPE_TOTAL, 50, 3);
 	vid = &s[r[1]]->vid;
-	u_wait(net, more->attached && u_got(more, 2) && u_got(more, 3), 1000);
+	u_wait(net, more->base.attached && u_got(more, 2) && u_got(more, 3),
+	       1000);
 	assert_int_equal(gpe_vid_cmp(&u_msg(more, 0)->vid, vid), 0);
 	assert_false(u_got(more, 1));
 	for (i = 0; i < 3; i++) {
@@ -137,7 +138,7 @@ static void gpe_view_change__joins_and_leaves_amid_traffic(void **state)
 	}
 	net->filter = NULL;
 	for (i = 0; i < 4; i++)
-		u_wait(net, s[i]->attached && u_members(s[i]) == 4, 5000);
+		u_wait(net, s[i]->base.attached && u_members(s[i]) == 4, 5000);
 	for (i = 0; i < 4; i++)
 		u_push(net, s[i], GPE_TOTAL, 8, ++tag);
 	for (i = 0; i < 4; i++)
@@ -173,7 +174,7 @@ static void gpe_region_for__subsets(void **state)
 			if (x[set][i])
 				assert_int_equal(u_msgs(x[set][i]),
 						 hweight64(set));
-	assert_true(net->node[0].engine->ctx.regions.n >= 9);
+	assert_true(net->node[0].host.engine->ctx.regions.n >= 9);
 	u_check(net);
 	u_free(net);
 }

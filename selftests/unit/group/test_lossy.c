@@ -104,7 +104,7 @@ static int send_one(struct u_net *net, struct u_sock *s, struct u_sock *to, u64 
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.handle = &s->local;
+	ev.submit.handle = &s->base.local;
 	ev.submit.level = GPE_LOSSY;
 	ev.submit.len = 8;
 	ev.submit.unicast = true;
@@ -124,7 +124,7 @@ static void gpe_lossy_submit__unicast(void **state)
 	struct u_sock *c = u_connect(net, 2, "g");
 
 	(void)state;
-	u_wait(net, u_members(a) == 2 && c->attached, 1000);
+	u_wait(net, u_members(a) == 2 && c->base.attached, 1000);
 	u_run(net, 10 * U_MS);
 	assert_int_equal(u_send(net, a, GPE_LOSSY, 20, 1), 0);
 	assert_int_equal(send_one(net, a, b, 2), 0);
@@ -171,7 +171,7 @@ static void gpe_dsts_send_lossy__a_view_for_each_copy(void **state)
 	u_run(net, 20 * U_MS);
 	to[0] = u_addr(b);
 	to[1] = u_addr(c);
-	ev.submit.handle = &a->local;
+	ev.submit.handle = &a->base.local;
 	ev.submit.level = GPE_LOSSY;
 	ev.submit.dsts = to;
 	ev.submit.n_dsts = 2;
@@ -195,7 +195,7 @@ static void gpe_lossy_submit__errors(void **state)
 	assert_int_equal(u_send(net, a, GPE_LOSSY, GPE_LOSSY_MAX, 1), 0);
 	assert_int_equal(u_send(net, a, GPE_LOSSY, GPE_LOSSY_MAX + 1, 2),
 			 -EMSGSIZE);
-	ev.submit.handle = &a->local;
+	ev.submit.handle = &a->base.local;
 	ev.submit.level = GPE_LOSSY;
 	/* With check_view, the send succeeds only in the given view. */
 	ev.submit.check_view = true;
@@ -225,12 +225,12 @@ static void gpe_props_match__lossy(void **state)
 	u_start_alone(net, 0);
 	lossy.perm.mode = GPE_MODES;
 	assert_int_equal(u_try_join(net, 0, "g", &lossy, 1 << 21, &s), 0);
-	u_wait(net, s->attached, 1000);
+	u_wait(net, s->base.attached, 1000);
 	assert_int_equal(u_try_join(net, 0, "g", &none, 1 << 21, &s), 0);
-	u_wait(net, !s->bound, 1000);
+	u_wait(net, !s->base.bound, 1000);
 	assert_int_equal(s->error, -EPROTOTYPE);
 	assert_int_equal(u_try_join(net, 0, "g", &lossy, 1 << 21, &s), 0);
-	u_wait(net, s->attached, 1000);
+	u_wait(net, s->base.attached, 1000);
 	u_free(net);
 }
 

@@ -10,7 +10,7 @@ static struct u_net *pair(const struct gpe_props *props)
 	struct u_net *net = u_cluster(2);
 
 	u_try_join(net, 0, "g", props, 0, &a);
-	u_wait(net, a->attached, 1000);
+	u_wait(net, a->base.attached, 1000);
 	b = u_member(net, 1, "g");
 	u_wait(net, u_members(a) == 2, 1000);
 	u_run(net, 100 * U_MS);
@@ -123,7 +123,7 @@ static struct u_net *dsts_setup(struct gpe_addr *to)
 	c = u_member(net, 1, "g");
 	d = u_member(net, 0, "g");
 	client = u_connect(net, 2, "g");
-	u_wait(net, u_members(a) == 4 && client->attached, 2000);
+	u_wait(net, u_members(a) == 4 && client->base.attached, 2000);
 	u_run(net, 100 * U_MS);
 	to[0] = u_addr(b);
 	to[1] = u_addr(c);
@@ -136,13 +136,13 @@ static struct u_net *dsts_setup(struct gpe_addr *to)
 static void push_some(struct u_net *net, const struct gpe_addr *to, u32 n,
 		      u32 len, u64 tag)
 {
-	u32 wakes = a->host->wakes;
+	u32 wakes = a->base.group->wakes;
 	int ret;
 
 	while ((ret = u_send_some(net, a, to, n, GPE_FIFO, len, tag))) {
 		assert_int_equal(ret, -EAGAIN);
-		u_wait(net, a->host->wakes != wakes, 2000);
-		wakes = a->host->wakes;
+		u_wait(net, a->base.group->wakes != wakes, 2000);
+		wakes = a->base.group->wakes;
 	}
 }
 
@@ -375,7 +375,7 @@ static void gpe_submit_anycast__unsynced_member_is_last_resort(void **state)
 
 	(void)state;
 	u_wait(net, u_members(a) == 3, 1000);
-	grp = gpe_group_by_name(&net->node[0].engine->ctx, "g");
+	grp = gpe_group_by_name(&net->node[0].host.engine->ctx, "g");
 	gpe_replica_get(gpe_xfer_group_get(grp), &near);
 	assert_int_equal(u_query(net, a, true, 7, 8, 1), 0);
 	assert_int_equal(u_query(net, a, true, 7, 8, 2), 0);
@@ -405,7 +405,7 @@ static void gpe_dispatch_unicast__receiver_has_left(void **state)
 			u_leave(net, c);
 		u_run(net, U_MS / 10);
 	}
-	u_wait(net, !c->bound && u_members(a) == 2, 1000);
+	u_wait(net, !c->base.bound && u_members(a) == 2, 1000);
 	for (i = 0; i < 100; i++)
 		u_push(net, a, GPE_TOTAL, 5000, 1000 + i);
 	u_wait(net, u_got(b, 1099), 5000);
@@ -416,26 +416,26 @@ static void gpe_submit_state__reasons_to_wait(void **state)
 {
 	struct u_net *net = pair(NULL);
 	struct u_sock *c = u_join(net, 1, "g");
-	u32 wakes = c->host->wakes;
+	u32 wakes = c->base.group->wakes;
 
 	(void)state;
 	assert_int_equal(u_send(net, c, GPE_FIFO, 1, 1), -EAGAIN);
 	assert_int_equal(c->block, GPE_BLOCK_JOINING);
-	u_wait(net, c->host->wakes > wakes, 1000);
+	u_wait(net, c->base.group->wakes > wakes, 1000);
 	assert_int_equal(u_send(net, c, GPE_FIFO, 8, 1), 0);
 	/* An isolated node is first wedged, then suspended. */
 	u_isolate(net, 1, true);
-	wakes = b->host->wakes;
+	wakes = b->base.group->wakes;
 	u_wait(net, u_send(net, b, GPE_FIFO, 1, 1) == -EAGAIN, 5000);
 	u_wait(net, u_state_is(net, 1, GPE_ST_SUSPENDED), 5000);
 	assert_int_equal(u_send(net, b, GPE_FIFO, 1, 1), -EAGAIN);
 	assert_int_equal(b->block, GPE_BLOCK_SUSPENDED);
 	u_isolate(net, 1, false);
-	u_wait(net, b->host->wakes > wakes, 10000);
+	u_wait(net, b->base.group->wakes > wakes, 10000);
 	u_wait(net, !u_send(net, b, GPE_FIFO, 8, 100), 2000);
 	u_leave(net, b);
 	assert_int_equal(u_send(net, b, GPE_FIFO, 1, 2), -EPIPE);
-	u_wait(net, !b->bound, 1000);
+	u_wait(net, !b->base.bound, 1000);
 	assert_int_equal(u_send(net, b, GPE_FIFO, 1, 2), -EPIPE);
 	u_free(net);
 }

@@ -15,7 +15,7 @@ static u64 unread(const struct u_sock *s)
 	u64 bytes = 0;
 	u32 port;
 
-	list_for_each_entry(rec, &s->host->log, link) {
+	list_for_each_entry(rec, &s->base.group->log, link) {
 		if (rec->type != GPE_REC_MSG)
 			continue;
 		gpe_msg_info(rec, &info);
@@ -94,7 +94,7 @@ static void gpe_grant_unattributed__departed_senders(void **state)
 		s = u_member(net, 1 + k % 2, "g");
 		fill(net, s, 1000);
 		u_leave(net, s);
-		u_wait(net, !s->bound, 2000);
+		u_wait(net, !s->base.bound, 2000);
 	}
 	assert_true(unread(slow) <= LIMIT / 2);
 	assert_true(unread(slow) > LIMIT / 4);
@@ -119,12 +119,12 @@ static void gpe_grant_read__credit_is_returned_once(void **state)
 	fill(net, b, 1000);
 	once = unread(a);
 	ev.read.recs = recs;
-	list_for_each_entry(rec, &a->host->log, link) {
+	list_for_each_entry(rec, &a->base.group->log, link) {
 		assert_true(rec->holds_credit || rec->type != GPE_REC_MSG);
 		recs[ev.read.n++] = rec;
 	}
 	u_event(net, 0, &ev);
-	list_for_each_entry(rec, &a->host->log, link)
+	list_for_each_entry(rec, &a->base.group->log, link)
 		assert_false(rec->holds_credit);
 	fill(net, b, 1000);
 	assert_true(unread(a) > 2 * once - 3000);
@@ -152,7 +152,7 @@ static int submit_own(struct u_net *net, struct u_sock *s, u8 level,
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
 
-	ev.submit.handle = &s->local;
+	ev.submit.handle = &s->base.local;
 	ev.submit.buf = buf;
 	ev.submit.len = buf->len;
 	ev.submit.level = level;
@@ -203,9 +203,9 @@ static void gpe_credit_own_copy_fits__own_copies_need_no_credit(void **state)
 	net->node[0].hold = true;
 	for (i = 0; i < 1000; i++) {
 		push_own(net, a, i % 50 ? 1000 : GPE_MSG_MAX, 0);
-		assert_false(
-			list_last_entry(&a->host->log, struct gpe_rec, link)
-				->holds_credit);
+		assert_false(list_last_entry(&a->base.group->log,
+					     struct gpe_rec, link)
+				     ->holds_credit);
 	}
 	assert_true(unread(a) > 10 * LIMIT);
 	/* With a second local member, local credit is needed. */
@@ -301,7 +301,7 @@ static void gpe_buf_sent__once_it_is_stable(void **state)
 	net->node[0].hold = true;
 	net->node[1].hold = true;
 	watched = content(1000);
-	ev.submit.handle = &a->local;
+	ev.submit.handle = &a->base.local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
 	ev.submit.level = GPE_FIFO;
@@ -332,7 +332,7 @@ static void gpe_buf_sent__for_each_copy(void **state)
 	(void)state;
 	u_run(net, 100 * U_MS);
 	watched = content(1000);
-	ev.submit.handle = &a->local;
+	ev.submit.handle = &a->base.local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
 	ev.submit.dsts = dsts;
@@ -360,7 +360,7 @@ static void gpe_buf_sent__when_epoch_is_dropped(void **state)
 	u_member(net, 1, "g");
 	u_run(net, 100 * U_MS);
 	watched = content(1000);
-	ev.submit.handle = &a->local;
+	ev.submit.handle = &a->base.local;
 	ev.submit.buf = watched;
 	ev.submit.len = 1000;
 	ev.submit.level = GPE_TOTAL;

@@ -9,7 +9,7 @@ static const struct gpe_xfer_rec *last_xfer(const struct u_sock *s)
 
 	for (i = s->n_recs; i; i--)
 		if (s->rec[i - 1].type == GPE_REC_XFER &&
-		    s->rec[i - 1].xfer.recipient.port == s->port &&
+		    s->rec[i - 1].xfer.recipient.port == s->base.port &&
 		    s->rec[i - 1].xfer.recipient.node == s->node->cfg.id)
 			return &s->rec[i - 1].xfer;
 	return NULL;
@@ -25,7 +25,7 @@ static void xfer_result(struct u_net *net, struct u_sock *s, u8 result)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
-	ev.xfer.handle = &s->local;
+	ev.xfer.handle = &s->base.local;
 	ev.xfer.vid = last_xfer(s)->vid;
 	ev.xfer.result = result;
 	u_event(net, s->node->index, &ev);
@@ -39,7 +39,7 @@ static struct u_sock *join_replica(struct u_net *net, u32 i, u8 xfer_flags)
 
 static bool is_current(const struct u_net *net, u32 i, const struct u_sock *s)
 {
-	return gpe_xfer_is_current(net->node[i].engine, "g",
+	return gpe_xfer_is_current(net->node[i].host.engine, "g",
 				   &last_xfer(s)->recipient,
 				   last_xfer(s)->token);
 }
@@ -54,20 +54,22 @@ static void gpe_donor_assign__initial_state_then_transfers(void **state)
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
 	b = join_replica(net, 2, GPE_XFER_DONATE);
 	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
-	assert_int_equal(last_xfer(b)->donor.port, a->port);
+	assert_int_equal(last_xfer(b)->donor.port, a->base.port);
 	assert_true(is_current(net, 1, b));
 	/* The first retry is immediate, and reuses the only donor. */
 	xfer_result(net, b, GPE_XFER_RETRY);
 	u_wait(net, u_recs(b, GPE_REC_XFER) == 2, 1000);
-	assert_int_equal(last_xfer(b)->donor.port, a->port);
+	assert_int_equal(last_xfer(b)->donor.port, a->base.port);
 	/* Every node reports the unsynced recipient. */
-	assert_int_equal(gpe_group_find(net->node[0].engine, "g", &info), 0);
+	assert_int_equal(gpe_group_find(net->node[0].host.engine, "g", &info),
+			 0);
 	assert_int_equal(info.xfer_tries, 2);
 	assert_int_equal(info.xfer_recipient, b->node->cfg.id);
 	assert_int_equal(info.xfer_donor, a->node->cfg.id);
 	xfer_result(net, b, GPE_XFER_COMPLETE);
 	u_wait(net, !is_current(net, 1, b), 1000);
-	assert_int_equal(gpe_group_find(net->node[0].engine, "g", &info), 0);
+	assert_int_equal(gpe_group_find(net->node[0].host.engine, "g", &info),
+			 0);
 	assert_int_equal(info.xfer_tries + info.xfer_recipient, 0);
 	/* After a failure, another donor is preferred. */
 	c = join_replica(net, 0, GPE_XFER_RECEIVE);
@@ -75,7 +77,7 @@ static void gpe_donor_assign__initial_state_then_transfers(void **state)
 	a = last_xfer(c)->donor.node == a->node->cfg.id ? b : a;
 	xfer_result(net, c, GPE_XFER_RETRY);
 	u_wait(net, last_xfer(c)->donor.node == a->node->cfg.id, 1000);
-	assert_false(gpe_xfer_is_current(net->node[0].engine, "other",
+	assert_false(gpe_xfer_is_current(net->node[0].host.engine, "other",
 					 &last_xfer(c)->recipient,
 					 last_xfer(c)->token));
 	u_check(net);
@@ -95,7 +97,7 @@ static void gpe_xfer_apply_entry__idempotent(void **state)
 	b = join_replica(net, 1, GPE_XFER_DONATE);
 	for (i = 1; i < 10; i++) {
 		u_wait(net, u_recs(b, GPE_REC_XFER) == i, 5000);
-		gpe_group_find(net->node[0].engine, "g", &info);
+		gpe_group_find(net->node[0].host.engine, "g", &info);
 		assert_int_equal(info.xfer_tries, i);
 		net->node[0].fail_in = i;
 		xfer_result(net, b, GPE_XFER_RETRY);
@@ -166,7 +168,7 @@ static void gpe_rollcall__new_cluster_waits_for_saved_state(void **state)
 	u_start(net, 1);
 	empty = u_join(net, 1, "g");
 	u_wait(net, u_one_view(net, 7), 5000);
-	assert_int_equal(net->node[0].engine->ctx.ep.self, 0);
+	assert_int_equal(net->node[0].host.engine->ctx.ep.self, 0);
 	u_run(net, 2 * GPE_XFER_GATHER_NS);
 	net->filter = NULL;
 	u_wait(net, last_xfer(empty), 5000);
@@ -214,7 +216,7 @@ static void gpe_rollcall__reply_waits_for_window(void **state)
 	for (i = 0; i < GPE_WINDOW_CTL; i++)
 		u_join(net, 2, "h");
 	u_run(net, 2 * GPE_XFER_GATHER_NS);
-	assert_true(net->node[2].engine->dir.rollcall.due);
+	assert_true(net->node[2].host.engine->dir.rollcall.due);
 	assert_null(last_xfer(a));
 	net->filter = NULL;
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 5000);
@@ -248,7 +250,7 @@ static void gpe_locals_save_position__recipient_keeps_old_state(void **state)
 	b = join_replica(net, 2, GPE_XFER_DONATE);
 	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
 	xfer_result(net, b, GPE_XFER_COMPLETE);
-	u_wait(net, b->local->xfer_state == GPE_LX_SYNCED, 1000);
+	u_wait(net, b->base.local->xfer_state == GPE_LX_SYNCED, 1000);
 	u_isolate(net, 2, true);
 	u_wait(net, u_one_view(net, 3), 5000);
 	u_isolate(net, 2, false);
@@ -273,13 +275,13 @@ static void gpe_locals_save_position__unnotified_has_no_state(void **state)
 	(void)state;
 	u_join(net, 1, "g");
 	a = join_replica(net, 0, GPE_XFER_DONATE);
-	u_wait(net, a->local->xfer_state == GPE_LX_SYNCED, 1000);
+	u_wait(net, a->base.local->xfer_state == GPE_LX_SYNCED, 1000);
 	assert_null(last_xfer(a));
 	u_isolate(net, 0, true);
 	u_wait(net, u_one_view(net, 6), 5000);
 	u_isolate(net, 0, false);
 	u_wait(net, u_one_view(net, 7), 10000);
-	assert_int_equal(a->local->saved_pos.vid.epoch, 0);
+	assert_int_equal(a->base.local->saved_pos.vid.epoch, 0);
 	u_free(net);
 }
 
@@ -302,7 +304,7 @@ static void gpe_snapshot_load__replicas(void **state)
 	u_wait(net, u_one_view(net, 6), 5000);
 	b = join_replica(net, 2, GPE_XFER_DONATE);
 	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
-	assert_int_equal(last_xfer(b)->donor.port, a->port);
+	assert_int_equal(last_xfer(b)->donor.port, a->base.port);
 	u_free(net);
 }
 
@@ -311,7 +313,7 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = join_replica(net, 0, GPE_XFER_DONATE);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_log_entry entry = { .op = GPE_OP_XFER,
 				       .n = 2,
 				       .ident_len = GPE_TOKEN_LEN };
@@ -321,10 +323,10 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
 	grp = gpe_group_by_name(&node->ctx, "g");
 	entry.gid = grp->gid;
-	entry.range[0].port = a->port;
+	entry.range[0].port = a->base.port;
 	entry.range[0].reason = GPE_XFER_REASON(GPE_XFER_FROM_DONOR, 1);
 	entry.range[1].port = 77;
-	node->ctx.out = net->node[0].out;
+	node->ctx.out = net->node[0].host.out;
 	assert_true(gpe_log_write(node, &entry));
 	node->ctx.out = NULL;
 	u_run(net, 100 * U_MS);
@@ -335,7 +337,7 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 static void gpe_host_of__each_node(void **state)
 {
 	struct u_net *net = u_cluster(2);
-	struct gpe_node *node = net->node[0].engine;
+	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_addr addr;
 	u32 i;
 
@@ -343,7 +345,7 @@ static void gpe_host_of__each_node(void **state)
 	for (i = 0; i < 2; i++) {
 		struct gpe_event ev = { .type = GPE_EV_CONFIG };
 
-		ev.config.cfg = *gpe_settings(net->node[i].engine);
+		ev.config.cfg = *gpe_settings(net->node[i].host.engine);
 		strcpy(ev.config.cfg.host, i ? "bob" : "ann");
 		ev.config.wall_ns = 1700000000ULL * 1000 * U_MS + net->now;
 		u_event(net, i, &ev);
@@ -353,7 +355,7 @@ static void gpe_host_of__each_node(void **state)
 	assert_string_equal(gpe_settings(node)->host, "ann");
 	gpe_self(node, &addr);
 	assert_string_equal(gpe_host_of(node, addr.node, addr.inc), "ann");
-	gpe_self(net->node[1].engine, &addr);
+	gpe_self(net->node[1].host.engine, &addr);
 	assert_string_equal(gpe_host_of(node, addr.node, addr.inc), "bob");
 	assert_string_equal(gpe_host_of(node, addr.node, 7), "");
 	u_free(net);
@@ -361,7 +363,7 @@ static void gpe_host_of__each_node(void **state)
 
 static bool has_status(const struct u_sock *s, u32 which)
 {
-	return gpe_xfer_status(s->node->engine, s->local, which);
+	return gpe_xfer_status(s->node->host.engine, s->base.local, which);
 }
 
 static void gpe_donor_available__recipient_limit(void **state)
@@ -377,7 +379,8 @@ static void gpe_donor_available__recipient_limit(void **state)
 		u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
 	}
 	last = join_replica(net, 0, GPE_XFER_RECEIVE);
-	u_wait(net, gpe_counters(net->node[0].engine)[GPE_CNT_STATE_QUEUED],
+	u_wait(net,
+	       gpe_counters(net->node[0].host.engine)[GPE_CNT_STATE_QUEUED],
 	       1000);
 	assert_null(last_xfer(last));
 	assert_true(has_status(a, GPE_XFER_NODE_ACTIVE));
@@ -400,7 +403,7 @@ static void gpe_may_discard__one_of_two_keeps_the_state(void **state)
 	assert_true(has_status(a, GPE_XFER_IS_DONATING));
 	assert_false(has_status(a, GPE_XFER_HAS_OTHER_DONOR));
 	xfer_result(net, b, GPE_XFER_COMPLETE);
-	u_wait(net, b->local->xfer_state == GPE_LX_SYNCED, 1000);
+	u_wait(net, b->base.local->xfer_state == GPE_LX_SYNCED, 1000);
 	xfer_result(net, b, GPE_XFER_DISCARD);
 	xfer_result(net, a, GPE_XFER_DISCARD);
 	u_run(net, 100 * U_MS);
@@ -409,7 +412,7 @@ static void gpe_may_discard__one_of_two_keeps_the_state(void **state)
 			 1);
 	if (has_status(b, GPE_XFER_IS_DISCARDED))
 		swap(a, b);
-	assert_int_equal(gpe_group_find(b->node->engine, "g", &info), 0);
+	assert_int_equal(gpe_group_find(b->node->host.engine, "g", &info), 0);
 	assert_int_equal(info.state_lost, a->node->cfg.id);
 	/* A discarded state cannot be reported as complete again. */
 	xfer_result(net, a, GPE_XFER_COMPLETE);

@@ -13,73 +13,16 @@ u64 u_random(struct u_net *net, u32 below)
 	return (net->rng >> 33) % below;
 }
 
-static bool before(const struct u_packet *a, const struct u_packet *b)
+static void transmit(struct host *h, const struct gpe_act_send *send,
+		     struct gpe_shim_buf *buf)
 {
-	if (a->at != b->at)
-		return a->at < b->at;
-	return a->to != b->to ? a->to < b->to : a->nr < b->nr;
-}
-
-static void heap_add(struct u_net *net, struct u_packet pkt)
-{
-	u32 i = net->heap_n++;
-
-	if (net->heap_n > net->heap_size) {
-		net->heap_size = net->heap_size ? 2 * net->heap_size : 256;
-		net->heap = realloc(net->heap,
-				    net->heap_size * sizeof(*net->heap));
-		assert_non_null(net->heap);
-	}
-	pkt.nr = net->heap_nr++;
-	for (; i && before(&pkt, &net->heap[(i - 1) / 2]); i = (i - 1) / 2)
-		net->heap[i] = net->heap[(i - 1) / 2];
-	net->heap[i] = pkt;
-}
-
-static struct u_packet heap_pop(struct u_net *net)
-{
-	struct u_packet top = net->heap[0], last = net->heap[--net->heap_n];
-	u32 i = 0, c;
-
-	while ((c = 2 * i + 1) < net->heap_n) {
-		if (c + 1 < net->heap_n &&
-		    before(&net->heap[c + 1], &net->heap[c]))
-			c++;
-		if (!before(&net->heap[c], &last))
-			break;
-		net->heap[i] = net->heap[c];
-		i = c;
-	}
-	net->heap[i] = last;
-	return top;
-}
-
-static struct gpe_shim_buf *datagram(const struct gpe_act_send *send)
-{
-	struct gpe_shim_buf *buf = gpe_shim_buf_new(send->len);
-	u32 i, at = send->hdr_len;
-
-	memcpy(buf->data, send->hdr, send->hdr_len);
-	for (i = 0; i < send->n_segs; i++) {
-		struct gpe_shim_buf *from = send->segs[i].buf;
-
-		memcpy(buf->data + at, from->data + send->segs[i].off,
-		       send->segs[i].len);
-		at += send->segs[i].len;
-	}
-	assert_int_equal(at + send->pad, send->len);
-	memset(buf->data + at, 0, send->pad);
-	return buf;
-}
-
-static void transmit(struct u_node *n, const struct gpe_act_send *send)
-{
-	struct gpe_shim_buf *buf = datagram(send);
+	struct u_node *n = container_of(h, struct u_node, host);
 	struct u_net *net = n->net;
 	u64 paths;
 
 	assert_true(send->len <= max(n->mtu, GPE_HDR_MAX));
 	for (paths = send->paths; paths; paths &= paths - 1) {
+		struct host_event pkt = { .buf = buf };
 		struct u_fate fate = { 1, 0 };
 		u32 to = __ffs64(paths) % U_NODES;
 
@@ -90,18 +33,14 @@ static void transmit(struct u_node *n, const struct gpe_act_send *send)
 			continue;
 		if (net->filter)
 			net->filter(net, n->index, to, buf, &fate);
+		pkt.at = net->now + U_LATENCY + fate.delay_ns;
+		pkt.node = to;
+		pkt.path = n->index + U_NODES * net->network;
 		while (fate.copies--) {
 			gpe_buf_get(buf);
-			heap_add(net, (struct u_packet){
-					      .at = net->now + U_LATENCY +
-						    fate.delay_ns,
-					      .from = n->index +
-						      U_NODES * net->network,
-					      .to = to,
-					      .buf = buf });
+			host_queue_add(&net->packets, pkt);
 		}
 	}
-	gpe_buf_put(buf);
 }
 
 /* ---- records ---- */
@@ -142,12 +81,17 @@ static void payload(const struct gpe_rec *rec, struct u_rec *r)
 		assert_true(hash == u_hash(tag, at));
 }
 
-static void keep(struct u_sock *s, const struct gpe_rec *rec)
+/* Copy a record to the socket's list. Clients record no views and no transfers. */
+static void receive(struct host_sock *base, const struct gpe_rec *rec)
 {
+	struct u_sock *s = container_of(base, struct u_sock, base);
 	struct gpe_msg_info info;
 	struct u_rec *r;
 
 	if (s->node->net->quiet)
+		return;
+	if (base->client && rec->type != GPE_REC_MSG &&
+	    rec->type != GPE_REC_SUSPENDED && rec->type != GPE_REC_RESUMED)
 		return;
 	if (!(s->n_recs & (s->n_recs - 1))) {
 		s->rec = realloc(s->rec, 2 * (s->n_recs + 1) * sizeof(*s->rec));
@@ -189,177 +133,44 @@ static void keep(struct u_sock *s, const struct gpe_rec *rec)
 	}
 }
 
-static bool leaves(const struct u_sock *s, const struct gpe_view *view)
-{
-	u32 i;
-
-	for (i = view->n; i < view->n + view->n_left; i++)
-		if (view->m[i].addr.port == s->port &&
-		    view->m[i].addr.node == s->node->cfg.id)
-			return true;
-	return false;
-}
-
-static bool holds(const struct u_sock *s, const struct gpe_view *view)
-{
-	u32 i;
-
-	for (i = 0; i < view->n; i++)
-		if (view->m[i].addr.port == s->port &&
-		    gpe_is_self(s->node->engine, &view->m[i].addr))
-			return true;
-	return false;
-}
-
-/* Like holds(), but for thousands of sockets: examine only the changes. */
-static bool holds_quiet(const struct u_sock *s, const struct gpe_view *view)
-{
-	u32 i;
-
-	if (s->attached)
-		return !leaves(s, view);
-	for (i = view->n - view->n_joined; i < view->n; i++)
-		if (view->m[i].addr.port == s->port &&
-		    gpe_is_self(s->node->engine, &view->m[i].addr))
-			return true;
-	return false;
-}
-
-/*
- * Handle a log record for a client: views attach it, and it receives only
- * SUSPENDED and RESUMED.
- */
-static void deliver_client(struct u_sock *s, const struct gpe_view *view,
-			   const struct gpe_rec *rec)
-{
-	u32 i;
-
-	for (i = 0; view && i < view->n_clients; i++) {
-		const struct gpe_addr *a = &gpe_clients(view)[i].addr;
-
-		if (a->port == s->port && gpe_is_self(s->node->engine, a))
-			s->attached = true;
-	}
-	if (rec->type == GPE_REC_SUSPENDED || rec->type == GPE_REC_RESUMED)
-		keep(s, rec);
-}
-
-static void deliver(struct u_node *n, struct u_host *host,
-		    struct gpe_rec *rec)
-{
-	const struct gpe_view *view = NULL;
-	struct u_sock *s;
-
-	if (rec->type == GPE_REC_VIEW)
-		view = container_of(rec, struct gpe_view_rec, rec)->view;
-	for (s = n->socks; s; s = s->next) {
-		bool was = s->attached;
-
-		if (!s->bound || s->host != host)
-			continue;
-		if (s->client)
-			deliver_client(s, view, rec);
-		if (s->client ||
-		    (view &&
-		     container_of(rec, struct gpe_view_rec, rec)->clients_only))
-			continue;
-		if (view)
-			s->attached = n->net->quiet ? holds_quiet(s, view) :
-						      holds(s, view);
-		if (s->attached || (view && was && leaves(s, view)))
-			keep(s, rec);
-	}
-	list_add_tail(&rec->link, &host->log);
-}
-
-static void deliver_one(struct u_host *host, struct u_sock *s,
-			struct gpe_rec *rec)
-{
-	assert_true(s->bound);
-	if (s->attached)
-		keep(s, rec);
-	list_add_tail(&rec->link, &host->log);
-}
-
-static void gone(struct u_sock *s, const struct gpe_act *act)
-{
-	assert_true(s->bound);
-	s->bound = false;
-	s->attached = false;
-	s->local = NULL;
-	s->error = act->gone.error;
-	s->reason = act->gone.reason;
-}
-
 /* ---- steps ---- */
 
-static void act(struct u_node *n, const struct gpe_act *a)
+static void act(struct host *h, const struct gpe_act *a)
 {
-	switch (a->type) {
-	case GPE_ACT_SEND:
-		transmit(n, &a->send);
-		break;
-	case GPE_ACT_DELIVER:
-		deliver(n, a->deliver.host, a->deliver.rec);
-		break;
-	case GPE_ACT_DELIVER_ONE:
-		deliver_one(a->deliver.host, a->deliver.cookie,
-			    a->deliver.rec);
-		break;
-	case GPE_ACT_GONE:
-		gone(a->gone.cookie, a);
-		break;
-	case GPE_ACT_WAKE:
-		((struct u_host *)a->wake.host)->wakes++;
-		break;
-	case GPE_ACT_FAULT:
+	struct u_node *n = container_of(h, struct u_node, host);
+	struct u_sock *s;
+
+	if (a->type == GPE_ACT_GONE) {
+		s = container_of(a->gone.cookie, struct u_sock, base);
+		s->error = a->gone.error;
+		s->reason = a->gone.reason;
+	} else if (a->type == GPE_ACT_FAULT) {
 		n->fault[a->fault.type] = a->fault;
 		n->n_faults[a->fault.type]++;
-		break;
-	default:
-		break;
 	}
 }
 
-/* Refill the engine's cell pool, as far as allocations succeed. */
-static void top_up(struct u_node *n)
+static const struct host_ops ops = { act, transmit, receive };
+
+static void one_step(struct u_node *n, struct gpe_event *ev)
 {
-	u32 need = gpe_pool_need(n->engine);
-
-	while (need--) {
-		void *cell = gpe_alloc(GPE_CELL_SIZE);
-
-		if (!cell)
-			return;
-		gpe_pool_add(n->engine, cell);
-	}
-}
-
-static bool one_step(struct u_node *n, struct gpe_event *ev)
-{
-	bool short_now = n->net->now >= n->nomem_from &&
-			 n->net->now < n->nomem_to;
+	bool nomem = n->net->now >= n->nomem_from && n->net->now < n->nomem_to;
 	u64 now = n->net->now + n->skew;
 	long was = n->fail_in;
-	u32 i;
 
 	gpe_shim_fail_in = was;
-	if (!short_now || !n->nomem_cells)
-		top_up(n);
+	if (!nomem || !n->nomem_cells)
+		host_refill(n->host.engine);
 	n->fail_in = gpe_shim_fail_in;
-	gpe_shim_fail_in = short_now && !n->nomem_cells ? -1 : n->fail_in;
-	gpe_step(n->engine, now, ev, n->out);
-	if (!short_now)
+	gpe_shim_fail_in = nomem && !n->nomem_cells ? -1 : n->fail_in;
+	host_step(&n->host, now, ev);
+	if (!nomem)
 		n->fail_in = gpe_shim_fail_in;
 	gpe_shim_fail_in = 0;
 	if (was && !n->fail_in)
 		n->failed = true;
-	n->max_work = max(n->max_work, n->out->work);
-	assert_true(n->out->n <= GPE_ACTS_MAX);
-	assert_true(n->out->used <= GPE_ARENA);
-	for (i = 0; i < n->out->n; i++)
-		act(n, &n->out->act[i]);
-	return n->out->more;
+	n->max_work = max(n->max_work, n->host.out->work);
+	host_execute(&n->host);
 }
 
 static void steps(struct u_node *n, struct gpe_event *ev)
@@ -367,21 +178,21 @@ static void steps(struct u_node *n, struct gpe_event *ev)
 	struct gpe_event tick = { .type = GPE_EV_TICK };
 	u32 rounds = 0;
 
-	n->more = one_step(n, ev);
-	while (n->more && !n->defer_steps) {
+	one_step(n, ev);
+	while (n->host.more && !n->defer_steps) {
 		assert_true(rounds++ < 100000);
-		n->more = one_step(n, &tick);
+		one_step(n, &tick);
 	}
 }
 
 u32 u_unread(const struct u_net *net, u32 i)
 {
-	const struct u_host *h;
+	const struct host_group *g;
 	struct gpe_rec *rec;
 	u32 n = 0;
 
-	for (h = net->node[i].hosts; h; h = h->next)
-		list_for_each_entry(rec, &h->log, link)
+	list_for_each_entry(g, &net->node[i].host.groups, link)
+		list_for_each_entry(rec, &g->log, link)
 			n += rec->type == GPE_REC_MSG;
 	return n;
 }
@@ -391,13 +202,13 @@ u32 u_read(struct u_net *net, u32 i, u32 max)
 	struct gpe_event ev = { .type = GPE_EV_CONSUMED };
 	struct u_node *n = &net->node[i];
 	struct list_head list;
-	struct u_host *h;
+	struct host_group *g;
 	u32 done = 0;
 
 	INIT_LIST_HEAD(&list);
-	for (h = n->hosts; h; h = h->next)
-		for (; !list_empty(&h->log) && done < max; done++)
-			list_move_tail(h->log.next, &list);
+	list_for_each_entry(g, &n->host.groups, link)
+		for (; !list_empty(&g->log) && done < max; done++)
+			list_move_tail(g->log.next, &list);
 	ev.consumed = &list;
 	if (done)
 		steps(n, &ev);
@@ -415,24 +226,19 @@ void u_event(struct u_net *net, u32 i, struct gpe_event *ev)
 
 void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len)
 {
-	struct gpe_event ev = { .type = GPE_EV_PACKET };
 	struct gpe_shim_buf *buf = gpe_shim_buf_new(len);
+	struct gpe_event ev = host_packet_event(path, buf);
 
 	memcpy(buf->data, p, len);
-	ev.packet.path = path;
-	ev.packet.hdr = buf->data;
-	ev.packet.hdr_len = min(len, GPE_HDR_MAX);
-	ev.packet.len = len;
-	ev.packet.buf = buf;
 	u_event(net, to, &ev);
 	gpe_buf_put(buf);
 }
 
 static u64 due(const struct u_node *n)
 {
-	u64 at = n->engine ? gpe_next_deadline(n->engine) : U64_MAX;
+	u64 at = n->host.engine ? gpe_next_deadline(n->host.engine) : U64_MAX;
 
-	if (n->engine && n->more)
+	if (n->host.engine && n->host.more)
 		return max(n->net->now, n->paused_until);
 	if (at == U64_MAX)
 		return at;
@@ -444,34 +250,29 @@ static u64 due(const struct u_node *n)
  * Return true if the next datagram would be merged with @pkt by GRO: it was
  * sent in the same step, on the same path, and is not larger.
  */
-static bool follows(const struct u_net *net, const struct u_packet *pkt)
+static bool follows(const struct u_net *net, const struct host_event *pkt)
 {
-	const struct u_packet *next = &net->heap[0];
+	const struct host_event *next = host_queue_peek(&net->packets);
 
-	return net->heap_n && next->at == pkt->at && next->to == pkt->to &&
-	       next->from == pkt->from && next->buf->len <= pkt->buf->len;
+	return next && next->at == pkt->at && next->node == pkt->node &&
+	       next->path == pkt->path && next->buf->len <= pkt->buf->len;
 }
 
 static void arrive(struct u_net *net)
 {
-	struct u_packet pkt = heap_pop(net);
-	struct u_node *n = &net->node[pkt.to];
-	struct gpe_event ev = { .type = GPE_EV_PACKET };
+	struct host_event pkt = host_queue_pop(&net->packets);
+	struct u_node *n = &net->node[pkt.node];
+	struct gpe_event ev = host_packet_event(pkt.path, pkt.buf);
 
-	if (n->engine && n->paused_until > pkt.at) {
+	if (n->host.engine && n->paused_until > pkt.at) {
 		pkt.at = n->paused_until;
-		heap_add(net, pkt);
+		host_queue_add(&net->packets, pkt);
 		return;
 	}
 	net->now = max(net->now, pkt.at);
-	if (n->engine) {
-		ev.packet.path = pkt.from;
-		ev.packet.hdr = pkt.buf->data;
-		ev.packet.hdr_len = min(pkt.buf->len, GPE_HDR_MAX);
-		ev.packet.len = pkt.buf->len;
-		ev.packet.buf = pkt.buf;
+	if (n->host.engine) {
 		ev.packet.more = follows(net, &pkt);
-		u_event(net, pkt.to, &ev);
+		u_event(net, pkt.node, &ev);
 	}
 	gpe_buf_put(pkt.buf);
 }
@@ -479,7 +280,8 @@ static void arrive(struct u_net *net)
 bool u_turn(struct u_net *net, u64 until)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
-	u64 at = U64_MAX, first = net->heap_n ? net->heap[0].at : U64_MAX;
+	const struct host_event *pkt = host_queue_peek(&net->packets);
+	u64 at = U64_MAX, first = pkt ? pkt->at : U64_MAX;
 	u32 i, who = 0;
 
 	for (i = 0; i < net->n; i++) {
@@ -526,9 +328,11 @@ struct u_net *u_new(u32 n)
 	net->now = 1000 * U_MS;
 	net->n = n;
 	net->rng = 1;
+	net->packets.by_node = true;
 	for (i = 0; i < n; i++) {
 		struct u_node *node = &net->node[i];
 
+		host_init(&node->host, &ops, NULL);
 		node->net = net;
 		node->index = i;
 		node->mtu = 1472;
@@ -545,14 +349,15 @@ void u_start_alone(struct u_net *net, u32 i)
 {
 	struct u_node *n = &net->node[i];
 
-	assert_null(n->engine);
+	assert_null(n->host.engine);
 	n->inc = (u_random(net, U32_MAX) << 32) + u_random(net, U32_MAX) + 1;
-	n->engine = gpe_node_create(&n->cfg, n->inc, u_random(net, U32_MAX),
-				    net->now + n->skew,
-				    net->now + U_WALL - n->wall_behind);
-	assert_non_null(n->engine);
-	n->out = calloc(1, sizeof(*n->out));
-	assert_non_null(n->out);
+	n->host.engine = gpe_node_create(&n->cfg, n->inc,
+					 u_random(net, U32_MAX),
+					 net->now + n->skew,
+					 net->now + U_WALL - n->wall_behind);
+	assert_non_null(n->host.engine);
+	n->host.out = calloc(1, sizeof(*n->host.out));
+	assert_non_null(n->host.out);
 }
 
 void u_start(struct u_net *net, u32 i)
@@ -582,7 +387,7 @@ void u_add_second_network(struct u_net *net)
 		for (k = 0; k < net->n; k++) {
 			struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
-			if (k == i || !net->node[i].engine)
+			if (k == i || !net->node[i].host.engine)
 				continue;
 			ev.peer.path = U_NODES + k;
 			ev.peer.mtu = net->node[i].mtu;
@@ -590,42 +395,15 @@ void u_add_second_network(struct u_net *net)
 		}
 }
 
-/* Free the unread records, which must happen before the engine is freed. */
-static void hosts_free(struct u_node *n)
-{
-	struct u_host *h;
-
-	while ((h = n->hosts)) {
-		while (!list_empty(&h->log)) {
-			struct gpe_rec *rec = list_first_entry(
-				&h->log, struct gpe_rec, link);
-
-			list_del(&rec->link);
-			gpe_rec_free(n->engine, rec);
-		}
-		n->hosts = h->next;
-		free(h);
-	}
-}
-
 void u_kill(struct u_net *net, u32 i)
 {
-	struct u_node *n = &net->node[i];
-	struct u_sock *s;
+	struct host *h = &net->node[i].host;
 
-	if (!n->engine)
+	if (!h->engine)
 		return;
-	hosts_free(n);
-	gpe_node_free(n->engine);
-	free(n->out);
-	n->engine = NULL;
-	n->out = NULL;
-	for (s = n->socks; s; s = s->next) {
-		s->bound = false;
-		s->attached = false;
-		s->host = NULL;
-		s->local = NULL;
-	}
+	host_stop(h);
+	free(h->out);
+	h->out = NULL;
 }
 
 void u_goodbye(struct u_net *net, u32 i)
@@ -635,19 +413,23 @@ void u_goodbye(struct u_net *net, u32 i)
 	u_event(net, i, &ev);
 }
 
-static void socks_free(struct u_node *n)
+static void node_free(struct u_node *n)
 {
-	struct u_sock *s;
-	u32 k;
+	struct host_group *g, *next;
+	u32 i, k;
 
-	while ((s = n->socks)) {
-		n->socks = s->next;
+	for (i = 0; i < n->host.n_socks; i++) {
+		struct u_sock *s = u_sock_at(n, i);
+
 		for (k = 0; k < s->n_recs; k++)
 			if (s->rec[k].view)
 				gpe_view_put(s->rec[k].view);
 		free(s->rec);
 		free(s);
 	}
+	list_for_each_entry_safe(g, next, &n->host.groups, link)
+		free(g);
+	host_destroy(&n->host);
 }
 
 void u_free(struct u_net *net)
@@ -657,10 +439,8 @@ void u_free(struct u_net *net)
 	for (i = 0; i < net->n; i++)
 		u_kill(net, i);
 	for (i = 0; i < net->n; i++)
-		socks_free(&net->node[i]);
-	while (net->heap_n)
-		gpe_buf_put(heap_pop(net).buf);
-	free(net->heap);
+		node_free(&net->node[i]);
+	host_queue_free(&net->packets);
 	free(net);
 	assert_int_equal(gpe_shim_allocs, 0);
 	assert_int_equal(gpe_shim_bufs, 0);
@@ -696,12 +476,13 @@ void u_isolate(struct u_net *net, u32 i, bool off)
 
 u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c)
 {
-	return gpe_counters(net->node[i].engine)[c];
+	return gpe_counters(net->node[i].host.engine)[c];
 }
 
 bool u_state_is(const struct u_net *net, u32 i, enum gpe_state state)
 {
-	return net->node[i].engine && net->node[i].engine->ctx.state == state;
+	return net->node[i].host.engine &&
+	       net->node[i].host.engine->ctx.state == state;
 }
 
 bool u_one_view(const struct u_net *net, u32 mask)
@@ -710,7 +491,7 @@ bool u_one_view(const struct u_net *net, u32 mask)
 	u32 i, k;
 
 	for (i = 0; i < net->n; i++) {
-		const struct gpe_node *e = net->node[i].engine;
+		const struct gpe_node *e = net->node[i].host.engine;
 
 		if (!(mask >> i & 1))
 			continue;
@@ -731,6 +512,6 @@ enum gpe_node_reason u_reason(const struct u_net *net, u32 i)
 {
 	static struct gpe_node_info info;
 
-	gpe_node_info(net->node[i].engine, &info);
+	gpe_node_info(net->node[i].host.engine, &info);
 	return info.reason;
 }

@@ -18,7 +18,6 @@
 #include <cmocka.h>
 
 #include "gpe_info.h"
-#include "gpe_step.h"
 #include "gpe_view_diff.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -75,6 +74,8 @@
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"
 #include "cluster/paxos_msg.h"
+#include "host/host.h"
+#include "host/queue.h"
 
 #define U_MS GPE_MS
 #define U_NODES 8
@@ -85,7 +86,6 @@
 
 struct u_net;
 struct u_node;
-struct u_host;
 
 /* A copy of a record that a socket has received. */
 struct u_rec {
@@ -107,16 +107,8 @@ struct u_rec {
 };
 
 struct u_sock {
-	struct u_sock *next;
+	struct host_sock base;
 	struct u_node *node;
-	struct u_host *host;
-	struct gpe_local *local;
-	u32 port;
-	char name[GPE_NAME_MAX + 1];
-	bool bound;		/* until GPE_ACT_GONE */
-	bool client;
-	bool attached;		/* between its first and its last view */
-	bool closing;
 	int error;		/* of GPE_ACT_GONE */
 	u32 n_queried; /* see u_query() */
 	u16 reason; /* of GPE_ACT_GONE */
@@ -126,35 +118,22 @@ struct u_sock {
 	u32 n_recs;
 };
 
-/* A group on one node, with its unread records. */
-struct u_host {
-	struct u_host *next;
-	char name[GPE_NAME_MAX + 1];
-	struct list_head log;
-	u32 wakes;
-};
-
 struct u_node {
+	struct host host;
 	struct u_net *net;
 	u32 index;
 	struct gpe_cfg cfg;
-	struct gpe_node *engine; /* NULL while the node is down */
-	struct gpe_out *out;
 	u64 inc;
 	u64 skew;		/* its monotonic clock is ahead by this, ns */
 	u64 wall_behind; /* its wall clock is behind by this, ns */
 	u64 paused_until;
 	bool hold;		/* applications read only in u_read() */
 	bool defer_steps; /* run continuation steps as separate events */
-	bool more;		/* a continuation step is due */
 	u32 max_work; /* highest gpe_out.work so far */
 	u32 mtu;
-	u32 next_port;
 	/* The last GPE_ACT_FAULT of each type, and the number of that type. */
 	struct gpe_fault fault[GPE_FAULT_RESUMED + 1];
 	u32 n_faults[GPE_FAULT_RESUMED + 1];
-	struct u_host *hosts;
-	struct u_sock *socks;
 	/* If not 0, the allocation with this number, counted from now, fails. */
 	long fail_in;
 	bool failed;
@@ -176,14 +155,6 @@ struct u_fate {
 typedef void u_filter(struct u_net *net, u32 from, u32 to,
 		      const struct gpe_shim_buf *buf, struct u_fate *fate);
 
-struct u_packet {
-	u64 at;
-	u64 nr;
-	u32 from;
-	u32 to;
-	struct gpe_shim_buf *buf;
-};
-
 struct u_net {
 	u64 now;
 	u32 n;
@@ -202,11 +173,15 @@ struct u_net {
 	u32 network; /* for the filter: the network of the packet */
 	u_filter *filter;
 	u64 filter_arg;
-	struct u_packet *heap;
-	u32 heap_n, heap_size;
-	u64 heap_nr;
+	struct host_queue packets; /* in flight */
 	u64 sent;
 };
+
+/* Return socket @k of node @n, in order of creation. */
+static inline struct u_sock *u_sock_at(const struct u_node *n, u32 k)
+{
+	return container_of(n->host.socks[k], struct u_sock, base);
+}
 
 /* Create @n nodes, without starting them. */
 struct u_net *u_new(u32 n);

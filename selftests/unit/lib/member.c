@@ -2,20 +2,17 @@
 /* Applications of the test cluster: sockets, their records, and checks of them. */
 #include "lib/cluster.h"
 
-static struct u_host *host_of(struct u_node *n, const char *name)
+static struct host_group *group_of(struct u_node *n, const char *name)
 {
-	struct u_host *h;
+	struct host_group *g;
 
-	for (h = n->hosts; h; h = h->next)
-		if (!strcmp(h->name, name))
-			return h;
-	h = calloc(1, sizeof(*h));
-	assert_non_null(h);
-	memcpy(h->name, name, strlen(name));
-	INIT_LIST_HEAD(&h->log);
-	h->next = n->hosts;
-	n->hosts = h;
-	return h;
+	list_for_each_entry(g, &n->host.groups, link)
+		if (!strcmp(g->name, name))
+			return g;
+	g = calloc(1, sizeof(*g));
+	assert_non_null(g);
+	host_add_group(&n->host, g, name);
+	return g;
 }
 
 int u_try_join(struct u_net *net, u32 i, const char *name,
@@ -28,38 +25,27 @@ int u_try_join(struct u_net *net, u32 i, const char *name,
 
 	assert_non_null(s);
 	s->node = n;
-	s->host = host_of(n, name);
-	s->port = ++n->next_port;
-	s->bound = true;
-	s->client = net->client;
-	memcpy(s->name, name, strlen(name));
-	s->next = n->socks;
-	n->socks = s;
-	ev.join.host = s->host;
-	ev.join.cookie = s;
-	ev.join.name = name;
+	host_add_sock(&n->host, &s->base);
+	host_bind(&n->host, &s->base, group_of(n, name), net->client, &ev);
 	if (props)
 		ev.join.props = *props;
 	ev.join.props.perm.uid = i;
 	ev.join.props.perm.gid = 7;
 	ev.join.props.perm.mode = GPE_MODES & ~net->umask;
 	ev.join.cred = net->cred;
-	ev.join.port = s->port;
 	ev.join.limit = limit ? limit : GPE_MSG_MAX + GPE_LIMIT_SLACK;
-	ev.join.handle = &s->local;
-	ev.join.client = net->client;
 	ev.join.xfer_flags = net->xfer_flags;
 	ev.join.saved_pos = net->saved_pos;
-	ident = gpe_ident_new(net->own_process ? s->port : 1, i,
+	ident = gpe_ident_new(net->own_process ? s->base.port : 1, i,
 			      net->gid ? net->gid : 7, "unit",
-			      net->own_process ? s->port % 5 : 1);
+			      net->own_process ? s->base.port % 5 : 1);
 	assert_non_null(ident);
 	ev.join.ident = ident;
 	u_event(net, i, &ev);
 	gpe_ident_put(ident);
 	*out = s;
 	if (ev.join.ret)
-		s->bound = false;
+		s->base.bound = false;
 	return ev.join.ret;
 }
 
@@ -85,7 +71,7 @@ struct u_sock *u_member(struct u_net *net, u32 i, const char *name)
 {
 	struct u_sock *s = u_join(net, i, name);
 
-	u_wait(net, s->attached, 2000);
+	u_wait(net, s->base.attached, 2000);
 	return s;
 }
 
@@ -93,8 +79,7 @@ void u_leave(struct u_net *net, struct u_sock *s)
 {
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 
-	s->closing = true;
-	ev.leave.handle = &s->local;
+	ev.leave.handle = &s->base.local;
 	ev.leave.reason = GPE_REASON_LEAVE;
 	u_event(net, s->node->index, &ev);
 }
@@ -108,7 +93,7 @@ static int submit(struct u_net *net, struct u_sock *s, struct gpe_event *ev,
 	for (i = 0; i < ev->submit.len; i++)
 		buf->data[i] = i < 8 ? tag >> (56 - 8 * i) : tag * 31 + i * 7;
 	ev->type = GPE_EV_SUBMIT;
-	ev->submit.handle = &s->local;
+	ev->submit.handle = &s->base.local;
 	ev->submit.buf = buf;
 	u_event(net, s->node->index, ev);
 	gpe_buf_put(buf);
@@ -193,38 +178,38 @@ void u_fill(struct u_net *net,
 		s = join(net, 0, "g");
 		first = first ? first : s;
 	}
-	u_wait(net, s->attached, 1000);
+	u_wait(net, s->base.attached, 1000);
 	s = join(net, 0, "g");
-	u_wait(net, !s->bound, 1000);
+	u_wait(net, !s->base.bound, 1000);
 	assert_int_equal(s->error, err);
 	u_leave(net, first);
-	u_wait(net, !first->bound, 1000);
+	u_wait(net, !first->base.bound, 1000);
 	s = join(net, 0, "g");
-	u_wait(net, s->attached, 1000);
+	u_wait(net, s->base.attached, 1000);
 }
 
 struct gpe_addr u_addr(const struct u_sock *s)
 {
 	struct gpe_addr addr;
 
-	gpe_self(s->node->engine, &addr);
-	addr.port = s->port;
+	gpe_self(s->node->host.engine, &addr);
+	addr.port = s->base.port;
 	return addr;
 }
 
 void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag)
 {
 	for (;;) {
-		u32 wakes = s->host->wakes;
+		u32 wakes = s->base.group->wakes;
 		int ret = u_send(net, s, level, len, tag);
 
 		if (!ret)
 			return;
 		assert_int_equal(ret, -EAGAIN);
-		if (!u_until(net, s->host->wakes != wakes, 10000))
+		if (!u_until(net, s->base.group->wakes != wakes, 10000))
 			fail_msg("no wake: node %u len %u block %d state %d",
 				 s->node->index, len, s->block,
-				 s->node->engine->ctx.state);
+				 s->node->host.engine->ctx.state);
 	}
 }
 
@@ -459,21 +444,31 @@ static void check_quotas(const struct gpe_node *node)
 	assert_memory_equal(&s, &node->dir.quotas, sizeof(s));
 }
 
+/* Compare @a with the other sockets of its group on node @n. */
+static void check_pairs(const struct u_sock *a, const struct u_node *n)
+{
+	u32 k;
+
+	for (k = 0; k < n->host.n_socks; k++) {
+		const struct u_sock *b = u_sock_at(n, k);
+
+		if (a != b && !strcmp(a->base.group->name, b->base.group->name))
+			check_pair(a, b);
+	}
+}
+
 void u_check(struct u_net *net)
 {
-	struct u_sock *a, *b;
-	u32 i, k;
+	const struct u_node *n, *other, *end = net->node + net->n;
+	u32 k;
 
-	for (i = 0; i < net->n; i++)
-		if (net->node[i].engine)
-			check_quotas(net->node[i].engine);
-	for (i = 0; i < net->n; i++) {
-		for (a = net->node[i].socks; a; a = a->next) {
-			check_one(a);
-			for (k = 0; k < net->n; k++)
-				for (b = net->node[k].socks; b; b = b->next)
-					if (a != b && !strcmp(a->name, b->name))
-						check_pair(a, b);
+	for (n = net->node; n < end; n++) {
+		if (n->host.engine)
+			check_quotas(n->host.engine);
+		for (k = 0; k < n->host.n_socks; k++) {
+			check_one(u_sock_at(n, k));
+			for (other = net->node; other < end; other++)
+				check_pairs(u_sock_at(n, k), other);
 		}
 	}
 }

@@ -17,7 +17,7 @@ static void members(u32 n)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 500 * U_MS);
 	for (i = 0; i < n; i++)
-		r[i] = net->node[0].engine->ctx.ep.nodes[i].id - 1;
+		r[i] = net->node[0].host.engine->ctx.ep.nodes[i].id - 1;
 }
 
 static bool is_data(const struct gpe_shim_buf *buf, bool dir)
@@ -161,7 +161,7 @@ static void gpe_region_rx_repair__too_large_a_request(void **state)
 
 	(void)state;
 	members(3);
-	w_node = net->node[r[1]].engine;
+	w_node = net->node[r[1]].host.engine;
 	w_open(&w, GPE_PK_REPAIR, 0);
 	n = gpe_wire_body(w.p + GPE_WIRE_HDR, U_SET(7), 1, U64_MAX, 0, false,
 			  false, 0);
@@ -225,7 +225,8 @@ static void gpe_cut_set__fetched_for_another_proposal(void **state)
 	u_wait(net, net->filter_arg == 2, 2000);
 	u_isolate(net, r[0], true);
 	u_link(net, r[1], r[2], true);
-	rgn = gpe_region_find(&net->node[r[1]].engine->ctx, U_SET(7), false);
+	rgn = gpe_region_find(&net->node[r[1]].host.engine->ctx, U_SET(7),
+			      false);
 	assert_non_null(rgn);
 	u_wait(net, gpe_stream(rgn, 2)->cum > gpe_stream(rgn, 2)->stable, 2000);
 	u_kill(net, r[2]);
@@ -253,7 +254,8 @@ static void no_log_no_data(struct u_net *n, u32 from, u32 to,
 
 static struct gpe_view *latest(u32 rank, const char *name)
 {
-	return gpe_group_by_name(&net->node[r[rank]].engine->ctx, name)->latest;
+	return gpe_group_by_name(&net->node[r[rank]].host.engine->ctx, name)
+		->latest;
 }
 
 /*

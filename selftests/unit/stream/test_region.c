@@ -87,7 +87,7 @@ static void gpe_election_check_formation__one_to_five_nodes(void **state)
 static void sizes_with(u_filter *filter, u64 arg)
 {
 	struct u_net *net = three();
-	u32 frag = net->node[0].engine->ctx.frag_len, i, k, at;
+	u32 frag = net->node[0].host.engine->ctx.frag_len, i, k, at;
 	u32 sizes[] = { 0, 1, 7, frag - 1, frag, frag + 1, GPE_MSG_MAX, 2 };
 
 	net->filter = filter;
@@ -201,11 +201,11 @@ static void gpe_region_has_window__full_window_blocks_and_wakes(void **state)
 	assert_int_equal(n, GPE_WINDOW_DATA);
 	assert_int_equal(s[0]->block, GPE_BLOCK_WINDOW);
 	assert_int_equal(u_count(net, 0, GPE_CNT_BLOCKED_WINDOW), 1);
-	wakes = s[0]->host->wakes;
+	wakes = s[0]->base.group->wakes;
 	u_run(net, 150 * U_MS);
-	assert_int_equal(s[0]->host->wakes, wakes);
+	assert_int_equal(s[0]->base.group->wakes, wakes);
 	net->filter = NULL;
-	u_wait(net, s[0]->host->wakes > wakes, 1000);
+	u_wait(net, s[0]->base.group->wakes > wakes, 1000);
 	assert_int_equal(u_send(net, s[0], GPE_FIFO, 8, n + 1), 0);
 	u_wait(net, u_msgs(s[2]) == n + 1, 2000);
 	u_check(net);
@@ -227,7 +227,7 @@ static void gpe_region_has_window__marker_of_another_group(void **state)
 			h = u_member(net, 2 - i, "three");
 	}
 	u_run(net, 200 * U_MS);
-	all = gpe_region_find(&net->node[0].engine->ctx, U_SET(15), false);
+	all = gpe_region_find(&net->node[0].host.engine->ctx, U_SET(15), false);
 	assert_ptr_equal(h->node, &net->node[0]);
 	net->filter = no_acks;
 	u_push(net, m[0], GPE_FIFO, 8, 1);
@@ -237,10 +237,10 @@ static void gpe_region_has_window__marker_of_another_group(void **state)
 	u_run(net, 50 * U_MS);
 	assert_int_equal(u_send(net, h, GPE_FIFO, 8, 2), -EAGAIN);
 	assert_int_equal(h->block, GPE_BLOCK_WINDOW);
-	wakes = h->host->wakes;
+	wakes = h->base.group->wakes;
 	all->inflight_ctl -= GPE_WINDOW_CTL;
 	net->filter = NULL;
-	u_wait(net, h->host->wakes > wakes, 1000);
+	u_wait(net, h->base.group->wakes > wakes, 1000);
 	assert_int_equal(u_send(net, h, GPE_FIFO, 8, 2), 0);
 	u_check(net);
 	u_free(net);
@@ -260,7 +260,7 @@ static void gpe_region_has_window__empty_window_fits_max_message(void **state)
 	net->node[0].mtu = GPE_DGRAM_MAX;
 	net->node[1].mtu = GPE_DGRAM_MAX;
 	u_wait(net, u_one_view(net, 3), 5000);
-	assert_int_equal(net->node[0].engine->ctx.frag_len, GPE_FRAG_MIN);
+	assert_int_equal(net->node[0].host.engine->ctx.frag_len, GPE_FRAG_MIN);
 	a = u_member(net, 0, "g");
 	b = u_member(net, 1, "g");
 	u_push(net, a, GPE_FIFO, GPE_MSG_MAX, 1);
@@ -281,8 +281,8 @@ static void gpe_region_timer__idle_streams_cost_nothing(void **state)
 		u_push(net, s[i % 3], GPE_TOTAL, 3000, i + 1);
 	u_run(net, 1000 * U_MS);
 	for (i = 0; i < 3; i++) {
-		list_for_each_entry(rgn, &net->node[i].engine->ctx.regions.list,
-				    all) {
+		list_for_each_entry(
+			rgn, &net->node[i].host.engine->ctx.regions.list, all) {
 			assert_false(rgn->timer.armed);
 			assert_int_equal(rgn->inflight_data, 0);
 			assert_int_equal(rgn->inflight_ctl, 0);
@@ -302,7 +302,7 @@ static void gpe_region_timer__idle_streams_cost_nothing(void **state)
 
 static void w_as(struct u_net *net, u32 i)
 {
-	w_node = net->node[i].engine;
+	w_node = net->node[i].host.engine;
 }
 
 static void data_to(struct u_net *net, u32 to, u32 from, u64 mask, u64 base,
@@ -391,7 +391,7 @@ static void gpe_flush_expired__forged_ack(void **state)
 	u_push(net, s[1], GPE_FIFO, 10, 1);
 	u_wait(net, u_got(s[2], 1), 100);
 	u_run(net, 10 * U_MS);
-	rgn = gpe_region_find(&net->node[1].engine->ctx, U_SET(7), false);
+	rgn = gpe_region_find(&net->node[1].host.engine->ctx, U_SET(7), false);
 	assert_non_null(rgn);
 	w_as(net, 0);
 	w_open(&w, GPE_PK_ACK, 0);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * A simulated node: its start and crash, its timer, and its reaction to the
- * engine's actions. Records stay in a log per group until the applications read
- * them.
+ * engine's actions. selftests/host does the bookkeeping of records and sockets.
  */
 #include "sim.h"
 
@@ -13,15 +12,13 @@
 static struct gpe_out out;
 static struct sim_node *stepping;
 
-/* ---- delivery ---- */
-
-static struct gpe_msg_info info_of(const struct gpe_rec *rec)
-{
+/* The message that is being delivered, decoded once for all its receivers. */
+static struct {
 	struct gpe_msg_info info;
+	u64 id;
+} msg;
 
-	gpe_msg_info(rec, &info);
-	return info;
-}
+/* ---- delivery ---- */
 
 /*
  * Return the id of a message, which is in its first 8 bytes and determines all
@@ -49,25 +46,13 @@ static u64 payload(const struct gpe_rec *rec, u32 len)
 	return at == len ? id : U64_MAX;
 }
 
-static bool listed(const struct sim_sock *s, const struct gpe_view *view)
-{
-	const struct gpe_member *m = s->client ? gpe_clients(view) : view->m;
-	u32 i;
-
-	for (i = 0; i < (s->client ? view->n_clients : view->n); i++, m++)
-		if (m->addr.port == s->port &&
-		    gpe_is_self(s->node->engine, &m->addr))
-			return true;
-	return false;
-}
-
 static bool has_remote_members(const struct sim_node *n,
 			       const struct gpe_view *view)
 {
 	u32 i;
 
 	for (i = 0; i < view->n; i++)
-		if (!gpe_is_self(n->engine, &view->m[i].addr))
+		if (!gpe_is_self(n->host.engine, &view->m[i].addr))
 			return true;
 	return false;
 }
@@ -86,18 +71,20 @@ static void pick_peer(struct sim_sock *s, const struct gpe_view *view)
 		s->dsts[i] = view->m[(at + i) % view->n].addr;
 }
 
-/* Pass a record to a member's application. @info and @id describe a message. */
-static void receive(struct sim_sock *s, struct gpe_rec *rec,
-		    const struct gpe_msg_info *info, u64 id)
+/* Pass a record to a member's application, or a unicast to a client's. */
+static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 {
-	S.at_group = s->group + 1;
+	const struct gpe_msg_info *info = &msg.info;
+	u64 id = msg.id;
+
 	if (rec->type == GPE_REC_MSG || rec->type == GPE_REC_VIEW)
 		pause_check(s->node, "delivers");
 	switch (rec->type) {
 	case GPE_REC_MSG:
 		if (rec->lossy) {
 			lossy_check(s, info, id,
-				    s->client ? NULL : check_vid(s->member));
+				    s->base.client ? NULL :
+						     check_vid(s->member));
 			break;
 		}
 		id = sim_dst_msg_id(s, id);
@@ -120,8 +107,9 @@ static void receive(struct sim_sock *s, struct gpe_rec *rec,
 		pick_peer(s, container_of(rec, struct gpe_view_rec, rec)->view);
 		break;
 	case GPE_REC_NODES:
-		check_nodes(s->member, container_of(rec, struct gpe_nodes_rec,
-						    rec)->nodes);
+		check_nodes(
+			s->member,
+			container_of(rec, struct gpe_nodes_rec, rec)->nodes);
 		break;
 	case GPE_REC_SUSPENDED:
 		check_suspended(s->member);
@@ -136,9 +124,8 @@ static void receive(struct sim_sock *s, struct gpe_rec *rec,
 }
 
 /* Pass a record other than a message to a client's application. */
-static void receive_client(struct sim_sock *s, struct gpe_rec *rec)
+static void receive_client(struct sim_sock *s, const struct gpe_rec *rec)
 {
-	S.at_group = s->group + 1;
 	if (rec->type == GPE_REC_VIEW) {
 		check_client(s->member,
 			     container_of(rec, struct gpe_view_rec, rec)->view);
@@ -150,97 +137,43 @@ static void receive_client(struct sim_sock *s, struct gpe_rec *rec)
 	}
 }
 
-/*
- * Append a record to the log, and check that flow control bounds the unread
- * messages. Messages without credit are for clients, which the module would
- * evict instead.
- */
-static void append(struct sim_group *h, struct gpe_rec *rec)
+static void receive(struct host_sock *base, const struct gpe_rec *rec)
 {
-	list_add_tail(&rec->link, &h->log);
-	if (rec->type != GPE_REC_MSG || !rec->holds_credit)
-		return;
-	h->unread += info_of(rec).len + GPE_RECORD_COST;
-	if (h->unread > 2 * SIM_LIMIT)
-		sim_violation("V13", "%llu bytes unread at a limit of %u",
-			      h->unread, SIM_LIMIT);
-}
+	struct sim_sock *s = container_of(base, struct sim_sock, base);
 
-static bool left(const struct sim_sock *s, const struct gpe_view *view)
-{
-	u32 i;
-
-	for (i = view->n; i < view->n + view->n_left; i++)
-		if (view->m[i].addr.port == s->port &&
-		    gpe_is_self(s->node->engine, &view->m[i].addr))
-			return true;
-	return false;
+	S.at_group = s->group + 1;
+	if (base->client && rec->type != GPE_REC_MSG)
+		receive_client(s, rec);
+	else
+		receive_record(s, rec);
 }
 
 /*
- * Return true if @s does not see this view. Members skip views in which only
- * clients change, except the first after a rejoin, which shows who must join
- * again.
+ * Decode and check a record before the sockets receive it. Flow control must bound
+ * the unread messages. Messages without credit are for clients, which the module
+ * would evict instead.
  */
-static bool skips(const struct sim_sock *s, const struct gpe_rec *rec)
+static void check_record(struct sim_node *n, const struct gpe_act *a)
 {
-	const struct gpe_view_rec *vrec =
-		container_of(rec, const struct gpe_view_rec, rec);
+	struct sim_group *g =
+		container_of(a->deliver.host, struct sim_group, base);
+	const struct gpe_rec *rec = a->deliver.rec;
 
-	return !s->client && vrec->clients_only && !vrec->first;
-}
-
-static void deliver(struct sim_node *n, struct sim_group *h,
-		    struct gpe_rec *rec)
-{
-	struct gpe_msg_info info;
-	u64 id = 0;
-	u32 i;
-
-	append(h, rec);
-	if (rec->type == GPE_REC_MSG) {
-		info = info_of(rec);
-		id = payload(rec, info.len);
-		if (info.level == GPE_TOTAL && h->has_remote)
-			lease_check(n, id);
-	} else if (rec->type == GPE_REC_VIEW) {
-		h->has_remote = has_remote_members(
+	if (rec->type == GPE_REC_VIEW)
+		g->has_remote = has_remote_members(
 			n, container_of(rec, struct gpe_view_rec, rec)->view);
-	}
-	for (i = 0; i < S.n_socks; i++) {
-		struct sim_sock *s = &n->sock[i];
-		const struct gpe_view *view;
-
-		bool was = s->attached;
-
-		if (!s->bound || s->host != h || (s->closing && !s->shutdown))
-			continue;
-		if (rec->type == GPE_REC_VIEW) {
-			view = container_of(rec, struct gpe_view_rec,
-					    rec)->view;
-			if (skips(s, rec))
-				continue;
-			s->attached = listed(s, view);
-			was &= left(s, view);
-		} else {
-			was = false;
-		}
-		/* A member that has left still reads the view that excludes it. */
-		if (s->client && s->attached)
-			receive_client(s, rec);
-		else if (!s->client && (s->attached || was))
-			receive(s, rec, &info, id);
-	}
-}
-
-static void deliver_one(struct sim_node *n, struct sim_sock *s,
-			struct gpe_rec *rec)
-{
-	struct gpe_msg_info info = info_of(rec);
-
-	if (s->attached && (!s->closing || s->shutdown))
-		receive(s, rec, &info, payload(rec, info.len));
-	append(&n->groups[s->group], rec);
+	if (rec->type != GPE_REC_MSG)
+		return;
+	gpe_msg_info(rec, &msg.info);
+	msg.id = payload(rec, msg.info.len);
+	if (rec->holds_credit)
+		g->unread += msg.info.len + GPE_RECORD_COST;
+	if (g->unread > 2 * SIM_LIMIT)
+		sim_violation("V13", "%llu bytes unread at a limit of %u",
+			      g->unread, SIM_LIMIT);
+	if (a->type == GPE_ACT_DELIVER && msg.info.level == GPE_TOTAL &&
+	    g->has_remote)
+		lease_check(n, msg.id);
 }
 
 void sim_sock_free(struct sim_sock *s)
@@ -258,18 +191,18 @@ void sim_sock_free(struct sim_sock *s)
 static void gone(struct sim_sock *s)
 {
 	if (s->shutdown) {
-		if (s->attached && !check_is_suspended(s->member))
+		if (s->base.attached && !check_is_suspended(s->member))
 			sim_violation("V1",
 				      "port %u of node %u has left without "
 				      "reading its last view",
-				      s->port, s->node->index);
+				      s->base.port, s->node->index);
 		check_left(s->member);
 	}
 	sim_sock_free(s);
 }
 
 /* Wake the blocked senders of a group. As in the kernel, they retry only then. */
-static void wake(struct sim_node *n, struct sim_group *h)
+static void wake(struct sim_node *n, const struct host_group *g)
 {
 	bool any = false;
 	u32 i;
@@ -277,7 +210,7 @@ static void wake(struct sim_node *n, struct sim_group *h)
 	for (i = 0; i < S.n_socks; i++) {
 		struct sim_sock *s = &n->sock[i];
 
-		if (!s->bound || s->host != h)
+		if (!s->base.bound || s->base.group != g)
 			continue;
 		s->woken = true;
 		any |= s->pending;
@@ -286,20 +219,17 @@ static void wake(struct sim_node *n, struct sim_group *h)
 		sim_schedule(S.now, SIM_EV_WAKE, n->index, 0, NULL);
 }
 
-static void act(struct sim_node *n, const struct gpe_act *a)
+static void act(struct host *h, const struct gpe_act *a)
 {
+	struct sim_node *n = container_of(h, struct sim_node, host);
+
 	switch (a->type) {
-	case GPE_ACT_SEND:
-		sim_send(n, &a->send);
-		break;
 	case GPE_ACT_DELIVER:
-		deliver(n, a->deliver.host, a->deliver.rec);
-		break;
 	case GPE_ACT_DELIVER_ONE:
-		deliver_one(n, a->deliver.cookie, a->deliver.rec);
+		check_record(n, a);
 		break;
 	case GPE_ACT_GONE:
-		gone(a->gone.cookie);
+		gone(container_of(a->gone.cookie, struct sim_sock, base));
 		break;
 	case GPE_ACT_WAKE:
 		wake(n, a->wake.host);
@@ -317,11 +247,21 @@ static void act(struct sim_node *n, const struct gpe_act *a)
 	}
 }
 
+static void transmit(struct host *h, const struct gpe_act_send *send,
+		     struct gpe_shim_buf *buf)
+{
+	sim_send(container_of(h, struct sim_node, host), send, buf);
+}
+
+static const struct host_ops ops = { act, transmit, receive };
+
+/* ---- steps ---- */
+
 static void observe(struct sim_node *n)
 {
 	struct gpe_node_info info;
 
-	gpe_node_info(n->engine, &info);
+	gpe_node_info(n->host.engine, &info);
 	sim_bound_observe(n, &info);
 	primary_observe(n, &info);
 	/* Flush before vote: every node of a decided view holds the whole cut. */
@@ -333,7 +273,8 @@ static void observe(struct sim_node *n)
 			      n->index);
 	if (!info.epoch || info.epoch == n->last_epoch)
 		return;
-	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes expected, was %llu",
+	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes "
+		  "expected, was %llu",
 		  n->index, info.inc & 0xffff, info.epoch, info.n_nodes,
 		  info.expected_votes, n->last_epoch);
 	check_epoch(&info);
@@ -342,41 +283,22 @@ static void observe(struct sim_node *n)
 	pause_epoch(info.epoch);
 }
 
-/* ---- memory ---- */
-
 static bool no_memory(void)
 {
 	return sim_node_chance(stepping, stepping->nomem);
 }
 
-/* Refill the engine's cell pool, as far as allocations succeed. */
-static void reserve(struct sim_node *n)
-{
-	u32 need;
-
-	for (need = gpe_pool_need(n->engine); need; need--) {
-		void *cell = gpe_alloc(GPE_CELL_SIZE);
-
-		if (!cell)
-			return;
-		gpe_pool_add(n->engine, cell);
-	}
-}
-
-/* ---- steps ---- */
-
 static void one_step(struct sim_node *n, struct gpe_event *ev)
 {
 	long bytes = gpe_shim_bytes, payload = gpe_shim_held;
-	u32 i;
 
 	sim_corpus(n, ev);
 	pause_step(n);
 	stepping = n;
 	gpe_shim_fail = no_memory;
 	gpe_shim_holder = n->index + 1;
-	reserve(n);
-	gpe_step(n->engine, sim_clock(n), ev, &out);
+	host_refill(n->host.engine);
+	host_step(&n->host, sim_clock(n), ev);
 	gpe_shim_holder = 0;
 	gpe_shim_fail = NULL;
 	n->bytes += gpe_shim_bytes - bytes;
@@ -384,29 +306,20 @@ static void one_step(struct sim_node *n, struct gpe_event *ev)
 	S.steps++;
 	if (S.hashed)
 		sim_hash(n, ev, &out);
-	n->more = out.more;
 	n->backlog = out.work >= GPE_STEP_WORK && out.n &&
 		     out.act[0].type == GPE_ACT_DELIVER;
-	/*
-	 * The engine has freed these handles already, although records for
-	 * their sockets may precede GPE_ACT_GONE.
-	 */
-	for (i = 0; i < out.n; i++)
-		if (out.act[i].type == GPE_ACT_GONE)
-			((struct sim_sock *)out.act[i].gone.cookie)->local = NULL;
-	for (i = 0; i < out.n; i++)
-		act(n, &out.act[i]);
+	host_execute(&n->host);
 	observe(n);
 }
 
 /* Arm the node's only timer. As in the module, it may expire early but never late. */
 static void arm(struct sim_node *n)
 {
-	u64 at = gpe_next_deadline(n->engine);
+	u64 at = gpe_next_deadline(n->host.engine);
 
 	if (at != U64_MAX)
 		at = sim_clock_when(n, at);
-	if (n->more)
+	if (n->host.more)
 		at = min(at,
 			 S.now + sim_draw(&n->rng, S.mix.defer_ms * SIM_MS));
 	if (at == U64_MAX || (n->tick_at && n->tick_at <= at))
@@ -433,7 +346,7 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 		n->ticks = 0;
 	one_step(n, ev);
 	/* Sometimes defer the continuation, as the module does with its worker. */
-	while (n->more && !S.failed && !sim_node_chance(n, S.mix.defer)) {
+	while (n->host.more && !S.failed && !sim_node_chance(n, S.mix.defer)) {
 		one_step(n, &tick);
 		/* Steps that work off a delivery backlog always make progress. */
 		if (!n->backlog && ++rounds > sim_bound_steps())
@@ -476,7 +389,7 @@ void sim_node_tick(struct sim_node *n)
 
 	n->tick_at = 0;
 	check_ticks(n);
-	if (n->more || gpe_next_deadline(n->engine) <= sim_clock(n))
+	if (n->host.more || gpe_next_deadline(n->host.engine) <= sim_clock(n))
 		sim_node_step(n, &ev);
 	else
 		arm(n);
@@ -504,7 +417,7 @@ static void expect_segment(struct sim_node *n)
 {
 	u64 at = S.now + SIM_MS / 20;
 
-	n->more = true;
+	n->host.more = true;
 	if (n->tick_at && n->tick_at <= at)
 		return;
 	n->tick_at = at;
@@ -513,17 +426,12 @@ static void expect_segment(struct sim_node *n)
 
 void sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf)
 {
-	struct gpe_event ev = { .type = GPE_EV_PACKET };
+	struct gpe_event ev = host_packet_event(path, buf);
 
-	if (n->engine && n->bearer) {
+	if (n->host.engine && n->bearer) {
 		pause_heard(n, path, buf->sent_ns);
-		ev.packet.path = n->paths & BIT_ULL(path) || !S.discovery ?
-					 path :
-					 GPE_PATHS_MAX;
-		ev.packet.hdr = buf->data;
-		ev.packet.hdr_len = min(buf->len, GPE_HDR_MAX);
-		ev.packet.len = buf->len;
-		ev.packet.buf = buf;
+		if (S.discovery && !(n->paths & BIT_ULL(path)))
+			ev.packet.path = GPE_PATHS_MAX;
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
 		ev.packet.more = (buf->sent_ns / 1000 + path) % 4 == 0;
 		sim_node_step(n, &ev);
@@ -563,21 +471,23 @@ void sim_node_bearer(struct sim_node *n, bool add)
 	n->bearer = add;
 }
 
-static void hosts_init(struct sim_node *n)
+/* Allocate the node's groups and sockets, before its first start. */
+static void node_init(struct sim_node *n)
 {
+	char name[GPE_NAME_MAX + 1];
 	u32 i;
 
-	if (!n->groups) {
-		n->groups = calloc(S.n_groups, sizeof(*n->groups));
-		n->sock = calloc(S.n_socks, sizeof(*n->sock));
-		if (!n->groups || !n->sock)
-			abort();
-	}
+	host_init(&n->host, &ops, &out);
+	n->groups = calloc(S.n_groups, sizeof(*n->groups));
+	n->sock = calloc(S.n_socks, sizeof(*n->sock));
+	if (!n->groups || !n->sock)
+		abort();
 	for (i = 0; i < S.n_groups; i++) {
-		INIT_LIST_HEAD(&n->groups[i].log);
-		n->groups[i].group = i;
-		n->groups[i].unread = 0;
+		snprintf(name, sizeof(name), "group%u", i);
+		host_add_group(&n->host, &n->groups[i].base, name);
 	}
+	for (i = 0; i < S.n_socks; i++)
+		host_add_sock(&n->host, &n->sock[i].base);
 }
 
 /*
@@ -610,12 +520,12 @@ static bool engine_new(struct sim_node *n)
 	n->woke_at = 0;
 	stepping = n;
 	gpe_shim_fail = no_memory;
-	n->engine = gpe_node_create(&cfg, n->inc, sim_rand(U32_MAX),
-				    sim_clock(n), sim_wall(n));
+	n->host.engine = gpe_node_create(&cfg, n->inc, sim_rand(U32_MAX),
+					 sim_clock(n), sim_wall(n));
 	gpe_shim_fail = NULL;
 	n->bytes = gpe_shim_bytes - bytes;
 	S.rng = was;
-	return n->engine;
+	return n->host.engine;
 }
 
 void sim_node_start(struct sim_node *n)
@@ -624,7 +534,8 @@ void sim_node_start(struct sim_node *n)
 
 	if (n->absent)
 		return;
-	n->starts++;
+	if (!n->starts++)
+		node_init(n);
 	if (!engine_new(n)) {
 		sim_schedule(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0,
 			     NULL);
@@ -636,11 +547,11 @@ void sim_node_start(struct sim_node *n)
 	n->last_n = 0;
 	memset(n->n_left, 0, sizeof(n->n_left));
 	n->tick_at = 0;
-	n->more = false;
 	n->paths = 0;
 	n->expired = 0;
 	n->clamped = 0;
-	hosts_init(n);
+	for (i = 0; i < S.n_groups; i++)
+		n->groups[i].unread = 0;
 	sim_trace("node %u starts, inc %llx", n->index, n->inc & 0xffff);
 	sim_node_bearer(n, true);
 	for (i = 0; i < S.n_nodes; i++)
@@ -650,23 +561,15 @@ void sim_node_start(struct sim_node *n)
 
 void sim_node_crash(struct sim_node *n)
 {
-	struct gpe_rec *rec, *next;
 	u32 i;
 
 	sim_trace("node %u crashes", n->index);
 	for (i = 0; i < S.n_socks; i++)
-		if (n->sock[i].bound)
+		if (n->sock[i].base.bound)
 			sim_sock_free(&n->sock[i]);
 	gpe_shim_holder = n->index + 1;
-	for (i = 0; i < S.n_groups; i++) {
-		list_for_each_entry_safe(rec, next, &n->groups[i].log, link) {
-			list_del(&rec->link);
-			gpe_rec_free(n->engine, rec);
-		}
-	}
-	gpe_node_free(n->engine);
+	host_stop(&n->host);
 	gpe_shim_holder = 0;
-	n->engine = NULL;
 	n->tick_at = 0;
 	n->bytes = 0;
 	n->payload = 0;
@@ -675,10 +578,10 @@ void sim_node_crash(struct sim_node *n)
 /* Describe what a socket of @n is still waiting for. Return NULL if none waits. */
 const char *sim_node_waiting(const struct sim_node *n)
 {
-	static const char * const blocked[] = {
-		"cannot send", "joining", "view", "suspended", "no window",
-		"no credit", "no own credit"
-	};
+	static const char *const blocked[] = { "cannot send",  "joining",
+					       "view",	       "suspended",
+					       "no window",    "no credit",
+					       "no own credit" };
 	static char text[60];
 	u32 i;
 
@@ -686,13 +589,13 @@ const char *sim_node_waiting(const struct sim_node *n)
 		const struct sim_sock *s = &n->sock[i];
 		const char *reason = NULL;
 
-		if (!s->bound)
+		if (!s->base.bound)
 			continue;
 		if (s->pending)
 			reason = blocked[s->submit.block];
 		else if (s->closing)
 			reason = "cannot leave";
-		else if (!s->attached)
+		else if (!s->base.attached)
 			reason = "has not joined";
 		else if (check_is_suspended(s->member))
 			reason = "is suspended";
@@ -702,7 +605,7 @@ const char *sim_node_waiting(const struct sim_node *n)
 			continue;
 		S.at_group = s->group + 1;
 		snprintf(text, sizeof(text), "port %u of group %u: %s ",
-			 s->port, s->group, reason);
+			 s->base.port, s->group, reason);
 		return text;
 	}
 	return NULL;
