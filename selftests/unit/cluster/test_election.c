@@ -764,9 +764,11 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 {
 	struct u_net *net = members(3);
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
-	u32 i;
+	u32 views[3], i;
 
 	(void)state;
+	for (i = 0; i < 3; i++)
+		views[i] = u_recs(s[i], GPE_REC_VIEW);
 	ev.config.cfg = net->node[1].cfg;
 	ev.config.cfg.votes = 3;
 	ev.config.wall_ns = 1700000000ULL * 1000 * U_MS;
@@ -775,12 +777,15 @@ static void gpe_settings_differ__votes_change_with_a_view(void **state)
 	u_wait(net, gpe_votes(&net->node[0].host.engine->ctx.ep, U_SET(7)) == 5,
 	       3000);
 	u_wait(net, u_one_view(net, 7), 1000);
-	/* Groups whose members are the same keep their view. */
-	for (i = 0; i < 3; i++)
-		assert_int_equal(u_recs(s[i], GPE_REC_VIEW),
-				 u_recs(s[i], GPE_REC_VIEW));
 	u_push(net, s[0], GPE_TOTAL, 10, 1);
-	u_wait(net, u_got(s[2], 1), 1000);
+	/*
+	 * A group whose members are the same keeps its view. A new view would
+	 * have preceded this message.
+	 */
+	for (i = 0; i < 3; i++) {
+		u_wait(net, u_got(s[i], 1), 1000);
+		assert_int_equal(u_recs(s[i], GPE_REC_VIEW), views[i]);
+	}
 	/* Now this node is a quorum by itself. */
 	u_isolate(net, 1, true);
 	expect_view(net, 2, 3000);
