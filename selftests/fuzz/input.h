@@ -39,34 +39,34 @@ struct fuzz_op {
 };
 
 enum fuzz_setup {
-	FUZZ_FOUR_NODES = 0x01, /* else three */
+	FUZZ_FOUR_NODES = 0x01,	/* else three */
 	FUZZ_TWO_NETWORKS = 0x02, /* two networks connect the nodes */
-	FUZZ_DISCOVER = 0x04, /* by multicast; no peers are configured */
-	FUZZ_NO_QUORUM = 0x08, /* GPE_PARTITION_NONE */
-	FUZZ_GRO = 0x10, /* datagrams arrive in GRO batches */
-	FUZZ_CAPTURE = 0x20, /* steps are captured, see gpe_capture.h */
+	FUZZ_DISCOVER = 0x04,	/* by multicast; no peers are configured */
+	FUZZ_NO_QUORUM = 0x08,	/* GPE_PARTITION_NONE */
+	FUZZ_GRO = 0x10,	/* datagrams arrive in GRO batches */
+	FUZZ_CAPTURE = 0x20,	/* steps are captured, see gpe_capture.h */
 	FUZZ_SMALL_TABLES = 0x40, /* minimal region and marker tables */
-	FUZZ_COLD = 0x80, /* the script begins before a cluster has formed */
+	FUZZ_COLD = 0x80,	/* the script begins before a cluster has formed */
 };
 
 /* The comments list the arguments in order. */
 enum fuzz_code {
-	FUZZ_RUN, /* log2 of the time in FUZZ_LATENCY_NS; maximum of datagrams */
-	FUZZ_JOIN, /* socket; group; enum fuzz_role; properties; mode */
-	FUZZ_LEAVE, /* socket; reason */
-	FUZZ_SEND, /* socket; level; enum fuzz_to; RPC, flags; log2 length; repeats */
-	FUZZ_READ, /* enum fuzz_reader */
-	FUZZ_XFER, /* socket; enum gpe_xfer_result */
-	FUZZ_PERM, /* socket; mask of GPE_PERM_*; owner; mode */
-	FUZZ_LIMIT, /* socket; size */
-	FUZZ_LINK, /* mask of nodes; enum fuzz_link; not 0: both directions */
-	FUZZ_LOSE, /* packet type; count; odd: reorder instead of dropping */
-	FUZZ_PAUSE, /* log2 of the time, as above */
-	FUZZ_RESTART, /* odd: send GOODBYE first */
-	FUZZ_CONFIG, /* setting; value */
-	FUZZ_NOMEM, /* number of the allocation that fails */
-	FUZZ_TAMPER, /* see struct tamper */
-	FUZZ_FORGE, /* enum fuzz_forgery; repetitions; seed, 4 bytes */
+	FUZZ_RUN,	/* log2 of the time in FUZZ_LATENCY_NS; maximum of datagrams */
+	FUZZ_JOIN,	/* socket; group; enum fuzz_role; properties; mode */
+	FUZZ_LEAVE,	/* socket; reason */
+	FUZZ_SEND,	/* socket; level; enum fuzz_to; RPC, flags; log2 length; repeats */
+	FUZZ_READ,	/* enum fuzz_reader */
+	FUZZ_XFER,	/* socket; enum gpe_xfer_result */
+	FUZZ_PERM,	/* socket; mask of GPE_PERM_*; owner; mode */
+	FUZZ_LIMIT,	/* socket; size */
+	FUZZ_LINK,	/* mask of nodes; enum fuzz_link; not 0: both directions */
+	FUZZ_LOSE,	/* packet type; count; odd: reorder instead of dropping */
+	FUZZ_PAUSE,	/* log2 of the time, as above */
+	FUZZ_RESTART,	/* odd: send GOODBYE first */
+	FUZZ_CONFIG,	/* setting; value */
+	FUZZ_NOMEM,	/* number of the allocation that fails */
+	FUZZ_TAMPER,	/* see struct tamper */
+	FUZZ_FORGE,	/* enum fuzz_forgery; repetitions; seed, 4 bytes */
 	FUZZ_CODES
 };
 
@@ -81,10 +81,10 @@ enum fuzz_role {
 enum fuzz_to { FUZZ_TO_ALL, FUZZ_TO_ONE, FUZZ_TO_ANY, FUZZ_TO_SOME, FUZZ_TOS };
 
 enum fuzz_reader {
-	FUZZ_READS,		/* reads each record after its step */
+	FUZZ_READS,	/* reads each record after its step */
 	FUZZ_STALLS,
-	FUZZ_KEEPS,		/* returns credit by GPE_EV_READ */
-	FUZZ_DISCARDS,		/* frees records during the actions of a step */
+	FUZZ_KEEPS,	/* returns credit by GPE_EV_READ */
+	FUZZ_DISCARDS,	/* frees records during the actions of a step */
 	FUZZ_READERS
 };
 

@@ -19,10 +19,10 @@ struct host;
 
 /* A group on one node. */
 struct host_group {
-	struct list_head link; /* in host.groups */
+	struct list_head link;	/* in host.groups */
 	char name[GPE_NAME_MAX + 1];
-	struct list_head log; /* records not yet returned to the engine */
-	u32 wakes; /* number of GPE_ACT_WAKE so far */
+	struct list_head log;	/* records not yet returned to the engine */
+	u32 wakes;		/* number of GPE_ACT_WAKE so far */
 };
 
 /* A member or client. */
@@ -31,9 +31,9 @@ struct host_sock {
 	struct gpe_local *local; /* the engine's handle */
 	u32 port;
 	bool client;
-	bool bound; /* until GPE_ACT_GONE */
-	bool attached; /* between its first and its last view */
-	bool closed; /* set by the user: receives nothing more */
+	bool bound;		/* until GPE_ACT_GONE */
+	bool attached;		/* between its first and its last view */
+	bool closed;		/* set by the user: receives nothing more */
 };
 
 /**
@@ -52,8 +52,8 @@ struct host_ops {
 struct host {
 	const struct host_ops *ops;
 	struct gpe_node *engine; /* NULL while the node is down */
-	struct gpe_out *out; /* may be shared with other hosts */
-	bool more; /* a continuation step is due */
+	struct gpe_out *out;	/* may be shared with other hosts */
+	bool more;		/* a continuation step is due */
 	u32 next_port;
 	struct list_head groups; /* the newest first */
 	struct host_sock **socks; /* records reach them in this order */

@@ -7,11 +7,11 @@
 
 struct host_event {
 	u64 at;
-	u32 type; /* defined by the user */
+	u32 type;		/* defined by the user */
 	u32 node;
 	u32 path;
 	struct gpe_shim_buf *buf; /* holds a reference; may be NULL */
-	u64 order; /* set by the queue, to break ties */
+	u64 order;		/* set by the queue, to break ties */
 };
 
 /*

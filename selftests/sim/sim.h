@@ -13,12 +13,12 @@
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
-	SIM_NODES_TYPICAL = 7, /* upper bound in 99 % of the seeds */
+	SIM_NODES_TYPICAL = 7,	/* upper bound in 99 % of the seeds */
 	SIM_GROUPS = 200,
-	SIM_NETWORKS = 3, /* maximum; a node has one address in each */
-	SIM_SOCKS = 48, /* maximum per node */
+	SIM_NETWORKS = 3,	/* maximum; a node has one address in each */
+	SIM_SOCKS = 48,		/* maximum per node */
 	SIM_MSGS = 1 << 16,
-	SIM_DSTS = 3, /* destinations of a multi-destination send */
+	SIM_DSTS = 3,		/* destinations of a multi-destination send */
 	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive limit */
 	/* Mask of the order levels that applications draw from. */
 	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
@@ -33,15 +33,15 @@ struct sim_member;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
 struct sim_xfer {
-	u8 flags; /* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
+	u8 flags;		/* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
 	bool synced;
-	bool receiving; /* a transfer is in progress since @start_ns */
-	bool waiting; /* no donor is available */
-	bool creator; /* created the group, which has no state yet */
+	bool receiving;		/* a transfer is in progress since @start_ns */
+	bool waiting;		/* no donor is available */
+	bool creator;		/* created the group, which has no state yet */
 	bool lost;		/* dropped its state, no new request yet */
 	bool stale;		/* may still be named as donor of a dropped state */
-	bool ever_synced; /* has had a state at some time */
-	u64 saved_epoch; /* epoch in which it got its state, or 0 */
+	bool ever_synced;	/* has had a state at some time */
+	u64 saved_epoch;	/* epoch in which it got its state, or 0 */
 	u64 sum;		/* the state: a checksum of the messages read */
 	u64 start_ns;
 	struct gpe_vid vid;
@@ -55,7 +55,7 @@ struct sim_sock {
 	struct sim_member *member;
 	u32 group;
 	bool closing;
-	bool shutdown; /* leaves by shutdown(), and reads its last view */
+	bool shutdown;		/* leaves by shutdown(), and reads its last view */
 	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;
 	struct gpe_addr peer;	/* destination of unicasts */
@@ -71,7 +71,7 @@ struct sim_sock {
 struct sim_group {
 	struct host_group base;
 	u64 unread;		/* cost of the messages in the log, bytes */
-	bool has_remote; /* the view has members on other nodes */
+	bool has_remote;	/* the view has members on other nodes */
 };
 
 /*
@@ -81,8 +81,8 @@ struct sim_group {
 struct sim_clock {
 	u64 at;
 	u64 value;
-	s32 ppm;		/* drift */
-	s64 wall;		/* error of the wall clock, ns */
+	s32 ppm;	/* drift */
+	s64 wall;	/* error of the wall clock, ns */
 };
 
 struct sim_node {
@@ -90,18 +90,18 @@ struct sim_node {
 	u32 index;
 	u64 inc;
 	struct sim_clock clock;
-	u64 rng; /* random state of the node's host and network */
+	u64 rng;		/* random state of the node's host and network */
 	u64 tick_at;
-	u64 last_tick; /* time of the last timer expiry */
+	u64 last_tick;		/* time of the last timer expiry */
 	u32 ticks;		/* consecutive expiries without time passing */
 	u64 paused_until;
-	bool drop_paused; /* packets that arrive during the pause are lost */
+	bool drop_paused;	/* packets that arrive during the pause are lost */
 	bool bearer;
 	u32 id;			/* node id; 0 means @index + 1 */
-	u64 paths; /* mask of the paths that the engine knows */
-	u64 expired; /* paths that the engine has asked to remove */
-	u64 clamped; /* paths whose MTU the engine has clamped */
-	bool absent; /* removed from the run by shrinking */
+	u64 paths;		/* mask of the paths that the engine knows */
+	u64 expired;		/* paths that the engine has asked to remove */
+	u64 clamped;		/* paths whose MTU the engine has clamped */
+	bool absent;		/* removed from the run by shrinking */
 	bool backlog;		/* the last step reached its limit of deliveries */
 	u32 starts;
 	u32 votes;
@@ -115,7 +115,7 @@ struct sim_node {
 	u64 last_ballots;
 	u32 last_n;
 	struct gpe_node_entry last_nodes[SIM_NODES];
-	u8 n_left[SIM_NODES]; /* per peer: exclusions and failed admissions */
+	u8 n_left[SIM_NODES];	/* per peer: exclusions and failed admissions */
 	struct sim_group *groups;
 	struct sim_sock *sock;
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
@@ -132,16 +132,16 @@ struct sim_node {
 
 /* One direction of the link between two nodes. */
 struct sim_link {
-	u16 loss;		/* per 1000, in addition to sim_mix.loss */
-	u32 mtu;		/* largest unfragmented datagram, bytes */
-	u32 pmtu; /* larger fragments are silently dropped; 0: none */
-	u32 delay;		/* one way, ns */
-	u32 drop_types; /* mask of packet types with extra loss */
-	u32 drop_rate; /* that loss, per 1000 */
-	u32 rate;		/* policer for DATA, bytes/s; 0: none */
-	u32 burst;		/* size of the policer's token bucket, bytes */
-	u64 full_at; /* time at which that bucket is full again */
-	u32 policed;		/* packets dropped by the policer */
+	u16 loss;	/* per 1000, in addition to sim_mix.loss */
+	u32 mtu;	/* largest unfragmented datagram, bytes */
+	u32 pmtu;	/* larger fragments are silently dropped; 0: none */
+	u32 delay;	/* one way, ns */
+	u32 drop_types;	/* mask of packet types with extra loss */
+	u32 drop_rate;	/* that loss, per 1000 */
+	u32 rate;	/* policer for DATA, bytes/s; 0: none */
+	u32 burst;	/* size of the policer's token bucket, bytes */
+	u64 full_at;	/* time at which that bucket is full again */
+	u32 policed;	/* packets dropped by the policer */
 };
 
 /* Probabilities of faults and application behaviour, per 1000; drawn per seed. */
@@ -149,12 +149,12 @@ struct sim_mix {
 	u32 loss;
 	u32 dup;
 	u32 reorder;
-	u32 corrupt; /* bit errors per million blocks of 64 bytes */
+	u32 corrupt;		/* bit errors per million blocks of 64 bytes */
 	u32 crash;
-	u32 goodbye; /* share of crashes that send GOODBYE first */
+	u32 goodbye;		/* share of crashes that send GOODBYE first */
 	u32 pause;
-	u32 suspend;	/* a pause during which packets are lost */
-	u32 freeze;	/* a pause during which the clock stops */
+	u32 suspend;		/* a pause during which packets are lost */
+	u32 freeze;		/* a pause during which the clock stops */
 	u32 jump;
 	u32 wall;
 	u32 partition;
@@ -166,24 +166,24 @@ struct sim_mix {
 	u32 lossy_link;
 	u32 mtu;
 	u32 bearer;
-	u32 peer;	/* a peer address is removed temporarily */
+	u32 peer;		/* a peer address is removed temporarily */
 	u32 nomem;
 	u32 black_hole;
-	u32 nic; /* a node's interface to one network fails */
-	u32 type_loss; /* a link drops packets of certain types */
-	u32 stale;	/* a packet is delayed by seconds */
+	u32 nic;		/* a node's interface to one network fails */
+	u32 type_loss;		/* a link drops packets of certain types */
+	u32 stale;		/* a packet is delayed by seconds */
 	u32 leave;
-	u32 client;	/* a socket connects as a client */
-	u32 mass_change; /* all sockets of a node join or leave at once */
+	u32 client;		/* a socket connects as a client */
+	u32 mass_change;	/* all sockets of a node join or leave at once */
 	u32 big;
-	u32 huge;	/* a message of maximum size; scenarios only */
+	u32 huge;		/* a message of maximum size; scenarios only */
 	u32 slow_consumer;
 	u32 send;
 	u32 unicast;
-	u32 defer; /* a continuation step is deferred */
-	u32 defer_ms; /* maximum of that delay in ms; not a probability */
+	u32 defer;		/* a continuation step is deferred */
+	u32 defer_ms;		/* maximum of that delay in ms; not a probability */
 	u32 level[GPE_LOSSY];	/* weights of the order levels */
-	u32 lossy;	/* a message is best effort */
+	u32 lossy;		/* a message is best effort */
 };
 
 /* High-water marks over all nodes of a run. */
@@ -198,13 +198,13 @@ enum sim_tap {
 	SIM_PASS,
 	SIM_DROP,
 	SIM_DUPLICATE,
-	SIM_HOLD, /* until sim_release() */
-	SIM_HOLD_COPY, /* pass it, and hold a duplicate */
+	SIM_HOLD,	/* until sim_release() */
+	SIM_HOLD_COPY,	/* pass it, and hold a duplicate */
 };
 
 enum sim_trace_level {
 	SIM_TRACE_NONE,
-	SIM_TRACE_FOCUS, /* nodes, and the members of one group */
+	SIM_TRACE_FOCUS,	/* nodes, and the members of one group */
 	SIM_TRACE_ALL,
 };
 
@@ -231,12 +231,12 @@ struct sim {
 	u32 focus;		/* group + 1 for SIM_TRACE_FOCUS; 0: all */
 	u32 at_group;		/* group + 1 that is being processed, or 0 */
 	u32 focus_found;
-	bool policy_none; /* partition policy none */
-	bool xfers; /* some groups use state transfer */
-	bool discovery; /* multicast discovery, no configured peers */
-	u32 n_networks; /* every node is in each of them */
-	bool aliases; /* a node's addresses are configured as aliases */
-	bool self_peer; /* the peers include the node's own addresses */
+	bool policy_none;	/* partition policy none */
+	bool xfers;		/* some groups use state transfer */
+	bool discovery;		/* multicast discovery, no configured peers */
+	u32 n_networks;		/* every node is in each of them */
+	bool aliases;		/* a node's addresses are configured as aliases */
+	bool self_peer;		/* the peers include the node's own addresses */
 	u64 nic_down[SIM_NETWORKS]; /* per network: mask of nodes */
 	bool failed;
 	const char *property;
@@ -253,12 +253,12 @@ struct sim {
 	u32 n_faults;
 	u64 healed;		/* time at which faults ended, or 0 */
 	u64 late_at;		/* arrival of packets queued during a pause */
-	u64 holdoff_until; /* end of the last flap hold-off */
+	u64 holdoff_until;	/* end of the last flap hold-off */
 	struct sim_check *check;
 	struct sim_epoch_start { /* first installation of each epoch */
 		u64 epoch;
 		u64 at;
-	} * epoch_start;
+	} *epoch_start;
 	u32 n_epoch_starts;
 };
 

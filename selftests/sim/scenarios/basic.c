@@ -274,7 +274,7 @@ static void pmtu_black_hole(void)
 }
 
 /*
- * A node has the id of another. It is refused and reports why, and does not
+ * A node has the id of another. It is refused, reports the reason, and does not
  * disturb the cluster. It is admitted after it gets its own id.
  */
 static void duplicate_id(void)

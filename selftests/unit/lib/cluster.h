@@ -96,13 +96,13 @@ struct u_rec {
 	u64 hash;		/* of the whole payload */
 	u64 position;
 	u64 lamport;
-	u8 rpc; /* enum gpe_rpc_kind */
+	u8 rpc;			/* enum gpe_rpc_kind */
 	u32 query_id;
 	u32 lost;		/* gpe_rec.lost */
 	struct gpe_vid vid;
 	struct gpe_addr sender;
 	struct gpe_view *view;	/* holds a reference */
-	bool new_view; /* RESUMED: a new view follows */
+	bool new_view;		/* RESUMED: a new view follows */
 	struct gpe_xfer_rec xfer;
 };
 
@@ -110,8 +110,8 @@ struct u_sock {
 	struct host_sock base;
 	struct u_node *node;
 	int error;		/* of GPE_ACT_GONE */
-	u32 n_queried; /* see u_query() */
-	u16 reason; /* of GPE_ACT_GONE */
+	u32 n_queried;		/* see u_query() */
+	u16 reason;		/* of GPE_ACT_GONE */
 	enum gpe_block block;	/* of the last send */
 	struct gpe_vid vid;	/* of the last send */
 	struct u_rec *rec;
@@ -125,11 +125,11 @@ struct u_node {
 	struct gpe_cfg cfg;
 	u64 inc;
 	u64 skew;		/* its monotonic clock is ahead by this, ns */
-	u64 wall_behind; /* its wall clock is behind by this, ns */
+	u64 wall_behind;	/* its wall clock is behind by this, ns */
 	u64 paused_until;
 	bool hold;		/* applications read only in u_read() */
-	bool defer_steps; /* run continuation steps as separate events */
-	u32 max_work; /* highest gpe_out.work so far */
+	bool defer_steps;	/* run continuation steps as separate events */
+	u32 max_work;		/* highest gpe_out.work so far */
 	u32 mtu;
 	/* The last GPE_ACT_FAULT of each type, and the number of that type. */
 	struct gpe_fault fault[GPE_FAULT_RESUMED + 1];
@@ -159,18 +159,18 @@ struct u_net {
 	u64 now;
 	u32 n;
 	bool quiet;		/* do not copy records to the sockets */
-	bool own_process; /* each new socket has its own process identity */
+	bool own_process;	/* each new socket has its own process identity */
 	bool client;		/* new sockets are clients */
-	u8 xfer_flags; /* of new sockets */
+	u8 xfer_flags;		/* of new sockets */
 	struct gpe_position saved_pos; /* of new sockets */
 	u16 umask;		/* mode bits to clear in new groups */
-	struct gpe_cred cred; /* of new sockets */
+	struct gpe_cred cred;	/* of new sockets */
 	u32 gid;		/* of new sockets; 0 means 7 */
 	u64 rng;
 	struct u_node node[U_NODES];
 	bool cut[U_NODES][U_NODES];
-	u32 networks_down; /* mask of networks that drop all packets */
-	u32 network; /* for the filter: the network of the packet */
+	u32 networks_down;	/* mask of networks that drop all packets */
+	u32 network;		/* for the filter: the network of the packet */
 	u_filter *filter;
 	u64 filter_arg;
 	struct host_queue packets; /* in flight */
