@@ -110,8 +110,7 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	u32 i;
 
 	lockdep_assert_held(&gn->lock);
-	if (!gsk_rec_clients_only(rec))
-		grp->view_bytes += gsk_view_truesize(view);
+	grp->view_bytes += gsk_view_truesize(view);
 	gsk_view_charge_schedule(gn, grp);
 	if (first)
 		gsk_group_load_props(gn, grp);
@@ -303,8 +302,7 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->group_node);
-	list_del_init(&gsk->view_charge.detached_node);
-	if (gsk->view_charge.share)
+	if (grp->has_excess)
 		gsk_view_charge_schedule(gn, grp);
 	gn->n_members--;
 	gsk->grp = NULL;

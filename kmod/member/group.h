@@ -14,8 +14,9 @@
  * @n_blocked: senders that are blocked only by local members' full queues
  * @in_sysfs: the group is in sysfs, or its namespace is being destroyed
  * @changed_node: in gn->changed.groups
- * @detached: sockets that have been detached, the most recent first
- * @view_bytes: running total of the memory of all membership views delivered
+ * @view_bytes: memory of the views in @log
+ * @has_excess: a socket pinned more than its prepaid limit when the charges were
+ *	last computed, so they change when any socket reads or leaves
  * @charge_node: in gn->charge.groups
  * @last_superseded: log position of the last view that was marked superseded
  * @view_gen: number of views delivered, see gsk_group_view()
@@ -43,8 +44,8 @@ struct gsk_group {
 	u32 n_blocked;
 	bool in_sysfs;
 	struct list_head changed_node;
-	struct list_head detached;
 	u64 view_bytes;
+	bool has_excess;
 	struct list_head charge_node;
 	u64 last_superseded;
 	u64 view_gen;

@@ -143,6 +143,8 @@ static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
 		return;
 	list_del_init(&rec->link);
 	grp->log_cost -= gsk_rec_cb(rec)->cost;
+	if (unlikely(rec->type == GPE_REC_VIEW))
+		grp->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 	gn->cost += gsk_rec_free_cost(rec);
 	/* A message that holds credit is in gn->consumed, and freed from there. */
 	if (!rec->holds_credit)

@@ -107,9 +107,6 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (gsk->rxq.view)
 		gsk_view_put(gsk->gn, gsk->rxq.view);
 	gsk->rxq.view = view;
-	/* The charge for the previous views may pass to another socket. */
-	if (gsk->view_charge.share)
-		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	gsk_queue_set_nodes(gsk, rec);
 }
 
@@ -416,7 +413,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 /* Wake the senders that were waiting for this queue to shrink. */
 void gsk_queue_space_freed(struct gsk_sock *gsk)
 {
-	if (unlikely(READ_ONCE(gsk->charge.excess)))
+	if (unlikely(gsk->grp->has_excess))
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	if (gsk->snd.own_full && gsk->rxq.own_bytes <= GROUP_OWN_MAX / 4 * 3) {
 		gsk->snd.own_full = false;
@@ -838,7 +835,6 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		return;
 	gsk->rxq.end_pos = 0;
 	gsk->rxq.attached = true;
-	list_del_init(&gsk->view_charge.detached_node);
 	gsk->suspended = false;
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
@@ -851,8 +847,6 @@ void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos)
 		return;
 	gsk->rxq.attached = false;
 	gsk->rxq.end_pos = end_pos;
-	gsk->view_charge.end = gsk->grp->view_bytes;
-	list_add(&gsk->view_charge.detached_node, &gsk->grp->detached);
 }
 
 /*

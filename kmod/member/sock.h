@@ -192,7 +192,7 @@ struct gsk_sock {
 	struct gsk_sock_xfer xfer;
 	struct gsk_sock_usage usage;
 	struct gsk_sock_charge charge;
-	struct gsk_sock_view_charge view_charge;
+	struct gsk_view_charge view_charge;
 };
 
 static inline struct gsk_sock *gsk_sk(const struct sock *sk)

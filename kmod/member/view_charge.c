@@ -1,164 +1,119 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Charges the member lists of old views to sockets that keep them. A list may be
- * large, and all local members of its group share it. A socket keeps the lists of the
- * views in its queue, and up to three of those that it has passed. Views are made where
- * nobody can wait for memory, and before it is known which socket will keep them. So a
- * worker counts afterwards, ten times a second at most.
+ * Charges for the memory that a receive queue pins beyond its prepaid limit
+ * (memcg.c). A socket pins its queued views and up to three that it has passed,
+ * and flow control counts none of their member lists. It also counts less for a
+ * message than the allocator uses, and does not protect clients. Delivery cannot
+ * sleep for a charge, so a worker charges afterwards, at most every 100 ms.
  *
- * Each list is counted for one of the sockets that keep it. When that socket lets go,
- * the next one pays. So no socket pays for a list that only others keep, and a
- * thousand sockets that keep the same lists pay for them once.
+ * Each socket is charged in full, as for a cloned skb, with one cap: the sockets
+ * of one payer together pay no more than their group pins on this node. Without
+ * the cap, n local members that join one by one would pay O(n^3) bytes for the
+ * O(n^2) that they share. A payer never pays less than its own sockets pin.
  *
- * The same count charges for messages. They can take more memory than the room that a
- * socket was charged for in bind, since flow control counts less than the allocator
- * uses, and does not protect clients. Sockets pay for the excess in turn, until all
- * records of the group are paid for once.
- *
- * A member whose cgroup or user has no room for its share is evicted. If it has left or
- * was evicted already, it loses its queue and its views.
+ * A member whose charge fails is evicted. If it is gone already, it loses its
+ * queue and its views.
  */
+#include <linux/list_sort.h>
 #include <linux/sizes.h>
 #include "member/consumed.h"
-#include "member/group.h"
-#include "member/memcg.h"
-#include "member/queue.h"
 #include "member/sock.h"
-#include "member/view_charge.h"
-#include "member/wake.h"
 
-/**
- * struct gsk_count - a count of the member lists of one group
- * @mark: written into each view that has been counted as passed by a socket
- * @covered: the unread views from this value of gsk_group.view_bytes on are counted
- * @unpaid: memory of the group's records that no socket has been counted for
- * @apart: the last socket whose unread views were counted by themselves, or NULL
- * @bills: struct gsk_view_charge_change. Lower charges come first, since they may make room
- */
-struct gsk_count {
-	u64 mark;
-	u64 covered;
-	u64 unpaid;
-	const struct gsk_sock *apart;
-	struct list_head *bills;
-};
-
-/* Bytes of a view that a socket has passed, unless it has been counted. */
-static u32 gsk_count_passed(struct gsk_count *count, struct gpe_view *view)
+/* Return the memory of @view, and add it to *@total once per recomputation. */
+static u32 gsk_passed_view_size(struct gsk_net *gn, struct gpe_view *view,
+				u64 *total)
 {
-	if (!view || view->host_u64 == count->mark)
+	if (!view)
 		return 0;
-	view->host_u64 = count->mark;
+	if (view->host_u64 != gn->charge.gen)
+		*total += gsk_view_truesize(view);
+	view->host_u64 = gn->charge.gen;
 	return gsk_view_truesize(view);
 }
 
-/*
- * A socket that has dropped views from its queue keeps others than the last ones, and a
- * client has views that are not in gsk_group.view_bytes. Such a socket pays for all of
- * its queue, unless the one before it has the same views.
- */
-static u32 gsk_count_apart(struct gsk_count *count, const struct gsk_sock *gsk)
+/* Return the memory that the socket pins, and add its passed views to *@total. */
+static u64 gsk_pinned_size(struct gsk_sock *gsk, u64 *total)
 {
-	const struct gsk_sock *last = count->apart;
+	const struct gsk_rxq *rxq = &gsk->rxq;
+	u64 bytes = gsk_cost_truesize(rxq->bytes) + rxq->view_bytes;
 
-	count->apart = gsk;
-	if (last && last->rxq.cursor == gsk->rxq.cursor &&
-	    last->client == gsk->client &&
-	    last->rxq.end_pos == gsk->rxq.end_pos &&
-	    last->rxq.coalesced_buf.from == gsk->rxq.coalesced_buf.from &&
-	    last->rxq.coalesced_buf.to == gsk->rxq.coalesced_buf.to)
-		return 0;
-	return gsk->rxq.view_bytes;
+	/* The current view is free, since the engine holds it in any case. */
+	if (!rxq->attached || rxq->view_bytes)
+		bytes += gsk_passed_view_size(gsk->gn, rxq->view, total);
+	if (rxq->view_read != rxq->view)
+		bytes += gsk_passed_view_size(gsk->gn, rxq->view_read, total);
+	return bytes +
+	       gsk_passed_view_size(gsk->gn, rxq->view_read_prev, total);
 }
 
 /*
- * Bytes of the views in a queue that have not been counted. As a rule they are the last
- * ones before @end, which does not grow from call to call. So no queue is walked.
+ * Put the sockets that pin memory, or are charged for it, on @socks with their
+ * full charges. Return the memory that the group pins, with no object shared.
  */
-static u32 gsk_count_unread(struct gsk_count *count, const struct gsk_sock *gsk,
-			    u64 end)
+static u64 gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
+				   struct list_head *socks)
 {
-	u64 from = end - gsk->rxq.view_bytes, to = min(end, count->covered);
-
-	if (!gsk->rxq.view_bytes)
-		return 0;
-	if (gsk->client ||
-	    gsk_rec_pos(gsk->rxq.cursor) < gsk->rxq.coalesced_buf.to)
-		return gsk_count_apart(count, gsk);
-	if (from >= to)
-		return 0;
-	count->covered = from;
-	return to - from;
-}
-
-/* Memory of a socket's queue that its charge for room covers. */
-static u32 gsk_room_used(const struct gsk_sock *gsk)
-{
-	return min_t(u64, gsk_cost_truesize(gsk->rxq.bytes),
-		     READ_ONCE(gsk->charge.rcvbuf));
-}
-
-/* Memory of the rest of its queue, unless other sockets have paid for that. */
-static u32 gsk_count_records(struct gsk_count *count, const struct gsk_sock *gsk)
-{
-	u64 bytes = gsk_cost_truesize(gsk->rxq.bytes) - gsk_room_used(gsk);
-
-	bytes = min3(bytes, count->unpaid, (u64)SZ_1G);
-	count->unpaid -= bytes;
-	return bytes;
-}
-
-/* Finds the share of a socket, and adds a bill if it is charged for another one. */
-static void gsk_count_sock(struct gsk_count *count, struct gsk_sock *gsk, u64 end)
-{
-	u32 bytes, room, charged = READ_ONCE(gsk->charge.excess);
-
-	if (gsk->closed)
-		return;
-	bytes = gsk_count_passed(count, gsk->rxq.view);
-	/* The present view is the node's: it would be kept without this socket. */
-	if (gsk->rxq.attached && !gsk->rxq.view_bytes)
-		bytes = 0;
-	bytes += gsk_count_passed(count, gsk->rxq.view_read);
-	bytes += gsk_count_passed(count, gsk->rxq.view_read_prev);
-	bytes += gsk_count_unread(count, gsk, end);
-	gsk->view_charge.share = bytes;
-	/* The free room of its queue is charged already. */
-	room = gsk->rxq.limit - min(gsk->rxq.limit, gsk_room_used(gsk));
-	gsk->view_charge.change.bytes = PAGE_ALIGN(
-		bytes - min(bytes, room) + gsk_count_records(count, gsk));
-	if (gsk->view_charge.change.bytes == charged)
-		return;
-	sock_hold(&gsk->sk);
-	list_add(&gsk->view_charge.change.link,
-		 gsk->view_charge.change.bytes < charged ? count->bills :
-							   count->bills->prev);
-}
-
-static void gsk_count_group(struct gsk_net *gn, struct gsk_group *grp,
-			    struct list_head *bills)
-{
-	struct gsk_count count = { .mark = ++gn->charge.gen,
-				   .covered = grp->view_bytes,
-				   .bills = bills };
+	u64 total = gsk_cost_truesize(grp->log_cost) + grp->view_bytes;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	count.unpaid = gsk_cost_truesize(grp->log_cost);
-	list_for_each_entry(gsk, &grp->members, group_node)
-		count.unpaid -= min_t(u64, count.unpaid, gsk_room_used(gsk));
-	list_for_each_entry(gsk, &grp->members, group_node)
-		if (gsk->rxq.attached)
-			gsk_count_sock(&count, gsk, grp->view_bytes);
-	list_for_each_entry(gsk, &grp->detached, view_charge.detached_node)
-		gsk_count_sock(&count, gsk, gsk->view_charge.end);
+	gn->charge.gen++;
+	grp->has_excess = false;
+	list_for_each_entry(gsk, &grp->members, group_node) {
+		struct gsk_view_charge *vc = &gsk->view_charge;
+		u64 bytes = gsk->closed ? 0 : gsk_pinned_size(gsk, &total);
+
+		if (!bytes && !READ_ONCE(gsk->charge.excess))
+			continue;
+		vc->payer.user = gsk->usage.user;
+		vc->payer.quota = gsk->usage.quota;
+		vc->payer.memcg = gsk->sk.sk_memcg;
+		vc->prepaid = min_t(u64, bytes, READ_ONCE(gsk->charge.rcvbuf));
+		vc->excess = min_t(u64, bytes - vc->prepaid, SZ_1G);
+		grp->has_excess |= vc->excess > 0;
+		sock_hold(&gsk->sk);
+		list_add_tail(&vc->node, socks);
+	}
+	return total;
+}
+
+static int gsk_payer_cmp(void *priv, const struct list_head *a,
+			 const struct list_head *b)
+{
+	return memcmp(&list_entry(a, struct gsk_view_charge, node)->payer,
+		      &list_entry(b, struct gsk_view_charge, node)->payer,
+		      sizeof_field(struct gsk_view_charge, payer));
+}
+
+/* Cap the charges of each payer at @total. Its oldest sockets pay first. */
+static void gsk_view_charge_cap(struct list_head *socks, u64 total)
+{
+	struct gsk_view_charge *vc, *end;
+
+	list_sort(NULL, socks, gsk_payer_cmp);
+	end = list_first_entry(socks, struct gsk_view_charge, node);
+	while (!list_entry_is_head(end, socks, node)) {
+		u64 unpaid = total;
+
+		vc = end;
+		list_for_each_entry_from(end, socks, node)
+		{
+			if (gsk_payer_cmp(NULL, &vc->node, &end->node))
+				break;
+			unpaid -= min_t(u64, unpaid, end->prepaid);
+		}
+		for (; vc != end; vc = list_next_entry(vc, node)) {
+			vc->excess = PAGE_ALIGN(min_t(u64, vc->excess, unpaid));
+			unpaid -= min_t(u64, unpaid, vc->excess);
+		}
+	}
 }
 
 /*
- * Under gn->lock: drops some of the queue of a socket that is gone, and at last its
- * views. It reads no more records, so it never reads one behind a gap. True: done.
+ * Drop a batch from the queue of a member that is gone, and finally its views.
+ * The socket reads no more records, so it never sees a gap. Return true if done.
  */
-static bool gsk_view_charge_drop(struct gsk_sock *gsk)
+static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 	bool done;
@@ -167,7 +122,7 @@ static bool gsk_view_charge_drop(struct gsk_sock *gsk)
 		gsk->rxq.purged = true;
 		gsk->reason = GPE_REASON_OVERRUN;
 		gsk->rxq.evicted_pending = true;
-		/* A reader returns it without the lock. */
+		/* recvmsg reads the error without the lock. */
 		WRITE_ONCE(gsk->error, -ECONNRESET);
 	}
 	done = gsk_queue_purge(gsk, GSK_BATCH);
@@ -181,24 +136,25 @@ static bool gsk_view_charge_drop(struct gsk_sock *gsk)
 	return true;
 }
 
-static void gsk_view_charge_change_pay(struct gsk_sock *gsk)
+/* Apply the socket's new charge. If that fails, evict or purge the socket. */
+static void gsk_view_charge_apply(struct gsk_sock *gsk)
 {
-	bool done =
-		!gsk_memcg_charge_excess(gsk, gsk->view_charge.change.bytes);
+	bool done = !gsk_memcg_charge_excess(gsk, gsk->view_charge.excess);
 	struct gsk_net *gn = gsk->gn;
 
 	while (!done) {
 		spin_lock_bh(&gn->lock);
+		/* GPE_ACT_GONE then schedules another recomputation. */
 		if (!gsk->closed && !gsk->gone)
 			gsk_queue_overrun(gsk);
-		done = gsk->closed || !gsk->gone || gsk_view_charge_drop(gsk);
-		/* A member that is evicted is counted again when it is gone. */
+		done = gsk->closed || !gsk->gone || gsk_view_charge_purge(gsk);
 		if (!gsk->closed && gsk->gone)
 			gsk_view_charge_schedule(gn, gsk->grp);
 		spin_unlock_bh(&gn->lock);
 		gsk_wake_flush(gn);
 		cond_resched();
 	}
+	cond_resched();
 }
 
 static void gsk_view_charge_work(struct work_struct *work)
@@ -209,22 +165,28 @@ static void gsk_view_charge_work(struct work_struct *work)
 	struct gsk_group *grp;
 	LIST_HEAD(groups);
 
-	/* A group that becomes due again meanwhile waits for the next run. */
+	/* A group that is scheduled again meanwhile waits for the next run. */
 	spin_lock_bh(&gn->lock);
 	list_splice_init(&gn->charge.groups, &groups);
 	while (!list_empty(&groups)) {
-		LIST_HEAD(bills);
+		LIST_HEAD(socks);
+		u64 total;
 
 		grp = list_first_entry(&groups, struct gsk_group, charge_node);
 		list_del_init(&grp->charge_node);
-		gsk_count_group(gn, grp, &bills);
+		total = gsk_view_charge_collect(gn, grp, &socks);
 		spin_unlock_bh(&gn->lock);
-		list_for_each_entry_safe(gsk, next, &bills,
-					 view_charge.change.link) {
-			list_del(&gsk->view_charge.change.link);
-			gsk_view_charge_change_pay(gsk);
+		gsk_view_charge_cap(&socks, total);
+		/* Refund first, since another socket may need that memory. */
+		list_for_each_entry(gsk, &socks, view_charge.node)
+			if (gsk->view_charge.excess <
+			    READ_ONCE(gsk->charge.excess))
+				gsk_view_charge_apply(gsk);
+		list_for_each_entry_safe(gsk, next, &socks, view_charge.node) {
+			if (gsk->view_charge.excess >
+			    READ_ONCE(gsk->charge.excess))
+				gsk_view_charge_apply(gsk);
 			sock_put(&gsk->sk);
-			cond_resched();
 		}
 		cond_resched();
 		spin_lock_bh(&gn->lock);
@@ -232,10 +194,6 @@ static void gsk_view_charge_work(struct work_struct *work)
 	spin_unlock_bh(&gn->lock);
 }
 
-/**
- * gsk_view_charge_init() - prepare the worker of a new namespace
- * @gn: the namespace
- */
 void gsk_view_charge_init(struct gsk_net *gn)
 {
 	INIT_LIST_HEAD(&gn->charge.groups);

@@ -4,23 +4,20 @@
 
 #include "member/group.h"
 
-struct gsk_view_charge_change {
-	struct list_head link;
-	u32 bytes;
-};
-
 /**
- * struct gsk_sock_view_charge - a socket's share of its group's views
- * @detached_node: in gsk_group.detached
- * @end: gsk_group.view_bytes when the socket was detached
- * @share: bytes of views that were last attributed to the socket
- * @change: the new value of charge.excess, in the worker's private list
+ * struct gsk_view_charge - a socket's new charge; private to the worker
+ * @node: in the worker's list; holds the socket
+ * @payer: the accounts that the socket is charged to; only compared
+ * @prepaid: bytes that the socket pins within charge.rcvbuf
+ * @excess: bytes beyond that: the new value of charge.excess
  */
-struct gsk_sock_view_charge {
-	struct list_head detached_node;
-	u64 end;
-	u32 share;
-	struct gsk_view_charge_change change;
+struct gsk_view_charge {
+	struct list_head node;
+	struct {
+		const void *user, *quota, *memcg;
+	} payer;
+	u32 prepaid;
+	u32 excess;
 };
 
 /* Schedule the work that recomputes the excess charges of @grp's sockets. */

@@ -393,7 +393,6 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	gsk->wake.gen = GSK_GEN_INITIAL;
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
-	INIT_LIST_HEAD(&gsk->view_charge.detached_node);
 	INIT_LIST_HEAD(&gsk->orphan_node);
 	gsk_queue_init(gsk);
 	INIT_LIST_HEAD(&gsk->xfer.pending);

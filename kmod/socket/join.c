@@ -29,7 +29,6 @@ static struct gsk_group *gsk_group_new(const char *name)
 	INIT_LIST_HEAD(&grp->members);
 	INIT_LIST_HEAD(&grp->log);
 	INIT_LIST_HEAD(&grp->changed_node);
-	INIT_LIST_HEAD(&grp->detached);
 	INIT_LIST_HEAD(&grp->charge_node);
 	grp->next_pos = 1;
 	strscpy_pad(grp->name, name, sizeof(grp->name));

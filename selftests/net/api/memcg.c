@@ -192,10 +192,13 @@ static int join_views(const char *name)
 	return set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW) ?: fd;
 }
 
-/* Members in cgroups a and b leave 500 lists of 8 kB unread, which churn in c creates. */
-TEST_F(charge, unread_views_are_charged_to_one_holder)
+/*
+ * Two members in cgroup a and one in b leave 500 lists of 8 kB unread, which
+ * churn in c creates.
+ */
+TEST_F(charge, unread_views_are_charged_once_to_each_cgroup)
 {
-	int a, b, i;
+	int a, a2, b, i;
 
 	for (i = 0; i < 200 && join_small("unread", 1) >= 0; i++)
 		;
@@ -203,13 +206,19 @@ TEST_F(charge, unread_views_are_charged_to_one_holder)
 	ASSERT_LE(0, a = join_views("unread"));
 	ASSERT_EQ(0, enter("b"));
 	ASSERT_LE(0, b = join_views("unread"));
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, a2 = join_views("unread"));
 	ASSERT_EQ(0, enter("c"));
 	ASSERT_EQ(250, churn("unread", 250));
 	ASSERT_EQ(0, enter(NULL));
 	EXPECT_TRUE(wait_usage("a", 4 * MB, 6 * MB));
-	EXPECT_TRUE(wait_usage("b", 0, 2 * MB));
+	EXPECT_TRUE(wait_usage("b", 4 * MB, 6 * MB));
 	EXPECT_TRUE(wait_usage("c", 0, 3 * MB / 2));
+	/* The charge passes to the other socket of a, within 100 ms. */
 	drain(a);
+	poll(NULL, 0, 300);
+	EXPECT_TRUE(wait_usage("a", 4 * MB, 6 * MB));
+	drain(a2);
 	EXPECT_TRUE(wait_usage("a", 0, 2 * MB));
 	EXPECT_TRUE(wait_usage("b", 4 * MB, 6 * MB));
 	/* The charge remains after the member has left, until the views are read. */

@@ -183,26 +183,28 @@ TEST_F(limit, member_lists_of_a_user)
 	EXPECT_LE(0, join_soon("b"));
 }
 
-/* Alice's socket has left, and pins lists that are charged to Bob until he closes. */
+/*
+ * Alice's socket has left, and pins lists that are charged to her older socket
+ * until that is closed.
+ */
 TEST_F(limit, failed_charge_discards_the_queue)
 {
-	int i, alice, bob, events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_EVICTED;
+	int i, alice, older, events = 1 << GROUP_EV_VIEW | 1 << GROUP_EV_EVICTED;
 	struct group_event ev;
 
 	for (i = 0; i < 200; i++)
 		ASSERT_LE(0, small_join("a", 1));
-	become(BOB);
-	ASSERT_LE(0, bob = small_join("a", 200000));
 	become(ALICE);
+	ASSERT_LE(0, older = small_join("a", 200000));
 	ASSERT_LE(0, alice = small_join("a", 200000));
 	become(0);
-	ASSERT_EQ(0, set_int(bob, GROUP_EVENTS, events));
+	ASSERT_EQ(0, set_int(older, GROUP_EVENTS, events));
 	ASSERT_EQ(0, set_int(alice, GROUP_EVENTS, events));
 	churn("a", 250);
 	ASSERT_EQ(0, shutdown(alice, SHUT_WR));
 	ASSERT_TRUE(wait_for(alice, POLLRDHUP) & POLLHUP);
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_user_kbytes", "2000"));
-	close(bob);
+	close(older);
 	ASSERT_TRUE(evicted_soon(alice));
 	ASSERT_EQ(sizeof(ev), recv(alice, &ev, sizeof(ev), 0));
 	EXPECT_EQ(GROUP_EV_EVICTED, ev.type);

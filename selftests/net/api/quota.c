@@ -126,6 +126,21 @@ TEST_F(quota, shared_messages_count_once)
 		EXPECT_EQ(sent, drain(fd[i]));
 }
 
+/* A hundred members pin 250 kB of views. Charged to each, that would be 15 MB. */
+TEST_F(quota, shared_views_count_once)
+{
+	struct group_props p = { .msg_max = 1 };
+	struct pollfd fd[100] = {};
+	int i;
+
+	for (i = 0; i < 100; i++) {
+		ASSERT_LE(0, fd[i].fd = join_with("views", &p, 10000));
+		ASSERT_EQ(0, set_int(fd[i].fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+	}
+	/* An eviction would happen within 100 ms, and cause POLLHUP. */
+	EXPECT_EQ(0, poll(fd, 100, 300));
+}
+
 /* Messages to a client are not subject to flow control. */
 TEST_F(quota, queues_of_clients)
 {
