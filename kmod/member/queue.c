@@ -100,8 +100,7 @@ static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* Make the view of @rec the socket's current view. */
 static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	struct gpe_view *view =
-		container_of(rec, const struct gpe_view_rec, rec)->view;
+	struct gpe_view *view = gsk_rec_view(rec);
 
 	gpe_view_get(view);
 	if (gsk->rxq.view)
@@ -113,20 +112,22 @@ static void gsk_queue_set_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* Subtract @rec from the queue's counters. */
 void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	WRITE_ONCE(gsk->rxq.len, gsk->rxq.len - 1);
+	struct gsk_rxq *rxq = &gsk->rxq;
+	u32 cost = gsk_rec_cb(rec)->cost;
+
+	WRITE_ONCE(rxq->len, rxq->len - 1);
 	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
-		WRITE_ONCE(gsk->rxq.n_own, gsk->rxq.n_own - 1);
-		WRITE_ONCE(gsk->rxq.own_bytes, gsk->rxq.own_bytes -
-						       gsk_rec_cb(rec)->cost -
-						       GSK_OWN_OVERHEAD);
-		WRITE_ONCE(gsk->rxq.own_truesize,
-			   gsk->rxq.own_truesize - gsk_rec_own_truesize(rec));
+		WRITE_ONCE(rxq->n_own, rxq->n_own - 1);
+		WRITE_ONCE(rxq->own_bytes,
+			   rxq->own_bytes - cost - GSK_OWN_OVERHEAD);
+		WRITE_ONCE(rxq->own_truesize,
+			   rxq->own_truesize - gsk_rec_own_truesize(rec));
 		return;
 	}
-	gsk->rxq.bytes -= gsk_rec_cb(rec)->cost;
-	gsk->rxq.n_credited -= rec->type == GPE_REC_MSG && !rec->lossy;
+	rxq->bytes -= cost;
+	rxq->n_credited -= rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
-		gsk->rxq.view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
+		rxq->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 }
 
 /*
@@ -153,8 +154,8 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 static void gsk_queue_step(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
-	bool holds_credit = gsk_rec_holds_credit(gsk, rec),
-	     parked = gsk->rxq.parked;
+	bool holds_credit = gsk_rec_holds_credit(gsk, rec);
+	bool parked = gsk->rxq.parked;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk_cursor_advance(gsk);
@@ -190,8 +191,7 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 	if (gsk->rxq.view_read_prev)
 		gpe_view_put(gsk->rxq.view_read_prev);
 	gsk->rxq.view_read_prev = old;
-	if (old && old->id.epoch == gsk->rxq.view_read->prev.epoch &&
-	    old->id.seq == gsk->rxq.view_read->prev.seq) {
+	if (old && gsk_vid_equal(&old->id, &gsk->rxq.view_read->prev)) {
 		gpe_view_put(old);
 		gsk->rxq.view_read_prev = NULL;
 	}
@@ -212,6 +212,7 @@ static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
 	gsk_ranges_add(gaps, pos, pos + 1, false);
 }
 
+/* Dequeue the unicast message @rec, which may free it. */
 void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (gsk->rxq.release_unicast == rec)
@@ -281,8 +282,7 @@ bool gsk_queue_seek(struct gsk_sock *gsk)
 }
 
 /**
- * gsk_queue_skip() - skip the records that the socket's options or filter
- * exclude
+ * gsk_queue_skip() - skip the records that options or the filter exclude
  * @gsk: the socket; gn->lock has just been taken
  *
  * Runs after each move of the cursor and each change of options, so a readable
@@ -381,21 +381,17 @@ bool gsk_queue_release_more(struct gsk_sock *gsk)
 /* Return the record to be read next, or NULL if no record is readable yet. */
 struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 {
-	lockdep_assert_held(&gsk->gn->lock);
-	if (gsk->rxq.purged || (gsk->xfer.discarding && gsk->rxq.skipping))
-		return NULL;
-	if (!list_empty(&gsk->rxq.unicast)) {
-		struct gpe_rec *unicast = list_first_entry(
-			&gsk->rxq.unicast, struct gpe_rec, link);
+	const struct gsk_rxq *rxq = &gsk->rxq;
+	struct gpe_rec *msg;
 
-		if (!gsk->rxq.cursor ||
-		    gsk_rec_cb(unicast)->pos <=
-			    gsk_rec_cb(gsk->rxq.cursor)->pos)
-			return unicast == gsk->filter.unfiltered_unicast ?
-				       NULL :
-				       unicast;
-	}
-	return gsk->rxq.skipping ? NULL : gsk->rxq.cursor;
+	lockdep_assert_held(&gsk->gn->lock);
+	if (rxq->purged || (gsk->xfer.discarding && rxq->skipping))
+		return NULL;
+	msg = list_first_entry(&rxq->unicast, struct gpe_rec, link);
+	if (!list_empty(&rxq->unicast) &&
+	    (!rxq->cursor || gsk_rec_pos(msg) <= gsk_rec_pos(rxq->cursor)))
+		return msg == gsk->filter.unfiltered_unicast ? NULL : msg;
+	return rxq->skipping ? NULL : rxq->cursor;
 }
 
 /* Pin @rec, from gsk_queue_peek(), while the holder of rd_lock copies it. */
@@ -504,11 +500,9 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
  */
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 {
-	sk_reset_timer(&gsk->sk, &gsk->slow.timer,
-		       jiffies +
-			       max(gsk->grp->slow_timeout / 4,
-				   (unsigned long)HZ / 10) +
-			       1);
+	unsigned long delay = max(gsk->grp->slow_timeout / 4, HZ / 10UL);
+
+	sk_reset_timer(&gsk->sk, &gsk->slow.timer, jiffies + delay + 1);
 }
 
 /*
@@ -585,29 +579,31 @@ static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 static void gsk_queue_account_add(struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
-	if (!gsk->rxq.len)
-		gsk->rxq.last_read = get_jiffies_64();
+	struct gsk_rxq *rxq = &gsk->rxq;
+	u32 cost = gsk_rec_cb(rec)->cost;
+
+	if (!rxq->len)
+		rxq->last_read = get_jiffies_64();
 	/* Readers and senders test len and n_own without the lock. */
-	WRITE_ONCE(gsk->rxq.len, gsk->rxq.len + 1);
+	WRITE_ONCE(rxq->len, rxq->len + 1);
 	if (rec->type == GPE_REC_MSG && gsk_rec_is_own(gsk, rec)) {
-		WRITE_ONCE(gsk->rxq.n_own, gsk->rxq.n_own + 1);
-		WRITE_ONCE(gsk->rxq.own_bytes, gsk->rxq.own_bytes +
-						       gsk_rec_cb(rec)->cost +
-						       GSK_OWN_OVERHEAD);
-		WRITE_ONCE(gsk->rxq.own_truesize,
-			   gsk->rxq.own_truesize + gsk_rec_own_truesize(rec));
+		WRITE_ONCE(rxq->n_own, rxq->n_own + 1);
+		WRITE_ONCE(rxq->own_bytes,
+			   rxq->own_bytes + cost + GSK_OWN_OVERHEAD);
+		WRITE_ONCE(rxq->own_truesize,
+			   rxq->own_truesize + gsk_rec_own_truesize(rec));
 		return;
 	}
-	gsk->rxq.bytes += gsk_rec_cb(rec)->cost;
-	gsk->rxq.n_credited += rec->type == GPE_REC_MSG && !rec->lossy;
+	rxq->bytes += cost;
+	rxq->n_credited += rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
-		gsk->rxq.view_bytes += gsk_view_truesize(gsk_rec_view(rec));
-	if (gsk_cost_truesize(gsk->rxq.bytes) > gsk->rxq.limit)
+		rxq->view_bytes += gsk_view_truesize(gsk_rec_view(rec));
+	if (gsk_cost_truesize(rxq->bytes) > rxq->limit)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
-	if (gsk->rxq.view_bytes > GSK_VIEW_BYTES_MAX ||
-	    gsk->rxq.bytes > 2ULL * gsk_queue_limit_max(gsk))
+	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
+	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
-	if (gsk->grp->slow_timeout && gsk->rxq.n_credited && !gsk->closed &&
+	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
 	    !timer_pending(&gsk->slow.timer))
 		gsk_queue_arm_slow_timer(gsk);
 }
@@ -696,9 +692,9 @@ static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 /* Deliver @rec, which was just appended to the log, to an attached socket. */
 void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	bool filter = gsk_filter_attached(gsk) && rec->type == GPE_REC_MSG,
-	     defer;
+	bool filter = gsk_filter_attached(gsk) && rec->type == GPE_REC_MSG;
 	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
+	bool defer;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk_rec_is_for(gsk, rec))
@@ -819,8 +815,8 @@ static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
 void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk_rejoin_add(gsk, gsk_rec_cb(rec)->pos, rec)) {
-		gsk_queue_detach(gsk, gsk_rec_cb(rec)->pos);
+	if (!gsk_rejoin_add(gsk, gsk_rec_pos(rec), rec)) {
+		gsk_queue_detach(gsk, gsk_rec_pos(rec));
 		return;
 	}
 	gsk->suspended = false;

@@ -48,7 +48,7 @@ static u64 gsk_pinned_size(struct gsk_sock *gsk, u64 *total)
 
 /*
  * Put the sockets that pin memory, or are charged for it, on @socks with their
- * full charges. Return the memory that the group pins, with no object shared.
+ * full charges. Return the memory that the group pins, each object once.
  */
 static u64 gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
 				   struct list_head *socks)
