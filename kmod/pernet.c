@@ -161,7 +161,6 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->evict_list);
 	INIT_LIST_HEAD(&gn->deferred);
 	INIT_LIST_HEAD(&gn->declines);
-	INIT_KFIFO(gn->faults);
 	gsk_orphan_init(gn);
 	gsk_view_charge_init(gn);
 	gsk_xfer_conns_init(gn);

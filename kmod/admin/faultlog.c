@@ -121,13 +121,14 @@ static void gsk_fault_check_renamed(struct gsk_net *gn, u32 path)
 
 void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
 {
+	struct gsk_bearers *b = gsk_bearers(gn);
 	struct gsk_fault e = {};
 
-	if (!paths && kfifo_is_empty(&gn->faults))
+	if (!b || (!paths && kfifo_is_empty(&b->faults)))
 		return;
 	/* For the addresses of the peers. */
 	mutex_lock(&gn->cfg_lock);
-	for (; kfifo_get(&gn->faults, &e.f); memset(&e, 0, sizeof(e))) {
+	for (; kfifo_get(&b->faults, &e.f); memset(&e, 0, sizeof(e))) {
 		if (e.f.type == GPE_FAULT_TYPE_SUSPECTED)
 			e.addr = gn->bearers->peer[e.f.path].addr;
 		if (e.f.type == GPE_FAULT_RESUMED)

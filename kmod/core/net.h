@@ -5,7 +5,6 @@
 
 #include <linux/hrtimer.h>
 #include <linux/interrupt.h>
-#include <linux/kfifo.h>
 #include <linux/llist.h>
 #include <linux/mutex.h>
 #include <linux/rbtree.h>
@@ -154,7 +153,6 @@ struct gsk_net_changed {
  * @orphan_work: drops the orphans' references to @net when they expire
  * @capture: capture of the engine's input, or NULL; set with @node
  * @stats: GSK_GLUE_COUNTERS counters, see gsk_inc_stat(); set with @node
- * @faults: GPE_ACT_FAULT reports; put under @lock, taken by @work
  * @faultlog: the most recent fault of each node; NULL until the first fault
  * @run: execution of the engine
  * @consumed: credit to be returned
@@ -197,7 +195,6 @@ struct gsk_net {
 	struct delayed_work orphan_work;
 	struct gsk_capture *capture;
 	u64 *stats;
-	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
 	struct gsk_faultlog *faultlog;
 	struct gsk_net_run run;
 	struct gsk_net_consumed consumed;

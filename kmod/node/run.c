@@ -60,7 +60,7 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_FAULT:
-		kfifo_put(&gn->faults, act->fault);
+		kfifo_put(&gn->bearers->faults, act->fault);
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PMTU_CLAMP:

@@ -4,6 +4,7 @@
 #define GSK_TRANSPORT_TRANSPORT_H
 
 #include <linux/in6.h>
+#include <linux/kfifo.h>
 #include <linux/socket.h>
 #include <linux/group_netlink.h>
 #include "core/net.h"
@@ -244,6 +245,7 @@ struct gsk_rejected {
  * @rx_csum: datagrams with a bad checksum
  * @rx_errors: ICMP errors received
  * @stats: storage of gsk_net.stats; here, to keep unused namespaces small
+ * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
 struct gsk_bearers {
@@ -268,6 +270,7 @@ struct gsk_bearers {
 	atomic64_t rx_csum;
 	atomic64_t rx_errors;
 	u64 stats[GSK_GLUE_COUNTERS];
+	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
 	u8 rx_hdr[GPE_HDR_MAX];
 };
 

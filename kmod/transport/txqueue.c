@@ -152,6 +152,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		gsk_peer_init(&brr->mcast_peer);
 	}
 	INIT_WORK(&b->tx_work, gsk_tx_work);
+	INIT_KFIFO(b->faults);
 	return b;
 }
 
