@@ -236,7 +236,8 @@ static void gpe_notify_pump(struct gpe_node *node)
 		act->clamp.mtu = node->path[act->clamp.path].pmtu.clamp;
 		node->act_clamp &= node->act_clamp - 1;
 	}
-	if (node->detect->n_faults)
+	if (node->detect->fault_due || node->detect->replaced.node ||
+	    node->detect->n_faults)
 		gpe_fault_pump(node);
 	if (node->act_node && gpe_act_new(&node->ctx, GPE_ACT_NODE))
 		node->act_node = false;

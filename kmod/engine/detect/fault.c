@@ -43,23 +43,38 @@ static void gpe_fault_path_up(const struct gpe_node *node,
 					 GPE_FAULT_REASON_ONE_WAY;
 }
 
-void gpe_fault_suspected(struct gpe_node *node, const struct gpe_path *p,
-			 bool replaced)
+/* Report the node of @f as suspected, unless a path to it is still up. */
+static void gpe_fault_suspected(struct gpe_node *node, struct gpe_fault *f,
+				const char *host)
 {
-	struct gpe_fault f = { .type = GPE_FAULT_TYPE_SUSPECTED,
-			       .node = p->id,
-			       .inc = p->inc,
-			       .path = p - node->path };
-	u64 paths = gpe_paths_to(node, p->id, p->inc) & ~BIT_ULL(f.path);
+	u64 paths = gpe_paths_to(node, f->node, f->inc);
 
 	for (; paths; paths &= paths - 1)
 		if (node->path[__ffs64(paths)].up)
 			return;
-	if (replaced)
-		f.reason = GPE_FAULT_REASON_REPLACED;
-	else
+	f->type = GPE_FAULT_TYPE_SUSPECTED;
+	gpe_fault_queue(node, f, host);
+}
+
+/* Report the paths that the receive path and the timer have marked. */
+static void gpe_fault_flush_due(struct gpe_node *node)
+{
+	struct gpe_detect *det = node->detect;
+	struct gpe_fault f = det->replaced;
+
+	f.reason = GPE_FAULT_REASON_REPLACED;
+	if (f.node)
+		gpe_fault_suspected(node, &f, det->replaced.host);
+	det->replaced.node = 0;
+	for (; det->fault_due; det->fault_due &= det->fault_due - 1) {
+		const struct gpe_path *p = &node->path[__ffs64(det->fault_due)];
+
+		f = (struct gpe_fault){ .node = p->id, .inc = p->inc,
+					.path = p - node->path };
 		gpe_fault_path_down(node, p, &f);
-	gpe_fault_queue(node, &f, p->hb.host);
+		if (p->id)
+			gpe_fault_suspected(node, &f, p->hb.host);
+	}
 }
 
 static void gpe_fault_lost_node(struct gpe_node *node, u32 id, u64 inc)
@@ -91,6 +106,8 @@ void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next)
 	struct gpe_set lost = gpe_all(ep);
 	u32 i;
 
+	/* A suspicion in the same step must be reported before the loss. */
+	gpe_fault_flush_due(node);
 	for (i = 0; i < next->n; i++) {
 		int rank = gpe_rank_of(&node->ctx, next->nodes[i].id,
 				       next->nodes[i].inc);
@@ -133,6 +150,7 @@ void gpe_fault_pump(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 
+	gpe_fault_flush_due(node);
 	while (det->n_faults) {
 		struct gpe_act *act = gpe_act_new(&node->ctx, GPE_ACT_FAULT);
 

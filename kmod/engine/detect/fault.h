@@ -5,20 +5,12 @@
 
 #include "base/node.h"
 
-struct gpe_path;
-
-/*
- * Report the node on @p as suspected, unless another path to it is up. @p has
- * just gone down or, if @replaced, is about to be given to a different node id.
- */
-void gpe_fault_suspected(struct gpe_node *node, const struct gpe_path *p,
-			 bool replaced);
 /* Report the nodes of the current view that are not in @next. */
 void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next);
 /* Report that this node is suspended, once until gpe_fault_resumed(). */
 void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason);
 void gpe_fault_resumed(struct gpe_node *node);
-/* Emit the queued reports as GPE_ACT_FAULT, while the output has space. */
+/* Report pending suspicions, and emit the queued reports as GPE_ACT_FAULT. */
 void gpe_fault_pump(struct gpe_node *node);
 
 #endif /* GPE_DETECT_FAULT_H */

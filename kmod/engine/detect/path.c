@@ -5,7 +5,6 @@
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
-#include "detect/fault.h"
 #include "detect/heartbeat.h"
 #include "detect/multihome.h"
 #include "detect/pmtu.h"
@@ -227,8 +226,13 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (p->id != pkt->src)
 		node->detect->orphan_grant_ns =
 			max(node->detect->orphan_grant_ns, p->lease.granted_ns);
-	if (p->up && p->id != pkt->src)
-		gpe_fault_suspected(node, p, true);
+	if (p->up && p->id != pkt->src) {
+		struct gpe_fault *f = &node->detect->replaced;
+
+		*f = (struct gpe_fault){ .node = p->id, .inc = p->inc,
+					 .path = pkt->path };
+		memcpy(f->host, p->hb.host, sizeof(f->host));
+	}
 	if (p->id)
 		gpe_path_evict(node, p);
 	gpe_path_reset(node, p);
@@ -261,7 +265,7 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 		 */
 		if (p->view_rank < node->ctx.ep.n)
 			gpe_detect_announce(node);
-		gpe_fault_suspected(node, p, false);
+		node->detect->fault_due |= BIT_ULL(path);
 		p->two_way = false;
 		p->reaches = 0;
 		p->hb.rx_ns = 0;

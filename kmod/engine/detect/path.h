@@ -65,6 +65,8 @@ struct gpe_path {
  * @revalidate_again: revalidation completed in a closing epoch, and must be
  *	repeated in the next one
  * @suspension_reported: a fault has reported that this node is suspended
+ * @fault_due: paths that went down in this step, and are not classified yet
+ * @replaced: likewise, a node whose path went to another node id; else .node is 0
  * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
  * @by_id: path masks hashed by node id; may contain stale paths
  * @hb: the outgoing heartbeat, too large for the stack
@@ -88,6 +90,8 @@ struct gpe_detect {
 	bool was_sequencer;
 	bool revalidate_again;
 	bool suspension_reported;
+	u64 fault_due;
+	struct gpe_fault replaced;
 	u32 n_faults;
 	struct gpe_fault faults[GPE_FAULTS_MAX];
 	u64 by_id[GPE_PATHS_MAX];
