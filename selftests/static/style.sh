@@ -122,7 +122,8 @@ step 'every source has an SPDX line' spdx
 step 'each .c file of kmod has a header of its name' own_headers
 step 'each unit test is named after the file that it tests' unit_test_names
 step 'files include and call only what they may' selftests/static/includes.sh
-# step 'no retired word is used' selftests/static/words.sh
+step 'no retired word is used' selftests/static/words.sh
+step 'the documents name only identifiers and files that exist' selftests/static/references.sh
 step 'shellcheck' scripts
 step 'pyflakes' pyflakes
 [ "${1-}" = quick ] || step 'checkpatch --strict' patch
