@@ -34,7 +34,8 @@ END
 # The only use of a higher layer: the transport hands received packets to the node.
 handover='kmod/transport/udp_rx.c kmod/node/run'
 
-# Prints "USER PROVIDER SYMBOL" for each use of a symbol of another file.
+# Prints "USER PROVIDER SYMBOL" for each use of a symbol of another file, except for
+# the engine's calls of the functions that gpe_env.h requires of its host.
 uses() {
 	local f dir
 	for f in kmod/*.c kmod/*/*.c kmod/engine/*/*.c; do
@@ -49,7 +50,8 @@ uses() {
 		for (use in used)
 			if (split(use, f, " ") && f[2] in home)
 				print f[1], home[f[2]], f[2]
-	}' "$tmp/symbols" | sort
+	}' "$tmp/symbols" | sort |
+		grep -vE "^kmod/engine/.* ($(grep -oP 'gpe_\w+(?=\()' kmod/engine/gpe_env.h | paste -sd '|'))\$"
 }
 
 # Prints the same for each include of a header in a folder.
