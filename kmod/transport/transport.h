@@ -7,10 +7,10 @@
 #include <linux/kfifo.h>
 #include <linux/socket.h>
 #include <linux/group_netlink.h>
+#include <net/dst_cache.h>
 #include "core/net.h"
 #include "transport/budget.h"
 
-struct dst_entry;
 struct netlink_ext_ack;
 
 #define GSK_BEARERS_MAX 4
@@ -124,9 +124,8 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @queue_bytes: truesize of @queue; written under its lock, read without it
  * @tx_lock: held by the CPU that transmits to the peer. The data path only uses
  *	trylock; configuration changes wait for it
- * @dst: cached route, referenced, or NULL; under @tx_lock
- * @dst_bearer: the bearer for which @dst is valid
- * @dst_stamp: the jiffy in which @dst is valid
+ * @dst_cache: the route; allocated only while the slot is in use; under @tx_lock
+ * @dst_bearer: the bearer whose route is in @dst_cache
  * @mtu: @route_mtu as known to the engine
  * @route_mtu: maximum UDP payload that the path carries without fragmentation
  * @no_gso: GSO packets must not be used on this path
@@ -151,9 +150,8 @@ struct gsk_peer {
 	struct sk_buff_head queue;
 	u32 queue_bytes;
 	spinlock_t tx_lock;
-	struct dst_entry *dst;
+	struct dst_cache dst_cache;
 	const struct gsk_bearer *dst_bearer;
-	unsigned long dst_stamp;
 	u32 mtu;
 	u32 route_mtu;
 	bool no_gso;

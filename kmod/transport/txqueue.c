@@ -14,7 +14,6 @@
 #include <linux/local_lock.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
-#include <net/dst.h>
 #include <net/sock.h>
 #include "core/buf.h"
 #include "transport/srcaddr.h"
@@ -168,16 +167,11 @@ static void gsk_peer_purge(struct gsk_peer *peer)
 	__skb_queue_purge(&list);
 }
 
-/*
- * Wait for any CPU that is transmitting to @peer, and release the cached route.
- * This is also done whenever a bearer closes its socket. No route is looked up
- * without a socket, so none is left when the namespace exits.
- */
+/* Wait for any CPU that is transmitting to @peer, and release its cached routes. */
 static void gsk_peer_quiesce(struct gsk_peer *peer)
 {
 	spin_lock_bh(&peer->tx_lock);
-	dst_release(peer->dst);
-	peer->dst = NULL;
+	dst_cache_reset_now(&peer->dst_cache);
 	spin_unlock_bh(&peer->tx_lock);
 }
 
@@ -197,6 +191,8 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	gsk_peer_purge(peer);
 	/* A CPU that starts to transmit after this finds the queue empty. */
 	gsk_peer_quiesce(peer);
+	dst_cache_destroy(&peer->dst_cache);
+	memset(&peer->dst_cache, 0, sizeof(peer->dst_cache));
 	WRITE_ONCE(peer->brr, NULL);
 }
 
@@ -209,9 +205,11 @@ void gsk_peers_wait_tx(struct gsk_bearers *b)
 		gsk_peer_quiesce(&b->peer[i]);
 }
 
-/* Initialise and publish a peer slot whose address is already set. */
+/* Initialise and publish a peer slot whose address is already set. May sleep. */
 void gsk_peer_reset(struct gsk_peer *peer)
 {
+	/* If this fails the cache stays empty, and each burst looks up its route. */
+	dst_cache_init(&peer->dst_cache, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
 	peer->mtu = GSK_MTU_INIT;
 	peer->route_mtu = GSK_MTU_INIT;
 	peer->no_gso = false;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * UDP transmission over IPv4 and IPv6: routing, path MTU, GSO and IP
- * fragmentation. A route is cached for one jiffy, so routing changes and ICMP
- * PMTU updates take effect quickly. A datagram that exceeds the current path
- * MTU was numbered before the MTU shrank and cannot be split again. It is sent
- * alone and without DF, for this host or a router to fragment.
+ * fragmentation. A datagram that exceeds the current path MTU was numbered
+ * before the MTU shrank and cannot be split again. It is sent alone and without
+ * DF, for this host or a router to fragment.
  */
 #include <linux/udp.h>
 #include <net/addrconf.h>
@@ -154,38 +153,50 @@ static void gsk_udp_set_unreachable(struct gsk_net *gn, struct gsk_peer *peer,
 	gsk_net_schedule_flag(gn, &gn->changed.mtu);
 }
 
-/* Set @out->dst from the peer's route cache. Return false if there is no route. */
-static bool gsk_udp_cached_route(const struct gsk_bearer *brr,
-				 struct gsk_udp_out *out)
+/* Return the peer's cached route or look it up, with a reference; NULL if none. */
+static struct dst_entry *gsk_udp_cached_route(const struct gsk_bearer *brr,
+					      struct gsk_udp_out *out)
 {
-	struct gsk_peer *peer = out->peer;
+	struct dst_cache *cache = &out->peer->dst_cache;
+	struct dst_entry *dst;
 
-	if (!peer->dst || peer->dst_bearer != brr ||
-	    time_after(jiffies, peer->dst_stamp)) {
-		dst_release(peer->dst);
-		peer->dst = gsk_udp_lookup(brr, out);
-		if (IS_ERR(peer->dst))
-			peer->dst = NULL;
-		peer->dst_bearer = brr;
-		peer->dst_stamp = jiffies;
+	if (out->peer->dst_bearer != brr) {
+		out->peer->dst_bearer = brr;
+		dst_cache_reset(cache);
 	}
-	out->dst = peer->dst;
-	return out->dst;
+	dst = dst_cache_get(cache);
+	if (dst)
+		return dst;
+	dst = gsk_udp_lookup(brr, out);
+	if (IS_ERR(dst))
+		return NULL;
+	if (out->peer->addr.family == AF_INET)
+		dst_cache_set_ip4(cache, dst, out->fl.u.ip4.saddr);
+#if IS_ENABLED(CONFIG_IPV6)
+	else
+		dst_cache_set_ip6(cache, dst, &out->fl.u.ip6.saddr);
+#endif
+	return dst;
 }
 
+/* Set @out->dst, which the caller releases. Return true if the peer is reachable. */
 static bool gsk_udp_route(struct gsk_bearer *brr, struct gsk_udp_out *out)
 {
 	u32 hdrs = gsk_udp_init_flow(brr, out);
+	bool reachable;
+
+	out->dst = gsk_udp_cached_route(brr, out);
 	/*
 	 * Do not send without carrier. The ARP or ND request would be lost too,
 	 * and is repeated only after a second, even if the link returns sooner.
+	 * Look the route up again, since another one may take over.
 	 */
-	bool reachable = gsk_udp_cached_route(brr, out) &&
-			 netif_carrier_ok(out->dst->dev);
-
+	reachable = out->dst && netif_carrier_ok(out->dst->dev);
 	gsk_udp_set_unreachable(brr->gn, out->peer, !reachable);
 	if (reachable)
 		gsk_udp_update_mtu(brr, out, hdrs);
+	else
+		dst_cache_reset(&out->peer->dst_cache);
 	return reachable;
 }
 
@@ -327,7 +338,11 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 #endif
 }
 
-/* Segment and send a GSO packet that the current route cannot carry. */
+/*
+ * Segment and send a GSO packet that the current route cannot carry.
+ * skb_gso_segment() needs IP and UDP headers, which are added only afterwards,
+ * when it is known whether each datagram has to be fragmented.
+ */
 static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 {
 	u32 seg = gsk_skb_cb(skb)->gso_size, off, len;
@@ -362,7 +377,7 @@ void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 
 	out.sk = rcu_dereference(brr->ucast_sock.sk);
 	if (!out.sk || !gsk_udp_route(brr, &out))
-		return;
+		goto release;
 	while ((skb = __skb_dequeue(list))) {
 		if (gsk_skb_cb(skb)->gso_segs > 1 &&
 		    (gsk_skb_cb(skb)->gso_size > out.max_len || peer->no_gso))
@@ -370,4 +385,6 @@ void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 		else
 			gsk_udp_xmit(&out, skb);
 	}
+release:
+	dst_release(out.dst);
 }

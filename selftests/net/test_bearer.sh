@@ -178,6 +178,12 @@ exchange_all_sizes() {
 		exchange 1048576 4
 }
 
+# host_routes FAMILY add|del: change node 1's host routes to its peers, of MTU 4000.
+host_routes() {
+	ip -n n1 route "$2" "$(addr "$1" 2)" dev eth0 mtu 4000 &&
+		ip -n n1 route "$2" "$(addr "$1" 3)" dev eth0 mtu 4000
+}
+
 test_family() {
 	net_up
 	configure_nodes "$1" && exchange_all_sizes
@@ -193,6 +199,9 @@ test_family() {
 	link_mtu 9000
 	exchange 1048576 4 && wait_for 5 mtu_is "$3"
 	result $? "IPv$1: datagrams grow when the MTU rises to 9000"
+	host_routes "$1" add && wait_for 5 mtu_is $(($3 - 5000)) &&
+		host_routes "$1" del && wait_for 5 mtu_is "$3"
+	result $? "IPv$1: a more specific route replaces the cached route"
 	net_down
 }
 
