@@ -11,6 +11,13 @@ ccflags-y := -I$(gsock-dir)/uapi -I$(gsock-dir)/kmod \
 	     -I$(gsock-dir)/kmod/engine -Wframe-larger-than=1024 \
 	     -include $(gsock-dir)/kmod/compat/compat.h $(GSOCK_CFLAGS)
 
+# CONFIG_GSOCK_DEBUG=y adds captures and test hooks in debugfs; see kmod/node/debugfs.c.
+ifeq ($(CONFIG_GSOCK_DEBUG),y)
+ccflags-y += -DCONFIG_GSOCK_DEBUG
+else
+gsock-y := $(filter-out kmod/engine/capture.o kmod/node/debugfs.o,$(gsock-y))
+endif
+
 # Probe the kernel's headers for interface changes. Version numbers are unreliable,
 # since stable kernels receive backports.
 gsock-has = $(if $(shell grep -E '$(1)' $(srctree)/include/$(2) 2>/dev/null),-D$(3))

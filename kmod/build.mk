@@ -37,7 +37,7 @@ $(INSTALLED:%=$(B)/kernels/%/release): | $(B)/deps-build.stamp
 	@echo $(notdir $(@D)) >$@
 
 # A container often has no headers for the running kernel. Use the newest installed ones.
-module: | $(B)/deps-build.stamp ### build the module for the running kernel
+module: | $(B)/deps-build.stamp ### build the module for the running kernel; CONFIG_GSOCK_DEBUG=y
 	+@release=$(HOST); \
 	if [ ! -e $(MODULES_DIR)/$$release/build/Makefile ]; then \
 		echo 'Missing package (Debian name): linux-headers-$(HOST)' >&2; \
@@ -46,6 +46,8 @@ module: | $(B)/deps-build.stamp ### build the module for the running kernel
 			echo 'Install it, or on Debian run `make deps-build` as root.' >&2; exit 1; }; \
 		echo "Building the module for $$release instead of the running kernel." >&2; \
 	fi; \
+	echo $(CONFIG_GSOCK_DEBUG) | cmp -s - $(B)/$$release.debug || rm -f $(B)/$$release/gsock.ko; \
+	echo $(CONFIG_GSOCK_DEBUG) >$(B)/$$release.debug; \
 	$(MAKE) --no-print-directory $(B)/$$release/gsock.ko
 
 # DKMS runs make with its own -j, which would warn about our jobserver.

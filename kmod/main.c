@@ -25,7 +25,7 @@ static int __init gsk_init(void)
 	err = gsk_sysfs_init();
 	if (err)
 		goto err_proto;
-	gsk_capture_init();
+	gsk_debugfs_init();
 	err = gsk_pernet_init();
 	if (err)
 		goto err_debugfs;
@@ -47,7 +47,7 @@ err_addr:
 err_net:
 	gsk_pernet_exit();
 err_debugfs:
-	gsk_capture_exit();
+	gsk_debugfs_exit();
 	gsk_sysfs_exit();
 err_proto:
 	gsk_proto_exit();
@@ -60,7 +60,7 @@ static void __exit gsk_exit(void)
 	gsk_netlink_exit();
 	gsk_addr_exit();
 	gsk_pernet_exit();
-	gsk_capture_exit();
+	gsk_debugfs_exit();
 	gsk_sysfs_exit();
 	gsk_proto_exit();
 }

@@ -47,7 +47,7 @@ void gsk_obj_log_counts(void)
  */
 u32 gsk_id_next(u32 *last, u32 max)
 {
-	if (unlikely(READ_ONCE(gsk_last_id)))
+	if (IS_ENABLED(CONFIG_GSOCK_DEBUG) && unlikely(READ_ONCE(gsk_last_id)))
 		*last = xchg(&gsk_last_id, 0) ?: *last;
 	*last = *last < max ? *last + 1 : 1;
 	return *last;

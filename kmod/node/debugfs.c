@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Captures of live nodes for replay in the simulator, and test hooks. The files
- * in /sys/kernel/debug/gsock are:
+ * Captures of live nodes for replay in the simulator, and test hooks; built
+ * only with CONFIG_GSOCK_DEBUG. The files in /sys/kernel/debug/gsock are:
  *
  *	capture_bytes	maximum size of the capture of each node created from
  *			now on; 0 disables captures
@@ -50,7 +50,7 @@ struct gsk_capture {
 	u8 *page[];
 };
 
-static struct dentry *gsk_capture_dir;
+static struct dentry *gsk_debugfs_dir;
 static unsigned long gsk_capture_bytes;
 static u32 gsk_capture_netns;
 /* Number of pages in all captures. */
@@ -113,19 +113,19 @@ DEFINE_DEBUGFS_ATTRIBUTE(gsk_capture_bytes_fops, gsk_capture_get_bytes,
 			 gsk_capture_set_bytes, "%llu\n");
 
 /* Create the debugfs files. Errors are ignored, as the module works without them. */
-void gsk_capture_init(void)
+void gsk_debugfs_init(void)
 {
-	gsk_capture_dir = debugfs_create_dir("gsock", NULL);
-	debugfs_create_file_unsafe("capture_bytes", 0600, gsk_capture_dir, NULL,
+	gsk_debugfs_dir = debugfs_create_dir("gsock", NULL);
+	debugfs_create_file_unsafe("capture_bytes", 0600, gsk_debugfs_dir, NULL,
 				   &gsk_capture_bytes_fops);
-	debugfs_create_u32("capture_netns", 0600, gsk_capture_dir,
+	debugfs_create_u32("capture_netns", 0600, gsk_debugfs_dir,
 			   &gsk_capture_netns);
-	debugfs_create_u32("last_id", 0600, gsk_capture_dir, &gsk_last_id);
+	debugfs_create_u32("last_id", 0600, gsk_debugfs_dir, &gsk_last_id);
 }
 
-void gsk_capture_exit(void)
+void gsk_debugfs_exit(void)
 {
-	debugfs_remove_recursive(gsk_capture_dir);
+	debugfs_remove_recursive(gsk_debugfs_dir);
 }
 
 static u8 *gsk_capture_page(void)
@@ -195,7 +195,7 @@ void gsk_capture_create_file(struct gsk_net *gn)
 		return;
 	snprintf(name, sizeof(name), "%u", gn->net->ns.inum);
 	gn->capture->dentry = debugfs_create_file(
-		name, 0400, gsk_capture_dir, gn->capture, &gsk_capture_fops);
+		name, 0400, gsk_debugfs_dir, gn->capture, &gsk_capture_fops);
 }
 
 /* Remove the file of @cap, wait for its readers, and free @cap, which may be NULL. */

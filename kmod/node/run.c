@@ -141,10 +141,10 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	lockdep_assert_held(&gn->lock);
 	gsk_cells_refill(gn);
 	gn->now = now;
-	if (unlikely(gn->capture))
+	if (gsk_capturing(gn))
 		gsk_capture_event(gn, now, ev);
 	gpe_step(gn->node, now, ev, gn->run.out);
-	if (unlikely(gn->capture))
+	if (gsk_capturing(gn))
 		gsk_capture_result(gn, ev);
 	if (ev->type == GPE_EV_SUBMIT && ev->submit.rpc == GPE_RPC_QUERY)
 		gsk_run_query_sent(&ev->submit);
