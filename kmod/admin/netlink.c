@@ -470,10 +470,10 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	const struct cred *old = gsk_nl_as_opener(cb->skb);
 	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
 	struct gpe_group_info info;
-	u64 gid = get_unaligned((u64 *)cb->ctx);
+	u64 grp_id = get_unaligned((u64 *)cb->ctx);
 
 	spin_lock_bh(&gn->lock);
-	while (!gsk_user_next_group(gn, gid, &info)) {
+	while (!gsk_user_next_group(gn, grp_id, &info)) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_GROUP_GET);
 
 		if (!hdr)
@@ -483,11 +483,11 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 			break;
 		}
 		genlmsg_end(skb, hdr);
-		gid = info.gid;
+		grp_id = info.grp_id;
 	}
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
-	put_unaligned(gid, (u64 *)cb->ctx);
+	put_unaligned(grp_id, (u64 *)cb->ctx);
 	return skb->len;
 }
 
@@ -547,7 +547,7 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		goto out;
 	/* Hash the stamp, whose counter restarts in each epoch. 0 disables the check. */
 	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
-	for (; i < gpe_users(info.view); i++) {
+	for (; i < gpe_participants(info.view); i++) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);
 
 		if (!hdr)

@@ -204,7 +204,7 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	lockdep_assert_held(&gn->lock);
 	gsk_group_stats(gn, i->host, &stats);
 	if (nla_put_string(skb, GSOCK_A_GROUP_NAME, i->name) ||
-	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, i->gid) ||
+	    gsk_put_u64(skb, GSOCK_A_GROUP_ID, i->grp_id) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_EPOCH, i->view->id.epoch) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SEQ, i->view->id.seq) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MEMBERS, i->view->n) ||
@@ -253,7 +253,7 @@ int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 		       const struct gpe_view *view, u32 i)
 {
 	bool client = i >= view->n;
-	const struct gpe_member *m = gpe_user(view, i);
+	const struct gpe_member *m = gpe_participant(view, i);
 
 	if (nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
 	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||

@@ -127,7 +127,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  * A node id of 0 means none.
  */
 struct gpe_group_info {
-	u64 gid;
+	u64 grp_id;
 	char name[GPE_NAME_MAX + 1];
 	struct gpe_props props;
 	struct gpe_view *view;
@@ -148,8 +148,8 @@ struct gpe_group_info {
 /* Look up a group by name. Return 0 or -ENOENT. */
 int gpe_group_find(const struct gpe_node *node, const char *name,
 		   struct gpe_group_info *info);
-/* Look up the first group with a gid above @after_gid. Return 0 or -ENOENT. */
-int gpe_group_next(const struct gpe_node *node, u64 after_gid,
+/* Look up the first group with an id above @after_grp_id. Return 0 or -ENOENT. */
+int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
 		   struct gpe_group_info *info);
 
 /*

@@ -29,7 +29,7 @@ static inline bool gpe_addr_equal(const struct gpe_addr *a,
  * @refs: see gpe_ident_get() and gpe_ident_put()
  * @pid: process id in the process's own pid namespace
  * @uid: user id in the initial user namespace
- * @gid: group id in the initial user namespace
+ * @gid: Unix group id in the initial user namespace
  * @label: chosen by the program, NUL-terminated, may be empty
  *
  * Filled in by the member's node, and immutable. Consecutive members of a view
@@ -99,14 +99,14 @@ static inline const struct gpe_member *gpe_clients(const struct gpe_view *view)
 }
 
 /* Return user @i of the group. Users are the members by rank, then the clients. */
-static inline const struct gpe_member *gpe_user(const struct gpe_view *view,
-						u32 i)
+static inline const struct gpe_member *
+gpe_participant(const struct gpe_view *view, u32 i)
 {
 	return &view->m[i < view->n ? i : i + view->n_left];
 }
 
 /* Return the number of members and clients. */
-static inline u32 gpe_users(const struct gpe_view *view)
+static inline u32 gpe_participants(const struct gpe_view *view)
 {
 	return view->n + view->n_clients;
 }

@@ -183,7 +183,7 @@ static void gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 	struct gpe_stage *st;
 
 	memset(info, 0, sizeof(*info));
-	info->gid = grp->gid;
+	info->grp_id = grp->grp_id;
 	memcpy(info->name, grp->name, sizeof(info->name));
 	info->props = grp->props;
 	info->view = grp->latest;
@@ -210,13 +210,13 @@ int gpe_group_find(const struct gpe_node *node, const char *name,
 	return 0;
 }
 
-int gpe_group_next(const struct gpe_node *node, u64 after_gid,
+int gpe_group_next(const struct gpe_node *node, u64 after_grp_id,
 		   struct gpe_group_info *info)
 {
-	struct gpe_group *grp = gpe_group_after(&node->ctx, after_gid);
+	struct gpe_group *grp = gpe_group_after(&node->ctx, after_grp_id);
 
 	while (grp && grp->dead)
-		grp = gpe_group_after(&node->ctx, grp->gid);
+		grp = gpe_group_after(&node->ctx, grp->grp_id);
 	if (!grp)
 		return -ENOENT;
 	gpe_group_fill(node, grp, info);

@@ -207,7 +207,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 }
 
 /* Emit pending notifications. They are flags, so a full output loses none. */
-static void gpe_notify_pump(struct gpe_node *node)
+static void gpe_notify_output(struct gpe_node *node)
 {
 	struct gpe_act *act;
 
@@ -238,7 +238,7 @@ static void gpe_notify_pump(struct gpe_node *node)
 	}
 	if (node->detect->fault_due || node->detect->replaced.node ||
 	    node->detect->n_faults)
-		gpe_fault_pump(node);
+		gpe_fault_output(node);
 	if (node->act_node && gpe_act_new(&node->ctx, GPE_ACT_NODE))
 		node->act_node = false;
 }
@@ -272,29 +272,30 @@ static bool gpe_paths_due(const struct gpe_node *node)
 }
 
 /* Turn pending work into actions, in priority order: the output may fill up. */
-static void gpe_pump(struct gpe_node *node, struct gpe_out *out, bool pool_full)
+static void gpe_output(struct gpe_node *node, struct gpe_out *out,
+		       bool pool_full)
 {
 	if (node->cluster->due)
-		gpe_paxos_msg_pump(node);
-	if (node->ctx.opening.active && !gpe_epoch_pump(node))
+		gpe_paxos_msg_output(node);
+	if (node->ctx.opening.active && !gpe_epoch_output(node))
 		gpe_cluster_nomem(node);
 	out->more |= node->ctx.opening.active &&
 		     node->ctx.state != GPE_ST_STOPPED;
 	if (gpe_dir_pending(node))
-		gpe_dir_pump(node);
-	gpe_group_pump(&node->ctx);
+		gpe_dir_output(node);
+	gpe_group_output(&node->ctx);
 	gpe_lease_poll(node);
 	if (gpe_paths_due(node)) {
-		gpe_detect_pump(node);
-		gpe_discovery_pump(node);
-		gpe_pmtu_pump(node);
-		gpe_failover_pump(node);
+		gpe_detect_output(node);
+		gpe_discovery_output(node);
+		gpe_pmtu_output(node);
+		gpe_failover_output(node);
 	}
 	if (!list_empty(&node->ctx.regions.work))
-		gpe_region_pump(&node->ctx);
+		gpe_region_output(&node->ctx);
 	if (gpe_credit_pending(&node->ctx))
-		gpe_credit_pump(&node->ctx);
-	gpe_notify_pump(node);
+		gpe_credit_output(&node->ctx);
+	gpe_notify_output(node);
 	gpe_pool_retry(node, pool_full);
 }
 
@@ -317,7 +318,7 @@ void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	gpe_cluster_poll(node);
 	if (ev->type != GPE_EV_PACKET || !ev->packet.more) {
 		gpe_log_poll(node);
-		gpe_pump(node, out, pool_full);
+		gpe_output(node, out, pool_full);
 	}
 	out->work = node->ctx.work;
 	node->ctx.out = NULL;
@@ -350,7 +351,7 @@ static void gpe_node_lists(struct gpe_node *node)
 	node->ctx.timers = RB_ROOT;
 	node->ctx.regions.tree = RB_ROOT;
 	node->ctx.groups.by_name = RB_ROOT;
-	node->ctx.groups.by_gid = RB_ROOT;
+	node->ctx.groups.by_grp_id = RB_ROOT;
 	node->ctx.locals.by_port = RB_ROOT;
 	node->ctx.groups.dying = RB_ROOT;
 	node->ctx.unread = RB_ROOT;

@@ -47,7 +47,7 @@ void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred);
 struct gpe_perm gsk_user_initial_perm(const struct gsk_sock *gsk);
 int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 			struct gpe_group_info *info);
-int gsk_user_next_group(const struct gsk_net *gn, u64 gid,
+int gsk_user_next_group(const struct gsk_net *gn, u64 grp_id,
 			struct gpe_group_info *info);
 bool gsk_group_is_public(struct gsk_net *gn, const char *name);
 

@@ -71,8 +71,11 @@ static u32 receivers(const struct fuzz_host *h, const struct sock *s, u32 first,
 	gpe_self(h->engine, to);
 	if (gpe_group_find(h->engine, s->group->name, &info))
 		return 1;
-	for (i = 0; i < 3 && gpe_users(info.view); i++) {
-		to[n] = gpe_user(info.view, (first + i) % gpe_users(info.view))->addr;
+	for (i = 0; i < 3 && gpe_participants(info.view); i++) {
+		to[n] = gpe_participant(info.view,
+					(first + i) %
+						gpe_participants(info.view))
+				->addr;
 		for (k = 0; !gpe_addr_equal(&to[k], &to[n]); k++)
 			;
 		n += k == n;

@@ -57,7 +57,7 @@ static struct gpe_group *some_group(struct forger *f)
 {
 	static struct gpe_view empty;
 	static struct gpe_group none = {
-		.gid = 1,
+		.grp_id = 1,
 		.latest = &empty,
 		.name = "a",
 		.stages = { &none.stages, &none.stages },
@@ -66,7 +66,7 @@ static struct gpe_group *some_group(struct forger *f)
 	};
 	struct gpe_group *grp = gpe_group_after(f->ctx, 0), *next;
 
-	while (grp && one_in(f, 2) && (next = gpe_group_next_by_gid(grp)))
+	while (grp && one_in(f, 2) && (next = gpe_group_next_by_id(grp)))
 		grp = next;
 	return grp ? grp : &none;
 }
@@ -95,9 +95,11 @@ static struct gpe_port_range some_user(struct forger *f,
 					.rank = some_rank(f) };
 	const struct gpe_addr *addr;
 
-	if (!gpe_users(grp->latest) || one_in(f, 4))
+	if (!gpe_participants(grp->latest) || one_in(f, 4))
 		return range;
-	addr = &gpe_user(grp->latest, draw(f, gpe_users(grp->latest)))->addr;
+	addr = &gpe_participant(grp->latest,
+				draw(f, gpe_participants(grp->latest)))
+			->addr;
 	range.port = addr->port;
 	range.rank = gpe_rank_of(f->ctx, addr->node, addr->inc) % GPE_NODES_MAX;
 	return range;
@@ -155,14 +157,14 @@ u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 
 	if (log.op == GPE_OP_ROLLCALL)
 		return gpe_log_encode(&log, p);
-	log.gid = grp->gid;
+	log.grp_id = grp->grp_id;
 	log.props = some_props(f);
 	log.n = log.op == GPE_OP_PERM ? 1 : 1 + draw(f, large ? 16 : 3);
 	if (log.op == GPE_OP_PERM || (log.op == GPE_OP_JOIN && one_in(f, 2)))
 		some_name(f, log.name, index);
 	if (log.op == GPE_OP_JOIN && *log.name)
-		log.gid = one_in(f, 2) ? index :
-					 f->ctx->groups.next_gid + index;
+		log.grp_id = one_in(f, 2) ? index :
+					    f->ctx->groups.next_grp_id + index;
 	if (log.op == GPE_OP_XFER) {
 		log.n += log.n % 2;
 		log.ident_len = GPE_TOKEN_LEN;
@@ -213,7 +215,7 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 		put_unaligned_be64(about(f, f->ctx->last_index), msg->inl);
 		msg->inl_len = sizeof(__be64);
 	} else if (msg->type == GPE_IT_OPEN) {
-		open->gid = cpu_to_be64(grp->gid);
+		open->grp_id = cpu_to_be64(grp->grp_id);
 		open->index = cpu_to_be64(some_vid(f, grp).seq);
 		msg->inl_len = sizeof(*open);
 	} else {
@@ -235,7 +237,7 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 		msg->flags &= ~GPE_MSG_NO_CREDIT;
 	msg->rec.rpc = 1 + draw(f, msg->type == GPE_IT_UNICAST ? 3 : 1);
 	msg->query_id = 1;
-	msg->gid = grp->gid;
+	msg->grp_id = grp->grp_id;
 	msg->vid = some_vid(f, grp);
 	msg->sender.port = some_port(f);
 	msg->dst_port = some_port(f);
@@ -366,7 +368,7 @@ static void forge_credit(struct forger *f)
 
 	forge_begin(f, GPE_PK_CREDIT);
 	*body = (struct gpe_w_credits){ .n = 1 };
-	*entry = (struct gpe_w_credit){ .gid = cpu_to_be64(grp->gid) };
+	*entry = (struct gpe_w_credit){ .grp_id = cpu_to_be64(grp->grp_id) };
 	entry->since_index = cpu_to_be64(cr ? cr->since_index : U64_MAX);
 	entry->limit = cpu_to_be64(BIT_ULL(draw(f, 64)) - 1);
 	entry->serial = cpu_to_be32(about(f, cr ? cr->tx_serial : 0));
@@ -379,7 +381,8 @@ static void forge_credit(struct forger *f)
 static void forge_lossy(struct forger *f)
 {
 	const struct gpe_group *grp = some_group(f);
-	struct gpe_lossy lossy = { .gid = grp->gid, .vid = some_vid(f, grp) };
+	struct gpe_lossy lossy = { .grp_id = grp->grp_id,
+				   .vid = some_vid(f, grp) };
 
 	lossy.nr = about(f, world.steps);
 	lossy.port = some_port(f);

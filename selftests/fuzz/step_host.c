@@ -508,7 +508,7 @@ void fuzz_join(struct fuzz_host *h, u32 sock, u32 group, struct gpe_event *ev)
 /* Read the node's state, as netlink and sysfs do. */
 void fuzz_inspect(const struct fuzz_host *h)
 {
-	struct gpe_group_info group = { .gid = 0 };
+	struct gpe_group_info group = { .grp_id = 0 };
 	struct gpe_node_info node;
 	struct gpe_peer_info peer;
 	u32 i;
@@ -522,7 +522,7 @@ void fuzz_inspect(const struct fuzz_host *h)
 		CHECK(strlen(gpe_host_of(h->engine, peer.node, peer.inc)) <=
 		      GPE_HOST_MAX);
 	}
-	while (!gpe_group_next(h->engine, group.gid, &group)) {
+	while (!gpe_group_next(h->engine, group.grp_id, &group)) {
 		CHECK(*group.name && !strchr(group.name, '/'));
 		CHECK(group.view->n <= GPE_MEMBERS_MAX);
 		CHECK(!group.host || ((struct group *)group.host)->socks);

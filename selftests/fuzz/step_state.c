@@ -58,12 +58,12 @@ static void check_local(const struct gpe_node *node, const struct gpe_local *loc
 	if (loc->state != GPE_LS_JOINED)
 		return;
 	view = loc->grp->latest;
-	if (gpe_users(view) > SMALL)
+	if (gpe_participants(view) > SMALL)
 		return;
-	end = loc->client ? gpe_users(view) : view->n;
+	end = loc->client ? gpe_participants(view) : view->n;
 	for (i = loc->client ? view->n : 0; i < end; i++)
-		if (gpe_user(view, i)->addr.port == loc->port &&
-		    gpe_is_self(node, &gpe_user(view, i)->addr))
+		if (gpe_participant(view, i)->addr.port == loc->port &&
+		    gpe_is_self(node, &gpe_participant(view, i)->addr))
 			break;
 	CHECK(i < end);
 }
@@ -92,7 +92,7 @@ void check_state(const struct gpe_node *node)
 		check_region(rgn);
 	if (ctx->opening.active)
 		return;
-	for (n = 0; grp && n < SMALL; n++, grp = gpe_group_next_by_gid(grp))
+	for (n = 0; grp && n < SMALL; n++, grp = gpe_group_next_by_id(grp))
 		check_group(ctx, grp);
 	list_for_each_entry(loc, &ctx->locals.list, list)
 		check_local(node, loc);

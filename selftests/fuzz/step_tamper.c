@@ -57,8 +57,8 @@ static u64 known_number(const struct fuzz_host *to, u8 which)
 		GPE_MSG_MAX,
 		ctx->ep.epoch,
 		ctx->last_index,
-		ctx->groups.next_gid,
-		grp ? grp->gid : 1,
+		ctx->groups.next_grp_id,
+		grp ? grp->grp_id : 1,
 	};
 
 	return known[which % ARRAY_SIZE(known)] + which / ARRAY_SIZE(known) % 3;

@@ -77,9 +77,9 @@ struct gpe_region_table {
 /* The groups of the directory; owned by group/table.c. */
 struct gpe_group_table {
 	struct rb_root by_name;
-	struct rb_root by_gid;
+	struct rb_root by_grp_id;
 	u32 n;
-	u64 next_gid;
+	u64 next_grp_id;
 	struct list_head work;
 	struct rb_root dying;	/* dead groups that are not freed yet */
 	struct list_head blocked; /* groups with a blocked sender */

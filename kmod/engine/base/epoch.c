@@ -67,17 +67,17 @@ int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
 	return cache->rank;
 }
 
-/* Return the nodes of the first @n users of @view, see gpe_user(). */
-static struct gpe_set gpe_users_mask(const struct gpe_ctx *ctx,
-				     const struct gpe_view *view, u32 n)
+/* Return the nodes of the first @n users of @view, see gpe_participant(). */
+static struct gpe_set gpe_participants_mask(const struct gpe_ctx *ctx,
+					    const struct gpe_view *view, u32 n)
 {
 	struct gpe_rank_cache cache = { .rank = -ENOENT };
 	struct gpe_set mask = GPE_SET_NONE;
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		int rank =
-			gpe_rank_cached(ctx, &gpe_user(view, i)->addr, &cache);
+		int rank = gpe_rank_cached(ctx, &gpe_participant(view, i)->addr,
+					   &cache);
 
 		if (rank >= 0)
 			gpe_set_add(&mask, rank);
@@ -88,13 +88,13 @@ static struct gpe_set gpe_users_mask(const struct gpe_ctx *ctx,
 struct gpe_set gpe_view_mask(const struct gpe_ctx *ctx,
 			     const struct gpe_view *view)
 {
-	return gpe_users_mask(ctx, view, gpe_users(view));
+	return gpe_participants_mask(ctx, view, gpe_participants(view));
 }
 
 struct gpe_set gpe_view_member_mask(const struct gpe_ctx *ctx,
 				    const struct gpe_view *view)
 {
-	return gpe_users_mask(ctx, view, view->n);
+	return gpe_participants_mask(ctx, view, view->n);
 }
 
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)

@@ -56,7 +56,7 @@ struct gpe_epoch {
  * @groups_done: all groups have been moved; the local members are next
  * @resume: local members have seen GPE_REC_SUSPENDED and need GPE_REC_RESUMED
  * @bye: ranks of the closing epoch that sent GOODBYE
- * @gid: cursor: groups up to this gid have been moved
+ * @grp_id: cursor: groups up to this id have been moved
  * @port: cursor: local members up to this port have been moved
  * @survivors: ranks of the closing epoch that are in the new one
  * @cut: the cut of the closing epoch, @n_cut entries
@@ -67,7 +67,7 @@ struct gpe_opening {
 	bool groups_done;
 	bool resume;
 	struct gpe_set bye;
-	u64 gid;
+	u64 grp_id;
 	u32 port;
 	u32 n_cut;
 	struct gpe_set survivors;

@@ -108,7 +108,7 @@ struct gpe_msg {
 	u32 off;
 	u64 epoch;
 	u64 first_seq;
-	u64 gid;
+	u64 grp_id;
 	struct gpe_vid vid;
 	struct gpe_addr sender;
 	struct gpe_unread *unread;
@@ -216,14 +216,14 @@ static inline bool gpe_view_clients_only(const struct gpe_view *view)
 	       view->id.seq != view->stamp.seq;
 }
 
-/* Return the gpe_user() index of @addr in @view, or gpe_users() if absent. */
-static inline u32 gpe_user_find(const struct gpe_view *view,
-				const struct gpe_addr *addr)
+/* Return the gpe_participant() index of @addr in @view, or gpe_participants() if absent. */
+static inline u32 gpe_participant_find(const struct gpe_view *view,
+				       const struct gpe_addr *addr)
 {
 	u32 i = 0;
 
-	while (i < gpe_users(view) &&
-	       !gpe_addr_equal(&gpe_user(view, i)->addr, addr))
+	while (i < gpe_participants(view) &&
+	       !gpe_addr_equal(&gpe_participant(view, i)->addr, addr))
 		i++;
 	return i;
 }

@@ -55,7 +55,7 @@ struct gpe_dir_state {
 	struct list_head reconnects; /* clients that retry at the next timeout */
 	struct list_head xfer_reqs; /* coordinator: groups with state requests */
 	struct gpe_rollcall rollcall;
-	bool xfer_reqs_due;	/* see gpe_donor_pump() */
+	bool xfer_reqs_due; /* see gpe_donor_output() */
 	bool deferred_due;	/* retry the items that waited for the log */
 	struct gpe_timer timer;
 };

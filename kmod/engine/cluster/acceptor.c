@@ -368,7 +368,7 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 	return sum % GPE_EPOCH_LIMIT;
 }
 
-bool gpe_acceptor_starved(struct gpe_node *node)
+bool gpe_acceptor_flush_stalled(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	const struct gpe_proposal *prop = &cl->prop;

@@ -67,6 +67,6 @@ void gpe_acceptor_rx_snapshot(struct gpe_node *node, struct gpe_blob *blob);
  */
 u64 gpe_acceptor_progress(const struct gpe_node *node);
 /* Return true if the flush has made no progress for four ballot timeouts. */
-bool gpe_acceptor_starved(struct gpe_node *node);
+bool gpe_acceptor_flush_stalled(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_ACCEPTOR_H */

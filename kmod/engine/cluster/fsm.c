@@ -573,7 +573,7 @@ void gpe_cluster_timer(struct gpe_node *node, struct gpe_timer *tm)
 		gpe_proposal_drop(node);
 	gpe_paxos_msg_tick(node);
 	gpe_acceptor_check_ready(node);
-	if (gpe_acceptor_starved(node))
+	if (gpe_acceptor_flush_stalled(node))
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);
 	gpe_proposer_tick(node);
 	gpe_cluster_send_install(node);

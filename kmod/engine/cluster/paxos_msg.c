@@ -487,7 +487,7 @@ static bool gpe_send_due(struct gpe_node *node, u32 path, u32 what)
 	}
 }
 
-void gpe_paxos_msg_pump(struct gpe_node *node)
+void gpe_paxos_msg_output(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 

@@ -48,6 +48,6 @@ void gpe_paxos_msg_tick(struct gpe_node *node);
 /* Handle a Paxos packet that has passed gpe_detect_check_sender(). */
 void gpe_paxos_msg_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Send the queued Paxos packets until the output is full. */
-void gpe_paxos_msg_pump(struct gpe_node *node);
+void gpe_paxos_msg_output(struct gpe_node *node);
 
 #endif /* GPE_CLUSTER_PAXOS_MSG_H */

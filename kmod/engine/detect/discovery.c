@@ -77,7 +77,7 @@ void gpe_discovery_expire(struct gpe_node *node)
 	}
 }
 
-void gpe_discovery_pump(struct gpe_node *node)
+void gpe_discovery_output(struct gpe_node *node)
 {
 	u32 len;
 	u8 *p;

@@ -17,6 +17,6 @@ void gpe_discovery_tick(struct gpe_node *node);
 /* Ask the host to remove the discovered paths that have expired. */
 void gpe_discovery_expire(struct gpe_node *node);
 /* Multicast the HELLO that gpe_discovery_tick() has scheduled. */
-void gpe_discovery_pump(struct gpe_node *node);
+void gpe_discovery_output(struct gpe_node *node);
 
 #endif /* GPE_DETECT_DISCOVERY_H */

@@ -303,7 +303,7 @@ static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool ack)
 	return true;
 }
 
-void gpe_failover_pump(struct gpe_node *node)
+void gpe_failover_output(struct gpe_node *node)
 {
 	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED) {
 		node->data_probe_due = 0;

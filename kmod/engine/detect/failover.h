@@ -46,7 +46,7 @@ void gpe_failover_tick(struct gpe_node *node);
 /* Handle a data probe or its ACK. Return false if @pkt is neither. */
 bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt);
 /* Send the data probes and data probe ACKs that are due. */
-void gpe_failover_pump(struct gpe_node *node);
+void gpe_failover_output(struct gpe_node *node);
 /* Return the reason for which @p is degraded, if any. */
 enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 					 const struct gpe_path *p);

@@ -146,7 +146,7 @@ void gpe_fault_resumed(struct gpe_node *node)
 	node->detect->suspension_reported = false;
 }
 
-void gpe_fault_pump(struct gpe_node *node)
+void gpe_fault_output(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 

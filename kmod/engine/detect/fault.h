@@ -11,6 +11,6 @@ void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next);
 void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason);
 void gpe_fault_resumed(struct gpe_node *node);
 /* Report pending suspicions, and emit the queued reports as GPE_ACT_FAULT. */
-void gpe_fault_pump(struct gpe_node *node);
+void gpe_fault_output(struct gpe_node *node);
 
 #endif /* GPE_DETECT_FAULT_H */

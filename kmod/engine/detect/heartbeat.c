@@ -578,8 +578,8 @@ static u64 gpe_unicast_dst(const struct gpe_node *node, const u64 *due,
 }
 
 /* Send @type on each path in *@due. Return false if the output is full. */
-static bool gpe_pump_each(struct gpe_node *node, u64 *due,
-			  enum gpe_pkt_type type)
+static bool gpe_output_each(struct gpe_node *node, u64 *due,
+			    enum gpe_pkt_type type)
 {
 	while (*due) {
 		u32 path = __ffs64(*due);
@@ -599,7 +599,7 @@ static bool gpe_pump_each(struct gpe_node *node, u64 *due,
 	return true;
 }
 
-void gpe_detect_pump(struct gpe_node *node)
+void gpe_detect_output(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
 
@@ -620,10 +620,10 @@ void gpe_detect_pump(struct gpe_node *node)
 			return;
 		det->hb_due = 0;
 	}
-	if (gpe_pump_each(node, &det->echo_due, GPE_PK_HB) &&
-	    gpe_pump_each(node, &det->probe_due, GPE_PK_PROBE) &&
-	    gpe_pump_each(node, &det->challenge_due, GPE_PK_PROBE))
-		gpe_pump_each(node, &det->refuse_due, GPE_PK_REFUSE);
+	if (gpe_output_each(node, &det->echo_due, GPE_PK_HB) &&
+	    gpe_output_each(node, &det->probe_due, GPE_PK_PROBE) &&
+	    gpe_output_each(node, &det->challenge_due, GPE_PK_PROBE))
+		gpe_output_each(node, &det->refuse_due, GPE_PK_REFUSE);
 }
 
 /* ---- configuration ---- */

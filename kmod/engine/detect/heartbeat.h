@@ -42,7 +42,7 @@ void gpe_detect_rx(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Handle the expiry of the heartbeat timer or of the check timer. */
 void gpe_detect_timer(struct gpe_node *node, struct gpe_timer *tm);
 /* Send the heartbeats, probes, probe replies and refusals that are due. */
-void gpe_detect_pump(struct gpe_node *node);
+void gpe_detect_output(struct gpe_node *node);
 /*
  * Record this node's scheduling lag at the start of a step. Return false after
  * a pause of over half the detection time: call gpe_detect_paused() then.

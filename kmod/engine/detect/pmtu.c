@@ -107,7 +107,7 @@ static bool gpe_pmtu_probe_send(struct gpe_node *node, u32 path)
 	return true;
 }
 
-void gpe_pmtu_pump(struct gpe_node *node)
+void gpe_pmtu_output(struct gpe_node *node)
 {
 	if (!node->n_bearers || node->ctx.state == GPE_ST_STOPPED)
 		node->pmtu_probe_due = 0;

@@ -81,9 +81,9 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 {
 	struct gpe_log_entry entry = { .op = GPE_OP_JOIN, .props = req->props };
 
-	if (!node->ctx.groups.next_gid)
-		node->ctx.groups.next_gid = node->ctx.ep.epoch;
-	entry.gid = node->ctx.groups.next_gid;
+	if (!node->ctx.groups.next_grp_id)
+		node->ctx.groups.next_grp_id = node->ctx.ep.epoch;
+	entry.grp_id = node->ctx.groups.next_grp_id;
 	memcpy(entry.name, req->name, sizeof(entry.name));
 	gpe_batch_put(&entry, *range, req->ident);
 	return gpe_log_write(node, &entry);
@@ -119,12 +119,12 @@ bool gpe_batch_add(struct gpe_node *node, struct gpe_group *grp, u8 op,
 	if (!*entry)
 		return false;
 	(*entry)->op = op;
-	(*entry)->gid = grp->gid;
+	(*entry)->grp_id = grp->grp_id;
 	gpe_batch_put(*entry, *range, ident);
 	node->dir.quotas.joining += gpe_op_enters(op);
 	if (list_empty(&grp->batch_link))
 		list_add_tail(&grp->batch_link,
-			      gpe_users(grp->latest) < GPE_LARGE_GROUP ?
+			      gpe_participants(grp->latest) < GPE_LARGE_GROUP ?
 				      &node->ctx.batches :
 				      &node->ctx.large_batches);
 	return true;
@@ -142,7 +142,7 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 
 		if (!*entry)
 			continue;
-		cost += gpe_users(grp->latest);
+		cost += gpe_participants(grp->latest);
 		if (!gpe_log_write(node, *entry))
 			return false;
 		if (gpe_op_enters(i + 1))
@@ -194,7 +194,7 @@ void gpe_batches_drop(struct gpe_node *node)
 	node->dir.large_batch_ns = 0;
 }
 
-void gpe_batches_pump(struct gpe_node *node)
+void gpe_batches_output(struct gpe_node *node)
 {
 	bool written = true;
 

@@ -33,6 +33,6 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp);
 /* Free all batches at the end of an epoch. */
 void gpe_batches_drop(struct gpe_node *node);
 /* Write the batches that the rate limit for large groups allows. */
-void gpe_batches_pump(struct gpe_node *node);
+void gpe_batches_output(struct gpe_node *node);
 
 #endif /* GPE_DIRECTORY_BATCH_H */

@@ -60,7 +60,7 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	if (!xfer)
 		return false;
 	/* Accept requests only from members: nothing else would ever remove them. */
-	if (gpe_user_find(grp->latest, &addr) >= grp->latest->n)
+	if (gpe_participant_find(grp->latest, &addr) >= grp->latest->n)
 		return true;
 	/* A replica that requests again stops being a donor, and releases its donor. */
 	replica = gpe_replica_find(xfer, &addr);
@@ -110,7 +110,7 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 {
 	struct gpe_log_entry entry = { .op = GPE_OP_XFER_END,
 				       .n = 1,
-				       .gid = grp->gid };
+				       .grp_id = grp->grp_id };
 	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, port);
 
 	if (reason == GPE_XFER_END_DISCARD &&
@@ -386,7 +386,7 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 
 	while (!list_empty(&xfer->reqs)) {
 		struct gpe_log_entry entry = { .op = GPE_OP_XFER,
-					       .gid = xfer->grp->gid,
+					       .grp_id = xfer->grp->grp_id,
 					       .ident_len = GPE_TOKEN_LEN };
 
 		if (gpe_work_exhausted(&node->ctx))
@@ -405,7 +405,7 @@ static bool gpe_xfer_reqs_write(struct gpe_node *node,
 	return true;
 }
 
-void gpe_donor_pump(struct gpe_node *node)
+void gpe_donor_output(struct gpe_node *node)
 {
 	struct gpe_xfer_group *xfer, *next;
 

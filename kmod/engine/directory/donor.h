@@ -22,6 +22,6 @@ void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank);
 /* Free all state requests at the end of an epoch; the members will repeat them. */
 void gpe_donor_drop_requests(struct gpe_node *node);
 /* Assign donors to waiting recipients, and write the assignments to the log. */
-void gpe_donor_pump(struct gpe_node *node);
+void gpe_donor_output(struct gpe_node *node);
 
 #endif /* GPE_DIRECTORY_DONOR_H */

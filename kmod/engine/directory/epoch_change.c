@@ -244,7 +244,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 	gpe_locals_reset(node);
 	gpe_region_free_all(&node->ctx);
 	gpe_epoch_clear(node);
-	node->ctx.groups.next_gid = 0;
+	node->ctx.groups.next_grp_id = 0;
 	gpe_opening_end(node);
 	gpe_nodes_put(node->ctx.nodes);
 	node->ctx.nodes = NULL;
@@ -281,8 +281,8 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 	u32 i, gone = 0, clients = 0;
 	struct gpe_leave_iter out;
 
-	for (i = 0; i < gpe_users(old); i++)
-		if (gpe_rank_cached(&node->ctx, &gpe_user(old, i)->addr,
+	for (i = 0; i < gpe_participants(old); i++)
+		if (gpe_rank_cached(&node->ctx, &gpe_participant(old, i)->addr,
 				    &cache) < 0)
 			*(i < old->n ? &gone : &clients) += 1;
 	*ret = 0;
@@ -292,8 +292,8 @@ static struct gpe_view *gpe_view_purged(const struct gpe_node *node,
 		*ret = -ENOMEM;
 		return NULL;
 	}
-	for (i = 0; i < gpe_users(old); i++) {
-		const struct gpe_addr *addr = &gpe_user(old, i)->addr;
+	for (i = 0; i < gpe_participants(old); i++) {
+		const struct gpe_addr *addr = &gpe_participant(old, i)->addr;
 		bool leaves = gpe_rank_cached(&node->ctx, addr, &cache) < 0;
 
 		gpe_leave_next(&out, leaves,
@@ -399,15 +399,15 @@ static int gpe_open_slice(struct gpe_node *node)
 	int ret;
 
 	for (; !op->groups_done && left; left--) {
-		grp = gpe_group_after(&node->ctx, op->gid);
+		grp = gpe_group_after(&node->ctx, op->grp_id);
 		if (!grp) {
 			op->groups_done = true;
 			break;
 		}
-		op->gid = grp->gid;
+		op->grp_id = grp->grp_id;
 		/* A large group counts as several small groups. */
-		left -= min(left - 1,
-			    gpe_users(grp->latest) / GPE_LARGE_GROUP_DEFAULT);
+		left -= min(left - 1, gpe_participants(grp->latest) /
+					      GPE_LARGE_GROUP_DEFAULT);
 		ret = gpe_open_group(node, grp);
 		if (ret)
 			return ret;
@@ -443,7 +443,7 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume)
 	return 0;
 }
 
-bool gpe_epoch_pump(struct gpe_node *node)
+bool gpe_epoch_output(struct gpe_node *node)
 {
 	return !node->ctx.opening.active || node->ctx.state == GPE_ST_STOPPED ||
 	       !gpe_open_slice(node);

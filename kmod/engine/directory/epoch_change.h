@@ -24,7 +24,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val);
  */
 void gpe_epoch_drop(struct gpe_node *node);
 /*
- * Start opening the epoch node->ctx.ep; gpe_epoch_pump() continues. Members of
+ * Start opening the epoch node->ctx.ep; gpe_epoch_output() continues. Members of
  * departed nodes leave with GPE_REASON_NODE_LEFT if their rank in the closed
  * epoch is in @bye, otherwise with GPE_REASON_NODE_DOWN. With @resume,
  * suspended members are notified that they resume. Return 0 or -ENOMEM.
@@ -34,6 +34,6 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume);
  * Open the next slice of groups, if an epoch is opening. Return false if out of
  * memory.
  */
-bool gpe_epoch_pump(struct gpe_node *node);
+bool gpe_epoch_output(struct gpe_node *node);
 
 #endif /* GPE_DIRECTORY_EPOCH_CHANGE_H */

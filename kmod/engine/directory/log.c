@@ -132,9 +132,9 @@ static u32 gpe_log_validate_joins(struct gpe_node *node,
 				entry->range[i].rank = GPE_NO_RANK;
 	}
 	gpe_ranges_sort(&ranges, entry);
-	for (i = 0; i < gpe_users(old); i++) {
+	for (i = 0; i < gpe_participants(old); i++) {
 		const struct gpe_port_range *range = gpe_range_of(
-			node, &ranges, &gpe_user(old, i)->addr, &cache);
+			node, &ranges, &gpe_participant(old, i)->addr, &cache);
 
 		if (range)
 			known |= BIT_ULL(range - entry->range);
@@ -203,10 +203,10 @@ static struct gpe_view *gpe_view_with(struct gpe_node *node,
 		return NULL;
 	}
 	/* New members go between the old members and the clients. */
-	n = clients ? gpe_users(old) : old->n;
-	for (i = 0; i < gpe_users(old); i++)
+	n = clients ? gpe_participants(old) : old->n;
+	for (i = 0; i < gpe_participants(old); i++)
 		gpe_member_copy(&view->m[i < n ? i : i + n_new],
-				gpe_user(old, i));
+				gpe_participant(old, i));
 	for (i = 0; i < entry->n; i++) {
 		const struct gpe_port_range *range = &entry->range[i];
 
@@ -243,7 +243,7 @@ bool gpe_leave_begin(struct gpe_leave_iter *out, const struct gpe_group *grp,
 
 void gpe_leave_next(struct gpe_leave_iter *out, bool leaves, u16 reason)
 {
-	const struct gpe_member *from = gpe_user(out->old, out->i);
+	const struct gpe_member *from = gpe_participant(out->old, out->i);
 	struct gpe_member *m;
 
 	if (out->i++ >= out->old->n) {
@@ -270,8 +270,8 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 	struct gpe_range_index ranges;
 
 	gpe_ranges_sort(&ranges, entry);
-	for (i = 0; i < gpe_users(old); i++)
-		if (gpe_range_of(node, &ranges, &gpe_user(old, i)->addr,
+	for (i = 0; i < gpe_participants(old); i++)
+		if (gpe_range_of(node, &ranges, &gpe_participant(old, i)->addr,
 				 &cache))
 			*(i < old->n ? &left : &clients) += 1;
 	*ret = 0;
@@ -281,9 +281,9 @@ static struct gpe_view *gpe_view_without(const struct gpe_node *node,
 		*ret = -ENOMEM;
 		return NULL;
 	}
-	for (i = 0; i < gpe_users(old); i++) {
+	for (i = 0; i < gpe_participants(old); i++) {
 		const struct gpe_port_range *range = gpe_range_of(
-			node, &ranges, &gpe_user(old, i)->addr, &cache);
+			node, &ranges, &gpe_participant(old, i)->addr, &cache);
 
 		gpe_leave_next(&out, range, range ? range->reason : 0);
 	}
@@ -330,8 +330,8 @@ static struct gpe_view *gpe_view_for_xfer(const struct gpe_node *node,
 		*ret = good ? -ENOMEM : 0;
 		return NULL;
 	}
-	for (i = 0; i < gpe_users(old); i++)
-		gpe_member_copy(&view->m[i], gpe_user(old, i));
+	for (i = 0; i < gpe_participants(old); i++)
+		gpe_member_copy(&view->m[i], gpe_participant(old, i));
 	return view;
 }
 
@@ -374,16 +374,17 @@ static struct gpe_group *gpe_log_group(struct gpe_node *node,
 				       const struct gpe_log_entry *entry,
 				       int *ret)
 {
-	struct gpe_group *grp = gpe_group_by_gid(&node->ctx, entry->gid);
+	struct gpe_group *grp = gpe_group_by_id(&node->ctx, entry->grp_id);
 
 	*ret = 0;
 	if (grp)
 		return grp->dead ? NULL : grp;
 	if (!*entry->name || entry->op != GPE_OP_JOIN ||
-	    !gpe_gid_available(&node->ctx, entry->gid) ||
+	    !gpe_grp_id_available(&node->ctx, entry->grp_id) ||
 	    gpe_group_by_name(&node->ctx, entry->name))
 		return NULL;
-	grp = gpe_group_new(&node->ctx, entry->gid, entry->name, &entry->props);
+	grp = gpe_group_new(&node->ctx, entry->grp_id, entry->name,
+			    &entry->props);
 	if (!grp)
 		*ret = -ENOMEM;
 	return grp;
@@ -517,7 +518,8 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 		return ret;
 	}
 	created = !grp->latest->n;
-	gpe_work_add(&node->ctx, GPE_WORK_REQUEST + gpe_users(grp->latest));
+	gpe_work_add(&node->ctx,
+		     GPE_WORK_REQUEST + gpe_participants(grp->latest));
 	view = gpe_log_view(node, grp, entry, &ret);
 	if (!ret)
 		ret = gpe_log_xfers(node, grp, entry);
@@ -578,7 +580,7 @@ void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 		return;
 	s->deferred = false;
 	while ((msg = gpe_stream_next(s, msg))) {
-		/* gpe_dir_pump() continues in the next step. */
+		/* gpe_dir_output() continues in the next step. */
 		if (!node->ctx.draining && gpe_work_exhausted(&node->ctx)) {
 			node->dir.deferred_due = true;
 			return;

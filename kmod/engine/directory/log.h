@@ -24,7 +24,7 @@ static inline void gpe_log_poll(struct gpe_node *node)
 struct gpe_leave_iter {
 	const struct gpe_view *old;
 	struct gpe_view *view;
-	u32 i; /* next entry of old, as an index for gpe_user() */
+	u32 i; /* next entry of old, as an index for gpe_participant() */
 	u32 n; /* next slot in view->m[] for a member that stays */
 	u32 left; /* next slot for a member that leaves */
 	u32 clients; /* next slot for a client */

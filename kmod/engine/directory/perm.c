@@ -74,7 +74,8 @@ int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 				       .inc = epoch_node->inc,
 				       .port = req->port };
 
-	if (gpe_user_find(grp->latest, &addr) == gpe_users(grp->latest))
+	if (gpe_participant_find(grp->latest, &addr) ==
+	    gpe_participants(grp->latest))
 		return -ENOTCONN;
 	return gpe_may_change(&grp->props.perm, &req->props.perm,
 			      GPE_PERM_MASK(req->reason), req->uid,
@@ -89,7 +90,7 @@ bool gpe_perm_write(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	struct gpe_log_entry entry = {
 		.op = GPE_OP_PERM,
 		.n = 1,
-		.gid = grp->gid,
+		.grp_id = grp->grp_id,
 		.props = req->props,
 		.range[0] = { .port = req->port,
 			      .reason = req->reason,

@@ -252,7 +252,7 @@ static bool gpe_perm_handle(struct gpe_node *node, struct gpe_group *grp,
 
 	if (err) {
 		gpe_work_add(&node->ctx,
-			     gpe_users(grp->latest) / GPE_WORK_ENTRIES);
+			     gpe_participants(grp->latest) / GPE_WORK_ENTRIES);
 		return gpe_dir_reject(node, rank, req, err);
 	}
 	return gpe_batch_write(node, grp) &&
@@ -516,7 +516,7 @@ static bool gpe_local_will_request_state(const struct gpe_local *loc)
  * so that the reply arrives after them. Ignore members bound after the roll
  * call, or the reply could be delayed indefinitely.
  */
-static void gpe_rollcall_pump(struct gpe_node *node)
+static void gpe_rollcall_output(struct gpe_node *node)
 {
 	static const struct gpe_request reply = { .op = GPE_OP_ROLLCALL };
 	struct gpe_rollcall *rollcall = &node->dir.rollcall;
@@ -540,7 +540,7 @@ static void gpe_rollcall_pump(struct gpe_node *node)
 
 /* ---- per-step work ---- */
 
-static void gpe_reqs_pump(struct gpe_node *node)
+static void gpe_reqs_output(struct gpe_node *node)
 {
 	struct gpe_msg *msg, *next;
 	struct gpe_request req;
@@ -563,7 +563,7 @@ static void gpe_reqs_pump(struct gpe_node *node)
 	}
 }
 
-static void gpe_locals_pump(struct gpe_node *node)
+static void gpe_locals_output(struct gpe_node *node)
 {
 	struct list_head *due = &node->ctx.locals.work;
 	struct gpe_local *loc;
@@ -586,7 +586,7 @@ static void gpe_locals_pump(struct gpe_node *node)
 	}
 }
 
-void gpe_dir_pump(struct gpe_node *node)
+void gpe_dir_output(struct gpe_node *node)
 {
 	if (node->dir.deferred_due) {
 		node->dir.deferred_due = false;
@@ -597,16 +597,16 @@ void gpe_dir_pump(struct gpe_node *node)
 	gpe_dir_process_rejects(node);
 	if (!gpe_data_enabled(&node->ctx))
 		return;
-	gpe_reqs_pump(node);
-	gpe_locals_pump(node);
-	gpe_batches_pump(node);
+	gpe_reqs_output(node);
+	gpe_locals_output(node);
+	gpe_batches_output(node);
 	if (node->dir.rollcall.due)
-		gpe_rollcall_pump(node);
+		gpe_rollcall_output(node);
 	node->dir.xfer_reqs_due = false;
-	gpe_donor_pump(node);
+	gpe_donor_output(node);
 	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {
-		gpe_reqs_pump(node);
+		gpe_reqs_output(node);
 		gpe_log_poll(node);
 		gpe_dir_process_rejects(node);
 	}

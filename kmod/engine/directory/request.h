@@ -8,13 +8,13 @@
 
 /* Process the rejections received for requests of local members. */
 void gpe_dir_process_rejects(struct gpe_node *node);
-/* Handle GPE_EV_JOIN, _LEAVE and _XFER; gpe_dir_pump() sends the resulting requests. */
+/* Handle GPE_EV_JOIN, _LEAVE and _XFER; gpe_dir_output() sends the resulting requests. */
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
 void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
-/* Start replying to a roll call in the log; gpe_dir_pump() sends the reply. */
+/* Start replying to a roll call in the log; gpe_dir_output() sends the reply. */
 void gpe_rollcall_rx(struct gpe_node *node);
-/* Return true if gpe_dir_pump() has work. */
+/* Return true if gpe_dir_output() has work. */
 static inline bool gpe_dir_pending(const struct gpe_node *node)
 {
 	return node->dir.deferred_due || node->dir.xfer_reqs_due ||
@@ -28,7 +28,7 @@ static inline bool gpe_dir_pending(const struct gpe_node *node)
 }
 
 /* Send local requests and, on the coordinator, turn requests into log entries. */
-void gpe_dir_pump(struct gpe_node *node);
+void gpe_dir_output(struct gpe_node *node);
 void gpe_dir_timer(struct gpe_node *node);
 /* Arm the retry timer, after memory or window space was short. */
 void gpe_dir_retry(struct gpe_node *node);

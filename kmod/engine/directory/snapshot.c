@@ -17,7 +17,7 @@
  * entries.
  */
 struct gpe_w_dir {
-	__be64 next_gid;
+	__be64 next_grp_id;
 	__be64 last_index;
 	__be32 n_groups;
 	__be32 n_entries;
@@ -27,7 +27,7 @@ struct gpe_w_dir {
 
 /* Followed by the name, members, clients, a __be16 replica count and the replicas. */
 struct gpe_w_group {
-	__be64 gid;
+	__be64 grp_id;
 	struct gpe_w_vid id;
 	u8 name_len;
 	u8 zero;
@@ -87,18 +87,18 @@ static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 	return msg;
 }
 
-/* Serialize gpe_user(@view, @i) at @p. Return the number of bytes written. */
+/* Serialize gpe_participant(@view, @i) at @p. Return the number of bytes written. */
 static u32 gpe_snap_member(const struct gpe_node *node,
 			   const struct gpe_view *view, u32 i,
 			   struct gpe_rank_cache *cache, u8 *p)
 {
 	struct gpe_w_member *w = (void *)p;
-	const struct gpe_member *m = gpe_user(view, i);
+	const struct gpe_member *m = gpe_participant(view, i);
 
 	w->rank = gpe_rank_cached(&node->ctx, &m->addr, cache);
 	w->port = cpu_to_be32(m->addr.port);
 	p += GPE_LEN(member);
-	if (i && m->ident && m->ident == gpe_user(view, i - 1)->ident) {
+	if (i && m->ident && m->ident == gpe_participant(view, i - 1)->ident) {
 		*p = GPE_SNAP_SAME;
 		return GPE_LEN(member) + 1;
 	}
@@ -112,7 +112,7 @@ static u32 gpe_snap_members(const struct gpe_node *node,
 	u8 p[GPE_LEN(member) + GPE_IDENT_LEN];
 	u32 i, size = 0;
 
-	for (i = 0; i < gpe_users(view); i++)
+	for (i = 0; i < gpe_participants(view); i++)
 		size += gpe_snap_member(node, view, i, &cache, p);
 	return size;
 }
@@ -135,12 +135,12 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_entries)
 	struct gpe_group *grp;
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
-	u64 gid = 0;
+	u64 grp_id = 0;
 
 	*n_groups = 0;
 	*n_entries = 0;
-	while ((grp = gpe_group_after(&node->ctx, gid))) {
-		gid = grp->gid;
+	while ((grp = gpe_group_after(&node->ctx, grp_id))) {
+		grp_id = grp->grp_id;
 		if (grp->dead)
 			continue;
 		size += GPE_LEN(group) + strlen(grp->name) +
@@ -190,7 +190,7 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 	const struct gpe_view *view = grp->latest;
 	u32 name_len = strlen(grp->name), i;
 
-	w->gid = cpu_to_be64(grp->gid);
+	w->grp_id = cpu_to_be64(grp->grp_id);
 	w->id = gpe_vid_to_wire(view->id);
 	w->name_len = name_len;
 	w->n = cpu_to_be16(view->n);
@@ -200,7 +200,7 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 	p += GPE_LEN(group);
 	memcpy(p, grp->name, name_len);
 	p += name_len;
-	for (i = 0; i < gpe_users(view); i++)
+	for (i = 0; i < gpe_participants(view); i++)
 		p += gpe_snap_member(node, view, i, &cache, p);
 	return gpe_snap_replicas_put(grp, p);
 }
@@ -223,7 +223,7 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 	struct gpe_group *grp;
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
-	u64 gid = 0;
+	u64 grp_id = 0;
 	struct gpe_w_dir *w;
 	u8 *buf, *p;
 
@@ -231,14 +231,14 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 	if (!buf)
 		return NULL;
 	w = (void *)buf;
-	w->next_gid = cpu_to_be64(node->ctx.groups.next_gid);
+	w->next_grp_id = cpu_to_be64(node->ctx.groups.next_grp_id);
 	w->last_index = cpu_to_be64(node->ctx.last_index);
 	w->n_groups = cpu_to_be32(n_groups);
 	w->n_entries = cpu_to_be32(n_entries);
 	w->n_nodes = cpu_to_be32(node->ctx.ep.n);
 	p = gpe_snap_nodes(node, w->node);
-	while ((grp = gpe_group_after(&node->ctx, gid))) {
-		gid = grp->gid;
+	while ((grp = gpe_group_after(&node->ctx, grp_id))) {
+		grp_id = grp->grp_id;
 		if (!grp->dead)
 			p = gpe_snap_put(node, grp, p);
 	}
@@ -289,7 +289,7 @@ static int gpe_snap_members_get(const struct gpe_node *node,
 {
 	u32 i, used = 0;
 
-	for (i = 0; i < gpe_users(view); i++) {
+	for (i = 0; i < gpe_participants(view); i++) {
 		int ret = gpe_snap_member_get(node, view, i, p + used,
 					      len - used);
 
@@ -358,7 +358,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 		return -EINVAL;
 	memcpy(name, p + GPE_LEN(group), name_len);
 	if (gpe_group_by_name(&node->ctx, name) ||
-	    !gpe_gid_available(&node->ctx, be64_to_cpu(w->gid)))
+	    !gpe_grp_id_available(&node->ctx, be64_to_cpu(w->grp_id)))
 		return -EINVAL;
 	gpe_props_decode(&props, &w->props);
 	view = gpe_view_new(n, 0, clients);
@@ -366,7 +366,7 @@ static int gpe_snap_group(struct gpe_node *node, const u8 *p, u32 len)
 		return -ENOMEM;
 	used = gpe_snap_members_get(node, view, p + head, len - head);
 	grp = used < 0 ? NULL :
-			 gpe_group_new(&node->ctx, be64_to_cpu(w->gid), name,
+			 gpe_group_new(&node->ctx, be64_to_cpu(w->grp_id), name,
 				       &props);
 	if (!grp) {
 		gpe_view_put(view);
@@ -402,12 +402,12 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 {
 	const struct gpe_w_dir *w = (const void *)p;
 	u32 n, off = GPE_LEN(dir);
-	u64 next_gid;
+	u64 next_grp_id;
 	int ret;
 
 	if (len < GPE_LEN(dir))
 		return -EINVAL;
-	next_gid = be64_to_cpu(w->next_gid);
+	next_grp_id = be64_to_cpu(w->next_grp_id);
 	n = be32_to_cpu(w->n_nodes);
 	if (n > GPE_NODES_MAX || len < GPE_LEN(dir) + n * GPE_LEN(node))
 		return -EINVAL;
@@ -435,8 +435,9 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 			return ret;
 		off += ret;
 	}
-	/* Creating the groups has advanced next_gid, which must never decrease. */
-	node->ctx.groups.next_gid = max(node->ctx.groups.next_gid, next_gid);
+	/* Creating the groups has advanced next_grp_id, which must never decrease. */
+	node->ctx.groups.next_grp_id =
+		max(node->ctx.groups.next_grp_id, next_grp_id);
 	return gpe_snap_entries(node, p + off, len - off,
 				be32_to_cpu(w->n_entries),
 				be64_to_cpu(w->last_index));

@@ -549,7 +549,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	for (i = 0; i < pkt->credit.n; i++) {
 		struct gpe_group *grp =
-			gpe_group_by_gid(ctx, pkt->credit.c[i].gid);
+			gpe_group_by_id(ctx, pkt->credit.c[i].grp_id);
 		struct gpe_credit *cr = NULL;
 
 		/*
@@ -557,7 +557,7 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 		 * skip unopened groups. The peer retransmits its requests.
 		 */
 		if (grp &&
-		    !(ctx->opening.active && grp->gid > ctx->opening.gid))
+		    !(ctx->opening.active && grp->grp_id > ctx->opening.grp_id))
 			cr = gpe_credit_find(grp, pkt->src, pkt->src_inc);
 		if (!cr || cr->since_index != pkt->credit.c[i].since_index)
 			continue;
@@ -583,7 +583,7 @@ static void gpe_credit_put(const struct gpe_ctx *ctx,
 {
 	struct gpe_w_credit *w = &body->entry[i];
 
-	w->gid = cpu_to_be64(cr->grp->gid);
+	w->grp_id = cpu_to_be64(cr->grp->grp_id);
 	w->since_index = cpu_to_be64(cr->since_index);
 	w->limit =
 		cpu_to_be64(request ? cr->tx_bytes : gpe_credit_rx_limit(cr));
@@ -629,7 +629,7 @@ static bool gpe_credit_reachable(const struct gpe_ctx *ctx,
  * Send the queued credit updates; consecutive updates for one node share a
  * packet. Return false if the output is full.
  */
-static bool gpe_credit_update_pump(struct gpe_ctx *ctx)
+static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 {
 	while (!list_empty(&ctx->credit.updates)) {
 		struct gpe_credit *cr = list_first_entry(
@@ -682,7 +682,7 @@ static u64 gpe_credit_rtx_interval(const struct gpe_ctx *ctx,
 }
 
 /* Send the credit requests that are due. Return false if the output is full. */
-static bool gpe_credit_request_pump(struct gpe_ctx *ctx)
+static bool gpe_credit_request_output(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr, *next;
 	u64 at = U64_MAX;
@@ -731,19 +731,20 @@ void gpe_credit_timer(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr;
 
-	/* Repeat GPE_CREDIT_HELD. gpe_credit_pump() retransmits requests in this step. */
+	/* Repeat GPE_CREDIT_HELD. gpe_credit_output() retransmits requests in this step. */
 	list_for_each_entry(cr, &ctx->credit.grants, grant_link)
 		gpe_credit_queue_update(ctx, cr);
 }
 
-void gpe_credit_pump(struct gpe_ctx *ctx)
+void gpe_credit_output(struct gpe_ctx *ctx)
 {
 	if (!gpe_data_enabled(ctx))
 		return;
-	if (gpe_credit_update_pump(ctx) && !list_empty(&ctx->credit.requests)) {
+	if (gpe_credit_update_output(ctx) &&
+	    !list_empty(&ctx->credit.requests)) {
 		/* Avoid a scan in every step: thousands of groups may be blocked. */
 		if (ctx->now >= ctx->credit.request_ns)
-			gpe_credit_request_pump(ctx);
+			gpe_credit_request_output(ctx);
 		else
 			gpe_timer_reduce(ctx, &ctx->credit.timer,
 					 ctx->credit.request_ns);

@@ -110,7 +110,7 @@ u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
 
 	/* The sender of a client message or of an RPC is looked up in the view. */
 	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_RPC))
-		work += gpe_users(st->view) / GPE_WORK_ENTRIES;
+		work += gpe_participants(st->view) / GPE_WORK_ENTRIES;
 	return work;
 }
 

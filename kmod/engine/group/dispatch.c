@@ -37,7 +37,7 @@ static struct gpe_stage *gpe_dispatch_stage(struct gpe_ctx *ctx,
 					    struct gpe_region *rgn,
 					    const struct gpe_msg *msg)
 {
-	struct gpe_group *grp = gpe_group_by_gid(ctx, msg->gid);
+	struct gpe_group *grp = gpe_group_by_id(ctx, msg->grp_id);
 	struct gpe_stage *st = grp ? gpe_stage_find(ctx, grp, &msg->vid) : NULL;
 
 	if (st && (!gpe_set_equal(st->region, rgn->mask) ||
@@ -92,7 +92,7 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			       struct gpe_msg *msg)
 {
-	struct gpe_group *grp = gpe_group_by_gid(ctx, msg->gid);
+	struct gpe_group *grp = gpe_group_by_id(ctx, msg->grp_id);
 	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
 	struct gpe_stage *st;
 
@@ -122,7 +122,7 @@ static enum gpe_verdict gpe_dispatch_unicast(struct gpe_ctx *ctx,
 	/* Skip our own unicast to a member on another node. */
 	if (msg->rank == ctx->ep.self && rgn->n > 1)
 		return GPE_DISPATCHED;
-	grp = gpe_group_by_gid(ctx, msg->gid);
+	grp = gpe_group_by_id(ctx, msg->grp_id);
 	if (!grp || list_empty(&grp->stages)) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
@@ -161,7 +161,7 @@ static enum gpe_verdict gpe_dispatch_open(struct gpe_ctx *ctx,
 
 	if (gpe_ahead_of_log(ctx, &vid))
 		return GPE_DEFERRED;
-	grp = gpe_group_by_gid(ctx, be64_to_cpu(w->gid));
+	grp = gpe_group_by_id(ctx, be64_to_cpu(w->grp_id));
 	st = grp ? gpe_stage_find(ctx, grp, &vid) : NULL;
 	if (st) {
 		gpe_set_add(&st->opens, msg->rank);

@@ -172,7 +172,7 @@ static bool gpe_group_awaits_dead(const struct gpe_ctx *ctx,
 {
 	const struct gpe_group *old = gpe_group_first_dead(ctx, grp->name);
 
-	for (; old && old->gid < grp->gid; old = gpe_group_next_dead(old))
+	for (; old && old->grp_id < grp->grp_id; old = gpe_group_next_dead(old))
 		if (old->host && old->host == grp->host)
 			return true;
 	return false;
@@ -196,7 +196,7 @@ static void gpe_group_schedule_successors(struct gpe_ctx *ctx,
  * Emit the pending GPE_ACT_GONE actions. No later action refers to the host
  * object of such a member, or of a group that has lost its last local member.
  */
-static void gpe_gone_pump(struct gpe_ctx *ctx)
+static void gpe_gone_output(struct gpe_ctx *ctx)
 {
 	struct gpe_local *loc, *next;
 	struct gpe_act *act;
@@ -259,13 +259,14 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 		next->prev_done = true;
 		if (next->silent)
 			next->position = st->position;
-		gpe_work_add(ctx, gpe_users(st->view) / GPE_WORK_ENTRIES);
+		gpe_work_add(ctx,
+			     gpe_participants(st->view) / GPE_WORK_ENTRIES);
 		gpe_stage_free(ctx, st);
 	}
 }
 
 /* Deliver the "suspended" and "resumed" records; this runs in every node state. */
-static bool gpe_quorum_recs_pump(struct gpe_ctx *ctx)
+static bool gpe_quorum_recs_output(struct gpe_ctx *ctx)
 {
 	while (!list_empty(&ctx->quorum_recs)) {
 		struct gpe_quorum_rec *qrec = list_first_entry(
@@ -282,7 +283,7 @@ static bool gpe_quorum_recs_pump(struct gpe_ctx *ctx)
 	return true;
 }
 
-static void gpe_wake_pump(struct gpe_ctx *ctx)
+static void gpe_wake_output(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp, *next;
 	bool pending = false;
@@ -312,17 +313,17 @@ static void gpe_wake_pump(struct gpe_ctx *ctx)
 	ctx->groups.wake_due = pending;
 }
 
-void gpe_group_pump(struct gpe_ctx *ctx)
+void gpe_group_output(struct gpe_ctx *ctx)
 {
 	u32 budget = 0;
 
-	if (!gpe_quorum_recs_pump(ctx))
+	if (!gpe_quorum_recs_output(ctx))
 		return;
 	if (gpe_data_enabled(ctx)) {
 		if (gpe_markers_pending(ctx))
 			gpe_markers_send(ctx);
 		if (!list_empty(&ctx->seq_regions))
-			gpe_sequencer_pump(ctx);
+			gpe_sequencer_output(ctx);
 		gpe_dispatch_poll(ctx);
 		while (!list_empty(&ctx->groups.work)) {
 			struct gpe_group *grp = list_first_entry(
@@ -344,8 +345,8 @@ void gpe_group_pump(struct gpe_ctx *ctx)
 			gpe_markers_send(ctx);
 		gpe_dispatch_poll(ctx);
 	}
-	gpe_gone_pump(ctx);
-	gpe_wake_pump(ctx);
+	gpe_gone_output(ctx);
+	gpe_wake_output(ctx);
 }
 
 /* Return true if any member on the list @locals has received its first view. */
@@ -365,7 +366,7 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 
 	/* Groups not yet opened in this epoch have not resumed, and stay suspended. */
 	ctx->opening.resume = false;
-	for (; grp; grp = gpe_group_next_by_gid(grp))
+	for (; grp; grp = gpe_group_next_by_id(grp))
 		if (grp->host && !grp->suspended &&
 		    (gpe_any_has_view(&grp->locals) ||
 		     gpe_any_has_view(&grp->clients)))

@@ -10,6 +10,6 @@ struct gpe_ctx;
 /* Notify the local members of all groups that the node is suspended. */
 void gpe_groups_suspend(struct gpe_ctx *ctx);
 /* Run the pending work of all groups, until the output is full. */
-void gpe_group_pump(struct gpe_ctx *ctx);
+void gpe_group_output(struct gpe_ctx *ctx);
 
 #endif /* GPE_GROUP_INSTALL_H */

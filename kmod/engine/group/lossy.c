@@ -74,7 +74,7 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 	msg->flags = l->flags;
 	msg->n_received = 1;
 	msg->len = l->len;
-	msg->gid = l->gid;
+	msg->grp_id = l->grp_id;
 	msg->vid = l->vid;
 	msg->user_vid = st->visible_vid;
 	msg->lamport = l->lamport;
@@ -176,7 +176,7 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_set others = gpe_set_minus(to, gpe_set_of(ctx->ep.self));
 	struct gpe_lossy_seq *seq = gpe_lossy_seq(st);
 	struct gpe_lossy l = {
-		.gid = grp->gid,
+		.grp_id = grp->grp_id,
 		.vid = st->vid,
 		.port = (*ev->handle)->port,
 		.flags = flags,
@@ -223,7 +223,7 @@ void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return;
 	}
-	grp = gpe_group_by_gid(ctx, pkt->lossy.gid);
+	grp = gpe_group_by_id(ctx, pkt->lossy.grp_id);
 	st = grp ? gpe_stage_current(ctx, grp) : NULL;
 	if (!st || gpe_vid_cmp(&st->vid, &pkt->lossy.vid) || rank < 0 ||
 	    (u32)rank == ctx->ep.self || !gpe_set_has(st->mask, rank)) {

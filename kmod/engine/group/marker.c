@@ -54,7 +54,7 @@ static bool gpe_open_write(struct gpe_ctx *ctx, struct gpe_stage *st)
 	if (!msg)
 		return false;
 	*(struct gpe_w_open *)msg->inl = (struct gpe_w_open){
-		.gid = cpu_to_be64(st->grp->gid),
+		.grp_id = cpu_to_be64(st->grp->grp_id),
 		.index = cpu_to_be64(st->index),
 	};
 	msg->inl_len = GPE_LEN(open);

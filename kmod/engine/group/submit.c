@@ -63,13 +63,13 @@ static int gpe_submit_dst(const struct gpe_ctx *ctx, struct gpe_group *grp,
 	const struct gpe_view *view = grp->latest;
 	u32 i = grp->dst_hint, left;
 
-	for (left = gpe_users(view); left; left--, i++) {
+	for (left = gpe_participants(view); left; left--, i++) {
 		const struct gpe_addr *addr;
 		int rank;
 
-		if (i >= gpe_users(view))
+		if (i >= gpe_participants(view))
 			i = 0;
-		addr = &gpe_user(view, i)->addr;
+		addr = &gpe_participant(view, i)->addr;
 		if (addr->port != dst->port || addr->node != dst->node ||
 		    addr->inc != dst->inc)
 			continue;
@@ -127,7 +127,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->frag_len = max_t(u32, DIV_ROUND_UP(ev->len, n_frags),
 			      GPE_FRAG_MIN - GPE_FRAG_VEC);
 	msg->len = ev->len;
-	msg->gid = grp->gid;
+	msg->grp_id = grp->grp_id;
 	msg->vid = grp->latest->stamp;
 	msg->lamport = ++ctx->lamport;
 	msg->sender.node = ctx->cfg.id;
@@ -360,8 +360,8 @@ static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 	u64 found = 0;
 
 	gpe_dsts_hash(ev, set);
-	for (i = 0; i < gpe_users(view) && left; i++) {
-		const struct gpe_addr *addr = &gpe_user(view, i)->addr;
+	for (i = 0; i < gpe_participants(view) && left; i++) {
+		const struct gpe_addr *addr = &gpe_participant(view, i)->addr;
 		int at = gpe_dsts_index(ev, set, addr), rank = -ENOENT;
 
 		/* A forged snapshot can list a member twice. */

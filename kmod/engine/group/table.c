@@ -12,19 +12,18 @@
 #include "group/stage.h"
 #include "group/unread.h"
 
-
-static int gpe_gid_cmp(const void *key, const struct rb_node *at)
+static int gpe_grp_id_cmp(const void *key, const struct rb_node *at)
 {
 	u64 a = *(const u64 *)key,
-	    b = rb_entry(at, struct gpe_group, by_gid)->gid;
+	    b = rb_entry(at, struct gpe_group, by_grp_id)->grp_id;
 
 	return a == b ? 0 : a < b ? -1 : 1;
 }
 
-/* Comparator for rb_find_first(): match all groups with an id above *@gid. */
-static int gpe_gid_above(const void *gid, const struct rb_node *at)
+/* Comparator for rb_find_first(): match all groups with an id above *@grp_id. */
+static int gpe_grp_id_above(const void *grp_id, const struct rb_node *at)
 {
-	return gpe_gid_cmp(gid, at) >= 0;
+	return gpe_grp_id_cmp(grp_id, at) >= 0;
 }
 
 static int gpe_name_cmp(const void *name, const struct rb_node *at)
@@ -32,10 +31,11 @@ static int gpe_name_cmp(const void *name, const struct rb_node *at)
 	return strcmp(name, rb_entry(at, struct gpe_group, by_name)->name);
 }
 
-struct gpe_group *gpe_group_by_gid(const struct gpe_ctx *ctx, u64 gid)
+struct gpe_group *gpe_group_by_id(const struct gpe_ctx *ctx, u64 grp_id)
 {
-	return rb_entry_safe(rb_find(&gid, &ctx->groups.by_gid, gpe_gid_cmp),
-			     struct gpe_group, by_gid);
+	return rb_entry_safe(rb_find(&grp_id, &ctx->groups.by_grp_id,
+				     gpe_grp_id_cmp),
+			     struct gpe_group, by_grp_id);
 }
 
 struct gpe_group *gpe_group_by_name(const struct gpe_ctx *ctx, const char *name)
@@ -44,16 +44,17 @@ struct gpe_group *gpe_group_by_name(const struct gpe_ctx *ctx, const char *name)
 			     struct gpe_group, by_name);
 }
 
-struct gpe_group *gpe_group_after(const struct gpe_ctx *ctx, u64 gid)
+struct gpe_group *gpe_group_after(const struct gpe_ctx *ctx, u64 grp_id)
 {
-	return rb_entry_safe(rb_find_first(&gid, &ctx->groups.by_gid,
-					   gpe_gid_above),
-			     struct gpe_group, by_gid);
+	return rb_entry_safe(rb_find_first(&grp_id, &ctx->groups.by_grp_id,
+					   gpe_grp_id_above),
+			     struct gpe_group, by_grp_id);
 }
 
-struct gpe_group *gpe_group_next_by_gid(const struct gpe_group *grp)
+struct gpe_group *gpe_group_next_by_id(const struct gpe_group *grp)
 {
-	return rb_entry_safe(rb_next(&grp->by_gid), struct gpe_group, by_gid);
+	return rb_entry_safe(rb_next(&grp->by_grp_id), struct gpe_group,
+			     by_grp_id);
 }
 
 struct gpe_group *gpe_group_first_dead(const struct gpe_ctx *ctx,
@@ -81,25 +82,25 @@ static bool gpe_name_less(struct rb_node *a, const struct rb_node *b)
 	const struct gpe_group *y = rb_entry(b, struct gpe_group, by_name);
 	int c = strcmp(x->name, y->name);
 
-	return c ? c < 0 : x->gid < y->gid;
+	return c ? c < 0 : x->grp_id < y->grp_id;
 }
 
-static bool gpe_gid_less(struct rb_node *a, const struct rb_node *b)
+static bool gpe_grp_id_less(struct rb_node *a, const struct rb_node *b)
 {
-	return rb_entry(a, struct gpe_group, by_gid)->gid <
-	       rb_entry(b, struct gpe_group, by_gid)->gid;
+	return rb_entry(a, struct gpe_group, by_grp_id)->grp_id <
+	       rb_entry(b, struct gpe_group, by_grp_id)->grp_id;
 }
 
 static void gpe_group_link(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
-	rb_add(&grp->by_gid, &ctx->groups.by_gid, gpe_gid_less);
+	rb_add(&grp->by_grp_id, &ctx->groups.by_grp_id, gpe_grp_id_less);
 	ctx->groups.n++;
 	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 }
 
-struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 gid, const char *name,
-				const struct gpe_props *props)
+struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
+				const char *name, const struct gpe_props *props)
 {
 	struct gpe_group *grp = gpe_alloc(sizeof(*grp));
 
@@ -120,15 +121,15 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 gid, const char *name,
 	INIT_LIST_HEAD(&grp->credit.entries);
 	INIT_LIST_HEAD(&grp->blocked_link);
 	grp->credit.limits = RB_ROOT;
-	grp->gid = gid;
+	grp->grp_id = grp_id;
 	grp->props = *props;
 	grp->credit.grant_rank = 0xff;
 	grp->credit.limit = U32_MAX;
 	gpe_grant_set_window(grp);
 	memcpy(grp->name, name, strlen(name));
 	gpe_group_link(ctx, grp);
-	if (gid >= ctx->groups.next_gid)
-		ctx->groups.next_gid = gid + 1;
+	if (grp_id >= ctx->groups.next_grp_id)
+		ctx->groups.next_grp_id = grp_id + 1;
 	return grp;
 }
 
@@ -158,7 +159,7 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_xfer_group_free(ctx, grp);
 	rb_erase(&grp->by_name,
 		 grp->dead ? &ctx->groups.dying : &ctx->groups.by_name);
-	rb_erase(&grp->by_gid, &ctx->groups.by_gid);
+	rb_erase(&grp->by_grp_id, &ctx->groups.by_grp_id);
 	list_del(&grp->work);
 	list_del(&grp->blocked_link);
 	gpe_unread_detach(ctx, grp);
@@ -176,9 +177,10 @@ void gpe_group_reap(struct gpe_ctx *ctx, struct gpe_group *grp)
 		gpe_group_free(ctx, grp);
 }
 
-bool gpe_gid_available(const struct gpe_ctx *ctx, u64 gid)
+bool gpe_grp_id_available(const struct gpe_ctx *ctx, u64 grp_id)
 {
-	return gid && gid < GPE_EPOCH_LIMIT && !gpe_group_by_gid(ctx, gid);
+	return grp_id && grp_id < GPE_EPOCH_LIMIT &&
+	       !gpe_group_by_id(ctx, grp_id);
 }
 
 

@@ -22,9 +22,9 @@ struct gpe_unread;
  */
 struct gpe_group {
 	struct rb_node by_name; /* in ctx->groups.by_name, or .dying if dead */
-	struct rb_node by_gid;
+	struct rb_node by_grp_id;
 	struct list_head work; /* on ctx->groups.work */
-	u64 gid; /* group id, assigned by the coordinator; never reused */
+	u64 grp_id; /* group id, assigned by the coordinator; never reused */
 	struct gpe_props props;
 	struct gpe_view *latest; /* view as of the last applied log entry */
 	struct gpe_set mask; /* nodes with members or clients in latest */
@@ -78,7 +78,7 @@ static inline bool gpe_group_no_locals(const struct gpe_group *grp)
 	return list_empty(&grp->locals) && list_empty(&grp->clients);
 }
 
-/* Schedule @grp for gpe_group_pump(). */
+/* Schedule @grp for gpe_group_output(). */
 static inline void gpe_group_schedule(struct gpe_ctx *ctx,
 				      struct gpe_group *grp)
 {
@@ -90,26 +90,27 @@ static inline void gpe_group_schedule(struct gpe_ctx *ctx,
 void gpe_group_wake_all(struct gpe_ctx *ctx);
 /* Wake the senders that may be blocked on the send window of @rgn, which has opened. */
 void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn);
-struct gpe_group *gpe_group_by_gid(const struct gpe_ctx *ctx, u64 gid);
+struct gpe_group *gpe_group_by_id(const struct gpe_ctx *ctx, u64 grp_id);
 struct gpe_group *gpe_group_by_name(const struct gpe_ctx *ctx,
 				    const char *name);
-/* Return the group with the lowest id above @gid, or NULL. */
-struct gpe_group *gpe_group_after(const struct gpe_ctx *ctx, u64 gid);
+/* Return the group with the lowest id above @grp_id, or NULL. */
+struct gpe_group *gpe_group_after(const struct gpe_ctx *ctx, u64 grp_id);
 /* Return the next group in id order, or NULL. The walk must not free groups. */
-struct gpe_group *gpe_group_next_by_gid(const struct gpe_group *grp);
+struct gpe_group *gpe_group_next_by_id(const struct gpe_group *grp);
 /* Return the oldest dead group called @name that is not freed yet, or NULL. */
 struct gpe_group *gpe_group_first_dead(const struct gpe_ctx *ctx,
 				       const char *name);
 /* Return the next dead group with the same name as @grp, or NULL. */
 struct gpe_group *gpe_group_next_dead(const struct gpe_group *grp);
 /* Create an empty group. Return NULL if out of memory. */
-struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 gid, const char *name,
+struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
+				const char *name,
 				const struct gpe_props *props);
 /* Replace @grp->latest with @view, consuming the caller's reference. */
 void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 			struct gpe_view *view);
-/* Return true if @gid, which comes from the network, is in range and unused. */
-bool gpe_gid_available(const struct gpe_ctx *ctx, u64 gid);
+/* Return true if @grp_id, which comes from the network, is in range and unused. */
+bool gpe_grp_id_available(const struct gpe_ctx *ctx, u64 grp_id);
 /* Mark @grp as dead. Its name is reusable at once; gpe_group_reap() frees the group. */
 void gpe_group_set_dead(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp);

@@ -154,7 +154,7 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
-void gpe_sequencer_pump(struct gpe_ctx *ctx)
+void gpe_sequencer_output(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn, *next;
 

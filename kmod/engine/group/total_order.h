@@ -24,7 +24,7 @@ void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 /* Apply the order records of @rgn, up to the first that needs a missing message. */
 void gpe_order_apply(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Write the pending order records of the regions in which this node is sequencer. */
-void gpe_sequencer_pump(struct gpe_ctx *ctx);
+void gpe_sequencer_output(struct gpe_ctx *ctx);
 /* Apply all remaining order records at the end of an epoch, skipping missing messages. */
 void gpe_order_finish(struct gpe_ctx *ctx);
 

@@ -48,7 +48,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 	msg->len = it->total;
 	msg->epoch = ctx->ep.epoch;
 	msg->first_seq = first;
-	msg->gid = it->gid;
+	msg->grp_id = it->grp_id;
 	msg->vid = it->vid;
 	msg->sender.node = ctx->ep.nodes[origin].id;
 	msg->sender.inc = ctx->ep.nodes[origin].inc;

@@ -228,7 +228,7 @@ void gpe_region_free_all(struct gpe_ctx *ctx);
 /* Raise the events @flags (enum gpe_region_pending) for group/. */
 void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u8 flags);
-/* Queue @rgn for gpe_region_pump(): it has packets to send. */
+/* Queue @rgn for gpe_region_output(): it has packets to send. */
 void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Set the region's timer to the earliest of its timeouts. */
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);

@@ -281,7 +281,7 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	       gpe_tx_retransmits(ctx, rgn, false) && gpe_tx_new(ctx, rgn);
 }
 
-void gpe_region_pump(struct gpe_ctx *ctx)
+void gpe_region_output(struct gpe_ctx *ctx)
 {
 	/* Keep the work queued while the node revalidates or opens its epoch. */
 	if (ctx->state == GPE_ST_NORMAL && !gpe_data_enabled(ctx))

@@ -130,7 +130,7 @@ bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)
 	return msg->type == it->type && msg->level == it->level &&
 	       msg->n_frags == it->n_frags && msg->len == it->total &&
 	       (it->n_frags == 1 || msg->frag_len == it->frag_len) &&
-	       msg->gid == it->gid && msg->sender.port == it->port;
+	       msg->grp_id == it->grp_id && msg->sender.port == it->port;
 }
 
 void gpe_stream_advance(struct gpe_stream *s)

@@ -103,7 +103,7 @@ struct gpe_w_stream {
 } __packed;
 
 struct gpe_w_credit {
-	__be64 gid;
+	__be64 grp_id;
 	__be64 since_index;
 	__be64 limit;
 	__be32 serial;
@@ -121,7 +121,7 @@ struct gpe_w_credits {
 } __packed;
 
 struct gpe_w_lossy {
-	__be64 gid;
+	__be64 grp_id;
 	struct gpe_w_vid vid;
 	__be64 nr;
 	__be64 lamport;
@@ -144,7 +144,7 @@ struct gpe_w_msg {
 	u8 level;		/* and flags */
 	__be16 ext_len;
 	__be32 len;
-	__be64 gid;
+	__be64 grp_id;
 	struct gpe_w_vid vid;
 	__be32 port;
 } __packed;
@@ -184,7 +184,7 @@ struct gpe_w_order {
 } __packed;
 
 struct gpe_w_open {
-	__be64 gid;
+	__be64 grp_id;
 	__be64 index;
 } __packed;
 
@@ -241,7 +241,7 @@ struct gpe_w_log {
 	u8 n;
 	u8 ident_len;
 	__be64 index;
-	__be64 gid;
+	__be64 grp_id;
 } __packed;
 
 struct gpe_w_port_range {

@@ -32,7 +32,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	if (len != sizeof(*head) + body->n * sizeof(*w))
 		return GPE_CNT_DROP_SHORT + 1;
 	for (i = 0; i < body->n; i++, w++) {
-		body->c[i].gid = be64_to_cpu(w->gid);
+		body->c[i].grp_id = be64_to_cpu(w->grp_id);
 		body->c[i].since_index = be64_to_cpu(w->since_index);
 		body->c[i].limit = be64_to_cpu(w->limit);
 		body->c[i].serial = be32_to_cpu(w->serial);
@@ -298,7 +298,7 @@ u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p)
 	w->n = log->n;
 	w->ident_len = log->ident_len;
 	w->index = cpu_to_be64(log->index);
-	w->gid = cpu_to_be64(log->gid);
+	w->grp_id = cpu_to_be64(log->grp_id);
 	if (name_len) {
 		gpe_props_encode(&log->props, (void *)at);
 		memcpy(at + GPE_PROPS_LEN, log->name, name_len);
@@ -327,7 +327,7 @@ void gpe_log_decode(struct gpe_log_entry *log, const u8 *p)
 	log->n = w->n;
 	log->ident_len = w->ident_len;
 	log->index = be64_to_cpu(w->index);
-	log->gid = be64_to_cpu(w->gid);
+	log->grp_id = be64_to_cpu(w->grp_id);
 	if (w->name_len) {
 		gpe_props_decode(&log->props, (const void *)at);
 		memcpy(log->name, at + GPE_PROPS_LEN, w->name_len);
@@ -401,7 +401,7 @@ bool gpe_log_check(const u8 *p, u32 len)
 
 	if (len == GPE_LOG_HEAD)
 		return gpe_is_rollcall(p, offsetof(struct gpe_w_log, index)) &&
-		       !w->gid;
+		       !w->grp_id;
 	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
 	    w->n > GPE_PORT_RANGES_MAX)
 		return false;

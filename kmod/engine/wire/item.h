@@ -116,7 +116,7 @@ struct gpe_port_range {
  * @n: number of port ranges
  * @members: number of members in those ranges
  * @index: log index
- * @gid: the group
+ * @grp_id: the group
  * @props: properties of a new group; GPE_OP_PERM: owner and mode
  * @name: group name for a new group and for GPE_OP_PERM, else empty
  * @range: the members. GPE_OP_XFER: pairs of recipient and donor; without a
@@ -130,7 +130,7 @@ struct gpe_log_entry {
 	u8 ident_len;
 	u32 members;
 	u64 index;
-	u64 gid;
+	u64 grp_id;
 	struct gpe_props props;
 	char name[GPE_NAME_MAX + 1];
 	struct gpe_port_range range[GPE_PORT_RANGES_MAX];

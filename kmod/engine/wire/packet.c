@@ -135,7 +135,7 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 		   (msg->n_frags > 1 ? GPE_LEVEL_FRAG : 0);
 	w->ext_len = cpu_to_be16(ext);
 	w->len = cpu_to_be32(msg->len);
-	w->gid = cpu_to_be64(msg->gid);
+	w->grp_id = cpu_to_be64(msg->grp_id);
 	w->vid = gpe_vid_to_wire(msg->vid);
 	w->port = cpu_to_be32(msg->sender.port);
 	if (msg->type == GPE_IT_UNICAST) {
@@ -256,7 +256,7 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	it->n_frags = 1;
 	it->frag_len = 0;
 	it->dst_port = 0;
-	it->gid = be64_to_cpu(w->gid);
+	it->grp_id = be64_to_cpu(w->grp_id);
 	it->vid = gpe_vid_from_wire(w->vid);
 	it->port = be32_to_cpu(w->port);
 	if (len < used + (it->type == GPE_IT_UNICAST ? GPE_ITEM_DST : 0) +
@@ -281,8 +281,9 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 			return -GPE_BAD(MALFORMED);
 		used += GPE_LEN(frag);
 	}
-	if (!it->gid || !it->vid.epoch || !it->port || it->level > GPE_SAFE ||
-	    it->len > GPE_FRAG_MAX || !gpe_decode_ext(p + used, ext, it))
+	if (!it->grp_id || !it->vid.epoch || !it->port ||
+	    it->level > GPE_SAFE || it->len > GPE_FRAG_MAX ||
+	    !gpe_decode_ext(p + used, ext, it))
 		return -GPE_BAD(MALFORMED);
 	return used + ext;
 }
@@ -410,7 +411,7 @@ u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l)
 {
 	struct gpe_w_lossy *w = (void *)p;
 
-	w->gid = cpu_to_be64(l->gid);
+	w->grp_id = cpu_to_be64(l->grp_id);
 	w->vid = gpe_vid_to_wire(l->vid);
 	w->nr = cpu_to_be64(l->nr);
 	w->lamport = cpu_to_be64(l->lamport);
@@ -430,7 +431,7 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 
 	if (len != GPE_LOSSY_LEN)
 		return GPE_BAD(SHORT);
-	l->gid = be64_to_cpu(w->gid);
+	l->grp_id = be64_to_cpu(w->grp_id);
 	l->vid = gpe_vid_from_wire(w->vid);
 	l->nr = be64_to_cpu(w->nr);
 	l->lamport = be64_to_cpu(w->lamport);
@@ -441,7 +442,7 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 	l->len = payload;
 	l->off = off;
 	l->buf = pkt->buf;
-	return l->gid && l->vid.epoch && l->nr && l->port &&
+	return l->grp_id && l->vid.epoch && l->nr && l->port &&
 			       l->lamport < GPE_EPOCH_LIMIT &&
 			       !(l->flags &
 				 ~(GPE_MSG_OTHER_USER | GPE_MSG_CLIENT)) &&

@@ -61,7 +61,7 @@ struct gpe_item {
 	u32 frag_len;
 	u32 len;		/* payload bytes of this fragment */
 	u32 total;		/* payload bytes of the message */
-	u64 gid;
+	u64 grp_id;
 	struct gpe_vid vid;
 	u32 port;
 	u32 dst_port;
@@ -114,7 +114,7 @@ struct gpe_pkt_repair {
 struct gpe_pkt_credit {
 	u8 n;
 	struct {
-		u64 gid;
+		u64 grp_id;
 		u64 since_index; /* both nodes are in the group since then */
 		u64 limit;	/* cumulative limit; REQUEST: total sent */
 		u32 serial;	/* of the latest request */
@@ -133,7 +133,7 @@ struct gpe_pkt_credit {
  * @buf: payload, @len bytes at @off
  */
 struct gpe_lossy {
-	u64 gid;
+	u64 grp_id;
 	struct gpe_vid vid;
 	u64 nr;
 	u64 lamport;

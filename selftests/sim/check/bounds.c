@@ -118,7 +118,7 @@ static void check_quotas(const struct sim_node *n,
 
 	if (!info->n_nodes || info->nodes[0].id != n->index + 1)
 		return;
-	while (!gpe_group_next(n->host.engine, grp.gid, &grp))
+	while (!gpe_group_next(n->host.engine, grp.grp_id, &grp))
 		members += grp.view->n + grp.view->n_clients;
 	if (members != info->members)
 		sim_violation("limits",
@@ -137,7 +137,7 @@ static void check_owners(const struct sim_node *n,
 	const struct gpe_perm *p = &grp.props.perm, *q = &other.props.perm;
 	u32 i;
 
-	while (!gpe_group_next(n->host.engine, grp.gid, &grp)) {
+	while (!gpe_group_next(n->host.engine, grp.grp_id, &grp)) {
 		if (p->gid != strtoul(grp.name + 5, NULL, 10) ||
 		    p->mode != GPE_MODES)
 			sim_violation("ownership",
@@ -152,7 +152,7 @@ static void check_owners(const struct sim_node *n,
 			gpe_node_info(engine, &peer);
 			if (peer.epoch == info->epoch &&
 			    !gpe_group_find(engine, grp.name, &other) &&
-			    other.gid == grp.gid && p->uid != q->uid)
+			    other.grp_id == grp.grp_id && p->uid != q->uid)
 				sim_violation("ownership",
 					      "node %u: %s belongs to user %u, "
 					      "on node %u to %u",

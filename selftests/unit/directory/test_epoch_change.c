@@ -82,8 +82,8 @@ static void gpe_epoch_open__sends_wait_for_last_slice(void **state)
 		assert_int_equal(s[0]->block, GPE_BLOCK_VIEW);
 		assert_true(net->node[0].host.out->more ||
 			    !e->ctx.opening.active);
-		assert_true(e->ctx.opening.gid <=
-			    s[0]->base.local->grp->gid +
+		assert_true(e->ctx.opening.grp_id <=
+			    s[0]->base.local->grp->grp_id +
 				    (steps + 1) * GPE_OPEN_SLICE);
 		steps++;
 		if (e->ctx.opening.active)
@@ -137,7 +137,7 @@ static void gpe_epoch_open__without_memory_half_way(void **state)
 	(void)state;
 	assert_int_equal(gpe_epoch_open(e, GPE_SET_NONE, false), 0);
 	one_tick(net);
-	assert_true(e->ctx.opening.active && e->ctx.opening.gid);
+	assert_true(e->ctx.opening.active && e->ctx.opening.grp_id);
 	/* Corrupt a member, so that the last group needs a new view. */
 	s[GROUPS - 1]->base.local->grp->latest->m[0].addr.inc++;
 	gpe_shim_fail_in = -1;

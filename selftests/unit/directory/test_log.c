@@ -55,13 +55,13 @@ static u32 apply_entry(u64 k, u8 op, const char *name,
 	}
 	assert_int_equal(gpe_log_replay(w_node, p, at - p, &was), 0);
 	assert_true(was == k);
-	grp = gpe_group_by_gid(&w_node->ctx, 7);
+	grp = gpe_group_by_id(&w_node->ctx, 7);
 	return grp ? grp->latest->n : 0;
 }
 
 static const struct gpe_view *latest(void)
 {
-	return gpe_group_by_gid(&w_node->ctx, 7)->latest;
+	return gpe_group_by_id(&w_node->ctx, 7)->latest;
 }
 
 /* A joining node replays an owner change that follows its snapshot. */
@@ -73,9 +73,9 @@ static void gpe_log_replay__owner(void **state)
 	two_nodes();
 	assert_int_equal(apply_entry(1, GPE_OP_PERM, "g", &ranges, 1), 0);
 	assert_int_equal(apply_entry(2, GPE_OP_JOIN, "g", &ranges, 1), 1);
-	gpe_group_by_gid(&w_node->ctx, 7)->props.perm.uid = 4;
+	gpe_group_by_id(&w_node->ctx, 7)->props.perm.uid = 4;
 	assert_int_equal(apply_entry(3, GPE_OP_PERM, "g", &ranges, 1), 1);
-	assert_int_equal(gpe_group_by_gid(&w_node->ctx, 7)->props.perm.uid, 0);
+	assert_int_equal(gpe_group_by_id(&w_node->ctx, 7)->props.perm.uid, 0);
 	assert_int_equal(latest()->id.seq, 2);
 	done();
 }
@@ -189,7 +189,7 @@ static u64 views(const struct u_net *net)
 	return net->node[0].host.engine->ctx.last_index;
 }
 
-static void gpe_batches_pump__mass_changes_share_views(void **state)
+static void gpe_batches_output__mass_changes_share_views(void **state)
 {
 	struct u_net *net = u_new(1);
 	u64 was;
@@ -212,7 +212,7 @@ static void gpe_batches_pump__mass_changes_share_views(void **state)
 }
 
 /* An isolated join or leave is not delayed, however large the group is. */
-static void gpe_batches_pump__single_change_is_not_delayed(void **state)
+static void gpe_batches_output__single_change_is_not_delayed(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -258,7 +258,7 @@ static void gpe_batch_write__joins_go_first(void **state)
 }
 
 /* A group name is reused before all members of the dead group are gone. */
-static void gpe_gone_pump__name_is_used_again(void **state)
+static void gpe_gone_output__name_is_used_again(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -284,7 +284,7 @@ static void gpe_gone_pump__name_is_used_again(void **state)
 }
 
 /* Members bound before the first epoch all send requests at once, over several steps. */
-static void gpe_dir_pump__mass_join_at_epoch_start(void **state)
+static void gpe_dir_output__mass_join_at_epoch_start(void **state)
 {
 	struct u_net *net = u_new(2);
 	u32 i;
@@ -325,7 +325,7 @@ static void gpe_dir_handle_request__full_group(void **state)
 }
 
 /* Mass joins and leaves on three nodes; u_check() verifies the deliveries. */
-static void gpe_batches_pump__mass_changes_on_all_nodes(void **state)
+static void gpe_batches_output__mass_changes_on_all_nodes(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3][60], *stays = u_member(net, 1, "g");
@@ -406,14 +406,14 @@ int main(void)
 		cmocka_unit_test(gpe_log_validate_joins__invalid_ranges),
 		cmocka_unit_test(gpe_view_without__last_members_leave_together),
 		cmocka_unit_test(gpe_view_add_range__identities),
-		cmocka_unit_test(gpe_batches_pump__mass_changes_share_views),
+		cmocka_unit_test(gpe_batches_output__mass_changes_share_views),
 		cmocka_unit_test(
-			gpe_batches_pump__single_change_is_not_delayed),
+			gpe_batches_output__single_change_is_not_delayed),
 		cmocka_unit_test(gpe_batch_write__joins_go_first),
-		cmocka_unit_test(gpe_gone_pump__name_is_used_again),
-		cmocka_unit_test(gpe_dir_pump__mass_join_at_epoch_start),
+		cmocka_unit_test(gpe_gone_output__name_is_used_again),
+		cmocka_unit_test(gpe_dir_output__mass_join_at_epoch_start),
 		cmocka_unit_test(gpe_dir_handle_request__full_group),
-		cmocka_unit_test(gpe_batches_pump__mass_changes_on_all_nodes),
+		cmocka_unit_test(gpe_batches_output__mass_changes_on_all_nodes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

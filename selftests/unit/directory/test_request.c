@@ -366,7 +366,7 @@ static void gpe_group_set_dead__name_is_free_again(void **state)
 	struct u_net *net = u_cluster(3);
 	struct gpe_group_info info;
 	struct gpe_vid last = { 0, 0 };
-	u64 gid = 0;
+	u64 grp_id = 0;
 	u32 i;
 
 	(void)state;
@@ -382,10 +382,10 @@ static void gpe_group_set_dead__name_is_free_again(void **state)
 		assert_int_equal(gpe_group_find(net->node[0].host.engine, "g",
 						&info),
 				 0);
-		assert_true(info.gid > gid);
+		assert_true(info.grp_id > grp_id);
 		assert_true(gpe_vid_cmp(&info.view->id, &last) > 0);
 		assert_int_equal(info.props.msg_max, 1000 + i);
-		gid = info.gid;
+		grp_id = info.grp_id;
 		last = info.view->id;
 		u_leave(net, a);
 		u_leave(net, b);

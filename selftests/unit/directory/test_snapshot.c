@@ -57,18 +57,18 @@ static void gpe_snapshot_load__round_trip(void **state)
 {
 	struct gpe_group_info info, was;
 	struct u_net *net;
-	u64 gid = 0, n = 0;
+	u64 grp_id = 0, n = 0;
 	u32 len;
 	u8 *p;
 
 	(void)state;
 	net = filled(20, &p, &len);
 	assert_int_equal(load(p, len), 0);
-	while (!gpe_group_next(joiner, gid, &info)) {
+	while (!gpe_group_next(joiner, grp_id, &info)) {
 		assert_int_equal(gpe_group_find(net->node[0].host.engine,
 						info.name, &was),
 				 0);
-		assert_int_equal(info.gid, was.gid);
+		assert_int_equal(info.grp_id, was.grp_id);
 		assert_memory_equal(&info.props, &was.props,
 				    sizeof(info.props));
 		assert_int_equal(gpe_vid_cmp(&info.view->id, &was.view->id),
@@ -81,12 +81,12 @@ static void gpe_snapshot_load__round_trip(void **state)
 		assert_int_equal(info.view->m[0].ident->pid, 1);
 		assert_string_equal(info.view->m[0].ident->label,
 				    was.view->m[0].ident->label);
-		gid = info.gid;
+		grp_id = info.grp_id;
 		n++;
 	}
 	assert_int_equal(n, 20);
-	assert_true(joiner->ctx.groups.next_gid ==
-		    net->node[0].host.engine->ctx.groups.next_gid);
+	assert_true(joiner->ctx.groups.next_grp_id ==
+		    net->node[0].host.engine->ctx.groups.next_grp_id);
 	assert_int_equal(gpe_group_find(joiner, "nobody", &info), -ENOENT);
 	done(net, p);
 }
@@ -169,7 +169,7 @@ static void gpe_snapshot_load__malformed(void **state)
 }
 
 /* Write a length-prefixed join entry at @p. Return the number of bytes written. */
-static u32 put_entry(u8 *p, u64 k, u64 gid, const char *name)
+static u32 put_entry(u8 *p, u64 k, u64 grp_id, const char *name)
 {
 	u32 n = strlen(name);
 
@@ -178,7 +178,7 @@ static u32 put_entry(u8 *p, u64 k, u64 gid, const char *name)
 	p[2] = n;
 	p[3] = 1;
 	put_unaligned_be64(k, p + 5);
-	put_unaligned_be64(gid, p + 13);
+	put_unaligned_be64(grp_id, p + 13);
 	p[0] = GPE_LOG_HEAD + (n ? GPE_PROPS_LEN + n : 0);
 	memcpy(p + 1 + p[0] - n, name, n);
 	put_unaligned_be32(700, p + 1 + p[0]);
@@ -192,19 +192,19 @@ static void gpe_log_replay__unapplied_entries(void **state)
 	struct u_net *net;
 	u8 q[1024];
 	u32 len, n, i;
-	u64 k, gid;
+	u64 k, grp_id;
 	u8 *p;
 
 	(void)state;
 	net = filled(2, &p, &len);
 	memcpy(q, p, len);
 	k = get_unaligned_be64(q + 8);
-	gid = get_unaligned_be64(q + GROUP);
+	grp_id = get_unaligned_be64(q + GROUP);
 	put_unaligned_be32(1, q + 20);
-	n = put_entry(q + len, k + 1, gid + 100, "late");
+	n = put_entry(q + len, k + 1, grp_id + 100, "late");
 	assert_int_equal(load(q, len + n), 0);
 	assert_int_equal(gpe_group_find(joiner, "late", &info), 0);
-	assert_int_equal(info.gid, gid + 100);
+	assert_int_equal(info.grp_id, grp_id + 100);
 	assert_int_equal(info.view->n, 1);
 	assert_int_equal(info.view->id.epoch, 5);
 	assert_int_equal(info.view->id.seq, k + 1);
@@ -218,11 +218,11 @@ static void gpe_log_replay__unapplied_entries(void **state)
 	put_entry(q + len, k + 1, 0, "late");
 	assert_int_equal(load(q, len + n), 0);
 	assert_int_equal(gpe_group_find(joiner, "late", &info), -ENOENT);
-	put_entry(q + len, k + 1, gid, "late");
+	put_entry(q + len, k + 1, grp_id, "late");
 	assert_int_equal(load(q, len + n), 0);
 	assert_int_equal(gpe_group_find(joiner, "late", &info), -ENOENT);
 	/* An entry for an existing group. */
-	n = put_entry(q + len, k + 1, gid, "");
+	n = put_entry(q + len, k + 1, grp_id, "");
 	assert_int_equal(load(q, len + n), 0);
 	assert_int_equal(gpe_group_find(joiner, "group0", &info), 0);
 	assert_int_equal(info.view->n, 2);
@@ -317,7 +317,7 @@ static void gpe_snapshot_create__as_of_the_cut(void **state)
 	struct u_sock *s[200];
 	struct gpe_group_info x, y;
 	char name[32];
-	u64 gid = 0;
+	u64 grp_id = 0;
 	u32 i;
 
 	(void)state;
@@ -335,14 +335,14 @@ static void gpe_snapshot_create__as_of_the_cut(void **state)
 	}
 	u_wait(net, u_one_view(net, 7), 10000);
 	u_run(net, 1000 * U_MS);
-	while (!gpe_group_next(net->node[0].host.engine, gid, &x)) {
+	while (!gpe_group_next(net->node[0].host.engine, grp_id, &x)) {
 		assert_int_equal(gpe_group_find(net->node[2].host.engine,
 						x.name, &y),
 				 0);
-		assert_int_equal(x.gid, y.gid);
+		assert_int_equal(x.grp_id, y.grp_id);
 		assert_int_equal(gpe_vid_cmp(&x.view->id, &y.view->id), 0);
 		assert_int_equal(x.view->n, y.view->n);
-		gid = x.gid;
+		grp_id = x.grp_id;
 	}
 	u_check(net);
 	u_free(net);

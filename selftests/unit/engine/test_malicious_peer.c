@@ -96,7 +96,7 @@ static struct gpe_msg message(u8 level)
 	return (struct gpe_msg){ .type = GPE_IT_DATA,
 				 .level = level,
 				 .n_frags = 1,
-				 .gid = group()->gid,
+				 .grp_id = group()->grp_id,
 				 .vid = group()->latest->stamp,
 				 .sender.port = member[evil]->base.port };
 }
@@ -252,7 +252,7 @@ static void gpe_log_locals__member_is_admitted_as_client(void **state)
 	(void)state;
 	begin(0, 1);
 	s = u_join(net, victim, "g");
-	log.gid = group()->gid;
+	log.grp_id = group()->grp_id;
 	log.range[0] =
 		(struct gpe_port_range){ .port = s->base.port, .rank = victim };
 	send_log_entry(&log);
@@ -411,7 +411,9 @@ static void rejected_request(u32 i)
 
 static void new_group(u32 i)
 {
-	struct gpe_log_entry log = { .op = GPE_OP_JOIN, .n = 1, .gid = 1 + i };
+	struct gpe_log_entry log = { .op = GPE_OP_JOIN,
+				     .n = 1,
+				     .grp_id = 1 + i };
 
 	snprintf(log.name, sizeof(log.name), "%u", i);
 	log.range[0].port = 100 + i;
@@ -421,7 +423,7 @@ static void new_group(u32 i)
 /* No node sends the markers that would close the previous view. */
 static void unfinished_view(u32 i)
 {
-	struct gpe_log_entry log = { .n = 1, .gid = group()->gid };
+	struct gpe_log_entry log = { .n = 1, .grp_id = group()->grp_id };
 
 	log.op = i % 2 ? GPE_OP_LEAVE : GPE_OP_JOIN;
 	log.range[0] = (struct gpe_port_range){ .port = 100, .reason = i % 2 };

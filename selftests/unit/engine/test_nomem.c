@@ -262,7 +262,7 @@ static void gpe_alloc__each_fails_once_at_rank_2(void **state)
 }
 
 /* The engine requests another step only if that step can make progress. */
-static void gpe_dir_pump__without_cells_is_no_loop(void **state)
+static void gpe_dir_output__without_cells_is_no_loop(void **state)
 {
 	struct u_net *net = u_new(1);
 	struct u_sock *s;
@@ -327,7 +327,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_node_create__each_allocation_fails),
 		cmocka_unit_test(gpe_buf_from_packet__fails_for_a_while),
-		cmocka_unit_test(gpe_dir_pump__without_cells_is_no_loop),
+		cmocka_unit_test(gpe_dir_output__without_cells_is_no_loop),
 		cmocka_unit_test(gpe_alloc__each_fails_once_alone),
 		cmocka_unit_test(gpe_alloc__each_fails_once_at_coordinator),
 		cmocka_unit_test(gpe_alloc__each_fails_once_at_rank_1),

@@ -39,7 +39,7 @@ static void gpe_credit_decode__round_trip(void **state)
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(w_out.credit.n, n);
 		for (i = 0; i < n; i++) {
-			assert_int_equal(w_out.credit.c[i].gid, 1000 + i);
+			assert_int_equal(w_out.credit.c[i].grp_id, 1000 + i);
 			assert_int_equal(w_out.credit.c[i].since_index, 20 + i);
 			assert_true(w_out.credit.c[i].limit ==
 				    0x0102030405060708ULL);

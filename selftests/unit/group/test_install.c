@@ -180,7 +180,7 @@ static void gpe_region_for__subsets(void **state)
 }
 
 /* The work exceeds the output of one step. */
-static void gpe_group_pump__work_exceeds_one_step(void **state)
+static void gpe_group_output__work_exceeds_one_step(void **state)
 {
 	struct u_sock *x[300];
 	char name[8];
@@ -241,7 +241,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_stage_retag__unchanged_groups_keep_their_view),
 		cmocka_unit_test(gpe_region_for__subsets),
-		cmocka_unit_test(gpe_group_pump__work_exceeds_one_step),
+		cmocka_unit_test(gpe_group_output__work_exceeds_one_step),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

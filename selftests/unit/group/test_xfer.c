@@ -322,7 +322,7 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 	(void)state;
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
 	grp = gpe_group_by_name(&node->ctx, "g");
-	entry.gid = grp->gid;
+	entry.grp_id = grp->grp_id;
 	entry.range[0].port = a->base.port;
 	entry.range[0].reason = GPE_XFER_REASON(GPE_XFER_FROM_DONOR, 1);
 	entry.range[1].port = 77;

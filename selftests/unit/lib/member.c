@@ -419,20 +419,21 @@ static void check_quotas(const struct gpe_node *node)
 {
 	struct gpe_quotas s = { 0 };
 	struct gpe_group *grp;
-	u64 gid = 0;
+	u64 grp_id = 0;
 	u32 i;
 
 	if (!gpe_is_coordinator(&node->ctx) || !node->ctx.ep.n ||
 	    node->ctx.opening.active)
 		return;
-	while ((grp = gpe_group_after(&node->ctx, gid))) {
+	while ((grp = gpe_group_after(&node->ctx, grp_id))) {
 		const struct gpe_view *view = grp->latest;
 
-		gid = grp->gid;
+		grp_id = grp->grp_id;
 		if (view->n)
 			s.node[gpe_quota_rank(node, view)].groups++;
-		for (i = 0; i < gpe_users(view); i++, s.members++) {
-			const struct gpe_addr *addr = &gpe_user(view, i)->addr;
+		for (i = 0; i < gpe_participants(view); i++, s.members++) {
+			const struct gpe_addr *addr =
+				&gpe_participant(view, i)->addr;
 
 			s.node[gpe_rank_of(&node->ctx, addr->node, addr->inc)]
 				.members++;

@@ -308,9 +308,13 @@ static void w_as(struct u_net *net, u32 i)
 static void data_to(struct u_net *net, u32 to, u32 from, u64 mask, u64 base,
 		    u32 origin, bool dir, bool repair, u32 total)
 {
-	struct gpe_msg msg = { .type = GPE_IT_DATA, .level = GPE_FIFO,
-			       .n_frags = 1, .len = total, .gid = 1,
-			       .vid = { 1, 1 }, .sender = { 0, 0, 1 } };
+	struct gpe_msg msg = { .type = GPE_IT_DATA,
+			       .level = GPE_FIFO,
+			       .n_frags = 1,
+			       .len = total,
+			       .grp_id = 1,
+			       .vid = { 1, 1 },
+			       .sender = { 0, 0, 1 } };
 	struct w_pkt w;
 	u32 n;
 

@@ -14,7 +14,7 @@ static void msg_fill(struct gpe_msg *msg, u8 type)
 	msg->n_frags = 3;
 	msg->frag_len = 2000;
 	msg->len = 5001;
-	msg->gid = 0x0102030405060708ULL;
+	msg->grp_id = 0x0102030405060708ULL;
 	msg->vid.epoch = 0x1112131415161718ULL;
 	msg->vid.seq = 0x2122232425262728ULL;
 	msg->sender.port = 0x31323334;
@@ -170,7 +170,7 @@ static void gpe_wire_item__message_round_trip(void **state)
 		assert_int_equal(it->total, 5001);
 		assert_int_equal(it->len, i ? 1001 : 2000);
 		assert_int_equal(it->off, 17 + w.hdr_len + i * 2000);
-		assert_true(it->gid == 0x0102030405060708ULL);
+		assert_true(it->grp_id == 0x0102030405060708ULL);
 		assert_true(it->vid.epoch == 0x1112131415161718ULL);
 		assert_true(it->vid.seq == 0x2122232425262728ULL);
 		assert_int_equal(it->port, 0x31323334);
@@ -373,7 +373,7 @@ static void gpe_wire_decode__item_ranges(void **state)
 		{ ITEM + 4, 4, 6001, 0 },
 		{ ITEM + 4, 4, GPE_MSG_MAX + 1, 0 },
 		{ ITEM + 4, 4, U32_MAX, 0 },
-		{ ITEM + 8, 8, 0, 0 }, /* gid */
+		{ ITEM + 8, 8, 0, 0 }, /* group id */
 		{ ITEM + 8, 8, U64_MAX, 1 },
 		{ ITEM + 16, 8, 0, 0 }, /* view */
 		{ ITEM + 16, 8, U64_MAX, 1 },
