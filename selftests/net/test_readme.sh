@@ -1,12 +1,26 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Runs the programs that README.md shows; selftests/lib/extract_examples.sh has taken them
-# from there.
+# Runs the programs of README.md, which selftests/lib/extract_examples.sh extracts.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-c_program() { [ "$(readme)" = '5 bytes' ]; }
+# The standby takes over when the leader is killed.
+c_program() {
+	local first second rc
+	readme >/tmp/first &
+	first=$!
+	wait_for 10 grep -qx 'leader of 1' /tmp/first
+	readme >/tmp/second &
+	second=$!
+	wait_for 10 grep -qx 'leader of 2' /tmp/first
+	kill -9 $first
+	wait_for 10 grep -qx 'leader of 1' /tmp/second
+	rc=$?
+	kill $second
+	wait $first $second
+	[ $rc = 0 ] && [ "$(cat /tmp/second)" = $'standby of 2\nleader of 1' ]
+}
 check 'the C program of the README works' c_program
 python_program() {
 	[ "$(python3 /root/readme.py)" = 'hello from python' ]
