@@ -15,7 +15,7 @@
  *  a newcomer:  [joining] --PROPOSE--> [fetches the snapshot] --> [ready]
  *                                      --INSTALL--> next epoch
  *
- * Instance 0 (formation) has no flush: ACCEPT follows the promise.
+ * Instance 0, which forms a new cluster, has no flush: ACCEPT follows PROMISE.
  *
  * This is single-decree Paxos (Lamport, Paxos made simple, SIGACT News 2001)
  * with two differences. First, a promise wedges the node, which stops its
@@ -41,8 +41,8 @@
 /* ---- promises ---- */
 
 /*
- * Return true if this node is an acceptor of instance @closing. It is not while
- * it opens its epoch; the proposer retransmits until that is done.
+ * Return true if this node is an acceptor in Paxos instance @closing. It is not
+ * while still moving its groups into a new epoch; the proposer retransmits.
  */
 static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 {
@@ -136,8 +136,8 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 	    gpe_ballot_cmp(&cl->proposer.ballot, ballot) < 0)
 		gpe_proposer_abort(node);
 	/*
-	 * Stop fetching for the cut of an earlier proposal: items that arrive
-	 * from now on would be missing from the promise.
+	 * Stop fetching stream items for an earlier proposal: items that arrive
+	 * from now on would be missing from the positions in the promise.
 	 */
 	if (cl->prop.blob && !cl->prop.newcomer)
 		gpe_proposal_drop(node);
@@ -203,7 +203,7 @@ bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
 	const struct gpe_cluster *cl = node->cluster;
 	const struct gpe_acceptor *acc = &cl->acc[closing != 0];
 
-	/* A newcomer makes no promises, and follows the latest proposal. */
+	/* A joining node makes no promises; it follows the latest proposal. */
 	if (closing && node->ctx.state == GPE_ST_JOINING)
 		return !cl->prop.blob || closing > cl->prop.closing ||
 		       (closing == cl->prop.closing &&
@@ -296,7 +296,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 		return false;
 	if (gpe_value_get(blob->data, blob->len, &cl->val))
 		return false;
-	/* A snapshot belongs to one cut: reuse it only for an equal value. */
+	/* Keep the directory snapshot only if the value is unchanged. */
 	if (prop->snapshot && gpe_blob_equal(prop->blob, blob))
 		snapshot = gpe_blob_get(prop->snapshot);
 	gpe_proposal_drop(node);
@@ -374,7 +374,7 @@ bool gpe_acceptor_flush_stalled(struct gpe_node *node)
 	const struct gpe_proposal *prop = &cl->prop;
 	u64 at;
 
-	/* Time without a quorum does not count: holders may be unreachable. */
+	/* Do not time out without a quorum: the items may be unreachable. */
 	if (!node->quorate)
 		cl->starved_ns = 0;
 	if (!node->quorate || !prop->cut_set)
@@ -410,8 +410,9 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 		node->left_cluster = true;
 		gpe_acceptor_clear(&cl->acc[1]);
 		/*
-		 * The old component's quorum no longer counts. If this
-		 * formation fails, the node must be free for another one.
+		 * The quorum of the cluster just left no longer counts. If
+		 * forming the new cluster fails, the node must be free to try
+		 * again.
 		 */
 		node->quorate = false;
 		node->act_node = true;

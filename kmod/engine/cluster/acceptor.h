@@ -10,7 +10,7 @@ struct gpe_blob;
 
 /* What this node has promised and accepted in one Paxos instance. */
 struct gpe_acceptor {
-	u64 closing;			/* the instance */
+	u64 closing;			/* Paxos instance: the epoch it ends */
 	struct gpe_ballot promised;	/* lower ballots are rejected */
 	struct gpe_ballot accepted;	/* ballot of @value; id 0 if none */
 	struct gpe_blob *value;
@@ -26,14 +26,15 @@ struct gpe_proposal {
 	u8 path;			/* to the proposer, or GPE_NO_PATH */
 	bool newcomer;			/* this node is being admitted */
 	bool included;			/* this node is in the proposed view */
-	bool cut_set;			/* the streams are fetching the cut */
+	bool cut_set;			/* fetching items up to the cut */
 	bool ready;			/* the flush is complete at this node */
-	u64 lease_until;		/* no vote before: lease granted */
+	u64 lease_until;		/* lease grant: no vote before this */
 };
 
 /*
- * Promise @ballot and wedge the node. Return false if a higher ballot was
- * promised, the epoch is still being opened, or memory is short.
+ * Promise @ballot, and stop sending in the current epoch (wedge). Return false
+ * if a higher ballot was promised, the epoch is still opening, or memory is
+ * short.
  */
 bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 			  const struct gpe_ballot *ballot);
@@ -53,7 +54,7 @@ bool gpe_acceptor_can_use(const struct gpe_node *node, u64 closing,
 bool gpe_acceptor_rx_proposal(struct gpe_node *node, u8 path, u64 closing,
 			      const struct gpe_ballot *ballot,
 			      struct gpe_blob *blob);
-/* Accept the value in @blob. Return false if a promise or grant forbids it. */
+/* Accept @blob. Return false if a promise or a lease grant forbids it. */
 bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot,
 			 struct gpe_blob *blob);

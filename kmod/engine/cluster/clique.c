@@ -24,8 +24,8 @@
 
 /*
  * Return true if the node at @p is operating in another epoch. Without expected
- * votes, two formations that share a node can both be decided, and that node
- * enters only one. A node that is about to enter our epoch is not NORMAL.
+ * votes, two new clusters that both list a node can be decided, and that node
+ * enters only one. A node about to enter our epoch is not GPE_ST_NORMAL.
  */
 static bool gpe_path_in_other_epoch(const struct gpe_node *node,
 				    const struct gpe_path *p)
@@ -253,9 +253,9 @@ static bool gpe_component_reformed(const struct gpe_node *node,
 }
 
 /*
- * Return true if this node is in a component that could have to yield. After a
- * pause it must revalidate first, unless it is suspended: the nodes that could
- * confirm its epoch may be dead.
+ * Return true if this node's partition (component) could lose a split brain.
+ * After a scheduling pause a quorum must first confirm the node's epoch, unless
+ * the node is suspended: the nodes that could confirm it may be dead.
  */
 static bool gpe_in_component(const struct gpe_node *node)
 {

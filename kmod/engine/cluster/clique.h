@@ -36,15 +36,13 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 				 struct gpe_set cand);
 /* Return this node and the unsuspected ranks that are linked to it. */
 struct gpe_set gpe_ranks_reachable(const struct gpe_node *node);
-/*
- * Return true if this node is in a quorate clique, and so may start a ballot.
- */
+/* Return true if this node is in a fully connected set that has a quorum. */
 bool gpe_has_quorum(const struct gpe_node *node);
-/* Return true if the node at @path can join this node in a formation. */
+/* Return true if the node at @path can form a new cluster with this node. */
 bool gpe_formation_candidate(const struct gpe_node *node, u32 path);
 /*
- * Return true if no votes are expected and this component must yield to a
- * foreign one. It then admits no newcomers.
+ * Return true if expected votes are not configured and this side of a split
+ * brain must dissolve and join the other. It then admits no new nodes.
  */
 bool gpe_component_must_yield(const struct gpe_node *node);
 /* Return true if the node at @p is up and still in the current epoch. */
@@ -62,8 +60,8 @@ bool gpe_path_linked_to_all(const struct gpe_node *node, u32 path, u64 paths);
 bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p);
 /*
- * Return true if this node's component yields to the foreign one at @p: it is
- * suspended, has fewer votes, or has equal votes and the older epoch.
+ * Return true if this side of a split brain must dissolve and join the side of
+ * @p: ours is suspended, has fewer votes, or equal votes and the older epoch.
  */
 bool gpe_component_yields_to(const struct gpe_node *node,
 			     const struct gpe_path *p);

@@ -3,8 +3,8 @@
  * Leader election. Only a node in a quorate clique starts a ballot. The
  * preferred leader (gpe_is_preferred_leader()) starts at once. The other nodes
  * start after a randomized timeout, so that dueling proposers do not livelock.
- * A formation (instance 0) elects its proposer likewise, among the joining and
- * suspended nodes.
+ * To form a new cluster, the joining and suspended nodes elect a proposer by
+ * the same method.
  */
 #include "cluster/election.h"
 #include "base/epoch.h"
@@ -35,7 +35,7 @@ static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 
 /*
  * Return true if a live peer reports that it receives from no node of the view.
- * The fault is then on its side, and no further reports are needed.
+ * The fault is then on that peer's side: do not wait for other nodes' reports.
  */
 static bool gpe_peer_reaches_none(const struct gpe_node *node)
 {
@@ -64,8 +64,8 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	if (!cl->elect.asymmetric_ns)
 		cl->elect.asymmetric_ns = node->ctx.now;
 	/*
-	 * A peer reports a loss only after the detection time. Wait another
-	 * half of that, so that all nodes have the same reports.
+	 * A peer reports a dead link only after the detection time. Wait half
+	 * that time again, so that all nodes have the same reports.
 	 */
 	return 2 * (node->ctx.now - cl->elect.asymmetric_ns) >
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
@@ -170,7 +170,7 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 	bool may_admit = node->ctx.now - cl->elect.last_join_ns >=
 			 GPE_REJOIN_NS + node->response_max_ns;
 
-	/* A node cannot promise its own ballot while it opens the epoch. */
+	/* No ballot while the groups are still entering the new epoch. */
 	if (node->ctx.opening.active)
 		return false;
 	if (node->ctx.state == GPE_ST_WEDGED ||
@@ -282,10 +282,10 @@ static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node, u32 path)
 
 /*
  * Return true if this node is the preferred leader: the quorate node whose
- * links have the greatest weight, then the lowest rank. A proposer must reach
- * every node of the best clique. So a node that still reaches a peer which we
- * have lost leads, and finds out whether the peer or only a link has failed.
- * Across a broken link the senior node leads, and the junior is excluded.
+ * links have the greatest gpe_clique_weight(), then the lowest rank. A proposer
+ * must reach every node of the best clique. So a node that still reaches a peer
+ * which we suspect leads, and finds out whether the peer or only a link has
+ * failed. Across a broken link the lower rank leads, and the other is excluded.
  */
 static bool gpe_is_preferred_leader(const struct gpe_node *node)
 {
@@ -344,7 +344,7 @@ static void gpe_quorum_lost(struct gpe_node *node)
 	    node->ctx.now - cl->elect.quorum_lost_ns < wait)
 		return;
 	gpe_cluster_suspend(node, GPE_NODE_REASON_NO_QUORUM);
-	/* Let the other nodes of this partition notice the loss too. */
+	/* Let the rest of this partition notice the lost quorum too. */
 	if (may_split)
 		cl->elect.form_after = node->ctx.now +
 				       node->ctx.cfg.heartbeat_ns +
@@ -372,7 +372,7 @@ void gpe_election_check_epoch(struct gpe_node *node)
 		gpe_proposer_start(node, node->ctx.ep.epoch);
 }
 
-/* ---- formations ---- */
+/* ---- forming a new cluster (formation, Paxos instance 0) ---- */
 
 /* Return true if a primary component is reachable, which this node can join. */
 static bool gpe_primary_reachable(const struct gpe_node *node)
@@ -405,7 +405,8 @@ static bool gpe_join_pending(const struct gpe_node *node)
 }
 
 /*
- * Return true if the node at @p outranks this node, as in gpe_voter_before().
+ * Return true if the node at @p would rank before this node in a newly formed
+ * cluster. The order must match gpe_voter_before().
  */
 static bool gpe_formation_precedes(const struct gpe_node *node,
 				   const struct gpe_path *p)

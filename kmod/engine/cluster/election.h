@@ -10,18 +10,18 @@ struct gpe_election {
 	u64 backoff_until;	/* no ballot before this: the last one failed */
 	u64 backoff_ns;		/* base of the next backoff */
 	u64 defer_until;	/* no ballot before this: not our turn */
-	u64 form_after;		/* no formation before this */
-	u64 refused_until;	/* no formation before this: duplicate id */
+	u64 form_after;		/* form no new cluster before this */
+	u64 refused_until;	/* duplicate id: form no cluster until then */
 	u64 quorum_lost_ns;	/* since when this node has had no quorum */
 	u64 asymmetric_ns;	/* since when the view has not been a clique */
 	u64 last_join_ns;	/* last admission of newcomers */
 };
 
-/* Start a formation if one is needed and it is our turn. Needs a bearer. */
+/* Propose a new cluster if none is reachable and it is this node's turn. */
 void gpe_election_check_formation(struct gpe_node *node);
 /*
  * Start a ballot if the epoch needs a successor and it is our turn. Suspend the
- * node after a prolonged loss of quorum. Needs a bearer.
+ * node after a prolonged loss of quorum. Call only if networking is configured.
  */
 void gpe_election_check_epoch(struct gpe_node *node);
 /* Return a random duration below @below ns, in whole microseconds. */

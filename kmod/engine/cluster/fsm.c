@@ -14,8 +14,9 @@
  *     |       |  '------------------- formation ----------------------'
  *     '-------' excluded from the view: rejoin as a new incarnation
  *
- * GPE_EV_GOODBYE leads from any state to STOPPED, which is final. A node
- * without a bearer is a singleton cluster, and NORMAL at once.
+ * A formation is the Paxos decision that creates a new cluster. GPE_EV_GOODBYE
+ * leads from any state to GPE_ST_STOPPED, which is final. A node without a
+ * local UDP address (bearer) is a one-node cluster, in GPE_ST_NORMAL at once.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"
@@ -52,9 +53,7 @@ static u64 gpe_new_inc(struct gpe_node *node)
 	       (gpe_random(&node->ctx, U32_MAX) + 1);
 }
 
-/*
- * Discard all ballots and proposals of an instance that is over for this node.
- */
+/* Discard the ballots and proposals of a Paxos instance that has ended. */
 static void gpe_cluster_reset(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -201,8 +200,9 @@ static void gpe_epoch_assign(struct gpe_node *node, const struct gpe_value *val,
 }
 
 /*
- * Install the next view as a survivor, which needs all items up to the cut. A
- * node that is still opening its epoch has not promised, and cannot be one.
+ * Install the next node view on a node that is also in the closing epoch, and
+ * so must hold all stream items up to the agreed cut. A node that is still
+ * opening its epoch has made no promise, and cannot be such a survivor.
  */
 static int gpe_install_survivor(struct gpe_node *node, struct gpe_value *val,
 				u32 rank)
@@ -265,8 +265,8 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 
 	if (val->closing && node->left_cluster) {
 		/*
-		 * This node left its component by accepting a formation, but
-		 * the component has survived: rejoin it.
+		 * This node left its cluster by voting to form a new one, but
+		 * the old cluster has survived: rejoin it.
 		 */
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_LEFT_PRIMARY);
 		return;
@@ -306,9 +306,9 @@ bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing)
 }
 
 /*
- * Return true if this node has accepted a different formation in a higher
- * ballot. Both formations can be decided, the higher one with this node's vote.
- * Entering the lower one would make that vote count in two components.
+ * Return true if this node has voted, in a higher ballot, to form a different
+ * new cluster. Both can be decided, the higher one with this node's vote.
+ * Entering the lower one would make that vote count in two clusters.
  */
 static bool gpe_formation_conflicts(const struct gpe_node *node,
 				    const struct gpe_ballot *ballot,
@@ -321,9 +321,9 @@ static bool gpe_formation_conflicts(const struct gpe_node *node,
 }
 
 /*
- * Withdraw from a decided formation that this node must not enter, by taking a
- * new incarnation; its nodes could otherwise wait for our vote forever. First
- * allow time for the accepted formation, while the decision is retransmitted.
+ * Withdraw from a newly formed cluster that this node must not enter, by taking
+ * a new incarnation; its nodes could otherwise wait for our vote forever. First
+ * allow two ballot timeouts for the cluster that we voted for to be decided.
  */
 static void gpe_formation_refuse(struct gpe_node *node)
 {
@@ -367,7 +367,7 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing)
 	if (!closing || closing != node->ctx.ep.epoch ||
 	    node->ctx.state == GPE_ST_JOINING || p->hb.epoch <= closing)
 		return;
-	/* Both are quorate: leave this to gpe_resolve_split_brain(). */
+	/* Both sides have a quorum: gpe_resolve_split_brain() decides. */
 	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
 	    node->quorate && !node->ctx.revalidating)
 		return;
@@ -388,8 +388,8 @@ void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt)
 }
 
 /*
- * Resolve a split brain: if the node at @p has been in a foreign component for
- * three detection times and ours is the one to yield, rejoin.
+ * Resolve a split brain: if the node at @p has been in another quorate cluster
+ * for three detection times and our side loses, leave our side and rejoin.
  */
 static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 {
@@ -405,7 +405,7 @@ static void gpe_resolve_split_brain(struct gpe_node *node, struct gpe_path *p)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_YIELDED);
 }
 
-/* Send @dec, if any, to the sender of @pkt, which has not learned it. */
+/* Send Paxos decision @dec, if any, to the sender of @pkt, which lacks it. */
 static void gpe_offer_decision(struct gpe_node *node, const struct gpe_pkt *pkt,
 			       const struct gpe_decision *dec)
 {
@@ -606,9 +606,7 @@ static void gpe_goodbye_send(struct gpe_node *node)
 	gpe_send_end(&node->ctx, len);
 }
 
-/*
- * Start joining. Delay any formation, since more peers may be configured soon.
- */
+/* Look for a cluster to join. Delay forming one: more peers may be added. */
 static void gpe_cluster_start_joining(struct gpe_node *node)
 {
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_SEARCHING);

@@ -11,12 +11,10 @@ struct gpe_blob;
 struct gpe_pkt;
 struct gpe_timer;
 
-/*
- * Learn the value decided for instance @closing, and install it if it applies.
- */
+/* Learn the node view decided to follow epoch @closing, and install it. */
 void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 		      const struct gpe_ballot *ballot, struct gpe_blob *blob);
-/* Return true if the decision of instance @closing applies to this node. */
+/* Return true if this node awaits the outcome of Paxos instance @closing. */
 bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing);
 /*
  * Abandon the node view and join again as a new incarnation. Local members are
@@ -25,12 +23,12 @@ bool gpe_cluster_needs_decision(const struct gpe_node *node, u64 closing);
 void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason);
 /*
  * Rejoin, because the node at @path is in a later epoch without this node and
- * no longer has the decision of instance @closing.
+ * no longer has the Paxos decision that ended our epoch, @closing.
  */
 void gpe_cluster_rx_gone(struct gpe_node *node, u8 path, u64 closing);
 /* Suspend sending and delivery until the node has a quorum again. */
 void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason);
-/* Send the decision, as its proposer, to nodes that have not installed it. */
+/* On the proposer: send the decided view to the nodes that still lack it. */
 void gpe_cluster_send_install(struct gpe_node *node);
 /*
  * Allocate the Paxos state and form a singleton cluster. Return 0 or -ENOMEM.
@@ -57,11 +55,11 @@ static inline void gpe_cluster_poll(struct gpe_node *node)
 
 /* Apply settings; rejoin on a new id or cluster name. Return 0 or -EINVAL. */
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev);
-/* Start joining with the first bearer; become a singleton without any. */
+/* Start joining once the node has a UDP address; without any, run alone. */
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev);
 /* Send GOODBYE to all peers and stop the node permanently. */
 void gpe_cluster_goodbye(struct gpe_node *node);
-/* Request our epoch's decision from the sender of @pkt, which is ahead. */
+/* Ask the sender of @pkt, which is ahead, for the view that follows ours. */
 void gpe_cluster_catch_up(struct gpe_node *node, const struct gpe_pkt *pkt);
 /* Recheck the flush after a stream of the closing epoch has reached its cut. */
 void gpe_cluster_cut_reached(struct gpe_node *node);
@@ -77,9 +75,9 @@ void gpe_cluster_peers_changed(struct gpe_node *node, u32 before);
  * decision, and check for a split brain.
  */
 void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt);
-/* Postpone formations, because another node is using our id. */
+/* Postpone forming a new cluster, because another node is using our id. */
 void gpe_cluster_id_refused(struct gpe_node *node);
-/* Return the previous epoch, or 0 if the current one came from a formation. */
+/* Return the previous epoch, or 0 in the first epoch of a new cluster. */
 u64 gpe_cluster_prev_epoch(const struct gpe_node *node);
 /*
  * Return true if this node has accepted a value, which may have been decided.

@@ -127,7 +127,7 @@ void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 	struct gpe_decision *dec = NULL;
 	u32 i;
 
-	/* Keep one decision per instance, and so only the latest formation. */
+	/* Keep one decision per instance; all new clusters use instance 0. */
 	for (i = 0; i < GPE_DECISIONS; i++)
 		if (cl->decision[i].blob && cl->decision[i].closing == closing)
 			dec = &cl->decision[i];

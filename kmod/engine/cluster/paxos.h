@@ -32,7 +32,7 @@ struct gpe_blob {
 
 /* The value decided for a Paxos instance. */
 struct gpe_decision {
-	u64 closing;			/* the instance */
+	u64 closing;			/* Paxos instance: the epoch it ends */
 	u64 epoch;			/* the epoch that the value opens */
 	struct gpe_ballot ballot;	/* the deciding ballot */
 	struct gpe_blob *blob;		/* the value; NULL: unused entry */
@@ -40,11 +40,16 @@ struct gpe_decision {
 
 /**
  * struct gpe_cluster - state of the node membership protocol
- * @acc: acceptor state: [0] for formations, [1] for the current epoch
- * @decision: ring of recent decisions; @next_decision counts insertions
+ * @timer: runs gpe_cluster_timer()
+ * @acc: acceptor state: [0] to form a new cluster, [1] to end this epoch
+ * @prop: the proposed node view that this node takes part in
+ * @proposer: the ballot that this node runs, if any
+ * @elect: timers that decide when this node starts a ballot
+ * @decision: ring of recently decided node views
+ * @next_decision: number of insertions into @decision
  * @suspend_reported: local members were notified of the suspension
  * @contact_ns: last sign of progress from the proposer that this node follows
- * @conflict_ns: first sight of a decided formation that includes this node but
+ * @conflict_ns: when this node learned of a new cluster that includes it but
  *	conflicts with its vote, or 0; see gpe_formation_refuse()
  * @flush_failed: ranks that did not become READY in time
  * @starved_ns: since when the local flush has made no progress, or 0
@@ -52,7 +57,9 @@ struct gpe_decision {
  * @max_ballot_nr: highest ballot number seen
  * @install_pending: at the proposer: ranks not yet seen in the new epoch
  * @due: paths with queued packets
- * @val, @clique: scratch space
+ * @val: scratch space for a decoded Paxos value
+ * @clique: scratch space of gpe_clique_select()
+ * @peer: queued packets and blob reassembly of each path
  */
 struct gpe_cluster {
 	struct gpe_timer timer;
@@ -115,11 +122,11 @@ bool gpe_blob_equal(const struct gpe_blob *a, const struct gpe_blob *b);
 void gpe_proposer_abort(struct gpe_node *node);
 /* Drop the proposal that this node takes part in. */
 void gpe_proposal_drop(struct gpe_node *node);
-/* Drop the accepted value and cached report, but keep the promised ballot. */
+/* Drop the accepted value and cached PROMISE, but keep the promised ballot. */
 void gpe_acceptor_clear(struct gpe_acceptor *acc);
 /* Return a randomized exponential backoff in ns. The next view resets it. */
 u64 gpe_paxos_backoff(struct gpe_node *node);
-/* Return the bound of the last gpe_paxos_backoff() at the current RTO. */
+/* Return the longest delay the last backoff could have at the current RTO. */
 u64 gpe_paxos_backoff_max(const struct gpe_node *node);
 /* Return the cached decision of instance @closing, or NULL. */
 const struct gpe_decision *gpe_decision(const struct gpe_node *node,

@@ -84,7 +84,7 @@ static void gpe_reasm_done(struct gpe_node *node, u8 path, u8 kind, u8 type,
 	}
 }
 
-/* Store the part in an announcement or PART, and deliver a complete blob. */
+/* Store the blob fragment in @pkt, and pass on the blob once it is complete. */
 static void gpe_blob_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;
@@ -180,7 +180,9 @@ static void gpe_get_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	gpe_paxos_queue(node, pkt->path, GPE_DUE_PART);
 }
 
-/* Handle a PROPOSE or ACCEPT of the current proposal; else return false. */
+/*
+ * Reply to PROPOSE or ACCEPT if we already hold its value; else return false.
+ */
 static bool gpe_known_value(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_ballot *v = &pkt->view;

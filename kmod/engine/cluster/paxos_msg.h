@@ -28,13 +28,13 @@ enum gpe_due {
 /* Per-path Paxos state: queued packets, their arguments, and reassembly. */
 struct gpe_paxos_peer {
 	u32 due;		/* mask of enum gpe_due */
-	bool formation;		/* PROMISE, NACK, ACCEPTED: instance 0 */
-	struct gpe_ballot nack;	/* NACK: the rejected ballot */
-	u64 decision;		/* DECISION: the instance to send */
-	u64 gone;		/* GONE: the unknown instance */
-	u64 decision_req;	/* DECISION_REQ: the instance to request */
-	u64 decision_req_ns;	/* time of the last such request */
-	u8 tx_kind;		/* PART: tx_* describe the peer's GET */
+	bool formation;		/* acceptor's reply is for Paxos instance 0 */
+	struct gpe_ballot nack;	/* rejected ballot, for GPE_DUE_NACK */
+	u64 decision;		/* instance to send, for GPE_DUE_DECISION */
+	u64 gone;		/* forgotten instance, for GPE_DUE_GONE */
+	u64 decision_req;	/* instance for GPE_DUE_DECISION_REQ */
+	u64 decision_req_ns;	/* when a decision was last requested */
+	u8 tx_kind;		/* tx_*: blob parts that the peer requested */
 	u8 tx_mask;		/* bit i: send part @tx_base + i */
 	u32 tx_base;
 	u64 tx_closing;

@@ -21,8 +21,8 @@
 /* ---- nodes ---- */
 
 /*
- * Return the survivors, or the empty set if no clique has a quorum. Include
- * nodes that failed an earlier flush only if the quorum needs them.
+ * Return the nodes that stay in the next epoch, or the empty set if no clique
+ * has a quorum. Include nodes that timed out in a flush only if needed for it.
  */
 static struct gpe_set gpe_survivors(struct gpe_node *node)
 {
@@ -70,9 +70,9 @@ static bool gpe_proposed(const struct gpe_value *val, u32 id)
 }
 
 /*
- * Keep the next epoch above a newcomer's last one, even if a wrong clock gave
- * that a number which gpe_note_max_epoch() ignores. Newcomers send no promise,
- * so use the heartbeat, unless its number is beyond the range of gpe_wall().
+ * Keep the next epoch above a joining node's last epoch, even if a wrong clock
+ * made that so large that gpe_note_max_epoch() ignores it. Joining nodes send
+ * no promise, so use the heartbeat, unless it is beyond gpe_wall()'s range.
  */
 static void gpe_newcomer_epoch(struct gpe_node *node, const struct gpe_path *p)
 {
@@ -210,7 +210,7 @@ static bool gpe_same_stream(const struct gpe_cut *a, const struct gpe_cut *b)
 	       a->rank == b->rank;
 }
 
-/* Compute the cut from the promises of the survivors. */
+/* Compute the cut, where each stream ends, from the survivors' promises. */
 static int gpe_cut_make(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -259,9 +259,9 @@ static int gpe_cut_make(struct gpe_node *node)
 /* ---- the value ---- */
 
 /*
- * Set the next epoch number. Add a random offset where another component could
+ * Set the next epoch number. Add a random offset where another partition could
  * choose the same number: without expected votes, or if a later epoch than ours
- * is known, whose nodes may have counted on and then crashed.
+ * is known, whose nodes may have used the following numbers and then crashed.
  */
 static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
 {
@@ -273,8 +273,8 @@ static void gpe_next_epoch_number(struct gpe_node *node, u64 epoch)
 }
 
 /*
- * Rank the nodes of a formation: latest epoch, then lowest rank, then lowest
- * id.
+ * Order the nodes of a newly formed cluster: latest previous epoch first, then
+ * lowest rank in that epoch, then lowest node id.
  */
 static bool gpe_voter_before(const struct gpe_voter *a,
 			     const struct gpe_voter *b)

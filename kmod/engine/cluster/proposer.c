@@ -3,21 +3,26 @@
  * Paxos proposer. Phases of a ballot:
  *
  *                 a quorum promised, and all unsuspected
- *                 nodes did or 100 ms have passed
+ *                 nodes did or the promise wait is over
  *   [idle] --> [prepare] ------------------> [flush] --> [accept] --> decided
  *     ^            |  \                         |  all READY   ^  a quorum
  *     |            |   \ formation, or a value  |              |  accepted
  *     |            |    \ accepted earlier      |              |
  *     |            |     `----------------------|--------------'
- *     |            | a higher ballot, or        | no progress for 1 s: retry
+ *     |            | a higher ballot, or        | ballot timeout: retry
  *     '------------+ no quorum in time          | without the slow nodes
  *                  '----------------------------'
  *
+ * The promise wait is GPE_PROMISE_WAIT_NS (100 ms), and the ballot timeout is
+ * gpe_ballot_timeout() (1 s without progress); both grow with the largest RTO.
+ * A formation creates the first epoch of a new cluster, and needs no flush.
+ *
  * This is single-decree Paxos (Lamport, The part-time parliament, TOCS 1998),
  * one instance per epoch, with two additions. ACCEPT is sent only after every
- * proposed node holds the whole cut, so each can install the decided view on
- * its own. And the proposer may exclude nodes that have promised, so a node
- * that cannot complete the flush costs a second and does not block the cluster.
+ * proposed node holds all messages of the closing epoch (the flush), so each
+ * can install the decided view on its own. And the proposer may exclude nodes
+ * that have promised, so a node that cannot complete the flush costs one ballot
+ * timeout and does not block the cluster.
  *
  * The low 16 bits of a ballot number are random, because a restarted node has
  * forgotten its ballots and must not reuse a number.
@@ -192,9 +197,9 @@ static bool gpe_decided(const struct gpe_node *node)
 }
 
 /*
- * Send the decision of an adopted formation that excludes this node. Its nodes
- * have no epoch whose decision they could request; if these packets are lost,
- * the formation is decided again.
+ * Announce a new cluster that this node has decided for an earlier proposer,
+ * but is not part of. Its nodes have no epoch whose decision they could
+ * request; if these packets are lost, a later ballot decides it again.
  */
 static void gpe_formation_announce(struct gpe_node *node, u64 paths)
 {
@@ -255,8 +260,8 @@ static void gpe_vote_begin(struct gpe_node *node)
 		return;
 	}
 	/*
-	 * A lease grant to an excluded sequencer is still valid. Retry from the
-	 * timer when the grant expires.
+	 * This node has granted a lease to a sequencer that the proposed view
+	 * excludes, and must not vote until the lease expires. Retry then.
 	 */
 	if (node->ctx.now < node->cluster->prop.lease_until) {
 		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
@@ -450,11 +455,12 @@ static bool gpe_value_has_promiser(const struct gpe_proposer *proposer,
 }
 
 /*
- * Adopt the value accepted in the highest ballot, if any. An accepted formation
- * is not binding if a participant is already in its epoch or a later one, if it
- * contains no participant, or if it expects more votes than the participants
- * can supply. This is safe: a majority of the expected votes accepts the new
- * formation and never enters the old one, which thus cannot become quorate.
+ * Adopt the value accepted in the highest ballot, if any. When a new cluster is
+ * formed (instance 0), that value is not binding if a promising node is already
+ * in its epoch or a later one, if it lists no promising node, or if they lack a
+ * majority of its expected votes. This is safe: a majority of the expected
+ * votes accepts the new value and never enters the old, which thus gets no
+ * quorum.
  */
 static int gpe_adopt_value(struct gpe_node *node)
 {
@@ -601,9 +607,10 @@ static void gpe_flush_expired(struct gpe_node *node)
 			gpe_flap_hold_off(node, &node->path[voter->path]);
 	}
 	/*
-	 * If the proposer itself lacks an item, the holder has probably failed,
-	 * and a new ballot computes a new cut. A second failure means that the
-	 * holder freed the item on a forged ACK: this node must rejoin.
+	 * If the proposer itself lacks a stream item, assume that the node
+	 * which holds it has failed: a new ballot computes a new cut. After a
+	 * second timeout, assume that the item is lost for good (a forged ACK
+	 * can make its holder free it), and rejoin.
 	 */
 	if (failed && !cl->prop.ready)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);

@@ -15,14 +15,14 @@ enum gpe_phase {
 	GPE_PH_ACCEPT,	/* Paxos phase 2: collecting votes */
 };
 
-/* The proposer's record of one participant of its ballot. */
+/* The proposer's record of one node that takes part in its ballot. */
 struct gpe_voter {
 	u32 id;
 	u32 votes;
 	u32 expected;
 	u64 inc;
-	u64 epoch;	/* formation: the node's last epoch */
-	u64 progress;	/* its last gpe_acceptor_progress() */
+	u64 epoch;	/* new cluster only: the node's last epoch */
+	u64 progress;	/* flush progress in the node's last READY */
 	struct gpe_blob *promise;
 	u8 path;	/* GPE_NO_PATH: the proposer, or unknown */
 	u8 rank;	/* in the closing epoch, or in @epoch */
@@ -39,7 +39,7 @@ struct gpe_voter {
 /* The ballot that this node runs as Paxos proposer. */
 struct gpe_proposer {
 	enum gpe_phase phase;
-	u64 closing;			/* the instance */
+	u64 closing;			/* Paxos instance: the epoch it ends */
 	struct gpe_ballot ballot;
 	u64 start_ns;
 	u64 quorum_ns;			/* when a quorum had promised, or 0 */
@@ -47,7 +47,7 @@ struct gpe_proposer {
 	struct gpe_blob *value;
 	struct gpe_blob *snapshot;	/* directory for the newcomers */
 	bool adopted;			/* @value is from an earlier ballot */
-	u32 expected;			/* formation: base of the majority */
+	u32 expected;			/* new cluster: votes expected */
 	u32 n;				/* entries of @voter */
 	struct gpe_voter voter[GPE_VOTERS_MAX];
 };
@@ -56,7 +56,7 @@ struct gpe_proposer {
 void gpe_proposer_start(struct gpe_node *node, u64 closing);
 /* Retransmit pending requests; abort or restart a ballot that has timed out. */
 void gpe_proposer_tick(struct gpe_node *node);
-/* Return the participant on @path in this node's ballot, or NULL. */
+/* Return the voter entry of the node at @path in our ballot, or NULL. */
 struct gpe_voter *gpe_proposer_find_voter(struct gpe_node *node, u8 path);
 /* Return true if this node is running the given ballot and is in @phase. */
 bool gpe_proposer_in_phase(const struct gpe_node *node, u64 closing,

@@ -11,7 +11,8 @@
 /* RTOs without progress after which another blob may replace a reassembly. */
 #define GPE_REASM_STALL 5
 /*
- * RTOs after which a decision gets another source; maximum number of sources.
+ * A decision whose download takes over GPE_REASM_SLOW RTOs is also fetched from
+ * another node, up to GPE_REASM_SOURCES nodes at a time.
  */
 #define GPE_REASM_SLOW 5
 #define GPE_REASM_SOURCES 4
