@@ -17,12 +17,12 @@
  *	              Without it, new senders could fill the same queues again.
  *
  * Grants come out of the other half of the receive limit. A node gives one
- * grant per group at a time. It gives none while more than half of the limit is
- * unread, or while a message may still arrive from a node that left with a
- * grant (the grant barrier). So less than twice the limit is unread, with two
- * exceptions: a unicast can arrive after the view in which its sender left, and
- * the grant for a message with several destinations ends when the first copy
- * has been read.
+ * grant per group at a time. It gives none while more than half of the receive
+ * limit is unread, or while a message may still arrive from a node that left
+ * with a grant (gpe_group_credit.grant_barrier). So less than twice the receive
+ * limit is unread, with two exceptions: a unicast can arrive after the view in
+ * which its sender left, and the grant for a message with several destinations
+ * ends when the first copy has been read.
  *
  * To avoid deadlock, a sender acquires grants one at a time, in order of rank
  * (resource ordering, Havender 1968).
@@ -85,7 +85,7 @@ void gpe_credit_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	grp->credit.grant_rank = 0xff;
 }
 
-/* Reset @cr for a new epoch. Unread messages remain queued, so @cr->unread stays. */
+/* Reset @cr for a new epoch. Keep @cr->unread: those messages stay queued. */
 static void gpe_credit_restart(struct gpe_credit *cr)
 {
 	cr->since_index = 0;
@@ -158,7 +158,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 	gpe_grant_set_window(grp);
 	if (new_epoch) {
 		grp->credit.grant_rank = 0xff;
-		/* An undelivered message of the previous epoch may hold the grant. */
+		/* A message of the last epoch may still use a credit grant. */
 		grp->credit.grant_barrier = gpe_stage_current(ctx, grp) ?
 						    0 :
 						    GPE_GRANT_BARRIER_EPOCH;
@@ -178,7 +178,7 @@ void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 			gpe_credit_restart(cr);
 		gpe_credit_queue_update(ctx, cr);
 	}
-	/* For a new epoch, gpe_open_slice() wakes all groups. */
+	/* In a new epoch, gpe_open_slice() wakes all blocked senders. */
 	if (!new_epoch)
 		gpe_credit_wake(ctx, grp);
 }
@@ -304,7 +304,7 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	if (larger)
 		cr->tx_needed = cost;
 	if (gpe_credit_is_self(ctx, cr)) {
-		/* No wake-up is needed: the caller rechecks its credit. */
+		/* No wake-up: gpe_credit_check() rechecks the credit. */
 		gpe_credit_set_rx_needed(ctx, cr, cost);
 		gpe_grant_assign(ctx, cr->grp);
 	}
@@ -318,7 +318,9 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	ctx->credit.request_ns = 0;
 }
 
-/* Return our grant to the node of @cr; retransmitted until that node replies. */
+/*
+ * Give back the credit grant from @cr's node; resent until that node replies.
+ */
 static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	cr->tx_needed = 0;
@@ -332,9 +334,9 @@ static void gpe_credit_return_grant(struct gpe_ctx *ctx, struct gpe_credit *cr)
 }
 
 /*
- * Return the grants of all ranks above @rank, on which the sender must wait.
- * Such grants exist if another socket has used up credit at @rank that was
- * there before.
+ * Give back the credit grants from all nodes above @rank, where the sender must
+ * now wait: holding them could deadlock. This happens if another socket has
+ * used up the credit that was available at @rank.
  */
 static void gpe_credit_return_above(struct gpe_ctx *ctx, struct gpe_group *grp,
 				    u32 rank)
@@ -368,17 +370,17 @@ static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp,
 
 	if (in_flight + cost <= grp->credit.window + cr->grant)
 		return true;
-	/* The message needs the grant, which reading frees only if it was used. */
+	/* The credit grant is needed; reading frees it only once it is used. */
 	return holder ? holder->grant_used : !grp->credit.grant_barrier;
 }
 
 /*
- * Return true if this node's own entry @cr lacks credit only because the sender
- * has not read its own messages, which the host limits separately
- * (gpe_ev_submit.own_copy). @ev->local_space is the free space of the other
- * local members. A small message must leave half of their limit for a large
- * message. A large message uses that half, so no other node may hold an unused
- * grant.
+ * Return true if a send may proceed although this node's own entry @cr lacks
+ * credit, because only the sender's loopback copies are unread, which the glue
+ * limits separately (gpe_ev_submit.own_copy). @ev->local_space is the free
+ * queue space of the other local members. A small message must leave half of
+ * their limit for a large message. A large message uses that half, so no other
+ * node may hold an unused credit grant.
  */
 static bool gpe_credit_own_copy_fits(const struct gpe_group *grp,
 				     const struct gpe_credit *cr,
@@ -400,7 +402,7 @@ static bool gpe_credit_own_copy_fits(const struct gpe_group *grp,
 	return need <= ev->local_space;
 }
 
-/* Fast path: return true if all of @mask have credit and no request is outstanding. */
+/* Return true if we have credit, and no open request, at all nodes of @mask. */
 static bool gpe_credit_fits(const struct gpe_ctx *ctx,
 			    const struct gpe_group *grp, struct gpe_set mask,
 			    u32 cost)
@@ -435,7 +437,7 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 		if (GPE_ASSERT(cr))
 			return GPE_BLOCK_CREDIT;
-		/* The sender is still waiting, so its grant must not time out. */
+		/* A sender still waits: keep its credit grant from expiring. */
 		if (cr->tx_needed)
 			cr->needed_ns = ctx->now;
 		if (gpe_credit_available(ctx, cr) >= cost ||
@@ -450,7 +452,7 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 			gpe_credit_return_above(ctx, grp, cr->rank);
 			gpe_credit_request(ctx, cr, cost);
 		}
-		/* The request may have made this node give itself the grant. */
+		/* The request may have won this node's own credit grant. */
 		if (gpe_credit_is_self(ctx, cr) &&
 		    gpe_credit_available(ctx, cr) >= cost)
 			continue;
@@ -465,9 +467,9 @@ enum gpe_block gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Take the grant for a large message that gpe_credit_own_copy_fits() admitted
- * without it, so that no other large message arrives before this message is
- * read.
+ * Take the group's credit grant for a large message that was admitted without
+ * it by gpe_credit_own_copy_fits(), so that no other large message arrives
+ * before this one is read.
  */
 static void gpe_grant_seize(struct gpe_group *grp, struct gpe_credit *cr,
 			    u32 cost)
@@ -500,7 +502,7 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 /* ---- receiving CREDIT packets ---- */
 
-/* Handle a credit request. A new @serial also returns the peer's grant. */
+/* Handle a credit request. A new @serial gives back the peer's credit grant. */
 static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				  u32 serial, u32 needed, u64 sent)
 {
@@ -521,7 +523,9 @@ static void gpe_credit_rx_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	gpe_credit_queue_update(ctx, cr);
 }
 
-/* Handle a credit update. @held means that the peer holds an unused grant for us. */
+/*
+ * Handle a credit update. @held: the peer keeps an unused credit grant for us.
+ */
 static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				 u32 serial, u64 limit, bool held)
 {
@@ -661,7 +665,7 @@ static bool gpe_credit_update_output(struct gpe_ctx *ctx)
 	return true;
 }
 
-/* Return a grant that is still unused GPE_CREDIT_IDLE_NS after its sender was woken. */
+/* Give back a credit grant unused for GPE_CREDIT_IDLE_NS after the wake-up. */
 static void gpe_credit_return_idle(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (!cr->tx_needed || !list_empty(&cr->grp->blocked_link) ||
@@ -693,7 +697,9 @@ static bool gpe_credit_request_output(struct gpe_ctx *ctx)
 				 request_link) {
 		gpe_credit_return_idle(ctx, cr);
 		if (gpe_credit_is_self(ctx, cr)) {
-			/* Our own entry needs no packet, only the timeouts. */
+			/*
+			 * Credit from this node needs no packet, only timers.
+			 */
 			gpe_credit_report_slow(ctx, cr);
 			if (!cr->tx_needed)
 				list_del_init(&cr->request_link);
@@ -731,7 +737,10 @@ void gpe_credit_timer(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr;
 
-	/* Repeat GPE_CREDIT_HELD. gpe_credit_output() retransmits requests in this step. */
+	/*
+	 * Remind peers of their unused credit grants (GPE_CREDIT_HELD). Credit
+	 * requests are retransmitted by gpe_credit_output().
+	 */
 	list_for_each_entry(cr, &ctx->credit.grants, grant_link)
 		gpe_credit_queue_update(ctx, cr);
 }

@@ -9,7 +9,10 @@
 struct gpe_group;
 struct gpe_pkt;
 
-/* Grant barrier that lasts until any view of the current epoch is installed. */
+/*
+ * Value of gpe_group_credit.grant_barrier: give no credit for large messages
+ * until the group has installed a view in the current epoch.
+ */
 #define GPE_GRANT_BARRIER_EPOCH U64_MAX
 
 /* Flow control state of one group at this node; owned by credit.c and grant.c. */
@@ -18,8 +21,12 @@ struct gpe_group_credit {
 	struct rb_root limits; /* local members, sorted by receive limit */
 	u32 limit; /* smallest receive limit of a local member */
 	u32 window; /* credit window of each sending node, bytes */
-	u8 grant_rank; /* rank that holds the grant, or 0xff */
-	u64 grant_barrier; /* no grant until the view with this log index is installed */
+	u8 grant_rank; /* rank of the node with the credit grant, or 0xff */
+	/*
+	 * No credit grant (extra credit for one large message) is given until
+	 * the view with this directory log index is installed; 0 if none.
+	 */
+	u64 grant_barrier;
 	u64 slow_ns; /* time of the last slow-consumer report, or 0 */
 };
 
@@ -33,31 +40,33 @@ struct gpe_credit {
 	struct list_head list; /* on gpe_group_credit.entries */
 	struct list_head update_link; /* on ctx->credit.updates: update pending */
 	struct list_head request_link; /* on ctx->credit.requests: request outstanding */
-	struct list_head grant_link; /* on ctx->credit.grants: grant unused */
+	/* On ctx->credit.grants while the peer's credit grant is unused. */
+	struct list_head grant_link;
 	struct gpe_group *grp;
 	u32 id; /* node id of the peer */
 	u8 rank; /* rank of the peer in the current epoch */
 	u64 nr; /* identifies this entry; never reused */
 	u64 inc; /* incarnation of the peer */
-	u64 since_index; /* log index since which both nodes are in the group, or 0 */
+	/* Directory log index since which both nodes are in the group, or 0. */
+	u64 since_index;
 	u64 tx_bytes; /* cumulative bytes sent */
 	u64 tx_limit; /* limit on tx_bytes, advertised by the peer */
-	u32 tx_serial; /* incremented when we return a grant */
+	u32 tx_serial; /* incremented when we give back a credit grant */
 	u32 tx_needed; /* cost of our largest blocked message, or 0 */
 	u64 request_ns; /* time of the last credit request */
 	u64 needed_ns; /* time when a local sender last needed the credit */
 	u64 request_interval; /* current retransmission backoff, ns */
 	u64 rx_bytes; /* cumulative bytes delivered from the peer */
-	u64 unread; /* of the peer's messages, including earlier epochs */
+	u64 unread; /* cost of the peer's messages not yet read here */
 	u64 rx_advertised; /* limit in our last credit update */
-	u32 rx_serial; /* the peer's tx_serial, from its last request */
-	u32 rx_needed; /* the peer's tx_needed */
+	u32 rx_serial; /* tx_serial in the peer's last credit request */
+	u32 rx_needed; /* cost of the peer's blocked message, or 0 */
 	u64 rx_blocked_ns; /* time when the peer became blocked */
-	u64 return_at; /* the peer's tx_bytes when it returned its grant */
+	u64 return_at; /* peer's tx_bytes when it gave back its credit grant */
 	u64 grant; /* credit beyond the window, for one large message */
-	bool granted; /* the peer holds this group's only grant */
+	bool granted; /* the peer holds the group's only credit grant */
 	bool grant_used; /* the granted message has been delivered */
-	bool returning; /* the grant ends when rx_bytes reaches return_at */
+	bool returning; /* credit grant ends when rx_bytes reaches return_at */
 	u64 slow_ns; /* time of the peer's slow-consumer report; 0 once withdrawn */
 };
 
@@ -88,8 +97,8 @@ int gpe_credit_prepare(struct gpe_ctx *ctx, struct gpe_group *grp,
 void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     bool new_epoch);
 /*
- * Lift the grant barrier when the view with log index @index is installed: all
- * earlier messages, including any that held a grant, have now been delivered.
+ * Allow credit grants again once the view with directory log index @index is
+ * installed: any earlier message that used a grant has now been delivered.
  */
 void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  u64 index);

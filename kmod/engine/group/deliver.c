@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Ordered delivery. A message is delivered from its stage as follows:
+ * Ordered delivery. A message leaves the hold-back queues (stage) as follows:
  *
  *	none	at once, even if earlier items of the stream are missing
  *	fifo	when it is at the head of its sender's queue
@@ -11,9 +11,10 @@
  *	safe	as total, and the message, its order record and all earlier
  *		deliveries are stable, and all nodes of the view have sent OPEN
  *
- * So a delivered safe message is in every possible cut, with all its
- * dependencies (uniform delivery). Without the OPENs, the survivors could have
- * the message but lack the log entry that created its view.
+ * Stable means acknowledged by all nodes; OPEN announces that a node has
+ * installed the view. So whichever nodes survive a failure have a delivered
+ * safe message and all its dependencies (uniform delivery). Without the OPENs,
+ * they could have the message but lack the directory log entry of its view.
  *
  * When the epoch has ended, nothing more arrives. All survivors then empty the
  * stage by the same deterministic procedure:
@@ -59,9 +60,9 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 		st->next_safe = NULL;
 	sender->delivered = gpe_msg_last_seq(msg);
 	/*
-	 * The vector clock covers total messages too: an order record does not
-	 * show which of its messages had arrived, and the cut may lack one of
-	 * them.
+	 * The vector clock covers totally ordered messages too: the sequencer's
+	 * order record does not prove that a message it lists will survive a
+	 * node failure.
 	 */
 	if (msg->level >= GPE_CAUSAL) {
 		sender->vclock = sender->delivered;
@@ -70,7 +71,10 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	st->order_delivered = max(st->order_delivered, msg->rec_seq);
 }
 
-/* Return true if the only local member sent @msg and the host limits its own copy. */
+/*
+ * Return true if the only local member sent @msg, and the glue limits its
+ * loopback copy separately (gpe_ev_submit.own_copy), so it holds no credit.
+ */
 static bool gpe_sole_member_sent(const struct gpe_group *grp,
 				 const struct gpe_msg *msg)
 {
@@ -114,7 +118,10 @@ u32 gpe_deliver_work(const struct gpe_stage *st, const struct gpe_msg *msg)
 	return work;
 }
 
-/* Pass @msg to the host, or free it if it has no reader. False if the output is full. */
+/*
+ * Pass @msg to the glue, or free it if no local socket is to read it. Return
+ * false if the step's output is full.
+ */
 static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 			struct gpe_msg *msg)
 {
@@ -144,7 +151,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	gpe_stage_del(st, msg);
 	if (list_empty(&msg->seq))
 		gpe_msg_uncharge(ctx, msg);
-	/* Report the view id that members know, not the stage's stamp. */
+	/* Report the view id that members see, not the internal one. */
 	msg->user_vid = st->visible_vid;
 	if (msg->flags & GPE_MSG_CLIENT)
 		gpe_deliver_set_client(st, msg);
@@ -185,9 +192,9 @@ static bool gpe_vclock_met(struct gpe_stage *st, const struct gpe_vec *vec)
 }
 
 /*
- * Return true if all messages of @st that are ordered by records up to @rec
- * have been delivered. Messages of other groups need only have arrived: waiting
- * for their delivery could deadlock.
+ * Return true if all messages of @st that the sequencer ordered up to its order
+ * record @rec have been delivered. Messages of other groups need only have
+ * arrived: waiting for their delivery could deadlock.
  */
 static bool gpe_order_met(struct gpe_ctx *ctx, struct gpe_stage *st, u64 rec)
 {
@@ -215,7 +222,9 @@ static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	       gpe_order_met(ctx, st, msg->dep_rec);
 }
 
-/* Return true if the stream of @rank is stable up to @seq; otherwise make @st wait. */
+/*
+ * Return true if all nodes have @rank's stream up to @seq; else make @st wait.
+ */
 static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 			    u32 rank, u64 seq)
 {
@@ -228,9 +237,9 @@ static bool gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st,
 }
 
 /*
- * Record the deliveries that precede the safe @msg, which must also become
- * stable. Later deliveries do not count, or a flow of causal messages could
- * starve @msg.
+ * Record the deliveries that precede @msg, a safe-delivery message: all nodes
+ * must have those too before @msg is delivered. Later deliveries do not count,
+ * or a flow of causal messages could starve @msg.
  */
 static void gpe_safe_set_next(struct gpe_stage *st, const struct gpe_msg *msg)
 {
@@ -312,9 +321,9 @@ static bool gpe_drain_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /*
- * Return true if @msg, the next message in the total order, is deliverable. Its
- * own order record is later than @msg->dep_rec, so that dependency is already
- * met.
+ * Return true if @msg, the next message in the total order, is deliverable.
+ * @msg->dep_rec, the point of the total order that its sender had delivered,
+ * needs no check: @msg is ordered after it.
  */
 static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  const struct gpe_msg *msg)
@@ -362,7 +371,7 @@ static bool gpe_drain_all(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
-/* ---- the end of an epoch; the steps are at the top of this file ---- */
+/* ---- emptying the hold-back queues when an epoch ends (steps 1 to 4) ---- */
 
 static void gpe_void_list(struct gpe_ctx *ctx, struct gpe_stage *st,
 			  struct list_head *list, struct gpe_set ranks)
@@ -396,7 +405,9 @@ void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 	gpe_void_list(ctx, st, &st->unordered_q, ranks);
 }
 
-/* Return the message to deliver in step 3, or NULL. */
+/*
+ * Return the first deliverable total message that was never sequenced, or NULL.
+ */
 static struct gpe_msg *gpe_unsequenced_next(struct gpe_ctx *ctx,
 					    struct gpe_stage *st)
 {
@@ -413,7 +424,10 @@ static struct gpe_msg *gpe_unsequenced_next(struct gpe_ctx *ctx,
 	return NULL;
 }
 
-/* Perform one of steps 2 to 4. Return false if the output is full. */
+/*
+ * After an epoch has ended, deliver or discard a blocked message (steps 2 to 4
+ * at the top of this file). Return false if the output is full.
+ */
 static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg;

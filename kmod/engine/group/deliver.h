@@ -15,7 +15,7 @@ struct gpe_vec;
 bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st);
 /* Attach the sending client's identity to @msg: members cannot look up clients. */
 void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg);
-/* Discard as void the queued multicasts that the nodes @ranks have sent. */
+/* Discard, undelivered, the multicasts in @st from the nodes @ranks. */
 void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 struct gpe_set ranks);
 /* Return the wire length of, or build, the vector clock for our next message in @st. */

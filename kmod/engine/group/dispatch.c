@@ -11,7 +11,9 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/* Return true if view @vid comes from a log entry that is not applied here yet. */
+/*
+ * Return true if the directory log entry of view @vid is not applied here yet.
+ */
 static bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
 			     const struct gpe_vid *vid)
 {
@@ -19,9 +21,9 @@ static bool gpe_ahead_of_log(const struct gpe_ctx *ctx,
 }
 
 /*
- * Send our OPEN and a quick ACK for the safe @msg: no node can deliver the
- * message until it and its order record are stable and all nodes have sent
- * OPEN.
+ * Speed up the safe-delivery message @msg: ACK at once, and announce that we
+ * have installed its view (OPEN item). Delivery waits until all nodes have done
+ * both, and have acknowledged the message's order record.
  */
 static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_stage *st, struct gpe_msg *msg)
@@ -32,7 +34,7 @@ static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
 }
 
-/* Return the stage that @msg belongs to, or NULL. */
+/* Return the hold-back queues (stage) of the view of @msg, or NULL. */
 static struct gpe_stage *gpe_dispatch_stage(struct gpe_ctx *ctx,
 					    struct gpe_region *rgn,
 					    const struct gpe_msg *msg)
@@ -62,8 +64,8 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	if (msg->level == GPE_NONE)
 		list_del_init(&msg->q);
 	/*
-	 * If the cut lacks the log entry of the message's view, the message is
-	 * void, but it keeps its position in the total order.
+	 * If the epoch ended without the directory log entry of the message's
+	 * view, discard the message, but keep its slot in the total order.
 	 */
 	if (!gpe_ahead_of_log(ctx, &msg->vid))
 		st = gpe_dispatch_stage(ctx, rgn, msg);
@@ -86,8 +88,8 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 
 /*
  * Dispatch an unordered message ahead of a gap in its stream. Its view must be
- * the current view, so that no marker it depends on can be missing. Promises
- * list each early message, hence the limit of GPE_EARLY_MAX per stream.
+ * the current view, so that the gap hides no flush marker that it needs. A
+ * Paxos promise lists each such message, hence the limit GPE_EARLY_MAX.
  */
 static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			       struct gpe_msg *msg)
@@ -244,7 +246,7 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		return;
 	s->deferred = false;
 	while (!s->deferred && (msg = gpe_stream_next(s, msg))) {
-		/* When draining, an item whose log entry is not in the cut is void. */
+		/* At the end of an epoch, skip items that cannot be applied. */
 		s->deferred = gpe_dispatch_item(ctx, rgn, msg) ==
 				      GPE_DEFERRED &&
 			      !ctx->draining;

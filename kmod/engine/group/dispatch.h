@@ -14,8 +14,8 @@ enum gpe_verdict { GPE_DISPATCHED, GPE_DEFERRED };
 void gpe_dispatch_pending(struct gpe_ctx *ctx);
 
 /*
- * Handle the pending flags of all regions. Call after each event, and after
- * appending to a local stream. Log entries are left to gpe_log_poll().
+ * Process what has changed in the streams: new items, ACKs, open windows. Call
+ * after each event or local send. gpe_log_poll() handles the directory log.
  */
 static inline void gpe_dispatch_poll(struct gpe_ctx *ctx)
 {

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Flow control, receiver side: assign grants, and return credit as members read. */
+/*
+ * Flow control, receiver side: give extra credit for large messages (credit
+ * grants), and return credit as members read.
+ */
 #include "group/grant.h"
 #include "base/msg.h"
 #include "base/ctx.h"
@@ -22,7 +25,9 @@ void gpe_grant_set_window(struct gpe_group *grp)
 		max_t(u32, grp->credit.window, 4 * GPE_RECORD_COST);
 }
 
-/* Return each sender's part of the unread bytes that no credit entry accounts for. */
+/*
+ * Return each sender's share of unread bytes whose sender has no credit entry.
+ */
 static u64 gpe_grant_unattributed(const struct gpe_group *grp)
 {
 	const struct gpe_unread *u = grp->unread;
@@ -66,9 +71,9 @@ void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 	ctx->groups.wake_due = true;
 }
 
-/* ---- grants for large messages ---- */
+/* ---- credit grants: extra credit for one large message ---- */
 
-/* Return true if a new grant can be given in @grp. */
+/* Return true if @grp may give a node extra credit for a large message now. */
 static bool gpe_grant_available(const struct gpe_group *grp)
 {
 	return grp->credit.grant_rank == 0xff && !grp->credit.grant_barrier &&
@@ -117,7 +122,7 @@ static void gpe_grant_end(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	cr->granted = false;
 	cr->grant_used = false;
 	cr->returning = false;
-	/* Peers retransmit their requests, but this node sends none to itself. */
+	/* Peers resend their credit requests; renew our own one here. */
 	cr->rx_needed = gpe_credit_is_self(ctx, cr) ? cr->tx_needed : 0;
 	cr->rx_blocked_ns = ctx->now;
 	list_del_init(&cr->grant_link);
@@ -126,7 +131,7 @@ static void gpe_grant_end(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	gpe_grant_next(ctx, grp);
 }
 
-/* End the grant of @cr if the message that used it has been read. */
+/* End the credit grant of @cr if the large message that used it was read. */
 static void gpe_grant_check(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (cr->granted && cr->grant_used &&
@@ -187,15 +192,15 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (!cr)
 		return;
 	/*
-	 * Count the message only if the sender charged it to the matching
-	 * entry: not if it was sent before both nodes were in the group, or
-	 * before a node rejoined.
+	 * Count the message only if its sender counted it in tx_bytes, or the
+	 * two counters would diverge. It did not if it sent the message in an
+	 * earlier epoch, or before both nodes were in the group.
 	 */
 	if (msg->epoch == ctx->ep.epoch &&
 	    (!cr->since_index ||
 	     (msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since_index)))
 		cr->rx_bytes += cost;
-	/* The granted message may be smaller than the window, which can have grown. */
+	/* The window may have grown beyond the granted message's size. */
 	if (cr->granted && (cost > grp->credit.window || cost >= cr->grant)) {
 		cr->grant_used = true;
 		list_del_init(&cr->grant_link);
@@ -216,7 +221,7 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_grant_update(ctx, cr);
 }
 
-/* Reassign the grant and update the limit, once per batch of messages read from @cr. */
+/* Reassign the credit grant and advertise the credit that reading has freed. */
 static void gpe_grant_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	gpe_grant_next(ctx, cr->grp);
@@ -242,7 +247,9 @@ static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
 	if (!cr || cr->nr != msg->credit)
 		cr = gpe_credit_find(grp, msg->sender.node, msg->sender.inc);
 	if (!cr || cr->nr != msg->credit) {
-		/* The message was unattributed, so all senders gain credit. */
+		/*
+		 * No entry held this message's cost: all senders gain credit.
+		 */
 		gpe_grant_next(ctx, grp);
 		gpe_grant_update_all(ctx, grp);
 		return last;

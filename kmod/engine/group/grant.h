@@ -15,7 +15,9 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_msg *msg, bool read);
 /* Handle GPE_EV_CONSUMED: free the records and return the credit of messages. */
 void gpe_grant_consumed(struct gpe_ctx *ctx, struct list_head *recs);
-/* Handle GPE_EV_READ: return the credit of messages that the host still keeps. */
+/*
+ * Handle GPE_EV_READ: return the credit of messages that the glue still keeps.
+ */
 void gpe_grant_read(struct gpe_ctx *ctx, const struct gpe_ev_read *ev);
 /* Handle GPE_EV_LIMIT: change the receive limit of a local member. */
 void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev);
@@ -23,7 +25,7 @@ void gpe_grant_set_limit(struct gpe_ctx *ctx, struct gpe_ev_limit *ev);
 void gpe_grant_update_all(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Recompute the credit window from the smallest receive limit and the node count. */
 void gpe_grant_set_window(struct gpe_group *grp);
-/* Return the limit to advertise to the node of @cr; the formula is in credit.c. */
+/* Return the credit limit to advertise to the node of @cr; see credit.c. */
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr);
 /* Return the credit entry of node @id with incarnation @inc, or NULL. */
 struct gpe_credit *gpe_credit_find(const struct gpe_group *grp, u32 id,
@@ -40,17 +42,23 @@ void gpe_credit_queue_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
 /* Wake the blocked senders of @grp, if there are any. */
 void gpe_credit_wake(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*
- * Give the group's grant, if free, to the lowest rank that needs it, or enlarge
- * an unused grant. Return the entry that gained credit, or NULL.
+ * Give the group's credit grant (extra credit for one large message), if free,
+ * to the lowest rank that needs it, or enlarge an unused grant. Return the
+ * entry that gained credit, or NULL.
  */
 struct gpe_credit *gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Call gpe_grant_assign(), and wake local senders if this node gained credit. */
 void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp);
-/* End a returned grant once all messages sent before its return are delivered. */
+/*
+ * End a credit grant that was given back, once earlier messages are delivered.
+ */
 void gpe_grant_finish_return(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/* Return this node's grant to itself. It ends when no message in flight can use it. */
+/* Give back the credit grant that this node gave itself for a large message. */
 void gpe_grant_return_own(struct gpe_ctx *ctx, struct gpe_credit *cr);
-/* Queue a credit update if the peer's limit has grown by a quarter of the window. */
+/*
+ * Advertise new credit to the node of @cr once a quarter of the credit window
+ * has been freed. If @cr is this node's own entry, wake local senders instead.
+ */
 void gpe_grant_update(struct gpe_ctx *ctx, struct gpe_credit *cr);
 
 #endif /* GPE_GROUP_GRANT_H */

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * View installation. Messages enter the stage of the view that they are stamped
- * with, and the stages of a group are processed in order:
+ * View installation. Messages enter the hold-back queues (stage) of the view in
+ * which they were sent, and the stages of a group are processed in order:
  *
- *	created by a log entry
+ *	created by a directory log entry
  *	  |
  *	  |  If this node was in the previous view: that stage is finished, see
  *	  |  gpe_stage_done(). Otherwise: all nodes that are in both views have
- *	  |  sent OPEN.
+ *	  |  announced that they have installed this view (OPEN item).
  *	  v
  *	installed: members receive the view, then its messages
  *	  |
@@ -33,10 +33,10 @@
 #include "group/dispatch.h"
 
 /*
- * Return true if @st has a successor, and all its messages are delivered and
- * stable. Without stability, a partitioned node could enter the next view with
- * messages, or an order, that the other nodes never see (V2 and V7 in
- * kmod/docs/protocol.rst).
+ * Return true if a view follows @st, and all messages of @st are delivered here
+ * and acknowledged by all its nodes. Otherwise a partitioned node could enter
+ * the next view with messages, or an order, that the other nodes never see
+ * (guarantees V2 and V7 in kmod/docs/protocol.rst).
  */
 static bool gpe_stage_done(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
@@ -163,9 +163,9 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 }
 
 /*
- * Return true if a dead group of the same name has local members that have not
- * received their last view. @grp must then wait: both groups share one host
- * object, so members of @grp would read the dead group's messages.
+ * Return true if an earlier, now empty group of the same name has local members
+ * that still await their last view. @grp must then wait: both groups share one
+ * delivery log in the glue, so its members would read the old group's messages.
  */
 static bool gpe_group_awaits_dead(const struct gpe_ctx *ctx,
 				  const struct gpe_group *grp)
@@ -193,8 +193,8 @@ static void gpe_group_schedule_successors(struct gpe_ctx *ctx,
 }
 
 /*
- * Emit the pending GPE_ACT_GONE actions. No later action refers to the host
- * object of such a member, or of a group that has lost its last local member.
+ * Emit GPE_ACT_GONE for the sockets that have left. No later action refers to
+ * the glue's object for such a socket, or for a group without local sockets.
  */
 static void gpe_gone_output(struct gpe_ctx *ctx)
 {
@@ -216,7 +216,10 @@ static void gpe_gone_output(struct gpe_ctx *ctx)
 			grp->host = NULL;
 			list_del_init(&grp->blocked_link);
 			gpe_group_reap(ctx, grp);
-			/* On a single node, no packet or timer may cause another step. */
+			/*
+			 * Request a step: a lone node gets no packet to cause
+			 * one.
+			 */
 			ctx->out->more |= !list_empty(&ctx->groups.work);
 		}
 	}
@@ -247,7 +250,7 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (!gpe_stage_deliver_nodes(ctx, st))
 			return false;
 		if (!st->view) {
-			/* End stage: this node has left the group. */
+			/* This stage only reports that this node has left. */
 			gpe_stage_free(ctx, st);
 			continue;
 		}
@@ -349,7 +352,7 @@ void gpe_group_output(struct gpe_ctx *ctx)
 	gpe_wake_output(ctx);
 }
 
-/* Return true if any member on the list @locals has received its first view. */
+/* Return true if any socket on @locals has received a view since it joined. */
 static bool gpe_any_has_view(const struct list_head *locals)
 {
 	const struct gpe_local *loc;
@@ -364,7 +367,7 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 {
 	struct gpe_group *grp = gpe_group_after(ctx, 0);
 
-	/* Groups not yet opened in this epoch have not resumed, and stay suspended. */
+	/* Groups not yet moved into this epoch must stay suspended. */
 	ctx->opening.resume = false;
 	for (; grp; grp = gpe_group_next_by_id(grp))
 		if (grp->host && !grp->suspended &&

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Installation of group views in order, and their delivery to the host. */
+/* Installation of group views in order, and their delivery to local members. */
 #ifndef GPE_GROUP_INSTALL_H
 #define GPE_GROUP_INSTALL_H
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Local members: lookup by port, and state changes caused by log entries. */
+/*
+ * Local members: lookup by port, and state changes made by the directory log.
+ */
 #include "group/local.h"
 #include "base/ctx.h"
 #include "wire/item.h"
@@ -105,7 +107,9 @@ struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port)
 	return loc && loc->port == port ? loc : NULL;
 }
 
-/* Notify the host that the owner or mode changed, or that such a request completed. */
+/*
+ * Notify the glue of a new owner or mode, or that a request for one completed.
+ */
 static void gpe_perm_notify(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	if (!grp->host)
@@ -150,7 +154,9 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (!loc->client)
 		gpe_local_limit_add(loc);
 	gpe_unread_attach(ctx, grp, loc->unread);
-	/* A request failed when the previous group was lost; notify the host only now. */
+	/*
+	 * Report an owner or mode request that failed when the node rejoined.
+	 */
 	if (loc->perm_req)
 		gpe_perm_notify(ctx, grp);
 }

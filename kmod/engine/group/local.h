@@ -15,7 +15,7 @@ enum gpe_local_state {
 	GPE_LS_JOINED, /* listed in the directory */
 	GPE_LS_LEAVE_DUE, /* a leave request is to be sent */
 	GPE_LS_LEAVE_SENT, /* the leave request was sent in this epoch */
-	GPE_LS_REMOVED, /* removed from the directory; awaits its last view */
+	GPE_LS_REMOVED, /* not in the directory; awaits its last view */
 	GPE_LS_GONE, /* GPE_ACT_GONE is pending */
 };
 
@@ -24,13 +24,13 @@ enum gpe_local_xfer_state {
 	GPE_LX_NONE, /* does not use state transfer, or has not joined yet */
 	GPE_LX_REQ_DUE, /* a state request is to be sent */
 	GPE_LX_REQ_SENT, /* the state request was sent in this epoch */
-	GPE_LX_LOST_DUE, /* the loss of the state (GPE_XFER_LOST) is to be reported */
-	GPE_LX_LOST_SENT, /* the loss was reported in this epoch */
+	GPE_LX_LOST_DUE, /* a GPE_XFER_LOST report is to be sent */
+	GPE_LX_LOST_SENT, /* GPE_XFER_LOST was reported in this epoch */
 	GPE_LX_DISCARDED, /* the coordinator has allowed the member to discard its state */
-	GPE_LX_RECEIVING, /* a donor is assigned; the host will report the result */
+	GPE_LX_RECEIVING, /* a donor is assigned; transfer in progress */
 	GPE_LX_DONE_DUE, /* the completed transfer is to be reported */
 	GPE_LX_DONE_SENT, /* the completion was reported in this epoch */
-	GPE_LX_SYNCED, /* the log records that the member has the state */
+	GPE_LX_SYNCED, /* the directory lists it as having the state */
 	GPE_LX_DISCARD_DUE, /* synced, and a GPE_XFER_DISCARD request is to be sent */
 };
 
@@ -61,7 +61,7 @@ struct gpe_local {
 	struct rb_node by_limit; /* members only: in gpe_group_credit.limits */
 	void *host;
 	void *cookie;
-	struct gpe_group *grp; /* NULL until the join is in the log */
+	struct gpe_group *grp; /* NULL until the directory lists it */
 	struct gpe_unread *unread;
 	struct gpe_ident *ident; /* identity of the process, or NULL */
 	struct gpe_props props;
@@ -76,16 +76,16 @@ struct gpe_local {
 	u64 bound_ns; /* time of bind */
 	u64 rejected_ns; /* first rejection of a reconnecting client, or 0 */
 	bool awaits_view; /* no view delivered since it joined or rejoined */
-	bool rejoining; /* had a view, then lost its group in a partition */
-	struct gpe_vid first_vid; /* stamp of its first view */
-	struct gpe_vid last_vid; /* stamp of the view that removes it */
+	bool rejoining; /* its node rejoined the cluster, so it must too */
+	struct gpe_vid first_vid; /* view that added it (gpe_view.stamp) */
+	struct gpe_vid last_vid; /* view that removes it (gpe_view.stamp) */
 	u8 xfer_flags; /* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
 	u8 xfer_state; /* enum gpe_local_xfer_state */
 	u16 perm_serial; /* serial number of the last perm_req */
 	struct gpe_perm_req *perm_req; /* pending owner or mode request, or NULL */
 	struct gpe_vid xfer_vid; /* view of the last state transfer */
 	struct gpe_position saved_pos; /* see gpe_ev_join.saved_pos */
-	int error; /* for GPE_ACT_GONE */
+	int error; /* error to report in GPE_ACT_GONE */
 	char name[GPE_NAME_MAX + 1];
 };
 
@@ -115,7 +115,7 @@ void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 			  u16 reason);
 void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 			struct gpe_group *grp, u16 reason);
-/* Copy the new owner and mode of @grp to its local members, and notify the host. */
+/* Copy the new owner and mode of @grp to its local members; notify the glue. */
 void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp);
 /* Complete the owner or mode request @tag of @loc with @error, unless it is stale. */
 void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,

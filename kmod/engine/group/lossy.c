@@ -22,11 +22,11 @@
 
 /* Sequence numbers of a stage's best-effort messages: the last sent and received. */
 struct gpe_lossy_seq {
-	u64 mcast_tx; /* multicast */
+	u64 mcast_tx; /* last multicast sent */
 	struct {
-		u64 mcast_rx; /* multicast from that node */
-		u64 unicast_tx; /* unicast to that node */
-		u64 unicast_rx; /* unicast from that node */
+		u64 mcast_rx; /* last multicast received from the node */
+		u64 unicast_tx; /* last unicast sent to the node */
+		u64 unicast_rx; /* last unicast received from the node */
 	} node[];
 };
 
@@ -41,9 +41,9 @@ static struct gpe_lossy_seq *gpe_lossy_seq(struct gpe_stage *st)
 }
 
 /*
- * Return the stage to send in. Prefer the current stage, because other nodes
- * may not have installed the latest view yet. Use the latest view if the sender
- * has demanded it, or if the destination is new in it.
+ * Return the view (stage) to send in. Prefer the installed view, because other
+ * nodes may not have installed the latest view yet. Use the latest view if the
+ * sender has demanded it, or if the destination is new in it.
  */
 static struct gpe_stage *gpe_lossy_stage(const struct gpe_ctx *ctx,
 					 struct gpe_group *grp,
@@ -185,7 +185,7 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		.buf = ev->buf,
 	};
 
-	/* If a query or reply were lost, the caller would wait forever. */
+	/* If a query or reply were lost, the querier would wait forever. */
 	if (ev->rpc)
 		return -EOPNOTSUPP;
 	if (ev->len > GPE_LOSSY_MAX ||

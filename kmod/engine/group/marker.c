@@ -2,12 +2,12 @@
 /*
  * The flush protocol for group view changes, and recovery from lost markers.
  *
- * A marker (MARK item) carries a log index: its sender has applied the log up
- * to that entry, and sends no more messages in the views that these entries
- * ended. It is the flush message of Birman and Joseph (1987), except that one
- * marker serves all affected groups. An OPEN item announces that its sender has
- * installed a view; nodes that are new in the view, and safe messages, wait for
- * it.
+ * A flush marker (GPE_IT_MARK) carries a directory log index: its sender has
+ * applied the log up to that entry, and sends no more messages in the views
+ * that these entries ended. It is the flush message of Birman and Joseph
+ * (1987), except that one marker serves all affected groups. GPE_IT_OPEN
+ * announces that its sender has installed a view; nodes that are new in the
+ * view, and safe-delivery messages, wait for it.
  */
 #include "group/marker.h"
 #include "base/epoch.h"
@@ -76,7 +76,7 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
 		all &= gpe_marker_write(ctx, rgn);
 	list_for_each_entry_safe(st, st_next, &ctx->opens, open_link)
 		gpe_open_write(ctx, st);
-	/* A send in some group was refused because a marker had to precede it. */
+	/* Wake the senders that had to wait for our flush markers. */
 	if (all && ctx->mark_waited) {
 		ctx->mark_waited = false;
 		gpe_group_wake_all(ctx);
@@ -85,9 +85,9 @@ bool gpe_markers_send(struct gpe_ctx *ctx)
 }
 
 /*
- * @dep replaces an earlier entry with the same nodes and region: their markers
- * share streams, so if an earlier marker is lost, the marker for @dep is lost
- * too.
+ * @dep replaces an earlier entry with the same nodes and region: their flush
+ * markers travel in the same streams, so if the earlier marker is lost, the
+ * marker for @dep is lost too.
  */
 u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
 			const struct gpe_marker_dep *dep)
@@ -113,9 +113,9 @@ u64 gpe_marker_deps_add(struct gpe_marker_deps *deps,
 }
 
 /*
- * Return true if the cut lacks @rank's marker for log entry @index. A stream
- * has no entry in the cut if no survivor has received a marker from it in this
- * epoch.
+ * Return true if no surviving node has received @rank's flush marker for
+ * directory log entry @index. A stream is absent from the cut (@op->cut) if no
+ * survivor has received any marker from it in this epoch.
  */
 static bool gpe_marker_lost(const struct gpe_opening *op, struct gpe_set region,
 			    u32 rank, u64 index)
@@ -137,7 +137,7 @@ static bool gpe_marker_lost(const struct gpe_opening *op, struct gpe_set region,
 	return true;
 }
 
-/* Return the failed ranks whose marker for @dep is not in the cut. */
+/* Return the failed nodes whose flush marker for @dep no survivor received. */
 static struct gpe_set gpe_markers_lost(const struct gpe_marker_dep *dep,
 				       const struct gpe_opening *op)
 {
@@ -155,14 +155,14 @@ static struct gpe_set gpe_markers_lost(const struct gpe_marker_dep *dep,
 }
 
 /*
- * A view is installed only after all preceding markers have arrived. So if a
- * marker is lost, no survivor has installed @st or delivered any of its
- * messages. Messages of failed nodes in @st are then void: they may depend on
- * lost messages, and a member that is new in the view could not detect that.
- * The cut lists the markers, so all nodes reach the same result.
+ * A view is installed only after all preceding flush markers have arrived. So
+ * if a marker is lost, no survivor has installed @st or delivered any of its
+ * messages. Messages of failed nodes in @st are then discarded: they may depend
+ * on lost messages, and a member that is new in the view could not detect that.
+ * The agreed cut lists the markers, so all nodes reach the same result.
  *
- * Evicted dependencies do not matter: a node that sent in @st had installed
- * their views, so their markers are not lost.
+ * Entries evicted from @st->marker_deps do not matter: a node that sent in @st
+ * had installed their views, so their markers are not lost.
  */
 struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op)

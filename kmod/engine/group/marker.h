@@ -16,7 +16,7 @@ struct gpe_marker_dep {
 	struct gpe_set prev_mask;
 };
 
-/* The @n view changes whose markers a view depends on, oldest first. */
+/* The @n view changes whose flush markers a view waits for, oldest first. */
 struct gpe_marker_deps {
 	struct gpe_marker_dep dep[GPE_MARKER_DEPS_DEFAULT];
 	u32 n;
@@ -32,16 +32,16 @@ static inline bool gpe_markers_pending(const struct gpe_ctx *ctx)
 	       ctx->mark_waited;
 }
 
-/* Send the pending markers and OPENs. Return true if all markers were sent. */
+/* Send pending flush markers and OPENs. Return true if no marker remains. */
 bool gpe_markers_send(struct gpe_ctx *ctx);
 /*
- * Return the ranks that send markers for a group on the nodes @mask: these
- * nodes and the sequencer of @region. The sequencer of the all-nodes region may
- * have no member in the group, but the group's messages depend on its order
- * records.
+ * Return the ranks that send flush markers for a group on the nodes @mask:
+ * these nodes and the sequencer of @region. If @region is all nodes, the
+ * sequencer may have no member in the group, but it still orders the group's
+ * messages.
  */
 struct gpe_set gpe_marker_senders(struct gpe_set mask, struct gpe_set region);
-/* Return the failed ranks whose messages in @st are void because a marker is lost. */
+/* Return the failed nodes whose messages in @st a lost flush marker voids. */
 struct gpe_set gpe_marker_void_senders(const struct gpe_stage *st,
 				       const struct gpe_opening *op);
 

@@ -215,8 +215,8 @@ void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		index = max(index, rgn->stream[i].stable_index);
 	/*
 	 * The list may have thousands of entries, but is sorted by
-	 * closing_index: stop at the first stage whose markers cannot be stable
-	 * yet.
+	 * closing_index: stop at the first view whose flush markers cannot have
+	 * been acknowledged by all nodes yet.
 	 */
 	list_for_each_entry(st, &rgn->closing, closing) {
 		if (st->closing_index > index)

@@ -21,45 +21,54 @@ struct gpe_sender {
 	struct gpe_stage *stage;
 	struct list_head q; /* hold-back queue: fifo and stronger, in send order */
 	u64 delivered; /* end of the last message delivered from q */
-	u64 vclock; /* vector clock entry: likewise, but causal and stronger only */
-	u64 safe_seq; /* value of delivered when gpe_stage.next_safe was set */
+	/* Vector clock entry: end of the last causal or stronger delivery. */
+	u64 vclock;
+	/* @delivered when a safe message became next in the total order. */
+	u64 safe_seq;
 };
 
 /*
- * A group view at this node. Ranks are those of @epoch. Order records are
- * identified by their sequence numbers in the sequencer's stream. A stage
- * without @view is an end stage: it only reports that this node has left the
- * group.
+ * The hold-back queues and delivery state of one group view at this node. Ranks
+ * are those of @epoch. An order record, in which the sequencer publishes the
+ * total order, is named by its sequence number. A node sends an OPEN item to
+ * announce that it has installed the view. A stage without @view is an end
+ * stage: it only reports that this node has left the group.
  */
 struct gpe_stage {
 	struct list_head list; /* on gpe_group.stages, oldest first */
-	struct list_head closing; /* on gpe_region.closing while awaiting markers */
+	/* On gpe_region.closing while the view waits for flush markers. */
+	struct list_head closing;
 	struct gpe_group *grp;
 	struct gpe_view *view;
 	struct gpe_view_rec *view_rec; /* preallocated; delivered on installation */
 	struct list_head xfer_recs; /* struct gpe_xfer_rec, delivered after view_rec */
 	struct gpe_nodes_rec *nodes_rec; /* node view, delivered before all else */
-	struct gpe_vid vid; /* stamp of its messages; see gpe_view.stamp */
+	struct gpe_vid vid; /* view id in its messages; gpe_view.stamp */
 	struct gpe_vid visible_vid; /* view id that members see */
 	u64 epoch;
-	u64 index; /* log index of the view; 0 if it began with the epoch */
+	u64 index; /* directory log index; 0: view began with the epoch */
 	struct gpe_set mask; /* nodes with members or clients in the view */
 	struct gpe_set region; /* nodes of the region that carries its messages */
 	struct gpe_set prev_mask; /* nodes of the previous view in this epoch */
 	bool silent; /* same members as the previous stage: new epoch, or clients changed */
 	bool has_members; /* this node has members in the view, not just clients */
-	bool epoch_ended; /* no more messages, markers or OPENs will arrive */
+	bool epoch_ended; /* the epoch is over: nothing more will arrive */
 	bool installed; /* the view is delivered, so its messages may follow */
-	bool prev_done; /* this node has finished the previous stage */
-	bool open_sent; /* our OPEN is sent or queued */
-	bool has_safe; /* a safe message has arrived, so every node sends OPEN */
-	u8 wait_rank; /* stream that must become stable up to wait_seq, or GPE_NO_PATH */
+	bool prev_done; /* the previous view is fully delivered here */
+	bool open_sent; /* "view installed" (OPEN) is sent or queued */
+	/* A safe-delivery message arrived: all nodes must announce the view. */
+	bool has_safe;
+	/*
+	 * Rank whose stream all nodes must have up to @wait_seq, or
+	 * GPE_NO_PATH.
+	 */
+	u8 wait_rank;
 	struct list_head open_link; /* on ctx->opens while our OPEN is queued */
 	struct list_head wait; /* on gpe_region.waits, for wait_order or wait_seq */
 	u64 wait_order; /* awaited order record, or U64_MAX */
 	u64 wait_seq;
-	u64 closing_index; /* log index that ended the view, or 0 */
-	struct gpe_set opens; /* ranks that have sent OPEN */
+	u64 closing_index; /* directory log index that ended the view, or 0 */
+	struct gpe_set opens; /* nodes known to have installed the view */
 	u64 position; /* number of multicasts delivered in the view */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
 	struct gpe_set vclock_dirty; /* ranks whose vclock changed since our last send */
@@ -73,11 +82,14 @@ struct gpe_stage {
 	struct list_head unicast_q; /* unicasts waiting for the view */
 	struct list_head unordered_q; /* multicasts of level GPE_NONE */
 	struct gpe_lossy_seq *lossy_seq; /* NULL until the first best-effort message */
-	struct gpe_marker_deps marker_deps; /* the group's marker_deps as of index */
+	/* Earlier view changes whose flush markers this view depends on. */
+	struct gpe_marker_deps marker_deps;
 	struct gpe_sender sender[]; /* one per node in mask, by gpe_set_index() */
 };
 
-/* Schedule the groups that waited for a stream of @rgn to become stable. */
+/*
+ * Schedule the groups that waited for all nodes of @rgn to acknowledge items.
+ */
 void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Free all stages of @grp and their queued messages. */
 void gpe_stages_free(struct gpe_ctx *ctx, struct gpe_group *grp);
@@ -85,19 +97,21 @@ void gpe_stages_free(struct gpe_ctx *ctx, struct gpe_group *grp);
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg);
 /* Return the newest stage of @grp, or NULL. */
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp);
-/* Queue this node's OPEN for @st, at most once, and only if the view is installed. */
+/* Announce once that this node has installed the view of @st (OPEN item). */
 void gpe_stage_queue_open(struct gpe_ctx *ctx, struct gpe_stage *st);
-/* Schedule the stages whose awaited order record or stable mark in @rgn has arrived. */
+/*
+ * Schedule the stages whose awaited order record or ACKs in @rgn have arrived.
+ */
 void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Make @st wait until order record @rec of @rgn has been applied. */
 void gpe_stage_wait_order(struct gpe_stage *st, struct gpe_region *rgn,
 			  u64 rec);
-/* Cancel any wait of @st for an order record or a stable mark. */
+/* Stop @st waiting for the sequencer's order record or for acknowledgements. */
 void gpe_stage_wait_cancel(struct gpe_stage *st);
 /*
- * Allocate a stage for @view, or an end stage if @mask is empty. With @event,
- * the view is delivered to the host on installation. Return NULL if out of
- * memory.
+ * Allocate hold-back queues for @view; if @mask is empty, this node leaves the
+ * group and the stage has none. With @event, the view is delivered to local
+ * members on installation. Return NULL if out of memory.
  */
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_view *view, struct gpe_set mask,
@@ -105,7 +119,7 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 /* Make @st begin by delivering the current node view. Return false if out of memory. */
 bool gpe_stage_add_nodes_rec(struct gpe_ctx *ctx, struct gpe_stage *st);
 void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st);
-/* Return the stage with stamp @vid in the current epoch, or NULL. */
+/* Return the stage of this epoch for messages sent in view @vid, or NULL. */
 struct gpe_stage *gpe_stage_find(const struct gpe_ctx *ctx,
 				 const struct gpe_group *grp,
 				 const struct gpe_vid *vid);

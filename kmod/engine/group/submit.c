@@ -167,10 +167,10 @@ static bool gpe_awaits_state(const struct gpe_group *grp,
 /*
  * Anycast: set @ev->dst to another member, or return -EHOSTUNREACH if there is
  * none. A view may be large, so examine only GPE_ANYCAST_CANDIDATES members,
- * starting after the previous choice. Members with ample credit are used round
- * robin: credit beyond that does not show who reads faster, since updates are
- * infrequent and credit is never revoked. Otherwise choose the most credit,
- * preferring local members.
+ * starting after the previous choice. Take the first with credit for
+ * GPE_ANYCAST_HEADROOM such messages: more credit does not show who reads
+ * faster, since updates are infrequent and credit is never revoked. Failing
+ * that, take the member with the most credit, preferring local members.
  */
 static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_ev_submit *ev)
@@ -210,8 +210,9 @@ static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Send the pending markers; return false if some remain. A message must follow
- * the marker for its view, because it is void if the cut lacks that marker.
+ * Send the pending flush markers; return false if some remain. A message must
+ * follow the marker that ended the previous view, or a node failure could leave
+ * the message without that marker, and it would be discarded.
  */
 static bool gpe_submit_flush_markers(struct gpe_ctx *ctx)
 {
@@ -270,7 +271,9 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	rgn = gpe_region_get(ctx, region, false);
 	if (!rgn)
 		return -ENOMEM;
-	/* The sequencer's own total messages assign the order, so they need the lease. */
+	/*
+	 * Sending a total message on the sequencer orders it: needs the lease.
+	 */
 	if (ev->level == GPE_TOTAL && !ev->unicast &&
 	    gpe_sequencer(region) == ctx->ep.self && !gpe_may_order(ctx, rgn))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
@@ -391,9 +394,9 @@ static struct gpe_region *gpe_dsts_region(struct gpe_ctx *ctx, u32 rank)
 }
 
 /*
- * Check window space, credit and memory for all copies; return 0 or a negative
- * errno. Each member reads only one copy, so credit for one copy per node is
- * enough.
+ * Check send window, credit and memory for a message to several destinations;
+ * return 0 or a negative errno. Each member reads only one copy, so credit for
+ * one copy per node is enough.
  */
 static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set)
@@ -440,14 +443,14 @@ static int gpe_dsts_send_lossy(struct gpe_ctx *ctx, struct gpe_group *grp,
 		ev->dst = ev->dsts[i];
 		ret = gpe_lossy_submit(ctx, grp, ev, gpe_set_of(set->rank[i]),
 				       gpe_submit_flags(ev, false));
-		/* After the first copy is sent, a failure counts as a loss. */
+		/* Once a copy is sent, treat a failure as packet loss. */
 		if (ret && !i)
 			return ret;
 	}
 	return 0;
 }
 
-/* Send copy @i. This cannot fail after gpe_dsts_check(). */
+/* Send to destination @i of @ev->dsts. Cannot fail after gpe_dsts_check(). */
 static void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set,
 			  u32 i)
@@ -503,8 +506,8 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
 	/*
-	 * Without write access a member may still decline a query, to unblock
-	 * its caller.
+	 * Without write access a member may still decline a query, so that the
+	 * querier does not wait forever.
 	 */
 	if (!(loc->access & GPE_MAY_WRITE) &&
 	    (ev->rpc != GPE_RPC_DECLINE || ev->len))

@@ -26,7 +26,7 @@ struct gpe_group {
 	struct list_head work; /* on ctx->groups.work */
 	u64 grp_id; /* group id, assigned by the coordinator; never reused */
 	struct gpe_props props;
-	struct gpe_view *latest; /* view as of the last applied log entry */
+	struct gpe_view *latest; /* view as of the applied directory log */
 	struct gpe_set mask; /* nodes with members or clients in latest */
 	struct gpe_set member_nodes; /* nodes with members in latest */
 	struct gpe_set region; /* nodes of the region that carries its messages */
@@ -36,24 +36,29 @@ struct gpe_group {
 	struct list_head locals; /* local members */
 	struct list_head clients; /* local clients */
 	u32 n_local; /* length of locals plus clients */
-	struct list_head joining; /* locals and clients awaiting their first view */
-	struct list_head leaving; /* locals and clients awaiting their last view */
-	struct gpe_log_entry *batch[GPE_OPS]; /* coordinator: unwritten entries */
+	/* Local sockets that await the view that adds them. */
+	struct list_head joining;
+	/* Local sockets that await the view that removes them. */
+	struct list_head leaving;
+	/* On the coordinator: directory log entries being collected, by op. */
+	struct gpe_log_entry *batch[GPE_OPS];
 	struct list_head batch_link; /* on ctx->batches or ctx->large_batches */
 	struct list_head stages; /* views that are not finished at this node */
 	struct gpe_group_credit credit;
 	struct gpe_unread *unread; /* NULL if it never had local members */
 	struct gpe_xfer_group *xfer; /* NULL without state transfer */
-	struct gpe_marker_deps marker_deps; /* view changes of this epoch up to latest */
+	/* This epoch's view changes, whose flush markers later views need. */
+	struct gpe_marker_deps marker_deps;
 	u64 evicted_dep;
 	struct list_head blocked_link; /* on ctx->groups.blocked while a sender is blocked */
 	u64 woken_ns; /* time when its senders were last woken */
 	bool wake_due;
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
 	bool dead; /* has no members; freed after its last stage */
-	bool view_delivered; /* the host has received a view */
+	bool view_delivered; /* a view was delivered to local members */
 	bool suspended; /* local members were notified of the suspension */
-	struct gpe_quorum_rec *quorum_recs[2]; /* suspended, resumed */
+	/* Preallocated GPE_REC_SUSPENDED and GPE_REC_RESUMED records. */
+	struct gpe_quorum_rec *quorum_recs[2];
 	u64 delivered;
 	u64 sent;
 	char name[GPE_NAME_MAX + 1];
@@ -130,7 +135,7 @@ bool gpe_group_alloc_quorum_recs(struct gpe_group *grp);
  */
 void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     bool suspended, bool new_view);
-/* Free the unwritten batches of @grp. */
+/* Free the joins and leaves of @grp that are not in the directory log yet. */
 void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp);
 /*
  * Wake the senders of @grp even if the group is not marked as blocked: a member

@@ -31,7 +31,7 @@ static void gpe_order_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		list_add_tail(&msg->tq, &st->total_q);
 		gpe_group_schedule(ctx, st->grp);
 	}
-	/* Safe delivery waits until the order record is stable: send a quick ACK. */
+	/* Safe delivery waits for all ACKs of the order record: ACK now. */
 	if (msg->level == GPE_SAFE && !ctx->draining)
 		gpe_region_quickack(ctx, rgn,
 				    gpe_stream(rgn, gpe_sequencer(rgn->mask)));

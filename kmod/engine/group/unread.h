@@ -18,7 +18,7 @@ struct gpe_unread {
 	u32 refs; /* held by the group, local members and unread messages */
 	struct gpe_group *grp; /* current group of that name, or NULL */
 	u64 bytes; /* cost of the unread messages that hold credit */
-	u64 attributed; /* part of bytes that the credit entries of grp account for */
+	u64 attributed; /* part of bytes charged to a sender's credit entry */
 	char name[GPE_NAME_MAX + 1];
 };
 

@@ -13,9 +13,9 @@
 #include "group/table.h"
 
 /*
- * Return the region for a group on the nodes @mask: exactly these nodes, or all
- * nodes once the epoch has used GPE_SETS_MAX node sets. The choice depends only
- * on the log, so that all nodes agree on it.
+ * Return the nodes whose streams (region) carry a group on the nodes @mask:
+ * exactly these, or all nodes once the epoch has used GPE_SETS_MAX node sets.
+ * The choice depends only on the directory log, so all nodes agree on it.
  */
 static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 {
@@ -41,7 +41,10 @@ static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 	return mask;
 }
 
-/* Record that later views of @grp depend on the markers for log entry @index. */
+/*
+ * Record that later views of @grp depend on the flush markers that end its
+ * present view, which directory log entry @index replaces.
+ */
 static void gpe_view_add_marker_dep(struct gpe_ctx *ctx, struct gpe_group *grp,
 				    u64 index)
 {
@@ -56,9 +59,9 @@ static void gpe_view_add_marker_dep(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Queue our marker for log entry @index, which ends the view of @st. That view
- * is finished when all gpe_marker_senders() have sent their markers. @st is
- * NULL if this node is only the view's sequencer.
+ * Queue our flush marker for directory log entry @index, which ends the view of
+ * @st. That view is finished when all gpe_marker_senders() have sent theirs.
+ * @st is NULL if this node is only the view's sequencer.
  */
 static void gpe_stage_close(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_region *rgn, u64 index)
@@ -95,8 +98,8 @@ static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * Return true if the host must receive @view: members changed or a local client
- * is new.
+ * Return true if @view must be delivered to the glue: the members have changed,
+ * or a local client is new in it.
  */
 static bool gpe_view_is_reported(const struct gpe_ctx *ctx,
 				 const struct gpe_view *view)
@@ -155,7 +158,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return 0;
 }
 
-/* Move the idle stage @st into the new epoch. Return false if a new stage is needed. */
+/* Reuse the empty queues @st in the new epoch. Return false if impossible. */
 static bool gpe_stage_retag(struct gpe_ctx *ctx, struct gpe_stage *st,
 			    struct gpe_set mask, struct gpe_set region)
 {
@@ -202,7 +205,7 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return -ENOMEM;
 	grp->marker_deps.n = 0;
 	grp->evicted_dep = 0;
-	/* If the last member is gone, the local clients get an end stage. */
+	/* If no member remains, a last stage disconnects the local clients. */
 	if (last && last->view) {
 		if (!view && gpe_stage_retag(ctx, last, mask, region)) {
 			st = last;

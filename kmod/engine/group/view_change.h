@@ -22,7 +22,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
  */
 int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_view *view, struct gpe_set mask);
-/* Mark the stages of the closed epoch as ended, and discard their void messages. */
+/* Mark the views of the closed epoch as ended; drop undeliverable messages. */
 void gpe_view_close_epoch(struct gpe_ctx *ctx, struct gpe_group *grp);
 
 #endif /* GPE_GROUP_VIEW_CHANGE_H */

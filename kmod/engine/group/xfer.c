@@ -12,7 +12,7 @@
  *  1. The recipient sends a state request to the coordinator.
  *  2. The coordinator logs GPE_OP_XFER. Donor and recipient receive the view, and
  *     then a struct gpe_xfer_rec.
- *  3. Their hosts move the data; the engine does not see it. After a failure the
+ *  3. The glue moves the data; the engine does not see it. After a failure the
  *     recipient discards the partial state and returns to step 1.
  *  4. The recipient reports completion, and the coordinator logs GPE_OP_XFER_END.
  *     The recipient can now be a donor.
@@ -118,8 +118,8 @@ int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 		struct gpe_addr addr;
 
 		/*
-		 * XFER_END is not validated against the view, so it must add no
-		 * replica.
+		 * GPE_OP_XFER_END is not validated against the view, so it must
+		 * add no replica.
 		 */
 		if (!gpe_port_range_addr(&ctx->ep, range, &addr) ||
 		    (entry->op == GPE_OP_XFER_END &&
@@ -159,9 +159,10 @@ void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view)
 	u32 i;
 
 	/*
-	 * The initial state is chosen at a view with unchanged membership. Stop
-	 * waiting for it if the first member leaves, since there may then never
-	 * be a state.
+	 * Multicasts wait (state_pending) until a view with unchanged
+	 * membership marks the choice of the group's initial state. Stop
+	 * waiting if the oldest member leaves, since there may then never be a
+	 * state.
 	 */
 	if (view->n_left ? gpe_addr_equal(&view->m[view->n].addr,
 					  &grp->latest->m[0].addr) :

@@ -20,7 +20,7 @@ struct gpe_replica {
 	struct gpe_addr addr;
 	struct gpe_addr donor; /* most recently assigned donor */
 	u64 token; /* see gpe_xfer_rec.token */
-	u64 assigned_ns; /* time of that assignment; 0 if before this node joined */
+	u64 assigned_ns; /* when donor was assigned; 0 if before we joined */
 	bool synced; /* has the complete state */
 	bool discarded; /* gave up its state as a slow consumer; no new transfer yet */
 	bool receiving; /* a transfer from donor is in progress */
@@ -36,7 +36,7 @@ struct gpe_xfer_req {
 	u8 rank;
 	bool can_donate; /* may act as a donor once synced */
 	bool wait_notified; /* GPE_XFER_WAIT was logged: no replica can donate */
-	bool queued; /* found all donors busy, and was counted for that */
+	bool queued; /* counted in GPE_CNT_STATE_QUEUED: all donors busy */
 	u64 request_ns; /* arrival time */
 	u64 retry_ns; /* end of the backoff after failed transfers */
 	struct gpe_position saved_pos; /* see gpe_ev_join.saved_pos */
@@ -45,7 +45,7 @@ struct gpe_xfer_req {
 /* State transfer in one group; allocated when a member first requests the state. */
 struct gpe_xfer_group {
 	struct gpe_group *grp;
-	struct list_head replicas; /* changed only by the log: equal on all nodes */
+	struct list_head replicas; /* replicated: the same on all nodes */
 	struct rb_root by_addr; /* the replicas, sorted by address */
 	struct list_head reqs; /* coordinator: struct gpe_xfer_req */
 	struct list_head pending_link; /* on gpe_node.xfer_reqs while it has reqs */
