@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Log writing on the coordinator, with batching and rate limit; see directory/log.c. */
+/* The coordinator's writing of the directory log: batching and rate limit. */
 #include "directory/batch.h"
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -161,9 +161,9 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 }
 
 /*
- * Extend the delay before the next large-group batch if the host took long to
- * process the last view, so that a slow host has time for other work. Called in
- * the step after a large group's batch was written.
+ * Extend the delay before the next large-group batch if this machine took long
+ * to process the last view, so that a slow machine has time for other work.
+ * Called in the step after a large group's batch was written.
  */
 static void gpe_large_group_adjust_delay(struct gpe_node *node)
 {

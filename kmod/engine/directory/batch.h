@@ -14,9 +14,9 @@ struct gpe_request;
 u32 gpe_batch_n_members(const struct gpe_group *grp);
 u32 gpe_batch_n_clients(const struct gpe_group *grp);
 /*
- * Append @entry to the log and apply it. Return false if the send window is
- * full, memory or the step's work budget is short, or the previous entry is not
- * applied.
+ * Append @entry to the directory log and apply it. Return false if the send
+ * window is full, memory or the step's work budget is short, or the previous
+ * entry is not applied.
  */
 bool gpe_log_write(struct gpe_node *node, struct gpe_log_entry *entry);
 /* Log the creation of group @req->name with first member @range, as gpe_log_write(). */

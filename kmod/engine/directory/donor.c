@@ -88,9 +88,9 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 }
 
 /*
- * Return true if a replica other than @addr can donate. The coordinator must
- * decide this, or two stalled replicas could each rely on the other and both
- * discard.
+ * Return true if a replica other than @addr can donate the state, so that the
+ * slow consumer @addr may discard its own. The coordinator must decide this, or
+ * two stalled replicas could each rely on the other and both discard.
  */
 static bool gpe_may_discard(const struct gpe_xfer_group *xfer,
 			    const struct gpe_addr *addr)
@@ -136,7 +136,7 @@ void gpe_donor_drop_requests(struct gpe_node *node)
 	memset(&node->dir.rollcall, 0, sizeof(node->dir.rollcall));
 }
 
-/* ---- roll call ---- */
+/* ---- roll call: wait for the state requests of all nodes ---- */
 
 void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 {
@@ -147,8 +147,8 @@ void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
 
 /*
  * Return true if all members bound by time @at, on any node, have sent their
- * state requests. Otherwise start a roll call, unless one is in progress. The
- * caller's empty @entry serves as scratch space, to save stack.
+ * state requests. Otherwise ask every node to confirm that (a roll call),
+ * unless one is in progress. The empty @entry is scratch space, to save stack.
  */
 static bool gpe_rollcall_complete(struct gpe_node *node, u64 at,
 				  struct gpe_log_entry *entry)

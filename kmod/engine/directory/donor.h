@@ -17,7 +17,7 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
  */
 bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			u32 port, u16 reason);
-/* Record the roll call reply of node @rank. */
+/* Record node @rank's roll call reply: it has sent all its state requests. */
 void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank);
 /* Free all state requests at the end of an epoch; the members will repeat them. */
 void gpe_donor_drop_requests(struct gpe_node *node);

@@ -78,7 +78,7 @@ static void gpe_order_end_save(struct gpe_node *node)
 	}
 }
 
-/* Dispatch the items of @s that are in the cut, and discard the rest as void. */
+/* Dispatch the items of @s up to its agreed end (the cut); discard the rest. */
 static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 			     struct gpe_stream *s)
 {
@@ -150,7 +150,7 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 	gpe_dir_process_rejects(node);
 	gpe_order_finish(&node->ctx);
 	gpe_order_end_save(node);
-	/* gpe_view_close_epoch() needs the cut to detect lost markers. */
+	/* gpe_view_close_epoch() needs the cut to find lost flush markers. */
 	op->cut = val->cut;
 	op->n_cut = val->n_cut;
 	val->cut = NULL;
@@ -219,8 +219,8 @@ static void gpe_locals_save_position(struct gpe_node *node)
 		st = list_first_entry(&loc->grp->stages, struct gpe_stage,
 				      list);
 		/*
-		 * Chosen to provide the initial state but not notified: no new
-		 * state yet.
+		 * The member was chosen to provide the initial state, but has
+		 * not seen that view yet: keep its earlier saved position.
 		 */
 		if (gpe_vid_cmp(&st->visible_vid, &loc->xfer_vid) < 0)
 			continue;
@@ -387,8 +387,8 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 }
 
 /*
- * Open the next slice of groups or, after the last group, of local members.
- * Return 0, or -ENOMEM if the node cannot stay in the epoch.
+ * Move the next GPE_OPEN_SLICE groups, and then local members, into the new
+ * epoch. Return 0, or -ENOMEM if the node cannot stay in the epoch.
  */
 static int gpe_open_slice(struct gpe_node *node)
 {
@@ -405,7 +405,7 @@ static int gpe_open_slice(struct gpe_node *node)
 			break;
 		}
 		op->grp_id = grp->grp_id;
-		/* A large group counts as several small groups. */
+		/* Charge a large group as several against the step's budget. */
 		left -= min(left - 1, gpe_participants(grp->latest) /
 					      GPE_LARGE_GROUP_DEFAULT);
 		ret = gpe_open_group(node, grp);

@@ -31,8 +31,8 @@ void gpe_epoch_drop(struct gpe_node *node);
  */
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye, bool resume);
 /*
- * Open the next slice of groups, if an epoch is opening. Return false if out of
- * memory.
+ * Move some more groups into the new epoch, if one is being opened. Return
+ * false if out of memory.
  */
 bool gpe_epoch_output(struct gpe_node *node);
 

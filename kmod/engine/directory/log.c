@@ -436,7 +436,10 @@ static void gpe_log_cancel_xfer_reqs(struct gpe_node *node,
 			gpe_xfer_req_free(&node->ctx, xreq);
 }
 
-/* Preallocate the quorum records if a local member joins. False if out of memory. */
+/*
+ * If a local socket joins, preallocate its "suspended" and "resumed" records.
+ * Return false if out of memory.
+ */
 static bool gpe_log_alloc_quorum_recs(const struct gpe_node *node,
 				      struct gpe_group *grp,
 				      const struct gpe_log_entry *entry)
@@ -585,7 +588,9 @@ void gpe_log_apply_stream(struct gpe_node *node, struct gpe_stream *s)
 			node->dir.deferred_due = true;
 			return;
 		}
-		/* Entries arrive in order, so a deferral means out of memory. */
+		/*
+		 * An entry is deferred only if applying it ran out of memory.
+		 */
 		if (gpe_log_apply_item(node, msg) == GPE_DEFERRED) {
 			s->deferred = true;
 			return;
@@ -621,7 +626,7 @@ int gpe_log_replay(struct gpe_node *node, const u8 *inl, u32 len, u64 *index)
 	if (entry.index != *index + 1)
 		return 0;
 	*index = entry.index;
-	/* Use a rank that no range has, so that no entry matches a local member. */
+	/* Take an invalid rank, so that the entry affects no local member. */
 	node->ctx.ep.self = GPE_NODES_MAX;
 	ret = gpe_log_apply(node, &entry);
 	node->ctx.ep.self = self;

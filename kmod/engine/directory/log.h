@@ -20,7 +20,7 @@ static inline void gpe_log_poll(struct gpe_node *node)
 		gpe_log_apply_all(node);
 }
 
-/* Iterator that builds a view from its predecessor, without those that leave. */
+/* Iterator that builds a view from its predecessor, minus departing members. */
 struct gpe_leave_iter {
 	const struct gpe_view *old;
 	struct gpe_view *view;

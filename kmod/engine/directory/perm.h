@@ -26,8 +26,8 @@ void gpe_perm_fill_request(const struct gpe_local *loc,
 			   struct gpe_request *req);
 /*
  * On the coordinator, check request @req from node @rank. Return 0, -EPERM, or
- * -ENOTCONN if the requester is not in @grp (which may only share its group's
- * name).
+ * -ENOTCONN if the requester is not in @grp (it may be in an earlier group of
+ * the same name).
  */
 int gpe_perm_check(const struct gpe_node *node, const struct gpe_group *grp,
 		   u32 rank, const struct gpe_request *req);

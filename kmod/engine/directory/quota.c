@@ -4,7 +4,7 @@
 #include "base/epoch.h"
 #include "group/table.h"
 
-/* The quota lets a single node reach its local limits. */
+/* A single node must be able to reach GPE_GROUPS_MAX and GPE_LOCALS_MAX. */
 static_assert(GPE_CLUSTER_GROUPS_MAX ==
 	      GPE_GROUPS_MAX + GPE_GROUPS_MAX / GPE_QUOTA_FACTOR);
 static_assert(GPE_CLUSTER_MEMBERS_MAX ==

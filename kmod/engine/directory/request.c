@@ -15,10 +15,11 @@
  *	   +-----new epoch------+                  |                      v
  *	   +-----------------failed----------------+   SYNCED <--log-- DONE_SENT
  *
- * From RECEIVING on, the host can report the state as lost (LOST_DUE,
- * LOST_SENT), and returns to REQ_DUE when the application is ready. A slow
- * consumer needs permission: DISCARD_DUE --request--> SYNCED --log, if the
- * coordinator agrees--> DISCARDED.
+ * From GPE_LX_RECEIVING on, the glue can report that the member has lost its
+ * state (GPE_LX_LOST_DUE, GPE_LX_LOST_SENT); the member returns to
+ * GPE_LX_REQ_DUE when the application is ready. A slow consumer asks before it
+ * discards its state: GPE_LX_DISCARD_DUE, back to GPE_LX_SYNCED once the
+ * request is sent, and GPE_LX_DISCARDED if the coordinator logs its consent.
  *
  * Requests travel in the two-node stream to the coordinator, so they arrive
  * exactly once and in order. A request that is not logged when its epoch ends
@@ -47,7 +48,7 @@
 /* Maximum number of local members to process in one step. */
 #define GPE_LOCALS_PER_STEP 256
 
-/* ---- host events ---- */
+/* ---- join, leave and state transfer events from the glue ---- */
 
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 {
@@ -512,9 +513,9 @@ static bool gpe_local_will_request_state(const struct gpe_local *loc)
 }
 
 /*
- * Reply to the roll call once all local members have sent their state requests,
- * so that the reply arrives after them. Ignore members bound after the roll
- * call, or the reply could be delayed indefinitely.
+ * Reply to the coordinator's roll call once all local members have sent their
+ * state requests: the reply proves that none is still in flight. Ignore members
+ * bound after the roll call, or the reply could be delayed indefinitely.
  */
 static void gpe_rollcall_output(struct gpe_node *node)
 {
@@ -610,7 +611,7 @@ void gpe_dir_output(struct gpe_node *node)
 		gpe_log_poll(node);
 		gpe_dir_process_rejects(node);
 	}
-	/* Arm the timer for what remains: a single node has no other cause for a step. */
+	/* Retry from the timer: a lone node gets no packet to cause a step. */
 	if (!list_empty(&node->ctx.reqs) || !list_empty(&node->dir.rejects) ||
 	    !list_empty(&node->ctx.locals.work))
 		gpe_dir_retry(node);

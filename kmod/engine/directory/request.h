@@ -8,11 +8,11 @@
 
 /* Process the rejections received for requests of local members. */
 void gpe_dir_process_rejects(struct gpe_node *node);
-/* Handle GPE_EV_JOIN, _LEAVE and _XFER; gpe_dir_output() sends the resulting requests. */
+/* Handle GPE_EV_JOIN, GPE_EV_LEAVE and GPE_EV_XFER by queueing a request. */
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
 void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
-/* Start replying to a roll call in the log; gpe_dir_output() sends the reply. */
+/* Handle a roll call: reply once all local state requests have been sent. */
 void gpe_rollcall_rx(struct gpe_node *node);
 /* Return true if gpe_dir_output() has work. */
 static inline bool gpe_dir_pending(const struct gpe_node *node)

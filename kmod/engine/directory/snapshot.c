@@ -12,9 +12,9 @@
 #include "directory/log.h"
 
 /*
- * Snapshot header. The groups follow, then the unapplied log entries up to the
- * cut, each with a length byte. The sender is wedged, so it cannot apply these
- * entries.
+ * Snapshot header. The groups follow, then the unapplied directory log entries
+ * of the closing epoch, each with a length byte. The sender cannot apply them
+ * itself until the node view change is decided.
  */
 struct gpe_w_dir {
 	__be64 next_grp_id;
@@ -25,7 +25,10 @@ struct gpe_w_dir {
 	struct gpe_w_node node[];	/* nodes of the closing epoch */
 } __packed;
 
-/* Followed by the name, members, clients, a __be16 replica count and the replicas. */
+/*
+ * A group in a snapshot. It is followed by its name, members, clients, a __be16
+ * replica count and the replicas.
+ */
 struct gpe_w_group {
 	__be64 grp_id;
 	struct gpe_w_vid id;
@@ -37,7 +40,10 @@ struct gpe_w_group {
 	__be32 n_clients;
 } __packed;
 
-/* Followed by an identity, or by GPE_SNAP_SAME to repeat the previous identity. */
+/*
+ * A member or client in a snapshot. It is followed by its process identity, or
+ * by GPE_SNAP_SAME to repeat the previous identity.
+ */
 struct gpe_w_member {
 	u8 rank;
 	__be32 port;
@@ -78,7 +84,7 @@ static struct gpe_msg *gpe_snap_log(struct gpe_node *node,
 	return rgn ? gpe_msg_at(*s, (*s)->next) : NULL;
 }
 
-/* Return @msg if it is in the cut, otherwise NULL. */
+/* Return log entry @msg if it is within the epoch's agreed end, else NULL. */
 static struct gpe_msg *gpe_snap_next(const struct gpe_stream *s,
 				     struct gpe_msg *msg)
 {
