@@ -41,9 +41,9 @@
 #include "xfer/listen.h"
 
 /*
- * Stop the node: send its goodbye while the devices still exist, close the
- * bearers, stop the timer and the workers, release the orphans, and free the
- * engine.
+ * Stop the node: announce its departure (GOODBYE) while the devices still
+ * exist, close the UDP sockets, stop the timer and the workers, release the
+ * remaining closed sockets, and free the protocol engine.
  */
 static void gsk_net_stop(struct gsk_net *gn)
 {

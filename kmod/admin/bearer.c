@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Bearer configuration. A bearer is a local UDP address at which the node sends
- * and receives. The host may lose and regain the address while the bearer
- * exists.
+ * and receives. The IP address may be removed from its interface, and added
+ * again, while the bearer exists.
  */
 #include <linux/netlink.h>
 #include "admin/bearer.h"
@@ -50,7 +50,9 @@ void gsk_bearer_exit(struct gsk_net *gn)
 			gsk_bearer_close(&b->bearer[i]);
 		}
 	b->n_bearers = 0;
-	/* The timer and the worker may still transmit. A retired peer queues nothing. */
+	/*
+	 * Free the peers, so that the timer and worker queue no more packets.
+	 */
 	for (i = 0; i < GPE_PATHS_MAX; i++)
 		gsk_peer_retire(gn, &b->peer[i]);
 	mutex_unlock(&gn->cfg_lock);
@@ -121,7 +123,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	int i, err;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	/* The owner of the namespace could feed arbitrary packets to the parser. */
+	/* Any user could own the namespace, and attack the packet parser. */
 	if (gn->net->user_ns != &init_user_ns &&
 	    !gsk_limit(gn, GSK_USERNS_BEARERS)) {
 		NL_SET_ERR_MSG(extack,

@@ -7,14 +7,14 @@
 /* Close all bearers and drop the transmit queues at namespace exit. May sleep. */
 void gsk_bearer_exit(struct gsk_net *gn);
 
-/* The caller holds cfg_lock. */
+/* Add or delete a local UDP address. The caller holds cfg_lock. */
 int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 		   bool discover, struct netlink_ext_ack *extack);
 int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		   struct netlink_ext_ack *extack);
 /* Worker: report changes of path MTU and of reachability to the engine. */
 void gsk_bearer_update_mtu(struct gsk_net *gn);
-/* Worker: recheck bearers and peers after the host's addresses have changed. */
+/* Worker: recheck bearers and peers after local IP addresses have changed. */
 void gsk_bearer_check_addrs(struct gsk_net *gn);
 
 #endif /* GSK_ADMIN_BEARER_H */

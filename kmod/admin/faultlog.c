@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The fault log: the most recent fault of each node, for `gsockctl why` and the
- * kernel log. Only the worker writes it, under gn->lock.
+ * The fault log: the most recent suspicion, loss, suspension or eviction that
+ * concerns each node, for `gsockctl why` and the kernel log. Only the worker
+ * writes it, under gn->lock.
  */
 #include <linux/printk.h>
 #include <linux/slab.h>
@@ -15,9 +16,9 @@
 struct gsk_fault {
 	struct gpe_fault f;	/* f.node is 0 in an unused entry */
 	u64 at;			/* boot time, ns */
-	struct gsk_addr addr;	/* peer at which the node was suspected */
+	struct gsk_addr addr;	/* address at which the node was suspected */
 	bool renamed;		/* the node is running under another id */
-	u32 member_port;	/* the evicted member, and its group if public */
+	u32 member_port;	/* evicted member; @group only if public */
 	char group[GROUP_NAME_MAX + 1];
 };
 
@@ -77,7 +78,11 @@ static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
 		    (e->f.node == new->f.node || e->at < old->at))
 			old = e;
 	if (old->f.node == new->f.node && old->f.inc == new->f.inc) {
-		/* The engine forgets a node whose path is deleted or reassigned. */
+		/*
+		 * If this node had suspected the lost node itself, keep that
+		 * reason: the engine forgets it when the path is deleted or
+		 * reassigned, and then reports GPE_FAULT_REASON_REMOTE.
+		 */
 		if (new->f.reason == GPE_FAULT_REASON_REMOTE &&
 		    old->f.type == GPE_FAULT_TYPE_SUSPECTED) {
 			new->f = old->f;
@@ -126,7 +131,7 @@ void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
 
 	if (!b || (!paths && kfifo_is_empty(&b->faults)))
 		return;
-	/* For the addresses of the peers. */
+	/* cfg_lock keeps the addresses of the peers stable. */
 	mutex_lock(&gn->cfg_lock);
 	for (; kfifo_get(&b->faults, &e.f); memset(&e, 0, sizeof(e))) {
 		if (e.f.type == GPE_FAULT_TYPE_SUSPECTED)
@@ -162,7 +167,7 @@ void gsk_faultlog_group(struct gsk_net *gn, const char *name)
 	}
 	strscpy(e.f.host, gpe_host_of(gn->node, e.f.node, e.f.inc),
 		sizeof(e.f.host));
-	/* All users can read the log. */
+	/* All users can read the fault log, so omit a private group's name. */
 	if (info.props.perm.mode & GPE_MAY_READ)
 		strscpy(e.group, name, sizeof(e.group));
 out:

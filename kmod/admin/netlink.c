@@ -192,7 +192,7 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 	} else if (cluster) {
 		strscpy(gn->cluster, nla_data(cluster), sizeof(gn->cluster));
-		/* The rejected senders were compared with the old name. */
+		/* Forget the senders that were rejected under the old name. */
 		gsk_rejected_flush(gn);
 	}
 	return err;
@@ -545,7 +545,10 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	/* End the dump if the group has disappeared since the previous part. */
 	if (gsk_user_find_group(gn, nla_data(name), &info))
 		goto out;
-	/* Hash the stamp, whose counter restarts in each epoch. 0 disables the check. */
+	/*
+	 * Detect view changes by a hash of the view's stamp, as the counter in
+	 * it restarts in each epoch. A cb->seq of 0 would disable the check.
+	 */
 	cb->seq = jhash(&info.view->stamp, sizeof(info.view->stamp), 0) | 1;
 	for (; i < gpe_participants(info.view); i++) {
 		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_MEMBER_GET);

@@ -191,8 +191,8 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 }
 
 /*
- * With @ntf the recipients are unknown: map user ids to the user namespace that
- * owns the node, and omit the process id.
+ * Describe a group. The readers of a notification (@ntf) are unknown, so map
+ * its ids to the user namespace that owns the node, and omit the process id.
  */
 int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 		      const struct gpe_group_info *i, bool ntf)

@@ -5,10 +5,12 @@
 #include <net/netlink.h>
 #include "transport/transport.h"
 
-/* Under cfg_lock: fill in a slot. Return 1 if it is unused, -ENOENT past the end. */
+/*
+ * Describe a bearer or peer, under cfg_lock: 1 if unused, -ENOENT past the end.
+ */
 int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path);
-/* The next three need gn->lock, and gsk_nl_fill_node() also cfg_lock. */
+/* Node, group and member need gn->lock; the node also needs cfg_lock. */
 int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 		     const struct gpe_node_info *i);
 int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,

@@ -27,8 +27,8 @@ void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 
 /*
  * Return true if @addr belongs to this node. The address of a bearer does, even
- * after the host has lost it. The IP address of a bearer with a different port
- * may be another node behind NAT.
+ * after it was removed from its interface. The IP address of a bearer with a
+ * different port may be another node behind NAT.
  */
 static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 {
@@ -124,7 +124,7 @@ void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 	gsk_peers_remove(gn, paths);
 }
 
-/* Return true if the node of @peer is not in the node view. */
+/* Return true if the node at @peer is not currently in the cluster. */
 static bool gsk_peer_idle(struct gsk_net *gn, const struct gsk_peer *peer)
 {
 	struct gpe_peer_info info = {};
@@ -137,8 +137,8 @@ static bool gsk_peer_idle(struct gsk_net *gn, const struct gsk_peer *peer)
 }
 
 /*
- * Return a free slot, or NULL. With @reclaim, evict an idle discovered peer if
- * necessary.
+ * Return a free peer slot, or NULL. With @reclaim, remove if necessary a
+ * discovered peer whose node is not in the cluster.
  */
 static struct gsk_peer *gsk_peer_slot(struct gsk_net *gn, bool reclaim)
 {
@@ -200,7 +200,7 @@ static bool gsk_peers_same_node(struct gsk_bearers *b,
 	return true;
 }
 
-/* Return a config_id that no peer uses. */
+/* Return an unused config_id, which groups the addresses of one node. */
 static u32 gsk_config_id_alloc(struct gsk_bearers *b)
 {
 	u32 config_id, i;
@@ -310,8 +310,8 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 }
 
 /*
- * Take both lists under cfg_lock, so that no bearer or peer slot is reused
- * before the lists are processed.
+ * Take the lists of discovered and of expired peers under cfg_lock, so that no
+ * bearer or peer slot is reused before the lists are processed.
  */
 void gsk_peers_update(struct gsk_net *gn)
 {

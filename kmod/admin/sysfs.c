@@ -2,7 +2,7 @@
 /*
  * /sys/class/group: one directory for each group with local members, and
  * "%node" for the node, tagged with the network namespace. Sysfs is for people
- * and scripts; the stable interface for programs is netlink.
+ * and scripts; the stable interface for applications is netlink.
  *
  * A device that outlived its namespace would crash the kernel, so all devices
  * are removed at namespace exit, before the engine whose statistics they show.

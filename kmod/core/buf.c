@@ -26,8 +26,8 @@
  * @refs: held by the engine and the delivery logs; may be dropped in any
  *	context
  * @len: payload length
- * @acct: the sender's account, charged until the message is stable; then NULL
- * @copies: with a destination list, unstable copies minus one; under gn->lock
+ * @acct: the sender's account, charged until all nodes have the message
+ * @copies: unacknowledged copies for GROUP_CMSG_TO, minus one; under gn->lock
  * @n_pages: number of pages; 0 if the payload is inline
  * @embedded: stored in its message's union gpe_store, and freed with the
  *	message
@@ -62,7 +62,7 @@ void gsk_acct_put(struct gsk_acct *acct)
 		kfree(acct);
 }
 
-/* Set the socket to be woken. It must be reset to NULL before the socket is freed. */
+/* Set the socket to wake when space is freed; reset it before freeing @sk. */
 void gsk_acct_set_sock(struct gsk_acct *acct, struct sock *sk)
 {
 	spin_lock_bh(&acct->lock);
@@ -140,13 +140,16 @@ static void gsk_buf_uncharge(struct gsk_buf *buf, bool in_step)
 	buf->acct = NULL;
 }
 
-/* Keep @buf charged until each of its @n unicast copies is stable. */
+/* Keep @buf charged until all its @n unicast copies are acknowledged. */
 void gsk_buf_set_copies(struct gsk_buf *buf, u32 n)
 {
 	buf->copies = n - 1;
 }
 
-/* A message or one of its copies has become stable. Its stream still holds @b. */
+/*
+ * Uncharge the send buffer when a message, or the last of its unicast copies,
+ * is stable (received by all nodes). The engine still holds a reference to @b.
+ */
 void gpe_buf_sent(void *b)
 {
 	struct gsk_buf *buf = b;
@@ -337,7 +340,7 @@ int gsk_buf_to_user(void *b, u32 off, u32 len, struct iov_iter *to)
 	struct gsk_buf *buf = b;
 	u32 end = off + len, n;
 
-	/* Stricter than the check in copy_to_iter(), which costs 2 % per message. */
+	/* Bounds check in place of hardened usercopy, which costs 2 %. */
 	if (WARN_ON_ONCE(end < off || end > buf->len))
 		return -EFAULT;
 	if (!buf->n_pages)

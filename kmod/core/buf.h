@@ -21,9 +21,9 @@ struct gsk_buf;
  * @sk: the socket to be woken when @bytes falls; NULL after close
  * @write_space_deferred: replaces sk_write_space() under gn->lock, because user
  *	space controls the number of waiters
- * @gfp: __GFP_ACCOUNT if the memory cgroup does not count socket memory, else
- *	0: member/memcg.c then charges the socket, as other members could pin
- *	the pages
+ * @gfp: __GFP_ACCOUNT if the memory cgroup does not count socket memory.
+ *	Otherwise 0, and member/memcg.c charges the socket instead of the pages,
+ *	which other members could pin
  */
 struct gsk_acct {
 	refcount_t refs;

@@ -35,7 +35,7 @@ enum gsk_obj {
 	GSK_OBJ_N
 };
 
-/* Initial value of a generation. Like jiffies it wraps early, to expose bugs. */
+/* Initial value of generation counters: they wrap early, to expose bugs. */
 #define GSK_GEN_INITIAL U32_MAX
 
 #define GSK_GLUE_COUNTERS (GPE_CNT_SLOW_RESYNCED + 1 - GPE_CNT_LIMIT_MEMBERS)
@@ -48,7 +48,7 @@ enum gsk_limit {
 	GSK_MAX_USER_KBYTES, /* gsk_user.kbytes */
 	GSK_MAX_STATE_KBYTES, /* gsk_group.xfer_limit */
 	GSK_MAX_STATE_IDLE_MS, /* time for which a state transfer may stall */
-	GSK_USERNS_BEARERS, /* 0 or 1, see gsk_bearer_add() */
+	GSK_USERNS_BEARERS, /* allow bearers in user namespaces: 0 or 1 */
 	GSK_LIMITS
 };
 
@@ -60,26 +60,28 @@ enum gsk_limit {
 
 /* node/run.c: execution of the engine. */
 struct gsk_net_run {
-	struct gpe_out *out; /* actions of the current step */
+	struct gpe_out *out; /* actions output by the engine */
 	struct hrtimer timer; /* the engine's next deadline; schedules @tick */
 	struct tasklet_struct tick;
-	u32 cells_needed; /* shortfall of the cell reserve at the last unlock */
-	bool busy; /* work is left: a tick precedes any other event */
+	u32 cells_needed; /* blocks missing from the engine's pool at last unlock */
+	bool busy; /* the engine has work left, and needs another tick */
 };
 
-/* member/consumed.c: messages whose credit has yet to be returned. */
+/*
+ * member/consumed.c: read messages whose flow-control credit is not back yet.
+ */
 struct gsk_net_consumed {
 	struct gpe_rec *head; /* linked by gsk_rec_cb.next */
 	struct gpe_rec *tail;
 	u32 n;
-	u32 bytes; /* sum of their costs */
+	u32 bytes; /* sum of their flow-control costs */
 };
 
-/* member/view_charge.c: groups whose charges @work has to recompute. */
+/* member/view_charge.c: groups whose memory charges @work has to recompute. */
 struct gsk_net_charge {
 	struct list_head groups;
 	struct delayed_work work;
-	u64 gen; /* stamps each view that a recomputation has counted */
+	u64 gen; /* number of the recomputation, to count each view once */
 };
 
 /* member/filter.c: the skb on which all socket filters of the node run. */
@@ -95,7 +97,7 @@ struct gsk_net_xfer {
 	struct list_head unauth; /* no token received yet; private to @work */
 	struct delayed_work work; /* accepts and expires connections */
 	u32 n_conns;
-	u32 n_donors; /* sockets that can donate their group's state */
+	u32 n_donors; /* local sockets that offer state transfer */
 	int donors_changed; /* @n_donors has become 0 or 1; cleared by xchg() */
 };
 
@@ -108,12 +110,12 @@ struct gsk_net_sysfs {
 
 /* pernet.c: changes that gsk_net.work has yet to process or announce. */
 struct gsk_net_changed {
-	struct list_head groups; /* with a new view, owner or mode */
-	u64 peers; /* mask of paths whose state has changed */
-	u64 peers_expired; /* mask of discovered paths to be removed */
-	int mtu; /* a path's MTU or reachability; cleared by xchg() */
-	int addrs; /* the addresses of this host; cleared by xchg() */
-	bool node; /* the node's state or view */
+	struct list_head groups; /* groups with a new view, owner or mode */
+	u64 peers; /* mask of peers whose state has changed */
+	u64 peers_expired; /* mask of discovered peers to be removed */
+	int mtu; /* a path's MTU or reachability changed; cleared by xchg() */
+	int addrs; /* local IP addresses changed; cleared by xchg() */
+	bool node; /* the node's state or the cluster membership changed */
 };
 
 /**
@@ -129,8 +131,8 @@ struct gsk_net_changed {
  * @bearers: bearers, peers and transmit queues; allocated with @node and freed
  *	after it. See gsk_bearers()
  * @reserves: memory reserved for the engine; allocated and freed with @node
- * @quota: pays for @node: that of the user who created the user namespace of
- *	@net, or NULL if that is root
+ * @quota: the per-user memory quota that @node is charged to: that of the
+ *	creator of @net's user namespace, or NULL if that is root
  * @groups: struct gsk_group by name
  * @users: struct gsk_user by uid
  * @socks: members by port; a port may be reserved without @lock
@@ -143,10 +145,10 @@ struct gsk_net_changed {
  * @wake_list: sockets to be woken once @lock is dropped; lock-free
  * @work: does what cannot be done in softirq context, or exceeds its budget
  * @evict_list: sockets that @work has to evict, or whose unread messages it has
- *	to discard or to release the credit of
+ *	to discard or to stop counting in flow control
  * @deferred: sockets with deferred work, see member/deferred.c; holds no
  *	reference, since close removes the socket
- * @declines: struct gsk_decline, for @work to send
+ * @declines: negative RPC replies (struct gsk_decline) for @work to send
  * @n_declines: length of @declines
  * @dead: the namespace is exiting: no engine is created and no work is queued
  * @orphans: closed sockets that the engine has not released, oldest first
@@ -155,7 +157,7 @@ struct gsk_net_changed {
  * @stats: GSK_GLUE_COUNTERS counters, see gsk_inc_stat(); set with @node
  * @faultlog: the most recent fault of each node; NULL until the first fault
  * @run: execution of the engine
- * @consumed: credit to be returned
+ * @consumed: flow-control credit to be returned to senders
  * @charge: pending recomputation of memory charges
  * @filter: socket filters
  * @xfer: state transfer connections
@@ -215,7 +217,7 @@ static inline struct gsk_net *gsk_net(const struct net *net)
 	return net_generic(net, gsk_net_id);
 }
 
-/* Return NULL if the namespace has not used AF_GROUP yet. */
+/* Return the transport state, or NULL if the namespace has no node yet. */
 static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
 {
 	/* Pairs with smp_store_release() in gsk_node_start(). */
@@ -229,11 +231,11 @@ static inline struct gsk_bearers *gsk_bearers(const struct gsk_net *gn)
  * kmod/docs/locking.rst.
  */
 #define GSK_LOCK_BUDGET 500000
-/* Estimated cost of visiting a socket or record, and an entry of a view. */
+/* Estimated instructions to visit a socket or record, and a view entry. */
 #define GSK_COST_VISIT	128
 #define GSK_COST_ENTRY	16
 
-/* Start a new budget. The caller has just taken the lock. */
+/* Reset the work counted towards GSK_LOCK_BUDGET, just after locking. */
 static inline void gsk_lock_budget_reset(struct gsk_net *gn)
 {
 	lockdep_assert_held(&gn->lock);
@@ -275,7 +277,7 @@ void gsk_net_schedule_flag(struct gsk_net *gn, int *flag);
  */
 #define GSK_WORK_QUANTUM 32
 
-/* Increment a counter that the glue keeps: LIMIT_MEMBERS to SLOW_RESYNCED. */
+/* Count an event in GPE_CNT_LIMIT_MEMBERS..GPE_CNT_SLOW_RESYNCED. */
 static inline void gsk_inc_stat(struct gsk_net *gn, enum gpe_counter nr)
 {
 	lockdep_assert_held(&gn->lock);

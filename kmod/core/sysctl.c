@@ -24,7 +24,7 @@ static const char *const gsk_limit_name[GSK_LIMITS] = {
 /*
  * Defaults of the initial namespace. A node may have as many members as the
  * engine supports. One user gets 1/16 of those and 1/8 of the cluster's groups,
- * which few programs need and which leaves enough for other users.
+ * which is enough for most applications and leaves enough for other users.
  * gsk_sysctl_init() computes the memory limit.
  */
 static unsigned int gsk_limit_default[GSK_LIMITS] = {

@@ -70,7 +70,7 @@ static void *gsk_reserve_alloc(const struct gsk_reserves *s, size_t size)
 	return mem;
 }
 
-/* Fill or expire the slots. No other function stores a block or frees a slot. */
+/* Allocate the requested reserve blocks, or free them once they expire. */
 static void gsk_reserve_work(struct work_struct *work)
 {
 	struct gsk_reserves *s =
@@ -107,7 +107,7 @@ static void gsk_reserve_work(struct work_struct *work)
 	spin_unlock_bh(&gn->lock);
 }
 
-/* Take the best-fitting block, or request one for the retry and return NULL. */
+/* Take the best-fitting reserve block, or order one and return NULL. */
 static void *gsk_reserve_take(struct gsk_reserves *s, size_t size)
 {
 	int i, best = -1, free = -1;
@@ -151,10 +151,9 @@ void *gpe_alloc(size_t size)
 }
 
 /*
- * Do not charge a view to the task that caused it, since other members can pin
- * it. member/view_charge.c charges the sockets that do. The node's memory
- * cgroup, if any, pays for its views as for everything else that remote nodes
- * cause.
+ * Allocate a membership view without charging the current task, since other
+ * members can pin the view: member/view_charge.c charges the sockets that do.
+ * If gsk_reserve_set_memcg() gave the node a memory cgroup, charge that one.
  */
 void *gpe_alloc_shared(size_t size)
 {
@@ -193,11 +192,11 @@ void gsk_reserve_exit(void)
 }
 
 /*
- * Make the caller's memory cgroup pay for the node, when the caller adds a
- * bearer or peer. Remote nodes make views and directory grow outside of any
- * system call, and the owner of a user namespace can connect nodes at will. The
- * host's administrator is exempt, or a short-lived command would pay for the
- * whole cluster.
+ * Charge the node's future allocations to the memory cgroup of the caller, who
+ * is adding a bearer or peer. Remote nodes make views and the group directory
+ * grow outside of any system call, and the owner of a user namespace can
+ * connect nodes at will. The machine's administrator is exempt, or the cgroup
+ * of a short-lived command would pay for the whole cluster.
  */
 void gsk_reserve_set_memcg(struct gsk_net *gn)
 {

@@ -247,7 +247,7 @@ static void gsk_capture_put_recs(struct gsk_capture *cap,
 	cap->pos = end;
 }
 
-/* Capture the event @ev before its step. */
+/* Append @ev to the capture, before the engine processes the event. */
 void gsk_capture_event(struct gsk_net *gn, u64 now, const struct gpe_event *ev)
 {
 	struct gsk_capture *cap = gn->capture;

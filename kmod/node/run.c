@@ -16,7 +16,7 @@
 #include "node/run.h"
 #include "transport/txqueue.h"
 
-/* Maximum steps and time in one critical section; the worker does the rest. */
+/* Maximum engine steps and time per hold of gn->lock; the worker continues. */
 #define GSK_ROUNDS	32
 #define GSK_HOLD_NS	(500 * NSEC_PER_USEC)
 /* Maximum critical sections in a row before the worker turns to other duties. */
@@ -74,9 +74,9 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 	}
 }
 
-/* ---- the cell pool, which keeps steps from failing for lack of memory ---- */
+/* ---- the engine's pool of preallocated fixed-size blocks (cells) ---- */
 
-/* Allocate the cells that the pool lacked at the last unlock. May sleep. */
+/* Preallocate the blocks that the engine's pool last lacked. May sleep. */
 static void gsk_cells_alloc(struct gsk_net *gn, struct list_head *cells)
 {
 	u32 n;
@@ -110,7 +110,7 @@ static void gsk_cells_add(struct gsk_net *gn, struct list_head *cells)
 	}
 }
 
-/* Allocate atomically the cells that the pool still lacks. */
+/* Allocate with GFP_ATOMIC the blocks that the engine's pool still lacks. */
 static void gsk_cells_refill(struct gsk_net *gn)
 {
 	u32 need;
@@ -125,7 +125,11 @@ static void gsk_cells_refill(struct gsk_net *gn)
 	}
 }
 
-/* Register a query before its step's actions, which may deliver a view or a reply. */
+/*
+ * Register a sent RPC query before executing the actions of the same engine
+ * step, which may already deliver a reply, or a view without one of its
+ * targets.
+ */
 static void gsk_run_query_sent(const struct gpe_ev_submit *ev)
 {
 	struct gsk_sock *gsk = container_of(ev->handle, struct gsk_sock, local);
@@ -163,8 +167,8 @@ static void gsk_run_rearm(struct gsk_net *gn)
 	if (at == U64_MAX)
 		hrtimer_try_to_cancel(&gn->run.timer);
 	/*
-	 * An early expiry costs one idle step, whereas moving the timer forward
-	 * would cost time in every step.
+	 * Only ever make the timer earlier. An early expiry costs one idle
+	 * engine step; postponing it would cost time in every step.
 	 */
 	else if (!hrtimer_is_queued(&gn->run.timer) ||
 		 ktime_to_ns(hrtimer_get_expires(&gn->run.timer)) > at)
@@ -192,10 +196,10 @@ static void gsk_run_more(struct gsk_net *gn, u64 now)
 }
 
 /*
- * Return the flow control credit for a batch of messages. The engine gets back
- * the messages that no member will read; the glue keeps the others. Report the
- * kept messages first: no member may advance past them until the engine knows,
- * and the actions of a step can advance a member.
+ * Return the flow-control credit for a batch of messages. GPE_EV_CONSUMED hands
+ * the engine those that no socket references; GPE_EV_READ reports those that
+ * are still queued somewhere. Report the latter first: no socket may dequeue
+ * them until the engine knows, and the actions of any step can make it do so.
  */
 static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
@@ -216,7 +220,10 @@ static void gsk_run_consumed(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 /* Process one event. @now was read at the start of the critical section. */
 static void gsk_run_event(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 {
-	/* Leave a backlog of large steps to the worker; it would delay this event. */
+	/*
+	 * If the engine has work left from a small step, finish that first.
+	 * Work left from a large step would delay @ev, so the worker does it.
+	 */
 	if (gn->run.busy && gn->run.out->work < GPE_STEP_WORK)
 		gsk_run_more(gn, now);
 	if (ev->type == GPE_EV_CONSUMED)
@@ -376,7 +383,11 @@ bool gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 				gsk_run_event(gn, now, &ev);
 			discovered |= pkt->discovered;
 		}
-		/* The last step may have deferred work to a datagram that now waits. */
+		/*
+		 * If the lock budget ended the loop, the engine has postponed
+		 * work for a next datagram that did not follow: schedule a
+		 * tick.
+		 */
 		gn->run.busy |= pkt->more;
 		rx->off = pkt->off;
 		rx->cost += gn->cost;
@@ -393,7 +404,7 @@ static void gsk_run_tick(struct tasklet_struct *tick)
 	struct gsk_net *gn = from_tasklet(gn, tick, run.tick);
 	struct gpe_event ev = { .type = GPE_EV_TICK };
 
-	/* Heartbeats must not wait for a task. */
+	/* Send heartbeats from this softirq even without transmit budget. */
 	gsk_tx_reserve_hb(gn);
 	gsk_run(gn, &ev);
 }

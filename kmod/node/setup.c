@@ -22,10 +22,10 @@
 #include "transport/udp_rx.h"
 #include "gpe_capture.h"
 
-/* Memory of a node with a full cell pool, but without members or peers. */
+/* Memory of an idle node (no members or peers) with its preallocated pool. */
 #define GSK_NODE_KBYTES 320
 
-/* Store all GPE_CNT_N counters of engine and glue in @val; zeros without a node. */
+/* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
 {
 	const struct gsk_bearers *b = gsk_bearers(gn);
@@ -41,7 +41,7 @@ void gsk_node_counters(struct gsk_net *gn, u64 *val)
 	for (i = 0; gn->stats && i < GSK_GLUE_COUNTERS; i++)
 		val[GPE_CNT_LIMIT_MEMBERS + i] = gn->stats[i];
 	spin_unlock_bh(&gn->lock);
-	/* The engine does not see datagrams that the bearers drop. */
+	/* Add the datagrams that were dropped before the engine saw them. */
 	val[GPE_CNT_RX_PACKETS] += unknown + empty;
 	val[GPE_CNT_DROP_PATH] += unknown;
 	val[GPE_CNT_DROP_SHORT] += empty;

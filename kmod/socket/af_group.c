@@ -26,9 +26,9 @@
 #include "xfer/listen.h"
 
 /*
- * No .owner: a closed socket must not pin the module, because without a quorum
- * the engine may never release it. An open socket pins the module through
- * gsk_ops.
+ * No .owner: a closed socket must not pin the module, because the protocol
+ * engine keeps it until the cluster agrees on its leave, which never happens
+ * without a quorum. An open socket pins the module through gsk_ops.
  */
 static struct proto gsk_proto = {
 	.name = "GROUP",
@@ -77,7 +77,7 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr, int len
 
 /* ---- connect ---- */
 
-/* Wait until the client has been admitted or refused. */
+/* Wait until the group has admitted or refused the connecting client. */
 static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 {
 	struct sock *sk = &gsk->sk;
@@ -153,7 +153,7 @@ static int gsk_getname(struct socket *sock, struct sockaddr *uaddr, int peer)
 	}
 	spin_lock_bh(&gsk->gn->lock);
 	self = gsk->self;
-	/* Before the first view, use the node's current address. */
+	/* Until a view lists the socket, use the node's current address. */
 	if (!self.node && gsk->gn->node)
 		gpe_self(gsk->gn->node, &self);
 	self.port = gsk->port;
@@ -175,7 +175,7 @@ static int gsk_accept(gsk_accept_args)
 /* ---- poll ---- */
 
 /*
- * Wake senders that wait for the engine or for send buffer space, and readers
+ * Wake senders that wait for flow control or for send buffer space, and readers
  * that wait for GROUP_EV_STABLE. All use the socket's own wait queue, because
  * AIO can only poll files that have a single queue.
  */
@@ -199,7 +199,7 @@ static void gsk_write_space_deferred(struct sock *sk)
 	gsk_wake_sock(gsk_sk(sk), GSK_WAKE_WRITE);
 }
 
-/* Return true if the last refused message could be sent now. */
+/* Return true for POLLOUT: the last send that blocked is worth retrying. */
 static bool gsk_writable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -364,9 +364,9 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	if (!charge_sk)
 		goto err_acct;
 	/*
-	 * Allocate a kernel socket, which does not pin the namespace until it
-	 * is freed: without a quorum that may never happen. The open socket and
-	 * the orphan each take their own reference.
+	 * Allocate a kernel socket, since a user socket would pin the namespace
+	 * until it is freed, which without a quorum may never happen. Instead,
+	 * the namespace is held until close, and briefly after (orphan.c).
 	 */
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL, &gsk_proto, 1);
 	if (!sk)

@@ -48,7 +48,7 @@ int gsk_chown(struct gsk_sock *gsk, u8 mask, const struct gpe_perm *to)
 		return ev.perm.ret;
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk), gsk_chown_done(gsk, &err), timeo);
-	/* End the wait. A request that was already sent is not cancelled. */
+	/* Stop awaiting the result; a request already sent stays in effect. */
 	ev.perm.mask = 0;
 	gsk_run_task(gn, &ev);
 	return left < 0 ? sock_intr_errno(timeo) : err;

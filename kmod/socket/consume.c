@@ -8,13 +8,13 @@
 #include "node/run.h"
 #include "socket/consume.h"
 
-/* Maximum number of batches that one reader reports. */
+/* Maximum batches of consumed messages that one recvmsg() reports. */
 #define GSK_READER_BATCHES 8
 
 /*
- * Report one batch, and return true if more remain. During namespace exit the
- * engine accepts none; gsk_net_stop() frees the rest after the worker has
- * finished.
+ * Report one batch of consumed messages to the engine, and return true if more
+ * remain. During namespace exit the engine accepts none; gsk_net_stop() frees
+ * the rest after the worker has finished.
  */
 static bool gsk_credit_return(struct gsk_net *gn)
 {
@@ -43,7 +43,7 @@ void gsk_consume_after_read(struct gsk_sock *gsk)
 	gsk_net_schedule(gn);
 }
 
-/* Return the credit that readers have left to the worker. */
+/* Return the flow-control credit that readers have left to the worker. */
 void gsk_consume_work(struct gsk_net *gn)
 {
 	u32 n;

@@ -11,14 +11,14 @@
 #include "socket/decline.h"
 
 /*
- * Maximum number of declines kept while flow control blocks them, which leaves
- * space for others. A user with few declines is exempt, so as not to be
- * starved.
+ * Maximum number of negative replies (declines) kept for a retry while flow
+ * control blocks them. Further ones are dropped, so that they cannot fill the
+ * node's list, unless their user has at most GSK_DECLINES_USER_MIN pending.
  */
 #define GSK_DECLINES_BLOCKED_MAX 256
 #define GSK_DECLINES_USER_MIN 32
 
-/* Submit a decline. Return false if it must be retried after GPE_ACT_WAKE. */
+/* Send a negative reply. Return false if flow control blocks it for now. */
 static bool gsk_decline_send(struct gsk_sock *gsk,
 			     const struct gsk_decline *decline)
 {
@@ -35,7 +35,7 @@ static bool gsk_decline_send(struct gsk_sock *gsk,
 	return ev.submit.ret != -EAGAIN;
 }
 
-/* Send the queued declines, and keep those that are blocked. Worker only. */
+/* Worker: send the queued negative replies, and keep the blocked ones. */
 void gsk_declines_send(struct gsk_net *gn)
 {
 	struct gsk_decline *decline, *next;

@@ -53,7 +53,10 @@ static struct gsk_group *gsk_group_get(struct gsk_net *gn,
 	return old ? rb_entry(old, struct gsk_group, node) : new_grp;
 }
 
-/* Count a donor in or out. The node listens for recipients while it has donors. */
+/*
+ * Adjust the number of local sockets that offer state transfer (donors). The
+ * node has a TCP listener for transfers only while that number is not 0.
+ */
 static void gsk_donors_changed(struct gsk_sock *gsk, int delta)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -164,9 +167,9 @@ static void gsk_member_unlink(struct gsk_sock *gsk)
 }
 
 /*
- * Reserve a port. Ports are allocated cyclically, so that a message to a former
- * member does not reach a new one. xa_alloc_cyclic() is unsuitable: it restarts
- * from the lowest index when it runs out of memory.
+ * Reserve a port, the socket's number within the node. Ports are allocated
+ * cyclically, so that a message to a former member does not reach a new one.
+ * xa_alloc_cyclic() is unsuitable: it restarts from 0 when out of memory.
  */
 static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 {
@@ -210,7 +213,7 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 
 /* ---- leaving ---- */
 
-/* Purge the detached receive queue, one batch per critical section, and unlink. */
+/* Empty a closed socket's receive queue in batches, then try to unlink it. */
 static void gsk_member_purge(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
@@ -221,7 +224,7 @@ static void gsk_member_purge(struct gsk_sock *gsk)
 		/* The socket may have been unlinked while the lock was dropped. */
 		done = !gsk->grp || gsk_queue_purge(gsk, GSK_BATCH);
 		if (done) {
-			/* Not done at GPE_ACT_GONE, of which one step can have many. */
+			/* Freeing views is too slow for GPE_ACT_GONE. */
 			gsk_sock_put_views(gsk);
 			gsk_sock_unlink(gsk);
 		}
@@ -247,7 +250,7 @@ static void gsk_member_leave_begin(struct gsk_sock *gsk, bool close)
 		list_del_init(&gsk->evict_node);
 		__sock_put(&gsk->sk);
 	}
-	/* The worker returns the credit of the unread messages. */
+	/* The worker returns the flow-control credit of unread messages. */
 	gsk_net_schedule_locked(gsk->gn);
 }
 
@@ -294,9 +297,9 @@ static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 }
 
 /*
- * Process gn->evict_list: evict members whose queues have overrun, and release
- * the credit that is withheld by members that are gone or have lost their
- * state.
+ * Process gn->evict_list: evict members whose receive queues have overflowed,
+ * and release the flow-control credit of the unread messages of members that
+ * have left, or that must wait for a new state transfer.
  */
 void gsk_members_evict(struct gsk_net *gn)
 {

@@ -25,20 +25,22 @@
 /* What the next read returns. */
 enum gsk_recv_kind {
 	GSK_RECV_NONE,
-	GSK_RECV_RECORD, /* a record of the receive queue */
-	GSK_RECV_RESUMED, /* GROUP_EV_RESUMED, which precedes the view of a rejoin */
-	GSK_RECV_FAILURE, /* a negative reply to a query */
-	GSK_RECV_STABLE, /* GROUP_EV_STABLE */
-	GSK_RECV_LOST, /* GROUP_STATE_LOST */
+	GSK_RECV_RECORD, /* the next record of the receive queue */
+	GSK_RECV_RESUMED, /* GROUP_EV_RESUMED, before a rejoin's view */
+	GSK_RECV_FAILURE, /* a target of a query will not reply */
+	GSK_RECV_STABLE, /* GROUP_EV_STABLE: all sent messages arrived */
+	GSK_RECV_LOST, /* GROUP_STATE_LOST: the queue was discarded */
 	GSK_RECV_EVICTED, /* GROUP_EV_EVICTED, the last event of an evicted member */
-	GSK_RECV_EOF, /* the member is gone: end of file, or its error */
+	GSK_RECV_EOF, /* the member has left: end of file, or its error */
 };
 
 /* Classify the next read. @rec is the next readable record of the queue, or NULL. */
 static enum gsk_recv_kind gsk_recv_classify(struct gsk_sock *gsk,
 					    const struct gpe_rec *rec)
 {
-	/* The record at the cursor may not be readable yet. */
+	/*
+	 * Query failures must not overtake a record that is not yet readable.
+	 */
 	const struct gpe_rec *first = rec || gsk->rxq.purged ? rec :
 							       gsk->rxq.cursor;
 
@@ -127,8 +129,9 @@ static u32 gsk_view_rank(const struct gsk_sock *gsk,
 }
 
 /*
- * Start the difference between the last view read and the view in @rec, and
- * count joins and leaves in @ev. rd_lock protects the last view read.
+ * Initialise @diff to iterate over the changes from the last view that the
+ * application read to the view in @rec, and count joins and leaves in @ev.
+ * rd_lock protects the last view read.
  */
 static void gsk_view_diff(struct gsk_sock *gsk, const struct gpe_rec *rec,
 			  struct gpe_diff *diff, struct group_event *ev)
@@ -222,8 +225,9 @@ static int gsk_recv_quorum(struct msghdr *msg, size_t len,
 }
 
 /*
- * Copy out GROUP_EV_STATE: the member is a recipient or a donor, or starts from
- * its own state. In the first two cases the other member follows the event.
+ * Copy out GROUP_EV_STATE: the member is to receive the group's state, to send
+ * it, or to start from its own. In the first two cases, a struct group_member
+ * for the other side of the transfer follows the event.
  */
 static int gsk_recv_xfer(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags, const struct gpe_rec *rec)
@@ -261,7 +265,7 @@ static int gsk_recv_xfer(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	} else if (ev.members) {
 		msg->msg_flags |= MSG_TRUNC;
 	}
-	/* Do this last, since it marks the event as read. */
+	/* Call gsk_xfer_read() last, since it marks the event as read. */
 	err = flags & MSG_PEEK ? 0 : gsk_xfer_read(gsk, xfer);
 	return err ? err : flags & MSG_TRUNC ? ev.len : ret;
 }
@@ -358,7 +362,7 @@ static void gsk_recv_rpc(struct gsk_sock *gsk, struct msghdr *msg, bool consume,
 	put_cmsg(msg, SOL_GROUP, GROUP_CMSG_REPLY, sizeof(reply), &reply);
 }
 
-/* Return a negative reply: an empty message from the member, with the reason. */
+/* Return an empty message, with a reason, in place of a missing RPC reply. */
 static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 			    bool consume)
 {
@@ -453,7 +457,7 @@ static int gsk_recv_rec(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	}
 }
 
-/* Copy out the GROUP_EV_RESUMED that precedes the view at the cursor. */
+/* Copy out the GROUP_EV_RESUMED that precedes the view @rec of a rejoin. */
 static int gsk_recv_resume(struct msghdr *msg, size_t len,
 			   const struct gpe_rec *rec)
 {
@@ -463,7 +467,7 @@ static int gsk_recv_resume(struct msghdr *msg, size_t len,
 	return gsk_recv_event(msg, len, &gsk_rec_view(rec)->id, &ev);
 }
 
-/* Copy out GROUP_EV_STABLE: all messages sent so far are stable. */
+/* Copy out GROUP_EV_STABLE: all nodes have all messages sent so far. */
 static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			   bool consume)
 {
@@ -478,7 +482,10 @@ static int gsk_recv_stable(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	return ret;
 }
 
-/* Copy out GROUP_STATE_LOST. The program reads again, so request a new transfer. */
+/*
+ * Copy out GROUP_STATE_LOST. Reading it shows that the application is running
+ * again, so request a new state transfer.
+ */
 static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 bool consume)
 {
@@ -520,7 +527,7 @@ static int gsk_recv_evicted(struct gsk_sock *gsk, struct msghdr *msg,
 	return ret;
 }
 
-/* Withdraw the extra queue space for state transfer once none is active locally. */
+/* Undo the raised queue limit once no state transfer involves this node. */
 static void gsk_recv_check_xfer_limit(struct gsk_sock *gsk)
 {
 	struct gsk_group *grp = gsk->grp;
@@ -547,7 +554,7 @@ static void gsk_recv_done(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 	if (consume && kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		gsk->rxq.received++;
 	done = gsk_queue_read_end(gsk, consume && kind == GSK_RECV_RECORD);
-	/* A reader that consumes nothing returns no credit, so the worker must. */
+	/* After a peek or an error, the worker returns flow-control credit. */
 	if (!consume && gn->consumed.n)
 		gsk_net_schedule_locked(gn);
 	while (!done) {
@@ -603,7 +610,7 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	for (;;) {
 		if (unlikely(!list_empty(&gsk->rxq.deferred_node)))
 			gsk_deferred_run_sock(gsk);
-		/* Held while one record is copied. */
+		/* rd_lock serialises readers while one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
 			return sock_intr_errno(*timeo);
 		kind = gsk_recv_peek(gsk, &rec, true);
@@ -660,9 +667,9 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 }
 
 /*
- * Apply a receive limit that SO_RCVBUF or a state transfer has changed. It
- * affects only future credit. If a higher limit cannot be charged, keep the old
- * one.
+ * Apply a receive queue limit that SO_RCVBUF or a state transfer has changed.
+ * It affects only the credit that senders get from now on. If the memory for a
+ * higher limit cannot be charged, keep the old limit.
  */
 static void gsk_recv_update_limit(struct gsk_sock *gsk)
 {

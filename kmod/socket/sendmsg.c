@@ -18,9 +18,9 @@
  * struct gsk_send - the state of one sendmsg() call
  * @ev: the event for the engine, with its result
  * @query: the GROUP_CMSG_QUERY control message, if any
- * @gen: the socket's wake generation before the last attempt
+ * @gen: the socket's wake.gen before the last attempt, to detect wake-ups
  * @timeo: remaining timeout in jiffies
- * @wait_start: jiffies of the first refusal, if @waited
+ * @wait_start: jiffies when flow control first refused the message, if @waited
  * @waited: the message has been refused at least once
  * @nonblock: MSG_DONTWAIT
  * @own_full: not submitted, because too many of the socket's own messages are
@@ -146,7 +146,7 @@ static int gsk_send_cmsg(struct msghdr *msg, struct gsk_send *send)
 		if (cmsg->cmsg_level == SOL_SOCKET &&
 		    cmsg->cmsg_type == SCM_RIGHTS)
 			return -EOPNOTSUPP;
-		/* Nor can credentials. */
+		/* Reject other levels' messages, such as SCM_CREDENTIALS. */
 		if (cmsg->cmsg_level != SOL_GROUP)
 			return -EINVAL;
 		err = gsk_cmsg_parse(cmsg, send);
@@ -197,15 +197,15 @@ static int gsk_send_error(struct gsk_sock *gsk)
 }
 
 /*
- * Return true if a send has waited for readers for GSK_DEADLOCK_TIME while
- * nobody read from this socket. It might wait forever: either the socket's own
- * unread messages block it, or the members that it waits for are in turn
- * blocked by this socket. Until the next read, further sends fail with EDEADLK
- * at once.
+ * Return true if a send has been blocked by flow control for GSK_DEADLOCK_TIME
+ * while nobody read from this socket. It might wait forever: either the
+ * socket's own unread messages block it, or the members that it waits for are
+ * in turn blocked by this socket. Until the next read, further sends that would
+ * block fail with EDEADLK at once.
  */
 static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	/* A client's unread messages block no sender. */
+	/* Flow control ignores the queue of a client (a connected socket). */
 	bool readers = !gsk->client &&
 		       (send->ev->block == GPE_BLOCK_CREDIT ||
 			send->ev->block == GPE_BLOCK_SELF);
@@ -223,9 +223,10 @@ static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 }
 
 /*
- * Handle a send that only local members block. If the other local members have
- * space for the message, only the sender's own queue is full: pass that space
- * to the engine and return true to retry, once.
+ * Handle a send that lacks credit only at this node. If the other local members
+ * have queue space for the message, only the sender's own queue is full, which
+ * must not block it: pass that space to the engine and return true to retry,
+ * once.
  */
 static bool gsk_send_retry_local(struct gsk_sock *gsk, struct gsk_send *send)
 {
@@ -259,13 +260,13 @@ static int gsk_send_refused(struct gsk_sock *gsk, struct gsk_send *send)
 		gsk->snd.refused = true;
 		sk_set_bit(SOCKWQ_ASYNC_NOSPACE, &gsk->sk);
 		gsk->snd.own_full |= send->own_full;
-		/* Replace the size of any earlier message that had to wait. */
+		/* POLLOUT stays clear until the send buffer has this much. */
 		WRITE_ONCE(gsk->snd.needed, send->ev->len);
 		/* The next local member that drains its queue wakes this sender. */
 		send->blocked = send->ev->block == GPE_BLOCK_SELF;
 		gsk->snd.n_blocked += send->blocked;
 		gsk->grp->n_blocked += send->blocked;
-		/* Return pending credit, so that other members can send meanwhile. */
+		/* Return credit for messages read, to unblock other senders. */
 		if (gn->consumed.n)
 			gsk_net_schedule_locked(gn);
 	}
@@ -329,7 +330,10 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 
 	for (;;) {
 		send->gen = READ_ONCE(gsk->wake.gen);
-		/* Pairs with the lock under which rxq.own_bytes is decreased. */
+		/*
+		 * Read wake.gen before rxq.own_bytes: a reader, under gn->lock,
+		 * lowers own_bytes before it increments wake.gen.
+		 */
 		smp_rmb();
 		err = gsk_send_error(gsk);
 		if (err)
@@ -382,7 +386,10 @@ static bool gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
 	return gsk_send_charge(gsk, len);
 }
 
-/* Charge the send buffer, waiting for space. A message occupies it until stable. */
+/*
+ * Charge @len bytes to the send buffer, waiting for space. A message occupies
+ * the buffer until it is stable, that is, until all its nodes have it.
+ */
 static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 			   struct gsk_send *send)
 {
@@ -419,7 +426,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 
 	if (err)
 		return err;
-	/* Charge only now: other threads may have sent during the wait. */
+	/* Charge the cgroup after the wait, as other threads may have sent. */
 	err = gsk_memcg_charge_own(gsk);
 	if (err) {
 		gsk_acct_uncharge(gsk->acct, len);
@@ -442,7 +449,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	if (!err) {
 		WRITE_ONCE(gsk->snd.needed, 0);
 		atomic64_inc(&gsk->snd.sent);
-		/* The message may already be stable. */
+		/* Wake for GROUP_EV_STABLE, which may be due already. */
 		if (unlikely(READ_ONCE(gsk->opt.events) & BIT(GROUP_EV_STABLE)))
 			gsk->sk.sk_write_space(&gsk->sk);
 	} else {
@@ -459,7 +466,7 @@ static int gsk_send_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len)
 	int err;
 
 	ev.submit.handle = &gsk->local;
-	/* A client does not receive its own messages. */
+	/* A client (connected socket) does not receive its own messages. */
 	ev.submit.own_copy = !gsk->client;
 	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.len = len;

@@ -217,7 +217,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 		return gsk_set_sol_socket(sock, opt, val, len);
 	if (level != SOL_GROUP)
 		return -ENOPROTOOPT;
-	/* These two may sleep for long, so they run without the socket lock. */
+	/* GROUP_FLUSH and GROUP_OWNER may sleep long: skip the socket lock. */
 	if (opt == GROUP_FLUSH) {
 		if (len != sizeof(num))
 			return -EINVAL;
@@ -268,7 +268,7 @@ static int gsk_get_status(struct gsk_sock *gsk, char __user *val, int len)
 {
 	struct group_status st = {};
 
-	/* Older programs may pass a shorter structure. */
+	/* Older applications may pass a shorter structure. */
 	if (len < (int)offsetofend(struct group_status, received))
 		return -EINVAL;
 	len = min_t(int, len, sizeof(st));
@@ -339,7 +339,7 @@ static int gsk_get_owner(struct gsk_sock *gsk, char __user *val, int len)
 	struct group_owner owner;
 	struct gpe_perm perm;
 
-	/* Older programs may pass a structure without the mode. */
+	/* Older applications may pass a structure without the mode. */
 	if (len < (int)offsetofend(struct group_owner, gid))
 		return -EINVAL;
 	len = min_t(int, len, sizeof(owner));
@@ -470,7 +470,10 @@ static int gsk_fill_identity(const struct gpe_view *view,
 		m = gsk_view_find_member(prev, &addr);
 	if (!m) {
 		m = gsk_view_find_member(latest, &addr);
-		/* A member becomes visible only when its view is read. */
+		/*
+		 * Accept only clients: new members appear once their view is
+		 * read.
+		 */
 		if (m && m < gpe_clients(latest))
 			m = NULL;
 	}

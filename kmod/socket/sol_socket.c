@@ -28,7 +28,7 @@ static bool gsk_option_supported(int opt)
 	/* Any number of sockets can bind to a group name anyway. */
 	case SO_REUSEADDR:
 	case SO_REUSEPORT:
-	/* Every member can multicast, and is always monitored. */
+	/* Members can always multicast, and heartbeats always run. */
 	case SO_BROADCAST:
 	case SO_KEEPALIVE:
 	/* Implemented in recvmsg.c and member/filter.c. */
@@ -83,7 +83,7 @@ int gsk_set_sol_socket(struct socket *sock, int opt, sockptr_t val,
 		return -EOPNOTSUPP;
 	if (len < sizeof(num[0]))
 		return -EINVAL;
-	/* Pass the validated copy to the core. No such value is longer. */
+	/* Pass the validated copy on. None of these values exceeds two ints. */
 	len = min_t(unsigned int, len, sizeof(num));
 	if (copy_from_sockptr(num, val, len))
 		return -EFAULT;

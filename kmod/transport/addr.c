@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Address lookup, and tracking of the host's addresses. These can change while
- * bearers use them. A peer's address may also turn out to be local, since tools
- * give every node the same list. After each change the worker therefore checks
- * all bearers and peers again.
+ * Address lookup, and tracking of the namespace's local IP addresses, which can
+ * come and go while UDP sockets (bearers) are bound to them. A configured peer
+ * address may also turn out to be local, since tools give every node the same
+ * list. After each address change the worker rechecks all bearers and peers.
  */
 #include <linux/in6.h>
 #include <linux/inetdevice.h>
@@ -39,7 +39,7 @@ int gsk_addr_to_sockaddr(const struct gsk_addr *addr,
 	return sizeof(*v6);
 }
 
-/* Return the enum gsock_bearer_state of @addr on this host. The port is ignored. */
+/* Return the enum gsock_bearer_state of the IP address of @addr in @net. */
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr)
 {
 	const struct in6_addr *v6 = &addr->v6;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * Transmit budget: limits the datagrams that softirqs send on one CPU in a
- * round, which lasts until a task runs. One softirq receives many packets, and
- * each can trigger a whole burst. Each active node gets an equal share, so that
- * no node can starve another. This file has no kernel dependencies, for the
- * unit tests.
+ * round, which lasts until a task transmits there, or for at most 20 ms. One
+ * softirq receives many packets, and each can trigger a whole burst. Each
+ * active node (network namespace) gets an equal share, so that no node can
+ * starve another. This file has no kernel dependencies, for the unit tests.
  */
 #ifndef GSK_TRANSPORT_BUDGET_H
 #define GSK_TRANSPORT_BUDGET_H

@@ -11,9 +11,9 @@
 #include <net/sock.h>
 #include "transport/mcast.h"
 
-/* Administratively scoped (RFC 2365); sent with a TTL of 1. */
+/* The IPv4 discovery group: administratively scoped (RFC 2365), TTL 1. */
 #define GSK_MCAST_V4 0xefff1b6a /* 239.255.27.106 */
-/* Transient, of link-local scope (RFC 4291). */
+/* The IPv6 discovery group: transient, of link-local scope (RFC 4291). */
 static const struct in6_addr gsk_mcast_v6 = {
 	{ { 0xff, 0x12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x47, 0x53, 0x1b, 0x6a } }
 };

@@ -80,7 +80,7 @@ void gsk_rejected_flush(struct gsk_net *gn)
 	spin_unlock_bh(&gn->lock);
 }
 
-/* Put the part of the cluster name that its hash contains; it may be forged. */
+/* Add the cluster name, as far as @cluster embeds it. It may be forged. */
 static int gsk_rejected_name(struct sk_buff *skb, u64 cluster)
 {
 	char name[sizeof(cluster) + sizeof("...")] = "";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Source address selection (cf. RFC 6724): which bearer sends to which peer. A
+ * Source address selection: which local address (bearer) sends to which peer. A
  * peer identifies this node by the source address and replies to it, so the
  * bearer must be on the network that leads to the peer. Otherwise the route is
  * asymmetric, and the path fails when either of two networks does.
@@ -10,7 +10,7 @@
 #include "transport/srcaddr.h"
 #include "transport/udp_tx.h"
 
-/* Lifetime of a selection. It is then repeated, since routes may change. */
+/* Time for which a peer's source address is cached, as routes may change. */
 #define GSK_SRCADDR_KEEP HZ
 
 static bool gsk_srcaddr_usable(struct gsk_bearer *brr,

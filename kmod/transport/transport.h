@@ -66,8 +66,8 @@ struct gsk_bearer;
  *	not 0, a CPU is draining the queue or @rx_work will, even if @sk is
  *	replaced
  * @rx_work: drains the queue when a softirq has exhausted its budget
- * @rx: this field and the following ones belong to the CPU that drains the
- *	queue
+ * @rx: receive progress. This field and the following ones belong to the CPU
+ *	that drains the queue
  * @rx_budget_start: the jiffy to which @rx.cost applies
  * @rx_skb: a partly processed GSO packet, or NULL
  */
@@ -112,7 +112,8 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  *	@src
  * @src: result of source address selection; under @tx_lock
  * @src_expires: jiffies at which @src is selected again
- * @rx_bearers: atomic mask of bearers that received from the peer since then
+ * @rx_bearers: atomic mask of the bearers that have received from the peer
+ *	since @src was selected
  * @src_rotor: round-robin index of @src while the peer is down
  * @up: the engine receives heartbeats on this path; written under gn->lock
  * @last_rx_down: jiffies of the last datagram received while down, or 0;
@@ -126,7 +127,7 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  *	trylock; configuration changes wait for it
  * @dst_cache: the route; allocated only while the slot is in use; under @tx_lock
  * @dst_bearer: the bearer whose route is in @dst_cache
- * @mtu: @route_mtu as known to the engine
+ * @mtu: the value of @route_mtu that was last reported to the engine
  * @route_mtu: maximum UDP payload that the path carries without fragmentation
  * @no_gso: GSO packets must not be used on this path
  * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0
@@ -170,7 +171,7 @@ struct gsk_peer {
  * @addr: local address
  * @state: enum gsock_bearer_state; only a ready bearer sends. Written by the
  *	worker and by gsk_addr_ready()
- * @discover: multicast discovery is enabled; the last two fields are in use
+ * @discover: multicast discovery is on; @mcast_sock and @mcast_peer are in use
  * @ifindex: the device that has @addr, if @discover
  * @listener: TCP socket for state transfer, or NULL; under cfg_lock
  * @listener_ready: original sk_data_ready() of @listener, for its connections
@@ -219,7 +220,7 @@ struct gsk_rejected {
 
 #define GSK_REJECTED_MAX 8
 
-/* Discovered nodes that can wait for the worker. Others are discovered again. */
+/* Maximum discovered nodes queued for the worker; others are found again. */
 #define GSK_DISCOVERED_MAX 8
 
 /**

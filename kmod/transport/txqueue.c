@@ -22,7 +22,7 @@
 
 /* Maximum truesize of one transmit queue, in bytes. */
 #define GSK_TXQ_MAX (8 << 20)
-/* The same limit for best-effort messages, which no window restricts. */
+/* Queue size above which best-effort messages (no send window) are dropped. */
 #define GSK_TXQ_LOSSY (128 << 10)
 /* Maximum number of datagrams sent with softirqs off; @tx_work sends the rest. */
 #define GSK_TX_BURST 256
@@ -48,7 +48,7 @@ struct gsk_dgram {
 	struct page *page[GSK_DGRAM_FRAGS];
 };
 
-/* Maximum length of a budget round, for a CPU on which no task sends. */
+/* Renew the softirq transmit budget this often, even if no task sends. */
 #define GSK_BUDGET_ROUND_MAX (HZ / 50)
 
 /**
@@ -91,7 +91,7 @@ static void gsk_tx_budget_set(struct gsk_bearers *b, int left)
 	local_unlock(&gsk_tx_cpu.lock);
 }
 
-/* Start a new budget round on this CPU, because a task is running. */
+/* Renew the softirq transmit budgets of this CPU, since a task has run. */
 static void gsk_tx_new_round(void)
 {
 	if (!this_cpu_read(gsk_tx_cpu.round.nodes))
@@ -425,7 +425,7 @@ static void gsk_tx_mcast(struct gsk_bearers *b, struct gsk_dgram *dg)
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (READ_ONCE(b->bearer[i].mcast_peer.used) &&
 		    gsk_peer_enqueue(b, &b->bearer[i].mcast_peer, dg))
-			/* Pairs with xchg() in gsk_tx_flush(). */
+			/* Pairs with xchg() of mcast_pending. */
 			smp_store_release(&b->mcast_pending, 1);
 }
 
@@ -445,8 +445,8 @@ void gsk_tx_queue(struct gsk_net *gn, const struct gpe_act_send *send)
 
 		if (READ_ONCE(peer->used) && gsk_peer_enqueue(b, peer, &dg))
 			/*
-			 * Pairs with xchg() in gsk_tx_flush(): the CPU that
-			 * clears the bit sees the packet. A race may set
+			 * Pairs with atomic64_xchg() in gsk_tx_flush(): the CPU
+			 * that clears the bit sees the packet. A race may set
 			 * cleared bits again, which only costs a check of an
 			 * empty queue.
 			 */
@@ -520,8 +520,10 @@ static void gsk_peer_flush(struct gsk_net *gn, struct gsk_peer *peer,
 		gsk_peer_drop_list(peer, &list);
 		spin_unlock(&peer->tx_lock);
 		/*
-		 * Pairs with xchg() in gsk_tx_flush(): either this CPU sees a
-		 * new packet, or the CPU that queued it finds the lock free.
+		 * Order the unlock before the next read of queue_bytes. Pairs
+		 * with the exchange of tx_pending or mcast_pending in
+		 * gsk_tx_flush(): either this CPU sees a new packet, or the CPU
+		 * that queued the packet finds tx_lock free.
 		 */
 		smp_mb();
 	}
@@ -567,7 +569,7 @@ void gsk_tx_flush(struct gsk_net *gn)
 	rcu_read_lock();
 	if (xchg(&b->mcast_pending, 0))
 		for (i = 0; i < GSK_BEARERS_MAX; i++) {
-			/* Announcements are few and small: no budget applies. */
+			/* Discovery packets are rare: no budget applies. */
 			unlimited = INT_MAX;
 			gsk_peer_flush(gn, &b->bearer[i].mcast_peer,
 				       &unlimited);
@@ -600,9 +602,9 @@ static u64 gsk_peers_backlogged(struct gsk_bearers *b)
 }
 
 /*
- * Send all queued packets, the last of which is the node's goodbye. Waiting for
- * @tx_work instead would delay the exit of other namespaces. If a queue does
- * not drain, its goodbye is lost, and the peer's failure detector times out.
+ * Send all queued packets, the last of which is the GOODBYE that announces this
+ * node's departure. Waiting for @tx_work instead would delay the exit of other
+ * namespaces. If a queue does not drain, that peer detects a timeout instead.
  */
 void gsk_tx_drain(struct gsk_net *gn)
 {

@@ -28,7 +28,7 @@ void gsk_udp_mem_restore(struct sock *sk)
 #else
 
 static long gsk_mem_limits[3] = { LONG_MAX, LONG_MAX, LONG_MAX };
-/* For IPv4 and IPv6; each is initialised once, under gsk_mem_lock. */
+/* Copies of UDP's proto for IPv4 and IPv6; set up once, under gsk_mem_lock. */
 static struct proto gsk_mem_prot[2];
 static DEFINE_MUTEX(gsk_mem_lock);
 

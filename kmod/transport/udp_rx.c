@@ -76,7 +76,7 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		return false;
 	}
 	gsk_udp_source(skb, &from);
-	/* Read before the lookup; pairs with gsk_peer_retire(). */
+	/* Read before the peer lookup; pairs with gsk_peer_retire(). */
 	gen = smp_load_acquire(&gn->peers_gen);
 	peer = gsk_peer_find(gn->bearers, &from);
 	if (!peer) {
@@ -87,7 +87,9 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		WRITE_ONCE(peer->last_rx_down, jiffies);
 		gsk_rejected_record(gn, &from, skb, true);
 	} else if (udp == &udp->brr->mcast_sock) {
-		/* Ignore the announcements of a peer that is up. */
+		/*
+		 * Ignore discovery multicasts from a peer that is already up.
+		 */
 		return false;
 	}
 	if (udp == &udp->brr->ucast_sock && !test_bit(nr, &peer->rx_bearers))
@@ -131,9 +133,9 @@ static bool gsk_udp_empty(const struct sock *sk)
 
 /*
  * Process queued packets. Return true if the queue is empty, false if *@budget
- * or the lock budget ran out. Use the current socket of @udp: the socket whose
- * callback led here may have been closed, and its successor relies on this
- * call.
+ * or GSK_LOCK_BUDGET ran out. Read from the current socket of @udp, which may
+ * have replaced the one whose callback led here: while rx_pending is not 0, the
+ * callback of the new socket leaves its packets to this call.
  */
 static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 {
@@ -158,8 +160,9 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 		/* UDP has used this field as dev_scratch. */
 		skb->dev = NULL;
 		/*
-		 * This also covers a GSO packet: GRO has verified its segments,
-		 * or it was never segmented.
+		 * One checksum test suffices even for a GSO packet: either GRO
+		 * has verified each segment, or a local sender built the
+		 * packet.
 		 */
 		if (!udp_lib_checksum_complete(skb)) {
 			gsk_udp_consume(udp, skb);
@@ -171,12 +174,15 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 	return !sk && !udp->rx_skb;
 }
 
-/* Only the CPU that raised @udp->rx_pending from 0 runs this, to preserve order. */
+/*
+ * Drain the socket. To keep packets in order, only the CPU that raised
+ * @udp->rx_pending from 0, or the worker in its place, runs this.
+ */
 static void gsk_udp_rx(struct gsk_udp *udp)
 {
 	int budget = GSK_RX_BUDGET, seen;
 
-	/* One softirq calls this for many packets, so sum the cost over a jiffy. */
+	/* Budget per jiffy, not per call: one softirq makes many calls. */
 	if (time_after(jiffies, udp->rx_budget_start))
 		udp->rx.cost = 0;
 	udp->rx_budget_start = jiffies;
@@ -345,7 +351,7 @@ static int gsk_udp_bind(struct gsk_udp *udp, const struct gsk_addr *addr,
 			NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
 		return err;
 	}
-	/* gsk_udp_unbind() relies on this. */
+	/* Softirqs may still use the socket after gsk_udp_unbind(). */
 	sock_set_flag(sock->sk, SOCK_RCU_FREE);
 	/* Publish the socket before the callback, which reads from it. */
 	rcu_assign_pointer(udp->sk, sock->sk);

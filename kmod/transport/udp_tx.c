@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * UDP transmission over IPv4 and IPv6: routing, path MTU, GSO and IP
- * fragmentation. A datagram that exceeds the current path MTU was numbered
- * before the MTU shrank and cannot be split again. It is sent alone and without
- * DF, for this host or a router to fragment.
+ * fragmentation. A datagram that exceeds the current path MTU got its sequence
+ * number before the MTU shrank, so the protocol cannot split it again. It is
+ * sent alone and without DF, for the local IP stack or a router to fragment.
  */
 #include <linux/udp.h>
 #include <net/addrconf.h>
@@ -41,14 +41,17 @@ struct gsk_udp_out {
 	u32 frag_size;
 };
 
-/* Apply the MTU of the route and the peer's clamp. The worker reports changes. */
+/*
+ * Set the datagram size from the route's MTU and any clamp after a PMTU black
+ * hole. The worker reports a change to the engine.
+ */
 static void gsk_udp_update_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 			       u32 hdrs)
 {
 	u32 mtu = dst_mtu(out->dst), clamp = READ_ONCE(out->peer->mtu_clamp);
 	bool minimal = clamp && clamp < GPE_PMTU_BASE;
 
-	/* Every IPv6 link carries at least this much. */
+	/* Every IPv6 link carries a UDP payload of GPE_PMTU_BASE bytes. */
 	if (minimal && out->peer->addr.family == AF_INET6)
 		clamp = GPE_PMTU_BASE;
 
@@ -59,7 +62,10 @@ static void gsk_udp_update_mtu(struct gsk_bearer *brr, struct gsk_udp_out *out,
 		out->frag_size = clamp + hdrs;
 	}
 	mtu = max_t(u32, out->max_len, GPE_FRAG_MIN);
-	/* If only minimal datagrams arrive, the device's GSO may be broken. */
+	/*
+	 * Avoid GSO with IPsec, and if only the smallest datagrams arrive,
+	 * since the device's segmentation may then be broken.
+	 */
 	WRITE_ONCE(out->peer->no_gso, dst_xfrm(out->dst) || minimal);
 	if (READ_ONCE(out->peer->route_mtu) == mtu)
 		return;
