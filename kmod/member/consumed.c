@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Flow control: consumed messages whose credit has not been returned yet. They
- * wait in gn->consumed until socket/consume.c reports them to the engine. Most
- * have been read by all members, and go back to the engine to be freed. The
- * glue keeps a message that its own sender, or a member that is gone, may still
- * read.
+ * Flow control: consumed messages, for which the sender may get its credit
+ * back. They wait in gn->consumed until socket/consume.c reports them to the
+ * engine. Most have been read by all local members, and go back to the engine
+ * to be freed. A message stays queued if its own sender, or a member that has
+ * left, may still read it.
  */
 #include "member/consumed.h"
 #include "member/sock.h"
 
-/* Append @rec, whose credit no member withholds any longer. */
+/* Queue @rec for the return of its flow-control credit to the sender. */
 void gsk_consumed_add(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gn->lock);
@@ -66,7 +66,7 @@ void gsk_consumed_purge(struct gsk_net *gn)
 	lockdep_assert_held(&gn->lock);
 	while (gn->consumed.head) {
 		gsk_lock_yield(gn);
-		/* All sockets are closed and purged, so none is kept. */
+		/* All sockets are closed, so no message is still queued. */
 		WARN_ON_ONCE(gsk_consumed_dequeue(gn, &read, kept));
 		list_for_each_entry_safe(rec, next, &read, link) {
 			list_del(&rec->link);

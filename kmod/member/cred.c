@@ -91,7 +91,7 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 		creds.pid = gsk_sender_pid(gsk->gn, &info->sender);
 	spin_unlock_bh(&gsk->gn->lock);
 	m = gsk_view_find_member(view, &info->sender);
-	/* A member's view may lack the client, so the message has its identity. */
+	/* A client may not be in the view, so its messages carry its ids. */
 	ident = info->client ? info->ident : m ? m->ident : NULL;
 	if (ident && !info->other_user) {
 		uid = KUIDT_INIT(ident->uid);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Work for which delivery had no lock budget left: running the filters of
- * messages that were queued unfiltered, and moving cursors to the next readable
- * record.
+ * Receive work that delivery postponed to bound the hold time of gn->lock
+ * (GSK_LOCK_BUDGET): running socket filters on messages that were queued
+ * unfiltered, and moving sockets' cursors to their next readable record.
  */
 #include "member/deferred.h"
 #include "member/filter.h"
@@ -11,7 +11,7 @@
 #include "member/queue.h"
 #include "member/wake.h"
 
-/* Filter the pending unicast messages. Return false if the budget ends. */
+/* Run the socket filter on queued unicasts. Return false if out of budget. */
 static bool gsk_deferred_filter_unicast(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec;
@@ -29,9 +29,9 @@ static bool gsk_deferred_filter_unicast(struct gsk_sock *gsk)
 }
 
 /*
- * Filter the pending log records after the cursor, so that dropped messages
- * release their credit, until no range is free to record a drop. Return false
- * if the budget ends.
+ * Run the socket filter on the unfiltered records of the delivery log, so that
+ * dropped messages release their flow-control credit. Stop early if no space is
+ * left to record a drop. Return false if the lock budget runs out.
  */
 static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 {

@@ -18,9 +18,9 @@ const struct gpe_props gsk_dgram_props = {
 };
 
 /*
- * Return the queue size at which dropping begins. If the group also has
- * reliable messages, half of the limit is left for these, since a member is
- * evicted at twice its limit.
+ * Return the queue size at which best-effort messages are dropped. If the group
+ * also has reliable messages, half of the queue limit is left for these, since
+ * a member is evicted at twice its queue limit.
  */
 static u64 gsk_dgram_limit(const struct gsk_sock *gsk)
 {
@@ -28,8 +28,8 @@ static u64 gsk_dgram_limit(const struct gsk_sock *gsk)
 }
 
 /*
- * Return true if the socket has to drop @rec. Dropping ends only if a range is
- * free for the next overflow.
+ * Return true if the socket has to drop the best-effort message @rec. Dropping
+ * ends only if dgram.ranges has a free entry to record the next overflow.
  */
 static bool gsk_dgram_full(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {

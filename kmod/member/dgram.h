@@ -5,7 +5,10 @@
 #include "core/net.h"
 #include "member/ranges.h"
 
-/* Between two drop ranges lie unread messages that fill half of the queue. */
+/*
+ * Maximum runs of dropped messages that a socket remembers. Few are needed,
+ * since half a queue of accepted messages lies between two runs.
+ */
 #define GSK_DGRAM_RANGES 8
 
 /**

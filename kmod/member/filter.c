@@ -18,7 +18,7 @@
 #include "member/filter.h"
 #include "member/sock.h"
 
-/* Maximum number of dropped ranges per socket: one page. */
+/* Maximum runs of filtered-out messages that a socket remembers: one page. */
 #define GSK_FILTER_RANGES_MAX 256
 
 /* Allocate gn->filter.skb, to be freed by kfree_skb(). May sleep, or fail. */
@@ -110,8 +110,8 @@ bool gsk_filter_run(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /*
- * Allocate the array of dropped ranges; may sleep. Failure is harmless, since
- * messages are then filtered at the cursor.
+ * Allocate the array that records which messages the filter has dropped; may
+ * sleep. If that fails, messages are filtered only when they are next to read.
  */
 void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
 {
@@ -125,8 +125,8 @@ void gsk_filter_alloc_ranges(struct gsk_sock *gsk)
 }
 
 /*
- * Return true if a drop of the log record @rec could be recorded, which
- * gsk_filter_try_drop() requires. Frees ranges that the cursor has passed.
+ * Return true if filter.ranges has space to record a drop of @rec, as
+ * gsk_filter_try_drop() requires. Free the ranges that the cursor has passed.
  */
 bool gsk_filter_can_record(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {

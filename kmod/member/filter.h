@@ -8,9 +8,9 @@
 /**
  * struct gsk_sock_filter - socket filter state, under gn->lock
  * @dropped: number of messages that the filter has dropped
- * @unfiltered: mark at the first log record that has yet to be filtered, or
- *	NULL; see gsk_mark_set()
- * @unfiltered_unicast: the same in the unicast list; holds no reference
+ * @unfiltered: first record of the delivery log that has yet to be filtered, or
+ *	NULL; referenced, see gsk_mark_set()
+ * @unfiltered_unicast: first unfiltered message in rxq.unicast; not referenced
  * @ranges: messages after the cursor that the filter has dropped. The array is
  *	allocated once, without the lock
  */

@@ -62,7 +62,8 @@ static void gsk_group_load_props(struct gsk_net *gn, struct gsk_group *grp)
 
 /*
  * Process the entry @m of the view @rec: if it names a local member or client,
- * update that socket's address, and attach it unless it has @left in this view.
+ * update that socket's address and, unless it has @left in this view, start
+ * delivering to the socket.
  */
 static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 				 const struct gpe_rec *rec,
@@ -96,9 +97,9 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 }
 
 /*
- * Attach the local members and clients that join in the view @rec. The group's
- * first view on this node is checked against all local sockets instead, and
- * those that it does not list are detached.
+ * Start delivery to the local members and clients that join in the view @rec.
+ * If this node has not seen the preceding view (gpe_view_rec.first), check all
+ * entries instead, and stop delivery to the sockets that are not listed.
  */
 static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 			   const struct gpe_rec *rec)
@@ -122,8 +123,9 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_group_view_entry(gn, grp, rec, gpe_clients(view) + i,
 				     false);
 	/*
-	 * There is also a first view after the node was out of the cluster.
-	 * Members that are not in that view have yet to rejoin.
+	 * When this node returns after being excluded from the cluster, the
+	 * view may lack local members that have yet to rejoin. Stop delivering
+	 * to them until they do.
 	 */
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!first)
@@ -134,7 +136,7 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_group_changed(gn, grp);
 }
 
-/* Detach the local members that leave in the view @rec, their last record. */
+/* Stop delivery to the members that leave in @rec, after that view. */
 static void gsk_group_view_left(struct gsk_net *gn, struct gsk_group *grp,
 				const struct gpe_rec *rec)
 {
@@ -156,7 +158,7 @@ static bool gsk_rec_is_member_view(const struct gpe_rec *rec)
 	return rec->type == GPE_REC_VIEW && !gsk_rec_clients_only(rec);
 }
 
-/* If the view @rec directly follows another view, let members drop the older. */
+/* If the view @rec directly follows another, let members skip the older. */
 static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
 				    struct gpe_rec *rec)
 {
@@ -187,7 +189,10 @@ static void gsk_group_raise_limit(struct gsk_net *gn, struct gsk_group *grp)
 	grp->xfer_limit_max = max(grp->xfer_limit_max, grp->xfer_limit);
 }
 
-/* Check the socket's queries against a view: now, or when the cursor is there. */
+/*
+ * Fail the queries whose targets leave in the view @rec: now or, if the lock
+ * budget is exhausted, when the socket's cursor reaches the view.
+ */
 static void gsk_group_check_queries(struct gsk_sock *gsk,
 				    const struct gpe_rec *rec)
 {
@@ -422,7 +427,7 @@ bool gsk_group_stats(struct gsk_net *gn, void *host,
 	if (!grp)
 		return false;
 	list_for_each_entry(gsk, &grp->members, group_node) {
-		/* Clients and departed members exert no backpressure. */
+		/* Clients and departed members never block senders. */
 		if (gsk->client || gsk->gone)
 			continue;
 		stats->locals++;

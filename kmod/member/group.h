@@ -10,26 +10,28 @@
  * @members: sockets by gsk_sock.group_node, oldest first; clients included
  * @log: delivered records that are still referenced, oldest first
  * @next_pos: log position of the next record; the first is 1
- * @log_cost: cost of the records in @log and in the sockets' unicast lists
+ * @log_cost: flow-control cost of the records in @log and in the unicast lists
  * @n_blocked: senders that are blocked only by local members' full queues
  * @in_sysfs: the group is in sysfs, or its namespace is being destroyed
  * @changed_node: in gn->changed.groups
  * @view_bytes: memory of the views in @log
- * @has_excess: a socket pinned more than its prepaid limit when the charges were
- *	last computed, so they change when any socket reads or leaves
+ * @has_excess: a socket pinned more than its precharged queue limit when the
+ *	charges were last computed, so they change when any socket reads or
+ *	leaves
  * @charge_node: in gn->charge.groups
  * @last_superseded: log position of the last view that was marked superseded
  * @view_gen: number of views delivered, see gsk_group_view()
  * @n_queries: open multicast queries of all local sockets
  * @slow_timeout: jiffies for which a member may block senders; 0: no limit
  * @resync: a slow consumer is resynchronised by state transfer, not evicted
- * @state_bytes: group_props.state_bytes
+ * @state_bytes: queue limit requested for state transfers, see struct
+ *	group_props
  * @xfer_limit: minimum queue limit of the local members while a state transfer
  *	involves this node, else 0. Also read without the lock
  * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
- *	for that much, so overrun is measured against it
+ *	for that much, so a member is evicted only at twice this value
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
- * @name: of the group
+ * @name: name of the group
  *
  * Protected by gn->lock. The first bind creates the group. It is freed when its
  * last socket is unlinked: at once, or by the worker if sysfs has or will get

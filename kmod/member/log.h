@@ -78,7 +78,7 @@ static inline bool gsk_rec_not_looped(const struct gsk_sock *gsk,
 	return gsk_rec_cb(rec)->no_loopback && gsk_rec_is_own(gsk, rec);
 }
 
-/* Return true if this socket withholds the credit of @rec until it is read. */
+/* Return true if @rec counts in flow control until this socket reads it. */
 static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 					const struct gpe_rec *rec)
 {
@@ -89,7 +89,7 @@ static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 		gsk_rec_cb(rec)->pos >= gsk_rec_cb(gsk->rxq.release_mark)->pos);
 }
 
-/* Return true if the log record @rec, at or after the cursor, is in the queue. */
+/* Return true if this socket is to read @rec, at or after its cursor. */
 static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
@@ -123,7 +123,7 @@ static inline struct gpe_rec *gsk_unicast_next(const struct gsk_sock *gsk,
 		       list_next_entry(rec, link);
 }
 
-/* Drop a credit reference. With the last, the message counts as consumed. */
+/* Drop one of @rec's credit_refs. After the last, the sender gets credit. */
 static inline void gsk_rec_put_credit(struct gsk_net *gn, struct gpe_rec *rec)
 {
 	if (!--gsk_rec_cb(rec)->credit_refs && rec->holds_credit)
@@ -146,14 +146,15 @@ static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
 	if (unlikely(rec->type == GPE_REC_VIEW))
 		grp->view_bytes -= gsk_view_truesize(gsk_rec_view(rec));
 	gn->cost += gsk_rec_free_cost(rec);
-	/* A message that holds credit is in gn->consumed, and freed from there. */
+	/* If its credit is still due, gn->consumed has @rec and frees it. */
 	if (!rec->holds_credit)
 		gpe_rec_free(gn->node, rec);
 }
 
 /*
- * Move @mark to @rec, or clear it. A mark is a log position at or after the
- * cursor. Its record need not be in the queue, so the mark holds a reference.
+ * Point *@mark at @rec, or clear it. A mark is a bookmark in the delivery log,
+ * at or after the socket's cursor, where a batched walk resumes. Its record
+ * need not be in the socket's queue, so the mark holds a reference.
  */
 static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
 				struct gpe_rec *rec)
@@ -165,7 +166,7 @@ static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
 	*mark = rec;
 }
 
-/* Advance @mark to the cursor if the cursor has overtaken it. */
+/* Advance the bookmark *@mark to the cursor if the cursor has overtaken it. */
 static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
 {
 	if (*mark && (!gsk->rxq.cursor ||
@@ -173,7 +174,7 @@ static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
 		gsk_mark_set(gsk, mark, gsk->rxq.cursor);
 }
 
-/* Decline @rec if it is a query and the member lacks the right to reply. */
+/* If @rec is a query and the member may not send, queue a negative reply. */
 static inline void gsk_query_check_access(struct gsk_sock *gsk,
 					  const struct gpe_rec *rec)
 {

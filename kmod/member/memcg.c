@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Socket memory accounting. The limit of a receive queue is prepaid: it is
- * charged to the socket's memory cgroup before any sender gets credit for it,
- * in bind and, after SO_RCVBUF has grown, in recvmsg. Delivery therefore never
- * charges. sendmsg charges own messages and queries, and a worker
- * (view_charge.c) what a queue retains beyond the prepaid amount. Every charge
- * also counts towards the user's limit.
+ * Socket memory accounting. The full limit of a receive queue is precharged to
+ * the socket's memory cgroup before any sender gets flow-control credit for it:
+ * in bind() and, after SO_RCVBUF has grown, in recvmsg(). Delivery, in softirq
+ * context, therefore never charges. sendmsg() charges the messages and queries
+ * that the socket itself sends, and a worker (view_charge.c) charges whatever a
+ * queue pins beyond the precharge. Every charge also counts towards the
+ * per-user limit, max_user_kbytes.
  *
  * The socket core charges a cgroup only through a struct sock, under its lock.
- * A program can hold the lock of its own socket indefinitely, in a page fault,
- * so a worker must not wait for that lock. Each socket therefore has a second
- * struct sock, charge.sk, which only this file uses.
+ * An application can hold the lock of its own socket indefinitely, in a page
+ * fault, so a worker must not wait for that lock. Each socket therefore has a
+ * second struct sock, charge.sk, which only this file uses.
  */
 #include <linux/sizes.h>
 #include "member/memcg.h"
@@ -19,15 +20,15 @@
 #include "member/user_quota.h"
 
 /*
- * Minimum size of a cgroup charge, and granularity for own messages. A cgroup
- * at its limit refuses this much, whereas a smaller charge invokes the OOM
- * killer.
+ * Minimum size of a cgroup charge, and granularity of the charge for sent
+ * messages. A cgroup at its limit refuses this much, whereas a smaller charge
+ * invokes the OOM killer.
  */
 #define GSK_CHARGE_STEP SZ_64K
 
 static atomic_long_t gsk_memory_allocated;
 static DEFINE_PER_CPU(int, gsk_memory_per_cpu_fw_alloc);
-/* The protocol has no limit of its own, as prepaid memory is seldom in use. */
+/* No protocol-wide limit, as precharged memory is seldom in use. */
 static long gsk_sysctl_mem[3] = { LONG_MAX, LONG_MAX, LONG_MAX };
 static int gsk_sysctl_rmem = PAGE_SIZE;
 
@@ -88,9 +89,9 @@ static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 }
 
 /*
- * Prepay a queue limit of @limit bytes; the socket is locked. A lower limit is
- * not refunded, since senders may still hold credit for the higher limit.
- * Return as gsk_charge().
+ * Charge the memory for a receive queue of @limit bytes in advance; the socket
+ * is locked. Lowering the limit uncharges nothing, since senders may still hold
+ * flow-control credit for the higher limit. Return 0, -ENOMEM or -EDQUOT.
  */
 int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 {
@@ -106,7 +107,7 @@ int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit)
 	return err;
 }
 
-/* Refund what was prepaid for a finished state transfer. The queue is empty. */
+/* Uncharge the extra queue space of a state transfer; the queue is empty. */
 void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 {
 	lock_sock(&gsk->sk);
@@ -119,14 +120,14 @@ void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 	release_sock(&gsk->sk);
 }
 
-/* Return the memory of unread or unstable own messages, and of open queries. */
+/* Return the memory of open queries, and of sent messages still held here. */
 static u32 gsk_own_truesize(const struct gsk_sock *gsk)
 {
 	return READ_ONCE(gsk->rxq.own_truesize) +
 	       atomic_read(&gsk->acct->bytes);
 }
 
-/* Return the charge for gsk_own_truesize(). The prepaid limit covers a little. */
+/* Return the charge for gsk_own_truesize(), less what charge.rcvbuf covers. */
 static u32 gsk_own_charge_needed(const struct gsk_sock *gsk)
 {
 	u32 covered = min_t(u32, READ_ONCE(gsk->rxq.limit) / 4, SZ_256K);
@@ -145,7 +146,7 @@ static int gsk_own_recharge(struct gsk_sock *gsk)
 	return err;
 }
 
-/* Raise the charge for own messages and queries. Return as gsk_charge(). */
+/* Charge for sent messages and queries. Return 0, -ENOMEM or -EDQUOT. */
 int gsk_memcg_charge_own(struct gsk_sock *gsk)
 {
 	if (likely(gsk_own_charge_needed(gsk) <= READ_ONCE(gsk->charge.own)))
@@ -153,7 +154,7 @@ int gsk_memcg_charge_own(struct gsk_sock *gsk)
 	return gsk_own_recharge(gsk);
 }
 
-/* Lower the charge for own messages after they have been read. */
+/* Lower the charge for sent messages after the socket has read its copies. */
 void gsk_memcg_uncharge_own(struct gsk_sock *gsk)
 {
 	if (gsk_own_charge_needed(gsk) < READ_ONCE(gsk->charge.own))
@@ -173,8 +174,8 @@ int gsk_memcg_charge_excess(struct gsk_sock *gsk, u32 bytes)
 }
 
 /*
- * Refund all charges except for messages that are not stable yet. The socket is
- * closed, or locked after a failed bind.
+ * Uncharge everything except sent messages that other nodes have yet to
+ * acknowledge. The socket is closed, or locked after a failed bind.
  */
 void gsk_memcg_uncharge(struct gsk_sock *gsk)
 {
@@ -190,7 +191,7 @@ void gsk_memcg_uncharge(struct gsk_sock *gsk)
 	mutex_unlock(&gsk->charge.lock);
 }
 
-/* Refund the rest from the destructor; the socket has already left its user. */
+/* Uncharge the rest from the cgroup; gsk_user_leave() did so for the user. */
 void gsk_memcg_destruct(struct gsk_sock *gsk)
 {
 	sk_mem_uncharge(gsk->charge.sk, gsk->charge.own);

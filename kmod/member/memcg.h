@@ -8,7 +8,7 @@
  * struct gsk_sock_charge - bytes charged to a socket's memory cgroup and user
  * @sk: private struct sock through which the cgroup is charged
  * @lock: protects @sk, and changes of @rcvbuf, @own and @excess
- * @rcvbuf: prepaid for rxq.limit; changes also need the socket lock
+ * @rcvbuf: precharged for rxq.limit; changes also need the socket lock
  * @xfer: the part of @rcvbuf that only gsk_group.xfer_limit requires; under
  *	the socket lock
  * @own: for rxq.own_truesize, and for sent messages that are not stable

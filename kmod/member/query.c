@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Group RPC: the queries that a socket has sent, and the matching of replies.
- * For each query the program reads a fixed number of records: replies, and a
- * failure with a reason in place of each reply that will not come.
+ * For each query the application reads a fixed number of records: replies, and
+ * a failure with a reason in place of each reply that will not come.
  *
- * A multicast query is delivered to the members of the view in which it was
- * sent, so these are its targets. Later views list the targets that have left.
- * A failure is read after all records that were delivered before it, and hence
- * after the view that caused it. If fewer replies are requested than there are
- * targets, a lost target is no failure as long as enough others remain.
+ * The targets of a multicast query are the members of the view in which it was
+ * sent. Later views list the targets that have left. A failure is read after
+ * all records that were delivered before it, and hence after the view that
+ * caused it. If fewer replies are requested than there are targets, a target
+ * that leaves causes no failure as long as enough others remain.
  *
- * The kernel assigns its own query ids on the wire. A program may reuse its id
- * as soon as a query has ended, and late replies must not match the new query.
+ * The kernel assigns its own query ids on the wire, because an application may
+ * reuse its id as soon as a query has ended, and late replies must not match.
  */
 #include <linux/jiffies.h>
 #include <linux/slab.h>
 #include "member/query.h"
 #include "member/sock.h"
 
-/* State of a target, 4 bits. Other values are an unread GROUP_REASON_*. */
+/* State of a member that was queried. 1..14: an unread GROUP_REASON_*. */
 #define GSK_QUERY_OPEN 0 /* may still reply */
 #define GSK_QUERY_DONE 15 /* has replied, or is no longer awaited */
 
@@ -28,18 +28,18 @@
  */
 #define GSK_GROUP_QUERIES_MAX 256
 
-/* Maximum number of pending declines per node and per user; more are dropped. */
+/* Maximum unsent negative replies per node and per user; more are dropped. */
 #define GSK_DECLINES_MAX 4096
 #define GSK_USER_DECLINES_MAX 1024
 
 /**
  * struct gsk_query - an open query
  * @list: in gsk_sock.query.list, under gn->lock
- * @user_id: the id that the program chose
+ * @user_id: the id that the application chose
  * @id: the id on the wire
  * @timeout: in ms from sending; 0: none
  * @awaited: replies and failures that have yet to occur
- * @unread: replies and failures that the program has yet to read
+ * @unread: replies and failures that the application has yet to read
  * @n_failures: failures that have occurred and are unread
  * @n_open: targets that may still reply. Once @end_reason is set: how many of
  *	the open targets are surplus, and cause no failure
@@ -135,7 +135,7 @@ static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *query)
 	kfree(query);
 }
 
-/* Mark target @i as lost. That is a failure if too few targets remain. */
+/* Record that target @i will not reply: a failure if too few others can. */
 static void gsk_query_lose_target(struct gsk_query *query, u32 i, u32 reason)
 {
 	if (gsk_query_state(query, i) != GSK_QUERY_OPEN)
@@ -185,7 +185,7 @@ static void gsk_query_init_targets(struct gsk_sock *gsk,
 	query->unread = query->awaited;
 	if (query->unread)
 		return;
-	/* There is no other member: report one failure, so that the wait ends. */
+	/* No other member exists: report one failure, so that the wait ends. */
 	gpe_view_put(query->view);
 	query->view = NULL;
 	gsk_query_set_state(query, 0, GSK_QUERY_OPEN);
@@ -198,12 +198,12 @@ static void gsk_query_init_targets(struct gsk_sock *gsk,
 /**
  * gsk_query_new() - reserve an id for a query that is about to be sent
  * @gsk: the socket; gn->lock is not held
- * @in: the program's control message
+ * @in: the application's control message
  * @ev: the submit event, which receives the id; not retained
  *
  * gsk_query_sent() or gsk_query_cancel() must follow.
  *
- * Return: 0, -EALREADY if the program's id is in use, -ENOBUFS or -ENOMEM.
+ * Return: 0, -EALREADY if @in->id is in use, -ENOBUFS or -ENOMEM.
  */
 int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		  struct gpe_ev_submit *ev)
@@ -342,7 +342,9 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		gsk->gn->cost += GSK_COST_VISIT;
 		if (!query->sent)
 			continue;
-		/* After a rejoin, replies to the old address are lost. */
+		/*
+		 * The node has rejoined; replies to its old address are lost.
+		 */
 		if (query->inc != gsk->self.inc)
 			gsk_query_end(query, GROUP_REASON_MISSED);
 		else if (view->n_left)
@@ -384,7 +386,7 @@ bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		return false;
 	query->n_open--;
 	gsk_query_set_state(query, i, GSK_QUERY_DONE);
-	/* Hide a decline while enough other targets can reply. */
+	/* Hide a negative reply while enough other targets can still reply. */
 	if (declined && query->n_open >= query->awaited)
 		return false;
 	query->awaited--;
@@ -392,8 +394,8 @@ bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 }
 
 /*
- * Fill in @reply, for a reply to query @id that is being read: the program's id
- * and the number of records still to come. If @pass, count it as read.
+ * Fill in @reply, for a reply to query @id that is being read: the
+ * application's id and the number of records to come. If @pass, consume it.
  */
 void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
 			  struct group_reply *reply)
@@ -412,7 +414,7 @@ void gsk_query_reply_read(struct gsk_sock *gsk, u32 id, bool pass,
 		gsk_query_free(gsk, query);
 }
 
-/* Find the next target that has failed. If @pass, count the failure as read. */
+/* Find the next target that will not reply. If @pass, consume the failure. */
 static void gsk_query_get_failure(struct gsk_sock *gsk, struct gsk_query *query,
 				  struct gsk_query_failure *out, bool pass)
 {
@@ -441,8 +443,9 @@ static void gsk_query_get_failure(struct gsk_sock *gsk, struct gsk_query *query,
 }
 
 /*
- * Return true if a failure is to be read before log position @pos. If @out is
- * not NULL it receives the failure, which counts as read if @pass.
+ * Return true if a query has a failure (a missing reply) to report before
+ * position @pos of the delivery log. Store it in @out unless that is NULL, and
+ * then consume it if @pass.
  */
 bool gsk_query_next_failure(struct gsk_sock *gsk, u64 pos,
 			    struct gsk_query_failure *out, bool pass)
@@ -495,7 +498,7 @@ void gsk_query_purge(struct gsk_sock *gsk)
 	sk_stop_timer_sync(&gsk->sk, &gsk->query.timer);
 }
 
-/* If @rec is a query, which the socket will not read, schedule a decline. */
+/* If @rec is a query that the socket won't read, queue a negative reply. */
 void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gsk_net *gn = gsk->gn;

@@ -24,7 +24,7 @@ struct gsk_sock_query {
 };
 
 /**
- * struct gsk_query_failure - what a program reads in place of a missing reply
+ * struct gsk_query_failure - what is read in place of a missing reply
  * @from: the member that will not reply; all 0 if there was no other member
  * @reply: the control message, with the reason
  */
@@ -36,9 +36,9 @@ struct gsk_query_failure {
 /**
  * struct gsk_decline - a negative reply to a query that a member will not read
  * @list: in gn->declines, under gn->lock
- * @port: of the local member
+ * @port: port of the local member that declines
  * @to: the sender of the query
- * @number: of the query on the wire
+ * @number: id of the query on the wire
  * @refused: flow control refused the last attempt to send the reply
  * @gen: the socket's wake.gen at that attempt
  */

@@ -38,7 +38,7 @@ void gsk_queue_init(struct gsk_sock *gsk)
 	gsk->dgram.ranges.range = gsk->dgram.range_buf;
 }
 
-/* Return BIT(i) if rejoin i ends at the view @rec, and 0 if no rejoin does. */
+/* Return BIT(i) if the absence rxq.rejoins[i] ends at @rec, or else 0. */
 static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	const struct gsk_ranges *set = &gsk->rxq.rejoins;
@@ -73,7 +73,10 @@ bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 /* ---- dequeueing ---- */
 
-/* Move the cursor to the next queued record, or park it if the budget ends. */
+/*
+ * Move the cursor to the socket's next record in the delivery log. If the lock
+ * budget runs out first, stop at a record to skip, and set rxq.parked.
+ */
 static void gsk_cursor_advance(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
@@ -180,7 +183,7 @@ static void gsk_queue_step(struct gsk_sock *gsk)
 	gsk_rec_put(gsk->gn, gsk->grp, rec, holds_credit);
 }
 
-/* Record that the program has read the event of the view just passed. */
+/* Record that the application has read the view event just dequeued. */
 static void gsk_queue_view_read(struct gsk_sock *gsk)
 {
 	struct gpe_view *old = gsk->rxq.view_read;
@@ -198,8 +201,8 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 }
 
 /*
- * Record that the member has missed messages at @pos. If the queue is empty,
- * the new gap replaces all earlier gaps.
+ * Record that the member has missed messages at log position @pos, to flag the
+ * next message with GROUP_MSG_GAP. If the queue is empty, forget earlier gaps.
  */
 static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
 {
@@ -223,12 +226,12 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_rec_put(gsk->gn, gsk->grp, rec, gsk_rec_cb(rec)->credit_refs);
 }
 
-/* Run the deferred filter at the cursor. Return true if the record stays. */
+/* Run the postponed socket filter at the cursor. Return true to accept. */
 static bool gsk_cursor_filter(struct gsk_sock *gsk)
 {
 	struct gpe_rec *rec = gsk->rxq.cursor;
 
-	/* If the filter was detached, all pending messages are accepted for good. */
+	/* If the filter was detached, accept all unfiltered messages. */
 	gsk_mark_set(gsk, &gsk->filter.unfiltered,
 		     gsk_filter_attached(gsk) ? gsk_log_next(gsk, rec) : NULL);
 	return rec->type != GPE_REC_MSG || gsk_filter_run(gsk, rec);
@@ -249,7 +252,7 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 			return false;
 		if (!skip && rec != gsk->filter.unfiltered)
 			break;
-		/* Skip one record even without budget: that is the common case. */
+		/* Skip one record (the usual case) even without lock budget. */
 		if (n == GSK_BATCH ||
 		    ((n || !skip) && gsk_lock_budget_exhausted(gsk->gn)))
 			return false;
@@ -262,7 +265,7 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 	return true;
 }
 
-/* Wake readers after skipping, unless there is nothing left to report. */
+/* Wake readers after records were skipped, if anything may be left to read. */
 static void gsk_queue_wake(struct gsk_sock *gsk)
 {
 	if (gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
@@ -299,8 +302,8 @@ bool gsk_queue_skip(struct gsk_sock *gsk)
 }
 
 /*
- * Skip the records that changed socket options now exclude. No reader returns
- * their credit, so the worker does. Return false if more are left: the caller
+ * Skip the records that changed socket options now exclude, and have the worker
+ * return their flow-control credit. Return false if more are left: the caller
  * then yields the lock and calls again.
  */
 bool gsk_queue_apply_options(struct gsk_sock *gsk)
@@ -359,8 +362,8 @@ static bool gsk_queue_release(struct gsk_sock *gsk)
 }
 
 /*
- * Begin to release the credit of the unread messages of a member that has just
- * gone. Return true if done; otherwise gsk_queue_release_more() must follow.
+ * Begin to release the flow-control credit of the unread messages of a member
+ * that has left. Return true if done; else call gsk_queue_release_more().
  */
 bool gsk_queue_release_begin(struct gsk_sock *gsk)
 {
@@ -371,7 +374,7 @@ bool gsk_queue_release_begin(struct gsk_sock *gsk)
 	return gsk_queue_release(gsk);
 }
 
-/* Release more credit; gn->lock has just been taken. Return true if done. */
+/* Continue gsk_queue_release_begin() after locking. Return true if done. */
 bool gsk_queue_release_more(struct gsk_sock *gsk)
 {
 	gsk_lock_budget_reset(gsk->gn);
@@ -415,12 +418,12 @@ void gsk_queue_space_freed(struct gsk_sock *gsk)
 		gsk->snd.own_full = false;
 		gsk_wake_senders(gsk);
 	}
-	/* This queue no longer blocks local senders. */
+	/* Let local senders retry once this queue is down to a quarter. */
 	if (gsk->grp->n_blocked && gsk->rxq.bytes <= gsk->rxq.limit / 4)
 		gsk_wake_blocked(gsk->grp);
 }
 
-/* Record that the program is reading, and wake the senders that this unblocks. */
+/* Record that the application is reading, and wake the unblocked senders. */
 void gsk_queue_progress(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -506,8 +509,9 @@ void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 }
 
 /*
- * Invalidate the member's state, or its incoming transfer, at view @vid. The
- * worker then discards the member's messages and informs the engine.
+ * Mark the application state that the member got, or is getting, by the state
+ * transfer at view @vid as invalid. The worker then discards the member's
+ * messages and informs the engine.
  */
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
@@ -524,9 +528,9 @@ void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 }
 
 /*
- * Discard the records of a member that has lost its state. Replies stay, since
- * a query ends only when they are read. Return false if more records are left:
- * the caller then yields the lock and calls again.
+ * Discard the queue of a member that must wait for a new state transfer. RPC
+ * replies stay, since a query ends only when they are read. Return false if
+ * more records are left: the caller then yields the lock and calls again.
  */
 bool gsk_queue_discard(struct gsk_sock *gsk)
 {
@@ -545,14 +549,14 @@ bool gsk_queue_discard(struct gsk_sock *gsk)
 	return gsk_queue_apply_options(gsk) && budget;
 }
 
-/* Stop discarding: the program has read GROUP_STATE_LOST. */
+/* Stop discarding: the application has read GROUP_STATE_LOST. */
 void gsk_queue_state_lost_read(struct gsk_sock *gsk)
 {
 	gsk->xfer.discarding = false;
 	gsk_gap_add(gsk, gsk->grp->next_pos - 1);
 }
 
-/* Start the accept timer if this member is the recipient of @xfer. */
+/* If this member is to receive the state transfer, time its accept(). */
 static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 				   const struct gpe_xfer_rec *xfer)
 {
@@ -566,8 +570,8 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 }
 
 /*
- * Return the highest limit for which senders may hold credit. A state transfer
- * does not raise the limit of a client.
+ * Return the highest queue limit for which senders may still hold flow-control
+ * credit. A state transfer does not raise the queue limit of a client.
  */
 static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 {
@@ -575,7 +579,7 @@ static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 			     max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
 }
 
-/* Add @rec to the queue's counters, and enforce the hard limits. */
+/* Add @rec to the queue's counters; evict the member if they are too high. */
 static void gsk_queue_account_add(struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
@@ -650,7 +654,7 @@ void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 	    pos <= gsk->query.unchecked_view)
 		return;
 	gsk_ranges_trim(set, gsk_rec_pos(gsk->rxq.cursor));
-	/* The range must not grow over a superseded view that is still queued. */
+	/* Extend the skipped range only if it hides no view still queued. */
 	if (set->n && !gsk_ranges_end_at(set, gsk->grp->last_superseded + 1))
 		return;
 	gsk_ranges_add(set, pos, pos + 1, set->n);
@@ -729,7 +733,7 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
 	gsk_query_check_access(gsk, rec);
 	gsk_queue_add(gsk, rec, defer);
-	/* Wake a donor that waits in accept() for a superseded transfer. */
+	/* Wake accept(), which may wait for a transfer that @rec replaces. */
 	if (rec->type == GPE_REC_XFER)
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
 }
@@ -808,9 +812,9 @@ static bool gsk_rejoin_add(struct gsk_sock *gsk, u64 from,
 }
 
 /*
- * Handle the view @rec, in which an attached member joins again. A node that
- * was partitioned never sees a view without its own members, so these may still
- * be attached when it returns.
+ * Handle the view @rec, in which a member joins again although delivery to it
+ * never stopped. That happens when its node returns from a partition: the node
+ * never saw the view that removed its own members.
  */
 void gsk_queue_rejoin(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {

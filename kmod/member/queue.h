@@ -11,10 +11,10 @@
  */
 #define GSK_VIEW_BYTES_MAX (32 << 20)
 
-/* Maximum number of unread rejoins, beyond which a member is evicted. */
+/* Maximum rejoins of the node in one unread queue; more evict the member. */
 #define GSK_REJOINS_MAX 8
 
-/* Added to an own message's cost in GROUP_OWN_MAX, for the rest of its cell. */
+/* Memory overhead of a looped-back message, counted towards GROUP_OWN_MAX. */
 #define GSK_OWN_OVERHEAD 256
 
 /**
@@ -51,16 +51,17 @@
  * @view_read_prev: the view whose event was read before @view_read, if other
  *	views came in between; else NULL, as @view_read lists all who left
  * @nodes: the node view at @cursor; NULL before the first view
- * @release_mark: once the member is gone, a mark at the first log record whose
- *	credit has not been released yet; see gsk_mark_set()
- * @release_unicast: the same in @unicast; holds no reference
+ * @release_mark: once the member is gone, the first log record whose
+ *	flow-control credit it has yet to release; see gsk_mark_set()
+ * @release_unicast: the first such message in @unicast; holds no reference
  * @deferred_node: in gn->deferred; close removes it
  * @rejoins: log ranges from which the member was absent, since its node was out
  *	of the cluster. Each ends at the view of the rejoin
  * @resumed: bit i: GROUP_EV_RESUMED is to be read at the end of rejoin i
  * @gaps: log positions at which the member has missed messages; the next
  *	message that it reads carries GROUP_MSG_GAP
- * @coalesced: at most one range, whose superseded views were dequeued
+ * @coalesced: at most one log range, in which views are skipped because a newer
+ *	view follows directly
  * @rejoin_buf: storage for @rejoins
  * @gap_buf: storage for @gaps
  * @coalesced_buf: storage for @coalesced

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Records: the glue's control block, accessors and memory footprint. */
+/* Delivered messages and events (records): control block, accessors, sizes. */
 #ifndef GSK_MEMBER_RECORD_H
 #define GSK_MEMBER_RECORD_H
 
@@ -12,7 +12,8 @@
  * struct gsk_rec_cb - the glue's control block of a record, like sk_buff.cb
  * @pos: position in the delivery log. A unicast message has the position of the
  *	log record that it precedes
- * @refs: sockets that have the record queued, marks, and readers copying it
+ * @refs: sockets that have the record queued, bookmarks (gsk_mark_set()), and
+ *	readers copying it
  * @credit_refs: sockets among @refs that withhold the sender's credit: members
  *	that are not gone, except for the sender itself
  * @local_port: port of the sender if that is on this node, else 0
@@ -97,9 +98,9 @@ static inline u32 gsk_rec_own_truesize(const struct gpe_rec *rec)
 }
 
 /*
- * Return an upper bound for the memory of records that have @cost in flow
- * control. A record occupies a cell of twice GPE_RECORD_COST, and the allocator
- * rounds the payload up to a power of two.
+ * Return an upper bound for the memory of records that flow control counts as
+ * @cost bytes. Each record's header takes twice GPE_RECORD_COST, and the
+ * allocator rounds the payload up to a power of two.
  */
 static inline u64 gsk_cost_truesize(u64 cost)
 {
@@ -120,7 +121,7 @@ static inline u32 gsk_rec_free_cost(const struct gpe_rec *rec)
 	return gsk_rec_cb(rec)->cost / 4;
 }
 
-/* Drop a reference to @view under gn->lock, and budget the work to free it. */
+/* Put @view under gn->lock, and count freeing it towards the lock budget. */
 static inline void gsk_view_put(struct gsk_net *gn, struct gpe_view *view)
 {
 	if (refcount_read(&view->refs) == 1)

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Slow consumers and stalled state transfers. A member that blocks senders for
- * longer than its group's slow_timeout is evicted, or loses its queue and is
- * resynchronised by a state transfer. A transfer that is not accepted or makes
- * no progress is aborted, to free its donor for other recipients.
+ * Slow consumers and stalled state transfers. A member whose unread messages
+ * block senders for longer than its group's slow_timeout is evicted. With
+ * GROUP_SLOW_RESYNC its queue is discarded instead, and it gets a new copy of
+ * the application state from another member, the donor. A transfer that is not
+ * accepted or makes no progress is aborted, to free its donor for others.
  *
- * A member that has lost its state requests a new transfer only once its
- * program reads again. Otherwise donors would keep waiting for a stopped
+ * A member whose queue was discarded requests the transfer only once its
+ * application reads again. Otherwise donors would keep waiting for a stopped
  * process.
  */
 #include "member/group.h"
@@ -14,7 +15,7 @@
 #include "member/slow_consumer.h"
 #include "member/sock.h"
 
-/* Return true if the member withholds credit while this node blocks a sender. */
+/* Return true if the member has unread messages and this node blocks sends. */
 static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
 {
 	const struct gpe_node *node = gsk->gn->node;
@@ -29,8 +30,9 @@ static bool gsk_slow_blocks_senders(const struct gsk_sock *gsk)
 }
 
 /*
- * Return true if the member's program is busy with a state transfer. That
- * cannot stall for long: the recipient's node would call gsk_slow_abort_xfer().
+ * Return true if the member is sending or receiving a state transfer, which
+ * excuses it from reading. That cannot last: gsk_slow_abort_xfer() on the
+ * receiving node ends a stalled transfer.
  */
 static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 {
@@ -44,7 +46,7 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 				GPE_XFER_IS_DONATING));
 }
 
-/* Discard the member's queue, which invalidates its state. */
+/* Discard the member's queue, so that it needs a new state transfer. */
 static void gsk_slow_discard(struct gsk_sock *gsk)
 {
 	gsk_inc_stat(gsk->gn, GPE_CNT_SLOW_RESYNCED);
@@ -54,9 +56,10 @@ static void gsk_slow_discard(struct gsk_sock *gsk)
 }
 
 /*
- * Discard the queues of the members that the coordinator has allowed to give up
- * their state. Called for GPE_ACT_WAKE, which follows all GPE_ACT_GONE of its
- * step, so the members' engine handles are valid.
+ * Discard the queues of the slow members for which the cluster's coordinator
+ * has confirmed that another member still holds the application state. Called
+ * for GPE_ACT_WAKE, which follows all GPE_ACT_GONE of the same engine step, so
+ * gsk->local is not stale.
  */
 void gsk_slow_discard_agreed(struct gsk_net *gn, void *host)
 {
@@ -73,7 +76,7 @@ void gsk_slow_discard_agreed(struct gsk_net *gn, void *host)
 			gsk_slow_discard(gsk);
 }
 
-/* Apply the group's policy to a member that has blocked senders for too long. */
+/* Evict or resynchronise a member that has blocked senders for too long. */
 static void gsk_slow_apply_policy(struct gsk_sock *gsk)
 {
 	u32 status =
@@ -83,14 +86,17 @@ static void gsk_slow_apply_policy(struct gsk_sock *gsk)
 	if (!gsk->grp->resync || !gsk->opt.xfer_flags) {
 		gsk_queue_overrun(gsk);
 	} else if (gsk->xfer.discarding) {
-		/* Replies are never discarded, and may exhaust a sender's credit. */
+		/* RPC replies survive the discard, and may block a sender. */
 		if (list_empty(&gsk->evict_node) &&
 		    gsk->rxq.bytes > gsk->rxq.limit / (4 * GPE_NODES_MAX))
 			gsk_queue_overrun(gsk);
 	} else if (status == GPE_XFER_HAS_OTHER_DONOR) {
 		gsk_slow_discard(gsk);
 	} else if (status & GPE_XFER_HAS_OTHER_DONOR) {
-		/* The coordinator must agree: see gsk_slow_discard_agreed(). */
+		/*
+		 * Have the worker request the coordinator's consent to drop
+		 * this copy of the state; see gsk_slow_discard_agreed().
+		 */
 		gsk_queue_schedule_evict(gsk);
 	}
 }

@@ -17,7 +17,7 @@
 #include "member/view_charge.h"
 #include "member/wake.h"
 
-/* A send that waits for readers fails if its socket is unread for this long. */
+/* A blocked send gets EDEADLK if its own socket stays unread for this long. */
 #define GSK_DEADLOCK_TIME (GROUP_DEADLOCK_MS * HZ / 1000)
 
 /* Time for a recipient to read the offer of a state transfer and accept it. */
@@ -33,8 +33,8 @@
  * @xfer_flags: GPE_XFER_RECEIVE, GPE_XFER_DONATE. This field and the following
  *	ones are set before bind, under the socket lock
  * @props: the group properties that bind requests
- * @saved_pos: position of the state that the program has saved
- * @label: of the member
+ * @saved_pos: view and message position of the application's saved state
+ * @label: the member's label, from GROUP_LABEL
  */
 struct gsk_sock_opt {
 	int order;
@@ -70,8 +70,8 @@ struct gsk_sock_snd {
 
 /* Progress of the last state transfer of which a member is the recipient. */
 enum gsk_xfer_rx_state {
-	GSK_XFER_RX_NONE, /* there was none, or it has failed */
-	GSK_XFER_RX_OFFERED, /* the program has yet to call accept() */
+	GSK_XFER_RX_NONE, /* no transfer yet, or it has failed */
+	GSK_XFER_RX_OFFERED, /* the application has yet to call accept() */
 	GSK_XFER_RX_ACTIVE,
 	GSK_XFER_RX_DONE,
 };
@@ -125,7 +125,7 @@ struct gsk_sock_xfer {
  * @port: identifies the socket within the node
  * @self: the socket's address in the last view that lists it
  * @seen_gen: gsk_group.view_gen of that view
- * @joined: the first view has been delivered
+ * @joined: a view that lists the socket has been delivered
  * @suspended: between GROUP_EV_SUSPENDED and GROUP_EV_RESUMED
  * @leaving: shut down or closed
  * @closed: the last descriptor has been closed
@@ -223,7 +223,10 @@ gsk_xfer_rx_state_at(const struct gsk_sock *gsk, const struct gpe_vid *vid)
 						       GSK_XFER_RX_NONE;
 }
 
-/* If the socket is an orphan, drop its reference to the namespace. */
+/*
+ * Drop the namespace reference that a closed socket holds until the engine has
+ * released the socket (socket/orphan.c), if it still holds one.
+ */
 static inline void gsk_orphan_del(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);

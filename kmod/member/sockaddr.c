@@ -17,7 +17,7 @@ static bool gsk_name_ok(const char *name, size_t len)
 	return len > 0;
 }
 
-/* Validate a program's address: 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT. */
+/* Validate @addr: return 0, -EINVAL, -ENAMETOOLONG or -EAFNOSUPPORT. */
 int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 {
 	size_t n;
@@ -71,7 +71,7 @@ void gsk_sockaddr_fill(struct sockaddr_group *addr, const char *name,
 	addr->sgr_port = member->port;
 }
 
-/* Return the node id in a bound socket's address; 0 before its first view. */
+/* Return the node id in a bound socket's address; 0 until it has joined. */
 u32 gsk_sockaddr_node_id(const struct gsk_sock *gsk)
 {
 	u32 node;

@@ -7,7 +7,7 @@
 #include "member/sock.h"
 #include "member/stable.h"
 
-/* Return true if all messages that the socket has sent are stable. */
+/* Return true if all nodes have received every message the socket has sent. */
 static bool gsk_stable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
@@ -41,8 +41,9 @@ bool gsk_stable_event_pending(struct gsk_sock *gsk, bool pass)
 }
 
 /*
- * Record that unreported messages may be lost, because the cluster continued
- * without this node. Readers of events learn that from GROUP_RESUMED_REJOINED.
+ * Record that sent messages not yet reported as stable may be lost, because the
+ * cluster continued without this node. The next GROUP_FLUSH then fails with
+ * ECONNRESET; readers of events see GROUP_RESUMED_REJOINED instead.
  */
 void gsk_stable_lost(struct gsk_sock *gsk)
 {
@@ -91,7 +92,7 @@ int gsk_stable_wait(struct gsk_sock *gsk, int ms)
 		return -EINVAL;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
-	/* Pairs with smp_store_release() in gsk_bind(). */
+	/* Pairs with smp_store_release() in gsk_bind_locked(). */
 	if (!smp_load_acquire(&gsk->bound))
 		return -ENOTCONN;
 	left = wait_event_interruptible_timeout(

@@ -10,7 +10,7 @@
  *
  * A socket bound by a privileged process is counted but never refused, since
  * that process could raise the limits. The limit across namespaces
- * (user_quota.c) still applies, unless the process is privileged on the host.
+ * (user_quota.c) still applies, unless it has CAP_NET_ADMIN in init_user_ns.
  */
 #include <linux/capability.h>
 #include <linux/cred.h>
@@ -192,9 +192,8 @@ static void gsk_cred_add_gid(struct gpe_cred *cred, u32 gid)
 
 /*
  * Fill @cred with the privilege and supplementary gids of a process that joins
- * the group @name. Not all gids may fit, so the gid that owns @name comes first
- * if this node knows the group; otherwise any of them may be the one that
- * counts.
+ * the group @name. @cred may be too small for all gids, so if this node knows
+ * the group, put first the gid that owns it, provided the process has that gid.
  */
 void gsk_user_cred(struct gsk_net *gn, const char *name, struct gpe_cred *cred)
 {

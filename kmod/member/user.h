@@ -27,7 +27,7 @@ struct gsk_user {
 /**
  * struct gsk_sock_usage - the user to whom a socket is accounted, from bind on
  * @user: usage in this namespace; NULL outside of a group. Under gn->lock
- * @quota: usage in all namespaces; NULL for the host's administrator
+ * @quota: usage in all namespaces; NULL for the machine's administrator
  * @kbytes: the socket's part of both; under gn->lock
  * @privileged: the limits of this namespace are not enforced for the socket
  */

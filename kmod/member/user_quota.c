@@ -11,7 +11,7 @@
 #include "member/user_quota.h"
 
 /**
- * struct gsk_quota - the memory usage of one user on this host
+ * struct gsk_quota - the memory usage of one user on this machine
  * @node: in gsk_quotas
  * @refs: sockets and nodes that are accounted to the user
  * @uid: the user
@@ -73,8 +73,8 @@ void gsk_quota_put(struct gsk_quota *quota)
 }
 
 /*
- * Add @kbytes, which may be negative, to @quota; NULL stands for the host's
- * administrator, who has no limit. Return 0, or -EDQUOT with nothing changed.
+ * Add @kbytes, which may be negative, to @quota; NULL (the machine's
+ * administrator) has no limit. Return 0, or -EDQUOT with nothing changed.
  */
 int gsk_quota_charge(struct gsk_quota *quota, long kbytes)
 {

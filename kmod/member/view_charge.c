@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Charges for the memory that a receive queue pins beyond its prepaid limit
- * (memcg.c). A socket pins its queued views and up to three that it has passed,
- * and flow control counts none of their member lists. It also counts less for a
- * message than the allocator uses, and does not protect clients. Delivery cannot
- * sleep for a charge, so a worker charges afterwards, at most every 100 ms.
+ * Charges for the memory that a receive queue pins beyond what memcg.c has
+ * precharged. A socket pins its queued views and up to three that it has
+ * passed, and flow control counts none of their member lists. Flow control also
+ * counts less for a message than the allocator uses, and ignores the queues of
+ * clients. Delivery cannot sleep for a charge, so a worker charges afterwards,
+ * at most every 100 ms.
  *
- * Each socket is charged in full, as for a cloned skb, with one cap: the sockets
- * of one payer together pay no more than their group pins on this node. Without
- * the cap, n local members that join one by one would pay O(n^3) bytes for the
- * O(n^2) that they share. A payer never pays less than its own sockets pin.
+ * Each socket is charged in full, as for a cloned skb, with one cap: the
+ * sockets of one payer (user and cgroup) together pay no more than their group
+ * pins on this node. Without the cap, n local members that join one by one
+ * would pay O(n^3) bytes for the O(n^2) that they share. A payer never pays
+ * less than its own sockets pin.
  *
- * A member whose charge fails is evicted. If it is gone already, it loses its
+ * A member whose charge fails is evicted. If it has left already, it loses its
  * queue and its views.
  */
 #include <linux/list_sort.h>
@@ -37,7 +39,7 @@ static u64 gsk_pinned_size(struct gsk_sock *gsk, u64 *total)
 	const struct gsk_rxq *rxq = &gsk->rxq;
 	u64 bytes = gsk_cost_truesize(rxq->bytes) + rxq->view_bytes;
 
-	/* The current view is free, since the engine holds it in any case. */
+	/* Do not charge for the current view, which the engine holds anyway. */
 	if (!rxq->attached || rxq->view_bytes)
 		bytes += gsk_passed_view_size(gsk->gn, rxq->view, total);
 	if (rxq->view_read != rxq->view)
@@ -85,7 +87,7 @@ static int gsk_payer_cmp(void *priv, const struct list_head *a,
 		      sizeof_field(struct gsk_view_charge, payer));
 }
 
-/* Cap the charges of each payer at @total. Its oldest sockets pay first. */
+/* Cap the charges of each user and cgroup at @total; oldest sockets first. */
 static void gsk_view_charge_cap(struct list_head *socks, u64 total)
 {
 	struct gsk_view_charge *vc, *end;
@@ -110,8 +112,9 @@ static void gsk_view_charge_cap(struct list_head *socks, u64 total)
 }
 
 /*
- * Drop a batch from the queue of a member that is gone, and finally its views.
- * The socket reads no more records, so it never sees a gap. Return true if done.
+ * Drop a batch from the queue of a departed member whose memory cannot be
+ * charged, and finally its views. The socket reads no more records, so it never
+ * sees a gap. Return true if done.
  */
 static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 {
@@ -144,7 +147,7 @@ static void gsk_view_charge_apply(struct gsk_sock *gsk)
 
 	while (!done) {
 		spin_lock_bh(&gn->lock);
-		/* GPE_ACT_GONE then schedules another recomputation. */
+		/* Evict; GPE_ACT_GONE will then trigger another attempt. */
 		if (!gsk->closed && !gsk->gone)
 			gsk_queue_overrun(gsk);
 		done = gsk->closed || !gsk->gone || gsk_view_charge_purge(gsk);
@@ -177,7 +180,7 @@ static void gsk_view_charge_work(struct work_struct *work)
 		total = gsk_view_charge_collect(gn, grp, &socks);
 		spin_unlock_bh(&gn->lock);
 		gsk_view_charge_cap(&socks, total);
-		/* Refund first, since another socket may need that memory. */
+		/* Uncharge first, since another socket may need that memory. */
 		list_for_each_entry(gsk, &socks, view_charge.node)
 			if (gsk->view_charge.excess <
 			    READ_ONCE(gsk->charge.excess))

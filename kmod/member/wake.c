@@ -51,7 +51,9 @@ void gsk_wake_flush(struct gsk_net *gn)
 		if (n++ == GSK_SOFTIRQ_WAKES_MAX && softirq_count() &&
 		    gsk_wake_later(gn, &gsk->wake.node))
 			return;
-		/* A flag set after this queues the socket again. */
+		/*
+		 * After this exchange, a new wake-up queues the socket again.
+		 */
 		what = atomic_xchg(&gsk->wake.flags, 0);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
@@ -83,12 +85,12 @@ void gsk_wake_group(struct gsk_net *gn, void *host)
 		if (gsk->snd.refused)
 			gsk_wake_senders(gsk);
 		else
-			/* A sender may not have recorded its refusal yet. */
+			/* Make a sender that is about to sleep retry. */
 			WRITE_ONCE(gsk->wake.gen, gsk->wake.gen + 1);
 	}
 }
 
-/* Wake the senders that wait only for local members. Under gn->lock. */
+/* Wake the senders that only full local queues block. Under gn->lock. */
 void gsk_wake_blocked(struct gsk_group *grp)
 {
 	struct gsk_sock *gsk;
