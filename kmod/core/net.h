@@ -63,7 +63,7 @@ struct gsk_net_run {
 	struct gpe_out *out; /* actions output by the engine */
 	struct hrtimer timer; /* the engine's next deadline; schedules @tick */
 	struct tasklet_struct tick;
-	u32 cells_needed; /* blocks missing from the engine's pool at last unlock */
+	u32 cells_needed; /* blocks that the engine's pool last lacked */
 	bool busy; /* the engine has work left, and needs another tick */
 };
 

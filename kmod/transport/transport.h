@@ -131,6 +131,11 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @route_mtu: maximum UDP payload that the path carries without fragmentation
  * @no_gso: GSO packets must not be used on this path
  * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0
+ * @tx_packets: datagrams sent
+ * @tx_bytes: UDP payload sent
+ * @tx_drops: datagrams dropped before they were sent
+ * @rx_packets: datagrams received
+ * @rx_bytes: UDP payload received
  */
 struct gsk_peer {
 	bool used;
@@ -225,6 +230,8 @@ struct gsk_rejected {
 
 /**
  * struct gsk_bearers - the transport state of a node
+ * @bearer: slots for the local addresses
+ * @peer: slots for the remote addresses, indexed by path number
  * @n_bearers: bearers in use; under cfg_lock
  * @n_peers: peers in use; under cfg_lock
  * @last_config_id: the gsk_peer.config_id that was allocated last
