@@ -68,8 +68,11 @@ void gsk_wake_flush(struct gsk_net *gn)
 /* Wake the socket's senders, so that they retry or fail. Under gn->lock. */
 void gsk_wake_senders(struct gsk_sock *gsk)
 {
-	/* A sleeping sender reads the generation without the lock. */
-	WRITE_ONCE(gsk->wake.gen, gsk->wake.gen + 1);
+	/*
+	 * Pairs with gsk_send_submit(), which runs without the lock: a sender
+	 * that sees the new generation must also see the lower rxq.own_bytes.
+	 */
+	smp_store_release(&gsk->wake.gen, gsk->wake.gen + 1);
 	gsk->snd.refused = false;
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }

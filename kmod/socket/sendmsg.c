@@ -329,12 +329,8 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 	int err;
 
 	for (;;) {
-		send->gen = READ_ONCE(gsk->wake.gen);
-		/*
-		 * Read wake.gen before rxq.own_bytes: a reader, under gn->lock,
-		 * lowers own_bytes before it increments wake.gen.
-		 */
-		smp_rmb();
+		/* Pairs with smp_store_release() in gsk_wake_senders(). */
+		send->gen = smp_load_acquire(&gsk->wake.gen);
 		err = gsk_send_error(gsk);
 		if (err)
 			return err;
