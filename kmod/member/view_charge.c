@@ -70,8 +70,9 @@ static u64 gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
 		vc->payer.user = gsk->usage.user;
 		vc->payer.quota = gsk->usage.quota;
 		vc->payer.memcg = gsk->sk.sk_memcg;
-		vc->prepaid = min_t(u64, bytes, READ_ONCE(gsk->charge.rcvbuf));
-		vc->excess = min_t(u64, bytes - vc->prepaid, SZ_1G);
+		vc->precharged =
+			min_t(u64, bytes, READ_ONCE(gsk->charge.rcvbuf));
+		vc->excess = min_t(u64, bytes - vc->precharged, SZ_1G);
 		grp->has_excess |= vc->excess > 0;
 		sock_hold(&gsk->sk);
 		list_add_tail(&vc->node, socks);
@@ -102,7 +103,7 @@ static void gsk_view_charge_cap(struct list_head *socks, u64 total)
 		{
 			if (gsk_payer_cmp(NULL, &vc->node, &end->node))
 				break;
-			unpaid -= min_t(u64, unpaid, end->prepaid);
+			unpaid -= min_t(u64, unpaid, end->precharged);
 		}
 		for (; vc != end; vc = list_next_entry(vc, node)) {
 			vc->excess = PAGE_ALIGN(min_t(u64, vc->excess, unpaid));

@@ -8,7 +8,7 @@
  * struct gsk_view_charge - a socket's new charge; private to the worker
  * @node: in the worker's list; holds the socket
  * @payer: the accounts that the socket is charged to; only compared
- * @prepaid: bytes that the socket pins within charge.rcvbuf
+ * @precharged: bytes that the socket pins within charge.rcvbuf
  * @excess: bytes beyond that: the new value of charge.excess
  */
 struct gsk_view_charge {
@@ -16,7 +16,7 @@ struct gsk_view_charge {
 	struct {
 		const void *user, *quota, *memcg;
 	} payer;
-	u32 prepaid;
+	u32 precharged;
 	u32 excess;
 };
 
