@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Interface between the protocol engine and its host (the kernel module or a
- * test). The module includes only the headers that are directly in engine/.
+ * Interface between the protocol engine and its caller (the rest of the kernel
+ * module, or a test), which identifiers call "host". The module includes only
+ * the headers that are directly in engine/.
  *
- * struct gpe_node is the state machine of one node. It does no I/O: the host
+ * struct gpe_node is the state machine of one node. It does no I/O: the caller
  * calls gpe_step() with the time and an event, and executes the returned
- * actions in order. The host serialises all calls for one node (in the kernel:
- * one spinlock, softirqs disabled). Nodes share no state.
+ * actions in order. The caller serialises all calls for one node (in the
+ * kernel: one spinlock, softirqs disabled). Nodes share no state.
  *
  * The engine's folders are layers: base < wire < stream and detect < group <
  * directory < cluster. Each uses only the layers below it; stream and detect do
@@ -33,14 +34,14 @@ enum gpe_level {
 	GPE_TOTAL,
 	GPE_SAFE,
 	GPE_LOSSY,		/* best effort, see group/lossy.c */
-	GPE_LEVEL_DEFAULT,	/* submit only: use the group's default */
+	GPE_LEVEL_DEFAULT,	/* GPE_EV_SUBMIT only: the group's default */
 };
 
 /* State of a node, see cluster/fsm.c. */
 enum gpe_state {
 	GPE_ST_JOINING,		/* in no node view, looking for a cluster */
 	GPE_ST_NORMAL,
-	GPE_ST_WEDGED,		/* promised a ballot: the view is changing */
+	GPE_ST_WEDGED,		/* has promised a Paxos ballot; sends no data */
 	GPE_ST_SUSPENDED,	/* no quorum */
 	GPE_ST_STOPPED,		/* after GPE_EV_GOODBYE */
 };
@@ -55,7 +56,7 @@ enum gpe_reason {
 	GPE_REASON_EXIT,
 	GPE_REASON_KILLED,
 	GPE_REASON_MISSED,
-	GPE_REASON_MERGED,	/* joined from another partition */
+	GPE_REASON_MERGED,	/* joined when two partitions merged */
 };
 
 /*
@@ -71,17 +72,17 @@ enum gpe_reason {
  * @order: default order level
  * @orders: mask of the permitted levels, 1 << level
  * @msg_max: maximum message size, bytes
- * @slow_ms: used by the host: how long a slow consumer may block senders
- * @state_bytes: used by the host: buffer space for messages during state
+ * @slow_ms: used by the caller: how long a slow consumer may block senders
+ * @state_bytes: used by the caller: buffer space for messages during state
  *	transfer
  * @max_recipients: concurrent state transfers per donor
- * @resync: used by the host: drop a slow consumer's queue instead of evicting
+ * @resync: used by the caller: drop a slow consumer's queue instead of evicting
  *	it
- * @state_pending: set by the engine: the first member uses state transfer and
- *	no initial state has been chosen. Multicasts block, as no state would
- *	include them
- * @perm: owner and mode. Set by the group's creator only; zero is not a default
- *	here
+ * @state_pending: set by the engine: the group uses state transfer, but no
+ *	member has been chosen yet to supply the initial state. Multicasts
+ *	block, as no state would include them
+ * @perm: owner and mode. Taken from the join that creates the group, and used
+ *	as given even if zero
  */
 struct gpe_props {
 	u32 order;
@@ -116,7 +117,7 @@ static inline u8 gpe_props_level(const struct gpe_props *props)
 								    GPE_NONE;
 }
 
-/* ---- records: messages and events delivered to the host ---- */
+/* ---- records: messages and events that the engine delivers ---- */
 
 enum gpe_rec_type {
 	GPE_REC_MSG,		/* struct gpe_msg */
@@ -129,19 +130,21 @@ enum gpe_rec_type {
 
 /**
  * struct gpe_rec - common header of the records in a group's delivery log
- * @link: private to the host after delivery
+ * @link: private to the caller after delivery
  * @type: enum gpe_rec_type
- * @holds_credit: the message still consumes its sender's flow control credit
+ * @holds_credit: the message still counts against its sender's flow control
+ *	credit
  * @own_copy: sent by a local member; see gpe_ev_submit.own_copy
  * @rpc: enum gpe_rpc_kind of a message
- * @lossy: best-effort message (GPE_LOSSY), which the host may drop
+ * @lossy: best-effort message (GPE_LOSSY), which the caller may drop
  * @lost: best-effort messages from the sender's node lost just before this one
- * @host_u64: private to the host, e.g. for the position in the log
+ * @host_u64: private to the caller, e.g. for the position in the log
  *
- * The host owns a delivered record. Once the local members have read a message
- * with @holds_credit, the host returns the credit: by GPE_EV_CONSUMED, which
- * also frees the record, or by GPE_EV_READ if the host keeps it. Other records
- * are freed by gpe_rec_free(), under the lock that serialises gpe_step().
+ * The caller owns a delivered record. Once the local members have read a
+ * message with @holds_credit, the caller returns the credit: by
+ * GPE_EV_CONSUMED, which also frees the record, or by GPE_EV_READ if the caller
+ * keeps it. Other records are freed by gpe_rec_free(), under the lock that
+ * serialises gpe_step().
  */
 struct gpe_rec {
 	struct list_head link;
@@ -163,9 +166,10 @@ struct gpe_nodes_rec {
 /**
  * struct gpe_view_rec - a new group view
  * @nodes: the node view in which @view was agreed
- * @first: first view of this group for the host, or the first after this node
- *	has rejoined the cluster. Local members not listed are in no view yet.
- *	In later views, gpe_member.change describes all changes
+ * @first: no view of this group was delivered on this node before, or none
+ *	since the node rejoined the cluster. Local members that are not listed
+ *	are in no view yet. If false, gpe_member.change describes all changes
+ *	since the previous record
  * @clients_only: only clients have connected or disconnected, some of them
  *	local. Members are not notified
  */
@@ -191,8 +195,8 @@ struct gpe_quorum_rec {
 
 /* How a member obtains the group's state; same values as GROUP_STATE_*. */
 enum gpe_xfer_kind {
-	GPE_XFER_INITIAL = 1,	/* no state exists: it supplies the first */
-	GPE_XFER_FROM_DONOR,	/* by transfer from a donor */
+	GPE_XFER_INITIAL = 1,	/* this member supplies the initial state */
+	GPE_XFER_FROM_DONOR,	/* a donor member sends the state */
 	GPE_XFER_WAIT,		/* no donor is available now */
 	GPE_XFER_N
 };
@@ -219,18 +223,18 @@ struct gpe_xfer_rec {
 struct gpe_msg_info {
 	struct gpe_addr sender;
 	struct gpe_vid vid;
-	u64 position;		/* in the view, from 1; 0 for a unicast */
+	u64 position; /* multicast number in the view, from 1; unicast: 0 */
 	u64 lamport;		/* Lamport timestamp, common to all groups */
 	u32 len;
-	u32 dst_port;		/* 0: multicast */
+	u32 dst_port;		/* destination of a unicast; 0: multicast */
 	u8 level;
 	bool other_user;	/* see gpe_ev_submit.other_user */
 	u32 query_id;		/* see gpe_ev_submit.query_id */
 	bool client;		/* sent by a client */
-	const struct gpe_ident *ident; /* of that client, or NULL */
+	const struct gpe_ident *ident; /* sending client's process, or NULL */
 };
 
-/* Opaque to the host. */
+/* A delivered message; only the engine knows its layout. */
 struct gpe_msg;
 
 void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info);
@@ -243,19 +247,19 @@ bool gpe_msg_seg(const struct gpe_rec *rec, u32 i, void **buf, u32 *off,
 /* ---- events: input of a step ---- */
 
 enum gpe_ev_type {
-	GPE_EV_TICK,		/* deadline expired, or gpe_out.more set */
+	GPE_EV_TICK,		/* timer expired, or gpe_out.more was set */
 	GPE_EV_PACKET,		/* datagram received */
 	GPE_EV_SUBMIT,		/* a member sends a message */
 	GPE_EV_JOIN,		/* a socket was bound */
 	GPE_EV_LEAVE,		/* a member leaves, or is evicted */
-	GPE_EV_CONSUMED,	/* all local members have read records */
-	GPE_EV_LIMIT,		/* a member's receive limit changed */
+	GPE_EV_CONSUMED,	/* local members have read these records */
+	GPE_EV_LIMIT,		/* a member's receive queue limit changed */
 	GPE_EV_CONFIG,		/* node settings changed */
-	GPE_EV_BEARERS,		/* number of bearers changed */
+	GPE_EV_BEARERS,		/* a local UDP address was added or removed */
 	GPE_EV_PEER_ADD,	/* a remote address was configured */
 	GPE_EV_PEER_DEL,
 	GPE_EV_GOODBYE,		/* shutdown: notify the peers, then stop */
-	GPE_EV_READ,		/* as CONSUMED; the host keeps the records */
+	GPE_EV_READ,		/* like GPE_EV_CONSUMED, but frees nothing */
 	GPE_EV_XFER,		/* outcome of a state transfer */
 	GPE_EV_PERM,		/* change a group's owner or mode */
 };
@@ -271,8 +275,8 @@ struct gpe_position {
 };
 
 /* A member's roles in state transfer. GPE_XFER_DONATE implies GPE_XFER_RECEIVE. */
-#define GPE_XFER_RECEIVE 1 /* requests the state after joining */
-#define GPE_XFER_DONATE 2 /* serves as donor once it has the state */
+#define GPE_XFER_RECEIVE 1 /* the member requests the state on joining */
+#define GPE_XFER_DONATE 2 /* the member may send the state to others */
 
 /**
  * struct gpe_ev_packet - a received datagram
@@ -281,13 +285,13 @@ struct gpe_position {
  *	validates fields in place and rereads them, so the bytes must not change
  *	during the step
  * @len: datagram length, bytes
- * @buf: the host's packet buffer, valid during the step. The engine only passes
- *	it to gpe_buf_from_packet()
+ * @buf: the caller's packet buffer, valid during the step. The engine only
+ *	passes it to gpe_buf_from_packet()
  * @off: offset of the datagram in @buf
  * @more: another event follows immediately, e.g. the next segment of a GRO
  *	packet. Delivery and transmission are deferred to that step
  * @discovered: out, for an unknown source: it is a node of this cluster, so the
- *	host should add the address as a path
+ *	caller should add the address as a path
  */
 struct gpe_ev_packet {
 	u32 path;
@@ -300,7 +304,7 @@ struct gpe_ev_packet {
 	bool discovered;
 };
 
-/* Role of a message in group RPC. The engine only carries it between hosts. */
+/* Role of a message in a query/reply exchange; opaque to the engine. */
 enum gpe_rpc_kind {
 	GPE_RPC_NONE,
 	GPE_RPC_QUERY,
@@ -312,11 +316,11 @@ enum gpe_rpc_kind {
 enum gpe_block {
 	GPE_BLOCK_NONE,
 	GPE_BLOCK_JOINING,
-	GPE_BLOCK_VIEW,		/* wedged: the node view is changing */
+	GPE_BLOCK_VIEW,		/* a view change is in progress */
 	GPE_BLOCK_SUSPENDED,
-	GPE_BLOCK_WINDOW,	/* send window full of unstable items */
+	GPE_BLOCK_WINDOW,	/* too many unacknowledged items in flight */
 	GPE_BLOCK_CREDIT,	/* flow control: no credit at a receiver */
-	GPE_BLOCK_SELF,		/* no credit at local receivers only */
+	GPE_BLOCK_SELF,		/* only receivers on this node lack credit */
 };
 
 /**
@@ -326,26 +330,29 @@ enum gpe_block {
  * @len: bytes, 0 to the group's msg_max
  * @level: enum gpe_level; out: the effective level
  * @unicast: send to @dst only
- * @anycast: send to one other member, round robin, or to the member with the
- *	most credit if credit is scarce. Out: @dst
+ * @anycast: let the engine choose one other member, round robin or, if flow
+ *	control credit is scarce, the member with the most credit. The choice is
+ *	returned in @dst
  * @dst: a member of the current view
  * @dsts: if not NULL, send to these distinct members only
  * @n_dsts: entries in @dsts, 1 to GPE_DSTS_MAX
  * @check_view: fail with -ESTALE unless @vid is the current view
- * @own_copy: the host queues and limits the sender's loopback copy separately,
- *	so only the other local members need credit for the message
- * @other_user: the sending user differs from the one in the member's identity
+ * @own_copy: the caller accounts for the sender's loopback copy of the message
+ *	itself, so flow control considers only the other local members
+ * @other_user: the sending process has another uid than the member's struct
+ *	gpe_ident
  * @rpc: enum gpe_rpc_kind
- * @query_id: with @rpc: identifies the query, not 0
- * @local_space: with @own_copy, on a retry after GPE_BLOCK_SELF: bytes free at
- *	each of the other local members, or 0 if unknown. If the message fits,
- *	only the sender's own unread messages had blocked it, and it is sent
+ * @query_id: nonzero id of the query; used only if @rpc is set
+ * @local_space: bytes free in the receive queue of every other local member, or
+ *	0 if unknown. Used with @own_copy, when retrying after GPE_BLOCK_SELF: a
+ *	message that fits was blocked only by the sender's own unread messages,
+ *	and is sent
  * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL, -EACCES,
  *	-EPIPE, -ENOMEM
  * @block: out: the reason for -EAGAIN
- * @vid: in: see @check_view; out: the sending view. With @dsts and GPE_LOSSY,
- *	that of the last copy: during a view change, only copies to new nodes
- *	are sent in the next view
+ * @vid: in: see @check_view; out: the view in which the message was sent.
+ *	During a view change, the copies of a GPE_LOSSY message for @dsts can be
+ *	sent in different views; @vid is then that of the last copy
  * @view: out: for a multicast GPE_RPC_QUERY, a reference to the sending view
  */
 struct gpe_ev_submit {
@@ -370,7 +377,7 @@ struct gpe_ev_submit {
 	enum gpe_block block;
 };
 
-/* GPE_EV_READ: the host still owns these records. */
+/* GPE_EV_READ: messages that were read, but that the caller still keeps. */
 struct gpe_ev_read {
 	struct gpe_rec **recs;
 	u32 n;
@@ -378,22 +385,23 @@ struct gpe_ev_read {
 
 /**
  * struct gpe_ev_join - a local socket joins a group
- * @host: the host's object for the group, shared by all its local members.
+ * @host: the caller's object for the group, shared by all its local members.
  *	Actions refer to it until GPE_ACT_GONE of the last of these members
- * @cookie: the host's object for the socket
+ * @cookie: the caller's object for the socket
  * @name: group name, validated by the caller, NUL-terminated
  * @props: requested properties; a zero field accepts any value
  * @port: number of the socket, unique on this node, never 0
- * @limit: receive limit: unread bytes at which senders are blocked
+ * @limit: receive queue limit: unread bytes at which senders are blocked
  * @client: connect as a client instead of a member. A client receives only
  *	unicasts and exerts no backpressure. @xfer_flags must be 0
  * @xfer_flags: GPE_XFER_RECEIVE, GPE_XFER_DONATE; 0: no state transfer
- * @saved_pos: with @xfer_flags: position of a state saved earlier, or all 0. If
- *	no member has the current state, the most recent saved state is used
+ * @saved_pos: if the application has saved a state earlier, the position at
+ *	which it did, else all 0. Used with @xfer_flags. If no member has the
+ *	current state, the most recent saved state is used
  * @ident: identity of the process, or NULL; the engine takes a reference
  * @cred: further credentials of the process
- * @handle: where the host stores the engine's handle of the member. The engine
- *	sets it during this step; the host clears it at GPE_ACT_GONE
+ * @handle: where the caller stores the engine's handle of the member. The
+ *	engine sets it during this step; the caller clears it at GPE_ACT_GONE
  * @ret: out: 0, -ENOMEM, -ENOSPC
  *
  * Later events pass the location of the handle, not its value. The engine reads
@@ -416,7 +424,7 @@ struct gpe_ev_join {
 	int ret;
 };
 
-/* A local socket leaves. @reason is LEAVE, OVERRUN, EXIT or KILLED. */
+/* A local socket leaves: GPE_REASON_LEAVE, OVERRUN, EXIT or KILLED. */
 struct gpe_ev_leave {
 	struct gpe_local *const *handle;
 	u16 reason;
@@ -430,8 +438,9 @@ struct gpe_ev_limit {
 enum gpe_xfer_result {
 	GPE_XFER_RETRY,		/* failed: request another transfer */
 	GPE_XFER_COMPLETE,	/* the member has read the whole state */
-	GPE_XFER_LOST, /* no state; RETRY follows when the program is ready */
-	GPE_XFER_DISCARD, /* offer to drop the state; see GPE_XFER_IS_DISCARDED */
+	GPE_XFER_LOST, /* the member has no state; GPE_XFER_RETRY will follow */
+	/* The member offers to drop its state, see GPE_XFER_IS_DISCARDED. */
+	GPE_XFER_DISCARD,
 };
 
 /**
@@ -450,17 +459,17 @@ struct gpe_ev_xfer {
 /**
  * struct gpe_ev_perm - change the owner or mode of a group
  * @handle: the requesting member or client
- * @mask: GPE_PERM_* to change; 0: the host stops waiting for the previous
+ * @mask: GPE_PERM_* to change; 0: the caller stops waiting for the previous
  *	request
  * @to: the new values
- * @uid: user of the requesting process
+ * @uid: uid of the requesting process
  * @cred: its further credentials, see gpe_may_change()
  * @ret: out: 0, -ENOTCONN, -ENOMEM, or -EALREADY if the previous request was
  *	not closed by an event with @mask 0
  *
- * The coordinator decides, because only it knows the current owner for certain;
- * see gpe_perm_result(). As with open files, existing members keep their
- * access.
+ * The coordinator node decides, because only it knows the current owner for
+ * certain; see gpe_perm_result(). As with open files, existing members keep
+ * their access.
  */
 struct gpe_ev_perm {
 	struct gpe_local *const *handle;
@@ -509,7 +518,7 @@ struct gpe_ev_config {
 };
 
 /**
- * struct gpe_ev_bearers - bearers were added or removed
+ * struct gpe_ev_bearers - bearers (local UDP addresses) were added or removed
  * @count: number of bearers
  * @discovering: how many of them use multicast discovery
  * @wall_ns: wall clock
@@ -522,9 +531,10 @@ struct gpe_ev_bearers {
 
 /**
  * struct gpe_ev_peer - a remote address
- * @path: index chosen by the host, 0 to GPE_PATHS_MAX - 1
+ * @path: index chosen by the caller, 0 to GPE_PATHS_MAX - 1
  * @mtu: largest datagram that passes unfragmented, bytes
- * @discovered: not configured, so it expires when silent (GPE_ACT_PEER_EXPIRED)
+ * @discovered: not configured, so the path expires if the peer stays silent
+ *	(GPE_ACT_PEER_EXPIRED)
  * @config_id: paths with the same nonzero id lead to one multihomed node
  * @unreachable: there is no route, or the link is down
  *
@@ -561,15 +571,15 @@ struct gpe_event {
 
 enum gpe_act_type {
 	GPE_ACT_SEND,		/* send a datagram on a set of paths */
-	GPE_ACT_DELIVER,	/* append a record to a group's log */
+	GPE_ACT_DELIVER,	/* append a record to a group's delivery log */
 	GPE_ACT_DELIVER_ONE,	/* deliver a unicast to one member */
 	GPE_ACT_GONE,		/* a local member has been removed */
 	GPE_ACT_WAKE,		/* wake the blocked senders of a group */
 	GPE_ACT_NODE,		/* node state or node view changed: notify */
 	GPE_ACT_PEER,		/* a peer went up or down: notify */
 	GPE_ACT_PEER_EXPIRED,	/* remove a discovered path */
-	GPE_ACT_PMTU_CLAMP,	/* a path drops datagrams above this size */
-	GPE_ACT_FAULT,		/* a node was suspected, lost or suspended */
+	GPE_ACT_PMTU_CLAMP, /* a path drops large datagrams: lower its MTU */
+	GPE_ACT_FAULT, /* a node was suspected, excluded or suspended */
 };
 
 struct gpe_seg {
@@ -583,7 +593,7 @@ struct gpe_seg {
  * @paths: mask of paths; each gets the same bytes
  * @mcast: ignore @paths and multicast on all bearers that use discovery
  * @lossy: best-effort message, neither retransmitted nor flow controlled. The
- *	host must drop it rather than let it delay other datagrams
+ *	caller must drop it rather than let it delay other datagrams
  * @hdr: @hdr_len bytes of header, in gpe_out.arena
  * @segs: @n_segs payload segments, which follow the header
  * @pad: number of zero bytes after the payload
@@ -608,13 +618,13 @@ struct gpe_act {
 	union {
 		struct gpe_act_send send;
 		struct {
-			void *host; /* of the group */
-			void *cookie; /* DELIVER_ONE: of the socket */
+			void *host; /* the group's gpe_ev_join.host */
+			void *cookie; /* GPE_ACT_DELIVER_ONE: the socket */
 			struct gpe_rec *rec;
 		} deliver;
 		struct {
 			void *cookie;
-			/* 0: left on request; else rejected or evicted */
+			/* 0 if the member asked to leave, else an errno. */
 			int error;
 			u16 reason; /* see GPE_REASON() */
 		} gone;
@@ -625,7 +635,7 @@ struct gpe_act {
 		struct {
 			u32 path;
 			bool up;
-		} peer;		/* PEER_EXPIRED: @path only */
+		} peer;		/* GPE_ACT_PEER_EXPIRED sets only @path */
 		struct {
 			u32 path;
 			u32 mtu;
@@ -643,9 +653,9 @@ struct gpe_act {
  * @work: estimated cost of the step and its actions, as far as it grows with
  *	group size. One unit is the delivery of one record to one member
  *
- * A delivered view is the first record for the local members that it marks as
- * joined, and for its new clients. It is the last record for members that it
- * marks as left; GPE_ACT_GONE follows.
+ * A local member or client receives a group's records starting with the view
+ * that adds it. A member's last record is the view that marks it as left;
+ * GPE_ACT_GONE follows that view.
  */
 struct gpe_out {
 	u32 n;

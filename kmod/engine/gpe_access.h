@@ -4,10 +4,10 @@
  * Read permission allows joining and inspecting the group, write permission
  * sending.
  *
- * The coordinator checks access when it writes the join to the log. At that
- * point the group exists or is created by this join, so the check cannot race.
- * Only the member's node knows the supplementary groups, so the request carries
- * them.
+ * The coordinator node checks access when it writes the join to the directory
+ * log. At that point the group exists or is created by this join, so the check
+ * cannot race. Only the member's node knows the supplementary groups, so the
+ * request carries them.
  */
 #ifndef GPE_ACCESS_H
 #define GPE_ACCESS_H

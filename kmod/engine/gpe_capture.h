@@ -27,14 +27,15 @@
 #define GPE_CAPTURE_EVENT 15
 #define GPE_CAPTURE_RESULT 11
 /*
- * Maximum size of an event, excluding a list of read records. The largest part
- * is a datagram header or a destination list.
+ * Maximum size of an event, excluding the record numbers of GPE_EV_CONSUMED and
+ * GPE_EV_READ. The largest part is a datagram header or a destination list.
  */
 #define GPE_CAPTURE_MAX (GPE_CAPTURE_EVENT + 64 + GPE_HDR_MAX)
 static_assert(GPE_DSTS_MAX * sizeof(struct gpe_addr) <= GPE_HDR_MAX);
 
 /**
- * struct gpe_capture_names - reproducible names of host objects, for the hash
+ * struct gpe_capture_names - map the caller's pointers to names, so that the
+ *	hash of the actions is reproducible
  * @host: return the name of a group
  * @cookie: return the port of a socket
  */
@@ -64,8 +65,8 @@ int gpe_capture_head_get(const u8 *p, u32 len, struct gpe_capture_args *args,
 /*
  * Serialise @ev before the step, and return its length, at most
  * GPE_CAPTURE_MAX. @need is gpe_pool_need(). For GPE_EV_CONSUMED and
- * GPE_EV_READ the host must append the record numbers, 8 bytes each, and adjust
- * the length field.
+ * GPE_EV_READ the caller must append the record numbers, 8 bytes each, and
+ * adjust the length field.
  */
 u32 gpe_capture_event(u8 *p, u64 now, u32 need, const struct gpe_event *ev);
 /* Write GPE_CAPTURE_RESULT bytes for a step, before its actions are run. */

@@ -38,23 +38,24 @@
 
 struct gpe_seg;
 
-/* Host storage in a received message: a buffer, or a small payload inline. */
+/* Payload storage of a received message: a buffer, or a few bytes inline. */
 union gpe_store {
 	void *buf;
 	u64 data[20];
 };
 
 /*
- * Functions supplied by the host. None of them may sleep.
+ * Functions that the engine's caller supplies. None of them may sleep.
  *
  * gpe_alloc() returns zeroed memory or NULL. gpe_alloc_shared() does the same
  * for views and identities, which any local member can pin long after the event
  * that created them.
  *
- * A buffer holds payload, which the engine never reads; the host counts its
+ * A buffer holds payload, which the engine never reads; the caller counts its
  * references. The engine calls gpe_buf_sent() once for each message accepted by
  * GPE_EV_SUBMIT (with a destination list, once for each copy) when no
- * retransmission can follow: the message is stable, or its epoch has ended.
+ * retransmission can follow: all nodes have acknowledged the message, or its
+ * epoch has ended.
  *
  * gpe_buf_from_packet() copies received payload, and returns false if out of
  * memory. @seg is a non-empty range of gpe_ev_packet.buf that belongs at offset

@@ -42,7 +42,7 @@ enum gpe_peer_reason {
 enum gpe_fault_type {
 	GPE_FAULT_TYPE_SUSPECTED,
 	GPE_FAULT_TYPE_LOST,
-	GPE_FAULT_TYPE_EVICTED,		/* reported by the host only */
+	GPE_FAULT_TYPE_EVICTED, /* a member was evicted; not from the engine */
 	GPE_FAULT_TYPE_SUSPENDED,
 	GPE_FAULT_RESUMED,		/* ends a suspension; not in the uapi */
 };
@@ -61,7 +61,7 @@ enum gpe_fault_reason {
 	GPE_FAULT_REASON_OVERRUN,
 };
 
-/* Maximum number of faults that wait for the host. Further ones are dropped. */
+/* Fault reports that can wait for GPE_ACT_FAULT; further ones are dropped. */
 #define GPE_FAULTS_MAX 16
 
 /* The payload of GPE_ACT_FAULT. */

@@ -11,8 +11,8 @@
 /**
  * struct gpe_node_info - state and node view of this node
  * @prev_epoch: the predecessor of @epoch; 0 if @epoch began a new cluster
- * @left_cluster: the node has accepted the formation of a new cluster and no
- *	longer takes part in @epoch
+ * @left_cluster: the node has voted to found a new cluster and no longer takes
+ *	part in @epoch
  * @total_votes: votes of the node view; without quorum, the votes of this node
  *	and of all nodes with a two-way link to it
  * @quorum_base: votes of which @total_votes must be a majority, 0: none
@@ -28,16 +28,16 @@ struct gpe_node_info {
 	enum gpe_state state;
 	bool left_cluster;
 	bool quorate;
-	u32 expected_votes;	/* agreed with the node view, 0: none */
+	u32 expected_votes;	/* cluster size in votes, as agreed; 0: none */
 	u32 total_votes;
 	u32 quorum_base;
-	u32 expected_local;	/* by this node's configuration, 0: none */
+	u32 expected_local;	/* expected votes by local settings; 0: none */
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;
 	u32 members;
 	u32 regions;
-	u64 ballots;		/* started by this node */
+	u64 ballots;		/* Paxos ballots started by this node */
 	u64 view_changes;
 	enum gpe_node_reason reason;
 	u32 max_rtt_node;
@@ -72,14 +72,17 @@ int gpe_perm_result(const struct gpe_local *loc);
 enum gpe_xfer_status_flag {
 	GPE_XFER_HAS_STATE = 1,	/* the member has the group's state */
 	GPE_XFER_IS_DISCARDED =
-		2,		/* it must drop the state; see GPE_ACT_WAKE */
+		2,		/* it must drop its state (GPE_ACT_WAKE) */
 	GPE_XFER_IS_DONATING = 4, /* it is the donor of a transfer */
 	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can donate */
 	GPE_XFER_NODE_ACTIVE =
 		16,		/* a local member is donor or recipient */
 };
 
-/* Return the flags in @mask that hold. The last three scan all replicas. */
+/*
+ * Return those GPE_XFER_* status flags in @mask that are true of member @loc.
+ * Flags from GPE_XFER_IS_DONATING on cost a scan of the group's replicas.
+ */
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
 		    u32 mask);
 /* Fill @addr with this node's id and incarnation, and port 0. */
@@ -92,14 +95,18 @@ struct gpe_peer_info {
 	bool up;
 	bool two_way;		/* the peer receives from this node */
 	u64 heard_ns;		/* time of the last packet received */
-	u64 rtt_ns;		/* 0: unknown */
+	u64 rtt_ns;		/* smoothed RTT; 0: unknown */
 	u32 mtu;
 	bool in_view;		/* the peer is in the node view */
 	bool own;		/* the address is this node's own */
 	u32 first_path;		/* lowest path to the same node */
 	u32 dup_id;		/* node id that the peer shares with another node */
-	u32 expected_votes;	/* by the peer; 0: none, or it is down */
-	u64 holddown_until;	/* not admitted before then; 0 if in the view */
+	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */
+	/*
+	 * Flap damping: the peer may not join before this time; 0 if it is in
+	 * the view.
+	 */
+	u64 holddown_until;
 	enum gpe_peer_reason reason;
 };
 
@@ -110,17 +117,17 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 /**
  * struct gpe_group_info - directory entry and local state of a group
  * @view: latest agreed view; the caller must take a reference to keep it
- * @host: the host's object for the group, NULL without local members
+ * @host: the caller's object for the group, NULL without local members
  * @installed: id of the view that the local members are in
  * @backlog: messages held back for ordering or for a later view
- * @blocked_by: a node that withholds credit from local senders
+ * @blocked_by: a node that withholds flow control credit from local senders
  * @blocking: a node whose senders wait for credit from this node
  * @slow: a node with a slow consumer that has blocked any sender for a second
  *	or more; known only on the group's nodes
  * @state_lost: a node with a member that has discarded its state
  * @xfer_tries: transfer attempts for a recipient that still lacks the state, 0
- *	if none began recently. Of several recipients, the one with the most is
- *	shown
+ *	if none began recently. If there are several such recipients, the
+ *	highest count is shown
  * @xfer_recipient: the node of that recipient
  * @xfer_donor: the node of its latest donor
  *
@@ -174,7 +181,10 @@ enum gpe_pkt_origin gpe_pkt_origin(const struct gpe_node *node, const u8 *hdr,
 void gpe_sender(const u8 *hdr, struct gpe_addr *addr);
 /* Return the header length that a packet claims, at most GPE_HDR_MAX. */
 u32 gpe_hdr_len(const u8 *hdr);
-/* Return true if the packet is a best-effort message, which the host may drop. */
+/*
+ * Return true if the packet is a best-effort message, which the caller may
+ * drop.
+ */
 bool gpe_hdr_lossy(const u8 *hdr);
 
 #endif /* GPE_INFO_H */

@@ -12,27 +12,29 @@
 #endif
 
 /*
- * Work budget of a step (see gpe_out.work). Once it is exhausted, no further
- * delivery or log entry is started. One of these may overrun it: it visits a
- * whole group.
+ * Work budget of a step (see gpe_out.work). Once it is exhausted, the step
+ * starts no further delivery or directory log entry. The last one started may
+ * exceed the budget, since it visits all members of a group.
  */
 #define GPE_STEP_WORK		(16 * GPE_OPEN_SLICE)
 /* View or list entries searched per unit of work. */
 #define GPE_WORK_ENTRIES	8
-/* Work of a directory request, or of a log entry excluding its view. */
+/* Work units of a directory request, or of a log entry without its view. */
 #define GPE_WORK_REQUEST	8
 
 /*
  * Rate limit on view changes of large groups. After a view of a group with at
- * least GPE_LARGE_GROUP members, the next log entry for any large group is
- * delayed by GPE_LARGE_GROUP_NS per member, several times the view's cost on a
- * node. Tests override both.
+ * least GPE_LARGE_GROUP members, the next directory log entry for any large
+ * group is delayed by GPE_LARGE_GROUP_NS per member, several times the view's
+ * cost on a node. Tests override both constants.
  */
 #define GPE_LARGE_GROUP_DEFAULT 64
 #define GPE_LARGE_GROUP_NS_DEFAULT 2000
 /*
- * If the host took long to process that view, the delay is IDLE_FACTOR times
- * the processing time, but at most DELAY_FACTOR times the delay above.
+ * On a slow machine, the delay between view changes of large groups grows to
+ * GPE_LARGE_GROUP_IDLE_FACTOR times the time that the last view took to
+ * process, but to at most GPE_LARGE_GROUP_DELAY_FACTOR times the normal delay
+ * (GPE_LARGE_GROUP_NS per member).
  */
 #define GPE_LARGE_GROUP_IDLE_FACTOR 4ULL
 #define GPE_LARGE_GROUP_DELAY_FACTOR 16ULL
@@ -42,10 +44,10 @@
 #endif
 
 /*
- * Backlog (see gpe_backlog_full()) allowed beyond the members' receive limits,
- * in bytes. Flow control keeps queued messages within those limits; this covers
- * stream windows, a full directory, and a window of log entries for the largest
- * group. Tests override it.
+ * Bytes that the engine may buffer (see gpe_backlog_full()) beyond the sum of
+ * the members' receive queue limits. Flow control keeps queued messages within
+ * those limits; this allowance covers stream windows, a full directory, and a
+ * window of log entries for the largest group. Tests override it.
  */
 #define GPE_BACKLOG_DEFAULT (256 * 1048576)
 #ifndef GPE_BACKLOG
@@ -60,7 +62,7 @@ enum {
 	GPE_NODES_MAX = 64,
 	/* Remote addresses per node: a set of paths is a 64-bit mask. */
 	GPE_PATHS_MAX = 64,
-	/* Regions per epoch. */
+	/* Regions (node sets with their own multicast streams) per epoch. */
 	GPE_REGIONS_MAX = 1024,
 	/*
 	 * Regions available for the node sets of groups. The rest is reserved
@@ -68,8 +70,9 @@ enum {
 	 */
 	GPE_SETS_DEFAULT = GPE_REGIONS_MAX - 2 * GPE_NODES_MAX,
 	/*
-	 * Node sets that a group's views can pass through while an earlier view
-	 * waits for its markers. Beyond that, senders block.
+	 * How many different node sets a group's newer views may have while an
+	 * older view still waits for its flush markers. Beyond that, senders
+	 * block.
 	 */
 	GPE_MARKER_DEPS_DEFAULT = 8,
 	/* Groups and members per node. */
@@ -98,7 +101,8 @@ enum {
 	/*
 	 * Payload of one fragment, bytes. The minimum lets the largest message
 	 * fit into the send window; the maximum fits into a datagram. A vector
-	 * clock and the 5-byte RPC header reduce it by at most GPE_FRAG_VEC.
+	 * clock and the 5-byte RPC header reduce the payload by at most
+	 * GPE_FRAG_VEC.
 	 */
 	GPE_FRAG_MIN = 1024,
 	GPE_FRAG_MAX = 60000,
@@ -113,17 +117,18 @@ enum {
 	GPE_DSTS_MAX = 64,
 
 	/*
-	 * Send windows: unstable items per stream. Message fragments and
-	 * control items (order records, markers, log entries) have separate
-	 * windows.
+	 * Send windows: items per stream that not all receivers have
+	 * acknowledged. Message fragments and control items (order records,
+	 * flush markers, log entries) have separate windows.
 	 */
 	GPE_WINDOW_DATA = 1024,
 	GPE_WINDOW_CTL = 512,
 	/* Receive window: items beyond the cumulative acknowledgement. */
 	GPE_WINDOW_RX = 2048,
 	/*
-	 * Messages of order none per stream that may be delivered out of
-	 * sequence. Each needs its own entry in promises and in the cut.
+	 * Unordered (GPE_NONE) messages per stream that may be delivered ahead
+	 * of a gap. Bounded because a view change must list each in its Paxos
+	 * messages.
 	 */
 	GPE_EARLY_MAX = 64,
 
@@ -143,7 +148,8 @@ enum {
 	/*
 	 * Size of a pool cell in bytes, and the cells that one step may need: a
 	 * message and a fragment block per item of a datagram, or a message per
-	 * entry of a destination list, plus some for order records and markers.
+	 * entry of a destination list, plus some for order records and flush
+	 * markers.
 	 */
 	GPE_CELL_SIZE = 480,
 	GPE_STEP_CELLS = GPE_DSTS_MAX + 16,
@@ -156,14 +162,16 @@ enum {
 
 	/* Per-message overhead that flow control adds to the payload, bytes. */
 	GPE_RECORD_COST = 256,
-	/* Minimum excess of a receive limit over the largest message, bytes. */
+	/*
+	 * Bytes by which a receive queue limit must exceed the largest message.
+	 */
 	GPE_LIMIT_SLACK = 4096,
 
 	/* Largest Paxos payload in bytes; a full directory snapshot fits. */
 	GPE_BLOB_MAX = 5 * 1048576,
 };
 
-/* Tests override these, since few scenarios reach the default values. */
+/* Tests lower these two limits, which few scenarios would otherwise reach. */
 #ifndef GPE_SETS_MAX
 #define GPE_SETS_MAX GPE_SETS_DEFAULT
 #define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
@@ -182,7 +190,7 @@ enum {
  */
 #define GPE_DETECT_NS		(1200 * GPE_MS)
 
-/* ---- Paxos: values for fast networks; one or two RTTs are added ---- */
+/* ---- Paxos timeouts; slow networks add a multiple of their RTO ---- */
 
 /* Time that a proposer waits for further promises once it has a quorum. */
 #define GPE_PROMISE_WAIT_NS	(100 * GPE_MS)
@@ -192,14 +200,14 @@ enum {
 #define GPE_BACKOFF_MIN_NS	(50 * GPE_MS)
 #define GPE_BACKOFF_MAX_NS	(2000 * GPE_MS)
 /*
- * Minimum interval between node views that only add nodes. Also the time that a
- * node which has left its cluster waits for readmission before it forms a new
- * one.
+ * Minimum interval between node views that only add nodes. It is also the time
+ * that a node which has left its cluster waits for readmission before it forms
+ * a new one.
  */
 #define GPE_REJOIN_NS		(500 * GPE_MS)
 /* Delay before admitting a node, so that several join in one view change. */
 #define GPE_GATHER_NS		(50 * GPE_MS)
-/* Time that a node with its first bearer seeks a cluster before forming one. */
+/* How long a node that has just gone online looks for a cluster to join. */
 #define GPE_FORMATION_NS	(1000 * GPE_MS)
 /*
  * Flap damping: a node that left the node view soon after joining is not
@@ -210,8 +218,9 @@ enum {
 
 /*
  * If no member has the group's state, the choice of the initial state is
- * delayed by this time, so that all programs can restart after a total failure.
- * The roll call covers network delay.
+ * delayed by this time, so that all applications can restart after a total
+ * failure. Network delay need not be included: the coordinator also waits for a
+ * reply from every node (roll call).
  */
 #define GPE_XFER_GATHER_NS (250 * GPE_MS)
 
@@ -225,24 +234,25 @@ enum {
 /* Concurrent state transfers per donor, see gpe_props.max_recipients. */
 #define GPE_RECIPIENTS_DEFAULT 10
 #define GPE_RECIPIENTS_MAX 64
-/* A transfer older than this is making progress: failed attempts end sooner. */
+/* A state transfer this old is not failing: failed attempts end sooner. */
 #define GPE_XFER_ATTEMPT_NS (20000 * GPE_MS)
 
 /*
  * After its node has joined another cluster, a client is rejected until a
- * member of its group arrives there. Interval and total duration of its
- * retries.
+ * member of its group arrives there. These are the interval and the total
+ * duration of the client's retries.
  */
 #define GPE_RECONNECT_NS (100 * GPE_MS)
 #define GPE_RECONNECT_MAX_NS (5000 * GPE_MS)
 
 /* ---- paths ---- */
 
-/* HELLO interval of a node that is in a node view. */
+/* Interval of discovery multicasts (HELLO) once a node is in a cluster. */
 #define GPE_HELLO_NS		(1000 * GPE_MS)
 /*
- * A discovered path that no node of the view needs expires after this silence;
- * after the second value if the peer never replied.
+ * A discovered path that the node view does not need expires after a silence of
+ * GPE_DISCOVERED_KEEP_NS, or of GPE_DISCOVERED_UNCONFIRMED_NS if the peer never
+ * replied.
  */
 #define GPE_DISCOVERED_KEEP_NS (30000 * GPE_MS)
 #define GPE_DISCOVERED_UNCONFIRMED_NS GPE_RTT_MAX_NS
@@ -251,15 +261,15 @@ enum {
 /* UDP payload that every IPv4 path carries: 576 bytes less the headers. */
 #define GPE_PMTU_MIN 548
 /*
- * Interval of full-size PMTU probes (RFC 8899); an unacknowledged probe is
- * repeated with each heartbeat. A path is a PMTU black hole when the last
+ * Interval of full-size PMTU probes (compare RFC 8899); an unacknowledged probe
+ * is repeated with each heartbeat. A path is a PMTU black hole when the last
  * acknowledgement is GPE_PMTU_HOLE_NS old and GPE_PMTU_HOLE_PROBES probes were
  * lost while small probes succeeded.
  */
 #define GPE_PMTU_PROBE_NS (1000 * GPE_MS)
 #define GPE_PMTU_HOLE_NS (3000 * GPE_MS)
 #define GPE_PMTU_HOLE_PROBES 10
-/* Lost probes that suffice if a stream on the path is stalled. */
+/* Lost PMTU probes that prove a black hole if a stream is stalled as well. */
 #define GPE_PMTU_HOLE_STALL 5
 /* A node remembers its scheduling lag for one to two of these periods. */
 #define GPE_LAG_PERIOD_NS (10000 * GPE_MS)
@@ -284,16 +294,17 @@ enum {
 #define GPE_ACK_EVERY		32
 
 /*
- * After a burst of GPE_BURST messages, further ones are corked until
- * GPE_CORK_ITEMS items are queued or GPE_CORK_NS has passed; see gpe_tx_cork().
+ * After a burst of GPE_BURST messages, further ones are delayed for batching
+ * (corked) until GPE_CORK_ITEMS items are queued or GPE_CORK_NS has passed; see
+ * gpe_tx_cork().
  */
 #define GPE_CORK_ITEMS 64
 #define GPE_CORK_NS (200 * 1000ULL)
 #define GPE_BURST 8
 /*
- * Messages form a burst if their average spacing is below this. Sending a safe
- * message alone takes almost 200 us on a slow machine, so a lower threshold
- * would keep that machine from ever batching.
+ * Messages form a burst if their average spacing is below this. Sending a
+ * single GPE_SAFE message takes almost 200 us on a slow machine, so a lower
+ * threshold would keep that machine from ever batching.
  */
 #define GPE_BURST_NS (4 * GPE_CORK_NS)
 
@@ -302,7 +313,7 @@ enum {
 /* A blocked sender requests credit after this time, then with backoff. */
 #define GPE_CREDIT_REQUEST_NS (20 * GPE_MS)
 #define GPE_CREDIT_REQUEST_MAX_NS (200 * GPE_MS)
-/* An unused grant for a large message is returned after this time. */
+/* An unused credit grant for a large message is returned after this time. */
 #define GPE_CREDIT_IDLE_NS	(1000 * GPE_MS)
 /*
  * Once local members have blocked a sender for this time, the node reports a
@@ -311,8 +322,9 @@ enum {
  */
 #define GPE_CREDIT_SLOW_NS	(1000 * GPE_MS)
 /*
- * Rate limit: groups reported per fifth of that interval, as thousands may be
- * blocked. With over five times as many, the groups are reported in rotation.
+ * Maximum number of slow consumer reports per fifth of GPE_CREDIT_SLOW_NS,
+ * since thousands of groups may be blocked. If more are due, the groups are
+ * reported in rotation.
  */
 #define GPE_CREDIT_SLOW_MAX 100
 

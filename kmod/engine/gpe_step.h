@@ -18,9 +18,9 @@
 struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 				 u64 now_ns, u64 wall_ns);
 
-/* Free a delivered record that holds no credit, see struct gpe_rec. */
+/* Free a delivered record whose gpe_rec.holds_credit is not set. */
 void gpe_rec_free(struct gpe_node *node, struct gpe_rec *rec);
-/* Free @node. The host must first release all its records by gpe_rec_free(). */
+/* Free @node. All delivered records must have been freed before. */
 void gpe_node_free(struct gpe_node *node);
 
 /**
@@ -36,14 +36,14 @@ void gpe_node_free(struct gpe_node *node);
 void gpe_step(struct gpe_node *node, u64 now_ns, struct gpe_event *ev,
 	      struct gpe_out *out);
 
-/* Return the time by which the host must send GPE_EV_TICK, or U64_MAX. */
+/* Return the time by which the caller must send GPE_EV_TICK, or U64_MAX. */
 u64 gpe_next_deadline(const struct gpe_node *node);
 
 /*
- * The engine allocates messages from a pool of cells. Before each step the host
- * adds cells of GPE_CELL_SIZE bytes, from the allocator behind gpe_alloc(),
- * until gpe_pool_need() returns 0. With too few cells, a step drops its packet
- * or fails its event with -ENOMEM.
+ * The engine allocates messages from a pool of cells. Before each step the
+ * caller adds cells of GPE_CELL_SIZE bytes, from the allocator behind
+ * gpe_alloc(), until gpe_pool_need() returns 0. With too few cells, a step
+ * drops its packet or fails its event with -ENOMEM.
  */
 u32 gpe_pool_need(const struct gpe_node *node);
 void gpe_pool_add(struct gpe_node *node, void *cell);

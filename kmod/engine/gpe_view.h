@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Member addresses, group views and node views; part of the host interface. */
+/* Member addresses, group views and node views, as the engine exports them. */
 #ifndef GPE_VIEW_H
 #define GPE_VIEW_H
 
@@ -30,7 +30,7 @@ static inline bool gpe_addr_equal(const struct gpe_addr *a,
  * @pid: process id in the process's own pid namespace
  * @uid: user id in the initial user namespace
  * @gid: Unix group id in the initial user namespace
- * @label: chosen by the program, NUL-terminated, may be empty
+ * @label: chosen by the application, NUL-terminated, may be empty
  *
  * Filled in by the member's node, and immutable. Consecutive members of a view
  * that belong to one process share an instance.
@@ -46,7 +46,7 @@ struct gpe_ident {
 /* Allocate an identity with one reference, or NULL. @label has @len bytes. */
 struct gpe_ident *gpe_ident_new(u32 pid, u32 uid, u32 gid, const char *label,
 				u32 len);
-/* Both accept NULL. gpe_ident_get() returns @ident. */
+/* Take or drop a reference; NULL is allowed. The first returns @ident. */
 struct gpe_ident *gpe_ident_get(struct gpe_ident *ident);
 void gpe_ident_put(struct gpe_ident *ident);
 
@@ -71,12 +71,13 @@ struct gpe_member {
  * @n: number of members
  * @n_left: members that have left since @prev
  * @n_joined: members that have joined since @prev; the last ones of @n
- * @stamp: the log entry that created this object; messages carry it. If only
- *	clients have changed, @id remains that of the preceding view
+ * @stamp: epoch and directory log index at which this object was created.
+ *	Messages carry it to name the view in which they were sent. It equals
+ *	@id, unless only clients have changed: that leaves @id as it was
  * @n_clients: number of clients: connected sockets that are not members
  * @n_new_clients: clients that are new; the last ones of @n_clients
- * @host_u64: private to the host, initially 0
- * @m: the members by rank, then the members that left, then the clients
+ * @host_u64: private to the caller, initially 0
+ * @m: the members, oldest first, then the members that left, then the clients
  */
 struct gpe_view {
 	refcount_t refs;
@@ -98,7 +99,7 @@ static inline const struct gpe_member *gpe_clients(const struct gpe_view *view)
 	return view->m + view->n + view->n_left;
 }
 
-/* Return user @i of the group. Users are the members by rank, then the clients. */
+/* Return participant @i of @view, counting members first, then clients. */
 static inline const struct gpe_member *
 gpe_participant(const struct gpe_view *view, u32 i)
 {
@@ -130,7 +131,7 @@ struct gpe_node_entry {
  * @minority_of: 0 in the majority partition; else the votes of the whole
  *	cluster
  * @n: number of nodes
- * @node: the nodes by rank
+ * @node: the nodes, most senior first
  */
 struct gpe_nodes {
 	refcount_t refs;
@@ -140,7 +141,7 @@ struct gpe_nodes {
 	struct gpe_node_entry node[];
 };
 
-/* Both accept NULL. gpe_nodes_get() returns @nodes. */
+/* Take or drop a reference; NULL is allowed. The first returns @nodes. */
 struct gpe_nodes *gpe_nodes_get(struct gpe_nodes *nodes);
 void gpe_nodes_put(struct gpe_nodes *nodes);
 

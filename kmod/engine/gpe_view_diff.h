@@ -13,7 +13,7 @@
  *	gpe_member.change in @view is already correct
  * @i: index of the next entry
  * @at: search hint: where the next search in a member list starts
- * @at_left: the same for the list of members that left @view
+ * @at_left: search hint for the list of members that left @view
  * @old_incs, @incs: Bloom filters of the incarnations in @old and @view
  *
  * The other fields are the arguments of gpe_diff_begin(). Each entry costs at
@@ -44,8 +44,8 @@ void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 		    const struct gpe_view *view, bool rejoined);
 /*
  * Store the next entry in @m, or return false at the end. The members of the
- * view come first, by rank, marked as stayed (without a reason) or joined. The
- * members that have left follow.
+ * view come first, in the view's order, marked as stayed (without a reason) or
+ * joined. The members that have left follow.
  */
 bool gpe_diff_next(struct gpe_diff *d, struct gpe_member *m);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Read-only access to a node's state, peers, groups and counters for the host. */
+/* Read-only access to a node's state, peers, groups and counters. */
 #include "gpe_info.h"
 #include "base/node.h"
 #include "detect/multihome.h"
@@ -135,7 +135,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	return 0;
 }
 
-/* Report the nodes between which flow control blocks senders. */
+/* Report which nodes block senders, or are blocked, by flow control. */
 static void gpe_group_fill_credit(const struct gpe_node *node,
 				  const struct gpe_group *grp,
 				  struct gpe_group_info *info)

@@ -112,7 +112,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_count(&node->ctx, reason - 1);
 		return;
 	}
-	/* Dispatch the items that gpe_ev_packet.more has deferred. */
+	/* Dispatch stream items left over from a GRO batch (packet.more). */
 	if (pkt->type != GPE_PK_DATA)
 		gpe_log_poll(node);
 	accepted = gpe_detect_check_sender(node, pkt);
@@ -206,7 +206,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	}
 }
 
-/* Emit pending notifications. They are flags, so a full output loses none. */
+/* Emit pending notifications; those that do not fit stay pending. */
 static void gpe_notify_output(struct gpe_node *node)
 {
 	struct gpe_act *act;
@@ -244,9 +244,9 @@ static void gpe_notify_output(struct gpe_node *node)
 }
 
 /*
- * Schedule a retry if a cell allocation failed in this step. If the pool was
- * full at the start, the host can refill it, so request another step
- * immediately. Otherwise the host is out of memory too: retry by timer, to
+ * Schedule a retry if a cell allocation failed in this step. If the cell pool
+ * was full at the start, the engine's caller can refill it, so request another
+ * step immediately. Otherwise the machine is out of memory: retry by timer, to
  * avoid a busy loop.
  */
 static void gpe_pool_retry(struct gpe_node *node, bool pool_full)

@@ -16,7 +16,7 @@ enum gpe_timer_kind {
 	GPE_TM_DIR,		/* gpe_node.dir.timer */
 	GPE_TM_HB,		/* gpe_detect.hb_timer: next heartbeat */
 	GPE_TM_CHECK,		/* gpe_detect.check_timer: silent paths */
-	GPE_TM_VIEW,		/* gpe_cluster.timer: ballots */
+	GPE_TM_VIEW,		/* gpe_cluster.timer: Paxos timeouts */
 };
 
 struct gpe_cut;
@@ -46,15 +46,16 @@ struct gpe_lag {
 };
 
 /**
- * enum gpe_node_pending - events for cluster/, which polls them in the same
- *	step
- * @GPE_PENDING_WAKE: revalidation is complete, or the sequencer's lease is
- *	valid again: wake blocked senders
+ * enum gpe_node_pending - events that lower layers raise for
+ *	gpe_cluster_poll(), which runs in the same step
+ * @GPE_PENDING_WAKE: a quorum has confirmed the epoch after a pause, or the
+ *	sequencer's lease is valid again: wake blocked senders
  * @GPE_PENDING_REFUSED: another node uses this node's id
  * @GPE_PENDING_LATER_EPOCH: the current packet is from a later epoch
  * @GPE_PENDING_HB: the current packet is a heartbeat
  * @GPE_PENDING_CHANGE: the set of reachable nodes may have changed
- * @GPE_PENDING_CUT: a stream of the closing epoch is complete up to its cut
+ * @GPE_PENDING_CUT: a stream of the closing epoch has been received up to its
+ *	agreed last item (the cut)
  */
 enum gpe_node_pending {
 	GPE_PENDING_WAKE = 1,
@@ -70,8 +71,8 @@ struct gpe_region_table {
 	struct rb_root tree;
 	struct list_head list;
 	u32 n;
-	struct list_head work;	/* with packets to send */
-	struct list_head pending; /* with events for group/ */
+	struct list_head work;	/* regions that have packets to send */
+	struct list_head pending; /* regions with gpe_region.pending set */
 };
 
 /* The groups of the directory; owned by group/table.c. */
@@ -83,9 +84,10 @@ struct gpe_group_table {
 	struct list_head work;
 	struct rb_root dying;	/* dead groups that are not freed yet */
 	struct list_head blocked; /* groups with a blocked sender */
-	bool wake_due;		/* one of those has gpe_group.wake_due set */
+	bool wake_due;		/* a blocked group needs a wake-up */
 	u32 n_sets;
-	struct gpe_set *sets;	/* agreed node sets with regions, sorted */
+	/* Sorted node sets for which groups may use a region. */
+	struct gpe_set *sets;
 };
 
 /* The members and clients on this node; owned by group/local.c. */
@@ -99,14 +101,15 @@ struct gpe_local_table {
 
 /* Flow control state of the node; owned by group/credit.c. */
 struct gpe_credit_state {
-	struct list_head updates; /* entries that need a credit update */
-	struct list_head requests; /* entries that need a credit request */
+	struct list_head updates; /* credit entries that must send an update */
+	struct list_head requests; /* credit entries that must request credit */
 	u64 request_ns;		/* when the next request is due */
-	struct list_head grants; /* entries with an unused grant */
-	u64 slow_ns;		/* start of the rate limit period, and */
-	u32 n_slow;		/* slow consumer reports sent in it */
+	/* Credit entries with an unused credit grant. */
+	struct list_head grants;
+	u64 slow_ns;		/* start of the period that @n_slow counts */
+	u32 n_slow;		/* slow consumer reports sent in this period */
 	struct gpe_timer timer;
-	u64 last_nr;		/* number of the last entry created */
+	u64 last_nr;		/* id of the newest struct gpe_credit */
 };
 
 /* Preallocated cells; owned by ctx.c. */
@@ -117,8 +120,9 @@ struct gpe_pool {
 };
 
 /*
- * The state that streams and groups use. Paths and ballots are in struct
- * gpe_node, which only the layers above see. @out is valid during a step only.
+ * The state that streams and groups use. Failure detector and Paxos state are
+ * in struct gpe_node, which only the layers above see. @out is valid during a
+ * step only.
  */
 struct gpe_ctx {
 	/* step state */
@@ -129,7 +133,7 @@ struct gpe_ctx {
 	u64 rng;
 	struct gpe_pool pool;
 	u64 backlog;		/* bytes, see gpe_backlog_full() */
-	u64 limits;		/* sum of gpe_local.limit */
+	u64 limits;		/* sum of the members' receive queue limits */
 	u64 counters[GPE_CNT_N];
 	u8 pending;		/* enum gpe_node_pending */
 
@@ -137,42 +141,47 @@ struct gpe_ctx {
 	struct gpe_cfg cfg;
 	u64 inc;
 	enum gpe_state state;
-	bool revalidating;	/* has paused; awaits replies from a quorum */
-	bool sequencing;	/* is the sequencer for other nodes */
-	u64 lease_ns;		/* expiry of its lease; U64_MAX: none needed */
-	struct gpe_epoch ep;	/* current; ep.epoch 0: none */
-	struct gpe_nodes *nodes; /* the same, as reported to members */
+	bool revalidating; /* was paused; no quorum has confirmed @ep yet */
+	bool sequencing;	/* this node orders messages for other nodes */
+	u64 lease_ns; /* sequencer lease expiry; U64_MAX: not needed */
+	struct gpe_epoch ep;	/* current node view; ep.epoch 0: none */
+	struct gpe_nodes *nodes; /* @ep in the form that members see */
 	struct gpe_epoch closed; /* the previous epoch, for leave reasons */
 	struct gpe_opening opening;
 	bool draining;		/* the epoch is being closed */
-	struct gpe_set stalled;	/* ranks whose ACKs make no progress */
+	struct gpe_set stalled;	/* nodes whose ACKs make no progress */
 	u32 frag_len;		/* payload bytes of a fragment */
 
 	/* regions and their streams */
 	struct gpe_region_table regions;
-	struct list_head seq_regions; /* regions that need an order record */
-	struct list_head mark_regions; /* regions that need a marker */
-	bool mark_waited;	/* a send is blocked behind a marker */
+	/* Regions for which this sequencer must send an order record. */
+	struct list_head seq_regions;
+	struct list_head mark_regions; /* regions that need a flush marker */
+	bool mark_waited; /* a sender waits for a flush marker to go out */
 	u32 n_early;
-	struct gpe_cut *early;	/* closing epoch: early messages in the cut */
+	/* The cut's entries for messages delivered ahead of a gap. */
+	struct gpe_cut *early;
 
 	/* groups and local members */
 	u64 lamport;		/* Lamport clock, shared by all groups */
 	struct gpe_group_table groups;
-	u64 last_index; /* last log index applied in this epoch */
-	bool log_due;		/* log entries may have arrived */
-	struct list_head batches; /* coordinator: groups with unwritten entries */
-	struct list_head large_batches; /* the same, rate-limited large groups */
+	u64 last_index; /* last directory log entry applied in this epoch */
+	bool log_due;		/* directory log entries may have arrived */
+	/* Coordinator: groups with changes to write to the directory log. */
+	struct list_head batches;
+	/* Like @batches, for large groups, whose changes are rate-limited. */
+	struct list_head large_batches;
 	struct gpe_local_table locals;
 	struct rb_root unread;	/* struct gpe_unread by name */
 	struct list_head quorum_recs; /* struct gpe_quorum_rec to deliver */
-	struct list_head reqs;	/* coordinator: requests to process */
-	struct list_head rejected; /* rejections received */
-	struct list_head opens;	/* stages whose OPEN is to be sent */
+	struct list_head reqs;	/* coordinator: queued directory requests */
+	struct list_head rejected; /* received rejections of our requests */
+	/* Views (struct gpe_stage) whose GPE_IT_OPEN is yet to be sent. */
+	struct list_head opens;
 	struct gpe_credit_state credit;
 };
 
-/* Return true if this node is the coordinator, which writes the directory log. */
+/* Return true on the coordinator, the node that writes the directory log. */
 static inline bool gpe_is_coordinator(const struct gpe_ctx *ctx)
 {
 	return !ctx->ep.self;
@@ -199,9 +208,9 @@ static inline bool gpe_work_exhausted(struct gpe_ctx *ctx)
 }
 
 /*
- * Return true if stream data may be sent and accepted: the node is not wedged,
- * suspended or revalidating, and all groups have been moved to the current
- * epoch.
+ * Return true if stream data may be sent and accepted: the node has a quorum,
+ * is neither in a view change nor confirming its epoch after a pause, and all
+ * groups have been moved to the current epoch.
  */
 static inline bool gpe_data_enabled(const struct gpe_ctx *ctx)
 {
@@ -212,8 +221,9 @@ static inline bool gpe_data_enabled(const struct gpe_ctx *ctx)
 /*
  * Return true if the backlog is at its limit; the caller must then act as if it
  * were out of memory. The backlog is the memory whose release depends on other
- * nodes: stages, groups, and items that are not yet both stable and delivered.
- * Windows and flow control bound it only while the peers follow the protocol.
+ * nodes: hold-back queues (stages), groups, and items that are not yet both
+ * acknowledged by all nodes and delivered. Windows and flow control bound it
+ * only while the peers follow the protocol.
  *
  * @reserve doubles the limit. It is for the directory, views and local senders,
  * because a full backlog is drained by a change of the node view.
@@ -254,7 +264,7 @@ void *gpe_cell_get(struct gpe_ctx *ctx, size_t size);
 void gpe_cell_put(struct gpe_ctx *ctx, void *cell);
 /* Add a cell to the pool, ignoring GPE_POOL_MAX. */
 void gpe_cell_add(struct gpe_ctx *ctx, void *cell);
-/* Return how many more cells the pool needs for a step. */
+/* Return how many more cells (memory blocks) the pool needs for a step. */
 static inline u32 gpe_cells_needed(const struct gpe_ctx *ctx)
 {
 	return ctx->pool.n < GPE_STEP_CELLS ? GPE_STEP_CELLS - ctx->pool.n : 0;

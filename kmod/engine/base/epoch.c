@@ -67,7 +67,7 @@ int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
 	return cache->rank;
 }
 
-/* Return the nodes of the first @n users of @view, see gpe_participant(). */
+/* Return the nodes of the first @n participants of @view. */
 static struct gpe_set gpe_participants_mask(const struct gpe_ctx *ctx,
 					    const struct gpe_view *view, u32 n)
 {

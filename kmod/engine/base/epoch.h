@@ -21,7 +21,8 @@ struct gpe_ctx;
  *	known
  * @rtt_ns: smoothed RTT of that path, 0: unknown
  * @wait_ns: timeout for a reply from the node
- * @stalled_ns: if the node is in gpe_ctx.stalled: start of its ACK stall
+ * @stalled_ns: if the node is in gpe_ctx.stalled: since when its ACKs have made
+ *	no progress
  */
 struct gpe_epoch_node {
 	u32 id;
@@ -59,7 +60,7 @@ struct gpe_epoch {
  * @grp_id: cursor: groups up to this id have been moved
  * @port: cursor: local members up to this port have been moved
  * @survivors: ranks of the closing epoch that are in the new one
- * @cut: the cut of the closing epoch, @n_cut entries
+ * @cut: the last item of each stream of the closing epoch, @n_cut entries
  * @recs: last order record of each of its regions, @n_recs entries, sorted
  */
 struct gpe_opening {
@@ -113,7 +114,7 @@ static inline int gpe_vid_cmp(const struct gpe_vid *a, const struct gpe_vid *b)
 
 /* Return true if @votes exceeds half of @total; with @half, a tie suffices. */
 bool gpe_majority(u32 votes, u32 total, bool half);
-/* Return the votes of which a majority must accept the formation of @next. */
+/* Return the total votes; founding the cluster @next needs their majority. */
 u32 gpe_form_votes(const struct gpe_epoch *next);
 /*
  * Return @expected, raised to the total votes of @ep unless it is 0. With a
@@ -135,7 +136,7 @@ int gpe_rank_of(const struct gpe_ctx *ctx, u32 id, u64 inc);
 u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
  * Return true if the nodes in @mask are a quorum of @ep: more than half of its
- * votes, or exactly half including the lowest rank that has votes.
+ * votes, or exactly half including the most senior node that has votes.
  */
 bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask);
 /*

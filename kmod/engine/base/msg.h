@@ -21,9 +21,9 @@ struct gpe_unread;
  */
 enum gpe_item_type {
 	GPE_IT_DATA = 1,	/* multicast to all members */
-	GPE_IT_UNICAST,		/* to one member, in a two-node region */
-	GPE_IT_ORDER,		/* order record of the sequencer */
-	GPE_IT_MARK,		/* marker: sender has applied a log entry */
+	GPE_IT_UNICAST, /* message to one member, in a two-node region */
+	GPE_IT_ORDER,		/* sequencer's order record for total order */
+	GPE_IT_MARK,		/* flush marker for a directory log entry */
 	GPE_IT_OPEN,		/* sender has installed a group view */
 	GPE_IT_LOG,		/* directory log entry */
 	GPE_IT_REQ,		/* directory request to the coordinator */
@@ -34,34 +34,35 @@ enum gpe_item_type {
 /* Message flags, with their wire values. */
 #define GPE_MSG_OTHER_USER 0x40 /* see gpe_ev_submit.other_user */
 #define GPE_MSG_CLIENT	0x20	/* sent by a client */
-#define GPE_MSG_NO_CREDIT 0x10 /* to a client; not flow controlled */
+#define GPE_MSG_NO_CREDIT 0x10 /* sent to a client, without flow control */
 #define GPE_MSG_RPC 0x08 /* query or reply: has a query id */
 #define GPE_MSG_FLAGS	0x78
 
-/* Fragments per reassembly block, which must fit into one cell. */
+/* Fragments per reassembly block, which must fit into GPE_CELL_SIZE. */
 #define GPE_BLK_FRAGS 26
 
 struct gpe_fragblk {
 	struct gpe_fragblk *next;
 	u32 have;		/* mask of the fragments received */
-	u32 nr;			/* first fragment / GPE_BLK_FRAGS */
+	u32 nr;			/* index of frag[0], divided by GPE_BLK_FRAGS */
 	struct gpe_seg frag[GPE_BLK_FRAGS];
 };
 
 /**
  * struct gpe_msg - a message or control item of a stream
- * @rec: header for delivery to the host
- * @refs: held by the stream until the message is stable, by the stage until it
- *	is delivered, and by the host until it is read. Protected by the host's
- *	lock
+ * @rec: header with which the message is delivered
+ * @refs: held by the stream until all nodes have the message (it is stable), by
+ *	the hold-back queue (stage) until it is delivered, and by the engine's
+ *	caller until it is read. Protected by the lock that serialises
+ *	gpe_step()
  * @type: enum gpe_item_type
  * @level: enum gpe_level
  * @rank: rank of the sending node in @epoch
  * @dispatched: handed from the stream to its group or to the directory
- * @early: of order none, and dispatched out of sequence
+ * @early: unordered (GPE_NONE), and dispatched ahead of a gap in the stream
  * @ordered: has a position in the stage's total order queue
- * @urgent: other nodes wait for it to become stable, so announce that
- *	immediately
+ * @urgent: other nodes wait for it to become stable, so the sender announces
+ *	its stability immediately
  * @charged: counted in gpe_ctx.backlog
  * @flags: mask of GPE_MSG_*
  * @epoch: epoch of its stream
@@ -129,7 +130,7 @@ struct gpe_msg {
 		struct {
 			struct gpe_vid user_vid;
 			u64 credit;
-			u32 query_id; /* with GPE_MSG_RPC */
+			u32 query_id; /* valid if GPE_MSG_RPC is set */
 			union gpe_store store;
 		};
 		u8 inl[GPE_INLINE_MAX];
@@ -146,8 +147,9 @@ struct gpe_msg {
  *	of order causal or above delivered from that rank; 48 bits, big-endian
  *
  * The vector covers only messages of the same group and view. If it covered all
- * items of a stream, a causal message and a total message of another group
- * could deadlock. Dependencies on the total order are in gpe_msg.dep_rec.
+ * items of a stream, a causally ordered message and a totally ordered message
+ * of another group could deadlock. Dependencies on the total order are in
+ * gpe_msg.dep_rec.
  *
  * This is CBCAST (Birman, Schiper and Stephenson, Lightweight causal and atomic
  * group multicast, 1991), with stream sequence numbers instead of counters.
@@ -180,7 +182,7 @@ static inline void gpe_msg_charge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 	ctx->backlog += gpe_cost(msg->len);
 }
 
-/* Remove @msg from the backlog once no stream or stage holds it. */
+/* Remove @msg from gpe_ctx.backlog; the engine no longer queues it. */
 static inline void gpe_msg_uncharge(struct gpe_ctx *ctx, struct gpe_msg *msg)
 {
 	if (msg->charged)
@@ -198,7 +200,7 @@ static inline void gpe_msg_get(struct gpe_msg *msg)
 void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg);
 /* Get the payload of fragment @idx; return false if it has not arrived. */
 bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx, struct gpe_seg *seg);
-/* Allocate the host's form of @ep with one reference, or return NULL. */
+/* Return a new struct gpe_nodes for @ep, with one reference, or NULL. */
 struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep);
 /* Allocate a view with one reference and zeroed entries, or return NULL. */
 struct gpe_view *gpe_view_new(u32 n, u32 n_left, u32 n_clients);
@@ -209,7 +211,7 @@ static inline u32 gpe_view_size(const struct gpe_view *view)
 	return sizeof(*view) + gpe_view_len(view) * sizeof(view->m[0]);
 }
 
-/* Return true if @view has the members and id of its predecessor. */
+/* Return true if @view differs from its predecessor in its clients only. */
 static inline bool gpe_view_clients_only(const struct gpe_view *view)
 {
 	return view->id.epoch != view->stamp.epoch ||

@@ -16,7 +16,7 @@ struct gpe_pkt;
  * struct gpe_quotas - directory usage, counted by the coordinator
  * @members: members on all nodes
  * @joining: further members in batches that are not written yet
- * @node: usage of each rank
+ * @node: usage of each node, by rank
  */
 struct gpe_quotas {
 	u32 members;
@@ -28,7 +28,8 @@ struct gpe_quotas {
 };
 
 /**
- * struct gpe_rollcall - barrier before an initial state is chosen (donor.c)
+ * struct gpe_rollcall - round in which the coordinator waits for a reply from
+ *	every node before it chooses a group's initial state (directory/donor.c)
  * @missing: coordinator: nodes that have not replied to the last roll call
  * @sent_ns: coordinator: when it sent that roll call
  * @done_ns: coordinator: when it sent the last completed roll call, 0: none
@@ -48,19 +49,22 @@ struct gpe_rollcall {
 /* Pending work on the directory; owned by directory/. */
 struct gpe_dir_state {
 	u64 log_out;		/* coordinator: last log index written */
-	u64 large_batch_at;	/* earliest next entry for a large group */
-	u64 large_batch_ns;	/* time of the last step, if it wrote one */
-	struct list_head rejects; /* rejections to send */
+	u64 large_batch_at;	/* no large group changes before this time */
+	/* When a large group last changed; reset to 0 in the following step. */
+	u64 large_batch_ns;
+	/* Coordinator: rejected requests to reply to. */
+	struct list_head rejects;
 	struct gpe_quotas quotas;
-	struct list_head reconnects; /* clients that retry at the next timeout */
+	/* Rejected clients that will connect again when @timer expires. */
+	struct list_head reconnects;
 	struct list_head xfer_reqs; /* coordinator: groups with state requests */
 	struct gpe_rollcall rollcall;
-	bool xfer_reqs_due; /* see gpe_donor_output() */
-	bool deferred_due;	/* retry the items that waited for the log */
+	bool xfer_reqs_due; /* @xfer_reqs needs gpe_donor_output() */
+	bool deferred_due; /* retry items that awaited a directory log entry */
 	struct gpe_timer timer;
 };
 
-/* State of a node, under the host's lock. Streams and groups see only @ctx. */
+/* All protocol state of a node. stream/ and group/ see only @ctx. */
 struct gpe_node {
 	struct gpe_ctx ctx;
 	u64 wall_off;		/* wall clock minus @ctx.now */
@@ -69,7 +73,7 @@ struct gpe_node {
 	bool act_node;		/* GPE_ACT_NODE is due */
 
 	/* paths and failure detector */
-	struct gpe_path *path;	/* GPE_PATHS_MAX of them */
+	struct gpe_path *path;	/* array of GPE_PATHS_MAX paths */
 	u32 paths_end;		/* highest path index ever used, plus 1 */
 	struct gpe_detect *detect;
 	u32 n_bearers;
@@ -77,25 +81,25 @@ struct gpe_node {
 	u32 n_configured;	/* other nodes configured as peers */
 	u64 hello_ns;		/* when the last HELLO was sent */
 	bool hello_due;
-	struct gpe_set path_changed; /* ranks that have just failed over */
+	struct gpe_set path_changed; /* nodes whose path has just changed */
 	u64 last_run;		/* time of the last step */
 	struct gpe_lag lag;
-	u64 response_max_ns;	/* worst response time between any nodes */
-	u64 response_own_ns;	/* worst response time to this node */
+	u64 response_max_ns;	/* largest RTO between any two nodes */
+	u64 response_own_ns;	/* largest RTO of this node's paths */
 	bool high_rtt;		/* an RTT exceeds the detection time */
 	u64 pmtu_probe_due;	/* paths that need a PMTU probe */
-	u64 data_probe_due;	/* paths that need a data probe */
+	u64 data_probe_due;	/* paths to test for loss of DATA packets */
 	u64 data_probe_ack_due;	/* paths whose data probe needs an ACK */
 	u64 act_peers;		/* GPE_ACT_PEER is due for these paths */
-	u64 act_expired;	/* GPE_ACT_PEER_EXPIRED */
-	u64 act_clamp;		/* GPE_ACT_PMTU_CLAMP */
+	u64 act_expired;	/* paths that need GPE_ACT_PEER_EXPIRED */
+	u64 act_clamp;		/* paths that need GPE_ACT_PMTU_CLAMP */
 
 	struct gpe_dir_state dir;
 
 	/* node membership */
 	struct gpe_cluster *cluster;
 	bool quorate;
-	bool left_cluster;	/* accepted the formation of a new cluster */
+	bool left_cluster;	/* has voted to found a new cluster */
 	u64 max_epoch;		/* highest epoch number seen */
 	u32 primary_votes;	/* votes of the last majority node view */
 	u64 ballots;

@@ -69,7 +69,7 @@ void gpe_diff_begin(struct gpe_diff *d, const struct gpe_view *old,
 	gpe_diff_incs(view, d->incs);
 }
 
-/* Return the leave reason of @addr; the view has it for recent leaves only. */
+/* Return the leave reason of @addr; exact only if it left with this view. */
 static u16 gpe_diff_reason(struct gpe_diff *d, const struct gpe_addr *addr)
 {
 	const struct gpe_view *view = d->view;

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Discovery. A node multicasts HELLO on its discovering bearers: with every
- * heartbeat while it is joining, then once a second. A HELLO of the same
- * cluster from an unknown address makes the host add a path. Identity and
- * liveness are then established by heartbeats; a HELLO proves neither.
+ * Discovery. A node multicasts HELLO on each local address (bearer) that has
+ * discovery enabled: with every heartbeat while it is joining, then once a
+ * second. A HELLO of the same cluster from an unknown address makes the
+ * engine's caller add a path. Identity and liveness are then established by
+ * heartbeats; a HELLO proves neither.
  *
  * A discovered path expires after a long silence unless the view needs it, and
  * sooner if no node ever replied on it. Forged addresses therefore occupy the
- * table only briefly. While half of the table is free, every HELLO renews its
- * path, so that the operator can see a node that is discovered but mute.
+ * table only briefly. While half of the path table is free, every HELLO renews
+ * its path, so that the operator can see a node that is discovered but mute.
  */
 #include "detect/discovery.h"
 #include "base/epoch.h"

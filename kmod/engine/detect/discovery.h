@@ -7,14 +7,15 @@
 
 /*
  * Handle a datagram from an unknown address. For a HELLO of this cluster, set
- * @ev->discovered, which asks the host to add a path for the address.
+ * @ev->discovered, which asks the engine's caller to add a path for the
+ * address.
  */
 void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev);
-/* Postpone the expiry of @path on a HELLO, unless the table is half full. */
+/* Postpone the expiry of @path, unless over half of all paths are in use. */
 void gpe_discovery_refresh(struct gpe_node *node, u8 path);
 /* Schedule a HELLO if one is due. Called once per heartbeat interval. */
 void gpe_discovery_tick(struct gpe_node *node);
-/* Ask the host to remove the discovered paths that have expired. */
+/* Schedule GPE_ACT_PEER_EXPIRED for the discovered paths that expired. */
 void gpe_discovery_expire(struct gpe_node *node);
 /* Multicast the HELLO that gpe_discovery_tick() has scheduled. */
 void gpe_discovery_output(struct gpe_node *node);

@@ -29,7 +29,7 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 
-/* Thresholds in detection times, see above. */
+/* Thresholds of a stalled stream, and hold-down, in detection times. */
 enum {
 	GPE_STALL_FAILOVER = 3,
 	GPE_STALL_PROBE = 5,
@@ -39,11 +39,12 @@ enum {
 	GPE_HOLDDOWN = 10,
 };
 
-/* Lower bound of the unit above: a retransmission timeout can be this long. */
+/* Minimum unit of the GPE_STALL_* thresholds: an RTO can be this long. */
 #define GPE_STALL_MIN_NS (300 * GPE_MS)
 /*
- * A black hole needs at least MIN data probes to recover. At MAX both counts
- * are halved, which gives recent probes more weight.
+ * A black-holed path is restored only after at least GPE_DATA_PROBES_MIN data
+ * probes. At GPE_DATA_PROBES_MAX the counts of sent and acknowledged probes are
+ * halved, which gives recent probes more weight.
  */
 #define GPE_DATA_PROBES_MIN 16
 #define GPE_DATA_PROBES_MAX 32
@@ -85,7 +86,7 @@ bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
 				p->fo.holddown_until < than->fo.holddown_until;
 }
 
-/* Return true if the node at @p has another live path that is no black hole. */
+/* Return true if the node at @p has another live path, not black-holed. */
 static bool gpe_path_has_backup(const struct gpe_node *node,
 				const struct gpe_path *p)
 {
@@ -102,9 +103,10 @@ static bool gpe_path_has_backup(const struct gpe_node *node,
 }
 
 /*
- * Put @p into hold-down if its node's last packet on any path, at time @latest,
- * is over 1.5 heartbeat intervals newer than the last on @p. Heartbeats are
- * sent on all paths together, so @p has failed. Return true if this is new.
+ * Avoid path @p for a while (hold-down) if its node's last packet on any path,
+ * at time @latest, is over 1.5 heartbeat intervals newer than the last on @p.
+ * Heartbeats are sent on all paths together, so @p has failed. Return true if
+ * @p was not in hold-down before.
  */
 static bool gpe_path_demote(struct gpe_node *node, struct gpe_path *p,
 			    u64 latest)
@@ -168,7 +170,7 @@ static void gpe_path_set_blackhole(struct gpe_node *node, struct gpe_path *p,
 	gpe_detect_restart(node);
 }
 
-/* Return the unit of the stall thresholds: the detection time or the RTO. */
+/* Return the unit of GPE_STALL_*: the detection time, or a longer RTO. */
 static u64 gpe_stall_unit(const struct gpe_node *node, const struct gpe_path *p)
 {
 	return max(max_t(u64, node->ctx.cfg.detect_ns, GPE_STALL_MIN_NS),
@@ -246,7 +248,7 @@ void gpe_failover_tick(struct gpe_node *node)
 			gpe_path_set_blackhole(node, p, false);
 			continue;
 		}
-		/* The stream is no longer stalled. */
+		/* Stop probing once the stream is no longer stalled. */
 		if (!p->fo.blackhole && node->ctx.now - p->fo.stall_seen_ns >
 						2 * gpe_stall_unit(node, p)) {
 			p->fo.probing = false;
@@ -279,7 +281,10 @@ bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	return true;
 }
 
-/* Send a data probe or its ACK. Every second probe is padded to the MTU. */
+/*
+ * Send a data probe (a dummy DATA packet) or its ACK. Every second probe is
+ * padded to the MTU.
+ */
 static bool gpe_data_probe_send(struct gpe_node *node, u32 path, bool ack)
 {
 	struct gpe_path *to = &node->path[path];

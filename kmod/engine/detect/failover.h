@@ -13,16 +13,16 @@ struct gpe_pkt;
 
 /* Failover and black hole state of a path. */
 struct gpe_path_failover {
-	bool unreachable;	/* the host reports the link or route as down */
+	bool unreachable;	/* the local link or the route is down */
 	bool blackhole;		/* heartbeats arrive, but stream data is lost */
 	bool probing;		/* data probes are being sent */
 	u64 holddown_until;	/* other paths are preferred until this time */
 	u64 stall_floor_ns;	/* stall time before this is ignored */
-	u64 stall_seen_ns;	/* when a stream was last seen stalled here */
+	u64 stall_seen_ns; /* when a stream on this path was last stalled */
 	u32 probes_sent;	/* data probes since @probe_start_ns */
 	u32 probes_acked;
 	u64 probe_start_ns;
-	u64 probe_nonce;	/* of the peer's last data probe, for our ACK */
+	u64 probe_nonce;	/* nonce to echo in the ACK of a data probe */
 };
 
 /*
@@ -32,16 +32,17 @@ struct gpe_path_failover {
 bool gpe_failover_prefer(const struct gpe_node *node, const struct gpe_path *p,
 			 const struct gpe_path *than);
 /*
- * Put paths into hold-down that miss heartbeats which arrive on another path of
- * the same node. Return true if a hold-down has newly begun.
+ * Avoid a path for a while (hold-down) if it misses heartbeats that arrive on
+ * another path of the same node. Return true if a hold-down has newly begun.
  */
 bool gpe_failover_check_silent(struct gpe_node *node);
 /*
- * Escalate on the paths to the ranks in ctx.stalled, and clear that set. The
- * stream layer sets it again for as long as a stream remains stalled.
+ * Fail over, probe or clamp the paths to the nodes in gpe_ctx.stalled,
+ * depending on how long their ACKs have stalled, and clear that set. The stream
+ * layer sets it again for as long as a stream remains stalled.
  */
 void gpe_failover_check_stalled(struct gpe_node *node);
-/* Schedule data probes and restore recovered black holes. Runs periodically. */
+/* Periodically schedule data probes, and restore paths that pass them. */
 void gpe_failover_tick(struct gpe_node *node);
 /* Handle a data probe or its ACK. Return false if @pkt is neither. */
 bool gpe_failover_rx(struct gpe_node *node, const struct gpe_pkt *pkt);

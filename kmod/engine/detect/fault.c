@@ -15,7 +15,7 @@ static void gpe_fault_queue(struct gpe_node *node, struct gpe_fault *f,
 		det->faults[det->n_faults++] = *f;
 }
 
-/* Set the reason for a node whose path @p is down. */
+/* Fill in the fault reason for a node whose path @p is down. */
 static void gpe_fault_path_down(const struct gpe_node *node,
 				const struct gpe_path *p, struct gpe_fault *f)
 {
@@ -29,7 +29,7 @@ static void gpe_fault_path_down(const struct gpe_node *node,
 	f->timeout_ms = div_u64(gpe_suspect_timeout(node, p), GPE_MS);
 }
 
-/* Set the reason for a node that is excluded although its path @p is up. */
+/* Fill in the fault reason for an excluded node whose path @p is still up. */
 static void gpe_fault_path_up(const struct gpe_node *node,
 			      const struct gpe_path *p, struct gpe_fault *f)
 {
@@ -56,7 +56,7 @@ static void gpe_fault_suspected(struct gpe_node *node, struct gpe_fault *f,
 	gpe_fault_queue(node, f, host);
 }
 
-/* Report the paths that the receive path and the timer have marked. */
+/* Report suspicions for the paths that went down or changed their node. */
 static void gpe_fault_flush_due(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;
@@ -106,7 +106,7 @@ void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next)
 	struct gpe_set lost = gpe_all(ep);
 	u32 i;
 
-	/* A suspicion in the same step must be reported before the loss. */
+	/* Report a node's suspicion before its exclusion from the view. */
 	gpe_fault_flush_due(node);
 	for (i = 0; i < next->n; i++) {
 		int rank = gpe_rank_of(&node->ctx, next->nodes[i].id,

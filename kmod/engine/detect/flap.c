@@ -5,7 +5,7 @@
 #include "base/node.h"
 #include "detect/path.h"
 
-/* A shorter stay in the view is a flap; a longer one resets the hold-off. */
+/* A node that leaves the view sooner than this after joining has flapped. */
 #define GPE_FLAP_RESET_NS (60000 * GPE_MS)
 
 void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p)

@@ -11,7 +11,7 @@ struct gpe_path;
 struct gpe_path_flap {
 	bool in_view;	/* the node was in the view when the epoch began */
 	u64 joined_ns;	/* when the node last joined the view */
-	u64 holdoff_ns;	/* length of the last hold-off */
+	u64 holdoff_ns;	/* length of the last readmission delay */
 	u64 until;	/* the node is not admitted before this time */
 };
 
@@ -22,7 +22,7 @@ struct gpe_path_flap {
 void gpe_flap_hold_off(struct gpe_node *node, struct gpe_path *p);
 /*
  * Track whether the node at @p has joined or left with the new epoch, and start
- * a hold-off if it left soon after joining.
+ * a readmission delay (hold-off) if it left soon after joining.
  */
 void gpe_flap_account(struct gpe_node *node, struct gpe_path *p);
 

@@ -14,8 +14,9 @@
  *                  incarnation on the path
  *                  replies to a probe
  *
- * [left] is final for that incarnation. A suspected node is [up] again with its
- * next packet, and can still be in the next view if it promises the ballot.
+ * [left] is final for that incarnation. Any packet ends the suspicion of a
+ * node, though only a heartbeat sets gpe_path.up again. A suspected node can
+ * still be in the next view if it promises the Paxos ballot.
  *
  * The detector is at best "eventually perfect" (Chandra and Toueg, Unreliable
  * failure detectors for reliable distributed systems, JACM 1996), so safety
@@ -81,7 +82,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	gpe_lease_reset(node);
 	node->ctx.revalidating |= det->revalidate_again;
 	det->revalidate_again = false;
-	/* Revalidation is needless if the epoch cannot close without us. */
+	/* No need to confirm an epoch that cannot end without our vote. */
 	if (node->ctx.ep.n <= 1 ||
 	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)))
 		node->ctx.revalidating = false;
@@ -187,9 +188,10 @@ static void gpe_hb_update_reach(struct gpe_node *node, struct gpe_path *p,
 }
 
 /*
- * Count a probe reply towards revalidation. A peer that has promised a ballot
- * cannot vouch that the epoch is open, so its reply counts only if this node is
- * wedged too and delivers nothing anyway. In that case revalidation is repeated
+ * Count a probe reply towards revalidation, the check after a pause that the
+ * epoch is still current. A peer that has promised a Paxos ballot cannot vouch
+ * that the epoch is open, so its reply counts only if this node is in the view
+ * change too and delivers nothing anyway. In that case revalidation is repeated
  * in the next epoch.
  */
 static void gpe_revalidate_ack(struct gpe_node *node, struct gpe_pkt *pkt,
@@ -237,7 +239,7 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
  * Track the highest known epoch. Epoch numbers follow the wall clock, so one
  * from the far future is corrupt or forged; it would spread to all nodes and
  * exhaust the number space. If clocks really are years off, the proposer learns
- * the highest number from promises and from newcomers instead.
+ * the highest number from promises and from joining nodes instead.
  */
 static void gpe_note_max_epoch(struct gpe_node *node, u64 epoch)
 {
@@ -292,8 +294,8 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	else
 		gpe_hb_count_delay(node, p);
 	/*
-	 * The lease has expired. The sender may have entered the epoch after
-	 * our last probe and so could not grant it: probe again.
+	 * Our sequencer lease has expired. The peer may have entered the epoch
+	 * after our last probe, and so could not grant the lease: probe again.
 	 */
 	if (!hb->nonce && node->ctx.now >= node->ctx.lease_ns &&
 	    gpe_lease_should_request(node, p))
@@ -370,7 +372,7 @@ static void gpe_update_suspects(struct gpe_node *node)
 	}
 	if (gpe_failover_check_silent(node))
 		gpe_path_update_ranks(node);
-	/* Allow one detection time to find a path to each rank. */
+	/* In a new epoch, allow one detection time to find each node's path. */
 	if (node->ctx.now - det->silence_floor_ns <= node->ctx.cfg.detect_ns)
 		alive = gpe_all(&node->ctx.ep);
 	silent = gpe_set_minus(gpe_all(&node->ctx.ep), alive);
@@ -467,8 +469,8 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 
 	/*
 	 * If no view can be decided without this node, its epoch is still open.
-	 * A node that has voted, or is in no epoch, may however find a queued
-	 * decision for a view that has ended since.
+	 * A node that has voted in a Paxos ballot, or is in no epoch, may
+	 * however find a queued decision for a view that has ended since.
 	 */
 	if (node->ctx.ep.n &&
 	    gpe_epoch_pinned_by(&node->ctx.ep, gpe_set_of(node->ctx.ep.self)) &&
@@ -484,7 +486,7 @@ void gpe_detect_paused(struct gpe_node *node, bool voted)
 	if (node->ctx.state == GPE_ST_NORMAL)
 		node->reason = GPE_NODE_REASON_REVALIDATING;
 	node->act_node = true;
-	/* Round down: ordinary probes carry even timestamps. */
+	/* Clear bit 0, which is set only in the timestamps of PMTU probes. */
 	det->revalidate_ns = now & ~1ULL;
 	det->revalidate_acks = GPE_SET_NONE;
 	gpe_timer_set(&node->ctx, &det->check_timer, now);
@@ -566,7 +568,7 @@ static bool gpe_unicast_send(struct gpe_node *node, u32 path,
 	return true;
 }
 
-/* Return the destination incarnation for a packet from the mask @due. */
+/* Return the destination incarnation for a pending probe or REFUSE. */
 static u64 gpe_unicast_dst(const struct gpe_node *node, const u64 *due,
 			   u32 path)
 {

@@ -14,7 +14,7 @@ struct gpe_timer;
 /* What the last heartbeat on a path reported about its sender. */
 struct gpe_path_hb {
 	u8 state;		/* enum gpe_state */
-	u8 rank;		/* in the sender's own epoch */
+	u8 rank;		/* the sender's rank in its own epoch */
 	u8 flags;		/* GPE_HBF_* */
 	u32 votes;
 	u32 expected;		/* expected votes */
@@ -23,8 +23,8 @@ struct gpe_path_hb {
 	u64 max_epoch;		/* highest epoch known to the sender */
 	u64 lag_ns;		/* the sender's recent scheduling lag */
 	u64 response_ns;	/* largest RTO of the sender's paths */
-	u64 rx_ns;		/* last periodic heartbeat, or 0 */
-	u64 joining_ns;		/* since when it is JOINING and two-way, or 0 */
+	u64 rx_ns; /* arrival of the last periodic heartbeat, or 0 */
+	u64 joining_ns; /* since when the sender is ready to join, or 0 */
 	u64 echo_nonce;		/* nonce of its last probe, for our reply */
 	char host[GPE_HOST_MAX + 1];
 };
@@ -49,8 +49,9 @@ void gpe_detect_output(struct gpe_node *node);
  */
 bool gpe_detect_on_time(struct gpe_node *node);
 /*
- * Start revalidation if other nodes may have closed the epoch during a pause.
- * @voted: this node has accepted a value, which may have been decided.
+ * After a pause in which other nodes may have ended the epoch, stop delivery
+ * until a quorum confirms the epoch (revalidation). @voted is true if this node
+ * has accepted a Paxos value, which may have been decided.
  */
 void gpe_detect_paused(struct gpe_node *node, bool voted);
 /* Add or update (@add) a configured or discovered path, or remove the path. */

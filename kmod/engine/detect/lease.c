@@ -8,11 +8,12 @@
  *	  may order for	 <-----	  heartbeat with a grant: accepts no view
  *	  L since PROBE		  without the sequencer for G from now on
  *
- * A view without the sequencer needs a quorum, any two quorums intersect, and L
- * < G. With bounded clock drift a partitioned sequencer therefore stops before
- * the others install that view. L starts when the probe is sent, since the time
- * of the grant is unknown. Other packets do not extend the lease: they do not
- * prove that the sequencer's own packets arrive.
+ * L is the length of the lease, G that of a grant. A view without the sequencer
+ * needs a quorum, any two quorums intersect, and L is less than G. With bounded
+ * clock drift a partitioned sequencer therefore stops before the others install
+ * that view. L starts when the probe is sent, since the time of the grant is
+ * unknown. Other packets do not extend the lease: they do not prove that the
+ * sequencer's own packets arrive.
  *
  * G is below the detection time, so grants never delay the exclusion of a
  * silent node. A sequencer requests no grant from a silent peer: it would not
@@ -27,13 +28,13 @@
 #include "detect/heartbeat.h"
 #include "detect/path.h"
 
-/* Return L. G is longer by an eighth, to allow for clock drift. */
+/* Return how long the sequencer may order messages after a granted probe. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
 	return div_u64(node->ctx.cfg.detect_ns, 2);
 }
 
-/* Return G. */
+/* Return how long a grant binds: the lease plus 1/8 for clock drift. */
 static u64 gpe_lease_grant_len(const struct gpe_node *node)
 {
 	return div_u64(9 * node->ctx.cfg.detect_ns, 16);
@@ -52,7 +53,7 @@ static bool gpe_missed_heartbeat(const struct gpe_node *node,
 	       3 * node->ctx.cfg.heartbeat_ns;
 }
 
-/* Return the send time of the last probe granted by @p in this epoch, or 0. */
+/* Return when we sent the last probe that won @p's lease grant, or 0. */
 static u64 gpe_lease_grant_time(const struct gpe_node *node,
 				const struct gpe_path *p)
 {
@@ -170,7 +171,7 @@ u64 gpe_lease_granted_until(const struct gpe_node *node,
 	u64 until = 0;
 	u32 i, k;
 
-	/* The holder of this grant is no longer known, so always honor it. */
+	/* This lease grant's path is gone and its holder unknown: honour it. */
 	if (node->detect->orphan_grant_ns)
 		until = node->detect->orphan_grant_ns +
 			gpe_lease_grant_len(node);

@@ -15,22 +15,23 @@ struct gpe_path;
 
 /* Lease grants exchanged on a path. */
 struct gpe_path_lease {
-	bool requested;	/* the peer's last probe requested a grant */
+	bool requested;	/* the peer's last probe requested a lease grant */
 	u64 granted_ns;	/* when this node last granted the peer's lease */
-	u64 acked_ns;	/* send time of our last probe that won a grant */
+	u64 acked_ns;	/* send time of our last probe that won a lease grant */
 };
 
 /* Return true if @ep cannot be closed without the vote of a node in @mask. */
 bool gpe_epoch_pinned_by(const struct gpe_epoch *ep, struct gpe_set mask);
 /* Request a lease at once if this node has become a sequencer in this step. */
 void gpe_lease_poll(struct gpe_node *node);
-/* Discard the grants received in the previous epoch. */
+/* Discard the lease grants received in the previous epoch. */
 void gpe_lease_reset(struct gpe_node *node);
-/* Record a grant from @p, in reply to the probe sent at time @sent. */
+/* Record a lease grant from @p, in reply to the probe sent at time @sent. */
 void gpe_lease_rx_grant(struct gpe_node *node, struct gpe_path *p, u64 sent);
 /*
- * Return the paths to probe for new grants once a third of the lease has run
- * out. Set *@soon if the caller should check again at the probe interval.
+ * Return the paths to probe for new lease grants once a third of the sequencer
+ * lease has run out. Set *@soon if the caller should check again at the probe
+ * interval.
  */
 u64 gpe_lease_renew(struct gpe_node *node, bool *soon);
 /* Return true if a probe on @p should carry a lease request. */
@@ -42,8 +43,8 @@ bool gpe_lease_should_request(const struct gpe_node *node,
  */
 bool gpe_lease_grant(struct gpe_node *node, struct gpe_path *p);
 /*
- * Return the time until which grants to nodes outside @next forbid this node to
- * accept @next, or 0 if there is no such grant.
+ * Return the time until which lease grants to nodes outside @next forbid this
+ * node to vote for the node view @next, or 0 if there is no such grant.
  */
 u64 gpe_lease_granted_until(const struct gpe_node *node,
 			    const struct gpe_epoch *next);

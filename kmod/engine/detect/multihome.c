@@ -20,7 +20,7 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 
-/* Return @path and its direct aliases, whether configured or learned. */
+/* Return @path and the paths directly known to lead to the same node. */
 static u64 gpe_direct_aliases(const struct gpe_node *node, u32 path)
 {
 	u64 direct = node->path[path].mh.aliases | BIT_ULL(path);
@@ -47,8 +47,9 @@ u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path)
 }
 
 /*
- * Count the remote nodes behind the alias set @paths: normally 1, more if the
- * configuration wrongly groups them, 0 if the addresses are local.
+ * Count the remote nodes behind @paths, which are believed to lead to one node
+ * (aliases): normally 1, more if the configuration wrongly groups them, 0 if
+ * the addresses are local.
  */
 static u32 gpe_count_distinct(const struct gpe_node *node, u64 paths)
 {
@@ -108,9 +109,7 @@ void gpe_multihome_learn(struct gpe_node *node, u32 path)
 	u64 aliases = BIT_ULL(path), rest;
 	u32 i;
 
-	/*
-	 * Aliases share a node id: a path whose id has changed leaves the set.
-	 */
+	/* Paths to one node share its id: unlink a path whose id changed. */
 	rest = p->mh.aliases & ~aliases;
 	if (rest && node->path[__ffs64(rest)].id != p->id)
 		gpe_multihome_unlink(node, path);

@@ -19,17 +19,18 @@ struct gpe_path_multihome {
 
 enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
 
-/* Return the mask of all aliases of @path, including @path. */
+/* Return the mask of all paths to the same node as @path, including @path. */
 u64 gpe_multihome_aliases(const struct gpe_node *node, u32 path);
 /* Recompute node->n_configured, the number of distinct configured peers. */
 void gpe_multihome_count_nodes(struct gpe_node *node);
-/* Remove @path from its alias set, because its node has changed or is gone. */
+/* Forget which paths lead to the same node as @path: that node is gone. */
 void gpe_multihome_unlink(struct gpe_node *node, u32 path);
-/* Make @path an alias of all paths with the same node id and incarnation. */
+/* Link @path with all paths that have the same node id and incarnation. */
 void gpe_multihome_learn(struct gpe_node *node, u32 path);
 /*
  * Handle a looped-back packet. If it is a probe that was sent on the same path,
- * mark the path as a local address. Return false if a probe is needed.
+ * mark the path as a local address. Return false if the caller should send a
+ * probe to find that out.
  */
 bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt);
 /**
@@ -47,9 +48,7 @@ bool gpe_multihome_check_own(struct gpe_node *node, const struct gpe_pkt *pkt);
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt);
 
-/*
- * Return the cluster's total votes by local knowledge; 0 disables the quorum.
- */
+/* Return the expected votes by this node's settings; 0 disables quorum. */
 u32 gpe_expected_votes(const struct gpe_node *node);
 
 #endif /* GPE_DETECT_MULTIHOME_H */

@@ -82,8 +82,8 @@ void gpe_path_update_ranks(struct gpe_node *node)
 /* ---- identification ---- */
 
 /*
- * Remove the incarnation at @p, which another one replaces. If this was its
- * last path, suspect it permanently.
+ * Remove the incarnation at @p, which another one replaces. If @p was the last
+ * path to the old incarnation, suspect it permanently.
  */
 static void gpe_path_evict(struct gpe_node *node, struct gpe_path *p)
 {
@@ -179,7 +179,7 @@ static bool gpe_path_challenge(struct gpe_node *node, struct gpe_path *p,
 	return false;
 }
 
-/* Return true if the sender of @pkt may occupy @p. Refuse a duplicate id. */
+/* Return true if @pkt's sender may take over @p; refuse a duplicate id. */
 static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 			   struct gpe_pkt *pkt)
 {
@@ -188,7 +188,7 @@ static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 	if (p->claim_id != pkt->src || p->claim_inc != pkt->src_inc) {
 		p->claim_id = pkt->src;
 		p->claim_inc = pkt->src_inc;
-		/* Round down: ordinary probes carry even timestamps. */
+		/* Clear bit 0, which only PMTU probe timestamps have set. */
 		p->claim_ns = node->ctx.now & ~1ULL;
 	}
 	status = gpe_multihome_check_id(node, pkt);
@@ -222,7 +222,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 	if (!gpe_path_claim(node, p, pkt))
 		return false;
-	/* The node that lost this address may still be using our grant. */
+	/* The previous node at this address may still hold our lease grant. */
 	if (p->id != pkt->src)
 		node->detect->orphan_grant_ns =
 			max(node->detect->orphan_grant_ns, p->lease.granted_ns);
@@ -260,8 +260,9 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 	gpe_pmtu_confirm(node, p);
 	if (!up) {
 		/*
-		 * Report the loss at once: the other nodes wait for a senior
-		 * node to lead the ballot while any node lists it as reachable.
+		 * Advertise at once that the node is unreachable: while any
+		 * heartbeat still lists a senior node as reachable, the others
+		 * wait for that node to start the view change.
 		 */
 		if (p->view_rank < node->ctx.ep.n)
 			gpe_detect_announce(node);

@@ -25,20 +25,22 @@ struct gpe_path {
 	u32 id;			/* node id; 0 until a node is identified */
 	u64 inc;		/* incarnation */
 	u64 heard_ns;		/* arrival of the node's last packet */
-	u64 reaches;		/* our paths to the nodes that it lists */
+	/* Mask of our paths to the nodes that the peer receives from. */
+	u64 reaches;
 	u64 salt;		/* makes the nonces of our probes unguessable */
 	u64 added_ns;		/* creation of the path */
 	u64 hello_ns;		/* creation, or the last renewal by a HELLO */
-	u64 foreign_ns;		/* in a foreign component since, or 0 */
+	/* Since when the node is in another partition's cluster, or 0. */
+	u64 foreign_ns;
 
-	u32 claim_id;		/* a new node, yet to pass the challenge */
+	u32 claim_id; /* a new node here that must first reply to a probe */
 	u64 claim_inc;
 	u64 claim_ns;		/* first heartbeat of that node */
 	u32 dup_id;		/* duplicate node id seen on this path */
-	u64 dup_first_ns;	/* first and last sighting of that conflict */
+	u64 dup_first_ns;	/* when the duplicate id was first seen */
 	u64 dup_last_ns;
-	u8 refuse_reason;	/* of the pending REFUSE */
-	u64 refuse_inc;		/* destination of the pending REFUSE */
+	u8 refuse_reason;	/* reason code of the pending REFUSE packet */
+	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
 
 	struct gpe_path_hb hb;
 	struct gpe_path_rtt rtt;
@@ -55,7 +57,8 @@ struct gpe_path {
  *	probe, probe reply or REFUSE
  * @challenge_due: paths with a pending probe for a new incarnation
  * @silence_floor_ns: silence before this time (new epoch, pause) is ignored
- * @revalidate_ns: start of revalidation; only later probes count
+ * @revalidate_ns: start of the epoch check after a pause (revalidation); only
+ *	replies to later probes count
  * @orphan_grant_ns: latest lease grant on a path since removed or reassigned
  * @silent: ranks that have exceeded the suspicion timeout
  * @restarted: ranks that another incarnation has replaced
@@ -66,7 +69,8 @@ struct gpe_path {
  *	repeated in the next one
  * @suspension_reported: a fault has reported that this node is suspended
  * @fault_due: paths that went down in this step, and are not classified yet
- * @replaced: likewise, a node whose path went to another node id; else .node is 0
+ * @replaced: pending report of a node whose address now belongs to another node
+ *	id; @replaced.node is 0 if there is none
  * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
  * @by_id: path masks hashed by node id; may contain stale paths
  * @hb: the outgoing heartbeat, too large for the stack
@@ -98,7 +102,7 @@ struct gpe_detect {
 	struct gpe_pkt_hb hb;
 };
 
-/* Return the suspected ranks: those that are silent, restarted or departed. */
+/* Return the suspected nodes: silent, restarted, or departed by GOODBYE. */
 struct gpe_set gpe_detect_suspects(const struct gpe_node *node);
 /* Return the ranks that have sent GOODBYE. */
 struct gpe_set gpe_detect_departed(const struct gpe_node *node);
@@ -117,10 +121,11 @@ void gpe_path_note_dup_id(struct gpe_node *node, const struct gpe_pkt *pkt);
 bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
 /*
  * Identify the node on a path from its heartbeat. Return false to ignore the
- * heartbeat: its sender is refused, or has yet to pass the challenge.
+ * heartbeat: its sender has a duplicate node id, or is a new incarnation that
+ * has yet to reply to a probe.
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
-/* Mark @path as up or down, and notify the host of a change. */
+/* Mark @path as up or down, and schedule GPE_ACT_PEER if that is a change. */
 void gpe_path_set_up(struct gpe_node *node, u32 path, bool up);
 
 #endif /* GPE_DETECT_PATH_H */

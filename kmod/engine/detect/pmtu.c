@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Path MTU black hole detection. The host knows the route's MTU and processes
- * ICMP. But if ICMP is filtered, or a switch silently drops large frames,
- * heartbeats pass and messages never do. So each path is probed periodically
- * with a full-size datagram, as in Packetization Layer PMTU Discovery (RFC
- * 8899). If only small probes arrive, the MTU is clamped to GPE_PMTU_BASE, and
- * if that size is lost too, to GPE_PMTU_MIN.
+ * Path MTU black hole detection. The engine's caller knows the route's MTU and
+ * processes ICMP. But if ICMP is filtered, or a switch silently drops large
+ * frames, heartbeats pass and messages never do. So each path is probed
+ * periodically with a full-size datagram, similar to Packetization Layer PMTU
+ * Discovery (RFC 8899). If only small probes arrive, the MTU is clamped to
+ * GPE_PMTU_BASE, and if that size is lost too, to GPE_PMTU_MIN.
  *
  * A PMTU probe carries an odd timestamp, and is paired with a small probe that
  * carries an even one. A reply to the small probe alone indicates loss by size.
@@ -47,7 +47,7 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 	node->act_clamp |= BIT_ULL(p - node->path);
 }
 
-/* Return true if @p drops by size. A @stalled stream lowers the threshold. */
+/* Return true if @p drops large datagrams; @stalled lowers the threshold. */
 static bool gpe_pmtu_blackhole(const struct gpe_node *node,
 			       const struct gpe_path *p, bool stalled)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Path MTU probing and black hole detection (RFC 8899). */
+/* Path MTU probing and black hole detection (compare RFC 8899). */
 #ifndef GPE_DETECT_PMTU_H
 #define GPE_DETECT_PMTU_H
 
@@ -9,7 +9,7 @@ struct gpe_path;
 
 /* Path MTU state. Sizes are datagram payloads in bytes. */
 struct gpe_path_pmtu {
-	u32 route;		/* MTU of the route, as reported by the host */
+	u32 route;		/* MTU of the route, from gpe_ev_peer.mtu */
 	u32 clamp;		/* lower MTU found by probing, or 0 */
 	u32 probes_lost;	/* probes lost by size since @confirmed_ns */
 	u64 confirmed_ns;	/* last PMTU probe reply, or path up event */
@@ -30,7 +30,7 @@ void gpe_pmtu_output(struct gpe_node *node);
 void gpe_pmtu_update_frag_len(struct gpe_node *node);
 /* Return the effective MTU of @p: the clamp if set, else the route's MTU. */
 u32 gpe_pmtu_size(const struct gpe_path *p);
-/* Lower the MTU of @p to @size bytes, and ask the host to fragment to that. */
+/* Lower the MTU of @p to @size bytes, and schedule GPE_ACT_PMTU_CLAMP. */
 void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size);
 
 #endif /* GPE_DETECT_PMTU_H */

@@ -8,7 +8,8 @@
  * Suspicion timeout. A silent node may be alive but not scheduled, and a node
  * that lags itself cannot trust its own timers (Dadgar et al., Lifeguard: Local
  * Health Awareness for More Accurate Failure Detection, DSN-W 2018). So nodes
- * advertise their lag, and a peer is suspected after a silence of
+ * advertise their lag (scheduling delay), and a peer is suspected after a
+ * silence of
  *
  *	detection time + peer's lag + local lag + 4 * RTT variation
  *
@@ -47,7 +48,7 @@ bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 {
 	u64 lag = gpe_lag_max(node) + p->hb.lag_ns;
 
-	/* The small, constant lag of a busy node belongs in the RTT. */
+	/* Keep samples that are short, or too long for a pause to explain. */
 	if (2 * rtt <= node->ctx.cfg.detect_ns || rtt <= gpe_rtt_rto(p) ||
 	    rtt > lag + gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns) {
 		p->rtt.pauses = 0;
@@ -64,9 +65,7 @@ void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
 	u64 rtt = node->ctx.now - sent;
 
-	/*
-	 * A reordered reply was delayed on its own, and is not representative.
-	 */
+	/* Ignore a reply that a newer one has overtaken: it is an outlier. */
 	if (sent <= p->rtt.sampled_ns)
 		return;
 	p->rtt.sampled_ns = sent;

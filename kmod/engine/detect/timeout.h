@@ -15,8 +15,8 @@ struct gpe_path_rtt {
 	u64 smoothed_ns;	/* SRTT; 0 before the first sample */
 	u64 var_ns;		/* RTTVAR */
 	u64 sampled_ns;		/* send time of the newest acknowledged probe */
-	u64 paused_ns;		/* last sample counted in @pauses */
-	u32 pauses;		/* successive round trips blamed on a pause */
+	u64 paused_ns;		/* when @pauses was last incremented */
+	u32 pauses; /* successive long RTTs blamed on a node's pause */
 };
 
 /* Maximum extension of the suspicion timeout, in detection times. */
@@ -25,10 +25,10 @@ struct gpe_path_rtt {
 /* Feed the sample @rtt into the smoothed RTT and RTT variation of @p. */
 void gpe_rtt_update(struct gpe_path *p, u64 rtt);
 /*
- * Return true if the sample @rtt is unusually long and the lag of the two nodes
- * explains it. Such a sample must be discarded, or a pause of seconds would
- * inflate the RTO of a fast path. A pause delays only probes sent before it
- * ended, so a series of long samples counts as a slow network.
+ * Return true if the sample @rtt is unusually long and the scheduling lag of
+ * the two nodes explains it. Such a sample must be discarded, or a pause of
+ * seconds would inflate the RTO of a fast path. A pause delays only probes sent
+ * before it ended, so a series of long samples counts as a slow network.
  */
 bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 			     u64 rtt);
@@ -50,7 +50,7 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank);
 void gpe_rtt_update_response_max(struct gpe_node *node);
 /* Return the view's slowest path if its RTT exceeds the detection time. */
 const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node);
-/* Return how long a ballot may stall: enough for one lost request or reply. */
+/* Return how long a Paxos ballot may make no progress before it fails. */
 u64 gpe_ballot_timeout(const struct gpe_node *node);
 /* Record that this node was scheduled @lag later than it should have been. */
 void gpe_lag_record(struct gpe_node *node, u64 lag);

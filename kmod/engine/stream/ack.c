@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * ACK processing at the sender: stable mark, RTT estimate, congestion window
- * growth, retransmission and delayed ACK timers, and detection of stalled
- * receivers.
+ * ACK processing at the sender: stable mark (last item that all receivers
+ * have), RTT estimate, congestion window growth, retransmission and delayed ACK
+ * timers, and detection of stalled receivers.
  */
 #include "stream/ack.h"
 #include "base/ctx.h"
@@ -26,7 +26,7 @@ static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
 					      rtt;
 }
 
-/* Return the ranks that have yet to ACK a sent item or the stable mark. */
+/* Return the nodes that have not ACKed all sent items and the stable mark. */
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
@@ -59,7 +59,7 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 					    stable - own->stable;
 	rgn->cwnd = min_t(u32, rgn->cwnd, GPE_CWND_MAX);
 	own->stable = stable;
-	/* The RTT of a region is that of its slowest receiver. */
+	/* Time an item until its slowest receiver has ACKed it. */
 	if (rgn->rtx.rtt_seq && stable >= rgn->rtx.rtt_seq)
 		gpe_rtt_sample(rgn, ctx->now);
 	gpe_stream_trim(ctx, rgn, own);
@@ -70,8 +70,8 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 }
 
 /*
- * Report to the failure detector that @rank has made no progress since @since.
- * The detector then tests whether the path carries data.
+ * Report to the failure detector that the ACKs of node @rank have made no
+ * progress since @since. The detector then tests whether the path carries data.
  */
 static void gpe_rank_stall(struct gpe_ctx *ctx, u32 rank, u64 since)
 {
@@ -137,8 +137,8 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	gpe_rx_nacks(ctx, rgn, pa, ack);
 	lag = gpe_lagging(rgn);
 	/*
-	 * Only progress restarts the timer (RFC 6298, 5.3). Duplicate ACKs must
-	 * not postpone recovery from a tail loss.
+	 * Only progress restarts the timer (as in RFC 6298, 5.3). Duplicate
+	 * ACKs must not postpone recovery from a tail loss.
 	 */
 	if (gpe_set_empty(lag))
 		rgn->rtx.rto_at = U64_MAX;
@@ -197,8 +197,8 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		if (!gpe_set_empty(lag)) {
 			rgn->status_to = gpe_set_or(rgn->status_to, lag);
 			/*
-			 * If the RTT exceeds the RTO, the stream never gets a
-			 * sample. Use the RTT that the failure detector has
+			 * If the RTT exceeds the RTO, the stream never gets an
+			 * RTT sample. Use the RTT that the failure detector has
 			 * measured.
 			 */
 			rgn->rtx.srtt_ns = max(rgn->rtx.srtt_ns,

@@ -12,7 +12,7 @@ struct gpe_ctx;
 
 void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn);
-/* Retransmit unacknowledged items at once after a path failover to @ranks. */
+/* After a path failover to @ranks, start loss recovery without delay. */
 void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks);
 
 #endif /* GPE_STREAM_ACK_H */

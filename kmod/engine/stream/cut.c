@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Flush of the streams of a closing epoch: reports what this node holds for its
- * promise, applies the proposed cut, and fetches missing items from their
- * holders. See the rule "Cut" in kmod/docs/protocol.rst.
+ * Flush of the streams of a closing epoch: reports in this node's Paxos promise
+ * which items it holds, applies the proposed cut (the last item of each
+ * stream), and fetches missing items from their holders. See the rule "Cut" in
+ * kmod/docs/protocol.rst.
  */
 #include "stream/cut.h"
 #include "base/epoch.h"
@@ -13,7 +14,7 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* Return the highest log index of an in-order marker, dispatched or not. */
+/* Return the highest log index in a flush marker received in order on @s. */
 static u64 gpe_highest_marker(struct gpe_stream *s)
 {
 	struct gpe_msg *msg = gpe_msg_at(s, s->next);
@@ -29,10 +30,10 @@ static u64 gpe_highest_marker(struct gpe_stream *s)
 }
 
 /*
- * Return true if a promise needs an entry for @s. No entry means that all
- * received items are known to be stable and that no marker has arrived in this
- * epoch. Markers are reported even if no stage waits for them, because this
- * node may be behind in the log.
+ * Return true if this node's Paxos promise needs an entry for @s. No entry
+ * means that all received items are known to have reached all nodes and that no
+ * flush marker has arrived in this epoch. Markers are reported even if no local
+ * view waits for them, because this node may be behind in the directory log.
  */
 static bool gpe_must_report(struct gpe_stream *s)
 {
@@ -50,7 +51,7 @@ static struct gpe_cut gpe_report_entry(const struct gpe_ctx *ctx,
 	return cut;
 }
 
-/* Append entries for the early messages of a stream; return the new count. */
+/* Add an entry per message delivered ahead of a gap; return the new count. */
 static u32 gpe_report_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u32 rank, struct gpe_cut *cut, u32 n, u32 max)
 {
@@ -104,8 +105,9 @@ static void gpe_early_free(struct gpe_ctx *ctx)
 }
 
 /*
- * Store the cut's entries for early messages in this node's regions. They stay
- * sorted, for the binary search in gpe_cut_find_early().
+ * Store the cut's entries for messages delivered ahead of a gap (early
+ * messages), as far as this node is in their regions. They stay sorted, for the
+ * binary search in gpe_cut_find_early().
  */
 static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 {
@@ -159,7 +161,7 @@ const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 	return NULL;
 }
 
-/* Return true if the early message of @entry has been received completely. */
+/* Return true if all fragments of the message that @entry names are here. */
 static bool gpe_early_received(struct gpe_stream *s,
 			       const struct gpe_cut *entry)
 {
@@ -187,7 +189,7 @@ static bool gpe_early_complete(struct gpe_ctx *ctx)
 	return true;
 }
 
-/* Restart the repair requests at the first stream. */
+/* Restart the round of REPAIR requests at the region's first stream. */
 static void gpe_round_begin(struct gpe_region *rgn)
 {
 	rgn->fetch.done = GPE_SET_NONE;
@@ -196,9 +198,10 @@ static void gpe_round_begin(struct gpe_region *rgn)
 }
 
 /*
- * Cut all streams at their stable mark, the default for streams without an
- * entry. No survivor has reported such a stream, so each has exactly the items
- * up to the mark, which has not moved since the first promise. Items beyond the
+ * End all streams of @rgn at their stable mark (the last item that all nodes
+ * have), the default for streams without an entry in the cut. No surviving node
+ * has reported such a stream, so each node has exactly the items up to the
+ * mark, which has not moved since the first Paxos promise. Items beyond the
  * mark were fetched for another proposal.
  */
 static void gpe_cut_at_stable(struct gpe_region *rgn)
@@ -230,7 +233,8 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 		if (!rgn) {
 			/*
 			 * Nothing was received in this region. Create it with
-			 * all streams cut at 0; their entries override that.
+			 * all streams empty; the entries of the cut then set
+			 * where each one ends.
 			 */
 			rgn = gpe_region_get(ctx, cut[i].region, cut[i].dir);
 			if (!rgn)

@@ -13,27 +13,30 @@ struct gpe_region;
 struct gpe_ctx;
 
 /*
- * Describe this node's streams for a promise: one entry for each stream that is
- * not known to be stable or has had a marker in this epoch, and one for each
- * early message. Write up to @max entries and return the number needed.
+ * Describe this node's streams for a Paxos promise: one entry for each stream
+ * that has items which other nodes may lack or has had a flush marker in this
+ * epoch, and one for each message delivered ahead of a gap. Write up to @max
+ * entries and return the number needed.
  */
 u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max);
 /*
- * Apply a cut of @n entries, replacing that of an earlier proposal, and start
- * fetching missing items. Return 0 or -ENOMEM.
+ * Apply a proposed cut (the last item of each stream) of @n entries, replacing
+ * that of an earlier proposal, and start fetching missing items. Return 0 or
+ * -ENOMEM.
  */
 int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n);
-/* Return true if this node has all items of the cut. */
+/* Return true if this node has every item of the closing epoch's cut. */
 bool gpe_cut_complete(struct gpe_ctx *ctx);
-/* Discard the cut after promising another ballot. */
+/* Discard the proposed cut, after promising another Paxos ballot. */
 void gpe_cut_clear(struct gpe_ctx *ctx);
-/* Return the cut's entry for the early message that contains item @seq, or NULL. */
+/* Return the cut's gpe_cut.early entry that covers item @seq, or NULL. */
 const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
 					 const struct gpe_region *rgn, u32 rank,
 					 u64 seq);
 /*
- * Send REPAIR requests to the holders, a few ranges per stream and round.
- * Return false if the output is full; the next step resumes the round.
+ * Send REPAIR requests to the nodes that hold missing items of the cut, a few
+ * ranges per stream and round. Return false if the output is full; the next
+ * step resumes the round.
  */
 bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn);
 

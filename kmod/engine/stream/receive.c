@@ -28,7 +28,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return NULL;
 	}
-	/* Repairs in a closing epoch may use the backlog reserve. */
+	/* Items needed to finish a view change may exceed the backlog limit. */
 	msg = gpe_backlog_full(ctx, s->cut != U64_MAX) ?
 		      NULL :
 		      gpe_msg_new(ctx, it->type);
@@ -63,7 +63,7 @@ static struct gpe_msg *gpe_rx_new(struct gpe_ctx *ctx, struct gpe_stream *s,
 	return msg;
 }
 
-/* Store the ordering extension of the first fragment; false if out of memory. */
+/* Store the ordering data of the first fragment; false if out of memory. */
 static bool gpe_rx_ext(struct gpe_ctx *ctx, struct gpe_msg *msg,
 		       const struct gpe_item *it)
 {
@@ -185,9 +185,10 @@ bool gpe_rx_allowed(struct gpe_ctx *ctx, const struct gpe_pkt *pkt, bool repair)
 		return false;
 	}
 	/*
-	 * A revalidating node still accepts repairs: it is wedged and delivers
-	 * none of them yet. Packets that arrive before all groups have been
-	 * moved to the epoch are dropped, and recovered by retransmission.
+	 * A node that is confirming its epoch after a pause still accepts
+	 * repair packets: it is in a view change and delivers none of them yet.
+	 * Packets that arrive before all groups have been moved to the epoch
+	 * are dropped, and recovered by retransmission.
 	 */
 	if ((ctx->revalidating && !repair) || ctx->opening.active ||
 	    (ctx->state == GPE_ST_NORMAL) == repair) {
@@ -213,11 +214,11 @@ struct gpe_region *gpe_rx_region(struct gpe_ctx *ctx, const struct gpe_pkt *pkt,
 	return rgn;
 }
 
-/* Apply the stable mark that the sender of @s has announced. */
+/* Record that all nodes have @s up to item @stable, as its sender reports. */
 static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			  struct gpe_stream *s, u64 stable)
 {
-	/* An item that this node lacks cannot be stable. */
+	/* The stable mark cannot include an item that this node lacks. */
 	if (stable > s->cum)
 		stable = s->cum;
 	if (stable > s->stable) {
@@ -244,9 +245,9 @@ static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Queue complete messages of order none for dispatch even though earlier items
- * are missing. They have no ordering constraint, so this avoids head-of-line
- * blocking.
+ * Queue complete unordered (GPE_NONE) messages for dispatch even though earlier
+ * items are missing. They have no ordering constraint, so this avoids
+ * head-of-line blocking.
  */
 static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 			 const struct gpe_pkt_data *d)

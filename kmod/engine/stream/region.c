@@ -13,9 +13,13 @@
  *	sequenced ----> sent ----> acknowledged by all = stable ----> idle
  *	  send window    cwnd                            STATUS until acknowledged
  *
- * The retransmission timer follows RFC 6298, with Karn's algorithm. Congestion
- * control follows RFC 5681, but with a high minimum window, because random loss
- * is as common here as congestion.
+ * Timer and congestion control are simpler than TCP's (RFC 6298, RFC 5681). The
+ * RTO is about three times the smoothed RTT, without a variance term, with
+ * Karn's algorithm and exponential backoff. The cwnd grows by the number of
+ * items acknowledged until the first loss, and then by 1 + acked / 8 whenever
+ * the stable mark advances. A NACK shrinks it by a quarter, a timeout not at
+ * all. Its minimum is high, because random loss is as common here as
+ * congestion.
  */
 #include "stream/region.h"
 #include "base/epoch.h"
@@ -226,7 +230,9 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u32 i;
 
 	gpe_timer_cancel(ctx, &rgn->timer);
-	/* Detach waiting stages; the end of the epoch completes them. */
+	/*
+	 * Unlink the waiting views (stages); the epoch change completes them.
+	 */
 	while (!list_empty(&rgn->closing))
 		list_del_init(rgn->closing.next);
 	while (!list_empty(&rgn->waits))

@@ -19,16 +19,17 @@
  * @stable: stable mark: every node of the region has all items up to this one.
  *	The sender derives it from ACKs and announces it to the receivers
  * @top: highest sequence number known to exist
- * @marked_index: highest log index of a dispatched marker
- * @stable_index: highest log index of a stable marker
- * @unordered: dispatched total messages without an order record, in sequence
+ * @marked_index: highest directory log index in a dispatched flush marker
+ * @stable_index: highest directory log index in a stable flush marker
+ * @unordered: dispatched totally ordered messages that the sequencer has not
+ *	ordered yet, in sequence
  * @n_to_order: sequencer: how many of those still need an order record
- * @to_order_safe: one of the @n_to_order messages is safe
+ * @to_order_safe: one of the @n_to_order messages has level GPE_SAFE
  * @n_early: messages dispatched out of sequence that are still beyond @next
  * @cut: last item that belongs to the closing epoch; U64_MAX while it is open
  * @holder: closing epoch: rank of a node that has all items up to @cut
  * @ack_due: send an ACK now
- * @deferred: the next item waits for a log entry or for memory
+ * @deferred: the next item waits for a directory log entry or for memory
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
  */
@@ -47,7 +48,7 @@ struct gpe_stream {
 	u32 n_early;
 	u64 cut;
 	u8 holder;
-	/* remote senders only */
+	/* The rest is used only for the streams of other nodes. */
 	bool ack_due;
 	bool deferred;
 	u32 unacked;
@@ -63,7 +64,8 @@ struct gpe_stream {
  * @nack_high: highest item that the receiver has NACKed
  * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
  *	retransmission
- * @backoff: consecutive retransmissions that have improved neither of the two
+ * @backoff: consecutive retransmissions that have neither advanced @cum nor
+ *	reduced the missing items
  * @rtx_at: earliest time for retransmitting an item again
  * @rtx: retransmission queue, @n_rtx ranges. In a closing epoch a range may be
  *	of any stream; @rtx.origin is the rank of its sender
@@ -86,7 +88,7 @@ struct gpe_peerack {
 };
 
 /**
- * enum gpe_region_pending - events of a region for group/
+ * enum gpe_region_pending - events that a region raises for the group layer
  * @GPE_PENDING_ITEMS: the streams in gpe_region.ready have items to dispatch
  * @GPE_PENDING_STABLE: the stable mark of a stream has advanced
  * @GPE_PENDING_WINDOW: the send window has opened
@@ -102,21 +104,21 @@ enum gpe_region_pending {
 
 /* Batching of new messages; owned by send.c. */
 struct gpe_cork {
-	u64 push_seq;		/* items up to this one bypass the cork */
-	u64 expires;		/* cork timeout, U64_MAX: not corked */
+	u64 push_seq; /* items up to this one are sent without delay */
+	u64 expires;		/* when delayed items are sent; U64_MAX: none */
 	u64 last_ns;		/* when the last message was queued */
 	u32 burst;		/* recent sends; reset by a received message */
 };
 
-/* Rounds of REPAIR requests in a closing epoch; owned by cut.c. */
+/* State for fetching missing items during a view change; owned by cut.c. */
 struct gpe_fetch {
 	u64 next_at;		/* start of the next round, U64_MAX: none */
 	struct gpe_set done;	/* streams already handled in this round */
-	u32 n_early;		/* early messages handled in this round */
+	u32 n_early; /* entries of gpe_ctx.early done in this round */
 	u64 wait_ns;		/* longest reply timeout, 0: nothing missing */
 };
 
-/* RTT estimate and retransmission timer (RFC 6298); owned by ack.c. */
+/* Smoothed RTT and retransmission timer of a stream; owned by ack.c. */
 struct gpe_rtx_timer {
 	u64 srtt_ns;		/* smoothed RTT, 0: no sample yet */
 	u64 rto_ns;
@@ -137,15 +139,19 @@ struct gpe_rtx_timer {
  * @ack: per node in @mask, its acknowledgement state for this node's stream
  * @pending: enum gpe_region_pending
  * @ready: ranks whose streams have in-order items to dispatch
- * @early: complete messages of order none behind a gap, linked by gpe_msg.q
+ * @early: complete unordered (GPE_NONE) messages behind a gap, linked by
+ *	gpe_msg.q
  * @recs: unapplied items of the total order, in sequence: the sequencer's order
- *	records, and its own total messages, which need no record
+ *	records, and its own totally ordered messages, which need no record
  * @rec_pos: offset of the next entry in the first record of @recs
  * @rec_left: messages that this entry has yet to order, 0: not started
  * @rec_done: sequence number of the last fully applied order record
- * @waits: stages that wait for an order record or for stability
- * @mark_index: log index for the next marker in this node's stream
- * @closing: closing stages that wait for markers of this region, by log index
+ * @waits: hold-back queues (stages) that wait for an order record, or for a
+ *	message to reach all nodes
+ * @mark_index: directory log index for the next flush marker in this node's
+ *	stream
+ * @closing: stages of ending views that wait for flush markers in this region,
+ *	sorted by log index
  */
 struct gpe_region {
 	struct rb_node rb;
@@ -164,7 +170,7 @@ struct gpe_region {
 	struct gpe_stream *own;	/* this node's entry in @stream */
 	struct gpe_peerack *ack;
 
-	/* total order and markers: used by group/ only */
+	/* total order and flush markers: used by group/ only */
 	struct list_head recs;
 	u32 rec_pos;
 	u32 rec_left;
@@ -178,12 +184,13 @@ struct gpe_region {
 	/* transmit state of this node's stream */
 	u64 tx_next;		/* first item not yet sent */
 	struct gpe_cork cork;
-	u32 inflight_data;	/* sequenced items that are not stable */
+	u32 inflight_data;	/* message fragments not yet ACKed by all */
 	u32 inflight_ctl;
 	u32 cwnd;		/* congestion window, items */
-	u64 recover;		/* losses before this item leave @cwnd alone */
+	/* No cwnd cut for losses before this item; 0: slow start. */
+	u64 recover;
 	struct gpe_rtx_timer rtx;
-	struct gpe_set status_to; /* ranks that need a STATUS */
+	struct gpe_set status_to; /* nodes that need a STATUS packet */
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
 };
@@ -220,12 +227,12 @@ struct gpe_region *gpe_region_find(struct gpe_ctx *ctx, struct gpe_set mask,
 				   bool dir);
 /* Return true if the send window admits @n more data items, or control items. */
 bool gpe_region_has_window(const struct gpe_region *rgn, u32 n, bool ctl);
-/* ACK @s at once: a view change or a safe message waits for its stability. */
+/* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */
 void gpe_region_quickack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s);
 /* Free all regions at the end of their epoch. */
 void gpe_region_free_all(struct gpe_ctx *ctx);
-/* Raise the events @flags (enum gpe_region_pending) for group/. */
+/* Raise @flags (enum gpe_region_pending) for gpe_dispatch_poll(). */
 void gpe_region_set_pending(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    u8 flags);
 /* Queue @rgn for gpe_region_output(): it has packets to send. */
@@ -235,8 +242,9 @@ void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Return the mask of the active paths to @ranks. */
 u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks);
 /*
- * Return the retransmission timeout without backoff, in ns: three RTTs, falling
- * to little more than one RTT on slow networks.
+ * Return the retransmission timeout without backoff, in ns: three smoothed RTTs
+ * plus the ACK delay, within GPE_RTO_MIN_NS and GPE_RTO_MAX_NS, but at least
+ * 1.25 RTTs plus the ACK delay.
  */
 u64 gpe_rto_base(const struct gpe_region *rgn);
 

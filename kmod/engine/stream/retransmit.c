@@ -74,9 +74,9 @@ static u64 gpe_nack_sum(const struct gpe_pkt_ack *ack)
 
 /*
  * Return true if items that were already retransmitted may be retransmitted
- * again. That takes at least one RTT, with exponential backoff while
- * retransmissions have no effect: a PMTU black hole drops all large datagrams
- * until it is detected.
+ * again. Retransmissions of an item are at least one RTT apart, with
+ * exponential backoff while retransmissions have no effect: a PMTU black hole
+ * drops all large datagrams until it is detected.
  */
 static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 			    struct gpe_peerack *pa,
@@ -100,7 +100,7 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 	return true;
 }
 
-/* Reduce the congestion window, once per window of data (RFC 6582). */
+/* Shrink the congestion window by a quarter, once per window of data. */
 static void gpe_cwnd_reduce(struct gpe_region *rgn, u64 lost)
 {
 	if (lost < rgn->recover)

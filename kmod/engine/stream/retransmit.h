@@ -17,7 +17,8 @@ struct gpe_stream;
  * gpe_region.ack_at to that time.
  *
  * A gap may be caused by reordering, as on multipath networks, so it is NACKed
- * only after it has lasted for GPE_REORDER_NS (RFC 8985, section 6.2).
+ * only after it has lasted for GPE_REORDER_NS (a fixed form of the reordering
+ * window of RFC 8985).
  */
 bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_stream *s);

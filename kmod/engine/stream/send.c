@@ -12,9 +12,9 @@
 
 /*
  * Update the burst estimate that gpe_tx_cork() uses. A pause does not end a
- * burst but decays it by one per GPE_BURST_NS. Otherwise a sender that is
- * descheduled while its last batch is delivered, as on a machine with few CPUs,
- * would start each batch with GPE_BURST single-message datagrams.
+ * burst but lowers the estimate by one per GPE_BURST_NS. Otherwise a sender
+ * that is descheduled while its last batch is delivered, as on a machine with
+ * few CPUs, would start each batch with GPE_BURST single-message datagrams.
  */
 static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				const struct gpe_msg *msg)
@@ -35,11 +35,12 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 /*
  * Return true if new messages should be delayed so that several share a
- * datagram. That is so in a burst, which is too fast to be request-response
- * traffic, and when enough items are in flight to trigger an immediate ACK,
- * which then uncorks the stream (Nagle's algorithm, RFC 896).
+ * datagram. They are delayed (corked) in a burst, which is too fast to be
+ * request-response traffic, and when enough items are in flight to trigger an
+ * immediate ACK, which then uncorks the stream (compare Nagle's algorithm, RFC
+ * 896).
  *
- * A control item flushes the stream, since views and ordering wait for it.
+ * A control item uncorks the stream, since views and ordering wait for it.
  * Large messages are corked too, so that their datagrams can share a GSO
  * packet.
  */
@@ -283,7 +284,7 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 void gpe_region_output(struct gpe_ctx *ctx)
 {
-	/* Keep the work queued while the node revalidates or opens its epoch. */
+	/* Send nothing while the epoch is unconfirmed or still being opened. */
 	if (ctx->state == GPE_ST_NORMAL && !gpe_data_enabled(ctx))
 		return;
 	while (!list_empty(&ctx->regions.work)) {

@@ -95,7 +95,9 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		urgent = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
-	/* Announce the stable mark: remote views or safe messages wait for it. */
+	/*
+	 * Send STATUS now: other nodes wait to learn that all have these items.
+	 */
 	if (urgent && own && rgn->n > 1) {
 		rgn->status_to = gpe_others(rgn);
 		gpe_region_schedule(ctx, rgn);

@@ -76,7 +76,7 @@ struct gpe_msg *gpe_stream_next(struct gpe_stream *s, struct gpe_msg *done);
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s);
 
-/* Release the messages that are both stable and dispatched. */
+/* Release the messages that all nodes have and that were dispatched here. */
 static inline void gpe_stream_trim(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				   struct gpe_stream *s)
 {

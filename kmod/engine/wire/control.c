@@ -2,8 +2,8 @@
 /*
  * Encoding and validation of control packets. Input from the network is
  * untrusted. Other files rely on the checks here: ranks are below
- * GPE_NODES_MAX, epochs are below GPE_EPOCH_LIMIT, and a part lies within its
- * blob.
+ * GPE_NODES_MAX, epochs are below GPE_EPOCH_LIMIT, and each part of a
+ * multi-packet Paxos payload (blob) lies within that payload.
  */
 #include "wire/control.h"
 #include "base/epoch.h"
@@ -133,7 +133,7 @@ u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 	return GPE_BALLOT_LEN + v->len;
 }
 
-/* Return true if the part is aligned, within its blob, and of the right length. */
+/* Return true if @v carries a valid part of a multi-packet Paxos payload. */
 static bool gpe_part_ok(const struct gpe_pkt_ballot *v)
 {
 	if (!v->total || v->total > GPE_BLOB_MAX || v->off >= v->total ||
@@ -208,7 +208,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return GPE_MALFORMED;
 	if (v->parts && pkt->type != GPE_PK_GET)
 		return GPE_MALFORMED;
-	/* Only a decision can be requested without knowing its ballot. */
+	/* Only a Paxos decision can be requested without its ballot number. */
 	if (!v->ballot.id && v->kind != GPE_BK_DECISION)
 		return GPE_MALFORMED;
 	return 0;

@@ -21,7 +21,7 @@ bool gpe_host_ok(const char *host);
 #define GPE_VOTES_MAX		16
 #define GPE_EXPECTED_MAX	1024
 #define GPE_PROBE_LEN GPE_LEN(probe)
-/* PROBE flag, in the padding length field: requests GPE_HBF_LEASE_GRANT. */
+/* Flag in gpe_w_probe.pad: the sequencer requests a lease grant. */
 #define GPE_PROBE_LEASE_REQ 0x1000000
 
 /*
@@ -31,10 +31,10 @@ bool gpe_host_ok(const char *host);
 int gpe_control_decode(const u8 *p, u32 len, struct gpe_pkt *pkt);
 /* The encoders write a body at @p and return its length. */
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb);
-/* The reply echoes @nonce, which is not 0. @pad may include GPE_PROBE_LEASE_REQ. */
+/* Encode a probe with a nonzero @nonce; @pad may have GPE_PROBE_LEASE_REQ. */
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
 u32 gpe_control_refuse(u8 *p, u8 reason);
-/* @p must have space for GPE_HDR_MAX - GPE_WIRE_HDR bytes. */
+/* Encode a Paxos message into up to GPE_HDR_MAX - GPE_WIRE_HDR bytes. */
 u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v);
 
 #endif /* GPE_WIRE_CONTROL_H */

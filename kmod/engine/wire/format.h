@@ -66,10 +66,10 @@ struct gpe_w_hb {
 
 struct gpe_w_probe {
 	__be64 nonce;
-	__be32 pad;		/* and GPE_PROBE_LEASE_REQ */
+	__be32 pad;		/* padding bytes | GPE_PROBE_LEASE_REQ */
 } __packed;
 
-/* Paxos messages, PREPARE to PART. */
+/* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */
 struct gpe_w_ballot {
 	__be64 closing;
 	__be64 nr;
@@ -94,9 +94,11 @@ struct gpe_w_range {
 /* Body of stream packets. Item headers (DATA) or NACK ranges (ACK) follow. */
 struct gpe_w_stream {
 	struct gpe_w_set region;
-	__be64 seq;		/* first item; ACK, STATUS: last item */
-	__be64 upto;		/* stable mark; REPAIR: last item requested */
-	u8 nr;			/* origin's rank; ACK, STATUS: range count */
+	__be64 seq; /* DATA, REPAIR: first item; ACK, STATUS: last */
+	/* Last item that all nodes have; REPAIR: last item requested. */
+	__be64 upto;
+	/* Rank of the stream's sender; ACK, STATUS: number of NACK ranges. */
+	u8 nr;
 	u8 flags;
 	u8 items;		/* DATA only, else 0 */
 	u8 zero;
@@ -141,7 +143,7 @@ struct gpe_w_lossy {
  */
 struct gpe_w_msg {
 	u8 type;
-	u8 level;		/* and flags */
+	u8 level; /* enum gpe_level | GPE_MSG_* | GPE_LEVEL_FRAG */
 	__be16 ext_len;
 	__be32 len;
 	__be64 grp_id;
@@ -160,7 +162,7 @@ struct gpe_w_frag {
 	__be32 len;
 } __packed;
 
-/* Ordering extension; truncated before @rec or @ranks if those are not needed. */
+/* Ordering data of a message; may end before @rec or before @ranks. */
 struct gpe_w_ext {
 	__be64 lamport;
 	__be64 rec;
@@ -168,7 +170,7 @@ struct gpe_w_ext {
 	u8 vec[];
 } __packed;
 
-/* Control item. The content of MARK is a __be64; the other contents are below. */
+/* Header of a control item. GPE_IT_MARK has a __be64 as its content. */
 struct gpe_w_ctl {
 	u8 type;
 	u8 zero;
@@ -177,7 +179,7 @@ struct gpe_w_ctl {
 	u8 content[];
 } __packed;
 
-/* An order record is a list of these: the next @n messages come from @rank. */
+/* Entry of an order record: the next @n messages come from node @rank. */
 struct gpe_w_order {
 	u8 rank;
 	__be16 n;
@@ -215,8 +217,8 @@ struct gpe_w_position {
 } __packed;
 
 /*
- * Followed by struct gpe_w_position (GPE_OP_XFER) or a uid (GPE_OP_PERM), the
- * group name, an identity, and the supplementary gids.
+ * Directory request. Followed by struct gpe_w_position (GPE_OP_XFER) or a uid
+ * (GPE_OP_PERM), the group name, an identity, and the supplementary gids.
  */
 struct gpe_w_request {
 	u8 op;
@@ -234,7 +236,10 @@ struct gpe_w_reject {
 	__be32 reason;
 } __packed;
 
-/* Followed by properties and name (if named), @n port ranges, identities. */
+/*
+ * Directory log entry. Followed by properties and group name (if @name_len is
+ * not 0), @n port ranges, and identities.
+ */
 struct gpe_w_log {
 	u8 op;
 	u8 name_len;
@@ -251,7 +256,7 @@ struct gpe_w_port_range {
 	__be16 reason;
 } __packed;
 
-/* ---- blobs; the directory snapshot is in directory/snapshot.c ---- */
+/* ---- Paxos payloads; see also directory/snapshot.c ---- */
 
 struct gpe_w_cut {
 	struct gpe_w_set region;
@@ -270,7 +275,7 @@ struct gpe_w_epoch_node {
 	__be16 zero;
 } __packed;
 
-/* Paxos value; followed by the entries of the cut. */
+/* Paxos value; @nodes is followed by @n_cut struct gpe_w_cut. */
 struct gpe_w_value {
 	__be64 closing;
 	__be64 epoch;
@@ -284,7 +289,7 @@ struct gpe_w_value {
 	struct gpe_w_epoch_node nodes[];
 } __packed;
 
-/* Followed by @n_cut cut entries, then the previously accepted value. */
+/* Paxos promise; followed by @n_cut gpe_w_cut, then any accepted value. */
 struct gpe_w_promise {
 	__be64 epoch;
 	__be64 max_epoch;

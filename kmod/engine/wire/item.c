@@ -214,8 +214,9 @@ bool gpe_props_ok(const struct gpe_w_props *w)
 }
 
 /*
- * Return true if @reason is valid for @op. A node's departure never is: each
- * node derives that from the new epoch.
+ * Return true if @reason is valid for @op. GPE_REASON_NODE_DOWN and
+ * GPE_REASON_NODE_LEFT are never sent: each node derives them from the new
+ * epoch.
  */
 static bool gpe_reason_ok(u8 op, u16 reason)
 {
@@ -237,7 +238,7 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 	       reason == GPE_REASON_EXIT;
 }
 
-/* Return true for a roll call or its reply: the opcode, then only zero bytes. */
+/* Return true if @p is GPE_OP_ROLLCALL followed by zero bytes only. */
 static bool gpe_is_rollcall(const u8 *p, u32 len)
 {
 	while (--len)

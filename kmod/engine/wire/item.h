@@ -9,7 +9,7 @@
 struct gpe_epoch;
 struct gpe_pkt;
 
-/* Kinds of CREDIT entries. HELD is an update that includes an unused grant. */
+/* Kinds of CREDIT entries; HELD is an update with an unused credit grant. */
 enum { GPE_CREDIT_UPDATE, GPE_CREDIT_REQUEST, GPE_CREDIT_HELD };
 
 #define GPE_CREDIT_LEN	GPE_LEN(credit)
@@ -27,7 +27,7 @@ enum { GPE_CREDIT_UPDATE, GPE_CREDIT_REQUEST, GPE_CREDIT_HELD };
  * @port: the member, on the node that sends the request
  * @props: join, connect: requested properties. GPE_OP_PERM: owner and mode
  * @cred: join, connect, GPE_OP_PERM: credentials of the process
- * @uid: GPE_OP_PERM: user of that process
+ * @uid: GPE_OP_PERM: uid of that process
  * @saved_pos: GPE_OP_XFER: position of the member's saved state
  * @name: the group
  * @ident: join, connect: the process, encoded by gpe_ident_encode()
@@ -59,13 +59,13 @@ enum gpe_dir_op {
 	GPE_OP_XFER,		/* state transfers start */
 	GPE_OP_XFER_END,	/* state transfer done, or state lost */
 	GPE_OP_PERM,		/* change of owner or mode */
-	GPE_OP_ROLLCALL,	/* roll call or its reply; has no group */
+	GPE_OP_ROLLCALL, /* coordinator polls all nodes, or their reply */
 };
 
 /* Reason codes of GPE_OP_XFER_END: the member has, lacks or discards the state. */
 enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
 
-/* The first GPE_OPS operations are batched. */
+/* The coordinator batches joins, connects and leaves: the first three ops. */
 #define GPE_OPS		3
 
 /* Return true if @op adds members or clients. */
@@ -87,7 +87,7 @@ static inline bool gpe_op_enters(u8 op)
 #define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 3))
 #define GPE_PERM_MASK(reason) ((reason) & GPE_PERM_ALL)
 
-/* Rank of a cancelled port range. */
+/* Value of gpe_port_range.rank that marks the range as cancelled. */
 #define GPE_NO_RANK	0xff
 
 /* gpe_port_range.reason in GPE_OP_XFER: enum gpe_xfer_kind and a donor flag. */
@@ -100,7 +100,8 @@ static inline bool gpe_op_enters(u8 op)
  * @port: the first port
  * @reason: see GPE_REASON(), GPE_XFER_REASON() and GPE_PERM_REASON(). For join
  *	and connect, the high byte is used by gpe_log_ident()
- * @rank: their node in the log's epoch; GPE_NO_RANK: the range is cancelled
+ * @rank: rank of their node in the current epoch; GPE_NO_RANK: the range is
+ *	cancelled
  * @extra: number of members after the first
  */
 struct gpe_port_range {
@@ -122,7 +123,8 @@ struct gpe_port_range {
  * @range: the members. GPE_OP_XFER: pairs of recipient and donor; without a
  *	donor the recipient is repeated
  * @ident_len: bytes in @ident
- * @ident: join, connect: concatenated identities. GPE_OP_XFER: the token
+ * @ident: join, connect: concatenated identities. GPE_OP_XFER:
+ *	gpe_xfer_rec.token
  */
 struct gpe_log_entry {
 	u8 op;
@@ -158,8 +160,8 @@ bool gpe_props_ok(const struct gpe_w_props *w);
 void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w);
 void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w);
 /*
- * Return true if a log entry is well formed. Consistency with the directory is
- * checked when the entry is applied.
+ * Return true if a directory log entry is well formed. Consistency with the
+ * directory is checked when the entry is applied.
  */
 bool gpe_log_check(const u8 *p, u32 len);
 /* Encoders return the bytes written. Decoders require validated input. */

@@ -15,7 +15,7 @@
 #define GPE_FLAG_REPAIR	2
 #define GPE_ITEM_DST 4
 #define GPE_LEVEL_FRAG	0x80
-/* The other bits are GPE_MSG_FLAGS. */
+/* Order level in gpe_w_msg.level; the other bits are flags. */
 #define GPE_LEVEL	0x07
 /* Length of the ordering extension up to and including each field. */
 #define GPE_EXT_LAMPORT	offsetof(struct gpe_w_ext, rec)
@@ -78,8 +78,9 @@ static bool gpe_ordered_level(u8 type, u8 level)
 }
 
 /*
- * Return the length of the ordering extension. Only the first fragment needs
- * it, but all carry it: datagrams of equal size can be sent as one GSO packet.
+ * Return the length of the ordering extension (struct gpe_w_ext). Only the
+ * first fragment needs it, but all carry it: datagrams of equal size can be
+ * sent as one GSO packet.
  */
 static u32 gpe_ext_len(const struct gpe_msg *msg)
 {

@@ -43,7 +43,7 @@ enum gpe_pkt_type {
 	GPE_PK_DATA,		/* DATA to REPAIR: streams */
 	GPE_PK_ACK,
 	GPE_PK_STATUS,
-	GPE_PK_REPAIR,		/* requests items of a closing epoch */
+	GPE_PK_REPAIR,		/* requests items during a view change */
 	GPE_PK_CREDIT,
 	GPE_PK_LOSSY,		/* best-effort message */
 	GPE_PK_N
@@ -54,7 +54,7 @@ struct gpe_item {
 	u8 type;
 	u8 level;
 	u8 flags;		/* gpe_msg.flags */
-	u8 rpc;			/* with GPE_MSG_RPC: enum gpe_rpc_kind */
+	u8 rpc;			/* enum gpe_rpc_kind, if GPE_MSG_RPC is set */
 	u8 inl_len;
 	u16 idx;
 	u16 n_frags;
@@ -65,8 +65,8 @@ struct gpe_item {
 	struct gpe_vid vid;
 	u32 port;
 	u32 dst_port;
-	u32 query_id;		/* with GPE_MSG_RPC */
-	u32 off;		/* of the payload in the packet's buffer */
+	u32 query_id;		/* valid if GPE_MSG_RPC is set */
+	u32 off;		/* payload offset in the packet's buffer */
 	const u8 *inl;
 	u64 lamport;
 	u64 rec;		/* gpe_msg.dep_rec */
@@ -79,7 +79,7 @@ struct gpe_pkt_data {
 	u64 base;		/* sequence number of the first item */
 	u64 stable;
 	bool dir;
-	bool repair;		/* closing epoch: retransmitted by a holder */
+	bool repair;		/* sent in reply to GPE_PK_REPAIR */
 	u8 origin;		/* rank of the stream's sender */
 	u8 n;
 	struct gpe_item item[GPE_ITEMS_MAX];
@@ -90,7 +90,7 @@ struct gpe_range {
 	u64 to;
 };
 
-/* ACK, about the destination's stream, or STATUS, about the source's stream. */
+/* Body of ACK (sent by a stream's receiver) or STATUS (by its sender). */
 struct gpe_pkt_ack {
 	struct gpe_set region;
 	bool dir;
@@ -115,11 +115,19 @@ struct gpe_pkt_credit {
 	u8 n;
 	struct {
 		u64 grp_id;
-		u64 since_index; /* both nodes are in the group since then */
-		u64 limit;	/* cumulative limit; REQUEST: total sent */
-		u32 serial;	/* of the latest request */
-		u32 need; /* REQUEST: blocked message; else slow consumer flag */
-		u8 kind;	/* GPE_CREDIT_UPDATE, ASK or HELD */
+		/*
+		 * Directory log index since which both nodes are in the group.
+		 */
+		u64 since_index;
+		/* Cumulative credit limit; in a request: total sent. */
+		u64 limit;
+		u32 serial;	/* number of the latest credit request */
+		/*
+		 * In a request: cost of the blocked message; else slow consumer
+		 * flag.
+		 */
+		u32 need;
+		u8 kind;	/* GPE_CREDIT_UPDATE, _REQUEST or _HELD */
 	} c[GPE_CREDITS_MAX];
 };
 
@@ -150,12 +158,12 @@ struct gpe_lossy {
 #define GPE_LOSSY_LEN	GPE_LEN(lossy)
 
 enum gpe_hb_flags {
-	GPE_HBF_QUORATE = 1,	/* reaches a quorum of its epoch */
-	GPE_HBF_LEFT_CLUSTER = 2, /* has accepted a new formation */
+	GPE_HBF_QUORATE = 1,	/* the sender reaches a quorum of its epoch */
+	GPE_HBF_LEFT_CLUSTER = 2, /* the sender voted to found a new cluster */
 	GPE_HBF_LEASE_GRANT =
-		4,		/* grants the lease that was requested */
+		4,		/* grants the requested sequencer lease */
 	GPE_HBF_DATA_PAUSED =
-		8,		/* state normal, but accepts no data */
+		8,		/* the sender accepts no stream data now */
 	GPE_HBF_ALL = 15,
 };
 
@@ -166,12 +174,12 @@ enum gpe_refuse {
 /* Body of a heartbeat; PROBE and REFUSE use some of the fields. */
 struct gpe_pkt_hb {
 	u64 max_epoch;
-	u64 nonce;		/* of the probe being acknowledged, or 0 */
+	u64 nonce;		/* nonce of the probe replied to, or 0 */
 	u32 votes;
 	u32 expected;
-	u32 view_votes;		/* votes of all nodes in its node view */
-	u32 lag_ms;		/* sender's lag; extends its timeout */
-	u32 response_ms;	/* sender's worst response time */
+	u32 view_votes;		/* total votes of the sender's node view */
+	u32 lag_ms;		/* sender's recent scheduling delay */
+	u32 response_ms;	/* largest RTO of the sender's paths */
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* sender's rank in its epoch */
 	u8 flags;
@@ -196,33 +204,39 @@ struct gpe_ballot {
 enum gpe_blob_kind {
 	GPE_BK_NONE,
 	GPE_BK_PROMISE,
-	GPE_BK_VALUE,		/* of a proposal */
+	GPE_BK_VALUE,		/* a proposed Paxos value */
 	GPE_BK_DECISION,
 	GPE_BK_DIR,
 	GPE_BK_N
 };
 
-/* Size of a part; with both headers it fits into GPE_HDR_MAX. */
+/* Bytes of a Paxos payload per packet; with headers it fits GPE_HDR_MAX. */
 #define GPE_BLOB_PART 928
 
 enum gpe_view_flags {
-	GPE_VF_NAK = 1,		/* PROMISE: NACK; @nonce is the promised ballot */
-	GPE_VF_DONE = 2,	/* READY: flush done; else @nonce is progress */
-	GPE_VF_GONE = 4,	/* PART: epoch and requester are both unknown */
+	/* In PROMISE: refusal; @nonce is the ballot already promised. */
+	GPE_VF_NAK = 1,
+	/*
+	 * In READY: the sender has all items of the cut; else @nonce shows
+	 * progress.
+	 */
+	GPE_VF_DONE = 2,
+	/* In PART: the sender knows neither the epoch nor the requester. */
+	GPE_VF_GONE = 4,
 };
 
-/* Body of the Paxos messages, PREPARE to PART. */
+/* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */
 struct gpe_pkt_ballot {
-	u64 closing;		/* the closing epoch, 0: a formation */
+	u64 closing;		/* the epoch that ends; 0: founding a cluster */
 	struct gpe_ballot ballot;
 	u8 kind;		/* enum gpe_blob_kind */
 	u8 flags;
-	u8 parts;		/* GET: mask of parts, bit 0 is at @off */
-	u32 total;		/* bytes of the whole blob */
+	u8 parts; /* GET: parts requested; bit 0 is that at @off */
+	u32 total;		/* bytes of the whole Paxos payload */
 	u32 off;
 	u32 len;
 	u64 nonce;
-	const u8 *part;		/* in the packet's header part */
+	const u8 *part;		/* @len bytes of that payload, from @off */
 };
 
 struct gpe_pkt {
@@ -230,7 +244,7 @@ struct gpe_pkt {
 	u32 path;
 	u32 src;
 	u64 src_inc;
-	u64 dst_inc;		/* 0: any */
+	u64 dst_inc;		/* destination incarnation; 0: any */
 	u64 epoch;		/* sender's current epoch, 0: none */
 	u32 len;
 	void *buf;

@@ -129,7 +129,7 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 		for (j = 0; j < i; j++)
 			if (val->next.nodes[j].id == en->id)
 				return false;
-		/* Survivors keep their relative order, so old ranks ascend. */
+		/* Surviving nodes keep their order, so old ranks ascend. */
 		if (gpe_set_has(val->survivors, i) && i &&
 		    val->old_rank[i] <= val->old_rank[i - 1])
 			return false;
@@ -178,7 +178,7 @@ static bool gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	    val->n_cut > GPE_BLOB_MAX / GPE_CUT_LEN)
 		return false;
 	if (!gpe_set_subset(val->survivors, gpe_all(&val->next)) ||
-	    !gpe_set_dense(val->survivors)) /* newcomers come last */
+	    !gpe_set_dense(val->survivors)) /* new nodes come last */
 		return false;
 	if (val->closing ? gpe_set_empty(val->survivors) :
 			   !gpe_set_empty(val->survivors) || val->n_cut ||

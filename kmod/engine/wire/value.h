@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Paxos payloads: the value (next node view and cut of the closing epoch) and
- * the promise. The only allocation is for the cut of a decoded value.
+ * Paxos payloads: the value (the next node view, and the cut: where each stream
+ * of the closing epoch ends) and the promise. The only allocation is for the
+ * cut of a decoded value.
  */
 #ifndef GPE_WIRE_VALUE_H
 #define GPE_WIRE_VALUE_H
@@ -14,15 +15,15 @@
  * struct gpe_cut - cut entry: the part of a stream that belongs to its epoch
  * @region: the nodes of the region; with @dir it is the directory's region
  * @rank: the stream's sender, as a rank of the closing epoch
- * @holder: a survivor that has all the items
+ * @holder: rank of a surviving node that has all the items
  * @seq: last item
- * @marked_index: highest log index of a marker up to @seq
- * @early: the entry is for one early message beyond the stream's contiguous
- *	prefix, with items @first to @seq
+ * @marked_index: highest directory log index of a flush marker up to @seq
+ * @early: the entry is for one unordered message that was delivered beyond the
+ *	stream's contiguous prefix, with items @first to @seq
  *
  * In a promise, an entry describes what the acceptor holds of the stream. A
- * stream without an entry ends at its stable mark: all survivors have exactly
- * that much.
+ * stream without an entry ends at its stable mark, the last item that all nodes
+ * have acknowledged: every surviving node has exactly that much.
  */
 struct gpe_cut {
 	struct gpe_set region;
@@ -39,7 +40,7 @@ struct gpe_cut {
 
 /**
  * struct gpe_value - the value that Paxos decides: the next node view
- * @closing: the epoch that ends, 0: a formation
+ * @closing: the epoch that ends, 0 if the value founds a new cluster
  * @next: the new epoch; @next.self and the paths are not part of the value
  * @survivors: ranks of @next that were in the closing epoch
  * @old_rank: their ranks in the closing epoch
@@ -74,7 +75,8 @@ void gpe_cut_put(u8 *p, const struct gpe_cut *cut);
 bool gpe_cut_get(const u8 *p, struct gpe_cut *cut);
 /*
  * Compare cut entries: the directory's region sorts first, then by region and
- * sender. Within a stream, the contiguous prefix precedes the early messages.
+ * sender. Within a stream, the contiguous prefix precedes the messages that
+ * were delivered ahead of a gap.
  */
 int gpe_cut_cmp(const struct gpe_cut *a, const struct gpe_cut *b);
 /* Return the encoded size of @val. Above GPE_BLOB_MAX it cannot be sent. */
