@@ -13,20 +13,21 @@
 
 enum {
 	SIM_NODES = GPE_NODES_MAX,
-	SIM_NODES_TYPICAL = 7,	/* upper bound in 99 % of the seeds */
+	/* 99 % of the seeds have at most this many nodes. */
+	SIM_NODES_TYPICAL = 7,
 	SIM_GROUPS = 200,
-	SIM_NETWORKS = 3,	/* maximum; a node has one address in each */
-	SIM_SOCKS = 48,		/* maximum per node */
+	SIM_NETWORKS = 3, /* networks at most; one address per node in each */
+	SIM_SOCKS = 48,		/* maximum number of sockets per node */
 	SIM_MSGS = 1 << 16,
 	SIM_DSTS = 3,		/* destinations of a multi-destination send */
-	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive limit */
+	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive queue limit */
 	/* Mask of the order levels that applications draw from. */
 	SIM_LEVELS = (1 << GPE_LOSSY) - 1,
 };
 
 #define SIM_MS 1000000ULL
 #define SIM_S (1000 * SIM_MS)
-/* A quarter of the default, to get more view changes per simulated second. */
+/* Detection time: a quarter of the default, for more view changes per run. */
 #define SIM_DETECT_NS (300 * SIM_MS)
 
 struct sim_member;
@@ -39,7 +40,8 @@ struct sim_xfer {
 	bool waiting;		/* no donor is available */
 	bool creator;		/* created the group, which has no state yet */
 	bool lost;		/* dropped its state, no new request yet */
-	bool stale;		/* may still be named as donor of a dropped state */
+	/* Has dropped its state, but may still be chosen as donor. */
+	bool stale;
 	bool ever_synced;	/* has had a state at some time */
 	u64 saved_epoch;	/* epoch in which it got its state, or 0 */
 	u64 sum;		/* the state: a checksum of the messages read */
@@ -59,18 +61,20 @@ struct sim_sock {
 	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;
 	struct gpe_addr peer;	/* destination of unicasts */
-	struct gpe_addr dsts[SIM_DSTS]; /* @peer and its successors in rank */
+	/* @peer and the members that follow it. */
+	struct gpe_addr dsts[SIM_DSTS];
 	u32 n_dsts;
 	struct gpe_ev_submit submit;
 	u64 submit_id;
 	struct sim_xfer xfer;
-	u64 lossy_last[2][SIM_NODES]; /* per sender: last multicast, unicast */
+	/* Last best-effort multicast and unicast read from each node. */
+	u64 lossy_last[2][SIM_NODES];
 };
 
 /* A group on one node, with the records that are not read yet. */
 struct sim_group {
 	struct host_group base;
-	u64 unread;		/* cost of the messages in the log, bytes */
+	u64 unread;		/* flow control cost of the unread messages */
 	bool has_remote;	/* the view has members on other nodes */
 };
 
@@ -81,7 +85,7 @@ struct sim_group {
 struct sim_clock {
 	u64 at;
 	u64 value;
-	s32 ppm;	/* drift */
+	s32 ppm;	/* drift, parts per million */
 	s64 wall;	/* error of the wall clock, ns */
 };
 
@@ -90,7 +94,7 @@ struct sim_node {
 	u32 index;
 	u64 inc;
 	struct sim_clock clock;
-	u64 rng;		/* random state of the node's host and network */
+	u64 rng;		/* random state for this node and its links */
 	u64 tick_at;
 	u64 last_tick;		/* time of the last timer expiry */
 	u32 ticks;		/* consecutive expiries without time passing */
@@ -101,8 +105,8 @@ struct sim_node {
 	u64 paths;		/* mask of the paths that the engine knows */
 	u64 expired;		/* paths that the engine has asked to remove */
 	u64 clamped;		/* paths whose MTU the engine has clamped */
-	bool absent;		/* removed from the run by shrinking */
-	bool backlog;		/* the last step reached its limit of deliveries */
+	bool absent;		/* removed while minimising a failing run */
+	bool backlog;		/* the last step used up its work budget */
 	u32 starts;
 	u32 votes;
 	u32 work_rounds;
@@ -115,7 +119,7 @@ struct sim_node {
 	u64 last_ballots;
 	u32 last_n;
 	struct gpe_node_entry last_nodes[SIM_NODES];
-	u8 n_left[SIM_NODES];	/* per peer: exclusions and failed admissions */
+	u8 n_left[SIM_NODES];	/* per peer: times it left or failed to join */
 	struct sim_group *groups;
 	struct sim_sock *sock;
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
@@ -124,7 +128,7 @@ struct sim_node {
 	/* For check/lease.c: the epoch that others ended without this node, and when. */
 	u64 excluded_epoch;
 	u64 excluded_at;
-	/* For check/pause.c. */
+	/* For check/pause.c: when the node last ran. */
 	u64 ran_at;
 	u64 woke_at;		/* end of the last pause; 0 once revalidated */
 	u64 heard;
@@ -132,12 +136,12 @@ struct sim_node {
 
 /* One direction of the link between two nodes. */
 struct sim_link {
-	u16 loss;	/* per 1000, in addition to sim_mix.loss */
+	u16 loss;	/* loss per 1000, in addition to sim_mix.loss */
 	u32 mtu;	/* largest unfragmented datagram, bytes */
-	u32 pmtu;	/* larger fragments are silently dropped; 0: none */
-	u32 delay;	/* one way, ns */
+	u32 pmtu; /* larger IP fragments are silently dropped; 0: no limit */
+	u32 delay;	/* one-way delay, ns */
 	u32 drop_types;	/* mask of packet types with extra loss */
-	u32 drop_rate;	/* that loss, per 1000 */
+	u32 drop_rate;	/* loss per 1000 of the types in @drop_types */
 	u32 rate;	/* policer for DATA, bytes/s; 0: none */
 	u32 burst;	/* size of the policer's token bucket, bytes */
 	u64 full_at;	/* time at which that bucket is full again */
@@ -180,8 +184,8 @@ struct sim_mix {
 	u32 slow_consumer;
 	u32 send;
 	u32 unicast;
-	u32 defer;		/* a continuation step is deferred */
-	u32 defer_ms;		/* maximum of that delay in ms; not a probability */
+	u32 defer;		/* the step after gpe_out.more is delayed */
+	u32 defer_ms; /* longest @defer delay, ms; not a probability */
 	u32 level[GPE_LOSSY];	/* weights of the order levels */
 	u32 lossy;		/* a message is best effort */
 };
@@ -198,13 +202,13 @@ enum sim_tap {
 	SIM_PASS,
 	SIM_DROP,
 	SIM_DUPLICATE,
-	SIM_HOLD,	/* until sim_release() */
-	SIM_HOLD_COPY,	/* pass it, and hold a duplicate */
+	SIM_HOLD,	/* delay the packet until sim_release() */
+	SIM_HOLD_COPY,	/* deliver it now, and again at sim_release() */
 };
 
 enum sim_trace_level {
 	SIM_TRACE_NONE,
-	SIM_TRACE_FOCUS,	/* nodes, and the members of one group */
+	SIM_TRACE_FOCUS,	/* trace nodes, and the members of one group */
 	SIM_TRACE_ALL,
 };
 
@@ -214,30 +218,30 @@ struct sim {
 	u64 now;
 	u64 steps;
 	bool hashed;
-	u64 hash;		/* of all actions, if @hashed */
+	u64 hash;		/* hash of all engine actions, if @hashed */
 	u32 n_nodes;
-	u32 n_votes;		/* sum over all nodes */
+	u32 n_votes;		/* sum of the votes of all nodes */
 	u32 n_groups;
 	u32 n_socks;
 	u64 heartbeat_ns;
 	u64 detect_ns;
 	u64 rate;		/* transmit rate of a node, bytes/s; 0: unlimited */
-	u64 queue;		/* size of its transmit queue, bytes */
+	u64 queue;		/* size of a node's transmit queue, bytes */
 	u64 rtt_ns;		/* longest round trip, without queueing */
 	bool faults;
 	bool working;
 	u64 stopped;		/* mask of nodes whose applications are stopped */
 	enum sim_trace_level trace;
-	u32 focus;		/* group + 1 for SIM_TRACE_FOCUS; 0: all */
-	u32 at_group;		/* group + 1 that is being processed, or 0 */
+	u32 focus;		/* index + 1 of the group to trace; 0: all */
+	u32 at_group; /* index + 1 of the group being processed, or 0 */
 	u32 focus_found;
-	bool policy_none;	/* partition policy none */
+	bool policy_none;	/* nodes run with GPE_PARTITION_NONE */
 	bool xfers;		/* some groups use state transfer */
 	bool discovery;		/* multicast discovery, no configured peers */
-	u32 n_networks;		/* every node is in each of them */
-	bool aliases;		/* a node's addresses are configured as aliases */
+	u32 n_networks;		/* networks; every node is attached to all */
+	bool aliases; /* a peer's addresses are configured as one node */
 	bool self_peer;		/* the peers include the node's own addresses */
-	u64 nic_down[SIM_NETWORKS]; /* per network: mask of nodes */
+	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
 	bool failed;
 	const char *property;
 	char message[200];
@@ -248,12 +252,12 @@ struct sim {
 	struct sim_link link[SIM_NODES][SIM_NODES];
 	enum sim_tap (*tap)(u32 from, u32 to, const struct gpe_shim_buf *buf);
 	u64 group_nodes[SIM_GROUPS]; /* nodes whose applications join the group */
-	u64 first_join[SIM_GROUPS]; /* nodes that join it with priority */
+	u64 first_join[SIM_GROUPS]; /* per group: nodes that join it first */
 	u32 n_msgs;
 	u32 n_faults;
 	u64 healed;		/* time at which faults ended, or 0 */
-	u64 late_at;		/* arrival of packets queued during a pause */
-	u64 holdoff_until;	/* end of the last flap hold-off */
+	u64 late_at;		/* when packets held by a paused node arrive */
+	u64 holdoff_until; /* when flap damping last stops delaying a join */
 	struct sim_check *check;
 	struct sim_epoch_start { /* first installation of each epoch */
 		u64 epoch;
@@ -277,8 +281,8 @@ void sim_trace_group(u32 group, const char *fmt, ...)
 
 /*
  * Each decision has its own random stream, derived from the seed and the
- * identity of the decision. The shrinker can therefore omit one decision
- * without changing any other.
+ * identity of the decision. The shrinker, which minimises a failing run, can
+ * therefore omit one decision without changing any other.
  */
 enum sim_decision {
 	SIM_SETUP,

@@ -13,7 +13,7 @@ static u32 black_hole_ms(void)
 	return 10 * S.detect_ns / SIM_MS + 1000;
 }
 
-/* Draw two nodes; *@a is the senior. */
+/* Pick two random nodes; *@a precedes *@b in the node view. */
 static void draw_pair(u32 *a, u32 *b)
 {
 	u32 x = sim_rand(S.n_nodes);
@@ -23,7 +23,10 @@ static void draw_pair(u32 *a, u32 *b)
 	*b = x + y - *a;
 }
 
-/* Expect a black hole to be treated like a failed link: @junior is excluded. */
+/*
+ * Expect a link that drops data to be treated like a failed link: @junior, the
+ * one of its two nodes that comes later in the node view, is excluded.
+ */
 static void expect_junior_excluded(u32 junior)
 {
 	u32 rest = all() & ~bit(junior);

@@ -49,7 +49,10 @@ static void lossy(struct u_net *net, u32 from, u32 to,
 	fate->copies = 0;
 }
 
-/* Wait until all live nodes share a view and exchange messages. */
+/*
+ * Wait until all live nodes share a view, then send a message from each and
+ * check that all of them deliver it.
+ */
 static void settled(struct u_net *net, u64 tag)
 {
 	u32 mask = 0, i, k;

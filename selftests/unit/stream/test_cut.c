@@ -354,8 +354,9 @@ static void gpe_markers_lost__reply_without_its_query(void **state)
 }
 
 /*
- * As above, with more joins on the same nodes than a group has marker
- * dependencies. Messages sent after the first join are void as well.
+ * A query is lost but its reply arrives, after more than GPE_MARKER_DEPS joins
+ * on the same nodes. The reply and all messages sent after the first join must
+ * be discarded.
  */
 static void gpe_markers_lost__more_views_than_deps(void **state)
 {
@@ -376,9 +377,9 @@ static void gpe_markers_lost__more_views_than_deps(void **state)
 }
 
 /*
- * As above, but the node set changes, so the first marker dependency is
- * evicted. Earlier messages are void, and sends block until the view is
- * installed.
+ * A query is delayed or lost while joins change the group's node set more often
+ * than GPE_MARKER_DEPS allows. Sends must block until the view is installed. If
+ * the query is lost, the messages sent after it are discarded.
  */
 static void gpe_marker_deps_add__senders_wait(void **state)
 {
