@@ -99,8 +99,7 @@ static void gsk_view_charge_cap(struct list_head *socks, u64 total)
 		u64 unpaid = total;
 
 		vc = end;
-		list_for_each_entry_from(end, socks, node)
-		{
+		list_for_each_entry_from(end, socks, node) {
 			if (gsk_payer_cmp(NULL, &vc->node, &end->node))
 				break;
 			unpaid -= min_t(u64, unpaid, end->precharged);

@@ -43,8 +43,7 @@ void gsk_wake_flush(struct gsk_net *gn)
 	struct gsk_sock *gsk, *next;
 	u32 n = 0;
 
-	llist_for_each_entry_safe(gsk, next, list, wake.node)
-	{
+	llist_for_each_entry_safe(gsk, next, list, wake.node) {
 		struct sock *sk = &gsk->sk;
 		int what;
 
