@@ -417,8 +417,7 @@ static void gsk_unauth_limit(struct gsk_net *gn, const struct sock *sk)
 	u32 all = 0, same = 0;
 	struct gsk_xfer_conn *call;
 
-	list_for_each_entry_reverse(call, &gn->xfer.unauth, list)
-	{
+	list_for_each_entry_reverse(call, &gn->xfer.unauth, list) {
 		same += gsk_same_caller(call->conn->sk, sk);
 		if (same > GSK_UNAUTH_EACH || ++all > GSK_UNAUTH_MAX) {
 			gsk_unauth_end(gn, call);
