@@ -88,7 +88,7 @@ static int gsk_payer_cmp(void *priv, const struct list_head *a,
 		      sizeof_field(struct gsk_view_charge, payer));
 }
 
-/* Cap the charges of each user and cgroup at @total; oldest sockets first. */
+/* Sort @socks by payer, and cap the excess of each payer by @total. */
 static void gsk_view_charge_cap(struct list_head *socks, u64 total)
 {
 	struct gsk_view_charge *vc, *end;
@@ -104,10 +104,7 @@ static void gsk_view_charge_cap(struct list_head *socks, u64 total)
 				break;
 			unpaid -= min_t(u64, unpaid, end->precharged);
 		}
-		for (; vc != end; vc = list_next_entry(vc, node)) {
-			vc->excess = PAGE_ALIGN(min_t(u64, vc->excess, unpaid));
-			unpaid -= min_t(u64, unpaid, vc->excess);
-		}
+		vc->payer_excess = unpaid;
 	}
 }
 
@@ -139,10 +136,10 @@ static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 	return true;
 }
 
-/* Apply the socket's new charge. If that fails, evict or purge the socket. */
-static void gsk_view_charge_apply(struct gsk_sock *gsk)
+/* Set charge.excess to @bytes. If that fails, evict or purge the socket. */
+static void gsk_view_charge_apply(struct gsk_sock *gsk, u32 bytes)
 {
-	bool done = !gsk_memcg_charge_excess(gsk, gsk->view_charge.excess);
+	bool done = !gsk_memcg_charge_excess(gsk, bytes);
 	struct gsk_net *gn = gsk->gn;
 
 	while (!done) {
@@ -158,6 +155,33 @@ static void gsk_view_charge_apply(struct gsk_sock *gsk)
 		cond_resched();
 	}
 	cond_resched();
+}
+
+/*
+ * Distribute each payer's excess over its sockets, and apply only the increases
+ * if @raise, else only the decreases. An amount that one socket fails to pay is
+ * demanded from the next, which may pin the same memory.
+ */
+static void gsk_view_charge_distribute(struct list_head *socks, bool raise)
+{
+	struct gsk_view_charge *vc, *prev = NULL;
+	u64 unpaid = 0;
+
+	list_for_each_entry(vc, socks, node) {
+		struct gsk_sock *gsk =
+			container_of(vc, struct gsk_sock, view_charge);
+		u32 bytes, old = READ_ONCE(gsk->charge.excess);
+
+		if (!prev || gsk_payer_cmp(NULL, &prev->node, &vc->node))
+			unpaid = vc->payer_excess;
+		prev = vc;
+		bytes = PAGE_ALIGN(min_t(u64, vc->excess, unpaid));
+		if (raise ? bytes > old : bytes < old)
+			gsk_view_charge_apply(gsk, bytes);
+		if (raise)
+			bytes = READ_ONCE(gsk->charge.excess);
+		unpaid -= min_t(u64, unpaid, bytes);
+	}
 }
 
 static void gsk_view_charge_work(struct work_struct *work)
@@ -181,16 +205,10 @@ static void gsk_view_charge_work(struct work_struct *work)
 		spin_unlock_bh(&gn->lock);
 		gsk_view_charge_cap(&socks, total);
 		/* Uncharge first, since another socket may need that memory. */
-		list_for_each_entry(gsk, &socks, view_charge.node)
-			if (gsk->view_charge.excess <
-			    READ_ONCE(gsk->charge.excess))
-				gsk_view_charge_apply(gsk);
-		list_for_each_entry_safe(gsk, next, &socks, view_charge.node) {
-			if (gsk->view_charge.excess >
-			    READ_ONCE(gsk->charge.excess))
-				gsk_view_charge_apply(gsk);
+		gsk_view_charge_distribute(&socks, false);
+		gsk_view_charge_distribute(&socks, true);
+		list_for_each_entry_safe(gsk, next, &socks, view_charge.node)
 			sock_put(&gsk->sk);
-		}
 		cond_resched();
 		spin_lock_bh(&gn->lock);
 	}

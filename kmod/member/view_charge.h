@@ -9,7 +9,8 @@
  * @node: in the worker's list; holds the socket
  * @payer: the accounts that the socket is charged to; only compared
  * @precharged: bytes that the socket pins within charge.rcvbuf
- * @excess: bytes beyond that: the new value of charge.excess
+ * @excess: bytes beyond that, the upper bound for charge.excess
+ * @payer_excess: in a payer's first socket: the excess of all its sockets
  */
 struct gsk_view_charge {
 	struct list_head node;
@@ -18,6 +19,7 @@ struct gsk_view_charge {
 	} payer;
 	u32 precharged;
 	u32 excess;
+	u64 payer_excess;
 };
 
 /* Schedule the work that recomputes the excess charges of @grp's sockets. */

@@ -7,6 +7,7 @@
  */
 #define _GNU_SOURCE
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include "nodes.h"
 #include "userns.h"
 #include "harness.h"
@@ -139,6 +140,37 @@ TEST_F(quota, shared_views_count_once)
 	}
 	/* An eviction would happen within 100 ms, and cause POLLHUP. */
 	EXPECT_EQ(0, poll(fd, 100, 300));
+}
+
+/*
+ * Thirty members of a user at the limit pin the same 2 MB of views. Evicting
+ * one of them frees nothing, so all must be evicted at once.
+ */
+TEST_F(quota, all_holders_of_uncharged_views_are_evicted)
+{
+	struct group_props p = { .msg_max = 1, .mode = 0666 };
+	struct pollfd fd[30] = {};
+	uid_t uid = geteuid();
+	int i;
+
+	umask(0);
+	ASSERT_EQ(0, seteuid(0));
+	for (i = 0; i < 260; i++)
+		ASSERT_LE(0, join_with("unpaid", &p, 1));
+	ASSERT_EQ(0, seteuid(uid));
+	for (i = 0; i < 30; i++)
+		ASSERT_LE(0, fd[i].fd = join_with("unpaid", &p, 20000));
+	for (i = 0; join_with(nth(i), &p, 100000) >= 0; i++)
+		;
+	ASSERT_EQ(EDQUOT, errno);
+	for (i = 0; i < 30; i++)
+		ASSERT_EQ(0, set_int(fd[i].fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+	ASSERT_EQ(0, seteuid(0));
+	for (i = 0; i < 130; i++)
+		ASSERT_LE(0, join_with("unpaid", &p, 1));
+	/* One eviction for each run of the worker would take at least 3 s. */
+	poll(NULL, 0, 500 * time_scale());
+	EXPECT_EQ(30, poll(fd, 30, 0));
 }
 
 /* Messages to a client are not subject to flow control. */
