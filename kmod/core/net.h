@@ -81,7 +81,7 @@ struct gsk_net_consumed {
 struct gsk_net_charge {
 	struct list_head groups;
 	struct delayed_work work;
-	u64 gen; /* number of the recomputation, to count each view once */
+	u64 gen; /* marks the views already counted for a payer; @work only */
 };
 
 /* member/filter.c: the skb on which all socket filters of the node run. */

@@ -8,10 +8,10 @@
  * at most every 100 ms.
  *
  * Each socket is charged in full, as for a cloned skb, with one cap: the
- * sockets of one payer (user and cgroup) together pay no more than their group
- * pins on this node. Without the cap, n local members that join one by one
- * would pay O(n^3) bytes for the O(n^2) that they share. A payer never pays
- * less than its own sockets pin.
+ * sockets of one payer (user and cgroup) together pay no more than an upper
+ * bound for what they pin, see gsk_payer_excess(). Without the cap, n local
+ * members that join one by one would pay O(n^3) bytes for the O(n^2) that they
+ * share. A payer never pays less than its own sockets pin.
  *
  * A member whose charge fails is evicted. If it has left already, it loses its
  * queue and its views.
@@ -21,50 +21,62 @@
 #include "member/consumed.h"
 #include "member/sock.h"
 
-/* Return the memory of @view, and add it to *@total once per recomputation. */
-static u32 gsk_passed_view_size(struct gsk_net *gn, struct gpe_view *view,
-				u64 *total)
+/* Return true if a range of @set ends after the socket's cursor. */
+static bool gsk_skips_ahead(const struct gsk_rxq *rxq,
+			    const struct gsk_ranges *set)
 {
-	if (!view)
-		return 0;
-	if (view->host_u64 != gn->charge.gen)
-		*total += gsk_view_truesize(view);
-	view->host_u64 = gn->charge.gen;
-	return gsk_view_truesize(view);
+	return rxq->cursor &&
+	       gsk_ranges_search(set, gsk_rec_pos(rxq->cursor)) < set->n;
 }
 
-/* Return the memory that the socket pins, and add its passed views to *@total. */
-static u64 gsk_pinned_size(struct gsk_sock *gsk, u64 *total)
+/* Record what the socket pins in its view_charge, and return the total size. */
+static u64 gsk_view_charge_snapshot(struct gsk_sock *gsk)
 {
+	struct gsk_view_charge *vc = &gsk->view_charge;
 	const struct gsk_rxq *rxq = &gsk->rxq;
 	u64 bytes = gsk_cost_truesize(rxq->bytes) + rxq->view_bytes;
+	int i;
 
+	vc->cost = rxq->bytes;
+	vc->view_bytes = rxq->view_bytes;
+	vc->class.client = gsk->client;
+	vc->class.end_pos = rxq->end_pos;
+	if (gsk_skips_ahead(rxq, &rxq->coalesced))
+		vc->class.coalesced = rxq->coalesced_buf;
+	if (rxq->rejoins.n)
+		vc->class.port = gsk->port;
+	vc->unshared = !list_empty(&rxq->unicast) ||
+		       gsk_skips_ahead(rxq, &gsk->filter.ranges) ||
+		       gsk_skips_ahead(rxq, &gsk->dgram.ranges);
 	/* Do not charge for the current view, which the engine holds anyway. */
 	if (!rxq->attached || rxq->view_bytes)
-		bytes += gsk_passed_view_size(gsk->gn, rxq->view, total);
+		vc->passed[0] = rxq->view;
 	if (rxq->view_read != rxq->view)
-		bytes += gsk_passed_view_size(gsk->gn, rxq->view_read, total);
-	return bytes +
-	       gsk_passed_view_size(gsk->gn, rxq->view_read_prev, total);
+		vc->passed[1] = rxq->view_read;
+	vc->passed[2] = rxq->view_read_prev;
+	for (i = 0; i < ARRAY_SIZE(vc->passed); i++) {
+		if (!vc->passed[i])
+			continue;
+		gpe_view_get(vc->passed[i]);
+		bytes += gsk_view_truesize(vc->passed[i]);
+	}
+	return bytes;
 }
 
-/*
- * Put the sockets that pin memory, or are charged for it, on @socks with their
- * full charges. Return the memory that the group pins, each object once.
- */
-static u64 gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
-				   struct list_head *socks)
+/* Put the sockets that pin memory, or are charged for it, on @socks. */
+static void gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
+				    struct list_head *socks)
 {
-	u64 total = gsk_cost_truesize(grp->log_cost) + grp->view_bytes;
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	gn->charge.gen++;
 	grp->has_excess = false;
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		struct gsk_view_charge *vc = &gsk->view_charge;
-		u64 bytes = gsk->closed ? 0 : gsk_pinned_size(gsk, &total);
+		u64 bytes;
 
+		memset(vc, 0, sizeof(*vc));
+		bytes = gsk->closed ? 0 : gsk_view_charge_snapshot(gsk);
 		if (!bytes && !READ_ONCE(gsk->charge.excess))
 			continue;
 		vc->payer.user = gsk->usage.user;
@@ -77,34 +89,102 @@ static u64 gsk_view_charge_collect(struct gsk_net *gn, struct gsk_group *grp,
 		sock_hold(&gsk->sk);
 		list_add_tail(&vc->node, socks);
 	}
-	return total;
 }
 
-static int gsk_payer_cmp(void *priv, const struct list_head *a,
-			 const struct list_head *b)
+static int gsk_payer_cmp(const struct gsk_view_charge *a,
+			 const struct gsk_view_charge *b)
 {
-	return memcmp(&list_entry(a, struct gsk_view_charge, node)->payer,
-		      &list_entry(b, struct gsk_view_charge, node)->payer,
-		      sizeof_field(struct gsk_view_charge, payer));
+	return memcmp(&a->payer, &b->payer, sizeof(a->payer));
 }
 
-/* Sort @socks by payer, and cap the excess of each payer by @total. */
-static void gsk_view_charge_cap(struct list_head *socks, u64 total)
+/* Order sockets by payer, then by class. */
+static int gsk_view_charge_cmp(void *priv, const struct list_head *a,
+			       const struct list_head *b)
 {
-	struct gsk_view_charge *vc, *end;
+	const struct gsk_view_charge *x = list_entry(a, typeof(*x), node);
+	const struct gsk_view_charge *y = list_entry(b, typeof(*y), node);
 
-	list_sort(NULL, socks, gsk_payer_cmp);
-	end = list_first_entry(socks, struct gsk_view_charge, node);
-	while (!list_entry_is_head(end, socks, node)) {
-		u64 unpaid = total;
+	return gsk_payer_cmp(x, y) ?:
+		       memcmp(&x->class, &y->class, sizeof(x->class));
+}
 
-		vc = end;
-		list_for_each_entry_from(end, socks, node) {
-			if (gsk_payer_cmp(NULL, &vc->node, &end->node))
-				break;
-			unpaid -= min_t(u64, unpaid, end->precharged);
+/* Put @vc's passed views. Return the size of those not yet marked with @gen. */
+static u64 gsk_passed_views_put(struct gsk_view_charge *vc, u64 gen)
+{
+	u64 bytes = 0;
+	int i;
+
+	for (i = 0; i < ARRAY_SIZE(vc->passed); i++) {
+		struct gpe_view *view = vc->passed[i];
+
+		if (!view)
+			continue;
+		if (view->host_u64 != gen)
+			bytes += gsk_view_truesize(view);
+		view->host_u64 = gen;
+		gpe_view_put(view);
+	}
+	return bytes;
+}
+
+/*
+ * Return an upper bound for what the sockets of one payer pin beyond their
+ * precharges. They begin at @first in the sorted list @socks.
+ *
+ * The queues of one class are suffixes of the same sequence of records, so the
+ * longest contains the views of all. A queue does not count the socket's own
+ * messages, so it takes the two longest to cover all messages. Different classes
+ * may overlap, but cannot exceed the group's @log_cost and @log_view_bytes.
+ */
+static u64 gsk_payer_excess(struct gsk_net *gn, struct list_head *socks,
+			    struct gsk_view_charge *first, u64 log_cost,
+			    u64 log_view_bytes)
+{
+	u64 cost = 0, view_bytes = 0, bytes = 0, precharged = 0;
+	u64 max_cost = 0, second_cost = 0, max_view_bytes = 0;
+	struct gsk_view_charge *vc = first, *prev = first;
+
+	gn->charge.gen++;
+	list_for_each_entry_from(vc, socks, node) {
+		if (gsk_payer_cmp(first, vc))
+			break;
+		if (gsk_view_charge_cmp(NULL, &prev->node, &vc->node)) {
+			max_cost = 0;
+			second_cost = 0;
+			max_view_bytes = 0;
 		}
-		vc->payer_excess = unpaid;
+		prev = vc;
+		if (vc->view_bytes > max_view_bytes) {
+			view_bytes += vc->view_bytes - max_view_bytes;
+			max_view_bytes = vc->view_bytes;
+		}
+		if (vc->unshared) {
+			cost += vc->cost;
+		} else if (vc->cost > second_cost) {
+			cost += vc->cost - second_cost;
+			second_cost = min(vc->cost, max_cost);
+			max_cost = max(vc->cost, max_cost);
+		}
+		bytes += gsk_passed_views_put(vc, gn->charge.gen);
+		precharged += vc->precharged;
+	}
+	bytes += gsk_cost_truesize(min(cost, log_cost)) +
+		 min(view_bytes, log_view_bytes);
+	return bytes - min(bytes, precharged);
+}
+
+/* Sort @socks, and set payer_excess in the first socket of each payer. */
+static void gsk_view_charge_cap(struct gsk_net *gn, struct list_head *socks,
+				u64 log_cost, u64 log_view_bytes)
+{
+	struct gsk_view_charge *vc, *prev = NULL;
+
+	list_sort(NULL, socks, gsk_view_charge_cmp);
+	list_for_each_entry(vc, socks, node) {
+		if (!prev || gsk_payer_cmp(prev, vc))
+			vc->payer_excess = gsk_payer_excess(
+				gn, socks, vc, log_cost, log_view_bytes);
+		prev = vc;
 	}
 }
 
@@ -172,7 +252,7 @@ static void gsk_view_charge_distribute(struct list_head *socks, bool raise)
 			container_of(vc, struct gsk_sock, view_charge);
 		u32 bytes, old = READ_ONCE(gsk->charge.excess);
 
-		if (!prev || gsk_payer_cmp(NULL, &prev->node, &vc->node))
+		if (!prev || gsk_payer_cmp(prev, vc))
 			unpaid = vc->payer_excess;
 		prev = vc;
 		bytes = PAGE_ALIGN(min_t(u64, vc->excess, unpaid));
@@ -196,14 +276,16 @@ static void gsk_view_charge_work(struct work_struct *work)
 	spin_lock_bh(&gn->lock);
 	list_splice_init(&gn->charge.groups, &groups);
 	while (!list_empty(&groups)) {
+		u64 log_cost, log_view_bytes;
 		LIST_HEAD(socks);
-		u64 total;
 
 		grp = list_first_entry(&groups, struct gsk_group, charge_node);
 		list_del_init(&grp->charge_node);
-		total = gsk_view_charge_collect(gn, grp, &socks);
+		gsk_view_charge_collect(gn, grp, &socks);
+		log_cost = grp->log_cost;
+		log_view_bytes = grp->view_bytes;
 		spin_unlock_bh(&gn->lock);
-		gsk_view_charge_cap(&socks, total);
+		gsk_view_charge_cap(gn, &socks, log_cost, log_view_bytes);
 		/* Uncharge first, since another socket may need that memory. */
 		gsk_view_charge_distribute(&socks, false);
 		gsk_view_charge_distribute(&socks, true);

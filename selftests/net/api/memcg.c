@@ -229,6 +229,30 @@ TEST_F(charge, unread_views_are_charged_once_to_each_cgroup)
 	EXPECT_TRUE(wait_usage("b", 0, 2 * MB));
 }
 
+/* Cgroup b pins 4 MB of views. Ten later members in cgroup a share 0.8 MB. */
+TEST_F(charge, views_of_another_cgroup_do_not_raise_the_charge)
+{
+	int fd, i;
+
+	for (i = 0; i < 200 && join_small("other", 1) >= 0; i++)
+		;
+	ASSERT_EQ(0, enter("b"));
+	ASSERT_LE(0, join_views("other"));
+	ASSERT_EQ(0, enter(NULL));
+	ASSERT_EQ(250, churn("other", 250));
+	ASSERT_EQ(0, enter("a"));
+	for (i = 0; i < 10; i++) {
+		ASSERT_LE(0, fd = join_small("other", 20000));
+		ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, 1 << GROUP_EV_VIEW));
+	}
+	ASSERT_EQ(0, enter(NULL));
+	ASSERT_EQ(50, churn("other", 50));
+	/* The worker recomputes the charges within 100 ms. */
+	poll(NULL, 0, 300);
+	EXPECT_TRUE(wait_usage("a", 3 * MB / 4, 2 * MB));
+	EXPECT_TRUE(wait_usage("b", 4 * MB, 7 * MB));
+}
+
 /* Each socket has an unread message and subscribes to a different range of views. */
 TEST_F(charge, disjoint_views_are_charged_to_each_holder)
 {
