@@ -164,6 +164,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	b->n_bearers++;
 	if (discover) {
 		gsk_mcast_addr(brr, &brr->mcast_peer.addr);
+		WRITE_ONCE(brr->mcast_peer.brr, brr);
 		gsk_peer_reset(&brr->mcast_peer);
 	}
 	gsk_listen_sync(gn);

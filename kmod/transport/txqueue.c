@@ -147,7 +147,6 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		struct gsk_bearer *brr = &b->bearer[i];
 
 		brr->gn = gn;
-		brr->mcast_peer.brr = brr;
 		gsk_peer_init(&brr->mcast_peer);
 	}
 	INIT_WORK(&b->tx_work, gsk_tx_work);

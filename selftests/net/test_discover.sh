@@ -99,5 +99,20 @@ check 'the rejected bearer can be added without discovery' \
 	in_node 1 gsockctl bearer add fd00::101
 check 'bearer show reports whether discovery is on' \
 	prints '^fd00::101 +7018 +off +ready' 1 bearer show
+
+# Give node 5 a bearer without discovery, and one with discovery in a reused slot.
+reuse_slot() {
+	link_up 5 && set_detect_time 5 && ip -n n5 addr add fd00::105/64 dev eth0 nodad &&
+		in_node 5 gsockctl node set cluster reuse &&
+		in_node 5 gsockctl bearer add fd00::105 &&
+		in_node 5 gsockctl bearer add fd00::5 &&
+		in_node 5 gsockctl bearer del fd00::5 &&
+		in_node 5 gsockctl bearer add fd00::5 discover on
+}
+one_address() { prints '^fd00::5 ' 6 peer show && ! prints '^fd00::105 ' 6 peer show; }
+CLUSTER=reuse check 'a node of a new cluster is started' start_discovering 6
+check 'a second node reuses a bearer slot for discovery' reuse_slot
+check 'the two nodes form one view' wait_for 20 all_in_view 2 5 6
+check 'only the bearer with discovery sends announcements' one_address
 check 'all nodes can be removed' nodes_down
 finish
