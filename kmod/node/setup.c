@@ -22,8 +22,11 @@
 #include "transport/udp_rx.h"
 #include "gpe_capture.h"
 
-/* Memory of an idle node (no members or peers) with its preallocated pool. */
-#define GSK_NODE_KBYTES 320
+/*
+ * Memory of a node without members: 320 KiB with its preallocated pool, and a
+ * dst_cache of 40 bytes per CPU for each of up to 64 peers and 4 bearers.
+ */
+#define GSK_NODE_KBYTES (320 + 3 * (long)num_possible_cpus())
 
 /* Store all GPE_CNT_N counters of the node in @val; zeros without a node. */
 void gsk_node_counters(struct gsk_net *gn, u64 *val)
