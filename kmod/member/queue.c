@@ -602,7 +602,7 @@ static void gsk_queue_account_add(struct gsk_sock *gsk,
 	rxq->n_credited += rec->type == GPE_REC_MSG && !rec->lossy;
 	if (rec->type == GPE_REC_VIEW)
 		rxq->view_bytes += gsk_view_truesize(gsk_rec_view(rec));
-	if (gsk_cost_truesize(rxq->bytes) > rxq->limit)
+	if (gsk_cost_truesize(rxq->bytes) + rxq->view_bytes > rxq->limit)
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
