@@ -114,9 +114,11 @@ static bool gpe_rx_frag(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	if (msg->n_frags > 1) {
 		i = it->idx % GPE_BLK_FRAGS;
 		blk = gpe_rx_blk(ctx, msg, it->idx);
-		if (!blk || (blk->have & BIT(i)))
+		if (!blk)
 			return false;
-	} else if (msg->n_received) {
+	}
+	if (blk ? blk->have & BIT(i) : msg->n_received) {
+		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
 		return false;
 	}
 	if (!it->idx && !gpe_rx_ext(ctx, msg, it))
@@ -164,12 +166,8 @@ static void gpe_rx_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return;
 	}
-	if (!msg)
+	if (!msg || !gpe_rx_frag(ctx, msg, it, buf))
 		return;
-	if (!gpe_rx_frag(ctx, msg, it, buf)) {
-		gpe_count(ctx, GPE_CNT_RX_DUPLICATES);
-		return;
-	}
 	gpe_count(ctx, GPE_CNT_RX_ITEMS);
 	if (!gpe_item_is_ctl(it->type))
 		rgn->cork.burst = 0;
