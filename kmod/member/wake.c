@@ -40,6 +40,7 @@ static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
 void gsk_wake_flush(struct gsk_net *gn)
 {
 	struct llist_node *list = llist_del_all(&gn->wake_list);
+	bool bounded = softirq_count();
 	struct gsk_sock *gsk, *next;
 	u32 n = 0;
 
@@ -47,12 +48,17 @@ void gsk_wake_flush(struct gsk_net *gn)
 		struct sock *sk = &gsk->sk;
 		int what;
 
-		if (n++ == GSK_SOFTIRQ_WAKES_MAX && softirq_count() &&
-		    gsk_wake_later(gn, &gsk->wake.node))
-			return;
 		/*
-		 * After this exchange, a new wake-up queues the socket again.
+		 * Also leave the last reference to the worker: freeing many
+		 * sockets makes the page allocator drain its per-CPU lists.
 		 */
+		if (bounded && (n++ == GSK_SOFTIRQ_WAKES_MAX ||
+				refcount_read(&sk->sk_refcnt) == 1)) {
+			if (gsk_wake_later(gn, &gsk->wake.node))
+				return;
+			bounded = false;
+		}
+		/* From here on, a new wake-up queues the socket again. */
 		what = atomic_xchg(&gsk->wake.flags, 0);
 		if (what & GSK_WAKE_READ)
 			sk->sk_data_ready(sk);
