@@ -181,7 +181,7 @@ void check_no_bearer(struct report *r)
 			others ? "" : " discover on");
 	else
 		add_msg(r->notes,
-			"single-node cluster: to join other nodes, gsockctl bearer add ADDRESS discover on");
+			"single-node cluster: to join other nodes, run gsockctl peer add ADDRESS for each node, then gsockctl bearer add ADDRESS");
 }
 
 /* Explain why the node is alone when it has no peer that could be the cause. */
