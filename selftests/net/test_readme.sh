@@ -5,7 +5,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# The standby takes over when the leader is killed.
+# The standby takes over when the leader is killed. A message is not taken for a view.
 c_program() {
 	local first second rc
 	readme >/tmp/first &
@@ -14,12 +14,14 @@ c_program() {
 	readme >/tmp/second &
 	second=$!
 	wait_for 10 grep -qx 'leader of 2' /tmp/first
+	printf '%100s\n\n' x | gsockctl cat web >/dev/null
+	wait_for 10 awk '/standby of 2/ { n++ } END { exit n < 2 }' /tmp/second
 	kill -9 $first
 	wait_for 10 grep -qx 'leader of 1' /tmp/second
 	rc=$?
 	kill $second
 	wait $first $second
-	[ $rc = 0 ] && [ "$(cat /tmp/second)" = $'standby of 2\nleader of 1' ]
+	[ $rc = 0 ] && [ "$(cat /tmp/second)" = $'standby of 2\nstandby of 3\nstandby of 2\nleader of 1' ]
 }
 check 'the C program of the README works' c_program
 python_program() {
