@@ -16,6 +16,23 @@ A member of a group receives each message and event as an object:
 With asyncio, receive with ``async for record in group`` and send with
 ``await group.asend(b"hello")``.
 
+A query collects one reply from each other member. A member replies before it
+reads the next record, and skips its own queries, which it also receives:
+
+    for record in group:
+        if isinstance(record, gsock.Message) and record.query_id:
+            if record.sender != group.me:
+                group.reply(record.data.upper())
+
+The requester is a member or, as here, a client:
+
+    with gsock.connect("chat") as client:
+        client.query(b"hello", timeout=5)
+        for record in client:
+            print(record.sender, record.reply.reason, record.data)
+            if not record.reply.remaining:
+                break
+
 Much of this page lists inherited methods. The main entry points are:
 
     pydoc3 gsock.join     joining a group, with or without state transfer
@@ -50,7 +67,14 @@ __all__ = [
 
 
 class _Constant(enum.IntEnum):
-    """An integer constant. Values without a name map to UNKNOWN."""
+    """An integer constant that prints as its name. Other values map to UNKNOWN."""
+
+    def __str__(self) -> str:
+        return self.name
+
+    def __format__(self, spec: str) -> str:
+        numeric = spec.endswith(tuple("bdoxX"))
+        return format(self.value if numeric else self.name, spec)
 
     @classmethod
     def _missing_(cls, value: object) -> Any:
@@ -140,7 +164,7 @@ class StateKind(_Constant):
     LOST = 5
 
 
-class Xfer(enum.IntEnum):
+class Xfer(_Constant):
     """Participation in state transfer, for join().
 
     RECEIVE  request the state after joining
@@ -326,6 +350,7 @@ class State(NamedTuple):
 
 
 Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, State]
+_Data = Union[bytes, bytearray, memoryview]
 
 
 class Props(NamedTuple):
@@ -501,6 +526,7 @@ def _system_call(name: str, *args: Any) -> Any:
         ret = function(*values)
         return -ctypes.get_errno() if ret < 0 else ret
 
+    call.__name__ = name
     return call
 
 
@@ -564,17 +590,39 @@ _JOINED = 1
 _ADDR_ANY = 2
 _GAP = 1
 _TO_MAX = 64
+_MSG_MAX, _LOSSY_MAX = 1048576, 1024
 _SOL_GROUP, _STATE = 318, 11
 _SOCK_CLOEXEC = os.O_CLOEXEC
 _MSG_DONTWAIT = 0x40
 
-# Errors for which the text of strerror() would be misleading.
-_TEXTS = {
+_NAME_RULE = "use 1 to 63 printable ASCII characters, without spaces or '/'"
+_LABEL_RULE = "use up to 31 printable ASCII characters, without spaces"
+
+# Errors for which strerror() does not name the cause. The key is an errno, or a
+# C function and an errno.
+_TEXTS: Dict[Any, str] = {
     errno.EAFNOSUPPORT: "the gsock module is not loaded",
     errno.EDEADLK: "read from this group first",
     errno.EHOSTUNREACH: "the current view has no such member",
     errno.EPROTOTYPE: "the group has other properties",
     errno.ESTALE: "there is a later view",
+    ("gsock_join", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
+    ("gsock_join", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
+    ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
+    ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
+    ("gsock_connect", errno.ECONNREFUSED):
+        "the group has no members: check the name, or start a member first",
+    ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
+    ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
+    ("gsock_set_props", errno.EINVAL):
+        "invalid Props: set slow_ms with resync, include order in orders, and keep "
+        "each value in the range that group(7) gives",
+    ("setsockopt", errno.EINVAL): "saved= requires state transfer: also pass state=",
+    ("gsock_query", errno.ENOBUFS):
+        "too many outstanding queries (64 per socket, 256 multicast per node and "
+        "group): wait for replies, or set timeout=",
+    ("gsock_reply", errno.EINVAL):
+        "the last record read is not a query: reply before reading the next record",
 }
 
 
@@ -584,8 +632,16 @@ def _call(function: Any, *args: Any) -> int:
     while ret == -errno.EINTR:
         ret = function(*args)
     if ret < 0:
-        raise OSError(-ret, _TEXTS.get(-ret) or os.strerror(-ret))
+        text = _TEXTS.get((function.__name__, -ret)) or _TEXTS.get(-ret)
+        raise OSError(-ret, text or os.strerror(-ret))
     return ret
+
+
+def _bytes(data: _Data) -> bytes:
+    """Convert a payload to bytes. ctypes would pass a str as wide characters."""
+    if isinstance(data, str):
+        raise TypeError("data must be bytes-like, not str: use data.encode()")
+    return data if isinstance(data, bytes) else bytes(memoryview(data))
 
 
 def _view_id(view: _ViewId) -> ViewId:
@@ -715,9 +771,24 @@ class Group:
 
     # ---- sending ----
 
+    def _transmit(self, function: Any, *args: Any) -> None:
+        """Call a function that sends, and add the size limits to EMSGSIZE."""
+        try:
+            _call(function, self._fd, *args)
+        except OSError as error:
+            if error.errno != errno.EMSGSIZE:
+                raise
+            limit = self.props.msg_max or _MSG_MAX
+            text = f"the message is too long: send at most {limit} bytes"
+            if limit > _LOSSY_MAX:
+                text += f" ({_LOSSY_MAX} with Order.LOSSY)"
+            if function is _send_subset:
+                text += f", and {_MSG_MAX} in total to the receivers on one node"
+            raise OSError(errno.EMSGSIZE, text) from None
+
     def send(
         self,
-        data: Union[bytes, bytearray, memoryview],
+        data: _Data,
         *,
         to: Union[Member, Collection[Member], None] = None,
         view: Optional[ViewId] = None,
@@ -731,8 +802,9 @@ class Group:
         raise ESTALE otherwise. order: override the group's default order. wait: if
         False, raise BlockingIOError instead of blocking on flow control.
         """
-        if not isinstance(data, bytes):
-            data = bytes(memoryview(data))
+        data = _bytes(data)
+        if order is not None and not isinstance(order, int):
+            raise TypeError(f"order must be an Order, such as Order.SAFE: {order!r}")
         order_arg = -1 if order is None else int(order)
         rest = (data, len(data), order_arg, 0 if wait else _MSG_DONTWAIT)
         if to is not None and view:
@@ -741,17 +813,17 @@ class Group:
             entry = _Member(node=to.node, port=to.port, inc=to.inc)
             address = _Address()
             _call(_member_addr, self._fd, byref(entry), byref(address))
-            _call(_send_to, self._fd, byref(address), *rest)
+            self._transmit(_send_to, byref(address), *rest)
         elif to is not None:
-            _call(_send_subset, self._fd, _entries(to), len(to), *rest)
+            self._transmit(_send_subset, _entries(to), len(to), *rest)
         elif view:
-            _call(_send_in_view, self._fd, byref(_ViewId(*view)), *rest)
+            self._transmit(_send_in_view, byref(_ViewId(*view)), *rest)
         else:
-            _call(_send, self._fd, *rest)
+            self._transmit(_send, *rest)
 
     async def asend(
         self,
-        data: Union[bytes, bytearray, memoryview],
+        data: _Data,
         *,
         to: Union[Member, Collection[Member], None] = None,
         view: Optional[ViewId] = None,
@@ -769,7 +841,7 @@ class Group:
 
     def query(
         self,
-        data: bytes,
+        data: _Data,
         *,
         to: Optional[Member] = None,
         any: bool = False,
@@ -781,7 +853,11 @@ class Group:
         Replies arrive as messages with Message.reply set. to: query only this member.
         any: query one member that has flow control credit. replies: the number of
         replies to collect; 0 means one from each member. timeout: in seconds.
+
+        Unless it joined with loopback=False, a member also reads its own query to all
+        members. It need not reply to that query.
         """
+        data = _bytes(data)
         self._query_id = self._query_id % 0xFFFFFFFF + 1
         query = _Query(self._query_id, replies, int((timeout or 0) * 1000))
         address = None
@@ -794,12 +870,16 @@ class Group:
             _call(_self, self._fd, byref(address))
             address.kind = _ADDR_ANY
             address.node = address.inc = address.port = 0
-        _call(_query, self._fd, address, byref(query), data, len(data), 0)
+        self._transmit(_query, address, byref(query), data, len(data), 0)
         return self._query_id
 
-    def reply(self, data: Optional[bytes]) -> None:
-        """Reply to the query that was read last, or decline it if data is None."""
-        _call(_reply, self._fd, self._rx, data, len(data or b""), 0)
+    def reply(self, data: Optional[_Data]) -> None:
+        """Reply to a query, or decline it if data is None.
+
+        The query must be the last record that was read from this Group.
+        """
+        data = None if data is None else _bytes(data)
+        self._transmit(_reply, self._rx, data, len(data or b""), 0)
 
     # ---- receiving ----
 
@@ -944,6 +1024,8 @@ def join(
     timeout: Optional[float] = None,
 ) -> Group:
     """Join a group, and return when the socket is a member.
+
+    name: 1 to 63 printable ASCII characters, without spaces or "/".
 
     events: receive views and other events as well as messages. loopback: receive
     this member's own messages. props: the properties that the group must have.

@@ -3,6 +3,7 @@
 import asyncio
 import errno
 import inspect
+import io
 import json
 import os
 import signal
@@ -10,6 +11,7 @@ import sys
 import textwrap
 import traceback
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import redirect_stdout
 
 import gsock
 
@@ -139,6 +141,41 @@ def raises(kind, call, *args, **kwargs):
     raise AssertionError("no error was raised")
 
 
+def test_queries_and_replies_convert_data_like_send():
+    with gsock.join("py-data", events=False) as member:
+        with gsock.connect("py-data") as client:
+            for call in (client.query, client.send):
+                assert "encode" in raises(TypeError, call, "hello")
+                raises(TypeError, call, 5)
+            # len() of the last counts items, not bytes.
+            for data in (bytearray(), memoryview(b"ab"), memoryview(b"abcd").cast("H")):
+                client.query(data)
+                assert next(member).data == bytes(data)
+                assert "encode" in raises(TypeError, member.reply, "world")
+                member.reply(data)
+                got = next(client)
+                assert (got.data, got.reply.reason) == (bytes(data), gsock.Reason.NONE)
+
+
+def test_docstring_example_queries_and_replies():
+    serve, ask = (textwrap.dedent(p) for p in gsock.__doc__.split("\n\n")[6:9:2])
+    with ThreadPoolExecutor() as pool, gsock.join("chat") as group:
+        server = pool.submit(exec, serve, dict(gsock=gsock, group=group))
+        try:
+            with redirect_stdout(io.StringIO()) as out:
+                exec(ask, dict(gsock=gsock))
+            assert out.getvalue() == f"{group.me} NONE b'HELLO'\n", out.getvalue()
+        finally:
+            group.leave()
+        server.result(10)
+
+
+def test_constants_print_as_names():
+    kind = gsock.StateKind.DONOR
+    assert f"{kind!s} {kind} {kind:6}|{kind:d}" == "DONOR DONOR DONOR |4"
+    assert str(gsock.Xfer.DONATE) == "DONATE" and str(gsock.Order(99)) == "UNKNOWN"
+
+
 def test_send_to_subset():
     with gsock.join("py") as a, gsock.join("py") as b, gsock.join("py") as c:
         for group in (a, b, c):
@@ -157,6 +194,8 @@ def test_send_to_subset():
         assert "0 receivers" in raises(ValueError, a.send, b"", to=[])
         assert "65" in raises(ValueError, a.send, b"", to=[b.me] * 65)
         assert "not a Member" in raises(TypeError, a.send, b"", to=[b.me, 7])
+        error = refused(errno.EMSGSIZE, a.send, bytes(600000), to=[b.me, c.me])
+        assert "one node" in str(error)
         a.send(b"twice", to=[b.me] * 64)
         c.close()
         view_of(a, 2)
@@ -261,6 +300,32 @@ def test_errors_raise_oserror():
         refused(errno.EAGAIN, group.recv, wait=False)
     refused(errno.EINVAL, gsock.join, "a/b")
     refused(errno.EBADF, group.send, b"closed")
+
+
+def test_errors_name_the_cause():
+    def says(text, *args, **kwargs):
+        error = refused(*args, **kwargs)
+        assert text in error.strerror, error
+
+    for call in (gsock.join, gsock.connect):
+        says("'/'", errno.EINVAL, call, "/app/kv")
+        says("spaces", errno.EINVAL, call, "my g")
+        says("63", errno.ENAMETOOLONG, call, "a" * 64)
+    says("no members", errno.ECONNREFUSED, gsock.connect, "py-none")
+    says("label", errno.EINVAL, gsock.join, "py", label="web 1")
+    says("31", errno.ENAMETOOLONG, gsock.join, "py", label="a" * 32)
+    says("slow_ms", errno.EINVAL, gsock.join, "py", props=gsock.Props(resync=True))
+    says("state=", errno.EINVAL, gsock.join, "py", saved=(gsock.ViewId(1, 1), 1))
+    with gsock.join("py-errors", props=gsock.Props(msg_max=2000)) as group:
+        says("not a query", errno.EINVAL, group.reply, b"")
+        says("1024", errno.EMSGSIZE, group.send, bytes(1025), order=gsock.Order.LOSSY)
+        assert "Order.SAFE" in raises(TypeError, group.send, b"", order="safe")
+        with gsock.connect("py-errors") as client:
+            for call in (group.send, group.query, client.send):
+                says("2000", errno.EMSGSIZE, call, bytes(2001))
+            for _ in range(64):
+                client.query(b"")
+            says("64", errno.ENOBUFS, client.query, b"")
 
 
 def test_iteration_ends_after_the_final_view():
