@@ -74,7 +74,7 @@ struct gsk_net_consumed {
 	struct gpe_rec *head; /* linked by gsk_rec_cb.next */
 	struct gpe_rec *tail;
 	u32 n;
-	u32 bytes; /* sum of their flow-control costs */
+	u32 bytes; /* total flow-control cost of the listed messages */
 };
 
 /* member/view_charge.c: groups whose memory charges @work has to recompute. */

@@ -75,7 +75,7 @@ struct gpe_fault {
 	u32 path;		/* SUSPECTED: the last path that went down */
 	u32 silent_ms;		/* TIMEOUT: time since the node's last packet */
 	u32 timeout_ms;		/* TIMEOUT: the suspicion timeout */
-	u32 pause_ms;		/* SUSPENDED: a recent local pause, or 0 */
+	u32 pause_ms;		/* SUSPENDED: largest recent scheduling lag, or 0 */
 	char host[GPE_HOST_MAX + 1];
 };
 

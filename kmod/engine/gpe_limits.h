@@ -24,9 +24,9 @@
 
 /*
  * Rate limit on view changes of large groups. After a view of a group with at
- * least GPE_LARGE_GROUP members, the next directory log entry for any large
- * group is delayed by GPE_LARGE_GROUP_NS per member, several times the view's
- * cost on a node. Tests override both constants.
+ * least GPE_LARGE_GROUP members and clients, the next batch of joins or leaves
+ * of any large group is delayed by GPE_LARGE_GROUP_NS per member, several times
+ * the view's cost on a node. Tests override both constants.
  */
 #define GPE_LARGE_GROUP_DEFAULT 64
 #define GPE_LARGE_GROUP_NS_DEFAULT 2000

@@ -253,9 +253,10 @@ static bool gpe_component_reformed(const struct gpe_node *node,
 }
 
 /*
- * Return true if this node's partition (component) could lose a split brain.
- * After a scheduling pause a quorum must first confirm the node's epoch, unless
- * the node is suspended: the nodes that could confirm it may be dead.
+ * Return true if this node's side of a partition may have to yield to a rival
+ * side. That is so if the node is quorate and, after a scheduling pause, a
+ * quorum has confirmed its epoch; or if it is suspended in a cluster without
+ * expected votes, since the nodes that could confirm the epoch may be dead.
  */
 static bool gpe_in_component(const struct gpe_node *node)
 {

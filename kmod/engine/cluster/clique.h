@@ -29,8 +29,8 @@ bool gpe_clique_can_add(const struct gpe_node *node, u32 path, u64 paths);
 /* Return the weight of @set for clique selection: votes, then node count. */
 u32 gpe_clique_weight(const struct gpe_node *node, struct gpe_set set);
 /*
- * Return the heaviest quorate clique of this node and ranks in @cand, or the
- * empty set if there is none.
+ * Return the heaviest quorate clique of this node and ranks in @cand that is
+ * found within GPE_CLIQUE_STEPS steps, or the empty set if none is found.
  */
 struct gpe_set gpe_clique_select(const struct gpe_node *node,
 				 struct gpe_set cand);

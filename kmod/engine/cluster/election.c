@@ -198,8 +198,9 @@ u64 gpe_random_ns(struct gpe_node *node, u64 below)
  * Return true if this node may start a ballot now. The preferred leader
  * (@first) may at once; other nodes wait for it, plus a random time.
  *
- * Both deadlines include the largest RTO, which one delayed packet can inflate
- * to seconds. So a deadline beyond what could be set now is brought forward.
+ * backoff_until and defer_until include the largest RTO, which one delayed packet
+ * can inflate to seconds. So a deadline beyond what could be set now is brought
+ * forward.
  */
 static bool gpe_may_lead_now(struct gpe_node *node, bool first)
 {

@@ -5,8 +5,8 @@
  *          formation decided, or admitted by a cluster
  *   JOINING ----------------------------------------> NORMAL <--------.
  *     ^                                               |  | promised   |
- *     |            no quorum for twice the            |  v            | decided
- *     |            detection time                     |  WEDGED ------+
+ *     |                                               |  v            | decided
+ *     |            no quorum; see gpe_quorum_lost()   |  WEDGED ------+
  *     |       .---------------------------------------'  |            |
  *     |       v                                          | no quorum  |
  *     |   SUSPENDED <------------------------------------'            |

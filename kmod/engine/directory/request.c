@@ -289,7 +289,7 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 					  req->reason);
 	if (req->op == GPE_OP_PERM)
 		return gpe_perm_handle(node, grp, rank, req);
-	/* Write the batches of a full group: their leaves may free slots. */
+	/* The group is full: log its pending requests, which may be leaves. */
 	if (grp && gpe_group_full(grp, req->op)) {
 		if (!gpe_batch_write(node, grp))
 			return false;

@@ -195,7 +195,6 @@ void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 	gpe_credit_wake(ctx, grp);
 }
 
-
 static struct gpe_credit *gpe_credit_rank(const struct gpe_group *grp, u32 rank)
 {
 	struct gpe_credit *cr;

@@ -40,7 +40,6 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-
 static struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 {
 	return &st->sender[gpe_set_index(st->mask, rank)];

@@ -74,7 +74,6 @@ struct gpe_group *gpe_group_next_dead(const struct gpe_group *grp)
 	return next && !strcmp(next->name, grp->name) ? next : NULL;
 }
 
-
 /* Order by name, then by id: dead groups can share a name. */
 static bool gpe_name_less(struct rb_node *a, const struct rb_node *b)
 {
@@ -183,7 +182,6 @@ bool gpe_grp_id_available(const struct gpe_ctx *ctx, u64 grp_id)
 	       !gpe_group_by_id(ctx, grp_id);
 }
 
-
 void gpe_group_wake(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	grp->wake_due = true;
@@ -223,7 +221,6 @@ void gpe_group_free_batches(struct gpe_ctx *ctx, struct gpe_group *grp)
 	}
 	list_del_init(&grp->batch_link);
 }
-
 
 bool gpe_group_alloc_quorum_recs(struct gpe_group *grp)
 {

@@ -17,7 +17,6 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-
 /* Append @msg to the total order, as assigned by the sequencer's item @seq. */
 static void gpe_order_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			     struct gpe_msg *msg, u64 seq)

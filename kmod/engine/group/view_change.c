@@ -13,9 +13,10 @@
 #include "group/table.h"
 
 /*
- * Return the nodes whose streams (region) carry a group on the nodes @mask:
- * exactly these, or all nodes once the epoch has used GPE_SETS_MAX node sets.
- * The choice depends only on the directory log, so all nodes agree on it.
+ * Return the set of nodes that multicast the messages of a group on the nodes
+ * @mask (its region): @mask itself, or all nodes if @mask is new and the epoch
+ * already has GPE_SETS_MAX node sets. The choice depends only on the directory
+ * log, so all nodes agree on it.
  */
 static struct gpe_set gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask)
 {

@@ -210,7 +210,10 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
 		rec->vid = *vid;
 		rec->kind = GPE_XFER_KIND(recipient->reason);
 		rec->token = get_unaligned_be64(entry->ident);
-		/* Cannot fail: in an invalid pair both ranks are GPE_NO_RANK. */
+		/*
+		 * Cannot fail: gpe_view_for_xfer() set the ranks of an invalid
+		 * pair to GPE_NO_RANK, so the test above has skipped it.
+		 */
 		gpe_port_range_addr(&ctx->ep, recipient, &rec->recipient);
 		gpe_port_range_addr(&ctx->ep, donor, &rec->donor);
 		list_add_tail(&rec->rec.link, recs);

@@ -90,7 +90,10 @@ static inline bool gpe_op_enters(u8 op)
 /* Value of gpe_port_range.rank that marks the range as cancelled. */
 #define GPE_NO_RANK	0xff
 
-/* gpe_port_range.reason in GPE_OP_XFER: enum gpe_xfer_kind and a donor flag. */
+/*
+ * gpe_port_range.reason of a recipient in GPE_OP_XFER: enum gpe_xfer_kind, and
+ * whether the recipient can itself donate.
+ */
 #define GPE_XFER_REASON(kind, donor) ((kind) | (donor) << 8)
 #define GPE_XFER_KIND(reason) ((reason) & 0xff)
 #define GPE_XFER_CAN_DONATE(reason) (!!((reason) >> 8))
