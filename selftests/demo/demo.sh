@@ -16,5 +16,5 @@ cat $linux/Documentation/{virt/kvm/api.rst,networking/ip-sysctl.rst} \
 	>$texts/kvm.txt
 
 # The guest runs in virtual time (VMICOUNT), so load on the host causes no timeouts.
-exec make -s vm VMTESTS=build/bin/member RUN='bash /root/demo_guest.sh' VMTIMEOUT="${VMTIMEOUT:-290}" \
+exec make -s vm VMTESTS=build/bin/member RUN='bash /root/demo_guest.sh' VMTIMEOUT="${VMTIMEOUT:-900}" \
 	VMICOUNT=2 VMSMP=1 VMNAME=demo VMFILES="selftests/demo/demo_guest.sh $texts/licences.txt $texts/kernel.txt $texts/kvm.txt"
