@@ -9,6 +9,8 @@
  * replaced, until the engine has requested none for a minute. Each node has its
  * own reserves.
  */
+/* On PREEMPT_RT kernels, local_lock.h needs spinlock.h but may not include it. */
+#include <linux/spinlock.h>
 #include <linux/local_lock.h>
 #include <linux/memcontrol.h>
 #include <linux/mm.h>
