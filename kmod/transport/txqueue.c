@@ -11,6 +11,8 @@
  * limit the data in flight. A full queue drops datagrams, and retransmission
  * recovers them.
  */
+/* On PREEMPT_RT kernels, local_lock.h needs spinlock.h but may not include it. */
+#include <linux/spinlock.h>
 #include <linux/local_lock.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
