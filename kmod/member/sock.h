@@ -33,7 +33,6 @@
  * @xfer_flags: GPE_XFER_RECEIVE, GPE_XFER_DONATE. This field and the following
  *	ones are set before bind, under the socket lock
  * @props: the group properties that bind requests
- * @saved_pos: view and message position of the application's saved state
  * @label: the member's label, from GROUP_LABEL
  */
 struct gsk_sock_opt {
@@ -44,7 +43,6 @@ struct gsk_sock_opt {
 	bool passcred;
 	u8 xfer_flags;
 	struct gpe_props props;
-	struct gpe_position saved_pos;
 	char label[GROUP_LABEL_MAX + 1];
 };
 

@@ -135,7 +135,7 @@ static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	if (copy_from_sockptr(&st, val, sizeof(st)))
 		return -EFAULT;
 	if (st.pad || st.flags & ~(GROUP_XFER_RECEIVE | GROUP_XFER_DONATE) ||
-	    (!st.flags && (st.view.epoch || st.view.seq || st.position)))
+	    (!st.flags && memchr_inv(st.hint, 0, sizeof(st.hint))))
 		return -EINVAL;
 	if (gsk->bound)
 		return -EISCONN;
@@ -144,9 +144,6 @@ static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	gsk->opt.xfer_flags =
 		(st.flags & GROUP_XFER_RECEIVE ? GPE_XFER_RECEIVE : 0) |
 		(st.flags & GROUP_XFER_DONATE ? GPE_XFER_DONATE : 0);
-	gsk->opt.saved_pos.vid.epoch = st.view.epoch;
-	gsk->opt.saved_pos.vid.seq = st.view.seq;
-	gsk->opt.saved_pos.position = st.position;
 	return 0;
 }
 

@@ -149,11 +149,13 @@ class ResumeKind(_Constant):
 class StateKind(_Constant):
     """Kind of a State event.
 
-    NONE       no other member has the state: keep the local state
+    NONE       no member has a state: this member founds one
     RECIPIENT  read the snapshot from State.open()
-    WAIT       no donor is available yet; another event follows
+    WAIT       waiting for absent nodes or for a donor; another event follows
     DONOR      write a snapshot of the current state to State.open()
     LOST       this slow consumer has missed messages; another event follows
+    KEEP       the group resumes from this member's state
+    CONFLICT   this member's state has diverged from the group's, and is kept
     """
 
     UNKNOWN = -1
@@ -162,6 +164,8 @@ class StateKind(_Constant):
     WAIT = 3
     DONOR = 4
     LOST = 5
+    KEEP = 6
+    CONFLICT = 7
 
 
 class Xfer(_Constant):
@@ -311,9 +315,7 @@ class State(NamedTuple):
         except OSError:
             pass  # the peer has failed: keep reading
 
-    On StateKind.NONE, keep the table: it is the only replica. The first member of a
-    group receives NONE, and so does a member that returns from a partition when no
-    member outside that partition has the state.
+    On StateKind.NONE and StateKind.KEEP, keep the table: it is the only replica.
     """
 
     kind: StateKind
@@ -471,8 +473,7 @@ class _State(ctypes.Structure):
     _fields_ = [
         ("flags", c_uint32),
         ("pad", c_uint32),
-        ("view", _ViewId),
-        ("position", c_uint64),
+        ("hint", c_uint32 * 6),
     ]
 
 
@@ -617,7 +618,6 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_set_props", errno.EINVAL):
         "invalid Props: set slow_ms with resync, include order in orders, and keep "
         "each value in the range that group(7) gives",
-    ("setsockopt", errno.EINVAL): "saved= requires state transfer: also pass state=",
     ("gsock_query", errno.ENOBUFS):
         "too many outstanding queries (64 per socket, 256 multicast per node and "
         "group): wait for replies, or set timeout=",
@@ -679,7 +679,6 @@ class Group:
         label: str = "",
         client: bool = False,
         state: Optional[Xfer] = None,
-        saved: Optional[Tuple[ViewId, int]] = None,
     ):
         self._fd = -1
         self._query_id = 0
@@ -696,9 +695,8 @@ class Group:
         _call(_set_loopback, self._fd, loopback)
         _call(_set_props, self._fd, byref(_Props(*props)))
         _call(_set_label, self._fd, label.encode())
-        if state or saved:
-            view, position = saved or ((0, 0), 0)
-            option = _State(state or 0, 0, _ViewId(*view), position)
+        if state:
+            option = _State(state)
             size = ctypes.sizeof(option)
             _call(_setsockopt, self._fd, _SOL_GROUP, _STATE, byref(option), size)
         _call(_connect if client else _join, self._fd, name.encode())
@@ -1020,7 +1018,6 @@ def join(
     props: Props = Props(),
     label: str = "",
     state: Optional[Xfer] = None,
-    saved: Optional[Tuple[ViewId, int]] = None,
     timeout: Optional[float] = None,
 ) -> Group:
     """Join a group, and return when the socket is a member.
@@ -1035,11 +1032,8 @@ def join(
 
     state: Xfer.DONATE to receive the group's state and donate it to later members,
     or Xfer.RECEIVE only to receive it. A State event then precedes all multicasts.
-    saved: the view and position of the last message in the state that the program
-    has on disk. After a failure of all members, the group restarts from the most
-    recent saved state.
     """
-    group = Group(name, events, loopback, props, label, state=state, saved=saved)
+    group = Group(name, events, loopback, props, label, state=state)
     if timeout != 0:
         timeout_ms = -1 if timeout is None else int(timeout * 1000)
         try:

@@ -37,6 +37,7 @@
 #define GROUP_TO_MAX		64	 /* entries in GROUP_CMSG_TO */
 #define GROUP_QUERIES_MAX	64	 /* outstanding queries of a socket */
 #define GROUP_RECIPIENTS_MAX	64	 /* concurrent state transfers of a donor */
+#define GROUP_HINT_LEN 24 /* bytes in group_state.hint */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
 #define GROUP_XFER_ACCEPT_MS	10000	 /* time to accept() a state transfer */
 
@@ -67,7 +68,7 @@ struct sockaddr_group {
 #define GROUP_LABEL	8	/* string; set before bind() */
 #define GROUP_IDENTITY	9	/* get: struct group_identity */
 #define GROUP_NODES	10	/* get: struct group_nodes, struct group_node[] */
-#define GROUP_STATE	11	/* set before bind(): struct group_state */
+#define GROUP_STATE 11 /* set: struct group_state */
 #define GROUP_FLUSH	12	/* set: wait for stability; int: timeout in ms, or -1 */
 #define GROUP_OWNER	13	/* struct group_owner */
 #define GROUP_PASSCRED	14	/* int: receive SCM_CREDENTIALS */
@@ -205,11 +206,14 @@ struct group_nodes {
 #define GROUP_RESUMED_REJOINED	3	/* excluded and rejoined; messages were missed */
 
 /* group_event.state */
-#define GROUP_STATE_NONE	1	/* no other replica exists: keep the local state */
+#define GROUP_STATE_NONE 1 /* this member founds a new state */
 #define GROUP_STATE_RECIPIENT	2	/* accept() and read the snapshot */
-#define GROUP_STATE_WAIT	3	/* no donor is available yet */
+#define GROUP_STATE_WAIT 3 /* waiting for absent nodes or for a donor */
 #define GROUP_STATE_DONOR	4	/* accept() and write the snapshot */
 #define GROUP_STATE_LOST	5	/* the queue was discarded (GROUP_SLOW_RESYNC) */
+#define GROUP_STATE_KEEP 6 /* the group resumes from this member's state */
+#define GROUP_STATE_CONFLICT \
+	7 /* this member's state has diverged from the group's */
 
 /*
  * Header of an event record. Fields that do not apply to the type are 0.
@@ -217,7 +221,8 @@ struct group_nodes {
  *
  * GROUP_EV_VIEW	struct group_member[members + left]
  * GROUP_EV_NODES	struct group_node[members]
- * GROUP_EV_STATE	struct group_member[members]: the peer of a donor or recipient
+ * GROUP_EV_STATE	struct group_member[members]: the peer of a donor or recipient.
+ *			For a donor, then __u8[GROUP_HINT_LEN]: the recipient's hint
  */
 struct group_event {
 	__u32	type;			/* GROUP_EV_* */
@@ -241,16 +246,19 @@ struct group_event {
  */
 #define GROUP_XFER_RECEIVE	0x100	/* request the state after joining */
 #define GROUP_XFER_DONATE	0x200	/* likewise, and donate it to later members */
+#define GROUP_XFER_FORCE \
+	0x400 /* resume or found without waiting for absent nodes */
+#define GROUP_XFER_EXISTING 0x800 /* never found a new state */
+#define GROUP_XFER_DISCARD 0x1000 /* once: give up this member's old state */
 
 /*
- * Participation in state transfer. view and position identify the last message
- * in a state that the program saved in an earlier run; both are 0 without one.
+ * Participation in state transfer. After bind(), GROUP_XFER_RECEIVE and
+ * GROUP_XFER_DONATE are fixed; the other flags and the hint can be changed.
  */
 struct group_state {
-	__u32	flags;		/* GROUP_XFER_*; 0: no state transfer */
+	__u32 flags; /* GROUP_XFER_*; 0: no state transfer */
 	__u32	pad;
-	struct group_view_id view;
-	__aligned_u64 position;
+	__u8 hint[GROUP_HINT_LEN]; /* opaque; passed on to this member's donor */
 };
 
 /* group_props.slow_policy */

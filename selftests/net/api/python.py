@@ -277,11 +277,7 @@ def test_docstring_example_transfers_the_table():
             donor.result(10)
 
 
-def test_saved_state_is_declared():
-    saved = (gsock.ViewId(1, 2), 3)
-    with gsock.join("py", state=gsock.Xfer.DONATE, saved=saved) as group:
-        state_of(group, gsock.StateKind.NONE)
-    refused(errno.EINVAL, gsock.join, "py", saved=saved)
+def test_state_takes_only_a_role():
     assert "True" in raises(ValueError, gsock.join, "py", state=True)
     for kind in gsock.StateKind:
         assert "Xfer" in raises(ValueError, gsock.join, "py", state=kind)
@@ -315,7 +311,6 @@ def test_errors_name_the_cause():
     says("label", errno.EINVAL, gsock.join, "py", label="web 1")
     says("31", errno.ENAMETOOLONG, gsock.join, "py", label="a" * 32)
     says("slow_ms", errno.EINVAL, gsock.join, "py", props=gsock.Props(resync=True))
-    says("state=", errno.EINVAL, gsock.join, "py", saved=(gsock.ViewId(1, 1), 1))
     with gsock.join("py-errors", props=gsock.Props(msg_max=2000)) as group:
         says("not a query", errno.EINVAL, group.reply, b"")
         says("1024", errno.EMSGSIZE, group.send, bytes(1025), order=gsock.Order.LOSSY)

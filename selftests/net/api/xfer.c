@@ -297,16 +297,6 @@ TEST_F(xfer, recipient_stalls)
 
 /* ---- donor selection and scheduling ---- */
 
-TEST_F(xfer, most_recent_saved_state_wins)
-{
-	state.view.epoch = 5;
-	self->b = xfer_member(1);
-	state.position = 1;
-	self->a = xfer_member(variant->node);
-	EXPECT_EQ(GROUP_STATE_NONE, next_state(self->a));
-	EXPECT_TRUE(transfer(self->a, self->b));
-}
-
 TEST_F(xfer, first_message_is_in_the_first_state)
 {
 	self->a = xfer_member(1);
