@@ -69,6 +69,7 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	cl->suspend_reported = false;
 	cl->elect.backoff_until = 0;
 	cl->elect.defer_until = 0;
+	cl->elect.formable_ns = 0;
 	cl->contact_ns = 0;
 	cl->conflict_ns = 0;
 	cl->elect.quorum_lost_ns = 0;
