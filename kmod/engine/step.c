@@ -389,6 +389,7 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	if (!node)
 		return NULL;
 	gpe_node_lists(node);
+	node->ctx.cfg = *cfg;
 	node->ctx.inc = inc;
 	node->ctx.rng = seed ? seed : 1;
 	node->ctx.now = now_ns;
@@ -398,7 +399,7 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
 	if (!node->pkt || gpe_detect_init(node))
 		goto err_free;
-	if (gpe_cluster_init(node, cfg))
+	if (gpe_cluster_init(node))
 		goto err_detect;
 	return node;
 

@@ -360,19 +360,6 @@ void u_start_alone(struct u_net *net, u32 i)
 	assert_non_null(n->host.out);
 }
 
-void u_standalone(struct u_net *net, u32 i)
-{
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
-	const struct gpe_node *e = net->node[i].host.engine;
-
-	ev.config.cfg = e->ctx.cfg;
-	ev.config.cfg.clustered = false;
-	ev.config.cfg.expected_votes = 0;
-	ev.config.wall_ns = e->ctx.now + e->wall_off;
-	assert_int_equal(gpe_settings_check(e, &ev.config.cfg), 0);
-	u_event(net, i, &ev);
-}
-
 void u_start(struct u_net *net, u32 i)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };

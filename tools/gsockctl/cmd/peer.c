@@ -9,7 +9,6 @@
 #include "addr.h"
 #include "args.h"
 #include "print.h"
-#include "cmd/node.h"
 
 static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
 {
@@ -68,9 +67,7 @@ int peer_add(struct cmd *cmd)
 		return ret;
 	ret = peer_add_addrs(ctx, addr, n);
 	if (ret)
-		ret = addr_error(cmd, ctx, addr, ret);
-	else
-		node_warn_votes(ctx);
+		ret = kernel_error(cmd, ctx, ret);
 	gsock_ctx_free(ctx);
 	return ret;
 }
