@@ -67,8 +67,8 @@ static void gsk_net_stop(struct gsk_net *gn)
 
 	spin_lock_bh(&gn->lock);
 	gsk_group_destroy_all(gn);
+	gsk_declines_purge(gn);
 	gsk_consumed_purge(gn);
-	gsk_query_purge_declines(gn);
 	node = gn->node;
 	out = gn->run.out;
 	cap = gn->capture;

@@ -148,8 +148,7 @@ struct gsk_net_changed {
  *	to discard or to stop counting in flow control
  * @deferred: sockets with deferred work, see member/deferred.c; holds no
  *	reference, since close removes the socket
- * @declines: negative RPC replies (struct gsk_decline) for @work to send
- * @n_declines: length of @declines
+ * @declines: sockets for which @work has negative RPC replies to send
  * @dead: the namespace is exiting: no engine is created and no work is queued
  * @orphans: closed sockets that the engine has not released, oldest first
  * @orphan_work: drops the orphans' references to @net when they expire
@@ -191,7 +190,6 @@ struct gsk_net {
 	struct list_head evict_list;
 	struct list_head deferred;
 	struct list_head declines;
-	u32 n_declines;
 	bool dead;
 	struct list_head orphans;
 	struct delayed_work orphan_work;

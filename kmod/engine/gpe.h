@@ -348,7 +348,7 @@ enum gpe_block {
  *	message that fits was blocked only by the sender's own unread messages,
  *	and is sent
  * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL, -EACCES,
- *	-EPIPE, -ENOMEM
+ *	-EOPNOTSUPP, -EPIPE, -ENOMEM
  * @block: out: the reason for -EAGAIN
  * @vid: in: see @check_view; out: the view in which the message was sent.
  *	During a view change, the copies of a GPE_LOSSY message for @dsts can be

@@ -10,67 +10,67 @@
 #define GPE_STATS_H
 
 #define GPE_HB_LATE_N 16
-#define GPE_COUNTERS(X)                                                      \
-	X(RX_PACKETS, "rx_packets", "datagrams received") \
-	X(TX_PACKETS, "tx_packets", "datagrams sent, once per path") \
-	X(RX_ITEMS, "rx_items", "new stream items received") \
-	X(TX_ITEMS, "tx_items", "new stream items sent") \
-	X(TX_RETRANSMITS, "tx_retransmits", "items retransmitted") \
-	X(RX_DUPLICATES, "rx_duplicates", "duplicate items received") \
-	X(MSG_SENT, "msg_sent", "messages sent by local members") \
-	X(MSG_DELIVERED, "msg_delivered", "messages delivered") \
-	X(MSG_LOST, "msg_lost", "best-effort messages lost") \
-	X(MSG_FILTERED, "msg_filtered", "messages dropped by a filter") \
-	X(MSG_VOID, "msg_void", "messages discarded at a cut") \
-	X(VIEW_CHANGES, "view_changes", "node views installed") \
-	X(BALLOTS, "ballots", "Paxos ballots started") \
-	X(SUSPICIONS, "suspicions", "nodes suspected") \
-	X(PMTU_CLAMPED, "pmtu_clamped", "path MTU reductions") \
-	X(BLACKHOLES, "blackholes", "paths that lost only stream data") \
-	X(REVALIDATIONS, "revalidations", "epoch checks after a pause") \
-	X(HB_64US, "hb_late_64us", "heartbeats in bucket") \
-	X(HB_128US, "hb_late_128us", "heartbeats in bucket") \
-	X(HB_256US, "hb_late_256us", "heartbeats in bucket") \
-	X(HB_512US, "hb_late_512us", "heartbeats in bucket") \
-	X(HB_1024US, "hb_late_1024us", "heartbeats in bucket") \
-	X(HB_2048US, "hb_late_2048us", "heartbeats in bucket") \
-	X(HB_4096US, "hb_late_4096us", "heartbeats in bucket") \
-	X(HB_8192US, "hb_late_8192us", "heartbeats in bucket") \
-	X(HB_16384US, "hb_late_16384us", "heartbeats in bucket") \
-	X(HB_32768US, "hb_late_32768us", "heartbeats in bucket") \
-	X(HB_65536US, "hb_late_65536us", "heartbeats in bucket") \
-	X(HB_131072US, "hb_late_131072us", "heartbeats in bucket") \
-	X(HB_262144US, "hb_late_262144us", "heartbeats in bucket") \
-	X(HB_524288US, "hb_late_524288us", "heartbeats in bucket") \
-	X(HB_1048576US, "hb_late_1048576us", "heartbeats in bucket") \
-	X(HB_LATER, "hb_late_more", "heartbeats delayed further") \
-	X(BLOCKED_CREDIT, "blocked_credit", "sends blocked by flow control") \
-	X(BLOCKED_WINDOW, "blocked_window", "sends blocked by the window") \
-	X(STATE_QUEUED, "state_queued", "transfers queued: donors busy") \
-	X(LIMIT_DIR, "limit_directory", "joins refused: directory quota") \
-	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members") \
-	X(LIMIT_USER, "limit_user", "joins refused: per-user limit") \
-	X(LIMIT_QUERIES, "limit_queries", "queries or declines over limit") \
-	X(STATE_REFUSED, "state_refused", "transfer connections refused") \
-	X(STATE_STALLED, "state_stalled", "stalled transfers aborted") \
-	X(SLOW_EVICTED, "slow_evicted", "slow consumers evicted") \
-	X(SLOW_RESYNCED, "slow_resynced", "slow consumers resynchronised") \
-	X(DROP_SHORT, "drop_short", "truncated packet") \
-	X(DROP_VERSION, "drop_version", "wrong magic or wire version") \
-	X(DROP_CLUSTER, "drop_cluster", "wrong cluster name") \
-	X(DROP_TYPE, "drop_type", "unknown packet type") \
-	X(DROP_MALFORMED, "drop_malformed", "field out of range") \
-	X(DROP_PATH, "drop_path", "unknown source address") \
-	X(DROP_SELF, "drop_self", "sent by this node") \
-	X(DROP_DUP_ID, "drop_dup_id", "duplicate node id") \
-	X(DROP_INC, "drop_inc", "wrong incarnation") \
-	X(DROP_EPOCH, "drop_epoch", "wrong epoch") \
-	X(DROP_WEDGED, "drop_wedged", "stream data while wedged") \
-	X(DROP_REGION, "drop_region", "invalid region") \
-	X(DROP_WINDOW, "drop_window", "beyond the receive window") \
-	X(DROP_MISMATCH, "drop_mismatch", "item inconsistent with state") \
-	X(DROP_NOMEM, "drop_nomem", "out of memory") \
-	X(DROP_STATE, "drop_state", "unexpected control message") \
+#define GPE_COUNTERS(X)                                                        \
+	X(RX_PACKETS, "rx_packets", "datagrams received")                      \
+	X(TX_PACKETS, "tx_packets", "datagrams sent, once per path")           \
+	X(RX_ITEMS, "rx_items", "new stream items received")                   \
+	X(TX_ITEMS, "tx_items", "new stream items sent")                       \
+	X(TX_RETRANSMITS, "tx_retransmits", "items retransmitted")             \
+	X(RX_DUPLICATES, "rx_duplicates", "duplicate items received")          \
+	X(MSG_SENT, "msg_sent", "messages sent by local members")              \
+	X(MSG_DELIVERED, "msg_delivered", "messages delivered")                \
+	X(MSG_LOST, "msg_lost", "best-effort messages lost")                   \
+	X(MSG_FILTERED, "msg_filtered", "messages dropped by a filter")        \
+	X(MSG_VOID, "msg_void", "messages discarded at a cut")                 \
+	X(VIEW_CHANGES, "view_changes", "node views installed")                \
+	X(BALLOTS, "ballots", "Paxos ballots started")                         \
+	X(SUSPICIONS, "suspicions", "nodes suspected")                         \
+	X(PMTU_CLAMPED, "pmtu_clamped", "path MTU reductions")                 \
+	X(BLACKHOLES, "blackholes", "paths that lost only stream data")        \
+	X(REVALIDATIONS, "revalidations", "epoch checks after a pause")        \
+	X(HB_64US, "hb_late_64us", "heartbeats in bucket")                     \
+	X(HB_128US, "hb_late_128us", "heartbeats in bucket")                   \
+	X(HB_256US, "hb_late_256us", "heartbeats in bucket")                   \
+	X(HB_512US, "hb_late_512us", "heartbeats in bucket")                   \
+	X(HB_1024US, "hb_late_1024us", "heartbeats in bucket")                 \
+	X(HB_2048US, "hb_late_2048us", "heartbeats in bucket")                 \
+	X(HB_4096US, "hb_late_4096us", "heartbeats in bucket")                 \
+	X(HB_8192US, "hb_late_8192us", "heartbeats in bucket")                 \
+	X(HB_16384US, "hb_late_16384us", "heartbeats in bucket")               \
+	X(HB_32768US, "hb_late_32768us", "heartbeats in bucket")               \
+	X(HB_65536US, "hb_late_65536us", "heartbeats in bucket")               \
+	X(HB_131072US, "hb_late_131072us", "heartbeats in bucket")             \
+	X(HB_262144US, "hb_late_262144us", "heartbeats in bucket")             \
+	X(HB_524288US, "hb_late_524288us", "heartbeats in bucket")             \
+	X(HB_1048576US, "hb_late_1048576us", "heartbeats in bucket")           \
+	X(HB_LATER, "hb_late_more", "heartbeats delayed further")              \
+	X(BLOCKED_CREDIT, "blocked_credit", "sends blocked by flow control")   \
+	X(BLOCKED_WINDOW, "blocked_window", "sends blocked by the window")     \
+	X(STATE_QUEUED, "state_queued", "transfers queued: donors busy")       \
+	X(LIMIT_DIR, "limit_directory", "joins refused: directory quota")      \
+	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")        \
+	X(LIMIT_USER, "limit_user", "joins refused: per-user limit")           \
+	X(LIMIT_QUERIES, "limit_queries", "queries that had to wait for room") \
+	X(STATE_REFUSED, "state_refused", "transfer connections refused")      \
+	X(STATE_STALLED, "state_stalled", "stalled transfers aborted")         \
+	X(SLOW_EVICTED, "slow_evicted", "slow consumers evicted")              \
+	X(SLOW_RESYNCED, "slow_resynced", "slow consumers resynchronised")     \
+	X(DROP_SHORT, "drop_short", "truncated packet")                        \
+	X(DROP_VERSION, "drop_version", "wrong magic or wire version")         \
+	X(DROP_CLUSTER, "drop_cluster", "wrong cluster name")                  \
+	X(DROP_TYPE, "drop_type", "unknown packet type")                       \
+	X(DROP_MALFORMED, "drop_malformed", "field out of range")              \
+	X(DROP_PATH, "drop_path", "unknown source address")                    \
+	X(DROP_SELF, "drop_self", "sent by this node")                         \
+	X(DROP_DUP_ID, "drop_dup_id", "duplicate node id")                     \
+	X(DROP_INC, "drop_inc", "wrong incarnation")                           \
+	X(DROP_EPOCH, "drop_epoch", "wrong epoch")                             \
+	X(DROP_WEDGED, "drop_wedged", "stream data while wedged")              \
+	X(DROP_REGION, "drop_region", "invalid region")                        \
+	X(DROP_WINDOW, "drop_window", "beyond the receive window")             \
+	X(DROP_MISMATCH, "drop_mismatch", "item inconsistent with state")      \
+	X(DROP_NOMEM, "drop_nomem", "out of memory")                           \
+	X(DROP_STATE, "drop_state", "unexpected control message")              \
 	X(DROP_LIMIT, "drop_limit", "table full")
 
 enum gpe_counter {

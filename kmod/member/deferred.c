@@ -7,7 +7,6 @@
 #include "member/deferred.h"
 #include "member/filter.h"
 #include "member/log.h"
-#include "member/query.h"
 #include "member/queue.h"
 #include "member/wake.h"
 
@@ -22,7 +21,7 @@ static bool gsk_deferred_filter_unicast(struct gsk_sock *gsk)
 		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
 		if (rec->rpc > GPE_RPC_QUERY || gsk_filter_run(gsk, rec))
 			continue;
-		gsk_query_decline(gsk, rec);
+		gsk_queue_decline(gsk, rec);
 		gsk_queue_del_unicast(gsk, rec);
 	}
 	return !rec;
@@ -44,7 +43,7 @@ static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 		if (msg && !gsk_filter_can_record(gsk, rec))
 			return true;
 		if (msg && gsk_filter_try_drop(gsk, rec)) {
-			gsk_query_decline(gsk, rec);
+			gsk_queue_decline(gsk, rec);
 			gsk_queue_account_del(gsk, rec);
 			gsk_rec_put(gsk->gn, gsk->grp, rec,
 				    gsk_rec_holds_credit(gsk, rec));

@@ -85,9 +85,11 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 	gsk->self = m->addr;
 	if (left)
 		return;
-	/* A client reads no views, so report its rejoin as GROUP_EV_RESUMED. */
-	if (gsk->client && gsk->joined && m->change == GROUP_JOINED)
-		gsk->suspended = true;
+	if (gsk->joined && m->change == GROUP_JOINED) {
+		gsk->query.rejoins++;
+		/* A client reads no views, so report this as GROUP_EV_RESUMED. */
+		gsk->suspended |= gsk->client;
+	}
 	if (!gsk->rxq.attached)
 		gsk_queue_attach(gsk, rec);
 	else if (gsk->suspended && m->change == GROUP_JOINED)
@@ -339,6 +341,7 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 	gsk->rxq.evicted_pending = reason == GPE_REASON_OVERRUN;
 	/* sendmsg reads @gone without the lock. */
 	WRITE_ONCE(gsk->gone, true);
+	gsk_query_end_all(gsk);
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
 	if (gsk->grp) {
@@ -348,6 +351,7 @@ void gsk_group_member_gone(struct gsk_net *gn, void *cookie, int error,
 	if (gsk->grp && !gsk_queue_release_begin(gsk) && !gsk->closed)
 		gsk_queue_schedule_evict(gsk);
 	gsk_wake_senders(gsk);
+	gsk_wake_declines(gsk);
 	gsk_wake_sock(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
 	gsk_sock_unlink(gsk);
 	sock_put(&gsk->sk);

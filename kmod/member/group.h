@@ -21,7 +21,6 @@
  * @charge_node: in gn->charge.groups
  * @last_superseded: log position of the last view that was marked superseded
  * @view_gen: number of views delivered, see gsk_group_view()
- * @n_queries: open multicast queries of all local sockets
  * @slow_timeout: jiffies for which a member may block senders; 0: no limit
  * @resync: a slow consumer is resynchronised by state transfer, not evicted
  * @state_bytes: queue limit requested for state transfers, see struct
@@ -51,7 +50,6 @@ struct gsk_group {
 	struct list_head charge_node;
 	u64 last_superseded;
 	u64 view_gen;
-	u32 n_queries;
 	unsigned long slow_timeout;
 	bool resync;
 	u32 state_bytes;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
  * The delivery log: which of its records are in a socket's receive queue, and
- * their reference counts. For queue.c and deferred.c, under gn->lock.
+ * their reference counts. Under gn->lock.
  */
 #ifndef GSK_MEMBER_LOG_H
 #define GSK_MEMBER_LOG_H
@@ -172,15 +172,6 @@ static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
 	if (*mark && (!gsk->rxq.cursor ||
 		      gsk_rec_pos(*mark) < gsk_rec_pos(gsk->rxq.cursor)))
 		gsk_mark_set(gsk, mark, gsk->rxq.cursor);
-}
-
-/* If @rec is a query and the member may not send, queue a negative reply. */
-static inline void gsk_query_check_access(struct gsk_sock *gsk,
-					  const struct gpe_rec *rec)
-{
-	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
-	    !gpe_may_send(gsk->gn->node, gsk->port))
-		gsk_query_decline(gsk, rec);
 }
 
 #endif /* GSK_MEMBER_LOG_H */

@@ -17,20 +17,11 @@
 #include <linux/slab.h>
 #include "member/query.h"
 #include "member/sock.h"
+#include "member/wake.h"
 
 /* State of a member that was queried. 1..14: an unread GROUP_REASON_*. */
 #define GSK_QUERY_OPEN 0 /* may still reply */
 #define GSK_QUERY_DONE 15 /* has replied, or is no longer awaited */
-
-/*
- * Maximum number of open multicast queries per group and node. It bounds the
- * work for a view, which is checked against each of them.
- */
-#define GSK_GROUP_QUERIES_MAX 256
-
-/* Maximum unsent negative replies per node and per user; more are dropped. */
-#define GSK_DECLINES_MAX 4096
-#define GSK_USER_DECLINES_MAX 1024
 
 /**
  * struct gsk_query - an open query
@@ -51,7 +42,7 @@
  *	reserved
  * @timed: @expires is valid
  * @unicast: the query has a single target
- * @inc: incarnation of this node when the query was sent
+ * @rejoins: gsk_sock.query.rejoins when the query was sent
  * @view: the targets; NULL if @unicast, or if the sender was the only member
  * @dst: the target, if @unicast
  * @scan: index of the target at which the search for a failure resumes
@@ -74,7 +65,7 @@ struct gsk_query {
 	bool sent;
 	bool timed;
 	bool unicast;
-	u64 inc;
+	u32 rejoins;
 	struct gpe_view *view;
 	struct gpe_addr dst;
 	u32 scan;
@@ -128,8 +119,8 @@ static void gsk_query_free(struct gsk_sock *gsk, struct gsk_query *query)
 {
 	list_del(&query->list);
 	gsk_query_charge(gsk, query, -query->truesize);
-	gsk->query.n--;
-	gsk->grp->n_queries -= !query->unicast;
+	if (gsk->query.n-- == GROUP_QUERIES_MAX)
+		gsk_wake_senders(gsk);
 	if (query->view)
 		gpe_view_put(query->view);
 	kfree(query);
@@ -201,9 +192,10 @@ static void gsk_query_init_targets(struct gsk_sock *gsk,
  * @in: the application's control message
  * @ev: the submit event, which receives the id; not retained
  *
- * gsk_query_sent() or gsk_query_cancel() must follow.
+ * gsk_query_sent() or gsk_query_abort() must follow.
  *
- * Return: 0, -EALREADY if @in->id is in use, -ENOBUFS or -ENOMEM.
+ * Return: 0, -EALREADY if @in->id is in use, -ENOMEM, or -EAGAIN if the socket
+ * has GROUP_QUERIES_MAX queries. Senders are woken when one has been read.
  */
 int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		  struct gpe_ev_submit *ev)
@@ -227,14 +219,11 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 	list_for_each_entry(other, &gsk->query.list, list)
 		if (other->user_id == in->id)
 			err = -EALREADY;
-	if (!err &&
-	    (gsk->query.n == GROUP_QUERIES_MAX ||
-	     (!unicast && gsk->grp->n_queries == GSK_GROUP_QUERIES_MAX)))
-		err = -ENOBUFS;
-	if (err == -ENOBUFS)
+	if (!err && gsk->query.n == GROUP_QUERIES_MAX) {
 		gsk_inc_stat(gsk->gn, GPE_CNT_LIMIT_QUERIES);
+		err = -EAGAIN;
+	}
 	if (!err) {
-		query->checked_pos = gsk->grp->next_pos - 1;
 		do {
 			query->id = gsk_id_next(&gsk->query.last_id, U32_MAX);
 		} while (gsk_query_find(gsk, query->id));
@@ -242,7 +231,6 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 		list_add_tail(&query->list, &gsk->query.list);
 		gsk_query_charge(gsk, query, ksize(query));
 		gsk->query.n++;
-		gsk->grp->n_queries += !unicast;
 	}
 	spin_unlock_bh(&gsk->gn->lock);
 	if (err)
@@ -268,7 +256,8 @@ bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 
 	lockdep_assert_held(&gsk->gn->lock);
 	query->sent = true;
-	query->inc = gsk->self.inc;
+	query->rejoins = gsk->query.rejoins;
+	query->checked_pos = gsk->grp->next_pos - 1;
 	query->dst = ev->dst;
 	query->view = ev->view;
 	if (query->view)
@@ -282,11 +271,42 @@ bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev)
 }
 
 /* Free the query @id, which could not be sent. */
-void gsk_query_cancel(struct gsk_sock *gsk, u32 id)
+void gsk_query_abort(struct gsk_sock *gsk, u32 id)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_query_free(gsk, gsk_query_find(gsk, id));
 	spin_unlock_bh(&gsk->gn->lock);
+	gsk_wake_flush(gsk->gn);
+}
+
+/* GROUP_CANCEL: let the query @user_id time out now. Return 0 or -ENOENT. */
+int gsk_query_cancel(struct gsk_sock *gsk, u32 user_id)
+{
+	struct gsk_query *query;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(query, &gsk->query.list, list) {
+		if (query->user_id != user_id || !query->sent)
+			continue;
+		gsk_query_end(query, GROUP_REASON_TIMEOUT);
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
+		return 0;
+	}
+	return -ENOENT;
+}
+
+/* End the queries of a socket that has left, after all its queued records. */
+void gsk_query_end_all(struct gsk_sock *gsk)
+{
+	struct gsk_query *query;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(query, &gsk->query.list, list) {
+		if (!query->sent || !query->awaited)
+			continue;
+		gsk_query_end(query, GROUP_REASON_MISSED);
+		query->failure_pos = gsk->grp->next_pos;
+	}
 }
 
 /*
@@ -343,9 +363,10 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		if (!query->sent)
 			continue;
 		/*
-		 * The node has rejoined; replies to its old address are lost.
+		 * A rejoin loses queries and replies in flight, also if it keeps
+		 * the address, as after the formation of a new cluster.
 		 */
-		if (query->inc != gsk->self.inc)
+		if (query->rejoins != gsk->query.rejoins)
 			gsk_query_end(query, GROUP_REASON_MISSED);
 		else if (view->n_left)
 			gsk->gn->cost += gsk_query_check_leavers(query, view);
@@ -357,15 +378,40 @@ int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	return failed;
 }
 
-static int gsk_query_find_target(const struct gsk_query *query,
-				 const struct gpe_addr *addr)
+/* Return the open query @id if it awaits @from, whose index is set in *@i. */
+static struct gsk_query *gsk_query_awaiting(const struct gsk_sock *gsk, u32 id,
+					    const struct gpe_addr *from, u32 *i)
 {
+	struct gsk_query *query = gsk_query_find(gsk, id);
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (!query || !query->sent || !query->awaited)
+		return NULL;
+	for (*i = 0; *i < gsk_query_n_targets(query); ++*i)
+		if (gpe_addr_equal(gsk_query_target(query, *i), from))
+			return gsk_query_state(query, *i) == GSK_QUERY_OPEN ?
+				       query :
+				       NULL;
+	return NULL;
+}
+
+/*
+ * Record that the sender of @info has declined, without a payload. That takes
+ * no queue space, which is why such a decline needs no flow-control credit.
+ */
+void gsk_query_declined(struct gsk_sock *gsk, const struct gpe_msg_info *info)
+{
+	struct gsk_query *query;
 	u32 i;
 
-	for (i = 0; i < gsk_query_n_targets(query); i++)
-		if (gpe_addr_equal(gsk_query_target(query, i), addr))
-			return i;
-	return -ENOENT;
+	query = gsk_query_awaiting(gsk, info->query_id, &info->sender, &i);
+	if (!query)
+		return;
+	gsk_query_lose_target(query, i, GROUP_REASON_DECLINED);
+	if (!query->n_failures)
+		return;
+	query->failure_pos = gsk->grp->next_pos - 1;
+	gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
 /* Match the reply @rec to its query. Return true if it is to be queued. */
@@ -374,15 +420,15 @@ bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	bool declined = rec->rpc == GPE_RPC_DECLINE;
 	struct gpe_msg_info info;
 	struct gsk_query *query;
-	int i;
+	u32 i;
 
-	lockdep_assert_held(&gsk->gn->lock);
 	gpe_msg_info(rec, &info);
-	query = gsk_query_find(gsk, info.query_id);
-	if (!query || !query->sent || !query->awaited)
+	if (declined && !info.len) {
+		gsk_query_declined(gsk, &info);
 		return false;
-	i = gsk_query_find_target(query, &info.sender);
-	if (i < 0 || gsk_query_state(query, i) != GSK_QUERY_OPEN)
+	}
+	query = gsk_query_awaiting(gsk, info.query_id, &info.sender, &i);
+	if (!query)
 		return false;
 	query->n_open--;
 	gsk_query_set_state(query, i, GSK_QUERY_DONE);
@@ -494,49 +540,7 @@ void gsk_query_purge(struct gsk_sock *gsk)
 		gsk_lock_yield(gsk->gn);
 	}
 	spin_unlock_bh(&gsk->gn->lock);
+	gsk_wake_flush(gsk->gn);
 	/* The timer takes gn->lock, and the namespace may exit soon. */
 	sk_stop_timer_sync(&gsk->sk, &gsk->query.timer);
-}
-
-/* If @rec is a query that the socket won't read, queue a negative reply. */
-void gsk_query_decline(struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	struct gsk_net *gn = gsk->gn;
-	struct gsk_decline *decline;
-	struct gpe_msg_info info;
-
-	lockdep_assert_held(&gn->lock);
-	if (rec->rpc != GPE_RPC_QUERY ||
-	    gsk_rec_cb(rec)->local_port == gsk->port || gsk->gone)
-		return;
-	if (gn->n_declines >= GSK_DECLINES_MAX ||
-	    gsk->usage.user->n_declines >= GSK_USER_DECLINES_MAX) {
-		gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
-		return;
-	}
-	decline = kzalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
-	if (!decline)
-		return;
-	gpe_msg_info(rec, &info);
-	decline->port = gsk->port;
-	decline->to = info.sender;
-	decline->number = info.query_id;
-	list_add_tail(&decline->list, &gn->declines);
-	gn->n_declines++;
-	gsk->query.n_declines++;
-	gsk->usage.user->n_declines++;
-	gsk_net_schedule_locked(gn);
-}
-
-/* Free the pending declines at namespace exit. */
-void gsk_query_purge_declines(struct gsk_net *gn)
-{
-	struct gsk_decline *decline, *next;
-
-	lockdep_assert_held(&gn->lock);
-	list_for_each_entry_safe(decline, next, &gn->declines, list) {
-		list_del(&decline->list);
-		kfree(decline);
-	}
-	gn->n_declines = 0;
 }

@@ -223,7 +223,7 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (gsk->filter.unfiltered_unicast == rec)
 		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
 	gsk_queue_account_del(gsk, rec);
-	gsk_rec_put(gsk->gn, gsk->grp, rec, gsk_rec_cb(rec)->credit_refs);
+	gsk_rec_put(gsk->gn, gsk->grp, rec, gsk_rec_cb(rec)->unicast_credit);
 }
 
 /* Run the postponed socket filter at the cursor. Return true to accept. */
@@ -259,7 +259,7 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 		if (!skip && gsk_cursor_filter(gsk))
 			break;
 		if (!gsk->rxq.parked)
-			gsk_query_decline(gsk, rec);
+			gsk_queue_decline(gsk, rec);
 		gsk_queue_step(gsk);
 	}
 	return true;
@@ -353,8 +353,9 @@ static bool gsk_queue_release(struct gsk_sock *gsk)
 	       !gsk_lock_budget_exhausted(gn)) {
 		gn->cost += GSK_COST_VISIT;
 		gsk->rxq.release_unicast = gsk_unicast_next(gsk, rec);
-		if (gsk_rec_cb(rec)->credit_refs)
+		if (gsk_rec_cb(rec)->unicast_credit)
 			gsk_rec_put_credit(gn, rec);
+		gsk_rec_cb(rec)->unicast_credit = false;
 	}
 	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
@@ -543,7 +544,7 @@ bool gsk_queue_discard(struct gsk_sock *gsk)
 		if (rec->rpc > GPE_RPC_QUERY || rec == gsk->rxq.reading)
 			continue;
 		budget--;
-		gsk_query_decline(gsk, rec);
+		gsk_queue_decline(gsk, rec);
 		gsk_queue_del_unicast(gsk, rec);
 	}
 	return gsk_queue_apply_options(gsk) && budget;
@@ -577,6 +578,52 @@ static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 {
 	return gsk->client ? gsk->rxq.limit_max :
 			     max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
+}
+
+/*
+ * If @rec is a query, have the worker decline it on behalf of the socket. @rec
+ * is being delivered, or is in the socket's queue. If that is impossible, evict
+ * the member, which ends the query, too.
+ */
+void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
+{
+	struct gsk_sock_query *query = &gsk->query;
+	struct gsk_decline *decline;
+	struct gpe_msg_info info;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (rec->rpc != GPE_RPC_QUERY || gsk->gone || gsk->overrun)
+		return;
+	if (gsk_rec_is_own(gsk, rec)) {
+		gpe_msg_info(rec, &info);
+		if (info.dst_port)
+			gsk_query_declined(gsk, &info);
+		return;
+	}
+	/* Only a faulty node sends a query without credit, or exceeds it. */
+	if (!rec->holds_credit ||
+	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
+		return;
+	gsk->gn->cost += GSK_COST_VISIT;
+	decline = kmalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
+	if (!decline && query->spare.rec) {
+		gsk_queue_overrun(gsk);
+		return;
+	}
+	decline = decline ?: &query->spare;
+	decline->rec = rec;
+	gsk_rec_cb(rec)->credit_refs++;
+	query->declines_cost += gsk_rec_cb(rec)->cost;
+	list_add_tail(&decline->list, &query->declines);
+	gsk_wake_declines(gsk);
+}
+
+/* If @rec is a query and the member may not send, decline it. */
+static void gsk_queue_check_access(struct gsk_sock *gsk, struct gpe_rec *rec)
+{
+	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
+	    !gpe_may_send(gsk->gn->node, gsk->port))
+		gsk_queue_decline(gsk, rec);
 }
 
 /* Add @rec to the queue's counters; evict the member if they are too high. */
@@ -724,14 +771,14 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if ((rec->type == GPE_REC_MSG && gsk->xfer.needs_state &&
 	     !gsk->rxq.cursor) ||
 	    (filter && !defer && gsk_filter_try_drop(gsk, rec))) {
-		gsk_query_decline(gsk, rec);
+		gsk_queue_decline(gsk, rec);
 		return;
 	}
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, false))
 		return;
 	if (rec->type == GPE_REC_XFER)
 		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
-	gsk_query_check_access(gsk, rec);
+	gsk_queue_check_access(gsk, rec);
 	gsk_queue_add(gsk, rec, defer);
 	/* Wake accept(), which may wait for a transfer that @rec replaces. */
 	if (rec->type == GPE_REC_XFER)
@@ -769,14 +816,15 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 			return;
 	} else if (gsk->xfer.discarding ||
 		   (filter && !defer && !gsk_filter_run(gsk, rec))) {
-		gsk_query_decline(gsk, rec);
+		gsk_queue_decline(gsk, rec);
 		return;
 	}
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, true))
 		return;
-	gsk_query_check_access(gsk, rec);
+	gsk_queue_check_access(gsk, rec);
 	gsk_rec_cb(rec)->refs++;
-	gsk_rec_cb(rec)->credit_refs = gsk_rec_holds_credit(gsk, rec);
+	gsk_rec_cb(rec)->unicast_credit = gsk_rec_holds_credit(gsk, rec);
+	gsk_rec_cb(rec)->credit_refs += gsk_rec_cb(rec)->unicast_credit;
 	list_add_tail(&rec->link, &gsk->rxq.unicast);
 	gsk_queue_account_add(gsk, rec);
 	if (unlikely(defer) && !gsk->filter.unfiltered_unicast) {

@@ -130,6 +130,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_read_end(struct gsk_sock *gsk, bool pass);
 void gsk_queue_progress(struct gsk_sock *gsk);
 u32 gsk_queue_min_space(const struct gsk_sock *gsk);
+void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_queue_overrun(struct gsk_sock *gsk);
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk);
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid);

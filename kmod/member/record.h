@@ -15,9 +15,10 @@
  * @refs: sockets that have the record queued, bookmarks (gsk_mark_set()), and
  *	readers copying it
  * @credit_refs: sockets among @refs that withhold the sender's credit: members
- *	that are not gone, except for the sender itself
+ *	that are not gone, except for the sender itself; and unsent declines
  * @local_port: port of the sender if that is on this node, else 0
  * @cost: bytes in flow control: the payload plus GPE_RECORD_COST
+ * @unicast_credit: the destination of a unicast is among @credit_refs
  * @no_loopback: the local sender had GROUP_LOOPBACK off at delivery
  * @in_filter_skb: the start of the payload was copied to gn->filter.skb
  * @superseded: a view that the next view follows directly, so that sockets may
@@ -30,7 +31,8 @@ struct gsk_rec_cb {
 	u32 refs;
 	u32 credit_refs;
 	u32 local_port;
-	u32 cost : 29;
+	u32 cost : 28;
+	u32 unicast_credit : 1;
 	u32 no_loopback : 1;
 	u32 in_filter_skb : 1;
 	u32 superseded : 1;

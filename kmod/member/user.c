@@ -168,8 +168,6 @@ void gsk_user_leave(struct gsk_sock *gsk)
 			list_next_entry(gsk, group_node)->usage.user->groups++;
 	}
 	user->members--;
-	user->n_declines -= gsk->query.n_declines;
-	gsk->query.n_declines = 0;
 	gsk_user_count(gsk, user, -gsk->usage.kbytes);
 	gsk->usage.user = NULL;
 	gsk_user_put(gsk->gn, user);

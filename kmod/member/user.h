@@ -10,7 +10,6 @@
  * @uid: the user
  * @members: number of the user's members and clients
  * @groups: number of groups whose oldest local socket is the user's
- * @n_declines: sum of query.n_declines over the user's sockets
  * @kbytes: sum of usage.kbytes over the user's sockets
  *
  * Protected by gn->lock. Freed with the user's last member.
@@ -20,7 +19,6 @@ struct gsk_user {
 	kuid_t uid;
 	u32 members;
 	u32 groups;
-	u32 n_declines;
 	u64 kbytes;
 };
 

@@ -82,6 +82,17 @@ void gsk_wake_senders(struct gsk_sock *gsk)
 	gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 }
 
+/* Have the worker send the socket's declines, if it has any. Under gn->lock. */
+void gsk_wake_declines(struct gsk_sock *gsk)
+{
+	if (list_empty(&gsk->query.declines) ||
+	    !list_empty(&gsk->query.declines_node))
+		return;
+	sock_hold(&gsk->sk);
+	list_add_tail(&gsk->query.declines_node, &gsk->gn->declines);
+	gsk_net_schedule_locked(gsk->gn);
+}
+
 /* Handle GPE_ACT_WAKE: sends that the engine refused in this group may succeed. */
 void gsk_wake_group(struct gsk_net *gn, void *host)
 {
@@ -90,6 +101,7 @@ void gsk_wake_group(struct gsk_net *gn, void *host)
 
 	lockdep_assert_held(&gn->lock);
 	list_for_each_entry(gsk, &grp->members, group_node) {
+		gsk_wake_declines(gsk);
 		if (gsk->snd.refused)
 			gsk_wake_senders(gsk);
 		else

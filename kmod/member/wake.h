@@ -24,6 +24,7 @@ void gsk_wake_group(struct gsk_net *gn, void *host);
 void gsk_wake_flush(struct gsk_net *gn);
 void gsk_wake_sock(struct gsk_sock *gsk, int what);
 void gsk_wake_senders(struct gsk_sock *gsk);
+void gsk_wake_declines(struct gsk_sock *gsk);
 void gsk_wake_request_space(struct gsk_sock *gsk);
 void gsk_wake_blocked(struct gsk_group *grp);
 

@@ -45,8 +45,6 @@ static void gsk_run_act(struct gsk_net *gn, const struct gpe_act *act)
 	case GPE_ACT_WAKE:
 		gsk_wake_group(gn, act->wake.host);
 		gsk_slow_discard_agreed(gn, act->wake.host);
-		if (gn->n_declines)
-			gsk_net_schedule_locked(gn);
 		if (act->wake.perm)
 			gsk_group_perm_changed(gn, act->wake.host);
 		break;

@@ -399,6 +399,8 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	mutex_init(&gsk->xfer.accept_lock);
 	timer_setup(&sk->sk_timer, gsk_xfer_timeout, 0);
 	INIT_LIST_HEAD(&gsk->query.list);
+	INIT_LIST_HEAD(&gsk->query.declines);
+	INIT_LIST_HEAD(&gsk->query.declines_node);
 	timer_setup(&gsk->query.timer, gsk_query_timeout, 0);
 	timer_setup(&gsk->slow.timer, gsk_slow_consumer_timer, 0);
 	timer_setup(&gsk->xfer.accept_timer, gsk_slow_accept_timer, 0);

@@ -1,79 +1,89 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Group RPC: send negative replies on behalf of members that will not read a
- * query, so that the querier need not wait. member/query.c queues these
- * declines.
+ * query, so that the requester need not wait. gsk_queue_decline() queues them.
+ *
+ * No decline is dropped. A query withholds its sender's credit until it has been
+ * declined, so flow control bounds their number. A decline itself needs no
+ * credit, so it waits only for the network, and never for a program.
  */
 #include <linux/slab.h>
+#include "member/log.h"
 #include "member/query.h"
-#include "member/sock.h"
+#include "member/wake.h"
 #include "node/run.h"
 #include "socket/decline.h"
 
-/*
- * Maximum number of negative replies (declines) kept for a retry while flow
- * control blocks them. Further ones are dropped, so that they cannot fill the
- * node's list, unless their user has at most GSK_DECLINES_USER_MIN pending.
- */
-#define GSK_DECLINES_BLOCKED_MAX 256
-#define GSK_DECLINES_USER_MIN 32
-
-/* Send a negative reply. Return false if flow control blocks it for now. */
-static bool gsk_decline_send(struct gsk_sock *gsk,
-			     const struct gsk_decline *decline)
+/* Decline the query @rec. Drops gn->lock meanwhile. Return 0 or a negative errno. */
+static int gsk_decline_send(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
+	struct gpe_msg_info info;
 
+	gpe_msg_info(rec, &info);
 	ev.submit.handle = &gsk->local;
 	ev.submit.own_copy = true;
 	ev.submit.unicast = true;
-	ev.submit.dst = decline->to;
+	ev.submit.dst = info.sender;
 	ev.submit.rpc = GPE_RPC_DECLINE;
-	ev.submit.query_id = decline->number;
+	ev.submit.query_id = info.query_id;
 	ev.submit.level = GPE_LEVEL_DEFAULT;
+	spin_unlock_bh(&gsk->gn->lock);
 	gsk_run_task(gsk->gn, &ev);
-	return ev.submit.ret != -EAGAIN;
+	cond_resched();
+	spin_lock_bh(&gsk->gn->lock);
+	return ev.submit.ret;
 }
 
-/* Worker: send the queued negative replies, and keep the blocked ones. */
+/* Free @decline, and release the credit of its query. */
+static void gsk_decline_free(struct gsk_sock *gsk, struct gsk_decline *decline)
+{
+	gsk->query.declines_cost -= gsk_rec_cb(decline->rec)->cost;
+	gsk_rec_put_credit(gsk->gn, decline->rec);
+	list_del(&decline->list);
+	decline->rec = NULL;
+	if (decline != &gsk->query.spare)
+		kfree(decline);
+}
+
+/* Send the oldest decline of the first socket on gn->declines. */
+static void gsk_decline_step(struct gsk_net *gn)
+{
+	struct gsk_sock *gsk = list_first_entry(&gn->declines, struct gsk_sock,
+						query.declines_node);
+	struct gsk_decline *decline = list_first_entry(
+		&gsk->query.declines, struct gsk_decline, list);
+	u32 gen = gsk->wake.gen;
+	int err = gn->dead ? 0 : gsk_decline_send(gsk, decline->rec);
+
+	/* After any other error, the member or the requester has left. */
+	if (err != -EAGAIN && err != -ENOMEM)
+		gsk_decline_free(gsk, decline);
+	list_del_init(&gsk->query.declines_node);
+	/* A blocked socket is put on the list again by its next wake-up. */
+	if (err != -EAGAIN || gen != gsk->wake.gen)
+		gsk_wake_declines(gsk);
+	sock_put(&gsk->sk);
+}
+
+/* Worker: send declines, serving the sockets round-robin. */
 void gsk_declines_send(struct gsk_net *gn)
 {
-	struct gsk_decline *decline, *next;
-	struct gsk_sock *gsk;
-	LIST_HEAD(pending);
-	u32 kept = 0;
+	u32 n;
 
 	spin_lock_bh(&gn->lock);
-	list_splice_init(&gn->declines, &pending);
-	list_for_each_entry_safe(decline, next, &pending, list) {
-		gsk = xa_load(&gn->socks, decline->port);
-		if (gsk &&
-		    (!decline->refused || decline->gen != gsk->wake.gen)) {
-			decline->gen = gsk->wake.gen;
-			sock_hold(&gsk->sk);
-			spin_unlock_bh(&gn->lock);
-			decline->refused = !gsk_decline_send(gsk, decline);
-			sock_put(&gsk->sk);
-			cond_resched();
-			spin_lock_bh(&gn->lock);
-			/* The socket may have left its group meanwhile. */
-			gsk = xa_load(&gn->socks, decline->port);
-		}
-		if (gsk && decline->refused) {
-			if (kept++ < GSK_DECLINES_BLOCKED_MAX ||
-			    gsk->usage.user->n_declines <=
-				    GSK_DECLINES_USER_MIN)
-				continue;
-			gsk_inc_stat(gn, GPE_CNT_LIMIT_QUERIES);
-		}
-		if (gsk && gsk->query.n_declines) {
-			gsk->query.n_declines--;
-			gsk->usage.user->n_declines--;
-		}
-		list_del(&decline->list);
-		gn->n_declines--;
-		kfree(decline);
-	}
-	list_splice(&pending, &gn->declines);
+	for (n = 0; n < GSK_WORK_QUANTUM && !list_empty(&gn->declines); n++)
+		gsk_decline_step(gn);
+	if (!list_empty(&gn->declines))
+		gsk_net_schedule_locked(gn);
 	spin_unlock_bh(&gn->lock);
+}
+
+/* Free all declines at namespace exit. Yields gn->lock repeatedly. */
+void gsk_declines_purge(struct gsk_net *gn)
+{
+	while (!list_empty(&gn->declines)) {
+		gsk_decline_step(gn);
+		gsk_lock_yield(gn);
+	}
 }

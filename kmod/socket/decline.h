@@ -5,5 +5,6 @@
 #include "core/net.h"
 
 void gsk_declines_send(struct gsk_net *gn);
+void gsk_declines_purge(struct gsk_net *gn);
 
 #endif /* GSK_SOCKET_DECLINE_H */

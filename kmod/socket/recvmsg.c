@@ -370,9 +370,12 @@ static int gsk_recv_failure(struct gsk_sock *gsk, struct msghdr *msg,
 
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_query_next_failure(gsk, U64_MAX, &failure, consume);
+	if (consume)
+		gsk_queue_progress(gsk);
 	if (gsk->gone && consume)
 		gsk_queue_set_error(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
+	gsk_wake_flush(gsk->gn);
 	msg->msg_flags |= MSG_EOR;
 	if (msg->msg_name) {
 		gsk_sockaddr_fill(msg->msg_name, gsk->grp->name,

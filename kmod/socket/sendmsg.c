@@ -12,6 +12,7 @@
 #include "member/task.h"
 #include "member/wake.h"
 #include "node/run.h"
+#include "socket/recvmsg.h"
 #include "socket/sendmsg.h"
 
 /**
@@ -25,6 +26,7 @@
  * @nonblock: MSG_DONTWAIT
  * @own_full: not submitted, because too many of the socket's own messages are
  *	unread
+ * @queries_full: not submitted, because the socket has GROUP_QUERIES_MAX queries
  * @blocked: counted in the n_blocked fields of socket and group
  */
 struct gsk_send {
@@ -36,6 +38,7 @@ struct gsk_send {
 	bool waited;
 	bool nonblock;
 	bool own_full;
+	bool queries_full;
 	bool blocked;
 };
 
@@ -201,7 +204,7 @@ static int gsk_send_error(struct gsk_sock *gsk)
  * while nobody read from this socket. It might wait forever: either the
  * socket's own unread messages block it, or the members that it waits for are
  * in turn blocked by this socket. Until the next read, further sends that would
- * block fail with EDEADLK at once.
+ * block fail with EDEADLK at once. Likewise, only reading ends a query.
  */
 static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 {
@@ -211,7 +214,13 @@ static bool gsk_send_deadlocked(struct gsk_sock *gsk, struct gsk_send *send)
 			send->ev->block == GPE_BLOCK_SELF);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!send->own_full && !(readers && gsk->rxq.n_credited))
+	/* A reader may be waiting for the replies: count from their arrival. */
+	if (send->queries_full && !gsk_recv_ready(gsk)) {
+		send->wait_start = jiffies;
+		return false;
+	}
+	if (!send->own_full && !send->queries_full &&
+	    !(readers && gsk->rxq.n_credited))
 		return false;
 	if (!gsk->snd.deadlocked &&
 	    (time_before64(get_jiffies_64(),
@@ -323,39 +332,44 @@ static int gsk_send_wait(struct gsk_sock *gsk, struct gsk_send *send)
 	return ret;
 }
 
+/* Try once to submit the message. Return 0, -EAGAIN to wait, or another errno. */
+static int gsk_send_try(struct gsk_sock *gsk, struct gpe_event *ev,
+			struct gsk_send *send)
+{
+	int err = gsk_send_error(gsk);
+
+	if (!err && ev->submit.rpc == GPE_RPC_QUERY && !ev->submit.query_id) {
+		err = gsk_query_new(gsk, &send->query, &ev->submit);
+		send->queries_full = err == -EAGAIN;
+	}
+	if (err)
+		return err;
+	send->own_full = READ_ONCE(gsk->rxq.own_bytes) >= GROUP_OWN_MAX;
+	if (send->own_full)
+		return -EAGAIN;
+	ev->submit.ret = -EPIPE;
+	gsk_run_task(gsk->gn, ev);
+	/* Drop a reply whose requester has left, like any other late reply. */
+	if (ev->submit.ret == -EHOSTUNREACH && ev->submit.rpc > GPE_RPC_QUERY)
+		return 0;
+	return ev->submit.ret;
+}
+
 static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 			   struct gsk_send *send)
 {
 	int err;
 
-	for (;;) {
+	do {
 		/* Pairs with smp_store_release() in gsk_wake_senders(). */
 		send->gen = smp_load_acquire(&gsk->wake.gen);
-		err = gsk_send_error(gsk);
-		if (err)
-			return err;
-		send->own_full = READ_ONCE(gsk->rxq.own_bytes) >= GROUP_OWN_MAX;
-		ev->submit.ret = send->own_full ? -EAGAIN : -EPIPE;
-		if (!send->own_full)
-			gsk_run_task(gsk->gn, ev);
-		if (ev->submit.ret != -EAGAIN)
-			return ev->submit.ret;
+		err = gsk_send_try(gsk, ev, send);
+		if (err != -EAGAIN)
+			break;
 		err = gsk_send_wait(gsk, send);
-		if (err)
-			return err;
-	}
-}
-
-static int gsk_send_query(struct gsk_sock *gsk, struct gpe_event *ev,
-			  struct gsk_send *send)
-{
-	int err = gsk_query_new(gsk, &send->query, &ev->submit);
-
-	if (err)
-		return err;
-	err = gsk_send_submit(gsk, ev, send);
-	if (err)
-		gsk_query_cancel(gsk, ev->submit.query_id);
+	} while (!err);
+	if (err && ev->submit.rpc == GPE_RPC_QUERY && ev->submit.query_id)
+		gsk_query_abort(gsk, ev->submit.query_id);
 	return err;
 }
 
@@ -404,6 +418,9 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 		(charged = gsk_send_charge_or_await(gsk, len)) ||
 			gsk_send_shut_down(gsk),
 		send->timeo);
+	/* A later wait for credit gets only the rest of the timeout. */
+	if (left >= 0 && send->timeo != MAX_SCHEDULE_TIMEOUT)
+		send->timeo = left;
 	if (charged)
 		return 0;
 	err = gsk_send_error(gsk);
@@ -436,10 +453,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 			gsk_buf_set_copies(buf, ev->submit.n_dsts);
 	}
 	ev->submit.buf = buf;
-	if (ev->submit.rpc == GPE_RPC_QUERY)
-		err = gsk_send_query(gsk, ev, send);
-	else
-		err = gsk_send_submit(gsk, ev, send);
+	err = gsk_send_submit(gsk, ev, send);
 	if (buf)
 		gpe_buf_put(buf);
 	if (!err) {

@@ -65,10 +65,13 @@ static int gsk_set_int(struct gsk_sock *gsk, int opt, int val)
 	case GROUP_PASSCRED:
 		err = gsk_set_bool(&gsk->opt.passcred, val);
 		break;
+	case GROUP_CANCEL:
+		err = gsk_query_cancel(gsk, val);
+		break;
 	default:
 		err = -ENOPROTOOPT;
 	}
-	while (!err && !gsk_queue_apply_options(gsk))
+	while (!err && opt != GROUP_CANCEL && !gsk_queue_apply_options(gsk))
 		gsk_lock_yield(gn);
 	spin_unlock_bh(&gn->lock);
 	gsk_wake_flush(gn);
@@ -232,7 +235,7 @@ int gsk_setsockopt(struct socket *sock, int level, int opt, sockptr_t val,
 	else if (opt == GROUP_LABEL)
 		err = gsk_set_label(gsk, val, len);
 	else if ((opt < GROUP_EVENTS || opt > GROUP_INFO) &&
-		 opt != GROUP_PASSCRED)
+		 opt != GROUP_PASSCRED && opt != GROUP_CANCEL)
 		err = -ENOPROTOOPT;
 	else if (len != sizeof(num))
 		err = -EINVAL;

@@ -72,6 +72,7 @@ struct sockaddr_group {
 #define GROUP_FLUSH	12	/* set: wait for stability; int: timeout in ms, or -1 */
 #define GROUP_OWNER	13	/* struct group_owner */
 #define GROUP_PASSCRED	14	/* int: receive SCM_CREDENTIALS */
+#define GROUP_CANCEL	16	/* set: end a query now; __u32: its id */
 
 /* Control messages, level SOL_GROUP */
 #define GROUP_CMSG_INFO		1	/* recv: struct group_msg_info */
@@ -119,7 +120,7 @@ struct group_msg_info {
 #define GROUP_REASON_MISSED	7	/* this socket missed the view or the reply */
 #define GROUP_REASON_MERGED	8	/* joined from another partition */
 #define GROUP_REASON_DECLINED	9	/* reply: the member declined the query */
-#define GROUP_REASON_TIMEOUT	10	/* reply: the query timed out */
+#define GROUP_REASON_TIMEOUT	10	/* reply: the query timed out or was cancelled */
 #define GROUP_REASON_NO_MEMBERS	11	/* reply: there is no other member */
 
 /* Group RPC. In a received query, only id is set. */

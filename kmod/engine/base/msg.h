@@ -34,7 +34,7 @@ enum gpe_item_type {
 /* Message flags, with their wire values. */
 #define GPE_MSG_OTHER_USER 0x40 /* see gpe_ev_submit.other_user */
 #define GPE_MSG_CLIENT	0x20	/* sent by a client */
-#define GPE_MSG_NO_CREDIT 0x10 /* sent to a client, without flow control */
+#define GPE_MSG_NO_CREDIT 0x10 /* unicast without flow control */
 #define GPE_MSG_RPC 0x08 /* query or reply: has a query id */
 #define GPE_MSG_FLAGS	0x78
 

@@ -95,8 +95,8 @@ void gpe_deliver_set_client(const struct gpe_stage *st, struct gpe_msg *msg)
 }
 
 /*
- * Pass the delivered @msg to flow control. Unicasts to a client use no credit,
- * nor do multicasts at a node that has only clients.
+ * Pass the delivered @msg to flow control. Unicasts to a client and empty
+ * declines use no credit, nor do multicasts at a node that has only clients.
  */
 static void gpe_deliver_credit(struct gpe_ctx *ctx, const struct gpe_stage *st,
 			       struct gpe_msg *msg, bool read)

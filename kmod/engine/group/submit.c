@@ -98,12 +98,12 @@ static bool gpe_submit_deps(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return msg->vec;
 }
 
-/* Return the GPE_MSG_* flags for @ev. @to_client marks a unicast to a client. */
-static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool to_client)
+/* Return the GPE_MSG_* flags for @ev. @no_credit: it bypasses flow control. */
+static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool no_credit)
 {
 	return (ev->other_user ? GPE_MSG_OTHER_USER : 0) |
 	       ((*ev->handle)->client ? GPE_MSG_CLIENT : 0) |
-	       (to_client ? GPE_MSG_NO_CREDIT : 0) |
+	       (no_credit ? GPE_MSG_NO_CREDIT : 0) |
 	       (ev->rpc ? GPE_MSG_RPC : 0);
 }
 
@@ -249,11 +249,11 @@ static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 /*
  * Append a reliable message to its stream, if window and credit allow. For a
- * unicast, @dst is the rank of the destination, and @client is true if that is
- * a client.
+ * unicast, @dst is the rank of the destination, and @no_credit exempts it from
+ * flow control.
  */
 static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
-			     struct gpe_ev_submit *ev, int dst, bool client)
+			     struct gpe_ev_submit *ev, int dst, bool no_credit)
 {
 	struct gpe_set mask = grp->member_nodes, region = grp->region;
 	struct gpe_stage *st = NULL;
@@ -264,8 +264,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (ev->unicast) {
 		region = gpe_set_of(dst);
-		/* Clients exert no backpressure. */
-		mask = client ? GPE_SET_NONE : region;
+		mask = no_credit ? GPE_SET_NONE : region;
 		gpe_set_add(&region, ctx->ep.self);
 	}
 	rgn = gpe_region_get(ctx, region, false);
@@ -288,7 +287,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
 	msg = gpe_submit_msg(ctx, grp, ev, n_frags,
-			     gpe_submit_flags(ev, client));
+			     gpe_submit_flags(ev, no_credit));
 	if (!msg)
 		return -ENOMEM;
 	if (st && !gpe_submit_deps(ctx, st, msg, vec_len)) {
@@ -495,6 +494,7 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 {
 	struct gpe_local *loc = *ev->handle;
 	struct gpe_group *grp = loc ? loc->grp : NULL;
+	bool bare_decline = ev->rpc == GPE_RPC_DECLINE && !ev->len;
 	enum gpe_block block;
 	bool client = false;
 	int ret, dst = 0;
@@ -509,8 +509,7 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 	 * Without write access a member may still decline a query, so that the
 	 * querier does not wait forever.
 	 */
-	if (!(loc->access & GPE_MAY_WRITE) &&
-	    (ev->rpc != GPE_RPC_DECLINE || ev->len))
+	if (!(loc->access & GPE_MAY_WRITE) && !bare_decline)
 		return -EACCES;
 	if (gpe_backlog_full(ctx, true))
 		return -ENOMEM;
@@ -525,6 +524,9 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 		dst = gpe_submit_dst(ctx, grp, &ev->dst, &client);
 		if (dst < 0)
 			return dst;
+		/* No view reports that a client has left, to end the query. */
+		if (client && ev->rpc == GPE_RPC_QUERY)
+			return -EOPNOTSUPP;
 	} else if (grp->props.state_pending || grp->evicted_dep) {
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
 	}
@@ -535,7 +537,8 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 					gpe_submit_flags(ev, false));
 	if (!gpe_submit_flush_markers(ctx))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
-	return gpe_submit_stream(ctx, grp, ev, dst, client);
+	/* Clients exert no backpressure, and hosts queue no bare decline. */
+	return gpe_submit_stream(ctx, grp, ev, dst, client || bare_decline);
 }
 
 void gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)

@@ -81,7 +81,7 @@ TEST(invalid_queries_are_rejected)
 	for (i = 1; i <= GROUP_QUERIES_MAX; i++)
 		ASSERT_EQ(0, query(fd, 0, i, 0, 0));
 	EXPECT_EQ(-EALREADY, query(fd, 0, 1, 0, 0));
-	EXPECT_EQ(-ENOBUFS, query(fd, 0, i, 0, 0));
+	EXPECT_EQ(-EDEADLK, query(fd, 0, i, 0, 0));
 	close(fd);
 }
 
