@@ -38,7 +38,7 @@ uninstall: ## undo install and dkms-install
 		[[ $$f != ./etc/* ]] || cmp -s $$f "$(abspath $(DESTDIR))/$$f" || continue; \
 		rm -f "$(abspath $(DESTDIR))/$$f"; \
 	done
-	@rm -f $(DESTDIR)$(PYTHONDIR)/__pycache__/gsock.*.pyc
+	@rm -rf $(DESTDIR)$(PYTHONDIR)/gsock
 	@rm -r $(scratch)
 
 # ---- packages ----

@@ -32,4 +32,4 @@ install-lib: lib
 	install -D -m 644 -t $(dest)/include/linux uapi/linux/*.h
 	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
 	install -D -m 644 -t $(dest)/share/man/man3 libgsock/man/gsock.3
-	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR) libgsock/python/gsock.py
+	install -D -m 644 -t $(DESTDIR)$(PYTHONDIR)/gsock libgsock/python/gsock/*.py

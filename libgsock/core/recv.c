@@ -16,7 +16,7 @@ struct gsock_rx {
 	int has_info;
 	struct sockaddr_group sender;
 	struct group_msg_info info;
-	struct group_query query;
+	struct gsock_request request;
 	struct group_reply reply;
 	struct group_event event;
 	char *buf;
@@ -67,14 +67,17 @@ static int get_cmsg(const struct cmsghdr *c, int type, void *to, size_t len)
 
 static void get_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 {
+	struct group_query query = {};
 	struct cmsghdr *c;
 
 	for (c = CMSG_FIRSTHDR(msg); c; c = CMSG_NXTHDR(msg, c)) {
 		rx->has_info |= get_cmsg(c, GROUP_CMSG_INFO, &rx->info,
 					 sizeof(rx->info));
-		get_cmsg(c, GROUP_CMSG_QUERY, &rx->query, sizeof(rx->query));
+		get_cmsg(c, GROUP_CMSG_QUERY, &query, sizeof(query));
 		get_cmsg(c, GROUP_CMSG_REPLY, &rx->reply, sizeof(rx->reply));
 	}
+	rx->request.from = rx->sender;
+	rx->request.id = query.id;
 }
 
 /*
@@ -99,7 +102,7 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	ssize_t n;
 
 	memset(&rx->sender, 0, sizeof(rx->sender));
-	memset(&rx->query, 0, sizeof(rx->query));
+	rx->request.id = 0;
 	memset(&rx->reply, 0, sizeof(rx->reply));
 	rx->has_info = 0;
 	rx->len = 0;
@@ -161,11 +164,11 @@ const struct group_msg_info *gsock_rx_info(const struct gsock_rx *rx)
 }
 
 /*
- * gsock_rx_query_id() - return the id from GROUP_CMSG_QUERY; valid ids are nonzero
+ * gsock_rx_query() - return the sender and GROUP_CMSG_QUERY; valid ids are nonzero
  */
-unsigned int gsock_rx_query_id(const struct gsock_rx *rx)
+const struct gsock_request *gsock_rx_query(const struct gsock_rx *rx)
 {
-	return rx->query.id;
+	return rx->request.id ? &rx->request : NULL;
 }
 
 /*

@@ -334,7 +334,7 @@ int gsock_get_nodes(int fd, struct group_nodes *view, struct group_node *nodes,
 	return n;
 }
 
-/* ---- waiting for the join ---- */
+/* ---- waiting ---- */
 
 /* Return 0 if the socket has joined, 1 if the join is in progress, or -errno. */
 static int join_state(int fd)
@@ -368,30 +368,55 @@ static int64_t now_ms(void)
 	return t.tv_sec * INT64_C(1000) + t.tv_nsec / 1000000;
 }
 
+/* Return the milliseconds until @deadline, which is on the clock of now_ms(). */
+static int ms_until(int64_t deadline)
+{
+	int64_t left = deadline - now_ms();
+
+	return left > 0 ? left : 0;
+}
+
+/* Call poll(2). Return revents, 0 on timeout, or -errno. */
+static int poll_one(int fd, int events, int timeout_ms)
+{
+	struct pollfd p = { .fd = fd, .events = events };
+	int saved = errno;
+	int ret = poll(&p, 1, timeout_ms) < 0 ? -errno : p.revents;
+
+	errno = saved;
+	return ret;
+}
+
+/*
+ * gsock_poll() - call poll(2), and continue with the remaining time after a signal
+ */
+int gsock_poll(int fd, int events, int timeout_ms)
+{
+	int64_t deadline = now_ms() + timeout_ms;
+	int ret = poll_one(fd, events, timeout_ms);
+
+	while (ret == -EINTR && timeout_ms >= 0)
+		ret = poll_one(fd, events, ms_until(deadline));
+	return ret ? ret : -ETIMEDOUT;
+}
+
 /*
  * gsock_join_wait() - poll until GROUP_STATUS shows that the join has completed or failed
  */
 int gsock_join_wait(int fd, int timeout_ms)
 {
-	struct pollfd p = { .fd = fd, .events = POLLIN | POLLOUT };
-	int64_t deadline = now_ms() + timeout_ms, left = JOIN_POLL_MS;
-	int saved = errno, ret;
+	int64_t deadline = now_ms() + timeout_ms;
+	int ret, left;
 
 	while ((ret = join_state(fd)) == 1) {
-		if (timeout_ms >= 0)
-			left = deadline - now_ms();
-		if (left <= 0) {
-			ret = -ETIMEDOUT;
+		left = timeout_ms < 0 ? JOIN_POLL_MS : ms_until(deadline);
+		if (!left)
+			return -ETIMEDOUT;
+		ret = poll_one(fd, POLLIN | POLLOUT,
+			       left < JOIN_POLL_MS ? left : JOIN_POLL_MS);
+		if (ret < 0 && (ret != -EINTR || timeout_ms < 0))
 			break;
-		}
-		if (left > JOIN_POLL_MS)
-			left = JOIN_POLL_MS;
-		if (poll(&p, 1, left) < 0) {
-			ret = -errno;
-			break;
-		}
 	}
-	errno = saved;
 	return ret;
 }
 
@@ -492,7 +517,14 @@ int gsock_send_in_view(int fd, const struct group_view_id *view,
  */
 int gsock_flush(int fd, int timeout_ms)
 {
-	return set_opt(fd, GROUP_FLUSH, &timeout_ms, sizeof(timeout_ms));
+	int64_t deadline = now_ms() + timeout_ms;
+	int ret;
+
+	for (;; timeout_ms = ms_until(deadline)) {
+		ret = set_opt(fd, GROUP_FLUSH, &timeout_ms, sizeof(timeout_ms));
+		if (ret != -EINTR || timeout_ms < 0)
+			return ret;
+	}
 }
 
 /* ---- queries and replies ---- */
@@ -502,27 +534,34 @@ int gsock_flush(int fd, int timeout_ms)
  */
 int gsock_query(int fd, const struct sockaddr_group *to,
 		const struct group_query *query, const void *data, size_t len,
-		int flags)
+		int order, int flags)
 {
 	struct extra extra = { GROUP_CMSG_QUERY, query, sizeof(*query) };
 
-	return send_msg(fd, to, extra, data, len, GSOCK_ORDER_DEFAULT, flags);
+	return send_msg(fd, to, extra, data, len, order, flags);
+}
+
+/*
+ * gsock_cancel() - set the option GROUP_CANCEL
+ */
+int gsock_cancel(int fd, uint32_t id)
+{
+	return set_opt(fd, GROUP_CANCEL, &id, sizeof(id));
 }
 
 /*
  * gsock_reply() - call sendmsg(2) with GROUP_CMSG_REPLY, addressed to the requester
  */
-int gsock_reply(int fd, const struct gsock_rx *rx, const void *data, size_t len,
-		int flags)
+int gsock_reply(int fd, const struct gsock_request *request, const void *data,
+		size_t len, int flags)
 {
-	struct group_reply reply = {
-		.id = gsock_rx_query_id(rx),
-		.reason = data ? 0 : GROUP_REASON_DECLINED,
-	};
+	struct group_reply reply = { .reason = data ? 0 :
+						      GROUP_REASON_DECLINED };
 	struct extra extra = { GROUP_CMSG_REPLY, &reply, sizeof(reply) };
 
-	if (!reply.id)
+	if (!request)
 		return -EINVAL;
-	return send_msg(fd, gsock_rx_sender(rx), extra, data, data ? len : 0,
+	reply.id = request->id;
+	return send_msg(fd, &request->from, extra, data, data ? len : 0,
 			GSOCK_ORDER_DEFAULT, flags);
 }

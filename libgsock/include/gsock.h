@@ -10,8 +10,10 @@
  * Functions return -errno on failure, and 0 on success unless described
  * otherwise. The descriptions list the errors that a program is likely to handle;
  * group(7) lists all errors of the socket calls. No function modifies errno or
- * prints anything. The library has no global state. An object must be used by
- * only one thread at a time, but a descriptor can be shared like any socket.
+ * prints anything. A signal neither restarts nor shortens a timeout; only a wait
+ * without a timeout fails with -EINTR. The library has no global state. An object
+ * must be used by only one thread at a time, but a descriptor can be shared like
+ * any socket.
  *
  * <linux/group.h> declares the options, orders and events, and
  * <linux/group_netlink.h> the netlink commands and attributes. The netlink
@@ -65,7 +67,8 @@ int gsock_join_wait(int fd, int timeout_ms);
 /*
  * Connect to the named group as a client, and wait for completion. A client can
  * send messages and queries, and receives only unicasts. -ECONNREFUSED: the group
- * has no members. -EUSERS: the group has too many clients.
+ * has no members. -EUSERS: the group has too many clients. -EINPROGRESS: the
+ * socket is nonblocking; gsock_join_wait() then waits, with a timeout.
  */
 int gsock_connect(int fd, const char *name);
 /*
@@ -208,33 +211,55 @@ int gsock_send_in_view(int fd, const struct group_view_id *view,
  */
 int gsock_flush(int fd, int timeout_ms);
 
+/*
+ * Wait for the poll() events in the mask events, for up to timeout_ms
+ * milliseconds, or indefinitely if that is -1. Together with MSG_DONTWAIT, this
+ * limits the time of any send or receive. Return the events that have occurred.
+ * -ETIMEDOUT: none has.
+ */
+int gsock_poll(int fd, int events, int timeout_ms);
+
 /* ---- Queries and replies ---- */
 
 struct gsock_rx;
+
+/* A received query. A copy stays valid, so replies can be sent in any order. */
+struct gsock_request {
+	struct sockaddr_group from; /* the requester */
+	uint32_t id; /* assigned by the kernel */
+	uint32_t pad;
+};
 
 /*
  * Send a query to one member, to any member (an address with only the family and
  * the kind GROUP_ADDR_ANY set) or, if to is NULL, to all other members. query
  * holds an id of the caller's choice, the number of replies to collect and a
- * timeout. data and flags are as for gsock_send(). Replies arrive through
- * gsock_recv(); see gsock_rx_reply(). -EALREADY: a query with this id is
- * outstanding. -ENOBUFS: too many queries are outstanding. -EHOSTUNREACH: there
- * is no such member.
+ * timeout. data, order and flags are as for gsock_send(). Replies arrive through
+ * gsock_recv(); see gsock_rx_reply(). With GROUP_QUERIES_MAX outstanding queries,
+ * the call blocks until the last reply to one of them has been read. -EALREADY: a
+ * query with this id is outstanding. -EHOSTUNREACH: there is no such member.
  */
 int gsock_query(int fd, const struct sockaddr_group *to,
 		const struct group_query *query, const void *data, size_t len,
-		int flags);
+		int order, int flags);
 /*
- * Reply to the query in rx, or decline the query if data is NULL. Otherwise like
- * gsock_send(). -EINVAL: rx holds no query. -EHOSTUNREACH: the requester has left.
+ * End the query with this id as if its timeout had expired. Its remaining replies
+ * must still be read. -ENOENT: no such query is outstanding.
  */
-int gsock_reply(int fd, const struct gsock_rx *rx, const void *data,
+int gsock_cancel(int fd, uint32_t id);
+/*
+ * Return the query in rx, or NULL if the record is not a query. To reply after
+ * the next gsock_recv(), keep a copy of the structure. A socket also receives its
+ * own queries.
+ */
+const struct gsock_request *gsock_rx_query(const struct gsock_rx *rx);
+/*
+ * Reply to a query, or decline it if data is NULL. The reply is dropped if the
+ * requester has left, or no longer waits for it. Otherwise like gsock_send().
+ * -EINVAL: request is NULL.
+ */
+int gsock_reply(int fd, const struct gsock_request *request, const void *data,
 		size_t len, int flags);
-/*
- * Return the id of the query in rx, or 0 if the record is not a query. A socket
- * also receives its own queries.
- */
-unsigned int gsock_rx_query_id(const struct gsock_rx *rx);
 /*
  * Return the metadata of the reply in rx: the id of the query, the reason if the
  * reply is negative, and the number of replies still to come. Return NULL if the

@@ -22,7 +22,7 @@ ok() { # ok NAME COMMAND...
 ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
 for f in bin/gsockctl lib/libgsock.{so,so.1,a} lib/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
-	lib/python3/dist-packages/gsock.py \
+	lib/python3/dist-packages/gsock/__init__.py \
 	share/man/man{3/gsock.3,7/group.7,8/gsockctl.8} \
 	share/bash-completion/completions/gsockctl \
 	lib/systemd/system/gsock.service; do
@@ -67,7 +67,7 @@ reinstall() {
 }
 ok 'make install keeps a modified configuration' reinstall
 uninstall() {
-	python3 -m py_compile "$to/usr/lib/python3/dist-packages/gsock.py" &&
+	python3 -m py_compile "$to/usr/lib/python3/dist-packages/gsock/__init__.py" &&
 		make -s uninstall DESTDIR="$to" PREFIX=/usr &&
 		[ "$(cd "$to" && find etc usr ! -type d)" = etc/gsock.conf ]
 }

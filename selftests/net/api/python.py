@@ -2,6 +2,7 @@
 """Test the Python binding through its public interface. Prints TAP."""
 import asyncio
 import errno
+import functools
 import inspect
 import io
 import json
@@ -9,6 +10,7 @@ import os
 import signal
 import sys
 import textwrap
+import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import redirect_stdout
@@ -27,6 +29,21 @@ def refused(code, call, *args, **kwargs):
     """Check that call() raises OSError with this errno."""
     try:
         call(*args, **kwargs)
+    except OSError as error:
+        assert error.errno == code, error
+        return error
+    raise AssertionError("no error was raised")
+
+
+def in_asyncio(test):
+    """Make a test of a coroutine function."""
+    return functools.wraps(test)(lambda: asyncio.run(asyncio.wait_for(test(), 100)))
+
+
+async def arefused(code, awaitable):
+    """Check that awaiting this raises OSError with this errno."""
+    try:
+        await awaitable
     except OSError as error:
         assert error.errno == code, error
         return error
@@ -53,6 +70,7 @@ def test_view_lists_joined_and_left_members():
         view = view_of(a, 2)
         assert view.joined == (b.me,) and view.left == ()
         assert view.members == (a.me, b.me) and view.me == a.me
+        assert str(view) == f"view {view.id.seq}: {a.me}* {b.me} joined {b.me}"
         left = gsock.Left(b.me, gsock.Reason.LEAVE, 0)
         b.close()
         assert b.fileno() == -1
@@ -94,28 +112,168 @@ def test_mode_applies_only_to_a_new_group():
 
 
 def test_queries_and_replies():
-    with gsock.join("py") as a, gsock.join("py") as b:
+    with gsock.join("py") as a, gsock.join("py") as b, ThreadPoolExecutor() as pool:
         view_of(a, 2)
         view_of(b, 2)
         with gsock.connect("py") as client:
-            query_id = client.query(b"how many?")
-            for member, reply in ((a, b"one"), (b, None)):
-                query = next(member)
-                assert query.data == b"how many?" and query.query_id
-                member.reply(reply)
-            got = {next(client), next(client)}
-            assert {(m.data, m.reply.reason) for m in got} == {
-                (b"one", gsock.Reason.NONE),
-                (b"", gsock.Reason.DECLINED),
+            replies = pool.submit(client.query, b"how many?", order=gsock.Order.SAFE)
+            query = next(a)
+            assert (query.data, query.order) == (b"how many?", gsock.Order.SAFE)
+            query.reply(b"one")
+            next(b).decline()
+            assert set(replies.result(10)) == {
+                (b"one", a.me, gsock.Reason.NONE),
+                (b"", b.me, gsock.Reason.DECLINED),
             }
-            assert {m.reply.id for m in got} == {query_id}
-            assert {m.reply.remaining for m in got} == {0, 1}
-        a.query(b"anybody?", any=True)
-        assert next(b).query_id
+        reply = pool.submit(a.call, b"anybody?", any=True)
+        assert isinstance(next(b), gsock.Query)
         b.close()
-        view_of(a, 1)
-        assert next(a).reply.reason == gsock.Reason.LEAVE
+        assert reply.exception(10).reply.reason == gsock.Reason.LEAVE
+        # The query has read this view ahead.
+        assert len(a.recv(wait=False).members) == 1
     refused(errno.ECONNREFUSED, gsock.connect, "py")
+
+
+async def serve(group, delay=lambda query: 0):
+    """Echo queries, each in a task of its own."""
+
+    async def handle(query):
+        await asyncio.sleep(delay(query))
+        await query.areply(query.data)
+
+    tasks = []
+    async for record in group:
+        if isinstance(record, gsock.Query):
+            tasks.append(asyncio.create_task(handle(record)))
+    await asyncio.gather(*tasks)
+
+
+@in_asyncio
+async def test_each_task_gets_its_own_reply():
+    """Replies are sent out of order, and there are more queries than a socket may have."""
+    async with await gsock.ajoin("py-tasks", events=False) as member:
+        server = asyncio.create_task(serve(member, lambda query: -query.data[0] % 7 / 100))
+        with await gsock.aconnect("py-tasks") as a, await gsock.aconnect("py-tasks") as b:
+            sent = [bytes([i]) for i in range(150)]
+            calls = ((a if i % 4 else b).acall(data) for i, data in enumerate(sent))
+            assert await asyncio.gather(*calls) == sent
+        member.leave()
+        await server
+
+
+def test_each_thread_gets_its_own_reply():
+    with gsock.join("py-threads", events=False) as member, ThreadPoolExecutor(4) as pool:
+        with gsock.connect("py-threads") as client:
+            calls = {bytes([i]): pool.submit(client.call, bytes([i])) for i in range(4)}
+            for query in reversed([next(member) for _ in calls]):
+                query.reply(query.data)
+                assert calls[query.data].result(10) == query.data
+
+
+def test_reply_to_a_client_that_has_gone_is_dropped():
+    with gsock.join("py-gone", events=False) as member:
+        with gsock.connect("py-gone") as client:
+            assert client.query(b"", timeout=0.01)[0].reason == gsock.Reason.TIMEOUT
+            address = client.me
+        query = next(member)
+        try:
+            while True:
+                member.send(b"", to=address)
+        except OSError as error:
+            assert error.errno == errno.EHOSTUNREACH
+        query.reply(b"late")
+
+
+@in_asyncio
+async def test_cancelled_queries_make_room():
+    with gsock.join("py-cancel", events=False) as member:
+        with gsock.connect("py-cancel") as client:
+            calls = [asyncio.create_task(client.acall(b"old")) for _ in range(66)]
+            ignored = [await member.arecv() for _ in range(64)]
+            last = asyncio.create_task(client.acall(b"new"))
+            await asyncio.sleep(0)
+            for call in calls:
+                call.cancel()
+            ignored[0].reply(b"stale")
+            query = await member.arecv(timeout=10)
+            query.reply(query.data)
+            assert await last == b"new"
+
+
+@in_asyncio
+async def test_cancelled_send_and_receive_lose_nothing():
+    async def cancelled(coroutine):
+        task = asyncio.create_task(coroutine)
+        await asyncio.wait([task], timeout=0.1)
+        return task.cancel()
+
+    options = dict(events=False, loopback=False)
+    with gsock.join("py-lose", **options) as a, gsock.join("py-lose", **options) as b:
+        assert await cancelled(b.arecv())
+        n = 0
+        while not await cancelled(a.asend(bytes([n]) * 100000)):
+            n += 1
+        assert [(await b.arecv()).data[0] for _ in range(n)] == list(range(n))
+        await a.asend(b"end")
+        await a.aflush()
+        assert (await b.arecv()).data == b"end"
+        waiting = asyncio.create_task(b.arecv())
+        await asyncio.sleep(0)
+        b.close()
+        await arefused(errno.EBADF, waiting)
+
+
+@in_asyncio
+async def test_member_keeps_records_that_its_query_reads_ahead():
+    with gsock.join("py-ahead", events=False) as a, gsock.join("py-ahead") as b:
+        server = asyncio.create_task(serve(b))
+        a.send(b"first")
+        assert await a.acall(b"second") == b"second"
+        assert [next(a).data, next(a).data] == [b"first", b"second"]
+        for _ in range(17):
+            await a.asend(bytes(1 << 20))
+        await arefused(errno.EDEADLK, a.acall(b"behind 17 MiB"))
+        assert [len(next(a).data) for _ in range(17)] == [1 << 20] * 17
+        b.leave()
+        await server
+
+
+@in_asyncio
+async def test_call_to_any_member_passes_over_one_that_declines():
+    async def decline(group):
+        async for query in group:
+            await query.adecline()
+
+    with gsock.join("py-any", events=False) as a, gsock.join("py-any", events=False) as b:
+        tasks = asyncio.gather(serve(a), decline(b))
+        with gsock.connect("py-any") as client:
+            for _ in range(4):
+                assert await client.acall(b"x", any=True) == b"x"
+            error = await arefused(errno.EREMOTEIO, client.acall(b"x", to=b.me))
+            assert error.reply.reason == gsock.Reason.DECLINED
+        a.leave()
+        b.leave()
+        await tasks
+
+
+def test_signals_do_not_restart_a_timeout():
+    def times_out(call, *args, **kwargs):
+        start = time.monotonic()
+        error = refused(errno.ETIMEDOUT, call, *args, timeout=0.5, **kwargs)
+        assert 0.5 <= time.monotonic() - start < 1.5 and error.filename == "py-signal"
+
+    options = dict(events=False, loopback=False)
+    with gsock.join("py-signal", **options) as a, gsock.join("py-signal", **options):
+        signal.signal(signal.SIGALRM, lambda *_: None)
+        signal.setitimer(signal.ITIMER_REAL, 0.1, 0.1)
+        try:
+            times_out(a.recv)
+            times_out(a.call, b"")
+            times_out(lambda timeout: asyncio.run(a.arecv(timeout=timeout)))
+            raises(BlockingIOError, lambda: [a.send(bytes(9999), wait=False) for _ in range(999)])
+            times_out(a.send, bytes(9999))
+        finally:
+            signal.setitimer(signal.ITIMER_REAL, 0)
 
 
 def test_unicast_and_send_in_view():
@@ -142,32 +300,36 @@ def raises(kind, call, *args, **kwargs):
 
 
 def test_queries_and_replies_convert_data_like_send():
-    with gsock.join("py-data", events=False) as member:
+    with gsock.join("py-data", events=False) as member, ThreadPoolExecutor() as pool:
         with gsock.connect("py-data") as client:
             for call in (client.query, client.send):
                 assert "encode" in raises(TypeError, call, "hello")
                 raises(TypeError, call, 5)
             # len() of the last counts items, not bytes.
             for data in (bytearray(), memoryview(b"ab"), memoryview(b"abcd").cast("H")):
-                client.query(data)
-                assert next(member).data == bytes(data)
-                assert "encode" in raises(TypeError, member.reply, "world")
-                member.reply(data)
-                got = next(client)
-                assert (got.data, got.reply.reason) == (bytes(data), gsock.Reason.NONE)
+                reply = pool.submit(client.call, data)
+                query = next(member)
+                assert query.data == bytes(data)
+                assert "encode" in raises(TypeError, query.reply, "world")
+                query.reply(data)
+                assert reply.result(10) == bytes(data)
 
 
 def test_docstring_example_queries_and_replies():
-    serve, ask = (textwrap.dedent(p) for p in gsock.__doc__.split("\n\n")[6:9:2])
+    server, client, tasks = gsock.__doc__.split("\n\n")[5:10:2]
     with ThreadPoolExecutor() as pool, gsock.join("chat") as group:
-        server = pool.submit(exec, serve, dict(gsock=gsock, group=group))
+        names = dict(gsock=gsock, asyncio=asyncio, group=group)
+        serving = pool.submit(exec, textwrap.dedent(server), names)
         try:
             with redirect_stdout(io.StringIO()) as out:
-                exec(ask, dict(gsock=gsock))
-            assert out.getvalue() == f"{group.me} NONE b'HELLO'\n", out.getvalue()
+                exec(textwrap.dedent(client), names)
+                exec(f"async def main():\n{tasks}\nasyncio.run(main())", names)
+            assert out.getvalue().splitlines() == [
+                "b'HELLO'", f"{group.me} NONE b'ALL OF YOU'", "[b'ONE', b'TWO']"
+            ], out.getvalue()
         finally:
             group.leave()
-        server.result(10)
+        serving.result(10)
 
 
 def test_constants_print_as_names():
@@ -307,20 +469,18 @@ def test_errors_name_the_cause():
         says("'/'", errno.EINVAL, call, "/app/kv")
         says("spaces", errno.EINVAL, call, "my g")
         says("63", errno.ENAMETOOLONG, call, "a" * 64)
+        assert "'my g'" in str(refused(errno.EINVAL, call, "my g"))
+    assert "'py-none'" in str(refused(errno.ECONNREFUSED, gsock.connect, "py-none"))
     says("no members", errno.ECONNREFUSED, gsock.connect, "py-none")
     says("label", errno.EINVAL, gsock.join, "py", label="web 1")
     says("31", errno.ENAMETOOLONG, gsock.join, "py", label="a" * 32)
     says("slow_ms", errno.EINVAL, gsock.join, "py", props=gsock.Props(resync=True))
     with gsock.join("py-errors", props=gsock.Props(msg_max=2000)) as group:
-        says("not a query", errno.EINVAL, group.reply, b"")
         says("1024", errno.EMSGSIZE, group.send, bytes(1025), order=gsock.Order.LOSSY)
         assert "Order.SAFE" in raises(TypeError, group.send, b"", order="safe")
         with gsock.connect("py-errors") as client:
             for call in (group.send, group.query, client.send):
                 says("2000", errno.EMSGSIZE, call, bytes(2001))
-            for _ in range(64):
-                client.query(b"")
-            says("64", errno.ENOBUFS, client.query, b"")
 
 
 def test_iteration_ends_after_the_final_view():

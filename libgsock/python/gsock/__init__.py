@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Python binding for AF_GROUP sockets, on top of libgsock.
+
+A member of a group receives each message and event as an object:
+
+    import gsock
+
+    with gsock.join("chat") as group:
+        group.send(b"hello")
+        for record in group:
+            if isinstance(record, gsock.Message):
+                print(record.sender, record.data)
+            elif isinstance(record, gsock.View):
+                print("members:", *record.members)
+
+A query is a message that expects a reply. The reply belongs to the Query object,
+so a member can send it at any later time:
+
+    for record in group:
+        if isinstance(record, gsock.Query):
+            record.reply(record.data.upper())
+
+The requester is a member or, as here, a client:
+
+    with gsock.connect("chat", timeout=5) as client:
+        print(client.call(b"hello", timeout=5))
+        for reply in client.query(b"all of you", timeout=5):
+            print(reply.sender, reply.reason, reply.data)
+
+Each call that can block has a timeout in seconds, after which it raises
+TimeoutError. Signals do not restart the timeout. Each also has a coroutine for
+asyncio, whose name begins with "a", and which can be cancelled without losing a
+record. Tasks can share a Group, and each gets the replies to its own queries:
+
+    with await gsock.aconnect("chat") as client:
+        print(await asyncio.gather(client.acall(b"one"), client.acall(b"two")))
+
+Threads can share a Group in the same way. Close it only when no other thread is
+sending.
+
+Much of this page lists inherited methods. The main entry points are:
+
+    pydoc3 gsock.join     joining a group, with or without state transfer
+    pydoc3 gsock.connect  using a group as a client
+    pydoc3 gsock.Group    sending, receiving and queries
+    pydoc3 gsock.Query    replying
+    pydoc3 gsock.State    acting as the donor or recipient of a state transfer
+
+group(7) describes the guarantees, the events and the errors. Errors are raised
+as OSError, with the name of the group in the attribute filename.
+"""
+from ._group import Group, NoReply, Query, Record, aconnect, ajoin, connect, join
+from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
+from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
+from ._records import View, ViewId, Xfer
+from ._transfer import State, Stream
+
+__all__ = [
+    "join", "ajoin", "connect", "aconnect", "Group", "Props", "Owner", "Order",
+    "Reason", "ResumeKind", "StateKind", "Xfer", "Member", "ViewId", "Message", "Query",
+    "Reply", "NoReply", "Left", "Identity", "View", "Suspended", "Resumed", "Nodes",
+    "Evicted", "State", "Stream", "Record",
+]

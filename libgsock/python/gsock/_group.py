@@ -1,0 +1,737 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""The socket of a member or client: joining, sending, queries and receiving."""
+from __future__ import annotations
+
+import ctypes
+import errno
+import os
+import time
+import weakref
+from collections import deque
+from ctypes import byref, c_size_t, c_uint, c_void_p
+from dataclasses import dataclass, field
+from select import POLLIN, POLLOUT
+from typing import Any, Callable, Collection, Deque, Dict, List, Optional, Tuple, Union
+
+from . import _native as c
+from ._native import Data
+from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
+from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
+from ._records import View, ViewId, Xfer
+from ._transfer import State
+from ._wait import Steps, Wait, Waiters, deadline_of, milliseconds
+
+Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, State]
+_Receivers = Union[Member, Collection[Member], None]
+
+# Most bytes that queries read ahead of recv(). A record counts as in flow control.
+_BACKLOG_MAX = 16 << 20
+_RECORD_COST = 256
+# Longest interval, in seconds, at which a condition without a poll event is tested.
+_RECHECK = 0.05
+
+# Keys of Wait: the backlog has a record; more may be read ahead; a query may be sent.
+_RECORD, _READ_AHEAD, _ROOM = "record", "read ahead", "room"
+
+
+@dataclass(frozen=True)
+class Query(Message):
+    """A message that expects a reply or a decline from this member.
+
+    Either can be sent at any time, from any thread or task. It is dropped if the
+    requester has left or no longer waits, if this member has already replied, and
+    if the query is this member's own. A query that is ignored keeps its requester
+    waiting until the timeout.
+    """
+
+    _group: Group = field(repr=False, compare=False)
+    _request: c.Request = field(repr=False, compare=False)
+
+    def _steps(self, data: Optional[bytes]) -> Steps:
+        return self._group._transmit(c.reply, self._request, data, len(data or b""))
+
+    def reply(self, data: Data, *, timeout: Optional[float] = None) -> None:
+        """Send the reply. Like Group.send(), this waits for flow control."""
+        self._group._io.run(self._steps(c.to_bytes(data)), deadline_of(timeout))
+
+    async def areply(self, data: Data, *, timeout: Optional[float] = None) -> None:
+        """Like reply(), but let other tasks run while waiting."""
+        await self._group._io.arun(self._steps(c.to_bytes(data)), deadline_of(timeout))
+
+    def decline(self, *, timeout: Optional[float] = None) -> None:
+        """Tell the requester that this member has not executed the query."""
+        self._group._io.run(self._steps(None), deadline_of(timeout))
+
+    async def adecline(self, *, timeout: Optional[float] = None) -> None:
+        """Like decline(), but let other tasks run while waiting."""
+        await self._group._io.arun(self._steps(None), deadline_of(timeout))
+
+
+class NoReply(OSError):
+    """Group.call() got a negative reply, which is in the attribute reply.
+
+    Unless its reason is DECLINED or NO_MEMBERS, a member may have executed the query.
+    """
+
+    reply: Reply
+
+
+class _Pending:
+    """The replies to a query of this socket, until the last has been read."""
+
+    def __init__(self) -> None:
+        self.replies: List[Reply] = []
+        self.complete = False
+
+
+def _view_id(view: c.ViewId) -> ViewId:
+    return ViewId(view.epoch, view.seq)
+
+
+def _member(entry: Union[c.Address, c.Member]) -> Member:
+    return Member(entry.node, entry.port, entry.inc)
+
+
+def _entry(member: Member) -> c.Member:
+    if not isinstance(member, Member):
+        raise TypeError(f"a receiver is not a Member: {member!r}")
+    return c.Member(node=member.node, port=member.port, inc=member.inc)
+
+
+def _payload(data: Data, order: Optional[Order]) -> Tuple[bytes, int, int]:
+    """Return the arguments data, len and order of a function that sends."""
+    data = c.to_bytes(data)
+    if order is not None and not isinstance(order, int):
+        raise TypeError(f"order must be an Order, such as Order.SAFE: {order!r}")
+    return data, len(data), -1 if order is None else int(order)
+
+
+def _cost(record: Record) -> int:
+    return _RECORD_COST + (len(record.data) if isinstance(record, Message) else 0)
+
+
+class Group:
+    """The socket of a member or client; see join() and connect().
+
+    While a query waits for its replies, it reads the other records ahead, and recv()
+    returns them later. Reading ahead stops at 16 MiB, and at a State for a
+    recipient. If recv() is not called for two seconds then, the query fails with
+    EDEADLK.
+    """
+
+    def __init__(self, name: str):
+        self.name = name
+        self._rx = c_void_p()
+        c.call(name, c.rx_new, byref(self._rx), 0)
+        weakref.finalize(self, c.rx_free, self._rx)
+        flags = c.SOCK_CLOEXEC | c.SOCK_NONBLOCK
+        self._io = Waiters(name, c.call(name, c.open_socket, flags))
+        # The remaining attributes are used only in steps, under the lock of _io.
+        self._backlog: Deque[Record] = deque()
+        self._backlog_bytes = 0
+        self._taken_at = 0.0  # when recv() last returned a record
+        self._awaits_state = False  # the next records may follow a failed transfer
+        self._pending: Dict[int, _Pending] = {}  # by query id
+        self._query_id = 0
+
+    def __repr__(self) -> str:
+        return f"<gsock.Group {self.name!r} fd={self._io.fd}>"
+
+    def _call(self, function: Any, *args: Any) -> int:
+        return c.call(self.name, function, self._io.fd, *args)
+
+    def _enter(self, function: Any, wait: bool) -> Steps:
+        """Join or connect, and return the Group. Close it on failure."""
+        try:
+            try:
+                self._call(function, self.name.encode())
+            except BlockingIOError:
+                pass  # connect() is in progress
+            os.set_blocking(self._io.fd, True)
+            while wait:
+                try:
+                    self._call(c.join_wait, 0)
+                    break
+                except TimeoutError:
+                    pass
+                yield Wait(POLLOUT, seconds=_RECHECK)
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def fileno(self) -> int:
+        """Return the descriptor for poll and select, or -1 once closed.
+
+        The descriptor does not report records that a query has read ahead.
+        """
+        return self._io.fd
+
+    def leave(self) -> None:
+        """Leave the group. Queued records can still be read."""
+        self._call(c.leave)
+
+    def close(self) -> None:
+        """Close the socket, which leaves the group. Waiting calls fail with EBADF."""
+        self._io.close()
+
+    def __enter__(self) -> Group:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+    async def __aenter__(self) -> Group:
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        self.close()
+
+    @property
+    def me(self) -> Member:
+        """This member's own address."""
+        address = c.Address()
+        self._call(c.own_addr, address)
+        return _member(address)
+
+    @property
+    def props(self) -> Props:
+        """The properties of the group."""
+        props = c.Props()
+        self._call(c.get_props, props)
+        return Props(
+            props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
+            bool(props.slow_policy), props.state_bytes, props.max_recipients,
+        )
+
+    @property
+    def owner(self) -> Owner:
+        """The group's owner and permissions."""
+        owner = c.Owner()
+        self._call(c.get_owner, owner)
+        return Owner(owner.uid, owner.gid, owner.mode)
+
+    @property
+    def members(self) -> Tuple[Member, ...]:
+        """The members of the last view that was read, or that a client's node knows."""
+        entries = (c.Member * c.MEMBERS_MAX)()
+        n = self._call(c.get_view, c.View(), entries, len(entries))
+        return tuple(map(_member, entries[:n]))
+
+    @property
+    def nodes(self) -> Nodes:
+        """The node view at the position up to which the socket has been read."""
+        view, entries = c.Nodes(), (c.Node * 64)()
+        n = self._call(c.get_nodes, view, entries, len(entries))
+        ids = tuple(entry.node for entry in entries[:n])
+        return Nodes(view.epoch, ids, view.partition == c.MAJORITY)
+
+    def identity(self, member: Member) -> Identity:
+        """Return the identity of a member of the last view, even if it has left."""
+        ident = c.Identity()
+        self._call(c.get_identity, self._address(member), ident)
+        label, host = ident.label.decode(), ident.host.decode()
+        return Identity(label, ident.pid, ident.uid, ident.gid, host)
+
+    def _address(self, member: Member) -> c.Address:
+        address = c.Address()
+        self._call(c.member_addr, _entry(member), address)
+        return address
+
+    # ---- sending ----
+
+    def _send_once(self, function: Any, *args: Any) -> None:
+        """Call a function that sends, and add the size limits to EMSGSIZE."""
+        try:
+            self._call(function, *args)
+        except OSError as error:
+            if error.errno != errno.EMSGSIZE:
+                raise
+            limit = self.props.msg_max or c.MSG_MAX
+            text = f"the message is too long: send at most {limit} bytes"
+            if limit > c.LOSSY_MAX:
+                text += f" ({c.LOSSY_MAX} with Order.LOSSY)"
+            if function is c.send_subset:
+                text += f", and {c.MSG_MAX} in total to the receivers on one node"
+            raise c.error(self.name, errno.EMSGSIZE, text) from None
+
+    def _transmit(self, *call: Any) -> Steps:
+        """Repeat a function that sends, given with all arguments but its flags."""
+        while True:
+            try:
+                return self._send_once(*call, c.MSG_DONTWAIT)
+            except BlockingIOError:
+                pass
+            # Only a blocking call gets the kernel's deadlock detection. POLLOUT
+            # refers to the last refused message, which may be another sender's.
+            if (yield Wait(POLLOUT, seconds=0.5, block=lambda: self._send_once(*call, 0))):
+                return None
+
+    def _send_call(
+        self, data: Data, to: _Receivers, view: Optional[ViewId], order: Optional[Order]
+    ) -> Tuple[Any, ...]:
+        """Return the function and the arguments, but for the flags, for send()."""
+        payload = _payload(data, order)
+        if to is not None and view:
+            raise ValueError("a message has either a receiver or a view")
+        if isinstance(to, Member):
+            return (c.send_to, self._address(to), *payload)
+        if to is not None:
+            if not 0 < len(to) <= c.TO_MAX:
+                raise ValueError(f"{len(to)} receivers: not 1 to {c.TO_MAX}")
+            entries = (c.Member * len(to))(*map(_entry, to))
+            return (c.send_subset, entries, len(to), *payload)
+        return (c.send_in_view, c.ViewId(*view), *payload) if view else (c.send, *payload)
+
+    def send(
+        self,
+        data: Data,
+        *,
+        to: _Receivers = None,
+        view: Optional[ViewId] = None,
+        order: Optional[Order] = None,
+        wait: bool = True,
+        timeout: Optional[float] = None,
+    ) -> None:
+        """Multicast a message to all members, including this member.
+
+        to: send only to this member, or to a collection of up to 64 members (to all
+        of them or to none). view: send only if this is still the current view, and
+        raise ESTALE otherwise. order: override the group's default order. wait: if
+        False, raise BlockingIOError instead of blocking on flow control. After an
+        error or a timeout, the message has not been sent.
+        """
+        call = self._send_call(data, to, view, order)
+        if wait:
+            self._io.run(self._transmit(*call), deadline_of(timeout))
+        else:
+            self._send_once(*call, c.MSG_DONTWAIT)
+
+    async def asend(
+        self,
+        data: Data,
+        *,
+        to: _Receivers = None,
+        view: Optional[ViewId] = None,
+        order: Optional[Order] = None,
+        timeout: Optional[float] = None,
+    ) -> None:
+        """Like send(), but let other tasks run. If cancelled, nothing has been sent."""
+        call = self._send_call(data, to, view, order)
+        await self._io.arun(self._transmit(*call), deadline_of(timeout))
+
+    def _flush(self) -> Steps:
+        pause = 0.001
+        while True:
+            try:
+                return self._call(c.flush, 0)
+            except BlockingIOError:
+                pass
+            if (yield Wait(seconds=pause, block=lambda: self._call(c.flush, -1))):
+                return None
+            pause = min(2 * pause, _RECHECK)
+
+    def flush(self, *, timeout: Optional[float] = None) -> None:
+        """Wait until all nodes have all messages that this socket has sent.
+
+        ConnectionResetError: this node was partitioned, so messages may be lost.
+        """
+        self._io.run(self._flush(), deadline_of(timeout))
+
+    async def aflush(self, *, timeout: Optional[float] = None) -> None:
+        """Like flush(), but let other tasks run while waiting."""
+        await self._io.arun(self._flush(), deadline_of(timeout))
+
+    # ---- queries ----
+
+    def _read_until(self, done: Callable[[], bool], key: Any, timed: bool) -> Steps:
+        """Read ahead until done(), which changes together with notify(key)."""
+        stopped_at = None
+        while not done():
+            if self._backlog_bytes < _BACKLOG_MAX and not self._awaits_state:
+                stopped_at = None
+                try:
+                    if self._read():
+                        continue
+                    raise c.error(self.name, errno.EPIPE)
+                except BlockingIOError:
+                    pass
+                yield Wait(POLLIN, (key,), timed=timed)
+                continue
+            now = time.monotonic()
+            stopped_at = max(stopped_at or now, self._taken_at)
+            if self._io.fd < 0:
+                raise c.error(self.name, errno.EBADF)
+            if self._backlog and now >= stopped_at + c.DEADLOCK_SECONDS:
+                raise c.error(self.name, errno.EDEADLK)
+            yield Wait(keys=(key, _READ_AHEAD), seconds=c.DEADLOCK_SECONDS / 4)
+
+    def _has_room(self) -> bool:
+        return len(self._pending) < c.QUERIES_MAX
+
+    def _reserve(self, pending: _Pending) -> Steps:
+        """Wait until the socket can have another query, and return its id."""
+        try:
+            yield from self._read_until(self._has_room, _ROOM, True)
+            while self._query_id in self._pending or not self._query_id:
+                self._query_id = self._query_id % 0xFFFFFFFF + 1
+            self._pending[self._query_id] = pending
+            return self._query_id
+        finally:
+            # Only one waiter is woken at a time, so pass the turn on.
+            if self._has_room():
+                self._io.notify(_ROOM, everybody=False)
+
+    def _release(self, query_id: int) -> None:
+        del self._pending[query_id]
+        self._io.notify(_ROOM, everybody=False)
+
+    def _query(
+        self,
+        payload: Tuple[bytes, int, int],
+        to: Optional[Member],
+        anycast: bool,
+        replies: int,
+        deadline: Optional[float],
+    ) -> Steps:
+        if to is not None and anycast:
+            raise ValueError("a query has either a receiver or any=True")
+        address = None if to is None else self._address(to)
+        if anycast:
+            address = self._address(Member(0, 0, 0))
+            address.kind = c.ADDR_ANY
+        pending = _Pending()
+        query = c.Query((yield from self._reserve(pending)), replies)
+        try:
+            yield from self._send_query(address, query, payload, deadline)
+        except BaseException:
+            # A signal handler may have raised just after the query was sent.
+            if c.cancel(self._io.fd, query.id) and not pending.complete:
+                self._release(query.id)
+            raise
+        try:
+            yield from self._read_until(lambda: pending.complete, pending, False)
+        finally:
+            # The next read discards the remaining replies, and releases the id.
+            if not pending.complete:
+                c.cancel(self._io.fd, query.id)
+        return pending.replies
+
+    def _send_query(
+        self, address: Any, query: c.Query, payload: Any, deadline: Optional[float]
+    ) -> Steps:
+        """Send the query, with the time that remains then as the kernel's timeout."""
+
+        def send(fd: int, flags: int) -> int:
+            if deadline is not None:
+                query.timeout_ms = milliseconds(deadline - time.monotonic()) or 1
+            return c.query(fd, address, query, *payload, flags)
+
+        return self._transmit(send)
+
+    def query(
+        self,
+        data: Data,
+        *,
+        to: Optional[Member] = None,
+        any: bool = False,
+        replies: int = 0,
+        order: Optional[Order] = None,
+        timeout: Optional[float] = None,
+    ) -> List[Reply]:
+        """Send a query to all other members, and return their replies.
+
+        to: query only this member. any: query one member that has flow control
+        credit. replies: the number of replies to collect; 0 means one from each
+        member. order: as for send(). Use Order.SAFE if the query changes replicated
+        state, so that a reply proves that the change will survive.
+
+        A member that declines, leaves or misses the timeout yields a Reply with that
+        reason. TimeoutError is raised if the replies cannot be read in time, or the
+        query cannot be sent. A socket has up to 64 outstanding queries, and further
+        ones wait. Unless it joined with loopback=False, a member also receives its
+        own query to all members.
+        """
+        deadline = deadline_of(timeout)
+        steps = self._query(_payload(data, order), to, any, replies, deadline)
+        return self._io.run(steps, deadline)
+
+    async def aquery(
+        self,
+        data: Data,
+        *,
+        to: Optional[Member] = None,
+        any: bool = False,
+        replies: int = 0,
+        order: Optional[Order] = None,
+        timeout: Optional[float] = None,
+    ) -> List[Reply]:
+        """Like query(), but let other tasks run while waiting.
+
+        If this is cancelled, the replies are dropped; members may still execute the
+        query.
+        """
+        deadline = deadline_of(timeout)
+        steps = self._query(_payload(data, order), to, any, replies, deadline)
+        return await self._io.arun(steps, deadline)
+
+    def _call_one(
+        self, payload: Any, to: Optional[Member], anycast: bool, deadline: Optional[float]
+    ) -> Steps:
+        (reply,) = yield from self._query(payload, to, anycast, 1, deadline)
+        if anycast and reply.reason == Reason.DECLINED:
+            for member in set(self.members) - {reply.sender, self.me}:
+                try:
+                    (reply,) = yield from self._query(payload, member, False, 1, deadline)
+                except OSError as error:
+                    if error.errno != errno.EHOSTUNREACH:
+                        raise
+                if reply.reason != Reason.DECLINED:
+                    break
+        if reply.reason == Reason.TIMEOUT:
+            raise c.error(self.name, errno.ETIMEDOUT, "no member has replied in time")
+        if reply.reason:
+            error = NoReply(errno.EREMOTEIO, f"no reply: {reply.reason}", self.name)
+            error.reply = reply
+            raise error
+        return reply.data
+
+    def call(
+        self,
+        data: Data,
+        *,
+        to: Optional[Member] = None,
+        any: bool = False,
+        order: Optional[Order] = None,
+        timeout: Optional[float] = None,
+    ) -> bytes:
+        """Send a query like query(), and return the data of the first positive reply.
+
+        Raise NoReply or TimeoutError if there is none. With any=True, a query that
+        the chosen member declines is offered to the other members, one at a time.
+        """
+        deadline = deadline_of(timeout)
+        steps = self._call_one(_payload(data, order), to, any, deadline)
+        return self._io.run(steps, deadline)
+
+    async def acall(
+        self,
+        data: Data,
+        *,
+        to: Optional[Member] = None,
+        any: bool = False,
+        order: Optional[Order] = None,
+        timeout: Optional[float] = None,
+    ) -> bytes:
+        """Like call(), but let other tasks run while waiting; see aquery()."""
+        deadline = deadline_of(timeout)
+        steps = self._call_one(_payload(data, order), to, any, deadline)
+        return await self._io.arun(steps, deadline)
+
+    # ---- receiving ----
+
+    def _recv(self, wait: bool) -> Steps:
+        while not self._backlog:
+            self._state_settled()
+            try:
+                if not self._read():
+                    return None
+                continue
+            except BlockingIOError:
+                if not wait:
+                    raise
+            yield Wait(POLLIN, (_RECORD,))
+        record = self._backlog.popleft()
+        self._backlog_bytes -= _cost(record)
+        self._taken_at = time.monotonic()
+        self._io.notify(_READ_AHEAD)
+        return record
+
+    def recv(self, wait: bool = True, *, timeout: Optional[float] = None) -> Optional[Record]:
+        """Receive the next message or event. Replies go to their queries instead.
+
+        Return None if this member has left and its queue is empty. If wait is False,
+        raise BlockingIOError instead of blocking.
+        """
+        return self._io.run(self._recv(wait), deadline_of(timeout))
+
+    async def arecv(self, *, timeout: Optional[float] = None) -> Optional[Record]:
+        """Like recv(), but let other tasks run. If cancelled, nothing has been read."""
+        return await self._io.arun(self._recv(True), deadline_of(timeout))
+
+    def __iter__(self) -> Group:
+        return self
+
+    def __next__(self) -> Record:
+        record = self.recv()
+        if record is None:
+            raise StopIteration
+        return record
+
+    def __aiter__(self) -> Group:
+        return self
+
+    async def __anext__(self) -> Record:
+        record = await self.arecv()
+        if record is None:
+            raise StopAsyncIteration
+        return record
+
+    def _state_settled(self) -> None:
+        """Permit reading ahead: the application has dealt with the last State."""
+        if self._awaits_state:
+            self._awaits_state = False
+            self._io.notify(_READ_AHEAD)
+
+    def _read(self) -> bool:
+        """Pass one record to its query or to the backlog. Return False at the end."""
+        kind = self._call(c.recv, self._rx, c.MSG_DONTWAIT)
+        if kind not in (c.MESSAGE, c.EVENT):
+            return False
+        reply = c.rx_reply(self._rx)
+        if reply:
+            self._reply(reply.contents)
+            return True
+        record = self._message() if kind == c.MESSAGE else self._event()
+        self._backlog.append(record)
+        self._backlog_bytes += _cost(record)
+        self._io.notify(_RECORD)
+        return True
+
+    def _data_and_sender(self) -> Tuple[bytes, Member]:
+        size = c_size_t()
+        data = c.rx_data(self._rx, size)
+        return ctypes.string_at(data, size.value), _member(c.rx_sender(self._rx).contents)
+
+    def _reply(self, header: c.Reply) -> None:
+        pending = self._pending[header.id]
+        pending.replies.append(Reply(*self._data_and_sender(), Reason(header.reason)))
+        if not header.remaining:
+            pending.complete = True
+            self._release(header.id)
+            self._io.notify(pending)
+
+    def _message(self) -> Message:
+        info, request = c.rx_info(self._rx).contents, c.rx_query(self._rx)
+        fields = (
+            *self._data_and_sender(), _view_id(info.view), info.position,
+            Order(info.order), bool(info.flags & c.GAP),
+        )
+        if request:
+            return Query(*fields, self, c.Request.from_buffer_copy(request.contents))
+        return Message(*fields)
+
+    def _event(self) -> Record:
+        event = c.rx_event(self._rx).contents
+        view = _view_id(event.view)
+        if event.type == c.EV_VIEW:
+            return self._view(view, event.rank)
+        if event.type == c.EV_SUSPENDED:
+            return Suspended(view)
+        if event.type == c.EV_RESUMED:
+            return Resumed(view, ResumeKind(event.resumed))
+        if event.type == c.EV_NODES:
+            ids = tuple(entry.node for entry in self._list(c.rx_nodes))
+            return Nodes(view.epoch, ids, event.reason == c.MAJORITY)
+        if event.type == c.EV_STATE:
+            self._awaits_state = event.state == StateKind.RECIPIENT
+            return State(StateKind(event.state), self._io, self._state_settled)
+        return Evicted(view, Reason(event.reason))
+
+    def _list(self, function: Any) -> List[Any]:
+        n = c_uint()
+        entries = function(self._rx, n)
+        return entries[:n.value]
+
+    def _view(self, view: ViewId, rank: int) -> View:
+        entries = self._list(c.rx_members)
+        members = tuple(map(_member, entries))
+        joined = tuple(_member(e) for e in entries if e.change == c.JOINED)
+        merged = tuple(_member(e) for e in entries if e.reason)
+        left = tuple(
+            Left(_member(e), Reason(e.reason), e.signal) for e in self._list(c.rx_left)
+        )
+        # The rank is also 0 in the final view, which lacks this member.
+        me = members[rank] if rank < len(members) else None
+        if me and me[:2] != self.me[:2]:
+            me = None
+        return View(view, members, joined, left, me, merged)
+
+
+def _open(
+    name: str,
+    events: bool = True,
+    loopback: bool = True,
+    props: Props = Props(),
+    label: str = "",
+    state: Optional[Xfer] = None,
+) -> Group:
+    """Return an unbound socket with these options; see join()."""
+    if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
+        raise ValueError(f"state must be Xfer.RECEIVE or Xfer.DONATE: {state!r}")
+    group = Group(name)
+    group._call(c.set_info, 1)
+    group._call(c.set_events, c.ALL_EVENTS if events else 0)
+    group._call(c.set_loopback, loopback)
+    group._call(c.set_props, c.Props(*props))
+    group._call(c.set_label, label.encode())
+    if state:
+        option = c.State(state)
+        size = ctypes.sizeof(option)
+        group._call(c.sys_setsockopt, c.SOL_GROUP, c.OPT_STATE, byref(option), size)
+    return group
+
+
+def join(
+    name: str,
+    *,
+    events: bool = True,
+    loopback: bool = True,
+    props: Props = Props(),
+    label: str = "",
+    state: Optional[Xfer] = None,
+    timeout: Optional[float] = None,
+) -> Group:
+    """Join a group, and return when the socket is a member.
+
+    name: 1 to 63 printable ASCII characters, without spaces or "/".
+
+    events: receive views and other events as well as messages. loopback: receive
+    this member's own messages. props: the properties that the group must have.
+    label: a name for this member, up to 31 characters without spaces; see
+    Group.identity(). timeout: seconds after which TimeoutError is raised; with 0,
+    return immediately, and the first view signals that the join is complete.
+
+    state: Xfer.DONATE to receive the group's state and donate it to later members,
+    or Xfer.RECEIVE only to receive it. A State event then precedes all multicasts.
+    """
+    deadline = deadline_of(timeout)
+    group = _open(name, events, loopback, props, label, state)
+    return group._io.run(group._enter(c.join, timeout != 0), deadline)
+
+
+async def ajoin(name: str, *, timeout: Optional[float] = None, **options: Any) -> Group:
+    """Like join(), with the same options, but let other tasks run while waiting."""
+    deadline = deadline_of(timeout)
+    group = _open(name, **options)
+    return await group._io.arun(group._enter(c.join, timeout != 0), deadline)
+
+
+def connect(name: str, *, events: bool = False, timeout: Optional[float] = None) -> Group:
+    """Connect to a group as a client, which can send messages and queries.
+
+    A client receives only unicasts. events: also receive Suspended and Resumed.
+    Without a timeout, the call waits for as long as the node has no quorum.
+    """
+    deadline = deadline_of(timeout)
+    group = _open(name, events)
+    return group._io.run(group._enter(c.connect, True), deadline)
+
+
+async def aconnect(
+    name: str, *, events: bool = False, timeout: Optional[float] = None
+) -> Group:
+    """Like connect(), but let other tasks run while waiting."""
+    deadline = deadline_of(timeout)
+    group = _open(name, events)
+    return await group._io.arun(group._enter(c.connect, True), deadline)

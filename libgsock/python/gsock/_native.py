@@ -1,0 +1,283 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""ctypes declarations for libgsock and libc. All functions return -errno on failure."""
+from __future__ import annotations
+
+import ctypes
+import errno
+import os
+from ctypes import POINTER, c_char_p, c_int, c_size_t, c_ssize_t, c_uint, c_void_p
+from ctypes import c_uint8, c_uint16, c_uint32, c_uint64
+from typing import Any, Dict, Optional, Union
+
+Data = Union[bytes, bytearray, memoryview]
+
+MESSAGE, EVENT = 1, 2  # return values of gsock_recv()
+EV_VIEW, EV_SUSPENDED, EV_RESUMED, EV_NODES, EV_STATE = 0, 1, 2, 4, 5
+ALL_EVENTS = 31
+MAJORITY = 1
+JOINED = 1
+ADDR_ANY = 2
+GAP = 1
+TO_MAX = 64
+HINT_LEN = 24
+QUERIES_MAX = 64
+MEMBERS_MAX = 4096
+MSG_MAX, LOSSY_MAX = 1048576, 1024
+DEADLOCK_SECONDS = 2
+SOL_GROUP, OPT_STATE = 318, 11
+SOCK_CLOEXEC, SOCK_NONBLOCK = os.O_CLOEXEC, os.O_NONBLOCK
+MSG_DONTWAIT, MSG_NOSIGNAL = 0x40, 0x4000
+SHUT_RD, SHUT_WR = 0, 1
+
+
+class ViewId(ctypes.Structure):
+    _fields_ = [("epoch", c_uint64), ("seq", c_uint64)]
+
+
+class Address(ctypes.Structure):
+    _fields_ = [
+        ("family", c_uint16),
+        ("kind", c_uint8),
+        ("pad", c_uint8),
+        ("node", c_uint32),
+        ("inc", c_uint64),
+        ("port", c_uint32),
+        ("pad2", c_uint32),
+        ("name", ctypes.c_char * 64),
+    ]
+
+
+class Member(ctypes.Structure):
+    _fields_ = [
+        ("node", c_uint32),
+        ("port", c_uint32),
+        ("inc", c_uint64),
+        ("rank", c_uint32),
+        ("change", c_uint8),
+        ("signal", c_uint8),
+        ("reason", c_uint16),
+    ]
+
+
+class Event(ctypes.Structure):
+    _fields_ = [
+        ("type", c_uint32),
+        ("len", c_uint32),
+        ("view", ViewId),
+        ("members", c_uint32),
+        ("left", c_uint32),
+        ("joined", c_uint32),
+        ("rank", c_uint32),
+        ("reason", c_uint32),
+        ("resumed", c_uint32),
+        ("state", c_uint32),
+        ("pad", c_uint32),
+    ]
+
+
+class Node(ctypes.Structure):
+    _fields_ = [("node", c_uint32), ("votes", c_uint32), ("inc", c_uint64)]
+
+
+class Nodes(ctypes.Structure):
+    _fields_ = [("epoch", c_uint64), ("nodes", c_uint32), ("partition", c_uint32)]
+
+
+class Info(ctypes.Structure):
+    _fields_ = [
+        ("view", ViewId),
+        ("position", c_uint64),
+        ("lamport", c_uint64),
+        ("order", c_uint32),
+        ("flags", c_uint32),
+    ]
+
+
+class Props(ctypes.Structure):
+    _fields_ = [
+        ("order", c_uint32),
+        ("orders", c_uint32),
+        ("msg_max", c_uint32),
+        ("mode", c_uint32),
+        ("slow_ms", c_uint32),
+        ("slow_policy", c_uint32),
+        ("state_bytes", c_uint32),
+        ("max_recipients", c_uint32),
+        ("pad", c_uint32),
+    ]
+
+
+class Owner(ctypes.Structure):
+    _fields_ = [("uid", c_uint32), ("gid", c_uint32), ("mode", c_uint32)]
+
+
+class State(ctypes.Structure):
+    _fields_ = [
+        ("flags", c_uint32),
+        ("pad", c_uint32),
+        ("hint", c_uint8 * HINT_LEN),
+    ]
+
+
+class Query(ctypes.Structure):
+    _fields_ = [
+        ("id", c_uint32),
+        ("replies", c_uint32),
+        ("timeout_ms", c_uint32),
+        ("pad", c_uint32),
+    ]
+
+
+class Reply(ctypes.Structure):
+    _fields_ = [
+        ("id", c_uint32),
+        ("reason", c_uint32),
+        ("remaining", c_uint32),
+        ("pad", c_uint32),
+    ]
+
+
+class Request(ctypes.Structure):
+    _fields_ = [("sender", Address), ("id", c_uint32), ("pad", c_uint32)]
+
+
+class View(ctypes.Structure):
+    _fields_ = [("id", ViewId), ("members", c_uint32), ("rank", c_uint32)]
+
+
+class Identity(ctypes.Structure):
+    _fields_ = [
+        ("member", Address),
+        ("pid", c_uint32),
+        ("uid", c_uint32),
+        ("gid", c_uint32),
+        ("pad", c_uint32),
+        ("label", ctypes.c_char * 32),
+        ("host", ctypes.c_char * 64),
+    ]
+
+
+_lib = ctypes.CDLL("libgsock.so.1")
+_libc = ctypes.CDLL(None, use_errno=True)
+
+
+def _function(name: str, result: Any, *args: Any) -> Any:
+    function = getattr(_lib, "gsock_" + name)
+    function.restype = result
+    function.argtypes = args
+    return function
+
+
+def _system_call(name: str, result: Any, *args: Any) -> Any:
+    """Wrap a libc function so that it returns -errno, as libgsock does."""
+    function = getattr(_libc, name)
+    function.restype = result
+    function.argtypes = args
+
+    def call(*values: Any) -> int:
+        ret = function(*values)
+        return -ctypes.get_errno() if ret < 0 else ret
+
+    call.__name__ = name
+    return call
+
+
+_PAYLOAD = (c_void_p, c_size_t, c_int)  # data, length, flags
+_ORDERED = (c_void_p, c_size_t, c_int, c_int)  # data, length, order, flags
+_LIST = (c_void_p, POINTER(c_uint))
+
+sys_accept = _system_call("accept4", c_int, c_int, c_void_p, c_void_p, c_int)
+sys_recv = _system_call("recv", c_ssize_t, c_int, *_PAYLOAD)
+sys_send = _system_call("send", c_ssize_t, c_int, *_PAYLOAD)
+sys_setsockopt = _system_call("setsockopt", c_int, c_int, c_int, c_int, c_void_p, c_uint)
+sys_shutdown = _system_call("shutdown", c_int, c_int, c_int)
+
+open_socket = _function("open", c_int, c_int)
+join = _function("join", c_int, c_int, c_char_p)
+connect = _function("connect", c_int, c_int, c_char_p)
+join_wait = _function("join_wait", c_int, c_int, c_int)
+leave = _function("leave", c_int, c_int)
+own_addr = _function("self", c_int, c_int, POINTER(Address))
+member_addr = _function("member_addr", c_int, c_int, POINTER(Member), POINTER(Address))
+set_events = _function("set_events", c_int, c_int, c_uint)
+set_info = _function("set_info", c_int, c_int, c_int)
+set_label = _function("set_label", c_int, c_int, c_char_p)
+set_loopback = _function("set_loopback", c_int, c_int, c_int)
+set_props = _function("set_props", c_int, c_int, POINTER(Props))
+get_identity = _function("get_identity", c_int, c_int, POINTER(Address), POINTER(Identity))
+get_nodes = _function("get_nodes", c_int, c_int, POINTER(Nodes), POINTER(Node), c_uint)
+get_owner = _function("get_owner", c_int, c_int, POINTER(Owner))
+get_props = _function("get_props", c_int, c_int, POINTER(Props))
+get_view = _function("get_view", c_int, c_int, POINTER(View), POINTER(Member), c_uint)
+send = _function("send", c_int, c_int, *_ORDERED)
+send_to = _function("send_to", c_int, c_int, POINTER(Address), *_ORDERED)
+send_subset = _function("send_subset", c_int, c_int, POINTER(Member), c_uint, *_ORDERED)
+send_in_view = _function("send_in_view", c_int, c_int, POINTER(ViewId), *_ORDERED)
+flush = _function("flush", c_int, c_int, c_int)
+query = _function("query", c_int, c_int, POINTER(Address), POINTER(Query), *_ORDERED)
+cancel = _function("cancel", c_int, c_int, c_uint32)
+reply = _function("reply", c_int, c_int, POINTER(Request), *_PAYLOAD)
+recv = _function("recv", c_int, c_int, c_void_p, c_int)
+rx_new = _function("rx_new", c_int, POINTER(c_void_p), c_size_t)
+rx_free = _function("rx_free", None, c_void_p)
+rx_data = _function("rx_data", c_void_p, c_void_p, POINTER(c_size_t))
+rx_sender = _function("rx_sender", POINTER(Address), c_void_p)
+rx_info = _function("rx_info", POINTER(Info), c_void_p)
+rx_query = _function("rx_query", POINTER(Request), c_void_p)
+rx_reply = _function("rx_reply", POINTER(Reply), c_void_p)
+rx_event = _function("rx_event", POINTER(Event), c_void_p)
+rx_members = _function("rx_members", POINTER(Member), *_LIST)
+rx_left = _function("rx_left", POINTER(Member), *_LIST)
+rx_nodes = _function("rx_nodes", POINTER(Node), *_LIST)
+
+_NAME_RULE = "use 1 to 63 printable ASCII characters, without spaces or '/'"
+_LABEL_RULE = "use up to 31 printable ASCII characters, without spaces"
+
+# Errors for which strerror() does not name the cause. The key is an errno, or a
+# C function and an errno.
+_TEXTS: Dict[Any, str] = {
+    errno.EAFNOSUPPORT: "the gsock module is not loaded",
+    errno.ECONNREFUSED:
+        "the group has no members: check the name, or start a member first",
+    errno.EDEADLK: "read from this group first",
+    errno.EPIPE: "this socket has left the group",
+    errno.ETIMEDOUT: "timed out: see gsockctl status",
+    errno.EHOSTUNREACH: "the current view has no such member",
+    errno.EPROTOTYPE: "the group has other properties",
+    errno.ESTALE: "there is a later view",
+    ("gsock_join", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
+    ("gsock_join", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
+    ("gsock_connect", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
+    ("gsock_connect", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",
+    ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
+    ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
+    ("gsock_set_props", errno.EINVAL):
+        "invalid Props: set slow_ms with resync, include order in orders, and keep "
+        "each value in the range that group(7) gives",
+}
+
+
+def error(name: str, code: int, text: Optional[str] = None) -> OSError:
+    """Return the exception for the errno code in the group of this name."""
+    return OSError(code, text or _TEXTS.get(code) or os.strerror(code), name)
+
+
+def call(name: str, function: Any, *args: Any) -> int:
+    """Call a function for the group of this name, and raise OSError on failure.
+
+    EINTR repeats the call, after Python has run its signal handlers. So the call
+    must not have a timeout of its own.
+    """
+    ret = -errno.EINTR
+    while ret == -errno.EINTR:
+        ret = function(*args)
+    if ret < 0:
+        raise error(name, -ret, _TEXTS.get((function.__name__, -ret)))
+    return ret
+
+
+def to_bytes(data: Data) -> bytes:
+    """Convert a payload to bytes. ctypes would pass a str as wide characters."""
+    if isinstance(data, str):
+        raise TypeError("data must be bytes-like, not str: use data.encode()")
+    return data if isinstance(data, bytes) else bytes(memoryview(data))

@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Waiting on a descriptor, in threads and in asyncio tasks.
+
+An operation that can block is written once, as a generator of steps. A step makes
+only nonblocking calls, and runs under the descriptor's lock. Between steps, the
+generator yields a Wait. Waiters.run() and Waiters.arun() do the waiting, and keep
+the deadline. A timeout or a cancellation closes the generator between two steps,
+so it never loses the result of a call.
+"""
+from __future__ import annotations
+
+import errno
+import math
+import os
+import select
+import threading
+import time
+from typing import Any, Callable, Dict, Generator, NamedTuple, Optional, Tuple
+
+from . import _native
+
+# A task lets others run after this many operations that did not have to wait.
+_FAIR_SHARE = 64
+
+
+class Wait(NamedTuple):
+    """What a generator waits for. It may also be resumed for no reason.
+
+    events: POLLIN or POLLOUT of the descriptor, or 0. keys: also resume after
+    Waiters.notify() of one of these. seconds: resume after this time at the latest.
+    timed: the deadline applies; False if the kernel ends the operation in time.
+    block: a blocking form of the call. A thread without a deadline may make that
+    call instead of waiting, and then sends True into the generator.
+    """
+
+    events: int = 0
+    keys: Tuple[Any, ...] = ()
+    seconds: Optional[float] = None
+    timed: bool = True
+    block: Optional[Callable[[], Any]] = None
+
+
+Steps = Generator[Wait, Optional[bool], Any]
+
+
+def deadline_of(timeout: Optional[float]) -> Optional[float]:
+    """Convert a timeout in seconds to a value of time.monotonic(). None: no limit."""
+    if timeout is not None and not timeout >= 0:
+        raise ValueError(f"timeout must be None, or seconds from 0 up: {timeout!r}")
+    return None if timeout is None else time.monotonic() + timeout
+
+
+def milliseconds(seconds: float) -> int:
+    """Round up to milliseconds, within the range of a C int."""
+    return math.ceil(min(max(seconds * 1000, 0), 0x7FFFFFFF))
+
+
+class Waiters:
+    """Owns a descriptor of the group name, and knows who is waiting on it."""
+
+    def __init__(self, name: str, fd: int):
+        self.name = name
+        self.fd = fd
+        # Reentrant for signal handlers and finalizers.
+        self._lock = threading.RLock()
+        # Wake-up functions in order of arrival, by Wait.keys and by (loop, events).
+        # Each returns False if its waiter was already awake.
+        self._waiting: Dict[Any, Dict[Callable[[], bool], None]] = {}
+        self._streak = 0
+
+    def close(self) -> None:
+        """Close the descriptor. Waiting operations then fail with EBADF."""
+        with self._lock:
+            for key in list(self._waiting):
+                self.notify(key)
+                self._unwatch(key)
+            fd, self.fd = self.fd, -1
+            if fd >= 0:
+                os.close(fd)
+
+    __del__ = close
+
+    def notify(self, key: Any, everybody: bool = True) -> None:
+        """Resume the operations that wait for key, or only the first of them."""
+        with self._lock:
+            for wake in self._waiting.get(key, ()):
+                if wake() and not everybody:
+                    return
+
+    def _add(self, keys: Tuple[Any, ...], wake: Callable[[], bool]) -> None:
+        for key in keys:
+            if key not in self._waiting and isinstance(key, tuple):
+                # One reader reads for all; each writer must try for itself.
+                loop, events = key
+                add = loop.add_reader if events == select.POLLIN else loop.add_writer
+                add(self.fd, self.notify, key, events != select.POLLIN)
+            self._waiting.setdefault(key, {})[wake] = None
+
+    def _remove(self, keys: Tuple[Any, ...], wake: Callable[[], bool]) -> None:
+        with self._lock:
+            for key in keys:
+                self._waiting.get(key, {}).pop(wake, None)
+                if self._waiting.get(key) == {}:
+                    del self._waiting[key]
+                    self._unwatch(key)
+
+    def _unwatch(self, key: Any) -> None:
+        if isinstance(key, tuple) and self.fd >= 0 and not key[0].is_closed():
+            loop, events = key
+            (loop.remove_reader if events == select.POLLIN else loop.remove_writer)(self.fd)
+
+    def _seconds(self, wait: Wait, deadline: Optional[float]) -> Optional[float]:
+        """Return the longest time to wait, or raise TimeoutError."""
+        if deadline is None or not wait.timed:
+            return wait.seconds
+        left = deadline - time.monotonic()
+        if left <= 0:
+            raise _native.error(self.name, errno.ETIMEDOUT)
+        return left if wait.seconds is None else min(left, wait.seconds)
+
+    def _poll(self, wait: Wait, seconds: Optional[float]) -> None:
+        """Block this thread. The lock is held, and is released meanwhile."""
+        poll, woken = select.poll(), []
+        event = os.eventfd(0, os.EFD_CLOEXEC)
+
+        def wake() -> bool:
+            os.eventfd_write(event, 1)
+            woken.append(True)
+            return len(woken) == 1
+
+        try:
+            self._add((*wait.keys, self), wake)
+            poll.register(event, select.POLLIN)
+            if wait.events:
+                poll.register(self.fd, wait.events)
+            # After a signal, Python continues with the remaining time (PEP 475).
+            self._unlocked(poll.poll, None if seconds is None else milliseconds(seconds))
+        finally:
+            self._remove((*wait.keys, self), wake)
+            os.close(event)
+
+    def _unlocked(self, function: Any, *args: Any) -> None:
+        self._lock.release()
+        try:
+            function(*args)
+        finally:
+            self._lock.acquire()
+
+    def run(self, steps: Steps, deadline: Optional[float]) -> Any:
+        """Run an operation in this thread, and return its result."""
+        with self._lock:
+            try:
+                wait = next(steps)
+                while True:
+                    blocks = deadline is None and wait.block is not None
+                    if blocks:
+                        self._unlocked(wait.block)
+                    else:
+                        self._poll(wait, self._seconds(wait, deadline))
+                    wait = steps.send(blocks)
+            except StopIteration as end:
+                return end.value
+            finally:
+                steps.close()
+
+    async def arun(self, steps: Steps, deadline: Optional[float]) -> Any:
+        """Run an operation in this task, and return its result."""
+        # Imported lazily: the import is slow, and most programs do not need it.
+        import asyncio
+
+        self._streak += 1
+        if self._streak >= _FAIR_SHARE:
+            self._streak = 0
+            await asyncio.sleep(0)
+        loop = asyncio.get_running_loop()
+        try:
+            while True:
+                with self._lock:
+                    try:
+                        wait = next(steps)
+                    except StopIteration as end:
+                        return end.value
+                    seconds = self._seconds(wait, deadline)
+                    future, wake = _waker(loop)
+                    keys = (*wait.keys, (loop, wait.events) if wait.events else self)
+                    self._add(keys, wake)
+                timer = None if seconds is None else loop.call_later(seconds, wake)
+                try:
+                    await future
+                finally:
+                    self._remove(keys, wake)
+                    if timer:
+                        timer.cancel()
+        finally:
+            with self._lock:
+                steps.close()
+
+
+def _waker(loop: Any) -> Tuple[Any, Callable[[], bool]]:
+    """Return a future of the loop, and a function with which any thread completes it."""
+    future, thread = loop.create_future(), threading.get_ident()
+
+    def wake() -> bool:
+        if future.done() or loop.is_closed():
+            return False
+        if threading.get_ident() == thread:
+            future.set_result(None)
+        else:
+            loop.call_soon_threadsafe(wake)
+        return True
+
+    return future, wake

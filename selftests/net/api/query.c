@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Group RPC at its limits: every query ends, and a blocking query waits for room.
+ * test_query.sh creates the nodes n1 and n2. Requesters are on n1.
+ */
+#define _GNU_SOURCE
+#include <linux/filter.h>
+#include <pthread.h>
+#include <signal.h>
+#include <gsock.h>
+#include "harness.h"
+#include "nodes.h"
+#include "sockets.h"
+
+static const struct group_props small = { .msg_max = 1 };
+static struct gsock_rx *rx;
+
+static int member(int node, const char *name)
+{
+	enter(node);
+	return join_with(name, &small, 100000);
+}
+
+/* Connect with the smallest receive buffer, which holds about twenty records. */
+static int client(const char *name)
+{
+	int fd, one = 1;
+
+	enter(1);
+	fd = group_socket();
+	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &one, sizeof(one));
+	return gsock_set_props(fd, &small) || gsock_connect(fd, name) ? -1 : fd;
+}
+
+static int drop_all(int fd)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	struct sock_fprog filter = { 1, &drop };
+
+	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter,
+			  sizeof(filter));
+}
+
+static int query(int fd, const struct sockaddr_group *to, uint32_t id,
+		 int flags)
+{
+	struct group_query q = { .id = id };
+
+	return gsock_query(fd, to, &q, "?", 1, GROUP_ORDER_FIFO, flags);
+}
+
+static int next_record(int fd)
+{
+	if (!rx && gsock_rx_new(&rx, 100))
+		return -ENOMEM;
+	return wait_for(fd, POLLIN) ? gsock_recv(fd, rx, MSG_DONTWAIT) :
+				      -ETIMEDOUT;
+}
+
+/* Return the next query or reply, skipping other records; id 0 on timeout. */
+static struct gsock_request next_query(int fd)
+{
+	while (next_record(fd) > 0)
+		if (gsock_rx_query(rx))
+			return *gsock_rx_query(rx);
+	return (struct gsock_request){};
+}
+
+static struct group_reply next_reply(int fd)
+{
+	while (next_record(fd) > 0)
+		if (gsock_rx_reply(rx))
+			return *gsock_rx_reply(rx);
+	return (struct group_reply){};
+}
+
+/* Read until @n queries are complete. Return the number of replies with @reason. */
+static int count_replies(int fd, int n, uint32_t reason)
+{
+	struct group_reply reply;
+	int count = 0;
+
+	while (n && (reply = next_reply(fd)).id) {
+		count += reply.reason == reason;
+		n -= !reply.remaining;
+	}
+	return n ? -count : count;
+}
+
+/* The declines also exceed the client's receive buffer many times. */
+TEST(thousands_of_declines_arrive)
+{
+	enum { MEMBERS = 300, QUERIES = 20 };
+	int i, fd;
+
+	for (i = 0; i < MEMBERS; i++)
+		ASSERT_EQ(0, drop_all(member(2, "filters")));
+	ASSERT_LE(0, fd = client("filters"));
+	for (i = 1; i <= QUERIES; i++)
+		ASSERT_EQ(0, query(fd, NULL, i, 0));
+	EXPECT_EQ(MEMBERS * QUERIES,
+		  count_replies(fd, QUERIES, GROUP_REASON_DECLINED));
+}
+
+/* Another member on the requester's node has used up the credit of node 2. */
+TEST(decline_does_not_wait_for_credit)
+{
+	int stalled = member(1, "credit"), fd = member(1, "credit");
+	int filtered = member(2, "credit"), other = member(2, "credit");
+	struct sockaddr_group to;
+	struct gsock_request request;
+
+	ASSERT_EQ(0, drop_all(filtered) || gsock_self(stalled, &to));
+	set_timeo(other, SO_SNDTIMEO, 500);
+	while (!gsock_send_to(other, &to, "", 0, GSOCK_ORDER_DEFAULT, 0))
+		;
+	ASSERT_EQ(0, gsock_self(filtered, &to) || query(fd, &to, 1, 0));
+	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_DECLINED));
+	ASSERT_EQ(0, gsock_self(other, &to) || query(fd, &to, 1, 0));
+	request = next_query(other);
+	EXPECT_EQ(-EAGAIN, gsock_reply(other, &request, "!", 1, MSG_DONTWAIT));
+	EXPECT_EQ(0, gsock_reply(other, &request, NULL, 0, MSG_DONTWAIT));
+	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_DECLINED));
+}
+
+/* The server replies in reverse order, from copies of the requests. */
+TEST(hundreds_of_clients_get_their_own_replies)
+{
+	enum { CLIENTS = 300 };
+	static struct gsock_request requests[CLIENTS];
+	int server = member(2, "clients"), fd[CLIENTS], i;
+	size_t len;
+
+	for (i = 0; i < CLIENTS; i++) {
+		ASSERT_LE(0, fd[i] = client("clients"));
+		ASSERT_EQ(0, query(fd[i], NULL, 7, 0));
+		requests[i] = next_query(server);
+	}
+	while (i--)
+		ASSERT_EQ(0, gsock_reply(server, &requests[i], &(char){ i }, 1,
+					 0));
+	while (++i < CLIENTS) {
+		ASSERT_EQ(7, next_reply(fd[i]).id);
+		ASSERT_EQ((char)i, *(const char *)gsock_rx_data(rx, &len));
+	}
+}
+
+TEST(filtered_query_to_oneself_is_declined)
+{
+	int fd = member(1, "self");
+	struct sockaddr_group to;
+
+	ASSERT_EQ(0,
+		  drop_all(fd) || gsock_self(fd, &to) || query(fd, &to, 1, 0));
+	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_DECLINED));
+}
+
+/* No view would report that the client has left. */
+TEST(query_to_a_client_is_refused)
+{
+	int fd = member(1, "reverse");
+	struct sockaddr_group to;
+
+	ASSERT_EQ(0, gsock_self(client("reverse"), &to));
+	EXPECT_EQ(-EOPNOTSUPP, query(fd, &to, 1, 0));
+}
+
+TEST(requester_that_leaves_ends_its_queries_and_replies_are_dropped)
+{
+	int server = member(2, "leave"), fd = member(1, "leave");
+	struct gsock_request request;
+	struct group_event ev;
+
+	ASSERT_EQ(0, query(fd, NULL, 1, 0));
+	request = next_query(server);
+	ASSERT_EQ(0, gsock_set_events(server, 1 << GROUP_EV_VIEW) ||
+			     gsock_leave(fd));
+	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_MISSED));
+	EXPECT_EQ(GSOCK_END, next_record(fd));
+	ASSERT_EQ(0, next_view(server, &ev));
+	EXPECT_EQ(0, gsock_reply(server, &request, "!", 1, 0));
+	EXPECT_EQ(-EHOSTUNREACH, gsock_send_to(server, &request.from, "!", 1,
+					       GSOCK_ORDER_DEFAULT, 0));
+}
+
+/* A client with GROUP_QUERIES_MAX outstanding queries, which the server has read. */
+FIXTURE(full)
+{
+	int server, fd;
+	struct gsock_request first;
+};
+FIXTURE_TEARDOWN(full)
+{
+}
+FIXTURE_SETUP(full)
+{
+	char name[32];
+	int i;
+
+	sprintf(name, "full%d", getpid());
+	ASSERT_LE(0, self->server = member(2, name));
+	ASSERT_LE(0, self->fd = client(name));
+	for (i = 1; i <= GROUP_QUERIES_MAX; i++)
+		ASSERT_EQ(0, query(self->fd, NULL, i, 0));
+	self->first = next_query(self->server);
+}
+
+#define ONE_MORE(flags) query(self->fd, NULL, 1000, flags)
+
+TEST_F(full, pollout_reports_room)
+{
+	EXPECT_EQ(-EAGAIN, ONE_MORE(MSG_DONTWAIT));
+	ASSERT_EQ(0, gsock_reply(self->server, &self->first, "!", 1, 0));
+	ASSERT_EQ(POLLIN, wait_for(self->fd, POLLIN | POLLOUT));
+	EXPECT_EQ(1, next_reply(self->fd).id);
+	EXPECT_EQ(POLLOUT, polled(self->fd, POLLOUT));
+	EXPECT_EQ(0, ONE_MORE(MSG_DONTWAIT));
+}
+
+static void ignore(int sig)
+{
+}
+
+/* Nothing is readable, so a wait beyond GROUP_DEADLOCK_MS is no deadlock. */
+TEST_F(full, wait_ends_by_signal_or_timeout)
+{
+	uint64_t start = now_ms();
+
+	set_timeo(self->fd, SO_SNDTIMEO, 2 * GROUP_DEADLOCK_MS);
+	EXPECT_EQ(-EAGAIN, ONE_MORE(0));
+	EXPECT_LE(2 * GROUP_DEADLOCK_MS - 10, now_ms() - start);
+	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = ignore }, NULL);
+	alarm(1);
+	EXPECT_EQ(-EINTR, ONE_MORE(0));
+}
+
+/* POLLOUT is cleared when the other thread's query begins to wait. */
+static void *reply_and_read(void *arg)
+{
+	FIXTURE_DATA(full) *self = arg;
+	uint64_t end = now_ms() + DEADLINE_MS;
+
+	while (polled(self->fd, POLLOUT) && now_ms() < end)
+		poll(NULL, 0, 10);
+	gsock_reply(self->server, &self->first, "!", 1, 0);
+	next_reply(self->fd);
+	return NULL;
+}
+
+TEST_F(full, reading_thread_makes_room)
+{
+	pthread_t thread;
+
+	ASSERT_EQ(0, pthread_create(&thread, NULL, reply_and_read, self));
+	EXPECT_EQ(0, ONE_MORE(0));
+	pthread_join(thread, NULL);
+}
+
+TEST_F(full, only_reader_gets_edeadlk_and_can_cancel)
+{
+	struct group_reply reply;
+
+	EXPECT_EQ(-ENOENT, gsock_cancel(self->fd, 1000));
+	ASSERT_EQ(0, gsock_cancel(self->fd, 5));
+	EXPECT_EQ(-EDEADLK, ONE_MORE(0));
+	reply = next_reply(self->fd);
+	EXPECT_EQ(5, reply.id);
+	EXPECT_EQ(GROUP_REASON_TIMEOUT, reply.reason);
+	EXPECT_EQ(0, ONE_MORE(0));
+}
+
+TEST_F(full, signals_do_not_change_a_timeout_of_libgsock)
+{
+	struct itimerval often = { { 0, 50000 }, { 0, 50000 } };
+	uint64_t start = now_ms();
+
+	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = ignore }, NULL);
+	setitimer(ITIMER_REAL, &often, NULL);
+	EXPECT_EQ(-ETIMEDOUT, gsock_poll(self->fd, POLLIN, 500));
+	EXPECT_LE(490, now_ms() - start);
+	EXPECT_EQ(-EINTR, gsock_poll(self->fd, POLLIN, -1));
+	setitimer(ITIMER_REAL, &(struct itimerval){}, NULL);
+}
+
+TEST_HARNESS_MAIN
