@@ -39,6 +39,7 @@ replies_are() {
 }
 
 check 'three nodes form a cluster' nodes_up 3
+check 'queries end at every limit, and wait for room' api_query
 
 query_all() {
 	start_responder 1 all a && start_responder 2 all b &&
@@ -76,6 +77,13 @@ responder_node_fails() {
 	query node 3 0 0 && replies_are node "reply 'a' reason 0" "reply '' reason 2"
 }
 check 'the failure of a responder node yields a reason code' responder_node_fails
+
+cat_declines() {
+	ip netns exec n2 gsockctl cat watched -k </dev/null >"$logs/cat" &
+	members+=($!)
+	query watched 2 0 0 any && replies_are watched "reply '' reason 9"
+}
+check 'gsockctl cat declines queries' cat_declines
 
 # flush_log_ends LINE...: succeed if the output of the flushing member ends with these
 # lines.
@@ -121,6 +129,22 @@ loss_reported_once() {
 		'flush -1: Connection reset by peer' 'flush -1: stable'
 }
 check 'GROUP_FLUSH reports possible loss once, and then succeeds again' loss_reported_once
+
+# Node 1 forms a new cluster with the restarted nodes, and keeps its incarnation. So the
+# requester rejoins under its old address, and no view lists the target as having left.
+majority_restarts() {
+	local requester i
+	start_responder 2 restart a ignore || return
+	query restart 2 0 0 &
+	requester=$!
+	wait_for 30 grep -q "a received" "$logs/restart" && link_cut 2 3 || return
+	for i in 2 3; do
+		ip netns pids "n$i" | xargs -r kill -9
+		ip netns del "n$i" && link_up "$i" && node_config "$i" 3 || return
+	done
+	wait "$requester" && replies_are restart "reply '' reason 7"
+}
+check 'a query ends when the cluster forms again' majority_restarts
 
 kill "${members[@]}" 2>/dev/null
 wait "${members[@]}" 2>/dev/null

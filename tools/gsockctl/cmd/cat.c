@@ -6,6 +6,8 @@
  * A line is sent only while the most recently read view is still current. Every
  * line is therefore delivered back to its sender before the next view, and a
  * line that is still outstanding when that view is read has been lost.
+ *
+ * Queries are printed and declined, so that no requester waits for this member.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -43,6 +45,8 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  * @ended: the member has left the group, or a signal has stopped the program
  * @outstanding: lines sent in this view that have not been delivered back
  * @sent: lines sent in total
+ * @declines: queries whose decline the socket has not accepted yet
+ * @n_declines: entries in @declines
  * @status: exit status of the program
  * @eof: no more input will be read
  * @buf: buffered input
@@ -63,6 +67,8 @@ struct cat {
 	bool ended;
 	unsigned long outstanding;
 	unsigned long sent;
+	struct gsock_request *declines;
+	size_t n_declines;
 	int status;
 	bool eof;
 	char *buf;
@@ -425,8 +431,24 @@ static void handle_view(struct cat *cat, const struct group_event *ev)
 	cat->blocked = false;
 }
 
+/* Send the pending declines until the socket would block. */
+static int send_declines(struct cat *cat)
+{
+	int ret;
+
+	for (; cat->n_declines; cat->n_declines--) {
+		ret = gsock_reply(cat->fd, &cat->declines[cat->n_declines - 1],
+				  NULL, 0, MSG_DONTWAIT);
+		/* After EPIPE, the view without this member ends the query. */
+		if (ret && ret != -EPIPE)
+			return ret == -EAGAIN ? 0 : ret;
+	}
+	return 0;
+}
+
 static void handle_message(struct cat *cat)
 {
+	const struct gsock_request *query = gsock_rx_query(cat->rx);
 	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
 	const struct group_msg_info *info = gsock_rx_info(cat->rx);
 
@@ -435,6 +457,11 @@ static void handle_message(struct cat *cat)
 	    from->sgr_node == cat->self.node &&
 	    from->sgr_inc == cat->self.inc && from->sgr_port == cat->self.port)
 		cat->outstanding--;
+	if (query) {
+		cat->declines = check_alloc(realloc(
+			cat->declines, (cat->n_declines + 1) * sizeof(*query)));
+		cat->declines[cat->n_declines++] = *query;
+	}
 	if (cat->cmd->json)
 		json_message(cat);
 	else
@@ -462,9 +489,12 @@ static void handle_event(struct cat *cat)
 /* Read and print all pending messages and events. */
 static int receive(struct cat *cat)
 {
-	int kind;
+	int kind, ret;
 
 	while (!cat->ended) {
+		ret = send_declines(cat);
+		if (ret)
+			return ret;
 		kind = gsock_recv(cat->fd, cat->rx, MSG_DONTWAIT);
 		if (kind == -EAGAIN)
 			break;
@@ -520,7 +550,8 @@ static int poll_once(struct cat *cat, struct pollfd *fds)
 	bool sends = cat->line >= 0 && cat->view.epoch && !cat->stale;
 	int ret;
 
-	fds[FD_GROUP].events = POLLIN | (sends ? POLLOUT : 0);
+	fds[FD_GROUP].events = POLLIN |
+			       (sends || cat->n_declines ? POLLOUT : 0);
 	fds[FD_STDIN].fd = cat->eof || cat->line >= 0 ? -1 : STDIN_FILENO;
 	ret = wait_any(fds, FD_N);
 	if (ret < 0)
@@ -595,6 +626,7 @@ int cat_run(struct cmd *cmd)
 		ret = poll_once(&cat, fds);
 	gsock_rx_free(cat.rx);
 	names_free(&cat.names);
+	free(cat.declines);
 	free(cat.buf);
 	if (cat.fd >= 0)
 		close(cat.fd);
