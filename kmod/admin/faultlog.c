@@ -138,6 +138,11 @@ void gsk_faultlog_update(struct gsk_net *gn, u64 paths)
 			e.addr = gn->bearers->peer[e.f.path].addr;
 		if (e.f.type == GPE_FAULT_RESUMED)
 			pr_info_ratelimited("gsock: node %u: resumed\n", e.f.node);
+		else if (e.f.type == GPE_FAULT_FORGOTTEN)
+			pr_info_ratelimited(
+				"gsock: node %u: forced: groups no longer wait "
+				"for the state of absent nodes\n",
+				e.f.node);
 		else
 			gsk_fault_add(gn, &e);
 	}

@@ -20,6 +20,7 @@
 #include "admin/peer.h"
 #include "member/sock.h"
 #include "member/user.h"
+#include "node/run.h"
 #include "node/setup.h"
 #include "transport/rejected.h"
 
@@ -212,6 +213,19 @@ static int gsk_nl_node_set(struct sk_buff *req, struct genl_info *info)
 	err = gsk_node_change(gn, info);
 	mutex_unlock(&gn->cfg_lock);
 	return err;
+}
+
+static int gsk_nl_node_forget(struct sk_buff *req, struct genl_info *info)
+{
+	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	struct gpe_event ev = { .type = GPE_EV_FORGET, .forget_ret = -ENOLINK };
+
+	if (!gsk_node_start(gn))
+		gsk_run_task(gn, &ev);
+	if (ev.forget_ret)
+		NL_SET_ERR_MSG(info->extack,
+			       "the node has no quorum, or its view is changing");
+	return ev.forget_ret;
 }
 
 /* ---- bearers and peers ---- */
@@ -556,7 +570,7 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		if (!hdr)
 			break;
 		genl_dump_check_consistent(cb, hdr);
-		if (gsk_nl_fill_member(skb, gn, info.view, i)) {
+		if (gsk_nl_fill_member(skb, gn, &info, i)) {
 			genlmsg_cancel(skb, hdr);
 			break;
 		}
@@ -706,6 +720,10 @@ static const struct genl_ops gsk_genl_ops[] = {
 	}, {
 		.cmd = GSOCK_CMD_FAULT_GET,
 		.dumpit = gsk_nl_fault_dump,
+	}, {
+		.cmd = GSOCK_CMD_NODE_FORGET,
+		.doit = gsk_nl_node_forget,
+		.flags = GENL_UNS_ADMIN_PERM,
 	},
 };
 

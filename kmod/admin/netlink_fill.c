@@ -73,6 +73,7 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(i->cfg.detect_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_ADDR_FAMILY, gsk_family) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, i->awaits_donors) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, i->groups) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, i->ballots) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, i->view_changes))
@@ -226,6 +227,11 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_RECIPIENT, i->xfer_recipient) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_DISCARDED, i->state_lost) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_DONOR, i->xfer_donor) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_DONORS, i->donors) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_SYNCED_DONORS, i->synced) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_AWAITED_NODE, i->awaited) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_WAITING_NODE, i->waiting) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_CONFLICT_NODE, i->conflict) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_DELIVERED, i->delivered) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SENT, i->sent) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
@@ -250,10 +256,12 @@ static int gsk_put_ident(struct sk_buff *skb, const struct gpe_ident *ident)
 }
 
 int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
-		       const struct gpe_view *view, u32 i)
+		       const struct gpe_group_info *grp, u32 i)
 {
-	bool client = i >= view->n;
-	const struct gpe_member *m = gpe_participant(view, i);
+	const struct gpe_member *m = gpe_participant(grp->view, i);
+	bool client = i >= grp->view->n, donor;
+	u32 replica =
+		gpe_replica_state(gn->node, grp->grp_id, &m->addr, &donor);
 
 	if (nla_put_u32(skb, GSOCK_A_MEMBER_NODE, m->addr.node) ||
 	    gsk_put_u64(skb, GSOCK_A_MEMBER_INC, m->addr.inc) ||
@@ -263,6 +271,8 @@ int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
 	    (client ? nla_put_u32(skb, GSOCK_A_MEMBER_CLIENT, 1) :
 		      nla_put_u32(skb, GSOCK_A_MEMBER_RANK, i)) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_LOCAL, gsk_is_self(gn, &m->addr)) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_REPLICA, replica) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_DONOR, donor) ||
 	    (m->ident && gsk_put_ident(skb, m->ident)))
 		return -EMSGSIZE;
 	return 0;

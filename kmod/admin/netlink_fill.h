@@ -17,7 +17,7 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 		      const struct gpe_group_info *i, bool ntf);
 /* @i indexes the members followed by the clients, as in gpe_participant(). */
 int gsk_nl_fill_member(struct sk_buff *skb, struct gsk_net *gn,
-		       const struct gpe_view *view, u32 i);
+		       const struct gpe_group_info *grp, u32 i);
 int gsk_nl_fill_counters(struct sk_buff *skb, const u64 *val);
 
 #endif /* GSK_ADMIN_NETLINK_FILL_H */

@@ -187,9 +187,8 @@ static u8 *gpe_put_join(u8 *p, const struct gpe_ev_join *join)
 	p = gpe_put32(p, join->props.perm.mode);
 	p = gpe_put_cred(p, &join->cred);
 	*p++ = join->xfer_flags | join->client << 7;
-	p = gpe_put64(p, join->saved_pos.vid.epoch);
-	p = gpe_put64(p, join->saved_pos.vid.seq);
-	p = gpe_put64(p, join->saved_pos.position);
+	memcpy(p, join->hint, GPE_HINT_LEN);
+	p += GPE_HINT_LEN;
 	p += gpe_ident_encode(p, join->ident);
 	memcpy(p, join->name, len);
 	return p + len;
@@ -219,7 +218,10 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 		p = gpe_put32(p, gpe_port_at(ev->xfer.handle));
 		*p++ = ev->xfer.result;
 		p = gpe_put64(p, ev->xfer.vid.epoch);
-		return gpe_put64(p, ev->xfer.vid.seq);
+		p = gpe_put64(p, ev->xfer.vid.seq);
+		*p++ = ev->xfer.flags;
+		memcpy(p, ev->xfer.hint, GPE_HINT_LEN);
+		return p + GPE_HINT_LEN;
 	case GPE_EV_PERM:
 		p = gpe_put32(p, gpe_port_at(ev->perm.handle));
 		*p++ = ev->perm.mask;
@@ -248,6 +250,7 @@ static u8 *gpe_put_fields(u8 *p, const struct gpe_event *ev)
 	case GPE_EV_CONSUMED:
 	case GPE_EV_READ:
 	case GPE_EV_GOODBYE:
+	case GPE_EV_FORGET:
 		break;
 	}
 	return p;
@@ -334,6 +337,7 @@ static u64 gpe_hash_xfer(u64 h, const struct gpe_xfer_rec *rec)
 {
 	h = gpe_hash_vid(gpe_hash(h, rec->kind), &rec->vid);
 	h = gpe_hash(h, rec->token);
+	h = gpe_hash_bytes(gpe_hash(h, rec->forced), rec->hint, GPE_HINT_LEN);
 	return gpe_hash_addr(gpe_hash_addr(h, &rec->recipient), &rec->donor);
 }
 

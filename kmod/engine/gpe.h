@@ -78,9 +78,6 @@ enum gpe_reason {
  * @max_recipients: concurrent state transfers per donor
  * @resync: used by the caller: drop a slow consumer's queue instead of evicting
  *	it
- * @state_pending: set by the engine: the group uses state transfer, but no
- *	member has been chosen yet to supply the initial state. Multicasts
- *	block, as no state would include them
  * @perm: owner and mode. Taken from the join that creates the group, and used
  *	as given even if zero
  */
@@ -92,7 +89,6 @@ struct gpe_props {
 	u32 state_bytes;
 	u8 max_recipients;
 	bool resync;
-	bool state_pending;
 	struct gpe_perm perm;
 };
 
@@ -195,17 +191,26 @@ struct gpe_quorum_rec {
 
 /* How a member obtains the group's state; same values as GROUP_STATE_*. */
 enum gpe_xfer_kind {
-	GPE_XFER_INITIAL = 1,	/* this member supplies the initial state */
+	GPE_XFER_INITIAL = 1,	/* bootstrap: this member founds a new state */
 	GPE_XFER_FROM_DONOR,	/* a donor member sends the state */
-	GPE_XFER_WAIT,		/* no donor is available now */
-	GPE_XFER_N
+	GPE_XFER_WAIT,		/* for absent nodes, or for a donor */
+	GPE_XFER_KEEP = 6,	/* bootstrap: this member resumes its state */
+	GPE_XFER_CONFLICT,	/* the group's state does not supersede its own */
 };
+
+static inline bool gpe_is_bootstrap(u8 kind)
+{
+	return kind == GPE_XFER_INITIAL || kind == GPE_XFER_KEEP;
+}
 
 /**
  * struct gpe_xfer_rec - start of a state transfer, for recipient and donor only
  * @vid: the view that this record follows; identifies the transfer
  * @kind: enum gpe_xfer_kind
- * @recipient: the member that has requested the state
+ * @forced: the bootstrap has not waited for absent nodes (GPE_XFER_FORCE)
+ * @recipient: the member that has requested the state. A bootstrap record
+ *	concerns all replicas: any other replica skips multicasts from here on
+ * @hint: GPE_XFER_FROM_DONOR: the recipient's hint
  * @donor: the sending member for GPE_XFER_FROM_DONOR, else equal to @recipient
  * @token: random number, known to the nodes only, that authenticates the
  *	connection between donor and recipient
@@ -214,7 +219,9 @@ struct gpe_xfer_rec {
 	struct gpe_rec rec;
 	struct gpe_vid vid;
 	u8 kind;
+	bool forced;
 	struct gpe_addr recipient;
+	u8 hint[GPE_HINT_LEN];
 	struct gpe_addr donor;
 	u64 token;
 };
@@ -262,21 +269,19 @@ enum gpe_ev_type {
 	GPE_EV_READ,		/* like GPE_EV_CONSUMED, but frees nothing */
 	GPE_EV_XFER,		/* outcome of a state transfer */
 	GPE_EV_PERM,		/* change a group's owner or mode */
+	GPE_EV_FORGET,		/* stop waiting for the donors of absent nodes */
 };
 
-/**
- * struct gpe_position - a point in a member's delivery history
- * @vid: the view that the member was in
- * @position: number of multicasts that it had delivered in that view
- */
-struct gpe_position {
-	struct gpe_vid vid;
-	u64 position;
-};
+/* In place of a node id: every node that is missing from the expected votes. */
+#define GPE_ANY_NODE U32_MAX
 
 /* A member's roles in state transfer. GPE_XFER_DONATE implies GPE_XFER_RECEIVE. */
 #define GPE_XFER_RECEIVE 1 /* the member requests the state on joining */
 #define GPE_XFER_DONATE 2 /* the member may send the state to others */
+/* Options of a replica; see GROUP_XFER_FORCE etc. in the uapi header. */
+#define GPE_XFER_FORCE 4
+#define GPE_XFER_EXISTING 8
+#define GPE_XFER_RESET 0x10 /* GPE_XFER_OPTIONS only: GROUP_XFER_DISCARD */
 
 /**
  * struct gpe_ev_packet - a received datagram
@@ -394,10 +399,8 @@ struct gpe_ev_read {
  * @limit: receive queue limit: unread bytes at which senders are blocked
  * @client: connect as a client instead of a member. A client receives only
  *	unicasts and exerts no backpressure. @xfer_flags must be 0
- * @xfer_flags: GPE_XFER_RECEIVE, GPE_XFER_DONATE; 0: no state transfer
- * @saved_pos: if the application has saved a state earlier, the position at
- *	which it did, else all 0. Used with @xfer_flags. If no member has the
- *	current state, the most recent saved state is used
+ * @xfer_flags: the roles and options of a replica; 0: no state transfer
+ * @hint: opaque bytes for the member's donor
  * @ident: identity of the process, or NULL; the engine takes a reference
  * @cred: further credentials of the process
  * @handle: where the caller stores the engine's handle of the member. The
@@ -417,7 +420,7 @@ struct gpe_ev_join {
 	u32 limit;
 	bool client;
 	u8 xfer_flags;
-	struct gpe_position saved_pos;
+	u8 hint[GPE_HINT_LEN];
 	struct gpe_ident *ident;
 	struct gpe_cred cred;
 	struct gpe_local **handle;
@@ -441,6 +444,8 @@ enum gpe_xfer_result {
 	GPE_XFER_LOST, /* the member has no state; GPE_XFER_RETRY will follow */
 	/* The member offers to drop its state, see GPE_XFER_IS_DISCARDED. */
 	GPE_XFER_DISCARD,
+	GPE_XFER_TRUNCATED,	/* the member's unread records were dropped */
+	GPE_XFER_OPTIONS,	/* the member changes its options or its hint */
 };
 
 /**
@@ -449,11 +454,17 @@ enum gpe_xfer_result {
  *	begun
  * @result: enum gpe_xfer_result. The coordinator accepts GPE_XFER_DISCARD only
  *	if another donor exists, and does not report a refusal
+ * @flags, @hint: GPE_XFER_OPTIONS: as in struct gpe_ev_join; the roles are ignored
+ * @ret: out: 0; -ECONNRESET if GPE_XFER_COMPLETE is too late, and the member must
+ *	not read further multicasts; -EBUSY for GPE_XFER_RESET on a synced member
  */
 struct gpe_ev_xfer {
 	struct gpe_local *const *handle;
 	struct gpe_vid vid;
 	u8 result;
+	u8 flags;
+	u8 hint[GPE_HINT_LEN];
+	int ret;
 };
 
 /**
@@ -562,6 +573,8 @@ struct gpe_event {
 		struct gpe_ev_read read;
 		struct gpe_ev_xfer xfer;
 		struct gpe_ev_perm perm;
+		/* GPE_EV_FORGET: out: 0, or -ENOLINK outside a working epoch */
+		int forget_ret;
 		/* GPE_EV_CONSUMED: list of struct gpe_rec; emptied by the step */
 		struct list_head *consumed;
 	};

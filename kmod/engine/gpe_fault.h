@@ -45,6 +45,7 @@ enum gpe_fault_type {
 	GPE_FAULT_TYPE_EVICTED, /* a member was evicted; not from the engine */
 	GPE_FAULT_TYPE_SUSPENDED,
 	GPE_FAULT_RESUMED,		/* ends a suspension; not in the uapi */
+	GPE_FAULT_FORGOTTEN,		/* absent nodes are given up; not in the uapi */
 };
 
 enum gpe_fault_reason {

@@ -17,6 +17,7 @@
  *	and of all nodes with a two-way link to it
  * @quorum_base: votes of which @total_votes must be a majority, 0: none
  *	expected
+ * @awaits_donors: some bootstrap would wait for a node that is absent
  * @members: members of all groups; counted on the coordinator only, else 0
  * @max_rtt_node, @max_rtt_ns: with GPE_NODE_REASON_HIGH_RTT, the slowest node
  */
@@ -28,6 +29,7 @@ struct gpe_node_info {
 	enum gpe_state state;
 	bool left_cluster;
 	bool quorate;
+	bool awaits_donors;
 	u32 expected_votes;	/* cluster size in votes, as agreed; 0: none */
 	u32 total_votes;
 	u32 quorum_base;
@@ -85,6 +87,21 @@ enum gpe_xfer_status_flag {
  */
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
 		    u32 mask);
+/* The part of a member in state transfer; same values as GSOCK_REPLICA_STATE_*. */
+enum gpe_replica_state {
+	GPE_REPLICA_NONE,
+	GPE_REPLICA_REQUESTING,
+	GPE_REPLICA_WAITING,
+	GPE_REPLICA_CONFLICT,
+	GPE_REPLICA_RECEIVING,
+	GPE_REPLICA_SYNCED,
+};
+
+/* Return the state of member @addr of group @grp_id, and whether it is a *@donor. */
+enum gpe_replica_state gpe_replica_state(const struct gpe_node *node,
+					 u64 grp_id,
+					 const struct gpe_addr *addr,
+					 bool *donor);
 /* Fill @addr with this node's id and incarnation, and port 0. */
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr);
 
@@ -130,6 +147,11 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
  *	highest count is shown
  * @xfer_recipient: the node of that recipient
  * @xfer_donor: the node of its latest donor
+ * @donors: members that can donate the state once they have it
+ * @synced: the donors that have it
+ * @waiting: the node of a replica that waits for absent nodes or for a donor
+ * @conflict: the node of a replica whose state conflicts with the group's
+ * @awaited: an absent node for which the bootstrap waits, or GPE_ANY_NODE
  *
  * A node id of 0 means none.
  */
@@ -148,6 +170,11 @@ struct gpe_group_info {
 	u32 xfer_tries;
 	u32 xfer_recipient;
 	u32 xfer_donor;
+	u32 donors;
+	u32 synced;
+	u32 waiting;
+	u32 conflict;
+	u32 awaited;
 	u64 delivered;
 	u64 sent;
 };

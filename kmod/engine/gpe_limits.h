@@ -90,6 +90,12 @@ enum {
 	GPE_MEMBERS_MAX = 4096,
 	/* Clients per group, on all nodes together. */
 	GPE_CLIENTS_MAX = 4096,
+	/* Records of absent donors; with more, all bootstraps wait for all nodes. */
+	GPE_ABSENT_MAX = 512,
+	/* Earlier timelines that a group's state remembers. */
+	GPE_ANCESTORS = 4,
+	/* Length of the hint that a recipient passes to its donor. */
+	GPE_HINT_LEN = 24,
 	GPE_NAME_MAX = 63,
 	/* Length of a host name. */
 	GPE_HOST_MAX = 63,
@@ -168,7 +174,7 @@ enum {
 	GPE_LIMIT_SLACK = 4096,
 
 	/* Largest Paxos payload in bytes; a full directory snapshot fits. */
-	GPE_BLOB_MAX = 5 * 1048576,
+	GPE_BLOB_MAX = 7 * 1048576,
 };
 
 /* Tests lower these two limits, which few scenarios would otherwise reach. */
@@ -215,14 +221,6 @@ enum {
  */
 #define GPE_FLAP_MIN_NS		(1000 * GPE_MS)
 #define GPE_FLAP_MAX_NS		(30000 * GPE_MS)
-
-/*
- * If no member has the group's state, the choice of the initial state is
- * delayed by this time, so that all applications can restart after a total
- * failure. Network delay need not be included: the coordinator also waits for a
- * reply from every node (roll call).
- */
-#define GPE_XFER_GATHER_NS (250 * GPE_MS)
 
 /*
  * The first failed state transfer is retried immediately. Since each attempt

@@ -12,6 +12,7 @@
 #include "group/stage.h"
 #include "group/xfer.h"
 #include "group/table.h"
+#include "directory/bootstrap.h"
 #include "cluster/fsm.h"
 #include "wire/packet.h"
 
@@ -49,6 +50,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->state = node->ctx.state;
 	info->left_cluster = node->left_cluster;
 	info->quorate = node->quorate;
+	info->awaits_donors = gpe_any_absent(node);
 	info->expected_votes = node->ctx.ep.expected;
 	info->total_votes = gpe_total_votes(node);
 	info->quorum_base = node->ctx.ep.n ? node->ctx.ep.expected :
@@ -156,7 +158,7 @@ static void gpe_group_fill_credit(const struct gpe_node *node,
 	}
 }
 
-/* Report discarded states and failing state transfers. */
+/* Report the donors, blocked replicas, discarded states and failing transfers. */
 static void gpe_group_fill_xfer(const struct gpe_node *node,
 				const struct gpe_group *grp,
 				struct gpe_group_info *info)
@@ -165,7 +167,14 @@ static void gpe_group_fill_xfer(const struct gpe_node *node,
 
 	if (!grp->xfer)
 		return;
+	info->donors = grp->xfer->n_donors;
+	info->awaited = grp->state_pending ? gpe_absent_find(node, grp) : 0;
 	list_for_each_entry(rep, &grp->xfer->replicas, list) {
+		info->synced += rep->synced && rep->can_donate;
+		if (rep->blocked == GPE_XFER_WAIT)
+			info->waiting = rep->addr.node;
+		if (rep->blocked == GPE_XFER_CONFLICT)
+			info->conflict = rep->addr.node;
 		if (rep->discarded)
 			info->state_lost = rep->addr.node;
 		if (rep->synced || rep->tries <= info->xfer_tries ||
@@ -272,6 +281,26 @@ bool gpe_xfer_is_current(const struct gpe_node *node, const char *name,
 				   NULL;
 
 	return rep && rep->receiving && rep->token == token;
+}
+
+enum gpe_replica_state gpe_replica_state(const struct gpe_node *node,
+					 u64 grp_id,
+					 const struct gpe_addr *addr,
+					 bool *donor)
+{
+	const struct gpe_group *grp = gpe_group_by_id(&node->ctx, grp_id);
+	const struct gpe_replica *rep =
+		grp && grp->xfer ? gpe_replica_find(grp->xfer, addr) : NULL;
+
+	*donor = rep && rep->can_donate;
+	if (!rep)
+		return GPE_REPLICA_NONE;
+	if (rep->blocked)
+		return rep->blocked == GPE_XFER_WAIT ? GPE_REPLICA_WAITING :
+						       GPE_REPLICA_CONFLICT;
+	if (rep->receiving)
+		return GPE_REPLICA_RECEIVING;
+	return rep->synced ? GPE_REPLICA_SYNCED : GPE_REPLICA_REQUESTING;
 }
 
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,

@@ -26,6 +26,7 @@
 #include "group/lossy.h"
 #include "group/submit.h"
 #include "group/unread.h"
+#include "directory/bootstrap.h"
 #include "directory/log.h"
 #include "directory/perm.h"
 #include "directory/epoch_change.h"
@@ -173,7 +174,10 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		gpe_dir_leave(node, &ev->leave);
 		break;
 	case GPE_EV_XFER:
-		gpe_dir_xfer_result(node, &ev->xfer);
+		ev->xfer.ret = gpe_dir_xfer_result(node, &ev->xfer);
+		break;
+	case GPE_EV_FORGET:
+		ev->forget_ret = gpe_barrier_forget(node);
 		break;
 	case GPE_EV_PERM:
 		gpe_perm_submit(node, &ev->perm);

@@ -191,6 +191,30 @@ static void gsk_group_raise_limit(struct gsk_net *gn, struct gsk_group *grp)
 	grp->xfer_limit_max = max(grp->xfer_limit_max, grp->xfer_limit);
 }
 
+/* Log the events of a local member that an administrator may have to know. */
+static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
+			       const struct gpe_xfer_rec *xfer)
+{
+	struct gpe_group_info info;
+	const char *what;
+
+	if (xfer->kind == GPE_XFER_CONFLICT)
+		what = "has a state that conflicts with the group's";
+	else if (xfer->kind == GPE_XFER_KEEP)
+		what = "resumes its state";
+	else if (xfer->forced)
+		what = "founds a new state";
+	else
+		return;
+	if (!xfer->recipient.port || gpe_group_find(gn->node, grp->name, &info))
+		return;
+	pr_info_ratelimited(
+		"gsock: node %u: member %u of group %s %s%s\n",
+		xfer->recipient.node, xfer->recipient.port,
+		info.props.perm.mode & GPE_MAY_READ ? grp->name : "(private)",
+		what, xfer->forced ? ", forced while nodes are absent" : "");
+}
+
 /*
  * Fail the queries whose targets leave in the view @rec: now or, if the lock
  * budget is exhausted, when the socket's cursor reaches the view.
@@ -222,6 +246,7 @@ void gsk_group_deliver(struct gsk_net *gn, void *host, struct gpe_rec *rec)
 		gsk_group_coalesce_view(gn, grp, rec);
 	} else if (rec->type == GPE_REC_XFER) {
 		gsk_group_raise_limit(gn, grp);
+		gsk_group_log_xfer(gn, grp, gsk_rec_xfer(rec));
 	}
 	list_for_each_entry(gsk, &grp->members, group_node) {
 		if (!gsk->rxq.attached)

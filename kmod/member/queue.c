@@ -135,14 +135,17 @@ void gsk_queue_account_del(struct gsk_sock *gsk, const struct gpe_rec *rec)
 
 /*
  * Handle a state transfer record that the cursor passes. The recipient reads
- * multicasts again from here on, unless the transfer has already failed.
+ * multicasts again from here on, unless the transfer has already failed. The
+ * bootstrap of another member makes the state of this replica obsolete.
  */
 static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 				  const struct gpe_rec *rec)
 {
 	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
 
-	if (xfer->kind == GPE_XFER_WAIT ||
+	if (gsk->opt.xfer_flags && gpe_is_bootstrap(xfer->kind))
+		gsk->xfer.needs_state = true;
+	if (xfer->kind == GPE_XFER_WAIT || xfer->kind == GPE_XFER_CONFLICT ||
 	    !gsk_sock_has_addr(gsk, &xfer->recipient))
 		return;
 	gsk->xfer.vid = xfer->vid;

@@ -30,8 +30,9 @@
  * @loopback: the socket reads its own messages; under gn->lock
  * @info: add GROUP_CMSG_INFO to received messages
  * @passcred: add SCM_CREDENTIALS to received messages
- * @xfer_flags: GPE_XFER_RECEIVE, GPE_XFER_DONATE. This field and the following
- *	ones are set before bind, under the socket lock
+ * @xfer_flags: see gpe_ev_join.xfer_flags. This field and the following ones
+ *	are set before bind, under the socket lock
+ * @hint: group_state.hint
  * @props: the group properties that bind requests
  * @label: the member's label, from GROUP_LABEL
  */
@@ -42,6 +43,7 @@ struct gsk_sock_opt {
 	bool info;
 	bool passcred;
 	u8 xfer_flags;
+	u8 hint[GROUP_HINT_LEN];
 	struct gpe_props props;
 	char label[GROUP_LABEL_MAX + 1];
 };

@@ -144,6 +144,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 	gsk_user_cred(gsk->gn, name, &ev.join.cred);
 	ev.join.client = gsk->client;
 	ev.join.xfer_flags = gsk->opt.xfer_flags;
+	memcpy(ev.join.hint, gsk->opt.hint, sizeof(ev.join.hint));
 	ev.join.port = gsk->port;
 	ev.join.limit = gsk->rxq.limit;
 	ev.join.handle = &gsk->local;

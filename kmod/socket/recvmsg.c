@@ -224,47 +224,61 @@ static int gsk_recv_quorum(struct msghdr *msg, size_t len,
 	return gsk_recv_event(msg, len, &quorum->vid, &ev);
 }
 
+static bool gsk_xfer_is_donor(const struct gsk_sock *gsk,
+			      const struct gpe_xfer_rec *xfer)
+{
+	return xfer->kind == GPE_XFER_FROM_DONOR &&
+	       xfer->donor.port == gsk->port &&
+	       xfer->donor.node == gsk->self.node;
+}
+
+/* Return the length of the GROUP_EV_STATE event for @xfer. */
+static u32 gsk_xfer_len(const struct gsk_sock *gsk,
+			const struct gpe_xfer_rec *xfer)
+{
+	if (xfer->kind != GPE_XFER_FROM_DONOR)
+		return sizeof(struct group_event);
+	return sizeof(struct group_event) + sizeof(struct group_member) +
+	       (gsk_xfer_is_donor(gsk, xfer) ? GROUP_HINT_LEN : 0);
+}
+
 /*
- * Copy out GROUP_EV_STATE: the member is to receive the group's state, to send
- * it, or to start from its own. In the first two cases, a struct group_member
- * for the other side of the transfer follows the event.
+ * Copy out GROUP_EV_STATE. For a donor or recipient, a struct group_member for
+ * the other side follows the event, and for a donor then the recipient's hint.
  */
 static int gsk_recv_xfer(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags, const struct gpe_rec *rec)
 {
 	const struct gpe_xfer_rec *xfer = gsk_rec_xfer(rec);
+	bool donor = gsk_xfer_is_donor(gsk, xfer);
 	struct group_event ev = {
 		.type = GROUP_EV_STATE,
-		.len = sizeof(ev),
+		.len = gsk_xfer_len(gsk, xfer),
 		.view = { xfer->vid.epoch, xfer->vid.seq },
-		.state = xfer->kind,
+		.members = xfer->kind == GPE_XFER_FROM_DONOR,
+		.state = donor ? GROUP_STATE_DONOR : xfer->kind,
 	};
-	struct gpe_member other = { .addr = xfer->donor };
-	struct group_member entry;
-	int err, ret;
+	struct gpe_member other = { .addr = donor ? xfer->recipient :
+						    xfer->donor };
+	struct {
+		struct group_member entry;
+		u8 hint[GROUP_HINT_LEN];
+	} tail;
+	int ret, err = gsk_recv_head(msg, len, &ev);
+	size_t n;
 
-	if (xfer->kind == GPE_XFER_FROM_DONOR) {
-		ev.members = 1;
-		ev.len += sizeof(entry);
-		if (xfer->donor.port == gsk->port &&
-		    xfer->donor.node == gsk->self.node) {
-			ev.state = GROUP_STATE_DONOR;
-			other.addr = xfer->recipient;
-		}
-	}
-	err = gsk_recv_head(msg, len, &ev);
 	if (err)
 		return err;
-	ret = sizeof(ev);
-	if (ev.members && msg_data_left(msg) >= sizeof(entry)) {
-		gsk_member_entry(&other, 0, &entry);
-		if (copy_to_iter(&entry, sizeof(entry), &msg->msg_iter) !=
-		    sizeof(entry))
-			return -EFAULT;
-		ret = ev.len;
-	} else if (ev.members) {
+	gsk_member_entry(&other, 0, &tail.entry);
+	memcpy(tail.hint, xfer->hint, sizeof(tail.hint));
+	/* Copy whole entries only; the hint is as long as one. */
+	n = rounddown(min_t(size_t, len, ev.len) - sizeof(ev),
+		      sizeof(tail.entry));
+	if (copy_to_iter(&tail, n, &msg->msg_iter) != n)
+		return -EFAULT;
+	ret = sizeof(ev) + n;
+	if (ret < ev.len)
 		msg->msg_flags |= MSG_TRUNC;
-	}
 	/* Call gsk_xfer_read() last, since it marks the event as read. */
 	err = flags & MSG_PEEK ? 0 : gsk_xfer_read(gsk, xfer);
 	return err ? err : flags & MSG_TRUNC ? ev.len : ret;
@@ -495,10 +509,16 @@ static int gsk_recv_lost(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	struct group_event ev = { .type = GROUP_EV_STATE,
 				  .state = GROUP_STATE_LOST };
 	int ret = gsk_recv_event(msg, len, NULL, &ev);
+	struct gpe_event truncated = {
+		.type = GPE_EV_XFER,
+		.xfer = { .handle = &gsk->local, .result = GPE_XFER_TRUNCATED },
+	};
 	struct gpe_vid xfer_vid;
 
 	if (ret < 0 || !consume)
 		return ret;
+	/* Lower the member's version before it can read GROUP_STATE_KEEP. */
+	gsk_run_task(gsk->gn, &truncated);
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_queue_state_lost_read(gsk);
 	xfer_vid = gsk->xfer.vid;
@@ -655,9 +675,8 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 		ev.len = gsk_rec_cb(rec)->cost - GPE_RECORD_COST;
 	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_VIEW)
 		gsk_view_diff(gsk, rec, &diff, &ev);
-	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_XFER &&
-		 gsk_rec_xfer(rec)->kind == GPE_XFER_FROM_DONOR)
-		ev.len += sizeof(struct group_member);
+	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_XFER)
+		ev.len = gsk_xfer_len(gsk, gsk_rec_xfer(rec));
 	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_NODES)
 		ev.len = gsk_nodes_len(rec);
 	if (kind == GSK_RECV_RECORD || kind == GSK_RECV_RESUMED)

@@ -9,6 +9,7 @@
 #include "member/sockaddr.h"
 #include "member/stable.h"
 #include "member/wake.h"
+#include "node/run.h"
 #include "socket/chown.h"
 #include "socket/sockopt.h"
 #include "socket/sol_socket.h"
@@ -129,25 +130,45 @@ static int gsk_set_props(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 	return 0;
 }
 
+#define GSK_XFER_ROLES (GROUP_XFER_RECEIVE | GROUP_XFER_DONATE)
+#define GSK_XFER_OPTIONS \
+	(GROUP_XFER_FORCE | GROUP_XFER_EXISTING | GROUP_XFER_DISCARD)
+
+/* The engine's flags are those of the uapi, shifted by a byte. */
+static_assert(GSK_XFER_ROLES >> 8 == (GPE_XFER_RECEIVE | GPE_XFER_DONATE) &&
+	      GROUP_XFER_DISCARD >> 8 == GPE_XFER_RESET &&
+	      GROUP_HINT_LEN == GPE_HINT_LEN);
+
+/* Set the role in state transfer or, after bind, its options. The socket is locked. */
 static int gsk_set_state(struct gsk_sock *gsk, sockptr_t val, unsigned int len)
 {
+	struct gpe_event ev = { .type = GPE_EV_XFER };
 	struct group_state st;
 
 	if (len != sizeof(st))
 		return -EINVAL;
 	if (copy_from_sockptr(&st, val, sizeof(st)))
 		return -EFAULT;
-	if (st.pad || st.flags & ~(GROUP_XFER_RECEIVE | GROUP_XFER_DONATE) ||
-	    (!st.flags && memchr_inv(st.hint, 0, sizeof(st.hint))))
+	if (st.pad || st.flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS) ||
+	    (!(st.flags & GSK_XFER_ROLES) && memchr_inv(&st, 0, sizeof(st))))
 		return -EINVAL;
-	if (gsk->bound)
+	if (gsk->bound &&
+	    (!gsk->opt.xfer_flags ||
+	     (st.flags ^ gsk->opt.xfer_flags << 8) & GSK_XFER_ROLES))
 		return -EISCONN;
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
-	gsk->opt.xfer_flags =
-		(st.flags & GROUP_XFER_RECEIVE ? GPE_XFER_RECEIVE : 0) |
-		(st.flags & GROUP_XFER_DONATE ? GPE_XFER_DONATE : 0);
-	return 0;
+	if (!gsk->bound) {
+		gsk->opt.xfer_flags = (st.flags & ~GROUP_XFER_DISCARD) >> 8;
+		memcpy(gsk->opt.hint, st.hint, sizeof(st.hint));
+		return 0;
+	}
+	ev.xfer.handle = &gsk->local;
+	ev.xfer.result = GPE_XFER_OPTIONS;
+	ev.xfer.flags = st.flags >> 8;
+	memcpy(ev.xfer.hint, st.hint, sizeof(st.hint));
+	gsk_run_task(gsk->gn, &ev);
+	return ev.xfer.ret;
 }
 
 /* Set the label, with or without a terminating NUL. The socket is locked. */

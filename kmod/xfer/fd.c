@@ -91,7 +91,8 @@ bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid, bool got)
 	ev.xfer.vid = *vid;
 	ev.xfer.result = got ? GPE_XFER_COMPLETE : GPE_XFER_RETRY;
 	gsk_run_task(gn, &ev);
-	return got;
+	/* The engine has cancelled the transfer: fail it here, too. */
+	return ev.xfer.ret ? gsk_xfer_finish(gsk, vid, false) : got;
 }
 
 /* The calls of each kind of socket, copied from the first one that is made. */

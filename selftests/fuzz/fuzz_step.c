@@ -36,9 +36,11 @@ static void op_join(struct fuzz_host *h, const u8 *arg)
 	join->ident = ident;
 	join->client = role == FUZZ_CLIENT;
 	if (role >= FUZZ_RECIPIENT)
-		join->xfer_flags = GPE_XFER_RECEIVE |
-				   (role == FUZZ_DONOR) * GPE_XFER_DONATE;
-	join->saved_pos.position = arg[5];
+		join->xfer_flags =
+			GPE_XFER_RECEIVE |
+			(role == FUZZ_DONOR) * GPE_XFER_DONATE |
+			(arg[5] & (GPE_XFER_FORCE | GPE_XFER_EXISTING));
+	join->hint[0] = arg[5] % 4;
 	join->props.perm.mode = GPE_MODES & ~(arg[4] >= 0xe0 ? arg[4] : 0);
 	join->cred.n_groups = arg[4] % 3;
 	if (arg[3] >= 0xc0) {
@@ -122,7 +124,11 @@ static void op_xfer(struct fuzz_host *h, struct sock *s, const u8 *arg)
 
 	ev.xfer.handle = &s->local;
 	ev.xfer.vid = s->xfer_vid;
-	ev.xfer.result = arg[1] % (GPE_XFER_DISCARD + 1);
+	ev.xfer.result = arg[1] % (GPE_XFER_OPTIONS + 2);
+	ev.xfer.flags = arg[2];
+	ev.xfer.hint[0] = arg[2] % 4;
+	if (ev.xfer.result > GPE_XFER_OPTIONS)
+		ev.type = GPE_EV_FORGET;
 	fuzz_event(h, &ev);
 }
 

@@ -8,6 +8,7 @@
 #include "group/grant.h"
 #include "group/stage.h"
 #include "group/table.h"
+#include "group/xfer.h"
 #include "step_forge.h"
 
 void forge_begin(struct forger *f, enum gpe_pkt_type type)
@@ -114,7 +115,6 @@ static struct gpe_props some_props(struct forger *f)
 		props.orders = draw(f, GPE_LEVELS + 1);
 		props.msg_max = draw(f, 2) * 100;
 		props.max_recipients = draw(f, 3);
-		props.state_pending = draw(f, 2);
 		props.perm.mode &= draw(f, 01000);
 	}
 	return props;
@@ -123,11 +123,17 @@ static struct gpe_props some_props(struct forger *f)
 /* Return a valid reason for range @i of a log entry, or for a request if @i is 0. */
 static u16 some_reason(struct forger *f, u8 op, u32 i)
 {
+	static const u8 kinds[] = { GPE_XFER_FROM_DONOR, GPE_XFER_WAIT,
+				    GPE_XFER_CONFLICT };
+
 	switch (op) {
+	case GPE_OP_JOIN:
+		return one_in(f, 4) * GPE_REASON_MERGED |
+		       one_in(f, 2) * GPE_JOIN_DONOR;
 	case GPE_OP_LEAVE:
 		return one_in(f, 2) ? GPE_REASON_LEAVE : GPE_REASON_OVERRUN;
 	case GPE_OP_XFER:
-		return i % 2 ? 0 : GPE_XFER_REASON(1 + draw(f, 3), draw(f, 2));
+		return i % 2 ? 0 : kinds[draw(f, ARRAY_SIZE(kinds))];
 	case GPE_OP_XFER_END:
 		return draw(f, GPE_XFER_END_DISCARD + 1);
 	case GPE_OP_PERM:
@@ -146,17 +152,48 @@ static void some_name(struct forger *f, char *name, u64 number)
 		sprintf(name, "%x", (u32)number);
 }
 
+/* Choose a version on the current timeline of @grp, on an ancestor, or on neither. */
+static struct gpe_version some_version(struct forger *f,
+				       const struct gpe_group *grp)
+{
+	struct gpe_version ver = { .standalone = one_in(f, 4),
+				   .partial = one_in(f, 4) };
+
+	ver.history[0].id = draw(f, 2);
+	if (grp->xfer && one_in(f, 2))
+		ver.history[0].id = one_in(f, 2) ? grp->xfer->timeline :
+						   grp->xfer->ancestors[0].id;
+	ver.history[0].end.vid.epoch = about(f, f->ctx->ep.epoch);
+	if (one_in(f, 2))
+		ver.changed = ver.history[0].end;
+	return ver;
+}
+
+/* Turn the transfers in @log into a bootstrap of the first recipient. */
+static void make_bootstrap(struct forger *f, const struct gpe_group *grp,
+			   struct gpe_log_entry *log)
+{
+	struct gpe_version ver = some_version(f, grp);
+
+	log->n = 2;
+	log->ident_len = gpe_branch_encode(log->ident, draw(f, 3), ver.history);
+	log->range[0].reason = GPE_XFER_REASON(
+		one_in(f, 2) ? GPE_XFER_KEEP : GPE_XFER_INITIAL, draw(f, 4));
+}
+
 /* Encode a random log entry with the given @index at @p. Return its length. */
 u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 {
-	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_ROLLCALL),
+	struct gpe_log_entry log = { .op = 1 + draw(f, GPE_OP_BARRIER),
 				     .index = index };
 	const struct gpe_group *grp = some_group(f);
 	bool large = one_in(f, 12);
 	u32 i;
 
-	if (log.op == GPE_OP_ROLLCALL)
+	if (log.op == GPE_OP_BARRIER) {
+		log.grp_id = draw(f, GPE_BARRIER_FORCED + 1);
 		return gpe_log_encode(&log, p);
+	}
 	log.grp_id = grp->grp_id;
 	log.props = some_props(f);
 	log.n = log.op == GPE_OP_PERM ? 1 : 1 + draw(f, large ? 16 : 3);
@@ -167,7 +204,7 @@ u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 					    f->ctx->groups.next_grp_id + index;
 	if (log.op == GPE_OP_XFER) {
 		log.n += log.n % 2;
-		log.ident_len = GPE_TOKEN_LEN;
+		log.ident_len = GPE_XFER_IDENT_LEN;
 	}
 	for (i = 0; i < log.n; i++) {
 		log.range[i] = some_user(f, grp);
@@ -177,20 +214,30 @@ u8 forge_log_entry(struct forger *f, u64 index, u8 *p)
 		if (log.op != GPE_OP_XFER)
 			log.range[i].extra = large ? U8_MAX : draw(f, 2) * 3;
 	}
+	if (log.op == GPE_OP_XFER && one_in(f, 3))
+		make_bootstrap(f, grp, &log);
 	return gpe_log_encode(&log, p);
 }
 
 static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 {
-	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_ROLLCALL) };
+	struct gpe_request req = { .op = 1 + draw(f, GPE_OP_BARRIER) };
 
-	if (req.op == GPE_OP_ROLLCALL)
+	if (req.op == GPE_OP_BARRIER) {
+		req.reason = draw(f, 2);
 		return gpe_request_encode(&req, p);
-	req.reason = req.op == GPE_OP_XFER ? draw(f, 2) :
-					     some_reason(f, req.op, 0);
+	}
 	req.port = one_in(f, 2) ? some_port(f) : seq;
+	if (req.op == GPE_OP_XFER) {
+		const struct gpe_group *grp = some_group(f);
+
+		req.reason = draw(f, GPE_REQ_STANDALONE);
+		req.grp_id = grp->grp_id;
+		req.version = some_version(f, grp);
+		return gpe_request_encode(&req, p);
+	}
+	req.reason = some_reason(f, req.op, 0);
 	req.props = some_props(f);
-	req.saved_pos.position = draw(f, 3);
 	some_name(f, req.name, seq);
 	return gpe_request_encode(&req, p);
 }

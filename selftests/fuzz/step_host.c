@@ -174,7 +174,8 @@ static void receive_xfer(struct fuzz_host *h, const struct group *g,
 {
 	u32 i;
 
-	CHECK(rec->kind && rec->kind < GPE_XFER_N);
+	CHECK(gpe_is_bootstrap(rec->kind) || rec->kind == GPE_XFER_FROM_DONOR ||
+	      rec->kind == GPE_XFER_WAIT || rec->kind == GPE_XFER_CONFLICT);
 	CHECK(rec->recipient.node && rec->donor.node);
 	gpe_xfer_is_current(h->engine, g->name, &rec->recipient, rec->token);
 	for (i = 0; i < FUZZ_SOCKS; i++)

@@ -189,6 +189,7 @@ static void add_event(const struct sim_node *n, const struct gpe_event *ev)
 		op.code = FUZZ_XFER;
 		op.arg[0] = sock_nr(n, ev->xfer.handle);
 		op.arg[1] = ev->xfer.result;
+		op.arg[2] = ev->xfer.flags;
 	} else if (ev->type == GPE_EV_PERM) {
 		op.code = FUZZ_PERM;
 		op.arg[0] = sock_nr(n, ev->perm.handle);

@@ -62,6 +62,75 @@ static void crash(struct sim_node *n)
 	sim_node_crash(n);
 }
 
+/* Stop the applications and the node in good order, and start both again. */
+static void restart(struct sim_node *n)
+{
+	struct gpe_event bye = { .type = GPE_EV_GOODBYE };
+
+	if (!runs(n))
+		return;
+	sim_trace("node %u restarts in good order", n->index);
+	sim_close(n, SIM_GROUPS);
+	sim_node_step(n, &bye);
+	sim_node_crash(n);
+	sim_node_start(n);
+}
+
+/*
+ * Reboot a majority of the nodes at once, beginning with @n. Some get another
+ * id. If wall clocks fail in this run, theirs are set back by up to a day.
+ */
+static void reboot_majority(struct sim_node *n)
+{
+	u32 i;
+
+	for (i = 0; i <= S.n_nodes / 2; i++) {
+		struct sim_node *m = &S.node[(n->index + i) % S.n_nodes];
+
+		if (!runs(m))
+			continue;
+		sim_node_crash(m);
+		if (sim_chance(300))
+			m->id = (m->id ? m->id : m->index + 1) + SIM_NODES;
+		if (S.mix.wall)
+			m->clock.wall = -(s64)sim_rand(86400) * (s64)SIM_S;
+		sim_node_start(m);
+	}
+}
+
+/* End the members of one group on all nodes that are in a view with a quorum. */
+static void kill_all(struct sim_node *n)
+{
+	u32 group = sim_rand(S.n_groups);
+	struct gpe_node_info info;
+
+	sim_trace("the members of group %u end", group);
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		if (!runs(n))
+			continue;
+		gpe_node_info(n->host.engine, &info);
+		if (info.quorate)
+			sim_close(n, group);
+	}
+}
+
+static void forget(struct sim_node *n)
+{
+	if (runs(n))
+		state_forget(n);
+}
+
+bool sim_delay_config(struct sim_node *n)
+{
+	if (!S.faults || !sim_node_chance(n, S.mix.late_config))
+		return false;
+	sim_trace("node %u is not configured yet", n->index);
+	/* Standalone nodes number their epochs by their clocks, which differ. */
+	n->clock.wall += 1000 * (n->index + 1);
+	undo_in(n, sim_draw(&n->rng, 1000), UNDO_BEARER, 0);
+	return true;
+}
+
 static void pause_for(struct sim_node *n, u32 ms, bool drop)
 {
 	n->paused_until = S.now + ms * SIM_MS;
@@ -329,6 +398,10 @@ static const struct {
 	{ &S.mix.black_hole, black_hole },
 	{ &S.mix.nic, toggle_nic },
 	{ &S.mix.type_loss, type_loss },
+	{ &S.mix.restart, restart },
+	{ &S.mix.reboot, reboot_majority },
+	{ &S.mix.kill_all, kill_all },
+	{ &S.mix.forget, forget },
 };
 
 void sim_fault(void)
@@ -367,7 +440,7 @@ void sim_undo(struct sim_node *n, u32 what)
 		break;
 	case UNDO_BEARER:
 		if (n->host.engine && !n->bearer)
-			sim_node_bearer(n, true);
+			sim_node_configure(n);
 		break;
 	case UNDO_NOMEM:
 		n->nomem = 0;

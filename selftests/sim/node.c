@@ -95,6 +95,8 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 			s->peer = info->sender;
 		if (!info->dst_port)
 			xfer_message(s, id);
+		if (!info->dst_port && info->level == GPE_SAFE)
+			state_message(s, id);
 		break;
 	case GPE_REC_XFER:
 		xfer_record(s, container_of(rec, struct gpe_xfer_rec, rec));
@@ -528,14 +530,25 @@ static bool engine_new(struct sim_node *n)
 	return n->host.engine;
 }
 
+void sim_node_configure(struct sim_node *n)
+{
+	u32 i;
+
+	sim_node_bearer(n, true);
+	for (i = 0; i < S.n_nodes; i++)
+		sim_node_peer(n, i, true);
+}
+
 void sim_node_start(struct sim_node *n)
 {
+	bool late;
 	u32 i;
 
 	if (n->absent)
 		return;
 	if (!n->starts++)
 		node_init(n);
+	late = sim_delay_config(n);
 	if (!engine_new(n)) {
 		sim_schedule(S.now + 10 * SIM_MS, SIM_EV_START, n->index, 0,
 			     NULL);
@@ -553,9 +566,9 @@ void sim_node_start(struct sim_node *n)
 	for (i = 0; i < S.n_groups; i++)
 		n->groups[i].unread = 0;
 	sim_trace("node %u starts, inc %llx", n->index, n->inc & 0xffff);
-	sim_node_bearer(n, true);
-	for (i = 0; i < S.n_nodes; i++)
-		sim_node_peer(n, i, true);
+	n->bearer = false;
+	if (!late)
+		sim_node_configure(n);
 	sim_schedule(S.now + SIM_MS, SIM_EV_WORK, n->index, n->starts, NULL);
 }
 

@@ -207,9 +207,7 @@ static void get_join(struct gpe_event *ev, char *name)
 	ev->join.xfer_flags = *get(1);
 	ev->join.client = ev->join.xfer_flags >> 7;
 	ev->join.xfer_flags &= 0x7f;
-	ev->join.saved_pos.vid.epoch = get64();
-	ev->join.saved_pos.vid.seq = get64();
-	ev->join.saved_pos.position = get64();
+	memcpy(ev->join.hint, get(GPE_HINT_LEN), GPE_HINT_LEN);
 	len = *get(1);
 	if (len)
 		ev->join.ident = get_ident(get(len), len);
@@ -279,6 +277,8 @@ static void get_event(struct gpe_event *ev, struct list_head *list,
 		ev->xfer.result = *get(1);
 		ev->xfer.vid.epoch = get64();
 		ev->xfer.vid.seq = get64();
+		ev->xfer.flags = *get(1);
+		memcpy(ev->xfer.hint, get(GPE_HINT_LEN), GPE_HINT_LEN);
 		break;
 	case GPE_EV_LEAVE:
 		ev->leave.handle = &sock_of(get32())->local;
@@ -323,6 +323,7 @@ static void get_event(struct gpe_event *ev, struct list_head *list,
 		break;
 	case GPE_EV_TICK:
 	case GPE_EV_GOODBYE:
+	case GPE_EV_FORGET:
 		break;
 	}
 }

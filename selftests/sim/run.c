@@ -207,6 +207,21 @@ static void draw_multihoming(bool plain)
 	S.rng = was;
 }
 
+/* Draw the faults that leave groups without a synced donor. */
+static void draw_restarts(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 14, 0, 0);
+
+	if (!plain && sim_chance(400)) {
+		S.mix.restart = draw(150);
+		S.mix.reboot = draw(80);
+		S.mix.kill_all = draw(300);
+		S.mix.late_config = draw(400);
+		S.mix.forget = rare(300);
+	}
+	S.rng = was;
+}
+
 /* Apply --groups, with enough sockets for two members per group if possible. */
 static void set_groups(u32 groups)
 {
@@ -258,6 +273,7 @@ static void setup(const struct sim_case *c)
 	S.policy_none = sim_chance(100);
 	draw_features(scenario);
 	draw_multihoming(scenario);
+	draw_restarts(scenario);
 	S.xfers = !scenario;
 	check_init();
 	for (i = 0; i < S.n_nodes; i++) {
@@ -328,6 +344,7 @@ static void report_unconverged(void)
 			       info.state, info.n_nodes, info.expected_votes,
 			       sim_node_waiting(n) ?: "", info.reason);
 	}
+	state_check_waiting();
 	sim_violation("V11", "not converged, %u up (node:state/nodes)%s", up,
 		      at ? text : " two views");
 	check_unsettled();

@@ -34,20 +34,29 @@ struct sim_member;
 
 /* State transfer as a socket's application sees it; see check/xfer.c. */
 struct sim_xfer {
-	u8 flags;		/* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
+	u8 flags;		/* see gpe_ev_join.xfer_flags */
 	bool synced;
 	bool receiving;		/* a transfer is in progress since @start_ns */
-	bool waiting;		/* no donor is available */
+	bool waiting;		/* for absent nodes, or for a donor */
+	bool conflict;
 	bool creator;		/* created the group, which has no state yet */
 	bool lost;		/* dropped its state, no new request yet */
 	/* Has dropped its state, but may still be chosen as donor. */
 	bool stale;
-	bool ever_synced;	/* has had a state at some time */
-	u64 saved_epoch;	/* epoch in which it got its state, or 0 */
+	u32 queued;		/* safe messages read while @receiving, as a list */
 	u64 sum;		/* the state: a checksum of the messages read */
 	u64 start_ns;
 	struct gpe_vid vid;
 	struct gpe_addr recipient;
+	struct gpe_addr donor;
+};
+
+/* The state of a replica, for V14; see check/state.c. */
+struct sim_state {
+	u32 safe;		/* list of its safe messages */
+	bool exists;
+	bool standalone;	/* founded without a cluster, and not resumed in one */
+	bool partial;		/* its queue was discarded */
 };
 
 /* A socket. The entry is free while it is not bound. */
@@ -67,6 +76,7 @@ struct sim_sock {
 	struct gpe_ev_submit submit;
 	u64 submit_id;
 	struct sim_xfer xfer;
+	struct sim_state state;
 	/* Last best-effort multicast and unicast read from each node. */
 	u64 lossy_last[2][SIM_NODES];
 };
@@ -156,6 +166,11 @@ struct sim_mix {
 	u32 corrupt;		/* bit errors per million blocks of 64 bytes */
 	u32 crash;
 	u32 goodbye;		/* share of crashes that send GOODBYE first */
+	u32 restart;		/* a node is stopped and started in good order */
+	u32 reboot;		/* a majority reboots, with other ids and clocks */
+	u32 kill_all;		/* all members of a group end at once */
+	u32 late_config;	/* a node's applications start before its bearer */
+	u32 forget;		/* the administrator gives up the absent nodes */
 	u32 pause;
 	u32 suspend;		/* a pause during which packets are lost */
 	u32 freeze;		/* a pause during which the clock stops */
@@ -237,6 +252,7 @@ struct sim {
 	u32 focus_found;
 	bool policy_none;	/* nodes run with GPE_PARTITION_NONE */
 	bool xfers;		/* some groups use state transfer */
+	bool xfers_everywhere;	/* with @xfers: all groups do */
 	bool discovery;		/* multicast discovery, no configured peers */
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
@@ -267,6 +283,12 @@ struct sim {
 };
 
 extern struct sim S;
+
+/* Return the index of the node with @id. A reboot may add SIM_NODES to an id. */
+static inline u32 sim_index(u32 id)
+{
+	return (id - 1) % SIM_NODES;
+}
 
 /* main.c */
 u32 sim_rand(u32 below);
@@ -355,6 +377,7 @@ void sim_clock_resume(struct sim_node *n);
 
 /* node.c */
 void sim_node_start(struct sim_node *n);
+void sim_node_configure(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_tick(struct sim_node *n);
@@ -368,6 +391,8 @@ void sim_sock_free(struct sim_sock *s);
 /* workload.c */
 const u8 *sim_payload(u64 id);
 void sim_work(struct sim_node *n, u32 start);
+/* Close the sockets of @n in @group, or all of them for SIM_GROUPS. */
+void sim_close(struct sim_node *n, u32 group);
 void sim_wake(struct sim_node *n);
 void sim_retry(struct sim_sock *s);
 /* Return the checker's id for the copy of message @id that is addressed to @s. */
@@ -378,6 +403,8 @@ void sim_read(struct sim_node *n, bool all);
 u32 sim_alive(void);
 u32 sim_present(void);
 void sim_fault(void);
+/* Decide whether @n starts without its configuration, and if so schedule that. */
+bool sim_delay_config(struct sim_node *n);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
 
@@ -430,6 +457,27 @@ void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined);
 void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec);
 void xfer_work(struct sim_node *n);
 bool xfer_pending(const struct sim_sock *s);
+bool xfer_discarded(const struct sim_sock *s);
+/* Grow an array of @n entries for one more, in steps of 64. */
+void *sim_grow(void *list, u32 n, size_t size);
+
+/* check/state.c */
+void state_reset(void);
+bool state_has_donor(u32 group);
+/* Return true if some members of @group set GPE_XFER_FORCE. */
+bool state_may_force(u32 group);
+void state_hint(u8 *hint, u32 port);
+/* Report that @s has read the safe multicast @id. */
+void state_message(struct sim_sock *s, u64 id);
+void state_bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec,
+		     bool chosen);
+void state_donate(const struct sim_sock *s, const struct gpe_xfer_rec *rec);
+void state_install(struct sim_sock *s);
+void state_truncate(struct sim_sock *s);
+void state_check_waiting(void);
+void state_forget(struct sim_node *n);
+/* Let the replica @s change its options, and its administrator intervene. */
+void state_work(struct sim_sock *s);
 
 /* check/primary.c */
 void primary_reset(void);

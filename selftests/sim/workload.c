@@ -103,6 +103,16 @@ static void leave(struct sim_sock *s)
 	sim_node_step(s->node, &ev);
 }
 
+void sim_close(struct sim_node *n, u32 group)
+{
+	struct sim_sock *s;
+
+	for (s = n->sock; s < n->sock + S.n_socks && !S.failed; s++)
+		if (s->base.attached && !s->closing && !s->pending &&
+		    (group == SIM_GROUPS || s->group == group))
+			leave(s);
+}
+
 /* Request a new owner for the socket's group. */
 static void change_owner(struct sim_sock *s)
 {
@@ -208,7 +218,7 @@ u64 sim_dst_msg_id(const struct sim_sock *s, u64 id)
 
 	for (i = 0; id < SIM_MSGS && i < multi_dst[id].n; i++)
 		if (multi_dst[id].to[i].port == s->base.port &&
-		    multi_dst[id].to[i].node == s->node->index + 1)
+		    sim_index(multi_dst[id].to[i].node) == s->node->index)
 			return id + i;
 	return id;
 }

@@ -189,6 +189,24 @@ definitions:
       - name: overrun
         doc: the member was a slow consumer, and exceeded its limit of unread
           messages
+  -
+    name: replica-state
+    type: enum
+    doc: whether a member has the state of its group
+    entries:
+      - name: none
+        doc: it takes no part in state transfer, or is no donor and has had no
+          state event yet
+      - name: requesting
+        doc: it lacks the state, and no donor is assigned yet
+      - name: waiting
+        doc: it waits for absent nodes, or for a donor
+      - name: conflict
+        doc: its own state has diverged from that of the group
+      - name: receiving
+        doc: a transfer is in progress
+      - name: synced
+        doc: it has the current state
 
 # The module and libgsock rely on pad, addr and port having the same values in all
 # sets that contain them.
@@ -298,6 +316,11 @@ attribute-sets:
         nested-attributes: view-node
         multi-attr: true
         doc: The nodes of the view, in rank order.
+      - name: awaits-donors
+        type: u32
+        doc: |
+          1 if nodes outside the view may have donors, so that a group without
+          a synced donor may have to wait for them; else 0.
   -
     name: view-node
     subset-of: node
@@ -518,6 +541,24 @@ attribute-sets:
         doc: |
           Node of a slow consumer whose queue and state were discarded, and
           which has not read since; 0 if none.
+      - name: donors
+        type: u32
+        doc: Members that can donate the state once they have it.
+      - name: synced-donors
+        type: u32
+        doc: Donors that have the current state.
+      - name: awaited-node
+        type: u32
+        doc: |
+          If no donor has the state, an absent node that may have it; 0 if none.
+          0xffffffff stands for all nodes that are missing from the expected
+          votes.
+      - name: waiting-node
+        type: u32
+        doc: Node of a member in the replica state "waiting"; 0 if none.
+      - name: conflict-node
+        type: u32
+        doc: Node of a member in the replica state "conflict"; 0 if none.
   -
     name: member
     doc: A member or client of a group.
@@ -559,6 +600,12 @@ attribute-sets:
       - name: gid
         type: u32
         doc: Group id of that process.
+      - name: replica
+        type: u32
+        enum: replica-state
+      - name: donor
+        type: u32
+        doc: 1 if the member donates the state once it has it, else 0.
   -
     name: counters
     doc: The statistics of the node.
@@ -664,7 +711,7 @@ operations:
                         max-rtt-node, max-rtt-us, epoch, prev-epoch, quorate,
                         total-votes, quorum-base, expected-local,
                         expected-decided, addr-family, groups, ballots,
-                        view-changes, view ]
+                        view-changes, view, awaits-donors ]
     -
       name: node-set
       doc: |
@@ -754,7 +801,8 @@ operations:
                         backlog, queued, queued-bytes, slowest-pid,
                         slowest-idle-ms, blocked-by, blocking, slow-node,
                         xfer-tries, xfer-recipient, xfer-donor,
-                        state-discarded ]
+                        state-discarded, donors, synced-donors, awaited-node,
+                        waiting-node, conflict-node ]
       dump:
         reply: *group
     -
@@ -766,7 +814,7 @@ operations:
           attributes: [ group-name ]
         reply:
           attributes: [ node, inc, host, port, rank, client, local, label, pid,
-                        uid, gid ]
+                        uid, gid, replica, donor ]
     -
       name: counters-get
       doc: Get all counters of the node.
@@ -808,6 +856,17 @@ operations:
           attributes: [ node, inc, host, age-ms, type, reason, peer-reason,
                         node-reason, silent-ms, timeout-ms, pause-ms,
                         member-port, group-name ]
+    -
+      name: node-forget
+      doc: |
+        Declare that the nodes outside the current view have no state of any
+        group, so that groups stop waiting for them. Applies to the whole
+        cluster, and has taken effect when awaits-donors is 0. A change of the
+        view before then cancels it. Fails with ENOLINK if the node has no
+        quorum or its view is changing.
+      attribute-set: node
+      flags: [ uns-admin-perm ]
+      do: {}
 
 mcast-groups:
   list:

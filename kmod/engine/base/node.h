@@ -27,23 +27,42 @@ struct gpe_quotas {
 	} node[GPE_NODES_MAX];
 };
 
+/* A donor that a node view has removed from its group. */
+struct gpe_absent_donor {
+	u32 node;
+	u32 name_hash;
+};
+
 /**
- * struct gpe_rollcall - round in which the coordinator waits for a reply from
- *	every node before it chooses a group's initial state (directory/donor.c)
- * @missing: coordinator: nodes that have not replied to the last roll call
- * @sent_ns: coordinator: when it sent that roll call
- * @done_ns: coordinator: when it sent the last completed roll call, 0: none
- * @rx_ns: when this node received the last roll call
- * @port: cursor: local members up to this port have been checked since then
- * @due: this node has yet to reply
+ * struct gpe_absent - donors for which a bootstrap must wait
+ * @unknown: any node outside the view may have donors of any group
+ * @expected: highest expected votes since no donor was absent. Only to report
+ *	forcing; unlike the other fields, it is not replicated
+ * @n: entries in @donor
  */
-struct gpe_rollcall {
+struct gpe_absent {
+	bool unknown;
+	u32 expected;
+	u32 n;
+	struct gpe_absent_donor donor[GPE_ABSENT_MAX];
+};
+
+/**
+ * struct gpe_barrier - the wait of an epoch for its nodes' donors to join
+ * @missing: coordinator: nodes that have not reported
+ * @port: cursor: local members up to this port have been checked
+ * @active: the log entry is outstanding, and no group may bootstrap
+ * @report_due: this node has yet to report
+ * @forget_due: this node has yet to forward GPE_EV_FORGET to the coordinator
+ * @forget: coordinator: a node has forwarded GPE_EV_FORGET
+ */
+struct gpe_barrier {
 	struct gpe_set missing;
-	u64 sent_ns;
-	u64 done_ns;
-	u64 rx_ns;
 	u32 port;
-	bool due;
+	bool active;
+	bool report_due;
+	bool forget_due;
+	bool forget;
 };
 
 /* Pending work on the directory; owned by directory/. */
@@ -57,11 +76,13 @@ struct gpe_dir_state {
 	struct gpe_quotas quotas;
 	/* Rejected clients that will connect again when @timer expires. */
 	struct list_head reconnects;
-	struct list_head xfer_reqs; /* coordinator: groups with state requests */
-	struct gpe_rollcall rollcall;
+	struct list_head
+		xfer_reqs; /* coordinator: groups for gpe_donor_output() */
+	struct gpe_barrier barrier;
 	bool xfer_reqs_due; /* @xfer_reqs needs gpe_donor_output() */
 	bool deferred_due; /* retry items that awaited a directory log entry */
 	struct gpe_timer timer;
+	struct gpe_absent absent;
 };
 
 /* All protocol state of a node. stream/ and group/ see only @ctx. */
@@ -105,6 +126,11 @@ struct gpe_node {
 	u64 ballots;
 	u64 view_changes;
 };
+
+static inline bool gpe_any_absent(const struct gpe_node *node)
+{
+	return node->dir.absent.unknown || node->dir.absent.n;
+}
 
 /* Return the wall clock, clamped so that epoch numbers cannot reach their limit. */
 static inline u64 gpe_wall(const struct gpe_node *node)

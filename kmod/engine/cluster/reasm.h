@@ -42,7 +42,7 @@ bool gpe_reasm_can_replace(const struct gpe_node *node, u8 path,
 			   const struct gpe_pkt_ballot *v);
 /*
  * Return true if the decision in @v is already being fetched on other paths.
- * Every node of an epoch offers it, and it can be 5 MB. One more source is
+ * Every node of an epoch offers it, and it can be 7 MB. One more source is
  * allowed whenever all current ones are slow.
  */
 bool gpe_reasm_is_redundant(const struct gpe_node *node, u8 path,

@@ -146,6 +146,15 @@ void gpe_fault_resumed(struct gpe_node *node)
 	node->detect->suspension_reported = false;
 }
 
+void gpe_fault_forgotten(struct gpe_node *node)
+{
+	struct gpe_fault f = { .type = GPE_FAULT_FORGOTTEN,
+			       .node = node->ctx.cfg.id };
+
+	if (node->n_bearers)
+		gpe_fault_queue(node, &f, "");
+}
+
 void gpe_fault_output(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;

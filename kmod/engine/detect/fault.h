@@ -10,6 +10,8 @@ void gpe_fault_lost(struct gpe_node *node, const struct gpe_epoch *next);
 /* Report that this node is suspended, once until gpe_fault_resumed(). */
 void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason);
 void gpe_fault_resumed(struct gpe_node *node);
+/* Report that bootstraps no longer wait for the nodes that are absent now. */
+void gpe_fault_forgotten(struct gpe_node *node);
 /* Report pending suspicions, and emit the queued reports as GPE_ACT_FAULT. */
 void gpe_fault_output(struct gpe_node *node);
 

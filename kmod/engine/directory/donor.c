@@ -3,17 +3,13 @@
  * Donor selection for state transfer. Only the coordinator decides; the other
  * nodes learn the result from the log. The cases are:
  *
- * - Synced replicas can donate: use them round robin. After a failed transfer,
+ * - A donor is synced: use such donors round robin. After a failed transfer,
  *   prefer another donor. If all donors are at their recipient limit, queue the
- *   request.
- * - Replicas are synced but none can donate: notify the requesters that they
- *   must wait.
- * - No replica is synced, but a transfer from a departed donor is in progress:
- *   wait for its result, or two divergent states could arise.
- * - No replica is synced: the requester with the most recent saved state
- *   provides the initial state. First wait GPE_XFER_GATHER_NS for applications
- *   to start. Then a roll call in the log flushes the requests in flight: each
- *   node replies after its members' requests. One roll call serves all groups.
+ *   request. A requester whose version is not superseded gets a conflict instead.
+ * - No donor is synced, but one is receiving the state from a departed donor:
+ *   wait for the result, or two divergent states could arise.
+ * - Otherwise bootstrap the state (bootstrap.c), or notify the requesters that
+ *   they must wait.
  */
 #include "directory/donor.h"
 #include "base/epoch.h"
@@ -23,11 +19,17 @@
 #include "wire/item.h"
 #include "group/xfer.h"
 #include "group/table.h"
+#include "group/timeline.h"
 #include "directory/batch.h"
+#include "directory/bootstrap.h"
 #include "directory/request.h"
 
 /* Maximum number of transfers in one log entry; each needs two port ranges. */
-#define GPE_RECIPIENTS_PER_ENTRY (GPE_PORT_RANGES_MAX / 2)
+#define GPE_RECIPIENTS_PER_ENTRY                                \
+	((GPE_INLINE_MAX - GPE_LOG_HEAD - GPE_XFER_IDENT_LEN) / \
+	 (2 * GPE_PORT_RANGE_LEN))
+
+static_assert(sizeof(struct gpe_xfer_req) <= GPE_CELL_SIZE);
 
 /* Return the backoff, in ns, before @recipient is assigned its next donor. */
 static u64 gpe_xfer_backoff(const struct gpe_xfer_group *xfer,
@@ -49,25 +51,40 @@ static struct gpe_addr gpe_xfer_req_addr(const struct gpe_node *node, u32 rank,
 	return (struct gpe_addr){ epoch_node->inc, epoch_node->id, port };
 }
 
-bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+void gpe_donor_schedule(struct gpe_node *node, struct gpe_group *grp)
+{
+	if (!grp->xfer || list_empty(&grp->xfer->reqs))
+		return;
+	if (list_empty(&grp->xfer->pending_link))
+		list_add_tail(&grp->xfer->pending_link, &node->dir.xfer_reqs);
+	node->dir.xfer_reqs_due = true;
+}
+
+bool gpe_donor_request(struct gpe_node *node, u32 rank,
 		       const struct gpe_request *req)
 {
 	struct gpe_addr addr = gpe_xfer_req_addr(node, rank, req->port);
-	struct gpe_xfer_group *xfer = gpe_xfer_group_get(grp);
+	struct gpe_group *grp = gpe_group_by_id(&node->ctx, req->grp_id);
 	const struct gpe_replica *replica;
 	struct gpe_xfer_req *xreq, *next;
+	struct gpe_xfer_group *xfer;
 
+	/* Accept requests only from members: nothing else would ever remove them. */
+	if (!grp || gpe_participant_find(grp->latest, &addr) >= grp->latest->n)
+		return true;
+	xfer = gpe_xfer_group_get(grp);
 	if (!xfer)
 		return false;
-	/* Accept requests only from members: nothing else would ever remove them. */
-	if (gpe_participant_find(grp->latest, &addr) >= grp->latest->n)
-		return true;
-	/* A replica that requests again stops being a donor, and releases its donor. */
 	replica = gpe_replica_find(xfer, &addr);
-	if (replica && (replica->synced || replica->receiving) &&
-	    !gpe_donor_xfer_end(node, grp, rank, req->port,
-				GPE_XFER_END_FAILED))
-		return false;
+	if (replica && (replica->synced || replica->receiving)) {
+		/* An update has crossed the entry that satisfied the request. */
+		if (!(req->reason & GPE_REQ_RELEASE))
+			return true;
+		/* The replica stops being a donor, and releases its donor. */
+		if (!gpe_donor_xfer_end(node, grp, rank, req->port,
+					GPE_XFER_END_FAILED))
+			return false;
+	}
 	list_for_each_entry_safe(xreq, next, &xfer->reqs, list)
 		if (xreq->port == req->port && xreq->rank == rank)
 			gpe_xfer_req_free(&node->ctx, xreq);
@@ -77,13 +94,13 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 		return false;
 	xreq->port = req->port;
 	xreq->rank = rank;
-	xreq->can_donate = req->reason;
-	xreq->saved_pos = req->saved_pos;
-	xreq->request_ns = node->ctx.now;
-	xreq->retry_ns = xreq->request_ns + gpe_xfer_backoff(xfer, &addr);
+	xreq->can_donate = replica && replica->can_donate;
+	xreq->flags = req->reason;
+	xreq->version = req->version;
+	memcpy(xreq->hint, req->hint, sizeof(xreq->hint));
+	xreq->retry_ns = node->ctx.now + gpe_xfer_backoff(xfer, &addr);
 	list_add_tail(&xreq->list, &xfer->reqs);
-	if (list_empty(&xfer->pending_link))
-		list_add_tail(&xfer->pending_link, &node->dir.xfer_reqs);
+	gpe_donor_schedule(node, grp);
 	return true;
 }
 
@@ -122,52 +139,12 @@ bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	return gpe_log_write(node, &entry);
 }
 
-void gpe_donor_drop_requests(struct gpe_node *node)
+void gpe_donor_drop_requests(struct gpe_node *node, struct gpe_group *grp)
 {
-	struct gpe_xfer_group *xfer, *next;
-	struct gpe_xfer_req *xreq, *tmp;
+	struct gpe_xfer_req *xreq, *next;
 
-	list_for_each_entry_safe(xfer, next, &node->dir.xfer_reqs,
-				 pending_link) {
-		list_for_each_entry_safe(xreq, tmp, &xfer->reqs, list)
-			gpe_xfer_req_free(&node->ctx, xreq);
-		list_del_init(&xfer->pending_link);
-	}
-	memset(&node->dir.rollcall, 0, sizeof(node->dir.rollcall));
-}
-
-/* ---- roll call: wait for the state requests of all nodes ---- */
-
-void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank)
-{
-	gpe_set_del(&node->dir.rollcall.missing, rank);
-	if (gpe_set_empty(node->dir.rollcall.missing))
-		node->dir.rollcall.done_ns = node->dir.rollcall.sent_ns;
-}
-
-/*
- * Return true if all members bound by time @at, on any node, have sent their
- * state requests. Otherwise ask every node to confirm that (a roll call),
- * unless one is in progress. The empty @entry is scratch space, to save stack.
- */
-static bool gpe_rollcall_complete(struct gpe_node *node, u64 at,
-				  struct gpe_log_entry *entry)
-{
-	if (node->dir.rollcall.done_ns >= at)
-		return true;
-	if (!gpe_set_empty(node->dir.rollcall.missing))
-		return false;
-	memset(entry, 0, sizeof(*entry));
-	entry->op = GPE_OP_ROLLCALL;
-	if (!gpe_log_write(node, entry)) {
-		gpe_dir_retry(node);
-		return false;
-	}
-	node->dir.rollcall.missing = gpe_all(&node->ctx.ep);
-	node->dir.rollcall.sent_ns = node->ctx.now;
-	/* This node sends its own reply in the next step. */
-	node->ctx.out->more = true;
-	return false;
+	list_for_each_entry_safe(xreq, next, &grp->xfer->reqs, list)
+		gpe_xfer_req_free(&node->ctx, xreq);
 }
 
 /* ---- donor selection ---- */
@@ -179,122 +156,80 @@ static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
 	bool any = false;
 
 	list_for_each_entry(replica, &xfer->replicas, list)
-		replica->n_recipients = 0;
+		memset(replica->n_recipients, 0, sizeof(replica->n_recipients));
 	list_for_each_entry(replica, &xfer->replicas, list) {
 		donor = replica->receiving ?
 				gpe_replica_find(xfer, &replica->donor) :
 				NULL;
 		if (donor)
-			donor->n_recipients++;
+			donor->n_recipients[replica->can_donate]++;
 		any |= replica->synced && replica->can_donate;
 	}
 	return any;
 }
 
-/* Return true if @replica can serve another recipient, and is not @avoid. */
+/*
+ * Return true if @replica can serve @xreq, and is not @avoid. Recipients that
+ * cannot donate have a limit of their own, or they could lock donors out.
+ */
 static bool gpe_donor_available(const struct gpe_xfer_group *xfer,
 				const struct gpe_replica *replica,
+				const struct gpe_xfer_req *xreq,
 				const struct gpe_addr *avoid)
 {
 	return replica->synced && replica->can_donate &&
-	       replica->n_recipients <
+	       replica->n_recipients[xreq->can_donate] <
 		       gpe_props_max_recipients(&xfer->grp->props) &&
 	       !(avoid && gpe_addr_equal(&replica->addr, avoid));
 }
 
 static u32 gpe_donors_available(const struct gpe_xfer_group *xfer,
+				const struct gpe_xfer_req *xreq,
 				const struct gpe_addr *avoid)
 {
 	const struct gpe_replica *replica;
 	u32 n = 0;
 
 	list_for_each_entry(replica, &xfer->replicas, list)
-		n += gpe_donor_available(xfer, replica, avoid);
+		n += gpe_donor_available(xfer, replica, xreq, avoid);
 	return n;
 }
 
-/* Select a donor for @recipient, its previous donor only as a last resort; or NULL. */
+/* Select a donor for @xreq, its previous donor only as a last resort; or NULL. */
 static const struct gpe_replica *
-gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_addr *recipient)
+gpe_donor_select(const struct gpe_node *node, struct gpe_xfer_group *xfer,
+		 const struct gpe_xfer_req *xreq)
 {
-	struct gpe_replica *replica = gpe_replica_find(xfer, recipient);
+	struct gpe_addr addr = gpe_xfer_req_addr(node, xreq->rank, xreq->port);
+	struct gpe_replica *replica = gpe_replica_find(xfer, &addr);
 	const struct gpe_addr *avoid = replica ? &replica->donor : NULL;
-	u32 n = gpe_donors_available(xfer, avoid);
+	u32 n = gpe_donors_available(xfer, xreq, avoid);
 
 	if (!n) {
 		avoid = NULL;
-		n = gpe_donors_available(xfer, NULL);
+		n = gpe_donors_available(xfer, xreq, NULL);
 	}
 	if (!n)
 		return NULL;
 	n = xfer->next_donor++ % n;
 	list_for_each_entry(replica, &xfer->replicas, list)
-		if (gpe_donor_available(xfer, replica, avoid) && !n--)
+		if (gpe_donor_available(xfer, replica, xreq, avoid) && !n--)
 			break;
-	replica->n_recipients++;
+	replica->n_recipients[xreq->can_donate]++;
 	return replica;
-}
-
-static bool gpe_any_synced(const struct gpe_xfer_group *xfer)
-{
-	const struct gpe_replica *replica;
-
-	list_for_each_entry(replica, &xfer->replicas, list)
-		if (replica->synced)
-			return true;
-	return false;
-}
-
-static bool gpe_any_receiving(const struct gpe_xfer_group *xfer)
-{
-	const struct gpe_replica *replica;
-
-	list_for_each_entry(replica, &xfer->replicas, list)
-		if (replica->receiving)
-			return true;
-	return false;
-}
-
-static int gpe_position_cmp(const struct gpe_position *a,
-			    const struct gpe_position *b)
-{
-	int c = gpe_vid_cmp(&a->vid, &b->vid);
-
-	if (c || a->position == b->position)
-		return c;
-	return a->position < b->position ? -1 : 1;
-}
-
-/* Return the request with the most recent saved state; lowest rank and port win ties. */
-static struct gpe_xfer_req *
-gpe_xfer_most_recent(const struct gpe_xfer_group *xfer)
-{
-	struct gpe_xfer_req *xreq, *best = NULL;
-
-	list_for_each_entry(xreq, &xfer->reqs, list) {
-		int c = best ? gpe_position_cmp(&xreq->saved_pos,
-						&best->saved_pos) :
-			       1;
-
-		if (c > 0 || (!c && (xreq->rank < best->rank ||
-				     (xreq->rank == best->rank &&
-				      xreq->port < best->port))))
-			best = xreq;
-	}
-	return best;
 }
 
 /* Add a (recipient, donor) pair for @xreq to @entry. @donor is NULL if there is none. */
 static void gpe_recipient_put(const struct gpe_node *node,
 			      struct gpe_log_entry *entry,
-			      const struct gpe_xfer_req *xreq, u8 kind,
+			      const struct gpe_xfer_req *xreq, u16 reason,
 			      const struct gpe_addr *donor)
 {
 	struct gpe_port_range *pair = &entry->range[entry->n];
 
 	pair[0].port = xreq->port;
 	pair[0].rank = xreq->rank;
-	pair[0].reason = GPE_XFER_REASON(kind, xreq->can_donate);
+	pair[0].reason = reason;
 	pair[1] = pair[0];
 	pair[1].reason = 0;
 	if (donor) {
@@ -304,51 +239,51 @@ static void gpe_recipient_put(const struct gpe_node *node,
 	entry->n += 2;
 }
 
+/* Return true if @entry has no room for @xreq. Its recipients share one hint. */
+static bool gpe_entry_full(const struct gpe_log_entry *entry,
+			   const struct gpe_xfer_req *xreq)
+{
+	return entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY ||
+	       (entry->n && memcmp(entry->ident, xreq->hint, GPE_HINT_LEN));
+}
+
 /*
- * Add as many waiting recipients to @entry as fit. Return the time at which to
- * try again if some must wait for a timeout, otherwise 0.
+ * Add as many recipients to @entry as fit, in a group with a synced donor.
+ * Return the time at which to try again if some are backing off, otherwise 0.
  */
 static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 			    struct gpe_log_entry *entry)
 {
-	struct gpe_xfer_req *xreq =
-		list_first_entry(&xfer->reqs, struct gpe_xfer_req, list);
 	const struct gpe_replica *donor;
-	bool any = gpe_donors_count_recipients(xfer), busy = false;
+	struct gpe_xfer_req *xreq;
+	bool busy[2] = {};
 	u64 retry_ns = 0;
 
-	if (!gpe_any_synced(xfer)) {
-		if (gpe_any_receiving(xfer))
-			return 0;
-		if (node->ctx.now < xreq->request_ns + GPE_XFER_GATHER_NS)
-			return xreq->request_ns + GPE_XFER_GATHER_NS;
-		if (gpe_rollcall_complete(
-			    node, xreq->request_ns + GPE_XFER_GATHER_NS, entry))
-			gpe_recipient_put(node, entry,
-					  gpe_xfer_most_recent(xfer),
-					  GPE_XFER_INITIAL, NULL);
-		return 0;
-	}
 	list_for_each_entry(xreq, &xfer->reqs, list) {
-		struct gpe_addr addr =
-			gpe_xfer_req_addr(node, xreq->rank, xreq->port);
-
-		if (entry->n / 2 == GPE_RECIPIENTS_PER_ENTRY)
-			break;
+		if (xreq->notified == GPE_XFER_CONFLICT ||
+		    gpe_entry_full(entry, xreq))
+			continue;
+		if (!gpe_version_superseded(&xreq->version, xfer)) {
+			gpe_recipient_put(node, entry, xreq, GPE_XFER_CONFLICT,
+					  NULL);
+			continue;
+		}
+		if (xreq->flags & GPE_REQ_PASSIVE)
+			continue;
 		if (xreq->retry_ns > node->ctx.now) {
 			retry_ns = retry_ns ? min(retry_ns, xreq->retry_ns) :
 					      xreq->retry_ns;
 			continue;
 		}
-		donor = busy ? NULL : gpe_donor_select(xfer, &addr);
-		busy = !donor;
+		donor = busy[xreq->can_donate] ?
+				NULL :
+				gpe_donor_select(node, xfer, xreq);
+		busy[xreq->can_donate] = !donor;
 		if (donor) {
+			memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
 			gpe_recipient_put(node, entry, xreq,
 					  GPE_XFER_FROM_DONOR, &donor->addr);
-		} else if (!any && !xreq->wait_notified) {
-			gpe_recipient_put(node, entry, xreq, GPE_XFER_WAIT,
-					  NULL);
-		} else if (any && !xreq->queued) {
+		} else if (!xreq->queued) {
 			xreq->queued = true;
 			gpe_count(&node->ctx, GPE_CNT_STATE_QUEUED);
 		}
@@ -356,7 +291,47 @@ static u64 gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 	return retry_ns;
 }
 
-/* Free the requests that the written @entry satisfies; GPE_XFER_WAIT keeps a request. */
+/* Return true if the coordinator knows the version of every donor of @xfer. */
+static bool gpe_versions_known(const struct gpe_xfer_group *xfer)
+{
+	const struct gpe_xfer_req *xreq;
+	u32 n = 0;
+
+	list_for_each_entry(xreq, &xfer->reqs, list)
+		n += xreq->can_donate;
+	return n == xfer->n_donors;
+}
+
+/*
+ * Fill @entry for a group without a synced donor: with a bootstrap, or with the
+ * requesters that must wait. Leave it empty while only requests are in flight.
+ */
+static void gpe_donor_none(struct gpe_node *node, struct gpe_xfer_group *xfer,
+			   struct gpe_log_entry *entry)
+{
+	const struct gpe_xfer_req *xreq = NULL;
+	u8 kind, flags;
+
+	if (node->dir.barrier.active ||
+	    (xfer->grp->state_pending && !gpe_versions_known(xfer)))
+		return;
+	if (xfer->grp->state_pending)
+		xreq = gpe_bootstrap_choose(node, xfer->grp, entry, &flags);
+	if (xreq) {
+		kind = xreq->version.history[0].id ? GPE_XFER_KEEP :
+						     GPE_XFER_INITIAL;
+		gpe_recipient_put(node, entry, xreq,
+				  GPE_XFER_REASON(kind, flags), NULL);
+		return;
+	}
+	list_for_each_entry(xreq, &xfer->reqs, list)
+		if (!xreq->notified && !(xreq->flags & GPE_REQ_PASSIVE) &&
+		    entry->n / 2 < GPE_RECIPIENTS_PER_ENTRY)
+			gpe_recipient_put(node, entry, xreq, GPE_XFER_WAIT,
+					  NULL);
+}
+
+/* Free the requests that the written @entry satisfies, and keep those that it blocks. */
 static void gpe_xfer_reqs_done(struct gpe_node *node,
 			       struct gpe_xfer_group *xfer,
 			       const struct gpe_log_entry *entry)
@@ -371,8 +346,9 @@ static void gpe_xfer_reqs_done(struct gpe_node *node,
 				break;
 		if (i >= entry->n)
 			continue;
-		if (GPE_XFER_KIND(entry->range[i].reason) == GPE_XFER_WAIT)
-			xreq->wait_notified = true;
+		if (entry->range[i].reason == GPE_XFER_WAIT ||
+		    entry->range[i].reason == GPE_XFER_CONFLICT)
+			xreq->notified = entry->range[i].reason;
 		else
 			gpe_xfer_req_free(&node->ctx, xreq);
 	}
@@ -382,21 +358,30 @@ static void gpe_xfer_reqs_done(struct gpe_node *node,
 static bool gpe_xfer_reqs_write(struct gpe_node *node,
 				struct gpe_xfer_group *xfer)
 {
-	u64 at;
-
 	while (!list_empty(&xfer->reqs)) {
 		struct gpe_log_entry entry = { .op = GPE_OP_XFER,
 					       .grp_id = xfer->grp->grp_id,
-					       .ident_len = GPE_TOKEN_LEN };
+					       .ident_len =
+						       GPE_XFER_IDENT_LEN };
+		u64 at = 0;
 
-		if (gpe_work_exhausted(&node->ctx))
+		/* An entry that is written but not applied could change the outcome. */
+		if (node->dir.log_out != node->ctx.last_index ||
+		    gpe_work_exhausted(&node->ctx))
 			return false;
-		put_unaligned_be64(gpe_random64(&node->ctx), entry.ident);
-		at = gpe_donor_assign(node, xfer, &entry);
-		if (at)
+		put_unaligned_be64(gpe_random64(&node->ctx),
+				   entry.ident + GPE_HINT_LEN);
+		if (gpe_donors_count_recipients(xfer))
+			at = gpe_donor_assign(node, xfer, &entry);
+		else
+			gpe_donor_none(node, xfer, &entry);
+		if (!entry.n && at) {
 			gpe_timer_reduce(&node->ctx, &node->dir.timer, at);
-		if (!entry.n)
 			return true;
+		}
+		/* Only another request or log entry can change the outcome. */
+		if (!entry.n)
+			break;
 		if (!gpe_log_write(node, &entry))
 			return false;
 		gpe_xfer_reqs_done(node, xfer, &entry);
@@ -414,4 +399,5 @@ void gpe_donor_output(struct gpe_node *node)
 			gpe_dir_retry(node);
 			return;
 		}
+	node->dir.xfer_reqs_due = false;
 }

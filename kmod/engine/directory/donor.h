@@ -9,7 +9,7 @@ struct gpe_group;
 struct gpe_request;
 
 /* Queue the state request of a member on node @rank. Return false to retry later. */
-bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
+bool gpe_donor_request(struct gpe_node *node, u32 rank,
 		       const struct gpe_request *req);
 /*
  * Log that a member has gained or lost the state: @reason is a GPE_XFER_END_*
@@ -17,10 +17,10 @@ bool gpe_donor_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
  */
 bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			u32 port, u16 reason);
-/* Record node @rank's roll call reply: it has sent all its state requests. */
-void gpe_rollcall_reply_rx(struct gpe_node *node, u32 rank);
-/* Free all state requests at the end of an epoch; the members will repeat them. */
-void gpe_donor_drop_requests(struct gpe_node *node);
+/* Have gpe_donor_output() examine the state requests of @grp, if there are any. */
+void gpe_donor_schedule(struct gpe_node *node, struct gpe_group *grp);
+/* Free the state requests of the last epoch; the members will repeat them. */
+void gpe_donor_drop_requests(struct gpe_node *node, struct gpe_group *grp);
 /* Assign donors to waiting recipients, and write the assignments to the log. */
 void gpe_donor_output(struct gpe_node *node);
 

@@ -21,7 +21,10 @@
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/dispatch.h"
+#include "group/timeline.h"
+#include "group/xfer.h"
 #include "directory/batch.h"
+#include "directory/bootstrap.h"
 #include "directory/log.h"
 #include "directory/request.h"
 #include "directory/quota.h"
@@ -46,7 +49,9 @@ static void gpe_epoch_clear(struct gpe_node *node)
 	gpe_msgs_drop(node, &node->dir.rejects);
 	gpe_msgs_drop(node, &node->ctx.rejected);
 	gpe_batches_drop(node);
-	gpe_donor_drop_requests(node);
+	while (!list_empty(&node->dir.xfer_reqs))
+		list_del_init(node->dir.xfer_reqs.next);
+	memset(&node->dir.barrier, 0, sizeof(node->dir.barrier));
 	gpe_quotas_clear(node);
 	node->ctx.last_index = 0;
 	node->dir.log_out = 0;
@@ -184,6 +189,7 @@ static void gpe_locals_reset(struct gpe_node *node)
 		if (loc->perm_req && loc->perm_req->error == -EAGAIN)
 			loc->perm_req->error = -ECONNRESET;
 		loc->xfer_state = GPE_LX_NONE;
+		loc->req_flags = 0;
 		loc->awaits_view = true;
 		list_del_init(&loc->group_link);
 		list_del_init(&loc->first_view_link);
@@ -202,38 +208,16 @@ static void gpe_locals_reset(struct gpe_node *node)
 	}
 }
 
-/*
- * Save the delivery position of each local replica. If the next cluster has no
- * synced replica, the most recent saved position selects the initial state.
- */
-static void gpe_locals_save_position(struct gpe_node *node)
-{
-	const struct gpe_stage *st;
-	struct gpe_local *loc;
-
-	list_for_each_entry(loc, &node->ctx.locals.list, list) {
-		/* A recipient keeps its old state until the transfer is complete. */
-		if (!loc->grp || loc->xfer_state <= GPE_LX_RECEIVING ||
-		    list_empty(&loc->grp->stages))
-			continue;
-		st = list_first_entry(&loc->grp->stages, struct gpe_stage,
-				      list);
-		/*
-		 * The member was chosen to provide the initial state, but has
-		 * not seen that view yet: keep its earlier saved position.
-		 */
-		if (gpe_vid_cmp(&st->visible_vid, &loc->xfer_vid) < 0)
-			continue;
-		loc->saved_pos.vid = st->visible_vid;
-		loc->saved_pos.position = st->position;
-	}
-}
-
 void gpe_epoch_drop(struct gpe_node *node)
 {
 	struct gpe_group *grp;
+	struct gpe_local *loc;
 
-	gpe_locals_save_position(node);
+	list_for_each_entry(loc, &node->ctx.locals.list, list)
+		gpe_version_freeze(loc);
+	/* A snapshot replaces this; after a formation it stays. */
+	node->dir.absent.unknown = true;
+	node->dir.absent.n = 0;
 	while ((grp = gpe_group_after(&node->ctx, 0))) {
 		list_del_init(&grp->locals);
 		list_del_init(&grp->clients);
@@ -332,6 +316,8 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 	view = gpe_view_purged(node, grp, node->ctx.opening.bye, &ret);
 	if (ret)
 		return ret;
+	if (view && grp->xfer)
+		gpe_absent_add(node, grp);
 	mask = gpe_view_mask(&node->ctx, view ? view : grp->latest);
 	ret = gpe_view_change_epoch(&node->ctx, grp, view, mask);
 	if (ret) {
@@ -340,6 +326,10 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 		return ret;
 	}
 	gpe_quota_add_group(node, grp);
+	if (grp->xfer) {
+		gpe_donor_drop_requests(node, grp);
+		gpe_xfer_update(&node->ctx, grp);
+	}
 	if (node->ctx.opening.resume && grp->host && grp->suspended)
 		gpe_group_notify_quorum(&node->ctx, grp, false,
 					gpe_view_pending(grp));
@@ -362,12 +352,12 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 	case GPE_LS_JOINED:
 		if (loc->perm_req)
 			loc->perm_req->sent = false;
+		/* The request that released the last donor may be lost. */
+		loc->req_flags |= GPE_REQ_RELEASE;
 		if (loc->xfer_state == GPE_LX_DONE_SENT)
 			loc->xfer_state = GPE_LX_DONE_DUE;
 		else if (loc->xfer_state == GPE_LX_REQ_SENT)
 			loc->xfer_state = GPE_LX_REQ_DUE;
-		else if (loc->xfer_state == GPE_LX_LOST_SENT)
-			loc->xfer_state = GPE_LX_LOST_DUE;
 		else if (!loc->perm_req)
 			break;
 		gpe_local_schedule(&node->ctx, loc);
@@ -416,6 +406,7 @@ static int gpe_open_slice(struct gpe_node *node)
 		loc = gpe_local_after(&node->ctx, op->port);
 		if (!loc) {
 			gpe_opening_end(node);
+			gpe_barrier_start(node);
 			gpe_group_wake_all(&node->ctx);
 			break;
 		}

@@ -30,6 +30,8 @@
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/dispatch.h"
+#include "directory/bootstrap.h"
+#include "directory/donor.h"
 #include "directory/perm.h"
 #include "directory/request.h"
 #include "directory/quota.h"
@@ -180,7 +182,7 @@ static bool gpe_view_add_range(const struct gpe_node *node,
 		m->addr.port = range->port + i;
 		m->ident = gpe_ident_get(ident);
 		m->change = 1;
-		m->reason = GPE_REASON(range->reason);
+		m->reason = GPE_REASON(range->reason) & ~GPE_JOIN_DONOR;
 	}
 	gpe_ident_put(ident);
 	return true;
@@ -452,13 +454,17 @@ static bool gpe_log_alloc_quorum_recs(const struct gpe_node *node,
 	return true;
 }
 
-/* Update the replicas of @grp if @entry concerns state transfer. Return 0 or -ENOMEM. */
-static int gpe_log_xfers(struct gpe_node *node, struct gpe_group *grp,
-			 const struct gpe_log_entry *entry)
+/* Update the replicas and local sockets of @grp from @entry, which has taken effect. */
+static void gpe_log_commit(struct gpe_node *node, struct gpe_group *grp,
+			   const struct gpe_log_entry *entry)
 {
-	if (entry->op != GPE_OP_XFER && entry->op != GPE_OP_XFER_END)
-		return 0;
-	return gpe_xfer_apply_entry(&node->ctx, grp, entry);
+	if (grp->xfer &&
+	    (entry->op == GPE_OP_XFER || entry->op == GPE_OP_XFER_END))
+		gpe_xfer_apply_entry(&node->ctx, grp, entry);
+	gpe_log_locals(node, grp, entry);
+	if (grp->xfer)
+		gpe_xfer_update(&node->ctx, grp);
+	gpe_donor_schedule(node, grp);
 }
 
 /* Return true while a joining node replays the log entries of a snapshot. */
@@ -479,14 +485,14 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 
 	/* A joining node is not in the closing epoch, and delivers nothing from it. */
 	if (gpe_is_replaying(node)) {
-		gpe_xfer_view_change(grp, view);
+		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
 		gpe_group_set_view(&node->ctx, grp, view);
 		return 0;
 	}
 	gpe_view_get(old);
 	INIT_LIST_HEAD(&recs);
 	if (gpe_log_alloc_quorum_recs(node, grp, entry) &&
-	    !gpe_xfer_recs_alloc(&node->ctx, entry, &view->id, &recs))
+	    !gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs))
 		ret = gpe_view_change(&node->ctx, grp, view,
 				      gpe_view_mask(&node->ctx, view),
 				      entry->index);
@@ -508,8 +514,8 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	bool created;
 	int ret;
 
-	if (entry->op == GPE_OP_ROLLCALL) {
-		gpe_rollcall_rx(node);
+	if (entry->op == GPE_OP_BARRIER) {
+		gpe_barrier_apply(node, entry->grp_id);
 		return 0;
 	}
 	if (gpe_backlog_full(&node->ctx, true))
@@ -524,14 +530,17 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	gpe_work_add(&node->ctx,
 		     GPE_WORK_REQUEST + gpe_participants(grp->latest));
 	view = gpe_log_view(node, grp, entry, &ret);
-	if (!ret)
-		ret = gpe_log_xfers(node, grp, entry);
+	if (view)
+		ret = gpe_xfer_prepare_entry(&node->ctx, grp, entry);
 	if (view && !ret)
 		ret = gpe_log_view_change(node, grp, entry, view);
-	if (view && ret)
+	if (view && ret) {
+		gpe_replicas_remove(grp, view->m + view->n - view->n_joined,
+				    view->n_joined);
 		gpe_view_put(view);
+	}
 	if (!ret && (view || entry->op == GPE_OP_XFER_END))
-		gpe_log_locals(node, grp, entry);
+		gpe_log_commit(node, grp, entry);
 	if (!ret && entry->op == GPE_OP_LEAVE)
 		gpe_log_cancel_xfer_reqs(node, grp, entry);
 	gpe_perm_apply(node, grp, entry);

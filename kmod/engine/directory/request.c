@@ -16,10 +16,10 @@
  *	   +-----------------failed----------------+   SYNCED <--log-- DONE_SENT
  *
  * From GPE_LX_RECEIVING on, the glue can report that the member has lost its
- * state (GPE_LX_LOST_DUE, GPE_LX_LOST_SENT); the member returns to
- * GPE_LX_REQ_DUE when the application is ready. A slow consumer asks before it
- * discards its state: GPE_LX_DISCARD_DUE, back to GPE_LX_SYNCED once the
- * request is sent, and GPE_LX_DISCARDED if the coordinator logs its consent.
+ * state. Its request is then passive until the application is ready: it only
+ * reports the member's version. A slow consumer asks before it discards its
+ * state: GPE_LX_DISCARD_DUE, back to GPE_LX_SYNCED once the request is sent, and
+ * GPE_LX_DISCARDED if the coordinator logs its consent.
  *
  * Requests travel in the two-node stream to the coordinator, so they arrive
  * exactly once and in order. A request that is not logged when its epoch ends
@@ -36,8 +36,10 @@
 #include "group/local.h"
 #include "group/table.h"
 #include "group/dispatch.h"
+#include "group/timeline.h"
 #include "group/unread.h"
 #include "directory/batch.h"
+#include "directory/bootstrap.h"
 #include "directory/log.h"
 #include "directory/perm.h"
 #include "directory/quota.h"
@@ -59,7 +61,8 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	    node->ctx.state == GPE_ST_STOPPED)
 		return;
 	ev->ret = -ENOMEM;
-	loc = gpe_alloc(sizeof(*loc));
+	loc = gpe_alloc(sizeof(*loc) +
+			(ev->xfer_flags ? sizeof(*loc->version) : 0));
 	if (!loc)
 		return;
 	INIT_LIST_HEAD(&loc->work);
@@ -68,14 +71,12 @@ void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev)
 	loc->host = ev->host;
 	loc->cookie = ev->cookie;
 	loc->props = ev->props;
-	loc->props.state_pending = ev->xfer_flags;
 	loc->port = ev->port;
 	loc->limit = ev->limit;
 	loc->client = ev->client;
 	loc->xfer_flags = ev->xfer_flags;
 	loc->cred = ev->cred;
-	loc->saved_pos = ev->saved_pos;
-	loc->bound_ns = node->ctx.now;
+	memcpy(loc->hint, ev->hint, sizeof(loc->hint));
 	loc->state = GPE_LS_JOIN_DUE;
 	loc->awaits_view = true;
 	memcpy(loc->name, ev->name, strnlen(ev->name, GPE_NAME_MAX));
@@ -106,26 +107,83 @@ void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev)
 	gpe_local_schedule(&node->ctx, loc);
 }
 
-void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
+/* Repeat the outstanding state request of @loc, whose contents have changed. */
+static void gpe_local_update_request(struct gpe_node *node,
+				     struct gpe_local *loc)
+{
+	if (loc->xfer_state == GPE_LX_REQ_SENT)
+		gpe_local_request_state(&node->ctx, loc);
+}
+
+static int gpe_local_set_options(struct gpe_node *node, struct gpe_local *loc,
+				 const struct gpe_ev_xfer *ev)
+{
+	const u8 options = GPE_XFER_FORCE | GPE_XFER_EXISTING;
+	u8 flags = (loc->xfer_flags & ~options) | (ev->flags & options);
+	bool reset = ev->flags & GPE_XFER_RESET;
+
+	if (reset && (loc->following || loc->xfer_state > GPE_LX_RECEIVING))
+		return -EBUSY;
+	if (flags != loc->xfer_flags ||
+	    (reset && loc->version->history[0].id) ||
+	    memcmp(loc->hint, ev->hint, sizeof(loc->hint)))
+		gpe_local_update_request(node, loc);
+	if (reset)
+		memset(loc->version, 0, sizeof(*loc->version));
+	loc->xfer_flags = flags;
+	memcpy(loc->hint, ev->hint, sizeof(loc->hint));
+	return 0;
+}
+
+/* Request the state again, after a failed transfer or the loss of messages. */
+static void gpe_local_state_lost(struct gpe_node *node, struct gpe_local *loc,
+				 bool passive)
+{
+	loc->version->partial |= loc->following;
+	gpe_version_freeze(loc);
+	loc->req_flags &= ~GPE_REQ_PASSIVE;
+	loc->req_flags |= passive ? GPE_REQ_PASSIVE : 0;
+	gpe_local_request_state(&node->ctx, loc);
+}
+
+int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 {
 	struct gpe_local *loc = *ev->handle;
+	bool current_xfer;
 
-	if (!loc || loc->state != GPE_LS_JOINED ||
-	    loc->xfer_state < GPE_LX_LOST_DUE ||
-	    (ev->result != GPE_XFER_DISCARD &&
-	     gpe_vid_cmp(&loc->xfer_vid, &ev->vid)))
-		return;
-	if (ev->result == GPE_XFER_RETRY)
-		loc->xfer_state = GPE_LX_REQ_DUE;
-	else if (ev->result == GPE_XFER_LOST)
-		loc->xfer_state = GPE_LX_LOST_DUE;
-	else if (ev->result == GPE_XFER_COMPLETE &&
-		 loc->xfer_state == GPE_LX_RECEIVING)
+	if (!loc || !loc->xfer_flags)
+		return 0;
+	current_xfer = loc->xfer_state > GPE_LX_REQ_SENT &&
+		       !gpe_vid_cmp(&loc->xfer_vid, &ev->vid);
+	switch ((enum gpe_xfer_result)ev->result) {
+	case GPE_XFER_OPTIONS:
+		return gpe_local_set_options(node, loc, ev);
+	case GPE_XFER_TRUNCATED:
+		loc->version->partial = true;
+		return 0;
+	case GPE_XFER_RETRY:
+		if (current_xfer || loc->xfer_state == GPE_LX_REQ_DUE ||
+		    loc->xfer_state == GPE_LX_REQ_SENT)
+			gpe_local_state_lost(node, loc, false);
+		return 0;
+	case GPE_XFER_LOST:
+		if (current_xfer)
+			gpe_local_state_lost(node, loc, true);
+		return 0;
+	case GPE_XFER_COMPLETE:
+		if (!current_xfer || loc->xfer_state != GPE_LX_RECEIVING)
+			return -ECONNRESET;
+		gpe_version_follow(loc, true);
 		loc->xfer_state = GPE_LX_DONE_DUE;
-	else if (ev->result == GPE_XFER_DISCARD &&
-		 loc->xfer_state == GPE_LX_SYNCED)
-		loc->xfer_state = GPE_LX_DISCARD_DUE;
-	gpe_local_schedule(&node->ctx, loc);
+		break;
+	case GPE_XFER_DISCARD:
+		if (loc->following && loc->xfer_state == GPE_LX_SYNCED)
+			loc->xfer_state = GPE_LX_DISCARD_DUE;
+		break;
+	}
+	if (loc->state == GPE_LS_JOINED)
+		gpe_local_schedule(&node->ctx, loc);
+	return 0;
 }
 
 void gpe_dir_retry(struct gpe_node *node)
@@ -199,13 +257,13 @@ static u32 gpe_request_uid(const struct gpe_request *req)
 	return w->len ? be32_to_cpu(w->uid) : GPE_NOBODY;
 }
 
-/* Return the requester's access rights to @grp, as a mask of GPE_MAY_*. */
+/* Return the requester's access rights under @perm, as a mask of GPE_MAY_*. */
 static u8 gpe_request_access(const struct gpe_request *req,
-			     const struct gpe_group *grp)
+			     const struct gpe_perm *perm)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
 
-	return gpe_may(&grp->props.perm, gpe_request_uid(req),
+	return gpe_may(perm, gpe_request_uid(req),
 		       w->len ? be32_to_cpu(w->gid) : GPE_NOBODY, &req->cred);
 }
 
@@ -231,7 +289,7 @@ static int gpe_join_check(const struct gpe_node *node,
 	 * nobody send.
 	 */
 	if (grp &&
-	    !(gpe_request_access(req, grp) &
+	    !(gpe_request_access(req, &grp->props.perm) &
 	      (client ? GPE_MAY_WRITE : GPE_MAY_READ)) &&
 	    !(client && gpe_request_uid(req) == grp->props.perm.uid))
 		return -EACCES;
@@ -267,23 +325,22 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	struct gpe_port_range range = { .port = req->port,
 					.reason = req->reason,
 					.rank = rank };
-	struct gpe_group *grp = gpe_group_by_name(&node->ctx, req->name);
+	struct gpe_group *grp;
 	int err;
 
 	/* An entry that is written but not applied could change the outcome. */
 	if (node->dir.log_out != node->ctx.last_index ||
 	    gpe_work_exhausted(&node->ctx))
 		return false;
-	if (req->op == GPE_OP_ROLLCALL) {
-		gpe_rollcall_reply_rx(node, rank);
-		return true;
-	}
+	if (req->op == GPE_OP_BARRIER)
+		return gpe_barrier_request(node, rank, req->reason);
+	if (req->op == GPE_OP_XFER)
+		return gpe_donor_request(node, rank, req);
+	grp = gpe_group_by_name(&node->ctx, req->name);
 	if (!gpe_op_enters(req->op) && !grp)
 		return true;
 	if (req->op == GPE_OP_LEAVE)
 		return gpe_batch_add(node, grp, GPE_OP_LEAVE, &range, NULL);
-	if (req->op == GPE_OP_XFER)
-		return gpe_donor_request(node, grp, rank, req);
 	if (req->op == GPE_OP_XFER_END)
 		return gpe_donor_xfer_end(node, grp, rank, req->port,
 					  req->reason);
@@ -298,6 +355,10 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	err = gpe_join_check(node, grp, rank, req);
 	if (err)
 		return gpe_dir_reject(node, rank, req, err);
+	if (!(gpe_request_access(req,
+				 grp ? &grp->props.perm : &req->props.perm) &
+	      GPE_MAY_WRITE))
+		range.reason &= ~GPE_JOIN_DONOR;
 	return grp ? gpe_batch_add(node, grp, req->op, &range, req->ident) :
 		     gpe_log_create_group(node, req, &range);
 }
@@ -374,9 +435,8 @@ void gpe_dir_process_rejects(struct gpe_node *node)
 /* Return true if the joined member @loc has a request to send. */
 static bool gpe_local_has_request(const struct gpe_local *loc)
 {
-	return loc->xfer_state == GPE_LX_REQ_DUE ||
+	return (loc->xfer_state == GPE_LX_REQ_DUE && !loc->following) ||
 	       loc->xfer_state == GPE_LX_DONE_DUE ||
-	       loc->xfer_state == GPE_LX_LOST_DUE ||
 	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc);
 }
 
@@ -384,9 +444,12 @@ static void gpe_local_fill_request(const struct gpe_local *loc,
 				   struct gpe_request *req)
 {
 	memset(req, 0, sizeof(*req));
+	req->port = loc->port;
 	if (loc->state == GPE_LS_JOIN_DUE) {
 		req->op = loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN;
 		req->reason = loc->rejoining ? GPE_REASON_MERGED : 0;
+		if (loc->xfer_flags & GPE_XFER_DONATE)
+			req->reason |= GPE_JOIN_DONOR;
 	} else if (loc->state != GPE_LS_JOINED) {
 		req->op = GPE_OP_LEAVE;
 		req->reason = loc->reason;
@@ -396,18 +459,17 @@ static void gpe_local_fill_request(const struct gpe_local *loc,
 		req->op = GPE_OP_XFER_END;
 		req->reason = loc->xfer_state == GPE_LX_DONE_DUE ?
 				      GPE_XFER_END_OK :
-			      loc->xfer_state == GPE_LX_LOST_DUE ?
-				      GPE_XFER_END_FAILED :
 				      GPE_XFER_END_DISCARD;
 	} else {
 		req->op = GPE_OP_XFER;
-		/* Donating the state requires write access. */
-		if (loc->access & GPE_MAY_WRITE) {
-			req->reason = !!(loc->xfer_flags & GPE_XFER_DONATE);
-			req->saved_pos = loc->saved_pos;
-		}
+		req->reason =
+			loc->req_flags |
+			(loc->xfer_flags & (GPE_REQ_FORCE | GPE_REQ_EXISTING));
+		req->grp_id = loc->grp->grp_id;
+		req->version = *loc->version;
+		memcpy(req->hint, loc->hint, sizeof(req->hint));
+		return;
 	}
-	req->port = loc->port;
 	if (req->op != GPE_OP_PERM)
 		req->props = loc->props;
 	memcpy(req->name, loc->name, sizeof(req->name));
@@ -432,10 +494,7 @@ static void gpe_local_set_sent(struct gpe_local *loc, u8 op, bool sent)
 		loc->xfer_state = sent ? GPE_LX_REQ_SENT : GPE_LX_REQ_DUE;
 		break;
 	case GPE_OP_XFER_END:
-		if (loc->xfer_state < GPE_LX_RECEIVING)
-			loc->xfer_state = sent ? GPE_LX_LOST_SENT :
-						 GPE_LX_LOST_DUE;
-		else if (loc->xfer_state >= GPE_LX_SYNCED)
+		if (loc->xfer_state >= GPE_LX_SYNCED)
 			loc->xfer_state = sent ? GPE_LX_SYNCED :
 						 GPE_LX_DISCARD_DUE;
 		else
@@ -457,9 +516,7 @@ static struct gpe_region *gpe_region_pair(struct gpe_node *node, u32 rank)
 	return gpe_region_get(&node->ctx, pair, false);
 }
 
-/* Send @req to the coordinator. Return false if it must be retried later. */
-static bool gpe_request_send(struct gpe_node *node,
-			     const struct gpe_request *req)
+bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 {
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
@@ -490,53 +547,11 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 		gpe_local_set_sent(loc, req.op, false);
 		return false;
 	}
+	if (req.op == GPE_OP_XFER)
+		loc->req_flags &= ~GPE_REQ_RELEASE;
 	if (loc->state == GPE_LS_JOINED && gpe_local_has_request(loc))
 		gpe_local_schedule(&node->ctx, loc);
 	return true;
-}
-
-/* ---- replying to a roll call ---- */
-
-void gpe_rollcall_rx(struct gpe_node *node)
-{
-	node->dir.rollcall.due = true;
-	node->dir.rollcall.rx_ns = node->ctx.now;
-	node->dir.rollcall.port = 0;
-}
-
-/* Return true if @loc has yet to send its state request. */
-static bool gpe_local_will_request_state(const struct gpe_local *loc)
-{
-	if (loc->state == GPE_LS_JOINED)
-		return loc->xfer_state == GPE_LX_REQ_DUE;
-	return loc->xfer_flags && loc->state < GPE_LS_JOINED;
-}
-
-/*
- * Reply to the coordinator's roll call once all local members have sent their
- * state requests: the reply proves that none is still in flight. Ignore members
- * bound after the roll call, or the reply could be delayed indefinitely.
- */
-static void gpe_rollcall_output(struct gpe_node *node)
-{
-	static const struct gpe_request reply = { .op = GPE_OP_ROLLCALL };
-	struct gpe_rollcall *rollcall = &node->dir.rollcall;
-	struct gpe_local *loc = gpe_local_after(&node->ctx, rollcall->port);
-	u32 seen = 0;
-
-	for (; loc; loc = gpe_local_next(loc)) {
-		if (loc->bound_ns <= rollcall->rx_ns &&
-		    gpe_local_will_request_state(loc))
-			return;
-		if (seen++ == GPE_LOCALS_PER_STEP) {
-			node->ctx.out->more = true;
-			return;
-		}
-		rollcall->port = loc->port;
-	}
-	rollcall->due = !gpe_request_send(node, &reply);
-	if (rollcall->due)
-		gpe_dir_retry(node);
 }
 
 /* ---- per-step work ---- */
@@ -601,9 +616,8 @@ void gpe_dir_output(struct gpe_node *node)
 	gpe_reqs_output(node);
 	gpe_locals_output(node);
 	gpe_batches_output(node);
-	if (node->dir.rollcall.due)
-		gpe_rollcall_output(node);
-	node->dir.xfer_reqs_due = false;
+	if (node->dir.barrier.report_due || node->dir.barrier.forget_due)
+		gpe_barrier_output(node);
 	gpe_donor_output(node);
 	/* The coordinator may have just rejected a request of its own member. */
 	if (!list_empty(&node->dir.rejects)) {

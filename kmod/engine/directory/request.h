@@ -6,19 +6,22 @@
 #include "gpe.h"
 #include "base/node.h"
 
+struct gpe_request;
+
 /* Process the rejections received for requests of local members. */
 void gpe_dir_process_rejects(struct gpe_node *node);
 /* Handle GPE_EV_JOIN, GPE_EV_LEAVE and GPE_EV_XFER by queueing a request. */
 void gpe_dir_join(struct gpe_node *node, struct gpe_ev_join *ev);
 void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev);
-void gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
-/* Handle a roll call: reply once all local state requests have been sent. */
-void gpe_rollcall_rx(struct gpe_node *node);
+int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
+/* Send @req to the coordinator. Return false if it must be retried later. */
+bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req);
 /* Return true if gpe_dir_output() has work. */
 static inline bool gpe_dir_pending(const struct gpe_node *node)
 {
 	return node->dir.deferred_due || node->dir.xfer_reqs_due ||
-	       node->dir.large_batch_ns || node->dir.rollcall.due ||
+	       node->dir.large_batch_ns || node->dir.barrier.report_due ||
+	       node->dir.barrier.forget_due ||
 	       !list_empty(&node->ctx.rejected) ||
 	       !list_empty(&node->ctx.reqs) ||
 	       !list_empty(&node->dir.rejects) ||

@@ -12,22 +12,29 @@
 #include "directory/log.h"
 
 /*
- * Snapshot header. The groups follow, then the unapplied directory log entries
- * of the closing epoch, each with a length byte. The sender cannot apply them
- * itself until the node view change is decided.
+ * Snapshot header. The absent donors and the groups follow, then the unapplied
+ * directory log entries of the closing epoch, each with a length byte. The sender
+ * cannot apply them itself until the node view change is decided.
  */
 struct gpe_w_dir {
 	__be64 next_grp_id;
 	__be64 last_index;
 	__be32 n_groups;
 	__be32 n_entries;
-	__be32 n_nodes;
+	__be16 n_absent; /* or GPE_SNAP_UNKNOWN */
+	__be16 n_nodes;
 	struct gpe_w_node node[];	/* nodes of the closing epoch */
+} __packed;
+
+struct gpe_w_absent {
+	__be32 node;
+	__be32 name_hash;
 } __packed;
 
 /*
  * A group in a snapshot. It is followed by its name, members, clients, a __be16
- * replica count and the replicas.
+ * replica count and the replicas. Unless that count is 0, struct gpe_w_branch and
+ * a byte for gpe_xfer_group.standalone come next.
  */
 struct gpe_w_group {
 	__be64 grp_id;
@@ -61,15 +68,20 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_SYNCED 1
 #define GPE_SNAP_RECEIVING 2
 #define GPE_SNAP_CAN_DONATE 4
+#define GPE_SNAP_BLOCKED_SHIFT 3
+#define GPE_SNAP_UNKNOWN U16_MAX
+#define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
-static_assert(
-	GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
-		GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX + 2) +
-		GPE_CLUSTER_MEMBERS_MAX *
-			(GPE_LEN(member) + GPE_IDENT_LEN + GPE_LEN(replica)) +
-		GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
-	GPE_BLOB_MAX);
+static_assert(GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
+		      GPE_ABSENT_MAX * GPE_LEN(absent) +
+		      GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX +
+						2 + GPE_SNAP_TIMELINE) +
+		      GPE_CLUSTER_MEMBERS_MAX *
+			      (GPE_LEN(member) + GPE_IDENT_LEN +
+			       GPE_LEN(replica)) +
+		      GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
+	      GPE_BLOB_MAX);
 
 /* ---- serializing ---- */
 
@@ -135,9 +147,22 @@ static u32 gpe_snap_replicas(const struct gpe_group *grp)
 	return n;
 }
 
+/* Return the size of a group's @n replicas, with their count and timeline. */
+static u32 gpe_snap_replicas_len(u32 n)
+{
+	return 2 + (n ? n * GPE_LEN(replica) + GPE_SNAP_TIMELINE : 0);
+}
+
+/* Return the number of absent donors to serialize. */
+static u32 gpe_snap_absent(const struct gpe_node *node)
+{
+	return node->dir.absent.unknown ? 0 : node->dir.absent.n;
+}
+
 static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_entries)
 {
-	u32 size = GPE_LEN(dir) + node->ctx.ep.n * GPE_LEN(node);
+	u32 size = GPE_LEN(dir) + node->ctx.ep.n * GPE_LEN(node) +
+		   gpe_snap_absent(node) * GPE_LEN(absent);
 	struct gpe_group *grp;
 	struct gpe_stream *s;
 	struct gpe_msg *msg;
@@ -150,8 +175,8 @@ static u32 gpe_snap_size(struct gpe_node *node, u32 *n_groups, u32 *n_entries)
 		if (grp->dead)
 			continue;
 		size += GPE_LEN(group) + strlen(grp->name) +
-			gpe_snap_members(node, grp->latest) + 2 +
-			gpe_snap_replicas(grp) * GPE_LEN(replica);
+			gpe_snap_members(node, grp->latest) +
+			gpe_snap_replicas_len(gpe_snap_replicas(grp));
 		++*n_groups;
 	}
 	msg = gpe_snap_log(node, &s);
@@ -182,9 +207,12 @@ static u8 *gpe_snap_replicas_put(const struct gpe_group *grp, u8 *p)
 		w->at = cpu_to_be16(i);
 		w->flags = (replica->synced ? GPE_SNAP_SYNCED : 0) |
 			   (replica->receiving ? GPE_SNAP_RECEIVING : 0) |
-			   (replica->can_donate ? GPE_SNAP_CAN_DONATE : 0);
+			   (replica->can_donate ? GPE_SNAP_CAN_DONATE : 0) |
+			   replica->blocked << GPE_SNAP_BLOCKED_SHIFT;
 		p += GPE_LEN(replica);
 	}
+	p += gpe_branch_encode(p, grp->xfer->timeline, grp->xfer->ancestors);
+	*p++ = grp->xfer->standalone;
 	return p;
 }
 
@@ -211,15 +239,25 @@ static u8 *gpe_snap_put(const struct gpe_node *node,
 	return gpe_snap_replicas_put(grp, p);
 }
 
-static u8 *gpe_snap_nodes(const struct gpe_node *node, struct gpe_w_node *w)
+/* Serialize the nodes and the absent donors. Return the end of the data. */
+static u8 *gpe_snap_nodes(const struct gpe_node *node, struct gpe_w_dir *w)
 {
+	const struct gpe_absent *absent = &node->dir.absent;
+	struct gpe_w_absent *to = (void *)(w->node + node->ctx.ep.n);
 	u32 i;
 
-	for (i = 0; i < node->ctx.ep.n; i++, w++) {
-		w->id = cpu_to_be32(node->ctx.ep.nodes[i].id);
-		w->inc = cpu_to_be64(node->ctx.ep.nodes[i].inc);
+	w->n_nodes = cpu_to_be16(node->ctx.ep.n);
+	for (i = 0; i < node->ctx.ep.n; i++) {
+		w->node[i].id = cpu_to_be32(node->ctx.ep.nodes[i].id);
+		w->node[i].inc = cpu_to_be64(node->ctx.ep.nodes[i].inc);
 	}
-	return (u8 *)w;
+	w->n_absent =
+		cpu_to_be16(absent->unknown ? GPE_SNAP_UNKNOWN : absent->n);
+	for (i = 0; i < gpe_snap_absent(node); i++, to++) {
+		to->node = cpu_to_be32(absent->donor[i].node);
+		to->name_hash = cpu_to_be32(absent->donor[i].name_hash);
+	}
+	return (u8 *)to;
 }
 
 u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
@@ -241,8 +279,7 @@ u8 *gpe_snapshot_create(struct gpe_node *node, u32 *len)
 	w->last_index = cpu_to_be64(node->ctx.last_index);
 	w->n_groups = cpu_to_be32(n_groups);
 	w->n_entries = cpu_to_be32(n_entries);
-	w->n_nodes = cpu_to_be32(node->ctx.ep.n);
-	p = gpe_snap_nodes(node, w->node);
+	p = gpe_snap_nodes(node, w);
 	while ((grp = gpe_group_after(&node->ctx, grp_id))) {
 		grp_id = grp->grp_id;
 		if (!grp->dead)
@@ -317,18 +354,20 @@ static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 	if (len < 2)
 		return -EINVAL;
 	n = get_unaligned_be16(p);
-	if (n > view->n || len < 2 + n * GPE_LEN(replica))
+	if (n > view->n || len < gpe_snap_replicas_len(n))
 		return -EINVAL;
-	xfer = n ? gpe_xfer_group_get(grp) : NULL;
-	if (n && !xfer)
+	if (!n)
+		return gpe_snap_replicas_len(0);
+	xfer = gpe_xfer_group_get(grp);
+	if (!xfer)
 		return -ENOMEM;
 	for (i = 0, p += 2; i < n; i++, p += GPE_LEN(replica)) {
 		const struct gpe_w_replica *w = (const void *)p;
+		u8 blocked = w->flags >> GPE_SNAP_BLOCKED_SHIFT;
 		u32 at = be16_to_cpu(w->at);
 
-		if (at >= view->n ||
-		    w->flags > (GPE_SNAP_SYNCED | GPE_SNAP_RECEIVING |
-				GPE_SNAP_CAN_DONATE))
+		if (at >= view->n || (blocked && blocked != GPE_XFER_WAIT &&
+				      blocked != GPE_XFER_CONFLICT))
 			return -EINVAL;
 		replica = gpe_replica_get(xfer, &view->m[at].addr);
 		if (!replica)
@@ -336,8 +375,11 @@ static int gpe_snap_replicas_get(struct gpe_group *grp, const u8 *p, u32 len)
 		replica->synced = w->flags & GPE_SNAP_SYNCED;
 		replica->receiving = w->flags & GPE_SNAP_RECEIVING;
 		replica->can_donate = w->flags & GPE_SNAP_CAN_DONATE;
+		replica->blocked = blocked;
 	}
-	return 2 + n * GPE_LEN(replica);
+	xfer->timeline = gpe_branch_decode(xfer->ancestors, p);
+	xfer->standalone = p[GPE_LEN(branch)];
+	return gpe_snap_replicas_len(n);
 }
 
 /* Parse and create one group. Return the bytes consumed or a negative errno. */
@@ -404,6 +446,25 @@ static int gpe_snap_entries(struct gpe_node *node, const u8 *p, u32 len, u32 n,
 	return off == len ? 0 : -EINVAL;
 }
 
+/* Parse @n absent donors. Return the bytes consumed or -EINVAL. */
+static int gpe_snap_absent_get(struct gpe_node *node, const u8 *p, u32 len,
+			       u32 n)
+{
+	struct gpe_absent *absent = &node->dir.absent;
+	const struct gpe_w_absent *w = (const void *)p;
+
+	if (n == GPE_SNAP_UNKNOWN)
+		return 0;
+	if (n > GPE_ABSENT_MAX || len < n * GPE_LEN(absent))
+		return -EINVAL;
+	absent->unknown = false;
+	for (absent->n = 0; absent->n < n; w++)
+		absent->donor[absent->n++] =
+			(struct gpe_absent_donor){ be32_to_cpu(w->node),
+						   be32_to_cpu(w->name_hash) };
+	return n * GPE_LEN(absent);
+}
+
 int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 {
 	const struct gpe_w_dir *w = (const void *)p;
@@ -414,7 +475,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	if (len < GPE_LEN(dir))
 		return -EINVAL;
 	next_grp_id = be64_to_cpu(w->next_grp_id);
-	n = be32_to_cpu(w->n_nodes);
+	n = be16_to_cpu(w->n_nodes);
 	if (n > GPE_NODES_MAX || len < GPE_LEN(dir) + n * GPE_LEN(node))
 		return -EINVAL;
 	/* The snapshot identifies nodes by their ranks in the closing epoch. */
@@ -432,9 +493,12 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 		     epoch_node->inc == node->ctx.inc))
 			return -EINVAL;
 	}
+	ret = gpe_snap_absent_get(node, p + off, len - off,
+				  be16_to_cpu(w->n_absent));
 	n = be32_to_cpu(w->n_groups);
-	if (n > GPE_CLUSTER_GROUPS_MAX)
+	if (ret < 0 || n > GPE_CLUSTER_GROUPS_MAX)
 		return -EINVAL;
+	off += ret;
 	for (; n; n--) {
 		ret = gpe_snap_group(node, p + off, len - off);
 		if (ret < 0)

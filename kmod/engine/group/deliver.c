@@ -154,8 +154,10 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 	msg->user_vid = st->visible_vid;
 	if (msg->flags & GPE_MSG_CLIENT)
 		gpe_deliver_set_client(st, msg);
-	if (msg->type == GPE_IT_DATA)
+	if (msg->type == GPE_IT_DATA) {
 		msg->position = ++st->position;
+		st->n_safe += msg->level == GPE_SAFE;
+	}
 	gpe_deliver_credit(ctx, st, msg, read);
 	if (read) {
 		gpe_msg_put(ctx, msg);

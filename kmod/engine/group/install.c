@@ -31,6 +31,8 @@
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/dispatch.h"
+#include "group/timeline.h"
+#include "group/xfer.h"
 
 /*
  * Return true if a view follows @st, and all messages of @st are delivered here
@@ -136,6 +138,8 @@ static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 		if (!gpe_group_deliver_rec(ctx, grp, &xfer_rec->rec))
 			return false;
 		list_del_init(&xfer_rec->rec.link);
+		if (gpe_is_bootstrap(xfer_rec->kind))
+			gpe_bootstrap_delivered(ctx, grp, xfer_rec);
 	}
 	return true;
 }
@@ -260,8 +264,11 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 			return true;
 		next = list_next_entry(st, list);
 		next->prev_done = true;
-		if (next->silent)
+		if (next->silent) {
 			next->position = st->position;
+			next->n_safe = st->n_safe;
+		}
+		gpe_stage_note_last(st);
 		gpe_work_add(ctx,
 			     gpe_participants(st->view) / GPE_WORK_ENTRIES);
 		gpe_stage_free(ctx, st);

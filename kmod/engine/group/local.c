@@ -7,6 +7,7 @@
 #include "wire/item.h"
 #include "group/grant.h"
 #include "group/table.h"
+#include "group/timeline.h"
 #include "group/unread.h"
 
 static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
@@ -127,10 +128,8 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (loc->state == GPE_LS_JOIN_SENT || loc->state == GPE_LS_JOIN_DUE) {
 		loc->state = GPE_LS_JOINED;
 		list_del_init(&loc->work);
-		if (loc->xfer_flags) {
-			loc->xfer_state = GPE_LX_REQ_DUE;
-			gpe_local_schedule(ctx, loc);
-		}
+		if (loc->xfer_flags)
+			gpe_local_request_state(ctx, loc);
 	}
 	loc->grp = grp;
 	loc->access = gpe_may(&grp->props.perm,
@@ -184,16 +183,27 @@ void gpe_local_reset_clients(struct gpe_group *grp)
 	}
 }
 
+void gpe_local_request_state(struct gpe_ctx *ctx, struct gpe_local *loc)
+{
+	if (loc->xfer_state > GPE_LX_REQ_SENT)
+		loc->req_flags |= GPE_REQ_RELEASE;
+	loc->xfer_state = GPE_LX_REQ_DUE;
+	if (loc->state == GPE_LS_JOINED)
+		gpe_local_schedule(ctx, loc);
+}
+
 void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 			  u16 reason)
 {
-	if (loc->grp != grp || !loc->xfer_flags)
+	u8 kind = GPE_XFER_KIND(reason);
+
+	if (loc->grp != grp || !loc->xfer_flags || kind == GPE_XFER_WAIT ||
+	    kind == GPE_XFER_CONFLICT)
 		return;
 	loc->xfer_vid = grp->latest->id;
-	if (GPE_XFER_KIND(reason) == GPE_XFER_INITIAL)
-		loc->xfer_state = GPE_LX_SYNCED;
-	else if (GPE_XFER_KIND(reason) == GPE_XFER_FROM_DONOR)
-		loc->xfer_state = GPE_LX_RECEIVING;
+	loc->req_flags = 0;
+	loc->xfer_state = gpe_is_bootstrap(kind) ? GPE_LX_SYNCED :
+						   GPE_LX_RECEIVING;
 }
 
 void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
@@ -205,11 +215,8 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
 		loc->xfer_state = GPE_LX_SYNCED;
 	if (reason == GPE_XFER_END_DISCARD &&
 	    loc->xfer_state >= GPE_LX_SYNCED) {
-		/*
-		 * The application keeps a state at least as recent as its last
-		 * transfer.
-		 */
-		loc->saved_pos = (struct gpe_position){ .vid = loc->xfer_vid };
+		gpe_version_freeze(loc);
+		loc->version->partial = true;
 		loc->xfer_state = GPE_LX_DISCARDED;
 		gpe_group_wake(ctx, grp);
 	}

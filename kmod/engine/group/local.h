@@ -4,6 +4,7 @@
 #define GPE_GROUP_LOCAL_H
 
 #include "gpe.h"
+#include "wire/item.h"
 
 struct gpe_group;
 struct gpe_ctx;
@@ -24,8 +25,6 @@ enum gpe_local_xfer_state {
 	GPE_LX_NONE, /* does not use state transfer, or has not joined yet */
 	GPE_LX_REQ_DUE, /* a state request is to be sent */
 	GPE_LX_REQ_SENT, /* the state request was sent in this epoch */
-	GPE_LX_LOST_DUE, /* a GPE_XFER_LOST report is to be sent */
-	GPE_LX_LOST_SENT, /* GPE_XFER_LOST was reported in this epoch */
 	GPE_LX_DISCARDED, /* the coordinator has allowed the member to discard its state */
 	GPE_LX_RECEIVING, /* a donor is assigned; transfer in progress */
 	GPE_LX_DONE_DUE, /* the completed transfer is to be reported */
@@ -73,20 +72,22 @@ struct gpe_local {
 	u32 limit; /* receive limit: unread bytes at which senders block */
 	u16 reason; /* leave reason; see GPE_REASON() */
 	bool client; /* a client rather than a member */
-	u64 bound_ns; /* time of bind */
 	u64 rejected_ns; /* first rejection of a reconnecting client, or 0 */
 	bool awaits_view; /* no view delivered since it joined or rejoined */
 	bool rejoining; /* its node rejoined the cluster, so it must too */
 	struct gpe_vid first_vid; /* view that added it (gpe_view.stamp) */
 	struct gpe_vid last_vid; /* view that removes it (gpe_view.stamp) */
-	u8 xfer_flags; /* GPE_XFER_RECEIVE, GPE_XFER_DONATE */
+	u8 xfer_flags; /* see gpe_ev_join.xfer_flags */
 	u8 xfer_state; /* enum gpe_local_xfer_state */
+	u8 req_flags; /* GPE_REQ_PASSIVE, GPE_REQ_RELEASE */
+	bool following; /* its state includes all that is delivered; see timeline.c */
 	u16 perm_serial; /* serial number of the last perm_req */
 	struct gpe_perm_req *perm_req; /* pending owner or mode request, or NULL */
-	struct gpe_vid xfer_vid; /* view of the last state transfer */
-	struct gpe_position saved_pos; /* see gpe_ev_join.saved_pos */
+	struct gpe_vid xfer_vid; /* view of its last transfer or bootstrap */
+	u8 hint[GPE_HINT_LEN];
 	int error; /* error to report in GPE_ACT_GONE */
 	char name[GPE_NAME_MAX + 1];
+	struct gpe_version version[]; /* one if @xfer_flags is set, else none */
 };
 
 /* Queue GPE_ACT_GONE for @loc, whatever its state. */
@@ -110,6 +111,8 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp, u16 reason);
 /* Remove the local clients of @grp, which has no members left, with -ECONNRESET. */
 void gpe_local_reset_clients(struct gpe_group *grp);
+/* Have the replica @loc send a state request, once it is not following. */
+void gpe_local_request_state(struct gpe_ctx *ctx, struct gpe_local *loc);
 /* Apply a GPE_OP_XFER or GPE_OP_XFER_END log entry, with its @reason, to @loc. */
 void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 			  u16 reason);

@@ -70,6 +70,7 @@ struct gpe_stage {
 	u64 closing_index; /* directory log index that ended the view, or 0 */
 	struct gpe_set opens; /* nodes known to have installed the view */
 	u64 position; /* number of multicasts delivered in the view */
+	u64 n_safe; /* number of safe messages among them */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
 	struct gpe_set vclock_dirty; /* ranks whose vclock changed since our last send */
 	u64 order_last; /* last order record for a message of this stage */

@@ -527,7 +527,7 @@ static int gpe_submit_do(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 		/* No view reports that a client has left, to end the query. */
 		if (client && ev->rpc == GPE_RPC_QUERY)
 			return -EOPNOTSUPP;
-	} else if (grp->props.state_pending || grp->evicted_dep) {
+	} else if (grp->state_pending || grp->evicted_dep) {
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
 	}
 	if (ev->level == GPE_LOSSY)

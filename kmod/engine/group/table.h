@@ -47,6 +47,7 @@ struct gpe_group {
 	struct gpe_group_credit credit;
 	struct gpe_unread *unread; /* NULL if it never had local members */
 	struct gpe_xfer_group *xfer; /* NULL without state transfer */
+	struct gpe_position last_msg; /* last multicast of its finished stages */
 	/* This epoch's view changes, whose flush markers later views need. */
 	struct gpe_marker_deps marker_deps;
 	u64 evicted_dep;
@@ -54,6 +55,8 @@ struct gpe_group {
 	u64 woken_ns; /* time when its senders were last woken */
 	bool wake_due;
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
+	/* Has donors, but none is synced or receiving: multicasts block. */
+	bool state_pending;
 	bool dead; /* has no members; freed after its last stage */
 	bool view_delivered; /* a view was delivered to local members */
 	bool suspended; /* local members were notified of the suspension */

@@ -82,9 +82,7 @@ static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    struct gpe_set region, bool new_epoch)
 {
 	if (view) {
-		if (grp->props.state_pending && !list_empty(&grp->blocked_link))
-			gpe_group_wake(ctx, grp);
-		gpe_xfer_view_change(grp, view);
+		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
 		view->prev = gpe_view_clients_only(view) ? grp->latest->prev :
 							   grp->latest->id;
 		gpe_group_set_view(ctx, grp, view);

@@ -22,7 +22,9 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "group/local.h"
 #include "group/table.h"
+#include "group/timeline.h"
 
 struct gpe_xfer_group *gpe_xfer_group_get(struct gpe_group *grp)
 {
@@ -104,32 +106,93 @@ struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *xfer,
 	return replica;
 }
 
-int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
-			 const struct gpe_log_entry *entry)
+void gpe_replicas_remove(struct gpe_group *grp, const struct gpe_member *m,
+			 u32 n)
 {
-	struct gpe_xfer_group *xfer = gpe_xfer_group_get(grp);
+	struct gpe_replica *replica;
+
+	for (; grp->xfer && n; n--, m++) {
+		replica = gpe_replica_find(grp->xfer, &m->addr);
+		if (!replica)
+			continue;
+		list_del(&replica->list);
+		rb_erase(&replica->rb, &grp->xfer->by_addr);
+		gpe_free(replica);
+	}
+}
+
+int gpe_xfer_prepare_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
+			   const struct gpe_log_entry *entry)
+{
+	struct gpe_replica *replica;
+	struct gpe_addr addr;
+	u32 i, k;
+
+	for (i = 0; i < entry->n; i++) {
+		const struct gpe_port_range *range = &entry->range[i];
+		bool donor = entry->op == GPE_OP_JOIN &&
+			     range->reason & GPE_JOIN_DONOR;
+
+		if ((!donor && (entry->op != GPE_OP_XFER || i % 2)) ||
+		    !gpe_port_range_addr(&ctx->ep, range, &addr))
+			continue;
+		if (!gpe_xfer_group_get(grp))
+			return -ENOMEM;
+		for (k = 0; k <= range->extra; k++, addr.port++) {
+			replica = gpe_replica_get(grp->xfer, &addr);
+			if (!replica)
+				return -ENOMEM;
+			replica->can_donate |= donor;
+		}
+	}
+	return 0;
+}
+
+/*
+ * Start the timeline of the bootstrap @entry. Replicas that do not donate may
+ * still be synced with the previous timeline, and must request the state again.
+ */
+static void gpe_bootstrap_apply(struct gpe_ctx *ctx, struct gpe_group *grp,
+				const struct gpe_log_entry *entry)
+{
+	struct gpe_xfer_group *xfer = grp->xfer;
+	struct gpe_replica *replica;
+	struct gpe_xfer_req *xreq;
+	struct gpe_local *loc;
+
+	xfer->timeline = gpe_branch_decode(xfer->ancestors, entry->ident);
+	xfer->standalone = GPE_XFER_FLAGS(entry->range[0].reason) &
+			   GPE_BOOTSTRAP_STANDALONE;
+	list_for_each_entry(replica, &xfer->replicas, list) {
+		replica->synced = false;
+		replica->receiving = false;
+		replica->blocked = 0;
+	}
+	list_for_each_entry(xreq, &xfer->reqs, list)
+		xreq->notified = 0;
+	list_for_each_entry(loc, &grp->locals, group_link)
+		if (loc->xfer_state >= GPE_LX_RECEIVING)
+			gpe_local_request_state(ctx, loc);
+}
+
+void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
+			  const struct gpe_log_entry *entry)
+{
 	u32 i, step = entry->op == GPE_OP_XFER ? 2 : 1;
 
-	if (!xfer)
-		return -ENOMEM;
 	for (i = 0; i < entry->n; i += step) {
 		const struct gpe_port_range *range = &entry->range[i];
-		struct gpe_replica *replica;
+		u8 kind = GPE_XFER_KIND(range->reason);
+		struct gpe_replica *replica = NULL;
 		struct gpe_addr addr;
 
-		/*
-		 * GPE_OP_XFER_END is not validated against the view, so it must
-		 * add no replica.
-		 */
-		if (!gpe_port_range_addr(&ctx->ep, range, &addr) ||
-		    (entry->op == GPE_OP_XFER_END &&
-		     !gpe_replica_find(xfer, &addr)))
-			continue;
-		replica = gpe_replica_get(xfer, &addr);
+		if (gpe_port_range_addr(&ctx->ep, range, &addr))
+			replica = gpe_replica_find(grp->xfer, &addr);
 		if (!replica)
-			return -ENOMEM;
+			continue;
 		if (entry->op == GPE_OP_XFER_END) {
-			replica->synced = !range->reason;
+			/* A bootstrap may have cancelled the transfer. */
+			replica->synced = !range->reason && replica->receiving;
 			replica->receiving = false;
 			if (replica->synced)
 				replica->tries = 0;
@@ -137,45 +200,86 @@ int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 					      GPE_XFER_END_DISCARD;
 			continue;
 		}
-		replica->can_donate = GPE_XFER_CAN_DONATE(range->reason);
-		replica->synced = GPE_XFER_KIND(range->reason) ==
-				  GPE_XFER_INITIAL;
-		replica->receiving = GPE_XFER_KIND(range->reason) ==
-				     GPE_XFER_FROM_DONOR;
-		/* Count once: an entry is applied again after an allocation failure. */
-		if (replica->token != get_unaligned_be64(entry->ident))
-			replica->tries += replica->receiving;
+		if (gpe_is_bootstrap(kind))
+			gpe_bootstrap_apply(ctx, grp, entry);
+		replica->synced = gpe_is_bootstrap(kind);
+		replica->receiving = kind == GPE_XFER_FROM_DONOR;
+		replica->blocked = replica->synced || replica->receiving ? 0 :
+									   kind;
+		replica->tries = replica->blocked ?
+					 0 :
+					 replica->tries + replica->receiving;
 		replica->discarded = false;
 		replica->assigned_ns = ctx->now;
-		replica->token = get_unaligned_be64(entry->ident);
+		replica->token =
+			get_unaligned_be64(entry->ident + GPE_HINT_LEN);
 		gpe_port_range_addr(&ctx->ep, range + 1, &replica->donor);
 	}
-	return 0;
 }
 
-void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view)
+void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
-	struct gpe_replica *replica;
-	u32 i;
+	const struct gpe_replica *replica;
+	bool was_pending = grp->state_pending, held = false;
 
-	/*
-	 * Multicasts wait (state_pending) until a view with unchanged
-	 * membership marks the choice of the group's initial state. Stop
-	 * waiting if the oldest member leaves, since there may then never be a
-	 * state.
-	 */
-	if (view->n_left ? gpe_addr_equal(&view->m[view->n].addr,
-					  &grp->latest->m[0].addr) :
-			   !view->n_joined && !gpe_view_clients_only(view))
-		grp->props.state_pending = false;
-	for (i = view->n; grp->xfer && i < view->n + view->n_left; i++) {
-		replica = gpe_replica_find(grp->xfer, &view->m[i].addr);
-		if (!replica)
-			continue;
-		list_del(&replica->list);
-		rb_erase(&replica->rb, &grp->xfer->by_addr);
-		gpe_free(replica);
+	grp->xfer->n_donors = 0;
+	list_for_each_entry(replica, &grp->xfer->replicas, list) {
+		grp->xfer->n_donors += replica->can_donate;
+		held |= replica->can_donate &&
+			(replica->synced || replica->receiving);
 	}
+	grp->state_pending = grp->xfer->n_donors && !held;
+	if (was_pending && !grp->state_pending &&
+	    !list_empty(&grp->blocked_link))
+		gpe_group_wake(ctx, grp);
+}
+
+/* Return true if @loc still has the version from which its group has resumed. */
+static bool gpe_local_can_resume(const struct gpe_local *loc)
+{
+	u64 id = loc->version->history[0].id;
+
+	return id && loc->grp->xfer->ancestors[0].id ==
+			     (loc->version->partial ? 0 : id);
+}
+
+void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
+			     struct gpe_xfer_rec *rec)
+{
+	struct gpe_local *loc;
+	bool accepted = false;
+
+	list_for_each_entry(loc, &grp->locals, group_link) {
+		bool chosen = loc->xfer_state == GPE_LX_SYNCED &&
+			      !gpe_vid_cmp(&loc->xfer_vid, &rec->vid);
+
+		if (!chosen && !loc->following)
+			continue;
+		gpe_version_freeze(loc);
+		if (chosen && (rec->kind == GPE_XFER_INITIAL ||
+			       gpe_local_can_resume(loc))) {
+			gpe_version_follow(loc, false);
+			accepted = true;
+		} else if (chosen || loc->xfer_state == GPE_LX_REQ_DUE) {
+			gpe_local_request_state(ctx, loc);
+			ctx->out->more = true;
+		}
+	}
+	if (!accepted) {
+		rec->recipient.port = 0;
+		rec->donor.port = 0;
+	}
+}
+
+static bool gpe_has_local_replica(const struct gpe_ctx *ctx,
+				  const struct gpe_group *grp)
+{
+	const struct gpe_replica *replica;
+
+	list_for_each_entry(replica, &grp->xfer->replicas, list)
+		if (replica->addr.node == ctx->cfg.id)
+			return true;
+	return false;
 }
 
 void gpe_xfer_recs_free(struct list_head *recs)
@@ -187,7 +291,8 @@ void gpe_xfer_recs_free(struct list_head *recs)
 	INIT_LIST_HEAD(recs);
 }
 
-int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
+int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
+			const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs)
 {
 	u32 i;
@@ -196,10 +301,13 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
 	for (i = 0; entry->op == GPE_OP_XFER && i < entry->n; i += 2) {
 		const struct gpe_port_range *recipient = &entry->range[i],
 					    *donor = recipient + 1;
+		u8 kind = GPE_XFER_KIND(recipient->reason);
 		struct gpe_xfer_rec *rec;
 
 		if (recipient->rank != ctx->ep.self &&
-		    donor->rank != ctx->ep.self)
+		    donor->rank != ctx->ep.self &&
+		    !(gpe_is_bootstrap(kind) &&
+		      gpe_has_local_replica(ctx, grp)))
 			continue;
 		rec = gpe_alloc(sizeof(*rec));
 		if (!rec) {
@@ -208,8 +316,12 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
 		}
 		rec->rec.type = GPE_REC_XFER;
 		rec->vid = *vid;
-		rec->kind = GPE_XFER_KIND(recipient->reason);
-		rec->token = get_unaligned_be64(entry->ident);
+		rec->kind = kind;
+		rec->forced = GPE_XFER_FLAGS(recipient->reason) &
+			      GPE_BOOTSTRAP_FORCED;
+		if (kind == GPE_XFER_FROM_DONOR)
+			memcpy(rec->hint, entry->ident, GPE_HINT_LEN);
+		rec->token = get_unaligned_be64(entry->ident + GPE_HINT_LEN);
 		/*
 		 * Cannot fail: gpe_view_for_xfer() set the ranks of an invalid
 		 * pair to GPE_NO_RANK, so the test above has skipped it.

@@ -4,15 +4,15 @@
 #define GPE_GROUP_XFER_H
 
 #include "gpe.h"
+#include "wire/item.h"
 
 struct gpe_group;
-struct gpe_log_entry;
 struct gpe_ctx;
 
 /*
- * A member that takes part in state transfer. @discarded is only for
- * diagnostics: it is not in the snapshot, so nodes that joined later do not
- * have it.
+ * A member that takes part in state transfer: a donor from its join on, any
+ * other from its first state event. @discarded is only for diagnostics: it is
+ * not in the snapshot, so nodes that joined later do not have it.
  */
 struct gpe_replica {
 	struct list_head list; /* on gpe_xfer_group.replicas, by first request */
@@ -25,8 +25,10 @@ struct gpe_replica {
 	bool discarded; /* gave up its state as a slow consumer; no new transfer yet */
 	bool receiving; /* a transfer from donor is in progress */
 	bool can_donate; /* may act as a donor once synced */
+	u8 blocked; /* 0, GPE_XFER_WAIT or GPE_XFER_CONFLICT, as last logged */
 	u32 tries; /* donors assigned since it joined or was last synced */
-	u32 n_recipients; /* coordinator's scratch: transfers that it is serving */
+	/* Coordinator's scratch: transfers that it serves, by their can_donate. */
+	u32 n_recipients[2];
 };
 
 /* On the coordinator: the state request of a member that is waiting for a donor. */
@@ -35,21 +37,27 @@ struct gpe_xfer_req {
 	u32 port; /* the member's port on node rank */
 	u8 rank;
 	bool can_donate; /* may act as a donor once synced */
-	bool wait_notified; /* GPE_XFER_WAIT was logged: no replica can donate */
+	u8 flags; /* GPE_REQ_* */
+	u8 notified; /* 0, or the GPE_XFER_WAIT or GPE_XFER_CONFLICT logged last */
 	bool queued; /* counted in GPE_CNT_STATE_QUEUED: all donors busy */
-	u64 request_ns; /* arrival time */
 	u64 retry_ns; /* end of the backoff after failed transfers */
-	struct gpe_position saved_pos; /* see gpe_ev_join.saved_pos */
+	u8 hint[GPE_HINT_LEN];
+	struct gpe_version version;
 };
 
-/* State transfer in one group; allocated when a member first requests the state. */
+/* State transfer in one group; allocated for its first replica. */
 struct gpe_xfer_group {
 	struct gpe_group *grp;
 	struct list_head replicas; /* replicated: the same on all nodes */
 	struct rb_root by_addr; /* the replicas, sorted by address */
 	struct list_head reqs; /* coordinator: struct gpe_xfer_req */
-	struct list_head pending_link; /* on gpe_node.xfer_reqs while it has reqs */
+	struct list_head pending_link; /* on gpe_dir_state.xfer_reqs */
 	u32 next_donor; /* round-robin cursor */
+	u32 n_donors; /* see gpe_xfer_update() */
+	/* Replicated: the current timeline, and its ancestors, newest first. */
+	u64 timeline;
+	struct gpe_timeline ancestors[GPE_ANCESTORS];
+	bool standalone; /* see gpe_version.standalone */
 };
 
 /* Return @grp->xfer, allocating it if necessary. NULL if out of memory. */
@@ -62,17 +70,30 @@ struct gpe_replica *gpe_replica_find(const struct gpe_xfer_group *xfer,
 /* Find or create the replica with address @addr. NULL if out of memory. */
 struct gpe_replica *gpe_replica_get(struct gpe_xfer_group *xfer,
 				    const struct gpe_addr *addr);
-/* Update the replicas from a state transfer entry; idempotent. Return 0 or -ENOMEM. */
-int gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
-			 const struct gpe_log_entry *entry);
-/* Remove the replicas that leave in the next @view, and update props.state_pending. */
-void gpe_xfer_view_change(struct gpe_group *grp, const struct gpe_view *view);
+/* Remove the replicas among the @n members at @m. */
+void gpe_replicas_remove(struct gpe_group *grp, const struct gpe_member *m,
+			 u32 n);
+/* Create the replicas that the validated @entry needs. Return 0 or -ENOMEM. */
+int gpe_xfer_prepare_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
+			   const struct gpe_log_entry *entry);
+/* Update the replicas from the prepared @entry. */
+void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
+			  const struct gpe_log_entry *entry);
+/* Recompute @grp->state_pending and the number of donors. */
+void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp);
+/*
+ * Update the local replicas at the delivery of the bootstrap record @rec. If
+ * the chosen member no longer has the chosen version, readdress @rec to nobody.
+ */
+void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
+			     struct gpe_xfer_rec *rec);
 /*
  * Allocate a record for each transfer in @entry with a local donor or
- * recipient, for delivery after view @vid. Return 0, or -ENOMEM with @recs
- * empty.
+ * recipient, or for a bootstrap if @grp has a local replica, for delivery after
+ * view @vid. Return 0, or -ENOMEM with @recs empty.
  */
-int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_log_entry *entry,
+int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
+			const struct gpe_log_entry *entry,
 			const struct gpe_vid *vid, struct list_head *recs);
 void gpe_xfer_recs_free(struct list_head *recs);
 

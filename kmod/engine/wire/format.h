@@ -193,7 +193,7 @@ struct gpe_w_open {
 struct gpe_w_props {
 	u8 order;
 	u8 orders;
-	u8 flags;		/* 1: resync, 2: state_pending */
+	u8 flags;		/* 1: resync */
 	u8 max_recipients;
 	__be32 state_bytes;
 	__be32 msg_max;
@@ -213,12 +213,35 @@ struct gpe_w_ident {
 
 struct gpe_w_position {
 	struct gpe_w_vid vid;
-	__be64 position;
+	__be64 n_safe;
+} __packed;
+
+struct gpe_w_timeline {
+	__be64 id;
+	struct gpe_w_position end;
+} __packed;
+
+/* A timeline and its ancestors, in a bootstrap entry or a snapshot. */
+struct gpe_w_branch {
+	__be64 id;
+	struct gpe_w_timeline ancestors[GPE_ANCESTORS];
+} __packed;
+
+/* Directory request for GPE_OP_XFER. */
+struct gpe_w_xfer_request {
+	u8 op;
+	u8 flags;		/* GPE_REQ_* */
+	__be32 port;
+	__be64 grp_id;
+	u8 hint[GPE_HINT_LEN];
+	__be16 n_msgs;
+	struct gpe_w_position changed;
+	struct gpe_w_timeline history[GPE_ANCESTORS];
 } __packed;
 
 /*
- * Directory request. Followed by struct gpe_w_position (GPE_OP_XFER) or a uid
- * (GPE_OP_PERM), the group name, an identity, and the supplementary gids.
+ * Any other directory request. Followed by a uid (GPE_OP_PERM), the group name,
+ * an identity, and the supplementary gids.
  */
 struct gpe_w_request {
 	u8 op;

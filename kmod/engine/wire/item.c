@@ -12,7 +12,8 @@ static_assert(GPE_LOG_HEAD + GPE_PROPS_LEN + GPE_NAME_MAX + GPE_PORT_RANGE_LEN +
 		      GPE_IDENT_LEN <=
 	      GPE_INLINE_MAX);
 static_assert(sizeof(struct gpe_log_entry) <= GPE_CELL_SIZE);
-static_assert(GPE_REQ_FIXED + GPE_REQ_POSITION + GPE_NAME_MAX <=
+static_assert(GPE_LEN(xfer_request) <= GPE_INLINE_MAX);
+static_assert(GPE_LOG_HEAD + 2 * GPE_PORT_RANGE_LEN + GPE_LEN(branch) <=
 	      GPE_INLINE_MAX);
 static_assert(GPE_REQ_FIXED + GPE_NAME_MAX + GPE_IDENT_LEN +
 		      4 * GPE_CRED_GROUPS_MAX <=
@@ -49,7 +50,7 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
 	w->order = props->order;
 	w->orders = props->orders;
-	w->flags = props->resync | props->state_pending << 1;
+	w->flags = props->resync;
 	w->max_recipients = props->max_recipients;
 	w->state_bytes = cpu_to_be32(props->state_bytes);
 	w->msg_max = cpu_to_be32(props->msg_max);
@@ -65,7 +66,6 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->order = w->order;
 	props->orders = w->orders;
 	props->resync = w->flags & 1;
-	props->state_pending = w->flags & 2;
 	props->max_recipients = w->max_recipients;
 	props->state_bytes = be32_to_cpu(w->state_bytes);
 	props->msg_max = be32_to_cpu(w->msg_max);
@@ -75,12 +75,91 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->slow_ms = be32_to_cpu(w->slow_ms);
 }
 
+static struct gpe_w_position gpe_position_to_wire(struct gpe_position pos)
+{
+	return (struct gpe_w_position){ gpe_vid_to_wire(pos.vid),
+					cpu_to_be64(pos.n_safe) };
+}
+
+static struct gpe_position gpe_position_from_wire(struct gpe_w_position w)
+{
+	return (struct gpe_position){ gpe_vid_from_wire(w.vid),
+				      be64_to_cpu(w.n_safe) };
+}
+
+static void gpe_history_encode(struct gpe_w_timeline *w,
+			       const struct gpe_timeline *history)
+{
+	u32 i;
+
+	for (i = 0; i < GPE_ANCESTORS; i++) {
+		w[i].id = cpu_to_be64(history[i].id);
+		w[i].end = gpe_position_to_wire(history[i].end);
+	}
+}
+
+static void gpe_history_decode(struct gpe_timeline *history,
+			       const struct gpe_w_timeline *w)
+{
+	u32 i;
+
+	for (i = 0; i < GPE_ANCESTORS; i++) {
+		history[i].id = be64_to_cpu(w[i].id);
+		history[i].end = gpe_position_from_wire(w[i].end);
+	}
+}
+
+u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors)
+{
+	struct gpe_w_branch *w = memset(p, 0, sizeof(*w));
+
+	w->id = cpu_to_be64(id);
+	if (ancestors)
+		gpe_history_encode(w->ancestors, ancestors);
+	return sizeof(*w);
+}
+
+u64 gpe_branch_decode(struct gpe_timeline *ancestors, const u8 *p)
+{
+	const struct gpe_w_branch *w = (const void *)p;
+
+	gpe_history_decode(ancestors, w->ancestors);
+	return be64_to_cpu(w->id);
+}
+
+static u8 gpe_xfer_request_encode(const struct gpe_request *req,
+				  struct gpe_w_xfer_request *w)
+{
+	w->op = req->op;
+	w->flags = req->reason | req->version.standalone * GPE_REQ_STANDALONE |
+		   req->version.partial * GPE_REQ_PARTIAL;
+	w->port = cpu_to_be32(req->port);
+	w->grp_id = cpu_to_be64(req->grp_id);
+	memcpy(w->hint, req->hint, sizeof(w->hint));
+	w->n_msgs = cpu_to_be16(req->version.n_msgs);
+	w->changed = gpe_position_to_wire(req->version.changed);
+	gpe_history_encode(w->history, req->version.history);
+	return sizeof(*w);
+}
+
+static void gpe_xfer_request_decode(struct gpe_request *req,
+				    const struct gpe_w_xfer_request *w)
+{
+	req->reason = w->flags & (GPE_REQ_STANDALONE - 1);
+	req->port = be32_to_cpu(w->port);
+	req->grp_id = be64_to_cpu(w->grp_id);
+	memcpy(req->hint, w->hint, sizeof(w->hint));
+	req->version.standalone = w->flags & GPE_REQ_STANDALONE;
+	req->version.partial = w->flags & GPE_REQ_PARTIAL;
+	req->version.n_msgs = be16_to_cpu(w->n_msgs);
+	req->version.changed = gpe_position_from_wire(w->changed);
+	gpe_history_decode(req->version.history, w->history);
+}
+
 /* Return the offset of the group name in a request for @op. */
 static u32 gpe_req_name(u8 op)
 {
-	return GPE_REQ_FIXED + (op == GPE_OP_XFER ? GPE_REQ_POSITION :
-				op == GPE_OP_PERM ? GPE_REQ_UID :
-						    0);
+	return GPE_REQ_FIXED + (op == GPE_OP_PERM ? GPE_REQ_UID : 0);
 }
 
 /* Return the length of the identity in a request. */
@@ -98,9 +177,12 @@ static bool gpe_req_cred(u8 op)
 u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 {
 	struct gpe_w_request *w = (void *)p;
-	u32 name_len = strlen(req->name), at = gpe_req_name(req->op), i;
-	u32 ident_len = *req->ident ? 1 + *req->ident : 0;
+	u32 name_len, ident_len, at = gpe_req_name(req->op), i;
 
+	if (req->op == GPE_OP_XFER)
+		return gpe_xfer_request_encode(req, (void *)p);
+	name_len = strlen(req->name);
+	ident_len = *req->ident ? 1 + *req->ident : 0;
 	w->op = req->op;
 	w->name_len = name_len;
 	w->reason = cpu_to_be16(req->reason | ident_len << 8);
@@ -108,12 +190,6 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	gpe_props_encode(&req->props, &w->props);
 	w->cred_flags = req->cred.privileged | req->cred.truncated << 1;
 	w->n_groups = req->cred.n_groups;
-	if (req->op == GPE_OP_XFER) {
-		struct gpe_w_position *pos = (void *)(w + 1);
-
-		pos->vid = gpe_vid_to_wire(req->saved_pos.vid);
-		pos->position = cpu_to_be64(req->saved_pos.position);
-	}
 	if (req->op == GPE_OP_PERM)
 		put_unaligned_be32(req->uid, p + GPE_REQ_FIXED);
 	memcpy(p + at, req->name, name_len);
@@ -128,12 +204,16 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 void gpe_request_decode(struct gpe_request *req, const u8 *p)
 {
 	const struct gpe_w_request *w = (const void *)p;
-	const u8 *groups =
-		p + gpe_req_name(w->op) + w->name_len + gpe_req_ident(w);
+	const u8 *groups;
 	u32 i;
 
 	memset(req, 0, sizeof(*req));
 	req->op = w->op;
+	if (req->op == GPE_OP_XFER) {
+		gpe_xfer_request_decode(req, (const void *)p);
+		return;
+	}
+	groups = p + gpe_req_name(w->op) + w->name_len + gpe_req_ident(w);
 	req->reason = be16_to_cpu(w->reason) - (gpe_req_ident(w) << 8);
 	req->port = be32_to_cpu(w->port);
 	gpe_props_decode(&req->props, &w->props);
@@ -142,12 +222,6 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 	req->cred.n_groups = w->n_groups;
 	for (i = 0; i < req->cred.n_groups; i++)
 		req->cred.groups[i] = get_unaligned_be32(groups + 4 * i);
-	if (req->op == GPE_OP_XFER) {
-		const struct gpe_w_position *pos = (const void *)(w + 1);
-
-		req->saved_pos.vid = gpe_vid_from_wire(pos->vid);
-		req->saved_pos.position = be64_to_cpu(pos->position);
-	}
 	if (req->op == GPE_OP_PERM)
 		req->uid = get_unaligned_be32(p + GPE_REQ_FIXED);
 	memcpy(req->name, p + gpe_req_name(req->op), w->name_len);
@@ -208,7 +282,7 @@ bool gpe_name_ok(const u8 *p, u32 len)
 bool gpe_props_ok(const struct gpe_w_props *w)
 {
 	return w->order <= GPE_LOSSY && w->orders <= GPE_LEVELS &&
-	       w->flags <= 3 && w->max_recipients <= GPE_RECIPIENTS_MAX &&
+	       w->flags <= 1 && w->max_recipients <= GPE_RECIPIENTS_MAX &&
 	       be32_to_cpu(w->msg_max) <= GPE_MSG_MAX &&
 	       !(be16_to_cpu(w->mode) & ~GPE_MODES);
 }
@@ -222,12 +296,12 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 {
 	u8 signal = GPE_REASON_SIGNAL(reason);
 
+	if (op == GPE_OP_JOIN)
+		reason &= ~GPE_JOIN_DONOR;
 	if (gpe_op_enters(op))
 		return !reason || reason == GPE_REASON_MERGED;
 	if (op == GPE_OP_XFER_END)
 		return reason <= GPE_XFER_END_DISCARD;
-	if (op == GPE_OP_XFER)
-		return reason <= 1;
 	if (op == GPE_OP_PERM)
 		return GPE_PERM_MASK(reason);
 	if (op != GPE_OP_LEAVE)
@@ -238,22 +312,32 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 	       reason == GPE_REASON_EXIT;
 }
 
-/* Return true if @p is GPE_OP_ROLLCALL followed by zero bytes only. */
-static bool gpe_is_rollcall(const u8 *p, u32 len)
+/*
+ * Return true if the @len bytes at @p are GPE_OP_BARRIER followed by zeros,
+ * except that the byte at offset @at may be as high as @max.
+ */
+static bool gpe_is_barrier(const u8 *p, u32 len, u32 at, u8 max)
 {
 	while (--len)
-		if (p[len])
+		if (p[len] > (len == at ? max : 0))
 			return false;
-	return *p == GPE_OP_ROLLCALL;
+	return *p == GPE_OP_BARRIER;
 }
 
 static bool gpe_request_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_request *w = (const void *)p;
+	const struct gpe_w_xfer_request *xfer = (const void *)p;
 	u32 ident, groups, at;
 
 	if (len <= GPE_REQ_FIXED)
-		return len == GPE_REQ_FIXED && gpe_is_rollcall(p, len);
+		return len == GPE_REQ_FIXED &&
+		       gpe_is_barrier(
+			       p, len,
+			       offsetof(struct gpe_w_request, reason) + 1, 1);
+	if (w->op == GPE_OP_XFER)
+		return len == sizeof(*xfer) && xfer->port &&
+		       xfer->flags < 2 * GPE_REQ_PARTIAL;
 	groups = w->n_groups;
 	if (w->cred_flags > 3 || groups > GPE_CRED_GROUPS_MAX ||
 	    (!gpe_req_cred(w->op) && (w->cred_flags || groups)))
@@ -365,15 +449,19 @@ static bool gpe_idents_ok(const u8 *p, u32 len, u8 ref)
 }
 
 /* Validate port range @i of a log entry, except for its rank and port. */
-static bool gpe_port_range_ok(u8 op, u32 i, u8 extra, u16 reason)
+static bool gpe_port_range_ok(const struct gpe_w_log *w, u32 i, u8 extra,
+			      u16 reason)
 {
-	u8 kind = GPE_XFER_KIND(reason);
-
-	if (op != GPE_OP_XFER)
-		return gpe_reason_ok(op, reason);
+	if (w->op != GPE_OP_XFER)
+		return gpe_reason_ok(w->op, reason);
 	if (extra || i % 2)
 		return !extra && !reason;
-	return kind && kind < GPE_XFER_N && reason < GPE_XFER_REASON(0, 2);
+	if (w->ident_len == GPE_LEN(branch))
+		return w->n == 2 && gpe_is_bootstrap(GPE_XFER_KIND(reason)) &&
+		       GPE_XFER_FLAGS(reason) < 2 * GPE_BOOTSTRAP_STANDALONE;
+	return w->ident_len == GPE_XFER_IDENT_LEN &&
+	       (reason == GPE_XFER_FROM_DONOR || reason == GPE_XFER_WAIT ||
+		reason == GPE_XFER_CONFLICT);
 }
 
 static bool gpe_op_ok(const struct gpe_w_log *w)
@@ -387,8 +475,7 @@ static bool gpe_op_ok(const struct gpe_w_log *w)
 	case GPE_OP_XFER_END:
 		return !w->name_len && !w->ident_len;
 	case GPE_OP_XFER:
-		return !w->name_len && w->ident_len == GPE_TOKEN_LEN &&
-		       !(w->n % 2);
+		return !w->name_len && !(w->n % 2);
 	case GPE_OP_PERM:
 		return w->name_len && w->n == 1 && !w->ident_len;
 	}
@@ -401,8 +488,9 @@ bool gpe_log_check(const u8 *p, u32 len)
 	u32 at = GPE_LOG_HEAD, i;
 
 	if (len == GPE_LOG_HEAD)
-		return gpe_is_rollcall(p, offsetof(struct gpe_w_log, index)) &&
-		       !w->grp_id;
+		return gpe_is_barrier(p, offsetof(struct gpe_w_log, index), 0,
+				      0) &&
+		       be64_to_cpu(w->grp_id) <= GPE_BARRIER_FORCED;
 	if (len < GPE_LOG_HEAD || len > GPE_INLINE_MAX || !w->n ||
 	    w->n > GPE_PORT_RANGES_MAX)
 		return false;
@@ -430,7 +518,7 @@ bool gpe_log_check(const u8 *p, u32 len)
 				return false;
 			reason = GPE_REASON(reason);
 		}
-		if (!gpe_port_range_ok(w->op, i, range->extra, reason))
+		if (!gpe_port_range_ok(w, i, range->extra, reason))
 			return false;
 	}
 	return true;

@@ -18,17 +18,59 @@ enum { GPE_CREDIT_UPDATE, GPE_CREDIT_REQUEST, GPE_CREDIT_HELD };
 #define GPE_IDENT_FIXED	(GPE_LEN(ident) - 1)
 #define GPE_IDENT_LEN	(1 + GPE_IDENT_FIXED + GPE_LABEL_MAX)
 
+/*
+ * A point in the deliveries of a group: after @n_safe safe messages of view @vid.
+ * Only safe messages are delivered in the same order by partitioned members.
+ */
+struct gpe_position {
+	struct gpe_vid vid;
+	u64 n_safe;
+};
+
+/* A timeline up to position @end; see group/timeline.c. @id 0: none. */
+struct gpe_timeline {
+	u64 id;
+	struct gpe_position end;
+};
+
+/**
+ * struct gpe_version - what the state of a replica contains; all 0: no state
+ * @history: its timeline, up to its position; then that timeline's ancestors
+ * @changed: position at which it last changed; 0 if not since it was founded
+ * @n_msgs: multicasts of any order in its last view, modulo 2^16; breaks ties
+ * @standalone: founded on a node without a cluster, and never resumed in one
+ * @partial: delivered messages were dropped unread, so the positions are only
+ *	upper bounds
+ */
+struct gpe_version {
+	struct gpe_timeline history[GPE_ANCESTORS];
+	struct gpe_position changed;
+	u16 n_msgs;
+	bool standalone;
+	bool partial;
+};
+
+/* Flags of a state request. The last two exist only on the wire. */
+enum {
+	GPE_REQ_PASSIVE = 1, /* the application is not ready for a state event */
+	GPE_REQ_RELEASE = 2, /* the directory may list it as synced or receiving */
+	GPE_REQ_FORCE = GPE_XFER_FORCE,
+	GPE_REQ_EXISTING = GPE_XFER_EXISTING,
+	GPE_REQ_STANDALONE = 0x10,
+	GPE_REQ_PARTIAL = 0x20,
+};
+
 /**
  * struct gpe_request - a member's request to change the directory
  * @op: enum gpe_dir_op
- * @reason: see GPE_REASON(). Join, connect: 0 or GPE_REASON_MERGED.
- *	GPE_OP_XFER: 1 if the member can be a donor later. GPE_OP_PERM: see
- *	GPE_PERM_REASON()
+ * @reason: see GPE_REASON(). Join, connect: 0 or GPE_REASON_MERGED, and
+ *	for a join GPE_JOIN_DONOR. GPE_OP_XFER: GPE_REQ_*. GPE_OP_PERM: see
+ *	GPE_PERM_REASON(). GPE_OP_BARRIER: 0 for a report, 1 to forget
  * @port: the member, on the node that sends the request
  * @props: join, connect: requested properties. GPE_OP_PERM: owner and mode
  * @cred: join, connect, GPE_OP_PERM: credentials of the process
  * @uid: GPE_OP_PERM: uid of that process
- * @saved_pos: GPE_OP_XFER: position of the member's saved state
+ * @grp_id, @hint, @version: GPE_OP_XFER, instead of all other fields below @port
  * @name: the group
  * @ident: join, connect: the process, encoded by gpe_ident_encode()
  */
@@ -36,19 +78,26 @@ struct gpe_request {
 	u8 op;
 	u16 reason;
 	u32 port;
-	struct gpe_props props;
-	struct gpe_cred cred;
-	u32 uid;
-	struct gpe_position saved_pos;
-	char name[GPE_NAME_MAX + 1];
-	u8 ident[GPE_IDENT_LEN];
+	union {
+		struct {
+			struct gpe_props props;
+			struct gpe_cred cred;
+			u32 uid;
+			char name[GPE_NAME_MAX + 1];
+			u8 ident[GPE_IDENT_LEN];
+		};
+		struct {
+			u64 grp_id;
+			u8 hint[GPE_HINT_LEN];
+			struct gpe_version version;
+		};
+	};
 };
 
 #define GPE_PROPS_LEN	GPE_LEN(props)
 
-/* Fixed size of a request, and the additions of GPE_OP_XFER and GPE_OP_PERM. */
+/* Fixed size of a request, and the addition of GPE_OP_PERM. */
 #define GPE_REQ_FIXED	GPE_LEN(request)
-#define GPE_REQ_POSITION GPE_LEN(position)
 #define GPE_REQ_UID	4
 #define GPE_REJECT_LEN GPE_LEN(reject)
 
@@ -59,8 +108,18 @@ enum gpe_dir_op {
 	GPE_OP_XFER,		/* state transfers start */
 	GPE_OP_XFER_END,	/* state transfer done, or state lost */
 	GPE_OP_PERM,		/* change of owner or mode */
-	GPE_OP_ROLLCALL, /* coordinator polls all nodes, or their reply */
+	GPE_OP_BARRIER,		/* the donors of the nodes have joined */
 };
+
+/* Results of GPE_OP_BARRIER: for which absent donors bootstraps still wait. */
+enum {
+	GPE_BARRIER_PARTIAL,	/* those of the nodes outside the epoch */
+	GPE_BARRIER_COMPLETE,	/* none: all expected votes are present */
+	GPE_BARRIER_FORCED,	/* none: the administrator has given them up */
+};
+
+/* Flag in the reason of a join: the member may write, and donates the state. */
+#define GPE_JOIN_DONOR	0x80
 
 /* Reason codes of GPE_OP_XFER_END: the member has, lacks or discards the state. */
 enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
@@ -80,8 +139,10 @@ static inline bool gpe_op_enters(u8 op)
 #define GPE_PORT_RANGES_MAX \
 	((GPE_INLINE_MAX - GPE_LOG_HEAD) / GPE_PORT_RANGE_LEN)
 
-/* Length of gpe_log_entry.ident in GPE_OP_XFER, see gpe_xfer_rec.token. */
+/* Length of gpe_xfer_rec.token. */
 #define GPE_TOKEN_LEN	8
+/* Length of gpe_log_entry.ident in GPE_OP_XFER, except in a bootstrap. */
+#define GPE_XFER_IDENT_LEN (GPE_HINT_LEN + GPE_TOKEN_LEN)
 
 /* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_* and a serial number. */
 #define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 3))
@@ -92,11 +153,13 @@ static inline bool gpe_op_enters(u8 op)
 
 /*
  * gpe_port_range.reason of a recipient in GPE_OP_XFER: enum gpe_xfer_kind, and
- * whether the recipient can itself donate.
+ * for a bootstrap the following flags.
  */
-#define GPE_XFER_REASON(kind, donor) ((kind) | (donor) << 8)
+#define GPE_XFER_REASON(kind, flags) ((kind) | (flags) << 8)
 #define GPE_XFER_KIND(reason) ((reason) & 0xff)
-#define GPE_XFER_CAN_DONATE(reason) (!!((reason) >> 8))
+#define GPE_XFER_FLAGS(reason) ((reason) >> 8)
+#define GPE_BOOTSTRAP_FORCED	 1 /* see gpe_xfer_rec.forced */
+#define GPE_BOOTSTRAP_STANDALONE 2 /* see gpe_version.standalone */
 
 /**
  * struct gpe_port_range - members on one node with consecutive ports
@@ -120,14 +183,14 @@ struct gpe_port_range {
  * @n: number of port ranges
  * @members: number of members in those ranges
  * @index: log index
- * @grp_id: the group
+ * @grp_id: the group; GPE_OP_BARRIER: a GPE_BARRIER_* value
  * @props: properties of a new group; GPE_OP_PERM: owner and mode
  * @name: group name for a new group and for GPE_OP_PERM, else empty
  * @range: the members. GPE_OP_XFER: pairs of recipient and donor; without a
  *	donor the recipient is repeated
  * @ident_len: bytes in @ident
- * @ident: join, connect: concatenated identities. GPE_OP_XFER:
- *	gpe_xfer_rec.token
+ * @ident: join, connect: concatenated identities. GPE_OP_XFER: the hint of all
+ *	recipients and gpe_xfer_rec.token, or for a bootstrap struct gpe_w_branch
  */
 struct gpe_log_entry {
 	u8 op;
@@ -172,6 +235,10 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p);
 void gpe_request_decode(struct gpe_request *req, const u8 *p);
 u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p);
 void gpe_log_decode(struct gpe_log_entry *log, const u8 *p);
+/* Encode timeline @id and its GPE_ANCESTORS @ancestors, which may be NULL. */
+u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors);
+/* Decode struct gpe_w_branch, in which any value is valid. Return the id. */
+u64 gpe_branch_decode(struct gpe_timeline *ancestors, const u8 *p);
 /* Get the first member of @range; return false if its rank is not in @ep. */
 bool gpe_port_range_addr(const struct gpe_epoch *ep,
 			 const struct gpe_port_range *range,

@@ -414,38 +414,6 @@ TEST_F(xfer, one_of_two_slow_consumers_keeps_the_state)
 	EXPECT_EQ(1, !status(self->a).queued + !status(self->b).queued);
 }
 
-/*
- * The kernel's negative reply for a member without state is retried until it
- * has credit.
- */
-TEST_F(xfer, decline_is_retried_when_credit_returns)
-{
-	struct {
-		struct cmsghdr head;
-		struct group_query query;
-	} ctl = { { sizeof(ctl), SOL_GROUP, GROUP_CMSG_QUERY }, { .id = 1 } };
-	struct msghdr msg = { .msg_control = &ctl,
-			      .msg_controllen = sizeof(ctl) };
-
-	state.flags = GROUP_XFER_RECEIVE;
-	self->a = xfer_member(1);
-	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
-	self->b = xfer_member(variant->node);
-	ASSERT_EQ(GROUP_STATE_WAIT, next_state(self->b));
-	set_int(self->a, GROUP_LOOPBACK, 0);
-	flood(self->b, -1, 32 * MIB, 200);
-	do {
-		poll(NULL, 0, 200);
-	} while (fill(self->b, 0));
-	ASSERT_EQ(0, sendmsg(self->a, &msg, 0));
-	poll(NULL, 0, 200);
-	do {
-		ASSERT_TRUE(wait_for(self->a, POLLIN));
-		msg.msg_controllen = sizeof(ctl);
-	} while (!recvmsg(self->a, &msg, 0) && !msg.msg_controllen);
-	EXPECT_EQ(GROUP_CMSG_REPLY, ctl.head.cmsg_type);
-}
-
 /* ---- transfers between nodes only ---- */
 
 FIXTURE(tcp) { int a, b, to, from; };

@@ -384,7 +384,7 @@ static void request_state(int fd)
 	MUST(!setsockopt(fd, SOL_GROUP, GROUP_STATE, &st, sizeof(st)));
 }
 
-/* There is no donor, so all members except one wait for the state. */
+/* There is no donor, so all members wait for the state. */
 static void state(int n)
 {
 	join_members(n, request_state);

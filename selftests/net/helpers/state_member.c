@@ -138,9 +138,13 @@ static void handle_event(const struct group_event *ev)
 		donate();
 	else if (ev->state == GROUP_STATE_RECIPIENT)
 		receive_state();
+	else if (ev->state == GROUP_STATE_NONE)
+		printf("initialized\n");
+	else if (ev->state == GROUP_STATE_KEEP)
+		printf("resumed\n");
 	else
-		printf(ev->state == GROUP_STATE_NONE ? "initialized\n" :
-						       "waiting\n");
+		printf(ev->state == GROUP_STATE_WAIT ? "waiting\n" :
+						       "conflict\n");
 }
 
 static void join(const char *name)

@@ -167,6 +167,12 @@ def faults_are_dumped():
     has(fault, 'fault-get', 'dump', node=2, type='lost', reason='goodbye')
 
 
+def absent_nodes_are_forgotten():
+    assert do('node-get')['quorate']
+    do('node-forget')
+    until(lambda: not do('node-get')['awaits-donors'])
+
+
 def configuration_is_deleted():
     do('peer-del', {'addr': address('fd00::2'), 'port': 7019})
     do('bearer-del', {'addr': address('10.0.0.1')})
@@ -181,7 +187,8 @@ def main():
     tests = [node_is_configured, limits_of_the_spec_are_enforced, bearers_are_dumped,
              peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
              notifications_are_received, rejected_senders_are_dumped, faults_are_dumped,
-             configuration_is_deleted, all_operations_of_the_spec_were_used]
+             absent_nodes_are_forgotten, configuration_is_deleted,
+             all_operations_of_the_spec_were_used]
     failed = False
     shell('''ip netns add other
              ip link add eth0 type veth peer name eth0 netns other

@@ -24,7 +24,7 @@
 
 static void note_flap(struct sim_node *n, u32 id)
 {
-	u32 i = id - 1;
+	u32 i = sim_index(id);
 	u64 ns;
 
 	if (n->n_left[i] < 8)
@@ -116,7 +116,7 @@ static void check_quotas(const struct sim_node *n,
 	struct gpe_group_info grp = { 0 };
 	u32 members = 0;
 
-	if (!info->n_nodes || info->nodes[0].id != n->index + 1)
+	if (!info->n_nodes || info->nodes[0].id != info->cfg.id)
 		return;
 	while (!gpe_group_next(n->host.engine, grp.grp_id, &grp))
 		members += grp.view->n + grp.view->n_clients;
@@ -225,7 +225,7 @@ void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 	if (info->epoch == n->last_epoch)
 		return;
 	for (i = 0; i < n->last_n; i++)
-		if (n->last_nodes[i].id != n->index + 1 &&
+		if (n->last_nodes[i].id != info->cfg.id &&
 		    !still_in(&n->last_nodes[i], info))
 			note_flap(n, n->last_nodes[i].id);
 	n->last_n = info->n_nodes;

@@ -42,7 +42,7 @@ void lease_epoch(const struct gpe_node_info *info)
 		    n->excluded_epoch == info->prev_epoch)
 			continue;
 		for (k = 0; k < info->n_nodes; k++)
-			if (info->nodes[k].id == n->index + 1)
+			if (sim_index(info->nodes[k].id) == n->index)
 				break;
 		if (k < info->n_nodes)
 			continue;

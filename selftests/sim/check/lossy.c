@@ -47,7 +47,7 @@ static const struct gpe_vid *sent_in(const struct sim_sock *s, u64 id)
 	/* A local delivery may precede the return from the send. */
 	if (!sent[id].vid.epoch)
 		return NULL;
-	if (sent[id].vid_at && sent[id].vid_at != s->node->index + 1)
+	if (sent[id].vid_at && sim_index(sent[id].vid_at) != s->node->index)
 		return NULL;
 	return &sent[id].vid;
 }
@@ -59,7 +59,7 @@ void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,
 	u64 *last;
 
 	if (id >= SIM_MSGS || !sent[id].order ||
-	    info->sender.node != sent[id].node + 1 ||
+	    sim_index(info->sender.node) != sent[id].node ||
 	    info->sender.port != sent[id].port || info->len != sent[id].len) {
 		sim_violation("V3",
 			      "best-effort message %llu at port %u of node %u "

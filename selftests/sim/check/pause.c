@@ -71,7 +71,8 @@ static bool unheard_have_quorum(const struct sim_node *n)
 	for (i = 0; i < info.n_nodes; i++) {
 		u32 id = info.nodes[i].id;
 
-		if (id != n->index + 1 && !(n->heard >> (id - 1) & 1))
+		if (sim_index(id) != n->index &&
+		    !(n->heard >> sim_index(id) & 1))
 			unheard |= BIT_ULL(i);
 	}
 	return primary_quorum(info.nodes, info.n_nodes, info.expected_votes,

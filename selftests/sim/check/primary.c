@@ -72,7 +72,7 @@ static void learn(const struct gpe_node_info *info)
 /* Return true if the node of this rank is still in @e, and so can vote. */
 static bool is_in(const struct lineage_epoch *e, u32 rank)
 {
-	const struct sim_node *n = &S.node[e->node[rank].id - 1];
+	const struct sim_node *n = &S.node[sim_index(e->node[rank].id)];
 
 	return n->host.engine && n->primary_epoch == e->number &&
 	       n->primary_inc == e->node[rank].inc;

@@ -35,10 +35,10 @@ void xfer_reset(void)
 {
 	free(all.donation);
 	memset(&all, 0, sizeof(all));
+	state_reset();
 }
 
-/* Grow an array of @n entries for one more, in steps of 64. */
-static void *grow(void *list, u32 n, size_t size)
+void *sim_grow(void *list, u32 n, size_t size)
 {
 	if (n % 64)
 		return list;
@@ -54,7 +54,7 @@ static void *grow(void *list, u32 n, size_t size)
  */
 bool xfer_enabled(u32 group)
 {
-	return S.xfers && !((S.seed + group) % 3);
+	return S.xfers && (S.xfers_everywhere || !((S.seed + group) % 3));
 }
 
 /* Return the maximum number of concurrent recipients per donor in @group. */
@@ -63,14 +63,24 @@ static u32 max_recipients(u32 group)
 	return (S.seed + group) % 2 ? 1 : GPE_RECIPIENTS_DEFAULT;
 }
 
+static bool donates(u32 port)
+{
+	return port % 4 != 3;
+}
+
 void xfer_join(struct sim_sock *s, struct gpe_ev_join *join)
 {
 	if (!xfer_enabled(s->group))
 		return;
-	s->xfer.flags = s->base.port % 4 == 3 ?
-				GPE_XFER_RECEIVE :
-				GPE_XFER_RECEIVE | GPE_XFER_DONATE;
+	s->xfer.flags = GPE_XFER_RECEIVE;
+	if (donates(s->base.port))
+		s->xfer.flags |= GPE_XFER_DONATE;
+	if (s->base.port % 8 == 5)
+		s->xfer.flags |= GPE_XFER_EXISTING;
+	if (s->base.port % 2 && state_may_force(s->group))
+		s->xfer.flags |= GPE_XFER_FORCE;
 	join->xfer_flags = s->xfer.flags;
+	state_hint(join->hint, s->base.port);
 	join->props.max_recipients = max_recipients(s->group);
 }
 
@@ -90,7 +100,7 @@ void xfer_message(struct sim_sock *s, u64 id)
  * the member is gone. The module drops the queue in that step, before the
  * application runs.
  */
-static bool is_discarded(const struct sim_sock *s)
+bool xfer_discarded(const struct sim_sock *s)
 {
 	return !s->base.local ||
 	       gpe_xfer_status(s->node->host.engine, s->base.local,
@@ -101,15 +111,16 @@ static bool is_discarded(const struct sim_sock *s)
 void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined)
 {
 	if (view->n == 1 && view->n_joined)
-		s->xfer.creator = s->xfer.flags;
-	else if (rejoined || (!view->n_joined && !view->n_left))
+		s->xfer.creator = s->xfer.flags & GPE_XFER_DONATE;
+	else if (rejoined)
 		s->xfer.creator = false;
 	if (rejoined) {
 		s->xfer.synced = false;
 		s->xfer.receiving = false;
 		s->xfer.waiting = false;
+		s->xfer.conflict = false;
 	}
-	if (s->xfer.synced && s->base.attached && !is_discarded(s))
+	if (s->xfer.synced && s->base.attached && !xfer_discarded(s))
 		check_state(s->member, &view->id, s->xfer.sum);
 }
 
@@ -125,85 +136,73 @@ static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	u32 i, n = 0;
 
 	check_donor(s->member, &rec->vid);
+	state_donate(s, rec);
 	all.donation =
-		grow(all.donation, all.n_donations, sizeof(*all.donation));
+		sim_grow(all.donation, all.n_donations, sizeof(*all.donation));
 	all.donation[all.n_donations++] =
 		(struct donation){ rec->vid, rec->recipient, rec->donor,
 				   rec->token, s->xfer.sum };
 	snprintf(name, sizeof(name), "group%u", s->group);
 	for (i = 0; i < all.n_donations; i++)
 		n += gpe_addr_equal(&all.donation[i].donor, &rec->donor) &&
+		     donates(all.donation[i].recipient.port) ==
+			     donates(rec->recipient.port) &&
 		     gpe_xfer_is_current(s->node->host.engine, name,
 					 &all.donation[i].recipient,
 					 all.donation[i].token);
+	/* Recipients that can donate, and all others, have a limit each. */
 	if (n > max_recipients(s->group))
 		sim_violation("limits", "n%u-%u has %u concurrent recipients",
 			      s->node->index + 1, s->base.port, n);
 }
 
-static u64 epoch_of(const struct sim_node *n)
+static void bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
-	struct gpe_node_info info;
+	bool chosen = is_sock(s, &rec->recipient);
 
-	gpe_node_info(n->host.engine, &info);
-	return info.epoch;
-}
-
-/* Check that @s may start with an empty state: no member in @epoch has an older one. */
-static void check_initial_empty(const struct sim_sock *s, u64 epoch)
-{
-	u32 i, k;
-
-	for (i = 0; i < S.n_nodes; i++) {
-		const struct sim_node *n = &S.node[i];
-
-		if (!n->host.engine || epoch_of(n) != epoch)
-			continue;
-		for (k = 0; k < S.n_socks; k++) {
-			const struct sim_sock *t = &n->sock[k];
-
-			if (t->base.bound && !t->closing &&
-			    t->group == s->group && t->xfer.saved_epoch &&
-			    t->xfer.saved_epoch < epoch && !is_discarded(t))
-				sim_violation(
-					"initial-state",
-					"n%u-%u starts with an empty state, "
-					"but n%u-%u has a saved one",
-					s->node->index + 1, s->base.port, i + 1,
-					t->base.port);
-		}
-	}
+	state_bootstrap(s, rec, chosen);
+	s->xfer.creator = false;
+	s->xfer.stale = !chosen;
+	s->xfer.synced = false;
+	s->xfer.receiving = false;
 }
 
 void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
-	if (is_sock(s, &rec->recipient))
-		s->xfer.stale = false;
+	static const char *const kinds[] = {
+		[GPE_XFER_INITIAL] = "is founded",
+		[GPE_XFER_FROM_DONOR] = "comes from a donor",
+		[GPE_XFER_WAIT] = "is awaited",
+		[GPE_XFER_KEEP] = "is resumed",
+		[GPE_XFER_CONFLICT] = "is in conflict",
+	};
+
+	if (s->xfer.flags && gpe_is_bootstrap(rec->kind))
+		bootstrap(s, rec);
 	if (rec->kind == GPE_XFER_FROM_DONOR && is_sock(s, &rec->donor) &&
-	    !s->xfer.stale && !is_discarded(s))
+	    !s->xfer.stale && !xfer_discarded(s))
 		donate(s, rec);
 	if (!is_sock(s, &rec->recipient))
 		return;
 	sim_trace_group(s->group, "n%u-%u: state %s, in view %llu.%llu",
-			s->node->index + 1, s->base.port,
-			rec->kind == GPE_XFER_INITIAL ? "is initial" :
-			rec->kind == GPE_XFER_FROM_DONOR ?
-							"comes from a donor" :
-							"has no donor",
+			s->node->index + 1, s->base.port, kinds[rec->kind],
 			rec->vid.epoch, rec->vid.seq);
-	if (rec->kind == GPE_XFER_INITIAL && !s->xfer.ever_synced)
-		check_initial_empty(s, rec->vid.epoch);
-	s->xfer.ever_synced |= rec->kind == GPE_XFER_INITIAL;
+	s->xfer.stale = false;
 	s->xfer.waiting = rec->kind == GPE_XFER_WAIT;
+	s->xfer.conflict = rec->kind == GPE_XFER_CONFLICT;
+	if (s->xfer.waiting || s->xfer.conflict)
+		return;
 	s->xfer.receiving = rec->kind == GPE_XFER_FROM_DONOR;
-	s->xfer.synced = rec->kind == GPE_XFER_INITIAL;
+	s->xfer.synced = !s->xfer.receiving;
 	s->xfer.lost = false;
 	s->xfer.vid = rec->vid;
 	if (!s->xfer.receiving)
 		return;
 	/* The donor's state includes all messages before this view. */
 	s->xfer.sum = 0;
+	s->xfer.queued = 0;
 	s->xfer.recipient = rec->recipient;
+	s->xfer.donor = rec->donor;
 	s->xfer.start_ns = S.now;
 }
 
@@ -225,19 +224,29 @@ static const struct donation *donation_for(const struct sim_sock *s)
 static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
+	bool truncated = s->xfer.synced && result == GPE_XFER_LOST;
+	struct sim_state old = s->state;
 
 	ev.xfer.handle = &s->base.local;
 	ev.xfer.vid = s->xfer.vid;
 	ev.xfer.result = result;
+	if (result == GPE_XFER_COMPLETE)
+		state_install(s);
 	if (result != GPE_XFER_DISCARD) {
 		s->xfer.stale |= s->xfer.synced;
-		s->xfer.ever_synced |= result == GPE_XFER_COMPLETE;
-		s->xfer.saved_epoch = 0;
 		s->xfer.receiving = false;
 		s->xfer.synced = result == GPE_XFER_COMPLETE;
 		s->xfer.lost = result == GPE_XFER_LOST;
 	}
+	if (truncated)
+		state_truncate(s);
 	sim_node_step(s->node, &ev);
+	/* The transfer was cancelled, so the application keeps its old state. */
+	if (ev.xfer.ret && s->base.bound && s->xfer.synced &&
+	    !memcmp(&s->xfer.vid, &ev.xfer.vid, sizeof(ev.xfer.vid))) {
+		s->xfer.synced = false;
+		s->state = old;
+	}
 }
 
 static void receive_state(struct sim_sock *s)
@@ -263,13 +272,9 @@ void xfer_work(struct sim_node *n)
 	for (i = 0; i < S.n_socks && !S.failed; i++) {
 		struct sim_sock *s = &n->sock[i];
 
-		if (!s->base.bound || s->closing)
+		if (!s->base.bound || s->closing || !s->xfer.flags)
 			continue;
-		if (s->xfer.synced && s->base.local &&
-		    gpe_xfer_status(n->host.engine, s->base.local,
-				    GPE_XFER_HAS_STATE))
-			s->xfer.saved_epoch = s->xfer.vid.epoch;
-		if (s->xfer.synced && is_discarded(s))
+		if (s->xfer.synced && xfer_discarded(s))
 			report_result(s, GPE_XFER_LOST);
 		else if ((s->xfer.synced || s->xfer.receiving) && S.faults &&
 			 sim_node_chance(n, 2))
@@ -280,11 +285,13 @@ void xfer_work(struct sim_node *n)
 			report_result(s, GPE_XFER_RETRY);
 		else if (s->xfer.receiving)
 			receive_state(s);
+		else
+			state_work(s);
 	}
 }
 
 /* Return true if the member still lacks the state although a donor exists. */
 bool xfer_pending(const struct sim_sock *s)
 {
-	return s->xfer.flags && !s->xfer.synced && !s->xfer.waiting;
+	return s->xfer.flags && !s->xfer.synced && state_has_donor(s->group);
 }

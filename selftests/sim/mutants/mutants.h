@@ -6,7 +6,7 @@
  *	X(name, rule, property, defect)
  *
  * @rule is the name of the rule in kmod/docs/protocol.rst. @property is what the
- * simulator must then report as violated: V1 to V13 of that document, or one of
+ * simulator must then report as violated: V1 to V14 of that document, or one of
  * the further properties in kmod/docs/testing.rst.
  */
 #ifndef SIM_MUTANTS_H
@@ -96,8 +96,6 @@
 	  "a replica that has lost its state stays synced")                    \
 	X(SEND_BEFORE_STATE, "No state yet", "initial-state",                  \
 	  "multicasts are sent before the initial state is chosen")            \
-	X(NO_ROLL_CALL, "Roll call", "initial-state",                          \
-	  "the initial state is chosen before all nodes have replied")         \
 	X(XFER_NOT_REPEATED, "One writer", "V11",                              \
 	  "a state request is not repeated in the next epoch")                 \
 	X(CHOWN_NOT_REPEATED, "Changing owner and mode", "ownership",          \
@@ -165,6 +163,44 @@
 	  "a node sends although a pending log entry was evicted")             \
 	X(OPEN_IGNORED, "Open", "V2",                                          \
 	  "a node that is new in a view does not wait for OPEN")               \
+	X(ABSENT_NOT_RECORDED, "Absent donors", "V14",                         \
+	  "a group does not wait for the donors of removed nodes")             \
+	X(ABSENT_ONLY_SYNCED, "Absent donors", "V14",                          \
+	  "only synced donors are recorded")                                   \
+	X(GOODBYE_TRUSTED, "Absent donors", "V14",                             \
+	  "donors on a node that sent GOODBYE are not recorded")               \
+	X(FORMATION_TRUSTED, "Absent donors", "V14",                           \
+	  "a new cluster does not wait for its missing nodes")                 \
+	X(NO_BARRIER, "Barrier", "V14",                                        \
+	  "admitting a node clears its records")                               \
+	X(REPORT_BEFORE_JOIN, "Barrier", "V14",                                \
+	  "a node reports before its donors have joined")                      \
+	X(VOTES_SUMMED, "Barrier", "V14",                                      \
+	  "the votes of successive views are added up")                        \
+	X(ABSENT_FOREVER, "Barrier", "V14",                                    \
+	  "groups wait although all expected votes are present")               \
+	X(VERSIONS_NOT_AWAITED, "All versions", "V14",                         \
+	  "the choice precedes some donors' requests")                         \
+	X(SENIOR_WINS, "Choice", "V14",                                        \
+	  "the positions of versions are not compared")                        \
+	X(SAFE_NOT_COUNTED, "Choice", "V14",                                   \
+	  "only the views of versions are compared")                           \
+	X(STANDALONE_COMPETES, "Choice", "V14",                                \
+	  "a standalone version competes by its view id")                      \
+	X(NO_CONFLICT, "Timelines", "V14",                                     \
+	  "every version counts as superseded")                                \
+	X(TIMELINE_KEPT, "Timelines", "V14",                                   \
+	  "a resumed state keeps the id of its timeline")                      \
+	X(NO_BRANCH_POSITION, "Timelines", "V14",                              \
+	  "any version on an ancestor counts as superseded")                   \
+	X(RECIPIENT_LOSES_VERSION, "Old version", "initial-state",             \
+	  "a recipient has no version during the transfer")                    \
+	X(PARTIAL_COMPETES, "Partial versions", "V14",                         \
+	  "a partial version ranks like a complete one")                       \
+	X(READER_BOOTSTRAPS, "Readers", "initial-state",                       \
+	  "a replica that is no donor can be chosen")                          \
+	X(READER_STAYS_SYNCED, "Readers", "V11",                               \
+	  "a reader does not request the state after a bootstrap")             \
 	X(NO_WEDGE, "Promise and wedge", "V2",                                 \
 	  "data is accepted after the promise")                                \
 	X(CUT_SHORTEST, "Cut", "V2",                                           \

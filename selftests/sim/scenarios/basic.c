@@ -809,6 +809,7 @@ static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_high_latency,
 						     sim_scenarios_regressions,
 						     sim_scenarios_lease,
+						     sim_scenarios_bootstrap,
 						     sim_scenarios_failover };
 
 const struct sim_scenario *
@@ -901,7 +902,22 @@ static const struct {
 	{ "NO_YIELD_REVALIDATING", "yield-revalidating" },
 	{ "VOTE_PER_ADDRESS", "multihome-votes" },
 	{ "NO_STALL_DETECTION", "data-lost" },
-	{ "NO_ROLL_CALL", "late-state-request" },
+	{ "ABSENT_NOT_RECORDED", "donor-absent" },
+	{ "ABSENT_ONLY_SYNCED", "recipient-absent" },
+	{ "GOODBYE_TRUSTED", "donor-absent" },
+	{ "FORMATION_TRUSTED", "stale-majority" },
+	{ "NO_BARRIER", "donor-absent" },
+	{ "REPORT_BEFORE_JOIN", "donor-absent" },
+	{ "VOTES_SUMMED", "stale-majority" },
+	{ "ABSENT_FOREVER", "donor-absent" },
+	{ "VERSIONS_NOT_AWAITED", "majority-reboots" },
+	{ "SENIOR_WINS", "stale-majority" },
+	{ "SAFE_NOT_COUNTED", "majority-reboots" },
+	{ "STANDALONE_COMPETES", "stale-majority" },
+	{ "NO_CONFLICT", "forgotten-returns" },
+	{ "TIMELINE_KEPT", "forgotten-returns" },
+	{ "NO_BRANCH_POSITION", "forgotten-returns" },
+	{ "RECIPIENT_LOSES_VERSION", "recipient-absent" },
 };
 
 bool sim_scenario_targets(const struct sim_scenario *scenario,

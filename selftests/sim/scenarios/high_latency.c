@@ -119,7 +119,7 @@ static void bufferbloat(void)
 
 /*
  * Two of four nodes crash and one of them restarts, so three form a new
- * cluster. Only the members of one node have saved state, and its requests are
+ * cluster. Only the members of one node have a state, and its requests are
  * delayed.
  */
 static void late_state_request(void)
@@ -193,7 +193,7 @@ const struct sim_scenario sim_scenarios_high_latency[] = {
 	{ "bufferbloat", "a node crashes while queues are full", 3, 5,
 	  bufferbloat },
 	{ "late-state-request",
-	  "after a formation, the saved state is offered late", 4, 4,
+	  "after a formation, the only state is offered late", 4, 4,
 	  late_state_request },
 	{ "pause-in-probe", "a clock jumps while a probe is in flight", 3, 5,
 	  pause_in_probe },

@@ -34,6 +34,7 @@ extern const struct sim_scenario sim_scenarios_crash[];
 extern const struct sim_scenario sim_scenarios_high_latency[];
 extern const struct sim_scenario sim_scenarios_regressions[];
 extern const struct sim_scenario sim_scenarios_lease[];
+extern const struct sim_scenario sim_scenarios_bootstrap[];
 extern const struct sim_scenario sim_scenarios_failover[];
 
 /* ---- scenarios/no_quorum.c ---- */

@@ -64,7 +64,7 @@ bool one_view(u32 mask)
 		    (epoch && epoch != info.epoch))
 			return false;
 		for (k = 0; k < info.n_nodes; k++)
-			if (!(mask & bit(info.nodes[k].id - 1)))
+			if (!(mask & bit(sim_index(info.nodes[k].id))))
 				return false;
 		epoch = info.epoch;
 	}
@@ -77,14 +77,14 @@ u32 rank_of(u32 i)
 	u32 k;
 
 	for (k = 0; k < info.n_nodes; k++)
-		if (info.nodes[k].id == i + 1)
+		if (sim_index(info.nodes[k].id) == i)
 			return k;
 	return SIM_NODES;
 }
 
 u32 at_rank(u32 rank, u32 observer)
 {
-	return info_of(observer).nodes[rank].id - 1;
+	return sim_index(info_of(observer).nodes[rank].id);
 }
 
 u64 counter_sum(u32 mask, enum gpe_counter c)

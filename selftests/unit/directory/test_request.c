@@ -599,8 +599,8 @@ static void gpe_item_check__requests(void **state)
 		{ 8, 1, GPE_LOSSY + 1, 0 },
 		{ 9, 1, GPE_LEVELS, 1 }, /* orders */
 		{ 9, 1, GPE_LEVELS + 1, 0 },
-		{ 10, 1, 3, 1 }, /* flags */
-		{ 10, 1, 4, 0 },
+		{ 10, 1, 1, 1 }, /* flags */
+		{ 10, 1, 2, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },
 		{ 16, 4, GPE_MSG_MAX + 1, 0 },
 		{ 28, 2, 0666, 1 }, /* mode */
@@ -692,10 +692,39 @@ static void gpe_request_encode__supplementary_groups(void **state)
 	assert_memory_equal(&in.cred, &out.cred, sizeof(in.cred));
 }
 
-/* All unused fields of a roll call and of its reply must be zero. */
-static void gpe_is_rollcall__only_zeros(void **state)
+static void gpe_item_check__state_requests(void **state)
 {
-	u8 p[GPE_REQ_FIXED] = { GPE_OP_ROLLCALL };
+	static const struct w_case cases[] = {
+		{ 0, 1, GPE_OP_JOIN, 0 },
+		{ 1, 1, 0x3f, 1 }, /* flags */
+		{ 1, 1, 0x40, 0 },
+		{ 2, 4, 0, 0 }, /* port */
+	};
+	struct gpe_request in = { .op = GPE_OP_XFER, .port = 1 }, out;
+	u8 p[GPE_INLINE_MAX];
+
+	(void)state;
+	in.reason = GPE_REQ_FORCE;
+	in.hint[GPE_HINT_LEN - 1] = 2;
+	in.version.history[GPE_ANCESTORS - 1].end.n_safe = 3;
+	in.version.changed.vid.seq = 4;
+	in.version.n_msgs = 5;
+	in.version.partial = true;
+	check_cases(GPE_IT_REQ, p, gpe_request_encode(&in, p), cases,
+		    ARRAY_SIZE(cases));
+	gpe_request_decode(&out, p);
+	assert_int_equal(out.reason, in.reason);
+	assert_memory_equal(out.hint, in.hint, GPE_HINT_LEN);
+	assert_memory_equal(out.version.history, in.version.history,
+			    sizeof(in.version.history));
+	assert_true(out.version.changed.vid.seq == 4 && out.version.partial &&
+		    !out.version.standalone && out.version.n_msgs == 5);
+}
+
+/* All unused fields of a barrier entry and of its request must be zero. */
+static void gpe_is_barrier__only_zeros(void **state)
+{
+	u8 p[GPE_REQ_FIXED] = { GPE_OP_BARRIER };
 	u32 i;
 
 	(void)state;
@@ -703,10 +732,12 @@ static void gpe_is_rollcall__only_zeros(void **state)
 	assert_true(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD));
 	for (i = 0; i < GPE_REQ_FIXED; i++) {
 		p[i] ^= 1;
-		assert_false(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED));
-		/* Bytes 4 to 11 are the log index. */
+		/* Byte 3 requests to forget the absent nodes. */
+		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, GPE_REQ_FIXED),
+				 i == 3);
+		/* Bytes 4 to 11 are the log index, and the last is the result. */
 		assert_int_equal(gpe_item_check(GPE_IT_LOG, p, GPE_LOG_HEAD),
-				 (i >= 4 && i < 12) || i >= GPE_LOG_HEAD);
+				 (i >= 4 && i < 12) || i >= GPE_LOG_HEAD - 1);
 		p[i] ^= 1;
 	}
 }
@@ -818,7 +849,8 @@ int main(void)
 		cmocka_unit_test(gpe_dir_reject__many_at_once),
 		cmocka_unit_test(gpe_name_ok__allowed_characters),
 		cmocka_unit_test(gpe_item_check__requests),
-		cmocka_unit_test(gpe_is_rollcall__only_zeros),
+		cmocka_unit_test(gpe_item_check__state_requests),
+		cmocka_unit_test(gpe_is_barrier__only_zeros),
 		cmocka_unit_test(gpe_item_check__reasons_of_a_leave),
 		cmocka_unit_test(gpe_request_encode__supplementary_groups),
 		cmocka_unit_test(gpe_log_check__malformed),

@@ -114,9 +114,13 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ 16, 4, U32_MAX, 0 },
 		{ 20, 4, 1, 0 }, /* log entries */
 		{ 20, 4, U32_MAX, 0 },
-		{ 24, 4, 0, 0 }, /* nodes */
-		{ 24, 4, 65, 0 },
-		{ 24, 4, U32_MAX, 0 },
+		{ 24, 2, 1, 0 }, /* absent donors */
+		{ 24, 2, GPE_ABSENT_MAX, 0 },
+		{ 24, 2, GPE_ABSENT_MAX + 1, 0 },
+		{ 24, 2, U16_MAX, 1 },
+		{ 26, 2, 0, 0 }, /* nodes */
+		{ 26, 2, 65, 0 },
+		{ 26, 2, U16_MAX, 0 },
 		{ GROUP, 8, 0, 0 }, /* group id */
 		{ GROUP, 8, U64_MAX, 0 },
 		{ GROUP + 24, 1, 0, 0 }, /* name length */

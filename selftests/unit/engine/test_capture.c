@@ -180,7 +180,7 @@ static void gpe_capture_event__members(void **state)
 				   .perm = { 21, 22, 0644 } },
 			.cred = { .truncated = true, .n_groups = 1, .groups = { 23 } },
 			.xfer_flags = GPE_XFER_DONATE,
-			.saved_pos = { { 4, 5 }, 6 },
+			.hint = { [GPE_HINT_LEN - 1] = 6 },
 		},
 	};
 	const u8 *p;
@@ -224,7 +224,7 @@ static void gpe_capture_event__members(void **state)
 		.type = GPE_EV_XFER,
 		.xfer = { &at, { 4, 5 }, true },
 	};
-	assert_int_equal(written(buf, &ev, &p), 21);
+	assert_int_equal(written(buf, &ev, &p), 22 + GPE_HINT_LEN);
 	assert_int_equal(get_unaligned_be32(p), 9);
 	assert_int_equal(p[4], 1);
 	assert_int_equal(get_unaligned_be64(p + 13), 5);

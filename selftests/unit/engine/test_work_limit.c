@@ -76,7 +76,7 @@ static void gpe_log_apply_stream__changes_take_several_steps(void **state)
 	steps_were_short(net);
 }
 
-/* No donor exists, so all members but one get GPE_XFER_WAIT, nine per log entry. */
+/* No donor exists, so all members get GPE_XFER_WAIT, a few per log entry. */
 static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 {
 	struct u_sock *first;
@@ -89,10 +89,11 @@ static void gpe_xfer_reqs_write__takes_several_steps(void **state)
 	(void)state;
 	u_wait(net, u_recs(member[LARGE - 1], GPE_REC_XFER) >= LARGE, 3000);
 	/* Requests of non-members are ignored: nothing would ever remove them. */
-	assert_true(gpe_donor_request(coordinator, grp, 1, &non_member));
-	for (i = 1; i < LARGE; i++)
+	non_member.grp_id = grp->grp_id;
+	assert_true(gpe_donor_request(coordinator, 1, &non_member));
+	for (i = 0; i < LARGE; i++)
 		u_leave(net, member[i]);
-	u_wait(net, u_members(first) == 2, 3000);
+	u_wait(net, u_members(first) == 1, 3000);
 	assert_true(list_empty(&grp->xfer->reqs));
 	steps_were_short(net);
 }

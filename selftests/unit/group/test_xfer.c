@@ -1,41 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
-/* State transfer: donor selection, the initial state, and recovery from failures. */
-#include "lib/cluster.h"
-
-/* Return the last state transfer record with @s as recipient, or NULL. */
-static const struct gpe_xfer_rec *last_xfer(const struct u_sock *s)
-{
-	u32 i;
-
-	for (i = s->n_recs; i; i--)
-		if (s->rec[i - 1].type == GPE_REC_XFER &&
-		    s->rec[i - 1].xfer.recipient.port == s->base.port &&
-		    s->rec[i - 1].xfer.recipient.node == s->node->cfg.id)
-			return &s->rec[i - 1].xfer;
-	return NULL;
-}
-
-static bool last_xfer_is(const struct u_sock *s, enum gpe_xfer_kind kind)
-{
-	return last_xfer(s) && last_xfer(s)->kind == kind;
-}
-
-/* Report the @result of the current transfer to @s. */
-static void xfer_result(struct u_net *net, struct u_sock *s, u8 result)
-{
-	struct gpe_event ev = { .type = GPE_EV_XFER };
-
-	ev.xfer.handle = &s->base.local;
-	ev.xfer.vid = last_xfer(s)->vid;
-	ev.xfer.result = result;
-	u_event(net, s->node->index, &ev);
-}
-
-static struct u_sock *join_replica(struct u_net *net, u32 i, u8 xfer_flags)
-{
-	net->xfer_flags = xfer_flags;
-	return u_member(net, i, "g");
-}
+/* State transfer: donor selection, and recovery from failures. */
+#include "lib/replica.h"
 
 static bool is_current(const struct u_net *net, u32 i, const struct u_sock *s)
 {
@@ -105,186 +70,6 @@ static void gpe_xfer_apply_entry__idempotent(void **state)
 	u_free(net);
 }
 
-/* If the only synced replica cannot donate, the recipient is notified to wait. */
-static void gpe_donor_assign__no_replica_can_donate(void **state)
-{
-	struct u_net *net = u_cluster(2);
-	struct u_sock *a = join_replica(net, 0, GPE_XFER_RECEIVE), *b;
-
-	(void)state;
-	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
-	b = join_replica(net, 1, GPE_XFER_DONATE);
-	u_wait(net, last_xfer_is(b, GPE_XFER_WAIT), 1000);
-	/* When that replica leaves, the waiting member provides the initial state. */
-	u_leave(net, a);
-	u_wait(net, last_xfer_is(b, GPE_XFER_INITIAL), 2000);
-	u_free(net);
-}
-
-/* After a total failure, the most recent saved state becomes the initial state. */
-static void gpe_xfer_most_recent__after_total_failure(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *s[3];
-	u32 i;
-
-	(void)state;
-	for (i = 0; i < 3; i++) {
-		net->saved_pos =
-			(struct gpe_position){ { 5, 6 }, i == 1 ? 9 : i };
-		s[i] = join_replica(net, i, GPE_XFER_DONATE);
-	}
-	for (i = 0; i < 3; i++)
-		u_wait(net,
-		       last_xfer_is(s[i], i == 1 ? GPE_XFER_INITIAL :
-						   GPE_XFER_FROM_DONOR),
-		       1000);
-	u_free(net);
-}
-
-/* Drop DATA packets from node @filter_arg to node 0; heartbeats and ballots pass. */
-static void drop_data(struct u_net *net, u32 from, u32 to,
-		      const struct gpe_shim_buf *buf, struct u_fate *fate)
-{
-	const struct gpe_w_head *head = (const void *)buf->data;
-
-	if (from == net->filter_arg && !to && head->type == GPE_PK_DATA)
-		fate->copies = 0;
-}
-
-/* The roll call waits without a time limit for the node that has the saved state. */
-static void gpe_rollcall__new_cluster_waits_for_saved_state(void **state)
-{
-	struct u_net *net = u_cluster(4);
-	struct u_sock *a = join_replica(net, 2, GPE_XFER_DONATE), *empty;
-
-	(void)state;
-	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
-	u_kill(net, 1);
-	u_kill(net, 3);
-	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 5000);
-	net->filter = drop_data;
-	net->filter_arg = 2;
-	u_start(net, 1);
-	empty = u_join(net, 1, "g");
-	u_wait(net, u_one_view(net, 7), 5000);
-	assert_int_equal(net->node[0].host.engine->ctx.ep.self, 0);
-	u_run(net, 2 * GPE_XFER_GATHER_NS);
-	net->filter = NULL;
-	u_wait(net, last_xfer(empty), 5000);
-	assert_true(last_xfer_is(empty, GPE_XFER_FROM_DONOR));
-	u_free(net);
-}
-
-/* The roll call also waits for a join in flight, each time an initial state is chosen. */
-static void gpe_rollcall__join_in_flight(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *empty, *a;
-	u32 i;
-
-	(void)state;
-	for (i = 1; i < 3; i++) {
-		net->saved_pos = (struct gpe_position){ 0 };
-		empty = join_replica(net, 0, GPE_XFER_DONATE);
-		net->filter = drop_data;
-		net->filter_arg = i;
-		net->saved_pos.position = 1;
-		a = u_join(net, i, "g");
-		u_run(net, 2 * GPE_XFER_GATHER_NS);
-		net->filter = NULL;
-		u_wait(net, last_xfer(empty), 5000);
-		assert_true(last_xfer_is(empty, GPE_XFER_FROM_DONOR));
-		u_leave(net, empty);
-		u_leave(net, a);
-		u_run(net, 1000 * U_MS);
-	}
-	u_free(net);
-}
-
-/* Joins fill the send window, so the roll call reply must be retried. */
-static void gpe_rollcall__reply_waits_for_window(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *a = join_replica(net, 1, GPE_XFER_DONATE);
-	u32 i;
-
-	(void)state;
-	net->filter = drop_data;
-	net->filter_arg = 2;
-	net->xfer_flags = 0;
-	for (i = 0; i < GPE_WINDOW_CTL; i++)
-		u_join(net, 2, "h");
-	u_run(net, 2 * GPE_XFER_GATHER_NS);
-	assert_true(net->node[2].host.engine->dir.rollcall.due);
-	assert_null(last_xfer(a));
-	net->filter = NULL;
-	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 5000);
-	u_free(net);
-}
-
-/* The roll call does not wait for a node that crashes before it replies. */
-static void gpe_rollcall__a_node_dies(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *a = join_replica(net, 1, GPE_XFER_DONATE);
-
-	(void)state;
-	net->filter = drop_data;
-	net->filter_arg = 2;
-	u_run(net, 2 * GPE_XFER_GATHER_NS);
-	assert_null(last_xfer(a));
-	u_kill(net, 2);
-	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 5000);
-	u_free(net);
-}
-
-/* An incomplete transfer does not invalidate the recipient's saved state. */
-static void gpe_locals_save_position__recipient_keeps_old_state(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *a = join_replica(net, 1, GPE_XFER_DONATE), *b, *old;
-
-	(void)state;
-	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
-	b = join_replica(net, 2, GPE_XFER_DONATE);
-	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
-	xfer_result(net, b, GPE_XFER_COMPLETE);
-	u_wait(net, b->base.local->xfer_state == GPE_LX_SYNCED, 1000);
-	u_isolate(net, 2, true);
-	u_wait(net, u_one_view(net, 3), 5000);
-	u_isolate(net, 2, false);
-	u_wait(net, u_recs(b, GPE_REC_XFER) == 2, 10000);
-	assert_true(last_xfer_is(b, GPE_XFER_FROM_DONOR));
-	u_kill(net, 1);
-	u_kill(net, 0);
-	u_start(net, 0);
-	net->saved_pos.position = 1;
-	old = u_join(net, 0, "g");
-	u_wait(net, last_xfer(old), 10000);
-	assert_true(last_xfer_is(old, GPE_XFER_FROM_DONOR));
-	u_free(net);
-}
-
-/* A member is chosen for the initial state, but is partitioned before it is notified. */
-static void gpe_locals_save_position__unnotified_has_no_state(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *a;
-
-	(void)state;
-	u_join(net, 1, "g");
-	a = join_replica(net, 0, GPE_XFER_DONATE);
-	u_wait(net, a->base.local->xfer_state == GPE_LX_SYNCED, 1000);
-	assert_null(last_xfer(a));
-	u_isolate(net, 0, true);
-	u_wait(net, u_one_view(net, 6), 5000);
-	u_isolate(net, 0, false);
-	u_wait(net, u_one_view(net, 7), 10000);
-	assert_int_equal(a->base.local->saved_pos.vid.epoch, 0);
-	u_free(net);
-}
-
 /* A joining node learns the replicas from the snapshot. */
 static void gpe_snapshot_load__replicas(void **state)
 {
@@ -295,7 +80,7 @@ static void gpe_snapshot_load__replicas(void **state)
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
-	a = join_replica(net, 1, GPE_XFER_DONATE);
+	a = join_replica(net, 1, GPE_XFER_DONATE | GPE_XFER_FORCE);
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
 	u_start(net, 2);
 	u_wait(net, u_one_view(net, 7), 5000);
@@ -305,6 +90,10 @@ static void gpe_snapshot_load__replicas(void **state)
 	b = join_replica(net, 2, GPE_XFER_DONATE);
 	u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
 	assert_int_equal(last_xfer(b)->donor.port, a->base.port);
+	/* The recipient's node knows the timeline from the snapshot only. */
+	xfer_result(net, b, GPE_XFER_COMPLETE);
+	assert_true(b->base.local->version->history[0].id ==
+		    a->base.local->version->history[0].id);
 	u_free(net);
 }
 
@@ -316,7 +105,7 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 	struct gpe_node *node = net->node[0].host.engine;
 	struct gpe_log_entry entry = { .op = GPE_OP_XFER,
 				       .n = 2,
-				       .ident_len = GPE_TOKEN_LEN };
+				       .ident_len = GPE_XFER_IDENT_LEN };
 	struct gpe_group *grp;
 
 	(void)state;
@@ -324,7 +113,7 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 	grp = gpe_group_by_name(&node->ctx, "g");
 	entry.grp_id = grp->grp_id;
 	entry.range[0].port = a->base.port;
-	entry.range[0].reason = GPE_XFER_REASON(GPE_XFER_FROM_DONOR, 1);
+	entry.range[0].reason = GPE_XFER_FROM_DONOR;
 	entry.range[1].port = 77;
 	node->ctx.out = net->node[0].host.out;
 	assert_true(gpe_log_write(node, &entry));
@@ -370,6 +159,7 @@ static void gpe_donor_available__recipient_limit(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *a = join_replica(net, 1, GPE_XFER_DONATE), *b, *last;
+	struct u_sock *donor;
 	u32 i;
 
 	(void)state;
@@ -385,6 +175,10 @@ static void gpe_donor_available__recipient_limit(void **state)
 	assert_null(last_xfer(last));
 	assert_true(has_status(a, GPE_XFER_NODE_ACTIVE));
 	assert_false(has_status(last, GPE_XFER_NODE_ACTIVE));
+	/* Recipients that do not donate cannot lock a donor out. */
+	donor = join_replica(net, 2, GPE_XFER_DONATE);
+	u_wait(net, last_xfer_is(donor, GPE_XFER_FROM_DONOR), 1000);
+	assert_null(last_xfer(last));
 	xfer_result(net, b, GPE_XFER_LOST);
 	u_wait(net, last_xfer_is(last, GPE_XFER_FROM_DONOR), 1000);
 	u_free(net);
@@ -431,17 +225,6 @@ int main(void)
 		cmocka_unit_test(gpe_donor_available__recipient_limit),
 		cmocka_unit_test(gpe_may_discard__one_of_two_keeps_the_state),
 		cmocka_unit_test(gpe_xfer_apply_entry__idempotent),
-		cmocka_unit_test(gpe_donor_assign__no_replica_can_donate),
-		cmocka_unit_test(gpe_xfer_most_recent__after_total_failure),
-		cmocka_unit_test(
-			gpe_rollcall__new_cluster_waits_for_saved_state),
-		cmocka_unit_test(gpe_rollcall__join_in_flight),
-		cmocka_unit_test(gpe_rollcall__reply_waits_for_window),
-		cmocka_unit_test(gpe_rollcall__a_node_dies),
-		cmocka_unit_test(
-			gpe_locals_save_position__recipient_keeps_old_state),
-		cmocka_unit_test(
-			gpe_locals_save_position__unnotified_has_no_state),
 		cmocka_unit_test(gpe_snapshot_load__replicas),
 		cmocka_unit_test(gpe_view_for_xfer__non_members_are_ignored),
 		cmocka_unit_test(gpe_host_of__each_node),

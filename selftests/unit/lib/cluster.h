@@ -132,8 +132,8 @@ struct u_node {
 	u32 max_work;		/* highest gpe_out.work so far */
 	u32 mtu;
 	/* The last GPE_ACT_FAULT of each type, and the number of that type. */
-	struct gpe_fault fault[GPE_FAULT_RESUMED + 1];
-	u32 n_faults[GPE_FAULT_RESUMED + 1];
+	struct gpe_fault fault[GPE_FAULT_FORGOTTEN + 1];
+	u32 n_faults[GPE_FAULT_FORGOTTEN + 1];
 	/* If not 0, the allocation with this number, counted from now, fails. */
 	long fail_in;
 	bool failed;
@@ -162,7 +162,6 @@ struct u_net {
 	bool own_process;	/* each new socket has its own process identity */
 	bool client;		/* new sockets are clients */
 	u8 xfer_flags;		/* of new sockets */
-	struct gpe_position saved_pos; /* of new sockets */
 	u16 umask;		/* mode bits to clear in new groups */
 	struct gpe_cred cred;	/* of new sockets */
 	u32 gid;		/* of new sockets; 0 means 7 */

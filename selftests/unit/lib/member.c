@@ -35,7 +35,6 @@ int u_try_join(struct u_net *net, u32 i, const char *name,
 	ev.join.cred = net->cred;
 	ev.join.limit = limit ? limit : GPE_MSG_MAX + GPE_LIMIT_SLACK;
 	ev.join.xfer_flags = net->xfer_flags;
-	ev.join.saved_pos = net->saved_pos;
 	ident = gpe_ident_new(net->own_process ? s->base.port : 1, i,
 			      net->gid ? net->gid : 7, "unit",
 			      net->own_process ? s->base.port % 5 : 1);

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Bootstrap: when no donor of a group is synced or receiving the state, the
+ * coordinator chooses the donor with the best version. That donor resumes its
+ * state, or founds a new one if it has none. The choice must wait for every
+ * donor that could have a better version (V14 in protocol.rst):
+ *
+ * - Each node records the donors that node views have removed, as part of the
+ *   replicated directory. After a formation, any node may have donors.
+ * - A returning node needs time to rejoin its members. So while donors may be
+ *   absent, each epoch begins with a barrier: all nodes report that their donors
+ *   have joined, and a log entry then clears the records of these nodes.
+ * - Each donor in the group sends its version with its state request.
+ */
+#include "directory/bootstrap.h"
+#include "base/epoch.h"
+#include "base/node.h"
+#include "wire/item.h"
+#include "detect/fault.h"
+#include "group/local.h"
+#include "group/table.h"
+#include "group/timeline.h"
+#include "group/xfer.h"
+#include "directory/batch.h"
+#include "directory/donor.h"
+#include "directory/request.h"
+
+/* ---- absent donors ---- */
+
+/* FNV-1a (Fowler, Noll, Vo). A collision only makes another group wait. */
+static u32 gpe_name_hash(const char *name)
+{
+	u32 hash = 0x811c9dc5;
+
+	while (*name)
+		hash = (hash ^ (u8)*name++) * 0x01000193;
+	return hash;
+}
+
+void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
+{
+	struct gpe_rank_cache cache = { .rank = -ENOENT };
+	struct gpe_absent *absent = &node->dir.absent;
+	u32 hash = gpe_name_hash(grp->name), i;
+	const struct gpe_replica *replica;
+
+	list_for_each_entry(replica, &grp->xfer->replicas, list) {
+		if (!replica->can_donate || absent->unknown ||
+		    gpe_rank_cached(&node->ctx, &replica->addr, &cache) >= 0)
+			continue;
+		/* Search backwards: a duplicate is usually the latest record. */
+		for (i = absent->n; i; i--)
+			if (absent->donor[i - 1].node == replica->addr.node &&
+			    absent->donor[i - 1].name_hash == hash)
+				break;
+		if (!i && absent->n == GPE_ABSENT_MAX)
+			absent->unknown = true;
+		else if (!i)
+			absent->donor[absent->n++] =
+				(struct gpe_absent_donor){ replica->addr.node,
+							   hash };
+	}
+}
+
+u32 gpe_absent_find(const struct gpe_node *node, const struct gpe_group *grp)
+{
+	const struct gpe_absent *absent = &node->dir.absent;
+	u32 hash = gpe_name_hash(grp->name), i;
+
+	if (absent->unknown)
+		return GPE_ANY_NODE;
+	for (i = 0; i < absent->n; i++)
+		if (absent->donor[i].name_hash == hash)
+			return absent->donor[i].node;
+	return 0;
+}
+
+static bool gpe_epoch_has_id(const struct gpe_epoch *ep, u32 id)
+{
+	u32 i;
+
+	for (i = 0; i < ep->n; i++)
+		if (ep->nodes[i].id == id)
+			return true;
+	return false;
+}
+
+/* ---- the barrier ---- */
+
+void gpe_barrier_start(struct gpe_node *node)
+{
+	struct gpe_barrier *barrier = &node->dir.barrier;
+	struct gpe_absent *absent = &node->dir.absent;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+
+	barrier->active = gpe_any_absent(node);
+	barrier->report_due = barrier->active;
+	barrier->missing = gpe_all(ep);
+	absent->expected =
+		max(barrier->active ? absent->expected : 0, ep->expected);
+}
+
+int gpe_barrier_forget(struct gpe_node *node)
+{
+	if (!gpe_data_enabled(&node->ctx))
+		return -ENOLINK;
+	node->dir.barrier.forget_due = gpe_any_absent(node);
+	return 0;
+}
+
+/* Return true if all local donors that have a version are in their groups. */
+static bool gpe_donors_joined(struct gpe_node *node)
+{
+	struct gpe_barrier *barrier = &node->dir.barrier;
+	struct gpe_local *loc = gpe_local_after(&node->ctx, barrier->port);
+
+	for (; loc; loc = gpe_local_next(loc)) {
+		if (loc->xfer_flags & GPE_XFER_DONATE &&
+		    loc->version->history[0].id && loc->state < GPE_LS_JOINED)
+			return false;
+		if (gpe_work_exhausted(&node->ctx))
+			return false;
+		gpe_work_add(&node->ctx, 1);
+		barrier->port = loc->port;
+	}
+	return true;
+}
+
+void gpe_barrier_output(struct gpe_node *node)
+{
+	struct gpe_barrier *barrier = &node->dir.barrier;
+	struct gpe_request req = { .op = GPE_OP_BARRIER };
+	bool *due = &barrier->forget_due;
+
+	req.reason = barrier->forget_due;
+	if (!barrier->forget_due) {
+		if (!barrier->report_due || !gpe_donors_joined(node))
+			return;
+		due = &barrier->report_due;
+	}
+	*due = !gpe_request_send(node, &req);
+	if (barrier->forget_due || barrier->report_due)
+		gpe_dir_retry(node);
+}
+
+/*
+ * Only one view with all expected votes proves that no other node exists. If
+ * votes were summed over time, a node that changes its id would count twice.
+ */
+static u64 gpe_barrier_result(const struct gpe_node *node)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	u32 votes = max(gpe_votes(ep, gpe_all(ep)), 1U);
+
+	if (votes >= node->dir.absent.expected)
+		return GPE_BARRIER_COMPLETE;
+	if (votes >= ep->expected || node->dir.barrier.forget)
+		return GPE_BARRIER_FORCED;
+	return GPE_BARRIER_PARTIAL;
+}
+
+bool gpe_barrier_request(struct gpe_node *node, u32 rank, bool forget)
+{
+	struct gpe_barrier *barrier = &node->dir.barrier;
+	struct gpe_log_entry entry = { .op = GPE_OP_BARRIER };
+
+	barrier->forget |= forget;
+	if (!forget)
+		gpe_set_del(&barrier->missing, rank);
+	if (!gpe_set_empty(barrier->missing) || !gpe_any_absent(node))
+		return true;
+	entry.grp_id = gpe_barrier_result(node);
+	return gpe_log_write(node, &entry);
+}
+
+void gpe_barrier_apply(struct gpe_node *node, u64 result)
+{
+	struct gpe_absent *absent = &node->dir.absent;
+	struct gpe_group *grp = gpe_group_after(&node->ctx, 0);
+	u32 i, n = 0;
+
+	for (i = 0; result == GPE_BARRIER_PARTIAL && i < absent->n; i++)
+		if (!gpe_epoch_has_id(&node->ctx.ep, absent->donor[i].node))
+			absent->donor[n++] = absent->donor[i];
+	absent->n = n;
+	absent->unknown &= result == GPE_BARRIER_PARTIAL;
+	if (!gpe_any_absent(node))
+		absent->expected = node->ctx.ep.expected;
+	if (result == GPE_BARRIER_FORCED)
+		gpe_fault_forgotten(node);
+	node->dir.barrier.active = false;
+	gpe_work_add(&node->ctx, i + node->ctx.groups.n / GPE_WORK_ENTRIES);
+	for (; grp; grp = gpe_group_next_by_id(grp))
+		gpe_donor_schedule(node, grp);
+}
+
+/* ---- the choice ---- */
+
+/* Return true if @a is a better choice than @b. Ties go to the senior node. */
+static bool gpe_bootstrap_prefers(const struct gpe_xfer_req *a,
+				  const struct gpe_xfer_req *b)
+{
+	int c = gpe_version_cmp(&a->version, &b->version) ?:
+			(b->flags & GPE_REQ_PASSIVE) -
+				(a->flags & GPE_REQ_PASSIVE);
+
+	if (c)
+		return c > 0;
+	return a->rank != b->rank ? a->rank < b->rank : a->port < b->port;
+}
+
+const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
+						const struct gpe_group *grp,
+						struct gpe_log_entry *entry,
+						u8 *flags)
+{
+	const struct gpe_xfer_req *xreq, *best = NULL;
+	bool absent = gpe_absent_find(node, grp), force = false;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	const struct gpe_version *ver;
+
+	list_for_each_entry(xreq, &grp->xfer->reqs, list) {
+		if (!xreq->can_donate)
+			continue;
+		force |= xreq->flags & GPE_REQ_FORCE;
+		if ((xreq->version.history[0].id ||
+		     !(xreq->flags & GPE_REQ_EXISTING)) &&
+		    (!best || gpe_bootstrap_prefers(xreq, best)))
+			best = xreq;
+	}
+	if (!best || best->flags & GPE_REQ_PASSIVE || (absent && !force))
+		return NULL;
+	ver = &best->version;
+	*flags = absent ? GPE_BOOTSTRAP_FORCED : 0;
+	if (ep->n == 1 && ep->expected <= 1 &&
+	    (ver->standalone || !ver->history[0].id))
+		*flags |= GPE_BOOTSTRAP_STANDALONE;
+	/* A partial version is not known to supersede any other. */
+	entry->ident_len =
+		gpe_branch_encode(entry->ident, gpe_random64(&node->ctx),
+				  ver->partial ? NULL : ver->history);
+	return best;
+}
