@@ -483,6 +483,12 @@ int gsock_set_str(struct gsock_set *set, int attr, const char *value);
  */
 int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set);
 /*
+ * Stop all groups from waiting for the state of the nodes that are absent now.
+ * This has taken effect when GSOCK_A_NODE_AWAITS_DONORS is 0. -ENOLINK: the node
+ * has no quorum, or its view is changing.
+ */
+int gsock_node_forget(struct gsock_ctx *ctx);
+/*
  * Add a bearer: a local address at which the node sends and receives. family is
  * AF_INET or AF_INET6, and addr has 4 or 16 bytes in network byte order. port
  * is in host byte order; 0 selects GSOCK_PORT_DEFAULT. -EEXIST: the bearer

@@ -125,6 +125,15 @@ int gsock_node_set(struct gsock_ctx *ctx, const struct gsock_set *set)
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
+/*
+ * gsock_node_forget() - send node-forget
+ */
+int gsock_node_forget(struct gsock_ctx *ctx)
+{
+	return gsock_nl_request(
+		ctx, gsock_nl_msg(ctx, GSOCK_CMD_NODE_FORGET, 0), NULL);
+}
+
 /* ---- bearers and peers ---- */
 
 /* Send a request with an address. Unless @flag is 0, add that attribute with value 1. */

@@ -58,6 +58,13 @@ static const struct verb node_verbs[] = {
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
 	  "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },
+	{ "forget", node_forget, "", "",
+	  "Give up the state that the nodes outside the current view may have.\n"
+	  "Groups that wait for these nodes then continue from the best state\n"
+	  "that is present, which may be older or empty. If such a node returns\n"
+	  "with a newer state, its member reports a conflict. Run this once, on\n"
+	  "any node with a quorum.",
+	  "gsockctl node forget" },
 };
 
 static const struct verb bearer_verbs[] = {
@@ -124,7 +131,9 @@ static const struct verb group_verbs[] = {
 static const struct verb member_verbs[] = {
 	{ "show", member_show, "", "GROUP",
 	  "Show the members of a group in rank order, and its clients, with the\n"
-	  "process id, user id and label that each has on its own host.",
+	  "process id, user id and label that each has on its own host.\n"
+	  "STATE shows whether a replica has the state of the group. Restart a\n"
+	  "node only while another node has a \"synced donor\".",
 	  "gsockctl member show chat" },
 };
 

@@ -16,6 +16,21 @@ const char *partition_name(uint64_t partition)
 	return partition == GSOCK_PARTITION_NONE ? "none" : "primary";
 }
 
+const char *replica_state_name(uint64_t state)
+{
+	static const char *const names[] = {
+		[GSOCK_REPLICA_STATE_NONE] = "none",
+		[GSOCK_REPLICA_STATE_REQUESTING] = "requesting",
+		[GSOCK_REPLICA_STATE_WAITING] = "waiting",
+		[GSOCK_REPLICA_STATE_CONFLICT] = "conflict",
+		[GSOCK_REPLICA_STATE_RECEIVING] = "receiving",
+		[GSOCK_REPLICA_STATE_SYNCED] = "synced",
+	};
+
+	return state < sizeof(names) / sizeof(names[0]) ? names[state] :
+							  "unknown";
+}
+
 const char *bearer_state_name(uint64_t state)
 {
 	static const char *const names[] = {
@@ -200,6 +215,8 @@ static struct json_object *field_json(const struct gsock_rec *rec,
 		return json_object_new_string(gsock_node_state_name(num));
 	case FIELD_PARTITION:
 		return json_object_new_string(partition_name(num));
+	case FIELD_REPLICA:
+		return json_object_new_string(replica_state_name(num));
 	case FIELD_BEARER:
 		return json_object_new_string(bearer_state_name(num));
 	case FIELD_NODE_REASON:

@@ -20,6 +20,7 @@ enum field_kind {
 	FIELD_STATE,	/* enum gsock_node_state, by name */
 	FIELD_PARTITION, /* enum gsock_partition, by name */
 	FIELD_BEARER,	/* enum gsock_bearer_state, by name */
+	FIELD_REPLICA,	/* enum gsock_replica_state, by name */
 	FIELD_NODE_REASON,	/* enum gsock_node_reason, by name */
 	FIELD_NODE_TEXT,	/* the same as a description */
 	FIELD_PEER_REASON,	/* enum gsock_peer_reason, by name */
@@ -110,5 +111,7 @@ const char *fault_text(const struct gsock_rec *fault, char *buf);
 const char *partition_name(uint64_t partition);
 /* Return the name of an enum gsock_bearer_state value. */
 const char *bearer_state_name(uint64_t state);
+/* Return the name of an enum gsock_replica_state value. */
+const char *replica_state_name(uint64_t state);
 
 #endif /* GSOCKCTL_PRINT_H */

@@ -38,6 +38,11 @@ const struct field group_fields[] = {
 	{ "xfer_recipient", GSOCK_A_GROUP_XFER_RECIPIENT, FIELD_NUM },
 	{ "state_discarded", GSOCK_A_GROUP_STATE_DISCARDED, FIELD_NUM },
 	{ "xfer_donor", GSOCK_A_GROUP_XFER_DONOR, FIELD_NUM },
+	{ "donors", GSOCK_A_GROUP_DONORS, FIELD_NUM },
+	{ "synced_donors", GSOCK_A_GROUP_SYNCED_DONORS, FIELD_NUM },
+	{ "awaited_node", GSOCK_A_GROUP_AWAITED_NODE, FIELD_NUM },
+	{ "waiting_node", GSOCK_A_GROUP_WAITING_NODE, FIELD_NUM },
+	{ "conflict_node", GSOCK_A_GROUP_CONFLICT_NODE, FIELD_NUM },
 	{ "delivered", GSOCK_A_GROUP_DELIVERED, FIELD_NUM },
 	{ "sent", GSOCK_A_GROUP_SENT, FIELD_NUM },
 	{}
@@ -267,15 +272,27 @@ static const struct field member_fields[] = {
 	{ "group", GSOCK_A_MEMBER_GID, FIELD_NUM },
 	{ "label", GSOCK_A_MEMBER_LABEL, FIELD_STR },
 	{ "client", GSOCK_A_MEMBER_CLIENT, FIELD_BOOL },
+	{ "replica", GSOCK_A_MEMBER_REPLICA, FIELD_REPLICA },
+	{ "donor", GSOCK_A_MEMBER_DONOR, FIELD_BOOL },
 	{ "incarnation", GSOCK_A_MEMBER_INC, FIELD_ID },
 	{ "local", GSOCK_A_MEMBER_LOCAL, FIELD_BOOL },
 	{}
 };
 
+/* Add the cell that says whether a replica has the state. */
+static void show_replica(struct table *t, const struct gsock_rec *member)
+{
+	uint64_t state = gsock_rec_num(member, GSOCK_A_MEMBER_REPLICA);
+
+	table_cell(t, "%s%s", state ? replica_state_name(state) : "",
+		   gsock_rec_num(member, GSOCK_A_MEMBER_DONOR) ? " donor" : "");
+}
+
 static void show_members(const struct gsock_rec *rec)
 {
 	static const char *const headers[] = {
-		"RANK", "NODE", "HOST", "PORT", "PROCESS", "USER", "LABEL", "",
+		"RANK", "NODE",	 "HOST",  "PORT", "PROCESS",
+		"USER", "LABEL", "STATE", "",
 	};
 	struct table *t = table_new(sizeof(headers) / sizeof(headers[0]));
 	size_t i;
@@ -298,6 +315,7 @@ static void show_members(const struct gsock_rec *rec)
 		table_cell(t, "%" PRIu64,
 			   gsock_rec_num(rec, GSOCK_A_MEMBER_UID));
 		table_cell(t, "%s", gsock_rec_str(rec, GSOCK_A_MEMBER_LABEL));
+		show_replica(t, rec);
 		table_cell(t, "%s",
 			   gsock_rec_num(rec, GSOCK_A_MEMBER_LOCAL) ?
 				   "* this node" :

@@ -6,6 +6,7 @@
 #include "cmd/node.h"
 #include "args.h"
 #include "print.h"
+#include "wait.h"
 
 static const struct field node_fields[] = {
 	{ "id", GSOCK_A_NODE_ID, FIELD_NUM },
@@ -29,6 +30,7 @@ static const struct field node_fields[] = {
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
 	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
 	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
+	{ "awaits_donors", GSOCK_A_NODE_AWAITS_DONORS, FIELD_BOOL },
 	{ "ballots", GSOCK_A_NODE_BALLOTS, FIELD_NUM },
 	{ "view_changes", GSOCK_A_NODE_VIEW_CHANGES, FIELD_NUM },
 	{}
@@ -183,6 +185,45 @@ int node_show(struct cmd *cmd)
 	int ret = args_count(cmd, 0, 0, "");
 
 	return ret ? ret : show_records(cmd, get_node, print_node);
+}
+
+/* ---- forget ---- */
+
+/* Return 1 if groups may still wait for absent nodes, else 0, or -errno. */
+static int awaits_donors(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+	int ret = gsock_node_get(ctx, &node);
+
+	if (!ret)
+		ret = gsock_rec_num(node, GSOCK_A_NODE_AWAITS_DONORS);
+	gsock_rec_free(node);
+	return ret;
+}
+
+int node_forget(struct cmd *cmd)
+{
+	enum { POLL_MS = 50, TIMEOUT_MS = 10000 };
+	int ms, ret = args_count(cmd, 0, 0, "");
+	struct gsock_ctx *ctx;
+
+	if (!ret)
+		ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = gsock_node_forget(ctx);
+	for (ms = 0; !ret && ms < TIMEOUT_MS && (ret = awaits_donors(ctx)) > 0;
+	     ms += POLL_MS)
+		ret = wait_ms(-1, POLL_MS);
+	if (ret) {
+		ret = kernel_error(cmd, ctx, ret);
+	} else if (ms >= TIMEOUT_MS) {
+		usage_error(cmd, "not confirmed within 10 seconds, or the view "
+				 "has changed: see gsockctl status");
+		ret = EXIT_REFUSED;
+	}
+	gsock_ctx_free(ctx);
+	return ret;
 }
 
 /* ---- set ---- */

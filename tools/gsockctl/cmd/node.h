@@ -8,6 +8,7 @@
 
 int node_show(struct cmd *cmd);
 int node_set(struct cmd *cmd);
+int node_forget(struct cmd *cmd);
 
 /* Parse the arguments of "node set" into @set. Return 0 or the exit status. */
 int node_parse_settings(const struct cmd *cmd, struct gsock_set *set);

@@ -71,6 +71,7 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	check_joining(r);
 	for (rec = now->groups; rec; rec = gsock_rec_next(rec))
 		check_group(r, rec);
+	check_state_protection(r);
 	if (!json_object_array_length(r->problems) &&
 	    gsock_rec_num(now->node, GSOCK_A_NODE_TOTAL_VOTES) <
 		    gsock_rec_num(now->node, GSOCK_A_NODE_QUORUM_BASE))

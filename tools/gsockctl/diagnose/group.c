@@ -114,16 +114,91 @@ static void check_discarded(struct report *r, const struct gsock_rec *group)
 				  text));
 }
 
+/* Format node @id of the view as node_text() does. */
+static const char *view_node_text(const struct report *r, unsigned int id,
+				  char *buf)
+{
+	const struct gsock_rec *entry = find_in_view(r->now->node, id);
+
+	return node_text(
+		id, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "", buf);
+}
+
+/* Report a group that has no state because it waits for node @awaited. */
+static void report_awaited(struct report *r, const char *group,
+			   unsigned int awaited)
+{
+	const struct gsock_rec *node = r->now->node;
+	char what[64];
+
+	if (awaited == UINT32_MAX)
+		snprintf(what, sizeof(what), "all %u expected votes",
+			 (unsigned int)gsock_rec_num(
+				 node, GSOCK_A_NODE_EXPECTED_DECIDED));
+	else
+		snprintf(what, sizeof(what), "node %u", awaited);
+	add_msg(r->problems,
+		"group %s waits for %s, because an absent node may have its "
+		"latest state: start that node, or give up its state with "
+		"gsockctl node forget",
+		group, what);
+}
+
+/* Report replicas that wait for a state, or whose state conflicts with the group's. */
+static void check_replicas(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int awaited = gsock_rec_num(group, GSOCK_A_GROUP_AWAITED_NODE);
+	unsigned int waiting = gsock_rec_num(group, GSOCK_A_GROUP_WAITING_NODE);
+	unsigned int conflict =
+		gsock_rec_num(group, GSOCK_A_GROUP_CONFLICT_NODE);
+	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
+	char text[NODE_TEXT_MAX];
+
+	if (conflict)
+		add_msg(r->problems,
+			"group %s: a member on node %s has a conflicting "
+			"state, with updates that the group may lack: save "
+			"what you need of it, then restart that member",
+			name, view_node_text(r, conflict, text));
+	if (awaited)
+		report_awaited(r, name, awaited);
+	else if (waiting && !gsock_rec_num(group, GSOCK_A_GROUP_DONORS))
+		add_msg(r->problems,
+			"group %s: a member on node %s waits for a donor: "
+			"start a member that donates the state and may write",
+			name, view_node_text(r, waiting, text));
+	else if (waiting && !gsock_rec_num(group, GSOCK_A_GROUP_SYNCED_DONORS))
+		add_msg(r->problems,
+			"group %s waits for a donor that has a state or may "
+			"found one: start such a member, or resume it if it is "
+			"stopped",
+			name);
+}
+
+void check_state_protection(struct report *r)
+{
+	const struct gsock_rec *group = r->now->groups;
+
+	while (group && !gsock_rec_num(group, GSOCK_A_GROUP_DONORS))
+		group = gsock_rec_next(group);
+	if (group && gsock_rec_num(r->now->node, GSOCK_A_NODE_EPOCH) &&
+	    !gsock_rec_num(r->now->node, GSOCK_A_NODE_EXPECTED_DECIDED))
+		add_msg(r->notes,
+			"no votes are expected, so group %s may continue from "
+			"an older state, and a member with a newer one then "
+			"reports a conflict: to prevent that, set "
+			"expected-votes and partition primary",
+			gsock_rec_str(group, GSOCK_A_GROUP_NAME));
+}
+
 /* Report a slow consumer on another node. */
 static void report_remote_consumer(struct report *r, const char *group,
 				   unsigned int node)
 {
-	const struct gsock_rec *entry = find_in_view(r->now->node, node);
 	unsigned int pid = only_member(r, group, node);
 	char text[NODE_TEXT_MAX];
 
-	node_text(node, entry ? gsock_rec_str(entry, GSOCK_A_NODE_HOST) : "",
-		  text);
+	view_node_text(r, node, text);
 	if (pid)
 		add_msg(r->problems,
 			"group %s is blocked by a slow consumer: process %u of node %s: resume or terminate it",
@@ -144,6 +219,7 @@ void check_group(struct report *r, const struct gsock_rec *group)
 	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
 	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
 
+	check_replicas(r, group);
 	check_xfer(r, group);
 	check_discarded(r, group);
 	/* The blocked senders may all be on other nodes. */
