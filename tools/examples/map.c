@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A replicated map. The map survives as long as one replica is in the primary component.
- * Otherwise a member there continues with its own, possibly empty, map, and partitioned
- * members adopt that map when they rejoin.
+ * A replicated map, in memory. It survives as long as one member does, wherever that is:
+ * if the member may be on an absent node, the others wait (see gsockctl status).
  *
  *	map NAME (a member)	map NAME set KEY VALUE		map NAME get KEY
  *
@@ -11,6 +10,7 @@
  */
 #include <err.h>
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -63,6 +63,29 @@ static void transfer(int conn, int donor)
 	close(conn);
 }
 
+/* Donate from a child, so that a slow recipient does not hold up the group. */
+static void donate(int fd)
+{
+	int conn = accept(fd, NULL, NULL);
+
+	if (!fork()) {
+		close(fd);
+		transfer(conn, 1);
+		_exit(0);
+	}
+	close(conn);
+}
+
+/* The group was forced to continue without this map. Print it for the administrator. */
+static void conflict(void)
+{
+	warnx("this map has diverged from the group's; restart to discard it");
+	for (size_t i = 0; i < pairs; i++)
+		printf("%s %s\n", map[i].key, map[i].value);
+	fflush(stdout);
+}
+
+/* On GROUP_STATE_NONE and GROUP_STATE_KEEP, the group continues with this map. */
 static void serve(int fd)
 {
 	struct sockaddr_group from;
@@ -76,10 +99,12 @@ static void serve(int fd)
 		response = apply(in.text);
 		sendto(fd, response, strlen(response), 0, (void *)&from,
 		       sizeof(from));
-	} else if (in.ev.state == GROUP_STATE_DONOR ||
-		   in.ev.state == GROUP_STATE_RECIPIENT) {
-		transfer(accept(fd, NULL, NULL),
-			 in.ev.state == GROUP_STATE_DONOR);
+	} else if (in.ev.state == GROUP_STATE_DONOR) {
+		donate(fd);
+	} else if (in.ev.state == GROUP_STATE_RECIPIENT) {
+		transfer(accept(fd, NULL, NULL), 0);
+	} else if (in.ev.state == GROUP_STATE_CONFLICT) {
+		conflict();
 	}
 }
 
@@ -97,6 +122,7 @@ int main(int argc, char **argv)
 		if (fd < 0 || setsockopt(fd, SOL_GROUP, GROUP_STATE, &state, sizeof(state)) ||
 		    bind(fd, (void *)&group, sizeof(group)))
 			err(1, "%s", argv[1]);
+		signal(SIGCHLD, SIG_IGN);
 		for (;;)
 			serve(fd);
 	}
