@@ -456,6 +456,8 @@ void xfer_message(struct sim_sock *s, u64 id);
 void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined);
 void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec);
 void xfer_work(struct sim_node *n);
+/* Make the replicas of @n abandon their transfers, or drop their queues. */
+void xfer_lose(struct sim_node *n);
 bool xfer_pending(const struct sim_sock *s);
 bool xfer_discarded(const struct sim_sock *s);
 /* Grow an array of @n entries for one more, in steps of 64. */

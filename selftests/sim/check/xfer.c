@@ -264,6 +264,15 @@ static void receive_state(struct sim_sock *s)
 	report_result(s, GPE_XFER_COMPLETE);
 }
 
+void xfer_lose(struct sim_node *n)
+{
+	struct sim_sock *s;
+
+	for (s = n->sock; s < n->sock + S.n_socks; s++)
+		if (s->base.bound && (s->xfer.synced || s->xfer.receiving))
+			report_result(s, GPE_XFER_LOST);
+}
+
 /* Randomly complete, fail or restart the state transfers of @n. */
 void xfer_work(struct sim_node *n)
 {

@@ -84,15 +84,15 @@
 	  "messages that are ahead of the log are dropped")                    \
 	X(JOIN_NOT_REPEATED, "One writer", "V11",                              \
 	  "a join request outside the cut is not repeated")                    \
-	X(SECOND_INITIAL_STATE, "One state", "V12",                            \
-	  "an initial state is chosen during a transfer")                      \
+	X(SECOND_INITIAL_STATE, "One state", "V14",                            \
+	  "a bootstrap passes over a donor that receives")                     \
 	X(DONOR_NOT_SYNCED, "Donors", "V12",                                   \
 	  "a replica without the state is chosen as donor")                    \
 	X(DONOR_UNLIMITED, "Donors", "limits",                                 \
 	  "a donor serves any number of recipients at once")                   \
 	X(DONOR_NOT_RELEASED, "Donors", "V11",                                 \
 	  "a failed transfer still occupies its donor")                        \
-	X(STATE_LOSS_IGNORED, "Donors", "V12",                                 \
+	X(STATE_LOSS_IGNORED, "Donors", "V11",                                 \
 	  "a replica that has lost its state stays synced")                    \
 	X(SEND_BEFORE_STATE, "No state yet", "initial-state",                  \
 	  "multicasts are sent before the initial state is chosen")            \

@@ -9,8 +9,8 @@
 /* Allows for one hold-off of flap damping. */
 enum { RETURN_MS = FORM_MS + BOUND_MS + 2 * GPE_FLAP_MIN_NS / SIM_MS };
 
-/* Form a cluster whose groups have state, safe messages and lasting members. */
-static void form_with_state(void)
+/* Form a cluster whose groups on @nodes have state, safe messages and lasting members. */
+static void form_with_state(u32 nodes)
 {
 	u32 group;
 
@@ -23,7 +23,7 @@ static void form_with_state(void)
 	S.mix.send = 200;
 	set_levels(0, 0, 0, 1, 3);
 	for (group = 0; group < S.n_groups; group++)
-		S.group_nodes[group] = all();
+		S.group_nodes[group] = nodes;
 	form_cluster();
 	run_ms(1000);
 }
@@ -59,7 +59,7 @@ static void donor_absent(void)
 {
 	u32 away = sim_rand(S.n_nodes);
 
-	form_with_state();
+	form_with_state(all());
 	if (sim_chance(500))
 		sim_node_bearer(&S.node[away], false);
 	isolate(away);
@@ -69,18 +69,83 @@ static void donor_absent(void)
 	reunite();
 }
 
-/* The same, but the node leaves a second time, while it receives the state. */
+/*
+ * The other programs restart while a returning node receives the state. That node
+ * may have left a second time.
+ */
 static void recipient_absent(void)
 {
 	u32 away = sim_rand(S.n_nodes);
 
-	form_with_state();
+	form_with_state(all());
 	isolate(away);
 	stop_programs(bit(away));
 	reunite();
-	isolate(away);
+	if (sim_chance(500))
+		isolate(away);
 	restart_programs(all() & ~bit(away));
 	stop_programs(0);
+	reunite();
+}
+
+/* A node leaves. The replicas on the others then drop messages that it has read. */
+static void queues_dropped(void)
+{
+	u32 away = sim_rand(S.n_nodes), i;
+
+	form_with_state(all());
+	S.working = false;
+	isolate(away);
+	for (i = 0; i < S.n_nodes; i++)
+		if (i != away)
+			xfer_lose(&S.node[i]);
+	reunite();
+}
+
+/*
+ * The only old state is that of a stopped recipient. A node without members
+ * crashes, and the recipient's request in the next epoch is delayed.
+ */
+static void version_delayed(void)
+{
+	const u32 slow = 2, spare = 3;
+
+	form_with_state(all() & ~bit(spare));
+	isolate(slow);
+	stop_programs(bit(slow));
+	reunite();
+	xfer_lose(&S.node[slow]);
+	run_ms(100);
+	crash(bit(spare));
+	/* The node has rejoined, so it has the last of the three ranks. */
+	tap_region(slow, 0, bit(0) | bit(2), SIM_DROP);
+	tap_region(slow, 1, bit(0) | bit(2), SIM_DROP);
+	expect_view(all() & ~bit(spare), BOUND_MS, "three should continue");
+	sim_close(&S.node[0], SIM_GROUPS);
+	sim_close(&S.node[1], SIM_GROUPS);
+	run_ms(600);
+	tap_end();
+	stop_programs(0);
+	start(bit(spare));
+	reunite();
+}
+
+/* Four of five nodes form a cluster. One of them, under two ids, is not the fifth. */
+static void id_changes(void)
+{
+	const u32 away = 0, renamed = 1 + sim_rand(4);
+
+	form_with_state(all());
+	split(bit(away), true);
+	crash(all() & ~bit(away));
+	start(all());
+	expect_view(all() & ~bit(away), RETURN_MS,
+		    "four should form a cluster");
+	run_ms(500);
+	crash(bit(renamed));
+	S.node[renamed].id = renamed + 1 + SIM_NODES;
+	start(bit(renamed));
+	run_ms(RETURN_MS);
 	reunite();
 }
 
@@ -91,7 +156,7 @@ static void recipient_absent(void)
  */
 static void form_stale_majority(u32 stale, u32 latest, u32 reboots)
 {
-	form_with_state();
+	form_with_state(all());
 	isolate(stale);
 	split(bit(latest), true);
 	crash(bit(reboots));
@@ -108,16 +173,9 @@ static void form_stale_majority(u32 stale, u32 latest, u32 reboots)
 
 static void stale_majority(void)
 {
-	u32 first = sim_rand(3), reboots = (first + 2) % 3;
+	u32 first = sim_rand(3);
 
-	form_stale_majority(first, (first + 1) % 3, reboots);
-	/* Under another id, the rebooted node must not count twice. */
-	if (sim_chance(500)) {
-		crash(bit(reboots));
-		S.node[reboots].id = reboots + 1 + SIM_NODES;
-		start(bit(reboots));
-		run_ms(RETURN_MS);
-	}
+	form_stale_majority(first, (first + 1) % 3, (first + 2) % 3);
 	reunite();
 }
 
@@ -135,7 +193,7 @@ static void forgotten_returns(void)
 /* A majority reboots under load, so the others stop at different messages. */
 static void majority_reboots(void)
 {
-	form_with_state();
+	form_with_state(all());
 	sim_delays(5 * SIM_MS);
 	run_ms(between(300, 400));
 	cut(all(), bit(sim_rand(2)), true);
@@ -151,6 +209,12 @@ const struct sim_scenario sim_scenarios_bootstrap[] = {
 	  donor_absent },
 	{ "recipient-absent", "the only state left is that of a recipient", 3,
 	  4, recipient_absent },
+	{ "queues-dropped", "the latest states are partial", 3, 4,
+	  queues_dropped },
+	{ "version-delayed", "the request with the only state is delayed", 4, 4,
+	  version_delayed },
+	{ "id-changes", "a node of a new cluster changes its id", 5, 5,
+	  id_changes },
 	{ "stale-majority", "a stale and a rebooted node form a cluster", 3, 3,
 	  stale_majority },
 	{ "forgotten-returns", "a forgotten node returns with more updates", 3,
