@@ -512,8 +512,10 @@ void sim_heal(void)
 	S.rate = 0;
 	restore_links(NULL);
 	sim_trace("faults end");
-	for (i = 0; i < S.n_nodes; i++)
+	for (i = 0; i < S.n_nodes; i++) {
+		S.node[i].port.rate = 0;
 		heal_node(&S.node[i]);
+	}
 	for (i = 0; i < S.n_nodes; i++)
 		if (!S.node[i].host.engine &&
 		    (2 * votes_alive() <= max_expected_votes() ||

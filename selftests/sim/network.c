@@ -253,6 +253,30 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 	return false;
 }
 
+/*
+ * Pass a packet of @len bytes through @port, and add its queueing delay to
+ * *@wait. Return false if the port drops the packet.
+ */
+static bool forwarded(struct sim_port *port, u32 len, u64 *wait)
+{
+	u64 paid_at, allowed_at, delay;
+
+	if (!port->rate)
+		return true;
+	paid_at = max(port->full_at, S.now) + (len + 46) * SIM_S / port->rate;
+	allowed_at = S.now + port->burst * SIM_S / port->rate;
+	delay = paid_at > allowed_at ? paid_at - allowed_at : 0;
+	if (delay > port->queue * SIM_S / port->rate) {
+		port->dropped++;
+		return false;
+	}
+	port->passed++;
+	port->full_at = paid_at;
+	port->max_wait = max(port->max_wait, delay);
+	*wait += delay;
+	return true;
+}
+
 static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 {
 	u32 to = sim_path_node(path);
@@ -264,7 +288,8 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf)
 
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
 	    (off & (BIT_ULL(from->index) | BIT_ULL(to))) ||
-	    (l->pmtu && min(buf->len, l->mtu) > l->pmtu) || policed(l, buf))
+	    (l->pmtu && min(buf->len, l->mtu) > l->pmtu) || policed(l, buf) ||
+	    !forwarded(&S.node[to].port, buf->len, &wait))
 		return;
 	if (S.tap)
 		tap = S.tap(from->index, to, buf);

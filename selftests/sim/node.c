@@ -81,6 +81,7 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 		pause_check(s->node, "delivers");
 	switch (rec->type) {
 	case GPE_REC_MSG:
+		s->n_read++;
 		if (rec->lossy) {
 			lossy_check(s, info, id,
 				    s->base.client ? NULL :

@@ -77,6 +77,7 @@ struct sim_sock {
 	u64 submit_id;
 	struct sim_xfer xfer;
 	struct sim_state state;
+	u32 n_read; /* messages delivered to the socket */
 	/* Last best-effort multicast and unicast read from each node. */
 	u64 lossy_last[2][SIM_NODES];
 };
@@ -99,8 +100,23 @@ struct sim_clock {
 	s64 wall;	/* error of the wall clock, ns */
 };
 
+/*
+ * The switch port towards a node: a token bucket with a tail-drop queue, which
+ * all senders and packet types share. Without a queue it is a policer.
+ */
+struct sim_port {
+	u32 rate; /* bytes/s; 0: unlimited */
+	u32 burst; /* size of the token bucket, bytes */
+	u32 queue; /* size of the queue, bytes */
+	u64 full_at; /* time at which the bucket is full again */
+	u64 max_wait; /* longest queueing delay so far, ns */
+	u32 passed; /* packets */
+	u32 dropped;
+};
+
 struct sim_node {
 	struct host host;
+	struct sim_port port;
 	u32 index;
 	u64 inc;
 	struct sim_clock clock;
@@ -390,6 +406,10 @@ void sim_sock_free(struct sim_sock *s);
 
 /* workload.c */
 const u8 *sim_payload(u64 id);
+/* Bind the free socket @s of @n to @group, as a member or as a @client. */
+void sim_join(struct sim_node *n, struct sim_sock *s, u32 group, bool client);
+/* Multicast a message of @len bytes, at least 8. @s must not be blocked. */
+void sim_multicast(struct sim_sock *s, u8 level, u32 len);
 void sim_work(struct sim_node *n, u32 start);
 /* Close the sockets of @n in @group, or all of them for SIM_GROUPS. */
 void sim_close(struct sim_node *n, u32 group);
@@ -410,6 +430,8 @@ void sim_heal(void);
 
 /* check/bounds.c */
 void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info);
+/* Return the time after the faults for which a rate limit may still apply. */
+u64 sim_bound_pacing(void);
 u64 sim_bound_time(void);
 void sim_bound_quiescent(struct sim_node *n);
 u32 sim_bound_steps(void);

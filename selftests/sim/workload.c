@@ -51,17 +51,14 @@ static bool draw_client(u32 *group)
 	return true;
 }
 
-static void join(struct sim_node *n, struct sim_sock *s)
+void sim_join(struct sim_node *n, struct sim_sock *s, u32 group, bool client)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
 	long bytes;
-	bool client;
 
 	memset(s, 0, sizeof(*s));
 	s->node = n;
-	client = S.mix.client && draw_client(&s->group);
-	if (!client && !pick_group(n, &s->group))
-		return;
+	s->group = group;
 	host_bind(&n->host, &s->base, &n->groups[s->group].base, client, &ev);
 	s->member = check_join(s);
 	sim_trace_group(s->group, "n%u-%u %s group %u", n->index + 1,
@@ -81,6 +78,15 @@ static void join(struct sim_node *n, struct sim_sock *s)
 	/* As after a failed bind(), the application retries later. */
 	if (ev.join.ret && s->base.bound)
 		sim_sock_free(s);
+}
+
+static void join(struct sim_node *n, struct sim_sock *s)
+{
+	u32 group;
+	bool client = S.mix.client && draw_client(&group);
+
+	if (client || pick_group(n, &group))
+		sim_join(n, s, group, client);
 }
 
 static void leave(struct sim_sock *s)
@@ -331,6 +337,19 @@ static void send_random(struct sim_sock *s)
 	}
 	s->submit.buf = content(id, len);
 	s->submit_id = id;
+	sim_retry(s);
+}
+
+void sim_multicast(struct sim_sock *s, u8 level, u32 len)
+{
+	if (S.n_msgs == SIM_MSGS)
+		return;
+	s->submit_id = S.n_msgs++;
+	multi_dst[s->submit_id].n = 0;
+	s->submit = (struct gpe_ev_submit){ .handle = &s->base.local,
+					    .buf = content(s->submit_id, len),
+					    .len = len,
+					    .level = level };
 	sim_retry(s);
 }
 

@@ -328,6 +328,40 @@ void form_cluster(void)
 	run_ms(between(500, 1500));
 }
 
+void form_quiet_cluster(void)
+{
+	u32 a, b;
+
+	S.working = false;
+	S.detect_ns = GPE_DETECT_NS;
+	S.n_groups = 2;
+	S.n_socks = 2;
+	S.mix.corrupt = 0;
+	S.mix.defer = 0;
+	S.mix.slow_consumer = 0;
+	gpe_shim_large_group = GPE_LARGE_GROUP_DEFAULT;
+	for (a = 0; a < S.n_nodes; a++)
+		for (b = 0; b < S.n_nodes; b++)
+			S.link[a][b].mtu = 1472;
+	form_cluster();
+}
+
+struct sim_sock *sock_of(u32 i, u32 group)
+{
+	return &S.node[i].sock[group];
+}
+
+void join_group(u32 mask, u32 group, bool clients)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes && !S.failed; i++) {
+		if (mask & bit(i))
+			sim_join(&S.node[i], sock_of(i, group), group, clients);
+		run_ms(20 + 8 * S.rtt_ns / SIM_MS);
+	}
+}
+
 void heal(u32 ms)
 {
 	tap_end();

@@ -67,6 +67,17 @@ void form_cluster(void);
 void heal(u32 ms);
 
 /*
+ * Form a cluster with the default detection time, Ethernet's MTU and no random
+ * workload, for a scenario that joins and sends by itself. It has two groups,
+ * and each node has a socket for either.
+ */
+void form_quiet_cluster(void);
+/* Return the socket of node @i for @group in such a cluster. */
+struct sim_sock *sock_of(u32 i, u32 group);
+/* Join @group, or connect to it as @clients, on each node in @mask. */
+void join_group(u32 mask, u32 group, bool clients);
+
+/*
  * Packet filters for one direction of a link. They match all packets of a type,
  * the DATA of one region, or the DATA of the directory log.
  */
