@@ -278,7 +278,7 @@ enum {
 
 /* ---- streams ---- */
 
-/* Retransmission timeout: minimum, initial value and maximum. */
+/* Retransmission timeout: minimum, initial value, and limit of the backoff. */
 #define GPE_RTO_MIN_NS		(5 * GPE_MS)
 #define GPE_RTO_INIT_NS		(20 * GPE_MS)
 #define GPE_RTO_MAX_NS		(320 * GPE_MS)
@@ -286,10 +286,32 @@ enum {
 #define GPE_ACK_DELAY_NS	(2 * GPE_MS)
 /* Minimum interval between NACKs for a stream. */
 #define GPE_NACK_GAP_NS		(1 * GPE_MS)
+/*
+ * After GPE_NACKS_PROMPT NACKs without effect, their interval doubles up to
+ * GPE_NACK_BACKOFF_MAX times: a paced sender may take long to retransmit.
+ */
+#define GPE_NACKS_PROMPT 6
+#define GPE_NACK_BACKOFF_MAX 6
 /* Reordering window: a missing item counts as lost only after this time. */
 #define GPE_REORDER_NS		(250 * 1000ULL)
 /* Received items that trigger an immediate ACK. */
 #define GPE_ACK_EVERY		32
+
+/*
+ * Congestion window in items: its initial value (RFC 6928), its minimum, and
+ * the minimum to which NACKs alone reduce it.
+ */
+#define GPE_CWND_INIT 10
+#define GPE_CWND_MIN 4
+#define GPE_CWND_LOSS_MIN 32
+/*
+ * Streams tolerate a queueing delay of the detection time divided by the first
+ * number (75 ms), and best-effort messages by the second (9 ms).
+ */
+#define GPE_QUEUE_SHARE 16
+#define GPE_LOSSY_QUEUE_SHARE 128
+/* Paced data may be sent this much ahead of time, in one burst. */
+#define GPE_PACE_BURST_NS (200 * 1000ULL)
 
 /*
  * After a burst of GPE_BURST messages, further ones are delayed for batching

@@ -16,6 +16,8 @@
 	X(RX_ITEMS, "rx_items", "new stream items received")                   \
 	X(TX_ITEMS, "tx_items", "new stream items sent")                       \
 	X(TX_RETRANSMITS, "tx_retransmits", "items retransmitted")             \
+	X(TX_THROTTLED, "tx_throttled", "best-effort datagrams not sent")      \
+	X(RATE_CUTS, "rate_cuts", "reductions of the rate to a node")          \
 	X(RX_DUPLICATES, "rx_duplicates", "duplicate items received")          \
 	X(MSG_SENT, "msg_sent", "messages sent by local members")              \
 	X(MSG_DELIVERED, "msg_delivered", "messages delivered")                \

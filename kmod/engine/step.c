@@ -9,6 +9,7 @@
 #include "wire/item.h"
 #include "wire/packet.h"
 #include "stream/ack.h"
+#include "stream/pace.h"
 #include "stream/receive.h"
 #include "stream/region.h"
 #include "stream/send.h"
@@ -147,6 +148,9 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		break;
 	case GPE_PK_LOSSY:
 		gpe_lossy_rx(&node->ctx, pkt);
+		break;
+	case GPE_PK_REPORT:
+		gpe_pace_rx_report(&node->ctx, pkt);
 		break;
 	default:
 		gpe_paxos_msg_rx(node, pkt);
@@ -401,7 +405,8 @@ struct gpe_node *gpe_node_create(const struct gpe_cfg *cfg, u64 inc, u64 seed,
 	node->wall_off = wall_ns - now_ns;
 	node->ctx.frag_len = GPE_FRAG_MAX;
 	node->pkt = gpe_alloc(sizeof(*node->pkt));
-	if (!node->pkt || gpe_detect_init(node))
+	node->ctx.pace = gpe_alloc(GPE_NODES_MAX * sizeof(node->ctx.pace[0]));
+	if (!node->pkt || !node->ctx.pace || gpe_detect_init(node))
 		goto err_free;
 	if (gpe_cluster_init(node))
 		goto err_detect;
@@ -411,6 +416,7 @@ err_detect:
 	gpe_detect_destroy(node);
 err_free:
 	gpe_free(node->pkt);
+	gpe_free(node->ctx.pace);
 	gpe_free(node->ctx.groups.sets);
 	gpe_free(node);
 	return NULL;
@@ -446,6 +452,7 @@ void gpe_node_free(struct gpe_node *node)
 		gpe_free(cell);
 	}
 	gpe_free(node->pkt);
+	gpe_free(node->ctx.pace);
 	gpe_free(node->ctx.groups.sets);
 	gpe_free(node);
 }

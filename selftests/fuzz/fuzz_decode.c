@@ -83,6 +83,8 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 	case GPE_PK_LOSSY:
 		CHECK((u64)pkt->lossy.off + pkt->lossy.len == ev->len);
 		return gpe_wire_lossy(again, &pkt->lossy);
+	case GPE_PK_REPORT:
+		return gpe_wire_report(again, &pkt->report);
 	default:
 		return 0;
 	}

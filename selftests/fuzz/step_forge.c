@@ -440,6 +440,20 @@ static void forge_lossy(struct forger *f)
 	forge_send(f, draw(f, 20), one_in(f, 4));
 }
 
+static void forge_report(struct forger *f)
+{
+	const struct gpe_pace *pace = &f->ctx->pace[f->rank];
+	struct gpe_report report;
+
+	report.sent_ns = about(f, f->ctx->now - draw(f, 100 * GPE_MS));
+	report.tx_bytes = about(f, pace->tx_bytes);
+	report.lossy_bytes = about(f, pace->lossy_bytes);
+	report.rx_bytes = about(f, pace->tx_bytes >> draw(f, 64));
+	forge_begin(f, GPE_PK_REPORT);
+	f->len += gpe_wire_report(f->hdr + f->len, &report);
+	forge_send(f, 0, false);
+}
+
 /* Send a forgery (enum fuzz_forgery) to @to. Repeating @seed continues a stream. */
 void forge(struct fuzz_host *to, u8 what, u32 seed)
 {
@@ -459,6 +473,8 @@ void forge(struct fuzz_host *to, u8 what, u32 seed)
 		forge_stream(&f);
 	else if (what == FUZZ_FORGE_CREDIT)
 		forge_credit(&f);
+	else if (what == FUZZ_FORGE_LOSSY && one_in(&f, 3))
+		forge_report(&f);
 	else if (what == FUZZ_FORGE_LOSSY)
 		forge_lossy(&f);
 	else if (what == FUZZ_FORGE_DETECT)

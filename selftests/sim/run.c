@@ -396,6 +396,7 @@ static void drain(void)
 	u32 i, trips = 4;
 
 	sim_run(S.now + (big() ? 1000 : 3000) * SIM_MS + trips * S.rtt_ns);
+	sim_run(max(S.now, S.healed + sim_bound_pacing()));
 	for (i = 0; i < S.n_nodes; i++)
 		for (; S.node[i].payload && trips < 40; trips++)
 			sim_run(S.now + S.rtt_ns);

@@ -112,6 +112,50 @@ struct gpe_credit_state {
 	u64 last_nr;		/* id of the newest struct gpe_credit */
 };
 
+/**
+ * struct gpe_report - a measurement of a path, the body of GPE_PK_REPORT
+ * @sent_ns: when the request was sent, by the requester's clock
+ * @tx_bytes: gpe_pace.tx_bytes of the requester at that time
+ * @lossy_bytes: likewise, gpe_pace.lossy_bytes
+ * @rx_bytes: gpe_pace.rx_bytes of the replying node; 0 in a request
+ */
+struct gpe_report {
+	u64 sent_ns;
+	u64 tx_bytes;
+	u64 lossy_bytes;
+	u64 rx_bytes;
+};
+
+/**
+ * struct gpe_pace - traffic with one node in this epoch; owned by stream/pace.c
+ * @tx_bytes, @rx_bytes: DATA, LOSSY and REPORT requests sent and received
+ * @asked: the last request
+ * @sample, @sample_ns: the reply that ended the last loss sample; its arrival
+ * @congested: that sample had heavy loss
+ * @rate: if the node is in gpe_ctx.paced: its rate limit, bytes/s
+ * @cut_ns: when @rate was last reduced
+ * @busy_until: when all bytes so far will have been sent at @rate
+ * @lossy_at: when the next best-effort datagram is due
+ * @lossy_bytes: the best-effort part of @tx_bytes
+ * @lossy_acked: the part of @lossy_bytes that precedes the latest reply
+ * @lossy_window: limit of the remainder, bytes; 0 before the first use
+ */
+struct gpe_pace {
+	u64 tx_bytes;
+	u64 rx_bytes;
+	struct gpe_report asked;
+	struct gpe_report sample;
+	u64 sample_ns;
+	bool congested;
+	u32 rate;
+	u64 cut_ns;
+	u64 busy_until;
+	u64 lossy_at;
+	u64 lossy_bytes;
+	u64 lossy_acked;
+	u64 lossy_window;
+};
+
 /* Preallocated cells; owned by ctx.c. */
 struct gpe_pool {
 	struct gpe_cell *free;
@@ -154,6 +198,8 @@ struct gpe_ctx {
 
 	/* regions and their streams */
 	struct gpe_region_table regions;
+	struct gpe_set paced; /* nodes with a rate limit */
+	struct gpe_pace *pace; /* array of GPE_NODES_MAX, by rank */
 	/* Regions for which this sequencer must send an order record. */
 	struct list_head seq_regions;
 	struct list_head mark_regions; /* regions that need a flush marker */

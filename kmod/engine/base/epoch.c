@@ -106,3 +106,11 @@ u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
 		rtt = max(rtt, ep->nodes[rank].rtt_ns);
 	return rtt;
 }
+
+void gpe_rtt_smooth(u64 *srtt, u64 *rttvar, u64 rtt)
+{
+	u64 off = rtt > *srtt ? rtt - *srtt : *srtt - rtt;
+
+	*rttvar = *srtt ? (3 * *rttvar + off) / 4 : rtt / 2;
+	*srtt = *srtt ? (7 * *srtt + rtt) / 8 : rtt;
+}

@@ -20,6 +20,7 @@ struct gpe_ctx;
  * @path: active path to the node; GPE_NO_PATH for this node, or if none is
  *	known
  * @rtt_ns: smoothed RTT of that path, 0: unknown
+ * @min_rtt_ns: its RTT without queueing delay, 0: unknown
  * @wait_ns: timeout for a reply from the node
  * @stalled_ns: if the node is in gpe_ctx.stalled: since when its ACKs have made
  *	no progress
@@ -30,6 +31,7 @@ struct gpe_epoch_node {
 	u64 inc;
 	u8 path;
 	u64 rtt_ns;
+	u64 min_rtt_ns;
 	u64 wait_ns;
 	u64 stalled_ns;
 };
@@ -154,5 +156,7 @@ int gpe_rank_cached(const struct gpe_ctx *ctx, const struct gpe_addr *addr,
 		    struct gpe_rank_cache *cache);
 /* Return the longest RTT to any of @ranks in ns, or 0 if unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
+/* Feed the sample @rtt into *@srtt, 0 at first, and *@rttvar (RFC 6298). */
+void gpe_rtt_smooth(u64 *srtt, u64 *rttvar, u64 rtt);
 
 #endif /* GPE_BASE_EPOCH_H */

@@ -44,6 +44,9 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 	p->pmtu.clamp = size;
 	gpe_pmtu_confirm(node, p);
 	gpe_count(&node->ctx, GPE_CNT_PMTU_CLAMPED);
+	/* The loss so far was due to size, not to rate. */
+	if (p->view_rank < node->ctx.ep.n)
+		gpe_set_del(&node->ctx.paced, p->view_rank);
 	node->act_clamp |= BIT_ULL(p - node->path);
 }
 
@@ -74,6 +77,10 @@ void gpe_pmtu_tick(struct gpe_node *node)
 		if (!stalled &&
 		    (size <= GPE_PMTU_BASE ||
 		     node->ctx.now - p->pmtu.confirmed_ns < GPE_PMTU_PROBE_NS))
+			continue;
+		/* A policer drops large packets first, like a PMTU black hole. */
+		if (!stalled && p->view_rank < node->ctx.ep.n &&
+		    gpe_set_has(node->ctx.paced, p->view_rank))
 			continue;
 		if (gpe_pmtu_blackhole(node, p, stalled))
 			gpe_pmtu_clamp(node, p,

@@ -29,18 +29,13 @@
 
 void gpe_rtt_update(struct gpe_path *p, u64 rtt)
 {
-	u64 off;
-
 	rtt = min_t(u64, rtt, GPE_RTT_MAX_NS);
-	if (!p->rtt.smoothed_ns) {
-		p->rtt.smoothed_ns = rtt;
-		p->rtt.var_ns = rtt / 2;
-		return;
-	}
-	off = rtt > p->rtt.smoothed_ns ? rtt - p->rtt.smoothed_ns :
-					 p->rtt.smoothed_ns - rtt;
-	p->rtt.var_ns = (3 * p->rtt.var_ns + off) / 4;
-	p->rtt.smoothed_ns = (7 * p->rtt.smoothed_ns + rtt) / 8;
+	/* The minimum creeps up by 4 ms a second, in case the route changes. */
+	p->rtt.min_ns += (p->rtt.sampled_ns - p->rtt.aged_ns) / 256;
+	p->rtt.aged_ns = p->rtt.sampled_ns;
+	if (!p->rtt.smoothed_ns || rtt < p->rtt.min_ns)
+		p->rtt.min_ns = rtt;
+	gpe_rtt_smooth(&p->rtt.smoothed_ns, &p->rtt.var_ns, rtt);
 }
 
 bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
@@ -105,8 +100,10 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 	enode = &node->ctx.ep.nodes[rank];
 	enode->wait_ns = gpe_path_rto(node, enode->path);
 	enode->rtt_ns = 0;
-	if (enode->path < GPE_PATHS_MAX)
-		enode->rtt_ns = node->path[enode->path].rtt.smoothed_ns;
+	if (enode->path >= GPE_PATHS_MAX)
+		return;
+	enode->rtt_ns = node->path[enode->path].rtt.smoothed_ns;
+	enode->min_rtt_ns = node->path[enode->path].rtt.min_ns;
 }
 
 const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)

@@ -14,6 +14,8 @@ struct gpe_path;
 struct gpe_path_rtt {
 	u64 smoothed_ns;	/* SRTT; 0 before the first sample */
 	u64 var_ns;		/* RTTVAR */
+	u64 min_ns; /* recent minimum of the RTT */
+	u64 aged_ns; /* @sampled_ns at the last update of @min_ns */
 	u64 sampled_ns;		/* send time of the newest acknowledged probe */
 	u64 paused_ns;		/* when @pauses was last incremented */
 	u32 pauses; /* successive long RTTs blamed on a node's pause */

@@ -4,7 +4,7 @@
  * its view, outside the streams: no retransmission, hold-back or flow control.
  * A receiver delivers the message at once if it is stamped with the current
  * view, and drops it otherwise. So, like any multicast, it never crosses a view
- * change.
+ * change. A datagram that the path has no room for is not sent (stream/pace.c).
  *
  * Sequence numbers, per sending node and view, let a receiver drop duplicated
  * and reordered messages and report the number of lost messages to its members.
@@ -14,6 +14,7 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
+#include "stream/pace.h"
 #include "stream/region.h"
 #include "group/deliver.h"
 #include "group/local.h"
@@ -204,6 +205,8 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 	ev->vid = st->visible_vid;
 	grp->sent++;
 	gpe_count(ctx, GPE_CNT_MSG_SENT);
+	others = gpe_pace_lossy(ctx, others,
+				GPE_WIRE_HDR + GPE_LOSSY_LEN + ev->len);
 	if (!gpe_set_empty(others))
 		gpe_lossy_tx(ctx, others, &l);
 	if (gpe_set_has(to, ctx->ep.self) && gpe_stage_current(ctx, grp) == st)
@@ -223,6 +226,8 @@ void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 		return;
 	}
+	if (rank >= 0)
+		ctx->pace[rank].rx_bytes += pkt->len;
 	grp = gpe_group_by_id(ctx, pkt->lossy.grp_id);
 	st = grp ? gpe_stage_current(ctx, grp) : NULL;
 	if (!st || gpe_vid_cmp(&st->vid, &pkt->lossy.vid) || rank < 0 ||

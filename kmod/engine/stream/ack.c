@@ -1,30 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * ACK processing at the sender: stable mark (last item that all receivers
- * have), RTT estimate, congestion window growth, retransmission and delayed ACK
- * timers, and detection of stalled receivers.
+ * have), retransmission and delayed ACK timers, and detection of stalled
+ * receivers.
  */
 #include "stream/ack.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
+#include "stream/congestion.h"
 #include "stream/retransmit.h"
 #include "stream/receive.h"
 #include "stream/region.h"
 #include "stream/send.h"
 #include "stream/store.h"
 
-#define GPE_CWND_MAX	(GPE_WINDOW_DATA + GPE_WINDOW_CTL)
 /* Interval of the check for stalled receivers. */
 #define GPE_STALL_CHECK_NS (50 * GPE_MS)
-
-static void gpe_rtt_sample(struct gpe_region *rgn, u64 now)
-{
-	u64 rtt = now - rgn->rtx.rtt_sent;
-
-	rgn->rtx.rtt_seq = 0;
-	rgn->rtx.srtt_ns = rgn->rtx.srtt_ns ? (7 * rgn->rtx.srtt_ns + rtt) / 8 :
-					      rtt;
-}
 
 /* Return the nodes that have not ACKed all sent items and the stable mark. */
 static struct gpe_set gpe_lagging(struct gpe_region *rgn)
@@ -54,14 +45,8 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		stable = min(stable, gpe_ack_of(rgn, rank)->cum);
 	if (stable <= own->stable)
 		return;
-	if (rgn->cwnd < GPE_CWND_MAX)
-		rgn->cwnd += rgn->recover ? 1 + (stable - own->stable) / 8 :
-					    stable - own->stable;
-	rgn->cwnd = min_t(u32, rgn->cwnd, GPE_CWND_MAX);
+	gpe_cc_acked(ctx, rgn, own->stable, stable);
 	own->stable = stable;
-	/* Time an item until its slowest receiver has ACKed it. */
-	if (rgn->rtx.rtt_seq && stable >= rgn->rtx.rtt_seq)
-		gpe_rtt_sample(rgn, ctx->now);
 	gpe_stream_trim(ctx, rgn, own);
 	gpe_region_set_pending(ctx, rgn,
 			       GPE_PENDING_STABLE | GPE_PENDING_WINDOW);
@@ -173,6 +158,8 @@ void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
 	struct gpe_region *rgn;
 	u32 rank;
 
+	/* The rate limit was that of the previous path. */
+	ctx->paced = gpe_set_minus(ctx->paced, ranks);
 	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		if (!gpe_set_intersects(rgn->mask, ranks) ||
 		    rgn->rtx.rto_at == U64_MAX)
@@ -193,7 +180,8 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		struct gpe_set lag = gpe_lagging(rgn);
 
 		rgn->rtx.rto_at = U64_MAX;
-		rgn->rtx.rtt_seq = 0;
+		if (gpe_own_stream(rgn)->stable < rgn->tx_next - 1)
+			gpe_cc_timeout(rgn);
 		if (!gpe_set_empty(lag)) {
 			rgn->status_to = gpe_set_or(rgn->status_to, lag);
 			/*
@@ -213,7 +201,9 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	}
 	if (ctx->now >= rgn->cork.expires)
 		gpe_tx_uncork(ctx, rgn);
-	if (ctx->now >= rgn->fetch.next_at)
+	if (ctx->now >= min(rgn->fetch.next_at, rgn->resume_at)) {
+		rgn->resume_at = U64_MAX;
 		gpe_region_schedule(ctx, rgn);
+	}
 	gpe_region_rearm(ctx, rgn);
 }

@@ -303,6 +303,14 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 			ctx->pending |= GPE_PENDING_CUT;
 		return;
 	}
+	ctx->pace[rank].rx_bytes += pkt->len;
+	s->ack_due |= d->ack_now;
+	if (s->nacks && s->unacked) {
+		/* A new item ends the backoff. */
+		if (s->nacks > GPE_NACKS_PROMPT)
+			s->nack_at = ctx->now + GPE_NACK_GAP_NS;
+		s->nacks = 0;
+	}
 	if (s->top > s->cum && !rgn->dir)
 		gpe_rx_early(rgn, s, d);
 	gpe_rx_stable(ctx, rgn, s, d->stable);

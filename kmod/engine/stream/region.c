@@ -12,24 +12,14 @@
  *
  *	sequenced ----> sent ----> acknowledged by all = stable ----> idle
  *	  send window    cwnd                            STATUS until acknowledged
- *
- * Timer and congestion control are simpler than TCP's (RFC 6298, RFC 5681). The
- * RTO is about three times the smoothed RTT, without a variance term, with
- * Karn's algorithm and exponential backoff. The cwnd grows by the number of
- * items acknowledged until the first loss, and then by 1 + acked / 8 whenever
- * the stable mark advances. A NACK shrinks it by a quarter, a timeout not at
- * all. Its minimum is high, because random loss is as common here as
- * congestion.
  */
 #include "stream/region.h"
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
+#include "stream/congestion.h"
 #include "stream/cut.h"
 #include "stream/store.h"
-
-/* Initial congestion window, items. */
-#define GPE_CWND_INIT	64
 
 static_assert(GPE_FRAG_MIN * GPE_WINDOW_DATA >= GPE_MSG_MAX);
 static_assert(GPE_WINDOW_RX >= GPE_WINDOW_DATA + GPE_WINDOW_CTL);
@@ -82,7 +72,8 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->dir = dir;
 	rgn->n = gpe_set_count(mask);
 	rgn->tx_next = 1;
-	rgn->cwnd = GPE_CWND_INIT;
+	rgn->cc.cwnd = GPE_CWND_INIT;
+	rgn->resume_at = U64_MAX;
 	rgn->rtx.rto_ns = GPE_RTO_INIT_NS;
 	rgn->rtx.rto_at = U64_MAX;
 	rgn->ack_at = U64_MAX;
@@ -105,18 +96,6 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 		s->cut = U64_MAX;
 		INIT_LIST_HEAD(&s->unordered);
 	}
-}
-
-u64 gpe_rto_base(const struct gpe_region *rgn)
-{
-	u64 floor_ns =
-		rgn->rtx.srtt_ns + rgn->rtx.srtt_ns / 4 + GPE_ACK_DELAY_NS;
-
-	if (!rgn->rtx.srtt_ns)
-		return GPE_RTO_INIT_NS;
-	return max_t(u64, floor_ns,
-		     clamp_t(u64, 3 * rgn->rtx.srtt_ns + GPE_ACK_DELAY_NS,
-			     GPE_RTO_MIN_NS, GPE_RTO_MAX_NS));
 }
 
 struct gpe_region *gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask,
@@ -175,6 +154,7 @@ void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u64 at = min(min(rgn->rtx.rto_at, rgn->cork.expires),
 		     min(rgn->ack_at, rgn->fetch.next_at));
 
+	at = min(at, rgn->resume_at);
 	if (at == U64_MAX)
 		gpe_timer_cancel(ctx, &rgn->timer);
 	else
@@ -260,6 +240,8 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 void gpe_region_free_all(struct gpe_ctx *ctx)
 {
 	gpe_cut_clear(ctx);
+	ctx->paced = GPE_SET_NONE;
+	memset(ctx->pace, 0, GPE_NODES_MAX * sizeof(ctx->pace[0]));
 	while (!list_empty(&ctx->regions.list))
 		gpe_region_free(ctx, list_first_entry(&ctx->regions.list,
 						      struct gpe_region, all));

@@ -32,6 +32,7 @@
  * @deferred: the next item waits for a directory log entry or for memory
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
+ * @nacks: NACKs sent since the last new item arrived
  */
 struct gpe_stream {
 	struct list_head msgs;
@@ -52,6 +53,7 @@ struct gpe_stream {
 	bool ack_due;
 	bool deferred;
 	u32 unacked;
+	u32 nacks;
 	u64 nack_high;
 	u64 nack_at;
 };
@@ -118,12 +120,22 @@ struct gpe_fetch {
 	u64 wait_ns;		/* longest reply timeout, 0: nothing missing */
 };
 
-/* Smoothed RTT and retransmission timer of a stream; owned by ack.c. */
+/* Congestion window of a stream; owned by congestion.c. */
+struct gpe_cc {
+	u32 cwnd; /* items */
+	u32 timeouts; /* consecutive timeouts without progress */
+	u64 recover; /* earlier items' losses are ignored; 0: slow start */
+	u64 slow_until; /* the window grows slowly until then */
+};
+
+/* RTT estimate and retransmission timer of a stream. */
 struct gpe_rtx_timer {
 	u64 srtt_ns;		/* smoothed RTT, 0: no sample yet */
+	u64 rttvar_ns;
 	u64 rto_ns;
 	u64 rtt_seq;		/* item being timed, 0: none */
 	u64 rtt_sent;
+	bool rtt_polled; /* the timer has expired since @rtt_sent */
 	u64 rto_at;		/* expiry; U64_MAX: nothing outstanding */
 	u64 busy_ns;		/* since when items are outstanding */
 	u64 stall_check_at;	/* next check for stalled receivers */
@@ -186,9 +198,9 @@ struct gpe_region {
 	struct gpe_cork cork;
 	u32 inflight_data;	/* message fragments not yet ACKed by all */
 	u32 inflight_ctl;
-	u32 cwnd;		/* congestion window, items */
-	/* No cwnd cut for losses before this item; 0: slow start. */
-	u64 recover;
+	struct gpe_cc cc;
+	u64 pace_at; /* see gpe_pace_due() */
+	u64 resume_at; /* @pace_at if items wait for it, else U64_MAX */
 	struct gpe_rtx_timer rtx;
 	struct gpe_set status_to; /* nodes that need a STATUS packet */
 	u64 ack_at;		/* delayed ACK timeout, U64_MAX: none */
@@ -241,11 +253,5 @@ void gpe_region_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn);
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Return the mask of the active paths to @ranks. */
 u64 gpe_paths_of_ranks(const struct gpe_ctx *ctx, struct gpe_set ranks);
-/*
- * Return the retransmission timeout without backoff, in ns: three smoothed RTTs
- * plus the ACK delay, within GPE_RTO_MIN_NS and GPE_RTO_MAX_NS, but at least
- * 1.25 RTTs plus the ACK delay.
- */
-u64 gpe_rto_base(const struct gpe_region *rgn);
 
 #endif /* GPE_STREAM_REGION_H */

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/* Loss recovery: NACKs, retransmission backoff and congestion response. */
+/* Loss recovery: NACKs, the retransmission queue, and their backoff. */
 #include "stream/retransmit.h"
 #include "base/epoch.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
+#include "stream/congestion.h"
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* Minimum congestion window, items. */
-#define GPE_CWND_MIN	32
 /* Maximum of gpe_peerack.backoff; the interval doubles every second step. */
 #define GPE_RTX_BACKOFF_MAX 20
 
@@ -31,14 +30,17 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		  struct gpe_range *r)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
-	u32 n;
+	u32 n, shift;
 
 	if (!gpe_nack_due(ctx, rgn, s))
 		return 0;
 	n = gpe_stream_gaps(s, s->cum + 1, s->nack_high, r, GPE_NACKS_MAX);
 	s->nack_high = s->top;
+	if (s->nacks < GPE_NACKS_PROMPT + GPE_NACK_BACKOFF_MAX)
+		s->nacks++;
+	shift = s->nacks > GPE_NACKS_PROMPT ? s->nacks - GPE_NACKS_PROMPT : 0;
 	s->nack_at = ctx->now +
-		     max_t(u64, GPE_NACK_GAP_NS,
+		     max_t(u64, GPE_NACK_GAP_NS << shift,
 			   max(rgn->rtx.srtt_ns,
 			       gpe_ranks_rtt(&ctx->ep, gpe_set_of(rank))));
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
@@ -100,19 +102,11 @@ static bool gpe_rtx_backoff(struct gpe_ctx *ctx, const struct gpe_region *rgn,
 	return true;
 }
 
-/* Shrink the congestion window by a quarter, once per window of data. */
-static void gpe_cwnd_reduce(struct gpe_region *rgn, u64 lost)
-{
-	if (lost < rgn->recover)
-		return;
-	rgn->cwnd = max_t(u32, GPE_CWND_MIN, rgn->cwnd * 3 / 4);
-	rgn->recover = rgn->tx_next;
-}
-
 void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_peerack *pa, const struct gpe_pkt_ack *ack)
 {
-	u64 have = pa->cum, first = 0, last = rgn->tx_next - 1;
+	u64 have = pa->cum, first = 0;
+	u64 last = min(rgn->tx_next - 1, pa->cum + rgn->cc.cwnd);
 	u32 i;
 
 	if (!ack->n)
@@ -122,7 +116,7 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		have = max(have, pa->nack_high);
 	/* If retransmissions have had no effect, probe with a few items only. */
 	if (pa->backoff > 1)
-		last = min(last, pa->cum + GPE_ACK_EVERY);
+		last = min(last, pa->cum + GPE_CWND_MIN);
 	for (i = 0; i < ack->n; i++) {
 		u64 from = max(ack->nack[i].from, have + 1);
 		u64 to = min(ack->nack[i].to, last);
@@ -134,9 +128,7 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		first = first ?: from;
 	}
 	if (first) {
-		/* Karn's algorithm: take no RTT sample from an ambiguous ACK. */
-		rgn->rtx.rtt_seq = 0;
-		gpe_cwnd_reduce(rgn, first);
+		gpe_cc_lost(rgn, first);
 		gpe_region_schedule(ctx, rgn);
 	}
 }

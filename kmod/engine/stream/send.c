@@ -6,6 +6,7 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "stream/cut.h"
+#include "stream/pace.h"
 #include "stream/retransmit.h"
 #include "stream/region.h"
 #include "stream/store.h"
@@ -93,12 +94,11 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 /*
  * Send one datagram to @ranks with as many items of the stream of @origin as
  * fit, from *@from to at most @to, and advance *@from. Skip items that this
- * node lacks: a peer may request more than it holds. Return false if the output
- * is full.
+ * node lacks: a peer may request more than it holds. Return the length of the
+ * datagram, or -ENOSPC if the output is full.
  */
-static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
-			 bool repair)
+static int gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 origin,
+			u64 *from, u64 to, struct gpe_set ranks, bool repair)
 {
 	u32 hdr_max = GPE_HDR_MAX, len, n = 0, body, bytes = 0, pad = 0;
 	u32 max = ctx->frag_len + GPE_FRAG_HDR;
@@ -111,7 +111,7 @@ static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_msg *msg = NULL;
 
 	if (!p)
-		return false;
+		return -ENOSPC;
 	body = gpe_wire_open(ctx, p, GPE_PK_DATA, dst_inc);
 	len = body + gpe_wire_body(p + body, GPE_SET_NONE, 0, 0, 0, 0, 0, 0);
 	while (*from <= to && n < GPE_ITEMS_MAX) {
@@ -150,55 +150,97 @@ static bool gpe_tx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_send_pad(ctx, pad);
 	gpe_wire_body(p + body, rgn->mask, base, s->stable, origin, rgn->dir,
 		      repair, n);
+	/* A small window never reaches the receiver's threshold for an ACK. */
+	if (rgn->cc.cwnd < GPE_ACK_EVERY && !repair &&
+	    *from > s->stable + rgn->cc.cwnd)
+		gpe_wire_ack_now(p + body);
 	gpe_wire_close(p, len);
 	gpe_send_end(ctx, n && paths ? len : 0);
 	/* Callers pass &rgn->tx_next for new items only. */
 	ctx->counters[from == &rgn->tx_next ? GPE_CNT_TX_ITEMS :
 					      GPE_CNT_TX_RETRANSMITS] += n;
-	return true;
+	return n ? len + bytes + pad : 0;
 }
 
-/* Multicast new items, as far as the congestion window allows. */
+/* Like gpe_tx_items(), but send all datagrams that pacing allows now. */
+static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			 u32 origin, u64 *from, u64 to, struct gpe_set ranks,
+			 bool repair)
+{
+	bool paced = !repair && gpe_set_intersects(ranks, ctx->paced);
+	u32 bytes = 0;
+	int len = 0;
+
+	while (*from <= to && len >= 0) {
+		if (paced && !gpe_pace_due(ctx, rgn->pace_at)) {
+			rgn->resume_at = rgn->pace_at;
+			gpe_region_rearm(ctx, rgn);
+			break;
+		}
+		if (paced)
+			gpe_pace_poll(ctx, gpe_set_and(ranks, ctx->paced));
+		len = gpe_tx_items(ctx, rgn, origin, from, to, ranks, repair);
+		if (len > 0 && paced)
+			rgn->pace_at = gpe_pace_sent(ctx, ranks, len);
+		else if (len > 0)
+			bytes += len;
+	}
+	if (bytes)
+		gpe_pace_sent(ctx, ranks, bytes);
+	return len >= 0;
+}
+
+/* Multicast new items, as far as the congestion window and pacing allow. */
 static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	struct gpe_stream *own = gpe_own_stream(rgn);
+	u64 first = rgn->tx_next,
+	    to = min(own->top, own->stable + rgn->cc.cwnd);
+	bool done;
 
-	if (gpe_tx_cork(ctx, rgn))
+	if (gpe_tx_cork(ctx, rgn) || first > to)
 		return true;
-	while (rgn->tx_next <= own->top &&
-	       rgn->tx_next - 1 - own->stable < rgn->cwnd) {
-		u64 to = min(own->top, own->stable + rgn->cwnd);
-
-		if (!gpe_tx_items(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
-				  gpe_others(rgn), false))
-			return false;
-		if (!rgn->rtx.rtt_seq) {
-			rgn->rtx.rtt_seq = rgn->tx_next - 1;
-			rgn->rtx.rtt_sent = ctx->now;
-		}
-		if (rgn->rtx.rto_at == U64_MAX) {
-			rgn->rtx.busy_ns = ctx->now;
-			rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
-			gpe_region_rearm(ctx, rgn);
-		}
+	done = gpe_tx_range(ctx, rgn, ctx->ep.self, &rgn->tx_next, to,
+			    gpe_others(rgn), false);
+	if (rgn->tx_next == first)
+		return done;
+	/* Time an item until its slowest receiver has ACKed it. */
+	if (!rgn->rtx.rtt_seq) {
+		rgn->rtx.rtt_seq = first;
+		rgn->rtx.rtt_sent = ctx->now;
+		rgn->rtx.rtt_polled = false;
 	}
-	return true;
+	if (rgn->rtx.rto_at == U64_MAX)
+		rgn->rtx.busy_ns = ctx->now;
+	/* DATA carries the stable mark, so a timer for STATUS is obsolete. */
+	if (rgn->rtx.rto_at == U64_MAX || own->stable == first - 1) {
+		rgn->rtx.rto_at = ctx->now + rgn->rtx.rto_ns;
+		gpe_region_rearm(ctx, rgn);
+	}
+	return done;
 }
 
-/* Retransmit the items that @rank has requested. */
+/* Retransmit the items that @rank has requested, the oldest request first. */
 static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      u32 rank, bool closing)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
+	if (!closing)
+		gpe_pace_poll(ctx, gpe_set_of(rank));
 	while (pa->n_rtx) {
-		u32 i = pa->n_rtx - 1;
-
-		if (!gpe_tx_items(ctx, rgn, pa->rtx[i].origin, &pa->rtx[i].from,
-				  pa->rtx[i].to, gpe_set_of(rank), closing))
+		/* Items may have arrived while the request waited for pacing. */
+		if (!closing)
+			pa->rtx[0].from = max(pa->rtx[0].from, pa->cum + 1);
+		if (!gpe_tx_range(ctx, rgn, pa->rtx[0].origin, &pa->rtx[0].from,
+				  pa->rtx[0].to, gpe_set_of(rank), closing))
 			return false;
-		if (pa->rtx[i].from > pa->rtx[i].to)
-			pa->n_rtx--;
+		if (pa->rtx[0].from <= pa->rtx[0].to)
+			break;
+		/* A retransmission that has waited needs its round trip too. */
+		pa->rtx_at =
+			max(pa->rtx_at, ctx->now + ctx->ep.nodes[rank].rtt_ns);
+		memmove(pa->rtx, pa->rtx + 1, --pa->n_rtx * sizeof(pa->rtx[0]));
 	}
 	return true;
 }

@@ -134,6 +134,13 @@ struct gpe_w_lossy {
 	__be16 zero2;
 } __packed;
 
+struct gpe_w_report {
+	__be64 sent_ns;
+	__be64 tx_bytes;
+	__be64 lossy_bytes;
+	__be64 rx_bytes;
+} __packed;
+
 /* ---- items of DATA ---- */
 
 /*

@@ -13,6 +13,7 @@
 
 #define GPE_FLAG_DIR	1
 #define GPE_FLAG_REPAIR	2
+#define GPE_FLAG_ACK_NOW 4
 #define GPE_ITEM_DST 4
 #define GPE_LEVEL_FRAG	0x80
 /* Order level in gpe_w_msg.level; the other bits are flags. */
@@ -61,6 +62,11 @@ u32 gpe_wire_body(u8 *p, struct gpe_set region, u64 seq, u64 upto, u8 nr,
 	w->items = n;
 	w->zero = 0;
 	return GPE_LEN(stream);
+}
+
+void gpe_wire_ack_now(u8 *p)
+{
+	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_ACK_NOW;
 }
 
 u32 gpe_wire_range(u8 *p, u64 from, u64 to)
@@ -337,10 +343,11 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 	data->origin = w->nr;
 	data->dir = w->flags & GPE_FLAG_DIR;
 	data->repair = w->flags & GPE_FLAG_REPAIR;
+	data->ack_now = w->flags & GPE_FLAG_ACK_NOW;
 	data->n = w->items;
 	if (gpe_set_empty(data->region))
 		return gpe_decode_data_probe(p, len);
-	if (w->flags > (GPE_FLAG_DIR | GPE_FLAG_REPAIR) || w->zero ||
+	if (w->flags > (GPE_FLAG_DIR | GPE_FLAG_ACK_NOW) || w->zero ||
 	    !data->n || data->n > GPE_ITEMS_MAX ||
 	    data->origin >= GPE_NODES_MAX || !data->base ||
 	    data->base > U64_MAX - 2 * GPE_WINDOW_RX)
@@ -453,6 +460,30 @@ static int gpe_decode_lossy(const u8 *p, u32 len, u32 payload, u32 off,
 		       GPE_BAD(MALFORMED);
 }
 
+u32 gpe_wire_report(u8 *p, const struct gpe_report *r)
+{
+	struct gpe_w_report *w = (void *)p;
+
+	w->sent_ns = cpu_to_be64(r->sent_ns);
+	w->tx_bytes = cpu_to_be64(r->tx_bytes);
+	w->lossy_bytes = cpu_to_be64(r->lossy_bytes);
+	w->rx_bytes = cpu_to_be64(r->rx_bytes);
+	return sizeof(*w);
+}
+
+static int gpe_decode_report(const u8 *p, u32 len, struct gpe_report *r)
+{
+	const struct gpe_w_report *w = (const void *)p;
+
+	if (len != sizeof(*w))
+		return GPE_BAD(SHORT);
+	r->sent_ns = be64_to_cpu(w->sent_ns);
+	r->tx_bytes = be64_to_cpu(w->tx_bytes);
+	r->lossy_bytes = be64_to_cpu(w->lossy_bytes);
+	r->rx_bytes = be64_to_cpu(w->rx_bytes);
+	return 0;
+}
+
 static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			   struct gpe_pkt *pkt)
 {
@@ -487,6 +518,8 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 		return gpe_decode_ack(p, len, &pkt->ack);
 	case GPE_PK_REPAIR:
 		return gpe_decode_repair(p, len, &pkt->repair);
+	case GPE_PK_REPORT:
+		return gpe_decode_report(p, len, &pkt->report);
 	default:
 		return GPE_BAD(TYPE);
 	}

@@ -4,10 +4,9 @@
 #define GPE_WIRE_PACKET_H
 
 #include "gpe.h"
+#include "base/ctx.h"
 #include "base/set.h"
 #include "wire/format.h"
-
-struct gpe_ctx;
 
 /* The first two bytes of every packet. */
 #define GPE_MAGIC	0x4753
@@ -26,12 +25,12 @@ struct gpe_ctx;
 #define GPE_DATA_PROBE 0xff
 
 enum gpe_pkt_type {
-	GPE_PK_HB = 1,		/* heartbeat; also the reply to a probe */
+	GPE_PK_HB = 1, /* heartbeat; also the reply to a probe */
 	GPE_PK_PROBE,
 	GPE_PK_GOODBYE,
 	GPE_PK_REFUSE,
-	GPE_PK_HELLO,		/* multicast, for discovery */
-	GPE_PK_PREPARE,		/* PREPARE to PART: Paxos */
+	GPE_PK_HELLO, /* multicast, for discovery */
+	GPE_PK_PREPARE, /* PREPARE to PART: Paxos */
 	GPE_PK_PROMISE,
 	GPE_PK_PROPOSE,
 	GPE_PK_READY,
@@ -40,12 +39,13 @@ enum gpe_pkt_type {
 	GPE_PK_INSTALL,
 	GPE_PK_GET,
 	GPE_PK_PART,
-	GPE_PK_DATA,		/* DATA to REPAIR: streams */
+	GPE_PK_DATA, /* DATA to REPAIR: streams */
 	GPE_PK_ACK,
 	GPE_PK_STATUS,
-	GPE_PK_REPAIR,		/* requests items during a view change */
+	GPE_PK_REPAIR, /* requests items during a view change */
 	GPE_PK_CREDIT,
-	GPE_PK_LOSSY,		/* best-effort message */
+	GPE_PK_LOSSY, /* best-effort message */
+	GPE_PK_REPORT, /* measures loss and delay of data */
 	GPE_PK_N
 };
 
@@ -80,6 +80,7 @@ struct gpe_pkt_data {
 	u64 stable;
 	bool dir;
 	bool repair;		/* sent in reply to GPE_PK_REPAIR */
+	bool ack_now; /* the sender's window is full */
 	u8 origin;		/* rank of the stream's sender */
 	u8 n;
 	struct gpe_item item[GPE_ITEMS_MAX];
@@ -156,6 +157,8 @@ struct gpe_lossy {
 
 /* Size of the LOSSY body. */
 #define GPE_LOSSY_LEN	GPE_LEN(lossy)
+/* Size of a whole REPORT packet. */
+#define GPE_REPORT_LEN (GPE_WIRE_HDR + GPE_LEN(report))
 
 enum gpe_hb_flags {
 	GPE_HBF_QUORATE = 1,	/* the sender reaches a quorum of its epoch */
@@ -254,6 +257,7 @@ struct gpe_pkt {
 		struct gpe_pkt_repair repair;
 		struct gpe_pkt_credit credit;
 		struct gpe_lossy lossy;
+		struct gpe_report report;
 		struct gpe_pkt_hb hb;
 		struct gpe_pkt_ballot view;
 	};
@@ -312,6 +316,9 @@ u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_item_len(const struct gpe_msg *msg);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
+u32 gpe_wire_report(u8 *p, const struct gpe_report *r);
+/* Make the DATA body at @p request an immediate ACK. */
+void gpe_wire_ack_now(u8 *p);
 /* Return true if @pkt belongs to another epoch; such stream packets are ignored. */
 bool gpe_other_epoch(const struct gpe_ctx *ctx, const struct gpe_pkt *pkt);
 

@@ -14,6 +14,7 @@
  *	1 s for discovery, if no peers are configured,
  *	40 of the slowest round trips,
  *	40 heartbeats until a path that lost data is used again,
+ *	7 s until a rate limit ends, if heavy loss has caused one,
  *	the hold-off of flapping nodes: 1 s, doubling up to 30 s.
  *
  * The hold-off dominates. It is estimated from what each node has seen: how
@@ -233,11 +234,23 @@ void sim_bound_observe(struct sim_node *n, const struct gpe_node_info *info)
 	       info->n_nodes * sizeof(info->nodes[0]));
 }
 
+u64 sim_bound_pacing(void)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++)
+		if (S.node[i].host.engine &&
+		    gpe_counters(S.node[i].host.engine)[GPE_CNT_RATE_CUTS])
+			return 7 * SIM_S;
+	return 0;
+}
+
 /* Return the time by which the cluster must have converged. */
 u64 sim_bound_time(void)
 {
 	return max(S.healed, S.holdoff_until) + 10 * S.detect_ns +
 	       (S.discovery ? GPE_HELLO_NS : 0) + 40 * S.rtt_ns +
+	       sim_bound_pacing() +
 	       (S.mix.type_loss || S.mix.black_hole ? 40 * S.heartbeat_ns : 0) +
 	       1000 * SIM_MS + 500 * SIM_MS + 2000 * SIM_MS + 1000 * SIM_MS;
 }

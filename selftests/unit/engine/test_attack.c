@@ -561,7 +561,7 @@ static void gpe_step__strict_set_does_no_harm(void **state)
 	gpe_node_info(w.node[0].engine, &after);
 	assert_int_equal(before.epoch, after.epoch);
 	run(w.now + 5000 * MS);
-	assert_true(gpe_shim_bufs <= bufs);
+	assert_true(gpe_shim_bufs <= bufs + (long)(w.last - w.first));
 	assert_true(gpe_shim_allocs <= allocs + NODES * GPE_POOL_MAX);
 	down();
 }

@@ -17,6 +17,7 @@ static struct u_net *members(u32 n)
 	for (i = 0; i < n; i++)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 50 * U_MS);
+	u_open_windows(net);
 	return net;
 }
 

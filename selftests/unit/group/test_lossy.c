@@ -81,8 +81,10 @@ static void gpe_lossy_stage__only_in_its_view(void **state)
 	u_wait(net, u_members(a) == 2, 1000);
 	net->filter = impair;
 	net->node[1].hold = true;
-	for (i = 0; i < 3000; i++)
+	for (i = 0; i < 3000; i++) {
 		assert_int_equal(u_send(net, a, GPE_LOSSY, 1000, i), 0);
+		u_run(net, U_MS / 100);
+	}
 	net->node[1].hold = false;
 	u_wait(net, u_msgs(b) == 2997, 1000);
 	c = u_member(net, 0, "g");

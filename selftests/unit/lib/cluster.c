@@ -474,6 +474,17 @@ void u_isolate(struct u_net *net, u32 i, bool off)
 
 /* ---- inspection ---- */
 
+void u_open_windows(struct u_net *net)
+{
+	struct gpe_region *rgn;
+	u32 i;
+
+	for (i = 0; i < net->n; i++)
+		list_for_each_entry(
+			rgn, &net->node[i].host.engine->ctx.regions.list, all)
+			rgn->cc.cwnd = 64;
+}
+
 u64 u_count(const struct u_net *net, u32 i, enum gpe_counter c)
 {
 	return gpe_counters(net->node[i].host.engine)[c];

@@ -28,7 +28,9 @@
 #include "wire/packet.h"
 #include "wire/value.h"
 #include "stream/ack.h"
+#include "stream/congestion.h"
 #include "stream/cut.h"
+#include "stream/pace.h"
 #include "stream/retransmit.h"
 #include "stream/receive.h"
 #include "stream/region.h"
@@ -199,6 +201,9 @@ void u_goodbye(struct u_net *net, u32 i);
 void u_link(struct u_net *net, u32 a, u32 b, bool up);
 /* Cut (@off) or restore all links of node @i. */
 void u_isolate(struct u_net *net, u32 i, bool off);
+
+/* Let all existing streams send 64 items without waiting for an ACK. */
+void u_open_windows(struct u_net *net);
 
 void u_event(struct u_net *net, u32 i, struct gpe_event *ev);
 void u_inject(struct u_net *net, u32 to, u32 path, const u8 *p, u32 len);

@@ -16,6 +16,7 @@ static void members(u32 n)
 	for (i = 0; i < n; i++)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 500 * U_MS);
+	u_open_windows(net);
 	for (i = 0; i < n; i++)
 		r[i] = net->node[0].host.engine->ctx.ep.nodes[i].id - 1;
 }

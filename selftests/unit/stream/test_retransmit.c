@@ -14,6 +14,7 @@ static struct u_net *cluster(u32 n)
 	for (i = 0; i < n; i++)
 		u_wait(net, u_members(s[i]) == n, 2000);
 	u_run(net, 100 * U_MS);
+	u_open_windows(net);
 	return net;
 }
 
@@ -101,7 +102,7 @@ static void gpe_rx_nacks__backoff_on_black_hole(void **state)
 	u_run(net, 2000 * U_MS);
 	sent = u_count(net, 0, GPE_CNT_TX_RETRANSMITS) - was;
 	assert_true(u_got(s[2], 60) && !u_got(s[1], 1));
-	assert_in_range(sent, 60, 2 * 60 + 25 * GPE_ACK_EVERY);
+	assert_in_range(sent, 32, 2 * 60 + 25 * GPE_CWND_MIN);
 	net->filter = NULL;
 	/* After the next retransmission, the rest follows without backoff. */
 	u_wait(net, u_got(s[1], 60), 700);

@@ -323,21 +323,23 @@ static void gpe_wire_decode__extension_ranges(void **state)
 static void gpe_wire_decode__data_ranges(void **state)
 {
 	static const struct w_case cases[] = {
-		{ BODY, 8, 0, 0 },		/* region */
+		{ BODY, 8, 0, 0 }, /* region */
 		{ BODY, 8, 1, 1 },
 		{ BODY, 8, U64_MAX, 1 },
-		{ BODY + 8, 8, 0, 0 },		/* base */
-		{ BODY + 8, 8, 1, 0 },		/* its first fragment at 0 */
+		{ BODY + 8, 8, 0, 0 }, /* base */
+		{ BODY + 8, 8, 1, 0 }, /* its first fragment at 0 */
 		{ BODY + 8, 8, 2, 1 },
 		{ BODY + 8, 8, U64_MAX - 2 * GPE_WINDOW_RX, 1 },
 		{ BODY + 8, 8, U64_MAX - 2 * GPE_WINDOW_RX + 1, 0 },
-		{ BODY + 16, 8, U64_MAX, 1 },	/* stable */
-		{ BODY + 24, 1, 63, 1 },	/* origin */
+		{ BODY + 16, 8, U64_MAX, 1 }, /* stable */
+		{ BODY + 24, 1, 63, 1 }, /* origin */
 		{ BODY + 24, 1, 64, 0 },
-		{ BODY + 25, 1, 0, 1 },		/* flags */
-		{ BODY + 25, 1, 4, 0 },
+		{ BODY + 25, 1, 0, 1 }, /* flags */
+		{ BODY + 25, 1, 5, 1 },
+		{ BODY + 25, 1, 6, 0 },
+		{ BODY + 25, 1, 8, 0 },
 		{ BODY + 25, 1, 255, 0 },
-		{ BODY + 26, 1, 0, 0 },		/* items */
+		{ BODY + 26, 1, 0, 0 }, /* items */
 		{ BODY + 26, 1, 2, 0 },
 		{ BODY + 26, 1, 4, 0 },
 		{ BODY + 26, 1, GPE_ITEMS_MAX + 1, 0 },

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Congestion control per destination node; see the rules "Pacing" and
+ * "Best-effort window" in kmod/docs/protocol.rst.
+ *
+ * Both ends count the bytes of DATA and LOSSY packets. A REPORT request travels
+ * among that data, and its reply gives the loss and the delay on the path
+ * (compare RFC 6374). Streams that lose nothing request no reports.
+ */
+#include "stream/pace.h"
+#include "base/epoch.h"
+#include "wire/packet.h"
+#include "stream/region.h"
+
+/* Minimum duration of a loss sample, and interval of periodic requests. */
+#define GPE_PACE_SAMPLE_NS (20 * GPE_MS)
+/* A longer sample starts no limit. */
+#define GPE_PACE_STALE_NS (500 * GPE_MS)
+/* After a reduction the rate is held for this time, and then raised. */
+#define GPE_PACE_HOLD_NS (1000 * GPE_MS)
+/* The limit ends after this time without a sample, or when it reaches U32_MAX. */
+#define GPE_PACE_KEEP_NS (5000 * GPE_MS)
+/* Minimum rate, bytes/s. */
+#define GPE_PACE_MIN 8000
+/* Initial and minimum window of best-effort messages, bytes. */
+#define GPE_LOSSY_WINDOW_INIT 32768
+#define GPE_LOSSY_WINDOW_MIN 2048
+
+static bool gpe_pace_limited(struct gpe_ctx *ctx, u32 rank)
+{
+	const struct gpe_pace *p = &ctx->pace[rank];
+
+	if (p->rate == U32_MAX || ctx->now >= p->sample_ns + GPE_PACE_KEEP_NS)
+		gpe_set_del(&ctx->paced, rank);
+	return gpe_set_has(ctx->paced, rank);
+}
+
+u64 gpe_pace_sent(struct gpe_ctx *ctx, struct gpe_set ranks, u32 bytes)
+{
+	u64 at = 0;
+	u32 rank;
+
+	gpe_set_for_each(rank, ranks)
+		ctx->pace[rank].tx_bytes += bytes;
+	gpe_set_for_each(rank, gpe_set_and(ranks, ctx->paced)) {
+		struct gpe_pace *p = &ctx->pace[rank];
+
+		if (!gpe_pace_limited(ctx, rank))
+			continue;
+		/* Each flow waits for all that was sent before: round robin. */
+		p->busy_until = max(p->busy_until, ctx->now) +
+				div_u64(bytes * 1000 * GPE_MS, p->rate);
+		at = max(at, p->busy_until);
+	}
+	return at;
+}
+
+/* If the output is full, the packet is lost. Later reports cover its bytes. */
+static void gpe_report_send(struct gpe_ctx *ctx, u32 rank,
+			    const struct gpe_report *report)
+{
+	u64 paths = gpe_paths_of_ranks(ctx, gpe_set_of(rank));
+	u8 *p = gpe_send_begin(ctx, paths, GPE_REPORT_LEN);
+
+	if (!p)
+		return;
+	gpe_wire_open(ctx, p, GPE_PK_REPORT, ctx->ep.nodes[rank].inc);
+	gpe_wire_report(p + GPE_WIRE_HDR, report);
+	gpe_wire_close(p, GPE_REPORT_LEN);
+	gpe_send_end(ctx, paths ? GPE_REPORT_LEN : 0);
+}
+
+static void gpe_report_request(struct gpe_ctx *ctx, u32 rank)
+{
+	struct gpe_pace *p = &ctx->pace[rank];
+
+	gpe_pace_sent(ctx, gpe_set_of(rank), GPE_REPORT_LEN);
+	p->asked.sent_ns = ctx->now;
+	p->asked.tx_bytes = p->tx_bytes;
+	p->asked.lossy_bytes = p->lossy_bytes;
+	gpe_report_send(ctx, rank, &p->asked);
+}
+
+void gpe_pace_poll(struct gpe_ctx *ctx, struct gpe_set ranks)
+{
+	u32 rank;
+
+	gpe_set_for_each(rank, ranks) {
+		const struct gpe_pace *p = &ctx->pace[rank];
+
+		if (ctx->now >= p->asked.sent_ns + GPE_PACE_SAMPLE_NS &&
+		    p->tx_bytes >= p->asked.tx_bytes + 2 * ctx->frag_len)
+			gpe_report_request(ctx, rank);
+	}
+}
+
+struct gpe_set gpe_pace_lossy(struct gpe_ctx *ctx, struct gpe_set ranks,
+			      u32 bytes)
+{
+	struct gpe_set admitted = GPE_SET_NONE;
+	u32 rank;
+
+	gpe_pace_poll(ctx, ranks);
+	gpe_set_for_each(rank, ranks) {
+		struct gpe_pace *p = &ctx->pace[rank];
+		bool full;
+
+		p->lossy_window = p->lossy_window ?: GPE_LOSSY_WINDOW_INIT;
+		full = p->lossy_bytes - p->lossy_acked >= p->lossy_window;
+		if (p->lossy_bytes - p->asked.lossy_bytes >=
+			    p->lossy_window / 4 ||
+		    (full && ctx->now >= p->asked.sent_ns +
+						 ctx->ep.nodes[rank].wait_ns))
+			gpe_report_request(ctx, rank);
+		if (full || !gpe_pace_due(ctx, p->lossy_at)) {
+			gpe_count(ctx, GPE_CNT_TX_THROTTLED);
+			continue;
+		}
+		p->lossy_bytes += bytes;
+		p->lossy_at = gpe_pace_sent(ctx, gpe_set_of(rank), bytes);
+		gpe_set_add(&admitted, rank);
+	}
+	return admitted;
+}
+
+/* Resize the window: by a quarter up or three quarters down per round trip. */
+static void gpe_lossy_acked(struct gpe_pace *p, u64 upto, bool queued)
+{
+	u64 acked = upto - p->lossy_acked, window = p->lossy_window;
+
+	if (2 * (p->lossy_bytes - p->lossy_acked) >= window) {
+		window += acked / 4;
+		window -= queued ? min(acked, window) : 0;
+		p->lossy_window = max_t(u64, window, GPE_LOSSY_WINDOW_MIN);
+	}
+	p->lossy_acked = upto;
+}
+
+/*
+ * Adjust the rate to @rank: of @sent bytes, @got have arrived within @ns.
+ * @queued: the path has a queue, so its loss is unlikely to be random.
+ */
+static void gpe_pace_adjust(struct gpe_ctx *ctx, u32 rank, u64 sent, u64 got,
+			    u64 ns, bool queued)
+{
+	struct gpe_pace *p = &ctx->pace[rank];
+	bool limited = gpe_pace_limited(ctx, rank), again = p->congested;
+	bool probing = limited && ctx->now >= p->cut_ns + GPE_PACE_HOLD_NS;
+	/* The margin keeps random loss in a small sample from counting. */
+	u64 tolerated = div_u64(sent, 3) + 4 * ctx->frag_len, rate = p->rate;
+
+	if (limited && queued)
+		tolerated = sent / 16;
+	else if (probing)
+		tolerated = sent / 4;
+	p->congested = sent - got > tolerated;
+	if (p->congested && (limited || again)) {
+		rate = limited ? p->rate - p->rate / 3 :
+				 div64_u64(got * 1000 * GPE_MS, ns);
+		p->cut_ns = ctx->now;
+		gpe_set_add(&ctx->paced, rank);
+		gpe_count(ctx, GPE_CNT_RATE_CUTS);
+	} else if (probing) {
+		rate += got < sent ? rate / 8 : rate / 2;
+	}
+	p->rate = clamp_t(u64, rate, GPE_PACE_MIN, U32_MAX);
+}
+
+static void gpe_report_reply(struct gpe_ctx *ctx, u32 rank,
+			     const struct gpe_report *r)
+{
+	struct gpe_pace *p = &ctx->pace[rank];
+	u64 rtt = ctx->now - r->sent_ns, ns = ctx->now - p->sample_ns;
+	u64 sent = r->tx_bytes - p->sample.tx_bytes;
+	u64 got = r->rx_bytes - p->sample.rx_bytes;
+	bool queued = rtt > ctx->ep.nodes[rank].min_rtt_ns +
+				    ctx->cfg.detect_ns / GPE_LOSSY_QUEUE_SHARE;
+
+	/* Ignore a reply that was overtaken, or that matches no request. */
+	if (r->sent_ns > ctx->now || r->tx_bytes < p->sample.tx_bytes ||
+	    r->tx_bytes > p->tx_bytes || r->lossy_bytes < p->lossy_acked ||
+	    r->lossy_bytes > p->lossy_bytes)
+		return;
+	if (r->lossy_bytes > p->lossy_acked)
+		gpe_lossy_acked(p, r->lossy_bytes, queued);
+	/* Discard a sample that spans an outage, idle time or a reduction. */
+	if (!gpe_set_has(ctx->paced, rank) && ns > GPE_PACE_STALE_NS + rtt) {
+		p->congested = false;
+	} else if (p->sample.sent_ns >= p->cut_ns) {
+		if (sent < 8 * ctx->frag_len || got < 2 * ctx->frag_len ||
+		    ns < max_t(u64, rtt, GPE_PACE_SAMPLE_NS))
+			return;
+		gpe_pace_adjust(ctx, rank, sent, min(got, sent), ns, queued);
+	}
+	p->sample = *r;
+	p->sample_ns = ctx->now;
+	/* A datagram that has overtaken the request belongs to the next sample. */
+	if (got > sent)
+		p->sample.rx_bytes -= min_t(u64, got - sent, 2 * ctx->frag_len);
+}
+
+void gpe_pace_rx_report(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
+{
+	int rank = gpe_rank_of(ctx, pkt->src, pkt->src_inc);
+	struct gpe_report reply = pkt->report;
+
+	if (rank < 0 || !gpe_data_enabled(ctx)) {
+		gpe_count(ctx, GPE_CNT_DROP_WEDGED);
+	} else if (pkt->report.rx_bytes) {
+		gpe_report_reply(ctx, rank, &pkt->report);
+	} else {
+		ctx->pace[rank].rx_bytes += pkt->len;
+		reply.rx_bytes = ctx->pace[rank].rx_bytes;
+		gpe_report_send(ctx, rank, &reply);
+	}
+}

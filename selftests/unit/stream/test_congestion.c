@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The congestion window and the retransmission timeout of a stream. */
+#include "lib/cluster.h"
+
+static struct u_sock *s[2];
+static struct gpe_region *rgn; /* of the group, at node 0 */
+
+static struct u_net *pair(void)
+{
+	struct u_net *net = u_cluster(2);
+
+	s[0] = u_member(net, 0, "g");
+	s[1] = u_member(net, 1, "g");
+	u_run(net, 100 * U_MS);
+	rgn = gpe_region_get(&net->node[0].host.engine->ctx, U_SET(3), false);
+	return net;
+}
+
+static void burst(struct u_net *net, u32 n)
+{
+	u32 i, was = u_msgs(s[1]);
+
+	for (i = 0; i < n; i++)
+		u_push(net, s[0], GPE_FIFO, 1000, was + i);
+	u_wait(net, u_msgs(s[1]) == was + n, 20000);
+	u_wait(net, rgn->own->stable == rgn->own->top, 1000);
+}
+
+/* Delay the DATA of node 0 by @filter_arg ns. */
+static void impair(struct u_net *net, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)to;
+	if (!from && buf->data[3] == GPE_PK_DATA)
+		fate->delay_ns = net->filter_arg;
+}
+
+static void gpe_cc_acked__only_a_used_window_grows(void **state)
+{
+	struct u_net *net = pair();
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 100; i++)
+		burst(net, 1);
+	assert_int_equal(rgn->cc.cwnd, GPE_CWND_INIT);
+	burst(net, 200);
+	assert_true(rgn->cc.cwnd > 64);
+	u_free(net);
+}
+
+/* With delayed ACKs, each doubling of a small window would take 2 ms. */
+static void gpe_tx_items__small_window_requests_an_ack(void **state)
+{
+	struct u_net *net = pair();
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 100; i++)
+		u_push(net, s[0], GPE_FIFO, 1000, i);
+	u_run(net, GPE_ACK_DELAY_NS);
+	assert_int_equal(u_msgs(s[1]), 100);
+	u_free(net);
+}
+
+static void gpe_cc_timeout__persistent_congestion(void **state)
+{
+	struct u_net *net = pair();
+	u32 cwnd;
+
+	(void)state;
+	burst(net, 200);
+	cwnd = rgn->cc.cwnd;
+	u_link(net, 0, 1, false);
+	u_push(net, s[0], GPE_FIFO, 1000, 200);
+	u_run(net, 3 * GPE_RTO_MIN_NS);
+	assert_int_equal(rgn->cc.cwnd, cwnd);
+	u_wait(net, rgn->cc.cwnd == GPE_CWND_MIN, 150);
+	u_free(net);
+}
+
+static void gpe_rto_base__follows_the_variation(void **state)
+{
+	struct u_net *net = pair();
+	u64 steady;
+	u32 i;
+
+	(void)state;
+	net->filter = impair;
+	net->filter_arg = 2 * U_MS;
+	for (i = 0; i < 50; i++)
+		burst(net, 1);
+	steady = gpe_rto_base(rgn);
+	for (i = 0; i < 50; i++) {
+		net->filter_arg = i % 2 ? U_MS : 3 * U_MS;
+		burst(net, 1);
+	}
+	assert_in_range(gpe_rto_base(rgn), steady + 2 * U_MS,
+			steady + 5 * U_MS);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_cc_acked__only_a_used_window_grows),
+		cmocka_unit_test(gpe_tx_items__small_window_requests_an_ack),
+		cmocka_unit_test(gpe_cc_timeout__persistent_congestion),
+		cmocka_unit_test(gpe_rto_base__follows_the_variation),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
