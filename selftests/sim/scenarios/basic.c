@@ -806,6 +806,7 @@ static const struct sim_scenario scenarios[] = {
 static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_paxos,
 						     sim_scenarios_crash,
+						     sim_scenarios_congestion,
 						     sim_scenarios_high_latency,
 						     sim_scenarios_regressions,
 						     sim_scenarios_lease,

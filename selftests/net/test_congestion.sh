@@ -1,0 +1,95 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Congestion control: node 1 offers more than the switch port towards node 3 forwards.
+# The sender's own link is fast, so it sees no backpressure from its device.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+
+logs=$(mktemp -d)
+explain() { tail -n 3 "$logs"/*; tc -s qdisc show dev v3; }
+total=3 safe=4 lossy=5
+
+# sum NAME: print the sum of a counter over all nodes.
+sum() { echo $(($(counter 1 "$1") + $(counter 2 "$1") + $(counter 3 "$1"))); }
+disturbances() { echo "$(sum suspicions) $(sum view_changes)"; }
+# result GROUP NAME: print a figure from the sender's result.
+result() { sed -n "s/.*\\b$2 \\([0-9]*\\).*/\\1/p" "$logs/$1"; }
+
+# offer GROUP ORDER BYTES RATE SECONDS: send from node 1 to a reader on node 3.
+offer() {
+	ip netns exec n3 paced_member read "$1" >"$logs/$1.reader" 2>&1 &
+	pid[$1]=$!
+	in_node 1 paced_member send "$1" 2 "$2" "$3" "$4" "${5}000" >"$logs/$1"
+}
+
+# undisturbed GROUP: no node was suspected, and no member suspended, since port().
+undisturbed() {
+	[ "$(disturbances)" = "$before" ] && [ "$(result "$1" suspended)" = 0 ] &&
+		[ ! -s "$logs/$1.reader" ]
+}
+
+# port QDISC...: limit the port, and note the counters.
+port() {
+	tc qdisc del dev v3 root 2>/dev/null
+	tc qdisc add dev v3 root "$@" || return
+	before=$(disturbances)
+	items=$(counter 3 rx_items)
+	retransmits=$(counter 1 tx_retransmits)
+}
+
+# efficient ITEMS RETRANSMITS: since port(), at least and at most that many.
+efficient() {
+	items=$(($(counter 3 rx_items) - items))
+	retransmits=$(($(counter 1 tx_retransmits) - retransmits))
+	echo "$items items received, $retransmits retransmitted" | tee "$logs/figures"
+	[ $items -ge "$1" ] && [ $retransmits -le "$2" ]
+}
+
+# Remove the limit, and wait until node 3 has all that was sent.
+drain() {
+	tc qdisc del dev v3 root
+	wait_for 20 in_node 3 grep -qx 1 "/sys/class/group/$1/members"
+	kill_bg "$1"
+}
+
+# The tolerated queueing delay derives from the detection time, so use its default.
+# A node shows its counters once it has had a member.
+cluster() {
+	local i
+	nodes_up 3 || return
+	for i in 1 2 3; do
+		set_detect_time $i 1200 && in_node $i pingpong "own$i" 1 &&
+			wait_for 10 counter $i rx_items || return
+	done
+}
+check 'three nodes form a cluster' cluster
+
+port netem rate 2mbit limit 1000 && offer deep $total 1000 2000 8
+check '2 Mbit/s, long queue: no node is suspected or suspended' undisturbed deep
+check '2 Mbit/s, long queue: the link is used, without retransmissions' efficient 1400 10
+sed 's/^/# /' "$logs/figures"
+drain deep
+
+port netem rate 2mbit delay 1ms limit 50
+offer flood $lossy 1000 2000 8 &
+pid[flooder]=$!
+wait_for 10 grep -q ready "$logs/flood"
+offer beside $safe 64 50 7
+wait "${pid[flooder]}"
+check 'a best-effort flood: no node is suspected or suspended' undisturbed flood
+check 'a best-effort flood: the excess is not sent' test "$(counter 1 tx_throttled)" -gt 8000
+check 'a best-effort flood: another group keeps its rate' \
+	test "$(result beside delivered)" -ge 340 -a "$(result beside mean_ms)" -le $((50 * scale))
+sed 's/^/# /' "$logs/beside"
+drain beside
+
+# A queue of one datagram makes the token bucket a policer.
+port tbf rate 200kbit burst 4k limit 1500 && offer policed $total 1000 200 20
+check '200 kbit/s, no queue: no node is suspected or suspended' undisturbed policed
+check '200 kbit/s, no queue: few items are retransmitted' efficient 150 500
+sed 's/^/# /' "$logs/figures"
+
+check 'all nodes can be removed' nodes_down
+rm -r "$logs"
+finish

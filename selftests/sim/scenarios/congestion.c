@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Scenarios of congestion control. Senders offer more than the switch port
+ * towards one node forwards, or the network loses packets at random.
+ */
+#include "scenarios/steps.h"
+#include "scenarios/scenario.h"
+
+enum { BULK, OTHER }; /* the groups */
+enum { MSG_LEN = 1000, KBIT = 1000 / 8, MBIT = 1000 * KBIT };
+
+/**
+ * struct load - what the applications offer, and what the slow node has received
+ * @senders: nodes that multicast in the group BULK
+ * @level: order of their messages
+ * @gap_us: each sender offers a message at this interval, unless it is blocked
+ * @ms: duration
+ * @with_other: the first node also sends safe messages in the group OTHER, each
+ *	as soon as the previous one is delivered
+ * @bytes_per_s: result: payload of BULK delivered at the last node
+ * @other_per_s: result: messages delivered in OTHER
+ * @items: result: items sent for the first time
+ * @retransmits: result: items sent again
+ */
+struct load {
+	u32 senders;
+	u8 level;
+	u32 gap_us;
+	u32 ms;
+	bool with_other;
+	u64 bytes_per_s;
+	u64 other_per_s;
+	u64 items;
+	u64 retransmits;
+};
+
+static u32 slow_node(void)
+{
+	return S.n_nodes - 1;
+}
+
+static struct sim_port *slow_port(void)
+{
+	return &S.node[slow_node()].port;
+}
+
+/* Return a random set of nodes that excludes the slow node, and is not empty. */
+static u32 draw_senders(void)
+{
+	return between(1, bit(slow_node()) - 1);
+}
+
+static void form_groups(void)
+{
+	form_quiet_cluster();
+	join_group(all(), BULK, false);
+	join_group(all(), OTHER, false);
+}
+
+static void offer_once(const struct load *load, u32 *n_other)
+{
+	struct sim_sock *other = sock_of(0, OTHER);
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++) {
+		sim_read(&S.node[i], true);
+		if ((load->senders & bit(i)) && !sock_of(i, BULK)->pending)
+			sim_multicast(sock_of(i, BULK), load->level, MSG_LEN);
+	}
+	if (load->with_other && other->n_read == *n_other) {
+		sim_multicast(other, GPE_SAFE, 64);
+		++*n_other;
+	}
+}
+
+/* Run @load and fill in its results. No node may be suspected or suspended. */
+static void offer(struct load *load)
+{
+	u64 end = S.now + load->ms * SIM_MS, epoch = info_of(0).epoch;
+	u64 items = counter_sum(all(), GPE_CNT_TX_ITEMS);
+	u64 retransmits = counter_sum(all(), GPE_CNT_TX_RETRANSMITS);
+	u64 suspicions = counter_sum(all(), GPE_CNT_SUSPICIONS);
+	u32 n_other = 0, i;
+
+	while (!S.failed && S.now < end) {
+		offer_once(load, &n_other);
+		sim_run(S.now + load->gap_us * 1000ULL);
+		for (i = 0; i < S.n_nodes; i++)
+			if (check_is_suspended(sock_of(i, BULK)->member))
+				sim_violation("congestion",
+					      "node %u is suspended", i);
+	}
+	if (info_of(0).epoch != epoch ||
+	    counter_sum(all(), GPE_CNT_SUSPICIONS) != suspicions)
+		sim_violation("congestion", "a live node was suspected");
+	load->bytes_per_s = sock_of(slow_node(), BULK)->n_read * 1000ULL *
+			    MSG_LEN / load->ms;
+	load->other_per_s = n_other * 1000ULL / load->ms;
+	load->items = counter_sum(all(), GPE_CNT_TX_ITEMS) - items;
+	load->retransmits =
+		counter_sum(all(), GPE_CNT_TX_RETRANSMITS) - retransmits;
+	sim_trace("-- senders %x: %llu bytes/s of %u, %llu items, %llu again, "
+		  "%u of %u packets dropped, delay up to %llu ms, other %llu/s",
+		  load->senders, load->bytes_per_s, slow_port()->rate,
+		  load->items, load->retransmits, slow_port()->dropped,
+		  slow_port()->dropped + slow_port()->passed,
+		  slow_port()->max_wait / SIM_MS, load->other_per_s);
+}
+
+static void at_most(u64 value, u64 limit, const char *what)
+{
+	if (value > limit)
+		sim_violation("congestion", "%s: %llu, the maximum is %llu",
+			      what, value, limit);
+}
+
+static void at_least(u64 value, u64 limit, const char *what)
+{
+	if (value < limit)
+		sim_violation("congestion", "%s: %llu, the minimum is %llu",
+			      what, value, limit);
+}
+
+/* Check that the payload has used at least @percent of the slow port's rate. */
+static void expect_utilisation(const struct load *load, u32 percent)
+{
+	at_least(load->bytes_per_s, (u64)slow_port()->rate * percent / 100,
+		 "bytes delivered per second");
+}
+
+/* A queue of seconds drops nothing, but would delay the heartbeats. */
+static void deep_queue(void)
+{
+	struct load load = { .senders = draw_senders(),
+			     .level = GPE_TOTAL,
+			     .gap_us = 500,
+			     .ms = 10000 };
+
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 1500000 };
+	offer(&load);
+	at_most(slow_port()->max_wait / SIM_MS, 400, "queueing delay in ms");
+	at_most(load.retransmits, load.items / 100, "retransmissions");
+	expect_utilisation(&load, 60);
+}
+
+/* A stream that has been sending slowly for long must not have a large window. */
+static void idle_then_burst(void)
+{
+	struct load trickle = { .senders = bit(0),
+				.level = GPE_FIFO,
+				.gap_us = 10000,
+				.ms = 5000 };
+	struct load burst = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 20, .ms = 100
+	};
+
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 1500000 };
+	offer(&trickle);
+	offer(&burst);
+	at_most(slow_port()->max_wait / SIM_MS, 400, "queueing delay in ms");
+}
+
+/* The port queues a few datagrams only, so congestion shows as loss. */
+static void short_queue(void)
+{
+	struct load load = { .senders = draw_senders(),
+			     .level = GPE_TOTAL,
+			     .gap_us = 500,
+			     .ms = 10000 };
+
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT,
+					  .queue = between(4, 10) * 1500 };
+	offer(&load);
+	at_most(load.retransmits, load.items * 2 / 3, "retransmissions");
+	expect_utilisation(&load, 35);
+}
+
+/* The port forwards less than one datagram per round trip. */
+static void slow_policer(void)
+{
+	struct load load = { .senders = bit(0),
+			     .level = GPE_TOTAL,
+			     .gap_us = 5000,
+			     .ms = 1000 };
+
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 200 * KBIT,
+					  .burst = between(2, 10) * 1500 };
+	offer(&load);
+	at_most(load.retransmits, 700, "retransmissions until pacing begins");
+	load.ms = 30000;
+	offer(&load);
+	at_most(load.retransmits, load.items / 2, "retransmissions");
+	expect_utilisation(&load, 35);
+}
+
+/* Best-effort messages at 16 Mbit/s must leave room for another group. */
+static void lossy_flood(void)
+{
+	struct load load = { .senders = bit(0),
+			     .level = GPE_LOSSY,
+			     .gap_us = 500,
+			     .ms = 10000,
+			     .with_other = true };
+
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT,
+					  .queue = between(50, 1000) * 1100 };
+	offer(&load);
+	at_most(slow_port()->max_wait / SIM_MS, 400, "queueing delay in ms");
+	at_least(load.other_per_s, 30, "safe round trips per second");
+	expect_utilisation(&load, 60);
+}
+
+/* The same flood meets a policer, which adds no delay. */
+static void lossy_policer(void)
+{
+	struct load load = { .senders = bit(0),
+			     .level = GPE_LOSSY,
+			     .gap_us = 500,
+			     .ms = 20000 };
+	struct sim_port *port = slow_port();
+
+	form_groups();
+	*port = (struct sim_port){ .rate = between(200, 2000) * KBIT,
+				   .burst = between(2, 10) * 1500 };
+	offer(&load);
+	at_most(port->dropped, 1000 + port->passed / 4,
+		"packets dropped by the port");
+	expect_utilisation(&load, 35);
+}
+
+/* Random loss is no congestion, and must not slow a stream down to a trickle. */
+static void random_loss(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 20, .ms = 500
+	};
+
+	sim_delays(SIM_MS / 10);
+	form_groups();
+	S.faults = true;
+	S.mix.loss = 100;
+	offer(&load);
+	at_least(load.bytes_per_s, 7000000, "bytes delivered per second");
+}
+
+const struct sim_scenario sim_scenarios_congestion[] = {
+	{ "deep-queue", "senders saturate 2 Mbit/s with a queue of seconds", 2,
+	  4, deep_queue },
+	{ "idle-then-burst", "a slow sender suddenly saturates 2 Mbit/s", 2, 3,
+	  idle_then_burst },
+	{ "short-queue", "senders saturate 2 Mbit/s with a short queue", 2, 4,
+	  short_queue },
+	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,
+	  slow_policer },
+	{ "lossy-flood", "best-effort messages flood 2 Mbit/s", 2, 4,
+	  lossy_flood },
+	{ "lossy-policer", "best-effort messages flood a policer", 2, 3,
+	  lossy_policer },
+	{ "random-loss", "a fast network loses a tenth of all packets", 3, 3,
+	  random_loss },
+	{ 0 }
+};
