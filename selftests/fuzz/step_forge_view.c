@@ -33,6 +33,7 @@ static void forge_heartbeat(struct forger *f)
 	hb.max_epoch = about(f, f->ctx->ep.epoch);
 	hb.nonce =
 		draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
+	hb.seq = about(f, path->hb.seq + 1);
 	hb.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
 	hb.expected = about(f, f->ctx->ep.expected) % GPE_EXPECTED_MAX;
 	hb.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;

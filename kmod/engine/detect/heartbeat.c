@@ -262,6 +262,21 @@ static void gpe_hb_count_delay(struct gpe_node *node, struct gpe_path *p)
 	p->hb.rx_ns = node->ctx.now;
 }
 
+/*
+ * Return true if @hb was sent after the last heartbeat accepted on @p. A reply
+ * to a probe sent since then is, whatever its number, so a corrupt number
+ * cannot block the path for longer than a probe takes.
+ */
+static bool gpe_hb_is_newer(const struct gpe_node *node,
+			    const struct gpe_path *p,
+			    const struct gpe_pkt_hb *hb)
+{
+	u64 probed = hb->nonce ^ p->salt;
+
+	return !p->hb.seq_ns || (s32)(hb->seq - p->hb.seq) > 0 ||
+	       (hb->nonce && probed > p->hb.seq_ns && probed <= node->ctx.now);
+}
+
 static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_hb *hb = &pkt->hb;
@@ -269,7 +284,16 @@ static void gpe_hb_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	if (!gpe_path_identify(node, pkt))
 		return;
+	if (!gpe_hb_is_newer(node, p, hb)) {
+		if (hb->nonce)
+			gpe_probe_reply_rx(node, pkt);
+		else if (hb->seq != p->hb.seq)
+			node->detect->probe_due |= BIT_ULL(pkt->path);
+		return;
+	}
 	p->heard_ns = node->ctx.now;
+	p->hb.seq = hb->seq;
+	p->hb.seq_ns = node->ctx.now;
 	p->hb.state = hb->state;
 	p->hb.rank = hb->rank;
 	p->hb.flags = hb->flags;
@@ -533,6 +557,7 @@ static bool gpe_hb_send(struct gpe_node *node, u64 paths, u64 nonce)
 
 	if (!p)
 		return false;
+	hb->seq++;
 	hb->nonce = nonce;
 	hb->flags &= ~GPE_HBF_LEASE_GRANT;
 	if (nonce && gpe_lease_grant(node, &node->path[__ffs64(paths)]))

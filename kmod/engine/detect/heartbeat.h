@@ -16,6 +16,8 @@ struct gpe_path_hb {
 	u8 state;		/* enum gpe_state */
 	u8 rank;		/* the sender's rank in its own epoch */
 	u8 flags;		/* GPE_HBF_* */
+	u32 seq; /* sequence number */
+	u64 seq_ns; /* arrival of that heartbeat, or 0 */
 	u32 votes;
 	u32 expected;		/* expected votes */
 	u32 view_votes;		/* total votes of the sender's node view */

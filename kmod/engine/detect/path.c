@@ -146,6 +146,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->hb.joining_ns = 0;
 	p->foreign_ns = 0;
 	p->hb.rx_ns = 0;
+	p->hb.seq_ns = 0;
 	p->hb.epoch = 0;
 	p->hb.max_epoch = 0;
 	p->rtt.smoothed_ns = 0;

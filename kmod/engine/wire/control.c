@@ -43,6 +43,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->n = hb->n;
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
 	w->response_ms = cpu_to_be16(hb->response_ms);
+	w->seq = cpu_to_be32(hb->seq);
 	w->host_len = host;
 	for (i = 0; i < hb->n; i++) {
 		w->heard[i].id = cpu_to_be32(hb->heard[i].id);
@@ -85,6 +86,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->n = w->n;
 	hb->lag_ms = be16_to_cpu(w->lag_ms);
 	hb->response_ms = be16_to_cpu(w->response_ms);
+	hb->seq = be32_to_cpu(w->seq);
 	host = w->host_len;
 	hb->reason = 0;
 	if (hb->max_epoch >= GPE_EPOCH_LIMIT || hb->votes > GPE_VOTES_MAX ||

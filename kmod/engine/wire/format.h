@@ -60,6 +60,7 @@ struct gpe_w_hb {
 	u8 n;
 	__be16 lag_ms;
 	__be16 response_ms;
+	__be32 seq;
 	u8 host_len;
 	struct gpe_w_node heard[];
 } __packed;

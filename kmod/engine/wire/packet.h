@@ -178,6 +178,7 @@ enum gpe_refuse {
 struct gpe_pkt_hb {
 	u64 max_epoch;
 	u64 nonce;		/* nonce of the probe replied to, or 0 */
+	u32 seq; /* counts the sender's heartbeats; wraps */
 	u32 votes;
 	u32 expected;
 	u32 view_votes;		/* total votes of the sender's node view */

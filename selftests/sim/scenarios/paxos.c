@@ -288,6 +288,23 @@ static void stale_heartbeats(void)
 	heal(GPE_FLAP_MIN_NS / SIM_MS);
 }
 
+/* The heartbeats that a node sent during an outage arrive long after it. */
+static void late_heartbeats(void)
+{
+	u32 i = sim_rand(S.n_nodes), k;
+
+	S.n_groups = 1;
+	form_cluster();
+	cut(all() & ~bit(i), all(), true);
+	for (k = 0; k < S.n_nodes; k++)
+		if (k != i)
+			tap(i, k, GPE_PK_HB, SIM_HOLD);
+	run_ms(between(500, 700));
+	heal(FORM_MS);
+	sim_release();
+	expect_progress(all(), 2000, "late heartbeats should change nothing");
+}
+
 const struct sim_scenario sim_scenarios_paxos[] = {
 	{ "stale-prepare", "PREPARE arrives after a higher promise", 3, 3,
 	  stale_prepare },
@@ -306,6 +323,8 @@ const struct sim_scenario sim_scenarios_paxos[] = {
 	  quick_restart },
 	{ "stale-heartbeats", "old heartbeats arrive after a restart", 3, 5,
 	  stale_heartbeats },
+	{ "late-heartbeats", "heartbeats of an outage arrive after it", 3, 5,
+	  late_heartbeats },
 	{ "bearer-removed", "a node has no bearer for a while", 3, 7,
 	  bearer_removed },
 	{ "clocks-back", "wall clocks go back before a formation", 3, 5,

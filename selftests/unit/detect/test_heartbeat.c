@@ -427,6 +427,40 @@ static void save_hb(struct u_net *net, u32 from, u32 to,
 	memcpy(saved_hb, buf->data, buf->len);
 }
 
+/* Inject the saved heartbeat of node 1 into node 0, with the number @seq. */
+static void inject_hb(struct u_net *net, u32 seq)
+{
+	struct gpe_w_hb *w = (void *)(saved_hb + GPE_WIRE_HDR);
+
+	w->seq = cpu_to_be32(seq);
+	u_inject(net, 0, 1, saved_hb, saved_hb_len);
+}
+
+static void gpe_hb_is_newer__old_and_corrupt_numbers(void **state)
+{
+	struct u_net *net = members(3);
+	struct gpe_path *p = &net->node[0].host.engine->path[1];
+	struct gpe_w_hb *w = (void *)(saved_hb + GPE_WIRE_HDR);
+
+	(void)state;
+	net->filter = save_hb;
+	net->filter_arg = 1;
+	saved_hb_len = 0;
+	u_wait(net, saved_hb_len, 500);
+	net->filter = NULL;
+	w->nonce = 0;
+	w->lag_ms = cpu_to_be16(7);
+	inject_hb(net, p->hb.seq - 1);
+	inject_hb(net, p->hb.seq);
+	assert_int_equal(p->hb.lag_ns, 0);
+	/* A number far ahead is believed only until the next real heartbeat. */
+	inject_hb(net, p->hb.seq + U32_MAX / 4);
+	assert_int_equal(p->hb.lag_ns, 7 * U_MS);
+	u_wait(net, !p->hb.lag_ns, 110);
+	assert_true(u_one_view(net, 7));
+	u_free(net);
+}
+
 /* A corrupt epoch number must not exhaust the number space. */
 static void gpe_note_max_epoch__not_from_the_far_future(void **state)
 {
@@ -440,11 +474,11 @@ static void gpe_note_max_epoch__not_from_the_far_future(void **state)
 	u_wait(net, saved_hb_len, 500);
 	net->filter = NULL;
 	put_unaligned_be64(GPE_EPOCH_LIMIT - 1, saved_hb + GPE_WIRE_HDR);
-	u_inject(net, 0, 1, saved_hb, saved_hb_len);
+	inject_hb(net, e->path[1].hb.seq + 1);
 	/* A plausible number: the clocks of a cluster are a few years ahead. */
 	put_unaligned_be64(gpe_wall(e) + GPE_EPOCH_AHEAD / 2,
 			   saved_hb + GPE_WIRE_HDR);
-	u_inject(net, 0, 1, saved_hb, saved_hb_len);
+	inject_hb(net, e->path[1].hb.seq + 1);
 	u_kill(net, 3);
 	u_wait(net, u_one_view(net, 7), 2000);
 	assert_true(e->ctx.ep.epoch > gpe_wall(e) + GPE_EPOCH_AHEAD / 3);
@@ -499,6 +533,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_paths_to__ids_in_one_bucket),
+		cmocka_unit_test(gpe_hb_is_newer__old_and_corrupt_numbers),
 		cmocka_unit_test(gpe_note_max_epoch__not_from_the_far_future),
 		cmocka_unit_test(gpe_wall__far_in_the_future),
 		cmocka_unit_test(gpe_path_identify__id_in_use_is_refused),

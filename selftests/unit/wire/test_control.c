@@ -6,13 +6,14 @@
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
-#define HEARD (BODY + 31)
+#define HEARD (BODY + 35)
 #define NODES 44 /* offset of the nodes in a value */
 
 static void hb_fill(struct w_pkt *w, u32 n)
 {
 	struct gpe_pkt_hb hb = { .max_epoch = 1000,
 				 .nonce = 5,
+				 .seq = 6,
 				 .votes = 1,
 				 .expected = 3,
 				 .view_votes = 2,
@@ -88,6 +89,7 @@ static void gpe_control_hb__round_trip(void **state)
 		assert_int_equal(w_decode(&w), 0);
 		assert_int_equal(b->max_epoch, 1000);
 		assert_int_equal(b->nonce, 5);
+		assert_int_equal(b->seq, 6);
 		assert_int_equal(b->votes, 1);
 		assert_int_equal(b->expected, 3);
 		assert_int_equal(b->view_votes, 2);
@@ -132,9 +134,10 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY + 25, 1, 255, 0 },
 		{ BODY + 26, 2, 65535, 1 }, /* lag_ms */
 		{ BODY + 28, 2, 65535, 1 }, /* response_ms */
-		{ BODY + 30, 1, 10, 0 }, /* bytes of host */
-		{ BODY + 30, 1, 12, 0 },
-		{ BODY + 30, 1, 255, 0 },
+		{ BODY + 30, 4, U32_MAX, 1 }, /* seq */
+		{ HEARD - 1, 1, 10, 0 }, /* bytes of host */
+		{ HEARD - 1, 1, 12, 0 },
+		{ HEARD - 1, 1, 255, 0 },
 		{ HEARD, 4, 0, 0 }, /* id */
 		{ HEARD + 4, 8, 0, 0 }, /* incarnation */
 		{ HEARD + 12, 4, 0, 0 },
