@@ -32,6 +32,7 @@ all | quorum | B=3 RESTARTS=2 FIRST=3 |
 all | quorum | B=3 RESTARTS=2 FIRST=0 |
 all | quorum | B=3 RESTARTS=2 EXPECTED=2 VOTES_2=0 |
 all | quorum | B=3 RESTARTS=2 EXPECTED=4 VOTES_2=2 |
+all | lease | |
 live | viewchange | LIVE K=1 CRASHES=1 B=2 |
 see | viewchange | K=1 SEE_REPAIRED |
 see | viewchange | K=1 SEE_ADOPTED |
@@ -51,6 +52,7 @@ see | quorum | B=3 SEE_TWICE |
 see | quorum | B=3 SEE_REFORMED |
 see | quorum | B=3 SEE_FORMED_LATE |
 see | quorum | B=3 EXPECTED=2 VOTES_2=0 SEE_TIE |
+see | lease | SEE_OMITTED_LATER |
 unfair | viewchange | LIVE K=1 CRASHES=1 B=2 | eventually_decided
 not | viewchange | K=1 NO_WEDGE | NOT_BEYOND
 not | viewchange | K=1 NO_EPOCH_CLOSED | V2
@@ -87,6 +89,16 @@ not | quorum | B=3 NO_TAKE_HIGHEST_ACCEPTED | AGREEMENT
 not | quorum | B=3 EXPECTED=4 VOTES_2=2 NO_HALF_ONLY_OF_TWO | V10
 not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_ACCEPTED_BINDS | V10
 not | quorum | B=3 FIRST=3 NO_FLUSH_BEFORE_VOTE | V10
+not | lease | NO_GRANT_BINDS | V15
+not | lease | NO_VOTER_STOPS | V15
+not | lease | NO_SAME_EPOCH | V15
+not | lease | NO_ENTRY_GRANT | V15
+not | lease | NO_START_GRANT | V15
+not | lease | NO_REJOIN_KEEPS | V15
+not | lease | NO_RELEASE_DROPS | V15
+not | lease | NO_RELEASE_VOIDS | V15
+not | lease | NO_RELEASE_IN_ORDER | V15
+not | lease | NO_RELEASE_SAME_EPOCH | V15
 large | viewchange | K=2 B=3 |
 large | viewchange | K=2 S=2 N=4 |
 large | quorum | B=4 RESTARTS=2 |
